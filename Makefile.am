@@ -31,11 +31,16 @@ include contrib/systemd/local.mk
 
 pkgconfig_DATA = libkith.pc libkith-client.pc
 
-EXTRA_DIST += LICENSE README.md .clang-format .editorconfig .gitattributes .ci contrib
+EXTRA_DIST += LICENSE README.md .clang-format .clang-tidy .editorconfig .gitattributes .ci contrib
 
 AM_DISTCHECK_CONFIGURE_FLAGS = --enable-werror
 
 dist-hook:
 	printf '%s\n' '$(VERSION)' >$(distdir)/.tarball-version
 
-.PHONY: fuzz fuzz-run clean-fuzz check-valgrind
+# For contrib/lint.
+list-cppflags:
+	@echo $(DEFS) -I$(abs_top_builddir) -I$(abs_top_srcdir)/include -I$(abs_top_srcdir)/src \
+		-I$(abs_top_srcdir)/tests $(CPPFLAGS) $(STD_CFLAGS)
+
+.PHONY: list-cppflags fuzz fuzz-run clean-fuzz check-valgrind
