@@ -312,12 +312,22 @@ KITH_API KITH_MUST_USE int kith_node_next(struct kith_node *n, struct kith_out *
 
 /* --- commands -------------------------------------------------------------------------------- */
 
-/* Seeds to join through: dialled in parallel, each again with back-off until the node has joined
- * somebody, and whenever it knows no live member. An address given twice is one seed; calling it
- * again for a known seed dials at once. KITH_EFULL above 64 seeds: the first are taken; KITH_ESTATE after
- * leave. */
+/* Adds seeds and dials them at once, also those that are known. From then on the node keeps dialling
+ * each seed that no live member advertises. The addresses are copied.
+ * KITH_EINVAL: an address cannot be dialled. KITH_EFULL: more than 64 seeds; the first are taken.
+ * KITH_ESTATE: the node has left. KITH_ENOMEM. */
 KITH_API KITH_MUST_USE int kith_node_join(struct kith_node *n, kith_us now,
 					  const struct kith_addr *seeds, size_t count);
+/* Replaces the seeds of the previous call, as when a DNS name has new addresses; count may be 0.
+ * A known seed keeps its back-off. A new one is dialled unless a live member advertises it. A seed from
+ * kith_node_join() stays, unless this function has listed it too. Errors as for kith_node_join(). */
+KITH_API KITH_MUST_USE int kith_node_set_seeds(struct kith_node *n, kith_us now,
+					       const struct kith_addr *seeds, size_t count);
+/* Replaces the addresses of kith_config.addrs and announces them; does nothing if they are the same.
+ * The addresses are copied. KITH_EINVAL: count is not 1 to KITH_ADDRS_MAX, or an address cannot be
+ * dialled. KITH_ESTATE: the node has left. */
+KITH_API KITH_MUST_USE int kith_node_advertise(struct kith_node *n, kith_us now,
+					       const struct kith_addr *addrs, size_t count);
 /* Says that we leave; LEAVE_DONE follows within 3 s. KITH_ESTATE when done before. */
 KITH_API KITH_MUST_USE int kith_node_leave(struct kith_node *n, kith_us now);
 /* Says that we restart and are back within `back_s` seconds (1 to 300); LEAVE_DONE follows.

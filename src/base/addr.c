@@ -21,6 +21,22 @@ bool kith_addr_same_host(const struct kith_addr *a, const struct kith_addr *b)
 	return a->family == b->family && memcmp(a->ip, b->ip, sizeof(a->ip)) == 0;
 }
 
+bool kith_addrs_eq(const struct kith_addr *a, size_t a_count, const struct kith_addr *b, size_t b_count)
+{
+	for (size_t i = 0; i < a_count && i < b_count; i++)
+		if (!kith_addr_eq(&a[i], &b[i]))
+			return false;
+	return a_count == b_count;
+}
+
+bool kith_addr_is_among(const struct kith_addr *a, const struct kith_addr *list, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (kith_addr_eq(a, &list[i]))
+			return true;
+	return false;
+}
+
 int kith_addr_cmp(const struct kith_addr *a, const struct kith_addr *b)
 {
 	int order;

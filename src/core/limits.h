@@ -82,6 +82,10 @@ enum {
 	/* Seeds told by the host, and some of the addresses where others were before a restart. */
 	KITH_SEEDS_MAX = 64,
 	KITH_HINTS_MAX = 16,
+	/* Members that take part in one sweep of the seeds, on average: about one dial a second for each
+	 * seed that is not a member, at any cluster size. An alias is dialled in one sweep of four. */
+	KITH_RESEEDERS = 8,
+	KITH_RESEED_ALIAS_ODDS = 4,
 	/* How often noise is told, besides what is told lazily: it convicts, and acquits. */
 	KITH_NOISE_SENDS = 3,
 	/* Records waiting in the gossip queue. */
@@ -216,7 +220,9 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_SYNC_TIME (30 * KITH_SECOND)    /* without progress */
 #define KITH_SYNC_TOTAL (300 * KITH_SECOND)  /* with it: a trickle does not hold a place for ever */
 #define KITH_DIAL_FIRST (500 * KITH_MS)      /* back-off of seeds, doubling with jitter */
-#define KITH_DIAL_MAX (30 * KITH_SECOND)
+#define KITH_DIAL_MAX (20 * KITH_SECOND)     /* with KITH_HANDSHAKE_TIME, below 30 s */
+#define KITH_DIAL_STAGGER (100 * KITH_MS)    /* between groups of new seeds */
+#define KITH_RESEED_GAP (10 * KITH_SECOND)   /* between two sweeps of the seeds, at most */
 #define KITH_DIAL_BUSY (4 * KITH_SECOND)     /* the most for one that is there */
 #define KITH_DIAL_CROWD (1 * KITH_SECOND)    /* and until we have joined, KITH_DIAL_CROWD_TRIES times */
 #define KITH_PARTNER_FIRST (100 * KITH_MS)   /* back-off of partners, who name others when busy */

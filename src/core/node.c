@@ -115,7 +115,7 @@ static bool init_parts(struct kith_node *n, const struct kith_config *c)
 	return kith_trust_init(n, c) && kith_peers_init(n, secret) && kith_gossip_init(n) &&
 	       kith_probes_init(n) && kith_period_init(n) && kith_relays_init(n) && kith_pings_init(n) &&
 	       kith_partners_init(n) && kith_leave_init(n) && kith_catalogue_init(n) &&
-	       kith_own_offers_init(n);
+	       kith_own_offers_init(n) && kith_join_init(n);
 }
 
 int kith_core_new(struct kith_node **out, const struct kith_config *c, kith_us now,
@@ -284,6 +284,28 @@ int kith_core_join(struct kith_node *n, kith_us now, const struct kith_addr *see
 {
 	enter(n, now);
 	return n->own.is_over ? KITH_ESTATE : kith_join_add(n, seeds, count);
+}
+
+int kith_core_set_seeds(struct kith_node *n, kith_us now, const struct kith_addr *seeds, size_t count)
+{
+	enter(n, now);
+	return n->own.is_over ? KITH_ESTATE : kith_join_set(n, seeds, count);
+}
+
+int kith_core_advertise(struct kith_node *n, kith_us now, const struct kith_addr *addrs, size_t count)
+{
+	struct kith_member_body *body = &n->own.body;
+
+	enter(n, now);
+	if (n->own.is_over)
+		return KITH_ESTATE;
+	if (kith_addrs_eq(addrs, count, body->addrs, body->addr_count))
+		return 0;
+	memcpy(body->addrs, addrs, count * sizeof(*addrs));
+	body->addr_count = (uint8_t)count;
+	kith_own_sign(n, KITH_OWN_ADDRESS);
+	kith_join_retry(n);
+	return 0;
 }
 
 int kith_core_leave(struct kith_node *n, kith_us now)

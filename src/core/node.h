@@ -142,6 +142,8 @@ void kith_core_clock(struct kith_node *n, kith_us now, int64_t unix_ms, bool tru
 void kith_core_cluster_keys(struct kith_node *n, const uint8_t (*keys)[KITH_KEY_LEN], uint8_t count);
 void kith_core_persisted(struct kith_node *n, kith_us now, uint64_t token);
 int kith_core_join(struct kith_node *n, kith_us now, const struct kith_addr *seeds, size_t count);
+int kith_core_set_seeds(struct kith_node *n, kith_us now, const struct kith_addr *seeds, size_t count);
+int kith_core_advertise(struct kith_node *n, kith_us now, const struct kith_addr *addrs, size_t count);
 int kith_core_leave(struct kith_node *n, kith_us now);
 int kith_core_restart(struct kith_node *n, kith_us now, uint16_t back_s);
 int kith_core_tags(struct kith_node *n, kith_us now, struct kith_bytes tags);

@@ -523,7 +523,6 @@ void kith_peer_reap(struct kith_node *n, struct kith_peer *p)
 	ps->changes++;
 	kith_map_drop(&ps->by_sid, kith_get_u64(p->record->sid));
 	kith_tomb_bury(n, &p->record->mid, p->record->epoch, p->record->seq, p->record->expires);
-	kith_join_lost(n, p);
 	peer_free(n, p);
 	kith_out_event(n, &e);
 	judge_isolation(n);

@@ -25,6 +25,7 @@ struct kith_node;
 	X(PING, kith_ping_on_timer) \
 	X(STREAM, kith_stream_on_timer) \
 	X(SEED, kith_join_on_seed) \
+	X(RESEED, kith_join_on_sweep) \
 	X(PARTNER, kith_partner_on_timer) \
 	X(OWN, kith_own_on_timer) \
 	X(FORMER, kith_rotate_on_timer) \

@@ -103,16 +103,33 @@ int kith_node_next(struct kith_node *n, struct kith_out *out)
 	return kith_out_take(n, out) ? 1 : 0;
 }
 
+static bool are_usable(const struct kith_addr *addrs, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (addrs == NULL || !kith_addr_is_usable(&addrs[i]))
+			return false;
+	return true;
+}
+
 int kith_node_join(struct kith_node *n, kith_us now, const struct kith_addr *seeds, size_t count)
 {
-	size_t i;
-
-	if (n == NULL || (seeds == NULL && count > 0))
+	if (n == NULL || !are_usable(seeds, count))
 		return KITH_EINVAL;
-	for (i = 0; i < count; i++)
-		if (!kith_addr_is_usable(&seeds[i]))
-			return KITH_EINVAL;
 	return kith_core_join(n, now, seeds, count);
+}
+
+int kith_node_set_seeds(struct kith_node *n, kith_us now, const struct kith_addr *seeds, size_t count)
+{
+	if (n == NULL || !are_usable(seeds, count))
+		return KITH_EINVAL;
+	return kith_core_set_seeds(n, now, seeds, count);
+}
+
+int kith_node_advertise(struct kith_node *n, kith_us now, const struct kith_addr *addrs, size_t count)
+{
+	if (n == NULL || count == 0 || count > KITH_ADDRS_MAX || !are_usable(addrs, count))
+		return KITH_EINVAL;
+	return kith_core_advertise(n, now, addrs, count);
 }
 
 int kith_node_leave(struct kith_node *n, kith_us now)

@@ -117,10 +117,12 @@ int kith_node_why(const struct kith_node *n, const struct kith_mid *mid, uint32_
 
 int kith_node_seeds(const struct kith_node *n, uint32_t *cursor, struct kith_seed *s)
 {
-	if (*cursor >= n->join.seed_count)
-		return 0;
-	*s = n->join.dials[(*cursor)++].seed;
-	return 1;
+	while (*cursor < n->join.seed_count) {
+		*s = n->join.dials[(*cursor)++].seed;
+		if (s->addr.family != 0)
+			return 1;
+	}
+	return 0;
 }
 
 void kith_node_stats(const struct kith_node *n, struct kith_stats *s)

@@ -503,6 +503,21 @@ void checker_walked(struct checker *k, uint32_t host, const struct kith_view *v)
 			broken(k, host, CHECKER_EVENTS, "member %u is gone without a word", i);
 }
 
+/* A failed member counts: members keep probing it, so the two are not separate clusters. */
+static bool knows(const struct checker *k, uint32_t host, uint32_t who)
+{
+	const struct pair *p = &k->hosts[host].pairs[who];
+
+	return p->is_listed && p->status != KITH_STATUS_LEFT;
+}
+
+void checker_seed(struct checker *k, uint32_t host, uint32_t seed, kith_us calm_us)
+{
+	if (calm_us >= CHECKER_MERGE && host != seed && !(knows(k, host, seed) && knows(k, seed, host)))
+		broken(k, host, CHECKER_ONE_CLUSTER, "it is apart from its seed, host %u, after %.0f s", seed,
+		       (double)calm_us / 1e6);
+}
+
 /* --- bounds ----------------------------------------------------------------------------------- */
 
 /* 4 ln(n + 1), by the other way round: how often e^(1/4) is taken until n + 1 is reached; or that of

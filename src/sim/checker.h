@@ -24,6 +24,9 @@ enum { CHECKER_HOSTS_MAX = 1024 };
 /* The shortest round of any profile. */
 #define CHECKER_ROUND (100 * KITH_MS)
 
+/* Hosts with a common seed form one cluster within this time. */
+#define CHECKER_MERGE (30 * KITH_SECOND)
+
 /* Columns: name, text, meaning. */
 #define CHECKER_INVARIANTS(X) \
 	X(DURABLE, "epoch-is-durable", "an owner signs only under an epoch that its disk has confirmed in this life") \
@@ -40,6 +43,7 @@ enum { CHECKER_HOSTS_MAX = 1024 };
 	X(QUARANTINE, "quarantine-is-silent", "of a quarantined member nothing is told but that it began and that it ended") \
 	X(EVIDENCE, "two-pieces-convict", "failed needs two pieces of evidence, or an announced absence that is over") \
 	X(OWN_STATUS, "own-status", "a node holds itself alive until it says that it goes") \
+	X(ONE_CLUSTER, "common-seed-one-cluster", "after 30 s without faults, a host and the running host at its seed address know each other") \
 	X(COUNTS, "counts-agree", "the counts of a view are those of a walk") \
 	X(REBROADCASTS, "rebroadcasts-bounded", "records sent in gossip: 4 ln(n + 1), and 1.5 ln(n + 1) + 9, for each one taken or signed") \
 	X(QUEUES, "queues-in-bounds", "gossip queue, streams and members stay inside their bounds") \
@@ -88,6 +92,9 @@ void checker_walk(struct checker *k, uint32_t host, kith_us now, kith_us run_now
 		  const struct kith_stats *s, bool full);
 void checker_member(struct checker *k, uint32_t host, uint32_t who, const struct kith_member *m);
 void checker_walked(struct checker *k, uint32_t host, const struct kith_view *v);
+
+/* `host` has the address of `seed` among its seeds. Both have run for calm_us without any fault. */
+void checker_seed(struct checker *k, uint32_t host, uint32_t seed, kith_us calm_us);
 
 /* Bounds, after every step. heap_bytes: 0 where it is not counted. */
 void checker_bounds(struct checker *k, uint32_t host, const struct kith_stats *s,

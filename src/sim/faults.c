@@ -33,6 +33,9 @@ void cluster_move(struct cluster *c, uint32_t i)
 		addrs[k].ip[1] += NET_PLANES_MAX; /* the first move of this host to there */
 	report_line(c, &c->nodes[i], "MOVE");
 	net_move(&c->net, i, addrs, h->addr_count);
+	if (cluster_is_running(c, i) &&
+	    kith_node_advertise(c->nodes[i].node, cluster_clock(c, i), addrs, h->addr_count) == 0)
+		process_tick(&c->nodes[i]);
 }
 
 bool cluster_had_addr(const struct cluster *c, uint32_t i, const struct kith_addr *a)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/swarm.h"
 
+#include "sim/checker.h"
 #include "sim/claims.h"
 #include "sim/marks.h"
 #include "sim/offers.h"
@@ -238,6 +239,19 @@ static bool agrees(struct cluster *c, void *arg)
 	return true;
 }
 
+/* All hosts have met the common seed by CHECKER_MERGE, even if their views still differ. */
+static void merge(struct run *run)
+{
+	struct cluster *c = run->swarm.cluster;
+
+	if (cluster_try_wait(c, CHECKER_MERGE, agrees, run))
+		return;
+	watch_all(c);
+	for (uint32_t i = 1; i < c->count; i++)
+		if (is_live(run, i))
+			watch_seed(c, i, 0, CHECKER_MERGE);
+}
+
 /* Until all agree and go on to do so; how long it took. */
 static kith_us heal(struct run *run)
 {
@@ -248,6 +262,7 @@ static kith_us heal(struct run *run)
 	const kith_us start = c->world.now;
 	kith_us agreed;
 
+	merge(run);
 	do {
 		CLUSTER_CHECK(c, cluster_try_wait(c, start + bound - c->world.now, agrees, run),
 			      "not within %.3f s after the faults: all agree; %s",

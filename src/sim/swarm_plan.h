@@ -9,7 +9,7 @@
 #include "base/rng.h"
 #include "sim/net.h"
 
-enum { SWARM_HOSTS_MIN = 2, SWARM_HOSTS_MAX = 64, SWARM_ZONES_MAX = 6, SWARM_PLAN_TEXT = 640 };
+enum { SWARM_HOSTS_MIN = 2, SWARM_HOSTS_MAX = 64, SWARM_ZONES_MAX = 6, SWARM_PLAN_TEXT = 704 };
 
 /* What can strike. Columns: name, text, most times that one plan has it, meaning. */
 #define SWARM_FAULTS(X) \
@@ -26,6 +26,8 @@ enum { SWARM_HOSTS_MIN = 2, SWARM_HOSTS_MAX = 64, SWARM_ZONES_MAX = 6, SWARM_PLA
 	X(OFFLINE, offline, 4, "the network of a host is gone") \
 	X(PLANE, plane, 3, "one of two networks is gone") \
 	X(MOVE, move, 3, "a host has another address after a restart") \
+	X(READDRESS, readdress, 3, "a host gets another address while its process runs") \
+	X(RESEED, reseed, 2, "the seed leaves, and comes back knowing no member") \
 	X(WEATHER, weather, 4, "the network becomes better or worse") \
 	X(DRIFT, drift, 4, "a host's clock runs up to 2 % too fast or too slow") \
 	X(WALL, wall, 4, "a host's wall clock is set wrong, by seconds up to days, and right again") \

@@ -172,6 +172,30 @@ static void move(struct swarm *s, struct kith_rng *r)
 	later(s, down, start_again, i, 0);
 }
 
+static void readdress(struct swarm *s, struct kith_rng *r)
+{
+	const uint32_t i = pick(s, r);
+
+	if (i == NOBODY || i == 0)
+		return;
+	swarm_say(s, "n%02u gets another address", i);
+	cluster_move(s->cluster, i);
+}
+
+/* Members do not probe a host that left, so only their seed list leads back to it. */
+static void reseed(struct swarm *s, struct kith_rng *r)
+{
+	const kith_us away = LEAVING + swarm_up_to(r, LONGEST_DOWN);
+
+	if (!cluster_is_running(s->cluster, 0) || s->is_leaving[0] || cluster_leave(s->cluster, 0) != 0)
+		return;
+	swarm_say(s, "the seed is replaced, away for %.3f s", (double)away / 1e6);
+	s->is_gone[0] = s->is_leaving[0] = true;
+	s->cluster->nodes[0].kept_count = 0;
+	later(s, LEAVING, swarm_end_process, 0, 0);
+	later(s, away, start_again, 0, 0);
+}
+
 void swarm_reset(struct swarm *s, uint32_t i, uint32_t unused)
 {
 	(void)unused;
@@ -544,7 +568,7 @@ static const struct {
 	[SWARM_OFFER] = {offer},
 	[SWARM_FORGET] = {forget}, [SWARM_REVOKE] = {revoke}, [SWARM_PING] = {ping}, [SWARM_JOIN] = {join},
 	[SWARM_GARBAGE] = {garbage}, [SWARM_REPLAY] = {replay}, [SWARM_INSIDER] = {insider},
-	[SWARM_STRANGER] = {stranger},
+	[SWARM_STRANGER] = {stranger}, [SWARM_READDRESS] = {readdress}, [SWARM_RESEED] = {reseed},
 };
 
 void swarm_strike(struct swarm *s, enum swarm_fault f, struct kith_rng *r)

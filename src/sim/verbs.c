@@ -321,7 +321,7 @@ static void run_resume(scn *s, value *v)
 
 static void run_move(scn *s, value *v)
 {
-	EACH(s, &v[0], (need_process(s, h, false), cluster_move(c, h)));
+	EACH(s, &v[0], cluster_move(c, h));
 }
 
 static void run_clog(scn *s, value *v)

@@ -176,3 +176,9 @@ void watch_all(struct cluster *c)
 		walk(&c->nodes[i], &s, &v, true);
 	}
 }
+
+void watch_seed(struct cluster *c, uint32_t host, uint32_t seed, kith_us calm_us)
+{
+	if (c->watch != NULL)
+		checker_seed(c->watch->checker, host, seed, calm_us);
+}

@@ -36,5 +36,7 @@ void watch_own(struct cluster_node *n);
 void watch_event(struct cluster_node *n, const struct kith_event *e);
 /* `v` was read at the end of the step; `changed`: it differs from that of the step before. */
 void watch_step(struct cluster_node *n, const struct kith_view *v, bool changed);
+/* Checks, as of the last walks, that `host` has met its seed after calm_us without faults. */
+void watch_seed(struct cluster *c, uint32_t host, uint32_t seed, kith_us calm_us);
 
 #endif

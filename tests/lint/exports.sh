@@ -13,9 +13,9 @@ tmp=$(mktemp -d) || exit 99
 trap 'rm -rf "$tmp"' EXIT
 . "$top_srcdir/tests/lint/names.sh"
 
-mapped() { # MAP: names between "global:" and "local:".
+mapped() { # MAP: names between "global:" and "local:" or the end of a version.
 	sed -E 's|/\*.*\*/||' "$1" |
-		awk '/global:/ { on = 1; sub(/.*global:/, "") } /local:/ { on = 0 } on' |
+		awk '/global:/ { on = 1; sub(/.*global:/, "") } /local:|^}/ { on = 0 } on' |
 		tr -d ' \t' | tr ';' '\n' | grep . | sort -u
 }
 

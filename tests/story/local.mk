@@ -18,6 +18,7 @@ story_tests += %D%/story_leave
 story_tests += %D%/story_loss
 story_tests += %D%/story_stranger
 story_tests += %D%/story_same
+story_tests += %D%/story_seeds
 story_tests += %D%/story_session
 story_tests += %D%/story_memory
 story_tests += %D%/story_forget

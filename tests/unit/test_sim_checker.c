@@ -349,6 +349,11 @@ static void shows_itself_suspect(struct fix *f)
 	looks(f);
 }
 
+static void unknown_to_its_seed(struct fix *f)
+{
+	checker_seed(f->k, 0, 1, CHECKER_MERGE);
+}
+
 static void counts_one_too_many(struct fix *f)
 {
 	struct kith_member m;
@@ -432,6 +437,7 @@ static const struct {
 	{CHECKER_EVIDENCE, one_piece_convicts},
 	{CHECKER_OWN_STATUS, holds_itself_failed},
 	{CHECKER_OWN_STATUS, shows_itself_suspect},
+	{CHECKER_ONE_CLUSTER, unknown_to_its_seed},
 	{CHECKER_COUNTS, counts_one_too_many},
 	{CHECKER_REBROADCASTS, sent_once_too_often},
 	{CHECKER_QUEUES, more_waits_than_members_say},
