@@ -126,10 +126,10 @@ static enum kith_exit write_authority(struct kith_cli *c, const char *path,
 	return got;
 }
 
-/* The first member. Its own file needs no seed: it is the seed. */
+/* The first member. It keeps the seeds that the operator gave: they show it the cluster's network. */
 static enum kith_exit install_self(struct kith_cli *c, struct kith_install *in,
 				   const struct kith_authority_file *authority,
-				   struct kith_admit *m)
+				   struct kith_admit *m, bool keeps_seeds)
 {
 	struct kith_authority_file own = *authority;
 	uint8_t seed[KITH_KEY_LEN];
@@ -138,7 +138,8 @@ static enum kith_exit install_self(struct kith_cli *c, struct kith_install *in,
 	uint32_t not_after;
 	enum kith_exit got = own_identity(in, c, seed, m->identity, &mid);
 
-	own.seed_count = 0;
+	if (!keeps_seeds)
+		own.seed_count = 0;
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_member(c, &own, m, &file, &not_after);
 	if (got == KITH_EXIT_YES) {
@@ -210,7 +211,7 @@ static enum kith_exit find_authority(struct kith_cli *c, const struct kith_args 
 }
 
 static enum kith_exit make_cluster(struct kith_cli *c, struct kith_install *in, const char *path,
-				   struct kith_admit *m, struct kith_authority_file *f)
+				   struct kith_admit *m, struct kith_authority_file *f, bool keeps_seeds)
 {
 	char join[KITH_PATH_MAX], issued[KITH_ISSUED_PATH_MAX];
 	enum kith_exit got;
@@ -228,7 +229,7 @@ static enum kith_exit make_cluster(struct kith_cli *c, struct kith_install *in, 
 		got = write_authority(c, path, f);
 	if (got != KITH_EXIT_YES)
 		return got;
-	got = install_self(c, in, f, m);
+	got = install_self(c, in, f, m, keeps_seeds);
 	if (got == KITH_EXIT_YES)
 		return tell(c, in, f, path, m);
 	unlink(issued);
@@ -257,7 +258,7 @@ static enum kith_exit new_cluster(struct kith_cli *c, const struct kith_args *a)
 		got = kith_install_open(&in, c, kith_args_get(a, "state"),
 					kith_args_get(a, "config"));
 	if (got == KITH_EXIT_YES)
-		got = make_cluster(c, &in, path, &m, &authority);
+		got = make_cluster(c, &in, path, &m, &authority, kith_args_has(a, "seed"));
 	kith_install_close(&in);
 	kith_authority_wipe(&authority);
 	return got;

@@ -2,177 +2,173 @@
 #include "daemon/advertise.h"
 #include "base/addr.h"
 #include "base/text.h"
-#include "daemon/sockaddr.h"
-#include <ifaddrs.h>
-#include <netinet/in.h>
+#include "daemon/route.h"
 #include <string.h>
-#include <unistd.h>
 
-enum { CANDIDATES_MAX = 16 };
+enum { VOTERS_MAX = 32 }; /* members; they are sorted by id, so the first ones are a random sample */
 
-struct candidates {
-	struct kith_addr all[CANDIDATES_MAX];
-	size_t count;
-};
+/* One vote of a class outweighs all votes of the classes below. Seeds rank above members because the
+ * operator chose their addresses, while a member may itself have picked the wrong card. */
+#define VOTE_UNPROVEN UINT64_C(1)
+#define VOTE_CALLER (UINT64_C(1) << 12)
+#define VOTE_LIVE_MEMBER (UINT64_C(1) << 24)
+#define VOTE_PROVEN_SEED (UINT64_C(1) << 36)
 
-static bool is_listed(const struct kith_addr *list, size_t count, const struct kith_addr *a)
+/* --- votes ----------------------------------------------------------------------------------- */
+
+static bool is_served(const struct kith_advertise_inputs *in, const struct kith_addr *a)
 {
-	for (size_t i = 0; i < count; i++)
-		if (kith_addr_eq(&list[i], a))
+	for (size_t i = 0; i < in->listens->count; i++)
+		if (in->listens->all[i].addr.family == a->family)
 			return true;
 	return false;
 }
+
+/* Returns whether a seed is on loopback. */
+static bool vote_seeds(struct kith_routes *r, const struct kith_advertise_inputs *in)
+{
+	bool has_loopback = false;
+	struct kith_seed seed;
+	uint32_t cursor = 0;
+
+	for (size_t i = 0; i < in->seed_count; i++) {
+		const struct kith_addr *a = &in->seeds[i];
+
+		has_loopback |= kith_addr_is_loopback(a);
+		if (is_served(in, a))
+			kith_routes_vote(r, a, kith_routes_is_local(r, a) ? VOTE_PROVEN_SEED : VOTE_UNPROVEN,
+					 true);
+	}
+	while (in->node != NULL && kith_node_seeds(in->node, &cursor, &seed)) {
+		const bool is_proven = seed.tried && seed.result == KITH_SEED_JOINED;
+
+		if (is_served(in, &seed.addr))
+			kith_routes_vote(r, &seed.addr, is_proven ? VOTE_PROVEN_SEED : VOTE_UNPROVEN, true);
+	}
+	return has_loopback;
+}
+
+/* An address that this host has too proves nothing: container bridges are alike on every host. */
+static void vote_member(struct kith_routes *r, const struct kith_advertise_inputs *in,
+			const struct kith_member *m, uint64_t weight)
+{
+	bool has_one_family = true;
+
+	for (uint8_t i = 1; i < m->addr_count; i++)
+		has_one_family &= m->addrs[i].family == m->addrs[0].family;
+	for (uint8_t i = 0; i < m->addr_count; i++)
+		if (is_served(in, &m->addrs[i]) && !kith_routes_is_local(r, &m->addrs[i]))
+			kith_routes_vote(r, &m->addrs[i], weight, has_one_family);
+}
+
+static void vote_members(struct kith_routes *r, const struct kith_advertise_inputs *in)
+{
+	uint32_t cursor = 0, live = 0, absent = 0;
+	bool has_contact = false;
+	struct kith_member m;
+
+	while (in->node != NULL && live < VOTERS_MAX && kith_node_members(in->node, &cursor, &m)) {
+		const bool is_live = m.status != KITH_STATUS_FAILED && m.status != KITH_STATUS_LEFT;
+
+		has_contact |= !m.self && is_live && m.heard != KITH_NEVER;
+		if (!m.self && (is_live ? live++ : absent++) < VOTERS_MAX)
+			vote_member(r, in, &m, is_live ? VOTE_LIVE_MEMBER : VOTE_UNPROVEN);
+	}
+	if (!has_contact && in->caller.family != 0 && !kith_routes_is_local(r, &in->caller))
+		kith_routes_vote(r, &in->caller, VOTE_CALLER, true);
+}
+
+/* --- the choice ------------------------------------------------------------------------------ */
 
 static void add(struct kith_advertised *out, struct kith_addr a, uint16_t port)
 {
 	if (a.port == 0)
 		a.port = port;
-	if (out->count < KITH_ADDRS_MAX && !is_listed(out->addrs, out->count, &a))
+	if (a.family != 0 && out->count < KITH_ADDRS_MAX && !kith_addr_is_among(&a, out->addrs, out->count))
 		out->addrs[out->count++] = a;
 }
 
-/* Which own address the kernel would send from. Connecting a UDP socket sends nothing. */
-static struct kith_addr route_source(const struct kith_addr *to)
-{
-	struct sockaddr_storage s;
-	socklen_t len = kith_sockaddr_write(to, &s);
-	int fd = socket(s.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	struct kith_addr a = {0};
-
-	if (fd < 0)
-		return a;
-	if (connect(fd, (struct sockaddr *)&s, len) == 0)
-		a = kith_sockaddr_local(fd);
-	close(fd);
-	a.port = 0;
-	return a;
-}
-
-/* TEST-NET-1 and the documentation prefix (RFC 5737, 3849): nobody's, so the default route. */
-static struct kith_addr default_source(uint8_t family)
-{
-	static const uint8_t v4[4] = {192, 0, 2, 1}, v6[16] = {0x20, 0x01, 0x0d, 0xb8, [15] = 1};
-	struct kith_addr to = kith_addr_make(family, family == 4 ? v4 : v6, 9);
-
-	return route_source(&to);
-}
-
-static bool fits(const struct kith_addr *a, bool loopback)
-{
-	struct kith_addr with_port = *a;
-
-	with_port.port = 1;
-	return kith_addr_is_usable(&with_port) && kith_addr_is_loopback(a) == loopback;
-}
-
-/* Own addresses of a family in the order of the interfaces, without loopback ones. */
-static void find_candidates(struct candidates *c, uint8_t family)
-{
-	struct ifaddrs *all;
-
-	c->count = 0;
-	if (getifaddrs(&all) != 0)
-		return;
-	for (struct ifaddrs *i = all; i != NULL && c->count < CANDIDATES_MAX; i = i->ifa_next) {
-		struct sockaddr_storage s = {0};
-		struct kith_addr a;
-
-		if (i->ifa_addr == NULL || (i->ifa_addr->sa_family != AF_INET &&
-					    i->ifa_addr->sa_family != AF_INET6))
-			continue;
-		memcpy(&s, i->ifa_addr, i->ifa_addr->sa_family == AF_INET
-						? sizeof(struct sockaddr_in)
-						: sizeof(struct sockaddr_in6));
-		a = kith_sockaddr_read(&s);
-		a.port = 0;
-		if (a.family == family && fits(&a, false) && !is_listed(c->all, c->count, &a))
-			c->all[c->count++] = a;
-	}
-	freeifaddrs(all);
-}
-
-static void log_choice(struct kith_log *log, const struct kith_addr *chosen,
-		       const struct candidates *c)
+static void log_choice(struct kith_log *log, const struct kith_routes *r, const struct kith_route *chosen)
 {
 	char others[512], addr[KITH_ADDR_TEXT_MAX];
 	struct kith_text t;
 
 	kith_text_init(&t, others, sizeof others);
-	for (size_t i = 0; i < c->count; i++) {
-		if (kith_addr_eq(&c->all[i], chosen))
+	for (size_t i = 0; i < r->count; i++) {
+		if (&r->all[i] == chosen || r->all[i].source.family != chosen->source.family)
 			continue;
-		if (t.len > 0)
-			kith_text_str(&t, " ");
-		kith_text_str(&t, kith_addr_print(&c->all[i], addr, sizeof addr));
+		kith_text_str(&t, t.len > 0 ? " " : "");
+		kith_text_str(&t, kith_addr_print(&r->all[i].source, addr, sizeof addr));
 	}
-	if (log != NULL && t.len > 0)
-		kith_log(log, ADVERTISE_CHOICE, kith_f_addr("chosen", chosen),
+	if (log != NULL && t.len > 0 && !chosen->is_current)
+		kith_log(log, ADVERTISE_CHOICE, kith_f_addr("chosen", &chosen->source),
 			 kith_f_text("others", others));
 }
 
-/* For a socket that is bound to all addresses of its family; family 0: there is none to tell. */
-static struct kith_addr choose(uint8_t family, const struct kith_addr *seeds, size_t seed_count,
+/* Returns the address for a wildcard socket, without a port; family 0 if there is none. */
+static struct kith_addr choose(const struct kith_routes *r, uint8_t family, bool is_on_loopback,
 			       struct kith_log *log)
 {
-	static const uint8_t v4[4] = {127, 0, 0, 1}, v6[16] = {[15] = 1};
-	struct kith_addr a = {0};
-	struct candidates c;
+	static const struct kith_addr v4 = {.family = 4, .ip = {127, 0, 0, 1}};
+	static const struct kith_addr v6 = {.family = 6, .port = 1, .ip = {[15] = 1}};
+	const struct kith_route *best = is_on_loopback ? NULL : kith_routes_best(r, family);
 
-	for (size_t i = 0; i < seed_count && a.family == 0; i++)
-		if (seeds[i].family == family)
-			a = route_source(&seeds[i]);
-	if (a.family == family && fits(&a, true))
-		return a; /* the seed is on this host: a cluster of one machine */
-	find_candidates(&c, family);
-	if (a.family != family || !fits(&a, false))
-		a = default_source(family);
-	if ((a.family != family || !fits(&a, false)) && c.count > 0)
-		a = c.all[0];
-	if (a.family == family && fits(&a, false)) {
-		log_choice(log, &a, &c);
-		return a;
-	}
-	a = kith_addr_make(family, family == 4 ? v4 : v6, 1);
-	return family == 4 ? a : route_source(&a);
+	if (best == NULL)
+		return family == 4 ? v4 : kith_route_source(&v6);
+	log_choice(log, r, best);
+	return best->source;
 }
 
-static void add_auto(struct kith_advertised *out, const struct kith_listens *l,
-		     const struct kith_addr *seeds, size_t seed_count, struct kith_log *log)
+static void add_auto(struct kith_advertised *out, const struct kith_advertise_inputs *in,
+		     const struct kith_routes *r, bool is_on_loopback)
 {
 	struct kith_advertised loopback = {0};
 
-	for (size_t i = 0; i < l->count; i++) {
-		struct kith_addr a = l->all[i].addr;
+	for (size_t i = 0; i < in->listens->count; i++) {
+		const struct kith_addr *bound = &in->listens->all[i].addr;
+		const struct kith_addr a = kith_addr_is_unspecified(bound)
+						   ? choose(r, bound->family, is_on_loopback, in->log)
+						   : *bound;
 
-		if (kith_addr_is_unspecified(&a)) {
-			a = choose(a.family, seeds, seed_count, log);
-			a.port = 0;
-		}
-		if (a.family != 0)
-			add(kith_addr_is_loopback(&a) ? &loopback : out, a, l->all[i].addr.port);
+		add(kith_addr_is_loopback(&a) ? &loopback : out, a, bound->port);
 	}
 	/* Others cannot use a loopback address beside a real one. */
 	if (out->count == 0)
 		*out = loopback;
 }
 
-int kith_advertise(struct kith_advertised *out, const struct kith_conf *c,
-		   const struct kith_listens *l, const struct kith_addr *seeds, size_t seed_count,
-		   struct kith_log *log, struct kith_report *r)
+struct kith_advertised kith_advertise_setting(const struct kith_conf *c)
 {
-	*out = (struct kith_advertised){0};
-	for (size_t i = 0; i < kith_conf_count(c, KITH_OPTION_NETWORK_ADVERTISE); i++) {
-		const char *text = kith_conf_item(c, KITH_OPTION_NETWORK_ADVERTISE, i);
+	const enum kith_option_id id = KITH_OPTION_NETWORK_ADVERTISE;
+	struct kith_advertised setting = {.count = (uint8_t)kith_conf_count(c, id)};
 
-		if (strcmp(text, "auto") == 0)
-			add_auto(out, l, seeds, seed_count, log);
+	for (size_t i = 0; i < setting.count; i++)
+		setting.addrs[i] = kith_option_addr(&kith_options[id], kith_conf_item(c, id, i));
+	return setting;
+}
+
+bool kith_advertise(struct kith_advertised *own, const struct kith_advertise_inputs *in)
+{
+	struct kith_advertised next = {0};
+	struct kith_routes routes;
+	bool is_on_loopback, is_offline;
+
+	if (!kith_routes_read(&routes, own->addrs, own->count))
+		return false;
+	is_on_loopback = vote_seeds(&routes, in);
+	vote_members(&routes, in);
+	is_on_loopback &= !routes.has_remote && !routes.has_votes;
+	/* No route leads to any peer, as between two DHCP leases. Another address would be no better. */
+	is_offline = own->count > 0 && !kith_addr_is_loopback(&own->addrs[0]) && routes.has_remote &&
+		     !routes.has_votes;
+	for (size_t i = 0; i < in->configured.count && !is_offline; i++) {
+		if (in->configured.addrs[i].family == 0)
+			add_auto(&next, in, &routes, is_on_loopback);
 		else
-			add(out, kith_option_addr(&kith_options[KITH_OPTION_NETWORK_ADVERTISE], text),
-			    l->all[0].addr.port);
+			add(&next, in->configured.addrs[i], in->listens->all[0].addr.port);
 	}
-	if (out->count > 0)
-		return 0;
-	kith_conf_blame(c, KITH_OPTION_NETWORK_ADVERTISE, 0, r,
-			"no address of this host was found that others can reach; name one");
-	return 78;
+	kith_routes_free(&routes);
+	if (next.count > 0)
+		*own = next;
+	return true;
 }

@@ -1,23 +1,36 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * daemon/advertise.h: the addresses that others are told to reach us at. With `auto`, for each
- * family that is listened on: the address listened on, if it is one; else the source address of
- * the route to the first seed; else of the default route; else the first address that is not
- * loopback; else loopback. A doubtful choice is a line in the log, never a refusal.
+ * daemon/advertise.h: chooses the addresses that this host advertises.
+ *
+ * A configured address is used as it is, and so is a specific listen address. For a wildcard socket the
+ * routes to seeds and members decide (daemon/route.h). kithd(8), Addresses, has the rules.
  */
 #ifndef KITH_DAEMON_ADVERTISE_H
 #define KITH_DAEMON_ADVERTISE_H
 
 #include "daemon/listen.h"
+#include <kith/kith.h>
 
 struct kith_advertised {
 	struct kith_addr addrs[KITH_ADDRS_MAX];
 	uint8_t count;
 };
 
-/* seeds: the literal ones, in their order. 0, or 78 with a sentence in r. log may be NULL. */
-KITH_MUST_USE int kith_advertise(struct kith_advertised *out, const struct kith_conf *c,
-				 const struct kith_listens *l, const struct kith_addr *seeds,
-				 size_t seed_count, struct kith_log *log, struct kith_report *r);
+/* The inputs of the choice. All pointers are borrowed. */
+struct kith_advertise_inputs {
+	struct kith_advertised configured; /* family 0 stands for `auto` */
+	const struct kith_listens *listens;
+	const struct kith_addr *seeds;
+	size_t seed_count;
+	const struct kith_node *node; /* NULL before the start */
+	struct kith_addr caller;      /* the other end of the last connection while alone; or zero */
+	struct kith_log *log;         /* may be NULL */
+};
+
+/* Returns network.advertise. */
+struct kith_advertised kith_advertise_setting(const struct kith_conf *c);
+/* Updates *own, which holds the current addresses or none. They stay if no others can be used.
+ * Returns false if descriptors or memory ran out. */
+KITH_MUST_USE bool kith_advertise(struct kith_advertised *own, const struct kith_advertise_inputs *in);
 
 #endif

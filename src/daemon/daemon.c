@@ -61,19 +61,33 @@ int kith_daemon_print_config(const struct kith_args *args, FILE *out, struct kit
 
 /* --- the node -------------------------------------------------------------------------------- */
 
+/* Chooses the first addresses, from the literal seeds alone. 0, or an exit code. */
+static int first_addresses(struct kith_advertised *own, const struct kith_setup *s,
+			   const struct kith_conf *c, const struct kith_listens *l, struct kith_log *log,
+			   struct kith_report *r)
+{
+	struct kith_addr seeds[KITH_SEEDS_MAX];
+	struct kith_advertise_inputs in = {
+		.configured = kith_advertise_setting(c), .listens = l, .seeds = seeds, .log = log};
+	struct kith_seeds_list list;
+
+	kith_reload_seeds(&list, &s->id, c);
+	in.seed_count = kith_seeds_list_addrs(&list, seeds, KITH_SEEDS_MAX);
+	if (kith_advertise(own, &in) && own->count > 0)
+		return 0;
+	kith_conf_blame(c, KITH_OPTION_NETWORK_ADVERTISE, 0, r,
+			"no address of this host was found that others can reach; name one");
+	return 78;
+}
+
 /* A node from all that was read. 0, or an exit code. */
 static int make_node(struct kith_node **node, const struct kith_setup *s, const struct kith_conf *c,
 		     const struct kith_listens *l, struct kith_log *log, struct kith_report *r)
 {
-	struct kith_addr seeds[KITH_SEEDS_MAX];
-	struct kith_advertised own;
-	struct kith_seeds_list list;
+	struct kith_advertised own = {0};
 	struct kith_config config;
-	int code, error;
+	int code = first_addresses(&own, s, c, l, log, r), error;
 
-	kith_reload_seeds(&list, &s->id, c);
-	code = kith_advertise(&own, c, l, seeds, kith_seeds_list_addrs(&list, seeds, KITH_SEEDS_MAX),
-			      log, r);
 	if (code != 0)
 		return code;
 	kith_setup_config(&config, s, c);
@@ -114,10 +128,13 @@ int kith_daemon_rehearse(const struct kith_daemon *d, const struct kith_conf *co
 	struct kith_report aside = {0}; /* what a start needs is not what a reload needs */
 	struct kith_node *node = NULL;
 	struct kith_setup setup;
+	struct kith_member self;
 	int code = 0;
 
+	kith_node_self(d->host.node, &self);
 	if (kith_setup_read(&setup, conf, &d->state, &aside, &aside) == 0 &&
-	    make_node(&node, &setup, conf, &d->listens, NULL, &aside) == 0)
+	    make_node(&node, &setup, conf, &d->listens, NULL, &aside) == 0 &&
+	    kith_node_advertise(node, kith_clock_now(), self.addrs, self.addr_count) == 0)
 		code = kith_offering_check(node, conf, r);
 	kith_node_free(&node);
 	kith_setup_wipe(&setup);
@@ -249,10 +266,11 @@ static int make_parts(struct kith_daemon *d, const struct kith_setup *setup, str
 	d->control = kith_control_new(&d->host, d->rpc, &d->sockets);
 	d->resolver = kith_resolver_new(d->host.loop);
 	d->seeder = kith_seeder_new(&d->host, d->resolver);
+	d->host.netwatch = kith_netwatch_new(&d->host, d->conf, &d->listens, d->seeder);
 	d->checker = kith_checker_new(&d->host, kith_offers_checks(d->offering.offers), d->resolver);
 	if (d->udp == NULL || d->streams == NULL || d->control == NULL || d->seeder == NULL ||
 	    d->checker == NULL || (d->dns == NULL && d->dns_listens.count > 0) || start_http(d) != 0 ||
-	    !kith_keep_start(d, &setup->mid))
+	    d->host.netwatch == NULL || !kith_keep_start(d, &setup->mid))
 		return no_memory(r);
 	kith_log_sink(d->host.log, on_log_line, d);
 	kith_signals_start(d);
@@ -273,6 +291,7 @@ static void begin(struct kith_daemon *d)
 	kith_tick_start(d);
 	kith_reload_seeds(&list, &d->id, d->conf);
 	kith_seeder_set(d->seeder, &list);
+	kith_netwatch_choose(d->host.netwatch); /* by the restored members, before the first record */
 	kith_notify("READY=1");
 }
 
@@ -341,6 +360,7 @@ void kith_daemon_end(struct kith_daemon *d)
 	kith_keep_stop(d);
 	kith_checker_free(&d->checker);
 	kith_resolver_free(&d->resolver);
+	kith_netwatch_free(&d->host.netwatch);
 	kith_seeder_free(&d->seeder);
 	kith_httpd_stop(&d->http);
 	kith_control_free(&d->control);

@@ -23,6 +23,7 @@
 #include "daemon/dns.h"
 #include "daemon/host.h"
 #include "daemon/http.h"
+#include "daemon/netwatch.h"
 #include "daemon/resolve.h"
 #include "daemon/saver.h"
 #include "daemon/seeds.h"

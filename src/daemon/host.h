@@ -11,11 +11,13 @@
 
 struct ev_loop;
 struct kith_directory;
+struct kith_netwatch;
 
 struct kith_host {
 	struct ev_loop *loop;
 	struct kith_node *node;
 	struct kith_directory *directory; /* of the node */
+	struct kith_netwatch *netwatch;
 	struct kith_log *log;
 	const char *cluster; /* its name */
 };

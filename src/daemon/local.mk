@@ -46,6 +46,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/log.c \
 	%D%/log.h \
 	%D%/log_ids.h \
+	%D%/netwatch.c \
+	%D%/netwatch.h \
 	%D%/notify.c \
 	%D%/notify.h \
 	%D%/offering.c \
@@ -55,6 +57,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/paths.h \
 	%D%/reload.c \
 	%D%/resolve.h \
+	%D%/route.c \
+	%D%/route.h \
 	%D%/rpchost.c \
 	%D%/saver.c \
 	%D%/saver.h \

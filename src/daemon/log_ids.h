@@ -16,6 +16,7 @@
 	X(STATE, "daemon.state", INFO, "one line of the state asked for with SIGUSR1") \
 	X(ADVERTISE_CHOICE, "advertise.choice", INFO, \
 	  "several own addresses were possible; set network.advertise if the choice is wrong") \
+	X(ADVERTISE_CHANGED, "advertise.changed", INFO, "this host advertises new addresses") \
 	X(LISTEN_FAMILY, "listen.family", INFO, \
 	  "the system has no IPv6 (or no IPv4); only the other one is served") \
 	X(SEED_JOINED, "seed.joined", INFO, "a seed was asked and answered") \

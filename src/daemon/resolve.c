@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/resolve.h"
 #include "base/addr.h"
+#include "base/rng.h"
+#include "daemon/clock.h"
 #include "daemon/sockaddr.h"
 #include <ares.h>
 #include <ev.h>
@@ -9,6 +11,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 enum {
 	SOCKETS_MAX = 64,
@@ -24,7 +27,9 @@ struct kith_resolver {
 	ev_timer timer;
 	ev_io sockets[SOCKETS_MAX]; /* fd -1: free */
 	unsigned asked;       /* questions under way */
-	bool is_stale;        /* make a new channel before the next question */
+	kith_us stale_since;  /* the channel has outdated settings; KITH_NEVER: it has not */
+	struct stat settings; /* of resolv.conf, when it was last examined */
+	struct kith_rng rng;
 	bool is_ending;
 };
 
@@ -39,6 +44,7 @@ struct question {
 	int status; /* of the last lookup that failed */
 	struct kith_addr addrs[KITH_RESOLVED_MAX];
 	size_t count;
+	uint32_t found; /* addresses in all; addrs is a random sample of a longer answer */
 };
 
 struct lookup {
@@ -118,6 +124,37 @@ static bool make_channel(struct kith_resolver *r)
 							  ARES_OPT_SOCK_STATE_CB) == ARES_SUCCESS;
 }
 
+/* Returns whether resolv.conf was written, replaced, created or removed since the last call. */
+static bool settings_changed(struct kith_resolver *r)
+{
+	const struct stat before = r->settings;
+
+	if (stat("/etc/resolv.conf", &r->settings) != 0)
+		r->settings = (struct stat){0};
+	return r->settings.st_ino != before.st_ino || r->settings.st_size != before.st_size ||
+	       r->settings.st_ctim.tv_sec != before.st_ctim.tv_sec ||
+	       r->settings.st_ctim.tv_nsec != before.st_ctim.tv_nsec;
+}
+
+/* c-ares reads the settings once for each channel. Lookups under way get time to end, but with a dead
+ * name server they can overlap for ever, and then they are cancelled. */
+static void follow_settings(struct kith_resolver *r)
+{
+	ares_channel old = r->channel;
+
+	if (settings_changed(r))
+		kith_resolver_reload(r);
+	if (r->stale_since == KITH_NEVER ||
+	    (r->asked > 0 && kith_clock_now() - r->stale_since < TIMEOUT_MS * KITH_MS))
+		return;
+	if (!make_channel(r)) {
+		r->channel = old;
+		return;
+	}
+	r->stale_since = KITH_NEVER;
+	ares_destroy(old);
+}
+
 /* --- questions ------------------------------------------------------------------------------- */
 
 static void finish(struct question *q)
@@ -146,14 +183,19 @@ static void add_addr(struct question *q, const struct sockaddr *from, socklen_t 
 {
 	struct sockaddr_storage s = {0};
 	struct kith_addr a;
+	size_t at;
 
 	if (len > sizeof s)
 		return;
 	memcpy(&s, from, len);
 	a = kith_sockaddr_read(&s);
 	a.port = port;
-	if (q->count < KITH_RESOLVED_MAX && kith_addr_is_usable(&a))
-		q->addrs[q->count++] = a;
+	if (!kith_addr_is_usable(&a))
+		return;
+	q->found++;
+	at = q->count < KITH_RESOLVED_MAX ? q->count++ : kith_rng_below(&q->resolver->rng, q->found);
+	if (at < KITH_RESOLVED_MAX)
+		q->addrs[at] = a;
 }
 
 static void on_addrs(void *ctx, int status, int timeouts, struct ares_addrinfo *found)
@@ -196,14 +238,19 @@ static void on_services(void *ctx, int status, int timeouts, unsigned char *buf,
 {
 	struct lookup *l = ctx;
 	struct ares_srv_reply *all = NULL;
-	unsigned asked = 0;
+	uint32_t left = 0, wanted = TARGETS_MAX;
 
 	(void)timeouts;
 	if (status == ARES_SUCCESS)
 		status = ares_parse_srv_reply(buf, len, &all);
-	for (struct ares_srv_reply *s = all; s != NULL && asked < TARGETS_MAX; s = s->next, asked++)
-		if (s->port != 0)
+	for (struct ares_srv_reply *s = all; s != NULL; s = s->next)
+		left++;
+	/* A random sample, so that repeated lookups reach every target. */
+	for (struct ares_srv_reply *s = all; s != NULL; s = s->next, left--)
+		if (s->port != 0 && kith_rng_below(&l->question->resolver->rng, left) < wanted) {
+			wanted--;
 			look_up_host(l->question, s->host, s->port);
+		}
 	if (all != NULL)
 		ares_free_data(all);
 	end_lookup(l, status);
@@ -226,16 +273,7 @@ void kith_resolver_ask(struct kith_resolver *r, const char *host, uint16_t port,
 		on_resolved(ctx, ticket, NULL, 0, "out of memory");
 		return;
 	}
-	if (r->is_stale && r->asked == 0) {
-		ares_channel old = r->channel;
-
-		if (make_channel(r)) {
-			r->is_stale = false;
-			ares_destroy(old);
-		} else {
-			r->channel = old;
-		}
-	}
+	follow_settings(r);
 	*q = (struct question){.resolver = r, .on_resolved = on_resolved, .ctx = ctx,
 			       .ticket = ticket, .port = port};
 	r->asked++;
@@ -262,10 +300,15 @@ const char *kith_resolver_version(void)
 struct kith_resolver *kith_resolver_new(struct ev_loop *loop)
 {
 	struct kith_resolver *r = calloc(1, sizeof *r);
+	uint8_t entropy[16];
 
 	if (r == NULL)
 		return NULL;
 	r->loop = loop;
+	r->stale_since = KITH_NEVER;
+	(void)settings_changed(r);
+	kith_clock_entropy(entropy, sizeof entropy);
+	kith_rng_init(&r->rng, entropy);
 	for (int i = 0; i < SOCKETS_MAX; i++) {
 		ev_io_init(&r->sockets[i], on_socket, -1, 0);
 		r->sockets[i].data = r;
@@ -302,5 +345,6 @@ void kith_resolver_free(struct kith_resolver **resolver)
 
 void kith_resolver_reload(struct kith_resolver *r)
 {
-	r->is_stale = true;
+	if (r->stale_since == KITH_NEVER)
+		r->stale_since = kith_clock_now();
 }

@@ -28,7 +28,7 @@ void kith_resolver_free(struct kith_resolver **r);
 /* Asks for host's addresses. The answer comes exactly once, perhaps before this returns. */
 void kith_resolver_ask(struct kith_resolver *r, const char *host, uint16_t port,
 		       kith_resolved_f on_resolved, void *ctx, uint64_t ticket);
-/* The system's resolver settings may have changed: they are read again when nothing is asked. */
+/* Rereads the system's settings before the next lookup. A changed resolv.conf needs no call. */
 void kith_resolver_reload(struct kith_resolver *r);
 
 #endif

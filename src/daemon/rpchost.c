@@ -22,8 +22,10 @@ static void resolve(void *ctx, struct kith_rpc_time t, uint64_t ticket, const ch
 	else if (d->resolver == NULL)
 		kith_rpc_resolved(d->rpc, t, ticket, NULL, 0,
 				  "this kithd resolves no names; give an address");
-	else
+	else {
+		kith_seeder_follow(d->seeder, text);
 		kith_resolver_ask(d->resolver, seed.host, seed.port, on_resolved, d, ticket);
+	}
 }
 
 static int leave(void *ctx, struct kith_rpc_time t)
@@ -175,15 +177,27 @@ static bool histogram(void *ctx, size_t i, struct kith_rpc_histogram *h)
 	return i <= 1;
 }
 
+static bool has_synced(const struct kith_node *node)
+{
+	struct kith_view view;
+
+	kith_node_view(node, &view);
+	return view.synced != KITH_NEVER;
+}
+
 static bool problem(void *ctx, size_t i, struct kith_rpc_problem *p)
 {
 	const struct kith_daemon *d = ctx;
+	const char *unresolved = kith_seeder_unresolved(d->seeder);
 	const struct {
 		bool is;
 		struct kith_rpc_problem problem;
 	} all[] = {
 		{d->is_disk_failing,
 		 {"disk_failing", "the state directory cannot be written", "df; journalctl -u kithd", false}},
+		{unresolved != NULL,
+		 {"seed_unresolved", unresolved, "check the name and /etc/resolv.conf; kithd keeps trying",
+		  has_synced(d->host.node)}},
 		/* Several may run on one host, and one has the port; an empty setting wants none. */
 		{d->dns == NULL && kith_dns_is_built() &&
 			 kith_conf_count(d->conf, KITH_OPTION_DNS_LISTEN) > 0,

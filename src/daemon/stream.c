@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "daemon/accept.h"
 #include "daemon/clock.h"
+#include "daemon/netwatch.h"
 #include "daemon/sockaddr.h"
 #include <errno.h>
 #include <netinet/in.h>
@@ -132,6 +133,7 @@ static void on_linger_over(struct ev_loop *loop, ev_timer *timer, int events)
 static bool finish_connect(struct stream *s)
 {
 	socklen_t len = sizeof(int);
+	struct kith_addr peer;
 	int error = 0;
 
 	if (getsockopt(s->io.fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0)
@@ -142,6 +144,8 @@ static bool finish_connect(struct stream *s)
 	}
 	s->stage = OPEN;
 	listen_for(s, EV_READ);
+	peer = kith_sockaddr_peer(s->io.fd);
+	kith_netwatch_connected(s->all->host->netwatch, &peer);
 	tell(s, KITH_STREAM_CONNECTED);
 	return true;
 }
@@ -249,6 +253,7 @@ static void on_accepted(void *ctx, int fd)
 		return;
 	}
 	all->next_id += 2;
+	kith_netwatch_connected(all->host->netwatch, &from);
 	kith_node_stream(all->host->node, kith_clock_now(), id, KITH_STREAM_ACCEPTED, &from);
 }
 

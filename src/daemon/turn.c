@@ -23,6 +23,8 @@ static void on_node_event(struct kith_daemon *d, const struct kith_event *e)
 	kith_rpc_event(d->rpc, kith_control_time(), e);
 	if (kith_events_is_own(&d->host, e))
 		kith_directory_expire(&d->directory);
+	if (e->kind <= KITH_EVENT_REAPED || e->kind == KITH_EVENT_SEED)
+		kith_netwatch_touch(d->host.netwatch);
 	if (e->kind == KITH_EVENT_LEAVE_DONE)
 		kith_stop_left(d);
 	else if (e->kind == KITH_EVENT_REVOKED && kith_events_is_own(&d->host, e))

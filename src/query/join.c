@@ -213,24 +213,26 @@ static void dial(struct kith_rpc_conn *c, struct kith_rpc_time t, struct target 
 		settle(target, KITH_CALL_SEED_REFUSED, kith_strerror(rc));
 }
 
-/* One address that answered settles the text; else the last one that did not. */
+/* An address that answered settles the text; else the last one that failed. A name may list this host
+ * among others, so "self" is the result only if there is no other. */
 static void judge(struct target *target)
 {
-	uint32_t failed = 0;
+	uint32_t ended = 0;
 
 	for (uint32_t i = 0; i < target->addr_count; i++) {
+		const enum kith_seed_result result = target->addrs[i].result;
+
 		if (!target->addrs[i].is_answered)
 			continue;
-		target->told = i;
-		if (target->addrs[i].result == KITH_SEED_JOINED ||
-		    target->addrs[i].result == KITH_SEED_BUSY ||
-		    target->addrs[i].result == KITH_SEED_SELF) {
-			settle(target, (enum kith_call_seed)target->addrs[i].result, NULL);
+		if (result != KITH_SEED_SELF)
+			target->told = i;
+		if (result == KITH_SEED_JOINED || result == KITH_SEED_BUSY) {
+			settle(target, (enum kith_call_seed)result, NULL);
 			return;
 		}
-		failed++;
+		ended++;
 	}
-	if (failed == target->addr_count)
+	if (ended == target->addr_count)
 		settle(target, (enum kith_call_seed)target->addrs[target->told].result, NULL);
 }
 
@@ -328,6 +330,14 @@ static void serf_error(struct kith_text *t, const struct kith_join *join)
 	kith_text_str(t, "\n\n");
 }
 
+static bool lists_self(const struct target *target)
+{
+	for (uint32_t i = 0; i < target->addr_count; i++)
+		if (target->addrs[i].is_answered && target->addrs[i].result == KITH_SEED_SELF)
+			return true;
+	return false;
+}
+
 static void answer_serf(struct kith_request *r, const struct kith_join *join)
 {
 	uint32_t contacted = 0;
@@ -336,8 +346,7 @@ static void answer_serf(struct kith_request *r, const struct kith_join *join)
 
 	kith_text_init(&t, error, sizeof(error));
 	for (uint32_t i = 0; i < join->count; i++) /* Serf counts itself as contacted */
-		contacted += answered(&join->targets[i]) ||
-			     join->targets[i].seed == KITH_CALL_SEED_SELF;
+		contacted += answered(&join->targets[i]) || lists_self(&join->targets[i]);
 	if (contacted == 0)
 		serf_error(&t, join);
 	kith_reply_head(r, error);
