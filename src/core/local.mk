@@ -104,6 +104,7 @@ libkith_core_la_SOURCES = \
 	%D%/suspect.h \
 	%D%/sync.c \
 	%D%/sync.h \
+	%D%/sync_write.c \
 	%D%/talk.c \
 	%D%/talk.h \
 	%D%/timer.c \

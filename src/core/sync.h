@@ -107,5 +107,9 @@ bool kith_sync_pump(struct kith_node *n, struct kith_stream *s);
 enum kith_seed_result kith_sync_result(const struct kith_node *n, const struct kith_stream *s);
 /* One frame's plaintext. False: malformed or over the bound. */
 bool kith_sync_frame(struct kith_node *n, struct kith_stream *s, struct kith_bytes plain);
+/* Ends the turn of either side. */
+void kith_sync_hand_over(struct kith_sync *y);
+/* Returns the number of signatures that the receiver of the message has to check. */
+uint32_t kith_sync_signatures(const struct kith_msg *m);
 
 #endif
