@@ -37,6 +37,8 @@ libkith_core_la_SOURCES = \
 	%D%/handshake.h \
 	%D%/helper.c \
 	%D%/helper.h \
+	%D%/isolation.c \
+	%D%/isolation.h \
 	%D%/join.c \
 	%D%/join.h \
 	%D%/kept.c \

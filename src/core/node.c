@@ -6,6 +6,7 @@
 #include "base/cur.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "core/isolation.h"
 #include "core/pool.h"
 #include "core/renew.h"
 #include "core/store.h"
@@ -422,7 +423,7 @@ int kith_core_ping(struct kith_node *n, kith_us now, const struct kith_mid *mid,
 void kith_core_check(const struct kith_node *n)
 {
 	const struct kith_peers *ps = &n->peers;
-	uint32_t by_status[KITH_STATUS_COUNT] = {0}, quarantined = 0, i;
+	uint32_t by_status[KITH_STATUS_COUNT] = {0}, quarantined = 0, stopped = 0, i;
 	uint64_t leaf_sum = 0;
 
 	kith_ring_check(n);
@@ -439,11 +440,12 @@ void kith_core_check(const struct kith_node *n)
 		KITH_ASSERT(!p->is_self || p->status == KITH_STATUS_ALIVE || n->own.is_over);
 		by_status[p->status]++;
 		quarantined += kith_flap_is_quarantined(p) ? 1 : 0;
+		stopped += kith_peer_is_stopped(p);
 		leaf_sum += kith_leaf_of(n, p);
 	}
 	KITH_ASSERT(ps->count <= n->max_members);
 	KITH_ASSERT(memcmp(by_status, ps->by_status, sizeof(by_status)) == 0);
-	KITH_ASSERT(quarantined == n->ledgers.quarantined);
+	KITH_ASSERT(quarantined == n->ledgers.quarantined && stopped == ps->stopped);
 	KITH_ASSERT(leaf_sum == ps->leaf_sum);
 	KITH_ASSERT(leaf_sum == kith_leaves_of(n, 0, KITH_LEAF_GROUPS - 1, &i) && i == ps->count);
 	KITH_ASSERT(n->gossip.lazy_count <= KITH_GOSSIP_LAZY_MAX);

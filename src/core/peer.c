@@ -4,6 +4,7 @@
 #include "base/addr.h"
 #include "base/check.h"
 #include "base/cur.h"
+#include "core/isolation.h"
 #include "core/node.h"
 #include "core/trust.h"
 #include <string.h>
@@ -203,13 +204,26 @@ static void note_due(struct kith_node *n, const struct kith_peer *p)
 		ps->expiry_due_s = p->certificate->c.not_after;
 }
 
+/* These two enclose every change of a peer's status, record or certificate. */
+static void count_in(struct kith_node *n, struct kith_peer *p)
+{
+	kith_zone_enter(n, p);
+	n->peers.stopped += kith_peer_is_stopped(p);
+}
+
+static void count_out(struct kith_node *n, struct kith_peer *p)
+{
+	kith_zone_leave(n, p);
+	n->peers.stopped -= kith_peer_is_stopped(p);
+}
+
 /* Puts the peer into the ring and counts it; nothing here can fail. */
 static void enter(struct kith_node *n, struct kith_peer *p)
 {
 	struct kith_peers *ps = &n->peers;
 
 	kith_ring_enter(n, p);
-	kith_zone_enter(n, p);
+	count_in(n, p);
 	kith_leaf_add(n, p);
 	ps->by_status[p->status]++;
 	ps->changes++;
@@ -236,23 +250,6 @@ static void start_absence(struct kith_node *n, struct kith_peer *p)
 		kith_suspect_absent(n, p, kith_us_add(n->now, back_s * KITH_SECOND));
 	else if (p->ledger != NULL)
 		kith_timer_stop(n, &p->ledger->back);
-}
-
-/* `isolated`: more than a third of those not left are failed, and at least two. */
-static void judge_isolation(struct kith_node *n)
-{
-	struct kith_peers *ps = &n->peers;
-	const uint32_t failed = ps->by_status[KITH_STATUS_FAILED];
-	const uint32_t up = kith_peers_present(n);
-	const bool is = failed >= 2 && failed * 3 > failed + up;
-	struct kith_event e = {.kind = is ? KITH_EVENT_ISOLATED : KITH_EVENT_REJOINED};
-
-	if (is == ps->isolated)
-		return;
-	ps->isolated = is;
-	if (!is)
-		ps->rejoined = n->now;
-	kith_out_event(n, &e);
 }
 
 static struct kith_peer *admit(struct kith_node *n, struct kith_cert_fact *certificate,
@@ -303,7 +300,7 @@ struct kith_peer *kith_peer_add(struct kith_node *n, struct kith_cert_fact *cert
 		return NULL;
 	if (p->status != KITH_STATUS_LEFT && !p->is_self)
 		announce(n, p, KITH_EVENT_JOINED, KITH_STATUS_LEFT, NULL);
-	judge_isolation(n);
+	kith_isolation_judge(n);
 	return p;
 }
 
@@ -358,9 +355,9 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 		kith_dispute_refuted(n, p);
 	if (record->epoch != p->record->epoch)
 		kith_probe_forget(n, p); /* what they find out is of the life before */
-	kith_zone_leave(n, p);
+	count_out(n, p);
 	set_facts(n, p, certificate, record);
-	kith_zone_enter(n, p);
+	count_in(n, p);
 	kith_suspect_close(n, p);
 	note_record(n, p);
 	note_due(n, p);
@@ -375,12 +372,12 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 
 void kith_peer_certify(struct kith_node *n, struct kith_peer *p, struct kith_cert_fact *certificate)
 {
-	kith_zone_leave(n, p);
+	count_out(n, p);
 	kith_fact_ref(&certificate->fact);
 	kith_fact_unref(n, &p->certificate->fact);
 	p->certificate = certificate;
 	note_due(n, p);
-	kith_zone_enter(n, p);
+	count_in(n, p);
 	p->is_kept = false;
 	n->peers.changes++;
 	if (!p->is_self && !kith_flap_is_quarantined(p))
@@ -437,12 +434,12 @@ void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_st
 	struct kith_why w = {.kind = KITH_WHY_STATUS, .from = from, .to = to};
 
 	KITH_ASSERT(allowed[from][to]);
-	kith_zone_leave(n, p);
+	count_out(n, p);
 	n->peers.by_status[from]--;
 	n->peers.by_status[to]++;
 	n->peers.changes++;
 	p->status = to;
-	kith_zone_enter(n, p);
+	count_in(n, p);
 	p->since = n->now;
 	p->is_kept = false;
 	note_due(n, p);
@@ -460,7 +457,7 @@ void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_st
 			kith_timer_stop(n, &p->ledger->reprobe);
 		kith_probe_forget(n, p);
 	}
-	judge_isolation(n);
+	kith_isolation_judge(n);
 	if (to == KITH_STATUS_FAILED || to == KITH_STATUS_LEFT)
 		kith_join_wake(n);
 }
@@ -517,7 +514,7 @@ void kith_peer_reap(struct kith_node *n, struct kith_peer *p)
 			       .from = p->status, .to = p->status};
 
 	kith_ring_leave(n, p);
-	kith_zone_leave(n, p);
+	count_out(n, p);
 	ps->by_status[p->status]--;
 	kith_leaf_take(n, p);
 	ps->changes++;
@@ -525,7 +522,7 @@ void kith_peer_reap(struct kith_node *n, struct kith_peer *p)
 	kith_tomb_bury(n, &p->record->mid, p->record->epoch, p->record->seq, p->record->expires);
 	peer_free(n, p);
 	kith_out_event(n, &e);
-	judge_isolation(n);
+	kith_isolation_judge(n);
 	kith_join_wake(n);
 }
 

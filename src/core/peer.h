@@ -53,6 +53,7 @@ struct kith_peers {
 	uint32_t count;
 	struct kith_map by_sid;
 	uint32_t by_status[KITH_STATUS_COUNT];
+	uint32_t stopped; /* of the failed: they announced their stop (core/isolation.h) */
 	uint64_t leaf_sum;
 	struct kith_leaves leaves;
 	struct kith_root root; /* made last */
