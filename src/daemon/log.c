@@ -281,6 +281,17 @@ static bool is_folded(struct kith_log *log, enum kith_log_id id, const struct ki
 	return false;
 }
 
+/* The ids of one subject ("member.") report the states of one thing. After another of them, a line is a
+ * new change of state and no longer a repetition. */
+static void unfold_subject(struct kith_log *log, enum kith_log_id id)
+{
+	const size_t subject_len = strcspn(events[id].id, ".") + 1;
+
+	for (size_t other = 0; other < KITH_LOG_ID_COUNT; other++)
+		if (other != id && strncmp(events[other].id, events[id].id, subject_len) == 0)
+			log->folds[other].written_unix_ms = 0;
+}
+
 static void write_all(int fd, const char *p, size_t len)
 {
 	while (len > 0) {
@@ -302,6 +313,8 @@ void kith_log_write(struct kith_log *log, enum kith_log_id id, const struct kith
 	uint32_t suppressed;
 	int64_t unix_ms;
 
+	if (events[id].level != KITH_LOG_DEBUG)
+		unfold_subject(log, id);
 	if (!kith_log_wants(log, events[id].level))
 		return;
 	unix_ms = now_of(log);
