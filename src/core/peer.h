@@ -118,6 +118,11 @@ static inline bool kith_peer_is_up(const struct kith_peer *p)
 {
 	return p->status == KITH_STATUS_ALIVE || p->status == KITH_STATUS_SUSPECT;
 }
+/* Whether it is known, not failed, and has not left. p may be NULL. */
+static inline bool kith_peer_is_present(const struct kith_peer *p)
+{
+	return p != NULL && p->status != KITH_STATUS_FAILED && p->status != KITH_STATUS_LEFT;
+}
 /* The evidence against its incarnation, NULL: none. */
 static inline struct kith_case *kith_peer_case(const struct kith_peer *p)
 {

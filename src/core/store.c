@@ -176,6 +176,19 @@ static void renew_certificate(struct kith_node *n, struct kith_entry *e)
 	kith_fact_unref(n, &cert->fact);
 }
 
+/* Returns whether the record would bring a ticket above its limit, by a new host or a returning one.
+ * A record that another member passes on is taken, or views would differ for ever: that member has
+ * admitted the host. A failed member is no such witness, since it may be refused itself. */
+static bool exceeds_ticket(const struct kith_node *n, const struct kith_entry *e,
+			   const struct kith_certificate *c)
+{
+	const struct kith_peer *by = e->deliverer;
+	const bool has_witness = e->way != KITH_STORE_BY_OWNER &&
+				 (by != NULL ? kith_peer_is_present(by) : e->way == KITH_STORE_BY_SYNC);
+
+	return !kith_peer_is_present(e->owner) && !has_witness && !kith_trust_admits_more(n, c);
+}
+
 static enum kith_store_result member_record(struct kith_node *n, struct kith_entry *e)
 {
 	struct kith_cert_fact *cert;
@@ -212,8 +225,7 @@ static enum kith_store_result member_record(struct kith_node *n, struct kith_ent
 		kith_trust_drop(n, r, NULL);
 		return KITH_STORE_BAD;
 	}
-	if (p == NULL && e->deliverer == NULL && e->way == KITH_STORE_BY_DATAGRAM &&
-	    !kith_trust_admits_more(n, &cert->c)) {
+	if (exceeds_ticket(n, e, &cert->c)) {
 		KITH_DROP(n, ticket_full);
 		kith_fact_unref(n, &cert->fact);
 		return KITH_STORE_BAD;

@@ -83,9 +83,11 @@ enum kith_seed_result kith_sync_result(const struct kith_node *n, const struct k
 
 static void refuse_surplus(struct kith_node *n, struct kith_stream *s)
 {
-	if (kith_peers_are_full(n))
+	const struct kith_peer *p = kith_peer_find(n, &s->peer);
+
+	if (p == NULL && kith_peers_are_full(n))
 		KITH_DROP_FROM(n, FULL, table_full, &s->addr);
-	else if (!kith_trust_admits_more(n, &s->certificate->c))
+	else if (!kith_peer_is_present(p) && !kith_trust_admits_more(n, &s->certificate->c))
 		KITH_DROP_FROM(n, TICKET, ticket_full, &s->addr);
 	else
 		return;
@@ -107,7 +109,7 @@ static bool on_hello(struct kith_node *n, struct kith_stream *s, const struct ki
 	kith_words_digest(n, trust);
 	if (memcmp(m->trust, trust, sizeof(trust)) != 0 && y->refusal == KITH_SEED_JOINED)
 		y->tells_words = y->has_asked = true; /* so that a turn of ours follows */
-	if (!y->is_initiator && y->refusal == KITH_SEED_JOINED && kith_peer_find(n, &s->peer) == NULL)
+	if (!y->is_initiator && y->refusal == KITH_SEED_JOINED)
 		refuse_surplus(n, s);
 	kith_peers_expect(n, m->o);
 	return m->p >= KITH_PROTOCOL_MIN;

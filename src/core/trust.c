@@ -447,8 +447,7 @@ uint32_t kith_trust_members(const struct kith_node *n, const uint8_t id[16])
 	for (i = 0; i < n->peers.count; i++) {
 		const struct kith_peer *p = kith_ring_at(n, i);
 
-		count += p->status != KITH_STATUS_FAILED && p->status != KITH_STATUS_LEFT &&
-			 is_same(p->certificate->c.issuer, id);
+		count += kith_peer_is_present(p) && is_same(p->certificate->c.issuer, id);
 	}
 	return count;
 }
