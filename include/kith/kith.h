@@ -477,6 +477,17 @@ struct kith_seed {
 KITH_API KITH_MUST_USE int kith_node_seeds(const struct kith_node *n, uint32_t *cursor,
 					   struct kith_seed *s);
 
+/* Reports from peers about this node. Each rests on one peer, so use it for diagnosis only. */
+struct kith_feedback {
+	struct kith_addr seen_at; /* the source address that the last sync peer saw, without a port;
+	                           * family 0 if this node advertises it */
+	bool quarantined;         /* a member reported within 30 periods that it quarantines this node */
+	struct kith_mid quarantined_by; /* that member, or zero */
+	uint32_t hangups;         /* connections in a row that peers closed after the first message, as
+	                           * they do when the cluster key is unknown to them */
+};
+KITH_API void kith_node_feedback(const struct kith_node *n, struct kith_feedback *f);
+
 /* The counters. */
 KITH_API void kith_node_stats(const struct kith_node *n, struct kith_stats *s);
 /* How long direct answers to our probes took. */

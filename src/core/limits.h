@@ -57,6 +57,8 @@ enum {
 	KITH_FLAP_QUARANTINE = 3000,
 	KITH_FLAP_RELEASE = 1000,
 	KITH_FLAP_MAX = 8000,
+	/* A report that the local node is quarantined lasts this many periods, unless it is repeated. */
+	KITH_FEEDBACK_PERIODS = 30,
 	/* Refutations in a row that make a member a disputed one; and how many S it is then left alone. */
 	KITH_DISPUTED = 2,
 	KITH_DISPUTE_WAIT = 4,

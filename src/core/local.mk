@@ -27,6 +27,8 @@ libkith_core_la_SOURCES = \
 	%D%/expel.h \
 	%D%/fact.c \
 	%D%/fact.h \
+	%D%/feedback.c \
+	%D%/feedback.h \
 	%D%/flap.c \
 	%D%/flap.h \
 	%D%/floor.c \

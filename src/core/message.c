@@ -95,6 +95,7 @@ static void answer_ping_through(struct kith_node *n, const struct context *c,
 	(void)make_ack(n, ping, root, &ack);
 	if (!kith_packet_begin(n, &inner, c->from) || !kith_packet_add(&inner, &ack))
 		return;
+	kith_feedback_add_quarantine(&inner);
 	relay.blob.p = blob;
 	relay.blob.len = kith_packet_seal(n, &inner, blob);
 	if (relay.blob.len == 0 || relay.blob.len > KITH_RELAY_BLOB_MAX ||
@@ -119,6 +120,7 @@ static void on_ping(struct kith_node *n, const struct context *c, const struct k
 	is_same = make_ack(n, m, root, &ack);
 	if (!kith_packet_begin(n, &pk, c->from) || !kith_packet_add(&pk, &ack))
 		return;
+	kith_feedback_add_quarantine(&pk);
 	talk = kith_talk_of(n, c->from);
 	if (!is_same && talk != NULL && kith_us_elapsed(talk->named, n->now) >= KITH_NAMES_GAP) {
 		talk->named = n->now;
@@ -136,9 +138,16 @@ static void on_ack(struct kith_node *n, const struct context *c, const struct ki
 	const bool is_of_round = kith_probe_on_ack(n, c->from, m, c->helper != NULL);
 	const bool is_of_ping = kith_ping_on_ack(n, c->from, m, c->helper != NULL);
 
+	kith_feedback_on_quarantine(n, c->from, false); /* unless `quarantined` follows */
 	/* Who was not asked says nothing: it could say our own root again and again. */
 	if (is_of_round || is_of_ping || is_of_dead)
 		kith_partner_root(n, c->from, !is_same);
+}
+
+static void on_quarantined(struct kith_node *n, const struct context *c, const struct kith_msg *m)
+{
+	(void)m;
+	kith_feedback_on_quarantine(n, c->from, true);
 }
 
 static void on_nack(struct kith_node *n, const struct context *c, const struct kith_msg *m)
@@ -271,6 +280,7 @@ static const struct {
 	{KITH_MSG_NACK, on_nack},   {KITH_MSG_RELAYED, on_relayed}, {KITH_MSG_RECORD, on_record},
 	{KITH_MSG_INTRO, on_intro}, {KITH_MSG_WANT, on_want},       {KITH_MSG_PUT, on_put},
 	{KITH_MSG_GOT, on_got},     {KITH_MSG_NAMES, on_names},   {KITH_MSG_BACK, on_ping},
+	{KITH_MSG_QUARANTINED, on_quarantined},
 };
 
 /* Messages that are answered whatever they say: a datagram full of them would be answered by

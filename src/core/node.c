@@ -304,6 +304,7 @@ int kith_core_advertise(struct kith_node *n, kith_us now, const struct kith_addr
 		return 0;
 	memcpy(body->addrs, addrs, count * sizeof(*addrs));
 	body->addr_count = (uint8_t)count;
+	n->feedback.seen_at = (struct kith_addr){0};
 	kith_own_sign(n, KITH_OWN_ADDRESS);
 	kith_join_retry(n);
 	return 0;

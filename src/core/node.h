@@ -20,6 +20,7 @@
 #include "core/clocks.h"
 #include "core/coord.h"
 #include "core/expel.h"
+#include "core/feedback.h"
 #include "core/floor.h"
 #include "core/gossip.h"
 #include "core/join.h"
@@ -104,6 +105,7 @@ struct kith_node {
 	struct kith_plain plain; /* all false: the detector that ships */
 	struct kith_streams streams;
 	struct kith_strangers strangers;
+	struct kith_feedback_state feedback;
 	struct kith_syncs syncs;
 	struct kith_join join;
 	struct kith_partners partners;

@@ -112,6 +112,7 @@ void kith_stream_end(struct kith_node *n, struct kith_stream *s, enum kith_seed_
 	const enum kith_stream_purpose purpose = s->purpose;
 	const uint32_t seed = s->seed;
 
+	kith_feedback_on_end(n, s, result);
 	if (!is_gone)
 		close_out(n, id);
 	stream_free(n, s);

@@ -103,8 +103,10 @@ static bool on_hello(struct kith_node *n, struct kith_stream *s, const struct ki
 	y->hello_seen = true;
 	if (s->is_revoked) /* nothing that it says counts */
 		return m->p >= KITH_PROTOCOL_MIN;
-	if (y->is_initiator)
+	if (y->is_initiator) {
 		kith_floor_hear(n, &s->peer, m->u);
+		n->feedback.seen_at = (struct kith_addr){0}; /* unless `seen` follows */
+	}
 	kith_clocks_hello(n, &s->peer, m->u);
 	kith_words_digest(n, trust);
 	if (memcmp(m->trust, trust, sizeof(trust)) != 0 && y->refusal == KITH_SEED_JOINED)
@@ -253,7 +255,7 @@ static const struct {
 	 {KITH_MSG_PARTS, kith_compare_parts}, {KITH_MSG_LIST, kith_compare_list},
 	{KITH_MSG_NEED, on_need},   {KITH_MSG_OWNER, on_owner}, {KITH_MSG_BUSY, on_busy},
 	{KITH_MSG_FULL, on_full},   {KITH_MSG_SERVICES, kith_stock_compare},
-	{KITH_MSG_END, on_end},
+	{KITH_MSG_END, on_end},     {KITH_MSG_SEEN, kith_feedback_on_seen},
 };
 
 static bool handle(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)

@@ -50,6 +50,8 @@ static void add_hello(struct kith_node *n, const struct kith_stream *s, struct f
 		kith_words_digest(n, trust);
 	}
 	add(f, &m);
+	if (kith_feedback_seen(n, s, &m))
+		add(f, &m);
 }
 
 /* All words that we know, or those against whoever we talk with; false: the frame is full. */

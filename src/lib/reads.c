@@ -125,6 +125,11 @@ int kith_node_seeds(const struct kith_node *n, uint32_t *cursor, struct kith_see
 	return 0;
 }
 
+void kith_node_feedback(const struct kith_node *n, struct kith_feedback *f)
+{
+	kith_feedback_read(n, f);
+}
+
 void kith_node_stats(const struct kith_node *n, struct kith_stats *s)
 {
 	*s = n->stats;

@@ -15,6 +15,7 @@ enum {
 	CERTIFICATE_WARN_DAYS = 7,  /* and a problem from here, */
 	SHORT_LIFE_PART = 4,        /* but not before this part of its life is left */
 	HEALTH_WARN = 4, /* of 8: as the alert that we ship */
+	HANGUPS = 2,     /* in a row: one may be a peer that was stopping */
 	DEAF_ROUNDS = 3, /* answered by TCP alone: fewer may be chance */
 	DEAF_S = 15      /* without a datagram, while rounds are answered */
 };
@@ -54,6 +55,7 @@ void kith_condition_look(struct kith_condition *s, struct kith_request *r)
 	kith_node_view(node, &s->view);
 	kith_node_self(node, &s->self);
 	kith_node_stats(node, &s->stats);
+	kith_node_feedback(node, &s->feedback);
 	s->others = s->view.alive + s->view.restarting + s->view.suspect + s->view.failed;
 	if (s->others > 0 && s->self.status != KITH_STATUS_LEFT)
 		s->others--;
@@ -152,6 +154,62 @@ static bool is_udp_blocked(const struct kith_condition *s)
 	if (s->stats.rounds_stream < DEAF_ROUNDS || s->view.answered == KITH_NEVER)
 		return false;
 	return s->heard == KITH_NEVER || s->view.answered - s->heard > DEAF_S * KITH_SECOND;
+}
+
+static bool hears_members(const struct kith_condition *s)
+{
+	return s->heard != KITH_NEVER && kith_us_elapsed(s->heard, s->r->t.now) <= DEAF_S * KITH_SECOND;
+}
+
+/* It is only a note while datagrams arrive: a host may connect from one address and listen at another. */
+static void wrong_address(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	char seen[KITH_ADDR_TEXT_MAX], own[KITH_ADDR_TEXT_MAX], message[200], hint[240];
+	struct kith_text t;
+
+	if (s->feedback.seen_at.family == 0)
+		return;
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_str(&t, "peers see this host at ");
+	kith_text_str(&t, kith_addr_print(&s->feedback.seen_at, seen, sizeof(seen)));
+	kith_text_str(&t, ", but it advertises ");
+	kith_text_str(&t, kith_addr_print(&s->self.addrs[0], own, sizeof(own)));
+	kith_text_init(&t, hint, sizeof(hint));
+	kith_text_str(&t, "behind NAT, set network.advertise = ");
+	kith_text_str(&t, seen);
+	kith_text_str(&t, " (with the mapped port, if it differs) and restart kithd");
+	fn(s, &(struct kith_problem){.code = "address_differs", .message = message, .hint = hint,
+				.since = KITH_NEVER, .is_note = hears_members(s)}, ctx);
+}
+
+/* A host that knows no member has the same cause in its seed_failed problem. */
+static void refused_key(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	if (s->feedback.hangups >= HANGUPS && s->others > 0 && !hears_members(s))
+		fn(s, &(struct kith_problem){.code = "key_refused",
+					.message = "peers hang up at once: this host's cluster key is probably outdated",
+					.hint = "install the current key: kith key add --first FILE",
+					.since = KITH_NEVER}, ctx);
+}
+
+static void own_quarantine(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	char message[KITH_NAME_MAX + 120], hint[120];
+	struct kith_member by;
+	struct kith_text t;
+
+	if (!s->feedback.quarantined ||
+	    kith_node_member(s->r->s->host.node, &s->feedback.quarantined_by, &by) != 0)
+		return;
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_str(&t, "this host is quarantined at ");
+	kith_text_str(&t, by.name);
+	kith_text_str(&t, " after repeated failures; its services are in no answer there");
+	kith_text_init(&t, hint, sizeof(hint));
+	kith_text_str(&t, "it ends within 30 minutes, or on each other host with: kith release ");
+	kith_text_hex(&t, s->self.mid.b, 4);
+	fn(s, &(struct kith_problem){.code = "self_quarantined", .message = message, .hint = hint,
+				.since = KITH_NEVER}, ctx);
 }
 
 /* Told before what may come of it: an expired certificate, hosts that are not found. */
@@ -256,7 +314,7 @@ static void own_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 		p.hint = "stop it, or give this host an identity of its own: kith admit";
 		fn(s, &p, ctx);
 	}
-	if (is_udp_blocked(s)) {
+	if (is_udp_blocked(s) && s->feedback.seen_at.family == 0) {
 		p.code = "udp_blocked";
 		p.message = "TCP is answered and UDP is not: a firewall?";
 		p.hint = "open UDP beside TCP, the same port, on both hosts and between them";
@@ -354,6 +412,9 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	struct kith_rpc_problem p;
 
 	wrong_clock(s, fn, ctx);
+	wrong_address(s, fn, ctx);
+	refused_key(s, fn, ctx);
+	own_quarantine(s, fn, ctx);
 	own_problems(s, fn, ctx);
 	ending_certificate(s, fn, ctx);
 	ending_certificates(s, fn, ctx);

@@ -19,6 +19,7 @@ struct kith_condition {
 	struct kith_view view;
 	struct kith_member self;
 	struct kith_stats stats;
+	struct kith_feedback feedback;
 	uint32_t others; /* members but this one, not counting those that left */
 	uint32_t seeds;
 	bool is_seed_open; /* a seed that has not been tried */

@@ -348,6 +348,11 @@ void kith_node_stats(const struct kith_node *n, struct kith_stats *s)
 	*s = n->stats;
 }
 
+void kith_node_feedback(const struct kith_node *n, struct kith_feedback *f)
+{
+	*f = n->feedback;
+}
+
 void kith_node_view(const struct kith_node *n, struct kith_view *v)
 {
 	uint32_t counts[KITH_STATUS_COUNT] = {0};
