@@ -24,6 +24,14 @@ static bool is_served(const struct kith_advertise_inputs *in, const struct kith_
 	return false;
 }
 
+/* Only a proven seed justifies an address on a second interface. */
+static void vote_seed(struct kith_routes *r, const struct kith_advertise_inputs *in,
+		      const struct kith_addr *a, bool is_proven)
+{
+	if (is_served(in, a))
+		kith_routes_vote(r, a, is_proven ? VOTE_PROVEN_SEED : VOTE_UNPROVEN, is_proven);
+}
+
 /* Returns whether a seed is on loopback. */
 static bool vote_seeds(struct kith_routes *r, const struct kith_advertise_inputs *in)
 {
@@ -32,19 +40,11 @@ static bool vote_seeds(struct kith_routes *r, const struct kith_advertise_inputs
 	uint32_t cursor = 0;
 
 	for (size_t i = 0; i < in->seed_count; i++) {
-		const struct kith_addr *a = &in->seeds[i];
-
-		has_loopback |= kith_addr_is_loopback(a);
-		if (is_served(in, a))
-			kith_routes_vote(r, a, kith_routes_is_local(r, a) ? VOTE_PROVEN_SEED : VOTE_UNPROVEN,
-					 true);
+		has_loopback |= kith_addr_is_loopback(&in->seeds[i]);
+		vote_seed(r, in, &in->seeds[i], kith_routes_is_local(r, &in->seeds[i]));
 	}
-	while (in->node != NULL && kith_node_seeds(in->node, &cursor, &seed)) {
-		const bool is_proven = seed.tried && seed.result == KITH_SEED_JOINED;
-
-		if (is_served(in, &seed.addr))
-			kith_routes_vote(r, &seed.addr, is_proven ? VOTE_PROVEN_SEED : VOTE_UNPROVEN, true);
-	}
+	while (in->node != NULL && kith_node_seeds(in->node, &cursor, &seed))
+		vote_seed(r, in, &seed.addr, seed.tried && seed.result == KITH_SEED_JOINED);
 	return has_loopback;
 }
 
@@ -58,7 +58,7 @@ static void vote_member(struct kith_routes *r, const struct kith_advertise_input
 		has_one_family &= m->addrs[i].family == m->addrs[0].family;
 	for (uint8_t i = 0; i < m->addr_count; i++)
 		if (is_served(in, &m->addrs[i]) && !kith_routes_is_local(r, &m->addrs[i]))
-			kith_routes_vote(r, &m->addrs[i], weight, has_one_family);
+			kith_routes_vote(r, &m->addrs[i], weight, has_one_family && weight > VOTE_UNPROVEN);
 }
 
 static void vote_members(struct kith_routes *r, const struct kith_advertise_inputs *in)

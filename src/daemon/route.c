@@ -136,10 +136,10 @@ bool kith_routes_vote(struct kith_routes *r, const struct kith_addr *to, uint64_
 	return true;
 }
 
-/* Votes decide. A tie between routes in use keeps the current address. */
+/* Votes decide. In a tie a specific route wins, because the default route takes any address. */
 static uint64_t rank(const struct kith_route *route)
 {
-	const bool is_preferred = route->votes > 0 ? route->is_current : route->is_default;
+	const bool is_preferred = route->votes > 0 ? !route->is_default : route->is_default;
 
 	return 4 * route->votes + (is_preferred ? 2 : 0) + (route->is_current ? 1 : 0);
 }
