@@ -42,6 +42,9 @@ KITH_API KITH_MUST_USE int kith_node_service_put(struct kith_node *n, kith_us no
 						 const struct kith_service_def *def);
 /* Withdraws it. KITH_ENOTFOUND; KITH_ESTATE after leave; KITH_ENOMEM: it is still offered. */
 KITH_API KITH_MUST_USE int kith_node_service_drop(struct kith_node *n, kith_us now, const char *id);
+/* Withdraws a service that this node offered before its restart; otherwise peers list it for 30 s more.
+ * Does nothing if the id is offered now. KITH_EINVAL: id is NULL. KITH_ESTATE: the node has left. */
+KITH_API KITH_MUST_USE int kith_node_service_retract(struct kith_node *n, kith_us now, const char *id);
 
 /* A service as this node sees it. Pointers are borrowed; the texts do not end in NUL. */
 struct kith_service {

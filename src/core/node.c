@@ -361,6 +361,18 @@ int kith_core_service_drop(struct kith_node *n, kith_us now, struct kith_bytes i
 	return n->own.is_over || n->leave.is_leaving ? KITH_ESTATE : kith_own_offer_drop(n, id);
 }
 
+int kith_core_service_retract(struct kith_node *n, kith_us now, struct kith_bytes id)
+{
+	uint8_t key[KITH_SERVICE_KEY];
+
+	enter(n, now);
+	if (n->own.is_over)
+		return KITH_ESTATE;
+	kith_service_key(key, id);
+	kith_own_offer_reflected(n, key);
+	return 0;
+}
+
 int kith_core_forget(struct kith_node *n, kith_us now, const struct kith_mid *mid)
 {
 	struct kith_peer *p;

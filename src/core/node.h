@@ -151,6 +151,7 @@ int kith_core_restart(struct kith_node *n, kith_us now, uint16_t back_s);
 int kith_core_tags(struct kith_node *n, kith_us now, struct kith_bytes tags);
 int kith_core_service_put(struct kith_node *n, kith_us now, const struct kith_service_body *body);
 int kith_core_service_drop(struct kith_node *n, kith_us now, struct kith_bytes id);
+int kith_core_service_retract(struct kith_node *n, kith_us now, struct kith_bytes id);
 int kith_core_forget(struct kith_node *n, kith_us now, const struct kith_mid *mid);
 int kith_core_release(struct kith_node *n, kith_us now, const struct kith_mid *mid);
 int kith_core_renew(struct kith_node *n, kith_us now, struct kith_bytes certificate);

@@ -322,7 +322,7 @@ int kith_own_offer_drop(struct kith_node *n, struct kith_bytes id)
 
 void kith_own_offer_reflected(struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY])
 {
-	if (find(n, key) == NULL && kith_catalogue_find(n, n->own.peer, key) == NULL &&
-	    n->offers.withdrawn < KITH_SERVICES_DELETED)
+	if (find(n, key) == NULL && n->offers.withdrawn < KITH_SERVICES_DELETED &&
+	    (!kith_own_is_started(n) || kith_catalogue_find(n, n->own.peer, key) == NULL))
 		(void)withdraw(n, NULL, key); /* without memory: when it comes again */
 }

@@ -147,14 +147,21 @@ static void restore(struct kith_daemon *d)
 
 int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 {
+	bool has_configured;
 	int code;
 
 	ev_init(&d->offering.timer, on_timer);
 	code = configure(d->offering.offers, d->host.node, d->conf, r);
 	if (code != 0)
 		return code;
+	has_configured = kith_offers_revision(d->offering.offers) > 0;
 	restore(d);
 	d->offering.timer.data = d; /* before this nothing may be written over what is there */
+	/* The next start needs the configured ids, to withdraw those that are gone by then. */
+	if (has_configured) {
+		d->offering.saved = d->offering.asked = UINT64_MAX;
+		(void)kith_offering_keep(d);
+	}
 	return 0;
 }
 

@@ -38,6 +38,11 @@ int kith_node_service_drop(struct kith_node *n, kith_us now, const char *id)
 	return id == NULL ? KITH_EINVAL : kith_core_service_drop(n, now, text_of(id));
 }
 
+int kith_node_service_retract(struct kith_node *n, kith_us now, const char *id)
+{
+	return id == NULL ? KITH_EINVAL : kith_core_service_retract(n, now, text_of(id));
+}
+
 static void describe(const struct kith_peer *p, const struct kith_offer *o, struct kith_service *s)
 {
 	const struct kith_service_body *b = &kith_offer_listed(o)->body;

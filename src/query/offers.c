@@ -117,8 +117,7 @@ int kith_offers_tell(const struct kith_offers *o, kith_us now, const struct kith
 
 bool kith_offers_is_kept(const struct kith_own_offer *offer)
 {
-	return offer->origin == KITH_OFFER_REGISTERED ||
-	       (offer->origin == KITH_OFFER_CONFIGURED && offer->is_drained);
+	return offer->origin == KITH_OFFER_REGISTERED || offer->origin == KITH_OFFER_CONFIGURED;
 }
 
 /* --- putting and dropping -------------------------------------------------------------------- */

@@ -33,7 +33,7 @@ struct kith_own_offer *kith_offers_get(const struct kith_offers *o, const char *
 KITH_MUST_USE int kith_offers_tell(const struct kith_offers *o, kith_us now,
 				   const struct kith_own_offer *offer);
 KITH_MUST_USE int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32_t place);
-/* Whether a restart has to remember it: an offer, or its drain. */
+/* Whether a restart has to remember it: a registration, or the id and drain of a configured service. */
 bool kith_offers_is_kept(const struct kith_own_offer *offer);
 
 /* offers_check.c */

@@ -49,12 +49,6 @@ static void write_entry(const struct kith_offers *o, const struct kith_own_offer
 	kith_write_end(w);
 }
 
-/* What is configured needs no entry to be there again, but its checks begin anew without. */
-static bool has_found(const struct kith_own_offer *offer)
-{
-	return offer->origin == KITH_OFFER_CONFIGURED && offer->d.check_count > 0;
-}
-
 /* Place 0 is the host, place i + 1 is offer i. */
 int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf *buf)
 {
@@ -62,7 +56,7 @@ int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf
 		const struct kith_own_offer *offer = *at > 0 ? o->all[*at - 1] : NULL;
 		struct kith_writer w;
 
-		if (offer != NULL ? !kith_offers_is_kept(offer) && !has_found(offer)
+		if (offer != NULL ? !kith_offers_is_kept(offer)
 				  : !o->is_drained && o->host.check_count == 0)
 			continue;
 		kith_buf_cut(buf, 0);
@@ -148,6 +142,9 @@ static int restore_map(struct kith_offers *o, kith_us now, struct kith_value map
 		rc = restore_offer(o, now, map);
 	else if (about[0] == '\0')
 		rc = restore_host(o, now, map);
+	/* It was removed from the configuration, or is refused now. Peers still list it. */
+	if (about[0] != '\0' && kith_offers_get(o, about) == NULL)
+		(void)!kith_node_service_retract(o->node, now, about);
 	if (rc != 0)
 		return rc;
 	restore_found(o, now, map);

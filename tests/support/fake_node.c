@@ -219,6 +219,11 @@ int kith_node_service_put(struct kith_node *n, kith_us now, const struct kith_se
 	return 0;
 }
 
+int kith_node_service_retract(struct kith_node *n, kith_us now, const char *id)
+{
+	return kith_node_service_drop(n, now, id);
+}
+
 int kith_node_service_drop(struct kith_node *n, kith_us now, const char *id)
 {
 	(void)now;
