@@ -204,6 +204,7 @@ class Host:
         self.log = os.path.join(directory, self.name + ".log")
         self.conf = os.path.join(directory, "kith.conf")  # of all
         self.process = None
+        self.wrapper = []  # a command that kithd is started through
         self._ip("link set lo up", *self._addresses("add"), "link set kith0 up txqueuelen 5000")
 
     def address(self, family=None):
@@ -243,6 +244,7 @@ class Host:
     def start(self, *options, environment=None):
         with open(self.log, "ab") as log:
             self.process = self.spawn(
+                *self.wrapper,
                 KITHD, "-c", self.conf, "--state", self.state, "--socket", self.socket, "--log", "text",
                 *options, stdout=log, stderr=log, env={**os.environ, **(environment or {})})
 

@@ -11,14 +11,18 @@ CLEANFILES += %D%/switch$(EXEEXT)
 tests_lab_switch_LDADD = libkith_base.la
 
 lab_tests = \
+	%D%/case_addresses.py \
 	%D%/case_crash.py \
 	%D%/case_cut.py \
 	%D%/case_discovery.py \
 	%D%/case_insider.py \
 	%D%/case_join.py \
 	%D%/case_kept.py \
+	%D%/case_lifecycle.py \
 	%D%/case_network.py \
 	%D%/case_quickstart.py \
+	%D%/case_replacement.py \
+	%D%/case_seeds.py \
 	%D%/case_strangers.py \
 	%D%/case_wrong_turns.py \
 	%D%/case_zones.py
@@ -26,4 +30,5 @@ lab_tests = \
 dist_check_SCRIPTS += $(lab_tests)
 TESTS += $(lab_tests)
 
-EXTRA_DIST += %D%/clients.py %D%/compare_serf.py %D%/delays.py %D%/insider.py %D%/lab.py %D%/long_figures.py %D%/theft.py
+EXTRA_DIST += %D%/clients.py %D%/compare_serf.py %D%/delays.py %D%/insider.py %D%/lab.py %D%/long_figures.py %D%/theft.py \
+	%D%/datacenter.py

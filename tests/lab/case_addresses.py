@@ -1,0 +1,75 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""A host advertises only addresses that its peers can reach."""
+
+from datacenter import add_other_cards, advertised, ip, kith, plug, problems, start, unplug
+from lab import BOUND_S, KITH, check, run, say, scene, wait_for
+
+
+def wait_right(viewer, host, claim):
+    right = {host.seed(family).replace("::0:", "::") for family in host.families}
+    if wait_for(lambda: advertised(viewer, host) == right, BOUND_S, claim) is None:
+        say(f"{advertised(viewer, host)}\n{host.log_tail()}")
+
+
+def late_and_changing_network(lab):
+    seed, late, fixed = lab.hosts
+    lab.admit(lab.hosts)
+    unplug(late)
+    pinned = fixed.seed()
+    start(seed)
+    start(late)
+    start(fixed, "-o", f"network.advertise={pinned}")
+    plug(late)
+    wait_right(seed, late, "a host that started before its network advertises its address")
+    check("its peers never saw loopback", "addr=127." not in seed.log_tail(1000).split("node.started")[1])
+    ip(fixed, "addr add 10.77.9.3/16 dev kith0", f"route add {seed.address()} dev kith0 src 10.77.9.3")
+    late.move()
+    wait_right(seed, late, "a new address reaches the peers")
+    ip(late, "addr add 10.77.9.2/16 dev kith0", f"route add {seed.address()} dev kith0 src 10.77.9.2")
+    wait_for(lambda: "10.77.9.2:5484" in advertised(seed, late), BOUND_S, "so does a new route")
+    check("network.advertise wins over the route", advertised(seed, fixed) == {pinned})
+    check("no member failed", seed.stats("node.members_failed") == 0)
+
+
+def two_cards(lab):
+    first, second = lab.hosts
+    authority = f"{lab.directory.name}/x.authority"
+    for host in lab.hosts:
+        add_other_cards(host)
+    first.run(KITH, "init", "x", "--name", first.name, "--state", first.state, "-a", authority)
+    kith("join", "-", "--state", second.state,
+         input=kith("admit", second.name, "--seed", first.seed(), "-a", authority))
+    start(first)
+    check("without seeds or members the default route decides",
+          "192.168.0.1:5484" in advertised(first, first))
+    start(second)
+    wait_right(second, first, "a host without seeds advertises the card that leads to its member")
+    wait_right(first, second, "the member advertises the card that leads to its seed")
+
+
+def behind_nat(lab):
+    seed, inner = lab.hosts
+    lab.admit(lab.hosts)
+    unplug(inner)
+    ip(inner, "addr add 172.17.0.2/32 dev kith0", "route add default dev kith0")
+    inner.run("/usr/sbin/nft", "-f", "-", input=f"""table ip nat {{
+        chain in {{ type nat hook prerouting priority -100; iif kith0 dnat to 172.17.0.2; }}
+        chain out {{ type nat hook postrouting priority 100; oif kith0 snat to {inner.address()}; }}
+    }}\n""")
+    start(seed)
+    start(inner)
+    wait_for(lambda: inner.stats("node.rounds_stream") >= 3, BOUND_S, "only TCP is answered")
+    found = problems(inner)
+    check("the status blames no firewall", "udp_blocked" not in found, found)
+    check("it names the outer address and the setting", not found["address_differs"]["note"]
+          and f"network.advertise = {inner.address()} " in found["address_differs"]["hint"], found)
+    inner.stop()
+    start(inner, "-o", f"network.advertise={inner.address()}")
+    wait_for(lambda: all(h.kith("status")["state"] == "healthy" for h in lab.hosts)
+             and not problems(inner), BOUND_S, "with that setting both hosts are healthy")
+
+
+run(scene([late_and_changing_network], hosts=3, cluster=False),
+    *(scene([two_cards], hosts=2, cluster=False, families=families) for families in ("4", "6", "46")),
+    scene([behind_nat], hosts=2, cluster=False, families="4", conf="[timing]\nprofile = local\n"))
