@@ -4,7 +4,7 @@
 
 AM_CPPFLAGS = -I$(top_builddir) -I$(top_srcdir)/include -I$(top_srcdir)/src -I$(top_srcdir)/tests
 AM_CFLAGS = $(STD_CFLAGS) $(WARN_CFLAGS) $(HARDEN_CFLAGS) $(SAN_CFLAGS) $(FUZZ_CFLAGS) \
-	$(SODIUM_CFLAGS) $(MSGPACK_CFLAGS) $(INIH_CFLAGS) $(CMOCKA_CFLAGS)
+	$(SODIUM_CFLAGS) $(MSGPACK_CFLAGS) $(CMOCKA_CFLAGS)
 AM_LDFLAGS = $(HARDEN_LDFLAGS) $(AS_NEEDED_LDFLAGS) $(SAN_LDFLAGS) $(PIE_LDFLAGS)
 
 # A shared library is no position-independent executable.

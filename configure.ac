@@ -79,7 +79,6 @@ AS_CASE([$ac_cv_search_ev_run], ["none required"], [EV_LIBS=], [EV_LIBS=$ac_cv_s
 LIBS=$kith_save_LIBS
 AC_SUBST([EV_LIBS])
 
-KITH_NEED_PKG([INIH], [inih], [inih], [libinih-dev])
 AC_ARG_WITH([c-ares],
 	[AS_HELP_STRING([--without-c-ares], [kithd takes seeds as addresses only, no host names])],
 	[], [with_c_ares=yes])
@@ -248,7 +247,6 @@ AC_OUTPUT
 
 kith_sodium=`$PKG_CONFIG --modversion libsodium`
 kith_msgpack=`$PKG_CONFIG --modversion $MSGPACK_PC`
-kith_inih=`$PKG_CONFIG --modversion inih`
 AS_IF([test "x$have_cmocka" = xyes], [kith_tests=yes],
 	[kith_tests="no unit tests: cmocka is missing (Debian: libcmocka-dev)"])
 AC_MSG_NOTICE([
@@ -259,7 +257,6 @@ AC_MSG_NOTICE([
 	libsodium     $kith_sodium
 	msgpack-c     $kith_msgpack
 	libev         ${EV_LIBS:-in libc}
-	inih          $kith_inih
 	c-ares        $with_c_ares
 	DNS           $with_dns
 	NSS           $with_nss

@@ -15,6 +15,7 @@ libkith_base_la_SOURCES = \
 	%D%/crc.h \
 	%D%/cur.c \
 	%D%/cur.h \
+	%D%/encoding.h \
 	%D%/err.c \
 	%D%/err.h \
 	%D%/glob.c \

@@ -5,12 +5,13 @@
 #include "cli/place.h"
 #include "cli/spawn.h"
 #include "cli/text.h"
+#include "files/ini.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { LINE_MAX_LEN = 1024 };
+enum { LINE_MAX_LEN = 2 * KITH_INI_LINE_MAX }; /* a setting and its origin */
 
 const struct kith_flag kith_config_flags[] = {
 	{"config", 'c', "FILE", "the kith.conf to look at; kithd's own default without"},
@@ -193,7 +194,10 @@ static bool read_setting(char *line, struct setting *s)
 		*origin = '\0';
 	*equals = '\0';
 	s->key = trim(text);
-	s->value = unset ? NULL : trim(equals + 1);
+	text = trim(equals + 1);
+	if (strcmp(s->key, "check.exec") != 0)
+		text = kith_ini_unquote(text);
+	s->value = unset ? NULL : text;
 	s->origin = origin != NULL ? trim(origin + 2) : NULL;
 	return true;
 }

@@ -103,7 +103,7 @@ libkith_cli_la_SOURCES = \
 
 cli_libs = libkith_cli.la libkith_exchange.la libkith_json.la libkith_files.la libkith_wire.la \
 	libkith_seal.la libkith_base.la \
-	$(INIH_LIBS) $(MSGPACK_LIBS) $(SODIUM_LIBS)
+	$(MSGPACK_LIBS) $(SODIUM_LIBS)
 
 bin_PROGRAMS += kith
 kith_SOURCES = %D%/main.c

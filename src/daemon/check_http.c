@@ -40,10 +40,10 @@ static bool send_job(const struct kith_http_checker *h, struct kith_job *job)
 {
 	char packet[KITH_FETCH_PACKET_MAX];
 	const struct kith_check *check = &job->check;
-	const int len = snprintf(packet, sizeof packet, "%" PRIu64 " %" PRIu32 " %d %s %s\n%s", job->token,
+	const int len = snprintf(packet, sizeof packet, "%" PRIu64 " %" PRIu32 " %d %s %.*s\n%s", job->token,
 				 check->timeout_ms, check->is_insecure,
-				 check->method[0] != '\0' ? check->method : "GET", check->target,
-				 check->headers);
+				 check->method[0] != '\0' ? check->method : "GET", KITH_CHECK_TARGET_MAX,
+				 check->target, check->headers);
 
 	job->is_sent = send(h->io.fd, packet, (size_t)len, MSG_NOSIGNAL) == len;
 	return job->is_sent;

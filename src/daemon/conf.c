@@ -5,10 +5,14 @@
 #include "files/disk.h"
 #include "files/state.h"
 #include "files/suggest.h"
-#include <glob.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fnmatch.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* --- values ---------------------------------------------------------------------------------- */
 
@@ -149,10 +153,22 @@ static bool is_in_place(struct kith_conf_load *l, const struct kith_ini_item *it
 	return true;
 }
 
+bool kith_setting_is_full(struct kith_conf_load *l, const struct kith_ini_item *item,
+			  const struct kith_option *o, struct kith_setting *s)
+{
+	if (s->count < o->most)
+		return false;
+	if (!s->has_overflowed)
+		kith_report_add(l->report, item->file, item->line,
+				"%s.%s: there are more than %u values", item->section, item->key, o->most);
+	s->has_overflowed = true;
+	return true;
+}
+
 void kith_setting_take(struct kith_conf_load *l, const struct kith_ini_item *item,
 		       const struct kith_option *o, struct kith_setting *s)
 {
-	char wrong[512];
+	char wrong[512], word[32] = "";
 	int64_t number = 0;
 
 	if (!is_in_place(l, item, o, s))
@@ -166,21 +182,19 @@ void kith_setting_take(struct kith_conf_load *l, const struct kith_ini_item *ite
 	if (*item->value == '\0' && o->most > 1)
 		return;
 	if (kith_option_value(o, item->value, &number, wrong, sizeof wrong) != 0) {
-		kith_report_add(l->report, item->file, item->line, "%s.%s: %s", item->section, o->key,
-				wrong);
+		kith_report_add(l->report, item->file, item->line, "%s.%s: %s%s", item->section, o->key,
+				wrong, kith_conf_comment_hint(item->value));
 		return;
 	}
-	if (s->count == o->most) {
-		kith_report_add(l->report, item->file, item->line,
-				"%s.%s: there are more than %u values", item->section, o->key, o->most);
+	if (kith_setting_is_full(l, item, o, s))
 		return;
-	}
-	kith_setting_add(l->c, s, item->value, number, l->file, item->line);
+	if (o->type == KITH_TYPE_WORD)
+		kith_option_word(o, number, word, sizeof word);
+	kith_setting_add(l->c, s, *word != '\0' ? word : item->value, number, l->file, item->line);
 }
 
-static void on_item(void *ctx, const struct kith_ini_item *item)
+void kith_conf_take(struct kith_conf_load *l, const struct kith_ini_item *item)
 {
-	struct kith_conf_load *l = ctx;
 	enum kith_option_id id = kith_option_find(item->section, item->key);
 
 	if (kith_conf_is_service(item->section))
@@ -193,6 +207,17 @@ static void on_item(void *ctx, const struct kith_ini_item *item)
 		kith_setting_take(l, item, &kith_options[id], &l->c->all[id]);
 }
 
+static void warn_of_dangling_link(struct kith_conf_load *l, const char *missing)
+{
+	char target[KITH_PATH_MAX];
+	const ssize_t len = readlink(missing, target, sizeof target);
+
+	if (len > 0)
+		kith_report_add(&l->c->warnings, missing, 0,
+				"warning: skipped: it links to '%.*s', which does not exist; repair or "
+				"remove the link", (int)len, target);
+}
+
 static enum kith_file_result load_file(struct kith_conf_load *l, const char *path)
 {
 	enum kith_file_result result;
@@ -200,34 +225,48 @@ static enum kith_file_result load_file(struct kith_conf_load *l, const char *pat
 	size_t len;
 
 	result = kith_file_read(path, 0, &text, &len, l->report);
+	if (result == KITH_FILE_ABSENT)
+		warn_of_dangling_link(l, path);
 	if (result != KITH_FILE_OK)
 		return result;
 	l->file = intern(l->c, path);
 	l->has_unknown = false;
-	kith_ini_parse(l->file, text, len, on_item, l, l->report);
+	kith_conf_read_text(l, text, len);
 	kith_file_free(&text, len);
 	return KITH_FILE_OK;
+}
+
+static int is_drop_in(const struct dirent *entry)
+{
+	return fnmatch("*.conf", entry->d_name, FNM_PERIOD) == 0;
 }
 
 /* The worst exit code of the files in conf.d beside `path`. */
 static int load_drop_ins(struct kith_conf_load *l, const char *path)
 {
-	char pattern[KITH_PATH_MAX + 16];
+	char dir[KITH_PATH_MAX + 16], file[sizeof dir + NAME_MAX + 1];
 	const char *slash = strrchr(path, '/');
-	glob_t found = {0};
-	int code = 0;
+	struct dirent **found = NULL;
+	int code = 0, count;
 
-	snprintf(pattern, sizeof pattern, "%.*sconf.d/*.conf",
-		 slash != NULL ? (int)(slash - path + 1) : 0, path);
-	if (glob(pattern, 0, NULL, &found) == 0) {
-		for (size_t i = 0; i < found.gl_pathc; i++) {
-			enum kith_file_result result = load_file(l, found.gl_pathv[i]);
+	snprintf(dir, sizeof dir, "%.*sconf.d", slash != NULL ? (int)(slash - path + 1) : 0, path);
+	count = scandir(dir, &found, is_drop_in, alphasort);
+	if (count < 0 && errno == ENOENT)
+		warn_of_dangling_link(l, dir);
+	else if (count < 0)
+		kith_report_add(&l->c->warnings, dir, 0,
+				"warning: skipped: %s; make it a directory that kithd can read",
+				strerror(errno));
+	for (int i = 0; i < count; i++) {
+		enum kith_file_result result;
 
-			if (result != KITH_FILE_OK && result != KITH_FILE_ABSENT)
-				code = kith_file_exit_code(result);
-		}
+		snprintf(file, sizeof file, "%s/%s", dir, found[i]->d_name);
+		free(found[i]);
+		result = load_file(l, file);
+		if (result != KITH_FILE_OK && result != KITH_FILE_ABSENT)
+			code = kith_file_exit_code(result);
 	}
-	globfree(&found);
+	free(found);
 	return code;
 }
 
@@ -252,7 +291,7 @@ static void load_override(struct kith_conf_load *l, const char *text)
 	item.key = dot + 1;
 	item.value = equals + 1;
 	l->has_unknown = false;
-	on_item(l, &item);
+	kith_conf_take(l, &item);
 }
 
 /* What only several settings together can tell. */
@@ -286,8 +325,8 @@ static int load_all(struct kith_conf_load *l, const struct kith_conf_source *sou
 	return code != 0 ? code : drop_ins;
 }
 
-int kith_conf_load(struct kith_conf **out, const struct kith_conf_source *source,
-		   struct kith_report *r)
+static int load(struct kith_conf **out, const struct kith_conf_source *source, bool is_literal,
+		struct kith_report *r)
 {
 	struct kith_conf *c = calloc(1, sizeof *c);
 	struct kith_conf_load l = {.c = c, .report = r};
@@ -298,6 +337,7 @@ int kith_conf_load(struct kith_conf **out, const struct kith_conf_source *source
 		kith_report_add(r, NULL, 0, "%s", "out of memory");
 		return 71;
 	}
+	c->is_literal = is_literal;
 	set_defaults(c);
 	code = load_all(&l, source);
 	check_rules(c, r);
@@ -314,6 +354,53 @@ int kith_conf_load(struct kith_conf **out, const struct kith_conf_source *source
 	return code;
 }
 
+/* Returns the literal reading if it is the only one that starts, or NULL. */
+static struct kith_conf *load_older_files(const struct kith_conf_source *source)
+{
+	struct kith_report errors = {0}, ignored = {0};
+	struct kith_conf *c = NULL;
+	int code = load(&c, source, false, &errors);
+
+	if (code == 0 && c->differs_from_literal)
+		code = source->verify(c, source->state_path, &errors);
+	kith_conf_free(&c);
+	if (code != 0 && load(&c, source, true, &ignored) == 0 &&
+	    source->verify(c, source->state_path, &ignored) == 0) {
+		const char *first = kith_report_text(&errors);
+
+		kith_report_add(&c->warnings, source->path, 0,
+				"warning: quotes and indented settings are read literally (kith.conf(5), "
+				"Older files) until this is corrected: %.*s",
+				(int)strcspn(first, "\n"), first);
+	} else {
+		kith_conf_free(&c);
+	}
+	kith_report_clear(&errors);
+	kith_report_clear(&ignored);
+	return c;
+}
+
+int kith_conf_load(struct kith_conf **out, const struct kith_conf_source *source,
+		   struct kith_report *r)
+{
+	struct kith_conf *older = source->verify != NULL ? load_older_files(source) : NULL;
+
+	if (older == NULL)
+		return load(out, source, false, r);
+	*out = older;
+	return 0;
+}
+
+const char *kith_conf_warnings(const struct kith_conf *c)
+{
+	return kith_report_text(&c->warnings);
+}
+
+bool kith_conf_is_literal(const struct kith_conf *c)
+{
+	return c->is_literal;
+}
+
 void kith_conf_free(struct kith_conf **c)
 {
 	if (*c == NULL)
@@ -323,6 +410,7 @@ void kith_conf_free(struct kith_conf **c)
 	for (size_t i = 0; i < (*c)->file_count; i++)
 		free((*c)->files[i]);
 	free((*c)->files);
+	kith_report_clear(&(*c)->warnings);
 	kith_conf_free_services(*c);
 	free(*c);
 	*c = NULL;
@@ -383,9 +471,22 @@ bool kith_conf_same(const struct kith_conf *a, const struct kith_conf *b, enum k
 	return true;
 }
 
+/* Returns the quote that a value needs to be read back unchanged, or "". */
+static const char *quote_for(const char *key, const char *text)
+{
+	const bool is_padded = *text != '\0' && (*text == ' ' || text[strlen(text) - 1] == ' ');
+
+	if (strcmp(key, "check.exec") == 0 || (!is_padded && !kith_ini_is_quoted(text)))
+		return "";
+	if (strchr(text, '"') == NULL)
+		return "\"";
+	return strchr(text, '\'') == NULL ? "'" : "";
+}
+
 void kith_setting_print(const char *key, const char *text, const struct kith_conf_value *v, FILE *out)
 {
-	int at = fprintf(out, "%s = %s", key, text);
+	const char *quote = quote_for(key, text);
+	int at = fprintf(out, "%s = %s%s%s", key, quote, text, quote);
 
 	fprintf(out, "%*s ; ", at < 40 ? 40 - at : 0, "");
 	if (v->file == NULL)

@@ -19,6 +19,7 @@ struct kith_conf_value {
 struct kith_setting {
 	struct kith_conf_value values[KITH_OPTION_VALUES_MAX];
 	uint16_t count;
+	bool has_overflowed; /* too many values were reported */
 	const char *file; /* whose values were taken last: a single one twice in it is a mistake */
 	unsigned line;    /* there */
 };
@@ -30,6 +31,9 @@ struct kith_conf {
 	char **files; /* owned names */
 	size_t file_count;
 	bool no_memory;
+	struct kith_report warnings;
+	bool is_literal;           /* see "Older files" in kith.conf(5) */
+	bool differs_from_literal; /* a literal reading would give another result */
 };
 
 struct kith_conf_load {
@@ -39,6 +43,10 @@ struct kith_conf_load {
 	bool is_command_line;
 	char unknown_section[64]; /* reported already, if has_unknown */
 	bool has_unknown;
+	bool has_too_many_services;        /* reported already */
+	struct kith_ini ini;               /* the reader of `file` */
+	struct kith_conf_service *service; /* of the section whose header is at service_line */
+	unsigned service_line;
 };
 
 /* A [service.NAME]. */
@@ -50,6 +58,10 @@ struct kith_conf_service {
 };
 
 /* conf.c */
+void kith_conf_take(struct kith_conf_load *l, const struct kith_ini_item *item);
+/* Returns true if the setting has no room for another value, and reports that once. */
+bool kith_setting_is_full(struct kith_conf_load *l, const struct kith_ini_item *item,
+			  const struct kith_option *o, struct kith_setting *s);
 /* Whether a section was reported as a mistake already; from now on it was. */
 bool kith_conf_is_told(struct kith_conf_load *l, const char *section);
 void kith_setting_clear(struct kith_setting *s);
@@ -59,6 +71,9 @@ void kith_setting_add(struct kith_conf *c, struct kith_setting *s, const char *t
 void kith_setting_take(struct kith_conf_load *l, const struct kith_ini_item *item,
 		       const struct kith_option *o, struct kith_setting *s);
 void kith_setting_print(const char *key, const char *text, const struct kith_conf_value *v, FILE *out);
+
+/* conf_text.c */
+void kith_conf_read_text(struct kith_conf_load *l, const char *text, size_t len);
 
 /* conf_service.c */
 bool kith_conf_is_service(const char *section);

@@ -31,10 +31,13 @@ static bool may_begin(struct kith_conf_load *l, const struct kith_ini_item *item
 		wrong = "a service is not given here; write a [service.NAME] section";
 	else if (item->section[PREFIX] == '\0' || !is_name(item->section + PREFIX + 1))
 		wrong = "a service needs a name, UTF-8 without control characters: [service.NAME]";
+	else if (l->has_too_many_services)
+		return false;
 	else if (l->c->service_count == KITH_SERVICES_MAX)
 		wrong = "more than 512 services, which is what a host may offer";
 	if (wrong != NULL && !kith_conf_is_told(l, item->section))
 		kith_report_add(l->report, item->file, item->line, "[%s]: %s", item->section, wrong);
+	l->has_too_many_services = l->c->service_count == KITH_SERVICES_MAX;
 	return wrong == NULL;
 }
 
@@ -52,16 +55,75 @@ static void set_defaults(struct kith_conf *c, struct kith_conf_service *s)
 	}
 }
 
-/* The service of the item's section, which may be its first one. NULL: it may not be, or no memory. */
-static struct kith_conf_service *service_of(struct kith_conf_load *l, const struct kith_ini_item *item)
+/* The settings that decide which instance a section describes. */
+struct instance {
+	char id[KITH_SERVICE_ID_MAX + 3]; /* with room for quotes; "" if there is none */
+	bool has_endpoint;
+};
+
+/* Reads ahead from the first item of a section to its end. */
+static struct instance read_instance(const struct kith_conf_load *l, struct kith_ini_item item)
+{
+	const unsigned header = item.section_line;
+	struct kith_ini ahead = l->ini;
+	struct instance found = {.id = ""};
+
+	ahead.report = NULL;
+	do {
+		if (strcmp(item.key, "id") == 0)
+			snprintf(found.id, sizeof found.id, "%s", item.value);
+		if (strcmp(item.key, "port") == 0 || strcmp(item.key, "address") == 0)
+			found.has_endpoint = true;
+	} while (kith_ini_next(&ahead, &item) && item.section_line == header);
+	return found;
+}
+
+static const char *id_of(const struct kith_conf_service *s)
+{
+	const struct kith_setting *id = &s->all[KITH_SERVICE_OPTION_ID];
+
+	return id->count > 0 ? id->values[0].text : s->name;
+}
+
+/* Returns the earlier instance that a section changes, or NULL if it defines a new one. */
+static struct kith_conf_service *find_instance(struct kith_conf_load *l,
+					       const struct kith_ini_item *item, const char *name)
+{
+	struct instance section = read_instance(l, *item);
+	const char *id = kith_ini_unquote(section.id);
+	struct kith_conf_service *last = NULL;
+
+	for (size_t i = 0; i < l->c->service_count; i++) {
+		if (strcmp(l->c->services[i]->name, name) != 0)
+			continue;
+		last = l->c->services[i];
+		if (strcmp(id_of(last), id) == 0)
+			return last;
+	}
+	if (last == NULL || *id == '\0' || l->c->is_literal)
+		return last;
+	if (last->all[KITH_SERVICE_OPTION_ID].count > 0 &&
+	    (section.has_endpoint || last->all[KITH_SERVICE_OPTION_PORT].count == 0)) {
+		l->c->differs_from_literal = true;
+		return NULL;
+	}
+	kith_report_add(&l->c->warnings, item->file, item->section_line,
+			"warning: id '%s' renames the instance '%s' of %s:%u; to register both, give "
+			"each section its own id and port", id, id_of(last), last->file, last->line);
+	return last;
+}
+
+/* Finds or adds the instance for the first item of a section. Returns NULL after an error. */
+static struct kith_conf_service *open_section(struct kith_conf_load *l, const struct kith_ini_item *item)
 {
 	struct kith_conf *c = l->c;
 	struct kith_conf_service *s = NULL, **all;
 	const char *name = item->section + PREFIX + 1;
 
-	for (size_t i = 0; i < c->service_count && item->section[PREFIX] != '\0'; i++)
-		if (strcmp(c->services[i]->name, name) == 0)
-			return c->services[i];
+	if (item->section[PREFIX] != '\0')
+		s = find_instance(l, item, name);
+	if (s != NULL)
+		return s;
 	if (!may_begin(l, item))
 		return NULL;
 	all = realloc(c->services, (c->service_count + 1) * sizeof *all);
@@ -79,6 +141,14 @@ static struct kith_conf_service *service_of(struct kith_conf_load *l, const stru
 	set_defaults(c, s);
 	c->services[c->service_count++] = s;
 	return s;
+}
+
+static struct kith_conf_service *service_of(struct kith_conf_load *l, const struct kith_ini_item *item)
+{
+	if (l->is_command_line || l->service_line != item->section_line)
+		l->service = open_section(l, item);
+	l->service_line = item->section_line;
+	return l->service;
 }
 
 /* --- settings -------------------------------------------------------------------------------- */
@@ -140,13 +210,13 @@ static void take_one_of(struct kith_conf_load *l, const struct kith_ini_item *it
 	else if (kith_option_value(o, item->value, &number, wrong, sizeof wrong) == 0 &&
 		 !make_way(l, item, s, rest))
 		return;
-	else if (*wrong == '\0' && s->count == o->most)
-		snprintf(wrong, sizeof wrong, "there are more than %u of %s", o->most, o->key);
 	if (*wrong != '\0') {
-		kith_report_add(l->report, item->file, item->line, "%s.%s: %s", item->section, item->key,
-				wrong);
+		kith_report_add(l->report, item->file, item->line, "%s.%s: %s%s", item->section, item->key,
+				wrong, kith_conf_comment_hint(item->value));
 		return;
 	}
+	if (kith_setting_is_full(l, item, o, s))
+		return;
 	snprintf(text, sizeof text, "%s=%s", rest, item->value);
 	kith_setting_add(l->c, s, text, number, l->file, item->line);
 }

@@ -18,6 +18,8 @@ struct plan {
 	struct kith_conf *conf;
 };
 
+static int verify(struct kith_conf *conf, const char *state_path, struct kith_report *r);
+
 static int load(struct plan *p, const struct kith_args *args, struct kith_report *r)
 {
 	int code;
@@ -34,6 +36,8 @@ static int load(struct plan *p, const struct kith_args *args, struct kith_report
 		.overrides = args->overrides,
 		.override_count = args->override_count,
 		.override_origin = "command line",
+		.verify = verify,
+		.state_path = p->state_path,
 	};
 	code = snprintf(p->join_path, sizeof p->join_path, "%s/%s", p->state_path, KITH_STATE_JOIN);
 	if (code < 0 || (size_t)code >= sizeof p->join_path) {
@@ -53,8 +57,10 @@ int kith_daemon_print_config(const struct kith_args *args, FILE *out, struct kit
 	struct plan p = {.conf = NULL};
 	int code = load(&p, args, r);
 
-	if (code == 0)
+	if (code == 0) {
+		fputs(kith_conf_warnings(p.conf), stderr);
 		kith_conf_print(p.conf, out);
+	}
 	kith_conf_free(&p.conf);
 	return code;
 }
@@ -123,6 +129,32 @@ static int check_sockets(struct kith_listens *l, const struct kith_conf *c, stru
 	return code != 0 ? code : dns != 0 ? dns : control != 0 ? control : http;
 }
 
+/* Tries a configuration without opening a socket or writing a file. */
+static int verify(struct kith_conf *conf, const char *state_path, struct kith_report *r)
+{
+	struct kith_state state = {.lock_fd = -1};
+	struct kith_report hints = {0};
+	struct kith_listens listens;
+	struct kith_node *node = NULL;
+	struct kith_setup setup;
+	char join_path[KITH_PATH_MAX];
+	int code;
+
+	snprintf(state.path, sizeof state.path, "%s", state_path);
+	kith_state_path(&state, KITH_STATE_JOIN, join_path);
+	kith_conf_preset(conf, KITH_OPTION_CLUSTER_JOIN_FILE, join_path);
+	kith_listens_pretend(&listens, conf);
+	code = kith_setup_read(&setup, conf, &state, r, &hints);
+	if (code == 0)
+		code = make_node(&node, &setup, conf, &listens, NULL, r);
+	if (code == 0)
+		code = kith_offering_check(node, conf, r);
+	kith_node_free(&node);
+	kith_setup_wipe(&setup);
+	kith_report_clear(&hints);
+	return code;
+}
+
 int kith_daemon_rehearse(const struct kith_daemon *d, const struct kith_conf *conf, struct kith_report *r)
 {
 	struct kith_report aside = {0}; /* what a start needs is not what a reload needs */
@@ -167,6 +199,8 @@ int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
 		code = make_node(&node, &setup, p.conf, &listens, NULL, r);
 	if (code == 0)
 		code = kith_offering_check(node, p.conf, r);
+	if (code == 0)
+		fputs(kith_conf_warnings(p.conf), stderr);
 	kith_node_free(&node);
 	kith_listens_close(&listens);
 	kith_setup_wipe(&setup);
@@ -195,6 +229,21 @@ static void log_hints(struct kith_daemon *d, struct kith_report *hints)
 		text += len + (text[len] != '\0');
 	}
 	kith_report_clear(hints);
+}
+
+void kith_daemon_conf_loaded(struct kith_daemon *d)
+{
+	for (const char *text = kith_conf_warnings(d->conf); *text != '\0';) {
+		const size_t len = strcspn(text, "\n");
+		char line[1024];
+
+		snprintf(line, sizeof line, "%.*s", (int)len, text);
+		kith_log(d->host.log, CONFIG_WARNING, kith_f_text("what", line));
+		text += len + 1;
+	}
+	/* A later mistake must fail the reload instead of changing how all files are read. */
+	if (!kith_conf_is_literal(d->conf))
+		d->source.verify = NULL;
 }
 
 static void on_log_line(void *ctx, enum kith_log_level level, const char *text)
@@ -306,6 +355,7 @@ static int start_with(struct kith_daemon *d, struct kith_setup *setup, struct ki
 	d->host.loop = ev_loop_new(EVFLAG_NOENV | EVFLAG_AUTO);
 	if (d->host.log == NULL || d->host.loop == NULL)
 		return no_memory(r);
+	kith_daemon_conf_loaded(d);
 	code = kith_setup_read(setup, d->conf, &d->state, r, &hints);
 	log_hints(d, &hints);
 	if (code == 0)
@@ -335,6 +385,7 @@ int kith_daemon_start(struct kith_daemon *d, const struct kith_args *args, struc
 	d->source = p.source;
 	snprintf(d->config_path, sizeof d->config_path, "%s", p.source.path);
 	d->source.path = d->config_path;
+	d->source.state_path = d->state.path;
 	snprintf(d->socket_path, sizeof d->socket_path, "%s", p.paths.socket);
 	snprintf(d->join_path, sizeof d->join_path, "%s", p.join_path);
 	code = kith_harden_drop(p.state_path, kith_conf_text(d->conf, KITH_OPTION_CONTROL_SOCKET), r);

@@ -115,6 +115,8 @@ KITH_MUST_USE int kith_daemon_start(struct kith_daemon *d, const struct kith_arg
 				    struct kith_report *r);
 /* Frees everything. */
 void kith_daemon_end(struct kith_daemon *d);
+/* Logs the warnings of a new d->conf and prepares d->source for the next reload. */
+void kith_daemon_conf_loaded(struct kith_daemon *d);
 /* Reads and judges the configuration as a start would, and the sockets if the mode says so. 0 or
  * an exit code. */
 KITH_MUST_USE int kith_daemon_check(const struct kith_args *args, struct kith_report *r,

@@ -24,6 +24,7 @@ libkith_daemon_la_SOURCES = \
 	%D%/conf.h \
 	%D%/conf_in.h \
 	%D%/conf_service.c \
+	%D%/conf_text.c \
 	%D%/control.c \
 	%D%/control.h \
 	%D%/counters.c \
@@ -104,7 +105,7 @@ libkith_daemon_la_SOURCES += %D%/resolve_none.c
 endif
 
 daemon_libs = libkith_daemon.la libkith_files.la $(dns_libs) $(http_libs) libkith_query.la libkith_json.la libkith.la \
-	libkith_base.la $(EV_LIBS) $(INIH_LIBS) $(CARES_LIBS) $(MICROHTTPD_LIBS) $(MSGPACK_LIBS) $(PTHREAD_LIBS)
+	libkith_base.la $(EV_LIBS) $(CARES_LIBS) $(MICROHTTPD_LIBS) $(MSGPACK_LIBS) $(PTHREAD_LIBS)
 
 sbin_PROGRAMS += kithd
 kithd_SOURCES = %D%/main.c

@@ -13,6 +13,7 @@
 	X(RELOAD, "daemon.reload", INFO, "the configuration was read again") \
 	X(RELOAD_FAILED, "daemon.reload-failed", ERROR, \
 	  "the new configuration has a mistake; the old one goes on unchanged") \
+	X(CONFIG_WARNING, "config.warning", WARN, "a setting is valid but probably not meant as written") \
 	X(STATE, "daemon.state", INFO, "one line of the state asked for with SIGUSR1") \
 	X(ADVERTISE_CHOICE, "advertise.choice", INFO, \
 	  "several own addresses were possible; set network.advertise if the choice is wrong") \

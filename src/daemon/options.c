@@ -9,6 +9,7 @@
 #include <grp.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 const struct kith_option kith_options[KITH_OPTION_COUNT] = {
 #define X(id, section, key, type, most, preset, least, greatest, words, reload, help) \
@@ -141,13 +142,35 @@ static bool scan_word(const char *words, const char *text, int64_t *place)
 	for (const char *p = words; *p != '\0'; i++) {
 		size_t n = strcspn(p, " ");
 
-		if (n == len && memcmp(p, text, n) == 0) {
+		if (n == len && strncasecmp(p, text, n) == 0) {
 			*place = i;
 			return true;
 		}
 		p += n + strspn(p + n, " ");
 	}
 	return false;
+}
+
+static const char *resolve_synonym(const char *text)
+{
+	static const struct {
+		const char *word, *synonyms;
+	} all[] = {{"yes", "on true 1"}, {"no", "off false 0"}, {"warning", "warn"}, {"error", "err"}};
+	int64_t place;
+
+	for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+		if (scan_word(all[i].synonyms, text, &place))
+			return all[i].word;
+	return text;
+}
+
+void kith_option_word(const struct kith_option *o, int64_t number, char *out, size_t size)
+{
+	const char *word = o->words;
+
+	for (; number > 0; number--)
+		word += strcspn(word, " ") + 1;
+	snprintf(out, size, "%.*s", (int)strcspn(word, " "), word);
 }
 
 /* A free port is asked for with :0, which base/addr.h takes for "no port". */
@@ -273,7 +296,7 @@ static const char *judge_text(const struct kith_option *o, const char *text, int
 		return len > 0 && text[len] == '\0' ? NULL : "not a whole number";
 	}
 	case KITH_TYPE_WORD:
-		return scan_word(o->words, text, number) ? NULL : o->words;
+		return scan_word(o->words, resolve_synonym(text), number) ? NULL : o->words;
 	}
 	return "of an unknown type";
 }
@@ -285,10 +308,15 @@ int kith_option_value(const struct kith_option *o, const char *text, int64_t *nu
 	const char *sentence = judge_text(o, text, &v);
 
 	if (sentence != NULL) {
+		const char *more = strlen(text) > 80 ? "..." : "";
+
 		if (o->type == KITH_TYPE_WORD)
-			snprintf(wrong, wrong_size, "'%s' is none of: %s", text, sentence);
+			snprintf(wrong, wrong_size, "'%.80s%s' is none of: %s", text, more, sentence);
+		else if (o->type == KITH_TYPE_TEXT && strlen(text) > (size_t)o->greatest)
+			snprintf(wrong, wrong_size, "'%.80s%s' is too long; use at most %d bytes", text,
+				 more, (int)o->greatest);
 		else
-			snprintf(wrong, wrong_size, "'%s' is %s", text, sentence);
+			snprintf(wrong, wrong_size, "'%.80s%s' is %s", text, more, sentence);
 		if (o->type == KITH_TYPE_GROUP)
 			snprintf(wrong, wrong_size, "%s: '%s'", sentence, text);
 		return -1;

@@ -7,7 +7,9 @@
 #ifndef KITH_DAEMON_OPTIONS_H
 #define KITH_DAEMON_OPTIONS_H
 
+#include "files/ini.h"
 #include "query/dns_name.h"
+#include "query/limits.h"
 #include <kith/types.h>
 #include <stdbool.h>
 
@@ -122,9 +124,9 @@ enum kith_option_type {
 	  "anything more that is to be said of it, by its key") \
 	X(WEIGHT, "service", "weight", COUNT, 1, "1", 0, UINT16_MAX, "", true, \
 	  "its share of the work among those of its name") \
-	X(CHECK_TCP, "service", "check.tcp", TEXT, 1, "", 1, KITH_OPTION_TEXT_MAX, "", true, \
+	X(CHECK_TCP, "service", "check.tcp", TEXT, 1, "", 1, KITH_CHECK_TARGET_MAX, "", true, \
 	  "it works when a connection is taken at HOST:PORT, or at a port of this host") \
-	X(CHECK_HTTP, "service", "check.http", TEXT, 1, "", 1, KITH_OPTION_TEXT_MAX, "", true, \
+	X(CHECK_HTTP, "service", "check.http", TEXT, 1, "", 1, KITH_CHECK_TARGET_MAX, "", true, \
 	  "it works when this URL is answered with 2xx") \
 	X(CHECK_EXEC, "service", "check.exec", TEXT, 1, "", 1, KITH_OPTION_TEXT_MAX, "", true, \
 	  "it works when this line for sh exits with 0; needs checks.exec") \
@@ -148,7 +150,7 @@ enum kith_option_type {
 	  "yes: an https URL may have whatever certificate")
 
 enum {
-	KITH_OPTION_TEXT_MAX = 198, /* a line of the file */
+	KITH_OPTION_TEXT_MAX = KITH_INI_LINE_MAX, /* a line of the file */
 	KITH_SERVICES_MAX = 512,    /* as many as a node offers */
 	KITH_OPTION_VALUES_MAX = 64, /* as many seeds as kith_node_join() takes */
 	KITH_LISTENS_MAX = 4,
@@ -198,6 +200,8 @@ bool kith_option_has_section(const char *section);
  * "SECTION.KEY: ..." in wrong. */
 KITH_MUST_USE int kith_option_value(const struct kith_option *o, const char *text, int64_t *number,
 				    char *wrong, size_t wrong_size);
+/* Writes the documented spelling of the word with this number. */
+void kith_option_word(const struct kith_option *o, int64_t number, char *out, size_t size);
 /* An address of type LISTEN or ADVERTISE that was judged; for "auto" family is 0. */
 struct kith_addr kith_option_addr(const struct kith_option *o, const char *text);
 

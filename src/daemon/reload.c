@@ -123,6 +123,7 @@ static int reload(struct kith_daemon *d, char *said, size_t size)
 	say(old, new, said, size);
 	d->conf = new;
 	apply(d, old, &tags);
+	kith_daemon_conf_loaded(d);
 	kith_conf_free(&old);
 	kith_log(d->host.log, RELOAD, kith_f_text("result", said));
 	return 0;

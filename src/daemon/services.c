@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { BAD = 78, NO_MEMORY = 71, MAP_MAX = 64 * 1024, MAP_TOKENS = 1024 };
+enum { BAD = 78, NO_MEMORY = 71, MAP_TOKENS = 1024 };
+/* Fits tags, meta and headers at their limits, and the other settings. */
+enum { MAP_MAX = 4 * KITH_OPTION_VALUES_MAX * KITH_OPTION_TEXT_MAX };
 
 /* --- a section as a map ---------------------------------------------------------------------- */
 
@@ -110,6 +112,20 @@ static bool write_map(struct kith_buf *buf, const struct kith_conf_service *s)
 
 /* --- and as a definition --------------------------------------------------------------------- */
 
+/* These settings are validated only here, and none of them may contain a blank. */
+static const char *comment_hint(const struct kith_conf_service *s)
+{
+	static const enum kith_service_option_id ids[] = {KITH_SERVICE_OPTION_CHECK_TCP,
+							  KITH_SERVICE_OPTION_CHECK_HTTP,
+							  KITH_SERVICE_OPTION_CHECK_METHOD};
+	const char *hint = "";
+
+	for (size_t i = 0; i < sizeof ids / sizeof *ids && *hint == '\0'; i++)
+		if (values_of(s, ids[i]) > 0)
+			hint = kith_conf_comment_hint(kith_conf_service_text(s, ids[i], 0));
+	return hint;
+}
+
 static int read_section(struct kith_definition *d, const struct kith_conf_service *s, struct kith_report *r)
 {
 	const struct kith_tree_limits limits = {.len = MAP_MAX, .tokens = MAP_TOKENS, .depth = 4};
@@ -125,7 +141,7 @@ static int read_section(struct kith_definition *d, const struct kith_conf_servic
 			code = 0;
 			if (kith_definition_read_configured(kith_tree_root(tree), d, why,
 							    sizeof why) != 0) {
-				kith_conf_service_blame(s, r, "%s", why);
+				kith_conf_service_blame(s, r, "%s%s", why, comment_hint(s));
 				code = BAD;
 			}
 		}

@@ -15,14 +15,14 @@ static bool is_overruled(const struct kith_conf *c, size_t i)
 	return false;
 }
 
-/* msgpack's str: fixstr, or str8; a line of the file is shorter than 256 bytes. */
+/* msgpack's str: fixstr, str8 or str16. */
 static void pack_text(struct kith_wr *w, const char *s, size_t len)
 {
 	if (len > 255) {
-		w->bad = true;
-		return;
-	}
-	if (len < 32) {
+		kith_wr_u8(w, 0xda);
+		kith_wr_u8(w, (uint8_t)(len >> 8));
+		kith_wr_u8(w, (uint8_t)len);
+	} else if (len < 32) {
 		kith_wr_u8(w, (uint8_t)(0xa0 | len));
 	} else {
 		kith_wr_u8(w, 0xd9);

@@ -2,6 +2,7 @@
 #include "files/fields.h"
 #include "base/check.h"
 #include "base/crc.h"
+#include "base/encoding.h"
 #include "files/ini.h"
 #include "files/suggest.h"
 #include <string.h>
@@ -61,9 +62,8 @@ static void take(struct parse *p, const struct kith_field *f, size_t line, const
 		p->out[f->count_at] = (uint8_t)(line + 1);
 }
 
-static void on_item(void *ctx, const struct kith_ini_item *item)
+static void on_item(struct parse *p, const struct kith_ini_item *item)
 {
-	struct parse *p = ctx;
 	const struct kith_field *f;
 	size_t i;
 
@@ -101,16 +101,29 @@ static void on_item(void *ctx, const struct kith_ini_item *item)
 	take(p, f, p->seen[i] - 1u, item);
 }
 
+/* Further lines of a value are base64, where '=' only pads the end. */
+static bool stands_alone(void *ctx, const struct kith_ini_indented *line)
+{
+	const char *equals = strchr(line->text, '=');
+
+	(void)ctx;
+	return equals != NULL && equals[strspn(equals, "=")] != '\0';
+}
+
 enum kith_file_result kith_fields_parse(const char *file, const char *text, size_t len,
 					const struct kith_field *fields, size_t count, void *out,
 					struct kith_report *r)
 {
 	struct parse p = {.fields = fields, .count = count, .out = out, .report = r};
+	struct kith_ini ini = {
+		.file = file, .at = text, .end = text + len, .report = r, .stands_alone = stands_alone};
+	struct kith_ini_item item;
 	unsigned before = r->count;
 
 	KITH_ASSERT(count <= FIELDS_MAX);
-	kith_ini_parse(file, text, len, on_item, &p, r);
-	if (p.is_newer)
+	while (kith_ini_next(&ini, &item))
+		on_item(&p, &item);
+	if (p.is_newer || kith_is_utf16(text, len))
 		return KITH_FILE_BAD;
 	if (!p.has_version)
 		kith_report_add(r, file, 0, "there is no line 'version = 1'; is it the right file?");

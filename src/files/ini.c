@@ -1,153 +1,172 @@
 /* SPDX-License-Identifier: ISC */
 #include "files/ini.h"
-#include <ini.h>
+#include "base/encoding.h"
 #include <string.h>
-
-enum { SECTION_MAX = 48 }; /* inih cuts section names at 49 bytes without a word */
-
-struct reader {
-	const char *file;
-	const char *at, *end;
-	unsigned line;         /* of the line last handed to inih */
-	bool wants_item;       /* inih must call on_item for it, or it is no setting */
-	bool begins_blank;
-	bool has_key;          /* a setting stands before it in its section */
-	bool skips;            /* after a broken section header: whose settings would these be? */
-	unsigned errors;
-	kith_ini_f on_item;
-	void *ctx;
-	struct kith_report *report;
-};
-
-static void error(struct reader *r, const char *sentence)
-{
-	kith_report_add(r->report, r->file, r->line, "%s", sentence);
-	r->errors++;
-}
 
 static bool is_blank(char c)
 {
 	return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
-static void check_section(struct reader *r, const char *start, size_t len)
+char *kith_ini_trim(char *text)
 {
-	const char *close = memchr(start, ']', len), *p;
+	size_t len = strlen(text);
 
-	r->has_key = false;
-	r->skips = close == NULL || memchr(start, ';', (size_t)(close - start)) != NULL;
-	if (r->skips) {
-		error(r, "the section's ']' is missing; its settings were not read");
-		return;
-	}
-	if (close - start - 1 > SECTION_MAX) {
-		error(r, "the section's name is longer than 48 characters; its settings were not read");
-		r->skips = true;
-		return;
-	}
-	for (p = close + 1; p < start + len && is_blank(*p); p++)
-		;
-	if (p < start + len && *p != ';')
-		error(r, "only a comment (; ...) may follow ']'");
+	while (len > 0 && is_blank(text[len - 1]))
+		text[--len] = '\0';
+	while (is_blank(*text))
+		text++;
+	return text;
 }
 
-/* Looks at the line before inih does; false: inih gets an empty one in its place. */
-static bool check_line(struct reader *r, const char *line, size_t len, size_t room)
+bool kith_ini_is_quoted(const char *text)
 {
-	const char *start = line, *end = line + len;
+	const char *close = *text == '"' || *text == '\'' ? strchr(text + 1, *text) : NULL;
 
-	r->wants_item = false;
-	if (len > room) {
-		kith_report_add(r->report, r->file, r->line, "line is longer than %zu characters",
-				room);
-		r->errors++;
-		return false;
+	return close != NULL && close[1] == '\0';
+}
+
+char *kith_ini_unquote(char *text)
+{
+	if (!kith_ini_is_quoted(text))
+		return text;
+	text[strlen(text) - 1] = '\0';
+	return text + 1;
+}
+
+static bool fail(const struct kith_ini *ini, const char *message)
+{
+	if (ini->report != NULL)
+		kith_report_add(ini->report, ini->file, ini->line, "%s", message);
+	return false;
+}
+
+static void detect_format(struct kith_ini *ini)
+{
+	const size_t len = (size_t)(ini->end - ini->at);
+
+	ini->newline = memchr(ini->at, '\n', len) != NULL ? '\n' : '\r';
+	if (kith_is_utf16(ini->at, len)) {
+		fail(ini, KITH_UTF16_MESSAGE);
+		ini->at = ini->end;
 	}
-	if (memchr(line, '\0', len) != NULL) {
-		error(r, "there is a NUL byte in the line; this is not a text file");
-		return false;
+}
+
+/* Copies the next line to ini->text. In concatenated files any line may have a byte order mark. */
+static bool copy_line(struct kith_ini *ini)
+{
+	const char *start = ini->at + kith_bom_length(ini->at, (size_t)(ini->end - ini->at));
+	const char *newline = memchr(start, ini->newline, (size_t)(ini->end - start));
+	size_t len = (size_t)((newline != NULL ? newline : ini->end) - start);
+
+	ini->at = newline != NULL ? newline + 1 : ini->end;
+	ini->line++;
+	if (len > 0 && start[len - 1] == '\r')
+		len--;
+	if (len > KITH_INI_LINE_MAX)
+		return fail(ini, "the line is longer than 4096 bytes; shorten it");
+	if (memchr(start, '\0', len) != NULL)
+		return fail(ini, "there is a NUL byte in the line; this is not a text file");
+	memcpy(ini->text, start, len);
+	ini->text[len] = '\0';
+	return true;
+}
+
+/* Ends the text before " ;" and returns the comment, or NULL. */
+static const char *cut_comment(char *text)
+{
+	for (char *p = text; *p != '\0'; p++) {
+		if (is_blank(p[0]) && p[1] == ';') {
+			*p = '\0';
+			return kith_ini_trim(p + 2);
+		}
 	}
-	if (r->line == 1 && len >= 3 && memcmp(line, "\xef\xbb\xbf", 3) == 0)
-		start += 3;
-	r->begins_blank = start < end && is_blank(*start);
-	while (start < end && is_blank(*start))
-		start++;
-	if (start == end || *start == ';' || *start == '#')
+	return NULL;
+}
+
+static bool read_header(struct kith_ini *ini, char *name)
+{
+	const size_t len = strcspn(name, "];");
+	const char *rest;
+
+	ini->key[0] = '\0';
+	ini->section_line = ini->line;
+	if (name[len] != ']')
+		return fail(ini, "the section's ']' is missing; its settings were not read");
+	if (len > KITH_INI_SECTION_MAX)
+		return fail(ini, "the section's name is longer than 48 characters; its settings "
+				 "were not read");
+	memcpy(ini->section, name, len);
+	ini->section[len] = '\0';
+	rest = kith_ini_trim(name + len + 1);
+	if (*rest != '\0' && *rest != ';' && *rest != '#')
+		fail(ini, "only a comment (; ...) may follow ']'");
+	return true;
+}
+
+static bool read_setting(struct kith_ini *ini, char *text, struct kith_ini_item *item)
+{
+	char *separator = strpbrk(text, "=:");
+
+	if (separator == NULL)
+		return fail(ini, "syntax error: neither a comment, a [section] nor KEY = VALUE");
+	*separator = '\0';
+	text = kith_ini_trim(text);
+	memcpy(ini->key, text, strlen(text) + 1);
+	ini->key_indent = (size_t)(text - ini->text);
+	item->value = kith_ini_trim(separator + 1);
+	return *text != '\0' || fail(ini, "syntax error: there is nothing before '='");
+}
+
+static bool is_continuation(const struct kith_ini *ini, const char *text)
+{
+	const size_t indent = (size_t)(text - ini->text);
+	const struct kith_ini_indented line = {
+		.section = ini->section,
+		.previous_key = ini->key,
+		.text = text,
+		.is_deeper = indent > ini->key_indent,
+	};
+
+	if (indent == 0 || ini->key[0] == '\0')
+		return false;
+	return ini->stands_alone == NULL || !ini->stands_alone(ini->ctx, &line);
+}
+
+/* Returns true if the line in ini->text is an item. */
+static bool read_line(struct kith_ini *ini, struct kith_ini_item *item)
+{
+	const char *comment = cut_comment(ini->text);
+	char *text = kith_ini_trim(ini->text);
+
+	if (*text == '\0' || *text == ';' || *text == '#')
+		return false;
+	*item = (struct kith_ini_item){
+		.file = ini->file,
+		.line = ini->line,
+		.section_line = ini->section_line,
+		.section = ini->section,
+		.key = ini->key,
+		.value = text,
+		.comment = comment,
+		.continued = is_continuation(ini, text),
+	};
+	if (item->continued)
 		return true;
-	if (*start == '[' && !(r->begins_blank && r->has_key)) {
-		check_section(r, start, (size_t)(end - start));
-		return !r->skips;
-	}
-	r->wants_item = !r->skips;
-	return !r->skips;
+	if (*text != '[')
+		return !ini->skips && read_setting(ini, text, item);
+	ini->skips = !read_header(ini, text + 1);
+	return false;
 }
 
-static void finish_line(struct reader *r)
+bool kith_ini_next(struct kith_ini *ini, struct kith_ini_item *item)
 {
-	if (r->wants_item)
-		error(r, "syntax error: neither a comment, a [section] nor KEY = VALUE");
-	r->wants_item = false;
-}
-
-/* inih's fgets. `size` is its line buffer: newline and NUL take two of it. */
-static char *read_line(char *out, int size, void *ctx)
-{
-	struct reader *r = ctx;
-	const char *newline;
-	size_t len;
-
-	finish_line(r);
-	if (r->at == r->end)
-		return NULL;
-	newline = memchr(r->at, '\n', (size_t)(r->end - r->at));
-	len = (size_t)((newline != NULL ? newline : r->end) - r->at);
-	r->line++;
-	if (check_line(r, r->at, len, (size_t)size - 2)) {
-		memcpy(out, r->at, len);
-		out[len] = '\n';
-		out[len + 1] = '\0';
-	} else {
-		memcpy(out, "\n", 2);
-	}
-	r->at = newline != NULL ? newline + 1 : r->end;
-	return out;
-}
-
-static int take_item(void *ctx, const char *section, const char *key, const char *value)
-{
-	struct reader *r = ctx;
-	struct kith_ini_item item = {
-		.file = r->file,
-		.line = r->line,
-		.section = section,
-		.key = key,
-		.value = value,
-		.continued = r->begins_blank && r->has_key,
-	};
-
-	r->wants_item = false;
-	r->has_key = *key != '\0'; /* inih goes on with no other */
-	if (*key == '\0')
-		error(r, "syntax error: there is nothing before '='");
-	else
-		r->on_item(r->ctx, &item);
-	return 1;
-}
-
-unsigned kith_ini_parse(const char *file, const char *text, size_t len, kith_ini_f on_item,
-			void *ctx, struct kith_report *report)
-{
-	struct reader r = {
-		.file = file,
-		.at = text,
-		.end = text + len,
-		.on_item = on_item,
-		.ctx = ctx,
-		.report = report,
-	};
-
-	/* Its return value is the first line with a syntax error, and we have found them all. */
-	(void)ini_parse_stream(read_line, &r, take_item, &r);
-	finish_line(&r);
-	return r.errors;
+	if (ini->line == 0 && ini->at != ini->end)
+		detect_format(ini);
+	while (ini->at != ini->end)
+		if (copy_line(ini) && read_line(ini, item))
+			return true;
+	explicit_bzero(ini->text, sizeof ini->text);
+	explicit_bzero(ini->key, sizeof ini->key);
+	return false;
 }

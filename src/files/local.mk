@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 #
-# What kithd and kith share about files. Link it as libkith_files.la $(INIH_LIBS), before base.
+# What kithd and kith share about files. Link it as libkith_files.la, before base.
 
 noinst_LTLIBRARIES += libkith_files.la
 libkith_files_la_SOURCES = \

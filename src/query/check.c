@@ -215,6 +215,13 @@ static bool fit_target(struct kith_check *check, char *why, size_t size)
 	return check->target[0] == '\0' || object(why, size, "target", "is nothing that ttl has");
 }
 
+static size_t target_max(enum kith_check_kind kind)
+{
+	if (kind == KITH_CHECK_EXEC)
+		return KITH_CHECK_COMMAND_MAX;
+	return KITH_CHECK_TARGET_MAX;
+}
+
 int kith_check_read(struct kith_value map, struct kith_check *out, char *why, size_t size)
 {
 	struct kith_check c = {
@@ -225,7 +232,7 @@ int kith_check_read(struct kith_value map, struct kith_check *out, char *why, si
 	if (!read_kind(map, &c.kind, why, size) ||
 	    !read_text(map, "id", c.id, KITH_CHECK_ID_MAX, why, size) ||
 	    !read_text(map, "name", c.name, KITH_CHECK_NAME_MAX, why, size) ||
-	    !read_text(map, "target", c.target, KITH_CHECK_TARGET_MAX, why, size) ||
+	    !read_text(map, "target", c.target, target_max(c.kind), why, size) ||
 	    !read_method(map, &c, why, size) || !read_headers(map, &c, why, size) ||
 	    !read_initial(map, &c.initial, why, size) ||
 	    !read_ms(map, "interval_ms", &c.interval_ms, why, size) ||

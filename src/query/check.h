@@ -18,6 +18,9 @@
 	X(HTTP, http, "target, a URL, is answered with 2xx; 429 is a warning") \
 	X(EXEC, exec, "target, a line for sh, exits with 0; 1 is a warning") \
 	X(TTL, ttl, "the service itself says within each interval how it is")
+/* A command may fill a line of kith.conf; other targets end at KITH_CHECK_TARGET_MAX. */
+enum { KITH_CHECK_COMMAND_MAX = 4096 };
+
 enum kith_check_kind {
 #define X(upper, lower, help) KITH_CHECK_##upper,
 	KITH_CHECK_KINDS(X)
@@ -28,7 +31,7 @@ enum kith_check_kind {
 struct kith_check {
 	char id[KITH_CHECK_ID_MAX + 1];   /* of all checks of the host; "service:ID", as Consul's */
 	char name[KITH_CHECK_NAME_MAX + 1];
-	char target[KITH_CHECK_TARGET_MAX + 1]; /* TTL: "" */
+	char target[KITH_CHECK_COMMAND_MAX + 1]; /* TTL: "" */
 	char method[KITH_CHECK_METHOD_MAX + 1]; /* of HTTP; "": GET */
 	char headers[KITH_CHECK_HEADERS_MAX + 1]; /* "NAME: VALUE", each with a newline behind it */
 	enum kith_check_kind kind;

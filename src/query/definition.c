@@ -344,6 +344,19 @@ static int read_values(struct reading *g, struct kith_value map)
 	return rc;
 }
 
+void kith_definition_trim_name(char *name)
+{
+	const char *start = name + strspn(name, " ");
+	size_t len = strlen(start);
+
+	while (len > 0 && (start[len - 1] == ' ' || start[len - 1] == '.'))
+		len--;
+	if (len == 0)
+		return;
+	memmove(name, start, len);
+	name[len] = '\0';
+}
+
 static int read_all(struct kith_value map, struct kith_definition *out, bool is_configured, char *why,
 		    size_t size)
 {
@@ -355,6 +368,9 @@ static int read_all(struct kith_value map, struct kith_definition *out, bool is_
 		rc = object(&g, "name", "is missing");
 	if (rc == 0)
 		memcpy(d.id, d.name, sizeof(d.name));
+	/* The id keeps the client's spelling, because the client deregisters with it. */
+	if (rc == 0 && !is_configured)
+		kith_definition_trim_name(d.name);
 	if (rc == 0)
 		rc = read_text(&g, map, "id", 1, KITH_SERVICE_ID_MAX, d.id);
 	if (rc == 0)

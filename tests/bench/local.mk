@@ -24,7 +24,7 @@ tests_bench_bench_echo_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE
 tests_bench_bench_echo_LDADD =
 
 EXTRA_PROGRAMS += %D%/bench_kept
-tests_bench_bench_kept_LDADD = libkith_files.la $(INIH_LIBS) $(core_ldadd)
+tests_bench_bench_kept_LDADD = libkith_files.la $(core_ldadd)
 
 EXTRA_PROGRAMS += %D%/bench_sync
 tests_bench_bench_sync_LDADD = $(core_ldadd)

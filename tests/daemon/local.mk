@@ -6,6 +6,7 @@ daemon_tests = \
 	%D%/authority.sh \
 	%D%/checks.sh \
 	%D%/client.sh \
+	%D%/conf_syntax.sh \
 	%D%/consul.sh \
 	%D%/dev.sh \
 	%D%/disk.sh \

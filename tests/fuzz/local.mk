@@ -81,7 +81,7 @@ tests_fuzz_fuzz_http_LDADD = libkith_httpclient.la libkith_rpcclient.la $(http_l
 EXTRA_DIST += %D%/fuzz_http.in
 
 fuzz_programs += %D%/fuzz_ini
-tests_fuzz_fuzz_ini_LDADD = libkith_files.la $(fuzz_ldadd) $(INIH_LIBS)
+tests_fuzz_fuzz_ini_LDADD = libkith_files.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_ini.in
 
 check_PROGRAMS += $(fuzz_programs)

@@ -49,7 +49,6 @@ without() { # MODULE PACKAGE [ASSIGNMENT]
 
 without libsodium libsodium-dev
 without msgpack libmsgpack-dev
-without inih libinih-dev
 without libcares libc-ares-dev
 without ldns libldns-dev
 without libmicrohttpd libmicrohttpd-dev

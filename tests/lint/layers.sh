@@ -73,16 +73,16 @@ headers_of() {
 		echo "$pure" config.h ctype.h errno.h stdio.h time.h uthash.h jansson.h \
 			'ldns/*.h' msgpack.h 'msgpack/*.h'
 		;;
-	files) echo '*' ini.h uthash.h ;;
+	files) echo '*' uthash.h ;;
 	fetch) echo '*' 'curl/*' ;;
 	client | nss) echo '*' ;;
-	daemon) echo '*' ev.h microhttpd.h ares.h ini.h uthash.h ;;
+	daemon) echo '*' ev.h microhttpd.h ares.h uthash.h ;;
 	cli) echo '*' msgpack.h 'msgpack/*.h' sodium.h uthash.h ;;
 	# sodium.h: its primitives are what the clear-text seal replaces.
 	sim) echo '*' sodium.h uthash.h ;;
 	esac
 }
-foreign_headers="sodium* msgpack* ldns/* jansson* ev.h microhttpd* ares* ini.h uthash.h curl/*"
+foreign_headers="sodium* msgpack* ldns/* jansson* ev.h microhttpd* ares* uthash.h curl/*"
 
 # Symbols from outside, as one extended regular expression. What the compiler itself calls is in
 # `quiet`: stack protector, FORTIFY's twins, clang's bcmp for a memcmp that asks for equality, failed

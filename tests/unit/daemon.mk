@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
 
 daemon_test_ldadd = libkith_daemon.la libkith_files.la $(dns_libs) libkith_query.la libkith_json.la $(LDADD) \
-	$(EV_LIBS) $(INIH_LIBS) $(CARES_LIBS) $(PTHREAD_LIBS)
+	$(EV_LIBS) $(CARES_LIBS) $(PTHREAD_LIBS)
 
 if HAVE_DNS
 unit_tests += %D%/test_daemon_dns_rate

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 
-files_ldadd = libkith_files.la $(INIH_LIBS) $(LDADD)
+files_ldadd = libkith_files.la $(LDADD)
 
 unit_tests += \
 	%D%/test_files_authority \
@@ -9,6 +9,7 @@ unit_tests += \
 	%D%/test_files_fields \
 	%D%/test_files_idfile \
 	%D%/test_files_ini \
+	%D%/test_files_ini_layout \
 	%D%/test_files_kept \
 	%D%/test_files_report \
 	%D%/test_files_seed \
@@ -21,6 +22,7 @@ tests_unit_test_files_epoch_LDADD = $(files_ldadd)
 tests_unit_test_files_fields_LDADD = $(files_ldadd)
 tests_unit_test_files_idfile_LDADD = $(files_ldadd)
 tests_unit_test_files_ini_LDADD = $(files_ldadd)
+tests_unit_test_files_ini_layout_LDADD = $(files_ldadd)
 tests_unit_test_files_kept_LDADD = $(files_ldadd)
 tests_unit_test_files_report_LDADD = $(files_ldadd)
 tests_unit_test_files_seed_LDADD = $(files_ldadd)

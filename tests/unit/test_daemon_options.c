@@ -68,7 +68,7 @@ static void counts_and_words(void **state)
 	bad(KITH_OPTION_LIMITS_MAX_MEMBERS, "9x", "'9x' is not a whole number");
 	good(KITH_OPTION_LOG_LEVEL, "error", 0);
 	good(KITH_OPTION_LOG_LEVEL, "debug", 3);
-	bad(KITH_OPTION_LOG_LEVEL, "warn", "'warn' is none of: error warning info debug");
+	bad(KITH_OPTION_LOG_LEVEL, "warni", "'warni' is none of: error warning info debug");
 	bad(KITH_OPTION_LOG_LEVEL, "", "'' is none of: error warning info debug");
 }
 

@@ -9,7 +9,7 @@
 #include <string.h>
 
 struct seen {
-	char text[4096];
+	char text[8192];
 };
 
 static void on_item(void *ctx, const struct kith_ini_item *item)
@@ -21,16 +21,24 @@ static void on_item(void *ctx, const struct kith_ini_item *item)
 		 item->continued ? "+" : "", item->key, item->value);
 }
 
+static void parse(const char *text, size_t len, struct seen *s, struct kith_report *r)
+{
+	struct kith_ini ini = {.file = "f", .at = text, .end = text + len, .report = r};
+	struct kith_ini_item item;
+
+	while (kith_ini_next(&ini, &item))
+		on_item(s, &item);
+}
+
 /* Items and mistakes of `text`, items first. */
 static void claim(const char *text, size_t len, const char *items, const char *mistakes)
 {
 	struct seen s = {""};
 	struct kith_report r = {0};
-	unsigned errors = kith_ini_parse("f", text, len, on_item, &s, &r);
 
+	parse(text, len, &s, &r);
 	assert_string_equal(s.text, items);
 	assert_string_equal(kith_report_text(&r), mistakes);
-	assert_int_equal(errors, r.count);
 	kith_report_clear(&r);
 }
 
@@ -69,7 +77,6 @@ static void all_syntax_errors(void **state)
 	      "f:2: there is a NUL byte in the line; this is not a text file\n");
 }
 
-/* inih would put the settings into the section before. */
 static void broken_section_takes_nothing(void **state)
 {
 	(void)state;
@@ -79,21 +86,20 @@ static void broken_section_takes_nothing(void **state)
 	      "f:1: the section's name is longer than 48 characters; its settings were not read\n");
 }
 
-/* inih would make two lines of it. */
 static void long_lines(void **state)
 {
-	char text[600];
+	char text[9000];
 
 	(void)state;
-	snprintf(text, sizeof text, "a = %0194d\nb = %0195d\nc = 1\n", 1, 2);
+	snprintf(text, sizeof text, "a = %04092d\r\nb = %04093d\nc = 1\n", 1, 2);
 	{
 		struct seen s = {""};
 		struct kith_report r = {0};
 
-		assert_int_equal(kith_ini_parse("f", text, strlen(text), on_item, &s, &r), 1);
+		parse(text, strlen(text), &s, &r);
 		assert_string_equal(kith_report_text(&r),
-				    "f:2: line is longer than 198 characters\n");
-		assert_int_equal(strlen(s.text), strlen("1[]a=\n") + 194 + strlen("3[]c=1\n"));
+				    "f:2: the line is longer than 4096 bytes; shorten it\n");
+		assert_int_equal(strlen(s.text), strlen("1[]a=\n") + 4092 + strlen("3[]c=1\n"));
 		kith_report_clear(&r);
 	}
 }
