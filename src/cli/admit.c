@@ -74,6 +74,14 @@ enum kith_exit kith_admit_authority(struct kith_cli *c, const char *cluster,
 	return got;
 }
 
+enum kith_exit kith_admit_check_dots(struct kith_cli *c, const char *name)
+{
+	if (*name == '\0' || name[strlen(name) - 1] != '.')
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+			     "'%s' ends with a dot, so DNS could not find it; remove the dot", name);
+}
+
 enum kith_exit kith_admit_check(struct kith_cli *c, const struct kith_admit *m)
 {
 	if (!kith_name_is_valid(m->name, KITH_NAME_MAX))

@@ -41,6 +41,8 @@ enum kith_exit kith_admit_authority(struct kith_cli *c, const char *cluster,
 				    struct kith_authority_file *f);
 /* Whether name, zone and patterns can stand in a certificate; USAGE if not. */
 enum kith_exit kith_admit_check(struct kith_cli *c, const struct kith_admit *m);
+/* Refuses a trailing dot in the name or zone of a new member. Renewals keep theirs. */
+enum kith_exit kith_admit_check_dots(struct kith_cli *c, const char *name);
 /* Signs what `m` says and fills in *f but for its identity seed. */
 enum kith_exit kith_admit_member(struct kith_cli *c, const struct kith_authority_file *authority,
 				 const struct kith_admit *m, struct kith_idfile *f,

@@ -168,6 +168,10 @@ enum kith_exit kith_cmd_admit(struct kith_cli *c, const struct kith_args *a)
 	uint32_t not_after = 0;
 	enum kith_exit got = kith_admit_words(c, a, a->operands[0], services, &m);
 
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_check_dots(c, m.name);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_check_dots(c, m.zone);
 	if (got != KITH_EXIT_YES)
 		return got;
 	got = kith_admit_find_authority(c, a, &authority);

@@ -249,6 +249,10 @@ static enum kith_exit new_cluster(struct kith_cli *c, const struct kith_args *a)
 	kith_place_host_name(host, sizeof(host));
 	got = kith_admit_words(c, a, name != NULL ? name : host, services, &m);
 	if (got == KITH_EXIT_YES)
+		got = kith_admit_check_dots(c, m.name);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_check_dots(c, m.zone);
+	if (got == KITH_EXIT_YES)
 		got = kith_admit_authority(c, a->operands[0], &authority);
 	if (got == KITH_EXIT_YES)
 		got = find_seeds(c, a, &authority);

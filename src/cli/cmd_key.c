@@ -9,6 +9,7 @@
 #include "cli/passphrase.h"
 #include "cli/place.h"
 #include "files/state.h"
+#include "files/secret.h"
 #include "seal/hash.h"
 
 #include <errno.h>
@@ -203,17 +204,24 @@ static enum kith_exit list(struct kith_cli *c, const struct ring *k)
 /* A key is read from a file or standard input: a command line is seen by everybody. */
 static enum kith_exit read_key(struct kith_cli *c, const char *path, uint8_t key[KITH_KEY_LEN])
 {
-	char line[KITH_KEY_TEXT_LEN + 2] = "";
+	char line[256] = "";
+	struct kith_bytes text;
+	const char *wrong;
+	size_t len = 0;
 	FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
 	enum kith_exit got = KITH_EXIT_YES;
 
 	if (file == NULL)
 		return kith_cli_fail_errno(c, errno, "kith key new makes one", "%s", path);
 	setvbuf(file, NULL, _IONBF, 0);
-	if (fgets(line, sizeof(line), file) == NULL)
-		line[0] = '\0';
-	line[strcspn(line, "\r\n")] = '\0';
-	if (kith_key_read(line, key) != 0)
+	while (len < sizeof(line) - 1 && fread(line + len, 1, 1, file) == 1 && line[len] != '\n')
+		len++;
+	wrong = kith_secret_line(line, len, &text);
+	memmove(line, text.p, text.len);
+	line[text.len] = '\0';
+	if (wrong != NULL)
+		got = kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", NULL, "%s: %s", path, wrong);
+	else if (kith_key_read(line, key) != 0)
 		got = kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "kith key new makes one",
 				    "%s: its first line is no cluster key, or one letter is wrong", path);
 	if (file != stdin)

@@ -131,7 +131,7 @@ static bool take_hostname(const struct kith_vouching *v, char name[KITH_NAME_MAX
 	name[KITH_NAME_MAX] = '\0';
 	for (char *p = name; *p != '\0'; p++)
 		*p = (char)tolower((unsigned char)*p);
-	if (!is_allowed(name, v))
+	if (!is_allowed(name, v) || name[strlen(name) - 1] == '.')
 		name[strcspn(name, ".")] = '\0';
 	return strcmp(name, "localhost") != 0 && is_allowed(name, v);
 }
@@ -166,7 +166,7 @@ static enum kith_exit find_name(struct kith_cli *c, const char *given, const str
 		memcpy(name, given, strlen(given) + 1);
 	else if (!take_hostname(v, name))
 		make_name(v, mid, name);
-	return KITH_EXIT_YES;
+	return kith_admit_check_dots(c, name);
 }
 
 /* The ticket as the authority that it is to this host. */

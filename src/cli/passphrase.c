@@ -2,6 +2,7 @@
 #include "cli/passphrase.h"
 
 #include "cli/admit.h"
+#include "files/secret.h"
 #include "seal/vault.h"
 
 #include <errno.h>
@@ -91,6 +92,33 @@ static struct kith_bytes as_bytes(const char *words, int len)
 	return (struct kith_bytes){(const uint8_t *)words, (size_t)len};
 }
 
+/* Tries the trimmed line, then the line as it is: earlier releases sealed with that. */
+static int open_vault(struct kith_authority_file *f, const struct kith_cid *cid, const char *line,
+		      int len)
+{
+	struct kith_bytes trimmed;
+	int error = KITH_EAUTH;
+
+	if (kith_secret_line(line, (size_t)len, &trimmed) == NULL && trimmed.len != (size_t)len)
+		error = kith_vault_open(f->sealed, cid, trimmed, f->seed);
+	if (error == KITH_EAUTH)
+		error = kith_vault_open(f->sealed, cid, as_bytes(line, len), f->seed);
+	return error;
+}
+
+/* Trims a line of the file `from` in place, or reports why it is not a passphrase. */
+static enum kith_exit trim(struct kith_cli *c, const char *from, const char *code, char *line, int *len)
+{
+	struct kith_bytes trimmed;
+	const char *wrong = kith_secret_line(line, (size_t)*len, &trimmed);
+
+	if (wrong != NULL)
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, code, NULL, "%s: %s", from, wrong);
+	memmove(line, trimmed.p, trimmed.len);
+	*len = (int)trimmed.len;
+	return KITH_EXIT_YES;
+}
+
 static enum kith_exit judge(struct kith_cli *c, int error, const char *path)
 {
 	if (error == 0)
@@ -127,10 +155,12 @@ enum kith_exit kith_passphrase_open(struct kith_cli *c, const char *path,
 	snprintf(question, sizeof(question), "passphrase of %s", path);
 	if (c->passphrase != NULL &&
 	    (got = from_file(c, c->passphrase, words, &len)) == KITH_EXIT_YES)
-		error = kith_vault_open(f->sealed, &cid, as_bytes(words, len), f->seed);
+		error = open_vault(f, &cid, words, len);
+	if (c->passphrase != NULL && got == KITH_EXIT_YES && error == KITH_EAUTH)
+		got = trim(c, c->passphrase, "passphrase", words, &len);
 	while (fd >= 0 && error == KITH_EAUTH && tries++ < TRIES &&
 	       (len = ask_terminal(fd, question, words)) >= 0)
-		error = kith_vault_open(f->sealed, &cid, as_bytes(words, len), f->seed);
+		error = open_vault(f, &cid, words, len);
 	kith_wipe(words, sizeof(words));
 	if (fd >= 0)
 		close(fd);
@@ -179,6 +209,8 @@ enum kith_exit kith_passphrase_seal(struct kith_cli *c, const char *path, const 
 	enum kith_exit got = choose(c, path, from, words, &len);
 
 	f->is_sealed = false;
+	if (got == KITH_EXIT_YES && from != NULL)
+		got = trim(c, from, "bad_file", words, &len);
 	if (got == KITH_EXIT_YES && len > 0) {
 		got = kith_admit_key(c, salt);
 		if (got == KITH_EXIT_YES)

@@ -4,6 +4,7 @@
 #include "base/crc.h"
 #include "daemon/clock.h"
 #include "files/epoch.h"
+#include "files/secret.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -183,30 +184,47 @@ static int read_epoch(struct kith_setup *s, const struct kith_state *state, bool
 
 /* --- the rest -------------------------------------------------------------------------------- */
 
+static void make_random_secret(char out[KITH_KEY_TEXT_LEN + 1])
+{
+	uint8_t key[KITH_KEY_LEN];
+
+	kith_clock_entropy(key, sizeof key);
+	kith_key_write(key, out);
+	explicit_bzero(key, sizeof key);
+}
+
 /* The first line of the file that an option names, or "". */
 static int read_secret(const struct kith_conf *c, enum kith_option_id option, char *out, size_t size,
-		       struct kith_report *r)
+		       struct kith_report *r, struct kith_report *hints)
 {
 	const char *path = kith_conf_text(c, option);
 	enum kith_file_result result;
 	char *text;
-	size_t len, secret_len;
+	struct kith_bytes secret;
+	const char *wrong;
+	size_t len;
 
 	if (*path == '\0')
 		return 0;
 	result = kith_file_read(path, KITH_FILE_SECRET, &text, &len, r);
 	if (result == KITH_FILE_ABSENT)
-		kith_conf_blame(c, option, 0, r, "there is no such file");
+		kith_conf_blame(c, option, 0, r, "there is no such file%s", kith_conf_comment_hint(path));
 	if (result != KITH_FILE_OK)
 		return kith_file_exit_code(result);
-	secret_len = strcspn(text, "\r\n");
-	if (secret_len == 0 || secret_len >= size) {
-		kith_conf_blame(c, option, 0, r, "its first line must be the key, 1 to %zu characters",
-				size - 1);
+	wrong = kith_secret_line(text, len, &secret);
+	if (wrong != NULL && strcspn(text, "\r\n") > 0) {
+		/* Earlier releases started with such a file, and used a few guessable bytes of it. */
+		kith_conf_blame(c, option, 0, hints, "warning: no client can authenticate: %s: %s", path,
+				wrong);
+		make_random_secret(out);
+	} else if (wrong != NULL || secret.len >= size || secret.p[0] == '\0') {
+		kith_conf_blame(c, option, 0, r, "its first line must be the key, 1 to %zu characters%s%s",
+				size - 1, wrong != NULL ? ": " : "", wrong != NULL ? wrong : "");
 		result = KITH_FILE_BAD;
 	} else {
-		memcpy(out, text, secret_len);
-		out[secret_len] = '\0';
+		memcpy(out, secret.p, secret.len);
+		out[secret.len] = '\0';
+		out[strcspn(out, "\r")] = '\0';
 	}
 	kith_file_free(&text, len);
 	return kith_file_exit_code(result);
@@ -241,8 +259,8 @@ int kith_setup_read(struct kith_setup *s, const struct kith_conf *c, const struc
 	identity = read_identity(s, c, state, &is_installed, r);
 	if (identity == 0)
 		epoch = read_epoch(s, state, is_installed, r, hints);
-	key = read_secret(c, KITH_OPTION_RPC_AUTH_KEY_FILE, s->auth_key, sizeof s->auth_key, r);
-	token = read_secret(c, KITH_OPTION_HTTP_TOKEN_FILE, s->http_token, sizeof s->http_token, r);
+	key = read_secret(c, KITH_OPTION_RPC_AUTH_KEY_FILE, s->auth_key, sizeof s->auth_key, r, hints);
+	token = read_secret(c, KITH_OPTION_HTTP_TOKEN_FILE, s->http_token, sizeof s->http_token, r, hints);
 	rpc = judge_listeners(c, KITH_OPTION_RPC_LISTEN, KITH_OPTION_RPC_AUTH_KEY_FILE,
 			      "control this member; set rpc.auth-key-file", r);
 	http = judge_listeners(c, KITH_OPTION_HTTP_LISTEN, KITH_OPTION_HTTP_TOKEN_FILE,

@@ -20,6 +20,8 @@ libkith_files_la_SOURCES = \
 	%D%/kept.h \
 	%D%/report.c \
 	%D%/report.h \
+	%D%/secret.c \
+	%D%/secret.h \
 	%D%/seed.c \
 	%D%/seed.h \
 	%D%/state.c \

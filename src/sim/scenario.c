@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/scenario.h"
 
+#include "base/encoding.h"
 #include "sim/args.h"
 #include "sim/report.h"
 #include "sim/verbs.h"
@@ -277,7 +278,7 @@ static void read_statement(struct reader *r, const char *text)
 bool scenario_read(struct scenario *s, const char *file, FILE *in, FILE *complaints)
 {
 	struct reader r = {.s = s, .complaints = complaints};
-	char line[SCENARIO_LINE_MAX], copy[SCENARIO_LINE_MAX];
+	char line[SCENARIO_LINE_MAX] = "", copy[SCENARIO_LINE_MAX], *end;
 
 	memset(s, 0, sizeof(*s));
 	s->file = file;
@@ -286,12 +287,24 @@ bool scenario_read(struct scenario *s, const char *file, FILE *in, FILE *complai
 	s->statements = calloc(SCENARIO_STATEMENTS_MAX, sizeof(*s->statements));
 	assert(s->statements != NULL);
 	while (fgets(line, sizeof(line), in) != NULL) {
+		const size_t bom = kith_bom_length(line, strlen(line));
+
 		r.line++;
+		if (r.line == 1 && kith_is_utf16(line, sizeof(line))) {
+			complain(&r, KITH_UTF16_MESSAGE);
+			break;
+		}
 		if (strlen(line) == sizeof(line) - 1 && line[sizeof(line) - 2] != '\n') {
 			complain(&r, "a line of more than %d bytes", SCENARIO_LINE_MAX - 2);
 			break;
 		}
-		line[strcspn(line, "\r\n")] = '\0';
+		memmove(line, line + bom, sizeof(line) - bom);
+		end = line + strcspn(line, "\r\n");
+		if (end[strspn(end, " \t\r\n")] != '\0') {
+			complain(&r, "a line ends with CR alone; save the file with LF or CRLF");
+			break;
+		}
+		*end = '\0';
 		memcpy(copy, line, sizeof(copy));
 		cut_line(&r, line);
 		if (r.count > 0)

@@ -21,6 +21,7 @@ daemon_tests = \
 	%D%/nss.sh \
 	%D%/private.sh \
 	%D%/revoke.sh \
+	%D%/saved_files.sh \
 	%D%/serf.sh \
 	%D%/services.sh \
 	%D%/signals.sh \
