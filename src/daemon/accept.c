@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/accept.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
-enum { ACCEPTS_A_TURN = 64 };
+enum { ACCEPTS_A_TURN = 64, RESERVE_MAX = 256 };
 static const double pause_s = 0.2;
 
 static void on_pause_over(struct ev_loop *loop, ev_timer *timer, int events)
@@ -15,13 +17,29 @@ static void on_pause_over(struct ev_loop *loop, ev_timer *timer, int events)
 	ev_io_start(loop, &a->io);
 }
 
+/* The kernel hands out the lowest free descriptor, so a duplicate shows which one is next. */
+static int accept_below_reserve(const struct kith_accept *a)
+{
+	const int limit = getdtablesize();
+	const int reserve = limit / 4 < RESERVE_MAX ? limit / 4 : RESERVE_MAX;
+	const int next = fcntl(a->io.fd, F_DUPFD_CLOEXEC, 0);
+
+	if (next >= 0)
+		close(next);
+	if (next < 0 || next >= limit - (a->is_control ? reserve / 2 : reserve)) {
+		errno = EMFILE;
+		return -1;
+	}
+	return accept4(a->io.fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+}
+
 static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 {
 	struct kith_accept *a = io->data;
 
 	(void)events;
 	for (int i = 0; i < ACCEPTS_A_TURN; i++) {
-		int fd = accept4(io->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+		int fd = accept_below_reserve(a);
 
 		if (fd >= 0) {
 			a->on_connected(a->ctx, fd);
@@ -47,6 +65,7 @@ void kith_accept_start(struct kith_accept *a, struct kith_host *host, int fd,
 	a->host = host;
 	a->on_connected = on_connected;
 	a->ctx = ctx;
+	a->is_control = false;
 	ev_io_init(&a->io, on_readable, fd, EV_READ);
 	a->io.data = a;
 	ev_init(&a->pause, on_pause_over);

@@ -2,6 +2,9 @@
 /*
  * daemon/accept.h: one listening socket in the loop. When the process has no descriptor left, it
  * pauses for a moment instead of spinning.
+ *
+ * Clients never get the highest descriptors: a quarter of the limit, at most 256. Those stay free for
+ * checks and files, and the control socket may use half of them.
  */
 #ifndef KITH_DAEMON_ACCEPT_H
 #define KITH_DAEMON_ACCEPT_H
@@ -18,6 +21,7 @@ struct kith_accept {
 	struct kith_host *host; /* borrowed */
 	kith_accept_f on_connected;
 	void *ctx;
+	bool is_control; /* set after kith_accept_start() */
 };
 
 /* fd is a listening socket and stays the caller's. */

@@ -39,7 +39,7 @@ static void on_output(struct ev_loop *loop, ev_io *io, int events)
 static void stop(struct kith_job *job)
 {
 	if (job->pid > 0)
-		(void)kill(-job->pid, SIGKILL);
+		(void)kill(-job->pid, job->is_supervised ? SIGTERM : SIGKILL);
 	if (job->io.fd >= 0) {
 		ev_io_stop(job->checker->host->loop, &job->io);
 		close(job->io.fd);
@@ -48,13 +48,15 @@ static void stop(struct kith_job *job)
 
 static void start(struct kith_job *job)
 {
-	const char *const argv[] = {"/bin/sh", "-c", job->check.target, NULL};
 	int fds[2], error;
 
 	if (pipe2(fds, O_CLOEXEC) != 0) {
 		error = errno;
 	} else {
-		error = kith_spawn(&job->pid, argv, -1, fds[1], fds[1]);
+		error = kith_spawn_command(&job->pid, job->check.target, fds[1]);
+		job->is_supervised = error != ENOENT && error != EACCES; /* it needs /proc */
+		if (!job->is_supervised)
+			error = kith_spawn_shell(&job->pid, job->check.target, fds[1]);
 		close(fds[1]);
 		(void)fcntl(fds[0], F_SETFL, O_NONBLOCK);
 		ev_io_init(&job->io, on_output, fds[0], EV_READ);
@@ -64,8 +66,7 @@ static void start(struct kith_job *job)
 	if (error == 0)
 		return;
 	job->pid = 0;
-	kith_job_say(job, "cannot run /bin/sh", strerror(error));
-	kith_job_done(job, KITH_SERVICE_CRITICAL);
+	kith_job_fail(job, "cannot run /bin/sh", error);
 }
 
 void kith_check_exec_ended(struct kith_checker *c, pid_t pid, int code, int status)
@@ -75,6 +76,10 @@ void kith_check_exec_ended(struct kith_checker *c, pid_t pid, int code, int stat
 
 		if (job->pid != pid)
 			continue;
+		if (job->is_supervised && code == CLD_EXITED && status == KITH_COMMAND_NOT_RUN) {
+			kith_job_skip(job, "the command could not start, or was interrupted");
+			return;
+		}
 		read_output(job);
 		kith_job_done(job, code != CLD_EXITED || status > 1 ? KITH_SERVICE_CRITICAL
 				   : status == 1		    ? KITH_SERVICE_WARNING

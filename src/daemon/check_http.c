@@ -85,7 +85,10 @@ static void take_answer(struct kith_checker *c, const char *packet, size_t len)
 		job->len = KITH_CHECK_OUTPUT_MAX;
 	memcpy(job->output, end, job->len);
 	job->is_sent = false;
-	kith_job_done(job, health_of(status));
+	if (status == KITH_FETCH_SKIPPED)
+		kith_job_skip(job, end);
+	else
+		kith_job_done(job, health_of(status));
 }
 
 static void on_socket(struct ev_loop *loop, ev_io *io, int events)
@@ -122,7 +125,7 @@ static int launch(struct kith_checker *c)
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) != 0)
 		return errno;
-	error = kith_spawn(&h->pid, argv, fds[1], -1, STDERR_FILENO);
+	error = kith_spawn(&h->pid, argv[0], argv, fds[1], -1, STDERR_FILENO);
 	close(fds[1]);
 	if (error != 0) {
 		h->pid = 0;
@@ -152,8 +155,7 @@ static void ask(struct kith_checker *c)
 		next = l->next;
 		if (job_at(l)->way != &kith_check_way_http)
 			continue;
-		kith_job_say(job_at(l), "kithd cannot run kith-check", strerror(error));
-		kith_job_done(job_at(l), KITH_SERVICE_CRITICAL);
+		kith_job_fail(job_at(l), "kithd cannot run kith-check", error);
 	}
 }
 
@@ -193,8 +195,7 @@ static void start(struct kith_job *job)
 	if (c->http == NULL) {
 		c->http = calloc(1, sizeof *c->http);
 		if (c->http == NULL) {
-			kith_job_say(job, "kithd is out of memory", "");
-			kith_job_done(job, KITH_SERVICE_CRITICAL);
+			kith_job_skip(job, "out of memory");
 			return;
 		}
 		c->http->pause_s = first_pause_s / 2;

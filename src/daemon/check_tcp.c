@@ -4,6 +4,7 @@
 #include "daemon/checker.h"
 #include "daemon/resolve.h"
 #include "daemon/sockaddr.h"
+#include "fetch/words.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -57,6 +58,10 @@ static void dial_next(struct kith_job *job)
 
 		if (error == 0)
 			return;
+		if (kith_is_shortage(error)) {
+			kith_job_skip(job, strerror(error));
+			return;
+		}
 		say_of(job, a, strerror(error));
 	}
 	kith_job_done(job, KITH_SERVICE_CRITICAL);
@@ -104,6 +109,10 @@ static void on_resolved(void *ctx, uint64_t ticket, const struct kith_addr *addr
 
 	if (job == NULL)
 		return; /* it took too long */
+	if (count == 0 && kith_lacks_descriptors()) {
+		kith_job_skip(job, strerror(EMFILE));
+		return;
+	}
 	job->addr_count = (uint32_t)(count < KITH_JOB_ADDRS ? count : KITH_JOB_ADDRS);
 	memcpy(job->addrs, addrs, job->addr_count * sizeof *addrs);
 	kith_job_say(job, job->check.target, why);

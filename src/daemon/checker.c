@@ -2,6 +2,7 @@
 #include "daemon/checker.h"
 #include "base/text.h"
 #include "daemon/clock.h"
+#include "fetch/words.h"
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,6 +47,29 @@ void kith_job_done(struct kith_job *job, enum kith_service_health health)
 	free(job);
 }
 
+static void skip(struct kith_checker *c, uint64_t token, const char *why)
+{
+	kith_log(c->host->log, CHECK_SKIPPED, kith_f_text("why", why));
+	kith_checks_skip(c->checks, kith_clock_now(), token);
+}
+
+void kith_job_skip(struct kith_job *job, const char *why)
+{
+	end(job);
+	skip(job->checker, job->token, why);
+	free(job);
+}
+
+void kith_job_fail(struct kith_job *job, const char *what, int error)
+{
+	if (kith_is_shortage(error)) {
+		kith_job_skip(job, strerror(error));
+		return;
+	}
+	kith_job_say(job, what, strerror(error));
+	kith_job_done(job, KITH_SERVICE_CRITICAL);
+}
+
 static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	struct kith_job *job = timer->data;
@@ -75,12 +99,10 @@ struct kith_job *kith_job_find(const struct kith_checker *checker, uint64_t toke
 
 static void start(struct kith_checker *c, const struct kith_check_run *run)
 {
-	static const char said[] = "kithd is out of memory";
 	struct kith_job *job = calloc(1, sizeof *job);
 
 	if (job == NULL) {
-		kith_checks_result(c->checks, kith_clock_now(), run->token, KITH_SERVICE_CRITICAL,
-				   (struct kith_bytes){(const uint8_t *)said, sizeof said - 1});
+		skip(c, run->token, "out of memory");
 		return;
 	}
 	job->checker = c;

@@ -47,6 +47,7 @@ struct kith_job {
 	struct kith_addr addrs[KITH_JOB_ADDRS]; /* TCP: left to be tried, from `at` on */
 	uint32_t addr_count, at;
 	pid_t pid;                             /* EXEC; 0: none */
+	bool is_supervised;                    /* EXEC: pid is a supervisor, not the shell */
 	bool is_sent;                          /* HTTP: kith-check knows of it */
 	size_t len;
 	char output[KITH_CHECK_OUTPUT_MAX + 1]; /* so far */
@@ -73,6 +74,10 @@ struct kith_checker {
 
 /* Ends the job with what is in its output. */
 void kith_job_done(struct kith_job *job, enum kith_service_health health);
+/* Ends a job that kithd could not run. The check keeps its state. */
+void kith_job_skip(struct kith_job *job, const char *why);
+/* Ends a job after a failed system call: skipped on a shortage, and critical otherwise. */
+void kith_job_fail(struct kith_job *job, const char *what, int error);
 /* In place of the output; what does not fit is cut. */
 void kith_job_say(struct kith_job *job, const char *what, const char *why);
 struct kith_job *kith_job_find(const struct kith_checker *checker, uint64_t token);

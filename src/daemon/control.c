@@ -177,6 +177,7 @@ struct kith_control *kith_control_new(struct kith_host *host, struct kith_rpc *r
 	c->has_tcp = s->tcp >= 0;
 	if (c->has_local)
 		kith_accept_start(&c->local, host, s->local, on_local, c);
+	c->local.is_control = true;
 	if (c->has_tcp)
 		kith_accept_start(&c->tcp, host, s->tcp, on_tcp, c);
 	return c;

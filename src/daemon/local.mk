@@ -73,6 +73,7 @@ libkith_daemon_la_SOURCES = \
 	%D%/sockaddr.h \
 	%D%/spawn.c \
 	%D%/spawn.h \
+	%D%/spawn_command.c \
 	%D%/state.c \
 	%D%/stop.c \
 	%D%/stream.c \

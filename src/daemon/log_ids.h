@@ -46,6 +46,7 @@
 	  "a service that was registered is not offered after a restart, and why") \
 	X(CHECKER_FAILED, "checker.failed", WARN, \
 	  "kith-check, which makes the HTTP checks, cannot run, or ended") \
+	X(CHECK_SKIPPED, "check.skipped", WARN, "a health check could not run; it keeps its state") \
 	X(NODE_STARTED, "node.started", INFO, "the own record is signed under a new epoch") \
 	X(NODE_ISOLATED, "node.isolated", WARN, "many members failed at once: are we cut off?") \
 	X(NODE_REJOINED, "node.rejoined", INFO, "no longer isolated") \

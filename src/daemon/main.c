@@ -3,6 +3,7 @@
 #include "daemon/daemon.h"
 #include "daemon/dev.h"
 #include "daemon/harden.h"
+#include "daemon/spawn.h"
 #include <stdlib.h>
 
 static void print_version(bool with_libraries)
@@ -85,6 +86,7 @@ int main(int argc, char **argv)
 	struct kith_report r = {0};
 	int code;
 
+	kith_supervise_if_asked(argc, argv);
 	kith_harden();
 	code = kith_args_read(&args, argc, argv, &r);
 	if (code == 0)

@@ -33,7 +33,7 @@ static int set_signals(posix_spawnattr_t *attr)
 	return error;
 }
 
-int kith_spawn(pid_t *pid, const char *const argv[], int in, int out, int err)
+int kith_spawn(pid_t *pid, const char *program, const char *const argv[], int in, int out, int err)
 {
 	const int fds[3] = {in, out, err};
 	posix_spawn_file_actions_t files;
@@ -49,7 +49,7 @@ int kith_spawn(pid_t *pid, const char *const argv[], int in, int out, int err)
 			error = set_signals(&attr);
 		if (error == 0)
 			/* It changes nothing of what C's prototype lets it. */
-			error = posix_spawn(pid, argv[0], &files, &attr, (char *const *)(uintptr_t)argv,
+			error = posix_spawn(pid, program, &files, &attr, (char *const *)(uintptr_t)argv,
 					    environ);
 		posix_spawnattr_destroy(&attr);
 	}

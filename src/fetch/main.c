@@ -7,6 +7,7 @@
 #include <curl/curl.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -23,6 +24,7 @@ struct fetch {
 	char error[CURL_ERROR_SIZE];
 	size_t len;
 	bool is_full;
+	bool lacked_socket;
 	char text[KITH_FETCH_TEXT_MAX];
 };
 
@@ -75,6 +77,17 @@ static size_t on_body(char *p, size_t size, size_t count, void *ctx)
 
 /* --- questions ------------------------------------------------------------------------------- */
 
+static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_sockaddr *to)
+{
+	const int fd = socket(to->family, to->socktype, to->protocol);
+	struct fetch *f = ctx;
+
+	(void)purpose;
+	if (fd < 0 && kith_is_shortage(errno))
+		f->lacked_socket = true;
+	return fd;
+}
+
 static bool set_up(CURL *easy, struct fetch *f, const char *url, long timeout_ms, bool is_insecure)
 {
 	return curl_easy_setopt(easy, CURLOPT_URL, url) == CURLE_OK &&
@@ -84,6 +97,8 @@ static bool set_up(CURL *easy, struct fetch *f, const char *url, long timeout_ms
 	       curl_easy_setopt(easy, CURLOPT_HEADERDATA, f) == CURLE_OK &&
 	       curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body) == CURLE_OK &&
 	       curl_easy_setopt(easy, CURLOPT_WRITEDATA, f) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, f) == CURLE_OK &&
 	       curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, timeout_ms) == CURLE_OK &&
 	       curl_easy_setopt(easy, CURLOPT_USERAGENT, "kith-check") == CURLE_OK &&
 	       curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
@@ -167,7 +182,12 @@ static void end(CURLM *multi, CURL *easy, CURLcode result)
 	(void)curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
 	f = (struct fetch *)(void *)ctx;
 	if (result == CURLE_OK || (result == CURLE_WRITE_ERROR && f->is_full)) {
-		answer(f->token, status, f->text, f->len);
+		answer(f->token, status != KITH_FETCH_SKIPPED ? status : 0, f->text, f->len);
+	} else if (f->lacked_socket ||
+		   (result == CURLE_COULDNT_RESOLVE_HOST && kith_lacks_descriptors())) {
+		static const char why[] = "kith-check cannot open a socket";
+
+		answer(f->token, KITH_FETCH_SKIPPED, why, sizeof why - 1);
 	} else {
 		const char *why = f->error[0] != '\0' ? f->error : curl_easy_strerror(result);
 
@@ -197,6 +217,8 @@ int main(void)
 	struct CURLMsg *message;
 	int running, left;
 
+	/* With CURLOPT_NOSIGNAL libcurl leaves SIGPIPE to the program. */
+	(void)signal(SIGPIPE, SIG_IGN);
 	if (multi == NULL) {
 		fputs("kith-check: libcurl does not start\n", stderr);
 		return EXIT_FAILURE;

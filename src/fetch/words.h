@@ -14,9 +14,33 @@
 #ifndef KITH_FETCH_WORDS_H
 #define KITH_FETCH_WORDS_H
 
+#include <errno.h>
+#include <stdbool.h>
+#include <unistd.h>
+
 enum {
+	KITH_FETCH_SKIPPED = 1, /* STATUS: kith-check lacked the resources to ask */
 	KITH_FETCH_TEXT_MAX = 4096,
 	KITH_FETCH_PACKET_MAX = KITH_FETCH_TEXT_MAX + 64
 };
+
+/* Returns true if an errno value is about this host's resources and not about the checked service. */
+static inline bool kith_is_shortage(int error)
+{
+	return error == EMFILE || error == ENFILE || error == ENOMEM || error == ENOBUFS ||
+	       error == EAGAIN;
+}
+
+/* Resolvers do not report why a lookup failed, so their callers test for a shortage afterwards. */
+static inline bool kith_lacks_descriptors(void)
+{
+	int fds[2];
+
+	if (pipe(fds) != 0)
+		return true;
+	close(fds[0]);
+	close(fds[1]);
+	return false;
+}
 
 #endif

@@ -441,6 +441,19 @@ void kith_checks_result(struct kith_checks *c, kith_us now, uint64_t token,
 	set_deadline(c);
 }
 
+void kith_checks_skip(struct kith_checks *c, kith_us now, uint64_t token)
+{
+	struct group *of;
+	struct entry *e = find(c, NULL, token, &of);
+
+	KITH_ASSERT(token != 0);
+	if (e == NULL)
+		return;
+	e->token = 0;
+	e->due = next_due(c, e, now);
+	set_deadline(c);
+}
+
 void kith_checks_resume(struct kith_checks *c, kith_us now, const char *id,
 			enum kith_service_health health, kith_us believed)
 {

@@ -75,6 +75,8 @@ bool kith_checks_next(struct kith_checks *c, kith_us now, struct kith_check_run 
 /* One that is gone meanwhile, or was changed, is passed over. */
 void kith_checks_result(struct kith_checks *c, kith_us now, uint64_t token,
 			enum kith_service_health health, struct kith_bytes output);
+/* Ends a run without a result: the check keeps its state and is due after its interval. */
+void kith_checks_skip(struct kith_checks *c, kith_us now, uint64_t token);
 /* Time passed: a service said nothing for too long, or may be told to be better. */
 void kith_checks_tick(struct kith_checks *c, kith_us now);
 /* When to call kith_checks_next() and kith_checks_tick() at the latest. */

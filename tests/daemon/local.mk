@@ -4,6 +4,7 @@
 
 daemon_tests = \
 	%D%/authority.sh \
+	%D%/check_resources.sh \
 	%D%/checks.sh \
 	%D%/client.sh \
 	%D%/conf_syntax.sh \
