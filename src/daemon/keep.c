@@ -224,6 +224,7 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 			 kith_f_text("why", text));
 		d->is_disk_failing = true;
 		if (what == KITH_SAVE_EPOCH) {
+			kith_directory_list_unsigned(&d->directory, d->offering.offers);
 			retry_epoch(d);
 		} else if (what == KITH_SAVE_SERVICES) {
 			kith_offering_saved(d, token, false);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/time.h"
+#include "query/offers.h"
 
 #include <stdalign.h>
 #include <stdlib.h>
@@ -99,24 +100,71 @@ static int order_of_zones(const void *a, const void *b)
 
 /* --- making ---------------------------------------------------------------------------------- */
 
+/* A position in the node's members and services, and in the unsigned local ones. */
+struct walk {
+	uint32_t member, local;
+	uint64_t service;
+	bool has_self;
+	struct kith_verdict verdict; /* the last local service borrows its note */
+};
+
+/* Returns the members in the order of their ids. */
+static bool next_member(const struct kith_directory *d, struct walk *w, struct kith_member *m)
+{
+	const uint32_t before = w->member;
+	const bool has_next = kith_node_members(d->node, &w->member, m);
+	struct kith_member self;
+
+	if (d->local == NULL || w->has_self)
+		return has_next;
+	kith_node_self(d->node, &self);
+	if (!has_next || compare_mids(&self.mid, &m->mid) < 0) {
+		*m = self;
+		w->member = before;
+		w->has_self = true;
+	}
+	return true;
+}
+
+static bool next_service(const struct kith_directory *d, struct walk *w, struct kith_service *s)
+{
+	const struct kith_own_offer *offer = d->local != NULL ? kith_offers_at(d->local, w->local) : NULL;
+	struct kith_service_def def;
+	struct kith_member self;
+
+	if (offer == NULL)
+		return kith_node_services(d->node, &w->service, s);
+	w->local++;
+	kith_node_self(d->node, &self);
+	kith_offers_def(d->local, offer, &w->verdict, &def);
+	*s = (struct kith_service){
+		.owner = self.mid, .self = true, .status = self.status,
+		.name = text_of(def.name), .id = text_of(def.id),
+		.note = text_of(def.note != NULL ? def.note : ""),
+		.port = def.port, .weight = def.weight,
+		.maintenance = def.maintenance, .health = def.health,
+		.addrs = def.addrs, .ports = def.ports, .tags = def.tags, .meta = def.meta,
+	};
+	return true;
+}
+
 struct measure {
 	size_t offers, members, dwellings, text;
 };
 
-static struct measure measure(const struct kith_node *node)
+static struct measure measure(const struct kith_directory *d)
 {
 	struct measure size = {0};
 	struct kith_service s;
 	struct kith_member m;
-	uint64_t cursor = 0;
-	uint32_t at = 0;
+	struct walk w = {0};
 
-	while (kith_node_members(node, &at, &m)) {
+	while (next_member(d, &w, &m)) {
 		size.members++;
 		size.dwellings += m.addr_count;
 		size.text += strlen(m.name) + 1 + strlen(m.zone) + 1 + m.tags.len;
 	}
-	while (kith_node_services(node, &cursor, &s)) {
+	while (next_service(d, &w, &s)) {
 		size.offers++;
 		size.text += s.name.len + s.id.len + s.note.len + s.addrs.len + s.ports.len + s.tags.len +
 			     s.meta.len;
@@ -166,9 +214,9 @@ static const char *keep_text(uint8_t **at, const char *text)
 static void fill_members(struct kith_directory *d, uint8_t **at)
 {
 	struct kith_member m;
-	uint32_t cursor = 0;
+	struct walk w = {0};
 
-	while (kith_node_members(d->node, &cursor, &m)) {
+	while (next_member(d, &w, &m)) {
 		struct kith_member *kept = &d->members[d->member_count];
 
 		*kept = m;
@@ -198,9 +246,9 @@ static int order_of_mids(const void *key, const void *item)
 static void fill_offers(struct kith_directory *d, uint8_t **at)
 {
 	struct kith_service s;
-	uint64_t cursor = 0;
+	struct walk w = {0};
 
-	while (kith_node_services(d->node, &cursor, &s)) {
+	while (next_service(d, &w, &s)) {
 		const struct kith_member *owner = bsearch(&s.owner, d->members, d->member_count,
 							  sizeof(*d->members), order_of_mids);
 		struct kith_offer *kept = &d->offers[d->offer_count];
@@ -252,7 +300,7 @@ static void sort(struct kith_directory *d)
 /* A snapshot of the node, without indexes yet. */
 static int make(struct kith_directory *d)
 {
-	const struct measure size = measure(d->node);
+	const struct measure size = measure(d);
 	const size_t len = lay_out(d, &size) + size.text;
 	uint8_t *at;
 
@@ -286,6 +334,7 @@ int kith_directory_update(struct kith_directory *d)
 	if (kith_directory_is_current(d))
 		return 0;
 	kith_node_view(d->node, &v);
+	new.local = v.started ? NULL : d->local;
 	new.changes = v.changes;
 	new.service_changes = v.service_changes;
 	if (make(&new) != 0)
@@ -308,6 +357,12 @@ int kith_directory_follow(struct kith_directory *d, kith_us now)
 	if (rc == 0 && followed >= KITH_MS) /* less is not worth an answer that is not the last */
 		d->followed_until = kith_us_add(now, followed);
 	return rc;
+}
+
+void kith_directory_list_unsigned(struct kith_directory *d, const struct kith_offers *local)
+{
+	d->local = local;
+	d->changes = UINT64_MAX; /* makes the snapshot stale */
 }
 
 void kith_directory_expire(struct kith_directory *d)

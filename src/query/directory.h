@@ -52,7 +52,10 @@ struct kith_dwelling {
 	const struct kith_member *member;
 };
 
+struct kith_offers;
+
 struct kith_directory {
+	const struct kith_offers *local; /* borrowed; see kith_directory_list_unsigned() */
 	const struct kith_node *node;   /* borrowed */
 	const struct kith_alloc *alloc; /* borrowed */
 	void *block;                    /* owned: all that is below lies in it */
@@ -90,6 +93,9 @@ KITH_MUST_USE int kith_directory_update(struct kith_directory *d);
 KITH_MUST_USE int kith_directory_follow(struct kith_directory *d, kith_us now);
 /* This host changed something itself: nobody follows a snapshot without it. */
 void kith_directory_expire(struct kith_directory *d);
+/* Lists the local node and its services although the node cannot start and sign them. Each call
+ * refreshes them; it has no effect once the node has started. */
+void kith_directory_list_unsigned(struct kith_directory *d, const struct kith_offers *local);
 /* Whether an update would do nothing. */
 bool kith_directory_is_current(const struct kith_directory *d);
 /* The next index, for something that happened now and is told elsewhere (query/changes.h). */

@@ -101,7 +101,7 @@ static bool is_ready(struct kith_directory *d, kith_us now)
 	struct kith_view v;
 
 	kith_node_view(d->node, &v);
-	return v.started && kith_directory_follow(d, now) == 0;
+	return (v.started || d->local != NULL) && kith_directory_follow(d, now) == 0;
 }
 
 static unsigned find(struct kith_dns *dns, kith_us now, const struct kith_dns_question *q)

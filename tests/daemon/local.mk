@@ -11,6 +11,7 @@ daemon_tests = \
 	%D%/consul.sh \
 	%D%/dev.sh \
 	%D%/disk.sh \
+	%D%/disk_restart.sh \
 	%D%/dns.sh \
 	%D%/flap.sh \
 	%D%/http.sh \

@@ -1,0 +1,36 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# After a restart on a full disk, kithd answers DNS from memory.
+
+. "${top_srcdir:?}/tests/daemon/lib.sh"
+: "${tmp:?}" "${kith:?}" "${kithd:?}" "${top_builddir:?}"
+
+if ! "$kithd" -V | grep -q ldns; then
+	skip "DNS on a full disk" "kith was built without DNS"
+	done_testing
+	exit
+fi
+cluster a b
+start b
+start a -o "cluster.seed=$(addr b)"
+ask a -q register web --port 81
+ask b -q register db --port 82
+check "a knows the service of b" ask a wait 'service db>=1' --for 20s
+stop a
+
+# A file size limit acts as a full disk. It does not apply to the pipe that carries the log.
+mkfifo "$tmp/pipe"
+cat "$tmp/pipe" >"$tmp/a.log" &
+prlimit --fsize=0: "$kithd" -c "$tmp/none.conf" --state "$tmp/a" --socket "$tmp/a.sock" --log text \
+	-o network.listen=127.0.0.1:0 -o dns.listen=127.0.0.1:0 -o dns.prefer=nearest \
+	>"$tmp/pipe" 2>&1 </dev/null &
+echo $! >"$tmp/a.pid"
+check "the new epoch cannot be written" until_true logged a 'file\.failed file=epoch'
+resolves() { ask a dns "$1.kith.internal" | grep 127.0.0.1; }
+for name in a.node b.node web.service db.service; do
+	check "$name resolves" resolves $name
+done
+check "kith services lists both" test "$(ask a services --plain | wc -l)" -eq 2
+
+done_testing
