@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/random.h>
+#include <sys/timerfd.h>
 #include <sys/timex.h>
 #include <time.h>
 
@@ -35,6 +36,13 @@ bool kith_clock_is_trusted(void)
 	int state = adjtimex(&t);
 
 	return state >= 0 && state != TIME_ERROR && (t.status & STA_UNSYNC) == 0;
+}
+
+void kith_clock_watch(int timer_fd)
+{
+	const struct itimerspec tomorrow = {.it_value = {.tv_sec = time(NULL) + 86400}};
+
+	(void)timerfd_settime(timer_fd, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET, &tomorrow, NULL);
 }
 
 void kith_clock_entropy(void *out, size_t len)

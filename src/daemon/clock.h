@@ -11,6 +11,8 @@ kith_us kith_clock_now(void);
 int64_t kith_clock_unix_ms(void);
 /* The kernel says that the wall clock is synchronised. */
 bool kith_clock_is_trusted(void);
+/* Arms a CLOCK_REALTIME timerfd. It becomes readable when the clock is set, or after a day. */
+void kith_clock_watch(int timer_fd);
 /* Fills out from the kernel's generator; waits for it early in the boot. Aborts if there is none. */
 void kith_clock_entropy(void *out, size_t len);
 

@@ -75,7 +75,7 @@ struct kith_daemon {
 	struct {
 		size_t size, live;            /* bytes of the file, and of those that counted once */
 		bool is_lost;                 /* the file is not what the node believes it to be */
-		double saved, gap_s;          /* loop time of the last write; until the next one */
+		double saved, gap_s;          /* uptime at the last write; until the next one */
 		struct kith_kept_batch batch; /* owned; of the save under way, if is_saving */
 		bool is_saving, is_whole;     /* it replaces the file */
 		uint64_t ticket;              /* of the last save */

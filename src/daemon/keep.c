@@ -15,6 +15,11 @@ enum { KEPT_SLICE = 256 };
 
 /* --- what is kept ---------------------------------------------------------------------------- */
 
+static double monotonic_s(void)
+{
+	return (double)kith_clock_now() / KITH_SECOND;
+}
+
 static void begin(struct kith_daemon *d, bool is_whole)
 {
 	kith_kept_batch_free(&d->kept.batch);
@@ -38,7 +43,7 @@ static void end(struct kith_daemon *d, bool is_lost)
 	}
 	d->kept.size = d->kept.is_whole ? len : d->kept.size + len;
 	d->kept.live = d->kept.is_whole ? len : d->kept.live;
-	d->kept.saved = ev_now(d->host.loop);
+	d->kept.saved = monotonic_s();
 	kith_saver_kept(d->saver, b, d->kept.is_whole, ++d->kept.ticket);
 }
 
@@ -88,8 +93,9 @@ static void set_kept_timer(struct kith_daemon *d, double after_s)
 static void on_kept_timer(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	struct kith_daemon *d = timer->data;
-	bool was_quiet = ev_now(loop) - d->kept.saved >= kept_idle_s;
+	bool was_quiet = monotonic_s() - d->kept.saved >= kept_idle_s;
 
+	(void)loop;
 	(void)events;
 	if (!d->kept.is_saving) {
 		d->kept.gap_s = was_quiet ? kept_delay_s : 2 * d->kept.gap_s;
@@ -101,7 +107,7 @@ static void on_kept_timer(struct ev_loop *loop, ev_timer *timer, int events)
 
 void kith_keep_changed(struct kith_daemon *d)
 {
-	double left_s = d->kept.saved + d->kept.gap_s - ev_now(d->host.loop);
+	double left_s = d->kept.saved + d->kept.gap_s - monotonic_s();
 	double after_s = left_s > kept_delay_s ? left_s : kept_delay_s;
 
 	if (ev_timer_remaining(d->host.loop, &d->kept.timer) > after_s)
@@ -257,6 +263,7 @@ bool kith_keep_start(struct kith_daemon *d, const struct kith_mid *mid)
 	if (d->saver == NULL)
 		return false;
 	restore(d);
+	d->kept.saved = monotonic_s() - kept_idle_s;
 	d->kept.gap_s = kept_delay_s;
 	set_kept_timer(d, kept_idle_s);
 	return true;

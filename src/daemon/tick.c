@@ -60,7 +60,8 @@ static void tell(struct kith_daemon *d)
 	if (trusted)
 		kith_log(d->host.log, CLOCK_TRUSTED, kith_f_number("unix_ms", kith_clock_unix_ms()));
 	else
-		kith_log(d->host.log, CLOCK_UNTRUSTED, kith_f_text("cure", "run an NTP client"));
+		kith_log(d->host.log, CLOCK_UNTRUSTED,
+			 kith_f_text("cure", "run an NTP client; chrony needs rtcsync in chrony.conf"));
 }
 
 static void on_minute(struct ev_loop *loop, ev_timer *timer, int events)
@@ -70,14 +71,6 @@ static void on_minute(struct ev_loop *loop, ev_timer *timer, int events)
 	tell(timer->data);
 }
 
-/* A timer that never rings, but is cancelled when somebody sets the clock. */
-static void arm(int fd)
-{
-	struct itimerspec far = {.it_value = {.tv_sec = (time_t)INT32_MAX}};
-
-	(void)timerfd_settime(fd, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET, &far, NULL);
-}
-
 static void on_jump(struct ev_loop *loop, ev_io *io, int events)
 {
 	uint64_t count;
@@ -85,7 +78,7 @@ static void on_jump(struct ev_loop *loop, ev_io *io, int events)
 	(void)loop;
 	(void)events;
 	(void)!read(io->fd, &count, sizeof count); /* ECANCELED */
-	arm(io->fd);
+	kith_clock_watch(io->fd);
 	tell(io->data);
 }
 
@@ -114,7 +107,7 @@ void kith_tick_start(struct kith_daemon *d)
 	ev_io_init(&d->jump, on_jump, fd, EV_READ);
 	d->jump.data = d;
 	if (fd >= 0) {
-		arm(fd);
+		kith_clock_watch(fd);
 		ev_io_start(d->host.loop, &d->jump);
 	}
 	tell(d);

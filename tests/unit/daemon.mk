@@ -10,6 +10,7 @@ tests_unit_test_daemon_dns_rate_LDADD = $(daemon_test_ldadd)
 
 unit_tests += \
 	%D%/test_daemon_args \
+	%D%/test_daemon_clock \
 	%D%/test_daemon_conf \
 	%D%/test_daemon_listen \
 	%D%/test_daemon_log \
@@ -21,6 +22,7 @@ unit_tests += \
 	%D%/test_daemon_tags
 
 tests_unit_test_daemon_args_LDADD = $(daemon_test_ldadd)
+tests_unit_test_daemon_clock_LDADD = $(daemon_libs) $(CMOCKA_LIBS)
 tests_unit_test_daemon_conf_LDADD = $(daemon_test_ldadd)
 tests_unit_test_daemon_listen_LDADD = $(daemon_test_ldadd)
 tests_unit_test_daemon_log_LDADD = $(daemon_test_ldadd)
