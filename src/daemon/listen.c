@@ -52,11 +52,11 @@ static bool set_dns_options(int fd, const struct kith_addr *a)
 	       (!kith_addr_is_unspecified(a) || set(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1));
 }
 
-/* Datagrams of gossip are never fragmented, and what the network says about them is heard. */
+/* Gossip fits every IPv6 path. An IPv4 path below 1260 bytes must be able to fragment it. */
 static bool set_gossip_options(int fd, const struct kith_addr *a)
 {
 	if (a->family == 4)
-		return set(fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DO) &&
+		return set(fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT) &&
 		       set(fd, IPPROTO_IP, IP_RECVERR, 1);
 	return set(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_DO) &&
 	       set(fd, IPPROTO_IPV6, IPV6_RECVERR, 1);

@@ -64,7 +64,7 @@ static void a_free_port_for_both(void **state)
 	tcp = kith_sockaddr_local(listens.all[0].tcp);
 	assert_true(kith_addr_eq(&tcp, &listens.all[0].addr));
 	assert_int_equal(option_of(listens.all[0].tcp, SOL_SOCKET, SO_ACCEPTCONN), 1);
-	assert_int_equal(option_of(listens.all[0].udp, IPPROTO_IP, IP_MTU_DISCOVER), IP_PMTUDISC_DO);
+	assert_int_equal(option_of(listens.all[0].udp, IPPROTO_IP, IP_MTU_DISCOVER), IP_PMTUDISC_DONT);
 	assert_int_equal(option_of(listens.all[0].udp, IPPROTO_IP, IP_RECVERR), 1);
 }
 
