@@ -6,6 +6,11 @@
 . "${top_srcdir:?}/tests/support/tap.sh"
 : "${top_builddir:?}"
 
+unit=$top_builddir/kithd.service
+check "a late address cannot exhaust the start limit" grep -qx StartLimitIntervalSec=0 "$unit"
+check "exit 78 comes from the main process, where it prevents a restart" \
+	test "$(grep -c '^ExecStartPre=' "$unit")" -eq 0
+
 if ! command -v systemd-analyze >/dev/null; then
 	skip "systemd understands the service" "systemd-analyze is missing"
 	skip "the cage is tight" "systemd-analyze is missing"
