@@ -96,9 +96,9 @@ AC_ARG_WITH([http],
 	[AS_HELP_STRING([--without-http], [kithd answers no HTTP])],
 	[], [with_http=yes])
 AS_IF([test "x$with_http" != xno],
-	[KITH_NEED_PKG([MICROHTTPD], [libmicrohttpd >= 0.9.71], [libmicrohttpd 0.9.71 or newer],
+	[KITH_NEED_PKG([MICROHTTPD], [libmicrohttpd >= 0.9.74], [libmicrohttpd 0.9.74 or newer],
 		[libmicrohttpd-dev])
-	KITH_NEED_PKG([JANSSON], [jansson >= 2.10], [jansson 2.10 or newer], [libjansson-dev])])
+	KITH_NEED_PKG([JANSSON], [jansson >= 2.11], [jansson 2.11 or newer], [libjansson-dev])])
 AM_CONDITIONAL([HAVE_HTTP], [test "x$with_http" != xno])
 dnl Only kith-check links it.
 AC_ARG_WITH([curl],

@@ -51,8 +51,8 @@ without libsodium libsodium-dev
 without msgpack libmsgpack-dev
 without libcares libc-ares-dev
 without ldns libldns-dev
-without libmicrohttpd libmicrohttpd-dev
-without jansson libjansson-dev
+without 'libmicrohttpd >= 0.9.74' libmicrohttpd-dev
+without 'jansson >= 2.11' libjansson-dev
 without '^$' libev-dev ac_cv_header_ev_h=no
 without '^$' uthash-dev ac_cv_header_uthash_h=no
 
