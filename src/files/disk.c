@@ -81,7 +81,8 @@ static enum kith_file_result check_kind(const char *path, int fd, unsigned flags
 	/* The group may read it: root:kith 0640 is how a package installs a secret. */
 	if ((flags & KITH_FILE_SECRET) && (st.st_mode & S_IRWXO) != 0) {
 		kith_report_add(r, path, 0,
-				"open to every user of this host (mode %04o); it is a secret: chmod o= %s",
+				"open to every user of this host (mode %04o); it is a secret: chmod o= %s"
+				"; on FAT or a network share, set the mode in the mount options",
 				(unsigned)(st.st_mode & 07777), path);
 		return KITH_FILE_DENIED;
 	}
@@ -189,14 +190,21 @@ static int write_all(int fd, const char *p, size_t len)
 	return 0;
 }
 
-static int write_temporary(const char *path, const void *data, size_t len)
+/* Writers of a new file may race without a lock, so each gets a temporary name of its own. */
+static int open_temporary(char *path, unsigned flags)
 {
-	int error, fd;
-
+	if (flags & KITH_FILE_NEW)
+		return mkstemp(path);
 	/* What a crash left behind; under its name nothing else may lie. */
 	if (unlink(path) != 0 && errno != ENOENT)
-		return errno;
-	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, SECRET_MODE);
+		return -1;
+	return open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, SECRET_MODE);
+}
+
+static int write_temporary(char *path, unsigned flags, const void *data, size_t len)
+{
+	int error, fd = open_temporary(path, flags);
+
 	if (fd < 0)
 		return errno;
 	error = write_all(fd, data, len);
@@ -227,13 +235,29 @@ static int sync_directory_of(const char *path)
 	return error;
 }
 
+/* For file systems without hard links, such as FAT and many network shares. An empty file claims
+ * the name first; a crash before the rename leaves that empty file. */
+static int claim_and_rename(const char *temporary, const char *path)
+{
+	int error, fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, SECRET_MODE);
+
+	if (fd < 0)
+		return errno;
+	close(fd);
+	if (rename(temporary, path) == 0)
+		return 0;
+	error = errno;
+	(void)unlink(path);
+	return error;
+}
+
 static int move_into_place(const char *temporary, const char *path, unsigned flags)
 {
 	if (!(flags & KITH_FILE_NEW))
 		return rename(temporary, path) != 0 ? errno : 0;
 	/* link(), other than rename(), fails when the name is taken. */
 	if (link(temporary, path) != 0)
-		return errno;
+		return errno == EEXIST ? EEXIST : claim_and_rename(temporary, path);
 	(void)unlink(temporary);
 	return 0;
 }
@@ -241,13 +265,14 @@ static int move_into_place(const char *temporary, const char *path, unsigned fla
 enum kith_file_result kith_file_write(const char *path, unsigned flags, const void *data, size_t len,
 				      struct kith_report *r)
 {
+	const char *suffix = flags & KITH_FILE_NEW ? "tmp.XXXXXX" : "tmp";
 	char temporary[PATH_ROOM];
 	enum kith_file_result result;
 	int error;
 
-	if ((size_t)snprintf(temporary, sizeof temporary, "%s.tmp", path) >= sizeof temporary)
+	if ((size_t)snprintf(temporary, sizeof temporary, "%s.%s", path, suffix) >= sizeof temporary)
 		return refused(r, path, "write it", ENAMETOOLONG);
-	error = write_temporary(temporary, data, len);
+	error = write_temporary(temporary, flags, data, len);
 	if (error == 0)
 		error = move_into_place(temporary, path, flags);
 	if (error != 0)

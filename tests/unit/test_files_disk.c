@@ -7,6 +7,9 @@
 #include <cmocka.h>
 #include "support/tmpdir.h"
 #include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -15,9 +18,24 @@
 static struct tmpdir dir;
 static struct kith_report report;
 
+static int link_error;
+static bool has_rival;
+
+/* Replaces the C library's link(): it can fail, and can let another writer finish first. */
+int link(const char *from, const char *to)
+{
+	if (has_rival) {
+		has_rival = false;
+		assert_int_equal(kith_file_write(to, KITH_FILE_NEW, "rival", 5, &report), KITH_FILE_OK);
+	}
+	errno = link_error;
+	return link_error != 0 ? -1 : linkat(AT_FDCWD, from, AT_FDCWD, to, 0);
+}
+
 static int setup(void **state)
 {
 	(void)state;
+	link_error = 0;
 	tmpdir_make(&dir);
 	return 0;
 }
@@ -64,6 +82,24 @@ static void new_files_do_not_overwrite(void **state)
 	assert_string_equal(tmpdir_read(&dir, "a"), "1");
 	assert_int_equal(access(tmpdir_file(&dir, "a.tmp"), F_OK), -1);
 	assert_non_null(strstr(kith_report_text(&report), "/a: it exists already"));
+}
+
+static void one_of_two_writers_creates_the_file(void **state)
+{
+	static const int errors[] = {0, EPERM, ENOTSUP, ENOSYS, EACCES};
+	glob_t found;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(errors) / sizeof(*errors); i++) {
+		link_error = errors[i];
+		has_rival = true;
+		assert_int_equal(kith_file_write(tmpdir_file(&dir, "a"), KITH_FILE_NEW, "1", 1, &report),
+				 KITH_FILE_EXISTS);
+		assert_string_equal(tmpdir_read(&dir, "a"), "rival");
+		assert_int_equal(unlink(tmpdir_file(&dir, "a")), 0);
+		assert_int_equal(glob(tmpdir_file(&dir, "*"), 0, NULL, &found), GLOB_NOMATCH);
+		globfree(&found);
+	}
 }
 
 /* What a crash left is in the way of nobody, and a link there leads nowhere. */
@@ -168,6 +204,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(write_then_read, setup, teardown),
 		cmocka_unit_test_setup_teardown(new_files_do_not_overwrite, setup, teardown),
+		cmocka_unit_test_setup_teardown(one_of_two_writers_creates_the_file, setup, teardown),
 		cmocka_unit_test_setup_teardown(old_temporary_files_do_not_matter, setup, teardown),
 		cmocka_unit_test_setup_teardown(readings_that_fail, setup, teardown),
 		cmocka_unit_test_setup_teardown(open_secrets_are_refused, setup, teardown),
