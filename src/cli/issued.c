@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/text.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -70,17 +71,65 @@ static bool follows(struct chain *c, const char *line, size_t len, const uint8_t
 	return true;
 }
 
-static enum kith_exit load(struct kith_cli *c, const char *path, char **text, size_t *len)
+/* The file's text, and the entry that next_entry() found last. */
+struct entries {
+	char *text; /* owned */
+	size_t size, at, line_number;
+	char *line; /* without surrounding white space */
+	size_t len;
+};
+
+/* Skips what an editor may add: comments, blank lines, CRLF and a BOM. Returns false at the end. */
+static bool next_entry(struct entries *e)
+{
+	if (e->at == 0 && strncmp(e->text, "\xEF\xBB\xBF", 3) == 0)
+		e->at = 3;
+	while (e->at < e->size) {
+		char *line = e->text + e->at, *end = memchr(line, '\n', e->size - e->at);
+
+		if (end == NULL)
+			end = e->text + e->size;
+		e->at = (size_t)(end - e->text) + 1;
+		e->line_number++;
+		line += strspn(line, " \t");
+		while (end > line && isspace((unsigned char)end[-1]))
+			end--;
+		if (end > line && *line != '#') {
+			e->line = line;
+			e->len = (size_t)(end - line);
+			return true;
+		}
+	}
+	return false;
+}
+
+static enum kith_exit load(struct kith_cli *c, const char *path, int fd, struct entries *e)
 {
 	struct kith_report report = {.text = NULL};
 	const enum kith_file_result result =
-		kith_file_read_long(path, FILE_MAX, text, len, &report);
+		kith_file_read_fd(path, fd, FILE_MAX, &e->text, &e->size, &report);
 	enum kith_exit got = KITH_EXIT_YES;
 
 	if (result != KITH_FILE_OK)
-		got = kith_admit_file_failure(c, result, &report, path,
-					      "it begins with the first host admitted");
+		got = kith_admit_file_failure(c, result, &report, path, NULL);
 	kith_report_clear(&report);
+	return got;
+}
+
+/* Waits for a command that is adding an entry. */
+static enum kith_exit load_shared(struct kith_cli *c, const char *path, struct entries *e)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	enum kith_exit got;
+
+	if (fd < 0 && errno == ENOENT)
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "no_file", "it begins with the first host admitted",
+				     "no such file: %s", path);
+	if (fd < 0)
+		return kith_cli_fail_errno(c, errno, "run as the user who owns it", "%s", path);
+	(void)flock(fd, LOCK_SH); /* a file system without locks has no writer either */
+	got = load(c, path, fd, e);
+	close(fd);
 	return got;
 }
 
@@ -93,43 +142,60 @@ static enum kith_exit public_key(struct kith_cli *c, const struct kith_authority
 	return kith_admit_start(c);
 }
 
+/* A restarted chain is an error too: it cannot prove that no entry before it was removed. */
+static enum kith_exit report_break(struct kith_cli *c, const char *path, size_t line, uint64_t count,
+				   bool restarts)
+{
+	if (restarts)
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "broken",
+				     "older versions did this after a comment; compare the lines above it with "
+				     "a copy, then move them to another file",
+				     "%s:%zu: the numbering restarts at 1 after entry %llu", path, line,
+				     (unsigned long long)count);
+	return kith_cli_fail(c, KITH_EXIT_CONFIG, "broken", "compare it with a copy; see kith-key(1)",
+			     "%s:%zu: the line after entry %llu is not what its authority signed there", path,
+			     line, (unsigned long long)count);
+}
+
 enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_file *authority,
 				void (*fn)(void *ctx, char *const words[KITH_ISSUED_WORDS]),
 				void *ctx)
 {
-	char path[KITH_ISSUED_PATH_MAX], *text = NULL, *line, *next, *words[KITH_ISSUED_WORDS];
+	char path[KITH_ISSUED_PATH_MAX], *words[KITH_ISSUED_WORDS];
 	uint8_t key[KITH_KEY_LEN];
+	struct entries e = {.text = NULL};
 	struct chain chain = {.count = 0};
 	struct kith_cid cid;
-	size_t len, i;
 	enum kith_exit got = public_key(c, authority, key);
 
 	(void)kith_issued_path(authority, path);
 	if (got == KITH_EXIT_YES)
-		got = load(c, path, &text, &len);
+		got = load_shared(c, path, &e);
+	if (got != KITH_EXIT_YES)
+		return got;
 	kith_cid_make(&cid, authority->cluster);
-	for (line = text; got == KITH_EXIT_YES && *line != '\0'; line = next) {
-		next = line + strcspn(line, "\n");
-		if (*line != '#' &&
-		    (*next != '\n' || !follows(&chain, line, (size_t)(next - line), key, &cid))) {
-			got = kith_cli_fail(
-				c, KITH_EXIT_CONFIG, "broken",
-				"compare it with a copy; kith-key(1) has what to do",
-				"%s: what stands after entry %llu is not what its authority signed "
-				"there",
-				path, (unsigned long long)chain.count);
-			break;
+	while (next_entry(&e)) {
+		if (!follows(&chain, e.line, e.len, key, &cid)) {
+			const uint64_t count = chain.count;
+			bool restarts;
+
+			chain = (struct chain){.count = 0};
+			restarts = follows(&chain, e.line, e.len, key, &cid);
+			got = report_break(c, path, e.line_number, count, restarts);
+			if (!restarts)
+				break;
 		}
-		next += *next == '\n';
-		for (i = 0; *line != '#' && i < KITH_ISSUED_WORDS; i++) {
-			words[i] = line;
-			line += strcspn(line, "\t\n");
-			*line++ = '\0';
+		e.line[e.len] = '\0';
+		for (size_t i = 0; i < KITH_ISSUED_WORDS; i++) {
+			words[i] = e.line;
+			e.line += strcspn(e.line, "\t");
+			if (*e.line != '\0')
+				*e.line++ = '\0';
 		}
-		if (i == KITH_ISSUED_WORDS && fn != NULL)
+		if (fn != NULL)
 			fn(ctx, words);
 	}
-	free(text);
+	free(e.text);
 	return got;
 }
 
@@ -170,29 +236,25 @@ static size_t compose(const struct kith_authority_file *authority, const struct 
 }
 
 /* Where the chain ends. Only its last line is judged: all of it is for `kith issued`. */
-static enum kith_exit find_end(struct kith_cli *c, const char *path, struct chain *chain)
+static enum kith_exit find_end(struct kith_cli *c, const char *path, struct entries *e,
+			       struct chain *chain)
 {
-	char *text, *line, sig[SIG_TEXT + 1];
-	size_t len, sig_len = sizeof(chain->last);
-	enum kith_exit got = load(c, path, &text, &len);
+	char sig[SIG_TEXT + 1] = "";
+	size_t sig_len = sizeof(chain->last), last = 0;
 
-	if (got != KITH_EXIT_YES)
-		return got;
-	line = len > 0 && text[len - 1] == '\n' ? text + len - 1 : NULL;
-	while (line != NULL && line > text && line[-1] != '\n')
-		line--;
-	if (line != NULL && *line != '#' && text + len - line > SIG_TEXT + 1) {
-		chain->count = strtoull(line, NULL, 10);
-		memcpy(sig, text + len - 1 - SIG_TEXT, SIG_TEXT);
-		sig[SIG_TEXT] = '\0';
-	}
-	if (line == NULL || (*line != '#' && (chain->count == 0 ||
-					      kith_base64_read(sig, chain->last, &sig_len) != 0)))
-		got = kith_cli_fail(c, KITH_EXIT_CONFIG, "broken",
-				    "move it away, and a new one begins; keep it",
-				    "%s: its last line is damaged, so nothing is signed", path);
-	free(text);
-	return got;
+	while (next_entry(e))
+		last = e->line_number;
+	if (last == 0)
+		return KITH_EXIT_YES;
+	chain->count = strtoull(e->line, NULL, 10);
+	if (e->len > SIG_TEXT && e->line[e->len - SIG_TEXT - 1] == '\t')
+		memcpy(sig, e->line + e->len - SIG_TEXT, SIG_TEXT);
+	if (chain->count > 0 && kith_base64_read(sig, chain->last, &sig_len) == 0 &&
+	    sig_len == sizeof(chain->last))
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_CONFIG, "broken",
+			     "restore the line from a copy, or move the file away to start a new list",
+			     "%s:%zu: the last entry is damaged, so nothing is signed", path, last);
 }
 
 /* The file, locked, so that two who admit at once do not both follow the same line. -1: failed. */
@@ -221,7 +283,8 @@ static int lock(struct kith_cli *c, const struct kith_authority_file *authority,
 enum kith_exit kith_issued_add(struct kith_cli *c, const struct kith_authority_file *authority,
 			       const struct kith_issued *what)
 {
-	char path[KITH_ISSUED_PATH_MAX], line[2 * KITH_RECORD_MAX];
+	char path[KITH_ISSUED_PATH_MAX], line[1 + 2 * KITH_RECORD_MAX] = "\n";
+	struct entries e = {.text = NULL};
 	struct kith_report report = {.text = NULL};
 	struct chain chain = {.count = 0};
 	enum kith_file_result result;
@@ -236,15 +299,19 @@ enum kith_exit kith_issued_add(struct kith_cli *c, const struct kith_authority_f
 	if (got != KITH_EXIT_YES)
 		return got;
 	fd = lock(c, authority, path);
-	got = fd >= 0 ? find_end(c, path, &chain) : c->failure.exit;
+	got = fd >= 0 ? load(c, path, fd, &e) : c->failure.exit;
+	if (got == KITH_EXIT_YES)
+		got = find_end(c, path, &e, &chain);
 	if (got == KITH_EXIT_YES) {
-		len = compose(authority, &id, what, &chain, line);
-		result = kith_file_append(path, line, len, &report);
+		len = e.size > 0 && e.text[e.size - 1] != '\n'; /* ends an unterminated last line */
+		len += compose(authority, &id, what, &chain, line + len);
+		result = kith_file_append_fd(path, fd, line, len, &report);
 		if (result != KITH_FILE_OK)
 			got = kith_admit_file_failure(c, result, &report, path, NULL);
 	}
 	if (fd >= 0)
 		close(fd);
+	free(e.text);
 	kith_wipe(&id, sizeof(id));
 	kith_report_clear(&report);
 	return got;

@@ -32,7 +32,7 @@ enum kith_exit kith_issued_add(struct kith_cli *c, const struct kith_authority_f
 enum { KITH_ISSUED_WORDS = 8 };
 /* Calls fn with the words of each line: number, time, what, name, id, until, zone, services. The
  * first line that its authority did not sign in this place ends it: CONFIG, after those before it.
- */
+ * A signed chain that restarts at 1 is listed too, and also gives CONFIG. */
 enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_file *authority,
 				void (*fn)(void *ctx, char *const words[KITH_ISSUED_WORDS]),
 				void *ctx);

@@ -166,6 +166,19 @@ enum kith_file_result kith_file_read_long(const char *path, size_t max, char **d
 	return read_file(path, 0, max, data, len, r);
 }
 
+enum kith_file_result kith_file_read_fd(const char *path, int fd, size_t max, char **data, size_t *len,
+					struct kith_report *r)
+{
+	const enum kith_file_result result = check_kind(path, fd, 0, r);
+	const off_t size = lseek(fd, 0, SEEK_END);
+
+	if (result != KITH_FILE_OK)
+		return result;
+	if (size < 0 || lseek(fd, 0, SEEK_SET) != 0)
+		return refused(r, path, "read it", errno);
+	return read_open(path, fd, (size_t)size < max ? (size_t)size : max, data, len, r);
+}
+
 void kith_file_free(char **data, size_t len)
 {
 	if (*data == NULL)
@@ -316,6 +329,14 @@ enum kith_file_result kith_file_append(const char *path, const void *data, size_
 	error = append_open(fd, data, len);
 	if (close(fd) != 0 && error == 0)
 		error = errno;
+	return error == 0 ? KITH_FILE_OK : refused(r, path, "write it", error);
+}
+
+enum kith_file_result kith_file_append_fd(const char *path, int fd, const void *data, size_t len,
+					  struct kith_report *r)
+{
+	const int error = append_open(fd, data, len);
+
 	return error == 0 ? KITH_FILE_OK : refused(r, path, "write it", error);
 }
 

@@ -46,6 +46,12 @@ KITH_MUST_USE enum kith_file_result kith_file_write(const char *path, unsigned f
  * refuses that, too. */
 KITH_MUST_USE enum kith_file_result kith_file_append(const char *path, const void *data, size_t len,
 						     struct kith_report *r);
+/* kith_file_read_long() and kith_file_append() for a file that the caller has opened and locked.
+ * SMB refuses access to a locked file through any other descriptor; see flock(2). */
+KITH_MUST_USE enum kith_file_result kith_file_read_fd(const char *path, int fd, size_t max, char **data,
+						      size_t *len, struct kith_report *r);
+KITH_MUST_USE enum kith_file_result kith_file_append_fd(const char *path, int fd, const void *data,
+							size_t len, struct kith_report *r);
 /* Makes the directories above `path` that are missing, 0755 less the umask. 0 or errno. */
 int kith_file_make_parents(const char *path);
 /* What errno means to the caller. */

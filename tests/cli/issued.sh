@@ -91,6 +91,28 @@ run issued
 check "two at once both find their place" exits 0
 check "and are there" test "$(wc -l <out)" = 7
 
+# ---- edited by hand
+
+cp prod.issued six
+continues() { # admits one more host, which must become entry 7
+	run admit late && run issued && exits 0 && grep -q '^7 .* late ' out
+}
+for ending in '# checked\n' '# checked' '\n\n' '  # checked\r\n \n'; do
+	{ cat six && printf %b "$ending"; } >prod.issued
+	check "the numbering continues after a comment or blank line" continues
+done
+printf '\357\273\277%s' "$(sed 's/$/\r/' six)" >prod.issued
+check "and with a BOM, CRLF and no last newline" continues
+rm prod.issued
+run admit hidden
+{ cat six && echo '# checked' && sed 1d prod.issued; } >restarted
+mv restarted prod.issued
+run issued
+check "entries after a restarted numbering are listed" says 'admitted  hidden'
+check "the restart is reported with its line" tells 'prod.issued:9: the numbering restarts'
+check "as an error" exits 78
+cp six prod.issued
+
 # ---- other authorities, and tickets
 
 run authority vouch site-b --name 'web-*' --new word
