@@ -385,3 +385,20 @@ enum kith_exit kith_admit_find_authority(struct kith_cli *c, const struct kith_a
 
 	return got == KITH_EXIT_YES ? kith_passphrase_open(c, f->path, f) : got;
 }
+
+enum kith_exit kith_admit_lock_file(struct kith_cli *c, const char *path, struct kith_authority_lock *lock)
+{
+	int error = kith_authority_lock(lock, path, false);
+
+	if (error == EWOULDBLOCK) {
+		kith_cli_say(c, "waiting for another command that is changing %s", path);
+		error = kith_authority_lock(lock, path, true);
+	}
+	if (error == 0)
+		return KITH_EXIT_YES;
+	if (error == ENOENT)
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "no_file", "check the name of its directory",
+				     "no such file: %s", path);
+	return kith_cli_fail_errno(c, error, "keep the authority's file in a writable directory that supports locks",
+				   "%s.lock: cannot lock it", path);
+}

@@ -162,6 +162,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 			    const struct kith_authority_file *authority)
 {
 	struct kith_authority_file f = {.seed_count = 0};
+	struct kith_authority_lock lock;
 	char path[KITH_NAME_MAX + 16];
 	struct kith_vouching v;
 	struct kith_idfile given;
@@ -176,7 +177,9 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	if (got != KITH_EXIT_YES)
 		return got;
 	snprintf(path, sizeof(path), "%s.authority", a->operands[1]);
-	got = open_file(c, path, &f, v.key, &is_new);
+	got = kith_admit_lock_file(c, path, &lock);
+	if (got == KITH_EXIT_YES)
+		got = open_file(c, path, &f, v.key, &is_new);
 	if (got == KITH_EXIT_YES && !is_new)
 		got = judge_file(c, path, &f, v.key, authority);
 	if (got == KITH_EXIT_YES)
@@ -188,6 +191,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	}
 	if (got == KITH_EXIT_YES)
 		got = write_file(c, path, is_new, &f);
+	kith_authority_unlock(&lock);
 	kith_authority_id(id.b, v.key);
 	if (got == KITH_EXIT_YES)
 		got = tell_vouched(c, path, &id, &v,

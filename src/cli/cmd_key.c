@@ -307,6 +307,7 @@ static enum kith_exit drop(struct kith_cli *c, struct ring *k, const char *id)
 static enum kith_exit passphrase(struct kith_cli *c, const char *path, const char *from)
 {
 	struct kith_report report = {.text = NULL};
+	struct kith_authority_lock lock;
 	struct kith_authority_file f;
 	enum kith_file_result result;
 	enum kith_exit got;
@@ -314,7 +315,9 @@ static enum kith_exit passphrase(struct kith_cli *c, const char *path, const cha
 	if (from == NULL && !kith_passphrase_may_ask())
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "passphrase", "--new FILE has it in its first line",
 				     "here is no terminal to ask for the new passphrase");
-	got = kith_admit_read_authority(c, path, "kith init CLUSTER makes one", &f);
+	got = kith_admit_lock_file(c, path, &lock);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_read_authority(c, path, "kith init CLUSTER makes one", &f);
 	if (got == KITH_EXIT_YES)
 		got = kith_passphrase_open(c, path, &f);
 	if (got == KITH_EXIT_YES)
@@ -328,6 +331,7 @@ static enum kith_exit passphrase(struct kith_cli *c, const char *path, const cha
 		kith_cli_say(c, f.is_sealed ? "%s has a new passphrase. Copies of it have the one they had"
 					    : "%s has no passphrase: who has the file admits hosts", path);
 	kith_report_clear(&report);
+	kith_authority_unlock(&lock);
 	kith_authority_wipe(&f);
 	return got;
 }
@@ -337,8 +341,9 @@ enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a)
 	const char *word = a->operands[0], *what = a->operand_count > 1 ? a->operands[1] : NULL;
 	const bool is_passphrase = strcmp(word, "passphrase") == 0;
 	const bool is_change = strcmp(word, "add") == 0 || strcmp(word, "drop") == 0 || is_passphrase;
+	struct kith_authority_lock lock = {.path = NULL};
 	struct ring k = {.path = ""};
-	enum kith_exit got;
+	enum kith_exit got = KITH_EXIT_YES;
 
 	if (!is_change && strcmp(word, "new") != 0 && strcmp(word, "list") != 0)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith help key",
@@ -350,11 +355,15 @@ enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a)
 		return make(c);
 	if (is_passphrase)
 		return passphrase(c, what, kith_args_get(a, "new"));
-	got = ring_read(c, a, &k);
+	if (is_change && kith_args_has(a, "authority"))
+		got = kith_admit_lock_file(c, kith_args_get(a, "authority"), &lock);
+	if (got == KITH_EXIT_YES)
+		got = ring_read(c, a, &k);
 	if (got == KITH_EXIT_YES)
 		got = strcmp(word, "list") == 0  ? list(c, &k)
 		      : strcmp(word, "add") == 0 ? add(c, &k, what, kith_args_has(a, "first"))
 						 : drop(c, &k, what);
+	kith_authority_unlock(&lock);
 	kith_wipe(&k, sizeof(k));
 	return got;
 }

@@ -3,8 +3,14 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "files/fields.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 struct parse {
 	struct kith_authority_file f;
@@ -108,4 +114,55 @@ enum kith_file_result kith_authority_write(const char *path, unsigned flags,
 void kith_authority_wipe(struct kith_authority_file *f)
 {
 	explicit_bzero(f, sizeof *f);
+}
+
+/* Returns 0 or errno: ESTALE if the previous holder removed the file meanwhile. */
+static int lock_once(struct kith_authority_lock *lock, bool wait)
+{
+	struct stat held, named;
+	int error = 0;
+
+	lock->fd = open(lock->path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	if (lock->fd < 0)
+		return errno == ESTALE ? EIO : errno;
+	if (flock(lock->fd, wait ? LOCK_EX : LOCK_EX | LOCK_NB) != 0 || fstat(lock->fd, &held) != 0 ||
+	    stat(lock->path, &named) != 0)
+		error = errno == ENOENT ? ESTALE : errno;
+	else if (held.st_ino != named.st_ino)
+		error = ESTALE;
+	if (error != 0)
+		close(lock->fd);
+	return error;
+}
+
+int kith_authority_lock(struct kith_authority_lock *lock, const char *path, bool wait)
+{
+	char *real = realpath(path, NULL); /* all symbolic links to the file share one lock */
+	const char *file = real != NULL ? real : path;
+	const size_t size = strlen(file) + sizeof(".lock");
+	int error = ENOMEM;
+
+	lock->path = malloc(size);
+	if (lock->path != NULL) {
+		snprintf(lock->path, size, "%s.lock", file);
+		do
+			error = lock_once(lock, wait);
+		while (error == ESTALE || error == EINTR);
+	}
+	if (error != 0) {
+		free(lock->path);
+		lock->path = NULL;
+	}
+	free(real);
+	return error;
+}
+
+void kith_authority_unlock(struct kith_authority_lock *lock)
+{
+	if (lock->path == NULL)
+		return;
+	(void)unlink(lock->path);
+	close(lock->fd);
+	free(lock->path);
+	lock->path = NULL;
 }

@@ -52,4 +52,16 @@ KITH_MUST_USE enum kith_file_result kith_authority_write(const char *path, unsig
 							 struct kith_report *r);
 void kith_authority_wipe(struct kith_authority_file *f);
 
+/* Held from reading an authority file to writing it back. Writing replaces the file, so the lock
+ * is on FILE.lock beside it, which exists only while it is held. Readers need no lock. */
+struct kith_authority_lock {
+	char *path; /* owned; NULL: not held */
+	int fd;
+};
+
+/* Returns 0 or errno: EWOULDBLOCK if another process holds the lock and `wait` is false. */
+KITH_MUST_USE int kith_authority_lock(struct kith_authority_lock *lock, const char *path, bool wait);
+/* Does nothing if the lock is not held. */
+void kith_authority_unlock(struct kith_authority_lock *lock);
+
 #endif

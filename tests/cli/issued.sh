@@ -129,6 +129,36 @@ check "all that is listed, too" sh -c 'tail -n 3 out | awk "{ print \$3, \$4 }" 
 	grep -qx "vouched web-\*,vouched web-1,ticket job-\*,"'
 run issued --authority site-b.authority
 check "and what the other one signed in a list beside it" says 'admitted  web-1'
+
+# ---- two commands change one authority file
+
+# overlap ARGUMENT...: runs kith while `key add` has read both.authority and not yet written it.
+overlap() {
+	rm -f both.authority second
+	run authority vouch both -a prod.authority
+	"$kith" -q key add pipe -a both.authority &
+	exec 3>pipe # returns once `key add` has opened the pipe
+	{ "$kith" "$@" 2>&1; echo ended; } >second 3>&- &
+	until [ -s second ]; do sleep 0.01; done
+	cat key1 >&3
+	exec 3>&-
+	wait
+}
+mkfifo pipe
+ln -s both.authority link
+"$kith" -q key new >key1
+"$kith" -q key new >key2
+overlap key add key2 -a link
+check "the second command reports that it waits" grep -q '^waiting for another command' second
+check "both keys are stored" test "$(grep -cF -f key1 -f key2 both.authority)" = 2
+overlap key passphrase both.authority --new word
+check "a key and a passphrase are stored" test "$(grep -cF -f key1 -e sealed-seed both.authority)" = 2
+overlap authority vouch both --name only -a prod.authority
+run admit other -a both.authority
+check "a new scope is not overwritten" tells 'outside its scope'
+check "no lock file remains" test ! -e both.authority.lock
+rm both.authority
+
 # ---- the file is elsewhere, and a link leads to it
 
 mkdir desk
