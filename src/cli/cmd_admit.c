@@ -148,6 +148,8 @@ enum kith_exit kith_admit_print(struct kith_cli *c, const struct kith_admit *m, 
 
 static void tell(struct kith_cli *c, const struct kith_idfile *f)
 {
+	if (!f->has_identity)
+		kith_cli_say(c, "  if it joined with a ticket, that ticket's expiry and revocation no longer apply");
 	if (f->seed_count == 0)
 		kith_cli_say(c, "  no seed is in the file: name a member with --seed ADDR, or later, "
 			     "on %s: kith join ADDR", f->name);

@@ -33,6 +33,7 @@ struct renewal {
 		name[KITH_NAME_MAX + 1]; /* as it was asked for, and as it is called */
 	char incarnation[KITH_AGE_TEXT_MAX];
 	char hex[2 * KITH_CERTIFICATE_MAX + 1];
+	char ticket[2 * 16 + 1]; /* id of the ticket that it leaves, or "" */
 	uint32_t not_after;
 	bool has_arrived;
 };
@@ -111,7 +112,21 @@ struct signed_one {
 	struct kith_admit what;
 	struct kith_idfile file;
 	uint32_t not_after;
+	bool leaves_ticket;
 };
+
+static enum kith_exit ask_is_ticket(struct kith_cli *c, const char *issuer, bool *is_ticket)
+{
+	struct kith_reply r;
+	enum kith_exit got;
+
+	kith_reply_init(&r);
+	got = kith_vouch_ask(c, NULL, &r);
+	*is_ticket = got == KITH_EXIT_YES &&
+		     strcmp(kith_reply_text(&r, kith_vouch_find(&r, issuer), "kind", ""), "ticket") == 0;
+	kith_reply_fini(&r);
+	return got;
+}
 
 static enum kith_exit sign(struct kith_cli *c, const struct kith_args *a,
 			   const struct kith_authority_file *authority,
@@ -124,9 +139,14 @@ static enum kith_exit sign(struct kith_cli *c, const struct kith_args *a,
 	got = kith_vouch_check(c, authority, cert->name, issuer, false);
 	if (got == KITH_EXIT_YES)
 		got = merge(c, a, cert, s->services, &s->what);
-	return got == KITH_EXIT_YES
-		       ? kith_admit_member(c, authority, &s->what, &s->file, &s->not_after)
-		       : got;
+	s->leaves_ticket = false;
+	if (got == KITH_EXIT_YES && !kith_args_has(a, "all")) /* --all skips the hosts of tickets */
+		got = ask_is_ticket(c, issuer, &s->leaves_ticket);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_member(c, authority, &s->what, &s->file, &s->not_after);
+	if (got == KITH_EXIT_YES && s->leaves_ticket)
+		kith_vouch_warn_leaves_ticket(c, cert->name, cert->identity, issuer);
+	return got;
 }
 
 /* --- as a file ------------------------------------------------------------------------------- */
@@ -187,7 +207,7 @@ static enum kith_exit begin(struct kith_cli *c, const struct kith_args *a,
 		return KITH_EXIT_YES;
 	if (kith_args_has(a, "all") &&
 	    memcmp(cert.issuer, authority_id->b, sizeof(cert.issuer)) != 0) {
-		kith_cli_say(c, "%s was admitted by another authority, or by a ticket", cert.name);
+		kith_cli_say(c, "%s was admitted by another authority, or by a ticket: skipped", cert.name);
 		return KITH_EXIT_YES;
 	}
 	got = sign(c, a, authority, &cert, &s);
@@ -196,6 +216,8 @@ static enum kith_exit begin(struct kith_cli *c, const struct kith_args *a,
 	snprintf(r->who, sizeof(r->who), "%s", name);
 	snprintf(r->name, sizeof(r->name), "%s", s.file.name);
 	kith_hex_write(s.file.certificate, s.file.certificate_len, r->hex);
+	if (s.leaves_ticket)
+		kith_hex_write(cert.issuer, sizeof(cert.issuer), r->ticket);
 	r->not_after = s.not_after;
 	kith_idfile_wipe(&s.file);
 	r->has_arrived = false;
@@ -288,6 +310,7 @@ static enum kith_exit tell(struct kith_cli *c, const struct renewals *l)
 		kith_write_key_text(&an.w, "name", r->name);
 		kith_write_key_text(&an.w, "until", date);
 		kith_write_key_bool(&an.w, "arrived", r->has_arrived);
+		kith_answer_text(&an, "former_ticket", *r->ticket != '\0' ? r->ticket : NULL);
 		kith_write_end(&an.w);
 		kith_cli_say(c,
 			     r->has_arrived ? "%s has a new certificate until %s"

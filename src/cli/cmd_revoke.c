@@ -130,6 +130,7 @@ static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket,
 		got = kith_answer_value(c, kith_reply_get(r.root, "revoked"));
 	} else if (got == KITH_EXIT_YES && is_ticket) {
 		kith_cli_say(c, "ticket %s admits nobody any more, and all hosts that it admitted are expelled.", name);
+		kith_cli_say(c, "Hosts that have since been renewed, or have taken another ticket, stay.");
 		kith_cli_say(c, t->is_heard_of ? "They still have the cluster key, with which they can read who "
 						 "introduces itself."
 					       : "No host here had heard of it: if it was in use, this is not its "

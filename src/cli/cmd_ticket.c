@@ -54,6 +54,10 @@ static void tell_limits(struct kith_cli *c, const struct kith_vouching *v, const
 				"any name,\nand who is expelled can come back with it. --name narrows that.");
 	if (v->live_max == 0)
 		kith_cli_say(c, "Any number of hosts: --max bounds it.");
+	else
+		kith_cli_say(c, "--max %u: each member refuses a new or returning host while it counts that many live\n"
+				"ones. Hosts that join through different members at the same moment, or across a\n"
+				"partition, can exceed it.", (unsigned)v->live_max);
 	kith_cli_say(c, "The file is a secret. On each host: kith join --ticket FILE; then remove it there.");
 	kith_cli_say(c, "To expel all that it admitted: kith revoke --ticket %s", id);
 }

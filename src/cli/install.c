@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/install.h"
 
+#include "base/text.h"
+#include "cli/vouch.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -151,10 +154,35 @@ static enum kith_exit write_config(struct kith_install *in, struct kith_cli *c, 
 	return kith_cli_fail_errno(c, error, NULL, "cannot write %s", in->config_path);
 }
 
+static bool is_of_ticket(const struct kith_idfile *f)
+{
+	struct kith_vouching v;
+
+	return f->vouching_count > 0 && kith_vouch_read(&f->vouchings[f->vouching_count - 1], &v) &&
+	       (v.flags & KITH_VOUCH_TICKET) != 0;
+}
+
+/* Reads the installed certificate. Returns false unless a ticket signed it. */
+static bool read_ticket_certificate(const struct kith_install *in, struct kith_certificate *cert)
+{
+	struct kith_report report = {.text = NULL};
+	char path[KITH_PATH_MAX];
+	struct kith_idfile f;
+	const char *join = kith_state_path(&in->state, KITH_STATE_JOIN, path);
+	const bool found = kith_idfile_read(join, &f, &report) == KITH_FILE_OK && is_of_ticket(&f) &&
+			   kith_cert_read(f.certificate, f.certificate_len, cert) == 0;
+
+	kith_report_clear(&report);
+	kith_idfile_wipe(&f);
+	return found;
+}
+
 enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,
 				 const struct kith_idfile *f, const struct kith_mid *mid)
 {
 	struct kith_report report = {.text = NULL};
+	struct kith_certificate old;
+	const bool leaves_ticket = !is_of_ticket(f) && read_ticket_certificate(in, &old);
 	/* First: cluster.join makes the host a member, so all else is to be done by then. */
 	enum kith_exit got = write_config(in, c, f);
 
@@ -164,6 +192,12 @@ enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,
 		got = finish(in, c, kith_state_install(&in->state, f, mid, &report), &report);
 	if (got != KITH_EXIT_YES && in->config_written)
 		unlink(in->config_path);
+	if (got == KITH_EXIT_YES && leaves_ticket) {
+		char ticket[2 * sizeof(old.issuer) + 1];
+
+		kith_hex_write(old.issuer, sizeof(old.issuer), ticket);
+		kith_vouch_warn_leaves_ticket(c, f->name, old.identity, ticket);
+	}
 	return got;
 }
 

@@ -145,6 +145,8 @@ const struct kith_verb kith_verbs[] = {
 	 "Signed with the authority's file for the identity that each has, with its name,\n"
 	 "zone and rights, and those that flags add. kithd here tells the old ones and\n"
 	 "brings the new ones to their hosts, which go on with them; none is restarted.\n"
+	 "Renewing a ticket's host frees it from the ticket's expiry and revocation,\n"
+	 "with a warning; --all skips such hosts.\n"
 	 "To one that cannot be reached a file is carried:\n"
 	 "  kith renew db-1 --file | ssh root@db-1 'systemctl stop kithd\n"
 	 "    kith join - && systemctl start kithd'",

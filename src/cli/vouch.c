@@ -386,3 +386,18 @@ enum kith_exit kith_vouch_check(struct kith_cli *c, const struct kith_authority_
 		return got;
 	return kith_admit_check_issuer(c, authority, name, issuer);
 }
+
+void kith_vouch_warn_leaves_ticket(struct kith_cli *c, const char *name,
+				   const uint8_t identity[KITH_KEY_LEN], const char *ticket)
+{
+	char id[2 * 16 + 1];
+	struct kith_mid mid;
+
+	kith_mid_make(&mid, identity);
+	kith_hex_write(mid.b, sizeof(mid.b), id);
+	fprintf(c->err,
+		"kith: warning: the new certificate takes %s out of ticket %s\n"
+		"      The ticket's expiry, scope, --max and revocation no longer apply to this host.\n"
+		"      To expel it, where the authority's file is: kith revoke %s\n",
+		name, ticket, id);
+}

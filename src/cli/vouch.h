@@ -55,5 +55,9 @@ bool kith_vouch_is_above(struct kith_reply *r, const char *above, const char *id
  * issuer, or as one that kithd knows: above it to expel, any that counts to admit it anew. */
 enum kith_exit kith_vouch_check(struct kith_cli *c, const struct kith_authority_file *authority,
 				const char *name, const char *issuer, bool expels);
+/* Warns on standard error, even with --quiet or --json, that a certificate of an authority takes
+ * a host out of its ticket. `ticket` is the ticket's id in hex. */
+void kith_vouch_warn_leaves_ticket(struct kith_cli *c, const char *name,
+				   const uint8_t identity[KITH_KEY_LEN], const char *ticket);
 
 #endif

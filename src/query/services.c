@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "query/conn.h"
+#include "query/native.h"
 #include "query/reply.h"
 
 #include <string.h>
@@ -119,6 +120,9 @@ static void refuse_right(struct kith_request *r, const struct kith_definition *d
 	kith_text_str(&t, " --service '");
 	kith_text_str(&t, d->name);
 	kith_text_str(&t, d->addrs_len > 0 ? "' --external" : "'");
+	if (kith_native_is_of_ticket(r->s->host.node, &self))
+		kith_text_str(&t, "; that frees this host from its ticket's expiry and revocation, "
+				  "which a new ticket would not");
 	kith_text_init(&m, message, sizeof(message));
 	kith_text_str(&m, "the certificate of this host does not allow it to offer ");
 	kith_text_str(&m, d->name);
