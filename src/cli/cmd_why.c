@@ -103,21 +103,27 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 {
 	struct kith_value member = kith_reply_get(r->root, "member"), entry;
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "why"));
-	const char *state = kith_reply_text(r, member, "state", "?");
+	const bool is_revoked = strcmp(kith_reply_text(r, r->root, "verdict", ""), "revoked") == 0;
+	const char *state = is_revoked ? "revoked" : kith_reply_text(r, member, "state", "?");
+	const char *name = kith_reply_text(r, member, "name", "?");
+	const char *id = kith_reply_text(r, member, "id", "?");
 	const char *hint = kith_reply_text(r, r->root, "hint", "");
 	char age[KITH_AGE_TEXT_MAX], when[40], clean[LINE_MAX_LEN];
 
-	fprintf(c->out, "%s%s is %s%s%s", indent, kith_reply_text(r, member, "name", "?"),
+	fprintf(c->out, "%s%s is %s%s%s", indent, *name != '\0' ? name : id,
 		kith_color(c, kith_status_color(state)), state, kith_color(c, KITH_COLOR_NONE));
 	if (kith_value_is(kith_reply_get(member, "since"), KITH_TREE_TEXT))
 		fprintf(c->out, " since %s UTC (%s)",
 			clock_text(c, kith_reply_text(r, member, "since", "?"), when),
 			kith_ask_age(member, "state_age_ms", age));
-	fprintf(c->out, ", incarnation %s\n", kith_ask_incarnation(member, age));
+	if (is_revoked)
+		fprintf(c->out, "\n%s  id            %s\n", indent, id);
+	else
+		fprintf(c->out, ", incarnation %s\n", kith_ask_incarnation(member, age));
 	while (kith_value_next(&walk, &entry))
 		print_entry(c, r, entry, indent);
 	kith_ask_age(member, "seen_age_ms", age);
-	if (!kith_reply_bool(member, "self", false))
+	if (!is_revoked && !kith_reply_bool(member, "self", false))
 		fprintf(c->out, "%s  last heard    %s%s\n", indent, strcmp(age, "-") != 0 ? age : "never",
 			strcmp(age, "-") != 0 ? " ago" : "");
 	fprintf(c->out, "%s  verdict       %s\n", indent,

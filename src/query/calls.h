@@ -69,6 +69,9 @@
  *		silent),"path":["direct","nack:2","tcp_timeout","tcp_refused",
  *		"tcp_accepted"],"from"|null,"to"|null
  *		(states, for kind status),"evidence","need","epoch","seq"}], oldest first
+ *	for a revoked member: "verdict":"revoked", "why":[], "revoked":{"cause":"member"|"ticket"|
+ *		"authority"|"scope","authority" (id of the revoker for "member", else of the issuer)},
+ *		"member":{"name" ("" if unknown),"id","state":"left","since"|null,"state_age_ms"|null}
  *	error not_found, ambiguous
  *
  * kith.ping         {"name": as for kith.member}

@@ -76,6 +76,8 @@ libkith_query_la_SOURCES = \
 	%D%/problems.h \
 	%D%/reply.c \
 	%D%/reply.h \
+	%D%/revoked.c \
+	%D%/revoked.h \
 	%D%/rpc.c \
 	%D%/rpc.h \
 	%D%/serf.c \

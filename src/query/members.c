@@ -79,17 +79,21 @@ static int find_by_name(const struct kith_node *node, struct kith_bytes text, st
 	return found == 0 ? KITH_ENOTFOUND : found == 1 ? 0 : KITH_EFULL;
 }
 
+bool kith_member_id_matches(const struct kith_mid *mid, struct kith_bytes text)
+{
+	char hex[2 * sizeof(mid->b) + 1];
+
+	kith_hex_write(mid->b, sizeof(mid->b), hex);
+	return text.len >= 4 && text.len < sizeof(hex) && memcmp(hex, text.p, text.len) == 0;
+}
+
 static int find_by_id(const struct kith_node *node, struct kith_bytes text, struct kith_member *m)
 {
 	struct kith_member each;
 	uint32_t cursor = 0, found = 0;
-	char hex[2 * sizeof(each.mid.b) + 1];
 
-	if (text.len < 4 || text.len >= sizeof(hex))
-		return KITH_ENOTFOUND;
 	while (kith_node_members(node, &cursor, &each)) {
-		kith_hex_write(each.mid.b, sizeof(each.mid.b), hex);
-		if (memcmp(hex, text.p, text.len) != 0)
+		if (!kith_member_id_matches(&each.mid, text))
 			continue;
 		*m = each;
 		found++;

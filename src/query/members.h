@@ -32,6 +32,8 @@ void kith_member_list_fini(struct kith_member_list *list);
  * that has not left, then the one that has not failed. KITH_ENOTFOUND, KITH_EFULL: several. */
 KITH_MUST_USE int kith_member_find(const struct kith_node *node, struct kith_bytes text,
 				   struct kith_member *m);
+/* Returns true if `text` is the id, or its first 4 or more digits. */
+bool kith_member_id_matches(const struct kith_mid *mid, struct kith_bytes text);
 
 /* MEMBER of query/calls.h, with the keys of kith.member if `is_whole`. */
 void kith_write_member(struct kith_request *r, const struct kith_member *m, bool is_whole);

@@ -156,6 +156,8 @@ void kith_native_members(struct kith_request *r)
 bool kith_native_find(struct kith_request *r, const char *argument, struct kith_member *m)
 {
 	struct kith_bytes name = {0};
+	struct kith_revoked revocation;
+	uint32_t cursor = 0;
 	char message[160];
 	struct kith_text t;
 	int rc;
@@ -171,6 +173,10 @@ bool kith_native_find(struct kith_request *r, const char *argument, struct kith_
 	if (rc == KITH_EFULL)
 		kith_reply_refuse(r, KITH_CALL_AMBIGUOUS, message,
 				  "give its id: kith members --all -v");
+	else if (kith_node_revocations(r->s->host.node, &cursor, &revocation))
+		kith_reply_refuse(r, KITH_CALL_NOT_FOUND, message,
+				  "kith members --all lists them; for revoked ones, where the authority's "
+				  "file is: kith issued");
 	else
 		kith_reply_refuse(r, KITH_CALL_NOT_FOUND, message, "kith members --all lists them");
 	return false;

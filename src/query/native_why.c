@@ -4,6 +4,7 @@
 
 #include "query/members.h"
 #include "query/reply.h"
+#include "query/revoked.h"
 #include "query/when.h"
 
 #include <string.h>
@@ -196,7 +197,7 @@ void kith_native_why(struct kith_request *r)
 	struct kith_why why;
 	uint32_t cursor = 0;
 
-	if (!kith_native_find(r, "name", &m))
+	if (kith_revoked_why(r) || !kith_native_find(r, "name", &m))
 		return;
 	v = verdict(r->s->host.node, &m);
 	kith_reply_ok(r);

@@ -9,6 +9,7 @@
 #include "query/monitor.h"
 #include "query/native.h"
 #include "query/ping.h"
+#include "query/revoked.h"
 #include "query/services.h"
 #include "query/stream.h"
 
@@ -61,6 +62,7 @@ void kith_rpc_free(struct kith_rpc **out)
 	}
 	kith_stream_fini(s);
 	kith_changes_fini(s);
+	kith_revoked_fini(s);
 	kith_monitor_fini(s);
 	kith_near_fini(&s->near, &s->host.alloc);
 	alloc = s->host.alloc;
@@ -188,6 +190,7 @@ void kith_rpc_event(struct kith_rpc *s, struct kith_rpc_time t, const struct kit
 	if (e->kind <= KITH_EVENT_REAPED) {
 		kith_changes_event(s, e, KITH_CHANGED_MEMBER);
 		kith_stream_event(s, e);
+		kith_revoked_event(s, e);
 	} else if (e->kind == KITH_EVENT_SERVICE) {
 		kith_changes_event(s, e, KITH_CHANGED_SERVICE);
 	} else if (e->kind == KITH_EVENT_STARTED) {

@@ -120,6 +120,8 @@ struct kith_rpc {
 	uint32_t stream_count;     /* subscriptions; without any no change is kept */
 	struct kith_departed *departed; /* owned; in no order */
 	uint32_t departed_count, departed_room;
+	struct kith_revoked_member *revoked; /* owned; oldest first (revoked.c) */
+	uint32_t revoked_count, revoked_room;
 
 	struct kith_changed *changed;    /* owned; a ring once it is full */
 	uint32_t changed_at, changed_count, changed_room;

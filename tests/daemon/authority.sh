@@ -84,6 +84,7 @@ ask a ticket --name 'JOB-*' --authority "$root" >out 2>&1
 check "none is made for names that there can not be" test $? -eq 2
 ask a ticket --ttl 1h --name 'job-*' --max 2 --seed "$(addr a)" --authority "$root" >job.join 2>out
 check "another is narrow" test $? -eq 0
+check "the limit of --max is stated" grep -q 'partition, can exceed it' out
 ticket=$(sed -n 's/.*kith revoke --ticket //p' out)
 check "its file is a secret" test "$(stat -c %a job.join)" = 600
 installs job-1 --ticket job.join --name db-7
@@ -116,6 +117,8 @@ check "its hosts stop" test "$ended" -eq 78
 end_of job-2
 check "all of them" test "$ended" -eq 78
 check "and are gone" until_true sees_nobody a job-1
+explains() { ask a why "$1" --json | grep -q "\"cause\":\"$2\",\"authority\":\"$3\""; }
+check "why names the revoked ticket" explains job-1 ticket "$ticket"
 end_of job-3
 check "who had found no room is told as well" test "$ended" -eq 78
 
@@ -166,6 +169,7 @@ check "also a host that knows none of this" until_true sees c alive d
 check "another is retired with its hosts" ask a authority retire "$site_b" --expel --authority new.authority
 end_of web-1
 check "which stop" test "$ended" -eq 78
+check "why names the retired authority" until_true explains web-1 authority "$site_b"
 ask a authority vouch site-b --name y --authority new.authority 2>out
 check "and it is for good" grep -q "authority $site_b is retired, for good" out
 for name in a c d; do

@@ -46,6 +46,9 @@ check "and says why" logged b 'node\.revoked.*node=b'
 check "and what to do" logged b 'node\.revoked.*cure=".*empty state directory"'
 check "here it is gone" until_true sees_nobody a b
 check "and there" until_true sees_nobody c b
+explains() { ask "$1" why "$2" | grep -q 'verdict  *it was revoked by authority [0-9a-f]'; }
+check "why knows the revoked member by name" explains c b
+check "and by the start of its id" explains c "$(echo "$id" | cut -c 1-6)"
 check "a watcher is told" until_true grep -q "	b	revoked	alive" "$tmp/watch.txt"
 check "so is the log" logged c 'member\.revoked.*node=b'
 ask a revoke b --authority "$tmp/test.authority" 2>"$tmp/out"
@@ -73,6 +76,8 @@ stop a QUIT
 start a -o "cluster.seed=$c_seed"
 check "after a restart it still holds" until_true sees a alive c
 check "whatever was kept before" sees_nobody a b
+check "why knows its id after a restart" explains a "$id"
+check "a host that was away knows its name" explains d b
 kill $watch_pid
 
 # ---- the host where it is typed

@@ -25,6 +25,7 @@ unit_tests += \
 	%D%/test_query_out \
 	%D%/test_query_pattern \
 	%D%/test_query_ping \
+	%D%/test_query_revoked \
 	%D%/test_query_rpc \
 	%D%/test_query_serf \
 	%D%/test_query_services \
@@ -53,6 +54,7 @@ tests_unit_test_query_offers_LDADD = $(query_ldadd)
 tests_unit_test_query_out_LDADD = $(query_ldadd)
 tests_unit_test_query_pattern_LDADD = $(query_ldadd)
 tests_unit_test_query_ping_LDADD = $(query_ldadd)
+tests_unit_test_query_revoked_LDADD = $(query_ldadd)
 tests_unit_test_query_rpc_LDADD = $(query_ldadd)
 tests_unit_test_query_serf_LDADD = $(query_ldadd)
 tests_unit_test_query_services_LDADD = $(query_ldadd)
