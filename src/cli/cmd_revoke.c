@@ -95,7 +95,13 @@ static enum kith_exit find(struct kith_cli *c, const char *name, struct target *
 				       sizeof(t->mid.b)) == 0;
 	if (t->is_heard_of) {
 		const char *issuer = kith_reply_text(&r, r.root, "member.issuer", "");
+		struct kith_value_walk walk = kith_value_walk(kith_reply_get(r.root, "namesakes"));
+		struct kith_value other;
 
+		while (kith_value_next(&walk, &other))
+			kith_cli_say(c, "Another member of this name (%s) is not revoked: kith why %s",
+				     kith_reply_text(&r, other, "state", "?"),
+				     kith_reply_text(&r, other, "id", "?"));
 		memcpy(t->issuer, issuer, strnlen(issuer, sizeof(t->issuer) - 1));
 	} else if (got == KITH_EXIT_NO &&
 		   kith_hex_read(name, t->mid.b, sizeof(t->mid.b)) == 0) {

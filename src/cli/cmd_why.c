@@ -131,6 +131,10 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 	if (*hint != '\0')
 		fprintf(c->out, "%s  next          %s\n", indent,
 			kith_clean(hint, clean, sizeof(clean)));
+	walk = kith_value_walk(kith_reply_get(r->root, "namesakes"));
+	while (kith_value_next(&walk, &entry))
+		fprintf(c->out, "%s  same name     another member, %s: kith why %s\n", indent,
+			kith_reply_text(r, entry, "state", "?"), kith_reply_text(r, entry, "id", "?"));
 }
 
 enum kith_exit kith_cmd_why(struct kith_cli *c, const struct kith_args *a)

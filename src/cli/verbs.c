@@ -155,7 +155,7 @@ const struct kith_verb kith_verbs[] = {
 	 "Signed with the authority's file, so it is run where that and a running kithd\n"
 	 "are. Each host drops the member as soon as it hears, and the expelled one stops.\n"
 	 "There is no way back for its identity: a host that is clean again is admitted\n"
-	 "anew. NODE is as for forget; a whole id may be of a host that is not listed.",
+	 "anew. NODE is as for why; a whole id may be of a host that is not listed.",
 	 kith_revoke_flags, 1, 1, KITH_OPERANDS_MEMBERS, NULL, kith_cmd_revoke},
 	{"change", "release", "NODE", "end the quarantine of a member that came and went",
 	 "A member that failed and came back more than three times within minutes is\n"

@@ -59,10 +59,11 @@
  *	"member": MEMBER and {"protocol_min","protocol_max","rights":[text],"certificate_not_after",
  *		"issuer" (id of the authority that signed it),"certificate" (its bytes in hex),"evidence","need",
  *		"back_s"|null (restarting: announced absence)}
+ *	"namesakes": [{"id","state"}], only if other members have the same name
  *	error not_found, ambiguous
  *
  * kith.why          {"name": as for kith.member}
- *	"member": as for kith.member
+ *	"member", "namesakes": as for kith.member
  *	"verdict": KITH_CALL_VERDICTS;  "message": a sentence;  "hint": what to do next, or ""
  *	"why": [{"at","kind":"round"|"suspicion"|"status"|"answer"|"restored",
  *		"by":{"name","id"}|null (suspicion: the suspector),"refusal":bool (it refused; else it was
@@ -336,21 +337,21 @@ enum kith_call_seed {
 	X(TICKET, "ticket_full", "are of a host whose ticket has as many members as it may", \
 	  "is it yours? then a new ticket: kith ticket --max NUMBER; else kith revoke --ticket ID")
 
-/* What `kith why` concludes. Columns: name, word, sentence, hint. */
+/* What `kith why` concludes. Columns: name, word, sentence, hint (NODE becomes the member). */
 #define KITH_CALL_VERDICTS(X) \
 	X(SELF, "self", "this host itself", "") \
 	X(ANSWERS, "answers", "it answers", "") \
 	X(UNPROVEN, "unproven", "nothing is held against it, and nothing of it was heard here yet", "") \
 	X(DISPUTED, "disputed", "it is suspected again and again, and answers each time: packets are lost", \
-	  "kith ping tells which; is that host's network bad, or its CPU busy?") \
+	  "kith ping NODE shows which; is that host's network bad, or its CPU busy?") \
 	X(INDIRECT, "indirect", "it answers through other members alone: its way from or to here is cut", \
-	  "kith ping tells which; look for a firewall or a route between the two hosts") \
+	  "kith ping NODE shows which; look for a firewall or a route between the two hosts") \
 	X(SLOW, "slow", "it answers, but much later than the others", \
 	  "is that host overloaded, or its network?") \
 	X(DOUBTED, "doubted", "some rounds of probes to it failed; nothing is concluded from that yet", "") \
 	X(FLAPPING, "flapping", \
 	  "it failed and came back, again and again; it is told no more until it keeps still", \
-	  "mend its host or its network; kith release ends the quarantine now") \
+	  "mend its host or its network; kith release NODE ends the quarantine now") \
 	X(SUSPECT_SILENT, "suspect_silent", "it does not answer; it can still refute", "") \
 	X(SUSPECT_REFUSED, "suspect_refused", "its host is up, but kithd is not; it can still refute", "") \
 	X(HOST_UP_DAEMON_DOWN, "host_up_daemon_down", "its host is up, but kithd is not", \

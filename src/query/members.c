@@ -53,22 +53,29 @@ void kith_member_list_fini(struct kith_member_list *list)
 /* --- find ------------------------------------------------------------------------------------ */
 
 /* Of two with the same name: how much rather we mean it. */
-static int preference(enum kith_status status)
+static int preference(enum kith_status status, bool prefers_absent)
 {
-	return status == KITH_STATUS_LEFT ? 0 : status == KITH_STATUS_FAILED ? 1 : 2;
+	if (status == KITH_STATUS_LEFT)
+		return 0;
+	if (status == KITH_STATUS_FAILED)
+		return 1;
+	return prefers_absent ? -1 : 2;
 }
 
-static int find_by_name(const struct kith_node *node, struct kith_bytes text, struct kith_member *m)
+static int find_by_name(const struct kith_node *node, struct kith_bytes text, bool prefers_absent,
+			struct kith_member *m)
 {
 	struct kith_member each;
 	uint32_t cursor = 0, found = 0;
 
 	while (kith_node_members(node, &cursor, &each)) {
-		int order;
+		int order = 1;
 
 		if (!kith_bytes_are(text, each.name))
 			continue;
-		order = found ? preference(each.status) - preference(m->status) : 1;
+		if (found)
+			order = preference(each.status, prefers_absent) -
+				preference(m->status, prefers_absent);
 		if (order > 0) {
 			*m = each;
 			found = 1;
@@ -103,9 +110,36 @@ static int find_by_id(const struct kith_node *node, struct kith_bytes text, stru
 
 int kith_member_find(const struct kith_node *node, struct kith_bytes text, struct kith_member *m)
 {
-	int rc = find_by_name(node, text, m);
+	int rc = find_by_name(node, text, false, m);
 
 	return rc == KITH_ENOTFOUND ? find_by_id(node, text, m) : rc;
+}
+
+int kith_member_find_absent(const struct kith_node *node, struct kith_bytes text, struct kith_member *m)
+{
+	int rc = find_by_name(node, text, true, m);
+
+	return rc == KITH_ENOTFOUND ? find_by_id(node, text, m) : rc;
+}
+
+bool kith_member_namesakes(const struct kith_node *node, const struct kith_member *m, uint32_t *cursor,
+			   struct kith_member *other)
+{
+	while (kith_node_members(node, cursor, other))
+		if (strcmp(other->name, m->name) == 0 && memcmp(&other->mid, &m->mid, sizeof(m->mid)) != 0)
+			return true;
+	return false;
+}
+
+void kith_text_member(struct kith_text *t, const struct kith_node *node, const struct kith_member *m)
+{
+	struct kith_member other;
+	uint32_t cursor = 0;
+
+	if (kith_member_namesakes(node, m, &cursor, &other))
+		kith_text_hex(t, m->mid.b, sizeof(m->mid.b));
+	else
+		kith_text_str(t, m->name);
 }
 
 /* --- write ----------------------------------------------------------------------------------- */
@@ -259,4 +293,21 @@ void kith_write_member(struct kith_request *r, const struct kith_member *m, bool
 	if (is_whole)
 		write_rest(w, m);
 	kith_write_end(w);
+}
+
+void kith_write_key_namesakes(struct kith_request *r, const struct kith_member *m)
+{
+	struct kith_member other;
+	uint32_t cursor = 0;
+
+	if (!kith_member_namesakes(r->s->host.node, m, &cursor, &other))
+		return;
+	kith_write_key_array(&r->w, "namesakes");
+	do {
+		kith_write_map(&r->w);
+		kith_write_key_id(&r->w, "id", &other.mid);
+		kith_write_key_text(&r->w, "state", kith_status_name(other.status));
+		kith_write_end(&r->w);
+	} while (kith_member_namesakes(r->s->host.node, m, &cursor, &other));
+	kith_write_end(&r->w);
 }

@@ -5,6 +5,7 @@
 #ifndef KITH_QUERY_MEMBERS_H
 #define KITH_QUERY_MEMBERS_H
 
+#include "base/text.h"
 #include "query/filter.h"
 #include "query/table.h"
 
@@ -32,11 +33,21 @@ void kith_member_list_fini(struct kith_member_list *list);
  * that has not left, then the one that has not failed. KITH_ENOTFOUND, KITH_EFULL: several. */
 KITH_MUST_USE int kith_member_find(const struct kith_node *node, struct kith_bytes text,
 				   struct kith_member *m);
+/* The same, but a shared name means the failed member first, then the one that left. */
+KITH_MUST_USE int kith_member_find_absent(const struct kith_node *node, struct kith_bytes text,
+					  struct kith_member *m);
+/* Walks the other members that have the name of `m`; start with *cursor = 0. */
+bool kith_member_namesakes(const struct kith_node *node, const struct kith_member *m, uint32_t *cursor,
+			   struct kith_member *other);
+/* Appends the operand for `m` in a suggested command: its name, or its id if the name is shared. */
+void kith_text_member(struct kith_text *t, const struct kith_node *node, const struct kith_member *m);
 /* Returns true if `text` is the id, or its first 4 or more digits. */
 bool kith_member_id_matches(const struct kith_mid *mid, struct kith_bytes text);
 
 /* MEMBER of query/calls.h, with the keys of kith.member if `is_whole`. */
 void kith_write_member(struct kith_request *r, const struct kith_member *m, bool is_whole);
+/* "namesakes": [{"id","state"}]; writes nothing if the name is unique. */
+void kith_write_key_namesakes(struct kith_request *r, const struct kith_member *m);
 /* {"name","id"} */
 void kith_write_name_and_id(struct kith_writer *w, const char *name, const struct kith_mid *mid);
 /* {text: text} */

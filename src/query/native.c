@@ -153,7 +153,7 @@ void kith_native_members(struct kith_request *r)
 
 /* --- kith.member ---------------------------------------------------------------------------- */
 
-bool kith_native_find(struct kith_request *r, const char *argument, struct kith_member *m)
+static bool find(struct kith_request *r, const char *argument, bool prefers_absent, struct kith_member *m)
 {
 	struct kith_bytes name = {0};
 	struct kith_revoked revocation;
@@ -163,7 +163,8 @@ bool kith_native_find(struct kith_request *r, const char *argument, struct kith_
 	int rc;
 
 	(void)kith_value_text(kith_value_get(r->args, argument), &name);
-	rc = kith_member_find(r->s->host.node, name, m);
+	rc = prefers_absent ? kith_member_find_absent(r->s->host.node, name, m)
+			    : kith_member_find(r->s->host.node, name, m);
 	if (rc == 0)
 		return true;
 	kith_text_init(&t, message, sizeof(message));
@@ -182,6 +183,11 @@ bool kith_native_find(struct kith_request *r, const char *argument, struct kith_
 	return false;
 }
 
+bool kith_native_find(struct kith_request *r, const char *argument, struct kith_member *m)
+{
+	return find(r, argument, false, m);
+}
+
 void kith_native_member(struct kith_request *r)
 {
 	struct kith_member m;
@@ -191,6 +197,7 @@ void kith_native_member(struct kith_request *r)
 	kith_reply_ok(r);
 	kith_write_key(&r->w, "member");
 	kith_write_member(r, &m, true);
+	kith_write_key_namesakes(r, &m);
 	kith_reply_end(r);
 }
 
@@ -338,7 +345,7 @@ void kith_native_forget(struct kith_request *r)
 	struct kith_member m;
 	int rc;
 
-	if (!kith_native_find(r, is_serf ? "Node" : "name", &m))
+	if (!find(r, is_serf ? "Node" : "name", true, &m))
 		return;
 	memcpy(name, m.name, strlen(m.name) + 1); /* the node's, which forgets it */
 	rc = kith_node_forget(r->s->host.node, r->t.now, &m.mid);

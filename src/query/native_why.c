@@ -183,6 +183,37 @@ static enum kith_call_verdict verdict(const struct kith_node *node, const struct
 	}
 }
 
+static bool is_replaced(const struct kith_node *node, const struct kith_member *m)
+{
+	struct kith_member other;
+	uint32_t cursor = 0;
+
+	while (m->status == KITH_STATUS_FAILED && kith_member_namesakes(node, m, &cursor, &other))
+		if (other.status == KITH_STATUS_ALIVE)
+			return true;
+	return false;
+}
+
+/* Writes the hint with the member in place of the word NODE. */
+static void write_hint(struct kith_request *r, const struct kith_member *m, const char *hint)
+{
+	char text[KITH_NAME_MAX + 256];
+	const char *place;
+	struct kith_text t;
+
+	if (is_replaced(r->s->host.node, m))
+		hint = "a live member has the same name; if the host was reinstalled: kith forget NODE";
+	kith_text_init(&t, text, sizeof(text));
+	place = strstr(hint, "NODE");
+	if (place != NULL) {
+		kith_text_mem(&t, hint, (size_t)(place - hint));
+		kith_text_member(&t, r->s->host.node, m);
+		hint = place + strlen("NODE");
+	}
+	kith_text_str(&t, hint);
+	kith_write_key_text(&r->w, "hint", text);
+}
+
 void kith_native_why(struct kith_request *r)
 {
 	static const struct {
@@ -205,7 +236,8 @@ void kith_native_why(struct kith_request *r)
 	kith_write_member(r, &m, true);
 	kith_write_key_text(&r->w, "verdict", verdicts[v].word);
 	kith_write_key_text(&r->w, "message", verdicts[v].text);
-	kith_write_key_text(&r->w, "hint", verdicts[v].hint);
+	write_hint(r, &m, verdicts[v].hint);
+	kith_write_key_namesakes(r, &m);
 	kith_write_key_array(&r->w, "why");
 	while (kith_node_why(r->s->host.node, &m.mid, &cursor, &why))
 		write_why(&r->w, &why);

@@ -5,6 +5,7 @@
 #include "base/time.h"
 #include "query/apart.h"
 #include "query/limits.h"
+#include "query/members.h"
 #include "query/native.h"
 
 #include <string.h>
@@ -95,7 +96,7 @@ static void absent_members(struct kith_condition *s, kith_problem_f fn, void *ct
 		}
 		kith_text_init(&t, hint, sizeof(hint));
 		kith_text_str(&t, "kith why ");
-		kith_text_str(&t, m.name);
+		kith_text_member(&t, s->r->s->host.node, &m);
 		fn(s, &(struct kith_problem){.code = m.quarantined ? "member_quarantined" : "member_failed",
 					.member = m.name,
 					.message = m.quarantined ? "the member fails and comes back, again "
@@ -273,7 +274,7 @@ static void ending_certificate(struct kith_condition *s, kith_problem_f fn, void
 		kith_text_str(&h, "with the next ticket: kith join --ticket FILE; then restart kithd");
 	} else {
 		kith_text_str(&h, "where the authority's file is: kith renew ");
-		kith_text_str(&h, s->self.name);
+		kith_text_member(&h, s->r->s->host.node, &s->self);
 	}
 	fn(s, &(struct kith_problem){.code = own_s < 0 ? "certificate_expired" : "certificate_expires",
 				.message = message, .hint = hint, .since = KITH_NEVER,

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "query/conn.h"
+#include "query/members.h"
 #include "query/native.h"
 #include "query/reply.h"
 
@@ -116,7 +117,7 @@ static void refuse_right(struct kith_request *r, const struct kith_definition *d
 	kith_node_self(r->s->host.node, &self);
 	kith_text_init(&t, hint, sizeof(hint));
 	kith_text_str(&t, "where the authority's file is: kith renew ");
-	kith_text_str(&t, self.name);
+	kith_text_member(&t, r->s->host.node, &self);
 	kith_text_str(&t, " --service '");
 	kith_text_str(&t, d->name);
 	kith_text_str(&t, d->addrs_len > 0 ? "' --external" : "'");
