@@ -33,6 +33,8 @@ libkith_base_la_SOURCES = \
 	%D%/rendezvous.h \
 	%D%/rng.c \
 	%D%/rng.h \
+	%D%/shell.c \
+	%D%/shell.h \
 	%D%/slab.c \
 	%D%/slab.h \
 	%D%/text.c \

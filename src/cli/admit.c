@@ -299,7 +299,7 @@ enum kith_exit kith_admit_judge(struct kith_cli *c, const struct kith_idfile *f,
 				     certificate->name);
 	if (!kith_ct_equal(certificate->identity, identity, KITH_KEY_LEN))
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "certificate",
-				     "kith init --identity prints this host's key, for kith admit --key",
+				     "kith init --identity prints this host's key, for kith admit NAME --key KEY",
 				     "the file's certificate is for another identity");
 	if ((int64_t)certificate->not_after <= (int64_t)wall_clock().tv_sec)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "certificate_expired", again,
@@ -401,4 +401,14 @@ enum kith_exit kith_admit_lock_file(struct kith_cli *c, const char *path, struct
 				     "no such file: %s", path);
 	return kith_cli_fail_errno(c, error, "keep the authority's file in a writable directory that supports locks",
 				   "%s.lock: cannot lock it", path);
+}
+
+bool kith_admit_is_default(const char *path)
+{
+	glob_t found = {.gl_pathc = 0};
+	const bool is_default = glob("*.authority", 0, NULL, &found) == 0 && found.gl_pathc == 1 &&
+				strcmp(found.gl_pathv[0], path) == 0;
+
+	globfree(&found);
+	return is_default;
 }

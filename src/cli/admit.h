@@ -73,6 +73,8 @@ enum kith_exit kith_admit_find_sealed(struct kith_cli *c, const struct kith_args
 				      struct kith_authority_file *f);
 enum kith_exit kith_admit_read_authority(struct kith_cli *c, const char *path, const char *hint,
 					 struct kith_authority_file *f);
+/* Returns true if a command in this directory finds that file without --authority. */
+bool kith_admit_is_default(const char *path);
 /* Locks an authority file for a change, waiting for any other command that changes it. */
 enum kith_exit kith_admit_lock_file(struct kith_cli *c, const char *path, struct kith_authority_lock *lock);
 /* Records a failure of the files room: `r` has the sentences. */

@@ -293,7 +293,7 @@ static enum kith_exit check_heir(struct kith_cli *c, struct retirement *t)
 	while (next_vouched(t, &walk, &a, &v))
 		if (!heir_may_vouch(t, &v))
 			return kith_cli_fail(c, KITH_EXIT_REFUSED, "outside_scope",
-					     "first: kith authority vouch again for the heir, with --vouches and "
+					     "first: kith authority vouch NAME --vouches for the heir, with "
 					     "a scope that has room for both;\nor --expel lets its hosts go",
 					     "the heir may not vouch for %s, as this one does",
 					     kith_reply_text(&t->known, a, "id", "?"));
@@ -321,14 +321,15 @@ static enum kith_exit check(struct kith_cli *c, const struct kith_args *a,
 	if (t->heir_text[0] != '\0' &&
 	    strcmp(kith_reply_text(&t->known, kith_vouch_find(&t->known, t->heir_text), "by", ""),
 		   t->target_text) != 0)
-		return kith_cli_fail(c, KITH_EXIT_REFUSED, "not_vouched", "first: kith authority vouch",
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "not_vouched",
+				     "first: kith authority vouch NAME --vouches",
 				     "authority %s does not vouch for its heir", t->target_text);
 	if (kith_args_has(a, "expel"))
 		return KITH_EXIT_YES;
 	if (lost == 0)
 		return t->heir_text[0] != '\0' ? check_heir(c, t) : KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "in_use",
-			     "kith renew each with the heir's file; or --expel lets them go",
+			     "for each, with the heir's file: kith renew NODE --authority FILE; or --expel lets them go",
 			     "%llu hosts have certificates that would be void", (unsigned long long)lost);
 }
 

@@ -2,6 +2,7 @@
 #include "cli/cmd_ticket.h"
 
 #include "base/glob.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/answer.h"
 #include "cli/cmd_admit.h"
@@ -47,8 +48,11 @@ static enum kith_exit read_scope(struct kith_cli *c, const struct kith_args *a,
 }
 
 /* One that admits anybody is a shared password: that is what it is told to be. */
-static void tell_limits(struct kith_cli *c, const struct kith_vouching *v, const char *id)
+static void tell_limits(struct kith_cli *c, const struct kith_vouching *v, const char *id,
+			const char *authority)
 {
+	char word[KITH_SHELL_WORD_MAX];
+
 	if (strcmp(v->name, "*") == 0)
 		kith_cli_say(c, "Any name: this is one password for all hosts. Who finds the file can be a host of "
 				"any name,\nand who is expelled can come back with it. --name narrows that.");
@@ -59,10 +63,14 @@ static void tell_limits(struct kith_cli *c, const struct kith_vouching *v, const
 				"ones. Hosts that join through different members at the same moment, or across a\n"
 				"partition, can exceed it.", (unsigned)v->live_max);
 	kith_cli_say(c, "The file is a secret. On each host: kith join --ticket FILE; then remove it there.");
-	kith_cli_say(c, "To expel all that it admitted: kith revoke --ticket %s", id);
+	kith_cli_say(c, "To expel all that it admitted, where the authority's file is: kith revoke --ticket %s", id);
+	if (authority != NULL)
+		kith_cli_say(c, "  from here: kith revoke --authority %s --ticket %s",
+			     kith_shell_word("", authority, word), id);
 }
 
-static enum kith_exit print(struct kith_cli *c, const struct kith_vouching *v, const struct kith_idfile *f)
+static enum kith_exit print(struct kith_cli *c, const struct kith_vouching *v, const struct kith_idfile *f,
+			    const char *authority)
 {
 	char text[KITH_IDFILE_TEXT_MAX + 1], id_text[2 * 16 + 1];
 	const size_t len = kith_idfile_print(f, text);
@@ -82,7 +90,7 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_vouching *v, c
 		got = kith_answer_print(&an, c);
 	} else {
 		fputs(text, c->out);
-		tell_limits(c, v, id_text);
+		tell_limits(c, v, id_text, authority);
 	}
 	kith_wipe(text, sizeof(text));
 	return got;
@@ -111,7 +119,7 @@ enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args *a)
 		memcpy(f.ticket, seed, sizeof(seed));
 		f.has_ticket = true;
 		(void)kith_vouch_try_to_tell(c, &f.vouchings[f.vouching_count - 1]);
-		got = print(c, &v, &f);
+		got = print(c, &v, &f, kith_admit_is_default(authority.path) ? NULL : authority.path);
 		kith_idfile_wipe(&f);
 	}
 	kith_wipe(seed, sizeof(seed));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/install.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/vouch.h"
 
@@ -100,7 +101,7 @@ static enum kith_exit finish(struct kith_install *in, struct kith_cli *c,
 			c, result, report, in->state_dir,
 			result == KITH_FILE_EXISTS
 				? "or go on with the one that is here: kith init --identity prints its key, for "
-				  "kith admit --key"
+				  "kith admit NAME --key KEY"
 				: NULL);
 	kith_report_clear(report);
 	return got;
@@ -203,12 +204,15 @@ enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,
 
 const char *kith_install_start(const struct kith_install *in, char *out, size_t size)
 {
+	char state[KITH_SHELL_WORD_MAX], config[KITH_SHELL_WORD_MAX];
+
 	if (kith_place_is_system(in->state_dir) && access("/run/systemd/system", F_OK) == 0)
 		snprintf(out, size, "systemctl enable --now kithd");
 	else if (in->config_path[0] == '\0')
-		snprintf(out, size, "kithd --state %s", in->state_dir);
+		snprintf(out, size, "kithd --state %s", kith_shell_word("", in->state_dir, state));
 	else
-		snprintf(out, size, "kithd -c %s --state %s", in->config_path, in->state_dir);
+		snprintf(out, size, "kithd -c %s --state %s", kith_shell_word("", in->config_path, config),
+			 kith_shell_word("", in->state_dir, state));
 	return out;
 }
 

@@ -102,20 +102,20 @@ const struct kith_verb kith_verbs[] = {
 	{"test", "rtt", "NODE [NODE]", "how far two members are from each other",
 	 "The round trip between this host and a member, or between the first and the\n"
 	 "second, from where each says that it lies: hosts find that out from the answers\n"
-	 "to their probes, and nothing is sent. kith ping measures. NODE is a name, an\n"
-	 "id, or the first four or more digits of an id.",
+	 "to their probes, and nothing is sent. kith ping NODE measures. NODE is a name,\n"
+	 "an id, or the first four or more digits of an id.",
 	 NULL, 1, 2, KITH_OPERANDS_MEMBERS, NULL, kith_cmd_rtt},
 	{"change", "init", "CLUSTER", "a new cluster, with this host as its first member",
 	 "Writes CLUSTER.authority here, the key that admits members: keep it off the\n"
 	 "cluster's hosts. Writes this host's identity and keys to the state directory,\n"
 	 "and kith.conf if there is none. With --identity, and no CLUSTER, it only makes\n"
-	 "this host's identity and prints its public key, for kith admit --key\n"
-	 "elsewhere.",
+	 "this host's identity and prints its public key, for use elsewhere with\n"
+	 "kith admit NAME --key KEY.",
 	 kith_init_flags, 0, 1, KITH_OPERANDS_NONE, NULL, kith_cmd_init},
 	{"change", "admit", "NAME", "the identity file of a new member, on standard output",
 	 "Signs a certificate for NAME with the authority's file and prints all that the\n"
-	 "new host needs; kith join installs it there. It is a secret: write it to a\n"
-	 "file that only you can read. With --key the identity stays on its host. Needs\n"
+	 "new host needs; kith join FILE installs it there. It is a secret: write it to\n"
+	 "a file that only you can read. With --key the identity stays on its host. Needs\n"
 	 "no daemon.",
 	 kith_admit_flags, 1, 1, KITH_OPERANDS_NONE, NULL, kith_cmd_admit},
 	{"change", "ticket", "", "one secret file for many hosts, on standard output",
@@ -168,7 +168,7 @@ const struct kith_verb kith_verbs[] = {
 	 "what changed, and the command that undoes it.",
 	 NULL, 2, -1, KITH_OPERANDS_WORDS, "set unset", kith_cmd_tag},
 	{"change", "register", "NAME[:PORT]", "offer a service of this host, for good",
-	 "All hosts see it within a second. It is kept until kith deregister, also over\n"
+	 "All hosts see it within a second. It is kept until kith deregister ID, also over\n"
 	 "restarts of kithd. What belongs to this host's configuration goes into\n"
 	 "kith.conf, and what is there while a program runs is for kith run. Said again,\n"
 	 "it changes what is said of it, or nothing.",

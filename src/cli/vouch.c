@@ -2,6 +2,7 @@
 #include "cli/vouch.h"
 
 #include "base/glob.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/ask.h"
 #include "cli/issued.h"
@@ -104,7 +105,8 @@ enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
 	memset(v, 0, sizeof(*v));
 	if ((own.flags & KITH_VOUCH_VOUCHES) == 0)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope",
-				     "who vouches for it can change that: kith authority vouch NAME --vouches",
+				     "the authority above it can allow that, repeating the flags of its scope: "
+				     "kith authority vouch NAME --vouches",
 				     "this authority may admit hosts, but not vouch for others or make tickets");
 	v->rights = own.rights & ~KITH_RIGHT_EXTERNAL;
 	if (kith_args_has(a, "external"))
@@ -168,15 +170,20 @@ static enum kith_exit sign(struct kith_cli *c, const struct kith_authority_file 
 }
 
 /* Of two words by one authority for one key that which lasts longer counts (core/words.h). */
-static enum kith_exit check_end(struct kith_cli *c, const uint8_t key[KITH_KEY_LEN],
+static enum kith_exit check_end(struct kith_cli *c, const char *path, const uint8_t key[KITH_KEY_LEN],
 				const struct kith_vouching *v, const struct kith_record_head *former)
 {
+	char target[2 * 16 + 1], word[KITH_SHELL_WORD_MAX], hint[KITH_SHELL_WORD_MAX + 80];
 	struct kith_mid id;
 
 	kith_authority_id(id.b, key);
 	if (v->until >= former->expires || memcmp(former->owner.b, id.b, sizeof(id.b)) != 0)
 		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_short", "kith authority retire",
+	kith_authority_id(id.b, v->key);
+	kith_hex_write(id.b, sizeof(id.b), target);
+	snprintf(hint, sizeof(hint), "kith authority retire %s --authority %s", target,
+		 kith_shell_word("", path, word));
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_short", hint,
 			     "it may admit hosts for longer already, which can not be shortened: give more "
 			     "--days, or retire it and vouch for another");
 }
@@ -212,7 +219,7 @@ enum kith_exit kith_vouch_check_retired(struct kith_cli *c, const uint8_t key[KI
 	if (!is_retired)
 		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
-			     "kith authority vouch with a new NAME makes another; kith authority list shows all",
+			     "kith authority vouch NAME with a new name makes another; kith authority list shows all",
 			     "authority %s is retired, for good", text);
 }
 
@@ -232,7 +239,7 @@ enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_f
 	if (former != NULL && kith_record_read(former->bytes, former->len, &h) != 0)
 		memset(&h, 0, sizeof(h));
 	if (got == KITH_EXIT_YES)
-		got = check_end(c, key.pk, v, &h);
+		got = check_end(c, authority->path, key.pk, v, &h);
 	kith_wipe(&key, sizeof(key));
 	if (got != KITH_EXIT_YES)
 		return got;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "files/disk.h"
+#include "base/shell.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -70,6 +71,7 @@ static enum kith_file_result refused(struct kith_report *r, const char *path, co
 static enum kith_file_result check_kind(const char *path, int fd, unsigned flags,
 					struct kith_report *r)
 {
+	char word[KITH_SHELL_WORD_MAX];
 	struct stat st;
 
 	if (fstat(fd, &st) != 0)
@@ -81,9 +83,9 @@ static enum kith_file_result check_kind(const char *path, int fd, unsigned flags
 	/* The group may read it: root:kith 0640 is how a package installs a secret. */
 	if ((flags & KITH_FILE_SECRET) && (st.st_mode & S_IRWXO) != 0) {
 		kith_report_add(r, path, 0,
-				"open to every user of this host (mode %04o); it is a secret: chmod o= %s"
+				"open to every user of this host (mode %04o); it is a secret: chmod o=%s"
 				"; on FAT or a network share, set the mode in the mount options",
-				(unsigned)(st.st_mode & 07777), path);
+				(unsigned)(st.st_mode & 07777), kith_shell_operand(path, word));
 		return KITH_FILE_DENIED;
 	}
 	return KITH_FILE_OK;

@@ -323,7 +323,8 @@ enum kith_call_seed {
 	X(MEMBER, "not_member", "are of a member that has left, or whose record has expired", \
 	  "on that host: systemctl restart kithd") \
 	X(CERTIFICATE, "certificate_untrusted", "carry a certificate that is expired or not of our authority", \
-	  "where the authority's file is: kith renew NAME --file; then on that host: kith join FILE") \
+	  "where the authority's file is: kith renew NAME --file; then on that host, with kithd stopped: " \
+	  "kith join FILE") \
 	X(SCOPE, "outside_scope", "carry what its authority may not sign: another's name, zone, service or member", \
 	  "kith authority list shows what each may; then that authority is to be asked, or retired") \
 	X(EXPIRED, "record_expired", "carry a record that is expired, or from the future", \

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/native.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "query/conn.h"
@@ -458,9 +459,19 @@ void kith_native_reload(struct kith_request *r)
 	rc = r->s->host.reload(r->s->host.ctx, r->t, &said);
 	said.text[sizeof(said.text) - 1] = '\0';
 	if (rc != 0) {
+		const char *path = r->s->host.config_path;
+		char hint[KITH_SHELL_WORD_MAX];
+		struct kith_text t;
+
+		kith_text_init(&t, hint, sizeof(hint));
+		kith_text_str(&t, "nothing has changed; kith config check");
+		if (path != NULL && *path != '\0') {
+			kith_text_str(&t, " --config ");
+			kith_text_shell(&t, path);
+		}
+		kith_text_str(&t, " lists all mistakes");
 		kith_reply_refuse(r, KITH_CALL_CONFIG,
-				  said.text[0] != '\0' ? said.text : kith_strerror(rc),
-				  "nothing has changed; kith config check lists all mistakes");
+				  said.text[0] != '\0' ? said.text : kith_strerror(rc), hint);
 		return;
 	}
 	kith_reply_ok(r);

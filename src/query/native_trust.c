@@ -39,7 +39,7 @@ void kith_native_revoke(struct kith_request *r)
 	}
 	if (rc != 0) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc),
-				  "kith revoke signs it, with the file of the authority that admitted the "
+				  "kith revoke NODE signs it, with the file of the authority that admitted the "
 				  "member");
 		return;
 	}

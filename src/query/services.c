@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "query/conn.h"
@@ -107,6 +108,20 @@ static void refuse_about(struct kith_request *r, enum kith_call_error code, cons
 	kith_reply_refuse(r, code, message, hint);
 }
 
+/* Refuses with a hint that ends in a command; the service's id becomes its operand. */
+static void refuse_with_command(struct kith_request *r, const char *id, const char *text,
+				const char *command)
+{
+	char hint[4 * KITH_SERVICE_ID_MAX + 128];
+	struct kith_text t;
+
+	kith_text_init(&t, hint, sizeof(hint));
+	kith_text_str(&t, command);
+	kith_text_str(&t, *id == '-' ? "-- " : "");
+	kith_text_shell(&t, id);
+	refuse_about(r, KITH_CALL_REFUSED, id, text, hint);
+}
+
 /* The right is the certificate's: its cure is where the authority's file is. */
 static void refuse_right(struct kith_request *r, const struct kith_definition *d)
 {
@@ -171,15 +186,15 @@ static bool is_taken(struct kith_request *r, const struct kith_own_offer *known,
 		refuse_about(r, KITH_CALL_REFUSED, known->d.id, " is offered by kith.conf",
 			     "change it there, then: kith reload; or give another --id");
 	else if (known->origin == KITH_OFFER_REGISTERED && is_session)
-		refuse_about(r, KITH_CALL_REFUSED, known->d.id, " is registered for good",
-			     "kith deregister takes it back; or give another --id");
+		refuse_with_command(r, known->d.id, " is registered for good",
+				    "give another --id, or withdraw it: kith deregister ");
 	else if (known->origin == KITH_OFFER_SESSION && known->session != r->c)
 		refuse_about(r, KITH_CALL_REFUSED, known->d.id,
 			     " is offered by another program, for as long as that runs",
 			     "end that one; or give another --id");
 	else if (known->origin == KITH_OFFER_SESSION && !is_session)
-		refuse_about(r, KITH_CALL_REFUSED, known->d.id, " is offered for this session",
-			     "kith deregister takes it back; or give another --id");
+		refuse_with_command(r, known->d.id, " is offered for this session",
+				    "give another --id, or withdraw it: kith deregister ");
 	else
 		return false;
 	return true;
@@ -226,7 +241,7 @@ void kith_services_register(struct kith_request *r)
 	(void)kith_value_bool(kith_value_get(r->args, "session"), &is_session);
 	if (is_session && r->c->kind == KITH_RPC_ONCE) {
 		kith_reply_refuse(r, KITH_CALL_USAGE, "a session is as long as a connection of the RPC, and this is none",
-				  "kith run, or a check with a time to live");
+				  "kith run --service NAME:PORT -- COMMAND, or a check with a time to live");
 		return;
 	}
 	rc = kith_definition_read(r->args, &d, why, sizeof(why));
@@ -281,8 +296,8 @@ void kith_services_deregister(struct kith_request *r)
 	if (known == NULL)
 		return;
 	if (known->origin == KITH_OFFER_CONFIGURED) {
-		refuse_about(r, KITH_CALL_REFUSED, known->d.id, " is offered by kith.conf",
-			     "remove it there, then: kith reload; kith drain takes it out of the answers");
+		refuse_with_command(r, known->d.id, " is offered by kith.conf",
+				    "remove it there, then: kith reload; or take it out of the answers: kith drain ");
 		return;
 	}
 	remember(r, &known->d, "removed", known->origin == KITH_OFFER_SESSION);

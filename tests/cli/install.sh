@@ -93,7 +93,7 @@ check "any service, said in words" tells "it may offer any service"
 cp "$tmp/out" db-2.join
 run join db-2.join --state db-1 --config db-1.conf
 check "another identity is refused" exits 6
-check "and the way to go on with the own one told" tells 'for kith admit --key'
+check "and the way to go on with the own one told" tells 'for kith admit NAME --key KEY'
 run join - --state db-2
 check "standard input that is empty" exits 78
 "$kith" join - --state db-2 <db-2.join 2>"$tmp/err"

@@ -482,7 +482,7 @@ static void an_authoritys_word_is_taken(void **state)
 	w.node->revoke_rc = KITH_ECERT;
 	rpc_holds(refused("kith.revoke", args,
 			  "the certificate is malformed or not signed by a trusted authority"),
-		  "'hint':'kith revoke signs it, with the file of the authority that admitted the member'");
+		  "'hint':'kith revoke NODE signs it, with the file of the authority that admitted the member'");
 }
 
 static void tags_are_told_and_changed(void **state)
@@ -552,7 +552,7 @@ static void reload_and_stop_are_the_hosts(void **state)
 	w.said = "kith.conf:18: dns.ttl: no duration";
 	rpc_holds(refused("kith.reload", "{}", "kith.conf:18: dns.ttl: no duration"),
 		  "'code':'config','message':'kith.conf:18: dns.ttl: no duration',"
-		  "'hint':'nothing has changed; kith config check lists all mistakes','exit':78");
+		  "'hint':'nothing has changed; kith config check --config /etc/kith/kith.conf lists all mistakes','exit':78");
 	w.said = "";
 	rpc_holds(refused("kith.reload", "{}", "an argument is out of its range"), "'exit':78");
 	assert_int_equal(w.reloads, 3);
