@@ -281,7 +281,7 @@ static void keep(struct demo *d)
 	struct timespec pause = {.tv_nsec = 200000000};
 	struct kith_cli *c = d->cli;
 
-	fprintf(c->out, "Leave it running and try:  kith --socket %s status | members | services\n",
+	fprintf(c->out, "Leave it running and try:  kith --socket %s status    (or members, or services)\n",
 		d->cluster.nodes[0].socket);
 	fprintf(c->out, "Stop:                      Ctrl-C (removes %s)\n", d->cluster.dir);
 	fputs("Real thing in two hosts:   man kith\n", c->out);

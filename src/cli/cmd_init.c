@@ -3,6 +3,7 @@
 
 #include "base/addr.h"
 #include "base/crc.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/answer.h"
 #include "cli/cmd_admit.h"
@@ -120,7 +121,7 @@ static enum kith_exit write_authority(struct kith_cli *c, const char *path,
 	if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, &report, path,
 					      result == KITH_FILE_EXISTS
-						      ? "admit more hosts with it: kith admit NAME"
+						      ? "admit more hosts with it: kith admit NAME --authority FILE"
 						      : "--authority FILE names another place");
 	kith_report_clear(&report);
 	return got;
@@ -157,7 +158,7 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 			   const struct kith_authority_file *f, const char *path,
 			   const struct kith_admit *m)
 {
-	char start[2 * KITH_PLACE_MAX + 64];
+	char start[2 * KITH_PLACE_MAX + 64], word[KITH_SHELL_WORD_MAX];
 	struct kith_answer an;
 
 	kith_install_start(in, start, sizeof(start));
@@ -180,16 +181,18 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 	kith_cli_say(c, "%s is a new cluster, and %s its first member", f->cluster, m->name);
 	kith_cli_say(c, "  %s  admits members: a secret, keep it off the cluster's hosts", path);
 	if (!f->is_sealed)
-		kith_cli_say(c, "    it has no passphrase: kith key passphrase %s gives it one", path);
+		kith_cli_say(c, "    it has no passphrase: kith key passphrase%s gives it one",
+			     kith_shell_operand(path, word));
 	kith_cli_say(c, "  %s  this host's identity and keys", in->state_dir);
 	kith_install_say(in, c);
 	for (unsigned i = 0; i < f->seed_count; i++)
 		kith_cli_say(c, "  others will join through %s", f->seeds[i]);
 	if (f->seed_count == 0)
-		kith_cli_say(c, "  no address of this host was found: kith admit --seed ADDR names one");
+		kith_cli_say(c, "  no address of this host was found: kith admit NAME --seed ADDR names one");
 	kith_cli_say(c, "Next: %s", start);
-	kith_cli_say(c, "then for each other host: kith admit NAME > NAME.join, copy it there, and "
-		     "kith join NAME.join");
+	kith_cli_say(c, "then for each other host: kith admit NAME%s > NAME.join, copy it there, and "
+		     "kith join NAME.join",
+		     kith_shell_word(" --authority ", kith_admit_is_default(path) ? NULL : path, word));
 	return KITH_EXIT_YES;
 }
 
@@ -205,7 +208,7 @@ static enum kith_exit find_authority(struct kith_cli *c, const struct kith_args 
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--authority: too long");
 	if (access(path, F_OK) == 0)
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists",
-				     "admit more hosts with it: kith admit NAME",
+				     "admit more hosts with it: kith admit NAME --authority FILE",
 				     "the cluster's authority is there already: %s", path);
 	return KITH_EXIT_YES;
 }

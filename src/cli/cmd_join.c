@@ -105,7 +105,7 @@ static enum kith_exit find_identity(struct kith_cli *c, struct kith_install *in,
 	if (got == KITH_EXIT_YES && !found)
 		got = kith_cli_fail(c, KITH_EXIT_CONFIG, "no_identity",
 				    "kith init --identity makes it and prints its key, for kith admit "
-				    "--key",
+				    "NAME --key KEY",
 				    "the file brings no identity and %s has none", in->state_dir);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_identity(c, seed, key, mid);

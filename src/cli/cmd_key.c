@@ -2,6 +2,7 @@
 #include "cli/cmd_key.h"
 
 #include "base/crc.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/admit.h"
 #include "cli/ask.h"
@@ -279,7 +280,7 @@ static enum kith_exit add(struct kith_cli *c, struct ring *k, const char *path, 
 
 static enum kith_exit drop(struct kith_cli *c, struct ring *k, const char *id)
 {
-	char text[ID_TEXT] = "";
+	char text[ID_TEXT] = "", word[KITH_SHELL_WORD_MAX];
 	uint8_t at = 0;
 	enum kith_exit got;
 
@@ -298,7 +299,8 @@ static enum kith_exit drop(struct kith_cli *c, struct ring *k, const char *id)
 	kith_wipe(k->keys[--*k->count], KITH_KEY_LEN);
 	got = change(c, k);
 	if (got == KITH_EXIT_YES)
-		kith_cli_say(c, "%s is accepted no longer. To undo: kith key add FILE, with that key", id);
+		kith_cli_say(c, "%s is accepted no longer. To undo: kith key add FILE%s, with that key", id,
+			     kith_shell_word(" --authority ", k->dir[0] == '\0' ? k->path : NULL, word));
 	return got;
 }
 

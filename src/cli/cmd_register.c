@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/cmd_register.h"
 
+#include "base/shell.h"
 #include "cli/ask.h"
 #include "cli/define.h"
 
@@ -76,16 +77,10 @@ static enum kith_exit write_ports(struct kith_cli *c, const struct kith_args *a,
 	return got;
 }
 
-/* Around an id in a command that is to be pasted. */
-static const char *quote_of(const char *id)
-{
-	return strpbrk(id, " ()&;<>|*?$`\"#~\\") != NULL ? "'" : "";
-}
-
 static void say_registered(struct kith_cli *c, struct kith_reply *r)
 {
 	const char *change_word = kith_reply_text(r, r->root, "registered.change", "");
-	char name[TEXT_MAX_LEN], id[TEXT_MAX_LEN];
+	char name[TEXT_MAX_LEN], id[TEXT_MAX_LEN], word[KITH_SHELL_WORD_MAX];
 
 	kith_clean(kith_reply_text(r, r->root, "registered.name", "?"), name, sizeof(name));
 	kith_clean(kith_reply_text(r, r->root, "registered.id", "?"), id, sizeof(id));
@@ -97,7 +92,7 @@ static void say_registered(struct kith_cli *c, struct kith_reply *r)
 		kith_cli_say(c, "%s is offered by this host%s", name,
 			     kith_reply_bool(r->root, "kept", true) ? ", also after a restart" : "");
 	if (strcmp(change_word, "added") == 0)
-		kith_cli_say(c, "To undo: kith deregister %s%s%s", quote_of(id), id, quote_of(id));
+		kith_cli_say(c, "To undo: kith deregister%s", kith_shell_operand(id, word));
 }
 
 enum kith_exit kith_cmd_register(struct kith_cli *c, const struct kith_args *a)
@@ -169,11 +164,12 @@ static enum kith_exit drain(struct kith_cli *c, const struct kith_args *a, bool 
 	got = change(c, "kith.maintenance", &q, &r);
 	kith_clean(id != NULL ? id : "", clean, sizeof(clean));
 	if (got == KITH_EXIT_YES && !c->json && is_on) {
+		char word[KITH_SHELL_WORD_MAX];
+
 		kith_cli_say(c, "%s %s in no answer any more, and stay%s listed%s",
 			     id != NULL ? clean : "all services of this host", id != NULL ? "is" : "are",
 			     id != NULL ? "s" : "", id != NULL ? "" : "; so will those registered later");
-		kith_cli_say(c, "To undo: kith undrain%s%s%s%s", id != NULL ? " " : "", quote_of(clean), clean,
-			     quote_of(clean));
+		kith_cli_say(c, "To undo: kith undrain%s", kith_shell_operand(id != NULL ? clean : NULL, word));
 	} else if (got == KITH_EXIT_YES && !c->json) {
 		kith_cli_say(c, "%s %s back in the answers", id != NULL ? clean : "all services of this host",
 			     id != NULL ? "is" : "are");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/cmd_tag.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/ask.h"
 
@@ -60,25 +61,6 @@ static enum kith_exit write_change(struct kith_ask *q, struct kith_cli *c, const
 	return got;
 }
 
-/* A word as the shell reads it back. */
-static void add_quoted(struct kith_text *t, const char *word)
-{
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-				    "=_-.,:/@%+";
-
-	if (*word != '\0' && word[strspn(word, plain)] == '\0') {
-		kith_text_str(t, word);
-		return;
-	}
-	kith_text_str(t, "'");
-	for (; *word != '\0'; word++)
-		if (*word == '\'')
-			kith_text_str(t, "'\\''");
-		else
-			kith_text_mem(t, word, 1);
-	kith_text_str(t, "'");
-}
-
 static void say_tag(struct kith_cli *c, const char *key, const char *was, const char *is)
 {
 	char clean_key[TAG_MAX_LEN], clean_was[TAG_MAX_LEN], clean_is[TAG_MAX_LEN];
@@ -96,6 +78,11 @@ static void say_tag(struct kith_cli *c, const char *key, const char *was, const 
 		kith_cli_say(c, "%s=%s, as before", clean_key, clean_is);
 	else
 		kith_cli_say(c, "%s=%s, was %s", clean_key, clean_is, clean_was);
+}
+
+static const char *end_of_flags(const char *operands)
+{
+	return strstr(operands, " -") != NULL || strstr(operands, " '-") != NULL ? " --" : "";
 }
 
 /* What changed, and the commands that change it back. */
@@ -118,17 +105,19 @@ static void say(struct kith_cli *c, const struct kith_args *a, bool is_set,
 		say_tag(c, tag.key, was, is);
 		if (was == NULL && is != NULL) {
 			kith_text_str(&unset_again, " ");
-			add_quoted(&unset_again, tag.key);
+			kith_text_shell(&unset_again, tag.key);
 		} else if (was != NULL && (is == NULL || strcmp(was, is) != 0)) {
 			snprintf(pair, sizeof(pair), "%s=%s", tag.key, was);
 			kith_text_str(&set_again, " ");
-			add_quoted(&set_again, pair);
+			kith_text_shell(&set_again, pair);
 		}
 	}
 	if (*unset != '\0')
-		kith_cli_say(c, "To undo: kith tag unset%s", kith_clean(unset, clean, sizeof(clean)));
+		kith_cli_say(c, "To undo: kith tag unset%s%s", end_of_flags(unset),
+			     kith_clean(unset, clean, sizeof(clean)));
 	if (*set != '\0')
-		kith_cli_say(c, "To undo: kith tag set%s", kith_clean(set, clean, sizeof(clean)));
+		kith_cli_say(c, "To undo: kith tag set%s%s", end_of_flags(set),
+			     kith_clean(set, clean, sizeof(clean)));
 	if (*set != '\0' || *unset != '\0')
 		kith_cli_say(c, "It holds until kithd restarts; node.tag in kith.conf is for good.");
 }

@@ -77,7 +77,7 @@ static void log_member(const struct kith_host *h, enum kith_log_id id, const str
 		*f++ = kith_f_text("evidence", evidence);
 	}
 	if (id == KITH_LOG_ID_NODE_REVOKED)
-		*f++ = kith_f_text("cure", "kith admit it anew, and kith join into an empty state directory");
+		*f++ = kith_f_text("cure", "kith admit NAME, then kith join FILE into an empty state directory");
 	f->key = NULL;
 	kith_log_write(h->log, id, fields);
 }

@@ -59,7 +59,7 @@ static int read_idfile(const struct kith_conf *c, struct kith_idfile *id, struct
 	const enum kith_file_result result = kith_idfile_read(path, id, r);
 
 	if (result == KITH_FILE_ABSENT)
-		kith_report_add(r, path, 0, "the identity file is gone; install it again: kith join FILE");
+		kith_report_add(r, path, 0, "the identity file is gone; stop kithd and install it again: kith join FILE");
 	return kith_file_exit_code(result);
 }
 

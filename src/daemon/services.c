@@ -229,7 +229,7 @@ int kith_services_blame(const struct kith_conf *c, size_t i, int error, const ch
 	case KITH_ERIGHT:
 		kith_conf_service_blame(s, r,
 					"the certificate of this host does not allow the name%s; where the "
-					"authority's file is: kith renew %s --file --service '%s'%s; then here: kith "
+					"authority's file is: kith renew %s --file --service '%s'%s; then here, with kithd stopped: kith "
 					"join FILE",
 					has_addrs ? ", or not an address that is not its own" : "", node,
 					kith_conf_service_name(s), has_addrs ? " --external" : "");

@@ -32,7 +32,7 @@ static int find_identity(struct kith_setup *s, const struct kith_state *state, c
 		   memcmp(seed, s->id.identity, sizeof seed) != 0) {
 		kith_report_add(r, path, 0,
 				"its identity is not the one in %s; name another state directory with "
-				"--state, or install the file with kith join", state->path);
+				"--state, or install the file with kith join FILE", state->path);
 		code = BAD;
 	} else if (result == KITH_FILE_OK) {
 		memcpy(s->id.identity, seed, sizeof seed);
@@ -102,7 +102,7 @@ static int check_signature(const struct kith_setup *s, const char *path, struct 
 			return 0;
 	kith_report_add(r, path, 0,
 			"the certificate is not signed by any of the cluster's authorities; admit this "
-			"host again (kith admit %s)", s->id.name);
+			"host again (here: kith init --identity; then: kith admit %s --key KEY)", s->id.name);
 	return BAD;
 }
 

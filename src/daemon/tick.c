@@ -18,7 +18,8 @@ static void write_cure(const struct kith_daemon *d, const struct kith_member *se
 
 	if (kith_certificate_read(self->certificate.p, self->certificate.len, &cert) == 0 &&
 	    kith_keep_issuer(d, cert.issuer, &a) && (a.scope.flags & KITH_VOUCH_TICKET) != 0)
-		snprintf(cure, size, "with the next ticket: kith join --ticket FILE; then restart kithd");
+		snprintf(cure, size, "stop kithd; with the next ticket: kith join --ticket FILE --name %s; then start kithd",
+			 self->name);
 	else
 		snprintf(cure, size, "where the authority's file is: kith renew %s", self->name);
 }
@@ -27,7 +28,7 @@ static void write_cure(const struct kith_daemon *d, const struct kith_member *se
 static void warn_of_end(struct kith_daemon *d)
 {
 	static const int before_days[] = {30, 7, 1, 0};
-	char cure[KITH_NAME_MAX + 64];
+	char cure[KITH_NAME_MAX + 96];
 	struct kith_member self;
 	int steps = 0;
 	int64_t left_s;

@@ -255,7 +255,7 @@ static void full_table(struct kith_condition *s, kith_problem_f fn, void *ctx)
 static void ending_certificate(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
 	const int64_t own_s = kith_certificate_left_s(s);
-	char message[80], hint[KITH_NAME_MAX + 64];
+	char message[80], hint[KITH_NAME_MAX + 96];
 	struct kith_text m, h;
 
 	if (own_s >= CERTIFICATE_NOTE_DAYS * DAY_S)
@@ -271,7 +271,9 @@ static void ending_certificate(struct kith_condition *s, kith_problem_f fn, void
 	}
 	kith_text_init(&h, hint, sizeof(hint));
 	if (kith_native_is_of_ticket(s->r->s->host.node, &s->self)) {
-		kith_text_str(&h, "with the next ticket: kith join --ticket FILE; then restart kithd");
+		kith_text_str(&h, "stop kithd; with the next ticket: kith join --ticket FILE --name ");
+		kith_text_str(&h, s->self.name);
+		kith_text_str(&h, "; then start kithd");
 	} else {
 		kith_text_str(&h, "where the authority's file is: kith renew ");
 		kith_text_member(&h, s->r->s->host.node, &s->self);
@@ -312,7 +314,7 @@ static void own_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	if (s->stats.duplicate_identity > 0) {
 		p.code = "duplicate_identity";
 		p.message = "another process runs under this host's identity";
-		p.hint = "stop it, or give this host an identity of its own: kith admit";
+		p.hint = "stop it, or give this host an identity of its own: kith admit NAME";
 		fn(s, &p, ctx);
 	}
 	if (is_udp_blocked(s) && s->feedback.seen_at.family == 0) {
@@ -392,7 +394,7 @@ static void shared_names(struct kith_condition *s, kith_problem_f fn, void *ctx)
 		kith_text_u64(&t, hidden);
 	kith_text_str(&t, hidden == 1 ? name : " members have the name of another one");
 	fn(s, &(struct kith_problem){.code = "names_shared", .message = message,
-				.hint = "kith members tells their addresses; kith admit gives one another name",
+				.hint = "kith members tells their addresses; kith admit NAME gives one another name",
 				.since = KITH_NEVER, .is_note = true}, ctx);
 }
 

@@ -105,7 +105,7 @@ void kith_services_check(struct kith_request *r)
 	} else if (kith_checks_report(checks, r->t.now, c->check.id, health, note) != 0) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, "kithd makes this check itself",
 				  "a service that says how it is has a check of kind ttl: kith register "
-				  "--check-ttl 30s");
+				  "NAME:PORT --check-ttl 30s");
 	} else {
 		answer(r, c);
 		kith_offers_tick(offers, r->t.now); /* the others hear of it now */

@@ -231,10 +231,10 @@ static void a_refusal_of_the_node_has_its_place(void **state)
 	assert_int_equal(kith_services_blame(conf, 1, KITH_ENOMEM, "h-1", &report), 71);
 	assert_mistakes(
 		"kith.conf:2: service.web: the certificate of this host does not allow the name; where the "
-		"authority's file is: kith renew h-1 --file --service 'web'; then here: kith join FILE\n"
+		"authority's file is: kith renew h-1 --file --service 'web'; then here, with kithd stopped: kith join FILE\n"
 		"kith.conf:4: service.db: the certificate of this host does not allow the name, or not an address "
 		"that is not its own; where the authority's file is: kith renew h-1 --file --service 'db' --external; then "
-		"here: kith join FILE\n"
+		"here, with kithd stopped: kith join FILE\n"
 		"kith.conf:4: service.db: its tags and meta take more than 8 KiB, or its other settings "
 		"more than some 800 bytes; shorten them\n"
 		"kith.conf:4: service.db: this host offers as many services as it may already\n"

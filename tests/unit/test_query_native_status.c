@@ -167,7 +167,7 @@ static void problems_name_their_cure(void **state)
 	w.node->stats.duplicate_identity = 1;
 	rpc_holds(ask("kith.status", "{}"), "'problems':[{'code':'duplicate_identity','member':null,'since':null,"
 		  "'message':'another process runs under this host's identity',"
-		  "'hint':'stop it, or give this host an identity of its own: kith admit','note':false}]}");
+		  "'hint':'stop it, or give this host an identity of its own: kith admit NAME','note':false}]}");
 	w.node->stats.duplicate_identity = 0;
 	self->certificate_not_after = (uint32_t)(now_s + 30 * 86400);
 	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
