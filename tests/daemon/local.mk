@@ -28,6 +28,7 @@ daemon_tests = \
 	%D%/services.sh \
 	%D%/signals.sh \
 	%D%/start.sh \
+	%D%/suggestions.py \
 	%D%/watch.sh
 
 dist_check_SCRIPTS += $(daemon_tests)
