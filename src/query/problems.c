@@ -189,7 +189,7 @@ static void refused_key(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	if (s->feedback.hangups >= HANGUPS && s->others > 0 && !hears_members(s))
 		fn(s, &(struct kith_problem){.code = "key_refused",
 					.message = "peers hang up at once: this host's cluster key is probably outdated",
-					.hint = "install the current key: kith key add --first FILE",
+					.hint = "install the current key: kith key add FILE, then kith key add --first FILE",
 					.since = KITH_NEVER}, ctx);
 }
 

@@ -30,6 +30,7 @@ MENTIONS = re.compile(
 # Suggestions whose situation is slow to reach: the test that runs each, and a line of that test.
 ELSEWHERE = {
     "kith release NODE": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
+    "kith release %s": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith --socket %s why": ("tests/cli/demo.sh", "why b"),
 }
 PLACEHOLDER = r"%[-.*\d]*l*[sud]|\b[A-Z]{2,}\b"
