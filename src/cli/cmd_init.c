@@ -127,10 +127,10 @@ static enum kith_exit write_authority(struct kith_cli *c, const char *path,
 	return got;
 }
 
-/* The first member. It keeps the seeds that the operator gave: they show it the cluster's network. */
+/* The first member. Its own file needs no seed: it is the seed. */
 static enum kith_exit install_self(struct kith_cli *c, struct kith_install *in,
 				   const struct kith_authority_file *authority,
-				   struct kith_admit *m, bool keeps_seeds)
+				   struct kith_admit *m)
 {
 	struct kith_authority_file own = *authority;
 	uint8_t seed[KITH_KEY_LEN];
@@ -139,8 +139,7 @@ static enum kith_exit install_self(struct kith_cli *c, struct kith_install *in,
 	uint32_t not_after;
 	enum kith_exit got = own_identity(in, c, seed, m->identity, &mid);
 
-	if (!keeps_seeds)
-		own.seed_count = 0;
+	own.seed_count = 0;
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_member(c, &own, m, &file, &not_after);
 	if (got == KITH_EXIT_YES) {
@@ -214,7 +213,7 @@ static enum kith_exit find_authority(struct kith_cli *c, const struct kith_args 
 }
 
 static enum kith_exit make_cluster(struct kith_cli *c, struct kith_install *in, const char *path,
-				   struct kith_admit *m, struct kith_authority_file *f, bool keeps_seeds)
+				   struct kith_admit *m, struct kith_authority_file *f)
 {
 	char join[KITH_PATH_MAX], issued[KITH_ISSUED_PATH_MAX];
 	enum kith_exit got;
@@ -232,7 +231,7 @@ static enum kith_exit make_cluster(struct kith_cli *c, struct kith_install *in, 
 		got = write_authority(c, path, f);
 	if (got != KITH_EXIT_YES)
 		return got;
-	got = install_self(c, in, f, m, keeps_seeds);
+	got = install_self(c, in, f, m);
 	if (got == KITH_EXIT_YES)
 		return tell(c, in, f, path, m);
 	unlink(issued);
@@ -265,7 +264,7 @@ static enum kith_exit new_cluster(struct kith_cli *c, const struct kith_args *a)
 		got = kith_install_open(&in, c, kith_args_get(a, "state"),
 					kith_args_get(a, "config"));
 	if (got == KITH_EXIT_YES)
-		got = make_cluster(c, &in, path, &m, &authority, kith_args_has(a, "seed"));
+		got = make_cluster(c, &in, path, &m, &authority);
 	kith_install_close(&in);
 	kith_authority_wipe(&authority);
 	return got;
