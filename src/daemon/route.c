@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/route.h"
 #include "base/addr.h"
+#include "base/check.h"
 #include "daemon/sockaddr.h"
 #include <errno.h>
 #include <ifaddrs.h>
@@ -41,6 +42,7 @@ static struct kith_route *enter(struct kith_routes *r, struct kith_addr source)
 {
 	struct kith_route *known = find(r, &source);
 
+	KITH_ASSERT(r->all != NULL);
 	source.port = 1;
 	if (known != NULL || r->count == r->room || !kith_addr_is_usable(&source) ||
 	    kith_addr_is_loopback(&source))
@@ -117,23 +119,18 @@ bool kith_routes_is_local(const struct kith_routes *r, const struct kith_addr *a
 	return kith_addr_is_loopback(a) || find(r, a) != NULL;
 }
 
-bool kith_routes_vote(struct kith_routes *r, const struct kith_addr *to, uint64_t weight,
+void kith_routes_vote(struct kith_routes *r, const struct kith_addr *to, uint64_t weight,
 		      bool is_only)
 {
-	struct kith_route *route = find(r, to);
+	const bool is_local = kith_routes_is_local(r, to);
+	struct kith_route *route = enter(r, is_local ? *to : kith_route_source(to));
 
-	if (kith_addr_is_loopback(to))
-		return false;
-	if (route == NULL) {
-		r->has_remote = true;
-		route = enter(r, kith_route_source(to));
-	}
+	r->has_remote |= !is_local;
 	if (route == NULL)
-		return false;
+		return;
 	route->votes += weight;
 	route->is_required |= is_only;
 	r->has_votes = true;
-	return true;
 }
 
 /* Votes decide. In a tie a specific route wins, because the default route takes any address. */

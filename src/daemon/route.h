@@ -36,8 +36,8 @@ void kith_routes_free(struct kith_routes *r);
 /* Returns whether the address belongs to this host; the port is ignored. */
 bool kith_routes_is_local(const struct kith_routes *r, const struct kith_addr *a);
 /* Votes for the route to a peer's address. is_only: the peer has no other address family.
- * Returns false if there is no route, or the address is loopback. */
-bool kith_routes_vote(struct kith_routes *r, const struct kith_addr *to, uint64_t weight,
+ * Loopback, and an address without a route, cast no vote. */
+void kith_routes_vote(struct kith_routes *r, const struct kith_addr *to, uint64_t weight,
 		      bool is_only);
 /* Returns the address to advertise for family 4 or 6; NULL if none leads to the cluster. */
 const struct kith_route *kith_routes_best(const struct kith_routes *r, uint8_t family);

@@ -62,11 +62,11 @@ def missed_key(lab):
     away.stop()
     for step in (["add", key], ["add", "--first", key], ["drop", old]):
         for host in others:
-            assert host.kith("key", *step, "--state", host.state)["ok"]
+            kith("-s", host.socket, "key", *step, "--state", host.state)
     start(away)
-    wait_for(lambda: "key_refused" in problems(away), BOUND_S, "a host that missed a rotation names its key")
+    wait_for(lambda: "key_refused" in problems(away), BOUND_S, "a host that was away names its key")
     for command in re.findall(r"kith (key .*?) FILE", problems(away)["key_refused"]["hint"]):
-        assert away.kith(*command.split(), key, "--state", away.state)["ok"]
+        kith("-s", away.socket, *command.split(), key, "--state", away.state)
     lab.wait_all(BOUND_S, "the suggested command lets it in")
 
 

@@ -13,9 +13,9 @@ def islands(lab):
         dns.use("127.0.0.1")
         for host in hosts:
             start(host)
-        wait_for(lambda: "resolve.failed" in hosts[0].log_tail(), BOUND_S, "the name does not resolve")
-        check("the host is degraded, and names the seed", hosts[0].kith("status")["state"] == "degraded"
-              and SEED_NAME in problems(hosts[0])["seed_unresolved"]["message"])
+        wait_for(lambda: "resolve.failed" in hosts[1].log_tail(), BOUND_S, "the name does not resolve")
+        check("the host is degraded, and names the seed", hosts[1].kith("status")["state"] == "degraded"
+              and SEED_NAME in problems(hosts[1])["seed_unresolved"]["message"])
         check("two islands form", all(hosts[i].kith("join", hosts[i + 1].seed())["ok"] for i in (0, 2)))
         dns.publish(hosts)
         dns.use(server.address())
@@ -32,7 +32,7 @@ def join_by_name(lab):
         check("kith join reports an empty name", not first.kith("join", SEED_NAME)["ok"])
         dns.publish([first, second])
         lab.start([first, second])
-        lab.wait_all(30, "kithd follows the name, and both hosts leave loopback")
+        lab.wait_all(30, "kithd follows the name, and the second host leaves loopback")
         check("a name that lists the host itself can be joined", second.kith("join", SEED_NAME)["ok"])
 
 

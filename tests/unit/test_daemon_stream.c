@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* A stand-in for the node, which writes what the socket takes, and a peer on the loopback. */
 #include "daemon/stream.h"
+#include "daemon/netwatch.h"
 #include "daemon/sockaddr.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -26,6 +27,12 @@ void kith_node_stream(struct kith_node *n, kith_us now, uint64_t id, enum kith_s
 	if (what == KITH_STREAM_ACCEPTED)
 		accepted = id;
 	is_writable = what == KITH_STREAM_ACCEPTED || what == KITH_STREAM_WRITABLE;
+}
+
+void kith_netwatch_connected(struct kith_netwatch *w, const struct kith_addr *peer)
+{
+	(void)w;
+	assert_int_equal(peer->family, 4);
 }
 
 void kith_node_stream_data(struct kith_node *n, kith_us now, uint64_t id, const uint8_t *buf, size_t len)
