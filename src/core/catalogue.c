@@ -162,6 +162,8 @@ static void tell_change(struct kith_node *n, const struct kith_peer *owner,
 		tell(n, owner, was, KITH_SERVICE_REMOVED);
 	else if (is != NULL && differs(&was->body, &is->body))
 		tell(n, owner, is, KITH_SERVICE_CHANGED);
+	else if (is != NULL && was->body.since != is->body.since)
+		n->catalogue.changes++; /* no event, but cached views show it */
 }
 
 /* --- room ------------------------------------------------------------------------------------- */

@@ -74,6 +74,7 @@ void kith_flap_release(struct kith_node *n, struct kith_peer *p)
 	f->penalty = 0;
 	kith_timer_stop(n, &f->release);
 	n->ledgers.quarantined--;
+	n->peers.changes++;
 	kith_trace(n, "release", p, NULL);
 	kith_peer_released(n, p);
 }

@@ -81,6 +81,20 @@ void kith_changes_event(struct kith_rpc *s, const struct kith_event *e, enum kit
 	copy_name(s, &e->by, c->by_name);
 }
 
+void kith_changes_tick(struct kith_rpc *s)
+{
+	struct kith_member self;
+	struct kith_view view;
+
+	kith_node_view(s->host.node, &view);
+	kith_node_self(s->host.node, &self);
+	if (s->seen.own_seq != 0 && s->seen.changes != view.changes + view.service_changes &&
+	    (view.quarantined > 0 || self.seq != s->seen.own_seq))
+		(void)kith_changes_news(s, KITH_CHANGED_MEMBER);
+	s->seen.changes = view.changes + view.service_changes;
+	s->seen.own_seq = self.seq;
+}
+
 void kith_changes_fini(struct kith_rpc *s)
 {
 	kith_mem_free(&s->host.alloc, s->changed);

@@ -27,6 +27,9 @@ unsigned kith_changes_kind(struct kith_bytes word);
  * have; `from` or less: there is none. The filter, of kith_filter_changes, may be NULL. */
 uint64_t kith_changes_since(const struct kith_rpc *s, uint64_t from, unsigned kinds,
 			    const struct kith_expr *filter);
+/* Wakes the waiting clients for changes that have no event: of the local node, and of quarantined
+ * members. */
+void kith_changes_tick(struct kith_rpc *s);
 void kith_changes_fini(struct kith_rpc *s);
 
 #endif

@@ -139,7 +139,7 @@ static struct kith_join *make(const struct kith_alloc *alloc, struct kith_value 
 	return join;
 }
 
-void kith_join_start(struct kith_request *r)
+void kith_join_begin(struct kith_request *r)
 {
 	bool is_native = r->call->kind == KITH_CALL_NATIVE;
 	struct kith_value texts = kith_value_get(r->args, is_native ? "addrs" : "Existing");

@@ -12,7 +12,7 @@
 #include "query/table.h"
 
 /* The rows join and kith.join. */
-void kith_join_start(struct kith_request *r);
+void kith_join_begin(struct kith_request *r);
 void kith_join_free(struct kith_join **join, const struct kith_alloc *alloc);
 /* A lookup ended. False: the ticket is not this connection's. */
 bool kith_join_resolved(struct kith_rpc_conn *c, uint64_t ticket, const struct kith_addr *addrs,

@@ -226,6 +226,7 @@ void kith_rpc_tick(struct kith_rpc *s, struct kith_rpc_time t)
 	struct kith_rpc_conn *c;
 
 	s->t = t;
+	kith_changes_tick(s);
 	s->has_work = false;
 	kith_stream_tick(s);
 	if (s->host.offers != NULL)

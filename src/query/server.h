@@ -127,6 +127,10 @@ struct kith_rpc {
 	uint32_t changed_at, changed_count, changed_room;
 	uint64_t changed_lost;           /* changes up to this index are not known here */
 	uint64_t changed_of[KITH_CHANGED_KIND_COUNT]; /* index of the last one of each kind */
+	struct {                                      /* at the last kith_changes_tick() */
+		uint64_t changes;
+		uint32_t own_seq;
+	} seen;
 
 	struct kith_dropped_last dropped[KITH_DROPPED_COUNT];
 	struct kith_near near; /* how far the directory's members are */

@@ -69,6 +69,7 @@ unit_tests += \
 	%D%/test_query_consul_catalog \
 	%D%/test_query_consul_change \
 	%D%/test_query_consul_shape \
+	%D%/test_query_fresh \
 	%D%/test_query_http \
 	%D%/test_query_http_page \
 	%D%/test_query_http_prometheus
@@ -77,6 +78,8 @@ http_ldadd = libkith_httpclient.la $(http_libs) $(query_ldadd)
 tests_unit_test_query_consul_catalog_LDADD = $(http_ldadd)
 tests_unit_test_query_consul_change_LDADD = $(http_ldadd)
 tests_unit_test_query_consul_shape_LDADD = $(http_ldadd)
+# This one reads real nodes in the simulator.
+tests_unit_test_query_fresh_LDADD = $(http_libs) libkith_query.la libkith_json.la $(LDADD)
 tests_unit_test_query_http_LDADD = $(http_ldadd)
 tests_unit_test_query_http_page_LDADD = $(http_ldadd)
 tests_unit_test_query_http_prometheus_LDADD = $(http_ldadd)
