@@ -144,6 +144,17 @@ static void dial_ended(struct kith_node *n, struct kith_dial *d, enum kith_seed_
 	d->wait = kith_us_min(2 * d->wait, longest_wait(n, d));
 }
 
+/* Counts the dials that have a connection. More of them would only add load to hosts that are slow. */
+static uint32_t connected_dials(struct kith_node *n)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < n->join.seed_count; i++)
+		count += n->join.dials[i].stream != 0 &&
+			 kith_stream_is_accepted(n, n->join.dials[i].stream);
+	return count;
+}
+
 void kith_join_on_seed(struct kith_node *n, void *owner)
 {
 	struct kith_dial *d = owner;
@@ -156,6 +167,10 @@ void kith_join_on_seed(struct kith_node *n, void *owner)
 		d->wait = KITH_DIAL_FIRST;
 		d->is_swept = false;
 		kith_partner_now(n);
+		return;
+	}
+	if (d->is_managed && !d->is_forced && connected_dials(n) >= KITH_JOIN_PARTNERS) {
+		kith_timer_set(n, &d->timer, kith_us_add(n->now, kith_timer_jittered(n, KITH_SECOND)));
 		return;
 	}
 	d->seed.attempts++;

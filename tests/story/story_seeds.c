@@ -94,6 +94,30 @@ static void a_changing_name_never_fills_the_table(void **state)
 	cluster_free(&c);
 }
 
+static void slow_seeds_are_dialled_three_at_a_time(void **state)
+{
+	enum { SLOW = 12 };
+	struct cluster *c = story_new(SLOW + 1, 2704);
+	struct kith_addr seeds[SLOW];
+	struct kith_stats stats;
+
+	(void)state;
+	cluster_start_all(c);
+	cluster_run(c, S);
+	for (uint32_t i = 0; i < SLOW; i++) {
+		seeds[i] = cluster_addr(c, i);
+		cluster_pause(c, i);
+	}
+	assert_int_equal(set_seeds(c, SLOW, seeds, SLOW), 0);
+	cluster_run(c, 3 * S);
+	cluster_stats(c, SLOW, &stats);
+	assert_int_equal(stats.streams_opened, 3);
+	for (uint32_t i = 0; i < SLOW; i++)
+		cluster_resume(c, i);
+	cluster_wait_all_see_all(c, 10 * S);
+	cluster_free(&c);
+}
+
 static void only_new_usable_addresses_are_announced(void **state)
 {
 	struct cluster *c = story_joined(2, 2703);
@@ -121,6 +145,7 @@ int main(void)
 		cmocka_unit_test(load_on_a_lost_seed_is_flat),
 		cmocka_unit_test(a_forgotten_seed_is_found_again),
 		cmocka_unit_test(a_changing_name_never_fills_the_table),
+		cmocka_unit_test(slow_seeds_are_dialled_three_at_a_time),
 		cmocka_unit_test(only_new_usable_addresses_are_announced),
 	};
 
