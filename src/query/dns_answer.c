@@ -136,10 +136,9 @@ static bool is_zone(const struct kith_dns_answer *a, struct kith_bytes *zone)
 }
 
 /* The zone that is named, which may be written "ZONE.dc", too; and whether there is such a one. */
-static bool find_zone(struct kith_dns_answer *a)
+static bool find_zone(const struct kith_dns_answer *a, struct kith_bytes *zone)
 {
 	const struct kith_bytes suffix = kith_dns_text("dc");
-	struct kith_bytes *zone = &a->meaning.zone;
 
 	if (zone->len == 0 || is_zone(a, zone))
 		return true;
@@ -147,6 +146,16 @@ static bool find_zone(struct kith_dns_answer *a)
 		return false;
 	zone->len -= suffix.len + 1;
 	return is_zone(a, zone);
+}
+
+const struct kith_member *kith_dns_member(const struct kith_dns_answer *a, struct kith_bytes name,
+					  struct kith_bytes zone)
+{
+	const struct kith_member *m = kith_directory_member(a->directory, name);
+
+	if (m == NULL || m->status == KITH_STATUS_LEFT || !find_zone(a, &zone))
+		return NULL;
+	return zone.len == 0 || kith_fold_compare(kith_dns_text(m->zone), zone) == 0 ? m : NULL;
 }
 
 /* Nothing is at a name that is only a part of others; but it is there (RFC 8020). */
@@ -161,7 +170,7 @@ static bool answer_missing_zone(const struct kith_dns_answer *a)
 /* Writes the records; whether there is such a name. */
 static bool answer(struct kith_dns_answer *a)
 {
-	if (!find_zone(a))
+	if (!find_zone(a, &a->meaning.zone))
 		return answer_missing_zone(a);
 	switch (a->meaning.kind) {
 	case KITH_DNS_FOREIGN:

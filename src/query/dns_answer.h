@@ -58,6 +58,10 @@ struct kith_dns_answer {
  * rcode. */
 unsigned kith_dns_answer_write(struct kith_dns_answer *a);
 
+/* Returns the member at NAME.node[.ZONE], or NULL. An empty zone matches all zones. */
+const struct kith_member *kith_dns_member(const struct kith_dns_answer *a, struct kith_bytes name,
+					  struct kith_bytes zone);
+
 /* What the last answer was made of, until the next one or the directory's next update. */
 const struct kith_dns_answer *kith_dns_last(const struct kith_dns *dns);
 

@@ -34,8 +34,38 @@ static bool own_place(const struct kith_offer *o, struct kith_addr *addr, struct
 	return true;
 }
 
+static bool member_addr(const struct kith_member *m, enum kith_dns_type type, struct kith_addr *addr)
+{
+	for (uint8_t i = 0; i < m->addr_count; i++) {
+		*addr = m->addrs[i];
+		if (kith_dns_fits(addr, type))
+			return true;
+	}
+	return false;
+}
+
+/* Resolves NODE.node and HEX.addr in a served domain. Returns false for any other host name. */
+static bool resolve(const struct kith_dns_answer *a, struct kith_bytes host, enum kith_dns_type type,
+		    struct kith_addr *addr)
+{
+	struct kith_dns_meaning meaning;
+	const struct kith_member *m;
+	struct kith_dns_name name;
+
+	if (!kith_dns_name_read(&name, host))
+		return false;
+	kith_dns_name_mean(&meaning, &name, a->set.domains, a->set.domain_count);
+	if (meaning.kind == KITH_DNS_ADDR) {
+		*addr = meaning.addr;
+		return kith_dns_fits(addr, type);
+	}
+	m = meaning.kind == KITH_DNS_NODE ? kith_dns_member(a, meaning.name, meaning.zone) : NULL;
+	return m != NULL && member_addr(m, type, addr);
+}
+
 /* The first address of the type's family: one share of the work for one instance. */
-static bool addr_of(const struct kith_offer *o, enum kith_dns_type type, struct kith_addr *addr)
+static bool addr_of(const struct kith_dns_answer *a, const struct kith_offer *o, enum kith_dns_type type,
+		    struct kith_addr *addr)
 {
 	struct kith_bytes text;
 	bool has_own = false;
@@ -43,15 +73,10 @@ static bool addr_of(const struct kith_offer *o, enum kith_dns_type type, struct 
 
 	while (kith_text_next(o->service.addrs, &at, &text)) {
 		has_own = true;
-		if (is_addr(text, addr) && kith_dns_fits(addr, type))
+		if (is_addr(text, addr) ? kith_dns_fits(addr, type) : resolve(a, text, type, addr))
 			return true;
 	}
-	for (uint8_t i = 0; i < o->member->addr_count && !has_own; i++) {
-		*addr = o->member->addrs[i];
-		if (kith_dns_fits(addr, type))
-			return true;
-	}
-	return false;
+	return !has_own && member_addr(o->member, type, addr);
 }
 
 /* --- addresses ------------------------------------------------------------------------------- */
@@ -65,7 +90,7 @@ static bool put_addrs(struct kith_dns_answer *a, enum kith_dns_type type)
 	for (uint32_t i = 0; i < a->picked.count; i++) {
 		uint16_t *said;
 
-		if (!addr_of(kith_dns_picked_at(&a->picked, i), type, &addr))
+		if (!addr_of(a, kith_dns_picked_at(&a->picked, i), type, &addr))
 			continue;
 		said = kith_dns_once(&a->hosts, addr.ip, len);
 		if (*said != 0)
@@ -77,26 +102,7 @@ static bool put_addrs(struct kith_dns_answer *a, enum kith_dns_type type)
 	return true;
 }
 
-/* A node's name in a domain of ours has its addresses in the same answer. */
-static void follow(struct kith_dns_answer *a, const struct kith_dns_name *host, size_t host_at)
-{
-	const struct kith_member *m = NULL;
-	struct kith_dns_meaning meaning;
-
-	kith_dns_name_mean(&meaning, host, a->set.domains, a->set.domain_count);
-	if (meaning.kind == KITH_DNS_NODE && meaning.zone.len == 0)
-		m = kith_directory_member(a->directory, meaning.name);
-	if (m == NULL || m->status == KITH_STATUS_LEFT)
-		return;
-	if (kith_dns_asks(a, KITH_DNS_TYPE_A) &&
-	    !kith_dns_put_addrs(a, KITH_DNS_ANSWER, host_at, m, KITH_DNS_TYPE_A))
-		return;
-	if (kith_dns_asks(a, KITH_DNS_TYPE_AAAA))
-		(void)kith_dns_put_addrs(a, KITH_DNS_ANSWER, host_at, m, KITH_DNS_TYPE_AAAA);
-}
-
-/* An instance whose address is the name of a host: an alias, which must stand alone (RFC 1034, 3.6.2). So
- * there is one if no instance has an address, and then of one instance. */
+/* Writes a CNAME to the host name of the first picked instance. */
 static void put_alias(struct kith_dns_answer *a)
 {
 	for (uint32_t i = 0; i < a->picked.count; i++) {
@@ -107,35 +113,34 @@ static void put_alias(struct kith_dns_answer *a)
 		if (!own_place(kith_dns_picked_at(&a->picked, i), &addr, &text) || addr.family != 0 ||
 		    !kith_dns_name_read(&host, text))
 			continue;
-		if (kith_dns_put_name(a, KITH_DNS_TYPE_CNAME, &host))
-			follow(a, &host, kith_dns_at(&a->w) - host.len);
+		(void)kith_dns_put_name(a, KITH_DNS_TYPE_CNAME, &host);
 		return;
 	}
 }
 
-static bool has_addrs(const struct kith_dns_answer *a)
+/* A CNAME excludes every other record at its name (RFC 1034, 3.6.2). A service is therefore an alias only
+ * if no instance has a port or a known address. All instances count, because the picked ones vary with the
+ * query type. */
+static bool is_alias(const struct kith_dns_answer *a)
 {
 	struct kith_addr addr;
 
-	for (uint32_t i = 0; i < a->picked.count; i++) {
-		const struct kith_offer *o = kith_dns_picked_at(&a->picked, i);
+	for (uint32_t i = 0; i < a->picked.range.count; i++) {
+		const struct kith_offer *o = &a->picked.range.first[i];
 
-		if (addr_of(o, KITH_DNS_TYPE_A, &addr) || addr_of(o, KITH_DNS_TYPE_AAAA, &addr))
-			return true;
+		if (o->service.port != 0 || addr_of(a, o, KITH_DNS_TYPE_A, &addr) ||
+		    addr_of(a, o, KITH_DNS_TYPE_AAAA, &addr))
+			return false;
 	}
-	return false;
+	return true;
 }
 
 static void answer_addrs(struct kith_dns_answer *a)
 {
-	const uint16_t before = a->w.counts[KITH_DNS_ANSWER];
-
 	if (kith_dns_asks(a, KITH_DNS_TYPE_A) && !put_addrs(a, KITH_DNS_TYPE_A))
 		return;
-	if (kith_dns_asks(a, KITH_DNS_TYPE_AAAA) && !put_addrs(a, KITH_DNS_TYPE_AAAA))
-		return;
-	if (a->w.counts[KITH_DNS_ANSWER] == before && !has_addrs(a))
-		put_alias(a);
+	if (kith_dns_asks(a, KITH_DNS_TYPE_AAAA))
+		(void)put_addrs(a, KITH_DNS_TYPE_AAAA);
 }
 
 /* --- SRV ------------------------------------------------------------------------------------- */
@@ -258,7 +263,9 @@ bool kith_dns_service(struct kith_dns_answer *a)
 	}
 	if (a->picked.count == 0)
 		return a->picked.is_above;
-	if (!wants_srv)
+	if (!a->meaning.is_srv && is_alias(a))
+		put_alias(a);
+	else if (!wants_srv)
 		answer_addrs(a);
 	else if (kith_dns_asks(a, KITH_DNS_TYPE_SRV))
 		answer_srv(a);

@@ -246,11 +246,17 @@ static void an_instance_may_be_where_a_name_says(void **state)
 
 	(void)state;
 	w.six->addrs = DNS_MSGPACK("\x91\xAB" "example.com");
-	assert_string_equal(dns_world_told(&w, name, DNS_A), "NOERROR aa: CNAME example.com.");
+	assert_string_equal(dns_world_told(&w, name, DNS_A), NODATA("consul."));
 	assert_string_equal(dns_world_told(&w, name, DNS_SRV), "NOERROR aa: SRV 1 1 6 example.com.");
 	w.six->addrs = DNS_MSGPACK("\x91\xAF" "n2.node.consul.");
-	assert_string_equal(dns_world_told(&w, name, DNS_A), "NOERROR aa: CNAME n2.node.consul., n2.node.consul. A 10.0.0.2");
-	assert_string_equal(dns_world_told(&w, name, DNS_AAAA), "NOERROR aa: CNAME n2.node.consul.");
+	assert_string_equal(dns_world_told(&w, name, DNS_A), "NOERROR aa: A 10.0.0.2");
+	assert_string_equal(dns_world_told(&w, name, DNS_AAAA), NODATA("consul."));
+	w.six->addrs = DNS_MSGPACK("\x91\xB2" "n1.node.dc1.consul");
+	assert_string_equal(dns_world_told(&w, name, DNS_A), "NOERROR aa: A 10.0.0.1");
+	w.six->addrs = DNS_MSGPACK("\x91\xB2" "n2.node.dc1.consul");
+	assert_string_equal(dns_world_told(&w, name, DNS_A), NODATA("consul."));
+	w.six->addrs = DNS_MSGPACK("\x91\xB4" "0a010107.addr.consul");
+	assert_string_equal(dns_world_told(&w, name, DNS_A), "NOERROR aa: A 10.1.1.7");
 	w.six->addrs = DNS_MSGPACK("\x92\xAB" "example.com" "\xA8" "10.1.1.9");
 	assert_string_equal(dns_world_told(&w, name, DNS_A), "NOERROR aa: A 10.1.1.9");
 	assert_string_equal(dns_world_told(&w, name, DNS_AAAA), NODATA("consul."));
@@ -465,6 +471,22 @@ static void settings_are_taken_whole_or_not_at_all(void **state)
 	assert_null(none);
 }
 
+static void a_name_is_a_cname_for_all_types_or_for_none(void **state)
+{
+	static const uint16_t types[] = {DNS_A, DNS_AAAA, DNS_SRV, DNS_TXT, DNS_CNAME, DNS_ANY};
+	static const char name[] = "six.service.consul";
+
+	(void)state;
+	w.six->addrs = DNS_MSGPACK("\x91\xAB" "example.com");
+	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+		w.six->port = 6;
+		assert_null(strstr(dns_world_told(&w, name, types[i]), "CNAME"));
+		w.six->port = 0;
+		assert_string_equal(dns_world_told(&w, name, types[i]), "NOERROR aa: CNAME example.com.");
+		assert_null(strstr(dns_world_told(&w, "_six._tcp.consul", types[i]), "CNAME"));
+	}
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -487,6 +509,7 @@ int main(void)
 		TEST(the_same_host_is_preferred),
 		TEST(settings_are_taken_whole_or_not_at_all),
 		TEST(weight_zero_is_for_when_there_is_no_other),
+		TEST(a_name_is_a_cname_for_all_types_or_for_none),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
