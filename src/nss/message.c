@@ -75,6 +75,13 @@ static size_t skip_name(const uint8_t *p, size_t len, size_t at)
 	return at + 1;
 }
 
+bool kith_nss_is_denial(const uint8_t *p, size_t len)
+{
+	enum { NXDOMAIN = 3, REFUSED = 5 };
+
+	return len >= HEAD && (p[2] & 0x80) != 0 && ((p[3] & 0x0F) == NXDOMAIN || (p[3] & 0x0F) == REFUSED);
+}
+
 bool kith_nss_read(const uint8_t *p, size_t len, size_t addr_len, struct kith_nss_addrs *addrs)
 {
 	const unsigned type = addr_len == 4 ? TYPE_A : TYPE_AAAA;

@@ -28,5 +28,7 @@ size_t kith_nss_ask(const char *name, size_t addr_len, uint8_t out[KITH_NSS_QUER
 /* Takes the addresses of this length from an answer, or from its beginning. false: it is none, or says that
  * there is no such name now. */
 bool kith_nss_read(const uint8_t *p, size_t len, size_t addr_len, struct kith_nss_addrs *addrs);
+/* Returns true for NXDOMAIN, and for REFUSED, which means that kithd does not serve kith.internal. */
+bool kith_nss_is_denial(const uint8_t *p, size_t len);
 
 #endif

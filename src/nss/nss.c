@@ -81,7 +81,8 @@ static size_t read_up_to(int fd, uint8_t *out, size_t len, int64_t deadline_ms)
 	return at;
 }
 
-/* The addresses of 4 or 16 bytes. A connection each: of a long answer the rest is left unread. */
+/* The addresses of 4 or 16 bytes. A connection each: of a long answer the rest is left unread.
+ * SUCCESS means that the name exists; it may have no address of this length. */
 static enum nss_status ask(const char *name, size_t addr_len, struct kith_nss_addrs *addrs)
 {
 	uint8_t query[PREFIX + KITH_NSS_QUERY_MAX], answer[KITH_NSS_ANSWER_MAX];
@@ -105,10 +106,9 @@ static enum nss_status ask(const char *name, size_t addr_len, struct kith_nss_ad
 		len = read_up_to(fd, answer, whole < sizeof(answer) ? whole : sizeof(answer), deadline_ms);
 	}
 	close(fd);
-	if (len == 0)
-		return NSS_STATUS_TRYAGAIN;
-	return kith_nss_read(answer, len, addr_len, addrs) && addrs->count > 0 ? NSS_STATUS_SUCCESS
-									       : NSS_STATUS_NOTFOUND;
+	if (kith_nss_read(answer, len, addr_len, addrs))
+		return NSS_STATUS_SUCCESS;
+	return kith_nss_is_denial(answer, len) ? NSS_STATUS_NOTFOUND : NSS_STATUS_TRYAGAIN;
 }
 
 /* --- glibc's buffer -------------------------------------------------------------------------- */
@@ -149,6 +149,11 @@ static enum nss_status too_small(int *error, int *h_error)
 
 static enum nss_status failed(enum nss_status status, int *error, int *h_error)
 {
+	if (status == NSS_STATUS_SUCCESS) { /* the name exists without an address */
+		*error = ENOENT;
+		*h_error = NO_DATA;
+		return NSS_STATUS_NOTFOUND;
+	}
 	*error = status == NSS_STATUS_NOTFOUND ? ENOENT : EAGAIN;
 	*h_error = status == NSS_STATUS_NOTFOUND ? HOST_NOT_FOUND : TRY_AGAIN;
 	return status;
@@ -230,7 +235,7 @@ EXPORTED enum nss_status _nss_kith_gethostbyname3_r(const char *name, int family
 	if ((family != AF_INET && family != AF_INET6) || !kith_nss_is_ours(name))
 		return not_ours(error, h_error);
 	status = ask(name, addr_len, &addrs);
-	if (status != NSS_STATUS_SUCCESS)
+	if (addrs.count == 0)
 		return failed(status, error, h_error);
 	/* One NULL ends the addresses, and is the list of aliases, too. */
 	list = take(&room, (addrs.count + 1) * sizeof(*list));

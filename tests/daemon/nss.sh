@@ -35,6 +35,31 @@ check "and one alone" finds 127.0.0.1 ahostsv4 web.service.kith.internal
 check "what is not there is not found" finds '' hosts db.service.kith.internal
 check "another name is the next source's, also where that is for what kith does not know" \
 	finds 127.0.0.1 -s 'hosts:kith [NOTFOUND=return] files' ahostsv4 localhost
+cat >"$tmp/errors.py" <<'PYTHON'
+import ctypes, os, socket, sys, threading
+getattr(ctypes.CDLL(None), "__nss_configure_lookup")(b"hosts", b"kith")
+def fails(name, family, code):
+    try:
+        sys.exit(f"{name}: found {socket.getaddrinfo(name + '.kith.internal', None, family)}")
+    except socket.gaierror as error:
+        assert error.errno == code, (name, family, error)
+def servfail(listener):
+    while True:
+        with listener.accept()[0] as client:
+            query = client.recv(512)
+            client.sendall(query[:4] + b"\x81\x02" + query[6:])
+fails("web.service", socket.AF_INET6, socket.EAI_NODATA)
+for family in socket.AF_UNSPEC, socket.AF_INET:
+    fails("service", family, socket.EAI_NODATA)
+    fails("db.service", family, socket.EAI_NONAME)
+os.environ["KITH_DNS_SOCKET"] = sys.argv[1]
+listener = socket.create_server(sys.argv[1], family=socket.AF_UNIX)
+threading.Thread(target=servfail, args=[listener], daemon=True).start()
+for family in socket.AF_UNSPEC, socket.AF_INET:
+    fails("web.service", family, socket.EAI_AGAIN)
+PYTHON
+check "no data, no such name and SERVFAIL are three different errors" \
+	env LD_LIBRARY_PATH="$top_builddir/.libs" python3 "$tmp/errors.py" "$tmp/servfail.sock"
 check "everybody may ask" test "$(stat -c %a "$KITH_DNS_SOCKET")" = 666
 kill -STOP "$(pid a)"
 check "a kithd that stands still is given up" finds '' hosts web.service.kith.internal
