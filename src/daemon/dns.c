@@ -174,6 +174,7 @@ int kith_dns_open(struct kith_listens *l, const struct kith_conf *c, struct kith
 struct settings {
 	struct kith_dns_config config;
 	const char *domains[KITH_DNS_DOMAINS_MAX];
+	const char *networks[KITH_DNS_NETWORKS_MAX];
 };
 
 static uint32_t seconds(const struct kith_conf *c, enum kith_option_id id)
@@ -184,7 +185,10 @@ static uint32_t seconds(const struct kith_conf *c, enum kith_option_id id)
 static void read_settings(struct settings *s, const struct kith_host *host, const struct kith_conf *c)
 {
 	const size_t count = kith_conf_count(c, KITH_OPTION_DNS_DOMAIN);
+	const size_t network_count = kith_conf_count(c, KITH_OPTION_DNS_REVERSE);
 
+	for (size_t i = 0; i < network_count; i++)
+		s->networks[i] = kith_conf_item(c, KITH_OPTION_DNS_REVERSE, i);
 	for (size_t i = 0; i < count; i++)
 		s->domains[i] = kith_conf_item(c, KITH_OPTION_DNS_DOMAIN, i);
 	if (count == 0)
@@ -192,6 +196,8 @@ static void read_settings(struct settings *s, const struct kith_host *host, cons
 	s->config = (struct kith_dns_config){
 		.domains = s->domains,
 		.domain_count = count > 0 ? count : 1,
+		.networks = s->networks,
+		.network_count = network_count,
 		.cluster = host->cluster,
 		.ttl_s = seconds(c, KITH_OPTION_DNS_TTL),
 		.negative_ttl_s = seconds(c, KITH_OPTION_DNS_NEGATIVE_TTL),

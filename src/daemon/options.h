@@ -22,6 +22,7 @@ enum kith_option_type {
 	KITH_TYPE_TEXT,      /* without control characters; least to greatest bytes */
 	KITH_TYPE_HOST,      /* address literal or host name, without a port */
 	KITH_TYPE_DOMAIN,    /* name of the DNS, in small letters */
+	KITH_TYPE_NETWORK,   /* ADDRESS/BITS */
 	KITH_TYPE_LISTEN,    /* address literal, :port; port 0 is a free one, none is `greatest` */
 	KITH_TYPE_ADVERTISE, /* "auto", or an address literal with or without :port */
 	KITH_TYPE_KEY,       /* key text of base/crc.h */
@@ -78,6 +79,8 @@ enum kith_option_type {
 	  false, "where DNS is answered, UDP and TCP; the default may fail, empty: nowhere") \
 	X(DNS_DOMAIN, "dns", "domain", DOMAIN, KITH_DNS_DOMAINS_MAX, "kith.internal", 0, 0, "", true, \
 	  "answered for names in it; those of others are refused") \
+	X(DNS_REVERSE, "dns", "reverse", NETWORK, KITH_DNS_NETWORKS_MAX, "", 0, 0, "", true, \
+	  "a network of the cluster; an unknown address in it gets NXDOMAIN") \
 	X(DNS_TTL, "dns", "ttl", DURATION, 1, "0s", 0, 86400 * KITH_SECOND, "", true, \
 	  "an answer may be kept this long, in whole seconds") \
 	X(DNS_NEGATIVE_TTL, "dns", "negative-ttl", DURATION, 1, "2s", 0, 3600 * KITH_SECOND, "", true, \

@@ -33,6 +33,11 @@ int kith_dns_set(struct kith_dns *dns, const struct kith_dns_config *c)
 	for (size_t i = 0; i < c->domain_count; i++)
 		if (!kith_dns_domain_read(&s.domains[s.domain_count++], c->domains[i]))
 			return KITH_EINVAL;
+	if (c->network_count > KITH_DNS_NETWORKS_MAX)
+		return KITH_EINVAL;
+	for (size_t i = 0; i < c->network_count; i++)
+		if (!kith_dns_network_read(&s.networks[s.network_count++], c->networks[i]))
+			return KITH_EINVAL;
 	dns->a.set = s;
 	return 0;
 }
@@ -111,6 +116,7 @@ static unsigned find(struct kith_dns *dns, kith_us now, const struct kith_dns_qu
 	if (q->class != CLASS_IN || q->type == TYPE_AXFR || q->type == TYPE_IXFR)
 		return KITH_DNS_REFUSED;
 	kith_dns_name_mean(&a->meaning, &q->name, a->set.domains, a->set.domain_count);
+	kith_dns_name_claim(&a->meaning, &q->name, a->set.networks, a->set.network_count);
 	if (a->meaning.kind == KITH_DNS_FOREIGN)
 		return KITH_DNS_REFUSED;
 	if (!is_ready(a->directory, now))

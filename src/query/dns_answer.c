@@ -75,9 +75,10 @@ static bool answer_reverse(struct kith_dns_answer *a)
 	const struct kith_member *m = kith_directory_member_at(a->directory, a->meaning.addr);
 	struct kith_dns_name name;
 
-	if (m == NULL || m->status == KITH_STATUS_LEFT || !kith_dns_asks(a, KITH_DNS_TYPE_PTR) ||
-	    !kith_dns_node_name(&name, m, &a->set.domains[0]))
+	if (m == NULL || m->status == KITH_STATUS_LEFT || !kith_dns_node_name(&name, m, &a->set.domains[0]))
 		return false;
+	if (!kith_dns_asks(a, KITH_DNS_TYPE_PTR))
+		return a->meaning.is_in_network; /* an empty answer needs a zone for its SOA */
 	(void)kith_dns_put_name(a, KITH_DNS_TYPE_PTR, &name);
 	return true;
 }
@@ -92,7 +93,7 @@ static bool answer_apex(struct kith_dns_answer *a)
 		return true;
 	kith_dns_record(&a->w, KITH_DNS_ANSWER, KITH_DNS_QUESTION, KITH_DNS_TYPE_NS, a->set.ttl_s);
 	target = kith_dns_at(&a->w);
-	kith_dns_put_below(&a->w, "ns", KITH_DNS_QUESTION + a->meaning.apex);
+	(void)kith_dns_put_server(a);
 	if (kith_dns_record_end(&a->w) && a->directory->self != NULL)
 		(void)kith_dns_add_addrs(a, target, a->directory->self);
 	return true;
@@ -208,7 +209,7 @@ unsigned kith_dns_answer_write(struct kith_dns_answer *a)
 	if (!a->has_memory)
 		return KITH_DNS_SERVFAIL;
 	/* Of an address that is nobody's we know nothing, not even that it has no name. */
-	if (a->meaning.kind == KITH_DNS_REVERSE)
+	if (a->meaning.kind == KITH_DNS_REVERSE && !a->meaning.is_in_network)
 		return exists ? KITH_DNS_NOERROR : KITH_DNS_REFUSED;
 	if (a->w.counts[KITH_DNS_ANSWER] == 0 && !a->w.is_cut)
 		kith_dns_put_soa(a, KITH_DNS_AUTHORITY);

@@ -178,30 +178,120 @@ static int hex_digit(uint8_t c)
 	return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
-static bool read_reverse(struct kith_dns_meaning *m, const struct labels *l)
+/* The address prefix that a name in in-addr.arpa or ip6.arpa spells. */
+struct prefix {
+	uint8_t family, ip[16];
+	size_t label_bits;
+	size_t count, full_count; /* labels that were read, and labels of a whole address */
+	bool has_rest;            /* further labels are not part of an address */
+};
+
+static bool read_prefix_label(struct prefix *p, struct kith_bytes label)
 {
-	uint8_t ip[16] = {0};
+	const int digit = label.len == 1 ? hex_digit(label.p[0]) : -1;
+
+	if (p->family == 4)
+		return read_octet(label, &p->ip[p->count]);
+	if (digit >= 0)
+		p->ip[p->count / 2] |= (uint8_t)(digit << (p->count % 2 == 0 ? 4 : 0));
+	return digit >= 0;
+}
+
+static bool read_prefix(struct prefix *p, const struct labels *l)
+{
+	size_t left;
 
 	if (l->count < 2 || !is_word(l->all[l->count - 1], "arpa"))
 		return false;
-	if (l->count == 6 && is_word(l->all[4], "in-addr")) {
-		for (size_t i = 0; i < 4; i++)
-			if (!read_octet(l->all[i], &ip[3 - i]))
-				return false;
-		m->addr = kith_addr_make(4, ip, 0);
-		return true;
-	}
-	if (l->count != 34 || !is_word(l->all[32], "ip6"))
+	left = l->count - 2;
+	if (is_word(l->all[left], "in-addr"))
+		*p = (struct prefix){.family = 4, .label_bits = 8, .full_count = 4};
+	else if (is_word(l->all[left], "ip6"))
+		*p = (struct prefix){.family = 6, .label_bits = 4, .full_count = 32};
+	else
 		return false;
-	for (size_t i = 0; i < 32; i++) {
-		const int digit = l->all[i].len == 1 ? hex_digit(l->all[i].p[0]) : -1;
-
-		if (digit < 0)
-			return false;
-		ip[15 - i / 2] |= (uint8_t)(digit << (i % 2 * 4));
-	}
-	m->addr = kith_addr_make(6, ip, 0);
+	for (; left > 0 && p->count < p->full_count && read_prefix_label(p, l->all[left - 1]); left--)
+		p->count++;
+	p->has_rest = left > 0;
 	return true;
+}
+
+static bool read_reverse(struct kith_dns_meaning *m, const struct labels *l)
+{
+	struct prefix p;
+
+	if (!read_prefix(&p, l) || p.has_rest || p.count < p.full_count)
+		return false;
+	m->addr = kith_addr_make(p.family, p.ip, 0);
+	return true;
+}
+
+static bool bit_at(const uint8_t *ip, size_t i)
+{
+	return (ip[i / 8] & 0x80 >> i % 8) != 0;
+}
+
+bool kith_dns_network_read(struct kith_dns_network *n, const char *text)
+{
+	const size_t len = strcspn(text, "/");
+	char host[KITH_ADDR_TEXT_MAX] = "";
+	size_t width;
+
+	if (text[len] != '/' || len >= sizeof(host))
+		return false;
+	memcpy(host, text, len);
+	text += len + 1;
+	if (kith_addr_scan(host, 0, &n->addr) != 0 || n->addr.port != 0 ||
+	    !read_octet((struct kith_bytes){(const uint8_t *)text, strlen(text)}, &n->bits))
+		return false;
+	width = n->addr.family == 4 ? 32 : 128;
+	for (size_t i = n->bits; i < width; i++)
+		if (bit_at(n->addr.ip, i))
+			return false;
+	return n->bits <= width;
+}
+
+/* Returns the number of address labels in the apex of the network's zone, or SIZE_MAX if the prefix lies
+ * outside. Zones begin at whole labels: 172.16.0.0/12 is 16 zones, and a /28 uses the zone of its /24. */
+static size_t zone_depth(const struct kith_dns_network *n, const struct prefix *p)
+{
+	size_t depth = (n->bits + p->label_bits - 1) / p->label_bits;
+
+	if (depth == p->full_count)
+		depth--;
+	if (n->addr.family != p->family || p->count < depth)
+		return SIZE_MAX;
+	for (size_t i = 0; i < n->bits && i < p->count * p->label_bits; i++)
+		if (bit_at(n->addr.ip, i) != bit_at(p->ip, i))
+			return SIZE_MAX;
+	return depth;
+}
+
+void kith_dns_name_claim(struct kith_dns_meaning *m, const struct kith_dns_name *name,
+			 const struct kith_dns_network *networks, size_t count)
+{
+	size_t depth = SIZE_MAX;
+	struct labels l;
+	struct prefix p;
+
+	if (m->kind != KITH_DNS_FOREIGN && m->kind != KITH_DNS_REVERSE)
+		return;
+	split(&l, name->b, name->len);
+	if (!read_prefix(&p, &l))
+		return;
+	for (size_t i = 0; i < count; i++) {
+		const size_t each = zone_depth(&networks[i], &p);
+
+		depth = each < depth ? each : depth;
+	}
+	if (depth == SIZE_MAX)
+		return;
+	m->is_in_network = true;
+	m->apex = (uint8_t)(l.all[l.count - 2 - depth].p - 1 - name->b);
+	if (p.has_rest)
+		m->kind = KITH_DNS_NOTHING;
+	else if (p.count < p.full_count)
+		m->kind = p.count == depth ? KITH_DNS_APEX : KITH_DNS_KEYWORD;
 }
 
 /* --- meaning --------------------------------------------------------------------------------- */

@@ -20,7 +20,8 @@ enum {
 	KITH_DNS_NAME_MAX = 255,   /* RFC 1035, with the lengths and the empty label */
 	KITH_DNS_LABEL_MAX = 63,
 	KITH_DNS_DOMAIN_MAX = 128, /* of a configured domain: "NODE.node." before it still fits */
-	KITH_DNS_DOMAINS_MAX = 8
+	KITH_DNS_DOMAINS_MAX = 8,
+	KITH_DNS_NETWORKS_MAX = 16
 };
 
 struct kith_dns_name {
@@ -40,6 +41,15 @@ KITH_MUST_USE bool kith_dns_name_read(struct kith_dns_name *n, struct kith_bytes
 
 /* A domain of ours, of letters that all can type. */
 KITH_MUST_USE bool kith_dns_domain_read(struct kith_dns_name *n, const char *text);
+
+/* A network for which kithd is the authority on reverse names. */
+struct kith_dns_network {
+	struct kith_addr addr;
+	uint8_t bits;
+};
+
+/* Parses "10.0.0.0/8" or "fd00::/8". Returns false if a bit beyond the prefix is set. */
+KITH_MUST_USE bool kith_dns_network_read(struct kith_dns_network *n, const char *text);
 
 enum kith_dns_kind {
 	KITH_DNS_FOREIGN, /* in no domain of ours */
@@ -61,6 +71,7 @@ struct kith_dns_meaning {
 	uint8_t apex;
 	bool is_srv;              /* SERVICE: written without the word, so only SRV records are there */
 	bool has_tag;
+	bool is_in_network;       /* a reverse name in a configured network; `apex` is set */
 	struct kith_bytes name;   /* of node, service; or the tag of a TAG */
 	struct kith_bytes tag;
 	struct kith_bytes zone;   /* empty: none was named */
@@ -71,6 +82,11 @@ struct kith_dns_meaning {
 /* `name` is well-formed, and borrowed by the meaning. */
 void kith_dns_name_mean(struct kith_dns_meaning *m, const struct kith_dns_name *name,
 			const struct kith_dns_name *domains, size_t domain_count);
+
+/* Refines a FOREIGN or REVERSE meaning if the name lies in one of the networks. The result is APEX for the
+ * top of the reverse zone, KEYWORD for a partial address, REVERSE for a whole one, and else NOTHING. */
+void kith_dns_name_claim(struct kith_dns_meaning *m, const struct kith_dns_name *name,
+			 const struct kith_dns_network *networks, size_t count);
 
 /* Whether `name`, written with dots, lies below `above`: "a.b" does below "b". */
 bool kith_dns_is_above(struct kith_bytes above, struct kith_bytes name);

@@ -58,13 +58,29 @@ bool kith_dns_add_addrs(struct kith_dns_answer *a, size_t owner, const struct ki
 	return false;
 }
 
+size_t kith_dns_put_server(struct kith_dns_answer *a)
+{
+	static const uint8_t label[] = {2, 'n', 's'};
+	size_t domain = KITH_DNS_QUESTION + a->meaning.apex;
+
+	if (!a->meaning.is_in_network) {
+		kith_dns_put_below(&a->w, "ns", domain);
+		return domain;
+	}
+	kith_dns_put_bytes(&a->w, label, sizeof(label));
+	domain = kith_dns_at(&a->w);
+	kith_dns_put_bytes(&a->w, a->set.domains[0].b, a->set.domains[0].len);
+	return domain;
+}
+
 void kith_dns_put_soa(struct kith_dns_answer *a, enum kith_dns_section section)
 {
 	const size_t apex = KITH_DNS_QUESTION + a->meaning.apex;
+	size_t domain;
 
 	kith_dns_record(&a->w, section, apex, KITH_DNS_TYPE_SOA, a->set.negative_ttl_s);
-	kith_dns_put_below(&a->w, "ns", apex);
-	kith_dns_put_below(&a->w, "hostmaster", apex);
+	domain = kith_dns_put_server(a);
+	kith_dns_put_below(&a->w, "hostmaster", domain);
 	kith_dns_put_u32(&a->w, a->unix_s);
 	kith_dns_put_u32(&a->w, SOA_REFRESH_S);
 	kith_dns_put_u32(&a->w, SOA_RETRY_S);

@@ -43,6 +43,9 @@ bool kith_dns_put_addrs(struct kith_dns_answer *a, enum kith_dns_section section
 			const struct kith_member *m, enum kith_dns_type type);
 /* And of both, in addition: all of them or none, since who finds some asks for no more. */
 bool kith_dns_add_addrs(struct kith_dns_answer *a, size_t owner, const struct kith_member *m);
+/* Writes ns.DOMAIN into the open record and returns the offset of DOMAIN. A reverse zone uses the first
+ * domain. */
+size_t kith_dns_put_server(struct kith_dns_answer *a);
 /* Of the domain that the question is about. */
 void kith_dns_put_soa(struct kith_dns_answer *a, enum kith_dns_section section);
 /* "key=value", in as many strings as it takes. Keys that begin with "rfc1035-" give the value alone, as

@@ -22,6 +22,7 @@ static bool read_name(const struct kith_dns_settings *set, struct kith_bytes tex
 	if (!kith_dns_name_read(name, text))
 		return false;
 	kith_dns_name_mean(&m, name, set->domains, set->domain_count);
+	kith_dns_name_claim(&m, name, set->networks, set->network_count);
 	if (m.kind != KITH_DNS_FOREIGN || text.len == 0 || text.p[text.len - 1] == '.')
 		return true;
 	name->len = 0;

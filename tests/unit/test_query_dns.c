@@ -487,6 +487,48 @@ static void a_name_is_a_cname_for_all_types_or_for_none(void **state)
 	}
 }
 
+static void configured_networks_have_reverse_zones(void **state)
+{
+	static const char *const networks[] = {"10.0.0.0/24", "10.0.0.0/8", "172.16.0.0/12",
+					       "192.168.1.16/28", "fd00::/8"};
+	static const struct {
+		const char *name;
+		uint16_t type;
+		const char *start;
+	} rows[] = {
+		{"1.0.0.10.in-addr.arpa", DNS_PTR, "NOERROR aa: PTR n1.node.consul."},
+		{"1.0.0.10.in-addr.arpa", DNS_A, "NOERROR aa: / 10.in-addr.arpa. SOA"},
+		{"9.0.0.10.in-addr.arpa", DNS_PTR, "NXDOMAIN aa: / 10.in-addr.arpa. SOA"},
+		{"x.1.0.0.10.in-addr.arpa", DNS_PTR, "NXDOMAIN aa: / 10.in-addr.arpa. SOA"},
+		{"0.10.in-addr.arpa", DNS_A, "NOERROR aa: / 10.in-addr.arpa. SOA"},
+		{"10.in-addr.arpa", DNS_SOA, "NOERROR aa: SOA"},
+		{"10.in-addr.arpa", DNS_NS, "NOERROR aa: NS ns.consul."},
+		{"1.0.31.172.in-addr.arpa", DNS_PTR, "NXDOMAIN aa: / 31.172.in-addr.arpa. SOA"},
+		{"1.0.32.172.in-addr.arpa", DNS_PTR, "REFUSED"},
+		{"172.in-addr.arpa", DNS_SOA, "REFUSED"},
+		{"31.1.168.192.in-addr.arpa", DNS_PTR, "NXDOMAIN aa: / 1.168.192.in-addr.arpa. SOA"},
+		{"32.1.168.192.in-addr.arpa", DNS_PTR, "REFUSED"},
+		{"1.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa", DNS_PTR,
+		 "NXDOMAIN aa: / d.f.ip6.arpa. SOA"},
+		{"0.c.f.ip6.arpa", DNS_PTR, "REFUSED"},
+	};
+	static const char *const bad[] = {"10.0.0.0", "10.0.0.0/", "10.0.0.1/8", "10.0.0.0/33", "::/129", "a/8"};
+	struct kith_dns_network network;
+
+	(void)state;
+	w.config.networks = networks;
+	w.config.network_count = sizeof(networks) / sizeof(networks[0]);
+	dns_world_set(&w);
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		const char *answer = dns_world_told(&w, rows[i].name, rows[i].type);
+
+		if (strncmp(answer, rows[i].start, strlen(rows[i].start)) != 0)
+			fail_msg("%s: %s", rows[i].name, answer);
+	}
+	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+		assert_false(kith_dns_network_read(&network, bad[i]));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -510,6 +552,7 @@ int main(void)
 		TEST(settings_are_taken_whole_or_not_at_all),
 		TEST(weight_zero_is_for_when_there_is_no_other),
 		TEST(a_name_is_a_cname_for_all_types_or_for_none),
+		TEST(configured_networks_have_reverse_zones),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
