@@ -370,10 +370,23 @@ static bool read_header(struct kith_rpc_conn *c, struct kith_bytes *name)
 	       (kith_value_is(seq, KITH_TREE_NIL) || kith_value_u64(seq, &c->seq));
 }
 
+/* Some Serf clients send {} or nil after a command that takes no body. */
+static bool is_spare_body(const struct kith_rpc_conn *c)
+{
+	const struct kith_value v = kith_tree_root(c->tree);
+
+	return c->call != NULL && !c->call->has_body && kith_value_count(v) == 0 &&
+	       (kith_value_is(v, KITH_TREE_MAP) || kith_value_is(v, KITH_TREE_NIL));
+}
+
 static void take_header(struct kith_rpc_conn *c, struct kith_rpc_time t)
 {
 	struct kith_bytes name;
 
+	if (is_spare_body(c)) {
+		start_value(c, false);
+		return;
+	}
 	if (!read_header(c, &name)) {
 		malformed(c);
 		return;

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "query/conn.h"
 #include "query/members.h"
+#include "query/native.h"
 #include "query/pattern.h"
 #include "query/reply.h"
 #include "query/tags.h"
@@ -335,6 +336,19 @@ void kith_serf_members(struct kith_request *r)
 		write_members(r, &list);
 		kith_member_list_fini(&list);
 	}
+}
+
+/* Serf reports success for an unknown name, so scripts repeat the command. */
+void kith_serf_force_leave(struct kith_request *r)
+{
+	struct kith_bytes name = {0};
+	struct kith_member m;
+
+	(void)kith_value_text(kith_value_get(r->args, "Node"), &name);
+	if (kith_member_find(r->s->host.node, name, &m) == KITH_ENOTFOUND)
+		kith_reply_done(r);
+	else
+		kith_native_forget(r);
 }
 
 /* --- tags ------------------------------------------------------------------------------------ */

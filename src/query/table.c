@@ -50,7 +50,7 @@ static const struct kith_call rows[] = {
 	SERF("stop", LOOK, BODY, .run = kith_serf_stop, .args = ARGS(MAY("Stop", UINT))),
 	SERF("force-leave", CHANGE, BODY,
 	     .args = ARGS(MAY("Node", TEXT), MAY("Prune", BOOL)),
-	     .run = kith_native_forget),
+	     .run = kith_serf_force_leave),
 	SERF("event", CHANGE, BODY,
 	     .args = ARGS(MAY("Name", TEXT), MAY("Payload", BYTES),
 			  MAY("Coalesce", BOOL)),

@@ -54,6 +54,7 @@ kill "$(pid monitor)" 2>/dev/null
 stop b QUIT
 until_true sees a failed b
 check "serf force-leave" as_serf force-leave b
+check "force-leave of a forgotten member succeeds" as_serf force-leave -prune b
 check "forgets who failed" until_true sees_nobody a b
 start b -o "cluster.seed=$(addr a)"
 check "who comes back by itself" until_true sees b alive a

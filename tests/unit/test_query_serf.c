@@ -172,7 +172,7 @@ static void what_is_not_offered_is_refused_with_its_whole_body(void **state)
 		{"event", "{'Name':'x','Payload':null,'Coalesce':true}", "user events are not supported by this kithd", ""},
 		{"query", "{'Name':'x','RequestAck':true,'RelayFactor':0,'Timeout':0}", "queries are not supported by this kithd", ""},
 		{"respond", "{'ID':1,'Payload':b'00'}", "No pending queries matching ID", ""},
-		{"force-leave", "{'Node':'x','Prune':false}", "no member is called 'x'", ""},
+		{"force-leave", "{'Node':'x','Prune':false}", "", ""},
 	};
 	char head[200] = "";
 
@@ -295,6 +295,20 @@ static void statuses_have_serfs_words(void **state)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
+static void an_empty_body_is_ignored_where_none_is_due(void **state)
+{
+	static const char *const commands[] = {"members", "stats", "members"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
+		rpc_ask(&w, c, commands[i], 9, i < 2 ? "{}" : "null");
+		rpc_expect(&w, c, "{'Error':'','Seq':9}");
+		rpc_holds(rpc_take(&w, c), i == 1 ? "'agent'" : "'Members'");
+		rpc_expect(&w, c, "");
+		assert_false(kith_rpc_is_closed(c));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -309,6 +323,7 @@ int main(void)
 		TEST(tags_over_their_bound_are_refused),
 		TEST(stats_are_texts_in_groups),
 		TEST(statuses_have_serfs_words),
+		TEST(an_empty_body_is_ignored_where_none_is_due),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
