@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "daemon/accept.h"
 #include "daemon/control.h"
+#include "daemon/http_head.h"
 #include "daemon/sockaddr.h"
 #include "query/limits.h"
 #include <microhttpd.h>
@@ -17,9 +18,9 @@
 enum {
 	CONNECTIONS = 8192,      /* over TCP, and as many over the unix socket: 5,000 that wait, and more */
 	CONNECTIONS_OF_ONE = 200, /* host that is not this one; as many as Consul takes */
-	/* For the headers of a request, and so their bound. The library wipes it after each answer: 8 KiB
-	 * have a page that was not touched before, and an answer to who waited takes a third longer. */
-	MEMORY_OF_ONE = 6 << 10,
+	/* Holds the request head, a parsed copy of its cookies, 64 bytes for each header, cookie and
+	 * argument, and the response head. The library wipes all of it after each answer. */
+	MEMORY_OF_ONE = 32 << 10,
 	HELD_MAX = 64 << 20 /* bytes of answers that their clients have not read */
 };
 
@@ -197,22 +198,6 @@ static enum MHD_Result answer(struct exchange *e)
 	return result;
 }
 
-static enum MHD_Result refuse_body(struct exchange *e)
-{
-	static char text[] = "{\"v\":1,\"ok\":false,\"error\":{\"code\":\"too_big\","
-			     "\"message\":\"a body has 64 KB at most\",\"hint\":\"\"}}";
-	struct MHD_Response *r =
-		MHD_create_response_from_buffer(sizeof text - 1, text, MHD_RESPMEM_PERSISTENT);
-	enum MHD_Result result = MHD_NO;
-
-	if (r == NULL)
-		return MHD_NO;
-	if (MHD_add_response_header(r, "Content-Type", KITH_HTTP_JSON) == MHD_YES)
-		result = MHD_queue_response(e->mhd, MHD_HTTP_CONTENT_TOO_LARGE, r);
-	MHD_destroy_response(r);
-	return result;
-}
-
 /* --- waiting --------------------------------------------------------------------------------- */
 
 static void wake(struct exchange *e)
@@ -312,21 +297,16 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *mhd, const c
 				  void **context)
 {
 	struct exchange *e = *context;
-	const char *declared;
 
 	(void)cls;
 	(void)mhd;
 	(void)url;
-	(void)version;
 	if (e == NULL || e->is_gone || e->h->is_stopping)
 		return MHD_NO;
 	if (!e->has_begun) {
 		e->has_begun = true;
 		e->h->unread--;
-		declared = header(e, "Content-Length");
-		return declared != NULL && strtoull(declared, NULL, 10) > KITH_HTTP_BODY_MAX &&
-				       header(e, "Expect") != NULL
-			       ? refuse_body(e) : MHD_YES;
+		return kith_httpd_check_head(e->mhd, version);
 	}
 	if (*len > 0) {
 		kith_buf_add(&e->body, data, *len);
@@ -336,7 +316,7 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *mhd, const c
 	/* Unless it waited for our word, an answer before the end of its body would be lost with the
 	 * connection. One without an end meets our patience. */
 	if (e->body.bad)
-		return refuse_body(e);
+		return kith_httpd_refuse_body(e->mhd);
 	return e->call != NULL ? answer(e) : ask(e, method);
 }
 

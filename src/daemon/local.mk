@@ -90,7 +90,7 @@ else
 libkith_daemon_la_SOURCES += %D%/dns_none.c
 endif
 if HAVE_HTTP
-libkith_daemon_la_SOURCES += %D%/http.c %D%/http_open.c
+libkith_daemon_la_SOURCES += %D%/http.c %D%/http_head.c %D%/http_head.h %D%/http_open.c
 else
 libkith_daemon_la_SOURCES += %D%/http_none.c
 endif

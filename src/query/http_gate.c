@@ -17,6 +17,12 @@ static bool is_token(const char *shown, const char *wanted)
 	return len > 0 && differs == 0;
 }
 
+static bool equals_folded(const char *text, size_t len, const char *wanted)
+{
+	return kith_fold_compare((struct kith_bytes){(const uint8_t *)text, len},
+				 (struct kith_bytes){(const uint8_t *)wanted, strlen(wanted)}) == 0;
+}
+
 /* An address, or localhost, with or without a port: no name that a resolver was asked for. */
 static bool is_own_host(const char *host)
 {
@@ -27,14 +33,16 @@ static bool is_own_host(const char *host)
 		return true;
 	for (size_t i = 0; i < len; i++)
 		is_number = is_number && (isdigit((unsigned char)host[i]) || host[i] == '.');
-	return is_number || (len == strlen("localhost") && memcmp(host, "localhost", len) == 0);
+	return is_number || equals_folded(host, len, "localhost");
 }
 
 static bool is_own_origin(const char *origin, const char *host)
 {
 	static const char scheme[] = "http://";
+	const size_t len = strnlen(origin, strlen(scheme));
 
-	return strncmp(origin, scheme, strlen(scheme)) == 0 && strcmp(origin + strlen(scheme), host) == 0;
+	return equals_folded(origin, len, scheme) &&
+	       equals_folded(origin + len, strlen(origin + len), host);
 }
 
 enum kith_http_right kith_http_right_of(const struct kith_http_asked *a, const char *wanted)

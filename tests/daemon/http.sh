@@ -86,6 +86,8 @@ check "also one that does not say how long it is" says too_big 413 on_socket /se
 check "headers have one, too" says '' 431 get /status -H "X-Long: $(head -c 9000 "$tmp/big" | tr ' ' x)"
 
 many=$(printf 'a=1&%.0s' $(seq 120))
+check "too many arguments are refused" says '"code":"usage"' 400 get "/version?$many"
+many=$(printf 'a=1&%.0s' $(seq 1000))
 closed() { get "/version?$many" -o "$tmp/closed.out"; test $? -eq 52; }
 check "one with more arguments than there is memory for is hung up on at once" closed
 
