@@ -14,13 +14,13 @@ enum {
 	CONNECTIONS_MAX = 64,
 	HEAD = 2 /* a length */
 };
-static const double idle_s = 10.;
+static const kith_us idle_max = 10 * KITH_SECOND;
 
 struct connection {
 	ev_io io;
 	struct kith_link link;
 	struct kith_dns_tcp *tcp;
-	double used;       /* loop time of its last question, or of its begin */
+	kith_us used;      /* time of its last question, or of its begin */
 	uint8_t in[HEAD + KITH_DNS_QUERY_MAX];
 	size_t in_len;
 	uint8_t *out;      /* owned; what the socket has not taken of the last answer, from `at` to `len` */
@@ -66,12 +66,12 @@ static struct connection *oldest(const struct kith_dns_tcp *tcp)
 static void set_timer(struct kith_dns_tcp *tcp)
 {
 	const struct connection *c = oldest(tcp);
-	const double left = c != NULL ? c->used + idle_s - ev_now(tcp->host->loop) : 0.;
+	const kith_us left = c != NULL ? c->used + idle_max - kith_clock_now() : 0;
 
 	ev_timer_stop(tcp->host->loop, &tcp->idle);
 	if (c == NULL)
 		return;
-	ev_timer_set(&tcp->idle, left > 0. ? left : 0., 0.);
+	ev_timer_set(&tcp->idle, left > 0 ? (double)left / KITH_SECOND : 0., 0.);
 	ev_timer_start(tcp->host->loop, &tcp->idle);
 }
 
@@ -80,15 +80,16 @@ static void on_idle(struct ev_loop *loop, ev_timer *timer, int events)
 	struct kith_dns_tcp *tcp = timer->data;
 	struct connection *c;
 
+	(void)loop;
 	(void)events;
-	while ((c = oldest(tcp)) != NULL && c->used + idle_s <= ev_now(loop))
+	while ((c = oldest(tcp)) != NULL && c->used + idle_max <= kith_clock_now())
 		destroy(c);
 	set_timer(tcp);
 }
 
 static void use(struct connection *c)
 {
-	c->used = ev_now(c->tcp->host->loop);
+	c->used = kith_clock_now();
 	kith_list_remove(&c->link);
 	kith_list_append(&c->tcp->head, &c->link);
 }

@@ -4,6 +4,7 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "daemon/accept.h"
+#include "daemon/clock.h"
 #include "daemon/control.h"
 #include "daemon/http_head.h"
 #include "daemon/sockaddr.h"
@@ -26,14 +27,15 @@ enum {
 
 /* From one answer to the end of the next must take no longer, but for the time that we take ourselves: so
  * nobody keeps a connection by sending, or reading, a byte now and then. */
-static const double patience_s = 60., look_s = 5.;
+static const kith_us patience = 60 * KITH_SECOND;
+static const double look_s = 5.;
 
 /* A connected socket. */
 struct client {
 	struct kith_link link;
 	struct kith_addr addr; /* family 0: the unix socket */
 	int fd;
-	double since;          /* when its patience began */
+	kith_us since;         /* when its patience began */
 	struct exchange *asleep; /* NULL: it does not wait for us */
 	struct exchange *last;   /* NULL: the library has told its end */
 	bool is_watched;       /* its socket is in the set of hang-ups, which tells of each sleep once */
@@ -111,7 +113,7 @@ static void on_again(struct ev_loop *loop, ev_timer *timer, int events)
 
 static void start_patience(struct kith_httpd *h, struct client *client)
 {
-	client->since = ev_now(h->host->loop);
+	client->since = kith_clock_now();
 	kith_list_remove(&client->link);
 	kith_list_append(&h->clients, &client->link);
 	if (!ev_is_active(&h->look))
@@ -126,7 +128,7 @@ static void on_look(struct ev_loop *loop, ev_timer *timer, int events)
 	while (!kith_list_is_empty(&h->clients)) {
 		struct client *first = KITH_CONTAINER(h->clients.next, struct client, link);
 
-		if (ev_now(loop) - first->since < patience_s)
+		if (kith_clock_now() - first->since < patience)
 			return;
 		(void)shutdown(first->fd, SHUT_RDWR); /* which the library notices */
 		start_patience(h, first);
