@@ -7,11 +7,13 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 enum {
 	CONNECTIONS_MAX = 64,
+	LIMIT_SHARE = 16, /* at most a sixteenth of the descriptor limit */
 	HEAD = 2 /* a length */
 };
 static const kith_us idle_max = 10 * KITH_SECOND;
@@ -220,6 +222,15 @@ static void on_event(struct ev_loop *loop, ev_io *io, int events)
 		read_some(c);
 }
 
+static size_t connections_max(void)
+{
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur / LIMIT_SHARE > CONNECTIONS_MAX)
+		return CONNECTIONS_MAX;
+	return (size_t)(files.rlim_cur / LIMIT_SHARE);
+}
+
 static void on_connected(void *ctx, int fd)
 {
 	struct kith_dns_tcp *tcp = ctx;
@@ -229,7 +240,7 @@ static void on_connected(void *ctx, int fd)
 		close(fd);
 		return;
 	}
-	if (tcp->count == CONNECTIONS_MAX)
+	while (tcp->count > 0 && tcp->count >= connections_max())
 		drop(oldest(tcp));
 	tcp->count++;
 	kith_dns_counters(tcp->dns)->connections++;

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -386,9 +387,23 @@ static uint32_t count_of(struct kith_link *clients, const struct kith_addr *a)
 	return count;
 }
 
+/* HTTP gets half of the descriptor limit. The rest is for checks, gossip and the control socket. */
+static uint32_t connections_max(void)
+{
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur > UINT32_MAX)
+		return UINT32_MAX;
+	return (uint32_t)(files.rlim_cur / 2);
+}
+
 static bool has_room(struct kith_httpd *h, const struct kith_addr *a)
 {
-	if (h->client_count[a->family != 0] >= CONNECTIONS)
+	const uint32_t max = connections_max(), count = h->client_count[a->family != 0];
+
+	/* TCP and the unix socket each leave an eighth to the other. */
+	if (count >= CONNECTIONS || count >= max - max / 8 ||
+	    h->client_count[0] + h->client_count[1] >= max)
 		return false;
 	if (a->family == 0 || kith_addr_is_loopback(a))
 		return true;
