@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "query/consul_ask.h"
+#include "query/http_accept.h"
 #include "query/json.h"
 #include "query/limits.h"
 #include "query/members.h"
@@ -203,15 +204,22 @@ static const char *word_of(const struct own *own)
 					      : kith_service_health_name(kith_consul_health(&own->offer));
 }
 
+static bool wants_text(const struct kith_http_call *c)
+{
+	const struct kith_http_arg *format = kith_http_arg(c, "format");
+
+	return (format != NULL && kith_bytes_are(format->value, "text")) ||
+	       kith_http_prefers(c->request.accept, "text/plain", KITH_HTTP_JSON);
+}
+
 /* What a load balancer that reads nothing but the status is to do. */
 static void answer_health(struct kith_http_call *c, enum kith_service_health health, const char *word)
 {
 	static const unsigned statuses[] = {
 		[KITH_SERVICE_PASSING] = 200, [KITH_SERVICE_WARNING] = 429, [KITH_SERVICE_CRITICAL] = 503};
-	const struct kith_http_arg *format = kith_http_arg(c, "format");
 
 	kith_http_answer(c, statuses[health], KITH_HTTP_JSON);
-	if (format != NULL && kith_bytes_are(format->value, "text"))
+	if (wants_text(c))
 		kith_http_say(c, statuses[health], word);
 	kith_http_header(c, "X-Consul-Reason", word);
 }
@@ -238,6 +246,10 @@ static void health_by_id(struct kith_http_call *c)
 	struct kith_writer w;
 	struct own own;
 
+	if (offer == NULL && wants_text(c)) {
+		kith_consul_refuse_id(c, 404, "ServiceId ", c->params[0], " not found");
+		return;
+	}
 	if (offer == NULL) {
 		kith_http_answer(c, 404, KITH_HTTP_JSON);
 		kith_write_init(&w, &kith_form_json, &c->body);
@@ -276,7 +288,9 @@ static void health_by_name(struct kith_http_call *c)
 		}
 	}
 	answer_health(c, worst, word);
-	if (count == 0)
+	if (count == 0 && wants_text(c))
+		kith_consul_refuse_id(c, 404, "ServiceName ", c->params[0], " not found");
+	else if (count == 0)
 		kith_http_answer(c, 404, KITH_HTTP_JSON);
 	if (c->body.len > 0)
 		return;

@@ -2,6 +2,7 @@
 #include "query/http_prometheus.h"
 #include "base/addr.h"
 #include "base/text.h"
+#include "query/http_accept.h"
 #include "query/json.h"
 #include "query/metrics.h"
 
@@ -12,7 +13,7 @@ enum { LABEL_MAX = KITH_SERVICE_WORDS_MAX + 64 }; /* all that a service says, an
 static void metrics(struct kith_http_call *c)
 {
 	const char *accept = c->request.accept;
-	const bool is_open = accept != NULL && strstr(accept, "application/openmetrics-text") != NULL;
+	const bool is_open = kith_http_prefers(accept, "application/openmetrics-text", "text/plain");
 	const enum kith_metrics_form form = is_open ? KITH_METRICS_OPEN : KITH_METRICS_TEXT;
 
 	kith_http_answer(c, 200, kith_metrics_type(form));

@@ -118,6 +118,8 @@ libkith_http_la_SOURCES = \
 	%D%/consul_word.h \
 	%D%/http.c \
 	%D%/http.h \
+	%D%/http_accept.c \
+	%D%/http_accept.h \
 	%D%/http_body.c \
 	%D%/http_gate.c \
 	%D%/http_gate.h \
