@@ -320,7 +320,7 @@ static void members(struct kith_http_call *c)
 }
 
 /* The version of Consul whose answers these are: by it clients judge what an agent can. */
-#define API_VERSION "1.10.11"
+#define API_VERSION "1.12.0"
 
 /* Prometheus, fabio and consul-template take the name of the datacenter and of the node from here. */
 static void write_config(struct kith_writer *w, const struct kith_http_host *host,
