@@ -92,15 +92,18 @@ void kith_dns_put_soa(struct kith_dns_answer *a, enum kith_dns_section section)
 bool kith_dns_put_txt(struct kith_dns_answer *a, struct kith_bytes key, struct kith_bytes value)
 {
 	static const char bare[] = "rfc1035-";
-	uint8_t text[KITH_TAGS_MAX + 1];
+	uint8_t text[2 * KITH_TAGS_MAX + 1];
 	size_t len = 0, at = 0;
 
-	if (key.len + 1 + value.len > sizeof(text))
+	if (2 * key.len + 1 + value.len > sizeof(text))
 		return true; /* no member has such a one */
 	if (key.len < sizeof(bare) - 1 || memcmp(key.p, bare, sizeof(bare) - 1) != 0) {
-		memcpy(text, key.p, key.len);
-		text[key.len] = '=';
-		len = key.len + 1;
+		for (size_t i = 0; i < key.len; i++) {
+			if (key.p[i] == '=' || key.p[i] == '`') /* RFC 1464, 2 */
+				text[len++] = '`';
+			text[len++] = key.p[i];
+		}
+		text[len++] = '=';
 	}
 	memcpy(text + len, value.p, value.len);
 	len += value.len;

@@ -53,33 +53,91 @@ static void label(struct kith_writer *w, const char *key, struct kith_bytes valu
 	kith_write_textn(w, (const char *)value.p, value.len);
 }
 
-/* A label for each pair; what its name may not have becomes "_". */
-static void label_pairs(struct kith_writer *w, const char *prefix, struct kith_bytes pairs)
+static char label_char(uint8_t c)
 {
-	struct kith_bytes key, value;
-	size_t at = 0;
+	return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ? (char)c : '_';
+}
 
-	while (kith_tag_next(pairs, &at, &key, &value)) {
-		char name[LABEL_MAX];
-		struct kith_text t;
+static bool is_label_name(struct kith_bytes key)
+{
+	for (size_t i = 0; i < key.len; i++)
+		if (label_char(key.p[i]) != (char)key.p[i])
+			return false;
+	return true;
+}
 
-		kith_text_init(&t, name, sizeof(name));
-		kith_text_str(&t, prefix);
-		for (size_t i = 0; i < key.len; i++) {
-			const uint8_t byte = key.p[i];
-			const bool is_fit = (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'z') ||
-					    (byte >= 'A' && byte <= 'Z');
+static bool is_same_label(struct kith_bytes a, struct kith_bytes b)
+{
+	if (a.len != b.len)
+		return false;
+	for (size_t i = 0; i < a.len; i++)
+		if (label_char(a.p[i]) != label_char(b.p[i]))
+			return false;
+	return true;
+}
 
-			kith_text_mem(&t, is_fit ? (const char *)&byte : "_", 1);
-		}
-		label(w, name, value);
+/* If several keys map to one label name, the key with that very spelling keeps it, or else the last. */
+static bool keeps_label(const struct kith_bytes *keys, size_t count, size_t i)
+{
+	if (is_label_name(keys[i]))
+		return true;
+	for (size_t j = 0; j < count; j++)
+		if (j != i && is_same_label(keys[i], keys[j]) && (j > i || is_label_name(keys[j])))
+			return false;
+	return true;
+}
+
+/* Writes __meta_kith_KIND_app_version, or __meta_kith_escaped_KIND_app_2dversion, which is unique. */
+static void label_pair(struct kith_writer *w, const char *kind, struct kith_bytes key,
+		       struct kith_bytes value, bool is_escaped)
+{
+	char name[3 * LABEL_MAX];
+	struct kith_text t;
+
+	kith_text_init(&t, name, sizeof(name));
+	kith_text_str(&t, is_escaped ? "__meta_kith_escaped_" : "__meta_kith_");
+	kith_text_str(&t, kind);
+	for (size_t i = 0; i < key.len; i++) {
+		const char c = label_char(key.p[i]);
+
+		kith_text_mem(&t, &c, 1);
+		if (is_escaped && c == '_')
+			kith_text_hex(&t, &key.p[i], 1);
+	}
+	label(w, name, value);
+}
+
+static void label_pairs(struct kith_writer *w, const char *kind, struct kith_bytes pairs)
+{
+	/* kithd registers no more. Further keys are always escaped, which bounds the comparisons. */
+	enum { KEYS_MAX = 128 };
+	struct kith_bytes keys[KEYS_MAX], key, value;
+	size_t at = 0, count = 0;
+
+	while (count < KEYS_MAX && kith_tag_next(pairs, &at, &keys[count], &value))
+		count++;
+	at = 0;
+	for (size_t i = 0; kith_tag_next(pairs, &at, &key, &value); i++)
+		label_pair(w, kind, key, value, i >= count || !keeps_label(keys, count, i));
+}
+
+/* Writes a comma as %2C, so that one tag does not read as two. A "%" before a "2" becomes %25. */
+static void add_tag(struct kith_text *t, struct kith_bytes tag)
+{
+	for (size_t i = 0; i < tag.len; i++) {
+		if (tag.p[i] == ',')
+			kith_text_str(t, "%2C");
+		else if (tag.p[i] == '%' && i + 1 < tag.len && tag.p[i + 1] == '2')
+			kith_text_str(t, "%25");
+		else
+			kith_text_mem(t, (const char *)&tag.p[i], 1);
 	}
 }
 
 /* ",a,b,": so that a pattern finds one wherever it stands. */
 static void label_tags(struct kith_writer *w, struct kith_bytes tags)
 {
-	char text[LABEL_MAX];
+	char text[3 * LABEL_MAX];
 	struct kith_bytes tag;
 	struct kith_text t;
 	size_t at = 0;
@@ -87,7 +145,7 @@ static void label_tags(struct kith_writer *w, struct kith_bytes tags)
 	kith_text_init(&t, text, sizeof(text));
 	kith_text_str(&t, ",");
 	while (kith_text_next(tags, &at, &tag)) {
-		kith_text_mem(&t, (const char *)tag.p, tag.len);
+		add_tag(&t, tag);
 		kith_text_str(&t, ",");
 	}
 	kith_write_key_text(w, "__meta_kith_tags", text);
@@ -166,7 +224,7 @@ static void services(struct kith_http_call *c)
 		kith_write_key_text(&w, "__meta_kith_zone", s->zone);
 		kith_write_key_text(&w, "__meta_kith_state", kith_metrics_service_state(s));
 		label_tags(&w, s->tags);
-		label_pairs(&w, "__meta_kith_meta_", s->meta);
+		label_pairs(&w, "meta_", s->meta);
 		end_target(&w);
 	}
 	kith_write_end(&w);
@@ -212,7 +270,7 @@ static void members(struct kith_http_call *c)
 		kith_write_key_text(&w, "__meta_kith_node", m->name);
 		kith_write_key_text(&w, "__meta_kith_zone", m->zone);
 		kith_write_key_text(&w, "__meta_kith_state", kith_status_name(m->status));
-		label_pairs(&w, "__meta_kith_tag_", m->tags);
+		label_pairs(&w, "tag_", m->tags);
 		end_target(&w);
 	}
 	kith_write_end(&w);
