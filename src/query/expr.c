@@ -109,7 +109,8 @@ static bool judge(const struct kith_expr *e, const struct kith_expr_node *n,
 
 	switch ((enum kith_expr_op)n->op) {
 	case KITH_EXPR_HAS:
-		return !is_text(n) || v->text.len > 0;
+		return !(is_text(n) || (n->field->is_each && n->field->kind == KITH_EXPR_LIST)) ||
+		       v->text.len > 0;
 	case KITH_EXPR_CONTAINS:
 		return is_text(n) ? is_in(value, v->text) : is_same(value, v->text);
 	case KITH_EXPR_MATCHES:

@@ -19,6 +19,7 @@
  *	        | FIELD ":" KEY                          that the map has the key
  *	        | GLOB                                   of fields->word
  *	FIELD   = name | name "." KEY | name ":" KEY | name "[" QUOTED "]"
+ *	          each with "." member after the key in a map of objects
  *	VALUE   = word | "text" with \" and \\ | `text` | 'text'
  *
  * Terms side by side must all hold, as with "and"; but of several `=` of one field one is enough:
@@ -59,6 +60,7 @@ struct kith_expr_field {
 	int id;            /* the table's own */
 	const char *words; /* the only values there are, with a blank between; NULL: any */
 	bool is_each;      /* there are several: a test holds if it does for one of them */
+	const char *member; /* in a map of objects, ".Port" for NAME.KEY.Port; else NULL */
 };
 
 struct kith_expr_fields {
@@ -93,7 +95,7 @@ struct kith_expr {
 	struct kith_patterns patterns;
 };
 
-enum { KITH_EXPR_WHY_MAX = 512 }; /* of a mistake; all fields of the table are in it */
+enum { KITH_EXPR_WHY_MAX = 2048 }; /* of a mistake; all fields of the table are in it */
 
 /* A text without a test matches everything. KITH_EINVAL, KITH_ETOOBIG, with a sentence in `why` that names
  * the place. */

@@ -9,6 +9,7 @@ struct parser {
 	struct kith_scan s;
 	struct kith_expr *e;
 	unsigned depth;
+	struct kith_word member; /* ".Port" if the last operand ended in ["KEY"].Port; else empty */
 };
 
 enum { NO_NODE = UINT16_MAX };
@@ -22,6 +23,8 @@ static void fail_field(struct parser *p, struct kith_word w)
 		kith_text_str(&p->s.why, i > 0 ? ", " : " ");
 		kith_text_str(&p->s.why, p->e->fields->rows[i].name);
 		kith_text_str(&p->s.why, p->e->fields->rows[i].kind == KITH_EXPR_MAP ? ".KEY" : "");
+		if (p->e->fields->rows[i].member != NULL)
+			kith_text_str(&p->s.why, p->e->fields->rows[i].member);
 	}
 }
 
@@ -32,7 +35,7 @@ static struct kith_word take_operand(struct parser *p, struct kith_word *key)
 
 	kith_scan_blanks(&p->s);
 	w = kith_scan_word(&p->s, "=!<>");
-	*key = (struct kith_word){.p = NULL};
+	*key = p->member = (struct kith_word){.p = NULL};
 	if (w.len == 0 && !w.is_quoted) {
 		kith_scan_fail_here(&p->s, "a test is missing here");
 	} else if (*p->s.p == '[' && !w.is_quoted) {
@@ -42,6 +45,8 @@ static struct kith_word take_operand(struct parser *p, struct kith_word *key)
 			kith_scan_fail(&p->s, *key, "the ] behind it is missing");
 		else
 			p->s.p++;
+		if (*p->s.p == '.')
+			p->member = kith_scan_word(&p->s, "=!<>");
 	}
 	return w;
 }
@@ -125,6 +130,22 @@ static void read_value(struct parser *p, struct kith_expr_node *n, struct kith_w
 
 /* --- tests ----------------------------------------------------------------------------------- */
 
+/* Returns whether the operand ends in the row's member, and cuts that member off a dotted name. */
+static bool take_member(const struct parser *p, const char *member, struct kith_word *name)
+{
+	size_t len;
+
+	if (member == NULL)
+		return p->member.len == 0;
+	if (p->member.len > 0)
+		return kith_word_is_among(p->member, member);
+	len = strlen(member);
+	if (name->len <= len || memcmp(name->p + name->len - len, member, len) != 0)
+		return false;
+	name->len -= len;
+	return true;
+}
+
 /* The row that a name means, with the key behind it if it is a map. */
 static void read_field(struct parser *p, struct kith_expr_node *n, struct kith_word w, struct kith_word key)
 {
@@ -133,11 +154,12 @@ static void read_field(struct parser *p, struct kith_expr_node *n, struct kith_w
 	for (size_t i = 0; i < all->count && n->field == NULL && !w.is_quoted && p->s.rc == 0; i++) {
 		const struct kith_expr_field *f = &all->rows[i];
 		const size_t len = strlen(f->name);
+		struct kith_word name = w;
 
-		if (len > w.len || memcmp(f->name, w.p, len) != 0)
+		if (!take_member(p, f->member, &name) || len > name.len || memcmp(f->name, w.p, len) != 0)
 			continue;
-		if (len < w.len && key.p == NULL && f->kind == KITH_EXPR_MAP && strchr(".:", w.p[len]))
-			key = (struct kith_word){.p = w.p + len + 1, .len = w.len - len - 1};
+		if (len < name.len && key.p == NULL && f->kind == KITH_EXPR_MAP && strchr(".:", w.p[len]))
+			key = (struct kith_word){.p = w.p + len + 1, .len = name.len - len - 1};
 		else if (len < w.len || (key.p != NULL && f->kind != KITH_EXPR_MAP))
 			continue;
 		n->field = f;
