@@ -7,6 +7,7 @@
 #include "query/json.h"
 #include "query/table.h"
 
+#include <stdio.h>
 #include <string.h>
 
 enum { STATUS_BAD = 400, STATUS_ERROR = 500 };
@@ -69,9 +70,25 @@ static bool take_text(struct reading *g, struct kith_value map, const char *key,
 static bool take_number(struct reading *g, struct kith_value map, const char *key, uint64_t *out)
 {
 	const struct kith_value v = kith_consul_get(map, key);
+	char problem[128] = " is not a number from 0 to 65535";
+	struct kith_bytes text;
 
-	return kith_value_is(v, KITH_TREE_NIL) || kith_value_u64(v, out) ||
-	       refuse(g, STATUS_BAD, "Request decode failed: ", key, " is not a number from 0");
+	if (kith_value_is(v, KITH_TREE_NIL) || kith_value_u64(v, out))
+		return true;
+	if (kith_value_text(v, &text))
+		(void)snprintf(problem, sizeof(problem),
+			       " is not a number but the string \"%.*s\": write it without quotes",
+			       text.len < 32 ? (int)text.len : 32, (const char *)text.p);
+	return refuse(g, STATUS_BAD, "Request decode failed: ", key, problem);
+}
+
+/* Refuses a value that is set but is not the expected object or list. Skipping it could lose a check. */
+static bool check_type(struct reading *g, struct kith_value map, const char *key, enum kith_tree_type type)
+{
+	return !is_set(map, key) || kith_value_is(kith_consul_get(map, key), type) ||
+	       refuse(g, STATUS_BAD, "Request decode failed: ", key,
+		      type == KITH_TREE_MAP ? " is not an object: write it as {...}"
+					    : " is not a list: write it as [...]");
 }
 
 /* "10s", or a number of nanoseconds; 0 when it is not given. */
@@ -131,10 +148,14 @@ static bool write_headers(struct reading *g, struct kith_value check)
 	struct kith_bytes name, text;
 	struct kith_value values, value;
 
+	if (!check_type(g, check, "Header", KITH_TREE_MAP))
+		return false;
 	kith_write_key_array(&g->w, "headers");
 	while (kith_value_pair(&names, &name, &values)) {
 		struct kith_value_walk walk = kith_value_walk(values);
 
+		if (kith_value_is(values, KITH_TREE_TEXT))
+			return refuse(g, STATUS_BAD, "a value in Header is not a list: use [...]", "", "");
 		while (kith_value_next(&walk, &value)) {
 			char line[KITH_CHECK_HEADERS_MAX + 1];
 			struct kith_text t;
@@ -262,6 +283,8 @@ static bool write_checks(struct reading *g, struct kith_value body, struct kith_
 	struct kith_value check = one;
 	uint32_t place = 0;
 
+	if (!check_type(g, body, "Check", KITH_TREE_MAP) || !check_type(g, body, "Checks", KITH_TREE_ARRAY))
+		return false;
 	kith_write_key_array(&g->w, "checks");
 	while ((place == 0 && has_one) || kith_value_next(&walk, &check)) {
 		place++;
@@ -382,7 +405,9 @@ static bool write_said(struct reading *g, struct kith_value service, struct kith
 	struct kith_bytes address;
 	uint64_t port = 0;
 
-	if (!take_number(g, service, "Port", &port) || !take_text(g, place, "Address", &address))
+	if (!take_number(g, service, "Port", &port) || !take_text(g, place, "Address", &address) ||
+	    !check_type(g, service, "Weights", KITH_TREE_MAP) ||
+	    !check_type(g, service, "TaggedAddresses", KITH_TREE_MAP))
 		return false;
 	kith_write_key_u64(&g->w, "port", port);
 	pass(g, service, "Tags", "tags");
@@ -400,7 +425,9 @@ static bool write_service(struct reading *g, struct kith_value body, const struc
 	if (!take_text(g, body, "Name", &name) || !take_text(g, body, "ID", &id))
 		return false;
 	if (name.len == 0)
-		return refuse(g, STATUS_BAD, "Missing service name", "", "");
+		return refuse(g, STATUS_BAD, "Missing service name",
+			      is_set(body, "Service") || is_set(body, "Services")
+				      ? ": send one service, with Name at the top level" : "", "");
 	kith_write_map(&g->w);
 	pass(g, body, "Name", "name");
 	pass(g, body, "ID", "id");
@@ -421,6 +448,8 @@ static bool write_told_health(struct reading *g, struct kith_value body)
 	struct kith_value_walk walk = kith_value_walk(kith_consul_get(body, "Checks"));
 	struct kith_value check = kith_consul_get(body, "Check");
 
+	if (!check_type(g, body, "Check", KITH_TREE_MAP) || !check_type(g, body, "Checks", KITH_TREE_ARRAY))
+		return false;
 	do {
 		if (!is_set(check, "Status"))
 			continue;

@@ -86,8 +86,8 @@ static bool read_body(struct kith_http_call *c, struct kith_value *body)
 		return true;
 	if (rc == 0 && c->request.body.len > 0)
 		(void)snprintf(why, sizeof(why), "the body is no object");
-	kith_consul_refuse_id(c, rc == KITH_ENOMEM ? 500 : 400, "Request decode failed: ", text_of(why),
-			      "");
+	kith_consul_refuse_id(c, rc == KITH_ENOMEM ? 500 : 400, "Request decode failed: ", text_of(""),
+			      why);
 	return false;
 }
 

@@ -163,7 +163,7 @@ static const char *const type_names[] = {
 	[KITH_ARG_TEXT_MAP] = "a map of text to text",
 	[KITH_ARG_UINT_MAP] = "a map of text to number",
 	[KITH_ARG_MAPS] = "a list of maps",
-	[KITH_ARG_UINT] = "a number from 0",
+	[KITH_ARG_UINT] = "a number from 0 upwards, without quotes",
 	[KITH_ARG_INT] = "a number",
 	[KITH_ARG_BOOL] = "true or false",
 };

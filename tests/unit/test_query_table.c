@@ -73,7 +73,7 @@ static void arguments_are_checked(void **state)
 		{"kith.members", "{'filter':'a'}", "kith.members: 'filter' must be a list of texts"},
 		{"kith.members", "{'filter':['a',5]}", "kith.members: 'filter' must be a list of texts"},
 		{"kith.members", "{'all':'yes'}", "kith.members: 'all' must be true or false"},
-		{"kith.members", "{'limit':-1}", "kith.members: 'limit' must be a number from 0"},
+		{"kith.members", "{'limit':-1}", "kith.members: 'limit' must be a number from 0 upwards, without quotes"},
 		{"kith.members", "{'after':5}", "kith.members: 'after' must be a text"},
 		{"kith.members", "{'filters':[]}", "kith.members: unknown argument 'filters'"},
 		{"kith.members", "[]", "kith.members: the arguments are no map"},
