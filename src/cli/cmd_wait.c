@@ -10,6 +10,8 @@
 
 enum { TEXT_MAX_LEN = 1024, FOR_MS = 30000, CALL_MS = 600000 /* as long as kithd waits at most */ };
 
+enum { GRACE_MS = 500 }; /* kithd may answer this long after --for has passed */
+
 const struct kith_flag kith_wait_flags[] = {
 	{"for", 'f', "DUR", "how long at most; 30s without, 0s only looks"},
 	{NULL, 0, NULL, NULL},
@@ -225,21 +227,41 @@ static enum kith_exit look(struct kith_caller *k, const struct condition *cond, 
 	return got;
 }
 
+/* The end of --for, and the --timeout that the user gave. */
+struct limits {
+	int64_t deadline_ms, timeout_ms;
+	bool is_look; /* --for 0s asks once, within --timeout */
+};
+
+/* Sets the time-out of the next call, which blocks for wait_ms first, so that it ends with --for. */
+static void limit_call(struct kith_cli *c, const struct limits *l, int64_t wait_ms)
+{
+	const int64_t left = l->deadline_ms - kith_now_ms() - wait_ms;
+	const int64_t most = (left > 0 ? left : 0) + GRACE_MS;
+
+	c->timeout_ms = l->is_look || l->timeout_ms < most ? l->timeout_ms : most;
+}
+
 /* Looks, and looks again whenever something changed: what becomes of a member concerns its services. */
-static enum kith_exit look_until(struct kith_caller *k, const struct condition *cond, int64_t deadline_ms,
-				 struct found *f)
+static enum kith_exit look_until(struct kith_caller *k, const struct condition *cond,
+				 const struct limits *l, struct found *f)
 {
 	const struct kith_watched what = {.kind = cond->kind == SERVICE ? NULL : "member"};
 	enum kith_exit got = KITH_EXIT_YES;
 
-	while (got == KITH_EXIT_YES && (got = look(k, cond, f)) == KITH_EXIT_YES && !f->is_reached) {
-		int64_t left = deadline_ms - kith_now_ms();
+	while (got == KITH_EXIT_YES) {
 		struct kith_reply r;
+		int64_t left;
 
-		if (left <= 0)
+		limit_call(k->cli, l, 0);
+		got = look(k, cond, f);
+		left = l->deadline_ms - kith_now_ms();
+		if (got != KITH_EXIT_YES || f->is_reached || left <= 0)
 			break;
+		left = left < CALL_MS ? left : CALL_MS;
+		limit_call(k->cli, l, left);
 		kith_reply_init(&r);
-		got = kith_ask_changes(k, &what, &f->index, left < CALL_MS ? left : CALL_MS, &r);
+		got = kith_ask_changes(k, &what, &f->index, left, &r);
 		kith_reply_fini(&r);
 	}
 	return got;
@@ -247,23 +269,33 @@ static enum kith_exit look_until(struct kith_caller *k, const struct condition *
 
 /* A daemon that was started a moment ago has no socket yet, and one that restarts hangs up: neither is a
  * reason to give up. */
-static enum kith_exit until(struct kith_cli *c, const struct condition *cond, int64_t deadline_ms,
+static enum kith_exit until(struct kith_cli *c, const struct condition *cond, int64_t limit_ms,
 			    struct found *f)
 {
+	const struct limits l = {kith_now_ms() + limit_ms, c->timeout_ms, limit_ms == 0};
 	const struct timespec pause = {.tv_nsec = 50000000};
+	enum kith_exit got;
 
 	for (;;) {
 		struct kith_caller k;
-		enum kith_exit got = kith_caller_open(&k, c);
 
+		limit_call(c, &l, 0);
+		got = kith_caller_open(&k, c);
 		if (got == KITH_EXIT_YES)
-			got = look_until(&k, cond, deadline_ms, f);
+			got = look_until(&k, cond, &l, f);
 		kith_caller_close(&k);
-		if (got != KITH_EXIT_UNREACHABLE || kith_now_ms() >= deadline_ms)
-			return got;
+		if (got != KITH_EXIT_UNREACHABLE || kith_now_ms() >= l.deadline_ms)
+			break;
 		c->failure = (struct kith_failure){.exit = KITH_EXIT_YES};
 		nanosleep(&pause, NULL);
 	}
+	if (got == KITH_EXIT_TIMEOUT && c->timeout_ms < l.timeout_ms) {
+		c->failure = (struct kith_failure){.exit = KITH_EXIT_YES};
+		got = kith_cli_fail(c, got, "timeout", "use a longer --for, or see journalctl -u kithd -n 20",
+				    "no answer from kithd within %.1fs", (double)limit_ms / 1000);
+	}
+	c->timeout_ms = l.timeout_ms;
+	return got;
 }
 
 static enum kith_exit print_json(struct kith_cli *c, const struct condition *cond,
@@ -313,7 +345,7 @@ enum kith_exit kith_cmd_wait(struct kith_cli *c, const struct kith_args *a)
 		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
 				    "--for: '%s' is not a duration (use 5s, 2m, 1h)", limit);
 	if (got == KITH_EXIT_YES)
-		got = until(c, &cond, start_ms + limit_ms, &f);
+		got = until(c, &cond, limit_ms, &f);
 	if (got != KITH_EXIT_YES)
 		return got;
 	waited_s = (double)(kith_now_ms() - start_ms) / 1000;
