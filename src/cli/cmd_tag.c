@@ -9,6 +9,11 @@
 
 enum { LINE_MAX_LEN = 2048, TAG_MAX_LEN = 600 /* all tags together take 512 bytes */ };
 
+const struct kith_flag kith_tag_flags[] = {
+	{"persist", 0, NULL, "store the change, so that it survives a restart"},
+	{NULL, 0, NULL, NULL},
+};
+
 /* The tag that an operand speaks of: its key, and for set its value. */
 struct tag {
 	char key[TAG_MAX_LEN];
@@ -58,6 +63,8 @@ static enum kith_exit write_change(struct kith_ask *q, struct kith_cli *c, const
 			kith_write_text(&q->w, tag.key);
 	}
 	kith_write_end(&q->w);
+	if (kith_args_has(a, "persist"))
+		kith_write_key_bool(&q->w, "persist", true);
 	return got;
 }
 
@@ -90,7 +97,9 @@ static void say(struct kith_cli *c, const struct kith_args *a, bool is_set,
 		struct kith_reply *before, struct kith_reply *after)
 {
 	char set[LINE_MAX_LEN], unset[LINE_MAX_LEN], pair[2 * TAG_MAX_LEN], clean[LINE_MAX_LEN];
+	const char *flag = kith_args_has(a, "persist") ? " --persist" : "";
 	struct kith_text set_again, unset_again;
+	bool is_on_disk = true;
 
 	kith_text_init(&set_again, set, sizeof(set));
 	kith_text_init(&unset_again, unset, sizeof(unset));
@@ -113,13 +122,15 @@ static void say(struct kith_cli *c, const struct kith_args *a, bool is_set,
 		}
 	}
 	if (*unset != '\0')
-		kith_cli_say(c, "To undo: kith tag unset%s%s", end_of_flags(unset),
+		kith_cli_say(c, "To undo: kith tag unset%s%s%s", flag, end_of_flags(unset),
 			     kith_clean(unset, clean, sizeof(clean)));
 	if (*set != '\0')
-		kith_cli_say(c, "To undo: kith tag set%s%s", end_of_flags(set),
+		kith_cli_say(c, "To undo: kith tag set%s%s%s", flag, end_of_flags(set),
 			     kith_clean(set, clean, sizeof(clean)));
-	if (*set != '\0' || *unset != '\0')
-		kith_cli_say(c, "It holds until kithd restarts; node.tag in kith.conf is for good.");
+	if (*flag == '\0' && (*set != '\0' || *unset != '\0'))
+		kith_cli_say(c, "It holds until kithd restarts; --persist stores it.");
+	if (kith_value_bool(kith_reply_get(after->root, "kept"), &is_on_disk) && !is_on_disk)
+		kith_cli_say(c, "The change is not on disk yet, and kithd keeps trying: see kith status.");
 }
 
 enum kith_exit kith_cmd_tag(struct kith_cli *c, const struct kith_args *a)

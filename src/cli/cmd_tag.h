@@ -5,6 +5,7 @@
 
 #include "cli/args.h"
 
+extern const struct kith_flag kith_tag_flags[];
 enum kith_exit kith_cmd_tag(struct kith_cli *c, const struct kith_args *a);
 
 #endif

@@ -164,9 +164,9 @@ const struct kith_verb kith_verbs[] = {
 	 NULL, 1, 1, KITH_OPERANDS_MEMBERS, NULL, kith_cmd_release},
 	{"change", "tag", "set KEY=VALUE...|unset KEY...", "this host's tags, while kithd runs",
 	 "Others see them within a second. They hold until kithd restarts, or until a\n"
-	 "reload brings another node.tag; what is to stay goes into kith.conf. Prints\n"
+	 "reload brings another node.tag; with --persist they survive both. Prints\n"
 	 "what changed, and the command that undoes it.",
-	 NULL, 2, -1, KITH_OPERANDS_WORDS, "set unset", kith_cmd_tag},
+	 kith_tag_flags, 2, -1, KITH_OPERANDS_WORDS, "set unset", kith_cmd_tag},
 	{"change", "register", "NAME[:PORT]", "offer a service of this host, for good",
 	 "All hosts see it within a second. It is kept until kith deregister ID, also over\n"
 	 "restarts of kithd. What belongs to this host's configuration goes into\n"

@@ -167,6 +167,8 @@ KITH_MUST_USE int kith_offering_check(struct kith_node *node, const struct kith_
 				      struct kith_report *r);
 /* They are saved now. A ticket, for kith_rpc_kept(); 0: that is so already. */
 uint64_t kith_offering_keep(struct kith_daemon *d);
+/* Advertises the configured tags, overridden by the persistent ones. */
+void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured);
 /* A job of the saver ended. */
 void kith_offering_saved(struct kith_daemon *d, uint64_t ticket, bool is_on_disk);
 

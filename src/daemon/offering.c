@@ -2,6 +2,7 @@
 #include "daemon/daemon.h"
 #include "base/mem.h"
 #include "daemon/clock.h"
+#include "query/tags.h"
 
 static const double retry_s = 5.; /* a disk that failed is tried again */
 
@@ -143,6 +144,29 @@ static void restore(struct kith_daemon *d)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
 }
 
+void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured)
+{
+	const struct kith_bytes stored = kith_offers_tags(d->offering.offers);
+	const int error = kith_tags_merge(d->host.node, kith_clock_now(), configured, stored);
+
+	if (error != KITH_ETOOBIG && error != KITH_EFULL)
+		return;
+	kith_log(d->host.log, FILE_IGNORED,
+		 kith_f_text("what", "the persistent tags and node.tag exceed 512 bytes together: "
+				     "shorten node.tag, or use kith tag unset --persist"));
+	(void)!kith_node_tags(d->host.node, kith_clock_now(), configured);
+}
+
+static void restore_tags(struct kith_daemon *d)
+{
+	struct kith_report r = {0};
+	struct kith_tags tags;
+
+	if (kith_offers_tags(d->offering.offers).len > 0 && kith_tags_pack(&tags, d->conf, &r) == 0)
+		kith_offering_tags(d, (struct kith_bytes){tags.bytes, tags.len});
+	kith_report_clear(&r);
+}
+
 /* --- life ------------------------------------------------------------------------------------ */
 
 int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
@@ -156,6 +180,7 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 		return code;
 	has_configured = kith_offers_revision(d->offering.offers) > 0;
 	restore(d);
+	restore_tags(d);
 	d->offering.timer.data = d; /* before this nothing may be written over what is there */
 	/* The next start needs the configured ids, to withdraw those that are gone by then. */
 	if (has_configured) {

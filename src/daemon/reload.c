@@ -81,8 +81,7 @@ static void apply(struct kith_daemon *d, const struct kith_conf *old, const stru
 	/* Tags set by kith tag stay, unless the file speaks of tags anew. They were judged when they
 	 * were packed; while we leave it no longer matters. */
 	if (!kith_conf_same(old, d->conf, KITH_OPTION_NODE_TAG))
-		(void)!kith_node_tags(d->host.node, kith_clock_now(),
-				      (struct kith_bytes){tags->bytes, tags->len});
+		kith_offering_tags(d, (struct kith_bytes){tags->bytes, tags->len});
 	kith_dns_reload(d->dns, d->conf);
 	if (d->resolver != NULL)
 		kith_resolver_reload(d->resolver);

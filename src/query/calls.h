@@ -217,6 +217,7 @@
  *
  * kith.tags         {"set":{text:text}, "unset":[text]}; first unset, then set; neither: just tell
  *	"tags": {text:text} afterwards
+ *	With "persist":true the change is also stored, and "kept" reports whether it is on disk.
  *	error too_big (512 bytes as msgpack)
  *
  * kith.stats        {"prefix": text}

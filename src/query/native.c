@@ -6,6 +6,7 @@
 #include "query/conn.h"
 #include "query/members.h"
 #include "query/reply.h"
+#include "query/services.h"
 #include "query/tags.h"
 #include "query/when.h"
 
@@ -376,9 +377,13 @@ void kith_native_tags(struct kith_request *r)
 	struct kith_value set = kith_value_get(r->args, "set");
 	struct kith_value unset = kith_value_get(r->args, "unset");
 	struct kith_member self;
+	bool persist = false;
 	int rc = 0;
 
-	if (kith_value_count(set) > 0 || kith_value_count(unset) > 0)
+	(void)kith_value_bool(kith_value_get(r->args, "persist"), &persist);
+	if (persist)
+		rc = kith_tags_persist(r, set, unset);
+	else if (kith_value_count(set) > 0 || kith_value_count(unset) > 0)
 		rc = kith_tags_change(r, set, unset);
 	if (rc == KITH_ETOOBIG || rc == KITH_EFULL) {
 		kith_reply_refuse(r, KITH_CALL_TOO_BIG, "tags take 512 bytes at most, all together",
@@ -387,6 +392,8 @@ void kith_native_tags(struct kith_request *r)
 		no_memory(r);
 	} else if (rc != 0) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc), "");
+	} else if (persist) {
+		kith_services_answer_tags(r);
 	} else {
 		kith_node_self(r->s->host.node, &self);
 		kith_reply_ok(r);

@@ -99,6 +99,11 @@ KITH_MUST_USE int kith_offers_drain(struct kith_offers *o, kith_us now, const ch
 				    const char *reason);
 bool kith_offers_is_drained(const struct kith_offers *o);
 
+/* The host's persistent tags, stored with its registrations: a msgpack map of at most KITH_TAGS_MAX bytes,
+ * or no bytes. */
+struct kith_bytes kith_offers_tags(const struct kith_offers *o);
+void kith_offers_set_tags(struct kith_offers *o, struct kith_bytes tags);
+
 /* Rises with each change of what is to be kept. */
 uint64_t kith_offers_revision(const struct kith_offers *o);
 /* The next entry to keep into buf, which is emptied: *at = 0 to start; 1, 0 at the end, KITH_ENOMEM. */

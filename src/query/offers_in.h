@@ -20,6 +20,8 @@ struct kith_offers {
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
 	bool has_over;   /* some of a session that ended are still offered */
 	uint64_t revision;
+	uint8_t tags[KITH_TAGS_MAX]; /* the host's persistent tags */
+	size_t tags_len;
 
 	struct kith_checks *checks; /* owned; of the offers, and of the host: the id "" */
 	struct kith_definition host; /* of the checks of the host alone */

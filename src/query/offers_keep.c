@@ -10,6 +10,18 @@ uint64_t kith_offers_revision(const struct kith_offers *o)
 	return o->revision;
 }
 
+struct kith_bytes kith_offers_tags(const struct kith_offers *o)
+{
+	return (struct kith_bytes){o->tags, o->tags_len};
+}
+
+void kith_offers_set_tags(struct kith_offers *o, struct kith_bytes tags)
+{
+	memcpy(o->tags, tags.p, tags.len);
+	o->tags_len = tags.len;
+	o->revision++;
+}
+
 /* How the checks of a service, or of the host, were: it is believed for a while after a restart. */
 static void write_found(const struct kith_offers *o, const char *service, struct kith_writer *w)
 {
@@ -42,6 +54,10 @@ static void write_entry(const struct kith_offers *o, const struct kith_own_offer
 		kith_write_key_text(w, "id", offer->d.id);
 	else
 		kith_definition_write_checks(w, &o->host);
+	if (offer == NULL && o->tags_len > 0) {
+		kith_write_key(w, "node_tags");
+		kith_write_bytes(w, o->tags, o->tags_len);
+	}
 	kith_write_key_bool(w, "drained", offer != NULL ? offer->is_drained : o->is_drained);
 	kith_write_key_text(w, "reason", offer != NULL ? offer->reason : o->reason);
 	if (d->check_count > 0)
@@ -57,7 +73,7 @@ int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf
 		struct kith_writer w;
 
 		if (offer != NULL ? !kith_offers_is_kept(offer)
-				  : !o->is_drained && o->host.check_count == 0)
+				  : !o->is_drained && o->host.check_count == 0 && o->tags_len == 0)
 			continue;
 		kith_buf_cut(buf, 0);
 		kith_write_init(&w, &kith_form_msgpack, buf);
@@ -102,9 +118,12 @@ static int restore_host(struct kith_offers *o, kith_us now, struct kith_value ma
 	struct kith_value_walk walk = kith_value_walk(kith_value_get(map, "checks"));
 	struct kith_value item;
 	struct kith_check check;
+	struct kith_bytes tags;
 	char why[160];
 	int rc = 0;
 
+	if (kith_value_bytes(kith_value_get(map, "node_tags"), &tags) && tags.len <= KITH_TAGS_MAX)
+		kith_offers_set_tags(o, tags);
 	while (rc == 0 && kith_value_next(&walk, &item))
 		rc = kith_check_read(item, &check, why, sizeof(why)) != 0
 			     ? KITH_EMALFORMED

@@ -48,11 +48,22 @@ static void write_service(struct kith_request *r, const char *noun)
 	kith_write_end(&r->w);
 }
 
+static void write_tags(struct kith_request *r)
+{
+	struct kith_member self;
+
+	kith_node_self(r->s->host.node, &self);
+	kith_write_key(&r->w, "tags");
+	kith_write_tags(&r->w, self.tags);
+}
+
 static void answer(struct kith_request *r, bool is_on_disk)
 {
 	kith_reply_ok(r);
 	if (r->call->run == kith_services_drain)
 		write_drain(r);
+	else if (r->call->run == kith_native_tags)
+		write_tags(r);
 	else
 		write_service(r, r->call->run == kith_services_register ? "registered" : "deregistered");
 	write_kept(r, is_on_disk);
@@ -74,6 +85,12 @@ static void answer_when_kept(struct kith_request *r)
 	r->c->pending = KITH_PENDING_SERVICE;
 	r->c->pending_ticket = ticket;
 	r->c->pending_until = kith_us_add(r->t.now, KITH_RPC_KEPT_WAIT);
+}
+
+void kith_services_answer_tags(struct kith_request *r)
+{
+	r->c->service.is_session = false;
+	answer_when_kept(r);
 }
 
 void kith_services_kept(struct kith_rpc_conn *c, struct kith_rpc_time t, bool is_on_disk)

@@ -22,6 +22,8 @@ void kith_services_check(struct kith_request *r);
 bool kith_services_are_known(struct kith_request *r);
 /* SERVICE of query/calls.h. */
 void kith_write_service(struct kith_request *r, const struct kith_offer *offer);
+/* Answers kith.tags once the persistent tags are on disk. */
+void kith_services_answer_tags(struct kith_request *r);
 /* The change that waits on this connection is on disk, or will not come there. */
 void kith_services_kept(struct kith_rpc_conn *c, struct kith_rpc_time t, bool is_on_disk);
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/tags.h"
+#include "base/mem.h"
+#include "query/offers.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -45,20 +47,26 @@ static int set_one(struct pairs *p, struct kith_bytes key, struct kith_bytes val
 	return 0;
 }
 
-static int gather(struct kith_request *r, struct kith_value set, struct kith_value unset,
-		  struct pairs *p)
+static int set_all(struct pairs *p, struct kith_bytes tags)
+{
+	struct kith_bytes key = {0}, text = {0};
+	size_t at = 0;
+	int rc = 0;
+
+	while (rc == 0 && kith_tag_next(tags, &at, &key, &text))
+		rc = set_one(p, key, text);
+	return rc;
+}
+
+static int gather(struct kith_bytes tags, struct kith_value set, struct kith_value unset, struct pairs *p)
 {
 	struct kith_value_walk walk = kith_value_walk(unset);
 	struct kith_bytes key = {0}, text = {0};
 	struct kith_value value;
-	struct kith_member self;
-	size_t at = 0;
-	int rc = 0;
+	int rc;
 
 	p->count = 0;
-	kith_node_self(r->s->host.node, &self);
-	while (rc == 0 && kith_tag_next(self.tags, &at, &key, &text))
-		rc = set_one(p, key, text);
+	rc = set_all(p, tags);
 	while (kith_value_next(&walk, &value))
 		if (kith_value_text(value, &key))
 			unset_one(p, key);
@@ -70,32 +78,73 @@ static int gather(struct kith_request *r, struct kith_value set, struct kith_val
 	return rc;
 }
 
-int kith_tags_change(struct kith_request *r, struct kith_value set, struct kith_value unset)
+/* Initialises buf and writes the pairs to it as a sorted map. The caller finishes buf in any case. */
+static int pack(struct pairs *p, const struct kith_alloc *alloc, struct kith_buf *buf)
 {
 	struct kith_writer w;
-	struct kith_buf buf;
-	struct pairs p;
-	int rc = gather(r, set, unset, &p);
 
-	if (rc != 0)
-		return rc;
-	if (p.count > 1)
-		qsort(p.pairs, p.count, sizeof(p.pairs[0]), by_key);
-	kith_buf_init(&buf, &r->s->host.alloc, KITH_RPC_BODY_MAX);
-	kith_write_init(&w, &kith_form_msgpack, &buf);
+	if (p->count > 1)
+		qsort(p->pairs, p->count, sizeof(p->pairs[0]), by_key);
+	kith_buf_init(buf, alloc, KITH_RPC_BODY_MAX);
+	kith_write_init(&w, &kith_form_msgpack, buf);
 	kith_write_map(&w);
-	for (uint32_t i = 0; i < p.count; i++) {
-		kith_write_keyn(&w, (const char *)p.pairs[i].key.p, p.pairs[i].key.len);
-		kith_write_textn(&w, (const char *)p.pairs[i].value.p, p.pairs[i].value.len);
+	for (uint32_t i = 0; i < p->count; i++) {
+		kith_write_keyn(&w, (const char *)p->pairs[i].key.p, p->pairs[i].key.len);
+		kith_write_textn(&w, (const char *)p->pairs[i].value.p, p->pairs[i].value.len);
 	}
 	kith_write_end(&w);
 	if (!kith_write_done(&w))
-		rc = KITH_ENOMEM;
-	else if (buf.len > KITH_TAGS_MAX)
-		rc = KITH_ETOOBIG;
-	else
-		rc = kith_node_tags(r->s->host.node, r->t.now,
-				    (struct kith_bytes){.p = buf.p, .len = buf.len});
+		return KITH_ENOMEM;
+	return buf->len > KITH_TAGS_MAX ? KITH_ETOOBIG : 0;
+}
+
+static int advertise(struct pairs *p, const struct kith_alloc *alloc, struct kith_node *node, kith_us now)
+{
+	struct kith_buf buf;
+	int rc = pack(p, alloc, &buf);
+
+	if (rc == 0)
+		rc = kith_node_tags(node, now, (struct kith_bytes){buf.p, buf.len});
 	kith_buf_fini(&buf);
 	return rc;
+}
+
+int kith_tags_change(struct kith_request *r, struct kith_value set, struct kith_value unset)
+{
+	struct kith_member self;
+	struct pairs p;
+	int rc;
+
+	kith_node_self(r->s->host.node, &self);
+	rc = gather(self.tags, set, unset, &p);
+	return rc != 0 ? rc : advertise(&p, &r->s->host.alloc, r->s->host.node, r->t.now);
+}
+
+int kith_tags_persist(struct kith_request *r, struct kith_value set, struct kith_value unset)
+{
+	struct kith_offers *offers = r->s->host.offers;
+	struct kith_buf buf;
+	struct pairs p;
+	int rc = offers != NULL ? gather(kith_offers_tags(offers), set, unset, &p) : KITH_ESTATE;
+
+	if (rc != 0)
+		return rc;
+	rc = pack(&p, &r->s->host.alloc, &buf);
+	if (rc == 0)
+		rc = kith_tags_change(r, set, unset);
+	if (rc == 0)
+		kith_offers_set_tags(offers, (struct kith_bytes){buf.p, p.count > 0 ? buf.len : 0});
+	kith_buf_fini(&buf);
+	return rc;
+}
+
+int kith_tags_merge(struct kith_node *node, kith_us now, struct kith_bytes base,
+		    struct kith_bytes overrides)
+{
+	struct pairs p = {.count = 0};
+	int rc = set_all(&p, base);
+
+	if (rc == 0)
+		rc = set_all(&p, overrides);
+	return rc != 0 ? rc : advertise(&p, &kith_alloc_libc, node, now);
 }

@@ -10,5 +10,10 @@
  * KITH_EINVAL, KITH_ESTATE. */
 KITH_MUST_USE int kith_tags_change(struct kith_request *r, struct kith_value set,
 				   struct kith_value unset);
+/* Makes the same change to the persistent tags, too. After an error, neither has changed. */
+KITH_MUST_USE int kith_tags_persist(struct kith_request *r, struct kith_value set, struct kith_value unset);
+/* Gives the node the union of two msgpack maps. Errors are those of kith_tags_change(). */
+KITH_MUST_USE int kith_tags_merge(struct kith_node *node, kith_us now, struct kith_bytes base,
+				  struct kith_bytes overrides);
 
 #endif
