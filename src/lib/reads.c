@@ -75,6 +75,7 @@ void kith_node_self(const struct kith_node *n, struct kith_member *m)
 	m->self = true;
 	memcpy(m->addrs, n->own.body.addrs, sizeof(m->addrs));
 	m->addr_count = n->own.body.addr_count;
+	m->tags = n->own.body.tags;
 	m->proto_min = KITH_PROTOCOL_MIN;
 	m->proto_max = KITH_PROTOCOL_MAX;
 	m->rights = n->own.certificate->c.rights;
