@@ -15,6 +15,7 @@ daemon_tests = \
 	%D%/dns.sh \
 	%D%/flap.sh \
 	%D%/http.sh \
+	%D%/interop.py \
 	%D%/kept.sh \
 	%D%/keys.sh \
 	%D%/life.sh \

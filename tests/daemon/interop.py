@@ -1,0 +1,333 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""One kithd on loopback, used as browsers, scrapers, scripts and Consul's clients use it."""
+
+import contextlib
+import glob
+import http.client
+import json
+import os
+import pathlib
+import re
+import resource
+import select
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+import traceback
+import urllib.parse
+
+BUILD = os.path.abspath(os.environ["top_builddir"])
+PATIENCE_S = 20
+REGISTER = "/v1/agent/service/register"
+PING = b"GET /kith/v1/version HTTP/1.1\r\nHost: localhost\r\n\r\n"
+QUERY = b"\0\x22\0\0\0\0\0\1\0\0\0\0\0\0\2ns\4kith\x08internal\0\0\1\0\1"
+
+
+def until(condition):
+    deadline = time.monotonic() + PATIENCE_S
+    while not condition():
+        assert time.monotonic() < deadline, "the state was not reached"
+        time.sleep(0.01)
+
+
+def unique(pairs):
+    assert len(dict(pairs)) == len(pairs), pairs
+    return dict(pairs)
+
+
+class Daemon:
+    def __init__(self, home):
+        self.home = pathlib.Path(home)
+        self.conf = self.home / "kith.conf"
+        self.conf.write_text("")
+        self.kith("init", "test", "--name", "a", "--state", "state", "--config", "etc",
+                  "--seed", "127.0.0.1:1", "--authority", "test.authority")
+        self.start()
+
+    def start(self, **environment):
+        options = ["network.listen=127.0.0.1:0", "dns.listen=127.0.0.1:0", "http.listen=127.0.0.1:0",
+                   "http.local-changes=yes"]
+        with open(self.home / "log", "w") as log:
+            self.process = subprocess.Popen(
+                [f"{BUILD}/kithd", "-c", self.conf, "--state", self.home / "state", "--log", "text",
+                 "--socket", self.home / "kithd.sock", *(f"-o{option}" for option in options)],
+                stdout=log, stderr=log, env={**os.environ, **environment})
+        until(lambda: " daemon.start " in self.log() and " http.listen " in self.log())
+        self.kith("wait", "members>=1")
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def restart(self, **environment):
+        self.kill()
+        self.start(**environment)
+
+    def log(self):
+        return (self.home / "log").read_text()
+
+    def kith(self, *words, code=0):
+        done = subprocess.run([f"{BUILD}/kith", "--socket", "kithd.sock", *words], cwd=self.home,
+                              capture_output=True, text=True, timeout=PATIENCE_S)
+        assert done.returncode == code, done
+        return done.stdout + done.stderr
+
+    def connect(self, kind="http"):
+        port = re.search(kind + r"\.listen addr=127.0.0.1:(\d+)", self.log())[1]
+        return socket.create_connection(("127.0.0.1", port), PATIENCE_S)
+
+    def send(self, lines, body=b""):
+        with self.connect() as client:
+            client.sendall("\r\n".join([*lines, "", ""]).encode() + body)
+            with http.client.HTTPResponse(client) as answer:
+                answer.begin()
+                return answer.status, answer.read().decode()
+
+    def ask(self, path, *headers, method="GET", body=b"", status=200):
+        got, text = self.send([f"{method} {path} HTTP/1.1", "Host: localhost",
+                               f"Content-Length: {len(body)}", *headers], body)
+        assert got == status, (path, got, text)
+        return text
+
+    def json(self, path, body=None, method="GET"):
+        text = self.ask(path, method=method, body=json.dumps(body).encode() if body else b"")
+        return json.loads(text, object_pairs_hook=unique)
+
+    def register(self, name, **fields):
+        self.json(f"/kith/v1/services/{name}", {"name": name, "port": 80, **fields}, "PUT")
+        until(lambda: self.json(f"/v1/catalog/service/{name}"))
+
+    def tags(self, **change):
+        return self.json("/kith/v1/tags", change, "POST")["tags"]
+
+
+def is_served(client, request):
+    try:
+        client.sendall(request)
+        return client.recv(4096) != b""
+    except ConnectionError:
+        return False
+
+
+def large_headers_and_cookies_fit(d):
+    for count in 1, 50:
+        cookies = "Cookie: " + "; ".join(f"c{i}=".ljust(8192 // count, "x") for i in range(count))
+        headers = [f"X-{i}: ".ljust(5120 // count, "x") for i in range(count)]
+        for path in "/", "/page.js", "/kith/v1/status", "/v1/catalog/nodes", "/metrics":
+            d.ask(path, cookies, *headers)
+
+
+def request_heads_follow_rfc_9112(d):
+    host = "Host: localhost"
+    for status, version, *headers in [
+        (400, "1.1"),
+        (200, "1.0"),
+        (400, "1.1", host, "host: localhost"),
+        (400, "1.1", host, "Content-Length: 0", "Content-Length: 5"),
+        (400, "1.1", host, "Content-Length: 0", "Transfer-Encoding: chunked"),
+        (400, "1.1", host, "Content-Length : 0"),
+        (400, "1.1", host, "Transfer-Encoding: gzip"),
+        (200, "1.1", "Host: LocalHost:80", "Origin: http://localhost:80"),
+        (403, "1.1", host, "Origin: null"),
+    ]:
+        assert d.send([f"GET /kith/v1/version HTTP/{version}", *headers])[0] == status, headers
+
+
+def accept_selects_the_format(d):
+    for is_open, accept in [
+        (True, "{0};version=1.0.0,{0};version=0.0.1;q=0.75,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"),
+        (True, "*/*, Application/OpenMetrics-Text"),
+        (True, "text/plain;q=0.45, {0}; Q=0.5"),
+        (False, "{0};q=0"),
+        (False, "{0};q=0.5, text/*"),
+        (False, "{0}-2"),
+        (False, "application/*,;,"),
+    ]:
+        text = d.ask("/metrics", "Accept: " + accept.format("application/openmetrics-text"))
+        assert text.endswith("# EOF\n") == is_open, accept
+    d.register("up")
+    for path in "/v1/agent/health/service/id/", "/v1/agent/health/service/name/":
+        assert d.ask(path + "up", "Accept: text/plain") == "passing"
+        assert "AggregatedStatus" in d.ask(path + "up", "Accept: application/json, text/plain, */*")
+        assert "none not found" in d.ask(path + "none", "Accept: text/plain", status=404)
+
+
+def documented_selectors_filter(d):
+    def count(path, text):
+        return len(d.json(f"/v1/{path}?filter={urllib.parse.quote(text)}"))
+
+    d.register("api", tags=["a", "b"], ports={"ad-min": 81, "rpc": 82})
+    for path, prefix in ("health/service/api", "Service."), ("catalog/service/api", "Service"), \
+            ("agent/services", ""):
+        for wanted, text in [
+            (1, "@Connect.Native == false and @EnableTagOverride == false"),
+            (0, "@Connect.Native == true"),
+            (1, '@Proxy.DestinationServiceName == "" and @Proxy.LocalServicePort == 0'),
+            (1, "@Proxy.Upstreams is empty and @Proxy.TransparentProxy.OutboundListenerPort != 1"),
+            (0, "@Proxy.Upstreams.LocalBindPort == 0"),
+            (1, "rpc in @TaggedAddresses and @TaggedAddresses is not empty"),
+            (1, '@TaggedAddresses.rpc.Port == 82 and @TaggedAddresses["ad-min"].Port==81'),
+            (0, "@TaggedAddresses.rpc.Port == 81"),
+            (1, '@TaggedAddresses.rpc.Address == "127.0.0.1"'),
+        ]:
+            assert count(path, f"@ID == api and {text}".replace("@", prefix)) == wanted, (path, text)
+    for wanted, text in [(1, "Checks is not empty"), (0, "Checks is empty"),
+                         (1, "b in Checks.ServiceTags"), (0, "c in Checks.ServiceTags"),
+                         (1, "Checks.ServiceTags is empty")]:  # serfHealth has no tags
+        assert count("health/service/api", text) == wanted, text
+    assert d.ask("/v1/health/service/api?filter=Foo==1", status=500).endswith(", Checks")
+
+
+def keys_and_tags_stay_distinct(d):
+    d.register("sd", tags=["a,b", "a%2Cb", "5%"],
+               meta={"a-v": "1", "a.v": "2", "b_v": "3", "b~v": "4", "c-v": "5"})
+    labels = d.json("/kith/v1/prometheus/services?service=sd")[0]["labels"]
+    names = ["escaped_meta_a_2dv", "meta_a_v", "meta_b_v", "escaped_meta_b_7ev", "meta_c_v"]
+    assert [labels["__meta_kith_" + name] for name in names] == list("12345"), labels
+    assert set(labels["__meta_kith_tags"].split(",")) == {"", "a%2Cb", "a%252Cb", "5%"}, labels
+    tags = {"a=b": "c", "a-b": "d", "a": "b=c"}
+    d.tags(set=tags)
+    until(lambda: "a`=b=c" in d.kith("dns", "a.node", "TXT"))
+    assert set(tags.values()) < set(d.json("/kith/v1/prometheus/members?port=1")[0]["labels"].values())
+    d.tags(unset=list(tags))
+
+
+def json_files_are_read_or_explained(d):
+    clean = '{\r\n\t"name": "win",\r\n\t"port": 8080\r\n}\r\n'
+    for path in REGISTER, "/kith/v1/services/win":
+        d.ask(path, method="PUT", body=clean.encode("utf-8-sig"))
+        assert d.json("/v1/agent/service/win")["Port"] == 8080
+        d.ask("/kith/v1/services/win", method="DELETE")
+        for body, cause in [
+            *((clean.encode(code), "UTF-16") for code in ("utf-16", "utf-16-le", "utf-16-be")),
+            (clean.replace("win", "caf\xe9").encode("cp1252"), "as UTF-8"),
+            (clean.replace("8080", '"8080"').encode(), "without quotes"),
+            (clean.replace("8080", "8080,").encode(), "last comma"),
+            (clean.replace("8080", "8080 // main").encode(), "no comments"),
+            (clean.replace('"', "\u201c").encode(), "double quotes"),
+            (clean.replace('"', "'").encode(), "double quotes"),
+        ]:
+            assert cause in d.ask(path, method="PUT", body=body, status=400), body
+    for body, cause in [
+        (b'{"service": {"name": "x"}}', "top level"),
+        (b'{"name": "x", "check": "System.Collections.Hashtable"}', "Check is not an object"),
+        (b'{"name": "x", "checks": {"ttl": "5s"}}', "Checks is not a list"),
+        (b'{"name": "x", "check": {"ttl": "5s", "header": {"a": "b"}}}', "Header is not a list"),
+    ]:
+        assert cause in d.ask(REGISTER, method="PUT", body=body, status=400), body
+
+
+def a_reload_applies_dns_reverse(d):
+    path = "/kith/v1/dns/9.0.0.10.in-addr.arpa?type=PTR"
+    assert d.json(path)["dns"]["status"] == "REFUSED"
+    d.conf.write_text("[dns]\nreverse = 10.0.0.1/8\n")
+    assert "not a network" in d.ask("/kith/v1/reload", method="POST", status=422)
+    d.conf.write_text("[dns]\nreverse = 10.0.0.0/8\n")
+    d.kith("reload")
+    assert d.json(path)["dns"]["status"] == "NXDOMAIN"
+
+
+def wait_ends_with_for_when_kithd_is_stopped(d):
+    d.process.send_signal(signal.SIGSTOP)
+    try:
+        assert "--for" in d.kith("--timeout", "1h", "wait", "members>=1", "--for", "100ms", code=5)
+    finally:
+        d.process.send_signal(signal.SIGCONT)
+
+
+def connections_leave_descriptors_free(d):
+    limits = resource.prlimit(d.process.pid, resource.RLIMIT_NOFILE)
+    resource.prlimit(d.process.pid, resource.RLIMIT_NOFILE, (96, limits[1]))
+    with contextlib.ExitStack() as stack:
+        stack.callback(resource.prlimit, d.process.pid, resource.RLIMIT_NOFILE, limits)
+        assert sum(is_served(stack.enter_context(d.connect()), PING) for _ in range(100)) == 42
+        local = [stack.enter_context(socket.socket(socket.AF_UNIX)) for _ in range(10)]
+        for client in local:
+            client.connect(str(d.home / "http.sock"))
+        assert sum(is_served(client, PING) for client in local) == 6
+        dns = [stack.enter_context(d.connect("dns")) for _ in range(50)]
+        until(lambda: len(select.select(dns, [], [], 0)[0]) == 50 - 6)
+        assert is_served(dns[-1], QUERY)
+        d.kith("members")
+
+
+def only_persistent_tags_survive_a_crash(d):
+    d.tags(set={"transient": "1"})
+    assert "unset --persist role" in d.kith("tag", "set", "--persist", "role=db", "old=1")
+    assert d.json("/kith/v1/tags", {"unset": ["old"], "persist": True}, "POST")["kept"]
+    d.restart()
+    assert d.tags() == {"role": "db"}
+    d.conf.write_text("[node]\ntag = role=web\ntag = rack=7\n")
+    d.kith("reload")
+    assert d.tags() == {"role": "db", "rack": "7"}
+    d.tags(set={"long": "x" * 450}, persist=True)
+    d.conf.write_text("[node]\ntag = rack=" + "7" * 100)
+    d.restart()
+    assert list(d.tags()) == ["rack"] and "exceed 512 bytes" in d.log()
+
+
+def idle_timers_ignore_wall_clock_steps(d):
+    """Takes the 10 s after which an idle DNS connection is closed."""
+    def step(offset):
+        (d.home / "next").write_text(offset)
+        (d.home / "next").rename(d.home / "clock")
+
+    library = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
+    if not library or os.environ.get("SANITIZER"):
+        return " # SKIP needs libfaketime, and a build without sanitizers"
+    step("+20m")
+    d.restart(LD_PRELOAD=library[0], FAKETIME_TIMESTAMP_FILE=str(d.home / "clock"), FAKETIME_NO_CACHE="1",
+              FAKETIME_DONT_FAKE_MONOTONIC="1")
+    with contextlib.ExitStack() as stack:
+        for name in "faketime_shm_", "sem.faketime_sem_":
+            stack.callback(pathlib.Path(f"/dev/shm/{name}{d.process.pid}").unlink, missing_ok=True)
+        dns = stack.enter_context(d.connect("dns"))
+        assert is_served(dns, QUERY)
+        step("+0")
+        d.kith("wait", "members>1", "--for", "600ms", code=1)  # libev reads the wall clock twice a second
+        web = stack.enter_context(d.connect())
+        assert is_served(web, PING)
+        step("+10m")  # back for the DNS connection, forward for the HTTP one
+        assert select.select([dns], [], [], PATIENCE_S)[0], "the idle DNS connection stayed open"
+        assert is_served(web, PING)
+
+
+CASES = [
+    connections_leave_descriptors_free,
+    large_headers_and_cookies_fit,
+    request_heads_follow_rfc_9112,
+    accept_selects_the_format,
+    documented_selectors_filter,
+    keys_and_tags_stay_distinct,
+    json_files_are_read_or_explained,
+    a_reload_applies_dns_reverse,
+    wait_ends_with_for_when_kithd_is_stopped,
+    only_persistent_tags_survive_a_crash,
+    idle_timers_ignore_wall_clock_steps,
+]
+
+
+def main():
+    if re.search("^no (HTTP|DNS)", subprocess.check_output([f"{BUILD}/kithd", "-VV"], text=True), re.M):
+        print("1..0 # SKIP this kithd is built without HTTP or DNS")
+        return
+    print(f"1..{len(CASES)}")
+    with tempfile.TemporaryDirectory(prefix="kith-test.") as home:
+        daemon = Daemon(home)
+        try:
+            for number, case in enumerate(CASES, 1):
+                try:
+                    result, note = "ok", case(daemon) or ""
+                except Exception:
+                    traceback.print_exc()
+                    result, note = "not ok", ""
+                print(f"{result} {number} - {case.__name__.replace('_', ' ')}{note}", flush=True)
+        finally:
+            daemon.kill()
+
+
+if __name__ == "__main__":
+    main()
