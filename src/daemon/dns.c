@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "daemon/clock.h"
 #include "daemon/control.h"
+#include "daemon/dns_cache.h"
 #include "daemon/dns_rate.h"
 #include "daemon/dns_tcp.h"
 #include "daemon/local.h"
@@ -20,6 +21,7 @@
 
 enum {
 	BATCH = 32,
+	DEFERRED_MAX = 128,
 	QUERY_ROOM = 1024, /* a longer one than is answered still shows to be one */
 	READ_BATCHES = 2   /* a turn, half a millisecond: a flood must not keep probes waiting */
 };
@@ -39,10 +41,23 @@ struct batch {
 	uint8_t answers[BATCH][KITH_DNS_UDP_MOST];
 };
 
+/* A UDP query that waits for a lookup. */
+struct deferred {
+	int fd;
+	struct msghdr reply; /* points to `from` and `to` */
+	struct sockaddr_storage from;
+	_Alignas(struct cmsghdr) uint8_t to[sizeof(union to)];
+	size_t len;
+	uint8_t query[];
+};
+
 struct kith_dns_host {
 	struct kith_host *host; /* borrowed */
 	struct kith_dns *dns;
 	struct kith_dns_tcp *tcp;
+	struct kith_dns_cache *cache;
+	struct deferred *deferred[DEFERRED_MAX]; /* owned */
+	size_t deferred_count;
 	struct kith_dns_rate rate;
 	int local;       /* owned; -1: none */
 	char path[256];  /* its */
@@ -87,8 +102,60 @@ static bool is_over_rate(struct kith_dns_host *h, const struct sockaddr_storage 
 	return !kith_addr_is_loopback(&source) && !kith_dns_rate_take(&h->rate, &source, now);
 }
 
+/* Stores a query and its return path. Returns false when too many wait. */
+static bool defer(struct kith_dns_host *h, int fd, const struct msghdr *m, struct kith_bytes query)
+{
+	struct deferred *d = h->deferred_count < DEFERRED_MAX ? malloc(sizeof(*d) + query.len) : NULL;
+
+	if (d == NULL)
+		return false;
+	d->fd = fd;
+	d->reply = (struct msghdr){
+		.msg_name = memcpy(&d->from, m->msg_name, m->msg_namelen),
+		.msg_namelen = m->msg_namelen,
+		.msg_control = memcpy(d->to, m->msg_control, m->msg_controllen),
+		.msg_controllen = m->msg_controllen,
+	};
+	answer_from(&d->reply);
+	d->len = query.len;
+	memcpy(d->query, query.p, query.len);
+	h->deferred[h->deferred_count++] = d;
+	return true;
+}
+
+/* Returns false if the query has to wait longer. */
+static bool answer_deferred(struct kith_dns_host *h, const struct deferred *d)
+{
+	struct msghdr reply = d->reply;
+	struct kith_bytes answer;
+
+	if (!kith_dns_try_answer(h->dns, KITH_DNS_UDP, kith_control_time(),
+				 (struct kith_bytes){d->query, d->len}, &answer))
+		return false;
+	reply.msg_iov = &(struct iovec){(void *)(uintptr_t)answer.p, answer.len};
+	reply.msg_iovlen = 1;
+	if (sendmsg(d->fd, &reply, MSG_DONTWAIT) < 0)
+		kith_dns_counters(h->dns)->unsent++;
+	return true;
+}
+
+static void on_lookup_settled(void *ctx)
+{
+	struct kith_dns_host *h = ctx;
+	size_t waiting = 0;
+
+	for (size_t i = 0; i < h->deferred_count; i++) {
+		if (answer_deferred(h, h->deferred[i]))
+			free(h->deferred[i]);
+		else
+			h->deferred[waiting++] = h->deferred[i];
+	}
+	h->deferred_count = waiting;
+	kith_dns_tcp_resume(h->tcp);
+}
+
 /* How many answers there are to the first n queries. */
-static unsigned answer_batch(struct kith_dns_host *h, unsigned n)
+static unsigned answer_batch(struct kith_dns_host *h, int fd, unsigned n)
 {
 	const struct kith_rpc_time t = kith_control_time();
 	struct batch *b = &h->batch;
@@ -96,10 +163,13 @@ static unsigned answer_batch(struct kith_dns_host *h, unsigned n)
 
 	for (unsigned i = 0; i < n; i++) {
 		const bool is_over = is_over_rate(h, &b->from[i], t.now);
-		const struct kith_bytes answer = kith_dns_answer(
-			h->dns, is_over ? KITH_DNS_UDP_LIMITED : KITH_DNS_UDP, t,
-			(struct kith_bytes){b->queries[i], b->in[i].msg_len});
+		const enum kith_dns_transport transport = is_over ? KITH_DNS_UDP_LIMITED : KITH_DNS_UDP;
+		const struct kith_bytes query = {b->queries[i], b->in[i].msg_len};
+		struct kith_bytes answer;
 
+		if (!kith_dns_try_answer(h->dns, transport, t, query, &answer) &&
+		    !defer(h, fd, &b->in[i].msg_hdr, query))
+			answer = kith_dns_answer(h->dns, transport, t, query);
 		if (answer.len == 0)
 			continue;
 		KITH_ASSERT(answer.len <= sizeof b->answers[count]);
@@ -143,7 +213,7 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 		prepare(&h->batch);
 		n = recvmmsg(io->fd, h->batch.in, BATCH, MSG_DONTWAIT, NULL);
 		if (n > 0)
-			send_batch(h, io->fd, answer_batch(h, (unsigned)n));
+			send_batch(h, io->fd, answer_batch(h, io->fd, (unsigned)n));
 		if (n < BATCH && !(n < 0 && errno == EINTR))
 			return;
 	}
@@ -218,6 +288,7 @@ void kith_dns_reload(struct kith_dns_host *h, const struct kith_conf *c)
 	read_settings(&s, h->host, c);
 	rc = kith_dns_set(h->dns, &s.config);
 	KITH_ASSERT(rc == 0); /* it was judged when it was read */
+	kith_dns_cache_expire(h->cache);
 	kith_dns_rate_set(&h->rate, (uint32_t)kith_conf_number(c, KITH_OPTION_DNS_RATE));
 }
 
@@ -250,6 +321,10 @@ static bool start(struct kith_dns_host *h, const struct kith_conf *c, const stru
 	kith_dns_rate_init(&h->rate, seed + 16, (uint32_t)kith_conf_number(c, KITH_OPTION_DNS_RATE));
 	if (kith_dns_new(&h->dns, &s.config, h->host->directory, seed) != 0)
 		return false;
+	h->cache = kith_dns_cache_new(h->host->loop, on_lookup_settled, h);
+	if (h->cache == NULL)
+		return false;
+	kith_dns_set_lookup(h->dns, kith_dns_cache_lookup, h->cache);
 	h->tcp = kith_dns_tcp_new(h->host, h->dns, l, h->local);
 	return h->tcp != NULL;
 }
@@ -287,6 +362,9 @@ void kith_dns_stop(struct kith_dns_host **dns)
 		return;
 	for (size_t i = 0; i < h->count; i++)
 		ev_io_stop(h->host->loop, &h->sockets[i]);
+	for (size_t i = 0; i < h->deferred_count; i++)
+		free(h->deferred[i]);
+	kith_dns_cache_free(&h->cache);
 	kith_dns_tcp_free(&h->tcp);
 	kith_local_close(&h->local, h->path);
 	kith_dns_free(&h->dns);

@@ -28,6 +28,7 @@ struct connection {
 	uint8_t *out;      /* owned; what the socket has not taken of the last answer, from `at` to `len` */
 	size_t at, len;
 	bool has_ended;    /* the other side asks no more */
+	bool is_deferred;  /* the first query in `in` waits for a lookup; `io` is stopped */
 };
 
 struct kith_dns_tcp {
@@ -154,8 +155,13 @@ static bool answer_all(struct connection *c)
 			return false;
 		if (c->in_len - at < HEAD + len)
 			break;
-		answer = kith_dns_answer(c->tcp->dns, KITH_DNS_TCP, kith_control_time(),
-					 (struct kith_bytes){c->in + at + HEAD, len});
+		if (!kith_dns_try_answer(c->tcp->dns, KITH_DNS_TCP, kith_control_time(),
+					 (struct kith_bytes){c->in + at + HEAD, len}, &answer)) {
+			c->is_deferred = true;
+			ev_io_stop(c->tcp->host->loop, &c->io);
+			use(c);
+			break;
+		}
 		if (answer.len == 0)
 			return false;
 		use(c);
@@ -174,8 +180,25 @@ static void go_on(struct connection *c)
 {
 	if (!answer_all(c))
 		drop(c);
-	else if (c->has_ended && c->out == NULL)
+	else if (c->has_ended && c->out == NULL && !c->is_deferred)
 		destroy(c);
+}
+
+void kith_dns_tcp_resume(struct kith_dns_tcp *tcp)
+{
+	struct kith_link *link = tcp->head.next;
+
+	/* go_on() frees a connection or moves it to the end of the list. */
+	for (size_t left = tcp->count; left > 0; left--) {
+		struct connection *c = KITH_CONTAINER(link, struct connection, link);
+
+		link = link->next;
+		if (!c->is_deferred)
+			continue;
+		c->is_deferred = false;
+		listen_for(c, EV_READ);
+		go_on(c);
+	}
 }
 
 static void write_some(struct connection *c)

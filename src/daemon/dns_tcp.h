@@ -17,5 +17,7 @@ struct kith_dns_tcp;
 struct kith_dns_tcp *kith_dns_tcp_new(struct kith_host *host, struct kith_dns *dns,
 				      const struct kith_listens *l, int local);
 void kith_dns_tcp_free(struct kith_dns_tcp **tcp);
+/* Repeats the queries that wait for a lookup. */
+void kith_dns_tcp_resume(struct kith_dns_tcp *tcp);
 
 #endif

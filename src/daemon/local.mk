@@ -85,7 +85,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/udp.c \
 	%D%/udp.h
 if HAVE_DNS
-libkith_daemon_la_SOURCES += %D%/dns.c %D%/dns_rate.c %D%/dns_rate.h %D%/dns_tcp.c %D%/dns_tcp.h
+libkith_daemon_la_SOURCES += %D%/dns.c %D%/dns_rate.c %D%/dns_rate.h %D%/dns_tcp.c %D%/dns_tcp.h \
+	%D%/dns_cache.c %D%/dns_cache.h
 else
 libkith_daemon_la_SOURCES += %D%/dns_none.c
 endif

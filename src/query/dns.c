@@ -42,6 +42,12 @@ int kith_dns_set(struct kith_dns *dns, const struct kith_dns_config *c)
 	return 0;
 }
 
+void kith_dns_set_lookup(struct kith_dns *dns, kith_dns_lookup_f lookup, void *ctx)
+{
+	dns->a.lookup = lookup;
+	dns->a.lookup_ctx = ctx;
+}
+
 int kith_dns_new(struct kith_dns **out, const struct kith_dns_config *c, struct kith_directory *directory,
 		 const uint8_t seed[16])
 {
@@ -140,14 +146,15 @@ static void count(struct kith_dns *dns, enum kith_dns_transport transport, unsig
 	c->unready += rcode == KITH_DNS_SERVFAIL;
 }
 
-struct kith_bytes kith_dns_answer(struct kith_dns *dns, enum kith_dns_transport transport,
-				  struct kith_rpc_time t, struct kith_bytes query)
+static struct kith_bytes respond(struct kith_dns *dns, enum kith_dns_transport transport,
+				 struct kith_rpc_time t, struct kith_bytes query, bool may_defer)
 {
 	struct kith_dns_writer *w = &dns->a.w;
 	struct kith_dns_question q;
 	int read = kith_dns_question_read(&q, query.p, query.len);
 	unsigned rcode = KITH_DNS_NOERROR;
 
+	dns->a.has_pending_host = false;
 	if (read < 0) {
 		dns->counters.ignored++;
 		return (struct kith_bytes){NULL, 0};
@@ -160,6 +167,8 @@ struct kith_bytes kith_dns_answer(struct kith_dns *dns, enum kith_dns_transport 
 		w->is_cut = true;
 	else
 		rcode = find(dns, t.now, &q);
+	if (may_defer && dns->a.has_pending_host)
+		return (struct kith_bytes){NULL, 0};
 	if (rcode == KITH_DNS_SERVFAIL || rcode == KITH_DNS_REFUSED)
 		kith_dns_begin(w, &q, limit_of(dns, transport, &q)); /* nothing that was half written */
 	count(dns, transport, rcode);
@@ -167,4 +176,17 @@ struct kith_bytes kith_dns_answer(struct kith_dns *dns, enum kith_dns_transport 
 			    (rcode == KITH_DNS_NOERROR || rcode == KITH_DNS_NXDOMAIN) &&
 				    transport != KITH_DNS_UDP_LIMITED,
 			    dns->a.set.udp_limit);
+}
+
+struct kith_bytes kith_dns_answer(struct kith_dns *dns, enum kith_dns_transport transport,
+				  struct kith_rpc_time t, struct kith_bytes query)
+{
+	return respond(dns, transport, t, query, false);
+}
+
+bool kith_dns_try_answer(struct kith_dns *dns, enum kith_dns_transport transport, struct kith_rpc_time t,
+			 struct kith_bytes query, struct kith_bytes *answer)
+{
+	*answer = respond(dns, transport, t, query, true);
+	return !dns->a.has_pending_host;
 }

@@ -26,7 +26,7 @@
 	X(malformed, "queries that do not follow the format") \
 	X(unsupported, "queries of a kind or version that is not supported") \
 	X(limited, "queries over UDP above their source's rate, which is told to come over TCP") \
-	X(unready, "queries while the node had not started, or without memory") \
+	X(unready, "queries while the node had not started, without memory, or for an unresolved host") \
 	X(ignored, "packets that are no query at all") \
 	X(unsent, "answers that the system did not take") \
 	NOW(connections, "TCP connections now") \
@@ -51,6 +51,16 @@ enum {
 	KITH_DNS_UDP_LEAST = 512, /* an answer so long everybody takes, RFC 1035 */
 	KITH_DNS_UDP_MOST = 4096
 };
+
+/* The known addresses of an outside host name, borrowed until the next lookup. */
+struct kith_dns_lookup {
+	const struct kith_addr *addrs;
+	size_t count;    /* 0: unknown */
+	bool is_pending; /* a better result is expected soon */
+};
+
+/* Must not block. `host` is a valid, non-empty name from the service catalogue. */
+typedef struct kith_dns_lookup (*kith_dns_lookup_f)(void *ctx, struct kith_bytes host);
 
 /* Domains are as kith_dns_domain_read() takes them. */
 struct kith_dns_config {
@@ -84,6 +94,14 @@ KITH_MUST_USE int kith_dns_set(struct kith_dns *dns, const struct kith_dns_confi
 /* The answer, borrowed until the next one; none is due when it is empty. */
 struct kith_bytes kith_dns_answer(struct kith_dns *dns, enum kith_dns_transport transport,
 				  struct kith_rpc_time t, struct kith_bytes query);
+
+/* Like kith_dns_answer(), but returns false and counts nothing while a lookup is pending. The caller
+ * repeats the query when the lookup has settled. */
+KITH_MUST_USE bool kith_dns_try_answer(struct kith_dns *dns, enum kith_dns_transport transport,
+				       struct kith_rpc_time t, struct kith_bytes query,
+				       struct kith_bytes *answer);
+/* Sets the source of addresses for outside host names. Without one, all are unknown. */
+void kith_dns_set_lookup(struct kith_dns *dns, kith_dns_lookup_f lookup, void *ctx);
 
 /* The library that reads and writes messages, with its version. */
 const char *kith_dns_library(void);

@@ -137,7 +137,7 @@ static bool is_zone(const struct kith_dns_answer *a, struct kith_bytes *zone)
 }
 
 /* The zone that is named, which may be written "ZONE.dc", too; and whether there is such a one. */
-static bool find_zone(const struct kith_dns_answer *a, struct kith_bytes *zone)
+bool kith_dns_find_zone(const struct kith_dns_answer *a, struct kith_bytes *zone)
 {
 	const struct kith_bytes suffix = kith_dns_text("dc");
 
@@ -154,7 +154,7 @@ const struct kith_member *kith_dns_member(const struct kith_dns_answer *a, struc
 {
 	const struct kith_member *m = kith_directory_member(a->directory, name);
 
-	if (m == NULL || m->status == KITH_STATUS_LEFT || !find_zone(a, &zone))
+	if (m == NULL || m->status == KITH_STATUS_LEFT || !kith_dns_find_zone(a, &zone))
 		return NULL;
 	return zone.len == 0 || kith_fold_compare(kith_dns_text(m->zone), zone) == 0 ? m : NULL;
 }
@@ -171,7 +171,7 @@ static bool answer_missing_zone(const struct kith_dns_answer *a)
 /* Writes the records; whether there is such a name. */
 static bool answer(struct kith_dns_answer *a)
 {
-	if (!find_zone(a, &a->meaning.zone))
+	if (!kith_dns_find_zone(a, &a->meaning.zone))
 		return answer_missing_zone(a);
 	switch (a->meaning.kind) {
 	case KITH_DNS_FOREIGN:
@@ -203,10 +203,11 @@ unsigned kith_dns_answer_write(struct kith_dns_answer *a)
 	bool exists;
 
 	a->has_memory = true;
+	a->has_unknown_host = false;
 	a->picked.range.count = 0; /* those of the last question may be gone */
 	a->picked.count = 0;
 	exists = answer(a);
-	if (!a->has_memory)
+	if (!a->has_memory || (a->has_unknown_host && a->w.counts[KITH_DNS_ANSWER] == 0))
 		return KITH_DNS_SERVFAIL;
 	/* Of an address that is nobody's we know nothing, not even that it has no name. */
 	if (a->meaning.kind == KITH_DNS_REVERSE && !a->meaning.is_in_network)

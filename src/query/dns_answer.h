@@ -51,6 +51,9 @@ struct kith_dns_answer {
 	struct kith_dns_meaning meaning;
 	uint32_t unix_s;
 	bool has_memory;
+	kith_dns_lookup_f lookup;
+	void *lookup_ctx;
+	bool has_unknown_host, has_pending_host;
 	struct kith_dns_once places, hosts; /* that the answer names */
 	struct kith_dns_target targets[KITH_DNS_TARGETS_MAX]; /* each host once */
 	uint32_t target_count;
@@ -59,6 +62,9 @@ struct kith_dns_answer {
 /* Writes the records that answer a->q, whose name `a->meaning` says what it is, and no foreign one; the
  * rcode. */
 unsigned kith_dns_answer_write(struct kith_dns_answer *a);
+
+/* Normalises the zone part of a name. Returns false if no such zone exists. */
+bool kith_dns_find_zone(const struct kith_dns_answer *a, struct kith_bytes *zone);
 
 /* Returns the member at NAME.node[.ZONE], or NULL. An empty zone matches all zones. */
 const struct kith_member *kith_dns_member(const struct kith_dns_answer *a, struct kith_bytes name,

@@ -2,12 +2,17 @@
 #include "query/dns_service.h"
 #include "base/addr.h"
 #include "base/check.h"
+#include "base/mem.h"
 #include "base/text.h"
 #include "query/dns_record.h"
 
 #include <string.h>
 
-enum { SRV_PRIORITY = 1 };
+enum {
+	SRV_PRIORITY = 1,
+	HOPS_MAX = 4,    /* from one service to another */
+	LOOKUPS_MAX = 16 /* outside host names in one answer */
+};
 
 /* --- where an instance is -------------------------------------------------------------------- */
 
@@ -81,24 +86,77 @@ static bool addr_of(const struct kith_dns_answer *a, const struct kith_offer *o,
 
 /* --- addresses ------------------------------------------------------------------------------- */
 
-static bool put_addrs(struct kith_dns_answer *a, enum kith_dns_type type)
+/* Writes an address unless the answer has it. Returns false when the message is full. */
+static bool put_addr_once(struct kith_dns_answer *a, const struct kith_addr *addr)
 {
-	const size_t len = type == KITH_DNS_TYPE_A ? 4 : 16;
+	const size_t len = addr->family == 4 ? 4 : 16;
+	uint16_t *at = kith_dns_once(&a->hosts, addr->ip, len);
+
+	if (*at != 0)
+		return true;
+	if (!kith_dns_put_addr(a, KITH_DNS_ANSWER, KITH_DNS_QUESTION, addr))
+		return false;
+	*at = (uint16_t)(kith_dns_at(&a->w) - len);
+	return true;
+}
+
+/* Looks up the instance's host name, unless it lies in a served domain: that would loop. */
+static struct kith_dns_lookup look_up(struct kith_dns_answer *a, const struct kith_offer *o)
+{
+	struct kith_dns_lookup found = {.count = 0};
+	struct kith_dns_meaning meaning;
+	struct kith_dns_name name;
+	struct kith_bytes host;
 	struct kith_addr addr;
 
-	kith_dns_once_init(&a->hosts, &a->w, &a->rng, a->picked.count);
-	for (uint32_t i = 0; i < a->picked.count; i++) {
-		uint16_t *said;
+	if (!own_place(o, &addr, &host) || host.len == 0 || !kith_dns_name_read(&name, host))
+		return found;
+	kith_dns_name_mean(&meaning, &name, a->set.domains, a->set.domain_count);
+	if (meaning.kind != KITH_DNS_FOREIGN)
+		return found;
+	if (a->lookup != NULL)
+		found = a->lookup(a->lookup_ctx, host);
+	a->has_unknown_host |= found.count == 0;
+	a->has_pending_host |= found.is_pending;
+	return found;
+}
 
-		if (!addr_of(a, kith_dns_picked_at(&a->picked, i), type, &addr))
-			continue;
-		said = kith_dns_once(&a->hosts, addr.ip, len);
-		if (*said != 0)
-			continue;
-		if (!kith_dns_put_addr(a, KITH_DNS_ANSWER, KITH_DNS_QUESTION, &addr))
-			return false;
-		*said = (uint16_t)(kith_dns_at(&a->w) - len);
+static bool put_outside_addrs(struct kith_dns_answer *a, enum kith_dns_type type)
+{
+	kith_dns_once_init(&a->hosts, &a->w, &a->rng, KITH_DNS_ONCE_ROOM / 2);
+	for (uint32_t i = 0; i < a->picked.count && i < LOOKUPS_MAX; i++) {
+		const struct kith_dns_lookup found = look_up(a, kith_dns_picked_at(&a->picked, i));
+
+		for (size_t k = 0; k < found.count; k++)
+			if (kith_dns_fits(&found.addrs[k], type) && !put_addr_once(a, &found.addrs[k]))
+				return false;
 	}
+	return true;
+}
+
+static bool has_addrs(const struct kith_dns_answer *a)
+{
+	struct kith_addr addr;
+
+	for (uint32_t i = 0; i < a->picked.count; i++) {
+		const struct kith_offer *o = kith_dns_picked_at(&a->picked, i);
+
+		if (addr_of(a, o, KITH_DNS_TYPE_A, &addr) || addr_of(a, o, KITH_DNS_TYPE_AAAA, &addr))
+			return true;
+	}
+	return false;
+}
+
+static bool put_addrs(struct kith_dns_answer *a, enum kith_dns_type type)
+{
+	struct kith_addr addr;
+
+	if (!has_addrs(a))
+		return put_outside_addrs(a, type);
+	kith_dns_once_init(&a->hosts, &a->w, &a->rng, a->picked.count);
+	for (uint32_t i = 0; i < a->picked.count; i++)
+		if (addr_of(a, kith_dns_picked_at(&a->picked, i), type, &addr) && !put_addr_once(a, &addr))
+			return false;
 	return true;
 }
 
@@ -238,18 +296,18 @@ static void answer_srv(struct kith_dns_answer *a)
 
 /* --- all ------------------------------------------------------------------------------------- */
 
-bool kith_dns_service(struct kith_dns_answer *a)
+/* Selects the instances of a service into a->picked. Returns false without memory. */
+static bool pick(struct kith_dns_answer *a, const struct kith_dns_meaning *meaning, bool wants_srv)
 {
 	const struct kith_member *self = a->directory->self;
-	const bool wants_srv = a->meaning.is_srv || a->q->type == KITH_DNS_TYPE_SRV;
 	const struct kith_dns_wanted wanted = {
-		.name = a->meaning.name,
-		.tag = a->meaning.tag,
-		.zone = a->meaning.zone,
-		.has_tag = a->meaning.has_tag,
+		.name = meaning->name,
+		.tag = meaning->tag,
+		.zone = meaning->zone,
+		.has_tag = meaning->has_tag,
 		.only_passing = a->set.only_passing,
 		.no_idle = !wants_srv,
-		.prefer = a->meaning.zone.len == 0 && self != NULL ? a->set.prefer : KITH_DNS_PREFER_ANY,
+		.prefer = meaning->zone.len == 0 && self != NULL ? a->set.prefer : KITH_DNS_PREFER_ANY,
 		.zone_min = a->set.zone_min,
 		.own_zone = self != NULL ? kith_dns_text(self->zone) : (struct kith_bytes){0},
 		.near = &a->near,
@@ -261,12 +319,55 @@ bool kith_dns_service(struct kith_dns_answer *a)
 		a->has_memory = false;
 		return false;
 	}
+	return true;
+}
+
+/* Returns whether the picked instances have no address and the first one names another service. */
+static bool names_service(const struct kith_dns_answer *a, struct kith_dns_name *name,
+			  struct kith_dns_meaning *next)
+{
+	struct kith_bytes host;
+	struct kith_addr addr;
+
+	if (a->picked.count == 0 || has_addrs(a) ||
+	    !own_place(kith_dns_picked_at(&a->picked, 0), &addr, &host) || !kith_dns_name_read(name, host))
+		return false;
+	kith_dns_name_mean(next, name, a->set.domains, a->set.domain_count);
+	return next->kind == KITH_DNS_SERVICE && !next->is_srv && kith_dns_find_zone(a, &next->zone);
+}
+
+/* Answers with the addresses at the end of a chain of services. Preserves a->picked for kith dns. */
+static void answer_chain(struct kith_dns_answer *a)
+{
+	const struct kith_dns_picked first = a->picked;
+	struct kith_dns_meaning next;
+	struct kith_dns_name name;
+	int hops = 0;
+
+	while (hops < HOPS_MAX && names_service(a, &name, &next)) {
+		if (hops++ == 0)
+			a->picked = (struct kith_dns_picked){.places = NULL};
+		if (!pick(a, &next, false))
+			break;
+	}
+	answer_addrs(a);
+	if (hops > 0)
+		kith_mem_free(a->directory->alloc, a->picked.places);
+	a->picked = first;
+}
+
+bool kith_dns_service(struct kith_dns_answer *a)
+{
+	const bool wants_srv = a->meaning.is_srv || a->q->type == KITH_DNS_TYPE_SRV;
+
+	if (!pick(a, &a->meaning, wants_srv))
+		return false;
 	if (a->picked.count == 0)
 		return a->picked.is_above;
 	if (!a->meaning.is_srv && is_alias(a))
 		put_alias(a);
 	else if (!wants_srv)
-		answer_addrs(a);
+		answer_chain(a);
 	else if (kith_dns_asks(a, KITH_DNS_TYPE_SRV))
 		answer_srv(a);
 	return true;

@@ -13,6 +13,7 @@ daemon_tests = \
 	%D%/disk.sh \
 	%D%/disk_restart.sh \
 	%D%/dns.sh \
+	%D%/dns_hosts.py \
 	%D%/flap.sh \
 	%D%/http.sh \
 	%D%/interop.py \

@@ -1,0 +1,146 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Services at outside host names, with dnsmasq as the name server in private namespaces."""
+
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import traceback
+
+from interop import BUILD, Daemon, until
+
+UNSHARE = ["unshare", "--map-root-user", "--net", "--mount"]
+
+
+class World:
+    def __init__(self, home):
+        self.hosts, self.log, conf = (pathlib.Path(home, name) for name in ("hosts", "queries", "resolv"))
+        conf.write_text("nameserver 127.0.0.1\nsearch service.kith.internal\n")
+        subprocess.run(["mount", "--bind", conf, "/etc/resolv.conf"], check=True)
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+        self.hosts.write_text("")
+        self.kithd = Daemon(home)
+        self.kithd.kith("renew", "a", "--service", "*", "--external", "--authority", "test.authority")
+        self.port = re.search(r"dns\.listen addr=127.0.0.1:(\d+)", self.kithd.log())[1]
+        with open(self.log, "w") as log:
+            self.dnsmasq = subprocess.Popen(
+                ["dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts",
+                 "--log-queries", "--log-facility=-", "--local=/test/", f"--addn-hosts={self.hosts}",
+                 f"--server=/kith.internal/127.0.0.1#{self.port}"], stderr=log)
+
+    def loads(self):
+        return self.log.read_text().count(f"read {self.hosts}")
+
+    def publish(self, name, *addresses):
+        until(self.loads)
+        before = self.loads()
+        self.hosts.write_text("".join(f"{address} {name}.test\n" for address in addresses))
+        self.dnsmasq.send_signal(signal.SIGHUP)
+        until(lambda: self.loads() > before)
+
+    def register(self, name, host=None):
+        self.kithd.kith("register", name, "--port", "80", "--addr", host or f"{name}.test")
+        until(lambda: self.dig(name, "SRV")[0] == "NOERROR")
+
+    def ask(self, name, *options):
+        return subprocess.Popen(["dig", "@127.0.0.1", "-p", self.port, "+tries=1", "+noall", "+comments",
+                                 "+answer", f"{name}.service.kith.internal", *options],
+                                stdout=subprocess.PIPE, text=True)
+
+    def dig(self, name, *options):
+        return answer(self.ask(name, *options))
+
+
+def answer(dig):
+    text = dig.communicate()[0]
+    return re.findall(r"status: (\w+)", text) + sorted(re.findall(r"\sIN\s+\w+\s+(.*)", text))
+
+
+def the_first_query_gets_the_addresses(w):
+    for name in "notcp", "tcp":
+        w.publish(name, "192.0.2.1", "192.0.2.2", "2001:db8::1")
+        w.register(name)
+        assert w.dig(name, f"+{name}") == ["NOERROR", "192.0.2.1", "192.0.2.2"]
+        assert w.dig(name, "AAAA") == ["NOERROR", "2001:db8::1"]
+        assert w.dig(name, "SRV") == ["NOERROR", f"1 1 80 {name}.test."]
+
+
+def an_unknown_host_is_servfail_until_it_resolves(w):
+    w.register("late")
+    assert w.dig("late") == ["SERVFAIL"]
+    assert w.dig("late", "TXT") == ["NOERROR"]
+    w.publish("late", "192.0.2.3")
+    until(lambda: w.dig("late") == ["NOERROR", "192.0.2.3"])
+    assert w.dig("late", "AAAA") == ["NOERROR"]
+
+
+def a_refresh_replaces_the_addresses_unless_it_fails(w):
+    w.register("db")
+    for address in "192.0.2.4", "192.0.2.5":
+        w.publish("db", address)
+        w.kithd.kith("reload")
+        until(lambda: w.dig("db") == ["NOERROR", address])
+    w.publish("db")
+    w.kithd.kith("reload")
+    assert w.dig("db") == ["NOERROR", "192.0.2.5"]
+
+
+def served_domains_are_never_looked_up(w):
+    w.register("loop", "loop.service.kith.internal")
+    assert w.dig("loop") == ["NOERROR"]
+    w.register("chain", "db.service.kith.internal")
+    assert w.dig("chain") == ["NOERROR", "192.0.2.5"]
+    assert w.dig("none") == ["NXDOMAIN"]
+    assert not re.search(r"query.*kith\.internal", w.log.read_text()), w.log.read_text()
+
+
+def a_silent_name_server_blocks_nothing(w):
+    w.register("slow")
+    w.dnsmasq.send_signal(signal.SIGSTOP)
+    w.kithd.kith("reload")
+    waiting = [w.ask("slow"), w.ask("slow", "+tcp")]
+    assert w.dig("db") == ["NOERROR", "192.0.2.5"]
+    assert [answer(dig) for dig in waiting] == [["SERVFAIL"]] * 2
+    w.kithd.process.terminate()
+    assert w.kithd.process.wait() == 0
+
+
+def run(cases):
+    with tempfile.TemporaryDirectory() as home:
+        w = World(home)
+        try:
+            for number, case in enumerate(cases, 1):
+                try:
+                    case(w)
+                    print(f"ok {number} - {case.__name__}")
+                except AssertionError:
+                    traceback.print_exc()
+                    print(f"not ok {number} - {case.__name__}")
+        finally:
+            w.dnsmasq.kill()
+            w.dnsmasq.wait()
+            w.kithd.kill()
+    print(f"1..{len(cases)}")
+
+
+def main():
+    if sys.argv[1:] == ["--inside"]:
+        run([the_first_query_gets_the_addresses, an_unknown_host_is_servfail_until_it_resolves,
+             a_refresh_replaces_the_addresses_unless_it_fails, served_domains_are_never_looked_up,
+             a_silent_name_server_blocks_nothing])
+    elif re.search(b"no (DNS|HTTP|resolver)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
+        print("1..0 # SKIP kithd is built without DNS, HTTP or c-ares")
+    elif not all(map(shutil.which, ["dnsmasq", "dig", "ip", "unshare"])) or \
+            subprocess.call([*UNSHARE, "true"]):
+        print("1..0 # SKIP needs dnsmasq, dig, ip and namespaces")
+    else:
+        os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, __file__, "--inside"])
+
+
+if __name__ == "__main__":
+    main()
