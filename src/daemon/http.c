@@ -21,8 +21,9 @@ enum {
 	CONNECTIONS = 8192,      /* over TCP, and as many over the unix socket: 5,000 that wait, and more */
 	CONNECTIONS_OF_ONE = 200, /* host that is not this one; as many as Consul takes */
 	/* Holds the request head, a parsed copy of its cookies, 64 bytes for each header, cookie and
-	 * argument, and the response head. The library wipes all of it after each answer. */
-	MEMORY_OF_ONE = 32 << 10,
+	 * argument, and the response head. The library wipes all of it after each answer, so all of it
+	 * is resident on a reused connection. 20 KiB is too small for 8 KB in 30 cookies. */
+	MEMORY_OF_ONE = 24 << 10,
 	HELD_MAX = 64 << 20 /* bytes of answers that their clients have not read */
 };
 

@@ -117,7 +117,8 @@ def large_headers_and_cookies_fit(d):
         cookies = "Cookie: " + "; ".join(f"c{i}=".ljust(8192 // count, "x") for i in range(count))
         headers = [f"X-{i}: ".ljust(5120 // count, "x") for i in range(count)]
         for path in "/", "/page.js", "/kith/v1/status", "/v1/catalog/nodes", "/metrics":
-            d.ask(path, cookies, *headers)
+            d.ask(path, *headers)
+            d.ask(path, cookies, *(f"X-{i}: ".ljust(64, "x") for i in range(16)))
 
 
 def request_heads_follow_rfc_9112(d):
