@@ -331,7 +331,7 @@ KITH_API KITH_MUST_USE int kith_node_advertise(struct kith_node *n, kith_us now,
 /* Says that we leave; LEAVE_DONE follows within 3 s. KITH_ESTATE when done before. */
 KITH_API KITH_MUST_USE int kith_node_leave(struct kith_node *n, kith_us now);
 /* Says that we restart and are back within `back_s` seconds (1 to 300); LEAVE_DONE follows.
- * KITH_EINVAL, KITH_ESTATE (after leave, or within 5 min of the last). */
+ * KITH_EINVAL, KITH_ESTATE (after a leave or a restart). */
 KITH_API KITH_MUST_USE int kith_node_restart(struct kith_node *n, kith_us now, uint16_t back_s);
 /* New tags, as in kith_config.tags. KITH_EINVAL, KITH_ETOOBIG, KITH_ESTATE. */
 KITH_API KITH_MUST_USE int kith_node_tags(struct kith_node *n, kith_us now,

@@ -15,8 +15,8 @@ enum {
 	/* Tombs of forgotten members, 48 bytes each. */
 	KITH_TOMBS_MAX = 65536,
 	/* Revocations held, some 300 bytes each with their record: an even share of so many for each
-	 * configured authority; as many again for all others together, and so many for each of those: who
-	 * has to expel more is better retired. */
+	 * configured authority; a delegated one gets KITH_REVOCATIONS_VOUCHED, while fewer than twice
+	 * KITH_REVOCATIONS_MAX are stored in all. */
 	KITH_REVOCATIONS_MAX = 4096,
 	KITH_REVOCATIONS_VOUCHED = 256,
 	/* Authorities and tickets that count, 300 bytes each; below one that is not configured nor may do
@@ -216,7 +216,6 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_SUSPICION_LIFE_S (96 * 3600)
 #define KITH_LEAVE_TIME (3 * KITH_SECOND)
 #define KITH_RESTART_MAX_S 300               /* an announced absence, seconds */
-#define KITH_RESTART_GAP (300 * KITH_SECOND) /* between two announcements */
 #define KITH_M1_TIME (3 * KITH_SECOND)       /* an accepted connection's first message */
 #define KITH_HANDSHAKE_TIME (5 * KITH_SECOND)
 #define KITH_SYNC_TIME (30 * KITH_SECOND)    /* without progress */

@@ -61,7 +61,6 @@ int kith_own_init(struct kith_node *n, const struct kith_config *c)
 	own->body.tags.p = own->tags;
 	own->body.tags.len = c->tags.len;
 	own->lone_wait = KITH_LONE_FIRST;
-	own->restart_said = KITH_NEVER;
 	own->epoch = c->epoch;
 	kith_own_epoch(n, c->epoch + 1);
 	return 0;

@@ -45,7 +45,6 @@ int kith_stop_begin(struct kith_daemon *d, uint16_t back_s, const char *why)
 	kith_notify("STOPPING=1");
 	if (back_s > 0)
 		error = kith_node_restart(d->host.node, now, back_s);
-	/* A restart cannot be announced twice in five minutes; leaving is always understood. */
 	if (error != 0)
 		error = kith_node_leave(d->host.node, now);
 	if (error != 0) {
