@@ -171,6 +171,12 @@ void kith_own_reflected(struct kith_node *n, uint32_t epoch)
 
 /* --- signing -------------------------------------------------------------------------------- */
 
+/* Another process has used the current epoch, and the next one is not stored yet. */
+static bool is_changing_epoch(const struct kith_own *own)
+{
+	return own->token != 0;
+}
+
 /* A new reference; NULL: no memory. */
 static struct kith_fact *sign(struct kith_node *n, struct kith_record_head *h,
 			      struct kith_bytes body)
@@ -232,6 +238,9 @@ void kith_own_sign(struct kith_node *n, enum kith_own_cause cause)
 
 	if (own->is_over || (own->peer == NULL && cause != KITH_OWN_START))
 		return;
+	/* The first record of the new epoch carries the change. A stopping node cannot wait for it. */
+	if (is_changing_epoch(own) && own->body.state == KITH_MEMBER_ALIVE)
+		return;
 	kith_rotate_old(n);
 	r = kith_member_body_write(&own->body, body, &body_len);
 	KITH_ASSERT(r == 0);
@@ -271,7 +280,7 @@ struct kith_fact *kith_own_numbered(struct kith_node *n, uint8_t kind, uint32_t 
 		.expires = kith_now_unix_s(n) + life_s,
 	};
 
-	if (!kith_own_is_started(n) || n->own.is_over)
+	if (!kith_own_is_started(n) || n->own.is_over || is_changing_epoch(&n->own))
 		return NULL;
 	n->own.numbered++;
 	return sign(n, &h, body);
@@ -316,7 +325,7 @@ void kith_own_refute(struct kith_node *n)
 	const struct kith_case *c = own->peer != NULL ? kith_peer_case(own->peer) : NULL;
 	uint32_t suspectors, i;
 
-	if (own->peer == NULL || own->is_over)
+	if (own->peer == NULL || own->is_over || is_changing_epoch(own))
 		return;
 	if (kith_us_elapsed(own->signed_at, n->now) < KITH_REFUTE_GAP) {
 		kith_own_refute_at(n, kith_us_add(own->signed_at, KITH_REFUTE_GAP));

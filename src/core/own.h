@@ -60,7 +60,8 @@ void kith_own_epoch(struct kith_node *n, uint32_t epoch);
 void kith_own_persisted(struct kith_node *n, uint64_t token);
 /* The authority `by` has expelled us: the host is told, and nothing is signed any more. */
 void kith_own_revoked(struct kith_node *n, const struct kith_mid *by);
-/* Signs and spreads a newer own record. Does nothing before the start or after the leave. */
+/* Signs and spreads a newer own record. Does nothing before the start or after the leave.
+ * While a new epoch is being stored, it signs only a leave or a restart. */
 void kith_own_sign(struct kith_node *n, enum kith_own_cause cause);
 /* Somebody suspects our present incarnation: answer with a newer one, now or when allowed. */
 void kith_own_refute(struct kith_node *n);
@@ -71,8 +72,8 @@ void kith_own_refute_at(struct kith_node *n, kith_us at);
 void kith_own_reflected(struct kith_node *n, uint32_t epoch);
 /* Drops our suspicion of p, if there is one; if it stays silent it is signed again. */
 void kith_own_withdraw(struct kith_node *n, const struct kith_peer *p);
-/* Signs a record of a numbered kind (suspicion): a new reference; NULL before the start, or without
- * memory. */
+/* Signs a record of a numbered kind (suspicion): a new reference; NULL before the start, while a new
+ * epoch is being stored, or without memory. */
 struct kith_fact *kith_own_numbered(struct kith_node *n, uint8_t kind, uint32_t life_s,
 				    struct kith_bytes body);
 /* Signs a record of a service: a new reference; NULL without memory. We have started, and it is not

@@ -483,6 +483,30 @@ static void a_jump_under_way_is_not_begun_again(void **state)
 	fix_end(&f);
 }
 
+static void signing_pauses_until_the_new_epoch_is_stored(void **state)
+{
+	static const uint8_t tags[] = {0x81, 0xa1, 'k', 0xa1, 'v'};
+	uint64_t signatures;
+	struct fix f;
+
+	(void)state;
+	fix_init(&f);
+	fix_start(&f);
+	f.keeps_epochs = false;
+	kith_own_reflected(f.n, 50);
+	signatures = f.n->stats.signatures_made;
+	fix_run(&f, 2 * KITH_SECOND);
+	assert_int_equal(kith_node_tags(f.n, f.now, (struct kith_bytes){tags, sizeof(tags)}), 0);
+	kith_own_refute(f.n);
+	assert_int_equal(f.n->stats.signatures_made, signatures);
+	assert_int_equal(f.n->stats.refutations, 0);
+	assert_null(kith_own_numbered(f.n, KITH_RECORD_SUSPICION, 1, (struct kith_bytes){NULL, 0}));
+	kith_node_persisted(f.n, f.now, f.n->own.token);
+	assert_int_equal(own(&f)->record->epoch, 51);
+	assert_int_equal(own(&f)->record->body.tags.len, sizeof(tags));
+	fix_end(&f);
+}
+
 /* Two processes with one identity: each override waits twice as long, from 10 s to 10 min. */
 static void a_second_process_makes_us_back_off(void **state)
 {
@@ -562,6 +586,7 @@ int main(void)
 		cmocka_unit_test(an_own_record_of_the_same_number_and_other_bytes_does_too),
 		cmocka_unit_test(a_forged_own_record_moves_nothing),
 		cmocka_unit_test(a_jump_under_way_is_not_begun_again),
+		cmocka_unit_test(signing_pauses_until_the_new_epoch_is_stored),
 		cmocka_unit_test(a_second_process_makes_us_back_off),
 		cmocka_unit_test(no_epoch_is_left_to_jump_to),
 		cmocka_unit_test(a_clock_past_the_formats_is_refused),
