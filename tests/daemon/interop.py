@@ -241,16 +241,16 @@ def wait_ends_with_for_when_kithd_is_stopped(d):
 
 def connections_leave_descriptors_free(d):
     limits = resource.prlimit(d.process.pid, resource.RLIMIT_NOFILE)
-    resource.prlimit(d.process.pid, resource.RLIMIT_NOFILE, (96, limits[1]))
+    resource.prlimit(d.process.pid, resource.RLIMIT_NOFILE, (192, limits[1]))
     with contextlib.ExitStack() as stack:
         stack.callback(resource.prlimit, d.process.pid, resource.RLIMIT_NOFILE, limits)
-        assert sum(is_served(stack.enter_context(d.connect()), PING) for _ in range(100)) == 42
-        local = [stack.enter_context(socket.socket(socket.AF_UNIX)) for _ in range(10)]
+        assert sum(is_served(stack.enter_context(d.connect()), PING) for _ in range(100)) == 84
+        local = [stack.enter_context(socket.socket(socket.AF_UNIX)) for _ in range(20)]
         for client in local:
             client.connect(str(d.home / "http.sock"))
-        assert sum(is_served(client, PING) for client in local) == 6
+        assert sum(is_served(client, PING) for client in local) == 12
         dns = [stack.enter_context(d.connect("dns")) for _ in range(50)]
-        until(lambda: len(select.select(dns, [], [], 0)[0]) == 50 - 6)
+        until(lambda: len(select.select(dns, [], [], 0)[0]) == 50 - 12)
         assert is_served(dns[-1], QUERY)
         d.kith("members")
 
