@@ -10,7 +10,7 @@
 # full    check, and what the long cases use
 
 build="autoconf automake libtool make gcc libc6-dev pkg-config
-	libsodium-dev libmsgpack-dev libev-dev libinih-dev libc-ares-dev libldns-dev
+	libsodium-dev libmsgpack-dev libev-dev libc-ares-dev libldns-dev
 	libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev uthash-dev"
 check="g++ binutils xz-utils libcmocka-dev mandoc python3 python3-nacl python3-cryptography iproute2 procps
 	libfaketime gnuplot-nox bind9-dnsutils curl spin shellcheck dnsmasq-base python3-consul
