@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Offers "web" on port 8080 while it runs, and prints who else does whenever that changes. */
+/* Registers "web" on port 8080 while it runs, and prints all instances when they change. */
 #include <kith/client.h>
 #include <stdio.h>
 
@@ -16,7 +16,7 @@ static void print(const struct kith_client_answer *a)
 
 int main(void)
 {
-	static struct kith_client_service mine; /* all that is not said is zero */
+	static struct kith_client_service mine; /* zero fields mean defaults */
 	const struct kith_client_answer *answer;
 	struct kith_client *c;
 
@@ -25,7 +25,7 @@ int main(void)
 	mine.name = "web";
 	mine.port = 8080;
 	if (kith_client_register(c, &mine, 1000) != 0)
-		fprintf(stderr, "not offered yet: %s\n", kith_client_why(c));
+		fprintf(stderr, "not registered yet: %s\n", kith_client_why(c));
 	for (;;) {
 		if (kith_client_services(c, "web", 1000, &answer) == 0)
 			print(answer);

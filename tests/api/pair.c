@@ -20,7 +20,7 @@ static int start(int i, kith_us now)
 
 	kith_config_init(&cfg, KITH_PROFILE_LOCAL);
 	memset(&cert, 0, sizeof(cert));
-	memset(authority, 1, sizeof(authority)); /* in earnest: getrandom(2) for all of these */
+	memset(authority, 1, sizeof(authority)); /* in production: getrandom(2) for all of these */
 	memset(cfg.cluster_keys[0], 2, KITH_KEY_LEN);
 	memset(cfg.identity_seed, 3 + i, sizeof(cfg.identity_seed));
 	memset(cfg.secret_seed, 5 + i, sizeof(cfg.secret_seed));
@@ -40,7 +40,7 @@ static int start(int i, kith_us now)
 	return kith_node_new(&node[i], &cfg, now, UNIX_MS);
 }
 
-/* Does what node i wants done. Its stream 1 is stream 2 at the other node, 3 is 4, and so on. */
+/* Runs the outputs of node i. Its stream 1 is stream 2 at the other node, 3 is 4, and so on. */
 static void serve(int i, kith_us now)
 {
 	struct kith_node *self = node[i], *peer = node[1 - i];
@@ -63,7 +63,7 @@ static void serve(int i, kith_us now)
 		} else if (o.kind == KITH_OUT_STREAM_CLOSE) {
 			kith_node_stream(peer, now, far, KITH_STREAM_CLOSED, NULL);
 		} else if (o.kind == KITH_OUT_PERSIST) {
-			kith_node_persisted(self, now, o.token); /* in earnest: fsync(2) first */
+			kith_node_persisted(self, now, o.token); /* in production: fsync(2) first */
 		} else if (o.kind == KITH_OUT_EVENT) {
 			printf("node-%d: %s\n", i, kith_event_name(o.event.kind));
 		}
