@@ -10,6 +10,7 @@ dist_man_MANS += \
 	%D%/kith-consul.7 \
 	%D%/kith-dns.7 \
 	%D%/kith-experiments.7 \
+	%D%/kith-fallacies.7 \
 	%D%/kith-filter.7 \
 	%D%/kith-intro.7 \
 	%D%/kith-key.1 \
@@ -19,6 +20,7 @@ dist_man_MANS += \
 	%D%/kith-scenario.5 \
 	%D%/kith-services.5 \
 	%D%/kith-sim.1 \
+	%D%/kith-troubleshooting.7 \
 	%D%/kith.1 \
 	%D%/kith.conf.5 \
 	%D%/kithd.8 \
