@@ -44,6 +44,6 @@ for compiler in gcc clang; do
 		check "$name runs as the first did" cmp "$tmp/$name" "$tmp/first"
 	done
 done
-check "there were runs" test "$(grep -c 'held; seed' "$tmp/first")" -ge 20
+check "there were runs" test "$(grep -c 'passed; seed' "$tmp/first")" -ge 20
 check "and seeds of the swarm" test "$(grep -c '^seed .* hash ' "$tmp/first")" -eq 40
 done_testing

@@ -31,7 +31,7 @@ enum kith_exit kith_admit_key(struct kith_cli *c, uint8_t key[KITH_KEY_LEN])
 		ssize_t got = getrandom(key + have, KITH_KEY_LEN - have, 0);
 
 		if (got < 0 && errno != EINTR)
-			return kith_cli_fail_errno(c, errno, NULL, "reading random bytes");
+			return kith_cli_fail_errno(c, errno, NULL, "cannot read random bytes");
 		have += got > 0 ? (size_t)got : 0;
 	}
 	return KITH_EXIT_YES;
@@ -46,7 +46,7 @@ enum kith_exit kith_admit_identity(struct kith_cli *c, const uint8_t seed[KITH_K
 	if (got != KITH_EXIT_YES)
 		return got;
 	if (kith_identity_init(&id, seed) != 0)
-		return kith_cli_fail(c, KITH_EXIT_CONFIG, "key", NULL, "the identity is not usable");
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "key", NULL, "the identity is not a valid key");
 	if (public_key != NULL)
 		memcpy(public_key, id.pk, KITH_KEY_LEN);
 	if (mid != NULL)
@@ -62,8 +62,8 @@ enum kith_exit kith_admit_authority(struct kith_cli *c, const char *cluster,
 
 	if (!kith_name_is_valid(cluster, KITH_CLUSTER_NAME_MAX))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "'%s' is no name for a cluster: use 1 to %d of a-z, 0-9, '.' and "
-				     "'-', not beginning with '.' or '-'",
+				     "'%s' is not a valid cluster name: use 1 to %d of a-z, 0-9, '.' and "
+				     "'-', starting with a letter or digit",
 				     cluster, KITH_CLUSTER_NAME_MAX);
 	memset(f, 0, sizeof(*f));
 	memcpy(f->cluster, cluster, strlen(cluster) + 1);
@@ -87,16 +87,16 @@ enum kith_exit kith_admit_check(struct kith_cli *c, const struct kith_admit *m)
 	if (!kith_name_is_valid(m->name, KITH_NAME_MAX))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
 				     *m->name == '\0' ? "name this host with --name NAME" : NULL,
-				     "'%s' is no name for a member: use 1 to %d of a-z, 0-9, '.' and "
-				     "'-', not beginning with '.' or '-'",
+				     "'%s' is not a valid member name: use 1 to %d of a-z, 0-9, '.' and "
+				     "'-', starting with a letter or digit",
 				     m->name, KITH_NAME_MAX);
 	if (*m->zone != '\0' && !kith_name_is_valid(m->zone, KITH_ZONE_MAX))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "'%s' is no name for a zone: use up to %d of a-z, 0-9, '.' and '-'",
+				     "'%s' is not a valid zone name: use up to %d of a-z, 0-9, '.' and '-'",
 				     m->zone, KITH_ZONE_MAX);
 	if (strlen(m->services) > KITH_ROLES_MAX)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-				     "fewer or shorter patterns: a '*' stands for any text",
+				     "use fewer or shorter patterns; '*' matches any text",
 				     "--service: the patterns together are longer than %d bytes",
 				     KITH_ROLES_MAX);
 	return KITH_EXIT_YES;
@@ -147,7 +147,8 @@ enum kith_exit kith_admit_unlock(struct kith_cli *c, const struct kith_authority
 
 	if (got != KITH_EXIT_YES || kith_identity_init(id, authority->seed) == 0)
 		return got;
-	return kith_cli_fail(c, KITH_EXIT_CONFIG, "key", NULL, "the authority's key is not usable");
+	return kith_cli_fail(c, KITH_EXIT_CONFIG, "key", NULL,
+			     "the authority's key is invalid; restore its file from a copy");
 }
 
 /* Written down before it is given away. */
@@ -191,11 +192,11 @@ enum kith_exit kith_admit_member(struct kith_cli *c, const struct kith_authority
 	kith_wipe(&id, sizeof(id));
 	if (err == KITH_EINVAL)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "the name, zone or a service pattern has letters that a "
-				     "certificate can not hold");
+				     "the name, zone or a service pattern has an invalid character: use "
+				     "a-z, 0-9, '.' and '-'");
 	if (err != 0)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "key", NULL,
-				     "the authority's key is not usable");
+				     "the authority's key is invalid; restore its file from a copy");
 	f->certificate_len = len;
 	memcpy(f->cluster, authority->cluster, sizeof(f->cluster));
 	memcpy(f->cluster_keys, authority->cluster_keys, sizeof(f->cluster_keys));
@@ -233,8 +234,8 @@ enum kith_exit kith_admit_check_issuer(struct kith_cli *c, const struct kith_aut
 	if (*issuer == '\0' || strcmp(issuer, text) == 0)
 		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_CONFIG, "authority",
-			     "it takes the file of the authority that admitted the member",
-			     "%s was admitted by authority %s, and this is %s", name, issuer, text);
+			     "use the file of the authority that admitted the member",
+			     "%s was admitted by authority %s, not by %s", name, issuer, text);
 }
 
 enum kith_exit kith_admit_revoke(struct kith_cli *c, const struct kith_authority_file *authority,
@@ -281,21 +282,21 @@ enum kith_exit kith_admit_judge(struct kith_cli *c, const struct kith_idfile *f,
 				const uint8_t identity[KITH_KEY_LEN],
 				struct kith_certificate *certificate)
 {
-	const char *again = "ask for a new one: kith admit NAME, where the authority's file is";
+	const char *again = "create a new file with the authority: kith admit NAME";
 	enum kith_exit got = kith_admit_start(c);
 
 	if (got != KITH_EXIT_YES)
 		return got;
 	if (kith_cert_read(f->certificate, f->certificate_len, certificate) != 0)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "certificate", again,
-				     "the file's certificate does not follow the format");
+				     "the file's certificate is malformed");
 	if (verify(f) != 0)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "certificate", again,
 				     "the file's certificate is not signed by its authority for "
 				     "cluster %s", f->cluster);
 	if (strcmp(certificate->name, f->name) != 0)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "certificate", again,
-				     "the file says %s and its certificate says %s", f->name,
+				     "the file names %s, but its certificate names %s", f->name,
 				     certificate->name);
 	if (!kith_ct_equal(certificate->identity, identity, KITH_KEY_LEN))
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "certificate",
@@ -303,8 +304,7 @@ enum kith_exit kith_admit_judge(struct kith_cli *c, const struct kith_idfile *f,
 				     "the file's certificate is for another identity");
 	if ((int64_t)certificate->not_after <= (int64_t)wall_clock().tv_sec)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "certificate_expired", again,
-				     "the file's certificate has expired; or this host's clock is "
-				     "wrong: date tells");
+				     "the file's certificate has expired, or this host's clock is wrong");
 	return KITH_EXIT_YES;
 }
 
@@ -346,7 +346,7 @@ enum kith_exit kith_admit_read_authority(struct kith_cli *c, const char *path, c
 	if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, &report, path, hint);
 	else if (strlen(path) >= sizeof(f->path))
-		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--authority: too long");
+		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--authority: the path is too long");
 	else
 		memcpy(f->path, path, strlen(path) + 1);
 	kith_report_clear(&report);
@@ -364,14 +364,15 @@ enum kith_exit kith_admit_find_sealed(struct kith_cli *c, const struct kith_args
 		if (glob("*.authority", 0, NULL, &found) == 0 && found.gl_pathc == 1)
 			path = found.gl_pathv[0];
 		else if (found.gl_pathc > 1)
-			hint = "--authority FILE says which";
+			hint = "choose one with --authority FILE";
 		else
-			hint = "kith init CLUSTER makes one; --authority FILE names one that is elsewhere";
+			hint = "name it with --authority FILE, or create a cluster: kith init CLUSTER";
 	}
 	if (path == NULL)
 		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint,
-				    found.gl_pathc > 1 ? "several *.authority files are here: which?"
-						       : "no *.authority file is here");
+				    found.gl_pathc > 1 ? "several *.authority files in the current "
+							 "directory"
+						       : "no *.authority file in the current directory");
 	else
 		got = kith_admit_read_authority(c, path, hint, f);
 	globfree(&found);
@@ -399,7 +400,7 @@ enum kith_exit kith_admit_lock_file(struct kith_cli *c, const char *path, struct
 	if (error == ENOENT)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "no_file", "check the name of its directory",
 				     "no such file: %s", path);
-	return kith_cli_fail_errno(c, error, "keep the authority's file in a writable directory that supports locks",
+	return kith_cli_fail_errno(c, error, "keep the authority file in a writable directory that supports locks",
 				   "%s.lock: cannot lock it", path);
 }
 

@@ -10,15 +10,15 @@
 #include <string.h>
 
 const struct kith_flag kith_global_flags[] = {
-	{"socket", 's', "PATH", "kithd's socket; KITH_SOCKET in the environment does the same"},
-	{"json", 'j', NULL, "print exactly one JSON document on standard output, errors too"},
-	{"plain", 'p', NULL, "no header, a tab between columns, no colour"},
+	{"socket", 's', "PATH", "kithd's control socket (overrides KITH_SOCKET)"},
+	{"json", 'j', NULL, "print one JSON document, even on error"},
+	{"plain", 'p', NULL, "print tab-separated columns, no header or colour"},
 	{"color", 0, "WHEN", "auto, always or never"},
-	{"timeout", 't', "DUR", "wait no longer for kithd; 5s, 1m; by default 10s"},
-	{"passphrase", 0, "FILE", "its first line opens or seals the authority's file; asked for without"},
-	{"quiet", 'q', NULL, "no words on standard error but for errors"},
-	{"verbose", 'v', NULL, "more columns and more detail, and a legend"},
-	{"help", 'h', NULL, "show help, for the verb if there is one"},
+	{"timeout", 't', "DUR", "time limit for each answer from kithd (default 10s)"},
+	{"passphrase", 0, "FILE", "read the authority's passphrase from FILE (default: prompt)"},
+	{"quiet", 'q', NULL, "print only errors on standard error"},
+	{"verbose", 'v', NULL, "print more columns, more detail and a legend"},
+	{"help", 'h', NULL, "show help for the command or for one verb"},
 	{"version", 0, NULL, "show the version"},
 	{NULL, 0, NULL, NULL},
 };
@@ -83,8 +83,7 @@ static const char *nearest(const struct table *t, const char *word)
 
 static const char *where_to_look(const struct table *t, char out[HINT_MAX])
 {
-	snprintf(out, HINT_MAX, "kith help%s%s lists the flags", t->verb != NULL ? " " : "",
-		 t->verb != NULL ? t->verb : "");
+	snprintf(out, HINT_MAX, "kith help %s lists the flags", t->verb != NULL ? t->verb : "--all");
 	return out;
 }
 
@@ -112,7 +111,7 @@ static bool is_word(const char *value)
 static enum kith_exit one_dash(struct kith_cli *c, const char *word)
 {
 	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-			     "long flags have two dashes; members and services are chosen without: state=alive, tag=v2",
+			     "long flags take two dashes; filters take none: state=alive, tag=v2",
 			     "unknown flag %.*s", (int)strcspn(word, "="), word);
 }
 

@@ -138,6 +138,6 @@ void kith_ask_warn(struct kith_cli *c, const struct kith_reply *r)
 
 	if (!kith_reply_bool(r->root, "isolated", false))
 		return;
-	kith_cli_say(c, "kith: this host is probably cut off; what it knows is %s old",
+	kith_cli_say(c, "kith: this host is probably isolated; its data is %s old",
 		     kith_ask_age(r->root, "age_ms", age));
 }

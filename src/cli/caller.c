@@ -15,8 +15,8 @@
 static enum kith_exit broken(struct kith_caller *k, const char *what)
 {
 	return kith_cli_fail(k->cli, KITH_EXIT_BUG, "bad_answer",
-			     "is it a kithd of another version? kith version and kithd --version tell",
-			     "%s is no answer that kith understands: %s", k->cli->socket, what);
+			     "compare the versions: kith version, kithd --version",
+			     "invalid answer from %s: %s", k->cli->socket, what);
 }
 
 static enum kith_exit unreachable(struct kith_caller *k)
@@ -26,19 +26,20 @@ static enum kith_exit unreachable(struct kith_caller *k)
 
 	if (error == 0)
 		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_gone",
-				     "look at: journalctl -u kithd -n 20",
+				     "see the log: journalctl -u kithd -n 20",
 				     "kithd closed the connection before it answered");
 	if (error == EACCES || error == EPERM)
 		return kith_cli_fail(k->cli, KITH_EXIT_FORBIDDEN, "denied",
-				     "become a member of its group (ls -l shows it), or use sudo",
-				     "not allowed to talk to kithd at %s: %s", socket,
+				     "join the socket's group (ls -l shows it), or use sudo",
+				     "not allowed to connect to kithd at %s: %s", socket,
 				     strerror(error));
 	return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
-			     "start it with: systemctl start kithd        look at: journalctl -u "
-			     "kithd -n 20\n--socket PATH asks another one",
+			     "start it with: systemctl start kithd\n"
+			     "see the log: journalctl -u kithd -n 20\n"
+			     "or name another socket with --socket PATH",
 			     "cannot reach kithd at %s: %s", socket,
 			     error == ENOENT ? "no such socket"
-			     : error == ECONNREFUSED ? "nobody listens there" : strerror(error));
+			     : error == ECONNREFUSED ? "connection refused" : strerror(error));
 }
 
 static enum kith_exit refused(struct kith_caller *k, const char *command, struct kith_reply *reply)
@@ -51,8 +52,8 @@ static enum kith_exit refused(struct kith_caller *k, const char *command, struct
 
 	if (strcmp(error, "Unsupported command") == 0)
 		return kith_cli_fail(k->cli, KITH_EXIT_REFUSED, "unsupported",
-				     "kithd is of another version: kithd --version tells",
-				     "this kithd does not know %s", command);
+				     "compare the versions: kith version, kithd --version",
+				     "this kithd does not support %s", command);
 	reply = reply != NULL ? reply : &none;
 	detail = kith_reply_get(reply->root, "error");
 	exit = (enum kith_exit)kith_reply_uint(detail, "exit", KITH_EXIT_REFUSED);
@@ -78,19 +79,19 @@ static enum kith_exit ended(struct kith_caller *k, int rc, const char *command, 
 		return refused(k, command, reply);
 	case KITH_EINVAL:
 		return kith_cli_fail(k->cli, KITH_EXIT_USAGE, "usage", NULL,
-				     "the request is longer than kithd takes");
+				     "the request is too large for kithd; shorten the arguments");
 	case KITH_EUNREACHABLE:
 		return unreachable(k);
 	case KITH_ETIMEOUT:
 		return kith_cli_fail(k->cli, KITH_EXIT_TIMEOUT, "timeout",
-				     "a longer --timeout waits longer; journalctl -u kithd -n 20 may tell why",
+				     "use a longer --timeout, or see the log: journalctl -u kithd -n 20",
 				     "no answer from kithd within %.1fs", (double)k->cli->timeout_ms / 1000);
 	case KITH_ENOMEM:
-		return kith_cli_fail_errno(k->cli, ENOMEM, NULL, "reading kithd's answer");
+		return kith_cli_fail_errno(k->cli, ENOMEM, NULL, "cannot read kithd's answer");
 	case KITH_ETOOBIG:
 		return broken(k, "it is too long");
 	default:
-		return broken(k, "it is not msgpack, or for another request");
+		return broken(k, "it is not msgpack, or belongs to another request");
 	}
 }
 
@@ -104,7 +105,7 @@ enum kith_exit kith_caller_open(struct kith_caller *k, struct kith_cli *c)
 	k->is_watching = false;
 	if (rc == KITH_EINVAL)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--socket: the path is longer than the %zu bytes of the system",
+				     "--socket: the path is longer than the system's limit of %zu bytes",
 				     sizeof(((struct sockaddr_un *)NULL)->sun_path) - 1);
 	return ended(k, rc, "handshake", NULL);
 }
@@ -128,7 +129,7 @@ static enum kith_exit await_news(struct kith_caller *k, int64_t deadline_ms)
 	    (p[1].revents & POLLERR) == 0)
 		return KITH_EXIT_YES;
 	(void)raise(SIGPIPE);
-	return kith_cli_fail_errno(k->cli, EPIPE, NULL, "nobody reads the output any more");
+	return kith_cli_fail_errno(k->cli, EPIPE, NULL, "standard output was closed");
 }
 
 enum kith_exit kith_caller_call(struct kith_caller *k, const char *command, const struct kith_buf *body,

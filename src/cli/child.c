@@ -81,7 +81,7 @@ enum kith_exit kith_child_start(struct kith_child *ch, struct kith_cli *c, char 
 
 	*ch = (struct kith_child){.pid = -1, .signals = -1};
 	if (!catch_signals() || pipe2(report, O_CLOEXEC) != 0)
-		return kith_cli_fail_errno(c, errno, NULL, "making a pipe");
+		return kith_cli_fail_errno(c, errno, NULL, "cannot create a pipe");
 	ch->signals = signal_pipe[0];
 	ch->pid = fork();
 	if (ch->pid == 0)

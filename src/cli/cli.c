@@ -155,12 +155,12 @@ static enum kith_exit apply(struct kith_cli *c, const struct kith_args *a)
 		c->color = true;
 	else if (strcmp(color, "never") != 0)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--color: '%s' is none of auto, always, never", color);
+				     "--color: unknown value '%s': use auto, always or never", color);
 	c->color &= !c->plain && !c->json;
 	c->timeout_given = timeout != NULL;
 	if (timeout != NULL && (!kith_duration_parse(timeout, &c->timeout_ms) || c->timeout_ms == 0))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--timeout: '%s' is not a duration (use 5s, 2m, 1h)", timeout);
+				     "--timeout: '%s' is not a duration: use 5s, 1m or 2h", timeout);
 	return KITH_EXIT_YES;
 }
 
@@ -182,12 +182,13 @@ static enum kith_exit check_operands(struct kith_cli *c, const struct kith_verb 
 	if (a->operand_count >= verb->operands_min &&
 	    (verb->operands_max < 0 || a->operand_count <= verb->operands_max))
 		return KITH_EXIT_YES;
-	snprintf(hint, sizeof(hint), "kith help %s tells more", verb->name);
+	snprintf(hint, sizeof(hint), "see kith help %s", verb->name);
 	if (a->operand_count > verb->operands_max && verb->operands_max >= 0)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint, "'%s' is too much: kith %s%s%s",
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint,
+				     "unexpected argument '%s'; usage: kith %s%s%s",
 				     a->operands[verb->operands_max], verb->name,
 				     *verb->args != '\0' ? " " : "", verb->args);
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint, "something is missing: kith %s %s",
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint, "missing argument; usage: kith %s %s",
 			     verb->name, verb->args);
 }
 
@@ -233,6 +234,6 @@ int kith_cli_run(int argc, char **argv, FILE *out, FILE *err)
 	kith_cli_report(&c);
 	if (fflush(out) == 0 && !ferror(out))
 		return (int)got;
-	fprintf(err, "kith: cannot write the answer: %s\n", strerror(errno));
+	fprintf(err, "kith: cannot write the output: %s\n", strerror(errno));
 	return KITH_EXIT_BUG;
 }

@@ -19,15 +19,15 @@
 
 /* What the exit codes of query/calls.h mean. Columns: name, number, meaning; kith(1) says the same. */
 #define KITH_EXITS(X) \
-	X(YES, 0, "done, or the answer is yes") \
-	X(NO, 1, "asked, and the answer is no: degraded, no match, not found, no ping") \
-	X(USAGE, 2, "the command line is wrong") \
+	X(YES, 0, "success") \
+	X(NO, 1, "negative result: degraded, no match, not found, no answer to a ping") \
+	X(USAGE, 2, "invalid command line") \
 	X(UNREACHABLE, 3, "kithd is not reachable") \
-	X(FORBIDDEN, 4, "not allowed") \
+	X(FORBIDDEN, 4, "permission denied") \
 	X(TIMEOUT, 5, "no answer within --timeout") \
-	X(REFUSED, 6, "refused by kithd or a peer, or a file is in the way") \
-	X(BUG, 70, "kith or the system under it failed") \
-	X(CONFIG, 78, "a configuration or another file of kith is wrong")
+	X(REFUSED, 6, "refused by kithd or a peer, or a file already exists") \
+	X(BUG, 70, "internal or system error") \
+	X(CONFIG, 78, "invalid configuration or other file")
 
 struct kith_failure {
 	enum kith_exit exit; /* KITH_EXIT_YES: nothing failed */

@@ -13,13 +13,13 @@
 #include <unistd.h>
 
 const struct kith_flag kith_admit_flags[] = {
-	{"zone", 'z', "ZONE", "the zone it is in: a room, a site, a region"},
-	{"service", 'S', "GLOB", "services it may offer, repeatable; '*' without"},
-	{"external", 0, NULL, "it may offer services at addresses that are not its own"},
-	{"days", 'd', "N", "how long its certificate is good; 370 to 400 without"},
-	{"key", 'k', "PK", "the host made its identity itself: the key that kith init --identity printed"},
-	{"seed", 0, "ADDR", "one more address of a member to join through, repeatable"},
-	{"authority", 'a', "FILE", "the authority's file; the one *.authority here without"},
+	{"zone", 'z', "ZONE", "the host's zone, such as a rack, site or region"},
+	{"service", 'S', "GLOB", "services it may register; repeatable (default '*')"},
+	{"external", 0, NULL, "allow services at addresses other than the host's"},
+	{"days", 'd', "N", "certificate lifetime in days (default 370 to 400)"},
+	{"key", 'k', "PK", "the host's public key, from kith init --identity"},
+	{"seed", 0, "ADDR", "additional seed address; repeatable"},
+	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -36,14 +36,14 @@ enum kith_exit kith_admit_words(struct kith_cli *c, const struct kith_args *a, c
 	m->days = KITH_ADMIT_DAYS_ANY;
 	if (days != NULL && !kith_number_parse(days, 1, KITH_ADMIT_DAYS_MAX, &m->days))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--days: '%s' is no number of days from 1 to %d", days,
+				     "--days: '%s' is not a number of days from 1 to %d", days,
 				     KITH_ADMIT_DAYS_MAX);
 	kith_text_init(&t, services, KITH_ROLES_MAX + 2);
 	while ((pattern = kith_args_next(a, "service", &at)) != NULL) {
 		if (*pattern == '\0' || strchr(pattern, ' ') != NULL)
 			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-					     "one --service for each pattern",
-					     "--service: '%s' is no pattern for names", pattern);
+					     "use one --service for each pattern",
+					     "--service: '%s' is not a valid name pattern", pattern);
 		kith_text_str(&t, t.len > 0 ? " " : "");
 		kith_text_str(&t, pattern);
 	}
@@ -62,8 +62,8 @@ enum kith_exit kith_admit_seeds(struct kith_cli *c, const struct kith_args *a,
 	while ((seed = kith_args_next(a, "seed", &at)) != NULL) {
 		if (strlen(seed) > KITH_SEED_TEXT_MAX || kith_seed_scan(seed, &scanned) != 0)
 			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-					     "10.0.0.1, 10.0.0.1:5484, [fd00::1]:5484 or host:5484",
-					     "--seed: '%s' is no address", seed);
+					     "use 10.0.0.1, 10.0.0.1:5484, [fd00::1]:5484 or host:5484",
+					     "--seed: '%s' is not an address", seed);
 		if (f->seed_count == KITH_SEEDS_MAX)
 			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
 					     "--seed: more than %d seeds", KITH_SEEDS_MAX);
@@ -86,8 +86,8 @@ static enum kith_exit find_identity(struct kith_cli *c, const struct kith_args *
 	if (kith_key_read(key, m->identity) == 0)
 		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-			     "kith init --identity prints it on the host, 48 characters",
-			     "--key: '%s' is no key, or one letter is wrong", key);
+			     "copy the 48 characters that kith init --identity prints on the host",
+			     "--key: '%s' is not a valid key", key);
 }
 
 void kith_admit_protect_output(void)
@@ -140,9 +140,9 @@ enum kith_exit kith_admit_print(struct kith_cli *c, const struct kith_admit *m, 
 	got = print(c, m, f, not_after);
 	gmtime_r(&end, &tm);
 	strftime(date, sizeof(date), "%Y-%m-%d", &tm);
-	kith_cli_say(c, "%s may be a member of %s until %s", f->name, f->cluster, date);
+	kith_cli_say(c, "%s is admitted to %s until %s", f->name, f->cluster, date);
 	if (strcmp(m->services, "*") == 0)
-		kith_cli_say(c, "  it may offer any service; --service GLOB narrows that");
+		kith_cli_say(c, "  it may register any service; restrict that with --service GLOB");
 	return got;
 }
 
@@ -151,10 +151,12 @@ static void tell(struct kith_cli *c, const struct kith_idfile *f)
 	if (!f->has_identity)
 		kith_cli_say(c, "  if it joined with a ticket, that ticket's expiry and revocation no longer apply");
 	if (f->seed_count == 0)
-		kith_cli_say(c, "  no seed is in the file: name a member with --seed ADDR, or later, "
-			     "on %s: kith join ADDR", f->name);
+		kith_cli_say(c,
+			     "  the file lists no seed: add --seed ADDR, or run later on %s: kith join "
+			     "ADDR", f->name);
 	kith_cli_say(c, f->has_identity
-			     ? "The file is a secret: who has it is %s. Next, on %s: kith join FILE"
+			     ? "Keep the file secret: anyone who has it can act as %s. Next, on %s: kith "
+			       "join FILE"
 			     : "The file holds the cluster key and no identity. Next, on %s (%s): "
 			       "kith join FILE",
 		     f->name, f->name);

@@ -14,17 +14,17 @@
 enum { DAY_S = 24 * 3600, CERTIFICATE_DAYS_MAX = UINT16_MAX / 24 };
 
 const struct kith_flag kith_authority_flags[] = {
-	{"authority", 'a', "FILE", "the file of the one that signs; the one *.authority here without"},
-	{"name", 'n', "GLOB", "vouch: names of hosts that it may admit, repeatable; any without"},
-	{"zone", 'z', "ZONE", "vouch: the one zone that they are in; any without"},
-	{"service", 'S', "GLOB", "vouch: services that they may offer, repeatable; any without"},
-	{"external", 0, NULL, "vouch: also at addresses that are not their own"},
-	{"days", 'd', "N", "vouch: how long it may admit, and how long what it signs is good; 3650 without"},
-	{"certificate-days", 0, "N", "vouch: how long one certificate may be good"},
-	{"vouches", 0, NULL, "vouch: it may vouch for others and make tickets, inside its scope"},
-	{"new", 0, "FILE", "its first line is the other file's passphrase; asked for without"},
-	{"heir", 0, "FILE", "retire: the file of the one that goes on in its place"},
-	{"expel", 0, NULL, "retire: also while hosts have certificates of it, which then go"},
+	{"authority", 'a', "FILE", "signing authority's file (default: the only ./*.authority)"},
+	{"name", 'n', "GLOB", "vouch: allowed host names; repeatable (default: any)"},
+	{"zone", 'z', "ZONE", "vouch: allowed zone (default: any)"},
+	{"service", 'S', "GLOB", "vouch: allowed services; repeatable (default: any)"},
+	{"external", 0, NULL, "vouch: allow services at addresses other than the host's"},
+	{"days", 'd', "N", "vouch: lifetime of the delegation and all it signs (default 3650)"},
+	{"certificate-days", 0, "N", "vouch: maximum lifetime of one certificate"},
+	{"vouches", 0, NULL, "vouch: allow it to delegate and create tickets within its scope"},
+	{"new", 0, "FILE", "read the other authority's passphrase from FILE (default: prompt)"},
+	{"heir", 0, "FILE", "retire: the successor's authority file"},
+	{"expel", 0, NULL, "retire: expel the hosts that still use its certificates"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -37,7 +37,8 @@ static enum kith_exit read_days(struct kith_cli *c, const struct kith_args *a, c
 
 	if (text == NULL || kith_number_parse(text, 1, most, days))
 		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--%s: '%s' is no number of days from 1 to %lu",
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+			     "--%s: '%s' is not a number of days from 1 to %lu",
 			     flag, text, most);
 }
 
@@ -62,20 +63,22 @@ static enum kith_exit judge_file(struct kith_cli *c, const char *path, const str
 				 const uint8_t key[KITH_KEY_LEN],
 				 const struct kith_authority_file *authority)
 {
-	const char *hint = "another NAME makes a new one";
+	const char *hint = "choose another NAME";
 	struct kith_vouching v;
 
 	if (strcmp(f->cluster, authority->cluster) != 0)
-		return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists", hint, "%s is there, and of cluster %s", path,
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists", hint,
+				     "%s already exists and belongs to cluster %s", path,
 				     f->cluster);
 	for (unsigned i = 0; i < authority->vouching_count; i++)
 		if (kith_vouch_read(&authority->vouchings[i], &v) && memcmp(v.key, key, sizeof(v.key)) == 0)
 			return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists", hint,
-					     "%s is of the authority that signs, or of one above it", path);
+					     "%s belongs to the signing authority or to one above it",
+					     path);
 	if (f->vouching_count > 0)
 		return kith_vouch_check_retired(c, key);
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists", hint,
-			     "%s is there, and of an authority that nobody has to vouch for", path);
+			     "%s already exists and belongs to a root authority", path);
 }
 
 /* The file of that name: the key that is in it, or a new one. Under a passphrase it stays as it is: its
@@ -149,12 +152,13 @@ static enum kith_exit tell_vouched(struct kith_cli *c, const char *path, const s
 		kith_write_key_bool(&an.w, "told", is_told);
 		return kith_answer_print(&an, c);
 	}
-	kith_cli_say(c, "%s may admit hosts named %s%s%s now", path, v->name, *v->zone != '\0' ? " in zone " : "",
+	kith_cli_say(c, "%s may now admit hosts named %s%s%s", path, v->name, *v->zone != '\0' ? " in zone " : "",
 		     v->zone);
-	kith_cli_say(c, is_told ? "  authority %s; the cluster knows"
-				: "  authority %s; the first host that it admits tells the cluster",
+	kith_cli_say(c, is_told ? "  authority %s; the delegation was sent to the cluster"
+				: "  authority %s; the first host it admits brings the delegation to the "
+				  "cluster",
 		     text);
-	kith_cli_say(c, "The file is a secret. Next, for who has it: kith admit NAME --authority %s", path);
+	kith_cli_say(c, "Keep the file secret. Next, its owner runs: kith admit NAME --authority %s", path);
 	return KITH_EXIT_YES;
 }
 
@@ -172,8 +176,9 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 
 	if (got == KITH_EXIT_YES &&
 	    (a->operand_count != 2 || !kith_name_is_valid(a->operands[1], KITH_NAME_MAX)))
-		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith authority vouch site-b --name '*.b'",
-				    "it takes a name for the other authority: its file is NAME.authority");
+		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				    "example: kith authority vouch site-b --name '*.b'",
+				    "missing or invalid NAME for the new authority file, NAME.authority");
 	if (got != KITH_EXIT_YES)
 		return got;
 	snprintf(path, sizeof(path), "%s.authority", a->operands[1]);
@@ -235,8 +240,8 @@ static enum kith_exit read_target(struct kith_cli *c, const struct kith_args *a,
 	if (a->operand_count < 2)
 		got = kith_admit_authority_id(c, authority, &t->target);
 	else if (kith_hex_read(a->operands[1], t->target.b, sizeof(t->target.b)) != 0)
-		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith authority list",
-				    "'%s' is no id of an authority", a->operands[1]);
+		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith authority list",
+				    "'%s' is not an authority id", a->operands[1]);
 	if (got == KITH_EXIT_YES)
 		kith_hex_write(t->target.b, sizeof(t->target.b), t->target_text);
 	return got;
@@ -293,9 +298,10 @@ static enum kith_exit check_heir(struct kith_cli *c, struct retirement *t)
 	while (next_vouched(t, &walk, &a, &v))
 		if (!heir_may_vouch(t, &v))
 			return kith_cli_fail(c, KITH_EXIT_REFUSED, "outside_scope",
-					     "first: kith authority vouch NAME --vouches for the heir, with "
-					     "a scope that has room for both;\nor --expel lets its hosts go",
-					     "the heir may not vouch for %s, as this one does",
+					     "first give the successor a scope that covers both: kith "
+					     "authority vouch NAME --vouches;\n"
+					     "or use --expel to expel that authority's hosts",
+					     "the successor may not take over the delegation to %s",
 					     kith_reply_text(&t->known, a, "id", "?"));
 	return KITH_EXIT_YES;
 }
@@ -312,25 +318,27 @@ static enum kith_exit check(struct kith_cli *c, const struct kith_args *a,
 		return got;
 	kith_hex_write(id.b, sizeof(id.b), signer);
 	if (kith_vouch_find(&t->known, t->target_text).tree == NULL)
-		return kith_cli_fail(c, KITH_EXIT_NO, "not_found", "kith authority list",
-				     "the cluster knows no authority %s", t->target_text);
+		return kith_cli_fail(c, KITH_EXIT_NO, "not_found", "see kith authority list",
+				     "unknown authority %s", t->target_text);
 	if (!kith_vouch_is_above(&t->known, signer, t->target_text))
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope",
-				     "it takes the file of that one, or of one that vouches for it",
-				     "authority %s is not this one's to retire", t->target_text);
+				     "use its own file, or that of an authority that delegates to it",
+				     "this authority may not retire authority %s", t->target_text);
 	if (t->heir_text[0] != '\0' &&
 	    strcmp(kith_reply_text(&t->known, kith_vouch_find(&t->known, t->heir_text), "by", ""),
 		   t->target_text) != 0)
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "not_vouched",
-				     "first: kith authority vouch NAME --vouches",
-				     "authority %s does not vouch for its heir", t->target_text);
+				     "first run: kith authority vouch NAME --vouches",
+				     "authority %s has not delegated to its successor", t->target_text);
 	if (kith_args_has(a, "expel"))
 		return KITH_EXIT_YES;
 	if (lost == 0)
 		return t->heir_text[0] != '\0' ? check_heir(c, t) : KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "in_use",
-			     "for each, with the heir's file: kith renew NODE --authority FILE; or --expel lets them go",
-			     "%llu hosts have certificates that would be void", (unsigned long long)lost);
+			     "renew each with the successor's file: kith renew NODE --authority FILE; or "
+			     "use --expel to expel them",
+			     "%llu hosts have certificates that would become invalid",
+			     (unsigned long long)lost);
 }
 
 static enum kith_exit tell_revocation(struct kith_cli *c, const uint8_t *record, size_t len)
@@ -433,7 +441,8 @@ static enum kith_exit retire(struct kith_cli *c, const struct kith_args *a,
 		kith_answer_text(&an, "heir", heir != NULL ? t->heir_text : NULL);
 		got = kith_answer_print(&an, c);
 	} else if (got == KITH_EXIT_YES) {
-		kith_cli_say(c, "authority %s is retired, for good: what it signed counts no more", t->target_text);
+		kith_cli_say(c, "authority %s is retired permanently; its signatures are no longer valid",
+			     t->target_text);
 	}
 	kith_reply_fini(&t->known);
 	kith_authority_wipe(&t->heir_file);
@@ -489,11 +498,12 @@ enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_args *a)
 
 	if (strcmp(a->operands[0], "list") == 0)
 		return a->operand_count == 1 ? list(c)
-					     : kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith authority list",
-							     "'%s' is too much: it lists all", a->operands[1]);
+					     : kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+							     "see kith authority list",
+							     "unexpected argument '%s'", a->operands[1]);
 	if (!vouches && !retires)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith help authority",
-				     "'%s' is none of vouch, retire and list", a->operands[0]);
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help authority",
+				     "unknown subcommand '%s': use vouch, retire or list", a->operands[0]);
 	got = kith_admit_find_authority(c, a, &authority);
 	if (got != KITH_EXIT_YES)
 		return got;

@@ -9,7 +9,7 @@
 enum { LINE_MAX_LEN = 200 };
 
 const struct kith_flag kith_check_flags[] = {
-	{"note", 'm', "TEXT", "why; shown to all when it does not pass"},
+	{"note", 'm', "TEXT", "reason, shown to all members unless the check passes"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -63,7 +63,7 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 	else
 		kith_cli_say(c, "kith: no service of this host has a check");
 	kith_table_fini(&t);
-	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "listing the checks") : KITH_EXIT_YES;
+	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the checks") : KITH_EXIT_YES;
 }
 
 static enum kith_exit list(struct kith_cli *c, const char *id)
@@ -121,6 +121,6 @@ enum kith_exit kith_cmd_check(struct kith_cli *c, const struct kith_args *a)
 	for (size_t i = 0; i < WORDS; i++)
 		if (strcmp(a->operands[1], words[i].word) == 0)
 			return report(c, a->operands[0], words[i].health, kith_args_get(a, "note"));
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith check ID pass, warn or fail",
-			     "'%s' is none of pass, warn and fail", a->operands[1]);
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith check ID pass, warn or fail",
+			     "unknown check result '%s'", a->operands[1]);
 }

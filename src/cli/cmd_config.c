@@ -14,7 +14,7 @@
 enum { LINE_MAX_LEN = 2 * KITH_INI_LINE_MAX }; /* a setting and its origin */
 
 const struct kith_flag kith_config_flags[] = {
-	{"config", 'c', "FILE", "the kith.conf to look at; kithd's own default without"},
+	{"config", 'c', "FILE", "configuration file (default: the one kithd reads)"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -27,11 +27,11 @@ static enum kith_exit run(struct kith_cli *c, const struct kith_args *a, const c
 
 	snprintf(mode, sizeof(mode), "%s", what);
 	if (given != NULL && (size_t)snprintf(file, sizeof(file), "%s", given) >= sizeof(file))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--config: too long");
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--config: the path is too long");
 	if (!kith_place_kithd(c, kithd))
 		return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "no_kithd",
-				     "KITHD in the environment names the program",
-				     "kithd was found neither beside kith nor in PATH");
+				     "set KITHD to the path of kithd",
+				     "cannot find kithd in this program's directory or in PATH");
 	return kith_spawn_run(c, argv, s);
 }
 
@@ -124,7 +124,7 @@ static enum kith_exit report(struct kith_cli *c, const struct kith_spawned *s)
 	struct kith_answer an;
 
 	if (exit == KITH_EXIT_CONFIG)
-		snprintf(message, sizeof(message), "%u mistake%s", count, count == 1 ? "" : "s");
+		snprintf(message, sizeof(message), "%u error%s", count, count == 1 ? "" : "s");
 	else
 		snprintf(message, sizeof(message), "kithd could not read the configuration");
 	if (c->json) {
@@ -153,7 +153,7 @@ static enum kith_exit check(struct kith_cli *c, const struct kith_spawned *s)
 	if (!c->json) {
 		while (next_line(&text, line))
 			kith_cli_say(c, "%s", kith_clean(line, clean, sizeof(clean)));
-		kith_cli_say(c, "the configuration is good");
+		kith_cli_say(c, "the configuration is valid");
 		return KITH_EXIT_YES;
 	}
 	kith_answer_init(&an, true);
@@ -257,7 +257,7 @@ static enum kith_exit show(struct kith_cli *c, const char *text, const char *wan
 	}
 	if (count > 0)
 		return KITH_EXIT_YES;
-	kith_cli_say(c, "kith: no setting is called %s", wanted);
+	kith_cli_say(c, "kith: unknown setting %s; see kith.conf(5)", wanted);
 	return KITH_EXIT_NO;
 }
 
@@ -269,11 +269,12 @@ enum kith_exit kith_cmd_config(struct kith_cli *c, const struct kith_args *a)
 	enum kith_exit got;
 
 	if (!is_check && strcmp(what, "show") != 0)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith config check, kith config show",
-				     "config: '%s' is neither check nor show", what);
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				     "use kith config check or kith config show",
+				     "config: unknown subcommand '%s'", what);
 	if (is_check && a->operand_count > 1)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "--config FILE names the file",
-				     "config check: '%s' is too much", a->operands[1]);
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "name the file with --config FILE",
+				     "config check: unexpected argument '%s'", a->operands[1]);
 	got = run(c, a, is_check ? "--check" : "--print-config", &s);
 	if (got == KITH_EXIT_YES && s.status != 0)
 		got = report(c, &s);

@@ -27,10 +27,12 @@ enum kith_exit kith_cmd_forget(struct kith_cli *c, const struct kith_args *a)
 	const enum kith_exit got = call(c, "kith.forget", a->operands[0], &r);
 
 	if (got == KITH_EXIT_YES && !c->json) {
-		kith_cli_say(c, "%s (%s) is listed here no longer; other hosts list it until they forget it",
+		kith_cli_say(c,
+			     "%s (%s) is removed from this host's list; other hosts list it until they "
+			     "forget it",
 			     kith_reply_text(&r, r.root, "forgotten.name", a->operands[0]),
 			     kith_reply_text(&r, r.root, "forgotten.state", "?"));
-		kith_cli_say(c, "If it lives after all, it comes back by itself.");
+		kith_cli_say(c, "If it is still alive, it rejoins automatically.");
 	}
 	kith_reply_fini(&r);
 	return got;
@@ -42,7 +44,9 @@ enum kith_exit kith_cmd_release(struct kith_cli *c, const struct kith_args *a)
 	const enum kith_exit got = call(c, "kith.release", a->operands[0], &r);
 
 	if (got == KITH_EXIT_YES && !c->json)
-		kith_cli_say(c, "%s is quarantined here no longer; it is %s. Other hosts judge by themselves.",
+		kith_cli_say(c,
+			     "%s is no longer quarantined on this host; it is %s. Other hosts decide "
+			     "independently.",
 			     kith_reply_text(&r, r.root, "released.name", a->operands[0]),
 			     kith_reply_text(&r, r.root, "released.state", "?"));
 	kith_reply_fini(&r);
@@ -59,8 +63,8 @@ enum kith_exit kith_cmd_leave(struct kith_cli *c, const struct kith_args *a)
 		c->timeout_ms = LEAVE_TIMEOUT_MS;
 	got = call(c, "kith.leave", NULL, &r);
 	if (got == KITH_EXIT_YES) {
-		kith_cli_say(c, "this host has left the cluster, and kithd stops");
-		kith_cli_say(c, "To come back, start it again: systemctl start kithd");
+		kith_cli_say(c, "this host has left the cluster; kithd is stopping");
+		kith_cli_say(c, "To rejoin: systemctl start kithd");
 	}
 	kith_reply_fini(&r);
 	return got;

@@ -23,7 +23,7 @@ enum {
 };
 
 const struct kith_flag kith_demo_flags[] = {
-	{"keep", 'k', NULL, "leave two running until Ctrl-C, as it does on a terminal"},
+	{"keep", 'k', NULL, "keep two daemons running until Ctrl-C (default on a terminal)"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -85,7 +85,7 @@ static enum kith_exit too_late(struct demo *d, const char *what, int bound_ms)
 {
 	char hint[KITH_PLACE_MAX];
 
-	snprintf(hint, sizeof(hint), "the daemons' logs tell why: %s/*.log", d->cluster.dir);
+	snprintf(hint, sizeof(hint), "see the daemons' logs: %s/*.log", d->cluster.dir);
 	return kith_cli_fail(d->cli, KITH_EXIT_NO, "demo_failed", hint, "%s within %d s", what,
 			     bound_ms / 1000);
 }
@@ -99,10 +99,10 @@ static enum kith_exit check_running(struct demo *d)
 
 		if (node->pid == 0 || !kith_spawn_ended(&node->pid, 0))
 			continue;
-		snprintf(hint, sizeof(hint), "its log tells why: %s/%s.log", d->cluster.dir,
+		snprintf(hint, sizeof(hint), "see its log: %s/%s.log", d->cluster.dir,
 			 node->name);
 		return kith_cli_fail(d->cli, KITH_EXIT_NO, "demo_failed", hint,
-				     "kithd %s has ended by itself", node->name);
+				     "kithd %s exited unexpectedly", node->name);
 	}
 	return KITH_EXIT_YES;
 }
@@ -210,7 +210,7 @@ static enum kith_exit start(struct demo *d)
 
 static enum kith_exit meet(struct demo *d)
 {
-	enum kith_exit got = await(d, sees_all, MEET_MS, "the three did not all find each other");
+	enum kith_exit got = await(d, sees_all, MEET_MS, "the three daemons did not find each other");
 
 	if (got == KITH_EXIT_YES)
 		step(d, "they found each other", "3 alive, each sees all");
@@ -224,11 +224,11 @@ static enum kith_exit offer(struct demo *d)
 
 	d->began_ms = kith_now_ms();
 	if (!kith_demo_register(&d->cluster, c, VICTIM, SERVICE, SERVICE_PORT))
-		return too_late(d, "b did not take the service", 1000);
-	got = await(d, lists_service, MEET_MS, "a and c did not hear of the service");
+		return too_late(d, "b did not register the service", 1000);
+	got = await(d, lists_service, MEET_MS, "a and c did not list the service");
 	if (got != KITH_EXIT_YES)
 		return got;
-	step(d, "b offers " SERVICE " on port " TEXT_OF(SERVICE_PORT), "all three list it");
+	step(d, "b registers " SERVICE " on port " TEXT_OF(SERVICE_PORT), "all three list it");
 	if (!c->json && d->cluster.nodes[0].dns_port != 0)
 		fprintf(c->out, "     dig @127.0.0.1 -p %u %s.service.kith.internal SRV\n",
 			d->cluster.nodes[0].dns_port, SERVICE);
@@ -243,7 +243,7 @@ static enum kith_exit crash(struct demo *d)
 	d->began_ms = kith_now_ms();
 	kill(victim->pid, SIGKILL);
 	if (!kith_spawn_ended(&victim->pid, START_MS))
-		return too_late(d, "kithd b did not end", START_MS);
+		return too_late(d, "kithd b did not exit", START_MS);
 	got = await(d, has_lost_it, FAIL_MS, "a and c did not agree that b failed");
 	if (got == KITH_EXIT_YES)
 		step(d, "b killed with SIGKILL", "a and c agree: it failed, and " SERVICE " is gone");
@@ -259,7 +259,7 @@ static enum kith_exit explain(struct demo *d)
 	snprintf(command, sizeof(command), "kith --socket %s why b", d->cluster.nodes[0].socket);
 	if (!kith_demo_ask(&d->cluster, c, 0, "kith.why", "b", &r)) {
 		kith_reply_fini(&r);
-		return too_late(d, "a did not tell why", 1000);
+		return too_late(d, "a did not report the reason", 1000);
 	}
 	d->began_ms = kith_now_ms();
 	if (c->json) {
@@ -284,7 +284,7 @@ static void keep(struct demo *d)
 	fprintf(c->out, "Leave it running and try:  kith --socket %s status    (or members, or services)\n",
 		d->cluster.nodes[0].socket);
 	fprintf(c->out, "Stop:                      Ctrl-C (removes %s)\n", d->cluster.dir);
-	fputs("Real thing in two hosts:   man kith\n", c->out);
+	fputs("Set up two real hosts:     man kith-quickstart\n", c->out);
 	fflush(c->out);
 	while (!interrupted)
 		nanosleep(&pause, NULL);
@@ -311,7 +311,7 @@ static void finish(struct demo *d, enum kith_exit got)
 	else if (c->json)
 		kith_buf_fini(&d->json.buf);
 	else if (got == KITH_EXIT_YES)
-		fputs("All ended, and the directory is removed.\n", c->out);
+		fputs("Stopped the daemons and removed their directory.\n", c->out);
 	/* After a failure the logs stay, for whoever has to find out. */
 	if (got == KITH_EXIT_YES || interrupted)
 		kith_demo_remove(&d->cluster);
@@ -325,7 +325,7 @@ enum kith_exit kith_cmd_demo(struct kith_cli *c, const struct kith_args *a)
 
 	if (c->json && kith_args_has(a, "keep"))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--keep and --json do not go together: one document, then the end");
+				     "--keep cannot be combined with --json; omit one");
 	catch_signals();
 	if (c->json) {
 		kith_answer_init(&d.json, true);

@@ -37,7 +37,7 @@ static void print_records(struct kith_cli *c, struct kith_reply *r, struct kith_
 
 static void print_instances(struct kith_cli *c, struct kith_reply *r, struct kith_value instances)
 {
-	static const char *const heads[] = {"WHY", "NODE", "ID", NULL};
+	static const char *const heads[] = {"REASON", "NODE", "ID", NULL};
 	struct kith_value_walk walk = kith_value_walk(instances);
 	struct kith_value instance;
 	struct kith_table t;
@@ -70,9 +70,9 @@ static void print(struct kith_cli *c, struct kith_reply *r, struct kith_value dn
 	if (is_answered)
 		return;
 	if (strchr(cell(r, dns, "name", name), '.') == NULL)
-		more = "; names are as web.service and db-1.node";
+		more = "; use a name like web.service or db-1.node";
 	else if (!c->verbose && kith_value_count(kith_reply_get(dns, "instances")) > 0)
-		more = "; -v says why each instance is left out";
+		more = "; -v shows why each instance is omitted";
 	kith_cli_say(c, "kith: %s: no records for %s %s%s", cell(r, dns, "status", status), name,
 		     cell(r, dns, "type", type), more);
 }

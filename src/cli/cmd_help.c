@@ -1,12 +1,38 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/cmd_help.h"
 
+#include "base/check.h"
 #include "cli/answer.h"
 
 #include <config.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum { LEFT_WIDTH = 24, TOPIC_VERBS_MAX = 12 };
+
+/* The layout of the help. Every verb is in one topic; tests/cli/help.sh checks that. */
+static const struct topic {
+	const char *title;
+	unsigned main_count; /* the short help describes this many verbs, and only names the rest */
+	const char *verbs[TOPIC_VERBS_MAX];
+} topics[] = {
+	{"monitoring", 3, {"status", "members", "why", "watch", "wait", "ping", "rtt", "stats"}},
+	{"discovery", 2,
+	 {"services", "register", "deregister", "run", "check", "drain", "undrain", "dns", "pick"}},
+	{"membership", 5, {"init", "admit", "join", "leave", "revoke", "ticket", "forget", "release", "tag"}},
+	{"security", 0, {"renew", "key", "authority", "issued"}},
+	{"other", 0, {"demo", "config", "reload", "completion", "help", "version"}},
+	{NULL, 0, {NULL}},
+};
+
+static const char usage[] = "usage: kith [flags] [VERB] [flags] [arguments]\n";
+static const char footer[] = "Help for one verb: kith help VERB. Manual: man kith\n";
+
+const struct kith_flag kith_help_flags[] = {
+	{"all", 'a', NULL, "list all verbs, the global flags and the exit codes"},
+	{NULL, 0, NULL, NULL},
+};
 
 static void print_flags(FILE *f, const struct kith_flag *flags)
 {
@@ -18,7 +44,7 @@ static void print_flags(FILE *f, const struct kith_flag *flags)
 
 		if (flags->value != NULL)
 			snprintf(left + len, sizeof(left) - (size_t)len, " %s", flags->value);
-		fprintf(f, "  %-24s  %s\n", left, flags->help);
+		fprintf(f, "  %-*s  %s\n", LEFT_WIDTH, left, flags->help);
 	}
 }
 
@@ -30,30 +56,66 @@ static void help_verb(struct kith_cli *c, const struct kith_verb *v)
 		fputs("\nflags:\n", c->out);
 		print_flags(c->out, v->flags);
 	}
-	fputs("\nFlags of every verb: kith help. The manual: man kith\n", c->out);
+	fputs("\nGlobal flags: kith help --all. Manual: man kith\n", c->out);
+}
+
+static void print_verb(FILE *f, const struct kith_verb *v)
+{
+	char left[64];
+
+	if (snprintf(left, sizeof(left), "%s %s", v->name, v->args) > LEFT_WIDTH)
+		fprintf(f, "  %s\n  %*s  %s\n", left, LEFT_WIDTH, "", v->synopsis);
+	else
+		fprintf(f, "  %-*s  %s\n", LEFT_WIDTH, left, v->synopsis);
+}
+
+static void print_topic(FILE *f, const struct topic *t, unsigned count)
+{
+	fprintf(f, "\n%s:\n", t->title);
+	for (unsigned i = 0; i < count && t->verbs[i] != NULL; i++) {
+		const struct kith_verb *v = kith_verb_find(t->verbs[i]);
+
+		KITH_ASSERT(v != NULL);
+		print_verb(f, v);
+	}
+}
+
+static void help_short(struct kith_cli *c)
+{
+	fputs(usage, c->out);
+	for (const struct topic *t = topics; t->title != NULL; t++)
+		if (t->main_count > 0)
+			print_topic(c->out, t, t->main_count);
+	fputs("\nexamples:\n"
+	      "  kith members                 see the members\n"
+	      "  kith register web:80         register a service\n"
+	      "  kith admit NAME >FILE        let a host in; on that host: kith join FILE\n"
+	      "  kith why NODE                find out why a host is called failed\n"
+	      "  kith revoke NODE             remove a host permanently\n"
+	      "\nmore verbs:\n",
+	      c->out);
+	for (const struct topic *t = topics; t->title != NULL; t++) {
+		fprintf(c->out, "  %-12s", t->title);
+		for (unsigned i = t->main_count; i < TOPIC_VERBS_MAX && t->verbs[i] != NULL; i++)
+			fprintf(c->out, " %s", t->verbs[i]);
+		fputc('\n', c->out);
+	}
+	fputs("\nAll verbs, global flags (--json, --socket) and exit codes: kith help --all\n", c->out);
+	fputs(footer, c->out);
 }
 
 static void help_all(struct kith_cli *c)
 {
-	const char *group = "";
-
-	fputs("usage: kith [flags] [VERB] [flags] [arguments]      kith alone is kith status\n", c->out);
-	for (const struct kith_verb *v = kith_verbs; v->name != NULL; v++) {
-		char left[64];
-
-		if (strcmp(group, v->group) != 0)
-			fprintf(c->out, "\n%s:\n", v->group);
-		group = v->group;
-		snprintf(left, sizeof(left), "%s %s", v->name, v->args);
-		fprintf(c->out, "  %-24s  %s\n", left, v->synopsis);
-	}
+	fputs(usage, c->out);
+	for (const struct topic *t = topics; t->title != NULL; t++)
+		print_topic(c->out, t, TOPIC_VERBS_MAX);
 	fputs("\nflags, before or after the verb:\n", c->out);
 	print_flags(c->out, kith_global_flags);
 	fputs("\nexit codes:\n", c->out);
 #define X(name, number, meaning) fprintf(c->out, "  %2d  %s\n", number, meaning);
 	KITH_EXITS(X)
 #undef X
-	fputs("\nkith help VERB tells more. The manual: man kith\n", c->out);
+	fprintf(c->out, "\n%s", footer);
 }
 
 static void write_flags(struct kith_answer *an, const struct kith_flag *flags)
@@ -102,7 +164,7 @@ enum kith_exit kith_help(struct kith_cli *c, const struct kith_verb *verb)
 	if (verb != NULL)
 		help_verb(c, verb);
 	else
-		help_all(c);
+		help_short(c);
 	return KITH_EXIT_YES;
 }
 
@@ -111,6 +173,10 @@ enum kith_exit kith_cmd_help(struct kith_cli *c, const struct kith_args *a)
 	const struct kith_verb *verb, *guess;
 	char hint[64];
 
+	if (a->operand_count == 0 && kith_args_has(a, "all") && !c->json) {
+		help_all(c);
+		return KITH_EXIT_YES;
+	}
 	if (a->operand_count == 0)
 		return kith_help(c, NULL);
 	verb = kith_verb_find(a->operands[0]);
@@ -217,7 +283,7 @@ enum kith_exit kith_cmd_completion(struct kith_cli *c, const struct kith_args *a
 	FILE *f;
 
 	if (strcmp(a->operands[0], "bash") != 0)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith completion bash",
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith completion bash",
 				     "no completion for '%s'", a->operands[0]);
 	if (!c->json) {
 		print_bash(c->out);
@@ -225,7 +291,7 @@ enum kith_exit kith_cmd_completion(struct kith_cli *c, const struct kith_args *a
 	}
 	f = open_memstream(&text, &len);
 	if (f == NULL)
-		return kith_cli_fail_errno(c, ENOMEM, NULL, "making the completion");
+		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot generate the completion");
 	print_bash(f);
 	fclose(f);
 	kith_answer_init(&an, true);

@@ -5,7 +5,9 @@
 
 #include "cli/verbs.h"
 
-/* Help on one verb, or the list of all when verb is NULL. */
+extern const struct kith_flag kith_help_flags[];
+
+/* Prints the help of one verb, or the short help when verb is NULL. */
 enum kith_exit kith_help(struct kith_cli *c, const struct kith_verb *verb);
 
 enum kith_exit kith_cmd_help(struct kith_cli *c, const struct kith_args *a);

@@ -18,17 +18,16 @@
 enum { GOSSIP_PORT = 5484 };
 
 const struct kith_flag kith_init_flags[] = {
-	{"name", 'n', "NAME", "this host's name in the cluster; its short host name without"},
-	{"zone", 'z', "ZONE", "the zone it is in: a room, a site, a region"},
-	{"service", 'S', "GLOB", "services it may offer, repeatable; '*' without"},
-	{"external", 0, NULL, "it may offer services at addresses that are not its own"},
-	{"days", 'd', "N", "how long its certificate is good; 370 to 400 without"},
-	{"seed", 0, "ADDR", "where others reach this host, repeatable; the address of the default "
-			    "route without"},
-	{"authority", 'a', "FILE", "where to write the authority's file; CLUSTER.authority without"},
+	{"name", 'n', "NAME", "this host's member name (default: its short host name)"},
+	{"zone", 'z', "ZONE", "the host's zone, such as a rack, site or region"},
+	{"service", 'S', "GLOB", "services it may register; repeatable (default '*')"},
+	{"external", 0, NULL, "allow services at addresses other than the host's"},
+	{"days", 'd', "N", "certificate lifetime in days (default 370 to 400)"},
+	{"seed", 0, "ADDR", "this host's seed address; repeatable (default: from the default route)"},
+	{"authority", 'a', "FILE", "authority file to create (default CLUSTER.authority)"},
 	{"state", 0, "DIR", "the state directory"},
 	{"config", 0, "DIR", "the directory of kith.conf"},
-	{"identity", 'i', NULL, "only make this host's identity, and print its public key"},
+	{"identity", 'i', NULL, "only create this host's identity and print its public key"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -70,7 +69,7 @@ static enum kith_exit print_identity(struct kith_cli *c, struct kith_install *in
 	fprintf(c->out, "%s\n", text);
 	kith_cli_say(c, "This host's identity is in %s and stays there; the key above is public.",
 		     in->state_dir);
-	kith_cli_say(c, "Next, where the authority's file is: kith admit NAME --key %s", text);
+	kith_cli_say(c, "Next, on the host with the authority file: kith admit NAME --key %s", text);
 	return KITH_EXIT_YES;
 }
 
@@ -122,7 +121,7 @@ static enum kith_exit write_authority(struct kith_cli *c, const char *path,
 		got = kith_admit_file_failure(c, result, &report, path,
 					      result == KITH_FILE_EXISTS
 						      ? "admit more hosts with it: kith admit NAME --authority FILE"
-						      : "--authority FILE names another place");
+						      : "choose another path with --authority FILE");
 	kith_report_clear(&report);
 	return got;
 }
@@ -177,17 +176,18 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 		kith_answer_text(&an, "next", start);
 		return kith_answer_print(&an, c);
 	}
-	kith_cli_say(c, "%s is a new cluster, and %s its first member", f->cluster, m->name);
-	kith_cli_say(c, "  %s  admits members: a secret, keep it off the cluster's hosts", path);
+	kith_cli_say(c, "created cluster %s with %s as its first member", f->cluster, m->name);
+	kith_cli_say(c, "  %s  admits members: keep it secret and off the cluster's hosts", path);
 	if (!f->is_sealed)
-		kith_cli_say(c, "    it has no passphrase: kith key passphrase%s gives it one",
+		kith_cli_say(c, "    it has no passphrase; to set one: kith key passphrase%s",
 			     kith_shell_operand(path, word));
 	kith_cli_say(c, "  %s  this host's identity and keys", in->state_dir);
 	kith_install_say(in, c);
 	for (unsigned i = 0; i < f->seed_count; i++)
 		kith_cli_say(c, "  others will join through %s", f->seeds[i]);
 	if (f->seed_count == 0)
-		kith_cli_say(c, "  no address of this host was found: kith admit NAME --seed ADDR names one");
+		kith_cli_say(c,
+			     "  found no address for this host; give one with: kith admit NAME --seed ADDR");
 	kith_cli_say(c, "Next: %s", start);
 	kith_cli_say(c, "then for each other host: kith admit NAME%s > NAME.join, copy it there, and "
 		     "kith join NAME.join",
@@ -204,11 +204,12 @@ static enum kith_exit find_authority(struct kith_cli *c, const struct kith_args 
 				: snprintf(path, KITH_PLACE_MAX, "%s.authority", a->operands[0]);
 
 	if (len >= KITH_PLACE_MAX)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--authority: too long");
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--authority: the path is too long");
 	if (access(path, F_OK) == 0)
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists",
 				     "admit more hosts with it: kith admit NAME --authority FILE",
-				     "the cluster's authority is there already: %s", path);
+				     "the authority file already exists: %s", path);
 	return KITH_EXIT_YES;
 }
 
@@ -220,12 +221,14 @@ static enum kith_exit make_cluster(struct kith_cli *c, struct kith_install *in, 
 
 	if (access(kith_state_path(&in->state, KITH_STATE_JOIN, join), F_OK) == 0)
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists",
-				     "--state DIR names another place",
-				     "this host is a member of a cluster already: %s is there", join);
+				     "choose another directory with --state DIR",
+				     "this host is already a member of a cluster: %s exists", join);
 	memcpy(f->path, path, strlen(path) + 1);
 	if (kith_issued_path(f, issued) && access(issued, F_OK) == 0)
-		return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists", "move it away, and keep it",
-				     "%s is there: what a former authority of that name has signed", issued);
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists",
+				     "move it to another directory and keep it",
+				     "%s already exists: it is the signing log of an earlier authority",
+				     issued);
 	got = kith_passphrase_seal(c, path, c->passphrase, f);
 	if (got == KITH_EXIT_YES)
 		got = write_authority(c, path, f);
@@ -273,9 +276,9 @@ static enum kith_exit new_cluster(struct kith_cli *c, const struct kith_args *a)
 enum kith_exit kith_cmd_init(struct kith_cli *c, const struct kith_args *a)
 {
 	if (kith_args_has(a, "identity") != (a->operand_count == 0))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith help init",
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help init",
 				     a->operand_count > 0
-					     ? "init --identity takes no cluster's name"
+					     ? "init --identity takes no cluster name"
 					     : "init needs the name of the new cluster");
 	return a->operand_count > 0 ? new_cluster(c, a) : identity_only(c, a);
 }

@@ -12,7 +12,7 @@
 enum { NUMBER, TIME, WHAT, NAME, ID, UNTIL, ZONE, SERVICES };
 
 const struct kith_flag kith_issued_flags[] = {
-	{"authority", 'a', "FILE", "the authority's file; the one *.authority here without"},
+	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -74,7 +74,7 @@ static void add(void *ctx, char *const words[KITH_ISSUED_WORDS])
 
 enum kith_exit kith_cmd_issued(struct kith_cli *c, const struct kith_args *a)
 {
-	static const char *const heads[] = {"N",    "TIME",	"WHAT", "NAME", "UNTIL",
+	static const char *const heads[] = {"N",    "TIME",	"ACTION", "NAME", "UNTIL",
 					    "ZONE", "SERVICES", "ID",	NULL};
 	struct kith_authority_file authority;
 	struct listing l = {.count = 0};
@@ -89,7 +89,7 @@ enum kith_exit kith_cmd_issued(struct kith_cli *c, const struct kith_args *a)
 	kith_write_end(&l.an.w);
 	kith_authority_wipe(&authority);
 	if (l.failed || l.t.failed)
-		got = kith_cli_fail_errno(c, ENOMEM, NULL, "listing what was issued");
+		got = kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the signing log");
 	if (c->json && got == KITH_EXIT_YES) {
 		got = kith_answer_print(&l.an, c);
 	} else {

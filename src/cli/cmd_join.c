@@ -22,8 +22,8 @@ enum {
 const struct kith_flag kith_join_flags[] = {
 	{"state", 0, "DIR", "the state directory to install a file into"},
 	{"config", 0, "DIR", "the directory of kith.conf"},
-	{"ticket", 0, NULL, "FILE must be a ticket, of which this host makes its own certificate"},
-	{"name", 'n', "NAME", "with a ticket: this host's name; the system's, or one made, without"},
+	{"ticket", 0, NULL, "require FILE to be a ticket"},
+	{"name", 'n', "NAME", "member name, with a ticket (default: the host name, or generated)"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -36,13 +36,13 @@ static enum kith_exit read_input(struct kith_cli *c, char *text, size_t room, si
 		ssize_t got = read(STDIN_FILENO, text + *len, room - *len);
 
 		if (got < 0 && errno != EINTR)
-			return kith_cli_fail_errno(c, errno, NULL, "reading standard input");
+			return kith_cli_fail_errno(c, errno, NULL, "cannot read standard input");
 		if (got == 0)
 			return KITH_EXIT_YES;
 		*len += got > 0 ? (size_t)got : 0;
 	}
 	return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", NULL,
-			     "standard input is longer than any identity file");
+			     "standard input is too long for an identity file");
 }
 
 static enum kith_exit parse(struct kith_cli *c, const char *name, const char *text, size_t len,
@@ -54,7 +54,7 @@ static enum kith_exit parse(struct kith_cli *c, const char *name, const char *te
 
 	if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, &report, name,
-					      "it must be what kith admit printed, unchanged");
+					      "use the file that kith admit printed, unchanged");
 	kith_report_clear(&report);
 	return got;
 }
@@ -85,7 +85,7 @@ static enum kith_exit read_file(struct kith_cli *c, const char *path, struct kit
 	got = parse(c, path, text, len, f);
 	kith_file_free(&text, len);
 	if (got == KITH_EXIT_YES && stat(path, &st) == 0 && (st.st_mode & 077) != 0)
-		kith_cli_say(c, "Others on this host can read %s: remove it when this is done.", path);
+		kith_cli_say(c, "Other users can read %s: remove it afterwards.", path);
 	return got;
 }
 
@@ -104,9 +104,9 @@ static enum kith_exit find_identity(struct kith_cli *c, struct kith_install *in,
 		got = kith_install_identity(in, c, seed, &found);
 	if (got == KITH_EXIT_YES && !found)
 		got = kith_cli_fail(c, KITH_EXIT_CONFIG, "no_identity",
-				    "kith init --identity makes it and prints its key, for kith admit "
-				    "NAME --key KEY",
-				    "the file brings no identity and %s has none", in->state_dir);
+				    "create one with kith init --identity, then pass its key to kith "
+				    "admit NAME --key KEY",
+				    "neither the file nor %s contains an identity", in->state_dir);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_identity(c, seed, key, mid);
 	kith_wipe(seed, sizeof(seed));
@@ -133,13 +133,15 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 		kith_answer_text(&an, "next", start);
 		return kith_answer_print(&an, c);
 	}
-	kith_cli_say(c, "this host is %s of %s now", f->name, f->cluster);
+	kith_cli_say(c, "this host is %s in cluster %s", f->name, f->cluster);
 	kith_cli_say(c, "  %s  identity, epoch and cluster.join written", in->state_dir);
 	kith_install_say(in, c);
 	if (f->seed_count == 0)
-		kith_cli_say(c, "  the file names no seed: after the start, kith join ADDR of any member");
+		kith_cli_say(c,
+			     "  the file lists no seed: start kithd, then run kith join ADDR with any "
+			     "member's address");
 	if (strcmp(path, "-") != 0)
-		kith_cli_say(c, "  %s is of no more use: remove it", path);
+		kith_cli_say(c, "  %s is no longer needed: remove it", path);
 	kith_cli_say(c, "Next: %s", start);
 	return KITH_EXIT_YES;
 }
@@ -171,8 +173,9 @@ static enum kith_exit use_ticket(struct kith_cli *c, struct kith_install *in, co
 	enum kith_exit got = kith_install_identity(in, c, seed, &found);
 
 	if (got == KITH_EXIT_YES && is_member_by_name(in))
-		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "exists", "--state DIR names another place",
-				    "this host is a member already, and not by a ticket");
+		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "exists",
+				    "choose another directory with --state DIR",
+				    "this host is already a member, and did not join with a ticket");
 	if (got == KITH_EXIT_YES)
 		got = kith_ticket_use(c, name, found ? seed : NULL, f);
 	kith_wipe(seed, sizeof(seed));
@@ -183,8 +186,9 @@ static enum kith_exit check_kind(struct kith_cli *c, const struct kith_args *a, 
 {
 	if (f->has_ticket || (!kith_args_has(a, "ticket") && !kith_args_has(a, "name")))
 		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "without --ticket and --name, on that host",
-			     "this is no ticket, but the file of %s", f->name);
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+			     "install it on that host, without --ticket and --name",
+			     "this is the identity file of %s, not a ticket", f->name);
 }
 
 static enum kith_exit join_file(struct kith_cli *c, const struct kith_args *a, const char *path)
@@ -224,7 +228,7 @@ static enum kith_exit join_file(struct kith_cli *c, const struct kith_args *a, c
 
 static void print_seeds(struct kith_cli *c, struct kith_reply *r)
 {
-	static const char *const heads[] = {"RESULT", "SEED", "ADDRESS", "MEANING", NULL};
+	static const char *const heads[] = {"RESULT", "SEED", "ADDRESS", "DETAIL", NULL};
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "seeds"));
 	struct kith_value seed;
 	struct kith_table t;
@@ -292,12 +296,13 @@ enum kith_exit kith_cmd_join(struct kith_cli *c, const struct kith_args *a)
 		if (kith_args_has(a, "state") || kith_args_has(a, "config") || kith_args_has(a, "name") ||
 		    kith_args_has(a, "ticket"))
 			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-					     "these flags go with a file, and '%s' is none",
+					     "'%s' is not a file, and these flags need one",
 					     a->operands[0]);
 		return join_addrs(c, a);
 	}
 	if (a->operand_count > 1)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith help join",
-				     "one identity file at a time: '%s' is too much", a->operands[1]);
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help join",
+				     "unexpected argument '%s': give only one identity file",
+				     a->operands[1]);
 	return join_file(c, a, a->operands[0]);
 }

@@ -19,9 +19,9 @@
 enum { ID_LEN = 4, ID_TEXT = 2 * ID_LEN + 1 };
 
 const struct kith_flag kith_key_flags[] = {
-	{"first", 'f', NULL, "add: and send with it from now on"},
-	{"authority", 'a', "FILE", "not this host's keys, but those that new hosts get with this file"},
-	{"new", 0, "FILE", "passphrase: its first line is the new one; asked for without"},
+	{"first", 'f', NULL, "add: also send with this key from now on"},
+	{"authority", 'a', "FILE", "use the keys in this authority file, not this host's"},
+	{"new", 0, "FILE", "passphrase: read the new one from FILE (default: prompt)"},
 	{"state", 0, "DIR", "the state directory"},
 	{NULL, 0, NULL, NULL},
 };
@@ -84,7 +84,8 @@ static enum kith_exit ring_read(struct kith_cli *c, const struct kith_args *a, s
 		got = kith_admit_file_failure(c, result, &report, k->path,
 					      result == KITH_FILE_DENIED ? "use sudo, or --state DIR"
 					      : result == KITH_FILE_ABSENT
-						      ? "is this host a member? kith join FILE makes it one"
+						      ? "if this host is not a member yet, run kith join "
+							"FILE"
 						      : NULL);
 	kith_report_clear(&report);
 	return got;
@@ -124,7 +125,7 @@ static enum kith_exit take_effect(struct kith_cli *c, const struct ring *k)
 	if (got != KITH_EXIT_UNREACHABLE)
 		return got;
 	memset(&c->failure, 0, sizeof(c->failure));
-	kith_cli_say(c, "kithd does not run here: it holds from its start on");
+	kith_cli_say(c, "kithd is not running; the change takes effect when it starts");
 	return KITH_EXIT_YES;
 }
 
@@ -167,7 +168,8 @@ static enum kith_exit make(struct kith_cli *c)
 		fprintf(c->out, "%s\n", text);
 	}
 	kith_wipe(text, sizeof(text));
-	kith_cli_say(c, "%s is a new cluster key, and a secret. Next, on every host: kith key add FILE", id);
+	kith_cli_say(c, "%s is a new cluster key; keep it secret. Next, on every host: kith key add FILE",
+		     id);
 	return got;
 }
 
@@ -213,7 +215,7 @@ static enum kith_exit read_key(struct kith_cli *c, const char *path, uint8_t key
 	enum kith_exit got = KITH_EXIT_YES;
 
 	if (file == NULL)
-		return kith_cli_fail_errno(c, errno, "kith key new makes one", "%s", path);
+		return kith_cli_fail_errno(c, errno, "create one with kith key new", "%s", path);
 	setvbuf(file, NULL, _IONBF, 0);
 	while (len < sizeof(line) - 1 && fread(line + len, 1, 1, file) == 1 && line[len] != '\n')
 		len++;
@@ -223,8 +225,8 @@ static enum kith_exit read_key(struct kith_cli *c, const char *path, uint8_t key
 	if (wrong != NULL)
 		got = kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", NULL, "%s: %s", path, wrong);
 	else if (kith_key_read(line, key) != 0)
-		got = kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "kith key new makes one",
-				    "%s: its first line is no cluster key, or one letter is wrong", path);
+		got = kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "create one with kith key new",
+				    "%s: the first line is not a valid cluster key", path);
 	if (file != stdin)
 		fclose(file);
 	kith_wipe(line, sizeof(line));
@@ -238,11 +240,11 @@ static void say_added(struct kith_cli *c, const struct ring *k, const char *id, 
 	if (!is_first)
 		kith_cli_say(c, "%s is accepted %s", id, is_host ? "here" : "by hosts admitted from now on");
 	else
-		kith_cli_say(c, "%s is what %s", id,
-			     is_host ? "this host sends with" : "hosts admitted from now on send with");
+		kith_cli_say(c, "%s is now the sending key of %s", id,
+			     is_host ? "this host" : "newly admitted hosts");
 	if (is_host)
-		kith_cli_say(c, is_first ? "When every host sends with it, on each of them: kith key drop OLD"
-					 : "When every host accepts it, on each of them: kith key add --first FILE");
+		kith_cli_say(c, is_first ? "Once every host sends with it, run on each: kith key drop OLD"
+					 : "Once every host accepts it, run on each: kith key add --first FILE");
 }
 
 /* The same key may be added again, to send with it. */
@@ -257,8 +259,9 @@ static enum kith_exit add(struct kith_cli *c, struct ring *k, const char *path, 
 	while (at < *k->count && !kith_ct_equal(k->keys[at], key, KITH_KEY_LEN))
 		at++;
 	if (at == *k->count && at == KITH_CLUSTER_KEYS_MAX)
-		return kith_cli_fail(c, KITH_EXIT_REFUSED, "full", "kith key list, then kith key drop KEY",
-				     "there are %d keys already", KITH_CLUSTER_KEYS_MAX);
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "full",
+				     "remove one: kith key list, then kith key drop KEY",
+				     "the limit of %d keys is reached", KITH_CLUSTER_KEYS_MAX);
 	if (at == *k->count && is_first && k->dir[0] != '\0')
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "not_accepted",
 				     "on every host: kith key add FILE; only then: kith key add --first FILE",
@@ -290,16 +293,17 @@ static enum kith_exit drop(struct kith_cli *c, struct ring *k, const char *id)
 			break;
 	}
 	if (at == *k->count)
-		return kith_cli_fail(c, KITH_EXIT_NO, "not_found", "kith key list", "there is no key %s", id);
+		return kith_cli_fail(c, KITH_EXIT_NO, "not_found", "see kith key list",
+				     "unknown key %s", id);
 	if (at == 0)
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "in_use",
-				     "kith key add --first FILE, on every host, puts another one there",
-				     "%s is the key to send with", id);
+				     "first switch every host to another key: kith key add --first FILE",
+				     "%s is the sending key and cannot be dropped", id);
 	memmove(k->keys[at], k->keys[at + 1], (size_t)(*k->count - at - 1) * KITH_KEY_LEN);
 	kith_wipe(k->keys[--*k->count], KITH_KEY_LEN);
 	got = change(c, k);
 	if (got == KITH_EXIT_YES)
-		kith_cli_say(c, "%s is accepted no longer. To undo: kith key add FILE%s, with that key", id,
+		kith_cli_say(c, "%s is no longer accepted. To undo: kith key add FILE%s, with that key", id,
 			     kith_shell_word(" --authority ", k->dir[0] == '\0' ? k->path : NULL, word));
 	return got;
 }
@@ -315,11 +319,11 @@ static enum kith_exit passphrase(struct kith_cli *c, const char *path, const cha
 	enum kith_exit got;
 
 	if (from == NULL && !kith_passphrase_may_ask())
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "passphrase", "--new FILE has it in its first line",
-				     "here is no terminal to ask for the new passphrase");
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "passphrase", "put it in a file and use --new FILE",
+				     "no terminal to prompt for the new passphrase");
 	got = kith_admit_lock_file(c, path, &lock);
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_read_authority(c, path, "kith init CLUSTER makes one", &f);
+		got = kith_admit_read_authority(c, path, "create one with kith init CLUSTER", &f);
 	if (got == KITH_EXIT_YES)
 		got = kith_passphrase_open(c, path, &f);
 	if (got == KITH_EXIT_YES)
@@ -330,8 +334,9 @@ static enum kith_exit passphrase(struct kith_cli *c, const char *path, const cha
 			got = kith_admit_file_failure(c, result, &report, path, NULL);
 	}
 	if (got == KITH_EXIT_YES)
-		kith_cli_say(c, f.is_sealed ? "%s has a new passphrase. Copies of it have the one they had"
-					    : "%s has no passphrase: who has the file admits hosts", path);
+		kith_cli_say(c, f.is_sealed ? "%s has a new passphrase; existing copies keep the old one"
+					    : "%s has no passphrase: anyone who has the file can admit "
+					      "hosts", path);
 	kith_report_clear(&report);
 	kith_authority_unlock(&lock);
 	kith_authority_wipe(&f);
@@ -348,11 +353,12 @@ enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a)
 	enum kith_exit got = KITH_EXIT_YES;
 
 	if (!is_change && strcmp(word, "new") != 0 && strcmp(word, "list") != 0)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith help key",
-				     "key: '%s' is none of new, list, add, drop, passphrase", word);
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help key",
+				     "key: unknown subcommand '%s': use new, list, add, drop or passphrase",
+				     word);
 	if (is_change != (what != NULL))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith help key",
-				     is_change ? "key %s: which one?" : "key %s: takes no more words", word);
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help key",
+				     is_change ? "key %s: missing argument" : "key %s takes no argument", word);
 	if (strcmp(word, "new") == 0)
 		return make(c);
 	if (is_passphrase)

@@ -9,7 +9,7 @@
 enum { CELL_MAX = 512 };
 
 const struct kith_flag kith_members_flags[] = {
-	{"all", 'a', NULL, "also those that left"},
+	{"all", 'a', NULL, "include members that left"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -77,10 +77,11 @@ static enum kith_exit print_text(struct kith_cli *c, const struct kith_pages *p)
 		kith_table_print(&t, c);
 	failed = t.failed;
 	if (t.rows > 0 && c->verbose && !c->plain)
-		fputs("\nSEEN: a packet of it was opened so long ago. SINCE: of the state. INCARNATION: "
-		      "starts on\nthat host, and claims since. RTT: smoothed round trip.\n", c->out);
+		fputs("\nSEEN: time since its last valid packet. SINCE: time in this state.\n"
+		      "INCARNATION: starts of its daemon, and record updates since the last start.\n"
+		      "RTT: smoothed round-trip time.\n", c->out);
 	kith_table_fini(&t);
-	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "listing the members") : KITH_EXIT_YES;
+	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the members") : KITH_EXIT_YES;
 }
 
 enum kith_exit kith_cmd_members(struct kith_cli *c, const struct kith_args *a)

@@ -8,8 +8,8 @@
 enum { PLACE_MAX = 320 };
 
 const struct kith_flag kith_pick_flags[] = {
-	{"of", 'o', "NAME", "the service"},
-	{"count", 'n', "N", "also those that have the key when the first is gone, N in all (1 to 16)"},
+	{"of", 'o', "NAME", "the service (required)"},
+	{"count", 'n', "N", "print N instances in fallback order (1 to 16)"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -40,11 +40,11 @@ enum kith_exit kith_cmd_pick(struct kith_cli *c, const struct kith_args *a)
 	enum kith_exit got;
 
 	if (of == NULL)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith pick KEY --of web",
-				     "pick: of which service? --of is missing");
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "example: kith pick KEY --of web",
+				     "pick: --of is missing");
 	if (count != NULL && !kith_number_parse(count, 1, KITH_PICKED_MAX, &number))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--count: '%s' is no number from 1 to %d", count, KITH_PICKED_MAX);
+				     "--count: '%s' is not a number from 1 to %d", count, KITH_PICKED_MAX);
 	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "key", a->operands[0]);
@@ -58,7 +58,7 @@ enum kith_exit kith_cmd_pick(struct kith_cli *c, const struct kith_args *a)
 	if (got == KITH_EXIT_YES)
 		kith_ask_warn(c, &r);
 	if (got == KITH_EXIT_YES && kith_value_count(kith_reply_get(r.root, "picked")) == 0) {
-		kith_cli_say(c, "kith: no instance may be used; kith services --all shows why");
+		kith_cli_say(c, "kith: no usable instance; kith services --all shows why");
 		got = KITH_EXIT_NO;
 	}
 	kith_reply_fini(&r);

@@ -9,7 +9,7 @@
 enum { ROUNDS_MAX = 1000, EVERY_MS = 1000, PART_MAX = 160 };
 
 const struct kith_flag kith_ping_flags[] = {
-	{"count", 'c', "N", "so many times, a second apart; once without"},
+	{"count", 'c', "N", "number of rounds, one second apart (default 1)"},
 	{NULL, 0, NULL, NULL},
 };
 

@@ -10,13 +10,13 @@
 enum { TEXT_MAX_LEN = 512 };
 
 const struct kith_flag kith_register_flags[] = {
-	{"port", 'P', "N|NAME=N", "where it listens; with a name, a further port; repeatable"},
+	{"port", 'P', "N|NAME=N", "the service's port, or an additional named port; repeatable"},
 	KITH_DEFINE_FLAGS,
 	{NULL, 0, NULL, NULL},
 };
 
 const struct kith_flag kith_drain_flags[] = {
-	{"reason", 'r', "TEXT", "why, shown to all; at most 80 bytes"},
+	{"reason", 'r', "TEXT", "reason, shown to all members; at most 80 bytes"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -26,8 +26,10 @@ static void warn(struct kith_cli *c, const struct kith_reply *r)
 	const struct kith_value kept = kith_reply_get(r->root, "kept");
 
 	if (!kith_value_is(kept, KITH_TREE_NIL) && !kith_reply_bool(r->root, "kept", true))
-		kith_cli_say(c, "kith: it could not be written to the state directory, and is forgotten when "
-			     "kithd restarts\n      df and journalctl -u kithd tell why");
+		kith_cli_say(c,
+			     "kith: cannot write the change to the state directory; it is lost when kithd "
+			     "restarts\n"
+			     "      check df and journalctl -u kithd");
 }
 
 /* Asks, and with --json prints the answer. */
@@ -43,8 +45,8 @@ static enum kith_exit change(struct kith_cli *c, const char *command, struct kit
 
 static enum kith_exit no_port(struct kith_cli *c, const char *text)
 {
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "--port 8080, or --port admin=8081",
-			     "--port: '%s' is no port from 1 to 65535, nor NAME=N", text);
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use --port 8080 or --port admin=8081",
+			     "--port: '%s' is not a port from 1 to 65535 or NAME=N", text);
 }
 
 /* The one port without a name, unless it is known, and the others into the map. */
@@ -67,8 +69,8 @@ static enum kith_exit write_ports(struct kith_cli *c, const struct kith_args *a,
 			kith_write_keyn(w, value, (size_t)(equals - value));
 			kith_write_u64(w, number);
 		} else if (*port != 0) {
-			got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "--port NAME=N for the others",
-					    "--port: one port has no name, not two");
+			got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use --port NAME=N for the others",
+					    "--port: only one port can be unnamed");
 		} else {
 			*port = number;
 		}
@@ -85,12 +87,12 @@ static void say_registered(struct kith_cli *c, struct kith_reply *r)
 	kith_clean(kith_reply_text(r, r->root, "registered.name", "?"), name, sizeof(name));
 	kith_clean(kith_reply_text(r, r->root, "registered.id", "?"), id, sizeof(id));
 	if (strcmp(change_word, "none") == 0)
-		kith_cli_say(c, "%s is offered already, just so", name);
+		kith_cli_say(c, "%s is already registered; nothing changed", name);
 	else if (strcmp(change_word, "changed") == 0)
-		kith_cli_say(c, "%s is offered as it is said now", name);
+		kith_cli_say(c, "%s is updated", name);
 	else
-		kith_cli_say(c, "%s is offered by this host%s", name,
-			     kith_reply_bool(r->root, "kept", true) ? ", also after a restart" : "");
+		kith_cli_say(c, "%s is registered on this host%s", name,
+			     kith_reply_bool(r->root, "kept", true) ? " and survives restarts" : "");
 	if (strcmp(change_word, "added") == 0)
 		kith_cli_say(c, "To undo: kith deregister%s", kith_shell_operand(id, word));
 }
@@ -134,7 +136,7 @@ enum kith_exit kith_cmd_deregister(struct kith_cli *c, const struct kith_args *a
 	kith_write_key_text(&q.w, "id", a->operands[0]);
 	got = change(c, "kith.deregister", &q, &r);
 	if (got == KITH_EXIT_YES && !c->json) {
-		kith_cli_say(c, "%s is no longer offered by this host",
+		kith_cli_say(c, "%s is deregistered from this host",
 			     kith_clean(kith_reply_text(&r, r.root, "deregistered.name", a->operands[0]),
 					name, sizeof(name)));
 		warn(c, &r);
@@ -166,12 +168,13 @@ static enum kith_exit drain(struct kith_cli *c, const struct kith_args *a, bool 
 	if (got == KITH_EXIT_YES && !c->json && is_on) {
 		char word[KITH_SHELL_WORD_MAX];
 
-		kith_cli_say(c, "%s %s in no answer any more, and stay%s listed%s",
+		kith_cli_say(c, "%s %s drained (omitted from answers) but stay%s listed%s",
 			     id != NULL ? clean : "all services of this host", id != NULL ? "is" : "are",
-			     id != NULL ? "s" : "", id != NULL ? "" : "; so will those registered later");
+			     id != NULL ? "s" : "", id != NULL ? "" : "; this includes services "
+								      "registered later");
 		kith_cli_say(c, "To undo: kith undrain%s", kith_shell_operand(id != NULL ? clean : NULL, word));
 	} else if (got == KITH_EXIT_YES && !c->json) {
-		kith_cli_say(c, "%s %s back in the answers", id != NULL ? clean : "all services of this host",
+		kith_cli_say(c, "%s %s no longer drained", id != NULL ? clean : "all services of this host",
 			     id != NULL ? "is" : "are");
 	}
 	if (got == KITH_EXIT_YES && !c->json)

@@ -17,13 +17,13 @@
 enum { LOOK_MS = 100, AGAIN_LOOKS = 10, SECONDS_A_DAY = 86400 };
 
 const struct kith_flag kith_renew_flags[] = {
-	{"all", 0, NULL, "every member that this authority admitted"},
-	{"within", 'w', "N", "only those whose certificate ends within N days"},
-	{"file", 'f', NULL, "print an identity file instead, for a host that cannot be reached"},
-	{"service", 'S', "GLOB", "services that it may offer besides, repeatable"},
-	{"external", 0, NULL, "it may offer services at addresses that are not its own"},
-	{"days", 'd', "N", "how long its new certificate is good; 370 to 400 without"},
-	{"authority", 'a', "FILE", "the authority's file; the one *.authority here without"},
+	{"all", 0, NULL, "renew every member that this authority admitted"},
+	{"within", 'w', "N", "renew only certificates that expire within N days"},
+	{"file", 'f', NULL, "print an identity file instead, for an unreachable host"},
+	{"service", 'S', "GLOB", "additional services it may register; repeatable"},
+	{"external", 0, NULL, "allow services at addresses other than the host's"},
+	{"days", 'd', "N", "certificate lifetime in days (default 370 to 400)"},
+	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -65,7 +65,7 @@ static enum kith_exit find(struct kith_cli *c, const char *name, struct kith_cer
 				     kith_cert_read(bytes, len, cert) != 0))
 		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "old_daemon",
 				    "upgrade kithd on this host",
-				    "kithd does not tell the certificate of %s", name);
+				    "kithd does not report the certificate of %s", name);
 	if (got == KITH_EXIT_YES)
 		(void)kith_ask_incarnation(kith_reply_get(r.root, "member"), incarnation);
 	if (got ==
@@ -73,7 +73,7 @@ static enum kith_exit find(struct kith_cli *c, const char *name, struct kith_cer
 		got = kith_cli_fail(
 			c, KITH_EXIT_NO, "not_found",
 			"on that host: kith init --identity; then here: kith admit NAME --key KEY",
-			"this host does not know a member %s", name);
+			"unknown member %s", name);
 	kith_reply_fini(&r);
 	return got;
 }
@@ -250,7 +250,7 @@ static enum kith_exit begin_all(struct kith_cli *c, const struct kith_args *a,
 		room += kith_value_count(kith_reply_get(p.all[i].root, members.noun));
 	l->all = got == KITH_EXIT_YES ? calloc(room + 1, sizeof(*l->all)) : NULL;
 	if (got == KITH_EXIT_YES && l->all == NULL)
-		got = kith_cli_fail_errno(c, ENOMEM, NULL, "renewing %zu certificates", room);
+		got = kith_cli_fail_errno(c, ENOMEM, NULL, "cannot renew %zu certificates", room);
 	for (int i = 0; got == KITH_EXIT_YES && i < a->operand_count; i++)
 		got = begin(c, a, authority, &id, within_days, a->operands[i], l);
 	for (size_t i = 0; i < p.count; i++) {
@@ -314,21 +314,23 @@ static enum kith_exit tell(struct kith_cli *c, const struct renewals *l)
 		kith_write_end(&an.w);
 		kith_cli_say(c,
 			     r->has_arrived ? "%s has a new certificate until %s"
-					    : "%s did not answer; its new one would last until %s",
+					    : "%s did not answer; its new certificate would be valid "
+					      "until %s",
 			     r->name, date);
 	}
 	kith_write_end(&an.w);
 	if (l->count == 0)
-		kith_cli_say(c, "no certificate is to be renewed");
+		kith_cli_say(c, "no certificate needs renewal");
 	if (l->waiting == 0 && c->json && c->failure.exit == KITH_EXIT_YES)
 		return kith_answer_print(&an, c);
 	kith_buf_fini(&an.buf);
 	if (l->waiting == 0)
 		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_TIMEOUT, "timeout",
-			     "try again when they are back, or carry a file there: "
-			     "kith renew NODE --file",
-			     "%zu of %zu did not take their new certificate", l->waiting, l->count);
+			     "retry when they are reachable, or copy a file to each: kith renew NODE "
+			     "--file",
+			     "%zu of %zu members did not confirm their new certificate",
+			     l->waiting, l->count);
 }
 
 /* When one can not be renewed, what became of those before it is told all the same. */
@@ -357,11 +359,11 @@ enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args *a)
 
 	if (kith_args_has(a, "all") != (a->operand_count == 0) ||
 	    (kith_args_has(a, "file") && a->operand_count != 1))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith help renew",
-				     "renew: name members, or --all; one with --file");
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help renew",
+				     "renew: give member names or --all; --file takes exactly one member");
 	if (within != NULL && !kith_number_parse(within, 1, KITH_ADMIT_DAYS_MAX, &within_days))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--within: '%s' is no number of days", within);
+				     "--within: '%s' is not a number of days", within);
 	got = kith_admit_find_authority(c, a, &authority);
 	if (got != KITH_EXIT_YES)
 		return got;

@@ -12,8 +12,8 @@
 enum { DAY_S = 24 * 3600 };
 
 const struct kith_flag kith_revoke_flags[] = {
-	{"authority", 'a', "FILE", "the authority's file; the one *.authority here without"},
-	{"ticket", 0, NULL, "NODE is the id of a ticket: all that it admitted go, and it admits nobody else"},
+	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
+	{"ticket", 0, NULL, "NODE is a ticket id: revoke the ticket and expel its hosts"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -41,10 +41,10 @@ static enum kith_exit judge_kind(struct kith_cli *c, struct kith_reply *r, struc
 	if (known.tree == NULL || (is_ticket && is_known_ticket))
 		return KITH_EXIT_YES;
 	if (is_known_ticket)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith revoke --ticket ID ends it",
-				     "%s is a ticket, and no host", id);
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith authority retire ID ends it",
-			     "%s is an authority, and no %s", id, is_ticket ? "ticket" : "host");
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith revoke --ticket ID",
+				     "%s is a ticket, not a host", id);
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith authority retire ID",
+			     "%s is an authority, not a %s", id, is_ticket ? "ticket" : "host");
 }
 
 /* Whose word a ticket is, and when it ends: a day later, for clocks that differ, nobody has to remember it.
@@ -116,7 +116,8 @@ static enum kith_exit find_ticket(struct kith_cli *c, const char *id, struct tar
 {
 	if (kith_hex_read(id, t->mid.b, sizeof(t->mid.b)) == 0)
 		return look_up(c, true, t);
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith authority list", "'%s' is no id of a ticket", id);
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith authority list",
+			     "'%s' is not a ticket id", id);
 }
 
 static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket, const struct target *t,
@@ -135,17 +136,18 @@ static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket,
 	if (got == KITH_EXIT_YES && c->json) {
 		got = kith_answer_value(c, kith_reply_get(r.root, "revoked"));
 	} else if (got == KITH_EXIT_YES && is_ticket) {
-		kith_cli_say(c, "ticket %s admits nobody any more, and all hosts that it admitted are expelled.", name);
+		kith_cli_say(c, "ticket %s is revoked, and all hosts that it admitted are expelled.", name);
 		kith_cli_say(c, "Hosts that have since been renewed, or have taken another ticket, stay.");
-		kith_cli_say(c, t->is_heard_of ? "They still have the cluster key, with which they can read who "
-						 "introduces itself."
-					       : "No host here had heard of it: if it was in use, this is not its "
-						 "id; see kith authority list");
+		kith_cli_say(c, t->is_heard_of ? "Expelled hosts keep the cluster key, so they can still "
+						 "read the identities in handshakes."
+					       : "The ticket was unknown here. If it was in use, the id "
+						 "is wrong: see kith authority list");
 	} else if (got == KITH_EXIT_YES) {
-		kith_cli_say(c, "%s (%s) is expelled, for good: every host refuses it from the moment it hears of it.",
+		kith_cli_say(c, "%s (%s) is expelled permanently: each host refuses it once the revocation arrives.",
 			     kith_reply_text(&r, r.root, "revoked.name", name),
 			     kith_reply_text(&r, r.root, "revoked.id", "?"));
-		kith_cli_say(c, "It still has the cluster key, with which it can read who introduces itself.");
+		kith_cli_say(c,
+			     "It keeps the cluster key, so it can still read the identities in handshakes.");
 	}
 	kith_reply_fini(&r);
 	return got;

@@ -18,7 +18,7 @@ static void print(struct kith_cli *c, struct kith_reply *r)
 	if (!c->plain && error < 100)
 		fprintf(c->out, "within about %u %%\n", error);
 	else if (!c->plain)
-		fprintf(c->out, "a first guess\n");
+		fprintf(c->out, "a rough estimate\n");
 }
 
 enum kith_exit kith_cmd_rtt(struct kith_cli *c, const struct kith_args *a)

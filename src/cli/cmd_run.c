@@ -22,10 +22,10 @@ enum {
 };
 
 const struct kith_flag kith_run_flags[] = {
-	{"service", 'S', "NAME[:PORT]", "what the command offers, and where it listens"},
+	{"service", 'S', "NAME[:PORT]", "the service's name and port (required)"},
 	KITH_DEFINE_FLAGS,
-	{"ready-tcp", 0, NULL, "offer it once its port takes a connection"},
-	{"grace", 'g', "DUR", "so long between the drain and the signal; 0s without"},
+	{"ready-tcp", 0, NULL, "register once the port accepts a connection"},
+	{"grace", 'g', "DUR", "delay between the drain and the signal (default 0s)"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -55,21 +55,22 @@ static enum kith_exit read_flags(struct run *run)
 
 	if (run->c->json)
 		return kith_cli_fail(run->c, KITH_EXIT_USAGE, "usage", NULL,
-				     "run: standard output is the command's, so there is no --json");
+				     "run: --json is not supported, because standard output belongs to "
+				     "the command");
 	if (service == NULL)
 		return kith_cli_fail(run->c, KITH_EXIT_USAGE, "usage",
-				     "kith run --service web:8080 -- COMMAND",
-				     "run: what does the command offer? --service is missing");
+				     "example: kith run --service web:8080 -- COMMAND",
+				     "run: --service is missing");
 	got = kith_define_read(run->c, "--service", service, run->name, &run->port);
 	if (got != KITH_EXIT_YES)
 		return got;
 	run->wants_port = kith_args_has(run->args, "ready-tcp");
 	if (run->wants_port && run->port == 0)
-		return kith_cli_fail(run->c, KITH_EXIT_USAGE, "usage", "--service NAME:PORT",
+		return kith_cli_fail(run->c, KITH_EXIT_USAGE, "usage", "use --service NAME:PORT",
 				     "--ready-tcp: no port to wait for");
 	if (grace != NULL && !kith_duration_parse(grace, &run->grace_ms))
 		return kith_cli_fail(run->c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--grace: '%s' is not a duration (use 5s, 2m, 1h)", grace);
+				     "--grace: '%s' is not a duration: use 5s, 1m or 2h", grace);
 	return KITH_EXIT_YES;
 }
 
@@ -163,7 +164,7 @@ static void try_to_enroll(struct run *run)
 		run->is_registered = run->was_registered = true;
 		run->retry_ms = RETRY_MS;
 		run->told[0] = '\0';
-		kith_cli_say(run->c, "kith: %s is offered by this host", run->name);
+		kith_cli_say(run->c, "kith: %s is registered on this host", run->name);
 		return;
 	}
 	/* What kithd refuses at the first try is a mistake of whoever wrote the command line. */
@@ -184,7 +185,9 @@ static void lose(struct run *run)
 	kith_caller_close(&run->k);
 	run->is_registered = false;
 	run->try_ms = kith_now_ms() + RETRY_MS;
-	kith_cli_say(run->c, "kith: kithd is gone; %s is offered again when it is back", run->name);
+	kith_cli_say(run->c,
+		     "kith: lost the connection to kithd; %s will be registered again when kithd is back",
+		     run->name);
 }
 
 static void drain(struct run *run)

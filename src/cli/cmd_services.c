@@ -10,8 +10,8 @@
 enum { CELL_MAX = 512 };
 
 const struct kith_flag kith_services_flags[] = {
-	{"near", 'N', NULL, "the nearest ones, nearest first, with the estimated round trip to them"},
-	{"all", 'a', NULL, "also those that are not to be used: drained, critical, of failed hosts"},
+	{"near", 'N', NULL, "sort by estimated round-trip time, and show it"},
+	{"all", 'a', NULL, "include unusable instances: drained, critical, on failed hosts"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -135,11 +135,12 @@ static enum kith_exit print_text(struct kith_cli *c, const struct kith_pages *p,
 		kith_table_print(&t, c);
 	failed = t.failed;
 	if (t.rows > 0 && c->verbose && !c->plain)
-		fputs("\nSTATE: why it is not to be used, else its health. SINCE: of the health, by its host's "
-		      "clock.\nORIGIN: of those of this host, who asked for it. ID: one of its host.\n",
+		fputs("\nSTATE: the health, or the reason the instance is unusable.\n"
+		      "SINCE: last change of health, by its host's clock.\n"
+		      "ORIGIN: how a local service was registered. ID: unique on its host.\n",
 		      c->out);
 	kith_table_fini(&t);
-	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "listing the services") : KITH_EXIT_YES;
+	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the services") : KITH_EXIT_YES;
 }
 
 enum kith_exit kith_cmd_services(struct kith_cli *c, const struct kith_args *a)
@@ -154,8 +155,8 @@ enum kith_exit kith_cmd_services(struct kith_cli *c, const struct kith_args *a)
 		kith_ask_warn(c, &p.all[0]);
 	if (got == KITH_EXIT_YES && kith_pages_are_empty(&p, &listing)) {
 		kith_cli_say(c, kith_args_has(a, "all") ? "kith: no service matches"
-							: "kith: no service that may be used matches; --all "
-							  "shows the others");
+							: "kith: no usable service matches; --all shows "
+							  "the others");
 		got = KITH_EXIT_NO;
 	}
 	kith_pages_fini(&p);

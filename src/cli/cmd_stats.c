@@ -10,7 +10,7 @@
 enum { NAME_MAX_LEN = 128, EVERY_MIN_MS = 100 };
 
 const struct kith_flag kith_stats_flags[] = {
-	{"every", 'e', "DUR", "again and again, with what changed since and per second"},
+	{"every", 'e', "DUR", "repeat at this interval, with changes and rates"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -99,7 +99,7 @@ static enum kith_exit print_once(struct kith_cli *c, const struct kith_reply *r)
 	kith_table_fini(&t);
 	if (rows > 0)
 		return KITH_EXIT_YES;
-	kith_cli_say(c, "kith: no counter begins so");
+	kith_cli_say(c, "kith: no counter has this prefix");
 	return KITH_EXIT_NO;
 }
 
@@ -178,7 +178,8 @@ enum kith_exit kith_cmd_stats(struct kith_cli *c, const struct kith_args *a)
 
 	if (every != NULL && (!kith_duration_parse(every, &every_ms) || every_ms < EVERY_MIN_MS))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--every: '%s' is not a duration of 100ms or more (use 1s)", every);
+				     "--every: '%s' is not a duration of 100ms or more: use 1s or 1m",
+				     every);
 	got = fetch(c, a, &r);
 	if (got == KITH_EXIT_YES && every != NULL)
 		got = repeat(c, a, every_ms, &r);

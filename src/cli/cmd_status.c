@@ -41,7 +41,7 @@ static void print_services(struct kith_cli *c, struct kith_reply *r)
 	fprintf(c->out, "  services  %llu, %llu instance%s",
 		(unsigned long long)kith_reply_uint(services, "names", 0), instances, instances == 1 ? "" : "s");
 	if (unusable > 0)
-		fprintf(c->out, ", %llu not to be used", unusable);
+		fprintf(c->out, ", %llu unusable", unusable);
 	fputc('\n', c->out);
 }
 
@@ -74,7 +74,7 @@ static void print_self(struct kith_cli *c, struct kith_reply *r)
 		kith_ask_texts(r, self, "addrs", "  ", addrs, sizeof(addrs)),
 		kith_age_text(kith_reply_real(self, "uptime_s", -1), up),
 		(unsigned)kith_reply_uint(self, "self_health", 0));
-	fprintf(c->out, "  keys      certificate ends in %s\n",
+	fprintf(c->out, "  keys      certificate expires in %s\n",
 		kith_age_text(kith_reply_real(self, "certificate_left_s", -1), left));
 }
 
@@ -124,8 +124,8 @@ static void print_verbose(struct kith_cli *c, struct kith_reply *r)
 			   sizeof(clean)),
 		kith_reply_text(r, r->root, "daemon.started", "?"));
 	print_seeds(c, r);
-	fputs("\nself-health 0 is good, 8 is bad: then this host gives others more time. view: equal at\n"
-	      "all members when they hold the same records. Times are UTC.\n", c->out);
+	fputs("\nself-health: 0 is best, 8 is worst; a higher value gives other members more time.\n"
+	      "view: a digest, equal on members that have the same records. Times are UTC.\n", c->out);
 }
 
 /* "db-3: the member failed (2h14m ago)" */

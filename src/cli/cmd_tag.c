@@ -25,12 +25,12 @@ static enum kith_exit read_tag(struct kith_cli *c, const char *operand, bool is_
 	const char *end = is_set ? strchr(operand, '=') : operand + strlen(operand);
 
 	if (end == NULL || end == operand)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith help tag tells more",
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help tag",
 				     is_set ? "tag set: '%s' is not KEY=VALUE"
-					    : "tag unset: a key is not empty", operand);
+					    : "tag unset: the key is empty", operand);
 	if ((size_t)(end - operand) >= sizeof(tag->key))
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_big", NULL,
-				     "tags take 512 bytes at most, all together");
+				     "the tags exceed 512 bytes in total; shorten or remove some");
 	memcpy(tag->key, operand, (size_t)(end - operand));
 	tag->key[end - operand] = '\0';
 	tag->value = is_set ? end + 1 : NULL;
@@ -82,7 +82,7 @@ static void say_tag(struct kith_cli *c, const char *key, const char *was, const 
 	else if (is == NULL)
 		kith_cli_say(c, "%s is unset, was %s", clean_key, clean_was);
 	else if (strcmp(was, is) == 0)
-		kith_cli_say(c, "%s=%s, as before", clean_key, clean_is);
+		kith_cli_say(c, "%s=%s, unchanged", clean_key, clean_is);
 	else
 		kith_cli_say(c, "%s=%s, was %s", clean_key, clean_is, clean_was);
 }
@@ -128,7 +128,7 @@ static void say(struct kith_cli *c, const struct kith_args *a, bool is_set,
 		kith_cli_say(c, "To undo: kith tag set%s%s%s", flag, end_of_flags(set),
 			     kith_clean(set, clean, sizeof(clean)));
 	if (*flag == '\0' && (*set != '\0' || *unset != '\0'))
-		kith_cli_say(c, "It holds until kithd restarts; --persist stores it.");
+		kith_cli_say(c, "The change lasts until kithd restarts; --persist stores it.");
 	if (kith_value_bool(kith_reply_get(after->root, "kept"), &is_on_disk) && !is_on_disk)
 		kith_cli_say(c, "The change is not on disk yet, and kithd keeps trying: see kith status.");
 }
@@ -143,8 +143,8 @@ enum kith_exit kith_cmd_tag(struct kith_cli *c, const struct kith_args *a)
 
 	if (!is_set && strcmp(a->operands[0], "unset") != 0)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-				     "kith tag set KEY=VALUE, kith tag unset KEY",
-				     "tag: '%s' is neither set nor unset", a->operands[0]);
+				     "use kith tag set KEY=VALUE or kith tag unset KEY",
+				     "tag: unknown subcommand '%s'", a->operands[0]);
 	kith_reply_init(&before);
 	kith_reply_init(&after);
 	kith_ask_init(&look);

@@ -14,14 +14,14 @@
 #include <unistd.h>
 
 const struct kith_flag kith_ticket_flags[] = {
-	{"ttl", 0, "DUR", "how long it admits hosts, and how long these may stay; 7d without"},
-	{"name", 'n', "GLOB", "names that they may have, repeatable; any without"},
-	{"zone", 'z', "ZONE", "the one zone that they are in; any without"},
-	{"service", 'S', "GLOB", "services that they may offer, repeatable; any without"},
-	{"external", 0, NULL, "also at addresses that are not their own"},
-	{"max", 'm', "N", "so many hosts at a time; any number without"},
-	{"seed", 0, "ADDR", "one more address of a member to join through, repeatable"},
-	{"authority", 'a', "FILE", "the authority's file; the one *.authority here without"},
+	{"ttl", 0, "DUR", "lifetime of the ticket and its hosts' membership (default 7d)"},
+	{"name", 'n', "GLOB", "allowed host names; repeatable (default: any)"},
+	{"zone", 'z', "ZONE", "allowed zone (default: any)"},
+	{"service", 'S', "GLOB", "allowed services; repeatable (default: any)"},
+	{"external", 0, NULL, "allow services at addresses other than the host's"},
+	{"max", 'm', "N", "maximum number of live hosts (default: no limit)"},
+	{"seed", 0, "ADDR", "additional seed address; repeatable"},
+	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -37,9 +37,10 @@ static enum kith_exit read_scope(struct kith_cli *c, const struct kith_args *a,
 
 	if (ttl != NULL && (!kith_duration_parse(ttl, &ms) || ms < 60 * 1000))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "12h, 7d",
-				     "--ttl: '%s' is no time of a minute or more", ttl);
+				     "--ttl: '%s' is not a duration of 1m or more: use 30m, 2h or 7d", ttl);
 	if (most != NULL && !kith_number_parse(most, 1, UINT16_MAX, &live_max))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--max: '%s' is no number from 1 to %d",
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--max: '%s' is not a number from 1 to %d",
 				     most, UINT16_MAX);
 	got = kith_vouch_scope(c, a, authority, ms / 1000, v);
 	v->flags = KITH_VOUCH_TICKET;
@@ -54,16 +55,18 @@ static void tell_limits(struct kith_cli *c, const struct kith_vouching *v, const
 	char word[KITH_SHELL_WORD_MAX];
 
 	if (strcmp(v->name, "*") == 0)
-		kith_cli_say(c, "Any name: this is one password for all hosts. Who finds the file can be a host of "
-				"any name,\nand who is expelled can come back with it. --name narrows that.");
+		kith_cli_say(c,
+			     "Any name is allowed, so the ticket is one password for all hosts: anyone "
+			     "who has it can join\n"
+			     "under any name, and an expelled host can rejoin. Restrict it with --name.");
 	if (v->live_max == 0)
-		kith_cli_say(c, "Any number of hosts: --max bounds it.");
+		kith_cli_say(c, "Any number of hosts can join. Limit it with --max.");
 	else
 		kith_cli_say(c, "--max %u: each member refuses a new or returning host while it counts that many live\n"
 				"ones. Hosts that join through different members at the same moment, or across a\n"
 				"partition, can exceed it.", (unsigned)v->live_max);
-	kith_cli_say(c, "The file is a secret. On each host: kith join --ticket FILE; then remove it there.");
-	kith_cli_say(c, "To expel all that it admitted, where the authority's file is: kith revoke --ticket %s", id);
+	kith_cli_say(c, "Keep the file secret. On each host: kith join --ticket FILE; then remove it there.");
+	kith_cli_say(c, "To expel its hosts, run on the host with the authority file: kith revoke --ticket %s", id);
 	if (authority != NULL)
 		kith_cli_say(c, "  from here: kith revoke --authority %s --ticket %s",
 			     kith_shell_word("", authority, word), id);
@@ -172,8 +175,9 @@ static enum kith_exit find_name(struct kith_cli *c, const char *given, const str
 				const struct kith_mid *mid, char name[KITH_NAME_MAX + 1])
 {
 	if (given != NULL && !is_allowed(given, v))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "--name NAME, or none: one is made",
-				     "the ticket is for names like %s, which %s is not", v->name, given);
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				     "give a matching --name, or omit it to generate one",
+				     "the ticket allows names like %s; %s does not match", v->name, given);
 	if (given != NULL)
 		memcpy(name, given, strlen(given) + 1);
 	else if (!take_hostname(v, name))
@@ -210,11 +214,12 @@ enum kith_exit kith_ticket_use(struct kith_cli *c, const char *name, const uint8
 	enum kith_exit got;
 
 	if (f->vouching_count == 0 || !kith_vouch_read(&f->vouchings[f->vouching_count - 1], &v))
-		return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "it must be what kith ticket printed, unchanged",
-				     "nobody vouches for the ticket");
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file",
+				     "use the file that kith ticket printed, unchanged",
+				     "the ticket has no valid delegation from an authority");
 	if ((int64_t)v.until <= (int64_t)time(NULL))
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "ticket_expired", "ask for a new one: kith ticket",
-				     "the ticket is over; or this host's clock is wrong: date tells");
+				     "the ticket has expired, or this host's clock is wrong");
 	got = identity == NULL ? kith_admit_key(c, seed) : KITH_EXIT_YES;
 	if (identity != NULL)
 		memcpy(seed, identity, sizeof(seed));

@@ -13,7 +13,7 @@ enum { TEXT_MAX_LEN = 1024, FOR_MS = 30000, CALL_MS = 600000 /* as long as kithd
 enum { GRACE_MS = 500 }; /* kithd may answer this long after --for has passed */
 
 const struct kith_flag kith_wait_flags[] = {
-	{"for", 'f', "DUR", "how long at most; 30s without, 0s only looks"},
+	{"for", 'f', "DUR", "time limit (default 30s); 0s checks once"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -49,10 +49,12 @@ static enum kith_exit wrong(struct kith_cli *c, const char *text)
 	if (strcmp(text, "converged") == 0)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
 				     "wait for a number of members on each host instead",
-				     "wait: 'converged' is not offered: one host cannot tell it of the others");
+				     "wait: 'converged' is not supported: one host cannot know that all "
+				     "others agree");
 	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-			     "'members>=3', 'member db-1 alive', 'service web>=2', 'members>=3 where zone=b'",
-			     "wait: '%s' is no condition", text);
+			     "examples: 'members>=3', 'member db-1 alive', 'service web>=2', 'members>=3 "
+			     "where zone=b'",
+			     "wait: '%s' is not a condition", text);
 }
 
 static bool is_state(const char *word)
@@ -325,11 +327,11 @@ static void say(struct kith_cli *c, const struct condition *cond, const struct f
 		kith_cli_say(c, "%s %s: %llu %s alive", start, age, (unsigned long long)f->count,
 			     f->count == 1 ? "member is" : "members are");
 	else if (cond->kind == SERVICE)
-		kith_cli_say(c, "%s %s: %llu of %s may be used", start, age,
+		kith_cli_say(c, "%s %s: %llu of %s usable", start, age,
 			     (unsigned long long)f->count, cond->name);
 	else
 		kith_cli_say(c, "%s %s: %s is %s", start, age, cond->name,
-			     *f->state != '\0' ? f->state : "not known");
+			     *f->state != '\0' ? f->state : "unknown");
 }
 
 enum kith_exit kith_cmd_wait(struct kith_cli *c, const struct kith_args *a)
@@ -343,7 +345,7 @@ enum kith_exit kith_cmd_wait(struct kith_cli *c, const struct kith_args *a)
 
 	if (got == KITH_EXIT_YES && limit != NULL && !kith_duration_parse(limit, &limit_ms))
 		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				    "--for: '%s' is not a duration (use 5s, 2m, 1h)", limit);
+				    "--for: '%s' is not a duration: use 5s, 1m or 2h", limit);
 	if (got == KITH_EXIT_YES)
 		got = until(c, &cond, limit_ms, &f);
 	if (got != KITH_EXIT_YES)

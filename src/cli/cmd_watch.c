@@ -11,7 +11,7 @@
 enum { LINE_MAX_LEN = 2048, CALL_MS = 60000 };
 
 const struct kith_flag kith_watch_flags[] = {
-	{"from", 'f', "INDEX", "also what came after this index of an earlier answer"},
+	{"from", 'f', "INDEX", "resume after this index of an earlier answer"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -145,8 +145,9 @@ static enum kith_exit say_lost(struct kith_cli *c, const struct kith_reply *r)
 {
 	struct kith_answer an;
 
-	kith_cli_say(c, "kith: some changes before these are not known any more; kith members and kith "
-			"services tell how things are");
+	kith_cli_say(c,
+		     "kith: some earlier changes are no longer available; kith members and kith services "
+		     "show the current state");
 	if (!c->json)
 		return KITH_EXIT_YES;
 	kith_answer_init(&an, true);
@@ -183,8 +184,9 @@ static enum kith_exit watch_changes(struct kith_cli *c, const struct kith_args *
 	uint64_t index;
 
 	if (has_index && !kith_number_parse(text, 0, (unsigned long)INT64_MAX, &first))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "an answer's \"index\" with --json",
-				     "--from: '%s' is no index", text);
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				     "use the \"index\" of an earlier --json answer",
+				     "--from: '%s' is not an index", text);
 	index = first;
 	got = kith_caller_open(&k, c);
 	k.is_watching = true;
@@ -272,10 +274,10 @@ enum kith_exit kith_cmd_watch(struct kith_cli *c, const struct kith_args *a)
 	}
 	if (strcmp(word, "log") != 0)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-				     "kith watch members, kith watch services, kith watch log",
-				     "watch: '%s' is neither members nor services nor log", word);
+				     "use kith watch members, kith watch services or kith watch log",
+				     "watch: unknown subcommand '%s'", word);
 	if (kith_args_has(a, "from") || what.filter_count > 0)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith watch log | grep WORD",
-				     "watch log: lines have neither an index nor fields");
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith watch log | grep WORD",
+				     "watch log takes neither --from nor a filter");
 	return watch_log(c);
 }

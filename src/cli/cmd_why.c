@@ -37,14 +37,14 @@ static void add_path(struct kith_text *t, struct kith_reply *r, struct kith_valu
 			kith_text_str(t, "no direct answer");
 		else if (strncmp(word, "nack:", 5) == 0) {
 			kith_text_str(t, word + 5);
-			kith_text_str(t, strcmp(word, "nack:1") == 0 ? " helper had none either"
-								     : " helpers had none either");
+			kith_text_str(t, strcmp(word, "nack:1") == 0 ? " indirect probe failed"
+								     : " indirect probes failed");
 		} else if (strcmp(word, "tcp_timeout") == 0)
-			kith_text_str(t, "TCP silent");
+			kith_text_str(t, "TCP timed out");
 		else if (strcmp(word, "tcp_refused") == 0)
 			kith_text_str(t, "TCP refused");
 		else if (strcmp(word, "tcp_accepted") == 0)
-			kith_text_str(t, "TCP accepted and then silent");
+			kith_text_str(t, "TCP connected but no answer");
 		else
 			kith_text_str(t, word);
 	}
@@ -56,7 +56,7 @@ static void describe(struct kith_text *t, struct kith_reply *r, struct kith_valu
 
 	if (strcmp(kind, "round") == 0) {
 		kith_text_str(t, kith_reply_bool(entry, "refusal", false)
-					 ? "own probe refused" : "own probe failed");
+					 ? "local probe refused" : "local probe failed");
 		add_path(t, r, entry);
 	} else if (strcmp(kind, "suspicion") == 0) {
 		kith_text_str(t, "suspected by ");
@@ -70,7 +70,7 @@ static void describe(struct kith_text *t, struct kith_reply *r, struct kith_valu
 	} else if (strcmp(kind, "answer") == 0) {
 		kith_text_str(t, "it answered");
 	} else if (strcmp(kind, "restored") == 0) {
-		kith_text_str(t, "kept over our restart as ");
+		kith_text_str(t, "restored after a local restart as ");
 		kith_text_str(t, kith_reply_text(r, entry, "to", "?"));
 	} else {
 		kith_text_str(t, kind);
@@ -124,7 +124,7 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 		print_entry(c, r, entry, indent);
 	kith_ask_age(member, "seen_age_ms", age);
 	if (!is_revoked && !kith_reply_bool(member, "self", false))
-		fprintf(c->out, "%s  last heard    %s%s\n", indent, strcmp(age, "-") != 0 ? age : "never",
+		fprintf(c->out, "%s  last seen     %s%s\n", indent, strcmp(age, "-") != 0 ? age : "never",
 			strcmp(age, "-") != 0 ? " ago" : "");
 	fprintf(c->out, "%s  verdict       %s\n", indent,
 		kith_clean(kith_reply_text(r, r->root, "message", "?"), clean, sizeof(clean)));

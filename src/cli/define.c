@@ -13,10 +13,11 @@ enum kith_exit kith_define_read(struct kith_cli *c, const char *what, const char
 	if (colon != NULL && kith_number_parse(colon + 1, 1, 65535, port))
 		len = (size_t)(colon - text);
 	else if (colon != NULL && colon[1] >= '0' && colon[1] <= '9')
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "%s: '%s' is no port from 1 to 65535",
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "%s: '%s' is not a port from 1 to 65535",
 				     what, colon + 1);
 	if (len == 0 || len >= KITH_DEFINE_NAME_MAX)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "web, or web:8080",
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "examples: web, web:8080",
 				     "%s: '%s' is not NAME or NAME:PORT", what, text);
 	memcpy(name, text, len);
 	name[len] = '\0';
@@ -69,7 +70,8 @@ static enum kith_exit write_ms(struct kith_cli *c, const struct kith_args *a, co
 	if (text == NULL)
 		return KITH_EXIT_YES;
 	if (!kith_duration_parse(text, &ms))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--%s: '%s' is no duration as 5s or 2m",
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--%s: '%s' is not a duration: use 5s, 1m or 2h",
 				     flag, text);
 	kith_write_key_u64(w, key, (uint64_t)ms);
 	return KITH_EXIT_YES;
@@ -84,7 +86,8 @@ static enum kith_exit write_row(struct kith_cli *c, const struct kith_args *a, c
 	if (text == NULL)
 		return KITH_EXIT_YES;
 	if (!kith_number_parse(text, 1, 1000, &number))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--%s: '%s' is no number from 1 to 1000",
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--%s: '%s' is not a number from 1 to 1000",
 				     flag, text);
 	kith_write_key_u64(w, key, number);
 	return KITH_EXIT_YES;
@@ -117,8 +120,8 @@ static enum kith_exit refuse_vain(struct kith_cli *c, const struct kith_args *a)
 	for (size_t i = 0; i < sizeof(vain) / sizeof(vain[0]); i++)
 		if (kith_args_has(a, vain[i]))
 			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-					     "--check-tcp, --check-http or --check-ttl says what is checked",
-					     "--%s: there is no check", vain[i]);
+					     "add --check-tcp, --check-http or --check-ttl",
+					     "--%s needs a health check", vain[i]);
 	return KITH_EXIT_YES;
 }
 
@@ -167,7 +170,7 @@ enum kith_exit kith_define_write(struct kith_cli *c, const struct kith_args *a, 
 
 	if (weight != NULL && !kith_number_parse(weight, 0, 65535, &number))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--weight: '%s' is no number from 0 to 65535", weight);
+				     "--weight: '%s' is not a number from 0 to 65535", weight);
 	kith_write_key_text(w, "name", name);
 	kith_write_key_text(w, "id", kith_define_id(a, name));
 	kith_write_key_u64(w, "port", port);

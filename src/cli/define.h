@@ -11,22 +11,22 @@
 
 /* Rows of a verb's flags. */
 #define KITH_DEFINE_FLAGS \
-	{"id", 0, "ID", "tells it from others of this host; its name without"}, \
-	{"addr", 0, "ADDR", "where it is reached, if not at this host's addresses; repeatable"}, \
-	{"tag", 0, "TAG", "a word that it can be asked by; repeatable"}, \
-	{"meta", 0, "KEY=VALUE", "anything more that is to be said of it; repeatable"}, \
-	{"weight", 0, "N", "its share of the work among those of its name; 1 without"}, \
-	{"check-tcp", 0, "[HOST:]PORT", "it works when a connection is taken there"}, \
-	{"check-http", 0, "URL", "it works when this is answered with 2xx"}, \
-	{"check-ttl", 0, "DUR", "it works while kith check says so, at least once in this time"}, \
-	{"check-interval", 0, "DUR", "between two checks; 10s without"}, \
-	{"check-timeout", 0, "DUR", "a check that takes longer has failed; 10s without"}, \
-	{"check-passes", 0, "N", "so many good results in a row are needed; 1 without"}, \
-	{"check-failures", 0, "N", "and so many bad ones; 1 without"}, \
-	{"check-insecure", 0, NULL, "an https URL may have whatever certificate"}, \
-	{"check-method", 0, "WORD", "of HTTP; GET without"}, \
-	{"check-header", 0, "'NAME: VALUE'", "sent with HTTP as well; repeatable"}, \
-	{"deregister-after", 0, "DUR", "withdrawn when it was critical for so long; 1m or more"}
+	{"id", 0, "ID", "instance id, unique on this host (default: the name)"}, \
+	{"addr", 0, "ADDR", "service address; repeatable (default: the host's)"}, \
+	{"tag", 0, "TAG", "tag to select it by; repeatable"}, \
+	{"meta", 0, "KEY=VALUE", "metadata; repeatable"}, \
+	{"weight", 0, "N", "relative share of the traffic (default 1)"}, \
+	{"check-tcp", 0, "[HOST:]PORT", "check that the port accepts a connection"}, \
+	{"check-http", 0, "URL", "check that the URL answers with 2xx"}, \
+	{"check-ttl", 0, "DUR", "require a report by kith check at least this often"}, \
+	{"check-interval", 0, "DUR", "time between checks (default 10s)"}, \
+	{"check-timeout", 0, "DUR", "time limit of one check (default 10s)"}, \
+	{"check-passes", 0, "N", "consecutive successes needed to pass (default 1)"}, \
+	{"check-failures", 0, "N", "consecutive failures needed to fail (default 1)"}, \
+	{"check-insecure", 0, NULL, "do not verify the https certificate"}, \
+	{"check-method", 0, "WORD", "HTTP method (default GET)"}, \
+	{"check-header", 0, "'NAME: VALUE'", "additional HTTP header; repeatable"}, \
+	{"deregister-after", 0, "DUR", "deregister after being critical this long (1m or more)"}
 
 enum { KITH_DEFINE_NAME_MAX = 256 };
 

@@ -78,8 +78,8 @@ static enum kith_exit make_directory(struct kith_demo_cluster *d, struct kith_cl
 	    mkdtemp(d->dir) == NULL) {
 		d->dir[0] = '\0';
 		return kith_cli_fail_errno(c, errno != 0 ? errno : ENAMETOOLONG,
-					   "TMPDIR names another place",
-					   "cannot make a directory in %s", tmp);
+					   "set TMPDIR to another directory",
+					   "cannot create a directory in %s", tmp);
 	}
 	return KITH_EXIT_YES;
 }
@@ -152,8 +152,8 @@ enum kith_exit kith_demo_prepare(struct kith_demo_cluster *d, struct kith_cli *c
 	memset(d, 0, sizeof(*d));
 	if (!kith_place_kithd(c, d->kithd))
 		return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "no_kithd",
-				     "KITHD in the environment names the program",
-				     "kithd was found neither beside kith nor in PATH");
+				     "set KITHD to the path of kithd",
+				     "cannot find kithd in this program's directory or in PATH");
 	got = make_directory(d, c);
 	for (unsigned i = 0; i < KITH_DEMO_NODES && got == KITH_EXIT_YES; i++) {
 		memcpy(d->nodes[i].name, names[i], sizeof(d->nodes[i].name));

@@ -24,7 +24,7 @@ enum kith_exit kith_install_find(struct kith_install *in, struct kith_cli *c, co
 		return KITH_EXIT_YES; /* a place of one's own: the system's kith.conf is not its */
 	if (!kith_place_config(config, in->config_dir))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "name it with --config DIR",
-				     "no place for kith.conf: HOME is not set, or the path is too long");
+				     "no directory for kith.conf: HOME is not set, or the path is too long");
 	snprintf(in->config_path, sizeof(in->config_path), "%s/kith.conf", in->config_dir);
 	return KITH_EXIT_YES;
 }
@@ -100,8 +100,8 @@ static enum kith_exit finish(struct kith_install *in, struct kith_cli *c,
 		got = kith_admit_file_failure(
 			c, result, report, in->state_dir,
 			result == KITH_FILE_EXISTS
-				? "or go on with the one that is here: kith init --identity prints its key, for "
-				  "kith admit NAME --key KEY"
+				? "or keep the existing identity: kith init --identity prints its key, "
+				  "for kith admit NAME --key KEY"
 				: NULL);
 	kith_report_clear(report);
 	return got;
@@ -130,7 +130,7 @@ static enum kith_exit write_config(struct kith_install *in, struct kith_cli *c, 
 	error = kith_place_make(in->config_dir, 0755);
 	if (error != 0)
 		return kith_cli_fail_errno(c, error, "use sudo, or --config DIR",
-					   "cannot make the directory %s", in->config_dir);
+					   "cannot create the directory %s", in->config_dir);
 	fd = open(in->config_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 	if (fd < 0 && errno == EEXIST)
 		return KITH_EXIT_YES;
@@ -138,10 +138,9 @@ static enum kith_exit write_config(struct kith_install *in, struct kith_cli *c, 
 		return kith_cli_fail_errno(c, errno, "use sudo, or --config DIR",
 					   "cannot write %s", in->config_path);
 	len = snprintf(text, sizeof(text),
-		       "; Settings of kithd: kith.conf(5) has them all, kithd --print-config the "
-		       "effective ones.\n"
-		       "; The cluster, its keys and seeds come from cluster.join in the state "
-		       "directory.\n"
+		       "; Settings of kithd: see kith.conf(5). kithd --print-config shows the effective "
+		       "values.\n"
+		       "; The cluster, its keys and seeds come from cluster.join in the state directory.\n"
 		       "; This host is %s of %s.\n",
 		       f->name, f->cluster);
 	written = write(fd, text, (size_t)len);
@@ -220,6 +219,6 @@ void kith_install_say(const struct kith_install *in, struct kith_cli *c)
 {
 	if (in->config_path[0] != '\0')
 		kith_cli_say(c, in->config_written ? "  %s  written"
-						   : "  %s  was there and is left as it is",
+						   : "  %s  already exists; not changed",
 			     in->config_path);
 }

@@ -123,7 +123,8 @@ static enum kith_exit load_shared(struct kith_cli *c, const char *path, struct e
 	enum kith_exit got;
 
 	if (fd < 0 && errno == ENOENT)
-		return kith_cli_fail(c, KITH_EXIT_CONFIG, "no_file", "it begins with the first host admitted",
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "no_file",
+				     "the signing log is created when the first host is admitted",
 				     "no such file: %s", path);
 	if (fd < 0)
 		return kith_cli_fail_errno(c, errno, "run as the user who owns it", "%s", path);
@@ -153,7 +154,8 @@ static enum kith_exit report_break(struct kith_cli *c, const char *path, size_t 
 				     "%s:%zu: the numbering restarts at 1 after entry %llu", path, line,
 				     (unsigned long long)count);
 	return kith_cli_fail(c, KITH_EXIT_CONFIG, "broken", "compare it with a copy; see kith-key(1)",
-			     "%s:%zu: the line after entry %llu is not what its authority signed there", path,
+			     "%s:%zu: the line after entry %llu does not match the authority's signature",
+			     path,
 			     line, (unsigned long long)count);
 }
 
@@ -265,15 +267,14 @@ static int lock(struct kith_cli *c, const struct kith_authority_file *authority,
 	if (fd >= 0 && flock(fd, LOCK_EX) == 0) {
 		if (lseek(fd, 0, SEEK_END) > 0 ||
 		    dprintf(fd,
-			    "# What the authority of %s has signed, in order: kith issued checks "
-			    "and lists it.\n",
+			    "# Signing log of the authority of %s: kith issued verifies and lists it.\n",
 			    authority->cluster) > 0)
 			return fd;
 	}
 	(void)kith_cli_fail_errno(
 		c, errno,
-		"each signature is written down beside the authority's file; copy "
-		"that to where you may write",
+		"every signature is logged next to the authority file; copy that file to a writable "
+		"directory",
 		"%s", path);
 	if (fd >= 0)
 		close(fd);

@@ -29,7 +29,7 @@ enum kith_exit kith_pages_fetch(struct kith_cli *c, const struct kith_args *a,
 		struct kith_ask q;
 
 		if (more == NULL || p->count == PAGES_MAX) {
-			got = kith_cli_fail_errno(c, ENOMEM, NULL, "listing the %s", what->noun);
+			got = kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the %s", what->noun);
 			break;
 		}
 		p->all = more;

@@ -74,14 +74,14 @@ static enum kith_exit from_file(struct kith_cli *c, const char *from, char words
 	const int fd = is_input ? STDIN_FILENO : open(from, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
-		return kith_cli_fail_errno(c, errno, NULL, "the passphrase in %s", from);
+		return kith_cli_fail_errno(c, errno, NULL, "cannot read the passphrase in %s", from);
 	*len = read_line(fd, words);
 	if (!is_input)
 		close(fd);
 	if (*len > 0)
 		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", NULL,
-			     "the first line of %s is no passphrase: empty, or too long",
+			     "the first line of %s is empty or too long for a passphrase",
 			     is_input ? "standard input" : from);
 }
 
@@ -124,16 +124,16 @@ static enum kith_exit judge(struct kith_cli *c, int error, const char *path)
 	if (error == 0)
 		return KITH_EXIT_YES;
 	if (error == KITH_ENOMEM)
-		return kith_cli_fail(c, KITH_EXIT_BUG, "memory", "do it on a host with more memory",
-				     "%s: its passphrase takes more memory than this host has free",
+		return kith_cli_fail(c, KITH_EXIT_BUG, "memory", "use a host with more memory",
+				     "%s: not enough free memory to derive the key from the passphrase",
 				     path);
 	if (error == KITH_EMALFORMED)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "copy the file again",
 				     "%s: its sealed-seed is damaged", path);
 	return kith_cli_fail(c, KITH_EXIT_CONFIG, "passphrase",
-			     "nobody can tell it but who chose it; without "
-			     "it: kith-key(1), under LOSING THE AUTHORITY",
-			     "%s: this is not its passphrase", path);
+			     "a lost passphrase cannot be recovered; see LOSING THE AUTHORITY in "
+			     "kith-key(1)",
+			     "%s: wrong passphrase", path);
 }
 
 enum kith_exit kith_passphrase_open(struct kith_cli *c, const char *path,
@@ -150,8 +150,8 @@ enum kith_exit kith_passphrase_open(struct kith_cli *c, const char *path,
 	if (c->passphrase == NULL && (fd = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY)) < 0)
 		return kith_cli_fail(
 			c, KITH_EXIT_USAGE, "passphrase",
-			"--passphrase FILE has it in its first line",
-			"%s is sealed with a passphrase, and here is no terminal to ask", path);
+			"put it in a file and use --passphrase FILE",
+			"%s needs a passphrase, and there is no terminal to prompt on", path);
 	snprintf(question, sizeof(question), "passphrase of %s", path);
 	if (c->passphrase != NULL &&
 	    (got = from_file(c, c->passphrase, words, &len)) == KITH_EXIT_YES)
@@ -189,7 +189,7 @@ static enum kith_exit choose(struct kith_cli *c, const char *path, const char *f
 	snprintf(question, sizeof(question), "new passphrase for %s (empty: none)", path);
 	*len = ask_terminal(fd, question, words);
 	if (*len > 0)
-		len_again = ask_terminal(fd, "the same again", again);
+		len_again = ask_terminal(fd, "repeat the passphrase", again);
 	is_same = *len <= 0 || (len_again == *len && kith_ct_equal(words, again, (size_t)*len));
 	kith_wipe(again, sizeof(again));
 	close(fd);

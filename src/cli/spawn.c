@@ -157,14 +157,14 @@ static enum kith_exit collect(struct kith_cli *c, pid_t child, const char *name,
 	s->out = pipes[0].text;
 	s->err = pipes[1].text;
 	if (s->out == NULL || s->err == NULL)
-		return kith_cli_fail_errno(c, ENOMEM, NULL, "reading the output of %s", name);
+		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot read the output of %s", name);
 	if (!in_time)
 		return kith_cli_fail(c, KITH_EXIT_TIMEOUT, "timeout", NULL,
-				     "%s did not end within %.1fs", name,
+				     "%s did not exit within %.1fs", name,
 				     (double)c->timeout_ms / 1000);
 	if (s->status == NOT_STARTED)
 		return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "no_kithd",
-				     "KITHD in the environment names the program",
+				     "set KITHD to the path of kithd",
 				     "%s could not be started", name);
 	return KITH_EXIT_YES;
 }

@@ -2,7 +2,7 @@
 /*
  * cli/verbs.h: the one table of what `kith` can do. Dispatch, help, the completion and the check of
  * the manual page read the same rows. To add a verb: a handler in cmd_<verb>.c, a row in verbs.c,
- * its entry in man/kith.1.
+ * its name in a topic of cmd_help.c, its entry in man/kith.1.
  */
 #ifndef KITH_CLI_VERBS_H
 #define KITH_CLI_VERBS_H

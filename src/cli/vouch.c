@@ -32,18 +32,19 @@ static enum kith_exit read_patterns(struct kith_cli *c, const struct kith_args *
 	kith_text_init(&t, out, size);
 	while ((pattern = kith_args_next(a, flag, &at)) != NULL) {
 		if (*pattern == '\0' || strchr(pattern, ' ') != NULL)
-			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "one flag for each pattern",
-					     "--%s: '%s' is no pattern for names", flag, pattern);
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+					     "repeat the flag for each pattern",
+					     "--%s: '%s' is not a valid name pattern", flag, pattern);
 		if (strcmp(flag, "name") == 0 && !is_pattern_of_names(pattern))
 			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-					     "names are of a-z, 0-9, '.' and '-'; '*' is any text, '?' one letter",
-					     "--%s: no name is like '%s'", flag, pattern);
+					     "use a-z, 0-9, '.' and '-'; '*' matches any text, '?' one character",
+					     "--%s: '%s' cannot match any valid name", flag, pattern);
 		kith_text_str(&t, t.len > 0 ? " " : "");
 		kith_text_str(&t, pattern);
 	}
 	if (!t.cut)
 		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "fewer or shorter patterns: a '*' stands for any text",
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use fewer or shorter patterns; '*' matches any text",
 			     "--%s: the patterns together are longer than %zu bytes", flag, size - 1);
 }
 
@@ -90,7 +91,7 @@ static enum kith_exit judge_scope(struct kith_cli *c, const struct kith_vouching
 	if (what == NULL)
 		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope", tell_scope(own, scope),
-			     "%s says more than this authority may itself", what);
+			     "%s exceeds the scope of this authority", what);
 }
 
 enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
@@ -105,9 +106,9 @@ enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
 	memset(v, 0, sizeof(*v));
 	if ((own.flags & KITH_VOUCH_VOUCHES) == 0)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope",
-				     "the authority above it can allow that, repeating the flags of its scope: "
-				     "kith authority vouch NAME --vouches",
-				     "this authority may admit hosts, but not vouch for others or make tickets");
+				     "its parent authority can allow it (repeat the scope flags): kith "
+				     "authority vouch NAME --vouches",
+				     "this authority may admit hosts, but may not delegate or create tickets");
 	v->rights = own.rights & ~KITH_RIGHT_EXTERNAL;
 	if (kith_args_has(a, "external"))
 		v->rights |= KITH_RIGHT_EXTERNAL;
@@ -117,7 +118,8 @@ enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
 	memcpy(v->services, own.services, sizeof(v->services));
 	if (zone != NULL && !kith_name_is_valid(zone, KITH_ZONE_MAX))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "'%s' is no name for a zone: use up to %d of a-z, 0-9, '.' and '-'", zone,
+				     "'%s' is not a valid zone name: use up to %d of a-z, 0-9, '.' and '-'",
+				     zone,
 				     KITH_ZONE_MAX);
 	if (zone != NULL)
 		memcpy(v->zone, zone, strlen(zone) + 1);
@@ -161,7 +163,8 @@ static enum kith_exit sign(struct kith_cli *c, const struct kith_authority_file 
 	if (kith_vouching_body_write(v, body, &len) != 0 ||
 	    kith_record_write(&h, (struct kith_bytes){body, len}, record) != 0)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "a pattern has letters that it can not have");
+				     "a pattern has an invalid character: use a-z, 0-9, '.', '-', '*' and "
+				     "'?'");
 	got = kith_vouch_sign_record(c, authority, record, h.len);
 	memcpy(line->bytes, record, h.len);
 	line->len = h.len;
@@ -184,8 +187,8 @@ static enum kith_exit check_end(struct kith_cli *c, const char *path, const uint
 	snprintf(hint, sizeof(hint), "kith authority retire %s --authority %s", target,
 		 kith_shell_word("", path, word));
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_short", hint,
-			     "it may admit hosts for longer already, which can not be shortened: give more "
-			     "--days, or retire it and vouch for another");
+			     "the existing delegation lasts longer and cannot be shortened: raise --days, "
+			     "or retire it and delegate to a new authority");
 }
 
 void kith_vouch_path(const struct kith_authority_file *authority, const uint8_t key[KITH_KEY_LEN],
@@ -219,8 +222,8 @@ enum kith_exit kith_vouch_check_retired(struct kith_cli *c, const uint8_t key[KI
 	if (!is_retired)
 		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
-			     "kith authority vouch NAME with a new name makes another; kith authority list shows all",
-			     "authority %s is retired, for good", text);
+			     "create one under a new name: kith authority vouch NAME; see also kith authority list",
+			     "authority %s is retired permanently", text);
 }
 
 enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_file *authority,
@@ -244,8 +247,8 @@ enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_f
 	if (got != KITH_EXIT_YES)
 		return got;
 	if (f->vouching_count == KITH_VOUCHINGS_MAX)
-		return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_deep", "one that is nearer to the first can",
-				     "this authority is the last of %d that vouch for each other",
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_deep", "use an authority closer to the root",
+				     "the delegation chain is already at its limit of %d",
 				     KITH_VOUCHINGS_MAX);
 	memcpy(f->cluster, authority->cluster, sizeof(f->cluster));
 	memcpy(f->cluster_keys, authority->cluster_keys, sizeof(f->cluster_keys));
@@ -278,14 +281,14 @@ enum kith_exit kith_vouch_narrow(struct kith_cli *c, const struct kith_authority
 
 		if (!kith_vouch_read(&authority->vouchings[i], &v))
 			return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "copy the file again",
-					     "a vouching in the authority's file does not follow the format");
+					     "a delegation in the authority file is malformed");
 		longest = v.hours > 0 ? cert->serial / 1000 + v.hours * UINT64_C(3600) : v.until;
 		longest = longest < v.until ? longest : v.until;
 		cert->not_after = cert->not_after < longest ? cert->not_after : (uint32_t)longest;
 		fault = kith_scope_judge(&v, cert);
 		if (fault != KITH_SCOPE_NONE)
 			return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope", tell_scope(&v, scope),
-					     "this authority may not admit %s so: %s is outside its scope",
+					     "this authority may not admit %s: %s is outside its scope",
 					     cert->name, kith_scope_fault_text(fault));
 	}
 	return KITH_EXIT_YES;
@@ -318,7 +321,9 @@ bool kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouching_line 
 	got = kith_vouch_tell(c, line);
 	c->json = is_json;
 	if (got != KITH_EXIT_YES && got != KITH_EXIT_UNREACHABLE)
-		kith_cli_say(c, "The kithd here does not take it: %s\n  %s", c->failure.message,
+		kith_cli_say(c,
+			     "The local kithd did not accept the delegation: %s\n"
+			     "  %s", c->failure.message,
 			     c->failure.hint);
 	memset(&c->failure, 0, sizeof(c->failure));
 	return got == KITH_EXIT_YES;
@@ -405,6 +410,6 @@ void kith_vouch_warn_leaves_ticket(struct kith_cli *c, const char *name,
 	fprintf(c->err,
 		"kith: warning: the new certificate takes %s out of ticket %s\n"
 		"      The ticket's expiry, scope, --max and revocation no longer apply to this host.\n"
-		"      To expel it, where the authority's file is: kith revoke %s\n",
+		"      To expel it, run on the host with the authority file: kith revoke %s\n",
 		name, ticket, id);
 }

@@ -106,12 +106,12 @@ static int refused(struct kith_client *c, const struct kith_exchange *x, struct 
 static void unreachable(struct kith_client *c, int error)
 {
 	const char *why = error == 0		  ? "it closed the connection"
-			  : error == ENOENT	  ? "no such socket; is it started?"
-			  : error == ECONNREFUSED ? "nobody listens there; is it started?"
+			  : error == ENOENT	  ? "no such socket; is kithd running?"
+			  : error == ECONNREFUSED ? "connection refused; is kithd running?"
 						  : strerror(error);
 
-	snprintf(c->why, sizeof(c->why), "cannot ask kithd at %s: %s%s", c->socket, why,
-		 error == EACCES ? "; this user has to be in its control.group" : "");
+	snprintf(c->why, sizeof(c->why), "cannot reach kithd at %s: %s%s", c->socket, why,
+		 error == EACCES ? "; add this user to kithd's control.group" : "");
 }
 
 int kith_client_fail(struct kith_client *c, const struct kith_exchange *x, struct kith_reply *reply,
@@ -126,16 +126,17 @@ int kith_client_fail(struct kith_client *c, const struct kith_exchange *x, struc
 		unreachable(c, x->system);
 		break;
 	case KITH_ETIMEOUT:
-		snprintf(c->why, sizeof(c->why), "no answer of kithd at %s in time", c->socket);
+		snprintf(c->why, sizeof(c->why), "timed out waiting for kithd at %s", c->socket);
 		break;
 	case KITH_ENOMEM:
 		snprintf(c->why, sizeof(c->why), "out of memory");
 		break;
 	case KITH_EINVAL:
-		snprintf(c->why, sizeof(c->why), "the path of the socket, or the request, is too long");
+		snprintf(c->why, sizeof(c->why), "the socket path or the request is too long");
 		break;
 	default:
-		snprintf(c->why, sizeof(c->why), "%s does not answer as kithd does", c->socket);
+		snprintf(c->why, sizeof(c->why), "invalid answer from %s; is it kithd's socket?",
+			 c->socket);
 		break;
 	}
 	return rc;

@@ -24,7 +24,7 @@ static const char *take_sealed(void *place, const char *value, bool continued)
 	(void)continued;
 	return kith_base64_read(value, place, &len) == 0 && len == KITH_AUTHORITY_SEALED_LEN
 		       ? NULL
-		       : "not whole; copy the file again";
+		       : "incomplete; copy the file again";
 }
 
 #define EACH(members, count) KITH_FIELD_EACH(struct parse, f.members, count)
@@ -47,9 +47,9 @@ static enum kith_file_result check_seed(const char *file, const struct parse *p,
 	if (p->f.is_sealed ? p->open_count == 0 && p->public_count == 1
 			   : p->open_count == 1 && p->public_count == 0)
 		return KITH_FILE_OK;
-	kith_report_add(r, file, 0, p->f.is_sealed ? "a sealed-seed goes with a line 'authority = ...' and without "
-						     "an authority-seed"
-						   : "there is no line 'authority-seed = ...'");
+	kith_report_add(r, file, 0, p->f.is_sealed ? "sealed-seed requires an 'authority = ...' line and "
+						     "no authority-seed"
+						   : "missing line 'authority-seed = ...'");
 	return KITH_FILE_BAD;
 }
 
@@ -86,7 +86,7 @@ enum kith_file_result kith_authority_write(const char *path, unsigned flags,
 	struct kith_text t;
 
 	kith_text_init(&t, text, sizeof text);
-	kith_text_str(&t, "# SECRET: who has this file admits members to ");
+	kith_text_str(&t, "# SECRET: anyone who has this file can admit members to ");
 	kith_text_str(&t, f->cluster);
 	kith_text_str(&t, ". Keep it off the cluster's hosts.\nversion = 1\n");
 	kith_field_print(&t, "cluster", f->cluster);

@@ -63,7 +63,7 @@ static enum kith_file_result refused(struct kith_report *r, const char *path, co
 		cure = error == EROFS ? "; the file system is read-only"
 				      : "; run as the user who owns it, or change its owner";
 	else if (result == KITH_FILE_FULL)
-		cure = "; free some space, what was there before is still there";
+		cure = "; free some space (the previous contents are intact)";
 	kith_report_add(r, path, 0, "cannot %s: %s%s", verb, strerror(error), cure);
 	return result;
 }
@@ -75,7 +75,7 @@ static enum kith_file_result check_kind(const char *path, int fd, unsigned flags
 	struct stat st;
 
 	if (fstat(fd, &st) != 0)
-		return refused(r, path, "look at it", errno);
+		return refused(r, path, "stat it", errno);
 	if (!S_ISREG(st.st_mode)) {
 		kith_report_add(r, path, 0, "not a regular file");
 		return KITH_FILE_BAD;
@@ -83,8 +83,8 @@ static enum kith_file_result check_kind(const char *path, int fd, unsigned flags
 	/* The group may read it: root:kith 0640 is how a package installs a secret. */
 	if ((flags & KITH_FILE_SECRET) && (st.st_mode & S_IRWXO) != 0) {
 		kith_report_add(r, path, 0,
-				"open to every user of this host (mode %04o); it is a secret: chmod o=%s"
-				"; on FAT or a network share, set the mode in the mount options",
+				"this secret is open to every user of this host (mode %04o); run chmod "
+				"o=%s; on FAT or a network share, set the mode in the mount options",
 				(unsigned)(st.st_mode & 07777), kith_shell_operand(path, word));
 		return KITH_FILE_DENIED;
 	}
@@ -297,7 +297,7 @@ enum kith_file_result kith_file_write(const char *path, unsigned flags, const vo
 	if (error == 0)
 		return KITH_FILE_OK;
 	if (error == EEXIST) {
-		kith_report_add(r, path, 0, "it exists already, and is not overwritten");
+		kith_report_add(r, path, 0, "already exists; not overwritten");
 		return KITH_FILE_EXISTS;
 	}
 	result = refused(r, path, "write it", error);

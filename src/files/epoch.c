@@ -80,7 +80,7 @@ static enum kith_file_result read_copy(const char *path, const struct kith_mid *
 	if (result != KITH_FILE_OK)
 		return result;
 	if (c.crc != crc_of(&c)) {
-		kith_report_add(r, path, 0, "the checksum does not fit: damaged or edited");
+		kith_report_add(r, path, 0, "wrong checksum: the file is damaged or was edited");
 		return KITH_FILE_BAD;
 	}
 	if (memcmp(&c.mid, mid, sizeof c.mid) != 0) {
@@ -113,9 +113,9 @@ enum kith_file_result kith_epoch_read(const char *dir, const struct kith_mid *mi
 	if (a == KITH_FILE_ABSENT && b == KITH_FILE_ABSENT)
 		return KITH_FILE_ABSENT;
 	kith_report_add(r, dir, 0,
-			"neither copy of the epoch can be used, and signing under an old one would make "
-			"this member's past count as its present; cure: a new identity (kith admit NAME, "
-			"then kith join FILE into an empty state directory)");
+			"neither copy of the epoch is usable, and reusing an old epoch would make stale "
+			"records look current; create a new identity (kith admit NAME, then kith join "
+			"FILE into an empty state directory)");
 	return a == KITH_FILE_ABSENT ? b : a;
 }
 
@@ -138,8 +138,10 @@ enum kith_file_result kith_epoch_write(const char *dir, const struct kith_mid *m
 
 	kith_put_u32(crc, crc_of(&c));
 	kith_text_init(&t, text, sizeof text);
-	kith_text_str(&t, "# Never edited, never restored from a backup: an epoch must not go back.\n"
-			  "version = 1\nmid = ");
+	kith_text_str(&t,
+		      "# Do not edit or restore from a backup: the epoch must never decrease.\n"
+		      "version = 1\n"
+		      "mid = ");
 	kith_text_hex(&t, mid->b, sizeof mid->b);
 	kith_text_str(&t, "\nepoch = ");
 	kith_text_u64(&t, epoch);

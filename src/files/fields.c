@@ -70,7 +70,7 @@ static void on_item(struct parse *p, const struct kith_ini_item *item)
 	if (p->is_newer)
 		return; /* whatever follows may mean something else there */
 	if (*item->section != '\0') {
-		kith_report_add(p->report, item->file, item->line, "there are no sections in this file");
+		kith_report_add(p->report, item->file, item->line, "sections are not allowed in this file");
 		return;
 	}
 	if (strcmp(item->key, "version") == 0) {
@@ -85,8 +85,8 @@ static void on_item(struct parse *p, const struct kith_ini_item *item)
 	i = (size_t)(f - p->fields);
 	if (item->continued && !f->continues) {
 		kith_report_add(p->report, item->file, item->line,
-				"a line that begins with a blank goes on with the key before it, and %s "
-				"has one line only; remove the blank", f->key);
+				"an indented line continues the previous key, but %s takes only one line; "
+				"remove the indentation", f->key);
 		return;
 	}
 	if (!item->continued && p->seen[i] >= f->max) {
@@ -126,10 +126,10 @@ enum kith_file_result kith_fields_parse(const char *file, const char *text, size
 	if (p.is_newer || kith_is_utf16(text, len))
 		return KITH_FILE_BAD;
 	if (!p.has_version)
-		kith_report_add(r, file, 0, "there is no line 'version = 1'; is it the right file?");
+		kith_report_add(r, file, 0, "missing line 'version = 1'; is it the right file?");
 	for (size_t i = 0; i < count; i++)
 		if (p.seen[i] < fields[i].min)
-			kith_report_add(r, file, 0, "there is no line '%s = ...'", fields[i].key);
+			kith_report_add(r, file, 0, "missing line '%s = ...'", fields[i].key);
 	return r->count == before ? KITH_FILE_OK : KITH_FILE_BAD;
 }
 
@@ -138,7 +138,7 @@ const char *kith_field_key(void *place, const char *value, bool continued)
 	(void)continued;
 	return kith_key_read(value, place) == 0
 		       ? NULL
-		       : "not a key of 48 characters with a checksum that fits; a typing error?";
+		       : "not a key of 48 characters with a valid checksum; check for typing errors";
 }
 
 const char *kith_field_name(void *place, const char *value, bool continued)
@@ -146,7 +146,8 @@ const char *kith_field_name(void *place, const char *value, bool continued)
 	_Static_assert(KITH_CLUSTER_NAME_MAX == KITH_NAME_MAX, "one taker for both");
 	(void)continued;
 	if (!kith_name_is_valid(value, KITH_NAME_MAX))
-		return "a name is 1 to 63 of a-z, 0-9, '.' and '-', beginning with a letter or digit";
+		return "invalid name: use 1 to 63 of a-z, 0-9, '.' and '-', starting with a letter or "
+		       "digit";
 	memcpy(place, value, strlen(value) + 1);
 	return NULL;
 }
@@ -157,8 +158,7 @@ const char *kith_field_seed(void *place, const char *value, bool continued)
 
 	(void)continued;
 	if (strlen(value) > KITH_SEED_TEXT_MAX || kith_seed_scan(value, &scanned) != 0)
-		return "a seed is an address or a host name that others can be reached at, "
-		       "with :port if it is not 5484";
+		return "invalid seed: use a reachable address or host name, with :port if it is not 5484";
 	memcpy(place, value, strlen(value) + 1);
 	return NULL;
 }

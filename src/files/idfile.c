@@ -24,7 +24,7 @@ static const char *take_certificate(void *place, const char *value, bool continu
 
 	(void)continued; /* the first line finds it empty */
 	if (len + more > CERTIFICATE_TEXT_MAX)
-		return "longer than a certificate can be";
+		return "too long for a certificate; copy the file again";
 	memcpy(text + len, value, more + 1);
 	return NULL;
 }
@@ -54,9 +54,11 @@ static enum kith_file_result check_kind(const char *file, const struct parse *p,
 			    : has_name && has_certificate)
 		return KITH_FILE_OK;
 	if (p->f.has_ticket)
-		kith_report_add(r, file, 0, "a ticket has no name, certificate or identity; copy the file again");
+		kith_report_add(r, file, 0,
+				"a ticket must not contain a name, certificate or identity; copy the file "
+				"again");
 	else
-		kith_report_add(r, file, 0, "there is no line '%s = ...'", has_name ? "certificate" : "name");
+		kith_report_add(r, file, 0, "missing line '%s = ...'", has_name ? "certificate" : "name");
 	return KITH_FILE_BAD;
 }
 
@@ -128,7 +130,7 @@ size_t kith_idfile_print(const struct kith_idfile *f, char *out)
 	struct kith_text t;
 
 	kith_text_init(&t, out, KITH_IDFILE_TEXT_MAX);
-	kith_text_str(&t, f->has_ticket ? "# SECRET: who has this file may be a host" : "# SECRET: this is ");
+	kith_text_str(&t, f->has_ticket ? "# SECRET: anyone who has this file can join as a host" : "# SECRET: this is ");
 	kith_text_str(&t, f->name);
 	kith_text_str(&t, " of ");
 	kith_text_str(&t, f->cluster);

@@ -66,7 +66,7 @@ static bool copy_line(struct kith_ini *ini)
 	if (len > KITH_INI_LINE_MAX)
 		return fail(ini, "the line is longer than 4096 bytes; shorten it");
 	if (memchr(start, '\0', len) != NULL)
-		return fail(ini, "there is a NUL byte in the line; this is not a text file");
+		return fail(ini, "the line contains a NUL byte; this is not a text file");
 	memcpy(ini->text, start, len);
 	ini->text[len] = '\0';
 	return true;
@@ -109,13 +109,13 @@ static bool read_setting(struct kith_ini *ini, char *text, struct kith_ini_item 
 	char *separator = strpbrk(text, "=:");
 
 	if (separator == NULL)
-		return fail(ini, "syntax error: neither a comment, a [section] nor KEY = VALUE");
+		return fail(ini, "syntax error: expected a comment, a [section] or KEY = VALUE");
 	*separator = '\0';
 	text = kith_ini_trim(text);
 	memcpy(ini->key, text, strlen(text) + 1);
 	ini->key_indent = (size_t)(text - ini->text);
 	item->value = kith_ini_trim(separator + 1);
-	return *text != '\0' || fail(ini, "syntax error: there is nothing before '='");
+	return *text != '\0' || fail(ini, "syntax error: missing key before '='");
 }
 
 static bool is_continuation(const struct kith_ini *ini, const char *text)

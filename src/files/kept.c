@@ -127,7 +127,7 @@ static enum kith_file_result parse(const char *path, const char *first_line, str
 	struct kith_bytes entry;
 
 	if (log->len < at || memcmp(log->data, first_line, at) != 0) {
-		kith_report_add(r, path, 0, "its first line is not \"%.*s\"; it is not used",
+		kith_report_add(r, path, 0, "the first line is not \"%.*s\"; the file is ignored",
 				(int)(at - 1), first_line);
 		return KITH_FILE_BAD;
 	}
@@ -139,7 +139,7 @@ static enum kith_file_result parse(const char *path, const char *first_line, str
 	}
 	if (at == log->len)
 		return KITH_FILE_OK;
-	kith_report_add(r, path, 0, "damaged at byte %zu of %zu; what is before that is used", at,
+	kith_report_add(r, path, 0, "damaged at byte %zu of %zu; only the data before it is used", at,
 			log->len);
 	return KITH_FILE_BAD;
 }

@@ -16,9 +16,9 @@ static const struct kith_field fields[] = {{"identity", 1, 1, false, kith_field_
 static const char *cure(int error)
 {
 	if (error == ENOENT)
-		return "make the directory above it first";
+		return "create its parent directory first";
 	if (error == EROFS)
-		return "kithd has to write there; --state names another one";
+		return "kithd needs write access; choose another directory with --state";
 	if (kith_file_result_of(error) == KITH_FILE_FULL)
 		return "free some space";
 	return "it must be owned by the user that kithd runs as";
@@ -139,7 +139,9 @@ enum kith_file_result kith_state_identity_write(const struct kith_state *s,
 	if (result != KITH_FILE_OK)
 		return result;
 	kith_text_init(&t, text, sizeof text);
-	kith_text_str(&t, "# SECRET: who has this is this member\nversion = 1\n");
+	kith_text_str(&t,
+		      "# SECRET: anyone who has this file can act as this member\n"
+		      "version = 1\n");
 	kith_field_print_key(&t, "identity", seed);
 	result = kith_file_write(path, KITH_FILE_NEW, text, t.len, r);
 	explicit_bzero(text, sizeof text);
@@ -158,8 +160,8 @@ static enum kith_file_result install_identity(const struct kith_state *s,
 	explicit_bzero(installed, sizeof installed);
 	if (result == KITH_FILE_ABSENT && !f->has_identity) {
 		kith_report_add(r, s->path, 0,
-				"the identity file is for an identity made on its host (admit --key), "
-				"and there is none here; is this the right host?");
+				"the file needs an identity created on its host (admit --key), but this "
+				"host has none; is this the right host?");
 		return KITH_FILE_BAD;
 	}
 	if (result == KITH_FILE_OK && (same || !f->has_identity))

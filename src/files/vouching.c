@@ -11,7 +11,7 @@ const char *kith_vouching_take(void *place, const char *value, bool continued)
 
 	(void)continued; /* the first line finds it empty */
 	if (kith_base64_read(value, line->bytes + line->len, &len) != 0)
-		return "not base64, or longer than it can be; copy the file again";
+		return "not base64, or too long; copy the file again";
 	line->len += len;
 	return NULL;
 }

@@ -59,7 +59,7 @@ bool sim_args_number(const struct sim_args *a, const char *name, uint64_t min, u
 	*out = otherwise;
 	if (text == NULL || (sim_number_parse(text, max, out) && *out >= min))
 		return true;
-	fprintf(stderr, "kith-sim: --%s %s: a whole number from %" PRIu64 " to %" PRIu64 " was expected\n",
+	fprintf(stderr, "kith-sim: --%s %s: expected a whole number from %" PRIu64 " to %" PRIu64 "\n",
 		name, text, min, max);
 	return false;
 }
@@ -71,7 +71,7 @@ bool sim_args_us(const struct sim_args *a, const char *name, kith_us otherwise, 
 	*out = otherwise;
 	if (text == NULL || sim_duration_parse(text, out))
 		return true;
-	fprintf(stderr, "kith-sim: --%s %s: a duration like 200ms, 1.5s or 2h was expected\n", name,
+	fprintf(stderr, "kith-sim: --%s %s: expected a duration like 200ms, 1.5s or 2h\n", name,
 		text);
 	return false;
 }

@@ -15,7 +15,7 @@ static struct cluster_authority *add(struct cluster *c, const char *name)
 {
 	struct cluster_authority *a;
 
-	CLUSTER_CHECK(c, c->authority_count < CLUSTER_AUTHORITIES_MAX, "there are too many authorities");
+	CLUSTER_CHECK(c, c->authority_count < CLUSTER_AUTHORITIES_MAX, "too many authorities");
 	c->authorities = realloc(c->authorities, (c->authority_count + 1) * sizeof(*c->authorities));
 	assert(c->authorities != NULL);
 	a = &c->authorities[c->authority_count++];
@@ -154,7 +154,8 @@ int cluster_vouch(struct cluster *c, uint32_t i, uint32_t authority, uint32_t by
 
 	memcpy(bytes, a->vouching, len);
 	if (by != a->under) {
-		CLUSTER_CHECK(c, !is_above(c, by, authority), "%s vouches for that one", a->name);
+		CLUSTER_CHECK(c, !is_above(c, by, authority),
+			      "circular delegation: %s already delegates to that authority", a->name);
 		a->again = by;
 		len = sizeof(bytes);
 		err = kith_vouching_read(a->vouching, a->vouching_len, &v, NULL);

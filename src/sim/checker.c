@@ -194,7 +194,8 @@ static void check_number(struct checker *k, uint32_t host, const struct kith_mem
 		broken(k, host, CHECKER_BY_ONE, "it signed %u/%u after %u/%u", m->epoch, m->seq,
 		       h->epoch, h->seq);
 	if (!h->has_forgotten && compare(m->epoch, m->seq, h->top_epoch, h->top_seq) <= 0)
-		broken(k, host, CHECKER_ONE_CONTENT, "it signed %u/%u, an earlier life had signed %u/%u",
+		broken(k, host, CHECKER_ONE_CONTENT,
+		       "it signed %u/%u, but had signed %u/%u before a restart",
 		       m->epoch, m->seq, h->top_epoch, h->top_seq);
 }
 
@@ -211,7 +212,7 @@ void checker_own(struct checker *k, uint32_t host, const struct kith_member *sel
 	check_number(k, host, self);
 	if (self->status != KITH_STATUS_ALIVE && self->status != KITH_STATUS_LEFT &&
 	    self->status != KITH_STATUS_RESTARTING)
-		broken(k, host, CHECKER_OWN_STATUS, "it holds itself for %s",
+		broken(k, host, CHECKER_OWN_STATUS, "it considers itself %s",
 		       kith_status_name(self->status));
 	ledger_enter(&k->ledger, host, h->lives, self, digest);
 	h->epoch = self->epoch;
@@ -364,7 +365,7 @@ static void check_record(struct checker *k, uint32_t host, uint32_t who,
 		return;
 	}
 	if (e == NULL) {
-		broken(k, host, CHECKER_FOREIGN, "it shows a record %u/%u of member %u that this never held",
+		broken(k, host, CHECKER_FOREIGN, "it shows a record %u/%u that member %u never had",
 		       m->epoch, m->seq, who);
 		return;
 	}
@@ -375,7 +376,7 @@ static void check_record(struct checker *k, uint32_t host, uint32_t who,
 		    : e->statuses == 1u << KITH_STATUS_LEFT ||
 			      (e->statuses == 1u << KITH_STATUS_RESTARTING &&
 			       m->status != KITH_STATUS_FAILED))
-		broken(k, host, CHECKER_OF_RECORD, "it shows member %u %s, its record %u/%u says otherwise",
+		broken(k, host, CHECKER_OF_RECORD, "it shows member %u as %s, contrary to its record %u/%u",
 		       who, kith_status_name(m->status), m->epoch, m->seq);
 }
 
@@ -403,7 +404,7 @@ static void check_wishes(struct checker *k, uint32_t host, uint32_t who,
 	const struct pair *p = &h->pairs[who];
 
 	if ((p->wants & WANTS_NEWER) && !is_newer)
-		broken(k, host, CHECKER_STATUS_BACK, "member %u is %s under the record of before, %u/%u",
+		broken(k, host, CHECKER_STATUS_BACK, "member %u is %s with its previous record, %u/%u",
 		       who, kith_status_name(m->status), m->epoch, m->seq);
 	if ((p->wants & WANTS_EPOCH) && m->epoch <= p->epoch)
 		broken(k, host, CHECKER_LEAVE, "member %u left epoch %u and is %s in epoch %u", who,
@@ -411,7 +412,8 @@ static void check_wishes(struct checker *k, uint32_t host, uint32_t who,
 	/* Two packets may come at one instant, and the answer be the second of them. */
 	if ((p->wants & WANTS_ANSWER) && !is_newer && m->heard == p->heard && m->heard != h->now &&
 	    h->answers_by_stream == h->streams_before && h->walk > h->forgives)
-		broken(k, host, CHECKER_STATUS_BACK, "member %u was suspect and is %s, and was not heard",
+		broken(k, host, CHECKER_STATUS_BACK,
+		       "member %u went from suspect to %s without a packet from it",
 		       who, kith_status_name(m->status));
 }
 
@@ -426,9 +428,9 @@ static void check_listing(struct checker *k, uint32_t host, uint32_t who,
 
 	if (m->quarantined != p->is_quarantined)
 		broken(k, host, CHECKER_QUARANTINE, "it shows member %u %s", who,
-		       p->is_quarantined ? "as usual, and no event said so" : "quarantined, and no event said so");
+		       p->is_quarantined ? "as not quarantined, without an event" : "as quarantined, without an event");
 	if (!is_told)
-		broken(k, host, CHECKER_EVENTS, "it shows member %u %s, the events said %s", who,
+		broken(k, host, CHECKER_EVENTS, "it shows member %u as %s, but the events reported %s", who,
 		       kith_status_name(m->status),
 		       p->told == UNKNOWN ? "nothing" : kith_status_name((enum kith_status)p->told));
 }
@@ -452,7 +454,7 @@ void checker_member(struct checker *k, uint32_t host, uint32_t who, const struct
 	p->is_listed = true;
 	if (who == host) {
 		if (m->status == KITH_STATUS_SUSPECT || m->status == KITH_STATUS_FAILED)
-			broken(k, host, CHECKER_OWN_STATUS, "it holds itself for %s",
+			broken(k, host, CHECKER_OWN_STATUS, "it considers itself %s",
 			       kith_status_name(m->status));
 		if (h->is_full && m->seq != 0 && m->epoch == h->epoch && m->seq == h->seq &&
 		    ledger_digest(m) != h->digest)
@@ -494,13 +496,14 @@ void checker_walked(struct checker *k, uint32_t host, const struct kith_view *v)
 	if (by[KITH_STATUS_ALIVE] != v->alive || by[KITH_STATUS_RESTARTING] != v->restarting ||
 	    by[KITH_STATUS_SUSPECT] != v->suspect || by[KITH_STATUS_FAILED] != v->failed ||
 	    by[KITH_STATUS_LEFT] != v->left)
-		broken(k, host, CHECKER_COUNTS, "it counts %u %u %u %u %u, a walk %u %u %u %u %u", v->alive,
+		broken(k, host, CHECKER_COUNTS,
+		       "its counts are %u %u %u %u %u, but its list has %u %u %u %u %u", v->alive,
 		       v->restarting, v->suspect, v->failed, v->left, by[KITH_STATUS_ALIVE],
 		       by[KITH_STATUS_RESTARTING], by[KITH_STATUS_SUSPECT], by[KITH_STATUS_FAILED],
 		       by[KITH_STATUS_LEFT]);
 	for (i = 0; i < k->count; i++)
 		if (h->pairs[i].is_listed && h->pairs[i].walk != h->walk)
-			broken(k, host, CHECKER_EVENTS, "member %u is gone without a word", i);
+			broken(k, host, CHECKER_EVENTS, "member %u disappeared without an event", i);
 }
 
 /* A failed member counts: members keep probing it, so the two are not separate clusters. */
@@ -514,7 +517,8 @@ static bool knows(const struct checker *k, uint32_t host, uint32_t who)
 void checker_seed(struct checker *k, uint32_t host, uint32_t seed, kith_us calm_us)
 {
 	if (calm_us >= CHECKER_MERGE && host != seed && !(knows(k, host, seed) && knows(k, seed, host)))
-		broken(k, host, CHECKER_ONE_CLUSTER, "it is apart from its seed, host %u, after %.0f s", seed,
+		broken(k, host, CHECKER_ONE_CLUSTER,
+		       "it is still separated from its seed, host %u, after %.0f s", seed,
 		       (double)calm_us / 1e6);
 }
 
@@ -550,15 +554,16 @@ void checker_bounds(struct checker *k, uint32_t host, const struct kith_stats *s
 		h->credit = taken * sends_of(h->count_max);
 	}
 	if (s->gossip_sent > h->credit)
-		broken(k, host, CHECKER_REBROADCASTS, "%llu records sent in gossip, %llu taken or signed among %u",
+		broken(k, host, CHECKER_REBROADCASTS,
+		       "%llu records gossiped, %llu accepted or signed, among %u members",
 		       (unsigned long long)s->gossip_sent, (unsigned long long)taken, h->count_max);
 	if (s->gossip_queue > GOSSIP_MAX || s->gossip_queue > most)
-		broken(k, host, CHECKER_QUEUES, "%llu records wait in gossip among %u members",
+		broken(k, host, CHECKER_QUEUES, "%llu records are queued for gossip among %u members",
 		       (unsigned long long)s->gossip_queue, members);
 	if (s->streams > STREAMS_MAX)
 		broken(k, host, CHECKER_QUEUES, "%llu streams", (unsigned long long)s->streams);
 	if (members > v->max_members)
-		broken(k, host, CHECKER_QUEUES, "%u members, room for %u", members, v->max_members);
+		broken(k, host, CHECKER_QUEUES, "%u members, but the limit is %u", members, v->max_members);
 	if (heap_bytes > heap)
 		broken(k, host, CHECKER_MEMORY, "%zu bytes for %u members and %llu streams", heap_bytes,
 		       members, (unsigned long long)s->streams);

@@ -29,23 +29,25 @@ enum { CHECKER_HOSTS_MAX = 1024 };
 
 /* Columns: name, text, meaning. */
 #define CHECKER_INVARIANTS(X) \
-	X(DURABLE, "epoch-is-durable", "an owner signs only under an epoch that its disk has confirmed in this life") \
-	X(BY_ONE, "sequence-by-one", "an owner's record is followed by the next number of its epoch, or the first of a later one") \
-	X(ONE_CONTENT, "one-record-one-content", "an owner whose disk kept its epoch never signs two contents under one number, or an older number") \
-	X(ONLY_OWNER, "only-owner-raises-sequence", "nobody shows a number of an owner above the highest that the owner held") \
-	X(FOREIGN, "no-foreign-record", "every record shown is one that its owner held, with its contents") \
-	X(RECORD_BACK, "record-goes-back", "a view never shows an older record of a member than before; who was forgotten comes back with a newer one, or while it lives with one of this life") \
-	X(OF_RECORD, "status-of-record", "left and restarting are said by the record, and what the record says is shown") \
-	X(STATUS_BACK, "status-goes-back", "failed and restarting end by a newer record, unless the host heard nobody when it concluded; suspect by one, by an answer, or when a suspector was revoked") \
-	X(LEAVE, "leave-is-final", "who left comes back in a later epoch only") \
-	X(EVENTS, "events-follow-view", "who follows the events knows the members and their statuses") \
-	X(REVOKED, "revoked-is-gone", "whom a host told of as revoked it never lists again") \
-	X(QUARANTINE, "quarantine-is-silent", "of a quarantined member nothing is told but that it began and that it ended") \
-	X(EVIDENCE, "two-pieces-convict", "failed needs two pieces of evidence, or an announced absence that is over") \
-	X(OWN_STATUS, "own-status", "a node holds itself alive until it says that it goes") \
+	X(DURABLE, "epoch-is-durable", "a node signs only under an epoch that it has persisted since it started") \
+	X(BY_ONE, "sequence-by-one", "a node's next record has the next sequence number, or the first of a later epoch") \
+	X(ONE_CONTENT, "one-record-one-content", "a node with a persisted epoch never signs two contents under one number, or an older number") \
+	X(ONLY_OWNER, "only-owner-raises-sequence", "no view shows a sequence number higher than its owner has reached") \
+	X(FOREIGN, "no-foreign-record", "every record in a view equals one that its owner had") \
+	X(RECORD_BACK, "record-goes-back", "a view never goes back to an older record; a forgotten member returns with a newer record or, " \
+	  "while it runs, with one signed since its start") \
+	X(OF_RECORD, "status-of-record", "a member is shown as left or restarting exactly when its record has that state") \
+	X(STATUS_BACK, "status-goes-back", "failed and restarting end only with a newer record, unless the observer was isolated; suspect " \
+	  "also ends with an answer or the revocation of an accuser") \
+	X(LEAVE, "leave-is-final", "a member that left returns only in a later epoch") \
+	X(EVENTS, "events-follow-view", "the events are enough to reconstruct the members and their states") \
+	X(REVOKED, "revoked-is-gone", "a host never lists a member again after reporting it as revoked") \
+	X(QUARANTINE, "quarantine-is-silent", "a quarantined member causes no events but the start and end of its quarantine") \
+	X(EVIDENCE, "two-pieces-convict", "failed needs two pieces of evidence, or an overdue announced restart") \
+	X(OWN_STATUS, "own-status", "a node considers itself alive until it announces its departure") \
 	X(ONE_CLUSTER, "common-seed-one-cluster", "after 30 s without faults, a host and the running host at its seed address know each other") \
-	X(COUNTS, "counts-agree", "the counts of a view are those of a walk") \
-	X(REBROADCASTS, "rebroadcasts-bounded", "records sent in gossip: 4 ln(n + 1), and 1.5 ln(n + 1) + 9, for each one taken or signed") \
+	X(COUNTS, "counts-agree", "the counts of a view match its member list") \
+	X(REBROADCASTS, "rebroadcasts-bounded", "records gossiped: 4 ln(n + 1), and 1.5 ln(n + 1) + 9, for each one accepted or signed") \
 	X(QUEUES, "queues-in-bounds", "gossip queue, streams and members stay inside their bounds") \
 	X(MEMORY, "memory-in-bounds", "the heap grows with members and streams only")
 enum checker_invariant {

@@ -27,7 +27,7 @@ int cluster_status(struct cluster *c, uint32_t observer, uint32_t who)
 
 void cluster_stats(struct cluster *c, uint32_t i, struct kith_stats *s)
 {
-	CLUSTER_CHECK(c, c->nodes[i].node != NULL, "%s does not run", c->nodes[i].name);
+	CLUSTER_CHECK(c, c->nodes[i].node != NULL, "%s is not running", c->nodes[i].name);
 	kith_node_stats(c->nodes[i].node, s);
 }
 
@@ -59,7 +59,7 @@ uint64_t cluster_drops(const struct kith_stats *s)
 
 void cluster_view(struct cluster *c, uint32_t i, struct kith_view *v)
 {
-	CLUSTER_CHECK(c, c->nodes[i].node != NULL, "%s does not run", c->nodes[i].name);
+	CLUSTER_CHECK(c, c->nodes[i].node != NULL, "%s is not running", c->nodes[i].name);
 	kith_node_view(c->nodes[i].node, v);
 }
 
@@ -109,7 +109,7 @@ static void check_claim(struct cluster *c, const struct cluster_claim *claim)
 			if (claim->who != CLUSTER_ANY && claim->who != w)
 				continue;
 			CLUSTER_CHECK(c, cluster_status(c, o, w) != (int)claim->status,
-				      "%s holds %s for %s, which may never be", c->nodes[o].name,
+				      "%s considers %s %s, which the scenario forbids", c->nodes[o].name,
 				      c->nodes[w].name, kith_status_name(claim->status));
 		}
 	}
@@ -222,7 +222,7 @@ kith_us cluster_wait_status(struct cluster *c, uint32_t observer, uint32_t who, 
 	kith_us start = c->world.now;
 
 	if (!cluster_try_wait(c, within, has_status, &w))
-		cluster_fail(c, __FILE__, __LINE__, "not within %.3f s: %s holds %s for %s",
+		cluster_fail(c, __FILE__, __LINE__, "not within %.3f s: %s considers %s %s",
 			     (double)within / 1e6, c->nodes[observer].name, c->nodes[who].name,
 			     status_text(status));
 	return c->world.now - start;
@@ -284,7 +284,7 @@ static bool all_see_all(struct cluster *c, void *arg)
 
 kith_us cluster_wait_all_see_all(struct cluster *c, kith_us within)
 {
-	return cluster_wait(c, within, all_see_all, NULL, "all see all alive");
+	return cluster_wait(c, within, all_see_all, NULL, "every host sees every host alive");
 }
 
 bool cluster_have_equal_roots(struct cluster *c)
@@ -313,7 +313,7 @@ static bool equal_roots(struct cluster *c, void *arg)
 
 kith_us cluster_wait_equal_roots(struct cluster *c, kith_us within)
 {
-	return cluster_wait(c, within, equal_roots, NULL, "all have the same root digest");
+	return cluster_wait(c, within, equal_roots, NULL, "all hosts have the same view digest");
 }
 
 static bool has_event(struct cluster *c, void *arg)

@@ -335,7 +335,7 @@ int cluster_start_with(struct cluster *c, uint32_t i, const struct kith_config *
 	struct cluster_node *n = &c->nodes[i];
 	int err;
 
-	CLUSTER_CHECK(c, n->node == NULL, "%s runs already", n->name);
+	CLUSTER_CHECK(c, n->node == NULL, "%s is already running", n->name);
 	err = kith_node_new(&n->node, cfg, cluster_clock(c, i), process_wall_clock(n));
 	if (err != 0) {
 		CLUSTER_CHECK(c, n->node == NULL, "kith_node_new() wrote its result and failed");
@@ -374,7 +374,8 @@ void cluster_start_met(struct cluster *c, uint32_t count)
 {
 	uint32_t i;
 
-	CLUSTER_CHECK(c, c->pool != NULL, "hosts that share no facts cannot begin as ones that have met");
+	CLUSTER_CHECK(c, c->pool != NULL,
+		      "hosts must share verified records to start as a formed cluster");
 	for (i = 0; i < count; i++)
 		cluster_start(c, i);
 	cluster_run(c, 2 * c->opts.persist_us);
@@ -422,7 +423,7 @@ void cluster_crash(struct cluster *c, uint32_t i)
 {
 	struct cluster_node *n = &c->nodes[i];
 
-	CLUSTER_CHECK(c, n->node != NULL, "%s does not run", n->name);
+	CLUSTER_CHECK(c, n->node != NULL, "%s is not running", n->name);
 	report_line(c, n, "CRASH");
 	process_end(n);
 	net_kill(&c->net, i);

@@ -14,9 +14,9 @@
 #include <time.h>
 
 const struct sim_flag sim_bench_flags[] = {
-	{"hosts", "N", "of the runs that boot a cluster (1000)"},
-	{"idle", "TIME", "how long it then idles (60s)"},
-	{"seal", "WORD", "clear or real alone"},
+	{"hosts", "N", "cluster size (default 1000)"},
+	{"idle", "TIME", "idle time after the boot (default 60s)"},
+	{"seal", "WORD", "run only one benchmark: clear or real"},
 	{NULL, NULL, NULL},
 };
 
@@ -109,7 +109,7 @@ enum sim_exit sim_cmd_bench(const struct sim_args *a)
 	    !sim_args_us(a, "idle", 60 * KITH_SECOND, &idle))
 		return SIM_USAGE;
 	if (seal != NULL && strcmp(seal, "clear") != 0 && strcmp(seal, "real") != 0) {
-		fprintf(stderr, "kith-sim: --seal %s: clear or real was expected\n", seal);
+		fprintf(stderr, "kith-sim: --seal %s: expected clear or real\n", seal);
 		return SIM_USAGE;
 	}
 	printf("%-6s %6s  %-5s %10s %9s %8s %8s %8s\n", "bench", "hosts", "seal", "simulated", "cpu",

@@ -27,30 +27,30 @@ enum { EXPERIMENT_COUNT = sizeof(experiments) / sizeof(experiments[0]) };
 
 /* Those of all come first; each experiment names the others that it takes. */
 const struct sim_flag sim_experiment_flags[] = {
-	{"hosts", "N,...", "sizes of the cluster"},
-	{"runs", "N", "runs of each, with one seed after the other"},
-	{"seed", "N", "of the first run (1)"},
-	{"json", NULL, "a line of JSON for each row, as soon as it is known"},
+	{"hosts", "N,...", "cluster sizes"},
+	{"runs", "N", "runs per size, with consecutive seeds"},
+	{"seed", "N", "seed of the first run (default 1)"},
+	{"json", NULL, "print each row as a line of JSON"},
 	{"plot", "FILE", "draw the rows with gnuplot into an SVG file"},
-	{"progress", NULL, "tell on standard error how far it is, as on a terminal"},
+	{"progress", NULL, "report progress on standard error (default on a terminal)"},
 	SIM_CLEAR_FLAG,
 	{"crashed", "N", "crash: hosts that fail at once (10)"},
-	{"silent", NULL, "crash: hosts lose their power, so nothing refuses"},
-	{"loss", "P,...", "change (0%,30%), insiders (30%), join (10%,20%,30%): shares of all packets"},
-	{"met", NULL, "churn, crash, flipflop, insiders, lossy, storm: all know each other at first"},
-	{"insiders", "N,...", "insiders: how many lie (2)"},
-	{"way", "WORD", "insiders: this way alone"},
-	{"faulty", "N", "flipflop, lossy: hosts that are so (1 %)"},
-	{"cut", "T,...", "heal: how long the parts are apart (60s)"},
-	{"island", "N", "heal: hosts of the smaller part (half)"},
-	{"churn", "P,...", "heal: share of the hosts that start again meanwhile (1%)"},
-	{"session", "T,...", "churn: mean of a host's lives (1h,10m)"},
-	{"rate", "N,...", "storm: changes a second, of all hosts (10,100)"},
+	{"silent", NULL, "crash: power the hosts off, so that probes time out"},
+	{"loss", "P,...", "change (0%,30%), insiders (30%), join (10%,20%,30%): packet loss"},
+	{"met", NULL, "churn, crash, flipflop, insiders, lossy, storm: start with a formed cluster"},
+	{"insiders", "N,...", "insiders: number of malicious members (2)"},
+	{"way", "WORD", "insiders: run only this attack"},
+	{"faulty", "N", "flipflop, lossy: number of faulty hosts (1 %)"},
+	{"cut", "T,...", "heal: duration of the partition (60s)"},
+	{"island", "N", "heal: hosts on the smaller side (half)"},
+	{"churn", "P,...", "heal: share of hosts that restart during the partition (1%)"},
+	{"session", "T,...", "churn: mean uptime of a host (1h,10m)"},
+	{"rate", "N,...", "storm: changes per second in the whole cluster (10,100)"},
 	{"blocked", "N,...", "lifeguard: hosts that block at once (4,16,32)"},
 	{"during", "T,...", "lifeguard: how long they block (32768ms)"},
-	{"pause", "T,...", "lifeguard: between two blocks (4ms,1024ms)"},
-	{"length", "T", "of a run: flipflop, lossy (20m), churn, insiders, partial, regions (10m), lifeguard (2m)"},
-	{"stop", NULL, "lifeguard: the processes stop, as at SIGSTOP, timers too"},
+	{"pause", "T,...", "lifeguard: time between blocks (4ms,1024ms)"},
+	{"length", "T", "run time: flipflop, lossy (20m), churn, insiders, partial, regions (10m), lifeguard (2m)"},
+	{"stop", NULL, "lifeguard: stop the processes and their timers, like SIGSTOP"},
 	{NULL, NULL, NULL},
 };
 enum { FLAGS_OF_ALL = 7 };
@@ -70,7 +70,7 @@ static const struct sim_experiment *find(const char *name)
 	for (i = 0; i < EXPERIMENT_COUNT; i++)
 		if (strcmp(experiments[i]->name, name) == 0)
 			return experiments[i];
-	fprintf(stderr, "kith-sim: there is no experiment %s; there are\n", name);
+	fprintf(stderr, "kith-sim: unknown experiment %s; choose one of:\n", name);
 	print_names(stderr);
 	return NULL;
 }

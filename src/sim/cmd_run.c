@@ -11,11 +11,11 @@
 #include <string.h>
 
 const struct sim_flag sim_run_flags[] = {
-	{"seed", "N", "instead of the one that the scenario names"},
-	{"log", NULL, "a line for each statement, and for each change of a status"},
-	{"trace", NULL, "every decision of every node, too"},
-	{"pcap", "FILE", "write all packets there, for tcpdump and Wireshark"},
-	{"twice", NULL, "run it again, and claim that the two runs are equal, byte for byte"},
+	{"seed", "N", "override the scenario's seed"},
+	{"log", NULL, "print each statement and each state change"},
+	{"trace", NULL, "also print every decision of every node"},
+	{"pcap", "FILE", "write all packets to FILE, for tcpdump and Wireshark"},
+	{"twice", NULL, "run twice and check that the runs are identical"},
 	SIM_CLEAR_FLAG,
 	{NULL, NULL, NULL},
 };
@@ -79,7 +79,7 @@ static enum sim_exit run_file(const char *file, const uint64_t *seed, const stru
 
 	if (!run_once(file, seed, l, &first))
 		return SIM_USAGE;
-	printf("%s: held; seed %" PRIu64 ", %.3f s simulated, %" PRIu64 " steps, hash %016" PRIx64 "\n",
+	printf("%s: passed; seed %" PRIu64 ", %.3f s simulated, %" PRIu64 " steps, hash %016" PRIx64 "\n",
 	       file, first.seed, (double)first.took / 1e6, first.steps, first.hash);
 	if (!twice)
 		return SIM_HELD;

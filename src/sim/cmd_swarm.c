@@ -10,14 +10,14 @@
 #include <time.h>
 
 const struct sim_flag sim_swarm_flags[] = {
-	{"seed", "N", "the first seed; the others follow it; 1"},
-	{"count", "N", "how many seeds; 1"},
-	{"hosts", "N", "so many hosts instead of those drawn, 2 to 64"},
-	{"seconds", "N", "faults for so long instead of the time drawn, 1 to 3600"},
-	{"for", "TIME", "no further seed after so much real time, whatever the count"},
-	{"log", NULL, "print each plan, what strikes, and what came of it"},
-	{"trace", NULL, "print all that the nodes decide as well"},
-	{"marks", NULL, "print which rare branches no seed reached"},
+	{"seed", "N", "first seed (default 1)"},
+	{"count", "N", "number of consecutive seeds (default 1)"},
+	{"hosts", "N", "number of hosts, 2 to 64 (default: random)"},
+	{"seconds", "N", "duration of the faults, 1 to 3600 (default: random)"},
+	{"for", "TIME", "start no new seed after this much real time"},
+	{"log", NULL, "print each plan, fault and result"},
+	{"trace", NULL, "also print every decision of every node"},
+	{"marks", NULL, "list the rare branches that no seed reached"},
 	SIM_CLEAR_FLAG,
 	{NULL, NULL, NULL},
 };
@@ -71,7 +71,8 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 	}
 	swarm_run(&plan, o->tells, &o->look, replay, marks, result);
 	if (o->tells)
-		printf("seed %" PRIu64 ": held; all agreed %.3f s after the faults; hash %016" PRIx64 "\n", seed,
+		printf("seed %" PRIu64 ": passed; converged %.3f s after the faults; hash %016" PRIx64 "\n",
+		       seed,
 		       (double)result->healed_us / 1e6, result->hash);
 }
 
@@ -87,7 +88,7 @@ enum sim_exit sim_cmd_swarm(const struct sim_args *a)
 
 	if (!read_order(a, &o))
 		return SIM_USAGE;
-	figures_init(&healed, "swarm, until all agree");
+	figures_init(&healed, "swarm, time to converge");
 	while (done < o.count && (wall_s() - start) * 1e6 < (double)o.at_most) {
 		run_seed(&o, o.seed + done++, &marks, &result);
 		simulated_s += (double)result.ran_us / 1e6;
@@ -99,16 +100,17 @@ enum sim_exit sim_cmd_swarm(const struct sim_args *a)
 		figures_print(&healed);
 	if (sim_args_get(a, "marks") != NULL)
 		marks_print(&marks, stdout);
-	printf("swarm: %" PRIu64 " seeds held, %.2f cluster hours in %.1f s: %.0f times real time\n", done,
+	printf("swarm: %" PRIu64 " seeds passed, %.2f cluster hours in %.1f s: %.0f times real time\n",
+	       done,
 	       simulated_s / 3600, took, simulated_s / (took > 0 ? took : 1));
 	return SIM_HELD;
 }
 
 const struct sim_flag sim_replay_flags[] = {
-	{"hosts", "N", "as in the command that the failure told"},
-	{"seconds", "N", "as there"},
-	{"trace", NULL, "print all that the nodes decide, not changes alone"},
-	{"pcap", "FILE", "write all packets there, for tcpdump and Wireshark"},
+	{"hosts", "N", "number of hosts, as in the failure report"},
+	{"seconds", "N", "duration of the faults, as in the failure report"},
+	{"trace", NULL, "also print every decision of every node"},
+	{"pcap", "FILE", "write all packets to FILE, for tcpdump and Wireshark"},
 	SIM_CLEAR_FLAG,
 	{NULL, NULL, NULL},
 };
@@ -121,7 +123,7 @@ enum sim_exit sim_cmd_replay(const struct sim_args *a)
 	uint64_t seed;
 
 	if (!sim_number_parse(a->operands[0], UINT64_MAX, &seed)) {
-		fprintf(stderr, "kith-sim: %s: a seed was expected\n", a->operands[0]);
+		fprintf(stderr, "kith-sim: '%s' is not a seed: use a whole number\n", a->operands[0]);
 		return SIM_USAGE;
 	}
 	if (!sim_args_number(a, "hosts", SWARM_HOSTS_MIN, SWARM_HOSTS_MAX, 0, &o.hosts) ||

@@ -14,16 +14,16 @@
 #include <kith/kith.h>
 
 const struct sim_command sim_commands[] = {
-	{"run", "FILE...", "run scenarios, and tell whether their claims held", sim_run_flags, 1, -1,
+	{"run", "FILE...", "run scenarios and check their assertions", sim_run_flags, 1, -1,
 	 sim_cmd_run},
-	{"check", "FILE...", "read scenarios without running them", NULL, 1, -1, sim_cmd_check},
-	{"experiment", "[NAME]", "measure many hosts; without a name: what there is to measure",
+	{"check", "FILE...", "check the syntax of scenarios", NULL, 1, -1, sim_cmd_check},
+	{"experiment", "[NAME]", "run an experiment, or list the experiments",
 	 sim_experiment_flags, 0, 1, sim_cmd_experiment},
-	{"bench", "", "how fast simulated time passes, and in how much memory", sim_bench_flags, 0, 0,
+	{"bench", "", "measure the simulator's speed and memory use", sim_bench_flags, 0, 0,
 	 sim_cmd_bench},
-	{"replay", "SEED", "one seed of the swarm, with a line for each change", sim_replay_flags, 1, 1,
+	{"replay", "SEED", "replay one swarm seed and print each change", sim_replay_flags, 1, 1,
 	 sim_cmd_replay},
-	{"swarm", "", "draw hosts, faults and load from a seed, and judge every step", sim_swarm_flags,
+	{"swarm", "", "run random faults and load, checking invariants at every step", sim_swarm_flags,
 	 0, 0, sim_cmd_swarm},
 	{NULL, NULL, NULL, NULL, 0, 0, NULL},
 };
@@ -52,10 +52,12 @@ static void print_help(FILE *f)
 {
 	const struct sim_command *c;
 
-	fprintf(f, "kith-sim runs the node that ships in simulated time. kith-sim(1) has the whole.\n\n");
+	fprintf(f,
+		"kith-sim runs kithd's protocol code in simulated time. See kith-sim(1).\n"
+		"\n");
 	for (c = sim_commands; c->name != NULL; c++)
 		print_command(f, c);
-	fprintf(f, "\nExit: 0 all held, 1 something did not, 2 usage, 71 no room.\n");
+	fprintf(f, "\nExit codes: 0 passed, 1 failed, 2 usage error, 71 out of memory or disk space.\n");
 }
 
 static bool is_help(const char *word)
@@ -104,7 +106,7 @@ int sim_main(int argc, char **argv)
 	c = argc >= 2 ? find(argv[1]) : NULL;
 	if (c == NULL) {
 		if (argc >= 2)
-			fprintf(stderr, "kith-sim: there is no command %s\n", argv[1]);
+			fprintf(stderr, "kith-sim: unknown command %s\n", argv[1]);
 		print_help(stderr);
 		return SIM_USAGE;
 	}

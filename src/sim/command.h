@@ -17,7 +17,7 @@ enum sim_exit {
 
 /* A row for the table of a command whose runs may be large. */
 #define SIM_CLEAR_FLAG \
-	{"clear", NULL, "the clear-text seal and shared records: for large runs, not for secrets"}
+	{"clear", NULL, "use fast mock cryptography and shared records, for large runs"}
 
 struct sim_command {
 	const char *name;

@@ -68,7 +68,7 @@ static bool is_done(struct cluster *c, void *arg)
 			w->sizes++;
 		}
 	}
-	sim_progress(w->trial, "%u hosts, run %u of %u: %.1f s, %u know all", c->count, w->run + 1,
+	sim_progress(w->trial, "%u hosts, run %u of %u: %.1f s, %u converged", c->count, w->run + 1,
 		     w->trial->runs, (double)(cluster_now(c) - w->began) / 1e6, w->full);
 	return w->done != 0;
 }
@@ -142,12 +142,12 @@ static enum sim_exit run(struct sim_trial *t)
 
 const struct sim_experiment sim_bootstrap = {
 	.name = "bootstrap",
-	.synopsis = "one seed, all others join through it at once: time until all see all",
+	.synopsis = "all hosts join through one seed at once: time to converge",
 	.takes = "",
 	.hosts = "128",
 	.runs = 3,
 	.tables = tables,
-	.plot = "set xlabel 'hosts'\nset ylabel 's until all see all'\n"
+	.plot = "set xlabel 'hosts'\nset ylabel 's to converge'\n"
 		"plot $data using 1:3 with linespoints pointtype 7 title 'median', "
 		"$data using 1:4 with linespoints pointtype 6 title 'max'\n",
 	.run = run,

@@ -133,12 +133,12 @@ static enum sim_exit run(struct sim_trial *t)
 
 const struct sim_experiment sim_change = {
 	.name = "change",
-	.synopsis = "one host sets a tag: when the others know",
+	.synopsis = "one host sets a tag: propagation time",
 	.takes = " loss ",
 	.hosts = "32,128",
 	.runs = 1,
 	.tables = tables,
-	.plot = "set xlabel 'hosts'\nset ylabel 's until all know'\n"
+	.plot = "set xlabel 'hosts'\nset ylabel 's to reach all hosts'\n"
 		"plot $data using 1:6 with points pointtype 7 title 'median', "
 		"$data using 1:8 with points pointtype 6 title 'max'\n",
 	.run = run,

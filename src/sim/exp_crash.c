@@ -188,7 +188,9 @@ static enum sim_exit run(struct sim_trial *t)
 	for (i = 0; i < t->hosts.count; i++) {
 		if (crashed < t->hosts.values[i])
 			continue;
-		fprintf(stderr, "kith-sim: of %u hosts not %u can crash: nobody is left to notice\n",
+		fprintf(stderr,
+			"kith-sim: too few hosts (%u) for %u crashes: lower --crashed so that one "
+			"survives\n",
 			(unsigned)t->hosts.values[i], (unsigned)crashed);
 		return SIM_USAGE;
 	}
@@ -200,7 +202,7 @@ static enum sim_exit run(struct sim_trial *t)
 
 const struct sim_experiment sim_crash = {
 	.name = "crash",
-	.synopsis = "many hosts fail at once: when the first of the others knows, and when all do",
+	.synopsis = "many hosts fail at once: time to first and to full detection",
 	.takes = " crashed silent met ",
 	.hosts = "1000",
 	.runs = 1,

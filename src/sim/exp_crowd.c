@@ -121,7 +121,7 @@ static bool run_once(struct sim_trial *t, uint32_t hosts, uint32_t run, struct s
 		w.is_on = true;
 		grow(c, hosts);
 		note_wait(c, s, sim_all_see_all, NULL, &s->in);
-		sim_progress(t, "%u hosts, run %u of %u: all are in", all, run + 1, t->runs);
+		sim_progress(t, "%u hosts, run %u of %u: all have joined", all, run + 1, t->runs);
 		cluster_run(c, CALM);
 		leave_all(c, &w);
 		note_wait(c, s, all_know, &w, &s->out);
@@ -167,13 +167,13 @@ static enum sim_exit run(struct sim_trial *t)
 
 const struct sim_experiment sim_crowd = {
 	.name = "crowd",
-	.synopsis = "half as many hosts again come within 10 s, then 30 % of all leave at once",
+	.synopsis = "the cluster grows by 50 % within 10 s, then 30 % leave at once",
 	.takes = "",
 	.hosts = "128",
 	.runs = 3,
 	.tables = tables,
-	.plot = "set xlabel 'hosts'\nset ylabel 's until all know'\n"
-		"plot $data using 1:6 with points pointtype 7 title 'all are in, max', "
-		"$data using 1:8 with points pointtype 6 title 'they have left, max'\n",
+	.plot = "set xlabel 'hosts'\nset ylabel 's to reach all hosts'\n"
+		"plot $data using 1:6 with points pointtype 7 title 'joined, max', "
+		"$data using 1:8 with points pointtype 6 title 'left, max'\n",
 	.run = run,
 };

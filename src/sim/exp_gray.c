@@ -290,7 +290,9 @@ static enum sim_exit run(struct sim_trial *t)
 
 		if (2 * faulty < hosts)
 			continue;
-		fprintf(stderr, "kith-sim: of %u hosts not %u can be faulty: most must be fine\n", hosts,
+		fprintf(stderr,
+			"kith-sim: too few hosts (%u) for %u faulty ones: most must be healthy; lower "
+			"--faulty\n", hosts,
 			(unsigned)faulty);
 		return SIM_USAGE;
 	}
@@ -310,7 +312,7 @@ static const char plot[] =
 
 const struct sim_experiment sim_flipflop = {
 	.name = "flipflop",
-	.synopsis = "some hosts hear nothing for 20 s in every 40: nobody else is removed for it",
+	.synopsis = "some hosts receive nothing for 20 s in every 40: effect on healthy hosts",
 	.takes = " faulty length met ",
 	.hosts = "128",
 	.runs = 1,
@@ -321,7 +323,7 @@ const struct sim_experiment sim_flipflop = {
 
 const struct sim_experiment sim_lossy = {
 	.name = "lossy",
-	.synopsis = "some hosts lose 80 % of all packets, both ways: nobody else is removed for it",
+	.synopsis = "some hosts lose 80 % of packets both ways: effect on healthy hosts",
 	.takes = " faulty length met ",
 	.hosts = "128",
 	.runs = 1,

@@ -155,7 +155,7 @@ static enum sim_exit run(struct sim_trial *t)
 
 const struct sim_experiment sim_heal = {
 	.name = "heal",
-	.synopsis = "two parts, in which hosts started again meanwhile: when they are one again",
+	.synopsis = "a partition with restarts heals: time to converge",
 	.takes = " cut churn island ",
 	.hosts = "24,128",
 	.runs = 3,

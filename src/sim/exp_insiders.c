@@ -210,7 +210,8 @@ static bool is_way(const char *text)
 	while (w < INSIDER_WAY_COUNT && strcmp(text, insider_way_name((enum insider_way)w)) != 0)
 		w++;
 	if (w == INSIDER_WAY_COUNT && strcmp(text, "all") != 0)
-		fprintf(stderr, "kith-sim: --way %s: one of kith-scenario(5), insider, was expected\n", text);
+		fprintf(stderr, "kith-sim: --way %s: unknown attack; see insider in kith-scenario(5)\n",
+			text);
 	return w < INSIDER_WAY_COUNT || strcmp(text, "all") == 0;
 }
 
@@ -229,7 +230,7 @@ static enum sim_exit run(struct sim_trial *t)
 	for (i = 0; i < t->hosts.count; i++)
 		for (k = 0; k < insiders.count; k++)
 			if (2 * insiders.values[k] >= t->hosts.values[i]) {
-				fprintf(stderr, "kith-sim: most hosts must be honest\n");
+				fprintf(stderr, "kith-sim: most hosts must be honest; lower --insiders\n");
 				return SIM_USAGE;
 			}
 	for (i = 0; i < t->hosts.count; i++)
@@ -248,7 +249,7 @@ static enum sim_exit run(struct sim_trial *t)
 
 const struct sim_experiment sim_insiders = {
 	.name = "insiders",
-	.synopsis = "members with valid keys lie, in each way that there is: what they achieve",
+	.synopsis = "members with valid keys attack the cluster: effect of each attack",
 	.takes = " insiders way loss length met ",
 	.hosts = "100",
 	.runs = 1,

@@ -270,7 +270,7 @@ static bool run_cell(struct sim_trial *t, const struct cell *cell, struct totals
 	c = joined(t, cell, &w);
 	if (c == NULL) {
 		watch_free(&w);
-		fprintf(stderr, "kith-sim: %s: not all hosts saw all after 2 m\n", cell->how->name);
+		fprintf(stderr, "kith-sim: %s: the cluster did not converge within 2m\n", cell->how->name);
 		return false;
 	}
 	sim_pick(c, w.is_blocked, cell->blocked);
@@ -415,7 +415,7 @@ static bool read_grid(const struct sim_trial *t, struct grid *g)
 	uint32_t i, thresholds = 0;
 
 	if (t->hosts.count != 1) {
-		fprintf(stderr, "kith-sim: lifeguard takes one size\n");
+		fprintf(stderr, "kith-sim: lifeguard takes only one size in --hosts\n");
 		return false;
 	}
 	if (!sim_list_numbers(a, "blocked", 1, t->hosts.values[0] - 1, "4,16,32", &g->blocked) ||
@@ -461,7 +461,7 @@ static enum sim_exit run(struct sim_trial *t)
 
 const struct sim_experiment sim_lifeguard = {
 	.name = "lifeguard",
-	.synopsis = "some hosts block again and again: SWIM, Lifeguard's parts and kith compared",
+	.synopsis = "some hosts block repeatedly: SWIM, Lifeguard's parts and kith compared",
 	.takes = " blocked during pause length stop ",
 	.hosts = "128",
 	.runs = 1,

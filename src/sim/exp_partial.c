@@ -173,12 +173,12 @@ static enum sim_exit run(struct sim_trial *t)
 
 const struct sim_experiment sim_partial = {
 	.name = "partial",
-	.synopsis = "some pairs of hosts cannot talk, others reach both: nobody should be removed",
+	.synopsis = "some pairs of hosts can reach each other only indirectly: false positives",
 	.takes = " length ",
 	.hosts = "13,48",
 	.runs = 1,
 	.tables = tables,
-	.plot = "set ylabel 'held failed in 10 minutes'\nset style fill solid 0.6\nset boxwidth 0.4\n"
+	.plot = "set ylabel 'declared failed in 10 minutes'\nset style fill solid 0.6\nset boxwidth 0.4\n"
 		"plot $data using 6:xtic(2) with boxes title 'all', "
 		"$data using 7 with boxes title 'not cut from each other'\n",
 	.run = run,

@@ -258,7 +258,7 @@ static enum sim_exit run(struct sim_trial *t)
 
 const struct sim_experiment sim_regions = {
 	.name = "regions",
-	.synopsis = "three regions far apart, whose hosts are told so or not",
+	.synopsis = "three distant regions, with and without zones",
 	.takes = " length ",
 	.hosts = "30,90",
 	.runs = 1,

@@ -189,8 +189,7 @@ static enum sim_exit run(struct sim_trial *t)
 	for (i = 0; i < t->hosts.count; i++) {
 		if (t->hosts.values[i] > 2 * LEAVES)
 			continue;
-		fprintf(stderr, "kith-sim: of %u hosts not %d can leave one after the other and a "
-			"cluster remain: more than %d hosts were expected\n",
+		fprintf(stderr, "kith-sim: too few hosts (%u) for %d to leave: use more than %d hosts\n",
 			(unsigned)t->hosts.values[i], LEAVES, 2 * LEAVES);
 		return SIM_USAGE;
 	}
@@ -203,7 +202,7 @@ static enum sim_exit run(struct sim_trial *t)
 
 const struct sim_experiment sim_storm = {
 	.name = "storm",
-	.synopsis = "hosts leave while others change their tags all the time: when all know",
+	.synopsis = "hosts leave during constant tag changes: propagation time",
 	.takes = " rate met ",
 	.hosts = "128",
 	.runs = 1,

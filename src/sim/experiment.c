@@ -34,7 +34,7 @@ static bool list_of(const struct sim_args *a, const char *flag, const char *othe
 			return true;
 		at += len + 1;
 	}
-	fprintf(stderr, "kith-sim: --%s %s: up to %d %s with commas between them were expected\n", flag,
+	fprintf(stderr, "kith-sim: --%s %s: expected up to %d comma-separated %s\n", flag,
 		text, SIM_LIST_MAX, expected);
 	return false;
 }
@@ -79,7 +79,7 @@ static bool parse_share(const char *text, uint64_t max, uint64_t *out)
 bool sim_list_shares(const struct sim_args *a, const char *flag, const char *otherwise,
 		     struct sim_list *out)
 {
-	return list_of(a, flag, otherwise, "shares up to 90%", parse_share, 0, 900000, out);
+	return list_of(a, flag, otherwise, "percentages up to 90%", parse_share, 0, 900000, out);
 }
 
 /* --- progress --------------------------------------------------------------------------------- */
@@ -214,7 +214,8 @@ bool sim_join_some(struct sim_trial *t, struct cluster *c, uint32_t count, uint3
 		if (i >= MIN_S && told - before < count / 10 + 1 && cluster_all_see_all(c))
 			return true;
 	}
-	fprintf(stderr, "kith-sim: after %d s not all hosts see all, or they still tell news\n", MAX_S);
+	fprintf(stderr, "kith-sim: the cluster has not converged or is still gossiping after %d s\n",
+		MAX_S);
 	return false;
 }
 

@@ -23,17 +23,17 @@
 
 /* Columns: name, text, what it does. */
 #define INSIDER_WAYS(X) \
-	X(SUSPECT, suspect, "says of one after the other that it is silent, again after each refutation") \
-	X(REFUSE, refuse, "the same, but that its process is gone") \
+	X(SUSPECT, suspect, "accuses each member of being silent, again after each refutation") \
+	X(REFUSE, refuse, "accuses each member of refusing connections") \
 	X(INVENT, invent, "signs suspicions and records in the name of others") \
-	X(LIE, lie, "as a helper carries nothing, and says that the target is silent") \
-	X(REPLAY, replay, "tells old records and suspicions again") \
-	X(EQUIVOCATE, equivocate, "signs two records under one number, and tells each to half of the members") \
-	X(WITHHOLD, withhold, "passes on nothing that others said, and answers no synchronisation") \
+	X(LIE, lie, "drops indirect probes and reports the target as silent") \
+	X(REPLAY, replay, "replays old records and suspicions") \
+	X(EQUIVOCATE, equivocate, "signs two records under one number, and sends each to half of the members") \
+	X(WITHHOLD, withhold, "forwards no gossip and answers no synchronisation") \
 	X(HIGHEST, highest, "takes the highest epoch and number, and claims them of others") \
 	X(FLOOD, flood, "sends services, suspicions, pings and synchronisations without pause") \
-	X(SQUAT, squat, "takes the name of another, and offers services as another") \
-	X(POISON, poison, "tells a clock that is hours off and coordinates without sense")
+	X(SQUAT, squat, "uses another member's name and advertises services as that member") \
+	X(POISON, poison, "reports a clock that is hours off, and invalid coordinates")
 enum insider_way {
 #define X(upper, lower, help) INSIDER_##upper,
 	INSIDER_WAYS(X)

@@ -45,7 +45,8 @@ static struct cluster_offer *note(struct cluster *c, struct cluster_node *n, con
 	struct cluster_offer *o = find(n, name);
 
 	if (o == NULL) {
-		CLUSTER_CHECK(c, n->offer_count < CLUSTER_OFFERS_MAX, "%s offers too much", n->name);
+		CLUSTER_CHECK(c, n->offer_count < CLUSTER_OFFERS_MAX, "%s registers too many services",
+			      n->name);
 		o = &n->offers[n->offer_count++];
 		snprintf(o->name, sizeof(o->name), "%s", name);
 	}
@@ -118,7 +119,7 @@ void cluster_check_steady(struct cluster *c)
 			if (c->nodes[o].node != NULL && o != s->who &&
 			    (s->observer == CLUSTER_ANY || s->observer == o))
 				CLUSTER_CHECK(c, cluster_offered(c, o, s->who, s->name) != 0,
-					      "%s misses %s of %s, which has to be there always",
+					      "%s does not list %s of %s, which must always be listed",
 					      c->nodes[o].name, s->name, c->nodes[s->who].name);
 	}
 }
@@ -164,7 +165,7 @@ void cluster_check_services(struct cluster *c)
 				has = next_of(c, o, w, &at_seen, &seen);
 				had = next_of(c, w, w, &at_own, &own);
 				CLUSTER_CHECK(c, has == had && (!has || is_same(&seen, &own)),
-					      "%s does not list what %s offers", c->nodes[o].name,
+					      "%s does not list the services of %s", c->nodes[o].name,
 					      c->nodes[w].name);
 			} while (has);
 		}

@@ -324,7 +324,8 @@ static void on_event(struct cluster_node *n, const struct kith_event *e)
 		list_member(n, &m);
 	watch_event(n, e);
 	if (e->kind == KITH_EVENT_REVOKED)
-		CLUSTER_CHECK(c, c->nodes[cluster_index(c, &e->mid)].is_revoked, "nobody revoked %s",
+		CLUSTER_CHECK(c, c->nodes[cluster_index(c, &e->mid)].is_revoked,
+			      "%s is reported as revoked, but was never revoked",
 			      c->nodes[cluster_index(c, &e->mid)].name);
 	if (e->kind == KITH_EVENT_REVOKED && memcmp(e->mid.b, n->mid.b, sizeof(n->mid.b)) == 0)
 		world_at(&c->world, c->world.now, on_revoked, c, later_new(n));
@@ -394,7 +395,7 @@ static void set_alarm(struct cluster_node *n)
 	struct later *l;
 
 	n->spins = deadline <= now ? n->spins + 1 : 0;
-	CLUSTER_CHECK(c, n->spins < SPINS_MAX, "%s asks for ticks without end", n->name);
+	CLUSTER_CHECK(c, n->spins < SPINS_MAX, "%s requests ticks endlessly", n->name);
 	if (deadline == KITH_NEVER) {
 		n->alarm_serial++;
 		n->alarm_at = KITH_NEVER;
@@ -579,7 +580,7 @@ void process_end(struct cluster_node *n)
 	if (c->on_end != NULL)
 		c->on_end(c->on_event_ctx, n);
 	kith_node_free(&n->node);
-	CLUSTER_CHECK(c, n->node == NULL, "kith_node_free() left the pointer");
+	CLUSTER_CHECK(c, n->node == NULL, "kith_node_free() did not clear the pointer");
 	CLUSTER_CHECK(c, n->heap.blocks == 0, "%s leaked %zu blocks, %zu bytes", n->name,
 		      n->heap.blocks, n->heap.bytes);
 	list_drop(n);

@@ -18,7 +18,7 @@ static void print_views(struct cluster *c)
 	uint32_t i, k;
 	struct kith_member m;
 
-	fprintf(stderr, "# who sees whom (A alive, R restarting, ? suspect, F failed, - left):\n");
+	fprintf(stderr, "# each host's view (A alive, R restarting, ? suspect, F failed, - left):\n");
 	for (i = 0; i < c->count; i++) {
 		fprintf(stderr, "# %s ", c->nodes[i].name);
 		if (c->nodes[i].node == NULL)

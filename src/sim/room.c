@@ -36,8 +36,9 @@ bool room_is_there(uint32_t hosts, bool shared)
 
 	if (needed <= have)
 		return true;
-	fprintf(stderr, "kith-sim: %" PRIu32 " hosts need about %.1f GB of memory, and %.1f GB are free; "
-		"take fewer%s\n", hosts, (double)needed / 1e9, (double)have / 1e9,
-		shared ? "" : ", or --clear, whose nodes share records");
+	fprintf(stderr,
+		"kith-sim: %" PRIu32 " hosts need about %.1f GB of memory, but %.1f GB are free; use "
+		"fewer hosts%s\n", hosts, (double)needed / 1e9, (double)have / 1e9,
+		shared ? "" : ", or --clear to share records between nodes");
 	return false;
 }

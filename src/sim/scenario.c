@@ -117,14 +117,14 @@ static bool read_zone(const struct reader *r, const char *text, struct scenario_
 
 static const char *const expected[] = {
 	[SCN_TIME] = "a duration like 200ms, 1.5s or 2h",
-	[SCN_SHARE] = "a share like 30% or 0.5%",
+	[SCN_SHARE] = "a percentage like 30% or 0.5%",
 	[SCN_NUMBER] = "a whole number",
 	[SCN_HOST] = "one host, n00 to the last",
 	[SCN_HOSTS] = "hosts, like n03, n00-n04,n07 or all",
 	[SCN_STATUS] = "alive, restarting, suspect, failed, left or unknown",
 	[SCN_STAT] = "a counter of kith-metrics(7), like rounds_failed or drops.replay",
 	[SCN_WORD] = "a word of at most 39 characters",
-	[SCN_ZONE] = "a zone that an earlier line names",
+	[SCN_ZONE] = "a zone defined on an earlier line",
 };
 
 static bool read_value(struct reader *r, const struct scenario_param *p, char *text,
@@ -177,13 +177,13 @@ static void read_param(struct reader *r, const struct scenario_verb *verb,
 	char said[64];
 
 	if (r->at >= r->count) {
-		complain(r, "after %s %s was expected, but the line ends; usage: %s %s", after, what,
+		complain(r, "the line ends after %s: expected %s; usage: %s %s", after, what,
 			 verb->name, verb->usage);
 		return;
 	}
 	snprintf(said, sizeof(said), "%.63s", r->words[r->at]);
 	if (!read_value(r, p, r->words[r->at++], v))
-		complain(r, "%s: %s was expected", said, what);
+		complain(r, "%s: expected %s", said, what);
 }
 
 static void read_params(struct reader *r, struct scenario_statement *st)
@@ -202,10 +202,10 @@ static void read_params(struct reader *r, struct scenario_statement *st)
 			if (p[i].keyword != NULL && strcmp(p[i].keyword, word) == 0)
 				break;
 		if (p[i].type == SCN_END)
-			complain(r, "%s is not understood here; usage: %s %s", word, st->verb->name,
+			complain(r, "unexpected argument '%s'; usage: %s %s", word, st->verb->name,
 				 st->verb->usage);
 		else if (st->values[i].given)
-			complain(r, "%s is said twice", word);
+			complain(r, "%s is given twice", word);
 		else
 			read_param(r, st->verb, &p[i], &st->values[i]);
 	}
@@ -253,11 +253,11 @@ static void read_statement(struct reader *r, const char *text)
 	const char *wrong;
 
 	if (verb == NULL) {
-		complain(r, "%s is no statement; kith-scenario(5) lists them", r->words[0]);
+		complain(r, "unknown statement '%s'; see kith-scenario(5)", r->words[0]);
 		return;
 	}
 	if (verb->read != NULL && r->had_action) {
-		complain(r, "%s has to stand before the first thing that happens", verb->name);
+		complain(r, "%s must come before the first action", verb->name);
 		return;
 	}
 	if (s->count == SCENARIO_STATEMENTS_MAX) {
@@ -295,7 +295,7 @@ bool scenario_read(struct scenario *s, const char *file, FILE *in, FILE *complai
 			break;
 		}
 		if (strlen(line) == sizeof(line) - 1 && line[sizeof(line) - 2] != '\n') {
-			complain(&r, "a line of more than %d bytes", SCENARIO_LINE_MAX - 2);
+			complain(&r, "the line is longer than %d bytes", SCENARIO_LINE_MAX - 2);
 			break;
 		}
 		memmove(line, line + bom, sizeof(line) - bom);
@@ -311,7 +311,7 @@ bool scenario_read(struct scenario *s, const char *file, FILE *in, FILE *complai
 			read_statement(&r, copy + strspn(copy, " \t"));
 	}
 	if (s->errors == 0 && !r.had_action)
-		complain(&r, "nothing happens in this scenario");
+		complain(&r, "the scenario has no action; add one, such as boot");
 	return s->errors == 0;
 }
 
@@ -356,7 +356,7 @@ struct cluster *scenario_run(struct scenario *s, const uint64_t *seed, const str
 			printf("%11.6f %s\n", (double)(c->world.now - WORLD_START) / 1e6, st->text);
 		st->verb->run(s, st->values);
 	}
-	snprintf(s->where, sizeof(s->where), "%s: its end", s->file);
+	snprintf(s->where, sizeof(s->where), "%s: at the end", s->file);
 	scenario_settle(s);
 	return c;
 }

@@ -116,7 +116,7 @@ static bool agree_on_dead(struct run *run, uint32_t who)
 	uint32_t i;
 
 	if (c->nodes[who].is_revoked && c->nodes[who].node != NULL)
-		return differ(run, "%s is revoked and runs on", c->nodes[who].name);
+		return differ(run, "%s is revoked but still running", c->nodes[who].name);
 	for (i = 0; i < c->count; i++) {
 		if (!is_live(run, i))
 			continue;
@@ -127,9 +127,10 @@ static bool agree_on_dead(struct run *run, uint32_t who)
 			return differ(run, "%s lists %s, which is revoked", c->nodes[i].name,
 				      c->nodes[who].name);
 		if (status != KITH_STATUS_FAILED && status != KITH_STATUS_LEFT)
-			return differ(run, "%s holds %s up", c->nodes[i].name, c->nodes[who].name);
+			return differ(run, "%s considers %s running", c->nodes[i].name, c->nodes[who].name);
 		if (said != CLUSTER_UNKNOWN && said != status)
-			return differ(run, "%s is failed and left", c->nodes[who].name);
+			return differ(run, "%s is failed in one view and left in another",
+				      c->nodes[who].name);
 		said = status;
 	}
 	return true;
@@ -233,7 +234,7 @@ static bool agrees(struct cluster *c, void *arg)
 		}
 		for (k = 0; k < c->count; k++)
 			if (is_live(run, k) && cluster_status(c, k, i) != KITH_STATUS_ALIVE)
-				return differ(run, "%s does not hold %s alive", c->nodes[k].name,
+				return differ(run, "%s does not consider %s alive", c->nodes[k].name,
 					      c->nodes[i].name);
 	}
 	return true;
@@ -265,7 +266,7 @@ static kith_us heal(struct run *run)
 	merge(run);
 	do {
 		CLUSTER_CHECK(c, cluster_try_wait(c, start + bound - c->world.now, agrees, run),
-			      "not within %.3f s after the faults: all agree; %s",
+			      "not converged within %.3f s after the faults: %s",
 			      (double)bound / 1e6, run->why);
 		agreed = c->world.now;
 		cluster_run(c, SWARM_STEADY);

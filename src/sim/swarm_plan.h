@@ -14,15 +14,15 @@ enum { SWARM_HOSTS_MIN = 2, SWARM_HOSTS_MAX = 64, SWARM_ZONES_MAX = 6, SWARM_PLA
 /* What can strike. Columns: name, text, most times that one plan has it, meaning. */
 #define SWARM_FAULTS(X) \
 	X(CRASH, crash, 6, "the process is killed, and started again later: with its state, with its epoch alone, with nothing") \
-	X(POWER, power, 3, "the same with its host: nobody says that the process is gone") \
+	X(POWER, power, 3, "the same, but the host loses power, so probes time out") \
 	X(LEAVE, leave, 3, "the process leaves; it comes back later, or never") \
 	X(ANNOUNCE, announce, 3, "the process announces a restart, and is back in time, late or never") \
 	X(PAUSE, pause, 6, "the process is stopped for up to 60 s") \
 	X(CLOG, clog, 6, "all that the host sends or gets is up to 5 s late") \
 	X(PARTITION, partition, 3, "the hosts fall into two or three groups") \
 	X(CUT, cut, 6, "two hosts do not reach each other: both ways, one way, or by UDP alone") \
-	X(DEAF, deaf, 3, "a host hears nobody") \
-	X(MUTE, mute, 3, "nobody hears a host") \
+	X(DEAF, deaf, 3, "a host receives no packets") \
+	X(MUTE, mute, 3, "all packets from a host are lost") \
 	X(OFFLINE, offline, 4, "the network of a host is gone") \
 	X(PLANE, plane, 3, "one of two networks is gone") \
 	X(MOVE, move, 3, "a host has another address after a restart") \
@@ -32,17 +32,17 @@ enum { SWARM_HOSTS_MIN = 2, SWARM_HOSTS_MAX = 64, SWARM_ZONES_MAX = 6, SWARM_PLA
 	X(DRIFT, drift, 4, "a host's clock runs up to 2 % too fast or too slow") \
 	X(WALL, wall, 4, "a host's wall clock is set wrong, by seconds up to days, and right again") \
 	X(DISK, disk, 3, "a host's disk answers nothing, until it is reset") \
-	X(KEEP, keep, 10, "a host writes down what it shall keep over restarts") \
+	X(KEEP, keep, 10, "a host writes a snapshot") \
 	X(TAG, tag, 40, "a host changes its tags") \
-	X(OFFER, offer, 60, "a host offers a service, changes it, or withdraws it") \
+	X(OFFER, offer, 60, "a host registers, changes or deregisters a service") \
 	X(FORGET, forget, 10, "a host forgets a member that is failed or left") \
-	X(REVOKE, revoke, 2, "the authority expels a host for good") \
-	X(PING, ping, 40, "a host measures a member") \
-	X(JOIN, join, 10, "a host is told one more seed") \
-	X(GARBAGE, garbage, 40, "bytes that mean nothing come from anywhere") \
-	X(REPLAY, replay, 40, "a datagram of before comes again, at any host") \
+	X(REVOKE, revoke, 2, "the authority revokes a host") \
+	X(PING, ping, 40, "a host pings a member") \
+	X(JOIN, join, 10, "a host gets one more seed") \
+	X(GARBAGE, garbage, 40, "random bytes arrive from any address") \
+	X(REPLAY, replay, 40, "an earlier datagram is replayed to any host") \
 	X(INSIDER, insider, 3, "a member lies for some seconds, in one way or in all; it is expelled when the faults stop") \
-	X(STRANGER, stranger, 10, "somebody without keys connects, and says nothing, or what means nothing; or very often")
+	X(STRANGER, stranger, 10, "an attacker without keys connects and sends nothing or garbage, or connects very often")
 enum swarm_fault {
 #define X(upper, lower, most, help) SWARM_##upper,
 	SWARM_FAULTS(X)

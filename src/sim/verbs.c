@@ -34,9 +34,9 @@ static void run_restart(scn *s, value *v);
 static const char *read_hosts(scn *s, value *v)
 {
 	if (v[0].number < 1 || v[0].number > SCENARIO_HOSTS_MAX)
-		return "1 to 10000 hosts were expected";
+		return "expected 1 to 10000 hosts";
 	if (s->count > 1)
-		return "hosts has to be the first statement: others name them";
+		return "hosts must be the first statement";
 	s->hosts = (uint32_t)v[0].number;
 	return NULL;
 }
@@ -64,7 +64,7 @@ static const char *read_addresses(scn *s, value *v)
 static const char *read_limits(scn *s, value *v)
 {
 	if (v[0].number > UINT32_MAX)
-		return "fewer members were expected";
+		return "the member limit is too high";
 	s->opts.max_members = (uint32_t)v[0].number;
 	s->opts.reap_after = v[1].us;
 	if (v[2].given)
@@ -91,13 +91,13 @@ static const char *read_zone(scn *s, value *v)
 	if (s->zone_count == 0)
 		snprintf(s->zones[s->zone_count++], sizeof(s->zones[0]), "default");
 	if (s->zone_count == NET_ZONES_MAX)
-		return "there are too many zones; 15 is the most";
+		return "too many zones; the limit is 15";
 	if (!kith_name_is_valid(v[0].word, KITH_ZONE_MAX))
-		return "a name of a-z, 0-9, '.' and '-' was expected";
+		return "expected a name of a-z, 0-9, '.' and '-'";
 	if (strcmp(v[0].word, "default") == 0)
-		return "default is the zone of all that are in no other";
+		return "the zone name default is reserved for hosts without a zone";
 	if (has_begun(s))
-		return "zones come before the first start: certificates name them";
+		return "define zones before the first start, because certificates name them";
 	snprintf(s->zones[s->zone_count++], sizeof(s->zones[0]), "%s", v[0].word);
 	return NULL;
 }
@@ -180,7 +180,7 @@ static void need_process(scn *s, uint32_t h, bool runs)
 	const struct cluster_node *n = &s->cluster->nodes[h];
 
 	CLUSTER_CHECK(s->cluster, (n->node != NULL) == runs, "%s %s", n->name,
-		      runs ? "does not run" : "runs already");
+		      runs ? "is not running" : "is already running");
 }
 
 static void need_awake(scn *s, uint32_t h)
@@ -272,8 +272,8 @@ static void run_tag(scn *s, value *v)
 static void run_offer(scn *s, value *v)
 {
 	CLUSTER_CHECK(s->cluster, v[2].number >= 1 && v[2].number <= UINT16_MAX,
-		      "a port of 1 to 65535 was expected");
-	CLUSTER_CHECK(s->cluster, v[3].number <= CLUSTER_WORDS_MAX, "at most %d bytes were expected",
+		      "expected a port from 1 to 65535");
+	CLUSTER_CHECK(s->cluster, v[3].number <= CLUSTER_WORDS_MAX, "expected at most %d bytes",
 		      (int)CLUSTER_WORDS_MAX);
 	EACH(s, &v[0], (need_awake(s, h), done(s, h, cluster_offer(c, h, v[1].word, (uint16_t)v[2].number,
 								   (uint16_t)v[3].number))));

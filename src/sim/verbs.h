@@ -48,8 +48,8 @@ extern const struct scenario_verb scenario_verbs[];
 #define SCENARIO_REMAINS(X) \
 	X(DOWN, down, "no process runs") \
 	X(PAUSED, paused, "the process is stopped") \
-	X(CUT, cut, "some of its paths are cut, or it is cut off or apart") \
-	X(SUSPECT, suspect, "somebody running suspects it")
+	X(CUT, cut, "it is isolated, partitioned, or has a cut path") \
+	X(SUSPECT, suspect, "a running host suspects it")
 
 enum scenario_remain {
 #define X(upper, lower, help) SCENARIO_REMAIN_##upper,

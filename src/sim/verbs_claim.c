@@ -44,7 +44,7 @@ static bool have_joined(struct cluster *c, void *arg)
 
 void scenario_run_joined(struct scenario *s, const struct scenario_value *v)
 {
-	cluster_wait(s->cluster, v[1].us, have_joined, (void *)(uintptr_t)v, "they have joined");
+	cluster_wait(s->cluster, v[1].us, have_joined, (void *)(uintptr_t)v, "the hosts have joined");
 }
 
 /* Who is asked when the line does not say: everybody running and in touch but those asked about. */
@@ -99,7 +99,7 @@ void scenario_run_is(struct scenario *s, const struct scenario_value *v)
 {
 	struct asked q = {s, &v[0], &v[2], v[1].status, false};
 
-	CLUSTER_CHECK(s->cluster, holds(s->cluster, &q), "it is not so");
+	CLUSTER_CHECK(s->cluster, holds(s->cluster, &q), "the hosts are not in the expected state");
 }
 
 /* The pair of the boundary: at no observer before `after`, at each of them by `within`. */
@@ -110,8 +110,8 @@ void scenario_run_wait(struct scenario *s, const struct scenario_value *v)
 
 	if (v[3].given)
 		CLUSTER_CHECK(c, !cluster_try_wait(c, v[3].us, holds_somewhere, &q),
-			      "it was so somewhere sooner than after %.3f s", (double)v[3].us / 1e6);
-	cluster_wait(c, v[4].us - v[3].us, holds, &q, "what the line asks for");
+			      "a host saw the state earlier than %.3f s", (double)v[3].us / 1e6);
+	cluster_wait(c, v[4].us - v[3].us, holds, &q, "the hosts reach the expected state");
 }
 
 void scenario_run_never(struct scenario *s, const struct scenario_value *v)
@@ -156,7 +156,7 @@ void scenario_run_tagged(struct scenario *s, const struct scenario_value *v)
 {
 	struct tagged t = {s, v};
 
-	cluster_wait(s->cluster, v[4].us, is_tagged, &t, "the tag is known where the line says");
+	cluster_wait(s->cluster, v[4].us, is_tagged, &t, "the given hosts see the tag");
 }
 
 /* --- services ---------------------------------------------------------------------------------- */
@@ -185,14 +185,14 @@ void scenario_run_offered(struct scenario *s, const struct scenario_value *v)
 {
 	struct offered f = {s, &v[0], &v[3], v[1].word, (uint16_t)v[2].number};
 
-	cluster_wait(s->cluster, v[4].us, is_offered, &f, "the service is listed where the line says");
+	cluster_wait(s->cluster, v[4].us, is_offered, &f, "the given hosts list the service");
 }
 
 void scenario_run_missing(struct scenario *s, const struct scenario_value *v)
 {
 	struct offered f = {s, &v[0], &v[2], v[1].word, 0};
 
-	cluster_wait(s->cluster, v[3].us, is_offered, &f, "the service is gone where the line says");
+	cluster_wait(s->cluster, v[3].us, is_offered, &f, "the given hosts no longer list the service");
 }
 
 void scenario_run_steady(struct scenario *s, const struct scenario_value *v)
@@ -249,9 +249,9 @@ void scenario_run_stat(struct scenario *s, const struct scenario_value *v)
 		cluster_stats(s->cluster, i, &st);
 		sum += scenario_stat_read(&st, v[0].stat);
 	}
-	CLUSTER_CHECK(s->cluster, !v[2].given || sum >= v[2].number, "%s is %" PRIu64 ", too few",
+	CLUSTER_CHECK(s->cluster, !v[2].given || sum >= v[2].number, "%s is %" PRIu64 ", below the minimum",
 		      stats[v[0].stat].name, sum);
-	CLUSTER_CHECK(s->cluster, !v[3].given || sum <= v[3].number, "%s is %" PRIu64 ", too many",
+	CLUSTER_CHECK(s->cluster, !v[3].given || sum <= v[3].number, "%s is %" PRIu64 ", above the maximum",
 		      stats[v[0].stat].name, sum);
 }
 
@@ -307,7 +307,7 @@ void scenario_settle(struct scenario *s)
 
 		for (bit = 0; bit < SCENARIO_REMAIN_COUNT; bit++)
 			CLUSTER_CHECK(c, !is[bit] || (s->remains[h] & 1u << bit),
-				      "%s is still %s; mend it, or say: remains %s %s", c->nodes[h].name,
+				      "%s is still %s; undo that, or add: remains %s %s", c->nodes[h].name,
 				      remain_names[bit], remain_names[bit], c->nodes[h].name);
 	}
 }

@@ -14,14 +14,14 @@ static uint32_t named(scn *s, value *v)
 {
 	const uint32_t a = v->given ? cluster_authority_find(s->cluster, v->word) : CLUSTER_ROOT;
 
-	CLUSTER_CHECK(s->cluster, a != CLUSTER_ANY, "there is no authority %s", v->word);
+	CLUSTER_CHECK(s->cluster, a != CLUSTER_ANY, "unknown authority %s", v->word);
 	return a;
 }
 
 static void need_none(scn *s, const char *name)
 {
 	CLUSTER_CHECK(s->cluster, cluster_authority_find(s->cluster, name) == CLUSTER_ANY,
-		      "there is an authority %s already", name);
+		      "authority %s already exists", name);
 }
 
 void scenario_run_authority(scn *s, value *v)
@@ -32,7 +32,8 @@ void scenario_run_authority(scn *s, value *v)
 
 static void admit(scn *s, uint32_t host, uint32_t authority)
 {
-	CLUSTER_CHECK(s->cluster, s->cluster->nodes[host].starts == 0, "%s has started: it is admitted before",
+	CLUSTER_CHECK(s->cluster, s->cluster->nodes[host].starts == 0,
+		      "%s has already started; admit it before its first start",
 		      s->cluster->nodes[host].name);
 	cluster_admit(s->cluster, host, authority);
 }
@@ -52,7 +53,7 @@ void scenario_run_share(scn *s, value *v)
 	uint32_t k, i;
 
 	CLUSTER_CHECK(s->cluster, v[1].number > 0 && v[1].number < CLUSTER_AUTHORITIES_MAX,
-		      "1 to %d authorities were expected", CLUSTER_AUTHORITIES_MAX - 1);
+		      "expected 1 to %d authorities", CLUSTER_AUTHORITIES_MAX - 1);
 	for (k = 0; k < shares; k++) {
 		const uint32_t from = k * count / shares, to = (k + 1) * count / shares;
 		char name[16], names[KITH_SCOPE_NAME_MAX + 1] = "";
@@ -62,7 +63,7 @@ void scenario_run_share(scn *s, value *v)
 		for (i = from; i < to; i++) {
 			len += (size_t)snprintf(names + len, sizeof(names) - len, "%s%s", i > from ? " " : "",
 						s->cluster->nodes[v[0].hosts[i]].name);
-			CLUSTER_CHECK(s->cluster, len < sizeof(names), "a share of fewer hosts was expected");
+			CLUSTER_CHECK(s->cluster, len < sizeof(names), "the share has too many hosts");
 		}
 		snprintf(name, sizeof(name), "a%02u", k);
 		need_none(s, name);
@@ -74,7 +75,7 @@ void scenario_run_share(scn *s, value *v)
 
 static void need(scn *s, uint32_t host)
 {
-	CLUSTER_CHECK(s->cluster, cluster_is_running(s->cluster, host), "%s does not run",
+	CLUSTER_CHECK(s->cluster, cluster_is_running(s->cluster, host), "%s is not running",
 		      s->cluster->nodes[host].name);
 }
 

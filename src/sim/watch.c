@@ -21,7 +21,7 @@ static void on_broken(void *ctx, uint32_t host, enum checker_invariant broken, c
 {
 	struct cluster *c = ctx;
 
-	cluster_fail(c, __FILE__, __LINE__, "broken: %s, at %s: %s", checker_name(broken),
+	cluster_fail(c, __FILE__, __LINE__, "invariant violated: %s, at %s: %s", checker_name(broken),
 		     c->nodes[host].name, text);
 }
 

@@ -78,7 +78,7 @@ run config check --config x.conf
 check "a good configuration" exits 0
 check "kithd is asked to judge it" test "$(cat "$tmp/argv")" = "--check -c x.conf"
 check "what it remarks is passed on" tells "a remark"
-check "good is said" tells "the configuration is good"
+check "good is said" tells "the configuration is valid"
 run config check -c x.conf --json
 check "good in JSON" json 'd["ok"] and d["problems"] == [] and d["remarks"][0]["message"] == "a remark"'
 run config show

@@ -19,7 +19,7 @@ run demo
 check "demo" exits 0
 check "step 1" grep -q '^ 1 three nodes started on 127.0.0.1  *a :[0-9]*   b :[0-9]*   c :[0-9]* ' "$tmp/out"
 check "step 2" grep -q '^ 2 they found each other  *3 alive, each sees all  *([0-9.]*s)$' "$tmp/out"
-check "step 3" grep -q '^ 3 b offers web on port 8080  *all three list it  *([0-9.]*s)$' "$tmp/out"
+check "step 3" grep -q '^ 3 b registers web on port 8080  *all three list it  *([0-9.]*s)$' "$tmp/out"
 if "${top_builddir:?}/kithd" -VV | grep -q "^no DNS"; then
 	check "no line to ask for it where there is no DNS" sh -c "! grep -q ' dig ' '$tmp/out'"
 else
@@ -29,7 +29,7 @@ check "step 4" grep -q '^ 4 b killed with SIGKILL  *a and c agree: it failed, an
 check "step 5" grep -q '^ 5 why?' "$tmp/out"
 check "why b" says "b is failed since"
 check "the verdict" says "verdict       its host is up, but kithd is not"
-check "it ends by itself where no terminal is" says "All ended, and the directory is removed."
+check "it ends by itself where no terminal is" says "Stopped the daemons and removed their directory."
 check "the directory is removed" empty
 check "no daemon is left" none_left
 
@@ -65,7 +65,7 @@ KITHD=$tmp/kithd
 export KITHD
 run demo
 check "a kithd that ends at once" exits 1
-check "said" tells "has ended by itself"
+check "said" tells "exited unexpectedly"
 check "with its log" sh -c "grep -o '/[^ ]*[abc]\.log' '$tmp/err' | xargs grep -qx 'no use'"
 rm -rf "$tmp/d"/kith-demo.*
 run demo --json
@@ -90,6 +90,6 @@ KITHD=$tmp/kithd
 export TMPDIR
 run demo
 check "no place for files" exits 70
-check "with the cure" tells "TMPDIR names another place"
+check "with the cure" tells "set TMPDIR to another directory"
 
 done_testing

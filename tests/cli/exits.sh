@@ -46,11 +46,11 @@ check "  the same with --json" exits 0
 check "  one document" json 'd["ok"] and d["state"] == "healthy"'
 
 both 1 not_found "kith: there is no member db-9" why db-9
-both 2 usage "something is missing: kith why NODE" why
+both 2 usage "missing argument; usage: kith why NODE" why
 both 2 usage "did you mean kith members?" mebers
 both 2 usage "unknown flag --al" members --al
 both 2 usage "--timeout: 'soon' is not a duration" members --timeout soon
-both 2 usage "'b' is too much" why a b
+both 2 usage "unexpected argument 'b'" why a b
 both 4 not_allowed "this socket only looks" leave
 both 5 timeout "no answer from kithd within 0.3s" members --timeout 300ms
 run join 10.0.0.9
@@ -61,14 +61,14 @@ run join 10.0.0.9 --json
 check "  the same with --json" exits 6
 check "  one document, the seeds in it" \
 	json 'd["error"]["code"] == "refused" and d["seeds"][0]["result"] == "refused"'
-both 70 bad_answer "is no answer that kith understands" stats
+both 70 bad_answer "invalid answer from" stats
 both 78 config "/etc/kith/kith.conf:3: unknown setting" reload
 
 # Nobody there: no socket, and a socket that nobody listens on.
 kill "$fake_pid"
 wait "$fake_pid" 2>/dev/null
 fake_pid=
-both 3 daemon_down "nobody listens there" status
+both 3 daemon_down "connection refused" status
 rm -f "$sock"
 both 3 daemon_down "no such socket" status
 check "the cure is told" sh -c "'$kith' --socket '$sock' 2>&1 | grep -q 'systemctl start kithd'"
@@ -89,7 +89,7 @@ fake "$tmp/old.json"
 both 6 refused "Unsupported IPC version" status
 echo '{}' >"$tmp/empty.json"
 fake "$tmp/empty.json"
-both 6 unsupported "this kithd does not know kith.status" status
+both 6 unsupported "this kithd does not support kith.status" status
 
 # Permission: only somebody who is not root can be refused.
 if [ "$(id -u)" -eq 0 ] && command -v setpriv >/dev/null; then
@@ -102,7 +102,7 @@ if [ "$(id -u)" -eq 0 ] && command -v setpriv >/dev/null; then
 	check "  one document" json 'd["error"]["code"] == "denied"'
 elif [ "$(id -u)" -ne 0 ]; then
 	chmod 000 "$sock"
-	both 4 denied "not allowed to talk to kithd" status
+	both 4 denied "not allowed to connect to kithd" status
 else
 	skip "exit 4: a socket of somebody else" "setpriv is missing"
 fi
@@ -112,7 +112,7 @@ if [ -c /dev/full ]; then
 	rc=0
 	"$kith" help >/dev/full 2>"$tmp/err" || rc=$?
 	check "exit 70: the answer cannot be written" exits 70
-	check "  in words" tells "cannot write the answer"
+	check "  in words" tells "cannot write the output"
 fi
 
 done_testing

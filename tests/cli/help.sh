@@ -15,6 +15,14 @@ run --help
 check "--help is help" cmp "$tmp/help" "$tmp/out"
 run -h
 check "so is -h" cmp "$tmp/help" "$tmp/out"
+check "it fits 40 lines of 80 columns" awk 'length > 80 || NR > 40 { exit 1 }' "$tmp/help"
+for task in members register admit why revoke; do
+	check "it has an example of $task" grep -q "^  kith $task " "$tmp/help"
+done
+mv "$tmp/help" "$tmp/short"
+run help --all
+check "help --all" exits 0
+cp "$tmp/out" "$tmp/help"
 run help --json
 check "help as JSON" json 'd["ok"] and len(d["verbs"]) >= 14 and d["flags"][0]["name"] == "socket"'
 cp "$tmp/out" "$tmp/table.json"
@@ -35,7 +43,8 @@ verbs=$("$python" -c 'import json,sys; print(*[v["name"] for v in json.load(open
 	"$tmp/table.json")
 [ -n "$verbs" ] || not_ok "the table names verbs"
 for verb in $verbs; do
-	check "help lists $verb" grep -qE "^  $verb( |\$)" "$tmp/help"
+	check "help names $verb" grep -qw "$verb" "$tmp/short"
+	check "help --all lists $verb once" test "$(grep -cE "^  $verb( |\$)" "$tmp/help")" -eq 1
 	run "$verb" --help
 	check "$verb has help" sh -c "[ $rc -eq 0 ] && head -n 1 '$tmp/out' | grep -q '^usage: kith $verb'"
 	cp "$tmp/out" "$tmp/verb"
@@ -55,6 +64,10 @@ parts = {}
 for part in re.split(r"^\.It Ic ", page, flags=re.M)[1:]:
     part = re.split(r"^\.(?:Sh|Ss) ", part, flags=re.M)[0]
     parts[part.split()[0]] = parts.get(part.split()[0], "") + part
+# A verb's part includes the lists of shared options that it refers to.
+shared = dict(re.findall(r"^\.Ss (\w+ options)\n(.*?)(?=^\.S[hs] )", page, flags=re.M | re.S))
+for name, part in parts.items():
+    parts[name] += "".join(shared[title] for title in re.findall(r"^\.Sx (\w+ options)", part, flags=re.M))
 def has(text, flag):
     letter = f"Fl {flag['letter']} , " if flag["letter"] else ""
     name = "Fl -" + flag["name"] + ("$" if not flag["value"] else " Ar ")
@@ -74,7 +87,8 @@ sys.exit(bool(missing or unknown))
 PYTHON
 check "the manual has every verb and flag, and no other" \
 	"$python" "$tmp/coverage.py" "$tmp/table.json" "$page"
-for mutant in 's/^\.It Ic why.*/.It Ic whi/' 's/Fl -every/Fl -ever/' 's/Fl t , Fl -timeout/Fl -timeout/'; do
+for mutant in 's/^\.It Ic why.*/.It Ic whi/' 's/Fl -every/Fl -ever/' 's/Fl t , Fl -timeout/Fl -timeout/' \
+	'/^\.Sx Service options/d'; do
 	sed "$mutant" "$page" >"$tmp/mutant"
 	check "and $mutant is caught" sh -c "! '$python' '$tmp/coverage.py' '$tmp/table.json' '$tmp/mutant'"
 done

@@ -18,7 +18,7 @@ run init prod --name web-1 --zone a --seed 10.0.0.1:5484 --seed seed.example.org
 	--state web-1 --config web-1.conf
 check "init" exits 0
 check "no data" silent out
-check "it says what it made" tells "prod is a new cluster, and web-1 its first member"
+check "it says what it made" tells "created cluster prod with web-1 as its first member"
 check "and what is next" tells "Next: kithd -c web-1.conf/kith.conf --state web-1"
 check "and how others come in" tells "kith admit NAME > NAME.join"
 for file in prod.authority web-1/identity web-1/epoch web-1/epoch.old web-1/cluster.join; do
@@ -39,7 +39,7 @@ check "and no state directory was made" absent again
 mv prod.authority kept
 run init prod --name web-1 --state web-1 --config web-1.conf
 check "a host that is a member is refused" exits 6
-check "in words" tells "a member of a cluster already"
+check "in words" tells "already a member of a cluster"
 check "and no authority is made" absent prod.authority
 mv kept prod.authority
 run init Prod --state x --config x.conf
@@ -74,22 +74,22 @@ umask 022
 run admit db-1 --zone b --service 'db-*' --service backup --days 7
 check "admit" exits 0
 check "the first line is a warning" sh -c "head -n 1 '$tmp/out' | grep -qx '# SECRET: this is db-1 of prod'"
-check "words go to stderr" tells "db-1 may be a member of prod until"
+check "words go to stderr" tells "db-1 is admitted to prod until"
 check "a file that the shell made becomes private" mode_is 600 "$tmp/out"
 cp "$tmp/out" db-1.join
 run join db-1.join --state db-1 --config db-1.conf
 check "join FILE" exits 0
-check "it says who this host is now" tells "this host is db-1 of prod now"
-check "and that the file is of no more use" tells "db-1.join is of no more use"
+check "it says who this host is now" tells "this host is db-1 in cluster prod"
+check "and that the file is no longer needed" tells "db-1.join is no longer needed"
 check "the identity is installed" mode_is 600 db-1/identity
 check "the same identity again is fine" sh -c \
 	"'$kith' join db-1.join --state db-1 --config db-1.conf 2>/dev/null"
 chmod 644 db-1.join
 run join db-1.join --state db-1 --config db-1.conf
-check "a file that others can read is pointed at" tells "Others on this host can read db-1.join"
+check "a file that others can read is pointed at" tells "Other users can read db-1.join"
 
 run admit db-2
-check "any service, said in words" tells "it may offer any service"
+check "any service, said in words" tells "it may register any service"
 cp "$tmp/out" db-2.join
 run join db-2.join --state db-1 --config db-1.conf
 check "another identity is refused" exits 6
@@ -103,7 +103,7 @@ check "with --state alone no kith.conf is written" tells "Next: kithd --state db
 sed 's/^name = .*/name = db-9/' db-2.join >bad.join
 run join bad.join --state bad
 check "a name that is not the certificate's" exits 78
-check "in words" tells "the file says db-9 and its certificate says db-2"
+check "in words" tells "the file names db-9, but its certificate names db-2"
 sed 's/^cluster = .*/cluster = dev/' db-2.join >bad.join
 run join bad.join --state bad
 check "another cluster" tells "not signed by its authority for cluster dev"
@@ -141,7 +141,7 @@ run join db-3.join --state db-3
 check "join with the own identity" exits 0
 run join db-3.join --state db-4
 check "on another host it is refused" exits 78
-check "with the cure" tells "kith init --identity makes it"
+check "with the cure" tells "create one with kith init --identity"
 run admit db-3 --key "A$pk"
 check "a key with a typing error" exits 2
 
@@ -159,14 +159,14 @@ run admit db-5 --authority nowhere
 check "no such authority" exits 78
 cp prod.authority dev.authority
 run admit db-5
-check "two authorities here" tells "which?"
+check "two authorities here" tells "several *.authority files"
 check "is a matter of usage" exits 2
-check "and of --authority, not of a new cluster" tells "--authority FILE says which"
+check "and of --authority, not of a new cluster" tells "choose one with --authority FILE"
 run admit db-5 --authority dev.authority
 check "which is answered with --authority" exits 0
 rm ./*.authority
 run admit db-5
-check "no authority here" tells "no *.authority file is here"
+check "no authority here" tells "no *.authority file in the current directory"
 
 # ---- who owns what root writes
 

@@ -22,13 +22,13 @@ check "who has none admits nobody" exits 2
 check "and is told how" tells '--passphrase FILE'
 run admit b --passphrase other
 check "nor does a wrong one" exits 78
-check "which is said" tells 'not its passphrase'
+check "which is said" tells 'wrong passphrase'
 run admit b --zone east --service 'web-*' --passphrase word
 check "the right one does" exits 0
 cp out b.join
 check "as any authority does" says 'name = b'
 run key add --authority prod.authority --first word
-check "a passphrase is no cluster key" tells 'no cluster key'
+check "a passphrase is no cluster key" tells 'not a valid cluster key'
 
 # On a terminal it is asked for, and not shown.
 typed() { # WORDS COMMAND...: what the terminal shows
@@ -71,7 +71,7 @@ cp prod.issued whole
 broken() { # SED-COMMAND
 	sed "$1" whole >prod.issued
 	run issued
-	exits 78 && tells 'is not what its authority signed'
+	exits 78 && tells "does not match the authority's signature"
 }
 check "a word that changed is found" broken '3s/east/west/'
 check "a line that is gone" broken '3d'

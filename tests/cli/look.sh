@@ -18,7 +18,7 @@ check "the verdict is the first word" grep -q '^degraded: 1 member failed  *clus
 check "members by state" says "12 alive, 1 failed, 2 left"
 check "this host" says "web-1 zone a  10.0.0.5:5484  [fd00::5]:5484  up 3d04h  self-health 0/8"
 check "synchronisation" says "4.1s ago, last answer 0.4s ago, view 9f3ca1d0"
-check "the certificate" says "certificate ends in 211d"
+check "the certificate" says "certificate expires in 211d"
 check "each problem has its next command" \
 	grep -qE '^  ! db-3: the member failed \([0-9dhms]+ ago\)  +kith why db-3$' "$tmp/out"
 check "a problem of no member, without a hint" grep -qx '  ! the clock is wrong' "$tmp/out"
@@ -100,7 +100,7 @@ fake "$tmp/none.json"
 run members 'x*'
 check "no match is a no" exits 1
 check "said in words" tells "no member matches"
-check "an isolated host says how old its view is" tells "probably cut off; what it knows is 3m00s old"
+check "an isolated host says how old its view is" tells "probably isolated; its data is 3m00s old"
 run members 'x*' --json
 check "no match in JSON" json 'd["ok"] and d["members"] == []'
 check "with the same exit code" exits 1
@@ -115,8 +115,8 @@ check "why is answered" exits 0
 check "state, since when, which incarnation" \
 	says "db-3 is failed since 02:51:07.120 UTC (2h14m), incarnation 17.2"
 check "who refused, by which path" \
-	says "02:51:01.302  own probe refused: no direct answer, 2 helpers had none either, TCP refused"
-check "who suspected" says "suspected by web-2: no direct answer, TCP silent"
+	says "02:51:01.302  local probe refused: no direct answer, 2 indirect probes failed, TCP refused"
+check "who suspected" says "suspected by web-2: no direct answer, TCP timed out"
 check "the transition" grep -q 'suspect -> failed  *3 of 3' "$tmp/out"
 check "the verdict" says "its host is up, but kithd is not"
 check "what to do" says "on that host: systemctl status kithd"
@@ -227,13 +227,13 @@ check "reload names what needs a restart" tells "reloaded; needs restart: networ
 run reload --json
 check "reload as JSON" json 'd["message"].startswith("reloaded")'
 run release db-3
-check "release says how it is" tells "db-3 is quarantined here no longer; it is alive."
+check "release says how it is" tells "db-3 is no longer quarantined on this host; it is alive."
 check "it is asked by name" asked 'r == {"command": "kith.release", "body": {"name": "db-3"}}'
 run release db-3 --json
 check "release as JSON" json 'd["released"]["name"] == "db-3"'
 run forget db-3
-check "forget says what changed" tells "db-3 (failed) is listed here no longer"
-check "and how it comes back" tells "If it lives after all, it comes back by itself."
+check "forget says what changed" tells "db-3 (failed) is removed from this host's list"
+check "and how it comes back" tells "If it is still alive, it rejoins automatically."
 check "it is asked by name" asked 'r == {"command": "kith.forget", "body": {"name": "db-3"}}'
 run forget db-3 --json
 check "forget as JSON" json 'd["forgotten"]["state"] == "failed"'
@@ -258,7 +258,7 @@ check "tag as JSON is the tags afterwards" json 'd["tags"]["canary"] == "yes"'
 run tag set role
 check "a tag needs a value" exits 2
 run tag drop role
-check "set or unset" tells "'drop' is neither set nor unset"
+check "set or unset" tells "unknown subcommand 'drop'"
 cat >"$tmp/tags.json" <<'TAGS'
 {"kith.tags": [{"body": {"v": 1, "ok": true, "tags": {"role": "it's db"}}},
   {"body": {"v": 1, "ok": true, "tags": {}}}]}
@@ -287,7 +287,7 @@ check "a watch ends when kithd does" exits 3
 check "a line a change" grep -qx '05:12:44.120  db-4              joined      -' "$tmp/out"
 check "with who said so" \
 	grep -qx '05:13:02.551  web-2             suspect     was alive, by db-1, 1 of 3' "$tmp/out"
-check "what is lost is said" tells "some changes before these are not known"
+check "what is lost is said" tells "some earlier changes are no longer available"
 check "it goes on where it was" asked 'r["body"] == {"from": 10, "wait_ms": 60000}'
 fake "$tmp/watch.json"
 run watch members --from 7 --json
@@ -324,7 +324,7 @@ check "also of both" asked 'r["body"]["filter"] == ["state=failed"] and "kinds" 
 run watch log x
 check "but not of lines" exits 2
 run watch events
-check "what cannot be watched" tells "'events' is neither members nor services nor log"
+check "what cannot be watched" tells "unknown subcommand 'events'"
 
 cat >"$tmp/wait.json" <<'WAIT'
 {"kith.status": [{"body": {"v": 1, "ok": true, "index": 5, "members": {"alive": 2}}},
@@ -353,7 +353,7 @@ check "some of them are counted" asked 'r["command"] == "kith.members" and r["bo
 run wait 'member db-1 alive where zone=b'
 check "a single one is not" exits 2
 run wait converged
-check "what one host cannot know" tells "one host cannot tell"
+check "what one host cannot know" tells "one host cannot know"
 check "is refused" exits 2
 for bad in members 'members>=x' 'member db-1' 'member db-1 dead' 'member db-* alive' 'member a alive b' x; do
 	run wait "$bad"

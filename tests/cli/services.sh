@@ -45,7 +45,7 @@ check "usable ones are asked for" asked 'r["body"] == {"limit": 1000}'
 run services -v
 check "more with -v" says '10.0.0.5:8080 [fd00::5]:8080'
 check "ids, ports, meta, origin" grep -q ' web-1 .* admin=9090  *k=v  *registered  *aa$' "$tmp/out"
-check "and a legend" says 'STATE: why it is not to be used'
+check "and a legend" says 'STATE: the health, or the reason'
 run services 'web*' 'tag=v?' node=a-1 --all --json
 check "filters go to kithd as they are" \
 	asked 'r["body"] == {"filter": ["web*", "tag=v?", "node=a-1"], "all": True, "limit": 1000}'
@@ -120,7 +120,7 @@ check "on standard error" silent out
 run register web
 check "a name is enough" asked 'r["body"] == {"name": "web", "id": "web", "port": 0, "ports": {},
 	"addrs": [], "tags": [], "meta": {}}'
-check "no change is told as none" tells 'offered already'
+check "no change is told as none" tells 'already registered'
 run register web --json
 check "a disk that failed shows in JSON" json 'd["kept"] is False and d["registered"]["change"] == "changed"'
 run register web:8080
@@ -134,7 +134,7 @@ for wrong in '--port 0' '--port x' '--port =5' '--port 1 --port 2' '--port admin
 	check "register web $wrong is a mistake" exits 2
 done
 run register web:99999
-check "so is web:99999" tells "register: '99999' is no port"
+check "so is web:99999" tells "register: '99999' is not a port"
 run register web:80 --port 81
 check "and two ports without a name" exits 2
 cat >"$tmp/full.json" <<'FULL'
@@ -143,7 +143,7 @@ cat >"$tmp/full.json" <<'FULL'
 FULL
 fake "$tmp/full.json"
 run register web
-check "what is not kept is not said to be" sh -c "grep -q 'is forgotten when' '$tmp/err' && ! grep -q 'also after' '$tmp/err'"
+check "what is not kept is not said to be" sh -c "grep -q 'is lost when' '$tmp/err' && ! grep -q 'survives' '$tmp/err'"
 fake "$tmp/change.json"
 run register web --check-tcp 80 --check-http http://x/ --check-ttl 30s --check-interval 5s --check-timeout 1s \
 	--check-passes 2 --check-failures 3 --check-insecure --check-method HEAD --check-header 'A: b' \
@@ -162,10 +162,10 @@ done
 sed -i 's/"kept": true/"kept": false/' "$tmp/change.json"
 fake "$tmp/change.json"
 run register web
-check "a disk that failed is told" tells 'is forgotten when kithd restarts'
+check "a disk that failed is told" tells 'is lost when kithd restarts'
 check "which is no failure" exits 0
 run deregister w
-check "one is withdrawn" tells 'web is no longer offered'
+check "one is withdrawn" tells 'web is deregistered'
 check "by its id" asked 'r["body"] == {"id": "w"}'
 run drain --reason 'new disk'
 check "a host is drained" tells 'To undo: kith undrain'
@@ -233,7 +233,7 @@ WAIT
 fake "$tmp/wait.json"
 run wait 'service web >= 2'
 check "a wait for a service" exits 0
-check "is told" tells '2 of web may be used'
+check "is told" tells '2 of web usable'
 check "of that name" asked 'r["body"] == {"name": "web", "limit": 1}'
 fake "$tmp/wait.json"
 run wait service 'a b' '==1' --json

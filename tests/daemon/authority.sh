@@ -41,7 +41,7 @@ start web-1
 check "and is a member" until_true sees c alive web-1
 admits site-b.authority db-1 --zone b
 check "it can not admit one outside" test $? -eq 78
-check "and says why" grep -q 'may not admit db-1 so: its name is outside its scope' out
+check "and says why" grep -q 'may not admit db-1: its name is outside its scope' out
 check "and what it may" grep -q 'names web-\*, zone b, services \*' out
 ask a revoke c --authority site-b.authority 2>out
 check "nor expel who is not its own" test $? -eq 78
@@ -55,7 +55,7 @@ check "nobody narrows himself" test $? -eq 6
 check "whose file stays as it was" cmp "$root" root.before
 "$kith" init far --name x --state x --config conf.x --seed 127.0.0.1:1 --authority far.authority >out 2>&1
 ask a authority vouch far --name x --authority "$root" 2>out
-check "nor takes the file of another cluster" grep -q 'far.authority is there, and of cluster far' out
+check "nor takes the file of another cluster" grep -q 'far.authority already exists and belongs to cluster far' out
 rm far.authority
 
 # ---- its scope is narrowed, and it goes on with the file of before
@@ -88,9 +88,9 @@ check "the limit of --max is stated" grep -q 'partition, can exceed it' out
 ticket=$(sed -n 's/.*kith revoke --ticket //p' out)
 check "its file is a secret" test "$(stat -c %a job.join)" = 600
 installs job-1 --ticket job.join --name db-7
-check "a host is called as the ticket says" grep -q 'for names like job-\*, which db-7 is not' out
+check "a host is called as the ticket says" grep -q 'allows names like job-\*; db-7 does not match' out
 installs web-2 --ticket job.join --name job-4
-check "who is a member by name gets no less" grep -q 'a member already, and not by a ticket' out
+check "who is a member by name gets no less" grep -q 'already a member, and did not join with a ticket' out
 check "it makes a host" installs job-1 --ticket job.join --name job-1
 check "and another one, which it names" installs job-2 --ticket job.join
 start job-1
@@ -108,7 +108,7 @@ check "which says so" until_true logged job-3 'seed\.failed.*our ticket is used 
 ask c revoke --ticket "$(id_of configured)" --authority "$root" 2>out
 check "an authority is no ticket to be revoked, and the cluster with it" test $? -eq 2
 ask c revoke "$(id_of configured)" --authority "$root" 2>out
-check "nor a host" grep -q 'is an authority, and no host' out
+check "nor a host" grep -q 'is an authority, not a host' out
 ask c revoke --ticket "$(echo "$ticket" | tr a-f A-F)" --authority site-b.authority 2>out
 check "who did not make the ticket can not revoke it" test $? -eq 78
 check "the ticket is revoked" ask c revoke --ticket "$ticket" --authority "$root"
@@ -127,7 +127,7 @@ check "who had found no room is told as well" test "$ended" -eq 78
 check "one vouches for who is to go on" ask a authority vouch new --vouches --authority "$root"
 ask a authority retire --heir new.authority --authority "$root" 2>out
 check "it is not retired while hosts rest on it" test $? -eq 6
-check "whose number is told" grep -q '^kith: 2 hosts have certificates that would be void' out
+check "whose number is told" grep -q '^kith: 2 hosts have certificates that would become invalid' out
 stop web-1 TERM # it is away meanwhile
 ask a renew a --file --authority new.authority >a.new 2>out || not_ok "a is renewed"
 check "the cluster brings a certificate of the new one, too" ask a renew c --authority new.authority
@@ -144,7 +144,7 @@ old=$(id_of configured)
 ask a authority vouch new --vouches --name a --name c --authority "$root" 2>out
 ask a authority retire --heir new.authority --authority "$root" 2>out
 check "an heir has to have room for those whom it takes over" test $? -eq 6
-check "and it is said for whom" grep -q 'the heir may not vouch for [0-9a-f]*, as this one does' out
+check "and it is said for whom" grep -q 'the successor may not take over the delegation to [0-9a-f]*$' out
 ask a authority vouch new --vouches --authority "$root" 2>out
 cp new.authority open.authority
 echo 'correct horse' >word
@@ -171,7 +171,7 @@ end_of web-1
 check "which stop" test "$ended" -eq 78
 check "why names the retired authority" until_true explains web-1 authority "$site_b"
 ask a authority vouch site-b --name y --authority new.authority 2>out
-check "and it is for good" grep -q "authority $site_b is retired, for good" out
+check "and it is for good" grep -q "authority $site_b is retired permanently" out
 for name in a c d; do
 	stop $name QUIT
 done

@@ -42,7 +42,7 @@ check "nothing half-written lies about" test "$(find "$tmp/a" -name '*.tmp' | wc
 check "it does not sign under an epoch that is not on disk" sees_nobody b a
 ask a register web --port 80 >"$tmp/out" 2>&1
 check "a service that cannot be kept is offered all the same" test $? -eq 0
-check "and that is told" grep -q 'is forgotten when kithd restarts' "$tmp/out"
+check "and that is told" grep -q 'is lost when kithd restarts' "$tmp/out"
 if command -v prlimit >/dev/null; then
 	prlimit --pid "$(pid a)" --fsize=unlimited:
 	check "space is noticed" until_true logged a 'file\.written file=' # whichever is tried first

@@ -97,7 +97,7 @@ type web-2 web" v2.web.service MX -v
 check "and nothing of an answer before" tells "kith: NXDOMAIN: no records for web.service.nowhere ANY" \
 	web.service.nowhere -v
 check "a name alone is answered with how names are" tells \
-	"kith: NXDOMAIN: no records for web ANY; names are as web.service and db-1.node" web
+	"kith: NXDOMAIN: no records for web ANY; use a name like web.service or db-1.node" web
 check "no record is a no" test "$(ask web-1 dns none.service >/dev/null 2>&1; echo $?)" -eq 1
 check "also in JSON" test "$(ask web-1 dns none.service --json >/dev/null 2>&1; echo $?)" -eq 1
 check "no type is no question" test "$(ask web-1 dns web.service NONE >/dev/null 2>&1; echo $?)" -eq 2

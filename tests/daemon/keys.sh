@@ -52,7 +52,7 @@ check "each accepts it" on_each "a b c" add "$tmp/new.key"
 check "as the second" test "$(ids b)" = "$old$new "
 key a drop "${old% }" 2>"$tmp/out"
 check "the key to send with is not dropped" test $? -eq 6
-check "a line that is no key is none" test "$(echo nonsense | key a add - 2>&1 | grep -c 'no cluster key')" = 1
+check "a line that is no key is none" test "$(echo nonsense | key a add - 2>&1 | grep -c 'not a valid cluster key')" = 1
 stop d TERM
 check "each sends with it" on_each "a b c" add --first "$tmp/new.key"
 check "as the first" test "$(ids c)" = "$new $old"
@@ -83,7 +83,7 @@ check "and seen" until_true sees b alive d
 # ---- the authority's file
 
 ask a key add --first "$tmp/new.key" --authority "$tmp/test.authority" 2>"$tmp/out"
-check "new hosts get it, too" grep -q "$new is what hosts admitted from now on send with" "$tmp/out"
+check "new hosts get it, too" grep -q "$new is now the sending key of newly admitted hosts" "$tmp/out"
 ask a key drop "${old% }" --authority "$tmp/test.authority" 2>"$tmp/out"
 "$kith" admit e --authority "$tmp/test.authority" >"$tmp/e.join" 2>"$tmp/out"
 check "and no other" test "$(grep '^cluster-key' "$tmp/e.join")" = "cluster-key = $(cat "$tmp/new.key")"
@@ -93,7 +93,7 @@ check "and no other" test "$(grep '^cluster-key' "$tmp/e.join")" = "cluster-key 
 on_disk() { sed -n '/^certificate/,/^[a-z]* =/p' "$tmp/$1/cluster.join"; }
 on_disk d >"$tmp/before"
 ask a renew --all --within 20 --authority "$tmp/test.authority" 2>"$tmp/out"
-check "none ends soon" grep -q 'no certificate is to be renewed' "$tmp/out"
+check "none ends soon" grep -q 'no certificate needs renewal' "$tmp/out"
 ask a renew --all --days 500 --authority "$tmp/test.authority" 2>"$tmp/out"
 check "all are renewed" test $? -eq 0
 diag "$(cat "$tmp/out")"

@@ -38,7 +38,7 @@ check "nobody went" sees a alive b
 
 ask a revoke b --authority "$tmp/test.authority" 2>"$tmp/out"
 check "its own does" test $? -eq 0
-check "and it is said" grep -q '^b (.*) is expelled, for good' "$tmp/out"
+check "and it is said" grep -q '^b (.*) is expelled permanently' "$tmp/out"
 id=$(sed -n 's/^b (\([0-9a-f]*\)).*/\1/p' "$tmp/out")
 end_of b
 check "the host stops" test "$ended" -eq 78

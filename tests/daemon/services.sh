@@ -67,17 +67,17 @@ check "each of them" counts c 'service web>=1'
 check "a watcher is told" until_true grep -q '	a	service	added	web	web-1	passing$' "$tmp/watch.txt"
 check "an undo can be pasted" says "To undo: kith deregister 'web 2'" register 'web 2'
 check "that of a drain, too" says "To undo: kith undrain 'web 2'" drain 'web 2'
-check "and is one" says 'no longer offered' deregister 'web 2'
+check "and is one" says 'is deregistered' deregister 'web 2'
 cp "$tmp/a/services" "$tmp/services.before"
-check "said again it is no change" says 'just so' register web --id web-1 --port 8080 --tag v2
+check "said again it is no change" says 'nothing changed' register web --id web-1 --port 8080 --tag v2
 check "and no write" cmp "$tmp/services.before" "$tmp/a/services"
-check "said otherwise it is one" says 'as it is said now' register web --id web-1 --port 8081
+check "said otherwise it is one" says 'is updated' register web --id web-1 --port 8081
 check "which is seen" until_true shows b '^passing web a - 127.0.0.1:8081 1 - -'
 check "a watcher is told of that, too" until_true grep -q '	a	service	changed	web	web-1	passing$' "$tmp/watch.txt"
 check "a filter chooses it" shows b ' web ' 'port > 8080 and node=a,b and tags is empty'
 check "or not" lacks b ' web ' 'port > 8081'
 check "it can be waited for with one" counts b 'service web>=1 where node=a and rtt < 1m'
-check "a number is no port" says 'no port' register x --port 0
+check "a number is no port" says 'not a port' register x --port 0
 check "which is a mistake of the command line" exited 2
 check "a service has its bounds" says '8 KiB at most' register big --meta "a=$(printf '%08200d' 0)"
 check "and a refusal" exited 6
@@ -108,7 +108,7 @@ check "here, too" shows a ' registered ' -v
 check "a service is drained" says 'To undo: kith undrain web-1' drain web-1 --reason 'new disk'
 check "no answer names it" until_true lacks b ' web '
 check "it is listed, with the reason" shows b '^drained web a .* new disk' --all
-check "the whole host is drained" says 'so will those registered later' drain --reason 'all of it'
+check "the whole host is drained" says 'includes services registered later' drain --reason 'all of it'
 check "with what is configured" until_true shows b '^drained http a .* all of it' --all
 check "its services do not come back one by one" says 'kith undrain, without an id' undrain web-1
 ask a register late >/dev/null 2>&1
@@ -117,10 +117,10 @@ stop a KILL
 start a -c "$tmp/a.conf" -o "cluster.seed=$(addr b)"
 check "a drain is kept over a crash" until_true shows a '^drained late ' --all
 check "of what is configured, too" shows a '^drained http ' --all
-check "it ends" says 'back in the answers' undrain
+check "it ends" says 'no longer drained' undrain
 check "and all are named again" counts b 'service web>=1'
 check "all" counts b 'service http>=1'
-check "one is withdrawn" says 'no longer offered' deregister late
+check "one is withdrawn" says 'is deregistered' deregister late
 check "and gone" until_true lacks b ' late ' --all
 check "twice is not found" says 'no service with the id late' deregister late
 check "and so exits with 1" exited 1
@@ -245,7 +245,7 @@ id_of_d() { ask a members d --plain --all -v | cut -f 11; }
 id_of_d >"$tmp/d.id"
 stop d QUIT
 ask a renew d --file --service db --external --days 5 --authority "$tmp/test.authority" >"$tmp/d.again" 2>"$tmp/out"
-check "a new certificate has the old rights, and more" grep -q 'd may be a member of test until' "$tmp/out"
+check "a new certificate has the old rights, and more" grep -q 'd is admitted to test until' "$tmp/out"
 "$kith" join "$tmp/d.again" --state "$tmp/d" --config "$tmp/conf.d2" >/dev/null 2>&1
 start d -c "$tmp/d.conf" -o "cluster.seed=$(addr b)"
 check "the cure is one" counts b 'service db>=1'

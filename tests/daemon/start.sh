@@ -62,11 +62,11 @@ line=$(grep -n '^cluster-key' "$tmp/spoiled/cluster.join" | cut -d: -f1)
 sed -i "${line}s/= ..../= AAAA/" "$tmp/spoiled/cluster.join"
 run $spoiled
 claim_exit "a mistyped key names its line" 78 \
-	"$tmp/spoiled/cluster.join:$line: cluster-key: not a key of 48 characters with a checksum that fits"
+	"$tmp/spoiled/cluster.join:$line: cluster-key: not a key of 48 characters with a valid checksum"
 copy a
 chmod 644 "$tmp/spoiled/identity"
 run $spoiled
-claim_exit "a secret that all may read is 77" 77 "$tmp/spoiled/identity: open to every user" \
+claim_exit "a secret that all may read is 77" 77 "$tmp/spoiled/identity: this secret is open to every user" \
 	"chmod o= $tmp/spoiled/identity"
 copy a
 cp "$tmp/b/identity" "$tmp/spoiled/identity"
@@ -83,8 +83,8 @@ copy a
 : >"$tmp/spoiled/epoch"
 sed -i 's/^epoch = .*/epoch = 0/; s/^crc = ./crc = z/' "$tmp/spoiled/epoch.old"
 run $spoiled
-claim_exit "both copies of the epoch damaged" 78 "neither copy of the epoch can be used" \
-	"cure: a new identity"
+claim_exit "both copies of the epoch damaged" 78 "neither copy of the epoch is usable" \
+	"create a new identity"
 copy a
 cp "$tmp/b/epoch" "$tmp/spoiled/epoch"
 cp "$tmp/b/epoch" "$tmp/spoiled/epoch.old"
@@ -94,7 +94,7 @@ claim_exit "the epoch of another identity" 78 "it belongs to another identity"
 # ---- the system
 
 run -c "$tmp/none.conf" --state "$tmp/no/such" --socket "$tmp/x.sock"
-claim_exit "a state directory that cannot be made is 71" 71 "make the directory above it first"
+claim_exit "a state directory that cannot be made is 71" 71 "create its parent directory first"
 unwritable="-c $tmp/none.conf --state $tmp/locked/state --socket $tmp/x.sock"
 mkdir "$tmp/locked"
 chmod 755 "$tmp" "$tmp/locked"
@@ -141,7 +141,7 @@ stop a QUIT
 printf 'kith-kept 1\nxyz' >"$tmp/a/kept"
 start a
 check "one torn copy of the epoch is survived, and told" \
-	logged a 'file\.ignored what=.*/epoch: there is no line'
+	logged a 'file\.ignored what=.*/epoch: missing line'
 check "so is damage to what was kept" logged a 'file\.ignored what=.*/kept: damaged at byte 12 of 15'
 check "the epoch went on" until_true logged a 'node\.started .*epoch=3'
 stop a QUIT

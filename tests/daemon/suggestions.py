@@ -198,6 +198,8 @@ def first_steps(first):
 
 
 def services(first):
+    first.follow(first.run("kith help"), "kith register")
+    first.run("kith deregister web")
     for name in ("web-1", "it's mine", "-x"):
         word = shlex.quote(name)
         undo = first.run(f"kith register web:80 --id={word}")

@@ -33,7 +33,7 @@ check "nor is it for one command" exits 0 "$sim" bench --help
 check "whose flags alone are told" test "$("$sim" help bench | grep -c -e --idle -e --seed)" -eq 1
 check "no command is one" exits 2 "$sim"
 check "an unknown command is named" exits 2 "$sim" fly
-check "so it is" says 'there is no command fly'
+check "so it is" says 'unknown command fly'
 check "an unknown flag is refused" exits 2 "$sim" run --fly x.scn
 check "a number is a number" exits 2 "$sim" run --seed 1x x.scn
 check "and is said to be expected" says 'a whole number'
@@ -55,22 +55,22 @@ boot
 profile wan
 SCN
 check "a bad scenario is usage" exits 2 "$sim" check "$tmp/bad.scn"
-for line in '2: many: a whole number was expected' \
-	'3: fly is no statement' \
-	'4: 101%: a share like' \
-	'5: n07: hosts, like n03' \
-	'6: dead: alive, restarting' \
-	'7: 5: a duration like' \
-	'8: after tag a word' \
-	'9: east: a zone that an earlier line names' \
-	'10: drops.everything: a counter' \
-	'11: off is not understood here; usage: cut HOSTS from HOSTS' \
-	'13: profile has to stand before'; do
+for line in '2: many: expected a whole number' \
+	"3: unknown statement 'fly'" \
+	'4: 101%: expected a percentage like' \
+	'5: n07: expected hosts, like n03' \
+	'6: dead: expected alive, restarting' \
+	'7: 5: expected a duration like' \
+	'8: the line ends after tag: expected a word' \
+	'9: east: expected a zone defined on an earlier line' \
+	'10: drops.everything: expected a counter' \
+	"11: unexpected argument 'off'; usage: cut HOSTS from HOSTS" \
+	'13: profile must come before'; do
 	check "all mistakes at once: ${line%%:*}" says "$tmp/bad.scn:$line"
 done
 printf 'hosts 0\nboot\n' >"$tmp/none.scn"
 check "no host is no cluster" exits 2 "$sim" check "$tmp/none.scn"
-check "and told" says ':1: 1 to 10000 hosts'
+check "and told" says ':1: expected 1 to 10000 hosts'
 : >"$tmp/empty.scn"
 check "an empty scenario tries nothing" exits 2 "$sim" check "$tmp/empty.scn"
 
@@ -83,7 +83,7 @@ printf 'hosts 4\nboot\npower-off n03\nwait n03 failed within 500ms\n' >"$tmp/lat
 check "later than the claim says is one" exits 1 "$sim" run "$tmp/late.scn"
 printf 'hosts 4\nboot\nnever n03 failed\ncrash n03\nrun 10s\nremains down n03\n' >"$tmp/never.scn"
 check "what may never be is one" exits 1 "$sim" run "$tmp/never.scn"
-check "and named" says 'n03 for failed, which may never be'
+check "and named" says 'n03 failed, which the scenario forbids'
 printf 'hosts 4\nboot\ncrash n03\nrun 10s\n' >"$tmp/left.scn"
 check "a host that is down at the end has to be explained" exits 1 "$sim" run "$tmp/left.scn"
 check "with the words for it" says 'remains down n03'

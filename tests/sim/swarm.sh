@@ -24,9 +24,9 @@ hash_of() {
 check "fifty seeds hold" "$sim" swarm --seed 1 --count 50
 "$sim" swarm --seed 7 --count 2 --log --marks >"$tmp/out" 2>&1
 check "the plan is told" has 'seed 7: ' "$tmp/out"
-check "the next seed follows" has 'seed 8: held' "$tmp/out"
+check "the next seed follows" has 'seed 8: passed' "$tmp/out"
 check "the marks that were not reached are" has 'marks: reached ' "$tmp/out"
-check "the last line sums up" has 'swarm: 2 seeds held, ' "$tmp/out"
+check "the last line sums up" has 'swarm: 2 seeds passed, ' "$tmp/out"
 first=$(hash_of 7)
 check "a run has a hash" test -n "$first"
 check "the same seed is the same run" test "$(hash_of 7)" = "$first"

@@ -158,7 +158,7 @@ static void all_mistakes_at_once(void **state)
 		"kith.conf:14: a line that begins with a blank goes on with 'profile', which has one "
 		"value; remove the blank\n"
 		"kith.conf:15: timing.profile is given twice, first in line 13\n"
-		"kith.conf:16: syntax error: neither a comment, a [section] nor KEY = VALUE\n"
+		"kith.conf:16: syntax error: expected a comment, a [section] or KEY = VALUE\n"
 		"conf.d/10.conf:2: unknown section [zzzz]\n"
 		"conf.d/10.conf:4: limits.max-members: 'many' is not a whole number\n"
 		"command line: 'nonsense' is not SECTION.KEY=VALUE\n"

@@ -49,7 +49,7 @@ static void write_then_read(void **state)
 	assert_int_equal(kith_authority_read(dir.file, &back, &report), KITH_FILE_OK);
 	assert_memory_equal(&f, &back, sizeof f);
 	assert_memory_equal(tmpdir_read(&dir, "prod.authority"),
-			    "# SECRET: who has this file admits members to prod.", 51);
+			    "# SECRET: anyone who has this file can admit members to prod.", 61);
 	/* An authority lost by a slip would be a new cluster. */
 	assert_int_equal(kith_authority_write(tmpdir_file(&dir, "prod.authority"), KITH_FILE_NEW, &f,
 					      &report), KITH_FILE_EXISTS);
@@ -73,7 +73,7 @@ static void other_files_are_no_authority(void **state)
 	assert_int_equal(kith_authority_read(dir.file, &f, &report), KITH_FILE_BAD);
 	assert_non_null(strstr(kith_report_text(&report), "/f:2: unknown key 'name'\n"));
 	assert_non_null(strstr(kith_report_text(&report),
-			       "/f: there is no line 'authority-seed = ...'\n"));
+			       "/f: missing line 'authority-seed = ...'\n"));
 	assert_int_equal(kith_authority_read(tmpdir_file(&dir, "none"), &f, &report),
 			 KITH_FILE_ABSENT);
 }
@@ -93,7 +93,7 @@ static void a_sealed_seed_is_not_written(void **state)
 	assert_memory_equal(&f, &back, sizeof f);
 	tmpdir_write(&dir, "f", "version = 1\ncluster = prod\nsealed-seed = AAAA\n");
 	assert_int_equal(kith_authority_read(dir.file, &back, &report), KITH_FILE_BAD);
-	assert_non_null(strstr(kith_report_text(&report), "sealed-seed: not whole"));
+	assert_non_null(strstr(kith_report_text(&report), "sealed-seed: incomplete"));
 }
 
 int main(void)

@@ -81,7 +81,7 @@ static void new_files_do_not_overwrite(void **state)
 			 KITH_FILE_EXISTS);
 	assert_string_equal(tmpdir_read(&dir, "a"), "1");
 	assert_int_equal(access(tmpdir_file(&dir, "a.tmp"), F_OK), -1);
-	assert_non_null(strstr(kith_report_text(&report), "/a: it exists already"));
+	assert_non_null(strstr(kith_report_text(&report), "/a: already exists"));
 }
 
 static void one_of_two_writers_creates_the_file(void **state)
@@ -153,7 +153,7 @@ static void open_secrets_are_refused(void **state)
 	assert_int_equal(chmod(dir.file, 0644), 0);
 	assert_int_equal(kith_file_read(dir.file, KITH_FILE_SECRET, &data, &len, &report),
 			 KITH_FILE_DENIED);
-	assert_non_null(strstr(kith_report_text(&report), "(mode 0644); it is a secret: chmod o= "));
+	assert_non_null(strstr(kith_report_text(&report), "(mode 0644); run chmod o= "));
 	assert_int_equal(kith_file_read(dir.file, 0, &data, &len, &report), KITH_FILE_OK);
 	kith_file_free(&data, len);
 }

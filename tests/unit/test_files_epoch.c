@@ -103,7 +103,7 @@ static void two_bad_copies_are_refused_with_the_cure(void **state)
 	assert_int_equal(read_epoch(&epoch), KITH_FILE_BAD);
 	tmpdir_write(&dir, "epoch.old", "version = 1\nepoch = 3\n");
 	assert_int_equal(read_epoch(&epoch), KITH_FILE_BAD);
-	assert_non_null(strstr(kith_report_text(&report), "cure: a new identity (kith admit NAME"));
+	assert_non_null(strstr(kith_report_text(&report), "create a new identity (kith admit NAME"));
 	assert_int_equal(epoch, 99);
 }
 

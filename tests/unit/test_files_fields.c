@@ -67,14 +67,14 @@ static void every_mistake_is_told(void **state)
 	      "f:3: unknown key 'manny'; did you mean 'many'?\n"
 	      "f:4: one is given twice\n"
 	      "f:7: many is given more than 2 times\n"
-	      "f:9: there are no sections in this file\n"
-	      "f: there is no line 'version = 1'; is it the right file?\n");
+	      "f:9: sections are not allowed in this file\n"
+	      "f: missing line 'version = 1'; is it the right file?\n");
 	claim("version = 1\nversion = 1\none = x\n two\nzzz = 1\n", "x", "",
 	      "f:2: version is given twice\n"
-	      "f:4: a line that begins with a blank goes on with the key before it, and one has one "
-	      "line only; remove the blank\n"
+	      "f:4: an indented line continues the previous key, but one takes only one "
+	      "line; remove the indentation\n"
 	      "f:5: unknown key 'zzz'\n");
-	claim("version = 1\n", "", "", "f: there is no line 'one = ...'\n");
+	claim("version = 1\n", "", "", "f: missing line 'one = ...'\n");
 }
 
 /* Whatever else a newer file says, we cannot judge it. */

@@ -145,11 +145,11 @@ static void a_ticket(void **state)
 	assert_int_equal(kith_idfile_parse("f", text, strlen(text), &back, &report), KITH_FILE_OK);
 	assert_memory_equal(&f, &back, sizeof f);
 	snprintf(more, sizeof more, "%sname = web-1\n", text);
-	parses(more, "f: a ticket has no name, certificate or identity");
+	parses(more, "f: a ticket must not contain a name, certificate or identity");
 	*strstr(text, "ticket = ") = '\0';
-	parses(text, "f: there is no line 'name = ...'");
+	parses(text, "f: missing line 'name = ...'");
 	snprintf(more, sizeof more, "%sname = web-1\n", text);
-	parses(more, "f: there is no line 'certificate = ...'");
+	parses(more, "f: missing line 'certificate = ...'");
 	snprintf(more, sizeof more, "%svouching = ?\n", text);
 	parses(more, "vouching: not base64");
 }
@@ -171,14 +171,14 @@ static void all_mistakes_with_their_lines(void **state)
 	(void)state;
 	assert_int_equal(kith_idfile_parse("-", text, sizeof text - 1, &f, &report), KITH_FILE_BAD);
 	assert_string_equal(kith_report_text(&report),
-		"-:3: cluster: a name is 1 to 63 of a-z, 0-9, '.' and '-', beginning with a letter or digit\n"
-		"-:4: authority: not a key of 48 characters with a checksum that fits; a typing error?\n"
+		"-:3: cluster: invalid name: use 1 to 63 of a-z, 0-9, '.' and '-', starting with a letter or digit\n"
+		"-:4: authority: not a key of 48 characters with a valid checksum; check for typing errors\n"
 		"-:5: unknown key 'clusterkey'; did you mean 'cluster-key'?\n"
-		"-:6: seed: a seed is an address or a host name that others can be reached at, with :port "
+		"-:6: seed: invalid seed: use a reachable address or host name, with :port "
 		"if it is not 5484\n"
 		"-:8: name is given twice\n"
-		"-:10: syntax error: neither a comment, a [section] nor KEY = VALUE\n"
-		"-: there is no line 'cluster-key = ...'\n");
+		"-:10: syntax error: expected a comment, a [section] or KEY = VALUE\n"
+		"-: missing line 'cluster-key = ...'\n");
 	assert_string_equal(f.name, "untouched");
 }
 

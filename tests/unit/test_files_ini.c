@@ -60,21 +60,21 @@ static void blank_continues(void **state)
 	/* There is nothing to continue at the start of a section. */
 	CLAIM("a = 1\n[s]\n  b = 2\n", "1[]a=1\n3[s]b=2\n", "");
 	/* Nor is there behind a line without a key. */
-	CLAIM("a = 1\n= 2\n  b = 3\n", "1[]a=1\n3[]b=3\n", "f:2: syntax error: there is nothing before '='\n");
+	CLAIM("a = 1\n= 2\n  b = 3\n", "1[]a=1\n3[]b=3\n", "f:2: syntax error: missing key before '='\n");
 }
 
 static void all_syntax_errors(void **state)
 {
 	(void)state;
 	CLAIM("a\nb = 1\nc\n= 3\n", "2[]b=1\n",
-	      "f:1: syntax error: neither a comment, a [section] nor KEY = VALUE\n"
-	      "f:3: syntax error: neither a comment, a [section] nor KEY = VALUE\n"
-	      "f:4: syntax error: there is nothing before '='\n");
-	CLAIM("last", "", "f:1: syntax error: neither a comment, a [section] nor KEY = VALUE\n");
+	      "f:1: syntax error: expected a comment, a [section] or KEY = VALUE\n"
+	      "f:3: syntax error: expected a comment, a [section] or KEY = VALUE\n"
+	      "f:4: syntax error: missing key before '='\n");
+	CLAIM("last", "", "f:1: syntax error: expected a comment, a [section] or KEY = VALUE\n");
 	CLAIM("[s] x\na = 1\n[t] ; x\nb = 2\n", "2[s]a=1\n4[t]b=2\n",
 	      "f:1: only a comment (; ...) may follow ']'\n");
 	claim("a = 1\nb\0c = 2\n", 14, "1[]a=1\n",
-	      "f:2: there is a NUL byte in the line; this is not a text file\n");
+	      "f:2: the line contains a NUL byte; this is not a text file\n");
 }
 
 static void broken_section_takes_nothing(void **state)

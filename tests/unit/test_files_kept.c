@@ -184,7 +184,7 @@ static void the_first_line_tells_what_it_is(void **state)
 	assert_int_equal(log.count, 0);
 	kith_kept_log_free(&log);
 	assert_non_null(strstr(kith_report_text(&report),
-			       "its first line is not \"kith-services 1\"; it is not used"));
+			       "the first line is not \"kith-services 1\"; the file is ignored"));
 }
 
 static void a_full_disk_leaves_the_file_as_it_was(void **state)

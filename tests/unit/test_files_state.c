@@ -72,7 +72,7 @@ static void the_directory_is_made_private(void **state)
 	assert_int_equal(unlink(path), 0);
 	assert_int_equal(kith_state_open(&made, tmpdir_file(&dir, "no/parent"), &report),
 			 KITH_FILE_OS);
-	assert_non_null(strstr(kith_report_text(&report), "make the directory above it first"));
+	assert_non_null(strstr(kith_report_text(&report), "create its parent directory first"));
 	tmpdir_write(&dir, "file", "");
 	assert_int_equal(kith_state_open(&made, dir.file, &report), KITH_FILE_OS);
 }
