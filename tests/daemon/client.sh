@@ -36,7 +36,7 @@ if [ -S "$tmp/a.sock.http" ]; then
 else
 	skip "contrib/python/services.py finds them over HTTP" "this kithd is built without HTTP"
 fi
-keys="anna bert carl dora emil fred gina hans"
+keys=$(seq -f "user-%g" 32) # so many that they never all fall on one instance
 picked() {
 	for key in $keys; do
 		ask a pick "$key" --of cache --plain | cut -f 3
