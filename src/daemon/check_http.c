@@ -5,6 +5,7 @@
  * critical because of our own trouble, until its time-out.
  */
 #include "daemon/checker.h"
+#include "daemon/clock.h"
 #include "daemon/spawn.h"
 #include "fetch/words.h"
 #include <errno.h>
@@ -18,13 +19,14 @@
 #include <unistd.h>
 
 static const double first_pause_s = 0.1, longest_pause_s = 30.;
-static const double good_life_s = 60.; /* after which the pause is the first one again */
+static const kith_us good_life = 60 * KITH_SECOND; /* after which the pause is the first one again */
 
 struct kith_http_checker {
 	pid_t pid;         /* 0: it does not run */
 	ev_io io;
 	ev_timer again;    /* active: it is not started before */
-	double started, pause_s;
+	kith_us started;
+	double pause_s;
 	uint64_t starts;
 };
 
@@ -134,7 +136,7 @@ static int launch(struct kith_checker *c)
 	}
 	(void)fcntl(fds[0], F_SETFL, O_NONBLOCK);
 	ev_io_set(&h->io, fds[0], EV_READ);
-	h->started = ev_now(c->host->loop);
+	h->started = kith_clock_now();
 	h->starts++;
 	return 0;
 }
@@ -177,7 +179,7 @@ void kith_check_http_ended(struct kith_checker *c, pid_t pid)
 	h->pid = 0;
 	for (struct kith_link *l = c->jobs.next; l != &c->jobs; l = l->next)
 		job_at(l)->is_sent = false;
-	h->pause_s = ev_now(c->host->loop) - h->started > good_life_s ? first_pause_s : 2 * h->pause_s;
+	h->pause_s = kith_clock_now() - h->started > good_life ? first_pause_s : 2 * h->pause_s;
 	if (h->pause_s > longest_pause_s)
 		h->pause_s = longest_pause_s;
 	kith_log(c->host->log, CHECKER_FAILED, kith_f_text("program", program()),
