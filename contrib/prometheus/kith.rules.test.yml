@@ -35,7 +35,7 @@ tests:
         eval_time: 17m
         exp_alerts:
           - exp_labels: {cluster: prod}
-            exp_annotations: {summary: "2 members of prod have failed: kith status names them"}
+            exp_annotations: {summary: "2 members of prod have failed: kith status lists them"}
   - interval: 1m
     input_series:
       - series: 'kith_node_info{instance="a",node="a",zone="",cluster="prod"}'
@@ -50,7 +50,7 @@ tests:
         eval_time: 3m
         exp_alerts:
           - exp_labels: {cluster: prod}
-            exp_annotations: {summary: "1 members of prod fail and come back, again and again"}
+            exp_annotations: {summary: "1 members of prod are quarantined for flapping"}
   - interval: 1m
     input_series:
       - series: 'kith_isolated{instance="a"}'
@@ -80,7 +80,7 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: {cluster: prod}
-            exp_annotations: {summary: "the hosts of prod do not know the same of each other"}
+            exp_annotations: {summary: "the hosts of prod disagree about members or services"}
   - interval: 1m
     input_series:
       - series: 'kith_health{instance="a"}'
@@ -93,7 +93,7 @@ tests:
         eval_time: 7m
         exp_alerts:
           - exp_labels: {instance: a}
-            exp_annotations: {summary: "a misses its own deadlines: is it overloaded?"}
+            exp_annotations: {summary: "a misses deadlines: check its load and network"}
   - interval: 1m
     input_series:
       - series: 'kith_loop_lag_seconds_bucket{instance="a",le="0.05"}'
@@ -112,7 +112,7 @@ tests:
         eval_time: 13m
         exp_alerts:
           - exp_labels: {instance: a}
-            exp_annotations: {summary: "kithd on a wakes up late: is its host out of CPU?"}
+            exp_annotations: {summary: "kithd on a has event loop lag: check the CPU load"}
   - interval: 1m
     input_series:
       - series: 'kith_certificate_expiry_timestamp_seconds{instance="a"}'
@@ -125,7 +125,7 @@ tests:
         eval_time: 10m
         exp_alerts:
           - exp_labels: {instance: a}
-            exp_annotations: {summary: "the certificate of a ends in 13d 23h 55m 0s"}
+            exp_annotations: {summary: "the certificate of a expires in 13d 23h 55m 0s"}
   - interval: 1m
     input_series:
       - series: 'kith_clock_apart_seconds{instance="a"}'
@@ -138,7 +138,7 @@ tests:
         eval_time: 7m
         exp_alerts:
           - exp_labels: {instance: a}
-            exp_annotations: {summary: "the clock of a is 61 s from that of the others"}
+            exp_annotations: {summary: "the clock of a is 61 s from the cluster's median"}
   - interval: 1m
     input_series:
       - series: 'kith_drops_total{instance="a",reason="unknown_key"}'
@@ -151,7 +151,7 @@ tests:
         eval_time: 15m
         exp_alerts:
           - exp_labels: {instance: a, reason: unknown_key}
-            exp_annotations: {summary: "a gets packets under another cluster key: kith status names whose"}
+            exp_annotations: {summary: "a receives packets with an unknown cluster key: kith status shows the sender"}
   - interval: 1m
     input_series:
       - series: 'kith_duplicate_identity_total{instance="a"}'
@@ -173,7 +173,7 @@ tests:
         eval_time: 2m
         exp_alerts:
           - exp_labels: {instance: a}
-            exp_annotations: {summary: "a goes on with its old configuration: the new one has a mistake"}
+            exp_annotations: {summary: "a failed to reload and uses its previous configuration: run kithd --check"}
   - interval: 1m
     input_series:
       - series: 'kith_node_info{instance="a",node="a",zone="",cluster="prod"}'
@@ -192,4 +192,4 @@ tests:
         eval_time: 7m
         exp_alerts:
           - exp_labels: {cluster: prod, service: web}
-            exp_annotations: {summary: "no instance of web in prod may be used"}
+            exp_annotations: {summary: "no instance of web in prod is usable"}

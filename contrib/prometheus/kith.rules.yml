@@ -15,12 +15,12 @@ groups:
         expr: max by (cluster) (kith_members{state="failed"} * on (instance) group_left (cluster) kith_node_info) > 0
         for: 15m
         annotations:
-          summary: "{{ $value }} members of {{ $labels.cluster }} have failed: kith status names them"
+          summary: "{{ $value }} members of {{ $labels.cluster }} have failed: kith status lists them"
 
       - alert: KithMemberFlaps
         expr: max by (cluster) (kith_members_quarantined * on (instance) group_left (cluster) kith_node_info) > 0
         annotations:
-          summary: "{{ $value }} members of {{ $labels.cluster }} fail and come back, again and again"
+          summary: "{{ $value }} members of {{ $labels.cluster }} are quarantined for flapping"
 
       - alert: KithIsolated
         expr: kith_isolated == 1
@@ -34,36 +34,36 @@ groups:
           != min by (cluster) (kith_view_digest * on (instance) group_left (cluster) kith_node_info)
         for: 10m
         annotations:
-          summary: "the hosts of {{ $labels.cluster }} do not know the same of each other"
+          summary: "the hosts of {{ $labels.cluster }} disagree about members or services"
 
       - alert: KithUnhealthy
         expr: kith_health >= 4
         for: 5m
         annotations:
-          summary: "{{ $labels.instance }} misses its own deadlines: is it overloaded?"
+          summary: "{{ $labels.instance }} misses deadlines: check its load and network"
 
       - alert: KithLoopLate
         expr: histogram_quantile(0.99, rate(kith_loop_lag_seconds_bucket[5m])) > 0.05
         for: 10m
         annotations:
-          summary: "kithd on {{ $labels.instance }} wakes up late: is its host out of CPU?"
+          summary: "kithd on {{ $labels.instance }} has event loop lag: check the CPU load"
 
       - alert: KithCertificateEnds
         expr: kith_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         annotations:
-          summary: "the certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
 
       - alert: KithClockWrong
         expr: kith_clock_apart_seconds > 60
         for: 5m
         annotations:
-          summary: "the clock of {{ $labels.instance }} is {{ $value }} s from that of the others"
+          summary: "the clock of {{ $labels.instance }} is {{ $value }} s from the cluster's median"
 
       - alert: KithStrangers
         expr: rate(kith_drops_total{reason="unknown_key"}[10m]) > 0
         for: 10m
         annotations:
-          summary: "{{ $labels.instance }} gets packets under another cluster key: kith status names whose"
+          summary: "{{ $labels.instance }} receives packets with an unknown cluster key: kith status shows the sender"
 
       - alert: KithDuplicateIdentity
         expr: increase(kith_duplicate_identity_total[10m]) > 0
@@ -73,10 +73,10 @@ groups:
       - alert: KithReloadFailed
         expr: kith_host_reload_failed == 1
         annotations:
-          summary: "{{ $labels.instance }} goes on with its old configuration: the new one has a mistake"
+          summary: "{{ $labels.instance }} failed to reload and uses its previous configuration: run kithd --check"
 
       - alert: KithServiceDown
         expr: sum by (cluster, service) (kith_service_up * on (instance) group_left (cluster) kith_node_info) == 0
         for: 5m
         annotations:
-          summary: "no instance of {{ $labels.service }} in {{ $labels.cluster }} may be used"
+          summary: "no instance of {{ $labels.service }} in {{ $labels.cluster }} is usable"

@@ -238,7 +238,7 @@ function drawMap(members, origin) {
 		put(g.children[3], m.name);
 		move(g, x, y);
 	});
-	put(by("caption"), `As far from ${origin.name} as packets take there and back. Choose a member to look from there.`);
+	put(by("caption"), `Distance shows the round-trip time from ${origin.name}. Select a member to centre it.`);
 }
 
 /* --- the rest of the page -------------------------------------------------------------------- */
@@ -254,7 +254,7 @@ function drawStatus(s, services) {
 	list(by("problems"), s.problems, p => p.code + p.member + p.message,
 		p => make("li", {class: p.note ? "wait" : "warn"}, (p.member ? p.member + ": " : "") + p.message, " ",
 			...p.hint ? [make("kbd", {}, p.hint)] : []));
-	put(by("seen"), `As ${s.self.name} sees it, kithd ${s.self.version}`);
+	put(by("seen"), `View from ${s.self.name}, kithd ${s.self.version}`);
 }
 
 function drawFacts(title, word, text, facts, why = []) {
@@ -264,8 +264,8 @@ function drawFacts(title, word, text, facts, why = []) {
 		([tag, a, k]) => tag + (k || a), ([tag]) => make(tag), (e, [, text]) => put(e, text));
 	list(by("evidence"), why.slice(-8), w => w.at + w.kind + (w.by ? w.by.name : ""), w => make("li", {},
 		make("time", {}, clock(w.at)), " ", w.kind === "status" ? `${w.from} → ${w.to}`
-			: w.kind === "suspicion" ? `${w.refusal ? "refuses" : "does not answer"} ${w.by.name}`
-			: w.kind === "round" ? (w.refusal ? "refuses" : "does not answer") + " this host" : w.kind));
+			: w.kind === "suspicion" ? `${w.refusal ? "refused" : "did not answer"} ${w.by.name}`
+			: w.kind === "round" ? (w.refusal ? "refused" : "did not answer") + " this host" : w.kind));
 }
 
 async function drawMember(s) {
@@ -273,18 +273,18 @@ async function drawMember(s) {
 	if (chosen === null) {
 		const me = s.self, days = Math.floor(me.certificate_left_s / 86400);
 		drawFacts(me.name, me.state, "this host", {Zone: me.zone, Address: me.addrs.join(" "),
-			"Up for": span(1000 * me.uptime_s), "Own health": me.self_health ? me.self_health + " of 8, 0 is best" : "good",
-			"Last answer": ago(s.sync.answered_age_ms), Certificate: days < 0 ? "has ended" : count(days, "day") + " left"});
+			Uptime: span(1000 * me.uptime_s), "Local health": me.self_health ? me.self_health + " of 8, 0 is best" : "good",
+			"Last answer": ago(s.sync.answered_age_ms), Certificate: days < 0 ? "expired" : count(days, "day") + " left"});
 		return;
 	}
 	const {member: m, message, hint, why} = await ask("why/" + encodeURIComponent(chosen));
 	drawFacts(m.name, state(m), message + (hint ? "\n" + hint : ""), {Zone: m.zone, Address: m.addrs.join(" "),
-		"Round trip": m.rtt_us === null ? "" : trip(m.rtt_us), Heard: m.self ? "" : ago(m.seen_age_ms),
+		"Round trip": m.rtt_us === null ? "" : trip(m.rtt_us), "Last seen": m.self ? "" : ago(m.seen_age_ms),
 		[state(m)]: "for " + span(m.state_age_ms), Certificate: "until " + m.certificate_not_after.slice(0, 10)}, why);
 }
 
 function drawMembers({members, total}) {
-	put(by("count"), total > members.length ? `${members.length} of ${count(total, "member")}: filter for others`
+	put(by("count"), total > members.length ? `${members.length} of ${count(total, "member")}: filter to see others`
 		: count(total, "member"));
 	list(by("members"), members, m => m.id, m => {
 		const name = make("button", {}, m.name);
@@ -321,7 +321,7 @@ function drawChanges({changes}) {
 	news = [...changes.reverse(), ...news].slice(0, CHANGES);
 	by("news").hidden = news.length === 0;
 	list(by("changes"), news, c => c.index, c => make("li", {}, make("time", {}, clock(c.at)), " ",
-		c.kind === "member" ? `${c.node} ${c.cause}${c.by ? ", says " + c.by.name : ""}`
+		c.kind === "member" ? `${c.node} ${c.cause}${c.by ? ", reported by " + c.by.name : ""}`
 			: `${c.service} on ${c.node} ${c.change}`));
 }
 
@@ -330,9 +330,9 @@ function drawChanges({changes}) {
 const EVERY_MS = 5000, SAMPLES = 180;
 const RATE = "s"; /* for each second */
 const LINES = { /* title: what rises, for each of what, as text */
-	"Probes are answered in": ["probe_rtt_seconds_sum", "probe_rtt_seconds_count", v => trip(1e6 * v)],
-	"The loop is late by": ["loop_lag_seconds_sum", "loop_lag_seconds_count", v => trip(1e6 * v)],
-	"Received and sent": ["(?:stream_)?bytes_(?:received|sent)_total", RATE, v => (v / 1000).toFixed(1) + " KB/s"],
+	"Probe round trip": ["probe_rtt_seconds_sum", "probe_rtt_seconds_count", v => trip(1e6 * v)],
+	"Event loop lag": ["loop_lag_seconds_sum", "loop_lag_seconds_count", v => trip(1e6 * v)],
+	"Traffic in and out": ["(?:stream_)?bytes_(?:received|sent)_total", RATE, v => (v / 1000).toFixed(1) + " KB/s"],
 	"Packets dropped": ["drops_total", RATE, v => v.toFixed(1) + "/s"],
 };
 const samples = [];
@@ -438,7 +438,7 @@ setInterval(() => {
 	const s = Math.round((performance.now() - heard) / 1000), isStale = s >= STALE_S;
 	document.body.classList.toggle("stale", isStale);
 	by("stale").hidden = !isStale;
-	put(by("stale"), `kithd has not answered for ${s} s. What is below is as old.`);
+	put(by("stale"), `kithd has not answered for ${s} s. The data below is stale.`);
 }, 1000);
 
 let typed;
