@@ -94,29 +94,29 @@ enum kith_out_kind {
 
 /* Events. Columns: name, text, meaning. */
 #define KITH_EVENTS(X) \
-	X(JOINED, joined, "a member that was not known here, or had left or been reaped, is alive") \
-	X(ALIVE, alive, "a suspect refuted, a restarting or failed member is back") \
-	X(SUSPECT, suspect, "two pieces of evidence say that the member does not answer") \
-	X(FAILED, failed, "the member is concluded failed") \
+	X(JOINED, joined, "a member joined, or returned after it left or was forgotten") \
+	X(ALIVE, alive, "a member refuted a suspicion, or is back from a restart or failure") \
+	X(SUSPECT, suspect, "two pieces of evidence show that the member does not answer") \
+	X(FAILED, failed, "the member was declared failed") \
 	X(RESTARTING, restarting, "the member announced a restart") \
 	X(LEFT, left, "the member left") \
 	X(UPDATED, updated, "the member's addresses, tags or certificate changed") \
-	X(QUARANTINED, quarantined, "it came back from failed too often: its status is told no more") \
-	X(RELEASED, released, "a quarantined member kept still, or was released: its status is told") \
-	X(REVOKED, revoked, "an authority expelled the member, or ourselves: then stop, for nobody answers") \
-	X(REAPED, reaped, "the member was failed or left and is forgotten, in time or by command") \
-	X(SEED, seed, "an attempt to join through a seed ended; error tells how") \
-	X(STARTED, started, "the first own record is signed") \
-	X(LEAVE_DONE, leave_done, "the leave is confirmed by three members, or its time is over") \
-	X(ISOLATED, isolated, "more than a third of the members failed: we may be cut off") \
+	X(QUARANTINED, quarantined, "the member flaps: its status changes are no longer reported") \
+	X(RELEASED, released, "the quarantine ended: status changes are reported again") \
+	X(REVOKED, revoked, "an authority revoked the member; if it is the local node, stop the node") \
+	X(REAPED, reaped, "a failed or left member was forgotten, after a timeout or on request") \
+	X(SEED, seed, "an attempt to join through a seed ended; error holds the result") \
+	X(STARTED, started, "the local node signed its first record") \
+	X(LEAVE_DONE, leave_done, "three members confirmed the leave, or it timed out") \
+	X(ISOLATED, isolated, "more than a third of the members failed: this node may be cut off") \
 	X(REJOINED, rejoined, "no longer isolated") \
-	X(DUPLICATE, duplicate, "a newer record of our own came: another process has this identity?") \
-	X(DROPPED, dropped, "packets are dropped for a reason that can be cured; one a minute of each") \
-	X(CLOCK_DIFFERS, clock_differs, "our wall clock is over a minute from the median of the others") \
-	X(CLOCK_AGREES, clock_agrees, "it is no longer: less than half a minute") \
-	X(PING, ping, "one way of a ping asked for ended") \
-	X(SERVICE, service, "a service of a member that takes part, or of ours, came, changed or went") \
-	X(RENEWED, renewed, "this node goes on with a newer certificate: keep it for the next start")
+	X(DUPLICATE, duplicate, "a newer record of this node arrived: another process may use its identity") \
+	X(DROPPED, dropped, "packets are dropped for a reason that can be fixed; once a minute per reason") \
+	X(CLOCK_DIFFERS, clock_differs, "the local clock is over a minute from the cluster's median") \
+	X(CLOCK_AGREES, clock_agrees, "the local clock is within 30 seconds of the median again") \
+	X(PING, ping, "one path of a requested ping has a result") \
+	X(SERVICE, service, "a service of this node or a live member was added, changed or removed") \
+	X(RENEWED, renewed, "this node has a renewed certificate: store it for the next start")
 enum kith_event_kind {
 #define X(upper, lower, help) KITH_EVENT_##upper,
 	KITH_EVENTS(X)
@@ -129,13 +129,13 @@ enum kith_event_kind {
 	X(JOINED, joined, "synchronised") \
 	X(REFUSED, refused, "connection refused") \
 	X(TIMEOUT, timeout, "no connection or no answer in time") \
-	X(CLOSED, closed, "it hung up: another cluster key, or it does not trust us") \
-	X(UNTRUSTED, untrusted, "its certificate is not from an authority of ours") \
-	X(BUSY, busy, "it is busy and named others, which are asked instead") \
-	X(SELF, self, "the address is our own") \
-	X(EXPIRED, expired, "it answered, but its record is expired here, or from the future") \
-	X(FULL, full, "its member table has no room for us, or our ticket has as many members as it may") \
-	X(OVERFLOW, overflow, "it knows more members than our table has room for")
+	X(CLOSED, closed, "it hung up: it has another cluster key, or does not trust this node") \
+	X(UNTRUSTED, untrusted, "its certificate is not from a trusted authority") \
+	X(BUSY, busy, "it is busy and redirected this host to other members") \
+	X(SELF, self, "the address belongs to this host") \
+	X(EXPIRED, expired, "it answered, but its record is expired or dated in the future") \
+	X(FULL, full, "its member table is full, or this node's ticket is at its member limit") \
+	X(OVERFLOW, overflow, "it knows more members than the local table holds")
 enum kith_seed_result {
 #define X(upper, lower, help) KITH_SEED_##upper,
 	KITH_SEED_RESULTS(X)
@@ -172,12 +172,12 @@ enum kith_ping_way {
 };
 /* How a way ended. */
 #define KITH_PING_RESULTS(X) \
-	X(ANSWERED, answered, "an answer came") \
+	X(ANSWERED, answered, "the member answered") \
 	X(SILENT, silent, "no answer within 2 s") \
-	X(NACKED, nacked, "RELAYED: the helper is there, and has no answer either") \
-	X(REFUSED, refused, "TCP: connection refused: the host is there, the process is not") \
-	X(CLOSED, closed, "TCP: it hung up, or could not prove to be that member") \
-	X(UNTRIED, untried, "RELAYED, BACK: no other member reaches it; else no keys, memory or room")
+	X(NACKED, nacked, "RELAYED: the relay is up, but got no answer either") \
+	X(REFUSED, refused, "TCP: connection refused: the host is up, the process is not") \
+	X(CLOSED, closed, "TCP: the peer hung up, or could not prove its identity") \
+	X(UNTRIED, untried, "RELAYED, BACK: no relay reaches it; otherwise no keys, memory or free slot")
 enum kith_ping_result {
 #define X(upper, lower, help) KITH_PING_##upper,
 	KITH_PING_RESULTS(X)
@@ -430,11 +430,11 @@ KITH_API KITH_MUST_USE int kith_tag_next(struct kith_bytes tags, size_t *at,
 
 /* One entry of the evidence about a member. */
 #define KITH_WHY_KINDS(X) \
-	X(ROUND, round, "a probe round of ours failed") \
-	X(SUSPICION, suspicion, "a signed suspicion of another member") \
-	X(STATUS, status, "our conclusion changed") \
-	X(ANSWER, answer, "it answered a round of ours, or signed a newer record") \
-	X(RESTORED, restored, "its status `to` was kept over our restart")
+	X(ROUND, round, "a local probe round failed") \
+	X(SUSPICION, suspicion, "another member signed a suspicion") \
+	X(STATUS, status, "this node changed the member's status") \
+	X(ANSWER, answer, "it answered a local probe, or signed a newer record") \
+	X(RESTORED, restored, "its status `to` was restored from the snapshot")
 enum kith_why_kind {
 #define X(upper, lower, help) KITH_WHY_##upper,
 	KITH_WHY_KINDS(X)

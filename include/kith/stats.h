@@ -10,37 +10,37 @@
 
 /* Reasons to drop what a peer sent. Columns: name, meaning with its likely cause. */
 #define KITH_DROPS(X) \
-	X(length, "datagram of an impossible length") \
-	X(type, "datagram of an unknown type or version; a newer peer?") \
-	X(unknown_key, "packet under a cluster key that is not ours; compare cluster-key settings") \
-	X(unknown_receiver, "sealed to a session of ours that is over; the sender has not heard of our restart") \
-	X(unknown_sender, "sender's session is not known here; it introduces itself within seconds") \
-	X(own, "our own packet came back") \
+	X(length, "datagram of an invalid length") \
+	X(type, "datagram of an unknown type or version; the peer may be newer") \
+	X(unknown_key, "packet with an unknown cluster key; compare the keys of both hosts") \
+	X(unknown_receiver, "packet for an ended session; the sender has not yet seen this node's restart") \
+	X(unknown_sender, "packet from an unknown session; the sender introduces itself within seconds") \
+	X(own, "packet that this node sent itself") \
 	X(not_member, "the sender is revoked, has left, or its record has expired") \
-	X(replay, "a packet that came before, or too old to tell") \
-	X(bad_tag, "the packet does not open: corrupted, or forged") \
-	X(rate, "over the sender's rate") \
-	X(malformed, "opened, but its content does not follow the format") \
-	X(record_malformed, "a record that does not follow the format") \
-	X(record_unknown_owner, "a record of somebody whose certificate we do not hold") \
+	X(replay, "packet that is a duplicate, or too old to check") \
+	X(bad_tag, "packet that fails authentication: corrupted or forged") \
+	X(rate, "packet over the sender's rate limit") \
+	X(malformed, "authenticated packet with malformed content") \
+	X(record_malformed, "malformed record") \
+	X(record_unknown_owner, "record of a member with no known certificate") \
 	X(record_expired, "a record past its expiry, or too far in the future; check the clocks") \
-	X(record_old, "a record not newer than the one held (normal: gossip arrives more than once)") \
-	X(record_quota, "the record's owner or deliverer is over its rate") \
-	X(record_certificate, "a certificate from an authority that is not ours") \
-	X(record_revoked, "a certificate that its authority has revoked") \
-	X(record_scope, "a certificate that says more than its authority may, or a revocation of another's member") \
-	X(record_authority, "a word of an authority that is not ours, or may not say it") \
-	X(record_signature, "a record with a bad signature; its deliverer is charged") \
+	X(record_old, "record no newer than the stored one (normal: gossip arrives more than once)") \
+	X(record_quota, "record over the rate limit of its owner or sender") \
+	X(record_certificate, "certificate from an untrusted authority") \
+	X(record_revoked, "revoked certificate") \
+	X(record_scope, "certificate or revocation outside its authority's scope") \
+	X(record_authority, "delegation or revocation from an untrusted or unauthorised authority") \
+	X(record_signature, "record with a bad signature; counted against its sender") \
 	X(record_right, "a service that its owner's certificate does not allow") \
-	X(services_full, "a record of a service above the 512 of its owner, or above 65,536 in all") \
-	X(revocations_full, "a revocation, or a key vouched for, above its authority's share; replace it") \
-	X(ticket_full, "a host that came by itself, while its ticket has as many members as it may") \
-	X(table_full, "a table is at its bound") \
+	X(services_full, "service record over the limit: 512 per member, 65,536 in all") \
+	X(revocations_full, "revocation or delegation over its authority's quota; replace the authority") \
+	X(ticket_full, "new host with a ticket that is at its member limit") \
+	X(table_full, "a table is full") \
 	X(stream_handshake, "a TCP connection whose handshake failed") \
-	X(stream_frame, "a TCP frame that does not open or is too long") \
+	X(stream_frame, "a TCP frame that fails authentication or is too long") \
 	X(stream_late, "a TCP connection that missed a deadline") \
 	X(stream_rate, "too many TCP connections or handshakes") \
-	X(unlisted_address, "something we would have sent to an address that no member record lists")
+	X(unlisted_address, "outgoing packet to an address that no member advertises")
 
 /* Columns: name, meaning. X rises from the start on; NOW is how it stands at the moment. */
 #define KITH_STATS_BY_KIND(X, NOW) \
@@ -50,46 +50,46 @@
 	X(bytes_sent, "datagram bytes sent") \
 	X(stream_bytes_received, "TCP bytes received") \
 	X(stream_bytes_sent, "TCP bytes sent") \
-	X(zone_bytes_received, "of all bytes received, those from members of other zones") \
-	X(zone_bytes_sent, "of all bytes sent, those to members of other zones") \
-	X(intros_received, "introductions received") \
-	X(intros_sent, "introductions sent") \
-	X(messages_unknown, "messages of a kind that this version does not know; a newer peer") \
-	X(records_accepted, "records taken as news") \
-	X(records_unknown, "records of a kind that this version does not know; a newer peer") \
+	X(zone_bytes_received, "bytes received from other zones") \
+	X(zone_bytes_sent, "bytes sent to other zones") \
+	X(intros_received, "session introductions received") \
+	X(intros_sent, "session introductions sent") \
+	X(messages_unknown, "messages of an unknown kind, from a newer peer") \
+	X(records_accepted, "new records accepted") \
+	X(records_unknown, "records of an unknown kind, from a newer peer") \
 	X(gossip_sent, "records sent in gossip") \
-	NOW(revocations, "revocations held now") \
-	NOW(authorities, "authorities and tickets that count now") \
-	NOW(service_records, "records of services held now, with their parts and deleted ones") \
+	NOW(revocations, "revocations stored now") \
+	NOW(authorities, "authorities and tickets valid now") \
+	NOW(service_records, "service records stored now, including fragments and tombstones") \
 	NOW(gossip_queue, "records waiting in the gossip queue now") \
-	X(gossip_full, "records no longer told, since the queue was full") \
+	X(gossip_full, "records dropped from the full gossip queue") \
 	X(signatures_made, "signatures made") \
 	X(signatures_checked, "signatures checked") \
-	X(sessions, "own sessions begun: one at each start and each day, and more if we seem to be replayed") \
-	X(key_agreements, "pair keys derived") \
-	X(rounds, "probe rounds begun") \
+	X(sessions, "local sessions started: at each start, daily, and when peers seem to see replays") \
+	X(key_agreements, "pairwise keys derived") \
+	X(rounds, "probe rounds started") \
 	X(rounds_failed, "probe rounds without any answer") \
-	X(rounds_express, "express rounds begun: last looks and corroborations") \
-	X(rounds_zone, "rounds begun since a member of the same far zone was silent") \
-	X(rounds_relayed, "rounds saved by a relay") \
-	X(rounds_stream, "rounds saved by TCP") \
+	X(rounds_express, "extra probe rounds to confirm a suspicion or a failure") \
+	X(rounds_zone, "extra probe rounds after a member of the same remote zone did not answer") \
+	X(rounds_relayed, "probe rounds answered only through a relay") \
+	X(rounds_stream, "probe rounds answered only over TCP") \
 	X(relays, "packets relayed for others") \
 	X(suspicions_sent, "suspicions signed") \
-	X(suspicions_received, "suspicions taken as evidence") \
-	X(refutations, "own refutations") \
-	X(members_failed, "members concluded failed") \
-	X(quarantines, "members that came back from failed too often, and were quarantined") \
-	X(pauses, "own pauses noticed") \
-	NOW(health, "own local health now, 0 good to 8 bad") \
-	NOW(clock_apart_s, "seconds between our wall clock and the median of the others now") \
+	X(suspicions_received, "suspicions accepted as evidence") \
+	X(refutations, "suspicions that this node refuted") \
+	X(members_failed, "members declared failed") \
+	X(quarantines, "members quarantined for flapping") \
+	X(pauses, "pauses of this process detected") \
+	NOW(health, "local health score now, from 0 (good) to 8 (bad)") \
+	NOW(clock_apart_s, "seconds between the local clock and the cluster's median now") \
 	X(joins, "seeds joined") \
 	X(joins_failed, "seeds that could not be joined") \
 	X(syncs, "synchronisations completed") \
 	X(streams_opened, "TCP connections opened") \
 	X(streams_accepted, "TCP connections accepted") \
 	NOW(streams, "TCP connections now") \
-	X(duplicate_identity, "own record seen newer than ours: a second process with this identity?") \
-	X(out_dropped, "datagrams dropped since the host did not collect them")
+	X(duplicate_identity, "newer records of this node received; another process may use its identity") \
+	X(out_dropped, "outgoing datagrams dropped because the program did not collect them")
 #define KITH_STATS(X) KITH_STATS_BY_KIND(X, X)
 
 struct kith_stats {

@@ -50,11 +50,11 @@ struct kith_bytes {
 
 /* What this host concludes of a member; see kith-protocol(7) for the transitions. */
 #define KITH_STATUSES(X) \
-	X(ALIVE, alive, "answers, or nobody has said otherwise") \
+	X(ALIVE, alive, "answers probes, or is not suspected") \
 	X(RESTARTING, restarting, "announced a restart and is not probed until it is due back") \
-	X(SUSPECT, suspect, "two pieces of evidence say that it does not answer") \
-	X(FAILED, failed, "enough evidence, and our own last look failed too") \
-	X(LEFT, left, "said that it leaves")
+	X(SUSPECT, suspect, "two pieces of evidence show that it does not answer") \
+	X(FAILED, failed, "enough evidence, and the final direct probe failed too") \
+	X(LEFT, left, "left the cluster gracefully")
 enum kith_status {
 #define X(upper, lower, help) KITH_STATUS_##upper,
 	KITH_STATUSES(X)
@@ -78,25 +78,25 @@ enum kith_service_health {
  * sentence. */
 #define KITH_ERRORS(X) \
 	X(NOMEM, -1, 0, "out of memory") \
-	X(INVAL, -2, 0, "an argument is out of its range") \
+	X(INVAL, -2, 0, "an argument is out of range") \
 	X(KEY, -3, 0, "the key is not usable: wrong length, checksum or curve point") \
 	X(CERT, -4, 0, "the certificate is malformed or not signed by a trusted authority") \
 	X(EXPIRED, -5, 0, "the certificate or record has expired; renew it or set the clock") \
-	X(STATE, -6, 0, "the call does not fit the node's state") \
-	X(FULL, -7, 0, "a table is at its bound") \
+	X(STATE, -6, 0, "the call is not valid in the node's current state") \
+	X(FULL, -7, 0, "a table is full") \
 	X(NOTFOUND, -8, 0, "no such member") \
-	X(TOOBIG, -9, 0, "the value is larger than its bound") \
-	X(MALFORMED, -10, 0, "the bytes do not follow the format") \
+	X(TOOBIG, -9, 0, "the value is too large") \
+	X(MALFORMED, -10, 0, "the data is malformed") \
 	X(REPLAY, -11, 0, "the packet was seen before") \
-	X(AUTH, -12, 0, "the bytes do not open under the key") \
+	X(AUTH, -12, 0, "the data fails authentication: wrong key, or corrupted") \
 	X(CRYPTO, -13, 1, "libsodium could not be initialised") \
-	X(EPOCH, -14, 1, "the epoch is used up; make a new identity with kith admit") \
-	X(REVOKED, -15, 0, "the certificate's authority has revoked it; its host is to be admitted anew") \
-	X(RIGHT, -16, 0, "the certificate does not give this right; its host is to be admitted with it") \
-	X(UNREACHABLE, -17, 0, "the local kithd is not there, or may not be asked") \
+	X(EPOCH, -14, 1, "the epoch counter is exhausted; create a new identity with kith admit") \
+	X(REVOKED, -15, 0, "the certificate is revoked; admit the host again") \
+	X(RIGHT, -16, 0, "the certificate does not grant this right; admit the host with it") \
+	X(UNREACHABLE, -17, 0, "the local kithd is not running, or access is denied") \
 	X(TIMEOUT, -18, 0, "no answer in time: the outcome is unknown") \
-	X(REFUSED, -19, 0, "the local kithd refused it") \
-	X(SCOPE, -20, 0, "the certificate says more than its authority may sign")
+	X(REFUSED, -19, 0, "the local kithd refused the request") \
+	X(SCOPE, -20, 0, "the certificate is outside its authority's scope")
 enum kith_error {
 	KITH_OK = 0,
 #define X(name, value, fatal, text) KITH_E##name = value,

@@ -25,7 +25,7 @@ static const struct option options[] = {
 
 void kith_args_help(FILE *out)
 {
-	fputs("kithd: one member of a kith cluster; runs in the foreground\n"
+	fputs("kithd: the membership daemon of a kith cluster; runs in the foreground\n"
 	      "\n"
 	      "usage: kithd [-c FILE] [-o SECTION.KEY=VALUE]... [--state DIR] [--socket PATH]\n"
 	      "             [-v | -q] [--log FORMAT] [--dev] [--check[=bind] | --print-config]\n"
@@ -34,22 +34,22 @@ void kith_args_help(FILE *out)
 	      "  -o, --set KEY=VALUE  override a setting, as in -o network.listen=10.0.0.5\n"
 	      "      --state DIR      state directory\n"
 	      "      --socket PATH    control socket (control.socket)\n"
-	      "  -v, --verbose        debug lines too (log.level=debug)\n"
-	      "  -q, --quiet          warnings and errors only (log.level=warning)\n"
+	      "  -v, --verbose        log debug messages too (log.level=debug)\n"
+	      "  -q, --quiet          log warnings and errors only (log.level=warning)\n"
 	      "      --log FORMAT     journal, text or json (log.format)\n"
-	      "      --dev            try it: on loopback, in a temporary directory, as any user\n"
-	      "      --check          find every mistake that would prevent a start; =bind: try the\n"
+	      "      --dev            run a temporary test cluster on loopback, as any user\n"
+	      "      --check          report every error that would prevent a start; =bind: test the\n"
 	      "                       sockets too\n"
-	      "      --print-config   the settings in effect and where each comes from\n"
-	      "  -h, --help           this text\n"
-	      "      --version        version; -V: with those of the libraries\n"
+	      "      --print-config   print the effective settings and their sources\n"
+	      "  -h, --help           print this help\n"
+	      "      --version        print the version; -V adds library versions\n"
 	      "\n"
 	      "Manual: man kithd, man kith.conf. Is it running? kith status\n", out);
 }
 
 static int fail(struct kith_report *r, const char *sentence, const char *word)
 {
-	kith_report_add(r, "kithd", 0, "%s%s (kithd --help tells more)", sentence, word);
+	kith_report_add(r, "kithd", 0, "%s%s (see kithd --help)", sentence, word);
 	return USAGE;
 }
 
@@ -67,7 +67,7 @@ static int override_with(struct kith_args *a, int place, const char *key, const 
 	char *text = a->texts[place];
 
 	if (snprintf(text, KITH_ARGS_TEXT_MAX, "%s=%s", key, value) >= KITH_ARGS_TEXT_MAX)
-		return fail(r, "too long: --", key);
+		return fail(r, "the value is too long: --", key);
 	return override(a, text, r);
 }
 
@@ -80,8 +80,8 @@ static int unknown(const char *word, struct kith_report *r)
 		best = kith_suggest(word + 2, o->name, best, &distance);
 	if (best == NULL)
 		return fail(r, "unknown option or missing value: ", word);
-	kith_report_add(r, "kithd", 0, "unknown option or missing value: %s; did you mean --%s? "
-			"(kithd --help tells more)", word, best);
+	kith_report_add(r, "kithd", 0, "unknown option or missing value: %s; did you mean --%s? (see kithd "
+			"--help)", word, best);
 	return USAGE;
 }
 
@@ -146,6 +146,6 @@ int kith_args_read(struct kith_args *a, int argc, char **argv, struct kith_repor
 		code = take(a, option, at < argc ? argv[at] : "", r);
 	}
 	if (code == 0 && optind < argc)
-		code = fail(r, "what is this for: ", argv[optind]);
+		code = fail(r, "unexpected argument: ", argv[optind]);
 	return code;
 }

@@ -88,4 +88,4 @@ void kith_check_exec_ended(struct kith_checker *c, pid_t pid, int code, int stat
 	}
 }
 
-const struct kith_check_way kith_check_way_exec = {.start = start, .stop = stop, .late = "it did not end"};
+const struct kith_check_way kith_check_way_exec = {.start = start, .stop = stop, .late = "the command did not finish"};

@@ -183,7 +183,7 @@ void kith_check_http_ended(struct kith_checker *c, pid_t pid)
 	if (h->pause_s > longest_pause_s)
 		h->pause_s = longest_pause_s;
 	kith_log(c->host->log, CHECKER_FAILED, kith_f_text("program", program()),
-		 kith_f_text("why", "it ended; it is started again"));
+		 kith_f_text("why", "it exited and will be restarted"));
 	ev_timer_set(&h->again, h->pause_s, 0.);
 	ev_timer_start(c->host->loop, &h->again);
 }

@@ -128,7 +128,7 @@ static void start(struct kith_job *job)
 		job->addr_count = 1;
 		dial_next(job);
 	} else if (job->checker->resolver == NULL) {
-		kith_job_say(job, target, "this kithd resolves no names; give an address");
+		kith_job_say(job, target, "this kithd cannot resolve names; use an IP address");
 		kith_job_done(job, KITH_SERVICE_CRITICAL);
 	} else {
 		memcpy(host, target, (size_t)(colon - target));

@@ -94,7 +94,7 @@ static void unknown_section(struct kith_conf_load *l, const struct kith_ini_item
 		return;
 	if (*item->section == '\0') {
 		kith_report_add(l->report, item->file, item->line,
-				"'%s' stands before the first [section]", item->key);
+				"'%s' is outside any section; put it under a [section] line", item->key);
 		return;
 	}
 	for (int i = 0; i < KITH_OPTION_COUNT; i++)
@@ -140,13 +140,13 @@ static bool is_in_place(struct kith_conf_load *l, const struct kith_ini_item *it
 {
 	if (item->continued && o->most == 1) {
 		kith_report_add(l->report, item->file, item->line,
-				"a line that begins with a blank goes on with '%s', which has one value; "
-				"remove the blank", o->key);
+				"an indented line continues '%s', which takes one value; remove the "
+				"indentation", o->key);
 		return false;
 	}
 	if (o->most == 1 && s->file == l->file && !l->is_command_line) {
 		kith_report_add(l->report, item->file, item->line,
-				"%s.%s is given twice, first in line %u", item->section, o->key,
+				"%s.%s is given twice, first in line %u; remove one", item->section, o->key,
 				s->line);
 		return false;
 	}
@@ -160,7 +160,7 @@ bool kith_setting_is_full(struct kith_conf_load *l, const struct kith_ini_item *
 		return false;
 	if (!s->has_overflowed)
 		kith_report_add(l->report, item->file, item->line,
-				"%s.%s: there are more than %u values", item->section, item->key, o->most);
+				"%s.%s: too many values; use at most %u", item->section, item->key, o->most);
 	s->has_overflowed = true;
 	return true;
 }

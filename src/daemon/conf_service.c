@@ -28,13 +28,13 @@ static bool may_begin(struct kith_conf_load *l, const struct kith_ini_item *item
 	const char *wrong = NULL;
 
 	if (l->is_command_line)
-		wrong = "a service is not given here; write a [service.NAME] section";
+		wrong = "a service cannot be set on the command line; write a [service.NAME] section";
 	else if (item->section[PREFIX] == '\0' || !is_name(item->section + PREFIX + 1))
 		wrong = "a service needs a name, UTF-8 without control characters: [service.NAME]";
 	else if (l->has_too_many_services)
 		return false;
 	else if (l->c->service_count == KITH_SERVICES_MAX)
-		wrong = "more than 512 services, which is what a host may offer";
+		wrong = "more than 512 services, the limit for one host; remove some";
 	if (wrong != NULL && !kith_conf_is_told(l, item->section))
 		kith_report_add(l->report, item->file, item->line, "[%s]: %s", item->section, wrong);
 	l->has_too_many_services = l->c->service_count == KITH_SERVICES_MAX;
@@ -182,7 +182,7 @@ static bool make_way(struct kith_conf_load *l, const struct kith_ini_item *item,
 			continue;
 		if (v->file == l->file) {
 			kith_report_add(l->report, item->file, item->line,
-					"%s.%s is given twice, first in line %u", item->section, item->key,
+					"%s.%s is given twice, first in line %u; remove one", item->section, item->key,
 					v->line);
 			return false;
 		}
@@ -202,11 +202,11 @@ static void take_one_of(struct kith_conf_load *l, const struct kith_ini_item *it
 	int64_t number = 0;
 
 	if (*rest == '\0')
-		snprintf(wrong, sizeof wrong, "something has to follow the dot: %sNAME", o->key);
+		snprintf(wrong, sizeof wrong, "a name must follow the dot: %sNAME", o->key);
 	else if (item->continued)
-		snprintf(wrong, sizeof wrong, "it has one value; remove the blank at the start of the line");
+		snprintf(wrong, sizeof wrong, "it takes one value; remove the indentation");
 	else if (strchr(rest, '=') != NULL || !is_name(rest))
-		snprintf(wrong, sizeof wrong, "'%s' is not a name without '=' and control characters", rest);
+		snprintf(wrong, sizeof wrong, "'%s' is not a valid name; remove '=' and control characters", rest);
 	else if (kith_option_value(o, item->value, &number, wrong, sizeof wrong) == 0 &&
 		 !make_way(l, item, s, rest))
 		return;

@@ -111,7 +111,8 @@ static bool has_hash_comment(const char *value)
 
 const char *kith_conf_comment_hint(const char *value)
 {
-	return has_hash_comment(value) ? "; '#' starts no comment behind a value: use ' ;'" : "";
+	return has_hash_comment(value) ? "; '#' does not start a comment after a value: use ' ;'"
+				       : "";
 }
 
 static void warn_of_command(struct kith_report *warnings, const struct kith_ini_item *item,

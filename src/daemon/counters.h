@@ -10,17 +10,17 @@
 
 /* Of this host. Columns and kinds as in kith/stats.h. */
 #define KITH_HOST_COUNTERS(X, NOW) \
-	X(datagrams_unsent, "datagrams that the system did not take") \
-	NOW(reload_failed, "1 when the last reload failed: the configuration before it goes on")
+	X(datagrams_unsent, "datagrams that the kernel refused to send") \
+	NOW(reload_failed, "1 if the last reload failed and the previous configuration is in use")
 
 /* Of the process, in the names that every exporter of Prometheus has. */
 #define KITH_PROCESS_COUNTERS(X, NOW) \
 	X(cpu_us, "CPU time spent, in user space and in the kernel") \
-	NOW(start_time_ms, "when the process started, since 1970") \
-	NOW(resident_memory_bytes, "memory in use") \
-	NOW(virtual_memory_bytes, "address space in use") \
+	NOW(start_time_ms, "start time of the process since the Unix epoch") \
+	NOW(resident_memory_bytes, "resident memory size") \
+	NOW(virtual_memory_bytes, "virtual memory size") \
 	NOW(open_fds, "open file descriptors") \
-	NOW(max_fds, "most file descriptors that may be open")
+	NOW(max_fds, "limit on open file descriptors")
 
 #define KITH_COUNTER_UNKNOWN UINT64_MAX /* the row is left out */
 

@@ -26,7 +26,7 @@ static int load(struct plan *p, const struct kith_args *args, struct kith_report
 
 	if (!kith_paths_default(&p->paths) &&
 	    (args->config == NULL || args->state == NULL)) {
-		kith_report_add(r, "kithd", 0, "no home directory; name -c FILE and --state DIR");
+		kith_report_add(r, "kithd", 0, "no home directory; use -c FILE and --state DIR");
 		return 78;
 	}
 	p->state_path = args->state != NULL ? args->state : p->paths.state;
@@ -82,7 +82,7 @@ static int first_addresses(struct kith_advertised *own, const struct kith_setup 
 	if (kith_advertise(own, &in) && own->count > 0)
 		return 0;
 	kith_conf_blame(c, KITH_OPTION_NETWORK_ADVERTISE, 0, r,
-			"no address of this host was found that others can reach; name one");
+			"found no address that other hosts can reach; set one");
 	return 78;
 }
 

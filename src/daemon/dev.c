@@ -134,22 +134,22 @@ void kith_dev_greet(const struct kith_dev *v, const struct kith_daemon *d, FILE 
 
 	kith_node_self(d->host.node, &self);
 	fprintf(out,
-		"%s of cluster %s on %s; Ctrl-C ends it and removes %s\n"
-		"  look         kith --socket %s status\n",
+		"%s of cluster %s on %s; Ctrl-C stops it and removes %s\n"
+		"  status       kith --socket %s status\n",
 		self.name, d->id.cluster, kith_addr_print(&self.addrs[0], addr, sizeof addr), v->dir,
 		d->sockets.path);
 	if (access(in_dir(v, "dev.authority", path), R_OK) == 0)
 		fprintf(out,
-			"  one more     kith admit dev-2 --authority %s --seed %s > dev-2.join\n"
+			"  add a host   kith admit dev-2 --authority %s --seed %s > dev-2.join\n"
 			"               kithd --dev -o cluster.join-file=dev-2.join\n",
 			path, addr);
 	if (d->dns_listens.count > 0)
-		fprintf(out, "  names        dig @127.0.0.1 -p %u %s.node.%s\n", d->dns_listens.all[0].addr.port,
+		fprintf(out, "  DNS          dig @127.0.0.1 -p %u %s.node.%s\n", d->dns_listens.all[0].addr.port,
 			self.name, kith_conf_text(d->conf, KITH_OPTION_DNS_DOMAIN));
 	if (d->http_sockets.tcp.count > 0)
 		fprintf(out, "  HTTP         curl http://%s/kith/v1/status\n",
 			kith_addr_print(&d->http_sockets.tcp.all[0].addr, addr, sizeof addr));
-	fprintf(out, "  for real     man kithd\n");
+	fprintf(out, "  production   man kithd\n");
 	fflush(out);
 }
 

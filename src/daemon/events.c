@@ -104,7 +104,7 @@ static void log_clock(const struct kith_host *h, const struct kith_event *e)
 	kith_apart_text(e->clock_ahead_s, e->clock_others, text);
 	if (e->kind == KITH_EVENT_CLOCK_DIFFERS)
 		kith_log(h->log, CLOCK_DIFFERS, kith_f_text("is", text),
-			 kith_f_text("cure", "set it: chronyc makestep, or timedatectl"));
+			 kith_f_text("cure", "set the clock: chronyc makestep, or timedatectl"));
 	else
 		kith_log(h->log, CLOCK_AGREES, kith_f_text("is", text));
 }

@@ -55,7 +55,8 @@ int kith_harden_drop(const char *state, const char *socket, struct kith_report *
 	if (failed == 0)
 		failed = setresuid(owner.st_uid, owner.st_uid, owner.st_uid);
 	if (failed != 0) {
-		kith_report_add(r, state, 0, "cannot become its owner: %s; run kithd as that user", strerror(errno));
+		kith_report_add(r, state, 0, "cannot switch to the directory's owner: %s; run kithd as that user",
+				strerror(errno));
 		return kith_file_exit_code(KITH_FILE_DENIED);
 	}
 	forbid_looking(); /* another user is another matter to the kernel */

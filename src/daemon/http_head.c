@@ -34,7 +34,8 @@ static enum MHD_Result refuse(struct MHD_Connection *mhd, unsigned status, const
 
 enum MHD_Result kith_httpd_refuse_body(struct MHD_Connection *mhd)
 {
-	return refuse(mhd, MHD_HTTP_CONTENT_TOO_LARGE, "too_big", "a body has 64 KB at most");
+	return refuse(mhd, MHD_HTTP_CONTENT_TOO_LARGE, "too_big",
+		      "the body exceeds 64 KB: send less");
 }
 
 static const char *header(struct MHD_Connection *mhd, const char *name)

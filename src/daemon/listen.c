@@ -146,11 +146,11 @@ static int blame(const struct kith_conf *c, enum kith_option_id id, size_t i, co
 
 	kith_addr_print(a, text, sizeof text);
 	if (error == EADDRINUSE)
-		cure = "; another program has the port (ss -lunp, ss -ltnp), is another kithd running?";
+		cure = "; another program has the port, perhaps another kithd (ss -lunp, ss -ltnp)";
 	else if (error == EADDRNOTAVAIL)
 		cure = "; this host has no such address (ip addr)";
 	else if (error == EACCES || error == EPERM)
-		cure = "; ports below 1024 need a privilege, use a higher one";
+		cure = "; ports below 1024 need privileges: use a higher one";
 	kith_conf_blame(c, id, i, r, "cannot listen on %s: %s%s", text,
 			strerror(error), cure);
 	return error == EACCES || error == EPERM ? 77 : 71;

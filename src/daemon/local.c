@@ -28,7 +28,7 @@ static int blame_path(const char *path, const char *cure, struct kith_report *r)
 {
 	int error = errno;
 
-	kith_report_add(r, path, 0, "cannot make the socket: %s%s", strerror(error), cure);
+	kith_report_add(r, path, 0, "cannot create the socket: %s%s", strerror(error), cure);
 	return error == EACCES || error == EPERM || error == EROFS ? 77 : 71;
 }
 
@@ -45,7 +45,7 @@ static int remove_stale(const struct sockaddr_un *a, struct kith_report *r)
 	close(fd);
 	if (answers) {
 		kith_report_add(r, a->sun_path, 0,
-				"another kithd serves this socket; stop it, or name another one with "
+				"another kithd serves this socket; stop it, or choose another path with "
 				"--socket");
 		return 75;
 	}
@@ -77,8 +77,8 @@ static int set_access(const char *path, const struct kith_conf *c, struct kith_r
 
 	if (kith_conf_is_set(c, KITH_OPTION_CONTROL_GROUP) && chown(path, (uid_t)-1, group) != 0) {
 		kith_conf_blame(c, KITH_OPTION_CONTROL_GROUP, 0, r,
-				"cannot give %s to the group: %s; the user that kithd runs as must be in "
-				"it", path, strerror(errno));
+				"cannot change the group of %s: %s; add kithd's user to that group",
+				path, strerror(errno));
 		return 77;
 	}
 	return chmod(path, SOCKET_MODE) == 0 ? 0 : blame_path(path, "", r);
@@ -99,8 +99,8 @@ int kith_local_open(int *out, const char *path, const struct kith_conf *c, struc
 	int code, fd;
 
 	if (strlen(path) >= sizeof a.sun_path) {
-		kith_report_add(r, path, 0, "a socket's path has at most %zu characters; name a shorter "
-				"one with --socket", sizeof a.sun_path - 1);
+		kith_report_add(r, path, 0, "the socket path exceeds %zu characters; choose a shorter one "
+				"with --socket", sizeof a.sun_path - 1);
 		return 78;
 	}
 	memcpy(a.sun_path, path, strlen(path) + 1);
@@ -112,7 +112,7 @@ int kith_local_open(int *out, const char *path, const struct kith_conf *c, struc
 	if (fd < 0)
 		return blame_path(path, "", r);
 	if (bind_to(fd, &a) != 0) {
-		code = blame_path(path, "; name another one with --socket", r);
+		code = blame_path(path, "; choose another path with --socket", r);
 		close(fd);
 		return code;
 	}

@@ -153,7 +153,7 @@ void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured)
 		return;
 	kith_log(d->host.log, FILE_IGNORED,
 		 kith_f_text("what", "the persistent tags and node.tag exceed 512 bytes together: "
-				     "shorten node.tag, or use kith tag unset --persist"));
+				     "shorten node.tag, or use kith tag unset --persist KEY"));
 	(void)!kith_node_tags(d->host.node, kith_clock_now(), configured);
 }
 

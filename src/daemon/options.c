@@ -213,7 +213,7 @@ static const char *judge_line(const struct kith_option *o, const char *text)
 		return "empty";
 	if (len > (size_t)o->greatest)
 		return "too long";
-	return kith_text_is_line(text, len) ? NULL : "not UTF-8 without control characters";
+	return kith_text_is_line(text, len) ? NULL : "not valid text (use UTF-8 without control characters)";
 }
 
 struct kith_addr kith_option_addr(const struct kith_option *o, const char *text)
@@ -249,7 +249,7 @@ static const char *judge_group(const char *text, int64_t *number)
 	const struct group *g = getgrnam(text);
 
 	if (g == NULL)
-		return "there is no such group on this host (groupadd makes one)";
+		return "not a group on this host (create it with groupadd)";
 	*number = (int64_t)g->gr_gid;
 	return NULL;
 }
@@ -290,7 +290,7 @@ static const char *judge_text(const struct kith_option *o, const char *text, int
 		return judge_addr(o, text);
 	case KITH_TYPE_KEY:
 		return kith_key_read(text, key) == 0
-			       ? NULL : "not a key of 48 characters with a checksum that fits";
+			       ? NULL : "not a key (use all 48 characters; the checksum must match)";
 	case KITH_TYPE_DURATION:
 		return scan_duration(text, number) ? NULL : "not a duration (use 500ms, 5s, 2m, 1h, 1d)";
 	case KITH_TYPE_COUNT: {
@@ -314,14 +314,12 @@ int kith_option_value(const struct kith_option *o, const char *text, int64_t *nu
 		const char *more = strlen(text) > 80 ? "..." : "";
 
 		if (o->type == KITH_TYPE_WORD)
-			snprintf(wrong, wrong_size, "'%.80s%s' is none of: %s", text, more, sentence);
+			snprintf(wrong, wrong_size, "'%.80s%s' is not one of: %s", text, more, sentence);
 		else if (o->type == KITH_TYPE_TEXT && strlen(text) > (size_t)o->greatest)
 			snprintf(wrong, wrong_size, "'%.80s%s' is too long; use at most %d bytes", text,
 				 more, (int)o->greatest);
 		else
 			snprintf(wrong, wrong_size, "'%.80s%s' is %s", text, more, sentence);
-		if (o->type == KITH_TYPE_GROUP)
-			snprintf(wrong, wrong_size, "%s: '%s'", sentence, text);
 		return -1;
 	}
 	if ((o->type == KITH_TYPE_DURATION || o->type == KITH_TYPE_COUNT) &&

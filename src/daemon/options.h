@@ -35,122 +35,123 @@ enum kith_option_type {
  * least and greatest number, words, whether a reload applies it, help. */
 #define KITH_OPTIONS(X) \
 	X(CLUSTER_NAME, "cluster", "name", NAME, 1, "", 1, KITH_CLUSTER_NAME_MAX, "", false, \
-	  "the cluster's name; checked against the identity file's") \
+	  "cluster name; must match the identity file") \
 	X(CLUSTER_JOIN_FILE, "cluster", "join-file", PATH, 1, "", 0, 0, "", false, \
 	  "the identity file; unset: cluster.join in the state directory") \
 	X(CLUSTER_SEED, "cluster", "seed", SEED, KITH_OPTION_VALUES_MAX, "", 0, 0, "", true, \
 	  "a member to join through, besides those of the identity file") \
 	X(NODE_NAME, "node", "name", NAME, 1, "", 1, KITH_NAME_MAX, "", false, \
-	  "this member's name; checked against its certificate's") \
+	  "member name; must match the certificate") \
 	X(NODE_ZONE, "node", "zone", NAME, 1, "", 1, KITH_ZONE_MAX, "", false, \
-	  "this member's zone; checked against its certificate's") \
+	  "member zone; must match the certificate") \
 	X(NODE_TAG, "node", "tag", TAG, KITH_OPTION_VALUES_MAX, "", 0, 0, "", true, \
 	  "a tag shown to all members") \
 	X(NETWORK_LISTEN, "network", "listen", LISTEN, KITH_LISTENS_MAX, "[::]:5484", 0, KITH_PORT_DEFAULT, \
 	  "", false, \
-	  "where gossip is received, UDP and TCP; [::] is both families") \
+	  "address to listen on for gossip, UDP and TCP; [::] means IPv4 and IPv6") \
 	X(NETWORK_ADVERTISE, "network", "advertise", ADVERTISE, KITH_ADDRS_MAX, "auto", 0, 0, "", false, \
-	  "where others reach us, preferred first") \
+	  "addresses that other members use to reach this host, preferred first") \
 	X(TIMING_PROFILE, "timing", "profile", WORD, 1, "lan", 0, 0, "lan local wan", false, \
-	  "detector timings for a network of this kind") \
+	  "preset of failure detector timings") \
 	X(TIMING_PROBE_INTERVAL, "timing", "probe-interval", DURATION, 1, "", 100 * KITH_MS, \
-	  60 * KITH_SECOND, "", false, "one probe round each; unset: the profile's") \
+	  60 * KITH_SECOND, "", false, "time between probe rounds; unset: from the profile") \
 	X(TIMING_PROBE_TIMEOUT, "timing", "probe-timeout", DURATION, 1, "", 10 * KITH_MS, \
-	  30 * KITH_SECOND, "", false, "a direct answer is awaited this long; unset: the profile's") \
+	  30 * KITH_SECOND, "", false, "timeout of a direct probe; unset: from the profile") \
 	X(TIMING_RELAY_TIMEOUT, "timing", "relay-timeout", DURATION, 1, "", 10 * KITH_MS, \
-	  30 * KITH_SECOND, "", false, "and a relayed one this long after it; unset: the profile's") \
+	  30 * KITH_SECOND, "", false, "further timeout of an indirect probe; unset: from the profile") \
 	X(TIMING_GOSSIP_INTERVAL, "timing", "gossip-interval", DURATION, 1, "", 20 * KITH_MS, \
-	  10 * KITH_SECOND, "", false, "between datagrams of pure gossip; unset: the profile's") \
+	  10 * KITH_SECOND, "", false, "time between gossip-only datagrams; unset: from the profile") \
 	X(TIMING_RESTART_GRACE, "timing", "restart-grace", DURATION, 1, "30s", 0, 300 * KITH_SECOND, \
-	  "", true, "absence announced when kithd is stopped; 0: it leaves") \
+	  "", true, "downtime that kithd announces when it stops; 0: leave the cluster") \
 	X(TIMING_FORGET_AFTER, "timing", "forget-after", DURATION, 1, "24h", 60 * KITH_SECOND, \
-	  30 * 86400 * KITH_SECOND, "", false, "failed and left members are listed this long") \
+	  30 * 86400 * KITH_SECOND, "", false, "how long failed and left members stay listed") \
 	X(SECURITY_AUTHORITY, "security", "authority", KEY, KITH_AUTHORITIES_MAX, "", 0, 0, "", false, \
 	  "public key of an authority to trust, besides those of the identity file") \
 	X(CONTROL_SOCKET, "control", "socket", PATH, 1, "", 0, 0, "", false, \
 	  "unix socket for kith; unset: kithd.sock in the run-time directory") \
 	X(CONTROL_GROUP, "control", "group", GROUP, 1, "", 0, 0, "", false, \
-	  "members of this group may use the socket; unset: kithd's own group") \
+	  "group that may use the socket; unset: kithd's group") \
 	X(RPC_LISTEN, "rpc", "listen", LISTEN, 1, "", 0, KITH_PORT_SERF, "", false, \
 	  "TCP listener for clients of Serf's RPC; unset: none") \
 	X(RPC_AUTH_KEY_FILE, "rpc", "auth-key-file", PATH, 1, "", 0, 0, "", false, \
-	  "file with the key that TCP clients must show; needed for a listener off loopback") \
+	  "file with the key that TCP clients must send; required unless on loopback") \
 	X(DNS_LISTEN, "dns", "listen", LISTEN, KITH_LISTENS_MAX, "127.0.0.1:5486", 0, KITH_PORT_DNS, "", \
-	  false, "where DNS is answered, UDP and TCP; the default may fail, empty: nowhere") \
+	  false, "address to listen on for DNS, UDP and TCP; the default is skipped if in use; empty: off") \
 	X(DNS_DOMAIN, "dns", "domain", DOMAIN, KITH_DNS_DOMAINS_MAX, "kith.internal", 0, 0, "", true, \
-	  "answered for names in it; those of others are refused") \
+	  "domain to serve; queries for other domains are refused") \
 	X(DNS_REVERSE, "dns", "reverse", NETWORK, KITH_DNS_NETWORKS_MAX, "", 0, 0, "", true, \
 	  "a network of the cluster; an unknown address in it gets NXDOMAIN") \
 	X(DNS_TTL, "dns", "ttl", DURATION, 1, "0s", 0, 86400 * KITH_SECOND, "", true, \
-	  "an answer may be kept this long, in whole seconds") \
+	  "TTL of answers, in whole seconds") \
 	X(DNS_NEGATIVE_TTL, "dns", "negative-ttl", DURATION, 1, "2s", 0, 3600 * KITH_SECOND, "", true, \
-	  "and one that there is nothing") \
+	  "TTL of negative answers") \
 	X(DNS_UDP_LIMIT, "dns", "udp-limit", COUNT, 1, "1232", 512, 4096, "", true, \
-	  "bytes of an answer over UDP, if the client takes as many") \
+	  "largest UDP answer in bytes, if the client accepts that size") \
 	X(DNS_RATE, "dns", "rate", COUNT, 1, "200", 1, 65536, "", true, \
-	  "answers a second over UDP to one source that is not on this host") \
+	  "UDP answers per second to each remote source") \
 	X(DNS_PREFER, "dns", "prefer", WORD, 1, "any", 0, 0, \
 	  "any zone nearest same-host", true, \
-	  "any but any: instances in this member's zone, near to it or on it are named alone, if enough") \
+	  "answer only with instances in this zone, nearby or on this host, if there are enough") \
 	X(DNS_ZONE_MIN, "dns", "zone-min", COUNT, 1, "1", 1, 65536, "", true, \
-	  "so many are enough") \
+	  "instances needed for dns.prefer to apply") \
 	X(DNS_ONLY_PASSING, "dns", "only-passing", WORD, 1, "no", 0, 0, "no yes", true, \
-	  "yes: instances with a warning are not named") \
+	  "yes: omit instances with a warning") \
 	X(HTTP_LISTEN, "http", "listen", LISTEN, KITH_LISTENS_MAX, "", 0, KITH_PORT_HTTP, "", false, \
-	  "where HTTP is answered over TCP; unset: on the unix socket alone") \
+	  "TCP address to listen on for HTTP; unset: unix socket only") \
 	X(HTTP_TOKEN_FILE, "http", "token-file", PATH, 1, "", 0, 0, "", false, \
-	  "file with the token that allows changes over TCP; needed for a listener off loopback") \
+	  "file with the token that allows changes over TCP; required unless on loopback") \
 	X(CHECKS_EXEC, "checks", "exec", WORD, 1, "no", 0, 0, "no yes", true, \
 	  "yes: check.exec of a service runs a command as kithd's user") \
 	X(HTTP_LOCAL_CHANGES, "http", "local-changes", WORD, 1, "no", 0, 0, "no yes", false, \
-	  "programs of this host change things over loopback without the token, as Consul has it") \
+	  "yes: allow changes over loopback without the token, as Consul does") \
 	X(LOG_LEVEL, "log", "level", WORD, 1, "info", 0, 0, "error warning info debug", true, \
-	  "the least important lines still written") \
+	  "lowest level that is logged") \
 	X(LOG_FORMAT, "log", "format", WORD, 1, "auto", 0, 0, "auto journal text json", true, \
 	  "auto: journal under systemd, text on a terminal, else json") \
 	X(LIMITS_MAX_MEMBERS, "limits", "max-members", COUNT, 1, "16384", 2, 65536, "", false, \
-	  "members held at most; joins above it are refused")
+	  "size of the member table; further joins are refused")
 
 /* Settings of a [service.NAME]; columns as above. A key that ends in a dot is the beginning of one, whose
  * rest tells several apart. */
 #define KITH_SERVICE_OPTIONS(X) \
 	X(ID, "service", "id", TEXT, 1, "", 1, KITH_SERVICE_ID_MAX, "", true, \
-	  "tells it from others of this host; unset: its name") \
-	X(PORT, "service", "port", COUNT, 1, "", 1, UINT16_MAX, "", true, "unset: none") \
+	  "instance id, unique on this host; unset: the service name") \
+	X(PORT, "service", "port", COUNT, 1, "", 1, UINT16_MAX, "", true, \
+	  "port of the service; unset: none") \
 	X(PORT_OF, "service", "port.", COUNT, KITH_SERVICE_PORTS_MAX, "", 1, UINT16_MAX, "", true, \
-	  "a further port, by its name") \
+	  "an additional named port") \
 	X(ADDRESS, "service", "address", HOST, KITH_SERVICE_ADDRS_MAX, "", 0, 0, "", true, \
-	  "where it is reached, preferred first; unset: at this member's addresses") \
+	  "addresses of the service, preferred first; unset: this member's addresses") \
 	X(TAG, "service", "tag", TEXT, KITH_OPTION_VALUES_MAX, "", 1, KITH_OPTION_TEXT_MAX, "", true, \
-	  "a word that it can be asked by") \
+	  "a tag that queries can select") \
 	X(META, "service", "meta.", TEXT, KITH_OPTION_VALUES_MAX, "", 0, KITH_OPTION_TEXT_MAX, "", true, \
-	  "anything more that is to be said of it, by its key") \
+	  "metadata, one value per key") \
 	X(WEIGHT, "service", "weight", COUNT, 1, "1", 0, UINT16_MAX, "", true, \
-	  "its share of the work among those of its name") \
+	  "share of traffic among the instances of the service") \
 	X(CHECK_TCP, "service", "check.tcp", TEXT, 1, "", 1, KITH_CHECK_TARGET_MAX, "", true, \
-	  "it works when a connection is taken at HOST:PORT, or at a port of this host") \
+	  "passes if HOST:PORT, or a local port, accepts a connection") \
 	X(CHECK_HTTP, "service", "check.http", TEXT, 1, "", 1, KITH_CHECK_TARGET_MAX, "", true, \
-	  "it works when this URL is answered with 2xx") \
+	  "passes if this URL returns 2xx") \
 	X(CHECK_EXEC, "service", "check.exec", TEXT, 1, "", 1, KITH_OPTION_TEXT_MAX, "", true, \
-	  "it works when this line for sh exits with 0; needs checks.exec") \
+	  "passes if this shell command exits with 0; needs checks.exec") \
 	X(CHECK_TTL, "service", "check.ttl", DURATION, 1, "", 100 * KITH_MS, 86400 * KITH_SECOND, "", true, \
-	  "it works while kith check says so, at least once in this time") \
+	  "passes while kith check reports success at least this often") \
 	X(CHECK_INTERVAL, "service", "check.interval", DURATION, 1, "10s", 100 * KITH_MS, \
-	  86400 * KITH_SECOND, "", true, "between two checks") \
+	  86400 * KITH_SECOND, "", true, "time between checks") \
 	X(CHECK_TIMEOUT, "service", "check.timeout", DURATION, 1, "10s", 100 * KITH_MS, \
-	  86400 * KITH_SECOND, "", true, "a check that takes longer has failed") \
+	  86400 * KITH_SECOND, "", true, "a check that takes longer fails") \
 	X(CHECK_PASSES, "service", "check.passes", COUNT, 1, "1", 1, 1000, "", true, \
-	  "so many good results in a row are needed") \
+	  "consecutive successes needed to pass") \
 	X(CHECK_FAILURES, "service", "check.failures", COUNT, 1, "1", 1, 1000, "", true, \
-	  "and so many bad ones") \
+	  "consecutive failures needed to fail") \
 	X(CHECK_INITIAL, "service", "check.initial", WORD, 1, "critical", 0, 0, "passing warning critical", \
-	  true, "how it is until it was checked") \
+	  true, "health before the first result") \
 	X(CHECK_METHOD, "service", "check.method", TEXT, 1, "", 1, KITH_OPTION_TEXT_MAX, "", true, \
-	  "of the request of check.http; unset: GET") \
+	  "request method of check.http; unset: GET") \
 	X(CHECK_HEADER, "service", "check.header", TEXT, KITH_OPTION_VALUES_MAX, "", 1, \
-	  KITH_OPTION_TEXT_MAX, "", true, "NAME: VALUE, sent with check.http as well") \
+	  KITH_OPTION_TEXT_MAX, "", true, "request header of check.http, as NAME: VALUE") \
 	X(CHECK_INSECURE, "service", "check.insecure", WORD, 1, "no", 0, 0, "no yes", true, \
-	  "yes: an https URL may have whatever certificate")
+	  "yes: do not verify the certificate of an https URL")
 
 enum {
 	KITH_OPTION_TEXT_MAX = KITH_INI_LINE_MAX, /* a line of the file */

@@ -25,7 +25,7 @@ void kith_resolver_ask(struct kith_resolver *r, const char *host, uint16_t port,
 	(void)r;
 	(void)host;
 	(void)port;
-	on_resolved(ctx, ticket, NULL, 0, "this kithd resolves no names; give an address");
+	on_resolved(ctx, ticket, NULL, 0, "this kithd cannot resolve names; use an IP address");
 }
 
 void kith_resolver_reload(struct kith_resolver *r)

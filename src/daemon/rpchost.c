@@ -21,7 +21,7 @@ static void resolve(void *ctx, struct kith_rpc_time t, uint64_t ticket, const ch
 		kith_rpc_resolved(d->rpc, t, ticket, &seed.addr, 1, "");
 	else if (d->resolver == NULL)
 		kith_rpc_resolved(d->rpc, t, ticket, NULL, 0,
-				  "this kithd resolves no names; give an address");
+				  "this kithd cannot resolve names; use an IP address");
 	else {
 		kith_seeder_follow(d->seeder, text);
 		kith_resolver_ask(d->resolver, seed.host, seed.port, on_resolved, d, ticket);
@@ -121,7 +121,7 @@ static bool counter_of_checks(const struct kith_daemon *d, size_t *i, struct kit
 		enum kith_service_health health;
 	} rows[] = {
 #define ROW(upper, lower, state, STATE) \
-	{#lower "_" #state, "results of checks of this kind that were " #state, KITH_CHECK_##upper, \
+	{#lower "_" #state, "checks of this kind with the result " #state, KITH_CHECK_##upper, \
 	 KITH_SERVICE_##STATE},
 #define X(upper, lower, help) \
 	ROW(upper, lower, passing, PASSING) \
@@ -167,11 +167,11 @@ static bool histogram(void *ctx, size_t i, struct kith_rpc_histogram *h)
 	const struct kith_daemon *d = ctx;
 
 	if (i == 0)
-		*h = (struct kith_rpc_histogram){"loop_lag_seconds", "how late the loop woke up for its timer",
+		*h = (struct kith_rpc_histogram){"loop_lag_seconds", "delay of the event loop's timers",
 						 d->lag};
 	if (i == 1) {
 		h->name = "probe_rtt_seconds";
-		h->help = "how long direct answers to own probes took";
+		h->help = "round-trip time of direct probes";
 		kith_node_probe_rtt(d->host.node, &h->times);
 	}
 	return i <= 1;

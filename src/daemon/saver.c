@@ -48,7 +48,7 @@ static enum kith_file_result write_kept(struct kith_saver *s, struct kith_kept_b
 	snprintf(path, sizeof path, "%s/%s", s->dir, KITH_STATE_KEPT);
 	result = whole ? kith_kept_write(path, KITH_KEPT_NODE, b, r) : kith_kept_append(path, b, r);
 	if (result == KITH_FILE_ABSENT)
-		kith_report_add(r, path, 0, "somebody removed it; it is written anew");
+		kith_report_add(r, path, 0, "the file was removed; kithd writes it again");
 	kith_kept_batch_free(b);
 	return result;
 }

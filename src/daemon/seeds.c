@@ -167,7 +167,7 @@ static void resolve(struct kith_seeder *s, struct entry *e)
 	if (s->resolver != NULL)
 		kith_resolver_ask(s->resolver, e->seed.host, e->seed.port, on_resolved, s, e->ticket);
 	else
-		on_resolved(s, e->ticket, NULL, 0, "this kithd resolves no names; give an address");
+		on_resolved(s, e->ticket, NULL, 0, "this kithd cannot resolve names; use an IP address");
 }
 
 static void schedule(struct kith_seeder *s, uint32_t after_ms)

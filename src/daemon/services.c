@@ -179,7 +179,7 @@ static int check_ids(const struct kith_services *s, const struct kith_conf *c, s
 			if (strcmp(s->all[i].id, s->all[k].id) != 0)
 				continue;
 			kith_conf_service_blame(kith_conf_service_at(c, i), r,
-						"its id is '%s', as that of [service.%s]; give it another one",
+						"id '%s' is already used by [service.%s]; set another id",
 						s->all[i].id, s->all[k].name);
 			code = BAD;
 			break;
@@ -228,18 +228,18 @@ int kith_services_blame(const struct kith_conf *c, size_t i, int error, const ch
 	switch (error) {
 	case KITH_ERIGHT:
 		kith_conf_service_blame(s, r,
-					"the certificate of this host does not allow the name%s; where the "
-					"authority's file is: kith renew %s --file --service '%s'%s; then here, with kithd stopped: kith "
-					"join FILE",
-					has_addrs ? ", or not an address that is not its own" : "", node,
+					"the certificate of this host does not allow the name%s; on the "
+					"host with the authority file: kith renew %s --file --service "
+					"'%s'%s; then here, with kithd stopped: kith join FILE",
+					has_addrs ? " or an external address" : "", node,
 					kith_conf_service_name(s), has_addrs ? " --external" : "");
 		return BAD;
 	case KITH_ETOOBIG:
-		kith_conf_service_blame(s, r, "its tags and meta take more than 8 KiB, or its other settings more "
-					"than some 800 bytes; shorten them");
+		kith_conf_service_blame(s, r, "its tags and meta exceed 8 KiB, or its other settings about "
+					"800 bytes; shorten them");
 		return BAD;
 	case KITH_EFULL:
-		kith_conf_service_blame(s, r, "this host offers as many services as it may already");
+		kith_conf_service_blame(s, r, "this host has reached its limit of services; remove one");
 		return BAD;
 	case KITH_ENOMEM:
 		kith_report_add(r, NULL, 0, "out of memory");

@@ -25,13 +25,13 @@ static int find_identity(struct kith_setup *s, const struct kith_state *state, c
 		code = kith_file_exit_code(result);
 	} else if (result == KITH_FILE_ABSENT && !s->id.has_identity) {
 		kith_report_add(r, path, 0,
-				"it is for an identity made on its host (admit --key), and there is none "
-				"in %s; is this the right host?", state->path);
+				"the file needs an existing identity (admit --key), but %s has none; use "
+				"it on the host that made the key", state->path);
 		code = BAD;
 	} else if (result == KITH_FILE_OK && s->id.has_identity &&
 		   memcmp(seed, s->id.identity, sizeof seed) != 0) {
 		kith_report_add(r, path, 0,
-				"its identity is not the one in %s; name another state directory with "
+				"its identity is not the one in %s; choose another state directory with "
 				"--state, or install the file with kith join FILE", state->path);
 		code = BAD;
 	} else if (result == KITH_FILE_OK) {
@@ -47,8 +47,8 @@ static bool matches(const struct kith_conf *c, enum kith_option_id option, const
 {
 	if (!kith_conf_is_set(c, option) || strcmp(kith_conf_text(c, option), is) == 0)
 		return true;
-	kith_conf_blame(c, option, 0, r, "'%s', but %s says '%s'; correct the setting, or admit "
-			"this host again", kith_conf_text(c, option), what, is);
+	kith_conf_blame(c, option, 0, r, "'%s', but %s has '%s'; correct the setting, or admit this host "
+			"again", kith_conf_text(c, option), what, is);
 	return false;
 }
 
@@ -71,7 +71,7 @@ static int collect_authorities(struct kith_setup *s, const struct kith_conf *c,
 			continue;
 		if (s->authority_count == KITH_AUTHORITIES_MAX) {
 			kith_conf_blame(c, KITH_OPTION_SECURITY_AUTHORITY, i, r,
-					"more than %d authorities, those of the identity file counted",
+					"more than %d authorities, including those in the identity file; remove some",
 					KITH_AUTHORITIES_MAX);
 			return BAD;
 		}
@@ -150,7 +150,7 @@ static int read_identity(struct kith_setup *s, const struct kith_conf *c,
 	if (result != KITH_FILE_OK)
 		return kith_file_exit_code(result);
 	if (s->id.has_ticket) {
-		kith_report_add(r, path, 0, "it is a ticket, and not of a host yet: kith join FILE makes one");
+		kith_report_add(r, path, 0, "this is a ticket, not an identity file; install it with kith join FILE");
 		return BAD;
 	}
 	code = find_identity(s, state, path, is_installed, r);
@@ -176,9 +176,9 @@ static int read_epoch(struct kith_setup *s, const struct kith_state *state, bool
 		return 0;
 	if (result == KITH_FILE_ABSENT)
 		kith_report_add(r, state->path, 0,
-				"there is an identity but no epoch, so this directory is not whole; cure: "
-				"a new identity (kith admit %s, then kith join FILE into an empty state "
-				"directory)", s->id.name);
+				"there is an identity but no epoch, so this directory is incomplete; "
+				"create a new identity (kith admit %s, then kith join FILE into an empty "
+				"state directory)", s->id.name);
 	return kith_file_exit_code(result);
 }
 
@@ -242,7 +242,7 @@ static int judge_listeners(const struct kith_conf *c, enum kith_option_id listen
 
 		if (kith_addr_is_loopback(&a))
 			continue;
-		kith_conf_blame(c, listen, i, r, "everybody who reaches it could %s, or listen on 127.0.0.1",
+		kith_conf_blame(c, listen, i, r, "anyone who can connect could %s, or listen on 127.0.0.1",
 				what);
 		return BAD;
 	}
@@ -264,7 +264,7 @@ int kith_setup_read(struct kith_setup *s, const struct kith_conf *c, const struc
 	rpc = judge_listeners(c, KITH_OPTION_RPC_LISTEN, KITH_OPTION_RPC_AUTH_KEY_FILE,
 			      "control this member; set rpc.auth-key-file", r);
 	http = judge_listeners(c, KITH_OPTION_HTTP_LISTEN, KITH_OPTION_HTTP_TOKEN_FILE,
-			       "read what is where; set http.token-file", r);
+			       "list all members and services; set http.token-file", r);
 	tags = kith_tags_pack(&s->tags, c, r);
 	return identity != 0 ? identity
 	       : epoch != 0  ? epoch
@@ -340,14 +340,15 @@ int kith_setup_blame(int error, const struct kith_setup *s, struct kith_report *
 	switch (error) {
 	case KITH_EEXPIRED:
 		kith_report_add(r, NULL, 0,
-				"the certificate of %s has expired, or the clock is wrong (date); where "
-				"the authority's file is: kith renew %s --file; then here: kith join FILE",
+				"the certificate of %s has expired, or the clock is wrong (date); on the "
+				"host with the authority file: kith renew %s --file; then here: kith join "
+				"FILE",
 				s->id.name, s->id.name);
 		return BAD;
 	case KITH_EINVAL:
 		kith_report_add(r, NULL, 0,
-				"the timings do not fit each other: timing.probe-timeout and "
-				"timing.relay-timeout together must not exceed timing.probe-interval");
+				"timing.probe-timeout and timing.relay-timeout together must not exceed "
+				"timing.probe-interval; lower them, or raise the interval");
 		return BAD;
 	case KITH_ENOMEM:
 	case KITH_ECRYPTO:

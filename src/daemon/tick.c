@@ -18,10 +18,10 @@ static void write_cure(const struct kith_daemon *d, const struct kith_member *se
 
 	if (kith_certificate_read(self->certificate.p, self->certificate.len, &cert) == 0 &&
 	    kith_keep_issuer(d, cert.issuer, &a) && (a.scope.flags & KITH_VOUCH_TICKET) != 0)
-		snprintf(cure, size, "stop kithd; with the next ticket: kith join --ticket FILE --name %s; then start kithd",
+		snprintf(cure, size, "stop kithd; with a new ticket: kith join --ticket FILE --name %s; then start kithd",
 			 self->name);
 	else
-		snprintf(cure, size, "where the authority's file is: kith renew %s", self->name);
+		snprintf(cure, size, "on the host with the authority file: kith renew %s", self->name);
 }
 
 /* Once at each of these, so that it is neither overlooked nor everywhere. */

@@ -220,7 +220,7 @@ int main(void)
 	/* With CURLOPT_NOSIGNAL libcurl leaves SIGPIPE to the program. */
 	(void)signal(SIGPIPE, SIG_IGN);
 	if (multi == NULL) {
-		fputs("kith-check: libcurl does not start\n", stderr);
+		fputs("kith-check: cannot initialise libcurl\n", stderr);
 		return EXIT_FAILURE;
 	}
 	while (read_packets(multi) && curl_multi_perform(multi, &running) == CURLM_OK) {

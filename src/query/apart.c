@@ -42,7 +42,7 @@ const char *kith_apart_text(int64_t ahead_s, uint32_t others, char out[KITH_APAR
 	add_span(&t, ahead_s < 0 ? 0 - (uint64_t)ahead_s : (uint64_t)ahead_s);
 	kith_text_str(&t, ahead_s < 0 ? " behind " : " ahead of ");
 	if (others == 1) {
-		kith_text_str(&t, "the only other one");
+		kith_text_str(&t, "the only other member");
 	} else {
 		kith_text_str(&t, "the median of ");
 		kith_text_u64(&t, others);

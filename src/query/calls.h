@@ -271,12 +271,12 @@ enum kith_call_error {
 
 /* First word of `kith status`. The worst that holds is told. Columns: name, word, meaning. */
 #define KITH_CALL_STATES(X) \
-	X(STARTING, "starting", "the own record is not signed yet") \
-	X(LEAVING, "leaving", "a leave is under way, or done") \
+	X(STARTING, "starting", "this host has not signed its record yet") \
+	X(LEAVING, "leaving", "this host is leaving or has left") \
 	X(ISOLATED, "isolated", "probably cut off") \
 	X(DEGRADED, "degraded", "something needs attention; see problems") \
 	X(JOINING, "joining", "no seed has answered yet") \
-	X(ALONE, "alone", "no other member, and no seed to ask") \
+	X(ALONE, "alone", "no other member, and no seed to join") \
 	X(HEALTHY, "healthy", "nothing needs attention")
 enum kith_call_state {
 #define X(upper, word, help) KITH_CALL_STATE_##upper,
@@ -291,13 +291,15 @@ enum kith_call_state {
 	X(JOINED, "joined", "joined") \
 	X(REFUSED, "refused", "connection refused: the host is up, but nothing listens there") \
 	X(TIMEOUT, "timeout", "no answer in time: host down, wrong address, or a firewall") \
-	X(CLOSED, "closed", "it hung up: it has another cluster key, or does not trust us") \
-	X(UNTRUSTED, "untrusted", "its certificate is not from an authority of ours") \
-	X(BUSY, "busy", "it is busy and named others, which are asked instead") \
-	X(SELF, "self", "the address is our own") \
-	X(EXPIRED, "expired", "its record is expired here, or from the future: compare the clocks") \
-	X(FULL, "full", "its member table is full; raise limits.max-members there; or our ticket is used up") \
-	X(OVERFLOW, "overflow", "it knows more members than our table holds; raise limits.max-members here") \
+	X(CLOSED, "closed", "it hung up: it has another cluster key, or does not trust this host") \
+	X(UNTRUSTED, "untrusted", "its certificate is not from a trusted authority") \
+	X(BUSY, "busy", "it is busy and redirected this host to other members") \
+	X(SELF, "self", "the address belongs to this host") \
+	X(EXPIRED, "expired", "its record is expired or dated in the future: compare the clocks") \
+	X(FULL, "full", \
+	  "its member table is full (raise limits.max-members there), or this host's ticket is used up") \
+	X(OVERFLOW, "overflow", \
+	  "it knows more members than the local table holds; raise limits.max-members here") \
 	X(UNRESOLVED, "unresolved", "the name has no address") \
 	X(PENDING, "pending", "no answer yet; kithd keeps trying")
 enum kith_call_seed {
@@ -311,7 +313,7 @@ enum kith_call_seed {
 #define KITH_CALL_PINGS(X) \
 	X(ANSWERED, "answered", "answered") \
 	X(SILENT, "silent", "no answer") \
-	X(NACKED, "nacked", "no answer to it either") \
+	X(NACKED, "nacked", "the relay got no answer") \
 	X(REFUSED, "refused", "refused") \
 	X(CLOSED, "closed", "hung up") \
 	X(UNTRIED, "untried", "not tried")
@@ -320,55 +322,57 @@ enum kith_call_seed {
  * 10.0.0.9 ", hint. */
 #define KITH_CALL_DROPPED(X) \
 	X(KEY, "unknown_key", "use an unknown cluster key", \
-	  "is it of this cluster? then give it today's key there: kith key add FILE") \
-	X(MEMBER, "not_member", "are of a member that has left, or whose record has expired", \
+	  "if that host belongs to this cluster, install the current key there: kith key add FILE") \
+	X(MEMBER, "not_member", "come from a member that has left, or whose record has expired", \
 	  "on that host: systemctl restart kithd") \
-	X(CERTIFICATE, "certificate_untrusted", "carry a certificate that is expired or not of our authority", \
-	  "where the authority's file is: kith renew NAME --file; then on that host, with kithd stopped: " \
-	  "kith join FILE") \
-	X(SCOPE, "outside_scope", "carry what its authority may not sign: another's name, zone, service or member", \
-	  "kith authority list shows what each may; then that authority is to be asked, or retired") \
-	X(EXPIRED, "record_expired", "carry a record that is expired, or from the future", \
+	X(CERTIFICATE, "certificate_untrusted", \
+	  "carry a certificate that is expired or from an untrusted authority", \
+	  "on the host with the authority file: kith renew NAME --file; then on the sending host, with " \
+	  "kithd stopped: kith join FILE") \
+	X(SCOPE, "outside_scope", "carry a name, zone, service or revocation outside their authority's scope", \
+	  "kith authority list shows each scope; contact that authority's owner, or retire it") \
+	X(EXPIRED, "record_expired", "carry a record that is expired or dated in the future", \
 	  "compare the clocks of both hosts: timedatectl") \
-	X(MALFORMED, "member_malformed", "do not follow the protocol, though they come from a member", \
-	  "compare the versions: kith members -v; else that host is broken, or in other hands") \
-	X(FORGED, "member_forges", "bring records with bad signatures, though they come from a member", \
-	  "that host is broken, or in other hands: stop kithd there") \
-	X(FULL, "table_full", "are of a host for which the member table has no room", \
+	X(MALFORMED, "member_malformed", "are malformed, although they come from a member", \
+	  "compare the versions: kith members -v; if they match, that host is faulty or compromised") \
+	X(FORGED, "member_forges", "carry records with bad signatures, although they come from a member", \
+	  "that host is faulty or compromised: stop kithd there") \
+	X(FULL, "table_full", "come from a host that cannot join: the member table is full", \
 	  "raise limits.max-members on all hosts") \
-	X(TICKET, "ticket_full", "are of a host whose ticket has as many members as it may", \
-	  "is it yours? then a new ticket: kith ticket --max NUMBER; else kith revoke --ticket ID")
+	X(TICKET, "ticket_full", "come from a host whose ticket is at its member limit", \
+	  "if the host is yours, issue a new ticket: kith ticket --max NUMBER; otherwise: kith revoke --ticket ID")
 
 /* What `kith why` concludes. Columns: name, word, sentence, hint (NODE becomes the member). */
 #define KITH_CALL_VERDICTS(X) \
 	X(SELF, "self", "this host itself", "") \
 	X(ANSWERS, "answers", "it answers", "") \
-	X(UNPROVEN, "unproven", "nothing is held against it, and nothing of it was heard here yet", "") \
-	X(DISPUTED, "disputed", "it is suspected again and again, and answers each time: packets are lost", \
-	  "kith ping NODE shows which; is that host's network bad, or its CPU busy?") \
-	X(INDIRECT, "indirect", "it answers through other members alone: its way from or to here is cut", \
-	  "kith ping NODE shows which; look for a firewall or a route between the two hosts") \
-	X(SLOW, "slow", "it answers, but much later than the others", \
-	  "is that host overloaded, or its network?") \
-	X(DOUBTED, "doubted", "some rounds of probes to it failed; nothing is concluded from that yet", "") \
+	X(UNPROVEN, "unproven", "it is not suspected, but this host has had no packet from it yet", "") \
+	X(DISPUTED, "disputed", "it is often suspected and refutes each time: packets are being lost", \
+	  "kith ping NODE tests each path; check that host's network and CPU load") \
+	X(INDIRECT, "indirect", "it answers only through relays: the direct path is broken", \
+	  "kith ping NODE tests each path; check firewalls and routes between the two hosts") \
+	X(SLOW, "slow", "it answers, but much more slowly than other members", \
+	  "check the load on that host and its network") \
+	X(DOUBTED, "doubted", "some probes failed, but too few to suspect it", "") \
 	X(FLAPPING, "flapping", \
-	  "it failed and came back, again and again; it is told no more until it keeps still", \
-	  "mend its host or its network; kith release NODE ends the quarantine now") \
-	X(SUSPECT_SILENT, "suspect_silent", "it does not answer; it can still refute", "") \
-	X(SUSPECT_REFUSED, "suspect_refused", "its host is up, but kithd is not; it can still refute", "") \
+	  "it failed and recovered repeatedly; it is quarantined until it is stable", \
+	  "repair its host or its network; kith release NODE ends the quarantine now") \
+	X(SUSPECT_SILENT, "suspect_silent", "it does not answer; it can still refute the suspicion", "") \
+	X(SUSPECT_REFUSED, "suspect_refused", \
+	  "its host is up, but kithd is not; it can still refute the suspicion", "") \
 	X(HOST_UP_DAEMON_DOWN, "host_up_daemon_down", "its host is up, but kithd is not", \
 	  "on that host: systemctl status kithd") \
-	X(ONE_WAY, "one_way", "its packets come, but it answers none of ours: it cannot hear", \
-	  "on that host: does a firewall drop what comes in on its UDP port?") \
-	X(STOPPED, "stopped", "its host takes connections, but kithd answers nothing: it stands still", \
-	  "on that host: is kithd stopped, or out of CPU or memory?") \
-	X(CUT_OFF, "cut_off", "it does not answer, nor do many others: this host may be what is cut off", \
-	  "kith status: whom does this host still reach?") \
-	X(UNKNOWN, "unknown", "it had failed before this host started again, and was not tried since", "") \
+	X(ONE_WAY, "one_way", "its packets arrive, but it answers no probes: it cannot receive", \
+	  "on that host: check that the firewall allows incoming UDP on the gossip port") \
+	X(STOPPED, "stopped", "its host accepts connections, but kithd does not answer: it is stalled", \
+	  "on that host: check whether kithd is suspended, or out of CPU or memory") \
+	X(CUT_OFF, "cut_off", "it and many other members do not answer: this host may be cut off", \
+	  "check this host's network; kith status shows how many members it still reaches") \
+	X(UNKNOWN, "unknown", "it failed before this host restarted, and has not been probed since", "") \
 	X(SILENT, "silent", "it does not answer: host down, cut off, or a firewall", \
-	  "is that host up, and are its UDP and TCP ports open?") \
+	  "check that the host is up, its UDP and TCP ports are open, and its network.advertise is correct") \
 	X(RESTARTING, "restarting", "it announced a restart", "") \
-	X(LEFT, "left", "it said that it leaves", "")
+	X(LEFT, "left", "it left the cluster gracefully", "")
 enum kith_call_verdict {
 #define X(upper, word, text, hint) KITH_CALL_VERDICT_##upper,
 	KITH_CALL_VERDICTS(X)

@@ -273,9 +273,9 @@ void kith_native_changes(struct kith_request *r)
 	(void)kith_value_u64(kith_value_get(r->args, "from"), &from);
 	(void)kith_value_u64(kith_value_get(r->args, "wait_ms"), &wait_ms);
 	if (wait_ms > KITH_RPC_CHANGES_WAIT_MS) {
-		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.changes: 'wait_ms' is 0 to 600000", "");
+		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.changes: 'wait_ms' must be 0 to 600000", "");
 	} else if (!read_kinds(kith_value_get(r->args, "kinds"), &wanted)) {
-		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.changes: 'kinds' are member and service", "");
+		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.changes: 'kinds' must be member or service", "");
 	} else if (read_filter(r, why) != 0) {
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see kith-filter(7)");
 	} else if (wait_ms == 0 || has_news(r->s, from, wanted, r->c->changes_filter)) {

@@ -67,7 +67,7 @@ static bool read_ms(struct kith_value map, const char *key, uint32_t *out, char 
 
 	(void)kith_value_u64(kith_value_get(map, key), &v);
 	if (v < INTERVAL_MS_MIN || v > KITH_CHECK_MS_MAX)
-		return object(why, size, key, "is 100 ms to one day");
+		return object(why, size, key, "must be 100 ms to one day");
 	*out = (uint32_t)v;
 	return true;
 }
@@ -78,7 +78,7 @@ static bool read_row(struct kith_value map, const char *key, uint16_t *out, char
 
 	(void)kith_value_u64(kith_value_get(map, key), &v);
 	if (v < 1 || v > ROW_MAX)
-		return object(why, size, key, "is 1 to 1000 results in a row");
+		return object(why, size, key, "must be 1 to 1000");
 	*out = (uint16_t)v;
 	return true;
 }
@@ -93,7 +93,7 @@ static bool read_kind(struct kith_value map, enum kith_check_kind *out, char *wh
 				*out = (enum kith_check_kind)i;
 				return true;
 			}
-	return object(why, size, "kind", "is tcp, http, exec or ttl");
+	return object(why, size, "kind", "must be tcp, http, exec or ttl");
 }
 
 static bool read_initial(struct kith_value map, enum kith_service_health *out, char *why, size_t size)
@@ -101,7 +101,7 @@ static bool read_initial(struct kith_value map, enum kith_service_health *out, c
 	const struct kith_value word = kith_value_get(map, "initial");
 
 	return kith_value_is(word, KITH_TREE_NIL) || kith_value_health(word, out) ||
-	       object(why, size, "initial", "is passing, warning or critical");
+	       object(why, size, "initial", "must be passing, warning or critical");
 }
 
 /* --- what HTTP has ---------------------------------------------------------------------------- */
@@ -113,7 +113,7 @@ static bool read_method(struct kith_value map, struct kith_check *check, char *w
 	if (!read_text(map, "method", m, KITH_CHECK_METHOD_MAX, why, size))
 		return false;
 	if (strspn(m, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != strlen(m))
-		return object(why, size, "method", "is a word in capital letters");
+		return object(why, size, "method", "must be in capital letters, such as GET");
 	if (strcmp(m, "GET") == 0)
 		m[0] = '\0';
 	return true;
@@ -140,9 +140,9 @@ static bool read_headers(struct kith_value map, struct kith_check *check, char *
 
 	while (kith_value_next(&walk, &item)) {
 		if (!kith_value_text(item, &line) || !is_header(line))
-			return object(why, size, "headers", "are texts 'NAME: VALUE'");
+			return object(why, size, "headers", "must be strings like 'NAME: VALUE'");
 		if (line.len + 1 > KITH_CHECK_HEADERS_MAX - len)
-			return object(why, size, "headers", "take 511 bytes at most, with one for each end");
+			return object(why, size, "headers", "must fit 511 bytes, counting one extra per header");
 		memcpy(check->headers + len, line.p, line.len);
 		len += line.len;
 		check->headers[len++] = '\n';
@@ -202,17 +202,17 @@ static bool fit_target(struct kith_check *check, char *why, size_t size)
 {
 	switch (check->kind) {
 	case KITH_CHECK_TCP:
-		return fit_tcp(check->target) || object(why, size, "target", "is HOST:PORT, or a port");
+		return fit_tcp(check->target) || object(why, size, "target", "must be HOST:PORT, or a port");
 	case KITH_CHECK_HTTP:
 		return is_url(check->target) ||
-		       object(why, size, "target", "is a URL that begins with http:// or https://");
+		       object(why, size, "target", "must be a URL that begins with http:// or https://");
 	case KITH_CHECK_EXEC:
-		return check->target[0] != '\0' || object(why, size, "target", "is a command");
+		return check->target[0] != '\0' || object(why, size, "target", "must be a command");
 	case KITH_CHECK_TTL:
 	case KITH_CHECK_KIND_COUNT:
 		break;
 	}
-	return check->target[0] == '\0' || object(why, size, "target", "is nothing that ttl has");
+	return check->target[0] == '\0' || object(why, size, "target", "must be omitted for kind ttl");
 }
 
 static size_t target_max(enum kith_check_kind kind)

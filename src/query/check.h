@@ -14,10 +14,10 @@
 
 /* Columns: name, word, meaning. */
 #define KITH_CHECK_KINDS(X) \
-	X(TCP, tcp, "a connection is taken at target, HOST:PORT") \
-	X(HTTP, http, "target, a URL, is answered with 2xx; 429 is a warning") \
-	X(EXEC, exec, "target, a line for sh, exits with 0; 1 is a warning") \
-	X(TTL, ttl, "the service itself says within each interval how it is")
+	X(TCP, tcp, "target, HOST:PORT, accepts a connection") \
+	X(HTTP, http, "target, a URL, returns 2xx; 429 is a warning") \
+	X(EXEC, exec, "target, a shell command, exits with 0; 1 is a warning") \
+	X(TTL, ttl, "the service reports its health within each interval")
 /* A command may fill a line of kith.conf; other targets end at KITH_CHECK_TARGET_MAX. */
 enum { KITH_CHECK_COMMAND_MAX = 4096 };
 

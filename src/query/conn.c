@@ -98,7 +98,7 @@ static void malformed(struct kith_rpc_conn *c)
 {
 	c->server->counters.malformed++;
 	kith_conn_shut(c);
-	say(c->server, KITH_RPC_WARN, "rpc: a client's bytes do not follow the format; closed it");
+	say(c->server, KITH_RPC_WARN, "rpc: a client sent malformed data; connection closed");
 }
 
 /* --- output ---------------------------------------------------------------------------------- */
@@ -261,7 +261,7 @@ bool kith_conn_may_queue(struct kith_rpc_conn *c, struct kith_sub *sub)
 	/* A log line about a lost log line would be lost as well, and so on. */
 	if (sub->lost++ == 0 && !sub->is_monitor)
 		say(c->server, KITH_RPC_WARN,
-		    "rpc: a client does not read its stream; it loses events");
+		    "rpc: a client does not read its stream; events are dropped");
 	return false;
 }
 
@@ -328,8 +328,8 @@ static void run(struct kith_rpc_conn *c, struct kith_rpc_time t, struct kith_val
 		else
 			kith_reply_refuse(&r, KITH_CALL_USAGE, why, "");
 	} else if (c->kind == KITH_RPC_UNIX_LOOKING && c->call->right == KITH_CALL_CHANGE) {
-		kith_reply_refuse(&r, KITH_CALL_NOT_ALLOWED, "this socket's user may look, not change",
-				  "ask as root or as a member of the control group");
+		kith_reply_refuse(&r, KITH_CALL_NOT_ALLOWED, "this user has read-only access",
+				  "run as root or as a member of the control group");
 	} else {
 		c->call->run(&r);
 	}

@@ -361,10 +361,11 @@ static void self(struct kith_http_call *c)
 const struct kith_http_route kith_consul_agent_routes[] = {
 	GET("/v1/agent/self", self, "this member, and the name of the cluster as its datacenter"),
 	GET("/v1/agent/members", members, "all members, with Serf's states"),
-	GET("/v1/agent/services", services, "what this host offers, by id"),
-	GET("/v1/agent/service/:id", service, "one of them; with its hash, the wait for another"),
+	GET("/v1/agent/services", services, "local services, by id"),
+	GET("/v1/agent/service/:id", service, "one local service; with its hash, waits for a change"),
 	GET("/v1/agent/checks", checks, "checks of this host, by id"),
-	GET("/v1/agent/health/service/id/:id", health_by_id, "how one is, also told by the status"),
-	GET("/v1/agent/health/service/name/:name", health_by_name, "how those of a name are, likewise"),
+	GET("/v1/agent/health/service/id/:id", health_by_id, "health of a local instance, also as the HTTP status"),
+	GET("/v1/agent/health/service/name/:name", health_by_name,
+	    "health of a service's local instances, also as the HTTP status"),
 	{.path = NULL},
 };

@@ -489,10 +489,10 @@ static bool write_external(struct reading *g, struct kith_value body, const stru
 		return refuse(g, STATUS_ERROR, "Must provide address if SkipNodeUpdate is not set", "", "");
 	if (name.len == 0)
 		return refuse(g, STATUS_BAD, "Missing service name: a host without kithd ",
-			      "is known by what it offers", "");
+			      "must be registered with a service", "");
 	if (address.len == 0 && is_local(own))
 		return refuse(g, STATUS_BAD, "Invalid service address: a host without kithd ",
-			      "is only where its services say", "");
+			      "has only the addresses of its services", "");
 	kith_write_map(&g->w);
 	pass(g, service, "Service", "name");
 	write_external_id(g, node, id.len > 0 ? id : name);
@@ -533,7 +533,7 @@ static bool parse(struct judged *j)
 		return refuse(&j->g, STATUS_ERROR, kith_strerror(KITH_ENOMEM), "", "");
 	kith_tree_start(j->tree, &limits);
 	return (kith_write_done(&j->g.w) && kith_tree_feed(j->tree, j->buf.p, j->buf.len) == 1) ||
-	       refuse(&j->g, STATUS_BAD, "Request decode failed: too much is said", "", "");
+	       refuse(&j->g, STATUS_BAD, "Request decode failed: the definition is too large", "", "");
 }
 
 typedef bool (*write_fn)(struct reading *g, struct kith_value body, const struct kith_member *self);
@@ -583,7 +583,7 @@ bool kith_consul_read_check(struct kith_value body, struct kith_check *check,
 	if (is_good && name.len == 0)
 		is_good = refuse(&j.g, STATUS_BAD, "Missing check name", "", "");
 	if (is_good && (id.len > KITH_SERVICE_ID_MAX || !kith_text_is_line(id.p, id.len)))
-		is_good = refuse(&j.g, STATUS_BAD, "Invalid check: ", "ServiceID is no id", "");
+		is_good = refuse(&j.g, STATUS_BAD, "Invalid check: ", "ServiceID is not a valid id", "");
 	/* Its name is its id, if it says none. */
 	is_good = is_good && write_check(&j.g, body, "") && parse(&j);
 	if (is_good && kith_check_read(kith_tree_root(j.tree), check, why, sizeof(why)) != 0)

@@ -37,11 +37,11 @@ static void refuse(struct kith_http_call *c, int rc, const char *id)
 		unsigned status;
 		const char *behind;
 	} rows[] = {
-		{KITH_ERIGHT, 403, ": the certificate of this host does not allow it to offer this, or not "
-				   "at an address that is not its own; see kith-services(5)"},
-		{KITH_ETOOBIG, 400, ": more is said of it than fits; shorten its tags or its meta"},
-		{KITH_EFULL, 400, ": there is no room; 512 services, or 4 checks of one, are the most"},
-		{KITH_ESTATE, 500, ": this host is drained as a whole, or leaving"},
+		{KITH_ERIGHT, 403, ": the certificate of this host does not allow this service name or an "
+				   "external address; see kith-services(5)"},
+		{KITH_ETOOBIG, 400, ": the definition is too large; shorten its tags or its meta"},
+		{KITH_EFULL, 400, ": limit reached (512 services, 4 checks each); deregister one"},
+		{KITH_ESTATE, 500, ": this host is drained or leaving"},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -85,7 +85,7 @@ static bool read_body(struct kith_http_call *c, struct kith_value *body)
 	if (rc == 0 && kith_value_is(*body, KITH_TREE_MAP))
 		return true;
 	if (rc == 0 && c->request.body.len > 0)
-		(void)snprintf(why, sizeof(why), "the body is no object");
+		(void)snprintf(why, sizeof(why), "the body is not a JSON object");
 	kith_consul_refuse_id(c, rc == KITH_ENOMEM ? 500 : 400, "Request decode failed: ", text_of(""),
 			      why);
 	return false;
@@ -110,8 +110,8 @@ static bool is_elses(struct kith_http_call *c, const struct kith_own_offer *know
 		return false;
 	kith_consul_refuse_id(c, 400, "", text_of(known->d.id),
 			      known->origin == KITH_OFFER_CONFIGURED
-				      ? " is offered by kith.conf; change it there, or use another ID"
-				      : " is offered by a program for as long as it runs; use another ID");
+				      ? " is defined in kith.conf; change it there, or use another ID"
+				      : " is registered by a running program; use another ID");
 	return true;
 }
 
@@ -434,17 +434,17 @@ static void update(struct kith_http_call *c)
 
 #define PUT(path, run, help) {KITH_HTTP_PUT, path, true, run, help}
 const struct kith_http_route kith_consul_change_routes[] = {
-	PUT("/v1/agent/service/register", register_service, "offers a service, for good"),
-	PUT("/v1/agent/service/deregister/:id", deregister_service, "withdraws it"),
-	PUT("/v1/catalog/register", register_external, "offers the service of a host without kithd"),
-	PUT("/v1/catalog/deregister", deregister_external, "withdraws one, or all of such a host"),
-	PUT("/v1/agent/service/maintenance/:id", maintain_service, "drains it, or ends that"),
-	PUT("/v1/agent/maintenance", maintain_node, "drains this host, or ends that"),
-	PUT("/v1/agent/check/register", register_check, "one check more, of a service or of this host"),
-	PUT("/v1/agent/check/deregister/:id", deregister_check, "takes it back"),
-	PUT("/v1/agent/check/pass/:id", pass, "a program says that it works"),
-	PUT("/v1/agent/check/warn/:id", warn, "that something is not as it should be"),
-	PUT("/v1/agent/check/fail/:id", fail, "that it does not work"),
-	PUT("/v1/agent/check/update/:id", update, "one of these, in a body"),
+	PUT("/v1/agent/service/register", register_service, "registers a persistent service"),
+	PUT("/v1/agent/service/deregister/:id", deregister_service, "deregisters a service"),
+	PUT("/v1/catalog/register", register_external, "registers a service of a host without kithd"),
+	PUT("/v1/catalog/deregister", deregister_external, "deregisters one or all services of a host without kithd"),
+	PUT("/v1/agent/service/maintenance/:id", maintain_service, "drains or undrains a service"),
+	PUT("/v1/agent/maintenance", maintain_node, "drains or undrains this host"),
+	PUT("/v1/agent/check/register", register_check, "adds a check to a service or to this host"),
+	PUT("/v1/agent/check/deregister/:id", deregister_check, "removes a check"),
+	PUT("/v1/agent/check/pass/:id", pass, "sets a TTL check to passing"),
+	PUT("/v1/agent/check/warn/:id", warn, "sets a TTL check to warning"),
+	PUT("/v1/agent/check/fail/:id", fail, "sets a TTL check to critical"),
+	PUT("/v1/agent/check/update/:id", update, "sets a TTL check to the status in the body"),
 	{.path = NULL},
 };

@@ -35,7 +35,7 @@ static int too_big(struct reading *g)
 	struct kith_text t;
 
 	kith_text_init(&t, g->why, g->size);
-	kith_text_str(&t, "tags and meta take 8 KiB at most, and the rest some 800 bytes");
+	kith_text_str(&t, "tags and meta must fit 8 KiB, and the other fields about 800 bytes");
 	return KITH_ETOOBIG;
 }
 
@@ -54,7 +54,7 @@ static int read_text(struct reading *g, struct kith_value map, const char *key, 
 		struct kith_text t;
 
 		kith_text_init(&t, must_be, sizeof(must_be));
-		kith_text_str(&t, "is a text of ");
+		kith_text_str(&t, "must be a string of ");
 		kith_text_u64(&t, least);
 		kith_text_str(&t, " to ");
 		kith_text_u64(&t, most);
@@ -72,7 +72,7 @@ static int read_number(struct reading *g, struct kith_value map, const char *key
 
 	(void)kith_value_u64(kith_value_get(map, key), &v);
 	if (v > UINT16_MAX)
-		return object(g, key, "is 0 to 65535");
+		return object(g, key, "must be 0 to 65535");
 	*out = (uint16_t)v;
 	return 0;
 }
@@ -83,7 +83,7 @@ static int read_health(struct reading *g, struct kith_value map)
 
 	if (kith_value_is(word, KITH_TREE_NIL) || kith_value_health(word, &g->d->health))
 		return 0;
-	return object(g, "health", "is passing, warning or critical");
+	return object(g, "health", "must be passing, warning or critical");
 }
 
 /* --- lists and maps -------------------------------------------------------------------------- */
@@ -297,16 +297,16 @@ static int read_checks(struct reading *g, struct kith_value map)
 	struct kith_check check;
 
 	if (kith_value_count(list) > KITH_CHECKS_MAX)
-		return object(g, "checks", "has at most 4 checks");
+		return object(g, "checks", "must have at most 4 checks");
 	while (kith_value_next(&walk, &item)) {
 		const uint32_t before = g->d->check_count;
 
 		if (kith_check_read(item, &check, g->why, g->size) != 0)
 			return KITH_EINVAL;
 		if (check.kind == KITH_CHECK_EXEC && !g->is_configured)
-			return object(g, "checks", "runs no command: that is for kith.conf alone (check.exec)");
+			return object(g, "checks", "cannot run a command: use check.exec in kith.conf");
 		if (kith_definition_add_check(g->d, &check) != 0 || g->d->check_count == before)
-			return object(g, "checks", "has two of one id");
+			return object(g, "checks", "must have unique ids");
 	}
 	return 0;
 }
@@ -317,7 +317,7 @@ static int read_deregister_after(struct reading *g, struct kith_value map)
 
 	(void)kith_value_u64(kith_value_get(map, "deregister_after_ms"), &ms);
 	if (ms != 0 && (ms < KITH_DEREGISTER_MS_MIN || ms > UINT32_MAX))
-		return object(g, "deregister_after_ms", "is a minute at least, and 49 days at most");
+		return object(g, "deregister_after_ms", "must be one minute to 49 days");
 	g->d->deregister_after_ms = (uint32_t)ms;
 	return 0;
 }
@@ -328,18 +328,18 @@ static int read_values(struct reading *g, struct kith_value map)
 {
 	struct kith_definition *d = g->d;
 	int rc = read_texts(g, map, "addrs", KITH_SERVICE_ADDRS_MAX, is_host,
-			    "has at most 4 addresses or names of hosts, without a port, and no 0.0.0.0",
+			    "must have at most 4 addresses or host names, without a port, and not 0.0.0.0",
 			    &d->addrs_len);
 
 	if (rc == 0)
 		rc = read_map(g, map, "ports", KITH_SERVICE_PORTS_MAX, write_port,
-			      "has at most 16 names with a port from 1 to 65535", &d->ports_len);
+			      "must have at most 16 names, each with a port from 1 to 65535", &d->ports_len);
 	if (rc == 0)
 		rc = read_texts(g, map, "tags", PAIRS_MAX, is_any,
-				"has at most 128 texts without control characters", &d->tags_len);
+				"must have at most 128 strings without control characters", &d->tags_len);
 	if (rc == 0)
 		rc = read_map(g, map, "meta", PAIRS_MAX, write_meta,
-			      "has at most 128 keys, without control characters, each with a text",
+			      "must have at most 128 keys without control characters, each with a string",
 			      &d->meta_len);
 	return rc;
 }

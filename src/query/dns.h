@@ -19,19 +19,19 @@
 /* Columns and kinds as in kith/stats.h. */
 #define KITH_DNS_COUNTERS_BY_KIND(X, NOW) \
 	X(queries, "queries answered") \
-	X(queries_tcp, "of them over TCP") \
-	X(truncated, "answers cut to what the client takes; it asks again over TCP") \
-	X(nxdomain, "answers that there is no such name, or no instance to use") \
-	X(refused, "queries for names of other domains, or for a whole zone") \
-	X(malformed, "queries that do not follow the format") \
+	X(queries_tcp, "queries answered over TCP") \
+	X(truncated, "truncated answers; the client retries over TCP") \
+	X(nxdomain, "NXDOMAIN answers: no such name, or no usable instance") \
+	X(refused, "queries refused: other domains, or zone transfers") \
+	X(malformed, "malformed queries") \
 	X(unsupported, "queries of a kind or version that is not supported") \
-	X(limited, "queries over UDP above their source's rate, which is told to come over TCP") \
-	X(unready, "queries while the node had not started, without memory, or for an unresolved host") \
-	X(ignored, "packets that are no query at all") \
-	X(unsent, "answers that the system did not take") \
+	X(limited, "UDP queries over the source's rate limit; the client retries over TCP") \
+	X(unready, "queries that failed: node not started, out of memory, or host unresolved") \
+	X(ignored, "packets that are not queries") \
+	X(unsent, "answers that the kernel refused to send") \
 	NOW(connections, "TCP connections now") \
 	X(connections_opened, "TCP connections accepted") \
-	X(connections_dropped, "TCP connections closed since there were too many, or that broke the format")
+	X(connections_dropped, "TCP connections closed: over the limit, or malformed data")
 #define KITH_DNS_COUNTERS(X) KITH_DNS_COUNTERS_BY_KIND(X, X)
 struct kith_dns_counters {
 #define X(name, help) uint64_t name;

@@ -193,9 +193,9 @@ int kith_dns_tell(struct kith_dns *dns, struct kith_rpc_time t, struct kith_byte
 	ldns_pkt_rcode rcode;
 
 	if (!read_name(&a->set, name, &wanted))
-		return refuse("that is no name: parts of 1 to 63 bytes, and dots between them", why, size);
+		return refuse("not a DNS name: use labels of 1 to 63 bytes, separated by dots", why, size);
 	if (!read_type(type, &number))
-		return refuse("there is no such type of records; A, AAAA, SRV and TXT are some", why, size);
+		return refuse("unknown record type: use a type such as A, AAAA, SRV or TXT", why, size);
 	if (w == NULL)
 		return 0;
 	answer = kith_dns_answer(dns, KITH_DNS_TCP, t, write_query(query, &wanted, number));

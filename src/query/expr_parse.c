@@ -18,7 +18,7 @@ static void fail_field(struct parser *p, struct kith_word w)
 {
 	if (!kith_scan_blame(&p->s, w))
 		return;
-	kith_text_str(&p->s.why, "there is no such field; there are");
+	kith_text_str(&p->s.why, "unknown field; use one of:");
 	for (size_t i = 0; i < p->e->fields->count; i++) {
 		kith_text_str(&p->s.why, i > 0 ? ", " : " ");
 		kith_text_str(&p->s.why, p->e->fields->rows[i].name);
@@ -37,12 +37,12 @@ static struct kith_word take_operand(struct parser *p, struct kith_word *key)
 	w = kith_scan_word(&p->s, "=!<>");
 	*key = p->member = (struct kith_word){.p = NULL};
 	if (w.len == 0 && !w.is_quoted) {
-		kith_scan_fail_here(&p->s, "a test is missing here");
+		kith_scan_fail_here(&p->s, "expected a condition");
 	} else if (*p->s.p == '[' && !w.is_quoted) {
 		p->s.p++;
 		*key = kith_scan_word(&p->s, "");
 		if (*p->s.p != ']')
-			kith_scan_fail(&p->s, *key, "the ] behind it is missing");
+			kith_scan_fail(&p->s, *key, "the closing ] is missing");
 		else
 			p->s.p++;
 		if (*p->s.p == '.')
@@ -58,7 +58,7 @@ static uint16_t add(struct parser *p, struct kith_expr_node n)
 	if (p->s.rc != 0)
 		return NO_NODE;
 	if (p->e->count == KITH_EXPR_NODES_MAX) {
-		kith_scan_fail_here(&p->s, "there are too many tests");
+		kith_scan_fail_here(&p->s, "too many conditions; use fewer");
 		p->s.rc = KITH_ETOOBIG;
 		return NO_NODE;
 	}
@@ -89,12 +89,12 @@ static void check_text(struct parser *p, const struct kith_expr_node *n, struct 
 	const bool is_glob = n->op == KITH_EXPR_GLOB && has_wildcard(w);
 
 	if (n->op == KITH_EXPR_EQUAL && !w.is_quoted && has_wildcard(w))
-		kith_scan_fail(&p->s, w, "== and != take a text as it stands: quote it, or use FIELD=GLOB");
+		kith_scan_fail(&p->s, w, "== and != compare literally: quote the value, or use FIELD=GLOB");
 	else if (n->field->words != NULL && n->op != KITH_EXPR_CONTAINS && n->op != KITH_EXPR_MATCHES &&
 		 !is_glob && !kith_word_is_among(w, n->field->words) && kith_scan_blame(&p->s, w)) {
-		kith_text_str(&p->s.why, "there is no such ");
+		kith_text_str(&p->s.why, "unknown ");
 		kith_text_str(&p->s.why, n->field->name);
-		kith_text_str(&p->s.why, "; there are ");
+		kith_text_str(&p->s.why, "; use one of: ");
 		for (const char *c = n->field->words; *c != '\0'; c++)
 			kith_text_mem(&p->s.why, *c == ' ' ? ", " : c, *c == ' ' ? 2 : 1);
 	}
@@ -116,11 +116,11 @@ static void read_value(struct parser *p, struct kith_expr_node *n, struct kith_w
 			kith_scan_fail(&p->s, w, why);
 		p->s.rc = rc;
 	} else if (n->field->kind == KITH_EXPR_NUMBER && !kith_word_number(w, &n->number)) {
-		kith_scan_fail(&p->s, w, "a number is wanted, without a unit");
+		kith_scan_fail(&p->s, w, "expected a number without a unit");
 	} else if (n->field->kind == KITH_EXPR_TIME && !kith_word_time(w, &n->number)) {
-		kith_scan_fail(&p->s, w, "a time is wanted with its unit, as 5ms or 1.5s");
+		kith_scan_fail(&p->s, w, "expected a duration, such as 5ms or 1.5s");
 	} else if (n->field->kind == KITH_EXPR_BOOL && !kith_word_is_among(w, "true false")) {
-		kith_scan_fail(&p->s, w, "true or false is wanted");
+		kith_scan_fail(&p->s, w, "expected true or false");
 	} else if (n->field->kind == KITH_EXPR_BOOL) {
 		n->number = w.len == 4;
 	} else {
@@ -167,7 +167,7 @@ static void read_field(struct parser *p, struct kith_expr_node *n, struct kith_w
 	if (n->field == NULL) {
 		fail_field(p, w);
 	} else if (key.p != NULL && key.len == 0) {
-		kith_scan_fail(&p->s, w, "its key is missing");
+		kith_scan_fail(&p->s, w, "the key is missing");
 	} else if (key.p != NULL) {
 		n->key_at = (uint16_t)(key.p - p->e->text);
 		n->key_len = (uint16_t)key.len;
@@ -182,12 +182,12 @@ static void check_op(struct parser *p, const struct kith_expr_node *n, struct ki
 			      (n->op >= KITH_EXPR_LESS && n->op <= KITH_EXPR_AT_LEAST);
 
 	if (kind == KITH_EXPR_MAP && n->key_len == 0 && (is_exact || n->op == KITH_EXPR_GLOB))
-		kith_scan_fail(&p->s, w, "a key is wanted, as in FIELD.KEY");
+		kith_scan_fail(&p->s, w, "expected a key, as in FIELD.KEY");
 	else if (kind == KITH_EXPR_LIST && is_exact)
-		kith_scan_fail(&p->s, w, "it has several values: use FIELD=GLOB, or FIELD contains VALUE");
+		kith_scan_fail(&p->s, w, "the field has several values: use FIELD=GLOB, or FIELD contains VALUE");
 	else if (kind >= KITH_EXPR_NUMBER && kind <= KITH_EXPR_BOOL &&
 		 (n->op == KITH_EXPR_CONTAINS || n->op == KITH_EXPR_MATCHES))
-		kith_scan_fail(&p->s, w, "it is no text: use ==, !=, <, <=, > or >=");
+		kith_scan_fail(&p->s, w, "the field is not a string: use ==, !=, <, <=, > or >=");
 }
 
 /* GLOB,GLOB: a node for each, joined. The last one stands for all among the words beside it. */
@@ -224,9 +224,9 @@ static uint16_t word_alone(struct parser *p, struct kith_word w, struct kith_wor
 
 	if (n.field == NULL || key.p != NULL)
 		kith_scan_fail(&p->s, w,
-			       "what is asked about it? ==, !=, <, >, in, contains, matches, is empty");
+			       "expected an operator: ==, !=, <, >, in, contains, matches, is empty");
 	else if (!w.is_quoted && (w.p[0] == '&' || w.p[0] == '|'))
-		kith_scan_fail(&p->s, w, "it is written as a word: and, or, not");
+		kith_scan_fail(&p->s, w, "unknown operator: use and, or, not");
 	if (p->s.rc != 0)
 		return NO_NODE;
 	if (w.is_quoted || memchr(w.p, ':', w.len) == NULL)
@@ -289,7 +289,7 @@ static struct kith_word take_value(struct parser *p, bool may_lack)
 		kith_scan_blanks(&p->s);
 	w = kith_scan_word(&p->s, "");
 	if (w.len == 0 && !w.is_quoted && !may_lack)
-		kith_scan_fail_here(&p->s, "a value is missing here");
+		kith_scan_fail_here(&p->s, "expected a value");
 	return w;
 }
 
@@ -337,7 +337,7 @@ static uint16_t term(struct parser *p)
 	if (!is_not && *p->s.p != '(')
 		return test(p);
 	if (++p->depth > KITH_EXPR_DEPTH_MAX) {
-		kith_scan_fail_here(&p->s, "more than 16 parentheses and nots inside one another");
+		kith_scan_fail_here(&p->s, "parentheses and 'not' are nested more than 16 deep");
 		p->s.rc = KITH_ETOOBIG;
 		return NO_NODE;
 	}
@@ -351,7 +351,7 @@ static uint16_t term(struct parser *p)
 		i = any_of(p);
 		kith_scan_blanks(&p->s);
 		if (*p->s.p != ')')
-			kith_scan_fail_here(&p->s, "a ) is missing here");
+			kith_scan_fail_here(&p->s, "the closing ) is missing");
 		else
 			p->s.p++;
 	}
@@ -431,7 +431,7 @@ int kith_expr_parse(struct kith_expr *e, const struct kith_expr_fields *fields, 
 	e->count = e->root = 0;
 	e->fields = fields;
 	if (text.len > KITH_EXPR_TEXT_MAX) {
-		kith_text_str(&p.s.why, "a filter has at most 2047 bytes");
+		kith_text_str(&p.s.why, "the filter exceeds 2047 bytes; shorten it");
 		return KITH_ETOOBIG;
 	}
 	if (text.len > 0)
@@ -443,6 +443,6 @@ int kith_expr_parse(struct kith_expr *e, const struct kith_expr_fields *fields, 
 	e->root = any_of(&p);
 	kith_scan_blanks(&p.s);
 	if (p.s.rc == 0 && p.s.p < e->text + text.len)
-		kith_scan_fail_here(&p.s, "the filter ends here, or goes on with and, or");
+		kith_scan_fail_here(&p.s, "expected 'and', 'or' or the end of the filter");
 	return p.s.rc;
 }

@@ -91,12 +91,12 @@ static struct kith_word take_quoted(struct kith_scan *s)
 
 	for (s->p++; *s->p != quote; s->p++) {
 		if (*s->p == '\0') {
-			kith_scan_fail(s, (struct kith_word){.p = w.p - 1}, "the quote that begins here does not end");
+			kith_scan_fail(s, (struct kith_word){.p = w.p - 1}, "the closing quote is missing");
 			return w;
 		}
 		if (quote == '"' && *s->p == '\\' && s->p[1] != '\\' && s->p[1] != '"') {
-			kith_scan_fail_here(s, "in double quotes only \\\" and \\\\ are known; `...` takes all "
-					       "as it stands");
+			kith_scan_fail_here(s, "double quotes allow only the escapes \\\" and \\\\; use "
+					       "`...` for literal text");
 			return w;
 		}
 		if (quote == '"' && *s->p == '\\')

@@ -199,18 +199,18 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 	unsigned allowed = 0;
 
 	if (right == KITH_HTTP_FOREIGN)
-		fail(c, 403, "not_allowed", "a page of another origin may not ask, nor may a name that is not this host's",
-		     "ask 127.0.0.1 or localhost, or show the token");
+		fail(c, 403, "not_allowed", "the Origin or Host header does not match this host",
+		     "use 127.0.0.1 or localhost, or send the token");
 	else if (right == KITH_HTTP_NOTHING)
-		fail(c, 401, "not_allowed", "from another host this needs the token of http.token-file",
+		fail(c, 401, "not_allowed", "a request from another host needs the token in http.token-file",
 		     "Authorization: Bearer TOKEN");
 	else if (!find_named_route(c, &allowed) && allowed == 0)
-		fail(c, 404, "unknown_call", "there is nothing at this path", "GET /kith/v1/openapi.json lists all");
+		fail(c, 404, "unknown_call", "unknown path", "GET /kith/v1/openapi.json lists all routes");
 	else if (c->route == NULL)
 		refuse_method(c, asked->method, allowed);
 	else if (c->route->is_change && right != KITH_HTTP_CHANGE && !c->host->is_loopback_trusted)
-		fail(c, 403, "not_allowed", "a change over TCP needs the token of http.token-file",
-		     "Authorization: Bearer TOKEN, or the unix socket, which needs none");
+		fail(c, 403, "not_allowed", "a change over TCP needs the token in http.token-file",
+		     "send Authorization: Bearer TOKEN, or use the unix socket");
 	else
 		return true;
 	return false;
@@ -273,7 +273,7 @@ static void run(struct kith_http_call *c, struct kith_rpc_time t)
 struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t,
 				     const struct kith_http_asked *asked, void *user)
 {
-	static const char malformed[] = "the path or its arguments do not follow the format";
+	static const char malformed[] = "the path or query string is malformed";
 	const struct kith_alloc *alloc = s->host.directory->alloc;
 	struct kith_http_call *c = kith_mem_new(alloc, 1, sizeof(*c));
 	int rc;

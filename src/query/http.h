@@ -65,9 +65,9 @@ enum kith_http_method {
 /* Columns and kinds as in kith/stats.h. */
 #define KITH_HTTP_COUNTERS_BY_KIND(X, NOW) \
 	X(answers, "requests answered") \
-	X(refused, "of them with a status from 400 to 499: what was asked was wrong, unknown or not allowed") \
-	X(failed, "of them with a status from 500: it was not done") \
-	NOW(waiting, "requests that wait for a change now")
+	X(refused, "requests answered with 4xx: invalid, unknown or not allowed") \
+	X(failed, "requests answered with 5xx: not carried out") \
+	NOW(waiting, "blocking requests waiting now")
 struct kith_http_counters {
 #define X(name, help) uint64_t name;
 	KITH_HTTP_COUNTERS_BY_KIND(X, X)

@@ -77,32 +77,32 @@ static uint64_t index_of_changes(const struct kith_http_call *c)
 /* Columns: method, path below /kith/v1, call, whether it changes anything, what is waited for, help. */
 #define ROWS(X) \
 	X(GET, "/version", "kith.version", false, NULL, "the versions of kithd, libkith and the protocol") \
-	X(GET, "/status", "kith.status", false, NULL, "how this host and its cluster are, and what helps") \
+	X(GET, "/status", "kith.status", false, NULL, "health of this host and its cluster, with problems and hints") \
 	X(GET, "/members", "kith.members", false, index_of_members, "members, by name") \
 	X(GET, "/members/:name", "kith.member", false, index_of_member, "one member") \
-	X(GET, "/why/:name", "kith.why", false, NULL, "why a member is held to be what it is") \
-	X(GET, "/ping/:name", "kith.ping", false, NULL, "asks a member now, in four ways") \
-	X(GET, "/rtt/:name", "kith.rtt", false, NULL, "the round trip between two members; neither is asked") \
-	X(GET, "/dns/:name", "kith.dns", false, NULL, "what the DNS of this host answers, and why") \
-	X(GET, "/changes", "kith.changes", false, index_of_changes, "what happened since an index") \
+	X(GET, "/why/:name", "kith.why", false, NULL, "the evidence for a member's state") \
+	X(GET, "/ping/:name", "kith.ping", false, NULL, "probes a member now, over four paths") \
+	X(GET, "/rtt/:name", "kith.rtt", false, NULL, "estimated round-trip time between two members; sends no probe") \
+	X(GET, "/dns/:name", "kith.dns", false, NULL, "explains this host's answer to a DNS query") \
+	X(GET, "/changes", "kith.changes", false, index_of_changes, "changes since an index") \
 	X(GET, "/services", "kith.services", false, index_of_services, "instances of services") \
-	X(GET, "/pick/:name", "kith.pick", false, NULL, "the instances of a service that a key belongs to") \
+	X(GET, "/pick/:name", "kith.pick", false, NULL, "the instances of a service that a key maps to") \
 	X(GET, "/checks", "kith.checks", false, NULL, "the checks of this host, with their output") \
-	X(GET, "/authorities", "kith.authorities", false, NULL, "who may admit hosts, and tickets") \
+	X(GET, "/authorities", "kith.authorities", false, NULL, "authorities and tickets that may admit hosts") \
 	X(GET, "/stats", "kith.stats", false, NULL, "counters") \
-	X(PUT, "/services/:id", "kith.register", true, NULL, "this host offers a service") \
-	X(DELETE, "/services/:id", "kith.deregister", true, NULL, "this host offers it no longer") \
-	X(POST, "/checks/:id", "kith.check", true, NULL, "a service says how it is") \
-	X(POST, "/maintenance", "kith.maintenance", true, NULL, "takes a service or this host out of use, or back") \
-	X(POST, "/join", "kith.join", true, NULL, "asks members at these addresses to let this host in") \
+	X(PUT, "/services/:id", "kith.register", true, NULL, "registers a local service") \
+	X(DELETE, "/services/:id", "kith.deregister", true, NULL, "deregisters a local service") \
+	X(POST, "/checks/:id", "kith.check", true, NULL, "reports the result of a TTL check") \
+	X(POST, "/maintenance", "kith.maintenance", true, NULL, "drains or undrains a service or this host") \
+	X(POST, "/join", "kith.join", true, NULL, "joins the cluster through these addresses") \
 	X(POST, "/leave", "kith.leave", true, NULL, "leaves the cluster, and stops kithd") \
 	X(POST, "/members/:name/release", "kith.release", true, NULL, "ends the quarantine of a member") \
-	X(DELETE, "/members/:name", "kith.forget", true, NULL, "a failed or left member is listed no longer") \
-	X(POST, "/renew", "kith.renew", true, NULL, "brings a host its new certificate, as an authority signed it") \
-	X(POST, "/revoke", "kith.revoke", true, NULL, "expels a host, as an authority has signed") \
-	X(POST, "/vouch", "kith.vouch", true, NULL, "an authority lets another key admit hosts") \
+	X(DELETE, "/members/:name", "kith.forget", true, NULL, "removes a failed or left member from the list") \
+	X(POST, "/renew", "kith.renew", true, NULL, "delivers a renewed certificate to its host") \
+	X(POST, "/revoke", "kith.revoke", true, NULL, "publishes a revocation signed by an authority") \
+	X(POST, "/vouch", "kith.vouch", true, NULL, "publishes a delegation that lets another key admit hosts") \
 	X(POST, "/tags", "kith.tags", true, NULL, "changes the tags of this host") \
-	X(POST, "/reload", "kith.reload", true, NULL, "reads the configuration again") \
+	X(POST, "/reload", "kith.reload", true, NULL, "reloads the configuration") \
 	X(POST, "/stop", "kith.stop", true, NULL, "stops kithd without leaving")
 
 static void run(struct kith_http_call *c);
@@ -112,7 +112,7 @@ const struct kith_http_route kith_http_native_routes[] = {
 	{KITH_HTTP_##method, "/kith/v1" path, is_change, run, help},
 	ROWS(X)
 #undef X
-	{KITH_HTTP_GET, "/kith/v1/openapi.json", false, kith_http_openapi, "all of this, for programs"},
+	{KITH_HTTP_GET, "/kith/v1/openapi.json", false, kith_http_openapi, "this API as an OpenAPI document"},
 	{.path = NULL},
 };
 
@@ -238,7 +238,7 @@ static bool read_args(struct kith_http_call *c, struct kith_buf *out)
 	const int rc = kith_http_body(c, &body, why, sizeof(why));
 
 	if (rc != 0 || !(kith_value_is(body, KITH_TREE_MAP) || kith_value_is(body, KITH_TREE_NIL))) {
-		kith_http_native_refuse(c, 400, "usage", rc != 0 ? why : "the body is no object", "");
+		kith_http_native_refuse(c, 400, "usage", rc != 0 ? why : "the body is not a JSON object", "");
 		return false;
 	}
 	kith_write_init(&w, &kith_form_msgpack, out);
@@ -327,7 +327,7 @@ static bool take_number(struct kith_http_call *c, const char *name, uint64_t mos
 		return true;
 	}
 	kith_http_native_refuse(c, 400, "usage", strcmp(name, "wait_ms") == 0
-		? "'wait_ms' is 0 to 600000" : "what is known is told by the index of an answer", "");
+		? "'wait_ms' must be 0 to 600000" : "the index must be a number from an earlier answer", "");
 	return false;
 }
 
@@ -378,7 +378,7 @@ static void call(struct kith_http_call *c, uint64_t index, struct kith_bytes arg
 
 	c->conn = kith_rpc_open(c->host->rpc, c->t, KITH_RPC_ONCE, c);
 	if (c->conn == NULL) {
-		kith_http_native_refuse(c, 503, "refused", "too many calls are under way", "try again");
+		kith_http_native_refuse(c, 503, "refused", "too many calls are in progress", "try again");
 		return;
 	}
 	c->conn->index = index;

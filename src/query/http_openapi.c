@@ -162,8 +162,8 @@ static void write_response(struct kith_writer *w, const char *status, const char
 static void write_responses(struct kith_writer *w, bool is_native)
 {
 	kith_write_key_map(w, "responses");
-	write_response(w, "200", "what was asked for", is_native ? "#/components/schemas/Answer" : NULL);
-	write_response(w, "default", "why not", is_native ? "#/components/schemas/Refusal" : NULL);
+	write_response(w, "200", "the result", is_native ? "#/components/schemas/Answer" : NULL);
+	write_response(w, "default", "an error", is_native ? "#/components/schemas/Refusal" : NULL);
 	kith_write_end(w);
 }
 
@@ -255,8 +255,8 @@ static void write_components(struct kith_writer *w)
 	kith_write_key_map(w, "components");
 	kith_write_key_map(w, "schemas");
 	begin_schema(w, "Answer");
-	write_property(w, "index", "integer", "of the last change of what was asked for");
-	write_property(w, "age_ms", "integer", "how old this view may be; null: no other member has answered yet");
+	write_property(w, "index", "integer", "index of the last change to the result");
+	write_property(w, "age_ms", "integer", "maximum age of this view; null if no other member has answered yet");
 	write_property(w, "isolated", "boolean", "this host may be cut off from the others");
 	kith_write_end(w);
 	kith_write_end(w);
@@ -266,7 +266,7 @@ static void write_components(struct kith_writer *w)
 	kith_write_key_map(w, "properties");
 	write_property(w, "code", "string", "");
 	write_property(w, "message", "string", "");
-	write_property(w, "hint", "string", "what helps, or nothing");
+	write_property(w, "hint", "string", "suggested fix; may be empty");
 	for (int i = 0; i < 6; i++)
 		kith_write_end(w);
 }

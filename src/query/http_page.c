@@ -80,7 +80,7 @@ static void js(struct kith_http_call *c)
 
 const struct kith_http_route kith_http_page_routes[] = {
 	{KITH_HTTP_GET, "/", false, html, "the status page"},
-	{KITH_HTTP_GET, "/page.css", false, css, "its style"},
-	{KITH_HTTP_GET, "/page.js", false, js, "its script"},
+	{KITH_HTTP_GET, "/page.css", false, css, "the status page's style sheet"},
+	{KITH_HTTP_GET, "/page.js", false, js, "the status page's script"},
 	{.path = NULL},
 };

@@ -254,7 +254,7 @@ static void members(struct kith_http_call *c)
 	struct kith_writer w;
 
 	if (port == 0) {
-		kith_http_say(c, 400, "which port of each member is to be scraped? ?port=9100");
+		kith_http_say(c, 400, "'port' is missing or invalid: give the port to scrape, as in ?port=9100");
 		return;
 	}
 	kith_http_answer(c, 200, KITH_HTTP_JSON);
@@ -280,8 +280,8 @@ static void members(struct kith_http_call *c)
 const struct kith_http_route kith_http_prometheus_routes[] = {
 	{KITH_HTTP_GET, "/metrics", false, metrics, "the metrics of this host"},
 	{KITH_HTTP_GET, "/kith/v1/prometheus/services", false, services,
-	 "services as targets of Prometheus: ?service=NAME, ?port=NAME of a named port"},
+	 "services as Prometheus targets: ?service=NAME; ?port=NAME selects a named port"},
 	{KITH_HTTP_GET, "/kith/v1/prometheus/members", false, members,
-	 "members as targets of Prometheus: ?port=NUMBER"},
+	 "members as Prometheus targets: ?port=NUMBER"},
 	{.path = NULL},
 };

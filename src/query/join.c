@@ -97,9 +97,9 @@ static void look_up(struct kith_request *r, struct target *target)
 		target->addr_count = 1;
 		target->step = FOUND;
 	} else if (!may_be_name(target->text)) {
-		settle(target, KITH_CALL_SEED_UNRESOLVED, "it is no address: use host, host:port or [v6]:port");
+		settle(target, KITH_CALL_SEED_UNRESOLVED, "not an address: use host, host:port or [v6]:port");
 	} else if (host->resolve == NULL) {
-		settle(target, KITH_CALL_SEED_UNRESOLVED, "this kithd resolves no names; give an address");
+		settle(target, KITH_CALL_SEED_UNRESOLVED, "this kithd cannot resolve names; use an IP address");
 	} else {
 		target->step = ASKED;
 		target->ticket = ++r->s->next_ticket;
@@ -134,7 +134,7 @@ static struct kith_join *make(const struct kith_alloc *alloc, struct kith_value 
 
 		(void)kith_value_text(item, &text);
 		if (!copy_text(target, text))
-			settle(target, KITH_CALL_SEED_UNRESOLVED, "it is no address: too long");
+			settle(target, KITH_CALL_SEED_UNRESOLVED, "the address is too long");
 	}
 	return join;
 }
@@ -147,7 +147,7 @@ void kith_join_begin(struct kith_request *r)
 
 	(void)kith_value_u64(kith_value_get(r->args, "wait_ms"), &wait_ms);
 	if (wait_ms > 60000) {
-		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.join: 'wait_ms' goes to 60000", "");
+		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.join: 'wait_ms' must be 0 to 60000", "");
 		return;
 	}
 	if (kith_value_count(texts) > KITH_RPC_JOIN_TEXTS ||
@@ -296,7 +296,7 @@ static void answer_native(struct kith_request *r, const struct kith_join *join)
 		kith_reply_ok(r);
 	else if (pending > 0)
 		kith_reply_error(r, KITH_CALL_TIMEOUT, "no seed has answered yet; kithd keeps trying",
-				 "kith status shows how it goes");
+				 "kith status shows the progress");
 	else
 		kith_reply_error(r, KITH_CALL_REFUSED, "no seed could be joined", "");
 	write_targets(r, join, contacted);

@@ -138,7 +138,7 @@ int kith_json_read(struct kith_bytes text, struct kith_writer *w, char *why, siz
 	if (!is_shallow(v, KITH_RPC_DEPTH_MAX)) {
 		json_decref(v);
 		kith_text_init(&t, why, size);
-		kith_text_str(&t, "it is nested too deeply");
+		kith_text_str(&t, "the JSON is nested too deeply");
 		return KITH_ETOOBIG;
 	}
 	write(w, v);

@@ -10,25 +10,25 @@
 /* One value each. Columns: name without "kith_", meaning, where it comes from. */
 #define METRICS(X) \
 	X(members_quarantined, "members in quarantine", m->view.quarantined) \
-	X(members_max, "members that the table has room for", m->view.max_members) \
+	X(members_max, "capacity of the member table", m->view.max_members) \
 	X(isolated, "1 while more than a third of the members failed: this host may be cut off", \
 	  m->view.isolated) \
-	X(joined, "1 once it synchronised with the cluster", m->view.joined) \
-	X(view_digest, "a digest of all members and services: one number at all hosts when they know the same", \
+	X(joined, "1 once this host has synchronised with the cluster", m->view.joined) \
+	X(view_digest, "digest of all members and services; equal on hosts with the same view", \
 	  view_digest(m)) \
 	X(answered_timestamp_seconds, "when another member last answered", unix_s(m, m->view.answered)) \
 	X(synced_timestamp_seconds, "when a synchronisation last completed", unix_s(m, m->view.synced)) \
-	X(certificate_expiry_timestamp_seconds, "when the certificate of this host ends", \
+	X(certificate_expiry_timestamp_seconds, "when the certificate of this host expires", \
 	  m->self.certificate_not_after) \
-	X(drained, "1 while this host is drained: no answer names its services", is_drained(m))
+	X(drained, "1 while this host is drained: answers omit its services", is_drained(m))
 
 /* One value for each of some labels, written by the function of its name. Columns: name, meaning. */
 #define METRICS_LABELLED(X) \
 	X(build_info, "versions; always 1") \
-	X(node_info, "who this is; always 1") \
+	X(node_info, "name, zone and cluster of this host; always 1") \
 	X(members, "members by state, this host included") \
 	X(services, "services of the whole cluster by state, as seen from here") \
-	X(service_up, "for each service of this host, whether answers may name it")
+	X(service_up, "1 if the local service is usable, 0 if it is drained or critical")
 
 /* Of a service the first that holds is told: its host does not take part, it is in maintenance, or its
  * health. */
@@ -209,7 +209,7 @@ static void counters(struct scrape *m)
 	KITH_STATS_BY_KIND(TOTAL, NOW)
 #undef TOTAL
 #undef NOW
-	head(m, "kith_drops", "counter", "what peers sent and was dropped, by reason");
+	head(m, "kith_drops", "counter", "packets and records dropped, by reason");
 #define X(name, help) drop(m, #name, stats.drops.name);
 	KITH_DROPS(X)
 #undef X

@@ -138,10 +138,10 @@ void kith_native_members(struct kith_request *r)
 	(void)kith_value_u64(kith_value_get(r->args, "limit"), &limit);
 	has_after = kith_value_text(kith_value_get(r->args, "after"), &after_text);
 	if (limit < 1 || limit > KITH_PAGE_MAX) {
-		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.members: 'limit' is 1 to 1000", "");
+		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.members: 'limit' must be 1 to 1000", "");
 	} else if (has_after && !read_cursor(after_text, &after)) {
 		kith_reply_refuse(r, KITH_CALL_USAGE,
-				  "kith.members: 'after' is what 'next' of the page before was", "");
+				  "kith.members: 'after' must be the 'next' of the previous page", "");
 	} else if (read_filter(r, &wanted, why) != 0) {
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see kith-filter(7)");
 	} else if (kith_member_list_init(&list, r->s, is_wanted, &wanted) != 0) {
@@ -178,8 +178,8 @@ static bool find(struct kith_request *r, const char *argument, bool prefers_abse
 				  "give its id: kith members --all -v");
 	else if (kith_node_revocations(r->s->host.node, &cursor, &revocation))
 		kith_reply_refuse(r, KITH_CALL_NOT_FOUND, message,
-				  "kith members --all lists them; for revoked ones, where the authority's "
-				  "file is: kith issued");
+				  "kith members --all lists them; for revoked ones, on the host with the "
+				  "authority file: kith issued");
 	else
 		kith_reply_refuse(r, KITH_CALL_NOT_FOUND, message, "kith members --all lists them");
 	return false;
@@ -213,11 +213,11 @@ static bool has_coordinate(struct kith_request *r, const struct kith_member *m)
 	if (m->has_coordinate)
 		return true;
 	kith_text_init(&t, message, sizeof(message));
-	kith_text_str(&t, "where ");
+	kith_text_str(&t, "the coordinate of ");
 	kith_text_str(&t, m->name);
-	kith_text_str(&t, " lies is not known here yet");
+	kith_text_str(&t, " is not known yet");
 	kith_reply_refuse(r, KITH_CALL_REFUSED, message,
-			  "each host learns it from those that answer its probes, one a second");
+			  "try again later: each answered probe, one a second, brings one coordinate");
 	return false;
 }
 
@@ -271,8 +271,8 @@ void kith_native_dns(struct kith_request *r)
 	if (host->dns != NULL)
 		rc = host->dns(host->ctx, name, type, NULL, &said);
 	if (rc == KITH_ENOTFOUND) {
-		kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "this kithd serves no DNS",
-				  "kith status says why; else set dns.listen");
+		kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "DNS is off in this kithd",
+				  "set dns.listen; if it is set, kith status shows the cause");
 	} else if (rc != 0) {
 		kith_reply_refuse(r, KITH_CALL_USAGE, said.text, "");
 	} else {
@@ -296,7 +296,7 @@ void kith_native_release(struct kith_request *r)
 	rc = kith_node_release(r->s->host.node, r->t.now, &m.mid);
 	if (rc == KITH_ESTATE) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, "that member is not quarantined here",
-				  "each host quarantines by itself: ask the one that shows it so");
+				  "quarantine is local: run this on the host that shows it");
 	} else if (rc != 0) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc), "");
 	} else {
@@ -386,7 +386,7 @@ void kith_native_tags(struct kith_request *r)
 	else if (kith_value_count(set) > 0 || kith_value_count(unset) > 0)
 		rc = kith_tags_change(r, set, unset);
 	if (rc == KITH_ETOOBIG || rc == KITH_EFULL) {
-		kith_reply_refuse(r, KITH_CALL_TOO_BIG, "tags take 512 bytes at most, all together",
+		kith_reply_refuse(r, KITH_CALL_TOO_BIG, "the tags exceed 512 bytes in total",
 				  "shorten or unset some");
 	} else if (rc == KITH_ENOMEM) {
 		no_memory(r);
@@ -448,7 +448,7 @@ void kith_native_leave_late(struct kith_rpc_conn *c, struct kith_rpc_time t)
 	struct kith_request r = kith_conn_pending(c, t);
 
 	kith_reply_refuse(&r, KITH_CALL_TIMEOUT, "timeout while waiting for graceful leave",
-			  "kith status shows whether it goes on");
+			  "kith status shows the progress");
 	if (!c->is_closed)
 		kith_conn_settled(c);
 }
@@ -459,7 +459,7 @@ void kith_native_reload(struct kith_request *r)
 	int rc;
 
 	if (r->s->host.reload == NULL) {
-		kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "this kithd does not reload",
+		kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "this kithd does not support reloading",
 				  "restart it: systemctl restart kithd");
 		return;
 	}
@@ -476,7 +476,7 @@ void kith_native_reload(struct kith_request *r)
 			kith_text_str(&t, " --config ");
 			kith_text_shell(&t, path);
 		}
-		kith_text_str(&t, " lists all mistakes");
+		kith_text_str(&t, " lists all errors");
 		kith_reply_refuse(r, KITH_CALL_CONFIG,
 				  said.text[0] != '\0' ? said.text : kith_strerror(rc), hint);
 		return;
@@ -491,7 +491,7 @@ void kith_native_stop(struct kith_request *r)
 	int rc = r->s->host.stop == NULL ? KITH_ESTATE : r->s->host.stop(r->s->host.ctx, r->t);
 
 	if (r->s->host.stop == NULL) {
-		kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "this kithd is not stopped by a call",
+		kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "this kithd does not support the stop call",
 				  "systemctl stop kithd");
 	} else if (rc != 0) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc), "");

@@ -21,8 +21,9 @@ void kith_native_renew(struct kith_request *r)
 		rc = kith_node_renew(r->s->host.node, r->t.now, (struct kith_bytes){bytes, len});
 	if (rc != 0) {
 		kith_reply_refuse(r, rc == KITH_ENOTFOUND ? KITH_CALL_NOT_FOUND : KITH_CALL_REFUSED,
-				  kith_strerror(rc), "kith renew NODE signs it, with the file of the authority that "
-				  "admitted the member; kith renew NODE --file is for a host that cannot be reached");
+				  kith_strerror(rc), "run kith renew NODE with the file of the authority "
+				  "that admitted the member; for an unreachable host, use kith renew NODE "
+				  "--file");
 		return;
 	}
 	kith_reply_ok(r);

@@ -50,11 +50,11 @@ static void message(struct kith_text *t, const struct kith_condition *s, const s
 		    enum kith_call_state state)
 {
 	static const char *const sentences[] = {
-		[KITH_CALL_STATE_STARTING] = "waits for its epoch to be stored",
+		[KITH_CALL_STATE_STARTING] = "waiting for the epoch to be stored",
 		[KITH_CALL_STATE_LEAVING] = "leaving, or has left",
 		[KITH_CALL_STATE_ISOLATED] = "more than a third of the members failed: probably cut off",
 		[KITH_CALL_STATE_DEGRADED] = "",
-		[KITH_CALL_STATE_JOINING] = "waits for the first answers",
+		[KITH_CALL_STATE_JOINING] = "waiting for the first answers",
 		[KITH_CALL_STATE_ALONE] = "no other member is known",
 		[KITH_CALL_STATE_HEALTHY] = "",
 	};

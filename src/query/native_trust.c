@@ -39,7 +39,7 @@ void kith_native_revoke(struct kith_request *r)
 	}
 	if (rc != 0) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc),
-				  "kith revoke NODE signs it, with the file of the authority that admitted the "
+				  "run kith revoke NODE with the file of the authority that admitted the "
 				  "member");
 		return;
 	}
@@ -63,8 +63,8 @@ void kith_native_vouch(struct kith_request *r)
 
 	if (rc != 0) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc),
-				  rc == KITH_EFULL ? "what is over makes room: kith authority list shows when"
-						   : "kith authority list shows who may vouch here");
+				  rc == KITH_EFULL ? "wait for an entry to expire: kith authority list shows the dates"
+						   : "kith authority list shows the authorities that may delegate");
 		return;
 	}
 	kith_reply_ok(r);

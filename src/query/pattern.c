@@ -41,7 +41,7 @@ static bool has_room(struct compiler *c)
 {
 	if (c->all->count < KITH_PATTERN_STEPS_MAX)
 		return true;
-	fail(c, "the patterns are too large together, with all that they repeat");
+	fail(c, "the patterns are too large; use fewer or smaller repetitions");
 	c->rc = KITH_ETOOBIG;
 	return false;
 }
@@ -195,8 +195,7 @@ static int32_t escaped(struct compiler *c)
 	}
 	if ((*c->p >= '0' && *c->p <= '9') || (*c->p >= 'a' && *c->p <= 'z') ||
 	    (*c->p >= 'A' && *c->p <= 'Z')) {
-		fail(c, "of the escapes with a letter only \\d \\w \\s, their capitals, \\b \\B \\A \\z and "
-			"\\t \\n \\r \\f \\v are known");
+		fail(c, "unknown escape: use \\d \\w \\s, their capitals, \\b \\B \\A \\z or \\t \\n");
 		return 0;
 	}
 	return next_character(c);
@@ -211,7 +210,7 @@ static void item(struct compiler *c)
 	if (take_class(c, is_escape))
 		return;
 	if (!is_escape && take(c, "[:")) {
-		fail(c, "[: begins a class, as [:alpha:]");
+		fail(c, "unknown character class: use one such as [:alpha:]");
 		return;
 	}
 	first = last = is_escape ? escaped(c) : next_character(c);
@@ -220,7 +219,7 @@ static void item(struct compiler *c)
 		last = take(c, "\\") ? escaped(c) : next_character(c);
 	}
 	if (last < first)
-		fail(c, "a range between brackets goes from the lower character to the higher one");
+		fail(c, "the range is reversed: put the lower character first");
 	add(c, TAKE, first, last);
 }
 
@@ -242,7 +241,7 @@ static void set(struct compiler *c)
 	add(c, SET, 0, 0);
 	do { /* first of all a ] stands for itself */
 		if (c->p == c->end)
-			fail(c, "a [ without its ]");
+			fail(c, "the closing ] is missing");
 		else
 			item(c);
 	} while (c->rc == 0 && !take(c, "]"));
@@ -265,10 +264,10 @@ static void group(struct compiler *c)
 	if (take(c, "?i:"))
 		c->folds = true;
 	else if (!take(c, "?:") && take(c, "?"))
-		fail(c, "of the groups that begin with (? only (?: and (?i) are known");
+		fail(c, "unsupported group: after (? use only (?: or (?i)");
 	alternatives(c);
 	if (!take(c, ")"))
-		fail(c, "a ( without its )");
+		fail(c, "the closing ) is missing");
 	c->folds = folded;
 }
 
@@ -313,7 +312,7 @@ static void atom(struct compiler *c)
 		add(c, SET, 2, 0);
 		add_class(c, "\n\n", true);
 	} else if (memchr("*+?{", *c->p, 4) != NULL) {
-		fail(c, "nothing stands before a repetition");
+		fail(c, "the repetition has nothing to repeat");
 	} else {
 		const int32_t value = next_character(c);
 
@@ -339,9 +338,9 @@ static void take_counts(struct compiler *c, int32_t *min, int32_t *max)
 	if (take(c, ",") && !take_number(c, max))
 		*max = NO_LIMIT;
 	if (!has_min || !take(c, "}"))
-		fail(c, "a { begins a {n}, {n,} or {n,m}");
+		fail(c, "invalid repetition: use {n}, {n,} or {n,m}");
 	else if (*min > REPEAT_MAX || *max > REPEAT_MAX || (*max != NO_LIMIT && *max < *min))
-		fail(c, "{n,m} goes from a lower number to a higher one, up to 1000");
+		fail(c, "invalid {n,m}: use n <= m <= 1000");
 }
 
 /* False: nothing repeats. */
@@ -374,7 +373,7 @@ static void sequence(struct compiler *c)
 			if (c->rc == 0)
 				repeat(c, at, min, max);
 			if (take_repetition(c, &min, &max))
-				fail(c, "a repetition of a repetition");
+				fail(c, "two repetitions in a row: remove one");
 		}
 	}
 }
@@ -407,12 +406,12 @@ int kith_pattern_compile(struct kith_patterns *all, struct kith_pattern *p, stru
 
 	p->at = all->count;
 	if (value.len > KITH_REGEX_MAX) {
-		*why = "a pattern has at most 256 bytes";
+		*why = "the pattern exceeds 256 bytes";
 		return KITH_ETOOBIG;
 	}
 	alternatives(&c);
 	if (c.p < c.end)
-		fail(&c, "a ) without its (");
+		fail(&c, "the opening ( is missing");
 	add(&c, FOUND, 0, 0);
 	*why = c.why;
 	return c.rc;

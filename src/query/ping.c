@@ -107,15 +107,15 @@ static const char *conclusion(const struct kith_ping_wait *wait)
 	const enum kith_ping_result tcp = wait->ways[KITH_PING_TCP].ping;
 
 	if (came(wait, KITH_PING_DIRECT))
-		return came(wait, KITH_PING_TCP) ? "" : "UDP passes, TCP does not";
+		return came(wait, KITH_PING_TCP) ? "" : "UDP works, TCP does not";
 	if (came(wait, KITH_PING_BACK))
-		return "its datagrams arrive here, ours do not arrive there";
+		return "its datagrams arrive here, but this host's do not arrive there";
 	if (came(wait, KITH_PING_RELAYED))
 		return came(wait, KITH_PING_TCP)
-			       ? "its datagrams do not arrive here; TCP passes"
+			       ? "its datagrams do not arrive here; TCP works"
 			       : "it is up, but its datagrams do not arrive here";
 	if (came(wait, KITH_PING_TCP))
-		return "TCP passes, UDP does not";
+		return "TCP works, UDP does not";
 	return tcp == KITH_PING_REFUSED ? "its host is up, but kithd is not" : "";
 }
 

@@ -99,8 +99,7 @@ static void absent_members(struct kith_condition *s, kith_problem_f fn, void *ct
 		kith_text_member(&t, s->r->s->host.node, &m);
 		fn(s, &(struct kith_problem){.code = m.quarantined ? "member_quarantined" : "member_failed",
 					.member = m.name,
-					.message = m.quarantined ? "the member fails and comes back, again "
-								    "and again"
+					.message = m.quarantined ? "the member is quarantined for flapping"
 								  : "the member failed",
 					.hint = hint, .since = m.quarantined ? KITH_NEVER : m.since}, ctx);
 	}
@@ -144,7 +143,7 @@ static void failed_seeds(struct kith_condition *s, kith_problem_f fn, void *ctx)
 		kith_text_str(&t, ": ");
 		kith_text_str(&t, sentences[seed.result]);
 		fn(s, &(struct kith_problem){.code = "seed_failed", .message = message,
-					.hint = "kith join ADDRESS asks another one",
+					.hint = "try another seed: kith join ADDRESS",
 					.since = KITH_NEVER}, ctx);
 	}
 }
@@ -205,9 +204,9 @@ static void own_quarantine(struct kith_condition *s, kith_problem_f fn, void *ct
 	kith_text_init(&t, message, sizeof(message));
 	kith_text_str(&t, "this host is quarantined at ");
 	kith_text_str(&t, by.name);
-	kith_text_str(&t, " after repeated failures; its services are in no answer there");
+	kith_text_str(&t, " after repeated failures; answers there omit its services");
 	kith_text_init(&t, hint, sizeof(hint));
-	kith_text_str(&t, "it ends within 30 minutes, or on each other host with: kith release ");
+	kith_text_str(&t, "wait up to 30 minutes, or run on each other host: kith release ");
 	kith_text_hex(&t, s->self.mid.b, 4);
 	fn(s, &(struct kith_problem){.code = "self_quarantined", .message = message, .hint = hint,
 				.since = KITH_NEVER}, ctx);
@@ -228,7 +227,7 @@ static void wrong_clock(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	kith_text_str(&t, is_one_of_two ? ": one of the two is wrong" : "");
 	fn(s, &(struct kith_problem){.code = "clock_differs", .message = message,
 				.hint = is_one_of_two ? "compare the clocks of both hosts: timedatectl"
-						      : "set it: chronyc makestep, or timedatectl",
+						      : "set the clock: chronyc makestep, or timedatectl",
 				.since = KITH_NEVER}, ctx);
 }
 
@@ -246,7 +245,7 @@ static void full_table(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	kith_text_u64(&t, count);
 	kith_text_str(&t, " members, limits.max-members = ");
 	kith_text_u64(&t, v->max_members);
-	kith_text_str(&t, "; who comes next is refused");
+	kith_text_str(&t, "; new members are refused");
 	fn(s, &(struct kith_problem){.code = "table_full", .message = message,
 				.hint = "raise limits.max-members on all hosts",
 				.since = KITH_NEVER}, ctx);
@@ -262,7 +261,7 @@ static void ending_certificate(struct kith_condition *s, kith_problem_f fn, void
 		return;
 	kith_text_init(&m, message, sizeof(message));
 	kith_text_str(&m, own_s < 0 ? "this host's certificate has expired"
-				     : "this host's certificate ends within ");
+				     : "this host's certificate expires within ");
 	if (own_s >= 0) {
 		const uint64_t days = own_s > 0 ? ((uint64_t)own_s + DAY_S - 1) / DAY_S : 1;
 
@@ -271,11 +270,11 @@ static void ending_certificate(struct kith_condition *s, kith_problem_f fn, void
 	}
 	kith_text_init(&h, hint, sizeof(hint));
 	if (kith_native_is_of_ticket(s->r->s->host.node, &s->self)) {
-		kith_text_str(&h, "stop kithd; with the next ticket: kith join --ticket FILE --name ");
+		kith_text_str(&h, "stop kithd; with a new ticket: kith join --ticket FILE --name ");
 		kith_text_str(&h, s->self.name);
 		kith_text_str(&h, "; then start kithd");
 	} else {
-		kith_text_str(&h, "where the authority's file is: kith renew ");
+		kith_text_str(&h, "on the host with the authority file: kith renew ");
 		kith_text_member(&h, s->r->s->host.node, &s->self);
 	}
 	fn(s, &(struct kith_problem){.code = own_s < 0 ? "certificate_expired" : "certificate_expires",
@@ -294,10 +293,10 @@ static void ending_certificates(struct kith_condition *s, kith_problem_f fn, voi
 	kith_text_init(&t, message, sizeof(message));
 	kith_text_str(&t, s->ending == 1 ? "the certificate of " : "the certificates of ");
 	kith_text_u64(&t, s->ending);
-	kith_text_str(&t, s->ending == 1 ? " other host ends within 30 days" : " other hosts end within 30 days");
+	kith_text_str(&t, s->ending == 1 ? " other host expires within 30 days" : " other hosts expire within 30 days");
 	fn(s, &(struct kith_problem){.code = "certificates_end", .message = message,
-				.hint = "where the authority's file is: kith renew --all --within 30; "
-					"hosts of a ticket take the next one",
+				.hint = "on the host with the authority file: kith renew --all --within "
+					"30; hosts that joined by ticket need a new ticket",
 				.since = KITH_NEVER, .is_note = true}, ctx);
 }
 
@@ -307,25 +306,25 @@ static void own_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 
 	if (s->view.isolated) {
 		p.code = "isolated";
-		p.message = "more than a third of the members failed: this host may be the one that is cut off";
+		p.message = "more than a third of the members failed: this host may be cut off";
 		p.hint = "kith members state=failed";
 		fn(s, &p, ctx);
 	}
 	if (s->stats.duplicate_identity > 0) {
 		p.code = "duplicate_identity";
 		p.message = "another process runs under this host's identity";
-		p.hint = "stop it, or give this host an identity of its own: kith admit NAME";
+		p.hint = "stop it, or give this host a new identity: kith admit NAME";
 		fn(s, &p, ctx);
 	}
 	if (is_udp_blocked(s) && s->feedback.seen_at.family == 0) {
 		p.code = "udp_blocked";
-		p.message = "TCP is answered and UDP is not: a firewall?";
-		p.hint = "open UDP beside TCP, the same port, on both hosts and between them";
+		p.message = "members answer over TCP but not UDP: a firewall may block UDP";
+		p.hint = "open the gossip port for UDP too, on both hosts and between them";
 		fn(s, &p, ctx);
 	}
 	if (s->view.health >= HEALTH_WARN) {
 		p.code = "self_unhealthy";
-		p.message = "this host misses its own deadlines: overloaded, or its network drops packets";
+		p.message = "this host misses deadlines: it is overloaded, or its network drops packets";
 		p.hint = "";
 		fn(s, &p, ctx);
 	}
@@ -392,9 +391,9 @@ static void shared_names(struct kith_condition *s, kith_problem_f fn, void *ctx)
 		kith_text_str(&t, "two members are called ");
 	else
 		kith_text_u64(&t, hidden);
-	kith_text_str(&t, hidden == 1 ? name : " members have the name of another one");
+	kith_text_str(&t, hidden == 1 ? name : " members have duplicate names");
 	fn(s, &(struct kith_problem){.code = "names_shared", .message = message,
-				.hint = "kith members tells their addresses; kith admit NAME gives one another name",
+				.hint = "kith members shows their addresses; to rename one: kith admit NAME",
 				.since = KITH_NEVER, .is_note = true}, ctx);
 }
 
@@ -405,7 +404,7 @@ static void drained_host(struct kith_condition *s, kith_problem_f fn, void *ctx)
 
 	if (offers != NULL && kith_offers_is_drained(offers))
 		fn(s, &(struct kith_problem){.code = "host_drained",
-					.message = "this host is drained: no answer names its services",
+					.message = "this host is drained: answers omit its services",
 					.hint = "kith undrain", .since = KITH_NEVER, .is_note = true}, ctx);
 }
 

@@ -59,7 +59,7 @@ void kith_serf_auth(struct kith_request *r)
 	r->s->counters.keys_wrong++;
 	kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, "Invalid authentication token", "");
 	if (r->s->host.log != NULL)
-		r->s->host.log(r->s->host.ctx, KITH_RPC_WARN, "rpc: a client showed a wrong key");
+		r->s->host.log(r->s->host.ctx, KITH_RPC_WARN, "rpc: a client sent a wrong key");
 }
 
 void kith_serf_stop(struct kith_request *r)
@@ -233,7 +233,7 @@ static int compile(struct serf_filter *f, struct serf_pattern *p, struct kith_va
 	kith_text_mem(&t, (const char *)text.p, text.len);
 	kith_text_str(&t, "$");
 	if (t.cut) {
-		*why = "a pattern has at most 254 bytes";
+		*why = "the pattern exceeds 254 bytes";
 		return KITH_ETOOBIG;
 	}
 	return kith_pattern_compile(&f->patterns, &p->pattern,

@@ -35,11 +35,11 @@
 	X(connections_opened, "connections accepted") \
 	X(connections_refused, "connections over the limit") \
 	X(requests, "requests answered") \
-	X(requests_failed, "of them with an error") \
-	X(malformed, "connections closed since their bytes did not follow the format") \
+	X(requests_failed, "requests answered with an error") \
+	X(malformed, "connections closed for malformed data") \
 	X(keys_wrong, "attempts with a wrong RPC key") \
 	X(records, "stream and log records queued") \
-	X(records_lost, "records lost since a client did not read")
+	X(records_lost, "records lost because a client did not read")
 #define KITH_RPC_COUNTERS(X) KITH_RPC_COUNTERS_BY_KIND(X, X)
 struct kith_rpc_counters {
 #define X(name, help) uint64_t name;

@@ -108,7 +108,7 @@ static bool is_offered_here(struct kith_request *r)
 {
 	if (r->s->host.offers != NULL)
 		return true;
-	kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "this kithd offers no services of its own", "");
+	kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "this kithd does not support local services", "");
 	return false;
 }
 
@@ -148,7 +148,7 @@ static void refuse_right(struct kith_request *r, const struct kith_definition *d
 
 	kith_node_self(r->s->host.node, &self);
 	kith_text_init(&t, hint, sizeof(hint));
-	kith_text_str(&t, "where the authority's file is: kith renew ");
+	kith_text_str(&t, "on the host with the authority file: kith renew ");
 	kith_text_member(&t, r->s->host.node, &self);
 	kith_text_str(&t, " --service '");
 	kith_text_str(&t, d->name);
@@ -157,9 +157,9 @@ static void refuse_right(struct kith_request *r, const struct kith_definition *d
 		kith_text_str(&t, "; that frees this host from its ticket's expiry and revocation, "
 				  "which a new ticket would not");
 	kith_text_init(&m, message, sizeof(message));
-	kith_text_str(&m, "the certificate of this host does not allow it to offer ");
+	kith_text_str(&m, "the certificate of this host does not allow the service ");
 	kith_text_str(&m, d->name);
-	kith_text_str(&m, d->addrs_len > 0 ? ", or not at an address that is not its own" : "");
+	kith_text_str(&m, d->addrs_len > 0 ? " or an external address" : "");
 	kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, message, hint);
 }
 
@@ -175,12 +175,12 @@ static void refuse_offer(struct kith_request *r, const struct kith_definition *d
 		break;
 	case KITH_ETOOBIG:
 		kith_reply_refuse(r, KITH_CALL_TOO_BIG,
-				  "tags and meta take 8 KiB at most, and the rest some 800 bytes",
+				  "tags and meta must fit 8 KiB, and the other fields about 800 bytes",
 				  "shorten its tags or its meta");
 		break;
 	case KITH_EFULL:
-		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host offers as many services as it may",
-				  "withdraw one: kith deregister ID");
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host has reached its limit of services",
+				  "remove one: kith deregister ID");
 		break;
 	case KITH_ESTATE:
 		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host is leaving the cluster",
@@ -200,18 +200,18 @@ static bool is_taken(struct kith_request *r, const struct kith_own_offer *known,
 	if (known == NULL)
 		return false;
 	if (known->origin == KITH_OFFER_CONFIGURED)
-		refuse_about(r, KITH_CALL_REFUSED, known->d.id, " is offered by kith.conf",
+		refuse_about(r, KITH_CALL_REFUSED, known->d.id, " is defined in kith.conf",
 			     "change it there, then: kith reload; or give another --id");
 	else if (known->origin == KITH_OFFER_REGISTERED && is_session)
-		refuse_with_command(r, known->d.id, " is registered for good",
-				    "give another --id, or withdraw it: kith deregister ");
+		refuse_with_command(r, known->d.id, " is already registered persistently",
+				    "give another --id, or remove it: kith deregister ");
 	else if (known->origin == KITH_OFFER_SESSION && known->session != r->c)
 		refuse_about(r, KITH_CALL_REFUSED, known->d.id,
-			     " is offered by another program, for as long as that runs",
-			     "end that one; or give another --id");
+			     " is registered by another running program",
+			     "stop that program, or give another --id");
 	else if (known->origin == KITH_OFFER_SESSION && !is_session)
-		refuse_with_command(r, known->d.id, " is offered for this session",
-				    "give another --id, or withdraw it: kith deregister ");
+		refuse_with_command(r, known->d.id, " is already registered for this session",
+				    "give another --id, or remove it: kith deregister ");
 	else
 		return false;
 	return true;
@@ -257,8 +257,8 @@ void kith_services_register(struct kith_request *r)
 		return;
 	(void)kith_value_bool(kith_value_get(r->args, "session"), &is_session);
 	if (is_session && r->c->kind == KITH_RPC_ONCE) {
-		kith_reply_refuse(r, KITH_CALL_USAGE, "a session is as long as a connection of the RPC, and this is none",
-				  "kith run --service NAME:PORT -- COMMAND, or a check with a time to live");
+		kith_reply_refuse(r, KITH_CALL_USAGE, "a session registration needs an RPC connection",
+				  "use kith run --service NAME:PORT -- COMMAND, or a TTL check");
 		return;
 	}
 	rc = kith_definition_read(r->args, &d, why, sizeof(why));
@@ -295,12 +295,12 @@ static const struct kith_own_offer *find(struct kith_request *r, const char *hin
 		known = kith_offers_find(r->s->host.offers, id);
 	}
 	if (known == NULL)
-		refuse_about(r, KITH_CALL_NOT_FOUND, "this host offers no service with the id ",
+		refuse_about(r, KITH_CALL_NOT_FOUND, "this host has no service with the id ",
 			     id[0] != '\0' ? id : "that was given", hint);
 	return known;
 }
 
-static const char list_hint[] = "kith services --all -v lists all, with their ids";
+static const char list_hint[] = "kith services --all -v lists the ids";
 
 void kith_services_deregister(struct kith_request *r)
 {
@@ -313,7 +313,7 @@ void kith_services_deregister(struct kith_request *r)
 	if (known == NULL)
 		return;
 	if (known->origin == KITH_OFFER_CONFIGURED) {
-		refuse_with_command(r, known->d.id, " is offered by kith.conf",
+		refuse_with_command(r, known->d.id, " is defined in kith.conf",
 				    "remove it there, then: kith reload; or take it out of the answers: kith drain ");
 		return;
 	}
@@ -335,7 +335,7 @@ static bool read_reason(struct kith_request *r, char out[KITH_SERVICE_NOTE_MAX +
 		return true;
 	if (text.len > KITH_SERVICE_NOTE_MAX || !kith_text_is_line(text.p, text.len)) {
 		kith_reply_refuse(r, KITH_CALL_USAGE,
-				  "'reason' is a text of at most 80 bytes, without control characters", "");
+				  "'reason' must be a string of at most 80 bytes, without control characters", "");
 		return false;
 	}
 	memcpy(out, text.p, text.len);
@@ -362,7 +362,7 @@ void kith_services_drain(struct kith_request *r)
 	}
 	if (known != NULL && !is_on && kith_offers_is_drained(offers)) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host is drained, with all its services",
-				  "kith undrain, without an id, ends that");
+				  "undrain the whole host: kith undrain");
 		return;
 	}
 	rc = kith_offers_drain(offers, r->t.now, known != NULL ? known->d.id : NULL, is_on, reason);

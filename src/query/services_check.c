@@ -14,8 +14,8 @@ static bool is_named(struct kith_bytes id, const struct kith_checked *c)
 
 static void refuse_unknown(struct kith_request *r)
 {
-	kith_reply_refuse(r, KITH_CALL_NOT_FOUND, "this host has no check, and no service with a check, of this id",
-			  "kith check lists all, with their ids");
+	kith_reply_refuse(r, KITH_CALL_NOT_FOUND, "no local check, or service with a check, has this id",
+			  "kith check lists the ids");
 }
 
 /* --- kith.checks ----------------------------------------------------------------------------- */
@@ -99,13 +99,13 @@ void kith_services_check(struct kith_request *r)
 	if (checks != NULL)
 		c = find(checks, id);
 	if (!kith_value_health(kith_value_get(r->args, "health"), &health)) {
-		kith_reply_refuse(r, KITH_CALL_USAGE, "'health' is passing, warning or critical", "");
+		kith_reply_refuse(r, KITH_CALL_USAGE, "'health' must be passing, warning or critical", "");
 	} else if (c == NULL) {
 		refuse_unknown(r);
 	} else if (kith_checks_report(checks, r->t.now, c->check.id, health, note) != 0) {
-		kith_reply_refuse(r, KITH_CALL_REFUSED, "kithd makes this check itself",
-				  "a service that says how it is has a check of kind ttl: kith register "
-				  "NAME:PORT --check-ttl 30s");
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "kithd runs this check itself",
+				  "only a TTL check accepts reports: kith register NAME:PORT --check-ttl "
+				  "30s");
 	} else {
 		answer(r, c);
 		kith_offers_tick(offers, r->t.now); /* the others hear of it now */

@@ -298,12 +298,12 @@ void kith_services_list(struct kith_request *r)
 	(void)kith_value_bool(kith_value_get(r->args, "near"), &is_near);
 	has_after = kith_value_text(kith_value_get(r->args, "after"), &after_text);
 	if (limit < 1 || limit > KITH_PAGE_MAX)
-		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.services: 'limit' is 1 to 1000", "");
+		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.services: 'limit' must be 1 to 1000", "");
 	else if (has_after && !read_cursor(after_text, &after))
 		kith_reply_refuse(r, KITH_CALL_USAGE,
-				  "kith.services: 'after' is what 'next' of the page before was", "");
+				  "kith.services: 'after' must be the 'next' of the previous page", "");
 	else if (has_after && is_near)
-		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.services: with 'near' there is one page", "");
+		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.services: 'near' returns one page; omit 'after'", "");
 	else if (read_wanted(r, &wanted, why) != 0)
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see kith-filter(7)");
 	else if (!kith_services_are_known(r))

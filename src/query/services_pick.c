@@ -44,7 +44,7 @@ void kith_services_pick(struct kith_request *r)
 	(void)kith_value_text(kith_value_get(r->args, "name"), &name);
 	(void)kith_value_u64(kith_value_get(r->args, "count"), &most);
 	if (most < 1 || most > KITH_PICKED_MAX)
-		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.pick: 'count' is 1 to 16", "");
+		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.pick: 'count' must be 1 to 16", "");
 	else if (!kith_services_are_known(r))
 		kith_reply_refuse(r, KITH_CALL_NO_MEMORY, "kithd is out of memory", "");
 	else

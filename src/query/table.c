@@ -25,7 +25,7 @@
 #define BODY .has_body = true
 #define REPLY(s) .shape = KITH_REPLY_##s
 #define REFUSE(text) .run = kith_serf_refuse, .refusal = text
-#define KEYS_REFUSED "cluster keys are not changed by a command; see kith-key(1)"
+#define KEYS_REFUSED "cluster keys cannot be changed over RPC; see kith-key(1)"
 #define KEY_ROW(n) SERF(n, CHANGE, BODY, REPLY(KEYS), .args = ARGS(MAY("Key", TEXT)), \
 			REFUSE(KEYS_REFUSED))
 
@@ -157,11 +157,11 @@ static const struct kith_call check_row = {
 /* --- arguments ------------------------------------------------------------------------------- */
 
 static const char *const type_names[] = {
-	[KITH_ARG_TEXT] = "a text",
+	[KITH_ARG_TEXT] = "a string",
 	[KITH_ARG_BYTES] = "bytes",
-	[KITH_ARG_TEXTS] = "a list of texts",
-	[KITH_ARG_TEXT_MAP] = "a map of text to text",
-	[KITH_ARG_UINT_MAP] = "a map of text to number",
+	[KITH_ARG_TEXTS] = "a list of strings",
+	[KITH_ARG_TEXT_MAP] = "a map of strings",
+	[KITH_ARG_UINT_MAP] = "a map of numbers",
 	[KITH_ARG_MAPS] = "a list of maps",
 	[KITH_ARG_UINT] = "a number from 0 upwards, without quotes",
 	[KITH_ARG_INT] = "a number",
@@ -275,7 +275,7 @@ int kith_call_check(const struct kith_call *call, struct kith_value args, char *
 	struct kith_bytes name = {0};
 
 	if (!kith_value_is(args, KITH_TREE_MAP) && !kith_value_is(args, KITH_TREE_NIL))
-		return objection(call, ": the arguments are no map", name, "", "", why, size);
+		return objection(call, ": the arguments must be a map", name, "", "", why, size);
 	while (kith_value_pair(&walk, &name, &value)) {
 		const struct kith_arg *arg = kith_call_arg(call, name);
 
@@ -291,7 +291,7 @@ int kith_call_check(const struct kith_call *call, struct kith_value args, char *
 	}
 	for (const struct kith_arg *arg = call->args; arg != NULL && arg->name != NULL; arg++)
 		if (arg->is_required && kith_value_is(kith_value_get(args, arg->name), KITH_TREE_NIL))
-			return objection(call, ": lacks the argument '",
+			return objection(call, ": missing argument '",
 					 (struct kith_bytes){(const uint8_t *)arg->name,
 							     strlen(arg->name)},
 					 "'", "", why, size);

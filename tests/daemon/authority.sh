@@ -67,8 +67,8 @@ check "its time can not be cut short" test $? -ne 0
 check "and the cure is told" grep -q 'retire it' out
 admits before.authority web-2 --zone b && installs web-2 web-2.join
 start web-2
-check "what is outside is refused, whoever signs it" until_true logged a 'packets\.dropped.*its authority may not sign'
-check "and the host itself is told" until_true logged web-2 'seed\.failed.*does not trust us'
+check "what is outside is refused, whoever signs it" until_true logged a 'packets\.dropped.*outside their authority.s scope'
+check "and the host itself is told" until_true logged web-2 'seed\.failed.*does not trust this host'
 check "it is no member" sees_nobody a web-2
 check "who is inside stays one" sees a alive web-1
 stop web-2 QUIT
@@ -101,10 +101,10 @@ start job-2
 name=$(sed -n 's/.* daemon\.start node=\([^ ]*\) .*/\1/p' job-2.log)
 check "so is the second" until_true sees c alive "$name"
 start job-3
-check "whose end it is told, with the cure" until_true logged job-1 'certificate\.ends.*with the next ticket: kith join'
-check "by its status, too" sh -c "'$kith' --socket '$tmp/job-1.sock' status | grep -q 'with the next ticket: kith join'"
-check "there is no room for a third" until_true logged a 'packets\.dropped.*as many members as it may'
-check "which says so" until_true logged job-3 'seed\.failed.*our ticket is used up'
+check "whose end it is told, with the cure" until_true logged job-1 'certificate\.ends.*with a new ticket: kith join'
+check "by its status, too" sh -c "'$kith' --socket '$tmp/job-1.sock' status | grep -q 'with a new ticket: kith join'"
+check "there is no room for a third" until_true logged a 'packets\.dropped.*at its member limit'
+check "which says so" until_true logged job-3 'seed\.failed.*this host.s ticket is used up'
 ask c revoke --ticket "$(id_of configured)" --authority "$root" 2>out
 check "an authority is no ticket to be revoked, and the cluster with it" test $? -eq 2
 ask c revoke "$(id_of configured)" --authority "$root" 2>out

@@ -85,7 +85,7 @@ start b -o "cluster.seed=$(addr a)"
 check "a port that takes connections" comes b passing tcp
 check "a command that ends well" comes b passing script
 check "whose output its host has" output script 'all is well'
-check "one that takes too long has failed" comes b critical slow 'it did not end within 0.300 s'
+check "one that takes too long has failed" comes b critical slow 'the command did not finish within 0.300 s'
 group_is_gone() { ! kill -0 "-$1" 2>/dev/null; }
 check "and is ended, with all that it started" until_true group_is_gone "$(cat "$tmp/slow")"
 script 'echo disk is filling; exit 1'

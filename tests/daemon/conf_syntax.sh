@@ -71,12 +71,12 @@ reads "keywords in other spellings" \
 	"[log]\nlevel = WARN\n[checks]\nexec = On\n[dns]\nonly-passing = 0\n${web}check.initial = Passing" \
 	'only-passing = no|exec = yes|level = warning|check.initial = passing'
 
-refuses "'#' behind a number" "${web}port = 8080  # main" "'#' starts no comment"
-refuses "'#' behind a check target" "${web}check.tcp = 80 # main" "'#' starts no comment"
+refuses "'#' behind a number" "${web}port = 8080  # main" "'#' does not start a comment"
+refuses "'#' behind a check target" "${web}check.tcp = 80 # main" "'#' does not start a comment"
 refuses "UTF-16" '\0377\0376[\0a\0]\0\n\0b\0' UTF-16
 refuses "too many services" "$(seq -f '[service.s%g]|port = 1' 1000 | tr '|' '\n')" 'more than 512'
-refuses "too many tags" "$web$(seq -f 'tag = t%g' 100)" 'more than 64'
-refuses "too many meta keys" "$web$(seq -f 'meta.k%g = v' 100)" 'more than 64'
+refuses "too many tags" "$web$(seq -f 'tag = t%g' 100)" 'use at most 64'
+refuses "too many meta keys" "$web$(seq -f 'meta.k%g = v' 100)" 'use at most 64'
 refuses "a long URL" "${web}check.http = http://localhost/$(printf '%0900d' 0)" 'at most 255 bytes'
 refuses "a large file" "$(seq -f '# %g' 12000)" '64 KiB'
 

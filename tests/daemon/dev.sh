@@ -13,10 +13,10 @@ echo $! >"$tmp/one.pid"
 check "it greets" until_true grep -q '^dev-1 of cluster dev on 127\.0\.0\.1:' "$tmp/one.out"
 dir=$(sed -n 's/.*removes \(.*\)/\1/p' "$tmp/one.out")
 check "its directory is private" test "$(stat -c %a "$dir")" = 700
-look=$(sed -n 's/^  look *kith --socket \([^ ]*\) status/\1/p' "$tmp/one.out")
+look=$(sed -n 's/^  status *kith --socket \([^ ]*\) status/\1/p' "$tmp/one.out")
 check "the command that it prints works" "$kith" --socket "$look" status
 if command -v dig >/dev/null && ! "$kithd" -VV | grep -q '^no DNS'; then
-	dig=$(sed -n 's/^  names *\(dig .*\)/\1/p' "$tmp/one.out")
+	dig=$(sed -n 's/^  DNS *\(dig .*\)/\1/p' "$tmp/one.out")
 	# shellcheck disable=SC2086 # its words are the arguments
 	name() { $dig +short | grep -qxF 127.0.0.1; }
 	check "so does the one for names" name
@@ -31,12 +31,12 @@ if command -v curl >/dev/null && ! "$kithd" -VV | grep -q '^no HTTP'; then
 else
 	skip "and the one for HTTP" "this kithd has no HTTP, or curl is missing (Debian: curl)"
 fi
-admit=$(sed -n 's/^  one more *kith \(admit .*\) > dev-2.join/\1/p' "$tmp/one.out")
+admit=$(sed -n 's/^  add a host *kith \(admit .*\) > dev-2.join/\1/p' "$tmp/one.out")
 # shellcheck disable=SC2086 # its words are the arguments
 "$kith" $admit >"$tmp/dev-2.join" 2>"$tmp/admit.err" || diag "$(cat "$tmp/admit.err")"
 "$kithd" --dev -o cluster.join-file="$tmp/dev-2.join" >"$tmp/two.out" 2>"$tmp/two.log" &
 echo $! >"$tmp/two.pid"
-until_true grep -q '^  look' "$tmp/two.out"
+until_true grep -q '^  status' "$tmp/two.out"
 both() { [ "$("$kith" --socket "$look" members --plain | grep -c '^alive')" -eq 2 ]; }
 check "a second one joins the first" until_true both
 stop one TERM

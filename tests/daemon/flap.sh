@@ -33,9 +33,9 @@ ask a members b --json >"$tmp/members.out"
 check "its member says for how long: less than 20 minutes" grep -qE '"quarantined_ms": ?1[01][0-9]{5},' \
 	"$tmp/members.out"
 ask a status >"$tmp/status.out" 2>&1
-check "the status names it" grep -q 'b: the member fails and comes back' "$tmp/status.out"
+check "the status names it" grep -q 'b: the member is quarantined for flapping' "$tmp/status.out"
 ask a why b >"$tmp/why.out" 2>&1
-check "why tells it" grep -q 'again and again' "$tmp/why.out"
+check "why tells it" grep -q 'failed and recovered repeatedly' "$tmp/why.out"
 check "and what to do" grep -q 'kith release' "$tmp/why.out"
 
 listed() { ask a members state=quarantined b --json | grep -q "\"state\": \?\"$1\""; }

@@ -75,7 +75,7 @@ check "a check has no other arguments than its own" says "unknown argument 'inte
 check "of their types" says "'interval_ms' must be a number" 400 \
 	on_socket /services/odd -X PUT -d '{"name":"odd","checks":[{"kind":"ttl","interval_ms":"1h"}]}'
 long=$(head -c 12000 /dev/zero | tr '\0' x)
-check "more than its records can carry is refused" says 'tags and meta take 8 KiB at most' 413 \
+check "more than its records can carry is refused" says 'tags and meta must fit 8 KiB' 413 \
 	on_socket /services/big -X PUT -d "{\"name\":\"big\",\"tags\":[\"$long\"]}"
 check "and not offered" says '"services":[]' 200 get '/services?name=big'
 check "of one argument the first counts" says '"port":8080' 200 get '/services?name=web&name=big'

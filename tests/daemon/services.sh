@@ -79,7 +79,7 @@ check "or not" lacks b ' web ' 'port > 8081'
 check "it can be waited for with one" counts b 'service web>=1 where node=a and rtt < 1m'
 check "a number is no port" says 'not a port' register x --port 0
 check "which is a mistake of the command line" exited 2
-check "a service has its bounds" says '8 KiB at most' register big --meta "a=$(printf '%08200d' 0)"
+check "a service has its bounds" says 'must fit 8 KiB' register big --meta "a=$(printf '%08200d' 0)"
 check "and a refusal" exited 6
 # As much as a proxy's labels and a client of Consul may say.
 set --
@@ -110,7 +110,7 @@ check "no answer names it" until_true lacks b ' web '
 check "it is listed, with the reason" shows b '^drained web a .* new disk' --all
 check "the whole host is drained" says 'includes services registered later' drain --reason 'all of it'
 check "with what is configured" until_true shows b '^drained http a .* all of it' --all
-check "its services do not come back one by one" says 'kith undrain, without an id' undrain web-1
+check "its services do not come back one by one" says 'the whole host: kith undrain' undrain web-1
 ask a register late >/dev/null 2>&1
 check "what is registered then is drained" until_true shows b '^drained late a .* all of it' --all
 stop a KILL
@@ -143,7 +143,7 @@ run_in_a --service job:9000 --tag x -- "$sleeper"
 check "a program is offered while it runs" counts b 'service job>=1'
 check "here it is told so" shows a '^passing job .* session ' -v
 until_true test -s "$tmp/sleeper.pid" # from here on it minds signals
-check "its name is taken" says 'another program' register job
+check "its name is taken" says 'another running program' register job
 kill -9 $run_pid
 wait $run_pid 2>/dev/null
 check "when kith is killed it is withdrawn at once" counts b 'service job==0'
@@ -252,7 +252,7 @@ check "the cure is one" counts b 'service db>=1'
 check "under the same identity" sh -c "[ -s '$tmp/d.id' ] && '$kith' --socket '$tmp/a.sock' members d --plain -v | cut -f 11 |
 	cmp - '$tmp/d.id'"
 check "one that ends soon is told in the log" logged d 'certificate\.ends.*hours=1[12][09].*kith renew d'
-check "and by the status" sh -c "'$kith' --socket '$tmp/d.sock' status | grep -q 'ends within 5 days .*kith renew d'"
+check "and by the status" sh -c "'$kith' --socket '$tmp/d.sock' status | grep -q 'expires within 5 days .*kith renew d'"
 check "which counts services, too" sh -c "'$kith' --socket '$tmp/a.sock' status | grep -q '^  services  [0-9]*, [0-9]* instance'"
 check "for addresses, too" ask d register web-y --addr 192.0.2.1
 check "which others see" until_true shows b '^passing web-y d - 192.0.2.1 '

@@ -26,17 +26,17 @@ run -c "$tmp/bad.conf" --state "$tmp/a" --socket "$tmp/a.sock"
 claim_exit "all mistakes of a file are told at once, 78" 78 \
 	"$tmp/bad.conf:2: unknown section [netwrok]; did you mean [network]?" \
 	"$tmp/bad.conf:4: unknown setting 'nam' in [node]; did you mean 'name'?" \
-	"$tmp/bad.conf:6: log.level: 'loud' is none of: error warning info debug"
+	"$tmp/bad.conf:6: log.level: 'loud' is not one of: error warning info debug"
 run --check -c "$tmp/bad.conf" --state "$tmp/a"
 claim_exit "and --check tells the same" 78 "bad.conf:2: " "bad.conf:4: " "bad.conf:6: "
 run -c "$tmp/missing.conf" --state "$tmp/a"
 claim_exit "a configuration that was named must exist" 78 "$tmp/missing.conf: there is no such file"
 run $args -o node.name=b
 claim_exit "a name that is not the certificate's" 78 \
-	"command line: node.name: 'b', but the certificate says 'a'"
+	"command line: node.name: 'b', but the certificate has 'a'"
 run $args -o cluster.name=other -o node.zone=z
 claim_exit "cluster and zone likewise, both told" 78 \
-	"cluster.name: 'other', but the identity file says 'test'" "node.zone: 'z', but"
+	"cluster.name: 'other', but the identity file has 'test'" "node.zone: 'z', but"
 run $args -o timing.probe-interval=300ms -o timing.probe-timeout=200ms -o timing.relay-timeout=200ms
 claim_exit "timings that do not fit" 78 "must not exceed timing.probe-interval"
 run $args -o rpc.listen=0.0.0.0:0
@@ -44,7 +44,7 @@ claim_exit "an open TCP listener needs a key" 78 "set rpc.auth-key-file, or list
 run --check $args -o rpc.listen=0.0.0.0:0 -o http.listen=0.0.0.0:0
 claim_exit "which --check finds, too" 78 "set rpc.auth-key-file, or" "set http.token-file, or"
 run $args -o control.socket="$tmp/$(printf '%0120d' 0)"
-claim_exit "a socket path that is too long" 78 "at most 107 characters"
+claim_exit "a socket path that is too long" 78 "exceeds 107 characters"
 
 # ---- identity and epoch
 
@@ -78,7 +78,7 @@ claim_exit "another host's identity file" 78 "its identity is not the one in $tm
 copy a
 rm "$tmp/spoiled/epoch" "$tmp/spoiled/epoch.old"
 run $spoiled
-claim_exit "an identity without epoch" 78 "there is an identity but no epoch" "cure: a new identity"
+claim_exit "an identity without epoch" 78 "there is an identity but no epoch" "create a new identity"
 copy a
 : >"$tmp/spoiled/epoch"
 sed -i 's/^epoch = .*/epoch = 0/; s/^crc = ./crc = z/' "$tmp/spoiled/epoch.old"

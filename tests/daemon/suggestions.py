@@ -25,7 +25,7 @@ VERBS = {v["name"]: v for v in json.loads(subprocess.check_output([BUILD / "kith
 # Prose in which "kith" does not begin a command to run.
 MENTIONS = re.compile(
     r"-u kithd|kith (admit or kith )?(admit|ticket) printed|that kith join is|for kith run\."
-    r"|kith why tells more"
+    r"|kith why shows the evidence"
     r"|kith (alone|cluster|compared|does|nor|is built|is wrong|or the|stand|that|understands)\b")
 # Suggestions whose situation is slow to reach: the test that runs each, and a line of that test.
 ELSEWHERE = {
@@ -222,6 +222,8 @@ def services(first):
     check("the suggested drain spares other services", "web" in first.run("kith services"))
     first.follow(first.refused("kith pick x"), "kith pick", KEY="x")
     first.follow(first.run("kith drain"), "kith undrain")
+    first.run("kith tag set --persist rack=4")
+    first.run("kith tag unset --persist rack")
     first.run("kith deregister web")
     first.follow(first.refused("kith run true"), "kith run", COMMAND="true")
     Path("web").symlink_to("/bin/true")
@@ -325,7 +327,7 @@ def authorities(first):
 def development(first):
     one, two = Host("dev-1"), Host("dev-2")
     one.spawn("kithd --dev")
-    until(lambda: "for real" in one.log.read_text() and "node.started" in one.log.read_text())
+    until(lambda: "production" in one.log.read_text() and "node.started" in one.log.read_text())
     out = one.log.read_text()
     status = suggested(out, "kith --socket")
     one.follow(out, "kith admit")

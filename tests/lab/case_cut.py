@@ -36,7 +36,7 @@ def one_way_between_two(lab):
     check("kith ping tells which ways are gone",
           ways == ["silent", "answered", "silent", "answered"], ways)
     check("and in which direction",
-          ping["message"] == "its datagrams arrive here, ours do not arrive there", ping)
+          ping["message"] == "its datagrams arrive here, but this host's do not arrive there", ping)
     lab.wait_verdict(a, b, "indirect", "kith why tells that it answers through others alone")
     lab.wait_all(60, "all see all")
     check("and nobody was called failed", lab.failures() == before)

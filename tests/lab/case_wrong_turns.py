@@ -61,7 +61,7 @@ def blocked_udp(lab):
     a, b = lab.hosts[:2]
     lab.net.block_udp()
     for host in (a, b):
-        wait_for(lambda h=host: tells(h, "TCP is answered and UDP is not"), 120,
+        wait_for(lambda h=host: tells(h, "members answer over TCP but not UDP"), 120,
                  f"{host.name} tells that UDP is blocked")
     check("nobody is called failed", lab.stats("node.members_failed") == 0)
     lab.net.heal()
@@ -141,8 +141,8 @@ def full_table(lab):
     c.start()
     wait_for(lambda: tells(c, a.seed("4"), "its member table is full"), 60,
              "whom it has no room for is told so")
-    wait_for(lambda: tells(a, f"packets from {c.address('4')} are of a host for which the member "
-                           "table has no room"), 60, "and the host itself names who asked")
+    wait_for(lambda: tells(a, f"packets from {c.address('4')} come from a host that cannot join: "
+                           "the member table is full"), 60, "and the host itself names who asked")
     asked = c.kith("join", a.seed("4"))
     check("kith join says it as well", asked["seeds"][0]["result"] == "full", asked)
     for host in (a, b):

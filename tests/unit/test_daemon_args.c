@@ -65,17 +65,17 @@ static void mistakes(void **state)
 	assert_int_equal(read_args("kithd --sate x"), 2);
 	assert_string_equal(kith_report_text(&report),
 			    "kithd: unknown option or missing value: --sate; did you mean --state? "
-			    "(kithd --help tells more)\n");
+			    "(see kithd --help)\n");
 	assert_int_equal(read_args("kithd -x"), 2);
 	assert_string_equal(kith_report_text(&report), "kithd: unknown option or missing value: -x "
-						       "(kithd --help tells more)\n");
+						       "(see kithd --help)\n");
 	assert_int_equal(read_args("kithd -c"), 2);
 	assert_int_equal(read_args("kithd start"), 2);
 	assert_string_equal(kith_report_text(&report),
-			    "kithd: what is this for: start (kithd --help tells more)\n");
+			    "kithd: unexpected argument: start (see kithd --help)\n");
 	assert_int_equal(read_args("kithd --check=all"), 2);
 	assert_string_equal(kith_report_text(&report),
-			    "kithd: --check takes only =bind, not =all (kithd --help tells more)\n");
+			    "kithd: --check takes only =bind, not =all (see kithd --help)\n");
 	kith_report_clear(&report);
 }
 

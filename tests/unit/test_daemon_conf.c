@@ -146,7 +146,7 @@ static void all_mistakes_at_once(void **state)
 	assert_int_equal(load_with(overrides, 3), 78);
 	assert_null(conf);
 	assert_string_equal(mistakes(),
-		"kith.conf:1: 'listen' stands before the first [section]\n"
+		"kith.conf:1: 'listen' is outside any section; put it under a [section] line\n"
 		"kith.conf:3: unknown section [networc]; did you mean [network]?\n"
 		"kith.conf:6: unknown setting 'lisen' in [network]; did you mean 'listen'?\n"
 		"kith.conf:7: unknown setting 'level' in [network]; it belongs in [log]\n"
@@ -155,15 +155,15 @@ static void all_mistakes_at_once(void **state)
 		"0.0.0.0:5484 or 10.0.0.5:5484)\n"
 		"kith.conf:11: timing.restart-grace: '5x' is not a duration (use 500ms, 5s, 2m, 1h, 1d)\n"
 		"kith.conf:12: timing.forget-after: must be 1m to 30d\n"
-		"kith.conf:14: a line that begins with a blank goes on with 'profile', which has one "
-		"value; remove the blank\n"
-		"kith.conf:15: timing.profile is given twice, first in line 13\n"
+		"kith.conf:14: an indented line continues 'profile', which takes one value; remove the "
+		"indentation\n"
+		"kith.conf:15: timing.profile is given twice, first in line 13; remove one\n"
 		"kith.conf:16: syntax error: expected a comment, a [section] or KEY = VALUE\n"
 		"conf.d/10.conf:2: unknown section [zzzz]\n"
 		"conf.d/10.conf:4: limits.max-members: 'many' is not a whole number\n"
 		"command line: 'nonsense' is not SECTION.KEY=VALUE\n"
 		"command line: unknown setting 'lvel' in [log]; did you mean 'level'?\n"
-		"command line: log.level: 'loud' is none of: error warning info debug\n");
+		"command line: log.level: 'loud' is not one of: error warning info debug\n");
 }
 
 static void settings_that_contradict(void **state)
@@ -181,7 +181,7 @@ static void too_many_values(void **state)
 	tmpdir_write(&dir, "kith.conf", "[network]\nlisten = 10.0.0.1\n 10.0.0.2\n 10.0.0.3\n"
 					" 10.0.0.4\n 10.0.0.5\n");
 	assert_int_equal(load(), 78);
-	assert_string_equal(mistakes(), "kith.conf:6: network.listen: there are more than 4 values\n");
+	assert_string_equal(mistakes(), "kith.conf:6: network.listen: too many values; use at most 4\n");
 }
 
 static void files_that_cannot_be_read(void **state)

@@ -76,7 +76,7 @@ static void three_formats(void **state)
 	suspect("web-4", "db-1");
 	assert_string_equal(written(),
 			    "{\"time\":\"2026-11-23T05:13:02.551Z\",\"level\":\"warn\","
-			    "\"id\":\"member.suspect\",\"msg\":\"a member does not answer two of us\","
+			    "\"id\":\"member.suspect\",\"msg\":\"a member is suspected: it does not answer probes\","
 			    "\"node\":\"web-4\",\"addr\":\"10.0.0.5:5484\","
 			    "\"by\":\"db-1\",\"count\":-1}\n");
 }

@@ -68,8 +68,8 @@ static void counts_and_words(void **state)
 	bad(KITH_OPTION_LIMITS_MAX_MEMBERS, "9x", "'9x' is not a whole number");
 	good(KITH_OPTION_LOG_LEVEL, "error", 0);
 	good(KITH_OPTION_LOG_LEVEL, "debug", 3);
-	bad(KITH_OPTION_LOG_LEVEL, "warni", "'warni' is none of: error warning info debug");
-	bad(KITH_OPTION_LOG_LEVEL, "", "'' is none of: error warning info debug");
+	bad(KITH_OPTION_LOG_LEVEL, "warni", "'warni' is not one of: error warning info debug");
+	bad(KITH_OPTION_LOG_LEVEL, "", "'' is not one of: error warning info debug");
 }
 
 static void domains(void **state)
@@ -142,12 +142,12 @@ static void texts(void **state)
 	bad(KITH_OPTION_NODE_ZONE, "EU", "'EU' is not a name (a-z, 0-9, '.' and '-')");
 	good(KITH_OPTION_CONTROL_GROUP, "root", 0);
 	bad(KITH_OPTION_CONTROL_GROUP, "no-such-group-here",
-	    "there is no such group on this host (groupadd makes one): 'no-such-group-here'");
+	    "'no-such-group-here' is not a group on this host (create it with groupadd)");
 	bad(KITH_OPTION_CLUSTER_SEED, "10.0.0.300",
 	    "'10.0.0.300' is not an address or host name that can be dialled (use seed.example.org or "
 	    "10.0.0.1:5484)");
 	bad(KITH_OPTION_SECURITY_AUTHORITY, "abc",
-	    "'abc' is not a key of 48 characters with a checksum that fits");
+	    "'abc' is not a key (use all 48 characters; the checksum must match)");
 }
 
 /* What the table says about itself must hold. */

@@ -189,7 +189,7 @@ static void a_file_that_is_gone_is_told(void **state)
 	give("a", false);
 	wait_for_calls(1);
 	assert_int_equal(last.result, KITH_FILE_ABSENT);
-	assert_non_null(strstr(last.text, "written anew"));
+	assert_non_null(strstr(last.text, "writes it again"));
 }
 
 /* The last words of a daemon are written although nobody waits in the loop any more. */

@@ -129,7 +129,7 @@ static void a_command_needs_leave(void **state)
 	tmpdir_write(&dir, "kith.conf", "[service.web]\ncheck.exec = true\n[service.x]\ncheck.tcp = x\n");
 	assert_int_equal(load(NULL), 0);
 	assert_int_equal(kith_services_read(&services, conf, &report), 78);
-	assert_mistakes("kith.conf:4: service.x: 'target' of a check is HOST:PORT, or a port\n");
+	assert_mistakes("kith.conf:4: service.x: 'target' of a check must be HOST:PORT, or a port\n");
 	kith_report_clear(&report);
 	kith_conf_free(&conf);
 	tmpdir_write(&dir, "kith.conf", "[service.web]\ncheck.exec = true\n");
@@ -172,17 +172,17 @@ static void all_mistakes_at_once(void **state)
 		"[service.NAME]\n"
 		"kith.conf:7: service.web.port: must be 1 to 65535\n"
 		"kith.conf:8: unknown setting 'prot' in [service.web]; did you mean 'port'?\n"
-		"kith.conf:9: service.web.port is given twice, first in line 7\n"
+		"kith.conf:9: service.web.port is given twice, first in line 7; remove one\n"
 		"kith.conf:10: service.web.address: '10.0.0.5:80' is not an address or host name without a port "
 		"(use 10.0.0.5, fd00::5 or web.example.org)\n"
 		"kith.conf:11: service.web.weight: 'much' is not a whole number\n"
-		"kith.conf:12: service.web.meta.: something has to follow the dot: meta.NAME\n"
-		"kith.conf:14: service.web.meta.a: it has one value; remove the blank at the start of the line\n"
-		"kith.conf:15: service.web.meta.a is given twice, first in line 13\n"
+		"kith.conf:12: service.web.meta.: a name must follow the dot: meta.NAME\n"
+		"kith.conf:14: service.web.meta.a: it takes one value; remove the indentation\n"
+		"kith.conf:15: service.web.meta.a is given twice, first in line 13; remove one\n"
 		"kith.conf:16: service.web.port.admin: 'x' is not a whole number\n"
-		"kith.conf:17: service.web.tag: '\\x01' is not UTF-8 without control characters\n"
+		"kith.conf:17: service.web.tag: '\\x01' is not valid text (use UTF-8 without control characters)\n"
 		"kith.conf:19: unknown section [services.web]\n"
-		"command line: [service]: a service is not given here; write a [service.NAME] section\n");
+		"command line: [service]: a service cannot be set on the command line; write a [service.NAME] section\n");
 }
 
 static void what_several_sections_tell(void **state)
@@ -195,13 +195,13 @@ static void what_several_sections_tell(void **state)
 	tmpdir_write(&dir, "kith.conf", text);
 	assert_int_equal(load(NULL), 0);
 	assert_int_equal(kith_services_read(&services, conf, &report), 78);
-	assert_mistakes("kith.conf:6: service.big: tags and meta take 8 KiB at most, and the rest some 800 bytes\n");
+	assert_mistakes("kith.conf:6: service.big: tags and meta must fit 8 KiB, and the other fields about 800 bytes\n");
 	kith_report_clear(&report);
 	kith_conf_free(&conf);
 	tmpdir_write(&dir, "kith.conf", "[service.a]\nid = x\n[service.x]\nport = 1\n");
 	assert_int_equal(load(NULL), 0);
 	assert_int_equal(kith_services_read(&services, conf, &report), 78);
-	assert_mistakes("kith.conf:4: service.x: its id is 'x', as that of [service.a]; give it another one\n");
+	assert_mistakes("kith.conf:4: service.x: id 'x' is already used by [service.a]; set another id\n");
 }
 
 static void there_are_not_too_many(void **state)
@@ -215,7 +215,7 @@ static void there_are_not_too_many(void **state)
 		len += (size_t)snprintf(text + len, 64 * 1024 - len, "[service.s%d]\nport = 1\n", i);
 	tmpdir_write(&dir, "kith.conf", text);
 	assert_int_equal(load(NULL), 78);
-	assert_mistakes("kith.conf:1026: [service.s512]: more than 512 services, which is what a host may offer\n");
+	assert_mistakes("kith.conf:1026: [service.s512]: more than 512 services, the limit for one host; remove some\n");
 	free(text);
 }
 
@@ -230,14 +230,14 @@ static void a_refusal_of_the_node_has_its_place(void **state)
 	assert_int_equal(kith_services_blame(conf, 1, KITH_EFULL, "h-1", &report), 78);
 	assert_int_equal(kith_services_blame(conf, 1, KITH_ENOMEM, "h-1", &report), 71);
 	assert_mistakes(
-		"kith.conf:2: service.web: the certificate of this host does not allow the name; where the "
-		"authority's file is: kith renew h-1 --file --service 'web'; then here, with kithd stopped: kith join FILE\n"
-		"kith.conf:4: service.db: the certificate of this host does not allow the name, or not an address "
-		"that is not its own; where the authority's file is: kith renew h-1 --file --service 'db' --external; then "
+		"kith.conf:2: service.web: the certificate of this host does not allow the name; on the host "
+		"with the authority file: kith renew h-1 --file --service 'web'; then here, with kithd stopped: kith join FILE\n"
+		"kith.conf:4: service.db: the certificate of this host does not allow the name or an external "
+		"address; on the host with the authority file: kith renew h-1 --file --service 'db' --external; then "
 		"here, with kithd stopped: kith join FILE\n"
-		"kith.conf:4: service.db: its tags and meta take more than 8 KiB, or its other settings "
-		"more than some 800 bytes; shorten them\n"
-		"kith.conf:4: service.db: this host offers as many services as it may already\n"
+		"kith.conf:4: service.db: its tags and meta exceed 8 KiB, or its other settings about 800 "
+		"bytes; shorten them\n"
+		"kith.conf:4: service.db: this host has reached its limit of services; remove one\n"
 		"out of memory\n");
 }
 

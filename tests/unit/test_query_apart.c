@@ -25,8 +25,8 @@ static void two_units_and_a_side(void **state)
 		{84599, 2, "23 h 30 min ahead of the median of 2 members"},
 		{84600, 2, "1 d ahead of the median of 2 members"},
 		{3 * 86400 + 4 * 3600 - 1, 2, "3 d 4 h ahead of the median of 2 members"},
-		{-3600, 1, "1 h behind the only other one"},
-		{INT64_MIN, 1, "106751991167300 d 16 h behind the only other one"},
+		{-3600, 1, "1 h behind the only other member"},
+		{INT64_MIN, 1, "106751991167300 d 16 h behind the only other member"},
 	};
 	char text[KITH_APART_TEXT];
 

@@ -95,7 +95,7 @@ static void services_change_too(void **state)
 	rpc_holds(ask("{'from':1795410764121,'kinds':['member']}"), "'changes':[{'index':1795410764122,");
 	rpc_holds(ask("{'from':1795410764122}"), "'changes':[{'index':1795410764123,");
 	rpc_ask(&w, c, "kith.changes", 1, "{'kinds':['x']}");
-	rpc_holds(rpc_take(&w, c), "'kinds' are member and service");
+	rpc_holds(rpc_take(&w, c), "'kinds' must be member or service");
 	(void)rpc_take(&w, c);
 }
 
@@ -157,7 +157,7 @@ static void changes_are_filtered(void **state)
 	}
 	rpc_holds(ask("{'from':1795410764120}"), "'index':1795410764121,'at'");
 	rpc_ask(&w, c, "kith.changes", 1, "{'filter':['x=1']}");
-	rpc_holds(rpc_take(&w, c), "there is no such field");
+	rpc_holds(rpc_take(&w, c), "unknown field");
 }
 
 /* Nor does one that waits lose what it wants among much that it does not. */
@@ -222,7 +222,7 @@ static void a_wait_has_an_end(void **state)
 	rpc_world_run(&w, 0);
 	assert_true(kith_rpc_deadline(w.server) == KITH_NEVER);
 	rpc_ask(&w, c, "kith.changes", 1, "{'wait_ms':600001}");
-	rpc_holds(rpc_take(&w, c), "is 0 to 600000");
+	rpc_holds(rpc_take(&w, c), "must be 0 to 600000");
 }
 
 static void who_is_gone_waits_no_longer(void **state)

@@ -166,7 +166,7 @@ static void the_key_comes_before_all_else(void **state)
 	rpc_expect(&w, c, "{'Error':'Invalid authentication token','Seq':10}");
 	rpc_ask(&w, c, "tags", 11, "{}");
 	rpc_expect(&w, c, "{'Error':'','Seq':11}");
-	rpc_holds(w.log, "rpc: a client showed a wrong key");
+	rpc_holds(w.log, "rpc: a client sent a wrong key");
 
 	/* The daemon's own socket needs none. */
 	c = rpc_connect(&w, KITH_RPC_UNIX);
@@ -201,12 +201,12 @@ static void who_may_look_may_not_change(void **state)
 	rpc_world_init(&w, NULL, NULL);
 	c = rpc_connect(&w, KITH_RPC_UNIX_LOOKING);
 	rpc_ask(&w, c, "join", 1, "{'Existing':['10.0.0.9']}");
-	rpc_expect(&w, c, "{'Error':'this socket\'s user may look, not change','Seq':1}");
+	rpc_expect(&w, c, "{'Error':'this user has read-only access','Seq':1}");
 	rpc_expect(&w, c, "{'Num':0}");
 	rpc_ask(&w, c, "leave", 2, NULL);
-	rpc_expect(&w, c, "{'Error':'this socket\'s user may look, not change','Seq':2}");
+	rpc_expect(&w, c, "{'Error':'this user has read-only access','Seq':2}");
 	rpc_ask(&w, c, "kith.stop", 3, "{}");
-	rpc_expect(&w, c, "{'Error':'this socket\'s user may look, not change','Seq':3}");
+	rpc_expect(&w, c, "{'Error':'this user has read-only access','Seq':3}");
 	rpc_holds(rpc_take(&w, c), "'error':{'code':'not_allowed'");
 	rpc_ask(&w, c, "kith.status", 4, "{}");
 	rpc_expect(&w, c, "{'Error':'','Seq':4}");
@@ -245,7 +245,7 @@ static void who_breaks_the_format_is_closed_without_a_word(void **state)
 		kith_rpc_close(&c);
 		assert_null(c);
 	}
-	rpc_holds(w.log, "rpc: a client's bytes do not follow the format; closed it");
+	rpc_holds(w.log, "rpc: a client sent malformed data; connection closed");
 	rpc_world_fini(&w);
 }
 

@@ -144,7 +144,7 @@ static void a_wrong_question_is_refused_in_consuls_words(void **state)
 	}
 	http_is(&w, "GET /v1/catalog/nodes?filter=Foo%3D%3D1", 500);
 	http_holds(&w, "Failed to create boolean expression evaluator: ");
-	http_holds(&w, "there is no such field");
+	http_holds(&w, "unknown field");
 }
 
 static void names_have_the_tags_of_all_their_instances(void **state)
@@ -303,7 +303,7 @@ static void a_wrong_filter_is_refused_before_the_wait(void **state)
 	assert_int_equal(w.status, 200);
 	assert_null(ask_again("/v1/health/service/web", "&wait=10s&filter=Foo%3D%3D1"));
 	assert_int_equal(w.status, 500);
-	http_holds(&w, "there is no such field");
+	http_holds(&w, "unknown field");
 }
 
 /* It is another host's: the client begins anew with ours. */

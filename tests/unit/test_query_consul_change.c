@@ -107,12 +107,12 @@ static void what_is_wrong_is_refused_in_consuls_words(void **state)
 	} rows[] = {
 		{"", "Request decode failed: EOF", 400},
 		{"{", "Request decode failed: line", 400},
-		{"[]", "Request decode failed: the body is no object", 400},
+		{"[]", "Request decode failed: the body is not a JSON object", 400},
 		{"{}", "Missing service name", 400},
 		{"{'Name':7}", "Request decode failed: Name is not a string", 400},
 		{"{'Name':'a','Port':'80'}", "Request decode failed: Port is not a number", 400},
 		{"{'Name':'a','Port':-1}", "Request decode failed: Port is not a number", 400},
-		{"{'Name':'a','Port':70000}", "Invalid service: 'port' is 0 to 65535", 400},
+		{"{'Name':'a','Port':70000}", "Invalid service: 'port' must be 0 to 65535", 400},
 		{"{'Name':'a','Address':'0.0.0.0'}", "Invalid service address", 400},
 		{"{'Name':'a','Weights':{'Passing':0}}", "Invalid Weights: Passing must be greater than 0",
 		 400},
@@ -127,11 +127,11 @@ static void what_is_wrong_is_refused_in_consuls_words(void **state)
 		 "Scripts are disabled on this agent from remote calls", 500},
 		{"{'Name':'a','Check':{'GRPC':'h:1','Interval':'1s'}}", "GRPC is not supported", 400},
 		{"{'Name':'a','Check':{'HTTP':'http://h/','Method':'post','Interval':'1s'}}",
-		 "'method' of a check is a word in capital letters", 400},
+		 "'method' of a check must be in capital letters, such as GET", 400},
 		{"{'Name':'a','Check':{'HTTP':'http://h/','Body':'x','Interval':'1s'}}", "Body is not supported",
 		 400},
 		{"{'Name':'a','Check':{'HTTP':'http://h/','Header':{'a b':['x']},'Interval':'1s'}}",
-		 "'headers' of a check are texts 'NAME: VALUE'", 400},
+		 "'headers' of a check must be strings like 'NAME: VALUE'", 400},
 	};
 
 	(void)state;
@@ -142,7 +142,7 @@ static void what_is_wrong_is_refused_in_consuls_words(void **state)
 	assert_null(kith_offers_at(w.rpc.offers, 0));
 	w.rpc.node->put_rc = KITH_ERIGHT;
 	put(REGISTER, "{'Name':'a'}", 403);
-	http_holds(&w, "a: the certificate of this host does not allow it");
+	http_holds(&w, "a: the certificate of this host does not allow this service name");
 }
 
 static void what_others_look_after_is_not_taken(void **state)
@@ -153,12 +153,12 @@ static void what_others_look_after_is_not_taken(void **state)
 	(void)state;
 	assert_int_equal(kith_offers_configure(w.rpc.offers, w.rpc.t.now, &d, 1, &failed), 0);
 	put(REGISTER, "{'Name':'web'}", 400);
-	http_holds(&w, "web is offered by kith.conf");
+	http_holds(&w, "web is defined in kith.conf");
 	put("/v1/agent/service/deregister/web", "", 400);
 	memcpy(d.id, "job", 4);
 	assert_int_equal(kith_offers_put(w.rpc.offers, w.rpc.t.now, &d, KITH_OFFER_SESSION, &w), 0);
 	put(REGISTER, "{'Name':'web','ID':'job'}", 400);
-	http_holds(&w, "job is offered by a program for as long as it runs");
+	http_holds(&w, "job is registered by a running program");
 }
 
 /* --- checks ---------------------------------------------------------------------------------- */

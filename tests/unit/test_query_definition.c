@@ -148,36 +148,36 @@ static void mistakes_are_told(void **state)
 
 	(void)state;
 	bad("{}", KITH_EINVAL, "'name' is missing");
-	bad("{'name':''}", KITH_EINVAL, "'name' is a text of 1 to 63 bytes, without control characters");
-	bad("{'name':'a\n'}", KITH_EINVAL, "'name' is a text of 1 to 63 bytes, without control characters");
-	bad("{'name':'\x7f'}", KITH_EINVAL, "'name' is a text of 1 to 63 bytes, without control characters");
+	bad("{'name':''}", KITH_EINVAL, "'name' must be a string of 1 to 63 bytes, without control characters");
+	bad("{'name':'a\n'}", KITH_EINVAL, "'name' must be a string of 1 to 63 bytes, without control characters");
+	bad("{'name':'\x7f'}", KITH_EINVAL, "'name' must be a string of 1 to 63 bytes, without control characters");
 	good("{'name':'" SIXTY "012'}", &d);
 	bad("{'name':'" SIXTY "0123'}", KITH_EINVAL,
-	    "'name' is a text of 1 to 63 bytes, without control characters");
+	    "'name' must be a string of 1 to 63 bytes, without control characters");
 	good("{'name':'a','id':'" SIXTY SIXTY "0123456'}", &d);
 	bad("{'name':'a','id':'" SIXTY SIXTY "01234567'}", KITH_EINVAL,
-	    "'id' is a text of 1 to 127 bytes, without control characters");
+	    "'id' must be a string of 1 to 127 bytes, without control characters");
 	good("{'name':'a','note':'" SIXTY TEN TEN "'}", &d);
 	bad("{'name':'a','note':'" SIXTY TEN TEN "0'}", KITH_EINVAL,
-	    "'note' is a text of 0 to 80 bytes, without control characters");
+	    "'note' must be a string of 0 to 80 bytes, without control characters");
 	good("{'name':'a','port':65535,'weight':0}", &d);
-	bad("{'name':'a','port':65536}", KITH_EINVAL, "'port' is 0 to 65535");
-	bad("{'name':'a','weight':65536}", KITH_EINVAL, "'weight' is 0 to 65535");
-	bad("{'name':'a','health':'fine'}", KITH_EINVAL, "'health' is passing, warning or critical");
+	bad("{'name':'a','port':65536}", KITH_EINVAL, "'port' must be 0 to 65535");
+	bad("{'name':'a','weight':65536}", KITH_EINVAL, "'weight' must be 0 to 65535");
+	bad("{'name':'a','health':'fine'}", KITH_EINVAL, "'health' must be passing, warning or critical");
 	bad("{'name':'a','tags':['a','b\t']}", KITH_EINVAL,
-	    "'tags' has at most 128 texts without control characters");
+	    "'tags' must have at most 128 strings without control characters");
 	bad("{'name':'a','tags':[1]}", KITH_EINVAL,
-	    "'tags' has at most 128 texts without control characters");
+	    "'tags' must have at most 128 strings without control characters");
 	bad("{'name':'a','meta':{'':'x'}}", KITH_EINVAL,
-	    "'meta' has at most 128 keys, without control characters, each with a text");
+	    "'meta' must have at most 128 keys without control characters, each with a string");
 	good("{'name':'a','meta':{'x':'two\nlines'}}", &d);
 	bad("{'name':'a','ports':{'x':0}}", KITH_EINVAL,
-	    "'ports' has at most 16 names with a port from 1 to 65535");
+	    "'ports' must have at most 16 names, each with a port from 1 to 65535");
 	bad("{'name':'a','ports':{'a':1,'b':1,'c':1,'d':1,'e':1,'f':1,'g':1,'h':1,'i':1,'j':1,'k':1,'l':1,"
 	    "'m':1,'n':1,'o':1,'p':1,'q':1}}", KITH_EINVAL,
-	    "'ports' has at most 16 names with a port from 1 to 65535");
+	    "'ports' must have at most 16 names, each with a port from 1 to 65535");
 	snprintf(much, sizeof(much), "{'name':'a','tags':['%0*d']}", (int)sizeof(d.values), 0);
-	bad(much, KITH_ETOOBIG, "tags and meta take 8 KiB at most, and the rest some 800 bytes");
+	bad(much, KITH_ETOOBIG, "tags and meta must fit 8 KiB, and the other fields about 800 bytes");
 }
 
 static void checks_are_a_part_of_it(void **state)
@@ -210,15 +210,15 @@ static void checks_are_a_part_of_it(void **state)
 
 static void a_check_has_a_target_of_its_kind(void **state)
 {
-	static const char no_port[] = "'target' of a check is HOST:PORT, or a port";
-	static const char no_url[] = "'target' of a check is a URL that begins with http:// or https://";
+	static const char no_port[] = "'target' of a check must be HOST:PORT, or a port";
+	static const char no_url[] = "'target' of a check must be a URL that begins with http:// or https://";
 	struct kith_definition d;
 
 	(void)state;
 	good(CHECK("'kind':'tcp','target':'web.example.org:80'"), &d);
 	good(CHECK("'kind':'tcp','target':'[fd00::5]:65535'"), &d);
 	good(CHECK("'kind':'http','target':'https://[::1]:8443/x?y=z'"), &d);
-	bad(CHECK("'target':'80'"), KITH_EINVAL, "'kind' of a check is tcp, http, exec or ttl");
+	bad(CHECK("'target':'80'"), KITH_EINVAL, "'kind' of a check must be tcp, http, exec or ttl");
 	bad(CHECK("'kind':'tcp'"), KITH_EINVAL, no_port);
 	bad(CHECK("'kind':'tcp','target':'0'"), KITH_EINVAL, no_port);
 	bad(CHECK("'kind':'tcp','target':'65536'"), KITH_EINVAL, no_port);
@@ -229,9 +229,9 @@ static void a_check_has_a_target_of_its_kind(void **state)
 	bad(CHECK("'kind':'http','target':'file:///etc/passwd'"), KITH_EINVAL, no_url);
 	bad(CHECK("'kind':'http','target':'http:///x'"), KITH_EINVAL, no_url);
 	bad(CHECK("'kind':'http','target':'http://x/ y'"), KITH_EINVAL, no_url);
-	bad(CHECK("'kind':'ttl','target':'x'"), KITH_EINVAL, "'target' of a check is nothing that ttl has");
+	bad(CHECK("'kind':'ttl','target':'x'"), KITH_EINVAL, "'target' of a check must be omitted for kind ttl");
 	bad(CHECK("'kind':'exec','target':'true'"), KITH_EINVAL,
-	    "'checks' runs no command: that is for kith.conf alone (check.exec)");
+	    "'checks' cannot run a command: use check.exec in kith.conf");
 	assert_int_equal(kith_definition_read_configured(kith_tree_root(tree), &d, why, sizeof(why)), 0);
 	assert_string_equal(d.checks[0].target, "true");
 }
@@ -250,11 +250,11 @@ static void http_has_a_method_and_headers(void **state)
 	good(CHECK("'kind':'http','target':'http://x','method':'HEAD','headers':[]"), &b);
 	assert_false(kith_definition_is_same(&a, &b));
 	bad(CHECK("'kind':'http','target':'http://x','method':'a b'"), KITH_EINVAL,
-	    "'method' of a check is a word in capital letters");
+	    "'method' of a check must be in capital letters, such as GET");
 	bad(CHECK("'kind':'http','target':'http://x','headers':['Host']"), KITH_EINVAL,
-	    "'headers' of a check are texts 'NAME: VALUE'");
+	    "'headers' of a check must be strings like 'NAME: VALUE'");
 	bad(CHECK("'kind':'http','target':'http://x','headers':[': a']"), KITH_EINVAL,
-	    "'headers' of a check are texts 'NAME: VALUE'");
+	    "'headers' of a check must be strings like 'NAME: VALUE'");
 }
 
 static void checks_have_their_bounds(void **state)
@@ -273,23 +273,23 @@ static void checks_have_their_bounds(void **state)
 	more.passes = 7;
 	assert_int_equal(kith_definition_add_check(&d, &more), 0);
 	assert_int_equal(d.checks[0].passes, 7);
-	bad("{'name':'a','checks':[{},{},{},{},{}]}", KITH_EINVAL, "'checks' has at most 4 checks");
+	bad("{'name':'a','checks':[{},{},{},{},{}]}", KITH_EINVAL, "'checks' must have at most 4 checks");
 	bad("{'name':'a','checks':[{'kind':'ttl','id':'x'},{'kind':'ttl','id':'x'}]}", KITH_EINVAL,
-	    "'checks' has two of one id");
+	    "'checks' must have unique ids");
 	good(CHECK("'kind':'ttl','interval_ms':100,'timeout_ms':86400000,'passes':1000"), &d);
-	bad(CHECK("'kind':'ttl','interval_ms':99"), KITH_EINVAL, "'interval_ms' of a check is 100 ms to one day");
+	bad(CHECK("'kind':'ttl','interval_ms':99"), KITH_EINVAL, "'interval_ms' of a check must be 100 ms to one day");
 	bad(CHECK("'kind':'ttl','timeout_ms':86400001"), KITH_EINVAL,
-	    "'timeout_ms' of a check is 100 ms to one day");
+	    "'timeout_ms' of a check must be 100 ms to one day");
 	bad(CHECK("'kind':'ttl','passes':1001"), KITH_EINVAL,
-	    "'passes' of a check is 1 to 1000 results in a row");
+	    "'passes' of a check must be 1 to 1000");
 	bad(CHECK("'kind':'ttl','failures':0"), KITH_EINVAL,
-	    "'failures' of a check is 1 to 1000 results in a row");
+	    "'failures' of a check must be 1 to 1000");
 	bad(CHECK("'kind':'ttl','initial':'good'"), KITH_EINVAL,
-	    "'initial' of a check is passing, warning or critical");
+	    "'initial' of a check must be passing, warning or critical");
 	bad(CHECK("'kind':'ttl','name':'a\n'"), KITH_EINVAL,
 	    "'name' of a check is too long, or has control characters");
 	bad("{'name':'a','deregister_after_ms':59999}", KITH_EINVAL,
-	    "'deregister_after_ms' is a minute at least, and 49 days at most");
+	    "'deregister_after_ms' must be one minute to 49 days");
 }
 
 /* The client of these tests writes nothing else than UTF-8; others may. */
@@ -318,14 +318,14 @@ static void an_address_has_no_port(void **state)
 	for (size_t i = 0; i < sizeof(no_hosts) / sizeof(no_hosts[0]); i++) {
 		(void)snprintf(text, sizeof(text), "{'name':'a','addrs':['%s']}", no_hosts[i]);
 		bad(text, KITH_EINVAL,
-		    "'addrs' has at most 4 addresses or names of hosts, without a port, and no 0.0.0.0");
+		    "'addrs' must have at most 4 addresses or host names, without a port, and not 0.0.0.0");
 	}
 	for (size_t i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++) {
 		(void)snprintf(text, sizeof(text), "{'name':'a','addrs':['%s']}", hosts[i]);
 		good(text, &d);
 	}
 	bad("{'name':'a','addrs':['a','b','c','d','e']}", KITH_EINVAL,
-	    "'addrs' has at most 4 addresses or names of hosts, without a port, and no 0.0.0.0");
+	    "'addrs' must have at most 4 addresses or host names, without a port, and not 0.0.0.0");
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)

@@ -178,40 +178,40 @@ static void mistakes_are_named_with_their_place(void **state)
 		const struct kith_expr_fields *fields;
 		const char *text, *why;
 	} cases[] = {
-		{&strict, "Foo == 1", "filter, character 1, 'Foo': there is no such field; there are Name, Port, Tags, "
+		{&strict, "Foo == 1", "filter, character 1, 'Foo': unknown field; use one of: Name, Port, Tags, "
 				      "Meta.KEY, Rtt, Up, State, Checks.Status, Node.Meta.KEY"},
-		{&strict, "Name", "filter, character 1, 'Name': what is asked about it? ==, !=, <, >, in, contains, "
+		{&strict, "Name", "filter, character 1, 'Name': expected an operator: ==, !=, <, >, in, contains, "
 				  "matches, is empty"},
-		{&strict, "Name == a Name == b", "filter, character 11: the filter ends here, or goes on with and, or"},
-		{&strict, "Name ==", "filter, character 8: a value is missing here"},
-		{&strict, "Name == a and", "filter, character 14: a test is missing here"},
-		{&strict, "(Name == a", "filter, character 11: a ) is missing here"},
-		{&strict, "Name == a)", "filter, character 10: the filter ends here, or goes on with and, or"},
-		{&strict, "Name == \"a", "filter, character 9: the quote that begins here does not end"},
-		{&strict, "Name == \"a\\n\"", "filter, character 11: in double quotes only \\\" and \\\\ are known; "
-					     "`...` takes all as it stands"},
-		{&strict, "Port == x", "filter, character 9, 'x': a number is wanted, without a unit"},
-		{&strict, "Port == 1234567890123456789", "filter, character 9, '1234567890123456789': a number is "
-							 "wanted, without a unit"},
-		{&strict, "Rtt < 5", "filter, character 7, '5': a time is wanted with its unit, as 5ms or 1.5s"},
-		{&strict, "Rtt < .s", "filter, character 7, '.s': a time is wanted with its unit, as 5ms or 1.5s"},
-		{&strict, "Up == 1", "filter, character 7, '1': true or false is wanted"},
-		{&strict, "State == ugly", "filter, character 10, 'ugly': there is no such State; there are good, bad"},
-		{&strict, "State=good,ugly", "filter, character 12, 'ugly': there is no such State; there are good, bad"},
-		{&strict, "Tags == a", "filter, character 1, 'Tags': it has several values: use FIELD=GLOB, or FIELD "
-				       "contains VALUE"},
-		{&strict, "Port matches a", "filter, character 1, 'Port': it is no text: use ==, !=, <, <=, > or >="},
-		{&strict, "Meta == a", "filter, character 1, 'Meta': a key is wanted, as in FIELD.KEY"},
-		{&strict, "Meta. == a", "filter, character 1, 'Meta.': its key is missing"},
-		{&strict, "Meta[\"a\" == a", "filter, character 7, 'a': the ] behind it is missing"},
-		{&strict, "(Meta[\"a\"", "filter, character 8, 'a': the ] behind it is missing"},
-		{&strict, "Name matches `(`", "filter, character 15, '(': a ( without its )"},
-		{&easy, "Name == web-*", "filter, character 9, 'web-*': == and != take a text as it stands: quote it, or "
+		{&strict, "Name == a Name == b", "filter, character 11: expected 'and', 'or' or the end of the filter"},
+		{&strict, "Name ==", "filter, character 8: expected a value"},
+		{&strict, "Name == a and", "filter, character 14: expected a condition"},
+		{&strict, "(Name == a", "filter, character 11: the closing ) is missing"},
+		{&strict, "Name == a)", "filter, character 10: expected 'and', 'or' or the end of the filter"},
+		{&strict, "Name == \"a", "filter, character 9: the closing quote is missing"},
+		{&strict, "Name == \"a\\n\"", "filter, character 11: double quotes allow only the escapes \\\" and "
+					     "\\\\; use `...` for literal text"},
+		{&strict, "Port == x", "filter, character 9, 'x': expected a number without a unit"},
+		{&strict, "Port == 1234567890123456789", "filter, character 9, '1234567890123456789': expected a "
+							 "number without a unit"},
+		{&strict, "Rtt < 5", "filter, character 7, '5': expected a duration, such as 5ms or 1.5s"},
+		{&strict, "Rtt < .s", "filter, character 7, '.s': expected a duration, such as 5ms or 1.5s"},
+		{&strict, "Up == 1", "filter, character 7, '1': expected true or false"},
+		{&strict, "State == ugly", "filter, character 10, 'ugly': unknown State; use one of: good, bad"},
+		{&strict, "State=good,ugly", "filter, character 12, 'ugly': unknown State; use one of: good, bad"},
+		{&strict, "Tags == a", "filter, character 1, 'Tags': the field has several values: use FIELD=GLOB, or "
+				       "FIELD contains VALUE"},
+		{&strict, "Port matches a", "filter, character 1, 'Port': the field is not a string: use ==, !=, <, <=, > or >="},
+		{&strict, "Meta == a", "filter, character 1, 'Meta': expected a key, as in FIELD.KEY"},
+		{&strict, "Meta. == a", "filter, character 1, 'Meta.': the key is missing"},
+		{&strict, "Meta[\"a\" == a", "filter, character 7, 'a': the closing ] is missing"},
+		{&strict, "(Meta[\"a\"", "filter, character 8, 'a': the closing ] is missing"},
+		{&strict, "Name matches `(`", "filter, character 15, '(': the closing ) is missing"},
+		{&easy, "Name == web-*", "filter, character 9, 'web-*': == and != compare literally: quote the value, or "
 					 "use FIELD=GLOB"},
-		{&easy, "web && db", "filter, character 5, '&&': it is written as a word: and, or, not"},
-		{&easy, "a or", "filter, character 5: a test is missing here"},
-		{&easy, "web-* not", "filter, character 10: a test is missing here"},
-		{&easy, "Name:x", "filter, character 1, 'Name:x': there is no such field; there are Name, Port, Tags, "
+		{&easy, "web && db", "filter, character 5, '&&': unknown operator: use and, or, not"},
+		{&easy, "a or", "filter, character 5: expected a condition"},
+		{&easy, "web-* not", "filter, character 10: expected a condition"},
+		{&easy, "Name:x", "filter, character 1, 'Name:x': unknown field; use one of: Name, Port, Tags, "
 				  "Meta.KEY, Rtt, Up, State, Checks.Status, Node.Meta.KEY"},
 	};
 	char why[KITH_EXPR_WHY_MAX];

@@ -48,7 +48,7 @@ static void a_path_leads_to_its_route(void **state)
 	http_is(&w, "GET /kith/v1/nothing", 404);
 	http_holds(&w, "\"code\":\"unknown_call\"");
 	http_is(&w, "GET /nothing", 404);
-	assert_string_equal(w.text, "there is nothing at this path");
+	assert_string_equal(w.text, "unknown path");
 }
 
 static void a_target_that_is_none_is_refused(void **state)
@@ -194,7 +194,7 @@ static void a_change_has_a_body(void **state)
 	http_is(&w, "PUT /kith/v1/services/web-80", 400);
 	w.body = "[1]";
 	http_is(&w, "PUT /kith/v1/services/web-80", 400);
-	http_holds(&w, "the body is no object");
+	http_holds(&w, "the body is not a JSON object");
 	w.body = "{\"name\":[[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]]}";
 	http_is(&w, "PUT /kith/v1/services/web-80", 400);
 	http_holds(&w, "nested too deeply");

@@ -99,8 +99,8 @@ static void failures_are_told_as_serf_tells_them(void **state)
 	rpc_ask(&w, c, "join", 2, "{'Existing':['10.0.0.9','no address at all']}");
 	seed("10.0.0.9", KITH_SEED_CLOSED);
 	rpc_expect(&w, c, "{'Error':'2 errors occurred:\\n\\t* Failed to join 10.0.0.9: dial tcp 10.0.0.9:5484: "
-			  "it hung up: it has another cluster key, or does not trust us"
-			  "\\n\\t* Failed to join no address at all: it is no address: use host, host:port or "
+			  "it hung up: it has another cluster key, or does not trust this host"
+			  "\\n\\t* Failed to join no address at all: not an address: use host, host:port or "
 			  "[v6]:port\\n\\n','Seq':2}");
 	rpc_expect(&w, c, "{'Num':0}");
 }
@@ -144,7 +144,7 @@ static void names_are_looked_up_by_the_host(void **state)
 		   "{'text':'seed.example.org','addr':'10.0.1.7:5','result':'timeout',"
 		   "'message':'no answer in time: host down, wrong address, or a firewall'},"
 		   "{'text':'other:99','addr':'10.0.2.1:99','result':'untrusted',"
-		   "'message':'its certificate is not from an authority of ours'},"
+		   "'message':'its certificate is not from a trusted authority'},"
 		   "{'text':'gone','addr':null,'result':'unresolved','message':'no such host'}]}");
 }
 
@@ -191,7 +191,7 @@ static void who_does_not_answer_in_time_is_told(void **state)
 	rpc_holds(rpc_take(&w, c), "'contacted':0,'seeds':[{'text':'10.0.0.9','addr':'10.0.0.9:5484',"
 				   "'result':'pending'");
 	rpc_ask(&w, c, "kith.join", 4, "{'addrs':['10.0.0.9'],'wait_ms':60001}");
-	rpc_holds(rpc_take(&w, c), "'wait_ms' goes to 60000");
+	rpc_holds(rpc_take(&w, c), "'wait_ms' must be 0 to 60000");
 	(void)rpc_take(&w, c);
 }
 
@@ -203,7 +203,7 @@ static void what_the_node_refuses_is_told(void **state)
 	} rows[] = {
 		{KITH_ESTATE, "this host has left, or is leaving"},
 		{KITH_EINVAL, "the address cannot be a seed: unspecified, multicast or link-local"},
-		{KITH_EFULL, "a table is at its bound"},
+		{KITH_EFULL, "a table is full"},
 	};
 
 	(void)state;
@@ -279,7 +279,7 @@ static void a_daemon_without_resolver_says_so(void **state)
 	c = rpc_connect(&w, KITH_RPC_TCP);
 	rpc_ask(&w, c, "kith.join", 1, "{'addrs':['seed.example.org']}");
 	(void)rpc_take(&w, c);
-	rpc_holds(rpc_take(&w, c), "this kithd resolves no names; give an address");
+	rpc_holds(rpc_take(&w, c), "this kithd cannot resolve names; use an IP address");
 }
 
 static void it_survives_without_memory(void **state)

@@ -21,7 +21,7 @@ static struct kith_buf out;
 static bool host_counter(void *ctx, size_t i, struct kith_rpc_counter *c)
 {
 	static const struct kith_rpc_counter all[] = {
-		{"host", "datagrams_unsent", 7, "datagrams that the system did not take", false},
+		{"host", "datagrams_unsent", 7, "datagrams that the kernel refused to send", false},
 		{"process", "cpu_us", 1500000, "CPU time", false},
 		{"process", "start_time_ms", 1795410764120, "when it started", true},
 		{"process", "open_fds", 12, "open file descriptors", true},

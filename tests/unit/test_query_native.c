@@ -77,7 +77,7 @@ static void an_error_tells_what_helps(void **state)
 	rpc_holds(refused("kith.members", "{'x':1}", "kith.members: unknown argument 'x'"),
 		  "'code':'usage'");
 	rpc_holds(refused("kith.members", "{'filter':['state=dead']}",
-		       "filter, character 7, 'dead': there is no such state; there are alive, restarting, suspect, failed, left, quarantined"),
+		       "filter, character 7, 'dead': unknown state; use one of: alive, restarting, suspect, failed, left, quarantined"),
 		  "'hint':'see kith-filter(7)','exit':2");
 }
 
@@ -172,7 +172,7 @@ static void members_come_by_name_and_filtered(void **state)
 	assert_string_equal(names("{'filter':['db-*','not state=failed'],'all':false}"),
 			    "db-1 'total':1,'next':null}");
 	assert_string_equal(names("{'filter':['nothing']}"), "'total':0,'next':null}");
-	rpc_holds(refused("kith.members", "{'filter':['not']}", "filter, character 4: a test is missing here"), "'exit':2");
+	rpc_holds(refused("kith.members", "{'filter':['not']}", "filter, character 4: expected a condition"), "'exit':2");
 }
 
 static void pages_join_without_gap_or_repeat(void **state)
@@ -204,9 +204,9 @@ static void pages_join_without_gap_or_repeat(void **state)
 	assert_string_equal(names("{'after':'b 00030303030303030303030303030303'}"),
 			    "b web-1 'total':5,'next':null}");
 	rpc_holds(refused("kith.members", "{'after':'b 0003'}",
-		       "kith.members: 'after' is what 'next' of the page before was"), "usage");
-	rpc_holds(refused("kith.members", "{'limit':0}", "kith.members: 'limit' is 1 to 1000"), "usage");
-	rpc_holds(refused("kith.members", "{'limit':1001}", "kith.members: 'limit' is 1 to 1000"), "usage");
+		       "kith.members: 'after' must be the 'next' of the previous page"), "usage");
+	rpc_holds(refused("kith.members", "{'limit':0}", "kith.members: 'limit' must be 1 to 1000"), "usage");
+	rpc_holds(refused("kith.members", "{'limit':1001}", "kith.members: 'limit' must be 1 to 1000"), "usage");
 }
 
 static void a_page_holds_a_thousand(void **state)
@@ -237,7 +237,7 @@ static void a_round_trip_is_told_from_two_places(void **state)
 	rpc_holds(refused("kith.rtt", "{'name':'x'}", "no member is called 'x'"), "not_found");
 	self->has_coordinate = true;
 	self->coordinate = (struct kith_coordinate){{0}, 10, 65536};
-	rpc_holds(refused("kith.rtt", "{'name':'db-1'}", "where db-1 lies is not known here yet"), "'code':'refused'");
+	rpc_holds(refused("kith.rtt", "{'name':'db-1'}", "the coordinate of db-1 is not known yet"), "'code':'refused'");
 	m->has_coordinate = true;
 	m->coordinate = (struct kith_coordinate){{-5000}, 90, 32768};
 	rpc_holds(ask("kith.rtt", "{'name':'db-1'}"), "'rtt_us':5100,'error_percent':100");
@@ -422,13 +422,13 @@ static void the_quarantined_are_released(void **state)
 	rpc_holds(ask("kith.member", "{'name':'db-1'}"), "'quarantined_ms':90000,");
 	rpc_holds(ask("kith.why", "{'name':'db-1'}"), "'verdict':'flapping'");
 	rpc_holds(ask("kith.status", "{}"),
-		  "{'code':'member_quarantined','member':'db-1','since':null,'message':'the member fails and "
-		  "comes back, again and again','hint':'kith why db-1','note':false}");
+		  "{'code':'member_quarantined','member':'db-1','since':null,'message':'the member is "
+		  "quarantined for flapping','hint':'kith why db-1','note':false}");
 	rpc_holds(ask("kith.release", "{'name':'db-1'}"),
 		  "'released':{'name':'db-1','id':'00020202020202020202020202020202','state':'alive'}}");
 	rpc_holds(ask("kith.member", "{'name':'db-1'}"), "'quarantined_ms':null,");
 	rpc_holds(refused("kith.release", "{'name':'db-1'}", "that member is not quarantined here"),
-		  "'hint':'each host quarantines by itself: ask the one that shows it so'");
+		  "'hint':'quarantine is local: run this on the host that shows it'");
 	rpc_holds(refused("kith.release", "{'name':'db-2'}", "no member is called 'db-2'"),
 		  "'code':'not_found'");
 }
@@ -477,12 +477,12 @@ static void an_authoritys_word_is_taken(void **state)
 	snprintf(args, sizeof(args), "{'revocation':'%s'}", hex);
 	rpc_holds(ask("kith.revoke", args),
 		  "'revoked':{'id':'00020202020202020202020202020202','name':'db-1'}}");
-	rpc_holds(refused("kith.revoke", "{'revocation':'00'}", "the bytes do not follow the format"),
+	rpc_holds(refused("kith.revoke", "{'revocation':'00'}", "the data is malformed"),
 		  "'code':'refused'");
 	w.node->revoke_rc = KITH_ECERT;
 	rpc_holds(refused("kith.revoke", args,
 			  "the certificate is malformed or not signed by a trusted authority"),
-		  "'hint':'kith revoke NODE signs it, with the file of the authority that admitted the member'");
+		  "'hint':'run kith revoke NODE with the file of the authority that admitted the member'");
 }
 
 static void tags_are_told_and_changed(void **state)
@@ -495,10 +495,10 @@ static void tags_are_told_and_changed(void **state)
 	assert_int_equal(w.node->members[0].tags.len, 1);
 	rpc_holds(ask("kith.tags", "{'set':{'long':''}}"), "'tags':{'long':''}}");
 	w.node->tags_rc = KITH_ETOOBIG;
-	rpc_holds(refused("kith.tags", "{'set':{'a':'b'}}", "tags take 512 bytes at most, all together"),
+	rpc_holds(refused("kith.tags", "{'set':{'a':'b'}}", "the tags exceed 512 bytes in total"),
 		  "'code':'too_big'");
 	w.node->tags_rc = KITH_ESTATE;
-	rpc_holds(refused("kith.tags", "{'set':{'a':'b'}}", "the call does not fit the node's state"),
+	rpc_holds(refused("kith.tags", "{'set':{'a':'b'}}", "the call is not valid in the node's current state"),
 		  "'code':'refused'");
 	rpc_holds(ask("kith.tags", "{'set':{},'unset':[]}"), "'tags':{'long':''}}"); /* asks nothing of it */
 }
@@ -552,22 +552,22 @@ static void reload_and_stop_are_the_hosts(void **state)
 	w.said = "kith.conf:18: dns.ttl: no duration";
 	rpc_holds(refused("kith.reload", "{}", "kith.conf:18: dns.ttl: no duration"),
 		  "'code':'config','message':'kith.conf:18: dns.ttl: no duration',"
-		  "'hint':'nothing has changed; kith config check --config /etc/kith/kith.conf lists all mistakes','exit':78");
+		  "'hint':'nothing has changed; kith config check --config /etc/kith/kith.conf lists all errors','exit':78");
 	w.said = "";
-	rpc_holds(refused("kith.reload", "{}", "an argument is out of its range"), "'exit':78");
+	rpc_holds(refused("kith.reload", "{}", "an argument is out of range"), "'exit':78");
 	assert_int_equal(w.reloads, 3);
 	rpc_holds(ask("kith.stop", "{}"), "'stopping':true}");
 	assert_int_equal(w.stops, 1);
 	w.stop_rc = KITH_ESTATE;
-	rpc_holds(refused("kith.stop", "{}", "the call does not fit the node's state"), "'exit':6");
+	rpc_holds(refused("kith.stop", "{}", "the call is not valid in the node's current state"), "'exit':6");
 
 	kith_rpc_free(&w.server);
 	host.reload = NULL;
 	host.stop = NULL;
 	assert_int_equal(kith_rpc_new(&w.server, &host, w.t), 0);
 	c = rpc_connect(&w, KITH_RPC_UNIX);
-	rpc_holds(refused("kith.reload", "{}", "this kithd does not reload"), "'code':'not_offered'");
-	rpc_holds(refused("kith.stop", "{}", "this kithd is not stopped by a call"), "'code':'not_offered'");
+	rpc_holds(refused("kith.reload", "{}", "this kithd does not support reloading"), "'code':'not_offered'");
+	rpc_holds(refused("kith.stop", "{}", "this kithd does not support the stop call"), "'code':'not_offered'");
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)

@@ -124,7 +124,7 @@ static void the_first_word_is_the_worst_that_holds(void **state)
 	w.node->seeds[0].result = KITH_SEED_CLOSED;
 	rpc_holds(ask("kith.status", "{}"),
 		  "'state':'degraded','message':'seed 10.0.0.1:5484: it hung up: it has another cluster key, "
-		  "or does not trust us'");
+		  "or does not trust this host'");
 	other = fake_node_add(w.node, "db-1", KITH_STATUS_ALIVE, w.t.now);
 	rpc_holds(ask("kith.status", "{}"), "'state':'healthy','message':''"); /* we are in by another one */
 	w.node->view.joined = false;
@@ -167,19 +167,19 @@ static void problems_name_their_cure(void **state)
 	w.node->stats.duplicate_identity = 1;
 	rpc_holds(ask("kith.status", "{}"), "'problems':[{'code':'duplicate_identity','member':null,'since':null,"
 		  "'message':'another process runs under this host's identity',"
-		  "'hint':'stop it, or give this host an identity of its own: kith admit NAME','note':false}]}");
+		  "'hint':'stop it, or give this host a new identity: kith admit NAME','note':false}]}");
 	w.node->stats.duplicate_identity = 0;
 	self->certificate_not_after = (uint32_t)(now_s + 30 * 86400);
 	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
 	self->certificate_not_after--;
 	rpc_holds(ask("kith.status", "{}"), "'state':'healthy'");
 	rpc_holds(ask("kith.status", "{}"), "'problems':[{'code':'certificate_expires','member':null,'since':null,"
-		  "'message':'this host's certificate ends within 30 days',"
-		  "'hint':'where the authority's file is: kith renew web-1','note':true}]}");
+		  "'message':'this host's certificate expires within 30 days',"
+		  "'hint':'on the host with the authority file: kith renew web-1','note':true}]}");
 	self->certificate_not_after = (uint32_t)(now_s + 7 * 86400 - 1);
-	rpc_holds(ask("kith.status", "{}"), "'state':'degraded','message':'this host's certificate ends within 7 days'");
+	rpc_holds(ask("kith.status", "{}"), "'state':'degraded','message':'this host's certificate expires within 7 days'");
 	self->certificate_not_after = (uint32_t)now_s;
-	rpc_holds(ask("kith.status", "{}"), "ends within 1 day',");
+	rpc_holds(ask("kith.status", "{}"), "expires within 1 day',");
 	self->certificate_not_after--;
 	rpc_holds(ask("kith.status", "{}"), "'code':'certificate_expired'");
 	rpc_holds(ask("kith.status", "{}"), "'certificate_left_s':-1}");
@@ -188,9 +188,9 @@ static void problems_name_their_cure(void **state)
 	week.serial = (uint64_t)(now_s - 5 * 86400) * 1000;
 	self->certificate = (struct kith_bytes){(const uint8_t *)&week, sizeof(week)};
 	rpc_holds(ask("kith.status", "{}"), "'state':'healthy','message':'");
-	rpc_holds(ask("kith.status", "{}"), "'message':'this host's certificate ends within 2 days'");
+	rpc_holds(ask("kith.status", "{}"), "'message':'this host's certificate expires within 2 days'");
 	week.not_after = self->certificate_not_after = (uint32_t)(now_s + 86400);
-	rpc_holds(ask("kith.status", "{}"), "'state':'degraded','message':'this host's certificate ends within 1 day'");
+	rpc_holds(ask("kith.status", "{}"), "'state':'degraded','message':'this host's certificate expires within 1 day'");
 	self->certificate = (struct kith_bytes){NULL, 0};
 	self->certificate_not_after = 2000000000;
 	w.node->view.health = 3;
@@ -219,11 +219,11 @@ static void a_wrong_clock_is_told(void **state)
 		  "'this host's clock is 1 h behind the median of 3 members'");
 	rpc_holds(ask("kith.status", "{}"), "'problems':[{'code':'clock_differs','member':null,'since':null,"
 		  "'message':'this host's clock is 1 h behind the median of 3 members',"
-		  "'hint':'set it: chronyc makestep, or timedatectl','note':false}]}");
+		  "'hint':'set the clock: chronyc makestep, or timedatectl','note':false}]}");
 	w.node->view.clock_ahead_s = 5400;
 	w.node->view.clock_others = 1;
 	rpc_holds(ask("kith.status", "{}"), "'message':'this host's clock is 1 h 30 min ahead of the "
-		  "only other one: one of the two is wrong','hint':'compare the clocks of both hosts: "
+		  "only other member: one of the two is wrong','hint':'compare the clocks of both hosts: "
 		  "timedatectl','note':false}]}");
 }
 
@@ -235,8 +235,8 @@ static void a_full_table_is_told(void **state)
 	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
 	fake_node_add(w.node, "db-2", KITH_STATUS_ALIVE, w.t.now);
 	rpc_holds(ask("kith.status", "{}"), "'problems':[{'code':'table_full','member':null,'since':null,"
-		  "'message':'the member table is full: 3 members, limits.max-members = 3; who comes next "
-		  "is refused','hint':'raise limits.max-members on all hosts','note':false}]}");
+		  "'message':'the member table is full: 3 members, limits.max-members = 3; new members are "
+		  "refused','hint':'raise limits.max-members on all hosts','note':false}]}");
 }
 
 /* A member that has no room for us, or whose record is over here, does not see us or is not seen:
@@ -247,9 +247,9 @@ static void seeds_that_are_up_and_not_joined_are_told(void **state)
 		enum kith_seed_result result;
 		const char *holds;
 	} rows[] = {
-		{KITH_SEED_FULL, "'message':'seed 10.0.0.2:5484: its member table is full; raise "
-				 "limits.max-members there; or our ticket is used up'"},
-		{KITH_SEED_EXPIRED, "'message':'seed 10.0.0.2:5484: its record is expired here, or from the "
+		{KITH_SEED_FULL, "'message':'seed 10.0.0.2:5484: its member table is full (raise "
+				 "limits.max-members there), or this host's ticket is used up'"},
+		{KITH_SEED_EXPIRED, "'message':'seed 10.0.0.2:5484: its record is expired or dated in the "
 				    "future: compare the clocks'"},
 		{KITH_SEED_OVERFLOW, "'problems':[]}"}, /* our table tells of itself */
 		{KITH_SEED_REFUSED, "'problems':[]}"},
@@ -311,8 +311,8 @@ static void a_drain_is_not_forgotten(void **state)
 	(void)rpc_take(&w, c);
 	body = rpc_take(&w, c);
 	rpc_holds(body, "'state':'alone'"); /* which is no problem */
-	rpc_holds(body, "{'code':'host_drained','member':null,'since':null,'message':'this host is drained: no "
-			"answer names its services','hint':'kith undrain','note':true}");
+	rpc_holds(body, "{'code':'host_drained','member':null,'since':null,'message':'this host is drained: "
+			"answers omit its services','hint':'kith undrain','note':true}");
 }
 
 static void dropped_packets_are_told_for_ten_minutes(void **state)
@@ -330,8 +330,8 @@ static void dropped_packets_are_told_for_ten_minutes(void **state)
 	rpc_holds(ask("kith.status", "{}"), "'state':'healthy','message':''");
 	rpc_holds(ask("kith.status", "{}"),
 		  "'problems':[{'code':'unknown_key','member':null,'since':'2026-11-23T05:12:44.120Z',"
-		  "'message':'packets from 10.0.0.2 use an unknown cluster key','hint':'is it of this "
-		  "cluster? then give it today's key there: kith key add FILE','note':true}]");
+		  "'message':'packets from 10.0.0.2 use an unknown cluster key','hint':'if that host "
+		  "belongs to this cluster, install the current key there: kith key add FILE','note':true}]");
 	e.dropped = KITH_DROPPED_EXPIRED;
 	kith_rpc_event(w.server, w.t, &e);
 	rpc_holds(ask("kith.status", "{}"), "'code':'record_expired'");
@@ -355,8 +355,8 @@ static void a_member_that_sends_garbage_is_named(void **state)
 	kith_rpc_event(w.server, w.t, &e);
 	rpc_holds(ask("kith.status", "{}"),
 		  "'code':'member_malformed','member':'db-1','since':'2026-11-23T05:12:44.120Z',"
-		  "'message':'packets from db-1, 10.0.0.2, do not follow the protocol, though they come "
-		  "from a member'");
+		  "'message':'packets from db-1, 10.0.0.2, are malformed, although they come from a "
+		  "member'");
 }
 
 static void failed_members_are_named_up_to_a_bound(void **state)

@@ -78,12 +78,12 @@ static void it_is_answered_when_each_way_ended(void **state)
 	rpc_holds(body, "'ping':{'name':'db-2','id':'00030303030303030303030303030303','state':'failed',"
 			"'direct':{'result':'answered','message':'answered','addr':'10.0.0.3:5484',"
 			"'rtt_us':9800},"
-			"'via':{'result':'nacked','message':'no answer to it either',"
+			"'via':{'result':'nacked','message':'the relay got no answer',"
 			"'by':{'name':'db-1','id':'00020202020202020202020202020202'},'rtt_us':null},"
 			"'tcp':{'result':'refused','message':'refused','addr':'10.0.0.3:5484',"
 			"'rtt_us':null},"
 			"'back':{'result':'untried','message':'not tried','by':null,'rtt_us':null},"
-			"'message':'UDP passes, TCP does not'}}");
+			"'message':'UDP works, TCP does not'}}");
 	assert_true(kith_rpc_wants_input(c));
 }
 
@@ -109,15 +109,15 @@ static void the_ways_tell_more_than_each(void **state)
 	} cases[] = {
 		{KITH_PING_ANSWERED, KITH_PING_SILENT, KITH_PING_ANSWERED, KITH_PING_SILENT, ""},
 		{KITH_PING_ANSWERED, KITH_PING_ANSWERED, KITH_PING_SILENT, KITH_PING_ANSWERED,
-		 "UDP passes, TCP does not"},
+		 "UDP works, TCP does not"},
 		{KITH_PING_SILENT, KITH_PING_ANSWERED, KITH_PING_SILENT, KITH_PING_ANSWERED,
-		 "its datagrams arrive here, ours do not arrive there"},
+		 "its datagrams arrive here, but this host's do not arrive there"},
 		{KITH_PING_SILENT, KITH_PING_ANSWERED, KITH_PING_SILENT, KITH_PING_SILENT,
 		 "it is up, but its datagrams do not arrive here"},
 		{KITH_PING_SILENT, KITH_PING_ANSWERED, KITH_PING_ANSWERED, KITH_PING_SILENT,
-		 "its datagrams do not arrive here; TCP passes"},
+		 "its datagrams do not arrive here; TCP works"},
 		{KITH_PING_SILENT, KITH_PING_SILENT, KITH_PING_ANSWERED, KITH_PING_UNTRIED,
-		 "TCP passes, UDP does not"},
+		 "TCP works, UDP does not"},
 		{KITH_PING_SILENT, KITH_PING_NACKED, KITH_PING_REFUSED, KITH_PING_UNTRIED,
 		 "its host is up, but kithd is not"},
 		{KITH_PING_SILENT, KITH_PING_NACKED, KITH_PING_SILENT, KITH_PING_UNTRIED, ""},
@@ -184,7 +184,7 @@ static void what_cannot_be_asked_is_refused(void **state)
 {
 	(void)state;
 	refused("{'name':'db-9'}", "no member is called 'db-9'", "'code':'not_found'");
-	refused("{}", "kith.ping: lacks the argument 'name'", "'code':'usage'");
+	refused("{}", "kith.ping: missing argument 'name'", "'code':'usage'");
 	w.node->ping_rc = KITH_ESTATE;
 	refused("{'name':'web-1'}", "web-1 is this host itself", "'code':'refused'");
 	refused("{'name':'db-1'}", "this host has not started yet, or has left", "'code':'refused'");

@@ -138,7 +138,7 @@ static void a_bad_expression_is_an_error_with_a_body(void **state)
 
 	(void)state;
 	rpc_ask(&w, c, "members-filtered", 1, "{'Name':'('}");
-	rpc_expect(&w, c, "{'Error':'Failed to compile filter: a ( without its )','Seq':1}");
+	rpc_expect(&w, c, "{'Error':'Failed to compile filter: the closing ) is missing','Seq':1}");
 	rpc_expect(&w, c, "{'Members':[]}");
 	rpc_ask(&w, c, "members-filtered", 2, "{'Status':'[a'}");
 	rpc_holds(rpc_take(&w, c), "Failed to compile filter: ");
@@ -165,10 +165,10 @@ static void what_is_not_offered_is_refused_with_its_whole_body(void **state)
 	static const struct {
 		const char *command, *request, *error, *body;
 	} rows[] = {
-		{"install-key", "{'Key':'aa'}", "cluster keys are not changed by a command; see kith-key(1)", keys},
-		{"use-key", "{'Key':'aa'}", "cluster keys are not changed by a command; see kith-key(1)", keys},
-		{"remove-key", "{}", "cluster keys are not changed by a command; see kith-key(1)", keys},
-		{"list-keys", NULL, "cluster keys are not changed by a command; see kith-key(1)", keys},
+		{"install-key", "{'Key':'aa'}", "cluster keys cannot be changed over RPC; see kith-key(1)", keys},
+		{"use-key", "{'Key':'aa'}", "cluster keys cannot be changed over RPC; see kith-key(1)", keys},
+		{"remove-key", "{}", "cluster keys cannot be changed over RPC; see kith-key(1)", keys},
+		{"list-keys", NULL, "cluster keys cannot be changed over RPC; see kith-key(1)", keys},
 		{"event", "{'Name':'x','Payload':null,'Coalesce':true}", "user events are not supported by this kithd", ""},
 		{"query", "{'Name':'x','RequestAck':true,'RelayFactor':0,'Timeout':0}", "queries are not supported by this kithd", ""},
 		{"respond", "{'ID':1,'Payload':b'00'}", "No pending queries matching ID", ""},
@@ -235,7 +235,7 @@ static void tags_are_unset_then_set(void **state)
 	assert_int_equal(w.node->members[0].tags.len, 11);
 	w.node->tags_rc = KITH_ESTATE;
 	rpc_ask(&w, c, "tags", 3, "{'Tags':{'x':'y'}}");
-	rpc_expect(&w, c, "{'Error':'the call does not fit the node\'s state','Seq':3}");
+	rpc_expect(&w, c, "{'Error':'the call is not valid in the node's current state','Seq':3}");
 }
 
 static void tags_over_their_bound_are_refused(void **state)

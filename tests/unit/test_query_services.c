@@ -68,18 +68,18 @@ static void a_service_is_registered_and_withdrawn(void **state)
 	rpc_holds(ask("kith.deregister", "{'id':'web'}"),
 		  ",'deregistered':{'name':'web','id':'web','change':'removed'},'kept':true}");
 	assert_string_equal(w.node->dropped[0], "web");
-	rpc_holds(refused("kith.deregister", "{'id':'web'}", "this host offers no service with the id web"),
+	rpc_holds(refused("kith.deregister", "{'id':'web'}", "this host has no service with the id web"),
 		  "'code':'not_found'");
-	rpc_holds(refused("kith.register", "{'name':'web','port':70000}", "'port' is 0 to 65535"),
+	rpc_holds(refused("kith.register", "{'name':'web','port':70000}", "'port' must be 0 to 65535"),
 		  "'code':'usage'");
 	rpc_holds(refused("kith.register", "{'name':'web','ports':{'x':'y'}}",
-			  "kith.register: 'ports' must be a map of text to number"), "'code':'usage'");
-	rpc_holds(refused("kith.register", "{}", "kith.register: lacks the argument 'name'"), "'usage'");
+			  "kith.register: 'ports' must be a map of numbers"), "'code':'usage'");
+	rpc_holds(refused("kith.register", "{}", "kith.register: missing argument 'name'"), "'usage'");
 }
 
 static void a_service_says_how_it_is(void **state)
 {
-	static const char unknown[] = "this host has no check, and no service with a check, of this id";
+	static const char unknown[] = "no local check, or service with a check, has this id";
 
 	(void)state;
 	rpc_holds(ask("kith.checks", "{}"), ",'checks':[]}");
@@ -91,13 +91,13 @@ static void a_service_says_how_it_is(void **state)
 		  ",'checked':{'id':'service:web:2','service':'web','health':'passing'}}");
 	rpc_holds(ask("kith.checks", "{'id':'web'}"), "'output':'good'}]}");
 	rpc_holds(refused("kith.check", "{'id':'service:web','health':'passing'}",
-			  "kithd makes this check itself"), "'code':'refused'");
+			  "kithd runs this check itself"), "'code':'refused'");
 	rpc_holds(refused("kith.check", "{'id':'x','health':'passing'}", unknown), "'code':'not_found'");
 	rpc_holds(refused("kith.checks", "{'id':'x'}", unknown), "'code':'not_found'");
 	rpc_holds(refused("kith.check", "{'id':'web','health':'fine'}",
-			  "'health' is passing, warning or critical"), "'code':'usage'");
+			  "'health' must be passing, warning or critical"), "'code':'usage'");
 	rpc_holds(refused("kith.register", "{'name':'x','checks':[{'kind':'exec','target':'true'}]}",
-			  "'checks' runs no command: that is for kith.conf alone (check.exec)"),
+			  "'checks' cannot run a command: use check.exec in kith.conf"),
 		  "'code':'usage'");
 	rpc_holds(refused("kith.register", "{'name':'x','checks':['tcp']}",
 			  "kith.register: 'checks' must be a list of maps"), "'code':'usage'");
@@ -108,20 +108,19 @@ static void a_refusal_names_its_cure(void **state)
 	(void)state;
 	w.node->put_rc = KITH_ERIGHT;
 	rpc_holds(refused("kith.register", "{'name':'db'}",
-			  "the certificate of this host does not allow it to offer db"),
-		  "'code':'not_allowed','message':'the certificate of this host does not allow it to offer db',"
-		  "'hint':'where the authority's file is: kith renew web-1 --service 'db'',"
+			  "the certificate of this host does not allow the service db"),
+		  "'code':'not_allowed','message':'the certificate of this host does not allow the service db',"
+		  "'hint':'on the host with the authority file: kith renew web-1 --service 'db'',"
 		  "'exit':4");
 	rpc_holds(refused("kith.register", "{'name':'db','addrs':['192.0.2.1']}",
-			  "the certificate of this host does not allow it to offer db, or not at an address that "
-			  "is not its own"),
+			  "the certificate of this host does not allow the service db or an external address"),
 		  "kith renew web-1 --service 'db' --external'");
 	w.node->put_rc = KITH_ETOOBIG;
 	rpc_holds(refused("kith.register", "{'name':'db'}",
-			  "tags and meta take 8 KiB at most, and the rest some 800 bytes"), "'too_big'");
+			  "tags and meta must fit 8 KiB, and the other fields about 800 bytes"), "'too_big'");
 	w.node->put_rc = KITH_EFULL;
 	rpc_holds(refused("kith.register", "{'name':'db'}",
-			  "this host offers as many services as it may"), "kith deregister ID");
+			  "this host has reached its limit of services"), "kith deregister ID");
 	w.node->put_rc = KITH_ESTATE;
 	rpc_holds(refused("kith.register", "{'name':'db'}", "this host is leaving the cluster"), "'refused'");
 	w.node->put_rc = KITH_ENOMEM;
@@ -173,9 +172,9 @@ static void a_session_is_bound_to_its_connection(void **state)
 	rpc_holds(ask("kith.register", "{'name':'job','session':true}"), "'change':'added'},'kept':null}");
 	rpc_holds(ask("kith.register", "{'name':'job','port':1,'session':true}"), "'change':'changed'");
 	rpc_ask(&w, other, "kith.register", 1, "{'name':'job','session':true}");
-	rpc_expect(&w, other, "{'Error':'job is offered by another program, for as long as that runs','Seq':1}");
+	rpc_expect(&w, other, "{'Error':'job is registered by another running program','Seq':1}");
 	rpc_holds(rpc_take(&w, other), "give another --id");
-	rpc_holds(refused("kith.register", "{'name':'job'}", "job is offered for this session"), "'refused'");
+	rpc_holds(refused("kith.register", "{'name':'job'}", "job is already registered for this session"), "'refused'");
 	(void)ask_on(other, "kith.register", "{'name':'job','id':'job-2','session':true}");
 	kith_rpc_close(&c);
 	assert_int_equal(w.node->dropped_count, 1);
@@ -202,15 +201,15 @@ static void somebody_elses_id_is_not_taken(void **state)
 
 	(void)state;
 	assert_int_equal(kith_offers_configure(w.offers, w.t.now, &d, 1, &failed), 0);
-	rpc_holds(refused("kith.register", "{'name':'web'}", "web is offered by kith.conf"), "kith reload");
-	rpc_holds(refused("kith.register", "{'name':'web','session':true}", "web is offered by kith.conf"),
+	rpc_holds(refused("kith.register", "{'name':'web'}", "web is defined in kith.conf"), "kith reload");
+	rpc_holds(refused("kith.register", "{'name':'web','session':true}", "web is defined in kith.conf"),
 		  "'refused'");
-	rpc_holds(refused("kith.deregister", "{'id':'web'}", "web is offered by kith.conf"), "kith drain");
+	rpc_holds(refused("kith.deregister", "{'id':'web'}", "web is defined in kith.conf"), "kith drain");
 	rpc_holds(ask("kith.maintenance", "{'id':'web','on':true}"),
 		  "'maintenance':{'id':'web','on':true,'reason':''},'kept':true}");
 	(void)ask("kith.register", "{'name':'web','id':'r'}");
 	rpc_holds(refused("kith.register", "{'name':'web','id':'r','session':true}",
-			  "r is registered for good"), "kith deregister");
+			  "r is already registered persistently"), "kith deregister");
 	/* Whoever may change may end another one's session. */
 	(void)ask("kith.register", "{'name':'web','id':'s','session':true}");
 	rpc_holds(ask_on(rpc_connect(&w, KITH_RPC_UNIX), "kith.deregister", "{'id':'s'}"), "'kept':null}");
@@ -230,10 +229,10 @@ static void a_drain_is_told(void **state)
 		  "'maintenance':{'id':null,'on':false,'reason':''},'kept':true}");
 	assert_false(w.node->puts[w.node->put_count - 1].maintenance);
 	rpc_holds(refused("kith.maintenance", "{'id':'x','on':true}",
-			  "this host offers no service with the id x"), "'not_found'");
+			  "this host has no service with the id x"), "'not_found'");
 	rpc_holds(refused("kith.maintenance", "{'on':true,'reason':'a\n'}",
-			  "'reason' is a text of at most 80 bytes, without control characters"), "'usage'");
-	rpc_holds(refused("kith.maintenance", "{'id':'web'}", "kith.maintenance: lacks the argument 'on'"), "'");
+			  "'reason' must be a string of at most 80 bytes, without control characters"), "'usage'");
+	rpc_holds(refused("kith.maintenance", "{'id':'web'}", "kith.maintenance: missing argument 'on'"), "'");
 }
 
 static void who_may_only_look_may_only_look(void **state)
@@ -242,7 +241,7 @@ static void who_may_only_look_may_only_look(void **state)
 	kith_rpc_close(&c);
 	c = rpc_connect(&w, KITH_RPC_UNIX_LOOKING);
 	rpc_holds(ask("kith.services", "{}"), "'services':[]");
-	rpc_holds(refused("kith.register", "{'name':'web'}", "this socket's user may look, not change"),
+	rpc_holds(refused("kith.register", "{'name':'web'}", "this user has read-only access"),
 		  "'not_allowed'");
 	assert_int_equal(w.node->put_count, 0);
 }
@@ -304,9 +303,9 @@ static void a_key_is_given_to_usable_ones_of_the_name(void **state)
 	assert_null(strstr(ask("kith.pick", "{'key':'k','name':'web','count':16}"), "'port':2,"));
 	assert_null(strstr(ask("kith.pick", "{'key':'k','name':'web','count':16}"), "'port':3,"));
 	rpc_holds(ask("kith.pick", "{'key':'k','name':'x'}"), "'picked':[]");
-	rpc_holds(refused("kith.pick", "{'key':'k','name':'web','count':0}", "kith.pick: 'count' is 1 to 16"),
+	rpc_holds(refused("kith.pick", "{'key':'k','name':'web','count':0}", "kith.pick: 'count' must be 1 to 16"),
 		  "'usage'");
-	rpc_holds(refused("kith.pick", "{'key':'k','name':'web','count':17}", "kith.pick: 'count' is 1 to 16"),
+	rpc_holds(refused("kith.pick", "{'key':'k','name':'web','count':17}", "kith.pick: 'count' must be 1 to 16"),
 		  "'usage'");
 }
 
@@ -339,7 +338,7 @@ static void the_nearest_come_first(void **state)
 	w.t.unix_ms += 10000;
 	rpc_holds(ask("kith.services", "{'near':true,'filter':['node=?-*'],'limit':1}"), "'port':1,");
 	rpc_holds(refused("kith.services", "{'near':true,'after':'a\tb\t00000000000000000000000000000000\tc'}",
-			  "kith.services: with 'near' there is one page"), "'usage'");
+			  "kith.services: 'near' returns one page; omit 'after'"), "'usage'");
 }
 
 static void services_are_filtered(void **state)
@@ -367,8 +366,8 @@ static void services_are_filtered(void **state)
 	rpc_holds(ask("kith.services", "{'filter':['state=failed']}"), "'node':'db-2'");
 	rpc_holds(ask("kith.services", "{'filter':['health=passing']}"), "'total':3,");
 	rpc_holds(refused("kith.services", "{'filter':['tag','==','v']}",
-			  "filter, character 1, 'tag': it has several values: use FIELD=GLOB, or FIELD contains "
-			  "VALUE"), "'hint':'see kith-filter(7)','exit':2");
+			  "filter, character 1, 'tag': the field has several values: use FIELD=GLOB, or FIELD "
+			  "contains VALUE"), "'hint':'see kith-filter(7)','exit':2");
 }
 
 /* A tab as JSON writes it becomes one. */
@@ -418,11 +417,11 @@ static void pages_join(void **state)
 		unescape(args);
 	}
 	assert_string_equal(seen, wanted);
-	rpc_holds(refused("kith.services", "{'limit':0}", "kith.services: 'limit' is 1 to 1000"), "'usage'");
+	rpc_holds(refused("kith.services", "{'limit':0}", "kith.services: 'limit' must be 1 to 1000"), "'usage'");
 	rpc_holds(refused("kith.services", "{'after':'x'}",
-			  "kith.services: 'after' is what 'next' of the page before was"), "'usage'");
+			  "kith.services: 'after' must be the 'next' of the previous page"), "'usage'");
 	rpc_holds(refused("kith.services", "{'after':'a\tb\t00\tc'}",
-			  "kith.services: 'after' is what 'next' of the page before was"), "'usage'");
+			  "kith.services: 'after' must be the 'next' of the previous page"), "'usage'");
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)

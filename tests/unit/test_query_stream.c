@@ -342,7 +342,7 @@ static void who_does_not_read_loses_records_not_us(void **state)
 	EVENT(UPDATED, 1, ALIVE, ALIVE);
 	rpc_world_run(&w, KITH_SECOND);
 	assert_int_equal(kith_rpc_output(c, &p), len); /* 513 and 514 are lost, one line is logged */
-	assert_string_equal(w.log, "rpc: a client does not read its stream; it loses events\n");
+	assert_string_equal(w.log, "rpc: a client does not read its stream; events are dropped\n");
 	/* One record read makes room for one. */
 	rpc_expect(&w, c, "{'Error':'','Seq':7}");
 	(void)rpc_take(&w, c);
@@ -351,7 +351,7 @@ static void who_does_not_read_loses_records_not_us(void **state)
 	EVENT(UPDATED, 1, ALIVE, ALIVE);
 	rpc_world_run(&w, KITH_SECOND);
 	assert_int_equal(kith_rpc_output(c, &p), len);
-	assert_string_equal(w.log, "rpc: a client does not read its stream; it loses events\n");
+	assert_string_equal(w.log, "rpc: a client does not read its stream; events are dropped\n");
 	/* Its commands are still answered, behind the records. */
 	rpc_ask(&w, c, "tags", 9, "{}");
 	for (int i = 0; i < 2 * KITH_RPC_STREAM_QUEUE; i++)
