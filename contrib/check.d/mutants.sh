@@ -25,15 +25,16 @@ catch() {
 	return 1
 }
 
-# plant NAME FILE SED-EXPRESSION
+# plant NAME FILES SED-EXPRESSION
 plant() {
-	cp "$copy/$2" "$build/before"
-	sed -i "$3" "$copy/$2"
-	if cmp -s "$copy/$2" "$build/before"; then
-		not_ok "$1: the fault could be planted in $2"
-		return
-	fi
-	if ! make -s -C "$build" -j"$jobs" kith-sim >"$build/out" 2>&1; then
+	unchanged=
+	for file in $2; do
+		sed -i.before "$3" "$copy/$file"
+		cmp -s "$copy/$file" "$copy/$file.before" && unchanged=$file
+	done
+	if [ -n "$unchanged" ]; then
+		not_ok "$1: the fault could be planted in $unchanged"
+	elif ! make -s -C "$build" -j"$jobs" kith-sim >"$build/out" 2>&1; then
 		not_ok "$1: builds"
 		diag "$(tail -n 5 "$build/out")"
 	elif catch; then
@@ -41,7 +42,9 @@ plant() {
 	else
 		not_ok "$1: caught"
 	fi
-	cp "$build/before" "$copy/$2"
+	for file in $2; do
+		cp "$copy/$file.before" "$copy/$file"
+	done
 }
 
 copy=$top_srcdir/build-check-mutants/tree
@@ -65,8 +68,11 @@ prepare() {
 
 if [ "${1-}" = find ]; then
 	plant() {
-		check "$1: its place is in $2" sh -c 'sed "$1" "$2" | cmp -s - "$2"; [ $? -eq 1 ]' \
-			sh "$3" "$top_srcdir/$2"
+		for file in $2; do
+			check "$1: its place is in $file" \
+				sh -c 'sed "$1" "$2" | cmp -s - "$2"; [ $? -eq 1 ]' \
+				sh "$3" "$top_srcdir/$file"
+		done
 	}
 else
 	prepare
@@ -87,9 +93,9 @@ plant "a record is gossiped twenty extra times" src/core/gossip.c \
 plant "the view digest keeps the previous record's digest" src/core/peer.c \
 	's/^\t\tkith_leaf_renew(n, p);/\t\t(void)former;/'
 plant "a newer record does not clear the evidence" src/core/peer.c \
-	'/^bool kith_peer_record/,/^}/s/kith_suspect_close(n, p);/(void)0;/'
-plant "an announced restart never times out" src/core/suspect.c \
-	's/kith_timer_set(n, \&p->ledger->back, until);/(void)until;/'
+	'/^bool kith_peer_record/,/^}/s/kith_evidence_close(n, p);/(void)0;/'
+plant "an announced restart never times out" src/core/peer.c \
+	's/kith_timer_set(n, \&p->ledger->back, .*/(void)back_s;/'
 plant "differing subranges are not queried" src/core/compare.c \
 	's/: !ask_about(n, y, \&part, differ))/: false)/'
 plant "a restart reuses the epoch" src/core/own.c \
@@ -108,7 +114,7 @@ plant "a node ignores its own service record from another process" src/core/stor
 	's/^\tif (is_foreign)$/\tif (is_foreign \&\& n == NULL)/'
 plant "a suspect does not refute" src/core/own.c \
 	's/^\tkith_own_sign(n, KITH_OWN_REFUTE);/\t(void)0;/'
-plant "one piece of evidence is enough" src/core/suspect.c \
+plant "one piece of evidence is enough" "src/core/evidence.c src/core/suspect.c" \
 	's/\*need = others >= 3 ? 3 : 2;.*/*need = 1; (void)others;/; s/is_suspect = evidence >= 2 /is_suspect = evidence >= 1 /'
 plant "reported refusals count without a local refusal" src/core/suspect.c \
 	's/ \&\& c->own_refused)$/)/'

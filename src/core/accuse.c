@@ -40,7 +40,7 @@ static void sign(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t
 	struct kith_peer *p = c->peer;
 	const struct kith_suspicion s = {p->record->mid, p->record->epoch, p->record->seq, kind,
 					 path};
-	struct kith_held *h = kith_suspect_held_by(c, &n->own.peer->record->mid);
+	struct kith_held *h = kith_evidence_held_by(c, &n->own.peer->record->mid);
 	uint8_t body[KITH_SUSPICION_BODY];
 	const struct kith_bytes bytes = {body, sizeof(body)};
 	struct kith_fact *record;
@@ -56,8 +56,8 @@ static void sign(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t
 	record = kith_own_numbered(n, KITH_RECORD_SUSPICION, KITH_SUSPICION_LIFE_S, bytes);
 	if (record == NULL)
 		return;
-	h = kith_suspect_hold(n, c, &n->own.peer->record->mid, &s, record,
-			      kith_now_unix_s(n) + KITH_SUSPICION_LIFE_S);
+	h = kith_evidence_hold(n, c, &n->own.peer->record->mid, &s, record,
+			       kith_now_unix_s(n) + KITH_SUSPICION_LIFE_S);
 	kith_fact_unref(n, record);
 	if (h == NULL)
 		return;
@@ -75,7 +75,7 @@ void kith_accuse(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t
 
 void kith_accuse_heard(struct kith_node *n, struct kith_case *c)
 {
-	const struct kith_held *ours = kith_suspect_held_by(c, &n->own.peer->record->mid);
+	const struct kith_held *ours = kith_evidence_held_by(c, &n->own.peer->record->mid);
 
 	/* Two make it answer at once; of one that comes and goes all others have signed some, too. */
 	if ((ours == NULL || ours->is_cleared) && (words(c) < 2 || !kith_is_noisy(n, c->peer)))

@@ -251,7 +251,7 @@ static void unref_whole(struct kith_node *n, struct kith_service_fact *whole)
 /* Takes the entry out. The leaf and what is told are the caller's. */
 static void take_out(struct kith_node *n, struct kith_offers *os, struct kith_offer *o)
 {
-	kith_gossip_drop(n, &o->rumor, &o->record->fact);
+	kith_rumor_drop(n, &o->rumor, &o->record->fact);
 	count(n, os, o, (uint32_t)-1);
 	kith_fact_unref(n, &o->record->fact);
 	unref_whole(n, o->whole);
@@ -346,7 +346,7 @@ static void put(struct kith_node *n, struct kith_peer *owner, struct kith_offers
 	struct kith_service_fact *was = old.record != NULL ? kith_offer_listed(&old) : NULL;
 
 	if (old.record != NULL) {
-		kith_gossip_drop(n, &o->rumor, &old.record->fact);
+		kith_rumor_drop(n, &o->rumor, &old.record->fact);
 		count(n, os, &old, (uint32_t)-1);
 	}
 	kith_fact_ref(&record->fact);
@@ -486,7 +486,7 @@ void kith_catalogue_on_timer(struct kith_node *n, void *owner)
 static void become_former(struct kith_node *n, struct kith_offers *os, struct kith_offer *o)
 {
 	if (!o->is_former) {
-		kith_gossip_drop(n, &o->rumor, &o->record->fact);
+		kith_rumor_drop(n, &o->rumor, &o->record->fact);
 		count(n, os, o, (uint32_t)-1);
 		o->is_former = true;
 		o->changed = n->now;

@@ -219,3 +219,11 @@ void kith_clocks_moved(struct kith_node *n, int64_t wall_by_ms, int64_t now_by_m
 					magnitude(signs_ahead_s(n)) < before_s)))
 		kith_own_sign(n, is_rotated ? KITH_OWN_START : KITH_OWN_REFRESH);
 }
+
+void kith_clocks_update_floor(struct kith_node *n, const struct kith_mid *mid, uint32_t unix_s)
+{
+	const int64_t before_ms = kith_now_unix_ms(n);
+
+	if (kith_floor_hear(n, mid, unix_s))
+		kith_clocks_moved(n, 0, kith_now_unix_ms(n) - before_ms);
+}

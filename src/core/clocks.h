@@ -49,5 +49,7 @@ bool kith_clocks_are_far(const struct kith_node *n);
 /* Our own was told anew, or what we believe the time to be while nobody vouches for it (floor.h): they
  * show this much more than by the time that passed. */
 void kith_clocks_moved(struct kith_node *n, int64_t wall_by_ms, int64_t now_by_ms);
+/* Adds a sync peer's clock to the lower bound, and handles the step in time that may follow. */
+void kith_clocks_update_floor(struct kith_node *n, const struct kith_mid *mid, uint32_t unix_s);
 
 #endif

@@ -57,23 +57,6 @@ enum kith_lane kith_dispute_lane(const struct kith_node *n, const struct kith_pe
 	return kind != KITH_SUSPICION_REFUSAL && kith_is_noisy(n, p) ? KITH_LANE_NOISE : KITH_LANE_URGENT;
 }
 
-/* The first that was signed and stands; NULL: none. */
-static const struct kith_held *first_said(const struct kith_case *c)
-{
-	const struct kith_held *first = NULL;
-	int i;
-
-	for (i = 0; i < c->held_count; i++)
-		if (!c->held[i].is_cleared && (first == NULL || c->held[i].came < first->came))
-			first = &c->held[i];
-	return first;
-}
-
-bool kith_dispute_is_said(const struct kith_case *c)
-{
-	return first_said(c) != NULL;
-}
-
 /* All have heard the first word, and many look, and fail, before they hear the next one, so those are left
  * to its observers, and of who is disputed to their patience. But who failed again and again is about to
  * conclude something, and the member is owed a second word then: it need not answer a lone one. */
@@ -99,7 +82,7 @@ kith_us kith_dispute_hearsay(struct kith_node *n, const struct kith_peer *p)
 bool kith_dispute_may_say(struct kith_node *n, const struct kith_case *c)
 {
 	const kith_us patience = kith_suspect_patience(n);
-	const struct kith_held *first = first_said(c);
+	const struct kith_held *first = kith_evidence_first(c);
 
 	if (first != NULL && kith_is_noisy(n, c->peer))
 		return may_add(n, c, first->came);

@@ -28,11 +28,6 @@ struct kith_node;
 struct kith_peer;
 struct kith_case;
 
-struct kith_dispute {
-	kith_us refuted; /* when it last did */
-	uint8_t times;   /* saturating */
-};
-
 /* p has a newer record of the same life, which refutes what may be held against it: its case is still
  * open. */
 void kith_dispute_refuted(struct kith_node *n, struct kith_peer *p);
@@ -46,7 +41,8 @@ enum kith_lane kith_dispute_lane(const struct kith_node *n, const struct kith_pe
 bool kith_dispute_may_say(struct kith_node *n, const struct kith_case *c);
 /* After how long somebody who has heard of suspicions of p, and not looked, looks as well. */
 kith_us kith_dispute_hearsay(struct kith_node *n, const struct kith_peer *p);
-/* Whether somebody has signed a suspicion of c's target that stands. */
-bool kith_dispute_is_said(const struct kith_case *c);
+
+/* Who refutes in it again refutes again and again: longer than a turn of the slowest dispute. */
+#define KITH_DISPUTE_MEMORY(n) (24 * kith_suspect_patience(n))
 
 #endif

@@ -9,7 +9,7 @@ enum kith_store_result kith_entry_convict(struct kith_node *n, struct kith_entry
 	struct kith_ledger *l = p != NULL ? kith_ledger(n, p) : NULL;
 
 	KITH_DROP(n, record_signature);
-	kith_stranger_tell_of(n, KITH_DROPPED_FORGED, p);
+	kith_trace_dropped(n, KITH_DROPPED_FORGED, p);
 	if (l == NULL)
 		return KITH_STORE_FORGED;
 	if (l->bad_signatures == 0 || kith_us_elapsed(l->bad_since, n->now) >= KITH_CONVICTED) {

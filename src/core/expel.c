@@ -26,6 +26,17 @@ void kith_expel_soon(struct kith_node *n)
 	kith_timer_set_earlier(n, &n->peers.sweep, next_look(n));
 }
 
+struct kith_word *kith_expel_add_record(struct kith_node *n, const struct kith_word_key *key,
+					const struct kith_record_head *h, struct kith_fact *record)
+{
+	bool may_expel = false;
+	struct kith_word *w = kith_words_add(n, key, h, record, &may_expel);
+
+	if (may_expel)
+		kith_expel_soon(n);
+	return w;
+}
+
 /* Another root than ours means that there may be words that we lack, until a synchronisation brought them:
  * it stays another one as long as we hold members whom the others have expelled. */
 static bool may_lack(const struct kith_node *n, kith_us since)
@@ -100,6 +111,35 @@ static void expel(struct kith_node *n, struct kith_peer *p, const struct kith_ca
 	ex->told[ex->count++] = p->slot;
 }
 
+/* Ends all streams with whom has a certificate that counts no longer. */
+static void end_untrusted_streams(struct kith_node *n)
+{
+	struct kith_link *l = n->streams.list.next;
+	struct kith_cause unused;
+
+	while (l != &n->streams.list) {
+		struct kith_stream *s = KITH_CONTAINER(l, struct kith_stream, link);
+
+		l = l->next;
+		if (s->certificate != NULL && kith_expel_is_out(n, &s->certificate->c, &unused)) {
+			kith_stream_end(n, s, KITH_SEED_UNTRUSTED, false);
+			l = n->streams.list.next; /* whoever was told may have ended others */
+		}
+	}
+}
+
+/* The authority `by` has expelled us: the host is told, and nothing is signed any more. */
+static void expel_self(struct kith_node *n, const struct kith_mid *by)
+{
+	struct kith_event e = {.kind = KITH_EVENT_REVOKED, .mid = n->own.secrets->identity.mid, .by = *by};
+
+	n->own.is_over = true;
+	kith_period_stop(n);
+	kith_join_stop(n);
+	kith_trace(n, "revoked", n->own.peer, NULL);
+	kith_out_event(n, &e);
+}
+
 void kith_expel_on_sweep(struct kith_node *n)
 {
 	struct kith_cause cause;
@@ -114,9 +154,9 @@ void kith_expel_on_sweep(struct kith_node *n)
 	}
 	n->expulsions.is_due = is_any_waiting(n);
 	n->expulsions.judged = n->now;
-	kith_stream_end_untrusted(n);
+	end_untrusted_streams(n);
 	if (!n->own.is_over && kith_expel_is_out(n, &n->own.certificate->c, &cause))
-		kith_own_revoked(n, &cause.by);
+		expel_self(n, &cause.by);
 	for (slot = 0; slot < kith_slab_end(&n->peers.table); slot++) {
 		struct kith_peer *p = kith_peer_at(n, slot);
 

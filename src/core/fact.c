@@ -5,9 +5,7 @@
 #include "base/cur.h"
 #include "base/mem.h"
 #include "core/node.h"
-#include "core/parts.h"
 #include "core/pool.h"
-#include "core/trust.h"
 #include "seal/certificate.h"
 #include <string.h>
 
@@ -244,20 +242,4 @@ int kith_fact_record(struct kith_node *n, struct kith_bytes raw, const struct ki
 	if (r == 0)
 		publish(n, &key, *f, belief);
 	return r;
-}
-
-void kith_core_share(struct kith_node *n, struct kith_pool *pool)
-{
-	struct kith_own *own = &n->own;
-	struct kith_cert_fact *shared;
-
-	KITH_ASSERT(n->pool == NULL && n->peers.count == 0);
-	n->pool = pool;
-	/* The one fact that it has by now; without memory it stays its own. */
-	if (kith_fact_certificate(n, own->certificate->fact.raw, &own->certificate->c,
-				  kith_trust_issuer(n, &own->certificate->c), KITH_BELIEF_OURS,
-				  &shared) != 0)
-		return;
-	kith_fact_unref(n, &own->certificate->fact);
-	own->certificate = shared;
 }

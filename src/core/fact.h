@@ -54,6 +54,19 @@ struct kith_service_fact {
 	struct kith_service_body body; /* points into the bytes */
 };
 
+/* Sizes of a service that is sent in fragments (core/parts.h). */
+enum {
+	/* The body of one record, */
+	KITH_PARTS_BODY = KITH_RECORD_MAX - KITH_RECORD_HEAD - KITH_RECORD_SIG,
+	/* what a part holds of the rest, */
+	KITH_PARTS_PIECE = KITH_PARTS_BODY - KITH_SERVICE_PART_HEAD,
+	/* tags and meta with their lengths, */
+	KITH_PARTS_REST = KITH_SERVICE_WORDS_MAX + 4,
+	KITH_PARTS_MAX = (KITH_PARTS_REST + KITH_PARTS_PIECE - 1) / KITH_PARTS_PIECE,
+	/* and the body of a whole service. */
+	KITH_PARTS_WHOLE = KITH_PARTS_BODY + KITH_PARTS_REST
+};
+
 /* Why the bytes are believed. */
 enum kith_belief {
 	KITH_BELIEF_CHECK, /* not yet: the signature is to be checked */

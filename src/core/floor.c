@@ -49,15 +49,13 @@ static struct kith_floor_mark median(const struct kith_node *n)
 	return *sorted[(f->count - 1) / 2];
 }
 
-void kith_floor_hear(struct kith_node *n, const struct kith_mid *mid, uint32_t unix_s)
+bool kith_floor_hear(struct kith_node *n, const struct kith_mid *mid, uint32_t unix_s)
 {
-	const int64_t before_ms = kith_now_unix_ms(n);
-
 	*place(&n->floor, mid) = (struct kith_floor_told){*mid, {unix_s, n->now}};
 	if (n->floor.count < KITH_FLOOR_NEED)
-		return;
+		return false;
 	n->floor.median = median(n);
-	kith_clocks_moved(n, 0, kith_now_unix_ms(n) - before_ms);
+	return true;
 }
 
 void kith_floor_keep(struct kith_node *n, uint32_t expires_s, uint32_t written_s)

@@ -15,6 +15,7 @@
 
 #include "core/limits.h"
 #include <kith/types.h>
+#include <stdbool.h>
 
 struct kith_node;
 
@@ -38,8 +39,8 @@ struct kith_floor {
 
 /* Unix milliseconds; 0: nothing is known. */
 int64_t kith_floor_unix_ms(const struct kith_node *n);
-/* A member with which we began a synchronisation told its clock. */
-void kith_floor_hear(struct kith_node *n, const struct kith_mid *mid, uint32_t unix_s);
+/* A member with which we began a synchronisation told its clock. Returns whether there is a median. */
+bool kith_floor_hear(struct kith_node *n, const struct kith_mid *mid, uint32_t unix_s);
 /* A member's record was restored. It may be signed by a clock that was ahead: it tells nothing later than
  * written_s, when we wrote our newest entry, in unix seconds. */
 void kith_floor_keep(struct kith_node *n, uint32_t expires_s, uint32_t written_s);

@@ -54,97 +54,6 @@ void kith_gossip_fini(struct kith_node *n)
 	kith_timer_fini(n, &n->gossip.tick);
 }
 
-/* --- the table and its lists ------------------------------------------------------------------ */
-
-static struct kith_rumor *rumor_at(const struct kith_node *n, uint32_t number)
-{
-	return kith_slab_at(&n->gossip.rumors, number - 1);
-}
-
-static void append(struct kith_node *n, uint32_t number)
-{
-	struct kith_gossip *g = &n->gossip;
-	struct kith_rumor *r = rumor_at(n, number);
-	struct kith_rumor_list *list = &g->queue[r->lane][r->sent];
-
-	r->next = 0;
-	r->prev = list->last;
-	if (list->last != 0)
-		rumor_at(n, list->last)->next = number;
-	else
-		list->first = number;
-	list->last = number;
-	g->busy[r->lane] |= UINT64_C(1) << r->sent;
-}
-
-static void unlink_rumor(struct kith_node *n, const struct kith_rumor *r)
-{
-	struct kith_gossip *g = &n->gossip;
-	struct kith_rumor_list *list = &g->queue[r->lane][r->sent];
-
-	if (r->next != 0)
-		rumor_at(n, r->next)->prev = r->prev;
-	else
-		list->last = r->prev;
-	if (r->prev != 0)
-		rumor_at(n, r->prev)->next = r->next;
-	else
-		list->first = r->next;
-	if (list->first == 0)
-		g->busy[r->lane] &= ~(UINT64_C(1) << r->sent);
-}
-
-static void forget(struct kith_node *n, uint32_t number)
-{
-	struct kith_rumor *r = rumor_at(n, number);
-
-	unlink_rumor(n, r);
-	kith_fact_unref(n, r->record);
-	n->gossip.lazy_count -= r->lane == KITH_LANE_LAZY ? 1 : 0;
-	kith_slab_give(&n->gossip.rumors, number - 1);
-	n->gossip.count--;
-}
-
-struct kith_rumor *kith_gossip_of(const struct kith_node *n, uint32_t r,
-				  const struct kith_fact *record)
-{
-	if (r == 0 || !kith_slab_has(&n->gossip.rumors, r - 1) ||
-	    rumor_at(n, r)->record != record)
-		return NULL;
-	return rumor_at(n, r);
-}
-
-void kith_gossip_drop(struct kith_node *n, uint32_t *r, const struct kith_fact *record)
-{
-	if (kith_gossip_of(n, *r, record) != NULL)
-		forget(n, *r);
-	*r = 0;
-}
-
-/* The most-told rumor of the lane, of those told as often the oldest; 0: it is empty. */
-static uint32_t most_told(const struct kith_node *n, int lane)
-{
-	const uint64_t busy = n->gossip.busy[lane];
-
-	return busy != 0 ? n->gossip.queue[lane][63 - __builtin_clzll(busy)].first : 0;
-}
-
-/* The queue is full: the most-told rumor of the lowest lane makes room. */
-static void make_room(struct kith_node *n)
-{
-	int lane;
-
-	for (lane = KITH_LANE_COUNT - 1; lane >= 0; lane--) {
-		const uint32_t number = most_told(n, lane);
-
-		if (number == 0)
-			continue;
-		KITH_COUNT(n, gossip_full);
-		forget(n, number);
-		return;
-	}
-}
-
 static void start_tick(struct kith_node *n, kith_us wait)
 {
 	if (n->gossip.count > 0 && !kith_timer_is_set(&n->gossip.tick) && n->peers.count > 1)
@@ -154,56 +63,18 @@ static void start_tick(struct kith_node *n, kith_us wait)
 void kith_gossip_put(struct kith_node *n, uint32_t *r, struct kith_fact *record,
 		     enum kith_lane lane)
 {
-	struct kith_rumor *rumor;
-	uint32_t at;
-
-	kith_gossip_drop(n, r, record);
-	if (lane == KITH_LANE_LAZY && n->gossip.lazy_count >= KITH_GOSSIP_LAZY_MAX)
-		forget(n, most_told(n, lane));
-	if (n->gossip.count >= KITH_GOSSIP_MAX)
-		make_room(n);
-	rumor = kith_slab_take(&n->gossip.rumors, &at);
-	if (rumor == NULL) {
-		make_room(n);
-		rumor = kith_slab_take(&n->gossip.rumors, &at);
-	}
-	KITH_ASSERT(rumor != NULL);
-	kith_fact_ref(record);
-	rumor->record = record;
-	rumor->lane = (uint8_t)lane;
-	n->gossip.count++;
-	n->gossip.lazy_count += lane == KITH_LANE_LAZY ? 1 : 0;
-	*r = at + 1;
-	append(n, *r);
+	kith_rumor_add(n, r, record, lane);
 	/* At a random phase, as if it had never stood still: all who wake by the same news would tick
 	 * together, and whom the first wave missed would wait for a whole tick. */
 	start_tick(n, 1 + kith_rng_below(&n->rng, (uint32_t)n->timing.gossip_tick));
 }
 
-static void go_on_lazily(struct kith_node *n, enum kith_lane lane)
-{
-	struct kith_gossip *g = &n->gossip;
-	const uint8_t sends = kith_gossip_sends(n->peers.count, true);
-	uint32_t number;
-
-	while ((number = most_told(n, lane)) != 0) {
-		struct kith_rumor *r = rumor_at(n, number);
-
-		if (r->sent >= sends || g->lazy_count >= KITH_GOSSIP_LAZY_MAX) {
-			forget(n, number);
-			continue;
-		}
-		unlink_rumor(n, r);
-		r->lane = KITH_LANE_LAZY;
-		g->lazy_count++;
-		append(n, number);
-	}
-}
-
 void kith_gossip_known(struct kith_node *n)
 {
-	go_on_lazily(n, KITH_LANE_RECORD);
-	go_on_lazily(n, KITH_LANE_SERVICE);
+	const uint8_t sends = kith_gossip_sends(n->peers.count, true);
+
+	kith_rumors_demote(n, KITH_LANE_RECORD, sends);
+	kith_rumors_demote(n, KITH_LANE_SERVICE, sends);
 }
 
 /* --- telling --------------------------------------------------------------------------------- */
@@ -218,19 +89,16 @@ static uint8_t sends_in(const struct kith_node *n, int lane)
 /* Copies the rumor into the packet and moves it on, or out of the queue when told often enough. */
 static bool tell(struct kith_node *n, struct kith_packet *pk, uint32_t number)
 {
-	struct kith_rumor *r = rumor_at(n, number);
+	struct kith_rumor *r = kith_rumor_at(&n->gossip, number);
 
 	if (!kith_packet_add_record(pk, r->record->raw))
 		return false;
 	KITH_COUNT(n, gossip_sent);
 	r->stamp = n->gossip.packet_stamp;
-	if (r->sent + 1 >= sends_in(n, r->lane)) {
-		forget(n, number);
-	} else {
-		unlink_rumor(n, r);
-		r->sent++;
-		append(n, number);
-	}
+	if (r->sent + 1 >= sends_in(n, r->lane))
+		kith_rumor_remove(n, number);
+	else
+		kith_rumor_sent(n, number);
 	return true;
 }
 
@@ -253,8 +121,8 @@ static uint32_t choose(const struct kith_node *n, const struct kith_packet *pk, 
 
 	for (; busy != 0; busy &= busy - 1) {
 		number = n->gossip.queue[lane][__builtin_ctzll(busy)].first;
-		for (; number != 0; number = rumor_at(n, number)->next) {
-			if (fits(n, pk, rumor_at(n, number)))
+		for (; number != 0; number = kith_rumor_at(&n->gossip, number)->next) {
+			if (fits(n, pk, kith_rumor_at(&n->gossip, number)))
 				return number;
 			if (++misses >= 32)
 				return 0;
@@ -284,7 +152,7 @@ void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk)
 static bool is_left_to_syncs(const struct kith_node *n)
 {
 	return n->gossip.count > KITH_GOSSIP_CROWD && n->gossip.busy[KITH_LANE_URGENT] == 0 &&
-	       kith_partner_is_bulk(n);
+	       n->now < n->gossip.bulk_until;
 }
 
 /* Whether there was anything to tell anybody. */

@@ -16,48 +16,11 @@
 #ifndef KITH_CORE_GOSSIP_H
 #define KITH_CORE_GOSSIP_H
 
-#include "base/slab.h"
-#include "core/bucket.h"
-#include "core/fact.h"
-#include "core/timer.h"
+#include "core/rumor.h"
 
 struct kith_node;
 struct kith_peer;
 struct kith_packet;
-
-/* Strict, but every fifth slot goes to the oldest of a lower lane. */
-enum kith_lane {
-	KITH_LANE_URGENT, /* refutations, leaves, suspicions */
-	KITH_LANE_RECORD, /* joins, changes */
-	KITH_LANE_SERVICE,
-	KITH_LANE_NOISE,  /* of who is suspected and answers, again and again (core/dispute.h) */
-	KITH_LANE_LAZY,   /* refreshes, and what synchronisations brought: KITH_GOSSIP_LAZY_MAX */
-	KITH_LANE_COUNT
-};
-enum { KITH_SENDS_MAX = 64 }; /* 4 ln of 2^20 members is 56 */
-
-/* A view of a member may have one: 24 bytes. Numbers are places in the table + 1, 0 = none. */
-struct kith_rumor {
-	uint32_t next, prev;      /* in its list, which is in the order of age */
-	struct kith_fact *record; /* owned reference */
-	uint32_t stamp;           /* last packet that carried it */
-	uint8_t lane, sent;
-};
-
-struct kith_rumor_list {
-	uint32_t first, last;
-};
-
-struct kith_gossip {
-	struct kith_slab rumors;
-	struct kith_rumor_list queue[KITH_LANE_COUNT][KITH_SENDS_MAX];
-	uint64_t busy[KITH_LANE_COUNT]; /* bit i: the list of those sent i times is not empty */
-	uint32_t count, lazy_count;
-	uint32_t packet_stamp;
-	uint32_t picks; /* counts slots for the fifth */
-	struct kith_timer tick;
-	struct kith_bucket relayed; /* datagrams of news relayed on receipt */
-};
 
 KITH_MUST_USE bool kith_gossip_init(struct kith_node *n);
 void kith_gossip_fini(struct kith_node *n);
@@ -66,11 +29,6 @@ void kith_gossip_fini(struct kith_node *n);
  * memory the most-told rumor makes room, as at the bound. */
 void kith_gossip_put(struct kith_node *n, uint32_t *r, struct kith_fact *record,
 		     enum kith_lane lane);
-/* The record is no longer told, if it still was; *r = 0. */
-void kith_gossip_drop(struct kith_node *n, uint32_t *r, const struct kith_fact *record);
-/* The rumor of the record, or NULL: it is not told, or not any more. */
-struct kith_rumor *kith_gossip_of(const struct kith_node *n, uint32_t r,
-				  const struct kith_fact *record);
 /* Others know what we know: the news of joins, changes and services goes on lazily. */
 void kith_gossip_known(struct kith_node *n);
 /* Fills the rest of a packet with rumors. */

@@ -25,7 +25,7 @@ static enum kith_seed_result judge_peer(struct kith_node *n, struct kith_stream 
 					struct kith_bytes credential,
 					uint8_t identity[KITH_KEY_LEN])
 {
-	const struct kith_bytes certificate = kith_trust_take(n, credential);
+	const struct kith_bytes certificate = n->stream_hooks->credential(n, credential);
 	const struct kith_peer *known;
 	struct kith_certificate came;
 	struct kith_cause cause;

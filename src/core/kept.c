@@ -78,7 +78,7 @@ static int member_entry(struct kith_node *n, struct kith_peer *p, struct kith_by
 	p->is_kept = true;
 	/* What we concluded alone is no more than a suspicion to our next life. */
 	write_head(n, &w, MEMBER, &p->record->mid,
-		   kith_suspect_is_private(p) ? KITH_STATUS_SUSPECT : p->status, p->since);
+		   kith_evidence_is_private(p) ? KITH_STATUS_SUSPECT : p->status, p->since);
 	kith_wr_u16(&w, (uint16_t)certificate.len);
 	kith_wr_bytes(&w, certificate.p, certificate.len);
 	kith_wr_bytes(&w, record.p, record.len);
@@ -367,7 +367,7 @@ static int restore_word(struct kith_node *n, struct kith_rd *r)
 		return KITH_EREPLAY;
 	if (kith_fact_record(n, raw, &head, authority, KITH_BELIEF_KEPT, &record) != 0)
 		return KITH_ENOMEM;
-	word = kith_words_add(n, &key, &head, record);
+	word = kith_expel_add_record(n, &key, &head, record);
 	kith_fact_unref(n, record);
 	if (word == NULL)
 		return kith_words_are_full(n, &key) ? KITH_EFULL : KITH_ENOMEM;

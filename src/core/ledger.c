@@ -62,7 +62,7 @@ void kith_ledger_free(struct kith_node *n, struct kith_peer *p)
 	p->ledger = NULL;
 }
 
-static bool says_nothing(const struct kith_node *n, const struct kith_ledger *l)
+static bool says_nothing(const struct kith_node *n, const struct kith_ledger *l, kith_us dispute_memory)
 {
 	int i;
 
@@ -73,12 +73,12 @@ static bool says_nothing(const struct kith_node *n, const struct kith_ledger *l)
 	       l->numbered.last == 0 && !kith_timer_is_set(&l->reprobe) &&
 	       !kith_timer_is_set(&l->back) && kith_flap_is_calm(n, &l->flap) &&
 	       (l->dispute.times == 0 ||
-		kith_us_elapsed(l->dispute.refuted, n->now) >= KITH_DISPUTE_MEMORY(n)) &&
+		kith_us_elapsed(l->dispute.refuted, n->now) >= dispute_memory) &&
 	       (l->bad_signatures == 0 ||
 		kith_us_elapsed(l->bad_since, n->now) >= KITH_CONVICTED);
 }
 
-void kith_ledgers_tidy(struct kith_node *n)
+void kith_ledgers_tidy(struct kith_node *n, kith_us dispute_memory)
 {
 	uint32_t steps = n->ledgers.count < TIDY_STEPS ? n->ledgers.count : TIDY_STEPS;
 
@@ -86,7 +86,7 @@ void kith_ledgers_tidy(struct kith_node *n)
 		struct kith_ledger *l =
 			KITH_CONTAINER(n->ledgers.list.next, struct kith_ledger, link);
 
-		if (says_nothing(n, l)) {
+		if (says_nothing(n, l, dispute_memory)) {
 			kith_ledger_free(n, l->peer);
 			continue;
 		}

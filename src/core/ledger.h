@@ -11,7 +11,6 @@
 
 #include "base/list.h"
 #include "core/bucket.h"
-#include "core/dispute.h"
 #include "core/flap.h"
 #include "core/limits.h"
 #include "core/timer.h"
@@ -51,6 +50,12 @@ struct kith_why_ring {
 	uint32_t total; /* ever written */
 };
 
+/* Refutations by the member, for suspicion damping (core/dispute.h). */
+struct kith_dispute {
+	kith_us refuted; /* when it last did */
+	uint8_t times;   /* saturating */
+};
+
 struct kith_ledger {
 	struct kith_link link;  /* of all ledgers, that looked at least lately first */
 	struct kith_peer *peer; /* borrowed: whose it is */
@@ -78,8 +83,8 @@ void kith_ledgers_init(struct kith_node *n);
 struct kith_ledger *kith_ledger(struct kith_node *n, struct kith_peer *p);
 /* Frees the peer's ledger, if there is one; its case is closed. */
 void kith_ledger_free(struct kith_node *n, struct kith_peer *p);
-/* Some steps of a walk over all: those that say nothing go. */
-void kith_ledgers_tidy(struct kith_node *n);
+/* Some steps of a walk over all: those that say nothing go. Refutations count for dispute_memory. */
+void kith_ledgers_tidy(struct kith_node *n, kith_us dispute_memory);
 
 /* Takes a token. False: it has none left, or there is no memory to note it. */
 bool kith_charge(struct kith_node *n, struct kith_peer *p, enum kith_charge what);

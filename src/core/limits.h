@@ -186,10 +186,6 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 
 /* Strangers can send as much as they like: of each reason to drop it one a minute is told. */
 #define KITH_STRANGER_GAP (60 * KITH_SECOND)
-/* A synchronisation that brought so many was more than news under way. */
-#define KITH_SYNC_BULK(n) (8 + (n)->peers.count / 128)
-/* A failed look counts this long after its end, so it began within the last second. */
-#define KITH_LOOK_FRESH(n) (3 * (n)->timing.probe_timeout)
 #define KITH_REFUSED_WAIT (500 * KITH_MS)    /* `need` refusals and this long: failed */
 #define KITH_REPROBE_SILENT (2 * KITH_SECOND)
 #define KITH_REPROBE_REFUSED (500 * KITH_MS)
@@ -237,8 +233,6 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_CROWD_AGAIN (600 * KITH_SECOND)
 #define KITH_UNDER_WAY (500 * KITH_MS)       /* roots that differ for longer mean more than news */
 #define KITH_CONVICTED (600 * KITH_SECOND)   /* gossip of a deliverer of forgeries is ignored */
-/* Who refutes in it again refutes again and again: longer than a turn of the slowest dispute. */
-#define KITH_DISPUTE_MEMORY(n) (24 * kith_suspect_patience(n))
 #define KITH_FLAP_HALF_LIFE (600 * KITH_SECOND)
 #define KITH_FLAP_REJOINED (60 * KITH_SECOND) /* who is back so soon after a cut was cut off */
 /* What a member offered in its life before counts so long, or until it says otherwise in this one; what it

@@ -13,6 +13,8 @@ libkith_core_la_SOURCES = \
 	%D%/bucket.h \
 	%D%/catalogue.c \
 	%D%/catalogue.h \
+	%D%/clock.c \
+	%D%/clock.h \
 	%D%/clocks.c \
 	%D%/clocks.h \
 	%D%/compare.c \
@@ -23,6 +25,8 @@ libkith_core_la_SOURCES = \
 	%D%/dispute.h \
 	%D%/entry.c \
 	%D%/entry.h \
+	%D%/evidence.c \
+	%D%/evidence.h \
 	%D%/expel.c \
 	%D%/expel.h \
 	%D%/fact.c \
@@ -37,6 +41,8 @@ libkith_core_la_SOURCES = \
 	%D%/gossip.h \
 	%D%/handshake.c \
 	%D%/handshake.h \
+	%D%/health.c \
+	%D%/health.h \
 	%D%/helper.c \
 	%D%/helper.h \
 	%D%/isolation.c \
@@ -49,7 +55,10 @@ libkith_core_la_SOURCES = \
 	%D%/leave.h \
 	%D%/ledger.c \
 	%D%/ledger.h \
+	%D%/lifecycle.c \
+	%D%/lifecycle.h \
 	%D%/limits.h \
+	%D%/lookup.c \
 	%D%/message.c \
 	%D%/message.h \
 	%D%/node.c \
@@ -82,6 +91,8 @@ libkith_core_la_SOURCES = \
 	%D%/probe.h \
 	%D%/range.c \
 	%D%/range.h \
+	%D%/receive.c \
+	%D%/receive.h \
 	%D%/relay.c \
 	%D%/relay.h \
 	%D%/renew.c \
@@ -94,6 +105,11 @@ libkith_core_la_SOURCES = \
 	%D%/rotate.h \
 	%D%/rtt.c \
 	%D%/rtt.h \
+	%D%/rumor.c \
+	%D%/rumor.h \
+	%D%/self.c \
+	%D%/self.h \
+	%D%/share.h \
 	%D%/stock.c \
 	%D%/stock.h \
 	%D%/store.c \
@@ -115,8 +131,12 @@ libkith_core_la_SOURCES = \
 	%D%/timer.h \
 	%D%/tomb.c \
 	%D%/tomb.h \
+	%D%/trace.c \
+	%D%/trace.h \
 	%D%/trust.c \
 	%D%/trust.h \
+	%D%/wiring.c \
+	%D%/wiring.h \
 	%D%/words.c \
 	%D%/words.h \
 	%D%/zone.c \

@@ -36,16 +36,6 @@ static bool has_same_root(struct kith_node *n, const uint8_t *theirs, uint8_t ou
 
 /* --- pings and acks ----------------------------------------------------------------------------- */
 
-void kith_message_ping(struct kith_node *n, enum kith_msg_kind kind, uint32_t seq, uint8_t root[8],
-		       struct kith_msg *m)
-{
-	memset(m, 0, offsetof(struct kith_msg, items));
-	kith_peers_make_root(n, root);
-	m->kind = kind;
-	m->n = seq;
-	m->root = root;
-}
-
 /* The answer, with a root that outlives it; whether the asker has the same. */
 static bool make_ack(struct kith_node *n, const struct kith_msg *ping, uint8_t root[8],
 			      struct kith_msg *m)
@@ -54,7 +44,7 @@ static bool make_ack(struct kith_node *n, const struct kith_msg *ping, uint8_t r
 	m->kind = KITH_MSG_ACK;
 	m->n = ping->n;
 	m->root = root;
-	m->h = n->probes.health;
+	m->h = n->health.score;
 	m->t = kith_wall_unix_s(n) & 0xffff;
 	m->coord_count = KITH_COORD_INTS;
 	kith_coord_write(&n->coord, m->coord);
@@ -173,7 +163,7 @@ static void on_relayed(struct kith_node *n, const struct context *c, const struc
 	if (c->helper != NULL)
 		return;
 	memcpy(mid.b, m->mid, sizeof(mid.b));
-	p = kith_packet_open_relayed(n, m->blob, plain, &bytes.len);
+	p = kith_receive_relayed(n, m->blob, plain, &bytes.len);
 	if (p == NULL)
 		return;
 	if (memcmp(p->record->mid.b, mid.b, sizeof(mid.b)) != 0)
@@ -241,7 +231,7 @@ static void on_names(struct kith_node *n, const struct context *c, const struct 
 
 	if (m->blob.len % 24 != 0 || m->blob.len > (size_t)KITH_NAMES_MAX * 24) {
 		KITH_DROP(n, malformed);
-		kith_stranger_tell_of(n, KITH_DROPPED_MALFORMED, c->from);
+		kith_trace_dropped(n, KITH_DROPPED_MALFORMED, c->from);
 		return;
 	}
 	if (!kith_charge(n, c->from, KITH_CHARGE_NAMES) || !kith_packet_begin(n, &pk, c->from))
@@ -313,7 +303,7 @@ void kith_message_in(struct kith_node *n, struct kith_peer *from, struct kith_by
 	n->stats.messages_unknown += unknown;
 	if (r < 0) {
 		KITH_DROP(n, malformed);
-		kith_stranger_tell_of(n, KITH_DROPPED_MALFORMED, from);
+		kith_trace_dropped(n, KITH_DROPPED_MALFORMED, from);
 	}
 	if (!n->plain.is_on || from->status == KITH_STATUS_FAILED)
 		kith_suspect_heard(n, from);

@@ -5,70 +5,13 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/mem.h"
-#include "base/text.h"
 #include "core/isolation.h"
-#include "core/pool.h"
+#include "core/lifecycle.h"
 #include "core/renew.h"
+#include "core/share.h"
 #include "core/store.h"
+#include "core/wiring.h"
 #include <string.h>
-
-int64_t kith_wall_unix_ms(const struct kith_node *n)
-{
-	return n->clock_unix_ms + (n->now - n->clock_at) / KITH_MS;
-}
-
-int64_t kith_now_unix_ms(const struct kith_node *n)
-{
-	const int64_t wall_ms = kith_wall_unix_ms(n);
-	const int64_t floor_ms = n->is_clock_trusted ? 0 : kith_floor_unix_ms(n);
-
-	return wall_ms > floor_ms ? wall_ms : floor_ms;
-}
-
-static uint32_t seconds(int64_t unix_ms)
-{
-	const int64_t s = unix_ms / 1000;
-
-	return s < 0 ? 0 : s > UINT32_MAX ? UINT32_MAX : (uint32_t)s;
-}
-
-uint32_t kith_wall_unix_s(const struct kith_node *n)
-{
-	return seconds(kith_wall_unix_ms(n));
-}
-
-uint32_t kith_now_unix_s(const struct kith_node *n)
-{
-	return seconds(kith_now_unix_ms(n));
-}
-
-void kith_trace(struct kith_node *n, const char *what, const struct kith_peer *who,
-		const char *detail)
-{
-	char line[160];
-	struct kith_text t;
-	struct kith_out o = {.kind = KITH_OUT_TRACE};
-
-	if (!n->trace)
-		return;
-	kith_text_init(&t, line, sizeof(line));
-	kith_text_str(&t, what);
-	if (who != NULL) {
-		kith_text_str(&t, " ");
-		kith_text_str(&t, who->certificate->c.name);
-		kith_text_str(&t, " ");
-		kith_text_u64(&t, who->record->epoch);
-		kith_text_str(&t, ".");
-		kith_text_u64(&t, who->record->seq);
-	}
-	if (detail != NULL) {
-		kith_text_str(&t, ": ");
-		kith_text_str(&t, detail);
-	}
-	o.data = (const uint8_t *)line;
-	o.len = t.len;
-	kith_out_put(n, &o);
-}
 
 /* --- life ----------------------------------------------------------------------------------- */
 
@@ -128,8 +71,10 @@ int kith_core_new(struct kith_node **out, const struct kith_config *c, kith_us n
 	if (n == NULL)
 		return KITH_ENOMEM;
 	copy_config(n, c, now, unix_ms);
+	n->peer_hooks = &kith_wiring_peers;
+	n->stream_hooks = &kith_wiring_streams;
 	kith_heap_init(&n->timers, &n->alloc);
-	r = init_parts(n, c) ? kith_own_init(n, c) : KITH_ENOMEM;
+	r = init_parts(n, c) ? kith_lifecycle_init(n, c) : KITH_ENOMEM;
 	if (r == 0 && n->out.tail == 0)
 		r = KITH_ENOMEM; /* PERSIST found no room: it would never start */
 	if (r != 0) {
@@ -190,7 +135,7 @@ static void notice_pause(struct kith_node *n)
 	kith_trace(n, "paused", NULL, NULL);
 	kith_heap_shift(&n->timers, late);
 	kith_probe_abort_all(n);
-	kith_probe_health(n, 1);
+	kith_health_adjust(n, 1);
 }
 
 static void enter(struct kith_node *n, kith_us now)
@@ -204,14 +149,14 @@ static void enter(struct kith_node *n, kith_us now)
 void kith_core_tick(struct kith_node *n, kith_us now)
 {
 	enter(n, now);
-	kith_timers_run(n);
+	kith_timers_run(n, kith_wiring_timers);
 }
 
 void kith_core_datagram(struct kith_node *n, kith_us now, const struct kith_addr *from,
 			const uint8_t *buf, size_t len)
 {
 	enter(n, now);
-	kith_packet_in(n, from, buf, len);
+	kith_receive_datagram(n, from, buf, len);
 }
 
 void kith_core_unreachable(struct kith_node *n, kith_us now, const struct kith_addr *to)
@@ -250,13 +195,29 @@ void kith_core_clock(struct kith_node *n, kith_us now, int64_t unix_ms, bool tru
 void kith_core_persisted(struct kith_node *n, kith_us now, uint64_t token)
 {
 	enter(n, now);
-	kith_own_persisted(n, token);
+	kith_lifecycle_persisted(n, token);
 }
 
 int kith_core_restore(struct kith_node *n, kith_us now, struct kith_bytes entry)
 {
 	enter(n, now);
 	return kith_own_is_started(n) ? KITH_ESTATE : kith_kept_restore(n, entry);
+}
+
+void kith_core_share(struct kith_node *n, struct kith_pool *pool)
+{
+	struct kith_own *own = &n->own;
+	struct kith_cert_fact *shared;
+
+	KITH_ASSERT(n->pool == NULL && n->peers.count == 0);
+	n->pool = pool;
+	/* The one fact that it has by now; without memory it stays its own. */
+	if (kith_fact_certificate(n, own->certificate->fact.raw, &own->certificate->c,
+				  kith_trust_issuer(n, &own->certificate->c), KITH_BELIEF_OURS,
+				  &shared) != 0)
+		return;
+	kith_fact_unref(n, &own->certificate->fact);
+	own->certificate = shared;
 }
 
 void kith_core_meet(struct kith_node *n, kith_us now, const struct kith_node *other)
@@ -476,5 +437,5 @@ void kith_core_check(const struct kith_node *n)
 	KITH_ASSERT(n->gossip.count <= KITH_GOSSIP_MAX);
 	KITH_ASSERT(n->streams.unproven <= n->streams.count);
 	KITH_ASSERT(n->out.head <= n->out.tail && n->out.tail <= n->out.room);
-	KITH_ASSERT(n->probes.health <= KITH_HEALTH_MAX);
+	KITH_ASSERT(n->health.score <= KITH_HEALTH_MAX);
 }

@@ -4,7 +4,7 @@
  * inputs come (node.c). An input sets `now`, is handed to the part that it concerns, and leaves
  * its consequences in the output queue:
  *
- *	datagram -> packet (open) -> message (dispatch) -+-> probe, ping, relay  acks, relays
+ *	datagram -> receive (open) -> message (dispatch) +-> probe, ping, relay  acks, relays
  *	stream   -> stream (handshake, frames) ----------+-> store          records -> peer, suspect
  *	tick     -> timer -> probe, suspect, gossip, ...  -> sync, join     ranges, seeds
  *	everything that leaves: packet or stream -> out
@@ -17,12 +17,16 @@
 
 #include "base/rng.h"
 #include "core/catalogue.h"
+#include "core/clock.h"
 #include "core/clocks.h"
 #include "core/coord.h"
+#include "core/dispute.h"
+#include "core/evidence.h"
 #include "core/expel.h"
 #include "core/feedback.h"
 #include "core/floor.h"
 #include "core/gossip.h"
+#include "core/health.h"
 #include "core/join.h"
 #include "core/kept.h"
 #include "core/ledger.h"
@@ -37,10 +41,13 @@
 #include "core/ping.h"
 #include "core/plain.h"
 #include "core/probe.h"
+#include "core/receive.h"
 #include "core/relay.h"
 #include "core/ring.h"
 #include "core/rotate.h"
 #include "core/rtt.h"
+#include "core/rumor.h"
+#include "core/self.h"
 #include "core/stranger.h"
 #include "core/stream.h"
 #include "core/suspect.h"
@@ -48,6 +55,7 @@
 #include "core/talk.h"
 #include "core/timer.h"
 #include "core/tomb.h"
+#include "core/trace.h"
 #include "core/trust.h"
 #include "core/words.h"
 #include "seal/identity.h"
@@ -81,9 +89,13 @@ struct kith_node {
 	struct kith_heap timers;
 	uint32_t timer_count;
 
+	const struct kith_peer_hooks *peer_hooks;
+	const struct kith_stream_hooks *stream_hooks;
+
 	struct kith_outq out;
 	struct kith_own own;
 	struct kith_rotation rotation;
+	struct kith_local_health health;
 	struct kith_peers peers;
 	struct kith_zones zones;
 	struct kith_talks talks;
@@ -113,20 +125,8 @@ struct kith_node {
 	struct kith_kept kept;
 };
 
-/* What the host's wall clock shows: told to others, and compared with theirs. */
-int64_t kith_wall_unix_ms(const struct kith_node *n);
-uint32_t kith_wall_unix_s(const struct kith_node *n);
-/* The time by which records are signed and expire: the same, but not before the floor while nobody
- * vouches for it (floor.h). */
-int64_t kith_now_unix_ms(const struct kith_node *n);
-uint32_t kith_now_unix_s(const struct kith_node *n);
-
 #define KITH_COUNT(n, name) ((n)->stats.name++)
 #define KITH_DROP(n, reason) ((n)->stats.drops.reason++)
-
-/* One line about one decision: "what who: detail". who and detail may be NULL. */
-void kith_trace(struct kith_node *n, const char *what, const struct kith_peer *who,
-		const char *detail);
 
 /* The door; the public calls of src/lib check arguments and end here. */
 int kith_core_new(struct kith_node **n, const struct kith_config *c, kith_us now,

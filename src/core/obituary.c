@@ -2,7 +2,6 @@
 #include "core/obituary.h"
 
 #include "core/accuse.h"
-#include "core/compare.h"
 #include "core/node.h"
 #include "core/packet.h"
 #include "core/suspect.h"
@@ -27,10 +26,9 @@ static void send(struct kith_node *n, struct kith_peer *to, const struct kith_pe
 	kith_packet_send(n, &pk);
 }
 
-/* There is something to tell; false: no memory. */
-static bool accuse(struct kith_node *n, struct kith_peer *p)
+bool kith_obituary_prepare(struct kith_node *n, struct kith_peer *p)
 {
-	struct kith_case *c = kith_suspect_open(n, p);
+	struct kith_case *c = kith_evidence_open(n, p);
 
 	if (c != NULL)
 		kith_accuse_heard(n, c);
@@ -39,16 +37,8 @@ static bool accuse(struct kith_node *n, struct kith_peer *p)
 
 void kith_obituary_return(struct kith_node *n, struct kith_peer *p)
 {
-	if (kith_charge(n, p, KITH_CHARGE_OBITUARY) && accuse(n, p))
+	if (kith_charge(n, p, KITH_CHARGE_OBITUARY) && kith_obituary_prepare(n, p))
 		send(n, p, p);
-}
-
-bool kith_obituary_by_stream(struct kith_node *n, const struct kith_mid *caller, struct kith_told *told)
-{
-	struct kith_peer *p = kith_peer_find(n, caller);
-
-	return p == NULL || p->status != KITH_STATUS_FAILED || kith_suspect_is_private(p) ||
-	       (accuse(n, p) && kith_compare_tell(n, told, p));
 }
 
 void kith_obituary_tell(struct kith_node *n, struct kith_peer *teller, const struct kith_peer *about)

@@ -12,19 +12,16 @@
 
 #include <stdbool.h>
 
-struct kith_mid;
 struct kith_node;
 struct kith_packet;
 struct kith_peer;
-struct kith_told;
 
 /* Adds what is held against `about` to the packet. */
 void kith_obituary_carry(struct kith_packet *pk, const struct kith_peer *about);
 /* To a member held failed that is heard; ours is signed first, so that there is one. */
 void kith_obituary_return(struct kith_node *n, struct kith_peer *p);
-/* The same to who calls us for a synchronisation: perhaps no datagram passes between us. False: no
- * memory. */
-bool kith_obituary_by_stream(struct kith_node *n, const struct kith_mid *caller, struct kith_told *told);
+/* Signs a suspicion of p if needed, so that there is one to send. Returns false without memory. */
+bool kith_obituary_prepare(struct kith_node *n, struct kith_peer *p);
 /* To `teller`, which told the record that failed `about` is held by. */
 void kith_obituary_tell(struct kith_node *n, struct kith_peer *teller, const struct kith_peer *about);
 

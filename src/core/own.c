@@ -5,7 +5,6 @@
 #include "base/cur.h"
 #include "base/mem.h"
 #include "core/node.h"
-#include "core/store.h"
 #include "core/trust.h"
 #include "wire/record.h"
 #include <string.h>
@@ -13,38 +12,22 @@
 /* Above this the 32 bits run out within a lifetime of restarts (4-security.md §5.5). */
 #define EPOCH_MAX UINT32_C(0xffff0000)
 
-static int check_certificate(struct kith_node *n, const struct kith_config *c)
+int kith_own_init_identity(struct kith_node *n, const struct kith_config *c)
 {
 	struct kith_own *own = &n->own;
-	int r = 0, i;
-
-	for (i = 0; i < c->vouching_count && r == 0; i++)
-		r = kith_store_given(n, c->vouchings[i], KITH_RECORD_VOUCH, KITH_STORE_BY_SYNC);
-	if (r == 0)
-		r = kith_trust_judge(n, c->certificate, NULL, &own->certificate);
-	if (r == KITH_EEXPIRED || r == KITH_ENOMEM || r == KITH_ESCOPE)
-		return r;
-	if (r != 0 || memcmp(own->certificate->c.identity, own->secrets->identity.pk,
-			     KITH_KEY_LEN) != 0)
-		return KITH_ECERT;
-	return 0;
-}
-
-int kith_own_init(struct kith_node *n, const struct kith_config *c)
-{
-	struct kith_own *own = &n->own;
-	int r;
 
 	if (c->epoch >= EPOCH_MAX)
 		return KITH_EEPOCH;
 	own->secrets = kith_mem_new(&n->alloc, 1, sizeof(*own->secrets));
 	if (own->secrets == NULL)
 		return KITH_ENOMEM;
-	r = kith_identity_init(&own->secrets->identity, c->identity_seed);
-	if (r == 0)
-		r = check_certificate(n, c);
-	if (r != 0)
-		return r;
+	return kith_identity_init(&own->secrets->identity, c->identity_seed);
+}
+
+int kith_own_init(struct kith_node *n, const struct kith_config *c)
+{
+	struct kith_own *own = &n->own;
+
 	if (!kith_timer_init(n, &own->timer, KITH_TIMER_OWN, NULL) || !kith_rotate_init(n))
 		return KITH_ENOMEM;
 	own->body.proto_min = KITH_PROTOCOL_MIN;
@@ -79,11 +62,6 @@ void kith_own_fini(struct kith_node *n)
 	n->own.secrets = NULL;
 }
 
-bool kith_own_is_started(const struct kith_node *n)
-{
-	return n->own.peer != NULL;
-}
-
 /* --- epoch ---------------------------------------------------------------------------------- */
 
 void kith_own_epoch(struct kith_node *n, uint32_t epoch)
@@ -101,10 +79,10 @@ void kith_own_withdraw(struct kith_node *n, const struct kith_peer *p)
 {
 	struct kith_case *c = kith_peer_case(p);
 	const struct kith_held *h =
-		c != NULL ? kith_suspect_held_by(c, &n->own.secrets->identity.mid) : NULL;
+		c != NULL ? kith_evidence_held_by(c, &n->own.secrets->identity.mid) : NULL;
 
 	if (h != NULL)
-		kith_suspect_drop(n, c, (int)(h - c->held));
+		kith_evidence_drop(n, c, (int)(h - c->held));
 }
 
 /* Refused by whoever has heard of the new epoch, and so far by whoever knew its number from a life that
@@ -117,26 +95,12 @@ static void withdraw_all(struct kith_node *n)
 		kith_own_withdraw(n, kith_ring_at(n, i));
 }
 
-/* The first own record of this life; without memory for it the timer tries again. */
-static void start(struct kith_node *n)
-{
-	struct kith_event e = {.kind = KITH_EVENT_STARTED};
-
-	kith_own_sign(n, KITH_OWN_START);
-	if (n->own.peer == NULL)
-		return;
-	kith_out_event(n, &e);
-	kith_period_start(n);
-	kith_join_start(n);
-	kith_own_offers_sign(n);
-}
-
-void kith_own_persisted(struct kith_node *n, uint64_t token)
+bool kith_own_persisted(struct kith_node *n, uint64_t token)
 {
 	struct kith_own *own = &n->own;
 
 	if (token == 0 || token != own->token || own->is_over)
-		return;
+		return false;
 	own->token = 0;
 	own->epoch = own->epoch_wanted;
 	own->seq = 0;
@@ -145,10 +109,7 @@ void kith_own_persisted(struct kith_node *n, uint64_t token)
 	own->numbered = kith_now_unix_s(n);
 	kith_rotate(n);
 	withdraw_all(n);
-	if (own->peer == NULL)
-		start(n);
-	else
-		kith_own_sign(n, KITH_OWN_START);
+	return true;
 }
 
 /* A state directory from a backup is behind once. A second process comes back again and again, and
@@ -318,6 +279,21 @@ static void put_off_lone(struct kith_own *own, kith_us now)
 	own->lone_wait = kith_us_min(2 * own->lone_wait, KITH_LONE_MAX);
 }
 
+/* Sends the refutation directly to the suspectors. */
+static void answer_suspectors(struct kith_node *n, const struct kith_mid *suspectors, uint32_t count)
+{
+	uint32_t i;
+
+	for (i = 0; i < count; i++) {
+		struct kith_peer *p = kith_peer_find(n, &suspectors[i]);
+		struct kith_packet pk;
+
+		if (p != NULL && !p->is_self && kith_packet_begin(n, &pk, p) &&
+		    kith_packet_add_record(&pk, n->own.peer->record->fact.raw))
+			kith_packet_send(n, &pk);
+	}
+}
+
 void kith_own_refute(struct kith_node *n)
 {
 	struct kith_own *own = &n->own;
@@ -337,32 +313,8 @@ void kith_own_refute(struct kith_node *n)
 	if (suspectors < 2)
 		put_off_lone(own, n->now);
 	KITH_COUNT(n, refutations);
-	kith_probe_health(n, 1);
+	kith_health_adjust(n, 1);
 	kith_own_sign(n, KITH_OWN_REFUTE);
 	if (!n->plain.is_on)
-		kith_suspect_answer(n, by, suspectors);
-}
-
-void kith_own_revoked(struct kith_node *n, const struct kith_mid *by)
-{
-	struct kith_event e = {.kind = KITH_EVENT_REVOKED, .mid = n->own.secrets->identity.mid, .by = *by};
-
-	n->own.is_over = true;
-	kith_period_stop(n);
-	kith_join_stop(n);
-	kith_trace(n, "revoked", n->own.peer, NULL);
-	kith_out_event(n, &e);
-}
-
-void kith_own_on_timer(struct kith_node *n, void *owner)
-{
-	(void)owner;
-	if (n->own.refute_due) {
-		n->own.refute_due = false;
-		kith_own_refute(n);
-	} else if (n->own.peer == NULL) {
-		start(n);
-	} else {
-		kith_own_sign(n, n->own.seq == 0 ? KITH_OWN_START : KITH_OWN_REFRESH);
-	}
+		answer_suspectors(n, by, suspectors);
 }

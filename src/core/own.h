@@ -9,9 +9,7 @@
 #define KITH_CORE_OWN_H
 
 #include "core/fact.h"
-#include "core/timer.h"
-#include "seal/identity.h"
-#include "seal/session.h"
+#include "core/self.h"
 #include "wire/record.h"
 #include <kith/kith.h>
 
@@ -27,39 +25,14 @@ enum kith_own_cause {
 	KITH_OWN_RESTART
 };
 
-/* Secrets lie in one allocation of their own, wiped at the end. */
-struct kith_own_secrets {
-	struct kith_identity identity;
-	struct kith_session session;
-	struct kith_session former; /* core/rotate.h */
-};
-
-struct kith_own {
-	struct kith_own_secrets *secrets; /* owned */
-	struct kith_peer *peer;  /* our entry in the member table; NULL before the first record */
-	struct kith_cert_fact *certificate; /* owned reference */
-	struct kith_member_body body; /* what the next record says; body.tags points to tags */
-	uint8_t tags[KITH_TAGS_MAX];
-	uint32_t epoch, seq; /* of the last record; epoch once persisted */
-	uint32_t epoch_wanted;
-	uint64_t token; /* of the PERSIST under way; 0 = none */
-	uint64_t next_token;
-	uint32_t numbered; /* second counter: suspicions; begins at the unix seconds */
-	kith_us signed_at;
-	kith_us lone_next, lone_wait; /* back-off of answers to a lone suspector */
-	kith_us jump_next, jump_wait; /* back-off of epochs jumped to, against a second process */
-	bool refute_due; /* a refutation waits for the timer */
-	bool is_over; /* left, or off to a restart: nothing is signed any more */
-	struct kith_timer timer; /* refresh with a new session, or a postponed refutation */
-};
-
+KITH_MUST_USE int kith_own_init_identity(struct kith_node *n, const struct kith_config *c);
+/* Prepares the first record and requests its epoch. The identity and the certificate are set. */
 KITH_MUST_USE int kith_own_init(struct kith_node *n, const struct kith_config *c);
 void kith_own_fini(struct kith_node *n);
 /* Asks the host to persist `epoch`; the rest follows in kith_own_persisted(). */
 void kith_own_epoch(struct kith_node *n, uint32_t epoch);
-void kith_own_persisted(struct kith_node *n, uint64_t token);
-/* The authority `by` has expelled us: the host is told, and nothing is signed any more. */
-void kith_own_revoked(struct kith_node *n, const struct kith_mid *by);
+/* Enters the stored epoch; the caller signs its first record. Returns false for a stale token. */
+KITH_MUST_USE bool kith_own_persisted(struct kith_node *n, uint64_t token);
 /* Signs and spreads a newer own record. Does nothing before the start or after the leave.
  * While a new epoch is being stored, it signs only a leave or a restart. */
 void kith_own_sign(struct kith_node *n, enum kith_own_cause cause);
@@ -79,6 +52,5 @@ struct kith_fact *kith_own_numbered(struct kith_node *n, uint8_t kind, uint32_t 
 /* Signs a record of a service: a new reference; NULL without memory. We have started, and it is not
  * over. */
 struct kith_fact *kith_own_service(struct kith_node *n, uint32_t seq, struct kith_bytes body);
-bool kith_own_is_started(const struct kith_node *n);
 
 #endif

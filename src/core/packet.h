@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * core/packet.h: datagrams. Outgoing: begin for a peer, add messages, send; whether it leaves as
- * DATA or inside an INTRO is decided at the beginning, since it decides the room. Incoming: the
- * order of checks of 4-security.md §5.9, each failure counted by its reason, none answered.
+ * DATA or inside an INTRO is decided at the beginning, since it decides the room. Incoming: see
+ * core/receive.h.
  *
  * Invariant: a datagram goes only to an address that the peer's verified member record lists.
  */
 #ifndef KITH_CORE_PACKET_H
 #define KITH_CORE_PACKET_H
 
-#include "core/bucket.h"
 #include "core/limits.h"
 #include "seal/datagram.h"
 #include "wire/msg.h"
@@ -22,12 +21,6 @@ struct kith_packet {
 	bool is_intro, wants_intro;
 	size_t room, len;
 	uint8_t plain[KITH_DATA_PLAIN_MAX];
-};
-
-struct kith_packets {
-	struct kith_bucket intros;                 /* all introductions */
-	struct kith_bucket sources[KITH_SOURCES];  /* per source address, shared on collision */
-	uint64_t source_key;
 };
 
 /* False: the peer cannot be sent to (no own record yet, no keys); nothing is to be done then. */
@@ -54,13 +47,11 @@ void kith_packet_hello(struct kith_node *n, const struct kith_addr *to);
 void kith_packet_fill_send(struct kith_node *n, struct kith_packet *pk);
 /* Seals the messages as DATA into out (len + 44 bytes) for a relay; 0 if there are no keys. */
 size_t kith_packet_seal(struct kith_node *n, struct kith_packet *pk, uint8_t *out);
-
-/* A datagram from the network. */
-void kith_packet_in(struct kith_node *n, const struct kith_addr *from, const uint8_t *buf,
-		    size_t len);
-/* A packet that a helper carried: DATA of `from_mid`; NULL or the peer that sealed it, with the
- * plaintext in plain (KITH_DATA_PLAIN_MAX). */
-struct kith_peer *kith_packet_open_relayed(struct kith_node *n, struct kith_bytes blob,
-					   uint8_t *plain, size_t *len);
+/* Seals an introduction of ours around `data`, whose length may be 0, and sends it. */
+void kith_packet_send_intro(struct kith_node *n, const struct kith_addr *to, struct kith_bytes data,
+			    bool wants_intro);
+/* A ping or a back with this number, ready to be added to a packet; root has 8 bytes and outlives it. */
+void kith_packet_ping(struct kith_node *n, enum kith_msg_kind kind, uint32_t seq, uint8_t root[8],
+		      struct kith_msg *m);
 
 #endif

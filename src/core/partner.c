@@ -110,6 +110,16 @@ void kith_partner_on_timer(struct kith_node *n, void *owner)
 		kith_timer_set(n, &s->timer, kith_us_add(n->now, s->wait));
 }
 
+/* Returns until when gossip leaves news to synchronisations. While much is missing, each of them
+ * brings more than a hundred datagrams would. This lasts for a while and does not recur soon. */
+static kith_us bulk_until(const struct kith_partners *s)
+{
+	if (s->gap >= KITH_SYNC_GAP_USUAL || s->crowded == KITH_NEVER)
+		return 0;
+	return kith_us_min(kith_us_add(s->synced, KITH_SYNC_GAP_USUAL),
+			   kith_us_add(s->crowded, KITH_CROWD_TIME));
+}
+
 void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint32_t news, bool is_ours)
 {
 	struct kith_partners *s = &n->partners;
@@ -126,6 +136,7 @@ void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint3
 	} else if (is_ours) { /* what still brings something is no view that cannot become equal */
 		s->gap = kith_us_min(2 * s->gap, news > 0 ? KITH_SYNC_GAP_USUAL : KITH_SYNC_GAP);
 	}
+	n->gossip.bulk_until = bulk_until(s);
 	s->is_catching_up = news > 0 && s->gap < KITH_SYNC_GAP;
 	if (s->is_joined) {
 		if (s->is_catching_up)
@@ -136,15 +147,6 @@ void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint3
 	if (!is_partner(n, peer) && s->count < KITH_JOIN_PARTNERS)
 		s->with[s->count++] = *peer;
 	kith_partner_now(n);
-}
-
-bool kith_partner_is_bulk(const struct kith_node *n)
-{
-	const struct kith_partners *s = &n->partners;
-
-	return s->gap < KITH_SYNC_GAP_USUAL && s->synced != KITH_NEVER &&
-	       kith_us_elapsed(s->synced, n->now) < KITH_SYNC_GAP_USUAL &&
-	       kith_us_elapsed(s->crowded, n->now) < KITH_CROWD_TIME;
 }
 
 void kith_partner_on_end(struct kith_node *n, uint64_t stream, enum kith_seed_result result)

@@ -50,10 +50,10 @@ void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint3
 void kith_partner_on_end(struct kith_node *n, uint64_t stream, enum kith_seed_result result);
 /* p has what we lack: it is synchronised with, or when the gap is over, somebody. */
 void kith_partner_behind(struct kith_node *n, const struct kith_peer *p);
-/* Whether much was missing a moment ago: what is news comes by synchronisations, each of which
- * brings more than a hundred datagrams. For a while, and not again soon. */
-bool kith_partner_is_bulk(const struct kith_node *n);
 /* An ack of p carried another root than ours, or the same. */
 void kith_partner_root(struct kith_node *n, const struct kith_peer *p, bool differs);
+
+/* A synchronisation that brought so many was more than news under way. */
+#define KITH_SYNC_BULK(n) (8 + (n)->peers.count / 128)
 
 #endif

@@ -16,18 +16,6 @@
 
 #include "core/fact.h"
 
-enum {
-	/* The body of one record, */
-	KITH_PARTS_BODY = KITH_RECORD_MAX - KITH_RECORD_HEAD - KITH_RECORD_SIG,
-	/* what a part holds of the rest, */
-	KITH_PARTS_PIECE = KITH_PARTS_BODY - KITH_SERVICE_PART_HEAD,
-	/* tags and meta with their lengths, */
-	KITH_PARTS_REST = KITH_SERVICE_WORDS_MAX + 4,
-	KITH_PARTS_MAX = (KITH_PARTS_REST + KITH_PARTS_PIECE - 1) / KITH_PARTS_PIECE,
-	/* and the body of a whole service. */
-	KITH_PARTS_WHOLE = KITH_PARTS_BODY + KITH_PARTS_REST
-};
-
 /* The bodies of one service: its own first, then those of its parts. */
 struct kith_parts {
 	uint32_t count;

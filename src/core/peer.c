@@ -54,11 +54,11 @@ bool kith_peers_init(struct kith_node *n, const uint64_t secret[2])
 
 static void peer_free(struct kith_node *n, struct kith_peer *p)
 {
-	kith_probe_forget(n, p);
-	kith_suspect_close(n, p);
+	n->peer_hooks->probes_obsolete(n, p);
+	kith_evidence_close(n, p);
 	kith_ledger_free(n, p);
-	kith_catalogue_forget(n, p);
-	kith_gossip_drop(n, &p->rumor, &p->record->fact);
+	n->peer_hooks->removed(n, p);
+	kith_rumor_drop(n, &p->rumor, &p->record->fact);
 	kith_fact_unref(n, &p->certificate->fact);
 	kith_fact_unref(n, &p->record->fact);
 	kith_talk_forget(n, p);
@@ -72,7 +72,7 @@ void kith_peers_fini(struct kith_node *n)
 
 	/* Cases first: each looks for its suspectors. */
 	for (i = 0; i < ps->count; i++)
-		kith_suspect_close(n, kith_ring_at(n, i));
+		kith_evidence_close(n, kith_ring_at(n, i));
 	for (i = 0; i < ps->count; i++)
 		peer_free(n, kith_ring_at(n, i));
 	kith_slab_fini(&ps->table);
@@ -80,25 +80,6 @@ void kith_peers_fini(struct kith_node *n)
 	kith_map_fini(&ps->by_sid);
 	kith_timer_fini(n, &ps->sweep);
 	memset(ps, 0, sizeof(*ps));
-}
-
-struct kith_peer *kith_peer_at(const struct kith_node *n, uint32_t slot)
-{
-	return kith_slab_has(&n->peers.table, slot) ? kith_slab_at(&n->peers.table, slot) : NULL;
-}
-
-struct kith_peer *kith_peer_find(const struct kith_node *n, const struct kith_mid *mid)
-{
-	const uint32_t at = kith_ring_seek(n, mid);
-
-	return kith_ring_is_at(n, at, mid) ? kith_ring_at(n, at) : NULL;
-}
-
-struct kith_peer *kith_peer_by_sid(const struct kith_node *n, const uint8_t sid[KITH_SID_LEN])
-{
-	const uint32_t slot = kith_map_get(&n->peers.by_sid, kith_get_u64(sid));
-
-	return slot == KITH_MAP_NONE ? NULL : kith_slab_at(&n->peers.table, slot);
 }
 
 /* --- records -------------------------------------------------------------------------------- */
@@ -137,7 +118,7 @@ static void set_facts(struct kith_node *n, struct kith_peer *p, struct kith_cert
 	if (former != NULL && !is_same)
 		kith_map_drop(&n->peers.by_sid, kith_get_u64(former->sid));
 	if (former != NULL)
-		kith_gossip_drop(n, &p->rumor, &former->fact);
+		kith_rumor_drop(n, &p->rumor, &former->fact);
 	kith_fact_ref(&record->fact);
 	p->record = record;
 	if (former != NULL) {
@@ -238,7 +219,7 @@ static void announce(struct kith_node *n, const struct kith_peer *p, enum kith_e
 
 	if (by != NULL)
 		e.by = *by;
-	kith_suspect_weigh(n, p, &e.evidence, &e.need);
+	kith_evidence_weigh(n, p, &e.evidence, &e.need);
 	kith_out_event(n, &e);
 }
 
@@ -247,7 +228,7 @@ static void start_absence(struct kith_node *n, struct kith_peer *p)
 	const kith_us back_s = kith_us_min(p->record->body.back_s, KITH_RESTART_MAX_S);
 
 	if (p->status == KITH_STATUS_RESTARTING && !p->is_self)
-		kith_suspect_absent(n, p, kith_us_add(n->now, back_s * KITH_SECOND));
+		kith_timer_set(n, &p->ledger->back, kith_us_add(n->now, back_s * KITH_SECOND));
 	else if (p->ledger != NULL)
 		kith_timer_stop(n, &p->ledger->back);
 }
@@ -352,13 +333,13 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 	    (status == KITH_STATUS_RESTARTING && kith_ledger(n, p) == NULL))
 		return false;
 	if (is_refutation(p, record))
-		kith_dispute_refuted(n, p);
+		n->peer_hooks->refuted(n, p);
 	if (record->epoch != p->record->epoch)
-		kith_probe_forget(n, p); /* what they find out is of the life before */
+		n->peer_hooks->probes_obsolete(n, p); /* what they find out is of the life before */
 	count_out(n, p);
 	set_facts(n, p, certificate, record);
 	count_in(n, p);
-	kith_suspect_close(n, p);
+	kith_evidence_close(n, p);
 	note_record(n, p);
 	note_due(n, p);
 	if (status != p->status)
@@ -366,7 +347,7 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 	else if (visible && !p->is_self && !kith_flap_is_quarantined(p))
 		announce(n, p, KITH_EVENT_UPDATED, p->status, NULL);
 	start_absence(n, p);
-	kith_catalogue_follow(n, p, was_up);
+	n->peer_hooks->record_changed(n, p, was_up);
 	return true;
 }
 
@@ -382,7 +363,7 @@ void kith_peer_certify(struct kith_node *n, struct kith_peer *p, struct kith_cer
 	n->peers.changes++;
 	if (!p->is_self && !kith_flap_is_quarantined(p))
 		announce(n, p, KITH_EVENT_UPDATED, p->status, NULL);
-	kith_catalogue_judge(n, p);
+	n->peer_hooks->certificate_changed(n, p);
 }
 
 /* --- status --------------------------------------------------------------------------------- */
@@ -447,7 +428,7 @@ void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_st
 		KITH_COUNT(n, members_failed);
 	if (by != NULL)
 		w.by = *by;
-	kith_suspect_weigh(n, p, &w.evidence, &w.need);
+	kith_evidence_weigh(n, p, &w.evidence, &w.need);
 	kith_peer_why(n, p, &w);
 	kith_trace(n, "status", p, kith_peer_status_text(to));
 	if (!p->is_self)
@@ -455,11 +436,11 @@ void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_st
 	if (to == KITH_STATUS_LEFT || to == KITH_STATUS_RESTARTING || to == KITH_STATUS_FAILED) {
 		if (p->ledger != NULL)
 			kith_timer_stop(n, &p->ledger->reprobe);
-		kith_probe_forget(n, p);
+		n->peer_hooks->probes_obsolete(n, p);
 	}
 	kith_isolation_judge(n);
 	if (to == KITH_STATUS_FAILED || to == KITH_STATUS_LEFT)
-		kith_join_wake(n);
+		n->peer_hooks->lost(n);
 }
 
 void kith_peer_expelled(struct kith_node *n, struct kith_peer *p, const struct kith_mid *by)
@@ -493,18 +474,6 @@ int kith_peer_lists(const struct kith_peer *p, const struct kith_addr *a)
 	return -1;
 }
 
-uint32_t kith_peers_present(const struct kith_node *n)
-{
-	const uint32_t *by = n->peers.by_status;
-
-	return by[KITH_STATUS_ALIVE] + by[KITH_STATUS_SUSPECT] + by[KITH_STATUS_RESTARTING];
-}
-
-uint32_t kith_peers_up(const struct kith_node *n)
-{
-	return n->peers.by_status[KITH_STATUS_ALIVE] + n->peers.by_status[KITH_STATUS_SUSPECT];
-}
-
 /* --- forgetting ----------------------------------------------------------------------------- */
 
 void kith_peer_reap(struct kith_node *n, struct kith_peer *p)
@@ -523,7 +492,7 @@ void kith_peer_reap(struct kith_node *n, struct kith_peer *p)
 	peer_free(n, p);
 	kith_out_event(n, &e);
 	kith_isolation_judge(n);
-	kith_join_wake(n);
+	n->peer_hooks->lost(n);
 }
 
 /* Failed and left members go after some time; any other when its record or its certificate has expired. */
@@ -581,9 +550,8 @@ void kith_peers_forget_future(struct kith_node *n)
 	kith_timer_set_earlier(n, &n->peers.sweep, n->now);
 }
 
-void kith_peers_on_sweep(struct kith_node *n, void *owner)
+void kith_peers_sweep(struct kith_node *n)
 {
-	(void)owner;
 	reap_due(n);
 	if (n->peers.forgets_future)
 		forget_future(n);
@@ -592,5 +560,4 @@ void kith_peers_on_sweep(struct kith_node *n, void *owner)
 	kith_words_sweep(n);
 	if (n->peers.count > 1 || n->tombs.count > 0 || n->words.count > 0)
 		kith_timer_set(n, &n->peers.sweep, kith_us_add(n->now, KITH_SWEEP));
-	kith_expel_on_sweep(n);
 }

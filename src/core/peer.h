@@ -3,7 +3,7 @@
  * core/peer.h: the member table: who is known, under which certificate and record, and what this
  * node concludes of each. One peer's way through it: kith_peer_add() when its first record was
  * verified (core/store), kith_peer_record() for each newer one, kith_peer_set_status() - the only
- * writer of a status - when core/suspect or a record says so, kith_peers_on_sweep() forgets it.
+ * writer of a status - when core/suspect or a record says so, kith_peers_sweep() forgets it.
  *
  * Slots are numbers that stay as long as the peer; the ring is the slots sorted by mid, which is
  * also the order of probing, of the observers, and of synchronisation (8-decisions.md), and the
@@ -46,6 +46,22 @@ _Static_assert(sizeof(void *) > 8 || sizeof(struct kith_peer) <= 48, "see above"
 _Static_assert((int)KITH_SUSPICIONS_PER_SUSPECTOR <= UINT8_MAX, "it is counted");
 _Static_assert((int)KITH_ZONES_MAX <= UINT8_MAX, "a zone has room");
 _Static_assert((int)KITH_STATUS_COUNT <= 8, "a status has room, with or without a sign");
+
+/* Callbacks from the membership table to the higher layers; core/wiring.c sets them. */
+struct kith_peer_hooks {
+	/* A newer record refutes the evidence against p. Its case is still open. */
+	void (*refuted)(struct kith_node *n, struct kith_peer *p);
+	/* p restarted, went down or is being removed: running probes of it are pointless. */
+	void (*probes_obsolete)(struct kith_node *n, const struct kith_peer *p);
+	void (*record_changed)(struct kith_node *n, struct kith_peer *p, bool was_up);
+	void (*certificate_changed)(struct kith_node *n, struct kith_peer *p);
+	/* p is about to be freed. */
+	void (*removed)(struct kith_node *n, struct kith_peer *p);
+	/* A member failed, left or was removed. */
+	void (*lost)(struct kith_node *n);
+	/* Returns the member digest: that of its record, combined with its services. */
+	uint64_t (*digest)(const struct kith_node *n, const struct kith_peer *p, uint64_t of_record);
+};
 
 struct kith_peers {
 	struct kith_slab table; /* of struct kith_peer, by slot */
@@ -113,6 +129,10 @@ int kith_peer_lists(const struct kith_peer *p, const struct kith_addr *a);
 uint32_t kith_peers_present(const struct kith_node *n);
 /* Members that take part, this node included. */
 uint32_t kith_peers_up(const struct kith_node *n);
+/* Members listed with a certificate of this authority, and neither failed nor left. */
+uint32_t kith_peers_of_issuer(const struct kith_node *n, const uint8_t id[16]);
+/* Whether its authority may have one more member, who is new here. */
+bool kith_peers_issuer_has_room(const struct kith_node *n, const struct kith_certificate *c);
 /* Whether it takes part: ALIVE or SUSPECT. */
 static inline bool kith_peer_is_up(const struct kith_peer *p)
 {
@@ -142,5 +162,7 @@ void kith_peer_reap(struct kith_node *n, struct kith_peer *p);
 /* Our clock is right again: whose record lies too far in the future goes as soon as this input is over,
  * since nobody else takes it. It is not buried, for what the others hold is an older one. */
 void kith_peers_forget_future(struct kith_node *n);
+/* Removes expired members, tombstones and authority records. */
+void kith_peers_sweep(struct kith_node *n);
 
 #endif

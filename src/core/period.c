@@ -2,7 +2,6 @@
 #include "core/period.h"
 
 #include "base/mem.h"
-#include "core/message.h"
 #include "core/node.h"
 #include "core/obituary.h"
 
@@ -97,10 +96,10 @@ static void ping_a_dead(struct kith_node *n)
 			(void)kith_stream_dial(n, &p->record->body.addrs[p->addr_index],
 					       KITH_STREAM_FOR_SYNC, &p->record->mid, 0);
 		/* Whom we gave up without a word can answer no word of ours. */
-		if (kith_suspect_is_private(p) && !kith_probe_is_probed(n, p) &&
+		if (kith_evidence_is_private(p) && !kith_probe_is_probed(n, p) &&
 		    kith_probe_begin(n, p, KITH_ROUND_PERIOD))
 			return;
-		kith_message_ping(n, KITH_MSG_PING, 0, root, &m);
+		kith_packet_ping(n, KITH_MSG_PING, 0, root, &m);
 		if (kith_packet_begin_as(n, &pk, p, KITH_PACKET_INTRO_WANT) &&
 		    kith_packet_add(&pk, &m)) {
 			kith_obituary_carry(&pk, pk.to);
@@ -132,11 +131,11 @@ void kith_period_on_timer(struct kith_node *n, void *owner)
 {
 	const bool is_plain = n->plain.is_on;
 	/* Lifeguard §IV-A: who does not hear well asks less often. */
-	const int periods = is_plain ? n->probes.health + 1 : 1;
+	const int periods = is_plain ? n->health.score + 1 : 1;
 	struct kith_peer *p;
 
 	(void)owner;
-	kith_ledgers_tidy(n);
+	kith_ledgers_tidy(n, KITH_DISPUTE_MEMORY(n));
 	n->period.turn++;
 	p = next_target(n);
 	if (p != NULL)

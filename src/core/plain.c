@@ -65,8 +65,8 @@ static void take(struct kith_node *n, struct kith_case *c, struct kith_held *h,
 /* A confirm finds room in any case. */
 static void make_room(struct kith_node *n, struct kith_case *c, const struct kith_mid *by)
 {
-	if (c->held_count == KITH_SUSPICIONS_PER_TARGET && kith_suspect_held_by(c, by) == NULL)
-		kith_suspect_drop(n, c, 0);
+	if (c->held_count == KITH_SUSPICIONS_PER_TARGET && kith_evidence_held_by(c, by) == NULL)
+		kith_evidence_drop(n, c, 0);
 }
 
 static void sign(struct kith_node *n, struct kith_peer *p, uint8_t path)
@@ -74,7 +74,7 @@ static void sign(struct kith_node *n, struct kith_peer *p, uint8_t path)
 	const struct kith_suspicion s = {p->record->mid, p->record->epoch, p->record->seq,
 					 KITH_SUSPICION_SILENCE, path};
 	const struct kith_mid *self = &n->own.peer->record->mid;
-	struct kith_case *c = kith_suspect_open(n, p);
+	struct kith_case *c = kith_evidence_open(n, p);
 	uint8_t body[KITH_SUSPICION_BODY];
 	const struct kith_bytes bytes = {body, sizeof(body)};
 	struct kith_fact *record;
@@ -87,7 +87,7 @@ static void sign(struct kith_node *n, struct kith_peer *p, uint8_t path)
 	record = kith_own_numbered(n, KITH_RECORD_SUSPICION, KITH_SUSPICION_LIFE_S, bytes);
 	if (record == NULL)
 		return;
-	h = kith_suspect_hold(n, c, self, &s, record, kith_now_unix_s(n) + KITH_SUSPICION_LIFE_S);
+	h = kith_evidence_hold(n, c, self, &s, record, kith_now_unix_s(n) + KITH_SUSPICION_LIFE_S);
 	kith_fact_unref(n, record);
 	if (h == NULL)
 		return;
@@ -99,7 +99,7 @@ void kith_plain_round_failed(struct kith_node *n, struct kith_peer *p)
 {
 	if (n->own.is_over || !counts(n, p) ||
 	    (kith_peer_case(p) != NULL &&
-	     kith_suspect_held_by(kith_peer_case(p), &n->own.peer->record->mid) != NULL))
+	     kith_evidence_held_by(kith_peer_case(p), &n->own.peer->record->mid) != NULL))
 		return;
 	sign(n, p, KITH_PATH_DIRECT);
 }
@@ -129,11 +129,11 @@ bool kith_plain_received(struct kith_node *n, struct kith_peer *by, struct kith_
 		kith_own_refute(n);
 		return false;
 	}
-	c = kith_suspect_open(n, target);
+	c = kith_evidence_open(n, target);
 	if (c == NULL)
 		return false;
 	make_room(n, c, &by->record->mid);
-	h = kith_suspect_hold(n, c, &by->record->mid, s, record, expires);
+	h = kith_evidence_hold(n, c, &by->record->mid, s, record, expires);
 	if (h == NULL)
 		return false;
 	take(n, c, h, &by->record->mid);

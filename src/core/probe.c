@@ -3,7 +3,6 @@
 
 #include "base/check.h"
 #include "core/helper.h"
-#include "core/message.h"
 #include "core/node.h"
 #include "core/obituary.h"
 #include "core/period.h"
@@ -76,16 +75,6 @@ void kith_probes_fini(struct kith_node *n)
 		kith_timer_fini(n, &n->probes.rounds[i].timer);
 }
 
-void kith_probe_health(struct kith_node *n, int by)
-{
-	const int health = n->plain.is_on && !n->plain.has_health ? 0 : n->probes.health + by;
-
-	n->probes.health = (uint8_t)(health < 0			? 0
-				     : health > KITH_HEALTH_MAX ? KITH_HEALTH_MAX
-								: health);
-	n->stats.health = n->probes.health;
-}
-
 uint32_t kith_probe_count(uint32_t history)
 {
 	uint32_t count = 0;
@@ -122,7 +111,7 @@ static void send_ping(struct kith_node *n, struct kith_round *r, unsigned action
 		form = KITH_PACKET_INTRO_WANT;
 	KITH_ASSERT(r->pings < 3);
 	r->ping_at[r->pings] = n->now;
-	kith_message_ping(n, KITH_MSG_PING, r->seq + r->pings, root, &m);
+	kith_packet_ping(n, KITH_MSG_PING, r->seq + r->pings, root, &m);
 	if (kith_packet_begin_as(n, &pk, r->target, form) && kith_packet_add(&pk, &m)) {
 		if (!n->plain.is_on || n->plain.has_buddy)
 			kith_obituary_carry(&pk, pk.to);
@@ -173,7 +162,7 @@ static void verdict_plain(struct kith_node *n, struct kith_round *r)
 {
 	struct kith_peer *p = r->target;
 
-	kith_probe_health(n, r->first_wave > 0 ? r->first_wave - r->nacks : 1);
+	kith_health_adjust(n, r->first_wave > 0 ? r->first_wave - r->nacks : 1);
 	KITH_COUNT(n, rounds_failed);
 	kith_trace(n, "round.failed", p, NULL);
 	round_end(n, r);
@@ -220,7 +209,7 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 	 * suspected is asked again and again: that says no more about us each time. */
 	if (r->is_new) {
 		if (!refused && r->nacks < r->first_wave)
-			kith_probe_health(n, 1);
+			kith_health_adjust(n, 1);
 		note_verdict(n, p, !refused);
 	}
 	if (!refused)
@@ -314,8 +303,8 @@ bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_
 	/* What convicts takes its time: the member may be slower than its round trips so far. */
 	if (kind != KITH_ROUND_PERIOD)
 		r->timeout = kith_us_max(r->timeout, n->timing.probe_timeout);
-	r->factor = n->probes.health + 1;
-	kith_suspect_weigh(n, p, &evidence, &need);
+	r->factor = n->health.score + 1;
+	kith_evidence_weigh(n, p, &evidence, &need);
 	r->is_new = evidence == 0;
 	KITH_COUNT(n, rounds);
 	kith_trace(n, kind == KITH_ROUND_PERIOD || kind == KITH_ROUND_PLAIN ? "round.begin"
@@ -392,7 +381,7 @@ static void succeed(struct kith_node *n, struct kith_round *r, bool first_ping_l
 	note_verdict(n, p, false);
 	note_first_ping(n, r, first_ping_lost);
 	ps->answered = n->now;
-	kith_probe_health(n, -1);
+	kith_health_adjust(n, -1);
 	round_end(n, r);
 	if (!n->plain.is_on) /* there only a newer record clears */
 		kith_suspect_answered(n, p, begun);

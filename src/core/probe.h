@@ -45,7 +45,6 @@ struct kith_round {
 struct kith_probes {
 	struct kith_round rounds[KITH_ROUNDS_MAX];
 	uint32_t next_seq;
-	uint8_t health;
 	uint32_t verdicts;    /* bit i: the i-th last round failed (32 kept) */
 	uint32_t first_pings; /* bit i: the i-th last first ping failed (32 kept) */
 	uint8_t first_ping_count;
@@ -79,8 +78,6 @@ void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to);
 void kith_probe_abort_all(struct kith_node *n);
 /* Rounds of a peer that goes. */
 void kith_probe_forget(struct kith_node *n, const struct kith_peer *p);
-/* Local health (Lifeguard §IV-A): worse by 1, or better. */
-void kith_probe_health(struct kith_node *n, int by);
 /* While half of the last 16 rounds failed, we are more likely the broken one. */
 bool kith_probe_is_doubtful(const struct kith_node *n);
 /* How many of those in a history failed: the bits that are set. */

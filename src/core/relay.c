@@ -2,7 +2,6 @@
 #include "core/relay.h"
 
 #include "base/check.h"
-#include "core/message.h"
 #include "core/node.h"
 #include <string.h>
 
@@ -33,8 +32,8 @@ bool kith_relay_ask(struct kith_node *n, struct kith_peer *helper, struct kith_p
 	struct kith_msg relay = {.kind = KITH_MSG_RELAY, .n = seq, .mid = target->record->mid.b};
 	struct kith_packet inner, outer;
 
-	kith_message_ping(n, KITH_MSG_PING, seq, root, &ping);
-	kith_message_ping(n, KITH_MSG_BACK, back, root, &straight);
+	kith_packet_ping(n, KITH_MSG_PING, seq, root, &ping);
+	kith_packet_ping(n, KITH_MSG_BACK, back, root, &straight);
 	if (!kith_packet_begin(n, &inner, target) || !kith_packet_add(&inner, &ping) ||
 	    (back != 0 && !kith_packet_add(&inner, &straight)))
 		return false;

@@ -19,7 +19,7 @@ static void count_leaf(struct kith_node *n, const struct kith_peer *p, uint64_t 
 
 uint64_t kith_leaf_of(const struct kith_node *n, const struct kith_peer *p)
 {
-	return kith_catalogue_leaf(n, p, p->record->leaf);
+	return n->peer_hooks->digest(n, p, p->record->leaf);
 }
 
 void kith_leaf_add(struct kith_node *n, const struct kith_peer *p)

@@ -27,7 +27,7 @@ void kith_rotate(struct kith_node *n)
 	}
 	kith_session_new(&s->session, &n->secret, &n->cid, &s->identity.mid);
 	memcpy(own->body.session_pk, s->session.pk, sizeof(own->body.session_pk));
-	n->rotation.since = n->now;
+	n->own.session_since = n->now;
 	n->rotation.deaf = 0;
 	KITH_COUNT(n, sessions);
 	for (i = 0; i < n->peers.count; i++)
@@ -39,7 +39,7 @@ static kith_us end_of_life(const struct kith_node *n)
 {
 	const uint64_t sid = kith_get_u64(n->own.secrets->session.sid);
 
-	return kith_us_add(n->rotation.since, KITH_REFRESH - (kith_us)(sid % (KITH_REFRESH / 4)));
+	return kith_us_add(n->own.session_since, KITH_REFRESH - (kith_us)(sid % (KITH_REFRESH / 4)));
 }
 
 kith_us kith_rotate_due(const struct kith_node *n)

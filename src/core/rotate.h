@@ -27,7 +27,6 @@ struct kith_peer;
 struct kith_rotation {
 	struct kith_timer former;   /* set: our former session is still answered to, until then */
 	struct kith_bucket packets; /* those sealed to it: each costs a key agreement */
-	kith_us since;              /* of the present session */
 	kith_us evidence_next;      /* evidence counts from then on */
 	uint8_t deaf;               /* rounds in a row that TCP alone answered */
 };

@@ -186,7 +186,7 @@ static bool exceeds_ticket(const struct kith_node *n, const struct kith_entry *e
 	const bool has_witness = e->way != KITH_STORE_BY_OWNER &&
 				 (by != NULL ? kith_peer_is_present(by) : e->way == KITH_STORE_BY_SYNC);
 
-	return !kith_peer_is_present(e->owner) && !has_witness && !kith_trust_admits_more(n, c);
+	return !kith_peer_is_present(e->owner) && !has_witness && !kith_peers_issuer_has_room(n, c);
 }
 
 static enum kith_store_result member_record(struct kith_node *n, struct kith_entry *e)
@@ -337,7 +337,7 @@ enum kith_store_result kith_store_record(struct kith_node *n, struct kith_peer *
 
 	if (kith_record_read(record.p, record.len, &e.head) != 0) {
 		KITH_DROP(n, record_malformed);
-		kith_stranger_tell_of(n, KITH_DROPPED_MALFORMED, deliverer);
+		kith_trace_dropped(n, KITH_DROPPED_MALFORMED, deliverer);
 		return KITH_STORE_BAD;
 	}
 	if (kith_entry_is_from_convict(n, deliverer)) {

@@ -37,5 +37,7 @@ bool kith_store_is_news(const struct kith_member_fact *known, const struct kith_
  * Errors: see kith_node_revoke(). */
 KITH_MUST_USE int kith_store_given(struct kith_node *n, struct kith_bytes record, uint8_t kind,
 				   enum kith_store_way way);
+/* Takes the vouchings that come with a certificate, which alone remains. */
+struct kith_bytes kith_store_credential(struct kith_node *n, struct kith_bytes credential);
 
 #endif

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: ISC */
+#include "base/cur.h"
 #include "core/entry.h"
 #include "core/node.h"
 #include "core/trust.h"
+#include "seal/certificate.h"
 
 static enum kith_store_result drop_outside(struct kith_node *n, const struct kith_entry *e)
 {
 	KITH_DROP(n, record_scope);
 	kith_trace(n, "outside-scope", e->deliverer, NULL);
-	kith_stranger_tell_of(n, KITH_DROPPED_SCOPE, e->deliverer);
+	kith_trace_dropped(n, KITH_DROPPED_SCOPE, e->deliverer);
 	return KITH_STORE_NEWS;
 }
 
@@ -16,8 +18,10 @@ static enum kith_store_result drop_outside(struct kith_node *n, const struct kit
 static enum kith_store_result take(struct kith_node *n, struct kith_entry *e,
 				   const struct kith_word_key *key, struct kith_fact *record)
 {
-	struct kith_word *w = kith_words_add(n, key, &e->head, record);
-	const bool is_outside = w != NULL && kith_trust_is_outside(n, w);
+	struct kith_word *w = kith_expel_add_record(n, key, &e->head, record);
+	const struct kith_peer *p = kith_peer_find(n, &key->target);
+	const bool is_outside =
+		w != NULL && kith_trust_is_outside(n, w, p != NULL ? &p->certificate->c : NULL);
 
 	if (w == NULL)
 		return KITH_STORE_BAD;
@@ -89,4 +93,24 @@ int kith_store_given(struct kith_node *n, struct kith_bytes record, uint8_t kind
 	default:
 		return 0; /* also what is known already */
 	}
+}
+
+/* The first that is not to be taken ends it: a stranger costs us one signature check. */
+struct kith_bytes kith_store_credential(struct kith_node *n, struct kith_bytes credential)
+{
+	const size_t len = kith_cert_len(credential.p, credential.len);
+	struct kith_bytes rest = {credential.p + len, credential.len - len};
+	int error = 0;
+
+	while (error == 0 && rest.len >= KITH_RECORD_HEAD) {
+		const size_t size = kith_get_u16(rest.p + 2); /* wire/record.h */
+
+		if (size < KITH_RECORD_HEAD || size > rest.len)
+			break;
+		error = kith_store_given(n, (struct kith_bytes){rest.p, size}, KITH_RECORD_VOUCH,
+					 KITH_STORE_BY_DATAGRAM);
+		rest.p += size;
+		rest.len -= size;
+	}
+	return (struct kith_bytes){credential.p, len};
 }

@@ -4,7 +4,7 @@
 #include "base/time.h"
 #include "core/node.h"
 
-static void tell(struct kith_node *n, struct kith_event *e)
+void kith_stranger_report(struct kith_node *n, struct kith_event *e)
 {
 	e->kind = KITH_EVENT_DROPPED;
 	if (n->now < n->strangers.next[e->dropped])
@@ -21,16 +21,5 @@ void kith_stranger_tell(struct kith_node *n, enum kith_dropped why, const struct
 	if (from == NULL)
 		return;
 	e.addr = *from;
-	tell(n, &e);
-}
-
-void kith_stranger_tell_of(struct kith_node *n, enum kith_dropped why, const struct kith_peer *p)
-{
-	struct kith_event e = {.dropped = why};
-
-	if (p == NULL || p->record->body.addr_count == 0)
-		return;
-	e.mid = p->record->mid;
-	e.addr = p->record->body.addrs[p->addr_index];
-	tell(n, &e);
+	kith_stranger_report(n, &e);
 }

@@ -12,7 +12,6 @@
 #include <kith/kith.h>
 
 struct kith_node;
-struct kith_peer;
 
 struct kith_strangers {
 	kith_us next[KITH_DROPPED_COUNT]; /* none of this reason is told before */
@@ -21,8 +20,8 @@ struct kith_strangers {
 /* `from` may be NULL: it came by a relay, and nothing is known of its sender. */
 void kith_stranger_tell(struct kith_node *n, enum kith_dropped why, const struct kith_addr *from);
 
-/* The same of a member, which is named. NULL: nobody is to blame. */
-void kith_stranger_tell_of(struct kith_node *n, enum kith_dropped why, const struct kith_peer *p);
+/* Emits e as KITH_EVENT_DROPPED, unless its reason was reported within KITH_STRANGER_GAP. */
+void kith_stranger_report(struct kith_node *n, struct kith_event *e);
 
 /* Counts a drop and tells it. */
 #define KITH_DROP_FROM(n, why, reason, from) \

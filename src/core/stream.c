@@ -49,7 +49,7 @@ static void stream_free(struct kith_node *n, struct kith_stream *s)
 	if (is_unproven(s))
 		n->streams.unproven--;
 	kith_timer_fini(n, &s->timer);
-	kith_sync_free(n, &s->sync);
+	n->stream_hooks->release(n, &s->sync);
 	if (s->certificate != NULL)
 		kith_fact_unref(n, &s->certificate->fact);
 	if (s->hs != NULL)
@@ -112,36 +112,11 @@ void kith_stream_end(struct kith_node *n, struct kith_stream *s, enum kith_seed_
 	const enum kith_stream_purpose purpose = s->purpose;
 	const uint32_t seed = s->seed;
 
-	kith_feedback_on_end(n, s, result);
+	n->stream_hooks->closing(n, s, result);
 	if (!is_gone)
 		close_out(n, id);
 	stream_free(n, s);
-	if (purpose == KITH_STREAM_FOR_PROBE && kith_ping_on_tcp(n, id, result))
-		return;
-	if (purpose == KITH_STREAM_FOR_PROBE)
-		kith_probe_on_tcp(n, id, result == KITH_SEED_JOINED ? KITH_PROBE_TCP_PROVEN
-				  : result == KITH_SEED_REFUSED	    ? KITH_PROBE_TCP_REFUSED
-								    : KITH_PROBE_TCP_NONE);
-	else if (purpose == KITH_STREAM_FOR_SEED)
-		kith_join_on_end(n, seed, result);
-	else if (purpose == KITH_STREAM_FOR_SYNC)
-		kith_partner_on_end(n, id, result);
-}
-
-void kith_stream_end_untrusted(struct kith_node *n)
-{
-	struct kith_link *l = n->streams.list.next;
-	struct kith_cause unused;
-
-	while (l != &n->streams.list) {
-		struct kith_stream *s = KITH_CONTAINER(l, struct kith_stream, link);
-
-		l = l->next;
-		if (s->certificate != NULL && kith_expel_is_out(n, &s->certificate->c, &unused)) {
-			kith_stream_end(n, s, KITH_SEED_UNTRUSTED, false);
-			l = n->streams.list.next; /* whoever was told may have ended others */
-		}
-	}
+	n->stream_hooks->closed(n, id, purpose, seed, result);
 }
 
 void kith_stream_abandon(struct kith_node *n, uint64_t id)
@@ -265,16 +240,8 @@ void kith_stream_send(struct kith_node *n, struct kith_stream *s, const uint8_t 
 /* Lets the synchronisation write on; ends the stream when it is through. */
 static void pump(struct kith_node *n, struct kith_stream *s)
 {
-	if (s->state == KITH_STREAM_OPEN && s->sync != NULL && kith_sync_pump(n, s)) {
-		const enum kith_seed_result result = kith_sync_result(n, s);
-
-		if (s->sync->refusal == KITH_SEED_JOINED) {
-			if (s->sync->is_initiator)
-				kith_suspect_not_alone(n, s->sync->began);
-			kith_partner_synced(n, &s->peer, s->sync->news, s->sync->is_initiator);
-		}
-		kith_stream_end(n, s, result, false);
-	}
+	if (s->state == KITH_STREAM_OPEN && s->sync != NULL)
+		n->stream_hooks->writable(n, s);
 }
 
 /* --- frames --------------------------------------------------------------------------------- */
@@ -299,7 +266,7 @@ static bool take_header(struct kith_node *n, struct kith_stream *s)
 	s->state = KITH_STREAM_OPEN;
 	s->opened = n->now;
 	prolong(n, s);
-	if (!kith_sync_begin(n, s)) {
+	if (!n->stream_hooks->opened(n, s)) {
 		kith_stream_end(n, s, KITH_SEED_CLOSED, false);
 		return false;
 	}
@@ -320,13 +287,12 @@ static bool take_frame(struct kith_node *n, struct kith_stream *s, size_t len)
 	ok = kith_channel_pull(s->ch, s->rx, len, plain, &final) == 0;
 	if (ok) {
 		prolong(n, s);
-		ok = kith_sync_frame(n, s, bytes);
+		ok = n->stream_hooks->frame(n, s, bytes);
 	}
 	kith_mem_free(&n->alloc, plain);
 	if (!ok) {
 		KITH_DROP(n, stream_frame);
-		kith_stream_end(n, s, s->sync->overflows ? KITH_SEED_OVERFLOW : KITH_SEED_CLOSED,
-				false);
+		kith_stream_end(n, s, n->stream_hooks->failure(s), false);
 	}
 	return ok;
 }

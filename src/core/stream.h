@@ -56,6 +56,25 @@ struct kith_stream {
 	struct kith_timer timer;
 };
 
+/* Callbacks from a stream to its users, in the order of its life; core/wiring.c sets them. */
+struct kith_stream_hooks {
+	/* Stores the delegations in the peer's credential, and returns the certificate in it. */
+	struct kith_bytes (*credential)(struct kith_node *n, struct kith_bytes credential);
+	/* The handshake is complete. Sets s->sync, or returns false to end the stream. */
+	bool (*opened)(struct kith_node *n, struct kith_stream *s);
+	/* Handles a decrypted frame. Returns false to end the stream. */
+	bool (*frame)(struct kith_node *n, struct kith_stream *s, struct kith_bytes plain);
+	/* Returns the result for a stream that ends on a bad frame. */
+	enum kith_seed_result (*failure)(const struct kith_stream *s);
+	/* Writes more frames. May end the stream, which frees s. */
+	void (*writable)(struct kith_node *n, struct kith_stream *s);
+	/* kith_stream_end() calls these three in turn. An abandoned stream gets only `release`. */
+	void (*closing)(struct kith_node *n, const struct kith_stream *s, enum kith_seed_result result);
+	void (*release)(struct kith_node *n, struct kith_sync **sync);
+	void (*closed)(struct kith_node *n, uint64_t id, enum kith_stream_purpose purpose, uint32_t seed,
+		       enum kith_seed_result result);
+};
+
 struct kith_streams {
 	struct kith_link list; /* oldest first */
 	uint32_t count, unproven;
@@ -85,8 +104,6 @@ void kith_stream_end(struct kith_node *n, struct kith_stream *s, enum kith_seed_
 		     bool is_gone);
 /* Whether the other's host has taken the connection; its process need not have noticed. */
 bool kith_stream_is_accepted(struct kith_node *n, uint64_t id);
-/* Ends all streams with whom has a certificate that counts no longer. */
-void kith_stream_end_untrusted(struct kith_node *n);
 /* Ends the stream with this id, if there is one, without telling anybody. */
 void kith_stream_abandon(struct kith_node *n, uint64_t id);
 

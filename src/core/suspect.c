@@ -2,101 +2,12 @@
 #include "core/suspect.h"
 
 #include "base/check.h"
-#include "base/mem.h"
 #include "core/accuse.h"
 #include "core/node.h"
 #include "core/obituary.h"
 #include <string.h>
 
-/* --- a case's life -------------------------------------------------------------------------- */
-
-struct kith_case *kith_suspect_open(struct kith_node *n, struct kith_peer *p)
-{
-	struct kith_case *c = kith_peer_case(p);
-
-	if (c != NULL || kith_ledger(n, p) == NULL)
-		return c;
-	c = kith_mem_new(&n->alloc, 1, sizeof(*c));
-	if (c == NULL || !kith_timer_init(n, &c->timer, KITH_TIMER_CASE, p)) {
-		kith_mem_free(&n->alloc, c);
-		return NULL;
-	}
-	c->peer = p;
-	c->suspect_at = c->refused_at = c->looked_at = KITH_NEVER;
-	c->expressed_at = c->tripled_at = KITH_NEVER;
-	p->ledger->kase = c;
-	n->suspects.cases++;
-	return c;
-}
-
-static void release(struct kith_node *n, struct kith_held *h)
-{
-	struct kith_peer *by = kith_peer_find(n, &h->by);
-
-	if (by != NULL && by->suspicions_live > 0)
-		by->suspicions_live--;
-	kith_gossip_drop(n, &h->rumor, h->record);
-	kith_fact_unref(n, h->record);
-}
-
-void kith_suspect_drop(struct kith_node *n, struct kith_case *c, int i)
-{
-	struct kith_held *last = &c->held[c->held_count - 1];
-
-	release(n, &c->held[i]);
-	c->held[i] = *last;
-	memset(last, 0, sizeof(*last));
-	c->held_count--;
-	/* What others held against it may end before ours. */
-	n->suspects.has_private = n->suspects.has_private || kith_suspect_is_private(c->peer);
-}
-
-void kith_suspect_close(struct kith_node *n, struct kith_peer *p)
-{
-	struct kith_case *c = kith_peer_case(p);
-
-	if (c == NULL)
-		return;
-	while (c->held_count > 0)
-		release(n, &c->held[--c->held_count]);
-	kith_timer_fini(n, &c->timer);
-	kith_mem_free(&n->alloc, c);
-	p->ledger->kase = NULL;
-	n->suspects.cases--;
-	kith_timer_stop(n, &p->ledger->reprobe);
-}
-
-struct kith_held *kith_suspect_held_by(struct kith_case *c, const struct kith_mid *by)
-{
-	int i;
-
-	for (i = 0; i < c->held_count; i++)
-		if (memcmp(c->held[i].by.b, by->b, sizeof(by->b)) == 0)
-			return &c->held[i];
-	return NULL;
-}
-
 /* --- weighing ------------------------------------------------------------------------------- */
-
-static bool counts(const struct kith_held *h)
-{
-	return !h->is_own && !h->is_cleared;
-}
-
-void kith_suspect_weigh(const struct kith_node *n, const struct kith_peer *p, uint8_t *evidence,
-			uint8_t *need)
-{
-	const uint32_t present = kith_peers_present(n);
-	const uint32_t others = present - (kith_peer_is_up(p) && present > 0 ? 1 : 0);
-	const struct kith_case *c = kith_peer_case(p);
-	uint32_t sum = c != NULL ? c->own_rounds : 0;
-	int i;
-
-	for (i = 0; c != NULL && i < c->held_count; i++)
-		sum += counts(&c->held[i]) ? 1 : 0;
-	*evidence = (uint8_t)(sum > UINT8_MAX ? UINT8_MAX : sum);
-	*need = others >= 3 ? 3 : 2; /* min(3, max(2, others)) */
-}
 
 /* Distinct others who met a refusal. */
 static uint32_t others_refusing(const struct kith_case *c)
@@ -105,7 +16,10 @@ static uint32_t others_refusing(const struct kith_case *c)
 	int i;
 
 	for (i = 0; i < c->held_count; i++)
-		sum += counts(&c->held[i]) && c->held[i].kind == KITH_SUSPICION_REFUSAL ? 1 : 0;
+		sum += kith_evidence_counts(&c->held[i]) &&
+				       c->held[i].kind == KITH_SUSPICION_REFUSAL
+			       ? 1
+			       : 0;
 	return sum;
 }
 
@@ -135,43 +49,6 @@ kith_us kith_suspect_patience(const struct kith_node *n)
 	return n->timing.period * (1000 + 2 * milli) / 1000 * (kith_probe_is_doubtful(n) ? 2 : 1);
 }
 
-/* --- holding -------------------------------------------------------------------------------- */
-
-struct kith_held *kith_suspect_hold(struct kith_node *n, struct kith_case *c,
-				    const struct kith_mid *by, const struct kith_suspicion *s,
-				    struct kith_fact *record, uint32_t expires)
-{
-	struct kith_held *h = kith_suspect_held_by(c, by);
-	struct kith_peer *suspector = kith_peer_find(n, by);
-	const int64_t life_s = (int64_t)expires - kith_now_unix_s(n);
-	int i;
-
-	for (i = 0; h == NULL && c->held_count == KITH_SUSPICIONS_PER_TARGET && i < c->held_count;
-	     i++)
-		if (c->held[i].is_cleared)
-			kith_suspect_drop(n, c, i);
-	if (h == NULL && c->held_count == KITH_SUSPICIONS_PER_TARGET)
-		return NULL;
-	if (h == NULL) {
-		h = &c->held[c->held_count++];
-		/* Nobody bounds ours but we. */
-		if (suspector != NULL && !suspector->is_self)
-			suspector->suspicions_live++;
-	}
-	kith_fact_ref(record);
-	kith_gossip_drop(n, &h->rumor, h->record);
-	kith_fact_unref(n, h->record);
-	h->record = record;
-	h->by = *by;
-	h->kind = s->kind;
-	h->path = s->path;
-	h->is_own = suspector != NULL && suspector->is_self;
-	h->is_cleared = false;
-	h->came = n->now;
-	h->until = kith_us_add(n->now, life_s > 0 ? life_s * KITH_SECOND : 0);
-	return h;
-}
-
 /* --- judging -------------------------------------------------------------------------------- */
 
 static void fail(struct kith_node *n, struct kith_case *c)
@@ -181,20 +58,13 @@ static void fail(struct kith_node *n, struct kith_case *c)
 	int i;
 
 	for (i = 0; i < c->held_count; i++)
-		if (counts(&c->held[i]))
+		if (kith_evidence_counts(&c->held[i]))
 			last = &c->held[i];
 	kith_timer_stop(n, &c->timer);
 	kith_accuse(n, c, c->own_refused ? KITH_SUSPICION_REFUSAL : KITH_SUSPICION_SILENCE,
 		    c->own_refused ? KITH_PATH_TCP_REFUSED : KITH_PATH_DIRECT);
 	kith_peer_set_status(n, p, KITH_STATUS_FAILED, last != NULL ? &last->by : NULL);
-	n->suspects.has_private = n->suspects.has_private || kith_suspect_is_private(p);
-}
-
-bool kith_suspect_is_private(const struct kith_peer *p)
-{
-	const struct kith_case *c = kith_peer_case(p);
-
-	return p->status == KITH_STATUS_FAILED && c != NULL && c->own_quiet && !kith_dispute_is_said(c);
+	n->suspects.has_private = n->suspects.has_private || kith_evidence_is_private(p);
 }
 
 static void withdraw(struct kith_node *n, struct kith_peer *p)
@@ -219,7 +89,7 @@ void kith_suspect_not_alone(struct kith_node *n, kith_us asked)
 	for (i = 0; i < n->peers.count; i++) {
 		struct kith_peer *p = kith_ring_at(n, i);
 
-		if (!kith_suspect_is_private(p))
+		if (!kith_evidence_is_private(p))
 			continue;
 		if (p->since < asked)
 			withdraw(n, p);
@@ -236,7 +106,7 @@ static void purge(struct kith_node *n, struct kith_case *c)
 	for (i = c->held_count - 1; i >= 0; i--)
 		if (c->held[i].until <= n->now ||
 		    kith_us_elapsed(c->held[i].came, n->now) >= KITH_OBITUARY_ALIVE)
-			kith_suspect_drop(n, c, i);
+			kith_evidence_drop(n, c, i);
 }
 
 static kith_us next_purge(const struct kith_case *c)
@@ -271,7 +141,7 @@ static void set_suspect(struct kith_node *n, struct kith_case *c, uint8_t eviden
 {
 	struct kith_peer *p = c->peer;
 	const uint32_t refusing = others_refusing(c) + (c->own_refused ? 1 : 0);
-	const bool may_count = !kith_is_disputed(n, p) || kith_dispute_is_said(c) || c->own_quiet;
+	const bool may_count = !kith_is_disputed(n, p) || kith_evidence_first(c) != NULL || c->own_quiet;
 	const bool is_suspect = evidence >= 2 && (may_count || c->suspect_at != KITH_NEVER);
 
 	if (is_suspect && c->suspect_at == KITH_NEVER)
@@ -310,14 +180,14 @@ static bool judge_refusal(struct kith_node *n, struct kith_case *c)
 static void judge(struct kith_node *n, struct kith_peer *p)
 {
 	struct kith_case *c = kith_peer_case(p);
-	const kith_us look = 2 * n->timing.probe_timeout * (n->probes.health + 1);
+	const kith_us look = 2 * n->timing.probe_timeout * (n->health.score + 1);
 	uint8_t evidence, need;
 	bool is_fresh;
 	kith_us due;
 
 	if (c == NULL || p->is_self || !kith_peer_is_up(p) || n->own.is_over)
 		return;
-	kith_suspect_weigh(n, p, &evidence, &need);
+	kith_evidence_weigh(n, p, &evidence, &need);
 	set_suspect(n, c, evidence, need);
 	if (judge_refusal(n, c))
 		return;
@@ -363,7 +233,7 @@ void kith_suspect_on_case(struct kith_node *n, void *owner)
 		purge(n, c);
 	if (c->held_count == 0 && c->own_rounds == 0 && kith_peer_is_up(p) &&
 	    p->status == KITH_STATUS_ALIVE) {
-		kith_suspect_close(n, p);
+		kith_evidence_close(n, p);
 		return;
 	}
 	judge(n, p);
@@ -387,11 +257,11 @@ void kith_suspect_disown(struct kith_node *n, const struct kith_mid *by)
 	for (i = 0; n->suspects.cases > 0 && i < n->peers.count; i++) {
 		struct kith_peer *p = kith_ring_at(n, i);
 		struct kith_case *c = kith_peer_case(p);
-		const struct kith_held *h = c != NULL ? kith_suspect_held_by(c, by) : NULL;
+		const struct kith_held *h = c != NULL ? kith_evidence_held_by(c, by) : NULL;
 
 		if (h == NULL)
 			continue;
-		kith_suspect_drop(n, c, (int)(h - c->held));
+		kith_evidence_drop(n, c, (int)(h - c->held));
 		kith_suspect_look_again(n, p);
 	}
 }
@@ -406,7 +276,7 @@ static void remember(struct kith_node *n, struct kith_peer *p, enum kith_why_kin
 
 	if (by != NULL)
 		w.by = *by;
-	kith_suspect_weigh(n, p, &w.evidence, &w.need);
+	kith_evidence_weigh(n, p, &w.evidence, &w.need);
 	kith_peer_why(n, p, &w);
 }
 
@@ -417,7 +287,7 @@ void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 
 	if (!kith_peer_is_up(p) || n->own.is_over)
 		return;
-	c = kith_suspect_open(n, p);
+	c = kith_evidence_open(n, p);
 	if (c == NULL)
 		return;
 	if (c->own_rounds < UINT8_MAX)
@@ -443,7 +313,7 @@ void kith_suspect_answered(struct kith_node *n, struct kith_peer *p, kith_us beg
 	/* Who has left concludes nothing more, nothing good either. */
 	if (c == NULL || n->own.is_over)
 		return;
-	if (kith_suspect_is_private(p)) {
+	if (kith_evidence_is_private(p)) {
 		remember(n, p, KITH_WHY_ANSWER, NULL, 0, 0);
 		withdraw(n, p);
 		return;
@@ -460,7 +330,7 @@ void kith_suspect_answered(struct kith_node *n, struct kith_peer *p, kith_us beg
 	judge(n, p);
 	c = kith_peer_case(p);
 	if (c != NULL && c->held_count == 0)
-		kith_suspect_close(n, p);
+		kith_evidence_close(n, p);
 }
 
 static void corroborate(struct kith_node *n, struct kith_case *c, enum kith_round_kind kind,
@@ -477,7 +347,7 @@ void kith_suspect_heard(struct kith_node *n, struct kith_peer *p)
 	uint8_t evidence, need;
 
 	if (p->status == KITH_STATUS_FAILED) {
-		if (!kith_suspect_is_private(p)) {
+		if (!kith_evidence_is_private(p)) {
 			kith_obituary_return(n, p);
 			return;
 		}
@@ -488,7 +358,7 @@ void kith_suspect_heard(struct kith_node *n, struct kith_peer *p)
 	}
 	if (kith_peer_case(p) == NULL || !kith_peer_is_up(p))
 		return;
-	kith_suspect_weigh(n, p, &evidence, &need);
+	kith_evidence_weigh(n, p, &evidence, &need);
 	/* It is heard, but that does not clear it: links may be one-way. Ask it at once. */
 	if (evidence > 0)
 		corroborate(n, kith_peer_case(p), KITH_ROUND_EXPRESS, false);
@@ -536,12 +406,12 @@ bool kith_suspect_received(struct kith_node *n, struct kith_peer *by, struct kit
 			   const struct kith_suspicion *s, struct kith_fact *record,
 			   uint32_t expires)
 {
-	struct kith_case *c = kith_suspect_open(n, target);
+	struct kith_case *c = kith_evidence_open(n, target);
 	struct kith_held *h;
 
 	if (c == NULL)
 		return false;
-	h = kith_suspect_hold(n, c, &by->record->mid, s, record, expires);
+	h = kith_evidence_hold(n, c, &by->record->mid, s, record, expires);
 	if (h == NULL)
 		return false;
 	KITH_COUNT(n, suspicions_received);
@@ -563,29 +433,7 @@ bool kith_suspect_received(struct kith_node *n, struct kith_peer *by, struct kit
 	return true;
 }
 
-/* --- being told ----------------------------------------------------------------------------- */
-
-void kith_suspect_answer(struct kith_node *n, const struct kith_mid *suspectors, uint32_t count)
-{
-	uint32_t i;
-
-	for (i = 0; i < count; i++) {
-		struct kith_peer *p = kith_peer_find(n, &suspectors[i]);
-		struct kith_packet pk;
-
-		if (p != NULL && !p->is_self && kith_packet_begin(n, &pk, p) &&
-		    kith_packet_add_record(&pk, n->own.peer->record->fact.raw))
-			kith_packet_send(n, &pk);
-	}
-}
-
 /* --- announced absence ----------------------------------------------------------------------- */
-
-void kith_suspect_absent(struct kith_node *n, struct kith_peer *p, kith_us until)
-{
-	KITH_ASSERT(p->ledger != NULL);
-	kith_timer_set(n, &p->ledger->back, until);
-}
 
 void kith_suspect_on_back(struct kith_node *n, void *owner)
 {

@@ -24,10 +24,20 @@ static bool ask_for_private(struct kith_node *n, struct kith_sync *y)
 	uint32_t i;
 
 	for (i = 0; n->suspects.has_private && i < n->peers.count; i++)
-		if (kith_suspect_is_private(kith_ring_at(n, i)) &&
+		if (kith_evidence_is_private(kith_ring_at(n, i)) &&
 		    !kith_compare_need(n, y, &kith_ring_at(n, i)->record->mid))
 			return false;
 	return true;
+}
+
+/* Queues the suspicions of a caller that is considered failed, since datagrams may not reach it.
+ * Returns false without memory. */
+static bool notify_failed_caller(struct kith_node *n, const struct kith_mid *caller, struct kith_told *told)
+{
+	struct kith_peer *p = kith_peer_find(n, caller);
+
+	return p == NULL || p->status != KITH_STATUS_FAILED || kith_evidence_is_private(p) ||
+	       (kith_obituary_prepare(n, p) && kith_compare_tell(n, told, p));
 }
 
 bool kith_sync_begin(struct kith_node *n, struct kith_stream *s)
@@ -46,7 +56,7 @@ bool kith_sync_begin(struct kith_node *n, struct kith_stream *s)
 		s->sync->refusal = KITH_SEED_BUSY;
 	s->sync->is_counted = s->sync->refusal == KITH_SEED_JOINED;
 	n->syncs.answering += s->sync->is_counted ? 1 : 0;
-	return !s->sync->is_counted || kith_obituary_by_stream(n, &s->peer, &s->sync->differ);
+	return !s->sync->is_counted || notify_failed_caller(n, &s->peer, &s->sync->differ);
 }
 
 void kith_sync_free(struct kith_node *n, struct kith_sync **sync)
@@ -87,7 +97,7 @@ static void refuse_surplus(struct kith_node *n, struct kith_stream *s)
 
 	if (p == NULL && kith_peers_are_full(n))
 		KITH_DROP_FROM(n, FULL, table_full, &s->addr);
-	else if (!kith_peer_is_present(p) && !kith_trust_admits_more(n, &s->certificate->c))
+	else if (!kith_peer_is_present(p) && !kith_peers_issuer_has_room(n, &s->certificate->c))
 		KITH_DROP_FROM(n, TICKET, ticket_full, &s->addr);
 	else
 		return;
@@ -104,7 +114,7 @@ static bool on_hello(struct kith_node *n, struct kith_stream *s, const struct ki
 	if (s->is_revoked) /* nothing that it says counts */
 		return m->p >= KITH_PROTOCOL_MIN;
 	if (y->is_initiator) {
-		kith_floor_hear(n, &s->peer, m->u);
+		kith_clocks_update_floor(n, &s->peer, m->u);
 		n->feedback.seen_at = (struct kith_addr){0}; /* unless `seen` follows */
 	}
 	kith_clocks_hello(n, &s->peer, m->u);

@@ -4,12 +4,6 @@
 #include "base/check.h"
 #include "core/node.h"
 
-static void (*const handlers[KITH_TIMER_COUNT])(struct kith_node *, void *) = {
-#define X(name, handler) handler,
-	KITH_TIMERS(X)
-#undef X
-};
-
 bool kith_timer_init(struct kith_node *n, struct kith_timer *t, enum kith_timer_kind kind,
 		     void *owner)
 {
@@ -55,7 +49,7 @@ void kith_timer_stop(struct kith_node *n, struct kith_timer *t)
 		kith_heap_stop(&n->timers, &t->heap);
 }
 
-void kith_timers_run(struct kith_node *n)
+void kith_timers_run(struct kith_node *n, const kith_timer_handler handlers[KITH_TIMER_COUNT])
 {
 	for (;;) {
 		struct kith_heap_node *first = kith_heap_first(&n->timers);

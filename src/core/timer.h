@@ -27,13 +27,13 @@ struct kith_node;
 	X(SEED, kith_join_on_seed) \
 	X(RESEED, kith_join_on_sweep) \
 	X(PARTNER, kith_partner_on_timer) \
-	X(OWN, kith_own_on_timer) \
+	X(OWN, kith_lifecycle_on_timer) \
 	X(FORMER, kith_rotate_on_timer) \
 	X(OFFER, kith_offer_on_timer) \
 	X(CATALOGUE, kith_catalogue_on_timer) \
 	X(LEAVE, kith_leave_on_timer) \
 	X(RELEASE, kith_flap_on_release) \
-	X(SWEEP, kith_peers_on_sweep)
+	X(SWEEP, kith_lifecycle_on_sweep)
 enum kith_timer_kind {
 #define X(name, handler) KITH_TIMER_##name,
 	KITH_TIMERS(X)
@@ -69,7 +69,8 @@ static inline bool kith_timer_is_set(const struct kith_timer *t)
 	return kith_heap_has(&t->heap);
 }
 
+typedef void (*kith_timer_handler)(struct kith_node *n, void *owner);
 /* Calls the handlers of all that are due at n->now, in order. */
-void kith_timers_run(struct kith_node *n);
+void kith_timers_run(struct kith_node *n, const kith_timer_handler handlers[KITH_TIMER_COUNT]);
 
 #endif

@@ -60,9 +60,6 @@ void kith_tomb_count(struct kith_node *n, const struct kith_mid *mid, uint64_t l
 /* Somebody lists the member with this leaf: if its tomb counts, then so. What it offered last may not have
  * come here before it was forgotten. */
 void kith_tomb_follow(struct kith_node *n, const struct kith_mid *mid, uint64_t leaf);
-/* Somebody introduces itself from there with a record of mid that is buried: if that is who answers
- * a stream there, it synchronises with us. At most one a second is asked. */
-void kith_tomb_ask(struct kith_node *n, const struct kith_mid *mid, const struct kith_addr *from);
 /* Opens the tomb of a member that is back, and those whose time is over. */
 void kith_tomb_open(struct kith_node *n, const struct kith_mid *mid);
 void kith_tombs_sweep(struct kith_node *n);

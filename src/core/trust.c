@@ -3,11 +3,9 @@
 
 #include "base/addr.h"
 #include "base/check.h"
-#include "base/cur.h"
 #include "base/glob.h"
 #include "base/mem.h"
 #include "core/node.h"
-#include "core/store.h"
 #include "seal/certificate.h"
 #include "seal/scope.h"
 #include "wire/vouching.h"
@@ -225,14 +223,13 @@ static const struct kith_trusted *find(const struct kith_node *n, const struct k
 	return NULL;
 }
 
-void kith_trust_heard(struct kith_node *n, const struct kith_word *w, bool replaces)
+bool kith_trust_heard(struct kith_node *n, const struct kith_word *w, bool replaces)
 {
 	const bool vouches = w->key.kind == KITH_RECORD_VOUCH;
 
 	if (vouches || find(n, &w->key.target) != NULL)
 		kith_trust_renew(n);
-	if (!vouches || replaces)
-		kith_expel_soon(n);
+	return !vouches || replaces;
 }
 
 const uint8_t *kith_trust_speaker(const struct kith_node *n, const struct kith_mid *id, uint8_t kind)
@@ -306,14 +303,13 @@ static bool is_on_path(const struct kith_node *n, const uint8_t id[16], const st
 	return false;
 }
 
-bool kith_trust_is_outside(const struct kith_node *n, const struct kith_word *w)
+bool kith_trust_is_outside(const struct kith_node *n, const struct kith_word *w,
+			   const struct kith_certificate *target)
 {
-	const struct kith_peer *p = kith_peer_find(n, &w->key.target);
-
 	if (w->key.kind != KITH_RECORD_REVOKE)
 		return false;
-	if (p != NULL)
-		return !is_on_path(n, p->certificate->c.issuer, &w->key.by);
+	if (target != NULL)
+		return !is_on_path(n, target->issuer, &w->key.by);
 	return find(n, &w->key.target) != NULL && !is_on_path(n, w->key.target.b, &w->key.by);
 }
 
@@ -440,24 +436,11 @@ bool kith_trust_is_by_ticket(const struct kith_node *n, const struct kith_certif
 	return t != NULL && (t->is.scope.flags & KITH_VOUCH_TICKET) != 0;
 }
 
-uint32_t kith_trust_members(const struct kith_node *n, const uint8_t id[16])
-{
-	uint32_t i, count = 0;
-
-	for (i = 0; i < n->peers.count; i++) {
-		const struct kith_peer *p = kith_ring_at(n, i);
-
-		count += kith_peer_is_present(p) && is_same(p->certificate->c.issuer, id);
-	}
-	return count;
-}
-
-bool kith_trust_admits_more(const struct kith_node *n, const struct kith_certificate *c)
+uint32_t kith_trust_member_limit(const struct kith_node *n, const struct kith_certificate *c)
 {
 	const struct kith_trusted *t = issuer_of(n, c);
 
-	return t == NULL || t->is.scope.live_max == 0 ||
-	       kith_trust_members(n, c->issuer) < t->is.scope.live_max;
+	return t != NULL ? t->is.scope.live_max : 0;
 }
 
 /* --- what a handshake shows ------------------------------------------------------------------ */
@@ -479,26 +462,6 @@ size_t kith_trust_credential(const struct kith_node *n, uint8_t out[KITH_CREDENT
 		len += raw.len;
 	}
 	return len;
-}
-
-/* The first that is not to be taken ends it: a stranger costs us one signature check. */
-struct kith_bytes kith_trust_take(struct kith_node *n, struct kith_bytes credential)
-{
-	const size_t len = kith_cert_len(credential.p, credential.len);
-	struct kith_bytes rest = {credential.p + len, credential.len - len};
-	int error = 0;
-
-	while (error == 0 && rest.len >= KITH_RECORD_HEAD) {
-		const size_t size = kith_get_u16(rest.p + 2); /* wire/record.h */
-
-		if (size < KITH_RECORD_HEAD || size > rest.len)
-			break;
-		error = kith_store_given(n, (struct kith_bytes){rest.p, size}, KITH_RECORD_VOUCH,
-					 KITH_STORE_BY_DATAGRAM);
-		rest.p += size;
-		rest.len -= size;
-	}
-	return (struct kith_bytes){credential.p, len};
 }
 
 /* --- services -------------------------------------------------------------------------------- */

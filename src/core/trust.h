@@ -48,8 +48,9 @@ void kith_trust_fini(struct kith_node *n);
 KITH_MUST_USE bool kith_trust_reserve(struct kith_node *n);
 /* Makes the table anew of all words; there is room. */
 void kith_trust_renew(struct kith_node *n);
-/* This word entered the set; `replaces` one about the same. Whoever does not count any more goes soon. */
-void kith_trust_heard(struct kith_node *n, const struct kith_word *w, bool replaces);
+/* This word entered the set; `replaces` one about the same. Returns whether a certificate may have
+ * become invalid. */
+bool kith_trust_heard(struct kith_node *n, const struct kith_word *w, bool replaces);
 
 /* The key of the authority with this id, if a word of that kind is its to say; else NULL. */
 const uint8_t *kith_trust_speaker(const struct kith_node *n, const struct kith_mid *id, uint8_t kind);
@@ -57,8 +58,9 @@ bool kith_trust_is_anchor(const struct kith_node *n, const struct kith_mid *id);
 /* Whether this authority may vouch for this key, which takes a place only if it does not count yet. */
 bool kith_trust_has_room(const struct kith_node *n, const struct kith_mid *by, const struct kith_mid *whom);
 /* Whether the word names somebody who is known here and was admitted on other paths than its authority's:
- * it has no effect. */
-bool kith_trust_is_outside(const struct kith_node *n, const struct kith_word *w);
+ * it has no effect. `target` is the certificate of the named member, or NULL. */
+bool kith_trust_is_outside(const struct kith_node *n, const struct kith_word *w,
+			   const struct kith_certificate *target);
 
 /* Reads and judges a certificate; costs one signature check unless that of `known` (may be NULL) are
  * the same bytes. A new reference; KITH_EMALFORMED, KITH_EEXPIRED, KITH_EREVOKED, KITH_ECERT,
@@ -77,10 +79,8 @@ KITH_MUST_USE int kith_trust_stands(const struct kith_node *n, const struct kith
 bool kith_trust_is_over(const struct kith_node *n, const struct kith_certificate *c);
 /* Whether a host admitted itself with it, by a ticket. */
 bool kith_trust_is_by_ticket(const struct kith_node *n, const struct kith_certificate *c);
-/* Members listed with a certificate of this authority, and neither failed nor left. */
-uint32_t kith_trust_members(const struct kith_node *n, const uint8_t id[16]);
-/* Whether its authority may have one more member, who is new here. */
-bool kith_trust_admits_more(const struct kith_node *n, const struct kith_certificate *c);
+/* Returns how many members the certificate's issuer may have at a time; 0 means no limit. */
+uint32_t kith_trust_member_limit(const struct kith_node *n, const struct kith_certificate *c);
 /* Whether who holds it may offer this service: the name is among the patterns of its roles, and what other
  * addresses than its own (`addrs`, ports ignored) it names, it has the right to. */
 bool kith_trust_allows_service(const struct kith_certificate *c, const struct kith_service_body *s,
@@ -88,7 +88,5 @@ bool kith_trust_allows_service(const struct kith_certificate *c, const struct ki
 
 /* Our certificate with how its authority is vouched for, as a handshake shows them; returns the length. */
 size_t kith_trust_credential(const struct kith_node *n, uint8_t out[KITH_CREDENTIAL_MAX]);
-/* Takes the vouchings that come with a certificate, which alone remains. */
-struct kith_bytes kith_trust_take(struct kith_node *n, struct kith_bytes credential);
 
 #endif

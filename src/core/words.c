@@ -20,7 +20,7 @@ void kith_words_fini(struct kith_node *n)
 	uint32_t i;
 
 	for (i = 0; i < ws->count; i++) {
-		kith_gossip_drop(n, &ws->table[i].rumor, ws->table[i].record);
+		kith_rumor_drop(n, &ws->table[i].rumor, ws->table[i].record);
 		kith_fact_unref(n, ws->table[i].record);
 	}
 	kith_mem_free(&n->alloc, ws->table);
@@ -133,7 +133,7 @@ bool kith_words_are_full(const struct kith_node *n, const struct kith_word_key *
 
 static void drop_record(struct kith_node *n, struct kith_word *w)
 {
-	kith_gossip_drop(n, &w->rumor, w->record);
+	kith_rumor_drop(n, &w->rumor, w->record);
 	kith_fact_unref(n, w->record);
 	n->words.sum -= w->leaf;
 }
@@ -190,7 +190,8 @@ static uint64_t leaf_of(const struct kith_fact *record)
 }
 
 struct kith_word *kith_words_add(struct kith_node *n, const struct kith_word_key *key,
-				 const struct kith_record_head *h, struct kith_fact *record)
+				 const struct kith_record_head *h, struct kith_fact *record,
+				 bool *may_expel)
 {
 	struct kith_words *ws = &n->words;
 	struct kith_word *w = find(n, key);
@@ -210,7 +211,7 @@ struct kith_word *kith_words_add(struct kith_node *n, const struct kith_word_key
 	ws->due_s = w->until < ws->due_s ? w->until : ws->due_s;
 	if (is_held && key->kind == KITH_RECORD_VOUCH)
 		ws->due_s = 0;
-	kith_trust_heard(n, w, is_held);
+	*may_expel = kith_trust_heard(n, w, is_held);
 	return w;
 }
 

@@ -62,9 +62,11 @@ bool kith_words_lack(const struct kith_node *n, const struct kith_word_key *key,
  * there is no room for one more key. A word that replaces one needs none. */
 bool kith_words_are_full(const struct kith_node *n, const struct kith_word_key *key);
 /* A verified word enters, and counts from now on. `record` gets another reference. NULL: no memory, or no
- * room (counted as revocations_full): a revocation may take that of the last one of its authority. */
+ * room (counted as revocations_full): a revocation may take that of the last one of its authority.
+ * Sets *may_expel if a certificate may have become invalid. */
 struct kith_word *kith_words_add(struct kith_node *n, const struct kith_word_key *key,
-				 const struct kith_record_head *h, struct kith_fact *record);
+				 const struct kith_record_head *h, struct kith_fact *record,
+				 bool *may_expel);
 /* The revocations of this target, which lie side by side. */
 const struct kith_word *kith_words_against(const struct kith_node *n, const struct kith_mid *target,
 					   uint32_t *count);

@@ -32,7 +32,7 @@ static void describe(const struct kith_node *n, const struct kith_peer *p, struc
 	m->since = p->since;
 	m->heard = p->is_self ? n->now : talk != NULL ? talk->heard : KITH_NEVER;
 	m->rtt = p->is_self ? 0 : talk != NULL ? talk->rtt_us : -1;
-	kith_suspect_weigh(n, p, &m->evidence, &m->need);
+	kith_evidence_weigh(n, p, &m->evidence, &m->need);
 	m->back_s = r->body.back_s;
 	m->has_coordinate = coord != NULL;
 	if (coord != NULL)
@@ -161,7 +161,7 @@ void kith_node_view(const struct kith_node *n, struct kith_view *v)
 	v->joined = n->partners.is_joined;
 	v->answered = n->probes.answered;
 	v->synced = n->partners.synced;
-	v->health = n->probes.health;
+	v->health = n->health.score;
 	kith_peers_root(n, v->root);
 	v->changes = n->peers.changes;
 	v->services = n->catalogue.listed;

@@ -7,7 +7,7 @@
  *	make tests/bench/bench_members && tests/bench/bench_members 10000 100
  */
 #include "base/mem.h"
-#include "core/pool.h"
+#include "core/share.h"
 #include "unit/core_fix.h"
 #include <malloc.h>
 #include <stdio.h>
@@ -87,7 +87,7 @@ static void all_is_told(struct kith_node *n)
 	for (i = 0; i < n->peers.count; i++) {
 		struct kith_peer *p = kith_ring_at(n, i);
 
-		kith_gossip_drop(n, &p->rumor, &p->record->fact);
+		kith_rumor_drop(n, &p->rumor, &p->record->fact);
 	}
 }
 

@@ -51,7 +51,7 @@ doors_of() {
 	daemon) echo 'kith/*.h' fetch/words.h ;;
 	# core/plain.h: the experiment that compares our detector with the published ones switches it
 	# over, which nobody else may. core/node.h: an insider has the keys of its node (see below).
-	sim) echo 'kith/*.h' core/plain.h core/pool.h core/node.h ;;
+	sim) echo 'kith/*.h' core/plain.h core/share.h core/node.h ;;
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.
 	client) echo kith/client.h query/buf.h query/out.h query/tree.h ;;
 	cli) echo kith/trust.h 'query/json*.h' query/buf.h query/calls.h query/out.h query/tree.h ;;

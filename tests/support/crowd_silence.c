@@ -10,7 +10,7 @@ void crowd_silence(struct kith_node *n)
 
 	n->gossip.relayed.full_at = KITH_NEVER / 2;
 	n->timing.gossip_tick = 3600 * KITH_SECOND;
-	kith_gossip_drop(n, &n->own.peer->rumor, &n->own.peer->record->fact);
+	kith_rumor_drop(n, &n->own.peer->rumor, &n->own.peer->record->fact);
 	for (i = 0; os != NULL && i < os->count; i++)
-		kith_gossip_drop(n, &os->table[i].rumor, &os->table[i].record->fact);
+		kith_rumor_drop(n, &os->table[i].rumor, &os->table[i].record->fact);
 }

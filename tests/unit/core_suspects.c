@@ -3,7 +3,7 @@
 
 static void old_news(struct fix *f, struct kith_peer *p)
 {
-	kith_gossip_drop(f->n, &p->rumor, &p->record->fact);
+	kith_rumor_drop(f->n, &p->rumor, &p->record->fact);
 }
 
 void scene_setup(struct scene *s, uint32_t more)
@@ -50,6 +50,6 @@ uint8_t evidence(const struct scene *s)
 {
 	uint8_t have, need;
 
-	kith_suspect_weigh(s->f.n, s->t, &have, &need);
+	kith_evidence_weigh(s->f.n, s->t, &have, &need);
 	return have;
 }

@@ -118,7 +118,7 @@ static void only_what_was_concluded_alone_is_withdrawn(void **state)
 	fails_alone(&s);
 	kith_suspect_not_alone(s.f.n, s.t->since + 1);
 	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
-	kith_suspect_drop(s.f.n, kith_peer_case(s.t), 0); /* until that is over */
+	kith_evidence_drop(s.f.n, kith_peer_case(s.t), 0); /* until that is over */
 	kith_suspect_not_alone(s.f.n, s.t->since + 1);
 	assert_int_equal(s.t->status, KITH_STATUS_ALIVE);
 	fix_end(&s.f);
@@ -227,7 +227,7 @@ static void what_the_mute_concludes_an_answer_withdraws(void **state)
 	other_says(&s, 0, SILENT); /* that it can refute, and has to */
 	kith_suspect_answered(s.f.n, s.t, s.f.now);
 	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
-	kith_suspect_drop(s.f.n, kith_peer_case(s.t), 0);
+	kith_evidence_drop(s.f.n, kith_peer_case(s.t), 0);
 	kith_suspect_answered(s.f.n, s.t, s.f.now);
 	assert_int_equal(s.t->status, KITH_STATUS_ALIVE);
 	fix_end(&s.f);

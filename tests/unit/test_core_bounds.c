@@ -91,10 +91,10 @@ static void the_gossip_queue_has_room_for_news(void **state)
 	assert_true(f.n->stats.gossip_full > 0); /* its own and ours were there before */
 	kith_gossip_put(f.n, &news, record, KITH_LANE_URGENT);
 	assert_int_equal(f.n->gossip.count, KITH_GOSSIP_MAX);
-	assert_non_null(kith_gossip_of(f.n, news, record));
-	kith_gossip_drop(f.n, &news, record);
+	assert_non_null(kith_rumor_of(f.n, news, record));
+	kith_rumor_drop(f.n, &news, record);
 	for (i = 0; i < KITH_GOSSIP_MAX; i++)
-		kith_gossip_drop(f.n, &rumors[i], record);
+		kith_rumor_drop(f.n, &rumors[i], record);
 	free(rumors);
 	fix_end(&f);
 }

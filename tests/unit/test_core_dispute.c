@@ -150,7 +150,7 @@ static void who_is_alone_does_not_wait_for_a_word(void **state)
 		fix_collect(&s.f);
 	}
 	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
-	assert_true(kith_suspect_is_private(s.t));
+	assert_true(kith_evidence_is_private(s.t));
 	fix_end(&s.f);
 }
 
@@ -205,13 +205,13 @@ static int lane_of_a_word(struct scene *s, uint32_t who, enum kith_suspicion_kin
 	const struct kith_held *h;
 
 	other_says(s, who, kind);
-	h = kith_suspect_held_by(kith_peer_case(s->t), &s->more[who].id.mid);
-	return kith_gossip_of(s->f.n, h->rumor, h->record)->lane;
+	h = kith_evidence_held_by(kith_peer_case(s->t), &s->more[who].id.mid);
+	return kith_rumor_of(s->f.n, h->rumor, h->record)->lane;
 }
 
 static int lane_of_its_record(const struct scene *s)
 {
-	return kith_gossip_of(s->f.n, s->t->rumor, &s->t->record->fact)->lane;
+	return kith_rumor_of(s->f.n, s->t->rumor, &s->t->record->fact)->lane;
 }
 
 /* All have to carry it, and learn nothing from it. */

@@ -27,7 +27,7 @@ static void set_up(void)
 
 static void hear(uint32_t i, uint32_t unix_s)
 {
-	kith_floor_hear(f.n, &mids[i], unix_s);
+	kith_clocks_update_floor(f.n, &mids[i], unix_s);
 	fix_collect(&f);
 }
 

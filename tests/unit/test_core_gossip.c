@@ -12,7 +12,7 @@ struct scene {
 
 static void drop(struct scene *s, uint32_t i)
 {
-	kith_gossip_drop(s->f.n, &s->peers[i]->rumor, &s->peers[i]->record->fact);
+	kith_rumor_drop(s->f.n, &s->peers[i]->rumor, &s->peers[i]->record->fact);
 }
 
 static void put(struct scene *s, uint32_t i, enum kith_lane lane)
@@ -22,7 +22,7 @@ static void put(struct scene *s, uint32_t i, enum kith_lane lane)
 
 static struct kith_rumor *rumor(const struct scene *s, uint32_t i)
 {
-	return kith_gossip_of(s->f.n, s->peers[i]->rumor, &s->peers[i]->record->fact);
+	return kith_rumor_of(s->f.n, s->peers[i]->rumor, &s->peers[i]->record->fact);
 }
 
 static void scene_setup(struct scene *s, uint32_t count)
@@ -36,7 +36,7 @@ static void scene_setup(struct scene *s, uint32_t count)
 		s->peers[i] = person_joins(&s->f, &p, i + 1);
 		drop(s, i);
 	}
-	kith_gossip_drop(s->f.n, &s->f.n->own.peer->rumor, &s->f.n->own.peer->record->fact);
+	kith_rumor_drop(s->f.n, &s->f.n->own.peer->rumor, &s->f.n->own.peer->record->fact);
 	assert_int_equal(s->f.n->gossip.count, 0);
 }
 

@@ -44,7 +44,7 @@ static void tidies_up(struct fix *f, kith_us during)
 
 	for (step = 0; step < during; step += KITH_SECOND) {
 		f->n->now = f->now += KITH_SECOND;
-		kith_ledgers_tidy(f->n);
+		kith_ledgers_tidy(f->n, KITH_DISPUTE_MEMORY(f->n));
 	}
 }
 
@@ -59,7 +59,7 @@ static void it_goes_when_it_says_nothing(void **state)
 	peer = person_joins(&f, &p, 1);
 	assert_true(kith_charge(f.n, peer, KITH_CHARGE_RECORD));
 	assert_true(kith_charge(f.n, peer, KITH_CHARGE_RECORD));
-	kith_ledgers_tidy(f.n);
+	kith_ledgers_tidy(f.n, KITH_DISPUTE_MEMORY(f.n));
 	assert_non_null(peer->ledger);
 	tidies_up(&f, KITH_SECOND);
 	assert_null(peer->ledger);

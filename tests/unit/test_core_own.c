@@ -243,7 +243,7 @@ static void a_refutation_goes_straight_to_the_suspectors_too(void **state)
 	assert_true(person_heard(&f, &a, KITH_MSG_RECORD, &m) >= 1);
 	assert_int_equal(m.blob.len, own(&f)->record->fact.raw.len);
 	assert_memory_equal(m.blob.p, own(&f)->record->fact.raw.p, m.blob.len);
-	assert_int_equal(f.n->probes.health, 1);
+	assert_int_equal(f.n->health.score, 1);
 	fix_end(&f);
 }
 

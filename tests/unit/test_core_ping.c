@@ -170,12 +170,14 @@ static void silence_is_told_after_two_seconds(void **state)
 static void the_detector_is_left_alone(void **state)
 {
 	struct kith_probes before;
+	uint8_t health;
 	struct kith_rtts rtts;
 	struct scene s;
 
 	(void)state;
 	scene_setup(&s);
 	before = s.f.n->probes;
+	health = s.f.n->health.score;
 	rtts = s.f.n->zones.list[0].rtts;
 	ping(&s);
 	fix_run(&s.f, 2 * KITH_SECOND);
@@ -188,7 +190,7 @@ static void the_detector_is_left_alone(void **state)
 	assert_int_equal(s.t->status, KITH_STATUS_ALIVE);
 	assert_int_equal(kith_talk_of(s.f.n, s.t)->rtt_us, -1);
 	assert_memory_equal(&s.f.n->zones.list[0].rtts, &rtts, sizeof(rtts));
-	assert_int_equal(s.f.n->probes.health, before.health);
+	assert_int_equal(s.f.n->health.score, health);
 	assert_int_equal(s.f.n->probes.verdicts, before.verdicts);
 	assert_int_equal(s.f.n->probes.first_ping_count, before.first_ping_count);
 	assert_int_equal(s.f.n->probes.answered, before.answered);

@@ -12,7 +12,7 @@ struct scene {
 
 static void drop_news(struct kith_node *n, struct kith_peer *p)
 {
-	kith_gossip_drop(n, &p->rumor, &p->record->fact);
+	kith_rumor_drop(n, &p->rumor, &p->record->fact);
 }
 
 static void scene_setup(struct scene *s, struct kith_plain how)
@@ -235,8 +235,8 @@ static void a_buddy_is_told_with_the_ping(void **state)
 	for (buddy = 0; buddy < 2; buddy++) {
 		scene_setup(&s, (struct kith_plain){.has_buddy = buddy == 1});
 		kith_plain_round_failed(s.f.n, s.t);
-		kith_gossip_drop(s.f.n, &kith_peer_case(s.t)->held[0].rumor,
-					 kith_peer_case(s.t)->held[0].record);
+		kith_rumor_drop(s.f.n, &kith_peer_case(s.t)->held[0].rumor,
+				kith_peer_case(s.t)->held[0].record);
 		fix_forget(&s.f);
 		kith_peer_heard(s.f.n, s.t, NULL); /* so it is written to in our session */
 		begin_round(&s);

@@ -229,7 +229,7 @@ static void bad_local_health_stretches_all_times(void **state)
 
 	(void)state;
 	scene_setup(&s, 8);
-	kith_probe_health(s.f.n, 3);
+	kith_health_adjust(s.f.n, 3);
 	begin(&s, KITH_ROUND_EXPRESS);
 	just_before(&s, 4 * 200 * KITH_MS);
 	ASSERT_SO_FAR(&s, 1, 3, 1, 0);
@@ -396,12 +396,12 @@ static void only_the_first_silence_is_held_against_us(void **state)
 	begin(&s, KITH_ROUND_EXPRESS);
 	fix_run(&s.f, 400 * KITH_MS);
 	assert_int_equal(s.f.n->stats.rounds_failed, 1);
-	assert_int_equal(s.f.n->probes.health, 1);
+	assert_int_equal(s.f.n->health.score, 1);
 	assert_int_equal(s.f.n->probes.verdicts, 1);
 	begin(&s, KITH_ROUND_EXPRESS);
 	fix_run(&s.f, 800 * KITH_MS); /* all times are twice as long */
 	assert_int_equal(s.f.n->stats.rounds_failed, 2);
-	assert_int_equal(s.f.n->probes.health, 1);
+	assert_int_equal(s.f.n->health.score, 1);
 	assert_int_equal(s.f.n->probes.verdicts, 1);
 	fix_end(&s.f);
 }
@@ -420,7 +420,7 @@ static void helpers_that_nack_spare_our_health(void **state)
 	assert_int_equal(round_of(&s)->nacks, 3);
 	fix_run(&s.f, 400 * KITH_MS);
 	assert_int_equal(s.f.n->stats.rounds_failed, 1);
-	assert_int_equal(s.f.n->probes.health, 0);
+	assert_int_equal(s.f.n->health.score, 0);
 	fix_end(&s.f);
 	/* One of them says so three times: that is one. */
 	scene_setup(&s, 3);
@@ -429,7 +429,7 @@ static void helpers_that_nack_spare_our_health(void **state)
 		nack(&s, 0);
 	assert_int_equal(round_of(&s)->nacks, 1);
 	fix_run(&s.f, 400 * KITH_MS);
-	assert_int_equal(s.f.n->probes.health, 1);
+	assert_int_equal(s.f.n->health.score, 1);
 	fix_end(&s.f);
 }
 
@@ -549,7 +549,7 @@ static void tcp_saves_the_round_when_the_target_proves_itself(void **state)
 			 KITH_STREAM_CONNECTED, NULL);
 	fix_run(&s.f, 400 * KITH_MS);
 	assert_int_equal(s.f.n->stats.rounds_failed, 1);
-	kith_suspect_close(s.f.n, s.t);
+	kith_evidence_close(s.f.n, s.t);
 	begin(&s, KITH_ROUND_EXPRESS);
 	line_answer_m2(&s.f, &l, &s.target);
 	assert_null(round_of(&s));

@@ -66,7 +66,7 @@ static void a_suspect_is_no_successor(void **state)
 	second = kith_ring_successor(f.n);
 	assert_non_null(second);
 	assert_ptr_not_equal(second, first);
-	assert_non_null(kith_suspect_open(f.n, second));
+	assert_non_null(kith_evidence_open(f.n, second));
 	kith_peer_set_status(f.n, second, KITH_STATUS_SUSPECT, NULL);
 	assert_ptr_not_equal(kith_ring_successor(f.n), first);
 	assert_ptr_not_equal(kith_ring_successor(f.n), second);
@@ -109,7 +109,7 @@ static void the_second_ping_takes_the_next_address_and_an_introduction(void **st
 	kith_timer_stop(f.n, &f.n->gossip.tick);
 	fix_run(&f, 61 * KITH_SECOND); /* our session is young no more */
 	kith_probe_abort_all(f.n);
-	kith_suspect_close(f.n, person_peer(&f, &p));
+	kith_evidence_close(f.n, person_peer(&f, &p));
 	if (person_peer(&f, &p)->status != KITH_STATUS_ALIVE) {
 		p.seq++;
 		person_known(&f, &p);
@@ -159,7 +159,7 @@ static void a_pause_ends_rounds_without_a_verdict(void **state)
 	assert_int_equal(s.f.n->stats.pauses, 1);
 	assert_int_equal(s.f.n->stats.rounds_failed, 0);
 	assert_int_equal(rounds_in_use(&s.f), 0);
-	assert_int_equal(s.f.n->probes.health, 1);
+	assert_int_equal(s.f.n->health.score, 1);
 	assert_null(kith_peer_case(s.peer));
 	fix_end(&s.f);
 }
@@ -278,7 +278,7 @@ static void a_last_look_that_a_pause_ended_is_taken_again(void **state)
 	assert_int_equal(t->status, KITH_STATUS_SUSPECT);
 	/* It begins at once, at the worse health of one who paused. */
 	assert_int_equal(rounds_in_use(&f), 1);
-	fix_run(&f, (f.n->probes.health + 1) * 400 * KITH_MS);
+	fix_run(&f, (f.n->health.score + 1) * 400 * KITH_MS);
 	assert_int_equal(t->status, KITH_STATUS_FAILED);
 	fix_end(&f);
 }
@@ -347,13 +347,13 @@ static void health_stays_within_its_bounds(void **state)
 
 	(void)state;
 	fix_setup(&f);
-	kith_probe_health(f.n, -1);
-	assert_int_equal(f.n->probes.health, 0);
+	kith_health_adjust(f.n, -1);
+	assert_int_equal(f.n->health.score, 0);
 	for (i = 0; i < 20; i++)
-		kith_probe_health(f.n, 1);
-	assert_int_equal(f.n->probes.health, KITH_HEALTH_MAX);
-	kith_probe_health(f.n, -1);
-	assert_int_equal(f.n->probes.health, KITH_HEALTH_MAX - 1);
+		kith_health_adjust(f.n, 1);
+	assert_int_equal(f.n->health.score, KITH_HEALTH_MAX);
+	kith_health_adjust(f.n, -1);
+	assert_int_equal(f.n->health.score, KITH_HEALTH_MAX - 1);
 	assert_int_equal(f.n->stats.health, KITH_HEALTH_MAX - 1);
 	fix_end(&f);
 }

@@ -13,7 +13,7 @@ static void what_is_needed_follows_from_who_else_is_up(void **state)
 	(void)state;
 	for (members = 2; members <= 5; members++) {
 		scene_setup(&s, members - 2);
-		kith_suspect_weigh(s.f.n, s.t, &have, &need);
+		kith_evidence_weigh(s.f.n, s.t, &have, &need);
 		assert_int_equal(have, 0);
 		assert_int_equal(need, needed[members]);
 		fix_end(&s.f);
@@ -23,10 +23,10 @@ static void what_is_needed_follows_from_who_else_is_up(void **state)
 	s.more[0].seq++;
 	s.more[0].body.state = KITH_MEMBER_LEFT;
 	person_known(&s.f, &s.more[0]);
-	kith_suspect_weigh(s.f.n, s.t, &have, &need);
+	kith_evidence_weigh(s.f.n, s.t, &have, &need);
 	assert_int_equal(need, 3);
 	kith_peer_set_status(s.f.n, person_peer(&s.f, &s.more[1]), KITH_STATUS_FAILED, NULL);
-	kith_suspect_weigh(s.f.n, s.t, &have, &need);
+	kith_evidence_weigh(s.f.n, s.t, &have, &need);
 	assert_int_equal(need, 2);
 	fix_end(&s.f);
 }
@@ -135,7 +135,7 @@ static void what_was_told_stays_told(void **state)
 	end_all_rounds(&s);
 	kith_timer_stop(s.f.n, &s.f.n->gossip.tick);
 	c = kith_peer_case(s.t);
-	r = kith_gossip_of(s.f.n, c->held[1].rumor, c->held[1].record);
+	r = kith_rumor_of(s.f.n, c->held[1].rumor, c->held[1].record);
 	assert_non_null(r);
 	sent = r->sent; /* in the relay on receipt */
 	assert_in_range(sent, 1, kith_gossip_sends(5, false) - 1);
@@ -144,7 +144,7 @@ static void what_was_told_stays_told(void **state)
 	kith_timer_stop(s.f.n, &s.t->ledger->reprobe);
 	fix_run(&s.f, KITH_OBITUARY_ALIVE - 11 * KITH_SECOND);
 	assert_int_equal(c->held_count, 1); /* the older one's time is over */
-	r = kith_gossip_of(s.f.n, c->held[0].rumor, c->held[0].record);
+	r = kith_rumor_of(s.f.n, c->held[0].rumor, c->held[0].record);
 	assert_non_null(r);
 	assert_int_equal(r->sent, sent);
 	fix_end(&s.f);
@@ -205,7 +205,7 @@ static void the_failed_who_speak_are_told_why(void **state)
 	assert_int_equal(c->held_count, 2);
 	assert_true(c->held[1].is_own);
 	for (i = 0; i < 2; i++) /* or they would ride along */
-		kith_gossip_drop(s.f.n, &c->held[i].rumor, c->held[i].record);
+		kith_rumor_drop(s.f.n, &c->held[i].rumor, c->held[i].record);
 	fix_forget(&s.f);
 	s.f.n->now = s.f.now += KITH_SECOND;
 	for (i = 0; i < 5; i++)
@@ -237,10 +237,10 @@ static void a_new_epoch_drops_what_the_old_one_signed(void **state)
 	fix_collect(&s.f);
 	kith_node_persisted(s.f.n, s.f.now, fix_last(&s.f, KITH_OUT_PERSIST)->token);
 	assert_int_equal(c->held_count, 1);
-	assert_null(kith_suspect_held_by(c, &s.f.n->own.peer->record->mid));
+	assert_null(kith_evidence_held_by(c, &s.f.n->own.peer->record->mid));
 	kith_suspect_round_failed(s.f.n, s.t,
 				  &(struct kith_verdict){.kind = SILENT, .path = KITH_PATH_DIRECT});
-	ours = kith_suspect_held_by(c, &s.f.n->own.peer->record->mid);
+	ours = kith_evidence_held_by(c, &s.f.n->own.peer->record->mid);
 	assert_non_null(ours);
 	assert_int_equal(kith_record_read(ours->record->raw.p, ours->record->raw.len, &head), 0);
 	assert_int_equal(head.epoch, s.f.n->own.epoch);

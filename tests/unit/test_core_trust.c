@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Authorities that vouch for others: what counts, what does not, and what becomes of whom. */
+#include "core/store.h"
 #include "core/trust.h"
 #include "unit/core_office.h"
 
@@ -471,7 +472,7 @@ static void a_credential_brings_its_reasons(void **state)
 						    i == 0 ? stranger.seed : root.seed, f.config.cluster,
 						    credential + x.cert_len, &len), 0);
 		all.len = x.cert_len + len;
-		left = kith_trust_take(f.n, all);
+		left = kith_store_credential(f.n, all);
 		fix_collect(&f);
 		assert_int_equal(left.len, x.cert_len);
 		assert_int_equal(f.n->trust.count, 1 + i);

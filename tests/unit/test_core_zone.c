@@ -358,7 +358,7 @@ static void who_is_suspected_by_others_alone_is_asked_too(void **state)
 	(void)state;
 	setup(&s, 8, 4, 0, 0);
 	for (i = 9; i < 12; i++)
-		assert_non_null(kith_suspect_open(s.f.n, person_peer(&s.f, &s.people[i])));
+		assert_non_null(kith_evidence_open(s.f.n, person_peer(&s.f, &s.people[i])));
 	kith_period_confirm(s.f.n, person_peer(&s.f, &s.people[8]));
 	assert_int_equal(s.f.n->stats.rounds_zone, KITH_ZONE_CONFIRMS);
 	fix_end(&s.f);
