@@ -43,7 +43,7 @@ bool kith_is_disputed(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_ledger *l = p->ledger;
 
-	return !n->plain.no_disputes && l != NULL && l->dispute.times >= KITH_DISPUTED &&
+	return KITH_USES(n, DAMPING) && l != NULL && l->dispute.times >= KITH_DISPUTED &&
 	       kith_us_elapsed(l->dispute.refuted, n->now) < KITH_DISPUTE_MEMORY(n);
 }
 

@@ -179,7 +179,7 @@ void kith_gossip_relay(struct kith_node *n, const struct kith_peer *except)
 {
 	int i;
 
-	if (n->plain.is_on || is_left_to_syncs(n))
+	if (!KITH_USES(n, EAGER_GOSSIP) || is_left_to_syncs(n))
 		return;
 	for (i = 0; i < KITH_GOSSIP_FANOUT; i++)
 		if (!kith_bucket_take(&n->gossip.relayed, n->now, 30, 30))

@@ -5,7 +5,7 @@
 
 void kith_health_adjust(struct kith_node *n, int by)
 {
-	const int health = n->plain.is_on && !n->plain.has_health ? 0 : n->health.score + by;
+	const int health = KITH_USES(n, LOCAL_HEALTH) ? n->health.score + by : 0;
 
 	n->health.score = (uint8_t)(health < 0		       ? 0
 				    : health > KITH_HEALTH_MAX ? KITH_HEALTH_MAX

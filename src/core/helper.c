@@ -69,7 +69,7 @@ void kith_helpers_ask(struct kith_node *n, struct kith_round *r)
 	const bool is_first = !r->relay_begun;
 	uint32_t count = 0, until, i;
 
-	if (is_first && !n->plain.is_on)
+	if (is_first && KITH_USES(n, KNOWN_RELAYS))
 		ask_known(n, r);
 	until = r->helper_count + wave;
 	if (is_first && n->zones.far > 0)

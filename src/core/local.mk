@@ -31,6 +31,7 @@ libkith_core_la_SOURCES = \
 	%D%/expel.h \
 	%D%/fact.c \
 	%D%/fact.h \
+	%D%/features.h \
 	%D%/feedback.c \
 	%D%/feedback.h \
 	%D%/flap.c \
@@ -85,8 +86,6 @@ libkith_core_la_SOURCES = \
 	%D%/ping.h \
 	%D%/pool.c \
 	%D%/pool.h \
-	%D%/plain.c \
-	%D%/plain.h \
 	%D%/probe.c \
 	%D%/probe.h \
 	%D%/range.c \
@@ -105,6 +104,8 @@ libkith_core_la_SOURCES = \
 	%D%/rotate.h \
 	%D%/rtt.c \
 	%D%/rtt.h \
+	%D%/rules.c \
+	%D%/rules.h \
 	%D%/rumor.c \
 	%D%/rumor.h \
 	%D%/self.c \

@@ -305,6 +305,5 @@ void kith_message_in(struct kith_node *n, struct kith_peer *from, struct kith_by
 		KITH_DROP(n, malformed);
 		kith_trace_dropped(n, KITH_DROPPED_MALFORMED, from);
 	}
-	if (!n->plain.is_on || from->status == KITH_STATUS_FAILED)
-		kith_suspect_heard(n, from);
+	n->rules->heard(n, from);
 }

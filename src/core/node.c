@@ -71,6 +71,7 @@ int kith_core_new(struct kith_node **out, const struct kith_config *c, kith_us n
 	if (n == NULL)
 		return KITH_ENOMEM;
 	copy_config(n, c, now, unix_ms);
+	n->rules = &kith_default_rules;
 	n->peer_hooks = &kith_wiring_peers;
 	n->stream_hooks = &kith_wiring_streams;
 	kith_heap_init(&n->timers, &n->alloc);
@@ -129,7 +130,7 @@ static void notice_pause(struct kith_node *n)
 	const struct kith_heap_node *first = kith_heap_first(&n->timers);
 	const kith_us late = first != NULL && first->at < n->now ? n->now - first->at : 0;
 
-	if (late <= KITH_PAUSE || n->plain.is_on)
+	if (late <= KITH_PAUSE || !KITH_USES(n, PAUSE))
 		return;
 	KITH_COUNT(n, pauses);
 	kith_trace(n, "paused", NULL, NULL);

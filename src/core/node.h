@@ -23,6 +23,7 @@
 #include "core/dispute.h"
 #include "core/evidence.h"
 #include "core/expel.h"
+#include "core/features.h"
 #include "core/feedback.h"
 #include "core/floor.h"
 #include "core/gossip.h"
@@ -39,13 +40,13 @@
 #include "core/peer.h"
 #include "core/period.h"
 #include "core/ping.h"
-#include "core/plain.h"
 #include "core/probe.h"
 #include "core/receive.h"
 #include "core/relay.h"
 #include "core/ring.h"
 #include "core/rotate.h"
 #include "core/rtt.h"
+#include "core/rules.h"
 #include "core/rumor.h"
 #include "core/self.h"
 #include "core/stranger.h"
@@ -70,6 +71,7 @@ struct kith_node {
 	kith_us reap_after;
 	uint32_t max_members;
 	bool trace;
+	uint32_t disabled; /* bits of enum kith_feature; 0 outside the simulator */
 	struct kith_cid cid;
 	struct kith_gate gates[KITH_CLUSTER_KEYS_MAX];
 	uint8_t gate_count;
@@ -114,7 +116,7 @@ struct kith_node {
 	struct kith_relays relays;
 	struct kith_pings pings;
 	struct kith_suspects suspects;
-	struct kith_plain plain; /* all false: the detector that ships */
+	const struct kith_rules *rules;
 	struct kith_streams streams;
 	struct kith_strangers strangers;
 	struct kith_feedback_state feedback;

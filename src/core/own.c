@@ -315,6 +315,6 @@ void kith_own_refute(struct kith_node *n)
 	KITH_COUNT(n, refutations);
 	kith_health_adjust(n, 1);
 	kith_own_sign(n, KITH_OWN_REFUTE);
-	if (!n->plain.is_on)
+	if (KITH_USES(n, DIRECT_REFUTE))
 		answer_suspectors(n, by, suspectors);
 }

@@ -118,7 +118,7 @@ static struct kith_peer *next_target(struct kith_node *n)
 		n->zones.far > 0 && turn % KITH_ZONE_PROBE_FAR == 1 ? KITH_FAR : KITH_NEAR;
 	struct kith_peer *p = NULL;
 
-	if (turn % 2 == 0 && !n->plain.is_on)
+	if (turn % 2 == 0 && KITH_USES(n, RING_PROBE))
 		p = kith_ring_successor(n);
 	if (p == NULL || kith_probe_is_probed(n, p))
 		p = next_of_list(n, where);
@@ -129,9 +129,7 @@ static struct kith_peer *next_target(struct kith_node *n)
 
 void kith_period_on_timer(struct kith_node *n, void *owner)
 {
-	const bool is_plain = n->plain.is_on;
-	/* Lifeguard §IV-A: who does not hear well asks less often. */
-	const int periods = is_plain ? n->health.score + 1 : 1;
+	const kith_us interval = n->rules->interval(n);
 	struct kith_peer *p;
 
 	(void)owner;
@@ -139,10 +137,10 @@ void kith_period_on_timer(struct kith_node *n, void *owner)
 	n->period.turn++;
 	p = next_target(n);
 	if (p != NULL)
-		kith_probe_begin(n, p, is_plain ? KITH_ROUND_PLAIN : KITH_ROUND_PERIOD);
+		kith_probe_begin(n, p, n->rules->period_round);
 	if (n->period.turn % 2 == 1)
 		ping_a_dead(n);
-	kith_timer_set(n, &n->period.timer, kith_us_add(n->now, periods * n->timing.period));
+	kith_timer_set(n, &n->period.timer, kith_us_add(n->now, interval));
 }
 
 void kith_period_on_reprobe(struct kith_node *n, void *owner)

@@ -8,33 +8,20 @@
 #include "core/period.h"
 #include <string.h>
 
-/* What is done when. Times are in quarters of Td and halves of Trel after the begin, all times the
- * round's factor; with Td = 200 ms an express round is 0, 200, 400 ms. */
-enum action {
-	DO_PING = 1 << 0,
-	DO_SECOND = 1 << 1, /* another address; an INTRO if nothing came on our session yet */
-	DO_INTRO = 1 << 2,  /* an INTRO in any case: perhaps it restarted and we do not know */
-	DO_HELPERS = 1 << 3,
-	DO_CONNECT = 1 << 4,
-	DO_VERDICT = 1 << 5
-};
-static const struct step {
-	uint8_t quarters_td, halves_trel, actions;
-} steps[4][5] = {
-	[KITH_ROUND_PERIOD] = {{0, 0, DO_PING},
-			       {2, 0, DO_PING | DO_SECOND},
-			       {4, 0, DO_HELPERS | DO_CONNECT},
-			       {4, 1, DO_PING | DO_INTRO | DO_HELPERS},
-			       {4, 2, DO_VERDICT}},
-	[KITH_ROUND_EXPRESS] = {{0, 0, DO_PING | DO_HELPERS | DO_CONNECT},
-				{4, 0, DO_PING | DO_INTRO | DO_HELPERS},
-				{8, 0, DO_VERDICT}},
-	[KITH_ROUND_TRIPLE] = {{0, 0, DO_PING | DO_HELPERS | DO_CONNECT},
-			       {3, 0, DO_CONNECT},
-			       {4, 0, DO_PING | DO_INTRO | DO_HELPERS},
-			       {6, 0, DO_CONNECT},
-			       {8, 0, DO_VERDICT}},
-	[KITH_ROUND_PLAIN] = {{0, 0, DO_PING}, {4, 0, DO_HELPERS}, {4, 2, DO_VERDICT}},
+static const struct kith_round_step steps[KITH_ROUND_CUSTOM][5] = {
+	[KITH_ROUND_PERIOD] = {{0, 0, KITH_DO_PING},
+			       {2, 0, KITH_DO_PING | KITH_DO_SECOND},
+			       {4, 0, KITH_DO_HELPERS | KITH_DO_CONNECT},
+			       {4, 1, KITH_DO_PING | KITH_DO_INTRO | KITH_DO_HELPERS},
+			       {4, 2, KITH_DO_VERDICT}},
+	[KITH_ROUND_EXPRESS] = {{0, 0, KITH_DO_PING | KITH_DO_HELPERS | KITH_DO_CONNECT},
+				{4, 0, KITH_DO_PING | KITH_DO_INTRO | KITH_DO_HELPERS},
+				{8, 0, KITH_DO_VERDICT}},
+	[KITH_ROUND_TRIPLE] = {{0, 0, KITH_DO_PING | KITH_DO_HELPERS | KITH_DO_CONNECT},
+			       {3, 0, KITH_DO_CONNECT},
+			       {4, 0, KITH_DO_PING | KITH_DO_INTRO | KITH_DO_HELPERS},
+			       {6, 0, KITH_DO_CONNECT},
+			       {8, 0, KITH_DO_VERDICT}},
 };
 enum { EXPRESS_REFUSED_QUARTERS = 6 }; /* an express round's verdict when TCP was refused */
 
@@ -44,10 +31,10 @@ static kith_us quarters(const struct kith_round *r, int count)
 }
 
 static kith_us step_at(const struct kith_node *n, const struct kith_round *r,
-		       const struct step *s)
+		       const struct kith_round_step *s)
 {
 	const bool is_hurried = r->kind == KITH_ROUND_EXPRESS && r->refusals > 0 &&
-				(s->actions & DO_VERDICT);
+				(s->actions & KITH_DO_VERDICT);
 
 	return kith_us_add(r->begun,
 			   quarters(r, is_hurried ? EXPRESS_REFUSED_QUARTERS : s->quarters_td) +
@@ -107,13 +94,13 @@ static void send_ping(struct kith_node *n, struct kith_round *r, unsigned action
 	struct kith_msg m;
 	struct kith_packet pk;
 
-	if ((actions & DO_INTRO) || ((actions & DO_SECOND) && !r->target->heard_session))
+	if ((actions & KITH_DO_INTRO) || ((actions & KITH_DO_SECOND) && !r->target->heard_session))
 		form = KITH_PACKET_INTRO_WANT;
 	KITH_ASSERT(r->pings < 3);
 	r->ping_at[r->pings] = n->now;
 	kith_packet_ping(n, KITH_MSG_PING, r->seq + r->pings, root, &m);
 	if (kith_packet_begin_as(n, &pk, r->target, form) && kith_packet_add(&pk, &m)) {
-		if (!n->plain.is_on || n->plain.has_buddy)
+		if (KITH_USES(n, BUDDY))
 			kith_obituary_carry(&pk, pk.to);
 		kith_gossip_fill(n, &pk);
 		kith_packet_send_to(n, &pk, (uint8_t)(r->target->addr_index + r->pings));
@@ -154,19 +141,6 @@ static void note_verdict(struct kith_node *n, const struct kith_peer *p, bool fa
 {
 	if (kith_zone_is_near(n, p))
 		n->probes.verdicts = n->probes.verdicts << 1 | (failed ? 1 : 0);
-}
-
-/* A helper that does not even say that the target is silent speaks against our own link: worse by
- * one for each (memberlist's measure of Lifeguard §IV-A). */
-static void verdict_plain(struct kith_node *n, struct kith_round *r)
-{
-	struct kith_peer *p = r->target;
-
-	kith_health_adjust(n, r->first_wave > 0 ? r->first_wave - r->nacks : 1);
-	KITH_COUNT(n, rounds_failed);
-	kith_trace(n, "round.failed", p, NULL);
-	round_end(n, r);
-	kith_plain_round_failed(n, p);
 }
 
 /* It ends without a word against anybody. */
@@ -237,8 +211,11 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 /* Does all that is due and sets the timer for the next row. */
 static void run_steps(struct kith_node *n, struct kith_round *r)
 {
+	const struct kith_round_step *table =
+		r->kind == KITH_ROUND_CUSTOM ? n->rules->custom_steps : steps[r->kind];
+
 	for (;;) {
-		const struct step *s = &steps[r->kind][r->step];
+		const struct kith_round_step *s = &table[r->step];
 		const kith_us at = step_at(n, r, s);
 
 		if (at > n->now) {
@@ -246,18 +223,20 @@ static void run_steps(struct kith_node *n, struct kith_round *r)
 			return;
 		}
 		r->step++;
-		if (s->actions & DO_VERDICT) {
-			if (r->kind == KITH_ROUND_PLAIN)
-				verdict_plain(n, r);
-			else
+		if (s->actions & KITH_DO_VERDICT) {
+			if (r->kind == KITH_ROUND_CUSTOM) {
+				round_end(n, r);
+				n->rules->custom_failed(n, r);
+			} else {
 				verdict(n, r);
+			}
 			return;
 		}
-		if (s->actions & DO_PING)
+		if (s->actions & KITH_DO_PING)
 			send_ping(n, r, s->actions);
-		if (s->actions & DO_HELPERS)
+		if (s->actions & KITH_DO_HELPERS)
 			kith_helpers_ask(n, r);
-		if (s->actions & DO_CONNECT)
+		if (s->actions & KITH_DO_CONNECT)
 			connect_tcp(n, r);
 	}
 }
@@ -307,8 +286,8 @@ bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_
 	kith_evidence_weigh(n, p, &evidence, &need);
 	r->is_new = evidence == 0;
 	KITH_COUNT(n, rounds);
-	kith_trace(n, kind == KITH_ROUND_PERIOD || kind == KITH_ROUND_PLAIN ? "round.begin"
-									    : "round.express",
+	kith_trace(n, kind == KITH_ROUND_PERIOD || kind == KITH_ROUND_CUSTOM ? "round.begin"
+									     : "round.express",
 		   p, NULL);
 	run_steps(n, r);
 	return true;
@@ -383,8 +362,7 @@ static void succeed(struct kith_node *n, struct kith_round *r, bool first_ping_l
 	ps->answered = n->now;
 	kith_health_adjust(n, -1);
 	round_end(n, r);
-	if (!n->plain.is_on) /* there only a newer record clears */
-		kith_suspect_answered(n, p, begun);
+	n->rules->answered(n, p, begun);
 }
 
 bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m,
@@ -444,7 +422,7 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 		kith_rotate_deaf(n);
 		return;
 	}
-	if (result != KITH_PROBE_TCP_REFUSED || n->plain.no_refusal)
+	if (result != KITH_PROBE_TCP_REFUSED || !KITH_USES(n, REFUSAL))
 		return;
 	r->refusals++;
 	if (r->kind == KITH_ROUND_TRIPLE && r->refusals >= 3)

@@ -21,7 +21,21 @@ enum kith_round_kind {
 	KITH_ROUND_PERIOD,  /* the period's round, or an own suspect's again */
 	KITH_ROUND_EXPRESS, /* all at once */
 	KITH_ROUND_TRIPLE,  /* express, with three TCP connects: tells refusal for certain */
-	KITH_ROUND_PLAIN    /* the period's round as published (core/plain.h) */
+	KITH_ROUND_CUSTOM   /* steps and verdict come from core/rules.h */
+};
+
+/* What is done when. Times are in quarters of Td and halves of Trel after the begin, all times the
+ * round's factor; with Td = 200 ms an express round is 0, 200, 400 ms. */
+enum kith_round_action {
+	KITH_DO_PING = 1 << 0,
+	KITH_DO_SECOND = 1 << 1, /* another address; an INTRO if nothing came on our session yet */
+	KITH_DO_INTRO = 1 << 2,  /* an INTRO in any case: perhaps it restarted and we do not know */
+	KITH_DO_HELPERS = 1 << 3,
+	KITH_DO_CONNECT = 1 << 4,
+	KITH_DO_VERDICT = 1 << 5
+};
+struct kith_round_step {
+	uint8_t quarters_td, halves_trel, actions;
 };
 
 struct kith_round {

@@ -270,13 +270,8 @@ static enum kith_store_result take_suspicion(struct kith_node *n, struct kith_en
 	commit_number(l, &e->head);
 	if (e->way == KITH_STORE_BY_DATAGRAM)
 		(void)kith_charge(n, e->owner, KITH_CHARGE_SUSPICION);
-	if (n->plain.is_on)
-		return kith_plain_received(n, e->owner, target, s, record, e->head.expires)
-			       ? KITH_STORE_NEWS
-			       : KITH_STORE_OLD;
-	if (!kith_suspect_received(n, e->owner, target, s, record, e->head.expires))
+	if (!n->rules->received(n, e->owner, target, s, record, e->head.expires))
 		return KITH_STORE_OLD;
-	KITH_COUNT(n, records_accepted);
 	if (e->way == KITH_STORE_BY_DATAGRAM && kith_dispute_lane(n, target, s->kind) < KITH_LANE_NOISE)
 		kith_gossip_relay(n, e->deliverer);
 	return KITH_STORE_NEWS;
@@ -308,12 +303,11 @@ static enum kith_store_result suspicion_record(struct kith_node *n, struct kith_
 	c = kith_incarnation_cmp(s.epoch, s.seq, target->record->epoch, target->record->seq);
 	if (c > 0 && !target->is_self)
 		kith_entry_want(n, e, &s.target, target->record->epoch, target->record->seq);
-	if (c != 0 || !(n->plain.is_on ? kith_plain_wants(n, target, &s)
-				       : kith_suspect_wants(n, e->owner, target))) {
+	if (c != 0 || !n->rules->wants(n, e->owner, target, &s)) {
 		KITH_DROP(n, record_old);
 		return KITH_STORE_OLD;
 	}
-	if (!n->plain.is_on && kith_entry_is_over_rate(n, e, KITH_CHARGE_SUSPICION))
+	if (KITH_USES(n, QUOTA) && kith_entry_is_over_rate(n, e, KITH_CHARGE_SUSPICION))
 		return KITH_STORE_BAD;
 	r = kith_fact_record(n, e->record, &e->head, e->owner->certificate->c.identity,
 			     KITH_BELIEF_CHECK, &record);

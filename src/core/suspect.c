@@ -219,16 +219,11 @@ static void judge(struct kith_node *n, struct kith_peer *p)
 	}
 }
 
-void kith_suspect_on_case(struct kith_node *n, void *owner)
+void kith_suspect_on_case(struct kith_node *n, struct kith_peer *p)
 {
-	struct kith_peer *p = owner;
 	struct kith_case *c = kith_peer_case(p);
 
 	KITH_ASSERT(c != NULL);
-	if (n->plain.is_on) {
-		kith_plain_on_case(n, p);
-		return;
-	}
 	if (kith_peer_is_up(p))
 		purge(n, c);
 	if (c->held_count == 0 && c->own_rounds == 0 && kith_peer_is_up(p) &&
@@ -426,7 +421,7 @@ bool kith_suspect_received(struct kith_node *n, struct kith_peer *by, struct kit
 		   s->kind == KITH_SUSPICION_REFUSAL ? "refused" : "silent");
 	if (!kith_peer_is_up(target))
 		return true;
-	if (!n->plain.no_corroboration && kith_ring_observes(n, target))
+	if (KITH_USES(n, CORROBORATION) && kith_ring_observes(n, target))
 		corroborate(n, c, s->kind == KITH_SUSPICION_REFUSAL ? KITH_ROUND_TRIPLE
 								    : KITH_ROUND_EXPRESS, false);
 	judge(n, target);

@@ -52,6 +52,8 @@ bool kith_suspect_received(struct kith_node *n, struct kith_peer *by, struct kit
 /* Whether kith_suspect_received() could take it: known before the signature is checked. */
 bool kith_suspect_wants(const struct kith_node *n, const struct kith_peer *by,
 			const struct kith_peer *target);
+/* The timer of p's case fired. */
+void kith_suspect_on_case(struct kith_node *n, struct kith_peer *p);
 /* S: how long a suspect may take to answer, from evidence 2 on. One of 30 may stop for 4 seconds. */
 kith_us kith_suspect_patience(const struct kith_node *n);
 /* 1000 log10 v, 0 for v = 0, by repeated squaring: no floating point decides anything. */

@@ -17,7 +17,7 @@ struct kith_node;
 #define KITH_TIMERS(X) \
 	X(PERIOD, kith_period_on_timer) \
 	X(ROUND, kith_probe_on_round) \
-	X(CASE, kith_suspect_on_case) \
+	X(CASE, kith_rules_on_case) \
 	X(REPROBE, kith_period_on_reprobe) \
 	X(BACK, kith_suspect_on_back) \
 	X(GOSSIP, kith_gossip_on_tick) \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Lifeguard's two experiments (arXiv 1707.00788 §V) with its five configurations and then ours, first
- * without its two further parts (core/plain.h): some hosts block just before they send and just after
+ * without its two further parts (sim/baseline.h): some hosts block just before they send and just after
  * they received, while their clocks and timers go on. And a third, for what tells a process that is
  * gone from a host that is silent.
  *
@@ -12,7 +12,7 @@
  *
  * A run is one cluster, joined and settled; the figures of a configuration are of all its runs.
  */
-#include "core/plain.h"
+#include "sim/baseline.h"
 #include "sim/claims.h"
 #include "sim/experiment.h"
 #include "sim/faults.h"

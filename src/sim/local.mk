@@ -12,6 +12,8 @@ libkith_sim_la_SOURCES = \
 	%D%/args.h \
 	%D%/authorities.c \
 	%D%/authorities.h \
+	%D%/baseline.c \
+	%D%/baseline.h \
 	%D%/checker.c \
 	%D%/checker.h \
 	%D%/claims.c \

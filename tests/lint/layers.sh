@@ -49,9 +49,8 @@ doors_of() {
 	lib | query) echo 'kith/*.h' ;;
 	# fetch/words.h: what it says to kith-check.
 	daemon) echo 'kith/*.h' fetch/words.h ;;
-	# core/plain.h: the experiment that compares our detector with the published ones switches it
-	# over, which nobody else may. core/node.h: an insider has the keys of its node (see below).
-	sim) echo 'kith/*.h' core/plain.h core/share.h core/node.h ;;
+	# core/node.h: an insider has the keys of its node, and a baseline replaces its detector (see below).
+	sim) echo 'kith/*.h' core/share.h core/node.h ;;
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.
 	client) echo kith/client.h query/buf.h query/out.h query/tree.h ;;
 	cli) echo kith/trust.h 'query/json*.h' query/buf.h query/calls.h query/out.h query/tree.h ;;
@@ -275,12 +274,13 @@ for program in "$top_builddir/.libs/kith" "$top_builddir/kith" "$top_builddir/.l
 	[ -f "$program" ] && silent "${program##*/} does not need ldns" needs_ldns "$program"
 done
 
-# What the simulator knows of a node it reads as an application would, but for its insiders.
+# What the simulator knows of a node it reads as an application would, but for insiders and baselines.
 inside_faults() { # SRC
-	grep -l '#[[:space:]]*include[[:space:]]*"core/node[.]h"' "$1"/sim/*.[ch] 2>/dev/null | grep -v '/insider[^/]*$' |
-		sed "s|.*|& includes core/node.h, which only sim's insider*.c may|"
+	grep -l '#[[:space:]]*include[[:space:]]*"core/node[.]h"' "$1"/sim/*.[ch] 2>/dev/null |
+		grep -Ev '/(insider[^/]*|baseline[.]c)$' |
+		sed "s|.*|& includes core/node.h, which only sim's insider*.c and baseline.c may|"
 }
-silent "sim looks into a node for insiders only" inside_faults "$top_srcdir/src"
+silent "sim looks into a node for insiders and baselines only" inside_faults "$top_srcdir/src"
 
 # jansson is HTTP's alone, likewise.
 jansson_faults() { # SRC

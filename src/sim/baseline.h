@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * core/plain.h: the detectors that were published, to compare ours with: SWIM (Das, Gupta, Motivala
+ * sim/baseline.h: the detectors that were published, to compare ours with: SWIM (Das, Gupta, Motivala
  * 2002) and the three parts of Lifeguard (arXiv 1707.00788), as memberlist has them; and ours without
  * a part of it. Simulations switch a node over before it starts (kith-sim experiment lifeguard);
  * nothing else can.
@@ -18,19 +18,17 @@
  * synchronisation, number of sends, and how the failed learn of it (an asked dead member, or one that
  * is heard, gets the suspicions back), which stands for memberlist's gossip to the dead.
  *
- * One suspicion's way: kith_plain_round_failed() or kith_plain_received() -> suspect, timer ->
- * kith_plain_on_case() -> failed, confirm -> kith_plain_received() elsewhere.
+ * One suspicion's way: kith_plain_round_failed() or received() -> suspect, timer ->
+ * on_timeout() -> failed, confirm -> received() elsewhere.
  */
-#ifndef KITH_CORE_PLAIN_H
-#define KITH_CORE_PLAIN_H
+#ifndef KITH_SIM_BASELINE_H
+#define KITH_SIM_BASELINE_H
 
 #include <kith/types.h>
 #include <stdbool.h>
 
-struct kith_fact;
 struct kith_node;
 struct kith_peer;
-struct kith_suspicion;
 
 enum { KITH_PLAIN_CONFIRM = 1 << 7 }; /* of a suspicion's path; no such bit outside simulations */
 
@@ -46,18 +44,10 @@ struct kith_plain {
 	bool no_disputes;      /* who refutes is suspected as quickly again */
 };
 
-/* Before the node has started. */
+/* Switches the detector of a node that has not probed anybody yet. */
 void kith_plain_set(struct kith_node *n, const struct kith_plain *how);
 
-/* For the core only. */
+/* Suspects p after a failed round. */
 void kith_plain_round_failed(struct kith_node *n, struct kith_peer *p);
-/* Whether kith_plain_received() could take it. */
-bool kith_plain_wants(const struct kith_node *n, const struct kith_peer *target,
-		      const struct kith_suspicion *s);
-/* A verified suspicion of exactly the stored incarnation. True: it was news. */
-bool kith_plain_received(struct kith_node *n, struct kith_peer *by, struct kith_peer *target,
-			 const struct kith_suspicion *s, struct kith_fact *record, uint32_t expires);
-/* The suspicion's time is over. */
-void kith_plain_on_case(struct kith_node *n, struct kith_peer *p);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "unit/core_fix.h"
 
-#include "core/plain.h"
+#include "sim/baseline.h"
 
 /* A node that is switched over, a target and some more people; it begins no rounds of its own. */
 struct scene {
@@ -21,7 +21,7 @@ static void scene_setup(struct scene *s, struct kith_plain how)
 
 	fix_setup(&s->f);
 	how.is_on = true;
-	s->f.n->plain = how;
+	kith_plain_set(s->f.n, &how);
 	s->t = person_joins(&s->f, &s->target, 1);
 	for (i = 0; i < 4; i++)
 		person_joins(&s->f, &s->more[i], 2 + i);
@@ -164,7 +164,7 @@ static void a_round_is_one_ping_and_three_relays(void **state)
 	(void)state;
 	scene_setup(&s, (struct kith_plain){.is_on = true});
 	begin_round(&s);
-	assert_int_equal(s.f.n->probes.rounds[0].kind, KITH_ROUND_PLAIN);
+	assert_int_equal(s.f.n->probes.rounds[0].kind, KITH_ROUND_CUSTOM);
 	assert_int_equal(s.f.n->probes.rounds[0].pings, 1);
 	fix_run(&s.f, verdict - 1);
 	assert_int_equal(s.f.n->probes.rounds[0].pings, 1);
@@ -261,5 +261,5 @@ int main(void)
 		cmocka_unit_test(a_buddy_is_told_with_the_ping),
 	};
 
-	return cmocka_run_group_tests_name("core/plain", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("sim/baseline", tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "core/plain.h"
+#include "sim/baseline.h"
 
 #include "base/check.h"
 #include "core/node.h"
@@ -11,16 +11,12 @@ enum { ALPHA = 5, BETA = 6, CONFIRMERS = ALPHA - 2 };
 /* 1000 log(c + 1) / log(K + 1). */
 static const uint16_t shrunk_milli[CONFIRMERS + 1] = {0, 500, 792, 1000};
 
-void kith_plain_set(struct kith_node *n, const struct kith_plain *how)
-{
-	KITH_ASSERT(!kith_own_is_started(n));
-	n->plain = *how;
-}
+static const struct kith_rules lifeguard_rules;
 
 /* The others whose suspicion counts; 0: the first one's time is fixed. */
 static int confirmers(const struct kith_node *n)
 {
-	return n->plain.has_suspicion && kith_peers_present(n) >= CONFIRMERS + 2 ? CONFIRMERS : 0;
+	return n->rules == &lifeguard_rules && kith_peers_present(n) >= CONFIRMERS + 2 ? CONFIRMERS : 0;
 }
 
 static kith_us time_out(const struct kith_node *n, const struct kith_case *c)
@@ -104,22 +100,23 @@ void kith_plain_round_failed(struct kith_node *n, struct kith_peer *p)
 	sign(n, p, KITH_PATH_DIRECT);
 }
 
-void kith_plain_on_case(struct kith_node *n, struct kith_peer *p)
+static void on_timeout(struct kith_node *n, struct kith_peer *p)
 {
 	if (!n->own.is_over && p->status == KITH_STATUS_SUSPECT)
 		sign(n, p, KITH_PATH_DIRECT | KITH_PLAIN_CONFIRM);
 }
 
-bool kith_plain_wants(const struct kith_node *n, const struct kith_peer *target,
-		      const struct kith_suspicion *s)
+static bool wants(const struct kith_node *n, const struct kith_peer *by, const struct kith_peer *target,
+		  const struct kith_suspicion *s)
 {
+	(void)by;
 	if (n->own.is_over || !kith_peer_is_up(target))
 		return false;
 	return target->is_self || (s->path & KITH_PLAIN_CONFIRM) || counts(n, target);
 }
 
-bool kith_plain_received(struct kith_node *n, struct kith_peer *by, struct kith_peer *target,
-			 const struct kith_suspicion *s, struct kith_fact *record, uint32_t expires)
+static bool received(struct kith_node *n, struct kith_peer *by, struct kith_peer *target,
+		     const struct kith_suspicion *s, struct kith_fact *record, uint32_t expires)
 {
 	struct kith_case *c;
 	struct kith_held *h;
@@ -138,4 +135,59 @@ bool kith_plain_received(struct kith_node *n, struct kith_peer *by, struct kith_
 		return false;
 	take(n, c, h, &by->record->mid);
 	return true;
+}
+
+static const struct kith_round_step steps[] = {
+	{0, 0, KITH_DO_PING}, {4, 0, KITH_DO_HELPERS}, {4, 2, KITH_DO_VERDICT}};
+
+/* Lifeguard §IV-A: a node in poor local health probes less often. */
+static kith_us interval(const struct kith_node *n)
+{
+	return (n->health.score + 1) * n->timing.period;
+}
+
+/* Each relay that sends no nack worsens local health by one, as in memberlist. */
+static void round_failed(struct kith_node *n, const struct kith_round *r)
+{
+	kith_health_adjust(n, r->first_wave > 0 ? r->first_wave - r->nacks : 1);
+	KITH_COUNT(n, rounds_failed);
+	kith_trace(n, "round.failed", r->target, NULL);
+	kith_plain_round_failed(n, r->target);
+}
+
+/* An ack clears no suspicion; only a newer record does. */
+static void answered(struct kith_node *n, struct kith_peer *p, kith_us begun)
+{
+	(void)n;
+	(void)p;
+	(void)begun;
+}
+
+static void heard(struct kith_node *n, struct kith_peer *p)
+{
+	if (p->status == KITH_STATUS_FAILED)
+		kith_suspect_heard(n, p);
+}
+
+/* The two tables are equal. confirmers() tells from the address whether LHA-Suspicion is on. */
+#define RULES \
+	{.interval = interval, .period_round = KITH_ROUND_CUSTOM, .custom_steps = steps, \
+	 .custom_failed = round_failed, .answered = answered, .heard = heard, .wants = wants, \
+	 .received = received, .timeout = on_timeout}
+static const struct kith_rules swim_rules = RULES;
+static const struct kith_rules lifeguard_rules = RULES;
+
+void kith_plain_set(struct kith_node *n, const struct kith_plain *how)
+{
+	KITH_ASSERT(n->stats.rounds == 0);
+	n->disabled = (how->no_corroboration ? KITH_FEATURE_CORROBORATION : 0) |
+		      (how->no_refusal ? KITH_FEATURE_REFUSAL : 0) |
+		      (how->no_disputes ? KITH_FEATURE_DAMPING : 0);
+	if (!how->is_on)
+		return;
+	n->rules = how->has_suspicion ? &lifeguard_rules : &swim_rules;
+	n->disabled |= KITH_FEATURE_EAGER_GOSSIP | KITH_FEATURE_RING_PROBE | KITH_FEATURE_KNOWN_RELAYS |
+		       KITH_FEATURE_PAUSE | KITH_FEATURE_DIRECT_REFUTE | KITH_FEATURE_QUOTA |
+		       (how->has_health ? 0 : KITH_FEATURE_LOCAL_HEALTH) |
+		       (how->has_buddy ? 0 : KITH_FEATURE_BUDDY);
 }
