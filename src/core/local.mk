@@ -13,12 +13,15 @@ libkith_core_la_SOURCES = \
 	%D%/bucket.h \
 	%D%/catalogue.c \
 	%D%/catalogue.h \
+	%D%/check.c \
 	%D%/clock.c \
 	%D%/clock.h \
 	%D%/clocks.c \
 	%D%/clocks.h \
 	%D%/compare.c \
 	%D%/compare.h \
+	%D%/config.c \
+	%D%/config.h \
 	%D%/coord.c \
 	%D%/coord.h \
 	%D%/dispute.c \

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/mem.h"
-#include "core/isolation.h"
+#include "core/config.h"
 #include "core/lifecycle.h"
 #include "core/renew.h"
 #include "core/share.h"
@@ -13,9 +13,12 @@
 #include "core/wiring.h"
 #include <string.h>
 
+/* The formats carry unix seconds in 32 bits. */
+#define UNIX_MS_MAX ((int64_t)UINT32_MAX * 1000)
+
 /* --- life ----------------------------------------------------------------------------------- */
 
-void kith_core_cluster_keys(struct kith_node *n, const uint8_t (*keys)[KITH_KEY_LEN], uint8_t count)
+static void set_cluster_keys(struct kith_node *n, const uint8_t (*keys)[KITH_KEY_LEN], uint8_t count)
 {
 	uint8_t i;
 
@@ -38,7 +41,7 @@ static void copy_config(struct kith_node *n, const struct kith_config *c, kith_u
 	n->clock_unix_ms = unix_ms;
 	n->is_clock_trusted = true; /* until the host says otherwise */
 	kith_cid_make(&n->cid, c->cluster);
-	kith_core_cluster_keys(n, c->cluster_keys, c->cluster_key_count);
+	set_cluster_keys(n, c->cluster_keys, c->cluster_key_count);
 	kith_rng_init(&n->rng, c->choice_seed);
 	kith_secret_init(&n->secret, c->secret_seed);
 }
@@ -62,7 +65,7 @@ static bool init_parts(struct kith_node *n, const struct kith_config *c)
 	       kith_own_offers_init(n) && kith_join_init(n);
 }
 
-int kith_core_new(struct kith_node **out, const struct kith_config *c, kith_us now,
+static int create(struct kith_node **out, const struct kith_config *c, kith_us now,
 		  int64_t unix_ms)
 {
 	struct kith_node *n = kith_mem_new(&c->alloc, 1, sizeof(*n));
@@ -79,16 +82,29 @@ int kith_core_new(struct kith_node **out, const struct kith_config *c, kith_us n
 	if (r == 0 && n->out.tail == 0)
 		r = KITH_ENOMEM; /* PERSIST found no room: it would never start */
 	if (r != 0) {
-		kith_core_free(&n);
+		kith_node_free(&n);
 		return r;
 	}
 	*out = n;
 	return 0;
 }
 
-void kith_core_free(struct kith_node **np)
+int kith_node_new(struct kith_node **n, const struct kith_config *c, kith_us now, int64_t unix_ms)
 {
-	struct kith_node *n = *np;
+	int r;
+
+	if (n == NULL || c == NULL || now < 0 || now == KITH_NEVER || unix_ms < 0 ||
+	    unix_ms > UNIX_MS_MAX)
+		return KITH_EINVAL;
+	r = kith_seal_init();
+	if (r == 0)
+		r = kith_config_check(c);
+	return r != 0 ? r : create(n, c, now, unix_ms);
+}
+
+void kith_node_free(struct kith_node **np)
+{
+	struct kith_node *n = np != NULL ? *np : NULL;
 	struct kith_alloc alloc;
 
 	if (n == NULL)
@@ -147,43 +163,68 @@ static void enter(struct kith_node *n, kith_us now)
 	notice_pause(n);
 }
 
-void kith_core_tick(struct kith_node *n, kith_us now)
+void kith_node_tick(struct kith_node *n, kith_us now)
 {
 	enter(n, now);
 	kith_timers_run(n, kith_wiring_timers);
 }
 
-void kith_core_datagram(struct kith_node *n, kith_us now, const struct kith_addr *from,
+void kith_node_datagram(struct kith_node *n, kith_us now, const struct kith_addr *from,
 			const uint8_t *buf, size_t len)
 {
+	KITH_ASSERT(from != NULL && (buf != NULL || len == 0));
 	enter(n, now);
 	kith_receive_datagram(n, from, buf, len);
 }
 
-void kith_core_unreachable(struct kith_node *n, kith_us now, const struct kith_addr *to)
+void kith_node_unreachable(struct kith_node *n, kith_us now, const struct kith_addr *to,
+			   enum kith_unreachable why, const uint8_t *quoted, size_t len)
 {
+	/* What is quoted could tell a genuine error from a forged one; as long as an error only
+	 * hurries a round, both do the same. */
+	(void)why;
+	(void)quoted;
+	(void)len;
+	KITH_ASSERT(to != NULL);
 	enter(n, now);
 	kith_probe_unreachable(n, to);
 }
 
-void kith_core_stream(struct kith_node *n, kith_us now, uint64_t id, enum kith_stream_what what,
+void kith_node_stream(struct kith_node *n, kith_us now, uint64_t id, enum kith_stream_what what,
 		      const struct kith_addr *from)
 {
+	KITH_ASSERT(what != KITH_STREAM_ACCEPTED || (from != NULL && id % 2 == 0));
 	enter(n, now);
 	kith_stream_in(n, id, what, from);
 }
 
-void kith_core_stream_data(struct kith_node *n, kith_us now, uint64_t id, const uint8_t *buf,
+void kith_node_stream_data(struct kith_node *n, kith_us now, uint64_t id, const uint8_t *buf,
 			   size_t len)
 {
+	KITH_ASSERT(buf != NULL || len == 0);
 	enter(n, now);
 	kith_stream_data_in(n, id, buf, len);
 }
 
-void kith_core_clock(struct kith_node *n, kith_us now, int64_t unix_ms, bool trusted)
+void kith_node_reseed(struct kith_node *n, const uint8_t entropy[32])
+{
+	KITH_ASSERT(entropy != NULL);
+	kith_secret_mix(&n->secret, entropy);
+}
+
+int kith_node_cluster_keys(struct kith_node *n, const uint8_t (*keys)[KITH_KEY_LEN], size_t count)
+{
+	if (keys == NULL || count == 0 || count > KITH_CLUSTER_KEYS_MAX)
+		return KITH_EINVAL;
+	set_cluster_keys(n, keys, (uint8_t)count);
+	return 0;
+}
+
+void kith_node_clock(struct kith_node *n, kith_us now, int64_t unix_ms, bool trusted)
 {
 	int64_t wall_ms, now_ms;
 
+	unix_ms = unix_ms < 0 ? 0 : unix_ms > UNIX_MS_MAX ? UNIX_MS_MAX : unix_ms;
 	enter(n, now);
 	wall_ms = kith_wall_unix_ms(n);
 	now_ms = kith_now_unix_ms(n);
@@ -193,14 +234,15 @@ void kith_core_clock(struct kith_node *n, kith_us now, int64_t unix_ms, bool tru
 	kith_clocks_moved(n, unix_ms - wall_ms, kith_now_unix_ms(n) - now_ms);
 }
 
-void kith_core_persisted(struct kith_node *n, kith_us now, uint64_t token)
+void kith_node_persisted(struct kith_node *n, kith_us now, uint64_t token)
 {
 	enter(n, now);
 	kith_lifecycle_persisted(n, token);
 }
 
-int kith_core_restore(struct kith_node *n, kith_us now, struct kith_bytes entry)
+int kith_node_restore(struct kith_node *n, kith_us now, struct kith_bytes entry)
 {
+	KITH_ASSERT(entry.p != NULL || entry.len == 0);
 	enter(n, now);
 	return kith_own_is_started(n) ? KITH_ESTATE : kith_kept_restore(n, entry);
 }
@@ -243,22 +285,36 @@ void kith_core_meet(struct kith_node *n, kith_us now, const struct kith_node *ot
 
 /* --- commands ------------------------------------------------------------------------------- */
 
-int kith_core_join(struct kith_node *n, kith_us now, const struct kith_addr *seeds, size_t count)
+static bool are_usable(const struct kith_addr *addrs, size_t count)
 {
+	for (size_t i = 0; i < count; i++)
+		if (addrs == NULL || !kith_addr_is_usable(&addrs[i]))
+			return false;
+	return true;
+}
+
+int kith_node_join(struct kith_node *n, kith_us now, const struct kith_addr *seeds, size_t count)
+{
+	if (n == NULL || !are_usable(seeds, count))
+		return KITH_EINVAL;
 	enter(n, now);
 	return n->own.is_over ? KITH_ESTATE : kith_join_add(n, seeds, count);
 }
 
-int kith_core_set_seeds(struct kith_node *n, kith_us now, const struct kith_addr *seeds, size_t count)
+int kith_node_set_seeds(struct kith_node *n, kith_us now, const struct kith_addr *seeds, size_t count)
 {
+	if (n == NULL || !are_usable(seeds, count))
+		return KITH_EINVAL;
 	enter(n, now);
 	return n->own.is_over ? KITH_ESTATE : kith_join_set(n, seeds, count);
 }
 
-int kith_core_advertise(struct kith_node *n, kith_us now, const struct kith_addr *addrs, size_t count)
+int kith_node_advertise(struct kith_node *n, kith_us now, const struct kith_addr *addrs, size_t count)
 {
 	struct kith_member_body *body = &n->own.body;
 
+	if (n == NULL || count == 0 || count > KITH_ADDRS_MAX || !are_usable(addrs, count))
+		return KITH_EINVAL;
 	enter(n, now);
 	if (n->own.is_over)
 		return KITH_ESTATE;
@@ -272,8 +328,10 @@ int kith_core_advertise(struct kith_node *n, kith_us now, const struct kith_addr
 	return 0;
 }
 
-int kith_core_leave(struct kith_node *n, kith_us now)
+int kith_node_leave(struct kith_node *n, kith_us now)
 {
+	if (n == NULL)
+		return KITH_EINVAL;
 	enter(n, now);
 	if (n->leave.is_leaving)
 		return KITH_ESTATE;
@@ -285,8 +343,10 @@ int kith_core_leave(struct kith_node *n, kith_us now)
 	return 0;
 }
 
-int kith_core_restart(struct kith_node *n, kith_us now, uint16_t back_s)
+int kith_node_restart(struct kith_node *n, kith_us now, uint16_t back_s)
 {
+	if (n == NULL || back_s == 0 || back_s > KITH_RESTART_MAX_S)
+		return KITH_EINVAL;
 	enter(n, now);
 	if (n->leave.is_leaving)
 		return KITH_ESTATE;
@@ -299,8 +359,14 @@ int kith_core_restart(struct kith_node *n, kith_us now, uint16_t back_s)
 	return 0;
 }
 
-int kith_core_tags(struct kith_node *n, kith_us now, struct kith_bytes tags)
+int kith_node_tags(struct kith_node *n, kith_us now, struct kith_bytes tags)
 {
+	if (n == NULL || (tags.p == NULL && tags.len > 0))
+		return KITH_EINVAL;
+	if (tags.len > KITH_TAGS_MAX)
+		return KITH_ETOOBIG;
+	if (!kith_tags_are_valid(tags))
+		return KITH_EINVAL;
 	enter(n, now);
 	if (n->own.is_over)
 		return KITH_ESTATE;
@@ -311,36 +377,67 @@ int kith_core_tags(struct kith_node *n, kith_us now, struct kith_bytes tags)
 	return 0;
 }
 
-int kith_core_service_put(struct kith_node *n, kith_us now, const struct kith_service_body *body)
+static struct kith_bytes text_of(const char *text)
 {
-	enter(n, now);
-	return n->own.is_over || n->leave.is_leaving ? KITH_ESTATE : kith_own_offer_put(n, body);
+	return (struct kith_bytes){(const uint8_t *)text, text != NULL ? strlen(text) : 0};
 }
 
-int kith_core_service_drop(struct kith_node *n, kith_us now, struct kith_bytes id)
+/* What the body's length fields could not say. */
+static bool is_within(const struct kith_service_body *b)
 {
-	enter(n, now);
-	return n->own.is_over || n->leave.is_leaving ? KITH_ESTATE : kith_own_offer_drop(n, id);
+	return b->name.len <= KITH_SERVICE_NAME_MAX && b->id.len <= KITH_SERVICE_ID_MAX &&
+	       b->note.len <= KITH_SERVICE_NOTE_MAX;
 }
 
-int kith_core_service_retract(struct kith_node *n, kith_us now, struct kith_bytes id)
+int kith_node_service_put(struct kith_node *n, kith_us now, const struct kith_service_def *def)
+{
+	struct kith_service_body body = {
+		.flags = def->maintenance ? KITH_SERVICE_MAINTENANCE : 0,
+		.health = (uint8_t)def->health,
+		.port = def->port,
+		.weight = def->weight,
+		.name = text_of(def->name),
+		.id = text_of(def->id != NULL ? def->id : def->name),
+		.note = text_of(def->note),
+		.addrs = def->addrs, .ports = def->ports, .tags = def->tags, .meta = def->meta,
+	};
+
+	if ((unsigned)def->health >= KITH_SERVICE_HEALTH_COUNT || !is_within(&body))
+		return KITH_EINVAL;
+	enter(n, now);
+	return n->own.is_over || n->leave.is_leaving ? KITH_ESTATE : kith_own_offer_put(n, &body);
+}
+
+int kith_node_service_drop(struct kith_node *n, kith_us now, const char *id)
+{
+	if (id == NULL)
+		return KITH_EINVAL;
+	enter(n, now);
+	return n->own.is_over || n->leave.is_leaving ? KITH_ESTATE : kith_own_offer_drop(n, text_of(id));
+}
+
+int kith_node_service_retract(struct kith_node *n, kith_us now, const char *id)
 {
 	uint8_t key[KITH_SERVICE_KEY];
 
+	if (id == NULL)
+		return KITH_EINVAL;
 	enter(n, now);
 	if (n->own.is_over)
 		return KITH_ESTATE;
-	kith_service_key(key, id);
+	kith_service_key(key, text_of(id));
 	kith_own_offer_reflected(n, key);
 	return 0;
 }
 
-int kith_core_forget(struct kith_node *n, kith_us now, const struct kith_mid *mid)
+int kith_node_forget(struct kith_node *n, kith_us now, const struct kith_mid *mid)
 {
 	struct kith_peer *p;
 	uint64_t leaf;
 	kith_us until;
 
+	if (n == NULL || mid == NULL)
+		return KITH_EINVAL;
 	enter(n, now);
 	p = kith_peer_find(n, mid);
 	if (p == NULL)
@@ -354,10 +451,12 @@ int kith_core_forget(struct kith_node *n, kith_us now, const struct kith_mid *mi
 	return 0;
 }
 
-int kith_core_release(struct kith_node *n, kith_us now, const struct kith_mid *mid)
+int kith_node_release(struct kith_node *n, kith_us now, const struct kith_mid *mid)
 {
 	struct kith_peer *p;
 
+	if (n == NULL || mid == NULL)
+		return KITH_EINVAL;
 	enter(n, now);
 	p = kith_peer_find(n, mid);
 	if (p == NULL)
@@ -368,22 +467,38 @@ int kith_core_release(struct kith_node *n, kith_us now, const struct kith_mid *m
 	return 0;
 }
 
-int kith_core_word(struct kith_node *n, kith_us now, uint8_t kind, struct kith_bytes record)
+static int submit(struct kith_node *n, kith_us now, uint8_t kind, struct kith_bytes record)
 {
+	if (n == NULL || record.p == NULL)
+		return KITH_EINVAL;
 	enter(n, now);
 	return kith_store_given(n, record, kind, KITH_STORE_BY_DATAGRAM);
 }
 
-int kith_core_renew(struct kith_node *n, kith_us now, struct kith_bytes certificate)
+int kith_node_revoke(struct kith_node *n, kith_us now, struct kith_bytes revocation)
 {
+	return submit(n, now, KITH_RECORD_REVOKE, revocation);
+}
+
+int kith_node_vouch(struct kith_node *n, kith_us now, struct kith_bytes vouching)
+{
+	return submit(n, now, KITH_RECORD_VOUCH, vouching);
+}
+
+int kith_node_renew(struct kith_node *n, kith_us now, struct kith_bytes certificate)
+{
+	if (n == NULL || certificate.p == NULL)
+		return KITH_EINVAL;
 	enter(n, now);
 	return kith_renew(n, certificate);
 }
 
-int kith_core_ping(struct kith_node *n, kith_us now, const struct kith_mid *mid, uint64_t *token)
+int kith_node_ping(struct kith_node *n, kith_us now, const struct kith_mid *mid, uint64_t *token)
 {
 	struct kith_peer *p;
 
+	if (n == NULL || mid == NULL || token == NULL)
+		return KITH_EINVAL;
 	enter(n, now);
 	p = kith_peer_find(n, mid);
 	if (p == NULL)
@@ -393,50 +508,27 @@ int kith_core_ping(struct kith_node *n, kith_us now, const struct kith_mid *mid,
 	return kith_ping_begin(n, p, token);
 }
 
-/* --- invariants ----------------------------------------------------------------------------- */
+/* --- outputs -------------------------------------------------------------------------------- */
 
-void kith_core_check(const struct kith_node *n)
+kith_us kith_node_deadline(const struct kith_node *n)
 {
-	const struct kith_peers *ps = &n->peers;
-	uint32_t by_status[KITH_STATUS_COUNT] = {0}, quarantined = 0, stopped = 0, i;
-	uint64_t leaf_sum = 0;
+	const struct kith_heap_node *first = kith_heap_first(&n->timers);
 
-	kith_ring_check(n);
-	kith_zone_check(n);
-	kith_catalogue_check(n);
-	for (i = 0; i < ps->count; i++) {
-		const struct kith_peer *p = kith_ring_at(n, i);
+	return first != NULL ? first->at : KITH_NEVER;
+}
 
-		KITH_ASSERT(kith_peer_find(n, &p->record->mid) == p);
-		KITH_ASSERT(kith_peer_by_sid(n, p->record->sid) == p);
-		KITH_ASSERT(p->is_self == (p == n->own.peer));
-		KITH_ASSERT(kith_peer_case(p) == NULL || kith_peer_case(p)->peer == p);
-		KITH_ASSERT(p->status != KITH_STATUS_SUSPECT || kith_peer_case(p) != NULL);
-		KITH_ASSERT(!p->is_self || p->status == KITH_STATUS_ALIVE || n->own.is_over);
-		by_status[p->status]++;
-		quarantined += kith_flap_is_quarantined(p) ? 1 : 0;
-		stopped += kith_peer_is_stopped(p);
-		leaf_sum += kith_leaf_of(n, p);
-	}
-	KITH_ASSERT(ps->count <= n->max_members);
-	KITH_ASSERT(memcmp(by_status, ps->by_status, sizeof(by_status)) == 0);
-	KITH_ASSERT(quarantined == n->ledgers.quarantined && stopped == ps->stopped);
-	KITH_ASSERT(leaf_sum == ps->leaf_sum);
-	KITH_ASSERT(leaf_sum == kith_leaves_of(n, 0, KITH_LEAF_GROUPS - 1, &i) && i == ps->count);
-	KITH_ASSERT(n->gossip.lazy_count <= KITH_GOSSIP_LAZY_MAX);
-	for (i = 0, leaf_sum = 0; i < n->tombs.count; i++)
-		if (n->tombs.table[i].counts)
-			leaf_sum += n->tombs.table[i].leaf;
-	KITH_ASSERT(leaf_sum == n->tombs.sum);
-	for (i = 0; i < KITH_PINGS_MAX; i++) {
-		const struct kith_ping *g = &n->pings.table[i];
+int kith_node_next(struct kith_node *n, struct kith_out *out)
+{
+	return kith_out_take(n, out) ? 1 : 0;
+}
 
-		KITH_ASSERT((g->open != 0) == kith_timer_is_set(&g->timer));
-		KITH_ASSERT((g->open & 1u << KITH_PING_TCP) != 0 || g->stream == 0);
-	}
-	KITH_ASSERT(n->timers.count <= n->timer_count);
-	KITH_ASSERT(n->gossip.count <= KITH_GOSSIP_MAX);
-	KITH_ASSERT(n->streams.unproven <= n->streams.count);
-	KITH_ASSERT(n->out.head <= n->out.tail && n->out.tail <= n->out.room);
-	KITH_ASSERT(n->health.score <= KITH_HEALTH_MAX);
+int kith_node_keep(struct kith_node *n, struct kith_bytes *entry)
+{
+	KITH_ASSERT(entry != NULL);
+	return kith_kept_next(n, entry);
+}
+
+void kith_node_keep_all(struct kith_node *n)
+{
+	kith_kept_reset(n);
 }

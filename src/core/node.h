@@ -130,36 +130,4 @@ struct kith_node {
 #define KITH_COUNT(n, name) ((n)->stats.name++)
 #define KITH_DROP(n, reason) ((n)->stats.drops.reason++)
 
-/* The door; the public calls of src/lib check arguments and end here. */
-int kith_core_new(struct kith_node **n, const struct kith_config *c, kith_us now,
-		  int64_t unix_ms);
-void kith_core_free(struct kith_node **n);
-void kith_core_tick(struct kith_node *n, kith_us now);
-void kith_core_datagram(struct kith_node *n, kith_us now, const struct kith_addr *from,
-			const uint8_t *buf, size_t len);
-void kith_core_unreachable(struct kith_node *n, kith_us now, const struct kith_addr *to);
-void kith_core_stream(struct kith_node *n, kith_us now, uint64_t id, enum kith_stream_what what,
-		      const struct kith_addr *from);
-void kith_core_stream_data(struct kith_node *n, kith_us now, uint64_t id, const uint8_t *buf,
-			   size_t len);
-void kith_core_clock(struct kith_node *n, kith_us now, int64_t unix_ms, bool trusted);
-void kith_core_cluster_keys(struct kith_node *n, const uint8_t (*keys)[KITH_KEY_LEN], uint8_t count);
-void kith_core_persisted(struct kith_node *n, kith_us now, uint64_t token);
-int kith_core_join(struct kith_node *n, kith_us now, const struct kith_addr *seeds, size_t count);
-int kith_core_set_seeds(struct kith_node *n, kith_us now, const struct kith_addr *seeds, size_t count);
-int kith_core_advertise(struct kith_node *n, kith_us now, const struct kith_addr *addrs, size_t count);
-int kith_core_leave(struct kith_node *n, kith_us now);
-int kith_core_restart(struct kith_node *n, kith_us now, uint16_t back_s);
-int kith_core_tags(struct kith_node *n, kith_us now, struct kith_bytes tags);
-int kith_core_service_put(struct kith_node *n, kith_us now, const struct kith_service_body *body);
-int kith_core_service_drop(struct kith_node *n, kith_us now, struct kith_bytes id);
-int kith_core_service_retract(struct kith_node *n, kith_us now, struct kith_bytes id);
-int kith_core_forget(struct kith_node *n, kith_us now, const struct kith_mid *mid);
-int kith_core_release(struct kith_node *n, kith_us now, const struct kith_mid *mid);
-int kith_core_renew(struct kith_node *n, kith_us now, struct kith_bytes certificate);
-int kith_core_word(struct kith_node *n, kith_us now, uint8_t kind, struct kith_bytes record);
-int kith_core_ping(struct kith_node *n, kith_us now, const struct kith_mid *mid, uint64_t *token);
-int kith_core_restore(struct kith_node *n, kith_us now, struct kith_bytes entry);
-void kith_core_check(const struct kith_node *n);
-
 #endif

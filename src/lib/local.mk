@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: ISC
 #
-# The public calls, and libkith itself: the archives of base, wire, seal, core and lib behind the
-# names in libkith.map. A public function is added to include/kith/, to the map and to a manual page.
+# The public functions that change no node, and libkith itself: the archives of base, wire, seal, core
+# and lib behind the names in libkith.map.
+# A public function is added to include/kith/, to the map and to a manual page.
 
 noinst_LTLIBRARIES += libkith_lib.la
 libkith_lib_la_SOURCES = \
-	%D%/api.c \
-	%D%/config.c \
-	%D%/config.h \
 	%D%/reads.c \
 	%D%/services.c \
 	%D%/trust.c \

@@ -1,47 +1,7 @@
 /* SPDX-License-Identifier: ISC */
-/* The public calls about services. */
+/* The public calls that read services. */
 #include "core/node.h"
 #include <string.h>
-
-static struct kith_bytes text_of(const char *text)
-{
-	return (struct kith_bytes){(const uint8_t *)text, text != NULL ? strlen(text) : 0};
-}
-
-/* What the body's length fields could not say. */
-static bool is_within(const struct kith_service_body *b)
-{
-	return b->name.len <= KITH_SERVICE_NAME_MAX && b->id.len <= KITH_SERVICE_ID_MAX &&
-	       b->note.len <= KITH_SERVICE_NOTE_MAX;
-}
-
-int kith_node_service_put(struct kith_node *n, kith_us now, const struct kith_service_def *def)
-{
-	struct kith_service_body body = {
-		.flags = def->maintenance ? KITH_SERVICE_MAINTENANCE : 0,
-		.health = (uint8_t)def->health,
-		.port = def->port,
-		.weight = def->weight,
-		.name = text_of(def->name),
-		.id = text_of(def->id != NULL ? def->id : def->name),
-		.note = text_of(def->note),
-		.addrs = def->addrs, .ports = def->ports, .tags = def->tags, .meta = def->meta,
-	};
-
-	if ((unsigned)def->health >= KITH_SERVICE_HEALTH_COUNT || !is_within(&body))
-		return KITH_EINVAL;
-	return kith_core_service_put(n, now, &body);
-}
-
-int kith_node_service_drop(struct kith_node *n, kith_us now, const char *id)
-{
-	return id == NULL ? KITH_EINVAL : kith_core_service_drop(n, now, text_of(id));
-}
-
-int kith_node_service_retract(struct kith_node *n, kith_us now, const char *id)
-{
-	return id == NULL ? KITH_EINVAL : kith_core_service_retract(n, now, text_of(id));
-}
 
 static void describe(const struct kith_peer *p, const struct kith_offer *o, struct kith_service *s)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* The calls of <kith/trust.h>: signing and reading, and what a node is told and tells of authorities. */
+/* The calls of <kith/trust.h>: signing and reading, and the lists of a node's authority records. */
 #include "base/text.h"
 #include "core/node.h"
 #include "seal/certificate.h"
@@ -212,18 +212,6 @@ int kith_certificate_verify(const uint8_t *bytes, size_t len, const uint8_t auth
 	if (r == 0)
 		*c = read;
 	return r;
-}
-
-int kith_node_revoke(struct kith_node *n, kith_us now, struct kith_bytes revocation)
-{
-	return n == NULL || revocation.p == NULL ? KITH_EINVAL
-						  : kith_core_word(n, now, KITH_RECORD_REVOKE, revocation);
-}
-
-int kith_node_vouch(struct kith_node *n, kith_us now, struct kith_bytes vouching)
-{
-	return n == NULL || vouching.p == NULL ? KITH_EINVAL
-						: kith_core_word(n, now, KITH_RECORD_VOUCH, vouching);
 }
 
 int kith_node_authorities(const struct kith_node *n, uint32_t *cursor, struct kith_authority *a)

@@ -39,8 +39,8 @@ rooms_of() {
 }
 
 # Single headers of other rooms, and public ones. types.h and stats.h are the shared vocabulary;
-# seal and core also speak in the structures of kith.h. Its functions live in lib, so the symbols
-# keep them from calling one.
+# seal and core also speak in the structures of kith.h. Its functions live in lib and in the top
+# layer of core, so the symbols keep lower code from calling one.
 doors_of() {
 	echo kith/types.h kith/stats.h
 	case $1 in

@@ -31,4 +31,6 @@ tests_unit_test_daemon_saver_LDADD = $(daemon_test_ldadd)
 tests_unit_test_daemon_services_LDADD = $(daemon_test_ldadd)
 tests_unit_test_daemon_sockaddr_LDADD = $(daemon_test_ldadd)
 tests_unit_test_daemon_stream_LDADD = $(daemon_test_ldadd)
+tests_unit_test_daemon_stream_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=kith_node_stream -Wl,--wrap=kith_node_stream_data
 tests_unit_test_daemon_tags_LDADD = $(daemon_test_ldadd)

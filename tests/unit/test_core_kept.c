@@ -43,9 +43,9 @@ static void what_was_known_is_known_again(void **state)
 	person_leaves(&f, &left);
 	person_leaves(&f, &forgotten);
 	len = person_record(&f, &forgotten, record);
-	assert_int_equal(kith_core_forget(f.n, f.now, &forgotten.id.mid), 0);
+	assert_int_equal(kith_node_forget(f.n, f.now, &forgotten.id.mid), 0);
 	f.now += 100 * KITH_SECOND;
-	kith_core_clock(f.n, f.now, unix_ms(&f), true);
+	kith_node_clock(f.n, f.now, unix_ms(&f), true);
 	f.n->probes.answered = f.now - 7 * KITH_SECOND;
 	leaves_before = f.n->peers.leaf_sum - f.n->own.peer->record->leaf;
 	assert_int_equal(keep(&f), 4);
@@ -201,7 +201,7 @@ static void a_tomb_and_its_member_replace_each_other(void **state)
 	person_joins(&f, &a, 1);
 	person_leaves(&f, &a);
 	assert_int_equal(keep(&f), 1);
-	assert_int_equal(kith_core_forget(f.n, f.now, &a.id.mid), 0);
+	assert_int_equal(kith_node_forget(f.n, f.now, &a.id.mid), 0);
 	assert_int_equal(keep(&f), 1);
 	dies_and_starts(&f, KITH_SECOND);
 	assert_int_equal(give(&f, 1), 0);
@@ -232,7 +232,7 @@ static void a_tomb_counts_whatever_the_clock_said(void **state)
 	person_joins(&f, &a, 1);
 	becomes(&f, &a, KITH_STATUS_FAILED);
 	kith_node_clock(f.n, f.now, unix_ms(&f) - ten_days_ms, true);
-	assert_int_equal(kith_core_forget(f.n, f.now, &a.id.mid), 0);
+	assert_int_equal(kith_node_forget(f.n, f.now, &a.id.mid), 0);
 	assert_int_equal(f.n->tombs.counted, 1);
 	assert_int_equal(keep(&f), 1);
 	dies_and_starts(&f, KITH_SECOND);
@@ -340,7 +340,7 @@ static void what_is_too_old_tells_addresses_only(void **state)
 	becomes(&f, &b, KITH_STATUS_FAILED);
 	person_leaves(&f, &c);
 	f.now += 600 * KITH_SECOND;
-	kith_core_clock(f.n, f.now, unix_ms(&f), true);
+	kith_node_clock(f.n, f.now, unix_ms(&f), true);
 	assert_int_equal(keep(&f), 3);
 
 	/* 3,500 s after it failed, and 3,600. */
@@ -390,7 +390,7 @@ static void a_clock_that_fell_back_loses_nothing(void **state)
 	person_joins(&f, &a, 1);
 	becomes(&f, &a, KITH_STATUS_FAILED);
 	f.now += 50 * KITH_SECOND;
-	kith_core_clock(f.n, f.now, unix_ms(&f), true);
+	kith_node_clock(f.n, f.now, unix_ms(&f), true);
 	assert_int_equal(keep(&f), 1);
 	fix_forget(&f);
 	kith_node_free(&f.n);

@@ -24,7 +24,7 @@ static void assert_told(const struct fix *f, uint32_t times, enum kith_dropped w
 
 static void send(struct fix *f, const struct person *p, const uint8_t *buf, size_t len)
 {
-	kith_core_datagram(f->n, f->now, &p->addr, buf, len);
+	kith_node_datagram(f->n, f->now, &p->addr, buf, len);
 	fix_collect(f);
 }
 

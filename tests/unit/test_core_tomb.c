@@ -16,17 +16,17 @@ static void only_the_gone_are_forgotten(void **state)
 	(void)state;
 	fix_setup(&f);
 	person_init(&f, &a, 1);
-	assert_int_equal(kith_core_forget(f.n, f.now, mid_of(&a)), KITH_ENOTFOUND);
-	assert_int_equal(kith_core_forget(f.n, f.now, &f.n->own.peer->record->mid), KITH_ESTATE);
+	assert_int_equal(kith_node_forget(f.n, f.now, mid_of(&a)), KITH_ENOTFOUND);
+	assert_int_equal(kith_node_forget(f.n, f.now, &f.n->own.peer->record->mid), KITH_ESTATE);
 	person_known(&f, &a);
-	assert_int_equal(kith_core_forget(f.n, f.now, mid_of(&a)), KITH_ESTATE);
+	assert_int_equal(kith_node_forget(f.n, f.now, mid_of(&a)), KITH_ESTATE);
 	person_leaves(&f, &a);
 	fix_forget(&f);
-	assert_int_equal(kith_core_forget(f.n, f.now, mid_of(&a)), 0);
+	assert_int_equal(kith_node_forget(f.n, f.now, mid_of(&a)), 0);
 	fix_collect(&f);
 	assert_int_equal(fix_events(&f, KITH_EVENT_REAPED), 1);
 	assert_null(person_peer(&f, &a));
-	assert_int_equal(kith_core_forget(f.n, f.now, mid_of(&a)), KITH_ENOTFOUND);
+	assert_int_equal(kith_node_forget(f.n, f.now, mid_of(&a)), KITH_ENOTFOUND);
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -47,7 +47,7 @@ static void the_root_stays_until_others_forget(void **state)
 	person_leaves(&f, &a);
 	fix_run(&f, 100 * KITH_SECOND);
 	kith_peers_root(f.n, before);
-	assert_int_equal(kith_core_forget(f.n, f.now, mid_of(&a)), 0);
+	assert_int_equal(kith_node_forget(f.n, f.now, mid_of(&a)), 0);
 	kith_peers_root(f.n, after);
 	assert_memory_equal(before, after, sizeof(after));
 	fix_run(&f, 499 * KITH_SECOND);
@@ -72,7 +72,7 @@ static void only_a_newer_record_raises_it(void **state)
 	person_joins(&f, &a, 1);
 	person_leaves(&f, &a);
 	old_len = person_record(&f, &a, old);
-	assert_int_equal(kith_core_forget(f.n, f.now, mid_of(&a)), 0);
+	assert_int_equal(kith_node_forget(f.n, f.now, mid_of(&a)), 0);
 	assert_int_equal(kith_store_record(f.n, NULL, (struct kith_bytes){a.cert, a.cert_len},
 					   (struct kith_bytes){old, old_len},
 					   KITH_STORE_BY_SYNC), KITH_STORE_OLD);
@@ -176,7 +176,7 @@ static void it_counts_as_others_list_it(void **state)
 	leaf = kith_leaf_of(f.n, person_peer(&f, &a));
 	kith_peers_root(f.n, before);
 	kith_tomb_follow(f.n, mid_of(&a), leaf + 1); /* it is not buried */
-	assert_int_equal(kith_core_forget(f.n, f.now, mid_of(&a)), 0);
+	assert_int_equal(kith_node_forget(f.n, f.now, mid_of(&a)), 0);
 	kith_tomb_follow(f.n, mid_of(&a), leaf + 1);
 	kith_peers_root(f.n, after);
 	assert_memory_not_equal(before, after, sizeof(after));
@@ -197,7 +197,7 @@ static void without_memory_there_is_no_tomb(void **state)
 	person_joins(&f, &a, 1);
 	person_leaves(&f, &a);
 	alloc_fail_next(&f.heap, 1, true);
-	assert_int_equal(kith_core_forget(f.n, f.now, mid_of(&a)), 0);
+	assert_int_equal(kith_node_forget(f.n, f.now, mid_of(&a)), 0);
 	alloc_fail_next(&f.heap, 0, false);
 	assert_null(person_peer(&f, &a));
 	assert_int_equal(f.n->tombs.count, 0);

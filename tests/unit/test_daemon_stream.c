@@ -18,8 +18,11 @@
 static uint64_t accepted;
 static bool is_writable;
 
-void kith_node_stream(struct kith_node *n, kith_us now, uint64_t id, enum kith_stream_what what,
-		      const struct kith_addr *from)
+__typeof__(kith_node_stream) __wrap_kith_node_stream;
+__typeof__(kith_node_stream_data) __wrap_kith_node_stream_data;
+
+void __wrap_kith_node_stream(struct kith_node *n, kith_us now, uint64_t id, enum kith_stream_what what,
+			     const struct kith_addr *from)
 {
 	(void)n;
 	(void)now;
@@ -35,7 +38,8 @@ void kith_netwatch_connected(struct kith_netwatch *w, const struct kith_addr *pe
 	assert_int_equal(peer->family, 4);
 }
 
-void kith_node_stream_data(struct kith_node *n, kith_us now, uint64_t id, const uint8_t *buf, size_t len)
+void __wrap_kith_node_stream_data(struct kith_node *n, kith_us now, uint64_t id, const uint8_t *buf,
+				  size_t len)
 {
 	(void)n;
 	(void)now;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * lib/config.h: defaults and the ranges of a configuration, checked once at the door so that the
+ * core/config.h: defaults and the ranges of a configuration, checked once at the door so that the
  * core may assert them.
  */
-#ifndef KITH_LIB_CONFIG_H
-#define KITH_LIB_CONFIG_H
+#ifndef KITH_CORE_CONFIG_H
+#define KITH_CORE_CONFIG_H
 
 #include <kith/kith.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "lib/config.h"
+#include "core/config.h"
 
 #include "base/addr.h"
 #include "base/mem.h"
