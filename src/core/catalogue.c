@@ -22,18 +22,19 @@ void kith_catalogue_fini(struct kith_node *n)
 	memset(&n->catalogue, 0, sizeof(n->catalogue));
 }
 
-static struct kith_offers *offers_of(const struct kith_node *n, const struct kith_peer *p)
+static struct kith_service_entries *offers_of(const struct kith_node *n, const struct kith_peer *p)
 {
 	return p->slot < n->catalogue.room ? &n->catalogue.by_slot[p->slot] : NULL;
 }
 
-const struct kith_offers *kith_catalogue_of(const struct kith_node *n, const struct kith_peer *p)
+const struct kith_service_entries *kith_catalogue_of(const struct kith_node *n, const struct kith_peer *p)
 {
 	return offers_of(n, p);
 }
 
 /* The place of the key, or where it would go. */
-static uint32_t seek(const struct kith_offers *os, const uint8_t key[KITH_SERVICE_KEY], bool *is_there)
+static uint32_t seek(const struct kith_service_entries *os, const uint8_t key[KITH_SERVICE_KEY],
+		     bool *is_there)
 {
 	uint32_t lo = 0, hi = os->count;
 
@@ -51,8 +52,8 @@ static uint32_t seek(const struct kith_offers *os, const uint8_t key[KITH_SERVIC
 	return hi;
 }
 
-const struct kith_offer *kith_catalogue_seek(const struct kith_offers *os,
-					     const uint8_t key[KITH_SERVICE_KEY])
+const struct kith_service_entry *kith_catalogue_seek(const struct kith_service_entries *os,
+						     const uint8_t key[KITH_SERVICE_KEY])
 {
 	bool is_there;
 	const uint32_t at = seek(os, key, &is_there);
@@ -60,15 +61,16 @@ const struct kith_offer *kith_catalogue_seek(const struct kith_offers *os,
 	return is_there ? &os->table[at] : NULL;
 }
 
-const struct kith_offer *kith_catalogue_find(const struct kith_node *n, const struct kith_peer *p,
-					     const uint8_t key[KITH_SERVICE_KEY])
+const struct kith_service_entry *kith_catalogue_find(const struct kith_node *n,
+						     const struct kith_peer *p,
+						     const uint8_t key[KITH_SERVICE_KEY])
 {
-	const struct kith_offers *os = offers_of(n, p);
+	const struct kith_service_entries *os = offers_of(n, p);
 
 	return os != NULL ? kith_catalogue_seek(os, key) : NULL;
 }
 
-static bool counts(const struct kith_peer *p, const struct kith_offer *o)
+static bool counts(const struct kith_peer *p, const struct kith_service_entry *o)
 {
 	return o->record->epoch == p->record->epoch && !kith_offer_is_deleted(o);
 }
@@ -76,7 +78,7 @@ static bool counts(const struct kith_peer *p, const struct kith_offer *o)
 /* Hashed in their order: of a mere sum an owner could sign two sets with one result. */
 uint64_t kith_catalogue_leaf(const struct kith_node *n, const struct kith_peer *p, uint64_t of_record)
 {
-	const struct kith_offers *os = offers_of(n, p);
+	const struct kith_service_entries *os = offers_of(n, p);
 	uint8_t all[8 * (1 + KITH_SERVICES_PER_OWNER)], leaf[8];
 	struct kith_bytes part = {all, 8};
 	uint32_t i;
@@ -98,7 +100,7 @@ uint64_t kith_catalogue_leaf(const struct kith_node *n, const struct kith_peer *
 bool kith_catalogue_is_news(const struct kith_node *n, const struct kith_peer *owner,
 			    const uint8_t key[KITH_SERVICE_KEY], uint32_t seq, struct kith_bytes record)
 {
-	const struct kith_offer *o = kith_catalogue_find(n, owner, key);
+	const struct kith_service_entry *o = kith_catalogue_find(n, owner, key);
 	const struct kith_fact *held = o != NULL ? &o->record->fact : NULL;
 
 	if (o == NULL || o->is_former)
@@ -135,7 +137,7 @@ static void copy_text(char *to, struct kith_bytes text)
 }
 
 /* Its owner's absence has been told already; and what was kept over our restart is no news. */
-static void tell(struct kith_node *n, const struct kith_peer *owner, const struct kith_service_fact *s,
+static void tell(struct kith_node *n, const struct kith_peer *owner, const struct kith_service_record *s,
 		 enum kith_service_change change)
 {
 	struct kith_event e = {.kind = KITH_EVENT_SERVICE, .mid = s->mid, .from = owner->status,
@@ -153,7 +155,7 @@ static void tell(struct kith_node *n, const struct kith_peer *owner, const struc
 
 /* What was listed of a key (NULL: nothing was), and what is now. */
 static void tell_change(struct kith_node *n, const struct kith_peer *owner,
-			const struct kith_service_fact *was, const struct kith_service_fact *is)
+			const struct kith_service_record *was, const struct kith_service_record *is)
 {
 	n->catalogue.listed += (is != NULL ? 1 : 0) - (was != NULL ? 1 : 0);
 	if (is != NULL && was == NULL)
@@ -168,26 +170,26 @@ static void tell_change(struct kith_node *n, const struct kith_peer *owner,
 
 /* --- room ------------------------------------------------------------------------------------- */
 
-static uint32_t live_of(const struct kith_offers *os)
+static uint32_t live_of(const struct kith_service_entries *os)
 {
 	return os->count - os->deleted - os->former;
 }
 
 /* The order in which they stay: by their numbers, and of one number, which nobody honest signs twice, by
  * their keys. */
-static bool is_below(const struct kith_service_fact *a, uint32_t seq, const uint8_t key[KITH_SERVICE_KEY])
+static bool is_below(const struct kith_service_record *a, uint32_t seq, const uint8_t key[KITH_SERVICE_KEY])
 {
 	return a->seq != seq ? a->seq < seq : memcmp(a->body.key, key, KITH_SERVICE_KEY) < 0;
 }
 
 /* Of the deleted, or of the live ones, that which goes first; NULL: there is none. */
-static struct kith_offer *lowest(const struct kith_offers *os, bool is_deleted)
+static struct kith_service_entry *lowest(const struct kith_service_entries *os, bool is_deleted)
 {
-	struct kith_offer *low = NULL;
+	struct kith_service_entry *low = NULL;
 	uint32_t i;
 
 	for (i = 0; i < os->count; i++) {
-		struct kith_offer *o = &os->table[i];
+		struct kith_service_entry *o = &os->table[i];
 
 		if (!o->is_former && kith_offer_is_deleted(o) == is_deleted &&
 		    (low == NULL || is_below(o->record, low->record->seq, low->record->body.key)))
@@ -197,12 +199,12 @@ static struct kith_offer *lowest(const struct kith_offers *os, bool is_deleted)
 }
 
 /* Whether it takes a place among the deleted, or the live ones, that it does not have. */
-static bool is_one_more(const struct kith_offer *o, bool is_deleted)
+static bool is_one_more(const struct kith_service_entry *o, bool is_deleted)
 {
 	return o == NULL || o->is_former || kith_offer_is_deleted(o) != is_deleted;
 }
 
-static bool is_full(const struct kith_offers *os, bool is_deleted)
+static bool is_full(const struct kith_service_entries *os, bool is_deleted)
 {
 	return os != NULL && (is_deleted ? os->deleted >= KITH_SERVICES_DELETED
 					 : live_of(os) >= KITH_SERVICES_PER_OWNER);
@@ -211,7 +213,7 @@ static bool is_full(const struct kith_offers *os, bool is_deleted)
 bool kith_catalogue_has_room(const struct kith_node *n, const struct kith_peer *owner,
 			     const uint8_t key[KITH_SERVICE_KEY], uint32_t seq, bool is_deleted)
 {
-	const struct kith_offers *os = offers_of(n, owner);
+	const struct kith_service_entries *os = offers_of(n, owner);
 
 	if (!is_one_more(kith_catalogue_find(n, owner, key), is_deleted))
 		return true;
@@ -235,7 +237,8 @@ static void wake_at(struct kith_node *n, kith_us at)
 }
 
 /* Counts the entry, by 1 or -1, as what it is. */
-static void count(struct kith_node *n, struct kith_offers *os, const struct kith_offer *o, uint32_t by)
+static void count(struct kith_node *n, struct kith_service_entries *os,
+		  const struct kith_service_entry *o, uint32_t by)
 {
 	os->deleted += kith_offer_is_deleted(o) ? by : 0;
 	os->former += o->is_former ? by : 0;
@@ -243,13 +246,13 @@ static void count(struct kith_node *n, struct kith_offers *os, const struct kith
 	n->catalogue.wholes += o->whole != NULL ? by : 0;
 }
 
-static void unref_whole(struct kith_node *n, struct kith_service_fact *whole)
+static void unref_whole(struct kith_node *n, struct kith_service_record *whole)
 {
 	kith_fact_unref(n, whole != NULL ? &whole->fact : NULL);
 }
 
 /* Takes the entry out. The leaf and what is told are the caller's. */
-static void take_out(struct kith_node *n, struct kith_offers *os, struct kith_offer *o)
+static void take_out(struct kith_node *n, struct kith_service_entries *os, struct kith_service_entry *o)
 {
 	kith_rumor_drop(n, &o->rumor, &o->record->fact);
 	count(n, os, o, (uint32_t)-1);
@@ -261,15 +264,15 @@ static void take_out(struct kith_node *n, struct kith_offers *os, struct kith_of
 }
 
 /* It goes without a word of its owner. */
-static void expire(struct kith_node *n, const struct kith_peer *owner, struct kith_offers *os,
-		   struct kith_offer *o)
+static void expire(struct kith_node *n, const struct kith_peer *owner, struct kith_service_entries *os,
+		   struct kith_service_entry *o)
 {
 	tell_change(n, owner, kith_offer_listed(o), NULL);
 	take_out(n, os, o);
 }
 
 /* The owner's entries; NULL: no memory. */
-static struct kith_offers *reach(struct kith_node *n, const struct kith_peer *owner)
+static struct kith_service_entries *reach(struct kith_node *n, const struct kith_peer *owner)
 {
 	struct kith_catalogue *c = &n->catalogue;
 	void *table = c->by_slot;
@@ -281,7 +284,7 @@ static struct kith_offers *reach(struct kith_node *n, const struct kith_peer *ow
 }
 
 /* Room for one more; false: no memory. */
-static bool reserve(struct kith_node *n, struct kith_offers *os)
+static bool reserve(struct kith_node *n, struct kith_service_entries *os)
 {
 	void *table = os->table;
 
@@ -292,24 +295,24 @@ static bool reserve(struct kith_node *n, struct kith_offers *os)
 }
 
 /* An empty place at that index, for which there is room. */
-static struct kith_offer *insert(struct kith_node *n, struct kith_offers *os, uint32_t at)
+static struct kith_service_entry *insert(struct kith_node *n, struct kith_service_entries *os, uint32_t at)
 {
 	KITH_ASSERT(os->count < os->room);
 	memmove(&os->table[at + 1], &os->table[at], (os->count - at) * sizeof(*os->table));
 	os->count++;
 	n->catalogue.count++;
-	os->table[at] = (struct kith_offer){.rumor = 0};
+	os->table[at] = (struct kith_service_entry){.rumor = 0};
 	return &os->table[at];
 }
 
 /* A hostile owner may say that it is deleted or a part, too: then there is nothing to be whole. */
-static bool is_cut(const struct kith_service_fact *s)
+static bool is_cut(const struct kith_service_record *s)
 {
 	return (s->body.flags & (KITH_SERVICE_CUT | KITH_SERVICE_DELETED | KITH_SERVICE_PART)) ==
 	       KITH_SERVICE_CUT;
 }
 
-static bool is_allowed(const struct kith_peer *owner, const struct kith_service_fact *s)
+static bool is_allowed(const struct kith_peer *owner, const struct kith_service_record *s)
 {
 	const struct kith_member_body *b = &owner->record->body;
 
@@ -321,14 +324,15 @@ static bool is_allowed(const struct kith_peer *owner, const struct kith_service_
 
 /* What is listed of one that was cut may still be what its owner said before, of another name, or at other
  * addresses: that has to be allowed as well. */
-static bool is_all_allowed(const struct kith_peer *owner, const struct kith_offer *o)
+static bool is_all_allowed(const struct kith_peer *owner, const struct kith_service_entry *o)
 {
 	return is_allowed(owner, o->record) && (o->whole == NULL || is_allowed(owner, o->whole));
 }
 
 /* A service that was told in parts, if all are there and there is room for one more; NULL: not now. */
-static struct kith_service_fact *join(struct kith_node *n, const struct kith_peer *owner,
-				      const struct kith_offers *os, const struct kith_service_fact *cut)
+static struct kith_service_record *join(struct kith_node *n, const struct kith_peer *owner,
+					const struct kith_service_entries *os,
+					const struct kith_service_record *cut)
 {
 	if (!owner->is_self && n->catalogue.wholes >= KITH_SERVICES_WHOLE) {
 		KITH_DROP(n, services_full);
@@ -339,18 +343,18 @@ static struct kith_service_fact *join(struct kith_node *n, const struct kith_pee
 
 /* The record in the place of its key, whatever was there. Until one that was cut is whole, what was listed
  * stays so. */
-static void put(struct kith_node *n, struct kith_peer *owner, struct kith_offers *os,
-		struct kith_offer *o, struct kith_service_fact *record)
+static void put(struct kith_node *n, struct kith_peer *owner, struct kith_service_entries *os,
+		struct kith_service_entry *o, struct kith_service_record *record)
 {
-	const struct kith_offer old = *o;
-	struct kith_service_fact *was = old.record != NULL ? kith_offer_listed(&old) : NULL;
+	const struct kith_service_entry old = *o;
+	struct kith_service_record *was = old.record != NULL ? kith_offer_listed(&old) : NULL;
 
 	if (old.record != NULL) {
 		kith_rumor_drop(n, &o->rumor, &old.record->fact);
 		count(n, os, &old, (uint32_t)-1);
 	}
 	kith_fact_ref(&record->fact);
-	*o = (struct kith_offer){.record = record, .changed = n->now};
+	*o = (struct kith_service_entry){.record = record, .changed = n->now};
 	if (is_cut(record)) {
 		o->whole = join(n, owner, os, record);
 		if (o->whole == NULL && was != NULL) {
@@ -368,12 +372,12 @@ static void put(struct kith_node *n, struct kith_peer *owner, struct kith_offers
 }
 
 /* A part has come: its service may be whole now. */
-static void complete(struct kith_node *n, struct kith_peer *owner, struct kith_offers *os,
+static void complete(struct kith_node *n, struct kith_peer *owner, struct kith_service_entries *os,
 		     const struct kith_service_body *part)
 {
-	struct kith_service_fact *was, *whole, *before;
+	struct kith_service_record *was, *whole, *before;
 	uint8_t key[KITH_SERVICE_KEY];
-	struct kith_offer *o;
+	struct kith_service_entry *o;
 	bool is_there;
 	uint32_t at;
 
@@ -396,12 +400,12 @@ static void complete(struct kith_node *n, struct kith_peer *owner, struct kith_o
 	unref_whole(n, before);
 }
 
-struct kith_offer *kith_catalogue_add(struct kith_node *n, struct kith_peer *owner,
-				      struct kith_service_fact *record)
+struct kith_service_entry *kith_catalogue_add(struct kith_node *n, struct kith_peer *owner,
+					      struct kith_service_record *record)
 {
 	const bool is_deleted = (record->body.flags & KITH_SERVICE_DELETED) != 0;
-	struct kith_offers *os = reach(n, owner);
-	struct kith_offer *o;
+	struct kith_service_entries *os = reach(n, owner);
+	struct kith_service_entry *o;
 	bool is_there;
 	uint32_t at;
 
@@ -423,13 +427,14 @@ struct kith_offer *kith_catalogue_add(struct kith_node *n, struct kith_peer *own
 	return o;
 }
 
-void kith_catalogue_copy(struct kith_node *n, const struct kith_peer *owner, const struct kith_offers *os)
+void kith_catalogue_copy(struct kith_node *n, const struct kith_peer *owner,
+			 const struct kith_service_entries *os)
 {
-	struct kith_offers *to = os != NULL && os->count > 0 ? reach(n, owner) : NULL;
+	struct kith_service_entries *to = os != NULL && os->count > 0 ? reach(n, owner) : NULL;
 	uint32_t i;
 
 	for (i = 0; to != NULL && i < os->count && reserve(n, to); i++) {
-		struct kith_offer *o;
+		struct kith_service_entry *o;
 
 		if (os->table[i].is_former || kith_offer_is_deleted(&os->table[i]))
 			continue;
@@ -450,7 +455,7 @@ void kith_catalogue_copy(struct kith_node *n, const struct kith_peer *owner, con
 /* --- going ------------------------------------------------------------------------------------ */
 
 /* Whether its time is over; else *due is when, if that is earlier. */
-static bool is_over(const struct kith_node *n, const struct kith_offer *o, kith_us *due)
+static bool is_over(const struct kith_node *n, const struct kith_service_entry *o, kith_us *due)
 {
 	const kith_us life = o->is_former ? KITH_SERVICE_FORMER
 			     : kith_offer_is_deleted(o) ? KITH_SERVICE_BURIED : KITH_NEVER;
@@ -470,7 +475,7 @@ void kith_catalogue_on_timer(struct kith_node *n, void *owner)
 
 	(void)owner;
 	for (slot = 0; slot < c->room; slot++) {
-		struct kith_offers *os = &c->by_slot[slot];
+		struct kith_service_entries *os = &c->by_slot[slot];
 
 		for (at = 0; at < os->count;)
 			if (is_over(n, &os->table[at], &due))
@@ -483,7 +488,8 @@ void kith_catalogue_on_timer(struct kith_node *n, void *owner)
 }
 
 /* Of the life before: it stays for a while. */
-static void become_former(struct kith_node *n, struct kith_offers *os, struct kith_offer *o)
+static void become_former(struct kith_node *n, struct kith_service_entries *os,
+			  struct kith_service_entry *o)
 {
 	if (!o->is_former) {
 		kith_rumor_drop(n, &o->rumor, &o->record->fact);
@@ -496,7 +502,7 @@ static void become_former(struct kith_node *n, struct kith_offers *os, struct ki
 }
 
 /* Nobody is told of what was in no answer. */
-static void vanish(struct kith_node *n, struct kith_offers *os, struct kith_offer *o)
+static void vanish(struct kith_node *n, struct kith_service_entries *os, struct kith_service_entry *o)
 {
 	n->catalogue.listed -= kith_offer_listed(o) != NULL ? 1 : 0;
 	n->catalogue.changes++;
@@ -506,13 +512,13 @@ static void vanish(struct kith_node *n, struct kith_offers *os, struct kith_offe
 void kith_catalogue_follow(struct kith_node *n, struct kith_peer *owner, bool was_up)
 {
 	const bool has_left = owner->record->body.state == KITH_MEMBER_LEFT;
-	struct kith_offers *os = offers_of(n, owner);
+	struct kith_service_entries *os = offers_of(n, owner);
 	uint32_t at;
 
 	if (os == NULL)
 		return;
 	for (at = os->count; at-- > 0;) {
-		struct kith_offer *o = &os->table[at];
+		struct kith_service_entry *o = &os->table[at];
 
 		if (!has_left && o->record->epoch == owner->record->epoch)
 			continue;
@@ -527,12 +533,12 @@ void kith_catalogue_follow(struct kith_node *n, struct kith_peer *owner, bool wa
 
 void kith_catalogue_judge(struct kith_node *n, struct kith_peer *owner)
 {
-	struct kith_offers *os = offers_of(n, owner);
+	struct kith_service_entries *os = offers_of(n, owner);
 	uint32_t i;
 
 	for (i = 0; os != NULL && i < os->count; i++) {
-		struct kith_offer *o = &os->table[i];
-		struct kith_service_fact *was = kith_offer_listed(o);
+		struct kith_service_entry *o = &os->table[i];
+		struct kith_service_record *was = kith_offer_listed(o);
 
 		o->is_allowed = is_all_allowed(owner, o);
 		tell_change(n, owner, was, kith_offer_listed(o));
@@ -541,7 +547,7 @@ void kith_catalogue_judge(struct kith_node *n, struct kith_peer *owner)
 
 void kith_catalogue_forget(struct kith_node *n, struct kith_peer *owner)
 {
-	struct kith_offers *os = offers_of(n, owner);
+	struct kith_service_entries *os = offers_of(n, owner);
 
 	if (os == NULL)
 		return;
@@ -551,13 +557,13 @@ void kith_catalogue_forget(struct kith_node *n, struct kith_peer *owner)
 	memset(os, 0, sizeof(*os));
 }
 
-static void check_offers(const struct kith_peer *p, const struct kith_offers *os, uint32_t *live,
+static void check_offers(const struct kith_peer *p, const struct kith_service_entries *os, uint32_t *live,
 			 uint32_t *all_listed)
 {
 	uint32_t i, deleted = 0, former = 0;
 
 	for (i = 0; i < os->count; i++) {
-		const struct kith_offer *o = &os->table[i];
+		const struct kith_service_entry *o = &os->table[i];
 
 		KITH_ASSERT(i == 0 || memcmp(o[-1].record->body.key, o->record->body.key,
 					     KITH_SERVICE_KEY) < 0);

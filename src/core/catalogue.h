@@ -30,9 +30,9 @@
 
 struct kith_peer;
 
-struct kith_offer {
-	struct kith_service_fact *record; /* owned reference */
-	struct kith_service_fact *whole;  /* owned reference: of one that was cut; NULL: not yet */
+struct kith_service_entry {
+	struct kith_service_record *record; /* owned reference */
+	struct kith_service_record *whole;  /* owned reference: of one that was cut; NULL: not yet */
 	kith_us changed;                  /* it came; or became former */
 	uint32_t rumor;                   /* number of its rumor (core/gossip.h) */
 	bool is_former;                   /* of the owner's life before; not deleted */
@@ -41,14 +41,14 @@ struct kith_offer {
 };
 
 /* Those of one owner. */
-struct kith_offers {
-	struct kith_offer *table; /* owned; in the order of their keys */
+struct kith_service_entries {
+	struct kith_service_entry *table; /* owned; in the order of their keys */
 	uint32_t count, room;
 	uint32_t deleted, former; /* of count; the others are live */
 };
 
 struct kith_catalogue {
-	struct kith_offers *by_slot; /* owned; of the peers in these slots */
+	struct kith_service_entries *by_slot; /* owned; of the peers in these slots */
 	uint32_t room;
 	uint32_t count;  /* records of all, also former and deleted ones */
 	uint32_t live;   /* of them */
@@ -62,16 +62,17 @@ KITH_MUST_USE bool kith_catalogue_init(struct kith_node *n);
 void kith_catalogue_fini(struct kith_node *n);
 
 /* What this peer offers; NULL: it never offered anything. */
-const struct kith_offers *kith_catalogue_of(const struct kith_node *n, const struct kith_peer *p);
+const struct kith_service_entries *kith_catalogue_of(const struct kith_node *n, const struct kith_peer *p);
 /* Its place among them, or NULL. Borrowed until something of this peer changes. */
-const struct kith_offer *kith_catalogue_find(const struct kith_node *n, const struct kith_peer *p,
-					     const uint8_t key[KITH_SERVICE_KEY]);
-static inline bool kith_offer_is_deleted(const struct kith_offer *o)
+const struct kith_service_entry *kith_catalogue_find(const struct kith_node *n,
+						     const struct kith_peer *p,
+						     const uint8_t key[KITH_SERVICE_KEY]);
+static inline bool kith_offer_is_deleted(const struct kith_service_entry *o)
 {
 	return (o->record->body.flags & KITH_SERVICE_DELETED) != 0;
 }
 /* What is listed of it; NULL: nothing. Borrowed as the entry is. */
-static inline struct kith_service_fact *kith_offer_listed(const struct kith_offer *o)
+static inline struct kith_service_record *kith_offer_listed(const struct kith_service_entry *o)
 {
 	const uint8_t flags = o->record->body.flags;
 
@@ -80,8 +81,8 @@ static inline struct kith_service_fact *kith_offer_listed(const struct kith_offe
 	return (flags & KITH_SERVICE_CUT) != 0 ? o->whole : o->record;
 }
 /* The same, where its owner's are at hand. */
-const struct kith_offer *kith_catalogue_seek(const struct kith_offers *os,
-					     const uint8_t key[KITH_SERVICE_KEY]);
+const struct kith_service_entry *kith_catalogue_seek(const struct kith_service_entries *os,
+						     const uint8_t key[KITH_SERVICE_KEY]);
 /* The peer's leaf, whose record has this one (core/root.h). */
 uint64_t kith_catalogue_leaf(const struct kith_node *n, const struct kith_peer *p, uint64_t of_record);
 
@@ -96,10 +97,12 @@ bool kith_catalogue_is_full(const struct kith_node *n, const struct kith_peer *o
 			    const uint8_t key[KITH_SERVICE_KEY]);
 /* A verified record that is news, and for which there is room, enters; `record` gets another reference.
  * Its place, borrowed until something of this owner changes; NULL: no memory. */
-KITH_MUST_USE struct kith_offer *kith_catalogue_add(struct kith_node *n, struct kith_peer *owner,
-						    struct kith_service_fact *record);
+KITH_MUST_USE struct kith_service_entry *kith_catalogue_add(struct kith_node *n,
+							    struct kith_peer *owner,
+							    struct kith_service_record *record);
 /* What another node of this process lists of an owner that is new here, without an event (core/pool.h). */
-void kith_catalogue_copy(struct kith_node *n, const struct kith_peer *owner, const struct kith_offers *os);
+void kith_catalogue_copy(struct kith_node *n, const struct kith_peer *owner,
+			 const struct kith_service_entries *os);
 /* The owner's certificate, or what its record says, is another one: what it may offer is judged anew. */
 void kith_catalogue_judge(struct kith_node *n, struct kith_peer *owner);
 /* The owner's record is a newer one: what it offered in a life before becomes former, or goes, if it was

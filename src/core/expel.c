@@ -26,11 +26,13 @@ void kith_expel_soon(struct kith_node *n)
 	kith_timer_set_earlier(n, &n->peers.sweep, next_look(n));
 }
 
-struct kith_word *kith_expel_add_record(struct kith_node *n, const struct kith_word_key *key,
-					const struct kith_record_head *h, struct kith_fact *record)
+struct kith_authority_record *kith_expel_add_record(struct kith_node *n,
+						    const struct kith_word_key *key,
+						    const struct kith_record_head *h,
+						    struct kith_fact *record)
 {
 	bool may_expel = false;
-	struct kith_word *w = kith_words_add(n, key, h, record, &may_expel);
+	struct kith_authority_record *w = kith_words_add(n, key, h, record, &may_expel);
 
 	if (may_expel)
 		kith_expel_soon(n);

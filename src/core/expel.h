@@ -29,8 +29,10 @@ struct kith_expulsions {
 void kith_expel_fini(struct kith_node *n);
 void kith_expel_soon(struct kith_node *n);
 /* Stores an authority record with kith_words_add(), and schedules the expulsions that it causes. */
-struct kith_word *kith_expel_add_record(struct kith_node *n, const struct kith_word_key *key,
-					const struct kith_record_head *h, struct kith_fact *record);
+struct kith_authority_record *kith_expel_add_record(struct kith_node *n,
+						    const struct kith_word_key *key,
+						    const struct kith_record_head *h,
+						    struct kith_fact *record);
 /* Whether this certificate ceased to count, and nothing that may still come will change that. */
 bool kith_expel_is_out(const struct kith_node *n, const struct kith_certificate *c,
 		       struct kith_cause *cause);

@@ -166,7 +166,7 @@ static int service_new(struct kith_node *n, struct kith_bytes raw, const struct 
 		       struct kith_fact **f)
 {
 	struct kith_service_body body;
-	struct kith_service_fact *s;
+	struct kith_service_record *s;
 	bool is_read;
 
 	if (!read_service(raw, h, &body))
@@ -184,11 +184,12 @@ static int service_new(struct kith_node *n, struct kith_bytes raw, const struct 
 	return 0;
 }
 
-struct kith_service_fact *kith_fact_whole(struct kith_node *n, const struct kith_service_fact *cut,
-					  const struct kith_service_body *whole)
+struct kith_service_record *kith_fact_whole(struct kith_node *n,
+					    const struct kith_service_record *cut,
+					    const struct kith_service_body *whole)
 {
 	uint8_t bytes[KITH_PARTS_WHOLE];
-	struct kith_service_fact *s;
+	struct kith_service_record *s;
 	size_t len = sizeof(bytes);
 	int r;
 

@@ -46,7 +46,7 @@ struct kith_member_fact {
 };
 
 /* A service record. */
-struct kith_service_fact {
+struct kith_service_record {
 	struct kith_fact fact; /* first */
 	struct kith_mid mid;   /* of the owner */
 	uint32_t epoch, seq;
@@ -81,7 +81,7 @@ KITH_MUST_USE int kith_fact_certificate(struct kith_node *n, struct kith_bytes r
 					const uint8_t issuer[KITH_KEY_LEN],
 					enum kith_belief belief, struct kith_cert_fact **f);
 /* The fact of a record that `identity`, its owner's key, signed; a new reference. Of a member record
- * it is the head of a struct kith_member_fact, of a service's of a struct kith_service_fact. KITH_EAUTH;
+ * it is the head of a struct kith_member_fact, of a service's of a struct kith_service_record. KITH_EAUTH;
  * KITH_EMALFORMED: signed, but its body is none of its kind; KITH_ENOMEM. */
 KITH_MUST_USE int kith_fact_record(struct kith_node *n, struct kith_bytes raw,
 				   const struct kith_record_head *h,
@@ -97,16 +97,16 @@ static inline struct kith_member_fact *kith_member_fact_of(struct kith_fact *f)
 	return (struct kith_member_fact *)(void *)f;
 }
 
-static inline struct kith_service_fact *kith_service_fact_of(struct kith_fact *f)
+static inline struct kith_service_record *kith_service_record_of(struct kith_fact *f)
 {
-	return (struct kith_service_fact *)(void *)f;
+	return (struct kith_service_record *)(void *)f;
 }
 
 /* A service that was cut (core/parts.h) as one: a new reference to what nobody signed as such. NULL: its
  * values are malformed, or there is no memory. */
-KITH_MUST_USE struct kith_service_fact *kith_fact_whole(struct kith_node *n,
-							const struct kith_service_fact *cut,
-							const struct kith_service_body *whole);
+KITH_MUST_USE struct kith_service_record *kith_fact_whole(struct kith_node *n,
+							  const struct kith_service_record *cut,
+							  const struct kith_service_body *whole);
 
 /* The key of a service with this id. */
 void kith_service_key(uint8_t key[KITH_SERVICE_KEY], struct kith_bytes id);

@@ -79,7 +79,7 @@ void kith_handshake_begin(struct kith_node *n, struct kith_stream *s)
 /* Also where there is no memory to tell. */
 static bool m1_is_replayed(struct kith_node *n, const uint8_t *nonce)
 {
-	struct kith_streams *ss = &n->streams;
+	struct kith_stream_table *ss = &n->streams;
 	const uint32_t kept = ss->m1_at < KITH_M1_KEPT ? ss->m1_at : KITH_M1_KEPT;
 	void *seen = ss->m1_seen;
 	uint32_t i;

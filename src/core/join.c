@@ -8,7 +8,7 @@
 /* The i-th of seeds and hints; NULL at the end. */
 static struct kith_dial *dial_at(struct kith_node *n, uint32_t i)
 {
-	struct kith_join *j = &n->join;
+	struct kith_join_state *j = &n->join;
 
 	if (i < j->seed_count)
 		return &j->dials[i];
@@ -233,7 +233,7 @@ static void remove_seed(struct kith_node *n, struct kith_dial *d)
 
 static int add_seed(struct kith_node *n, const struct kith_addr *a, struct kith_dial **added)
 {
-	struct kith_join *j = &n->join;
+	struct kith_join_state *j = &n->join;
 	uint32_t at = 0;
 
 	while (at < j->seed_count && !is_free(&j->dials[at]))
@@ -321,7 +321,7 @@ int kith_join_set(struct kith_node *n, const struct kith_addr *seeds, size_t cou
 
 void kith_join_hint(struct kith_node *n, const struct kith_addr *a)
 {
-	struct kith_join *j = &n->join;
+	struct kith_join_state *j = &n->join;
 	uint32_t at = j->hints_seen++;
 	struct kith_dial *d;
 

@@ -29,7 +29,7 @@ struct kith_dial {
 	struct kith_timer timer;
 };
 
-struct kith_join {
+struct kith_join_state {
 	struct kith_dial dials[KITH_SEEDS_MAX + KITH_HINTS_MAX]; /* seeds, and behind them hints */
 	uint32_t seed_count, hint_count, hints_seen;
 	struct kith_timer sweep;

@@ -99,7 +99,7 @@ static int tomb_entry(struct kith_node *n, struct kith_tomb *t, struct kith_byte
 	return finish(n, &w, entry);
 }
 
-static int service_entry(struct kith_node *n, struct kith_offer *o, struct kith_bytes *entry)
+static int service_entry(struct kith_node *n, struct kith_service_entry *o, struct kith_bytes *entry)
 {
 	const struct kith_bytes record = o->record->fact.raw;
 	struct kith_wr w;
@@ -110,7 +110,7 @@ static int service_entry(struct kith_node *n, struct kith_offer *o, struct kith_
 	return finish(n, &w, entry);
 }
 
-static int word_entry(struct kith_node *n, struct kith_word *word, struct kith_bytes *entry)
+static int word_entry(struct kith_node *n, struct kith_authority_record *word, struct kith_bytes *entry)
 {
 	const struct kith_bytes record = word->record->raw;
 	struct kith_wr w;
@@ -130,9 +130,9 @@ static int mark_entry(struct kith_node *n, struct kith_bytes *entry)
 }
 
 /* What it offers in a life that is over is asked for anew. */
-static struct kith_offer *unkept_offer(const struct kith_node *n, const struct kith_peer *p)
+static struct kith_service_entry *unkept_offer(const struct kith_node *n, const struct kith_peer *p)
 {
-	const struct kith_offers *os = kith_catalogue_of(n, p);
+	const struct kith_service_entries *os = kith_catalogue_of(n, p);
 	uint32_t i;
 
 	for (i = 0; os != NULL && i < os->count; i++)
@@ -149,7 +149,7 @@ int kith_kept_next(struct kith_node *n, struct kith_bytes *entry)
 
 	for (; k->at < slots; k->at++) {
 		struct kith_peer *p = kith_peer_at(n, k->at);
-		struct kith_offer *o;
+		struct kith_service_entry *o;
 
 		if (p == NULL || p->is_self)
 			continue;
@@ -177,7 +177,7 @@ void kith_kept_reset(struct kith_node *n)
 	n->kept.at = n->kept.marked = 0;
 	for (i = 0; i < n->peers.count; i++) {
 		struct kith_peer *p = kith_ring_at(n, i);
-		const struct kith_offers *os = kith_catalogue_of(n, p);
+		const struct kith_service_entries *os = kith_catalogue_of(n, p);
 
 		p->is_kept = false;
 		for (k = 0; os != NULL && k < os->count; k++)
@@ -317,7 +317,7 @@ static int restore_service(struct kith_node *n, const struct head *h, struct kit
 	struct kith_record_head head;
 	struct kith_fact *record;
 	struct kith_bytes body;
-	struct kith_offer *o;
+	struct kith_service_entry *o;
 
 	if (kith_record_read(raw.p, raw.len, &head) != 0 || head.kind != KITH_RECORD_SERVICE ||
 	    memcmp(h->mid.b, head.owner.b, sizeof(h->mid.b)) != 0)
@@ -338,7 +338,7 @@ static int restore_service(struct kith_node *n, const struct head *h, struct kit
 	if (kith_fact_record(n, raw, &head, owner->certificate->c.identity, KITH_BELIEF_KEPT,
 			     &record) != 0)
 		return KITH_ENOMEM;
-	o = kith_catalogue_add(n, owner, kith_service_fact_of(record));
+	o = kith_catalogue_add(n, owner, kith_service_record_of(record));
 	kith_fact_unref(n, record);
 	if (o == NULL)
 		return KITH_ENOMEM;
@@ -354,7 +354,7 @@ static int restore_word(struct kith_node *n, struct kith_rd *r)
 	struct kith_word_key key;
 	struct kith_fact *record;
 	const uint8_t *authority;
-	struct kith_word *word;
+	struct kith_authority_record *word;
 
 	if (kith_record_read(raw.p, raw.len, &head) != 0 || kith_word_read(raw, &head, &key) != 0)
 		return KITH_EMALFORMED;

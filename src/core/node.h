@@ -107,7 +107,7 @@ struct kith_node {
 	struct kith_trust trust;
 	struct kith_expulsions expulsions;
 	struct kith_catalogue catalogue;
-	struct kith_own_offers offers; /* ours */
+	struct kith_local_services offers; /* ours */
 	struct kith_packets packets;
 	struct kith_gossip gossip;
 	struct kith_probes probes;
@@ -117,11 +117,11 @@ struct kith_node {
 	struct kith_pings pings;
 	struct kith_suspects suspects;
 	const struct kith_rules *rules;
-	struct kith_streams streams;
+	struct kith_stream_table streams;
 	struct kith_strangers strangers;
 	struct kith_feedback_state feedback;
 	struct kith_syncs syncs;
-	struct kith_join join;
+	struct kith_join_state join;
 	struct kith_partners partners;
 	struct kith_leave leave;
 	struct kith_kept kept;

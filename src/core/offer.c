@@ -24,7 +24,7 @@ void kith_own_offers_fini(struct kith_node *n)
 	memset(&n->offers, 0, sizeof(n->offers));
 }
 
-static struct kith_own_offer *find(const struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY])
+static struct kith_service_pending *find(const struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY])
 {
 	uint32_t i;
 
@@ -34,9 +34,9 @@ static struct kith_own_offer *find(const struct kith_node *n, const uint8_t key[
 	return NULL;
 }
 
-static void take_out(struct kith_node *n, struct kith_own_offer *o)
+static void take_out(struct kith_node *n, struct kith_service_pending *o)
 {
-	struct kith_own_offers *os = &n->offers;
+	struct kith_local_services *os = &n->offers;
 
 	os->withdrawn -= o->is_withdrawn ? 1 : 0;
 	kith_mem_free(&n->alloc, o->body);
@@ -45,7 +45,7 @@ static void take_out(struct kith_node *n, struct kith_own_offer *o)
 
 /* --- signing ---------------------------------------------------------------------------------- */
 
-static void become_due(struct kith_node *n, struct kith_own_offer *o)
+static void become_due(struct kith_node *n, struct kith_service_pending *o)
 {
 	if (!o->is_due)
 		o->due = n->offers.turns++;
@@ -54,15 +54,15 @@ static void become_due(struct kith_node *n, struct kith_own_offer *o)
 
 /* Who is to be signed next: what is withdrawn, then who waits longest; NULL: nobody may be now. One more
  * waits for those that are withdrawn: else it would take the place of one that is not. */
-static struct kith_own_offer *next_due(struct kith_node *n)
+static struct kith_service_pending *next_due(struct kith_node *n)
 {
-	struct kith_own_offer *next = NULL;
+	struct kith_service_pending *next = NULL;
 	uint32_t i;
 
 	if (!kith_bucket_has(&n->offers.all, n->now, KITH_SERVICE_RATE, KITH_SERVICE_BURST))
 		return NULL;
 	for (i = 0; i < n->offers.count; i++) {
-		struct kith_own_offer *o = &n->offers.table[i];
+		struct kith_service_pending *o = &n->offers.table[i];
 
 		if (o->is_due &&
 		    (o->is_withdrawn || !kith_catalogue_is_full(n, n->own.peer, o->key)) &&
@@ -75,16 +75,16 @@ static struct kith_own_offer *next_due(struct kith_node *n)
 }
 
 /* Signs what it says now. False: no memory. */
-static bool sign(struct kith_node *n, struct kith_own_offer *o)
+static bool sign(struct kith_node *n, struct kith_service_pending *o)
 {
 	struct kith_fact *record =
 		kith_own_service(n, n->offers.seq + 1, (struct kith_bytes){o->body, o->len});
-	struct kith_offer *entry;
+	struct kith_service_entry *entry;
 
 	if (record == NULL)
 		return false;
 	n->offers.seq++; /* used, whatever becomes of it */
-	entry = kith_catalogue_add(n, n->own.peer, kith_service_fact_of(record));
+	entry = kith_catalogue_add(n, n->own.peer, kith_service_record_of(record));
 	if (entry != NULL)
 		kith_gossip_put(n, &entry->rumor, record, KITH_LANE_SERVICE);
 	kith_fact_unref(n, record);
@@ -110,7 +110,7 @@ static void begin_epoch(struct kith_node *n)
 	}
 }
 
-static bool is_any_due(const struct kith_own_offers *os)
+static bool is_any_due(const struct kith_local_services *os)
 {
 	uint32_t i;
 
@@ -123,7 +123,7 @@ static bool is_any_due(const struct kith_own_offers *os)
 /* What has to wait, for its rate or for memory, is tried again in a second. */
 void kith_own_offers_sign(struct kith_node *n)
 {
-	struct kith_own_offer *o;
+	struct kith_service_pending *o;
 	bool is_news = false;
 
 	if (!kith_own_is_started(n) || n->own.is_over || n->own.token != 0 ||
@@ -159,23 +159,23 @@ static bool is_allowed(const struct kith_node *n, const struct kith_service_body
 }
 
 /* A new entry; NULL: no memory. */
-static struct kith_own_offer *add(struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY])
+static struct kith_service_pending *add(struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY])
 {
 	void *table = n->offers.table;
-	struct kith_own_offer *o;
+	struct kith_service_pending *o;
 
 	if (!kith_mem_grow(&n->alloc, &table, &n->offers.room, n->offers.count + 1, sizeof(*o)))
 		return NULL;
 	n->offers.table = table;
 	o = &n->offers.table[n->offers.count];
-	*o = (struct kith_own_offer){.len = 0};
+	*o = (struct kith_service_pending){.len = 0};
 	memcpy(o->key, key, sizeof(o->key));
 	n->offers.count++;
 	return o;
 }
 
 /* The entry says this from now on; NULL: a new one. */
-static int say(struct kith_node *n, struct kith_own_offer *o, const uint8_t key[KITH_SERVICE_KEY],
+static int say(struct kith_node *n, struct kith_service_pending *o, const uint8_t key[KITH_SERVICE_KEY],
 	       struct kith_bytes body, bool withdraws)
 {
 	uint8_t *copy = kith_mem_bytes(&n->alloc, body.len);
@@ -198,7 +198,7 @@ static int say(struct kith_node *n, struct kith_own_offer *o, const uint8_t key[
 }
 
 /* Since when it is as it is said to be: as long as neither health nor note changed. */
-static uint32_t since_of(const struct kith_node *n, const struct kith_own_offer *o,
+static uint32_t since_of(const struct kith_node *n, const struct kith_service_pending *o,
 			 const struct kith_service_body *body)
 {
 	struct kith_service_body was;
@@ -211,19 +211,19 @@ static uint32_t since_of(const struct kith_node *n, const struct kith_own_offer 
 	return was.since;
 }
 
-static bool is_said(const struct kith_own_offer *o, const struct kith_part *p)
+static bool is_said(const struct kith_service_pending *o, const struct kith_fragment *p)
 {
 	return o != NULL && o->len == p->len && memcmp(o->body, p->body, p->len) == 0;
 }
 
 /* Whether its records find room beside the others, also when as many wait to be withdrawn as others
  * remember. */
-static bool has_room(const struct kith_node *n, const struct kith_parts *parts)
+static bool has_room(const struct kith_node *n, const struct kith_fragments *parts)
 {
 	uint32_t i, more = 0;
 
 	for (i = 0; i < parts->count; i++) {
-		const struct kith_own_offer *o = find(n, parts->all[i].key);
+		const struct kith_service_pending *o = find(n, parts->all[i].key);
 
 		more += o == NULL || o->is_withdrawn ? 1 : 0;
 	}
@@ -232,7 +232,8 @@ static bool has_room(const struct kith_node *n, const struct kith_parts *parts)
 		n->offers.withdrawn < KITH_SERVICES_DELETED);
 }
 
-static int withdraw(struct kith_node *n, struct kith_own_offer *o, const uint8_t key[KITH_SERVICE_KEY])
+static int withdraw(struct kith_node *n, struct kith_service_pending *o,
+		    const uint8_t key[KITH_SERVICE_KEY])
 {
 	struct kith_service_body body = {.flags = KITH_SERVICE_DELETED};
 	uint8_t bytes[KITH_PARTS_BODY];
@@ -246,7 +247,7 @@ static int withdraw(struct kith_node *n, struct kith_own_offer *o, const uint8_t
 }
 
 /* Nothing of it is offered any longer. */
-static int drop(struct kith_node *n, struct kith_own_offer *o)
+static int drop(struct kith_node *n, struct kith_service_pending *o)
 {
 	if (o->is_said || (kith_own_is_started(n) && kith_catalogue_find(n, n->own.peer, o->key) != NULL))
 		return withdraw(n, o, o->key);
@@ -262,7 +263,7 @@ static int drop_parts(struct kith_node *n, const uint8_t service[KITH_SERVICE_KE
 	int r = 0;
 
 	for (i = from; r == 0 && i <= KITH_PARTS_MAX; i++) {
-		struct kith_own_offer *o;
+		struct kith_service_pending *o;
 
 		kith_part_key(service, (uint8_t)i, key);
 		o = find(n, key);
@@ -273,14 +274,14 @@ static int drop_parts(struct kith_node *n, const uint8_t service[KITH_SERVICE_KE
 }
 
 /* Its own record comes last: until others have that, they list what they did before. */
-static int say_all(struct kith_node *n, const struct kith_parts *parts)
+static int say_all(struct kith_node *n, const struct kith_fragments *parts)
 {
 	uint32_t i;
 	int r = 0;
 
 	for (i = parts->count; r == 0 && i-- > 0;) {
-		const struct kith_part *p = &parts->all[i];
-		struct kith_own_offer *o = find(n, p->key);
+		const struct kith_fragment *p = &parts->all[i];
+		struct kith_service_pending *o = find(n, p->key);
 
 		if (!is_said(o, p))
 			r = say(n, o, p->key, (struct kith_bytes){p->body, p->len}, false);
@@ -291,7 +292,7 @@ static int say_all(struct kith_node *n, const struct kith_parts *parts)
 int kith_own_offer_put(struct kith_node *n, const struct kith_service_body *given)
 {
 	struct kith_service_body body = *given;
-	struct kith_parts parts;
+	struct kith_fragments parts;
 	int r;
 
 	kith_service_key(body.key, body.id);
@@ -309,7 +310,7 @@ int kith_own_offer_put(struct kith_node *n, const struct kith_service_body *give
 int kith_own_offer_drop(struct kith_node *n, struct kith_bytes id)
 {
 	uint8_t key[KITH_SERVICE_KEY];
-	struct kith_own_offer *o;
+	struct kith_service_pending *o;
 	int r;
 
 	kith_service_key(key, id);

@@ -18,10 +18,10 @@
 #include "wire/service.h"
 
 struct kith_node;
-struct kith_service_fact;
+struct kith_service_record;
 
 /* One record: of a service, or of a part of one (core/parts.h). */
-struct kith_own_offer {
+struct kith_service_pending {
 	uint8_t key[KITH_SERVICE_KEY];
 	uint8_t *body;      /* owned; as wire/service writes it */
 	uint32_t len;
@@ -32,8 +32,8 @@ struct kith_own_offer {
 	struct kith_bucket each;
 };
 
-struct kith_own_offers {
-	struct kith_own_offer *table; /* owned; in no order */
+struct kith_local_services {
+	struct kith_service_pending *table; /* owned; in no order */
 	uint32_t count, room;
 	uint32_t withdrawn; /* of count */
 	uint32_t epoch;     /* that of ours in which they are signed */

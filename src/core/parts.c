@@ -20,9 +20,9 @@ static void digest_of(uint8_t digest[KITH_SERVICE_DIGEST], const uint8_t *rest, 
 	kith_hash(digest, KITH_SERVICE_DIGEST, KITH_LABEL_SERVICE, NULL, 0, &part, 1);
 }
 
-static int write_next(struct kith_parts *out, const struct kith_service_body *body)
+static int write_next(struct kith_fragments *out, const struct kith_service_body *body)
 {
-	struct kith_part *p = &out->all[out->count];
+	struct kith_fragment *p = &out->all[out->count];
 	size_t len = sizeof(p->body);
 	const int r = kith_service_body_write(body, p->body, &len);
 
@@ -46,7 +46,7 @@ static size_t write_rest(const struct kith_service_body *whole, uint8_t rest[KIT
 	return kith_wr_len(&w);
 }
 
-int kith_parts_cut(const struct kith_service_body *whole, struct kith_parts *out)
+int kith_parts_cut(const struct kith_service_body *whole, struct kith_fragments *out)
 {
 	struct kith_service_body own = *whole, part = {.flags = KITH_SERVICE_PART};
 	uint8_t rest[KITH_PARTS_REST];
@@ -74,7 +74,7 @@ int kith_parts_cut(const struct kith_service_body *whole, struct kith_parts *out
 }
 
 /* What the parts hold, one behind the other; 0: one is missing, or they are too long. */
-static size_t gather(const struct kith_offers *all, const struct kith_service_fact *cut,
+static size_t gather(const struct kith_service_entries *all, const struct kith_service_record *cut,
 		     uint8_t rest[KITH_PARTS_REST])
 {
 	uint8_t key[KITH_SERVICE_KEY];
@@ -82,7 +82,7 @@ static size_t gather(const struct kith_offers *all, const struct kith_service_fa
 	unsigned i;
 
 	for (i = 1; i <= cut->body.parts; i++) {
-		const struct kith_offer *o;
+		const struct kith_service_entry *o;
 		const struct kith_service_body *part;
 
 		kith_part_key(cut->body.key, (uint8_t)i, key);
@@ -104,8 +104,9 @@ static struct kith_bytes read_value(struct kith_rd *r)
 	return (struct kith_bytes){p, p != NULL ? len : 0};
 }
 
-struct kith_service_fact *kith_parts_join(struct kith_node *n, const struct kith_offers *all,
-					  const struct kith_service_fact *cut)
+struct kith_service_record *kith_parts_join(struct kith_node *n,
+					    const struct kith_service_entries *all,
+					    const struct kith_service_record *cut)
 {
 	struct kith_service_body whole = cut->body;
 	uint8_t rest[KITH_PARTS_REST], digest[KITH_SERVICE_DIGEST];

@@ -17,25 +17,26 @@
 #include "core/fact.h"
 
 /* The bodies of one service: its own first, then those of its parts. */
-struct kith_parts {
+struct kith_fragments {
 	uint32_t count;
-	struct kith_part {
+	struct kith_fragment {
 		uint8_t key[KITH_SERVICE_KEY];
 		uint32_t len;
 		uint8_t body[KITH_PARTS_BODY];
 	} all[1 + KITH_PARTS_MAX];
 };
 
-struct kith_offers;
+struct kith_service_entries;
 
 /* The key of a part from that of its service, or the other way round. */
 void kith_part_key(const uint8_t key[KITH_SERVICE_KEY], uint8_t index, uint8_t out[KITH_SERVICE_KEY]);
 /* KITH_EINVAL: a field is out of its range; KITH_ETOOBIG: tags and meta are longer than
  * KITH_SERVICE_WORDS_MAX, or all else than one record. */
-KITH_MUST_USE int kith_parts_cut(const struct kith_service_body *whole, struct kith_parts *out);
+KITH_MUST_USE int kith_parts_cut(const struct kith_service_body *whole, struct kith_fragments *out);
 /* The whole of a service that was cut, from what its owner offers: a new reference; NULL: a part is missing
  * or of another time, or there is no memory. */
-KITH_MUST_USE struct kith_service_fact *kith_parts_join(struct kith_node *n, const struct kith_offers *all,
-							const struct kith_service_fact *cut);
+KITH_MUST_USE struct kith_service_record *kith_parts_join(struct kith_node *n,
+							  const struct kith_service_entries *all,
+							  const struct kith_service_record *cut);
 
 #endif

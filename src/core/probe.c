@@ -198,7 +198,7 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 								   : KITH_REPROBE_SILENT));
 	if (r->is_new && !refused && !kith_zone_is_near(n, p))
 		kith_period_confirm(n, p);
-	kith_suspect_round_failed(n, p, &(struct kith_verdict){
+	kith_suspect_round_failed(n, p, &(struct kith_round_verdict){
 		.kind = refused ? KITH_SUSPICION_REFUSAL : KITH_SUSPICION_SILENCE,
 		.path = path,
 		.is_express = is_express,

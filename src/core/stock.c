@@ -33,12 +33,12 @@ static void add(struct kith_stock_msg *out, const uint8_t key[KITH_SERVICE_KEY],
 
 void kith_stock_list(const struct kith_node *n, const struct kith_peer *p, struct kith_stock_msg *out)
 {
-	const struct kith_offers *os = kith_catalogue_of(n, p);
+	const struct kith_service_entries *os = kith_catalogue_of(n, p);
 	uint32_t i;
 
 	begin(out, &p->record->mid, p->record->epoch, 0);
 	for (i = 0; os != NULL && i < os->count; i++) {
-		const struct kith_service_fact *s = os->table[i].record;
+		const struct kith_service_record *s = os->table[i].record;
 
 		if (!os->table[i].is_former)
 			add(out, s->body.key, s->seq, s->leaf);
@@ -66,7 +66,7 @@ void kith_stock_wanted(const struct kith_node *n, const struct kith_picks *want,
 const struct kith_fact *kith_stock_record(const struct kith_node *n, const struct kith_pick *pick)
 {
 	const struct kith_peer *p = kith_peer_find(n, &pick->mid);
-	const struct kith_offer *o = p != NULL ? kith_catalogue_find(n, p, pick->key) : NULL;
+	const struct kith_service_entry *o = p != NULL ? kith_catalogue_find(n, p, pick->key) : NULL;
 
 	return o != NULL && !o->is_former ? &o->record->fact : NULL;
 }
@@ -125,13 +125,13 @@ static bool bring_wanted(struct kith_node *n, struct kith_sync *y, const struct 
 static bool merge(struct kith_node *n, struct kith_sync *y, const struct kith_peer *p,
 		  struct kith_bytes blob)
 {
-	const struct kith_offers *os = kith_catalogue_of(n, p);
+	const struct kith_service_entries *os = kith_catalogue_of(n, p);
 	uint32_t at = 0;
 	size_t i = 0;
 
 	for (;;) {
 		const bool has = i < blob.len;
-		const struct kith_offer *o;
+		const struct kith_service_entry *o;
 		uint32_t seq;
 		uint64_t leaf;
 		bool differs;

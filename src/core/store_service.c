@@ -11,7 +11,7 @@ static enum kith_store_result own_service(struct kith_node *n, struct kith_entry
 {
 	const bool is_present = e->owner != NULL && e->head.epoch == n->own.epoch && n->own.token == 0 &&
 				n->offers.epoch == n->own.epoch;
-	const struct kith_offer *held = is_present ? kith_catalogue_find(n, e->owner, key) : NULL;
+	const struct kith_service_entry *held = is_present ? kith_catalogue_find(n, e->owner, key) : NULL;
 	const bool is_foreign =
 		is_present && (e->head.seq > n->offers.seq ||
 			       (held != NULL && kith_catalogue_is_news(n, e->owner, key, e->head.seq,
@@ -32,10 +32,10 @@ static enum kith_store_result own_service(struct kith_node *n, struct kith_entry
 /* The verified record of a member is taken. What its certificate does not allow is no matter of others but
  * of those who hold a newer one: it is told lazily. */
 static enum kith_store_result take_service(struct kith_node *n, struct kith_entry *e,
-					   struct kith_service_fact *s)
+					   struct kith_service_record *s)
 {
 	const bool is_deleted = (s->body.flags & KITH_SERVICE_DELETED) != 0;
-	struct kith_offer *o = kith_catalogue_add(n, e->owner, s);
+	struct kith_service_entry *o = kith_catalogue_add(n, e->owner, s);
 	bool is_fresh;
 
 	if (o == NULL)
@@ -90,7 +90,7 @@ enum kith_store_result kith_store_service(struct kith_node *n, struct kith_entry
 		KITH_DROP(n, record_malformed);
 	if (r != 0)
 		return KITH_STORE_BAD;
-	result = take_service(n, e, kith_service_fact_of(record));
+	result = take_service(n, e, kith_service_record_of(record));
 	kith_fact_unref(n, record);
 	return result;
 }

@@ -18,7 +18,7 @@ static enum kith_store_result drop_outside(struct kith_node *n, const struct kit
 static enum kith_store_result take(struct kith_node *n, struct kith_entry *e,
 				   const struct kith_word_key *key, struct kith_fact *record)
 {
-	struct kith_word *w = kith_expel_add_record(n, key, &e->head, record);
+	struct kith_authority_record *w = kith_expel_add_record(n, key, &e->head, record);
 	const struct kith_peer *p = kith_peer_find(n, &key->target);
 	const bool is_outside =
 		w != NULL && kith_trust_is_outside(n, w, p != NULL ? &p->certificate->c : NULL);

@@ -10,7 +10,7 @@
 
 void kith_streams_init(struct kith_node *n)
 {
-	struct kith_streams *ss = &n->streams;
+	struct kith_stream_table *ss = &n->streams;
 
 	kith_list_init(&ss->list);
 	ss->next_id = 1;
@@ -64,7 +64,7 @@ static void stream_free(struct kith_node *n, struct kith_stream *s)
 
 void kith_streams_fini(struct kith_node *n)
 {
-	struct kith_streams *ss = &n->streams;
+	struct kith_stream_table *ss = &n->streams;
 
 	while (ss->list.next != NULL && !kith_list_is_empty(&ss->list))
 		stream_free(n, KITH_CONTAINER(ss->list.next, struct kith_stream, link));

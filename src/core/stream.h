@@ -75,7 +75,7 @@ struct kith_stream_hooks {
 		       enum kith_seed_result result);
 };
 
-struct kith_streams {
+struct kith_stream_table {
 	struct kith_link list; /* oldest first */
 	uint32_t count, unproven;
 	uint64_t next_id; /* odd: ours */

@@ -276,7 +276,7 @@ static void remember(struct kith_node *n, struct kith_peer *p, enum kith_why_kin
 }
 
 void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
-			       const struct kith_verdict *v)
+			       const struct kith_round_verdict *v)
 {
 	struct kith_case *c;
 

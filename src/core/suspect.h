@@ -22,7 +22,7 @@ struct kith_peer;
 struct kith_packet;
 
 /* How a round of ours failed. */
-struct kith_verdict {
+struct kith_round_verdict {
 	enum kith_suspicion_kind kind;
 	uint8_t path; /* KITH_PATH_... */
 	bool is_express;
@@ -33,7 +33,7 @@ struct kith_verdict {
 
 /* A round of ours on p failed. Who was alone, or is mute, concludes for itself, and tells nobody. */
 void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
-			       const struct kith_verdict *v);
+			       const struct kith_round_verdict *v);
 /* Another member has told what it knows (core/sync.h), asked at `asked`: whom it holds nothing against is
  * not held failed any more for reasons of that kind, of then. */
 void kith_suspect_not_alone(struct kith_node *n, kith_us asked);

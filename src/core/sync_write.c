@@ -114,7 +114,7 @@ static bool add_record(struct frame *f, const struct kith_fact *record)
 static bool add_services(struct kith_node *n, struct kith_sync *y, const struct kith_peer *p,
 			 struct frame *f)
 {
-	const struct kith_offers *os = kith_catalogue_of(n, p);
+	const struct kith_service_entries *os = kith_catalogue_of(n, p);
 
 	for (; os != NULL && y->service_at < os->count; y->service_at++)
 		if (!os->table[y->service_at].is_former &&

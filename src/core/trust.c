@@ -98,7 +98,7 @@ static void judge_retirement(struct kith_node *n, struct kith_trusted *t)
 	static const uint8_t nobody[16];
 	kith_us retired = n->now;
 	struct kith_mid id;
-	const struct kith_word *w;
+	const struct kith_authority_record *w;
 	uint32_t count, i;
 
 	memcpy(id.b, t->is.id, sizeof(id.b));
@@ -136,7 +136,7 @@ static bool is_unbounded(const struct kith_vouching *scope)
 }
 
 /* The entry of whom this word vouches for, below `at`, whose word it is. */
-static void add_vouched(struct kith_node *n, uint16_t at, const struct kith_word *w)
+static void add_vouched(struct kith_node *n, uint16_t at, const struct kith_authority_record *w)
 {
 	struct kith_trust *ts = &n->trust;
 	const struct kith_trusted *by = &ts->table[at];
@@ -184,7 +184,7 @@ static void add_all_vouched(struct kith_node *n, uint16_t at, bool that_count)
 
 	for (i = 0; may_vouch(&n->trust.table[at]) && i < n->words.vouchings; i++) {
 		const struct kith_trusted *t = &n->trust.table[at];
-		const struct kith_word *w = &n->words.table[i];
+		const struct kith_authority_record *w = &n->words.table[i];
 
 		if (is_same(w->key.by.b, t->is.id) && !is_on(n, t, w->key.target.b) &&
 		    that_count == (!t->is.is_retired || is_same(t->is.heir, w->key.target.b)))
@@ -223,7 +223,7 @@ static const struct kith_trusted *find(const struct kith_node *n, const struct k
 	return NULL;
 }
 
-bool kith_trust_heard(struct kith_node *n, const struct kith_word *w, bool replaces)
+bool kith_trust_heard(struct kith_node *n, const struct kith_authority_record *w, bool replaces)
 {
 	const bool vouches = w->key.kind == KITH_RECORD_VOUCH;
 
@@ -303,7 +303,7 @@ static bool is_on_path(const struct kith_node *n, const uint8_t id[16], const st
 	return false;
 }
 
-bool kith_trust_is_outside(const struct kith_node *n, const struct kith_word *w,
+bool kith_trust_is_outside(const struct kith_node *n, const struct kith_authority_record *w,
 			   const struct kith_certificate *target)
 {
 	if (w->key.kind != KITH_RECORD_REVOKE)
@@ -333,7 +333,7 @@ const uint8_t *kith_trust_issuer(const struct kith_node *n, const struct kith_ce
 
 /* What was said against who holds a certificate. */
 struct against {
-	const struct kith_word *words;
+	const struct kith_authority_record *words;
 	uint32_t count;
 };
 

@@ -17,7 +17,7 @@
 #include "seal/stream.h"
 #include <stdbool.h>
 
-struct kith_word;
+struct kith_authority_record;
 
 /* Why something does not count any more: what a word names, and whose word it is. */
 struct kith_cause {
@@ -50,7 +50,7 @@ KITH_MUST_USE bool kith_trust_reserve(struct kith_node *n);
 void kith_trust_renew(struct kith_node *n);
 /* This word entered the set; `replaces` one about the same. Returns whether a certificate may have
  * become invalid. */
-bool kith_trust_heard(struct kith_node *n, const struct kith_word *w, bool replaces);
+bool kith_trust_heard(struct kith_node *n, const struct kith_authority_record *w, bool replaces);
 
 /* The key of the authority with this id, if a word of that kind is its to say; else NULL. */
 const uint8_t *kith_trust_speaker(const struct kith_node *n, const struct kith_mid *id, uint8_t kind);
@@ -59,7 +59,7 @@ bool kith_trust_is_anchor(const struct kith_node *n, const struct kith_mid *id);
 bool kith_trust_has_room(const struct kith_node *n, const struct kith_mid *by, const struct kith_mid *whom);
 /* Whether the word names somebody who is known here and was admitted on other paths than its authority's:
  * it has no effect. `target` is the certificate of the named member, or NULL. */
-bool kith_trust_is_outside(const struct kith_node *n, const struct kith_word *w,
+bool kith_trust_is_outside(const struct kith_node *n, const struct kith_authority_record *w,
 			   const struct kith_certificate *target);
 
 /* Reads and judges a certificate; costs one signature check unless that of `known` (may be NULL) are

@@ -65,7 +65,7 @@ static uint32_t seek(const struct kith_node *n, const struct kith_word_key *key)
 	return lo;
 }
 
-static struct kith_word *find(const struct kith_node *n, const struct kith_word_key *key)
+static struct kith_authority_record *find(const struct kith_node *n, const struct kith_word_key *key)
 {
 	const struct kith_words *ws = &n->words;
 	const uint32_t at = seek(n, key);
@@ -73,8 +73,8 @@ static struct kith_word *find(const struct kith_node *n, const struct kith_word_
 	return at < ws->count && memcmp(&ws->table[at].key, key, sizeof(*key)) == 0 ? &ws->table[at] : NULL;
 }
 
-const struct kith_word *kith_words_against(const struct kith_node *n, const struct kith_mid *target,
-					   uint32_t *count)
+const struct kith_authority_record *
+kith_words_against(const struct kith_node *n, const struct kith_mid *target, uint32_t *count)
 {
 	const struct kith_word_key key = {.kind = KITH_RECORD_REVOKE, .target = *target};
 	const struct kith_words *ws = &n->words;
@@ -94,7 +94,7 @@ const struct kith_word *kith_words_against(const struct kith_node *n, const stru
 bool kith_words_lack(const struct kith_node *n, const struct kith_word_key *key,
 		     const struct kith_record_head *h, struct kith_bytes record)
 {
-	const struct kith_word *held = find(n, key);
+	const struct kith_authority_record *held = find(n, key);
 	struct kith_record_head was;
 	struct kith_bytes raw;
 	int r;
@@ -131,7 +131,7 @@ bool kith_words_are_full(const struct kith_node *n, const struct kith_word_key *
 	return held >= KITH_REVOCATIONS_VOUCHED || ws->count - ws->vouchings >= 2 * KITH_REVOCATIONS_MAX;
 }
 
-static void drop_record(struct kith_node *n, struct kith_word *w)
+static void drop_record(struct kith_node *n, struct kith_authority_record *w)
 {
 	kith_rumor_drop(n, &w->rumor, w->record);
 	kith_fact_unref(n, w->record);
@@ -158,7 +158,7 @@ static bool make_room(struct kith_node *n, const struct kith_word_key *key)
 }
 
 /* A place for the key; NULL: no memory, or no room. */
-static struct kith_word *insert(struct kith_node *n, const struct kith_word_key *key)
+static struct kith_authority_record *insert(struct kith_node *n, const struct kith_word_key *key)
 {
 	struct kith_words *ws = &n->words;
 	void *table = ws->table;
@@ -177,7 +177,7 @@ static struct kith_word *insert(struct kith_node *n, const struct kith_word_key 
 	memmove(&ws->table[at + 1], &ws->table[at], (ws->count - at) * sizeof(*ws->table));
 	ws->count++;
 	ws->vouchings += key->kind == KITH_RECORD_VOUCH ? 1 : 0;
-	ws->table[at] = (struct kith_word){.key = *key};
+	ws->table[at] = (struct kith_authority_record){.key = *key};
 	return &ws->table[at];
 }
 
@@ -189,12 +189,12 @@ static uint64_t leaf_of(const struct kith_fact *record)
 	return kith_get_u64(leaf);
 }
 
-struct kith_word *kith_words_add(struct kith_node *n, const struct kith_word_key *key,
-				 const struct kith_record_head *h, struct kith_fact *record,
-				 bool *may_expel)
+struct kith_authority_record *kith_words_add(struct kith_node *n, const struct kith_word_key *key,
+					     const struct kith_record_head *h,
+					     struct kith_fact *record, bool *may_expel)
 {
 	struct kith_words *ws = &n->words;
-	struct kith_word *w = find(n, key);
+	struct kith_authority_record *w = find(n, key);
 	const bool is_held = w != NULL;
 	const kith_us heard = is_held ? w->heard : n->now;
 
@@ -205,7 +205,7 @@ struct kith_word *kith_words_add(struct kith_node *n, const struct kith_word_key
 	if (w == NULL)
 		return NULL;
 	kith_fact_ref(record);
-	*w = (struct kith_word){.key = *key, .heard = heard, .until = h->expires,
+	*w = (struct kith_authority_record){.key = *key, .heard = heard, .until = h->expires,
 				.leaf = leaf_of(record), .record = record};
 	ws->sum += w->leaf;
 	ws->due_s = w->until < ws->due_s ? w->until : ws->due_s;
@@ -220,7 +220,7 @@ bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_m
 		     struct kith_bytes *record)
 {
 	const uint32_t vouched = n->trust.count;
-	const struct kith_word *w;
+	const struct kith_authority_record *w;
 
 	*record = (struct kith_bytes){NULL, 0};
 	if (at >= vouched + n->words.count)
@@ -251,7 +251,7 @@ void kith_words_digest(const struct kith_node *n, uint8_t digest[16])
 	kith_hash(digest, 16, KITH_LABEL_TRUST, NULL, 0, &part, 1);
 }
 
-static bool is_over(const struct kith_node *n, const struct kith_word *w)
+static bool is_over(const struct kith_node *n, const struct kith_authority_record *w)
 {
 	return n->now >= n->words.doubt &&
 	       (int64_t)w->until + KITH_RECORD_SLACK_S < (int64_t)kith_now_unix_s(n);
@@ -259,13 +259,14 @@ static bool is_over(const struct kith_node *n, const struct kith_word *w)
 
 /* Who joins now refuses it: our roots would differ for ever, and whoever can change the scopes of others
  * could fill the table with what they said. */
-static bool is_void(const struct kith_node *n, const struct kith_word *w)
+static bool is_void(const struct kith_node *n, const struct kith_authority_record *w)
 {
 	return kith_trust_speaker(n, &w->key.by, w->key.kind) == NULL;
 }
 
 /* Whether there was one. */
-static bool forget(struct kith_node *n, bool (*is_gone)(const struct kith_node *, const struct kith_word *))
+static bool forget(struct kith_node *n,
+		   bool (*is_gone)(const struct kith_node *, const struct kith_authority_record *))
 {
 	struct kith_words *ws = &n->words;
 	const uint32_t count = ws->count;
@@ -273,7 +274,7 @@ static bool forget(struct kith_node *n, bool (*is_gone)(const struct kith_node *
 
 	ws->due_s = UINT32_MAX;
 	for (i = 0; i < count; i++) {
-		struct kith_word *w = &ws->table[i];
+		struct kith_authority_record *w = &ws->table[i];
 
 		if (is_gone(n, w)) {
 			ws->vouchings -= w->key.kind == KITH_RECORD_VOUCH ? 1 : 0;

@@ -31,7 +31,7 @@ struct kith_word_key {
 };
 _Static_assert(sizeof(struct kith_word_key) == 49, "there are no bytes between");
 
-struct kith_word {
+struct kith_authority_record {
 	struct kith_word_key key;
 	kith_us heard;            /* when we first had one of this key */
 	uint32_t until;           /* unix seconds */
@@ -42,7 +42,7 @@ struct kith_word {
 };
 
 struct kith_words {
-	struct kith_word *table; /* owned; in the order of keys: vouchings first */
+	struct kith_authority_record *table; /* owned; in the order of keys: vouchings first */
 	uint32_t count, room, vouchings;
 	uint64_t sum;   /* of the leaves */
 	uint32_t due_s; /* none is over before; 0: a scope was changed */
@@ -64,12 +64,12 @@ bool kith_words_are_full(const struct kith_node *n, const struct kith_word_key *
 /* A verified word enters, and counts from now on. `record` gets another reference. NULL: no memory, or no
  * room (counted as revocations_full): a revocation may take that of the last one of its authority.
  * Sets *may_expel if a certificate may have become invalid. */
-struct kith_word *kith_words_add(struct kith_node *n, const struct kith_word_key *key,
-				 const struct kith_record_head *h, struct kith_fact *record,
-				 bool *may_expel);
+struct kith_authority_record *kith_words_add(struct kith_node *n, const struct kith_word_key *key,
+					     const struct kith_record_head *h,
+					     struct kith_fact *record, bool *may_expel);
 /* The revocations of this target, which lie side by side. */
-const struct kith_word *kith_words_against(const struct kith_node *n, const struct kith_mid *target,
-					   uint32_t *count);
+const struct kith_authority_record *
+kith_words_against(const struct kith_node *n, const struct kith_mid *target, uint32_t *count);
 /* Number `at` of what a synchronisation tells, in an order in which it can be believed; no bytes where
  * nothing is to be told: unless `against` is NULL that is all but the revocations of that target. False:
  * there are no more. */

@@ -3,7 +3,7 @@
 #include "core/node.h"
 #include <string.h>
 
-static void describe(const struct kith_peer *p, const struct kith_offer *o, struct kith_service *s)
+static void describe(const struct kith_peer *p, const struct kith_service_entry *o, struct kith_service *s)
 {
 	const struct kith_service_body *b = &kith_offer_listed(o)->body;
 
@@ -37,7 +37,7 @@ int kith_node_services(const struct kith_node *n, uint64_t *cursor, struct kith_
 
 	for (; at < n->peers.count; at++, i = 0) {
 		const struct kith_peer *p = kith_ring_at(n, at);
-		const struct kith_offers *os = kith_catalogue_of(n, p);
+		const struct kith_service_entries *os = kith_catalogue_of(n, p);
 
 		while (os != NULL && i < os->count && kith_offer_listed(&os->table[i]) == NULL)
 			i++;
@@ -55,7 +55,7 @@ int kith_node_service(const struct kith_node *n, const struct kith_mid *owner, s
 		      struct kith_service *s)
 {
 	const struct kith_peer *p = kith_peer_find(n, owner);
-	const struct kith_offer *o;
+	const struct kith_service_entry *o;
 	uint8_t key[KITH_SERVICE_KEY];
 
 	if (p == NULL)

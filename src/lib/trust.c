@@ -226,7 +226,7 @@ int kith_node_authorities(const struct kith_node *n, uint32_t *cursor, struct ki
 int kith_node_revocations(const struct kith_node *n, uint32_t *cursor, struct kith_revoked *r)
 {
 	const uint32_t at = n->words.vouchings + *cursor;
-	const struct kith_word *w = &n->words.table[at];
+	const struct kith_authority_record *w = &n->words.table[at];
 
 	if (at >= n->words.count)
 		return 0;

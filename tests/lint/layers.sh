@@ -260,6 +260,15 @@ for room in $all_rooms; do
 	silent "$room includes a file's own header first" order_faults "$room" "$top_srcdir/src"
 done
 
+# A struct tag of the core has one meaning in the whole tree.
+tag_faults() { # SRC
+	grep -rE '^struct kith_[a-z0-9_]+ [{]' --include='*.[ch]' "$1" | awk -v core="$1/core/" '
+		{ count[$2]++ }
+		index($0, core) == 1 { of_core[$2] = 1 }
+		END { for (tag in of_core) if (count[tag] > 1) print "struct " tag " is defined twice" }'
+}
+silent "core shares no struct tag with another module" tag_faults "$top_srcdir/src"
+
 # ldns is the DNS's alone: an archive of its own, so that nothing else of query needs it.
 ldns_faults() { # SRC
 	grep -l '#[[:space:]]*include[[:space:]]*<ldns/' "$1"/query/*.[ch] 2>/dev/null | grep -v '/dns[^/]*$' |
@@ -376,6 +385,8 @@ printf '#include <string.h>\n#include "base/late.h"\n' >"$tmp/src/base/late.c"
 printf '%s\n' 'int core_fine(const char *, const char *);' '#include <string.h>' \
 	'int core_fine(const char *a, const char *b) { return strcmp(a, b); }' | mutant core fine
 
+echo 'struct kith_twin {' | tee "$tmp/src/core/twin.h" >"$tmp/src/query/twin.h"
+loud "a struct tag with two meanings is caught" tag_faults "$tmp/src"
 loud "a query that includes ldns elsewhere is caught" ldns_faults "$tmp/src"
 loud "a checker that looks into the node is caught" inside_faults "$tmp/src"
 loud "a core that calls time() is caught by its include" include_faults core "$tmp/src"

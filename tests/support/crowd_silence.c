@@ -5,7 +5,7 @@
 
 void crowd_silence(struct kith_node *n)
 {
-	const struct kith_offers *os = kith_catalogue_of(n, n->own.peer);
+	const struct kith_service_entries *os = kith_catalogue_of(n, n->own.peer);
 	uint32_t i;
 
 	n->gossip.relayed.full_at = KITH_NEVER / 2;

@@ -32,7 +32,7 @@ void end_all_rounds(struct scene *s)
 void own_failure(struct scene *s, enum kith_suspicion_kind kind, bool is_express)
 {
 	kith_suspect_round_failed(s->f.n, s->t,
-				  &(struct kith_verdict){.kind = kind,
+				  &(struct kith_round_verdict){.kind = kind,
 							 .path = KITH_PATH_DIRECT,
 							 .is_express = is_express});
 	fix_collect(&s->f);

@@ -43,7 +43,7 @@ static void nothing_is_signed_when_four_are_held(void **state)
 /* No helper reached us either: it is signed after three rounds on end, before anything is concluded. */
 static void what_no_helper_confirms_is_not_said_at_once(void **state)
 {
-	const struct kith_verdict v = {.kind = SILENT, .is_express = true, .is_unconfirmed = true};
+	const struct kith_round_verdict v = {.kind = SILENT, .is_express = true, .is_unconfirmed = true};
 	struct scene s;
 
 	(void)state;
@@ -70,7 +70,7 @@ static void in_doubt_one_suspicion_a_second_is_signed(void **state)
 	for (i = 0; i < 5; i++) {
 		kith_suspect_round_failed(
 			s.f.n, person_peer(&s.f, &s.more[i]),
-			&(struct kith_verdict){.kind = SILENT, .path = KITH_PATH_DIRECT});
+			&(struct kith_round_verdict){.kind = SILENT, .path = KITH_PATH_DIRECT});
 		fix_collect(&s.f);
 	}
 	assert_int_equal(s.f.n->stats.suspicions_sent, 1);
@@ -89,7 +89,7 @@ static void fails_alone(struct scene *s)
 		s->f.n->now = s->f.now += 5 * KITH_SECOND;
 		kith_suspect_round_failed(
 			s->f.n, s->t,
-			&(struct kith_verdict){.kind = SILENT, .is_express = true, .is_alone = true});
+			&(struct kith_round_verdict){.kind = SILENT, .is_express = true, .is_alone = true});
 	}
 	fix_collect(&s->f);
 	assert_int_equal(s->t->status, KITH_STATUS_FAILED);
@@ -127,7 +127,7 @@ static void only_what_was_concluded_alone_is_withdrawn(void **state)
 /* A look that failed alone convicts only while we are alone. */
 static void convicts_unless_it(bool hears)
 {
-	const struct kith_verdict alone = {.kind = SILENT, .is_express = true, .is_alone = true};
+	const struct kith_round_verdict alone = {.kind = SILENT, .is_express = true, .is_alone = true};
 	struct scene s;
 
 	scene_setup(&s, 5);

@@ -138,7 +138,7 @@ static void words_of_the_disputed_make_nobody_disputed(void **state)
 /* Who hears nobody says nothing, and concludes all the same: it is withdrawn when somebody is heard. */
 static void who_is_alone_does_not_wait_for_a_word(void **state)
 {
-	const struct kith_verdict alone = {.kind = SILENT, .is_express = true, .is_alone = true};
+	const struct kith_round_verdict alone = {.kind = SILENT, .is_express = true, .is_alone = true};
 	struct scene s;
 	int i;
 

@@ -77,7 +77,7 @@ static void has_evidence(struct fix *f, struct kith_peer *p)
 
 static void has_a_case(struct fix *f, struct kith_peer *p)
 {
-	kith_suspect_round_failed(f->n, p, &(struct kith_verdict){.kind = KITH_SUSPICION_SILENCE});
+	kith_suspect_round_failed(f->n, p, &(struct kith_round_verdict){.kind = KITH_SUSPICION_SILENCE});
 	p->ledger->why.total = 0; /* there was no memory for the reasons */
 }
 

@@ -292,7 +292,7 @@ static void a_new_epoch_signs_all_anew(void **state)
 static void what_we_forgot_is_deleted_again(void **state)
 {
 	uint8_t record[KITH_RECORD_MAX];
-	const struct kith_offer *o;
+	const struct kith_service_entry *o;
 	struct person a;
 	struct fix f;
 	size_t len;

@@ -130,7 +130,7 @@ static void all_of_it_comes_over(void **state)
 }
 
 /* The bodies of the service, as its owner would sign them. */
-static void cut(struct kith_parts *out, uint16_t port, const struct words *w)
+static void cut(struct kith_fragments *out, uint16_t port, const struct words *w)
 {
 	struct kith_service_body b = {.port = port, .weight = 1, .since = FIX_UNIX_S,
 				      .name = {(const uint8_t *)"web", 3}, .id = {(const uint8_t *)"web", 3},
@@ -142,7 +142,7 @@ static void cut(struct kith_parts *out, uint16_t port, const struct words *w)
 }
 
 static void bring_unchecked(struct fix *f, struct person *p, struct person *by,
-			    const struct kith_part *part, uint32_t seq)
+			    const struct kith_fragment *part, uint32_t seq)
 {
 	uint8_t record[KITH_RECORD_MAX];
 	const size_t len = person_sign(f, p, KITH_RECORD_SERVICE, p->epoch, seq,
@@ -151,7 +151,7 @@ static void bring_unchecked(struct fix *f, struct person *p, struct person *by,
 	assert_int_equal(person_tells(f, by, record, len), KITH_STORE_NEWS);
 }
 
-static void bring(struct fix *f, struct person *p, struct person *by, const struct kith_part *part,
+static void bring(struct fix *f, struct person *p, struct person *by, const struct kith_fragment *part,
 		  uint32_t seq)
 {
 	bring_unchecked(f, p, by, part, seq);
@@ -162,7 +162,7 @@ static void bring(struct fix *f, struct person *p, struct person *by, const stru
  * is. */
 static void only_wholes_are_listed(void **state)
 {
-	struct kith_parts first, then;
+	struct kith_fragments first, then;
 	struct words w, other;
 	struct person a, b;
 	uint32_t i, seq = 0;
@@ -213,7 +213,7 @@ static void what_stays_until_it_is_whole_has_to_be_allowed(void **state)
 	struct kith_service_body foreign = {.port = 90, .name = {(const uint8_t *)"web", 3},
 					    .id = {(const uint8_t *)"web", 3},
 					    .addrs = {(const uint8_t *)"\x91\xa7""8.8.8.8", 9}};
-	struct kith_parts one, parts;
+	struct kith_fragments one, parts;
 	struct person a, b;
 	uint32_t i, seq = 0;
 	struct words w;
@@ -247,7 +247,7 @@ static void what_stays_until_it_is_whole_has_to_be_allowed(void **state)
 /* What hostile members tell in parts can not fill the memory. */
 static void so_many_are_held_whole(void **state)
 {
-	struct kith_parts parts;
+	struct kith_fragments parts;
 	struct person a, b;
 	uint32_t i, seq = 0;
 	struct words w;
@@ -279,7 +279,7 @@ static void too_much_is_refused(void **state)
 	static uint8_t tag[KITH_SERVICE_WORDS_MAX + 1], ports[KITH_PARTS_BODY];
 	struct kith_service_body b = {.weight = 1, .name = {(const uint8_t *)"web", 3},
 				      .id = {(const uint8_t *)"web", 3}};
-	struct kith_parts parts;
+	struct kith_fragments parts;
 
 	(void)state;
 	/* One text: array of 1, str16. */

@@ -48,7 +48,7 @@ static struct kith_round *begin(struct scene *s, enum kith_round_kind kind)
 	if (kind == KITH_ROUND_PERIOD) {
 		/* Its reprobe needs a case. */
 		kith_suspect_round_failed(s->f.n, s->t,
-					  &(struct kith_verdict){.kind = KITH_SUSPICION_SILENCE});
+					  &(struct kith_round_verdict){.kind = KITH_SUSPICION_SILENCE});
 		fix_forget(&s->f);
 		kith_period_on_reprobe(s->f.n, s->t);
 	} else {

@@ -61,7 +61,7 @@ static void a_suspect_is_no_successor(void **state)
 		kith_peer_heard(f.n, person_joins(&f, &p[i], 1 + i), NULL);
 	first = kith_ring_successor(f.n);
 	kith_suspect_round_failed(f.n, first,
-				  &(struct kith_verdict){.kind = KITH_SUSPICION_SILENCE});
+				  &(struct kith_round_verdict){.kind = KITH_SUSPICION_SILENCE});
 	assert_int_equal(first->status, KITH_STATUS_ALIVE);
 	second = kith_ring_successor(f.n);
 	assert_non_null(second);

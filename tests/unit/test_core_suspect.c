@@ -230,7 +230,7 @@ static void a_new_epoch_drops_what_the_old_one_signed(void **state)
 	scene_setup(&s, 2);
 	other_says(&s, 0, SILENT);
 	kith_suspect_round_failed(s.f.n, s.t,
-				  &(struct kith_verdict){.kind = SILENT, .path = KITH_PATH_DIRECT});
+				  &(struct kith_round_verdict){.kind = SILENT, .path = KITH_PATH_DIRECT});
 	c = kith_peer_case(s.t);
 	assert_int_equal(c->held_count, 2);
 	kith_own_reflected(s.f.n, s.f.n->own.epoch);
@@ -239,7 +239,7 @@ static void a_new_epoch_drops_what_the_old_one_signed(void **state)
 	assert_int_equal(c->held_count, 1);
 	assert_null(kith_evidence_held_by(c, &s.f.n->own.peer->record->mid));
 	kith_suspect_round_failed(s.f.n, s.t,
-				  &(struct kith_verdict){.kind = SILENT, .path = KITH_PATH_DIRECT});
+				  &(struct kith_round_verdict){.kind = SILENT, .path = KITH_PATH_DIRECT});
 	ours = kith_evidence_held_by(c, &s.f.n->own.peer->record->mid);
 	assert_non_null(ours);
 	assert_int_equal(kith_record_read(ours->record->raw.p, ours->record->raw.len, &head), 0);
@@ -355,7 +355,7 @@ static void three_own_refusals_and_one_others(void **state)
 	(void)state;
 	scene_setup(&s, 4);
 	kith_suspect_round_failed(s.f.n, s.t,
-				  &(struct kith_verdict){.kind = REFUSED,
+				  &(struct kith_round_verdict){.kind = REFUSED,
 							 .path = KITH_PATH_TCP_REFUSED,
 							 .is_express = true,
 							 .is_triple_refused = true});
@@ -369,7 +369,7 @@ static void three_own_refusals_and_one_others(void **state)
 	/* Below three members nobody else could say so. */
 	scene_setup(&s, 0);
 	kith_suspect_round_failed(s.f.n, s.t,
-				  &(struct kith_verdict){.kind = REFUSED,
+				  &(struct kith_round_verdict){.kind = REFUSED,
 							 .path = KITH_PATH_TCP_REFUSED,
 							 .is_express = true,
 							 .is_triple_refused = true});
