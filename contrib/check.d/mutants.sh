@@ -78,44 +78,44 @@ else
 	prepare
 fi
 
-plant "a refutation does not raise the sequence" src/core/own.c \
+plant "a refutation does not raise the sequence" src/core/local/own.c \
 	's/\.seq = own->seq + 1,/.seq = own->seq + (cause != KITH_OWN_REFUTE),/'
 plant "the replay window accepts the newest packet twice" src/seal/session.c \
 	's/if (ctr > w->last)$/if (ctr >= w->last)/'
-plant "a relay's nack counts as the target's ack" src/core/probe.c \
+plant "a relay's nack counts as the target's ack" src/core/detector/probe.c \
 	's/^\t\t\tr->nacks++;/\t\t\tr->nacks++, succeed(n, r, true);/'
-plant "a tombstone blocks no record" src/core/tomb.c \
+plant "a tombstone blocks no record" src/core/members/tomb.c \
 	's/return t != NULL \&\& kith_incarnation_cmp/return t != NULL \&\& false \&\& kith_incarnation_cmp/'
-plant "an older record is accepted as new" src/core/store.c \
+plant "an older record is accepted as new" src/core/ingest/store.c \
 	's/^\t\treturn c > 0;/\t\treturn c != 0;/'
-plant "a record is gossiped twenty extra times" src/core/gossip.c \
+plant "a record is gossiped twenty extra times" src/core/transport/gossip.c \
 	's/if (r->sent + 1 >= sends_in(/if (r->sent + 1 >= 20 + sends_in(/'
-plant "the view digest keeps the previous record's digest" src/core/peer.c \
+plant "the view digest keeps the previous record's digest" src/core/members/peer.c \
 	's/^\t\tkith_leaf_renew(n, p);/\t\t(void)former;/'
-plant "a newer record does not clear the evidence" src/core/peer.c \
+plant "a newer record does not clear the evidence" src/core/members/peer.c \
 	'/^bool kith_peer_record/,/^}/s/kith_evidence_close(n, p);/(void)0;/'
-plant "an announced restart never times out" src/core/peer.c \
+plant "an announced restart never times out" src/core/members/peer.c \
 	's/kith_timer_set(n, \&p->ledger->back, .*/(void)back_s;/'
-plant "differing subranges are not queried" src/core/compare.c \
+plant "differing subranges are not queried" src/core/sync/compare.c \
 	's/: !ask_about(n, y, \&part, differ))/: false)/'
-plant "a restart reuses the epoch" src/core/own.c \
+plant "a restart reuses the epoch" src/core/local/own.c \
 	's/kith_own_epoch(n, c->epoch + 1);/kith_own_epoch(n, c->epoch > 0 ? c->epoch : 1);/'
-plant "differing authority records are not sent" src/core/sync.c \
+plant "differing authority records are not sent" src/core/sync/sync.c \
 	's/y->tells_words = y->has_asked = true;/y->has_asked = true;/'
-plant "a revoked certificate is accepted" src/core/trust.c \
+plant "a revoked certificate is accepted" src/core/trust/trust.c \
 	's/if (!may_revoke(t) || /if (may_revoke(t) || /'
-plant "an authority can revoke another authority's member" src/core/trust.c \
+plant "an authority can revoke another authority's member" src/core/trust/trust.c \
 	's/ || !is_same(a->words\[i\].key.by.b, t->is.id))/)/'
-plant "nodes do not wait for an heir's delegations" src/core/expel.c \
+plant "nodes do not wait for an heir's delegations" src/core/ingest/expel.c \
 	's/return cause->has_heir \&\&/return false \&\& cause->has_heir \&\&/'
-plant "a restart drops the member's services" src/core/catalogue.c \
+plant "a restart drops the member's services" src/core/services/catalogue.c \
 	's/if (has_left || !was_up || kith_offer_is_deleted(o))$/if (was_up || o != NULL)/'
-plant "a node ignores its own service record from another process" src/core/store_service.c \
+plant "a node ignores its own service record from another process" src/core/ingest/store_service.c \
 	's/^\tif (is_foreign)$/\tif (is_foreign \&\& n == NULL)/'
-plant "a suspect does not refute" src/core/own.c \
+plant "a suspect does not refute" src/core/local/own.c \
 	's/^\tkith_own_sign(n, KITH_OWN_REFUTE);/\t(void)0;/'
-plant "one piece of evidence is enough" "src/core/evidence.c src/core/suspect.c" \
+plant "one piece of evidence is enough" "src/core/members/evidence.c src/core/detector/suspect.c" \
 	's/\*need = others >= 3 ? 3 : 2;.*/*need = 1; (void)others;/; s/is_suspect = evidence >= 2 /is_suspect = evidence >= 1 /'
-plant "reported refusals count without a local refusal" src/core/suspect.c \
+plant "reported refusals count without a local refusal" src/core/detector/suspect.c \
 	's/ \&\& c->own_refused)$/)/'
 done_testing

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* The calls that read a node; none changes anything, so what they lend stays valid. */
-#include "core/node.h"
+#include "core/node/node.h"
 #include "wire/record.h"
 #include <string.h>
 

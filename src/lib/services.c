@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* The public calls that read services. */
-#include "core/node.h"
+#include "core/node/node.h"
 #include <string.h>
 
 static void describe(const struct kith_peer *p, const struct kith_service_entry *o, struct kith_service *s)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* The calls of <kith/trust.h>: signing and reading, and the lists of a node's authority records. */
 #include "base/text.h"
-#include "core/node.h"
+#include "core/node/node.h"
 #include "seal/certificate.h"
 #include "wire/vouching.h"
 #include <string.h>

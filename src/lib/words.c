@@ -3,7 +3,7 @@
 #include "base/addr.h"
 #include "base/err.h"
 #include "base/text.h"
-#include "core/peer.h"
+#include "core/members/peer.h"
 #include <config.h>
 #include <kith/kith.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * seal/datagram.h: the two datagrams (4-security.md §5.8), as bytes and keys; who may send and in
- * which order things are checked is core/packet.
+ * which order things are checked is core/transport/packet.
  *
  *	DATA   0 type 0x11 | 1 rtag[3] | 4 sender sid[8] | 12 ctr u64 | 20 siv[8] | 28 ciphertext | tag[16]
  *	       AAD = 0..27; nonce = ctr[8] siv[8] 0[8]; siv = H(8,"kth.siv",siv_key, 0..19 || plain)

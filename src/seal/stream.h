@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * seal/stream.h: the TCP handshake, SIGMA-I with gate, and the frames after it (4-security.md
- * §5.10). Pure: bytes in, bytes out; trust, deadlines and replay of m1 are core/stream's.
+ * §5.10). Pure: bytes in, bytes out; trust, deadlines and replay of m1 are core/transport/stream's.
  *
  *	initiator                                responder
  *	kith_hs_start      -- m1 (76) -->        kith_hs_m1

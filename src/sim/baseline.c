@@ -2,7 +2,7 @@
 #include "sim/baseline.h"
 
 #include "base/check.h"
-#include "core/node.h"
+#include "core/node/node.h"
 
 /* memberlist's SuspicionMult and SuspicionMaxTimeoutMult, alpha and beta of the paper; and how many
  * others shorten a suspicion to its least, K = alpha - 2. */

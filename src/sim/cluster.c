@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/cluster.h"
 
-#include "core/share.h"
+#include "core/node/share.h"
 #include "sim/authorities.h"
 #include "sim/claims.h"
 #include "sim/hash.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/insider.h"
 
-#include "core/node.h"
+#include "core/node/node.h"
 #include "sim/insider_act.h"
 #include "sim/report.h"
 #include "sim/watch.h"

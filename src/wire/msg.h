@@ -10,7 +10,7 @@
  *	h health, t clock   unsigned integers into the field of that name
  *	M mid (16 bytes)    R root (8 bytes)    T trust (16)   L lo (16)   H hi (16)
  *	B blob (binary, any length)   C certificate (binary or nil)
- *	Z coord (nil, or at most 8 integers: core/coord.h)
+ *	Z coord (nil, or at most 8 integers: core/members/coord.h)
  *	* items: every further element, binary
  */
 #ifndef KITH_WIRE_MSG_H

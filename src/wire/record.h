@@ -2,13 +2,13 @@
 /*
  * wire/record.h: signed records as bytes (4-security.md §5.4-5.6). A record is parsed from and
  * relayed as the bytes that came; nothing is ever re-encoded. Reading a body is allowed only after
- * core/store has verified the signature.
+ * core/ingest/store has verified the signature.
  *
  *	0 ver=1 | 1 kind | 2 len u16 (all) | 4 owner[16] | 20 epoch u32 | 24 seq u32 | 28 expires u32
  *	32 body ... | len-64 sig[64]
  *
  * To add a kind: a row in KITH_RECORD_KINDS, its body's struct, read and write here, its rules in
- * core/store.
+ * core/ingest/store.
  */
 #ifndef KITH_WIRE_RECORD_H
 #define KITH_WIRE_RECORD_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * wire/service.h: the body of a service record, kind 2: what a host offers, one instance a record. Who may
- * offer it, and which record of two counts, is core/store's and core/catalogue's.
+ * offer it, and which record of two counts, is core/ingest/store's and core/services/catalogue's.
  *
  *	0 key[8] | 8 flags | 9 health | 10 since u32 | 14 port u16 | 16 weight u16 | len8 name | len8 id |
  *	len8 note | len16 addrs | len16 ports | len16 tags | len16 meta
@@ -11,7 +11,8 @@
  * are skipped. Nothing is copied: what is read points into the body.
  *
  * Tags and meta that find no room in the record are told in records of their own, the parts of the service
- * (core/parts.h). Its own body ends with the first line then, and the second is the body of a part:
+ * (core/services/parts.h). Its own body ends with the first line then, and the second is the body of a
+ * part:
  *
  *	... len16 ports | parts u8 | digest[8]
  *	0 key[8] | 8 flags | 9 index u8 | piece ...

@@ -7,7 +7,7 @@
  *	make tests/bench/bench_members && tests/bench/bench_members 10000 100
  */
 #include "base/mem.h"
-#include "core/share.h"
+#include "core/node/share.h"
 #include "unit/core_fix.h"
 #include <malloc.h>
 #include <stdio.h>

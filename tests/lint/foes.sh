@@ -22,7 +22,7 @@ missing() {
 		fi
 	done
 	grep -o 'KITH_[A-Z0-9_]*' "$1" | while read -r bound; do
-		grep -Eq "^\s(#define )?$bound\>" "$top_srcdir/src/core/limits.h" || echo "no bound $bound"
+		grep -Eq "^\s(#define )?$bound\>" "$top_srcdir/src/core/runtime/limits.h" || echo "no bound $bound"
 	done
 	awk -F' *[|] *' '$6 ~ /^`tests/ && $5 ~ /^[a-z_.]+$/ { sub(/^drops\./, "", $5); print $5 }' "$1" |
 		while read -r counter; do

@@ -30,7 +30,7 @@ as_cxx() { # shellcheck disable=SC2086
 	compiles "$1" cc $CXX -std=c++11 -Wpedantic
 }
 
-for path in "$top_srcdir"/src/*/*.h; do
+for path in $(find "$top_srcdir/src" -name '*.h' | sort); do
 	header=${path#"$top_srcdir/src/"}
 	check "$header stands alone" inside "\"$header\""
 done

@@ -49,8 +49,8 @@ doors_of() {
 	lib | query) echo 'kith/*.h' ;;
 	# fetch/words.h: what it says to kith-check.
 	daemon) echo 'kith/*.h' fetch/words.h ;;
-	# core/node.h: an insider has the keys of its node, and a baseline replaces its detector (see below).
-	sim) echo 'kith/*.h' core/share.h core/node.h ;;
+	# core/node/node.h: an insider has the keys of its node, and a baseline replaces its detector (see below).
+	sim) echo 'kith/*.h' core/node/share.h core/node/node.h ;;
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.
 	client) echo kith/client.h query/buf.h query/out.h query/tree.h ;;
 	cli) echo kith/trust.h 'query/json*.h' query/buf.h query/calls.h query/out.h query/tree.h ;;
@@ -123,9 +123,10 @@ refused() {
 
 # ---- include lines
 
-# include_faults ROOM SRC: objections to the include lines of SRC/ROOM/*.[ch], with file and line.
+# include_faults ROOM SRC: objections to the include lines below SRC/ROOM, with file and line.
 include_faults() {
-	awk -v room="$1" -v rooms="$(rooms_of "$1")" -v doors="$(doors_of "$1")" \
+	find "$2/$1" -name '*.[ch]' | sort | xargs awk -v room="$1" \
+		-v rooms="$(rooms_of "$1")" -v doors="$(doors_of "$1")" \
 		-v headers="$(headers_of "$1" | tr '\n\t' '  ')" -v foreign="$foreign_headers" '
 		function listed(name, list, skip_star,    i, n, word, words) {
 			n = split(list, words, " ")
@@ -142,8 +143,8 @@ include_faults() {
 		}
 		function fault(text) {
 			file = FILENAME
-			sub(/.*\//, "", file)
-			print "src/" room "/" file ":" FNR ": " text
+			sub(/.*\/src\//, "", file)
+			print "src/" file ":" FNR ": " text
 		}
 		/^[[:space:]]*#[[:space:]]*include/ && match($0, /[<"][^>"]+[>"]/) {
 			mark = substr($0, RSTART, 1)
@@ -163,13 +164,13 @@ include_faults() {
 					fault("library header <" name "> does not belong in room " room)
 			} else if (!listed(name, headers))
 				fault("<" name "> is not among the C headers of room " room)
-		}' "$2/$1"/*.[ch] 2>/dev/null # a room may be empty yet
+		}' /dev/null
 }
 
 # order_faults ROOM SRC: a source file that has a header of its own includes it before all others,
 # so that the header is known to stand alone.
 order_faults() {
-	for file in "$2/$1"/*.c; do
+	find "$2/$1" -name '*.c' | while read -r file; do
 		[ -f "${file%.c}.h" ] && echo "$file"
 	done | xargs awk '
 		FNR == 1 {
@@ -285,9 +286,9 @@ done
 
 # What the simulator knows of a node it reads as an application would, but for insiders and baselines.
 inside_faults() { # SRC
-	grep -l '#[[:space:]]*include[[:space:]]*"core/node[.]h"' "$1"/sim/*.[ch] 2>/dev/null |
+	grep -l '#[[:space:]]*include[[:space:]]*"core/node/node[.]h"' "$1"/sim/*.[ch] 2>/dev/null |
 		grep -Ev '/(insider[^/]*|baseline[.]c)$' |
-		sed "s|.*|& includes core/node.h, which only sim's insider*.c and baseline.c may|"
+		sed "s|.*|& includes core/node/node.h, which only sim's insider*.c and baseline.c may|"
 }
 silent "sim looks into a node for insiders and baselines only" inside_faults "$top_srcdir/src"
 
@@ -376,10 +377,10 @@ C
 mkdir -p "$tmp/src/query"
 printf '#include <ldns/packet.h>\n' >"$tmp/src/query/conn.c"
 mkdir -p "$tmp/src/sim"
-printf '#include "core/node.h"\n' >"$tmp/src/sim/checker.c"
+printf '#include "core/node/node.h"\n' >"$tmp/src/sim/checker.c"
 cp "$tmp/src/query/conn.c" "$tmp/src/query/dns_more.c"
 mkdir -p "$tmp/src/base"
-printf '#include "core/node.h"\n' >"$tmp/src/base/up.c"
+printf '#include "core/node/node.h"\n' >"$tmp/src/base/up.c"
 printf '#include <string.h>\n#include "base/late.h"\n' >"$tmp/src/base/late.c"
 : >"$tmp/src/base/late.h"
 printf '%s\n' 'int core_fine(const char *, const char *);' '#include <string.h>' \

@@ -12,7 +12,7 @@
  * they probe and answer as any others do, but seldom, and by UDP alone, so that a thousand find room on a
  * part of one core.
  */
-#include "core/share.h"
+#include "core/node/share.h"
 #include "daemon/clock.h"
 #include "files/authority.h"
 #include "files/kept.h"

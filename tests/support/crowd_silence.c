@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "support/crowd_silence.h"
 
-#include "core/node.h"
+#include "core/node/node.h"
 
 void crowd_silence(struct kith_node *n)
 {

@@ -7,8 +7,8 @@
 #ifndef KITH_TEST_CORE_FIX_H
 #define KITH_TEST_CORE_FIX_H
 
-#include "core/node.h"
-#include "core/store.h"
+#include "core/ingest/store.h"
+#include "core/node/node.h"
 #include "seal/certificate.h"
 #include "sim/alloc_fail.h"
 #include <setjmp.h>

@@ -3,7 +3,7 @@
 #ifndef KITH_TEST_CORE_OFFICE_H
 #define KITH_TEST_CORE_OFFICE_H
 
-#include "core/trust.h"
+#include "core/trust/trust.h"
 #include "unit/core_fix.h"
 
 /* When their words are over, unix seconds. */

@@ -8,7 +8,7 @@
 
 #include "unit/core_fix.h"
 
-#include "core/suspect.h"
+#include "core/detector/suspect.h"
 
 #define SILENT KITH_SUSPICION_SILENCE
 #define REFUSED KITH_SUSPICION_REFUSAL

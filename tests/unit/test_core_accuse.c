@@ -2,7 +2,7 @@
 /* What a host signs against others, and what it keeps to itself. */
 #include "unit/core_suspects.h"
 
-#include "core/accuse.h"
+#include "core/detector/accuse.h"
 
 static void silence_is_signed_once_and_once_more_as_refusal(void **state)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* What an authority that is vouched for can make of its rights beyond them, and what is left of what it
  * said when it has them no longer. */
-#include "core/trust.h"
+#include "core/trust/trust.h"
 #include "unit/core_office.h"
 
 /* Who joins later hears the narrower scope first, and refuses what went beyond it. */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /* Tables that no other test fills, filled as members with good keys can; tests/FOES.md lists them all. */
-#include "core/gossip.h"
-#include "core/out.h"
-#include "core/relay.h"
-#include "core/stream.h"
-#include "core/tomb.h"
+#include "core/detector/relay.h"
+#include "core/members/tomb.h"
+#include "core/runtime/out.h"
+#include "core/transport/gossip.h"
+#include "core/transport/stream.h"
 #include "unit/core_fix.h"
 
 #include "base/cur.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* What one node makes of the services of others. */
 #include "base/addr.h"
-#include "core/catalogue.h"
+#include "core/services/catalogue.h"
 #include "unit/core_services.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Our wall clock, judged by those of the others. */
-#include "core/clocks.h"
-#include "core/store.h"
+#include "core/ingest/store.h"
+#include "core/local/clocks.h"
 #include "unit/core_fix.h"
 #include "unit/core_line.h"
 

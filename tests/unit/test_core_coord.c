@@ -6,7 +6,7 @@
 #include "base/rng.h"
 #include "unit/core_fix.h"
 
-#include "core/coord.h"
+#include "core/members/coord.h"
 #include <stdio.h>
 
 enum { HOSTS = 25, ROUNDS = 1000, PERMILLE = 1000 };

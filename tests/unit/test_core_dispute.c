@@ -2,7 +2,7 @@
 /* Who refutes again and again is suspected slowly. */
 #include "unit/core_suspects.h"
 
-#include "core/dispute.h"
+#include "core/detector/dispute.h"
 
 /* S of this scene: five members or so. */
 static kith_us patience(const struct scene *s)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Who fails and comes back, again and again: how long it is told, and when it is told again. Members
  * known by a record alone; who has left is not probed, so that time can pass. */
-#include "core/flap.h"
+#include "core/members/flap.h"
 #include "unit/core_fix.h"
 
 struct scene {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* What time it is at least, for whom nobody vouches for the clock. */
-#include "core/floor.h"
+#include "core/runtime/floor.h"
 #include "unit/core_fix.h"
 
 #define DAY_S 86400

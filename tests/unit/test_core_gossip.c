@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* The queue of what is to be told: its numbers, its order, its bound and its memory. */
-#include "core/gossip.h"
+#include "core/transport/gossip.h"
 #include "unit/core_fix.h"
 
 /* People whose records are put by the test, which empties the queue first. */

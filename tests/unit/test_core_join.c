@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Whom the seeds are good for, and how long. */
-#include "core/join.h"
+#include "core/local/join.h"
 #include "unit/core_fix.h"
 
 static const struct kith_seed *seed(struct fix *f)

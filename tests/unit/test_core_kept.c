@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "unit/core_disk.h"
 
-#include "core/kept.h"
-#include "core/trust.h"
+#include "core/node/kept.h"
+#include "core/trust/trust.h"
 
 /* The address that the last entry told, and how many entries told any. */
 static const struct kith_addr *hint(const struct fix *f)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "core/ledger.h"
+#include "core/members/ledger.h"
 #include "unit/core_fix.h"
 
 static void each_charge_has_its_burst_and_its_rate(void **state)

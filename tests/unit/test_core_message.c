@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* What the messages of one datagram lead to. */
-#include "core/message.h"
+#include "core/node/message.h"
 #include "unit/core_fix.h"
 
 /* As many of one message as a datagram holds. */

@@ -2,7 +2,7 @@
 /* How many suspicions of one member are held, and who is told of them besides what gossip tells. */
 #include "unit/core_suspects.h"
 
-#include "core/obituary.h"
+#include "core/detector/obituary.h"
 
 /* How many suspicions lie in what was sent to it; all is forgotten. */
 static uint32_t told(struct scene *s, struct person *p)

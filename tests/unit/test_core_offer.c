@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* What the node offers itself. */
-#include "core/offer.h"
+#include "core/local/offer.h"
 #include "unit/core_services.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "core/out.h"
+#include "core/runtime/out.h"
 #include "unit/core_fix.h"
 
 static void put(struct fix *f, uint32_t count)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "unit/core_fix.h"
 
-#include "core/own.h"
-#include "core/store.h"
+#include "core/ingest/store.h"
+#include "core/local/own.h"
 
 static const struct kith_peer *own(const struct fix *f)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* What a datagram may cost before it opens (4-security.md §5.9). */
 #include "base/cur.h"
-#include "core/packet.h"
+#include "core/transport/packet.h"
 #include "unit/core_fix.h"
 
 /* A member that nothing was exchanged with yet, so that there are no keys. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* When a node synchronises, and with whom. */
-#include "core/partner.h"
+#include "core/local/partner.h"
 #include "base/addr.h"
 #include "unit/core_fix.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Services whose tags and meta find no room in one record. */
-#include "core/parts.h"
+#include "core/services/parts.h"
 #include "unit/core_services.h"
 #include "unit/core_two.h"
 #include "wire/mp.h"

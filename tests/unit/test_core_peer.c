@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* What follows from the numbers of the table: isolation; and from time: who is forgotten when. Members
  * known by a record alone. */
-#include "core/peer.h"
+#include "core/members/peer.h"
 #include "unit/core_fix.h"
 
 static void fails(struct fix *f, struct kith_peer *p)

@@ -2,7 +2,7 @@
 #include "unit/core_line.h"
 
 #include "base/addr.h"
-#include "core/ping.h"
+#include "core/detector/ping.h"
 
 /* A node that asks nobody of its own accord, a target, and one helper. */
 struct scene {

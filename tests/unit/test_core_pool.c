@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Two nodes of one process, each with its own fix, and what they share. */
-#include "core/fact.h"
-#include "core/share.h"
+#include "core/node/share.h"
+#include "core/trust/fact.h"
 #include "unit/core_fix.h"
 
 struct two {

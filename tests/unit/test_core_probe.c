@@ -2,7 +2,7 @@
 #include "unit/core_line.h"
 
 #include "base/addr.h"
-#include "core/probe.h"
+#include "core/detector/probe.h"
 
 enum { MANY = 24 };
 

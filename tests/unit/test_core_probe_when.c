@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* Whom core/probe asks and when it does not: periods, pauses, errors of the network, limits. */
+/* Whom core/detector/probe asks and when it does not: periods, pauses, errors of the network, limits. */
 #include "unit/core_fix.h"
 
-#include "core/probe.h"
+#include "core/detector/probe.h"
 
 static uint32_t rounds_in_use(const struct fix *f)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Where a mid is found on a ring whose members lie as hashes do, and as somebody would choose them. */
-#include "core/node.h"
+#include "core/node/node.h"
 #include "unit/core_fix.h"
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "unit/core_fix.h"
 
-#include "core/rtt.h"
+#include "core/members/rtt.h"
 
 /* Configured: 200 ms, so between 100 and 500. */
 static void setup(struct fix *f, struct person *a, struct person *b)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Two nodes that differ in services, and hostile ends of a stream. */
-#include "core/stock.h"
+#include "core/sync/stock.h"
 #include "unit/core_line.h"
 #include "unit/core_services.h"
 #include "unit/core_two.h"

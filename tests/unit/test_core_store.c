@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "unit/core_fix.h"
 
-#include "core/store.h"
+#include "core/ingest/store.h"
 
 /* What one delivery did. */
 struct effect {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* The way of a suspicion through core/store: what is dropped before its signature is checked. */
+/* The way of a suspicion through core/ingest/store: what is dropped before its signature is checked. */
 #include "unit/core_fix.h"
 
-#include "core/store.h"
+#include "core/ingest/store.h"
 
 struct scene {
 	struct fix f;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "unit/core_line.h"
 
-#include "core/stranger.h"
+#include "core/runtime/stranger.h"
 
 /* The last event told, which is of this reason and names the person's address. */
 static void assert_told(const struct fix *f, uint32_t times, enum kith_dropped why,

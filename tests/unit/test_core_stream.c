@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* What accepted connections may take: rates, numbers, time. */
-#include "core/stream.h"
+#include "core/transport/stream.h"
 #include "unit/core_line.h"
 
 /* The rate of handshakes is for those who hold the cluster key; a stranger's first message costs

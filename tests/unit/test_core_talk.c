@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Keys come and go with those talked with; what was heard is not heard twice. */
 #include "base/cur.h"
-#include "core/talk.h"
+#include "core/members/talk.h"
 #include "unit/core_fix.h"
 
 enum { COMPANY = KITH_KEYS_KEPT + 1 };

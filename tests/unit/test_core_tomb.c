@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "unit/core_line.h"
 
-#include "core/tomb.h"
+#include "core/members/tomb.h"
 
 static const struct kith_mid *mid_of(const struct person *p)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Authorities that vouch for others: what counts, what does not, and what becomes of whom. */
-#include "core/store.h"
-#include "core/trust.h"
+#include "core/ingest/store.h"
+#include "core/trust/trust.h"
 #include "unit/core_office.h"
 
 #include <stdio.h>

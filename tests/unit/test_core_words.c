@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 /* What a revocation does to one node: to whom it names, to what comes of them, to a full table, and over
  * a restart. */
-#include "core/words.h"
+#include "core/trust/words.h"
 #include "unit/core_line.h"
 
-#include "core/stream.h"
-#include "core/trust.h"
+#include "core/transport/stream.h"
+#include "core/trust/trust.h"
 
 enum { DAY_S = 24 * 3600 };
 #define LATER (FIX_UNIX_S + 400u * DAY_S)

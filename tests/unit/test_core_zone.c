@@ -2,9 +2,9 @@
 /* Who is near: groups of zones, and what is chosen by them. The node's own certificate names no zone. */
 #include "unit/core_fix.h"
 
-#include "core/helper.h"
-#include "core/ring.h"
-#include "core/zone.h"
+#include "core/detector/helper.h"
+#include "core/members/ring.h"
+#include "core/members/zone.h"
 #include <stdio.h>
 #include <string.h>
 

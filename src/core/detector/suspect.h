@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/detector/suspect.h: evidence against one incarnation of a member, and the conclusion that this host
+ * draws from it (3-membership.md, The detector). One case's way: an own failed round or another
+ * member's signed suspicion opens it; judge() weighs it after each change: suspect at
+ * evidence 2; failed with enough evidence, time, and a last look of our own that failed too. A
+ * newer record of the member, or its answer to a round begun later, closes it.
+ *
+ * No message says "failed", and no number of others makes a host that can reach X call X failed.
+ */
+#ifndef KITH_CORE_SUSPECT_H
+#define KITH_CORE_SUSPECT_H
+
+#include "core/members/evidence.h"
+#include "core/runtime/limits.h"
+#include "core/transport/gossip.h"
+#include "core/trust/fact.h"
+#include "wire/record.h"
+#include <kith/kith.h>
+
+struct kith_peer;
+struct kith_packet;
+
+/* How a round of ours failed. */
+struct kith_round_verdict {
+	enum kith_suspicion_kind kind;
+	uint8_t path; /* KITH_PATH_... */
+	bool is_express;
+	bool is_triple_refused;
+	bool is_alone; /* nobody at all was heard meanwhile: it is we who are deaf */
+	bool is_unconfirmed; /* of the members that were asked to help none says that it is silent */
+};
+
+/* A round of ours on p failed. Who was alone, or is mute, concludes for itself, and tells nobody. */
+void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
+			       const struct kith_round_verdict *v);
+/* Another member has told what it knows (core/sync/sync.h), asked at `asked`: whom it holds nothing against
+ * is not held failed any more for reasons of that kind, of then. */
+void kith_suspect_not_alone(struct kith_node *n, kith_us asked);
+/* p answered a round that began at `begun`. */
+void kith_suspect_answered(struct kith_node *n, struct kith_peer *p, kith_us begun);
+/* What this member said of others counts no longer. */
+void kith_suspect_disown(struct kith_node *n, const struct kith_mid *by);
+/* A round of ours on p ended without a verdict: the case is judged anew. */
+void kith_suspect_look_again(struct kith_node *n, struct kith_peer *p);
+/* Something else of p was opened while there is a case or it is held failed. */
+void kith_suspect_heard(struct kith_node *n, struct kith_peer *p);
+/* A verified suspicion of exactly the stored incarnation of `target`. True: it was taken. */
+bool kith_suspect_received(struct kith_node *n, struct kith_peer *by, struct kith_peer *target,
+			   const struct kith_suspicion *s, struct kith_fact *record,
+			   uint32_t expires);
+/* Whether kith_suspect_received() could take it: known before the signature is checked. */
+bool kith_suspect_wants(const struct kith_node *n, const struct kith_peer *by,
+			const struct kith_peer *target);
+/* The timer of p's case fired. */
+void kith_suspect_on_case(struct kith_node *n, struct kith_peer *p);
+/* S: how long a suspect may take to answer, from evidence 2 on. One of 30 may stop for 4 seconds. */
+kith_us kith_suspect_patience(const struct kith_node *n);
+/* 1000 log10 v, 0 for v = 0, by repeated squaring: no floating point decides anything. */
+uint32_t kith_suspect_log10_milli(uint32_t v);
+
+/* A failed look counts this long after its end, so it began within the last second. */
+#define KITH_LOOK_FRESH(n) (3 * (n)->timing.probe_timeout)
+
+#endif

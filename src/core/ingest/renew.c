@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: ISC */
+#include "core/ingest/renew.h"
+
+#include "core/node/node.h"
+#include "core/trust/trust.h"
+#include "seal/certificate.h"
+#include <string.h>
+
+static void adopt(struct kith_node *n, struct kith_cert_fact *cert)
+{
+	struct kith_event e = {.kind = KITH_EVENT_RENEWED, .mid = n->own.secrets->identity.mid};
+
+	kith_fact_ref(&cert->fact);
+	kith_fact_unref(n, &n->own.certificate->fact);
+	n->own.certificate = cert;
+	kith_peer_certify(n, n->own.peer, cert);
+	n->own.body.flags &= (uint8_t)~KITH_MEMBER_EPHEMERAL; /* who came by a ticket may stay now */
+	if (kith_trust_is_by_ticket(n, &cert->c))
+		n->own.body.flags |= KITH_MEMBER_EPHEMERAL;
+	kith_rotate(n); /* a young session is introduced, and that carries it */
+	kith_own_sign(n, KITH_OWN_START);
+	kith_trace(n, "renewed", n->own.peer, NULL);
+	kith_out_event(n, &e);
+}
+
+/* The member hears from us who it is. */
+static int tell(struct kith_node *n, struct kith_peer *p)
+{
+	const struct kith_msg intro = {.kind = KITH_MSG_INTRO,
+				       .certificate = p->certificate->fact.raw,
+				       .blob = p->record->fact.raw};
+	struct kith_packet pk;
+
+	if (!kith_packet_begin(n, &pk, p))
+		return KITH_ENOMEM;
+	if (!kith_packet_add(&pk, &intro))
+		return KITH_EFULL;
+	kith_packet_send(n, &pk);
+	return 0;
+}
+
+int kith_renew(struct kith_node *n, struct kith_bytes certificate)
+{
+	struct kith_cert_fact *cert;
+	struct kith_certificate c;
+	struct kith_mid mid;
+	struct kith_peer *p;
+	int r;
+
+	if (kith_cert_read(certificate.p, certificate.len, &c) != 0)
+		return KITH_EMALFORMED;
+	kith_mid_make(&mid, c.identity);
+	p = kith_peer_find(n, &mid);
+	if (p == NULL)
+		return KITH_ENOTFOUND;
+	if (!kith_own_is_started(n) || n->own.is_over || c.serial < p->certificate->c.serial)
+		return KITH_ESTATE;
+	r = kith_trust_judge(n, certificate, p->certificate, &cert);
+	if (r != 0)
+		return r;
+	if (cert != p->certificate && p->is_self)
+		adopt(n, cert);
+	else if (cert != p->certificate)
+		kith_peer_certify(n, p, cert);
+	kith_fact_unref(n, &cert->fact);
+	return p->is_self ? 0 : tell(n, p);
+}
+
+void kith_renew_ask(struct kith_node *n, struct kith_peer *p)
+{
+	const struct kith_msg want = {.kind = KITH_MSG_WANT, .mid = p->record->mid.b};
+	const int64_t left_s = (int64_t)p->certificate->c.not_after - (int64_t)kith_now_unix_s(n);
+	struct kith_packet pk;
+
+	if (left_s > KITH_RENEW_ASK_S || p->is_self || p->status == KITH_STATUS_LEFT ||
+	    !kith_charge(n, p, KITH_CHARGE_CERTIFICATE) || !kith_packet_begin(n, &pk, p))
+		return;
+	kith_packet_add(&pk, &want);
+	kith_packet_send(n, &pk);
+}
+
+void kith_renew_own(struct kith_node *n, struct kith_entry *e)
+{
+	const struct kith_cert_fact *ours = n->own.certificate;
+	struct kith_cert_fact *cert;
+	struct kith_certificate c;
+
+	if (e->certificate.len == 0 || n->own.is_over || n->own.token != 0 ||
+	    kith_cert_read(e->certificate.p, e->certificate.len, &c) != 0 ||
+	    c.serial <= ours->c.serial ||
+	    memcmp(c.identity, ours->c.identity, sizeof(c.identity)) != 0 ||
+	    kith_entry_is_over_rate(n, e, KITH_NO_QUOTA) ||
+	    kith_trust_judge(n, e->certificate, NULL, &cert) != 0)
+		return;
+	adopt(n, cert);
+	kith_fact_unref(n, &cert->fact);
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/local/health.h: local health (Lifeguard §IV-A). Probe timeouts are multiplied by the score
+ * + 1.
+ */
+#ifndef KITH_CORE_HEALTH_H
+#define KITH_CORE_HEALTH_H
+
+#include <stdint.h>
+
+struct kith_node;
+
+struct kith_local_health {
+	uint8_t score; /* from 0, healthy, to KITH_HEALTH_MAX */
+};
+
+/* Adds `by` to the score, within its range. */
+void kith_health_adjust(struct kith_node *n, int by);
+
+#endif

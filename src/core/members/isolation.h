@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/members/isolation.h: decides whether the local node may be cut off.
+ *
+ * It is isolated while more than a third of the members are failed, and at least two. Members that
+ * left or announced their stop do not count, because their silence has a known cause.
+ */
+#ifndef KITH_CORE_ISOLATION_H
+#define KITH_CORE_ISOLATION_H
+
+#include "core/members/peer.h"
+
+/* Returns whether the member announced a restart and did not come back in time. */
+bool kith_peer_is_stopped(const struct kith_peer *p);
+/* Call it after the member counts changed. Emits KITH_EVENT_ISOLATED or KITH_EVENT_REJOINED. */
+void kith_isolation_judge(struct kith_node *n);
+
+#endif

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/node/receive.h: authenticates incoming datagrams and passes their messages to
+ * core/node/message.h.
+ *
+ * Cheap checks come first. Each drop is counted by its reason, and none is answered.
+ */
+#ifndef KITH_CORE_RECEIVE_H
+#define KITH_CORE_RECEIVE_H
+
+#include "core/runtime/bucket.h"
+#include "core/runtime/limits.h"
+#include <kith/types.h>
+
+struct kith_node;
+struct kith_peer;
+
+/* Rate limits for incoming introductions. */
+struct kith_packets {
+	struct kith_bucket intros;		  /* all introductions */
+	struct kith_bucket sources[KITH_SOURCES]; /* per source address, shared on collision */
+	uint64_t source_key;
+};
+
+/* Handles a datagram from the network. */
+void kith_receive_datagram(struct kith_node *n, const struct kith_addr *from, const uint8_t *buf,
+			   size_t len);
+/* Decrypts a relayed DATA packet into `plain`, which has KITH_DATA_PLAIN_MAX bytes. Returns its
+ * sender, or NULL. */
+struct kith_peer *kith_receive_relayed(struct kith_node *n, struct kith_bytes blob, uint8_t *plain,
+				       size_t *len);
+
+#endif

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: ISC */
+#include "core/node/wiring.h"
+
+#include "core/ingest/store.h"
+#include "core/node/node.h"
+
+const kith_timer_handler kith_wiring_timers[KITH_TIMER_COUNT] = {
+#define X(name, handler) handler,
+	KITH_TIMERS(X)
+#undef X
+};
+
+const struct kith_peer_hooks kith_wiring_peers = {
+	.refuted = kith_dispute_refuted,
+	.probes_obsolete = kith_probe_forget,
+	.record_changed = kith_catalogue_follow,
+	.certificate_changed = kith_catalogue_judge,
+	.removed = kith_catalogue_forget,
+	.lost = kith_join_wake,
+	.digest = kith_catalogue_leaf,
+};
+
+static enum kith_seed_result stream_failure(const struct kith_stream *s)
+{
+	return s->sync->overflows ? KITH_SEED_OVERFLOW : KITH_SEED_CLOSED;
+}
+
+/* Continues the synchronisation, and ends the stream when it is complete. */
+static void stream_writable(struct kith_node *n, struct kith_stream *s)
+{
+	enum kith_seed_result result;
+
+	if (!kith_sync_pump(n, s))
+		return;
+	result = kith_sync_result(n, s);
+	if (s->sync->refusal == KITH_SEED_JOINED) {
+		if (s->sync->is_initiator)
+			kith_suspect_not_alone(n, s->sync->began);
+		kith_partner_synced(n, &s->peer, s->sync->news, s->sync->is_initiator);
+	}
+	kith_stream_end(n, s, result, false);
+}
+
+/* Reports the result to the part that dialled. */
+static void stream_closed(struct kith_node *n, uint64_t id, enum kith_stream_purpose purpose,
+			  uint32_t seed, enum kith_seed_result result)
+{
+	if (purpose == KITH_STREAM_FOR_PROBE && kith_ping_on_tcp(n, id, result))
+		return;
+	if (purpose == KITH_STREAM_FOR_PROBE)
+		kith_probe_on_tcp(n, id,
+				  result == KITH_SEED_JOINED	? KITH_PROBE_TCP_PROVEN
+				  : result == KITH_SEED_REFUSED ? KITH_PROBE_TCP_REFUSED
+								: KITH_PROBE_TCP_NONE);
+	else if (purpose == KITH_STREAM_FOR_SEED)
+		kith_join_on_end(n, seed, result);
+	else if (purpose == KITH_STREAM_FOR_SYNC)
+		kith_partner_on_end(n, id, result);
+}
+
+const struct kith_stream_hooks kith_wiring_streams = {
+	.credential = kith_store_credential,
+	.opened = kith_sync_begin,
+	.frame = kith_sync_frame,
+	.failure = stream_failure,
+	.writable = stream_writable,
+	.closing = kith_feedback_on_end,
+	.release = kith_sync_free,
+	.closed = stream_closed,
+};

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: ISC */
+#include "core/sync/feedback.h"
+
+#include "base/addr.h"
+#include "core/node/node.h"
+#include <string.h>
+
+static bool advertises(const struct kith_member_body *body, const struct kith_addr *host)
+{
+	for (uint8_t i = 0; i < body->addr_count; i++)
+		if (kith_addr_same_host(&body->addrs[i], host))
+			return true;
+	return false;
+}
+
+bool kith_feedback_seen(const struct kith_node *n, const struct kith_stream *s, struct kith_msg *m)
+{
+	const struct kith_peer *caller = kith_peer_find(n, &s->peer);
+
+	if (s->purpose != KITH_STREAM_FOR_PEER || s->sync->refusal != KITH_SEED_JOINED ||
+	    kith_addr_is_loopback(&s->addr) ||
+	    (caller != NULL && advertises(&caller->record->body, &s->addr)))
+		return false;
+	*m = (struct kith_msg){.kind = KITH_MSG_SEEN,
+			       .blob = {s->addr.ip, s->addr.family == 4 ? 4 : 16}};
+	return true;
+}
+
+bool kith_feedback_on_seen(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
+{
+	struct kith_addr seen;
+
+	if (!s->sync->is_initiator || (m->blob.len != 4 && m->blob.len != 16))
+		return false;
+	seen = kith_addr_make(m->blob.len == 4 ? 4 : 6, m->blob.p, 0);
+	if (!advertises(&n->own.body, &seen))
+		n->feedback.seen_at = seen;
+	return true;
+}
+
+void kith_feedback_add_quarantine(struct kith_packet *pk)
+{
+	static const struct kith_msg notice = {.kind = KITH_MSG_QUARANTINED};
+
+	if (kith_flap_is_quarantined(pk->to))
+		kith_packet_add(pk, &notice);
+}
+
+void kith_feedback_on_quarantine(struct kith_node *n, const struct kith_peer *by, bool is_on)
+{
+	struct kith_feedback_state *f = &n->feedback;
+
+	if (is_on) {
+		f->quarantined_by = by->record->mid;
+		f->quarantined_until =
+			kith_us_add(n->now, KITH_FEEDBACK_PERIODS * n->timing.period);
+	} else if (memcmp(&f->quarantined_by, &by->record->mid, sizeof(f->quarantined_by)) == 0) {
+		f->quarantined_until = 0;
+	}
+}
+
+void kith_feedback_on_end(struct kith_node *n, const struct kith_stream *s,
+			  enum kith_seed_result result)
+{
+	if (s->purpose != KITH_STREAM_FOR_PEER && s->is_proven)
+		n->feedback.hangups = 0;
+	else if (s->state == KITH_STREAM_WAITS_M2 && s->rx_len == 0 && result == KITH_SEED_CLOSED)
+		n->feedback.hangups++;
+}
+
+void kith_feedback_read(const struct kith_node *n, struct kith_feedback *f)
+{
+	*f = (struct kith_feedback){.seen_at = n->feedback.seen_at, .hangups = n->feedback.hangups};
+	f->quarantined = n->now < n->feedback.quarantined_until;
+	if (f->quarantined)
+		f->quarantined_by = n->feedback.quarantined_by;
+}

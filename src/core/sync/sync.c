@@ -1,0 +1,342 @@
+/* SPDX-License-Identifier: ISC */
+#include "core/sync/sync.h"
+
+#include "base/check.h"
+#include "base/cur.h"
+#include "base/mem.h"
+#include "core/detector/obituary.h"
+#include "core/ingest/store.h"
+#include "core/node/node.h"
+#include "core/sync/compare.h"
+#include "core/sync/stock.h"
+#include "core/trust/pool.h"
+#include <string.h>
+
+enum {
+	MESSAGES_AHEAD = 8,      /* read before they are handled */
+	WORDS_BYTES = 1200 * 1024, /* all that authorities can say */
+	TURNS_MAX = 2 * KITH_MID_NIBBLES /* a level each, and then the owners */
+};
+
+/* Whom we gave up hearing nobody: what others hold against them comes with their records. */
+static bool ask_for_private(struct kith_node *n, struct kith_sync *y)
+{
+	uint32_t i;
+
+	for (i = 0; n->suspects.has_private && i < n->peers.count; i++)
+		if (kith_evidence_is_private(kith_ring_at(n, i)) &&
+		    !kith_compare_need(n, y, &kith_ring_at(n, i)->record->mid))
+			return false;
+	return true;
+}
+
+/* Queues the suspicions of a caller that is considered failed, since datagrams may not reach it.
+ * Returns false without memory. */
+static bool notify_failed_caller(struct kith_node *n, const struct kith_mid *caller, struct kith_told *told)
+{
+	struct kith_peer *p = kith_peer_find(n, caller);
+
+	return p == NULL || p->status != KITH_STATUS_FAILED || kith_evidence_is_private(p) ||
+	       (kith_obituary_prepare(n, p) && kith_compare_tell(n, told, p));
+}
+
+bool kith_sync_begin(struct kith_node *n, struct kith_stream *s)
+{
+	s->sync = kith_mem_new(&n->alloc, 1, sizeof(*s->sync));
+	if (s->sync == NULL)
+		return false;
+	s->sync->began = n->now;
+	s->sync->is_initiator = s->sync->is_our_turn = s->purpose != KITH_STREAM_FOR_PEER;
+	if (s->sync->is_initiator)
+		return ask_for_private(n, s->sync) && kith_compare_all(n, s->sync);
+	s->sync->tells_words = s->is_revoked;
+	if (s->is_revoked)
+		s->sync->refusal = KITH_SEED_UNTRUSTED;
+	else if (n->syncs.answering >= KITH_SYNCS_MAX)
+		s->sync->refusal = KITH_SEED_BUSY;
+	s->sync->is_counted = s->sync->refusal == KITH_SEED_JOINED;
+	n->syncs.answering += s->sync->is_counted ? 1 : 0;
+	return !s->sync->is_counted || notify_failed_caller(n, &s->peer, &s->sync->differ);
+}
+
+void kith_sync_free(struct kith_node *n, struct kith_sync **sync)
+{
+	struct kith_sync *y = *sync;
+
+	if (y == NULL)
+		return;
+	if (y->is_counted)
+		n->syncs.answering--;
+	kith_mem_free(&n->alloc, y->questions);
+	kith_mem_free(&n->alloc, y->need.queue);
+	kith_mem_free(&n->alloc, y->todo.queue);
+	kith_mem_free(&n->alloc, y->differ.queue);
+	kith_mem_free(&n->alloc, y->want.queue);
+	kith_mem_free(&n->alloc, y->bring.queue);
+	kith_mem_free(&n->alloc, y);
+	*sync = NULL;
+}
+
+enum kith_seed_result kith_sync_result(const struct kith_node *n, const struct kith_stream *s)
+{
+	if (s->sync->refusal != KITH_SEED_JOINED)
+		return s->sync->refusal;
+	if (s->sync->overflows)
+		return KITH_SEED_OVERFLOW;
+	/* Not by its clock alone: that record has to be the reason why it is not listed here. */
+	if (s->sync->has_expired && kith_peer_find(n, &s->peer) == NULL)
+		return KITH_SEED_EXPIRED;
+	return KITH_SEED_JOINED;
+}
+
+/* --- reading -------------------------------------------------------------------------------- */
+
+static void refuse_surplus(struct kith_node *n, struct kith_stream *s)
+{
+	const struct kith_peer *p = kith_peer_find(n, &s->peer);
+
+	if (p == NULL && kith_peers_are_full(n))
+		KITH_DROP_FROM(n, FULL, table_full, &s->addr);
+	else if (!kith_peer_is_present(p) && !kith_peers_issuer_has_room(n, &s->certificate->c))
+		KITH_DROP_FROM(n, TICKET, ticket_full, &s->addr);
+	else
+		return;
+	s->sync->refusal = KITH_SEED_FULL;
+}
+
+/* A newcomer for whom there is no room is told so, instead of all that it could do nothing with. */
+static bool on_hello(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
+{
+	struct kith_sync *y = s->sync;
+	uint8_t trust[16];
+
+	y->hello_seen = true;
+	if (s->is_revoked) /* nothing that it says counts */
+		return m->p >= KITH_PROTOCOL_MIN;
+	if (y->is_initiator) {
+		kith_clocks_update_floor(n, &s->peer, m->u);
+		n->feedback.seen_at = (struct kith_addr){0}; /* unless `seen` follows */
+	}
+	kith_clocks_hello(n, &s->peer, m->u);
+	kith_words_digest(n, trust);
+	if (memcmp(m->trust, trust, sizeof(trust)) != 0 && y->refusal == KITH_SEED_JOINED)
+		y->tells_words = y->has_asked = true; /* so that a turn of ours follows */
+	if (!y->is_initiator && y->refusal == KITH_SEED_JOINED)
+		refuse_surplus(n, s);
+	kith_peers_expect(n, m->o);
+	return m->p >= KITH_PROTOCOL_MIN;
+}
+
+static bool on_need(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
+{
+	struct kith_sync *y = s->sync;
+	size_t i;
+
+	if (m->blob.len % 16 != 0)
+		return false;
+	if (y->refusal != KITH_SEED_JOINED)
+		return true;
+	y->has_asked = true;
+	for (i = 0; i < m->blob.len; i += 16) {
+		const struct kith_peer *p;
+		struct kith_mid mid;
+
+		memcpy(mid.b, m->blob.p + i, sizeof(mid.b));
+		p = kith_peer_find(n, &mid);
+		/* Perhaps our table had no room for it. */
+		if (p != NULL && !kith_compare_tell(n, &y->todo, p))
+			return false;
+	}
+	return true;
+}
+
+static bool is_its_own(const struct kith_stream *s, struct kith_bytes record)
+{
+	struct kith_record_head head;
+
+	return kith_record_read(record.p, record.len, &head) == 0 &&
+	       memcmp(head.owner.b, s->peer.b, sizeof(s->peer.b)) == 0;
+}
+
+/* What the store makes of it also tells how the synchronisation went. */
+static void take(struct kith_node *n, struct kith_stream *s, struct kith_bytes certificate,
+		 struct kith_bytes record)
+{
+	const uint64_t expired = n->stats.drops.record_expired;
+	const uint64_t full = n->stats.drops.table_full;
+	const uint32_t services = n->catalogue.count;
+	const enum kith_store_way way = is_its_own(s, record) ? KITH_STORE_BY_OWNER
+							      : KITH_STORE_BY_SYNC;
+
+	if (s->is_revoked)
+		return;
+	switch (kith_store_record(n, kith_peer_find(n, &s->peer), certificate, record, way)) {
+	case KITH_STORE_NEWS:
+		s->sync->news++;
+		if (n->catalogue.count > services)
+			s->sync->bytes_of_services += record.len;
+		break;
+	case KITH_STORE_FORGED:
+		s->sync->forged++;
+		break;
+	default:
+		break;
+	}
+	s->sync->has_expired |= n->stats.drops.record_expired != expired;
+	s->sync->overflows |= n->stats.drops.table_full != full;
+}
+
+/* The member record came to be compared: if ours is the newer one it goes back. If theirs is, and
+ * could not be taken, it may be for want of a newer certificate, and is asked for with it. */
+static bool compare(struct kith_node *n, struct kith_sync *y, struct kith_bytes record)
+{
+	struct kith_record_head head;
+	const struct kith_peer *p = kith_record_read(record.p, record.len, &head) == 0
+					    ? kith_peer_find(n, &head.owner)
+					    : NULL;
+	const struct kith_fact *ours = p != NULL ? &p->record->fact : NULL;
+
+	y->has_asked = true;
+	if (ours == NULL || y->refusal != KITH_SEED_JOINED ||
+	    (record.len == ours->raw.len && memcmp(record.p, ours->raw.p, record.len) == 0))
+		return true;
+	return kith_incarnation_cmp(head.epoch, head.seq, p->record->epoch, p->record->seq) > 0
+		       ? kith_compare_need(n, y, &head.owner)
+		       : kith_compare_tell(n, &y->todo, p);
+}
+
+static bool on_owner(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
+{
+	int i;
+
+	for (i = 0; i < m->item_count; i++)
+		take(n, s, i == 0 ? m->certificate : (struct kith_bytes){NULL, 0}, m->items[i]);
+	if (m->certificate.len == 0 && m->item_count > 0 && !compare(n, s->sync, m->items[0]))
+		return false;
+	return s->sync->forged < KITH_BAD_SIGNATURES;
+}
+
+/* Of records that come alone the words of authorities and services belong here. */
+static bool on_record(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
+{
+	struct kith_record_head head;
+
+	if (kith_record_read(m->blob.p, m->blob.len, &head) != 0)
+		return false;
+	if (head.kind == KITH_RECORD_REVOKE || head.kind == KITH_RECORD_VOUCH ||
+	    head.kind == KITH_RECORD_SERVICE)
+		take(n, s, (struct kith_bytes){NULL, 0}, m->blob);
+	return s->sync->forged < KITH_BAD_SIGNATURES;
+}
+
+static bool on_busy(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
+{
+	int i;
+
+	if (!s->sync->is_initiator || m->item_count % 2 != 0 || m->item_count > 2 * KITH_BUSY_NAMES)
+		return false;
+	for (i = 0; i < m->item_count; i += 2)
+		take(n, s, m->items[i], m->items[i + 1]);
+	s->sync->refusal = KITH_SEED_BUSY;
+	return s->sync->forged < KITH_BAD_SIGNATURES;
+}
+
+static bool on_full(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
+{
+	(void)n;
+	(void)m;
+	s->sync->refusal = KITH_SEED_FULL;
+	return s->sync->is_initiator;
+}
+
+static bool on_end(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
+{
+	(void)n;
+	(void)m;
+	kith_sync_hand_over(s->sync);
+	return s->sync->turns < TURNS_MAX;
+}
+
+static const struct {
+	enum kith_msg_kind kind;
+	bool (*handle)(struct kith_node *, struct kith_stream *, const struct kith_msg *);
+} handlers[] = {
+	{KITH_MSG_HELLO, on_hello}, {KITH_MSG_RECORD, on_record},
+	 {KITH_MSG_PARTS, kith_compare_parts}, {KITH_MSG_LIST, kith_compare_list},
+	{KITH_MSG_NEED, on_need},   {KITH_MSG_OWNER, on_owner}, {KITH_MSG_BUSY, on_busy},
+	{KITH_MSG_FULL, on_full},   {KITH_MSG_SERVICES, kith_stock_compare},
+	{KITH_MSG_END, on_end},     {KITH_MSG_SEEN, kith_feedback_on_seen},
+};
+
+static bool handle(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
+{
+	const struct kith_sync *y = s->sync;
+	size_t i;
+
+	if (y->is_our_turn || y->is_over || y->hello_seen == (m->kind == KITH_MSG_HELLO))
+		return false;
+	for (i = 0; i < sizeof(handlers) / sizeof(handlers[0]); i++)
+		if (handlers[i].kind == m->kind)
+			return handlers[i].handle(n, s, m);
+	return true;
+}
+
+/* Others of this process may have verified already what these bring. */
+static void expect_facts(const struct kith_node *n, const struct kith_msg *some, uint32_t count)
+{
+	struct kith_bytes raws[2 * MESSAGES_AHEAD];
+	uint32_t i, found = 0;
+
+	for (i = 0; i < count && n->pool != NULL; i++) {
+		if (some[i].certificate.len < KITH_SIG_LEN || some[i].item_count == 0 ||
+		    some[i].items[0].len < KITH_SIG_LEN)
+			continue;
+		raws[found++] = some[i].certificate;
+		raws[found++] = some[i].items[0];
+	}
+	if (found > 0)
+		kith_pool_expect(n->pool, raws, found);
+}
+
+/* Whoever tells us of news without end, its own perhaps, is paid for when the frame has been read. */
+static bool is_over_rate(struct kith_node *n, const struct kith_stream *s, uint64_t signatures)
+{
+	struct kith_peer *p = kith_peer_find(n, &s->peer);
+
+	for (; signatures > 0; signatures--)
+		if (!(p != NULL ? kith_charge(n, p, KITH_CHARGE_SYNCED)
+				: kith_bucket_take(&n->syncs.unlisted, n->now, KITH_SYNCED_RATE,
+						   KITH_SYNCED_BURST)))
+			return true;
+	return false;
+}
+
+bool kith_sync_frame(struct kith_node *n, struct kith_stream *s, struct kith_bytes plain)
+{
+	struct kith_sync *y = s->sync;
+	struct kith_msg some[MESSAGES_AHEAD];
+	const uint64_t checked = n->stats.signatures_checked;
+	uint32_t unknown = 0, signatures = 0, count, i;
+	size_t at = 0;
+	int r;
+
+	y->bytes_in += plain.len;
+	if (y->bytes_in - y->bytes_of_services >
+	    UINT64_C(2048) * n->max_members + WORDS_BYTES + KITH_FRAME_MAX) {
+		y->overflows = kith_peers_are_full(n);
+		return false;
+	}
+	do {
+		for (count = 0; count < MESSAGES_AHEAD; count++)
+			if ((r = kith_msg_next(plain, &at, &some[count], &unknown)) != 1)
+				break;
+		expect_facts(n, some, count);
+		for (i = 0; i < count; i++) {
+			signatures += kith_sync_signatures(&some[i]);
+			if (signatures > KITH_FRAME_SIGNATURES || !handle(n, s, &some[i]))
+				return false;
+		}
+	} while (r == 1);
+	n->stats.messages_unknown += unknown;
+	return r == 0 && !is_over_rate(n, s, n->stats.signatures_checked - checked);
+}

@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: ISC */
+/* Writes the frames of the local node's turn in a synchronisation; sync.c reads the peer's. */
+#include "core/sync/sync.h"
+
+#include "base/mem.h"
+#include "core/node/node.h"
+#include "core/sync/compare.h"
+#include "core/sync/stock.h"
+
+enum { NEED_ENTRIES = 1000 }; /* per message: 16 KB */
+
+/* One frame under construction. */
+struct frame {
+	uint8_t *p;
+	size_t len, room;
+	uint32_t signatures; /* of certificates and records in it */
+};
+
+uint32_t kith_sync_signatures(const struct kith_msg *m)
+{
+	return (m->certificate.len > 0 ? 1 : 0) + m->item_count +
+	       (m->kind == KITH_MSG_RECORD ? 1 : 0);
+}
+
+/* False: the frame is full. */
+static bool add(struct frame *f, const struct kith_msg *m)
+{
+	const uint32_t signatures = f->signatures + kith_sync_signatures(m);
+
+	if (signatures > KITH_FRAME_SIGNATURES || !kith_msg_write(m, f->p, f->room, &f->len))
+		return false;
+	f->signatures = signatures;
+	return true;
+}
+
+/* Whoever is expelled learns nothing from it. */
+static void add_hello(struct kith_node *n, const struct kith_stream *s, struct frame *f)
+{
+	uint8_t root[8] = {0}, trust[16] = {0};
+	struct kith_msg m = {.kind = KITH_MSG_HELLO,
+			     .p = KITH_PROTOCOL_MAX,
+			     .u = kith_wall_unix_s(n),
+			     .trust = trust,
+			     .root = root,
+			     .o = s->is_revoked ? 0 : n->peers.count,
+			     .f = n->partners.is_joined ? 0 : KITH_HELLO_JOIN};
+
+	if (!s->is_revoked) {
+		kith_peers_make_root(n, root);
+		kith_words_digest(n, trust);
+	}
+	add(f, &m);
+	if (kith_feedback_seen(n, s, &m))
+		add(f, &m);
+}
+
+/* All words that we know, or those against whoever we talk with; false: the frame is full. */
+static bool add_words(struct kith_node *n, struct kith_stream *s, struct frame *f)
+{
+	struct kith_sync *y = s->sync;
+	struct kith_msg m = {.kind = KITH_MSG_RECORD};
+
+	for (; y->tells_words &&
+	       kith_words_tell(n, y->word_at, s->is_revoked ? &s->cause : NULL, &m.blob);
+	     y->word_at++)
+		if (m.blob.len > 0 && !add(f, &m))
+			return false;
+	return true;
+}
+
+static bool add_need(struct kith_owners *need, struct frame *f)
+{
+	uint32_t count = need->count - need->at;
+	struct kith_msg m = {.kind = KITH_MSG_NEED};
+
+	count = count < NEED_ENTRIES ? count : NEED_ENTRIES;
+	m.blob.p = need->queue[need->at].b;
+	m.blob.len = count * sizeof(*need->queue);
+	if (!add(f, &m))
+		return false;
+	need->at += count;
+	return true;
+}
+
+/* All of one owner: certificate, unless it is compared alone, record, suspicions of that. */
+static bool add_owner(struct kith_sync *y, const struct kith_peer *p, bool compares,
+		      struct frame *f)
+{
+	struct kith_msg m = {.kind = KITH_MSG_OWNER};
+	const struct kith_case *c;
+	int i;
+
+	if (!compares)
+		m.certificate = p->certificate->fact.raw;
+	m.items[m.item_count++] = p->record->fact.raw;
+	c = kith_peer_case(p);
+	for (i = 0; c != NULL && i < c->held_count; i++)
+		if (!c->held[i].is_cleared)
+			m.items[m.item_count++] = c->held[i].record->raw;
+	if (!add(f, &m))
+		return false;
+	y->has_asked |= compares;
+	return true;
+}
+
+static bool add_record(struct frame *f, const struct kith_fact *record)
+{
+	const struct kith_msg m = {.kind = KITH_MSG_RECORD, .blob = record->raw};
+
+	return add(f, &m);
+}
+
+/* What the owner offers, behind its record; false: the frame is full. */
+static bool add_services(struct kith_node *n, struct kith_sync *y, const struct kith_peer *p,
+			 struct frame *f)
+{
+	const struct kith_service_entries *os = kith_catalogue_of(n, p);
+
+	for (; os != NULL && y->service_at < os->count; y->service_at++)
+		if (!os->table[y->service_at].is_former &&
+		    !add_record(f, &os->table[y->service_at].record->fact))
+			return false;
+	return true;
+}
+
+/* One owner with all that it offers. */
+static bool add_whole(struct kith_node *n, struct kith_sync *y, const struct kith_peer *p,
+		      struct frame *f)
+{
+	if (!y->is_owner_told && !add_owner(y, p, false, f))
+		return false;
+	y->is_owner_told = true;
+	if (!add_services(n, y, p, f))
+		return false;
+	y->is_owner_told = false;
+	y->service_at = 0;
+	return true;
+}
+
+/* One owner to be compared: the numbers of what it offers follow its record. */
+static bool add_compared(struct kith_node *n, struct kith_sync *y, const struct kith_peer *p,
+			 struct frame *f)
+{
+	const struct frame before = *f;
+	struct kith_stock_msg stock;
+
+	if (!add_owner(y, p, true, f))
+		return false;
+	kith_stock_list(n, p, &stock);
+	if (add(f, &stock.m))
+		return true;
+	*f = before; /* both, or none */
+	return false;
+}
+
+static bool add_wanted(struct kith_node *n, struct kith_sync *y, struct frame *f)
+{
+	struct kith_stock_msg stock;
+	uint32_t count;
+
+	while (y->want.at < y->want.count) {
+		kith_stock_wanted(n, &y->want, &stock, &count);
+		if (!add(f, &stock.m))
+			return false;
+		y->has_asked = true;
+		y->want.at += count;
+	}
+	return true;
+}
+
+static bool add_brought(struct kith_node *n, struct kith_sync *y, struct frame *f)
+{
+	for (; y->bring.at < y->bring.count; y->bring.at++) {
+		const struct kith_fact *record = kith_stock_record(n, &y->bring.queue[y->bring.at]);
+
+		if (record != NULL && !add_record(f, record))
+			return false;
+	}
+	return true;
+}
+
+/* False: the frame is full. */
+static bool add_told(struct kith_node *n, struct kith_sync *y, struct kith_told *t, bool compares,
+		     struct frame *f)
+{
+	for (; t->at < t->count; t->at++) {
+		const struct kith_peer *p = kith_compare_told(n, t);
+
+		if (p == NULL) { /* forgotten, perhaps half told */
+			y->is_owner_told = false;
+			y->service_at = 0;
+		} else if (!(compares ? add_compared : add_whole)(n, y, p, f)) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static void add_busy(struct kith_node *n, struct frame *f)
+{
+	struct kith_peer *some[KITH_BUSY_NAMES];
+	const uint32_t count = kith_ring_pick(n, some, 0, KITH_BUSY_NAMES, NULL, KITH_ANYWHERE);
+	struct kith_msg m = {.kind = KITH_MSG_BUSY};
+	uint32_t i;
+
+	for (i = 0; i < count; i++) {
+		m.items[m.item_count++] = some[i]->certificate->fact.raw;
+		m.items[m.item_count++] = some[i]->record->fact.raw;
+	}
+	add(f, &m);
+}
+
+/* One frame of our turn; true when it holds the turn's end. */
+static bool fill(struct kith_node *n, struct kith_stream *s, struct frame *f)
+{
+	struct kith_sync *y = s->sync;
+	const struct kith_msg full = {.kind = KITH_MSG_FULL}, end = {.kind = KITH_MSG_END};
+	struct kith_question_msg question;
+
+	if (!y->hello_sent) {
+		add_hello(n, s, f);
+		y->hello_sent = true;
+		/* The other sees that as well, and has its turn to tell what we lack. */
+		y->has_asked |= y->tells_words && !s->is_revoked;
+		if (y->refusal == KITH_SEED_BUSY)
+			add_busy(n, f);
+		else if (y->refusal == KITH_SEED_FULL)
+			add(f, &full);
+	}
+	if (!add_words(n, s, f))
+		return false;
+	while (y->question_at < y->question_count) {
+		kith_compare_question(n, &y->questions[y->question_at], &question);
+		if (!add(f, &question.m))
+			return false;
+		y->has_asked = true;
+		y->question_at++;
+	}
+	while (y->need.at < y->need.count) {
+		if (!add_need(&y->need, f))
+			return false;
+		y->has_asked = true;
+	}
+	if (!add_wanted(n, y, f))
+		return false;
+	if (y->todo.at == 0 && !y->is_owner_told)
+		kith_compare_evidence_last(n, &y->todo);
+	/* The suspectors of those that differ are known, or among the others. */
+	return add_told(n, y, &y->todo, false, f) && add_told(n, y, &y->differ, true, f) &&
+	       add_brought(n, y, f) && add(f, &end);
+}
+
+/* The turn goes over to the other side, unless it has asked nothing. */
+void kith_sync_hand_over(struct kith_sync *y)
+{
+	if (y->is_our_turn) {
+		y->question_count = y->question_at = 0;
+		y->need.count = y->need.at = y->todo.count = y->todo.at = 0;
+		y->differ.count = y->differ.at = 0;
+		y->want.count = y->want.at = y->bring.count = y->bring.at = 0;
+	}
+	y->is_over = !y->has_asked;
+	y->is_our_turn = !y->is_our_turn;
+	y->has_asked = y->asked.has = false;
+	y->asked_services[0].has = y->asked_services[1].has = false;
+	y->turns++;
+}
+
+bool kith_sync_pump(struct kith_node *n, struct kith_stream *s)
+{
+	struct kith_sync *y = s->sync;
+	struct frame f = {.room = KITH_FRAME_MAX - KITH_FRAME_OVERHEAD};
+
+	if (y->is_over || !y->is_our_turn)
+		return y->is_over;
+	f.p = kith_mem_bytes(&n->alloc, f.room);
+	if (f.p == NULL)
+		return false;
+	while (y->is_our_turn && s->ahead < KITH_STREAM_AHEAD) {
+		f.len = f.signatures = 0;
+		if (fill(n, s, &f))
+			kith_sync_hand_over(y);
+		kith_stream_send(n, s, f.p, f.len, y->is_over);
+	}
+	kith_mem_free(&n->alloc, f.p);
+	return y->is_over;
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/transport/gossip.h: what is still to be told, and how often it was (3-membership.md, Dissemination).
+ * Whatever holds a record (a peer, a suspicion) has the number of its rumor, so there is one per
+ * record and a newer one takes its place. Its way: kith_gossip_put() -> lists by lane and number of
+ * sends -> kith_gossip_fill() copies it into datagrams, fewest-sent first -> it leaves the queue
+ * after kith_gossip_sends(), or ceil(log10(n+1)) in the lazy lane and KITH_NOISE_SENDS more in that of
+ * noise: told k times by each it misses some e^-k of all, who learn of a record from the roots of others.
+ * The number is not taken back then; it is told from another rumor's by the record.
+ *
+ * Gossip is for what is fresh. What a synchronisation brought others have known for a while, and
+ * many of it at once are more than datagrams carry: a few of them are told lazily, the rest is left
+ * to synchronisations; while these bring much, a crowded queue sends no datagrams of its own unless
+ * something is urgent. And when one member after the other has our root, all have been told.
+ */
+#ifndef KITH_CORE_GOSSIP_H
+#define KITH_CORE_GOSSIP_H
+
+#include "core/trust/rumor.h"
+
+struct kith_node;
+struct kith_peer;
+struct kith_packet;
+
+KITH_MUST_USE bool kith_gossip_init(struct kith_node *n);
+void kith_gossip_fini(struct kith_node *n);
+
+/* Queues the record, whose rumor's number is kept in *r. A former record's rumor was dropped. Without
+ * memory the most-told rumor makes room, as at the bound. */
+void kith_gossip_put(struct kith_node *n, uint32_t *r, struct kith_fact *record,
+		     enum kith_lane lane);
+/* Others know what we know: the news of joins, changes and services goes on lazily. */
+void kith_gossip_known(struct kith_node *n);
+/* Fills the rest of a packet with rumors. */
+void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk);
+/* News: tells it to three peers now, if the budget allows, besides the queue. */
+void kith_gossip_relay(struct kith_node *n, const struct kith_peer *except);
+/* How often a record is told among `count` members: ceil(4 ln(n + 1)) times, as long as that is less than
+ * 1.5 ln(n + 1) + 9. So often one record in 500 misses somebody, where 30 % of all packets are lost. */
+uint8_t kith_gossip_sends(uint32_t count, bool is_lazy);
+
+#endif

@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: ISC */
+#include "core/transport/packet.h"
+
+#include "base/check.h"
+#include "core/node/node.h"
+#include <stddef.h>
+#include <string.h>
+
+bool kith_packet_begin_as(struct kith_node *n, struct kith_packet *pk, struct kith_peer *to,
+			  enum kith_packet_form form)
+{
+	const struct kith_own *own = &n->own;
+
+	KITH_ASSERT(!to->is_self);
+	if (!kith_own_is_started(n) || kith_talk_keys(n, to) == NULL ||
+	    to->record->body.addr_count == 0)
+		return false;
+	pk->to = to;
+	pk->len = 0;
+	pk->room = KITH_DATA_PLAIN_MAX;
+	pk->wants_intro = form == KITH_PACKET_INTRO_WANT;
+	pk->is_intro = form != KITH_PACKET_ANY ||
+		       (!to->heard_session &&
+			kith_us_elapsed(n->own.session_since, n->now) < KITH_INTRO_TIME);
+	if (pk->is_intro) {
+		const size_t room = kith_intro_room(own->certificate->fact.raw.len,
+						    own->peer->record->fact.raw.len);
+
+		pk->room = room > KITH_DATA_OVERHEAD ? room - KITH_DATA_OVERHEAD : 0;
+		if (pk->room > KITH_DATA_PLAIN_MAX)
+			pk->room = KITH_DATA_PLAIN_MAX;
+	}
+	return true;
+}
+
+bool kith_packet_begin(struct kith_node *n, struct kith_packet *pk, struct kith_peer *to)
+{
+	return kith_packet_begin_as(n, pk, to, KITH_PACKET_ANY);
+}
+
+bool kith_packet_add(struct kith_packet *pk, const struct kith_msg *m)
+{
+	return kith_msg_write(m, pk->plain, pk->room, &pk->len);
+}
+
+bool kith_packet_add_record(struct kith_packet *pk, struct kith_bytes record)
+{
+	struct kith_msg m = {.kind = KITH_MSG_RECORD, .blob = record};
+
+	return kith_packet_add(pk, &m);
+}
+
+size_t kith_packet_seal(struct kith_node *n, struct kith_packet *pk, uint8_t *out)
+{
+	struct kith_keys *keys = kith_talk_keys(n, pk->to);
+
+	if (keys == NULL)
+		return 0;
+	return kith_data_seal(&n->own.secrets->session, &keys->pair, pk->to->record->sid, pk->plain,
+			      pk->len, out);
+}
+
+void kith_packet_send_intro(struct kith_node *n, const struct kith_addr *to, struct kith_bytes data,
+			    bool wants_intro)
+{
+	const struct kith_intro in = {.flags = wants_intro ? KITH_INTRO_WANT : 0,
+				      .certificate = n->own.certificate->fact.raw,
+				      .record = n->own.peer->record->fact.raw,
+				      .data = data};
+	uint8_t intro[KITH_DATAGRAM_MAX];
+
+	if (kith_intro_seal(&n->gates[0], &n->own.secrets->session, &in, intro) != 0)
+		return;
+	KITH_COUNT(n, intros_sent);
+	kith_out_datagram(n, to, intro, KITH_DATAGRAM_MAX);
+}
+
+void kith_packet_hello(struct kith_node *n, const struct kith_addr *to)
+{
+	kith_packet_send_intro(n, to, (struct kith_bytes){NULL, 0}, true);
+}
+
+void kith_packet_send_to(struct kith_node *n, struct kith_packet *pk, uint8_t addr_index)
+{
+	uint8_t data[KITH_DATAGRAM_MAX];
+	const struct kith_member_body *body = &pk->to->record->body;
+	const struct kith_addr *to = &body->addrs[addr_index % body->addr_count];
+	size_t len = 0;
+
+	if (pk->len > 0)
+		len = kith_packet_seal(n, pk, data);
+	if (pk->is_intro)
+		kith_packet_send_intro(n, to, (struct kith_bytes){data, len}, pk->wants_intro);
+	else if (len > 0)
+		kith_out_datagram(n, to, data, len);
+	kith_zone_bytes(n, pk->to, &n->stats.zone_bytes_sent, pk->is_intro ? KITH_DATAGRAM_MAX : len);
+}
+
+void kith_packet_send(struct kith_node *n, struct kith_packet *pk)
+{
+	kith_packet_send_to(n, pk, pk->to->addr_index);
+}
+
+void kith_packet_fill_send(struct kith_node *n, struct kith_packet *pk)
+{
+	kith_gossip_fill(n, pk);
+	if (pk->len > 0)
+		kith_packet_send(n, pk);
+}
+
+void kith_packet_ping(struct kith_node *n, enum kith_msg_kind kind, uint32_t seq, uint8_t root[8],
+		      struct kith_msg *m)
+{
+	memset(m, 0, offsetof(struct kith_msg, items));
+	kith_peers_make_root(n, root);
+	m->kind = kind;
+	m->n = seq;
+	m->root = root;
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/trust/self.h: the local node's identity, keys and incarnation.
+ *
+ * Every layer from here up reads them. core/local/own.h signs the records that change them.
+ */
+#ifndef KITH_CORE_SELF_H
+#define KITH_CORE_SELF_H
+
+#include "core/runtime/timer.h"
+#include "core/trust/fact.h"
+#include "seal/identity.h"
+#include "seal/session.h"
+
+struct kith_peer;
+
+/* A separate allocation, wiped when the node is freed. */
+struct kith_own_secrets {
+	struct kith_identity identity;
+	struct kith_session session;
+	struct kith_session former; /* core/local/rotate.h */
+};
+
+struct kith_own {
+	struct kith_own_secrets *secrets; /* owned */
+	struct kith_peer *peer; /* in the membership table; NULL before the first record */
+	struct kith_cert_fact *certificate; /* owned reference */
+	struct kith_member_body body;	    /* of the next record; body.tags points to tags */
+	uint8_t tags[KITH_TAGS_MAX];
+	uint32_t epoch, seq; /* of the last record; epoch once persisted */
+	uint32_t epoch_wanted;
+	uint64_t token; /* of the PERSIST under way; 0 = none */
+	uint64_t next_token;
+	uint32_t numbered; /* second counter: suspicions; begins at the unix seconds */
+	kith_us signed_at;
+	kith_us session_since;	      /* start of the current session */
+	kith_us lone_next, lone_wait; /* back-off of answers to a lone suspector */
+	kith_us jump_next, jump_wait; /* back-off of epochs jumped to, against a second process */
+	bool refute_due;	      /* a refutation waits for the timer */
+	bool is_over;		      /* left, restarting or revoked: signs nothing more */
+	struct kith_timer timer;      /* refresh with a new session, or a postponed refutation */
+};
+
+/* Returns whether the node has signed its first member record. */
+bool kith_own_is_started(const struct kith_node *n);
+
+#endif
