@@ -106,6 +106,7 @@ libkith_core_la_SOURCES = \
 	%D%/runtime/limits.h \
 	%D%/runtime/out.c \
 	%D%/runtime/out.h \
+	%D%/runtime/state.h \
 	%D%/runtime/stranger.c \
 	%D%/runtime/stranger.h \
 	%D%/runtime/timer.c \

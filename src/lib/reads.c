@@ -45,7 +45,7 @@ static void describe(const struct kith_node *n, const struct kith_peer *p, struc
 
 int kith_node_members(const struct kith_node *n, uint32_t *cursor, struct kith_member *m)
 {
-	if (*cursor >= n->peers.count)
+	if (*cursor >= n->peers->count)
 		return 0;
 	describe(n, kith_ring_at(n, (*cursor)++), m);
 	return 1;
@@ -63,26 +63,26 @@ int kith_node_member(const struct kith_node *n, const struct kith_mid *mid, stru
 
 void kith_node_self(const struct kith_node *n, struct kith_member *m)
 {
-	if (n->own.peer != NULL) {
-		describe(n, n->own.peer, m);
+	if (n->own->peer != NULL) {
+		describe(n, n->own->peer, m);
 		return;
 	}
 	/* Before the first record: what the certificate says. */
 	memset(m, 0, sizeof(*m));
-	m->mid = n->own.secrets->identity.mid;
-	m->name = n->own.certificate->c.name;
-	m->zone = n->own.certificate->c.zone;
+	m->mid = n->own->secrets->identity.mid;
+	m->name = n->own->certificate->c.name;
+	m->zone = n->own->certificate->c.zone;
 	m->self = true;
-	memcpy(m->addrs, n->own.body.addrs, sizeof(m->addrs));
-	m->addr_count = n->own.body.addr_count;
-	m->tags = n->own.body.tags;
+	memcpy(m->addrs, n->own->body.addrs, sizeof(m->addrs));
+	m->addr_count = n->own->body.addr_count;
+	m->tags = n->own->body.tags;
 	m->proto_min = KITH_PROTOCOL_MIN;
 	m->proto_max = KITH_PROTOCOL_MAX;
-	m->rights = n->own.certificate->c.rights;
-	m->epoch = n->own.epoch;
-	m->certificate_not_after = n->own.certificate->c.not_after;
-	memcpy(m->issuer, n->own.certificate->c.issuer, sizeof(m->issuer));
-	m->certificate = n->own.certificate->fact.raw;
+	m->rights = n->own->certificate->c.rights;
+	m->epoch = n->own->epoch;
+	m->certificate_not_after = n->own->certificate->c.not_after;
+	memcpy(m->issuer, n->own->certificate->c.issuer, sizeof(m->issuer));
+	m->certificate = n->own->certificate->fact.raw;
 	m->heard = m->since = n->now;
 	m->released = KITH_NEVER;
 	m->need = 2;
@@ -118,8 +118,8 @@ int kith_node_why(const struct kith_node *n, const struct kith_mid *mid, uint32_
 
 int kith_node_seeds(const struct kith_node *n, uint32_t *cursor, struct kith_seed *s)
 {
-	while (*cursor < n->join.seed_count) {
-		*s = n->join.dials[(*cursor)++].seed;
+	while (*cursor < n->join->seed_count) {
+		*s = n->join->dials[(*cursor)++].seed;
 		if (s->addr.family != 0)
 			return 1;
 	}
@@ -134,10 +134,10 @@ void kith_node_feedback(const struct kith_node *n, struct kith_feedback *f)
 void kith_node_stats(const struct kith_node *n, struct kith_stats *s)
 {
 	*s = n->stats;
-	s->revocations = n->words.count - n->words.vouchings;
-	s->authorities = n->trust.count;
-	s->service_records = n->catalogue.count;
-	s->gossip_queue = n->gossip.count;
+	s->revocations = n->words->count - n->words->vouchings;
+	s->authorities = n->trust->count;
+	s->service_records = n->catalogue->count;
+	s->gossip_queue = n->gossip->count;
 }
 
 void kith_node_probe_rtt(const struct kith_node *n, struct kith_histogram *h)
@@ -147,7 +147,7 @@ void kith_node_probe_rtt(const struct kith_node *n, struct kith_histogram *h)
 
 void kith_node_view(const struct kith_node *n, struct kith_view *v)
 {
-	const uint32_t *by = n->peers.by_status;
+	const uint32_t *by = n->peers->by_status;
 
 	memset(v, 0, sizeof(*v));
 	v->alive = by[KITH_STATUS_ALIVE];
@@ -155,19 +155,19 @@ void kith_node_view(const struct kith_node *n, struct kith_view *v)
 	v->suspect = by[KITH_STATUS_SUSPECT];
 	v->failed = by[KITH_STATUS_FAILED];
 	v->left = by[KITH_STATUS_LEFT];
-	v->quarantined = n->ledgers.quarantined;
-	v->isolated = n->peers.isolated;
+	v->quarantined = n->ledgers->quarantined;
+	v->isolated = n->peers->isolated;
 	v->started = kith_own_is_started(n);
-	v->joined = n->partners.is_joined;
-	v->answered = n->probes.answered;
-	v->synced = n->partners.synced;
-	v->health = n->health.score;
+	v->joined = n->partners->is_joined;
+	v->answered = n->probes->answered;
+	v->synced = n->partners->synced;
+	v->health = n->health->score;
 	kith_peers_root(n, v->root);
-	v->changes = n->peers.changes;
-	v->services = n->catalogue.listed;
-	v->service_changes = n->catalogue.changes;
+	v->changes = n->peers->changes;
+	v->services = n->catalogue->listed;
+	v->service_changes = n->catalogue->changes;
 	v->max_members = n->max_members;
-	v->clock_ahead_s = n->clocks.ahead_s;
-	v->clock_others = n->clocks.others;
-	v->clock_differs = n->clocks.differs;
+	v->clock_ahead_s = n->clocks->ahead_s;
+	v->clock_others = n->clocks->others;
+	v->clock_differs = n->clocks->differs;
 }

@@ -35,7 +35,7 @@ int kith_node_services(const struct kith_node *n, uint64_t *cursor, struct kith_
 {
 	uint32_t at = (uint32_t)(*cursor >> CURSOR_SHIFT), i = (uint32_t)*cursor;
 
-	for (; at < n->peers.count; at++, i = 0) {
+	for (; at < n->peers->count; at++, i = 0) {
 		const struct kith_peer *p = kith_ring_at(n, at);
 		const struct kith_service_entries *os = kith_catalogue_of(n, p);
 

@@ -216,19 +216,19 @@ int kith_certificate_verify(const uint8_t *bytes, size_t len, const uint8_t auth
 
 int kith_node_authorities(const struct kith_node *n, uint32_t *cursor, struct kith_authority *a)
 {
-	if (*cursor >= n->trust.count)
+	if (*cursor >= n->trust->count)
 		return 0;
-	*a = n->trust.table[(*cursor)++].is;
+	*a = n->trust->table[(*cursor)++].is;
 	a->members = kith_peers_of_issuer(n, a->id);
 	return 1;
 }
 
 int kith_node_revocations(const struct kith_node *n, uint32_t *cursor, struct kith_revoked *r)
 {
-	const uint32_t at = n->words.vouchings + *cursor;
-	const struct kith_authority_record *w = &n->words.table[at];
+	const uint32_t at = n->words->vouchings + *cursor;
+	const struct kith_authority_record *w = &n->words->table[at];
 
-	if (at >= n->words.count)
+	if (at >= n->words->count)
 		return 0;
 	(*cursor)++;
 	r->target = w->key.target;

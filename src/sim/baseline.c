@@ -69,7 +69,7 @@ static void sign(struct kith_node *n, struct kith_peer *p, uint8_t path)
 {
 	const struct kith_suspicion s = {p->record->mid, p->record->epoch, p->record->seq,
 					 KITH_SUSPICION_SILENCE, path};
-	const struct kith_mid *self = &n->own.peer->record->mid;
+	const struct kith_mid *self = &n->own->peer->record->mid;
 	struct kith_case *c = kith_evidence_open(n, p);
 	uint8_t body[KITH_SUSPICION_BODY];
 	const struct kith_bytes bytes = {body, sizeof(body)};
@@ -93,16 +93,16 @@ static void sign(struct kith_node *n, struct kith_peer *p, uint8_t path)
 
 void kith_plain_round_failed(struct kith_node *n, struct kith_peer *p)
 {
-	if (n->own.is_over || !counts(n, p) ||
+	if (n->own->is_over || !counts(n, p) ||
 	    (kith_peer_case(p) != NULL &&
-	     kith_evidence_held_by(kith_peer_case(p), &n->own.peer->record->mid) != NULL))
+	     kith_evidence_held_by(kith_peer_case(p), &n->own->peer->record->mid) != NULL))
 		return;
 	sign(n, p, KITH_PATH_DIRECT);
 }
 
 static void on_timeout(struct kith_node *n, struct kith_peer *p)
 {
-	if (!n->own.is_over && p->status == KITH_STATUS_SUSPECT)
+	if (!n->own->is_over && p->status == KITH_STATUS_SUSPECT)
 		sign(n, p, KITH_PATH_DIRECT | KITH_PLAIN_CONFIRM);
 }
 
@@ -110,7 +110,7 @@ static bool wants(const struct kith_node *n, const struct kith_peer *by, const s
 		  const struct kith_suspicion *s)
 {
 	(void)by;
-	if (n->own.is_over || !kith_peer_is_up(target))
+	if (n->own->is_over || !kith_peer_is_up(target))
 		return false;
 	return target->is_self || (s->path & KITH_PLAIN_CONFIRM) || counts(n, target);
 }
@@ -143,7 +143,7 @@ static const struct kith_round_step steps[] = {
 /* Lifeguard §IV-A: a node in poor local health probes less often. */
 static kith_us interval(const struct kith_node *n)
 {
-	return (n->health.score + 1) * n->timing.period;
+	return (n->health->score + 1) * n->timing.period;
 }
 
 /* Each relay that sends no nack worsens local health by one, as in memberlist. */

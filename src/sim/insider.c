@@ -105,7 +105,8 @@ static size_t bend_data(struct cluster_node *n, struct kith_peer *to, struct kit
 			break; /* none grows, so all find room */
 	if (len == 0)
 		return 0;
-	return kith_data_seal(&n->node->own.secrets->session, &keys->pair, to->record->sid, bent, len, out);
+	return kith_data_seal(&n->node->own->secrets->session, &keys->pair, to->record->sid, bent,
+			      len, out);
 }
 
 static struct kith_peer *peer_at(struct cluster_node *n, const struct kith_addr *a)
@@ -142,7 +143,7 @@ void insider_says(struct cluster_node *n, const struct kith_out *out)
 	}
 	if (to != NULL && !to->is_self && holds_data(node, out->data, scratch, &in)) {
 		in.data = (struct kith_bytes){data, bend_data(n, to, in.data, data)};
-		if (kith_intro_seal(&node->gates[0], &node->own.secrets->session, &in, bent) == 0)
+		if (kith_intro_seal(&node->gates[0], &node->own->secrets->session, &in, bent) == 0)
 			net_udp(&n->cluster->net, n->index, &out->addr, bent, sizeof(bent));
 		return;
 	}

@@ -33,7 +33,7 @@ static void tell_all(struct cluster_node *n, const struct kith_msg *m)
 	struct kith_peer *p;
 	uint32_t slot;
 
-	for (slot = 0; slot < kith_slab_end(&n->node->peers.table); slot++) {
+	for (slot = 0; slot < kith_slab_end(&n->node->peers->table); slot++) {
 		p = kith_peer_at(n->node, slot);
 		if (p != NULL)
 			tell(n, p, m);
@@ -87,7 +87,7 @@ static struct kith_peer *any_honest(struct cluster_node *n)
 static void accuse(struct cluster_node *n, const struct kith_mid *by, const struct kith_peer *victim,
 		   uint8_t kind)
 {
-	struct kith_own *own = &n->node->own;
+	struct kith_own *own = n->node->own;
 	const struct kith_suspicion s = {
 		.target = victim->record->mid, .epoch = victim->record->epoch, .seq = victim->record->seq,
 		.kind = kind,
@@ -184,7 +184,7 @@ static struct kith_bytes own_record(struct cluster_node *n, uint32_t epoch, uint
 				    uint8_t *out)
 {
 	const uint8_t tags[] = {0x81, 0xa1, 'a', 0xa1, tag};
-	struct kith_member_body b = n->node->own.body;
+	struct kith_member_body b = n->node->own->body;
 	const struct kith_record_head h = {
 		.kind = KITH_RECORD_MEMBER, .owner = n->mid, .epoch = epoch, .seq = seq,
 		.expires = kith_now_unix_s(n->node) + KITH_RECORD_LIFE_S};
@@ -194,12 +194,12 @@ static struct kith_bytes own_record(struct cluster_node *n, uint32_t epoch, uint
 	b.tags = (struct kith_bytes){tags, sizeof(tags)};
 	if (kith_member_body_write(&b, body, &len) != 0)
 		len = 0;
-	return sign(n, &n->node->own.secrets->identity, h, (struct kith_bytes){body, len}, out);
+	return sign(n, &n->node->own->secrets->identity, h, (struct kith_bytes){body, len}, out);
 }
 
 static void act_equivocate(struct cluster_node *n)
 {
-	const struct kith_own *own = &n->node->own;
+	const struct kith_own *own = n->node->own;
 	uint8_t out[2][KITH_RECORD_MAX];
 	struct kith_msg m[2];
 	struct kith_peer *p;
@@ -208,7 +208,7 @@ static void act_equivocate(struct cluster_node *n)
 	for (slot = 0; slot < 2; slot++)
 		m[slot] = record_of(
 			own_record(n, own->epoch, own->seq + 1, (uint8_t)('a' + slot), out[slot]));
-	for (slot = 0; slot < kith_slab_end(&n->node->peers.table); slot++) {
+	for (slot = 0; slot < kith_slab_end(&n->node->peers->table); slot++) {
 		p = kith_peer_at(n->node, slot);
 		if (p != NULL)
 			tell(n, p, &m[slot % 2]);
@@ -247,7 +247,7 @@ static struct kith_bytes service(struct cluster_node *n, const struct kith_peer 
 	kith_service_key(b.key, name);
 	if (kith_service_body_write(&b, body, &len) != 0)
 		len = 0;
-	return sign(n, &n->node->own.secrets->identity, h, (struct kith_bytes){body, len}, out);
+	return sign(n, &n->node->own->secrets->identity, h, (struct kith_bytes){body, len}, out);
 }
 
 static void act_flood(struct cluster_node *n)
@@ -261,7 +261,7 @@ static void act_flood(struct cluster_node *n)
 	uint32_t i, k;
 
 	for (i = 0; i < FLOOD_RECORDS; i++) {
-		m = record_of(service(n, node->own.peer, ++n->insider->turn, out));
+		m = record_of(service(n, node->own->peer, ++n->insider->turn, out));
 		for (k = 0; k < FLOOD_PEERS; k++) {
 			to = any_honest(n);
 			if (to == NULL)
@@ -272,7 +272,7 @@ static void act_flood(struct cluster_node *n)
 	}
 	to = any_honest(n);
 	accuse(n, &n->mid, to, KITH_SUSPICION_SILENCE);
-	node->partners.gap = KITH_MS;
+	node->partners->gap = KITH_MS;
 	kith_partner_behind(node, to);
 	process_tick(n);
 }
@@ -284,7 +284,7 @@ static void act_squat(struct cluster_node *n)
 	const struct kith_peer *victim = any_honest(n);
 	const uint8_t *by = n->insider->authority != NULL ? n->insider->authority : n->identity_seed;
 	struct kith_bytes known;
-	struct kith_certificate c = n->node->own.certificate->c;
+	struct kith_certificate c = n->node->own->certificate->c;
 	uint8_t seed[KITH_KEY_LEN], certificate[KITH_CERTIFICATE_MAX], out[KITH_RECORD_MAX];
 	struct kith_msg m = {.kind = KITH_MSG_INTRO};
 	struct kith_record_head h;

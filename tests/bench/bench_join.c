@@ -30,7 +30,7 @@ static void measure(uint32_t members)
 	}
 	t.b.n->stats.signatures_checked = 0;
 	(void)two_synchronise(&t);
-	assert_int_equal(t.a.n->peers.count, members + 2);
+	assert_int_equal(t.a.n->peers->count, members + 2);
 	row(members, "joins", t.a.n, &t.cost_a);
 	row(members, "tells", t.b.n, &t.cost_b);
 	two_end(&t);

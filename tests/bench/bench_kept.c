@@ -49,7 +49,7 @@ static void measure(uint32_t members, const char *path)
 	for (i = log.count; i-- > 0;)
 		assert_int_equal(kith_node_restore(f.n, f.now, log.entries[i]), 0);
 	printf("read in %.1f ms, given back in %.1f ms\n", read - began, now_ms() - read);
-	assert_int_equal(f.n->peers.count, members);
+	assert_int_equal(f.n->peers->count, members);
 	kith_kept_log_free(&log);
 	fix_end(&f);
 }

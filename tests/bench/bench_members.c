@@ -84,7 +84,7 @@ static void all_is_told(struct kith_node *n)
 {
 	uint32_t i;
 
-	for (i = 0; i < n->peers.count; i++) {
+	for (i = 0; i < n->peers->count; i++) {
 		struct kith_peer *p = kith_ring_at(n, i);
 
 		kith_rumor_drop(n, &p->rumor, &p->record->fact);
@@ -96,7 +96,7 @@ static void all_were_heard(struct kith_node *n)
 {
 	uint32_t i;
 
-	for (i = 0; i < n->peers.count; i++)
+	for (i = 0; i < n->peers->count; i++)
 		assert_non_null(kith_talk(n, kith_ring_at(n, i)));
 }
 
@@ -123,7 +123,7 @@ static void measure(struct fix *f, const struct member *all, uint32_t members, u
 	ended = now_ns();
 	full = heap_bytes();
 	for (k = 0; k < nodes; k++) {
-		assert_int_equal(n[k]->peers.count, members + 1);
+		assert_int_equal(n[k]->peers->count, members + 1);
 		all_is_told(n[k]);
 	}
 	told = heap_bytes();

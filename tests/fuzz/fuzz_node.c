@@ -109,7 +109,7 @@ static void says_message(struct play *p)
 
 	memcpy(mid, about->id.mid.b, sizeof(mid));
 	if (byte(&p->in) & 1)
-		memcpy(mid, p->f.n->own.secrets->identity.mid.b, sizeof(mid));
+		memcpy(mid, p->f.n->own->secrets->identity.mid.b, sizeof(mid));
 	person_say(&p->f, who, &m);
 }
 
@@ -152,7 +152,7 @@ static void suspects(struct play *p)
 	struct kith_msg m = {.kind = KITH_MSG_RECORD};
 
 	if (byte(&p->in) & 1)
-		peer = p->f.n->own.peer;
+		peer = p->f.n->own->peer;
 	if (peer == NULL || peer == person_peer(&p->f, who))
 		return;
 	m.blob.p = record;
@@ -322,7 +322,7 @@ static bool is_listed(struct play *p, const struct kith_addr *a)
 	for (i = 0; i < COMPANY; i++) /* an older record of theirs is reflected to where it listed */
 		if (kith_addr_eq(&p->company[i].addr, a))
 			return true;
-	for (i = 0; i < p->f.n->peers.count; i++)
+	for (i = 0; i < p->f.n->peers->count; i++)
 		if (kith_peer_lists(kith_ring_at(p->f.n, i), a) >= 0)
 			return true;
 	return false;

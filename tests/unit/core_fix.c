@@ -89,7 +89,7 @@ void fix_setup(struct fix *f)
 {
 	fix_init(f);
 	fix_start(f);
-	assert_non_null(f->n->own.peer);
+	assert_non_null(f->n->own->peer);
 }
 
 void fix_end(struct fix *f)
@@ -388,7 +388,7 @@ void person_leaves(struct fix *f, struct person *p)
 
 void person_pair(struct fix *f, struct person *p)
 {
-	const struct kith_own_secrets *s = f->n->own.secrets;
+	const struct kith_own_secrets *s = f->n->own->secrets;
 
 	assert_int_equal(kith_pair_make(&p->pair, &p->session, &f->cid, &p->id.mid,
 					&s->identity.mid, s->session.pk), 0);
@@ -397,7 +397,7 @@ void person_pair(struct fix *f, struct person *p)
 size_t person_seal(struct fix *f, struct person *p, const uint8_t *plain, size_t len,
 		   uint8_t out[KITH_DATAGRAM_MAX])
 {
-	return kith_data_seal(&p->session, &p->pair, f->n->own.secrets->session.sid, plain, len,
+	return kith_data_seal(&p->session, &p->pair, f->n->own->secrets->session.sid, plain, len,
 			      out);
 }
 

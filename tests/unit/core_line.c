@@ -104,7 +104,7 @@ bool line_open(struct fix *f, struct line *l, struct person *p, uint64_t id)
 	if (l->closed || m2_len <= 0)
 		return false;
 	assert_int_equal(kith_hs_m2_open(&l->hs, l->rx, (size_t)m2_len, &certificate), 0);
-	assert_int_equal(kith_hs_m2_verify(&l->hs, f->n->own.secrets->identity.pk), 0);
+	assert_int_equal(kith_hs_m2_verify(&l->hs, f->n->own->secrets->identity.pk), 0);
 	take(l, (size_t)m2_len);
 	kith_hs_m3(&l->hs, &p->id, (struct kith_bytes){p->cert, p->cert_len}, m3, &len);
 	line_write(f, l, m3, len);
@@ -139,7 +139,7 @@ bool line_answer(struct fix *f, struct line *l, struct person *p)
 	if (l->closed || m3_len <= 0)
 		return false;
 	assert_int_equal(kith_hs_m3_open(&l->hs, l->rx, (size_t)m3_len, &certificate), 0);
-	assert_int_equal(kith_hs_m3_verify(&l->hs, f->n->own.secrets->identity.pk), 0);
+	assert_int_equal(kith_hs_m3_verify(&l->hs, f->n->own->secrets->identity.pk), 0);
 	take(l, (size_t)m3_len);
 	return begin_channel(f, l, false);
 }

@@ -14,10 +14,10 @@ void scene_setup(struct scene *s, uint32_t more)
 	s->t = person_joins(&s->f, &s->target, 1);
 	for (i = 0; i < more; i++)
 		person_joins(&s->f, &s->more[i], 2 + i);
-	kith_timer_stop(s->f.n, &s->f.n->period.timer);
+	kith_timer_stop(s->f.n, &s->f.n->period->timer);
 	fix_forget(&s->f);
 	/* Old news would ride along on what the tests look at. */
-	old_news(&s->f, s->f.n->own.peer);
+	old_news(&s->f, s->f.n->own->peer);
 	old_news(&s->f, s->t);
 	for (i = 0; i < more; i++)
 		old_news(&s->f, person_peer(&s->f, &s->more[i]));

@@ -66,7 +66,7 @@ static void in_doubt_one_suspicion_a_second_is_signed(void **state)
 
 	(void)state;
 	scene_setup(&s, 5);
-	s.f.n->probes.verdicts = 0xff;
+	s.f.n->probes->verdicts = 0xff;
 	for (i = 0; i < 5; i++) {
 		kith_suspect_round_failed(
 			s.f.n, person_peer(&s.f, &s.more[i]),
@@ -164,11 +164,11 @@ static void we_are_disputed(struct scene *s, uint32_t failed)
 		s->f.n->now = s->f.now += 2 * KITH_SECOND;
 		for (who = 0; who < 2; who++)
 			(void)person_tells(&s->f, &s->more[who], record,
-					   person_suspicion(&s->f, &s->more[who], s->f.n->own.peer, SILENT,
+					   person_suspicion(&s->f, &s->more[who], s->f.n->own->peer, SILENT,
 							    record));
 	}
-	assert_true(kith_is_disputed(s->f.n, s->f.n->own.peer));
-	s->f.n->probes.verdicts = (1u << failed) - 1;
+	assert_true(kith_is_disputed(s->f.n, s->f.n->own->peer));
+	s->f.n->probes->verdicts = (1u << failed) - 1;
 	fix_collect(&s->f);
 }
 
@@ -179,7 +179,7 @@ static void who_is_disputed_and_hears_badly_is_mute(void **state)
 
 	(void)state;
 	scene_setup(&s, 4);
-	s.f.n->probes.verdicts = (1u << KITH_MUTE_ROUNDS) - 1;
+	s.f.n->probes->verdicts = (1u << KITH_MUTE_ROUNDS) - 1;
 	assert_false(kith_accuse_is_mute(s.f.n)); /* others may be silent, and nobody says that it is we */
 	we_are_disputed(&s, KITH_MUTE_ROUNDS);
 	own_failure(&s, SILENT, false);

@@ -56,9 +56,9 @@ static void nor_does_it_outlast_its_authority(void **state)
 	brief.until = FIX_UNIX_S + 60;
 	assert_int_equal(vouch_as(&f, &root, &brief, 0), 0);
 	assert_int_equal(expel(&f, &a, &x), 0);
-	assert_int_equal(f.n->words.count, 2);
+	assert_int_equal(f.n->words->count, 2);
 	fix_run(&f, (KITH_RECORD_SLACK_S + 300) * KITH_SECOND);
-	assert_int_equal(f.n->words.count, 0);
+	assert_int_equal(f.n->words->count, 0);
 	fix_end(&f);
 }
 
@@ -88,7 +88,7 @@ static void it_can_not_fill_our_memory(void **state)
 		}
 		fix_run(&f, 170 * KITH_SECOND);
 	}
-	assert_in_range(f.n->words.count, 1, 1 + 2 * KITH_TRUSTED_BRANCH);
+	assert_in_range(f.n->words->count, 1, 1 + 2 * KITH_TRUSTED_BRANCH);
 	fix_check(&f);
 	fix_end(&f);
 }

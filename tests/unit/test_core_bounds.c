@@ -27,7 +27,7 @@ static void the_tomb_that_expires_first_makes_room(void **state)
 	assert_int_equal(f.n->stats.drops.table_full, 0);
 	memset(mid.b, 0xff, sizeof(mid.b));
 	kith_tomb_bury(f.n, &mid, 1, 1, FIX_UNIX_S + FIX_LIFE_S);
-	assert_int_equal(f.n->tombs.count, KITH_TOMBS_MAX);
+	assert_int_equal(f.n->tombs->count, KITH_TOMBS_MAX);
 	assert_int_equal(f.n->stats.drops.table_full, 1);
 	assert_true(kith_tomb_covers(f.n, &mid, 1, 1));
 	memset(mid.b, 0, sizeof(mid.b));
@@ -87,10 +87,10 @@ static void the_gossip_queue_has_room_for_news(void **state)
 	assert_non_null(rumors);
 	for (i = 0; i < KITH_GOSSIP_MAX; i++)
 		kith_gossip_put(f.n, &rumors[i], record, KITH_LANE_RECORD);
-	assert_int_equal(f.n->gossip.count, KITH_GOSSIP_MAX);
+	assert_int_equal(f.n->gossip->count, KITH_GOSSIP_MAX);
 	assert_true(f.n->stats.gossip_full > 0); /* its own and ours were there before */
 	kith_gossip_put(f.n, &news, record, KITH_LANE_URGENT);
-	assert_int_equal(f.n->gossip.count, KITH_GOSSIP_MAX);
+	assert_int_equal(f.n->gossip->count, KITH_GOSSIP_MAX);
 	assert_non_null(kith_rumor_of(f.n, news, record));
 	kith_rumor_drop(f.n, &news, record);
 	for (i = 0; i < KITH_GOSSIP_MAX; i++)
@@ -109,13 +109,13 @@ static void one_source_has_64_unproven_streams(void **state)
 	fix_setup(&f);
 	for (i = 0; i < KITH_STREAMS_PER_SOURCE; i++)
 		kith_node_stream(f.n, f.now, 100 + 2 * i, KITH_STREAM_ACCEPTED, &from);
-	assert_int_equal(f.n->streams.unproven, KITH_STREAMS_PER_SOURCE);
+	assert_int_equal(f.n->streams->unproven, KITH_STREAMS_PER_SOURCE);
 	kith_node_stream(f.n, f.now, 4000, KITH_STREAM_ACCEPTED, &from);
-	assert_int_equal(f.n->streams.unproven, KITH_STREAMS_PER_SOURCE);
+	assert_int_equal(f.n->streams->unproven, KITH_STREAMS_PER_SOURCE);
 	assert_int_equal(f.n->stats.drops.stream_rate, 1);
 	from.ip[3]++;
 	kith_node_stream(f.n, f.now, 4002, KITH_STREAM_ACCEPTED, &from);
-	assert_int_equal(f.n->streams.unproven, KITH_STREAMS_PER_SOURCE + 1);
+	assert_int_equal(f.n->streams->unproven, KITH_STREAMS_PER_SOURCE + 1);
 	fix_end(&f);
 }
 
@@ -140,8 +140,8 @@ static void so_many_first_messages_are_remembered(void **state)
 		kith_node_stream(f.n, f.now, 100 + 2 * i, KITH_STREAM_CLOSED, NULL);
 		fix_forget(&f);
 	}
-	assert_int_equal(f.n->streams.m1_at, KITH_M1_KEPT + 1); /* the last came twice, and counted once */
-	assert_true(f.n->streams.m1_room <= 2 * KITH_M1_KEPT);
+	assert_int_equal(f.n->streams->m1_at, KITH_M1_KEPT + 1); /* the last came twice, and counted once */
+	assert_true(f.n->streams->m1_room <= 2 * KITH_M1_KEPT);
 	fix_end(&f);
 }
 

@@ -99,7 +99,7 @@ static void the_certificate_tells_what_may_be_offered(void **state)
 	assert_int_equal(says(&f, &a, &b, "web", "", 0, 4), KITH_STORE_NEWS);
 	assert_int_equal(fix_events(&f, KITH_EVENT_SERVICE), 0);
 	assert_int_equal(fix_port(&f, &a.id.mid, "web"), -1);
-	assert_int_equal(f.n->catalogue.listed, 2);
+	assert_int_equal(f.n->catalogue->listed, 2);
 	/* Another's address, and a name, which may become anybody's. */
 	assert_int_equal(says(&f, &a, &b, "db", "\x91\xa7""8.8.8.8", 9, 5), KITH_STORE_NEWS);
 	assert_int_equal(fix_port(&f, &a.id.mid, "db"), -1);
@@ -115,11 +115,11 @@ static void the_certificate_tells_what_may_be_offered(void **state)
 	/* What was kept is listed as soon as it may be, and no longer than that. */
 	assert_int_equal(fix_port(&f, &a.id.mid, "db"), 80);
 	assert_int_equal(fix_port(&f, &a.id.mid, "web"), 80);
-	assert_int_equal(f.n->catalogue.listed, 4);
+	assert_int_equal(f.n->catalogue->listed, 4);
 	person_may_offer(&f, &a, KITH_RIGHT_EVENT, "*");
 	a.seq++;
 	person_known(&f, &a);
-	assert_int_equal(f.n->catalogue.listed, 0);
+	assert_int_equal(f.n->catalogue->listed, 0);
 	assert_int_equal(says(&f, &a, &b, "db", "", 0, 9), KITH_STORE_NEWS);
 	assert_int_equal(fix_port(&f, &a.id.mid, "db"), -1);
 	fix_check(&f);
@@ -205,7 +205,7 @@ static void what_was_offered_before_stays_for_a_while(void **state)
 	assert_int_equal(fix_changes(&f, KITH_SERVICE_REMOVED), 0);
 	/* They are no part of the root: others may not hold them. */
 	kith_peers_root(f.n, root);
-	kith_peers_digest(f.n->own.peer->record->leaf + person_peer(&f, &a)->record->leaf +
+	kith_peers_digest(f.n->own->peer->record->leaf + person_peer(&f, &a)->record->leaf +
 				  person_peer(&f, &b)->record->leaf, 3, bare);
 	assert_memory_equal(root, bare, sizeof(root));
 	assert_int_equal(person_offers(&f, &a, &b, "web", 1, 80), KITH_STORE_NEWS);
@@ -275,7 +275,7 @@ static void who_leaves_takes_them_along(void **state)
 	person_leaves(&f, &a);
 	assert_int_equal(fix_port(&f, &a.id.mid, "db"), -1);
 	assert_int_equal(fix_events(&f, KITH_EVENT_SERVICE), 0);
-	assert_int_equal(f.n->catalogue.count, 0);
+	assert_int_equal(f.n->catalogue->count, 0);
 	assert_int_equal(person_offers(&f, &a, &b, "db", 4, 80), KITH_STORE_OLD);
 	fix_check(&f);
 	fix_end(&f);
@@ -317,12 +317,12 @@ static void each_owner_has_a_bound(void **state)
 		kith_node_tick(f.n, f.now);
 		assert_int_equal(person_offers(&f, &a, NULL, id, ++seq, 0), KITH_STORE_NEWS);
 	}
-	assert_int_equal(f.n->catalogue.by_slot[person_peer(&f, &a)->slot].deleted, KITH_SERVICES_DELETED);
+	assert_int_equal(f.n->catalogue->by_slot[person_peer(&f, &a)->slot].deleted, KITH_SERVICES_DELETED);
 	assert_int_equal(person_offers(&f, &a, NULL, id, seq - 1, 80), KITH_STORE_OLD);
 	fix_check(&f);
 	/* After an hour none is remembered. */
 	fix_run(&f, KITH_SERVICE_BURIED);
-	assert_int_equal(f.n->catalogue.by_slot[person_peer(&f, &a)->slot].deleted, 0);
+	assert_int_equal(f.n->catalogue->by_slot[person_peer(&f, &a)->slot].deleted, 0);
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -349,7 +349,7 @@ static void of_many_they_keep_the_same(bool is_one_number)
 		}
 		fix_check(&f[i]);
 		kith_peers_root(f[i].n, roots[i]);
-		assert_int_equal(f[i].n->catalogue.live, KITH_SERVICES_PER_OWNER);
+		assert_int_equal(f[i].n->catalogue->live, KITH_SERVICES_PER_OWNER);
 	}
 	assert_memory_equal(roots[0], roots[1], sizeof(roots[0]));
 	fix_end(&f[0]);
@@ -384,8 +384,8 @@ static void former_ones_take_no_room(void **state)
 		snprintf(id, sizeof(id), "new%u", k);
 		assert_int_equal(person_offers(&f, &a, NULL, id, k + 1, 80), KITH_STORE_NEWS);
 	}
-	assert_int_equal(f.n->catalogue.listed, 400);
-	assert_int_equal(f.n->catalogue.live, 200);
+	assert_int_equal(f.n->catalogue->listed, 400);
+	assert_int_equal(f.n->catalogue->live, 200);
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -401,13 +401,13 @@ static void a_full_catalogue_has_room_for_ours(void **state)
 	(void)state;
 	fix_setup(&f);
 	person_joins(&f, &a, 1);
-	f.n->catalogue.live += KITH_SERVICES_MAX;
+	f.n->catalogue->live += KITH_SERVICES_MAX;
 	checked = f.n->stats.signatures_checked;
 	assert_int_equal(person_offers(&f, &a, NULL, "web", 1, 80), KITH_STORE_BAD);
 	assert_int_equal(f.n->stats.signatures_checked, checked);
 	assert_int_equal(fix_offer(&f, "ours", 81), 0);
-	assert_int_equal(fix_port(&f, &f.n->own.secrets->identity.mid, "ours"), 81);
-	f.n->catalogue.live -= KITH_SERVICES_MAX;
+	assert_int_equal(fix_port(&f, &f.n->own->secrets->identity.mid, "ours"), 81);
+	f.n->catalogue->live -= KITH_SERVICES_MAX;
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -456,7 +456,7 @@ static void a_forged_one_convicts(void **state)
 			  (struct kith_bytes){body, kith_record_body(record, &h).len}, record);
 	assert_int_equal(person_tells(&f, &b, record, len), KITH_STORE_BAD);
 	assert_int_equal(f.n->stats.drops.record_malformed, 1);
-	assert_int_equal(f.n->catalogue.count, 0);
+	assert_int_equal(f.n->catalogue->count, 0);
 	fix_end(&f);
 }
 

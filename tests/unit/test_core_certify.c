@@ -119,7 +119,7 @@ static void one_that_is_over_is_asked_for(void **state)
 
 	(void)state;
 	fix_setup(&f);
-	f.n->rotation.evidence_next = KITH_NEVER; /* b seals to the session that it knows */
+	f.n->rotation->evidence_next = KITH_NEVER; /* b seals to the session that it knows */
 	person_joins(&f, &a, 1);
 	person_init(&f, &b, 2);
 	b.c.not_after += 400 * 24 * 3600;

@@ -16,7 +16,7 @@ static void set_up(uint32_t others)
 	fix_setup(&f);
 	for (uint32_t i = 0; i < others; i++)
 		person_joins(&f, &people[i], i + 1);
-	f.n->rotation.evidence_next = KITH_NEVER; /* a new session would be told, too */
+	f.n->rotation->evidence_next = KITH_NEVER; /* a new session would be told, too */
 	fix_forget(&f);
 }
 
@@ -150,9 +150,9 @@ static void a_sample_is_kept_of_many(void **state)
 		pass(1);
 	}
 	told(0, 0);
-	assert_int_equal(f.n->clocks.heard[1].ahead_s, 5000);
+	assert_int_equal(f.n->clocks->heard[1].ahead_s, 5000);
 	told(KITH_CLOCKS_KEPT, 7);
-	assert_int_equal(f.n->clocks.heard[1].ahead_s, 7);
+	assert_int_equal(f.n->clocks->heard[1].ahead_s, 7);
 	assert_view(0, KITH_CLOCKS_KEPT, false);
 	fix_end(&f);
 }
@@ -186,7 +186,7 @@ static void within_ten_minutes(void **state)
 		lasts();
 		pass(590 * KITH_SECOND + late);
 		told(0, 0);
-		assert_int_equal(f.n->clocks.differs, late);
+		assert_int_equal(f.n->clocks->differs, late);
 		fix_end(&f);
 	}
 }
@@ -231,28 +231,28 @@ static void an_ack_tells_no_days(void **state)
 	(void)state;
 	set_up(2);
 	acked(0, 32767);
-	assert_int_equal(f.n->clocks.heard[0].ahead_s, 32767);
+	assert_int_equal(f.n->clocks->heard[0].ahead_s, 32767);
 	acked(0, 0);
 	acked(0, -32768);
-	assert_int_equal(f.n->clocks.heard[0].ahead_s, -32768);
+	assert_int_equal(f.n->clocks->heard[0].ahead_s, -32768);
 	acked(0, 3 * DAY_S);
-	assert_int_equal(f.n->clocks.heard[0].ahead_s, 3 * DAY_S - 4 * 65536);
+	assert_int_equal(f.n->clocks->heard[0].ahead_s, 3 * DAY_S - 4 * 65536);
 	told(0, 3 * DAY_S);
 	acked(0, 3 * DAY_S + 60);
-	assert_int_equal(f.n->clocks.heard[0].ahead_s, 3 * DAY_S + 60);
+	assert_int_equal(f.n->clocks->heard[0].ahead_s, 3 * DAY_S + 60);
 	acked(0, 3 * DAY_S);
 	acked(1, 0); /* judged by two */
 	acked(1, 3 * DAY_S + 1);
-	assert_int_equal(f.n->clocks.heard[1].ahead_s, 3 * DAY_S + 1 - 4 * 65536);
+	assert_int_equal(f.n->clocks->heard[1].ahead_s, 3 * DAY_S + 1 - 4 * 65536);
 	told(1, 3 * DAY_S);
 	assert_view(3 * DAY_S, 2, false);
 	/* Who was not heard yet is thought to be as the others are. */
 	person_joins(&f, &people[2], 3);
 	acked(2, 3 * DAY_S);
-	assert_int_equal(f.n->clocks.heard[2].ahead_s, 3 * DAY_S);
+	assert_int_equal(f.n->clocks->heard[2].ahead_s, 3 * DAY_S);
 	/* It was set: not three days and an hour, but right. */
 	acked(2, 1);
-	assert_int_equal(f.n->clocks.heard[2].ahead_s, 1);
+	assert_int_equal(f.n->clocks->heard[2].ahead_s, 1);
 	fix_end(&f);
 }
 
@@ -293,16 +293,16 @@ static void after_a_step_the_record_is_signed_again(void **state)
 	(void)state;
 	set_up(1);
 	set(3600);
-	assert_int_equal(f.n->own.seq, 1);
+	assert_int_equal(f.n->own->seq, 1);
 	set(1);
-	assert_int_equal(f.n->own.seq, 2);
-	assert_int_equal(f.n->own.peer->record->expires, FIX_UNIX_S + 3601 + 72 * 3600);
+	assert_int_equal(f.n->own->seq, 2);
+	assert_int_equal(f.n->own->peer->record->expires, FIX_UNIX_S + 3601 + 72 * 3600);
 	/* Not by one that is known to be wrong. */
 	told(0, 0);
 	set(7200);
-	assert_int_equal(f.n->own.seq, 2);
+	assert_int_equal(f.n->own->seq, 2);
 	set(-7200);
-	assert_int_equal(f.n->own.seq, 3);
+	assert_int_equal(f.n->own->seq, 3);
 	fix_end(&f);
 }
 
@@ -312,21 +312,21 @@ static void after_several_steps_too(void **state)
 	(void)state;
 	set_up(1);
 	set(-30 * DAY_S);
-	assert_int_equal(f.n->own.seq, 2);
+	assert_int_equal(f.n->own->seq, 2);
 	told(0, -30 * DAY_S);
 	set(30 * DAY_S - 3601);
-	assert_int_equal(f.n->own.seq, 3); /* nearer, and who told us may be wrong */
+	assert_int_equal(f.n->own->seq, 3); /* nearer, and who told us may be wrong */
 	set(2900);
-	assert_int_equal(f.n->own.seq, 4);
+	assert_int_equal(f.n->own->seq, 4);
 	set(701);
-	assert_int_equal(f.n->own.seq, 4);
-	assert_int_equal(f.n->own.peer->record->expires, FIX_UNIX_S - 701 + 72 * 3600);
-	f.n->clocks.count = f.n->clocks.others = 0; /* alone again */
-	f.n->clocks.ahead_s = 0;
+	assert_int_equal(f.n->own->seq, 4);
+	assert_int_equal(f.n->own->peer->record->expires, FIX_UNIX_S - 701 + 72 * 3600);
+	f.n->clocks->count = f.n->clocks->others = 0; /* alone again */
+	f.n->clocks->ahead_s = 0;
 	set(2000);
-	assert_int_equal(f.n->own.seq, 4);
+	assert_int_equal(f.n->own->seq, 4);
 	set(2000);
-	assert_int_equal(f.n->own.seq, 5);
+	assert_int_equal(f.n->own->seq, 5);
 	fix_end(&f);
 }
 

@@ -264,11 +264,11 @@ static void what_no_network_has_is_dropped(void **state)
 	ints[5] = INT32_MAX;
 	kith_coord_sample(f.n, person_peer(&f, &a), KITH_MS, ints, 6);
 	assert_null(kith_coord_of(f.n, person_peer(&f, &a)));
-	assert_memory_equal(&f.n->coord, &c, sizeof(c));
+	assert_memory_equal(f.n->coord, &c, sizeof(c));
 	ints[5] = KITH_COORDINATE_ERROR_ONE;
 	kith_coord_sample(f.n, person_peer(&f, &a), KITH_MS, ints, 6);
 	assert_non_null(kith_coord_of(f.n, person_peer(&f, &a)));
-	assert_memory_not_equal(&f.n->coord, &c, sizeof(c));
+	assert_memory_not_equal(f.n->coord, &c, sizeof(c));
 	fix_end(&f);
 }
 
@@ -289,10 +289,10 @@ static void the_median_counts(void **state)
 	kith_coord_write(&zero, ints);
 	for (i = 0; i < 200; i++)
 		kith_coord_sample(f.n, person_peer(&f, &a), KITH_MS, ints, 6);
-	before = f.n->coord;
+	before = *f.n->coord;
 	assert_in_range(kith_coordinate_rtt(&before, &zero), 900, 1100);
 	kith_coord_sample(f.n, person_peer(&f, &a), KITH_SECOND, ints, 6);
-	assert_in_range(kith_coordinate_rtt(&f.n->coord, &before), 0, 200);
+	assert_in_range(kith_coordinate_rtt(f.n->coord, &before), 0, 200);
 	fix_end(&f);
 }
 

@@ -42,7 +42,7 @@ static void three_members_tell_the_time(void **state)
 	assert_int_equal(kith_now_unix_s(f.n), 100);
 	hear(2, TRUE_S + 2);
 	assert_int_equal(kith_now_unix_s(f.n), TRUE_S + 1);
-	assert_int_equal(f.n->own.peer->record->expires, TRUE_S + 1 + KITH_RECORD_LIFE_S);
+	assert_int_equal(f.n->own->peer->record->expires, TRUE_S + 1 + KITH_RECORD_LIFE_S);
 	/* It goes on, and what others are told of our clock is what that shows. */
 	f.now += 50 * KITH_SECOND;
 	fix_run(&f, 0);
@@ -131,12 +131,12 @@ static void it_signs_anew_when_its_clock_is_good(void **state)
 	set_up();
 	for (uint32_t i = 0; i < 3; i++)
 		hear(i, TRUE_S - 2 * DAY_S);
-	seq = f.n->own.seq;
+	seq = f.n->own->seq;
 	set(TRUE_S, true);
-	assert_int_equal(f.n->own.seq, seq + 1);
-	assert_int_equal(f.n->own.peer->record->expires, TRUE_S + KITH_RECORD_LIFE_S);
+	assert_int_equal(f.n->own->seq, seq + 1);
+	assert_int_equal(f.n->own->peer->record->expires, TRUE_S + KITH_RECORD_LIFE_S);
 	set(TRUE_S + 5, true);
-	assert_int_equal(f.n->own.seq, seq + 1);
+	assert_int_equal(f.n->own->seq, seq + 1);
 	fix_end(&f);
 }
 

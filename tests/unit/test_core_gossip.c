@@ -36,8 +36,8 @@ static void scene_setup(struct scene *s, uint32_t count)
 		s->peers[i] = person_joins(&s->f, &p, i + 1);
 		drop(s, i);
 	}
-	kith_rumor_drop(s->f.n, &s->f.n->own.peer->rumor, &s->f.n->own.peer->record->fact);
-	assert_int_equal(s->f.n->gossip.count, 0);
+	kith_rumor_drop(s->f.n, &s->f.n->own->peer->rumor, &s->f.n->own->peer->record->fact);
+	assert_int_equal(s->f.n->gossip->count, 0);
 }
 
 /* One datagram's worth, to the last peer. */
@@ -83,7 +83,7 @@ static void it_is_told_so_often_and_no_more(void **state)
 		tell(&s);
 	}
 	assert_null(rumor(&s, 0));
-	assert_int_equal(s.f.n->gossip.count, 0);
+	assert_int_equal(s.f.n->gossip->count, 0);
 	fix_end(&s.f);
 }
 
@@ -106,7 +106,7 @@ static void a_number_of_the_past_is_nobodys(void **state)
 	assert_non_null(rumor(&s, 1));
 	put(&s, 0, KITH_LANE_RECORD);
 	assert_int_not_equal(s.peers[0]->rumor, number);
-	assert_int_equal(s.f.n->gossip.count, 2);
+	assert_int_equal(s.f.n->gossip->count, 2);
 	fix_end(&s.f);
 }
 
@@ -123,7 +123,7 @@ static void a_newer_record_takes_the_place(void **state)
 	person_known(&s.f, &p);
 	p.seq = 3;
 	person_known(&s.f, &p);
-	assert_int_equal(s.f.n->gossip.count, 1);
+	assert_int_equal(s.f.n->gossip->count, 1);
 	assert_ptr_equal(rumor(&s, 0)->record, &s.peers[0]->record->fact);
 	fix_end(&s.f);
 }
@@ -140,11 +140,11 @@ static void lists_stay_whole(void **state)
 	for (i = 0; i < 5; i++)
 		put(&s, i, KITH_LANE_RECORD);
 	for (k = 0; k < 5; k++) {
-		const struct kith_rumor_list *list = &s.f.n->gossip.queue[KITH_LANE_RECORD][0];
+		const struct kith_rumor_list *list = &s.f.n->gossip->queue[KITH_LANE_RECORD][0];
 		uint32_t number = list->first, last = 0, seen = 0;
 
 		for (; number != 0; seen++) {
-			const struct kith_rumor *r = kith_slab_at(&s.f.n->gossip.rumors, number - 1);
+			const struct kith_rumor *r = kith_slab_at(&s.f.n->gossip->rumors, number - 1);
 
 			assert_int_equal(r->prev, last);
 			last = number;
@@ -154,8 +154,8 @@ static void lists_stay_whole(void **state)
 		assert_int_equal(list->last, last);
 		drop(&s, order[k]);
 	}
-	assert_int_equal(s.f.n->gossip.busy[KITH_LANE_RECORD], 0);
-	assert_int_equal(s.f.n->gossip.queue[KITH_LANE_RECORD][0].last, 0);
+	assert_int_equal(s.f.n->gossip->busy[KITH_LANE_RECORD], 0);
+	assert_int_equal(s.f.n->gossip->queue[KITH_LANE_RECORD][0].last, 0);
 	fix_end(&s.f);
 }
 
@@ -177,9 +177,9 @@ static void without_memory_the_most_told_makes_room(void **state)
 	alloc_fail_next(&s.f.heap, 1, true);
 	for (i = 2; i < 64; i++)
 		put(&s, i, KITH_LANE_RECORD);
-	assert_int_equal(s.f.n->gossip.count, 64);
+	assert_int_equal(s.f.n->gossip->count, 64);
 	put(&s, 64, KITH_LANE_RECORD);
-	assert_int_equal(s.f.n->gossip.count, 64);
+	assert_int_equal(s.f.n->gossip->count, 64);
 	assert_null(rumor(&s, 1));
 	assert_non_null(rumor(&s, 64));
 	put(&s, 65, KITH_LANE_RECORD); /* of those told as often the oldest */
@@ -200,12 +200,12 @@ static void the_lazy_lane_is_short(void **state)
 	put(&s, KITH_GOSSIP_LAZY_MAX + 1, KITH_LANE_RECORD);
 	for (i = 0; i <= KITH_GOSSIP_LAZY_MAX; i++)
 		put(&s, i, KITH_LANE_LAZY);
-	assert_int_equal(s.f.n->gossip.lazy_count, KITH_GOSSIP_LAZY_MAX);
+	assert_int_equal(s.f.n->gossip->lazy_count, KITH_GOSSIP_LAZY_MAX);
 	assert_null(rumor(&s, 0));
 	assert_non_null(rumor(&s, 1));
 	assert_non_null(rumor(&s, KITH_GOSSIP_LAZY_MAX + 1));
 	drop(&s, 1);
-	assert_int_equal(s.f.n->gossip.lazy_count, KITH_GOSSIP_LAZY_MAX - 1);
+	assert_int_equal(s.f.n->gossip->lazy_count, KITH_GOSSIP_LAZY_MAX - 1);
 	fix_end(&s.f);
 }
 
@@ -226,12 +226,12 @@ static void what_others_know_is_told_lazily(void **state)
 	assert_null(rumor(&s, 0));
 	assert_int_equal(rumor(&s, 1)->lane, KITH_LANE_LAZY);
 	assert_int_equal(rumor(&s, 2)->lane, KITH_LANE_URGENT);
-	assert_int_equal(s.f.n->gossip.lazy_count, 1);
-	assert_int_equal(s.f.n->gossip.busy[KITH_LANE_RECORD], 0);
+	assert_int_equal(s.f.n->gossip->lazy_count, 1);
+	assert_int_equal(s.f.n->gossip->busy[KITH_LANE_RECORD], 0);
 	for (i = 0; i < kith_gossip_sends(4, true); i++)
 		tell(&s);
 	assert_null(rumor(&s, 1));
-	assert_int_equal(s.f.n->gossip.lazy_count, 0);
+	assert_int_equal(s.f.n->gossip->lazy_count, 0);
 	fix_end(&s.f);
 }
 
@@ -289,10 +289,10 @@ static void an_empty_queue_keeps_little(void **state)
 	scene_setup(&s, 100);
 	for (i = 0; i < 99; i++)
 		put(&s, i, KITH_LANE_RECORD);
-	assert_int_equal(s.f.n->gossip.rumors.chunk_count, 2);
+	assert_int_equal(s.f.n->gossip->rumors.chunk_count, 2);
 	for (i = 0; i < 99; i++)
 		drop(&s, i);
-	assert_int_equal(s.f.n->gossip.rumors.chunk_count, 1);
+	assert_int_equal(s.f.n->gossip->rumors.chunk_count, 1);
 	fix_end(&s.f);
 }
 

@@ -7,12 +7,12 @@
 /* The address that the last entry told, and how many entries told any. */
 static const struct kith_addr *hint(const struct fix *f)
 {
-	return &f->n->join.dials[KITH_SEEDS_MAX + f->n->join.hint_count - 1].seed.addr;
+	return &f->n->join->dials[KITH_SEEDS_MAX + f->n->join->hint_count - 1].seed.addr;
 }
 
 static uint32_t hints(const struct fix *f)
 {
-	return f->n->join.hint_count;
+	return f->n->join->hint_count;
 }
 
 static void becomes(struct fix *f, struct person *p, enum kith_status status)
@@ -46,18 +46,18 @@ static void what_was_known_is_known_again(void **state)
 	assert_int_equal(kith_node_forget(f.n, f.now, &forgotten.id.mid), 0);
 	f.now += 100 * KITH_SECOND;
 	kith_node_clock(f.n, f.now, unix_ms(&f), true);
-	f.n->probes.answered = f.now - 7 * KITH_SECOND;
-	leaves_before = f.n->peers.leaf_sum - f.n->own.peer->record->leaf;
+	f.n->probes->answered = f.now - 7 * KITH_SECOND;
+	leaves_before = f.n->peers->leaf_sum - f.n->own->peer->record->leaf;
 	assert_int_equal(keep(&f), 4);
 
 	dies_and_starts(&f, 1000 * KITH_SECOND);
 	assert_int_equal(give_all(&f), 4);
 	fix_check(&f);
-	assert_int_equal(f.n->peers.count, 3);
-	assert_int_equal(f.n->peers.leaf_sum, leaves_before);
+	assert_int_equal(f.n->peers->count, 3);
+	assert_int_equal(f.n->peers->leaf_sum, leaves_before);
 	assert_int_equal(fix_count(&f, KITH_OUT_EVENT), 0);
 	assert_int_equal(f.n->stats.signatures_checked, 1); /* our own certificate's */
-	assert_int_equal(f.n->probes.answered, f.now - 1007 * KITH_SECOND);
+	assert_int_equal(f.n->probes->answered, f.now - 1007 * KITH_SECOND);
 
 	assert_int_equal(kith_node_member(f.n, &alive.id.mid, &m), 0);
 	assert_int_equal(m.status, KITH_STATUS_ALIVE);
@@ -73,7 +73,7 @@ static void what_was_known_is_known_again(void **state)
 
 	/* And the forgotten one stays it. */
 	goes_on(&f);
-	assert_int_equal(f.n->peers.count, 4);
+	assert_int_equal(f.n->peers->count, 4);
 	assert_int_equal(kith_store_record(f.n, NULL,
 					   (struct kith_bytes){forgotten.cert, forgotten.cert_len},
 					   (struct kith_bytes){record, len}, KITH_STORE_BY_SYNC),
@@ -122,7 +122,7 @@ static void who_is_restored_is_asked_at_once(void **state)
 	dies_and_starts(&f, KITH_SECOND);
 	assert_int_equal(give_all(&f), 1);
 	goes_on(&f);
-	assert_false(f.n->partners.is_joined);
+	assert_false(f.n->partners->is_joined);
 	fix_run(&f, 2 * KITH_SECOND);
 	assert_int_not_equal(fix_count(&f, KITH_OUT_CONNECT), 0);
 	assert_memory_equal(&fix_last(&f, KITH_OUT_CONNECT)->addr, &a.addr, sizeof(a.addr));
@@ -233,11 +233,11 @@ static void a_tomb_counts_whatever_the_clock_said(void **state)
 	becomes(&f, &a, KITH_STATUS_FAILED);
 	kith_node_clock(f.n, f.now, unix_ms(&f) - ten_days_ms, true);
 	assert_int_equal(kith_node_forget(f.n, f.now, &a.id.mid), 0);
-	assert_int_equal(f.n->tombs.counted, 1);
+	assert_int_equal(f.n->tombs->counted, 1);
 	assert_int_equal(keep(&f), 1);
 	dies_and_starts(&f, KITH_SECOND);
 	assert_int_equal(give(&f, 0), 0);
-	assert_int_equal(f.n->tombs.counted, 1);
+	assert_int_equal(f.n->tombs->counted, 1);
 	goes_on(&f);
 	assert_int_equal(keep(&f), 1); /* once more, by the clock of now */
 	assert_int_equal(keep(&f), 0);
@@ -269,7 +269,7 @@ static void no_byte_can_be_changed_or_missed(void **state)
 		assert_true(r == KITH_EAUTH || r == KITH_EMALFORMED);
 		disk.entries[0].len = len;
 	}
-	assert_int_equal(f.n->peers.count, 0);
+	assert_int_equal(f.n->peers->count, 0);
 	assert_int_equal(hints(&f), 0);
 	assert_int_equal(give(&f, 0), 0);
 	assert_memory_equal(hint(&f), &a.addr, sizeof(a.addr));
@@ -290,9 +290,9 @@ static void another_cluster_is_another_key(void **state)
 	f.n->cid.b[0] ^= 1;
 	assert_int_equal(give(&f, 0), KITH_EAUTH);
 	f.n->cid.b[0] ^= 1;
-	f.n->own.secrets->identity.sk[0] ^= 1;
+	f.n->own->secrets->identity.sk[0] ^= 1;
 	assert_int_equal(give(&f, 0), KITH_EAUTH);
-	f.n->own.secrets->identity.sk[0] ^= 1;
+	f.n->own->secrets->identity.sk[0] ^= 1;
 	assert_int_equal(give(&f, 0), 0);
 	fix_end(&f);
 }
@@ -310,10 +310,10 @@ static void what_does_not_count_any_more_is_left_out(void **state)
 	person_joins(&f, &a, 1);
 	assert_int_equal(keep(&f), 1);
 	dies_and_starts(&f, KITH_SECOND);
-	f.n->trust.table[0].is.id[0] ^= 1;
+	f.n->trust->table[0].is.id[0] ^= 1;
 	assert_int_equal(give(&f, 0), KITH_ECERT);
 	assert_int_equal(hints(&f), 0);
-	f.n->trust.table[0].is.id[0] ^= 1;
+	f.n->trust->table[0].is.id[0] ^= 1;
 	assert_int_equal(give(&f, 0), 0);
 	cert = person_peer(&f, &a)->certificate->c;
 	assert_int_equal(kith_trust_stands(f.n, &cert, NULL), 0);
@@ -355,7 +355,7 @@ static void what_is_too_old_tells_addresses_only(void **state)
 	dies_and_starts(&f, 600 * KITH_SECOND);
 	assert_int_equal(give(&f, 0), KITH_EEXPIRED);
 	assert_memory_equal(hint(&f), &a.addr, sizeof(a.addr));
-	assert_int_equal(f.n->peers.count, 0);
+	assert_int_equal(f.n->peers->count, 0);
 	fix_end(&f);
 }
 
@@ -423,8 +423,8 @@ static void a_smaller_table_takes_what_fits(void **state)
 	assert_int_equal(give(&f, 2), 0);
 	assert_int_equal(give(&f, 3), KITH_EFULL);
 	goes_on(&f);
-	assert_int_equal(f.n->peers.count, 4);
-	assert_non_null(f.n->own.peer);
+	assert_int_equal(f.n->peers->count, 4);
+	assert_non_null(f.n->own->peer);
 	fix_end(&f);
 }
 
@@ -446,7 +446,7 @@ static void without_memory_it_is_said_and_tried_again(void **state)
 		r = give(&f, 0);
 		alloc_fail_next(&f.heap, 0, false);
 		fix_check(&f);
-		assert_int_equal(f.n->peers.count, r == 0 ? 1 : 0);
+		assert_int_equal(f.n->peers->count, r == 0 ? 1 : 0);
 	}
 	assert_int_equal(r, 0);
 	assert_in_range(i, 3, 39);

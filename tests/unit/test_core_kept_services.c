@@ -28,7 +28,7 @@ static void services_are_offered_again(void **state)
 	person_offers(&f, &a, NULL, "web", 3, 8080);
 	person_offers(&f, &a, NULL, "db", 4, 0);
 	assert_int_equal(keep(&f), 2);
-	leaves = f.n->peers.leaf_sum - f.n->own.peer->record->leaf;
+	leaves = f.n->peers->leaf_sum - f.n->own->peer->record->leaf;
 
 	dies_and_starts(&f, KITH_SECOND);
 	assert_int_equal(give(&f, disk.count - 1), KITH_ENOTFOUND);
@@ -37,7 +37,7 @@ static void services_are_offered_again(void **state)
 	assert_int_equal(fix_port(&f, &a.id.mid, "web"), 8080);
 	assert_int_equal(fix_port(&f, &a.id.mid, "db"), -1);
 	assert_int_equal(fix_port(&f, &b.id.mid, "web"), 81);
-	assert_int_equal(f.n->peers.leaf_sum, leaves);
+	assert_int_equal(f.n->peers->leaf_sum, leaves);
 	assert_int_equal(fix_count(&f, KITH_OUT_EVENT), 0);
 	assert_int_equal(f.n->stats.signatures_checked, 1); /* our own certificate's */
 	assert_int_equal(keep(&f), 1); /* a mark */

@@ -63,7 +63,7 @@ static void it_goes_when_it_says_nothing(void **state)
 	assert_non_null(peer->ledger);
 	tidies_up(&f, KITH_SECOND);
 	assert_null(peer->ledger);
-	assert_int_equal(f.n->ledgers.count, 0);
+	assert_int_equal(f.n->ledgers->count, 0);
 	fix_end(&f);
 }
 
@@ -164,12 +164,12 @@ static void all_come_round(void **state)
 		else
 			assert_non_null(kith_ledger(f.n, peers[i]));
 	}
-	assert_int_equal(f.n->ledgers.count, COUNT);
-	before = f.n->ledgers.count;
+	assert_int_equal(f.n->ledgers->count, COUNT);
+	before = f.n->ledgers->count;
 	tidies_up(&f, KITH_SECOND);
-	assert_in_range(f.n->ledgers.count, before - 64, before - 1);
+	assert_in_range(f.n->ledgers->count, before - 64, before - 1);
 	tidies_up(&f, 10 * KITH_SECOND);
-	assert_int_equal(f.n->ledgers.count, COUNT / 3);
+	assert_int_equal(f.n->ledgers->count, COUNT / 3);
 	for (i = 0; i < COUNT; i++)
 		assert_int_equal(peers[i]->ledger != NULL, i % 3 == 0);
 	fix_end(&f);
@@ -194,7 +194,7 @@ static void without_memory_nothing_is_charged(void **state)
 		is_charged = kith_charge(f.n, peer, KITH_CHARGE_WANT);
 		assert_int_equal(is_charged, peer->ledger != NULL);
 		assert_int_equal(f.n->timer_count, peer->ledger != NULL ? timers + 3 : timers);
-		assert_int_equal(f.n->ledgers.count, peer->ledger != NULL);
+		assert_int_equal(f.n->ledgers->count, peer->ledger != NULL);
 	}
 	assert_true(nth > 2);
 	alloc_fail_next(&f.heap, 0, false);

@@ -64,7 +64,7 @@ static struct kith_bytes suspicion(struct play *p, struct person *who, uint8_t *
 	const struct kith_peer *target = person_peer(&p->f, &p->people[below(p, PEOPLE)]);
 
 	if (target == NULL || below(p, 2) == 0)
-		target = p->f.n->own.peer;
+		target = p->f.n->own->peer;
 	return (struct kith_bytes){out, person_suspicion(&p->f, who, target, (uint8_t)below(p, 2), out)};
 }
 
@@ -176,7 +176,7 @@ static void send_one(struct play *p)
 /* All who were pinged answer. */
 static void time_passes(struct play *p)
 {
-	const struct kith_session *session = &p->f.n->own.secrets->session;
+	const struct kith_session *session = &p->f.n->own->secrets->session;
 	struct kith_msg ack[PEOPLE], ping;
 	bool is_pinged[PEOPLE];
 	uint32_t i;
@@ -202,11 +202,11 @@ static void is_bounded(const struct play *p)
 
 	fix_check(&p->f);
 	assert_in_range(p->f.heap.bytes, 0, MEMORY_MAX);
-	assert_in_range(n->peers.count, 1, MEMBERS_MAX);
-	assert_in_range(n->gossip.count, 0, KITH_GOSSIP_MAX);
-	assert_in_range(n->catalogue.count, 0, PEOPLE * (KITH_SERVICES_PER_OWNER + KITH_SERVICES_DELETED));
-	assert_in_range(n->tombs.count, 0, KITH_TOMBS_MAX);
-	assert_int_equal(n->words.count, 0);
+	assert_in_range(n->peers->count, 1, MEMBERS_MAX);
+	assert_in_range(n->gossip->count, 0, KITH_GOSSIP_MAX);
+	assert_in_range(n->catalogue->count, 0, PEOPLE * (KITH_SERVICES_PER_OWNER + KITH_SERVICES_DELETED));
+	assert_in_range(n->tombs->count, 0, KITH_TOMBS_MAX);
+	assert_int_equal(n->words->count, 0);
 }
 
 static void it_does_not_grow(void **state)
@@ -234,7 +234,7 @@ static void it_does_not_grow(void **state)
 		if (i % (count / 10) == 0)
 			printf("# %10llu datagrams: %zu bytes, at most %zu; %u members, %u services, %llu records "
 			       "taken, %.0f s\n", (unsigned long long)i, p.f.heap.bytes, p.f.heap.bytes_peak,
-			       p.f.n->peers.count, p.f.n->catalogue.count,
+			       p.f.n->peers->count, p.f.n->catalogue->count,
 			       (unsigned long long)p.f.n->stats.records_accepted,
 			       (double)(clock() - began) / CLOCKS_PER_SEC);
 	}

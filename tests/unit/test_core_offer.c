@@ -7,7 +7,7 @@
 
 static const struct kith_mid *mid_of(const struct fix *f)
 {
-	return &f->n->own.secrets->identity.mid;
+	return &f->n->own->secrets->identity.mid;
 }
 
 static void what_is_put_is_told(void **state)
@@ -30,15 +30,15 @@ static void what_is_put_is_told(void **state)
 	fix_run(&f, 10 * KITH_SECOND);
 	fix_forget(&f);
 	assert_int_equal(fix_offer(&f, "web", 80), 0);
-	assert_int_equal(f.n->offers.seq, 1);
+	assert_int_equal(f.n->offers->seq, 1);
 	assert_int_equal(fix_offer(&f, "web", 81), 0);
-	assert_int_equal(f.n->offers.seq, 2);
+	assert_int_equal(f.n->offers->seq, 2);
 	assert_int_equal(fix_changes(&f, KITH_SERVICE_CHANGED), 1);
 	assert_int_equal(fix_withdraw(&f, "db"), KITH_ENOTFOUND);
 	assert_int_equal(fix_withdraw(&f, "web"), 0);
 	assert_int_equal(fix_changes(&f, KITH_SERVICE_REMOVED), 1);
 	assert_int_equal(fix_withdraw(&f, "web"), KITH_ENOTFOUND);
-	assert_int_equal(f.n->offers.count, 0);
+	assert_int_equal(f.n->offers->count, 0);
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -55,10 +55,10 @@ static void before_the_start_it_waits(void **state)
 	assert_int_equal(fix_offer(&f, "db", 90), 0);
 	assert_int_equal(fix_withdraw(&f, "db"), 0);
 	assert_int_equal(fix_port(&f, mid_of(&f), "web"), -1);
-	kith_node_persisted(f.n, f.now, f.n->own.token);
+	kith_node_persisted(f.n, f.now, f.n->own->token);
 	fix_collect(&f);
 	assert_int_equal(fix_port(&f, mid_of(&f), "web"), 80);
-	assert_int_equal(f.n->catalogue.count, 1); /* nobody has heard of the other */
+	assert_int_equal(f.n->catalogue->count, 1); /* nobody has heard of the other */
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -73,14 +73,14 @@ static void one_that_flips_keeps_nobody_busy(void **state)
 	fix_setup(&f);
 	for (i = 0; i < 1000; i++)
 		assert_int_equal(fix_offer(&f, "web", (uint16_t)(1000 + i)), 0);
-	assert_int_equal(f.n->offers.seq, KITH_SERVICE_EACH_BURST);
+	assert_int_equal(f.n->offers->seq, KITH_SERVICE_EACH_BURST);
 	assert_int_equal(fix_port(&f, mid_of(&f), "web"), 1000 + KITH_SERVICE_EACH_BURST - 1);
 	assert_int_equal(fix_offer(&f, "db", 90), 0);
 	assert_int_equal(fix_port(&f, mid_of(&f), "db"), 90);
-	signed_before = f.n->offers.seq;
+	signed_before = f.n->offers->seq;
 	fix_run(&f, KITH_SECOND + KITH_MS);
 	assert_int_equal(fix_port(&f, mid_of(&f), "web"), 1999);
-	assert_int_equal(f.n->offers.seq, signed_before + 1);
+	assert_int_equal(f.n->offers->seq, signed_before + 1);
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -98,7 +98,7 @@ static void all_together_have_a_rate(void **state)
 		assert_int_equal(fix_offer(&f, id, 80), 0);
 	}
 	assert_int_equal(fix_offer(&f, "more", 80), KITH_EFULL);
-	assert_int_equal(f.n->offers.seq, KITH_SERVICE_BURST);
+	assert_int_equal(f.n->offers->seq, KITH_SERVICE_BURST);
 	assert_int_equal(fix_withdraw(&f, "s0"), 0);
 	assert_int_equal(fix_port(&f, mid_of(&f), "s0"), 80); /* not said yet */
 	assert_int_equal(fix_offer(&f, "more", 80), 0);
@@ -188,7 +188,7 @@ static void what_waits_to_be_withdrawn_has_a_bound(void **state)
 		if (r == 0)
 			assert_int_equal(fix_withdraw(&f, id), 0);
 	}
-	assert_true(f.n->offers.count <= KITH_SERVICES_PER_OWNER + KITH_SERVICES_DELETED);
+	assert_true(f.n->offers->count <= KITH_SERVICES_PER_OWNER + KITH_SERVICES_DELETED);
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -274,15 +274,15 @@ static void a_new_epoch_signs_all_anew(void **state)
 	assert_int_equal(fix_offer(&f, "db", 90), 0);
 	fix_run(&f, 5 * KITH_SECOND);
 	person_init(&f, &self, 1);
-	self.id = f.n->own.secrets->identity;
-	self.epoch = f.n->own.epoch + 7;
+	self.id = f.n->own->secrets->identity;
+	self.epoch = f.n->own->epoch + 7;
 	fix_forget(&f);
 	(void)person_tells(&f, &a, record, person_record(&f, &self, record));
 	fix_run(&f, KITH_SECOND);
-	assert_int_equal(f.n->own.epoch, self.epoch + 1);
+	assert_int_equal(f.n->own->epoch, self.epoch + 1);
 	assert_int_equal(kith_node_service(f.n, mid_of(&f), id, &s), 0);
-	assert_int_equal(s.epoch, f.n->own.epoch);
-	assert_int_equal(f.n->offers.seq, 2);
+	assert_int_equal(s.epoch, f.n->own->epoch);
+	assert_int_equal(f.n->offers->seq, 2);
 	assert_int_equal(fix_events(&f, KITH_EVENT_SERVICE), 0); /* nobody sees a difference */
 	fix_check(&f);
 	fix_end(&f);
@@ -301,24 +301,24 @@ static void what_we_forgot_is_deleted_again(void **state)
 	fix_setup(&f);
 	person_joins(&f, &a, 1);
 	assert_int_equal(fix_offer(&f, "web", 80), 0);
-	o = &f.n->catalogue.by_slot[f.n->own.peer->slot].table[0];
+	o = &f.n->catalogue->by_slot[f.n->own->peer->slot].table[0];
 	len = o->record->fact.raw.len;
 	memcpy(record, o->record->fact.raw.p, len);
 	assert_int_equal(fix_withdraw(&f, "web"), 0);
 	/* While we remember, others are told by a synchronisation. */
 	assert_int_equal(person_tells(&f, &a, record, len), KITH_STORE_OLD);
-	assert_int_equal(f.n->offers.seq, 2);
+	assert_int_equal(f.n->offers->seq, 2);
 	fix_run(&f, KITH_SERVICE_BURIED);
-	assert_int_equal(f.n->catalogue.count, 0);
+	assert_int_equal(f.n->catalogue->count, 0);
 	assert_int_equal(person_tells(&f, &a, record, len), KITH_STORE_OLD);
-	assert_int_equal(f.n->offers.seq, 3);
-	assert_int_equal(f.n->catalogue.count, 1);
+	assert_int_equal(f.n->offers->seq, 3);
+	assert_int_equal(f.n->catalogue->count, 1);
 	assert_int_equal(fix_port(&f, mid_of(&f), "web"), -1);
 	/* Who forges our words is convicted. */
 	fix_run(&f, KITH_SERVICE_BURIED);
 	record[len - 1] ^= 1;
 	assert_int_equal(person_tells(&f, &a, record, len), KITH_STORE_FORGED);
-	assert_int_equal(f.n->offers.seq, 3);
+	assert_int_equal(f.n->offers->seq, 3);
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -333,19 +333,19 @@ static void a_word_of_another_life_makes_us_go_on_above_it(void **state)
 	fix_setup(&f);
 	person_joins(&f, &a, 1);
 	person_init(&f, &self, 1);
-	self.id = f.n->own.secrets->identity;
-	self.epoch = f.n->own.epoch;
+	self.id = f.n->own->secrets->identity;
+	self.epoch = f.n->own->epoch;
 	assert_int_equal(fix_offer(&f, "web", 80), 0);
 	fix_run(&f, 5 * KITH_SECOND);
 	/* Later than all that we have signed. */
 	assert_int_equal(person_offers(&f, &self, &a, "db", 2, 90), KITH_STORE_OLD);
-	assert_int_equal(f.n->own.epoch, self.epoch + 1);
+	assert_int_equal(f.n->own->epoch, self.epoch + 1);
 	assert_int_equal(fix_events(&f, KITH_EVENT_DUPLICATE), 1);
 	assert_int_equal(fix_port(&f, mid_of(&f), "web"), 80);
 	assert_int_equal(fix_port(&f, mid_of(&f), "db"), -1);
 	/* What was said under the epoch before is nobody's any more. */
 	assert_int_equal(person_offers(&f, &self, &a, "db", 3, 90), KITH_STORE_OLD);
-	assert_int_equal(f.n->own.epoch, self.epoch + 1);
+	assert_int_equal(f.n->own->epoch, self.epoch + 1);
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -361,13 +361,13 @@ static void the_same_number_with_other_words_does_so_too(void **state)
 	fix_setup(&f);
 	person_joins(&f, &a, 1);
 	person_init(&f, &self, 1);
-	self.id = f.n->own.secrets->identity;
-	self.epoch = f.n->own.epoch;
+	self.id = f.n->own->secrets->identity;
+	self.epoch = f.n->own->epoch;
 	assert_int_equal(fix_offer(&f, "web", 80), 0);
 	/* Of two all keep the greater bytes: one of two is. */
-	for (port = 81; port < 100 && f.n->own.epoch == self.epoch; port++)
+	for (port = 81; port < 100 && f.n->own->epoch == self.epoch; port++)
 		(void)person_offers(&f, &self, &a, "web", 1, port);
-	assert_int_equal(f.n->own.epoch, self.epoch + 1);
+	assert_int_equal(f.n->own->epoch, self.epoch + 1);
 	assert_int_equal(fix_port(&f, mid_of(&f), "web"), 80);
 	fix_check(&f);
 	fix_end(&f);
@@ -415,8 +415,8 @@ static void memory_may_fail_at_a_new_epoch(void **state)
 		assert_int_equal(fix_offer(&f, "web", 80), 0);
 		fix_run(&f, 5 * KITH_SECOND);
 		person_init(&f, &self, 1);
-		self.id = f.n->own.secrets->identity;
-		self.epoch = f.n->own.epoch + 7;
+		self.id = f.n->own->secrets->identity;
+		self.epoch = f.n->own->epoch + 7;
 		len = person_record(&f, &self, record);
 		alloc_fail_next(&f.heap, fail_at, false);
 		(void)person_tells(&f, &a, record, len);
@@ -424,7 +424,7 @@ static void memory_may_fail_at_a_new_epoch(void **state)
 		assert_int_equal(kith_node_tags(f.n, f.now, tags), 0);
 		fix_run(&f, 3 * KITH_SECOND);
 		assert_int_equal(kith_node_service(f.n, mid_of(&f), id, &s), 0);
-		assert_int_equal(s.epoch, f.n->own.epoch);
+		assert_int_equal(s.epoch, f.n->own->epoch);
 		fix_check(&f);
 		fix_end(&f);
 	}

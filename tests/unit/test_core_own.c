@@ -6,7 +6,7 @@
 
 static const struct kith_peer *own(const struct fix *f)
 {
-	return f->n->own.peer;
+	return f->n->own->peer;
 }
 
 /* A record of the node's own identity that another life of it signed. */
@@ -15,7 +15,7 @@ static size_t other_life(struct fix *f, uint32_t epoch, uint32_t seq, uint8_t ou
 	struct person twin;
 
 	person_init(f, &twin, 60000);
-	twin.id = f->n->own.secrets->identity;
+	twin.id = f->n->own->secrets->identity;
 	twin.epoch = epoch;
 	twin.seq = seq;
 	return person_record(f, &twin, out);
@@ -44,7 +44,7 @@ static void nothing_is_signed_or_sent_before_the_epoch_is_kept(void **state)
 	kith_node_stream(f.n, f.now, 2, KITH_STREAM_ACCEPTED, &p.addr);
 	fix_run(&f, 60 * KITH_SECOND);
 	assert_int_equal(f.n->stats.signatures_made, 0);
-	assert_int_equal(f.n->peers.count, 0);
+	assert_int_equal(f.n->peers->count, 0);
 	/* PERSIST, and the end of the stream that nobody could answer. */
 	assert_int_equal(f.out_count, 2);
 	assert_int_equal(f.outs[0].out.kind, KITH_OUT_PERSIST);
@@ -168,7 +168,7 @@ static void the_record_is_refreshed_once_a_day(void **state)
 	assert_int_equal(f.n->stats.refutations, 0);
 	/* It ends with the certificate, as long as that lasts. */
 	end = kith_now_unix_s(f.n) + 34 * 3600;
-	f.n->own.certificate->c.not_after = end;
+	f.n->own->certificate->c.not_after = end;
 	fix_run(&f, kith_rotate_due(f.n) - f.now);
 	assert_int_equal(own(&f)->record->seq, 3);
 	assert_int_equal(own(&f)->record->expires, end);
@@ -176,7 +176,7 @@ static void the_record_is_refreshed_once_a_day(void **state)
 	assert_int_equal(own(&f)->record->expires, kith_now_unix_s(f.n) + 72 * 3600);
 	/* Others take it for an hour more, and would list it for days after that. */
 	end = kith_now_unix_s(f.n) + (uint32_t)((kith_rotate_due(f.n) - f.now) / KITH_SECOND) - 1800;
-	f.n->own.certificate->c.not_after = end;
+	f.n->own->certificate->c.not_after = end;
 	fix_run(&f, kith_rotate_due(f.n) - f.now);
 	assert_int_equal(own(&f)->record->expires, end);
 	fix_end(&f);
@@ -209,7 +209,7 @@ static void the_former_session_is_answered_to(void **state)
 	assert_int_equal(fix_drops(&f), 2);
 	assert_false(person_peer(&f, &a)->heard_session); /* so it is introduced */
 	wait_for(&f, 180 * KITH_SECOND);
-	assert_memory_equal(&f.n->own.secrets->former, &none, sizeof(none));
+	assert_memory_equal(&f.n->own->secrets->former, &none, sizeof(none));
 	kith_node_datagram(f.n, f.now, &a.addr, sent[2], len);
 	assert_int_equal(f.n->stats.drops.unknown_receiver, 1);
 	fix_end(&f);
@@ -243,7 +243,7 @@ static void a_refutation_goes_straight_to_the_suspectors_too(void **state)
 	assert_true(person_heard(&f, &a, KITH_MSG_RECORD, &m) >= 1);
 	assert_int_equal(m.blob.len, own(&f)->record->fact.raw.len);
 	assert_memory_equal(m.blob.p, own(&f)->record->fact.raw.p, m.blob.len);
-	assert_int_equal(f.n->health.score, 1);
+	assert_int_equal(f.n->health->score, 1);
 	fix_end(&f);
 }
 
@@ -405,15 +405,15 @@ static void a_newer_own_record_makes_the_epoch_jump_above_it(void **state)
 	(void)state;
 	fix_setup(&f);
 	person_joins(&f, &a, 1);
-	memcpy(sid, f.n->own.secrets->session.sid, sizeof(sid));
+	memcpy(sid, f.n->own->secrets->session.sid, sizeof(sid));
 	fix_forget(&f);
 	(void)person_tells(&f, &a, record, other_life(&f, 7, 3, record));
 	assert_int_equal(fix_events(&f, KITH_EVENT_DUPLICATE), 1);
 	assert_int_equal(fix_last(&f, KITH_OUT_PERSIST)->epoch, 8);
 	assert_int_equal(own(&f)->record->epoch, 8);
 	assert_int_equal(own(&f)->record->seq, 1);
-	assert_memory_not_equal(sid, f.n->own.secrets->session.sid, sizeof(sid));
-	assert_memory_equal(own(&f)->record->sid, f.n->own.secrets->session.sid, sizeof(sid));
+	assert_memory_not_equal(sid, f.n->own->secrets->session.sid, sizeof(sid));
+	assert_memory_equal(own(&f)->record->sid, f.n->own->secrets->session.sid, sizeof(sid));
 	assert_int_equal(f.n->stats.duplicate_identity, 1);
 	fix_end(&f);
 }
@@ -501,7 +501,7 @@ static void signing_pauses_until_the_new_epoch_is_stored(void **state)
 	assert_int_equal(f.n->stats.signatures_made, signatures);
 	assert_int_equal(f.n->stats.refutations, 0);
 	assert_null(kith_own_numbered(f.n, KITH_RECORD_SUSPICION, 1, (struct kith_bytes){NULL, 0}));
-	kith_node_persisted(f.n, f.now, f.n->own.token);
+	kith_node_persisted(f.n, f.now, f.n->own->token);
 	assert_int_equal(own(&f)->record->epoch, 51);
 	assert_int_equal(own(&f)->record->body.tags.len, sizeof(tags));
 	fix_end(&f);

@@ -21,7 +21,7 @@ static void come_to_rest(struct fix *f, const struct person *p)
 
 	for (i = 0; i < 8; i++)
 		kith_partner_synced(f->n, &person_peer(f, p)->record->mid, 0, true);
-	assert_int_equal(f->n->partners.gap, KITH_SYNC_GAP);
+	assert_int_equal(f->n->partners->gap, KITH_SYNC_GAP);
 }
 
 /* Two that join at once may miss each other's news: what a newcomer lacks does not come by itself,
@@ -34,7 +34,7 @@ static void a_newcomer_asks_at_once(void **state)
 	(void)state;
 	fix_setup(&f);
 	person_joins(&f, &a, 1);
-	assert_true(f.n->partners.is_joined);
+	assert_true(f.n->partners->is_joined);
 	assert_true(asks_at_once(&f, &a));
 	fix_end(&f);
 }
@@ -42,9 +42,9 @@ static void a_newcomer_asks_at_once(void **state)
 /* Whether a synchronisation begins within the time. */
 static bool asks_within(struct fix *f, kith_us time)
 {
-	assert_int_equal(f->n->partners.stream, 0);
+	assert_int_equal(f->n->partners->stream, 0);
 	fix_jump(f, time);
-	return f->n->partners.stream != 0;
+	return f->n->partners->stream != 0;
 }
 
 /* A root that differs is news under way, mostly: the next ack tells whether that was all. */
@@ -63,7 +63,7 @@ static void who_is_settled_gives_it_time(void **state)
 	assert_false(asks_at_once(&f, &a));
 	fix_run(&f, 1);
 	assert_true(asks_at_once(&f, &a));
-	kith_partner_on_end(f.n, f.n->partners.stream, KITH_SEED_JOINED);
+	kith_partner_on_end(f.n, f.n->partners->stream, KITH_SEED_JOINED);
 
 	/* One ack alone tells of news under way, however long ago it came. */
 	kith_partner_root(f.n, person_peer(&f, &a), false);
@@ -93,7 +93,7 @@ static void much_news_leads_to_the_next(void **state)
 	assert_false(asks_within(&f, KITH_SYNC_GAP_NEW));
 	kith_partner_synced(f.n, &person_peer(&f, &a)->record->mid, KITH_SYNC_BULK(f.n), true);
 	assert_true(asks_within(&f, KITH_SYNC_GAP_NEW));
-	kith_partner_on_end(f.n, f.n->partners.stream, KITH_SEED_JOINED);
+	kith_partner_on_end(f.n, f.n->partners->stream, KITH_SEED_JOINED);
 	kith_partner_synced(f.n, &person_peer(&f, &a)->record->mid, 0, true);
 	assert_false(asks_within(&f, 2 * KITH_SYNC_GAP_NEW));
 	fix_end(&f);
@@ -114,10 +114,10 @@ static void only_what_is_in_vain_waits_for_long(void **state)
 	mid = &person_peer(&f, &a)->record->mid;
 	for (i = 0; i < 8; i++)
 		kith_partner_synced(f.n, mid, 1, true);
-	assert_int_equal(f.n->partners.gap, KITH_SYNC_GAP_USUAL);
+	assert_int_equal(f.n->partners->gap, KITH_SYNC_GAP_USUAL);
 	for (i = 0; i < 8; i++)
 		kith_partner_synced(f.n, mid, 0, true);
-	assert_int_equal(f.n->partners.gap, KITH_SYNC_GAP);
+	assert_int_equal(f.n->partners->gap, KITH_SYNC_GAP);
 	fix_end(&f);
 }
 
@@ -131,7 +131,7 @@ static void what_is_told_too_early_is_not_forgotten(void **state)
 	fix_setup(&f);
 	person_joins(&f, &a, 1);
 	assert_true(asks_at_once(&f, &a));
-	kith_partner_on_end(f.n, f.n->partners.stream, KITH_SEED_JOINED);
+	kith_partner_on_end(f.n, f.n->partners->stream, KITH_SEED_JOINED);
 	kith_partner_synced(f.n, &person_peer(&f, &a)->record->mid, 0, true);
 	assert_false(asks_at_once(&f, &a));
 	assert_false(asks_within(&f, 2 * KITH_SYNC_GAP_NEW - 1));
@@ -150,15 +150,15 @@ static void what_all_know_is_not_told_on(void **state)
 	(void)state;
 	fix_setup(&f);
 	person_joins(&f, &a, 1);
-	assert_true(f.n->gossip.count > f.n->gossip.lazy_count);
+	assert_true(f.n->gossip->count > f.n->gossip->lazy_count);
 	for (i = 1; i < KITH_AGREED; i++)
 		kith_partner_root(f.n, person_peer(&f, &a), false);
 	kith_partner_root(f.n, person_peer(&f, &a), true); /* not in a row */
 	for (i = 1; i < KITH_AGREED; i++)
 		kith_partner_root(f.n, person_peer(&f, &a), false);
-	assert_true(f.n->gossip.count > f.n->gossip.lazy_count);
+	assert_true(f.n->gossip->count > f.n->gossip->lazy_count);
 	kith_partner_root(f.n, person_peer(&f, &a), false);
-	assert_int_equal(f.n->gossip.count, f.n->gossip.lazy_count);
+	assert_int_equal(f.n->gossip->count, f.n->gossip->lazy_count);
 	fix_end(&f);
 }
 
@@ -174,12 +174,12 @@ static void who_agrees_catches_up_no_more(void **state)
 	fix_setup(&f);
 	person_joins(&f, &a, 1);
 	kith_partner_synced(f.n, &person_peer(&f, &a)->record->mid, 1, true);
-	assert_true(f.n->partners.is_catching_up);
+	assert_true(f.n->partners->is_catching_up);
 	for (i = 0; i < KITH_AGREED; i++) {
-		assert_true(f.n->partners.is_catching_up);
+		assert_true(f.n->partners->is_catching_up);
 		kith_partner_root(f.n, person_peer(&f, &a), false);
 	}
-	assert_false(f.n->partners.is_catching_up);
+	assert_false(f.n->partners->is_catching_up);
 	assert_false(asks_within(&f, KITH_SYNC_GAP_USUAL));
 	fix_end(&f);
 }
@@ -199,9 +199,9 @@ static void seeds_are_asked_last(void **state)
 	for (i = 0; i < 3; i++)
 		person_known(&f, &p[i]);
 	for (i = 0; i < 20; i++) {
-		f.n->partners.is_catching_up = true;
+		f.n->partners->is_catching_up = true;
 		kith_partner_on_timer(f.n, NULL);
-		assert_int_not_equal(f.n->partners.stream, 0);
+		assert_int_not_equal(f.n->partners->stream, 0);
 		fix_collect(&f);
 		assert_false(kith_addr_eq(&fix_last(&f, KITH_OUT_CONNECT)->addr, &p[0].addr));
 		kith_partners_stop(f.n);
@@ -209,9 +209,9 @@ static void seeds_are_asked_last(void **state)
 	}
 	kith_peer_reap(f.n, person_peer(&f, &p[1]));
 	kith_peer_reap(f.n, person_peer(&f, &p[2]));
-	f.n->partners.is_catching_up = true;
+	f.n->partners->is_catching_up = true;
 	kith_partner_on_timer(f.n, NULL);
-	assert_int_not_equal(f.n->partners.stream, 0);
+	assert_int_not_equal(f.n->partners->stream, 0);
 	fix_end(&f);
 }
 

@@ -94,17 +94,17 @@ static void all_of_it_comes_over(void **state)
 	two_setup(&t);
 	words_init(&w, 'a');
 	words_init(&other, 'b');
-	mid = &t.a.n->own.secrets->identity.mid;
+	mid = &t.a.n->own->secrets->identity.mid;
 	assert_int_equal(offer(&t.a, "web", 80, &w), 0);
 	assert_int_equal(fix_changes(&t.a, KITH_SERVICE_ADDED), 1);
 	(void)two_synchronise(&t);
 	assert_true(lists(&t.b, mid, "web", 80, &w));
-	assert_int_equal(t.b.n->catalogue.listed, 1);
-	assert_true(t.b.n->catalogue.count > 5);
+	assert_int_equal(t.b.n->catalogue->listed, 1);
+	assert_true(t.b.n->catalogue->count > 5);
 	/* Another port is one record. */
-	signed_before = t.a.n->offers.seq;
+	signed_before = t.a.n->offers->seq;
 	assert_int_equal(offer(&t.a, "web", 81, &w), 0);
-	assert_int_equal(t.a.n->offers.seq, signed_before + 1);
+	assert_int_equal(t.a.n->offers->seq, signed_before + 1);
 	(void)two_synchronise(&t);
 	assert_true(lists(&t.b, mid, "web", 81, &w));
 	assert_int_equal(offer(&t.a, "web", 81, &other), 0);
@@ -114,14 +114,14 @@ static void all_of_it_comes_over(void **state)
 	assert_int_equal(offer(&t.a, "web", 82, NULL), 0);
 	(void)two_synchronise(&t);
 	assert_true(lists(&t.b, mid, "web", 82, NULL));
-	assert_int_equal(t.b.n->catalogue.live, 1);
+	assert_int_equal(t.b.n->catalogue->live, 1);
 	assert_int_equal(offer(&t.a, "db", 90, &w), 0);
 	(void)two_synchronise(&t);
 	assert_true(lists(&t.b, mid, "db", 90, &w));
 	assert_int_equal(fix_withdraw(&t.a, "db"), 0);
 	(void)two_synchronise(&t);
-	assert_int_equal(t.b.n->catalogue.live, 1);
-	assert_int_equal(t.b.n->catalogue.listed, 1);
+	assert_int_equal(t.b.n->catalogue->live, 1);
+	assert_int_equal(t.b.n->catalogue->listed, 1);
 	fix_check(&t.a);
 	fix_check(&t.b);
 	words_fini(&w);
@@ -261,13 +261,13 @@ static void so_many_are_held_whole(void **state)
 	cut(&parts, 80, &w);
 	for (i = 1; i < parts.count; i++)
 		bring(&f, &a, &b, &parts.all[i], ++seq);
-	f.n->catalogue.wholes = KITH_SERVICES_WHOLE; /* others have so many */
+	f.n->catalogue->wholes = KITH_SERVICES_WHOLE; /* others have so many */
 	bring_unchecked(&f, &a, &b, &parts.all[0], ++seq);
 	assert_int_equal(fix_port(&f, &a.id.mid, "web"), -1);
 	assert_int_equal(f.n->stats.drops.services_full, 1);
 	assert_int_equal(offer(&f, "ours", 81, &w), 0);
-	assert_true(lists(&f, &f.n->own.secrets->identity.mid, "ours", 81, &w));
-	f.n->catalogue.wholes -= KITH_SERVICES_WHOLE;
+	assert_true(lists(&f, &f.n->own->secrets->identity.mid, "ours", 81, &w));
+	f.n->catalogue->wholes -= KITH_SERVICES_WHOLE;
 	bring(&f, &a, &b, &parts.all[1], ++seq);
 	assert_true(lists(&f, &a.id.mid, "web", 80, &w));
 	words_fini(&w);

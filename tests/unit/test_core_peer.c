@@ -25,11 +25,11 @@ static void isolation_is_judged_when_a_member_is_added(void **state)
 	for (i = 0; i < 2; i++)
 		fails(&f, peers[i]);
 	fix_collect(&f);
-	assert_true(f.n->peers.isolated);
+	assert_true(f.n->peers->isolated);
 	assert_int_equal(fix_events(&f, KITH_EVENT_ISOLATED), 1);
 	fix_forget(&f);
 	person_joins(&f, &p, 10);
-	assert_false(f.n->peers.isolated);
+	assert_false(f.n->peers->isolated);
 	assert_int_equal(fix_events(&f, KITH_EVENT_REJOINED), 1);
 	fix_end(&f);
 }
@@ -71,7 +71,7 @@ static void who_expires_is_forgotten(void **state)
 	assert_true(is_known(&f, &late));
 	fix_run(&f, 24 * 3600 * KITH_SECOND);
 	assert_false(is_known(&f, &late));
-	assert_int_equal(f.n->peers.count, 1);
+	assert_int_equal(f.n->peers->count, 1);
 	fix_end(&f);
 }
 
@@ -87,7 +87,7 @@ static void the_gone_are_forgotten_in_their_time(void **state)
 	f.n->reap_after = 3600 * KITH_SECOND;
 	a = person_joins(&f, &p, 1);
 	b = person_joins(&f, &q, 2);
-	kith_timer_stop(f.n, &f.n->period.timer);
+	kith_timer_stop(f.n, &f.n->period->timer);
 	fails(&f, a);
 	fix_run(&f, 1800 * KITH_SECOND);
 	fails(&f, b);
@@ -115,7 +115,7 @@ static void a_tickets_host_is_forgotten_after_ten_minutes(void **state)
 	p.body.flags |= KITH_MEMBER_EPHEMERAL;
 	fails(&f, person_known(&f, &p));
 	fails(&f, person_known(&f, &q));
-	kith_timer_stop(f.n, &f.n->period.timer);
+	kith_timer_stop(f.n, &f.n->period->timer);
 	fix_run(&f, KITH_EPHEMERAL_LISTED - KITH_SECOND);
 	assert_true(is_known(&f, &p));
 	fix_run(&f, KITH_SWEEP + KITH_SECOND);
@@ -137,14 +137,14 @@ static void the_root_is_that_of_now(void **state)
 	assert_memory_equal(made, root, sizeof(root));
 	kith_peers_root(f.n, made);
 	assert_memory_equal(made, root, sizeof(root));
-	f.n->tombs.counted++;
+	f.n->tombs->counted++;
 	kith_peers_root(f.n, other);
 	assert_memory_not_equal(other, root, sizeof(root));
-	f.n->tombs.counted--;
-	f.n->tombs.sum++;
+	f.n->tombs->counted--;
+	f.n->tombs->sum++;
 	kith_peers_root(f.n, other);
 	assert_memory_not_equal(other, root, sizeof(root));
-	f.n->tombs.sum--;
+	f.n->tombs->sum--;
 	kith_peers_make_root(f.n, made);
 	assert_memory_equal(made, root, sizeof(root));
 	fix_end(&f);

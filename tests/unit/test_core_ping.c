@@ -14,8 +14,8 @@ struct scene {
 
 static void quiet(struct scene *s)
 {
-	kith_timer_stop(s->f.n, &s->f.n->period.timer);
-	kith_timer_stop(s->f.n, &s->f.n->gossip.tick);
+	kith_timer_stop(s->f.n, &s->f.n->period->timer);
+	kith_timer_stop(s->f.n, &s->f.n->gossip->tick);
 	fix_forget(&s->f);
 }
 
@@ -29,7 +29,7 @@ static void scene_setup(struct scene *s)
 	person_pair(&s->f, &s->target);
 	kith_peer_heard(s->f.n, s->t, NULL);
 	kith_peer_heard(s->f.n, person_joins(&s->f, &s->helper, 2), NULL);
-	s->f.n->partners.gap = KITH_SYNC_GAP; /* at rest: nobody dials but pings */
+	s->f.n->partners->gap = KITH_SYNC_GAP; /* at rest: nobody dials but pings */
 	quiet(s);
 }
 
@@ -176,9 +176,9 @@ static void the_detector_is_left_alone(void **state)
 
 	(void)state;
 	scene_setup(&s);
-	before = s.f.n->probes;
-	health = s.f.n->health.score;
-	rtts = s.f.n->zones.list[0].rtts;
+	before = *s.f.n->probes;
+	health = s.f.n->health->score;
+	rtts = s.f.n->zones->list[0].rtts;
 	ping(&s);
 	fix_run(&s.f, 2 * KITH_SECOND);
 	ping(&s);
@@ -189,11 +189,11 @@ static void the_detector_is_left_alone(void **state)
 	assert_null(kith_peer_case(s.t));
 	assert_int_equal(s.t->status, KITH_STATUS_ALIVE);
 	assert_int_equal(kith_talk_of(s.f.n, s.t)->rtt_us, -1);
-	assert_memory_equal(&s.f.n->zones.list[0].rtts, &rtts, sizeof(rtts));
-	assert_int_equal(s.f.n->health.score, health);
-	assert_int_equal(s.f.n->probes.verdicts, before.verdicts);
-	assert_int_equal(s.f.n->probes.first_ping_count, before.first_ping_count);
-	assert_int_equal(s.f.n->probes.answered, before.answered);
+	assert_memory_equal(&s.f.n->zones->list[0].rtts, &rtts, sizeof(rtts));
+	assert_int_equal(s.f.n->health->score, health);
+	assert_int_equal(s.f.n->probes->verdicts, before.verdicts);
+	assert_int_equal(s.f.n->probes->first_ping_count, before.first_ping_count);
+	assert_int_equal(s.f.n->probes->answered, before.answered);
 	assert_int_equal(s.f.n->stats.rounds, 0);
 	fix_end(&s.f);
 }
@@ -274,9 +274,9 @@ static void a_round_and_a_ping_are_told_apart(void **state)
 	direct = asked(&s);
 	say_ack(&s, &s.target, direct);
 	assert_int_equal(fix_events(&s.f, KITH_EVENT_PING), 1);
-	assert_true(s.f.n->probes.rounds[0].in_use);
+	assert_true(s.f.n->probes->rounds[0].in_use);
 	say_ack(&s, &s.target, round);
-	assert_false(s.f.n->probes.rounds[0].in_use);
+	assert_false(s.f.n->probes->rounds[0].in_use);
 	assert_int_equal(fix_events(&s.f, KITH_EVENT_PING), 1);
 	fix_end(&s.f);
 }
@@ -449,7 +449,7 @@ static void not_everybody_can_be_asked_nor_ask(void **state)
 	(void)state;
 	scene_setup(&s);
 	assert_int_equal(ping_rc(&s, &nobody), KITH_ENOTFOUND);
-	assert_int_equal(ping_rc(&s, &s.f.n->own.peer->record->mid), KITH_ESTATE);
+	assert_int_equal(ping_rc(&s, &s.f.n->own->peer->record->mid), KITH_ESTATE);
 	assert_int_equal(kith_node_ping(s.f.n, s.f.now, NULL, &s.token), KITH_EINVAL);
 	assert_int_equal(kith_node_leave(s.f.n, s.f.now), 0);
 	fix_run(&s.f, 4 * KITH_SECOND);

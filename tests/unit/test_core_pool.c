@@ -28,7 +28,7 @@ static void starts(struct two *t, struct fix *f, bool shares)
 		kith_core_share(f->n, t->pool);
 	kith_node_persisted(f->n, f->now, fix_last(f, KITH_OUT_PERSIST)->token);
 	fix_forget(f);
-	assert_non_null(f->n->own.peer);
+	assert_non_null(f->n->own->peer);
 }
 
 /* g is somebody else: a certificate of its own. */

@@ -25,8 +25,8 @@ static void scene_setup(struct scene *s, uint32_t more)
 	s->count = more;
 	for (i = 0; i < more; i++)
 		kith_peer_heard(s->f.n, person_joins(&s->f, &s->more[i], 2 + i), NULL);
-	kith_timer_stop(s->f.n, &s->f.n->period.timer);
-	kith_timer_stop(s->f.n, &s->f.n->gossip.tick);
+	kith_timer_stop(s->f.n, &s->f.n->period->timer);
+	kith_timer_stop(s->f.n, &s->f.n->gossip->tick);
 	fix_forget(&s->f);
 	s->begun = s->f.now;
 }
@@ -36,8 +36,8 @@ static struct kith_round *round_of(struct scene *s)
 	int i;
 
 	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		if (s->f.n->probes.rounds[i].in_use && s->f.n->probes.rounds[i].target == s->t)
-			return &s->f.n->probes.rounds[i];
+		if (s->f.n->probes->rounds[i].in_use && s->f.n->probes->rounds[i].target == s->t)
+			return &s->f.n->probes->rounds[i];
 	return NULL;
 }
 
@@ -276,8 +276,8 @@ static void a_wave_grows_with_the_loss(void **state)
 	(void)state;
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		scene_setup(&s, 20);
-		s.f.n->probes.first_pings = (uint32_t)((UINT64_C(1) << cases[i].lost) - 1);
-		s.f.n->probes.first_ping_count = (uint8_t)cases[i].of;
+		s.f.n->probes->first_pings = (uint32_t)((UINT64_C(1) << cases[i].lost) - 1);
+		s.f.n->probes->first_ping_count = (uint8_t)cases[i].of;
 		begin(&s, KITH_ROUND_EXPRESS);
 		assert_int_equal(relays_by(&s), cases[i].helpers);
 		fix_run(&s.f, 200 * KITH_MS);
@@ -396,13 +396,13 @@ static void only_the_first_silence_is_held_against_us(void **state)
 	begin(&s, KITH_ROUND_EXPRESS);
 	fix_run(&s.f, 400 * KITH_MS);
 	assert_int_equal(s.f.n->stats.rounds_failed, 1);
-	assert_int_equal(s.f.n->health.score, 1);
-	assert_int_equal(s.f.n->probes.verdicts, 1);
+	assert_int_equal(s.f.n->health->score, 1);
+	assert_int_equal(s.f.n->probes->verdicts, 1);
 	begin(&s, KITH_ROUND_EXPRESS);
 	fix_run(&s.f, 800 * KITH_MS); /* all times are twice as long */
 	assert_int_equal(s.f.n->stats.rounds_failed, 2);
-	assert_int_equal(s.f.n->health.score, 1);
-	assert_int_equal(s.f.n->probes.verdicts, 1);
+	assert_int_equal(s.f.n->health->score, 1);
+	assert_int_equal(s.f.n->probes->verdicts, 1);
 	fix_end(&s.f);
 }
 
@@ -420,7 +420,7 @@ static void helpers_that_nack_spare_our_health(void **state)
 	assert_int_equal(round_of(&s)->nacks, 3);
 	fix_run(&s.f, 400 * KITH_MS);
 	assert_int_equal(s.f.n->stats.rounds_failed, 1);
-	assert_int_equal(s.f.n->health.score, 0);
+	assert_int_equal(s.f.n->health->score, 0);
 	fix_end(&s.f);
 	/* One of them says so three times: that is one. */
 	scene_setup(&s, 3);
@@ -429,7 +429,7 @@ static void helpers_that_nack_spare_our_health(void **state)
 		nack(&s, 0);
 	assert_int_equal(round_of(&s)->nacks, 1);
 	fix_run(&s.f, 400 * KITH_MS);
-	assert_int_equal(s.f.n->health.score, 1);
+	assert_int_equal(s.f.n->health->score, 1);
 	fix_end(&s.f);
 }
 

@@ -9,7 +9,7 @@ static uint32_t rounds_in_use(const struct fix *f)
 	uint32_t i, count = 0;
 
 	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		count += f->n->probes.rounds[i].in_use;
+		count += f->n->probes->rounds[i].in_use;
 	return count;
 }
 
@@ -106,7 +106,7 @@ static void the_second_ping_takes_the_next_address_and_an_introduction(void **st
 	p.body.addr_count = 2;
 	assert_non_null(person_known(&f, &p));
 	person_pair(&f, &p);
-	kith_timer_stop(f.n, &f.n->gossip.tick);
+	kith_timer_stop(f.n, &f.n->gossip->tick);
 	fix_run(&f, 61 * KITH_SECOND); /* our session is young no more */
 	kith_probe_abort_all(f.n);
 	kith_evidence_close(f.n, person_peer(&f, &p));
@@ -116,7 +116,7 @@ static void the_second_ping_takes_the_next_address_and_an_introduction(void **st
 	}
 	fix_forget(&f);
 	intros = f.n->stats.intros_sent;
-	kith_timer_set(f.n, &f.n->period.timer, f.now);
+	kith_timer_set(f.n, &f.n->period->timer, f.now);
 	fix_run(&f, 0);
 	assert_int_equal(fix_datagrams_to(&f, &p.addr), 1);
 	assert_int_equal(f.n->stats.intros_sent, intros);
@@ -159,7 +159,7 @@ static void a_pause_ends_rounds_without_a_verdict(void **state)
 	assert_int_equal(s.f.n->stats.pauses, 1);
 	assert_int_equal(s.f.n->stats.rounds_failed, 0);
 	assert_int_equal(rounds_in_use(&s.f), 0);
-	assert_int_equal(s.f.n->health.score, 1);
+	assert_int_equal(s.f.n->health->score, 1);
 	assert_null(kith_peer_case(s.peer));
 	fix_end(&s.f);
 }
@@ -190,15 +190,15 @@ static void deadlines_set_after_a_pause_stay(void **state)
 
 	(void)state;
 	pair_setup(&s);
-	before = s.f.n->period.timer.heap.at;
+	before = s.f.n->period->timer.heap.at;
 	s.f.now += 30 * KITH_SECOND;
 	assert_int_equal(kith_node_tags(s.f.n, s.f.now, none), 0);
 	assert_int_equal(s.f.n->stats.pauses, 1);
-	assert_in_range(s.f.n->period.timer.heap.at, s.f.now, before + 30 * KITH_SECOND);
-	assert_in_range(s.f.n->gossip.tick.heap.at, s.f.now, s.f.now + s.f.n->timing.gossip_tick);
+	assert_in_range(s.f.n->period->timer.heap.at, s.f.now, before + 30 * KITH_SECOND);
+	assert_in_range(s.f.n->gossip->tick.heap.at, s.f.now, s.f.now + s.f.n->timing.gossip_tick);
 	kith_node_tick(s.f.n, s.f.now);
 	assert_int_equal(s.f.n->stats.pauses, 1);
-	assert_in_range(s.f.n->gossip.tick.heap.at, s.f.now, s.f.now + s.f.n->timing.gossip_tick);
+	assert_in_range(s.f.n->gossip->tick.heap.at, s.f.now, s.f.now + s.f.n->timing.gossip_tick);
 	fix_end(&s.f);
 }
 
@@ -261,7 +261,7 @@ static void a_last_look_that_a_pause_ended_is_taken_again(void **state)
 	t = person_joins(&f, &target, 1);
 	for (i = 0; i < 3; i++)
 		person_joins(&f, &others[i], 2 + i);
-	kith_timer_stop(f.n, &f.n->period.timer);
+	kith_timer_stop(f.n, &f.n->period->timer);
 	for (i = 0; i < 3; i++)
 		(void)person_tells(&f, &others[i], record,
 				   person_suspicion(&f, &others[i], t, 0, record));
@@ -278,7 +278,7 @@ static void a_last_look_that_a_pause_ended_is_taken_again(void **state)
 	assert_int_equal(t->status, KITH_STATUS_SUSPECT);
 	/* It begins at once, at the worse health of one who paused. */
 	assert_int_equal(rounds_in_use(&f), 1);
-	fix_run(&f, (f.n->health.score + 1) * 400 * KITH_MS);
+	fix_run(&f, (f.n->health->score + 1) * 400 * KITH_MS);
 	assert_int_equal(t->status, KITH_STATUS_FAILED);
 	fix_end(&f);
 }
@@ -323,7 +323,7 @@ static void looks_have_their_rates(void **state)
 	fix_setup(&f);
 	for (i = 0; i < PEOPLE; i++)
 		peers[i] = person_joins(&f, &p, 1 + i);
-	kith_timer_stop(f.n, &f.n->period.timer);
+	kith_timer_stop(f.n, &f.n->period->timer);
 	for (i = 0; i < 20; i++)
 		begun += kith_probe_express(f.n, peers[i], KITH_ROUND_EXPRESS, false);
 	assert_int_equal(begun, 10);
@@ -348,12 +348,12 @@ static void health_stays_within_its_bounds(void **state)
 	(void)state;
 	fix_setup(&f);
 	kith_health_adjust(f.n, -1);
-	assert_int_equal(f.n->health.score, 0);
+	assert_int_equal(f.n->health->score, 0);
 	for (i = 0; i < 20; i++)
 		kith_health_adjust(f.n, 1);
-	assert_int_equal(f.n->health.score, KITH_HEALTH_MAX);
+	assert_int_equal(f.n->health->score, KITH_HEALTH_MAX);
 	kith_health_adjust(f.n, -1);
-	assert_int_equal(f.n->health.score, KITH_HEALTH_MAX - 1);
+	assert_int_equal(f.n->health->score, KITH_HEALTH_MAX - 1);
 	assert_int_equal(f.n->stats.health, KITH_HEALTH_MAX - 1);
 	fix_end(&f);
 }

@@ -21,7 +21,7 @@ static int compare(const void *a, const void *b)
 
 static void lay(struct keys *k)
 {
-	struct kith_peers *ps = &k->n->peers;
+	struct kith_peers *ps = k->n->peers;
 	uint32_t i, group;
 
 	qsort(k->keys, MEMBERS, sizeof(k->keys[0]), compare);
@@ -50,11 +50,13 @@ static void finds(struct keys *k, uint32_t key)
 static void found_among(uint32_t (*key)(struct kith_rng *rng, uint32_t i))
 {
 	struct keys k = {.n = calloc(1, sizeof(struct kith_node))};
+	struct kith_peers peers = {.count = 0};
 	const uint8_t seed[16] = {1};
 	struct kith_rng rng;
 	uint32_t i;
 
 	assert_non_null(k.n);
+	k.n->peers = &peers;
 	kith_rng_init(&rng, seed);
 	for (i = 0; i < MEMBERS; i++)
 		k.keys[i] = key(&rng, i) & ~1u;
@@ -66,7 +68,7 @@ static void found_among(uint32_t (*key)(struct kith_rng *rng, uint32_t i))
 	}
 	finds(&k, 1);
 	finds(&k, UINT32_MAX);
-	free(k.n->peers.ring.places);
+	free(k.n->peers->ring.places);
 	free(k.n);
 }
 

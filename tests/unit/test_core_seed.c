@@ -31,8 +31,8 @@ static enum kith_seed_result result(struct line *l)
 	assert_true(l->closed);
 	line_fini(&f, l);
 	fix_forget(&f);
-	assert_true(f.n->join.dials[0].seed.tried);
-	return f.n->join.dials[0].seed.result;
+	assert_true(f.n->join->dials[0].seed.tried);
+	return f.n->join->dials[0].seed.result;
 }
 
 /* A turn of hello, these messages and end. */
@@ -79,7 +79,7 @@ static void one_that_tells_of_itself_is_joined(void **state)
 	m[1] = owner(&other);
 	assert_int_equal(asked(m, 2), KITH_SEED_JOINED);
 	assert_int_equal(f.n->stats.joins, 1);
-	assert_int_equal(f.n->peers.count, 3);
+	assert_int_equal(f.n->peers->count, 3);
 	fix_end(&f);
 }
 
@@ -104,7 +104,7 @@ static void one_whose_record_is_expired(void **state)
 	assert_int_equal(asked(m, 1), KITH_SEED_EXPIRED);
 	assert_int_equal(f.n->stats.joins_failed, 1);
 	fix_run(&f, KITH_DIAL_FIRST);
-	assert_int_equal(f.n->join.dials[0].seed.attempts, 3);
+	assert_int_equal(f.n->join->dials[0].seed.attempts, 3);
 	fix_end(&f);
 }
 
@@ -135,7 +135,7 @@ static void a_full_one_says_so(void **state)
 	assert_int_equal(f.n->stats.syncs, 0);
 	assert_int_equal(f.n->stats.joins_failed, 1);
 	fix_run(&f, KITH_DIAL_FIRST);
-	assert_int_equal(f.n->join.dials[0].seed.attempts, 2);
+	assert_int_equal(f.n->join->dials[0].seed.attempts, 2);
 	fix_end(&f);
 }
 
@@ -172,12 +172,12 @@ static void a_full_table_has_no_room_for_newcomers(void **state)
 	assert_int_equal(f.n->stats.drops.table_full, 3);
 
 	/* Others that have room are better than no room. */
-	f.n->syncs.answering = KITH_SYNCS_MAX;
+	f.n->syncs->answering = KITH_SYNCS_MAX;
 	assert_true(line_open(&f, &l, &seed, 6));
 	says(&l, &question, 1, false);
 	assert_int_equal(line_heard(&l, KITH_MSG_BUSY, NULL), 1);
 	line_fini(&f, &l);
-	f.n->syncs.answering = 0;
+	f.n->syncs->answering = 0;
 
 	/* It is for the one who answers to say. */
 	assert_true(line_open(&f, &l, &other, 8));
@@ -214,7 +214,7 @@ static void one_that_knows_more_than_we_hold(void **state)
 	m[0] = owner(&seed);
 	m[1] = owner(&other);
 	assert_int_equal(asked(m, 2), KITH_SEED_OVERFLOW);
-	assert_int_equal(f.n->peers.count, 2);
+	assert_int_equal(f.n->peers->count, 2);
 	assert_int_equal(f.n->stats.syncs, 1);
 	fix_end(&f);
 

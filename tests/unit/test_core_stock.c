@@ -121,7 +121,7 @@ static void a_newcomer_gets_everything(void **state)
 	know(&t, 2, "s9", 1000, 0, false, true);
 	(void)two_synchronise(&t);
 	are_equal(&t);
-	assert_int_equal(t.a.n->catalogue.listed, 5 * KITH_SERVICES_PER_OWNER - 1);
+	assert_int_equal(t.a.n->catalogue->listed, 5 * KITH_SERVICES_PER_OWNER - 1);
 	assert_int_equal(port(&t.a, 4, "s255"), 1255);
 	two_end(&t);
 }

@@ -96,11 +96,11 @@ static void each_reason_on_its_own(void **state)
 	a.cert[a.cert_len - 1] ^= 1;
 	fix_forget(&f);
 	person_intro(&f, &a, 0, NULL, intro);
-	f.n->partners.is_joined = false; /* then it may be of one whom others have yet to tell us of */
+	f.n->partners->is_joined = false; /* then it may be of one whom others have yet to tell us of */
 	send(&f, &a, intro, sizeof(intro));
 	assert_int_equal(f.n->stats.drops.record_certificate, 1);
 	assert_int_equal(fix_events(&f, KITH_EVENT_DROPPED), 0);
-	f.n->partners.is_joined = true;
+	f.n->partners->is_joined = true;
 	send(&f, &a, intro, sizeof(intro));
 	assert_told(&f, 1, KITH_DROPPED_CERTIFICATE, &a);
 	/* A clock that is a week ahead. */

@@ -50,12 +50,12 @@ static void the_silent_make_room(void **state)
 		from.ip[2] = (uint8_t)i;
 		kith_node_stream(f.n, f.now, 100 + 2 * i, KITH_STREAM_ACCEPTED, &from);
 	}
-	assert_int_equal(f.n->streams.unproven, KITH_STREAMS_UNPROVEN_MAX);
+	assert_int_equal(f.n->streams->unproven, KITH_STREAMS_UNPROVEN_MAX);
 	fix_forget(&f);
 	from.ip[1]++;
 	kith_node_stream(f.n, f.now, 4000, KITH_STREAM_ACCEPTED, &from);
 	fix_collect(&f);
-	assert_int_equal(f.n->streams.unproven, KITH_STREAMS_UNPROVEN_MAX);
+	assert_int_equal(f.n->streams->unproven, KITH_STREAMS_UNPROVEN_MAX);
 	assert_int_equal(fix_count(&f, KITH_OUT_STREAM_CLOSE), 1);
 	assert_int_equal(fix_last(&f, KITH_OUT_STREAM_CLOSE)->stream, 4);
 	line_fini(&f, &silent);

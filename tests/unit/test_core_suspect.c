@@ -133,7 +133,7 @@ static void what_was_told_stays_told(void **state)
 	s.f.n->now = s.f.now += 10 * KITH_SECOND;
 	other_says(&s, 1, SILENT);
 	end_all_rounds(&s);
-	kith_timer_stop(s.f.n, &s.f.n->gossip.tick);
+	kith_timer_stop(s.f.n, &s.f.n->gossip->tick);
 	c = kith_peer_case(s.t);
 	r = kith_rumor_of(s.f.n, c->held[1].rumor, c->held[1].record);
 	assert_non_null(r);
@@ -233,17 +233,17 @@ static void a_new_epoch_drops_what_the_old_one_signed(void **state)
 				  &(struct kith_round_verdict){.kind = SILENT, .path = KITH_PATH_DIRECT});
 	c = kith_peer_case(s.t);
 	assert_int_equal(c->held_count, 2);
-	kith_own_reflected(s.f.n, s.f.n->own.epoch);
+	kith_own_reflected(s.f.n, s.f.n->own->epoch);
 	fix_collect(&s.f);
 	kith_node_persisted(s.f.n, s.f.now, fix_last(&s.f, KITH_OUT_PERSIST)->token);
 	assert_int_equal(c->held_count, 1);
-	assert_null(kith_evidence_held_by(c, &s.f.n->own.peer->record->mid));
+	assert_null(kith_evidence_held_by(c, &s.f.n->own->peer->record->mid));
 	kith_suspect_round_failed(s.f.n, s.t,
 				  &(struct kith_round_verdict){.kind = SILENT, .path = KITH_PATH_DIRECT});
-	ours = kith_evidence_held_by(c, &s.f.n->own.peer->record->mid);
+	ours = kith_evidence_held_by(c, &s.f.n->own->peer->record->mid);
 	assert_non_null(ours);
 	assert_int_equal(kith_record_read(ours->record->raw.p, ours->record->raw.len, &head), 0);
-	assert_int_equal(head.epoch, s.f.n->own.epoch);
+	assert_int_equal(head.epoch, s.f.n->own->epoch);
 	fix_end(&s.f);
 }
 
@@ -406,7 +406,7 @@ static void who_is_no_observer_does_not(void **state)
 	fix_setup(&f);
 	for (i = 0; i < 30; i++)
 		person_joins(&f, &many[i], 1 + i);
-	kith_timer_stop(f.n, &f.n->period.timer);
+	kith_timer_stop(f.n, &f.n->period->timer);
 	for (i = 0; i < 30 && target == NULL; i++) {
 		const uint32_t count = kith_ring_observers(f.n, person_peer(&f, &many[i]),
 							   observers);

@@ -80,7 +80,7 @@ static void where_all_differs_long_ranges_are_listed(void **state)
 		two_know(&t, i, 1, i % 2 == 0, i % 2 != 0);
 	bytes = two_synchronise(&t);
 	are_equal(&t);
-	for (i = 0; i < t.a.n->peers.count; i++) {
+	for (i = 0; i < t.a.n->peers->count; i++) {
 		const struct kith_peer *p = kith_ring_at(t.a.n, i);
 
 		records += p->record->fact.raw.len + p->certificate->fact.raw.len;
@@ -102,8 +102,8 @@ static void a_newcomer_gets_all_and_is_known(void **state)
 	for (i = 1; i <= 300; i++)
 		two_know(&t, i, 1, false, true);
 	(void)two_synchronise(&t);
-	assert_int_equal(t.a.n->peers.count, 302);
-	assert_int_equal(t.b.n->peers.count, 302);
+	assert_int_equal(t.a.n->peers->count, 302);
+	assert_int_equal(t.b.n->peers->count, 302);
 	are_equal(&t);
 	/* In slices, between which probes are answered: a piece ends a large frame, or some small ones. */
 	assert_in_range(t.cost_a.checks_max, 1,
@@ -134,7 +134,7 @@ static void any_two_sets_become_equal(void **state)
 		}
 		(void)two_synchronise(&t);
 		are_equal(&t);
-		assert_int_equal(t.a.n->peers.count, count + 2);
+		assert_int_equal(t.a.n->peers->count, count + 2);
 		two_end(&t);
 	}
 }
@@ -309,14 +309,14 @@ static void a_busy_one_answers_no_question(void **state)
 	hostile_setup(&h);
 	line_fini(&h.f, &h.l);
 	kith_node_stream(h.f.n, h.f.now, 2, KITH_STREAM_CLOSED, NULL);
-	h.f.n->syncs.answering = KITH_SYNCS_MAX;
+	h.f.n->syncs->answering = KITH_SYNCS_MAX;
 	assert_true(line_open(&h.f, &h.l, &h.p, 4));
 	line_say(&h.f, &h.l, all, 3, false);
-	assert_int_equal(h.f.n->syncs.answering, KITH_SYNCS_MAX);
+	assert_int_equal(h.f.n->syncs->answering, KITH_SYNCS_MAX);
 	assert_int_equal(h.f.n->stats.syncs, 0);
 	assert_int_equal(line_heard(&h.l, KITH_MSG_BUSY, NULL), 1);
 	assert_true(h.l.ended && h.l.closed);
-	h.f.n->syncs.answering = 0;
+	h.f.n->syncs->answering = 0;
 	hostile_end(&h);
 }
 

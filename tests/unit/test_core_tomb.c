@@ -17,7 +17,7 @@ static void only_the_gone_are_forgotten(void **state)
 	fix_setup(&f);
 	person_init(&f, &a, 1);
 	assert_int_equal(kith_node_forget(f.n, f.now, mid_of(&a)), KITH_ENOTFOUND);
-	assert_int_equal(kith_node_forget(f.n, f.now, &f.n->own.peer->record->mid), KITH_ESTATE);
+	assert_int_equal(kith_node_forget(f.n, f.now, &f.n->own->peer->record->mid), KITH_ESTATE);
 	person_known(&f, &a);
 	assert_int_equal(kith_node_forget(f.n, f.now, mid_of(&a)), KITH_ESTATE);
 	person_leaves(&f, &a);
@@ -86,7 +86,7 @@ static void only_a_newer_record_raises_it(void **state)
 	assert_non_null(person_peer(&f, &a));
 	fix_collect(&f);
 	fix_check(&f); /* its tomb counts no more */
-	assert_int_equal(f.n->tombs.count, 0);
+	assert_int_equal(f.n->tombs->count, 0);
 	kith_peers_root(f.n, before);
 	fix_run(&f, 120 * KITH_SECOND);
 	kith_peers_root(f.n, after);
@@ -200,7 +200,7 @@ static void without_memory_there_is_no_tomb(void **state)
 	assert_int_equal(kith_node_forget(f.n, f.now, mid_of(&a)), 0);
 	alloc_fail_next(&f.heap, 0, false);
 	assert_null(person_peer(&f, &a));
-	assert_int_equal(f.n->tombs.count, 0);
+	assert_int_equal(f.n->tombs->count, 0);
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -225,7 +225,7 @@ static void it_is_opened_in_its_time(void **state)
 		for (i = 0; i < 3; i++)
 			assert_int_equal(kith_tomb_is_there(f.n, mid_of(&a[i])), hour <= hours[i]);
 	}
-	assert_int_equal(f.n->tombs.count, 0);
+	assert_int_equal(f.n->tombs->count, 0);
 	fix_end(&f);
 }
 

@@ -19,7 +19,7 @@ static void what_a_vouched_key_signs_counts_inside_its_scope(void **state)
 	assert_null(admits(&f, &a, &early, 1, "a-1"));
 	assert_int_equal(f.n->stats.drops.record_certificate, 1);
 	assert_int_equal(vouch(&f, &root, &a, "a-*"), 0);
-	assert_int_equal(f.n->trust.count, 2);
+	assert_int_equal(f.n->trust->count, 2);
 	assert_non_null(admits(&f, &a, &in, 1, "a-1"));
 	assert_null(admits(&f, &a, &out, 2, "b-1"));
 	assert_int_equal(f.n->stats.drops.record_scope, 1);
@@ -129,7 +129,7 @@ static void who_rests_on_an_heir_waits_for_its_word(void **state)
 	assert_null(person_peer(&f, &own));
 	assert_non_null(person_peer(&f, &below));
 	/* While we know that we lack something, for a minute at most. */
-	f.n->partners.differs_since = f.now;
+	f.n->partners->differs_since = f.now;
 	assert_int_equal(retire_now(&f, &a, &a, &root), 0);
 	fix_run(&f, KITH_HEIR_WAIT_MAX - 2 * KITH_SECOND);
 	assert_non_null(person_peer(&f, &below));
@@ -256,7 +256,7 @@ static void a_later_word_narrows(void **state)
 	assert_null(person_peer(&f, &y));
 	assert_int_equal(vouch_as(&f, &root, &wide, 5), 0); /* it comes late */
 	assert_null(admits(&f, &a, &y, 2, "y"));
-	assert_int_equal(f.n->words.count, 1);
+	assert_int_equal(f.n->words->count, 1);
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -320,7 +320,7 @@ static void nobody_can_fill_the_table_for_others(void **state)
 	office_init(&child, 220);
 	assert_int_equal(vouch(&f, &last, &child, "*"), KITH_ECERT);
 	/* All together have so many; who is configured takes them. */
-	for (i = 0; f.n->trust.count < KITH_TRUSTED_MAX; i++) {
+	for (i = 0; f.n->trust->count < KITH_TRUSTED_MAX; i++) {
 		const uint8_t seed[KITH_KEY_LEN] = {i, 0xa1};
 
 		office_of_seed(&child, seed);
@@ -475,7 +475,7 @@ static void a_credential_brings_its_reasons(void **state)
 		left = kith_store_credential(f.n, all);
 		fix_collect(&f);
 		assert_int_equal(left.len, x.cert_len);
-		assert_int_equal(f.n->trust.count, 1 + i);
+		assert_int_equal(f.n->trust->count, 1 + i);
 	}
 	assert_non_null(person_known(&f, &x));
 	fix_end(&f);
@@ -514,7 +514,7 @@ static void it_is_kept(void **state)
 			r = kith_node_restore(f.n, f.now, (struct kith_bytes){kept[i], len[i]});
 			assert_true(r == 0 || r == KITH_EREPLAY || (r == KITH_ECERT && round < 2));
 		}
-	assert_int_equal(f.n->trust.count, 3);
+	assert_int_equal(f.n->trust->count, 3);
 	assert_non_null(kith_peer_find(f.n, &x.id.mid));
 	kith_node_free(&f.n);
 	fix_end(&f);

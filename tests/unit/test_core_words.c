@@ -97,7 +97,7 @@ static void who_is_revoked_goes_and_stays_away(void **state)
 	kith_peers_root(f.n, after);
 	assert_memory_not_equal(root, after, sizeof(root));
 	assert_int_equal(revoke(&f, &a.id.mid, LATER), 0);
-	assert_int_equal(f.n->words.count, 1);
+	assert_int_equal(f.n->words->count, 1);
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -197,7 +197,7 @@ static void only_its_own_authority_expels(void **state)
 			 KITH_EMALFORMED);
 	fix_run(&f, KITH_SECOND);
 	assert_non_null(person_peer(&f, &a));
-	assert_int_equal(f.n->words.count, 0);
+	assert_int_equal(f.n->words->count, 0);
 	fix_end(&f);
 
 	/* That of another authority, trusted as well, is kept, and does nothing to others' members. */
@@ -209,7 +209,7 @@ static void only_its_own_authority_expels(void **state)
 	assert_int_equal(kith_node_revoke(f.n, f.now, all), 0);
 	fix_run(&f, KITH_SECOND);
 	assert_non_null(person_peer(&f, &a));
-	assert_int_equal(f.n->words.count, 1);
+	assert_int_equal(f.n->words->count, 1);
 	fix_end(&f);
 }
 
@@ -221,7 +221,7 @@ static void our_own_ends_us(void **state)
 
 	(void)state;
 	fix_setup(&f);
-	mid = f.n->own.secrets->identity.mid;
+	mid = f.n->own->secrets->identity.mid;
 	assert_int_equal(revoke(&f, &mid, LATER), 0);
 	fix_run(&f, KITH_SECOND);
 	assert_int_equal(fix_events(&f, KITH_EVENT_REVOKED), 1);
@@ -268,10 +268,10 @@ static void over_is_over(void **state)
 	/* One that lasts longer takes its place, one that does not is old. */
 	assert_int_equal(revoke(&f, &a.id.mid, FIX_UNIX_S + 120), 0);
 	assert_int_equal(revoke(&f, &a.id.mid, FIX_UNIX_S + 60), 0);
-	assert_int_equal(f.n->words.count, 1);
-	assert_int_equal(f.n->words.table[0].until, FIX_UNIX_S + 120);
+	assert_int_equal(f.n->words->count, 1);
+	assert_int_equal(f.n->words->table[0].until, FIX_UNIX_S + 120);
 	fix_run(&f, (KITH_RECORD_SLACK_S + 300) * KITH_SECOND);
-	assert_int_equal(f.n->words.count, 0);
+	assert_int_equal(f.n->words->count, 0);
 	kith_words_digest(f.n, digest);
 	assert_memory_equal(digest, empty, sizeof(digest));
 	fix_end(&f);
@@ -294,8 +294,8 @@ static void of_two_all_keep_the_same(void **state)
 		sign_at(&f, &f.authority, &a.id.mid, FIX_UNIX_S + 9, LATER, second);
 		assert_int_equal(takes(&f, i == 0 ? first : second), 0);
 		assert_int_equal(takes(&f, i == 0 ? second : first), 0);
-		assert_int_equal(f.n->words.count, 1);
-		kith_peers_digest(f.n->words.sum, 1, roots[i]);
+		assert_int_equal(f.n->words->count, 1);
+		kith_peers_digest(f.n->words->sum, 1, roots[i]);
 		fix_end(&f);
 	}
 	assert_memory_equal(roots[0], roots[1], sizeof(roots[0]));
@@ -428,7 +428,7 @@ static void of_too_many_all_keep_the_same(void **state)
 						(struct kith_bytes){bytes, sizeof(bytes)},
 						KITH_STORE_BY_SYNC);
 		}
-		assert_int_equal(f.n->words.count, 1 + KITH_REVOCATIONS_VOUCHED);
+		assert_int_equal(f.n->words->count, 1 + KITH_REVOCATIONS_VOUCHED);
 		assert_int_equal(f.n->stats.drops.revocations_full, 20);
 		kith_words_digest(f.n, digests[k]);
 		fix_check(&f);
@@ -473,7 +473,7 @@ static void it_is_kept(void **state)
 		assert_true(r == 0 || r == KITH_EREVOKED || r == KITH_EREPLAY);
 		count--;
 	}
-	assert_int_equal(f.n->words.count, 1);
+	assert_int_equal(f.n->words->count, 1);
 	assert_null(kith_peer_find(f.n, &a.id.mid));
 	assert_non_null(kith_peer_find(f.n, &b.id.mid));
 	kith_node_free(&f.n);

@@ -46,8 +46,8 @@ static void setup(struct scene *s, uint32_t own, uint32_t a, uint32_t b, uint32_
 
 static void expect(const struct scene *s, uint32_t near, uint32_t far)
 {
-	assert_int_equal(s->f.n->zones.near, near);
-	assert_int_equal(s->f.n->zones.far, far);
+	assert_int_equal(s->f.n->zones->near, near);
+	assert_int_equal(s->f.n->zones->far, far);
 	fix_check(&s->f);
 }
 
@@ -131,8 +131,8 @@ static void zones_beyond_the_bound_are_small_ones(void **state)
 		joins(&s, zone);
 	}
 	expect(&s, 4, KITH_ZONES_MAX + 5);
-	assert_int_equal(s.f.n->zones.used, KITH_ZONES_MAX);
-	assert_int_equal(s.f.n->zones.list[KITH_ZONES_MAX].members, 6);
+	assert_int_equal(s.f.n->zones->used, KITH_ZONES_MAX);
+	assert_int_equal(s.f.n->zones->list[KITH_ZONES_MAX].members, 6);
 	for (i = 3; i < s.count; i++) {
 		struct kith_peer *p = person_peer(&s.f, &s.people[i]);
 
@@ -144,7 +144,7 @@ static void zones_beyond_the_bound_are_small_ones(void **state)
 	for (i = 0; i < 4; i++)
 		joins(&s, "z99");
 	expect(&s, 4, 4);
-	assert_int_equal(s.f.n->zones.used, 2);
+	assert_int_equal(s.f.n->zones->used, 2);
 	fix_end(&s.f);
 }
 
@@ -254,7 +254,7 @@ static void as_many_cross_as_are_told_to(void **state)
 	/* With too few near ones the others take their places. */
 	setup(&s, 3, 4, 0, 0);
 	kith_peer_set_status(s.f.n, person_peer(&s.f, &s.people[0]), KITH_STATUS_RESTARTING, NULL);
-	assert_int_equal(s.f.n->zones.far, 4);
+	assert_int_equal(s.f.n->zones->far, 4);
 	assert_int_equal(far_of(&s, 0, 10), 10);
 	fix_end(&s.f);
 	/* And the other way round. */
@@ -309,8 +309,8 @@ static void a_silent_zone_is_confirmed(void **state)
 
 	(void)state;
 	setup(&s, 8, 40, 0, 0);
-	kith_timer_set(s.f.n, &s.f.n->period.timer, s.f.now);
-	s.f.n->period.turn = 7; /* the far list's turn comes after this one */
+	kith_timer_set(s.f.n, &s.f.n->period->timer, s.f.now);
+	s.f.n->period->turn = 7; /* the far list's turn comes after this one */
 	while (s.f.now < FIX_START + 6 * KITH_SECOND) {
 		fix_run(&s.f, 10 * KITH_MS);
 		(void)answers_of(&s, "");
@@ -370,7 +370,7 @@ static void a_silent_near_one_is_not(void **state)
 
 	(void)state;
 	setup(&s, 8, 40, 0, 0);
-	s.f.n->period.turn = 1;
+	s.f.n->period->turn = 1;
 	fix_run(&s.f, 3 * KITH_SECOND);
 	assert_true(s.f.n->stats.rounds_failed > 0);
 	assert_int_equal(s.f.n->stats.rounds_zone, 0);
@@ -424,10 +424,10 @@ static void our_own_zone_may_change(void **state)
 	(void)state;
 	setup(&s, 4, 4, 0, 0);
 	expect(&s, 5, 4);
-	kith_zone_leave(s.f.n, s.f.n->own.peer);
-	zone = s.f.n->own.peer->certificate->c.zone;
+	kith_zone_leave(s.f.n, s.f.n->own->peer);
+	zone = s.f.n->own->peer->certificate->c.zone;
 	snprintf(zone, KITH_ZONE_MAX, "a");
-	kith_zone_enter(s.f.n, s.f.n->own.peer);
+	kith_zone_enter(s.f.n, s.f.n->own->peer);
 	expect(&s, 5, 4);
 	assert_true(kith_zone_is_near(s.f.n, person_peer(&s.f, &s.people[4])));
 	assert_false(kith_zone_is_near(s.f.n, person_peer(&s.f, &s.people[0])));
@@ -445,8 +445,8 @@ static void helpers_are_near_first(void **state)
 	setup(&s, 5, 40, 0, 0);
 	assert_true(kith_probe_begin(s.f.n, person_peer(&s.f, &s.people[20]), KITH_ROUND_PERIOD));
 	for (i = 0; i < KITH_ROUNDS_MAX && r == NULL; i++)
-		if (s.f.n->probes.rounds[i].in_use)
-			r = &s.f.n->probes.rounds[i];
+		if (s.f.n->probes->rounds[i].in_use)
+			r = &s.f.n->probes->rounds[i];
 	assert_non_null(r);
 	kith_helpers_ask(s.f.n, r);
 	assert_int_equal(r->helper_count, KITH_HELPERS);

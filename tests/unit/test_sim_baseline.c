@@ -25,9 +25,9 @@ static void scene_setup(struct scene *s, struct kith_plain how)
 	s->t = person_joins(&s->f, &s->target, 1);
 	for (i = 0; i < 4; i++)
 		person_joins(&s->f, &s->more[i], 2 + i);
-	kith_timer_stop(s->f.n, &s->f.n->period.timer);
+	kith_timer_stop(s->f.n, &s->f.n->period->timer);
 	fix_forget(&s->f);
-	drop_news(s->f.n, s->f.n->own.peer);
+	drop_news(s->f.n, s->f.n->own->peer);
 	drop_news(s->f.n, s->t);
 	for (i = 0; i < 4; i++)
 		drop_news(s->f.n, person_peer(&s->f, &s->more[i]));
@@ -133,12 +133,12 @@ static void who_is_suspected_refutes_each_time(void **state)
 	(void)state;
 	scene_setup(&s, (struct kith_plain){.is_on = true});
 	fix_run(&s.f, 2 * KITH_SECOND);
-	seq = s.f.n->own.seq;
-	says(&s, 0, s.f.n->own.peer, KITH_PATH_DIRECT);
-	assert_int_equal(s.f.n->own.seq, seq + 1);
+	seq = s.f.n->own->seq;
+	says(&s, 0, s.f.n->own->peer, KITH_PATH_DIRECT);
+	assert_int_equal(s.f.n->own->seq, seq + 1);
 	fix_run(&s.f, 2 * KITH_SECOND);
-	says(&s, 1, s.f.n->own.peer, KITH_PATH_DIRECT | KITH_PLAIN_CONFIRM);
-	assert_int_equal(s.f.n->own.seq, seq + 2);
+	says(&s, 1, s.f.n->own->peer, KITH_PATH_DIRECT | KITH_PLAIN_CONFIRM);
+	assert_int_equal(s.f.n->own->seq, seq + 2);
 	fix_end(&s.f);
 }
 
@@ -152,7 +152,7 @@ static void begin_round(struct scene *s)
 	kith_period_on_timer(s->f.n, NULL);
 	for (i = 0; i < 4; i++)
 		person_peer(&s->f, &s->more[i])->status = KITH_STATUS_ALIVE;
-	kith_timer_stop(s->f.n, &s->f.n->period.timer);
+	kith_timer_stop(s->f.n, &s->f.n->period->timer);
 	fix_collect(&s->f);
 }
 
@@ -164,11 +164,11 @@ static void a_round_is_one_ping_and_three_relays(void **state)
 	(void)state;
 	scene_setup(&s, (struct kith_plain){.is_on = true});
 	begin_round(&s);
-	assert_int_equal(s.f.n->probes.rounds[0].kind, KITH_ROUND_CUSTOM);
-	assert_int_equal(s.f.n->probes.rounds[0].pings, 1);
+	assert_int_equal(s.f.n->probes->rounds[0].kind, KITH_ROUND_CUSTOM);
+	assert_int_equal(s.f.n->probes->rounds[0].pings, 1);
 	fix_run(&s.f, verdict - 1);
-	assert_int_equal(s.f.n->probes.rounds[0].pings, 1);
-	assert_int_equal(s.f.n->probes.rounds[0].helper_count, 3);
+	assert_int_equal(s.f.n->probes->rounds[0].pings, 1);
+	assert_int_equal(s.f.n->probes->rounds[0].helper_count, 3);
 	assert_int_equal(s.t->status, KITH_STATUS_ALIVE);
 	fix_run(&s.f, 1);
 	assert_int_equal(s.t->status, KITH_STATUS_SUSPECT);
@@ -221,8 +221,8 @@ static void silent_helpers_make_it_slower(void **state)
 	fix_run(&s.f, KITH_SECOND);
 	assert_int_equal(s.f.n->stats.health, 3); /* one for each */
 	kith_period_on_timer(s.f.n, NULL);
-	assert_int_equal(s.f.n->probes.rounds[0].factor, 4);
-	assert_int_equal(s.f.n->period.timer.heap.at, s.f.n->now + 4 * KITH_SECOND);
+	assert_int_equal(s.f.n->probes->rounds[0].factor, 4);
+	assert_int_equal(s.f.n->period->timer.heap.at, s.f.n->now + 4 * KITH_SECOND);
 	fix_end(&s.f);
 }
 

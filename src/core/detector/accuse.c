@@ -1,8 +1,19 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/detector/accuse.h"
 
+#include "core/detector/dispute.h"
+#include "core/detector/probe.h"
 #include "core/detector/suspect.h"
-#include "core/node/node.h"
+#include "core/local/own.h"
+#include "core/members/evidence.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/members/trace.h"
+#include "core/runtime/state.h"
+#include "core/transport/gossip.h"
+#include "core/transport/packet.h"
+#include "core/trust/fact.h"
+#include "core/trust/self.h"
 
 static void tell_observers(struct kith_node *n, const struct kith_peer *p, struct kith_bytes record)
 {
@@ -31,8 +42,8 @@ static int words(const struct kith_case *c)
 
 bool kith_accuse_is_mute(const struct kith_node *n)
 {
-	return kith_is_disputed(n, n->own.peer) &&
-	       kith_probe_count(n->probes.verdicts) >= KITH_MUTE_ROUNDS;
+	return kith_is_disputed(n, n->own->peer) &&
+	       kith_probe_count(n->probes->verdicts) >= KITH_MUTE_ROUNDS;
 }
 
 static void sign(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t path)
@@ -40,7 +51,7 @@ static void sign(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t
 	struct kith_peer *p = c->peer;
 	const struct kith_suspicion s = {p->record->mid, p->record->epoch, p->record->seq, kind,
 					 path};
-	struct kith_held *h = kith_evidence_held_by(c, &n->own.peer->record->mid);
+	struct kith_held *h = kith_evidence_held_by(c, &n->own->peer->record->mid);
 	uint8_t body[KITH_SUSPICION_BODY];
 	const struct kith_bytes bytes = {body, sizeof(body)};
 	struct kith_fact *record;
@@ -50,13 +61,13 @@ static void sign(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t
 		return;
 	if (kind != KITH_SUSPICION_REFUSAL && kith_peer_is_up(p) && !kith_dispute_may_say(n, c))
 		return;
-	if (kith_probe_is_doubtful(n) && !kith_bucket_take(&n->suspects.signing, n->now, 1, 1))
+	if (kith_probe_is_doubtful(n) && !kith_bucket_take(&n->suspects->signing, n->now, 1, 1))
 		return;
 	kith_suspicion_write(&s, body);
 	record = kith_own_numbered(n, KITH_RECORD_SUSPICION, KITH_SUSPICION_LIFE_S, bytes);
 	if (record == NULL)
 		return;
-	h = kith_evidence_hold(n, c, &n->own.peer->record->mid, &s, record,
+	h = kith_evidence_hold(n, c, &n->own->peer->record->mid, &s, record,
 			       kith_now_unix_s(n) + KITH_SUSPICION_LIFE_S);
 	kith_fact_unref(n, record);
 	if (h == NULL)
@@ -75,7 +86,7 @@ void kith_accuse(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t
 
 void kith_accuse_heard(struct kith_node *n, struct kith_case *c)
 {
-	const struct kith_held *ours = kith_evidence_held_by(c, &n->own.peer->record->mid);
+	const struct kith_held *ours = kith_evidence_held_by(c, &n->own->peer->record->mid);
 
 	/* Two make it answer at once; of one that comes and goes all others have signed some, too. */
 	if ((ours == NULL || ours->is_cleared) && (words(c) < 2 || !kith_is_noisy(n, c->peer)))

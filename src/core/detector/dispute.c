@@ -2,7 +2,14 @@
 #include "core/detector/dispute.h"
 
 #include "core/detector/suspect.h"
-#include "core/node/node.h"
+#include "core/members/evidence.h"
+#include "core/members/flap.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/members/trace.h"
+#include "core/runtime/state.h"
+#include "core/trust/rumor.h"
 
 /* How many suspicions of p there are, but for those of members who are disputed themselves: they hear
  * badly, and would make disputed whomever they ask. */

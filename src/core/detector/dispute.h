@@ -19,6 +19,7 @@
 #ifndef KITH_CORE_DISPUTE_H
 #define KITH_CORE_DISPUTE_H
 
+#include "core/detector/suspect.h"
 #include "core/transport/gossip.h"
 #include <kith/types.h>
 #include <stdbool.h>

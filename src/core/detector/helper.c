@@ -1,15 +1,21 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/detector/helper.h"
 
-#include "core/node/node.h"
+#include "core/detector/probe.h"
+#include "core/detector/relay.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/members/zone.h"
+#include "core/runtime/state.h"
 
 enum { FIRST_SEQ = 3, SEQS = 13 }; /* of a round's 16 numbers, behind those of its pings */
 
 /* More helpers while the network loses much: 5 above 15 % of first pings lost, 8 above 40 %. */
 static uint32_t wave_size(const struct kith_node *n)
 {
-	const uint32_t count = n->probes.first_ping_count;
-	const uint32_t lost = kith_probe_count(n->probes.first_pings);
+	const uint32_t count = n->probes->first_ping_count;
+	const uint32_t lost = kith_probe_count(n->probes->first_pings);
 
 	if (count < 8)
 		return KITH_HELPERS;
@@ -53,7 +59,7 @@ static void ask(struct kith_node *n, struct kith_round *r, struct kith_peer *hel
 
 static void ask_known(struct kith_node *n, struct kith_round *r)
 {
-	struct kith_peer *usual = of_slot(n, n->probes.helper, r->target);
+	struct kith_peer *usual = of_slot(n, n->probes->helper, r->target);
 
 	ask(n, r, kith_helper_known(n, r->target));
 	if (usual != NULL && kith_zone_is_near(n, usual))
@@ -72,7 +78,7 @@ void kith_helpers_ask(struct kith_node *n, struct kith_round *r)
 	if (is_first && KITH_USES(n, KNOWN_RELAYS))
 		ask_known(n, r);
 	until = r->helper_count + wave;
-	if (is_first && n->zones.far > 0)
+	if (is_first && n->zones->far > 0)
 		count = kith_ring_pick(n, some, 0, until, r->target, KITH_NEAR);
 	count = kith_ring_pick(n, some, count, until, r->target, KITH_ANYWHERE);
 	for (i = 0; i < count && r->helper_count < until; i++)
@@ -90,7 +96,7 @@ void kith_helpers_helped(struct kith_node *n, const struct kith_round *r, uint32
 	/* One that said it was silent, and then brought its answer, is not in the list any more. */
 	if (l == NULL || which >= r->helper_count || r->helpers[which] == UINT32_MAX)
 		return;
-	l->helper = n->probes.helper = r->helpers[which] + 1;
+	l->helper = n->probes->helper = r->helpers[which] + 1;
 }
 
 void kith_helpers_not_needed(const struct kith_round *r)

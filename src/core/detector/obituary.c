@@ -3,7 +3,10 @@
 
 #include "core/detector/accuse.h"
 #include "core/detector/suspect.h"
-#include "core/node/node.h"
+#include "core/members/evidence.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
 #include "core/transport/packet.h"
 
 void kith_obituary_carry(struct kith_packet *pk, const struct kith_peer *about)

@@ -2,17 +2,29 @@
 #include "core/detector/period.h"
 
 #include "base/mem.h"
+#include "core/detector/dispute.h"
 #include "core/detector/obituary.h"
-#include "core/node/node.h"
+#include "core/detector/probe.h"
+#include "core/detector/rules.h"
+#include "core/local/partner.h"
+#include "core/members/evidence.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/members/zone.h"
+#include "core/runtime/state.h"
+#include "core/transport/packet.h"
+#include "core/transport/stream.h"
+#include "core/trust/self.h"
 
 bool kith_period_init(struct kith_node *n)
 {
-	return kith_timer_init(n, &n->period.timer, KITH_TIMER_PERIOD, NULL);
+	return kith_timer_init(n, &n->period->timer, KITH_TIMER_PERIOD, NULL);
 }
 
 void kith_period_fini(struct kith_node *n)
 {
-	struct kith_period *t = &n->period;
+	struct kith_period *t = n->period;
 
 	kith_timer_fini(n, &t->timer);
 	kith_mem_free(&n->alloc, t->near.slots);
@@ -25,12 +37,12 @@ void kith_period_start(struct kith_node *n)
 	/* A random phase: hosts started together do not probe together. */
 	const kith_us phase = kith_rng_below(&n->rng, (uint32_t)n->timing.period);
 
-	kith_timer_set(n, &n->period.timer, kith_us_add(n->now, phase));
+	kith_timer_set(n, &n->period->timer, kith_us_add(n->now, phase));
 }
 
 void kith_period_stop(struct kith_node *n)
 {
-	kith_timer_stop(n, &n->period.timer);
+	kith_timer_stop(n, &n->period->timer);
 	kith_probe_abort_all(n);
 }
 
@@ -41,10 +53,10 @@ static void fill_list(struct kith_node *n, struct kith_period_list *l, enum kith
 	uint32_t i;
 
 	l->count = l->at = 0;
-	if (!kith_mem_grow(&n->alloc, &slots, &l->room, n->peers.count, sizeof(*l->slots)))
+	if (!kith_mem_grow(&n->alloc, &slots, &l->room, n->peers->count, sizeof(*l->slots)))
 		return;
 	l->slots = slots;
-	for (i = 0; i < n->peers.count; i++)
+	for (i = 0; i < n->peers->count; i++)
 		if (kith_zone_is_there(n, kith_ring_at(n, i), where))
 			l->slots[l->count++] = kith_ring_at(n, i)->slot;
 	kith_rng_shuffle(&n->rng, l->slots, l->count);
@@ -53,7 +65,7 @@ static void fill_list(struct kith_node *n, struct kith_period_list *l, enum kith
 /* The next of a list of all who are there, which is shuffled anew when it is through (SWIM §4.3). */
 static struct kith_peer *next_of_list(struct kith_node *n, enum kith_where where)
 {
-	struct kith_period_list *l = where == KITH_FAR ? &n->period.far : &n->period.near;
+	struct kith_period_list *l = where == KITH_FAR ? &n->period->far : &n->period->near;
 	int fills;
 
 	for (fills = 0;; fills++) {
@@ -74,10 +86,10 @@ static struct kith_peer *next_of_list(struct kith_node *n, enum kith_where where
  * itself: whoever was restarted meanwhile has another session, and may never have heard of us. */
 static void ping_a_dead(struct kith_node *n)
 {
-	const uint32_t count = n->peers.count;
+	const uint32_t count = n->peers->count;
 	uint32_t at, i;
 
-	if (n->peers.by_status[KITH_STATUS_FAILED] == 0)
+	if (n->peers->by_status[KITH_STATUS_FAILED] == 0)
 		return;
 	at = kith_rng_below(&n->rng, count);
 	for (i = 0; i < count; i++) {
@@ -89,10 +101,10 @@ static void ping_a_dead(struct kith_node *n)
 		if (p->status != KITH_STATUS_FAILED)
 			continue;
 		/* Who hears nobody may be expelled: that is told over a stream alone. */
-		if (kith_us_elapsed(n->peers.heard_datagram, n->now) > 4 * n->timing.period)
+		if (kith_us_elapsed(n->peers->heard_datagram, n->now) > 4 * n->timing.period)
 			kith_partner_behind(n, p);
 		/* Datagrams may not pass between us, and streams do. */
-		if (n->period.turn % KITH_DEAD_DIAL == 1 && p->record->body.addr_count > 0)
+		if (n->period->turn % KITH_DEAD_DIAL == 1 && p->record->body.addr_count > 0)
 			(void)kith_stream_dial(n, &p->record->body.addrs[p->addr_index],
 					       KITH_STREAM_FOR_SYNC, &p->record->mid, 0);
 		/* Whom we gave up without a word can answer no word of ours. */
@@ -103,7 +115,7 @@ static void ping_a_dead(struct kith_node *n)
 		if (kith_packet_begin_as(n, &pk, p, KITH_PACKET_INTRO_WANT) &&
 		    kith_packet_add(&pk, &m)) {
 			kith_obituary_carry(&pk, pk.to);
-			kith_packet_send_to(n, &pk, (uint8_t)n->period.turn);
+			kith_packet_send_to(n, &pk, (uint8_t)n->period->turn);
 		}
 		return;
 	}
@@ -113,16 +125,16 @@ static void ping_a_dead(struct kith_node *n)
  * that bounds how long a member waits for somebody to ask (SWIM's list alone has a long tail). */
 static struct kith_peer *next_target(struct kith_node *n)
 {
-	const uint32_t turn = n->period.turn;
+	const uint32_t turn = n->period->turn;
 	const enum kith_where where =
-		n->zones.far > 0 && turn % KITH_ZONE_PROBE_FAR == 1 ? KITH_FAR : KITH_NEAR;
+		n->zones->far > 0 && turn % KITH_ZONE_PROBE_FAR == 1 ? KITH_FAR : KITH_NEAR;
 	struct kith_peer *p = NULL;
 
 	if (turn % 2 == 0 && KITH_USES(n, RING_PROBE))
 		p = kith_ring_successor(n);
 	if (p == NULL || kith_probe_is_probed(n, p))
 		p = next_of_list(n, where);
-	if (p == NULL && n->zones.far > 0) /* nobody of those is up: rather others than none */
+	if (p == NULL && n->zones->far > 0) /* nobody of those is up: rather others than none */
 		p = next_of_list(n, where == KITH_FAR ? KITH_NEAR : KITH_FAR);
 	return p != NULL && !kith_probe_is_probed(n, p) ? p : NULL;
 }
@@ -134,13 +146,13 @@ void kith_period_on_timer(struct kith_node *n, void *owner)
 
 	(void)owner;
 	kith_ledgers_tidy(n, KITH_DISPUTE_MEMORY(n));
-	n->period.turn++;
+	n->period->turn++;
 	p = next_target(n);
 	if (p != NULL)
 		kith_probe_begin(n, p, n->rules->period_round);
-	if (n->period.turn % 2 == 1)
+	if (n->period->turn % 2 == 1)
 		ping_a_dead(n);
-	kith_timer_set(n, &n->period.timer, kith_us_add(n->now, interval));
+	kith_timer_set(n, &n->period->timer, kith_us_add(n->now, interval));
 }
 
 void kith_period_on_reprobe(struct kith_node *n, void *owner)
@@ -148,7 +160,7 @@ void kith_period_on_reprobe(struct kith_node *n, void *owner)
 	struct kith_peer *p = owner;
 
 	if (kith_peer_case(p) != NULL && kith_peer_is_up(p) && !kith_probe_is_probed(n, p) &&
-	    !n->own.is_over)
+	    !n->own->is_over)
 		kith_probe_begin(n, p, KITH_ROUND_PERIOD);
 }
 
@@ -157,7 +169,7 @@ void kith_period_on_reprobe(struct kith_node *n, void *owner)
  * answers or all have been asked. */
 void kith_period_confirm(struct kith_node *n, const struct kith_peer *p)
 {
-	const uint32_t count = n->peers.count, at = kith_rng_below(&n->rng, count);
+	const uint32_t count = n->peers->count, at = kith_rng_below(&n->rng, count);
 	uint32_t begun = 0, i;
 
 	for (i = 0; i < count && begun < KITH_ZONE_CONFIRMS; i++) {
@@ -166,7 +178,7 @@ void kith_period_confirm(struct kith_node *n, const struct kith_peer *p)
 		if (q == p || q->is_self || !kith_zone_is_same(n, q, p) ||
 		    !kith_ring_is_unsuspected(q) || kith_probe_is_probed(n, q))
 			continue;
-		if (!kith_bucket_take(&n->period.zones, n->now, KITH_ZONE_CONFIRM_RATE,
+		if (!kith_bucket_take(&n->period->zones, n->now, KITH_ZONE_CONFIRM_RATE,
 				      KITH_ZONE_CONFIRM_BURST) ||
 		    !kith_probe_begin(n, q, KITH_ROUND_PERIOD))
 			return;

@@ -3,7 +3,15 @@
 
 #include "base/check.h"
 #include "core/detector/helper.h"
-#include "core/node/node.h"
+#include "core/detector/probe.h"
+#include "core/detector/relay.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/members/trace.h"
+#include "core/members/zone.h"
+#include "core/runtime/state.h"
+#include "core/transport/packet.h"
+#include "core/transport/stream.h"
 #include <string.h>
 
 enum { BACK_NUMBER = 14, RELAYED_NUMBER = 15 };
@@ -14,8 +22,8 @@ bool kith_pings_init(struct kith_node *n)
 	int i;
 
 	for (i = 0; i < KITH_PINGS_MAX; i++)
-		if (!kith_timer_init(n, &n->pings.table[i].timer, KITH_TIMER_PING,
-				     &n->pings.table[i]))
+		if (!kith_timer_init(n, &n->pings->table[i].timer, KITH_TIMER_PING,
+				     &n->pings->table[i]))
 			return false;
 	return true;
 }
@@ -25,7 +33,7 @@ void kith_pings_fini(struct kith_node *n)
 	int i;
 
 	for (i = 0; i < KITH_PINGS_MAX; i++)
-		kith_timer_fini(n, &n->pings.table[i].timer);
+		kith_timer_fini(n, &n->pings->table[i].timer);
 }
 
 static bool is_open(const struct kith_ping *g, enum kith_ping_way way)
@@ -107,15 +115,15 @@ int kith_ping_begin(struct kith_node *n, struct kith_peer *p, uint64_t *token)
 
 	KITH_ASSERT(!p->is_self);
 	for (i = 0; i < KITH_PINGS_MAX && g == NULL; i++)
-		if (n->pings.table[i].open == 0)
-			g = &n->pings.table[i];
-	if (g == NULL || !kith_bucket_take(&n->pings.begun, n->now, KITH_PINGS_RATE, KITH_PINGS_MAX))
+		if (n->pings->table[i].open == 0)
+			g = &n->pings->table[i];
+	if (g == NULL || !kith_bucket_take(&n->pings->begun, n->now, KITH_PINGS_RATE, KITH_PINGS_MAX))
 		return KITH_EFULL;
 	timer = g->timer;
 	memset(g, 0, sizeof(*g));
 	g->timer = timer;
 	g->open = (1u << KITH_PING_WAY_COUNT) - 1;
-	g->token = *token = ++n->pings.last_token;
+	g->token = *token = ++n->pings->last_token;
 	g->target = p->record->mid;
 	g->seq = kith_probe_numbers(n);
 	g->addr_count = p->record->body.addr_count;
@@ -137,7 +145,7 @@ static struct kith_ping *ping_of(struct kith_node *n, uint32_t seq)
 	int i;
 
 	for (i = 0; i < KITH_PINGS_MAX; i++) {
-		struct kith_ping *g = &n->pings.table[i];
+		struct kith_ping *g = &n->pings->table[i];
 
 		if (g->open != 0 && g->seq == (seq & ~UINT32_C(15)))
 			return g;
@@ -197,7 +205,7 @@ bool kith_ping_on_tcp(struct kith_node *n, uint64_t stream, enum kith_seed_resul
 	int i;
 
 	for (i = 0; i < KITH_PINGS_MAX; i++) {
-		struct kith_ping *g = &n->pings.table[i];
+		struct kith_ping *g = &n->pings->table[i];
 
 		if (g->stream != stream || !is_open(g, KITH_PING_TCP))
 			continue;

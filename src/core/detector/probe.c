@@ -5,7 +5,24 @@
 #include "core/detector/helper.h"
 #include "core/detector/obituary.h"
 #include "core/detector/period.h"
-#include "core/node/node.h"
+#include "core/detector/rules.h"
+#include "core/detector/suspect.h"
+#include "core/local/clocks.h"
+#include "core/local/health.h"
+#include "core/local/partner.h"
+#include "core/local/rotate.h"
+#include "core/members/coord.h"
+#include "core/members/evidence.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/members/rtt.h"
+#include "core/members/trace.h"
+#include "core/members/zone.h"
+#include "core/runtime/state.h"
+#include "core/transport/gossip.h"
+#include "core/transport/packet.h"
+#include "core/transport/stream.h"
+#include "core/trust/self.h"
 #include <string.h>
 
 static const struct kith_round_step steps[KITH_ROUND_CUSTOM][5] = {
@@ -43,7 +60,7 @@ static kith_us step_at(const struct kith_node *n, const struct kith_round *r,
 
 bool kith_probes_init(struct kith_node *n)
 {
-	struct kith_probes *ps = &n->probes;
+	struct kith_probes *ps = n->probes;
 	int i;
 
 	ps->answered = KITH_NEVER;
@@ -59,7 +76,7 @@ void kith_probes_fini(struct kith_node *n)
 	int i;
 
 	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		kith_timer_fini(n, &n->probes.rounds[i].timer);
+		kith_timer_fini(n, &n->probes->rounds[i].timer);
 }
 
 uint32_t kith_probe_count(uint32_t history)
@@ -73,7 +90,7 @@ uint32_t kith_probe_count(uint32_t history)
 
 bool kith_probe_is_doubtful(const struct kith_node *n)
 {
-	return kith_probe_count(n->probes.verdicts & 0xffff) >= 8;
+	return kith_probe_count(n->probes->verdicts & 0xffff) >= 8;
 }
 
 /* --- a round's steps ------------------------------------------------------------------------ */
@@ -126,7 +143,7 @@ static void connect_tcp(struct kith_node *n, struct kith_round *r)
  * suspected already tells of itself: a rack without power is no loss of packets. */
 static void note_first_ping(struct kith_node *n, const struct kith_round *r, bool lost)
 {
-	struct kith_probes *ps = &n->probes;
+	struct kith_probes *ps = n->probes;
 
 	if (r->kind != KITH_ROUND_PERIOD || !r->is_new || !kith_zone_is_near(n, r->target))
 		return;
@@ -140,14 +157,14 @@ static void note_first_ping(struct kith_node *n, const struct kith_round *r, boo
 static void note_verdict(struct kith_node *n, const struct kith_peer *p, bool failed)
 {
 	if (kith_zone_is_near(n, p))
-		n->probes.verdicts = n->probes.verdicts << 1 | (failed ? 1 : 0);
+		n->probes->verdicts = n->probes->verdicts << 1 | (failed ? 1 : 0);
 }
 
 /* It ends without a word against anybody. */
 static void abort_round(struct kith_node *n, struct kith_round *r)
 {
 	round_end(n, r);
-	if (!n->own.is_over)
+	if (!n->own->is_over)
 		kith_suspect_look_again(n, r->target);
 }
 
@@ -155,7 +172,7 @@ static void abort_round(struct kith_node *n, struct kith_round *r)
  * round ends, which is too late where a round trip takes longer. */
 static bool is_unconfirmed(const struct kith_node *n, const struct kith_round *r)
 {
-	const struct kith_rtts *near = &n->zones.list[n->zones.own].rtts;
+	const struct kith_rtts *near = &n->zones->list[n->zones->own].rtts;
 
 	return r->helper_count > 0 && r->nacks == 0 && near->samples > 0 &&
 	       near->mean + near->deviation < n->timing.relay_timeout / 5;
@@ -167,7 +184,7 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 	const bool refused = r->refusals > 0;
 	const bool is_express = r->kind != KITH_ROUND_PERIOD;
 	const bool triple = r->kind == KITH_ROUND_TRIPLE && r->refusals >= 3;
-	const bool is_alone = !refused && n->peers.heard < r->begun;
+	const bool is_alone = !refused && n->peers->heard < r->begun;
 	uint8_t path = KITH_PATH_DIRECT;
 
 	/* We heard nobody when it began, and do now: it was our ears. */
@@ -251,9 +268,9 @@ void kith_probe_on_round(struct kith_node *n, void *owner)
 
 uint32_t kith_probe_numbers(struct kith_node *n)
 {
-	const uint32_t seq = n->probes.next_seq;
+	const uint32_t seq = n->probes->next_seq;
 
-	n->probes.next_seq += 16;
+	n->probes->next_seq += 16;
 	return seq;
 }
 
@@ -265,8 +282,8 @@ bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_
 	int i;
 
 	for (i = 0; i < KITH_ROUNDS_MAX && r == NULL; i++)
-		if (!n->probes.rounds[i].in_use)
-			r = &n->probes.rounds[i];
+		if (!n->probes->rounds[i].in_use)
+			r = &n->probes->rounds[i];
 	if (r == NULL)
 		return false;
 	timer = r->timer;
@@ -277,12 +294,12 @@ bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_
 	r->target = p;
 	r->seq = kith_probe_numbers(n);
 	r->begun = n->now;
-	r->is_deaf = kith_us_elapsed(n->peers.heard, n->now) > 2 * n->timing.period;
+	r->is_deaf = kith_us_elapsed(n->peers->heard, n->now) > 2 * n->timing.period;
 	r->timeout = kith_rtt_timeout(n, p);
 	/* What convicts takes its time: the member may be slower than its round trips so far. */
 	if (kind != KITH_ROUND_PERIOD)
 		r->timeout = kith_us_max(r->timeout, n->timing.probe_timeout);
-	r->factor = n->health.score + 1;
+	r->factor = n->health->score + 1;
 	kith_evidence_weigh(n, p, &evidence, &need);
 	r->is_new = evidence == 0;
 	KITH_COUNT(n, rounds);
@@ -299,7 +316,7 @@ static struct kith_round *express_of(struct kith_node *n, const struct kith_peer
 	int i;
 
 	for (i = 0; i < KITH_ROUNDS_MAX; i++) {
-		struct kith_round *r = &n->probes.rounds[i];
+		struct kith_round *r = &n->probes->rounds[i];
 
 		if (r->in_use && r->target == p && r->kind != KITH_ROUND_PERIOD)
 			return r;
@@ -315,8 +332,8 @@ bool kith_probe_express(struct kith_node *n, struct kith_peer *p, enum kith_roun
 	KITH_ASSERT(kind != KITH_ROUND_PERIOD);
 	if (r != NULL && (r->kind == KITH_ROUND_TRIPLE || kind == KITH_ROUND_EXPRESS))
 		return true;
-	if (is_last_look ? !kith_bucket_take(&n->probes.looks, n->now, 50, 50)
-			 : !kith_bucket_take(&n->probes.express, n->now, 10, 10))
+	if (is_last_look ? !kith_bucket_take(&n->probes->looks, n->now, 50, 50)
+			 : !kith_bucket_take(&n->probes->express, n->now, 10, 10))
 		return false;
 	if (r != NULL)
 		round_end(n, r);
@@ -329,7 +346,7 @@ bool kith_probe_is_probed(const struct kith_node *n, const struct kith_peer *p)
 	int i;
 
 	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		if (n->probes.rounds[i].in_use && n->probes.rounds[i].target == p)
+		if (n->probes->rounds[i].in_use && n->probes->rounds[i].target == p)
 			return true;
 	return false;
 }
@@ -342,7 +359,7 @@ static struct kith_round *round_of(struct kith_node *n, const struct kith_peer *
 	int i;
 
 	for (i = 0; i < KITH_ROUNDS_MAX; i++) {
-		struct kith_round *r = &n->probes.rounds[i];
+		struct kith_round *r = &n->probes->rounds[i];
 
 		if (r->in_use && r->seq == (seq & ~UINT32_C(15)) &&
 		    (target == NULL || r->target == target))
@@ -353,7 +370,7 @@ static struct kith_round *round_of(struct kith_node *n, const struct kith_peer *
 
 static void succeed(struct kith_node *n, struct kith_round *r, bool first_ping_lost)
 {
-	struct kith_probes *ps = &n->probes;
+	struct kith_probes *ps = n->probes;
 	struct kith_peer *p = r->target;
 	const kith_us begun = r->begun;
 
@@ -406,8 +423,8 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 	int i;
 
 	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		if (n->probes.rounds[i].in_use && n->probes.rounds[i].stream == stream)
-			r = &n->probes.rounds[i];
+		if (n->probes->rounds[i].in_use && n->probes->rounds[i].stream == stream)
+			r = &n->probes->rounds[i];
 	if (r == NULL)
 		return;
 	r->stream = 0;
@@ -439,7 +456,7 @@ void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to)
 
 	/* The error may be forged, so it only hurries: the relay stage begins now. */
 	for (i = 0; i < KITH_ROUNDS_MAX; i++) {
-		struct kith_round *r = &n->probes.rounds[i];
+		struct kith_round *r = &n->probes->rounds[i];
 
 		/* What is overdue is the tick's business: perhaps we were stopped. */
 		if (!r->in_use || r->kind != KITH_ROUND_PERIOD || r->relay_begun ||
@@ -456,8 +473,8 @@ void kith_probe_abort_all(struct kith_node *n)
 	int i;
 
 	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		if (n->probes.rounds[i].in_use)
-			abort_round(n, &n->probes.rounds[i]);
+		if (n->probes->rounds[i].in_use)
+			abort_round(n, &n->probes->rounds[i]);
 }
 
 void kith_probe_forget(struct kith_node *n, const struct kith_peer *p)
@@ -465,6 +482,6 @@ void kith_probe_forget(struct kith_node *n, const struct kith_peer *p)
 	int i;
 
 	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		if (n->probes.rounds[i].in_use && n->probes.rounds[i].target == p)
-			round_end(n, &n->probes.rounds[i]);
+		if (n->probes->rounds[i].in_use && n->probes->rounds[i].target == p)
+			round_end(n, &n->probes->rounds[i]);
 }

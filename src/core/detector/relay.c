@@ -2,7 +2,10 @@
 #include "core/detector/relay.h"
 
 #include "base/check.h"
-#include "core/node/node.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
+#include "core/transport/packet.h"
 #include <string.h>
 
 bool kith_relays_init(struct kith_node *n)
@@ -10,8 +13,8 @@ bool kith_relays_init(struct kith_node *n)
 	int i;
 
 	for (i = 0; i < KITH_RELAYS_MAX; i++)
-		if (!kith_timer_init(n, &n->relays.table[i].timer, KITH_TIMER_RELAY,
-				     &n->relays.table[i]))
+		if (!kith_timer_init(n, &n->relays->table[i].timer, KITH_TIMER_RELAY,
+				     &n->relays->table[i]))
 			return false;
 	return true;
 }
@@ -21,7 +24,7 @@ void kith_relays_fini(struct kith_node *n)
 	int i;
 
 	for (i = 0; i < KITH_RELAYS_MAX; i++)
-		kith_timer_fini(n, &n->relays.table[i].timer);
+		kith_timer_fini(n, &n->relays->table[i].timer);
 }
 
 bool kith_relay_ask(struct kith_node *n, struct kith_peer *helper, struct kith_peer *target,
@@ -83,7 +86,7 @@ void kith_relay_in(struct kith_node *n, struct kith_peer *from, const struct kit
 	    m->blob.len > KITH_RELAY_BLOB_MAX)
 		return;
 	for (i = 0; i < KITH_RELAYS_MAX; i++) {
-		struct kith_relay *e = &n->relays.table[i];
+		struct kith_relay *e = &n->relays->table[i];
 
 		if (e->in_use && e->seq == m->n && is_mid(&e->to, from->record->mid.b) &&
 		    is_mid(&e->from, mid.b)) { /* the way back */

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/detector/rules.h"
 
-#include "core/node/node.h"
+#include "core/detector/probe.h"
+#include "core/detector/suspect.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
+#include "core/trust/fact.h"
 
 static kith_us interval(const struct kith_node *n)
 {

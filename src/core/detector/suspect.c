@@ -3,8 +3,21 @@
 
 #include "base/check.h"
 #include "core/detector/accuse.h"
+#include "core/detector/dispute.h"
 #include "core/detector/obituary.h"
-#include "core/node/node.h"
+#include "core/detector/probe.h"
+#include "core/local/health.h"
+#include "core/local/own.h"
+#include "core/local/partner.h"
+#include "core/members/evidence.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/members/trace.h"
+#include "core/runtime/state.h"
+#include "core/transport/gossip.h"
+#include "core/trust/fact.h"
+#include "core/trust/self.h"
 #include <string.h>
 
 /* --- weighing ------------------------------------------------------------------------------- */
@@ -64,7 +77,7 @@ static void fail(struct kith_node *n, struct kith_case *c)
 	kith_accuse(n, c, c->own_refused ? KITH_SUSPICION_REFUSAL : KITH_SUSPICION_SILENCE,
 		    c->own_refused ? KITH_PATH_TCP_REFUSED : KITH_PATH_DIRECT);
 	kith_peer_set_status(n, p, KITH_STATUS_FAILED, last != NULL ? &last->by : NULL);
-	n->suspects.has_private = n->suspects.has_private || kith_evidence_is_private(p);
+	n->suspects->has_private = n->suspects->has_private || kith_evidence_is_private(p);
 }
 
 static void withdraw(struct kith_node *n, struct kith_peer *p)
@@ -83,10 +96,10 @@ void kith_suspect_not_alone(struct kith_node *n, kith_us asked)
 {
 	uint32_t i;
 
-	if (!n->suspects.has_private || n->own.is_over)
+	if (!n->suspects->has_private || n->own->is_over)
 		return;
-	n->suspects.has_private = false;
-	for (i = 0; i < n->peers.count; i++) {
+	n->suspects->has_private = false;
+	for (i = 0; i < n->peers->count; i++) {
 		struct kith_peer *p = kith_ring_at(n, i);
 
 		if (!kith_evidence_is_private(p))
@@ -94,7 +107,7 @@ void kith_suspect_not_alone(struct kith_node *n, kith_us asked)
 		if (p->since < asked)
 			withdraw(n, p);
 		else
-			n->suspects.has_private = true;
+			n->suspects->has_private = true;
 	}
 }
 
@@ -180,12 +193,12 @@ static bool judge_refusal(struct kith_node *n, struct kith_case *c)
 static void judge(struct kith_node *n, struct kith_peer *p)
 {
 	struct kith_case *c = kith_peer_case(p);
-	const kith_us look = 2 * n->timing.probe_timeout * (n->health.score + 1);
+	const kith_us look = 2 * n->timing.probe_timeout * (n->health->score + 1);
 	uint8_t evidence, need;
 	bool is_fresh;
 	kith_us due;
 
-	if (c == NULL || p->is_self || !kith_peer_is_up(p) || n->own.is_over)
+	if (c == NULL || p->is_self || !kith_peer_is_up(p) || n->own->is_over)
 		return;
 	kith_evidence_weigh(n, p, &evidence, &need);
 	set_suspect(n, c, evidence, need);
@@ -203,7 +216,7 @@ static void judge(struct kith_node *n, struct kith_peer *p)
 	/* Our failed look must still be fresh when the time has come; nobody heard then, and somebody
 	 * now, says that it was our ears. */
 	is_fresh = kith_us_elapsed(c->looked_at, kith_us_max(due, n->now)) <= KITH_LOOK_FRESH(n) &&
-		   !(c->looked_alone && n->peers.heard > c->looked_at);
+		   !(c->looked_alone && n->peers->heard > c->looked_at);
 	if (is_fresh && n->now >= due) {
 		fail(n, c);
 	} else if (is_fresh) {
@@ -249,7 +262,7 @@ void kith_suspect_disown(struct kith_node *n, const struct kith_mid *by)
 {
 	uint32_t i;
 
-	for (i = 0; n->suspects.cases > 0 && i < n->peers.count; i++) {
+	for (i = 0; n->suspects->cases > 0 && i < n->peers->count; i++) {
 		struct kith_peer *p = kith_ring_at(n, i);
 		struct kith_case *c = kith_peer_case(p);
 		const struct kith_held *h = c != NULL ? kith_evidence_held_by(c, by) : NULL;
@@ -280,7 +293,7 @@ void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 {
 	struct kith_case *c;
 
-	if (!kith_peer_is_up(p) || n->own.is_over)
+	if (!kith_peer_is_up(p) || n->own->is_over)
 		return;
 	c = kith_evidence_open(n, p);
 	if (c == NULL)
@@ -306,7 +319,7 @@ void kith_suspect_answered(struct kith_node *n, struct kith_peer *p, kith_us beg
 	int i;
 
 	/* Who has left concludes nothing more, nothing good either. */
-	if (c == NULL || n->own.is_over)
+	if (c == NULL || n->own->is_over)
 		return;
 	if (kith_evidence_is_private(p)) {
 		remember(n, p, KITH_WHY_ANSWER, NULL, 0, 0);
@@ -366,7 +379,7 @@ bool kith_suspect_wants(const struct kith_node *n, const struct kith_peer *by,
 	bool has_room = c == NULL || c->held_count < KITH_SUSPICIONS_PER_TARGET;
 	int i;
 
-	if (n->own.is_over || target->status == KITH_STATUS_RESTARTING ||
+	if (n->own->is_over || target->status == KITH_STATUS_RESTARTING ||
 	    target->status == KITH_STATUS_LEFT)
 		return false;
 	for (i = 0; c != NULL && i < c->held_count; i++) {
@@ -382,7 +395,7 @@ bool kith_suspect_wants(const struct kith_node *n, const struct kith_peer *by,
  * not never: an honest one, cut off alone, holds us failed until we answer it. */
 static void suspected(struct kith_node *n, struct kith_case *c)
 {
-	struct kith_own *own = &n->own;
+	struct kith_own *own = n->own;
 	const kith_us at = kith_us_max(own->lone_next, n->now);
 
 	if (c->held_count >= 2) {

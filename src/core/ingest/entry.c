@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/ingest/entry.h"
 
-#include "core/node/node.h"
+#include "core/ingest/store.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/members/trace.h"
+#include "core/runtime/state.h"
+#include "core/transport/packet.h"
 
 enum kith_store_result kith_entry_convict(struct kith_node *n, struct kith_entry *e)
 {

@@ -1,25 +1,34 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/ingest/renew.h"
 
-#include "core/node/node.h"
+#include "core/ingest/entry.h"
+#include "core/local/own.h"
+#include "core/local/rotate.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/members/trace.h"
+#include "core/runtime/state.h"
+#include "core/transport/packet.h"
+#include "core/trust/fact.h"
+#include "core/trust/self.h"
 #include "core/trust/trust.h"
 #include "seal/certificate.h"
 #include <string.h>
 
 static void adopt(struct kith_node *n, struct kith_cert_fact *cert)
 {
-	struct kith_event e = {.kind = KITH_EVENT_RENEWED, .mid = n->own.secrets->identity.mid};
+	struct kith_event e = {.kind = KITH_EVENT_RENEWED, .mid = n->own->secrets->identity.mid};
 
 	kith_fact_ref(&cert->fact);
-	kith_fact_unref(n, &n->own.certificate->fact);
-	n->own.certificate = cert;
-	kith_peer_certify(n, n->own.peer, cert);
-	n->own.body.flags &= (uint8_t)~KITH_MEMBER_EPHEMERAL; /* who came by a ticket may stay now */
+	kith_fact_unref(n, &n->own->certificate->fact);
+	n->own->certificate = cert;
+	kith_peer_certify(n, n->own->peer, cert);
+	n->own->body.flags &= (uint8_t)~KITH_MEMBER_EPHEMERAL; /* who came by a ticket may stay now */
 	if (kith_trust_is_by_ticket(n, &cert->c))
-		n->own.body.flags |= KITH_MEMBER_EPHEMERAL;
+		n->own->body.flags |= KITH_MEMBER_EPHEMERAL;
 	kith_rotate(n); /* a young session is introduced, and that carries it */
 	kith_own_sign(n, KITH_OWN_START);
-	kith_trace(n, "renewed", n->own.peer, NULL);
+	kith_trace(n, "renewed", n->own->peer, NULL);
 	kith_out_event(n, &e);
 }
 
@@ -53,7 +62,7 @@ int kith_renew(struct kith_node *n, struct kith_bytes certificate)
 	p = kith_peer_find(n, &mid);
 	if (p == NULL)
 		return KITH_ENOTFOUND;
-	if (!kith_own_is_started(n) || n->own.is_over || c.serial < p->certificate->c.serial)
+	if (!kith_own_is_started(n) || n->own->is_over || c.serial < p->certificate->c.serial)
 		return KITH_ESTATE;
 	r = kith_trust_judge(n, certificate, p->certificate, &cert);
 	if (r != 0)
@@ -81,11 +90,11 @@ void kith_renew_ask(struct kith_node *n, struct kith_peer *p)
 
 void kith_renew_own(struct kith_node *n, struct kith_entry *e)
 {
-	const struct kith_cert_fact *ours = n->own.certificate;
+	const struct kith_cert_fact *ours = n->own->certificate;
 	struct kith_cert_fact *cert;
 	struct kith_certificate c;
 
-	if (e->certificate.len == 0 || n->own.is_over || n->own.token != 0 ||
+	if (e->certificate.len == 0 || n->own->is_over || n->own->token != 0 ||
 	    kith_cert_read(e->certificate.p, e->certificate.len, &c) != 0 ||
 	    c.serial <= ours->c.serial ||
 	    memcmp(c.identity, ours->c.identity, sizeof(c.identity)) != 0 ||

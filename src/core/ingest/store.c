@@ -2,10 +2,21 @@
 #include "core/ingest/store.h"
 
 #include "base/check.h"
+#include "core/detector/dispute.h"
 #include "core/detector/obituary.h"
+#include "core/detector/rules.h"
 #include "core/ingest/entry.h"
 #include "core/ingest/renew.h"
-#include "core/node/node.h"
+#include "core/local/own.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/members/tomb.h"
+#include "core/members/trace.h"
+#include "core/runtime/state.h"
+#include "core/transport/gossip.h"
+#include "core/trust/fact.h"
+#include "core/trust/rumor.h"
+#include "core/trust/self.h"
 #include "core/trust/trust.h"
 #include "seal/certificate.h"
 #include <string.h>
@@ -16,19 +27,19 @@
  * all of that other life while an epoch above it is being stored. */
 static enum kith_store_result own_record(struct kith_node *n, struct kith_entry *e)
 {
-	const struct kith_bytes ours = n->own.peer->record->fact.raw;
-	const int newer = kith_incarnation_cmp(e->head.epoch, e->head.seq, n->own.epoch,
-					       n->own.seq);
+	const struct kith_bytes ours = n->own->peer->record->fact.raw;
+	const int newer = kith_incarnation_cmp(e->head.epoch, e->head.seq, n->own->epoch,
+					       n->own->seq);
 	const bool is_ours = newer == 0 && e->record.len == ours.len &&
 			     memcmp(e->record.p, ours.p, ours.len) == 0;
 
-	if (newer < 0 || is_ours || n->own.token != 0) {
+	if (newer < 0 || is_ours || n->own->token != 0) {
 		KITH_DROP(n, record_old);
 		return KITH_STORE_OLD;
 	}
 	if (kith_entry_is_over_rate(n, e, KITH_NO_QUOTA))
 		return KITH_STORE_BAD;
-	if (!kith_entry_is_signed(n, e, n->own.secrets->identity.pk))
+	if (!kith_entry_is_signed(n, e, n->own->secrets->identity.pk))
 		return kith_entry_convict(n, e);
 	kith_own_reflected(n, e->head.epoch);
 	return KITH_STORE_OLD;
@@ -340,8 +351,8 @@ enum kith_store_result kith_store_record(struct kith_node *n, struct kith_peer *
 	}
 	if (e.head.kind == KITH_RECORD_REVOKE || e.head.kind == KITH_RECORD_VOUCH)
 		return kith_store_word(n, &e);
-	if (memcmp(e.head.owner.b, n->own.secrets->identity.mid.b, sizeof(e.head.owner.b)) == 0) {
-		e.owner = n->own.peer;
+	if (memcmp(e.head.owner.b, n->own->secrets->identity.mid.b, sizeof(e.head.owner.b)) == 0) {
+		e.owner = n->own->peer;
 		if (e.head.kind == KITH_RECORD_MEMBER) {
 			kith_renew_own(n, &e);
 			return own_record(n, &e);

@@ -1,7 +1,17 @@
 /* SPDX-License-Identifier: ISC */
 /* The way of a record of a service into this node. */
 #include "core/ingest/entry.h"
-#include "core/node/node.h"
+#include "core/ingest/store.h"
+#include "core/local/offer.h"
+#include "core/local/own.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
+#include "core/services/catalogue.h"
+#include "core/transport/gossip.h"
+#include "core/trust/fact.h"
+#include "core/trust/rumor.h"
+#include "core/trust/self.h"
 #include "core/trust/trust.h"
 
 /* A word of ours that we do not remember: somebody was cut off when we took it back. One that we can not
@@ -9,18 +19,18 @@
 static enum kith_store_result own_service(struct kith_node *n, struct kith_entry *e,
 					  const uint8_t key[KITH_SERVICE_KEY])
 {
-	const bool is_present = e->owner != NULL && e->head.epoch == n->own.epoch && n->own.token == 0 &&
-				n->offers.epoch == n->own.epoch;
+	const bool is_present = e->owner != NULL && e->head.epoch == n->own->epoch && n->own->token == 0 &&
+				n->offers->epoch == n->own->epoch;
 	const struct kith_service_entry *held = is_present ? kith_catalogue_find(n, e->owner, key) : NULL;
 	const bool is_foreign =
-		is_present && (e->head.seq > n->offers.seq ||
+		is_present && (e->head.seq > n->offers->seq ||
 			       (held != NULL && kith_catalogue_is_news(n, e->owner, key, e->head.seq,
 								       e->record)));
 
 	KITH_DROP(n, record_old);
 	if (!is_present || (held != NULL && !is_foreign) || kith_entry_is_over_rate(n, e, KITH_NO_QUOTA))
 		return KITH_STORE_OLD;
-	if (!kith_entry_is_signed(n, e, n->own.secrets->identity.pk))
+	if (!kith_entry_is_signed(n, e, n->own->secrets->identity.pk))
 		return kith_entry_convict(n, e);
 	if (is_foreign)
 		kith_own_reflected(n, e->head.epoch);

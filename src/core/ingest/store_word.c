@@ -1,8 +1,17 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/cur.h"
 #include "core/ingest/entry.h"
-#include "core/node/node.h"
+#include "core/ingest/expel.h"
+#include "core/ingest/store.h"
+#include "core/members/peer.h"
+#include "core/members/trace.h"
+#include "core/runtime/state.h"
+#include "core/transport/gossip.h"
+#include "core/trust/fact.h"
+#include "core/trust/rumor.h"
+#include "core/trust/self.h"
 #include "core/trust/trust.h"
+#include "core/trust/words.h"
 #include "seal/certificate.h"
 
 static enum kith_store_result drop_outside(struct kith_node *n, const struct kith_entry *e)

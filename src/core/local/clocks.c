@@ -2,7 +2,12 @@
 #include "core/local/clocks.h"
 
 #include "base/time.h"
-#include "core/node/node.h"
+#include "core/local/own.h"
+#include "core/local/rotate.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/runtime/state.h"
+#include "core/trust/words.h"
 #include <string.h>
 
 static int64_t magnitude(int64_t v)
@@ -37,7 +42,7 @@ static struct kith_clock_heard *place(struct kith_clocks *c)
 /* Those heard lately, in order; returns how many. */
 static uint32_t sorted(const struct kith_node *n, int64_t out[KITH_CLOCKS_KEPT])
 {
-	const struct kith_clocks *c = &n->clocks;
+	const struct kith_clocks *c = n->clocks;
 	uint32_t count = 0, i, j;
 
 	for (i = 0; i < c->count; i++) {
@@ -53,7 +58,7 @@ static uint32_t sorted(const struct kith_node *n, int64_t out[KITH_CLOCKS_KEPT])
 /* How many have to be heard before the median says anything. */
 static uint32_t need(const struct kith_node *n)
 {
-	const uint32_t *by = n->peers.by_status;
+	const uint32_t *by = n->peers->by_status;
 	const uint32_t up = by[KITH_STATUS_ALIVE] + by[KITH_STATUS_SUSPECT];
 	const uint32_t others = up > 1 ? up - 1 : 1;
 
@@ -62,7 +67,7 @@ static uint32_t need(const struct kith_node *n)
 
 static void tell(struct kith_node *n)
 {
-	struct kith_clocks *c = &n->clocks;
+	struct kith_clocks *c = n->clocks;
 	const int64_t apart_s = magnitude(c->ahead_s);
 	const bool differs = apart_s > (c->differs ? KITH_CLOCK_AGREES_S : KITH_CLOCK_DIFFERS_S);
 	struct kith_event e = {.kind = differs ? KITH_EVENT_CLOCK_DIFFERS : KITH_EVENT_CLOCK_AGREES,
@@ -90,7 +95,7 @@ static int64_t median(const int64_t *ahead_s, uint32_t count)
  * anybody was known, but only for the better. */
 static bool are_judges(const struct kith_node *n, const int64_t *ahead_s, uint32_t count)
 {
-	const struct kith_clocks *c = &n->clocks;
+	const struct kith_clocks *c = n->clocks;
 
 	return count >= need(n) || (c->others > 0 && count > c->others &&
 				    magnitude(median(ahead_s, count)) < magnitude(c->ahead_s));
@@ -99,7 +104,7 @@ static bool are_judges(const struct kith_node *n, const int64_t *ahead_s, uint32
 /* moved: by our own clock, which tells all there is to know. */
 static void judge(struct kith_node *n, bool moved)
 {
-	struct kith_clocks *c = &n->clocks;
+	struct kith_clocks *c = n->clocks;
 	int64_t ahead_s[KITH_CLOCKS_KEPT];
 	const uint32_t count = sorted(n, ahead_s);
 
@@ -118,7 +123,7 @@ static void withdraw_suspicions(struct kith_node *n)
 {
 	uint32_t i;
 
-	for (i = 0; i < n->peers.count; i++)
+	for (i = 0; i < n->peers->count; i++)
 		kith_own_withdraw(n, kith_ring_at(n, i));
 }
 
@@ -131,7 +136,7 @@ static int64_t ahead_of_belief_s(const struct kith_node *n)
 /* The time by which we sign, less that of the others, as far as they are known. */
 static int64_t signs_ahead_s(const struct kith_node *n)
 {
-	return n->clocks.others > 0 ? n->clocks.ahead_s - ahead_of_belief_s(n) : 0;
+	return n->clocks->others > 0 ? n->clocks->ahead_s - ahead_of_belief_s(n) : 0;
 }
 
 bool kith_clocks_are_far(const struct kith_node *n)
@@ -143,7 +148,7 @@ bool kith_clocks_are_far(const struct kith_node *n)
  * is known. What was signed by the wrong one may be taken for expired, or from the future. */
 static bool mend(struct kith_node *n)
 {
-	struct kith_clocks *c = &n->clocks;
+	struct kith_clocks *c = n->clocks;
 
 	if (!c->is_stale || kith_clocks_are_far(n))
 		return false;
@@ -158,10 +163,10 @@ static bool mend(struct kith_node *n)
 
 static void heard(struct kith_node *n, const struct kith_mid *mid, int64_t ahead_s)
 {
-	struct kith_clock_heard *h = find(&n->clocks, mid);
+	struct kith_clock_heard *h = find(n->clocks, mid);
 
 	if (h == NULL)
-		h = place(&n->clocks);
+		h = place(n->clocks);
 	*h = (struct kith_clock_heard){*mid, n->now, ahead_s};
 	judge(n, false);
 	(void)mend(n); /* who told us that ours is wrong may have been wrong itself */
@@ -177,9 +182,9 @@ static int64_t nearest(int64_t told, int64_t guess)
  * it was one of the two clocks that was set, most likely right: to what we believe the time to be. */
 void kith_clocks_ack(struct kith_node *n, const struct kith_mid *mid, uint32_t clock)
 {
-	const struct kith_clock_heard *h = find(&n->clocks, mid);
+	const struct kith_clock_heard *h = find(n->clocks, mid);
 	const int64_t right = ahead_of_belief_s(n);
-	const int64_t known = h != NULL ? h->ahead_s : n->clocks.others > 0 ? n->clocks.ahead_s : right;
+	const int64_t known = h != NULL ? h->ahead_s : n->clocks->others > 0 ? n->clocks->ahead_s : right;
 	const int64_t told = (int64_t)kith_wall_unix_s(n) - (int64_t)clock;
 	const int64_t near = nearest(told, known);
 
@@ -195,7 +200,7 @@ void kith_clocks_hello(struct kith_node *n, const struct kith_mid *mid, uint32_t
  * in several steps. */
 void kith_clocks_moved(struct kith_node *n, int64_t wall_by_ms, int64_t now_by_ms)
 {
-	struct kith_clocks *c = &n->clocks;
+	struct kith_clocks *c = n->clocks;
 	const int64_t by_s = wall_by_ms / 1000, now_by_s = now_by_ms / 1000;
 	bool is_rotated;
 	int64_t before_s;
@@ -209,7 +214,7 @@ void kith_clocks_moved(struct kith_node *n, int64_t wall_by_ms, int64_t now_by_m
 	judge(n, by_s != 0);
 	/* All clocks may follow the same wrong one, and nobody would know any more who is expelled. */
 	if (now_by_s > KITH_RECORD_SLACK_S)
-		n->words.doubt = kith_us_add(n->now, KITH_WORDS_DOUBT);
+		n->words->doubt = kith_us_add(n->now, KITH_WORDS_DOUBT);
 	c->moved_s += now_by_s;
 	c->is_stale |= magnitude(c->moved_s) > KITH_RECORD_SLACK_S;
 	is_rotated = kith_rotate_jumped(n, wall_by_ms);

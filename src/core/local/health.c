@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/local/health.h"
 
-#include "core/node/node.h"
+#include "core/runtime/state.h"
 
 void kith_health_adjust(struct kith_node *n, int by)
 {
-	const int health = KITH_USES(n, LOCAL_HEALTH) ? n->health.score + by : 0;
+	const int health = KITH_USES(n, LOCAL_HEALTH) ? n->health->score + by : 0;
 
-	n->health.score = (uint8_t)(health < 0		       ? 0
-				    : health > KITH_HEALTH_MAX ? KITH_HEALTH_MAX
-							       : health);
-	n->stats.health = n->health.score;
+	n->health->score = (uint8_t)(health < 0			? 0
+				     : health > KITH_HEALTH_MAX ? KITH_HEALTH_MAX
+								: health);
+	n->stats.health = n->health->score;
 }

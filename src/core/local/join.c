@@ -2,13 +2,19 @@
 #include "core/local/join.h"
 
 #include "base/addr.h"
-#include "core/node/node.h"
+#include "core/local/partner.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/runtime/state.h"
+#include "core/transport/packet.h"
+#include "core/transport/stream.h"
+#include "core/trust/self.h"
 #include <string.h>
 
 /* The i-th of seeds and hints; NULL at the end. */
 static struct kith_dial *dial_at(struct kith_node *n, uint32_t i)
 {
-	struct kith_join_state *j = &n->join;
+	struct kith_join_state *j = n->join;
 
 	if (i < j->seed_count)
 		return &j->dials[i];
@@ -18,7 +24,7 @@ static struct kith_dial *dial_at(struct kith_node *n, uint32_t i)
 
 bool kith_join_init(struct kith_node *n)
 {
-	return kith_timer_init(n, &n->join.sweep, KITH_TIMER_RESEED, NULL);
+	return kith_timer_init(n, &n->join->sweep, KITH_TIMER_RESEED, NULL);
 }
 
 void kith_join_fini(struct kith_node *n)
@@ -28,23 +34,23 @@ void kith_join_fini(struct kith_node *n)
 
 	for (i = 0; (d = dial_at(n, i)) != NULL; i++)
 		kith_timer_fini(n, &d->timer);
-	kith_timer_fini(n, &n->join.sweep);
+	kith_timer_fini(n, &n->join->sweep);
 }
 
 /* Somebody besides ourselves is up. */
 static bool has_company(const struct kith_node *n)
 {
-	return kith_peers_up(n) > (kith_peer_is_up(n->own.peer) ? 1u : 0u);
+	return kith_peers_up(n) > (kith_peer_is_up(n->own->peer) ? 1u : 0u);
 }
 
 static bool is_settled(const struct kith_node *n)
 {
-	return n->partners.is_joined && has_company(n);
+	return n->partners->is_joined && has_company(n);
 }
 
 static bool is_running(const struct kith_node *n)
 {
-	return n->own.peer != NULL && !n->own.is_over;
+	return n->own->peer != NULL && !n->own->is_over;
 }
 
 static bool is_free(const struct kith_dial *d)
@@ -63,7 +69,7 @@ static bool is_listed_by_up(const struct kith_node *n, const struct kith_addr *a
 {
 	uint32_t i;
 
-	for (i = 0; i < n->peers.count; i++) {
+	for (i = 0; i < n->peers->count; i++) {
 		const struct kith_peer *p = kith_ring_at(n, i);
 
 		if (!p->is_self && kith_peer_is_up(p) && kith_peer_lists(p, a) >= 0)
@@ -74,19 +80,19 @@ static bool is_listed_by_up(const struct kith_node *n, const struct kith_addr *a
 
 static bool is_hint(const struct kith_node *n, const struct kith_dial *d)
 {
-	return d >= &n->join.dials[KITH_SEEDS_MAX];
+	return d >= &n->join->dials[KITH_SEEDS_MAX];
 }
 
 /* Whether it would tell us something that those do not whom we probe. */
 static bool is_wanted(const struct kith_node *n, const struct kith_dial *d)
 {
-	const bool is_cut_off = n->peers.isolated || !has_company(n);
+	const bool is_cut_off = n->peers->isolated || !has_company(n);
 
-	if (is_hint(n, d) && !n->partners.is_joined)
+	if (is_hint(n, d) && !n->partners->is_joined)
 		return true; /* its address may be that of a member that was up in our last life */
 	if (d->is_forced || (!is_hint(n, d) && d->seed.result == KITH_SEED_FULL))
 		return true;
-	if (d->seed.result == KITH_SEED_SELF && kith_peer_lists(n->own.peer, &d->seed.addr) >= 0)
+	if (d->seed.result == KITH_SEED_SELF && kith_peer_lists(n->own->peer, &d->seed.addr) >= 0)
 		return false;
 	return (is_cut_off || !is_hint(n, d)) && !is_listed_by_up(n, &d->seed.addr);
 }
@@ -97,7 +103,7 @@ static kith_us longest_wait(const struct kith_node *n, const struct kith_dial *d
 {
 	if (is_settled(n) || (d->seed.result != KITH_SEED_CLOSED && d->seed.result != KITH_SEED_BUSY))
 		return KITH_DIAL_MAX;
-	return !n->partners.is_joined && d->seed.attempts <= KITH_DIAL_CROWD_TRIES ? KITH_DIAL_CROWD
+	return !n->partners->is_joined && d->seed.attempts <= KITH_DIAL_CROWD_TRIES ? KITH_DIAL_CROWD
 										  : KITH_DIAL_BUSY;
 }
 
@@ -128,7 +134,7 @@ static void dial_ended(struct kith_node *n, struct kith_dial *d, enum kith_seed_
 	if (result == KITH_SEED_JOINED)
 		d->wait = KITH_DIAL_FIRST;
 	if (result == KITH_SEED_SELF && !has_company(n) && is_only_seed(n))
-		n->partners.is_joined = true;
+		n->partners->is_joined = true;
 	if (!is_hint(n, d) && !is_repeat) {
 		if (result == KITH_SEED_JOINED)
 			KITH_COUNT(n, joins);
@@ -149,9 +155,9 @@ static uint32_t connected_dials(struct kith_node *n)
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < n->join.seed_count; i++)
-		count += n->join.dials[i].stream != 0 &&
-			 kith_stream_is_accepted(n, n->join.dials[i].stream);
+	for (uint32_t i = 0; i < n->join->seed_count; i++)
+		count += n->join->dials[i].stream != 0 &&
+			 kith_stream_is_accepted(n, n->join->dials[i].stream);
 	return count;
 }
 
@@ -159,7 +165,7 @@ void kith_join_on_seed(struct kith_node *n, void *owner)
 {
 	struct kith_dial *d = owner;
 
-	if (d->stream != 0 || n->own.peer == NULL || n->own.is_over)
+	if (d->stream != 0 || n->own->peer == NULL || n->own->is_over)
 		return;
 	if (!is_wanted(n, d)) {
 		/* A member has it now; should that fail, kith_join_wake() comes back to it. It may have
@@ -174,12 +180,12 @@ void kith_join_on_seed(struct kith_node *n, void *owner)
 		return;
 	}
 	d->seed.attempts++;
-	if (kith_peer_lists(n->own.peer, &d->seed.addr) >= 0) {
+	if (kith_peer_lists(n->own->peer, &d->seed.addr) >= 0) {
 		dial_ended(n, d, KITH_SEED_SELF);
 		return;
 	}
 	d->stream = kith_stream_dial(n, &d->seed.addr, KITH_STREAM_FOR_SEED, NULL,
-				     (uint32_t)(d - n->join.dials));
+				     (uint32_t)(d - n->join->dials));
 	if (d->stream == 0)
 		kith_timer_set(n, &d->timer, kith_us_add(n->now, kith_timer_jittered(n, d->wait)));
 	/* Whom it has no time for it can at least tell others of. */
@@ -189,8 +195,8 @@ void kith_join_on_seed(struct kith_node *n, void *owner)
 
 static void schedule_sweep(struct kith_node *n)
 {
-	if (is_running(n) && n->join.seed_count > 0 && !kith_timer_is_set(&n->join.sweep))
-		kith_timer_set(n, &n->join.sweep,
+	if (is_running(n) && n->join->seed_count > 0 && !kith_timer_is_set(&n->join->sweep))
+		kith_timer_set(n, &n->join->sweep,
 			       kith_us_add(n->now, kith_timer_jittered(n, KITH_RESEED_GAP)));
 }
 
@@ -202,8 +208,8 @@ void kith_join_on_sweep(struct kith_node *n, void *owner)
 	schedule_sweep(n);
 	if (!is_running(n) || kith_rng_below(&n->rng, kith_peers_up(n)) >= KITH_RESEEDERS)
 		return;
-	for (uint32_t i = 0; i < n->join.seed_count; i++) {
-		struct kith_dial *d = &n->join.dials[i];
+	for (uint32_t i = 0; i < n->join->seed_count; i++) {
+		struct kith_dial *d = &n->join->dials[i];
 
 		if (!is_idle(d) || kith_timer_is_set(&d->timer) ||
 		    (d->is_alias && kith_rng_below(&n->rng, KITH_RESEED_ALIAS_ODDS) != 0))
@@ -217,9 +223,9 @@ static struct kith_dial *dial_of(struct kith_node *n, const struct kith_addr *a)
 {
 	uint32_t i;
 
-	for (i = 0; i < n->join.seed_count; i++)
-		if (kith_addr_eq(&n->join.dials[i].seed.addr, a))
-			return &n->join.dials[i];
+	for (i = 0; i < n->join->seed_count; i++)
+		if (kith_addr_eq(&n->join->dials[i].seed.addr, a))
+			return &n->join->dials[i];
 	return NULL;
 }
 
@@ -233,7 +239,7 @@ static void remove_seed(struct kith_node *n, struct kith_dial *d)
 
 static int add_seed(struct kith_node *n, const struct kith_addr *a, struct kith_dial **added)
 {
-	struct kith_join_state *j = &n->join;
+	struct kith_join_state *j = n->join;
 	uint32_t at = 0;
 
 	while (at < j->seed_count && !is_free(&j->dials[at]))
@@ -260,9 +266,9 @@ static bool is_removable(const struct kith_dial *d)
 /* Frees the slot of one managed seed. Returns false if there is none. */
 static bool evict_seed(struct kith_node *n)
 {
-	for (uint32_t i = n->join.seed_count; i-- > 0;)
-		if (is_removable(&n->join.dials[i])) {
-			remove_seed(n, &n->join.dials[i]);
+	for (uint32_t i = n->join->seed_count; i-- > 0;)
+		if (is_removable(&n->join->dials[i])) {
+			remove_seed(n, &n->join->dials[i]);
 			return true;
 		}
 	return false;
@@ -279,7 +285,7 @@ int kith_join_add(struct kith_node *n, const struct kith_addr *seeds, size_t cou
 		if (error != 0)
 			return error;
 		d->is_forced = true;
-		if (n->own.peer != NULL && d->stream == 0)
+		if (n->own->peer != NULL && d->stream == 0)
 			kith_timer_set(n, &d->timer, n->now);
 	}
 	return 0;
@@ -295,8 +301,8 @@ int kith_join_set(struct kith_node *n, const struct kith_addr *seeds, size_t cou
 {
 	uint32_t added = 0;
 
-	for (uint32_t i = 0; i < n->join.seed_count; i++) {
-		struct kith_dial *d = &n->join.dials[i];
+	for (uint32_t i = 0; i < n->join->seed_count; i++) {
+		struct kith_dial *d = &n->join->dials[i];
 
 		if (kith_addr_is_among(&d->seed.addr, seeds, count))
 			d->is_managed = true;
@@ -321,7 +327,7 @@ int kith_join_set(struct kith_node *n, const struct kith_addr *seeds, size_t cou
 
 void kith_join_hint(struct kith_node *n, const struct kith_addr *a)
 {
-	struct kith_join_state *j = &n->join;
+	struct kith_join_state *j = n->join;
 	uint32_t at = j->hints_seen++;
 	struct kith_dial *d;
 
@@ -358,7 +364,7 @@ void kith_join_start(struct kith_node *n)
 		kith_partner_now(n);
 	else
 		/* The first of a cluster has nobody to ask. */
-		n->partners.is_joined = is_only_seed(n);
+		n->partners->is_joined = is_only_seed(n);
 }
 
 void kith_join_stop(struct kith_node *n)
@@ -372,7 +378,7 @@ void kith_join_stop(struct kith_node *n)
 			kith_stream_abandon(n, d->stream);
 		d->stream = 0;
 	}
-	kith_timer_stop(n, &n->join.sweep);
+	kith_timer_stop(n, &n->join->sweep);
 	kith_partners_stop(n);
 }
 
@@ -392,9 +398,9 @@ void kith_join_wake(struct kith_node *n)
 	struct kith_dial *d;
 	uint32_t i;
 
-	for (i = 0; i < n->join.seed_count; i++)
-		n->join.dials[i].is_alias = false; /* it may have led to the lost member */
-	if (!is_running(n) || (has_company(n) && !n->peers.isolated))
+	for (i = 0; i < n->join->seed_count; i++)
+		n->join->dials[i].is_alias = false; /* it may have led to the lost member */
+	if (!is_running(n) || (has_company(n) && !n->peers->isolated))
 		return;
 	for (i = 0; (d = dial_at(n, i)) != NULL; i++)
 		if (is_idle(d))
@@ -405,7 +411,7 @@ void kith_join_wake(struct kith_node *n)
 
 void kith_join_on_end(struct kith_node *n, uint32_t seed, enum kith_seed_result result)
 {
-	dial_ended(n, &n->join.dials[seed], result);
+	dial_ended(n, &n->join->dials[seed], result);
 	/* A busy seed has named others, and who asks a dead one may have been found by others meanwhile:
 	 * they are asked instead. */
 	if (result != KITH_SEED_JOINED && has_company(n))

@@ -3,40 +3,47 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/local/own.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
+#include "core/services/catalogue.h"
 #include "core/services/parts.h"
+#include "core/transport/gossip.h"
+#include "core/trust/fact.h"
+#include "core/trust/rumor.h"
+#include "core/trust/self.h"
 #include "core/trust/trust.h"
 #include <string.h>
 
 bool kith_own_offers_init(struct kith_node *n)
 {
-	return kith_timer_init(n, &n->offers.timer, KITH_TIMER_OFFER, NULL);
+	return kith_timer_init(n, &n->offers->timer, KITH_TIMER_OFFER, NULL);
 }
 
 void kith_own_offers_fini(struct kith_node *n)
 {
 	uint32_t i;
 
-	kith_timer_fini(n, &n->offers.timer);
-	for (i = 0; i < n->offers.count; i++)
-		kith_mem_free(&n->alloc, n->offers.table[i].body);
-	kith_mem_free(&n->alloc, n->offers.table);
-	memset(&n->offers, 0, sizeof(n->offers));
+	kith_timer_fini(n, &n->offers->timer);
+	for (i = 0; i < n->offers->count; i++)
+		kith_mem_free(&n->alloc, n->offers->table[i].body);
+	kith_mem_free(&n->alloc, n->offers->table);
+	memset(n->offers, 0, sizeof(*n->offers));
 }
 
 static struct kith_service_pending *find(const struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY])
 {
 	uint32_t i;
 
-	for (i = 0; i < n->offers.count; i++)
-		if (memcmp(n->offers.table[i].key, key, KITH_SERVICE_KEY) == 0)
-			return &n->offers.table[i];
+	for (i = 0; i < n->offers->count; i++)
+		if (memcmp(n->offers->table[i].key, key, KITH_SERVICE_KEY) == 0)
+			return &n->offers->table[i];
 	return NULL;
 }
 
 static void take_out(struct kith_node *n, struct kith_service_pending *o)
 {
-	struct kith_local_services *os = &n->offers;
+	struct kith_local_services *os = n->offers;
 
 	os->withdrawn -= o->is_withdrawn ? 1 : 0;
 	kith_mem_free(&n->alloc, o->body);
@@ -48,7 +55,7 @@ static void take_out(struct kith_node *n, struct kith_service_pending *o)
 static void become_due(struct kith_node *n, struct kith_service_pending *o)
 {
 	if (!o->is_due)
-		o->due = n->offers.turns++;
+		o->due = n->offers->turns++;
 	o->is_due = true;
 }
 
@@ -59,13 +66,13 @@ static struct kith_service_pending *next_due(struct kith_node *n)
 	struct kith_service_pending *next = NULL;
 	uint32_t i;
 
-	if (!kith_bucket_has(&n->offers.all, n->now, KITH_SERVICE_RATE, KITH_SERVICE_BURST))
+	if (!kith_bucket_has(&n->offers->all, n->now, KITH_SERVICE_RATE, KITH_SERVICE_BURST))
 		return NULL;
-	for (i = 0; i < n->offers.count; i++) {
-		struct kith_service_pending *o = &n->offers.table[i];
+	for (i = 0; i < n->offers->count; i++) {
+		struct kith_service_pending *o = &n->offers->table[i];
 
 		if (o->is_due &&
-		    (o->is_withdrawn || !kith_catalogue_is_full(n, n->own.peer, o->key)) &&
+		    (o->is_withdrawn || !kith_catalogue_is_full(n, n->own->peer, o->key)) &&
 		    kith_bucket_has(&o->each, n->now, KITH_SERVICE_EACH_RATE, KITH_SERVICE_EACH_BURST) &&
 		    (next == NULL || (o->is_withdrawn && !next->is_withdrawn) ||
 		     (o->is_withdrawn == next->is_withdrawn && o->due < next->due)))
@@ -78,20 +85,20 @@ static struct kith_service_pending *next_due(struct kith_node *n)
 static bool sign(struct kith_node *n, struct kith_service_pending *o)
 {
 	struct kith_fact *record =
-		kith_own_service(n, n->offers.seq + 1, (struct kith_bytes){o->body, o->len});
+		kith_own_service(n, n->offers->seq + 1, (struct kith_bytes){o->body, o->len});
 	struct kith_service_entry *entry;
 
 	if (record == NULL)
 		return false;
-	n->offers.seq++; /* used, whatever becomes of it */
-	entry = kith_catalogue_add(n, n->own.peer, kith_service_record_of(record));
+	n->offers->seq++; /* used, whatever becomes of it */
+	entry = kith_catalogue_add(n, n->own->peer, kith_service_record_of(record));
 	if (entry != NULL)
 		kith_gossip_put(n, &entry->rumor, record, KITH_LANE_SERVICE);
 	kith_fact_unref(n, record);
 	if (entry == NULL)
 		return false;
 	(void)kith_bucket_take(&o->each, n->now, KITH_SERVICE_EACH_RATE, KITH_SERVICE_EACH_BURST);
-	(void)kith_bucket_take(&n->offers.all, n->now, KITH_SERVICE_RATE, KITH_SERVICE_BURST);
+	(void)kith_bucket_take(&n->offers->all, n->now, KITH_SERVICE_RATE, KITH_SERVICE_BURST);
 	o->is_said = true;
 	o->is_due = false;
 	return true;
@@ -102,11 +109,11 @@ static void begin_epoch(struct kith_node *n)
 {
 	uint32_t i;
 
-	n->offers.epoch = n->own.epoch;
-	n->offers.seq = 0;
-	for (i = 0; i < n->offers.count; i++) {
-		n->offers.table[i].is_said = false;
-		become_due(n, &n->offers.table[i]);
+	n->offers->epoch = n->own->epoch;
+	n->offers->seq = 0;
+	for (i = 0; i < n->offers->count; i++) {
+		n->offers->table[i].is_said = false;
+		become_due(n, &n->offers->table[i]);
 	}
 }
 
@@ -126,10 +133,10 @@ void kith_own_offers_sign(struct kith_node *n)
 	struct kith_service_pending *o;
 	bool is_news = false;
 
-	if (!kith_own_is_started(n) || n->own.is_over || n->own.token != 0 ||
-	    n->own.peer->record->epoch != n->own.epoch)
+	if (!kith_own_is_started(n) || n->own->is_over || n->own->token != 0 ||
+	    n->own->peer->record->epoch != n->own->epoch)
 		return; /* nothing is signed under an epoch that others have not heard of from us */
-	if (n->offers.epoch != n->own.epoch)
+	if (n->offers->epoch != n->own->epoch)
 		begin_epoch(n);
 	while ((o = next_due(n)) != NULL && sign(n, o)) {
 		is_news = true;
@@ -138,8 +145,8 @@ void kith_own_offers_sign(struct kith_node *n)
 	}
 	if (is_news)
 		kith_gossip_relay(n, NULL);
-	if (is_any_due(&n->offers))
-		kith_timer_set_earlier(n, &n->offers.timer, kith_us_add(n->now, KITH_SECOND));
+	if (is_any_due(n->offers))
+		kith_timer_set_earlier(n, &n->offers->timer, kith_us_add(n->now, KITH_SECOND));
 }
 
 void kith_offer_on_timer(struct kith_node *n, void *owner)
@@ -154,23 +161,23 @@ void kith_offer_on_timer(struct kith_node *n, void *owner)
  * send everybody's clients to whomever it likes. */
 static bool is_allowed(const struct kith_node *n, const struct kith_service_body *body)
 {
-	return kith_trust_allows_service(&n->own.certificate->c, body, n->own.body.addrs,
-					 n->own.body.addr_count);
+	return kith_trust_allows_service(&n->own->certificate->c, body, n->own->body.addrs,
+					 n->own->body.addr_count);
 }
 
 /* A new entry; NULL: no memory. */
 static struct kith_service_pending *add(struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY])
 {
-	void *table = n->offers.table;
+	void *table = n->offers->table;
 	struct kith_service_pending *o;
 
-	if (!kith_mem_grow(&n->alloc, &table, &n->offers.room, n->offers.count + 1, sizeof(*o)))
+	if (!kith_mem_grow(&n->alloc, &table, &n->offers->room, n->offers->count + 1, sizeof(*o)))
 		return NULL;
-	n->offers.table = table;
-	o = &n->offers.table[n->offers.count];
+	n->offers->table = table;
+	o = &n->offers->table[n->offers->count];
 	*o = (struct kith_service_pending){.len = 0};
 	memcpy(o->key, key, sizeof(o->key));
-	n->offers.count++;
+	n->offers->count++;
 	return o;
 }
 
@@ -188,7 +195,7 @@ static int say(struct kith_node *n, struct kith_service_pending *o, const uint8_
 	}
 	memcpy(copy, body.p, body.len);
 	kith_mem_free(&n->alloc, o->body);
-	n->offers.withdrawn += (withdraws ? 1 : 0) - (o->is_withdrawn ? 1 : 0);
+	n->offers->withdrawn += (withdraws ? 1 : 0) - (o->is_withdrawn ? 1 : 0);
 	o->body = copy;
 	o->len = (uint32_t)body.len;
 	o->is_withdrawn = withdraws;
@@ -228,8 +235,8 @@ static bool has_room(const struct kith_node *n, const struct kith_fragments *par
 		more += o == NULL || o->is_withdrawn ? 1 : 0;
 	}
 	return more == 0 ||
-	       (n->offers.count - n->offers.withdrawn + more <= KITH_SERVICES_PER_OWNER &&
-		n->offers.withdrawn < KITH_SERVICES_DELETED);
+	       (n->offers->count - n->offers->withdrawn + more <= KITH_SERVICES_PER_OWNER &&
+		n->offers->withdrawn < KITH_SERVICES_DELETED);
 }
 
 static int withdraw(struct kith_node *n, struct kith_service_pending *o,
@@ -249,7 +256,7 @@ static int withdraw(struct kith_node *n, struct kith_service_pending *o,
 /* Nothing of it is offered any longer. */
 static int drop(struct kith_node *n, struct kith_service_pending *o)
 {
-	if (o->is_said || (kith_own_is_started(n) && kith_catalogue_find(n, n->own.peer, o->key) != NULL))
+	if (o->is_said || (kith_own_is_started(n) && kith_catalogue_find(n, n->own->peer, o->key) != NULL))
 		return withdraw(n, o, o->key);
 	take_out(n, o); /* nobody has heard of it */
 	return 0;
@@ -323,7 +330,7 @@ int kith_own_offer_drop(struct kith_node *n, struct kith_bytes id)
 
 void kith_own_offer_reflected(struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY])
 {
-	if (find(n, key) == NULL && n->offers.withdrawn < KITH_SERVICES_DELETED &&
-	    (!kith_own_is_started(n) || kith_catalogue_find(n, n->own.peer, key) == NULL))
+	if (find(n, key) == NULL && n->offers->withdrawn < KITH_SERVICES_DELETED &&
+	    (!kith_own_is_started(n) || kith_catalogue_find(n, n->own->peer, key) == NULL))
 		(void)withdraw(n, NULL, key); /* without memory: when it comes again */
 }

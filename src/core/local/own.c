@@ -4,7 +4,19 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/local/health.h"
+#include "core/local/offer.h"
+#include "core/local/rotate.h"
+#include "core/members/evidence.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/members/trace.h"
+#include "core/runtime/state.h"
+#include "core/transport/gossip.h"
+#include "core/transport/packet.h"
+#include "core/trust/fact.h"
+#include "core/trust/rumor.h"
+#include "core/trust/self.h"
 #include "core/trust/trust.h"
 #include "wire/record.h"
 #include <string.h>
@@ -14,7 +26,7 @@
 
 int kith_own_init_identity(struct kith_node *n, const struct kith_config *c)
 {
-	struct kith_own *own = &n->own;
+	struct kith_own *own = n->own;
 
 	if (c->epoch >= EPOCH_MAX)
 		return KITH_EEPOCH;
@@ -26,7 +38,7 @@ int kith_own_init_identity(struct kith_node *n, const struct kith_config *c)
 
 int kith_own_init(struct kith_node *n, const struct kith_config *c)
 {
-	struct kith_own *own = &n->own;
+	struct kith_own *own = n->own;
 
 	if (!kith_timer_init(n, &own->timer, KITH_TIMER_OWN, NULL) || !kith_rotate_init(n))
 		return KITH_ENOMEM;
@@ -51,22 +63,22 @@ int kith_own_init(struct kith_node *n, const struct kith_config *c)
 
 void kith_own_fini(struct kith_node *n)
 {
-	kith_timer_fini(n, &n->own.timer);
+	kith_timer_fini(n, &n->own->timer);
 	kith_rotate_fini(n);
-	if (n->own.certificate != NULL)
-		kith_fact_unref(n, &n->own.certificate->fact);
-	n->own.certificate = NULL;
-	if (n->own.secrets != NULL)
-		kith_wipe(n->own.secrets, sizeof(*n->own.secrets));
-	kith_mem_free(&n->alloc, n->own.secrets);
-	n->own.secrets = NULL;
+	if (n->own->certificate != NULL)
+		kith_fact_unref(n, &n->own->certificate->fact);
+	n->own->certificate = NULL;
+	if (n->own->secrets != NULL)
+		kith_wipe(n->own->secrets, sizeof(*n->own->secrets));
+	kith_mem_free(&n->alloc, n->own->secrets);
+	n->own->secrets = NULL;
 }
 
 /* --- epoch ---------------------------------------------------------------------------------- */
 
 void kith_own_epoch(struct kith_node *n, uint32_t epoch)
 {
-	struct kith_own *own = &n->own;
+	struct kith_own *own = n->own;
 	struct kith_out o = {.kind = KITH_OUT_PERSIST, .epoch = epoch};
 
 	own->epoch_wanted = epoch;
@@ -79,7 +91,7 @@ void kith_own_withdraw(struct kith_node *n, const struct kith_peer *p)
 {
 	struct kith_case *c = kith_peer_case(p);
 	const struct kith_held *h =
-		c != NULL ? kith_evidence_held_by(c, &n->own.secrets->identity.mid) : NULL;
+		c != NULL ? kith_evidence_held_by(c, &n->own->secrets->identity.mid) : NULL;
 
 	if (h != NULL)
 		kith_evidence_drop(n, c, (int)(h - c->held));
@@ -91,13 +103,13 @@ static void withdraw_all(struct kith_node *n)
 {
 	uint32_t i;
 
-	for (i = 0; i < n->peers.count; i++)
+	for (i = 0; i < n->peers->count; i++)
 		kith_own_withdraw(n, kith_ring_at(n, i));
 }
 
 bool kith_own_persisted(struct kith_node *n, uint64_t token)
 {
-	struct kith_own *own = &n->own;
+	struct kith_own *own = n->own;
 
 	if (token == 0 || token != own->token || own->is_over)
 		return false;
@@ -116,7 +128,7 @@ bool kith_own_persisted(struct kith_node *n, uint64_t token)
  * each would override the other at the speed of the network, were it not for the back-off. */
 void kith_own_reflected(struct kith_node *n, uint32_t epoch)
 {
-	struct kith_own *own = &n->own;
+	struct kith_own *own = n->own;
 	struct kith_event e = {.kind = KITH_EVENT_DUPLICATE};
 
 	KITH_COUNT(n, duplicate_identity);
@@ -150,9 +162,9 @@ static struct kith_fact *sign(struct kith_node *n, struct kith_record_head *h,
 	KITH_ASSERT(r == 0);
 	KITH_COUNT(n, signatures_made);
 	what = kith_record_signed(out, h);
-	kith_sign(&n->own.secrets->identity, KITH_LABEL_RECORD, &n->cid, what.p, what.len,
+	kith_sign(&n->own->secrets->identity, KITH_LABEL_RECORD, &n->cid, what.p, what.len,
 		  out + h->len - KITH_RECORD_SIG);
-	r = kith_fact_record(n, (struct kith_bytes){out, h->len}, h, n->own.secrets->identity.pk,
+	r = kith_fact_record(n, (struct kith_bytes){out, h->len}, h, n->own->secrets->identity.pk,
 			     KITH_BELIEF_OURS, &f);
 	KITH_ASSERT(r == 0 || r == KITH_ENOMEM);
 	return r == 0 ? f : NULL;
@@ -161,7 +173,7 @@ static struct kith_fact *sign(struct kith_node *n, struct kith_record_head *h,
 /* Puts the signed record into the member table like anybody's; ours is where others see it too. */
 static bool take_over(struct kith_node *n, struct kith_member_fact *record)
 {
-	struct kith_own *own = &n->own;
+	struct kith_own *own = n->own;
 
 	if (own->peer != NULL)
 		return kith_peer_record(n, own->peer, own->certificate, record);
@@ -174,7 +186,7 @@ static bool take_over(struct kith_node *n, struct kith_member_fact *record)
  * wrong. */
 static uint32_t record_end(const struct kith_node *n)
 {
-	const struct kith_certificate *c = &n->own.certificate->c;
+	const struct kith_certificate *c = &n->own->certificate->c;
 	const uint32_t usual = kith_now_unix_s(n) + KITH_RECORD_LIFE_S;
 
 	return c->not_after < usual && !kith_trust_is_over(n, c) ? c->not_after : usual;
@@ -182,7 +194,7 @@ static uint32_t record_end(const struct kith_node *n)
 
 void kith_own_sign(struct kith_node *n, enum kith_own_cause cause)
 {
-	struct kith_own *own = &n->own;
+	struct kith_own *own = n->own;
 	uint8_t body[KITH_RECORD_MAX];
 	size_t body_len = sizeof(body) - KITH_RECORD_HEAD - KITH_RECORD_SIG;
 	struct kith_record_head h = {
@@ -235,15 +247,15 @@ struct kith_fact *kith_own_numbered(struct kith_node *n, uint8_t kind, uint32_t 
 {
 	struct kith_record_head h = {
 		.kind = kind,
-		.owner = n->own.secrets->identity.mid,
-		.epoch = n->own.epoch,
-		.seq = n->own.numbered + 1,
+		.owner = n->own->secrets->identity.mid,
+		.epoch = n->own->epoch,
+		.seq = n->own->numbered + 1,
 		.expires = kith_now_unix_s(n) + life_s,
 	};
 
-	if (!kith_own_is_started(n) || n->own.is_over || is_changing_epoch(&n->own))
+	if (!kith_own_is_started(n) || n->own->is_over || is_changing_epoch(n->own))
 		return NULL;
-	n->own.numbered++;
+	n->own->numbered++;
 	return sign(n, &h, body);
 }
 
@@ -251,22 +263,22 @@ struct kith_fact *kith_own_service(struct kith_node *n, uint32_t seq, struct kit
 {
 	struct kith_record_head h = {
 		.kind = KITH_RECORD_SERVICE,
-		.owner = n->own.secrets->identity.mid,
-		.epoch = n->own.epoch,
+		.owner = n->own->secrets->identity.mid,
+		.epoch = n->own->epoch,
 		.seq = seq,
 		.expires = 0, /* with the owner's */
 	};
 
-	KITH_ASSERT(kith_own_is_started(n) && !n->own.is_over);
+	KITH_ASSERT(kith_own_is_started(n) && !n->own->is_over);
 	return sign(n, &h, body);
 }
 
 void kith_own_refute_at(struct kith_node *n, kith_us at)
 {
-	if (n->own.peer == NULL || n->own.is_over)
+	if (n->own->peer == NULL || n->own->is_over)
 		return;
-	n->own.refute_due = true;
-	kith_timer_set_earlier(n, &n->own.timer, at);
+	n->own->refute_due = true;
+	kith_timer_set_earlier(n, &n->own->timer, at);
 }
 
 /* A lone suspector was answered: the next one waits. The charge comes with the answer, not with the
@@ -289,14 +301,14 @@ static void answer_suspectors(struct kith_node *n, const struct kith_mid *suspec
 		struct kith_packet pk;
 
 		if (p != NULL && !p->is_self && kith_packet_begin(n, &pk, p) &&
-		    kith_packet_add_record(&pk, n->own.peer->record->fact.raw))
+		    kith_packet_add_record(&pk, n->own->peer->record->fact.raw))
 			kith_packet_send(n, &pk);
 	}
 }
 
 void kith_own_refute(struct kith_node *n)
 {
-	struct kith_own *own = &n->own;
+	struct kith_own *own = n->own;
 	struct kith_mid by[KITH_SUSPICIONS_PER_TARGET];
 	const struct kith_case *c = own->peer != NULL ? kith_peer_case(own->peer) : NULL;
 	uint32_t suspectors, i;

@@ -1,12 +1,22 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/local/partner.h"
 
-#include "core/node/node.h"
+#include "core/local/join.h"
+#include "core/members/evidence.h"
+#include "core/members/peer.h"
+#include "core/members/trace.h"
+#include "core/members/zone.h"
+#include "core/runtime/state.h"
+#include "core/transport/gossip.h"
+#include "core/transport/stream.h"
+#include "core/trust/fact.h"
+#include "core/trust/rumor.h"
+#include "core/trust/self.h"
 #include <string.h>
 
 bool kith_partners_init(struct kith_node *n)
 {
-	struct kith_partners *s = &n->partners;
+	struct kith_partners *s = n->partners;
 
 	s->began = s->synced = s->differs_since = s->crowded = KITH_NEVER;
 	s->wait = KITH_PARTNER_FIRST;
@@ -16,12 +26,12 @@ bool kith_partners_init(struct kith_node *n)
 
 void kith_partners_fini(struct kith_node *n)
 {
-	kith_timer_fini(n, &n->partners.timer);
+	kith_timer_fini(n, &n->partners->timer);
 }
 
 void kith_partners_stop(struct kith_node *n)
 {
-	struct kith_partners *s = &n->partners;
+	struct kith_partners *s = n->partners;
 
 	kith_timer_stop(n, &s->timer);
 	if (s->stream != 0)
@@ -31,8 +41,8 @@ void kith_partners_stop(struct kith_node *n)
 
 void kith_partner_now(struct kith_node *n)
 {
-	if (!n->partners.is_joined)
-		kith_timer_set_earlier(n, &n->partners.timer, n->now);
+	if (!n->partners->is_joined)
+		kith_timer_set_earlier(n, &n->partners->timer, n->now);
 }
 
 /* --- whom ------------------------------------------------------------------------------------ */
@@ -41,8 +51,8 @@ static bool is_partner(const struct kith_node *n, const struct kith_mid *mid)
 {
 	uint32_t i;
 
-	for (i = 0; i < n->partners.count; i++)
-		if (memcmp(n->partners.with[i].b, mid->b, sizeof(mid->b)) == 0)
+	for (i = 0; i < n->partners->count; i++)
+		if (memcmp(n->partners->with[i].b, mid->b, sizeof(mid->b)) == 0)
 			return true;
 	return false;
 }
@@ -51,8 +61,8 @@ static bool is_seed(const struct kith_node *n, const struct kith_peer *p)
 {
 	uint32_t i;
 
-	for (i = 0; i < n->join.seed_count; i++)
-		if (kith_peer_lists(p, &n->join.dials[i].seed.addr) >= 0)
+	for (i = 0; i < n->join->seed_count; i++)
+		if (kith_peer_lists(p, &n->join->dials[i].seed.addr) >= 0)
 			return true;
 	return false;
 }
@@ -67,7 +77,7 @@ static struct kith_peer *next_partner(struct kith_node *n)
 	uint32_t i;
 
 	for (i = 0; i < count; i++) {
-		if (!n->partners.is_joined && is_partner(n, &some[i]->record->mid))
+		if (!n->partners->is_joined && is_partner(n, &some[i]->record->mid))
 			continue;
 		if (!is_seed(n, some[i]))
 			return some[i];
@@ -82,22 +92,22 @@ static bool sync_with(struct kith_node *n, const struct kith_peer *p)
 
 	if (r->body.addr_count == 0)
 		return false;
-	n->partners.stream = kith_stream_dial(n, &r->body.addrs[p->addr_index],
+	n->partners->stream = kith_stream_dial(n, &r->body.addrs[p->addr_index],
 						  KITH_STREAM_FOR_SYNC, &r->mid, 0);
-	n->partners.began = n->now;
-	n->partners.is_behind = false;
-	return n->partners.stream != 0;
+	n->partners->began = n->now;
+	n->partners->is_behind = false;
+	return n->partners->stream != 0;
 }
 
 /* --- when ------------------------------------------------------------------------------------ */
 
 void kith_partner_on_timer(struct kith_node *n, void *owner)
 {
-	struct kith_partners *s = &n->partners;
+	struct kith_partners *s = n->partners;
 	struct kith_peer *p;
 
 	(void)owner;
-	if (s->stream != 0 || n->own.is_over)
+	if (s->stream != 0 || n->own->is_over)
 		return;
 	if (s->is_joined && !s->is_catching_up && !s->is_behind)
 		return;
@@ -122,7 +132,7 @@ static kith_us bulk_until(const struct kith_partners *s)
 
 void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint32_t news, bool is_ours)
 {
-	struct kith_partners *s = &n->partners;
+	struct kith_partners *s = n->partners;
 
 	KITH_COUNT(n, syncs);
 	s->synced = n->now;
@@ -136,7 +146,7 @@ void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint3
 	} else if (is_ours) { /* what still brings something is no view that cannot become equal */
 		s->gap = kith_us_min(2 * s->gap, news > 0 ? KITH_SYNC_GAP_USUAL : KITH_SYNC_GAP);
 	}
-	n->gossip.bulk_until = bulk_until(s);
+	n->gossip->bulk_until = bulk_until(s);
 	s->is_catching_up = news > 0 && s->gap < KITH_SYNC_GAP;
 	if (s->is_joined) {
 		if (s->is_catching_up)
@@ -151,7 +161,7 @@ void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint3
 
 void kith_partner_on_end(struct kith_node *n, uint64_t stream, enum kith_seed_result result)
 {
-	struct kith_partners *s = &n->partners;
+	struct kith_partners *s = n->partners;
 
 	if (stream != s->stream)
 		return;
@@ -172,11 +182,11 @@ void kith_partner_on_end(struct kith_node *n, uint64_t stream, enum kith_seed_re
  * theirs differs. */
 static void count_agreement(struct kith_node *n, bool differs)
 {
-	struct kith_partners *s = &n->partners;
+	struct kith_partners *s = n->partners;
 
-	if (differs || s->agreed_sum != n->peers.leaf_sum)
+	if (differs || s->agreed_sum != n->peers->leaf_sum)
 		s->agreed = 0;
-	s->agreed_sum = n->peers.leaf_sum;
+	s->agreed_sum = n->peers->leaf_sum;
 	if (differs)
 		return;
 	if (s->agreed < KITH_AGREED && ++s->agreed == KITH_AGREED)
@@ -187,9 +197,9 @@ static void count_agreement(struct kith_node *n, bool differs)
 
 void kith_partner_behind(struct kith_node *n, const struct kith_peer *p)
 {
-	struct kith_partners *s = &n->partners;
+	struct kith_partners *s = n->partners;
 
-	if (!s->is_joined || s->stream != 0 || n->own.is_over)
+	if (!s->is_joined || s->stream != 0 || n->own->is_over)
 		return;
 	if (kith_us_elapsed(s->began, n->now) >= s->gap) {
 		(void)sync_with(n, p);
@@ -201,10 +211,10 @@ void kith_partner_behind(struct kith_node *n, const struct kith_peer *p)
 
 void kith_partner_root(struct kith_node *n, const struct kith_peer *p, bool differs)
 {
-	struct kith_partners *s = &n->partners;
+	struct kith_partners *s = n->partners;
 
 	count_agreement(n, differs);
-	if (n->suspects.has_private)
+	if (n->suspects->has_private)
 		kith_partner_behind(n, p);
 	if (!differs) {
 		s->differs_since = KITH_NEVER;

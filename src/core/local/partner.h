@@ -54,6 +54,6 @@ void kith_partner_behind(struct kith_node *n, const struct kith_peer *p);
 void kith_partner_root(struct kith_node *n, const struct kith_peer *p, bool differs);
 
 /* A synchronisation that brought so many was more than news under way. */
-#define KITH_SYNC_BULK(n) (8 + (n)->peers.count / 128)
+#define KITH_SYNC_BULK(n) (8 + (n)->peers->count / 128)
 
 #endif

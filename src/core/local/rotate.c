@@ -2,44 +2,51 @@
 #include "core/local/rotate.h"
 
 #include "base/cur.h"
-#include "core/node/node.h"
+#include "core/local/clocks.h"
+#include "core/local/own.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/members/talk.h"
+#include "core/members/trace.h"
+#include "core/runtime/state.h"
+#include "core/trust/self.h"
 #include <string.h>
 
 bool kith_rotate_init(struct kith_node *n)
 {
-	return kith_timer_init(n, &n->rotation.former, KITH_TIMER_FORMER, NULL);
+	return kith_timer_init(n, &n->rotation->former, KITH_TIMER_FORMER, NULL);
 }
 
 void kith_rotate_fini(struct kith_node *n)
 {
-	kith_timer_fini(n, &n->rotation.former);
+	kith_timer_fini(n, &n->rotation->former);
 }
 
 void kith_rotate(struct kith_node *n)
 {
-	struct kith_own *own = &n->own;
+	struct kith_own *own = n->own;
 	struct kith_own_secrets *s = own->secrets;
 	uint32_t i;
 
 	if (kith_own_is_started(n)) {
 		s->former = s->session;
-		kith_timer_set(n, &n->rotation.former, kith_us_add(n->now, KITH_FORMER_TIME));
+		kith_timer_set(n, &n->rotation->former, kith_us_add(n->now, KITH_FORMER_TIME));
 	}
 	kith_session_new(&s->session, &n->secret, &n->cid, &s->identity.mid);
 	memcpy(own->body.session_pk, s->session.pk, sizeof(own->body.session_pk));
-	n->own.session_since = n->now;
-	n->rotation.deaf = 0;
+	n->own->session_since = n->now;
+	n->rotation->deaf = 0;
 	KITH_COUNT(n, sessions);
-	for (i = 0; i < n->peers.count; i++)
+	for (i = 0; i < n->peers->count; i++)
 		kith_talk_rotate(n, kith_ring_at(n, i));
 }
 
 /* Whoever hears us knows our session's id: it is as good as any random number. */
 static kith_us end_of_life(const struct kith_node *n)
 {
-	const uint64_t sid = kith_get_u64(n->own.secrets->session.sid);
+	const uint64_t sid = kith_get_u64(n->own->secrets->session.sid);
 
-	return kith_us_add(n->own.session_since, KITH_REFRESH - (kith_us)(sid % (KITH_REFRESH / 4)));
+	return kith_us_add(n->own->session_since, KITH_REFRESH - (kith_us)(sid % (KITH_REFRESH / 4)));
 }
 
 kith_us kith_rotate_due(const struct kith_node *n)
@@ -58,7 +65,7 @@ void kith_rotate_old(struct kith_node *n)
 void kith_rotate_on_timer(struct kith_node *n, void *owner)
 {
 	(void)owner;
-	kith_wipe(&n->own.secrets->former, sizeof(n->own.secrets->former));
+	kith_wipe(&n->own->secrets->former, sizeof(n->own->secrets->former));
 }
 
 /* --- evidence -------------------------------------------------------------------------------- */
@@ -66,12 +73,12 @@ void kith_rotate_on_timer(struct kith_node *n, void *owner)
 /* Wrong evidence costs one more record. True: the caller signs it. */
 static bool on_evidence(struct kith_node *n)
 {
-	struct kith_own *own = &n->own;
+	struct kith_own *own = n->own;
 
-	if (!kith_own_is_started(n) || own->is_over || n->now < n->rotation.evidence_next ||
+	if (!kith_own_is_started(n) || own->is_over || n->now < n->rotation->evidence_next ||
 	    kith_clocks_are_far(n))
 		return false;
-	n->rotation.evidence_next = kith_us_add(n->now, KITH_ROTATE_GAP);
+	n->rotation->evidence_next = kith_us_add(n->now, KITH_ROTATE_GAP);
 	/* What was signed after the snapshot had numbers, too. */
 	if (own->numbered < kith_now_unix_s(n))
 		own->numbered = kith_now_unix_s(n);
@@ -87,14 +94,14 @@ bool kith_rotate_jumped(struct kith_node *n, int64_t by_ms)
 
 void kith_rotate_answered(struct kith_node *n)
 {
-	n->rotation.deaf = 0;
+	n->rotation->deaf = 0;
 }
 
 void kith_rotate_deaf(struct kith_node *n)
 {
-	if (++n->rotation.deaf < KITH_ROTATE_DEAF)
+	if (++n->rotation->deaf < KITH_ROTATE_DEAF)
 		return;
-	n->rotation.deaf = 0;
+	n->rotation->deaf = 0;
 	if (on_evidence(n))
 		kith_own_sign(n, KITH_OWN_START);
 }
@@ -103,15 +110,15 @@ void kith_rotate_deaf(struct kith_node *n)
 
 bool kith_rotate_is_former(const struct kith_node *n, const uint8_t *rtag)
 {
-	return kith_timer_is_set(&n->rotation.former) &&
-	       memcmp(rtag, n->own.secrets->former.sid, 3) == 0;
+	return kith_timer_is_set(&n->rotation->former) &&
+	       memcmp(rtag, n->own->secrets->former.sid, 3) == 0;
 }
 
 int kith_rotate_pair(struct kith_node *n, const struct kith_peer *p, struct kith_pair *pair)
 {
-	const struct kith_own_secrets *s = n->own.secrets;
+	const struct kith_own_secrets *s = n->own->secrets;
 
-	if (!kith_bucket_take(&n->rotation.packets, n->now, 100, 200))
+	if (!kith_bucket_take(&n->rotation->packets, n->now, 100, 200))
 		return KITH_EFULL;
 	KITH_COUNT(n, key_agreements);
 	return kith_pair_make(pair, &s->former, &n->cid, &s->identity.mid, &p->record->mid,

@@ -3,7 +3,10 @@
 
 #include "base/check.h"
 #include "base/time.h"
-#include "core/node/node.h"
+#include "core/members/peer.h"
+#include "core/members/talk.h"
+#include "core/runtime/state.h"
+#include "core/trust/self.h"
 #include <string.h>
 
 enum {
@@ -168,7 +171,7 @@ void kith_coord_sample(struct kith_node *n, struct kith_peer *p, kith_us rtt, co
 	h->rtt_us[h->next] = (int32_t)rtt;
 	h->next = (uint8_t)((h->next + 1) % KITH_COORD_MEDIAN);
 	h->samples = (uint8_t)(h->samples + (h->samples < KITH_COORD_MEDIAN ? 1 : 0));
-	kith_coord_pull(&n->coord, &theirs, median(h), &n->own.secrets->identity.mid);
+	kith_coord_pull(n->coord, &theirs, median(h), &n->own->secrets->identity.mid);
 }
 
 const struct kith_coordinate *kith_coord_of(const struct kith_node *n, const struct kith_peer *p)
@@ -176,7 +179,7 @@ const struct kith_coordinate *kith_coord_of(const struct kith_node *n, const str
 	const struct kith_talk *t;
 
 	if (p->is_self)
-		return &n->coord;
+		return n->coord;
 	t = kith_talk_of(n, p);
 	return t != NULL && t->coord.is_known ? &t->coord.coord : NULL;
 }

@@ -2,7 +2,11 @@
 #include "core/members/evidence.h"
 
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
+#include "core/trust/fact.h"
+#include "core/trust/rumor.h"
 #include <string.h>
 
 struct kith_case *kith_evidence_open(struct kith_node *n, struct kith_peer *p)
@@ -20,7 +24,7 @@ struct kith_case *kith_evidence_open(struct kith_node *n, struct kith_peer *p)
 	c->suspect_at = c->refused_at = c->looked_at = KITH_NEVER;
 	c->expressed_at = c->tripled_at = KITH_NEVER;
 	p->ledger->kase = c;
-	n->suspects.cases++;
+	n->suspects->cases++;
 	return c;
 }
 
@@ -43,7 +47,7 @@ void kith_evidence_drop(struct kith_node *n, struct kith_case *c, int i)
 	memset(last, 0, sizeof(*last));
 	c->held_count--;
 	/* The suspicions of others may expire while the local evidence remains. */
-	n->suspects.has_private = n->suspects.has_private || kith_evidence_is_private(c->peer);
+	n->suspects->has_private = n->suspects->has_private || kith_evidence_is_private(c->peer);
 }
 
 void kith_evidence_close(struct kith_node *n, struct kith_peer *p)
@@ -57,7 +61,7 @@ void kith_evidence_close(struct kith_node *n, struct kith_peer *p)
 	kith_timer_fini(n, &c->timer);
 	kith_mem_free(&n->alloc, c);
 	p->ledger->kase = NULL;
-	n->suspects.cases--;
+	n->suspects->cases--;
 	kith_timer_stop(n, &p->ledger->reprobe);
 }
 

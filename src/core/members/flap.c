@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/members/flap.h"
 
-#include "core/node/node.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/members/trace.h"
+#include "core/runtime/state.h"
 
 /* What is left of it now: exact at each half-life, and a straight line between two of them. */
 static uint32_t penalty(const struct kith_flap *f, kith_us now)
@@ -26,7 +29,7 @@ static kith_us time_to(uint32_t from, uint32_t left)
 /* The network that fails takes many members with it. */
 static bool is_of_the_network(const struct kith_node *n)
 {
-	return n->peers.isolated || kith_us_elapsed(n->peers.rejoined, n->now) < KITH_FLAP_REJOINED;
+	return n->peers->isolated || kith_us_elapsed(n->peers->rejoined, n->now) < KITH_FLAP_REJOINED;
 }
 
 void kith_flap_returned(struct kith_node *n, struct kith_peer *p)
@@ -45,7 +48,7 @@ void kith_flap_returned(struct kith_node *n, struct kith_peer *p)
 		return;
 	if (!kith_timer_is_set(&f->release)) {
 		KITH_COUNT(n, quarantines);
-		n->ledgers.quarantined++;
+		n->ledgers->quarantined++;
 		kith_trace(n, "quarantine", p, NULL);
 	}
 	kith_timer_set(n, &f->release,
@@ -73,8 +76,8 @@ void kith_flap_release(struct kith_node *n, struct kith_peer *p)
 
 	f->penalty = 0;
 	kith_timer_stop(n, &f->release);
-	n->ledgers.quarantined--;
-	n->peers.changes++;
+	n->ledgers->quarantined--;
+	n->peers->changes++;
 	kith_trace(n, "release", p, NULL);
 	kith_peer_released(n, p);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/members/isolation.h"
 
-#include "core/node/node.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
 
 bool kith_peer_is_stopped(const struct kith_peer *p)
 {
@@ -10,7 +11,7 @@ bool kith_peer_is_stopped(const struct kith_peer *p)
 
 void kith_isolation_judge(struct kith_node *n)
 {
-	struct kith_peers *ps = &n->peers;
+	struct kith_peers *ps = n->peers;
 	const uint32_t failed = ps->by_status[KITH_STATUS_FAILED] - ps->stopped;
 	const bool is = failed >= 2 && failed * 3 > failed + kith_peers_present(n);
 	struct kith_event e = {.kind = is ? KITH_EVENT_ISOLATED : KITH_EVENT_REJOINED};

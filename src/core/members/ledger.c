@@ -3,7 +3,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/members/flap.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
 
 enum { TIDY_STEPS = 64 }; /* a burst that touched ten thousand members is over in minutes */
 
@@ -17,7 +19,7 @@ static const struct {
 
 void kith_ledgers_init(struct kith_node *n)
 {
-	kith_list_init(&n->ledgers.list);
+	kith_list_init(&n->ledgers->list);
 }
 
 struct kith_ledger *kith_ledger(struct kith_node *n, struct kith_peer *p)
@@ -38,8 +40,8 @@ struct kith_ledger *kith_ledger(struct kith_node *n, struct kith_peer *p)
 		return NULL;
 	}
 	l->peer = p;
-	kith_list_append(&n->ledgers.list, &l->link);
-	n->ledgers.count++;
+	kith_list_append(&n->ledgers->list, &l->link);
+	n->ledgers->count++;
 	p->ledger = l;
 	return l;
 }
@@ -52,8 +54,8 @@ void kith_ledger_free(struct kith_node *n, struct kith_peer *p)
 		return;
 	KITH_ASSERT(l->kase == NULL);
 	kith_list_remove(&l->link);
-	n->ledgers.count--;
-	n->ledgers.quarantined -= kith_timer_is_set(&l->flap.release) ? 1 : 0;
+	n->ledgers->count--;
+	n->ledgers->quarantined -= kith_timer_is_set(&l->flap.release) ? 1 : 0;
 	kith_timer_fini(n, &l->reprobe);
 	kith_timer_fini(n, &l->back);
 	kith_timer_fini(n, &l->flap.release);
@@ -80,18 +82,18 @@ static bool says_nothing(const struct kith_node *n, const struct kith_ledger *l,
 
 void kith_ledgers_tidy(struct kith_node *n, kith_us dispute_memory)
 {
-	uint32_t steps = n->ledgers.count < TIDY_STEPS ? n->ledgers.count : TIDY_STEPS;
+	uint32_t steps = n->ledgers->count < TIDY_STEPS ? n->ledgers->count : TIDY_STEPS;
 
 	for (; steps > 0; steps--) {
 		struct kith_ledger *l =
-			KITH_CONTAINER(n->ledgers.list.next, struct kith_ledger, link);
+			KITH_CONTAINER(n->ledgers->list.next, struct kith_ledger, link);
 
 		if (says_nothing(n, l, dispute_memory)) {
 			kith_ledger_free(n, l->peer);
 			continue;
 		}
 		kith_list_remove(&l->link);
-		kith_list_append(&n->ledgers.list, &l->link);
+		kith_list_append(&n->ledgers->list, &l->link);
 	}
 }
 

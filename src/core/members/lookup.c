@@ -2,12 +2,15 @@
 /* Finds and counts members without changing the table. core/members/peer.h declares these
  * functions. */
 #include "base/cur.h"
-#include "core/node/node.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/runtime/state.h"
+#include "core/trust/trust.h"
 #include <string.h>
 
 struct kith_peer *kith_peer_at(const struct kith_node *n, uint32_t slot)
 {
-	return kith_slab_has(&n->peers.table, slot) ? kith_slab_at(&n->peers.table, slot) : NULL;
+	return kith_slab_has(&n->peers->table, slot) ? kith_slab_at(&n->peers->table, slot) : NULL;
 }
 
 struct kith_peer *kith_peer_find(const struct kith_node *n, const struct kith_mid *mid)
@@ -19,28 +22,28 @@ struct kith_peer *kith_peer_find(const struct kith_node *n, const struct kith_mi
 
 struct kith_peer *kith_peer_by_sid(const struct kith_node *n, const uint8_t sid[KITH_SID_LEN])
 {
-	const uint32_t slot = kith_map_get(&n->peers.by_sid, kith_get_u64(sid));
+	const uint32_t slot = kith_map_get(&n->peers->by_sid, kith_get_u64(sid));
 
-	return slot == KITH_MAP_NONE ? NULL : kith_slab_at(&n->peers.table, slot);
+	return slot == KITH_MAP_NONE ? NULL : kith_slab_at(&n->peers->table, slot);
 }
 
 uint32_t kith_peers_present(const struct kith_node *n)
 {
-	const uint32_t *by = n->peers.by_status;
+	const uint32_t *by = n->peers->by_status;
 
 	return by[KITH_STATUS_ALIVE] + by[KITH_STATUS_SUSPECT] + by[KITH_STATUS_RESTARTING];
 }
 
 uint32_t kith_peers_up(const struct kith_node *n)
 {
-	return n->peers.by_status[KITH_STATUS_ALIVE] + n->peers.by_status[KITH_STATUS_SUSPECT];
+	return n->peers->by_status[KITH_STATUS_ALIVE] + n->peers->by_status[KITH_STATUS_SUSPECT];
 }
 
 uint32_t kith_peers_of_issuer(const struct kith_node *n, const uint8_t id[16])
 {
 	uint32_t i, count = 0;
 
-	for (i = 0; i < n->peers.count; i++) {
+	for (i = 0; i < n->peers->count; i++) {
 		const struct kith_peer *p = kith_ring_at(n, i);
 
 		count += kith_peer_is_present(p) && memcmp(p->certificate->c.issuer, id,

@@ -4,9 +4,22 @@
 #include "base/addr.h"
 #include "base/check.h"
 #include "base/cur.h"
+#include "core/members/evidence.h"
+#include "core/members/flap.h"
 #include "core/members/isolation.h"
-#include "core/node/node.h"
+#include "core/members/ledger.h"
+#include "core/members/ring.h"
+#include "core/members/root.h"
+#include "core/members/talk.h"
+#include "core/members/tomb.h"
+#include "core/members/trace.h"
+#include "core/members/zone.h"
+#include "core/runtime/state.h"
+#include "core/trust/fact.h"
+#include "core/trust/rumor.h"
+#include "core/trust/self.h"
 #include "core/trust/trust.h"
+#include "core/trust/words.h"
 #include <string.h>
 
 /* Which conclusions may follow which (row: from, column: to). FAILED leads back only through a
@@ -43,7 +56,7 @@ static uint64_t sid_key_of(const void *table, uint32_t slot)
 
 bool kith_peers_init(struct kith_node *n, const uint64_t secret[2])
 {
-	struct kith_peers *ps = &n->peers;
+	struct kith_peers *ps = n->peers;
 
 	kith_slab_init(&ps->table, &n->alloc, sizeof(struct kith_peer));
 	kith_map_init(&ps->by_sid, &n->alloc, secret, sid_key_of, &ps->table);
@@ -62,12 +75,12 @@ static void peer_free(struct kith_node *n, struct kith_peer *p)
 	kith_fact_unref(n, &p->certificate->fact);
 	kith_fact_unref(n, &p->record->fact);
 	kith_talk_forget(n, p);
-	kith_slab_give(&n->peers.table, p->slot);
+	kith_slab_give(&n->peers->table, p->slot);
 }
 
 void kith_peers_fini(struct kith_node *n)
 {
-	struct kith_peers *ps = &n->peers;
+	struct kith_peers *ps = n->peers;
 	uint32_t i;
 
 	/* Cases first: each looks for its suspectors. */
@@ -86,7 +99,7 @@ void kith_peers_fini(struct kith_node *n)
 
 static void remember_recent(struct kith_node *n, const struct kith_peer *p)
 {
-	struct kith_peers *ps = &n->peers;
+	struct kith_peers *ps = n->peers;
 
 	ps->recent[ps->recent_at++ % KITH_NAMES_MAX] = p->slot;
 }
@@ -116,7 +129,7 @@ static void set_facts(struct kith_node *n, struct kith_peer *p, struct kith_cert
 		kith_fact_unref(n, &p->certificate->fact);
 	p->certificate = certificate;
 	if (former != NULL && !is_same)
-		kith_map_drop(&n->peers.by_sid, kith_get_u64(former->sid));
+		kith_map_drop(&n->peers->by_sid, kith_get_u64(former->sid));
 	if (former != NULL)
 		kith_rumor_drop(n, &p->rumor, &former->fact);
 	kith_fact_ref(&record->fact);
@@ -127,7 +140,7 @@ static void set_facts(struct kith_node *n, struct kith_peer *p, struct kith_cert
 	}
 	if (is_same)
 		return;
-	is_put = kith_map_put(&n->peers.by_sid, kith_get_u64(record->sid), p->slot);
+	is_put = kith_map_put(&n->peers->by_sid, kith_get_u64(record->sid), p->slot);
 	KITH_ASSERT(is_put);
 	kith_talk_renew(n, p);
 	p->has_no_pair = false;
@@ -138,21 +151,21 @@ static void note_record(struct kith_node *n, struct kith_peer *p)
 {
 	p->addr_index = 0;
 	p->is_kept = false;
-	n->peers.changes++;
+	n->peers->changes++;
 	remember_recent(n, p);
 }
 
 /* Room for one more peer in the ring and in the index by session. */
 static bool reserve(struct kith_node *n)
 {
-	return kith_ring_reserve(n) && kith_map_reserve(&n->peers.by_sid, 1);
+	return kith_ring_reserve(n) && kith_map_reserve(&n->peers->by_sid, 1);
 }
 
 void kith_peers_expect(struct kith_node *n, uint64_t count)
 {
 	const uint32_t most = count < n->max_members ? (uint32_t)count : n->max_members;
 
-	if (most > n->peers.count && !kith_map_reserve(&n->peers.by_sid, most - n->peers.count))
+	if (most > n->peers->count && !kith_map_reserve(&n->peers->by_sid, most - n->peers->count))
 		return; /* it grows when it has to */
 }
 
@@ -173,7 +186,7 @@ bool kith_peer_is_over(const struct kith_node *n, const struct kith_peer *p)
 /* When the sweep has to look for this one at the latest. */
 static void note_due(struct kith_node *n, const struct kith_peer *p)
 {
-	struct kith_peers *ps = &n->peers;
+	struct kith_peers *ps = n->peers;
 
 	if (p->is_self)
 		return;
@@ -189,19 +202,19 @@ static void note_due(struct kith_node *n, const struct kith_peer *p)
 static void count_in(struct kith_node *n, struct kith_peer *p)
 {
 	kith_zone_enter(n, p);
-	n->peers.stopped += kith_peer_is_stopped(p);
+	n->peers->stopped += kith_peer_is_stopped(p);
 }
 
 static void count_out(struct kith_node *n, struct kith_peer *p)
 {
 	kith_zone_leave(n, p);
-	n->peers.stopped -= kith_peer_is_stopped(p);
+	n->peers->stopped -= kith_peer_is_stopped(p);
 }
 
 /* Puts the peer into the ring and counts it; nothing here can fail. */
 static void enter(struct kith_node *n, struct kith_peer *p)
 {
-	struct kith_peers *ps = &n->peers;
+	struct kith_peers *ps = n->peers;
 
 	kith_ring_enter(n, p);
 	count_in(n, p);
@@ -245,16 +258,16 @@ static struct kith_peer *admit(struct kith_node *n, struct kith_cert_fact *certi
 	}
 	if (!reserve(n))
 		return NULL;
-	p = kith_slab_take(&n->peers.table, &slot);
+	p = kith_slab_take(&n->peers->table, &slot);
 	if (p == NULL)
 		return NULL;
 	p->slot = slot;
 	/* An absence needs its timer. */
 	if (status == KITH_STATUS_RESTARTING && kith_ledger(n, p) == NULL) {
-		kith_slab_give(&n->peers.table, slot);
+		kith_slab_give(&n->peers->table, slot);
 		return NULL;
 	}
-	p->is_self = memcmp(record->mid.b, n->own.secrets->identity.mid.b,
+	p->is_self = memcmp(record->mid.b, n->own->secrets->identity.mid.b,
 			    sizeof(record->mid.b)) == 0;
 	p->since = n->now;
 	p->status = status;
@@ -269,7 +282,7 @@ static struct kith_peer *admit(struct kith_node *n, struct kith_cert_fact *certi
 
 bool kith_peers_are_full(const struct kith_node *n)
 {
-	return n->peers.count >= n->max_members;
+	return n->peers->count >= n->max_members;
 }
 
 struct kith_peer *kith_peer_add(struct kith_node *n, struct kith_cert_fact *certificate,
@@ -329,7 +342,7 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 	const enum kith_status status = status_of(record);
 	const bool was_up = kith_peer_is_up(p) || p->status == KITH_STATUS_RESTARTING;
 
-	if (!kith_map_reserve(&n->peers.by_sid, 1) ||
+	if (!kith_map_reserve(&n->peers->by_sid, 1) ||
 	    (status == KITH_STATUS_RESTARTING && kith_ledger(n, p) == NULL))
 		return false;
 	if (is_refutation(p, record))
@@ -360,7 +373,7 @@ void kith_peer_certify(struct kith_node *n, struct kith_peer *p, struct kith_cer
 	note_due(n, p);
 	count_in(n, p);
 	p->is_kept = false;
-	n->peers.changes++;
+	n->peers->changes++;
 	if (!p->is_self && !kith_flap_is_quarantined(p))
 		announce(n, p, KITH_EVENT_UPDATED, p->status, NULL);
 	n->peer_hooks->certificate_changed(n, p);
@@ -416,9 +429,9 @@ void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_st
 
 	KITH_ASSERT(allowed[from][to]);
 	count_out(n, p);
-	n->peers.by_status[from]--;
-	n->peers.by_status[to]++;
-	n->peers.changes++;
+	n->peers->by_status[from]--;
+	n->peers->by_status[to]++;
+	n->peers->changes++;
 	p->status = to;
 	count_in(n, p);
 	p->since = n->now;
@@ -459,7 +472,7 @@ void kith_peer_heard(struct kith_node *n, struct kith_peer *p, const struct kith
 	if (t != NULL)
 		t->heard = n->now;
 	p->heard_session = true;
-	n->peers.heard = n->peers.heard_datagram = n->now;
+	n->peers->heard = n->peers->heard_datagram = n->now;
 	if (index >= 0)
 		p->addr_index = (uint8_t)index;
 }
@@ -478,7 +491,7 @@ int kith_peer_lists(const struct kith_peer *p, const struct kith_addr *a)
 
 void kith_peer_reap(struct kith_node *n, struct kith_peer *p)
 {
-	struct kith_peers *ps = &n->peers;
+	struct kith_peers *ps = n->peers;
 	struct kith_event e = {.kind = KITH_EVENT_REAPED, .mid = p->record->mid,
 			       .from = p->status, .to = p->status};
 
@@ -507,7 +520,7 @@ static bool is_due(const struct kith_node *n, const struct kith_peer *p)
 /* All are looked at only when one of them may be due; what is noted of them is made anew then. */
 static void reap_due(struct kith_node *n)
 {
-	struct kith_peers *ps = &n->peers;
+	struct kith_peers *ps = n->peers;
 	uint32_t slot;
 
 	if (n->now < ps->gone_due &&
@@ -532,7 +545,7 @@ static void forget_future(struct kith_node *n)
 	const int64_t latest_s = (int64_t)kith_now_unix_s(n) + KITH_RECORD_FUTURE_S + KITH_RECORD_SLACK_S;
 	uint32_t slot;
 
-	for (slot = 0; slot < kith_slab_end(&n->peers.table); slot++) {
+	for (slot = 0; slot < kith_slab_end(&n->peers->table); slot++) {
 		struct kith_peer *p = kith_peer_at(n, slot);
 		struct kith_mid mid;
 
@@ -546,18 +559,18 @@ static void forget_future(struct kith_node *n)
 
 void kith_peers_forget_future(struct kith_node *n)
 {
-	n->peers.forgets_future = true;
-	kith_timer_set_earlier(n, &n->peers.sweep, n->now);
+	n->peers->forgets_future = true;
+	kith_timer_set_earlier(n, &n->peers->sweep, n->now);
 }
 
 void kith_peers_sweep(struct kith_node *n)
 {
 	reap_due(n);
-	if (n->peers.forgets_future)
+	if (n->peers->forgets_future)
 		forget_future(n);
-	n->peers.forgets_future = false;
+	n->peers->forgets_future = false;
 	kith_tombs_sweep(n);
 	kith_words_sweep(n);
-	if (n->peers.count > 1 || n->tombs.count > 0 || n->words.count > 0)
-		kith_timer_set(n, &n->peers.sweep, kith_us_add(n->now, KITH_SWEEP));
+	if (n->peers->count > 1 || n->tombs->count > 0 || n->words->count > 0)
+		kith_timer_set(n, &n->peers->sweep, kith_us_add(n->now, KITH_SWEEP));
 }

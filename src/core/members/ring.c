@@ -3,7 +3,12 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/members/evidence.h"
+#include "core/members/peer.h"
+#include "core/members/root.h"
+#include "core/members/zone.h"
+#include "core/runtime/state.h"
+#include "core/trust/self.h"
 #include <string.h>
 
 static uint32_t key_of(const struct kith_mid *mid)
@@ -14,15 +19,15 @@ static uint32_t key_of(const struct kith_mid *mid)
 
 static struct kith_place *place_at(const struct kith_node *n, uint32_t at)
 {
-	const struct kith_ring *r = &n->peers.ring;
+	const struct kith_ring *r = &n->peers->ring;
 
-	return &r->places[at < r->gap ? at : at + (r->room - n->peers.count)];
+	return &r->places[at < r->gap ? at : at + (r->room - n->peers->count)];
 }
 
 struct kith_peer *kith_ring_at(const struct kith_node *n, uint32_t ring_index)
 {
-	KITH_ASSERT(ring_index < n->peers.count);
-	return kith_slab_at(&n->peers.table, place_at(n, ring_index)->slot);
+	KITH_ASSERT(ring_index < n->peers->count);
+	return kith_slab_at(&n->peers->table, place_at(n, ring_index)->slot);
 }
 
 /* The mids themselves are looked at where keys are equal: hardly ever but for the one sought. */
@@ -37,7 +42,7 @@ static inline int compare(const struct kith_node *n, uint32_t at, const struct k
 
 int kith_ring_compare(const struct kith_node *n, uint32_t at, const struct kith_mid *mid)
 {
-	KITH_ASSERT(at < n->peers.count);
+	KITH_ASSERT(at < n->peers->count);
 	return compare(n, at, mid, key_of(mid));
 }
 
@@ -45,7 +50,7 @@ int kith_ring_compare(const struct kith_node *n, uint32_t at, const struct kith_
  * there that double, but for the middle of what is left, bound the search where somebody chose them. */
 uint32_t kith_ring_seek(const struct kith_node *n, const struct kith_mid *mid)
 {
-	const uint32_t *before = &n->peers.leaves.before[mid->b[0]], key = key_of(mid);
+	const uint32_t *before = &n->peers->leaves.before[mid->b[0]], key = key_of(mid);
 	uint32_t lo = before[0], hi = before[1], step = 2;
 	uint32_t at = lo + (uint32_t)((uint64_t)(hi - lo) * (key & 0xffffff) >> 24);
 
@@ -66,18 +71,18 @@ uint32_t kith_ring_seek(const struct kith_node *n, const struct kith_mid *mid)
 
 bool kith_ring_is_at(const struct kith_node *n, uint32_t at, const struct kith_mid *mid)
 {
-	return at < n->peers.count && compare(n, at, mid, key_of(mid)) == 0;
+	return at < n->peers->count && compare(n, at, mid, key_of(mid)) == 0;
 }
 
 uint64_t kith_ring_leaf(const struct kith_node *n, uint32_t at)
 {
-	KITH_ASSERT(at < n->peers.count);
+	KITH_ASSERT(at < n->peers->count);
 	return place_at(n, at)->leaf;
 }
 
 uint8_t kith_ring_nibble(const struct kith_node *n, uint32_t at, uint32_t depth)
 {
-	KITH_ASSERT(at < n->peers.count && depth < KITH_MID_NIBBLES);
+	KITH_ASSERT(at < n->peers->count && depth < KITH_MID_NIBBLES);
 	if (depth < 8)
 		return place_at(n, at)->key >> (28 - 4 * depth) & 0x0f;
 	return kith_ring_at(n, at)->record->mid.b[depth / 2] >> (depth % 2 == 0 ? 4 : 0) & 0x0f;
@@ -87,7 +92,7 @@ bool kith_ring_is_same(const struct kith_node *n, uint32_t at, const struct kith
 {
 	const struct kith_place *p = place_at(n, at);
 
-	KITH_ASSERT(at < n->peers.count);
+	KITH_ASSERT(at < n->peers->count);
 	return p->leaf == leaf && p->key == key_of(mid);
 }
 
@@ -95,27 +100,27 @@ bool kith_ring_is_same(const struct kith_node *n, uint32_t at, const struct kith
 
 void kith_ring_fini(struct kith_node *n)
 {
-	kith_mem_free(&n->alloc, n->peers.ring.places);
+	kith_mem_free(&n->alloc, n->peers->ring.places);
 }
 
 bool kith_ring_reserve(struct kith_node *n)
 {
-	struct kith_ring *r = &n->peers.ring;
+	struct kith_ring *r = &n->peers->ring;
 	void *places = r->places;
 
-	if (n->peers.count < r->room)
+	if (n->peers->count < r->room)
 		return true;
-	if (!kith_mem_grow(&n->alloc, &places, &r->room, n->peers.count + 1, sizeof(*r->places)))
+	if (!kith_mem_grow(&n->alloc, &places, &r->room, n->peers->count + 1, sizeof(*r->places)))
 		return false;
 	r->places = places;
-	r->gap = n->peers.count; /* what is new lies at the end */
+	r->gap = n->peers->count; /* what is new lies at the end */
 	return true;
 }
 
 static void move_gap(struct kith_node *n, uint32_t to)
 {
-	struct kith_ring *r = &n->peers.ring;
-	const uint32_t len = r->room - n->peers.count;
+	struct kith_ring *r = &n->peers->ring;
+	const uint32_t len = r->room - n->peers->count;
 
 	if (to < r->gap)
 		memmove(&r->places[to + len], &r->places[to], (r->gap - to) * sizeof(*r->places));
@@ -130,11 +135,11 @@ void kith_ring_enter(struct kith_node *n, const struct kith_peer *p)
 	const struct kith_mid *mid = &p->record->mid;
 	const uint32_t at = kith_ring_seek(n, mid);
 
-	KITH_ASSERT(n->peers.count < n->peers.ring.room && !kith_ring_is_at(n, at, mid));
+	KITH_ASSERT(n->peers->count < n->peers->ring.room && !kith_ring_is_at(n, at, mid));
 	move_gap(n, at);
-	n->peers.ring.places[n->peers.ring.gap++] =
+	n->peers->ring.places[n->peers->ring.gap++] =
 		(struct kith_place){kith_leaf_of(n, p), key_of(mid), p->slot};
-	n->peers.count++;
+	n->peers->count++;
 }
 
 void kith_ring_leave(struct kith_node *n, const struct kith_peer *p)
@@ -143,7 +148,7 @@ void kith_ring_leave(struct kith_node *n, const struct kith_peer *p)
 
 	KITH_ASSERT(kith_ring_at(n, at) == p);
 	move_gap(n, at); /* it is the first behind the gap, which takes it in */
-	n->peers.count--;
+	n->peers->count--;
 }
 
 uint64_t kith_ring_renew(struct kith_node *n, const struct kith_peer *p, uint64_t leaf)
@@ -160,8 +165,8 @@ void kith_ring_check(const struct kith_node *n)
 {
 	uint32_t i;
 
-	KITH_ASSERT(n->peers.count <= n->peers.ring.room && n->peers.ring.gap <= n->peers.count);
-	for (i = 0; i < n->peers.count; i++) {
+	KITH_ASSERT(n->peers->count <= n->peers->ring.room && n->peers->ring.gap <= n->peers->count);
+	for (i = 0; i < n->peers->count; i++) {
 		const struct kith_peer *p = kith_ring_at(n, i);
 
 		KITH_ASSERT(p->slot == place_at(n, i)->slot);
@@ -183,8 +188,8 @@ bool kith_ring_is_unsuspected(const struct kith_peer *p)
 
 struct kith_peer *kith_ring_successor(const struct kith_node *n)
 {
-	const uint32_t count = n->peers.count;
-	uint32_t at = kith_ring_seek(n, &n->own.peer->record->mid), i;
+	const uint32_t count = n->peers->count;
+	uint32_t at = kith_ring_seek(n, &n->own->peer->record->mid), i;
 	struct kith_peer *far = NULL;
 
 	for (i = 1; i < count; i++) {
@@ -233,10 +238,10 @@ static void pick(const struct kith_node *n, struct picking *k, struct kith_peer 
 static uint32_t eligible(const struct kith_node *n, const struct picking *k)
 {
 	const struct picking any = {.where = k->where};
-	const struct kith_peer *self = n->own.peer;
+	const struct kith_peer *self = n->own->peer;
 	uint32_t there = k->where == KITH_ANYWHERE ? kith_peers_up(n)
-			 : k->where == KITH_NEAR   ? n->zones.near
-						   : n->zones.far;
+			 : k->where == KITH_NEAR   ? n->zones->near
+						   : n->zones->far;
 
 	if (self != NULL && kith_peer_is_up(self) && kith_zone_is_there(n, self, k->where))
 		there--;
@@ -257,7 +262,7 @@ static uint32_t luck(uint32_t wanted, uint32_t there, uint32_t total)
 uint32_t kith_ring_pick(struct kith_node *n, struct kith_peer **out, uint32_t got, uint32_t count,
 			const struct kith_peer *except, enum kith_where where)
 {
-	const uint32_t total = n->peers.count;
+	const uint32_t total = n->peers->count;
 	struct picking k = {out, got, except, where};
 	const uint32_t there = eligible(n, &k), tries = luck(count - got, there, total);
 	uint32_t start, i;
@@ -277,7 +282,7 @@ uint32_t kith_ring_pick(struct kith_node *n, struct kith_peer **out, uint32_t go
 static uint32_t observe(const struct kith_node *n, const struct kith_peer *p, bool is_same, uint32_t got,
 			uint32_t count, struct kith_peer *out[KITH_OBSERVERS])
 {
-	const uint32_t total = n->peers.count, at = kith_ring_seek(n, &p->record->mid);
+	const uint32_t total = n->peers->count, at = kith_ring_seek(n, &p->record->mid);
 	uint32_t i;
 
 	for (i = 1; i < total && got < count; i++) {
@@ -295,7 +300,7 @@ uint32_t kith_ring_observers(const struct kith_node *n, const struct kith_peer *
 {
 	uint32_t got = 0;
 
-	if (n->zones.far > 0) {
+	if (n->zones->far > 0) {
 		got = observe(n, p, true, 0, KITH_OBSERVERS_NEAR, out);
 		got = observe(n, p, false, got, KITH_OBSERVERS, out);
 	}

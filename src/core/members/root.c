@@ -2,17 +2,21 @@
 #include "core/members/root.h"
 
 #include "base/cur.h"
-#include "core/node/node.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/members/tomb.h"
+#include "core/runtime/state.h"
+#include "core/trust/words.h"
 #include <string.h>
 
 static void count_leaf(struct kith_node *n, const struct kith_peer *p, uint64_t leaf, uint32_t by)
 {
-	struct kith_leaves *l = &n->peers.leaves;
+	struct kith_leaves *l = &n->peers->leaves;
 	const unsigned group = p->record->mid.b[0];
 	unsigned i;
 
 	l->sum[group] += leaf;
-	n->peers.leaf_sum += leaf;
+	n->peers->leaf_sum += leaf;
 	for (i = group; by != 0 && i < KITH_LEAF_GROUPS; i++)
 		l->before[i + 1] += by;
 }
@@ -41,7 +45,7 @@ void kith_leaf_renew(struct kith_node *n, const struct kith_peer *p)
 
 uint64_t kith_leaves_of(const struct kith_node *n, uint8_t from, uint8_t to, uint32_t *count)
 {
-	const struct kith_leaves *l = &n->peers.leaves;
+	const struct kith_leaves *l = &n->peers->leaves;
 	uint64_t sum = 0;
 	unsigned i;
 
@@ -64,19 +68,19 @@ void kith_peers_digest(uint64_t leaf_sum, uint32_t count, uint8_t digest[8])
 /* Of all that is listed, and of who is expelled. */
 static uint64_t bare_sum(const struct kith_node *n)
 {
-	return n->peers.leaf_sum + n->words.sum;
+	return n->peers->leaf_sum + n->words->sum;
 }
 
 static uint32_t bare_count(const struct kith_node *n)
 {
-	return n->peers.count + n->words.count;
+	return n->peers->count + n->words->count;
 }
 
 void kith_peers_root(const struct kith_node *n, uint8_t root[8])
 {
-	const struct kith_root *r = &n->peers.root;
-	const uint64_t sum = bare_sum(n) + n->tombs.sum;
-	const uint32_t count = bare_count(n) + n->tombs.counted;
+	const struct kith_root *r = &n->peers->root;
+	const uint64_t sum = bare_sum(n) + n->tombs->sum;
+	const uint32_t count = bare_count(n) + n->tombs->counted;
 
 	if (r->is_made && r->count == count && r->sum == sum)
 		memcpy(root, r->digest, sizeof(r->digest));
@@ -91,11 +95,11 @@ void kith_peers_bare_root(const struct kith_node *n, uint8_t root[8])
 
 void kith_peers_make_root(struct kith_node *n, uint8_t root[8])
 {
-	struct kith_root *r = &n->peers.root;
+	struct kith_root *r = &n->peers->root;
 
 	kith_peers_root(n, root);
-	*r = (struct kith_root){.sum = bare_sum(n) + n->tombs.sum,
-				.count = bare_count(n) + n->tombs.counted,
+	*r = (struct kith_root){.sum = bare_sum(n) + n->tombs->sum,
+				.count = bare_count(n) + n->tombs->counted,
 				.is_made = true};
 	memcpy(r->digest, root, sizeof(r->digest));
 }

@@ -3,11 +3,14 @@
 
 #include "base/histogram.h"
 #include "base/time.h"
-#include "core/node/node.h"
+#include "core/members/peer.h"
+#include "core/members/talk.h"
+#include "core/members/zone.h"
+#include "core/runtime/state.h"
 
 void kith_rtt_sample(struct kith_node *n, struct kith_peer *p, kith_us rtt)
 {
-	struct kith_rtts *all = &n->zones.list[p->zone].rtts;
+	struct kith_rtts *all = &n->zones->list[p->zone].rtts;
 	struct kith_talk *t = kith_talk(n, p);
 	const kith_us former = t != NULL && t->rtt_us >= 0 ? t->rtt_us : KITH_NEVER;
 	const kith_us expected = former != KITH_NEVER ? former : all->samples > 0 ? all->mean : rtt;
@@ -25,7 +28,7 @@ void kith_rtt_sample(struct kith_node *n, struct kith_peer *p, kith_us rtt)
 
 kith_us kith_rtt_timeout(const struct kith_node *n, const struct kith_peer *p)
 {
-	const struct kith_rtts *all = &n->zones.list[p->zone].rtts;
+	const struct kith_rtts *all = &n->zones->list[p->zone].rtts;
 	const kith_us usual = n->timing.probe_timeout;
 	const kith_us most = kith_us_min(5 * usual / 2, n->timing.period - n->timing.relay_timeout);
 	const struct kith_talk *t = kith_talk_of(n, p);

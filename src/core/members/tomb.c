@@ -5,7 +5,8 @@
 #include "base/cur.h"
 #include "base/mem.h"
 #include "base/time.h"
-#include "core/node/node.h"
+#include "core/runtime/state.h"
+#include "wire/record.h"
 #include <string.h>
 
 static uint64_t mid_key_of(const void *tombs, uint32_t at)
@@ -17,22 +18,22 @@ static uint64_t mid_key_of(const void *tombs, uint32_t at)
 
 void kith_tombs_init(struct kith_node *n, const uint64_t secret[2])
 {
-	kith_map_init(&n->tombs.by_mid, &n->alloc, secret, mid_key_of, &n->tombs);
-	n->tombs.due = KITH_NEVER;
-	n->tombs.due_s = UINT32_MAX;
+	kith_map_init(&n->tombs->by_mid, &n->alloc, secret, mid_key_of, n->tombs);
+	n->tombs->due = KITH_NEVER;
+	n->tombs->due_s = UINT32_MAX;
 }
 
 void kith_tombs_fini(struct kith_node *n)
 {
-	kith_mem_free(&n->alloc, n->tombs.table);
-	kith_map_fini(&n->tombs.by_mid);
-	memset(&n->tombs, 0, sizeof(n->tombs));
+	kith_mem_free(&n->alloc, n->tombs->table);
+	kith_map_fini(&n->tombs->by_mid);
+	memset(n->tombs, 0, sizeof(*n->tombs));
 }
 
 static struct kith_tomb *find(const struct kith_node *n, const struct kith_mid *mid)
 {
-	const uint32_t at = kith_map_get(&n->tombs.by_mid, kith_get_u64(mid->b));
-	struct kith_tomb *t = at != KITH_MAP_NONE ? &n->tombs.table[at] : NULL;
+	const uint32_t at = kith_map_get(&n->tombs->by_mid, kith_get_u64(mid->b));
+	struct kith_tomb *t = at != KITH_MAP_NONE ? &n->tombs->table[at] : NULL;
 
 	return t != NULL && memcmp(t->mid.b, mid->b, sizeof(mid->b)) == 0 ? t : NULL;
 }
@@ -49,7 +50,7 @@ static void uncount(struct kith_tombs *ts, struct kith_tomb *t)
 /* The last one takes the place of the one removed; its key is in the map, so this cannot fail. */
 static void drop_at(struct kith_node *n, uint32_t at)
 {
-	struct kith_tombs *ts = &n->tombs;
+	struct kith_tombs *ts = n->tombs;
 	bool moved;
 
 	uncount(ts, &ts->table[at]);
@@ -66,11 +67,11 @@ static void make_room(struct kith_node *n)
 {
 	uint32_t i, first = 0;
 
-	if (n->tombs.count < KITH_TOMBS_MAX)
+	if (n->tombs->count < KITH_TOMBS_MAX)
 		return;
 	KITH_DROP(n, table_full);
-	for (i = 1; i < n->tombs.count; i++)
-		if (n->tombs.table[i].until < n->tombs.table[first].until)
+	for (i = 1; i < n->tombs->count; i++)
+		if (n->tombs->table[i].until < n->tombs->table[first].until)
 			first = i;
 	drop_at(n, first);
 }
@@ -78,7 +79,7 @@ static void make_room(struct kith_node *n)
 void kith_tomb_bury(struct kith_node *n, const struct kith_mid *mid, uint32_t epoch, uint32_t seq,
 		    uint32_t until)
 {
-	struct kith_tombs *ts = &n->tombs;
+	struct kith_tombs *ts = n->tombs;
 	void *table = ts->table;
 
 	kith_tomb_open(n, mid);
@@ -120,9 +121,9 @@ void kith_tomb_count(struct kith_node *n, const struct kith_mid *mid, uint64_t l
 	t->counts = true;
 	t->leaf = leaf;
 	t->counts_until = until;
-	n->tombs.counted++;
-	n->tombs.sum += leaf;
-	n->tombs.due = kith_us_min(n->tombs.due, until);
+	n->tombs->counted++;
+	n->tombs->sum += leaf;
+	n->tombs->due = kith_us_min(n->tombs->due, until);
 }
 
 void kith_tomb_follow(struct kith_node *n, const struct kith_mid *mid, uint64_t leaf)
@@ -131,7 +132,7 @@ void kith_tomb_follow(struct kith_node *n, const struct kith_mid *mid, uint64_t 
 
 	if (t == NULL || !t->counts)
 		return;
-	n->tombs.sum += leaf - t->leaf;
+	n->tombs->sum += leaf - t->leaf;
 	t->leaf = leaf;
 }
 
@@ -148,13 +149,13 @@ void kith_tomb_open(struct kith_node *n, const struct kith_mid *mid)
 	const struct kith_tomb *t = find(n, mid);
 
 	if (t != NULL)
-		drop_at(n, (uint32_t)(t - n->tombs.table));
+		drop_at(n, (uint32_t)(t - n->tombs->table));
 }
 
 /* All are looked at only when one of them may be due. */
 void kith_tombs_sweep(struct kith_node *n)
 {
-	struct kith_tombs *ts = &n->tombs;
+	struct kith_tombs *ts = n->tombs;
 	const int64_t unix_s = kith_now_unix_s(n);
 	uint32_t i = 0;
 

@@ -2,7 +2,8 @@
 #include "core/members/trace.h"
 
 #include "base/text.h"
-#include "core/node/node.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
 
 void kith_trace(struct kith_node *n, const char *what, const struct kith_peer *who,
 		const char *detail)

@@ -26,7 +26,7 @@ static void make_mac(const struct kith_node *n, const uint8_t *p, size_t len,
 	const struct kith_bytes parts[] = {{n->cid.b, sizeof(n->cid.b)}, {p, len}};
 	uint8_t key[32];
 
-	kith_hash(key, sizeof(key), KITH_LABEL_KEPT_KEY, n->own.secrets->identity.sk, KITH_KEY_LEN,
+	kith_hash(key, sizeof(key), KITH_LABEL_KEPT_KEY, n->own->secrets->identity.sk, KITH_KEY_LEN,
 		  NULL, 0);
 	kith_hash(mac, KITH_KEPT_MAC, KITH_LABEL_KEPT, key, sizeof(key), parts, 2);
 	kith_wipe(key, sizeof(key));
@@ -46,14 +46,14 @@ static uint32_t unix_s(const struct kith_node *n, kith_us at)
 static void write_head(struct kith_node *n, struct kith_wr *w, enum kind kind,
 		       const struct kith_mid *mid, enum kith_status status, kith_us since)
 {
-	n->kept.marked = kith_now_unix_s(n);
-	kith_wr_init(w, n->kept.entry, sizeof(n->kept.entry));
+	n->kept->marked = kith_now_unix_s(n);
+	kith_wr_init(w, n->kept->entry, sizeof(n->kept->entry));
 	kith_wr_u8(w, VERSION);
 	kith_wr_u8(w, (uint8_t)kind);
 	kith_wr_u8(w, (uint8_t)status);
 	kith_wr_u8(w, 0);
-	kith_wr_u32(w, n->kept.marked);
-	kith_wr_u32(w, unix_s(n, n->probes.answered));
+	kith_wr_u32(w, n->kept->marked);
+	kith_wr_u32(w, unix_s(n, n->probes->answered));
 	kith_wr_u32(w, unix_s(n, since));
 	kith_wr_bytes(w, mid->b, sizeof(mid->b));
 }
@@ -62,10 +62,10 @@ static int finish(struct kith_node *n, struct kith_wr *w, struct kith_bytes *ent
 {
 	uint8_t mac[KITH_KEPT_MAC];
 
-	make_mac(n, n->kept.entry, kith_wr_len(w), mac);
+	make_mac(n, n->kept->entry, kith_wr_len(w), mac);
 	kith_wr_bytes(w, mac, sizeof(mac));
 	KITH_ASSERT(!w->bad);
-	*entry = (struct kith_bytes){n->kept.entry, kith_wr_len(w)};
+	*entry = (struct kith_bytes){n->kept->entry, kith_wr_len(w)};
 	return 1;
 }
 
@@ -125,7 +125,7 @@ static int mark_entry(struct kith_node *n, struct kith_bytes *entry)
 {
 	struct kith_wr w;
 
-	write_head(n, &w, MARK, &n->own.secrets->identity.mid, KITH_STATUS_ALIVE, KITH_NEVER);
+	write_head(n, &w, MARK, &n->own->secrets->identity.mid, KITH_STATUS_ALIVE, KITH_NEVER);
 	return finish(n, &w, entry);
 }
 
@@ -143,9 +143,9 @@ static struct kith_service_entry *unkept_offer(const struct kith_node *n, const 
 
 int kith_kept_next(struct kith_node *n, struct kith_bytes *entry)
 {
-	struct kith_kept *k = &n->kept;
-	const uint32_t slots = kith_slab_end(&n->peers.table), tombs = slots + n->tombs.count;
-	const uint32_t all = tombs + n->words.count;
+	struct kith_kept *k = n->kept;
+	const uint32_t slots = kith_slab_end(&n->peers->table), tombs = slots + n->tombs->count;
+	const uint32_t all = tombs + n->words->count;
 
 	for (; k->at < slots; k->at++) {
 		struct kith_peer *p = kith_peer_at(n, k->at);
@@ -161,11 +161,11 @@ int kith_kept_next(struct kith_node *n, struct kith_bytes *entry)
 			return member_entry(n, p, entry);
 	}
 	for (; k->at < tombs; k->at++)
-		if (!n->tombs.table[k->at - slots].is_kept)
-			return tomb_entry(n, &n->tombs.table[k->at - slots], entry);
+		if (!n->tombs->table[k->at - slots].is_kept)
+			return tomb_entry(n, &n->tombs->table[k->at - slots], entry);
 	for (; k->at < all; k->at++)
-		if (!n->words.table[k->at - tombs].is_kept)
-			return word_entry(n, &n->words.table[k->at - tombs], entry);
+		if (!n->words->table[k->at - tombs].is_kept)
+			return word_entry(n, &n->words->table[k->at - tombs], entry);
 	k->at = 0;
 	return k->marked != kith_now_unix_s(n) ? mark_entry(n, entry) : 0;
 }
@@ -174,8 +174,8 @@ void kith_kept_reset(struct kith_node *n)
 {
 	uint32_t i, k;
 
-	n->kept.at = n->kept.marked = 0;
-	for (i = 0; i < n->peers.count; i++) {
+	n->kept->at = n->kept->marked = 0;
+	for (i = 0; i < n->peers->count; i++) {
 		struct kith_peer *p = kith_ring_at(n, i);
 		const struct kith_service_entries *os = kith_catalogue_of(n, p);
 
@@ -183,10 +183,10 @@ void kith_kept_reset(struct kith_node *n)
 		for (k = 0; os != NULL && k < os->count; k++)
 			os->table[k].is_kept = false;
 	}
-	for (i = 0; i < n->tombs.count; i++)
-		n->tombs.table[i].is_kept = false;
-	for (i = 0; i < n->words.count; i++)
-		n->words.table[i].is_kept = false;
+	for (i = 0; i < n->tombs->count; i++)
+		n->tombs->table[i].is_kept = false;
+	for (i = 0; i < n->words->count; i++)
+		n->words->table[i].is_kept = false;
 }
 
 /* --- back ----------------------------------------------------------------------------------- */
@@ -196,7 +196,7 @@ static int64_t now_s(const struct kith_node *n)
 {
 	const uint32_t s = kith_now_unix_s(n);
 
-	return s > n->kept.newest ? s : n->kept.newest;
+	return s > n->kept->newest ? s : n->kept->newest;
 }
 
 /* Lies in the past; possibly before the clock began, which differences do not mind. */
@@ -216,7 +216,7 @@ static bool is_past(const struct kith_node *n, uint32_t unix_s)
 static bool is_history(const struct kith_node *n, const struct head *h)
 {
 	const bool is_gone = h->status == KITH_STATUS_FAILED || h->status == KITH_STATUS_LEFT;
-	const uint32_t from = is_gone && h->since < n->kept.newest ? h->since : n->kept.newest;
+	const uint32_t from = is_gone && h->since < n->kept->newest ? h->since : n->kept->newest;
 
 	return kith_us_elapsed(monotonic(n, from), n->now) >= n->reap_after;
 }
@@ -288,13 +288,13 @@ static int restore_member(struct kith_node *n, const struct head *h, struct kith
 	trust = kith_trust_stands(n, &cert, NULL);
 	if (trust != 0)
 		return trust;
-	kith_floor_keep(n, head.expires, n->kept.newest);
+	kith_floor_keep(n, head.expires, n->kept->newest);
 	if (body.addr_count > 0 && h->status != KITH_STATUS_LEFT)
 		kith_join_hint(n, &body.addrs[0]);
 	if (kith_trust_is_over(n, &cert) || is_past(n, head.expires) || is_history(n, h))
 		return KITH_EEXPIRED;
 	/* One place is ours. */
-	if (n->peers.count + 1 >= n->max_members)
+	if (n->peers->count + 1 >= n->max_members)
 		return KITH_EFULL;
 	return enter(n, h, certificate, &cert, record, &head);
 }
@@ -303,8 +303,8 @@ static int restore_member(struct kith_node *n, const struct head *h, struct kith
  * back with us. */
 static bool are_services_history(const struct kith_node *n)
 {
-	const kith_us heard = n->probes.answered != KITH_NEVER ? n->probes.answered
-							       : monotonic(n, n->kept.newest);
+	const kith_us heard = n->probes->answered != KITH_NEVER ? n->probes->answered
+							       : monotonic(n, n->kept->newest);
 
 	return kith_us_elapsed(heard, n->now) >= KITH_SERVICE_BURIED;
 }
@@ -407,10 +407,10 @@ int kith_kept_restore(struct kith_node *n, struct kith_bytes entry)
 
 	if (error != 0)
 		return error;
-	if (n->kept.newest == 0) {
-		n->kept.newest = h.written;
+	if (n->kept->newest == 0) {
+		n->kept->newest = h.written;
 		if (h.answered != 0)
-			n->probes.answered = monotonic(n, h.answered);
+			n->probes->answered = monotonic(n, h.answered);
 	}
 	if (h.kind == MARK)
 		return 0;
@@ -418,7 +418,7 @@ int kith_kept_restore(struct kith_node *n, struct kith_bytes entry)
 		return restore_word(n, &r);
 	if (h.kind == SERVICE)
 		return restore_service(n, &h, &r);
-	if (memcmp(h.mid.b, n->own.secrets->identity.mid.b, sizeof(h.mid.b)) == 0)
+	if (memcmp(h.mid.b, n->own->secrets->identity.mid.b, sizeof(h.mid.b)) == 0)
 		return KITH_EMALFORMED;
 	if (kith_peer_find(n, &h.mid) != NULL || kith_tomb_is_there(n, &h.mid))
 		return KITH_EREPLAY;

@@ -7,7 +7,7 @@
 
 static int check_certificate(struct kith_node *n, const struct kith_config *c)
 {
-	struct kith_own *own = &n->own;
+	struct kith_own *own = n->own;
 	int r = 0, i;
 
 	for (i = 0; i < c->vouching_count && r == 0; i++)
@@ -37,7 +37,7 @@ static void start(struct kith_node *n)
 	struct kith_event e = {.kind = KITH_EVENT_STARTED};
 
 	kith_own_sign(n, KITH_OWN_START);
-	if (n->own.peer == NULL)
+	if (n->own->peer == NULL)
 		return;
 	kith_out_event(n, &e);
 	kith_period_start(n);
@@ -49,7 +49,7 @@ void kith_lifecycle_persisted(struct kith_node *n, uint64_t token)
 {
 	if (!kith_own_persisted(n, token))
 		return;
-	if (n->own.peer == NULL)
+	if (n->own->peer == NULL)
 		start(n);
 	else
 		kith_own_sign(n, KITH_OWN_START);
@@ -58,13 +58,13 @@ void kith_lifecycle_persisted(struct kith_node *n, uint64_t token)
 void kith_lifecycle_on_timer(struct kith_node *n, void *owner)
 {
 	(void)owner;
-	if (n->own.refute_due) {
-		n->own.refute_due = false;
+	if (n->own->refute_due) {
+		n->own->refute_due = false;
 		kith_own_refute(n);
-	} else if (n->own.peer == NULL) {
+	} else if (n->own->peer == NULL) {
 		start(n);
 	} else {
-		kith_own_sign(n, n->own.seq == 0 ? KITH_OWN_START : KITH_OWN_REFRESH);
+		kith_own_sign(n, n->own->seq == 0 ? KITH_OWN_START : KITH_OWN_REFRESH);
 	}
 }
 

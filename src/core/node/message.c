@@ -25,7 +25,7 @@ static bool has_same_root(struct kith_node *n, const uint8_t *theirs, uint8_t ou
 	kith_peers_make_root(n, ours);
 	if (memcmp(ours, theirs, sizeof(bare)) == 0)
 		return true;
-	if (n->tombs.counted == 0)
+	if (n->tombs->counted == 0)
 		return false;
 	kith_peers_bare_root(n, bare);
 	if (memcmp(bare, theirs, sizeof(bare)) != 0)
@@ -44,10 +44,10 @@ static bool make_ack(struct kith_node *n, const struct kith_msg *ping, uint8_t r
 	m->kind = KITH_MSG_ACK;
 	m->n = ping->n;
 	m->root = root;
-	m->h = n->health.score;
+	m->h = n->health->score;
 	m->t = kith_wall_unix_s(n) & 0xffff;
 	m->coord_count = KITH_COORD_INTS;
-	kith_coord_write(&n->coord, m->coord);
+	kith_coord_write(n->coord, m->coord);
 	return has_same_root(n, ping->root, root);
 }
 
@@ -59,8 +59,8 @@ static void add_names(struct kith_node *n, struct kith_packet *pk)
 	struct kith_msg m = {.kind = KITH_MSG_NAMES, .blob = {names, 0}};
 	uint32_t i;
 
-	for (i = 0; i < KITH_NAMES_MAX && i < n->peers.recent_at; i++) {
-		const uint32_t slot = n->peers.recent[(n->peers.recent_at - 1 - i) % KITH_NAMES_MAX];
+	for (i = 0; i < KITH_NAMES_MAX && i < n->peers->recent_at; i++) {
+		const uint32_t slot = n->peers->recent[(n->peers->recent_at - 1 - i) % KITH_NAMES_MAX];
 		const struct kith_peer *p = kith_peer_at(n, slot);
 
 		if (p == NULL)

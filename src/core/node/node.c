@@ -52,12 +52,12 @@ static bool init_parts(struct kith_node *n, const struct kith_config *c)
 
 	secret[0] = kith_rng_next(&n->rng);
 	secret[1] = kith_rng_next(&n->rng);
-	n->packets.source_key = kith_rng_next(&n->rng);
+	n->packets->source_key = kith_rng_next(&n->rng);
 	kith_tombs_init(n, secret);
 	kith_words_init(n);
 	kith_streams_init(n);
 	kith_talks_init(n);
-	kith_coord_init(&n->coord);
+	kith_coord_init(n->coord);
 	kith_ledgers_init(n);
 	return kith_trust_init(n, c) && kith_peers_init(n, secret) && kith_gossip_init(n) &&
 	       kith_probes_init(n) && kith_period_init(n) && kith_relays_init(n) && kith_pings_init(n) &&
@@ -68,15 +68,15 @@ static bool init_parts(struct kith_node *n, const struct kith_config *c)
 static int create(struct kith_node **out, const struct kith_config *c, kith_us now,
 		  int64_t unix_ms)
 {
-	struct kith_node *n = kith_mem_new(&c->alloc, 1, sizeof(*n));
+	struct kith_node_block *block = kith_mem_new(&c->alloc, 1, sizeof(*block));
+	struct kith_node *n;
 	int r;
 
-	if (n == NULL)
+	if (block == NULL)
 		return KITH_ENOMEM;
+	kith_wiring_connect(block);
+	n = &block->node;
 	copy_config(n, c, now, unix_ms);
-	n->rules = &kith_default_rules;
-	n->peer_hooks = &kith_wiring_peers;
-	n->stream_hooks = &kith_wiring_streams;
 	kith_heap_init(&n->timers, &n->alloc);
 	r = init_parts(n, c) ? kith_lifecycle_init(n, c) : KITH_ENOMEM;
 	if (r == 0 && n->out.tail == 0)
@@ -131,7 +131,7 @@ void kith_node_free(struct kith_node **np)
 	kith_heap_fini(&n->timers);
 	kith_out_fini(n);
 	alloc = n->alloc;
-	kith_wipe(n, sizeof(*n));
+	kith_wipe(n, sizeof(struct kith_node_block));
 	kith_mem_free(&alloc, n);
 	*np = NULL;
 }
@@ -249,10 +249,10 @@ int kith_node_restore(struct kith_node *n, kith_us now, struct kith_bytes entry)
 
 void kith_core_share(struct kith_node *n, struct kith_pool *pool)
 {
-	struct kith_own *own = &n->own;
+	struct kith_own *own = n->own;
 	struct kith_cert_fact *shared;
 
-	KITH_ASSERT(n->pool == NULL && n->peers.count == 0);
+	KITH_ASSERT(n->pool == NULL && n->peers->count == 0);
 	n->pool = pool;
 	/* The one fact that it has by now; without memory it stays its own. */
 	if (kith_fact_certificate(n, own->certificate->fact.raw, &own->certificate->c,
@@ -269,8 +269,8 @@ void kith_core_meet(struct kith_node *n, kith_us now, const struct kith_node *ot
 
 	KITH_ASSERT(n != other && n->pool != NULL && n->pool == other->pool && kith_own_is_started(n));
 	enter(n, now);
-	kith_peers_expect(n, other->peers.count);
-	for (i = 0; i < other->peers.count; i++) {
+	kith_peers_expect(n, other->peers->count);
+	for (i = 0; i < other->peers->count; i++) {
 		const struct kith_peer *p = kith_ring_at(other, i);
 		struct kith_peer *own;
 
@@ -298,7 +298,7 @@ int kith_node_join(struct kith_node *n, kith_us now, const struct kith_addr *see
 	if (n == NULL || !are_usable(seeds, count))
 		return KITH_EINVAL;
 	enter(n, now);
-	return n->own.is_over ? KITH_ESTATE : kith_join_add(n, seeds, count);
+	return n->own->is_over ? KITH_ESTATE : kith_join_add(n, seeds, count);
 }
 
 int kith_node_set_seeds(struct kith_node *n, kith_us now, const struct kith_addr *seeds, size_t count)
@@ -306,23 +306,24 @@ int kith_node_set_seeds(struct kith_node *n, kith_us now, const struct kith_addr
 	if (n == NULL || !are_usable(seeds, count))
 		return KITH_EINVAL;
 	enter(n, now);
-	return n->own.is_over ? KITH_ESTATE : kith_join_set(n, seeds, count);
+	return n->own->is_over ? KITH_ESTATE : kith_join_set(n, seeds, count);
 }
 
 int kith_node_advertise(struct kith_node *n, kith_us now, const struct kith_addr *addrs, size_t count)
 {
-	struct kith_member_body *body = &n->own.body;
+	struct kith_member_body *body;
 
 	if (n == NULL || count == 0 || count > KITH_ADDRS_MAX || !are_usable(addrs, count))
 		return KITH_EINVAL;
 	enter(n, now);
-	if (n->own.is_over)
+	if (n->own->is_over)
 		return KITH_ESTATE;
+	body = &n->own->body;
 	if (kith_addrs_eq(addrs, count, body->addrs, body->addr_count))
 		return 0;
 	memcpy(body->addrs, addrs, count * sizeof(*addrs));
 	body->addr_count = (uint8_t)count;
-	n->feedback.seen_at = (struct kith_addr){0};
+	n->feedback->seen_at = (struct kith_addr){0};
 	kith_own_sign(n, KITH_OWN_ADDRESS);
 	kith_join_retry(n);
 	return 0;
@@ -333,12 +334,12 @@ int kith_node_leave(struct kith_node *n, kith_us now)
 	if (n == NULL)
 		return KITH_EINVAL;
 	enter(n, now);
-	if (n->leave.is_leaving)
+	if (n->leave->is_leaving)
 		return KITH_ESTATE;
-	n->own.body.state = KITH_MEMBER_LEFT;
+	n->own->body.state = KITH_MEMBER_LEFT;
 	kith_own_sign(n, KITH_OWN_LEAVE);
-	if (n->own.peer == NULL)
-		n->own.is_over = true; /* nothing was signed, and nothing will be */
+	if (n->own->peer == NULL)
+		n->own->is_over = true; /* nothing was signed, and nothing will be */
 	kith_leave_begin(n);
 	return 0;
 }
@@ -348,13 +349,13 @@ int kith_node_restart(struct kith_node *n, kith_us now, uint16_t back_s)
 	if (n == NULL || back_s == 0 || back_s > KITH_RESTART_MAX_S)
 		return KITH_EINVAL;
 	enter(n, now);
-	if (n->leave.is_leaving)
+	if (n->leave->is_leaving)
 		return KITH_ESTATE;
-	n->own.body.state = KITH_MEMBER_RESTARTING;
-	n->own.body.back_s = back_s;
+	n->own->body.state = KITH_MEMBER_RESTARTING;
+	n->own->body.back_s = back_s;
 	kith_own_sign(n, KITH_OWN_RESTART);
-	if (n->own.peer == NULL)
-		n->own.is_over = true;
+	if (n->own->peer == NULL)
+		n->own->is_over = true;
 	kith_leave_begin(n);
 	return 0;
 }
@@ -368,11 +369,11 @@ int kith_node_tags(struct kith_node *n, kith_us now, struct kith_bytes tags)
 	if (!kith_tags_are_valid(tags))
 		return KITH_EINVAL;
 	enter(n, now);
-	if (n->own.is_over)
+	if (n->own->is_over)
 		return KITH_ESTATE;
 	if (tags.len > 0)
-		memmove(n->own.tags, tags.p, tags.len);
-	n->own.body.tags.len = tags.len;
+		memmove(n->own->tags, tags.p, tags.len);
+	n->own->body.tags.len = tags.len;
 	kith_own_sign(n, KITH_OWN_TAGS);
 	return 0;
 }
@@ -405,7 +406,7 @@ int kith_node_service_put(struct kith_node *n, kith_us now, const struct kith_se
 	if ((unsigned)def->health >= KITH_SERVICE_HEALTH_COUNT || !is_within(&body))
 		return KITH_EINVAL;
 	enter(n, now);
-	return n->own.is_over || n->leave.is_leaving ? KITH_ESTATE : kith_own_offer_put(n, &body);
+	return n->own->is_over || n->leave->is_leaving ? KITH_ESTATE : kith_own_offer_put(n, &body);
 }
 
 int kith_node_service_drop(struct kith_node *n, kith_us now, const char *id)
@@ -413,7 +414,7 @@ int kith_node_service_drop(struct kith_node *n, kith_us now, const char *id)
 	if (id == NULL)
 		return KITH_EINVAL;
 	enter(n, now);
-	return n->own.is_over || n->leave.is_leaving ? KITH_ESTATE : kith_own_offer_drop(n, text_of(id));
+	return n->own->is_over || n->leave->is_leaving ? KITH_ESTATE : kith_own_offer_drop(n, text_of(id));
 }
 
 int kith_node_service_retract(struct kith_node *n, kith_us now, const char *id)
@@ -423,7 +424,7 @@ int kith_node_service_retract(struct kith_node *n, kith_us now, const char *id)
 	if (id == NULL)
 		return KITH_EINVAL;
 	enter(n, now);
-	if (n->own.is_over)
+	if (n->own->is_over)
 		return KITH_ESTATE;
 	kith_service_key(key, text_of(id));
 	kith_own_offer_reflected(n, key);
@@ -503,7 +504,7 @@ int kith_node_ping(struct kith_node *n, kith_us now, const struct kith_mid *mid,
 	p = kith_peer_find(n, mid);
 	if (p == NULL)
 		return KITH_ENOTFOUND;
-	if (p->is_self || !kith_own_is_started(n) || n->own.is_over)
+	if (p->is_self || !kith_own_is_started(n) || n->own->is_over)
 		return KITH_ESTATE;
 	return kith_ping_begin(n, p, token);
 }

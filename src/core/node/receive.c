@@ -39,9 +39,9 @@ static struct kith_peer *open_data(struct kith_node *n, const struct kith_addr *
 	if (!kith_own_is_started(n))
 		return NULL;
 	kith_data_head(buf, &head);
-	to_former = memcmp(head.rtag, n->own.secrets->session.sid, 3) != 0;
+	to_former = memcmp(head.rtag, n->own->secrets->session.sid, 3) != 0;
 	if (to_former && !kith_rotate_is_former(n, head.rtag)) {
-		if (memcmp(head.sid, n->own.secrets->session.sid, KITH_SID_LEN) == 0)
+		if (memcmp(head.sid, n->own->secrets->session.sid, KITH_SID_LEN) == 0)
 			KITH_DROP(n, own);
 		else
 			KITH_DROP(n, unknown_receiver);
@@ -116,7 +116,7 @@ struct kith_peer *kith_receive_relayed(struct kith_node *n, struct kith_bytes bl
 /* The hash is keyed, so that a sender cannot choose to share the bucket of another. */
 static struct kith_bucket *source_bucket(struct kith_node *n, const struct kith_addr *from)
 {
-	uint64_t h = n->packets.source_key;
+	uint64_t h = n->packets->source_key;
 	int i;
 
 	for (i = 0; i < 16; i += 8) {
@@ -124,7 +124,7 @@ static struct kith_bucket *source_bucket(struct kith_node *n, const struct kith_
 		h *= UINT64_C(0x9e3779b97f4a7c15);
 		h ^= h >> 29;
 	}
-	return &n->packets.sources[h % KITH_SOURCES];
+	return &n->packets->sources[h % KITH_SOURCES];
 }
 
 static void answer_intro(struct kith_node *n, struct kith_peer *p)
@@ -148,9 +148,10 @@ static size_t seal_for(struct kith_node *n, const struct kith_peer *p, const uin
 
 	KITH_COUNT(n, key_agreements);
 	kith_session_id(sid, &n->cid, &p->record->mid, session_pk);
-	if (kith_pair_make(&pair, &n->own.secrets->session, &n->cid, &n->own.secrets->identity.mid,
-			   &p->record->mid, session_pk) == 0)
-		len = kith_data_seal(&n->own.secrets->session, &pair, sid, pk->plain, pk->len, out);
+	if (kith_pair_make(&pair, &n->own->secrets->session, &n->cid,
+			   &n->own->secrets->identity.mid, &p->record->mid, session_pk) == 0)
+		len = kith_data_seal(&n->own->secrets->session, &pair, sid, pk->plain, pk->len,
+				     out);
 	kith_wipe(&pair, sizeof(pair));
 	return len;
 }
@@ -206,7 +207,7 @@ static void take_record(struct kith_node *n, const struct kith_addr *from,
 
 	(void)kith_store_record(n, NULL, in->certificate, in->record, KITH_STORE_BY_DATAGRAM);
 	/* A node that is still joining may not know all delegations yet. */
-	if (n->stats.drops.record_certificate != untrusted && n->partners.is_joined)
+	if (n->stats.drops.record_certificate != untrusted && n->partners->is_joined)
 		kith_stranger_tell(n, KITH_DROPPED_CERTIFICATE, from);
 	if (n->stats.drops.record_scope != outside)
 		kith_stranger_tell(n, KITH_DROPPED_SCOPE, from);
@@ -240,7 +241,7 @@ static bool brings_news(struct kith_node *n, const struct kith_intro *in,
 static void dial_removed(struct kith_node *n, const struct kith_mid *mid,
 			 const struct kith_addr *from)
 {
-	if (!n->own.is_over && kith_bucket_take(&n->tombs.asked, n->now, 1, 1))
+	if (!n->own->is_over && kith_bucket_take(&n->tombs->asked, n->now, 1, 1))
 		(void)kith_stream_dial(n, from, KITH_STREAM_FOR_SYNC, mid, 0);
 }
 
@@ -269,7 +270,7 @@ static void intro_in(struct kith_node *n, const struct kith_addr *from, const ui
 	 * limit per source protects the shared one. */
 	if (brings_news(n, &in, &head) &&
 	    (!kith_bucket_take(source_bucket(n, from), n->now, 100, 400) ||
-	     !kith_bucket_take(&n->packets.intros, n->now, 500, 1000))) {
+	     !kith_bucket_take(&n->packets->intros, n->now, 500, 1000))) {
 		KITH_DROP(n, rate);
 		return;
 	}

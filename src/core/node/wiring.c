@@ -2,7 +2,6 @@
 #include "core/node/wiring.h"
 
 #include "core/ingest/store.h"
-#include "core/node/node.h"
 
 const kith_timer_handler kith_wiring_timers[KITH_TIMER_COUNT] = {
 #define X(name, handler) handler,
@@ -10,7 +9,7 @@ const kith_timer_handler kith_wiring_timers[KITH_TIMER_COUNT] = {
 #undef X
 };
 
-const struct kith_peer_hooks kith_wiring_peers = {
+static const struct kith_peer_hooks peer_hooks = {
 	.refuted = kith_dispute_refuted,
 	.probes_obsolete = kith_probe_forget,
 	.record_changed = kith_catalogue_follow,
@@ -58,7 +57,7 @@ static void stream_closed(struct kith_node *n, uint64_t id, enum kith_stream_pur
 		kith_partner_on_end(n, id, result);
 }
 
-const struct kith_stream_hooks kith_wiring_streams = {
+static const struct kith_stream_hooks stream_hooks = {
 	.credential = kith_store_credential,
 	.opened = kith_sync_begin,
 	.frame = kith_sync_frame,
@@ -68,3 +67,41 @@ const struct kith_stream_hooks kith_wiring_streams = {
 	.release = kith_sync_free,
 	.closed = stream_closed,
 };
+
+void kith_wiring_connect(struct kith_node_block *b)
+{
+	struct kith_node *n = &b->node;
+
+	n->rules = &kith_default_rules;
+	n->peer_hooks = &peer_hooks;
+	n->stream_hooks = &stream_hooks;
+	n->own = &b->own;
+	n->words = &b->words;
+	n->trust = &b->trust;
+	n->gossip = &b->gossip;
+	n->peers = &b->peers;
+	n->zones = &b->zones;
+	n->talks = &b->talks;
+	n->ledgers = &b->ledgers;
+	n->tombs = &b->tombs;
+	n->coord = &b->coord;
+	n->suspects = &b->suspects;
+	n->catalogue = &b->catalogue;
+	n->streams = &b->streams;
+	n->clocks = &b->clocks;
+	n->rotation = &b->rotation;
+	n->health = &b->health;
+	n->offers = &b->offers;
+	n->join = &b->join;
+	n->partners = &b->partners;
+	n->probes = &b->probes;
+	n->period = &b->period;
+	n->relays = &b->relays;
+	n->pings = &b->pings;
+	n->expulsions = &b->expulsions;
+	n->feedback = &b->feedback;
+	n->syncs = &b->syncs;
+	n->packets = &b->packets;
+	n->leave = &b->leave;
+	n->kept = &b->kept;
+}

@@ -5,12 +5,11 @@
 #ifndef KITH_CORE_WIRING_H
 #define KITH_CORE_WIRING_H
 
-#include "core/members/peer.h"
-#include "core/runtime/timer.h"
-#include "core/transport/stream.h"
+#include "core/node/node.h"
 
 extern const kith_timer_handler kith_wiring_timers[KITH_TIMER_COUNT];
-extern const struct kith_peer_hooks kith_wiring_peers;
-extern const struct kith_stream_hooks kith_wiring_streams;
+
+/* Points a new node to its parts, its callbacks and the default detector. */
+void kith_wiring_connect(struct kith_node_block *b);
 
 #endif

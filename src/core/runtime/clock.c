@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/runtime/clock.h"
 
-#include "core/node/node.h"
+#include "core/runtime/state.h"
 
 int64_t kith_wall_unix_ms(const struct kith_node *n)
 {

@@ -2,7 +2,7 @@
 #include "core/runtime/floor.h"
 
 #include "base/time.h"
-#include "core/node/node.h"
+#include "core/runtime/state.h"
 #include <string.h>
 
 /* What it shows now. */

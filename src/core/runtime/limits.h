@@ -251,4 +251,6 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_WORDS_DOUBT (24 * 3600 * KITH_SECOND) /* after our clock jumped ahead */
 #define KITH_SWEEP (60 * KITH_SECOND)        /* reaping and expiry are looked for this often */
 
+enum { KITH_MID_NIBBLES = 32 };
+
 #endif

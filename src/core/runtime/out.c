@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/runtime/state.h"
 #include <string.h>
 
 /* Items are aligned, since each starts with a struct kith_out. */

@@ -2,7 +2,7 @@
 #include "core/runtime/stranger.h"
 
 #include "base/time.h"
-#include "core/node/node.h"
+#include "core/runtime/state.h"
 
 void kith_stranger_report(struct kith_node *n, struct kith_event *e)
 {

@@ -2,7 +2,8 @@
 #include "core/runtime/timer.h"
 
 #include "base/check.h"
-#include "core/node/node.h"
+#include "base/list.h"
+#include "core/runtime/state.h"
 
 bool kith_timer_init(struct kith_node *n, struct kith_timer *t, enum kith_timer_kind kind,
 		     void *owner)

@@ -4,27 +4,29 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
 #include "core/services/parts.h"
+#include "core/trust/self.h"
 #include "core/trust/trust.h"
 #include <string.h>
 
 bool kith_catalogue_init(struct kith_node *n)
 {
-	return kith_timer_init(n, &n->catalogue.timer, KITH_TIMER_CATALOGUE, NULL);
+	return kith_timer_init(n, &n->catalogue->timer, KITH_TIMER_CATALOGUE, NULL);
 }
 
 void kith_catalogue_fini(struct kith_node *n)
 {
-	KITH_ASSERT(n->catalogue.count == 0); /* they went with their owners */
-	kith_timer_fini(n, &n->catalogue.timer);
-	kith_mem_free(&n->alloc, n->catalogue.by_slot);
-	memset(&n->catalogue, 0, sizeof(n->catalogue));
+	KITH_ASSERT(n->catalogue->count == 0); /* they went with their owners */
+	kith_timer_fini(n, &n->catalogue->timer);
+	kith_mem_free(&n->alloc, n->catalogue->by_slot);
+	memset(n->catalogue, 0, sizeof(*n->catalogue));
 }
 
 static struct kith_service_entries *offers_of(const struct kith_node *n, const struct kith_peer *p)
 {
-	return p->slot < n->catalogue.room ? &n->catalogue.by_slot[p->slot] : NULL;
+	return p->slot < n->catalogue->room ? &n->catalogue->by_slot[p->slot] : NULL;
 }
 
 const struct kith_service_entries *kith_catalogue_of(const struct kith_node *n, const struct kith_peer *p)
@@ -61,8 +63,7 @@ const struct kith_service_entry *kith_catalogue_seek(const struct kith_service_e
 	return is_there ? &os->table[at] : NULL;
 }
 
-const struct kith_service_entry *kith_catalogue_find(const struct kith_node *n,
-						     const struct kith_peer *p,
+const struct kith_service_entry *kith_catalogue_find(const struct kith_node *n, const struct kith_peer *p,
 						     const uint8_t key[KITH_SERVICE_KEY])
 {
 	const struct kith_service_entries *os = offers_of(n, p);
@@ -144,7 +145,7 @@ static void tell(struct kith_node *n, const struct kith_peer *owner, const struc
 			       .to = owner->status, .change = change, .health = s->body.health,
 			       .maintenance = (s->body.flags & KITH_SERVICE_MAINTENANCE) != 0};
 
-	n->catalogue.changes++;
+	n->catalogue->changes++;
 	if (owner->status == KITH_STATUS_FAILED || owner->status == KITH_STATUS_LEFT ||
 	    kith_flap_is_quarantined(owner) || !kith_own_is_started(n))
 		return;
@@ -157,7 +158,7 @@ static void tell(struct kith_node *n, const struct kith_peer *owner, const struc
 static void tell_change(struct kith_node *n, const struct kith_peer *owner,
 			const struct kith_service_record *was, const struct kith_service_record *is)
 {
-	n->catalogue.listed += (is != NULL ? 1 : 0) - (was != NULL ? 1 : 0);
+	n->catalogue->listed += (is != NULL ? 1 : 0) - (was != NULL ? 1 : 0);
 	if (is != NULL && was == NULL)
 		tell(n, owner, is, KITH_SERVICE_ADDED);
 	else if (is == NULL && was != NULL)
@@ -165,7 +166,7 @@ static void tell_change(struct kith_node *n, const struct kith_peer *owner,
 	else if (is != NULL && differs(&was->body, &is->body))
 		tell(n, owner, is, KITH_SERVICE_CHANGED);
 	else if (is != NULL && was->body.since != is->body.since)
-		n->catalogue.changes++; /* no event, but cached views show it */
+		n->catalogue->changes++; /* no event, but cached views show it */
 }
 
 /* --- room ------------------------------------------------------------------------------------- */
@@ -219,7 +220,7 @@ bool kith_catalogue_has_room(const struct kith_node *n, const struct kith_peer *
 		return true;
 	if (is_full(os, is_deleted))
 		return is_below(lowest(os, is_deleted)->record, seq, key);
-	return is_deleted || owner->is_self || n->catalogue.live < KITH_SERVICES_MAX;
+	return is_deleted || owner->is_self || n->catalogue->live < KITH_SERVICES_MAX;
 }
 
 bool kith_catalogue_is_full(const struct kith_node *n, const struct kith_peer *owner,
@@ -233,7 +234,7 @@ bool kith_catalogue_is_full(const struct kith_node *n, const struct kith_peer *o
 
 static void wake_at(struct kith_node *n, kith_us at)
 {
-	kith_timer_set_earlier(n, &n->catalogue.timer, at);
+	kith_timer_set_earlier(n, &n->catalogue->timer, at);
 }
 
 /* Counts the entry, by 1 or -1, as what it is. */
@@ -242,8 +243,8 @@ static void count(struct kith_node *n, struct kith_service_entries *os,
 {
 	os->deleted += kith_offer_is_deleted(o) ? by : 0;
 	os->former += o->is_former ? by : 0;
-	n->catalogue.live += !kith_offer_is_deleted(o) && !o->is_former ? by : 0;
-	n->catalogue.wholes += o->whole != NULL ? by : 0;
+	n->catalogue->live += !kith_offer_is_deleted(o) && !o->is_former ? by : 0;
+	n->catalogue->wholes += o->whole != NULL ? by : 0;
 }
 
 static void unref_whole(struct kith_node *n, struct kith_service_record *whole)
@@ -260,7 +261,7 @@ static void take_out(struct kith_node *n, struct kith_service_entries *os, struc
 	unref_whole(n, o->whole);
 	memmove(o, o + 1, (size_t)(&os->table[os->count] - (o + 1)) * sizeof(*o));
 	os->count--;
-	n->catalogue.count--;
+	n->catalogue->count--;
 }
 
 /* It goes without a word of its owner. */
@@ -274,7 +275,7 @@ static void expire(struct kith_node *n, const struct kith_peer *owner, struct ki
 /* The owner's entries; NULL: no memory. */
 static struct kith_service_entries *reach(struct kith_node *n, const struct kith_peer *owner)
 {
-	struct kith_catalogue *c = &n->catalogue;
+	struct kith_catalogue *c = n->catalogue;
 	void *table = c->by_slot;
 
 	if (!kith_mem_grow(&n->alloc, &table, &c->room, owner->slot + 1, sizeof(*c->by_slot)))
@@ -300,7 +301,7 @@ static struct kith_service_entry *insert(struct kith_node *n, struct kith_servic
 	KITH_ASSERT(os->count < os->room);
 	memmove(&os->table[at + 1], &os->table[at], (os->count - at) * sizeof(*os->table));
 	os->count++;
-	n->catalogue.count++;
+	n->catalogue->count++;
 	os->table[at] = (struct kith_service_entry){.rumor = 0};
 	return &os->table[at];
 }
@@ -334,7 +335,7 @@ static struct kith_service_record *join(struct kith_node *n, const struct kith_p
 					const struct kith_service_entries *os,
 					const struct kith_service_record *cut)
 {
-	if (!owner->is_self && n->catalogue.wholes >= KITH_SERVICES_WHOLE) {
+	if (!owner->is_self && n->catalogue->wholes >= KITH_SERVICES_WHOLE) {
 		KITH_DROP(n, services_full);
 		return NULL;
 	}
@@ -446,7 +447,7 @@ void kith_catalogue_copy(struct kith_node *n, const struct kith_peer *owner,
 		if (o->whole != NULL)
 			kith_fact_ref(&o->whole->fact);
 		count(n, to, o, 1);
-		n->catalogue.listed += kith_offer_listed(o) != NULL ? 1 : 0;
+		n->catalogue->listed += kith_offer_listed(o) != NULL ? 1 : 0;
 	}
 	if (to != NULL)
 		kith_leaf_renew(n, owner);
@@ -469,7 +470,7 @@ static bool is_over(const struct kith_node *n, const struct kith_service_entry *
 
 void kith_catalogue_on_timer(struct kith_node *n, void *owner)
 {
-	struct kith_catalogue *c = &n->catalogue;
+	struct kith_catalogue *c = n->catalogue;
 	kith_us due = KITH_NEVER;
 	uint32_t slot, at;
 
@@ -504,8 +505,8 @@ static void become_former(struct kith_node *n, struct kith_service_entries *os,
 /* Nobody is told of what was in no answer. */
 static void vanish(struct kith_node *n, struct kith_service_entries *os, struct kith_service_entry *o)
 {
-	n->catalogue.listed -= kith_offer_listed(o) != NULL ? 1 : 0;
-	n->catalogue.changes++;
+	n->catalogue->listed -= kith_offer_listed(o) != NULL ? 1 : 0;
+	n->catalogue->changes++;
 	take_out(n, os, o);
 }
 
@@ -582,7 +583,7 @@ static void check_offers(const struct kith_peer *p, const struct kith_service_en
 
 void kith_catalogue_check(const struct kith_node *n)
 {
-	const struct kith_catalogue *c = &n->catalogue;
+	const struct kith_catalogue *c = n->catalogue;
 	uint32_t slot, i, all = 0, live = 0, all_listed = 0, wholes = 0;
 
 	for (slot = 0; slot < c->room; slot++) {

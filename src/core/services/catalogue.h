@@ -29,6 +29,7 @@
 
 #include "core/runtime/timer.h"
 #include "core/trust/fact.h"
+#include "core/trust/rumor.h"
 
 struct kith_peer;
 

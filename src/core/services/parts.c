@@ -3,7 +3,9 @@
 
 #include "base/check.h"
 #include "base/cur.h"
-#include "core/node/node.h"
+#include "core/runtime/state.h"
+#include "core/services/catalogue.h"
+#include "core/trust/fact.h"
 #include <string.h>
 
 /* The other keys of an owner are hashes, so none lies beside another. */

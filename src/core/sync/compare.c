@@ -3,7 +3,15 @@
 
 #include "base/cur.h"
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/members/evidence.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/members/tomb.h"
+#include "core/runtime/state.h"
+#include "core/sync/range.h"
+#include "core/sync/sync.h"
+#include "core/transport/stream.h"
+#include "core/trust/fact.h"
 #include <stddef.h>
 #include <string.h>
 
@@ -59,7 +67,7 @@ static bool has_evidence(const struct kith_node *n, uint32_t slot)
 
 void kith_compare_evidence_last(const struct kith_node *n, struct kith_told *todo)
 {
-	uint32_t from = 0, to = n->suspects.cases > 0 ? todo->count : 0;
+	uint32_t from = 0, to = n->suspects->cases > 0 ? todo->count : 0;
 
 	while (from < to) {
 		const uint32_t slot = todo->queue[from];
@@ -224,7 +232,7 @@ bool kith_compare_list(struct kith_node *n, struct kith_stream *s, const struct 
 	if (m->blob.len % ENTRY != 0 || !is_asked_in_order(y, &lo, &hi))
 		return false;
 	while (y->refusal == KITH_SEED_JOINED) {
-		const bool have = at < n->peers.count && kith_ring_compare(n, at, &hi) <= 0;
+		const bool have = at < n->peers->count && kith_ring_compare(n, at, &hi) <= 0;
 		const bool has = i < m->blob.len;
 		struct kith_mid theirs;
 		bool is_same = false;

@@ -2,7 +2,13 @@
 #include "core/sync/feedback.h"
 
 #include "base/addr.h"
-#include "core/node/node.h"
+#include "core/members/flap.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
+#include "core/sync/sync.h"
+#include "core/transport/packet.h"
+#include "core/transport/stream.h"
+#include "core/trust/self.h"
 #include <string.h>
 
 static bool advertises(const struct kith_member_body *body, const struct kith_addr *host)
@@ -33,8 +39,8 @@ bool kith_feedback_on_seen(struct kith_node *n, struct kith_stream *s, const str
 	if (!s->sync->is_initiator || (m->blob.len != 4 && m->blob.len != 16))
 		return false;
 	seen = kith_addr_make(m->blob.len == 4 ? 4 : 6, m->blob.p, 0);
-	if (!advertises(&n->own.body, &seen))
-		n->feedback.seen_at = seen;
+	if (!advertises(&n->own->body, &seen))
+		n->feedback->seen_at = seen;
 	return true;
 }
 
@@ -48,7 +54,7 @@ void kith_feedback_add_quarantine(struct kith_packet *pk)
 
 void kith_feedback_on_quarantine(struct kith_node *n, const struct kith_peer *by, bool is_on)
 {
-	struct kith_feedback_state *f = &n->feedback;
+	struct kith_feedback_state *f = n->feedback;
 
 	if (is_on) {
 		f->quarantined_by = by->record->mid;
@@ -63,15 +69,16 @@ void kith_feedback_on_end(struct kith_node *n, const struct kith_stream *s,
 			  enum kith_seed_result result)
 {
 	if (s->purpose != KITH_STREAM_FOR_PEER && s->is_proven)
-		n->feedback.hangups = 0;
+		n->feedback->hangups = 0;
 	else if (s->state == KITH_STREAM_WAITS_M2 && s->rx_len == 0 && result == KITH_SEED_CLOSED)
-		n->feedback.hangups++;
+		n->feedback->hangups++;
 }
 
 void kith_feedback_read(const struct kith_node *n, struct kith_feedback *f)
 {
-	*f = (struct kith_feedback){.seen_at = n->feedback.seen_at, .hangups = n->feedback.hangups};
-	f->quarantined = n->now < n->feedback.quarantined_until;
+	*f = (struct kith_feedback){.seen_at = n->feedback->seen_at,
+				    .hangups = n->feedback->hangups};
+	f->quarantined = n->now < n->feedback->quarantined_until;
 	if (f->quarantined)
-		f->quarantined_by = n->feedback.quarantined_by;
+		f->quarantined_by = n->feedback->quarantined_by;
 }

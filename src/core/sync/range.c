@@ -2,7 +2,9 @@
 #include "core/sync/range.h"
 
 #include "base/check.h"
-#include "core/node/node.h"
+#include "core/members/ring.h"
+#include "core/members/root.h"
+#include "core/runtime/state.h"
 #include <string.h>
 
 struct kith_range kith_range_at(const uint8_t lo[16], uint32_t depth)

@@ -7,6 +7,7 @@
 #ifndef KITH_CORE_RANGE_H
 #define KITH_CORE_RANGE_H
 
+#include "core/runtime/limits.h"
 #include <kith/types.h>
 
 struct kith_node;
@@ -16,7 +17,6 @@ struct kith_range {
 	struct kith_mid lo; /* the rest of it is zero */
 	uint8_t depth;      /* 0 to KITH_MID_NIBBLES */
 };
-enum { KITH_MID_NIBBLES = 32 };
 enum { KITH_RANGE_PARTS = 16 };
 
 /* The range of the first `depth` nibbles of lo. */

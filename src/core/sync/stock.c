@@ -4,7 +4,12 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
+#include "core/services/catalogue.h"
+#include "core/sync/sync.h"
+#include "core/transport/stream.h"
+#include "core/trust/fact.h"
 #include <stddef.h>
 #include <string.h>
 

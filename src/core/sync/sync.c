@@ -6,10 +6,21 @@
 #include "base/mem.h"
 #include "core/detector/obituary.h"
 #include "core/ingest/store.h"
-#include "core/node/node.h"
+#include "core/local/clocks.h"
+#include "core/members/evidence.h"
+#include "core/members/ledger.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/runtime/state.h"
+#include "core/services/catalogue.h"
 #include "core/sync/compare.h"
+#include "core/sync/feedback.h"
+#include "core/sync/range.h"
 #include "core/sync/stock.h"
+#include "core/transport/stream.h"
+#include "core/trust/fact.h"
 #include "core/trust/pool.h"
+#include "core/trust/words.h"
 #include <string.h>
 
 enum {
@@ -23,7 +34,7 @@ static bool ask_for_private(struct kith_node *n, struct kith_sync *y)
 {
 	uint32_t i;
 
-	for (i = 0; n->suspects.has_private && i < n->peers.count; i++)
+	for (i = 0; n->suspects->has_private && i < n->peers->count; i++)
 		if (kith_evidence_is_private(kith_ring_at(n, i)) &&
 		    !kith_compare_need(n, y, &kith_ring_at(n, i)->record->mid))
 			return false;
@@ -52,10 +63,10 @@ bool kith_sync_begin(struct kith_node *n, struct kith_stream *s)
 	s->sync->tells_words = s->is_revoked;
 	if (s->is_revoked)
 		s->sync->refusal = KITH_SEED_UNTRUSTED;
-	else if (n->syncs.answering >= KITH_SYNCS_MAX)
+	else if (n->syncs->answering >= KITH_SYNCS_MAX)
 		s->sync->refusal = KITH_SEED_BUSY;
 	s->sync->is_counted = s->sync->refusal == KITH_SEED_JOINED;
-	n->syncs.answering += s->sync->is_counted ? 1 : 0;
+	n->syncs->answering += s->sync->is_counted ? 1 : 0;
 	return !s->sync->is_counted || notify_failed_caller(n, &s->peer, &s->sync->differ);
 }
 
@@ -66,7 +77,7 @@ void kith_sync_free(struct kith_node *n, struct kith_sync **sync)
 	if (y == NULL)
 		return;
 	if (y->is_counted)
-		n->syncs.answering--;
+		n->syncs->answering--;
 	kith_mem_free(&n->alloc, y->questions);
 	kith_mem_free(&n->alloc, y->need.queue);
 	kith_mem_free(&n->alloc, y->todo.queue);
@@ -115,7 +126,7 @@ static bool on_hello(struct kith_node *n, struct kith_stream *s, const struct ki
 		return m->p >= KITH_PROTOCOL_MIN;
 	if (y->is_initiator) {
 		kith_clocks_update_floor(n, &s->peer, m->u);
-		n->feedback.seen_at = (struct kith_addr){0}; /* unless `seen` follows */
+		n->feedback->seen_at = (struct kith_addr){0}; /* unless `seen` follows */
 	}
 	kith_clocks_hello(n, &s->peer, m->u);
 	kith_words_digest(n, trust);
@@ -164,7 +175,7 @@ static void take(struct kith_node *n, struct kith_stream *s, struct kith_bytes c
 {
 	const uint64_t expired = n->stats.drops.record_expired;
 	const uint64_t full = n->stats.drops.table_full;
-	const uint32_t services = n->catalogue.count;
+	const uint32_t services = n->catalogue->count;
 	const enum kith_store_way way = is_its_own(s, record) ? KITH_STORE_BY_OWNER
 							      : KITH_STORE_BY_SYNC;
 
@@ -173,7 +184,7 @@ static void take(struct kith_node *n, struct kith_stream *s, struct kith_bytes c
 	switch (kith_store_record(n, kith_peer_find(n, &s->peer), certificate, record, way)) {
 	case KITH_STORE_NEWS:
 		s->sync->news++;
-		if (n->catalogue.count > services)
+		if (n->catalogue->count > services)
 			s->sync->bytes_of_services += record.len;
 		break;
 	case KITH_STORE_FORGED:
@@ -305,7 +316,7 @@ static bool is_over_rate(struct kith_node *n, const struct kith_stream *s, uint6
 
 	for (; signatures > 0; signatures--)
 		if (!(p != NULL ? kith_charge(n, p, KITH_CHARGE_SYNCED)
-				: kith_bucket_take(&n->syncs.unlisted, n->now, KITH_SYNCED_RATE,
+				: kith_bucket_take(&n->syncs->unlisted, n->now, KITH_SYNCED_RATE,
 						   KITH_SYNCED_BURST)))
 			return true;
 	return false;

@@ -3,9 +3,20 @@
 #include "core/sync/sync.h"
 
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/local/partner.h"
+#include "core/members/evidence.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/members/root.h"
+#include "core/members/zone.h"
+#include "core/runtime/state.h"
+#include "core/services/catalogue.h"
 #include "core/sync/compare.h"
+#include "core/sync/feedback.h"
 #include "core/sync/stock.h"
+#include "core/transport/stream.h"
+#include "core/trust/fact.h"
+#include "core/trust/words.h"
 
 enum { NEED_ENTRIES = 1000 }; /* per message: 16 KB */
 
@@ -42,8 +53,8 @@ static void add_hello(struct kith_node *n, const struct kith_stream *s, struct f
 			     .u = kith_wall_unix_s(n),
 			     .trust = trust,
 			     .root = root,
-			     .o = s->is_revoked ? 0 : n->peers.count,
-			     .f = n->partners.is_joined ? 0 : KITH_HELLO_JOIN};
+			     .o = s->is_revoked ? 0 : n->peers->count,
+			     .f = n->partners->is_joined ? 0 : KITH_HELLO_JOIN};
 
 	if (!s->is_revoked) {
 		kith_peers_make_root(n, root);

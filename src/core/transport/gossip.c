@@ -2,7 +2,12 @@
 #include "core/transport/gossip.h"
 
 #include "base/check.h"
-#include "core/node/node.h"
+#include "core/members/peer.h"
+#include "core/members/zone.h"
+#include "core/runtime/state.h"
+#include "core/transport/packet.h"
+#include "core/trust/fact.h"
+#include "core/trust/rumor.h"
 #include <string.h>
 
 /* floor(e^(k/4)). The first k with e^(k/4) >= n + 1 is ceil(4 ln(n + 1)), and no floating point decides. */
@@ -36,7 +41,7 @@ uint8_t kith_gossip_sends(uint32_t count, bool is_lazy)
 
 bool kith_gossip_init(struct kith_node *n)
 {
-	struct kith_gossip *g = &n->gossip;
+	struct kith_gossip *g = n->gossip;
 	uint32_t at;
 
 	kith_slab_init(&g->rumors, &n->alloc, sizeof(struct kith_rumor));
@@ -49,15 +54,15 @@ bool kith_gossip_init(struct kith_node *n)
 
 void kith_gossip_fini(struct kith_node *n)
 {
-	KITH_ASSERT(n->gossip.count == 0);
-	kith_slab_fini(&n->gossip.rumors);
-	kith_timer_fini(n, &n->gossip.tick);
+	KITH_ASSERT(n->gossip->count == 0);
+	kith_slab_fini(&n->gossip->rumors);
+	kith_timer_fini(n, &n->gossip->tick);
 }
 
 static void start_tick(struct kith_node *n, kith_us wait)
 {
-	if (n->gossip.count > 0 && !kith_timer_is_set(&n->gossip.tick) && n->peers.count > 1)
-		kith_timer_set(n, &n->gossip.tick, kith_us_add(n->now, wait));
+	if (n->gossip->count > 0 && !kith_timer_is_set(&n->gossip->tick) && n->peers->count > 1)
+		kith_timer_set(n, &n->gossip->tick, kith_us_add(n->now, wait));
 }
 
 void kith_gossip_put(struct kith_node *n, uint32_t *r, struct kith_fact *record,
@@ -71,7 +76,7 @@ void kith_gossip_put(struct kith_node *n, uint32_t *r, struct kith_fact *record,
 
 void kith_gossip_known(struct kith_node *n)
 {
-	const uint8_t sends = kith_gossip_sends(n->peers.count, true);
+	const uint8_t sends = kith_gossip_sends(n->peers->count, true);
 
 	kith_rumors_demote(n, KITH_LANE_RECORD, sends);
 	kith_rumors_demote(n, KITH_LANE_SERVICE, sends);
@@ -81,7 +86,7 @@ void kith_gossip_known(struct kith_node *n)
 
 static uint8_t sends_in(const struct kith_node *n, int lane)
 {
-	const uint8_t sends = kith_gossip_sends(n->peers.count, lane >= KITH_LANE_NOISE);
+	const uint8_t sends = kith_gossip_sends(n->peers->count, lane >= KITH_LANE_NOISE);
 
 	return lane == KITH_LANE_NOISE ? sends + KITH_NOISE_SENDS : sends;
 }
@@ -89,12 +94,12 @@ static uint8_t sends_in(const struct kith_node *n, int lane)
 /* Copies the rumor into the packet and moves it on, or out of the queue when told often enough. */
 static bool tell(struct kith_node *n, struct kith_packet *pk, uint32_t number)
 {
-	struct kith_rumor *r = kith_rumor_at(&n->gossip, number);
+	struct kith_rumor *r = kith_rumor_at(n->gossip, number);
 
 	if (!kith_packet_add_record(pk, r->record->raw))
 		return false;
 	KITH_COUNT(n, gossip_sent);
-	r->stamp = n->gossip.packet_stamp;
+	r->stamp = n->gossip->packet_stamp;
 	if (r->sent + 1 >= sends_in(n, r->lane))
 		kith_rumor_remove(n, number);
 	else
@@ -106,7 +111,7 @@ static bool fits(const struct kith_node *n, const struct kith_packet *pk,
 		 const struct kith_rumor *r)
 {
 	/* Array, kind and a two-byte length come before the bytes. Its owner knows it. */
-	return r->stamp != n->gossip.packet_stamp &&
+	return r->stamp != n->gossip->packet_stamp &&
 	       r->record->raw.len + 5u <= pk->room - pk->len &&
 	       memcmp(r->record->raw.p + OWNER_AT, pk->to->record->mid.b,
 		      sizeof(struct kith_mid)) != 0;
@@ -115,14 +120,14 @@ static bool fits(const struct kith_node *n, const struct kith_packet *pk,
 /* The fewest-told rumor of the lane that fits; 0 if none of the first few does. */
 static uint32_t choose(const struct kith_node *n, const struct kith_packet *pk, int lane)
 {
-	uint64_t busy = n->gossip.busy[lane];
+	uint64_t busy = n->gossip->busy[lane];
 	uint32_t number;
 	int misses = 0;
 
 	for (; busy != 0; busy &= busy - 1) {
-		number = n->gossip.queue[lane][__builtin_ctzll(busy)].first;
-		for (; number != 0; number = kith_rumor_at(&n->gossip, number)->next) {
-			if (fits(n, pk, kith_rumor_at(&n->gossip, number)))
+		number = n->gossip->queue[lane][__builtin_ctzll(busy)].first;
+		for (; number != 0; number = kith_rumor_at(n->gossip, number)->next) {
+			if (fits(n, pk, kith_rumor_at(n->gossip, number)))
 				return number;
 			if (++misses >= 32)
 				return 0;
@@ -133,12 +138,12 @@ static uint32_t choose(const struct kith_node *n, const struct kith_packet *pk, 
 
 void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk)
 {
-	n->gossip.packet_stamp++;
+	n->gossip->packet_stamp++;
 	for (;;) {
 		uint32_t r = 0;
 		int lane;
 
-		if (++n->gossip.picks % 5 == 0) /* the lower lanes' turn */
+		if (++n->gossip->picks % 5 == 0) /* the lower lanes' turn */
 			for (lane = KITH_LANE_COUNT - 1; lane > 0 && r == 0; lane--)
 				r = choose(n, pk, lane);
 		for (lane = 0; lane < KITH_LANE_COUNT && r == 0; lane++)
@@ -151,8 +156,8 @@ void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk)
 /* Probes and acks take some of it along all the same. */
 static bool is_left_to_syncs(const struct kith_node *n)
 {
-	return n->gossip.count > KITH_GOSSIP_CROWD && n->gossip.busy[KITH_LANE_URGENT] == 0 &&
-	       n->now < n->gossip.bulk_until;
+	return n->gossip->count > KITH_GOSSIP_CROWD && n->gossip->busy[KITH_LANE_URGENT] == 0 &&
+	       n->now < n->gossip->bulk_until;
 }
 
 /* Whether there was anything to tell anybody. */
@@ -182,7 +187,7 @@ void kith_gossip_relay(struct kith_node *n, const struct kith_peer *except)
 	if (!KITH_USES(n, EAGER_GOSSIP) || is_left_to_syncs(n))
 		return;
 	for (i = 0; i < KITH_GOSSIP_FANOUT; i++)
-		if (!kith_bucket_take(&n->gossip.relayed, n->now, 30, 30))
+		if (!kith_bucket_take(&n->gossip->relayed, n->now, 30, 30))
 			return;
 	(void)tell_peers(n, except);
 }

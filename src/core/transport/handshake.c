@@ -2,7 +2,11 @@
 #include "core/transport/handshake.h"
 
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/members/peer.h"
+#include "core/members/trace.h"
+#include "core/runtime/state.h"
+#include "core/transport/stream.h"
+#include "core/trust/self.h"
 #include "core/trust/trust.h"
 #include "seal/certificate.h"
 #include <string.h>
@@ -16,7 +20,7 @@ void kith_handshake_refuse(struct kith_node *n, struct kith_stream *s, enum kith
 
 static bool is_self_mid(const struct kith_node *n, const struct kith_mid *mid)
 {
-	return memcmp(mid->b, n->own.secrets->identity.mid.b, sizeof(mid->b)) == 0;
+	return memcmp(mid->b, n->own->secrets->identity.mid.b, sizeof(mid->b)) == 0;
 }
 
 /* Judges the certificate at the other end; JOINED, with the key that it names, when it counts and is
@@ -69,7 +73,7 @@ void kith_handshake_begin(struct kith_node *n, struct kith_stream *s)
 {
 	uint8_t m1[KITH_M1_LEN];
 
-	kith_hs_start(s->hs, &n->cid, &n->gates[0], &n->secret, n->own.secrets->session.siv_key,
+	kith_hs_start(s->hs, &n->cid, &n->gates[0], &n->secret, n->own->secrets->session.siv_key,
 		      m1);
 	s->state = KITH_STREAM_WAITS_M2;
 	kith_timer_set(n, &s->timer, kith_us_add(n->now, KITH_HANDSHAKE_TIME));
@@ -79,7 +83,7 @@ void kith_handshake_begin(struct kith_node *n, struct kith_stream *s)
 /* Also where there is no memory to tell. */
 static bool m1_is_replayed(struct kith_node *n, const uint8_t *nonce)
 {
-	struct kith_stream_table *ss = &n->streams;
+	struct kith_stream_table *ss = n->streams;
 	const uint32_t kept = ss->m1_at < KITH_M1_KEPT ? ss->m1_at : KITH_M1_KEPT;
 	void *seen = ss->m1_seen;
 	uint32_t i;
@@ -109,12 +113,12 @@ bool kith_handshake_m1(struct kith_node *n, struct kith_stream *s)
 		return false;
 	}
 	/* The bucket comes after the gate, so that a stranger cannot drain it. */
-	if (!kith_bucket_take(&n->streams.handshakes, n->now, 500, 1000)) {
+	if (!kith_bucket_take(&n->streams->handshakes, n->now, 500, 1000)) {
 		KITH_DROP(n, stream_rate);
 		kith_stream_end(n, s, KITH_SEED_CLOSED, false);
 		return false;
 	}
-	if (kith_hs_m2(s->hs, &n->secret, &n->own.secrets->identity,
+	if (kith_hs_m2(s->hs, &n->secret, &n->own->secrets->identity,
 		       (struct kith_bytes){own, kith_trust_credential(n, own)}, m2, &len) != 0) {
 		kith_handshake_refuse(n, s, KITH_SEED_CLOSED);
 		return false;
@@ -164,12 +168,12 @@ bool kith_handshake_m2(struct kith_node *n, struct kith_stream *s, size_t len)
 		return false;
 	}
 	s->is_proven = true;
-	n->peers.heard = n->now;
+	n->peers->heard = n->now;
 	if (s->purpose == KITH_STREAM_FOR_PROBE) {
 		kith_stream_end(n, s, KITH_SEED_JOINED, false);
 		return false;
 	}
-	kith_hs_m3(s->hs, &n->own.secrets->identity,
+	kith_hs_m3(s->hs, &n->own->secrets->identity,
 		   (struct kith_bytes){own, kith_trust_credential(n, own)}, m3, &m3_len);
 	kith_stream_write(n, s, m3, m3_len);
 	return open_channel(n, s, true);
@@ -182,7 +186,7 @@ static void end_surplus(struct kith_node *n, const struct kith_mid *peer)
 	struct kith_link *l;
 	uint32_t count = 0;
 
-	for (l = n->streams.list.next; l != &n->streams.list; l = l->next) {
+	for (l = n->streams->list.next; l != &n->streams->list; l = l->next) {
 		struct kith_stream *s = KITH_CONTAINER(l, struct kith_stream, link);
 
 		if (s->purpose != KITH_STREAM_FOR_PEER || !s->is_proven ||
@@ -212,7 +216,7 @@ bool kith_handshake_m3(struct kith_node *n, struct kith_stream *s, size_t len)
 	end_surplus(n, &s->peer);
 	s->is_proven = true;
 	if (!s->is_revoked)
-		n->peers.heard = n->now;
-	n->streams.unproven--;
+		n->peers->heard = n->now;
+	n->streams->unproven--;
 	return open_channel(n, s, false);
 }

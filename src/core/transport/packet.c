@@ -2,14 +2,20 @@
 #include "core/transport/packet.h"
 
 #include "base/check.h"
-#include "core/node/node.h"
+#include "core/members/peer.h"
+#include "core/members/root.h"
+#include "core/members/talk.h"
+#include "core/members/zone.h"
+#include "core/runtime/state.h"
+#include "core/transport/gossip.h"
+#include "core/trust/self.h"
 #include <stddef.h>
 #include <string.h>
 
 bool kith_packet_begin_as(struct kith_node *n, struct kith_packet *pk, struct kith_peer *to,
 			  enum kith_packet_form form)
 {
-	const struct kith_own *own = &n->own;
+	const struct kith_own *own = n->own;
 
 	KITH_ASSERT(!to->is_self);
 	if (!kith_own_is_started(n) || kith_talk_keys(n, to) == NULL ||
@@ -21,7 +27,7 @@ bool kith_packet_begin_as(struct kith_node *n, struct kith_packet *pk, struct ki
 	pk->wants_intro = form == KITH_PACKET_INTRO_WANT;
 	pk->is_intro = form != KITH_PACKET_ANY ||
 		       (!to->heard_session &&
-			kith_us_elapsed(n->own.session_since, n->now) < KITH_INTRO_TIME);
+			kith_us_elapsed(n->own->session_since, n->now) < KITH_INTRO_TIME);
 	if (pk->is_intro) {
 		const size_t room = kith_intro_room(own->certificate->fact.raw.len,
 						    own->peer->record->fact.raw.len);
@@ -56,7 +62,7 @@ size_t kith_packet_seal(struct kith_node *n, struct kith_packet *pk, uint8_t *ou
 
 	if (keys == NULL)
 		return 0;
-	return kith_data_seal(&n->own.secrets->session, &keys->pair, pk->to->record->sid, pk->plain,
+	return kith_data_seal(&n->own->secrets->session, &keys->pair, pk->to->record->sid, pk->plain,
 			      pk->len, out);
 }
 
@@ -64,12 +70,12 @@ void kith_packet_send_intro(struct kith_node *n, const struct kith_addr *to, str
 			    bool wants_intro)
 {
 	const struct kith_intro in = {.flags = wants_intro ? KITH_INTRO_WANT : 0,
-				      .certificate = n->own.certificate->fact.raw,
-				      .record = n->own.peer->record->fact.raw,
+				      .certificate = n->own->certificate->fact.raw,
+				      .record = n->own->peer->record->fact.raw,
 				      .data = data};
 	uint8_t intro[KITH_DATAGRAM_MAX];
 
-	if (kith_intro_seal(&n->gates[0], &n->own.secrets->session, &in, intro) != 0)
+	if (kith_intro_seal(&n->gates[0], &n->own->secrets->session, &in, intro) != 0)
 		return;
 	KITH_COUNT(n, intros_sent);
 	kith_out_datagram(n, to, intro, KITH_DATAGRAM_MAX);

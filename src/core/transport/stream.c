@@ -4,13 +4,17 @@
 #include "base/addr.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/members/peer.h"
+#include "core/members/zone.h"
+#include "core/runtime/state.h"
 #include "core/transport/handshake.h"
+#include "core/trust/fact.h"
+#include "core/trust/self.h"
 #include <string.h>
 
 void kith_streams_init(struct kith_node *n)
 {
-	struct kith_stream_table *ss = &n->streams;
+	struct kith_stream_table *ss = n->streams;
 
 	kith_list_init(&ss->list);
 	ss->next_id = 1;
@@ -20,7 +24,7 @@ static struct kith_stream *find(struct kith_node *n, uint64_t id)
 {
 	struct kith_link *l;
 
-	for (l = n->streams.list.next; l != &n->streams.list; l = l->next) {
+	for (l = n->streams->list.next; l != &n->streams->list; l = l->next) {
 		struct kith_stream *s = KITH_CONTAINER(l, struct kith_stream, link);
 
 		if (s->id == id)
@@ -44,10 +48,10 @@ static bool is_unproven(const struct kith_stream *s)
 static void stream_free(struct kith_node *n, struct kith_stream *s)
 {
 	kith_list_remove(&s->link);
-	n->streams.count--;
-	n->stats.streams = n->streams.count;
+	n->streams->count--;
+	n->stats.streams = n->streams->count;
 	if (is_unproven(s))
-		n->streams.unproven--;
+		n->streams->unproven--;
 	kith_timer_fini(n, &s->timer);
 	n->stream_hooks->release(n, &s->sync);
 	if (s->certificate != NULL)
@@ -64,7 +68,7 @@ static void stream_free(struct kith_node *n, struct kith_stream *s)
 
 void kith_streams_fini(struct kith_node *n)
 {
-	struct kith_stream_table *ss = &n->streams;
+	struct kith_stream_table *ss = n->streams;
 
 	while (ss->list.next != NULL && !kith_list_is_empty(&ss->list))
 		stream_free(n, KITH_CONTAINER(ss->list.next, struct kith_stream, link));
@@ -77,7 +81,7 @@ static struct kith_stream *stream_new(struct kith_node *n, uint64_t id,
 {
 	struct kith_stream *s;
 
-	if (n->streams.count >= KITH_STREAMS_MAX) {
+	if (n->streams->count >= KITH_STREAMS_MAX) {
 		KITH_DROP(n, stream_rate);
 		return NULL;
 	}
@@ -92,9 +96,9 @@ static struct kith_stream *stream_new(struct kith_node *n, uint64_t id,
 	}
 	s->id = id;
 	s->purpose = purpose;
-	kith_list_append(&n->streams.list, &s->link);
-	n->streams.count++;
-	n->stats.streams = n->streams.count;
+	kith_list_append(&n->streams->list, &s->link);
+	n->streams->count++;
+	n->stats.streams = n->streams->count;
 	return s;
 }
 
@@ -138,10 +142,10 @@ uint64_t kith_stream_dial(struct kith_node *n, const struct kith_addr *to,
 
 	if (!kith_own_is_started(n))
 		return 0;
-	s = stream_new(n, n->streams.next_id, purpose);
+	s = stream_new(n, n->streams->next_id, purpose);
 	if (s == NULL)
 		return 0;
-	n->streams.next_id += 2;
+	n->streams->next_id += 2;
 	s->state = KITH_STREAM_CONNECTING;
 	s->addr = *to;
 	if (want != NULL)
@@ -164,7 +168,7 @@ static bool has_room_for(struct kith_node *n, const struct kith_addr *from)
 	struct kith_link *l;
 	uint32_t same = 0;
 
-	for (l = n->streams.list.next; l != &n->streams.list; l = l->next) {
+	for (l = n->streams->list.next; l != &n->streams->list; l = l->next) {
 		struct kith_stream *s = KITH_CONTAINER(l, struct kith_stream, link);
 
 		if (!is_unproven(s))
@@ -177,7 +181,7 @@ static bool has_room_for(struct kith_node *n, const struct kith_addr *from)
 	}
 	if (same >= KITH_STREAMS_PER_SOURCE)
 		return false;
-	if (n->streams.unproven >= KITH_STREAMS_UNPROVEN_MAX && oldest != NULL) {
+	if (n->streams->unproven >= KITH_STREAMS_UNPROVEN_MAX && oldest != NULL) {
 		KITH_DROP(n, stream_rate);
 		kith_stream_end(n, silent != NULL ? silent : oldest, KITH_SEED_CLOSED, false);
 	}
@@ -188,7 +192,7 @@ static void accept_stream(struct kith_node *n, uint64_t id, const struct kith_ad
 {
 	struct kith_stream *s = NULL;
 
-	if (!kith_own_is_started(n) || n->own.is_over || find(n, id) != NULL) {
+	if (!kith_own_is_started(n) || n->own->is_over || find(n, id) != NULL) {
 		close_out(n, id);
 		return;
 	}
@@ -200,7 +204,7 @@ static void accept_stream(struct kith_node *n, uint64_t id, const struct kith_ad
 		close_out(n, id);
 		return;
 	}
-	n->streams.unproven++;
+	n->streams->unproven++;
 	s->state = KITH_STREAM_WAITS_M1;
 	s->addr = *from;
 	KITH_COUNT(n, streams_accepted);

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/runtime/state.h"
 #include "core/trust/pool.h"
 #include "seal/certificate.h"
 #include <string.h>

@@ -6,7 +6,8 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/slab.h"
-#include "core/node/node.h"
+#include "core/runtime/state.h"
+#include "core/trust/fact.h"
 #include <string.h>
 
 /* One fact, and under what it was verified. */

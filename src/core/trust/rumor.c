@@ -2,18 +2,19 @@
 #include "core/trust/rumor.h"
 
 #include "base/check.h"
-#include "core/node/node.h"
+#include "core/runtime/state.h"
+#include "core/trust/fact.h"
 
 static void append(struct kith_node *n, uint32_t number)
 {
-	struct kith_gossip *g = &n->gossip;
-	struct kith_rumor *r = kith_rumor_at(&n->gossip, number);
+	struct kith_gossip *g = n->gossip;
+	struct kith_rumor *r = kith_rumor_at(n->gossip, number);
 	struct kith_rumor_list *list = &g->queue[r->lane][r->sent];
 
 	r->next = 0;
 	r->prev = list->last;
 	if (list->last != 0)
-		kith_rumor_at(&n->gossip, list->last)->next = number;
+		kith_rumor_at(n->gossip, list->last)->next = number;
 	else
 		list->first = number;
 	list->last = number;
@@ -22,15 +23,15 @@ static void append(struct kith_node *n, uint32_t number)
 
 static void unlink_rumor(struct kith_node *n, const struct kith_rumor *r)
 {
-	struct kith_gossip *g = &n->gossip;
+	struct kith_gossip *g = n->gossip;
 	struct kith_rumor_list *list = &g->queue[r->lane][r->sent];
 
 	if (r->next != 0)
-		kith_rumor_at(&n->gossip, r->next)->prev = r->prev;
+		kith_rumor_at(n->gossip, r->next)->prev = r->prev;
 	else
 		list->last = r->prev;
 	if (r->prev != 0)
-		kith_rumor_at(&n->gossip, r->prev)->next = r->next;
+		kith_rumor_at(n->gossip, r->prev)->next = r->next;
 	else
 		list->first = r->next;
 	if (list->first == 0)
@@ -39,22 +40,22 @@ static void unlink_rumor(struct kith_node *n, const struct kith_rumor *r)
 
 void kith_rumor_remove(struct kith_node *n, uint32_t number)
 {
-	struct kith_rumor *r = kith_rumor_at(&n->gossip, number);
+	struct kith_rumor *r = kith_rumor_at(n->gossip, number);
 
 	unlink_rumor(n, r);
 	kith_fact_unref(n, r->record);
-	n->gossip.lazy_count -= r->lane == KITH_LANE_LAZY ? 1 : 0;
-	kith_slab_give(&n->gossip.rumors, number - 1);
-	n->gossip.count--;
+	n->gossip->lazy_count -= r->lane == KITH_LANE_LAZY ? 1 : 0;
+	kith_slab_give(&n->gossip->rumors, number - 1);
+	n->gossip->count--;
 }
 
 struct kith_rumor *kith_rumor_of(const struct kith_node *n, uint32_t r,
 				 const struct kith_fact *record)
 {
-	if (r == 0 || !kith_slab_has(&n->gossip.rumors, r - 1) ||
-	    kith_rumor_at(&n->gossip, r)->record != record)
+	if (r == 0 || !kith_slab_has(&n->gossip->rumors, r - 1) ||
+	    kith_rumor_at(n->gossip, r)->record != record)
 		return NULL;
-	return kith_rumor_at(&n->gossip, r);
+	return kith_rumor_at(n->gossip, r);
 }
 
 void kith_rumor_drop(struct kith_node *n, uint32_t *r, const struct kith_fact *record)
@@ -67,9 +68,9 @@ void kith_rumor_drop(struct kith_node *n, uint32_t *r, const struct kith_fact *r
 /* Returns the oldest of the lane's most-sent rumors, or 0 if the lane is empty. */
 static uint32_t most_sent(const struct kith_node *n, int lane)
 {
-	const uint64_t busy = n->gossip.busy[lane];
+	const uint64_t busy = n->gossip->busy[lane];
 
-	return busy != 0 ? n->gossip.queue[lane][63 - __builtin_clzll(busy)].first : 0;
+	return busy != 0 ? n->gossip->queue[lane][63 - __builtin_clzll(busy)].first : 0;
 }
 
 /* Evicts the most-sent rumor of the lowest lane. */
@@ -94,28 +95,28 @@ void kith_rumor_add(struct kith_node *n, uint32_t *r, struct kith_fact *record, 
 	uint32_t at;
 
 	kith_rumor_drop(n, r, record);
-	if (lane == KITH_LANE_LAZY && n->gossip.lazy_count >= KITH_GOSSIP_LAZY_MAX)
+	if (lane == KITH_LANE_LAZY && n->gossip->lazy_count >= KITH_GOSSIP_LAZY_MAX)
 		kith_rumor_remove(n, most_sent(n, lane));
-	if (n->gossip.count >= KITH_GOSSIP_MAX)
+	if (n->gossip->count >= KITH_GOSSIP_MAX)
 		make_room(n);
-	rumor = kith_slab_take(&n->gossip.rumors, &at);
+	rumor = kith_slab_take(&n->gossip->rumors, &at);
 	if (rumor == NULL) {
 		make_room(n);
-		rumor = kith_slab_take(&n->gossip.rumors, &at);
+		rumor = kith_slab_take(&n->gossip->rumors, &at);
 	}
 	KITH_ASSERT(rumor != NULL);
 	kith_fact_ref(record);
 	rumor->record = record;
 	rumor->lane = (uint8_t)lane;
-	n->gossip.count++;
-	n->gossip.lazy_count += lane == KITH_LANE_LAZY ? 1 : 0;
+	n->gossip->count++;
+	n->gossip->lazy_count += lane == KITH_LANE_LAZY ? 1 : 0;
 	*r = at + 1;
 	append(n, *r);
 }
 
 void kith_rumor_sent(struct kith_node *n, uint32_t number)
 {
-	struct kith_rumor *r = kith_rumor_at(&n->gossip, number);
+	struct kith_rumor *r = kith_rumor_at(n->gossip, number);
 
 	unlink_rumor(n, r);
 	r->sent++;
@@ -124,11 +125,11 @@ void kith_rumor_sent(struct kith_node *n, uint32_t number)
 
 void kith_rumors_demote(struct kith_node *n, enum kith_lane lane, uint8_t sends)
 {
-	struct kith_gossip *g = &n->gossip;
+	struct kith_gossip *g = n->gossip;
 	uint32_t number;
 
 	while ((number = most_sent(n, lane)) != 0) {
-		struct kith_rumor *r = kith_rumor_at(&n->gossip, number);
+		struct kith_rumor *r = kith_rumor_at(n->gossip, number);
 
 		if (r->sent >= sends || g->lazy_count >= KITH_GOSSIP_LAZY_MAX) {
 			kith_rumor_remove(n, number);

@@ -5,7 +5,10 @@
 #include "base/check.h"
 #include "base/glob.h"
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/runtime/state.h"
+#include "core/trust/fact.h"
+#include "core/trust/self.h"
+#include "core/trust/words.h"
 #include "seal/certificate.h"
 #include "seal/scope.h"
 #include "wire/vouching.h"
@@ -20,7 +23,7 @@ static bool is_same(const uint8_t a[16], const uint8_t b[16])
 
 bool kith_trust_init(struct kith_node *n, const struct kith_config *c)
 {
-	struct kith_trust *ts = &n->trust;
+	struct kith_trust *ts = n->trust;
 	uint16_t i;
 
 	ts->table = kith_mem_new(&n->alloc, c->authority_count, sizeof(*ts->table));
@@ -41,13 +44,13 @@ bool kith_trust_init(struct kith_node *n, const struct kith_config *c)
 
 void kith_trust_fini(struct kith_node *n)
 {
-	kith_mem_free(&n->alloc, n->trust.table);
-	memset(&n->trust, 0, sizeof(n->trust));
+	kith_mem_free(&n->alloc, n->trust->table);
+	memset(n->trust, 0, sizeof(*n->trust));
 }
 
 bool kith_trust_reserve(struct kith_node *n)
 {
-	struct kith_trust *ts = &n->trust;
+	struct kith_trust *ts = n->trust;
 	void *table = ts->table;
 
 	if (!kith_mem_grow(&n->alloc, &table, &ts->room, KITH_TRUSTED_PATHS, sizeof(*ts->table)))
@@ -58,13 +61,13 @@ bool kith_trust_reserve(struct kith_node *n)
 
 static const struct kith_trusted *voucher_of(const struct kith_node *n, const struct kith_trusted *t)
 {
-	return t->is.is_configured ? NULL : &n->trust.table[t->voucher];
+	return t->is.is_configured ? NULL : &n->trust->table[t->voucher];
 }
 
 static uint16_t anchor_of(const struct kith_node *n, const struct kith_trusted *t)
 {
 	while (!t->is.is_configured)
-		t = &n->trust.table[t->voucher];
+		t = &n->trust->table[t->voucher];
 	return t->voucher; /* its own place */
 }
 
@@ -121,8 +124,8 @@ static uint32_t count_branch(const struct kith_node *n, uint16_t branch)
 {
 	uint32_t i, count = 0;
 
-	for (i = n->trust.anchors; i < n->trust.count; i++)
-		count += n->trust.table[i].branch == branch ? 1 : 0;
+	for (i = n->trust->anchors; i < n->trust->count; i++)
+		count += n->trust->table[i].branch == branch ? 1 : 0;
 	return count;
 }
 
@@ -138,7 +141,7 @@ static bool is_unbounded(const struct kith_vouching *scope)
 /* The entry of whom this word vouches for, below `at`, whose word it is. */
 static void add_vouched(struct kith_node *n, uint16_t at, const struct kith_authority_record *w)
 {
-	struct kith_trust *ts = &n->trust;
+	struct kith_trust *ts = n->trust;
 	const struct kith_trusted *by = &ts->table[at];
 	struct kith_trusted *t = &ts->table[ts->count];
 	struct kith_record_head h;
@@ -182,9 +185,9 @@ static void add_all_vouched(struct kith_node *n, uint16_t at, bool that_count)
 {
 	uint32_t i;
 
-	for (i = 0; may_vouch(&n->trust.table[at]) && i < n->words.vouchings; i++) {
-		const struct kith_trusted *t = &n->trust.table[at];
-		const struct kith_authority_record *w = &n->words.table[i];
+	for (i = 0; may_vouch(&n->trust->table[at]) && i < n->words->vouchings; i++) {
+		const struct kith_trusted *t = &n->trust->table[at];
+		const struct kith_authority_record *w = &n->words->table[i];
 
 		if (is_same(w->key.by.b, t->is.id) && !is_on(n, t, w->key.target.b) &&
 		    that_count == (!t->is.is_retired || is_same(t->is.heir, w->key.target.b)))
@@ -195,7 +198,7 @@ static void add_all_vouched(struct kith_node *n, uint16_t at, bool that_count)
 /* Whoever is retired, or below one that is, comes last: it is listed if there is room. */
 void kith_trust_renew(struct kith_node *n)
 {
-	struct kith_trust *ts = &n->trust;
+	struct kith_trust *ts = n->trust;
 	uint32_t at;
 
 	ts->count = ts->anchors;
@@ -217,9 +220,9 @@ static const struct kith_trusted *find(const struct kith_node *n, const struct k
 {
 	uint32_t i;
 
-	for (i = 0; i < n->trust.count; i++)
-		if (is_same(n->trust.table[i].is.id, id->b))
-			return &n->trust.table[i];
+	for (i = 0; i < n->trust->count; i++)
+		if (is_same(n->trust->table[i].is.id, id->b))
+			return &n->trust->table[i];
 	return NULL;
 }
 
@@ -236,8 +239,8 @@ const uint8_t *kith_trust_speaker(const struct kith_node *n, const struct kith_m
 {
 	uint32_t i;
 
-	for (i = 0; i < n->trust.count; i++) {
-		const struct kith_trusted *t = &n->trust.table[i];
+	for (i = 0; i < n->trust->count; i++) {
+		const struct kith_trusted *t = &n->trust->table[i];
 		const bool revokes = (t->is.scope.flags & KITH_VOUCH_REVOKES) != 0;
 
 		/* Also if it is retired: what it said counts no more, but all hold the same. */
@@ -257,11 +260,11 @@ bool kith_trust_is_anchor(const struct kith_node *n, const struct kith_mid *id)
 /* Whether this entry is the first of a key that counts. */
 static bool is_key(const struct kith_node *n, uint32_t at)
 {
-	const struct kith_trusted *t = &n->trust.table[at];
+	const struct kith_trusted *t = &n->trust->table[at];
 	uint32_t i;
 
 	for (i = 0; i < at && !t->is.is_retired; i++)
-		if (is_same(n->trust.table[i].is.id, t->is.id) && !n->trust.table[i].is.is_retired)
+		if (is_same(n->trust->table[i].is.id, t->is.id) && !n->trust->table[i].is.is_retired)
 			return false;
 	return !t->is.is_retired;
 }
@@ -272,9 +275,9 @@ static uint32_t count_taken(const struct kith_node *n, const struct kith_trusted
 {
 	uint32_t used[KITH_AUTHORITIES_MAX] = {0}, taken = 0, i;
 
-	for (i = 0; i < n->trust.count; i++)
-		used[anchor_of(n, &n->trust.table[i])] += !keys || is_key(n, i) ? 1 : 0;
-	for (i = 0; i < n->trust.anchors; i++)
+	for (i = 0; i < n->trust->count; i++)
+		used[anchor_of(n, &n->trust->table[i])] += !keys || is_key(n, i) ? 1 : 0;
+	for (i = 0; i < n->trust->anchors; i++)
 		taken += i != anchor_of(n, t) && used[i] < KITH_TRUSTED_BRANCH ? KITH_TRUSTED_BRANCH
 									       : used[i];
 	return taken;
@@ -297,8 +300,8 @@ static bool is_on_path(const struct kith_node *n, const uint8_t id[16], const st
 {
 	uint32_t i;
 
-	for (i = 0; i < n->trust.count; i++)
-		if (is_same(n->trust.table[i].is.id, id) && is_on(n, &n->trust.table[i], by->b))
+	for (i = 0; i < n->trust->count; i++)
+		if (is_same(n->trust->table[i].is.id, id) && is_on(n, &n->trust->table[i], by->b))
 			return true;
 	return false;
 }
@@ -370,14 +373,14 @@ int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *
 	int verdict = KITH_ECERT;
 	uint32_t i;
 
-	if (n->words.count > n->words.vouchings) {
+	if (n->words->count > n->words->vouchings) {
 		kith_mid_make(&mid, c->identity);
 		a.words = kith_words_against(n, &mid, &a.count);
 	}
-	for (i = 0; i < n->trust.count && verdict != 0; i++) {
-		if (!is_same(n->trust.table[i].is.id, c->issuer))
+	for (i = 0; i < n->trust->count && verdict != 0; i++) {
+		if (!is_same(n->trust->table[i].is.id, c->issuer))
 			continue;
-		verdict = judge_path(n, &n->trust.table[i], c, &a, &each);
+		verdict = judge_path(n, &n->trust->table[i], c, &a, &each);
 		if (verdict == KITH_EREVOKED && each.retired >= last.retired)
 			last = each;
 	}
@@ -447,7 +450,7 @@ uint32_t kith_trust_member_limit(const struct kith_node *n, const struct kith_ce
 
 size_t kith_trust_credential(const struct kith_node *n, uint8_t out[KITH_CREDENTIAL_MAX])
 {
-	const struct kith_cert_fact *own = n->own.certificate;
+	const struct kith_cert_fact *own = n->own->certificate;
 	const struct kith_trusted *path[KITH_TRUSTED_DEPTH], *t;
 	size_t len = own->fact.raw.len;
 	int depth = 0;

@@ -4,19 +4,21 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/mem.h"
-#include "core/node/node.h"
+#include "core/runtime/state.h"
+#include "core/trust/fact.h"
+#include "core/trust/rumor.h"
 #include "core/trust/trust.h"
 #include "wire/vouching.h"
 #include <string.h>
 
 void kith_words_init(struct kith_node *n)
 {
-	n->words.due_s = UINT32_MAX;
+	n->words->due_s = UINT32_MAX;
 }
 
 void kith_words_fini(struct kith_node *n)
 {
-	struct kith_words *ws = &n->words;
+	struct kith_words *ws = n->words;
 	uint32_t i;
 
 	for (i = 0; i < ws->count; i++) {
@@ -52,12 +54,12 @@ int kith_word_read(struct kith_bytes record, const struct kith_record_head *h, s
 /* The first word that is not before this key. */
 static uint32_t seek(const struct kith_node *n, const struct kith_word_key *key)
 {
-	uint32_t lo = 0, hi = n->words.count;
+	uint32_t lo = 0, hi = n->words->count;
 
 	while (lo < hi) {
 		const uint32_t middle = lo + (hi - lo) / 2;
 
-		if (memcmp(&n->words.table[middle].key, key, sizeof(*key)) < 0)
+		if (memcmp(&n->words->table[middle].key, key, sizeof(*key)) < 0)
 			lo = middle + 1;
 		else
 			hi = middle;
@@ -67,7 +69,7 @@ static uint32_t seek(const struct kith_node *n, const struct kith_word_key *key)
 
 static struct kith_authority_record *find(const struct kith_node *n, const struct kith_word_key *key)
 {
-	const struct kith_words *ws = &n->words;
+	const struct kith_words *ws = n->words;
 	const uint32_t at = seek(n, key);
 
 	return at < ws->count && memcmp(&ws->table[at].key, key, sizeof(*key)) == 0 ? &ws->table[at] : NULL;
@@ -77,7 +79,7 @@ const struct kith_authority_record *
 kith_words_against(const struct kith_node *n, const struct kith_mid *target, uint32_t *count)
 {
 	const struct kith_word_key key = {.kind = KITH_RECORD_REVOKE, .target = *target};
-	const struct kith_words *ws = &n->words;
+	const struct kith_words *ws = n->words;
 	uint32_t first, at;
 
 	*count = 0;
@@ -117,7 +119,7 @@ bool kith_words_lack(const struct kith_node *n, const struct kith_word_key *key,
 
 bool kith_words_are_full(const struct kith_node *n, const struct kith_word_key *key)
 {
-	const struct kith_words *ws = &n->words;
+	const struct kith_words *ws = n->words;
 	uint32_t i, held = 0;
 
 	if (find(n, key) != NULL)
@@ -127,7 +129,7 @@ bool kith_words_are_full(const struct kith_node *n, const struct kith_word_key *
 	for (i = ws->vouchings; i < ws->count; i++)
 		held += memcmp(ws->table[i].key.by.b, key->by.b, sizeof(key->by.b)) == 0;
 	if (kith_trust_is_anchor(n, &key->by))
-		return held >= KITH_REVOCATIONS_MAX / n->trust.anchors;
+		return held >= KITH_REVOCATIONS_MAX / n->trust->anchors;
 	return held >= KITH_REVOCATIONS_VOUCHED || ws->count - ws->vouchings >= 2 * KITH_REVOCATIONS_MAX;
 }
 
@@ -135,14 +137,14 @@ static void drop_record(struct kith_node *n, struct kith_authority_record *w)
 {
 	kith_rumor_drop(n, &w->rumor, w->record);
 	kith_fact_unref(n, w->record);
-	n->words.sum -= w->leaf;
+	n->words->sum -= w->leaf;
 }
 
 /* Of more revocations of one authority than there is room for the last ones go, in the order of keys: so
  * all keep the same, in whatever order they came. */
 static bool make_room(struct kith_node *n, const struct kith_word_key *key)
 {
-	struct kith_words *ws = &n->words;
+	struct kith_words *ws = n->words;
 	uint32_t at = ws->count;
 
 	while (at > ws->vouchings && memcmp(ws->table[at - 1].key.by.b, key->by.b, sizeof(key->by.b)) != 0)
@@ -160,7 +162,7 @@ static bool make_room(struct kith_node *n, const struct kith_word_key *key)
 /* A place for the key; NULL: no memory, or no room. */
 static struct kith_authority_record *insert(struct kith_node *n, const struct kith_word_key *key)
 {
-	struct kith_words *ws = &n->words;
+	struct kith_words *ws = n->words;
 	void *table = ws->table;
 	uint32_t at;
 
@@ -193,7 +195,7 @@ struct kith_authority_record *kith_words_add(struct kith_node *n, const struct k
 					     const struct kith_record_head *h,
 					     struct kith_fact *record, bool *may_expel)
 {
-	struct kith_words *ws = &n->words;
+	struct kith_words *ws = n->words;
 	struct kith_authority_record *w = find(n, key);
 	const bool is_held = w != NULL;
 	const kith_us heard = is_held ? w->heard : n->now;
@@ -219,18 +221,18 @@ struct kith_authority_record *kith_words_add(struct kith_node *n, const struct k
 bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_mid *against,
 		     struct kith_bytes *record)
 {
-	const uint32_t vouched = n->trust.count;
+	const uint32_t vouched = n->trust->count;
 	const struct kith_authority_record *w;
 
 	*record = (struct kith_bytes){NULL, 0};
-	if (at >= vouched + n->words.count)
+	if (at >= vouched + n->words->count)
 		return false;
 	if (at < vouched) {
 		if (against == NULL)
-			*record = n->trust.table[at].is.vouching;
+			*record = n->trust->table[at].is.vouching;
 		return true;
 	}
-	w = &n->words.table[at - vouched];
+	w = &n->words->table[at - vouched];
 	if (against == NULL || (w->key.kind == KITH_RECORD_REVOKE &&
 				memcmp(w->key.target.b, against->b, sizeof(against->b)) == 0))
 		*record = w->record->raw;
@@ -239,7 +241,7 @@ bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_m
 
 void kith_words_digest(const struct kith_node *n, uint8_t digest[16])
 {
-	const struct kith_words *ws = &n->words;
+	const struct kith_words *ws = n->words;
 	uint8_t sum[12];
 	const struct kith_bytes part = {sum, sizeof(sum)};
 
@@ -253,7 +255,7 @@ void kith_words_digest(const struct kith_node *n, uint8_t digest[16])
 
 static bool is_over(const struct kith_node *n, const struct kith_authority_record *w)
 {
-	return n->now >= n->words.doubt &&
+	return n->now >= n->words->doubt &&
 	       (int64_t)w->until + KITH_RECORD_SLACK_S < (int64_t)kith_now_unix_s(n);
 }
 
@@ -268,7 +270,7 @@ static bool is_void(const struct kith_node *n, const struct kith_authority_recor
 static bool forget(struct kith_node *n,
 		   bool (*is_gone)(const struct kith_node *, const struct kith_authority_record *))
 {
-	struct kith_words *ws = &n->words;
+	struct kith_words *ws = n->words;
 	const uint32_t count = ws->count;
 	uint32_t i, kept = 0;
 
@@ -290,7 +292,7 @@ static bool forget(struct kith_node *n,
 
 void kith_words_sweep(struct kith_node *n)
 {
-	if ((int64_t)n->words.due_s + KITH_RECORD_SLACK_S >= (int64_t)kith_now_unix_s(n))
+	if ((int64_t)n->words->due_s + KITH_RECORD_SLACK_S >= (int64_t)kith_now_unix_s(n))
 		return;
 	if (forget(n, is_over))
 		kith_trust_renew(n); /* nobody goes: no certificate has lasted longer than its authority */

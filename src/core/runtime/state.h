@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/runtime/state.h: struct kith_node, the first argument of most functions in the core.
+ *
+ * It holds the state of the runtime layer, and pointers to the state of the higher layers. A file
+ * must include a part's header to use its fields, so the check of the include lines covers them.
+ */
+#ifndef KITH_CORE_STATE_H
+#define KITH_CORE_STATE_H
+
+#include "base/rng.h"
+#include "base/time.h"
+#include "core/runtime/clock.h"
+#include "core/runtime/features.h"
+#include "core/runtime/floor.h"
+#include "core/runtime/limits.h"
+#include "core/runtime/out.h"
+#include "core/runtime/stranger.h"
+#include "core/runtime/timer.h"
+#include "seal/datagram.h"
+#include "seal/identity.h"
+#include <kith/kith.h>
+
+struct kith_node {
+	struct kith_alloc alloc;
+	/* Configuration, copied. */
+	struct kith_timing timing;
+	enum kith_profile profile;
+	kith_us reap_after;
+	uint32_t max_members;
+	bool trace;
+	uint32_t disabled; /* bits of enum kith_feature; 0 outside the simulator */
+	struct kith_cid cid;
+	struct kith_gate gates[KITH_CLUSTER_KEYS_MAX];
+	uint8_t gate_count;
+
+	/* The time of the current input, and the last reading of the wall clock. */
+	kith_us now;
+	kith_us clock_at;
+	int64_t clock_unix_ms;
+	bool is_clock_trusted; /* by the kernel */
+	struct kith_floor floor;
+
+	struct kith_rng rng;
+	struct kith_secret secret;
+	struct kith_stats stats;
+	struct kith_histogram probe_rtt; /* of direct answers */
+	struct kith_heap timers;
+	uint32_t timer_count;
+
+	struct kith_outq out;
+	struct kith_strangers strangers;
+
+	/* trust/ */
+	struct kith_pool *pool; /* borrowed; shared with other nodes, or NULL */
+	struct kith_own *own;
+	struct kith_words *words;
+	struct kith_trust *trust;
+	struct kith_gossip *gossip;
+
+	/* members/ */
+	const struct kith_peer_hooks *peer_hooks;
+	struct kith_peers *peers;
+	struct kith_zones *zones;
+	struct kith_talks *talks;
+	struct kith_ledgers *ledgers;
+	struct kith_tombs *tombs;
+	struct kith_coordinate *coord;
+	struct kith_suspects *suspects;
+
+	/* services/ */
+	struct kith_catalogue *catalogue;
+
+	/* transport/ */
+	const struct kith_stream_hooks *stream_hooks;
+	struct kith_stream_table *streams;
+
+	/* local/ */
+	struct kith_clocks *clocks;
+	struct kith_rotation *rotation;
+	struct kith_local_health *health;
+	struct kith_local_services *offers;
+	struct kith_join_state *join;
+	struct kith_partners *partners;
+
+	/* detector/ */
+	const struct kith_rules *rules;
+	struct kith_probes *probes;
+	struct kith_period *period;
+	struct kith_relays *relays;
+	struct kith_pings *pings;
+
+	/* ingest/ */
+	struct kith_expulsions *expulsions;
+
+	/* sync/ */
+	struct kith_feedback_state *feedback;
+	struct kith_syncs *syncs;
+
+	/* node/ */
+	struct kith_packets *packets;
+	struct kith_leave *leave;
+	struct kith_kept *kept;
+};
+
+#define KITH_COUNT(n, name) ((n)->stats.name++)
+#define KITH_DROP(n, reason) ((n)->stats.drops.reason++)
+
+#endif
