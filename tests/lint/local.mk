@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 #
-# Rules that are programs. Each is a shell script that speaks TAP.
+# Rules that are programs. Each is a script that speaks TAP.
 
 lint_tests = \
 	%D%/exports.sh \
@@ -9,6 +9,7 @@ lint_tests = \
 	%D%/headers.sh \
 	%D%/layers.sh \
 	%D%/man.sh \
+	%D%/module_layers.py \
 	%D%/service.sh \
 	%D%/tidy.sh
 
@@ -16,4 +17,4 @@ dist_check_SCRIPTS += $(lint_tests)
 TESTS += $(lint_tests)
 
 # configure.sh tries configure many times; contrib/check runs it once, not every make check.
-EXTRA_DIST += tests/FOES.md %D%/configure.sh %D%/names.sh
+EXTRA_DIST += tests/FOES.md %D%/configure.sh %D%/layers.txt %D%/names.sh

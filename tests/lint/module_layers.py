@@ -1,0 +1,153 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Checks the layers inside each module of layers.txt. layers.sh checks the order of the modules.
+
+- Every source file is in a layer, and every layer has a file.
+- No file includes a header of a higher layer, so none can use its fields, macros or inline functions.
+- No object refers to a symbol of a higher layer, even one that was declared by hand.
+- No cycle of calls, or of headers, has more than CYCLE_MAX files.
+"""
+
+import os
+import re
+import shlex
+import subprocess
+import tempfile
+from pathlib import Path
+
+CYCLE_MAX = 7
+NM = shlex.split(os.environ.get("NM") or "nm")
+CC = shlex.split(os.environ.get("CC") or "cc")
+
+
+def read_table(path):
+    rows = (line.split(":") for line in path.read_text().splitlines() if line and line[0] != "#")
+    return {module: layers.split() for module, layers in rows}
+
+
+def includes(source, files):
+    """Yields (file, header, description) for each include of a header of the module."""
+    by_path = {(source / file).resolve(): file for file in files}
+    for file in files:
+        text = (source / file).read_text(encoding="utf-8")
+        for name in re.findall(r'^\s*#\s*include\s*["<](.+?)[">]', text, re.M):
+            for base in source.parent, source / file.parent:
+                header = by_path.get((base / name).resolve())
+                if header:
+                    yield file, header, f"includes {header}"
+
+
+def find_object(build, file):
+    """Returns the newest object of a source, or None. Automake may put the target before its name."""
+    folder = build / file.parent
+    found = [path for prefix in ("", "*-", ".libs/", ".libs/*-")
+             for path in folder.glob(f"{prefix}{file.stem}.o")]
+    return max(found, key=os.path.getmtime, default=None)
+
+
+def references(objects):
+    """Yields (file, defining file, description) for each symbol that one object takes from another."""
+    home, undefined = {}, []
+    for file, path in objects.items():
+        for line in subprocess.check_output([*NM, "-g", path], text=True).splitlines():
+            kind, symbol = line.split()[-2:]
+            if kind in "Uvw":
+                undefined.append((file, symbol))
+            else:
+                home[symbol] = file
+    for file, symbol in undefined:
+        if symbol in home:
+            yield file, home[symbol], f"uses {symbol} of {home[symbol]}"
+
+
+def largest_cycle(files, edges):
+    """Returns the largest set of files in which each reaches every other."""
+    reach = {file: {file} for file in files}
+    for user, used, _ in edges:
+        reach[user].add(used)
+    for via in files:
+        for reached in reach.values():
+            if via in reached:
+                reached |= reach[via]
+    return max((sorted(str(b) for b in reach[a] if a in reach[b]) for a in files), key=len)
+
+
+def examine(source, build, layers):
+    """Returns the faults of one module, and its largest cycle."""
+    files = sorted(path.relative_to(source) for path in source.rglob("*.[ch]"))
+    rank = {Path(layer): i for i, layer in enumerate(layers)}
+    objects = {file: find_object(build, file) for file in files if file.suffix == ".c"}
+    faults = [f"{file} is in no layer of layers.txt" for file in files if file.parent not in rank]
+    faults += [f"layer {layer} has no file" for layer in rank.keys() - {file.parent for file in files}]
+    faults += [f"{file} has no object: run make" for file, path in objects.items() if not path]
+    if faults:
+        return faults, []
+    edges = [*includes(source, files), *references(objects)]
+    faults = [f"{user} {what}, a higher layer" for user, used, what in edges
+              if rank[used.parent] > rank[user.parent]]
+    cycle = largest_cycle(files, edges)
+    if len(cycle) > CYCLE_MAX:
+        faults.append(f"a cycle has {len(cycle)} files, at most {CYCLE_MAX} may: {' '.join(cycle)}")
+    return faults, cycle
+
+
+def examine_sample(files):
+    """Builds a module of the layers low and high with these additional files; returns its faults."""
+    with tempfile.TemporaryDirectory() as tmp:
+        source = Path(tmp, "sample")
+        for name, text in {"low/low.h": "", "high/high.h": "struct high { int field; };", **files}.items():
+            path = source / name
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text + "\n")
+            if path.suffix == ".c":
+                subprocess.run([*CC, "-I", tmp, "-c", path, "-o", path.with_suffix(".o")], check=True)
+        return examine(source, source, ["low", "high"])[0]
+
+
+def calls(caller, callee):
+    return f"void {callee}(void); void {caller}(void) {{ {callee}(); }}"
+
+
+def ring(size):
+    return {f"low/f{i}.c": calls(f"f{i}", f"f{(i + 1) % size}") for i in range(size)}
+
+
+# Name, files, and a part of the one expected fault (None: no fault).
+SAMPLES = [
+    ("a call to a lower layer passes", {"high/a.c": calls("a", "b"), "low/b.c": calls("b", "c")}, None),
+    ("a call to a higher layer is caught",
+     {"low/a.c": calls("a", "b"), "high/b.c": calls("b", "c")}, "uses b"),
+    ("a field of a higher layer is caught",
+     {"low/a.c": '#include "sample/high/high.h"\nint a(struct high *h) { return h->field; }'}, "includes"),
+    ("a relative include is caught", {"low/a.h": '#include "../high/high.h"'}, "includes"),
+    ("a file outside the layers is caught", {"a.h": ""}, "no layer"),
+    ("a cycle at the limit passes", ring(CYCLE_MAX), None),
+    ("a cycle above the limit is caught", ring(CYCLE_MAX + 1), "cycle"),
+]
+
+
+def results():
+    """Yields (passed, name, diagnostic lines)."""
+    top, build = Path(os.environ["top_srcdir"]), Path(os.environ["top_builddir"])
+    for module, layers in read_table(top / "tests/lint/layers.txt").items():
+        faults, cycle = examine(top / "src" / module, build / "src" / module, layers)
+        notes = faults or [f"largest cycle: {' '.join(cycle)}"]
+        yield not faults, f"{module} keeps its {len(layers)} layers in order", notes
+    for name, files, expected in SAMPLES:
+        faults = examine_sample(files)
+        passed = len(faults) == 1 and expected in faults[0] if expected else not faults
+        yield passed, name, [] if passed else faults
+
+
+def main():
+    outcomes = list(results())
+    print(f"1..{len(outcomes)}")
+    for number, (passed, name, notes) in enumerate(outcomes, 1):
+        print(f"{'ok' if passed else 'not ok'} {number} - {name}")
+        for note in notes:
+            print(f"# {note}")
+    return 0 if all(passed for passed, _, _ in outcomes) else 1
+
+
+if __name__ == "__main__":
+    raise SystemExit(main())
