@@ -146,3 +146,16 @@ libkith_core_la_SOURCES = \
 	%D%/trust/trust.h \
 	%D%/trust/words.c \
 	%D%/trust/words.h
+
+EXTRA_DIST += \
+	%D%/README.md \
+	%D%/detector/README.md \
+	%D%/ingest/README.md \
+	%D%/local/README.md \
+	%D%/members/README.md \
+	%D%/node/README.md \
+	%D%/runtime/README.md \
+	%D%/services/README.md \
+	%D%/sync/README.md \
+	%D%/transport/README.md \
+	%D%/trust/README.md

@@ -32,4 +32,4 @@ if HAVE_VERSION_SCRIPT
 libkith_la_LDFLAGS += -Wl,--version-script=$(srcdir)/%D%/libkith.map
 endif
 
-EXTRA_DIST += %D%/libkith.map
+EXTRA_DIST += %D%/README.md %D%/libkith.map
