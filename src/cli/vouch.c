@@ -172,7 +172,7 @@ static enum kith_exit sign(struct kith_cli *c, const struct kith_authority_file 
 	return got == KITH_EXIT_YES ? kith_issued_add(c, authority, &what) : got;
 }
 
-/* Of two words by one authority for one key that which lasts longer counts (core/words.h). */
+/* Of two words by one authority for one key that which lasts longer counts (core/trust/words.h). */
 static enum kith_exit check_end(struct kith_cli *c, const char *path, const uint8_t key[KITH_KEY_LEN],
 				const struct kith_vouching *v, const struct kith_record_head *former)
 {

@@ -62,7 +62,7 @@ struct cluster_opts {
 	bool events;               /* print each event as it comes */
 	bool check;                /* kith_node_check() after every input, addresses, leaks */
 	bool diary;                /* keep every event of every node */
-	bool share;                /* verified facts are shared (core/pool.h); nothing shows it */
+	bool share;                /* verified facts are shared (core/trust/pool.h); nothing shows it */
 	bool watch;                /* the checker looks at every step */
 };
 

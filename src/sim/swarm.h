@@ -28,7 +28,7 @@
  * (KITH_LONE_FIRST). A seed that was out of reach is dialled again after 30 s at most. What is
  * left is one synchronisation a host, 10 s apart at least, and 5 s until a difference is believed:
  * a minute for some of them in a row. Who was forgotten while it lived introduces itself when a round
- * of its list comes to the one who forgot it: two periods a member (core/tomb.h).
+ * of its list comes to the one who forgot it: two periods a member (core/members/tomb.h).
  */
 #ifndef KITH_SIM_SWARM_H
 #define KITH_SIM_SWARM_H

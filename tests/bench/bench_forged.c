@@ -5,7 +5,7 @@
  *
  *	make tests/bench/bench_forged && tests/bench/bench_forged
  */
-#include "unit/core_fix.h"
+#include "unit/core/core_fix.h"
 
 #include "base/cur.h"
 #include <stdio.h>

@@ -6,7 +6,7 @@
  *
  *	make tests/bench/bench_join && tests/bench/bench_join 1000 10000
  */
-#include "unit/core_two.h"
+#include "unit/core/core_two.h"
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* How long it takes to give out and to get back what is kept over a restart. */
 #include "files/kept.h"
-#include "unit/core_fix.h"
+#include "unit/core/core_fix.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>

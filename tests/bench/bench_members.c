@@ -8,7 +8,7 @@
  */
 #include "base/mem.h"
 #include "core/node/share.h"
-#include "unit/core_fix.h"
+#include "unit/core/core_fix.h"
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>

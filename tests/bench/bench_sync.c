@@ -8,7 +8,7 @@
  *	make tests/bench/bench_sync && tests/bench/bench_sync 1000 10000
  */
 #include "core/members/root.h"
-#include "unit/core_two.h"
+#include "unit/core/core_two.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>

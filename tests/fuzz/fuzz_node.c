@@ -11,7 +11,7 @@
 #include "base/addr.h"
 #include "base/cur.h"
 #include "base/mem.h"
-#include "unit/core_line.h"
+#include "unit/core/core_line.h"
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -40,7 +40,7 @@ check "it names tests" test "$(named "$top_srcdir/tests/FOES.md" | wc -l)" -ge 3
 check "all that it names is there" none_missing "$top_srcdir/tests/FOES.md"
 cat >"$tmp/wrong.md" <<'MD'
 | a | KITH_NO_SUCH | b | no_such | `tests/lint/no_such.c` any |
-| a | b | c | drops.rate | `tests/unit/test_core_bounds.c` no_such_test |
+| a | b | c | drops.rate | `tests/unit/core/node/test_core_bounds.c` no_such_test |
 MD
 check "what is not is found" test "$(missing "$tmp/wrong.md" | wc -l)" -eq 4
 done_testing

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "unit/core_fix.h"
+#include "unit/core/core_fix.h"
 
 #include "sim/baseline.h"
 

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: ISC */
+#include "unit/core/core_disk.h"
+#include "unit/core/core_services.h"
+
+/* And again those whose member came after them. */
+static void gives_all(struct fix *f)
+{
+	while (give_all(f) > 0)
+		continue;
+}
+
+static void services_are_offered_again(void **state)
+{
+	struct person a, b;
+	uint64_t leaves;
+	struct fix f;
+
+	(void)state;
+	fix_setup(&f);
+	person_joins(&f, &a, 1);
+	person_joins(&f, &b, 2);
+	person_offers(&f, &a, NULL, "web", 1, 80);
+	person_offers(&f, &a, NULL, "db", 2, 5432);
+	person_offers(&f, &b, NULL, "web", 1, 81);
+	assert_int_equal(keep(&f), 5);
+	assert_int_equal(keep(&f), 0);
+	/* One says something else and another one goes, long after their member was kept. */
+	person_offers(&f, &a, NULL, "web", 3, 8080);
+	person_offers(&f, &a, NULL, "db", 4, 0);
+	assert_int_equal(keep(&f), 2);
+	leaves = f.n->peers->leaf_sum - f.n->own->peer->record->leaf;
+
+	dies_and_starts(&f, KITH_SECOND);
+	assert_int_equal(give(&f, disk.count - 1), KITH_ENOTFOUND);
+	gives_all(&f);
+	fix_check(&f);
+	assert_int_equal(fix_port(&f, &a.id.mid, "web"), 8080);
+	assert_int_equal(fix_port(&f, &a.id.mid, "db"), -1);
+	assert_int_equal(fix_port(&f, &b.id.mid, "web"), 81);
+	assert_int_equal(f.n->peers->leaf_sum, leaves);
+	assert_int_equal(fix_count(&f, KITH_OUT_EVENT), 0);
+	assert_int_equal(f.n->stats.signatures_checked, 1); /* our own certificate's */
+	assert_int_equal(keep(&f), 1); /* a mark */
+	goes_on(&f);
+	assert_int_equal(fix_port(&f, &a.id.mid, "web"), 8080);
+	assert_int_equal(person_offers(&f, &a, NULL, "db", 2, 5432), KITH_STORE_OLD);
+	fix_end(&f);
+}
+
+/* Those of a life that is over, and all once the others may have forgotten which were deleted. */
+static void services_may_be_history(void **state)
+{
+	struct person a;
+	struct fix f;
+
+	(void)state;
+	fix_setup(&f);
+	person_joins(&f, &a, 1);
+	person_offers(&f, &a, NULL, "web", 1, 80);
+	assert_int_equal(keep(&f), 2);
+	dies_and_starts(&f, KITH_SERVICE_BURIED - KITH_SECOND);
+	gives_all(&f);
+	assert_int_equal(fix_port(&f, &a.id.mid, "web"), 80);
+	dies_and_starts(&f, KITH_SECOND);
+	assert_int_equal(give(&f, 1), 0);
+	assert_int_equal(give(&f, 0), KITH_EEXPIRED);
+	assert_int_equal(fix_port(&f, &a.id.mid, "web"), -1);
+
+	disk.count = 0;
+	goes_on(&f);
+	person_offers(&f, &a, NULL, "web", 2, 80);
+	assert_int_equal(keep(&f), 1);
+	a.epoch++;
+	person_known(&f, &a);
+	assert_int_equal(fix_port(&f, &a.id.mid, "web"), 80);
+	assert_int_equal(keep(&f), 1);
+	dies_and_starts(&f, KITH_SECOND);
+	assert_int_equal(give(&f, 1), 0);
+	assert_int_equal(give(&f, 0), KITH_EREPLAY);
+	assert_int_equal(fix_port(&f, &a.id.mid, "web"), -1);
+	fix_end(&f);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(services_are_offered_again, empty_disk),
+		cmocka_unit_test_setup(services_may_be_history, empty_disk),
+	};
+
+	return cmocka_run_group_tests_name("core_kept_services", tests, NULL, NULL);
+}
