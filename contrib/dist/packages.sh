@@ -13,7 +13,7 @@ build="autoconf automake libtool make gcc libc6-dev pkg-config
 	libsodium-dev libmsgpack-dev libev-dev libc-ares-dev libldns-dev
 	libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev uthash-dev"
 check="g++ binutils xz-utils libcmocka-dev mandoc python3 python3-nacl python3-cryptography iproute2 procps
-	libfaketime gnuplot-nox bind9-dnsutils curl spin shellcheck dnsmasq-base python3-consul
+	libfaketime gnuplot-nox bind9-dnsutils curl jq spin shellcheck dnsmasq-base python3-consul
 	nftables clang-format clang-tidy flake8 mypy"
 command -v npm >/dev/null || check="$check npm" # which may well be here and not be Debian's
 full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk"

@@ -19,8 +19,8 @@ lab_tests = \
 	%D%/case_join.py \
 	%D%/case_kept.py \
 	%D%/case_lifecycle.py \
+	%D%/case_manual.py \
 	%D%/case_network.py \
-	%D%/case_quickstart.py \
 	%D%/case_replacement.py \
 	%D%/case_seeds.py \
 	%D%/case_strangers.py \
@@ -31,4 +31,4 @@ dist_check_SCRIPTS += $(lab_tests)
 TESTS += $(lab_tests)
 
 EXTRA_DIST += %D%/clients.py %D%/compare_serf.py %D%/delays.py %D%/insider.py %D%/lab.py %D%/long_figures.py %D%/theft.py \
-	%D%/datacenter.py
+	%D%/datacenter.py %D%/examples.py %D%/terminal.py

@@ -1,0 +1,229 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Runs the example commands of every manual page and of the README against real daemons.
+
+Each page gets new hosts. Its commands run in order, as root, on the host that the prompt names or
+else on web-1. A command that is quoted in a sentence runs alone on a new host.
+
+A new example needs no change here if it exits with 0 in a cluster of one host.
+The tables below hold the exceptions; their patterns match the start of a command.
+
+LAB_PAGE=kith-key.1 in the environment selects one page.
+"""
+
+import functools
+import os
+import re
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from shutil import which
+
+import examples
+import terminal
+from lab import BOUND_S, CRIES, KITHD, becomes_true, check, run, scene, skip
+
+SOURCE = Path(os.environ.get("top_srcdir", Path(__file__).resolve().parents[2]))
+PAGES = [SOURCE / "README.md", *sorted(SOURCE.glob("man/*.[1-8]"))]
+DEFAULT_HOST = "web-1"
+PAGES_AT_ONCE = 4  # a page mostly waits for timers
+
+# A step is a pair of a host and a command. Steps create the state that a page assumes.
+CLUSTER = [("web-1", "kith init prod --zone a && systemctl start kithd")]
+ADMIN = [("admin", "mv ../web-1/prod.* .")]
+FORWARD = [("admin", "ssh -fNL ~/s:/run/kith/kithd.sock root@web-1 && export KITH_SOCKET=~/s")]
+WEB = [("web-1", "kith register web:8080 --tag v2")]
+WEB_2 = [("web-1", "kith register web:8081 --id second")]
+WEBD = [("web-1", "touch health; printf '#!/bin/sh\\nexec python3 -m http.server -b 127.0.0.1 8080' >webd;"
+                  "chmod +x webd")]
+CRASH = [("db-3", "systemctl kill -s KILL kithd"), ("web-1", "kith wait 'member db-3 failed'")]
+RECOVER = [("db-3", "systemctl start kithd"), ("web-1", "kith wait 'member db-3 alive'")]
+
+
+def member(name, zone):
+    return [("web-1", f"kith admit {name} --zone {zone} | ssh root@{name} kith join -"),
+            (name, "printf '[node]\\ntag = role=db\\n' >/etc/kith/kith.conf && systemctl start kithd"),
+            ("web-1", f"kith wait 'member {name} alive'")]
+
+
+def until(command):
+    return [("web-1", f"until {command}; do sleep 0.1; done")]
+
+
+# The state at the top of a page; the default is CLUSTER.
+SETUP = {
+    "README.md": [],
+    "kith-admit.1": CLUSTER + ADMIN,
+    "kith-api.7": [("web-1", "printf '[http]\\nlisten = 127.0.0.1\\n' >/etc/kith/kith.conf")] + CLUSTER,
+    "kith-authority.7": CLUSTER + member("db-1", "b") + ADMIN + FORWARD,
+    "kith-dns.7": CLUSTER + WEB,
+    "kith-experiments.7": [],
+    "kith-filter.7": CLUSTER + member("db-3", "a") + WEB + WEB_2,
+    "kith-intro.7": CLUSTER + WEBD + [("web-1", "./webd &")] + until(": </dev/tcp/127.0.0.1/8080"),
+    "kith-key.1": CLUSTER + member("db-1", "b") + ADMIN + FORWARD,
+    "kith-protocol.7": [],
+    "kith-quickstart.7": [],
+    "kith-scenario.5": [],
+    "kith-sim.1": [],
+    "kith.1": CLUSTER + member("db-3", "b") + ADMIN + FORWARD + WEBD + WEB_2,
+    "kithd.8": [],
+}
+# The state for a command that is quoted in a sentence; the default is CLUSTER.
+QUOTED_SETUP = {
+    "kith init": [],
+    "kithd |systemctl ": [("web-1", "kith init prod")],
+    "kith services": CLUSTER + WEB,
+}
+# Events in the middle of a page.
+BEFORE = {
+    "kith members zone=b state=failed": until("kith rtt db-1 db-3") + CRASH,
+    "kith watch members tag:role=db": RECOVER,
+}
+SKIP = {
+    "sh contrib/quickstart": "installs packages",
+    "sh contrib/check|make check": "runs this test",
+    "sh contrib/compare-serf": "needs Serf and about 15 minutes",
+    "make ": "builds or installs programs",
+    "cc (pair|follow).c": "tests/api/pair.sh and tests/daemon/client.sh compile and run these programs",
+    "tests/unit/": "make check runs it",
+    "tests/bench/": "make check does not build benchmarks",
+    "resolvectl |ip .* kith0": "part of a recipe that needs systemd-resolved",
+    r"kith key passphrase \S+$": "prompts on a terminal",
+    "getent ": "needs libnss_kith in nsswitch.conf",
+    "serf |consul-template |ssh -L": "needs a third-party client or server",
+}
+STATUS = {"kith ping db-3": 1, "kith members state=failed$": 1}
+# Commands that run until interrupted. They pass once they print their OUTPUT.
+ENDLESS = "kith watch|kith run|kith stats.*--every|kithd --dev|python3 <<"
+OUTPUT = {
+    "kith members$": r"\A.*\nalive +a .*\nalive +b .*\n(?!alive)",
+    "kith why (b|db-3)": "refused",
+    "kith ping db-3": "refused",
+    "kith watch members": "db-3 +failed",
+    "kith run": "Serving HTTP",
+    "kith stats drops": "replay",
+    "kithd --dev": "node.started",
+    "dig ": r"SRV\s+1 1 8080 web-1",
+    r"curl .*services\?|kith services web --json|python3 <<": "8080",
+    "curl .*/metrics": "kith_members",
+}
+# Options that are appended to long simulations; the last value of an option wins.
+SMALL = {
+    "kith-sim swarm": "--count 1 --hosts 4 --seconds 5",
+    "kith-sim experiment insiders": "--hosts 8 --runs 1 --insiders 1 --length 10s --way suspect",
+    "kith-sim experiment lifeguard": "--hosts 8 --runs 1 --blocked 1 --length 10s",
+    "kith-sim experiment storm": "--hosts 24 --runs 1 --rate 10",
+    "kith-sim experiment (churn|flipflop|lossy|partial|regions)": "--hosts 24 --runs 1 --length 30s",
+    "kith-sim experiment .*--clear": "--hosts 24 --runs 1",
+}
+
+
+def look_up(table, command, default=None):
+    return next((value for pattern, value in table.items() if re.match(pattern, command, re.S)), default)
+
+
+def summary(command):
+    """Returns one line without '#', for a TAP description."""
+    return " ".join(re.split(r" #|\n", command.replace("\\\n", ""))[0].split())
+
+
+class Replay:
+    """Runs commands on hosts of their own. Collects the results, since replays run in parallel."""
+
+    def __init__(self, title, setup, commands):
+        self.title, self.setup = title, setup
+        self.commands = [(host or DEFAULT_HOST, command) for host, command in commands]
+        self.names = sorted({name for host, command in setup + self.commands if not look_up(SKIP, command)
+                             for name in (host, *re.findall(r"root@([a-z0-9-]+)", command))})
+        self.shells, self.results = {}, []
+
+    def report(self, function, claim, *details):
+        self.results.append(functools.partial(function, f"{self.title}: {claim}", *details))
+
+    def prepare(self, steps):
+        for host, command in steps:
+            status, output = self.shells[host].run(command)
+            if status != 0:
+                raise RuntimeError(f"{host}: '{command}' exited with {status}\n{output.read_text()}")
+
+    def execute(self, host, command):
+        status, output = self.shells[host].run(command)
+        text, expected = output.read_text(), look_up(OUTPUT, command, "")
+        passed = status == look_up(STATUS, command, 0) and re.search(expected, text)
+        self.report(check, summary(command), passed, f"exit status {status}, expected /{expected}/\n{text}")
+
+    def follow(self, host, command):
+        _, output = self.shells[host].run(f'{{ {command}\necho "ended early: $?"; }} &')
+        expected = look_up(OUTPUT, command, ".")
+
+        def printed():
+            # Repeated, because the watch may subscribe after the first crash.
+            if command.startswith("kith watch members"):
+                self.prepare(CRASH + RECOVER)
+            return re.search(f"{expected}|ended early", output.read_text())
+
+        passed = becomes_true(printed, BOUND_S) is not None and "ended early" not in output.read_text()
+        self.report(check, summary(command), passed, f"expected /{expected}/\n{output.read_text()}")
+
+    def example(self, host, command):
+        missing = [name for name in ("curl", "dig", "jq") if name in command.split() and not which(name)]
+        self.prepare(look_up(BEFORE, command, []))
+        if missing:
+            self.report(skip, summary(command), f"{missing[0]} is not installed")
+        elif reason := look_up(SKIP, command):
+            self.report(skip, summary(command), reason)
+        elif small := look_up(SMALL, command):
+            self.report(skip, summary(command), "too slow at full size; a small run follows")
+            self.execute(host, f"{command} {small}")
+        elif re.match(ENDLESS, command):
+            self.follow(host, command)
+        else:
+            self.execute(host, command)
+
+    def run(self, hosts, place):
+        if not self.commands:
+            self.report(check, "has examples", False)
+        terminal.install(place)
+        try:
+            for name, host in zip(self.names, hosts):
+                self.shells[name] = terminal.Terminal(host, name, place)
+            self.prepare(self.setup)
+            for host, command in self.commands:
+                self.example(host, command)
+        except (OSError, RuntimeError) as error:
+            self.report(check, "runs to its end", False, error)
+        finally:
+            for shell in self.shells.values():
+                shell.close()
+        crashes = [line for shell in self.shells.values() for log in shell.home.glob("*.log")
+                   for line in log.read_text().splitlines() if any(word in line for word in CRIES)]
+        if crashes:
+            self.report(check, "no assertion or sanitizer report", False, "\n".join(crashes))
+        return self.results
+
+
+def replays():
+    for page in PAGES:
+        if (commands := examples.displayed(page)) or page.name in SETUP:
+            yield Replay(page.name, SETUP.get(page.name, CLUSTER), commands)
+        for number, command in enumerate(examples.quoted(page), 1):
+            setup = [] if look_up(SKIP, command) else look_up(QUOTED_SETUP, command, CLUSTER)
+            yield Replay(f"{page.name}, quote {number}", setup, [("", command)])
+
+
+def manual(lab):
+    hosts = iter(lab.hosts)
+    # libtool may relink kithd on its first run, which must not happen in parallel.
+    next(hosts).run(KITHD, "--version")
+    with ThreadPoolExecutor(PAGES_AT_ONCE) as pool:
+        runs = [pool.submit(replay.run, [next(hosts) for _ in replay.names],
+                            Path(lab.directory.name, str(i))) for i, replay in enumerate(REPLAYS)]
+        for future in runs:
+            for report in future.result():
+                report()
+
+
+REPLAYS = [replay for replay in replays() if replay.title.startswith(os.environ.get("LAB_PAGE", ""))]
+if not REPLAYS:
+    sys.exit("LAB_PAGE names no page with examples")
+run(scene([manual], hosts=1 + sum(len(replay.names) for replay in REPLAYS), families="4", cluster=False))

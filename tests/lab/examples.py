@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: ISC
+"""Extracts the example commands of a manual page or of the README.
+
+A command is a line of a display that starts with a prompt ("$ ", "# ", "db-1# ") or with a known
+program. It includes its continuation lines and its here-document.
+"""
+
+import re
+
+PROGRAM = (r"(?:kith|kithd|kith-sim|cc|consul-template|curl|dig|getent|make|resolvectl|serf|sh|ss|ssh"
+           r"|systemctl) |tests/")
+COMMAND = re.compile(rf"^(?:([a-z0-9-]*)[#$] |(?={PROGRAM}))"
+                     r"(.*<<EOF\n(?:.*\n)*?EOF$|(?:.*\\\n)*.*)", re.M)
+
+
+def _unescape(text):
+    escapes = {r"\e": "\\", r"\&": "", r"\-": "-", r"\(dq": '"', r"\(ha": "^", r"\(ti": "~"}
+    return re.sub(r"\\(\(..|.)", lambda match: escapes.get(match[0], match[0]), text)
+
+
+def displayed(page):
+    """Returns (host, command) pairs in page order; host is empty if the prompt names none."""
+    text = page.read_text(encoding="utf-8")
+    if page.suffix == ".md":
+        displays = re.findall(r"^```.*\n((?:.*\n)*?)```|^    (.*)", text, re.M)
+    else:
+        displays = re.findall(r"^\.Bd .*\n((?:.*\n)*?)\.Ed|^\.Dl (.*)", _unescape(text), re.M)
+    return COMMAND.findall("\n".join(block or line for block, line in displays))
+
+
+def quoted(page):
+    """Returns the commands that are quoted inside sentences."""
+    text = page.read_text(encoding="utf-8")
+    if page.suffix == ".md":
+        quotes = re.findall(r"`([^`\n]+)`", text)
+    else:
+        quotes = map(_unescape, re.findall(r'^\.Ql "?(.*?)"?(?: [.,:;)])*$', text, re.M))
+    return [quote for quote in quotes if re.match(PROGRAM, quote)]

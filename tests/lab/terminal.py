@@ -1,0 +1,143 @@
+# SPDX-License-Identifier: ISC
+"""Root shells on lab hosts that look as if kith were installed.
+
+Each shell has its own host name and root directory. That root links to the machine's files, except:
+
+    kith's directories   private, under both the build's paths and the manual's
+    /run                 private, so the machine's services are out of reach
+    /etc, /usr, /var     read-only
+    /lab                 shared by the hosts: their homes, and stand-ins for ssh, scp and systemctl
+"""
+
+import contextlib
+import os
+import re
+import signal
+import subprocess
+import time
+from pathlib import Path
+
+import lab
+
+BUILD = Path(lab.BUILD).resolve()
+BOUND_S = 120  # for one command; longer than the waits in the examples
+STAND_INS = {
+    "ssh": """
+        if [ "$1" = -fNL ]; then
+            socket=$(ssh "$3" realpath -e "${2#*:}") || exit
+            exec ln -s "/lab/${3#root@}.root$socket" "${2%:*}"
+        fi
+        HOME=/lab/${1#root@}
+        shift
+        unset KITH_SOCKET
+        exec nsenter -t "$(cat ~/shell.pid)" --net --uts --mount --root --wd sh -c "$*"
+        """,
+    "scp": r"""exec cp -p $(echo "$@" | sed -E 's|(root@)?([a-z0-9-]+):|/lab/\2/|g')""",
+    "systemctl": """
+        case $* in
+        'start kithd' | 'enable --now kithd')
+            kithd >>~/kithd.log 2>&1 &
+            echo $! >~/kithd.pid
+            exec kith -q wait 'members>=1' ;;
+        'stop kithd') signal=TERM ;;
+        'kill -s KILL kithd') signal=KILL ;;
+        *) echo "the lab's systemctl does not support '$*'"; exit 2 ;;
+        esac
+        pid=$(cat ~/kithd.pid) && rm ~/kithd.pid && kill -s $signal "$pid" || exit
+        while grep -qs '^State:.[^Z]' "/proc/$pid/status"; do sleep 0.02; done
+        """,
+}
+ENTER = """
+    echo "$2" >/proc/sys/kernel/hostname
+    ip route add default dev kith0
+    root=$1/$2.root
+    mount -n --rbind / "$root/machine"
+    for directory in etc run usr var; do
+        mount -n --rbind /$directory "$root/machine/$directory"
+        mount -n -o remount,bind,ro "$root/machine/$directory"
+    done
+    mount -n --bind "$1" "$root/lab"
+    exec unshare --root "$root" --wd "$HOME" bash --norc -o pipefail
+    """
+
+
+def _directories():
+    """Maps each of kith's directories in the manual to its path in this build."""
+    variables = dict(re.findall(r"^(\w+) = (.*)", (BUILD / "Makefile").read_text("utf-8"), re.M))
+
+    def expand(text):
+        return re.sub(r"\$[{(](\w+)[})]", lambda match: expand(variables[match[1]]), text)
+
+    return {Path(manual).resolve(): Path(expand(built)).resolve()
+            for manual, built in (("/etc/kith", "${sysconfdir}/kith"),
+                                  ("/run/kith", "${runstatedir}/kith"),
+                                  ("/var/lib/kith", "${localstatedir}/lib/kith"))}
+
+
+def _make_root(root):
+    def inside(path):
+        return root / path.relative_to("/")
+
+    directories = _directories()
+    private = {*directories, *directories.values(), Path("/lab"), Path("/machine"), Path("/run")}
+    # Create every directory before any link, so that no mkdir can follow a link.
+    for path in private:
+        inside(path).mkdir(0o755, parents=True, exist_ok=True)
+    for manual, built in directories.items():
+        if manual != built:
+            inside(manual).rmdir()
+            inside(manual).symlink_to(built)
+    for parent in {parent for path in private for parent in path.parents} - private:
+        for entry in parent.glob("*"):
+            if not os.path.lexists(inside(entry)):
+                inside(entry).symlink_to(f"/machine{entry}")
+
+
+def install(place):
+    """Writes the programs of all hosts into place, which the hosts see as /lab."""
+    built = {name: f'exec "{BUILD / name}" "$@"' for name in ("kith", "kithd", "kith-sim")}
+    (place / "bin").mkdir(parents=True)
+    for name, script in {**built, **STAND_INS}.items():
+        (place / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
+        (place / "bin" / name).chmod(0o755)
+
+
+class Terminal:
+    """One shell. All processes that it starts end with it, and it ends with the test."""
+
+    def __init__(self, host, name, place):
+        self.home, self.count = place / name, 0
+        self.home.mkdir()
+        (self.home / ".curlrc").write_text("fail\nsilent\nshow-error\n")
+        _make_root(place / f"{name}.root")
+        environment = {key: value for key, value in os.environ.items()
+                       if key.endswith("SAN_OPTIONS") or key == "LD_LIBRARY_PATH"}
+        environment.update(PATH="/lab/bin:" + os.environ["PATH"], HOME=f"/lab/{name}", TMPDIR="/lab",
+                           KITH_CHECK=str(BUILD / "kith-check"), PYTHONUNBUFFERED="1")
+        self.shell = subprocess.Popen(
+            ["setpriv", "--pdeathsig", "TERM", "nsenter", f"--net={host.namespace}",
+             "unshare", "--mount", "--propagation", "private", "--uts",
+             "sh", "-ec", ENTER, "sh", place, name],
+            stdin=subprocess.PIPE, bufsize=0, env=environment, start_new_session=True)
+        self.run("trap 'kill -9 -$$' EXIT; echo $$ >shell.pid; exec 2>shell.log")
+
+    def run(self, command):
+        """Returns the exit status, and the file that receives the output."""
+        self.count += 1
+        script, output, status = (self.home / f"{self.count}.{end}" for end in ("sh", "log", "status"))
+        script.write_text(command + "\n", encoding="utf-8")
+        status.touch()
+        line = f". ~/{script.name} </dev/null >~/{output.name} 2>&1; echo $? >~/{status.name}\n"
+        self.shell.stdin.write(line.encode())
+        deadline = time.monotonic() + BOUND_S
+        while not status.read_text():
+            if self.shell.poll() is not None or time.monotonic() > deadline:
+                printed = output.read_text() if output.exists() else ""
+                raise RuntimeError(f"'{command}' timed out or ended the shell\n{printed}")
+            time.sleep(0.005)
+        return int(status.read_text()), output
+
+    def close(self):
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.shell.pid, signal.SIGKILL)
+        self.shell.communicate()
