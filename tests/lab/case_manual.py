@@ -154,7 +154,9 @@ class Replay:
 
     def follow(self, host, command):
         _, output = self.shells[host].run(f'{{ {command}\necho "ended early: $?"; }} &')
-        expected = look_up(OUTPUT, command, ".")
+        expected = look_up(OUTPUT, command)
+        if expected is None:
+            raise RuntimeError(f"'{command}' never ends: add its expected output to OUTPUT")
 
         def printed():
             # Repeated, because the watch may subscribe after the first crash.
@@ -174,6 +176,8 @@ class Replay:
             self.report(skip, summary(command), reason)
         elif small := look_up(SMALL, command):
             self.report(skip, summary(command), "too slow at full size; a small run follows")
+            # The small run overrides values unread, so start the printed command briefly too.
+            self.prepare([(host, f"timeout 0.05 {command} || test $? = 124")])
             self.execute(host, f"{command} {small}")
         elif re.match(ENDLESS, command):
             self.follow(host, command)

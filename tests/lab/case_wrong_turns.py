@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""The wrong turns of kith-quickstart(7): each ends in a sentence that names the cause."""
+"""The wrong turns of kith-troubleshooting(7): each ends in a sentence that names the cause."""
 
 import glob
 import os
