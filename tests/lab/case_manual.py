@@ -26,7 +26,7 @@ from lab import BOUND_S, CRIES, KITHD, becomes_true, check, run, scene, skip
 SOURCE = Path(os.environ.get("top_srcdir", Path(__file__).resolve().parents[2]))
 PAGES = [SOURCE / "README.md", *sorted(SOURCE.glob("man/*.[1-8]"))]
 DEFAULT_HOST = "web-1"
-PAGES_AT_ONCE = 4  # a page mostly waits for timers
+PAGES_AT_ONCE = 6  # a page mostly waits for timers
 
 # A step is a pair of a host and a command. Steps create the state that a page assumes.
 CLUSTER = [("web-1", "kith init prod --zone a && systemctl start kithd")]
@@ -228,6 +228,7 @@ def manual(lab):
 
 
 REPLAYS = [replay for replay in replays() if replay.title.startswith(os.environ.get("LAB_PAGE", ""))]
+REPLAYS.sort(key=lambda replay: -len(replay.commands))  # start the slowest first
 if not REPLAYS:
     sys.exit("LAB_PAGE names no page with examples")
 run(scene([manual], hosts=1 + sum(len(replay.names) for replay in REPLAYS), families="4", cluster=False))
