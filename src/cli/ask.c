@@ -141,3 +141,27 @@ void kith_ask_warn(struct kith_cli *c, const struct kith_reply *r)
 	kith_cli_say(c, "kith: this host is probably isolated; its data is %s old",
 		     kith_ask_age(r->root, "age_ms", age));
 }
+
+const char *kith_service_place(struct kith_reply *r, struct kith_value s, bool all, char *out, size_t size)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(s, "addrs"));
+	const uint64_t port = kith_reply_uint(s, "port", 0);
+	struct kith_value item;
+	struct kith_text t;
+
+	kith_text_init(&t, out, size);
+	while ((all || t.len == 0) && kith_value_next(&walk, &item)) {
+		const char *addr = kith_reply_word(r, item, "?");
+		const bool has_colon = port != 0 && strchr(addr, ':') != NULL;
+
+		kith_text_str(&t, t.len > 0 ? " " : "");
+		kith_text_str(&t, has_colon ? "[" : "");
+		kith_text_str(&t, addr);
+		kith_text_str(&t, has_colon ? "]" : "");
+		if (port != 0) {
+			kith_text_str(&t, ":");
+			kith_text_u64(&t, port);
+		}
+	}
+	return out;
+}

@@ -3,10 +3,10 @@
  * cli/cli.h: what one run of `kith` carries: the global flags, where output goes, and how it
  * failed.
  *
- * A run: main.c finds the verb in the table (cli/verbs.h), cli/args.h reads the flags into
+ * A run: dispatch.c finds the verb in the table, cli/args.h reads the flags into
  * struct kith_args, the verb's handler asks kithd (cli/caller.h), prints its answer and returns
  * an exit code. A handler that fails calls kith_cli_fail() and returns what it returned; the words
- * are printed once, by main.c: to stderr, or with --json as the one JSON document on stdout.
+ * are printed once, by dispatch.c: to stderr, or with --json as the one JSON document on stdout.
  */
 #ifndef KITH_CLI_CLI_H
 #define KITH_CLI_CLI_H
@@ -46,6 +46,7 @@ struct kith_cli {
 	bool json, plain, color, quiet, verbose;
 	int64_t timeout_ms;    /* for each answer of kithd */
 	bool timeout_given;    /* by --timeout; else a verb that takes long may raise it */
+	const struct kith_verb *const *verbs; /* all verbs, then NULL; borrowed */
 	struct kith_failure failure;
 };
 
@@ -62,7 +63,5 @@ void kith_cli_report(struct kith_cli *c);
 /* Words for a person, to stderr; nothing with --quiet or --json. */
 void kith_cli_say(struct kith_cli *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
-/* One whole run. */
-int kith_cli_run(int argc, char **argv, FILE *out, FILE *err);
 
 #endif

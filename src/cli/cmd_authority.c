@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_authority.h"
+/* `kith authority vouch|retire|list`: who may admit hosts, and inside which scope. */
+#include "cli/verb.h"
 
 #include "base/text.h"
 #include "cli/ask.h"
@@ -13,7 +14,7 @@
 
 enum { DAY_S = 24 * 3600, CERTIFICATE_DAYS_MAX = UINT16_MAX / 24 };
 
-const struct kith_flag kith_authority_flags[] = {
+static const struct kith_flag kith_authority_flags[] = {
 	{"authority", 'a', "FILE", "signing authority's file (default: the only ./*.authority)"},
 	{"name", 'n', "GLOB", "vouch: allowed host names; repeatable (default: any)"},
 	{"zone", 'z', "ZONE", "vouch: allowed zone (default: any)"},
@@ -490,7 +491,7 @@ static enum kith_exit list(struct kith_cli *c)
 	return KITH_EXIT_YES;
 }
 
-enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_args *a)
 {
 	const bool vouches = strcmp(a->operands[0], "vouch") == 0, retires = strcmp(a->operands[0], "retire") == 0;
 	struct kith_authority_file authority;
@@ -511,3 +512,26 @@ enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_args *a)
 	kith_authority_wipe(&authority);
 	return got;
 }
+
+const struct kith_verb kith_verb_authority = {
+	.group = "manage",
+	.name = "authority",
+	.args = "vouch NAME|retire [ID]|list",
+	.synopsis = "delegate, retire or list admission authorities",
+	.help = "vouch delegates: it creates NAME.authority, which lets another administrator\n"
+		"admit, renew and revoke hosts within the scope that the flags set. If the file\n"
+		"exists, vouch changes its scope.\n"
+		"retire ends an authority permanently (default: the signing one); --heir names\n"
+		"its successor.\n"
+		"list shows the authorities and tickets that kithd knows.\n"
+		"To replace an authority:\n"
+		"  1. vouch new --vouches\n"
+		"  2. for each host: kith renew NAME --authority new.authority\n"
+		"  3. retire --heir new.authority",
+	.flags = kith_authority_flags,
+	.operands_min = 1,
+	.operands_max = 2,
+	.operands = KITH_OPERANDS_WORDS,
+	.words = "vouch retire list",
+	.run = kith_cmd_authority,
+};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_check.h"
+/* `kith check`: how the checks of this host are, and a service that says how it is. */
+#include "cli/verb.h"
 
 #include "cli/ask.h"
 
@@ -8,7 +9,7 @@
 
 enum { LINE_MAX_LEN = 200 };
 
-const struct kith_flag kith_check_flags[] = {
+static const struct kith_flag kith_check_flags[] = {
 	{"note", 'm', "TEXT", "reason, shown to all members unless the check passes"},
 	{NULL, 0, NULL, NULL},
 };
@@ -114,7 +115,7 @@ static enum kith_exit report(struct kith_cli *c, const char *id, const char *hea
 	return got;
 }
 
-enum kith_exit kith_cmd_check(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_check(struct kith_cli *c, const struct kith_args *a)
 {
 	if (a->operand_count < 2)
 		return list(c, a->operand_count > 0 ? a->operands[0] : NULL);
@@ -124,3 +125,18 @@ enum kith_exit kith_cmd_check(struct kith_cli *c, const struct kith_args *a)
 	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith check ID pass, warn or fail",
 			     "unknown check result '%s'", a->operands[1]);
 }
+
+const struct kith_verb kith_verb_check = {
+	.group = "change",
+	.name = "check",
+	.args = "[ID [pass|warn|fail]]",
+	.synopsis = "show local health checks, or report a result",
+	.help = "Lists this host's health checks with the first line of their last output;\n"
+		"--json has the full output. ID selects a service or a check. With pass, warn or\n"
+		"fail, reports the result of a ttl check: call it from a timer or from the\n"
+		"service itself.",
+	.flags = kith_check_flags,
+	.operands_max = 2,
+	.operands = KITH_OPERANDS_SERVICES,
+	.run = kith_cmd_check,
+};

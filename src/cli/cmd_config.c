@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_config.h"
+/*
+ * `kith config check|show`: the configuration as kithd itself reads it, by
+ * running kithd --check or kithd --print-config.
+ */
+#include "cli/verb.h"
 
 #include "cli/answer.h"
 #include "cli/place.h"
@@ -13,7 +17,7 @@
 
 enum { LINE_MAX_LEN = 2 * KITH_INI_LINE_MAX }; /* a setting and its origin */
 
-const struct kith_flag kith_config_flags[] = {
+static const struct kith_flag kith_config_flags[] = {
 	{"config", 'c', "FILE", "configuration file (default: the one kithd reads)"},
 	{NULL, 0, NULL, NULL},
 };
@@ -261,7 +265,7 @@ static enum kith_exit show(struct kith_cli *c, const char *text, const char *wan
 	return KITH_EXIT_NO;
 }
 
-enum kith_exit kith_cmd_config(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_config(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *what = a->operands[0];
 	bool is_check = strcmp(what, "check") == 0;
@@ -285,3 +289,20 @@ enum kith_exit kith_cmd_config(struct kith_cli *c, const struct kith_args *a)
 	kith_spawned_fini(&s);
 	return got;
 }
+
+const struct kith_verb kith_verb_config = {
+	.group = "manage",
+	.name = "config",
+	.args = "check|show [KEY]",
+	.synopsis = "validate or print the effective configuration",
+	.help = "check runs kithd --check, which reports every error that would stop kithd from\n"
+		"starting. Exits with 78 if there is one.\n"
+		"show runs kithd --print-config, which prints every setting with its value and\n"
+		"origin. KEY selects a section or one section.key.",
+	.flags = kith_config_flags,
+	.operands_min = 1,
+	.operands_max = 2,
+	.operands = KITH_OPERANDS_WORDS,
+	.words = "check show",
+	.run = kith_cmd_config,
+};

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_demo.h"
+/* `kith demo`: three daemons on this host, one is killed, the others find out. */
+#include "cli/verb.h"
 
 #include "base/text.h"
 #include "cli/ask.h"
-#include "cli/cmd_why.h"
 #include "cli/demo_cluster.h"
 #include "cli/spawn.h"
+#include "cli/why.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -22,7 +23,7 @@ enum {
 	TEXT_COLUMN = 40
 };
 
-const struct kith_flag kith_demo_flags[] = {
+static const struct kith_flag kith_demo_flags[] = {
 	{"keep", 'k', NULL, "keep two daemons running until Ctrl-C (default on a terminal)"},
 	{NULL, 0, NULL, NULL},
 };
@@ -317,7 +318,7 @@ static void finish(struct demo *d, enum kith_exit got)
 		kith_demo_remove(&d->cluster);
 }
 
-enum kith_exit kith_cmd_demo(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_demo(struct kith_cli *c, const struct kith_args *a)
 {
 	struct demo d = {.cli = c, .began_ms = kith_now_ms()};
 	bool stay = !c->json && (kith_args_has(a, "keep") || isatty(fileno(c->out)) == 1);
@@ -345,3 +346,15 @@ enum kith_exit kith_cmd_demo(struct kith_cli *c, const struct kith_args *a)
 	finish(&d, got);
 	return got;
 }
+
+const struct kith_verb kith_verb_demo = {
+	.group = "manage",
+	.name = "demo",
+	.args = "",
+	.synopsis = "run three local daemons and watch one fail",
+	.help = "Starts three daemons on 127.0.0.1 in a temporary directory and kills one. Needs\n"
+		"no root and no configuration. On a terminal, the other two run until Ctrl-C. If\n"
+		"a step times out, exits with 1 and keeps the daemons' logs.",
+	.flags = kith_demo_flags,
+	.run = kith_cmd_demo,
+};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_dns.h"
+/* `kith dns NAME [TYPE]`: what the DNS of this host answers, and why. */
+#include "cli/verb.h"
 
 #include "cli/ask.h"
 
@@ -77,7 +78,7 @@ static void print(struct kith_cli *c, struct kith_reply *r, struct kith_value dn
 		     cell(r, dns, "type", type), more);
 }
 
-enum kith_exit kith_cmd_dns(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_dns(struct kith_cli *c, const struct kith_args *a)
 {
 	struct kith_reply r;
 	struct kith_ask q;
@@ -103,3 +104,17 @@ enum kith_exit kith_cmd_dns(struct kith_cli *c, const struct kith_args *a)
 	kith_reply_fini(&r);
 	return got;
 }
+
+const struct kith_verb kith_verb_dns = {
+	.group = "look",
+	.name = "dns",
+	.args = "NAME [TYPE]",
+	.synopsis = "show this host's DNS answer for a name",
+	.help = "Looks up NAME; see kith-dns(7). The domain is optional: web.service. TYPE is A,\n"
+		"AAAA, SRV, TXT and so on (default: all). -v adds the additional records and\n"
+		"shows why each instance is included or omitted. Exits with 1 if there is no\n"
+		"record.",
+	.operands_min = 1,
+	.operands_max = 2,
+	.run = kith_cmd_dns,
+};

@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_help.h"
+/* `kith help`: prints the help from the table of verbs. */
+#include "cli/verb.h"
 
 #include "base/check.h"
 #include "cli/answer.h"
-
-#include <config.h>
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
 
 enum { LEFT_WIDTH = 24, TOPIC_VERBS_MAX = 12 };
 
@@ -29,7 +25,7 @@ static const struct topic {
 static const char usage[] = "usage: kith [flags] [VERB] [flags] [arguments]\n";
 static const char footer[] = "Help for one verb: kith help VERB. Manual: man kith\n";
 
-const struct kith_flag kith_help_flags[] = {
+static const struct kith_flag kith_help_flags[] = {
 	{"all", 'a', NULL, "list all verbs, the global flags and the exit codes"},
 	{NULL, 0, NULL, NULL},
 };
@@ -69,14 +65,14 @@ static void print_verb(FILE *f, const struct kith_verb *v)
 		fprintf(f, "  %-*s  %s\n", LEFT_WIDTH, left, v->synopsis);
 }
 
-static void print_topic(FILE *f, const struct topic *t, unsigned count)
+static void print_topic(struct kith_cli *c, const struct topic *t, unsigned count)
 {
-	fprintf(f, "\n%s:\n", t->title);
+	fprintf(c->out, "\n%s:\n", t->title);
 	for (unsigned i = 0; i < count && t->verbs[i] != NULL; i++) {
-		const struct kith_verb *v = kith_verb_find(t->verbs[i]);
+		const struct kith_verb *v = kith_verb_find(c->verbs, t->verbs[i]);
 
 		KITH_ASSERT(v != NULL);
-		print_verb(f, v);
+		print_verb(c->out, v);
 	}
 }
 
@@ -85,7 +81,7 @@ static void help_short(struct kith_cli *c)
 	fputs(usage, c->out);
 	for (const struct topic *t = topics; t->title != NULL; t++)
 		if (t->main_count > 0)
-			print_topic(c->out, t, t->main_count);
+			print_topic(c, t, t->main_count);
 	fputs("\nexamples:\n"
 	      "  kith members                 see the members\n"
 	      "  kith register web:80         register a service\n"
@@ -108,7 +104,7 @@ static void help_all(struct kith_cli *c)
 {
 	fputs(usage, c->out);
 	for (const struct topic *t = topics; t->title != NULL; t++)
-		print_topic(c->out, t, TOPIC_VERBS_MAX);
+		print_topic(c, t, TOPIC_VERBS_MAX);
 	fputs("\nflags, before or after the verb:\n", c->out);
 	print_flags(c->out, kith_global_flags);
 	fputs("\nexit codes:\n", c->out);
@@ -140,7 +136,9 @@ static enum kith_exit help_json(struct kith_cli *c, const struct kith_verb *only
 
 	kith_answer_init(&an, true);
 	kith_write_key_array(&an.w, "verbs");
-	for (const struct kith_verb *v = kith_verbs; v->name != NULL; v++) {
+	for (size_t i = 0; c->verbs[i] != NULL; i++) {
+		const struct kith_verb *v = c->verbs[i];
+
 		if (only != NULL && only != v)
 			continue;
 		kith_write_map(&an.w);
@@ -157,7 +155,8 @@ static enum kith_exit help_json(struct kith_cli *c, const struct kith_verb *only
 	return kith_answer_print(&an, c);
 }
 
-enum kith_exit kith_help(struct kith_cli *c, const struct kith_verb *verb)
+/* Prints the help of one verb, or the short help when verb is NULL. */
+static enum kith_exit kith_help(struct kith_cli *c, const struct kith_verb *verb)
 {
 	if (c->json)
 		return help_json(c, verb);
@@ -168,7 +167,7 @@ enum kith_exit kith_help(struct kith_cli *c, const struct kith_verb *verb)
 	return KITH_EXIT_YES;
 }
 
-enum kith_exit kith_cmd_help(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_help(struct kith_cli *c, const struct kith_args *a)
 {
 	const struct kith_verb *verb, *guess;
 	char hint[64];
@@ -179,124 +178,24 @@ enum kith_exit kith_cmd_help(struct kith_cli *c, const struct kith_args *a)
 	}
 	if (a->operand_count == 0)
 		return kith_help(c, NULL);
-	verb = kith_verb_find(a->operands[0]);
+	verb = kith_verb_find(c->verbs, a->operands[0]);
 	if (verb != NULL)
 		return kith_help(c, verb);
-	guess = kith_verb_guess(a->operands[0]);
+	guess = kith_verb_guess(c->verbs, a->operands[0]);
 	snprintf(hint, sizeof(hint), guess != NULL ? "did you mean kith help %s?" : "%s",
 		 guess != NULL ? guess->name : "kith help lists the verbs");
 	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint, "unknown verb '%s'", a->operands[0]);
 }
 
-enum kith_exit kith_cmd_version(struct kith_cli *c, const struct kith_args *a)
-{
-	struct kith_answer an;
-
-	(void)a;
-	if (!c->json) {
-		fprintf(c->out, "kith %s\n", PACKAGE_VERSION);
-		return KITH_EXIT_YES;
-	}
-	kith_answer_init(&an, true);
-	kith_answer_text(&an, "version", PACKAGE_VERSION);
-	return kith_answer_print(&an, c);
-}
-
-/* --- completion ------------------------------------------------------------------------------ */
-
-static void print_words(FILE *f, const struct kith_flag *flags)
-{
-	for (; flags != NULL && flags->name != NULL; flags++)
-		fprintf(f, " --%s", flags->name);
-}
-
-static void print_case(FILE *f, const struct kith_verb *v)
-{
-	fprintf(f, "\t%s)\n\t\tflags=\"$flags", v->name);
-	print_words(f, v->flags);
-	fputs("\"\n", f);
-	switch (v->operands) {
-	case KITH_OPERANDS_MEMBERS:
-	case KITH_OPERANDS_FILTERS:
-		/* Silent and quick when kithd is down. */
-		fputs("\t\twords=$(\"$1\" --timeout 200ms --plain members --all 2>/dev/null | cut -f2)\n", f);
-		if (v->operands == KITH_OPERANDS_FILTERS)
-			fputs("\t\twords=\"$words not state=alive state=suspect state=failed state=left "
-			      "state=restarting\"\n", f);
-		break;
-	case KITH_OPERANDS_SERVICES:
-		fputs("\t\twords=$(\"$1\" --timeout 200ms --plain services --all 2>/dev/null | cut -f2)\n", f);
-		break;
-	case KITH_OPERANDS_FILES:
-	case KITH_OPERANDS_COMMAND:
-		fputs("\t\tfiles=yes\n", f);
-		break;
-	case KITH_OPERANDS_VERBS:
-		fputs("\t\twords=$verbs\n", f);
-		break;
-	case KITH_OPERANDS_WORDS:
-		fprintf(f, "\t\twords=\"%s\"\n", v->words);
-		break;
-	case KITH_OPERANDS_NONE:
-		break;
-	}
-	fputs("\t\t;;\n", f);
-}
-
-static void print_values(FILE *f, const struct kith_flag *flags)
-{
-	for (; flags != NULL && flags->name != NULL; flags++)
-		if (flags->value != NULL)
-			fprintf(f, "|--%s", flags->name);
-}
-
-static void print_bash(FILE *f)
-{
-	fputs("# bash completion of kith; made by: kith completion bash\n_kith() {\n"
-	      "\tlocal cur=${COMP_WORDS[COMP_CWORD]} verb= words= files= flags verbs skip= i\n"
-	      "\tflags=\"", f);
-	print_words(f, kith_global_flags);
-	fputs("\"\n\tverbs=\"", f);
-	for (const struct kith_verb *v = kith_verbs; v->name != NULL; v++)
-		fprintf(f, "%s%s", v == kith_verbs ? "" : " ", v->name);
-	fputs("\"\n\tfor ((i = 1; i < COMP_CWORD; i++)); do\n\t\tif [[ $skip ]]; then skip=; continue; fi\n"
-	      "\t\tcase ${COMP_WORDS[i]} in\n\t\t-s|-t", f);
-	print_values(f, kith_global_flags);
-	fputs(") skip=yes ;;\n\t\t-*) ;;\n\t\t*) verb=${COMP_WORDS[i]}; break ;;\n\t\tesac\n\tdone\n"
-	      "\tcase $verb in\n\t'') words=$verbs ;;\n", f);
-	for (const struct kith_verb *v = kith_verbs; v->name != NULL; v++)
-		print_case(f, v);
-	fputs("\tesac\n\tcase ${COMP_WORDS[COMP_CWORD - 1]} in\n"
-	      "\t--socket|--state|--config|--authority|-s|-a) files=yes words= ;;\n"
-	      "\t--color) words=\"auto always never\" ;;\n\tesac\n"
-	      "\t[[ $cur == -* ]] && words=$flags files=\n"
-	      "\tmapfile -t COMPREPLY < <(compgen -W \"$words\" -- \"$cur\")\n"
-	      "\t[[ $files ]] && mapfile -t COMPREPLY < <(compgen -f -- \"$cur\")\n"
-	      "}\ncomplete -o filenames -F _kith kith\n", f);
-}
-
-enum kith_exit kith_cmd_completion(struct kith_cli *c, const struct kith_args *a)
-{
-	struct kith_answer an;
-	char *text = NULL;
-	size_t len = 0;
-	FILE *f;
-
-	if (strcmp(a->operands[0], "bash") != 0)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith completion bash",
-				     "no completion for '%s'", a->operands[0]);
-	if (!c->json) {
-		print_bash(c->out);
-		return KITH_EXIT_YES;
-	}
-	f = open_memstream(&text, &len);
-	if (f == NULL)
-		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot generate the completion");
-	print_bash(f);
-	fclose(f);
-	kith_answer_init(&an, true);
-	kith_answer_text(&an, "shell", "bash");
-	kith_answer_text(&an, "completion", text);
-	free(text);
-	return kith_answer_print(&an, c);
-}
+const struct kith_verb kith_verb_help = {
+	.group = "manage",
+	.name = "help",
+	.args = "[VERB]",
+	.synopsis = "list the verbs, or describe one",
+	.help = "Shows the main verbs, or the help of VERB, like --help. --json prints all verbs\n"
+		"and flags as one document.",
+	.flags = kith_help_flags,
+	.operands_max = 1,
+	.operands = KITH_OPERANDS_VERBS,
+	.run = kith_cmd_help,
+};

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_init.h"
+/*
+ * `kith init CLUSTER`: authority, cluster key, and this host as the first member;
+ * `kith init --identity`: only an identity, whose public key goes to `kith admit --key`.
+ */
+#include "cli/verb.h"
 
 #include "base/addr.h"
 #include "base/crc.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "cli/admit_io.h"
 #include "cli/answer.h"
-#include "cli/cmd_admit.h"
 #include "cli/install.h"
 #include "cli/issued.h"
 #include "cli/passphrase.h"
@@ -17,7 +21,7 @@
 
 enum { GOSSIP_PORT = 5484 };
 
-const struct kith_flag kith_init_flags[] = {
+static const struct kith_flag kith_init_flags[] = {
 	{"name", 'n', "NAME", "this host's member name (default: its short host name)"},
 	{"zone", 'z', "ZONE", "the host's zone, such as a rack, site or region"},
 	{"service", 'S', "GLOB", "services it may register; repeatable (default '*')"},
@@ -273,7 +277,7 @@ static enum kith_exit new_cluster(struct kith_cli *c, const struct kith_args *a)
 	return got;
 }
 
-enum kith_exit kith_cmd_init(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_init(struct kith_cli *c, const struct kith_args *a)
 {
 	if (kith_args_has(a, "identity") != (a->operand_count == 0))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help init",
@@ -282,3 +286,18 @@ enum kith_exit kith_cmd_init(struct kith_cli *c, const struct kith_args *a)
 					     : "init needs the name of the new cluster");
 	return a->operand_count > 0 ? new_cluster(c, a) : identity_only(c, a);
 }
+
+const struct kith_verb kith_verb_init = {
+	.group = "change",
+	.name = "init",
+	.args = "CLUSTER",
+	.synopsis = "create a cluster with this host as first member",
+	.help = "Writes CLUSTER.authority, the key that admits members, to the current\n"
+		"directory. Keep it off the cluster's hosts. Writes this host's identity and\n"
+		"keys to the state directory, and creates kith.conf if it is missing.\n"
+		"With --identity and no CLUSTER, only creates this host's identity and prints\n"
+		"its public key, for kith admit NAME --key KEY.",
+	.flags = kith_init_flags,
+	.operands_max = 1,
+	.run = kith_cmd_init,
+};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_issued.h"
+/* `kith issued`: what an authority has signed, checked and listed. */
+#include "cli/verb.h"
 
 #include "cli/answer.h"
 #include "cli/issued.h"
@@ -11,7 +12,7 @@
 
 enum { NUMBER, TIME, WHAT, NAME, ID, UNTIL, ZONE, SERVICES };
 
-const struct kith_flag kith_issued_flags[] = {
+static const struct kith_flag kith_issued_flags[] = {
 	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{NULL, 0, NULL, NULL},
 };
@@ -72,7 +73,7 @@ static void add(void *ctx, char *const words[KITH_ISSUED_WORDS])
 	kith_write_end(&l->an.w);
 }
 
-enum kith_exit kith_cmd_issued(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_issued(struct kith_cli *c, const struct kith_args *a)
 {
 	static const char *const heads[] = {"N",    "TIME",	"ACTION", "NAME", "UNTIL",
 					    "ZONE", "SERVICES", "ID",	NULL};
@@ -101,3 +102,15 @@ enum kith_exit kith_cmd_issued(struct kith_cli *c, const struct kith_args *a)
 	free(l.seen);
 	return got;
 }
+
+const struct kith_verb kith_verb_issued = {
+	.group = "manage",
+	.name = "issued",
+	.args = "",
+	.synopsis = "verify and list an authority's signing log",
+	.help = "Lists the admissions, renewals and revocations in NAME.issued, next to\n"
+		"NAME.authority. Exits with 78 if an entry was changed, removed or inserted.\n"
+		"Needs no passphrase and no daemon.",
+	.flags = kith_issued_flags,
+	.run = kith_cmd_issued,
+};

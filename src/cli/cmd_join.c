@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_join.h"
+/*
+ * `kith join FILE|-` installs an identity file, with no daemon running;
+ * `kith join ADDR...` asks the running daemon to join through more seeds.
+ */
+#include "cli/verb.h"
 
 #include "cli/ask.h"
-#include "cli/cmd_ticket.h"
 #include "cli/install.h"
+#include "cli/ticket.h"
 #include "cli/vouch.h"
 #include "seal/hash.h"
 
@@ -19,7 +23,7 @@ enum {
 	JOIN_WAIT_MAX_MS = 60000 /* kithd's own bound */
 };
 
-const struct kith_flag kith_join_flags[] = {
+static const struct kith_flag kith_join_flags[] = {
 	{"state", 0, "DIR", "the state directory to install a file into"},
 	{"config", 0, "DIR", "the directory of kith.conf"},
 	{"ticket", 0, NULL, "require FILE to be a ticket"},
@@ -290,7 +294,7 @@ static bool is_file(const char *operand)
 	       (len > 5 && strcmp(operand + len - 5, ".join") == 0) || stat(operand, &st) == 0;
 }
 
-enum kith_exit kith_cmd_join(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_join(struct kith_cli *c, const struct kith_args *a)
 {
 	if (!is_file(a->operands[0])) {
 		if (kith_args_has(a, "state") || kith_args_has(a, "config") || kith_args_has(a, "name") ||
@@ -306,3 +310,20 @@ enum kith_exit kith_cmd_join(struct kith_cli *c, const struct kith_args *a)
 				     a->operands[1]);
 	return join_file(c, a, a->operands[0]);
 }
+
+const struct kith_verb kith_verb_join = {
+	.group = "change",
+	.name = "join",
+	.args = "FILE|-|ADDR...",
+	.synopsis = "install an identity file, or contact seeds",
+	.help = "With FILE (- for standard input), verifies an identity file or ticket and\n"
+		"installs it in the state directory. kithd must be stopped.\n"
+		"With ADDR, an address or host name with an optional :port, the running kithd\n"
+		"contacts that seed. Exits with 6 if no seed answers.\n"
+		"An argument is a FILE if it contains a slash, ends in .join or exists as a file.",
+	.flags = kith_join_flags,
+	.operands_min = 1,
+	.operands_max = -1,
+	.operands = KITH_OPERANDS_FILES,
+	.run = kith_cmd_join,
+};

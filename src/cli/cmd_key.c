@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_key.h"
+/*
+ * `kith key`: the cluster keys of this host, or those that an authority's file gives to
+ * new ones. A new key is carried there by the operator, never by the cluster, so that changing it also
+ * shuts out who stole the old one. The order is kept by refusing the wrong step: each host accepts a new
+ * key before any sends with it, and sends with it before any drops the old one.
+ */
+#include "cli/verb.h"
 
 #include "base/crc.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/admit.h"
+#include "cli/admit_io.h"
 #include "cli/ask.h"
-#include "cli/cmd_admit.h"
 #include "cli/passphrase.h"
 #include "cli/place.h"
 #include "files/state.h"
@@ -18,7 +24,7 @@
 
 enum { ID_LEN = 4, ID_TEXT = 2 * ID_LEN + 1 };
 
-const struct kith_flag kith_key_flags[] = {
+static const struct kith_flag kith_key_flags[] = {
 	{"first", 'f', NULL, "add: also send with this key from now on"},
 	{"authority", 'a', "FILE", "use the keys in this authority file, not this host's"},
 	{"new", 0, "FILE", "passphrase: read the new one from FILE (default: prompt)"},
@@ -343,7 +349,7 @@ static enum kith_exit passphrase(struct kith_cli *c, const char *path, const cha
 	return got;
 }
 
-enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *word = a->operands[0], *what = a->operand_count > 1 ? a->operands[1] : NULL;
 	const bool is_passphrase = strcmp(word, "passphrase") == 0;
@@ -375,3 +381,25 @@ enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a)
 	kith_wipe(&k, sizeof(k));
 	return got;
 }
+
+const struct kith_verb kith_verb_key = {
+	.group = "manage",
+	.name = "key",
+	.args = "new|list|add FILE|drop KEY|passphrase FILE",
+	.synopsis = "manage cluster keys and the authority's passphrase",
+	.help = "kithd drops packets that no cluster key authenticates. To rotate the key,\n"
+		"create one with kith key new >FILE. Then finish each step on every host before\n"
+		"you start the next:\n"
+		"  kith key add FILE          accept the new key\n"
+		"  kith key add --first FILE  send with it\n"
+		"  kith key drop OLD          stop accepting the old key; list shows its name\n"
+		"Each step takes effect at once. kithd never transmits a key: copy FILE with ssh\n"
+		"(- is standard input).\n"
+		"passphrase changes the passphrase of an authority file. See kith-key(1).",
+	.flags = kith_key_flags,
+	.operands_min = 1,
+	.operands_max = 2,
+	.operands = KITH_OPERANDS_WORDS,
+	.words = "new list add drop passphrase",
+	.run = kith_cmd_key,
+};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_members.h"
+/* `kith members [FILTER...]`: who is there, page by page from kithd. */
+#include "cli/verb.h"
 
 #include "cli/pages.h"
 
@@ -8,7 +9,7 @@
 
 enum { CELL_MAX = 512 };
 
-const struct kith_flag kith_members_flags[] = {
+static const struct kith_flag kith_members_flags[] = {
 	{"all", 'a', NULL, "include members that left"},
 	{NULL, 0, NULL, NULL},
 };
@@ -84,7 +85,7 @@ static enum kith_exit print_text(struct kith_cli *c, const struct kith_pages *p)
 	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the members") : KITH_EXIT_YES;
 }
 
-enum kith_exit kith_cmd_members(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_members(struct kith_cli *c, const struct kith_args *a)
 {
 	struct kith_pages p = {.all = NULL};
 	enum kith_exit got = kith_pages_fetch(c, a, &listing, &p);
@@ -100,3 +101,20 @@ enum kith_exit kith_cmd_members(struct kith_cli *c, const struct kith_args *a)
 	kith_pages_fini(&p);
 	return got;
 }
+
+const struct kith_verb kith_verb_members = {
+	.group = "look",
+	.name = "members",
+	.args = "[FILTER...]",
+	.synopsis = "list the members",
+	.help = "Lists the members. A FILTER is a name with the wildcards * and ?, or a test:\n"
+		"  state=failed  zone=b,c  tag:role=db  'rtt < 5ms'  'version >= 1.2'\n"
+		"Combine tests with and, or, not and parentheses; see kith-filter(7). Filters on\n"
+		"the same field are alternatives; filters on different fields must all match:\n"
+		"web-* db-* zone=a. Members that left appear with --all or a filter on state. -v\n"
+		"adds all addresses, incarnations and ids. Exits with 1 if nothing matches.",
+	.flags = kith_members_flags,
+	.operands_max = -1,
+	.operands = KITH_OPERANDS_FILTERS,
+	.run = kith_cmd_members,
+};

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_pick.h"
+/* `kith pick`: which instance of a service a key belongs to. */
+#include "cli/verb.h"
 
 #include "base/rendezvous.h"
 #include "cli/ask.h"
-#include "cli/cmd_services.h"
 
 enum { PLACE_MAX = 320 };
 
-const struct kith_flag kith_pick_flags[] = {
+static const struct kith_flag kith_pick_flags[] = {
 	{"of", 'o', "NAME", "the service (required)"},
 	{"count", 'n', "N", "print N instances in fallback order (1 to 16)"},
 	{NULL, 0, NULL, NULL},
@@ -31,7 +31,7 @@ static void print(struct kith_cli *c, struct kith_reply *r)
 	}
 }
 
-enum kith_exit kith_cmd_pick(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_pick(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *of = kith_args_get(a, "of"), *count = kith_args_get(a, "count");
 	unsigned long number = 1;
@@ -64,3 +64,18 @@ enum kith_exit kith_cmd_pick(struct kith_cli *c, const struct kith_args *a)
 	kith_reply_fini(&r);
 	return got;
 }
+
+const struct kith_verb kith_verb_pick = {
+	.group = "look",
+	.name = "pick",
+	.args = "KEY",
+	.synopsis = "map a key to an instance of a service",
+	.help = "Maps KEY to a usable instance of the service --of, by weight, and prints its\n"
+		"address. Hosts that see the same instances pick the same one. If an instance\n"
+		"disappears, only its keys move. This is not a lock: two hosts can briefly see\n"
+		"different instances. -v adds the host and id. Exits with 1 if none is usable.",
+	.flags = kith_pick_flags,
+	.operands_min = 1,
+	.operands_max = 1,
+	.run = kith_cmd_pick,
+};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_ping.h"
+/* `kith ping NODE`: a member measured now, a line a round. */
+#include "cli/verb.h"
 
 #include "cli/ask.h"
 
@@ -8,7 +9,7 @@
 
 enum { ROUNDS_MAX = 1000, EVERY_MS = 1000, PART_MAX = 160 };
 
-const struct kith_flag kith_ping_flags[] = {
+static const struct kith_flag kith_ping_flags[] = {
 	{"count", 'c', "N", "number of rounds, one second apart (default 1)"},
 	{NULL, 0, NULL, NULL},
 };
@@ -156,7 +157,7 @@ static enum kith_exit print_json(struct kith_cli *c, struct rounds *rounds)
 	return kith_answer_print(&rounds->an, c);
 }
 
-enum kith_exit kith_cmd_ping(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_ping(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *text = kith_args_get(a, "count");
 	struct rounds rounds = {.sent = 0};
@@ -176,3 +177,24 @@ enum kith_exit kith_cmd_ping(struct kith_cli *c, const struct kith_args *a)
 	kith_buf_fini(&rounds.an.buf);
 	return got == KITH_EXIT_YES && rounds.answered < rounds.sent ? KITH_EXIT_NO : got;
 }
+
+const struct kith_verb kith_verb_ping = {
+	.group = "test",
+	.name = "ping",
+	.args = "NODE",
+	.synopsis = "test the network paths to a member",
+	.help = "Probes a member on four paths at once:\n"
+		"  direct  by UDP to its addresses\n"
+		"  via     by UDP through another member, both ways\n"
+		"  tcp     by a TCP connection and handshake (two round trips)\n"
+		"  back    by UDP through another member, with a direct answer\n"
+		"A failed or left member is probed at its last known addresses. The result does\n"
+		"not change its state. Exits with 0 if every round got a direct UDP answer,\n"
+		"otherwise with 1. NODE is a name, an id, or the first four or more digits of an\n"
+		"id.",
+	.flags = kith_ping_flags,
+	.operands_min = 1,
+	.operands_max = 1,
+	.operands = KITH_OPERANDS_MEMBERS,
+	.run = kith_cmd_ping,
+};

@@ -1,47 +1,20 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_register.h"
+/* `kith register`: adds or updates a local service. */
+#include "cli/verb.h"
 
 #include "base/shell.h"
-#include "cli/ask.h"
+#include "cli/change.h"
 #include "cli/define.h"
 
 #include <string.h>
 
 enum { TEXT_MAX_LEN = 512 };
 
-const struct kith_flag kith_register_flags[] = {
+static const struct kith_flag kith_register_flags[] = {
 	{"port", 'P', "N|NAME=N", "the service's port, or an additional named port; repeatable"},
 	KITH_DEFINE_FLAGS,
 	{NULL, 0, NULL, NULL},
 };
-
-const struct kith_flag kith_drain_flags[] = {
-	{"reason", 'r', "TEXT", "reason, shown to all members; at most 80 bytes"},
-	{NULL, 0, NULL, NULL},
-};
-
-/* What was done holds now, and what the disk thinks of it is another matter. */
-static void warn(struct kith_cli *c, const struct kith_reply *r)
-{
-	const struct kith_value kept = kith_reply_get(r->root, "kept");
-
-	if (!kith_value_is(kept, KITH_TREE_NIL) && !kith_reply_bool(r->root, "kept", true))
-		kith_cli_say(c,
-			     "kith: cannot write the change to the state directory; it is lost when kithd "
-			     "restarts\n"
-			     "      check df and journalctl -u kithd");
-}
-
-/* Asks, and with --json prints the answer. */
-static enum kith_exit change(struct kith_cli *c, const char *command, struct kith_ask *q,
-			     struct kith_reply *r)
-{
-	const enum kith_exit got = kith_ask(q, c, command, r);
-
-	return got == KITH_EXIT_YES && c->json ? kith_answer_value(c, r->root) : got;
-}
-
-/* --- register -------------------------------------------------------------------------------- */
 
 static enum kith_exit no_port(struct kith_cli *c, const char *text)
 {
@@ -97,7 +70,7 @@ static void say_registered(struct kith_cli *c, struct kith_reply *r)
 		kith_cli_say(c, "To undo: kith deregister%s", kith_shell_operand(id, word));
 }
 
-enum kith_exit kith_cmd_register(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_register(struct kith_cli *c, const struct kith_args *a)
 {
 	char name[KITH_DEFINE_NAME_MAX];
 	unsigned long port;
@@ -113,82 +86,28 @@ enum kith_exit kith_cmd_register(struct kith_cli *c, const struct kith_args *a)
 	if (got == KITH_EXIT_YES)
 		got = kith_define_write(c, a, name, port, &q.w);
 	if (got == KITH_EXIT_YES)
-		got = change(c, "kith.register", &q, &r);
+		got = kith_change_ask(c, "kith.register", &q, &r);
 	else
 		kith_buf_fini(&q.buf);
 	if (got == KITH_EXIT_YES && !c->json) {
 		say_registered(c, &r);
-		warn(c, &r);
+		kith_change_warn(c, &r);
 	}
 	kith_reply_fini(&r);
 	return got;
 }
 
-enum kith_exit kith_cmd_deregister(struct kith_cli *c, const struct kith_args *a)
-{
-	char name[TEXT_MAX_LEN];
-	struct kith_reply r;
-	struct kith_ask q;
-	enum kith_exit got;
-
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "id", a->operands[0]);
-	got = change(c, "kith.deregister", &q, &r);
-	if (got == KITH_EXIT_YES && !c->json) {
-		kith_cli_say(c, "%s is deregistered from this host",
-			     kith_clean(kith_reply_text(&r, r.root, "deregistered.name", a->operands[0]),
-					name, sizeof(name)));
-		warn(c, &r);
-	}
-	kith_reply_fini(&r);
-	return got;
-}
-
-/* --- drain ----------------------------------------------------------------------------------- */
-
-static enum kith_exit drain(struct kith_cli *c, const struct kith_args *a, bool is_on)
-{
-	const char *id = a->operand_count > 0 ? a->operands[0] : NULL;
-	const char *reason = is_on ? kith_args_get(a, "reason") : NULL;
-	char clean[TEXT_MAX_LEN];
-	struct kith_reply r;
-	struct kith_ask q;
-	enum kith_exit got;
-
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	if (id != NULL)
-		kith_write_key_text(&q.w, "id", id);
-	kith_write_key_bool(&q.w, "on", is_on);
-	if (reason != NULL)
-		kith_write_key_text(&q.w, "reason", reason);
-	got = change(c, "kith.maintenance", &q, &r);
-	kith_clean(id != NULL ? id : "", clean, sizeof(clean));
-	if (got == KITH_EXIT_YES && !c->json && is_on) {
-		char word[KITH_SHELL_WORD_MAX];
-
-		kith_cli_say(c, "%s %s drained (omitted from answers) but stay%s listed%s",
-			     id != NULL ? clean : "all services of this host", id != NULL ? "is" : "are",
-			     id != NULL ? "s" : "", id != NULL ? "" : "; this includes services "
-								      "registered later");
-		kith_cli_say(c, "To undo: kith undrain%s", kith_shell_operand(id != NULL ? clean : NULL, word));
-	} else if (got == KITH_EXIT_YES && !c->json) {
-		kith_cli_say(c, "%s %s no longer drained", id != NULL ? clean : "all services of this host",
-			     id != NULL ? "is" : "are");
-	}
-	if (got == KITH_EXIT_YES && !c->json)
-		warn(c, &r);
-	kith_reply_fini(&r);
-	return got;
-}
-
-enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args *a)
-{
-	return drain(c, a, true);
-}
-
-enum kith_exit kith_cmd_undrain(struct kith_cli *c, const struct kith_args *a)
-{
-	return drain(c, a, false);
-}
+const struct kith_verb kith_verb_register = {
+	.group = "change",
+	.name = "register",
+	.args = "NAME[:PORT]",
+	.synopsis = "register a service on this host",
+	.help = "Registers a service, or updates it. All hosts see it within a second. It\n"
+		"survives restarts of kithd, until kith deregister ID.\n"
+		"You can also define a service in kith.conf, or tie it to a running program:\n"
+		"see kith help run.",
+	.flags = kith_register_flags,
+	.operands_min = 1,
+	.operands_max = 1,
+	.run = kith_cmd_register,
+};

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_renew.h"
+/*
+ * `kith renew NODE`: a new certificate for a member under the identity that it has, as an
+ * identity file on standard output. The member's key, name, zone and rights are in the certificate that its
+ * cluster knows, so kithd is asked for that; the authority's file signs the new one.
+ */
+#include "cli/verb.h"
 
 #include "base/glob.h"
 #include "base/text.h"
+#include "cli/admit_io.h"
 #include "cli/answer.h"
 #include "cli/ask.h"
-#include "cli/cmd_admit.h"
 #include "cli/pages.h"
 #include "cli/vouch.h"
 
@@ -16,7 +21,7 @@
 
 enum { LOOK_MS = 100, AGAIN_LOOKS = 10, SECONDS_A_DAY = 86400 };
 
-const struct kith_flag kith_renew_flags[] = {
+static const struct kith_flag kith_renew_flags[] = {
 	{"all", 0, NULL, "renew every member that this authority admitted"},
 	{"within", 'w', "N", "renew only certificates that expire within N days"},
 	{"file", 'f', NULL, "print an identity file instead, for an unreachable host"},
@@ -350,7 +355,7 @@ static enum kith_exit by_cluster(struct kith_cli *c, const struct kith_args *a,
 	return begun == KITH_EXIT_YES ? got : begun;
 }
 
-enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *within = kith_args_get(a, "within");
 	struct kith_authority_file authority;
@@ -372,3 +377,22 @@ enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args *a)
 	kith_authority_wipe(&authority);
 	return got;
 }
+
+const struct kith_verb kith_verb_renew = {
+	.group = "change",
+	.name = "renew",
+	.args = "NODE...|--all",
+	.synopsis = "issue and deliver new certificates",
+	.help = "Signs new certificates with the authority file. Each member keeps its identity,\n"
+		"name, zone and rights; flags add rights. The local kithd delivers the\n"
+		"certificates, and no daemon restarts.\n"
+		"Renewing a ticket's host frees it from the ticket's expiry and revocation, with\n"
+		"a warning; --all skips such hosts.\n"
+		"For an unreachable member, copy a file instead:\n"
+		"  kith renew db-1 --file | ssh root@db-1 'systemctl stop kithd\n"
+		"    kith join - && systemctl start kithd'",
+	.flags = kith_renew_flags,
+	.operands_max = -1,
+	.operands = KITH_OPERANDS_MEMBERS,
+	.run = kith_cmd_renew,
+};

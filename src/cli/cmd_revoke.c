@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_revoke.h"
+/* `kith revoke NODE`: expel a member for good, with the file of its authority. */
+#include "cli/verb.h"
 
 #include "base/text.h"
 #include "cli/admit.h"
@@ -11,7 +12,7 @@
 
 enum { DAY_S = 24 * 3600 };
 
-const struct kith_flag kith_revoke_flags[] = {
+static const struct kith_flag kith_revoke_flags[] = {
 	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{"ticket", 0, NULL, "NODE is a ticket id: revoke the ticket and expel its hosts"},
 	{NULL, 0, NULL, NULL},
@@ -153,7 +154,7 @@ static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket,
 	return got;
 }
 
-enum kith_exit kith_cmd_revoke(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_revoke(struct kith_cli *c, const struct kith_args *a)
 {
 	uint8_t revocation[KITH_REVOCATION_LEN];
 	struct kith_authority_file authority;
@@ -171,3 +172,20 @@ enum kith_exit kith_cmd_revoke(struct kith_cli *c, const struct kith_args *a)
 	kith_authority_wipe(&authority);
 	return got == KITH_EXIT_YES ? send(c, a->operands[0], is_ticket, &t, revocation) : got;
 }
+
+const struct kith_verb kith_verb_revoke = {
+	.group = "change",
+	.name = "revoke",
+	.args = "NODE",
+	.synopsis = "remove a host from the cluster permanently",
+	.help = "Expels a member. Needs the authority file and a running kithd. Each host drops\n"
+		"the member when the revocation arrives, and the revoked daemon stops. This\n"
+		"cannot be undone: to bring the host back, admit it with a new identity.\n"
+		"NODE is a name, an id, or the first four or more digits of an id. A full id\n"
+		"need not belong to a listed member.",
+	.flags = kith_revoke_flags,
+	.operands_min = 1,
+	.operands_max = 1,
+	.operands = KITH_OPERANDS_MEMBERS,
+	.run = kith_cmd_revoke,
+};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_rtt.h"
+/* `kith rtt NODE [NODE]`: how far two members are from each other. */
+#include "cli/verb.h"
 
 #include "cli/ask.h"
 
@@ -21,7 +22,7 @@ static void print(struct kith_cli *c, struct kith_reply *r)
 		fprintf(c->out, "a rough estimate\n");
 }
 
-enum kith_exit kith_cmd_rtt(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_rtt(struct kith_cli *c, const struct kith_args *a)
 {
 	struct kith_reply r;
 	struct kith_ask q;
@@ -42,3 +43,18 @@ enum kith_exit kith_cmd_rtt(struct kith_cli *c, const struct kith_args *a)
 	kith_reply_fini(&r);
 	return got;
 }
+
+const struct kith_verb kith_verb_rtt = {
+	.group = "test",
+	.name = "rtt",
+	.args = "NODE [NODE]",
+	.synopsis = "estimate the round-trip time between members",
+	.help = "Estimates the round-trip time from this host to a member, or between two\n"
+		"members, from their network coordinates. Sends no packets.\n"
+		"To measure it, use kith ping NODE.\n"
+		"NODE is a name, an id, or the first four or more digits of an id.",
+	.operands_min = 1,
+	.operands_max = 2,
+	.operands = KITH_OPERANDS_MEMBERS,
+	.run = kith_cmd_rtt,
+};

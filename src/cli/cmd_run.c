@@ -1,5 +1,12 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_run.h"
+/*
+ * `kith run --service NAME COMMAND...`: a program that is offered while it runs.
+ *
+ *	start -> ready? (at once, or its port takes a connection) -> registered, bound to a connection
+ *	that stays open -> TERM or INT: drained, then signalled -> it ends: withdrawn, as the connection
+ *	closes; so it is when kith is killed. When kithd restarts, it is registered again.
+ */
+#include "cli/verb.h"
 
 #include "base/addr.h"
 #include "cli/ask.h"
@@ -21,7 +28,7 @@ enum {
 	RETRY_MAX_MS = 5000
 };
 
-const struct kith_flag kith_run_flags[] = {
+static const struct kith_flag kith_run_flags[] = {
 	{"service", 'S', "NAME[:PORT]", "the service's name and port (required)"},
 	KITH_DEFINE_FLAGS,
 	{"ready-tcp", 0, NULL, "register once the port accepts a connection"},
@@ -273,7 +280,7 @@ static void loop(struct run *run)
 	}
 }
 
-enum kith_exit kith_cmd_run(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_run(struct kith_cli *c, const struct kith_args *a)
 {
 	struct run run = {.c = c,
 			  .args = a,
@@ -292,3 +299,20 @@ enum kith_exit kith_cmd_run(struct kith_cli *c, const struct kith_args *a)
 	kith_caller_close(&run.k);
 	return run.is_refused ? c->failure.exit : (enum kith_exit)run.child.status;
 }
+
+const struct kith_verb kith_verb_run = {
+	.group = "change",
+	.name = "run",
+	.args = "COMMAND...",
+	.synopsis = "register a service while a program runs",
+	.help = "Starts COMMAND and registers the service: at once, or with --ready-tcp when its\n"
+		"port accepts a connection. SIGTERM and SIGINT drain the service and are then\n"
+		"passed to COMMAND. The service is deregistered when either process exits, for\n"
+		"any reason. Exits with the status of COMMAND. Put kith's flags before it:\n"
+		"  kith run --service web:8080 --ready-tcp ./web -x",
+	.flags = kith_run_flags,
+	.operands_min = 1,
+	.operands_max = -1,
+	.operands = KITH_OPERANDS_COMMAND,
+	.run = kith_cmd_run,
+};

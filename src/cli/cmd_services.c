@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_services.h"
+/* `kith services [NAME]`: who offers what. */
+#include "cli/verb.h"
 
 #include "base/text.h"
 #include "cli/pages.h"
@@ -9,7 +10,7 @@
 
 enum { CELL_MAX = 512 };
 
-const struct kith_flag kith_services_flags[] = {
+static const struct kith_flag kith_services_flags[] = {
 	{"near", 'N', NULL, "sort by estimated round-trip time, and show it"},
 	{"all", 'a', NULL, "include unusable instances: drained, critical, on failed hosts"},
 	{NULL, 0, NULL, NULL},
@@ -45,30 +46,6 @@ static enum kith_color color_of(struct kith_value s, const char *state)
 	if (kith_reply_bool(s, "usable", false))
 		return strcmp(state, "passing") == 0 ? KITH_COLOR_GOOD : KITH_COLOR_WARN;
 	return strcmp(state, "drained") == 0 ? KITH_COLOR_DIM : KITH_COLOR_BAD;
-}
-
-const char *kith_service_place(struct kith_reply *r, struct kith_value s, bool all, char *out, size_t size)
-{
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(s, "addrs"));
-	const uint64_t port = kith_reply_uint(s, "port", 0);
-	struct kith_value item;
-	struct kith_text t;
-
-	kith_text_init(&t, out, size);
-	while ((all || t.len == 0) && kith_value_next(&walk, &item)) {
-		const char *addr = kith_reply_word(r, item, "?");
-		const bool has_colon = port != 0 && strchr(addr, ':') != NULL;
-
-		kith_text_str(&t, t.len > 0 ? " " : "");
-		kith_text_str(&t, has_colon ? "[" : "");
-		kith_text_str(&t, addr);
-		kith_text_str(&t, has_colon ? "]" : "");
-		if (port != 0) {
-			kith_text_str(&t, ":");
-			kith_text_u64(&t, port);
-		}
-	}
-	return out;
 }
 
 /* "0.31ms"; "-" when it is not known. */
@@ -143,7 +120,7 @@ static enum kith_exit print_text(struct kith_cli *c, const struct kith_pages *p,
 	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the services") : KITH_EXIT_YES;
 }
 
-enum kith_exit kith_cmd_services(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_services(struct kith_cli *c, const struct kith_args *a)
 {
 	struct kith_pages p = {.all = NULL};
 	enum kith_exit got = kith_pages_fetch(c, a, &listing, &p);
@@ -162,3 +139,19 @@ enum kith_exit kith_cmd_services(struct kith_cli *c, const struct kith_args *a)
 	kith_pages_fini(&p);
 	return got;
 }
+
+const struct kith_verb kith_verb_services = {
+	.group = "look",
+	.name = "services",
+	.args = "[FILTER...]",
+	.synopsis = "list the services and their addresses",
+	.help = "Lists the usable instances by name and host. --all adds those that are drained,\n"
+		"critical, or on a host that failed or left. A FILTER is a name or a test:\n"
+		"  web  tag=v2  zone=a  'meta.env == prod'\n"
+		"-v adds all addresses, ids, ports, metadata and the origin of local services.\n"
+		"Exits with 1 if nothing matches.",
+	.flags = kith_services_flags,
+	.operands_max = -1,
+	.operands = KITH_OPERANDS_SERVICES,
+	.run = kith_cmd_services,
+};

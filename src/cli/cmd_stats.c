@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_stats.h"
+/* `kith stats [PREFIX]`: counters, once or again and again with rates. */
+#include "cli/verb.h"
 
 #include "base/text.h"
 #include "cli/ask.h"
@@ -9,7 +10,7 @@
 
 enum { NAME_MAX_LEN = 128, EVERY_MIN_MS = 100 };
 
-const struct kith_flag kith_stats_flags[] = {
+static const struct kith_flag kith_stats_flags[] = {
 	{"every", 'e', "DUR", "repeat at this interval, with changes and rates"},
 	{NULL, 0, NULL, NULL},
 };
@@ -169,7 +170,7 @@ static enum kith_exit repeat(struct kith_cli *c, const struct kith_args *a, int6
 	return got;
 }
 
-enum kith_exit kith_cmd_stats(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_stats(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *every = kith_args_get(a, "every");
 	struct kith_reply r;
@@ -188,3 +189,16 @@ enum kith_exit kith_cmd_stats(struct kith_cli *c, const struct kith_args *a)
 	kith_reply_fini(&r);
 	return got;
 }
+
+const struct kith_verb kith_verb_stats = {
+	.group = "look",
+	.name = "stats",
+	.args = "[PREFIX]",
+	.synopsis = "print the daemon's counters",
+	.help = "Prints all counters, or those whose group.name starts with PREFIX, such as\n"
+		"node, drops or rpc; see kith-metrics(7). --every repeats until Ctrl-C and shows\n"
+		"the changes; with --json it prints one document per line.",
+	.flags = kith_stats_flags,
+	.operands_max = 1,
+	.run = kith_cmd_stats,
+};

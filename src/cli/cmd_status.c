@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_status.h"
+/* `kith status`: one screen, the verdict in the first word. */
+#include "cli/verb.h"
 
 #include "base/text.h"
 #include "cli/ask.h"
@@ -191,7 +192,7 @@ static enum kith_exit judge(struct kith_reply *r)
 									     : KITH_EXIT_NO;
 }
 
-enum kith_exit kith_cmd_status(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_status(struct kith_cli *c, const struct kith_args *a)
 {
 	struct kith_reply r;
 	struct kith_ask q;
@@ -222,3 +223,15 @@ enum kith_exit kith_cmd_status(struct kith_cli *c, const struct kith_args *a)
 	kith_reply_fini(&r);
 	return got;
 }
+
+const struct kith_verb kith_verb_status = {
+	.group = "look",
+	.name = "status",
+	.args = "",
+	.synopsis = "cluster health on one screen (the default)",
+	.help = "Prints the verdict: healthy, alone (no other member and no seed), starting,\n"
+		"joining, degraded, isolated (probably cut off) or leaving. Then shows member\n"
+		"counts, this host, the last synchronisation, and each problem with a command to\n"
+		"investigate it. Exits with 0 if healthy or alone, otherwise with 1.",
+	.run = kith_cmd_status,
+};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_tag.h"
+/* `kith tag`: this host's tags, set and unset while kithd runs. */
+#include "cli/verb.h"
 
 #include "base/shell.h"
 #include "base/text.h"
@@ -9,7 +10,7 @@
 
 enum { LINE_MAX_LEN = 2048, TAG_MAX_LEN = 600 /* all tags together take 512 bytes */ };
 
-const struct kith_flag kith_tag_flags[] = {
+static const struct kith_flag kith_tag_flags[] = {
 	{"persist", 0, NULL, "store the change, so that it survives a restart"},
 	{NULL, 0, NULL, NULL},
 };
@@ -133,7 +134,7 @@ static void say(struct kith_cli *c, const struct kith_args *a, bool is_set,
 		kith_cli_say(c, "The change is not on disk yet, and kithd keeps trying: see kith status.");
 }
 
-enum kith_exit kith_cmd_tag(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_tag(struct kith_cli *c, const struct kith_args *a)
 {
 	bool is_set = strcmp(a->operands[0], "set") == 0;
 	struct kith_reply before, after;
@@ -169,3 +170,19 @@ enum kith_exit kith_cmd_tag(struct kith_cli *c, const struct kith_args *a)
 	kith_reply_fini(&after);
 	return got;
 }
+
+const struct kith_verb kith_verb_tag = {
+	.group = "change",
+	.name = "tag",
+	.args = "set KEY=VALUE...|unset KEY...",
+	.synopsis = "change this host's tags",
+	.help = "Changes this host's tags; other members see them within a second. The change\n"
+		"lasts until kithd restarts or a reload changes node.tag; with --persist it\n"
+		"survives both. Prints the change and the command that undoes it.",
+	.flags = kith_tag_flags,
+	.operands_min = 2,
+	.operands_max = -1,
+	.operands = KITH_OPERANDS_WORDS,
+	.words = "set unset",
+	.run = kith_cmd_tag,
+};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_wait.h"
+/* `kith wait`: until the membership is as wanted, for unit files and deploy scripts. */
+#include "cli/verb.h"
 
 #include "base/text.h"
 #include "cli/ask.h"
@@ -12,7 +13,7 @@ enum { TEXT_MAX_LEN = 1024, FOR_MS = 30000, CALL_MS = 600000 /* as long as kithd
 
 enum { GRACE_MS = 500 }; /* kithd may answer this long after --for has passed */
 
-const struct kith_flag kith_wait_flags[] = {
+static const struct kith_flag kith_wait_flags[] = {
 	{"for", 'f', "DUR", "time limit (default 30s); 0s checks once"},
 	{NULL, 0, NULL, NULL},
 };
@@ -334,7 +335,7 @@ static void say(struct kith_cli *c, const struct condition *cond, const struct f
 			     *f->state != '\0' ? f->state : "unknown");
 }
 
-enum kith_exit kith_cmd_wait(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_wait(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *limit = kith_args_get(a, "for");
 	int64_t limit_ms = FOR_MS, start_ms = kith_now_ms();
@@ -357,3 +358,22 @@ enum kith_exit kith_cmd_wait(struct kith_cli *c, const struct kith_args *a)
 		say(c, &cond, &f, waited_s);
 	return got == KITH_EXIT_YES && !f.is_reached ? KITH_EXIT_NO : got;
 }
+
+const struct kith_verb kith_verb_wait = {
+	.group = "look",
+	.name = "wait",
+	.args = "CONDITION",
+	.synopsis = "wait for members or services, in scripts",
+	.help = "Waits, without polling, until CONDITION is true:\n"
+		"  'members>=3'               live members, including this host; also <= == > <\n"
+		"  'members>=3 where zone=b'  only those that match a filter\n"
+		"  'member db-1 alive'        the state of one member\n"
+		"  'service web>=2'           usable instances\n"
+		"Exits with 0 when it is true, and with 1 on timeout.",
+	.flags = kith_wait_flags,
+	.operands_min = 1,
+	.operands_max = -1,
+	.operands = KITH_OPERANDS_WORDS,
+	.words = "member members>= service",
+	.run = kith_cmd_wait,
+};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cmd_watch.h"
+/* `kith watch`: what happens, line by line as it happens, until interrupted. */
+#include "cli/verb.h"
 
 #include "base/mem.h"
 #include "base/text.h"
@@ -10,7 +11,7 @@
 
 enum { LINE_MAX_LEN = 2048, CALL_MS = 60000 };
 
-const struct kith_flag kith_watch_flags[] = {
+static const struct kith_flag kith_watch_flags[] = {
 	{"from", 'f', "INDEX", "resume after this index of an earlier answer"},
 	{NULL, 0, NULL, NULL},
 };
@@ -259,7 +260,7 @@ static enum kith_exit watch_log(struct kith_cli *c)
 }
 
 /* The first word says what; a filter may stand without it if it cannot be taken for one. */
-enum kith_exit kith_cmd_watch(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_watch(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *word = a->operand_count > 0 ? a->operands[0] : NULL;
 	struct kith_watched what = {.filter = a->operands, .filter_count = a->operand_count};
@@ -281,3 +282,21 @@ enum kith_exit kith_cmd_watch(struct kith_cli *c, const struct kith_args *a)
 				     "watch log takes neither --from nor a filter");
 	return watch_log(c);
 }
+
+const struct kith_verb kith_verb_watch = {
+	.group = "look",
+	.name = "watch",
+	.args = "[members|services|log] [FILTER...]",
+	.synopsis = "print changes as they happen",
+	.help = "Prints one line for each change of a member or service, until Ctrl-C. A\n"
+		"member's line has the UTC time, the reporting member and the evidence. A\n"
+		"subcommand or FILTER selects changes: members 'web-*', state=failed.\n"
+		"--json prints one document per line; pass its index to --from to resume later.\n"
+		"kithd stores the last 512 changes.\n"
+		"log follows kithd's log, starting with recent lines; -v adds debug lines.",
+	.flags = kith_watch_flags,
+	.operands_max = -1,
+	.operands = KITH_OPERANDS_WORDS,
+	.words = "members services log",
+	.run = kith_cmd_watch,
+};

@@ -10,6 +10,8 @@ libkith_cli_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE \
 libkith_cli_la_SOURCES = \
 	%D%/admit.c \
 	%D%/admit.h \
+	%D%/admit_io.c \
+	%D%/admit_io.h \
 	%D%/answer.c \
 	%D%/answer.h \
 	%D%/args.c \
@@ -18,70 +20,54 @@ libkith_cli_la_SOURCES = \
 	%D%/ask.h \
 	%D%/caller.c \
 	%D%/caller.h \
+	%D%/change.c \
+	%D%/change.h \
 	%D%/child.c \
 	%D%/child.h \
 	%D%/cli.c \
 	%D%/cli.h \
 	%D%/cmd_admit.c \
-	%D%/cmd_admit.h \
 	%D%/cmd_authority.c \
-	%D%/cmd_authority.h \
 	%D%/cmd_check.c \
-	%D%/cmd_check.h \
+	%D%/cmd_completion.c \
 	%D%/cmd_config.c \
-	%D%/cmd_config.h \
-	%D%/cmd_daemon.c \
-	%D%/cmd_daemon.h \
 	%D%/cmd_demo.c \
-	%D%/cmd_demo.h \
+	%D%/cmd_deregister.c \
 	%D%/cmd_dns.c \
-	%D%/cmd_dns.h \
+	%D%/cmd_drain.c \
+	%D%/cmd_forget.c \
 	%D%/cmd_help.c \
-	%D%/cmd_help.h \
 	%D%/cmd_init.c \
-	%D%/cmd_init.h \
 	%D%/cmd_issued.c \
-	%D%/cmd_issued.h \
 	%D%/cmd_join.c \
-	%D%/cmd_join.h \
 	%D%/cmd_key.c \
-	%D%/cmd_key.h \
+	%D%/cmd_leave.c \
 	%D%/cmd_members.c \
-	%D%/cmd_members.h \
 	%D%/cmd_pick.c \
-	%D%/cmd_pick.h \
 	%D%/cmd_ping.c \
-	%D%/cmd_ping.h \
 	%D%/cmd_register.c \
-	%D%/cmd_register.h \
+	%D%/cmd_release.c \
+	%D%/cmd_reload.c \
 	%D%/cmd_renew.c \
-	%D%/cmd_renew.h \
 	%D%/cmd_revoke.c \
-	%D%/cmd_revoke.h \
 	%D%/cmd_rtt.c \
-	%D%/cmd_rtt.h \
 	%D%/cmd_run.c \
-	%D%/cmd_run.h \
 	%D%/cmd_services.c \
-	%D%/cmd_services.h \
 	%D%/cmd_stats.c \
-	%D%/cmd_stats.h \
 	%D%/cmd_status.c \
-	%D%/cmd_status.h \
 	%D%/cmd_tag.c \
-	%D%/cmd_tag.h \
 	%D%/cmd_ticket.c \
-	%D%/cmd_ticket.h \
+	%D%/cmd_undrain.c \
+	%D%/cmd_version.c \
 	%D%/cmd_wait.c \
-	%D%/cmd_wait.h \
 	%D%/cmd_watch.c \
-	%D%/cmd_watch.h \
 	%D%/cmd_why.c \
-	%D%/cmd_why.h \
 	%D%/define.c \
 	%D%/define.h \
 	%D%/demo_cluster.c \
 	%D%/demo_cluster.h \
+	%D%/dispatch.c \
+	%D%/dispatch.h \
 	%D%/install.c \
 	%D%/install.h \
 	%D%/issued.c \
@@ -96,10 +82,14 @@ libkith_cli_la_SOURCES = \
 	%D%/spawn.h \
 	%D%/text.c \
 	%D%/text.h \
-	%D%/verbs.c \
-	%D%/verbs.h \
+	%D%/ticket.c \
+	%D%/ticket.h \
+	%D%/verb.c \
+	%D%/verb.h \
 	%D%/vouch.c \
-	%D%/vouch.h
+	%D%/vouch.h \
+	%D%/why.c \
+	%D%/why.h
 
 cli_libs = libkith_cli.la libkith_exchange.la libkith_json.la libkith_files.la libkith_wire.la \
 	libkith_seal.la libkith_base.la \

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/cli.h"
+#include "cli/dispatch.h"
 
 int main(int argc, char **argv)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/verbs.h"
+#include "cli/dispatch.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -35,7 +35,9 @@ static void assert_flags(const struct kith_flag *flags, const struct kith_flag *
 static void every_row_is_whole(void **state)
 {
 	(void)state;
-	for (const struct kith_verb *v = kith_verbs; v->name != NULL; v++) {
+	for (size_t i = 0; kith_verbs[i] != NULL; i++) {
+		const struct kith_verb *v = kith_verbs[i];
+
 		assert_true(*v->name != '\0' && *v->synopsis != '\0' && *v->group != '\0');
 		assert_non_null(v->run);
 		assert_fits(v->help);
@@ -49,7 +51,9 @@ static void flags_do_not_collide(void **state)
 {
 	(void)state;
 	assert_flags(kith_global_flags, kith_global_flags);
-	for (const struct kith_verb *v = kith_verbs; v->name != NULL; v++) {
+	for (size_t i = 0; kith_verbs[i] != NULL; i++) {
+		const struct kith_verb *v = kith_verbs[i];
+
 		assert_flags(v->flags, v->flags);
 		assert_flags(v->flags, kith_global_flags);
 	}
@@ -58,17 +62,20 @@ static void flags_do_not_collide(void **state)
 static void names_are_unique_and_groups_hang_together(void **state)
 {
 	(void)state;
-	for (const struct kith_verb *v = kith_verbs; v->name != NULL; v++) {
+	for (size_t i = 0; kith_verbs[i] != NULL; i++) {
+		const struct kith_verb *v = kith_verbs[i];
 		bool ended = false;
 
-		assert_ptr_equal(kith_verb_find(v->name), v);
-		for (const struct kith_verb *w = v; w->name != NULL; w++) {
+		assert_ptr_equal(kith_verb_find(kith_verbs, v->name), v);
+		for (size_t k = i; kith_verbs[k] != NULL; k++) {
+			const struct kith_verb *w = kith_verbs[k];
+
 			ended |= strcmp(w->group, v->group) != 0;
 			assert_false(ended && strcmp(w->group, v->group) == 0);
 		}
 	}
-	assert_null(kith_verb_find("member"));
-	assert_null(kith_verb_find(""));
+	assert_null(kith_verb_find(kith_verbs, "member"));
+	assert_null(kith_verb_find(kith_verbs, ""));
 }
 
 static void guesses(void **state)
@@ -82,7 +89,7 @@ static void guesses(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(table) / sizeof(*table); i++) {
-		const struct kith_verb *v = kith_verb_guess(table[i][0]);
+		const struct kith_verb *v = kith_verb_guess(kith_verbs, table[i][0]);
 
 		if (table[i][1] == NULL)
 			assert_null(v);

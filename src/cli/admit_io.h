@@ -1,16 +1,9 @@
 /* SPDX-License-Identifier: ISC */
-/*
- * cli/cmd_admit.h: `kith admit NAME`: an identity file on standard output, signed with the
- * authority's file. Needs no daemon.
- */
-#ifndef KITH_CLI_CMD_ADMIT_H
-#define KITH_CLI_CMD_ADMIT_H
+/* cli/admit_io.h: flags and output shared by the verbs that issue identity files. */
+#ifndef KITH_CLI_ADMIT_IO_H
+#define KITH_CLI_ADMIT_IO_H
 
 #include "cli/admit.h"
-#include "cli/args.h"
-
-extern const struct kith_flag kith_admit_flags[];
-enum kith_exit kith_cmd_admit(struct kith_cli *c, const struct kith_args *a);
 
 /* What --zone, --service and --days said, for a member called `name`; `services` is room for the
  * patterns. Shared with init. */

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * cli/verbs.h: the one table of what `kith` can do. Dispatch, help, the completion and the check of
- * the manual page read the same rows. To add a verb: a handler in cmd_<verb>.c, a row in verbs.c,
- * its name in a topic of cmd_help.c, its entry in man/kith.1.
+ * cli/verb.h: describes a verb of `kith`. Dispatch, help, the completion and the check of the
+ * manual page all read these descriptions. src/cli/README.md explains how to add one.
  */
-#ifndef KITH_CLI_VERBS_H
-#define KITH_CLI_VERBS_H
+#ifndef KITH_CLI_VERB_H
+#define KITH_CLI_VERB_H
 
 #include "cli/args.h"
 
@@ -34,12 +33,52 @@ struct kith_verb {
 	enum kith_exit (*run)(struct kith_cli *c, const struct kith_args *a);
 };
 
-/* Ends with a row whose name is NULL. */
-extern const struct kith_verb kith_verbs[];
+/* Every verb, by group, in the order of `kith help --json`. cmd_NAME.c defines kith_verb_NAME. */
+#define KITH_VERBS(X) \
+	X(status) \
+	X(members) \
+	X(services) \
+	X(dns) \
+	X(pick) \
+	X(why) \
+	X(watch) \
+	X(wait) \
+	X(stats) \
+	X(ping) \
+	X(rtt) \
+	X(init) \
+	X(admit) \
+	X(ticket) \
+	X(join) \
+	X(leave) \
+	X(forget) \
+	X(renew) \
+	X(revoke) \
+	X(release) \
+	X(tag) \
+	X(register) \
+	X(deregister) \
+	X(drain) \
+	X(undrain) \
+	X(check) \
+	X(run) \
+	X(authority) \
+	X(config) \
+	X(reload) \
+	X(key) \
+	X(issued) \
+	X(demo) \
+	X(completion) \
+	X(help) \
+	X(version)
+
+#define X(name) extern const struct kith_verb kith_verb_##name;
+KITH_VERBS(X)
+#undef X
 
 /* NULL: no such verb. */
-const struct kith_verb *kith_verb_find(const char *name);
+const struct kith_verb *kith_verb_find(const struct kith_verb *const *verbs, const char *name);
 /* The verb that was probably meant, or NULL. */
-const struct kith_verb *kith_verb_guess(const char *name);
+const struct kith_verb *kith_verb_guess(const struct kith_verb *const *verbs, const char *name);
 
 #endif

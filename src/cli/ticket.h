@@ -1,16 +1,9 @@
 /* SPDX-License-Identifier: ISC */
-/*
- * cli/cmd_ticket.h: `kith ticket`: one secret file for many hosts: each that joins with it makes its own
- * identity, and signs its own certificate inside the ticket's scope.
- */
-#ifndef KITH_CLI_CMD_TICKET_H
-#define KITH_CLI_CMD_TICKET_H
+/* cli/ticket.h: turns a ticket into this host's identity file. */
+#ifndef KITH_CLI_TICKET_H
+#define KITH_CLI_TICKET_H
 
 #include "cli/admit.h"
-
-extern const struct kith_flag kith_ticket_flags[];
-
-enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args *a);
 
 /* Makes of a ticket the identity file of this host. `name`: what it is to be called, or NULL: the system's
  * name if the ticket allows it, else one made of the ticket's pattern. `identity`: the seed of what it has
