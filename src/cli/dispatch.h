@@ -3,7 +3,7 @@
 #ifndef KITH_CLI_DISPATCH_H
 #define KITH_CLI_DISPATCH_H
 
-#include "cli/verb.h"
+#include "cli/verbs/verb.h"
 
 /* Ends with NULL. */
 extern const struct kith_verb *const kith_verbs[];

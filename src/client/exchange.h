@@ -6,7 +6,7 @@
  *
  *	kith_exchange_open() -> kith_exchange_call() ... -> kith_exchange_close()
  *
- * The command (cli/caller.h) and libkith-client (client/client.h) both talk to kithd through it; each
+ * The command (cli/rpc/caller.h) and libkith-client (client/client.h) both talk to kithd through it; each
  * has its own words for what fails.
  */
 #ifndef KITH_CLIENT_EXCHANGE_H

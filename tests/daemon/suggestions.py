@@ -366,7 +366,7 @@ def coverage(first):
     Path("kithd").write_text('#!/bin/sh\nexec kithd -c h1.conf --state h1 "$@"\n')
     os.chmod("kithd", 0o700)
     first.env["KITHD"] = os.path.abspath("kithd")
-    found = {suggestion: path.relative_to(SOURCES) for path in sorted(SOURCES.glob("*/*.[ch]"))
+    found = {suggestion: path.relative_to(SOURCES) for path in sorted(SOURCES.rglob("*.[ch]"))
              for suggestion in suggestions_in(path.read_text())}
     check("the sources suggest commands", len(found) > 50)
     for suggestion, path in sorted(found.items(), key=lambda item: bool(re.search(PLACEHOLDER, item[0]))):

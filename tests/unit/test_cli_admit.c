@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/admit.h"
+#include "cli/admission/admit.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

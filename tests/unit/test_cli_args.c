@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/args.h"
+#include "cli/common/args.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/caller.h"
+#include "cli/rpc/caller.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

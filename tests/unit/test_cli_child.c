@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #define _GNU_SOURCE /* posix_openpt */
-#include "cli/child.h"
+#include "cli/host/child.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/place.h"
+#include "cli/host/place.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/spawn.h"
+#include "cli/host/spawn.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

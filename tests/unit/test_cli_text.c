@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/text.h"
+#include "cli/common/text.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/admission/admit_io.h"
+
+#include "base/text.h"
+#include "cli/common/answer.h"
+#include "files/seed.h"
+#include "seal/hash.h"
+
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+enum kith_exit kith_admit_words(struct kith_cli *c, const struct kith_args *a, const char *name,
+				char services[KITH_ROLES_MAX + 2], struct kith_admit *m)
+{
+	const char *days = kith_args_get(a, "days"), *zone = kith_args_get(a, "zone"), *pattern;
+	struct kith_text t;
+	unsigned at = 0;
+
+	memset(m, 0, sizeof(*m));
+	m->name = name;
+	m->zone = zone != NULL ? zone : "";
+	m->days = KITH_ADMIT_DAYS_ANY;
+	if (days != NULL && !kith_number_parse(days, 1, KITH_ADMIT_DAYS_MAX, &m->days))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--days: '%s' is not a number of days from 1 to %d", days,
+				     KITH_ADMIT_DAYS_MAX);
+	kith_text_init(&t, services, KITH_ROLES_MAX + 2);
+	while ((pattern = kith_args_next(a, "service", &at)) != NULL) {
+		if (*pattern == '\0' || strchr(pattern, ' ') != NULL)
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+					     "use one --service for each pattern",
+					     "--service: '%s' is not a valid name pattern", pattern);
+		kith_text_str(&t, t.len > 0 ? " " : "");
+		kith_text_str(&t, pattern);
+	}
+	m->services = kith_args_has(a, "service") ? services : "*";
+	m->external = kith_args_has(a, "external");
+	return kith_admit_check(c, m);
+}
+
+enum kith_exit kith_admit_seeds(struct kith_cli *c, const struct kith_args *a,
+				struct kith_authority_file *f)
+{
+	struct kith_seed_text scanned;
+	const char *seed;
+	unsigned at = 0;
+
+	while ((seed = kith_args_next(a, "seed", &at)) != NULL) {
+		if (strlen(seed) > KITH_SEED_TEXT_MAX || kith_seed_scan(seed, &scanned) != 0)
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+					     "use 10.0.0.1, 10.0.0.1:5484, [fd00::1]:5484 or host:5484",
+					     "--seed: '%s' is not an address", seed);
+		if (f->seed_count == KITH_SEEDS_MAX)
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+					     "--seed: more than %d seeds", KITH_SEEDS_MAX);
+		memcpy(f->seeds[f->seed_count++], seed, strlen(seed) + 1);
+	}
+	return KITH_EXIT_YES;
+}
+
+void kith_admit_protect_output(void)
+{
+	struct stat st;
+
+	if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) && st.st_uid == geteuid() &&
+	    st.st_size == 0 && fchmod(STDOUT_FILENO, 0600) != 0)
+		return; /* a file system without modes; the words say that it is a secret */
+}
+
+static enum kith_exit print(struct kith_cli *c, const struct kith_admit *m,
+			    const struct kith_idfile *f, uint32_t not_after)
+{
+	char text[KITH_IDFILE_TEXT_MAX + 1];
+	size_t len = kith_idfile_print(f, text);
+	enum kith_exit got = KITH_EXIT_YES;
+	struct kith_answer an;
+
+	text[len] = '\0';
+	if (c->json) {
+		kith_answer_init(&an, true);
+		kith_answer_text(&an, "cluster", f->cluster);
+		kith_answer_text(&an, "name", f->name);
+		kith_answer_text(&an, "zone", m->zone);
+		kith_answer_text(&an, "services", m->services);
+		kith_answer_time(&an, "not_after", not_after);
+		kith_write_key_array(&an.w, "seeds");
+		for (unsigned i = 0; i < f->seed_count; i++)
+			kith_write_text(&an.w, f->seeds[i]);
+		kith_write_end(&an.w);
+		kith_answer_text(&an, "join_file", text);
+		got = kith_answer_print(&an, c);
+	} else {
+		fputs(text, c->out);
+	}
+	kith_wipe(text, sizeof(text));
+	return got;
+}
+
+enum kith_exit kith_admit_print(struct kith_cli *c, const struct kith_admit *m, const struct kith_idfile *f,
+				uint32_t not_after)
+{
+	time_t end = (time_t)not_after;
+	enum kith_exit got;
+	struct tm tm;
+	char date[16];
+
+	kith_admit_protect_output();
+	got = print(c, m, f, not_after);
+	gmtime_r(&end, &tm);
+	strftime(date, sizeof(date), "%Y-%m-%d", &tm);
+	kith_cli_say(c, "%s is admitted to %s until %s", f->name, f->cluster, date);
+	if (strcmp(m->services, "*") == 0)
+		kith_cli_say(c, "  it may register any service; restrict that with --service GLOB");
+	return got;
+}

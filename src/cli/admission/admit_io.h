@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: ISC */
+/* cli/admission/admit_io.h: flags and output shared by the verbs that issue identity files. */
+#ifndef KITH_CLI_ADMIT_IO_H
+#define KITH_CLI_ADMIT_IO_H
+
+#include "cli/admission/admit.h"
+
+/* What --zone, --service and --days said, for a member called `name`; `services` is room for the
+ * patterns. Shared with init. */
+enum kith_exit kith_admit_words(struct kith_cli *c, const struct kith_args *a, const char *name,
+				char services[KITH_ROLES_MAX + 2], struct kith_admit *m);
+/* The file on standard output, which nobody else may read if that is a new file of one's own; then until
+ * when and for whom it is good. Shared with renew. */
+enum kith_exit kith_admit_print(struct kith_cli *c, const struct kith_admit *m, const struct kith_idfile *f,
+				uint32_t not_after);
+/* What lands in a file is a secret; the shell made that file with its umask. */
+void kith_admit_protect_output(void);
+/* Adds what --seed said; each must be an address literal or a host name. Shared with init. */
+enum kith_exit kith_admit_seeds(struct kith_cli *c, const struct kith_args *a,
+				struct kith_authority_file *f);
+
+#endif

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * cli/admission/issued.h: NAME.issued, beside NAME.authority: a line for everything that this authority
+ * signed, written before it is given away. `kith issued` checks it and lists it.
+ *
+ *	# What the authority of prod has signed, in order: kith issued checks and lists it.
+ *	1 2026-11-23T05:13:02Z admitted web-1 ID UNTIL ZONE SERVICES SIGNATURE
+ *
+ * with a tab between two words. The authority signs each line together with the signature of the
+ *one before, so none can be changed, taken out or put in without its key. Lines cut off the end are
+ * missed by who knows how many there were.
+ */
+#ifndef KITH_CLI_ISSUED_H
+#define KITH_CLI_ISSUED_H
+
+#include "cli/admission/admit.h"
+
+struct kith_issued {
+	const char *what, *name, *zone,
+		*services; /* one word; "" for none; without tabs and control bytes */
+	struct kith_mid id;
+	uint32_t until; /* unix seconds */
+};
+
+enum { KITH_ISSUED_PATH_MAX = KITH_PATH_MAX + 8 };
+/* Where it lies; false: nowhere. */
+bool kith_issued_path(const struct kith_authority_file *authority, char path[KITH_ISSUED_PATH_MAX]);
+/* Adds it, durably. Nothing to do for an authority without a path: that of `kith demo`. */
+enum kith_exit kith_issued_add(struct kith_cli *c, const struct kith_authority_file *authority,
+			       const struct kith_issued *what);
+
+enum { KITH_ISSUED_WORDS = 8 };
+/* Calls fn with the words of each line: number, time, what, name, id, until, zone, services. The
+ * first line that its authority did not sign in this place ends it: CONFIG, after those before it.
+ * A signed chain that restarts at 1 is listed too, and also gives CONFIG. */
+enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_file *authority,
+				void (*fn)(void *ctx, char *const words[KITH_ISSUED_WORDS]),
+				void *ctx);
+
+#endif

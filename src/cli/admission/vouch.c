@@ -1,0 +1,415 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/admission/vouch.h"
+
+#include "base/glob.h"
+#include "base/shell.h"
+#include "base/text.h"
+#include "cli/rpc/ask.h"
+#include "cli/admission/issued.h"
+#include "seal/scope.h"
+#include "wire/vouching.h"
+
+#include <string.h>
+#include <time.h>
+
+/* --- signing --------------------------------------------------------------------------------- */
+
+/* Whether a name may match: names are all of these letters, and no other sign stands for something. */
+static bool is_pattern_of_names(const char *pattern)
+{
+	return *pattern != '.' && *pattern != '-' &&
+	       pattern[strspn(pattern, "abcdefghijklmnopqrstuvwxyz0123456789.-*?")] == '\0';
+}
+
+/* The patterns of a repeatable flag; USAGE if they are none or too long. */
+static enum kith_exit read_patterns(struct kith_cli *c, const struct kith_args *a, const char *flag,
+				    char *out, size_t size)
+{
+	struct kith_text t;
+	const char *pattern;
+	unsigned at = 0;
+
+	kith_text_init(&t, out, size);
+	while ((pattern = kith_args_next(a, flag, &at)) != NULL) {
+		if (*pattern == '\0' || strchr(pattern, ' ') != NULL)
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+					     "repeat the flag for each pattern",
+					     "--%s: '%s' is not a valid name pattern", flag, pattern);
+		if (strcmp(flag, "name") == 0 && !is_pattern_of_names(pattern))
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+					     "use a-z, 0-9, '.' and '-'; '*' matches any text, '?' one character",
+					     "--%s: '%s' cannot match any valid name", flag, pattern);
+		kith_text_str(&t, t.len > 0 ? " " : "");
+		kith_text_str(&t, pattern);
+	}
+	if (!t.cut)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use fewer or shorter patterns; '*' matches any text",
+			     "--%s: the patterns together are longer than %zu bytes", flag, size - 1);
+}
+
+/* A sentence's end: "names web-*, zone b, services *". */
+enum { SCOPE_TEXT_MAX = KITH_SCOPE_NAME_MAX + KITH_ZONE_MAX + KITH_SCOPE_SERVICES_MAX + 64 };
+
+static const char *tell_scope(const struct kith_vouching *v, char text[SCOPE_TEXT_MAX])
+{
+	snprintf(text, SCOPE_TEXT_MAX, "its scope: names %s%s%s, services %s%s", v->name,
+		 *v->zone != '\0' ? ", zone " : "", v->zone, *v->services != '\0' ? v->services : "none",
+		 (v->rights & KITH_RIGHT_EXTERNAL) != 0 ? "" : " at the host's own addresses");
+	return text;
+}
+
+/* What the authority may give away itself. */
+static struct kith_vouching own_scope(const struct kith_authority_file *authority)
+{
+	struct kith_vouching all = {.rights = KITH_RIGHT_EVENT | KITH_RIGHT_QUERY | KITH_RIGHT_SERVICE |
+					      KITH_RIGHT_EXTERNAL,
+				    .flags = KITH_VOUCH_VOUCHES, .until = UINT32_MAX, .name = "*", .services = "*"};
+
+	if (authority->vouching_count > 0)
+		(void)kith_vouch_read(&authority->vouchings[authority->vouching_count - 1], &all);
+	return all;
+}
+
+const char *kith_vouch_excess(const struct kith_vouching *own, const struct kith_vouching *v)
+{
+	if (!kith_globs_cover(own->name, v->name))
+		return "--name";
+	if (*own->zone != '\0' && strcmp(own->zone, v->zone) != 0)
+		return "--zone";
+	if (!kith_globs_cover(own->services, v->services))
+		return "--service";
+	return (v->rights & ~own->rights) != 0 ? "--external" : NULL;
+}
+
+static enum kith_exit judge_scope(struct kith_cli *c, const struct kith_vouching *own,
+				  const struct kith_vouching *v)
+{
+	const char *what = kith_vouch_excess(own, v);
+	char scope[SCOPE_TEXT_MAX];
+
+	if (what == NULL)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope", tell_scope(own, scope),
+			     "%s exceeds the scope of this authority", what);
+}
+
+enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
+				const struct kith_authority_file *authority, int64_t seconds,
+				struct kith_vouching *v)
+{
+	const struct kith_vouching own = own_scope(authority);
+	const char *zone = kith_args_get(a, "zone");
+	const int64_t until = (int64_t)time(NULL) + seconds;
+	enum kith_exit got = KITH_EXIT_YES;
+
+	memset(v, 0, sizeof(*v));
+	if ((own.flags & KITH_VOUCH_VOUCHES) == 0)
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope",
+				     "its parent authority can allow it (repeat the scope flags): kith "
+				     "authority vouch NAME --vouches",
+				     "this authority may admit hosts, but may not delegate or create tickets");
+	v->rights = own.rights & ~KITH_RIGHT_EXTERNAL;
+	if (kith_args_has(a, "external"))
+		v->rights |= KITH_RIGHT_EXTERNAL;
+	v->until = until < own.until ? (uint32_t)until : own.until;
+	memcpy(v->name, own.name, sizeof(v->name));
+	memcpy(v->zone, own.zone, sizeof(v->zone));
+	memcpy(v->services, own.services, sizeof(v->services));
+	if (zone != NULL && !kith_name_is_valid(zone, KITH_ZONE_MAX))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "'%s' is not a valid zone name: use up to %d of a-z, 0-9, '.' and '-'",
+				     zone,
+				     KITH_ZONE_MAX);
+	if (zone != NULL)
+		memcpy(v->zone, zone, strlen(zone) + 1);
+	if (kith_args_has(a, "name"))
+		got = read_patterns(c, a, "name", v->name, sizeof(v->name));
+	if (got == KITH_EXIT_YES && kith_args_has(a, "service"))
+		got = read_patterns(c, a, "service", v->services, sizeof(v->services));
+	return got == KITH_EXIT_YES ? judge_scope(c, &own, v) : got;
+}
+
+enum kith_exit kith_vouch_sign_record(struct kith_cli *c, const struct kith_authority_file *authority,
+				      uint8_t *record, size_t len)
+{
+	const size_t signed_len = len - KITH_RECORD_SIG;
+	struct kith_identity key;
+	struct kith_cid cid;
+	const enum kith_exit got = kith_admit_unlock(c, authority, &key);
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	kith_cid_make(&cid, authority->cluster);
+	kith_authority_id(record + 4, key.pk); /* the owner's place (wire/record.h) */
+	kith_sign(&key, KITH_LABEL_RECORD, &cid, record, signed_len, record + signed_len);
+	kith_wipe(&key, sizeof(key));
+	return KITH_EXIT_YES;
+}
+
+static enum kith_exit sign(struct kith_cli *c, const struct kith_authority_file *authority,
+			   const struct kith_vouching *v, uint32_t above, struct kith_vouching_line *line)
+{
+	const uint32_t now = (uint32_t)time(NULL);
+	struct kith_record_head h = {.kind = KITH_RECORD_VOUCH, .seq = now > above ? now : above + 1,
+				     .expires = v->until};
+	struct kith_issued what = {.what = (v->flags & KITH_VOUCH_TICKET) != 0 ? "ticket" : "vouched",
+				   .name = v->name, .zone = v->zone, .services = v->services,
+				   .until = v->until};
+	uint8_t body[KITH_VOUCHING_MAX], record[KITH_RECORD_MAX];
+	size_t len = sizeof(body);
+	enum kith_exit got;
+
+	if (kith_vouching_body_write(v, body, &len) != 0 ||
+	    kith_record_write(&h, (struct kith_bytes){body, len}, record) != 0)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "a pattern has an invalid character: use a-z, 0-9, '.', '-', '*' and "
+				     "'?'");
+	got = kith_vouch_sign_record(c, authority, record, h.len);
+	memcpy(line->bytes, record, h.len);
+	line->len = h.len;
+	kith_authority_id(what.id.b, v->key);
+	return got == KITH_EXIT_YES ? kith_issued_add(c, authority, &what) : got;
+}
+
+/* Of two words by one authority for one key that which lasts longer counts (core/trust/words.h). */
+static enum kith_exit check_end(struct kith_cli *c, const char *path, const uint8_t key[KITH_KEY_LEN],
+				const struct kith_vouching *v, const struct kith_record_head *former)
+{
+	char target[2 * 16 + 1], word[KITH_SHELL_WORD_MAX], hint[KITH_SHELL_WORD_MAX + 80];
+	struct kith_mid id;
+
+	kith_authority_id(id.b, key);
+	if (v->until >= former->expires || memcmp(former->owner.b, id.b, sizeof(id.b)) != 0)
+		return KITH_EXIT_YES;
+	kith_authority_id(id.b, v->key);
+	kith_hex_write(id.b, sizeof(id.b), target);
+	snprintf(hint, sizeof(hint), "kith authority retire %s --authority %s", target,
+		 kith_shell_word("", path, word));
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_short", hint,
+			     "the existing delegation lasts longer and cannot be shortened: raise --days, "
+			     "or retire it and delegate to a new authority");
+}
+
+void kith_vouch_path(const struct kith_authority_file *authority, const uint8_t key[KITH_KEY_LEN],
+		     struct kith_idfile *f)
+{
+	f->authority_count = authority->anchor_count;
+	memcpy(f->authorities, authority->anchors, sizeof(f->authorities));
+	if (authority->anchor_count == 0)
+		memcpy(f->authorities[f->authority_count++], key, KITH_KEY_LEN);
+	f->vouching_count = authority->vouching_count;
+	memcpy(f->vouchings, authority->vouchings, sizeof(f->vouchings));
+}
+
+enum kith_exit kith_vouch_check_retired(struct kith_cli *c, const uint8_t key[KITH_KEY_LEN])
+{
+	const bool is_json = c->json;
+	bool is_retired = false;
+	char text[2 * 16 + 1];
+	struct kith_reply r;
+	uint8_t id[16];
+
+	kith_authority_id(id, key);
+	kith_hex_write(id, sizeof(id), text);
+	kith_reply_init(&r);
+	c->json = false; /* there need not be a kithd here */
+	if (kith_vouch_ask(c, NULL, &r) == KITH_EXIT_YES)
+		is_retired = kith_reply_bool(kith_vouch_find(&r, text), "retired", false);
+	c->json = is_json;
+	memset(&c->failure, 0, sizeof(c->failure));
+	kith_reply_fini(&r);
+	if (!is_retired)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
+			     "create one under a new name: kith authority vouch NAME; see also kith authority list",
+			     "authority %s is retired permanently", text);
+}
+
+enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_file *authority,
+			       const struct kith_vouching *v, const struct kith_vouching_line *former,
+			       struct kith_idfile *f)
+{
+	struct kith_record_head h = {.seq = 0};
+	struct kith_identity key;
+	enum kith_exit got = kith_admit_unlock(c, authority, &key);
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	memset(f, 0, sizeof(*f));
+	kith_vouch_path(authority, key.pk, f);
+	got = kith_vouch_check_retired(c, key.pk);
+	if (former != NULL && kith_record_read(former->bytes, former->len, &h) != 0)
+		memset(&h, 0, sizeof(h));
+	if (got == KITH_EXIT_YES)
+		got = check_end(c, authority->path, key.pk, v, &h);
+	kith_wipe(&key, sizeof(key));
+	if (got != KITH_EXIT_YES)
+		return got;
+	if (f->vouching_count == KITH_VOUCHINGS_MAX)
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_deep", "use an authority closer to the root",
+				     "the delegation chain is already at its limit of %d",
+				     KITH_VOUCHINGS_MAX);
+	memcpy(f->cluster, authority->cluster, sizeof(f->cluster));
+	memcpy(f->cluster_keys, authority->cluster_keys, sizeof(f->cluster_keys));
+	f->cluster_key_count = authority->cluster_key_count;
+	memcpy(f->seeds, authority->seeds, sizeof(f->seeds));
+	f->seed_count = authority->seed_count;
+	return sign(c, authority, v, h.seq, &f->vouchings[f->vouching_count++]);
+}
+
+/* --- judging --------------------------------------------------------------------------------- */
+
+bool kith_vouch_read(const struct kith_vouching_line *line, struct kith_vouching *v)
+{
+	struct kith_record_head h;
+
+	if (kith_record_read(line->bytes, line->len, &h) != 0 || h.kind != KITH_RECORD_VOUCH)
+		return false;
+	v->until = h.expires;
+	return kith_vouching_body_read(kith_record_body(line->bytes, &h), v) == 0;
+}
+
+enum kith_exit kith_vouch_narrow(struct kith_cli *c, const struct kith_authority_file *authority,
+				 struct kith_certificate *cert)
+{
+	for (unsigned i = 0; i < authority->vouching_count; i++) {
+		char scope[SCOPE_TEXT_MAX];
+		enum kith_scope_fault fault;
+		struct kith_vouching v;
+		uint64_t longest;
+
+		if (!kith_vouch_read(&authority->vouchings[i], &v))
+			return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "copy the file again",
+					     "a delegation in the authority file is malformed");
+		longest = v.hours > 0 ? cert->serial / 1000 + v.hours * UINT64_C(3600) : v.until;
+		longest = longest < v.until ? longest : v.until;
+		cert->not_after = cert->not_after < longest ? cert->not_after : (uint32_t)longest;
+		fault = kith_scope_judge(&v, cert);
+		if (fault != KITH_SCOPE_NONE)
+			return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope", tell_scope(&v, scope),
+					     "this authority may not admit %s: %s is outside its scope",
+					     cert->name, kith_scope_fault_text(fault));
+	}
+	return KITH_EXIT_YES;
+}
+
+/* --- with kithd ------------------------------------------------------------------------------ */
+
+enum kith_exit kith_vouch_tell(struct kith_cli *c, const struct kith_vouching_line *line)
+{
+	char hex[2 * KITH_VOUCHING_MAX + 1];
+	struct kith_reply r;
+	struct kith_ask q;
+	enum kith_exit got;
+
+	kith_hex_write(line->bytes, line->len, hex);
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	kith_write_key_text(&q.w, "vouching", hex);
+	got = kith_ask(&q, c, "kith.vouch", &r);
+	kith_reply_fini(&r);
+	return got;
+}
+
+bool kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouching_line *line)
+{
+	const bool is_json = c->json;
+	enum kith_exit got;
+
+	c->json = false; /* its failure is none of ours, and no document */
+	got = kith_vouch_tell(c, line);
+	c->json = is_json;
+	if (got != KITH_EXIT_YES && got != KITH_EXIT_UNREACHABLE)
+		kith_cli_say(c,
+			     "The local kithd did not accept the delegation: %s\n"
+			     "  %s", c->failure.message,
+			     c->failure.hint);
+	memset(&c->failure, 0, sizeof(c->failure));
+	return got == KITH_EXIT_YES;
+}
+
+enum kith_exit kith_vouch_ask(struct kith_cli *c, const char *by, struct kith_reply *r)
+{
+	struct kith_ask q;
+
+	kith_ask_init(&q);
+	if (by != NULL)
+		kith_write_key_text(&q.w, "by", by);
+	return kith_ask(&q, c, "kith.authorities", r);
+}
+
+struct kith_value kith_vouch_find(struct kith_reply *r, const char *id)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "authorities"));
+	struct kith_value a, found = {.tree = NULL};
+
+	while (kith_value_next(&walk, &a)) {
+		if (strcmp(kith_reply_text(r, a, "id", ""), id) != 0)
+			continue;
+		found = a;
+		if (!kith_reply_bool(a, "retired", false))
+			break;
+	}
+	return found;
+}
+
+bool kith_vouch_of(struct kith_reply *r, struct kith_value authority, struct kith_vouching *v)
+{
+	const char *hex = kith_reply_text(r, authority, "vouching", "");
+	struct kith_vouching_line line = {.len = strlen(hex) / 2};
+
+	return line.len > 0 && line.len <= sizeof(line.bytes) &&
+	       kith_hex_read(hex, line.bytes, line.len) == 0 && kith_vouch_read(&line, v);
+}
+
+bool kith_vouch_is_above(struct kith_reply *r, const char *above, const char *id)
+{
+	for (int depth = 0; depth <= KITH_VOUCHINGS_MAX && *id != '\0'; depth++) {
+		if (strcmp(id, above) == 0)
+			return true;
+		id = kith_reply_text(r, kith_vouch_find(r, id), "by", "");
+	}
+	return false;
+}
+
+enum kith_exit kith_vouch_check(struct kith_cli *c, const struct kith_authority_file *authority,
+				const char *name, const char *issuer, bool expels)
+{
+	char own[2 * 16 + 1];
+	struct kith_reply r;
+	struct kith_mid id;
+	bool may = false;
+	enum kith_exit got = kith_admit_authority_id(c, authority, &id);
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	kith_hex_write(id.b, sizeof(id.b), own);
+	if (*issuer == '\0' || strcmp(own, issuer) == 0)
+		return KITH_EXIT_YES;
+	kith_reply_init(&r);
+	got = kith_vouch_ask(c, NULL, &r);
+	if (got == KITH_EXIT_YES && expels)
+		may = kith_vouch_is_above(&r, own, issuer);
+	else if (got == KITH_EXIT_YES)
+		may = !kith_reply_bool(kith_vouch_find(&r, own), "retired", true);
+	kith_reply_fini(&r);
+	if (got != KITH_EXIT_YES || may)
+		return got;
+	return kith_admit_check_issuer(c, authority, name, issuer);
+}
+
+void kith_vouch_warn_leaves_ticket(struct kith_cli *c, const char *name,
+				   const uint8_t identity[KITH_KEY_LEN], const char *ticket)
+{
+	char id[2 * 16 + 1];
+	struct kith_mid mid;
+
+	kith_mid_make(&mid, identity);
+	kith_hex_write(mid.b, sizeof(mid.b), id);
+	fprintf(c->err,
+		"kith: warning: the new certificate takes %s out of ticket %s\n"
+		"      The ticket's expiry, scope, --max and revocation no longer apply to this host.\n"
+		"      To expel it, run on the host with the authority file: kith revoke %s\n",
+		name, ticket, id);
+}

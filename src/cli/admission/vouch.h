@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * cli/admission/vouch.h: what authorities say of each other, signed here: that one lets another key, or a ticket,
+ * admit hosts inside a scope, and that one counts no more. An authority's file holds how it is vouched for
+ * itself; what it admits gets that along, so a new host is believed wherever it joins.
+ */
+#ifndef KITH_CLI_VOUCH_H
+#define KITH_CLI_VOUCH_H
+
+#include "cli/admission/admit.h"
+#include "client/reply.h"
+
+/* --name, --zone, --service and --external into a scope that lasts `seconds` from now, inside that of who
+ * gives it: what no flag says is as there. CONFIG: a flag says more. */
+enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
+				const struct kith_authority_file *authority, int64_t seconds,
+				struct kith_vouching *v);
+/* The flag by which `v` says more than one with the scope `own` may; NULL: by none. */
+const char *kith_vouch_excess(const struct kith_vouching *own, const struct kith_vouching *v);
+/* REFUSED: the kithd here, if there is one, knows that the authority with that key is retired. */
+enum kith_exit kith_vouch_check_retired(struct kith_cli *c, const uint8_t key[KITH_KEY_LEN]);
+/* Signs it, unless the signer is retired. `f` gets whom hosts are configured with, and the authority's own
+ * path with this at its end. `former` (may be NULL) is what it said of that key before: this one counts as
+ * the later, also within a second. */
+enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_file *authority,
+			       const struct kith_vouching *v, const struct kith_vouching_line *former,
+			       struct kith_idfile *f);
+/* Signs a record of this authority, all but whose owner and signature are there. */
+enum kith_exit kith_vouch_sign_record(struct kith_cli *c, const struct kith_authority_file *authority,
+				      uint8_t *record, size_t len);
+/* Tells the kithd here: its answer is the result. Hosts that are admitted with it bring it along, too. */
+enum kith_exit kith_vouch_tell(struct kith_cli *c, const struct kith_vouching_line *line);
+/* The same where there need not be one; whether it was told. One that refuses is quoted. */
+bool kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouching_line *line);
+
+/* Whom hosts admitted by this authority are configured with, and how it is vouched for, into their file. */
+void kith_vouch_path(const struct kith_authority_file *authority, const uint8_t key[KITH_KEY_LEN],
+		     struct kith_idfile *f);
+bool kith_vouch_read(const struct kith_vouching_line *line, struct kith_vouching *v);
+/* Makes a certificate end when its authority may let it, and judges it by all scopes; CONFIG if it says
+ * more than one of them may. */
+enum kith_exit kith_vouch_narrow(struct kith_cli *c, const struct kith_authority_file *authority,
+				 struct kith_certificate *cert);
+
+/* kith.authorities, with the revocations that `by`, an id in hex, has signed; NULL: none. */
+enum kith_exit kith_vouch_ask(struct kith_cli *c, const char *by, struct kith_reply *r);
+/* The one with this id in hex; no value if there is none. Where several vouch for it, or did, it is as the
+ * one says who counts. */
+struct kith_value kith_vouch_find(struct kith_reply *r, const char *id);
+/* How it is vouched for; false: it is configured, or none. */
+bool kith_vouch_of(struct kith_reply *r, struct kith_value authority, struct kith_vouching *v);
+/* Whether the one with the id `above` vouches for this one, or for who does, or is it. */
+bool kith_vouch_is_above(struct kith_reply *r, const char *above, const char *id);
+/* Whether what this authority signs for a member of that issuer (in hex, "" if not known) counts: as its
+ * issuer, or as one that kithd knows: above it to expel, any that counts to admit it anew. */
+enum kith_exit kith_vouch_check(struct kith_cli *c, const struct kith_authority_file *authority,
+				const char *name, const char *issuer, bool expels);
+/* Warns on standard error, even with --quiet or --json, that a certificate of an authority takes
+ * a host out of its ticket. `ticket` is the ticket's id in hex. */
+void kith_vouch_warn_leaves_ticket(struct kith_cli *c, const char *name,
+				   const uint8_t identity[KITH_KEY_LEN], const char *ticket);
+
+#endif

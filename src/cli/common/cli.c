@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/common/cli.h"
+
+#include "cli/common/answer.h"
+#include "cli/common/text.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <string.h>
+
+static void record(struct kith_cli *c, enum kith_exit exit, const char *code, const char *hint,
+		   const char *message)
+{
+	struct kith_failure *f = &c->failure;
+
+	if (f->exit != KITH_EXIT_YES)
+		return;
+	f->exit = exit;
+	snprintf(f->code, sizeof(f->code), "%s", code);
+	snprintf(f->message, sizeof(f->message), "%s", message);
+	snprintf(f->hint, sizeof(f->hint), "%s", hint != NULL ? hint : "");
+}
+
+enum kith_exit kith_cli_fail(struct kith_cli *c, enum kith_exit exit, const char *code,
+			     const char *hint, const char *format, ...)
+{
+	char message[sizeof(c->failure.message)];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(message, sizeof(message), format, args);
+	va_end(args);
+	record(c, exit, code, hint, message);
+	return exit;
+}
+
+enum kith_exit kith_cli_fail_errno(struct kith_cli *c, int error, const char *hint,
+				   const char *format, ...)
+{
+	char message[sizeof(c->failure.message)];
+	enum kith_exit exit = KITH_EXIT_BUG;
+	const char *code = "system";
+	size_t len;
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(message, sizeof(message), format, args);
+	va_end(args);
+	len = strlen(message);
+	snprintf(message + len, sizeof(message) - len, ": %s", strerror(error));
+	if (error == EACCES || error == EPERM || error == EROFS) {
+		exit = KITH_EXIT_FORBIDDEN;
+		code = "denied";
+	} else if (error == EEXIST) {
+		exit = KITH_EXIT_REFUSED;
+		code = "exists";
+	}
+	record(c, exit, code, exit == KITH_EXIT_FORBIDDEN || exit == KITH_EXIT_BUG ? hint : NULL,
+	       message);
+	return exit;
+}
+
+static void report_json(struct kith_cli *c)
+{
+	struct kith_answer an;
+
+	kith_answer_init(&an, false);
+	kith_write_key_map(&an.w, "error");
+	kith_write_key_text(&an.w, "code", c->failure.code);
+	kith_write_key_text(&an.w, "message", c->failure.message);
+	kith_write_key_text(&an.w, "hint", c->failure.hint);
+	kith_write_key_u64(&an.w, "exit", c->failure.exit);
+	kith_write_end(&an.w);
+	(void)kith_answer_print(&an, c);
+}
+
+/* Words that may come from elsewhere, line by line and indented after the first. */
+static void print_lines(FILE *f, const char *first, const char *next, const char *text)
+{
+	char line[1024], clean[1024];
+
+	while (*text != '\0') {
+		size_t len = strcspn(text, "\n");
+
+		snprintf(line, sizeof(line), "%.*s", (int)len, text);
+		fprintf(f, "%s%s\n", first, kith_clean(line, clean, sizeof(clean)));
+		text += len + (text[len] == '\n');
+		first = next;
+	}
+}
+
+void kith_cli_report(struct kith_cli *c)
+{
+	if (c->failure.exit == KITH_EXIT_YES || c->failure.is_told)
+		return;
+	if (c->json) {
+		report_json(c);
+		return;
+	}
+	print_lines(c->err, "kith: ", "      ", c->failure.message);
+	print_lines(c->err, "      ", "      ", c->failure.hint);
+}
+
+void kith_cli_say(struct kith_cli *c, const char *format, ...)
+{
+	va_list args;
+
+	if (c->quiet || c->json)
+		return;
+	va_start(args, format);
+	vfprintf(c->err, format, args);
+	va_end(args);
+	fputc('\n', c->err);
+}

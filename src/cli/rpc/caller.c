@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/rpc/caller.h"
+
+#include "cli/common/answer.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/un.h>
+
+/* --- what fails ------------------------------------------------------------------------------ */
+
+static enum kith_exit broken(struct kith_caller *k, const char *what)
+{
+	return kith_cli_fail(k->cli, KITH_EXIT_BUG, "bad_answer",
+			     "compare the versions: kith version, kithd --version",
+			     "invalid answer from %s: %s", k->cli->socket, what);
+}
+
+static enum kith_exit unreachable(struct kith_caller *k)
+{
+	const char *socket = k->cli->socket;
+	const int error = k->x.system;
+
+	if (error == 0)
+		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_gone",
+				     "see the log: journalctl -u kithd -n 20",
+				     "kithd closed the connection before it answered");
+	if (error == EACCES || error == EPERM)
+		return kith_cli_fail(k->cli, KITH_EXIT_FORBIDDEN, "denied",
+				     "join the socket's group (ls -l shows it), or use sudo",
+				     "not allowed to connect to kithd at %s: %s", socket,
+				     strerror(error));
+	return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
+			     "start it with: systemctl start kithd\n"
+			     "see the log: journalctl -u kithd -n 20\n"
+			     "or name another socket with --socket PATH",
+			     "cannot reach kithd at %s: %s", socket,
+			     error == ENOENT ? "no such socket"
+			     : error == ECONNREFUSED ? "connection refused" : strerror(error));
+}
+
+static enum kith_exit refused(struct kith_caller *k, const char *command, struct kith_reply *reply)
+{
+	struct kith_reply none = {.is_complete = false};
+	const char *error = k->x.error;
+	struct kith_value detail;
+	enum kith_exit exit;
+	bool known = false;
+
+	if (strcmp(error, "Unsupported command") == 0)
+		return kith_cli_fail(k->cli, KITH_EXIT_REFUSED, "unsupported",
+				     "compare the versions: kith version, kithd --version",
+				     "this kithd does not support %s", command);
+	reply = reply != NULL ? reply : &none;
+	detail = kith_reply_get(reply->root, "error");
+	exit = (enum kith_exit)kith_reply_uint(detail, "exit", KITH_EXIT_REFUSED);
+#define X(name, number, meaning) known |= exit == KITH_EXIT_##name;
+	KITH_EXITS(X)
+#undef X
+	if (!known || exit == KITH_EXIT_YES)
+		exit = KITH_EXIT_REFUSED;
+	if (k->cli->json && kith_value_is(detail, KITH_TREE_MAP))
+		k->cli->failure.is_told = kith_answer_value(k->cli, reply->root) == KITH_EXIT_YES;
+	return kith_cli_fail(k->cli, exit, kith_reply_text(reply, detail, "code", "refused"),
+			     kith_reply_text(reply, detail, "hint", NULL), "%s",
+			     kith_reply_text(reply, detail, "message", error));
+}
+
+/* What an exchange ended with, as the end of the run. */
+static enum kith_exit ended(struct kith_caller *k, int rc, const char *command, struct kith_reply *reply)
+{
+	switch (rc) {
+	case 0:
+		return KITH_EXIT_YES;
+	case KITH_EREFUSED:
+		return refused(k, command, reply);
+	case KITH_EINVAL:
+		return kith_cli_fail(k->cli, KITH_EXIT_USAGE, "usage", NULL,
+				     "the request is too large for kithd; shorten the arguments");
+	case KITH_EUNREACHABLE:
+		return unreachable(k);
+	case KITH_ETIMEOUT:
+		return kith_cli_fail(k->cli, KITH_EXIT_TIMEOUT, "timeout",
+				     "use a longer --timeout, or see the log: journalctl -u kithd -n 20",
+				     "no answer from kithd within %.1fs", (double)k->cli->timeout_ms / 1000);
+	case KITH_ENOMEM:
+		return kith_cli_fail_errno(k->cli, ENOMEM, NULL, "cannot read kithd's answer");
+	case KITH_ETOOBIG:
+		return broken(k, "it is too long");
+	default:
+		return broken(k, "it is not msgpack, or belongs to another request");
+	}
+}
+
+/* --- asking ---------------------------------------------------------------------------------- */
+
+enum kith_exit kith_caller_open(struct kith_caller *k, struct kith_cli *c)
+{
+	const int rc = kith_exchange_open(&k->x, c->socket, kith_now_ms() + c->timeout_ms);
+
+	k->cli = c;
+	k->is_watching = false;
+	if (rc == KITH_EINVAL)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--socket: the path is longer than the system's limit of %zu bytes",
+				     sizeof(((struct sockaddr_un *)NULL)->sun_path) - 1);
+	return ended(k, rc, "handshake", NULL);
+}
+
+void kith_caller_close(struct kith_caller *k)
+{
+	kith_exchange_close(&k->x);
+}
+
+/* By itself SIGPIPE comes with the next line only, and there may be none for days. */
+static enum kith_exit await_news(struct kith_caller *k, int64_t deadline_ms)
+{
+	struct pollfd p[2] = {{.fd = k->x.fd, .events = POLLIN}};
+	int64_t left_ms;
+
+	if (!k->is_watching || k->x.ahead_at < k->x.ahead_len)
+		return KITH_EXIT_YES;
+	p[1].fd = fileno(k->cli->out);
+	left_ms = deadline_ms - kith_now_ms();
+	if (poll(p, 2, left_ms > INT_MAX ? -1 : left_ms > 0 ? (int)left_ms : 0) <= 0 ||
+	    (p[1].revents & POLLERR) == 0)
+		return KITH_EXIT_YES;
+	(void)raise(SIGPIPE);
+	return kith_cli_fail_errno(k->cli, EPIPE, NULL, "standard output was closed");
+}
+
+enum kith_exit kith_caller_call(struct kith_caller *k, const char *command, const struct kith_buf *body,
+				struct kith_reply *reply)
+{
+	const int64_t deadline_ms = kith_now_ms() + k->cli->timeout_ms;
+	int rc = kith_exchange_send(&k->x, command, body, deadline_ms);
+	const enum kith_exit got = rc == 0 ? await_news(k, deadline_ms) : KITH_EXIT_YES;
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	if (rc == 0)
+		rc = kith_exchange_receive(&k->x, reply, deadline_ms);
+	return ended(k, rc, command, reply);
+}
+
+enum kith_exit kith_caller_next(struct kith_caller *k, struct kith_reply *record)
+{
+	const enum kith_exit got = await_news(k, INT64_MAX);
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	return ended(k, kith_exchange_receive(&k->x, record, INT64_MAX), "stream", record);
+}
+
+enum kith_exit kith_caller_ask(struct kith_cli *c, const char *command,
+			       const struct kith_buf *body, struct kith_reply *reply)
+{
+	struct kith_caller k;
+	enum kith_exit got = kith_caller_open(&k, c);
+
+	if (got == KITH_EXIT_YES)
+		got = kith_caller_call(&k, command, body, reply);
+	kith_caller_close(&k);
+	return got;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/rpc/change.h"
+
+enum kith_exit kith_change_ask(struct kith_cli *c, const char *command, struct kith_ask *q,
+			       struct kith_reply *r)
+{
+	const enum kith_exit got = kith_ask(q, c, command, r);
+
+	return got == KITH_EXIT_YES && c->json ? kith_answer_value(c, r->root) : got;
+}
+
+enum kith_exit kith_change_call(struct kith_cli *c, const char *command, const char *name,
+				struct kith_reply *r)
+{
+	struct kith_ask q;
+
+	kith_reply_init(r);
+	kith_ask_init(&q);
+	if (name != NULL)
+		kith_write_key_text(&q.w, "name", name);
+	return kith_change_ask(c, command, &q, r);
+}
+
+void kith_change_warn(struct kith_cli *c, const struct kith_reply *r)
+{
+	const struct kith_value kept = kith_reply_get(r->root, "kept");
+
+	if (!kith_value_is(kept, KITH_TREE_NIL) && !kith_reply_bool(r->root, "kept", true))
+		kith_cli_say(c, "kith: cannot write the change to the state directory; it is lost "
+				"when kithd "
+				"restarts\n"
+				"      check df and journalctl -u kithd");
+}

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * `kith admit NAME`: an identity file on standard output, signed with the
+ * authority's file. Needs no daemon.
+ */
+#include "cli/verbs/verb.h"
+
+#include "base/crc.h"
+#include "cli/admission/admit_io.h"
+#include "seal/hash.h"
+
+#include <string.h>
+
+static const struct kith_flag kith_admit_flags[] = {
+	{"zone", 'z', "ZONE", "the host's zone, such as a rack, site or region"},
+	{"service", 'S', "GLOB", "services it may register; repeatable (default '*')"},
+	{"external", 0, NULL, "allow services at addresses other than the host's"},
+	{"days", 'd', "N", "certificate lifetime in days (default 370 to 400)"},
+	{"key", 'k', "PK", "the host's public key, from kith init --identity"},
+	{"seed", 0, "ADDR", "additional seed address; repeatable"},
+	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
+	{NULL, 0, NULL, NULL},
+};
+
+/* The new member's key: its own, or one that we make for it. */
+static enum kith_exit find_identity(struct kith_cli *c, const struct kith_args *a,
+				    struct kith_admit *m, uint8_t seed[KITH_KEY_LEN])
+{
+	const char *key = kith_args_get(a, "key");
+	enum kith_exit got;
+
+	if (key == NULL) {
+		got = kith_admit_key(c, seed);
+		return got == KITH_EXIT_YES ? kith_admit_identity(c, seed, m->identity, NULL) : got;
+	}
+	if (kith_key_read(key, m->identity) == 0)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+			     "copy the 48 characters that kith init --identity prints on the host",
+			     "--key: '%s' is not a valid key", key);
+}
+
+static void tell(struct kith_cli *c, const struct kith_idfile *f)
+{
+	if (!f->has_identity)
+		kith_cli_say(c, "  if it joined with a ticket, that ticket's expiry and revocation no longer apply");
+	if (f->seed_count == 0)
+		kith_cli_say(c,
+			     "  the file lists no seed: add --seed ADDR, or run later on %s: kith join "
+			     "ADDR", f->name);
+	kith_cli_say(c, f->has_identity
+			     ? "Keep the file secret: anyone who has it can act as %s. Next, on %s: kith "
+			       "join FILE"
+			     : "The file holds the cluster key and no identity. Next, on %s (%s): "
+			       "kith join FILE",
+		     f->name, f->name);
+}
+
+static enum kith_exit kith_cmd_admit(struct kith_cli *c, const struct kith_args *a)
+{
+	struct kith_authority_file authority;
+	uint8_t seed[KITH_KEY_LEN] = {0};
+	char services[KITH_ROLES_MAX + 2];
+	struct kith_idfile file;
+	struct kith_admit m;
+	uint32_t not_after = 0;
+	enum kith_exit got = kith_admit_words(c, a, a->operands[0], services, &m);
+
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_check_dots(c, m.name);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_check_dots(c, m.zone);
+	if (got != KITH_EXIT_YES)
+		return got;
+	got = kith_admit_find_authority(c, a, &authority);
+	if (got != KITH_EXIT_YES)
+		return got;
+	got = kith_admit_seeds(c, a, &authority);
+	if (got == KITH_EXIT_YES)
+		got = find_identity(c, a, &m, seed);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_member(c, &authority, &m, &file, &not_after);
+	if (got == KITH_EXIT_YES) {
+		file.has_identity = !kith_args_has(a, "key");
+		memcpy(file.identity, seed, sizeof(seed));
+		got = kith_admit_print(c, &m, &file, not_after);
+		tell(c, &file);
+		kith_idfile_wipe(&file);
+	}
+	kith_authority_wipe(&authority);
+	kith_wipe(seed, sizeof(seed));
+	return got;
+}
+
+const struct kith_verb kith_verb_admit = {
+	.group = "change",
+	.name = "admit",
+	.args = "NAME",
+	.synopsis = "let a host in: print its identity file",
+	.help = "Signs a certificate for NAME with the authority file and prints the new host's\n"
+		"identity file. Keep it secret: write it to a file that only you can read.\n"
+		"Install it on the new host with kith join FILE.\n"
+		"With --key, the private key never leaves the new host. Needs no daemon.",
+	.flags = kith_admit_flags,
+	.operands_min = 1,
+	.operands_max = 1,
+	.run = kith_cmd_admit,
+};

@@ -1,0 +1,537 @@
+/* SPDX-License-Identifier: ISC */
+/* `kith authority vouch|retire|list`: who may admit hosts, and inside which scope. */
+#include "cli/verbs/verb.h"
+
+#include "base/text.h"
+#include "cli/rpc/ask.h"
+#include "cli/admission/issued.h"
+#include "cli/admission/passphrase.h"
+#include "cli/admission/vouch.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+enum { DAY_S = 24 * 3600, CERTIFICATE_DAYS_MAX = UINT16_MAX / 24 };
+
+static const struct kith_flag kith_authority_flags[] = {
+	{"authority", 'a', "FILE", "signing authority's file (default: the only ./*.authority)"},
+	{"name", 'n', "GLOB", "vouch: allowed host names; repeatable (default: any)"},
+	{"zone", 'z', "ZONE", "vouch: allowed zone (default: any)"},
+	{"service", 'S', "GLOB", "vouch: allowed services; repeatable (default: any)"},
+	{"external", 0, NULL, "vouch: allow services at addresses other than the host's"},
+	{"days", 'd', "N", "vouch: lifetime of the delegation and all it signs (default 3650)"},
+	{"certificate-days", 0, "N", "vouch: maximum lifetime of one certificate"},
+	{"vouches", 0, NULL, "vouch: allow it to delegate and create tickets within its scope"},
+	{"new", 0, "FILE", "read the other authority's passphrase from FILE (default: prompt)"},
+	{"heir", 0, "FILE", "retire: the successor's authority file"},
+	{"expel", 0, NULL, "retire: expel the hosts that still use its certificates"},
+	{NULL, 0, NULL, NULL},
+};
+
+/* --- vouch ----------------------------------------------------------------------------------- */
+
+static enum kith_exit read_days(struct kith_cli *c, const struct kith_args *a, const char *flag,
+				unsigned long most, unsigned long *days)
+{
+	const char *text = kith_args_get(a, flag);
+
+	if (text == NULL || kith_number_parse(text, 1, most, days))
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+			     "--%s: '%s' is not a number of days from 1 to %lu",
+			     flag, text, most);
+}
+
+static enum kith_exit read_scope(struct kith_cli *c, const struct kith_args *a,
+				 const struct kith_authority_file *authority, struct kith_vouching *v)
+{
+	unsigned long days = KITH_ADMIT_DAYS_MAX, certificate_days = 0;
+	enum kith_exit got = read_days(c, a, "days", KITH_ADMIT_DAYS_MAX, &days);
+
+	if (got == KITH_EXIT_YES)
+		got = read_days(c, a, "certificate-days", CERTIFICATE_DAYS_MAX, &certificate_days);
+	if (got == KITH_EXIT_YES)
+		got = kith_vouch_scope(c, a, authority, (int64_t)days * DAY_S, v);
+	v->hours = (uint16_t)(certificate_days * 24);
+	v->flags = KITH_VOUCH_REVOKES | (kith_args_has(a, "vouches") ? KITH_VOUCH_VOUCHES : 0);
+	return got;
+}
+
+/* A file that is there is written anew, with the scope in it. So it must be of one that was vouched for in
+ * this cluster before, and not of who signs, or of one above it: that would lose its own rights. */
+static enum kith_exit judge_file(struct kith_cli *c, const char *path, const struct kith_authority_file *f,
+				 const uint8_t key[KITH_KEY_LEN],
+				 const struct kith_authority_file *authority)
+{
+	const char *hint = "choose another NAME";
+	struct kith_vouching v;
+
+	if (strcmp(f->cluster, authority->cluster) != 0)
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists", hint,
+				     "%s already exists and belongs to cluster %s", path,
+				     f->cluster);
+	for (unsigned i = 0; i < authority->vouching_count; i++)
+		if (kith_vouch_read(&authority->vouchings[i], &v) && memcmp(v.key, key, sizeof(v.key)) == 0)
+			return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists", hint,
+					     "%s belongs to the signing authority or to one above it",
+					     path);
+	if (f->vouching_count > 0)
+		return kith_vouch_check_retired(c, key);
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists", hint,
+			     "%s already exists and belongs to a root authority", path);
+}
+
+/* The file of that name: the key that is in it, or a new one. Under a passphrase it stays as it is: its
+ * public key is all that is signed. */
+static enum kith_exit open_file(struct kith_cli *c, const char *path, struct kith_authority_file *f,
+				uint8_t key[KITH_KEY_LEN], bool *is_new)
+{
+	struct kith_report report = {.text = NULL};
+	const enum kith_file_result result = kith_authority_read(path, f, &report);
+	enum kith_exit got = KITH_EXIT_YES;
+
+	*is_new = result == KITH_FILE_ABSENT;
+	if (*is_new)
+		got = kith_admit_key(c, f->seed);
+	else if (result != KITH_FILE_OK)
+		got = kith_admit_file_failure(c, result, &report, path, NULL);
+	kith_report_clear(&report);
+	if (got == KITH_EXIT_YES && f->is_sealed)
+		memcpy(key, f->public_key, KITH_KEY_LEN);
+	else if (got == KITH_EXIT_YES)
+		got = kith_admit_identity(c, f->seed, key, NULL);
+	return got;
+}
+
+/* How it was vouched for before; NULL: it is new. */
+static const struct kith_vouching_line *last_of(const struct kith_authority_file *f)
+{
+	return f->vouching_count > 0 ? &f->vouchings[f->vouching_count - 1] : NULL;
+}
+
+/* What it needs to admit hosts by itself, besides its key. */
+static void endow(struct kith_authority_file *f, const struct kith_idfile *from)
+{
+	memcpy(f->cluster, from->cluster, sizeof(f->cluster));
+	memcpy(f->cluster_keys, from->cluster_keys, sizeof(f->cluster_keys));
+	f->cluster_key_count = from->cluster_key_count;
+	memcpy(f->seeds, from->seeds, sizeof(f->seeds));
+	f->seed_count = from->seed_count;
+	memcpy(f->anchors, from->authorities, sizeof(f->anchors));
+	f->anchor_count = from->authority_count;
+	memcpy(f->vouchings, from->vouchings, sizeof(f->vouchings));
+	f->vouching_count = from->vouching_count;
+}
+
+static enum kith_exit write_file(struct kith_cli *c, const char *path, bool is_new,
+				 const struct kith_authority_file *f)
+{
+	struct kith_report report = {.text = NULL};
+	const unsigned flags = is_new ? KITH_FILE_NEW : 0;
+	const enum kith_file_result result = kith_authority_write(path, flags, f, &report);
+	enum kith_exit got = KITH_EXIT_YES;
+
+	if (result != KITH_FILE_OK)
+		got = kith_admit_file_failure(c, result, &report, path, NULL);
+	kith_report_clear(&report);
+	return got;
+}
+
+static enum kith_exit tell_vouched(struct kith_cli *c, const char *path, const struct kith_mid *id,
+				   const struct kith_vouching *v, bool is_told)
+{
+	char text[2 * 16 + 1];
+	struct kith_answer an;
+
+	kith_hex_write(id->b, sizeof(id->b), text);
+	if (c->json) {
+		kith_answer_init(&an, true);
+		kith_answer_text(&an, "id", text);
+		kith_answer_text(&an, "authority_file", path);
+		kith_answer_time(&an, "until", v->until);
+		kith_write_key_bool(&an.w, "told", is_told);
+		return kith_answer_print(&an, c);
+	}
+	kith_cli_say(c, "%s may now admit hosts named %s%s%s", path, v->name, *v->zone != '\0' ? " in zone " : "",
+		     v->zone);
+	kith_cli_say(c, is_told ? "  authority %s; the delegation was sent to the cluster"
+				: "  authority %s; the first host it admits brings the delegation to the "
+				  "cluster",
+		     text);
+	kith_cli_say(c, "Keep the file secret. Next, its owner runs: kith admit NAME --authority %s", path);
+	return KITH_EXIT_YES;
+}
+
+static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
+			    const struct kith_authority_file *authority)
+{
+	struct kith_authority_file f = {.seed_count = 0};
+	struct kith_authority_lock lock;
+	char path[KITH_NAME_MAX + 16];
+	struct kith_vouching v;
+	struct kith_idfile given;
+	struct kith_mid id;
+	bool is_new = false;
+	enum kith_exit got = read_scope(c, a, authority, &v);
+
+	if (got == KITH_EXIT_YES &&
+	    (a->operand_count != 2 || !kith_name_is_valid(a->operands[1], KITH_NAME_MAX)))
+		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				    "example: kith authority vouch site-b --name '*.b'",
+				    "missing or invalid NAME for the new authority file, NAME.authority");
+	if (got != KITH_EXIT_YES)
+		return got;
+	snprintf(path, sizeof(path), "%s.authority", a->operands[1]);
+	got = kith_admit_lock_file(c, path, &lock);
+	if (got == KITH_EXIT_YES)
+		got = open_file(c, path, &f, v.key, &is_new);
+	if (got == KITH_EXIT_YES && !is_new)
+		got = judge_file(c, path, &f, v.key, authority);
+	if (got == KITH_EXIT_YES)
+		got = kith_vouch_sign(c, authority, &v, last_of(&f), &given);
+	if (got == KITH_EXIT_YES) {
+		endow(&f, &given);
+		if (is_new)
+			got = kith_passphrase_seal(c, path, kith_args_get(a, "new"), &f);
+	}
+	if (got == KITH_EXIT_YES)
+		got = write_file(c, path, is_new, &f);
+	kith_authority_unlock(&lock);
+	kith_authority_id(id.b, v.key);
+	if (got == KITH_EXIT_YES)
+		got = tell_vouched(c, path, &id, &v,
+				   kith_vouch_try_to_tell(c, &given.vouchings[given.vouching_count - 1]));
+	kith_authority_wipe(&f);
+	return got;
+}
+
+/* --- retire ---------------------------------------------------------------------------------- */
+
+/* Who goes, who goes on (no heir: ""), and what kithd knows of them. */
+struct retirement {
+	struct kith_mid target, heir;
+	char target_text[2 * 16 + 1], heir_text[2 * 16 + 1];
+	struct kith_authority_file heir_file;
+	struct kith_reply known;
+};
+
+static enum kith_exit read_heir(struct kith_cli *c, const struct kith_args *a, const char *path,
+				struct retirement *t)
+{
+	const char *const passphrase = c->passphrase, *const other = kith_args_get(a, "new");
+	enum kith_exit got = kith_admit_read_authority(c, path, NULL, &t->heir_file);
+
+	c->passphrase = other != NULL ? other : passphrase;
+	if (got == KITH_EXIT_YES)
+		got = kith_passphrase_open(c, path, &t->heir_file);
+	c->passphrase = passphrase;
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_authority_id(c, &t->heir_file, &t->heir);
+	if (got == KITH_EXIT_YES)
+		kith_hex_write(t->heir.b, sizeof(t->heir.b), t->heir_text);
+	return got;
+}
+
+static enum kith_exit read_target(struct kith_cli *c, const struct kith_args *a,
+				  const struct kith_authority_file *authority, struct retirement *t)
+{
+	enum kith_exit got = KITH_EXIT_YES;
+
+	if (a->operand_count < 2)
+		got = kith_admit_authority_id(c, authority, &t->target);
+	else if (kith_hex_read(a->operands[1], t->target.b, sizeof(t->target.b)) != 0)
+		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith authority list",
+				    "'%s' is not an authority id", a->operands[1]);
+	if (got == KITH_EXIT_YES)
+		kith_hex_write(t->target.b, sizeof(t->target.b), t->target_text);
+	return got;
+}
+
+/* Members whose certificates would be void: all below it; with an heir, who vouches for the same ones, only
+ * its own. */
+static uint64_t count_lost(struct retirement *t)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(t->known.root, "authorities"));
+	struct kith_value a;
+	uint64_t lost = 0;
+
+	while (kith_value_next(&walk, &a)) {
+		const char *id = kith_reply_text(&t->known, a, "id", "");
+
+		if (kith_reply_bool(a, "retired", false))
+			continue;
+		if (t->heir_text[0] == '\0' ? kith_vouch_is_above(&t->known, t->target_text, id)
+					    : strcmp(t->target_text, id) == 0)
+			lost += kith_reply_uint(a, "members", 0);
+	}
+	return lost;
+}
+
+/* The next one for which the one that goes vouches, but for its heir. */
+static bool next_vouched(struct retirement *t, struct kith_value_walk *walk, struct kith_value *a,
+			 struct kith_vouching *v)
+{
+	while (kith_value_next(walk, a))
+		if (strcmp(kith_reply_text(&t->known, *a, "by", ""), t->target_text) == 0 &&
+		    strcmp(kith_reply_text(&t->known, *a, "id", ""), t->heir_text) != 0 &&
+		    !kith_reply_bool(*a, "retired", false) && kith_vouch_of(&t->known, *a, v))
+			return true;
+	return false;
+}
+
+/* Whether the heir can go on with that one. */
+static bool heir_may_vouch(struct retirement *t, const struct kith_vouching *v)
+{
+	struct kith_vouching own;
+
+	return kith_vouch_of(&t->known, kith_vouch_find(&t->known, t->heir_text), &own) &&
+	       (own.flags & KITH_VOUCH_VOUCHES) != 0 && kith_vouch_excess(&own, v) == NULL;
+}
+
+/* Those for whom the heir may not vouch would go, with all that they admitted. */
+static enum kith_exit check_heir(struct kith_cli *c, struct retirement *t)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(t->known.root, "authorities"));
+	struct kith_vouching v;
+	struct kith_value a;
+
+	while (next_vouched(t, &walk, &a, &v))
+		if (!heir_may_vouch(t, &v))
+			return kith_cli_fail(c, KITH_EXIT_REFUSED, "outside_scope",
+					     "first give the successor a scope that covers both: kith "
+					     "authority vouch NAME --vouches;\n"
+					     "or use --expel to expel that authority's hosts",
+					     "the successor may not take over the delegation to %s",
+					     kith_reply_text(&t->known, a, "id", "?"));
+	return KITH_EXIT_YES;
+}
+
+static enum kith_exit check(struct kith_cli *c, const struct kith_args *a,
+			    const struct kith_authority_file *authority, struct retirement *t)
+{
+	const uint64_t lost = count_lost(t);
+	char signer[2 * 16 + 1];
+	struct kith_mid id;
+	const enum kith_exit got = kith_admit_authority_id(c, authority, &id);
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	kith_hex_write(id.b, sizeof(id.b), signer);
+	if (kith_vouch_find(&t->known, t->target_text).tree == NULL)
+		return kith_cli_fail(c, KITH_EXIT_NO, "not_found", "see kith authority list",
+				     "unknown authority %s", t->target_text);
+	if (!kith_vouch_is_above(&t->known, signer, t->target_text))
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope",
+				     "use its own file, or that of an authority that delegates to it",
+				     "this authority may not retire authority %s", t->target_text);
+	if (t->heir_text[0] != '\0' &&
+	    strcmp(kith_reply_text(&t->known, kith_vouch_find(&t->known, t->heir_text), "by", ""),
+		   t->target_text) != 0)
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "not_vouched",
+				     "first run: kith authority vouch NAME --vouches",
+				     "authority %s has not delegated to its successor", t->target_text);
+	if (kith_args_has(a, "expel"))
+		return KITH_EXIT_YES;
+	if (lost == 0)
+		return t->heir_text[0] != '\0' ? check_heir(c, t) : KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "in_use",
+			     "renew each with the successor's file: kith renew NODE --authority FILE; or "
+			     "use --expel to expel them",
+			     "%llu hosts have certificates that would become invalid",
+			     (unsigned long long)lost);
+}
+
+static enum kith_exit tell_revocation(struct kith_cli *c, const uint8_t *record, size_t len)
+{
+	char hex[2 * KITH_REVOCATION_HEIR_LEN + 1];
+	struct kith_reply r;
+	struct kith_ask q;
+	enum kith_exit got;
+
+	kith_hex_write(record, len, hex);
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	kith_write_key_text(&q.w, "revocation", hex);
+	got = kith_ask(&q, c, "kith.revoke", &r);
+	kith_reply_fini(&r);
+	return got;
+}
+
+/* Signs that this one is expelled, and tells the cluster; `word` is for the list of what was signed. */
+static enum kith_exit revoke(struct kith_cli *c, const struct kith_authority_file *by, const char *word,
+			     const struct kith_revocation *what, uint32_t until)
+{
+	const struct kith_issued issued = {.what = word, .name = "", .zone = "", .services = "",
+					   .id = what->target, .until = until};
+	const struct kith_mid nobody = {{0}};
+	uint8_t record[KITH_REVOCATION_HEIR_LEN];
+	const size_t len = kith_revocation_write(&nobody, what, (uint32_t)time(NULL), until, record);
+	enum kith_exit got = kith_vouch_sign_record(c, by, record, len);
+
+	if (got == KITH_EXIT_YES)
+		got = kith_issued_add(c, by, &issued);
+	return got == KITH_EXIT_YES ? tell_revocation(c, record, len) : got;
+}
+
+/* What the retired one said counts no more: its heir says it again. */
+static enum kith_exit inherit_revocations(struct kith_cli *c, struct retirement *t)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(t->known.root, "revocations"));
+	enum kith_exit got = KITH_EXIT_YES;
+	struct kith_value item;
+
+	while (got == KITH_EXIT_YES && kith_value_next(&walk, &item)) {
+		struct kith_revocation r = {.heir = {{0}}};
+
+		if (kith_hex_read(kith_reply_text(&t->known, item, "id", ""), r.target.b, sizeof(r.target.b)) == 0)
+			got = revoke(c, &t->heir_file, "revoked", &r,
+				     (uint32_t)kith_reply_uint(item, "until_s", 0));
+	}
+	return got;
+}
+
+static enum kith_exit inherit_vouchings(struct kith_cli *c, struct retirement *t)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(t->known.root, "authorities"));
+	enum kith_exit got = KITH_EXIT_YES;
+	struct kith_vouching v;
+	struct kith_value a;
+
+	while (got == KITH_EXIT_YES && next_vouched(t, &walk, &a, &v)) {
+		struct kith_idfile path;
+
+		if (!heir_may_vouch(t, &v))
+			continue;
+		got = kith_vouch_sign(c, &t->heir_file, &v, NULL, &path);
+		if (got == KITH_EXIT_YES)
+			got = kith_vouch_tell(c, &path.vouchings[path.vouching_count - 1]);
+	}
+	return got;
+}
+
+static enum kith_exit retire(struct kith_cli *c, const struct kith_args *a,
+			     const struct kith_authority_file *authority)
+{
+	const char *heir = kith_args_get(a, "heir");
+	struct retirement *t = calloc(1, sizeof(*t));
+	enum kith_exit got;
+
+	if (t == NULL)
+		return kith_cli_fail(c, KITH_EXIT_BUG, "system", NULL, "out of memory");
+	kith_reply_init(&t->known);
+	got = read_target(c, a, authority, t);
+	if (got == KITH_EXIT_YES && heir != NULL)
+		got = read_heir(c, a, heir, t);
+	if (got == KITH_EXIT_YES)
+		got = kith_vouch_ask(c, t->target_text, &t->known);
+	if (got == KITH_EXIT_YES)
+		got = check(c, a, authority, t);
+	if (got == KITH_EXIT_YES && heir != NULL)
+		got = inherit_vouchings(c, t);
+	if (got == KITH_EXIT_YES && heir != NULL)
+		got = inherit_revocations(c, t);
+	if (got == KITH_EXIT_YES)
+		got = revoke(c, authority, "retired", &(struct kith_revocation){t->target, t->heir},
+			     UINT32_MAX);
+	if (got == KITH_EXIT_YES && c->json) {
+		struct kith_answer an;
+
+		kith_answer_init(&an, true);
+		kith_answer_text(&an, "id", t->target_text);
+		kith_answer_text(&an, "heir", heir != NULL ? t->heir_text : NULL);
+		got = kith_answer_print(&an, c);
+	} else if (got == KITH_EXIT_YES) {
+		kith_cli_say(c, "authority %s is retired permanently; its signatures are no longer valid",
+			     t->target_text);
+	}
+	kith_reply_fini(&t->known);
+	kith_authority_wipe(&t->heir_file);
+	free(t);
+	return got;
+}
+
+/* --- list ------------------------------------------------------------------------------------ */
+
+static enum kith_exit list(struct kith_cli *c)
+{
+	static const char *const heads[] = {"ID", "KIND", "NAMES", "ZONE", "SERVICES", "HOSTS", "UNTIL", "BY", NULL};
+	struct kith_value_walk walk;
+	struct kith_reply r;
+	struct kith_value a;
+	struct kith_table t;
+	enum kith_exit got;
+
+	kith_reply_init(&r);
+	got = kith_vouch_ask(c, NULL, &r);
+	if (got != KITH_EXIT_YES || c->json) {
+		if (got == KITH_EXIT_YES)
+			got = kith_answer_value(c, r.root);
+		kith_reply_fini(&r);
+		return got;
+	}
+	kith_table_init(&t, heads);
+	walk = kith_value_walk(kith_reply_get(r.root, "authorities"));
+	while (kith_value_next(&walk, &a)) {
+		const bool is_retired = kith_reply_bool(a, "retired", false);
+		char hosts[24], until[11], by[9];
+		const char *cells[] = {kith_reply_text(&r, a, "id", "?"),
+				       is_retired ? "retired" : kith_reply_text(&r, a, "kind", "?"),
+				       kith_reply_text(&r, a, "names", "*"), kith_reply_text(&r, a, "zone", NULL),
+				       kith_reply_text(&r, a, "services", "*"), hosts, until, by};
+
+		snprintf(hosts, sizeof(hosts), "%llu", (unsigned long long)kith_reply_uint(a, "members", 0));
+		snprintf(until, sizeof(until), "%s", kith_reply_text(&r, a, "until", "")); /* the day */
+		snprintf(by, sizeof(by), "%s", kith_reply_text(&r, a, "by", ""));
+		kith_table_row(&t, is_retired ? KITH_COLOR_DIM : KITH_COLOR_NONE, cells);
+	}
+	kith_table_print(&t, c);
+	kith_table_fini(&t);
+	kith_reply_fini(&r);
+	return KITH_EXIT_YES;
+}
+
+static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_args *a)
+{
+	const bool vouches = strcmp(a->operands[0], "vouch") == 0, retires = strcmp(a->operands[0], "retire") == 0;
+	struct kith_authority_file authority;
+	enum kith_exit got;
+
+	if (strcmp(a->operands[0], "list") == 0)
+		return a->operand_count == 1 ? list(c)
+					     : kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+							     "see kith authority list",
+							     "unexpected argument '%s'", a->operands[1]);
+	if (!vouches && !retires)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help authority",
+				     "unknown subcommand '%s': use vouch, retire or list", a->operands[0]);
+	got = kith_admit_find_authority(c, a, &authority);
+	if (got != KITH_EXIT_YES)
+		return got;
+	got = vouches ? vouch(c, a, &authority) : retire(c, a, &authority);
+	kith_authority_wipe(&authority);
+	return got;
+}
+
+const struct kith_verb kith_verb_authority = {
+	.group = "manage",
+	.name = "authority",
+	.args = "vouch NAME|retire [ID]|list",
+	.synopsis = "delegate, retire or list admission authorities",
+	.help = "vouch delegates: it creates NAME.authority, which lets another administrator\n"
+		"admit, renew and revoke hosts within the scope that the flags set. If the file\n"
+		"exists, vouch changes its scope.\n"
+		"retire ends an authority permanently (default: the signing one); --heir names\n"
+		"its successor.\n"
+		"list shows the authorities and tickets that kithd knows.\n"
+		"To replace an authority:\n"
+		"  1. vouch new --vouches\n"
+		"  2. for each host: kith renew NAME --authority new.authority\n"
+		"  3. retire --heir new.authority",
+	.flags = kith_authority_flags,
+	.operands_min = 1,
+	.operands_max = 2,
+	.operands = KITH_OPERANDS_WORDS,
+	.words = "vouch retire list",
+	.run = kith_cmd_authority,
+};

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: ISC */
+/* `kith check`: how the checks of this host are, and a service that says how it is. */
+#include "cli/verbs/verb.h"
+
+#include "cli/rpc/ask.h"
+
+#include <errno.h>
+#include <string.h>
+
+enum { LINE_MAX_LEN = 200 };
+
+static const struct kith_flag kith_check_flags[] = {
+	{"note", 'm', "TEXT", "reason, shown to all members unless the check passes"},
+	{NULL, 0, NULL, NULL},
+};
+
+/* --- how they are ---------------------------------------------------------------------------- */
+
+static enum kith_color color_of(const char *health)
+{
+	return strcmp(health, "passing") == 0	? KITH_COLOR_GOOD
+	       : strcmp(health, "warning") == 0 ? KITH_COLOR_WARN
+						: KITH_COLOR_BAD;
+}
+
+static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_value check)
+{
+	const char *output = kith_reply_text(r, check, "output", "");
+	const char *health = kith_reply_text(r, check, "health", "?");
+	const char *service = kith_reply_text(r, check, "service", "");
+	char since[KITH_AGE_TEXT_MAX], line[LINE_MAX_LEN];
+	size_t len = strcspn(output, "\r\n");
+	const char *cells[] = {
+		health,
+		*service != '\0' ? service : "(host)",
+		kith_reply_text(r, check, "kind", "?"),
+		kith_ask_since(kith_reply_text(r, check, "since", ""), since),
+		line,
+		kith_reply_text(r, check, "id", "?"),
+		kith_reply_text(r, check, "target", ""),
+	};
+
+	len = len < sizeof(line) ? len : sizeof(line) - 1;
+	memcpy(line, output, len);
+	line[len] = '\0';
+	kith_table_row(t, color_of(health), cells);
+}
+
+static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
+{
+	static const char *const few[] = {"STATE", "SERVICE", "KIND", "SINCE", "OUTPUT", NULL};
+	static const char *const many[] = {"STATE", "SERVICE", "KIND", "SINCE", "OUTPUT", "ID", "TARGET", NULL};
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "checks"));
+	struct kith_value check;
+	struct kith_table t;
+	bool failed;
+
+	kith_table_init(&t, c->verbose ? many : few);
+	while (kith_value_next(&walk, &check))
+		add_row(&t, r, check);
+	failed = t.failed;
+	if (t.rows > 0)
+		kith_table_print(&t, c);
+	else
+		kith_cli_say(c, "kith: no service of this host has a check");
+	kith_table_fini(&t);
+	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the checks") : KITH_EXIT_YES;
+}
+
+static enum kith_exit list(struct kith_cli *c, const char *id)
+{
+	struct kith_reply r;
+	struct kith_ask q;
+	enum kith_exit got;
+
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	if (id != NULL)
+		kith_write_key_text(&q.w, "id", id);
+	got = kith_ask(&q, c, "kith.checks", &r);
+	if (got == KITH_EXIT_YES)
+		got = c->json ? kith_answer_value(c, r.root) : print(c, &r);
+	kith_reply_fini(&r);
+	return got;
+}
+
+/* --- saying it ------------------------------------------------------------------------------- */
+
+static const struct {
+	const char *word, *health;
+} words[] = {{"pass", "passing"}, {"warn", "warning"}, {"fail", "critical"}};
+enum { WORDS = sizeof(words) / sizeof(words[0]) };
+
+static enum kith_exit report(struct kith_cli *c, const char *id, const char *health, const char *note)
+{
+	char service[LINE_MAX_LEN];
+	struct kith_reply r;
+	struct kith_ask q;
+	enum kith_exit got;
+
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	kith_write_key_text(&q.w, "id", id);
+	kith_write_key_text(&q.w, "health", health);
+	if (note != NULL)
+		kith_write_key_text(&q.w, "note", note);
+	got = kith_ask(&q, c, "kith.check", &r);
+	if (got == KITH_EXIT_YES && c->json)
+		got = kith_answer_value(c, r.root);
+	else if (got == KITH_EXIT_YES)
+		kith_cli_say(c, "%s is %s",
+			     kith_clean(kith_reply_text(&r, r.root, "checked.service", id), service,
+					sizeof(service)), health);
+	kith_reply_fini(&r);
+	return got;
+}
+
+static enum kith_exit kith_cmd_check(struct kith_cli *c, const struct kith_args *a)
+{
+	if (a->operand_count < 2)
+		return list(c, a->operand_count > 0 ? a->operands[0] : NULL);
+	for (size_t i = 0; i < WORDS; i++)
+		if (strcmp(a->operands[1], words[i].word) == 0)
+			return report(c, a->operands[0], words[i].health, kith_args_get(a, "note"));
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith check ID pass, warn or fail",
+			     "unknown check result '%s'", a->operands[1]);
+}
+
+const struct kith_verb kith_verb_check = {
+	.group = "change",
+	.name = "check",
+	.args = "[ID [pass|warn|fail]]",
+	.synopsis = "show local health checks, or report a result",
+	.help = "Lists this host's health checks with the first line of their last output;\n"
+		"--json has the full output. ID selects a service or a check. With pass, warn or\n"
+		"fail, reports the result of a ttl check: call it from a timer or from the\n"
+		"service itself.",
+	.flags = kith_check_flags,
+	.operands_max = 2,
+	.operands = KITH_OPERANDS_SERVICES,
+	.run = kith_cmd_check,
+};

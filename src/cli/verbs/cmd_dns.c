@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: ISC */
+/* `kith dns NAME [TYPE]`: what the DNS of this host answers, and why. */
+#include "cli/verbs/verb.h"
+
+#include "cli/rpc/ask.h"
+
+#include <string.h>
+
+enum { CELL_MAX = 1024 };
+
+static const char *cell(struct kith_reply *r, struct kith_value map, const char *key, char out[CELL_MAX])
+{
+	return kith_clean(kith_reply_text(r, map, key, "?"), out, CELL_MAX);
+}
+
+static void print_records(struct kith_cli *c, struct kith_reply *r, struct kith_value records)
+{
+	static const char *const heads[] = {"NAME", "TTL", "TYPE", "DATA", NULL};
+	struct kith_value_walk walk = kith_value_walk(records);
+	struct kith_value record;
+	struct kith_table t;
+
+	if (kith_value_count(records) == 0)
+		return;
+	kith_table_init(&t, heads);
+	while (kith_value_next(&walk, &record)) {
+		char name[CELL_MAX], type[CELL_MAX], data[CELL_MAX], ttl[KITH_AGE_TEXT_MAX];
+
+		snprintf(ttl, sizeof(ttl), "%u", (unsigned)kith_reply_uint(record, "ttl_s", 0));
+		kith_table_row(&t, KITH_COLOR_NONE,
+			       (const char *const[]){cell(r, record, "name", name), ttl,
+						     cell(r, record, "type", type),
+						     cell(r, record, "data", data)});
+	}
+	kith_table_print(&t, c);
+	kith_table_fini(&t);
+}
+
+static void print_instances(struct kith_cli *c, struct kith_reply *r, struct kith_value instances)
+{
+	static const char *const heads[] = {"REASON", "NODE", "ID", NULL};
+	struct kith_value_walk walk = kith_value_walk(instances);
+	struct kith_value instance;
+	struct kith_table t;
+
+	if (kith_value_count(instances) == 0)
+		return;
+	kith_table_init(&t, heads);
+	while (kith_value_next(&walk, &instance)) {
+		char why[CELL_MAX], node[CELL_MAX], id[CELL_MAX];
+
+		kith_table_row(&t, KITH_COLOR_NONE,
+			       (const char *const[]){cell(r, instance, "why", why),
+						     cell(r, instance, "node", node),
+						     cell(r, instance, "id", id)});
+	}
+	kith_table_print(&t, c);
+	kith_table_fini(&t);
+}
+
+static void print(struct kith_cli *c, struct kith_reply *r, struct kith_value dns, bool is_answered)
+{
+	char status[CELL_MAX], name[CELL_MAX], type[CELL_MAX];
+	const char *more = "";
+
+	print_records(c, r, kith_reply_get(dns, "answers"));
+	if (c->verbose) {
+		print_records(c, r, kith_reply_get(dns, "more"));
+		print_instances(c, r, kith_reply_get(dns, "instances"));
+	}
+	if (is_answered)
+		return;
+	if (strchr(cell(r, dns, "name", name), '.') == NULL)
+		more = "; use a name like web.service or db-1.node";
+	else if (!c->verbose && kith_value_count(kith_reply_get(dns, "instances")) > 0)
+		more = "; -v shows why each instance is omitted";
+	kith_cli_say(c, "kith: %s: no records for %s %s%s", cell(r, dns, "status", status), name,
+		     cell(r, dns, "type", type), more);
+}
+
+static enum kith_exit kith_cmd_dns(struct kith_cli *c, const struct kith_args *a)
+{
+	struct kith_reply r;
+	struct kith_ask q;
+	enum kith_exit got;
+
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	kith_write_key_text(&q.w, "name", a->operands[0]);
+	if (a->operand_count > 1)
+		kith_write_key_text(&q.w, "type", a->operands[1]);
+	got = kith_ask(&q, c, "kith.dns", &r);
+	if (got == KITH_EXIT_YES) {
+		const struct kith_value dns = kith_reply_get(r.root, "dns");
+		const bool is_answered = kith_value_count(kith_reply_get(dns, "answers")) > 0;
+
+		if (c->json)
+			got = kith_answer_value(c, dns);
+		else
+			print(c, &r, dns, is_answered);
+		if (got == KITH_EXIT_YES && !is_answered)
+			got = KITH_EXIT_NO;
+	}
+	kith_reply_fini(&r);
+	return got;
+}
+
+const struct kith_verb kith_verb_dns = {
+	.group = "look",
+	.name = "dns",
+	.args = "NAME [TYPE]",
+	.synopsis = "show this host's DNS answer for a name",
+	.help = "Looks up NAME; see kith-dns(7). The domain is optional: web.service. TYPE is A,\n"
+		"AAAA, SRV, TXT and so on (default: all). -v adds the additional records and\n"
+		"shows why each instance is included or omitted. Exits with 1 if there is no\n"
+		"record.",
+	.operands_min = 1,
+	.operands_max = 2,
+	.run = kith_cmd_dns,
+};

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: ISC */
+/* kith drain: omits local services from answers. */
+#include "cli/verbs/verb.h"
+
+#include "base/shell.h"
+#include "cli/rpc/change.h"
+
+enum { TEXT_MAX_LEN = 512 };
+
+static const struct kith_flag kith_drain_flags[] = {
+	{"reason", 'r', "TEXT", "reason, shown to all members; at most 80 bytes"},
+	{NULL, 0, NULL, NULL},
+};
+
+static enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args *a)
+{
+	const char *id = a->operand_count > 0 ? a->operands[0] : NULL;
+	const char *reason = kith_args_get(a, "reason");
+	char clean[TEXT_MAX_LEN];
+	struct kith_reply r;
+	struct kith_ask q;
+	enum kith_exit got;
+
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	if (id != NULL)
+		kith_write_key_text(&q.w, "id", id);
+	kith_write_key_bool(&q.w, "on", true);
+	if (reason != NULL)
+		kith_write_key_text(&q.w, "reason", reason);
+	got = kith_change_ask(c, "kith.maintenance", &q, &r);
+	kith_clean(id != NULL ? id : "", clean, sizeof(clean));
+	if (got == KITH_EXIT_YES && !c->json) {
+		char word[KITH_SHELL_WORD_MAX];
+
+		kith_cli_say(c, "%s %s drained (omitted from answers) but stay%s listed%s",
+			     id != NULL ? clean : "all services of this host",
+			     id != NULL ? "is" : "are", id != NULL ? "s" : "",
+			     id != NULL ? "" : "; this includes services registered later");
+		kith_cli_say(c, "To undo: kith undrain%s",
+			     kith_shell_operand(id != NULL ? clean : NULL, word));
+		kith_change_warn(c, &r);
+	}
+	kith_reply_fini(&r);
+	return got;
+}
+
+const struct kith_verb kith_verb_drain = {
+	.group = "change",
+	.name = "drain",
+	.args = "[ID]",
+	.synopsis = "stop new traffic to one or all local services",
+	.help = "Omits a service from answers. It stays listed, and open connections are not\n"
+		"affected. Without ID, drains the whole host, including services registered\n"
+		"later. The drain survives restarts of kithd, until kith undrain.",
+	.flags = kith_drain_flags,
+	.operands_max = 1,
+	.operands = KITH_OPERANDS_SERVICES,
+	.run = kith_cmd_drain,
+};

@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * `kith init CLUSTER`: authority, cluster key, and this host as the first member;
+ * `kith init --identity`: only an identity, whose public key goes to `kith admit --key`.
+ */
+#include "cli/verbs/verb.h"
+
+#include "base/addr.h"
+#include "base/crc.h"
+#include "base/shell.h"
+#include "base/text.h"
+#include "cli/admission/admit_io.h"
+#include "cli/common/answer.h"
+#include "cli/admission/install.h"
+#include "cli/admission/issued.h"
+#include "cli/admission/passphrase.h"
+#include "seal/hash.h"
+
+#include <string.h>
+#include <unistd.h>
+
+enum { GOSSIP_PORT = 5484 };
+
+static const struct kith_flag kith_init_flags[] = {
+	{"name", 'n', "NAME", "this host's member name (default: its short host name)"},
+	{"zone", 'z', "ZONE", "the host's zone, such as a rack, site or region"},
+	{"service", 'S', "GLOB", "services it may register; repeatable (default '*')"},
+	{"external", 0, NULL, "allow services at addresses other than the host's"},
+	{"days", 'd', "N", "certificate lifetime in days (default 370 to 400)"},
+	{"seed", 0, "ADDR", "this host's seed address; repeatable (default: from the default route)"},
+	{"authority", 'a', "FILE", "authority file to create (default CLUSTER.authority)"},
+	{"state", 0, "DIR", "the state directory"},
+	{"config", 0, "DIR", "the directory of kith.conf"},
+	{"identity", 'i', NULL, "only create this host's identity and print its public key"},
+	{NULL, 0, NULL, NULL},
+};
+
+/* This host's identity seed: the one that lies there, or a new one. */
+static enum kith_exit own_identity(struct kith_install *in, struct kith_cli *c,
+				   uint8_t seed[KITH_KEY_LEN], uint8_t public_key[KITH_KEY_LEN],
+				   struct kith_mid *mid)
+{
+	bool found;
+	enum kith_exit got = kith_install_identity(in, c, seed, &found);
+
+	if (got == KITH_EXIT_YES && !found)
+		got = kith_admit_key(c, seed);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_identity(c, seed, public_key, mid);
+	if (got == KITH_EXIT_YES && !found)
+		got = kith_install_new_identity(in, c, seed, mid);
+	return got;
+}
+
+static enum kith_exit print_identity(struct kith_cli *c, struct kith_install *in)
+{
+	uint8_t seed[KITH_KEY_LEN], key[KITH_KEY_LEN];
+	char text[KITH_KEY_TEXT_LEN + 1];
+	struct kith_answer an;
+	struct kith_mid mid;
+	enum kith_exit got = own_identity(in, c, seed, key, &mid);
+
+	kith_wipe(seed, sizeof(seed));
+	if (got != KITH_EXIT_YES)
+		return got;
+	kith_key_write(key, text);
+	if (c->json) {
+		kith_answer_init(&an, true);
+		kith_answer_text(&an, "public_key", text);
+		kith_answer_text(&an, "state_dir", in->state_dir);
+		return kith_answer_print(&an, c);
+	}
+	fprintf(c->out, "%s\n", text);
+	kith_cli_say(c, "This host's identity is in %s and stays there; the key above is public.",
+		     in->state_dir);
+	kith_cli_say(c, "Next, on the host with the authority file: kith admit NAME --key %s", text);
+	return KITH_EXIT_YES;
+}
+
+/* A running kithd has the lock, and an identity: that is only read. */
+static enum kith_exit identity_only(struct kith_cli *c, const struct kith_args *a)
+{
+	const char *state = kith_args_get(a, "state"), *config = kith_args_get(a, "config");
+	uint8_t seed[KITH_KEY_LEN];
+	struct kith_install in;
+	bool found = false;
+	enum kith_exit got = kith_install_find(&in, c, state, config);
+
+	if (got == KITH_EXIT_YES)
+		got = kith_install_identity(&in, c, seed, &found);
+	kith_wipe(seed, sizeof(seed));
+	if (got == KITH_EXIT_YES && !found)
+		got = kith_install_open(&in, c, state, config);
+	if (got == KITH_EXIT_YES)
+		got = print_identity(c, &in);
+	kith_install_close(&in);
+	return got;
+}
+
+/* Seeds for those who join later: what --seed says, or the addresses of the default routes. */
+static enum kith_exit find_seeds(struct kith_cli *c, const struct kith_args *a,
+				 struct kith_authority_file *f)
+{
+	static const int families[] = {4, 6};
+
+	for (size_t i = 0; i < 2 && !kith_args_has(a, "seed"); i++) {
+		struct kith_addr addr;
+
+		if (!kith_place_address(families[i], &addr))
+			continue;
+		addr.port = GOSSIP_PORT;
+		kith_addr_print(&addr, f->seeds[f->seed_count++], KITH_SEED_TEXT_MAX + 1);
+	}
+	return kith_admit_seeds(c, a, f);
+}
+
+static enum kith_exit write_authority(struct kith_cli *c, const char *path,
+				      const struct kith_authority_file *f)
+{
+	struct kith_report report = {.text = NULL};
+	enum kith_file_result result = kith_authority_write(path, KITH_FILE_NEW, f, &report);
+	enum kith_exit got = KITH_EXIT_YES;
+
+	if (result != KITH_FILE_OK)
+		got = kith_admit_file_failure(c, result, &report, path,
+					      result == KITH_FILE_EXISTS
+						      ? "admit more hosts with it: kith admit NAME --authority FILE"
+						      : "choose another path with --authority FILE");
+	kith_report_clear(&report);
+	return got;
+}
+
+/* The first member. Its own file needs no seed: it is the seed. */
+static enum kith_exit install_self(struct kith_cli *c, struct kith_install *in,
+				   const struct kith_authority_file *authority,
+				   struct kith_admit *m)
+{
+	struct kith_authority_file own = *authority;
+	uint8_t seed[KITH_KEY_LEN];
+	struct kith_idfile file;
+	struct kith_mid mid;
+	uint32_t not_after;
+	enum kith_exit got = own_identity(in, c, seed, m->identity, &mid);
+
+	own.seed_count = 0;
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_member(c, &own, m, &file, &not_after);
+	if (got == KITH_EXIT_YES) {
+		file.has_identity = true;
+		memcpy(file.identity, seed, sizeof(seed));
+		got = kith_install_file(in, c, &file, &mid);
+		kith_idfile_wipe(&file);
+	}
+	kith_authority_wipe(&own);
+	kith_wipe(seed, sizeof(seed));
+	return got;
+}
+
+static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
+			   const struct kith_authority_file *f, const char *path,
+			   const struct kith_admit *m)
+{
+	char start[2 * KITH_PLACE_MAX + 64], word[KITH_SHELL_WORD_MAX];
+	struct kith_answer an;
+
+	kith_install_start(in, start, sizeof(start));
+	if (c->json) {
+		kith_answer_init(&an, true);
+		kith_answer_text(&an, "cluster", f->cluster);
+		kith_answer_text(&an, "name", m->name);
+		kith_answer_text(&an, "authority_file", path);
+		kith_write_key_bool(&an.w, "sealed", f->is_sealed);
+		kith_answer_text(&an, "state_dir", in->state_dir);
+		kith_answer_text(&an, "config_file",
+				 in->config_path[0] != '\0' ? in->config_path : NULL);
+		kith_write_key_array(&an.w, "seeds");
+		for (unsigned i = 0; i < f->seed_count; i++)
+			kith_write_text(&an.w, f->seeds[i]);
+		kith_write_end(&an.w);
+		kith_answer_text(&an, "next", start);
+		return kith_answer_print(&an, c);
+	}
+	kith_cli_say(c, "created cluster %s with %s as its first member", f->cluster, m->name);
+	kith_cli_say(c, "  %s  admits members: keep it secret and off the cluster's hosts", path);
+	if (!f->is_sealed)
+		kith_cli_say(c, "    it has no passphrase; to set one: kith key passphrase%s",
+			     kith_shell_operand(path, word));
+	kith_cli_say(c, "  %s  this host's identity and keys", in->state_dir);
+	kith_install_say(in, c);
+	for (unsigned i = 0; i < f->seed_count; i++)
+		kith_cli_say(c, "  others will join through %s", f->seeds[i]);
+	if (f->seed_count == 0)
+		kith_cli_say(c,
+			     "  found no address for this host; give one with: kith admit NAME --seed ADDR");
+	kith_cli_say(c, "Next: %s", start);
+	kith_cli_say(c, "then for each other host: kith admit NAME%s > NAME.join, copy it there, and "
+		     "kith join NAME.join",
+		     kith_shell_word(" --authority ", kith_admit_is_default(path) ? NULL : path, word));
+	return KITH_EXIT_YES;
+}
+
+/* Where the authority's file is to be; looked at before anything is made. */
+static enum kith_exit find_authority(struct kith_cli *c, const struct kith_args *a,
+				     char path[KITH_PLACE_MAX])
+{
+	const char *given = kith_args_get(a, "authority");
+	int len = given != NULL ? snprintf(path, KITH_PLACE_MAX, "%s", given)
+				: snprintf(path, KITH_PLACE_MAX, "%s.authority", a->operands[0]);
+
+	if (len >= KITH_PLACE_MAX)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--authority: the path is too long");
+	if (access(path, F_OK) == 0)
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists",
+				     "admit more hosts with it: kith admit NAME --authority FILE",
+				     "the authority file already exists: %s", path);
+	return KITH_EXIT_YES;
+}
+
+static enum kith_exit make_cluster(struct kith_cli *c, struct kith_install *in, const char *path,
+				   struct kith_admit *m, struct kith_authority_file *f)
+{
+	char join[KITH_PATH_MAX], issued[KITH_ISSUED_PATH_MAX];
+	enum kith_exit got;
+
+	if (access(kith_state_path(&in->state, KITH_STATE_JOIN, join), F_OK) == 0)
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists",
+				     "choose another directory with --state DIR",
+				     "this host is already a member of a cluster: %s exists", join);
+	memcpy(f->path, path, strlen(path) + 1);
+	if (kith_issued_path(f, issued) && access(issued, F_OK) == 0)
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists",
+				     "move it to another directory and keep it",
+				     "%s already exists: it is the signing log of an earlier authority",
+				     issued);
+	got = kith_passphrase_seal(c, path, c->passphrase, f);
+	if (got == KITH_EXIT_YES)
+		got = write_authority(c, path, f);
+	if (got != KITH_EXIT_YES)
+		return got;
+	got = install_self(c, in, f, m);
+	if (got == KITH_EXIT_YES)
+		return tell(c, in, f, path, m);
+	unlink(issued);
+	unlink(path); /* so that the next try does not find half a cluster */
+	return got;
+}
+
+static enum kith_exit new_cluster(struct kith_cli *c, const struct kith_args *a)
+{
+	char services[KITH_ROLES_MAX + 2], host[KITH_NAME_MAX + 1], path[KITH_PLACE_MAX];
+	struct kith_authority_file authority = {.seed_count = 0};
+	struct kith_install in = {.is_open = false};
+	struct kith_admit m;
+	const char *name = kith_args_get(a, "name");
+	enum kith_exit got;
+
+	kith_place_host_name(host, sizeof(host));
+	got = kith_admit_words(c, a, name != NULL ? name : host, services, &m);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_check_dots(c, m.name);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_check_dots(c, m.zone);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_authority(c, a->operands[0], &authority);
+	if (got == KITH_EXIT_YES)
+		got = find_seeds(c, a, &authority);
+	if (got == KITH_EXIT_YES)
+		got = find_authority(c, a, path);
+	if (got == KITH_EXIT_YES)
+		got = kith_install_open(&in, c, kith_args_get(a, "state"),
+					kith_args_get(a, "config"));
+	if (got == KITH_EXIT_YES)
+		got = make_cluster(c, &in, path, &m, &authority);
+	kith_install_close(&in);
+	kith_authority_wipe(&authority);
+	return got;
+}
+
+static enum kith_exit kith_cmd_init(struct kith_cli *c, const struct kith_args *a)
+{
+	if (kith_args_has(a, "identity") != (a->operand_count == 0))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help init",
+				     a->operand_count > 0
+					     ? "init --identity takes no cluster name"
+					     : "init needs the name of the new cluster");
+	return a->operand_count > 0 ? new_cluster(c, a) : identity_only(c, a);
+}
+
+const struct kith_verb kith_verb_init = {
+	.group = "change",
+	.name = "init",
+	.args = "CLUSTER",
+	.synopsis = "create a cluster with this host as first member",
+	.help = "Writes CLUSTER.authority, the key that admits members, to the current\n"
+		"directory. Keep it off the cluster's hosts. Writes this host's identity and\n"
+		"keys to the state directory, and creates kith.conf if it is missing.\n"
+		"With --identity and no CLUSTER, only creates this host's identity and prints\n"
+		"its public key, for kith admit NAME --key KEY.",
+	.flags = kith_init_flags,
+	.operands_max = 1,
+	.run = kith_cmd_init,
+};

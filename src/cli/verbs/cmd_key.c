@@ -1,0 +1,405 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * `kith key`: the cluster keys of this host, or those that an authority's file gives to
+ * new ones. A new key is carried there by the operator, never by the cluster, so that changing it also
+ * shuts out who stole the old one. The order is kept by refusing the wrong step: each host accepts a new
+ * key before any sends with it, and sends with it before any drops the old one.
+ */
+#include "cli/verbs/verb.h"
+
+#include "base/crc.h"
+#include "base/shell.h"
+#include "base/text.h"
+#include "cli/admission/admit.h"
+#include "cli/admission/admit_io.h"
+#include "cli/rpc/ask.h"
+#include "cli/admission/passphrase.h"
+#include "cli/host/place.h"
+#include "files/state.h"
+#include "files/secret.h"
+#include "seal/hash.h"
+
+#include <errno.h>
+#include <string.h>
+
+enum { ID_LEN = 4, ID_TEXT = 2 * ID_LEN + 1 };
+
+static const struct kith_flag kith_key_flags[] = {
+	{"first", 'f', NULL, "add: also send with this key from now on"},
+	{"authority", 'a', "FILE", "use the keys in this authority file, not this host's"},
+	{"new", 0, "FILE", "passphrase: read the new one from FILE (default: prompt)"},
+	{"state", 0, "DIR", "the state directory"},
+	{NULL, 0, NULL, NULL},
+};
+
+/* A file with cluster keys, and where it has them. */
+struct ring {
+	char path[KITH_PATH_MAX], dir[KITH_PLACE_MAX]; /* dir "": an authority's file */
+	struct kith_idfile id, was; /* was: before the change */
+	struct kith_authority_file authority;
+	uint8_t (*keys)[KITH_KEY_LEN];
+	uint8_t *count;
+};
+
+/* What a key is called: it tells nothing of the key. */
+static void id_of(const uint8_t key[KITH_KEY_LEN], char out[ID_TEXT])
+{
+	const struct kith_bytes part = {key, KITH_KEY_LEN};
+	uint8_t id[ID_LEN];
+
+	kith_hash(id, sizeof(id), KITH_LABEL_GATE_HINT, NULL, 0, &part, 1);
+	kith_hex_write(id, sizeof(id), out);
+}
+
+/* --- the file -------------------------------------------------------------------------------- */
+
+static enum kith_exit find(struct kith_cli *c, const struct kith_args *a, struct ring *k)
+{
+	const char *file = kith_args_get(a, "authority");
+	int len;
+
+	if (file == NULL && !kith_place_state(kith_args_get(a, "state"), k->dir))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "name it with --state DIR",
+				     "no state directory: HOME is not set, or the path is too long");
+	len = file != NULL ? snprintf(k->path, sizeof(k->path), "%s", file)
+			   : snprintf(k->path, sizeof(k->path), "%s/" KITH_STATE_JOIN, k->dir);
+	if (len < 0 || (size_t)len >= sizeof(k->path))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "the path is too long");
+	return KITH_EXIT_YES;
+}
+
+static enum kith_exit ring_read(struct kith_cli *c, const struct kith_args *a, struct ring *k)
+{
+	struct kith_report report = {.text = NULL};
+	enum kith_exit got = find(c, a, k);
+	enum kith_file_result result;
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	if (k->dir[0] == '\0') {
+		result = kith_authority_read(k->path, &k->authority, &report);
+		k->keys = k->authority.cluster_keys;
+		k->count = &k->authority.cluster_key_count;
+	} else {
+		result = kith_idfile_read(k->path, &k->id, &report);
+		k->was = k->id;
+		k->keys = k->id.cluster_keys;
+		k->count = &k->id.cluster_key_count;
+	}
+	if (result != KITH_FILE_OK)
+		got = kith_admit_file_failure(c, result, &report, k->path,
+					      result == KITH_FILE_DENIED ? "use sudo, or --state DIR"
+					      : result == KITH_FILE_ABSENT
+						      ? "if this host is not a member yet, run kith join "
+							"FILE"
+						      : NULL);
+	kith_report_clear(&report);
+	return got;
+}
+
+static enum kith_exit ring_write(struct kith_cli *c, struct ring *k)
+{
+	struct kith_report report = {.text = NULL};
+	enum kith_exit got = KITH_EXIT_YES;
+	enum kith_file_result result;
+	int error = k->dir[0] != '\0' ? kith_place_become_owner(k->dir) : 0;
+
+	if (error != 0)
+		return kith_cli_fail_errno(c, error, NULL, "cannot write as the owner of %s", k->dir);
+	result = k->dir[0] != '\0' ? kith_idfile_write(k->path, 0, &k->id, &report)
+				   : kith_authority_write(k->path, 0, &k->authority, &report);
+	kith_place_return();
+	if (result != KITH_FILE_OK)
+		got = kith_admit_file_failure(c, result, &report, k->path, NULL);
+	kith_report_clear(&report);
+	return got;
+}
+
+/* kithd reads its keys again. One that does not run needs no word. */
+static enum kith_exit take_effect(struct kith_cli *c, const struct ring *k)
+{
+	struct kith_reply r;
+	struct kith_ask q;
+	enum kith_exit got;
+
+	if (k->dir[0] == '\0')
+		return KITH_EXIT_YES;
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	got = kith_ask(&q, c, "kith.reload", &r);
+	kith_reply_fini(&r);
+	if (got != KITH_EXIT_UNREACHABLE)
+		return got;
+	memset(&c->failure, 0, sizeof(c->failure));
+	kith_cli_say(c, "kithd is not running; the change takes effect when it starts");
+	return KITH_EXIT_YES;
+}
+
+/* In the file and in kithd, or in neither: then the same command can be given again. */
+static enum kith_exit change(struct kith_cli *c, struct ring *k)
+{
+	enum kith_exit got = ring_write(c, k);
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	got = take_effect(c, k);
+	if (got != KITH_EXIT_YES) {
+		k->id = k->was;
+		(void)ring_write(c, k);
+	}
+	return got;
+}
+
+/* --- new, list, add, drop -------------------------------------------------------------------- */
+
+static enum kith_exit make(struct kith_cli *c)
+{
+	char text[KITH_KEY_TEXT_LEN + 1], id[ID_TEXT];
+	uint8_t key[KITH_KEY_LEN];
+	struct kith_answer an;
+	enum kith_exit got = kith_admit_key(c, key);
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	kith_admit_protect_output();
+	kith_key_write(key, text);
+	id_of(key, id);
+	kith_wipe(key, sizeof(key));
+	if (c->json) {
+		kith_answer_init(&an, true);
+		kith_answer_text(&an, "id", id);
+		kith_answer_text(&an, "key", text);
+		got = kith_answer_print(&an, c);
+	} else {
+		fprintf(c->out, "%s\n", text);
+	}
+	kith_wipe(text, sizeof(text));
+	kith_cli_say(c, "%s is a new cluster key; keep it secret. Next, on every host: kith key add FILE",
+		     id);
+	return got;
+}
+
+static enum kith_exit list(struct kith_cli *c, const struct ring *k)
+{
+	static const char *const heads[] = {"KEY", "USE", NULL};
+	struct kith_answer an;
+	struct kith_table t;
+	char id[ID_TEXT];
+
+	kith_answer_init(&an, true);
+	kith_write_key_array(&an.w, "keys");
+	kith_table_init(&t, heads);
+	for (uint8_t i = 0; i < *k->count; i++) {
+		const char *cells[] = {id, i == 0 ? "sends, accepted" : "accepted"};
+
+		id_of(k->keys[i], id);
+		kith_write_map(&an.w);
+		kith_write_key_text(&an.w, "id", id);
+		kith_write_key_bool(&an.w, "sends", i == 0);
+		kith_write_end(&an.w);
+		kith_table_row(&t, KITH_COLOR_NONE, cells);
+	}
+	kith_write_end(&an.w);
+	if (c->json) {
+		kith_table_fini(&t);
+		return kith_answer_print(&an, c);
+	}
+	kith_table_print(&t, c);
+	kith_table_fini(&t);
+	kith_buf_fini(&an.buf);
+	return KITH_EXIT_YES;
+}
+
+/* A key is read from a file or standard input: a command line is seen by everybody. */
+static enum kith_exit read_key(struct kith_cli *c, const char *path, uint8_t key[KITH_KEY_LEN])
+{
+	char line[256] = "";
+	struct kith_bytes text;
+	const char *wrong;
+	size_t len = 0;
+	FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+	enum kith_exit got = KITH_EXIT_YES;
+
+	if (file == NULL)
+		return kith_cli_fail_errno(c, errno, "create one with kith key new", "%s", path);
+	setvbuf(file, NULL, _IONBF, 0);
+	while (len < sizeof(line) - 1 && fread(line + len, 1, 1, file) == 1 && line[len] != '\n')
+		len++;
+	wrong = kith_secret_line(line, len, &text);
+	memmove(line, text.p, text.len);
+	line[text.len] = '\0';
+	if (wrong != NULL)
+		got = kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", NULL, "%s: %s", path, wrong);
+	else if (kith_key_read(line, key) != 0)
+		got = kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "create one with kith key new",
+				    "%s: the first line is not a valid cluster key", path);
+	if (file != stdin)
+		fclose(file);
+	kith_wipe(line, sizeof(line));
+	return got;
+}
+
+static void say_added(struct kith_cli *c, const struct ring *k, const char *id, bool is_first)
+{
+	const bool is_host = k->dir[0] != '\0';
+
+	if (!is_first)
+		kith_cli_say(c, "%s is accepted %s", id, is_host ? "here" : "by hosts admitted from now on");
+	else
+		kith_cli_say(c, "%s is now the sending key of %s", id,
+			     is_host ? "this host" : "newly admitted hosts");
+	if (is_host)
+		kith_cli_say(c, is_first ? "Once every host sends with it, run on each: kith key drop OLD"
+					 : "Once every host accepts it, run on each: kith key add --first FILE");
+}
+
+/* The same key may be added again, to send with it. */
+static enum kith_exit add(struct kith_cli *c, struct ring *k, const char *path, bool is_first)
+{
+	uint8_t key[KITH_KEY_LEN], at = 0;
+	char id[ID_TEXT];
+	enum kith_exit got = read_key(c, path, key);
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	while (at < *k->count && !kith_ct_equal(k->keys[at], key, KITH_KEY_LEN))
+		at++;
+	if (at == *k->count && at == KITH_CLUSTER_KEYS_MAX)
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "full",
+				     "remove one: kith key list, then kith key drop KEY",
+				     "the limit of %d keys is reached", KITH_CLUSTER_KEYS_MAX);
+	if (at == *k->count && is_first && k->dir[0] != '\0')
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "not_accepted",
+				     "on every host: kith key add FILE; only then: kith key add --first FILE",
+				     "this host does not accept the key yet, so others may not either");
+	if (at == *k->count)
+		++*k->count;
+	if (is_first) {
+		memmove(k->keys[1], k->keys[0], (size_t)at * KITH_KEY_LEN);
+		at = 0;
+	}
+	memcpy(k->keys[at], key, KITH_KEY_LEN);
+	id_of(key, id);
+	kith_wipe(key, sizeof(key));
+	got = change(c, k);
+	if (got == KITH_EXIT_YES)
+		say_added(c, k, id, at == 0);
+	return got;
+}
+
+static enum kith_exit drop(struct kith_cli *c, struct ring *k, const char *id)
+{
+	char text[ID_TEXT] = "", word[KITH_SHELL_WORD_MAX];
+	uint8_t at = 0;
+	enum kith_exit got;
+
+	for (; at < *k->count; at++) {
+		id_of(k->keys[at], text);
+		if (strcmp(text, id) == 0)
+			break;
+	}
+	if (at == *k->count)
+		return kith_cli_fail(c, KITH_EXIT_NO, "not_found", "see kith key list",
+				     "unknown key %s", id);
+	if (at == 0)
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "in_use",
+				     "first switch every host to another key: kith key add --first FILE",
+				     "%s is the sending key and cannot be dropped", id);
+	memmove(k->keys[at], k->keys[at + 1], (size_t)(*k->count - at - 1) * KITH_KEY_LEN);
+	kith_wipe(k->keys[--*k->count], KITH_KEY_LEN);
+	got = change(c, k);
+	if (got == KITH_EXIT_YES)
+		kith_cli_say(c, "%s is no longer accepted. To undo: kith key add FILE%s, with that key", id,
+			     kith_shell_word(" --authority ", k->dir[0] == '\0' ? k->path : NULL, word));
+	return got;
+}
+
+/* --- the authority's passphrase -------------------------------------------------------------- */
+
+static enum kith_exit passphrase(struct kith_cli *c, const char *path, const char *from)
+{
+	struct kith_report report = {.text = NULL};
+	struct kith_authority_lock lock;
+	struct kith_authority_file f;
+	enum kith_file_result result;
+	enum kith_exit got;
+
+	if (from == NULL && !kith_passphrase_may_ask())
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "passphrase", "put it in a file and use --new FILE",
+				     "no terminal to prompt for the new passphrase");
+	got = kith_admit_lock_file(c, path, &lock);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_read_authority(c, path, "create one with kith init CLUSTER", &f);
+	if (got == KITH_EXIT_YES)
+		got = kith_passphrase_open(c, path, &f);
+	if (got == KITH_EXIT_YES)
+		got = kith_passphrase_seal(c, path, from, &f);
+	if (got == KITH_EXIT_YES) {
+		result = kith_authority_write(path, 0, &f, &report);
+		if (result != KITH_FILE_OK)
+			got = kith_admit_file_failure(c, result, &report, path, NULL);
+	}
+	if (got == KITH_EXIT_YES)
+		kith_cli_say(c, f.is_sealed ? "%s has a new passphrase; existing copies keep the old one"
+					    : "%s has no passphrase: anyone who has the file can admit "
+					      "hosts", path);
+	kith_report_clear(&report);
+	kith_authority_unlock(&lock);
+	kith_authority_wipe(&f);
+	return got;
+}
+
+static enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a)
+{
+	const char *word = a->operands[0], *what = a->operand_count > 1 ? a->operands[1] : NULL;
+	const bool is_passphrase = strcmp(word, "passphrase") == 0;
+	const bool is_change = strcmp(word, "add") == 0 || strcmp(word, "drop") == 0 || is_passphrase;
+	struct kith_authority_lock lock = {.path = NULL};
+	struct ring k = {.path = ""};
+	enum kith_exit got = KITH_EXIT_YES;
+
+	if (!is_change && strcmp(word, "new") != 0 && strcmp(word, "list") != 0)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help key",
+				     "key: unknown subcommand '%s': use new, list, add, drop or passphrase",
+				     word);
+	if (is_change != (what != NULL))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help key",
+				     is_change ? "key %s: missing argument" : "key %s takes no argument", word);
+	if (strcmp(word, "new") == 0)
+		return make(c);
+	if (is_passphrase)
+		return passphrase(c, what, kith_args_get(a, "new"));
+	if (is_change && kith_args_has(a, "authority"))
+		got = kith_admit_lock_file(c, kith_args_get(a, "authority"), &lock);
+	if (got == KITH_EXIT_YES)
+		got = ring_read(c, a, &k);
+	if (got == KITH_EXIT_YES)
+		got = strcmp(word, "list") == 0  ? list(c, &k)
+		      : strcmp(word, "add") == 0 ? add(c, &k, what, kith_args_has(a, "first"))
+						 : drop(c, &k, what);
+	kith_authority_unlock(&lock);
+	kith_wipe(&k, sizeof(k));
+	return got;
+}
+
+const struct kith_verb kith_verb_key = {
+	.group = "manage",
+	.name = "key",
+	.args = "new|list|add FILE|drop KEY|passphrase FILE",
+	.synopsis = "manage cluster keys and the authority's passphrase",
+	.help = "kithd drops packets that no cluster key authenticates. To rotate the key,\n"
+		"create one with kith key new >FILE. Then finish each step on every host before\n"
+		"you start the next:\n"
+		"  kith key add FILE          accept the new key\n"
+		"  kith key add --first FILE  send with it\n"
+		"  kith key drop OLD          stop accepting the old key; list shows its name\n"
+		"Each step takes effect at once. kithd never transmits a key: copy FILE with ssh\n"
+		"(- is standard input).\n"
+		"passphrase changes the passphrase of an authority file. See kith-key(1).",
+	.flags = kith_key_flags,
+	.operands_min = 1,
+	.operands_max = 2,
+	.operands = KITH_OPERANDS_WORDS,
+	.words = "new list add drop passphrase",
+	.run = kith_cmd_key,
+};

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: ISC */
+/* `kith register`: adds or updates a local service. */
+#include "cli/verbs/verb.h"
+
+#include "base/shell.h"
+#include "cli/rpc/change.h"
+#include "cli/rpc/define.h"
+
+#include <string.h>
+
+enum { TEXT_MAX_LEN = 512 };
+
+static const struct kith_flag kith_register_flags[] = {
+	{"port", 'P', "N|NAME=N", "the service's port, or an additional named port; repeatable"},
+	KITH_DEFINE_FLAGS,
+	{NULL, 0, NULL, NULL},
+};
+
+static enum kith_exit no_port(struct kith_cli *c, const char *text)
+{
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use --port 8080 or --port admin=8081",
+			     "--port: '%s' is not a port from 1 to 65535 or NAME=N", text);
+}
+
+/* The one port without a name, unless it is known, and the others into the map. */
+static enum kith_exit write_ports(struct kith_cli *c, const struct kith_args *a, unsigned long *port,
+				  struct kith_writer *w)
+{
+	enum kith_exit got = KITH_EXIT_YES;
+	unsigned at = 0;
+	const char *value;
+
+	kith_write_key_map(w, "ports");
+	while (got == KITH_EXIT_YES && (value = kith_args_next(a, "port", &at)) != NULL) {
+		const char *equals = strrchr(value, '=');
+		unsigned long number;
+
+		if (equals == value ||
+		    !kith_number_parse(equals != NULL ? equals + 1 : value, 1, 65535, &number)) {
+			got = no_port(c, value);
+		} else if (equals != NULL) {
+			kith_write_keyn(w, value, (size_t)(equals - value));
+			kith_write_u64(w, number);
+		} else if (*port != 0) {
+			got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use --port NAME=N for the others",
+					    "--port: only one port can be unnamed");
+		} else {
+			*port = number;
+		}
+	}
+	kith_write_end(w);
+	return got;
+}
+
+static void say_registered(struct kith_cli *c, struct kith_reply *r)
+{
+	const char *change_word = kith_reply_text(r, r->root, "registered.change", "");
+	char name[TEXT_MAX_LEN], id[TEXT_MAX_LEN], word[KITH_SHELL_WORD_MAX];
+
+	kith_clean(kith_reply_text(r, r->root, "registered.name", "?"), name, sizeof(name));
+	kith_clean(kith_reply_text(r, r->root, "registered.id", "?"), id, sizeof(id));
+	if (strcmp(change_word, "none") == 0)
+		kith_cli_say(c, "%s is already registered; nothing changed", name);
+	else if (strcmp(change_word, "changed") == 0)
+		kith_cli_say(c, "%s is updated", name);
+	else
+		kith_cli_say(c, "%s is registered on this host%s", name,
+			     kith_reply_bool(r->root, "kept", true) ? " and survives restarts" : "");
+	if (strcmp(change_word, "added") == 0)
+		kith_cli_say(c, "To undo: kith deregister%s", kith_shell_operand(id, word));
+}
+
+static enum kith_exit kith_cmd_register(struct kith_cli *c, const struct kith_args *a)
+{
+	char name[KITH_DEFINE_NAME_MAX];
+	unsigned long port;
+	struct kith_reply r;
+	struct kith_ask q;
+	enum kith_exit got;
+
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	got = kith_define_read(c, "register", a->operands[0], name, &port);
+	if (got == KITH_EXIT_YES)
+		got = write_ports(c, a, &port, &q.w);
+	if (got == KITH_EXIT_YES)
+		got = kith_define_write(c, a, name, port, &q.w);
+	if (got == KITH_EXIT_YES)
+		got = kith_change_ask(c, "kith.register", &q, &r);
+	else
+		kith_buf_fini(&q.buf);
+	if (got == KITH_EXIT_YES && !c->json) {
+		say_registered(c, &r);
+		kith_change_warn(c, &r);
+	}
+	kith_reply_fini(&r);
+	return got;
+}
+
+const struct kith_verb kith_verb_register = {
+	.group = "change",
+	.name = "register",
+	.args = "NAME[:PORT]",
+	.synopsis = "register a service on this host",
+	.help = "Registers a service, or updates it. All hosts see it within a second. It\n"
+		"survives restarts of kithd, until kith deregister ID.\n"
+		"You can also define a service in kith.conf, or tie it to a running program:\n"
+		"see kith help run.",
+	.flags = kith_register_flags,
+	.operands_min = 1,
+	.operands_max = 1,
+	.run = kith_cmd_register,
+};

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: ISC */
+/* kith reload: reloads kithd's configuration. */
+#include "cli/verbs/verb.h"
+
+#include "cli/rpc/change.h"
+
+static enum kith_exit kith_cmd_reload(struct kith_cli *c, const struct kith_args *a)
+{
+	char clean[512];
+	struct kith_reply r;
+	enum kith_exit got;
+
+	(void)a;
+	got = kith_change_call(c, "kith.reload", NULL, &r);
+	if (got == KITH_EXIT_YES)
+		kith_cli_say(c, "%s",
+			     kith_clean(kith_reply_text(&r, r.root, "message", "reloaded"), clean,
+					sizeof(clean)));
+	kith_reply_fini(&r);
+	return got;
+}
+
+const struct kith_verb kith_verb_reload = {
+	.group = "manage",
+	.name = "reload",
+	.args = "",
+	.synopsis = "reload kithd's configuration",
+	.help = "Reloads the configuration. If it has an error, nothing changes. Lists the\n"
+		"settings that need a restart.",
+	.run = kith_cmd_reload,
+};

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: ISC */
+/* `kith services [NAME]`: who offers what. */
+#include "cli/verbs/verb.h"
+
+#include "base/text.h"
+#include "cli/rpc/pages.h"
+
+#include <errno.h>
+#include <string.h>
+
+enum { CELL_MAX = 512 };
+
+static const struct kith_flag kith_services_flags[] = {
+	{"near", 'N', NULL, "sort by estimated round-trip time, and show it"},
+	{"all", 'a', NULL, "include unusable instances: drained, critical, on failed hosts"},
+	{NULL, 0, NULL, NULL},
+};
+
+static void write_arguments(struct kith_writer *w, const struct kith_args *a)
+{
+	kith_ask_write_filter(w, a->operands, a->operand_count);
+	if (kith_args_has(a, "all"))
+		kith_write_key_bool(w, "all", true);
+	if (kith_args_has(a, "near"))
+		kith_write_key_bool(w, "near", true);
+}
+
+static const struct kith_listing listing = {"kith.services", "services", write_arguments};
+
+/* The first reason why it is not to be used, or its health. */
+static const char *state_of(struct kith_reply *r, struct kith_value s)
+{
+	const char *state = kith_reply_text(r, s, "state", "?");
+
+	if (strcmp(state, "failed") == 0 || strcmp(state, "left") == 0)
+		return state;
+	if (kith_reply_bool(s, "quarantined", false))
+		return "quarantined";
+	if (kith_reply_bool(s, "maintenance", false))
+		return "drained";
+	return kith_reply_text(r, s, "health", "?");
+}
+
+static enum kith_color color_of(struct kith_value s, const char *state)
+{
+	if (kith_reply_bool(s, "usable", false))
+		return strcmp(state, "passing") == 0 ? KITH_COLOR_GOOD : KITH_COLOR_WARN;
+	return strcmp(state, "drained") == 0 ? KITH_COLOR_DIM : KITH_COLOR_BAD;
+}
+
+/* "0.31ms"; "-" when it is not known. */
+static const char *round_trip(struct kith_value s, char out[KITH_AGE_TEXT_MAX])
+{
+	const double us = kith_reply_real(s, "rtt_us", -1);
+
+	if (us < 0)
+		return "";
+	snprintf(out, KITH_AGE_TEXT_MAX, "%.2fms", us / 1000);
+	return out;
+}
+
+static void add_row(struct kith_table *t, struct kith_cli *c, struct kith_reply *r, struct kith_value s)
+{
+	char addrs[CELL_MAX], tags[CELL_MAX], ports[CELL_MAX], meta[CELL_MAX], weight[24];
+	char since[KITH_AGE_TEXT_MAX], rtt[KITH_AGE_TEXT_MAX];
+	const char *state = state_of(r, s);
+	struct kith_text number;
+	const char *cells[] = {
+		state,
+		kith_reply_text(r, s, "name", "?"),
+		kith_reply_text(r, s, "node", "?"),
+		kith_reply_text(r, s, "zone", ""),
+		kith_service_place(r, s, c->verbose, addrs, sizeof(addrs)),
+		weight,
+		kith_ask_texts(r, s, "tags", " ", tags, sizeof(tags)),
+		kith_reply_text(r, s, "note", ""),
+		round_trip(s, rtt),
+		kith_reply_text(r, s, "id", "?"),
+		kith_ask_since(kith_reply_text(r, s, "health_since", ""), since),
+		kith_ask_pairs(s, "ports", ports, sizeof(ports)),
+		kith_ask_pairs(s, "meta", meta, sizeof(meta)),
+		kith_reply_text(r, s, "origin", ""),
+		kith_reply_text(r, s, "node_id", ""),
+	};
+
+	kith_text_init(&number, weight, sizeof(weight));
+	kith_text_u64(&number, kith_reply_uint(s, "weight", 0));
+	kith_table_row(t, color_of(s, state), cells);
+}
+
+static enum kith_exit print_text(struct kith_cli *c, const struct kith_pages *p, bool is_near)
+{
+	static const char *const few[] = {"STATE", "NAME", "NODE", "ZONE", "ADDRESS", "WEIGHT", "TAGS",
+					  "NOTE", NULL};
+	static const char *const near[] = {"STATE", "NAME", "NODE", "ZONE", "ADDRESS", "WEIGHT", "TAGS",
+					   "NOTE", "RTT", NULL};
+	static const char *const many[] = {"STATE", "NAME", "NODE", "ZONE", "ADDRESS", "WEIGHT", "TAGS",
+					   "NOTE", "RTT", "ID", "SINCE", "PORTS", "META", "ORIGIN", "NODE ID",
+					   NULL};
+	struct kith_table t;
+	bool failed;
+
+	kith_table_init(&t, c->verbose ? many : is_near ? near : few);
+	for (size_t i = 0; i < p->count; i++) {
+		struct kith_value_walk walk = kith_pages_walk(p, i, &listing);
+		struct kith_value service;
+
+		while (kith_value_next(&walk, &service))
+			add_row(&t, c, &p->all[i], service);
+	}
+	if (t.rows > 0)
+		kith_table_print(&t, c);
+	failed = t.failed;
+	if (t.rows > 0 && c->verbose && !c->plain)
+		fputs("\nSTATE: the health, or the reason the instance is unusable.\n"
+		      "SINCE: last change of health, by its host's clock.\n"
+		      "ORIGIN: how a local service was registered. ID: unique on its host.\n",
+		      c->out);
+	kith_table_fini(&t);
+	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the services") : KITH_EXIT_YES;
+}
+
+static enum kith_exit kith_cmd_services(struct kith_cli *c, const struct kith_args *a)
+{
+	struct kith_pages p = {.all = NULL};
+	enum kith_exit got = kith_pages_fetch(c, a, &listing, &p);
+
+	if (got == KITH_EXIT_YES)
+		got = c->json ? kith_pages_print_json(c, &p, &listing)
+			      : print_text(c, &p, kith_args_has(a, "near"));
+	if (got == KITH_EXIT_YES)
+		kith_ask_warn(c, &p.all[0]);
+	if (got == KITH_EXIT_YES && kith_pages_are_empty(&p, &listing)) {
+		kith_cli_say(c, kith_args_has(a, "all") ? "kith: no service matches"
+							: "kith: no usable service matches; --all shows "
+							  "the others");
+		got = KITH_EXIT_NO;
+	}
+	kith_pages_fini(&p);
+	return got;
+}
+
+const struct kith_verb kith_verb_services = {
+	.group = "look",
+	.name = "services",
+	.args = "[FILTER...]",
+	.synopsis = "list the services and their addresses",
+	.help = "Lists the usable instances by name and host. --all adds those that are drained,\n"
+		"critical, or on a host that failed or left. A FILTER is a name or a test:\n"
+		"  web  tag=v2  zone=a  'meta.env == prod'\n"
+		"-v adds all addresses, ids, ports, metadata and the origin of local services.\n"
+		"Exits with 1 if nothing matches.",
+	.flags = kith_services_flags,
+	.operands_max = -1,
+	.operands = KITH_OPERANDS_SERVICES,
+	.run = kith_cmd_services,
+};

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * `kith ticket`: one secret file for many hosts: each that joins with it makes its own
+ * identity, and signs its own certificate inside the ticket's scope.
+ */
+#include "cli/verbs/verb.h"
+
+#include "base/shell.h"
+#include "base/text.h"
+#include "cli/admission/admit_io.h"
+#include "cli/common/answer.h"
+#include "cli/admission/vouch.h"
+
+#include <string.h>
+#include <time.h>
+
+static const struct kith_flag kith_ticket_flags[] = {
+	{"ttl", 0, "DUR", "lifetime of the ticket and its hosts' membership (default 7d)"},
+	{"name", 'n', "GLOB", "allowed host names; repeatable (default: any)"},
+	{"zone", 'z', "ZONE", "allowed zone (default: any)"},
+	{"service", 'S', "GLOB", "allowed services; repeatable (default: any)"},
+	{"external", 0, NULL, "allow services at addresses other than the host's"},
+	{"max", 'm', "N", "maximum number of live hosts (default: no limit)"},
+	{"seed", 0, "ADDR", "additional seed address; repeatable"},
+	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
+	{NULL, 0, NULL, NULL},
+};
+
+static enum kith_exit read_scope(struct kith_cli *c, const struct kith_args *a,
+				 const struct kith_authority_file *authority, struct kith_vouching *v)
+{
+	const char *ttl = kith_args_get(a, "ttl"), *most = kith_args_get(a, "max");
+	int64_t ms = INT64_C(7) * 24 * 3600 * 1000;
+	unsigned long live_max = 0;
+	enum kith_exit got;
+
+	if (ttl != NULL && (!kith_duration_parse(ttl, &ms) || ms < 60 * 1000))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "12h, 7d",
+				     "--ttl: '%s' is not a duration of 1m or more: use 30m, 2h or 7d", ttl);
+	if (most != NULL && !kith_number_parse(most, 1, UINT16_MAX, &live_max))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--max: '%s' is not a number from 1 to %d",
+				     most, UINT16_MAX);
+	got = kith_vouch_scope(c, a, authority, ms / 1000, v);
+	v->flags = KITH_VOUCH_TICKET;
+	v->live_max = (uint16_t)live_max;
+	return got;
+}
+
+/* One that admits anybody is a shared password: that is what it is told to be. */
+static void tell_limits(struct kith_cli *c, const struct kith_vouching *v, const char *id,
+			const char *authority)
+{
+	char word[KITH_SHELL_WORD_MAX];
+
+	if (strcmp(v->name, "*") == 0)
+		kith_cli_say(c,
+			     "Any name is allowed, so the ticket is one password for all hosts: anyone "
+			     "who has it can join\n"
+			     "under any name, and an expelled host can rejoin. Restrict it with --name.");
+	if (v->live_max == 0)
+		kith_cli_say(c, "Any number of hosts can join. Limit it with --max.");
+	else
+		kith_cli_say(c, "--max %u: each member refuses a new or returning host while it counts that many live\n"
+				"ones. Hosts that join through different members at the same moment, or across a\n"
+				"partition, can exceed it.", (unsigned)v->live_max);
+	kith_cli_say(c, "Keep the file secret. On each host: kith join --ticket FILE; then remove it there.");
+	kith_cli_say(c, "To expel its hosts, run on the host with the authority file: kith revoke --ticket %s", id);
+	if (authority != NULL)
+		kith_cli_say(c, "  from here: kith revoke --authority %s --ticket %s",
+			     kith_shell_word("", authority, word), id);
+}
+
+static enum kith_exit print(struct kith_cli *c, const struct kith_vouching *v, const struct kith_idfile *f,
+			    const char *authority)
+{
+	char text[KITH_IDFILE_TEXT_MAX + 1], id_text[2 * 16 + 1];
+	const size_t len = kith_idfile_print(f, text);
+	enum kith_exit got = KITH_EXIT_YES;
+	struct kith_answer an;
+	uint8_t id[16];
+
+	text[len] = '\0';
+	kith_authority_id(id, v->key);
+	kith_hex_write(id, sizeof(id), id_text);
+	kith_admit_protect_output();
+	if (c->json) {
+		kith_answer_init(&an, true);
+		kith_answer_text(&an, "ticket", id_text);
+		kith_answer_time(&an, "until", v->until);
+		kith_answer_text(&an, "join_file", text);
+		got = kith_answer_print(&an, c);
+	} else {
+		fputs(text, c->out);
+		tell_limits(c, v, id_text, authority);
+	}
+	kith_wipe(text, sizeof(text));
+	return got;
+}
+
+static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args *a)
+{
+	struct kith_authority_file authority;
+	uint8_t seed[KITH_KEY_LEN] = {0};
+	struct kith_vouching v;
+	struct kith_idfile f;
+	enum kith_exit got = kith_admit_find_authority(c, a, &authority);
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	got = read_scope(c, a, &authority, &v);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_seeds(c, a, &authority);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_key(c, seed);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_identity(c, seed, v.key, NULL);
+	if (got == KITH_EXIT_YES)
+		got = kith_vouch_sign(c, &authority, &v, NULL, &f);
+	if (got == KITH_EXIT_YES) {
+		memcpy(f.ticket, seed, sizeof(seed));
+		f.has_ticket = true;
+		(void)kith_vouch_try_to_tell(c, &f.vouchings[f.vouching_count - 1]);
+		got = print(c, &v, &f, kith_admit_is_default(authority.path) ? NULL : authority.path);
+		kith_idfile_wipe(&f);
+	}
+	kith_wipe(seed, sizeof(seed));
+	kith_authority_wipe(&authority);
+	return got;
+}
+
+const struct kith_verb kith_verb_ticket = {
+	.group = "change",
+	.name = "ticket",
+	.args = "",
+	.synopsis = "print one secret file that admits many hosts",
+	.help = "Prints a ticket, for hosts that are created in bulk or from an image. Each host\n"
+		"that joins with it creates its own identity, and is a member within the\n"
+		"ticket's scope until the ticket expires. It is forgotten ten minutes after it\n"
+		"fails. Without --name, --zone and --service, the ticket is like a shared\n"
+		"password: anyone who has it can join as any host.",
+	.flags = kith_ticket_flags,
+	.run = kith_cmd_ticket,
+};

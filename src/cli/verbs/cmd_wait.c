@@ -1,0 +1,379 @@
+/* SPDX-License-Identifier: ISC */
+/* `kith wait`: until the membership is as wanted, for unit files and deploy scripts. */
+#include "cli/verbs/verb.h"
+
+#include "base/text.h"
+#include "cli/rpc/ask.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+enum { TEXT_MAX_LEN = 1024, FOR_MS = 30000, CALL_MS = 600000 /* as long as kithd waits at most */ };
+
+enum { GRACE_MS = 500 }; /* kithd may answer this long after --for has passed */
+
+static const struct kith_flag kith_wait_flags[] = {
+	{"for", 'f', "DUR", "time limit (default 30s); 0s checks once"},
+	{NULL, 0, NULL, NULL},
+};
+
+enum relation { AT_LEAST, AT_MOST, EQUAL, MORE, LESS };
+
+/* Longer words first, since each is looked for in turn. */
+static const struct {
+	const char *word;
+	enum relation relation;
+} relations[] = {{">=", AT_LEAST}, {"<=", AT_MOST}, {"==", EQUAL}, {"=", EQUAL}, {">", MORE}, {"<", LESS}};
+
+/* "members>=3", "member db-1 alive" or "service web>=2"; what counts may go on with " where FILTER". */
+struct condition {
+	enum { MEMBERS, MEMBER, SERVICE } kind;
+	enum relation relation;
+	unsigned long number;
+	char name[TEXT_MAX_LEN]; /* of the member or the service */
+	char state[TEXT_MAX_LEN];
+	char text[TEXT_MAX_LEN]; /* all of it, up to the filter */
+	const char *filter;      /* in `text`; NULL: none */
+};
+
+/* How things are. */
+struct found {
+	bool is_reached;
+	uint64_t index;   /* of the answer that told it */
+	uint64_t count;   /* of members, or of instances that may be used */
+	char state[32];   /* of the member; "" unknown */
+};
+
+static enum kith_exit wrong(struct kith_cli *c, const char *text)
+{
+	if (strcmp(text, "converged") == 0)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				     "wait for a number of members on each host instead",
+				     "wait: 'converged' is not supported: one host cannot know that all "
+				     "others agree");
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+			     "examples: 'members>=3', 'member db-1 alive', 'service web>=2', 'members>=3 "
+			     "where zone=b'",
+			     "wait: '%s' is not a condition", text);
+}
+
+static bool is_state(const char *word)
+{
+#define X(upper, lower, help) \
+	if (strcmp(word, #lower) == 0) \
+		return true;
+	KITH_STATUSES(X)
+#undef X
+	return false;
+}
+
+/* A name has no wildcards: of two that match, would both have to do, or one? */
+static bool is_plain(const char *name)
+{
+	return *name != '\0' && strpbrk(name, "*?[]\\") == NULL;
+}
+
+static bool read_number(const char *rest, struct condition *cond)
+{
+	rest += strspn(rest, " ");
+	for (size_t i = 0; i < sizeof(relations) / sizeof(*relations); i++) {
+		size_t len = strlen(relations[i].word);
+
+		if (strncmp(rest, relations[i].word, len) != 0)
+			continue;
+		cond->relation = relations[i].relation;
+		rest += len;
+		return kith_number_parse(rest + strspn(rest, " "), 0, 1 << 20, &cond->number);
+	}
+	return false;
+}
+
+static bool read_member(const char *rest, struct condition *cond)
+{
+	char more;
+
+	cond->kind = MEMBER;
+	return sscanf(rest, " %1023s %1023s %c", cond->name, cond->state, &more) == 2 &&
+	       is_plain(cond->name) && is_state(cond->state);
+}
+
+/* The name is what stands before the relation, and may have blanks inside. */
+static bool read_service(const char *rest, struct condition *cond)
+{
+	size_t len;
+
+	cond->kind = SERVICE;
+	rest += strspn(rest, " ");
+	len = strcspn(rest, "<>=");
+	if (!read_number(rest + len, cond) || len >= sizeof(cond->name))
+		return false;
+	while (len > 0 && rest[len - 1] == ' ')
+		len--;
+	memcpy(cond->name, rest, len);
+	cond->name[len] = '\0';
+	return is_plain(cond->name);
+}
+
+/* The operands together: the shell's quotes are a matter of taste, but for < and >. */
+static enum kith_exit read_condition(struct kith_cli *c, const struct kith_args *a,
+				     struct condition *cond)
+{
+	static const char where[] = " where ";
+	char *text = cond->text, *at;
+	struct kith_text t;
+	bool is_good;
+
+	*cond = (struct condition){.kind = MEMBERS};
+	kith_text_init(&t, text, sizeof(cond->text));
+	for (int i = 0; i < a->operand_count; i++) {
+		kith_text_str(&t, i > 0 ? " " : "");
+		kith_text_str(&t, a->operands[i]);
+	}
+	at = strstr(text, where);
+	if (at != NULL) {
+		*at = '\0';
+		cond->filter = at + sizeof(where) - 1;
+	}
+	if (strncmp(text, "members", 7) == 0)
+		is_good = read_number(text + 7, cond);
+	else if (strncmp(text, "member ", 7) == 0)
+		is_good = read_member(text + 7, cond);
+	else
+		is_good = strncmp(text, "service ", 8) == 0 && read_service(text + 8, cond);
+	is_good &= !t.cut && (cond->filter == NULL || cond->kind != MEMBER);
+	return is_good ? KITH_EXIT_YES : wrong(c, text);
+}
+
+static bool holds(const struct condition *cond, uint64_t n)
+{
+	switch (cond->relation) {
+	case AT_LEAST:
+		return n >= cond->number;
+	case AT_MOST:
+		return n <= cond->number;
+	case MORE:
+		return n > cond->number;
+	case LESS:
+		return n < cond->number;
+	default:
+		return n == cond->number;
+	}
+}
+
+/* Of several members with the name, one in the wanted state will do. */
+static void judge_member(const struct condition *cond, struct kith_reply *r, struct found *f)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "members"));
+	struct kith_value member;
+
+	while (!f->is_reached && kith_value_next(&walk, &member)) {
+		const char *state = kith_reply_text(r, member, "state", "");
+
+		snprintf(f->state, sizeof(f->state), "%s", state);
+		f->is_reached = strcmp(state, cond->state) == 0;
+	}
+}
+
+static void write_filter(struct kith_writer *w, const char *before, const char *filter, const char *after)
+{
+	kith_write_key_array(w, "filter");
+	kith_write_text(w, before);
+	kith_write_text(w, filter);
+	kith_write_text(w, after);
+	kith_write_end(w);
+}
+
+/* Of a listing only the number counts, so that one item of it is enough. */
+static const char *write_question(struct kith_writer *w, const struct condition *cond)
+{
+	if (cond->kind == MEMBER) {
+		write_filter(w, "name ==", cond->name, "");
+		kith_write_key_bool(w, "all", true);
+		return "kith.members";
+	}
+	if (cond->kind == MEMBERS && cond->filter == NULL)
+		return "kith.status";
+	if (cond->kind == SERVICE)
+		kith_write_key_text(w, "name", cond->name);
+	if (cond->filter != NULL) { /* whatever it speaks of, what may not be used does not count */
+		write_filter(w, cond->kind == MEMBERS ? "state=alive and (" : "(", cond->filter, ")");
+		kith_write_key_bool(w, "all", false);
+	}
+	kith_write_key_u64(w, "limit", 1);
+	return cond->kind == MEMBERS ? "kith.members" : "kith.services";
+}
+
+static enum kith_exit look(struct kith_caller *k, const struct condition *cond, struct found *f)
+{
+	const char *command;
+	struct kith_reply r;
+	struct kith_ask q;
+	enum kith_exit got;
+
+	*f = (struct found){.is_reached = false};
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	command = write_question(&q.w, cond);
+	kith_write_end(&q.w);
+	got = kith_caller_call(k, command, &q.buf, &r);
+	kith_buf_fini(&q.buf);
+	if (got == KITH_EXIT_YES) {
+		f->index = kith_reply_uint(r.root, "index", 0);
+		f->count = kith_reply_uint(r.root, "total", kith_reply_uint(r.root, "members.alive", 0));
+		if (cond->kind != MEMBER)
+			f->is_reached = holds(cond, f->count);
+		else
+			judge_member(cond, &r, f);
+	}
+	kith_reply_fini(&r);
+	return got;
+}
+
+/* The end of --for, and the --timeout that the user gave. */
+struct limits {
+	int64_t deadline_ms, timeout_ms;
+	bool is_look; /* --for 0s asks once, within --timeout */
+};
+
+/* Sets the time-out of the next call, which blocks for wait_ms first, so that it ends with --for. */
+static void limit_call(struct kith_cli *c, const struct limits *l, int64_t wait_ms)
+{
+	const int64_t left = l->deadline_ms - kith_now_ms() - wait_ms;
+	const int64_t most = (left > 0 ? left : 0) + GRACE_MS;
+
+	c->timeout_ms = l->is_look || l->timeout_ms < most ? l->timeout_ms : most;
+}
+
+/* Looks, and looks again whenever something changed: what becomes of a member concerns its services. */
+static enum kith_exit look_until(struct kith_caller *k, const struct condition *cond,
+				 const struct limits *l, struct found *f)
+{
+	const struct kith_watched what = {.kind = cond->kind == SERVICE ? NULL : "member"};
+	enum kith_exit got = KITH_EXIT_YES;
+
+	while (got == KITH_EXIT_YES) {
+		struct kith_reply r;
+		int64_t left;
+
+		limit_call(k->cli, l, 0);
+		got = look(k, cond, f);
+		left = l->deadline_ms - kith_now_ms();
+		if (got != KITH_EXIT_YES || f->is_reached || left <= 0)
+			break;
+		left = left < CALL_MS ? left : CALL_MS;
+		limit_call(k->cli, l, left);
+		kith_reply_init(&r);
+		got = kith_ask_changes(k, &what, &f->index, left, &r);
+		kith_reply_fini(&r);
+	}
+	return got;
+}
+
+/* A daemon that was started a moment ago has no socket yet, and one that restarts hangs up: neither is a
+ * reason to give up. */
+static enum kith_exit until(struct kith_cli *c, const struct condition *cond, int64_t limit_ms,
+			    struct found *f)
+{
+	const struct limits l = {kith_now_ms() + limit_ms, c->timeout_ms, limit_ms == 0};
+	const struct timespec pause = {.tv_nsec = 50000000};
+	enum kith_exit got;
+
+	for (;;) {
+		struct kith_caller k;
+
+		limit_call(c, &l, 0);
+		got = kith_caller_open(&k, c);
+		if (got == KITH_EXIT_YES)
+			got = look_until(&k, cond, &l, f);
+		kith_caller_close(&k);
+		if (got != KITH_EXIT_UNREACHABLE || kith_now_ms() >= l.deadline_ms)
+			break;
+		c->failure = (struct kith_failure){.exit = KITH_EXIT_YES};
+		nanosleep(&pause, NULL);
+	}
+	if (got == KITH_EXIT_TIMEOUT && c->timeout_ms < l.timeout_ms) {
+		c->failure = (struct kith_failure){.exit = KITH_EXIT_YES};
+		got = kith_cli_fail(c, got, "timeout", "use a longer --for, or see journalctl -u kithd -n 20",
+				    "no answer from kithd within %.1fs", (double)limit_ms / 1000);
+	}
+	c->timeout_ms = l.timeout_ms;
+	return got;
+}
+
+static enum kith_exit print_json(struct kith_cli *c, const struct condition *cond,
+				 const struct found *f, double waited_s)
+{
+	struct kith_answer an;
+
+	kith_answer_init(&an, true);
+	kith_write_key_bool(&an.w, "reached", f->is_reached);
+	kith_write_key(&an.w, "waited_s");
+	kith_write_real(&an.w, waited_s);
+	if (cond->kind != MEMBER)
+		kith_write_key_u64(&an.w, "value", f->count);
+	else
+		kith_answer_text(&an, "value", *f->state != '\0' ? f->state : NULL);
+	return kith_answer_print(&an, c);
+}
+
+static void say(struct kith_cli *c, const struct condition *cond, const struct found *f,
+		double waited_s)
+{
+	char age[KITH_AGE_TEXT_MAX];
+	const char *start = f->is_reached ? "reached in" : "not reached in";
+
+	kith_age_text(waited_s, age);
+	if (cond->kind == MEMBERS)
+		kith_cli_say(c, "%s %s: %llu %s alive", start, age, (unsigned long long)f->count,
+			     f->count == 1 ? "member is" : "members are");
+	else if (cond->kind == SERVICE)
+		kith_cli_say(c, "%s %s: %llu of %s usable", start, age,
+			     (unsigned long long)f->count, cond->name);
+	else
+		kith_cli_say(c, "%s %s: %s is %s", start, age, cond->name,
+			     *f->state != '\0' ? f->state : "unknown");
+}
+
+static enum kith_exit kith_cmd_wait(struct kith_cli *c, const struct kith_args *a)
+{
+	const char *limit = kith_args_get(a, "for");
+	int64_t limit_ms = FOR_MS, start_ms = kith_now_ms();
+	struct condition cond;
+	struct found f = {.is_reached = false};
+	enum kith_exit got = read_condition(c, a, &cond);
+	double waited_s;
+
+	if (got == KITH_EXIT_YES && limit != NULL && !kith_duration_parse(limit, &limit_ms))
+		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				    "--for: '%s' is not a duration: use 5s, 1m or 2h", limit);
+	if (got == KITH_EXIT_YES)
+		got = until(c, &cond, limit_ms, &f);
+	if (got != KITH_EXIT_YES)
+		return got;
+	waited_s = (double)(kith_now_ms() - start_ms) / 1000;
+	if (c->json)
+		got = print_json(c, &cond, &f, waited_s);
+	else
+		say(c, &cond, &f, waited_s);
+	return got == KITH_EXIT_YES && !f.is_reached ? KITH_EXIT_NO : got;
+}
+
+const struct kith_verb kith_verb_wait = {
+	.group = "look",
+	.name = "wait",
+	.args = "CONDITION",
+	.synopsis = "wait for members or services, in scripts",
+	.help = "Waits, without polling, until CONDITION is true:\n"
+		"  'members>=3'               live members, including this host; also <= == > <\n"
+		"  'members>=3 where zone=b'  only those that match a filter\n"
+		"  'member db-1 alive'        the state of one member\n"
+		"  'service web>=2'           usable instances\n"
+		"Exits with 0 when it is true, and with 1 on timeout.",
+	.flags = kith_wait_flags,
+	.operands_min = 1,
+	.operands_max = -1,
+	.operands = KITH_OPERANDS_WORDS,
+	.words = "member members>= service",
+	.run = kith_cmd_wait,
+};

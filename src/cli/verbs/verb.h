@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * cli/verbs/verb.h: describes a verb of `kith`. Dispatch, help, the completion and the check of the
+ * manual page all read these descriptions. src/cli/README.md explains how to add one.
+ */
+#ifndef KITH_CLI_VERB_H
+#define KITH_CLI_VERB_H
+
+#include "cli/common/args.h"
+
+/* What the shell's completion offers for operands. */
+enum kith_operands {
+	KITH_OPERANDS_NONE,
+	KITH_OPERANDS_MEMBERS, /* names that kithd knows */
+	KITH_OPERANDS_FILTERS, /* names and filter words */
+	KITH_OPERANDS_SERVICES, /* names that kithd knows */
+	KITH_OPERANDS_FILES,
+	KITH_OPERANDS_COMMAND, /* a program, with flags of its own */
+	KITH_OPERANDS_VERBS,
+	KITH_OPERANDS_WORDS /* the `words` of the row */
+};
+
+struct kith_verb {
+	const char *group;    /* "look", "test", "change", "manage" */
+	const char *name;
+	const char *args;     /* "NODE", "[FILTER...]"; "" for none */
+	const char *synopsis; /* one line */
+	const char *help;     /* paragraphs, wrapped at 78 columns */
+	const struct kith_flag *flags; /* its own; NULL: none */
+	int operands_min, operands_max; /* max -1: any number */
+	enum kith_operands operands;
+	const char *words; /* blank-separated; or NULL */
+	enum kith_exit (*run)(struct kith_cli *c, const struct kith_args *a);
+};
+
+/* Every verb, by group, in the order of `kith help --json`. cmd_NAME.c defines kith_verb_NAME. */
+#define KITH_VERBS(X) \
+	X(status) \
+	X(members) \
+	X(services) \
+	X(dns) \
+	X(pick) \
+	X(why) \
+	X(watch) \
+	X(wait) \
+	X(stats) \
+	X(ping) \
+	X(rtt) \
+	X(init) \
+	X(admit) \
+	X(ticket) \
+	X(join) \
+	X(leave) \
+	X(forget) \
+	X(renew) \
+	X(revoke) \
+	X(release) \
+	X(tag) \
+	X(register) \
+	X(deregister) \
+	X(drain) \
+	X(undrain) \
+	X(check) \
+	X(run) \
+	X(authority) \
+	X(config) \
+	X(reload) \
+	X(key) \
+	X(issued) \
+	X(demo) \
+	X(completion) \
+	X(help) \
+	X(version)
+
+#define X(name) extern const struct kith_verb kith_verb_##name;
+KITH_VERBS(X)
+#undef X
+
+/* NULL: no such verb. */
+const struct kith_verb *kith_verb_find(const struct kith_verb *const *verbs, const char *name);
+/* The verb that was probably meant, or NULL. */
+const struct kith_verb *kith_verb_guess(const struct kith_verb *const *verbs, const char *name);
+
+#endif
