@@ -2,7 +2,6 @@
 #include "client/exchange.h"
 
 #include "base/mem.h"
-#include "query/out.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -110,9 +109,7 @@ static int shake_hands(struct kith_exchange *x)
 	struct kith_buf body;
 	int rc;
 
-	kith_buf_init(&body, &kith_alloc_libc, KITH_REQUEST_MAX);
-	kith_write_init(&w, &kith_form_msgpack, &body);
-	kith_write_map(&w);
+	kith_request_begin(&w, &body);
 	kith_write_key_u64(&w, "Version", RPC_VERSION);
 	kith_write_end(&w);
 	rc = kith_exchange_call(x, "handshake", &body, NULL, until_ms);
@@ -174,6 +171,13 @@ static int send_all(struct kith_exchange *x, const uint8_t *p, size_t len)
 	return 0;
 }
 
+void kith_request_begin(struct kith_writer *w, struct kith_buf *body)
+{
+	kith_buf_init(body, &kith_alloc_libc, KITH_REQUEST_MAX);
+	kith_write_init(w, &kith_form_msgpack, body);
+	kith_write_map(w);
+}
+
 int kith_exchange_send(struct kith_exchange *x, const char *command, const struct kith_buf *body,
 		       int64_t deadline_ms)
 {
@@ -182,9 +186,7 @@ int kith_exchange_send(struct kith_exchange *x, const char *command, const struc
 	int rc = KITH_EINVAL;
 
 	x->deadline_ms = deadline_ms;
-	kith_buf_init(&out, &kith_alloc_libc, KITH_REQUEST_MAX);
-	kith_write_init(&w, &kith_form_msgpack, &out);
-	kith_write_map(&w);
+	kith_request_begin(&w, &out);
 	kith_write_key_text(&w, "Command", command);
 	kith_write_key_u64(&w, "Seq", ++x->seq);
 	kith_write_end(&w);

@@ -14,6 +14,7 @@
 
 #include "client/reply.h"
 #include "query/buf.h"
+#include "query/out.h"
 
 enum {
 	KITH_REQUEST_MAX = 1 << 20, /* more than kithd takes */
@@ -39,6 +40,8 @@ const char *kith_exchange_socket(char *out, size_t size);
  * any case. */
 KITH_MUST_USE int kith_exchange_open(struct kith_exchange *x, const char *path, int64_t deadline_ms);
 void kith_exchange_close(struct kith_exchange *x);
+/* Initialises both and opens a msgpack map. The caller ends the map and finishes `body`. */
+void kith_request_begin(struct kith_writer *w, struct kith_buf *body);
 /* Calls `command`. `body` holds exactly one msgpack value (the arguments), or is NULL when the command
  * takes none. *reply is initialised, and the caller's to finish; NULL: the answer has no body.
  * KITH_EINVAL: the request is longer than kithd takes; nothing was sent. After KITH_EREFUSED `error` has

@@ -2,9 +2,7 @@
 #include "client/client.h"
 
 #include "base/glob.h"
-#include "base/mem.h"
 #include "base/text.h"
-#include "query/out.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -79,9 +77,7 @@ static int ask_page(struct kith_exchange *x, enum kith_answer_kind kind, const c
 	struct kith_buf body;
 	int rc;
 
-	kith_buf_init(&body, &kith_alloc_libc, KITH_REQUEST_MAX);
-	kith_write_init(&w, &kith_form_msgpack, &body);
-	kith_write_map(&w);
+	kith_request_begin(&w, &body);
 	if (is_services)
 		kith_write_key_text(&w, "name", name);
 	if (*after != NULL)

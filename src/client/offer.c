@@ -2,7 +2,6 @@
 #include "client/client.h"
 
 #include "base/mem.h"
-#include "query/out.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -45,9 +44,7 @@ static void write_service(struct kith_buf *body, const struct kith_client_servic
 {
 	struct kith_writer w;
 
-	kith_buf_init(body, &kith_alloc_libc, KITH_REQUEST_MAX);
-	kith_write_init(&w, &kith_form_msgpack, body);
-	kith_write_map(&w);
+	kith_request_begin(&w, body);
 	kith_write_key_bool(&w, "session", true);
 	kith_write_key_text(&w, "name", s->name);
 	kith_write_key_text(&w, "id", s->id != NULL ? s->id : s->name);
@@ -222,9 +219,7 @@ int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms
 	o = find(c, id);
 	if (o == NULL)
 		return KITH_ENOTFOUND;
-	kith_buf_init(&body, &kith_alloc_libc, KITH_REQUEST_MAX);
-	kith_write_init(&w, &kith_form_msgpack, &body);
-	kith_write_map(&w);
+	kith_request_begin(&w, &body);
 	kith_write_key_text(&w, "id", id);
 	kith_write_end(&w);
 	/* It may be what got no answer in time, and kithd may offer it all the same. */

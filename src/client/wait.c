@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "client/client.h"
 
-#include "base/mem.h"
-#include "query/out.h"
-
 #include <string.h>
 #include <time.h>
 
@@ -50,9 +47,7 @@ static int ask_for_more(struct kith_client *c, int64_t deadline_ms)
 	struct kith_buf body;
 	int rc;
 
-	kith_buf_init(&body, &kith_alloc_libc, KITH_REQUEST_MAX);
-	kith_write_init(&w, &kith_form_msgpack, &body);
-	kith_write_map(&w);
+	kith_request_begin(&w, &body);
 	if (from != 0)
 		kith_write_key_u64(&w, "from", from);
 	kith_write_key_u64(&w, "wait_ms", ASKED_MS);
