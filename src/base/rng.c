@@ -32,6 +32,12 @@ void kith_rng_init(struct kith_rng *r, const uint8_t seed[16])
 	}
 }
 
+void kith_rng_init_u64(struct kith_rng *r, uint64_t seed)
+{
+	for (unsigned i = 0; i < 4; i++)
+		r->s[i] = splitmix64(&seed);
+}
+
 uint64_t kith_rng_next(struct kith_rng *r)
 {
 	uint64_t *s = r->s;

@@ -14,6 +14,8 @@ struct kith_rng {
 
 /* Any 16 bytes will do as a seed; they are expanded by splitmix64. */
 void kith_rng_init(struct kith_rng *r, const uint8_t seed[16]);
+/* The same from a number, such as the seed of a simulated run. */
+void kith_rng_init_u64(struct kith_rng *r, uint64_t seed);
 uint64_t kith_rng_next(struct kith_rng *r);
 /* Each bit of x reaches all bits; no two have the same result: the end of splitmix64 (Steele 2014). */
 uint64_t kith_rng_mix(uint64_t x);

@@ -5,23 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-static uint64_t splitmix(uint64_t *x)
-{
-	uint64_t z = (*x += 0x9e3779b97f4a7c15u);
-
-	z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9u;
-	z = (z ^ (z >> 27)) * 0x94d049bb133111ebu;
-	return z ^ (z >> 31);
-}
-
 void world_init(struct world *w, uint64_t seed)
 {
-	int i;
-
 	memset(w, 0, sizeof(*w));
 	w->now = WORLD_START;
-	for (i = 0; i < 4; i++)
-		w->rng[i] = splitmix(&seed);
+	kith_rng_init_u64(&w->rng, seed);
 }
 
 void world_fini(struct world *w)
@@ -93,22 +81,9 @@ bool world_step(struct world *w, kith_us until)
 	return true;
 }
 
-static uint64_t rotl(uint64_t x, int k)
-{
-	return (x << k) | (x >> (64 - k));
-}
-
 uint64_t world_random(struct world *w)
 {
-	uint64_t *s = w->rng, result = rotl(s[1] * 5, 7) * 9, t = s[1] << 17;
-
-	s[2] ^= s[0];
-	s[3] ^= s[1];
-	s[1] ^= s[2];
-	s[0] ^= s[3];
-	s[2] ^= t;
-	s[3] = rotl(s[3], 45);
-	return result;
+	return kith_rng_next(&w->rng);
 }
 
 uint64_t world_below(struct world *w, uint64_t n)

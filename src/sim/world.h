@@ -6,10 +6,12 @@
  * Life of one item: world_at() copies nothing and owns `what` from then on; when its time comes,
  * the world sets `now`, calls fn(ctx, what) and frees `what`. What never came is freed at the end.
  *
- * The generator is the world's own, apart from the code under test: one seed rules a run.
+ * The generator's state is the world's own, apart from the code under test: one seed rules a run.
  */
 #ifndef KITH_SIM_WORLD_H
 #define KITH_SIM_WORLD_H
+
+#include "base/rng.h"
 
 #include <kith/types.h>
 #include <stdbool.h>
@@ -33,7 +35,7 @@ struct world {
 	uint64_t serial;
 	struct world_item *heap; /* owned */
 	size_t count, room;
-	uint64_t rng[4]; /* xoshiro256** */
+	struct kith_rng rng;
 	uint64_t steps;
 };
 

@@ -43,6 +43,18 @@ static void a_seed_gives_one_sequence_for_ever(void **state)
 		assert_int_equal(kith_rng_next(&r), want[i]);
 }
 
+/* Recorded simulator seeds depend on this state. */
+static void a_number_expands_by_splitmix64(void **state)
+{
+	static const uint64_t want[4] = {0xe220a8397b1dcdafu, 0x6e789e6aa1b965f4u,
+					 0x06c45d188009454fu, 0xf88bb8a8724c81ecu};
+	struct kith_rng r;
+
+	(void)state;
+	kith_rng_init_u64(&r, 0);
+	assert_memory_equal(r.s, want, sizeof(want));
+}
+
 static void every_byte_of_the_seed_changes_the_first_draw(void **state)
 {
 	uint8_t seed[16] = {0};
@@ -159,6 +171,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(next_gives_the_published_sequence),
 		cmocka_unit_test(a_seed_gives_one_sequence_for_ever),
+		cmocka_unit_test(a_number_expands_by_splitmix64),
 		cmocka_unit_test(every_byte_of_the_seed_changes_the_first_draw),
 		cmocka_unit_test(a_seed_of_equal_halves_does_not_stick_at_zero),
 		cmocka_unit_test(below_stays_below),
