@@ -12,20 +12,14 @@
 
 #define WITHIN (600 * KITH_SECOND)
 
-static const struct sim_table tables[] = {
-	{"sizes",
-	 {{"hosts", "", 0},
-	  {"runs", "", 0},
-	  {"median", "s", 3},
-	  {"max", "s", 3},
-	  {"missed", "", 0},
-	  {"sizes", "", 0},
-	  {"datagrams", "/host", 0},
-	  {"sent", "B/host", 0},
-	  {NULL, NULL, 0}},
-	 false},
-	{NULL, {{NULL, NULL, 0}}, false},
-};
+static const struct sim_table tables[] = SIM_ONE_TABLE("sizes",
+	{"hosts", "", 0},
+	{"runs", "", 0},
+	{"median", "s", 3},
+	{"max", "s", 3},
+	{"missed", "", 0},
+	{"sizes", "", 0},
+	SIM_TRAFFIC_TOTAL_COLUMNS);
 
 /* One run. */
 struct watch {
@@ -81,18 +75,14 @@ struct sums {
 static void run_once(struct sim_trial *t, uint32_t hosts, uint32_t run, struct sums *s)
 {
 	struct watch w = {.trial = t, .run = run};
-	struct cluster_opts o;
 	struct cluster *c;
 	struct sim_traffic sent;
 	uint32_t i;
 
-	sim_large_opts(&o, t->seed + run);
-	c = cluster_new(hosts, &o);
+	c = sim_large_cluster(hosts, t->seed + run, on_event, &w);
 	w.is_full = calloc(hosts, sizeof(*w.is_full));
 	w.was_shown = calloc((size_t)hosts + 1, sizeof(*w.was_shown));
 	assert(w.is_full != NULL && w.was_shown != NULL);
-	c->on_event = on_event;
-	c->on_event_ctx = &w;
 	cluster_start(c, 0);
 	cluster_run(c, KITH_SECOND);
 	w.began = cluster_now(c);
@@ -132,10 +122,7 @@ static enum sim_exit run(struct sim_trial *t)
 			sim_samples_mean(&s.sent)});
 		if (s.missed > 0)
 			result = SIM_BROKEN;
-		sim_samples_free(&s.took);
-		sim_samples_free(&s.sizes);
-		sim_samples_free(&s.datagrams);
-		sim_samples_free(&s.sent);
+		SIM_SAMPLES_FREE(&s.took, &s.sizes, &s.datagrams, &s.sent);
 	}
 	return result;
 }

@@ -13,23 +13,18 @@
 #define BETWEEN (10 * KITH_SECOND) /* the news of one are over before the next */
 enum { CHANGES = 20 };
 
-static const struct sim_table tables[] = {
-	{"sizes",
-	 {{"hosts", "", 0},
-	  {"loss", "%", 1},
-	  {"changes", "", 0},
-	  {"each_median", "s", 3},
-	  {"each_p99", "s", 3},
-	  {"all_median", "s", 3},
-	  {"all_p99", "s", 3},
-	  {"all_max", "s", 3},
-	  {"missed", "", 0},
-	  {"datagrams", "/host", 1},
-	  {"sent", "B/host", 0},
-	  {NULL, NULL, 0}},
-	 false},
-	{NULL, {{NULL, NULL, 0}}, false},
-};
+static const struct sim_table tables[] = SIM_ONE_TABLE("sizes",
+	{"hosts", "", 0},
+	{"loss", "%", 1},
+	{"changes", "", 0},
+	{"each_median", "s", 3},
+	{"each_p99", "s", 3},
+	{"all_median", "s", 3},
+	{"all_p99", "s", 3},
+	{"all_max", "s", 3},
+	{"missed", "", 0},
+	{"datagrams", "/host", 1},
+	{"sent", "B/host", 0});
 
 struct sums {
 	struct sim_samples each, all, datagrams, sent;
@@ -83,16 +78,12 @@ static bool run_row(struct sim_trial *t, uint32_t hosts, uint32_t loss_ppm)
 {
 	struct sums s = {.missed = 0};
 	struct watch w = {.sums = &s};
-	struct cluster_opts o;
 	struct cluster *c;
 	bool is_fine = true;
 	uint32_t k, i;
 
 	for (k = 0; k < t->runs && is_fine; k++) {
-		sim_large_opts(&o, t->seed + k);
-		c = cluster_new(hosts, &o);
-		c->on_event = on_event;
-		c->on_event_ctx = &w;
+		c = sim_large_cluster(hosts, t->seed + k, on_event, &w);
 		is_fine = sim_join_all(t, c, k);
 		c->net.weather.loss_ppm = loss_ppm;
 		cluster_run(c, BETWEEN);
@@ -109,10 +100,7 @@ static bool run_row(struct sim_trial *t, uint32_t hosts, uint32_t loss_ppm)
 		sim_samples_at(&s.all, 990), sim_samples_at(&s.all, 1000), SIM_NUMBER(s.missed),
 		sim_samples_mean(&s.datagrams), sim_samples_mean(&s.sent)});
 	is_fine = is_fine && s.missed == 0;
-	sim_samples_free(&s.each);
-	sim_samples_free(&s.all);
-	sim_samples_free(&s.datagrams);
-	sim_samples_free(&s.sent);
+	SIM_SAMPLES_FREE(&s.each, &s.all, &s.datagrams, &s.sent);
 	return is_fine;
 }
 

@@ -18,27 +18,21 @@
 #define STEP (100 * KITH_MS)
 #define WITHIN (120 * KITH_SECOND)
 
-static const struct sim_table tables[] = {
-	{"sessions",
-	 {{"hosts", "", 0},
-	  {"session", "s", 0},
-	  {"runs", "", 0},
-	  {"minutes", "", 0},
-	  {"lives", "", 0},
-	  {"back_median", "s", 2},
-	  {"back_p99", "s", 2},
-	  {"left_p99", "s", 2},
-	  {"failed_median", "s", 2},
-	  {"failed_p99", "s", 2},
-	  {"false", "", 0},
-	  {"same_max", "s", 2},
-	  {"missed", "", 0},
-	  {"datagrams", "/s/host", 1},
-	  {"sent", "B/s/host", 0},
-	  {NULL, NULL, 0}},
-	 false},
-	{NULL, {{NULL, NULL, 0}}, false},
-};
+static const struct sim_table tables[] = SIM_ONE_TABLE("sessions",
+	{"hosts", "", 0},
+	{"session", "s", 0},
+	{"runs", "", 0},
+	{"minutes", "", 0},
+	{"lives", "", 0},
+	{"back_median", "s", 2},
+	{"back_p99", "s", 2},
+	{"left_p99", "s", 2},
+	{"failed_median", "s", 2},
+	{"failed_p99", "s", 2},
+	{"false", "", 0},
+	{"same_max", "s", 2},
+	{"missed", "", 0},
+	SIM_TRAFFIC_RATE_COLUMNS);
 
 enum phase { UP, LEAVES, DOWN };
 
@@ -152,18 +146,14 @@ static bool run_once(struct sim_trial *t, uint32_t hosts, kith_us session, kith_
 {
 	struct watch w = {.sums = s};
 	struct sim_traffic before;
-	struct cluster_opts o;
 	struct cluster *c;
 	struct life *lives;
 	kith_us began;
 	bool has_joined;
 
-	sim_large_opts(&o, t->seed + run);
-	c = cluster_new(hosts, &o);
+	c = sim_large_cluster(hosts, t->seed + run, on_event, &w);
 	lives = calloc(hosts, sizeof(*lives));
 	assert(lives != NULL);
-	c->on_event = on_event;
-	c->on_event_ctx = &w;
 	has_joined = sim_join_all(t, c, run);
 	if (has_joined) {
 		w.lives = lives;
@@ -197,12 +187,7 @@ static bool run_row(struct sim_trial *t, uint32_t hosts, kith_us session, kith_u
 		sim_samples_at(&s.failed, 500), sim_samples_at(&s.failed, 990), SIM_NUMBER(s.wrong),
 		sim_samples_at(&s.same, 1000), SIM_NUMBER(s.missed), sim_samples_mean(&s.datagrams),
 		sim_samples_mean(&s.sent)});
-	sim_samples_free(&s.back);
-	sim_samples_free(&s.left);
-	sim_samples_free(&s.failed);
-	sim_samples_free(&s.same);
-	sim_samples_free(&s.datagrams);
-	sim_samples_free(&s.sent);
+	SIM_SAMPLES_FREE(&s.back, &s.left, &s.failed, &s.same, &s.datagrams, &s.sent);
 	return is_fine && s.missed == 0 && s.wrong == 0;
 }
 

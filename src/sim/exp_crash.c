@@ -14,26 +14,20 @@
 #define WITHIN (120 * KITH_SECOND)
 #define AFTER (10 * KITH_SECOND) /* wrong conclusions may come late */
 
-static const struct sim_table tables[] = {
-	{"sizes",
-	 {{"hosts", "", 0},
-	  {"crashed", "", 0},
-	  {"runs", "", 0},
-	  {"first_median", "s", 2},
-	  {"first_max", "s", 2},
-	  {"each_median", "s", 2},
-	  {"each_p99", "s", 2},
-	  {"all_median", "s", 2},
-	  {"all_p99", "s", 2},
-	  {"all_max", "s", 2},
-	  {"missed", "", 0},
-	  {"false", "", 0},
-	  {"datagrams", "/s/host", 1},
-	  {"sent", "B/s/host", 0},
-	  {NULL, NULL, 0}},
-	 false},
-	{NULL, {{NULL, NULL, 0}}, false},
-};
+static const struct sim_table tables[] = SIM_ONE_TABLE("sizes",
+	{"hosts", "", 0},
+	{"crashed", "", 0},
+	{"runs", "", 0},
+	{"first_median", "s", 2},
+	{"first_max", "s", 2},
+	{"each_median", "s", 2},
+	{"each_p99", "s", 2},
+	{"all_median", "s", 2},
+	{"all_p99", "s", 2},
+	{"all_max", "s", 2},
+	{"missed", "", 0},
+	{"false", "", 0},
+	SIM_TRAFFIC_RATE_COLUMNS);
 
 /* What became of one host. */
 struct fate {
@@ -126,17 +120,13 @@ static bool run_once(struct sim_trial *t, uint32_t hosts, uint32_t crashed, uint
 		     struct sums *s)
 {
 	struct watch w = {.trial = t, .run = run, .crashed = crashed, .sums = s};
-	struct cluster_opts o;
 	struct cluster *c;
 	struct sim_traffic before;
 	bool has_joined;
 
-	sim_large_opts(&o, t->seed + run);
-	c = cluster_new(hosts, &o);
+	c = sim_large_cluster(hosts, t->seed + run, on_event, &w);
 	w.fates = calloc(hosts, sizeof(*w.fates));
 	assert(w.fates != NULL);
-	c->on_event = on_event;
-	c->on_event_ctx = &w;
 	has_joined = sim_join_all(t, c, run);
 	if (has_joined) {
 		w.began = cluster_now(c);
@@ -169,11 +159,7 @@ static bool run_size(struct sim_trial *t, uint32_t hosts, uint32_t crashed)
 		sim_samples_at(&s.all, 500), sim_samples_at(&s.all, 990),
 		sim_samples_at(&s.all, 1000), SIM_NUMBER(s.missed), SIM_NUMBER(s.wrong),
 		sim_samples_mean(&s.datagrams), sim_samples_mean(&s.sent)});
-	sim_samples_free(&s.first);
-	sim_samples_free(&s.each);
-	sim_samples_free(&s.all);
-	sim_samples_free(&s.datagrams);
-	sim_samples_free(&s.sent);
+	SIM_SAMPLES_FREE(&s.first, &s.each, &s.all, &s.datagrams, &s.sent);
 	return is_fine && s.missed == 0 && s.wrong == 0;
 }
 

@@ -15,24 +15,18 @@
 #define CALM (20 * KITH_SECOND)
 enum { LEAVE_PERCENT = 30 };
 
-static const struct sim_table tables[] = {
-	{"sizes",
-	 {{"hosts", "", 0},
-	  {"came", "", 0},
-	  {"left", "", 0},
-	  {"runs", "", 0},
-	  {"in_median", "s", 2},
-	  {"in_max", "s", 2},
-	  {"out_median", "s", 2},
-	  {"out_max", "s", 2},
-	  {"missed", "", 0},
-	  {"false", "", 0},
-	  {"datagrams", "/host", 0},
-	  {"sent", "B/host", 0},
-	  {NULL, NULL, 0}},
-	 false},
-	{NULL, {{NULL, NULL, 0}}, false},
-};
+static const struct sim_table tables[] = SIM_ONE_TABLE("sizes",
+	{"hosts", "", 0},
+	{"came", "", 0},
+	{"left", "", 0},
+	{"runs", "", 0},
+	{"in_median", "s", 2},
+	{"in_max", "s", 2},
+	{"out_median", "s", 2},
+	{"out_max", "s", 2},
+	{"missed", "", 0},
+	{"false", "", 0},
+	SIM_TRAFFIC_TOTAL_COLUMNS);
 
 struct sums {
 	struct sim_samples in, out, datagrams, sent;
@@ -105,16 +99,12 @@ static bool run_once(struct sim_trial *t, uint32_t hosts, uint32_t run, struct s
 	const uint32_t all = hosts + hosts / 2;
 	struct watch w = {.sums = s};
 	struct sim_traffic before;
-	struct cluster_opts o;
 	struct cluster *c;
 	bool has_joined;
 
-	sim_large_opts(&o, t->seed + run);
-	c = cluster_new(all, &o);
+	c = sim_large_cluster(all, t->seed + run, on_event, &w);
 	w.leaves = calloc(all, sizeof(*w.leaves));
 	assert(w.leaves != NULL);
-	c->on_event = on_event;
-	c->on_event_ctx = &w;
 	has_joined = sim_join_some(t, c, hosts, run);
 	if (has_joined) {
 		before = sim_traffic_of(c);
@@ -147,10 +137,7 @@ static bool run_size(struct sim_trial *t, uint32_t hosts)
 		sim_samples_at(&s.in, 500), sim_samples_at(&s.in, 1000), sim_samples_at(&s.out, 500),
 		sim_samples_at(&s.out, 1000), SIM_NUMBER(s.missed), SIM_NUMBER(s.wrong),
 		sim_samples_mean(&s.datagrams), sim_samples_mean(&s.sent)});
-	sim_samples_free(&s.in);
-	sim_samples_free(&s.out);
-	sim_samples_free(&s.datagrams);
-	sim_samples_free(&s.sent);
+	SIM_SAMPLES_FREE(&s.in, &s.out, &s.datagrams, &s.sent);
 	return is_fine && s.missed == 0 && s.wrong == 0;
 }
 

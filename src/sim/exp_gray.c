@@ -21,28 +21,22 @@
 #define FLIP (20 * KITH_SECOND)
 enum { LOSSY_ZONE = NET_ZONES_MAX - 1, LOSSY_PPM = 800000 };
 
-static const struct sim_table tables[] = {
-	{"sizes",
-	 {{"hosts", "", 0},
-	  {"faulty", "", 0},
-	  {"runs", "", 0},
-	  {"minutes", "", 0},
-	  {"false", "", 0},
-	  {"first_median", "s", 1},
-	  {"missed", "", 0},
-	  {"early", "/10min", 2},
-	  {"late", "/10min", 2},
-	  {"late_max", "/10min", 2},
-	  {"said", "/min", 1},
-	  {"refuted", "/min", 1},
-	  {"by_well", "/min", 1},
-	  {"lost", "", 2},
-	  {"datagrams", "/s/host", 1},
-	  {"sent", "B/s/host", 0},
-	  {NULL, NULL, 0}},
-	 false},
-	{NULL, {{NULL, NULL, 0}}, false},
-};
+static const struct sim_table tables[] = SIM_ONE_TABLE("sizes",
+	{"hosts", "", 0},
+	{"faulty", "", 0},
+	{"runs", "", 0},
+	{"minutes", "", 0},
+	{"false", "", 0},
+	{"first_median", "s", 1},
+	{"missed", "", 0},
+	{"early", "/10min", 2},
+	{"late", "/10min", 2},
+	{"late_max", "/10min", 2},
+	{"said", "/min", 1},
+	{"refuted", "/min", 1},
+	{"by_well", "/min", 1},
+	{"lost", "", 2},
+	SIM_TRAFFIC_RATE_COLUMNS);
 
 /* What became of a faulty host. */
 struct fate {
@@ -207,19 +201,15 @@ static bool run_once(struct sim_trial *t, uint32_t hosts, uint32_t faulty, kith_
 {
 	const bool flips = t->experiment == &sim_flipflop;
 	struct watch w = {.faulty = faulty, .sums = s};
-	struct cluster_opts o;
 	struct cluster *c;
 	struct sim_traffic before;
 	struct signed_words words, words_after;
 	const double host_s = (double)length / 1e6 * hosts;
 	bool has_joined;
 
-	sim_large_opts(&o, t->seed + run);
-	c = cluster_new(hosts, &o);
+	c = sim_large_cluster(hosts, t->seed + run, on_event, &w);
 	w.fates = calloc(hosts, sizeof(*w.fates));
 	assert(w.fates != NULL);
-	c->on_event = on_event;
-	c->on_event_ctx = &w;
 	has_joined = sim_join_all(t, c, run);
 	if (has_joined) {
 		kith_us at;
@@ -263,15 +253,8 @@ static bool run_size(struct sim_trial *t, uint32_t hosts, uint32_t faulty, kith_
 		sim_samples_at(&s.late, 1000), sim_samples_mean(&s.said), sim_samples_mean(&s.refuted),
 		sim_samples_mean(&s.by_well), sim_samples_mean(&s.lost), sim_samples_mean(&s.datagrams),
 		sim_samples_mean(&s.sent)});
-	sim_samples_free(&s.first);
-	sim_samples_free(&s.early);
-	sim_samples_free(&s.late);
-	sim_samples_free(&s.said);
-	sim_samples_free(&s.refuted);
-	sim_samples_free(&s.by_well);
-	sim_samples_free(&s.lost);
-	sim_samples_free(&s.datagrams);
-	sim_samples_free(&s.sent);
+	SIM_SAMPLES_FREE(&s.first, &s.early, &s.late, &s.said, &s.refuted, &s.by_well, &s.lost,
+			 &s.datagrams, &s.sent);
 	return is_fine && s.wrong == 0;
 }
 

@@ -10,24 +10,18 @@
 
 #define WITHIN (120 * KITH_SECOND)
 
-static const struct sim_table tables[] = {
-	{"sizes",
-	 {{"hosts", "", 0},
-	  {"island", "", 0},
-	  {"cut", "s", 0},
-	  {"restarted", "", 0},
-	  {"runs", "", 0},
-	  {"alive_median", "s", 2},
-	  {"alive_max", "s", 2},
-	  {"same_median", "s", 2},
-	  {"same_max", "s", 2},
-	  {"missed", "", 0},
-	  {"datagrams", "/host", 0},
-	  {"sent", "B/host", 0},
-	  {NULL, NULL, 0}},
-	 false},
-	{NULL, {{NULL, NULL, 0}}, false},
-};
+static const struct sim_table tables[] = SIM_ONE_TABLE("sizes",
+	{"hosts", "", 0},
+	{"island", "", 0},
+	{"cut", "s", 0},
+	{"restarted", "", 0},
+	{"runs", "", 0},
+	{"alive_median", "s", 2},
+	{"alive_max", "s", 2},
+	{"same_median", "s", 2},
+	{"same_max", "s", 2},
+	{"missed", "", 0},
+	SIM_TRAFFIC_TOTAL_COLUMNS);
 
 struct sums {
 	struct sim_samples alive, same, datagrams, sent;
@@ -73,13 +67,11 @@ static void fall_apart(struct sim_trial *t, struct cluster *c, uint32_t run, con
 static bool run_once(struct sim_trial *t, const struct fall *f, uint32_t run, struct sums *s)
 {
 	struct sim_traffic before;
-	struct cluster_opts o;
 	struct cluster *c;
 	kith_us began;
 	bool has_joined;
 
-	sim_large_opts(&o, t->seed + run);
-	c = cluster_new(f->hosts, &o);
+	c = sim_large_cluster(f->hosts, t->seed + run, NULL, NULL);
 	has_joined = sim_join_all(t, c, run);
 	if (has_joined) {
 		fall_apart(t, c, run, f);
@@ -112,10 +104,7 @@ static bool run_row(struct sim_trial *t, const struct fall *f)
 		sim_samples_at(&s.alive, 500), sim_samples_at(&s.alive, 1000),
 		sim_samples_at(&s.same, 500), sim_samples_at(&s.same, 1000), SIM_NUMBER(s.missed),
 		sim_samples_mean(&s.datagrams), sim_samples_mean(&s.sent)});
-	sim_samples_free(&s.alive);
-	sim_samples_free(&s.same);
-	sim_samples_free(&s.datagrams);
-	sim_samples_free(&s.sent);
+	SIM_SAMPLES_FREE(&s.alive, &s.same, &s.datagrams, &s.sent);
 	return is_fine && s.missed == 0;
 }
 

@@ -16,24 +16,18 @@
 
 #define GONE_WITHIN (120 * KITH_SECOND)
 
-static const struct sim_table tables[] = {
-	{"ways",
-	 {{"way", "", -1},
-	  {"hosts", "", 0},
-	  {"insiders", "", 0},
-	  {"minutes", "", 0},
-	  {"failed", "", 0},
-	  {"suspected", "/min", 2},
-	  {"refuted", "/min", 1},
-	  {"checked", "/s/host", 1},
-	  {"datagrams", "/s/host", 1},
-	  {"sent", "B/s/host", 0},
-	  {"gone_max", "s", 1},
-	  {"missed", "", 0},
-	  {NULL, NULL, 0}},
-	 false},
-	{NULL, {{NULL, NULL, 0}}, false},
-};
+static const struct sim_table tables[] = SIM_ONE_TABLE("ways",
+	{"way", "", -1},
+	{"hosts", "", 0},
+	{"insiders", "", 0},
+	{"minutes", "", 0},
+	{"failed", "", 0},
+	{"suspected", "/min", 2},
+	{"refuted", "/min", 1},
+	{"checked", "/s/host", 1},
+	SIM_TRAFFIC_RATE_COLUMNS,
+	{"gone_max", "s", 1},
+	{"missed", "", 0});
 
 struct sums {
 	struct sim_samples checked, datagrams, sent, gone;
@@ -139,17 +133,13 @@ static void go_on(struct sim_trial *t, struct cluster *c, const struct setting *
 static bool run_once(struct sim_trial *t, const struct setting *g, uint32_t run, struct sums *s)
 {
 	struct watch w = {.sums = s, .gone = CLUSTER_ANY};
-	struct cluster_opts o;
 	struct cluster *c;
 	uint32_t i;
 	bool has_joined;
 
-	sim_large_opts(&o, t->seed + run);
-	c = cluster_new(g->hosts, &o);
+	c = sim_large_cluster(g->hosts, t->seed + run, on_event, &w);
 	w.is_insider = calloc(g->hosts, sizeof(*w.is_insider));
 	assert(w.is_insider != NULL);
-	c->on_event = on_event;
-	c->on_event_ctx = &w;
 	has_joined = sim_join_all(t, c, run);
 	if (has_joined) {
 		c->net.weather.loss_ppm = g->loss_ppm;
@@ -181,10 +171,7 @@ static bool run_setting(struct sim_trial *t, const struct setting *g)
 		SIM_NUMBER((double)s.refuted / minutes), sim_samples_mean(&s.checked),
 		sim_samples_mean(&s.datagrams), sim_samples_mean(&s.sent), sim_samples_at(&s.gone, 1000),
 		SIM_NUMBER(s.missed)});
-	sim_samples_free(&s.checked);
-	sim_samples_free(&s.datagrams);
-	sim_samples_free(&s.sent);
-	sim_samples_free(&s.gone);
+	SIM_SAMPLES_FREE(&s.checked, &s.datagrams, &s.sent, &s.gone);
 	return is_fine && s.failed == 0 && s.missed == 0;
 }
 

@@ -12,24 +12,19 @@
 
 #define WITHIN (60 * KITH_SECOND)
 
-static const struct sim_table tables[] = {
-	{"sizes",
-	 {{"hosts", "", 0},
-	  {"loss", "%", 1},
-	  {"way", "", -1},
-	  {"runs", "", 0},
-	  {"joined", "", 0},
-	  {"missed", "", 0},
-	  {"median", "s", 2},
-	  {"p99", "s", 2},
-	  {"max", "s", 2},
-	  {"all_median", "s", 2},
-	  {"all_max", "s", 2},
-	  {"sent", "B/host", 0},
-	  {NULL, NULL, 0}},
-	 false},
-	{NULL, {{NULL, NULL, 0}}, false},
-};
+static const struct sim_table tables[] = SIM_ONE_TABLE("sizes",
+	{"hosts", "", 0},
+	{"loss", "%", 1},
+	{"way", "", -1},
+	{"runs", "", 0},
+	{"joined", "", 0},
+	{"missed", "", 0},
+	{"median", "s", 2},
+	{"p99", "s", 2},
+	{"max", "s", 2},
+	{"all_median", "s", 2},
+	{"all_max", "s", 2},
+	{"sent", "B/host", 0});
 
 struct sums {
 	struct sim_samples took, all, sent;
@@ -146,9 +141,7 @@ static bool run_row(struct sim_trial *t, uint32_t hosts, uint32_t loss_ppm, bool
 		sim_samples_at(&s.took, 500), sim_samples_at(&s.took, 990), sim_samples_at(&s.took, 1000),
 		sim_samples_at(&s.all, 500), sim_samples_at(&s.all, 1000), sim_samples_mean(&s.sent)});
 	is_fine = s.missed == 0 && s.all.count == t->runs;
-	sim_samples_free(&s.took);
-	sim_samples_free(&s.all);
-	sim_samples_free(&s.sent);
+	SIM_SAMPLES_FREE(&s.took, &s.all, &s.sent);
 	return is_fine;
 }
 

@@ -63,8 +63,7 @@ static const struct sim_table tables[] = {
 		     {"crash_all", "s", 2},
 		     {"crash_p99", "s", 2},
 		     {"missed", "", 0},
-		     {"datagrams", "/s/host", 1},
-		     {"sent", "B/s/host", 0},
+		     SIM_TRAFFIC_RATE_COLUMNS,
 		     {NULL, NULL, 0}},
 		    .is_detail = false},
 	[RELATIVE] = {"relative",
@@ -449,12 +448,9 @@ static enum sim_exit run(struct sim_trial *t)
 	for (i = 0; i < CONFIGURATION_COUNT; i++)
 		show_relative(t, &configurations[i], &totals[i], &totals[0]);
 	for (i = 0; i < CONFIGURATION_COUNT; i++) {
-		sim_samples_free(&totals[i].blocked.first);
-		sim_samples_free(&totals[i].blocked.all);
-		sim_samples_free(&totals[i].crashed.first);
-		sim_samples_free(&totals[i].crashed.all);
-		sim_samples_free(&totals[i].datagrams);
-		sim_samples_free(&totals[i].sent);
+		SIM_SAMPLES_FREE(&totals[i].blocked.first, &totals[i].blocked.all,
+				 &totals[i].crashed.first, &totals[i].crashed.all,
+				 &totals[i].datagrams, &totals[i].sent);
 	}
 	return result;
 }

@@ -19,22 +19,16 @@ enum shape { PAIR, BRIDGE, FEW, SHAPE_COUNT };
 static const char *const names[SHAPE_COUNT] = {"pair", "bridge", "few"};
 enum { REACHED = 3 }; /* by the host of FEW */
 
-static const struct sim_table tables[] = {
-	{"shapes",
-	 {{"hosts", "", 0},
-	  {"shape", "", -1},
-	  {"runs", "", 0},
-	  {"minutes", "", 0},
-	  {"suspect", "/10min", 1},
-	  {"failed", "/10min", 1},
-	  {"failed_near", "/10min", 1},
-	  {"down", "", 0},
-	  {"datagrams", "/s/host", 1},
-	  {"sent", "B/s/host", 0},
-	  {NULL, NULL, 0}},
-	 false},
-	{NULL, {{NULL, NULL, 0}}, false},
-};
+static const struct sim_table tables[] = SIM_ONE_TABLE("shapes",
+	{"hosts", "", 0},
+	{"shape", "", -1},
+	{"runs", "", 0},
+	{"minutes", "", 0},
+	{"suspect", "/10min", 1},
+	{"failed", "/10min", 1},
+	{"failed_near", "/10min", 1},
+	{"down", "", 0},
+	SIM_TRAFFIC_RATE_COLUMNS);
 
 struct watch {
 	enum shape shape;
@@ -100,15 +94,11 @@ static bool run_once(struct sim_trial *t, uint32_t hosts, enum shape shape, kith
 	const double ten_minutes = (double)length / 600e6;
 	struct watch w = {.shape = shape};
 	struct sim_traffic before;
-	struct cluster_opts o;
 	struct cluster *c;
 	kith_us until;
 	bool has_joined;
 
-	sim_large_opts(&o, t->seed + run);
-	c = cluster_new(hosts, &o);
-	c->on_event = on_event;
-	c->on_event_ctx = &w;
+	c = sim_large_cluster(hosts, t->seed + run, on_event, &w);
 	has_joined = sim_join_all(t, c, run);
 	if (has_joined) {
 		cut_all(c, shape);
@@ -146,12 +136,7 @@ static bool run_row(struct sim_trial *t, uint32_t hosts, enum shape shape, kith_
 		sim_samples_mean(&s.failed), failed, sim_samples_at(&s.down, 1000),
 		sim_samples_mean(&s.datagrams), sim_samples_mean(&s.sent)});
 	is_fine = is_fine && failed.number <= 0;
-	sim_samples_free(&s.suspect);
-	sim_samples_free(&s.failed);
-	sim_samples_free(&s.near);
-	sim_samples_free(&s.down);
-	sim_samples_free(&s.datagrams);
-	sim_samples_free(&s.sent);
+	SIM_SAMPLES_FREE(&s.suspect, &s.failed, &s.near, &s.down, &s.datagrams, &s.sent);
 	return is_fine;
 }
 

@@ -22,25 +22,20 @@ static const kith_us one_way_us[REGIONS][REGIONS] = {
 	{54 * KITH_MS, 110 * KITH_MS, 150},
 };
 
-static const struct sim_table tables[] = {
-	{"sizes",
-	 {{"hosts", "", 0},
-	  {"zones", "", 0},
-	  {"minutes", "", 0},
-	  {"false", "", 0},
-	  {"change_median", "s", 2},
-	  {"change_max", "s", 2},
-	  {"silent_median", "s", 1},
-	  {"silent_max", "s", 1},
-	  {"cut_max", "s", 1},
-	  {"heal_max", "s", 1},
-	  {"missed", "", 0},
-	  {"sent", "B/s/host", 0},
-	  {"crossing", "B/s/host", 0},
-	  {NULL, NULL, 0}},
-	 false},
-	{NULL, {{NULL, NULL, 0}}, false},
-};
+static const struct sim_table tables[] = SIM_ONE_TABLE("sizes",
+	{"hosts", "", 0},
+	{"zones", "", 0},
+	{"minutes", "", 0},
+	{"false", "", 0},
+	{"change_median", "s", 2},
+	{"change_max", "s", 2},
+	{"silent_median", "s", 1},
+	{"silent_max", "s", 1},
+	{"cut_max", "s", 1},
+	{"heal_max", "s", 1},
+	{"missed", "", 0},
+	{"sent", "B/s/host", 0},
+	{"crossing", "B/s/host", 0});
 
 struct sums {
 	struct sim_samples change, silent, cut, heal, sent, crossing;
@@ -189,15 +184,11 @@ static bool run_once(struct sim_trial *t, uint32_t hosts, bool named, uint32_t r
 	const double by = (double)length / KITH_SECOND * hosts;
 	struct sim_samples unused = {0};
 	struct sim_traffic before;
-	struct cluster_opts o;
 	struct cluster *c;
 	uint64_t crossed;
 	bool has_joined;
 
-	sim_large_opts(&o, t->seed + run);
-	c = cluster_new(hosts, &o);
-	c->on_event = on_event;
-	c->on_event_ctx = &w;
+	c = sim_large_cluster(hosts, t->seed + run, on_event, &w);
 	set_regions(c, named);
 	has_joined = sim_join_all(t, c, run);
 	if (has_joined) {
@@ -231,12 +222,7 @@ static bool run_row(struct sim_trial *t, uint32_t hosts, bool named, kith_us len
 		sim_samples_at(&s.silent, 500), sim_samples_at(&s.silent, 1000),
 		sim_samples_at(&s.cut, 1000), sim_samples_at(&s.heal, 1000), SIM_NUMBER(s.missed),
 		sim_samples_mean(&s.sent), sim_samples_mean(&s.crossing)});
-	sim_samples_free(&s.change);
-	sim_samples_free(&s.silent);
-	sim_samples_free(&s.cut);
-	sim_samples_free(&s.heal);
-	sim_samples_free(&s.sent);
-	sim_samples_free(&s.crossing);
+	SIM_SAMPLES_FREE(&s.change, &s.silent, &s.cut, &s.heal, &s.sent, &s.crossing);
 	return is_fine && s.missed == 0 && s.wrong == 0;
 }
 

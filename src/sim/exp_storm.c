@@ -15,26 +15,20 @@
 #define STEP (10 * KITH_MS)
 enum { LEAVES = 10 };
 
-static const struct sim_table tables[] = {
-	{"sizes",
-	 {{"hosts", "", 0},
-	  {"changes", "/s", 0},
-	  {"runs", "", 0},
-	  {"leaves", "", 0},
-	  {"each_median", "s", 3},
-	  {"each_p99", "s", 3},
-	  {"all_median", "s", 3},
-	  {"all_max", "s", 3},
-	  {"missed", "", 0},
-	  {"false", "", 0},
-	  {"queue_max", "", 0},
-	  {"same", "s", 1},
-	  {"datagrams", "/s/host", 1},
-	  {"sent", "B/s/host", 0},
-	  {NULL, NULL, 0}},
-	 false},
-	{NULL, {{NULL, NULL, 0}}, false},
-};
+static const struct sim_table tables[] = SIM_ONE_TABLE("sizes",
+	{"hosts", "", 0},
+	{"changes", "/s", 0},
+	{"runs", "", 0},
+	{"leaves", "", 0},
+	{"each_median", "s", 3},
+	{"each_p99", "s", 3},
+	{"all_median", "s", 3},
+	{"all_max", "s", 3},
+	{"missed", "", 0},
+	{"false", "", 0},
+	{"queue_max", "", 0},
+	{"same", "s", 1},
+	SIM_TRAFFIC_RATE_COLUMNS);
 
 struct sums {
 	struct sim_samples each, all, same, datagrams, sent;
@@ -121,16 +115,12 @@ static bool run_once(struct sim_trial *t, uint32_t hosts, uint32_t rate, uint32_
 {
 	struct watch w = {.sums = s, .rate = rate, .who = CLUSTER_ANY};
 	struct sim_traffic before;
-	struct cluster_opts o;
 	struct cluster *c;
 	kith_us began;
 	bool has_joined;
 	uint32_t i;
 
-	sim_large_opts(&o, t->seed + run);
-	c = cluster_new(hosts, &o);
-	c->on_event = on_event;
-	c->on_event_ctx = &w;
+	c = sim_large_cluster(hosts, t->seed + run, on_event, &w);
 	has_joined = sim_join_all(t, c, run);
 	if (has_joined) {
 		w.is_on = true;
@@ -170,11 +160,7 @@ static bool run_row(struct sim_trial *t, uint32_t hosts, uint32_t rate)
 		SIM_NUMBER(s.missed), SIM_NUMBER(s.wrong), SIM_NUMBER(s.queue_max),
 		sim_samples_at(&s.same, 1000), sim_samples_mean(&s.datagrams),
 		sim_samples_mean(&s.sent)});
-	sim_samples_free(&s.each);
-	sim_samples_free(&s.all);
-	sim_samples_free(&s.same);
-	sim_samples_free(&s.datagrams);
-	sim_samples_free(&s.sent);
+	SIM_SAMPLES_FREE(&s.each, &s.all, &s.same, &s.datagrams, &s.sent);
 	return is_fine && s.missed == 0 && s.wrong == 0;
 }
 

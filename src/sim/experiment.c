@@ -137,6 +137,12 @@ void sim_samples_free(struct sim_samples *s)
 	memset(s, 0, sizeof(*s));
 }
 
+void sim_samples_free_all(struct sim_samples *const *list)
+{
+	for (; *list != NULL; list++)
+		sim_samples_free(*list);
+}
+
 static int by_value(const void *a, const void *b)
 {
 	const double x = *(const double *)a, y = *(const double *)b;
@@ -178,6 +184,18 @@ void sim_large_opts(struct cluster_opts *o, uint64_t seed)
 	o->max_members = CLUSTER_NODES_MAX;
 	/* As network cards hand them over: several at once. */
 	o->segment = 64 * 1024;
+}
+
+struct cluster *sim_large_cluster(uint32_t hosts, uint64_t seed, cluster_event_fn *on_event, void *ctx)
+{
+	struct cluster_opts o;
+	struct cluster *c;
+
+	sim_large_opts(&o, seed);
+	c = cluster_new(hosts, &o);
+	c->on_event = on_event;
+	c->on_event_ctx = ctx;
+	return c;
 }
 
 bool sim_join_all(struct sim_trial *t, struct cluster *c, uint32_t run)

@@ -75,6 +75,9 @@ struct sim_samples {
 void sim_samples_add(struct sim_samples *s, double value);
 void sim_samples_add_us(struct sim_samples *s, kith_us us); /* as seconds */
 void sim_samples_free(struct sim_samples *s);
+/* Frees each item of a list that ends with NULL. The macro builds the list from its arguments. */
+void sim_samples_free_all(struct sim_samples *const *list);
+#define SIM_SAMPLES_FREE(...) sim_samples_free_all((struct sim_samples *[]){__VA_ARGS__, NULL})
 /* The smallest value that at least this share, in thousandths, of all does not exceed; unknown if
  * there is none. Sorts. */
 struct sim_value sim_samples_at(struct sim_samples *s, uint32_t permille);
@@ -84,6 +87,8 @@ struct sim_value sim_samples_mean(const struct sim_samples *s);
 
 /* What large runs need: no checks, no diaries, no lines. */
 void sim_large_opts(struct cluster_opts *o, uint64_t seed);
+/* Creates a cluster with those options. on_event may be NULL. */
+struct cluster *sim_large_cluster(uint32_t hosts, uint64_t seed, cluster_event_fn *on_event, void *ctx);
 /* Starts all at once with host 0 as their seed, or with --met as ones that know each other. Until all see
  * all, time-outs are learnt and what they told each other of their start is through: among a thousand that
  * takes minutes, and news would have to wait for its turn. False, said on stderr: they did not get
@@ -104,5 +109,8 @@ struct sim_traffic sim_traffic_of(const struct cluster *c);
 /* And since then, by this many hosts, seconds, or both multiplied. */
 void sim_traffic_note(const struct cluster *c, struct sim_traffic before, double by,
 		      struct sim_samples *datagrams, struct sim_samples *sent);
+/* The columns for those two samples: per second, or over the whole run. */
+#define SIM_TRAFFIC_RATE_COLUMNS {"datagrams", "/s/host", 1}, {"sent", "B/s/host", 0}
+#define SIM_TRAFFIC_TOTAL_COLUMNS {"datagrams", "/host", 0}, {"sent", "B/host", 0}
 
 #endif

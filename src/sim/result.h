@@ -25,6 +25,9 @@ struct sim_table {
 	bool is_detail; /* shown as JSON alone */
 };
 
+/* Initialises an array with one table of these columns, and both end marks. */
+#define SIM_ONE_TABLE(title, ...) {{.name = (title), .columns = {__VA_ARGS__}}, {.name = NULL}}
+
 struct sim_value {
 	const char *text; /* static */
 	double number;
