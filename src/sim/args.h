@@ -43,4 +43,11 @@ bool sim_share_parse(const char *text, uint32_t *ppm);
 /* Decimal digits alone. */
 bool sim_number_parse(const char *text, uint64_t max, uint64_t *out);
 
+enum sim_exit {
+	SIM_HELD = 0,   /* all that was claimed held */
+	SIM_BROKEN = 1, /* something did not */
+	SIM_USAGE = 2,  /* a wrong command line, or a scenario that cannot be read */
+	SIM_NO_ROOM = 71 /* the run would not fit into memory, or a file could not be written */
+};
+
 #endif

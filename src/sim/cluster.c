@@ -4,7 +4,7 @@
 #include "core/node/share.h"
 #include "sim/authorities.h"
 #include "sim/claims.h"
-#include "sim/hash.h"
+#include "sim/lookup.h"
 #include "sim/offers.h"
 #include "sim/process.h"
 #include "sim/report.h"
@@ -17,12 +17,6 @@
 #include <string.h>
 
 #define CERTIFICATE_S (400u * 86400u)
-
-struct cluster_name {
-	struct kith_mid mid;
-	uint32_t index;
-	UT_hash_handle hh;
-};
 
 static void on_stranger(struct cluster_stranger *s, const struct net_input *in)
 {
@@ -255,14 +249,6 @@ void cluster_free(struct cluster **cp)
 	*cp = NULL;
 }
 
-uint32_t cluster_index(const struct cluster *c, const struct kith_mid *mid)
-{
-	struct cluster_name *name = NULL;
-
-	HASH_FIND(hh, c->by_mid, mid, sizeof(*mid), name);
-	return name != NULL ? name->index : CLUSTER_ANY;
-}
-
 /* --- processes and hosts ---------------------------------------------------------------------- */
 
 void cluster_config(struct cluster *c, uint32_t i, struct kith_config *cfg)
@@ -447,21 +433,6 @@ void cluster_restart_lost_epoch(struct cluster *c, uint32_t i)
 {
 	c->nodes[i].disk_epoch = 0;
 	cluster_restart(c, i);
-}
-
-bool cluster_is_running(const struct cluster *c, uint32_t i)
-{
-	return c->nodes[i].node != NULL && !c->net.hosts[i].stopped;
-}
-
-struct kith_node *cluster_node(struct cluster *c, uint32_t i)
-{
-	return c->nodes[i].node;
-}
-
-struct kith_addr cluster_addr(const struct cluster *c, uint32_t i)
-{
-	return c->net.hosts[i].addrs[0];
 }
 
 /* --- commands --------------------------------------------------------------------------------- */

@@ -256,6 +256,8 @@ void cluster_restart_lost_epoch(struct cluster *c, uint32_t i);
 bool cluster_is_running(const struct cluster *c, uint32_t i);
 struct kith_node *cluster_node(struct cluster *c, uint32_t i); /* for reads */
 struct kith_addr cluster_addr(const struct cluster *c, uint32_t i);
+/* Whether this is an address of host i, or was before it moved. */
+bool cluster_had_addr(const struct cluster *c, uint32_t i, const struct kith_addr *a);
 kith_us cluster_clock(const struct cluster *c, uint32_t i); /* its own monotonic clock */
 
 /* --- commands --------------------------------------------------------------------------------- */

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: ISC */
-#include "sim/cmd_experiment.h"
+/*
+ * `kith-sim experiment NAME`: reads the flags, runs the experiment of that
+ * name and shows its result.
+ */
+#include "sim/command.h"
 
 #include "sim/experiment.h"
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "sim/cmd_swarm.h"
+/* `kith-sim swarm`: many seeds, one after the other, until one breaks something. */
+#include "sim/command.h"
 
 #include "sim/figures.h"
 #include "sim/marks.h"

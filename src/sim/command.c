@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/command.h"
 
-#include "sim/cmd_experiment.h"
-#include "sim/cmd_swarm.h"
-
 #include "sim/clear.h"
 #include "sim/cluster.h"
 

@@ -8,13 +8,6 @@
 
 #include "sim/args.h"
 
-enum sim_exit {
-	SIM_HELD = 0,   /* all that was claimed held */
-	SIM_BROKEN = 1, /* something did not */
-	SIM_USAGE = 2,  /* a wrong command line, or a scenario that cannot be read */
-	SIM_NO_ROOM = 71 /* the run would not fit into memory, or a file could not be written */
-};
-
 /* A row for the table of a command whose runs may be large. */
 #define SIM_CLEAR_FLAG \
 	{"clear", NULL, "use fast mock cryptography and shared records, for large runs"}
@@ -38,5 +31,11 @@ extern const struct sim_flag sim_bench_flags[];
 enum sim_exit sim_cmd_check(const struct sim_args *a);
 enum sim_exit sim_cmd_run(const struct sim_args *a);
 extern const struct sim_flag sim_run_flags[];
+extern const struct sim_flag sim_experiment_flags[];
+enum sim_exit sim_cmd_experiment(const struct sim_args *a);
+extern const struct sim_flag sim_swarm_flags[];
+enum sim_exit sim_cmd_swarm(const struct sim_args *a);
+extern const struct sim_flag sim_replay_flags[];
+enum sim_exit sim_cmd_replay(const struct sim_args *a);
 
 #endif

@@ -11,7 +11,6 @@
 
 #include "sim/args.h"
 #include "sim/cluster.h"
-#include "sim/command.h"
 #include "sim/result.h"
 
 enum { SIM_LIST_MAX = 16 };

@@ -20,11 +20,9 @@ libkith_sim_la_SOURCES = \
 	%D%/claims.h \
 	%D%/cluster.c \
 	%D%/cluster.h \
-	%D%/cmd_run.c \
 	%D%/cmd_experiment.c \
-	%D%/cmd_experiment.h \
+	%D%/cmd_run.c \
 	%D%/cmd_swarm.c \
-	%D%/cmd_swarm.h \
 	%D%/exp_bootstrap.c \
 	%D%/exp_change.c \
 	%D%/exp_churn.c \
@@ -45,8 +43,6 @@ libkith_sim_la_SOURCES = \
 	%D%/figures.c \
 	%D%/figures.h \
 	%D%/hash.h \
-	%D%/marks.c \
-	%D%/marks.h \
 	%D%/insider.c \
 	%D%/insider.h \
 	%D%/insider_act.c \
@@ -55,6 +51,10 @@ libkith_sim_la_SOURCES = \
 	%D%/ledger.h \
 	%D%/look.c \
 	%D%/look.h \
+	%D%/lookup.c \
+	%D%/lookup.h \
+	%D%/marks.c \
+	%D%/marks.h \
 	%D%/net.c \
 	%D%/net.h \
 	%D%/nettcp.c \
@@ -67,18 +67,12 @@ libkith_sim_la_SOURCES = \
 	%D%/process.h \
 	%D%/report.c \
 	%D%/report.h \
+	%D%/result.c \
+	%D%/result.h \
 	%D%/room.c \
 	%D%/room.h \
 	%D%/scenario.c \
 	%D%/scenario.h \
-	%D%/verbs.c \
-	%D%/verbs.h \
-	%D%/verbs_claim.c \
-	%D%/verbs_claim.h \
-	%D%/verbs_trust.c \
-	%D%/verbs_trust.h \
-	%D%/result.c \
-	%D%/result.h \
 	%D%/swarm.c \
 	%D%/swarm.h \
 	%D%/swarm_fault.c \
@@ -87,6 +81,12 @@ libkith_sim_la_SOURCES = \
 	%D%/swarm_plan.h \
 	%D%/swarm_strike.c \
 	%D%/swarm_strike.h \
+	%D%/verbs.c \
+	%D%/verbs.h \
+	%D%/verbs_claim.c \
+	%D%/verbs_claim.h \
+	%D%/verbs_trust.c \
+	%D%/verbs_trust.h \
 	%D%/watch.c \
 	%D%/watch.h \
 	%D%/world.c \

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/process.h"
 
-#include "sim/faults.h"
 #include "sim/hash.h"
 #include "sim/insider.h"
 #include "sim/report.h"
