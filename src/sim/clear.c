@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/clear.h"
 
-#include "sim/hash.h"
+#include "sim/common/hash.h"
 
 #include <stdint.h>
 #include <string.h>

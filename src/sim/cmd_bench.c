@@ -4,9 +4,9 @@
  * claims: nothing here fails for being slow.
  */
 #include "sim/clear.h"
-#include "sim/claims.h"
+#include "sim/world/claims.h"
 #include "sim/command.h"
-#include "sim/experiment.h"
+#include "sim/experiments/experiment.h"
 
 #include <stdio.h>
 #include <string.h>

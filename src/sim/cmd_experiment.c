@@ -5,7 +5,7 @@
  */
 #include "sim/command.h"
 
-#include "sim/experiment.h"
+#include "sim/experiments/experiment.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  */
 #include "sim/command.h"
 
-#include "sim/scenario.h"
+#include "sim/scenario/scenario.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,9 +2,9 @@
 /* `kith-sim swarm`: many seeds, one after the other, until one breaks something. */
 #include "sim/command.h"
 
-#include "sim/figures.h"
-#include "sim/marks.h"
-#include "sim/swarm.h"
+#include "sim/common/figures.h"
+#include "sim/swarm/marks.h"
+#include "sim/swarm/swarm.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #include "sim/command.h"
 
 #include "sim/clear.h"
-#include "sim/cluster.h"
+#include "sim/world/cluster.h"
 
 #include <malloc.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #ifndef KITH_SIM_COMMAND_H
 #define KITH_SIM_COMMAND_H
 
-#include "sim/args.h"
+#include "sim/common/args.h"
 
 /* A row for the table of a command whose runs may be large. */
 #define SIM_CLEAR_FLAG \

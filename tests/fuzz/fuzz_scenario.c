@@ -3,7 +3,7 @@
  * Bytes as a scenario: it is read or refused, with each mistake on a line of its own that names the
  * file and the line; what was read is freed whole. Hosts are few, or a set of all would cost time only.
  */
-#include "sim/scenario.h"
+#include "sim/scenario/scenario.h"
 
 #include "base/check.h"
 

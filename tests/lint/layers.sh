@@ -286,7 +286,7 @@ done
 
 # What the simulator knows of a node it reads as an application would, but for insiders and baselines.
 inside_faults() { # SRC
-	grep -l '#[[:space:]]*include[[:space:]]*"core/node/node[.]h"' "$1"/sim/*.[ch] 2>/dev/null |
+	grep -rl --include='*.[ch]' '#[[:space:]]*include[[:space:]]*"core/node/node[.]h"' "$1/sim" |
 		grep -Ev '/(insider[^/]*|baseline[.]c)$' |
 		sed "s|.*|& includes core/node/node.h, which only sim's insider*.c and baseline.c may|"
 }
@@ -376,8 +376,8 @@ int core_count(void); int core_count(void) { return ++calls; }
 C
 mkdir -p "$tmp/src/query"
 printf '#include <ldns/packet.h>\n' >"$tmp/src/query/conn.c"
-mkdir -p "$tmp/src/sim"
-printf '#include "core/node/node.h"\n' >"$tmp/src/sim/checker.c"
+mkdir -p "$tmp/src/sim/world"
+printf '#include "core/node/node.h"\n' >"$tmp/src/sim/world/checker.c"
 cp "$tmp/src/query/conn.c" "$tmp/src/query/dns_more.c"
 mkdir -p "$tmp/src/base"
 printf '#include "core/node/node.h"\n' >"$tmp/src/base/up.c"

@@ -121,8 +121,8 @@ sed -nE 's/^\tX\([A-Z_]+, "([a-z_]+)", KITH_EXIT.*/\1/p' "$top_srcdir/src/query/
 covers "error of a call" src/query/calls.h kith-api.7
 sed -nE 's/^\tX\([A-Z_]+, "([a-z.-]+)", .*/\1/p' "$top_srcdir/src/daemon/log_ids.h" >"$tmp/names"
 covers "line of the log" src/daemon/log_ids.h kithd.8
-sed -nE 's/^\t\{"([a-z-]+)", ".*/\1/p' "$top_srcdir/src/sim/verbs.c" >"$tmp/names"
-covers "statement of a scenario" src/sim/verbs.c kith-scenario.5
+sed -nE 's/^\t\{"([a-z-]+)", ".*/\1/p' "$top_srcdir/src/sim/scenario/verbs.c" >"$tmp/names"
+covers "statement of a scenario" src/sim/scenario/verbs.c kith-scenario.5
 sed -nE 's/^\t\{"([a-z]+)", ".*/\1/p' "$top_srcdir/src/sim/command.c" >"$tmp/names"
 covers "command of kith-sim" src/sim/command.c kith-sim.1
 sed -nE 's/^\t\{"([a-z_]+)", KITH_EXPR_.*/\1/p' "$top_srcdir/src/query/filter.c" | sort -u >"$tmp/names"

@@ -6,7 +6,7 @@
  * holds for every network.
  *
  * A step of the loop is one input of one node. When the faults are over, what is left to do is done, and
- * then all must agree. The claims are called as the simulator's invariants are (src/sim/checker.h), but for
+ * then all must agree. The claims are called as the simulator's invariants are (src/sim/world/checker.h), but for
  * the last two: only a model knows whose look failed, and when nothing is left to do.
  *
  * The environment's WITHOUT leaves out one rule, by its number below, which breaks a claim: model.sh says

@@ -48,7 +48,7 @@ while read -r number rule claim; do
 	case $claim in
 	own_look_convicts | views_agree) ;;
 	*) check "$claim is an invariant of the simulator" \
-		grep -qF "\"$(echo "$claim" | tr _ -)\"" "$top_srcdir/src/sim/checker.h" ;;
+		grep -qF "\"$(echo "$claim" | tr _ -)\"" "$top_srcdir/src/sim/world/checker.h" ;;
 	esac
 done <<-'RULES'
 	1 DISK epoch_is_durable

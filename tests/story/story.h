@@ -7,9 +7,9 @@
 #ifndef KITH_STORY_H
 #define KITH_STORY_H
 
-#include "sim/claims.h"
-#include "sim/faults.h"
-#include "sim/figures.h"
+#include "sim/world/claims.h"
+#include "sim/world/faults.h"
+#include "sim/common/figures.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
  * A host comes back with what it knew (3-membership.md, Healing: kept records): it answers at once,
  * with the age of its knowledge, and finds the others when no seed is where it was.
  */
-#include "sim/offers.h"
+#include "sim/world/offers.h"
 #include "story/story.h"
 
 enum { BACK = 3, GONE = 5 };

@@ -2,7 +2,7 @@
 /*
  * The network of src/sim itself, without any kith node: what the stories rely on.
  */
-#include "sim/nettcp.h"
+#include "sim/world/nettcp.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

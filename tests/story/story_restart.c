@@ -5,7 +5,7 @@
  */
 #include "story/story.h"
 
-#include "sim/watch.h"
+#include "sim/world/watch.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #include "story/story.h"
 
 #include "base/addr.h"
-#include "sim/process.h"
+#include "sim/world/process.h"
 
 enum { SEEDS_MAX = 64 };
 

@@ -5,7 +5,7 @@
  */
 #include "story/story.h"
 
-#include "sim/process.h"
+#include "sim/world/process.h"
 
 #include <string.h>
 

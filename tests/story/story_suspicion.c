@@ -5,7 +5,7 @@
  */
 #include "story/story.h"
 
-#include "sim/baseline.h"
+#include "sim/world/baseline.h"
 #include <string.h>
 
 static uint32_t seq_seen(struct cluster *c, uint32_t observer, uint32_t who)

@@ -7,8 +7,8 @@
  */
 #include "story/story.h"
 
-#include "sim/authorities.h"
-#include "sim/insider_act.h"
+#include "sim/world/authorities.h"
+#include "sim/world/insider_act.h"
 
 #include <string.h>
 

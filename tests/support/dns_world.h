@@ -8,7 +8,7 @@
 #define KITH_TEST_DNS_WORLD_H
 
 #include "query/dns.h"
-#include "sim/alloc_fail.h"
+#include "sim/common/alloc_fail.h"
 #include "support/dns_client.h"
 #include "support/fake_node.h"
 

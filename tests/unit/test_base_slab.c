@@ -2,7 +2,7 @@
 #include "base/slab.h"
 #include "base/mem.h"
 #include "base/rng.h"
-#include "sim/alloc_fail.h"
+#include "sim/common/alloc_fail.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -2,7 +2,7 @@
 #include "query/directory.h"
 #include "base/addr.h"
 #include "base/mem.h"
-#include "sim/alloc_fail.h"
+#include "sim/common/alloc_fail.h"
 #include "support/fake_node.h"
 #include <setjmp.h>
 #include <stdarg.h>

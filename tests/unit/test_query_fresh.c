@@ -14,8 +14,8 @@
 #include "query/directory.h"
 #include "query/http.h"
 #include "query/offers.h"
-#include "sim/offers.h"
-#include "sim/process.h"
+#include "sim/world/offers.h"
+#include "sim/world/process.h"
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #include "query/offers.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "sim/alloc_fail.h"
+#include "sim/common/alloc_fail.h"
 #include "support/fake_node.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/out.h"
 #include "base/mem.h"
-#include "sim/alloc_fail.h"
+#include "sim/common/alloc_fail.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/stream.h"
-#include "sim/alloc_fail.h"
+#include "sim/common/alloc_fail.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>
 #include <stdarg.h>

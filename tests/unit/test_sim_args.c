@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "sim/args.h"
+#include "sim/common/args.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "unit/core/core_fix.h"
 
-#include "sim/baseline.h"
+#include "sim/world/baseline.h"
 
 /* A node that is switched over, a target and some more people; it begins no rounds of its own. */
 struct scene {

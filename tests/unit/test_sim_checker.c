@@ -3,7 +3,7 @@
  * Every invariant of the checker is told something wrong once, and says its own name; what the
  * protocol allows goes by in silence.
  */
-#include "sim/checker.h"
+#include "sim/world/checker.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

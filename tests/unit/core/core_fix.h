@@ -10,7 +10,7 @@
 #include "core/ingest/store.h"
 #include "core/node/node.h"
 #include "seal/certificate.h"
-#include "sim/alloc_fail.h"
+#include "sim/common/alloc_fail.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
