@@ -5,7 +5,7 @@
  *
  *	make tests/bench/bench_seal && tests/bench/bench_seal
  */
-#include "unit/seal_fixture.h"
+#include "unit/seal/seal_fixture.h"
 #include <stdio.h>
 #include <time.h>
 

@@ -3,7 +3,7 @@
  * Bytes as a certificate. What can be read has one spelling: signing what was read gives the same
  * bytes, but for issuer and signature; and it verifies only if it is what the authority signed.
  */
-#include "unit/seal_fixture.h"
+#include "unit/seal/seal_fixture.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len);
 

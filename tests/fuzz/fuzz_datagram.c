@@ -10,7 +10,7 @@
  * inside its buffer and can be sealed again.
  */
 #include "base/cur.h"
-#include "unit/seal_fixture.h"
+#include "unit/seal/seal_fixture.h"
 #include <sodium.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len);

@@ -12,7 +12,7 @@
  * Nothing that a stranger sends opens, but what the corpus holds; no insider is taken for b or a.
  */
 #include "base/cur.h"
-#include "unit/seal_fixture.h"
+#include "unit/seal/seal_fixture.h"
 #include <sodium.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len);

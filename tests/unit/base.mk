@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: ISC
 
 unit_tests += \
-	%D%/test_base_addr \
-	%D%/test_base_crc \
-	%D%/test_base_cur \
-	%D%/test_base_err \
-	%D%/test_base_glob \
-	%D%/test_base_heap \
-	%D%/test_base_list \
-	%D%/test_base_map \
-	%D%/test_base_mem \
-	%D%/test_base_rendezvous \
-	%D%/test_base_rng \
-	%D%/test_base_slab \
-	%D%/test_base_text \
-	%D%/test_base_time
+	%D%/base/test_base_addr \
+	%D%/base/test_base_crc \
+	%D%/base/test_base_cur \
+	%D%/base/test_base_err \
+	%D%/base/test_base_glob \
+	%D%/base/test_base_heap \
+	%D%/base/test_base_list \
+	%D%/base/test_base_map \
+	%D%/base/test_base_mem \
+	%D%/base/test_base_rendezvous \
+	%D%/base/test_base_rng \
+	%D%/base/test_base_slab \
+	%D%/base/test_base_text \
+	%D%/base/test_base_time

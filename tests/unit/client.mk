@@ -5,8 +5,8 @@
 client_ldadd = libkith_support.la libkith_exchange.la libkith_json.la libkith_base.la $(CMOCKA_LIBS)
 
 unit_tests += \
-	%D%/test_client_exchange \
-	%D%/test_client_reply
+	%D%/client/test_client_exchange \
+	%D%/client/test_client_reply
 
-tests_unit_test_client_exchange_LDADD = $(client_ldadd)
-tests_unit_test_client_reply_LDADD = $(client_ldadd)
+tests_unit_client_test_client_exchange_LDADD = $(client_ldadd)
+tests_unit_client_test_client_reply_LDADD = $(client_ldadd)

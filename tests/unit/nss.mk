@@ -2,6 +2,6 @@
 #
 # What glibc calls is tested with getent, in tests/daemon/nss.sh.
 
-unit_tests += %D%/test_nss_message
+unit_tests += %D%/nss/test_nss_message
 
-tests_unit_test_nss_message_LDADD = libkith_nss.la $(CMOCKA_LIBS)
+tests_unit_nss_test_nss_message_LDADD = libkith_nss.la $(CMOCKA_LIBS)

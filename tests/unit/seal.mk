@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: ISC
 
 unit_tests += \
-	%D%/test_seal_certificate \
-	%D%/test_seal_channel \
-	%D%/test_seal_datagram \
-	%D%/test_seal_hash \
-	%D%/test_seal_identity \
-	%D%/test_seal_scope \
-	%D%/test_seal_secret \
-	%D%/test_seal_session \
-	%D%/test_seal_steps \
-	%D%/test_seal_stream \
-	%D%/test_seal_vault \
-	%D%/test_seal_vectors
+	%D%/seal/test_seal_certificate \
+	%D%/seal/test_seal_channel \
+	%D%/seal/test_seal_datagram \
+	%D%/seal/test_seal_hash \
+	%D%/seal/test_seal_identity \
+	%D%/seal/test_seal_scope \
+	%D%/seal/test_seal_secret \
+	%D%/seal/test_seal_session \
+	%D%/seal/test_seal_steps \
+	%D%/seal/test_seal_stream \
+	%D%/seal/test_seal_vault \
+	%D%/seal/test_seal_vectors
 
-EXTRA_DIST += %D%/seal_fixture.h
+EXTRA_DIST += %D%/seal/seal_fixture.h

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: ISC
 
 unit_tests += \
-	%D%/test_sim_args \
-	%D%/test_sim_baseline \
-	%D%/test_sim_checker
+	%D%/sim/common/test_sim_args \
+	%D%/sim/world/test_sim_baseline \
+	%D%/sim/world/test_sim_checker
 
-tests_unit_test_sim_baseline_LDADD = $(core_ldadd)
+tests_unit_sim_world_test_sim_baseline_LDADD = $(core_ldadd)

@@ -288,7 +288,7 @@ static void a_service_has_all_its_keys(void **state)
 	rpc_holds(ask("kith.services", "{}"), "'self':true,'origin':'registered','zone'");
 }
 
-/* Which one it is, is tests/unit/test_base_rendezvous.c's. */
+/* Which one it is, is tests/unit/base/test_base_rendezvous.c's. */
 static void a_key_is_given_to_usable_ones_of_the_name(void **state)
 {
 	struct kith_member *a, *b;

@@ -9,7 +9,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "unit/seal_fixture.h"
+#include "unit/seal/seal_fixture.h"
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/cur.h"
-#include "unit/seal_fixture.h"
+#include "unit/seal/seal_fixture.h"
 #include <sodium.h>
 
 static struct seal_world w;

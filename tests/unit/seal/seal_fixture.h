@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * unit/seal_fixture.h: a cluster with an authority and two members, made of fixed bytes, for the
+ * unit/seal/seal_fixture.h: a cluster with an authority and two members, made of fixed bytes, for the
  * tests and fuzz targets of seal. The same bytes on every machine and in every run.
  */
 #ifndef KITH_TESTS_SEAL_FIXTURE_H

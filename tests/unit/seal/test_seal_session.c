@@ -7,7 +7,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "unit/seal_fixture.h"
+#include "unit/seal/seal_fixture.h"
 
 static struct seal_world w;
 

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/text.h"
-#include "unit/seal_fixture.h"
+#include "unit/seal/seal_fixture.h"
 
 static struct seal_world w;
 
