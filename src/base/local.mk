@@ -40,3 +40,5 @@ libkith_base_la_SOURCES = \
 	%D%/text.c \
 	%D%/text.h \
 	%D%/time.h
+
+EXTRA_DIST += %D%/README.md

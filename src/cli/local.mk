@@ -98,3 +98,5 @@ cli_libs = libkith_cli.la libkith_exchange.la libkith_json.la libkith_files.la l
 bin_PROGRAMS += kith
 kith_SOURCES = %D%/main.c
 kith_LDADD = $(cli_libs)
+
+EXTRA_DIST += %D%/README.md

@@ -28,4 +28,4 @@ if HAVE_VERSION_SCRIPT
 libkith_client_la_LDFLAGS += -Wl,--version-script=$(srcdir)/%D%/libkith-client.map
 endif
 
-EXTRA_DIST += %D%/libkith-client.map
+EXTRA_DIST += %D%/README.md %D%/libkith-client.map

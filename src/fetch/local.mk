@@ -8,5 +8,5 @@ kith_check_SOURCES = %D%/main.c %D%/words.h
 kith_check_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE $(CURL_CFLAGS)
 kith_check_LDADD = $(CURL_LIBS)
 else
-EXTRA_DIST += %D%/main.c %D%/words.h
+EXTRA_DIST += %D%/README.md %D%/main.c %D%/words.h
 endif

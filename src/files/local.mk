@@ -30,3 +30,5 @@ libkith_files_la_SOURCES = \
 	%D%/suggest.h \
 	%D%/vouching.c \
 	%D%/vouching.h
+
+EXTRA_DIST += %D%/README.md

@@ -16,3 +16,5 @@ libnss_kith_la_SOURCES = %D%/nss.c
 libnss_kith_la_LIBADD = libkith_nss.la
 libnss_kith_la_LDFLAGS = $(lib_ldflags) -module -avoid-version -shrext .so.2
 endif
+
+EXTRA_DIST += %D%/README.md

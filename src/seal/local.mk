@@ -22,3 +22,5 @@ libkith_seal_la_SOURCES = \
 	%D%/stream.h \
 	%D%/vault.c \
 	%D%/vault.h
+
+EXTRA_DIST += %D%/README.md

@@ -117,3 +117,5 @@ kith_sim_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=crypto_sign_verify_detached \
 	-Wl,--wrap=randombytes_buf_deterministic
 kith_sim_LDADD = libkith_sim.la $(room_libs) $(SODIUM_LIBS) $(MSGPACK_LIBS)
+
+EXTRA_DIST += %D%/README.md

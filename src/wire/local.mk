@@ -19,3 +19,5 @@ libkith_wire_la_SOURCES = \
 	%D%/service.h \
 	%D%/vouching.c \
 	%D%/vouching.h
+
+EXTRA_DIST += %D%/README.md
