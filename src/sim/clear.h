@@ -8,8 +8,8 @@
  * A clear primitive keeps what the protocol can see of the real one: the same lengths; a tag or
  * signature that fails for another key, another text or a flipped bit; two ends of a key agreement
  * that come to one key; the same bytes for the same input on every machine. It keeps nothing secret
- * and stops nobody who means to forge: insiders (sim/world/insider.h) sign with their own keys, as with the real
- * ones.
+ * and stops nobody who means to forge: insiders (sim/world/insider.h) sign with their own keys, as with
+ * the real ones.
  */
 #ifndef KITH_SIM_CLEAR_H
 #define KITH_SIM_CLEAR_H

@@ -92,7 +92,10 @@ static void who_gives_no_time_reaches_it_too(void)
 	kith_client_free(&other);
 }
 
-/* The choice itself is tests/unit/base/test_base_rendezvous.c's, and that kithd makes the same, client.sh's. */
+/*
+ * The choice itself is tests/unit/base/test_base_rendezvous.c's, and that kithd makes the same,
+ * client.sh's.
+ */
 static void a_key_has_its_place(void)
 {
 	CLAIM(kith_client_pick(c, "web", "anna", 0, MS, &answer) == KITH_EINVAL);

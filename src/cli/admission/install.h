@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * cli/admission/install.h: what `init` and `join` leave on a host: the state directory's files, kith.conf if
- * there is none, and the sentence that says what to start.
+ * cli/admission/install.h: what `init` and `join` leave on a host: the state directory's files,
+ * kith.conf if there is none, and the sentence that says what to start.
  */
 #ifndef KITH_CLI_INSTALL_H
 #define KITH_CLI_INSTALL_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * cli/admission/passphrase.h: the authority's file under a passphrase: who finds the file admits nobody. The
- * words come from the terminal, or from the first line of the file that --passphrase names; never
- * from the command line or the environment, which other users see.
+ * cli/admission/passphrase.h: the authority's file under a passphrase: who finds the file admits
+ * nobody. The words come from the terminal, or from the first line of the file that --passphrase names;
+ * never from the command line or the environment, which other users see.
  */
 #ifndef KITH_CLI_PASSPHRASE_H
 #define KITH_CLI_PASSPHRASE_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * cli/admission/vouch.h: what authorities say of each other, signed here: that one lets another key, or a ticket,
- * admit hosts inside a scope, and that one counts no more. An authority's file holds how it is vouched for
- * itself; what it admits gets that along, so a new host is believed wherever it joins.
+ * cli/admission/vouch.h: what authorities say of each other, signed here: that one lets another key, or
+ * a ticket, admit hosts inside a scope, and that one counts no more. An authority's file holds how it
+ * is vouched for itself; what it admits gets that along, so a new host is believed wherever it joins.
  */
 #ifndef KITH_CLI_VOUCH_H
 #define KITH_CLI_VOUCH_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * cli/rpc/caller.h: asking kithd as a verb does (client/exchange.h has the connection). One request is under
- * way at a time, and each call has --timeout as its deadline, so kith never hangs.
+ * cli/rpc/caller.h: asking kithd as a verb does (client/exchange.h has the connection). One request is
+ * under way at a time, and each call has --timeout as its deadline, so kith never hangs.
  *
  * A failure is recorded in the run (cli/common/cli.h) with its cure: no socket or nobody behind it is
  * UNREACHABLE, no permission DENIED, silence TIMEOUT, an error of kithd what its answer says.

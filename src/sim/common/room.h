@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * sim/common/room.h: whether a cluster fits into the memory that is free, asked before it is made: n hosts hold
- * n x n views of a member, and a run that the kernel ends half-way tells nothing.
+ * sim/common/room.h: whether a cluster fits into the memory that is free, asked before it is made: n
+ * hosts hold n x n views of a member, and a run that the kernel ends half-way tells nothing.
  */
 #ifndef KITH_SIM_ROOM_H
 #define KITH_SIM_ROOM_H

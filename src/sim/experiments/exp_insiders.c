@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * What members achieve that lie (sim/world/insider.h): a row for each of their ways, after one without them.
- * For a while they do as they like at loss; then an honest host loses its power. Measured at the honest
- * hosts: how often one of them was held suspect and failed by another, and signed that it lives; what
- * each checked and sent for it; and how long it took until all knew of the one that was gone.
+ * What members achieve that lie (sim/world/insider.h): a row for each of their ways, after one without
+ * them. For a while they do as they like at loss; then an honest host loses its power. Measured at the
+ * honest hosts: how often one of them was held suspect and failed by another, and signed that it lives;
+ * what each checked and sent for it; and how long it took until all knew of the one that was gone.
  */
 #include "sim/world/claims.h"
 #include "sim/experiments/experiment.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Lifeguard's two experiments (arXiv 1707.00788 §V) with its five configurations and then ours, first
- * without its two further parts (sim/world/baseline.h): some hosts block just before they send and just after
- * they received, while their clocks and timers go on. And a third, for what tells a process that is
- * gone from a host that is silent.
+ * without its two further parts (sim/world/baseline.h): some hosts block just before they send and just
+ * after they received, while their clocks and timers go on. And a third, for what tells a process that
+ * is gone from a host that is silent.
  *
  *	threshold  they block once, for D: when the first healthy host held one of them failed, and
  *	           when all healthy ones did

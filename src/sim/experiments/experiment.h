@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * sim/experiments/experiment.h: what `kith-sim experiment` can measure, as one table (cmd_experiment.c), and what
- * the experiments share: sizes and seeds from the command line, samples, progress.
+ * sim/experiments/experiment.h: what `kith-sim experiment` can measure, as one table
+ * (cmd_experiment.c), and what the experiments share: sizes and seeds from the command line, samples,
+ * progress.
  *
  * To add one: exp_<name>.c, a row in the table, its entry in man/kith-sim.1. The same seed gives the
  * same figures; what the host's clock says goes to the progress line alone.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * sim/scenario/verbs_claim.h: those rows of the table in sim/scenario/verbs.c that let time pass and claim something.
- * One that does not hold ends the run (sim/world/report.h).
+ * sim/scenario/verbs_claim.h: those rows of the table in sim/scenario/verbs.c that let time pass and
+ * claim something. One that does not hold ends the run (sim/world/report.h).
  */
 #ifndef KITH_SIM_VERBS_CLAIM_H
 #define KITH_SIM_VERBS_CLAIM_H

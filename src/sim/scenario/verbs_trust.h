@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* sim/scenario/verbs_trust.h: those rows of the table in sim/scenario/verbs.c that are about authorities. */
+/*
+ * sim/scenario/verbs_trust.h: those rows of the table in sim/scenario/verbs.c that are about
+ * authorities.
+ */
 #ifndef KITH_SIM_VERBS_TRUST_H
 #define KITH_SIM_VERBS_TRUST_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * sim/swarm/swarm_plan.h: what one seed draws for a swarm. Every knob has a generator that only the seed and
- * the knob's name feed: a knob more or a wider range of one changes no other.
+ * sim/swarm/swarm_plan.h: what one seed draws for a swarm. Every knob has a generator that only the
+ * seed and the knob's name feed: a knob more or a wider range of one changes no other.
  */
 #ifndef KITH_SIM_SWARM_PLAN_H
 #define KITH_SIM_SWARM_PLAN_H

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * sim/world/authorities.h: authorities of a simulated cluster besides its own, which hosts are configured with:
- * who vouches for whom, who admitted which host, and what each says of the others. What comes of it is
- * worked out here by the rules of kith-protocol(7) alone, for the core to be held against.
+ * sim/world/authorities.h: authorities of a simulated cluster besides its own, which hosts are
+ * configured with: who vouches for whom, who admitted which host, and what each says of the others.
+ * What comes of it is worked out here by the rules of kith-protocol(7) alone, for the core to be held
+ * against.
  */
 #ifndef KITH_SIM_AUTHORITIES_H
 #define KITH_SIM_AUTHORITIES_H

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * sim/world/insider.h: members that lie. An insider is a host like the others, with a certificate, an identity
- * and the node that ships; but its words pass through here on their way out, and between them it says
- * what it likes, under its own keys. So it knows all that a member knows, is held for one, and no rate
- * or rule of the core binds what it sends.
+ * sim/world/insider.h: members that lie. An insider is a host like the others, with a certificate, an
+ * identity and the node that ships; but its words pass through here on their way out, and between them
+ * it says what it likes, under its own keys. So it knows all that a member knows, is held for one, and
+ * no rate or rule of the core binds what it sends.
  *
  * A datagram's way: the node seals it -> insider_says() opens it, drops or bends messages, and seals the
  * rest -> the network. Beside that, every INSIDER_ACT, one function for each of its ways (insider_act.c)

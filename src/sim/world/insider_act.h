@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * sim/world/insider_act.h: what insiders (sim/world/insider.h) do of their own accord, a function for each way.
+ * sim/world/insider_act.h: what insiders (sim/world/insider.h) do of their own accord, a function for
+ * each way.
  */
 #ifndef KITH_SIM_INSIDER_ACT_H
 #define KITH_SIM_INSIDER_ACT_H

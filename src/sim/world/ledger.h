@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * sim/world/ledger.h: what every owner ever held of itself, as the checker (sim/world/checker.h) writes it down: one
- * entry a content, under the number that it had.
+ * sim/world/ledger.h: what every owner ever held of itself, as the checker (sim/world/checker.h) writes
+ * it down: one entry a content, under the number that it had.
  */
 #ifndef KITH_SIM_LEDGER_H
 #define KITH_SIM_LEDGER_H

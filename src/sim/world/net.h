@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * sim/world/net.h: a network in virtual time. It carries UDP here and TCP in sim/world/nettcp.h, between hosts
- * that are indices; it knows nothing of kith but its addresses.
+ * sim/world/net.h: a network in virtual time. It carries UDP here and TCP in sim/world/nettcp.h,
+ * between hosts that are indices; it knows nothing of kith but its addresses.
  *
  * Life of a datagram: net_udp() shows it to the tap (which may change or swallow it) and sends it
  * through what its path does, stage by stage: MTU, loss, duplication, corruption, the sender's

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * sim/world/offers.h: services in a simulated cluster. What a host offers it offers again at each start, as a
- * daemon does that keeps it; their id is the name.
+ * sim/world/offers.h: services in a simulated cluster. What a host offers it offers again at each
+ * start, as a daemon does that keeps it; their id is the name.
  */
 #ifndef KITH_SIM_OFFERS_H
 #define KITH_SIM_OFFERS_H

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * sim/world/watch.h: shows a cluster to the checker (sim/world/checker.h). The host loop of sim/world/process.h calls
- * in here; nothing happens where no watch is set. A broken invariant ends the run by its name.
+ * sim/world/watch.h: shows a cluster to the checker (sim/world/checker.h). The host loop of
+ * sim/world/process.h calls in here; nothing happens where no watch is set. A broken invariant ends the
+ * run by its name.
  *
  * After every input the own record is read; at the end of a step the view's counts and bounds are,
  * and the members if the view changed. Looking draws no random number and changes no run.
