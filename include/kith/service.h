@@ -34,9 +34,9 @@ struct kith_service_def {
 /* Offers a service to the whole cluster, or changes what is said of it; nothing is sent when nothing
  * differs. It is offered until it is dropped or the node ends, and told as soon as the node has started;
  * the host offers it again after a restart. KITH_EINVAL: a field is out of its range; KITH_ETOOBIG: tags
- * and meta take over KITH_SERVICE_WORDS_MAX bytes, or all else over some 860; KITH_ERIGHT: our certificate
+ * and meta take over KITH_SERVICE_WORDS_MAX bytes, or all else over 894; KITH_ERIGHT: our certificate
  * does not allow the name, or addresses that are not this member's; KITH_EFULL: there are 512, where one
- * that takes over some 860 bytes counts once more for each further 900; KITH_ESTATE after leave;
+ * that takes over about 900 bytes counts once more for each further 900; KITH_ESTATE after leave;
  * KITH_ENOMEM: others may have heard of it, or not, until it is put again. */
 KITH_API KITH_MUST_USE int kith_node_service_put(struct kith_node *n, kith_us now,
 						 const struct kith_service_def *def);

@@ -444,7 +444,7 @@ static void revoke(struct swarm *s, struct kith_rng *r)
 		revoked += s->cluster->nodes[k].is_revoked ? 1 : 0;
 	if (i == NOBODY || who == 0 || (revoked + 1) * 4 > s->plan->hosts)
 		return;
-	swarm_say(s, "n%02u is told that n%02u is revoked", i, who);
+	swarm_say(s, "n%02u receives the revocation of n%02u", i, who);
 	(void)cluster_revoke(s->cluster, i, who);
 }
 

@@ -120,7 +120,7 @@ void cluster_deafen(struct cluster *c, uint32_t i, bool deaf)
 {
 	uint32_t k;
 
-	report_line(c, &c->nodes[i], deaf ? "DEAF" : "HEARS again");
+	report_line(c, &c->nodes[i], deaf ? "DEAF" : "RECEIVES again");
 	for (k = 0; k < c->net.count; k++)
 		if (k != i)
 			net_cut(&c->net, k, i, deaf ? NET_CUT_ALL : 0);
