@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * query/conn.h: one connection: bytes in to requests, replies and records out.
+ * query/conn.h: one connection: its state, output and subscriptions.
  *
  * A request is taken when the one before is answered (no `pending`) and its answer is mostly read
  * (not choked), so a connection holds at most one large reply. Records of subscriptions go between
@@ -11,16 +11,15 @@
 
 #include "query/table.h"
 
+enum { KITH_CONN_BUFFER_KEPT = 16 << 10 }; /* bytes that an idle buffer may keep */
+
 /* NULL: out of memory. */
 struct kith_rpc_conn *kith_conn_new(struct kith_rpc *s, enum kith_rpc_kind kind, void *user);
 void kith_conn_free(struct kith_rpc_conn *c);
-/* The one call of a connection of kind ONCE; args: msgpack, needed until it returns. */
-void kith_conn_call(struct kith_rpc_conn *c, struct kith_rpc_time t, const struct kith_call *call,
-		    struct kith_bytes args);
 /* Whether the whole answer is there, as `out` and `status`; without bytes there was no memory for it. */
 bool kith_conn_is_answered(const struct kith_rpc_conn *c);
-/* Takes the requests that are complete and may be taken now. */
-void kith_conn_work(struct kith_rpc_conn *c, struct kith_rpc_time t);
+/* Returns the current request, without its arguments. */
+struct kith_request kith_conn_request(struct kith_rpc_conn *c, struct kith_rpc_time t);
 /* The pending request, to be answered. */
 struct kith_request kith_conn_pending(struct kith_rpc_conn *c, struct kith_rpc_time t);
 /* It is answered: the next one may be taken, at the next tick. */
@@ -28,6 +27,10 @@ void kith_conn_settled(struct kith_rpc_conn *c);
 /* Something changed that the host must look at. */
 void kith_conn_is_ready(struct kith_rpc_conn *c);
 void kith_conn_shut(struct kith_rpc_conn *c);
+/* Counts and logs malformed input, and closes the connection. */
+void kith_conn_malformed(struct kith_rpc_conn *c);
+/* Ends the client's subscriptions and withdraws the services of its session. */
+void kith_conn_end_session(struct kith_rpc_conn *c);
 
 /* Begins a reply or a record at the end of the output. */
 size_t kith_conn_begin(struct kith_rpc_conn *c);

@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "query/changes.h"
-#include "query/conn.h"
+#include "query/dispatch.h"
 #include "query/filter.h"
 #include "query/http_openapi.h"
 #include "query/json.h"

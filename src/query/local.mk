@@ -36,6 +36,8 @@ libkith_query_la_SOURCES = \
 	%D%/directory.c \
 	%D%/directory.h \
 	%D%/directory_index.c \
+	%D%/dispatch.c \
+	%D%/dispatch.h \
 	%D%/dns_name.c \
 	%D%/dns_name.h \
 	%D%/expr.c \

@@ -4,7 +4,6 @@
 #include "base/time.h"
 #include "query/conn.h"
 #include "query/json.h"
-#include "query/serf.h"
 #include "query/when.h"
 
 enum { STATUS_OK = 200 };
@@ -78,6 +77,71 @@ void kith_reply_end(struct kith_request *r)
 	kith_conn_end(r->c, r->start, NULL);
 }
 
+static void write_key_real(struct kith_writer *w, const char *key, double v)
+{
+	kith_write_key(w, key);
+	kith_write_real(w, v);
+}
+
+/* In seconds, floats all of them; eight dimensions, since Serf's have as many. NULL: not known. */
+void kith_write_serf_coordinate(struct kith_writer *w, const struct kith_coordinate *c)
+{
+	enum { SERF_DIMENSIONS = 8 };
+	int i;
+
+	kith_write_map(w);
+	kith_write_key_map(w, "Coord");
+	write_key_real(w, "Adjustment", 0);
+	write_key_real(w, "Error", c != NULL ? c->error / (double)KITH_COORDINATE_ERROR_ONE : 0);
+	write_key_real(w, "Height", c != NULL ? c->height_us / 1e6 : 0);
+	if (c != NULL) {
+		kith_write_key_array(w, "Vec");
+		for (i = 0; i < SERF_DIMENSIONS; i++)
+			kith_write_real(w, i < KITH_COORDINATE_DIMENSIONS ? c->at_us[i] / 1e6 : 0);
+		kith_write_end(w);
+	} else {
+		kith_write_key_null(w, "Vec");
+	}
+	kith_write_end(w);
+	kith_write_key_bool(w, "Ok", c != NULL);
+	kith_write_end(w);
+}
+
+/* The body that follows an error: all zero. */
+static void write_empty_body(struct kith_writer *w, enum kith_reply_shape shape)
+{
+	switch (shape) {
+	case KITH_REPLY_NONE:
+	case KITH_REPLY_ENVELOPE:
+		return;
+	case KITH_REPLY_JOIN:
+		kith_write_map(w);
+		kith_write_key_u64(w, "Num", 0);
+		break;
+	case KITH_REPLY_MEMBERS:
+		kith_write_map(w);
+		kith_write_key_array(w, "Members");
+		kith_write_end(w);
+		break;
+	case KITH_REPLY_KEYS:
+		kith_write_map(w);
+		kith_write_key_null(w, "Keys");
+		kith_write_key_map(w, "Messages");
+		kith_write_end(w);
+		kith_write_key_u64(w, "NumErr", 0);
+		kith_write_key_u64(w, "NumNodes", 0);
+		kith_write_key_u64(w, "NumResp", 0);
+		break;
+	case KITH_REPLY_STATS:
+		kith_write_map(w);
+		break;
+	case KITH_REPLY_COORD:
+		kith_write_serf_coordinate(w, NULL);
+		return;
+	}
+	kith_write_end(w);
+}
+
 void kith_reply_refuse(struct kith_request *r, enum kith_call_error code, const char *message,
 		       const char *hint)
 {
@@ -85,7 +149,7 @@ void kith_reply_refuse(struct kith_request *r, enum kith_call_error code, const 
 		kith_reply_error(r, code, message, hint);
 	} else {
 		kith_reply_head(r, message);
-		kith_serf_empty_body(&r->w, r->call->shape);
+		write_empty_body(&r->w, r->call->shape);
 	}
 	kith_reply_end(r);
 }

@@ -28,5 +28,7 @@ void kith_reply_done(struct kith_request *r);
 void kith_write_key_when(struct kith_request *r, const char *key, kith_us then);
 /* Milliseconds since `then`; KITH_NEVER: null. */
 void kith_write_key_age_ms(struct kith_request *r, const char *key, kith_us then);
+/* Writes the body of Serf's get-coordinate reply. NULL stands for an unknown coordinate. */
+void kith_write_serf_coordinate(struct kith_writer *w, const struct kith_coordinate *c);
 
 #endif

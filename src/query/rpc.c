@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "query/changes.h"
-#include "query/conn.h"
+#include "query/dispatch.h"
 #include "query/join.h"
 #include "query/monitor.h"
 #include "query/native.h"

@@ -3,7 +3,8 @@
  * query/server.h: the insides of the RPC server, shared by the files that make it up.
  *
  *	rpc.c      life of the server, ready list, time           (query/rpc.h)
- *	conn.c     one connection: bytes -> request -> row; output, subscriptions
+ *	dispatch.c bytes -> request -> row
+ *	conn.c     one connection: output, subscriptions
  *	table.c    the rows, and the check of arguments
  *	reply.c    heads, envelopes and errors
  *	serf*.c    what Serf's rows do            native*.c  what kith's rows do
