@@ -8,6 +8,7 @@
 #include "daemon/control.h"
 #include "daemon/http_head.h"
 #include "daemon/sockaddr.h"
+#include "query/consul.h"
 #include "query/limits.h"
 #include <microhttpd.h>
 #include <stdlib.h>
@@ -532,7 +533,8 @@ int kith_httpd_start(struct kith_httpd **out, struct kith_host *host, const stru
 	kith_list_init(&h->asleep);
 	kith_list_init(&h->waiting);
 	h->hangups = epoll_create1(EPOLL_CLOEXEC);
-	if (h->hangups < 0 || kith_http_new(&h->http, lent) != 0 || (h->mhd = start_library(h)) == NULL) {
+	if (h->hangups < 0 || kith_http_new(&h->http, lent, kith_consul_tables) != 0 ||
+	    (h->mhd = start_library(h)) == NULL) {
 		kith_httpd_stop(out);
 		return KITH_ENOMEM;
 	}

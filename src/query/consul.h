@@ -18,5 +18,7 @@
 extern const struct kith_http_route kith_consul_catalog_routes[];
 extern const struct kith_http_route kith_consul_agent_routes[];
 extern const struct kith_http_route kith_consul_change_routes[];
+/* The three tables above, for kith_http_new(). */
+extern const struct kith_http_route *const kith_consul_tables[];
 
 #endif

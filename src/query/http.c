@@ -5,7 +5,6 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "query/conn.h"
-#include "query/consul.h"
 #include "query/http_gate.h"
 #include "query/http_native.h"
 #include "query/http_page.h"
@@ -18,18 +17,16 @@
 
 static const char no_memory[] = "kithd is out of memory";
 
-/* Whose routes there are. */
+/* The built-in routes. */
 static const struct kith_http_route *const tables[] = {
 	kith_http_native_routes,
 	kith_http_prometheus_routes,
 	kith_http_page_routes,
-	kith_consul_catalog_routes,
-	kith_consul_agent_routes,
-	kith_consul_change_routes,
 };
 
 struct kith_http {
 	struct kith_http_host host;
+	const struct kith_http_route *const *extra_tables;
 	struct kith_link waiting; /* for a change, or until their time is over */
 	struct kith_link due;     /* to be run again */
 	struct kith_link calling; /* for an answer of the RPC */
@@ -110,10 +107,20 @@ static enum kith_http_method method_of(const char *text)
 	return (enum kith_http_method)i;
 }
 
-const struct kith_http_route *kith_http_route_at(size_t i)
+/* Returns the built-in tables, then the extra ones, then NULL. */
+static const struct kith_http_route *table_at(const struct kith_http *s, size_t i)
 {
-	for (size_t j = 0; j < sizeof(tables) / sizeof(tables[0]); j++)
-		for (const struct kith_http_route *route = tables[j]; route->path != NULL; route++)
+	const size_t built_in = sizeof(tables) / sizeof(tables[0]);
+
+	return i < built_in ? tables[i] : s->extra_tables[i - built_in];
+}
+
+const struct kith_http_route *kith_http_route_at(const struct kith_http *s, size_t i)
+{
+	const struct kith_http_route *route;
+
+	for (size_t j = 0; (route = table_at(s, j)) != NULL; j++)
+		for (; route->path != NULL; route++)
 			if (i-- == 0)
 				return route;
 	return NULL;
@@ -122,8 +129,10 @@ const struct kith_http_route *kith_http_route_at(size_t i)
 /* Sets the route, or answers that there is none; `allowed` gets a bit for each method of the path. */
 static bool find_route(struct kith_http_call *c, unsigned *allowed)
 {
-	for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++)
-		for (const struct kith_http_route *route = tables[i]; route->path != NULL; route++) {
+	const struct kith_http_route *route;
+
+	for (size_t i = 0; (route = table_at(c->server, i)) != NULL; i++)
+		for (; route->path != NULL; route++) {
 			if (!kith_http_path_fits(&c->request, route->path, c->params))
 				continue;
 			*allowed |= 1u << route->method;
@@ -458,13 +467,15 @@ kith_us kith_http_deadline(const struct kith_http *s)
 
 /* --- life ------------------------------------------------------------------------------------ */
 
-int kith_http_new(struct kith_http **out, const struct kith_http_host *host)
+int kith_http_new(struct kith_http **out, const struct kith_http_host *host,
+		  const struct kith_http_route *const *extra_tables)
 {
 	struct kith_http *s = kith_mem_new(host->directory->alloc, 1, sizeof(*s));
 
 	if (s == NULL)
 		return KITH_ENOMEM;
 	s->host = *host;
+	s->extra_tables = extra_tables;
 	s->index = host->directory->index;
 	s->until = KITH_NEVER;
 	kith_list_init(&s->waiting);

@@ -7,7 +7,8 @@
  *	--its handler--> status, headers, body
  *
  * A route is a row of a table, and a table belongs to who answers its rows: http_native.c has kith's own,
- * which are made from the table of calls. http.c lists the tables. To add a route: a row and a handler,
+ * which are made from the table of calls. http.c lists the tables; the daemon adds Consul's.
+ * To add a route: a row and a handler,
  *
  *	static void services(struct kith_http_call *c)
  *	{
@@ -175,12 +176,14 @@ const struct kith_http_arg *kith_http_arg(const struct kith_http_call *c, const 
 KITH_MUST_USE int kith_http_body(struct kith_http_call *c, struct kith_value *out, char *why, size_t size);
 
 /* All routes of all tables; NULL after the last. */
-const struct kith_http_route *kith_http_route_at(size_t i);
+const struct kith_http_route *kith_http_route_at(const struct kith_http *s, size_t i);
 
 /* --- for the daemon -------------------------------------------------------------------------- */
 
-/* KITH_ENOMEM. */
-KITH_MUST_USE int kith_http_new(struct kith_http **s, const struct kith_http_host *host);
+/* Serves the built-in routes and `extra_tables`, a borrowed list that ends with NULL. May return
+ * KITH_ENOMEM. */
+KITH_MUST_USE int kith_http_new(struct kith_http **s, const struct kith_http_host *host,
+				const struct kith_http_route *const *extra_tables);
 /* Frees every call still open, too. */
 void kith_http_free(struct kith_http **s);
 /* A request is complete. NULL: no memory. */

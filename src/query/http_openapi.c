@@ -205,25 +205,25 @@ static void write_path(struct kith_writer *w, const char *path)
 	kith_write_keyn(w, text, len);
 }
 
-static bool is_first_of_path(size_t i)
+static bool is_first_of_path(const struct kith_http *s, size_t i)
 {
 	for (size_t j = 0; j < i; j++)
-		if (strcmp(kith_http_route_at(j)->path, kith_http_route_at(i)->path) == 0)
+		if (strcmp(kith_http_route_at(s, j)->path, kith_http_route_at(s, i)->path) == 0)
 			return false;
 	return true;
 }
 
-static void write_paths(struct kith_writer *w)
+static void write_paths(struct kith_writer *w, const struct kith_http *s)
 {
 	const struct kith_http_route *route, *other;
 
 	kith_write_key_map(w, "paths");
-	for (size_t i = 0; (route = kith_http_route_at(i)) != NULL; i++) {
-		if (!is_first_of_path(i))
+	for (size_t i = 0; (route = kith_http_route_at(s, i)) != NULL; i++) {
+		if (!is_first_of_path(s, i))
 			continue;
 		write_path(w, route->path);
 		kith_write_map(w);
-		for (size_t j = i; (other = kith_http_route_at(j)) != NULL; j++)
+		for (size_t j = i; (other = kith_http_route_at(s, j)) != NULL; j++)
 			if (strcmp(other->path, route->path) == 0)
 				write_operation(w, other);
 		kith_write_end(w);
@@ -283,7 +283,7 @@ void kith_http_openapi(struct kith_http_call *c)
 	kith_write_key_text(&w, "title", "kithd");
 	kith_write_key_text(&w, "version", c->host->version);
 	kith_write_end(&w);
-	write_paths(&w);
+	write_paths(&w, c->server);
 	write_components(&w);
 	kith_write_end(&w);
 	(void)kith_write_done(&w);

@@ -104,6 +104,7 @@ if HAVE_HTTP
 noinst_LTLIBRARIES += libkith_http.la
 libkith_http_la_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_builddir)/src $(JANSSON_CFLAGS)
 libkith_http_la_SOURCES = \
+	%D%/consul.c \
 	%D%/consul.h \
 	%D%/consul_agent.c \
 	%D%/consul_ask.c \

@@ -2,6 +2,7 @@
 #include "support/http_world.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "query/consul.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +24,7 @@ void http_world_init(struct http_world *w)
 		.version = "0.1.0",
 		.token = "secret",
 	};
-	rc = kith_http_new(&w->http, &host);
+	rc = kith_http_new(&w->http, &host, kith_consul_tables);
 	KITH_ASSERT(rc == 0);
 }
 

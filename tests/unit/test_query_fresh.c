@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "base/text.h"
+#include "query/consul.h"
 #include "query/directory.h"
 #include "query/http.h"
 #include "query/offers.h"
@@ -235,7 +236,7 @@ static void open_front_ends(struct observer *o)
 	assert_int_equal(kith_rpc_new(&o->rpc, &rpc, now_of(o)), 0);
 	http.rpc = o->rpc;
 	http.offers = o->offers = kith_offers_new(node, &kith_alloc_libc);
-	assert_int_equal(kith_http_new(&o->http, &http), 0);
+	assert_int_equal(kith_http_new(&o->http, &http, kith_consul_tables), 0);
 	o->cluster->on_event = on_event;
 	o->cluster->on_event_ctx = o;
 	for (size_t i = 0; i < POLLS; i++)

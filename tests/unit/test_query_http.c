@@ -132,7 +132,7 @@ static void every_call_has_a_route(void **state)
 		const struct kith_http_route *route;
 		bool is_waited_for, is_found = call->kind == KITH_CALL_SERF;
 
-		for (size_t j = 0; (route = kith_http_route_at(j)) != NULL && !is_found; j++)
+		for (size_t j = 0; (route = kith_http_route_at(w.http, j)) != NULL && !is_found; j++)
 			if (kith_http_native_call(route, &is_waited_for) == call) {
 				is_found = true;
 				assert_int_equal(route->is_change, call->right == KITH_CALL_CHANGE);
