@@ -34,7 +34,7 @@ struct own {
 	struct kith_offer offer; /* borrows from both */
 };
 
-static void own_read(struct own *own, const struct kith_http_host *host, const struct kith_own_offer *offer)
+static void own_read(struct own *own, const struct kith_http_host *host, const struct kith_definition *offer)
 {
 	struct kith_service_def def;
 
@@ -55,7 +55,7 @@ static void own_read(struct own *own, const struct kith_http_host *host, const s
 
 static void services(struct kith_http_call *c)
 {
-	const struct kith_own_offer *offer;
+	const struct kith_definition *offer;
 	struct kith_consul_filter f;
 	struct kith_writer w;
 	struct own own;
@@ -69,7 +69,7 @@ static void services(struct kith_http_call *c)
 		kith_consul_write_service(kith_consul_filter_begin(&f), c->host->cluster, &own.offer);
 		if (!kith_consul_filter_matches(&f))
 			continue;
-		kith_write_key(&w, offer->d.id);
+		kith_write_key(&w, offer->id);
 		kith_consul_write_service(&w, c->host->cluster, &own.offer);
 	}
 	kith_write_end(&w);
@@ -77,7 +77,7 @@ static void services(struct kith_http_call *c)
 }
 
 /* The offer that the path names; NULL: there is none. */
-static const struct kith_own_offer *find(const struct kith_http_call *c)
+static const struct kith_definition *find(const struct kith_http_call *c)
 {
 	char id[KITH_SERVICE_ID_MAX + 1] = "";
 
@@ -100,7 +100,7 @@ static void write_hash(struct kith_http_call *c, const struct own *own, char has
 
 static void service(struct kith_http_call *c)
 {
-	const struct kith_own_offer *offer = find(c);
+	const struct kith_definition *offer = find(c);
 	const struct kith_http_arg *known = kith_http_arg(c, "hash");
 	struct kith_consul_ask ask;
 	struct kith_writer w;
@@ -145,7 +145,7 @@ static void list_check(struct listing *l, const struct own *own, const struct ki
 /* One that is made, or that a program reports. */
 static void list_made(struct listing *l, const struct kith_checked *made)
 {
-	const struct kith_own_offer *offer = kith_offers_find(l->c->host->offers, made->service);
+	const struct kith_definition *offer = kith_offers_find(l->c->host->offers, made->service);
 	const struct kith_consul_check check = {
 		.prefix = "", .id = text_of(made->check.id), .name = made->check.name,
 		.type = kith_check_kind_name(made->check.kind), .status = made->health,
@@ -162,7 +162,7 @@ static void list_made(struct listing *l, const struct kith_checked *made)
 }
 
 /* That an offer is drained is a check, too. */
-static void list_drain(struct listing *l, const struct kith_own_offer *offer)
+static void list_drain(struct listing *l, const struct kith_definition *offer)
 {
 	struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX];
 	char id[KITH_SERVICE_ID_MAX + 32];
@@ -174,13 +174,13 @@ static void list_drain(struct listing *l, const struct kith_own_offer *offer)
 		return;
 	kith_text_init(&t, id, sizeof(id));
 	kith_text_str(&t, checks[1].prefix);
-	kith_text_str(&t, offer->d.id);
+	kith_text_str(&t, offer->id);
 	list_check(l, &own, &own.offer, id, &checks[1]);
 }
 
 static void checks(struct kith_http_call *c)
 {
-	const struct kith_own_offer *offer;
+	const struct kith_definition *offer;
 	const struct kith_checked *made;
 	struct listing l = {.c = c};
 
@@ -242,7 +242,7 @@ static void write_health(struct kith_writer *w, const struct kith_http_call *c, 
 
 static void health_by_id(struct kith_http_call *c)
 {
-	const struct kith_own_offer *offer = find(c);
+	const struct kith_definition *offer = find(c);
 	struct kith_writer w;
 	struct own own;
 
@@ -271,14 +271,14 @@ static void health_by_id(struct kith_http_call *c)
 static void health_by_name(struct kith_http_call *c)
 {
 	enum kith_service_health worst = KITH_SERVICE_PASSING;
-	const struct kith_own_offer *offer;
+	const struct kith_definition *offer;
 	const char *word = kith_service_health_name(worst);
 	uint32_t count = 0;
 	struct kith_writer w;
 	struct own own;
 
 	for (uint32_t i = 0; (offer = kith_offers_at(c->host->offers, i)) != NULL; i++) {
-		if (!kith_bytes_are(c->params[0], offer->d.name))
+		if (!kith_bytes_are(c->params[0], offer->name))
 			continue;
 		own_read(&own, c->host, offer);
 		count++;
@@ -297,7 +297,7 @@ static void health_by_name(struct kith_http_call *c)
 	kith_write_init(&w, &kith_form_json, &c->body);
 	kith_write_array(&w);
 	for (uint32_t i = 0; (offer = kith_offers_at(c->host->offers, i)) != NULL; i++) {
-		if (!kith_bytes_are(c->params[0], offer->d.name))
+		if (!kith_bytes_are(c->params[0], offer->name))
 			continue;
 		own_read(&own, c->host, offer);
 		write_health(&w, c, &own);

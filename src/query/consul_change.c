@@ -104,11 +104,11 @@ static void unknown_check(struct kith_http_call *c)
 }
 
 /* Whether somebody else looks after the offer of this id; then that is answered. */
-static bool is_elses(struct kith_http_call *c, const struct kith_own_offer *known)
+static bool is_elses(struct kith_http_call *c, const struct kith_definition *known)
 {
 	if (known == NULL || known->origin == KITH_OFFER_REGISTERED)
 		return false;
-	kith_consul_refuse_id(c, 400, "", text_of(known->d.id),
+	kith_consul_refuse_id(c, 400, "", text_of(known->id),
 			      known->origin == KITH_OFFER_CONFIGURED
 				      ? " is defined in kith.conf; change it there, or use another ID"
 				      : " is registered by a running program; use another ID");
@@ -118,7 +118,7 @@ static bool is_elses(struct kith_http_call *c, const struct kith_own_offer *know
 /* --- services -------------------------------------------------------------------------------- */
 
 /* Checks that are not named again stay, unless ?replace-existing-checks. */
-static int keep_checks(const struct kith_http_call *c, const struct kith_own_offer *known,
+static int keep_checks(const struct kith_http_call *c, const struct kith_definition *known,
 		       struct kith_definition *d)
 {
 	const struct kith_http_arg *replace = kith_http_arg(c, "replace-existing-checks");
@@ -129,20 +129,20 @@ static int keep_checks(const struct kith_http_call *c, const struct kith_own_off
 		return KITH_EINVAL;
 	if (known == NULL || is_replaced)
 		return 0;
-	for (uint32_t i = 0; i < known->d.check_count && rc == 0; i++) {
+	for (uint32_t i = 0; i < known->check_count && rc == 0; i++) {
 		uint32_t at = 0;
 
-		while (at < d->check_count && strcmp(d->checks[at].id, known->d.checks[i].id) != 0)
+		while (at < d->check_count && strcmp(d->checks[at].id, known->checks[i].id) != 0)
 			at++;
 		if (at == d->check_count)
-			rc = kith_definition_add_check(d, &known->d.checks[i]);
+			rc = kith_definition_add_check(d, &known->checks[i]);
 	}
 	return rc;
 }
 
 static void register_service(struct kith_http_call *c)
 {
-	const struct kith_own_offer *known;
+	const struct kith_definition *known;
 	struct kith_consul_refusal no;
 	struct kith_definition d;
 	struct kith_member self;
@@ -168,7 +168,7 @@ static void register_service(struct kith_http_call *c)
 static void deregister_service(struct kith_http_call *c)
 {
 	char id[KITH_CHECK_ID_MAX + 1];
-	const struct kith_own_offer *known = kith_offers_find(c->host->offers, id_of(c, id));
+	const struct kith_definition *known = kith_offers_find(c->host->offers, id_of(c, id));
 
 	if (known == NULL)
 		unknown_service(c);
@@ -252,7 +252,7 @@ static bool is_of_node(const char *id, struct kith_bytes node, struct kith_bytes
 static void deregister_external(struct kith_http_call *c)
 {
 	struct kith_bytes node = text_of(""), service = text_of(""), check = text_of("");
-	const struct kith_own_offer *offer;
+	const struct kith_definition *offer;
 	struct kith_value body;
 	uint32_t i = 0;
 	int rc = 0;
@@ -266,10 +266,10 @@ static void deregister_external(struct kith_http_call *c)
 	}
 	while (rc == 0 && (offer = kith_offers_at(c->host->offers, i)) != NULL) {
 		if (offer->origin != KITH_OFFER_REGISTERED || check.len > 0 ||
-		    !is_of_node(offer->d.id, node, service))
+		    !is_of_node(offer->id, node, service))
 			i++;
 		else
-			rc = kith_offers_drop(c->host->offers, c->t.now, offer->d.id);
+			rc = kith_offers_drop(c->host->offers, c->t.now, offer->id);
 	}
 	finish(c, rc, "this host");
 	if (rc == 0)
@@ -331,10 +331,10 @@ static void maintain_node(struct kith_http_call *c)
 /* --- checks ---------------------------------------------------------------------------------- */
 
 /* deregister_after_ms is the service's here, and its least counts. */
-static int put_check(struct kith_http_call *c, const struct kith_own_offer *known,
+static int put_check(struct kith_http_call *c, const struct kith_definition *known,
 		     const struct kith_check *check, uint32_t deregister_after_ms)
 {
-	struct kith_definition d = known->d;
+	struct kith_definition d = *known;
 	const int rc = kith_definition_add_check(&d, check);
 
 	if (deregister_after_ms > 0 &&
@@ -346,7 +346,7 @@ static int put_check(struct kith_http_call *c, const struct kith_own_offer *know
 static void register_check(struct kith_http_call *c)
 {
 	char service[KITH_SERVICE_ID_MAX + 1];
-	const struct kith_own_offer *known;
+	const struct kith_definition *known;
 	struct kith_consul_refusal no;
 	uint32_t deregister_after_ms;
 	struct kith_check check;

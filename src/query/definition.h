@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * query/definition.h: what is said of a service that this host offers, in one piece of memory without
- * pointers, so that it can be copied, compared and kept.
+ * owned pointers, so that it can be copied, compared and kept.
  *
  *	arguments of kith.register, a [service.NAME] section, an entry of the kept file
  *	-> msgpack map -> kith_definition_read() -> kith_definition_def() -> kith_node_service_put()
@@ -13,6 +13,16 @@
 #define KITH_QUERY_DEFINITION_H
 
 #include "query/check.h"
+
+#define KITH_OFFER_ORIGINS(X) \
+	X(CONFIGURED, configured) \
+	X(REGISTERED, registered) \
+	X(SESSION, session)
+enum kith_offer_origin {
+#define X(upper, lower) KITH_OFFER_##upper,
+	KITH_OFFER_ORIGINS(X)
+#undef X
+};
 
 struct kith_definition {
 	char name[KITH_SERVICE_NAME_MAX + 1];
@@ -27,6 +37,13 @@ struct kith_definition {
 	uint32_t check_count;
 	uint32_t deregister_after_ms; /* critical for so long, it is withdrawn; 0: never */
 	struct kith_check checks[KITH_CHECKS_MAX];
+
+	/* Registration state. kith_offers_put() sets it in its own copy; the functions below neither
+	 * parse, serialise nor compare it. */
+	enum kith_offer_origin origin;
+	const void *session; /* identifies the client of a SESSION service; NULL once it is gone */
+	bool is_drained;     /* by its id, regardless of the host's drain */
+	char reason[KITH_SERVICE_NOTE_MAX + 1];
 };
 
 /* From a map with the keys of kith.register (query/calls.h); others are skipped. KITH_EINVAL, or

@@ -128,7 +128,7 @@ static bool next_member(const struct kith_directory *d, struct walk *w, struct k
 
 static bool next_service(const struct kith_directory *d, struct walk *w, struct kith_service *s)
 {
-	const struct kith_own_offer *offer = d->local != NULL ? kith_offers_at(d->local, w->local) : NULL;
+	const struct kith_definition *offer = d->local != NULL ? kith_offers_at(d->local, w->local) : NULL;
 	struct kith_service_def def;
 	struct kith_member self;
 

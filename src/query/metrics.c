@@ -369,13 +369,13 @@ static void services(struct scrape *m, const char *name)
 static void service_up(struct scrape *m, const char *name)
 {
 	const struct kith_rpc_host *host = &m->s->host;
-	const struct kith_own_offer *offer;
+	const struct kith_definition *offer;
 	struct kith_service s;
 
 	if (host->offers == NULL)
 		return;
 	for (uint32_t i = 0; (offer = kith_offers_at(host->offers, i)) != NULL; i++) {
-		if (kith_node_service(host->node, &m->self.mid, text(offer->d.id), &s) != 0)
+		if (kith_node_service(host->node, &m->self.mid, text(offer->id), &s) != 0)
 			continue;
 		sample(m, name, (const struct label[]){{"service", s.name}, {"id", s.id}}, 2,
 		       kith_service_is_usable(&s));

@@ -58,16 +58,16 @@ static uint32_t place_of(const struct kith_offers *o, const char *id, bool *is_t
 	while (low < high) {
 		const uint32_t middle = low + (high - low) / 2;
 
-		if (strcmp(o->all[middle]->d.id, id) < 0)
+		if (strcmp(o->all[middle]->id, id) < 0)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	*is_there = low < o->count && strcmp(o->all[low]->d.id, id) == 0;
+	*is_there = low < o->count && strcmp(o->all[low]->id, id) == 0;
 	return low;
 }
 
-struct kith_own_offer *kith_offers_get(const struct kith_offers *o, const char *id)
+struct kith_definition *kith_offers_get(const struct kith_offers *o, const char *id)
 {
 	bool is_there;
 	const uint32_t place = place_of(o, id, &is_there);
@@ -75,31 +75,31 @@ struct kith_own_offer *kith_offers_get(const struct kith_offers *o, const char *
 	return is_there ? o->all[place] : NULL;
 }
 
-const struct kith_own_offer *kith_offers_find(const struct kith_offers *o, const char *id)
+const struct kith_definition *kith_offers_find(const struct kith_offers *o, const char *id)
 {
 	return kith_offers_get(o, id);
 }
 
-const struct kith_own_offer *kith_offers_at(const struct kith_offers *o, uint32_t i)
+const struct kith_definition *kith_offers_at(const struct kith_offers *o, uint32_t i)
 {
 	return i < o->count ? o->all[i] : NULL;
 }
 
 /* --- telling the node ------------------------------------------------------------------------ */
 
-void kith_offers_def(const struct kith_offers *o, const struct kith_own_offer *offer,
+void kith_offers_def(const struct kith_offers *o, const struct kith_definition *offer,
 		     struct kith_verdict *v, struct kith_service_def *def)
 {
 	const char *reason = offer->is_drained ? offer->reason : o->reason;
 
-	kith_definition_def(&offer->d, def);
+	kith_definition_def(offer, def);
 	kith_offers_judge(o, offer, v, def);
 	def->maintenance = offer->is_drained || o->is_drained;
 	if (def->maintenance && reason[0] != '\0')
 		def->note = reason;
 }
 
-int kith_offers_tell(const struct kith_offers *o, kith_us now, const struct kith_own_offer *offer)
+int kith_offers_tell(const struct kith_offers *o, kith_us now, const struct kith_definition *offer)
 {
 	struct kith_service_def def;
 	struct kith_verdict v;
@@ -108,14 +108,14 @@ int kith_offers_tell(const struct kith_offers *o, kith_us now, const struct kith
 	kith_offers_def(o, offer, &v, &def);
 	rc = kith_node_service_put(o->node, now, &def);
 	/* How it is matters more than why; what was said of it stays whole. */
-	if (rc == KITH_ETOOBIG && def.note != NULL && def.note != offer->d.note) {
+	if (rc == KITH_ETOOBIG && def.note != NULL && def.note != offer->note) {
 		def.note = NULL;
 		rc = kith_node_service_put(o->node, now, &def);
 	}
 	return rc;
 }
 
-bool kith_offers_is_kept(const struct kith_own_offer *offer)
+bool kith_offers_is_kept(const struct kith_definition *offer)
 {
 	return offer->origin == KITH_OFFER_REGISTERED || offer->origin == KITH_OFFER_CONFIGURED;
 }
@@ -126,13 +126,13 @@ static bool make_room(struct kith_offers *o)
 {
 	void *all = o->all;
 
-	if (!kith_mem_grow(&o->alloc, &all, &o->room, o->count + 1, sizeof(struct kith_own_offer *)))
+	if (!kith_mem_grow(&o->alloc, &all, &o->room, o->count + 1, sizeof(struct kith_definition *)))
 		return false;
 	o->all = all;
 	return true;
 }
 
-static void link_at(struct kith_offers *o, uint32_t place, struct kith_own_offer *offer)
+static void link_at(struct kith_offers *o, uint32_t place, struct kith_definition *offer)
 {
 	KITH_ASSERT(o->count < o->room);
 	memmove(&o->all[place + 1], &o->all[place], (o->count - place) * sizeof(o->all[0]));
@@ -142,37 +142,35 @@ static void link_at(struct kith_offers *o, uint32_t place, struct kith_own_offer
 
 static void unlink_at(struct kith_offers *o, uint32_t place)
 {
-	(void)!kith_checks_set(o->checks, 0, o->all[place]->d.id, NULL, 0);
+	(void)!kith_checks_set(o->checks, 0, o->all[place]->id, NULL, 0);
 	kith_mem_free(&o->alloc, o->all[place]);
 	o->count--;
 	memmove(&o->all[place], &o->all[place + 1], (o->count - place) * sizeof(o->all[0]));
 }
 
 /* One that is new, with its checks: until they have found something they say how it is. */
-static int tell_new(struct kith_offers *o, kith_us now, const struct kith_own_offer *offer)
+static int tell_new(struct kith_offers *o, kith_us now, const struct kith_definition *offer)
 {
-	const struct kith_definition *d = &offer->d;
-	int rc = kith_checks_set(o->checks, now, d->id, d->checks, d->check_count);
+	int rc = kith_checks_set(o->checks, now, offer->id, offer->checks, offer->check_count);
 
 	if (rc == 0)
 		rc = kith_offers_tell(o, now, offer);
 	if (rc != 0)
-		(void)!kith_checks_set(o->checks, now, d->id, NULL, 0);
+		(void)!kith_checks_set(o->checks, now, offer->id, NULL, 0);
 	return rc;
 }
 
 /* One that takes the place of another: the node comes first, so that what it refuses costs the checks
  * nothing of what they know. */
-static int tell_anew(struct kith_offers *o, kith_us now, const struct kith_own_offer *offer,
-		     const struct kith_own_offer *old)
+static int tell_anew(struct kith_offers *o, kith_us now, const struct kith_definition *offer,
+		     const struct kith_definition *old)
 {
 	const uint64_t revision = kith_checks_revision(o->checks);
-	const struct kith_definition *d = &offer->d;
 	int rc = kith_offers_tell(o, now, offer);
 
 	if (rc != 0)
 		return rc;
-	rc = kith_checks_set(o->checks, now, d->id, d->checks, d->check_count);
+	rc = kith_checks_set(o->checks, now, offer->id, offer->checks, offer->check_count);
 	if (rc != 0)
 		(void)!kith_offers_tell(o, now, old);
 	else if (kith_checks_revision(o->checks) != revision)
@@ -180,9 +178,9 @@ static int tell_anew(struct kith_offers *o, kith_us now, const struct kith_own_o
 	return rc;
 }
 
-static int put(struct kith_offers *o, kith_us now, const struct kith_own_offer *wanted)
+static int put(struct kith_offers *o, kith_us now, const struct kith_definition *wanted)
 {
-	struct kith_own_offer *offer = kith_mem_new(&o->alloc, 1, sizeof(*offer));
+	struct kith_definition *offer = kith_mem_new(&o->alloc, 1, sizeof(*offer));
 	bool is_there;
 	uint32_t place;
 	int rc;
@@ -192,13 +190,13 @@ static int put(struct kith_offers *o, kith_us now, const struct kith_own_offer *
 		return KITH_ENOMEM;
 	}
 	*offer = *wanted;
-	place = place_of(o, offer->d.id, &is_there);
+	place = place_of(o, offer->id, &is_there);
 	rc = is_there ? tell_anew(o, now, offer, o->all[place]) : tell_new(o, now, offer);
 	if (rc != 0) {
 		kith_mem_free(&o->alloc, offer);
 		return rc;
 	}
-	if (offer->d.deregister_after_ms > 0)
+	if (offer->deregister_after_ms > 0)
 		o->look_at = now; /* and reckons when */
 	if (is_there) {
 		kith_mem_free(&o->alloc, o->all[place]);
@@ -209,21 +207,27 @@ static int put(struct kith_offers *o, kith_us now, const struct kith_own_offer *
 	return 0;
 }
 
+static void set_reason(char out[KITH_SERVICE_NOTE_MAX + 1], const char *reason)
+{
+	KITH_ASSERT(strlen(reason) <= KITH_SERVICE_NOTE_MAX);
+	memcpy(out, reason, strlen(reason) + 1);
+}
+
 int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_definition *d,
 		    enum kith_offer_origin origin, const void *session)
 {
-	struct kith_own_offer wanted = {.d = *d, .origin = origin, .session = session};
-	const struct kith_own_offer *old = kith_offers_get(o, d->id);
+	struct kith_definition wanted = *d;
+	const struct kith_definition *old = kith_offers_get(o, d->id);
 	bool was_kept, is_same;
 	int rc;
 
 	KITH_ASSERT((origin == KITH_OFFER_SESSION) == (session != NULL));
-	if (old != NULL) {
-		wanted.is_drained = old->is_drained;
-		memcpy(wanted.reason, old->reason, sizeof(old->reason));
-	}
+	wanted.origin = origin;
+	wanted.session = session;
+	wanted.is_drained = old != NULL && old->is_drained;
+	set_reason(wanted.reason, old != NULL ? old->reason : "");
 	was_kept = old != NULL && kith_offers_is_kept(old);
-	is_same = was_kept && old->origin == origin && kith_definition_is_same(&old->d, d);
+	is_same = was_kept && old->origin == origin && kith_definition_is_same(old, d);
 	rc = put(o, now, &wanted);
 	if (rc == 0 && !is_same && (was_kept || kith_offers_is_kept(&wanted)))
 		o->revision++;
@@ -232,7 +236,7 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 
 int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32_t place)
 {
-	const int rc = kith_node_service_drop(o->node, now, o->all[place]->d.id);
+	const int rc = kith_node_service_drop(o->node, now, o->all[place]->id);
 
 	/* One that the node does not know is gone all the same. */
 	if (rc != 0 && rc != KITH_ENOTFOUND)
@@ -289,7 +293,7 @@ static int apply(struct kith_offers *o, kith_us now, const struct kith_definitio
 
 	*failed = 0;
 	for (uint32_t i = o->count; i-- > 0 && rc == 0;)
-		if (o->all[i]->origin == KITH_OFFER_CONFIGURED && !is_among(all, count, o->all[i]->d.id))
+		if (o->all[i]->origin == KITH_OFFER_CONFIGURED && !is_among(all, count, o->all[i]->id))
 			rc = kith_offers_drop_at(o, now, i);
 	for (uint32_t i = 0; i < count && rc == 0; i++) {
 		*failed = i;
@@ -300,14 +304,14 @@ static int apply(struct kith_offers *o, kith_us now, const struct kith_definitio
 
 /* What was offered before is offered again; that it was accepted once, it is again, but for a leave
  * meanwhile or memory that ran out: then there is less. */
-static void roll_back(struct kith_offers *o, kith_us now, const struct kith_own_offer *before,
+static void roll_back(struct kith_offers *o, kith_us now, const struct kith_definition *before,
 		      uint32_t count)
 {
 	for (uint32_t i = o->count; i-- > 0;) {
 		bool was_there = false;
 
 		for (uint32_t k = 0; k < count; k++)
-			was_there |= strcmp(before[k].d.id, o->all[i]->d.id) == 0;
+			was_there |= strcmp(before[k].id, o->all[i]->id) == 0;
 		if (!was_there)
 			(void)!kith_offers_drop_at(o, now, i);
 	}
@@ -319,7 +323,7 @@ int kith_offers_configure(struct kith_offers *o, kith_us now, const struct kith_
 			  uint32_t count, uint32_t *failed)
 {
 	const uint32_t before_count = o->count;
-	struct kith_own_offer *before = kith_mem_new(&o->alloc, before_count + 1, sizeof(*before));
+	struct kith_definition *before = kith_mem_new(&o->alloc, before_count + 1, sizeof(*before));
 	int rc;
 
 	*failed = 0;
@@ -336,17 +340,11 @@ int kith_offers_configure(struct kith_offers *o, kith_us now, const struct kith_
 
 /* --- drains ---------------------------------------------------------------------------------- */
 
-static void set_reason(char out[KITH_SERVICE_NOTE_MAX + 1], const char *reason)
-{
-	KITH_ASSERT(strlen(reason) <= KITH_SERVICE_NOTE_MAX);
-	memcpy(out, reason, strlen(reason) + 1);
-}
-
 static int drain_one(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
 		     const char *reason)
 {
-	struct kith_own_offer *offer = kith_offers_get(o, id);
-	struct kith_own_offer before;
+	struct kith_definition *offer = kith_offers_get(o, id);
+	struct kith_definition before;
 	int rc;
 
 	if (offer == NULL)

@@ -24,25 +24,7 @@
 #include "query/checks.h"
 #include "query/definition.h"
 
-#define KITH_OFFER_ORIGINS(X) \
-	X(CONFIGURED, configured) \
-	X(REGISTERED, registered) \
-	X(SESSION, session)
-enum kith_offer_origin {
-#define X(upper, lower) KITH_OFFER_##upper,
-	KITH_OFFER_ORIGINS(X)
-#undef X
-};
-
 enum { KITH_OFFERS_ENTRY_MAX = 16 * 1024 }; /* to keep: a definition with its checks, and its drain */
-
-struct kith_own_offer {
-	struct kith_definition d;
-	enum kith_offer_origin origin;
-	const void *session; /* SESSION: whose end is its end; NULL: it is over already */
-	bool is_drained;     /* by its id */
-	char reason[KITH_SERVICE_NOTE_MAX + 1];
-};
 
 struct kith_offers;
 
@@ -53,12 +35,12 @@ void kith_offers_free(struct kith_offers **o);
 
 const char *kith_offer_origin_name(enum kith_offer_origin origin);
 /* NULL: there is none of this id. */
-const struct kith_own_offer *kith_offers_find(const struct kith_offers *o, const char *id);
+const struct kith_definition *kith_offers_find(const struct kith_offers *o, const char *id);
 /* The i-th in the order of their ids; NULL after the last. */
-const struct kith_own_offer *kith_offers_at(const struct kith_offers *o, uint32_t i);
+const struct kith_definition *kith_offers_at(const struct kith_offers *o, uint32_t i);
 
 /* What the node is told of one, its drain and its checks included; def borrows from the offer and v. */
-void kith_offers_def(const struct kith_offers *o, const struct kith_own_offer *offer,
+void kith_offers_def(const struct kith_offers *o, const struct kith_definition *offer,
 		     struct kith_verdict *v, struct kith_service_def *def);
 
 /* Offers it, or changes what is said of it; a drain of its id stays. The errors of

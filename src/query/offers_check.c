@@ -12,12 +12,12 @@ struct kith_checks *kith_offers_checks(const struct kith_offers *o)
 
 /* --- what follows from them ------------------------------------------------------------------ */
 
-void kith_offers_judge(const struct kith_offers *o, const struct kith_own_offer *offer,
+void kith_offers_judge(const struct kith_offers *o, const struct kith_definition *offer,
 		       struct kith_verdict *v, struct kith_service_def *def)
 {
 	struct kith_verdict of_host;
 
-	if (!kith_checks_verdict(o->checks, offer->d.id, v))
+	if (!kith_checks_verdict(o->checks, offer->id, v))
 		v->health = KITH_SERVICE_PASSING;
 	if (kith_checks_verdict(o->checks, "", &of_host) && of_host.health > v->health)
 		*v = of_host;
@@ -29,14 +29,14 @@ void kith_offers_judge(const struct kith_offers *o, const struct kith_own_offer 
 
 /* When it is withdrawn if it goes on like this. A configured one never is: the configuration would bring
  * it back with the next reload. */
-static kith_us over_at(const struct kith_offers *o, const struct kith_own_offer *offer)
+static kith_us over_at(const struct kith_offers *o, const struct kith_definition *offer)
 {
 	struct kith_verdict v;
 
-	if (offer->d.deregister_after_ms == 0 || offer->origin == KITH_OFFER_CONFIGURED ||
-	    !kith_checks_verdict(o->checks, offer->d.id, &v) || v.health != KITH_SERVICE_CRITICAL)
+	if (offer->deregister_after_ms == 0 || offer->origin == KITH_OFFER_CONFIGURED ||
+	    !kith_checks_verdict(o->checks, offer->id, &v) || v.health != KITH_SERVICE_CRITICAL)
 		return KITH_NEVER;
-	return kith_us_add(v.since, (kith_us)offer->d.deregister_after_ms * KITH_MS);
+	return kith_us_add(v.since, (kith_us)offer->deregister_after_ms * KITH_MS);
 }
 
 static void withdraw_dead(struct kith_offers *o, kith_us now)
@@ -78,7 +78,7 @@ kith_us kith_offers_deadline(const struct kith_offers *o)
 
 /* --- one by one ------------------------------------------------------------------------------ */
 
-static int set(struct kith_offers *o, kith_us now, const struct kith_own_offer *offer,
+static int set(struct kith_offers *o, kith_us now, const struct kith_definition *offer,
 	       const struct kith_definition *d)
 {
 	int rc;
@@ -96,13 +96,13 @@ static int set(struct kith_offers *o, kith_us now, const struct kith_own_offer *
 int kith_offers_check_put(struct kith_offers *o, kith_us now, const char *service,
 			  const struct kith_check *check)
 {
-	const struct kith_own_offer *offer = kith_offers_get(o, service);
+	const struct kith_definition *offer = kith_offers_get(o, service);
 	struct kith_definition d;
 	int rc;
 
 	if (offer == NULL && service[0] != '\0')
 		return KITH_ENOTFOUND;
-	d = offer != NULL ? offer->d : o->host;
+	d = offer != NULL ? *offer : o->host;
 	rc = kith_definition_add_check(&d, check);
 	return rc != 0 ? rc : set(o, now, offer, &d);
 }
@@ -110,14 +110,14 @@ int kith_offers_check_put(struct kith_offers *o, kith_us now, const char *servic
 int kith_offers_check_drop(struct kith_offers *o, kith_us now, const char *id)
 {
 	const struct kith_checked *known = kith_checks_find(o->checks, id);
-	const struct kith_own_offer *offer;
+	const struct kith_definition *offer;
 	struct kith_definition d;
 	uint32_t kept = 0;
 
 	if (known == NULL)
 		return KITH_ENOTFOUND;
 	offer = kith_offers_get(o, known->service);
-	d = offer != NULL ? offer->d : o->host;
+	d = offer != NULL ? *offer : o->host;
 	KITH_ASSERT(d.check_count <= KITH_CHECKS_MAX);
 	for (uint32_t i = 0; i < d.check_count; i++)
 		if (strcmp(d.checks[i].id, id) != 0)

@@ -14,7 +14,7 @@
 struct kith_offers {
 	struct kith_alloc alloc;
 	struct kith_node *node; /* borrowed */
-	struct kith_own_offer **all; /* owned, each of them too; by id */
+	struct kith_definition **all; /* owned, each of them too; by id */
 	uint32_t count, room;
 	bool is_drained; /* the whole host */
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
@@ -30,18 +30,18 @@ struct kith_offers {
 };
 
 /* offers.c */
-struct kith_own_offer *kith_offers_get(const struct kith_offers *o, const char *id);
+struct kith_definition *kith_offers_get(const struct kith_offers *o, const char *id);
 /* The node learns how it is now. */
 KITH_MUST_USE int kith_offers_tell(const struct kith_offers *o, kith_us now,
-				   const struct kith_own_offer *offer);
+				   const struct kith_definition *offer);
 KITH_MUST_USE int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32_t place);
 /* Whether a restart has to remember it: a registration, or the id and drain of a configured service. */
-bool kith_offers_is_kept(const struct kith_own_offer *offer);
+bool kith_offers_is_kept(const struct kith_definition *offer);
 
 /* offers_check.c */
 /* The worst of what is said of it, of its checks, and of those of the host. The note of def borrows from
  * v. */
-void kith_offers_judge(const struct kith_offers *o, const struct kith_own_offer *offer,
+void kith_offers_judge(const struct kith_offers *o, const struct kith_definition *offer,
 		       struct kith_verdict *v, struct kith_service_def *def);
 /* What its checks found meanwhile is told. */
 void kith_offers_look(struct kith_offers *o, kith_us now);

@@ -42,16 +42,16 @@ static void write_found(const struct kith_offers *o, const char *service, struct
 
 /* An entry is the arguments of kith.register, and "drained", "reason", "found"; without a name it is of an
  * id that is configured, and without an id of the host, whose checks have no other place. */
-static void write_entry(const struct kith_offers *o, const struct kith_own_offer *offer,
+static void write_entry(const struct kith_offers *o, const struct kith_definition *offer,
 			struct kith_writer *w)
 {
-	const struct kith_definition *d = offer != NULL ? &offer->d : &o->host;
+	const struct kith_definition *d = offer != NULL ? offer : &o->host;
 
 	kith_write_map(w);
 	if (offer != NULL && offer->origin == KITH_OFFER_REGISTERED)
-		kith_definition_write(w, &offer->d);
+		kith_definition_write(w, offer);
 	else if (offer != NULL)
-		kith_write_key_text(w, "id", offer->d.id);
+		kith_write_key_text(w, "id", offer->id);
 	else
 		kith_definition_write_checks(w, &o->host);
 	if (offer == NULL && o->tags_len > 0) {
@@ -69,7 +69,7 @@ static void write_entry(const struct kith_offers *o, const struct kith_own_offer
 int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf *buf)
 {
 	for (; *at <= o->count; (*at)++) {
-		const struct kith_own_offer *offer = *at > 0 ? o->all[*at - 1] : NULL;
+		const struct kith_definition *offer = *at > 0 ? o->all[*at - 1] : NULL;
 		struct kith_writer w;
 
 		if (offer != NULL ? !kith_offers_is_kept(offer)
@@ -101,7 +101,7 @@ static bool copy_text(struct kith_value map, const char *key, char *out, size_t 
 
 static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value map)
 {
-	const struct kith_own_offer *known;
+	const struct kith_definition *known;
 	struct kith_definition d;
 	char why[160];
 

@@ -195,22 +195,22 @@ static void refuse_offer(struct kith_request *r, const struct kith_definition *d
 }
 
 /* Of one id there is one offer, and two who ask for it do not know of each other. */
-static bool is_taken(struct kith_request *r, const struct kith_own_offer *known, bool is_session)
+static bool is_taken(struct kith_request *r, const struct kith_definition *known, bool is_session)
 {
 	if (known == NULL)
 		return false;
 	if (known->origin == KITH_OFFER_CONFIGURED)
-		refuse_about(r, KITH_CALL_REFUSED, known->d.id, " is defined in kith.conf",
+		refuse_about(r, KITH_CALL_REFUSED, known->id, " is defined in kith.conf",
 			     "change it there, then: kith reload; or give another --id");
 	else if (known->origin == KITH_OFFER_REGISTERED && is_session)
-		refuse_with_command(r, known->d.id, " is already registered persistently",
+		refuse_with_command(r, known->id, " is already registered persistently",
 				    "give another --id, or remove it: kith deregister ");
 	else if (known->origin == KITH_OFFER_SESSION && known->session != r->c)
-		refuse_about(r, KITH_CALL_REFUSED, known->d.id,
+		refuse_about(r, KITH_CALL_REFUSED, known->id,
 			     " is registered by another running program",
 			     "stop that program, or give another --id");
 	else if (known->origin == KITH_OFFER_SESSION && !is_session)
-		refuse_with_command(r, known->d.id, " is already registered for this session",
+		refuse_with_command(r, known->id, " is already registered for this session",
 				    "give another --id, or remove it: kith deregister ");
 	else
 		return false;
@@ -237,16 +237,16 @@ static void remember(struct kith_request *r, const struct kith_definition *d, co
 	copy(wait->id, sizeof(wait->id), d->id);
 }
 
-static const char *change_of(const struct kith_own_offer *known, const struct kith_definition *d)
+static const char *change_of(const struct kith_definition *known, const struct kith_definition *d)
 {
 	if (known == NULL)
 		return "added";
-	return kith_definition_is_same(&known->d, d) ? "none" : "changed";
+	return kith_definition_is_same(known, d) ? "none" : "changed";
 }
 
 void kith_services_register(struct kith_request *r)
 {
-	const struct kith_own_offer *known;
+	const struct kith_definition *known;
 	struct kith_definition d;
 	bool is_session = false;
 	const char *change;
@@ -283,9 +283,9 @@ void kith_services_register(struct kith_request *r)
 }
 
 /* An id of this host that an argument names. NULL: it is answered that there is none. */
-static const struct kith_own_offer *find(struct kith_request *r, const char *hint)
+static const struct kith_definition *find(struct kith_request *r, const char *hint)
 {
-	const struct kith_own_offer *known = NULL;
+	const struct kith_definition *known = NULL;
 	char id[KITH_SERVICE_ID_MAX + 1] = "";
 	struct kith_bytes text = {0};
 
@@ -304,7 +304,7 @@ static const char list_hint[] = "kith services --all -v lists the ids";
 
 void kith_services_deregister(struct kith_request *r)
 {
-	const struct kith_own_offer *known;
+	const struct kith_definition *known;
 	int rc;
 
 	if (!is_offered_here(r))
@@ -313,11 +313,11 @@ void kith_services_deregister(struct kith_request *r)
 	if (known == NULL)
 		return;
 	if (known->origin == KITH_OFFER_CONFIGURED) {
-		refuse_with_command(r, known->d.id, " is defined in kith.conf",
+		refuse_with_command(r, known->id, " is defined in kith.conf",
 				    "remove it there, then: kith reload; or take it out of the answers: kith drain ");
 		return;
 	}
-	remember(r, &known->d, "removed", known->origin == KITH_OFFER_SESSION);
+	remember(r, known, "removed", known->origin == KITH_OFFER_SESSION);
 	rc = kith_offers_drop(r->s->host.offers, r->t.now, r->c->service.id);
 	if (rc != 0)
 		refuse_offer(r, NULL, rc);
@@ -346,7 +346,7 @@ static bool read_reason(struct kith_request *r, char out[KITH_SERVICE_NOTE_MAX +
 void kith_services_drain(struct kith_request *r)
 {
 	struct kith_offers *offers = r->s->host.offers;
-	const struct kith_own_offer *known = NULL;
+	const struct kith_definition *known = NULL;
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
 	struct kith_bytes id;
 	bool is_on = false;
@@ -365,13 +365,13 @@ void kith_services_drain(struct kith_request *r)
 				  "undrain the whole host: kith undrain");
 		return;
 	}
-	rc = kith_offers_drain(offers, r->t.now, known != NULL ? known->d.id : NULL, is_on, reason);
+	rc = kith_offers_drain(offers, r->t.now, known != NULL ? known->id : NULL, is_on, reason);
 	if (rc != 0) {
-		refuse_offer(r, known != NULL ? &known->d : NULL, rc);
+		refuse_offer(r, known, rc);
 		return;
 	}
 	if (known != NULL)
-		remember(r, &known->d, "", known->origin == KITH_OFFER_SESSION);
+		remember(r, known, "", known->origin == KITH_OFFER_SESSION);
 	else
 		r->c->service = (struct kith_service_wait){.change = ""};
 	r->c->service.is_drained = is_on;

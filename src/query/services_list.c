@@ -137,7 +137,7 @@ static void write_addrs(struct kith_writer *w, const struct kith_offer *offer)
 /* Which of the ways of query/offers.h, of those of this host; null of others'. */
 static void write_origin(struct kith_request *r, const struct kith_service *s)
 {
-	const struct kith_own_offer *own = NULL;
+	const struct kith_definition *own = NULL;
 	char id[KITH_SERVICE_ID_MAX + 1] = "";
 
 	if (s->self && r->s->host.offers != NULL && s->id.len < sizeof(id)) {

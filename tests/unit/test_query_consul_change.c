@@ -45,9 +45,9 @@ static void put(const char *path, const char *body, unsigned status)
 	w.body = NULL;
 }
 
-static const struct kith_own_offer *offered(const char *id)
+static const struct kith_definition *offered(const char *id)
 {
-	const struct kith_own_offer *o = kith_offers_find(w.rpc.offers, id);
+	const struct kith_definition *o = kith_offers_find(w.rpc.offers, id);
 
 	assert_non_null(o);
 	return o;
@@ -59,7 +59,7 @@ static const struct kith_own_offer *offered(const char *id)
 
 static void a_service_is_registered_as_clients_write_it(void **state)
 {
-	const struct kith_own_offer *o;
+	const struct kith_definition *o;
 
 	(void)state;
 	/* Go's client sends each field that it has. */
@@ -72,10 +72,10 @@ static void a_service_is_registered_as_clients_write_it(void **state)
 	assert_string_equal(w.text, "");
 	assert_string_equal(w.type, "");
 	o = offered("web-a");
-	assert_string_equal(o->d.name, "web");
-	assert_int_equal(o->d.port, 8080);
-	assert_int_equal(o->d.weight, 5);
-	assert_int_equal(o->d.health, KITH_SERVICE_PASSING);
+	assert_string_equal(o->name, "web");
+	assert_int_equal(o->port, 8080);
+	assert_int_equal(o->weight, 5);
+	assert_int_equal(o->health, KITH_SERVICE_PASSING);
 	assert_int_equal(o->origin, KITH_OFFER_REGISTERED);
 	http_is(&w, "GET /v1/agent/services", 200);
 	http_holds(&w, "{\"web-a\":{\"ID\":\"web-a\",\"Service\":\"web\",\"Tags\":[\"v1\"],"
@@ -87,8 +87,8 @@ static void a_service_is_registered_as_clients_write_it(void **state)
 	/* python's writes small letters. */
 	put(REGISTER, "{'name':'db','id':null,'port':5432,'tags':null,'address':'127.0.0.1',"
 		      "'enabletagoverride':false,'check':{'ttl':'10s'}}", 200);
-	assert_int_equal(offered("db")->d.addrs_len, 0);
-	assert_string_equal(offered("db")->d.checks[0].id, "service:db");
+	assert_int_equal(offered("db")->addrs_len, 0);
+	assert_string_equal(offered("db")->checks[0].id, "service:db");
 	http_is(&w, "GET /v1/agent/services?filter=Service+%3D%3D+db", 200);
 	http_holds(&w, "{\"db\":{");
 	assert_null(strstr(w.text, "web-a"));
@@ -167,7 +167,7 @@ static void a_program_says_how_it_is(void **state)
 {
 	(void)state;
 	put(REGISTER, "{'Name':'web','Check':{'TTL':'30s','DeregisterCriticalServiceAfter':'10s'}}", 200);
-	assert_int_equal(offered("web")->d.deregister_after_ms, KITH_DEREGISTER_MS_MIN);
+	assert_int_equal(offered("web")->deregister_after_ms, KITH_DEREGISTER_MS_MIN);
 	http_is(&w, "GET /v1/agent/health/service/id/web", 503);
 	put("/v1/agent/check/pass/service%3Aweb?note=all+well", "", 200);
 	http_is(&w, "GET /v1/agent/health/service/id/web", 200);
@@ -198,19 +198,19 @@ static void several_checks_have_numbers_and_stay(void **state)
 	(void)state;
 	put(REGISTER, "{'Name':'web','Checks':[{'TTL':'30s'},{'HTTP':'http://127.0.0.1/',"
 		      "'Interval':'1500ms','Timeout':'2s','Method':'GET'}]}", 200);
-	assert_string_equal(offered("web")->d.checks[0].id, "service:web:1");
-	assert_string_equal(offered("web")->d.checks[1].id, "service:web:2");
+	assert_string_equal(offered("web")->checks[0].id, "service:web:1");
+	assert_string_equal(offered("web")->checks[1].id, "service:web:2");
 	http_is(&w, "GET /v1/agent/checks?filter=Type%3D%3Dhttp", 200);
 	http_holds(&w, "\"Interval\":\"1500ms\",\"Timeout\":\"2s\"");
 	put("/v1/agent/check/pass/service:web:2", "", 500);
 	http_holds(&w, "CheckID \"service:web:2\" does not have associated TTL");
 	put(REGISTER, "{'Name':'web','Port':1}", 200);
-	assert_int_equal(offered("web")->d.check_count, 2);
+	assert_int_equal(offered("web")->check_count, 2);
 	put(REGISTER "?replace-existing-checks=false", "{'Name':'web','Check':{'CheckID':'c','TTL':'1m'}}",
 	    200);
-	assert_int_equal(offered("web")->d.check_count, 3);
+	assert_int_equal(offered("web")->check_count, 3);
 	put(REGISTER "?replace-existing-checks", "{'Name':'web','Check':{'CheckID':'d','TTL':'1m'}}", 200);
-	assert_int_equal(offered("web")->d.check_count, 1);
+	assert_int_equal(offered("web")->check_count, 1);
 }
 
 static void a_check_is_registered_by_itself(void **state)
@@ -223,14 +223,14 @@ static void a_check_is_registered_by_itself(void **state)
 	put(REGISTER, "{'Name':'web'}", 200);
 	put("/v1/agent/check/register",
 	    "{'Name':'mem','service_id':'web','TTL':'15s','deregister_critical_service_after':'2m'}", 200);
-	assert_string_equal(offered("web")->d.checks[0].id, "mem");
-	assert_int_equal(offered("web")->d.deregister_after_ms, 120000);
+	assert_string_equal(offered("web")->checks[0].id, "mem");
+	assert_int_equal(offered("web")->deregister_after_ms, 120000);
 	put("/v1/agent/check/register", "{'ID':'host','Name':'disk','TTL':'15s','Status':'passing'}", 200);
 	http_is(&w, "GET /v1/agent/checks", 200);
 	http_holds(&w, "\"host\":{\"Node\":\"web-1\",\"CheckID\":\"host\","
 		       "\"Name\":\"disk\",\"Status\":\"passing\"");
 	put("/v1/agent/check/deregister/mem", "", 200);
-	assert_int_equal(offered("web")->d.check_count, 0);
+	assert_int_equal(offered("web")->check_count, 0);
 	put("/v1/agent/check/deregister/mem", "", 404);
 }
 
@@ -239,7 +239,7 @@ static void a_check_is_registered_by_itself(void **state)
 /* What runs where no kithd does is offered by this host, which says whose it is in the id. */
 static void a_host_without_kithd_has_somebody_to_answer_for_it(void **state)
 {
-	const struct kith_own_offer *o;
+	const struct kith_definition *o;
 
 	(void)state;
 	put(CATALOG, "{'Datacenter':'prod','Node':'printer','Address':'10.0.0.1',"
@@ -247,14 +247,14 @@ static void a_host_without_kithd_has_somebody_to_answer_for_it(void **state)
 		     "{'Status':'warning'}]}", 200);
 	assert_string_equal(w.text, "true");
 	o = offered("@printer:lpd");
-	assert_string_equal(o->d.name, "lpd");
-	assert_int_equal(o->d.port, 515);
-	assert_int_equal(o->d.health, KITH_SERVICE_WARNING);
-	assert_int_equal(o->d.check_count, 0);
+	assert_string_equal(o->name, "lpd");
+	assert_int_equal(o->port, 515);
+	assert_int_equal(o->health, KITH_SERVICE_WARNING);
+	assert_int_equal(o->check_count, 0);
 	put(CATALOG, "{'Node':'printer','SkipNodeUpdate':true,"
 		     "'Service':{'Service':'web','ID':'w','Address':'10.0.0.1'},"
 		     "'Check':{'Status':'critical'}}", 200);
-	assert_int_equal(offered("@printer:w")->d.health, KITH_SERVICE_CRITICAL);
+	assert_int_equal(offered("@printer:w")->health, KITH_SERVICE_CRITICAL);
 	put(CATALOG, "{'Node':'print','SkipNodeUpdate':true,"
 		     "'Service':{'Service':'web','Address':'::1'}}", 400);
 	http_holds(&w, "Invalid service address"); /* and not ours */
@@ -263,7 +263,7 @@ static void a_host_without_kithd_has_somebody_to_answer_for_it(void **state)
 	/* As Consul's manual has it: the loopback of that host is not ours. */
 	put(CATALOG, "{'Node':'far','Address':'10.0.0.1',"
 		     "'Service':{'Service':'redis','Address':'127.0.0.1'}}", 200);
-	assert_int_equal(offered("@far:redis")->d.addrs_len, strlen("..10.0.0.1"));
+	assert_int_equal(offered("@far:redis")->addrs_len, strlen("..10.0.0.1"));
 
 	put("/v1/catalog/deregister", "{'Node':'printer','ServiceID':'none'}", 200);
 	put("/v1/catalog/deregister", "{'Node':'printer','CheckID':'c'}", 200);

@@ -64,7 +64,7 @@ static void assert_ids(const char *wanted)
 	kith_text_init(&t, ids, sizeof(ids));
 	for (uint32_t i = 0; kith_offers_at(offers, i) != NULL; i++) {
 		kith_text_str(&t, i > 0 ? " " : "");
-		kith_text_str(&t, kith_offers_at(offers, i)->d.id);
+		kith_text_str(&t, kith_offers_at(offers, i)->id);
 	}
 	assert_string_equal(ids, wanted);
 }
@@ -81,7 +81,7 @@ static void offers_are_told_and_found(void **state)
 	assert_int_equal(kith_offers_find(offers, "a")->origin, KITH_OFFER_SESSION);
 	assert_null(kith_offers_find(offers, "d"));
 	assert_int_equal(put("b", 9, KITH_OFFER_REGISTERED, NULL), 0);
-	assert_int_equal(kith_offers_find(offers, "b")->d.port, 9);
+	assert_int_equal(kith_offers_find(offers, "b")->port, 9);
 	assert_ids("a b c");
 	assert_int_equal(kith_offers_drop(offers, now, "b"), 0);
 	assert_string_equal(node->dropped[0], "b");
@@ -100,7 +100,7 @@ static void what_the_node_refuses_is_not_there(void **state)
 	assert_int_equal(put("a", 1, KITH_OFFER_REGISTERED, NULL), 0);
 	node->put_rc = KITH_ETOOBIG;
 	assert_int_equal(put("a", 2, KITH_OFFER_REGISTERED, NULL), KITH_ETOOBIG);
-	assert_int_equal(kith_offers_find(offers, "a")->d.port, 1);
+	assert_int_equal(kith_offers_find(offers, "a")->port, 1);
 	assert_int_equal(kith_offers_drain(offers, now, "a", true, ""), KITH_ETOOBIG);
 	assert_false(kith_offers_find(offers, "a")->is_drained);
 	node->drop_rc = KITH_ENOMEM;
@@ -205,14 +205,14 @@ static void the_configuration_is_all_or_nothing(void **state)
 	configure(bc, 2, 0);
 	assert_ids("b c s");
 	assert_int_equal(kith_offers_find(offers, "c")->origin, KITH_OFFER_CONFIGURED);
-	assert_int_equal(kith_offers_find(offers, "c")->d.port, 7);
+	assert_int_equal(kith_offers_find(offers, "c")->port, 7);
 	node->put_rc = KITH_ERIGHT;
 	node->put_rc_id = "a";
 	configure(ab, 2, KITH_ERIGHT);
 	/* c went to make room, and is back. */
 	assert_string_equal(node->dropped[node->dropped_count - 1], "c");
 	assert_ids("b c s");
-	assert_int_equal(kith_offers_find(offers, "c")->d.port, 7);
+	assert_int_equal(kith_offers_find(offers, "c")->port, 7);
 	node->put_rc = 0;
 	configure(NULL, 0, 0);
 	assert_ids("s");
@@ -245,7 +245,7 @@ static void what_was_refused_changed_nothing(void **state)
 	assert_int_equal(kith_offers_configure(offers, now, next, 3, &failed), KITH_ETOOBIG);
 	assert_int_equal(failed, 2);
 	assert_ids("a b");
-	assert_int_equal(kith_offers_find(offers, "b")->d.port, 7);
+	assert_int_equal(kith_offers_find(offers, "b")->port, 7);
 	assert_true(kith_offers_find(offers, "a")->is_drained);
 	assert_string_equal(last_put()->id, "b");
 	assert_int_equal(last_put()->port, 7);
@@ -319,7 +319,7 @@ static void what_is_for_good_outlives_a_restart(void **state)
 	assert_ids("a r");
 	assert_string_equal(node->dropped[node->dropped_count - 1], "b");
 	assert_int_equal(kith_offers_find(offers, "r")->origin, KITH_OFFER_REGISTERED);
-	assert_int_equal(kith_offers_find(offers, "r")->d.port, 5);
+	assert_int_equal(kith_offers_find(offers, "r")->port, 5);
 	assert_true(kith_offers_find(offers, "r")->is_drained);
 	assert_string_equal(kith_offers_find(offers, "r")->reason, "why");
 	assert_string_equal(about, "r");
@@ -347,7 +347,7 @@ static void a_drained_host_is_drained_after_a_restart(void **state)
 	configure(r, 1, 0);
 	assert_int_equal(restore(1, about), 0);
 	assert_int_equal(kith_offers_find(offers, "r")->origin, KITH_OFFER_CONFIGURED);
-	assert_int_equal(kith_offers_find(offers, "r")->d.port, 7);
+	assert_int_equal(kith_offers_find(offers, "r")->port, 7);
 }
 
 static void what_is_no_entry_is_refused(void **state)
