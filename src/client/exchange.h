@@ -13,8 +13,8 @@
 #define KITH_CLIENT_EXCHANGE_H
 
 #include "client/reply.h"
-#include "query/buf.h"
-#include "query/out.h"
+#include "query/codec/buf.h"
+#include "query/codec/out.h"
 
 enum {
 	KITH_REQUEST_MAX = 1 << 20, /* more than kithd takes */

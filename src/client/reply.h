@@ -6,7 +6,7 @@
 #ifndef KITH_CLIENT_REPLY_H
 #define KITH_CLIENT_REPLY_H
 
-#include "query/tree.h"
+#include "query/codec/tree.h"
 
 enum {
 	KITH_REPLY_BYTES_MAX = 64 << 20, /* as much as kithd sends at most */

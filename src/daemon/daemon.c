@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
 #include "base/mem.h"
-#include "daemon/advertise.h"
-#include "daemon/clock.h"
+#include "daemon/net/advertise.h"
+#include "daemon/runtime/clock.h"
 #include "daemon/harden.h"
-#include "daemon/notify.h"
-#include "daemon/paths.h"
+#include "daemon/runtime/notify.h"
+#include "daemon/config/paths.h"
 #include <string.h>
 #include <unistd.h>
 

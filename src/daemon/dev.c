@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/dev.h"
 #include "base/addr.h"
-#include "daemon/clock.h"
+#include "daemon/runtime/clock.h"
 #include "files/authority.h"
 #include <dirent.h>
 #include <errno.h>

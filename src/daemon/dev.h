@@ -7,7 +7,7 @@
 #ifndef KITH_DAEMON_DEV_H
 #define KITH_DAEMON_DEV_H
 
-#include "daemon/args.h"
+#include "daemon/config/args.h"
 #include "daemon/daemon.h"
 
 struct kith_dev {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
 #include "base/text.h"
-#include "query/apart.h"
-#include "query/calls.h"
+#include "query/codec/apart.h"
+#include "query/codec/calls.h"
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/harden.h"
-#include "daemon/local.h"
+#include "daemon/net/local.h"
 #include "files/disk.h"
 #include "files/state.h"
 #include <errno.h>

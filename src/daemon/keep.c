@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
 #include "base/time.h"
-#include "daemon/clock.h"
+#include "daemon/runtime/clock.h"
 #include <string.h>
 
 /* A change of a thousand members in a second is one write; while changes go on the disk gets ever

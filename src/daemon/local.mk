@@ -8,102 +8,102 @@ libkith_daemon_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE $(CARES_CFLAGS) $(MICR
 	-DKITH_RUN_DIR='"$(runstatedir)/kith"' \
 	-DKITH_CHECK_PROGRAM='"$(pkglibexecdir)/kith-check"'
 libkith_daemon_la_SOURCES = \
-	%D%/accept.c \
-	%D%/accept.h \
-	%D%/advertise.c \
-	%D%/advertise.h \
-	%D%/args.c \
-	%D%/args.h \
-	%D%/check_exec.c \
-	%D%/check_tcp.c \
-	%D%/checker.c \
-	%D%/checker.h \
-	%D%/clock.c \
-	%D%/clock.h \
-	%D%/conf.c \
-	%D%/conf.h \
-	%D%/conf_in.h \
-	%D%/conf_service.c \
-	%D%/conf_text.c \
-	%D%/control.c \
-	%D%/control.h \
-	%D%/counters.c \
-	%D%/counters.h \
+	%D%/checks/check_exec.c \
+	%D%/checks/check_tcp.c \
+	%D%/checks/checker.c \
+	%D%/checks/checker.h \
+	%D%/checks/spawn.c \
+	%D%/checks/spawn.h \
+	%D%/checks/spawn_command.c \
+	%D%/config/args.c \
+	%D%/config/args.h \
+	%D%/config/conf.c \
+	%D%/config/conf.h \
+	%D%/config/conf_in.h \
+	%D%/config/conf_service.c \
+	%D%/config/conf_text.c \
+	%D%/config/options.c \
+	%D%/config/options.h \
+	%D%/config/paths.c \
+	%D%/config/paths.h \
+	%D%/config/services.c \
+	%D%/config/services.h \
+	%D%/config/setup.c \
+	%D%/config/setup.h \
+	%D%/config/tags.c \
+	%D%/config/tags.h \
 	%D%/daemon.c \
 	%D%/daemon.h \
 	%D%/dev.c \
 	%D%/dev.h \
-	%D%/dns.h \
 	%D%/events.c \
 	%D%/harden.c \
 	%D%/harden.h \
-	%D%/host.h \
-	%D%/http.h \
 	%D%/keep.c \
-	%D%/listen.c \
-	%D%/listen.h \
-	%D%/local.c \
-	%D%/local.h \
-	%D%/log.c \
-	%D%/log.h \
-	%D%/log_ids.h \
-	%D%/netwatch.c \
-	%D%/netwatch.h \
-	%D%/notify.c \
-	%D%/notify.h \
+	%D%/net/accept.c \
+	%D%/net/accept.h \
+	%D%/net/advertise.c \
+	%D%/net/advertise.h \
+	%D%/net/control.c \
+	%D%/net/control.h \
+	%D%/net/dns.h \
+	%D%/net/http.h \
+	%D%/net/listen.c \
+	%D%/net/listen.h \
+	%D%/net/local.c \
+	%D%/net/local.h \
+	%D%/net/netwatch.c \
+	%D%/net/netwatch.h \
+	%D%/net/resolve.h \
+	%D%/net/route.c \
+	%D%/net/route.h \
+	%D%/net/seeds.c \
+	%D%/net/seeds.h \
+	%D%/net/sockaddr.c \
+	%D%/net/sockaddr.h \
+	%D%/net/stream.c \
+	%D%/net/stream.h \
+	%D%/net/udp.c \
+	%D%/net/udp.h \
 	%D%/offering.c \
-	%D%/options.c \
-	%D%/options.h \
-	%D%/paths.c \
-	%D%/paths.h \
 	%D%/reload.c \
-	%D%/resolve.h \
-	%D%/route.c \
-	%D%/route.h \
 	%D%/rpchost.c \
-	%D%/saver.c \
-	%D%/saver.h \
-	%D%/seeds.c \
-	%D%/seeds.h \
-	%D%/services.c \
-	%D%/services.h \
-	%D%/setup.c \
-	%D%/setup.h \
-	%D%/sockaddr.c \
-	%D%/sockaddr.h \
-	%D%/spawn.c \
-	%D%/spawn.h \
-	%D%/spawn_command.c \
+	%D%/runtime/clock.c \
+	%D%/runtime/clock.h \
+	%D%/runtime/counters.c \
+	%D%/runtime/counters.h \
+	%D%/runtime/host.h \
+	%D%/runtime/log.c \
+	%D%/runtime/log.h \
+	%D%/runtime/log_ids.h \
+	%D%/runtime/notify.c \
+	%D%/runtime/notify.h \
+	%D%/runtime/saver.c \
+	%D%/runtime/saver.h \
 	%D%/state.c \
 	%D%/stop.c \
-	%D%/stream.c \
-	%D%/stream.h \
-	%D%/tags.c \
-	%D%/tags.h \
 	%D%/tick.c \
-	%D%/turn.c \
-	%D%/udp.c \
-	%D%/udp.h
+	%D%/turn.c
 if HAVE_DNS
-libkith_daemon_la_SOURCES += %D%/dns.c %D%/dns_rate.c %D%/dns_rate.h %D%/dns_tcp.c %D%/dns_tcp.h \
-	%D%/dns_cache.c %D%/dns_cache.h
+libkith_daemon_la_SOURCES += %D%/net/dns.c %D%/net/dns_rate.c %D%/net/dns_rate.h \
+	%D%/net/dns_tcp.c %D%/net/dns_tcp.h %D%/net/dns_cache.c %D%/net/dns_cache.h
 else
-libkith_daemon_la_SOURCES += %D%/dns_none.c
+libkith_daemon_la_SOURCES += %D%/net/dns_none.c
 endif
 if HAVE_HTTP
-libkith_daemon_la_SOURCES += %D%/http.c %D%/http_head.c %D%/http_head.h %D%/http_open.c
+libkith_daemon_la_SOURCES += %D%/net/http.c %D%/net/http_head.c %D%/net/http_head.h %D%/net/http_open.c
 else
-libkith_daemon_la_SOURCES += %D%/http_none.c
+libkith_daemon_la_SOURCES += %D%/net/http_none.c
 endif
 if HAVE_CURL
-libkith_daemon_la_SOURCES += %D%/check_http.c
+libkith_daemon_la_SOURCES += %D%/checks/check_http.c
 else
-libkith_daemon_la_SOURCES += %D%/check_http_none.c
+libkith_daemon_la_SOURCES += %D%/checks/check_http_none.c
 endif
 if HAVE_CARES
-libkith_daemon_la_SOURCES += %D%/resolve.c
+libkith_daemon_la_SOURCES += %D%/net/resolve.c
 else
-libkith_daemon_la_SOURCES += %D%/resolve_none.c
+libkith_daemon_la_SOURCES += %D%/net/resolve_none.c
 endif
 
 daemon_libs = libkith_daemon.la libkith_files.la $(dns_libs) $(http_libs) libkith_query.la libkith_json.la libkith.la \

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/args.h"
+#include "daemon/config/args.h"
 #include "daemon/daemon.h"
 #include "daemon/dev.h"
 #include "daemon/harden.h"
-#include "daemon/spawn.h"
+#include "daemon/checks/spawn.h"
 #include <stdlib.h>
 
 static void print_version(bool with_libraries)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
-#include "query/calls.h"
+#include "query/codec/calls.h"
 #include <stdio.h>
 
 enum { MEMBERS_SHOWN = 20 }; /* a screen; kith members has all */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
-#include "daemon/clock.h"
-#include "daemon/notify.h"
+#include "daemon/runtime/clock.h"
+#include "daemon/runtime/notify.h"
 #include <signal.h>
 
 /* The node says LEAVE_DONE within 3 s; what is written then has a second more to get out. */

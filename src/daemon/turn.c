@@ -2,7 +2,7 @@
 #include "daemon/daemon.h"
 #include "base/histogram.h"
 #include "base/time.h"
-#include "daemon/clock.h"
+#include "daemon/runtime/clock.h"
 #include <string.h>
 
 static void on_trace(struct kith_daemon *d, const struct kith_out *out)

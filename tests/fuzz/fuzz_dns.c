@@ -5,7 +5,7 @@
  * query has none.
  */
 #include "base/check.h"
-#include "query/dns.h"
+#include "query/front/dns/dns.h"
 #include "support/dns_world.h"
 
 #include <string.h>

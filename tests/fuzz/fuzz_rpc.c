@@ -10,8 +10,8 @@
  */
 #include "base/check.h"
 #include "base/mem.h"
-#include "query/limits.h"
-#include "query/tree.h"
+#include "query/codec/limits.h"
+#include "query/codec/tree.h"
 #include "support/rpc_world.h"
 
 #include <stdlib.h>

@@ -52,8 +52,11 @@ doors_of() {
 	# core/node/node.h: an insider has the keys of its node, and a baseline replaces its detector (see below).
 	sim) echo 'kith/*.h' core/node/share.h core/node/node.h ;;
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.
-	client) echo kith/client.h query/buf.h query/out.h query/tree.h ;;
-	cli) echo kith/trust.h 'query/json*.h' query/buf.h query/calls.h query/out.h query/tree.h ;;
+	client) echo kith/client.h query/codec/buf.h query/codec/out.h query/codec/tree.h ;;
+	cli)
+		echo kith/trust.h 'query/codec/json*.h' query/codec/buf.h query/codec/calls.h \
+			query/codec/out.h query/codec/tree.h
+		;;
 	esac
 }
 
@@ -272,7 +275,8 @@ silent "core shares no struct tag with another module" tag_faults "$top_srcdir/s
 
 # ldns is the DNS's alone: an archive of its own, so that nothing else of query needs it.
 ldns_faults() { # SRC
-	grep -l '#[[:space:]]*include[[:space:]]*<ldns/' "$1"/query/*.[ch] 2>/dev/null | grep -v '/dns[^/]*$' |
+	grep -rl --include='*.[ch]' '#[[:space:]]*include[[:space:]]*<ldns/' "$1/query" |
+		grep -v '/dns[^/]*$' |
 		sed "s|.*|& includes ldns, which only query's dns*.[ch] may|"
 }
 silent "query includes ldns for the DNS only" ldns_faults "$top_srcdir/src"
@@ -294,8 +298,9 @@ silent "sim looks into a node for insiders and baselines only" inside_faults "$t
 
 # jansson is HTTP's alone, likewise.
 jansson_faults() { # SRC
-	grep -l '#[[:space:]]*include[[:space:]]*<jansson' "$1"/query/*.[ch] 2>/dev/null | grep -v '/json_read\.c$' |
-		sed "s|.*|& includes jansson, which only query/json_read.c may|"
+	grep -rl --include='*.[ch]' '#[[:space:]]*include[[:space:]]*<jansson' "$1/query" |
+		grep -v '/json_read\.c$' |
+		sed "s|.*|& includes jansson, which only query/codec/json_read.c may|"
 }
 silent "query includes jansson for bodies only" jansson_faults "$top_srcdir/src"
 if [ -f "$top_builddir/.libs/libkith_http.a" ] && [ -z "$SANITIZER" ]; then
@@ -374,11 +379,11 @@ mutant core counter <<'C'
 static int calls;
 int core_count(void); int core_count(void) { return ++calls; }
 C
-mkdir -p "$tmp/src/query"
-printf '#include <ldns/packet.h>\n' >"$tmp/src/query/conn.c"
+mkdir -p "$tmp/src/query/front/rpc"
+printf '#include <ldns/packet.h>\n' >"$tmp/src/query/front/rpc/conn.c"
 mkdir -p "$tmp/src/sim/world"
 printf '#include "core/node/node.h"\n' >"$tmp/src/sim/world/checker.c"
-cp "$tmp/src/query/conn.c" "$tmp/src/query/dns_more.c"
+cp "$tmp/src/query/front/rpc/conn.c" "$tmp/src/query/dns_more.c"
 mkdir -p "$tmp/src/base"
 printf '#include "core/node/node.h"\n' >"$tmp/src/base/up.c"
 printf '#include <string.h>\n#include "base/late.h"\n' >"$tmp/src/base/late.c"

@@ -81,25 +81,28 @@ counters() {
 }
 counters include/kith/stats.h KITH_STATS_BY_KIND "counter"
 counters include/kith/stats.h KITH_DROPS "reason to drop"
-counters src/query/server.h KITH_RPC_COUNTERS_BY_KIND "counter of the RPC"
-counters src/query/dns.h KITH_DNS_COUNTERS_BY_KIND "counter of the DNS"
-counters src/query/http.h KITH_HTTP_COUNTERS_BY_KIND "counter of HTTP"
-counters src/daemon/counters.h KITH_HOST_COUNTERS "counter of the host"
-counters src/daemon/counters.h KITH_PROCESS_COUNTERS "counter of the process"
-counters src/query/metrics.c METRICS "metric"
-counters src/query/metrics.c METRICS_LABELLED "metric with labels"
+counters src/query/front/rpc/server.h KITH_RPC_COUNTERS_BY_KIND "counter of the RPC"
+counters src/query/front/dns/dns.h KITH_DNS_COUNTERS_BY_KIND "counter of the DNS"
+counters src/query/front/http/http.h KITH_HTTP_COUNTERS_BY_KIND "counter of HTTP"
+counters src/daemon/runtime/counters.h KITH_HOST_COUNTERS "counter of the host"
+counters src/daemon/runtime/counters.h KITH_PROCESS_COUNTERS "counter of the process"
+counters src/query/front/rpc/metrics.c METRICS "metric"
+counters src/query/front/rpc/metrics.c METRICS_LABELLED "metric with labels"
 sed -n 's/^ *- alert: //p' "$top_srcdir/contrib/prometheus/kith.rules.yml" >"$tmp/names"
 covers "alert" contrib/prometheus/kith.rules.yml kith-metrics.7
-for kind in $(x_rows "$top_srcdir/src/query/check.h" KITH_CHECK_KINDS | tr '[:upper:]' '[:lower:]'); do
+for kind in $(x_rows "$top_srcdir/src/query/services/check.h" KITH_CHECK_KINDS | tr '[:upper:]' '[:lower:]'); do
 	printf '%s_%s\n' "$kind" passing "$kind" warning "$kind" critical
 done >"$tmp/names"
-covers "counter of checks" src/query/check.h kith-metrics.7
-sed -nE 's/^\tX\([A-Z_]+, "([a-z]+)", "([a-z.-]+)", .*/\1.\2/p' "$top_srcdir/src/daemon/options.h" >"$tmp/names"
-covers "setting" src/daemon/options.h kith.conf.5
+covers "counter of checks" src/query/services/check.h kith-metrics.7
+sed -nE 's/^\tX\([A-Z_]+, "([a-z]+)", "([a-z.-]+)", .*/\1.\2/p' \
+	"$top_srcdir/src/daemon/config/options.h" >"$tmp/names"
+covers "setting" src/daemon/config/options.h kith.conf.5
 # Each route of HTTP, method and path.
-sed -nE 's|^\tX\(([A-Z]+), "(/[^"]*)", "kith\..*|\1 /kith/v1\2|p' "$top_srcdir/src/query/http_native.c" \
+sed -nE 's|^\tX\(([A-Z]+), "(/[^"]*)", "kith\..*|\1 /kith/v1\2|p' \
+	"$top_srcdir/src/query/front/http/http_native.c" \
 	>"$tmp/routes"
-sed -nE 's|^\t\{KITH_HTTP_([A-Z]+), "(/[^".]*)", .*|\1 \2|p' "$top_srcdir"/src/query/http_p*.c >>"$tmp/routes"
+sed -nE 's|^\t\{KITH_HTTP_([A-Z]+), "(/[^".]*)", .*|\1 \2|p' \
+	"$top_srcdir"/src/query/front/http/http_p*.c >>"$tmp/routes"
 routes_have_entries() {
 	[ -s "$tmp/routes" ] || return 1
 	while read -r route; do
@@ -113,28 +116,30 @@ if routes_have_entries "$tmp/api.7" >/dev/null; then
 else
 	ok "a route without an entry is caught"
 fi
-sed -nE 's/^\t(GET|PUT)\("([^"]+)".*/\1 \2/p' "$top_srcdir/src/query/consul_catalog.c" \
-	"$top_srcdir/src/query/consul_agent.c" >"$tmp/routes"
-sed -nE 's/^\tPUT\("([^"]+)".*/PUT \1/p' "$top_srcdir/src/query/consul_change.c" >>"$tmp/routes"
+sed -nE 's/^\t(GET|PUT)\("([^"]+)".*/\1 \2/p' "$top_srcdir/src/query/front/consul/consul_catalog.c" \
+	"$top_srcdir/src/query/front/consul/consul_agent.c" >"$tmp/routes"
+sed -nE 's/^\tPUT\("([^"]+)".*/PUT \1/p' \
+	"$top_srcdir/src/query/front/consul/consul_change.c" >>"$tmp/routes"
 check "and each that is Consul's" routes_have_entries "$top_srcdir/man/kith-consul.7"
-sed -nE 's/^\tX\([A-Z_]+, "([a-z_]+)", KITH_EXIT.*/\1/p' "$top_srcdir/src/query/calls.h" >"$tmp/names"
-covers "error of a call" src/query/calls.h kith-api.7
-sed -nE 's/^\tX\([A-Z_]+, "([a-z.-]+)", .*/\1/p' "$top_srcdir/src/daemon/log_ids.h" >"$tmp/names"
-covers "line of the log" src/daemon/log_ids.h kithd.8
+sed -nE 's/^\tX\([A-Z_]+, "([a-z_]+)", KITH_EXIT.*/\1/p' "$top_srcdir/src/query/codec/calls.h" >"$tmp/names"
+covers "error of a call" src/query/codec/calls.h kith-api.7
+sed -nE 's/^\tX\([A-Z_]+, "([a-z.-]+)", .*/\1/p' "$top_srcdir/src/daemon/runtime/log_ids.h" >"$tmp/names"
+covers "line of the log" src/daemon/runtime/log_ids.h kithd.8
 sed -nE 's/^\t\{"([a-z-]+)", ".*/\1/p' "$top_srcdir/src/sim/scenario/verbs.c" >"$tmp/names"
 covers "statement of a scenario" src/sim/scenario/verbs.c kith-scenario.5
 sed -nE 's/^\t\{"([a-z]+)", ".*/\1/p' "$top_srcdir/src/sim/command.c" >"$tmp/names"
 covers "command of kith-sim" src/sim/command.c kith-sim.1
-sed -nE 's/^\t\{"([a-z_]+)", KITH_EXPR_.*/\1/p' "$top_srcdir/src/query/filter.c" | sort -u >"$tmp/names"
-covers "field of a filter" src/query/filter.c kith-filter.7
+sed -nE 's/^\t\{"([a-z_]+)", KITH_EXPR_.*/\1/p' \
+	"$top_srcdir/src/query/front/rpc/filter.c" | sort -u >"$tmp/names"
+covers "field of a filter" src/query/front/rpc/filter.c kith-filter.7
 x_rows "$top_srcdir/include/kith/types.h" KITH_STATUSES | tr '[:upper:]' '[:lower:]' >"$tmp/names"
 covers "status" include/kith/types.h kith-intro.7
 {
-	sed -nE 's/.*\.code = ([^,;]*).*/\1/p' "$top_srcdir/src/query/problems.c"
+	sed -nE 's/.*\.code = ([^,;]*).*/\1/p' "$top_srcdir/src/query/front/rpc/problems.c"
 	sed -n '/^static bool problem(/,/^}/p' "$top_srcdir/src/daemon/rpchost.c"
-	sed -n '/^#define KITH_CALL_DROPPED/,/^$/p' "$top_srcdir/src/query/calls.h"
+	sed -n '/^#define KITH_CALL_DROPPED/,/^$/p' "$top_srcdir/src/query/codec/calls.h"
 } | grep -oE '"[a-z_]+"' | tr -d '"' >"$tmp/names"
-covers "problem code" src/query/problems.c kith-troubleshooting.7
+covers "problem code" src/query/front/rpc/problems.c kith-troubleshooting.7
 # The protocol's page has a row for each message, with its number.
 sed -nE 's/^[[:space:]]*X\([A-Z]+, ([a-z]+), ([0-9]+),.*/\1 \2/p' "$top_srcdir/src/wire/msg.h" \
 	>"$tmp/messages"

@@ -13,7 +13,7 @@
  * part of one core.
  */
 #include "core/node/share.h"
-#include "daemon/clock.h"
+#include "daemon/runtime/clock.h"
 #include "files/authority.h"
 #include "files/kept.h"
 #include "support/crowd_silence.h"

@@ -6,9 +6,9 @@
 #ifndef KITH_TEST_RPC_WORLD_H
 #define KITH_TEST_RPC_WORLD_H
 
-#include "query/directory.h"
-#include "query/offers.h"
-#include "query/rpc.h"
+#include "query/services/directory.h"
+#include "query/services/offers.h"
+#include "query/front/rpc/rpc.h"
 #include "support/fake_node.h"
 
 enum { RPC_JOIN_TEXTS = 8, RPC_LOG_MAX = 4096 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/args.h"
+#include "daemon/config/args.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

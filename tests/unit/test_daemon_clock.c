@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* The daemon's timers do not depend on the date. */
-#include "daemon/clock.h"
+#include "daemon/runtime/clock.h"
 #include "daemon/daemon.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/conf.h"
+#include "daemon/config/conf.h"
 #include "support/tmpdir.h"
 #include <setjmp.h>
 #include <stdarg.h>

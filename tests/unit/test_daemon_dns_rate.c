@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/dns_rate.h"
+#include "daemon/net/dns_rate.h"
 #include "base/addr.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #define _GNU_SOURCE /* unshare */
-#include "daemon/listen.h"
+#include "daemon/net/listen.h"
 #include "base/addr.h"
-#include "daemon/sockaddr.h"
+#include "daemon/net/sockaddr.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/log.h"
+#include "daemon/runtime/log.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

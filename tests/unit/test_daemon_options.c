@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/options.h"
+#include "daemon/config/options.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

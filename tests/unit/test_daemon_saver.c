@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/saver.h"
+#include "daemon/runtime/saver.h"
 #include "files/epoch.h"
 #include "support/tmpdir.h"
 #include <setjmp.h>

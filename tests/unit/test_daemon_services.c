@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/services.h"
+#include "daemon/config/services.h"
 #include "support/tmpdir.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /* A stand-in for the node, which writes what the socket takes, and a peer on the loopback. */
-#include "daemon/stream.h"
-#include "daemon/netwatch.h"
-#include "daemon/sockaddr.h"
+#include "daemon/net/stream.h"
+#include "daemon/net/netwatch.h"
+#include "daemon/net/sockaddr.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/tags.h"
+#include "daemon/config/tags.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

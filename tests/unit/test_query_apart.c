@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/apart.h"
+#include "query/codec/apart.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

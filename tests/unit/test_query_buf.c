@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/buf.h"
+#include "query/codec/buf.h"
 #include "sim/common/alloc_fail.h"
 #include <setjmp.h>
 #include <stdarg.h>

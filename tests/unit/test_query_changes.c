@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/changes.h"
+#include "query/front/rpc/changes.h"
 #include "sim/common/alloc_fail.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>

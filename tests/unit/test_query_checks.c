@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/checks.h"
+#include "query/services/checks.h"
 #include "base/mem.h"
 #include "sim/common/alloc_fail.h"
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/conn.h"
+#include "query/front/rpc/conn.h"
 #include "base/mem.h"
 #include "sim/common/alloc_fail.h"
 #include "support/rpc_client.h"

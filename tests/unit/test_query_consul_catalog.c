@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/consul.h"
-#include "query/limits.h"
+#include "query/front/consul/consul.h"
+#include "query/codec/limits.h"
 #include "support/fake_node.h"
 #include "support/http_world.h"
 #include <setjmp.h>

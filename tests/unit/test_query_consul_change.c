@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /* What is registered in Consul's words, and how this host tells of it. */
-#include "query/consul.h"
-#include "query/consul_word.h"
-#include "query/limits.h"
+#include "query/front/consul/consul.h"
+#include "query/front/consul/consul_word.h"
+#include "query/codec/limits.h"
 #include "support/fake_node.h"
 #include "support/http_world.h"
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/consul_shape.h"
+#include "query/front/consul/consul_shape.h"
 #include "base/mem.h"
-#include "query/json.h"
+#include "query/codec/json.h"
 #include "support/fake_node.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>

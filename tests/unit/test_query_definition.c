@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/definition.h"
+#include "query/services/definition.h"
 #include "base/mem.h"
-#include "query/json.h"
+#include "query/codec/json.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/directory.h"
+#include "query/services/directory.h"
 #include "base/addr.h"
 #include "base/mem.h"
 #include "sim/common/alloc_fail.h"

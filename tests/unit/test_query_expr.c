@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/expr.h"
+#include "query/codec/expr.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

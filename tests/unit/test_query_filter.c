@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/filter.h"
+#include "query/front/rpc/filter.h"
 #include "support/fake_node.h"
 #include <setjmp.h>
 #include <stdarg.h>

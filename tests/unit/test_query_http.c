@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/http.h"
-#include "query/http_native.h"
-#include "query/limits.h"
-#include "query/table.h"
+#include "query/front/http/http.h"
+#include "query/front/http/http_native.h"
+#include "query/codec/limits.h"
+#include "query/front/rpc/table.h"
 #include "support/http_world.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/http_page.h"
-#include "query/limits.h"
+#include "query/front/http/http_page.h"
+#include "query/codec/limits.h"
 #include "support/http_world.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/http_prometheus.h"
+#include "query/front/http/http_prometheus.h"
 #include "support/http_world.h"
 #include <setjmp.h>
 #include <stdarg.h>

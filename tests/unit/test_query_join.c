@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/join.h"
+#include "query/front/rpc/join.h"
 #include "base/addr.h"
 #include "sim/common/alloc_fail.h"
 #include "support/rpc_client.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* What is written is read by a small parser that is stricter than Prometheus: it knows both formats. */
-#include "query/metrics.h"
+#include "query/front/rpc/metrics.h"
 #include "base/mem.h"
 #include "support/rpc_world.h"
 #include <ctype.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/monitor.h"
+#include "query/front/rpc/monitor.h"
 #include "sim/common/alloc_fail.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>

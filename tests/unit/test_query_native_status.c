@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* src/query/native_status.c and native_stats.c: the rows that draw everything together. */
-#include "query/native.h"
+/* src/query/front/rpc/native_status.c and native_stats.c: the rows that draw everything together. */
+#include "query/front/rpc/native.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>
 #include <stdarg.h>

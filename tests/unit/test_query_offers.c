@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/offers.h"
+#include "query/services/offers.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "sim/common/alloc_fail.h"

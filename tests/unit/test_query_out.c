@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/out.h"
+#include "query/codec/out.h"
 #include "base/mem.h"
 #include "sim/common/alloc_fail.h"
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/pattern.h"
+#include "query/codec/pattern.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

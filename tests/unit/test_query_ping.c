@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/ping.h"
+#include "query/front/rpc/ping.h"
 #include "base/addr.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/revoked.h"
+#include "query/front/rpc/revoked.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/rpc.h"
+#include "query/front/rpc/rpc.h"
 #include "sim/common/alloc_fail.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>

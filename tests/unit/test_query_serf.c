@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/serf.h"
+#include "query/front/rpc/serf.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/services.h"
+#include "query/front/rpc/services.h"
 #include "base/mem.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/stream.h"
+#include "query/front/rpc/stream.h"
 #include "sim/common/alloc_fail.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/table.h"
+#include "query/front/rpc/table.h"
 #include "base/mem.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>

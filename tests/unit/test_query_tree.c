@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/tree.h"
+#include "query/codec/tree.h"
 #include "base/mem.h"
-#include "query/json.h"
+#include "query/codec/json.h"
 #include "sim/common/alloc_fail.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/utf8.h"
+#include "query/codec/utf8.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

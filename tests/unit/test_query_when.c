@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/when.h"
+#include "query/codec/when.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

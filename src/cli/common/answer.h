@@ -8,7 +8,7 @@
 
 #include "cli/common/cli.h"
 #include "client/reply.h"
-#include "query/json.h"
+#include "query/codec/json.h"
 
 struct kith_answer {
 	struct kith_buf buf;

@@ -11,7 +11,7 @@
 #ifndef KITH_CLI_CLI_H
 #define KITH_CLI_CLI_H
 
-#include "query/calls.h"
+#include "query/codec/calls.h"
 
 #include <kith/types.h>
 #include <stdbool.h>

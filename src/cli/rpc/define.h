@@ -7,7 +7,7 @@
 #define KITH_CLI_DEFINE_H
 
 #include "cli/common/args.h"
-#include "query/out.h"
+#include "query/codec/out.h"
 
 /* Rows of a verb's flags. */
 #define KITH_DEFINE_FLAGS \

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: ISC */
+/* A line for sh, in a process group of its own, which ends with it, or when it takes too long. */
+#include "daemon/checks/checker.h"
+#include "daemon/checks/spawn.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { READS_A_TURN = 16 }; /* one that never stops writing */
+
+/* What is there; more than fits is read and forgotten, so that nobody waits to write it. */
+static void read_output(struct kith_job *job)
+{
+	char rest[4096];
+	ssize_t n = 1;
+
+	for (int i = 0; i < READS_A_TURN && n > 0; i++) {
+		const size_t room = sizeof job->output - 1 - job->len;
+
+		n = room > 0 ? read(job->io.fd, job->output + job->len, room)
+			     : read(job->io.fd, rest, sizeof rest);
+		if (n > 0 && room > 0)
+			job->len += (size_t)n;
+	}
+	if (n == 0)
+		ev_io_stop(job->checker->host->loop, &job->io);
+}
+
+static void on_output(struct ev_loop *loop, ev_io *io, int events)
+{
+	(void)loop;
+	(void)events;
+	read_output(io->data);
+}
+
+/* The process is not reaped yet, so that the number is still its group's. */
+static void stop(struct kith_job *job)
+{
+	if (job->pid > 0)
+		(void)kill(-job->pid, job->is_supervised ? SIGTERM : SIGKILL);
+	if (job->io.fd >= 0) {
+		ev_io_stop(job->checker->host->loop, &job->io);
+		close(job->io.fd);
+	}
+}
+
+static void start(struct kith_job *job)
+{
+	int fds[2], error;
+
+	if (pipe2(fds, O_CLOEXEC) != 0) {
+		error = errno;
+	} else {
+		error = kith_spawn_command(&job->pid, job->check.target, fds[1]);
+		job->is_supervised = error != ENOENT && error != EACCES; /* it needs /proc */
+		if (!job->is_supervised)
+			error = kith_spawn_shell(&job->pid, job->check.target, fds[1]);
+		close(fds[1]);
+		(void)fcntl(fds[0], F_SETFL, O_NONBLOCK);
+		ev_io_init(&job->io, on_output, fds[0], EV_READ);
+		job->io.data = job;
+		ev_io_start(job->checker->host->loop, &job->io);
+	}
+	if (error == 0)
+		return;
+	job->pid = 0;
+	kith_job_fail(job, "cannot run /bin/sh", error);
+}
+
+void kith_check_exec_ended(struct kith_checker *c, pid_t pid, int code, int status)
+{
+	for (struct kith_link *l = c->jobs.next; l != &c->jobs; l = l->next) {
+		struct kith_job *job = KITH_CONTAINER(l, struct kith_job, in_jobs);
+
+		if (job->pid != pid)
+			continue;
+		if (job->is_supervised && code == CLD_EXITED && status == KITH_COMMAND_NOT_RUN) {
+			kith_job_skip(job, "the command could not start, or was interrupted");
+			return;
+		}
+		read_output(job);
+		kith_job_done(job, code != CLD_EXITED || status > 1 ? KITH_SERVICE_CRITICAL
+				   : status == 1		    ? KITH_SERVICE_WARNING
+								    : KITH_SERVICE_PASSING);
+		return;
+	}
+}
+
+const struct kith_check_way kith_check_way_exec = {.start = start, .stop = stop, .late = "the command did not finish"};

@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Asks kith-check (fetch/words.h), which is started with the first question. What it has not answered when
+ * it dies is asked again of the next one, after a pause that doubles; so a service is not taken for
+ * critical because of our own trouble, until its time-out.
+ */
+#include "daemon/checks/checker.h"
+#include "daemon/runtime/clock.h"
+#include "daemon/checks/spawn.h"
+#include "fetch/words.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+static const double first_pause_s = 0.1, longest_pause_s = 30.;
+static const kith_us good_life = 60 * KITH_SECOND; /* after which the pause is the first one again */
+
+struct kith_http_checker {
+	pid_t pid;         /* 0: it does not run */
+	ev_io io;
+	ev_timer again;    /* active: it is not started before */
+	kith_us started;
+	double pause_s;
+	uint64_t starts;
+};
+
+/* --- questions and answers ------------------------------------------------------------------- */
+
+static struct kith_job *job_at(struct kith_link *link)
+{
+	return KITH_CONTAINER(link, struct kith_job, in_jobs);
+}
+
+/* false: the socket is full, or broken. */
+static bool send_job(const struct kith_http_checker *h, struct kith_job *job)
+{
+	char packet[KITH_FETCH_PACKET_MAX];
+	const struct kith_check *check = &job->check;
+	const int len = snprintf(packet, sizeof packet, "%" PRIu64 " %" PRIu32 " %d %s %.*s\n%s", job->token,
+				 check->timeout_ms, check->is_insecure,
+				 check->method[0] != '\0' ? check->method : "GET", KITH_CHECK_TARGET_MAX,
+				 check->target, check->headers);
+
+	job->is_sent = send(h->io.fd, packet, (size_t)len, MSG_NOSIGNAL) == len;
+	return job->is_sent;
+}
+
+static void send_waiting(struct kith_checker *c)
+{
+	struct kith_http_checker *h = c->http;
+	bool is_open = true;
+
+	for (struct kith_link *l = c->jobs.next; l != &c->jobs && is_open; l = l->next)
+		if (job_at(l)->way == &kith_check_way_http && !job_at(l)->is_sent)
+			is_open = send_job(h, job_at(l));
+	ev_io_stop(c->host->loop, &h->io);
+	ev_io_set(&h->io, h->io.fd, is_open ? EV_READ : EV_READ | EV_WRITE);
+	ev_io_start(c->host->loop, &h->io);
+}
+
+static enum kith_service_health health_of(unsigned long status)
+{
+	return status >= 200 && status < 300 ? KITH_SERVICE_PASSING
+	       : status == 429		     ? KITH_SERVICE_WARNING /* too many requests */
+					     : KITH_SERVICE_CRITICAL;
+}
+
+/* What is not as it should be is passed over: then the time-out ends the job. */
+static void take_answer(struct kith_checker *c, const char *packet, size_t len)
+{
+	char *end;
+	const uint64_t token = strtoull(packet, &end, 10);
+	const unsigned long status = strtoul(end, &end, 10);
+	struct kith_job *job = kith_job_find(c, token);
+
+	if (job == NULL || !job->is_sent || *end != ' ')
+		return;
+	end++;
+	job->len = len - (size_t)(end - packet);
+	if (job->len > KITH_CHECK_OUTPUT_MAX)
+		job->len = KITH_CHECK_OUTPUT_MAX;
+	memcpy(job->output, end, job->len);
+	job->is_sent = false;
+	if (status == KITH_FETCH_SKIPPED)
+		kith_job_skip(job, end);
+	else
+		kith_job_done(job, health_of(status));
+}
+
+static void on_socket(struct ev_loop *loop, ev_io *io, int events)
+{
+	char packet[KITH_FETCH_PACKET_MAX + 1];
+	struct kith_checker *c = io->data;
+	ssize_t n;
+
+	while ((n = recv(io->fd, packet, sizeof packet - 1, 0)) > 0) {
+		packet[n] = '\0';
+		take_answer(c, packet, (size_t)n);
+	}
+	if (n == 0 || (errno != EAGAIN && errno != EINTR))
+		ev_io_stop(loop, io); /* its end is told by SIGCHLD */
+	else if ((events & EV_WRITE) != 0)
+		send_waiting(c);
+}
+
+/* --- the process ----------------------------------------------------------------------------- */
+
+static const char *program(void)
+{
+	const char *named = getenv("KITH_CHECK");
+
+	return named != NULL && *named != '\0' ? named : KITH_CHECK_PROGRAM;
+}
+
+/* 0, or an error of errno. */
+static int launch(struct kith_checker *c)
+{
+	const char *const argv[] = {program(), NULL};
+	struct kith_http_checker *h = c->http;
+	int fds[2], error;
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) != 0)
+		return errno;
+	error = kith_spawn(&h->pid, argv[0], argv, fds[1], -1, STDERR_FILENO);
+	close(fds[1]);
+	if (error != 0) {
+		h->pid = 0;
+		close(fds[0]);
+		return error;
+	}
+	(void)fcntl(fds[0], F_SETFL, O_NONBLOCK);
+	ev_io_set(&h->io, fds[0], EV_READ);
+	h->started = kith_clock_now();
+	h->starts++;
+	return 0;
+}
+
+/* Whoever waits is told when it cannot be started: that is for the operator to cure. */
+static void ask(struct kith_checker *c)
+{
+	const int error = c->http->pid == 0 ? launch(c) : 0;
+	struct kith_link *next;
+
+	if (error == 0) {
+		send_waiting(c);
+		return;
+	}
+	kith_log(c->host->log, CHECKER_FAILED, kith_f_text("program", program()),
+		 kith_f_text("why", strerror(error)));
+	for (struct kith_link *l = c->jobs.next; l != &c->jobs; l = next) {
+		next = l->next;
+		if (job_at(l)->way != &kith_check_way_http)
+			continue;
+		kith_job_fail(job_at(l), "kithd cannot run kith-check", error);
+	}
+}
+
+static void on_again(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	ask(timer->data);
+}
+
+void kith_check_http_ended(struct kith_checker *c, pid_t pid)
+{
+	struct kith_http_checker *h = c->http;
+
+	if (h == NULL || h->pid != pid)
+		return;
+	ev_io_stop(c->host->loop, &h->io);
+	close(h->io.fd);
+	h->pid = 0;
+	for (struct kith_link *l = c->jobs.next; l != &c->jobs; l = l->next)
+		job_at(l)->is_sent = false;
+	h->pause_s = kith_clock_now() - h->started > good_life ? first_pause_s : 2 * h->pause_s;
+	if (h->pause_s > longest_pause_s)
+		h->pause_s = longest_pause_s;
+	kith_log(c->host->log, CHECKER_FAILED, kith_f_text("program", program()),
+		 kith_f_text("why", "it exited and will be restarted"));
+	ev_timer_set(&h->again, h->pause_s, 0.);
+	ev_timer_start(c->host->loop, &h->again);
+}
+
+/* --- the way --------------------------------------------------------------------------------- */
+
+static void start(struct kith_job *job)
+{
+	struct kith_checker *c = job->checker;
+
+	if (c->http == NULL) {
+		c->http = calloc(1, sizeof *c->http);
+		if (c->http == NULL) {
+			kith_job_skip(job, "out of memory");
+			return;
+		}
+		c->http->pause_s = first_pause_s / 2;
+		ev_init(&c->http->io, on_socket);
+		ev_init(&c->http->again, on_again);
+		c->http->io.data = c->http->again.data = c;
+	}
+	if (!ev_is_active(&c->http->again))
+		ask(c);
+}
+
+/* One that was asked and did not even say that it got no answer stands still. */
+static void stop(struct kith_job *job)
+{
+	const struct kith_http_checker *h = job->checker->http;
+
+	if (job->is_sent && h->pid > 0)
+		(void)kill(h->pid, SIGKILL);
+}
+
+void kith_check_http_free(struct kith_checker *c)
+{
+	if (c->http == NULL)
+		return;
+	ev_timer_stop(c->host->loop, &c->http->again);
+	if (c->http->pid > 0) {
+		ev_io_stop(c->host->loop, &c->http->io);
+		close(c->http->io.fd); /* it ends by that */
+	}
+	free(c->http);
+	c->http = NULL;
+}
+
+uint64_t kith_check_http_starts(const struct kith_checker *c)
+{
+	return c->http != NULL ? c->http->starts : 0;
+}
+
+const struct kith_check_way kith_check_way_http = {
+	.start = start, .stop = stop, .late = "kith-check did not answer", .grace_s = 2.};

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: ISC */
+/* In place of check_http.c, when kithd is built without libcurl. */
+#include "daemon/checks/checker.h"
+
+static void start(struct kith_job *job)
+{
+	kith_job_say(job, "this kithd was built without HTTP checks", "");
+	kith_job_done(job, KITH_SERVICE_CRITICAL);
+}
+
+void kith_check_http_ended(struct kith_checker *checker, pid_t pid)
+{
+	(void)checker;
+	(void)pid;
+}
+
+void kith_check_http_free(struct kith_checker *checker)
+{
+	(void)checker;
+}
+
+uint64_t kith_check_http_starts(const struct kith_checker *checker)
+{
+	(void)checker;
+	return 0;
+}
+
+const struct kith_check_way kith_check_way_http = {.start = start, .late = ""};

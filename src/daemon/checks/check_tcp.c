@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: ISC */
+/* Whether somebody takes a connection: at any address of the target, one after the other. */
+#include "base/addr.h"
+#include "daemon/checks/checker.h"
+#include "daemon/net/resolve.h"
+#include "daemon/net/sockaddr.h"
+#include "fetch/words.h"
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static void stop(struct kith_job *job)
+{
+	if (job->io.fd < 0)
+		return;
+	ev_io_stop(job->checker->host->loop, &job->io);
+	close(job->io.fd);
+	job->io.fd = -1;
+}
+
+static void on_connected(struct ev_loop *loop, ev_io *io, int events);
+
+/* 0: it is under way; else why not. */
+static int dial(struct kith_job *job, const struct kith_addr *a)
+{
+	struct sockaddr_storage to;
+	const socklen_t len = kith_sockaddr_write(a, &to);
+	const int fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return errno;
+	if (connect(fd, (const struct sockaddr *)&to, len) != 0 && errno != EINPROGRESS) {
+		const int error = errno;
+
+		close(fd);
+		return error;
+	}
+	ev_io_init(&job->io, on_connected, fd, EV_WRITE); /* also when it is connected already */
+	job->io.data = job;
+	ev_io_start(job->checker->host->loop, &job->io);
+	return 0;
+}
+
+static void say_of(struct kith_job *job, const struct kith_addr *a, const char *why)
+{
+	char text[KITH_ADDR_TEXT_MAX];
+
+	kith_job_say(job, kith_addr_print(a, text, sizeof text), why);
+}
+
+/* The next address that takes the question; what the last one said is the result. */
+static void dial_next(struct kith_job *job)
+{
+	while (job->at < job->addr_count) {
+		const struct kith_addr *a = &job->addrs[job->at++];
+		const int error = dial(job, a);
+
+		if (error == 0)
+			return;
+		if (kith_is_shortage(error)) {
+			kith_job_skip(job, strerror(error));
+			return;
+		}
+		say_of(job, a, strerror(error));
+	}
+	kith_job_done(job, KITH_SERVICE_CRITICAL);
+}
+
+/* Of a port that nobody listens on the system may choose just that one for our end, and connect it with
+ * itself. */
+static bool is_itself(int fd)
+{
+	struct sockaddr_storage ours = {0}, theirs = {0};
+	socklen_t len = sizeof ours, their_len = sizeof theirs;
+
+	return getsockname(fd, (struct sockaddr *)&ours, &len) == 0 &&
+	       getpeername(fd, (struct sockaddr *)&theirs, &their_len) == 0 && len == their_len &&
+	       memcmp(&ours, &theirs, len) == 0;
+}
+
+static void on_connected(struct ev_loop *loop, ev_io *io, int events)
+{
+	struct kith_job *job = io->data;
+	const struct kith_addr *a = &job->addrs[job->at - 1];
+	socklen_t len = sizeof(int);
+	int error = 0;
+
+	(void)loop;
+	(void)events;
+	if (getsockopt(io->fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0)
+		error = errno;
+	if (error == 0 && is_itself(io->fd))
+		error = ECONNREFUSED;
+	stop(job);
+	if (error == 0) {
+		say_of(job, a, "connected");
+		kith_job_done(job, KITH_SERVICE_PASSING);
+	} else {
+		say_of(job, a, strerror(error));
+		dial_next(job);
+	}
+}
+
+static void on_resolved(void *ctx, uint64_t ticket, const struct kith_addr *addrs, size_t count,
+			const char *why)
+{
+	struct kith_job *job = kith_job_find(ctx, ticket);
+
+	if (job == NULL)
+		return; /* it took too long */
+	if (count == 0 && kith_lacks_descriptors()) {
+		kith_job_skip(job, strerror(EMFILE));
+		return;
+	}
+	job->addr_count = (uint32_t)(count < KITH_JOB_ADDRS ? count : KITH_JOB_ADDRS);
+	memcpy(job->addrs, addrs, job->addr_count * sizeof *addrs);
+	kith_job_say(job, job->check.target, why);
+	dial_next(job);
+}
+
+static void start(struct kith_job *job)
+{
+	char host[KITH_CHECK_TARGET_MAX + 1];
+	const char *target = job->check.target, *colon = strrchr(target, ':');
+
+	if (kith_addr_scan(target, 0, &job->addrs[0]) == 0) {
+		job->addr_count = 1;
+		dial_next(job);
+	} else if (job->checker->resolver == NULL) {
+		kith_job_say(job, target, "this kithd cannot resolve names; use an IP address");
+		kith_job_done(job, KITH_SERVICE_CRITICAL);
+	} else {
+		memcpy(host, target, (size_t)(colon - target));
+		host[colon - target] = '\0';
+		kith_resolver_ask(job->checker->resolver, host, (uint16_t)strtoul(colon + 1, NULL, 10),
+				  on_resolved, job->checker, job->token);
+	}
+}
+
+const struct kith_check_way kith_check_way_tcp = {.start = start, .stop = stop, .late = "no connection"};

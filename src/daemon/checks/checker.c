@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/checks/checker.h"
+#include "base/text.h"
+#include "daemon/runtime/clock.h"
+#include "fetch/words.h"
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+
+static const struct kith_check_way *way_of(enum kith_check_kind kind)
+{
+	return kind == KITH_CHECK_TCP	 ? &kith_check_way_tcp
+	       : kind == KITH_CHECK_EXEC ? &kith_check_way_exec
+					 : &kith_check_way_http;
+}
+
+/* --- jobs ------------------------------------------------------------------------------------ */
+
+void kith_job_say(struct kith_job *job, const char *what, const char *why)
+{
+	struct kith_text t;
+
+	kith_text_init(&t, job->output, sizeof job->output);
+	kith_text_str(&t, what);
+	if (*why != '\0')
+		kith_text_str(&t, ": ");
+	kith_text_str(&t, why);
+	job->len = t.len;
+}
+
+static void end(struct kith_job *job)
+{
+	ev_timer_stop(job->checker->host->loop, &job->timeout);
+	if (job->way->stop != NULL)
+		job->way->stop(job);
+	kith_list_remove(&job->in_jobs);
+}
+
+void kith_job_done(struct kith_job *job, enum kith_service_health health)
+{
+	struct kith_checks *checks = job->checker->checks;
+
+	end(job);
+	kith_checks_result(checks, kith_clock_now(), job->token, health,
+			   (struct kith_bytes){(const uint8_t *)job->output, job->len});
+	free(job);
+}
+
+static void skip(struct kith_checker *c, uint64_t token, const char *why)
+{
+	kith_log(c->host->log, CHECK_SKIPPED, kith_f_text("why", why));
+	kith_checks_skip(c->checks, kith_clock_now(), token);
+}
+
+void kith_job_skip(struct kith_job *job, const char *why)
+{
+	end(job);
+	skip(job->checker, job->token, why);
+	free(job);
+}
+
+void kith_job_fail(struct kith_job *job, const char *what, int error)
+{
+	if (kith_is_shortage(error)) {
+		kith_job_skip(job, strerror(error));
+		return;
+	}
+	kith_job_say(job, what, strerror(error));
+	kith_job_done(job, KITH_SERVICE_CRITICAL);
+}
+
+static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct kith_job *job = timer->data;
+	char text[64];
+	struct kith_text t;
+
+	(void)loop;
+	(void)events;
+	kith_text_init(&t, text, sizeof text);
+	kith_text_str(&t, job->way->late);
+	kith_text_str(&t, " within ");
+	kith_text_seconds(&t, (kith_us)job->check.timeout_ms * KITH_MS);
+	kith_job_say(job, text, "");
+	kith_job_done(job, KITH_SERVICE_CRITICAL);
+}
+
+struct kith_job *kith_job_find(const struct kith_checker *checker, uint64_t token)
+{
+	for (struct kith_link *l = checker->jobs.next; l != &checker->jobs; l = l->next) {
+		struct kith_job *job = KITH_CONTAINER(l, struct kith_job, in_jobs);
+
+		if (job->token == token)
+			return job;
+	}
+	return NULL;
+}
+
+static void start(struct kith_checker *c, const struct kith_check_run *run)
+{
+	struct kith_job *job = calloc(1, sizeof *job);
+
+	if (job == NULL) {
+		skip(c, run->token, "out of memory");
+		return;
+	}
+	job->checker = c;
+	job->token = run->token;
+	job->check = *run->check;
+	job->way = way_of(job->check.kind);
+	job->io.fd = -1;
+	kith_list_append(&c->jobs, &job->in_jobs);
+	ev_timer_init(&job->timeout, on_timeout, job->check.timeout_ms / 1e3 + job->way->grace_s, 0.);
+	job->timeout.data = job;
+	ev_timer_start(c->host->loop, &job->timeout);
+	job->way->start(job);
+}
+
+void kith_checker_turn(struct kith_checker *c)
+{
+	struct kith_check_run run;
+
+	while (kith_checks_next(c->checks, kith_clock_now(), &run))
+		start(c, &run);
+}
+
+/* --- processes ------------------------------------------------------------------------------- */
+
+static void on_child(struct ev_loop *loop, ev_signal *signal, int events)
+{
+	struct kith_checker *c = signal->data;
+	siginfo_t info = {0};
+
+	(void)loop;
+	(void)events;
+	while (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid != 0) {
+		const pid_t pid = info.si_pid;
+
+		kith_check_exec_ended(c, pid, info.si_code, info.si_status);
+		kith_check_http_ended(c, pid);
+		(void)waitpid(pid, NULL, 0);
+		info.si_pid = 0;
+	}
+}
+
+/* --- life ------------------------------------------------------------------------------------ */
+
+struct kith_checker *kith_checker_new(struct kith_host *host, struct kith_checks *checks,
+				      struct kith_resolver *resolver)
+{
+	struct kith_checker *c = calloc(1, sizeof *c);
+
+	if (c == NULL)
+		return NULL;
+	c->host = host;
+	c->checks = checks;
+	c->resolver = resolver;
+	kith_list_init(&c->jobs);
+	ev_signal_init(&c->child, on_child, SIGCHLD);
+	c->child.data = c;
+	ev_signal_start(host->loop, &c->child);
+	return c;
+}
+
+void kith_checker_free(struct kith_checker **checker)
+{
+	struct kith_checker *c = *checker;
+
+	if (c == NULL)
+		return;
+	while (!kith_list_is_empty(&c->jobs)) {
+		struct kith_job *job = KITH_CONTAINER(c->jobs.next, struct kith_job, in_jobs);
+
+		end(job);
+		free(job);
+	}
+	kith_check_http_free(c);
+	ev_signal_stop(c->host->loop, &c->child);
+	free(c);
+	*checker = NULL;
+}
+
+uint64_t kith_checker_starts(const struct kith_checker *checker)
+{
+	return kith_check_http_starts(checker);
+}

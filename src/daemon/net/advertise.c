@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/net/advertise.h"
+#include "base/addr.h"
+#include "base/text.h"
+#include "daemon/net/route.h"
+#include <string.h>
+
+enum { VOTERS_MAX = 32 }; /* members; they are sorted by id, so the first ones are a random sample */
+
+/* One vote of a class outweighs all votes of the classes below. Seeds rank above members because the
+ * operator chose their addresses, while a member may itself have picked the wrong card. */
+#define VOTE_UNPROVEN UINT64_C(1)
+#define VOTE_CALLER (UINT64_C(1) << 12)
+#define VOTE_LIVE_MEMBER (UINT64_C(1) << 24)
+#define VOTE_PROVEN_SEED (UINT64_C(1) << 36)
+
+/* --- votes ----------------------------------------------------------------------------------- */
+
+static bool is_served(const struct kith_advertise_inputs *in, const struct kith_addr *a)
+{
+	for (size_t i = 0; i < in->listens->count; i++)
+		if (in->listens->all[i].addr.family == a->family)
+			return true;
+	return false;
+}
+
+/* Only a proven seed justifies an address on a second interface. */
+static void vote_seed(struct kith_routes *r, const struct kith_advertise_inputs *in,
+		      const struct kith_addr *a, bool is_proven)
+{
+	if (is_served(in, a))
+		kith_routes_vote(r, a, is_proven ? VOTE_PROVEN_SEED : VOTE_UNPROVEN, is_proven);
+}
+
+/* Returns whether a seed is on loopback. */
+static bool vote_seeds(struct kith_routes *r, const struct kith_advertise_inputs *in)
+{
+	bool has_loopback = false;
+	struct kith_seed seed;
+	uint32_t cursor = 0;
+
+	for (size_t i = 0; i < in->seed_count; i++) {
+		has_loopback |= kith_addr_is_loopback(&in->seeds[i]);
+		vote_seed(r, in, &in->seeds[i], kith_routes_is_local(r, &in->seeds[i]));
+	}
+	while (in->node != NULL && kith_node_seeds(in->node, &cursor, &seed))
+		vote_seed(r, in, &seed.addr, seed.tried && seed.result == KITH_SEED_JOINED);
+	return has_loopback;
+}
+
+/* An address that this host has too proves nothing: container bridges are alike on every host. */
+static void vote_member(struct kith_routes *r, const struct kith_advertise_inputs *in,
+			const struct kith_member *m, uint64_t weight)
+{
+	bool has_one_family = true;
+
+	for (uint8_t i = 1; i < m->addr_count; i++)
+		has_one_family &= m->addrs[i].family == m->addrs[0].family;
+	for (uint8_t i = 0; i < m->addr_count; i++)
+		if (is_served(in, &m->addrs[i]) && !kith_routes_is_local(r, &m->addrs[i]))
+			kith_routes_vote(r, &m->addrs[i], weight, has_one_family && weight > VOTE_UNPROVEN);
+}
+
+static void vote_members(struct kith_routes *r, const struct kith_advertise_inputs *in)
+{
+	uint32_t cursor = 0, live = 0, absent = 0;
+	bool has_contact = false;
+	struct kith_member m;
+
+	while (in->node != NULL && live < VOTERS_MAX && kith_node_members(in->node, &cursor, &m)) {
+		const bool is_live = m.status != KITH_STATUS_FAILED && m.status != KITH_STATUS_LEFT;
+
+		has_contact |= !m.self && is_live && m.heard != KITH_NEVER;
+		if (!m.self && (is_live ? live++ : absent++) < VOTERS_MAX)
+			vote_member(r, in, &m, is_live ? VOTE_LIVE_MEMBER : VOTE_UNPROVEN);
+	}
+	if (!has_contact && in->caller.family != 0 && !kith_routes_is_local(r, &in->caller))
+		kith_routes_vote(r, &in->caller, VOTE_CALLER, true);
+}
+
+/* --- the choice ------------------------------------------------------------------------------ */
+
+static void add(struct kith_advertised *out, struct kith_addr a, uint16_t port)
+{
+	if (a.port == 0)
+		a.port = port;
+	if (a.family != 0 && out->count < KITH_ADDRS_MAX && !kith_addr_is_among(&a, out->addrs, out->count))
+		out->addrs[out->count++] = a;
+}
+
+static void log_choice(struct kith_log *log, const struct kith_routes *r, const struct kith_route *chosen)
+{
+	char others[512], addr[KITH_ADDR_TEXT_MAX];
+	struct kith_text t;
+
+	kith_text_init(&t, others, sizeof others);
+	for (size_t i = 0; i < r->count; i++) {
+		if (&r->all[i] == chosen || r->all[i].source.family != chosen->source.family)
+			continue;
+		kith_text_str(&t, t.len > 0 ? " " : "");
+		kith_text_str(&t, kith_addr_print(&r->all[i].source, addr, sizeof addr));
+	}
+	if (log != NULL && t.len > 0 && !chosen->is_current)
+		kith_log(log, ADVERTISE_CHOICE, kith_f_addr("chosen", &chosen->source),
+			 kith_f_text("others", others));
+}
+
+/* Returns the address for a wildcard socket, without a port; family 0 if there is none. */
+static struct kith_addr choose(const struct kith_routes *r, uint8_t family, bool is_on_loopback,
+			       struct kith_log *log)
+{
+	static const struct kith_addr v4 = {.family = 4, .ip = {127, 0, 0, 1}};
+	static const struct kith_addr v6 = {.family = 6, .port = 1, .ip = {[15] = 1}};
+	const struct kith_route *best = is_on_loopback ? NULL : kith_routes_best(r, family);
+
+	if (best == NULL)
+		return family == 4 ? v4 : kith_route_source(&v6);
+	log_choice(log, r, best);
+	return best->source;
+}
+
+static void add_auto(struct kith_advertised *out, const struct kith_advertise_inputs *in,
+		     const struct kith_routes *r, bool is_on_loopback)
+{
+	struct kith_advertised loopback = {0};
+
+	for (size_t i = 0; i < in->listens->count; i++) {
+		const struct kith_addr *bound = &in->listens->all[i].addr;
+		const struct kith_addr a = kith_addr_is_unspecified(bound)
+						   ? choose(r, bound->family, is_on_loopback, in->log)
+						   : *bound;
+
+		add(kith_addr_is_loopback(&a) ? &loopback : out, a, bound->port);
+	}
+	/* Others cannot use a loopback address beside a real one. */
+	if (out->count == 0)
+		*out = loopback;
+}
+
+struct kith_advertised kith_advertise_setting(const struct kith_conf *c)
+{
+	const enum kith_option_id id = KITH_OPTION_NETWORK_ADVERTISE;
+	struct kith_advertised setting = {.count = (uint8_t)kith_conf_count(c, id)};
+
+	for (size_t i = 0; i < setting.count; i++)
+		setting.addrs[i] = kith_option_addr(&kith_options[id], kith_conf_item(c, id, i));
+	return setting;
+}
+
+bool kith_advertise(struct kith_advertised *own, const struct kith_advertise_inputs *in)
+{
+	struct kith_advertised next = {0};
+	struct kith_routes routes;
+	bool is_on_loopback, is_offline;
+
+	if (!kith_routes_read(&routes, own->addrs, own->count))
+		return false;
+	is_on_loopback = vote_seeds(&routes, in);
+	vote_members(&routes, in);
+	is_on_loopback &= !routes.has_remote && !routes.has_votes;
+	/* No route leads to any peer, as between two DHCP leases. Another address would be no better. */
+	is_offline = own->count > 0 && !kith_addr_is_loopback(&own->addrs[0]) && routes.has_remote &&
+		     !routes.has_votes;
+	for (size_t i = 0; i < in->configured.count && !is_offline; i++) {
+		if (in->configured.addrs[i].family == 0)
+			add_auto(&next, in, &routes, is_on_loopback);
+		else
+			add(&next, in->configured.addrs[i], in->listens->all[0].addr.port);
+	}
+	kith_routes_free(&routes);
+	if (next.count > 0)
+		*own = next;
+	return true;
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * daemon/net/advertise.h: chooses the addresses that this host advertises.
+ *
+ * A configured address is used as it is, and so is a specific listen address. For a wildcard socket the
+ * routes to seeds and members decide (daemon/net/route.h). kithd(8), Addresses, has the rules.
+ */
+#ifndef KITH_DAEMON_ADVERTISE_H
+#define KITH_DAEMON_ADVERTISE_H
+
+#include "daemon/net/listen.h"
+#include <kith/kith.h>
+
+struct kith_advertised {
+	struct kith_addr addrs[KITH_ADDRS_MAX];
+	uint8_t count;
+};
+
+/* The inputs of the choice. All pointers are borrowed. */
+struct kith_advertise_inputs {
+	struct kith_advertised configured; /* family 0 stands for `auto` */
+	const struct kith_listens *listens;
+	const struct kith_addr *seeds;
+	size_t seed_count;
+	const struct kith_node *node; /* NULL before the start */
+	struct kith_addr caller;      /* the other end of the last connection while alone; or zero */
+	struct kith_log *log;         /* may be NULL */
+};
+
+/* Returns network.advertise. */
+struct kith_advertised kith_advertise_setting(const struct kith_conf *c);
+/* Updates *own, which holds the current addresses or none. They stay if no others can be used.
+ * Returns false if descriptors or memory ran out. */
+KITH_MUST_USE bool kith_advertise(struct kith_advertised *own, const struct kith_advertise_inputs *in);
+
+#endif

@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/net/control.h"
+#include "base/addr.h"
+#include "base/list.h"
+#include "daemon/net/accept.h"
+#include "daemon/runtime/clock.h"
+#include "daemon/net/listen.h"
+#include "daemon/net/local.h"
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+enum { READ_ROOM = 16 * 1024 };
+
+struct client {
+	ev_io io;
+	struct kith_link link;
+	struct kith_control *control;
+	struct kith_rpc_conn *conn;
+	bool is_blocked; /* the socket takes no more for now */
+};
+
+struct kith_control {
+	struct kith_host *host; /* borrowed, as is rpc */
+	struct kith_rpc *rpc;
+	struct kith_link clients;
+	struct kith_accept local, tcp;
+	bool has_local, has_tcp;
+};
+
+struct kith_rpc_time kith_control_time(void)
+{
+	return (struct kith_rpc_time){kith_clock_now(), kith_clock_unix_ms()};
+}
+
+/* --- clients --------------------------------------------------------------------------------- */
+
+static void destroy(struct client *c)
+{
+	ev_io_stop(c->control->host->loop, &c->io);
+	close(c->io.fd);
+	kith_rpc_close(&c->conn);
+	kith_list_remove(&c->link);
+	free(c);
+}
+
+static void listen_for(struct client *c, int events)
+{
+	struct ev_loop *loop = c->control->host->loop;
+
+	if ((c->io.events & (EV_READ | EV_WRITE)) == events &&
+	    ev_is_active(&c->io) == (events != 0))
+		return;
+	ev_io_stop(loop, &c->io);
+	ev_io_set(&c->io, c->io.fd, events);
+	if (events != 0)
+		ev_io_start(loop, &c->io);
+}
+
+/* Writes what the socket takes, then asks the loop for what is needed next. */
+static void flush(struct client *c)
+{
+	const uint8_t *p;
+	size_t len;
+
+	c->is_blocked = false;
+	while ((len = kith_rpc_output(c->conn, &p)) > 0) {
+		ssize_t n = send(c->io.fd, p, len, MSG_NOSIGNAL);
+
+		if (n >= 0) {
+			kith_rpc_consume(c->conn, kith_control_time(), (size_t)n);
+		} else if (errno == EAGAIN) {
+			c->is_blocked = true;
+			break;
+		} else if (errno != EINTR) {
+			destroy(c);
+			return;
+		}
+	}
+	if (!c->is_blocked && kith_rpc_is_closed(c->conn)) {
+		destroy(c);
+		return;
+	}
+	listen_for(c, (c->is_blocked ? EV_WRITE : 0) |
+			      (kith_rpc_wants_input(c->conn) ? EV_READ : 0));
+}
+
+static void read_some(struct client *c)
+{
+	uint8_t buf[READ_ROOM];
+	ssize_t n = recv(c->io.fd, buf, sizeof buf, 0);
+
+	if (n > 0)
+		kith_rpc_input(c->conn, kith_control_time(), buf, (size_t)n);
+	else if (n == 0)
+		kith_rpc_eof(c->conn, kith_control_time());
+	else if (errno != EAGAIN && errno != EINTR)
+		destroy(c);
+}
+
+static void on_event(struct ev_loop *loop, ev_io *io, int events)
+{
+	struct client *c = io->data;
+
+	(void)loop;
+	/* A broken connection shows as both; a write finds out without harming unread requests. */
+	if (events & EV_WRITE)
+		flush(c);
+	else if (events & EV_READ)
+		read_some(c);
+}
+
+static void add(struct kith_control *control, int fd, enum kith_rpc_kind kind)
+{
+	struct client *c = calloc(1, sizeof *c);
+
+	if (c == NULL) {
+		close(fd);
+		return;
+	}
+	c->control = control;
+	c->conn = kith_rpc_open(control->rpc, kith_control_time(), kind, c);
+	if (c->conn == NULL) {
+		close(fd);
+		free(c);
+		return;
+	}
+	ev_io_init(&c->io, on_event, fd, EV_READ);
+	c->io.data = c;
+	kith_list_append(&control->clients, &c->link);
+	ev_io_start(control->host->loop, &c->io);
+}
+
+static void on_local(void *ctx, int fd)
+{
+	struct kith_control *control = ctx;
+	struct ucred who = {.pid = -1};
+	socklen_t len = sizeof who;
+
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &len) == 0)
+		kith_log(control->host->log, CONTROL_CONNECT, kith_f_number("pid", who.pid),
+			 kith_f_number("uid", who.uid), kith_f_number("gid", who.gid));
+	add(control, fd, KITH_RPC_UNIX);
+}
+
+static void on_tcp(void *ctx, int fd)
+{
+	add(ctx, fd, KITH_RPC_TCP);
+}
+
+void kith_control_flush(struct kith_control *control)
+{
+	struct kith_rpc_conn *conn;
+
+	while ((conn = kith_rpc_ready(control->rpc)) != NULL)
+		flush(kith_rpc_user(conn));
+}
+
+bool kith_control_is_flushed(const struct kith_control *control)
+{
+	return kith_rpc_is_idle(control->rpc);
+}
+
+struct kith_control *kith_control_new(struct kith_host *host, struct kith_rpc *rpc,
+				      const struct kith_control_sockets *s)
+{
+	struct kith_control *c = calloc(1, sizeof *c);
+
+	if (c == NULL)
+		return NULL;
+	c->host = host;
+	c->rpc = rpc;
+	kith_list_init(&c->clients);
+	c->has_local = s->local >= 0;
+	c->has_tcp = s->tcp >= 0;
+	if (c->has_local)
+		kith_accept_start(&c->local, host, s->local, on_local, c);
+	c->local.is_control = true;
+	if (c->has_tcp)
+		kith_accept_start(&c->tcp, host, s->tcp, on_tcp, c);
+	return c;
+}
+
+void kith_control_free(struct kith_control **control)
+{
+	struct kith_control *c = *control;
+
+	if (c == NULL)
+		return;
+	if (c->has_local)
+		kith_accept_stop(&c->local);
+	if (c->has_tcp)
+		kith_accept_stop(&c->tcp);
+	while (!kith_list_is_empty(&c->clients))
+		destroy(KITH_CONTAINER(c->clients.next, struct client, link));
+	free(c);
+	*control = NULL;
+}
+
+/* --- listening ------------------------------------------------------------------------------- */
+
+static int open_tcp(struct kith_control_sockets *s, const struct kith_conf *c, struct kith_report *r)
+{
+	if (!kith_conf_is_set(c, KITH_OPTION_RPC_LISTEN))
+		return 0;
+	s->addr = kith_option_addr(&kith_options[KITH_OPTION_RPC_LISTEN],
+				   kith_conf_text(c, KITH_OPTION_RPC_LISTEN));
+	s->tcp = kith_listen_tcp(&s->addr);
+	if (s->tcp >= 0)
+		return 0;
+	kith_conf_blame(c, KITH_OPTION_RPC_LISTEN, 0, r, "cannot listen there: %s", strerror(errno));
+	return errno == EACCES ? 77 : 71;
+}
+
+int kith_control_open(struct kith_control_sockets *s, const struct kith_conf *c, struct kith_report *r)
+{
+	int code;
+
+	*s = (struct kith_control_sockets){.local = -1, .tcp = -1};
+	code = kith_local_open(&s->local, kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), c, r);
+	if (code == 0) {
+		snprintf(s->path, sizeof s->path, "%s", kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET));
+		code = open_tcp(s, c, r);
+	}
+	if (code != 0)
+		kith_control_close(s);
+	return code;
+}
+
+void kith_control_close(struct kith_control_sockets *s)
+{
+	kith_local_close(&s->local, s->path);
+	if (s->tcp >= 0)
+		close(s->tcp);
+	*s = (struct kith_control_sockets){.local = -1, .tcp = -1};
+}

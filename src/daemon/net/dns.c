@@ -1,0 +1,396 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/net/dns.h"
+#include "base/addr.h"
+#include "base/check.h"
+#include "base/mem.h"
+#include "daemon/runtime/clock.h"
+#include "daemon/net/control.h"
+#include "daemon/net/dns_cache.h"
+#include "daemon/net/dns_rate.h"
+#include "daemon/net/dns_tcp.h"
+#include "daemon/net/local.h"
+#include "daemon/net/sockaddr.h"
+#include "query/front/dns/dns_tell.h"
+#include <errno.h>
+#include <ev.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+enum {
+	BATCH = 32,
+	DEFERRED_MAX = 128,
+	QUERY_ROOM = 1024, /* a longer one than is answered still shows to be one */
+	READ_BATCHES = 2   /* a turn, half a millisecond: a flood must not keep probes waiting */
+};
+
+/* Where a datagram came to, which its answer is to come from. */
+union to {
+	struct cmsghdr align;
+	uint8_t room[CMSG_SPACE(sizeof(struct in6_pktinfo))];
+};
+
+struct batch {
+	struct mmsghdr in[BATCH], out[BATCH];
+	struct iovec in_pieces[BATCH], out_pieces[BATCH];
+	struct sockaddr_storage from[BATCH];
+	union to to[BATCH];
+	uint8_t queries[BATCH][QUERY_ROOM];
+	uint8_t answers[BATCH][KITH_DNS_UDP_MOST];
+};
+
+/* A UDP query that waits for a lookup. */
+struct deferred {
+	int fd;
+	struct msghdr reply; /* points to `from` and `to` */
+	struct sockaddr_storage from;
+	_Alignas(struct cmsghdr) uint8_t to[sizeof(union to)];
+	size_t len;
+	uint8_t query[];
+};
+
+struct kith_dns_host {
+	struct kith_host *host; /* borrowed */
+	struct kith_dns *dns;
+	struct kith_dns_tcp *tcp;
+	struct kith_dns_cache *cache;
+	struct deferred *deferred[DEFERRED_MAX]; /* owned */
+	size_t deferred_count;
+	struct kith_dns_rate rate;
+	int local;       /* owned; -1: none */
+	char path[256];  /* its */
+	ev_io sockets[2 * KITH_LISTENS_MAX];
+	size_t count;
+	struct batch batch; /* used within one read */
+};
+
+/* --- UDP ------------------------------------------------------------------------------------- */
+
+static void prepare(struct batch *b)
+{
+	for (int i = 0; i < BATCH; i++) {
+		b->in_pieces[i] = (struct iovec){b->queries[i], QUERY_ROOM};
+		b->in[i].msg_hdr = (struct msghdr){
+			.msg_name = &b->from[i],
+			.msg_namelen = sizeof b->from[i],
+			.msg_iov = &b->in_pieces[i],
+			.msg_iovlen = 1,
+			.msg_control = b->to[i].room,
+			.msg_controllen = sizeof b->to[i].room,
+		};
+	}
+}
+
+/* The interface is the routing table's to choose. */
+static void answer_from(struct msghdr *m)
+{
+	for (struct cmsghdr *c = CMSG_FIRSTHDR(m); c != NULL; c = CMSG_NXTHDR(m, c)) {
+		if (c->cmsg_level == IPPROTO_IP && c->cmsg_type == IP_PKTINFO)
+			((struct in_pktinfo *)(void *)CMSG_DATA(c))->ipi_ifindex = 0;
+		else if (c->cmsg_level == IPPROTO_IPV6 && c->cmsg_type == IPV6_PKTINFO)
+			((struct in6_pktinfo *)(void *)CMSG_DATA(c))->ipi6_ifindex = 0;
+	}
+}
+
+/* This host may ask as often as it likes: nobody else can say that he is. */
+static bool is_over_rate(struct kith_dns_host *h, const struct sockaddr_storage *from, kith_us now)
+{
+	const struct kith_addr source = kith_sockaddr_read(from);
+
+	return !kith_addr_is_loopback(&source) && !kith_dns_rate_take(&h->rate, &source, now);
+}
+
+/* Stores a query and its return path. Returns false when too many wait. */
+static bool defer(struct kith_dns_host *h, int fd, const struct msghdr *m, struct kith_bytes query)
+{
+	struct deferred *d = h->deferred_count < DEFERRED_MAX ? malloc(sizeof(*d) + query.len) : NULL;
+
+	if (d == NULL)
+		return false;
+	d->fd = fd;
+	d->reply = (struct msghdr){
+		.msg_name = memcpy(&d->from, m->msg_name, m->msg_namelen),
+		.msg_namelen = m->msg_namelen,
+		.msg_control = memcpy(d->to, m->msg_control, m->msg_controllen),
+		.msg_controllen = m->msg_controllen,
+	};
+	answer_from(&d->reply);
+	d->len = query.len;
+	memcpy(d->query, query.p, query.len);
+	h->deferred[h->deferred_count++] = d;
+	return true;
+}
+
+/* Returns false if the query has to wait longer. */
+static bool answer_deferred(struct kith_dns_host *h, const struct deferred *d)
+{
+	struct msghdr reply = d->reply;
+	struct kith_bytes answer;
+
+	if (!kith_dns_try_answer(h->dns, KITH_DNS_UDP, kith_control_time(),
+				 (struct kith_bytes){d->query, d->len}, &answer))
+		return false;
+	reply.msg_iov = &(struct iovec){(void *)(uintptr_t)answer.p, answer.len};
+	reply.msg_iovlen = 1;
+	if (sendmsg(d->fd, &reply, MSG_DONTWAIT) < 0)
+		kith_dns_counters(h->dns)->unsent++;
+	return true;
+}
+
+static void on_lookup_settled(void *ctx)
+{
+	struct kith_dns_host *h = ctx;
+	size_t waiting = 0;
+
+	for (size_t i = 0; i < h->deferred_count; i++) {
+		if (answer_deferred(h, h->deferred[i]))
+			free(h->deferred[i]);
+		else
+			h->deferred[waiting++] = h->deferred[i];
+	}
+	h->deferred_count = waiting;
+	kith_dns_tcp_resume(h->tcp);
+}
+
+/* How many answers there are to the first n queries. */
+static unsigned answer_batch(struct kith_dns_host *h, int fd, unsigned n)
+{
+	const struct kith_rpc_time t = kith_control_time();
+	struct batch *b = &h->batch;
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < n; i++) {
+		const bool is_over = is_over_rate(h, &b->from[i], t.now);
+		const enum kith_dns_transport transport = is_over ? KITH_DNS_UDP_LIMITED : KITH_DNS_UDP;
+		const struct kith_bytes query = {b->queries[i], b->in[i].msg_len};
+		struct kith_bytes answer;
+
+		if (!kith_dns_try_answer(h->dns, transport, t, query, &answer) &&
+		    !defer(h, fd, &b->in[i].msg_hdr, query))
+			answer = kith_dns_answer(h->dns, transport, t, query);
+		if (answer.len == 0)
+			continue;
+		KITH_ASSERT(answer.len <= sizeof b->answers[count]);
+		memcpy(b->answers[count], answer.p, answer.len);
+		b->out_pieces[count] = (struct iovec){b->answers[count], answer.len};
+		b->out[count].msg_hdr = b->in[i].msg_hdr;
+		b->out[count].msg_hdr.msg_iov = &b->out_pieces[count];
+		b->out[count].msg_hdr.msg_flags = 0;
+		answer_from(&b->out[count].msg_hdr);
+		count++;
+	}
+	return count;
+}
+
+/* A client whose answer is lost asks again. */
+static void send_batch(struct kith_dns_host *h, int fd, unsigned count)
+{
+	unsigned at = 0;
+
+	while (at < count) {
+		int n = sendmmsg(fd, h->batch.out + at, count - at, MSG_DONTWAIT);
+
+		if (n > 0) {
+			at += (unsigned)n;
+		} else if (errno != EINTR) {
+			kith_dns_counters(h->dns)->unsent++;
+			at++;
+		}
+	}
+}
+
+static void on_readable(struct ev_loop *loop, ev_io *io, int events)
+{
+	struct kith_dns_host *h = io->data;
+
+	(void)loop;
+	(void)events;
+	for (int i = 0; i < READ_BATCHES; i++) {
+		int n;
+
+		prepare(&h->batch);
+		n = recvmmsg(io->fd, h->batch.in, BATCH, MSG_DONTWAIT, NULL);
+		if (n > 0)
+			send_batch(h, io->fd, answer_batch(h, io->fd, (unsigned)n));
+		if (n < BATCH && !(n < 0 && errno == EINTR))
+			return;
+	}
+}
+
+/* --- settings -------------------------------------------------------------------------------- */
+
+int kith_dns_open(struct kith_listens *l, const struct kith_conf *c, struct kith_log *log,
+		  struct kith_report *r)
+{
+	const bool must = kith_conf_is_set(c, KITH_OPTION_DNS_LISTEN);
+	struct kith_report why = {0};
+	int code = kith_listens_open(l, c, KITH_OPTION_DNS_LISTEN, log, must ? r : &why);
+
+	if (must || code == 0)
+		return code;
+	if (log != NULL) {
+		char text[512];
+
+		snprintf(text, sizeof text, "%.*s", (int)strcspn(kith_report_text(&why), "\n"),
+			 kith_report_text(&why));
+		kith_log(log, DNS_OFF, kith_f_text("why", text));
+	}
+	kith_report_clear(&why);
+	return 0;
+}
+
+struct settings {
+	struct kith_dns_config config;
+	const char *domains[KITH_DNS_DOMAINS_MAX];
+	const char *networks[KITH_DNS_NETWORKS_MAX];
+};
+
+static uint32_t seconds(const struct kith_conf *c, enum kith_option_id id)
+{
+	return (uint32_t)(kith_conf_number(c, id) / KITH_SECOND);
+}
+
+static void read_settings(struct settings *s, const struct kith_host *host, const struct kith_conf *c)
+{
+	const size_t count = kith_conf_count(c, KITH_OPTION_DNS_DOMAIN);
+	const size_t network_count = kith_conf_count(c, KITH_OPTION_DNS_REVERSE);
+
+	for (size_t i = 0; i < network_count; i++)
+		s->networks[i] = kith_conf_item(c, KITH_OPTION_DNS_REVERSE, i);
+	for (size_t i = 0; i < count; i++)
+		s->domains[i] = kith_conf_item(c, KITH_OPTION_DNS_DOMAIN, i);
+	if (count == 0)
+		s->domains[0] = kith_options[KITH_OPTION_DNS_DOMAIN].preset;
+	s->config = (struct kith_dns_config){
+		.domains = s->domains,
+		.domain_count = count > 0 ? count : 1,
+		.networks = s->networks,
+		.network_count = network_count,
+		.cluster = host->cluster,
+		.ttl_s = seconds(c, KITH_OPTION_DNS_TTL),
+		.negative_ttl_s = seconds(c, KITH_OPTION_DNS_NEGATIVE_TTL),
+		.udp_limit = (uint16_t)kith_conf_number(c, KITH_OPTION_DNS_UDP_LIMIT),
+		.prefer = (enum kith_dns_prefer)kith_conf_number(c, KITH_OPTION_DNS_PREFER),
+		.zone_min = (uint32_t)kith_conf_number(c, KITH_OPTION_DNS_ZONE_MIN),
+		.only_passing = kith_conf_number(c, KITH_OPTION_DNS_ONLY_PASSING) != 0,
+	};
+}
+
+void kith_dns_reload(struct kith_dns_host *h, const struct kith_conf *c)
+{
+	struct settings s;
+	int rc;
+
+	if (h == NULL)
+		return;
+	read_settings(&s, h->host, c);
+	rc = kith_dns_set(h->dns, &s.config);
+	KITH_ASSERT(rc == 0); /* it was judged when it was read */
+	kith_dns_cache_expire(h->cache);
+	kith_dns_rate_set(&h->rate, (uint32_t)kith_conf_number(c, KITH_OPTION_DNS_RATE));
+}
+
+/* --- life ------------------------------------------------------------------------------------ */
+
+/* For the programs of this host, through libnss-kith: whoever may look up names may ask there. A wish. */
+static void open_local(struct kith_dns_host *h, const struct kith_conf *c)
+{
+	struct kith_report why = {0};
+	char text[256];
+
+	if (!kith_local_beside(kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), "dns", h->path,
+			       sizeof h->path))
+		return;
+	if (kith_local_open(&h->local, h->path, c, &why) != 0 || chmod(h->path, 0666) != 0) {
+		snprintf(text, sizeof text, "%.*s", (int)strcspn(kith_report_text(&why), "\n"),
+			 kith_report_text(&why));
+		kith_log(h->host->log, SOCKET_FAILED, kith_f_text("call", h->path), kith_f_text("why", text));
+	}
+	kith_report_clear(&why);
+}
+
+static bool start(struct kith_dns_host *h, const struct kith_conf *c, const struct kith_listens *l)
+{
+	uint8_t seed[16 + 24];
+	struct settings s;
+
+	read_settings(&s, h->host, c);
+	kith_clock_entropy(seed, sizeof seed);
+	kith_dns_rate_init(&h->rate, seed + 16, (uint32_t)kith_conf_number(c, KITH_OPTION_DNS_RATE));
+	if (kith_dns_new(&h->dns, &s.config, h->host->directory, seed) != 0)
+		return false;
+	h->cache = kith_dns_cache_new(h->host->loop, on_lookup_settled, h);
+	if (h->cache == NULL)
+		return false;
+	kith_dns_set_lookup(h->dns, kith_dns_cache_lookup, h->cache);
+	h->tcp = kith_dns_tcp_new(h->host, h->dns, l, h->local);
+	return h->tcp != NULL;
+}
+
+struct kith_dns_host *kith_dns_start(struct kith_host *host, const struct kith_listens *l,
+				     const struct kith_conf *c)
+{
+	struct kith_dns_host *h = l->count > 0 ? calloc(1, sizeof *h) : NULL;
+
+	if (h == NULL)
+		return NULL;
+	h->host = host;
+	h->local = -1;
+	open_local(h, c);
+	if (!start(h, c, l)) {
+		kith_dns_stop(&h);
+		return NULL;
+	}
+	for (size_t i = 0; i < l->count; i++) {
+		ev_io *io = &h->sockets[h->count++];
+
+		ev_io_init(io, on_readable, l->all[i].udp, EV_READ);
+		io->data = h;
+		ev_io_start(host->loop, io);
+		kith_log(host->log, DNS_LISTEN, kith_f_addr("addr", &l->all[i].addr));
+	}
+	return h;
+}
+
+void kith_dns_stop(struct kith_dns_host **dns)
+{
+	struct kith_dns_host *h = *dns;
+
+	if (h == NULL)
+		return;
+	for (size_t i = 0; i < h->count; i++)
+		ev_io_stop(h->host->loop, &h->sockets[i]);
+	for (size_t i = 0; i < h->deferred_count; i++)
+		free(h->deferred[i]);
+	kith_dns_cache_free(&h->cache);
+	kith_dns_tcp_free(&h->tcp);
+	kith_local_close(&h->local, h->path);
+	kith_dns_free(&h->dns);
+	free(h);
+	*dns = NULL;
+}
+
+const struct kith_dns_counters *kith_dns_counted(const struct kith_dns_host *h)
+{
+	return h != NULL ? kith_dns_counters(h->dns) : NULL;
+}
+
+int kith_dns_told(struct kith_dns_host *h, struct kith_bytes name, struct kith_bytes type,
+		  struct kith_writer *w, char *why, size_t size)
+{
+	if (h == NULL)
+		return KITH_ENOTFOUND;
+	return kith_dns_tell(h->dns, kith_control_time(), name, type, w, why, size);
+}
+
+bool kith_dns_is_built(void)
+{
+	return true;
+}
+
+const char *kith_dns_version(void)
+{
+	return kith_dns_library();
+}

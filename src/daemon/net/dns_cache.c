@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/net/dns_cache.h"
+#include "daemon/runtime/clock.h"
+#include "daemon/net/resolve.h"
+
+#include <ev.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+enum {
+	ENTRIES_MAX = 256,
+	NAME_SIZE = KITH_DNS_NAME_MAX + 2,
+	ANY_PORT = 1 /* the resolver drops addresses with port 0 */
+};
+
+static const kith_us refresh_after = 10 * KITH_SECOND;
+static const kith_us retry_after = KITH_SECOND;
+static const kith_us stale_after = 60 * KITH_SECOND;
+static const double wait_unknown_s = 2.;
+static const double wait_stale_s = .3; /* below the time-out of libnss_kith */
+
+struct entry {
+	char name[NAME_SIZE];
+	struct kith_addr addrs[KITH_RESOLVED_MAX];
+	size_t count;
+	kith_us used_at, resolved_at;
+	bool is_resolving, has_failed;
+	ev_timer wait; /* active while queries wait for the lookup */
+};
+
+struct kith_dns_cache {
+	struct ev_loop *loop;
+	struct kith_resolver *resolver; /* owned; created for the first lookup */
+	void (*on_settled)(void *ctx);
+	void *ctx;
+	struct entry *entries[ENTRIES_MAX];
+	size_t count;
+};
+
+static void on_wait_over(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	const struct kith_dns_cache *cache = timer->data;
+
+	(void)loop;
+	(void)events;
+	cache->on_settled(cache->ctx);
+}
+
+static void on_resolved(void *ctx, uint64_t index, const struct kith_addr *addrs, size_t count,
+			const char *why)
+{
+	struct kith_dns_cache *cache = ctx;
+	struct entry *e = cache->entries[index];
+
+	(void)why;
+	e->is_resolving = false;
+	e->has_failed = count == 0;
+	e->resolved_at = kith_clock_now();
+	if (count > 0) {
+		memcpy(e->addrs, addrs, count * sizeof(*addrs));
+		e->count = count;
+	}
+	/* The resolver may call back in the middle of an answer, so the loop resumes the queries.
+	 */
+	ev_timer_stop(cache->loop, &e->wait);
+	ev_feed_event(cache->loop, &e->wait, EV_TIMER);
+}
+
+static void refresh(struct kith_dns_cache *cache, size_t index, kith_us now)
+{
+	struct entry *e = cache->entries[index];
+	const kith_us age = now - e->resolved_at;
+
+	if (e->is_resolving || age < (e->has_failed ? retry_after : refresh_after))
+		return;
+	if (cache->resolver == NULL)
+		cache->resolver = kith_resolver_new(cache->loop);
+	if (cache->resolver == NULL)
+		return;
+	if (age >= stale_after) {
+		ev_timer_set(&e->wait, e->count > 0 ? wait_stale_s : wait_unknown_s, 0.);
+		ev_timer_start(cache->loop, &e->wait);
+	}
+	e->is_resolving = true;
+	kith_resolver_ask(cache->resolver, e->name, ANY_PORT, on_resolved, cache, index);
+}
+
+/* Returns a new slot, the least recently used one, or ENTRIES_MAX. Names in use are not evicted,
+ * because waiting queries would evict each other's names for ever. */
+static size_t free_slot(struct kith_dns_cache *cache, kith_us now)
+{
+	kith_us oldest = now - refresh_after;
+	size_t index = ENTRIES_MAX;
+
+	if (cache->count < ENTRIES_MAX) {
+		cache->entries[cache->count] = malloc(sizeof(struct entry));
+		return cache->entries[cache->count] != NULL ? cache->count++ : ENTRIES_MAX;
+	}
+	for (size_t i = 0; i < cache->count; i++) {
+		const struct entry *e = cache->entries[i];
+
+		if (!e->is_resolving && !ev_is_pending(&e->wait) && e->used_at < oldest) {
+			oldest = e->used_at;
+			index = i;
+		}
+	}
+	return index;
+}
+
+/* Returns the index of the name's entry, or ENTRIES_MAX when the cache is full. */
+static size_t find_or_add(struct kith_dns_cache *cache, const char name[NAME_SIZE], kith_us now)
+{
+	struct entry *e;
+	size_t index;
+
+	for (index = 0; index < cache->count; index++)
+		if (strcasecmp(cache->entries[index]->name, name) == 0)
+			return index;
+	index = free_slot(cache, now);
+	if (index == ENTRIES_MAX)
+		return index;
+	e = cache->entries[index];
+	*e = (struct entry){.resolved_at = now - stale_after};
+	memcpy(e->name, name, sizeof(e->name));
+	ev_init(&e->wait, on_wait_over);
+	e->wait.data = cache;
+	return index;
+}
+
+struct kith_dns_lookup kith_dns_cache_lookup(void *ctx, struct kith_bytes host)
+{
+	struct kith_dns_cache *cache = ctx;
+	const kith_us now = kith_clock_now();
+	char name[NAME_SIZE] = "";
+	struct entry *e;
+	size_t index;
+
+	/* The name is absolute, as in the SRV record. A search domain could lead back to kithd. */
+	(void)snprintf(name, sizeof(name), "%.*s%s", (int)host.len, (const char *)host.p,
+		       host.p[host.len - 1] == '.' ? "" : ".");
+	index = find_or_add(cache, name, now);
+	if (index == ENTRIES_MAX)
+		return (struct kith_dns_lookup){.count = 0};
+	e = cache->entries[index];
+	e->used_at = now;
+	refresh(cache, index, now);
+	return (struct kith_dns_lookup){e->addrs, e->count, ev_is_active(&e->wait) != 0};
+}
+
+void kith_dns_cache_expire(struct kith_dns_cache *cache)
+{
+	for (size_t i = 0; i < cache->count; i++)
+		cache->entries[i]->resolved_at = kith_clock_now() - stale_after;
+	if (cache->resolver != NULL)
+		kith_resolver_reload(cache->resolver);
+}
+
+struct kith_dns_cache *kith_dns_cache_new(struct ev_loop *loop, void (*on_settled)(void *ctx),
+					  void *ctx)
+{
+	struct kith_dns_cache *cache = malloc(sizeof(*cache));
+
+	if (cache != NULL)
+		*cache =
+			(struct kith_dns_cache){.loop = loop, .on_settled = on_settled, .ctx = ctx};
+	return cache;
+}
+
+void kith_dns_cache_free(struct kith_dns_cache **cache)
+{
+	struct kith_dns_cache *c = *cache;
+
+	if (c == NULL)
+		return;
+	kith_resolver_free(&c->resolver);
+	for (size_t i = 0; i < c->count; i++) {
+		ev_timer_stop(c->loop, &c->entries[i]->wait);
+		free(c->entries[i]);
+	}
+	free(c);
+	*cache = NULL;
+}

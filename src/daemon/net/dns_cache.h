@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * daemon/net/dns_cache.h: caches the addresses of the outside host names in the service catalogue.
+ * Only a query starts a lookup, and a name has one lookup at a time. See kith-dns(7), "Host names".
+ */
+#ifndef KITH_DAEMON_DNS_CACHE_H
+#define KITH_DAEMON_DNS_CACHE_H
+
+#include "query/front/dns/dns.h"
+
+struct ev_loop;
+struct kith_dns_cache;
+
+/* The loop calls on_settled when a name is no longer pending. Returns NULL without memory. */
+struct kith_dns_cache *kith_dns_cache_new(struct ev_loop *loop, void (*on_settled)(void *ctx),
+					  void *ctx);
+void kith_dns_cache_free(struct kith_dns_cache **cache);
+/* A kith_dns_lookup_f; ctx is the cache. */
+struct kith_dns_lookup kith_dns_cache_lookup(void *ctx, struct kith_bytes host);
+/* Makes the next query for each name refresh it. The addresses stay as a fallback. */
+void kith_dns_cache_expire(struct kith_dns_cache *cache);
+
+#endif

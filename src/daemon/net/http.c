@@ -1,0 +1,595 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/net/http.h"
+#include "base/addr.h"
+#include "base/list.h"
+#include "base/mem.h"
+#include "daemon/net/accept.h"
+#include "daemon/runtime/clock.h"
+#include "daemon/net/control.h"
+#include "daemon/net/http_head.h"
+#include "daemon/net/sockaddr.h"
+#include "query/front/consul/consul.h"
+#include "query/codec/limits.h"
+#include <microhttpd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+enum {
+	CONNECTIONS = 8192,      /* over TCP, and as many over the unix socket: 5,000 that wait, and more */
+	CONNECTIONS_OF_ONE = 200, /* host that is not this one; as many as Consul takes */
+	/* Holds the request head, a parsed copy of its cookies, 64 bytes for each header, cookie and
+	 * argument, and the response head. The library wipes all of it after each answer, so all of it
+	 * is resident on a reused connection. 20 KiB is too small for 8 KB in 30 cookies. */
+	MEMORY_OF_ONE = 24 << 10,
+	HELD_MAX = 64 << 20 /* bytes of answers that their clients have not read */
+};
+
+/* From one answer to the end of the next must take no longer, but for the time that we take ourselves: so
+ * nobody keeps a connection by sending, or reading, a byte now and then. */
+static const kith_us patience = 60 * KITH_SECOND;
+static const double look_s = 5.;
+
+/* A connected socket. */
+struct client {
+	struct kith_link link;
+	struct kith_addr addr; /* family 0: the unix socket */
+	int fd;
+	kith_us since;         /* when its patience began */
+	struct exchange *asleep; /* NULL: it does not wait for us */
+	struct exchange *last;   /* NULL: the library has told its end */
+	bool is_watched;       /* its socket is in the set of hang-ups, which tells of each sleep once */
+};
+
+/* A request, until its answer is sent. */
+struct exchange {
+	struct kith_link link; /* among those that wait for an answer */
+	struct kith_httpd *h;
+	struct client *client;
+	struct MHD_Connection *mhd;
+	struct kith_http_call *call;
+	struct kith_buf body;
+	bool has_begun, is_gone, is_sending;
+	size_t held; /* bytes of its answer, until that is sent or given up */
+	char target[]; /* as it came: names in it may hold slashes */
+};
+
+struct kith_httpd {
+	struct kith_host *host; /* borrowed */
+	struct kith_http *http;
+	struct MHD_Daemon *mhd;
+	struct kith_accept local, tcp[2 * KITH_LISTENS_MAX];
+	size_t tcp_count;
+	bool has_local;
+	struct kith_link clients; /* whom we wait for, the longest first */
+	struct kith_link asleep;  /* who waits for us */
+	struct kith_link waiting; /* the exchanges of these */
+	int hangups;              /* an epoll set of their sockets, at which the library does not look */
+	ev_io hung_up;
+	uint32_t client_count[2]; /* over the unix socket, over TCP */
+	uint32_t sending;
+	size_t held; /* by all answers under way */
+	bool is_stopping; /* no request is taken any more */
+	int unread;       /* targets without a request, in this turn of the library */
+	ev_io ready;    /* the library's own set of sockets */
+	ev_timer again; /* when it wants to be run without */
+	ev_timer look;  /* for who takes too long; only while there is anybody */
+};
+
+/* --- the library ----------------------------------------------------------------------------- */
+
+/* It is run when one of its sockets is ready, and when it says so: it wakes nobody by itself. */
+static void run(struct kith_httpd *h)
+{
+	MHD_UNSIGNED_LONG_LONG ms;
+
+	/* One that it has no memory for is closed in the turn after, for which it does not ask. */
+	do {
+		h->unread = 0;
+		(void)MHD_run(h->mhd);
+	} while (h->unread > 0);
+	ev_timer_stop(h->host->loop, &h->again);
+	if (MHD_get_timeout(h->mhd, &ms) != MHD_YES)
+		return;
+	ev_timer_set(&h->again, (double)ms / 1000., 0.);
+	ev_timer_start(h->host->loop, &h->again);
+}
+
+static void on_ready(struct ev_loop *loop, ev_io *io, int events)
+{
+	(void)loop;
+	(void)events;
+	run(io->data);
+}
+
+static void on_again(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	run(timer->data);
+}
+
+/* --- patience -------------------------------------------------------------------------------- */
+
+static void start_patience(struct kith_httpd *h, struct client *client)
+{
+	client->since = kith_clock_now();
+	kith_list_remove(&client->link);
+	kith_list_append(&h->clients, &client->link);
+	if (!ev_is_active(&h->look))
+		ev_timer_again(h->host->loop, &h->look);
+}
+
+static void on_look(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct kith_httpd *h = timer->data;
+
+	(void)events;
+	while (!kith_list_is_empty(&h->clients)) {
+		struct client *first = KITH_CONTAINER(h->clients.next, struct client, link);
+
+		if (kith_clock_now() - first->since < patience)
+			return;
+		(void)shutdown(first->fd, SHUT_RDWR); /* which the library notices */
+		start_patience(h, first);
+	}
+	ev_timer_stop(loop, timer);
+}
+
+/* --- answers --------------------------------------------------------------------------------- */
+
+/* The body is the library's from here on: it is freed with free(), as kith_alloc_libc would. */
+static struct MHD_Response *response_of(struct kith_http_call *c)
+{
+	struct MHD_Response *r =
+		MHD_create_response_from_buffer(c->body.len, c->body.p, MHD_RESPMEM_MUST_FREE);
+	const char *p = (const char *)c->headers.p, *end = p + c->headers.len;
+
+	if (r == NULL)
+		return NULL;
+	c->body = (struct kith_buf){.alloc = c->body.alloc, .max = c->body.max};
+	if (c->type != NULL)
+		(void)MHD_add_response_header(r, "Content-Type", c->type);
+	while (p < end) {
+		const char *value = p + strlen(p) + 1;
+
+		(void)MHD_add_response_header(r, p, value);
+		p = value + strlen(value) + 1;
+	}
+	return r;
+}
+
+static void release(struct exchange *e)
+{
+	e->h->held -= e->held;
+	e->held = 0;
+}
+
+/* An answer stays in memory until it is read. Who has taken the longest makes room for the others. */
+static void make_room(struct kith_httpd *h, size_t len)
+{
+	for (struct kith_link *link = h->clients.next; h->held + len > HELD_MAX && link != &h->clients;
+	     link = link->next) {
+		struct client *client = KITH_CONTAINER(link, struct client, link);
+
+		if (client->last == NULL || client->last->held == 0)
+			continue;
+		(void)shutdown(client->fd, SHUT_RDWR);
+		release(client->last);
+	}
+}
+
+static enum MHD_Result answer(struct exchange *e)
+{
+	const size_t len = e->call->body.len;
+	struct MHD_Response *r = response_of(e->call);
+	enum MHD_Result result = MHD_NO;
+
+	make_room(e->h, len);
+	if (r != NULL)
+		result = MHD_queue_response(e->mhd, e->call->status, r);
+	if (r != NULL)
+		MHD_destroy_response(r);
+	kith_http_close(&e->call);
+	if (result == MHD_YES) {
+		e->is_sending = true;
+		e->h->sending++;
+		e->held = len;
+		e->h->held += len;
+	}
+	return result;
+}
+
+/* --- waiting --------------------------------------------------------------------------------- */
+
+static void wake(struct exchange *e)
+{
+	kith_list_remove(&e->link);
+	e->client->asleep = NULL;
+	start_patience(e->h, e->client);
+	MHD_resume_connection(e->mhd);
+}
+
+static void on_hung_up(struct ev_loop *loop, ev_io *io, int events)
+{
+	struct kith_httpd *h = io->data;
+	struct epoll_event gone[64];
+	const int n = epoll_wait(io->fd, gone, sizeof gone / sizeof *gone, 0);
+
+	(void)loop;
+	(void)events;
+	for (int i = 0; i < n; i++) {
+		struct exchange *e = ((struct client *)gone[i].data.ptr)->asleep;
+
+		if (e == NULL)
+			continue; /* the library sees to it */
+		kith_http_close(&e->call);
+		e->is_gone = true;
+		wake(e);
+	}
+	run(h);
+}
+
+/* Who hangs up is noticed, and who asks ahead is not: that can wait. */
+static enum MHD_Result sleep_on(struct exchange *e)
+{
+	struct client *client = e->client;
+	struct epoll_event hangup = {.events = EPOLLRDHUP | EPOLLONESHOT, .data.ptr = client};
+
+	MHD_suspend_connection(e->mhd);
+	client->asleep = e;
+	kith_list_remove(&client->link);
+	kith_list_append(&e->h->asleep, &client->link);
+	client->is_watched = epoll_ctl(e->h->hangups, client->is_watched ? EPOLL_CTL_MOD : EPOLL_CTL_ADD,
+				       client->fd, &hangup) == 0;
+	kith_list_append(&e->h->waiting, &e->link);
+	return MHD_YES;
+}
+
+/* --- requests -------------------------------------------------------------------------------- */
+
+static const char *header(struct exchange *e, const char *name)
+{
+	return MHD_lookup_connection_value(e->mhd, MHD_HEADER_KIND, name);
+}
+
+/* As everybody writes it, and as Consul's clients do. */
+static const char *token_of(struct exchange *e)
+{
+	static const char bearer[] = "Bearer ";
+	const char *authorization = header(e, "Authorization");
+
+	if (authorization != NULL && strncasecmp(authorization, bearer, strlen(bearer)) == 0)
+		return authorization + strlen(bearer);
+	return header(e, "X-Consul-Token");
+}
+
+static enum kith_http_from from_of(const struct exchange *e)
+{
+	const struct kith_addr *a = &e->client->addr;
+
+	if (a->family == 0)
+		return KITH_HTTP_UNIX;
+	return kith_addr_is_loopback(a) ? KITH_HTTP_LOOPBACK : KITH_HTTP_NETWORK;
+}
+
+static enum MHD_Result ask(struct exchange *e, const char *method)
+{
+	const struct kith_http_asked asked = {
+		.from = from_of(e),
+		.method = method,
+		.target = e->target,
+		.host = header(e, "Host"),
+		.origin = header(e, "Origin"),
+		.token = token_of(e),
+		.accept = header(e, "Accept"),
+		.body = {e->body.p, e->body.len},
+	};
+
+	e->call = kith_http_ask(e->h->http, kith_control_time(), &asked, e);
+	if (e->call == NULL)
+		return MHD_NO;
+	return e->call->status != 0 ? answer(e) : sleep_on(e);
+}
+
+/* The library calls this once for the headers, once for each piece of a body, at its end, and again after a
+ * sleep. */
+static enum MHD_Result on_request(void *cls, struct MHD_Connection *mhd, const char *url,
+				  const char *method, const char *version, const char *data, size_t *len,
+				  void **context)
+{
+	struct exchange *e = *context;
+
+	(void)cls;
+	(void)mhd;
+	(void)url;
+	if (e == NULL || e->is_gone || e->h->is_stopping)
+		return MHD_NO;
+	if (!e->has_begun) {
+		e->has_begun = true;
+		e->h->unread--;
+		return kith_httpd_check_head(e->mhd, version);
+	}
+	if (*len > 0) {
+		kith_buf_add(&e->body, data, *len);
+		*len = 0;
+		return MHD_YES;
+	}
+	/* Unless it waited for our word, an answer before the end of its body would be lost with the
+	 * connection. One without an end meets our patience. */
+	if (e->body.bad)
+		return kith_httpd_refuse_body(e->mhd);
+	return e->call != NULL ? answer(e) : ask(e, method);
+}
+
+static struct client *client_of(struct MHD_Connection *mhd)
+{
+	return MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+}
+
+static void *on_target(void *cls, const char *target, struct MHD_Connection *mhd)
+{
+	const size_t size = strlen(target) + 1;
+	struct client *client = client_of(mhd);
+	struct exchange *e = client != NULL ? calloc(1, sizeof *e + size) : NULL;
+
+	if (e == NULL)
+		return NULL;
+	client->last = e;
+	e->h = cls;
+	e->h->unread++;
+	e->client = client;
+	e->mhd = mhd;
+	kith_buf_init(&e->body, &kith_alloc_libc, KITH_HTTP_BODY_MAX);
+	memcpy(e->target, target, size);
+	return e;
+}
+
+static void drop(struct exchange *e)
+{
+	if (e == NULL)
+		return;
+	kith_http_close(&e->call);
+	kith_buf_fini(&e->body);
+	free(e);
+}
+
+static void on_completed(void *cls, struct MHD_Connection *mhd, void **context,
+			 enum MHD_RequestTerminationCode how)
+{
+	struct exchange *e = *context;
+
+	(void)cls;
+	(void)mhd;
+	(void)how;
+	if (e == NULL)
+		return;
+	e->h->sending -= e->is_sending;
+	release(e);
+	start_patience(e->h, e->client);
+	e->client->last = NULL;
+	drop(e);
+	*context = NULL;
+}
+
+/* --- connections ----------------------------------------------------------------------------- */
+
+static uint32_t count_of(struct kith_link *clients, const struct kith_addr *a)
+{
+	uint32_t count = 0;
+
+	for (struct kith_link *link = clients->next; link != clients; link = link->next) {
+		const struct client *client = KITH_CONTAINER(link, struct client, link);
+
+		count += memcmp(client->addr.ip, a->ip, sizeof a->ip) == 0;
+	}
+	return count;
+}
+
+/* HTTP gets half of the descriptor limit. The rest is for checks, gossip and the control socket. */
+static uint32_t connections_max(void)
+{
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur > UINT32_MAX)
+		return UINT32_MAX;
+	return (uint32_t)(files.rlim_cur / 2);
+}
+
+static bool has_room(struct kith_httpd *h, const struct kith_addr *a)
+{
+	const uint32_t max = connections_max(), count = h->client_count[a->family != 0];
+
+	/* TCP and the unix socket each leave an eighth to the other. */
+	if (count >= CONNECTIONS || count >= max - max / 8 ||
+	    h->client_count[0] + h->client_count[1] >= max)
+		return false;
+	if (a->family == 0 || kith_addr_is_loopback(a))
+		return true;
+	return count_of(&h->clients, a) + count_of(&h->asleep, a) < CONNECTIONS_OF_ONE;
+}
+
+/* Takes over the socket. */
+static void on_connected(void *ctx, int fd)
+{
+	struct kith_httpd *h = ctx;
+	struct sockaddr_storage from = {0};
+	socklen_t len = sizeof from;
+	struct kith_addr a = {0};
+
+	if (getpeername(fd, (struct sockaddr *)&from, &len) == 0 && from.ss_family != AF_UNIX)
+		a = kith_sockaddr_read(&from);
+	if (from.ss_family == AF_UNSPEC || !has_room(h, &a)) {
+		close(fd);
+		return;
+	}
+	if (MHD_add_connection(h->mhd, fd, (struct sockaddr *)&from, len) == MHD_YES)
+		run(h);
+}
+
+/* Of a client that finds no memory the context is NULL, and it is not served. */
+static void on_connection(void *cls, struct MHD_Connection *mhd, void **context,
+			  enum MHD_ConnectionNotificationCode what)
+{
+	struct kith_httpd *h = cls;
+	struct client *client = *context;
+
+	if (what == MHD_CONNECTION_NOTIFY_STARTED) {
+		const struct sockaddr *from =
+			MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
+
+		*context = client = calloc(1, sizeof *client);
+		if (client == NULL)
+			return;
+		if (from->sa_family != AF_UNIX)
+			client->addr =
+				kith_sockaddr_read((const struct sockaddr_storage *)(const void *)from);
+		client->fd = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+		h->client_count[client->addr.family != 0]++;
+		start_patience(h, client);
+	} else if (client != NULL) {
+		/* To close the socket does not do: a check that is being started may hold it, too. */
+		if (client->is_watched)
+			(void)epoll_ctl(h->hangups, EPOLL_CTL_DEL, client->fd, NULL);
+		h->client_count[client->addr.family != 0]--;
+		kith_list_remove(&client->link);
+		drop(client->last); /* of one that it has no memory for it tells no end */
+		free(client);
+	}
+}
+
+/* --- turns of the loop ----------------------------------------------------------------------- */
+
+void kith_httpd_flush(struct kith_httpd *h)
+{
+	struct kith_http_call *c;
+	bool has_news = false;
+
+	if (h == NULL)
+		return;
+	kith_http_tick(h->http, kith_control_time());
+	for (; (c = kith_http_ready(h->http)) != NULL; has_news = true)
+		wake(c->user);
+	if (has_news)
+		run(h);
+}
+
+kith_us kith_httpd_deadline(const struct kith_httpd *h)
+{
+	return h != NULL ? kith_http_deadline(h->http) : KITH_NEVER;
+}
+
+bool kith_httpd_is_flushed(const struct kith_httpd *h)
+{
+	return h == NULL || h->sending == 0;
+}
+
+/* --- life ------------------------------------------------------------------------------------ */
+
+static struct MHD_Daemon *start_library(struct kith_httpd *h)
+{
+	return MHD_start_daemon(MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0,
+				NULL, NULL, on_request, h, MHD_OPTION_URI_LOG_CALLBACK, on_target, h,
+				MHD_OPTION_NOTIFY_COMPLETED, on_completed, h, MHD_OPTION_NOTIFY_CONNECTION,
+				on_connection, h, MHD_OPTION_CONNECTION_LIMIT, (unsigned)(2 * CONNECTIONS),
+				MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)MEMORY_OF_ONE,
+				MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1, MHD_OPTION_END);
+}
+
+static void start_sockets(struct kith_httpd *h, const struct kith_http_sockets *s)
+{
+	const int fd = MHD_get_daemon_info(h->mhd, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+
+	ev_io_init(&h->ready, on_ready, fd, EV_READ);
+	ev_io_init(&h->hung_up, on_hung_up, h->hangups, EV_READ);
+	ev_init(&h->again, on_again);
+	ev_init(&h->look, on_look);
+	h->look.repeat = look_s;
+	h->ready.data = h->hung_up.data = h->again.data = h->look.data = h;
+	ev_io_start(h->host->loop, &h->ready);
+	ev_io_start(h->host->loop, &h->hung_up);
+	h->has_local = s->local >= 0;
+	if (h->has_local)
+		kith_accept_start(&h->local, h->host, s->local, on_connected, h);
+	for (size_t i = 0; i < s->tcp.count; i++) {
+		kith_accept_start(&h->tcp[h->tcp_count++], h->host, s->tcp.all[i].tcp, on_connected, h);
+		kith_log(h->host->log, HTTP_LISTEN, kith_f_addr("addr", &s->tcp.all[i].addr));
+	}
+}
+
+int kith_httpd_start(struct kith_httpd **out, struct kith_host *host, const struct kith_http_sockets *s,
+		     const struct kith_http_host *lent)
+{
+	struct kith_httpd *h = calloc(1, sizeof *h);
+
+	*out = h;
+	if (h == NULL)
+		return KITH_ENOMEM;
+	h->host = host;
+	kith_list_init(&h->clients);
+	kith_list_init(&h->asleep);
+	kith_list_init(&h->waiting);
+	h->hangups = epoll_create1(EPOLL_CLOEXEC);
+	if (h->hangups < 0 || kith_http_new(&h->http, lent, kith_consul_tables) != 0 ||
+	    (h->mhd = start_library(h)) == NULL) {
+		kith_httpd_stop(out);
+		return KITH_ENOMEM;
+	}
+	start_sockets(h, s);
+	return 0;
+}
+
+static void stop_library(struct kith_httpd *h)
+{
+	if (h->has_local)
+		kith_accept_stop(&h->local);
+	for (size_t i = 0; i < h->tcp_count; i++)
+		kith_accept_stop(&h->tcp[i]);
+	/* The library aborts when it is stopped while anybody sleeps, so no request that it reads now may
+	 * begin to. */
+	h->is_stopping = true;
+	while (!kith_list_is_empty(&h->waiting))
+		wake(KITH_CONTAINER(h->waiting.next, struct exchange, link));
+	run(h);
+	ev_io_stop(h->host->loop, &h->ready);
+	ev_io_stop(h->host->loop, &h->hung_up);
+	MHD_stop_daemon(h->mhd);
+	ev_timer_stop(h->host->loop, &h->again);
+	ev_timer_stop(h->host->loop, &h->look);
+}
+
+void kith_httpd_stop(struct kith_httpd **httpd)
+{
+	struct kith_httpd *h = *httpd;
+
+	if (h == NULL)
+		return;
+	if (h->mhd != NULL)
+		stop_library(h);
+	kith_http_free(&h->http);
+	if (h->hangups >= 0)
+		close(h->hangups);
+	free(h);
+	*httpd = NULL;
+}
+
+struct kith_http_counters kith_httpd_counted(const struct kith_httpd *h)
+{
+	return h != NULL ? kith_http_counted(h->http) : (struct kith_http_counters){0};
+}
+
+bool kith_httpd_is_built(void)
+{
+	return true;
+}
+
+const char *kith_httpd_version(void)
+{
+	static char text[32]; /* as long as the process */
+
+	snprintf(text, sizeof text, "libmicrohttpd %s", MHD_get_version());
+	return text;
+}

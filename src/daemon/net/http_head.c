@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/net/http_head.h"
+#include "query/front/http/http.h"
+#include "query/codec/limits.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+enum { HEADERS_MAX = 8 << 10 }; /* names and values, without cookies */
+
+/* Queues an error and closes the connection after it. The texts must need no JSON escapes. */
+static enum MHD_Result refuse(struct MHD_Connection *mhd, unsigned status, const char *code,
+			      const char *message)
+{
+	enum MHD_Result result = MHD_NO;
+	struct MHD_Response *r;
+	char text[256];
+
+	(void)snprintf(text, sizeof(text),
+		       "{\"v\":1,\"ok\":false,\"error\":{\"code\":\"%s\",\"message\":\"%s\","
+		       "\"hint\":\"\"}}",
+		       code, message);
+	r = MHD_create_response_from_buffer(strlen(text), text, MHD_RESPMEM_MUST_COPY);
+	if (r == NULL)
+		return MHD_NO;
+	if (MHD_add_response_header(r, "Content-Type", KITH_HTTP_JSON) == MHD_YES &&
+	    MHD_add_response_header(r, "Connection", "close") == MHD_YES)
+		result = MHD_queue_response(mhd, status, r);
+	MHD_destroy_response(r);
+	return result;
+}
+
+enum MHD_Result kith_httpd_refuse_body(struct MHD_Connection *mhd)
+{
+	return refuse(mhd, MHD_HTTP_CONTENT_TOO_LARGE, "too_big",
+		      "the body exceeds 64 KB: send less");
+}
+
+static const char *header(struct MHD_Connection *mhd, const char *name)
+{
+	return MHD_lookup_connection_value(mhd, MHD_HEADER_KIND, name);
+}
+
+/* A summary of the request headers. */
+struct head {
+	unsigned hosts, lengths, codings;
+	bool has_blank_in_name;
+	size_t size;
+};
+
+static enum MHD_Result count_header(void *cls, enum MHD_ValueKind kind, const char *name,
+				    const char *value)
+{
+	struct head *head = cls;
+
+	(void)kind;
+	head->hosts += strcasecmp(name, "Host") == 0;
+	head->lengths += strcasecmp(name, "Content-Length") == 0;
+	head->codings += strcasecmp(name, "Transfer-Encoding") == 0;
+	head->has_blank_in_name |= strpbrk(name, " \t") != NULL;
+	if (strcasecmp(name, "Cookie") != 0)
+		head->size += strlen(name) + strlen(value);
+	return MHD_YES;
+}
+
+enum MHD_Result kith_httpd_check_head(struct MHD_Connection *mhd, const char *version)
+{
+	const char *length = header(mhd, "Content-Length");
+	const char *coding = header(mhd, "Transfer-Encoding");
+	struct head head = {0};
+
+	(void)MHD_get_connection_values(mhd, MHD_HEADER_KIND, count_header, &head);
+	if (head.size > HEADERS_MAX)
+		return refuse(mhd, 431, "usage", "the headers exceed 8 KB: send fewer");
+	if (head.has_blank_in_name)
+		return refuse(mhd, 400, "usage", "a header name contains a blank: remove it");
+	if (head.hosts > 1 || (head.hosts == 0 && strcmp(version, MHD_HTTP_VERSION_1_0) != 0))
+		return refuse(mhd, 400, "usage", "Host is missing or repeated: send it once");
+	if (head.lengths + head.codings > 1)
+		return refuse(mhd, 400, "usage",
+			      "the body length is ambiguous: send one Content-Length or "
+			      "one Transfer-Encoding");
+	if (coding != NULL && strcasecmp(coding, "chunked") != 0)
+		return refuse(mhd, 400, "usage",
+			      "this Transfer-Encoding is not supported: use chunked");
+	if (length != NULL && strtoull(length, NULL, 10) > KITH_HTTP_BODY_MAX &&
+	    header(mhd, "Expect") != NULL)
+		return kith_httpd_refuse_body(mhd);
+	return MHD_YES;
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: ISC */
+/* daemon/net/http_head.h: refuses malformed and oversized HTTP requests before they are routed. */
+#ifndef KITH_DAEMON_HTTP_HEAD_H
+#define KITH_DAEMON_HTTP_HEAD_H
+
+#include <microhttpd.h>
+
+/* Queues an error if the head is too large, or if a proxy could read it differently (RFC
+ * 9112, 3.2, 5.1 and 6). Returns the result for the library's request handler. */
+enum MHD_Result kith_httpd_check_head(struct MHD_Connection *mhd, const char *version);
+/* Queues the error for a body above KITH_HTTP_BODY_MAX. */
+enum MHD_Result kith_httpd_refuse_body(struct MHD_Connection *mhd);
+
+#endif

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/net/local.h"
+#include "files/disk.h"
+#include "files/state.h"
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+enum { BACKLOG = 64, SOCKET_MODE = 0660 };
+
+bool kith_local_beside(const char *control, const char *name, char *out, size_t size)
+{
+	static const char usual[] = "kithd.sock";
+	const size_t len = strlen(control), usual_len = strlen(usual);
+	const bool is_usual = len > usual_len && strcmp(control + len - usual_len, usual) == 0 &&
+			      control[len - usual_len - 1] == '/';
+	const int n = is_usual ? snprintf(out, size, "%.*s%s.sock", (int)(len - usual_len), control, name)
+			       : snprintf(out, size, "%s.%s", control, name);
+
+	return n > 0 && (size_t)n < size;
+}
+
+static int blame_path(const char *path, const char *cure, struct kith_report *r)
+{
+	int error = errno;
+
+	kith_report_add(r, path, 0, "cannot create the socket: %s%s", strerror(error), cure);
+	return error == EACCES || error == EPERM || error == EROFS ? 77 : 71;
+}
+
+/* A socket that nobody serves is left from a crash; one that answers belongs to another daemon. */
+static int remove_stale(const struct sockaddr_un *a, struct kith_report *r)
+{
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	bool answers, refused;
+
+	if (fd < 0)
+		return blame_path(a->sun_path, "", r);
+	answers = connect(fd, (const struct sockaddr *)a, sizeof *a) == 0 || errno == EAGAIN;
+	refused = !answers && errno == ECONNREFUSED;
+	close(fd);
+	if (answers) {
+		kith_report_add(r, a->sun_path, 0,
+				"another kithd serves this socket; stop it, or choose another path with "
+				"--socket");
+		return 75;
+	}
+	if (refused && unlink(a->sun_path) != 0)
+		return blame_path(a->sun_path, "; remove it", r);
+	return 0;
+}
+
+void kith_local_make_directory(const char *socket, uid_t owner)
+{
+	const char *slash = strrchr(socket, '/');
+	char dir[KITH_PATH_MAX];
+	mode_t mask;
+
+	if (slash == NULL || slash == socket || (size_t)(slash - socket) >= sizeof dir)
+		return;
+	memcpy(dir, socket, (size_t)(slash - socket));
+	dir[slash - socket] = '\0';
+	mask = umask(022); /* ours is 077, and a group has to reach the socket */
+	/* bind() tells if it matters that one could not be made. */
+	if (kith_file_make_parents(dir) == 0 && mkdir(dir, 0755) == 0 && chown(dir, owner, (gid_t)-1) != 0)
+		(void)rmdir(dir);
+	umask(mask);
+}
+
+static int set_access(const char *path, const struct kith_conf *c, struct kith_report *r)
+{
+	gid_t group = (gid_t)kith_conf_number(c, KITH_OPTION_CONTROL_GROUP);
+
+	if (kith_conf_is_set(c, KITH_OPTION_CONTROL_GROUP) && chown(path, (uid_t)-1, group) != 0) {
+		kith_conf_blame(c, KITH_OPTION_CONTROL_GROUP, 0, r,
+				"cannot change the group of %s: %s; add kithd's user to that group",
+				path, strerror(errno));
+		return 77;
+	}
+	return chmod(path, SOCKET_MODE) == 0 ? 0 : blame_path(path, "", r);
+}
+
+static int bind_to(int fd, const struct sockaddr_un *a)
+{
+	const mode_t mask = umask(0177); /* nobody may connect before the group is set */
+	const int bound = bind(fd, (const struct sockaddr *)a, sizeof *a);
+
+	umask(mask);
+	return bound;
+}
+
+int kith_local_open(int *out, const char *path, const struct kith_conf *c, struct kith_report *r)
+{
+	struct sockaddr_un a = {.sun_family = AF_UNIX};
+	int code, fd;
+
+	if (strlen(path) >= sizeof a.sun_path) {
+		kith_report_add(r, path, 0, "the socket path exceeds %zu characters; choose a shorter one "
+				"with --socket", sizeof a.sun_path - 1);
+		return 78;
+	}
+	memcpy(a.sun_path, path, strlen(path) + 1);
+	kith_local_make_directory(path, geteuid());
+	code = remove_stale(&a, r);
+	if (code != 0)
+		return code;
+	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (fd < 0)
+		return blame_path(path, "", r);
+	if (bind_to(fd, &a) != 0) {
+		code = blame_path(path, "; choose another path with --socket", r);
+		close(fd);
+		return code;
+	}
+	code = set_access(path, c, r);
+	if (code == 0 && listen(fd, BACKLOG) != 0)
+		code = blame_path(path, "", r);
+	if (code == 0)
+		*out = fd;
+	else
+		kith_local_close(&fd, path);
+	return code;
+}
+
+void kith_local_close(int *fd, const char *path)
+{
+	if (*fd < 0)
+		return;
+	close(*fd);
+	(void)unlink(path);
+	*fd = -1;
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * daemon/net/local.h: the unix sockets that kithd listens on: for kith, for HTTP, and for the DNS. Who
+ * is in the group of control.group may use them, and nobody before that is set. One that is left from a
+ * crash is replaced; one that another kithd serves is not.
+ */
+#ifndef KITH_DAEMON_LOCAL_H
+#define KITH_DAEMON_LOCAL_H
+
+#include "daemon/config/conf.h"
+#include <sys/types.h>
+
+/* /run/kith/kithd.sock has /run/kith/http.sock beside it; several in one directory keep their names apart.
+ * false: it is too long. */
+KITH_MUST_USE bool kith_local_beside(const char *control, const char *name, char *out, size_t size);
+/* Makes the directory that a socket lies in, and those above it, where they are missing: a user's run-time
+ * directory starts empty, and below /usr/local there is none. A new one belongs to `owner`. */
+void kith_local_make_directory(const char *socket, uid_t owner);
+/* 0 and the socket, or an exit code with sentences in r. */
+KITH_MUST_USE int kith_local_open(int *fd, const char *path, const struct kith_conf *c,
+				  struct kith_report *r);
+/* Closes it and removes its file; fd -1: neither. */
+void kith_local_close(int *fd, const char *path);
+
+#endif

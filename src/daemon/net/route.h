@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * daemon/net/route.h: finds the local addresses that lead to the cluster.
+ *
+ * Each seed and member votes for the source address of the kernel's route to it. The address
+ * with the most votes wins, and its interface supplies the other family. Nothing is sent.
+ *
+ *	kith_routes_read() -> kith_routes_vote() for each peer -> kith_routes_best() for each family
+ */
+#ifndef KITH_DAEMON_ROUTE_H
+#define KITH_DAEMON_ROUTE_H
+
+#include <kith/types.h>
+#include <stdbool.h>
+
+struct kith_route {
+	struct kith_addr source; /* without a port */
+	unsigned interface;	 /* equal for the addresses of one interface */
+	uint64_t votes;
+	bool is_default;  /* the source of the default route */
+	bool is_current;  /* advertised now; wins a tie */
+	bool is_required; /* a peer has no other address family */
+};
+
+struct kith_routes {
+	struct kith_route *all; /* owned; the local addresses, without loopback and link-local */
+	size_t count, room;
+	bool has_remote; /* a peer is on another host, with or without a route */
+	bool has_votes;
+};
+
+/* Lists the local addresses. Returns false if descriptors or memory ran out. */
+KITH_MUST_USE bool kith_routes_read(struct kith_routes *r, const struct kith_addr *current,
+				    size_t current_count);
+void kith_routes_free(struct kith_routes *r);
+/* Returns whether the address belongs to this host; the port is ignored. */
+bool kith_routes_is_local(const struct kith_routes *r, const struct kith_addr *a);
+/* Votes for the route to a peer's address. is_only: the peer has no other address family.
+ * Loopback, and an address without a route, cast no vote. */
+void kith_routes_vote(struct kith_routes *r, const struct kith_addr *to, uint64_t weight,
+		      bool is_only);
+/* Returns the address to advertise for family 4 or 6; NULL if none leads to the cluster. */
+const struct kith_route *kith_routes_best(const struct kith_routes *r, uint8_t family);
+/* Returns the source address of the route to `to`, without a port; family 0 if there is none. */
+struct kith_addr kith_route_source(const struct kith_addr *to);
+
+#endif

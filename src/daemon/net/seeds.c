@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/net/seeds.h"
+#include "base/addr.h"
+#include "base/rng.h"
+#include "base/text.h"
+#include "daemon/runtime/clock.h"
+#include "daemon/net/netwatch.h"
+#include <ev.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+	FOLLOWED_MAX = 16, /* names from `kith join`; the oldest makes room */
+	ENTRIES_MAX = 2 * KITH_SEEDS_MAX + FOLLOWED_MAX,
+	GAP_FIRST_MS = 1000, /* between lookups; it doubles, and jitter takes up to half off */
+	GAP_MAX_MS = 10000,
+	RESOLVERS = 8 /* members that take part in one round of lookups, on average */
+};
+
+struct entry {
+	char text[KITH_SEED_TEXT_MAX + 1];
+	struct kith_seed_text seed;
+	struct kith_addr addrs[KITH_RESOLVED_MAX];
+	size_t addr_count;
+	uint64_t ticket; /* of the lookup under way, or 0 */
+	char failure[KITH_SEED_TEXT_MAX + 128]; /* why there is no address */
+	bool is_followed;
+};
+
+struct kith_seeder {
+	struct kith_host *host; /* borrowed */
+	struct kith_resolver *resolver;
+	struct kith_addr addrs[KITH_SEEDS_MAX];
+	size_t addr_count, count;
+	uint64_t next_ticket;
+	struct kith_rng rng;
+	ev_timer timer;
+	uint32_t gap_ms;
+	struct entry entries[ENTRIES_MAX];
+};
+
+/* --- lists ----------------------------------------------------------------------------------- */
+
+static bool has_text(const struct kith_seeds_list *l, const char *text)
+{
+	for (size_t i = 0; i < l->count; i++)
+		if (strcmp(l->texts[i], text) == 0)
+			return true;
+	return false;
+}
+
+void kith_seeds_list_add(struct kith_seeds_list *l, const char *text)
+{
+	if (!has_text(l, text) && l->count < sizeof l->texts / sizeof *l->texts &&
+	    strlen(text) <= KITH_SEED_TEXT_MAX)
+		memcpy(l->texts[l->count++], text, strlen(text) + 1);
+}
+
+size_t kith_seeds_list_addrs(const struct kith_seeds_list *l, struct kith_addr *out, size_t room)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < l->count && count < room; i++) {
+		struct kith_seed_text s;
+
+		if (kith_seed_scan(l->texts[i], &s) == 0 && *s.host == '\0')
+			out[count++] = s.addr;
+	}
+	return count;
+}
+
+/* --- the node -------------------------------------------------------------------------------- */
+
+static bool is_own(const struct kith_seeder *s, const struct kith_addr *a)
+{
+	struct kith_member self;
+
+	kith_node_self(s->host->node, &self);
+	return kith_addr_is_among(a, self.addrs, self.addr_count);
+}
+
+/* Takes addresses from the entries in turns, so that a long answer displaces no other seed. */
+static void collect(struct kith_seeder *s)
+{
+	s->addr_count = 0;
+	for (size_t turn = 0; turn < KITH_RESOLVED_MAX; turn++)
+		for (size_t i = 0; i < s->count && s->addr_count < KITH_SEEDS_MAX; i++) {
+			const struct entry *e = &s->entries[i];
+
+			if (turn < e->addr_count && kith_addr_is_usable(&e->addrs[turn]) &&
+			    !kith_addr_is_among(&e->addrs[turn], s->addrs, s->addr_count))
+				s->addrs[s->addr_count++] = e->addrs[turn];
+		}
+}
+
+static void publish(struct kith_seeder *s)
+{
+	struct kith_addr others[KITH_SEEDS_MAX];
+	size_t count = 0;
+
+	collect(s);
+	for (size_t i = 0; i < s->addr_count; i++)
+		if (!is_own(s, &s->addrs[i]))
+			others[count++] = s->addrs[i];
+	/* Seeds that find no room or memory get another try after the next lookup. */
+	(void)!kith_node_set_seeds(s->host->node, kith_clock_now(), others, count);
+	kith_netwatch_touch(s->host->netwatch);
+}
+
+const struct kith_addr *kith_seeder_addrs(const struct kith_seeder *s, size_t *count)
+{
+	*count = s->addr_count;
+	return s->addrs;
+}
+
+/* --- names ----------------------------------------------------------------------------------- */
+
+static void set_failure(struct entry *e, const char *why)
+{
+	struct kith_text t;
+
+	kith_text_init(&t, e->failure, sizeof e->failure);
+	kith_text_str(&t, "seed ");
+	kith_text_str(&t, e->text);
+	kith_text_str(&t, " has no address: ");
+	kith_text_str(&t, why);
+}
+
+const char *kith_seeder_unresolved(const struct kith_seeder *s)
+{
+	for (size_t i = 0; i < s->count; i++)
+		if (s->entries[i].addr_count == 0)
+			return s->entries[i].failure;
+	return NULL;
+}
+
+static void on_resolved(void *ctx, uint64_t ticket, const struct kith_addr *addrs, size_t count,
+			const char *why)
+{
+	struct kith_seeder *s = ctx;
+	struct entry *e = s->entries;
+
+	while (e < s->entries + s->count && e->ticket != ticket)
+		e++;
+	if (e == s->entries + s->count)
+		return; /* a reload removed the seed */
+	e->ticket = 0;
+	if (count == 0) {
+		kith_log(s->host->log, RESOLVE_FAILED, kith_f_text("name", e->text),
+			 kith_f_text("why", why));
+		set_failure(e, why);
+		return;
+	}
+	kith_log(s->host->log, RESOLVE, kith_f_text("name", e->text),
+		 kith_f_number("addresses", (int64_t)count));
+	memcpy(e->addrs, addrs, count * sizeof *addrs);
+	e->addr_count = count;
+	publish(s);
+}
+
+static void resolve(struct kith_seeder *s, struct entry *e)
+{
+	if (e->ticket != 0)
+		return;
+	e->ticket = s->next_ticket++;
+	if (s->resolver != NULL)
+		kith_resolver_ask(s->resolver, e->seed.host, e->seed.port, on_resolved, s, e->ticket);
+	else
+		on_resolved(s, e->ticket, NULL, 0, "this kithd cannot resolve names; use an IP address");
+}
+
+static void schedule(struct kith_seeder *s, uint32_t after_ms)
+{
+	ev_timer_stop(s->host->loop, &s->timer);
+	ev_timer_set(&s->timer, after_ms / 1e3, 0.);
+	ev_timer_start(s->host->loop, &s->timer);
+}
+
+/* One round of lookups. The first after a start or a change is never skipped. */
+static void refresh(struct kith_seeder *s)
+{
+	struct kith_view view;
+	bool takes_part, has_names = false;
+
+	kith_node_view(s->host->node, &view);
+	takes_part = s->gap_ms == GAP_FIRST_MS || !view.joined || view.alive <= RESOLVERS ||
+		     kith_rng_below(&s->rng, view.alive) < RESOLVERS;
+	if (s->gap_ms == GAP_FIRST_MS)
+		publish(s);
+	for (size_t i = 0; i < s->count; i++) {
+		if (*s->entries[i].seed.host == '\0')
+			continue;
+		has_names = true;
+		if (takes_part)
+			resolve(s, &s->entries[i]);
+	}
+	if (has_names)
+		schedule(s, s->gap_ms - kith_rng_below(&s->rng, s->gap_ms / 2));
+	s->gap_ms = 2 * s->gap_ms < GAP_MAX_MS ? 2 * s->gap_ms : GAP_MAX_MS;
+}
+
+static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	refresh(timer->data);
+}
+
+void kith_seeder_retry(struct kith_seeder *s)
+{
+	s->gap_ms = GAP_FIRST_MS;
+	schedule(s, 0);
+}
+
+/* --- entries --------------------------------------------------------------------------------- */
+
+/* Returns the new entry; NULL if the seed is known or malformed. */
+static struct entry *add_entry(struct kith_seeder *s, const char *text)
+{
+	struct entry *e = &s->entries[s->count];
+
+	for (size_t i = 0; i < s->count; i++)
+		if (strcmp(s->entries[i].text, text) == 0)
+			return NULL;
+	if (s->count == ENTRIES_MAX || strlen(text) >= sizeof e->text)
+		return NULL;
+	*e = (struct entry){0};
+	if (kith_seed_scan(text, &e->seed) != 0)
+		return NULL;
+	memcpy(e->text, text, strlen(text) + 1);
+	set_failure(e, "the name server has not answered yet");
+	if (*e->seed.host == '\0')
+		e->addrs[e->addr_count++] = e->seed.addr;
+	s->count++;
+	return e;
+}
+
+static void remove_entry(struct kith_seeder *s, size_t at)
+{
+	s->count--;
+	memmove(&s->entries[at], &s->entries[at + 1], (s->count - at) * sizeof *s->entries);
+}
+
+void kith_seeder_set(struct kith_seeder *s, const struct kith_seeds_list *list)
+{
+	for (size_t i = s->count; i-- > 0;) {
+		if (has_text(list, s->entries[i].text))
+			s->entries[i].is_followed = false;
+		else if (!s->entries[i].is_followed)
+			remove_entry(s, i);
+	}
+	for (size_t i = 0; i < list->count; i++) {
+		const struct entry *e = add_entry(s, list->texts[i]);
+
+		/* A new literal is dialled even if it is a member, so that the status has its result. */
+		if (e != NULL && e->addr_count > 0 && !is_own(s, e->addrs))
+			(void)!kith_node_join(s->host->node, kith_clock_now(), e->addrs, 1);
+	}
+	if (s->count > KITH_SEEDS_MAX)
+		kith_log(s->host->log, SEED_SKIPPED,
+			 kith_f_number("count", (int64_t)s->count - KITH_SEEDS_MAX));
+	s->gap_ms = GAP_FIRST_MS;
+	refresh(s);
+}
+
+void kith_seeder_follow(struct kith_seeder *s, const char *text)
+{
+	struct entry *e = add_entry(s, text);
+	size_t followed = 0;
+
+	if (e != NULL)
+		e->is_followed = true;
+	for (size_t i = s->count; i-- > 0;)
+		if (s->entries[i].is_followed && ++followed > FOLLOWED_MAX)
+			remove_entry(s, i);
+	kith_seeder_retry(s);
+}
+
+/* --- life ------------------------------------------------------------------------------------ */
+
+struct kith_seeder *kith_seeder_new(struct kith_host *host, struct kith_resolver *resolver)
+{
+	struct kith_seeder *s = calloc(1, sizeof *s);
+	uint8_t entropy[16];
+
+	if (s == NULL)
+		return NULL;
+	s->host = host;
+	s->resolver = resolver;
+	s->next_ticket = 1;
+	kith_clock_entropy(entropy, sizeof entropy);
+	kith_rng_init(&s->rng, entropy);
+	ev_init(&s->timer, on_timer);
+	s->timer.data = s;
+	return s;
+}
+
+/* The resolver, which holds our tickets, is freed first. */
+void kith_seeder_free(struct kith_seeder **s)
+{
+	if (*s == NULL)
+		return;
+	ev_timer_stop((*s)->host->loop, &(*s)->timer);
+	free(*s);
+	*s = NULL;
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * daemon/runtime/log_ids.h: every line that kithd can log. The ids are an interface: they stay, and
+ * kithd(8) lists each with its meaning.
+ */
+#ifndef KITH_DAEMON_LOG_IDS_H
+#define KITH_DAEMON_LOG_IDS_H
+
+/* Columns: constant, id, level, meaning. */
+#define KITH_LOGS(X) \
+	X(START, "daemon.start", INFO, "kithd started") \
+	X(STOP, "daemon.stop", INFO, "kithd is stopping") \
+	X(RELOAD, "daemon.reload", INFO, "the configuration was reloaded") \
+	X(RELOAD_FAILED, "daemon.reload-failed", ERROR, \
+	  "the new configuration is invalid; the previous one stays in use") \
+	X(CONFIG_WARNING, "config.warning", WARN, "a setting is valid but probably not meant as written") \
+	X(STATE, "daemon.state", INFO, "state dump requested with SIGUSR1") \
+	X(ADVERTISE_CHOICE, "advertise.choice", INFO, \
+	  "this host has several addresses; set network.advertise if kithd chose the wrong one") \
+	X(ADVERTISE_CHANGED, "advertise.changed", INFO, "this host advertises new addresses") \
+	X(LISTEN_FAMILY, "listen.family", INFO, \
+	  "the system has no IPv6 (or no IPv4); only the other one is served") \
+	X(SEED_JOINED, "seed.joined", INFO, "joined through a seed") \
+	X(SEED_FAILED, "seed.failed", WARN, "cannot join through a seed; kithd will retry") \
+	X(SEED_SKIPPED, "seed.skipped", WARN, "too many seeds; some are skipped") \
+	X(RESOLVE_FAILED, "resolve.failed", WARN, "cannot resolve a seed's name; kithd will retry") \
+	X(RESOLVE, "resolve.done", DEBUG, "a seed's name was resolved") \
+	X(MEMBER_JOINED, "member.joined", INFO, "a member joined") \
+	X(MEMBER_ALIVE, "member.alive", INFO, "a member is back, or refuted a suspicion") \
+	X(MEMBER_SUSPECT, "member.suspect", WARN, "a member is suspected: it does not answer probes") \
+	X(MEMBER_FAILED, "member.failed", WARN, "a member was declared failed; kith why shows the evidence") \
+	X(MEMBER_RESTARTING, "member.restarting", INFO, "a member announced a restart") \
+	X(MEMBER_LEFT, "member.left", INFO, "a member left") \
+	X(MEMBER_UPDATED, "member.updated", INFO, "a member's addresses, tags or certificate changed") \
+	X(MEMBER_QUARANTINED, "member.quarantined", WARN, \
+	  "a member is flapping; its changes are not reported until it is stable") \
+	X(MEMBER_RELEASED, "member.released", INFO, "a member's quarantine ended") \
+	X(MEMBER_REVOKED, "member.revoked", WARN, "an authority revoked a member") \
+	X(NODE_REVOKED, "node.revoked", ERROR, "an authority revoked this host; kithd stops") \
+	X(MEMBER_REAPED, "member.reaped", INFO, "a member that failed or left is forgotten") \
+	X(SERVICE_ADDED, "service.added", INFO, "registers a local service") \
+	X(SERVICE_CHANGED, "service.changed", INFO, "a local service changed") \
+	X(SERVICE_REMOVED, "service.removed", INFO, "a local service was deregistered") \
+	X(SERVICE_HEARD, "service.heard", DEBUG, \
+	  "a service of another member was added, changed or removed") \
+	X(SERVICE_REFUSED, "service.refused", WARN, \
+	  "a registered service could not be restored after a restart") \
+	X(CHECKER_FAILED, "checker.failed", WARN, \
+	  "kith-check, which runs the HTTP checks, exited or cannot start") \
+	X(CHECK_SKIPPED, "check.skipped", WARN, "a health check could not run; it keeps its state") \
+	X(NODE_STARTED, "node.started", INFO, "this host signed its record with a new epoch") \
+	X(NODE_ISOLATED, "node.isolated", WARN, "many members failed at once; this host may be cut off") \
+	X(NODE_REJOINED, "node.rejoined", INFO, "no longer isolated") \
+	X(NODE_DUPLICATE, "node.duplicate", ERROR, \
+	  "another process uses this identity, or old state was restored") \
+	X(DROPPED, "packets.dropped", WARN, \
+	  "packets from a host are being dropped; kith status shows the fix") \
+	X(CLOCK_UNTRUSTED, "clock.untrusted", WARN, \
+	  "the kernel reports an unsynchronised clock; if it is behind, kithd uses the cluster's time") \
+	X(CLOCK_TRUSTED, "clock.trusted", INFO, "the clock is synchronised") \
+	X(CLOCK_DIFFERS, "clock.differs", WARN, \
+	  "this host's clock is over a minute from the cluster's median; set it") \
+	X(CLOCK_AGREES, "clock.agrees", INFO, "this host's clock agrees with the cluster again") \
+	X(CERTIFICATE_ENDS, "certificate.ends", WARN, \
+	  "this host's certificate expires soon or has expired") \
+	X(CERTIFICATE_RENEWED, "certificate.renewed", INFO, "this host's certificate was renewed") \
+	X(CERTIFICATE_UNKEPT, "certificate.unkept", ERROR, \
+	  "cannot save the renewed certificate; the next start will use the old one") \
+	X(FILE_FAILED, "file.failed", ERROR, "cannot write a file in the state directory") \
+	X(FILE_WRITTEN, "file.written", INFO, "a file was written after an earlier failure") \
+	X(FILE_IGNORED, "file.ignored", WARN, "damaged or unusable data in a file was ignored") \
+	X(KEPT, "kept.restored", INFO, \
+	  "members were restored from the snapshot") \
+	X(KEPT_REFUSED, "kept.refused", WARN, \
+	  "snapshot entries from another identity or an untrusted authority were skipped") \
+	X(SOCKET_FAILED, "socket.failed", WARN, "a socket operation failed") \
+	X(DNS_LISTEN, "dns.listen", INFO, "listening for DNS") \
+	X(DNS_OFF, "dns.off", WARN, \
+	  "DNS is off: the default address is unavailable; set dns.listen") \
+	X(HTTP_LISTEN, "http.listen", INFO, "listening for HTTP") \
+	X(HTTP_OFF, "http.off", WARN, "cannot serve HTTP on the unix socket") \
+	X(CONTROL_CONNECT, "control.connect", DEBUG, "a client connected to the control socket") \
+	X(CONTROL, "control.said", INFO, "message from the RPC server") \
+	X(CONTROL_DEBUG, "control.detail", DEBUG, "debug message from the RPC server") \
+	X(TRACE, "trace", DEBUG, "protocol decision; see kith-protocol(7)")
+
+#endif

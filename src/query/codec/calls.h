@@ -1,0 +1,384 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/codec/calls.h: what kith's own calls take and answer: the contract between kithd and everything
+ * that prints it. Words and constants only; the table that runs the calls is query/front/rpc/table.h.
+ *
+ * A call goes over Serf's framing (header {Command, Seq}, then one body) to the unix socket, after
+ * `handshake`. Each native call has a body both ways; the request's is a map of arguments (or nil),
+ * the reply's is one envelope, also after an error:
+ *
+ *	{"v":1, "ok":true, "index":N, "age_ms":A|null, "isolated":B, <nouns of the call>}
+ *	{"v":1, "ok":false, "error":{"code","message","hint","exit"}, <nouns, where told below>}
+ *
+ * index     rises with every visible change of a member; starts at unix ms
+ * age_ms    since a round of ours was last answered, how old the view may be; null: never
+ * isolated  more than a third of the members failed: this host may be the one that is cut off
+ * hint      the command or setting that helps, or ""
+ * exit      what `kith` exits with (KITH_CALL_ERRORS)
+ *
+ * The header's Error is "" or error.message. Documents only grow: readers skip unknown keys. An
+ * unknown argument is an error of code "usage", so that no filter is ever silently ignored.
+ * Times are RFC 3339 UTC with milliseconds ("2026-11-23T05:12:44.120Z"); null stands for unknown
+ * or never. Addresses are "10.0.0.5:5484", "[fd00::5]:5484". Ids are 32 hexadecimal digits.
+ *
+ * kith.version      {}
+ *	"version": {"kithd":"0.1.0", "libkith":"0.1.0", "protocol_min":1, "protocol_max":1}
+ *
+ * kith.status       {}
+ *	"state": first word of the verdict, KITH_CALL_STATES
+ *	"message": the rest of it, "1 member failed", or ""
+ *	"cluster": {"name"}
+ *	"members": {"alive","restarting","suspect","failed","left"}, counts with this host
+ *	"services": {"names","instances","unusable" (of these: drained, critical, of a failed host)}|null
+ *	"self": {"name","id","state","zone","addrs":[text],"version","uptime_s","self_health" (0 good
+ *		to 8 bad),"epoch","seq","certificate_not_after","certificate_left_s"}
+ *	"sync": {"joined":bool, "answered_age_ms"|null, "synced_age_ms"|null, "root": hex; equal at
+ *		all when views are equal}
+ *	"seeds": [{"addr","result" (KITH_CALL_SEEDS)|null: not tried,"message","age_ms"|null,
+ *		"attempts"}]
+ *	"daemon": {"config_path","state_dir","started"}
+ *	"problems": [{"code","member": name|null,"since"|null,"message","hint","note":bool}]; a note
+ *		does not change the state: strangers' packets are one (KITH_CALL_DROPPED), and anybody
+ *		can send them; that this host is drained is another
+ *
+ * kith.members      {"filter":[text], "all":bool, "after":text, "limit":1..1000}
+ *	A filter is what query/codec/expr.h reads, in one text or in several that are read as one; its
+ *	fields are in query/front/rpc/filter.h. Left members are listed with `all`; without a word on
+ *	that, when the filter speaks of state.
+ *	"members": [MEMBER], by name; at most limit (default 1000)
+ *	"total": how many match in all
+ *	"next": what to give as `after` for the next page, or null
+ *	MEMBER: {"name","id","state" (kith_status_name),"self":bool,"zone","addrs":[text],"rtt_us"|null,
+ *		"coordinate"|null: {"at_us":[4 numbers],"height_us"} (the round trip of two members is the
+ *		distance between them and both heights),"seen_age_ms"|null (a packet of it),
+ *		"since" (of the state),"state_age_ms",
+ *		"quarantined_ms"|null (so long still, if it keeps still),"epoch","seq","version",
+ *		"tags":{text:text}}
+ *
+ * kith.member       {"name": name, id, or the first 4 or more digits of an id}
+ *	"member": MEMBER and {"protocol_min","protocol_max","rights":[text],"certificate_not_after",
+ *		"issuer" (id of the authority that signed it),"certificate" (its bytes in
+ *	hex),"evidence","need",
+ *		"back_s"|null (restarting: announced absence)}
+ *	"namesakes": [{"id","state"}], only if other members have the same name
+ *	error not_found, ambiguous
+ *
+ * kith.why          {"name": as for kith.member}
+ *	"member", "namesakes": as for kith.member
+ *	"verdict": KITH_CALL_VERDICTS;  "message": a sentence;  "hint": what to do next, or ""
+ *	"why": [{"at","kind":"round"|"suspicion"|"status"|"answer"|"restored",
+ *		"by":{"name","id"}|null (suspicion: the suspector),"refusal":bool (it refused; else it was
+ *		silent),"path":["direct","nack:2","tcp_timeout","tcp_refused",
+ *		"tcp_accepted"],"from"|null,"to"|null
+ *		(states, for kind status),"evidence","need","epoch","seq"}], oldest first
+ *	for a revoked member: "verdict":"revoked", "why":[], "revoked":{"cause":"member"|"ticket"|
+ *		"authority"|"scope","authority" (id of the revoker for "member", else of the issuer)},
+ *		"member":{"name" ("" if unknown),"id","state":"left","since"|null,"state_age_ms"|null}
+ *	error not_found, ambiguous
+ *
+ * kith.ping         {"name": as for kith.member}
+ *	The member is asked now, in four ways at once, at the addresses of its record; answered when
+ *	each has ended, within 2 s. Nothing is concluded from it.
+ *	"ping": {"name","id","state","direct": WAY with "addr"|null (that which answered, else the
+ *		likeliest),"via": WAY with "by":{"name","id"}|null (the helper),"tcp": WAY with "addr",
+ *		"back": WAY with "by": there through that helper, and straight back,
+ *		"message": what the ways tell together, or ""}
+ *	WAY: {"result" (KITH_CALL_PINGS),"message","rtt_us"|null}
+ *	error not_found, ambiguous; refused: it is this host, this host has left, or there are too many
+ *	pings at once
+ *
+ * kith.rtt          {"name": as for kith.member, "from": the same (default: this host)}
+ *	The round trip between the two, told by where each says that it lies: nothing is sent.
+ *	"rtt": {"from":{"name","id"},"to":{"name","id"},"rtt_us","error_percent" (of the less sure one)}
+ *	error not_found, ambiguous; refused: where one of them lies is not known here yet
+ *
+ * kith.dns          {"name": as in the DNS; the domain may be left out, "type": "SRV" (default: all)}
+ *	What the DNS of this host answers to it.
+ *	"dns": {"name","type","status" ("NOERROR","NXDOMAIN",...),"answers":[RECORD],"more":[RECORD] (in
+ *		addition),"instances":[{"node","id","why" (KITH_DNS_WHYS)}] (of the service of that name)}
+ *	RECORD: {"name","ttl_s","type","data"}
+ *	error not_offered: it serves none
+ *
+ * kith.changes      {"from": index (default: the present one), "wait_ms":0..600000 (default 0),
+ *		"kinds": ["member","service"] (default: both), "filter":[text] (as for kith.members)}
+ *	What happened to members and services after that index, oldest first; when there is nothing
+ *	yet, the wait for it. Ask again with the answer's "index" as "from". An index above ours is
+ *	answered at once. Skip kinds that you do not know.
+ *	"changes": [{"index","at","kind":"member","node": name,"id","from": state|null (joined),"to":
+ *		state|null (reaped),"cause" (kith_event_name; between "quarantined" and "released" nothing
+ *		else),"by":{"name","id"}|null: this host, or the member itself,"evidence","need"},
+ *		{"index","at","kind":"service","service": name,"id","node": name,"node_id",
+ *		"change":"added"|"changed"|"removed"}]
+ *	"lost": some between are not kept any more; kith.members tells how things are
+ *
+ * kith.services     {"name": glob, "filter":[text] (as for kith.members), "all":bool, "near":bool,
+ *		"after":text, "limit":1..1000}
+ *	Those that may be used; with `all` every one that is known, also of members that failed; without a
+ *	word on that, when the filter speaks of state, health or drained.
+ *	"services": [SERVICE], by name, node and id; at most limit (default 1000). With `near` the nearest
+ *		ones, nearest first, in one page
+ *	"total": how many match in all
+ *	"next": what to give as `after` for the next page, or null
+ *	SERVICE: {"name","id" (one of its host),"node": name,"node_id","state" (of the member),
+ *		"quarantined":bool,"self":bool,"origin" (KITH_OFFER_ORIGINS)|null (another host's),"zone",
+ *		"addrs":[text] (its own, else the member's; without port),"port"|null,"ports":{text:number},
+ *		"tags":[text],"meta":{text:text},"weight","health" (kith_service_health_name),
+ *		"health_since"|null,"note","maintenance":bool (drained),"usable":bool,
+ *		"rtt_us" (estimated, to its member)|null}
+ *
+ * kith.pick         {"key": text, "name": of a service, "count":1..16 (default 1)}
+ *	Which of its usable instances the key belongs to: by weight, and the same on every host that sees
+ *	the same instances; when one goes, only its keys move. For a moment two hosts may see others.
+ *	"picked": [SERVICE], the one that has the key first, then those that would have it without it
+ *
+ * kith.register     {"name","id" (default: the name),"port","addrs":[text],"ports":{text:number},
+ *		"tags":[text],"meta":{text:text},"weight" (default 1),"health" (default passing),"note",
+ *		"checks":[CHECK], "deregister_after_ms" (critical for so long, it is withdrawn; default:
+ *		never), "session":bool}
+ *	This host offers it, or what is said of it changes. With `session` it is withdrawn when this
+ *	connection ends; else it is kept over restarts, and answered once it is on disk, or after
+ *	five seconds.
+ *	CHECK: {"kind" (KITH_CHECK_KINDS),"target","interval_ms" (default 10000; of ttl: the time within
+ *		which kith.check is to come),"timeout_ms" (default 10000),"passes","failures" (so many in
+ *		a row change it; default 1),"initial" (health until there is a result; default critical),
+ *		"insecure":bool (whatever certificate),"method" (of http; default GET),"headers":[text]
+ *		("NAME: VALUE", sent as well),"id" (default "service:ID"),"name"}; at most 4. The worst is
+ *		the health of the service. A command (exec) is for kith.conf alone.
+ *	"registered": {"name","id","change":"added"|"changed"|"none"}
+ *	"kept": whether it is on disk; null: it is not to be kept
+ *	error not_allowed: the certificate does not give the name; too_big; refused: the id is somebody
+ *	else's, there are 512, or this host is leaving
+ *
+ * kith.deregister   {"id"}
+ *	Withdraws what was registered by any client of this host.
+ *	"deregistered": {"name","id","change":"removed"}, "kept" as above
+ *	error not_found; refused: it is configured
+ *
+ * kith.checks       {"id": of a service of this host, or of a check (default: all)}
+ *	"checks": [CHECK and {"service": id|"" (of the whole host),"health","since","output" (of the last
+ *		result, at most 4096 bytes)}]
+ *	error not_found
+ *
+ * kith.check        {"id": of a check, or of a service that has one of kind ttl,"health","note"}
+ *	A service says how it is. The note becomes the output of the check.
+ *	"checked": {"id" (of the check),"service","health"}
+ *	error not_found; refused: it is not of the kind ttl
+ *
+ * kith.maintenance  {"id" (default: the whole host, also what is registered later), "on":bool,
+ *		"reason": text}
+ *	Takes a service out of all answers, or back. It is kept as the service is. Without id, off
+ *	ends the maintenance of each id, too.
+ *	"maintenance": {"id"|null,"on","reason"}, "kept" as above
+ *	error not_found; refused: off for one id while the whole host is in maintenance
+ *
+ * kith.join         {"addrs":[text "host" or "host:port"], "wait_ms":0..60000 (default 10000)}
+ *	"contacted": how many answered (joined, busy)
+ *	"seeds": [{"text","addr"|null,"result" (KITH_CALL_SEEDS),"message"}] in the order given
+ *	error refused when none answered, or timeout when some may still (not with wait_ms 0); both
+ *	with "contacted", "seeds"
+ *
+ * kith.leave        {}
+ *	"left": true; kithd stops when this is sent
+ *
+ * kith.release      {"name": as for kith.member}
+ *	The quarantine of a member that failed and came back too often ends here, now, and what it did
+ *	is forgotten. Nobody else is told.
+ *	"released": {"name","id","state"}
+ *	error not_found, ambiguous; refused when it is not quarantined
+ *
+ * kith.renew        {"certificate": its bytes in hex}
+ *	What an authority signed on another host is brought to the member that it is for, which goes on with
+ *	it: its incarnation moves. A lost one is sent again by asking again.
+ *	"renewed": true
+ *	error not_found; refused: not signed by an authority of this cluster, older than it has, over
+ *
+ * kith.revoke       {"revocation": its bytes in hex}
+ *	What an authority signed on another host enters the cluster here, and is told to all. Answered once
+ *	it is on disk, as kith.forget. The same one twice is no error.
+ *	"revoked": {"id","name"|null (not listed here, or an authority)}
+ *	error refused: not signed by an authority of this cluster, or over
+ *
+ * kith.vouch        {"vouching": its bytes in hex}
+ *	As kith.revoke, of an authority that vouches for another or for a ticket.
+ *	"vouched": true
+ *
+ * kith.authorities  {"by": id}
+ *	Who vouches for one comes before it; a key for which two do comes twice.
+ *	"authorities": [{"id","key","by"|null (configured),"kind" configured|authority|ticket,
+ *	"vouches","revokes","retired","heir"|null,"members"; unless configured also "names","zone",
+ *	"services","live_max"|null,"until","vouching": as it was signed, in hex}]
+ *	"revocations": [{"id","until_s": unix seconds}] that the authority `by` has signed; none without it
+ *
+ * kith.forget       {"name": as for kith.member}
+ *	A failed or left member is listed here no longer. Nobody else is told; if it lives, it comes
+ *	back. Serf's force-leave does the same, with and without Prune. It is answered once that is on
+ *	disk, or after five seconds (a failing disk is told by kith.status).
+ *	"forgotten": {"name","id","state"}, as it was
+ *	error not_found, ambiguous; refused when it is neither failed nor left
+ *
+ * kith.tags         {"set":{text:text}, "unset":[text]}; first unset, then set; neither: just tell
+ *	"tags": {text:text} afterwards
+ *	With "persist":true the change is also stored, and "kept" reports whether it is on disk.
+ *	error too_big (512 bytes as msgpack)
+ *
+ * kith.stats        {"prefix": text}
+ *	"stats": {group:{name:number}}; groups "node" (KITH_STATS), "drops" (KITH_DROPS), "rpc", and the
+ *	daemon's own. `prefix` is compared with "group.name".
+ *
+ * kith.reload       {}
+ *	"message": "reloaded; needs restart: network.listen"
+ *	error config with the first mistake found; then nothing has changed
+ *
+ * kith.stop         {}
+ *	"stopping": true; without leaving: the others will find this host failed
+ */
+#ifndef KITH_QUERY_CALLS_H
+#define KITH_QUERY_CALLS_H
+
+enum { KITH_CALLS_VERSION = 1 };
+
+/* Exit codes of `kith` (5-ecosystem.md §3.8). */
+enum kith_exit {
+	KITH_EXIT_YES = 0,
+	KITH_EXIT_NO = 1,          /* asked, and the answer is no */
+	KITH_EXIT_USAGE = 2,
+	KITH_EXIT_UNREACHABLE = 3, /* kithd could not be asked */
+	KITH_EXIT_FORBIDDEN = 4,
+	KITH_EXIT_TIMEOUT = 5,     /* no answer in time: the outcome is unknown */
+	KITH_EXIT_REFUSED = 6,     /* by kithd or a peer */
+	KITH_EXIT_BUG = 70,
+	KITH_EXIT_CONFIG = 78
+};
+
+/* Columns: name, code in "error", exit, status over HTTP. */
+#define KITH_CALL_ERRORS(X) \
+	X(USAGE, "usage", KITH_EXIT_USAGE, 400) \
+	X(UNKNOWN_CALL, "unknown_call", KITH_EXIT_USAGE, 404) \
+	X(NOT_FOUND, "not_found", KITH_EXIT_NO, 404) \
+	X(AMBIGUOUS, "ambiguous", KITH_EXIT_USAGE, 409) \
+	X(NOT_ALLOWED, "not_allowed", KITH_EXIT_FORBIDDEN, 403) \
+	X(NOT_OFFERED, "not_offered", KITH_EXIT_REFUSED, 501) \
+	X(TIMEOUT, "timeout", KITH_EXIT_TIMEOUT, 504) \
+	X(REFUSED, "refused", KITH_EXIT_REFUSED, 409) \
+	X(TOO_BIG, "too_big", KITH_EXIT_REFUSED, 413) \
+	X(CONFIG, "config", KITH_EXIT_CONFIG, 422) \
+	X(NO_MEMORY, "no_memory", KITH_EXIT_REFUSED, 503)
+enum kith_call_error {
+#define X(upper, code, exit, status) KITH_CALL_##upper,
+	KITH_CALL_ERRORS(X)
+#undef X
+	KITH_CALL_ERROR_COUNT
+};
+
+/* First word of `kith status`. The worst that holds is told. Columns: name, word, meaning. */
+#define KITH_CALL_STATES(X) \
+	X(STARTING, "starting", "this host has not signed its record yet") \
+	X(LEAVING, "leaving", "this host is leaving or has left") \
+	X(ISOLATED, "isolated", "probably cut off") \
+	X(DEGRADED, "degraded", "something needs attention; see problems") \
+	X(JOINING, "joining", "no seed has answered yet") \
+	X(ALONE, "alone", "no other member, and no seed to join") \
+	X(HEALTHY, "healthy", "nothing needs attention")
+enum kith_call_state {
+#define X(upper, word, help) KITH_CALL_STATE_##upper,
+	KITH_CALL_STATES(X)
+#undef X
+	KITH_CALL_STATE_COUNT
+};
+
+/* How asking a seed ended: enum kith_seed_result, and two that the daemon adds. Columns: name,
+ * word, sentence. */
+#define KITH_CALL_SEEDS(X) \
+	X(JOINED, "joined", "joined") \
+	X(REFUSED, "refused", "connection refused: the host is up, but nothing listens there") \
+	X(TIMEOUT, "timeout", "no answer in time: host down, wrong address, or a firewall") \
+	X(CLOSED, "closed", "it hung up: it has another cluster key, or does not trust this host") \
+	X(UNTRUSTED, "untrusted", "its certificate is not from a trusted authority") \
+	X(BUSY, "busy", "it is busy and redirected this host to other members") \
+	X(SELF, "self", "the address belongs to this host") \
+	X(EXPIRED, "expired", "its record is expired or dated in the future: compare the clocks") \
+	X(FULL, "full", \
+	  "its member table is full (raise limits.max-members there), or this host's ticket is used up") \
+	X(OVERFLOW, "overflow", \
+	  "it knows more members than the local table holds; raise limits.max-members here") \
+	X(UNRESOLVED, "unresolved", "the name has no address") \
+	X(PENDING, "pending", "no answer yet; kithd keeps trying")
+enum kith_call_seed {
+#define X(upper, word, text) KITH_CALL_SEED_##upper,
+	KITH_CALL_SEEDS(X)
+#undef X
+	KITH_CALL_SEED_COUNT
+};
+
+/* How one way of a ping ended: enum kith_ping_result. Columns: name, word, what follows "direct". */
+#define KITH_CALL_PINGS(X) \
+	X(ANSWERED, "answered", "answered") \
+	X(SILENT, "silent", "no answer") \
+	X(NACKED, "nacked", "the relay got no answer") \
+	X(REFUSED, "refused", "refused") \
+	X(CLOSED, "closed", "hung up") \
+	X(UNTRIED, "untried", "not tried")
+
+/* Whose packets are dropped. Columns: name (enum kith_dropped), code, what follows "packets from
+ * 10.0.0.9 ", hint. */
+#define KITH_CALL_DROPPED(X) \
+	X(KEY, "unknown_key", "use an unknown cluster key", \
+	  "if that host belongs to this cluster, install the current key there: kith key add FILE") \
+	X(MEMBER, "not_member", "come from a member that has left, or whose record has expired", \
+	  "on that host: systemctl restart kithd") \
+	X(CERTIFICATE, "certificate_untrusted", \
+	  "carry a certificate that is expired or from an untrusted authority", \
+	  "on the host with the authority file: kith renew NAME --file; then on the sending host, with " \
+	  "kithd stopped: kith join FILE") \
+	X(SCOPE, "outside_scope", "carry a name, zone, service or revocation outside their authority's scope", \
+	  "kith authority list shows each scope; contact that authority's owner, or retire it") \
+	X(EXPIRED, "record_expired", "carry a record that is expired or dated in the future", \
+	  "compare the clocks of both hosts: timedatectl") \
+	X(MALFORMED, "member_malformed", "are malformed, although they come from a member", \
+	  "compare the versions: kith members -v; if they match, that host is faulty or compromised") \
+	X(FORGED, "member_forges", "carry records with bad signatures, although they come from a member", \
+	  "that host is faulty or compromised: stop kithd there") \
+	X(FULL, "table_full", "come from a host that cannot join: the member table is full", \
+	  "raise limits.max-members on all hosts") \
+	X(TICKET, "ticket_full", "come from a host whose ticket is at its member limit", \
+	  "if the host is yours, issue a new ticket: kith ticket --max NUMBER; otherwise: kith revoke --ticket ID")
+
+/* What `kith why` concludes. Columns: name, word, sentence, hint (NODE becomes the member). */
+#define KITH_CALL_VERDICTS(X) \
+	X(SELF, "self", "this host itself", "") \
+	X(ANSWERS, "answers", "it answers", "") \
+	X(UNPROVEN, "unproven", "it is not suspected, but this host has had no packet from it yet", "") \
+	X(DISPUTED, "disputed", "it is often suspected and refutes each time: packets are being lost", \
+	  "kith ping NODE tests each path; check that host's network and CPU load") \
+	X(INDIRECT, "indirect", "it answers only through relays: the direct path is broken", \
+	  "kith ping NODE tests each path; check firewalls and routes between the two hosts") \
+	X(SLOW, "slow", "it answers, but much more slowly than other members", \
+	  "check the load on that host and its network") \
+	X(DOUBTED, "doubted", "some probes failed, but too few to suspect it", "") \
+	X(FLAPPING, "flapping", \
+	  "it failed and recovered repeatedly; it is quarantined until it is stable", \
+	  "repair its host or its network; kith release NODE ends the quarantine now") \
+	X(SUSPECT_SILENT, "suspect_silent", "it does not answer; it can still refute the suspicion", "") \
+	X(SUSPECT_REFUSED, "suspect_refused", \
+	  "its host is up, but kithd is not; it can still refute the suspicion", "") \
+	X(HOST_UP_DAEMON_DOWN, "host_up_daemon_down", "its host is up, but kithd is not", \
+	  "on that host: systemctl status kithd") \
+	X(ONE_WAY, "one_way", "its packets arrive, but it answers no probes: it cannot receive", \
+	  "on that host: check that the firewall allows incoming UDP on the gossip port") \
+	X(STOPPED, "stopped", "its host accepts connections, but kithd does not answer: it is stalled", \
+	  "on that host: check whether kithd is suspended, or out of CPU or memory") \
+	X(CUT_OFF, "cut_off", "it and many other members do not answer: this host may be cut off", \
+	  "check this host's network; kith status shows how many members it still reaches") \
+	X(UNKNOWN, "unknown", "it failed before this host restarted, and has not been probed since", "") \
+	X(SILENT, "silent", "it does not answer: host down, cut off, or a firewall", \
+	  "check that the host is up, its UDP and TCP ports are open, and its network.advertise is correct") \
+	X(RESTARTING, "restarting", "it announced a restart", "") \
+	X(LEFT, "left", "it left the cluster gracefully", "")
+enum kith_call_verdict {
+#define X(upper, word, text, hint) KITH_CALL_VERDICT_##upper,
+	KITH_CALL_VERDICTS(X)
+#undef X
+	KITH_CALL_VERDICT_COUNT
+};
+
+#endif

@@ -1,9 +1,0 @@
-/* SPDX-License-Identifier: ISC */
-#include "query/consul.h"
-
-const struct kith_http_route *const kith_consul_tables[] = {
-	kith_consul_catalog_routes,
-	kith_consul_agent_routes,
-	kith_consul_change_routes,
-	NULL,
-};

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/front/consul/consul.h: the part of Consul's HTTP API that finds and registers services, under /v1/.
+ *
+ *	consul_catalog.c  who is there and what they offer: catalog, health, status, coordinate
+ *	consul_agent.c    this host: its services and checks, as they are
+ *	consul_change.c   this host: what is registered, and how it says that it is
+ *
+ * Questions go through query/front/consul/consul_ask.h, answers through
+ * query/front/consul/consul_shape.h, what is registered through query/front/consul/consul_body.h. Texts
+ * and numbers of errors are Consul's, since clients look for them. The manual is kith-consul(7).
+ */
+#ifndef KITH_QUERY_CONSUL_H
+#define KITH_QUERY_CONSUL_H
+
+#include "query/front/http/http.h"
+
+extern const struct kith_http_route kith_consul_catalog_routes[];
+extern const struct kith_http_route kith_consul_agent_routes[];
+extern const struct kith_http_route kith_consul_change_routes[];
+/* The three tables above, for kith_http_new(). */
+extern const struct kith_http_route *const kith_consul_tables[];
+
+#endif

@@ -1,0 +1,372 @@
+/* SPDX-License-Identifier: ISC */
+/* This host, as Consul's agent tells of itself: what it offers, and each check as it is. */
+#include "query/front/consul/consul.h"
+#include "base/crc.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "query/front/consul/consul_ask.h"
+#include "query/front/http/http_accept.h"
+#include "query/codec/json.h"
+#include "query/codec/limits.h"
+#include "query/front/rpc/members.h"
+#include "query/services/offers.h"
+
+#include <string.h>
+
+static struct kith_bytes text_of(const char *text)
+{
+	return (struct kith_bytes){(const uint8_t *)text, text != NULL ? strlen(text) : 0};
+}
+
+static void begin(struct kith_http_call *c, struct kith_writer *w)
+{
+	kith_http_answer(c, 200, KITH_HTTP_JSON);
+	kith_write_init(w, &kith_form_json, &c->body);
+}
+
+/* --- what is offered here -------------------------------------------------------------------- */
+
+/* An own offer in the form of everybody's; also one that is not signed yet, since whoever registered it
+ * asks whether it is there. */
+struct own {
+	struct kith_member self;
+	struct kith_verdict verdict;
+	struct kith_offer offer; /* borrows from both */
+};
+
+static void own_read(struct own *own, const struct kith_http_host *host,
+		     const struct kith_definition *offer)
+{
+	struct kith_service_def def;
+
+	kith_node_self(host->node, &own->self);
+	kith_offers_def(host->offers, offer, &own->verdict, &def);
+	own->offer = (struct kith_offer){
+		.member = &own->self,
+		.service = {
+			.owner = own->self.mid, .node = own->self.name, .zone = own->self.zone,
+			.self = true, .status = own->self.status,
+			.name = text_of(def.name), .id = text_of(def.id),
+			.note = text_of(def.note), .port = def.port, .weight = def.weight,
+			.maintenance = def.maintenance, .health = def.health, .addrs = def.addrs,
+			.ports = def.ports, .tags = def.tags, .meta = def.meta,
+		},
+	};
+}
+
+static void services(struct kith_http_call *c)
+{
+	const struct kith_definition *offer;
+	struct kith_consul_filter f;
+	struct kith_writer w;
+	struct own own;
+
+	if (!kith_consul_ask_filter(c, &kith_consul_service_fields, &f))
+		return;
+	begin(c, &w);
+	kith_write_map(&w);
+	for (uint32_t i = 0; (offer = kith_offers_at(c->host->offers, i)) != NULL; i++) {
+		own_read(&own, c->host, offer);
+		kith_consul_write_service(kith_consul_filter_begin(&f), c->host->cluster, &own.offer);
+		if (!kith_consul_filter_matches(&f))
+			continue;
+		kith_write_key(&w, offer->id);
+		kith_consul_write_service(&w, c->host->cluster, &own.offer);
+	}
+	kith_write_end(&w);
+	kith_consul_filter_fini(&f);
+}
+
+/* The offer that the path names; NULL: there is none. */
+static const struct kith_definition *find(const struct kith_http_call *c)
+{
+	char id[KITH_SERVICE_ID_MAX + 1] = "";
+
+	if (c->params[0].len < sizeof(id))
+		memcpy(id, c->params[0].p, c->params[0].len);
+	return kith_offers_find(c->host->offers, id);
+}
+
+/* A hash of what is said, to wait with for another. */
+static void write_hash(struct kith_http_call *c, const struct own *own, char hash[9])
+{
+	struct kith_writer w;
+	uint32_t crc;
+
+	begin(c, &w);
+	kith_consul_write_service(&w, c->host->cluster, &own->offer);
+	crc = kith_crc32(c->body.p, c->body.len);
+	kith_hex_write(&crc, sizeof(crc), hash);
+}
+
+static void service(struct kith_http_call *c)
+{
+	const struct kith_definition *offer = find(c);
+	const struct kith_http_arg *known = kith_http_arg(c, "hash");
+	struct kith_consul_ask ask;
+	struct kith_writer w;
+	struct own own;
+	char hash[9];
+
+	if (offer == NULL) {
+		kith_consul_refuse_id(c, 404, "unknown service ID: ", c->params[0], "");
+		return;
+	}
+	own_read(&own, c->host, offer);
+	write_hash(c, &own, hash);
+	if (!kith_consul_ask_read(&ask, c, NULL))
+		return;
+	ask.index = known != NULL && kith_bytes_are(known->value, hash);
+	if (!kith_consul_ask_is_due(&ask, 1))
+		return;
+	kith_http_header(c, "X-Consul-Contenthash", hash);
+	kith_write_init(&w, &kith_form_json, &c->body);
+	kith_consul_write_hashed(&w, c->host->cluster, &own.offer, hash);
+}
+
+/* --- checks ---------------------------------------------------------------------------------- */
+
+/* Where checks are listed, and what is asked of them. */
+struct listing {
+	struct kith_http_call *c;
+	struct kith_writer w;
+	struct kith_consul_filter filter;
+};
+
+static void list_check(struct listing *l, const struct own *own, const struct kith_offer *o, const char *id,
+		       const struct kith_consul_check *check)
+{
+	kith_consul_write_check(kith_consul_filter_begin(&l->filter), &own->self, o, check, 0);
+	if (!kith_consul_filter_matches(&l->filter))
+		return;
+	kith_write_key(&l->w, id);
+	kith_consul_write_check(&l->w, &own->self, o, check, 0);
+}
+
+/* One that is made, or that a program reports. */
+static void list_made(struct listing *l, const struct kith_checked *made)
+{
+	const struct kith_definition *offer = kith_offers_find(l->c->host->offers, made->service);
+	const struct kith_consul_check check = {
+		.prefix = "", .id = text_of(made->check.id), .name = made->check.name,
+		.type = kith_check_kind_name(made->check.kind), .status = made->health,
+		.notes = text_of(""), .output = text_of(made->output),
+		.interval_ms = made->check.kind == KITH_CHECK_TTL ? 0 : made->check.interval_ms,
+		.timeout_ms = made->check.kind == KITH_CHECK_TTL ? 0 : made->check.timeout_ms,
+	};
+	struct own own;
+
+	kith_node_self(l->c->host->node, &own.self);
+	if (offer != NULL)
+		own_read(&own, l->c->host, offer);
+	list_check(l, &own, offer != NULL ? &own.offer : NULL, made->check.id, &check);
+}
+
+/* That an offer is drained is a check, too. */
+static void list_drain(struct listing *l, const struct kith_definition *offer)
+{
+	struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX];
+	char id[KITH_SERVICE_ID_MAX + 32];
+	struct kith_text t;
+	struct own own;
+
+	own_read(&own, l->c->host, offer);
+	if (kith_consul_offer_checks(&own.offer, checks) < 2)
+		return;
+	kith_text_init(&t, id, sizeof(id));
+	kith_text_str(&t, checks[1].prefix);
+	kith_text_str(&t, offer->id);
+	list_check(l, &own, &own.offer, id, &checks[1]);
+}
+
+static void checks(struct kith_http_call *c)
+{
+	const struct kith_definition *offer;
+	const struct kith_checked *made;
+	struct listing l = {.c = c};
+
+	if (!kith_consul_ask_filter(c, &kith_consul_check_fields, &l.filter))
+		return;
+	begin(c, &l.w);
+	kith_write_map(&l.w);
+	for (uint32_t i = 0; (made = kith_checks_at(kith_offers_checks(c->host->offers), i)) != NULL; i++)
+		list_made(&l, made);
+	for (uint32_t i = 0; (offer = kith_offers_at(c->host->offers, i)) != NULL; i++)
+		list_drain(&l, offer);
+	kith_write_end(&l.w);
+	kith_consul_filter_fini(&l.filter);
+}
+
+/* --- health by status code ------------------------------------------------------------------- */
+
+static const char *word_of(const struct own *own)
+{
+	return own->offer.service.maintenance ? "maintenance"
+					      : kith_service_health_name(kith_consul_health(&own->offer));
+}
+
+static bool wants_text(const struct kith_http_call *c)
+{
+	const struct kith_http_arg *format = kith_http_arg(c, "format");
+
+	return (format != NULL && kith_bytes_are(format->value, "text")) ||
+	       kith_http_prefers(c->request.accept, "text/plain", KITH_HTTP_JSON);
+}
+
+/* What a load balancer that reads nothing but the status is to do. */
+static void answer_health(struct kith_http_call *c, enum kith_service_health health, const char *word)
+{
+	static const unsigned statuses[] = {
+		[KITH_SERVICE_PASSING] = 200, [KITH_SERVICE_WARNING] = 429, [KITH_SERVICE_CRITICAL] = 503};
+
+	kith_http_answer(c, statuses[health], KITH_HTTP_JSON);
+	if (wants_text(c))
+		kith_http_say(c, statuses[health], word);
+	kith_http_header(c, "X-Consul-Reason", word);
+}
+
+static void write_health(struct kith_writer *w, const struct kith_http_call *c, const struct own *own)
+{
+	struct kith_consul_check all[KITH_CONSUL_CHECKS_MAX];
+	const uint32_t count = kith_consul_offer_checks(&own->offer, all);
+
+	kith_write_map(w);
+	kith_write_key_text(w, "AggregatedStatus", word_of(own));
+	kith_write_key(w, "Service");
+	kith_consul_write_service(w, c->host->cluster, &own->offer);
+	kith_write_key_array(w, "Checks");
+	for (uint32_t i = 0; i < count; i++)
+		kith_consul_write_check(w, &own->self, &own->offer, &all[i], 0);
+	kith_write_end(w);
+	kith_write_end(w);
+}
+
+static void health_by_id(struct kith_http_call *c)
+{
+	const struct kith_definition *offer = find(c);
+	struct kith_writer w;
+	struct own own;
+
+	if (offer == NULL && wants_text(c)) {
+		kith_consul_refuse_id(c, 404, "ServiceId ", c->params[0], " not found");
+		return;
+	}
+	if (offer == NULL) {
+		kith_http_answer(c, 404, KITH_HTTP_JSON);
+		kith_write_init(&w, &kith_form_json, &c->body);
+		kith_write_map(&w);
+		kith_write_key_text(&w, "AggregatedStatus", "critical");
+		kith_write_key_null(&w, "Service");
+		kith_write_key_null(&w, "Checks");
+		kith_write_end(&w);
+		return;
+	}
+	own_read(&own, c->host, offer);
+	answer_health(c, kith_consul_health(&own.offer), word_of(&own));
+	kith_write_init(&w, &kith_form_json, &c->body);
+	if (c->body.len == 0)
+		write_health(&w, c, &own);
+}
+
+/* The worst of all instances here. */
+static void health_by_name(struct kith_http_call *c)
+{
+	enum kith_service_health worst = KITH_SERVICE_PASSING;
+	const struct kith_definition *offer;
+	const char *word = kith_service_health_name(worst);
+	uint32_t count = 0;
+	struct kith_writer w;
+	struct own own;
+
+	for (uint32_t i = 0; (offer = kith_offers_at(c->host->offers, i)) != NULL; i++) {
+		if (!kith_bytes_are(c->params[0], offer->name))
+			continue;
+		own_read(&own, c->host, offer);
+		count++;
+		if (kith_consul_health(&own.offer) > worst) {
+			worst = kith_consul_health(&own.offer);
+			word = word_of(&own);
+		}
+	}
+	answer_health(c, worst, word);
+	if (count == 0 && wants_text(c))
+		kith_consul_refuse_id(c, 404, "ServiceName ", c->params[0], " not found");
+	else if (count == 0)
+		kith_http_answer(c, 404, KITH_HTTP_JSON);
+	if (c->body.len > 0)
+		return;
+	kith_write_init(&w, &kith_form_json, &c->body);
+	kith_write_array(&w);
+	for (uint32_t i = 0; (offer = kith_offers_at(c->host->offers, i)) != NULL; i++) {
+		if (!kith_bytes_are(c->params[0], offer->name))
+			continue;
+		own_read(&own, c->host, offer);
+		write_health(&w, c, &own);
+	}
+	kith_write_end(&w);
+}
+
+/* --- the agent ------------------------------------------------------------------------------- */
+
+static void members(struct kith_http_call *c)
+{
+	const struct kith_directory *d = c->host->directory;
+	struct kith_writer w;
+
+	begin(c, &w);
+	kith_write_array(&w);
+	for (uint32_t i = 0; i < d->member_count; i++)
+		kith_consul_write_member(&w, c->host->cluster, d->by_name[i]);
+	kith_write_end(&w);
+}
+
+/* The version of Consul whose answers these are: by it clients judge what an agent can. */
+#define API_VERSION "1.12.0"
+
+/* Prometheus, fabio and consul-template take the name of the datacenter and of the node from here. */
+static void write_config(struct kith_writer *w, const struct kith_http_host *host,
+			 const struct kith_member *m)
+{
+	kith_write_key_map(w, "Config");
+	kith_write_key_text(w, "Datacenter", host->cluster);
+	kith_write_key_text(w, "PrimaryDatacenter", host->cluster);
+	kith_write_key_text(w, "NodeName", m->name);
+	kith_consul_write_key_id(w, "NodeID", &m->mid);
+	kith_write_key_text(w, "Revision", host->version);
+	kith_write_key_bool(w, "Server", false);
+	kith_write_key_text(w, "Version", API_VERSION);
+	kith_write_end(w);
+}
+
+static void self(struct kith_http_call *c)
+{
+	struct kith_member m;
+	struct kith_writer w;
+
+	kith_node_self(c->host->node, &m);
+	begin(c, &w);
+	kith_write_map(&w);
+	write_config(&w, c->host, &m);
+	kith_write_key_map(&w, "DebugConfig");
+	kith_write_end(&w);
+	kith_write_key(&w, "Member");
+	kith_consul_write_member(&w, c->host->cluster, &m);
+	kith_write_key_map(&w, "Stats");
+	kith_write_end(&w);
+	kith_write_key(&w, "Meta");
+	kith_write_tags(&w, m.tags);
+	kith_write_end(&w);
+}
+
+#define GET(path, run, help) {KITH_HTTP_GET, path, false, run, help}
+const struct kith_http_route kith_consul_agent_routes[] = {
+	GET("/v1/agent/self", self, "this member, and the name of the cluster as its datacenter"),
+	GET("/v1/agent/members", members, "all members, with Serf's states"),
+	GET("/v1/agent/services", services, "local services, by id"),
+	GET("/v1/agent/service/:id", service, "one local service; with its hash, waits for a change"),
+	GET("/v1/agent/checks", checks, "checks of this host, by id"),
+	GET("/v1/agent/health/service/id/:id", health_by_id, "health of a local instance, also as the HTTP status"),
+	GET("/v1/agent/health/service/name/:name", health_by_name,
+	    "health of a service's local instances, also as the HTTP status"),
+	{.path = NULL},
+};

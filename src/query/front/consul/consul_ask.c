@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/front/consul/consul_ask.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "base/time.h"
+#include "query/front/consul/consul_word.h"
+#include "query/codec/json.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static struct kith_bytes text_of(const char *text)
+{
+	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
+}
+
+static bool refuse(struct kith_consul_ask *a, unsigned status, const char *text)
+{
+	kith_http_say(a->c, status, text);
+	return false;
+}
+
+void kith_consul_refuse_id(struct kith_http_call *c, unsigned status, const char *before,
+			   struct kith_bytes id, const char *behind)
+{
+	char message[KITH_SERVICE_ID_MAX + 192];
+	struct kith_text t;
+
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_str(&t, before);
+	kith_text_mem(&t, (const char *)id.p, id.len < KITH_SERVICE_ID_MAX ? id.len : KITH_SERVICE_ID_MAX);
+	kith_text_str(&t, behind);
+	kith_http_say(c, status, message);
+}
+
+/* --- the question ---------------------------------------------------------------------------- */
+
+static struct kith_bytes arg(const struct kith_http_call *c, const char *name)
+{
+	const struct kith_http_arg *found = kith_http_arg(c, name);
+
+	return found != NULL ? found->value : text_of("");
+}
+
+static bool has_datacenter(const struct kith_http_call *c, struct kith_bytes name)
+{
+	return name.len == 0 || kith_fold_compare(name, text_of(c->host->cluster)) == 0 ||
+	       kith_directory_has_zone(c->host->directory, name);
+}
+
+/* As in DNS, a zone may stand where Consul has a datacenter. */
+static bool read_place(struct kith_consul_ask *a)
+{
+	const struct kith_bytes dc = arg(a->c, "dc"), ns = arg(a->c, "ns");
+
+	if (ns.len > 0 && !kith_bytes_are(ns, "default"))
+		return refuse(a, 400, "Bad request: Invalid query parameter: \"ns\" - Namespaces are a "
+				      "Consul Enterprise feature");
+	if (!has_datacenter(a->c, dc))
+		return refuse(a, 500, "No path to datacenter");
+	if (dc.len > 0 && kith_fold_compare(dc, text_of(a->c->host->cluster)) != 0)
+		a->zone = dc;
+	return true;
+}
+
+/* All are answered from what this node knows, but to ask for both is a mistake in any case. */
+static bool read_consistency(struct kith_consul_ask *a)
+{
+	if (kith_http_arg(a->c, "consistent") == NULL)
+		return true;
+	if (kith_http_arg(a->c, "stale") != NULL)
+		return refuse(a, 400, "Cannot specify ?stale with ?consistent, conflicting semantics.");
+	return kith_http_arg(a->c, "cached") == NULL ||
+	       refuse(a, 400, "Cannot specify ?cached with ?consistent, conflicting semantics.");
+}
+
+static bool read_index(struct kith_consul_ask *a)
+{
+	const struct kith_bytes text = arg(a->c, "index");
+
+	for (size_t i = 0; i < text.len; i++) {
+		const uint8_t digit = (uint8_t)(text.p[i] - '0');
+
+		if (digit > 9 || a->index > (UINT64_MAX - digit) / 10)
+			return refuse(a, 400, "Invalid index");
+		a->index = a->index * 10 + digit;
+	}
+	return true;
+}
+
+static bool read_wait(struct kith_consul_ask *a)
+{
+	const struct kith_bytes text = arg(a->c, "wait");
+
+	if (text.len > 0 && !kith_consul_duration(text, &a->wait))
+		return refuse(a, 400, "Invalid wait time");
+	if (text.len == 0 || a->wait == 0)
+		a->wait = KITH_CONSUL_WAIT;
+	a->wait = kith_us_min(a->wait, KITH_CONSUL_WAIT_MAX);
+	return true;
+}
+
+static bool read_passing(struct kith_consul_ask *a)
+{
+	const struct kith_http_arg *passing = kith_http_arg(a->c, "passing");
+
+	a->only_passing = passing != NULL;
+	return passing == NULL || passing->value.len == 0 ||
+	       kith_consul_bool(passing->value, &a->only_passing) ||
+	       refuse(a, 400, "Invalid value for ?passing");
+}
+
+/* One that nobody knows is no mistake: then there is no order. */
+static void read_near(struct kith_consul_ask *a)
+{
+	const struct kith_bytes near = arg(a->c, "near");
+
+	if (kith_bytes_are(near, "_agent"))
+		a->near = a->d->self;
+	else if (near.len > 0)
+		a->near = kith_directory_member(a->d, near);
+}
+
+bool kith_consul_ask_read(struct kith_consul_ask *a, struct kith_http_call *c,
+			  const struct kith_consul_row *row)
+{
+	*a = (struct kith_consul_ask){.c = c, .d = c->host->directory, .row = row, .has_memory = true};
+	read_near(a);
+	return read_place(a) && read_consistency(a) && read_index(a) && read_wait(a) && read_passing(a);
+}
+
+/* The wait is as long as the client said, and up to a sixteenth longer, so that many who began together do
+ * not come back together; the clock's microseconds are as good as dice. */
+static kith_us until(const struct kith_consul_ask *a)
+{
+	const kith_us now = a->c->t.now;
+
+	if (a->c->until != KITH_NEVER) /* it has waited before */
+		return a->c->until;
+	return kith_us_add(now, a->wait + now % (a->wait / 16 + 1));
+}
+
+static void begin(struct kith_consul_ask *a, uint64_t index)
+{
+	const bool is_consistent = kith_http_arg(a->c, "consistent") != NULL;
+
+	kith_http_answer(a->c, 200, KITH_HTTP_JSON);
+	kith_http_header_u64(a->c, "X-Consul-Index", index);
+	kith_http_header(a->c, "X-Consul-Knownleader", "true");
+	kith_http_header(a->c, "X-Consul-Lastcontact", "0");
+	kith_http_header(a->c, "X-Consul-Effective-Consistency", is_consistent ? "consistent" : "stale");
+}
+
+/* Whether the filter is right: who waits is told of a mistake at once. */
+static bool has_filter(struct kith_consul_ask *a)
+{
+	struct kith_consul_filter f;
+
+	if (a->row == NULL || arg(a->c, "filter").len == 0)
+		return true;
+	if (!kith_consul_ask_filter(a->c, a->row->fields, &f))
+		return false;
+	kith_consul_filter_fini(&f);
+	return true;
+}
+
+/* An index that is not ours is another host's, or from before a restart: who has it is told at once, and
+ * begins anew. */
+bool kith_consul_ask_is_due(struct kith_consul_ask *a, uint64_t index)
+{
+	if (index == a->index && !a->c->is_over) {
+		if (a->c->until != KITH_NEVER || has_filter(a))
+			kith_http_wait(a->c, until(a));
+		return false;
+	}
+	begin(a, index);
+	return true;
+}
+
+/* --- who is meant ---------------------------------------------------------------------------- */
+
+static bool has_tag(const struct kith_offer *o, struct kith_bytes wanted)
+{
+	struct kith_bytes tag;
+	size_t at = 0;
+
+	while (kith_text_next(o->service.tags, &at, &tag))
+		if (kith_fold_compare(tag, wanted) == 0)
+			return true;
+	return false;
+}
+
+/* "key:value". */
+static bool has_meta(const struct kith_member *m, struct kith_bytes wanted)
+{
+	const uint8_t *colon = wanted.len > 0 ? memchr(wanted.p, ':', wanted.len) : NULL;
+	const size_t key_len = colon != NULL ? (size_t)(colon - wanted.p) : wanted.len;
+	const struct kith_bytes key = {wanted.p, key_len};
+	struct kith_bytes value;
+
+	return colon != NULL && kith_consul_meta(m, key, &value) && value.len == wanted.len - key_len - 1 &&
+	       memcmp(value.p, colon + 1, value.len) == 0;
+}
+
+static bool is_meant(const struct kith_consul_ask *a, const struct kith_member *m,
+		     const struct kith_offer *o)
+{
+	const struct kith_http_request *r = &a->c->request;
+
+	if (m->status == KITH_STATUS_LEFT ||
+	    (a->zone.len > 0 && kith_fold_compare(a->zone, text_of(m->zone)) != 0) ||
+	    (o != NULL && a->only_passing && kith_consul_health(o) != KITH_SERVICE_PASSING))
+		return false;
+	for (uint32_t i = 0; i < r->arg_count; i++) {
+		const struct kith_http_arg *each = &r->args[i];
+
+		if (each->value.len == 0)
+			continue;
+		if ((kith_bytes_are(each->name, "node-meta") && !has_meta(m, each->value)) ||
+		    (o != NULL && kith_bytes_are(each->name, "tag") && !has_tag(o, each->value)))
+			return false;
+	}
+	return true;
+}
+
+/* --- lists ----------------------------------------------------------------------------------- */
+
+/* The node knows better than the directory where they lie by now. */
+static kith_us rtt_of(const struct kith_consul_ask *a, const struct kith_member *m)
+{
+	struct kith_member from, to;
+
+	if (a->near == NULL)
+		return KITH_NEVER;
+	if (m == a->near)
+		return 0;
+	if (kith_node_member(a->d->node, &a->near->mid, &from) != 0 || !from.has_coordinate ||
+	    kith_node_member(a->d->node, &m->mid, &to) != 0 || !to.has_coordinate)
+		return KITH_NEVER;
+	return kith_coordinate_rtt(&from.coordinate, &to.coordinate);
+}
+
+void kith_consul_ask_add(struct kith_consul_ask *a, const struct kith_member *m, const struct kith_offer *o,
+			 uint32_t check)
+{
+	void *items = a->items;
+
+	if (!a->has_memory || !is_meant(a, m, o))
+		return;
+	a->has_memory = kith_mem_grow(a->d->alloc, &items, &a->room, a->count + 1, sizeof(*a->items));
+	a->items = items;
+	if (a->has_memory) {
+		a->items[a->count] = (struct kith_consul_item){m, o, check, rtt_of(a, m), a->count};
+		a->count++;
+	}
+}
+
+static int nearest_first(const void *a, const void *b)
+{
+	const struct kith_consul_item *x = a, *y = b;
+
+	if (x->rtt != y->rtt)
+		return x->rtt < y->rtt ? -1 : 1;
+	return x->place < y->place ? -1 : 1;
+}
+
+void kith_consul_ask_free(struct kith_consul_ask *a)
+{
+	kith_mem_free(a->d->alloc, a->items);
+	a->items = NULL;
+	a->count = a->room = 0;
+}
+
+bool kith_consul_ask_filter(struct kith_http_call *c, const struct kith_expr_fields *fields,
+			    struct kith_consul_filter *f)
+{
+	char why[KITH_EXPR_WHY_MAX], message[KITH_EXPR_WHY_MAX + 64];
+	const int rc = kith_consul_filter_init(f, fields, arg(c, "filter"), c->host->directory->alloc, why);
+	struct kith_text t;
+
+	if (rc == 0)
+		return true;
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_str(&t, "Failed to create boolean expression evaluator: ");
+	kith_text_str(&t, rc == KITH_ENOMEM ? kith_strerror(rc) : why);
+	kith_http_say(c, 500, message);
+	kith_consul_filter_fini(f);
+	return false;
+}
+
+/* Each is written as in the answer, and asked. */
+static bool apply_filter(struct kith_consul_ask *a)
+{
+	struct kith_consul_filter f;
+	uint32_t kept = 0;
+
+	if (!kith_consul_ask_filter(a->c, a->row->fields, &f))
+		return false;
+	for (uint32_t i = 0; i < a->count; i++) {
+		a->row->write(kith_consul_filter_begin(&f), a, &a->items[i]);
+		if (kith_consul_filter_matches(&f))
+			a->items[kept++] = a->items[i];
+	}
+	a->count = kept;
+	kith_consul_filter_fini(&f);
+	return true;
+}
+
+bool kith_consul_ask_select(struct kith_consul_ask *a)
+{
+	const bool is_good = a->has_memory ? arg(a->c, "filter").len == 0 || apply_filter(a)
+					   : refuse(a, 500, kith_strerror(KITH_ENOMEM));
+
+	if (!is_good)
+		kith_consul_ask_free(a);
+	else if (a->near != NULL && a->count > 1)
+		qsort(a->items, a->count, sizeof(*a->items), nearest_first);
+	return is_good;
+}
+
+void kith_consul_ask_answer(struct kith_consul_ask *a)
+{
+	struct kith_writer w;
+
+	if (!kith_consul_ask_select(a))
+		return;
+	kith_write_init(&w, &kith_form_json, &a->c->body);
+	kith_write_array(&w);
+	for (uint32_t i = 0; i < a->count; i++)
+		a->row->write(&w, a, &a->items[i]);
+	kith_write_end(&w);
+	kith_consul_ask_free(a);
+}

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/front/consul/consul_ask.h: what every question of Consul's catalogue has in common: which
+ * instances or members are meant, whether to wait for a change, and the headers of the answer.
+ *
+ *	static void health_service(struct kith_http_call *c)
+ *	{
+ *		struct kith_consul_ask ask;
+ *		const struct kith_offer_range range = ...;
+ *
+ *		if (!kith_consul_ask_read(&ask, c, &row) || !kith_consul_ask_is_due(&ask, range.index))
+ *			return;                            it is refused, or it waits
+ *		for each offer of the range: kith_consul_ask_add(&ask, member, offer, check);
+ *		kith_consul_ask_answer(&ask);              those that are meant, in their order, as a list
+ *	}
+ */
+#ifndef KITH_QUERY_CONSUL_ASK_H
+#define KITH_QUERY_CONSUL_ASK_H
+
+#include "query/front/consul/consul_filter.h"
+#include "query/front/consul/consul_shape.h"
+#include "query/front/http/http.h"
+
+/* What a list has: members, offers of theirs, or the checks of either. */
+struct kith_consul_item {
+	const struct kith_member *member;
+	const struct kith_offer *offer; /* NULL: the member alone */
+	uint32_t check;                 /* which of its checks, where they are listed */
+	kith_us rtt;                    /* to where `near` says; KITH_NEVER: not known, or not asked */
+	uint32_t place;                 /* as it was added */
+};
+
+struct kith_consul_ask {
+	struct kith_http_call *c;
+	struct kith_directory *d;
+	const struct kith_consul_row *row; /* of the list that is asked for; NULL: the answer is none */
+	struct kith_bytes zone; /* asked for as the datacenter; without bytes: the whole cluster */
+	uint64_t index;         /* that the client has; 0: none */
+	kith_us wait;
+	bool only_passing;
+	const struct kith_member *near; /* NULL: in no such order */
+
+	struct kith_consul_item *items; /* owned; until the answer */
+	uint32_t count, room;
+	bool has_memory;
+};
+
+/* How an item is written, and what `filter` may ask of it. */
+struct kith_consul_row {
+	void (*write)(struct kith_writer *w, const struct kith_consul_ask *a,
+		      const struct kith_consul_item *item);
+	const struct kith_expr_fields *fields;
+};
+
+/* false: it is answered that the question is wrong. */
+KITH_MUST_USE bool kith_consul_ask_read(struct kith_consul_ask *a, struct kith_http_call *c,
+					const struct kith_consul_row *row);
+/* `index`: of the last change of what is asked for. false: the client has it and waits for the next, or its
+ * filter is wrong; true: the answer is begun, with the headers that clients look at. */
+KITH_MUST_USE bool kith_consul_ask_is_due(struct kith_consul_ask *a, uint64_t index);
+/* Puts it in the list if it is meant: its datacenter, tags, node-meta, and whether it passes. */
+void kith_consul_ask_add(struct kith_consul_ask *a, const struct kith_member *m, const struct kith_offer *o,
+			 uint32_t check);
+/* Leaves in the list what `filter` means, the nearest first if that is asked for. false: it is answered
+ * that it could not be done, and the list is gone. */
+KITH_MUST_USE bool kith_consul_ask_select(struct kith_consul_ask *a);
+/* Answers with the list as an array, and frees it. */
+void kith_consul_ask_answer(struct kith_consul_ask *a);
+void kith_consul_ask_free(struct kith_consul_ask *a);
+
+/* A refusal that names an id: before, the id, behind. */
+void kith_consul_refuse_id(struct kith_http_call *c, unsigned status, const char *before,
+			   struct kith_bytes id, const char *behind);
+
+/* The filter of a request; without one it means everything. false: it is answered that it is wrong; else
+ * it needs kith_consul_filter_fini(). */
+KITH_MUST_USE bool kith_consul_ask_filter(struct kith_http_call *c, const struct kith_expr_fields *fields,
+					  struct kith_consul_filter *f);
+
+#endif

@@ -1,0 +1,484 @@
+/* SPDX-License-Identifier: ISC */
+/* Who is there and what they offer, as Consul's catalogue tells it. */
+#include "query/front/consul/consul.h"
+#include "base/addr.h"
+#include "base/mem.h"
+#include "query/front/consul/consul_ask.h"
+#include "query/codec/json.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* --- rows of lists --------------------------------------------------------------------------- */
+
+static const char *datacenter_of(const struct kith_consul_ask *a)
+{
+	return a->c->host->cluster;
+}
+
+static void write_node(struct kith_writer *w, const struct kith_consul_ask *a,
+		       const struct kith_consul_item *item)
+{
+	kith_consul_write_node(w, datacenter_of(a), item->member,
+			       kith_directory_index(a->d, item->member).self);
+}
+
+static void write_catalog(struct kith_writer *w, const struct kith_consul_ask *a,
+			  const struct kith_consul_item *item)
+{
+	kith_consul_write_catalog(w, datacenter_of(a), item->offer);
+}
+
+static void write_service(struct kith_writer *w, const struct kith_consul_ask *a,
+			  const struct kith_consul_item *item)
+{
+	(void)a;
+	kith_consul_write_service(w, NULL, item->offer);
+}
+
+static void write_health(struct kith_writer *w, const struct kith_consul_ask *a,
+			 const struct kith_consul_item *item)
+{
+	kith_consul_write_health(w, datacenter_of(a), item->offer);
+}
+
+static void write_check(struct kith_writer *w, const struct kith_consul_ask *a,
+			const struct kith_consul_item *item)
+{
+	struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX] = {kith_consul_member_check(item->member)};
+
+	if (item->offer != NULL)
+		(void)kith_consul_offer_checks(item->offer, checks);
+	kith_consul_write_check(w, item->member, item->offer, &checks[item->check],
+				item->offer != NULL ? item->offer->index
+						    : kith_directory_index(a->d, item->member).self);
+}
+
+static void write_key_real(struct kith_writer *w, const char *key, double v)
+{
+	kith_write_key(w, key);
+	kith_write_real(w, v);
+}
+
+/* In seconds. Clients take eight dimensions, and those that a member does not have are no distance. */
+static void write_coordinate(struct kith_writer *w, const struct kith_consul_ask *a,
+			     const struct kith_consul_item *item)
+{
+	enum { DIMENSIONS = 8 };
+	struct kith_member m;
+
+	if (kith_node_member(a->d->node, &item->member->mid, &m) != 0) /* which knows better by now */
+		m = *item->member;
+	kith_write_map(w);
+	kith_write_key_text(w, "Node", m.name);
+	kith_write_key_text(w, "Segment", "");
+	kith_write_key_map(w, "Coord");
+	kith_write_key_array(w, "Vec");
+	for (int i = 0; i < DIMENSIONS; i++)
+		kith_write_real(w, i < KITH_COORDINATE_DIMENSIONS ? m.coordinate.at_us[i] / 1e6 : 0);
+	kith_write_end(w);
+	write_key_real(w, "Error", m.coordinate.error / (double)KITH_COORDINATE_ERROR_ONE);
+	write_key_real(w, "Adjustment", 0);
+	write_key_real(w, "Height", m.coordinate.height_us / 1e6);
+	kith_write_end(w);
+	kith_write_end(w);
+}
+
+static const struct kith_consul_row node_row = {write_node, &kith_consul_node_fields};
+static const struct kith_consul_row coordinate_row = {write_coordinate, &kith_consul_node_fields};
+static const struct kith_consul_row catalog_row = {write_catalog, &kith_consul_catalog_fields};
+static const struct kith_consul_row service_row = {write_service, &kith_consul_service_fields};
+static const struct kith_consul_row health_row = {write_health, &kith_consul_health_fields};
+static const struct kith_consul_row check_row = {write_check, &kith_consul_check_fields};
+
+/* --- by the name of a service ---------------------------------------------------------------- */
+
+static void add_checks(struct kith_consul_ask *a, const struct kith_offer *o,
+		       const enum kith_service_health *only)
+{
+	struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX];
+	const uint32_t count = kith_consul_offer_checks(o, checks);
+
+	for (uint32_t i = 0; i < count; i++)
+		if (only == NULL || checks[i].status == *only)
+			kith_consul_ask_add(a, o->member, o, i);
+}
+
+/* A script that lost the name is told so: no checks would look like no trouble. */
+static bool is_named(struct kith_http_call *c, const char *missing)
+{
+	if (c->params[0].len == 0)
+		kith_http_say(c, 400, missing);
+	return c->params[0].len > 0;
+}
+
+static void answer_offers(struct kith_http_call *c, const struct kith_consul_row *row)
+{
+	const struct kith_offer_range range = kith_directory_offers(c->host->directory, c->params[0]);
+	struct kith_consul_ask ask;
+
+	if (!is_named(c, "Missing service name") || !kith_consul_ask_read(&ask, c, row) ||
+	    !kith_consul_ask_is_due(&ask, range.index))
+		return;
+	for (uint32_t i = 0; i < range.count; i++)
+		if (row == &check_row)
+			add_checks(&ask, &range.first[i], NULL);
+		else
+			kith_consul_ask_add(&ask, range.first[i].member, &range.first[i], 0);
+	kith_consul_ask_answer(&ask);
+}
+
+static void catalog_service(struct kith_http_call *c)
+{
+	answer_offers(c, &catalog_row);
+}
+
+static void health_service(struct kith_http_call *c)
+{
+	answer_offers(c, &health_row);
+}
+
+static void health_checks(struct kith_http_call *c)
+{
+	answer_offers(c, &check_row);
+}
+
+/* Services of a mesh: there is none, and that does not change. */
+static void no_service(struct kith_http_call *c)
+{
+	struct kith_consul_ask ask;
+
+	if (kith_consul_ask_read(&ask, c, &health_row) && kith_consul_ask_is_due(&ask, 1))
+		kith_consul_ask_answer(&ask);
+}
+
+/* --- by the name of a node ------------------------------------------------------------------- */
+
+/* The member that the path names, and whether its answer is due. */
+static bool find_node(struct kith_consul_ask *a, struct kith_http_call *c,
+		      const struct kith_consul_row *row, const struct kith_member **m)
+{
+	const struct kith_directory *d = c->host->directory;
+	struct kith_member_index index;
+
+	*m = kith_directory_member(d, c->params[0]);
+	index = kith_directory_index(d, *m);
+	return is_named(c, "Missing node name") && kith_consul_ask_read(a, c, row) &&
+	       kith_consul_ask_is_due(a, index.self > index.offers ? index.self : index.offers);
+}
+
+static void add_offers_of(struct kith_consul_ask *a, const struct kith_member *m, bool are_checks)
+{
+	for (uint32_t i = 0; i < a->d->offer_count; i++) {
+		const struct kith_offer *o = &a->d->offers[i];
+
+		if (o->member == m && are_checks)
+			add_checks(a, o, NULL);
+		else if (o->member == m)
+			kith_consul_ask_add(a, m, o, 0);
+	}
+}
+
+static void health_node(struct kith_http_call *c)
+{
+	const struct kith_member *m;
+	struct kith_consul_ask ask;
+
+	if (!find_node(&ask, c, &check_row, &m))
+		return;
+	if (m != NULL) {
+		kith_consul_ask_add(&ask, m, NULL, 0);
+		add_offers_of(&ask, m, true);
+	}
+	kith_consul_ask_answer(&ask);
+}
+
+/* {"Node", "Services"}: these by their ids, or as a list. */
+static void answer_node(struct kith_http_call *c, bool is_list)
+{
+	const struct kith_member *m;
+	struct kith_consul_ask ask;
+	struct kith_writer w;
+
+	if (!find_node(&ask, c, &service_row, &m))
+		return;
+	kith_write_init(&w, &kith_form_json, &c->body);
+	if (m == NULL || m->status == KITH_STATUS_LEFT) {
+		kith_write_null(&w);
+		return;
+	}
+	add_offers_of(&ask, m, false);
+	if (!kith_consul_ask_select(&ask))
+		return;
+	kith_write_map(&w);
+	kith_write_key(&w, "Node");
+	write_node(&w, &ask, &(struct kith_consul_item){.member = m});
+	kith_write_key(&w, "Services");
+	is_list ? kith_write_array(&w) : kith_write_map(&w);
+	for (uint32_t i = 0; i < ask.count; i++) {
+		const struct kith_bytes id = ask.items[i].offer->service.id;
+
+		if (!is_list)
+			kith_write_keyn(&w, (const char *)id.p, id.len);
+		write_service(&w, &ask, &ask.items[i]);
+	}
+	kith_write_end(&w);
+	kith_write_end(&w);
+	kith_consul_ask_free(&ask);
+}
+
+static void catalog_node(struct kith_http_call *c)
+{
+	answer_node(c, false);
+}
+
+static void catalog_node_services(struct kith_http_call *c)
+{
+	answer_node(c, true);
+}
+
+/* --- all ------------------------------------------------------------------------------------- */
+
+static void catalog_nodes(struct kith_http_call *c)
+{
+	const struct kith_directory *d = c->host->directory;
+	struct kith_consul_ask ask;
+
+	if (!kith_consul_ask_read(&ask, c, &node_row) || !kith_consul_ask_is_due(&ask, d->last.members))
+		return;
+	for (uint32_t i = 0; i < d->member_count; i++)
+		kith_consul_ask_add(&ask, d->by_name[i], NULL, 0);
+	kith_consul_ask_answer(&ask);
+}
+
+/* Where a member lies moves all the time, and wakes nobody. */
+static void coordinates(struct kith_http_call *c)
+{
+	const struct kith_directory *d = c->host->directory;
+	struct kith_consul_ask ask;
+	struct kith_member m;
+
+	if (!kith_consul_ask_read(&ask, c, &coordinate_row) ||
+	    !kith_consul_ask_is_due(&ask, d->last.members))
+		return;
+	for (uint32_t i = 0; i < d->member_count; i++)
+		if (kith_node_member(d->node, &d->by_name[i]->mid, &m) == 0 && m.has_coordinate)
+			kith_consul_ask_add(&ask, d->by_name[i], NULL, 0);
+	kith_consul_ask_answer(&ask);
+}
+
+/* false: no check is ever in this state. NULL in *only: in any. */
+static bool read_state(struct kith_bytes text, enum kith_service_health *health,
+		       const enum kith_service_health **only)
+{
+	*only = kith_bytes_are(text, "any") ? NULL : health;
+	for (int i = 0; *only != NULL && i < KITH_SERVICE_HEALTH_COUNT; i++) {
+		*health = (enum kith_service_health)i;
+		if (kith_bytes_are(text, kith_service_health_name(*health)))
+			return true;
+	}
+	return *only == NULL;
+}
+
+static void health_state(struct kith_http_call *c)
+{
+	const struct kith_directory *d = c->host->directory;
+	const uint64_t index = d->last.members > d->last.services ? d->last.members : d->last.services;
+	enum kith_service_health health = KITH_SERVICE_PASSING;
+	const enum kith_service_health *only;
+	const bool is_state = read_state(c->params[0], &health, &only);
+	struct kith_consul_ask ask;
+
+	if (!is_named(c, "Missing check state") || !kith_consul_ask_read(&ask, c, &check_row) ||
+	    !kith_consul_ask_is_due(&ask, index))
+		return;
+	for (uint32_t i = 0; is_state && i < d->member_count; i++)
+		if (only == NULL || kith_consul_member_check(d->by_name[i]).status == *only)
+			kith_consul_ask_add(&ask, d->by_name[i], NULL, 0);
+	for (uint32_t i = 0; is_state && i < d->offer_count; i++)
+		add_checks(&ask, &d->offers[i], only);
+	kith_consul_ask_answer(&ask);
+}
+
+/* --- names and their tags -------------------------------------------------------------------- */
+
+struct tags {
+	struct kith_bytes *all; /* owned */
+	uint32_t count, room;
+	const struct kith_alloc *alloc;
+};
+
+static int order_of_tags(const void *a, const void *b)
+{
+	const struct kith_bytes *x = a, *y = b;
+	const size_t len = x->len < y->len ? x->len : y->len;
+	const int order = len > 0 ? memcmp(x->p, y->p, len) : 0;
+
+	return order != 0 ? order : (x->len > y->len) - (x->len < y->len);
+}
+
+static bool collect(struct tags *t, const struct kith_offer *o)
+{
+	struct kith_bytes tag;
+	size_t at = 0;
+
+	while (kith_text_next(o->service.tags, &at, &tag)) {
+		void *all = t->all;
+
+		if (!kith_mem_grow(t->alloc, &all, &t->room, t->count + 1, sizeof(*t->all)))
+			return false;
+		t->all = all;
+		t->all[t->count++] = tag;
+	}
+	return true;
+}
+
+/* Each once, in their order. */
+static void write_tags(struct kith_writer *w, struct tags *t)
+{
+	if (t->count > 1)
+		qsort(t->all, t->count, sizeof(*t->all), order_of_tags);
+	kith_write_array(w);
+	for (uint32_t i = 0; i < t->count; i++)
+		if (i == 0 || order_of_tags(&t->all[i - 1], &t->all[i]) != 0)
+			kith_write_textn(w, (const char *)t->all[i].p, t->all[i].len);
+	kith_write_end(w);
+	t->count = 0;
+}
+
+/* Offers of one name follow one another. */
+static bool write_names(struct kith_writer *w, const struct kith_consul_ask *a)
+{
+	struct tags tags = {.alloc = a->d->alloc};
+	bool has_memory = true;
+
+	kith_write_map(w);
+	for (uint32_t i = 0; has_memory && i < a->count; i++) {
+		const struct kith_bytes name = a->items[i].offer->service.name;
+
+		has_memory = collect(&tags, a->items[i].offer);
+		if (i + 1 < a->count && order_of_tags(&name, &a->items[i + 1].offer->service.name) == 0)
+			continue;
+		kith_write_keyn(w, (const char *)name.p, name.len);
+		write_tags(w, &tags);
+	}
+	kith_write_end(w);
+	kith_mem_free(tags.alloc, tags.all);
+	return has_memory;
+}
+
+/* Who asks for those of some instances has other names when one of these changes. */
+static uint64_t index_of_names(const struct kith_consul_ask *ask)
+{
+	static const char *const some[] = {"filter", "node-meta", "tag"};
+	bool is_some = ask->zone.len > 0 || ask->only_passing;
+
+	for (size_t i = 0; i < sizeof(some) / sizeof(some[0]); i++)
+		is_some |= kith_http_arg(ask->c, some[i]) != NULL;
+	return is_some ? ask->d->last.services : ask->d->last.names;
+}
+
+static void catalog_services(struct kith_http_call *c)
+{
+	const struct kith_directory *d = c->host->directory;
+	struct kith_consul_ask ask;
+	struct kith_writer w;
+
+	if (!kith_consul_ask_read(&ask, c, &catalog_row) ||
+	    !kith_consul_ask_is_due(&ask, index_of_names(&ask)))
+		return;
+	ask.near = NULL;
+	for (uint32_t i = 0; i < d->offer_count; i++)
+		kith_consul_ask_add(&ask, d->offers[i].member, &d->offers[i], 0);
+	if (!kith_consul_ask_select(&ask))
+		return;
+	kith_write_init(&w, &kith_form_json, &c->body);
+	if (!write_names(&w, &ask))
+		kith_http_say(c, 500, kith_strerror(KITH_ENOMEM));
+	kith_consul_ask_free(&ask);
+}
+
+/* --- the cluster ----------------------------------------------------------------------------- */
+
+static void begin(struct kith_http_call *c, struct kith_writer *w)
+{
+	kith_http_answer(c, 200, KITH_HTTP_JSON);
+	kith_write_init(w, &kith_form_json, &c->body);
+}
+
+static void datacenters(struct kith_http_call *c)
+{
+	struct kith_writer w;
+
+	begin(c, &w);
+	kith_write_array(&w);
+	kith_write_text(&w, c->host->cluster);
+	kith_write_end(&w);
+}
+
+static bool is_peer(const struct kith_member *m)
+{
+	return m->status != KITH_STATUS_FAILED && m->status != KITH_STATUS_LEFT && m->addr_count > 0;
+}
+
+/* Nobody leads. Scripts wait until somebody does, so it is the member with the least id that is there,
+ * which is the same for all who see the same. */
+static void leader(struct kith_http_call *c)
+{
+	const struct kith_directory *d = c->host->directory;
+	char text[KITH_ADDR_TEXT_MAX] = "";
+	struct kith_writer w;
+
+	for (uint32_t i = 0; i < d->member_count && text[0] == '\0'; i++)
+		if (is_peer(&d->members[i]))
+			(void)kith_addr_print(&d->members[i].addrs[0], text, sizeof(text));
+	begin(c, &w);
+	kith_write_text(&w, text);
+}
+
+static void peers(struct kith_http_call *c)
+{
+	const struct kith_directory *d = c->host->directory;
+	char text[KITH_ADDR_TEXT_MAX];
+	struct kith_writer w;
+
+	begin(c, &w);
+	kith_write_array(&w);
+	for (uint32_t i = 0; i < d->member_count; i++)
+		if (is_peer(&d->members[i]))
+			kith_write_text(&w, kith_addr_print(&d->members[i].addrs[0], text, sizeof(text)));
+	kith_write_end(&w);
+}
+
+/* There is no store of keys, but clients that look for their configuration there must be made to wait. */
+static void no_key(struct kith_http_call *c)
+{
+	struct kith_consul_ask ask;
+
+	if (!kith_consul_ask_read(&ask, c, NULL) || !kith_consul_ask_is_due(&ask, 1))
+		return;
+	c->status = 404;
+	c->type = NULL;
+}
+
+#define GET(path, run, help) {KITH_HTTP_GET, path, false, run, help}
+const struct kith_http_route kith_consul_catalog_routes[] = {
+	GET("/v1/catalog/datacenters", datacenters, "the cluster's name, in a list"),
+	GET("/v1/catalog/nodes", catalog_nodes, "members"),
+	GET("/v1/catalog/node/:name", catalog_node, "a member and its services, by their ids"),
+	GET("/v1/catalog/node-services/:name", catalog_node_services, "a member and its services, as a list"),
+	GET("/v1/catalog/services", catalog_services, "names of services, with all their tags"),
+	GET("/v1/catalog/service/:name", catalog_service, "instances of a service"),
+	GET("/v1/catalog/connect/:name", no_service, "always empty: there is no service mesh"),
+	GET("/v1/health/service/:name", health_service, "instances of a service, with their checks"),
+	GET("/v1/health/connect/:name", no_service, "always empty: there is no service mesh"),
+	GET("/v1/health/ingress/:name", no_service, "always empty: there is no service mesh"),
+	GET("/v1/health/checks/:name", health_checks, "checks of a service"),
+	GET("/v1/health/node/:name", health_node, "checks of a member and its services"),
+	GET("/v1/health/state/:state", health_state, "checks that are passing, warning, critical or any"),
+	GET("/v1/coordinate/nodes", coordinates, "network coordinates of the members"),
+	GET("/v1/status/leader", leader, "the address of one live member"),
+	GET("/v1/status/peers", peers, "the addresses of all live members"),
+	GET("/v1/kv/*", no_key, "no keys: there is no key-value store"),
+	{.path = NULL},
+};

@@ -1,0 +1,450 @@
+/* SPDX-License-Identifier: ISC */
+/* What programs of this host register the way Consul takes it, and how they say that they are. All of it is
+ * kept over restarts, as what `kith register` says. */
+#include "query/front/consul/consul.h"
+#include "base/text.h"
+#include "query/front/consul/consul_ask.h"
+#include "query/front/consul/consul_body.h"
+#include "query/front/consul/consul_word.h"
+#include "query/codec/json.h"
+#include "query/front/rpc/server.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* --- answers --------------------------------------------------------------------------------- */
+
+/* What is to outlive a restart is written behind the answer: who registers a service looks after it. */
+static void done(struct kith_http_call *c)
+{
+	const struct kith_rpc_host *host = &c->host->rpc->host;
+
+	kith_offers_tick(c->host->offers, c->t.now);
+	if (host->keep != NULL)
+		(void)host->keep(host->ctx, KITH_RPC_KEEP_SERVICES);
+	kith_http_answer(c, 200, NULL);
+}
+
+static struct kith_bytes text_of(const char *text)
+{
+	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
+}
+
+static void refuse(struct kith_http_call *c, int rc, const char *id)
+{
+	static const struct {
+		int rc;
+		unsigned status;
+		const char *behind;
+	} rows[] = {
+		{KITH_ERIGHT, 403, ": the certificate of this host does not allow this service name or an "
+				   "external address; see kith-services(5)"},
+		{KITH_ETOOBIG, 400, ": the definition is too large; shorten its tags or its meta"},
+		{KITH_EFULL, 400, ": limit reached (512 services, 4 checks each); deregister one"},
+		{KITH_ESTATE, 500, ": this host is drained or leaving"},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		if (rows[i].rc == rc) {
+			kith_consul_refuse_id(c, rows[i].status, "", text_of(id), rows[i].behind);
+			return;
+		}
+	}
+	kith_http_say(c, 500, kith_strerror(rc));
+}
+
+static void finish(struct kith_http_call *c, int rc, const char *id)
+{
+	if (rc == 0)
+		done(c);
+	else
+		refuse(c, rc, id);
+}
+
+/* --- what is asked --------------------------------------------------------------------------- */
+
+/* An id in the path; one that is too long is nobody's. */
+static const char *id_of(const struct kith_http_call *c, char id[KITH_CHECK_ID_MAX + 1])
+{
+	const struct kith_bytes text = c->params[0];
+
+	id[0] = '\0';
+	if (text.len <= KITH_CHECK_ID_MAX) {
+		memcpy(id, text.p, text.len);
+		id[text.len] = '\0';
+	}
+	return id;
+}
+
+/* false: it is answered that the body is none. */
+static bool read_body(struct kith_http_call *c, struct kith_value *body)
+{
+	char why[160] = "EOF";
+	int rc = kith_http_body(c, body, why, sizeof(why));
+
+	if (rc == 0 && kith_value_is(*body, KITH_TREE_MAP))
+		return true;
+	if (rc == 0 && c->request.body.len > 0)
+		(void)snprintf(why, sizeof(why), "the body is not a JSON object");
+	kith_consul_refuse_id(c, rc == KITH_ENOMEM ? 500 : 400, "Request decode failed: ", text_of(""),
+			      why);
+	return false;
+}
+
+static void unknown_service(struct kith_http_call *c)
+{
+	kith_consul_refuse_id(c, 404, "Unknown service ID \"", c->params[0],
+			      "\". Ensure that the service ID is passed, not the service name.");
+}
+
+static void unknown_check(struct kith_http_call *c)
+{
+	kith_consul_refuse_id(c, 404, "Unknown check ID \"", c->params[0],
+			      "\". Ensure that the check ID is passed, not the check name.");
+}
+
+/* Whether somebody else looks after the offer of this id; then that is answered. */
+static bool is_elses(struct kith_http_call *c, const struct kith_definition *known)
+{
+	if (known == NULL || known->origin == KITH_OFFER_REGISTERED)
+		return false;
+	kith_consul_refuse_id(c, 400, "", text_of(known->id),
+			      known->origin == KITH_OFFER_CONFIGURED
+				      ? " is defined in kith.conf; change it there, or use another ID"
+				      : " is registered by a running program; use another ID");
+	return true;
+}
+
+/* --- services -------------------------------------------------------------------------------- */
+
+/* Checks that are not named again stay, unless ?replace-existing-checks. */
+static int keep_checks(const struct kith_http_call *c, const struct kith_definition *known,
+		       struct kith_definition *d)
+{
+	const struct kith_http_arg *replace = kith_http_arg(c, "replace-existing-checks");
+	bool is_replaced = replace != NULL;
+	int rc = 0;
+
+	if (is_replaced && replace->value.len > 0 && !kith_consul_bool(replace->value, &is_replaced))
+		return KITH_EINVAL;
+	if (known == NULL || is_replaced)
+		return 0;
+	for (uint32_t i = 0; i < known->check_count && rc == 0; i++) {
+		uint32_t at = 0;
+
+		while (at < d->check_count && strcmp(d->checks[at].id, known->checks[i].id) != 0)
+			at++;
+		if (at == d->check_count)
+			rc = kith_definition_add_check(d, &known->checks[i]);
+	}
+	return rc;
+}
+
+static void register_service(struct kith_http_call *c)
+{
+	const struct kith_definition *known;
+	struct kith_consul_refusal no;
+	struct kith_definition d;
+	struct kith_member self;
+	struct kith_value body;
+	int rc;
+
+	if (!read_body(c, &body))
+		return;
+	kith_node_self(c->host->node, &self);
+	if (!kith_consul_read_service(body, &self, &d, &no)) {
+		kith_http_say(c, no.status, no.text);
+		return;
+	}
+	known = kith_offers_find(c->host->offers, d.id);
+	if (is_elses(c, known))
+		return;
+	rc = keep_checks(c, known, &d);
+	if (rc == 0)
+		rc = kith_offers_put(c->host->offers, c->t.now, &d, KITH_OFFER_REGISTERED, NULL);
+	finish(c, rc, d.id);
+}
+
+static void deregister_service(struct kith_http_call *c)
+{
+	char id[KITH_CHECK_ID_MAX + 1];
+	const struct kith_definition *known = kith_offers_find(c->host->offers, id_of(c, id));
+
+	if (known == NULL)
+		unknown_service(c);
+	else if (known->origin == KITH_OFFER_SESSION || !is_elses(c, known))
+		finish(c, kith_offers_drop(c->host->offers, c->t.now, id), id);
+}
+
+/* --- hosts without kithd ---------------------------------------------------------------------- */
+
+static void say_true(struct kith_http_call *c)
+{
+	struct kith_writer w;
+
+	kith_http_answer(c, 200, KITH_HTTP_JSON);
+	kith_write_init(&w, &kith_form_json, &c->body);
+	kith_write_bool(&w, true);
+}
+
+/* false: it is answered that it is another type; without it more than was meant would go. */
+static bool take_word(struct kith_http_call *c, struct kith_value body, const char *key,
+		      struct kith_bytes *out)
+{
+	const struct kith_value v = kith_consul_get(body, key);
+
+	if (kith_value_is(v, KITH_TREE_NIL) || kith_value_text(v, out))
+		return true;
+	kith_consul_refuse_id(c, 400, "Request decode failed: ", text_of(key), " is not a string");
+	return false;
+}
+
+/* false: it is answered that the body is meant for others than this host. */
+static bool is_meant_here(struct kith_http_call *c, struct kith_value body)
+{
+	struct kith_bytes name = text_of("");
+	struct kith_member self;
+
+	if (!take_word(c, body, "Datacenter", &name))
+		return false;
+	kith_node_self(c->host->node, &self);
+	if (name.len == 0 || kith_fold_compare(name, text_of(c->host->cluster)) == 0 ||
+	    kith_fold_compare(name, text_of(self.zone)) == 0)
+		return true;
+	kith_http_say(c, 500, "No path to datacenter");
+	return false;
+}
+
+static void register_external(struct kith_http_call *c)
+{
+	struct kith_consul_refusal no;
+	struct kith_definition d;
+	struct kith_member self;
+	struct kith_value body;
+
+	if (!read_body(c, &body) || !is_meant_here(c, body))
+		return;
+	kith_node_self(c->host->node, &self);
+	if (!kith_consul_read_external(body, &self, &d, &no)) {
+		kith_http_say(c, no.status, no.text);
+		return;
+	}
+	if (is_elses(c, kith_offers_find(c->host->offers, d.id)))
+		return;
+	finish(c, kith_offers_put(c->host->offers, c->t.now, &d, KITH_OFFER_REGISTERED, NULL), d.id);
+	if (c->status == 200)
+		say_true(c);
+}
+
+/* Whether the id, "@NODE:ID", is that of this service of the node; without a service, of any. */
+static bool is_of_node(const char *id, struct kith_bytes node, struct kith_bytes service)
+{
+	size_t len;
+
+	if (*id++ != '@') /* this host's own, whatever its id is like */
+		return false;
+	len = strlen(id);
+	return len > node.len && memcmp(id, node.p, node.len) == 0 && id[node.len] == ':' &&
+	       (service.len == 0 || kith_bytes_are(service, id + node.len + 1));
+}
+
+/* What is not there is withdrawn already. */
+static void deregister_external(struct kith_http_call *c)
+{
+	struct kith_bytes node = text_of(""), service = text_of(""), check = text_of("");
+	const struct kith_definition *offer;
+	struct kith_value body;
+	uint32_t i = 0;
+	int rc = 0;
+
+	if (!read_body(c, &body) || !is_meant_here(c, body) || !take_word(c, body, "Node", &node) ||
+	    !take_word(c, body, "ServiceID", &service) || !take_word(c, body, "CheckID", &check))
+		return;
+	if (node.len == 0) {
+		kith_http_say(c, 500, "Must provide node");
+		return;
+	}
+	while (rc == 0 && (offer = kith_offers_at(c->host->offers, i)) != NULL) {
+		if (offer->origin != KITH_OFFER_REGISTERED || check.len > 0 ||
+		    !is_of_node(offer->id, node, service))
+			i++;
+		else
+			rc = kith_offers_drop(c->host->offers, c->t.now, offer->id);
+	}
+	finish(c, rc, "this host");
+	if (rc == 0)
+		say_true(c);
+}
+
+/* --- maintenance ----------------------------------------------------------------------------- */
+
+/* Longer ones are cut where a character begins. */
+static void read_reason(const struct kith_http_call *c, char out[KITH_SERVICE_NOTE_MAX + 1])
+{
+	const struct kith_http_arg *reason = kith_http_arg(c, "reason");
+	size_t len = reason != NULL ? reason->value.len : 0;
+
+	if (len > KITH_SERVICE_NOTE_MAX)
+		for (len = KITH_SERVICE_NOTE_MAX; len > 0 && (reason->value.p[len] & 0xC0) == 0x80;)
+			len--;
+	if (len > 0 && !kith_text_is_line(reason->value.p, len))
+		len = 0;
+	if (len > 0)
+		memcpy(out, reason->value.p, len);
+	out[len] = '\0';
+}
+
+static void maintain(struct kith_http_call *c, const char *id)
+{
+	const struct kith_http_arg *enable = kith_http_arg(c, "enable");
+	char reason[KITH_SERVICE_NOTE_MAX + 1];
+	bool is_on;
+
+	if (enable == NULL || enable->value.len == 0) {
+		kith_http_say(c, 400, "Missing value for enable");
+		return;
+	}
+	if (!kith_consul_bool(enable->value, &is_on)) {
+		kith_consul_refuse_id(c, 400, "Invalid value for enable: \"", enable->value, "\"");
+		return;
+	}
+	read_reason(c, reason);
+	finish(c, kith_offers_drain(c->host->offers, c->t.now, id, is_on, is_on ? reason : ""),
+	       id != NULL ? id : "this host");
+}
+
+static void maintain_service(struct kith_http_call *c)
+{
+	char id[KITH_CHECK_ID_MAX + 1];
+
+	if (kith_offers_find(c->host->offers, id_of(c, id)) != NULL)
+		maintain(c, id);
+	else
+		kith_consul_refuse_id(c, 404, "No service registered with ID \"", c->params[0], "\"");
+}
+
+static void maintain_node(struct kith_http_call *c)
+{
+	maintain(c, NULL);
+}
+
+/* --- checks ---------------------------------------------------------------------------------- */
+
+/* deregister_after_ms is the service's here, and its least counts. */
+static int put_check(struct kith_http_call *c, const struct kith_definition *known,
+		     const struct kith_check *check, uint32_t deregister_after_ms)
+{
+	struct kith_definition d = *known;
+	const int rc = kith_definition_add_check(&d, check);
+
+	if (deregister_after_ms > 0 &&
+	    (d.deregister_after_ms == 0 || deregister_after_ms < d.deregister_after_ms))
+		d.deregister_after_ms = deregister_after_ms;
+	return rc != 0 ? rc : kith_offers_put(c->host->offers, c->t.now, &d, known->origin, known->session);
+}
+
+static void register_check(struct kith_http_call *c)
+{
+	char service[KITH_SERVICE_ID_MAX + 1];
+	const struct kith_definition *known;
+	struct kith_consul_refusal no;
+	uint32_t deregister_after_ms;
+	struct kith_check check;
+	struct kith_value body;
+
+	if (!read_body(c, &body))
+		return;
+	if (!kith_consul_read_check(body, &check, service, &deregister_after_ms, &no)) {
+		kith_http_say(c, no.status, no.text);
+		return;
+	}
+	known = kith_offers_find(c->host->offers, service);
+	if (known != NULL)
+		finish(c, put_check(c, known, &check, deregister_after_ms), service);
+	else if (service[0] != '\0')
+		kith_consul_refuse_id(c, 404, "ServiceID \"", text_of(service), "\" does not exist");
+	else
+		finish(c, kith_offers_check_put(c->host->offers, c->t.now, "", &check), "this host");
+}
+
+static void deregister_check(struct kith_http_call *c)
+{
+	char id[KITH_CHECK_ID_MAX + 1];
+	const int rc = kith_offers_check_drop(c->host->offers, c->t.now, id_of(c, id));
+
+	if (rc == KITH_ENOTFOUND)
+		unknown_check(c);
+	else
+		finish(c, rc, id);
+}
+
+/* Clients that hear anything but 200 register again, which is right when kithd has lost the service. */
+static void report(struct kith_http_call *c, enum kith_service_health health, struct kith_bytes output)
+{
+	char id[KITH_CHECK_ID_MAX + 1];
+	const int rc = kith_checks_report(kith_offers_checks(c->host->offers), c->t.now, id_of(c, id),
+					  health, output);
+
+	if (rc == KITH_ENOTFOUND)
+		unknown_check(c);
+	else if (rc == KITH_EINVAL)
+		kith_consul_refuse_id(c, 500, "CheckID \"", c->params[0],
+				      "\" does not have associated TTL");
+	else
+		finish(c, rc, id);
+}
+
+static void report_note(struct kith_http_call *c, enum kith_service_health health)
+{
+	const struct kith_http_arg *note = kith_http_arg(c, "note");
+
+	report(c, health, note != NULL ? note->value : text_of(""));
+}
+
+static void pass(struct kith_http_call *c)
+{
+	report_note(c, KITH_SERVICE_PASSING);
+}
+
+static void warn(struct kith_http_call *c)
+{
+	report_note(c, KITH_SERVICE_WARNING);
+}
+
+static void fail(struct kith_http_call *c)
+{
+	report_note(c, KITH_SERVICE_CRITICAL);
+}
+
+static void update(struct kith_http_call *c)
+{
+	struct kith_bytes output = text_of(""), status = text_of("");
+	enum kith_service_health health;
+	struct kith_value body;
+
+	if (!read_body(c, &body))
+		return;
+	(void)kith_value_text(kith_consul_get(body, "Output"), &output);
+	(void)kith_value_text(kith_consul_get(body, "Status"), &status);
+	if (kith_value_health(kith_consul_get(body, "Status"), &health))
+		report(c, health, output);
+	else
+		kith_consul_refuse_id(c, 400, "Invalid check status: '", status, "'");
+}
+
+#define PUT(path, run, help) {KITH_HTTP_PUT, path, true, run, help}
+const struct kith_http_route kith_consul_change_routes[] = {
+	PUT("/v1/agent/service/register", register_service, "registers a persistent service"),
+	PUT("/v1/agent/service/deregister/:id", deregister_service, "deregisters a service"),
+	PUT("/v1/catalog/register", register_external, "registers a service of a host without kithd"),
+	PUT("/v1/catalog/deregister", deregister_external, "deregisters one or all services of a host without kithd"),
+	PUT("/v1/agent/service/maintenance/:id", maintain_service, "drains or undrains a service"),
+	PUT("/v1/agent/maintenance", maintain_node, "drains or undrains this host"),
+	PUT("/v1/agent/check/register", register_check, "adds a check to a service or to this host"),
+	PUT("/v1/agent/check/deregister/:id", deregister_check, "removes a check"),
+	PUT("/v1/agent/check/pass/:id", pass, "sets a TTL check to passing"),
+	PUT("/v1/agent/check/warn/:id", warn, "sets a TTL check to warning"),
+	PUT("/v1/agent/check/fail/:id", fail, "sets a TTL check to critical"),
+	PUT("/v1/agent/check/update/:id", update, "sets a TTL check to the status in the body"),
+	{.path = NULL},
+};

@@ -1,0 +1,457 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/front/consul/consul_shape.h"
+#include "base/addr.h"
+#include "base/text.h"
+#include "query/front/rpc/members.h"
+
+#include <string.h>
+
+static struct kith_bytes text_of(const char *text)
+{
+	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
+}
+
+static void write_bytes(struct kith_writer *w, const char *key, struct kith_bytes text)
+{
+	kith_write_key(w, key);
+	kith_write_textn(w, (const char *)text.p, text.len);
+}
+
+static void write_empty_map(struct kith_writer *w, const char *key)
+{
+	kith_write_key_map(w, key);
+	kith_write_end(w);
+}
+
+static void write_indexes(struct kith_writer *w, uint64_t index)
+{
+	kith_write_key_u64(w, "CreateIndex", index);
+	kith_write_key_u64(w, "ModifyIndex", index);
+}
+
+/* --- addresses ------------------------------------------------------------------------------- */
+
+/* Without the port of gossip. */
+static void write_host(struct kith_writer *w, const char *key, struct kith_addr addr)
+{
+	char text[KITH_ADDR_TEXT_MAX];
+
+	addr.port = 0;
+	kith_write_key_text(w, key, kith_addr_print(&addr, text, sizeof(text)));
+}
+
+static const struct kith_addr *first_of(const struct kith_member *m, uint8_t family)
+{
+	for (uint8_t i = 0; i < m->addr_count; i++)
+		if (m->addrs[i].family == family)
+			return &m->addrs[i];
+	return NULL;
+}
+
+/* A member has one set of addresses, from near and from far. */
+static void write_tagged_hosts(struct kith_writer *w, const struct kith_member *m)
+{
+	static const char *const keys[][3] = {{"lan", "lan_ipv4", "lan_ipv6"},
+					      {"wan", "wan_ipv4", "wan_ipv6"}};
+	const struct kith_addr *v4 = first_of(m, 4), *v6 = first_of(m, 6);
+
+	kith_write_key_map(w, "TaggedAddresses");
+	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+		if (m->addr_count > 0)
+			write_host(w, keys[i][0], m->addrs[0]);
+		if (v4 != NULL)
+			write_host(w, keys[i][1], *v4);
+		if (v6 != NULL)
+			write_host(w, keys[i][2], *v6);
+	}
+	kith_write_end(w);
+}
+
+static void write_address(struct kith_writer *w, const struct kith_member *m)
+{
+	if (m->addr_count > 0)
+		write_host(w, "Address", m->addrs[0]);
+	else
+		kith_write_key_text(w, "Address", "");
+}
+
+/* The preferred own address of an offer; none: clients take that of its node. */
+static struct kith_bytes address_of(const struct kith_offer *o)
+{
+	struct kith_bytes text = text_of("");
+	size_t at = 0;
+
+	(void)!kith_text_next(o->service.addrs, &at, &text);
+	return text;
+}
+
+/* Named ports, at the address of the offer. */
+static void write_tagged_ports(struct kith_writer *w, const char *key, const struct kith_offer *o)
+{
+	struct kith_bytes name;
+	uint16_t port;
+	size_t at = 0;
+
+	if (o->service.ports.len == 0)
+		return;
+	kith_write_key_map(w, key);
+	while (kith_port_next(o->service.ports, &at, &name, &port)) {
+		kith_write_keyn(w, (const char *)name.p, name.len);
+		kith_write_map(w);
+		if (o->service.addrs.len > 0)
+			write_bytes(w, "Address", address_of(o));
+		else
+			write_address(w, o->member);
+		kith_write_key_u64(w, "Port", port);
+		kith_write_end(w);
+	}
+	kith_write_end(w);
+}
+
+/* --- members --------------------------------------------------------------------------------- */
+
+static bool find_tag(const struct kith_member *m, struct kith_bytes key, struct kith_bytes *value)
+{
+	struct kith_bytes name;
+	size_t at = 0;
+
+	while (kith_tag_next(m->tags, &at, &name, value))
+		if (name.len == key.len && memcmp(name.p, key.p, key.len) == 0)
+			return true;
+	return false;
+}
+
+bool kith_consul_meta(const struct kith_member *m, struct kith_bytes key, struct kith_bytes *value)
+{
+	if (find_tag(m, key, value))
+		return true;
+	*value = text_of(m->zone);
+	return value->len > 0 && kith_bytes_are(key, "zone");
+}
+
+static void write_meta(struct kith_writer *w, const char *key, const struct kith_member *m)
+{
+	struct kith_bytes name, value;
+	size_t at = 0;
+
+	kith_write_key_map(w, key);
+	while (kith_tag_next(m->tags, &at, &name, &value)) {
+		kith_write_keyn(w, (const char *)name.p, name.len);
+		kith_write_textn(w, (const char *)value.p, value.len);
+	}
+	if (m->zone[0] != '\0' && !find_tag(m, text_of("zone"), &value))
+		kith_write_key_text(w, "zone", m->zone);
+	kith_write_end(w);
+}
+
+/* Ids are 16 bytes, as Consul's are. */
+void kith_consul_write_key_id(struct kith_writer *w, const char *key, const struct kith_mid *mid)
+{
+	static const uint8_t groups[] = {4, 2, 2, 2, 6};
+	char text[2 * sizeof(mid->b) + sizeof(groups)];
+	const uint8_t *at = mid->b;
+	struct kith_text t;
+
+	kith_text_init(&t, text, sizeof(text));
+	for (size_t i = 0; i < sizeof(groups); i++) {
+		kith_text_str(&t, i > 0 ? "-" : "");
+		kith_text_hex(&t, at, groups[i]);
+		at += groups[i];
+	}
+	kith_write_key_text(w, key, text);
+}
+
+void kith_consul_write_node(struct kith_writer *w, const char *datacenter, const struct kith_member *m,
+			    uint64_t index)
+{
+	kith_write_map(w);
+	kith_consul_write_key_id(w, "ID", &m->mid);
+	kith_write_key_text(w, "Node", m->name);
+	write_address(w, m);
+	kith_write_key_text(w, "Datacenter", datacenter);
+	write_tagged_hosts(w, m);
+	write_meta(w, "Meta", m);
+	write_indexes(w, index);
+	kith_write_end(w);
+}
+
+/* Serf's numbers of a member's state. */
+static unsigned serf_status(const struct kith_member *m)
+{
+	enum { ALIVE = 1, LEAVING, LEFT, FAILED };
+
+	if (m->status == KITH_STATUS_LEFT)
+		return LEFT;
+	return m->status == KITH_STATUS_FAILED ? FAILED : ALIVE;
+}
+
+/* What `consul members` makes its columns of, and then the member's own tags. */
+static void write_serf_tags(struct kith_writer *w, const char *datacenter, const struct kith_member *m)
+{
+	static const char *const taken[] = {"role", "dc", "id", "build", "vsn"};
+	struct kith_bytes name, value;
+	size_t at = 0;
+
+	kith_write_key_map(w, "Tags");
+	kith_write_key_text(w, taken[0], "node");
+	kith_write_key_text(w, taken[1], datacenter);
+	kith_consul_write_key_id(w, taken[2], &m->mid);
+	kith_write_key_version(w, taken[3], m->version);
+	kith_write_key_text(w, taken[4], "2");
+	while (kith_tag_next(m->tags, &at, &name, &value)) {
+		bool is_taken = false;
+
+		for (size_t i = 0; i < sizeof(taken) / sizeof(taken[0]); i++)
+			is_taken = is_taken || kith_bytes_are(name, taken[i]);
+		if (is_taken)
+			continue;
+		kith_write_keyn(w, (const char *)name.p, name.len);
+		kith_write_textn(w, (const char *)value.p, value.len);
+	}
+	kith_write_end(w);
+}
+
+void kith_consul_write_member(struct kith_writer *w, const char *datacenter,
+			      const struct kith_member *m)
+{
+	/* Of Serf's protocol, which clients print. */
+	static const struct {
+		const char *key;
+		uint8_t version;
+	} protocols[] = {{"ProtocolMin", 1}, {"ProtocolMax", 5}, {"ProtocolCur", 2},
+			 {"DelegateMin", 2}, {"DelegateMax", 5}, {"DelegateCur", 4}};
+
+	kith_write_map(w);
+	kith_write_key_text(w, "Name", m->name);
+	if (m->addr_count > 0)
+		write_host(w, "Addr", m->addrs[0]);
+	else
+		kith_write_key_text(w, "Addr", "");
+	kith_write_key_u64(w, "Port", m->addr_count > 0 ? m->addrs[0].port : 0);
+	write_serf_tags(w, datacenter, m);
+	kith_write_key_u64(w, "Status", serf_status(m));
+	for (size_t i = 0; i < sizeof(protocols) / sizeof(protocols[0]); i++)
+		kith_write_key_u64(w, protocols[i].key, protocols[i].version);
+	kith_write_end(w);
+}
+
+/* --- checks ---------------------------------------------------------------------------------- */
+
+static bool is_there(const struct kith_member *m)
+{
+	return m->status != KITH_STATUS_FAILED && m->status != KITH_STATUS_LEFT && !m->quarantined;
+}
+
+struct kith_consul_check kith_consul_member_check(const struct kith_member *m)
+{
+	const bool is_up = is_there(m);
+
+	return (struct kith_consul_check){
+		.prefix = "serfHealth", .name = "Serf Health Status", .type = "", .notes = text_of(""),
+		.id = text_of(""),
+		.status = is_up ? KITH_SERVICE_PASSING : KITH_SERVICE_CRITICAL,
+		.output = text_of(is_up ? "Agent alive and reachable" : "Agent not live or unreachable"),
+	};
+}
+
+/* The note of an offer is of its health, or says why it is in maintenance. */
+uint32_t kith_consul_offer_checks(const struct kith_offer *o,
+				  struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX])
+{
+	const struct kith_service *s = &o->service;
+
+	checks[0] = (struct kith_consul_check){
+		.prefix = "service:", .id = s->id, .type = "", .status = s->health, .notes = text_of(""),
+		.output = s->maintenance ? text_of("") : s->note,
+	};
+	if (!s->maintenance)
+		return 1;
+	checks[1] = (struct kith_consul_check){
+		.prefix = "_service_maintenance:", .id = s->id, .name = "Service Maintenance Mode",
+		.type = "maintenance", .status = KITH_SERVICE_CRITICAL, .notes = s->note,
+		.output = text_of(""),
+	};
+	return 2;
+}
+
+enum kith_service_health kith_consul_health(const struct kith_offer *o)
+{
+	if (!is_there(o->member) || o->service.maintenance)
+		return KITH_SERVICE_CRITICAL;
+	return o->service.health;
+}
+
+/* Of a member's check all of this is empty. */
+static void write_subject(struct kith_writer *w, const struct kith_offer *o)
+{
+	write_bytes(w, "ServiceID", o != NULL ? o->service.id : text_of(""));
+	write_bytes(w, "ServiceName", o != NULL ? o->service.name : text_of(""));
+	kith_write_key(w, "ServiceTags");
+	kith_write_texts(w, o != NULL ? o->service.tags : text_of(""));
+}
+
+static void write_name(struct kith_writer *w, const struct kith_offer *o)
+{
+	char name[KITH_SERVICE_NAME_MAX + 24];
+	struct kith_text t;
+
+	kith_text_init(&t, name, sizeof(name));
+	kith_text_str(&t, "Service '");
+	kith_text_mem(&t, (const char *)o->service.name.p, o->service.name.len);
+	kith_text_str(&t, "' check");
+	kith_write_key_text(w, "Name", name);
+}
+
+/* "10s", "1500ms". */
+static void write_ms(struct kith_writer *w, const char *key, uint32_t ms)
+{
+	const bool is_whole = ms % 1000 == 0;
+	struct kith_text t;
+	char text[16];
+
+	kith_text_init(&t, text, sizeof(text));
+	if (ms > 0) {
+		kith_text_u64(&t, is_whole ? ms / 1000 : ms);
+		kith_text_str(&t, is_whole ? "s" : "ms");
+	}
+	kith_write_key_text(w, key, text);
+}
+
+void kith_consul_write_check(struct kith_writer *w, const struct kith_member *m,
+			     const struct kith_offer *o, const struct kith_consul_check *check,
+			     uint64_t index)
+{
+	char id[KITH_SERVICE_ID_MAX + 32];
+	struct kith_text t;
+
+	kith_text_init(&t, id, sizeof(id));
+	kith_text_str(&t, check->prefix);
+	kith_text_mem(&t, (const char *)check->id.p, check->id.len);
+	kith_write_map(w);
+	kith_write_key_text(w, "Node", m->name);
+	kith_write_key_text(w, "CheckID", id);
+	if (check->name != NULL)
+		kith_write_key_text(w, "Name", check->name);
+	else
+		write_name(w, o);
+	kith_write_key_text(w, "Status", kith_service_health_name(check->status));
+	write_bytes(w, "Notes", check->notes);
+	write_bytes(w, "Output", check->output);
+	write_subject(w, o);
+	kith_write_key_text(w, "Type", check->type);
+	write_ms(w, "Interval", check->interval_ms);
+	write_ms(w, "Timeout", check->timeout_ms);
+	kith_write_key_u64(w, "ExposedPort", 0);
+	write_empty_map(w, "Definition");
+	write_indexes(w, index);
+	kith_write_end(w);
+}
+
+/* --- offers ---------------------------------------------------------------------------------- */
+
+static void write_weights(struct kith_writer *w, const char *key, const struct kith_offer *o)
+{
+	kith_write_key_map(w, key);
+	kith_write_key_u64(w, "Passing", o->service.weight);
+	kith_write_key_u64(w, "Warning", 1);
+	kith_write_end(w);
+}
+
+/* What a service without a mesh says of it. */
+static void write_proxy(struct kith_writer *w, const char *proxy, const char *connect)
+{
+	kith_write_key_map(w, proxy);
+	kith_write_key_text(w, "Mode", "");
+	write_empty_map(w, "MeshGateway");
+	write_empty_map(w, "Expose");
+	kith_write_end(w);
+	write_empty_map(w, connect);
+}
+
+static void write_service(struct kith_writer *w, const struct kith_offer *o)
+{
+	const struct kith_service *s = &o->service;
+
+	write_bytes(w, "ID", s->id);
+	write_bytes(w, "Service", s->name);
+	kith_write_key(w, "Tags");
+	kith_write_texts(w, s->tags);
+	write_bytes(w, "Address", address_of(o));
+	write_tagged_ports(w, "TaggedAddresses", o);
+	kith_write_key(w, "Meta");
+	kith_write_tags(w, s->meta);
+	kith_write_key_u64(w, "Port", s->port);
+	write_weights(w, "Weights", o);
+	kith_write_key_bool(w, "EnableTagOverride", false);
+	write_proxy(w, "Proxy", "Connect");
+}
+
+void kith_consul_write_service(struct kith_writer *w, const char *datacenter, const struct kith_offer *o)
+{
+	kith_write_map(w);
+	write_service(w, o);
+	if (datacenter != NULL)
+		kith_write_key_text(w, "Datacenter", datacenter);
+	else
+		write_indexes(w, o->index);
+	kith_write_end(w);
+}
+
+void kith_consul_write_hashed(struct kith_writer *w, const char *datacenter, const struct kith_offer *o,
+			      const char *hash)
+{
+	kith_write_map(w);
+	write_service(w, o);
+	kith_write_key_text(w, "Datacenter", datacenter);
+	kith_write_key_text(w, "ContentHash", hash);
+	kith_write_end(w);
+}
+
+void kith_consul_write_catalog(struct kith_writer *w, const char *datacenter, const struct kith_offer *o)
+{
+	const struct kith_service *s = &o->service;
+
+	kith_write_map(w);
+	kith_consul_write_key_id(w, "ID", &o->member->mid);
+	kith_write_key_text(w, "Node", o->member->name);
+	write_address(w, o->member);
+	kith_write_key_text(w, "Datacenter", datacenter);
+	write_tagged_hosts(w, o->member);
+	write_meta(w, "NodeMeta", o->member);
+	kith_write_key_text(w, "ServiceKind", "");
+	write_bytes(w, "ServiceID", s->id);
+	write_bytes(w, "ServiceName", s->name);
+	kith_write_key(w, "ServiceTags");
+	kith_write_texts(w, s->tags);
+	write_bytes(w, "ServiceAddress", address_of(o));
+	write_tagged_ports(w, "ServiceTaggedAddresses", o);
+	write_weights(w, "ServiceWeights", o);
+	kith_write_key(w, "ServiceMeta");
+	kith_write_tags(w, s->meta);
+	kith_write_key_u64(w, "ServicePort", s->port);
+	kith_write_key_text(w, "ServiceSocketPath", "");
+	kith_write_key_bool(w, "ServiceEnableTagOverride", false);
+	write_proxy(w, "ServiceProxy", "ServiceConnect");
+	write_indexes(w, o->index);
+	kith_write_end(w);
+}
+
+void kith_consul_write_health(struct kith_writer *w, const char *datacenter, const struct kith_offer *o)
+{
+	const struct kith_consul_check alive = kith_consul_member_check(o->member);
+	struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX];
+	const uint32_t count = kith_consul_offer_checks(o, checks);
+
+	/* All of it has the index of the offer, which changes when anything of it does. */
+	kith_write_map(w);
+	kith_write_key(w, "Node");
+	kith_consul_write_node(w, datacenter, o->member, o->index);
+	kith_write_key(w, "Service");
+	kith_consul_write_service(w, NULL, o);
+	kith_write_key_array(w, "Checks");
+	kith_consul_write_check(w, o->member, NULL, &alive, o->index);
+	for (uint32_t i = 0; i < count; i++)
+		kith_consul_write_check(w, o->member, o, &checks[i], o->index);
+	kith_write_end(w);
+	kith_write_end(w);
+}

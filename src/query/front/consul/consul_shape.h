@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/front/consul/consul_shape.h: members and what they offer, as Consul's clients expect to read them.
+ *
+ *	member             -> Node, Member, and the check serfHealth, which tells whether it is alive
+ *	offer of a member  -> Service, AgentService, CatalogService, and its checks
+ *	both               -> the entry of health/service: {Node, Service, Checks}
+ *
+ * Another host knows the health of an offer and not the single checks behind it, so there is one check
+ * `service:ID` for each, also for what has none of its own: some clients send nobody to a service
+ * without. An offer that is drained has `_service_maintenance:ID` beside it.
+ *
+ * The keys, and which collections may be null, are Consul's. Named ports are tagged addresses. What a
+ * client may compare (CreateIndex, ModifyIndex) is the same while nothing else in the object changes.
+ */
+#ifndef KITH_QUERY_CONSUL_SHAPE_H
+#define KITH_QUERY_CONSUL_SHAPE_H
+
+#include "query/services/directory.h"
+#include "query/codec/out.h"
+
+/* One check in the order in which Consul's clients weigh them: the worst is that of the whole. */
+struct kith_consul_check {
+	const char *prefix; /* CheckID is this, and then the id */
+	struct kith_bytes id;
+	const char *name;   /* NULL: "Service 'NAME' check" */
+	const char *type;
+	enum kith_service_health status;
+	struct kith_bytes notes, output;
+	uint32_t interval_ms, timeout_ms; /* 0: not told */
+};
+enum { KITH_CONSUL_CHECKS_MAX = 2 };
+
+/* serfHealth. */
+struct kith_consul_check kith_consul_member_check(const struct kith_member *m);
+/* Those of an offer alone, without its member's; returns how many. */
+uint32_t kith_consul_offer_checks(const struct kith_offer *o,
+				  struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX]);
+/* The worst of all of them, its member's included. */
+enum kith_service_health kith_consul_health(const struct kith_offer *o);
+
+/* What Consul calls the meta of a node: the member's tags and, unless one is called so, its zone. */
+bool kith_consul_meta(const struct kith_member *m, struct kith_bytes key, struct kith_bytes *value);
+
+/* The id of a member as Consul writes them: stable, and of the form that clients expect. */
+void kith_consul_write_key_id(struct kith_writer *w, const char *key, const struct kith_mid *mid);
+
+/* Each writes one value. `datacenter` is the name that all are in; `index` that of the last change. */
+void kith_consul_write_node(struct kith_writer *w, const char *datacenter, const struct kith_member *m,
+			    uint64_t index);
+void kith_consul_write_member(struct kith_writer *w, const char *datacenter,
+			      const struct kith_member *m);
+/* datacenter NULL: a Service; else an AgentService, which names it. */
+void kith_consul_write_service(struct kith_writer *w, const char *datacenter, const struct kith_offer *o);
+/* An AgentService with the hash that a client waits with. */
+void kith_consul_write_hashed(struct kith_writer *w, const char *datacenter, const struct kith_offer *o,
+			      const char *hash);
+void kith_consul_write_catalog(struct kith_writer *w, const char *datacenter, const struct kith_offer *o);
+/* o NULL: a check of the member. */
+void kith_consul_write_check(struct kith_writer *w, const struct kith_member *m,
+			     const struct kith_offer *o, const struct kith_consul_check *check,
+			     uint64_t index);
+void kith_consul_write_health(struct kith_writer *w, const char *datacenter, const struct kith_offer *o);
+
+#endif

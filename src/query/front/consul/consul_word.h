@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/front/consul/consul_word.h: words as Consul reads them, which is as Go's libraries do: keys of
+ * JSON in any letter case, booleans, durations.
+ */
+#ifndef KITH_QUERY_CONSUL_WORD_H
+#define KITH_QUERY_CONSUL_WORD_H
+
+#include "query/codec/tree.h"
+
+/* The value of a key, written in any letter case and with or without underscores ("ServiceID",
+ * "service_id"); the last one if it comes twice; without tree if it is not there. */
+struct kith_value kith_consul_get(struct kith_value map, const char *key);
+/* 1 t T true TRUE True, and the same of false. */
+KITH_MUST_USE bool kith_consul_bool(struct kith_bytes text, bool *out);
+/* "10s", "1m30s", "1.5h", "0"; units ns us ms s m h. Above a year it is a year. */
+KITH_MUST_USE bool kith_consul_duration(struct kith_bytes text, kith_us *out);
+
+#endif

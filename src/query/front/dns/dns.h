@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/front/dns/dns.h: the DNS's door: bytes of a query in, bytes of the answer out. No I/O and no
+ * clock; the host has the sockets, and says what time it is.
+ *
+ *	query --dns_wire--> question --dns_name--> meaning --dns_answer, dns_service--> records
+ *	--dns_wire--> answer; what the records say is in the directory (query/services/directory.h)
+ *
+ * One answer at a time, in one buffer that is kept; what else grows, grows with the instances that one
+ * service has, and never with what is asked. kith-dns(7) says what is answered.
+ */
+#ifndef KITH_QUERY_DNS_H
+#define KITH_QUERY_DNS_H
+
+#include "query/services/directory.h"
+#include "query/front/dns/dns_name.h"
+#include "query/front/rpc/rpc.h"
+
+/* Columns and kinds as in kith/stats.h. */
+#define KITH_DNS_COUNTERS_BY_KIND(X, NOW) \
+	X(queries, "queries answered") \
+	X(queries_tcp, "queries answered over TCP") \
+	X(truncated, "truncated answers; the client retries over TCP") \
+	X(nxdomain, "NXDOMAIN answers: no such name, or no usable instance") \
+	X(refused, "queries refused: other domains, or zone transfers") \
+	X(malformed, "malformed queries") \
+	X(unsupported, "queries of a kind or version that is not supported") \
+	X(limited, "UDP queries over the source's rate limit; the client retries over TCP") \
+	X(unready, "queries that failed: node not started, out of memory, or host unresolved") \
+	X(ignored, "packets that are not queries") \
+	X(unsent, "answers that the kernel refused to send") \
+	NOW(connections, "TCP connections now") \
+	X(connections_opened, "TCP connections accepted") \
+	X(connections_dropped, "TCP connections closed: over the limit, or malformed data")
+#define KITH_DNS_COUNTERS(X) KITH_DNS_COUNTERS_BY_KIND(X, X)
+struct kith_dns_counters {
+#define X(name, help) uint64_t name;
+	KITH_DNS_COUNTERS(X)
+#undef X
+};
+
+enum kith_dns_prefer {
+	KITH_DNS_PREFER_ANY,     /* all instances, in random order */
+	KITH_DNS_PREFER_ZONE,    /* those of the own zone, unless they are few */
+	KITH_DNS_PREFER_NEAREST, /* the nearest ones, and all that are about as near */
+	KITH_DNS_PREFER_HOST     /* those of this host, unless they are few */
+};
+
+enum {
+	KITH_DNS_QUERY_MAX = 512, /* a question is at most 271 bytes, and what may follow is padding */
+	KITH_DNS_UDP_LEAST = 512, /* an answer so long everybody takes, RFC 1035 */
+	KITH_DNS_UDP_MOST = 4096
+};
+
+/* The known addresses of an outside host name, borrowed until the next lookup. */
+struct kith_dns_lookup {
+	const struct kith_addr *addrs;
+	size_t count;    /* 0: unknown */
+	bool is_pending; /* a better result is expected soon */
+};
+
+/* Must not block. `host` is a valid, non-empty name from the service catalogue. */
+typedef struct kith_dns_lookup (*kith_dns_lookup_f)(void *ctx, struct kith_bytes host);
+
+/* Domains are as kith_dns_domain_read() takes them. */
+struct kith_dns_config {
+	const char *const *domains; /* the first one is that of answers about addresses */
+	size_t domain_count;        /* 1 to KITH_DNS_DOMAINS_MAX */
+	const char *const *networks; /* as kith_dns_network_read() takes them */
+	size_t network_count;       /* 0 to KITH_DNS_NETWORKS_MAX */
+	const char *cluster;        /* its name, borrowed for good; NULL: none that anybody asks by */
+	uint32_t ttl_s, negative_ttl_s;
+	uint16_t udp_limit;         /* KITH_DNS_UDP_LEAST to KITH_DNS_UDP_MOST */
+	enum kith_dns_prefer prefer;
+	uint32_t zone_min;          /* fewer than these are few */
+	bool only_passing;
+};
+
+enum kith_dns_transport {
+	KITH_DNS_UDP,
+	KITH_DNS_UDP_LIMITED, /* the answer says no more than: ask over TCP */
+	KITH_DNS_TCP
+};
+
+struct kith_dns;
+
+/* The directory is borrowed; `seed` is for the order of answers. KITH_EINVAL: a domain; KITH_ENOMEM. */
+KITH_MUST_USE int kith_dns_new(struct kith_dns **dns, const struct kith_dns_config *c,
+			       struct kith_directory *directory, const uint8_t seed[16]);
+void kith_dns_free(struct kith_dns **dns);
+/* Other settings from now on. KITH_EINVAL: a domain, and nothing changed. */
+KITH_MUST_USE int kith_dns_set(struct kith_dns *dns, const struct kith_dns_config *c);
+
+/* The answer, borrowed until the next one; none is due when it is empty. */
+struct kith_bytes kith_dns_answer(struct kith_dns *dns, enum kith_dns_transport transport,
+				  struct kith_rpc_time t, struct kith_bytes query);
+
+/* Like kith_dns_answer(), but returns false and counts nothing while a lookup is pending. The caller
+ * repeats the query when the lookup has settled. */
+KITH_MUST_USE bool kith_dns_try_answer(struct kith_dns *dns, enum kith_dns_transport transport,
+				       struct kith_rpc_time t, struct kith_bytes query,
+				       struct kith_bytes *answer);
+/* Sets the source of addresses for outside host names. Without one, all are unknown. */
+void kith_dns_set_lookup(struct kith_dns *dns, kith_dns_lookup_f lookup, void *ctx);
+
+/* The library that reads and writes messages, with its version. */
+const char *kith_dns_library(void);
+
+/* The host counts its connections there. */
+struct kith_dns_counters *kith_dns_counters(struct kith_dns *dns);
+
+#endif

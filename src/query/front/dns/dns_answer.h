@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/front/dns/dns_answer.h: what is answered to which question: the records of one name, or that
+ * there is none.
+ *
+ *	enter	kith_dns_name_mean() has said what the name is
+ *	then	one function per kind of name writes its records of the type that is asked for, and says
+ *		whether there is such a name
+ *	leave	without a record the SOA of the domain is written, so that it is known for how long
+ */
+#ifndef KITH_QUERY_DNS_ANSWER_H
+#define KITH_QUERY_DNS_ANSWER_H
+
+#include "query/front/dns/dns.h"
+#include "query/front/dns/dns_once.h"
+#include "query/front/dns/dns_pick.h"
+#include "query/front/dns/dns_wire.h"
+
+/* The settings, as they are used. */
+struct kith_dns_settings {
+	struct kith_dns_name domains[KITH_DNS_DOMAINS_MAX];
+	uint8_t domain_count;
+	struct kith_dns_network networks[KITH_DNS_NETWORKS_MAX];
+	uint8_t network_count;
+	const char *cluster; /* "": none */
+	uint32_t ttl_s, negative_ttl_s, zone_min;
+	uint16_t udp_limit;
+	enum kith_dns_prefer prefer;
+	bool only_passing;
+};
+
+/* SRV records shorter than this there are none: two bytes of owner, ten fixed ones, three numbers, and a
+ * target of one label and the end. */
+enum { KITH_DNS_TARGETS_MAX = KITH_DNS_MESSAGE_MAX / (2 + 10 + 6 + 3) };
+
+/* What SRV records point to: where its name lies in the message, and whose addresses are to be added. */
+struct kith_dns_target {
+	uint16_t at;
+	const struct kith_member *member; /* NULL: addr, or none */
+	struct kith_addr addr;            /* family 0: none */
+};
+
+/* One answer under way, and what is kept for the next one. */
+struct kith_dns_answer {
+	struct kith_dns_writer w;
+	struct kith_dns_settings set;
+	struct kith_directory *directory; /* borrowed */
+	struct kith_rng rng;
+	struct kith_near near;
+	struct kith_dns_picked picked;
+	const struct kith_dns_question *q; /* borrowed during an answer, as the meaning */
+	struct kith_dns_meaning meaning;
+	uint32_t unix_s;
+	bool has_memory;
+	kith_dns_lookup_f lookup;
+	void *lookup_ctx;
+	bool has_unknown_host, has_pending_host;
+	struct kith_dns_once places, hosts; /* that the answer names */
+	struct kith_dns_target targets[KITH_DNS_TARGETS_MAX]; /* each host once */
+	uint32_t target_count;
+};
+
+/* Writes the records that answer a->q, whose name `a->meaning` says what it is, and no foreign one; the
+ * rcode. */
+unsigned kith_dns_answer_write(struct kith_dns_answer *a);
+
+/* Normalises the zone part of a name. Returns false if no such zone exists. */
+bool kith_dns_find_zone(const struct kith_dns_answer *a, struct kith_bytes *zone);
+
+/* Returns the member at NAME.node[.ZONE], or NULL. An empty zone matches all zones. */
+const struct kith_member *kith_dns_member(const struct kith_dns_answer *a, struct kith_bytes name,
+					  struct kith_bytes zone);
+
+/* What the last answer was made of, until the next one or the directory's next update. */
+const struct kith_dns_answer *kith_dns_last(const struct kith_dns *dns);
+
+#endif

@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/front/dns/dns_tell.h"
+#include "base/text.h"
+#include "query/front/dns/dns_answer.h"
+#include "query/front/dns/dns_record.h"
+
+#include <ldns/ldns.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { CLASS_IN = 1, RECURSION_DESIRED = 1, TYPE_TEXT_MAX = 16 };
+
+/* --- the question ---------------------------------------------------------------------------- */
+
+/* "web.service" is short for "web.service.kith.internal", unless it ends in a dot. */
+static bool read_name(const struct kith_dns_settings *set, struct kith_bytes text,
+		      struct kith_dns_name *name)
+{
+	struct kith_dns_meaning m;
+
+	name->len = 0;
+	if (!kith_dns_name_read(name, text))
+		return false;
+	kith_dns_name_mean(&m, name, set->domains, set->domain_count);
+	kith_dns_name_claim(&m, name, set->networks, set->network_count);
+	if (m.kind != KITH_DNS_FOREIGN || text.len == 0 || text.p[text.len - 1] == '.')
+		return true;
+	name->len = 0;
+	return kith_dns_name_labels(name, text) && kith_dns_name_end(name, &set->domains[0]);
+}
+
+static bool read_type(struct kith_bytes text, uint16_t *type)
+{
+	char word[TYPE_TEXT_MAX];
+	unsigned number;
+
+	*type = KITH_DNS_TYPE_ANY;
+	if (text.len == 0)
+		return true;
+	if (text.len >= sizeof(word))
+		return false;
+	memcpy(word, text.p, text.len);
+	word[text.len] = '\0';
+	number = (unsigned)ldns_get_rr_type_by_name(word);
+	*type = (uint16_t)number;
+	return number > 0 && number <= UINT16_MAX; /* "TYPE65537" is no A */
+}
+
+/* RFC 1035, 4.1: a header and one question. */
+static struct kith_bytes write_query(uint8_t out[KITH_DNS_QUERY_MAX], const struct kith_dns_name *name,
+				     uint16_t type)
+{
+	const uint8_t header[KITH_DNS_HEADER] = {[2] = RECURSION_DESIRED, [5] = 1};
+	const uint8_t tail[] = {(uint8_t)(type >> 8), (uint8_t)type, 0, CLASS_IN};
+
+	memcpy(out, header, sizeof(header));
+	memcpy(out + sizeof(header), name->b, name->len);
+	memcpy(out + sizeof(header) + name->len, tail, sizeof(tail));
+	return (struct kith_bytes){out, sizeof(header) + name->len + sizeof(tail)};
+}
+
+/* --- records --------------------------------------------------------------------------------- */
+
+/* What ldns writes into memory of its own; "" without it. */
+static void write_owned(struct kith_writer *w, const char *key, char *text)
+{
+	kith_write_key_text(w, key, text != NULL ? text : "");
+	free(text);
+}
+
+/* The fields of its data, with a space between two. */
+static void write_data(struct kith_writer *w, const ldns_rr *rr)
+{
+	char *text = ldns_rr2str(rr), *data = text;
+
+	/* Owner, TTL, class and type come first, each with a tab behind it. */
+	for (int i = 0; i < 4 && data != NULL; i++)
+		data = strchr(data, '\t') != NULL ? strchr(data, '\t') + 1 : NULL;
+	if (data != NULL)
+		data[strcspn(data, "\n")] = '\0';
+	kith_write_key_text(w, "data", data != NULL ? data : "");
+	free(text);
+}
+
+static void write_records(struct kith_writer *w, const char *key, const ldns_rr_list *records)
+{
+	kith_write_key_array(w, key);
+	for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
+		const ldns_rr *rr = ldns_rr_list_rr(records, i);
+
+		kith_write_map(w);
+		write_owned(w, "name", ldns_rdf2str(ldns_rr_owner(rr)));
+		kith_write_key_u64(w, "ttl_s", ldns_rr_ttl(rr));
+		write_owned(w, "type", ldns_rr_type2str(ldns_rr_get_type(rr)));
+		write_data(w, rr);
+		kith_write_end(w);
+	}
+	kith_write_end(w);
+}
+
+/* --- instances ------------------------------------------------------------------------------- */
+
+enum why {
+#define X(upper, word, help) WHY_##upper,
+	KITH_DNS_WHYS(X)
+#undef X
+};
+static const char *const words[] = {
+#define X(upper, word, help) word,
+	KITH_DNS_WHYS(X)
+#undef X
+};
+
+static bool is_picked(const struct kith_dns_picked *p, uint32_t place)
+{
+	for (uint32_t i = 0; i < p->count; i++)
+		if (p->places[i] == place)
+			return true;
+	return false;
+}
+
+static bool has_tag(const struct kith_service *s, struct kith_bytes tag)
+{
+	struct kith_bytes each;
+	size_t at = 0;
+
+	while (kith_text_next(s->tags, &at, &each))
+		if (kith_fold_compare(each, tag) == 0)
+			return true;
+	return false;
+}
+
+static enum why why_of(const struct kith_dns_answer *a, uint32_t place, bool is_answered)
+{
+	const struct kith_offer *o = &a->picked.range.first[place];
+	const struct kith_service *s = &o->service;
+
+	if (is_picked(&a->picked, place))
+		return is_answered ? WHY_NAMED : WHY_TYPE;
+	if (s->maintenance)
+		return WHY_DRAINED;
+	if (s->health == KITH_SERVICE_CRITICAL)
+		return WHY_CRITICAL;
+	if (!kith_service_is_usable(s))
+		return WHY_GONE;
+	if (a->set.only_passing && s->health != KITH_SERVICE_PASSING)
+		return WHY_WARNING;
+	if (a->meaning.zone.len > 0 &&
+	    kith_fold_compare(kith_dns_text(o->member->zone), a->meaning.zone) != 0)
+		return WHY_ZONE;
+	if (a->meaning.has_tag && !has_tag(s, a->meaning.tag))
+		return WHY_TAG;
+	return s->weight == 0 ? WHY_IDLE : WHY_FAR;
+}
+
+static void write_instances(struct kith_writer *w, const struct kith_dns_answer *a, bool is_of_service,
+			    bool is_answered)
+{
+	kith_write_key_array(w, "instances");
+	for (uint32_t i = 0; is_of_service && i < a->picked.range.count; i++) {
+		const struct kith_offer *o = &a->picked.range.first[i];
+
+		kith_write_map(w);
+		kith_write_key_text(w, "node", o->member->name);
+		kith_write_key(w, "id");
+		kith_write_textn(w, (const char *)o->service.id.p, o->service.id.len);
+		kith_write_key_text(w, "why", words[why_of(a, i, is_answered)]);
+		kith_write_end(w);
+	}
+	kith_write_end(w);
+}
+
+/* --- all ------------------------------------------------------------------------------------- */
+
+static int refuse(const char *text, char *why, size_t size)
+{
+	struct kith_text t;
+
+	kith_text_init(&t, why, size);
+	kith_text_str(&t, text);
+	return KITH_EINVAL;
+}
+
+int kith_dns_tell(struct kith_dns *dns, struct kith_rpc_time t, struct kith_bytes name,
+		  struct kith_bytes type, struct kith_writer *w, char *why, size_t size)
+{
+	const struct kith_dns_answer *a = kith_dns_last(dns);
+	uint8_t query[KITH_DNS_QUERY_MAX];
+	struct kith_dns_name wanted;
+	struct kith_bytes answer;
+	ldns_pkt *pkt = NULL;
+	uint16_t number;
+	ldns_pkt_rcode rcode;
+
+	if (!read_name(&a->set, name, &wanted))
+		return refuse("not a DNS name: use labels of 1 to 63 bytes, separated by dots", why, size);
+	if (!read_type(type, &number))
+		return refuse("unknown record type: use a type such as A, AAAA, SRV or TXT", why, size);
+	if (w == NULL)
+		return 0;
+	answer = kith_dns_answer(dns, KITH_DNS_TCP, t, write_query(query, &wanted, number));
+	/* Without memory to read it, it is as if there had been none to write it. */
+	if (ldns_wire2pkt(&pkt, answer.p, answer.len) != LDNS_STATUS_OK)
+		pkt = NULL;
+	rcode = pkt != NULL ? ldns_pkt_get_rcode(pkt) : LDNS_RCODE_SERVFAIL;
+	kith_write_key(w, "name");
+	kith_write_textn(w, (const char *)name.p, name.len);
+	write_owned(w, "type", ldns_rr_type2str((ldns_rr_type)number));
+	write_owned(w, "status", ldns_pkt_rcode2str(rcode));
+	write_records(w, "answers", pkt != NULL ? ldns_pkt_answer(pkt) : NULL);
+	write_records(w, "more", pkt != NULL ? ldns_pkt_additional(pkt) : NULL);
+	write_instances(w, a, a->meaning.kind == KITH_DNS_SERVICE &&
+				      (rcode == LDNS_RCODE_NOERROR || rcode == LDNS_RCODE_NXDOMAIN),
+			pkt != NULL && ldns_rr_list_rr_count(ldns_pkt_answer(pkt)) > 0);
+	ldns_pkt_free(pkt);
+	return 0;
+}

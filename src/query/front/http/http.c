@@ -1,0 +1,504 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/front/http/http.h"
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "base/time.h"
+#include "query/front/rpc/conn.h"
+#include "query/front/http/http_gate.h"
+#include "query/front/http/http_native.h"
+#include "query/front/http/http_page.h"
+#include "query/front/http/http_prometheus.h"
+#include "query/front/http/http_request.h"
+#include "query/codec/limits.h"
+#include "query/codec/tree.h"
+
+#include <string.h>
+
+static const char no_memory[] = "kithd is out of memory";
+
+/* The built-in routes. */
+static const struct kith_http_route *const tables[] = {
+	kith_http_native_routes,
+	kith_http_prometheus_routes,
+	kith_http_page_routes,
+};
+
+struct kith_http {
+	struct kith_http_host host;
+	const struct kith_http_route *const *extra_tables;
+	struct kith_link waiting; /* for a change, or until their time is over */
+	struct kith_link due;     /* to be run again */
+	struct kith_link calling; /* for an answer of the RPC */
+	struct kith_link ready;
+	struct kith_http_counters counters;
+	uint64_t index;           /* of the directory, when those that wait were last run */
+	kith_us looked;           /* when that was */
+	kith_us until;            /* no wait ends before; KITH_NEVER: there is none */
+	kith_us now;
+	uint32_t runs;            /* of handlers in this turn, and */
+	size_t written;           /* the bytes of their answers */
+};
+
+/* --- answering ------------------------------------------------------------------------------- */
+
+void kith_http_answer(struct kith_http_call *c, unsigned status, const char *type)
+{
+	kith_buf_cut(&c->headers, 0);
+	kith_buf_cut(&c->body, 0);
+	c->status = status;
+	c->type = type;
+}
+
+void kith_http_say(struct kith_http_call *c, unsigned status, const char *text)
+{
+	kith_http_answer(c, status, KITH_HTTP_TEXT);
+	kith_buf_add(&c->body, text, strlen(text));
+}
+
+void kith_http_header(struct kith_http_call *c, const char *name, const char *value)
+{
+	kith_buf_add(&c->headers, name, strlen(name) + 1);
+	kith_buf_add(&c->headers, value, strlen(value) + 1);
+}
+
+void kith_http_header_u64(struct kith_http_call *c, const char *name, uint64_t value)
+{
+	struct kith_text t;
+	char text[24];
+
+	kith_text_init(&t, text, sizeof(text));
+	kith_text_u64(&t, value);
+	kith_http_header(c, name, text);
+}
+
+void kith_http_wait(struct kith_http_call *c, kith_us until)
+{
+	KITH_ASSERT(!c->is_over);
+	c->status = 0;
+	c->until = until;
+}
+
+const struct kith_http_arg *kith_http_arg(const struct kith_http_call *c, const char *name)
+{
+	for (uint32_t i = 0; i < c->request.arg_count; i++)
+		if (kith_bytes_are(c->request.args[i].name, name))
+			return &c->request.args[i];
+	return NULL;
+}
+
+/* --- routes ---------------------------------------------------------------------------------- */
+
+static const char *const methods[] = {
+#define X(name) [KITH_HTTP_##name] = #name,
+	KITH_HTTP_METHODS(X)
+#undef X
+};
+
+/* The host sends no body after a HEAD. KITH_HTTP_METHOD_COUNT: it is none of ours. */
+static enum kith_http_method method_of(const char *text)
+{
+	int i = 0;
+
+	if (strcmp(text, "HEAD") == 0)
+		return KITH_HTTP_GET;
+	while (i < KITH_HTTP_METHOD_COUNT && strcmp(text, methods[i]) != 0)
+		i++;
+	return (enum kith_http_method)i;
+}
+
+/* Returns the built-in tables, then the extra ones, then NULL. */
+static const struct kith_http_route *table_at(const struct kith_http *s, size_t i)
+{
+	const size_t built_in = sizeof(tables) / sizeof(tables[0]);
+
+	return i < built_in ? tables[i] : s->extra_tables[i - built_in];
+}
+
+const struct kith_http_route *kith_http_route_at(const struct kith_http *s, size_t i)
+{
+	const struct kith_http_route *route;
+
+	for (size_t j = 0; (route = table_at(s, j)) != NULL; j++)
+		for (; route->path != NULL; route++)
+			if (i-- == 0)
+				return route;
+	return NULL;
+}
+
+/* Sets the route, or answers that there is none; `allowed` gets a bit for each method of the path. */
+static bool find_route(struct kith_http_call *c, unsigned *allowed)
+{
+	const struct kith_http_route *route;
+
+	for (size_t i = 0; (route = table_at(c->server, i)) != NULL; i++)
+		for (; route->path != NULL; route++) {
+			if (!kith_http_path_fits(&c->request, route->path, c->params))
+				continue;
+			*allowed |= 1u << route->method;
+			if (route->method == c->request.method) {
+				c->route = route;
+				return true;
+			}
+		}
+	return false;
+}
+
+/* Clients of Consul write the slashes of a name as they are, and it is always the end of the path. */
+static bool find_named_route(struct kith_http_call *c, unsigned *allowed)
+{
+	while (!find_route(c, allowed))
+		if (*allowed != 0 || !kith_http_path_join(&c->request))
+			return false;
+	return true;
+}
+
+/* What is wrong before a handler could say so, in the form that the path's clients read. */
+static void fail(struct kith_http_call *c, unsigned status, const char *code, const char *message,
+		 const char *hint)
+{
+	if (c->request.segment_count > 0 && kith_bytes_are(c->request.segments[0], "kith"))
+		kith_http_native_refuse(c, status, code, message, hint);
+	else
+		kith_http_say(c, status, message);
+}
+
+static void refuse_method(struct kith_http_call *c, const char *method, unsigned allowed)
+{
+	char list[64], text[64];
+	struct kith_text l, t;
+
+	kith_text_init(&l, list, sizeof(list));
+	kith_text_str(&l, "OPTIONS");
+	for (int i = 0; i < KITH_HTTP_METHOD_COUNT; i++)
+		if ((allowed & 1u << i) != 0) {
+			kith_text_str(&l, ",");
+			kith_text_str(&l, methods[i]);
+		}
+	kith_text_init(&t, text, sizeof(text));
+	kith_text_str(&t, "method ");
+	kith_text_mem(&t, method, strnlen(method, 16));
+	kith_text_str(&t, " not allowed");
+	if (strcmp(method, "OPTIONS") == 0)
+		kith_http_answer(c, 200, NULL);
+	else
+		fail(c, 405, "usage", text, list);
+	kith_http_header(c, "Allow", list);
+}
+
+/* Older clients of Consul show the token in the address. */
+static enum kith_http_right right_of(const struct kith_http_call *c, const struct kith_http_asked *asked)
+{
+	const struct kith_http_arg *token = kith_http_arg(c, "token");
+	struct kith_http_asked shown = *asked;
+	char text[256];
+
+	if (shown.token == NULL && token != NULL && token->value.len < sizeof(text)) {
+		memcpy(text, token->value.p, token->value.len);
+		text[token->value.len] = '\0';
+		shown.token = text;
+	}
+	return kith_http_right_of(&shown, c->host->token);
+}
+
+/* True: it has a route and may go it. */
+static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
+{
+	const enum kith_http_right right = right_of(c, asked);
+	unsigned allowed = 0;
+
+	if (right == KITH_HTTP_FOREIGN)
+		fail(c, 403, "not_allowed", "the Origin or Host header does not match this host",
+		     "use 127.0.0.1 or localhost, or send the token");
+	else if (right == KITH_HTTP_NOTHING)
+		fail(c, 401, "not_allowed", "a request from another host needs the token in http.token-file",
+		     "Authorization: Bearer TOKEN");
+	else if (!find_named_route(c, &allowed) && allowed == 0)
+		fail(c, 404, "unknown_call", "unknown path", "GET /kith/v1/openapi.json lists all routes");
+	else if (c->route == NULL)
+		refuse_method(c, asked->method, allowed);
+	else if (c->route->is_change && right != KITH_HTTP_CHANGE && !c->host->is_loopback_trusted)
+		fail(c, 403, "not_allowed", "a change over TCP needs the token in http.token-file",
+		     "send Authorization: Bearer TOKEN, or use the unix socket");
+	else
+		return true;
+	return false;
+}
+
+/* --- calls ----------------------------------------------------------------------------------- */
+
+static void move(struct kith_http_call *c, struct kith_link *list)
+{
+	kith_list_remove(&c->link);
+	kith_list_append(list, &c->link);
+}
+
+/* The node has its own work in each turn of the loop. */
+static bool has_turn(const struct kith_http *s)
+{
+	return s->runs < KITH_HTTP_TURN && s->written < KITH_HTTP_TURN_BYTES;
+}
+
+static void begin_turn(struct kith_http *s)
+{
+	s->runs = 0;
+	s->written = 0;
+}
+
+/* The calls of the RPC look for themselves, if they have to: a ping must not wait for that. Nor does who
+ * waits, for whom it was done. */
+static bool has_directory(const struct kith_http_call *c, kith_us now)
+{
+	bool is_waited_for;
+
+	return c->until != KITH_NEVER || kith_http_native_call(c->route, &is_waited_for) != NULL ||
+	       kith_directory_follow(c->host->directory, now) == 0;
+}
+
+static void run(struct kith_http_call *c, struct kith_rpc_time t)
+{
+	struct kith_http *s = c->server;
+
+	c->t = t;
+	c->is_over = t.now >= c->until;
+	kith_http_answer(c, 0, NULL);
+	if (has_directory(c, t.now))
+		c->route->run(c);
+	else
+		kith_http_say(c, 503, no_memory);
+	if (c->body.bad || c->headers.bad)
+		kith_http_say(c, 503, no_memory);
+	s->runs++;
+	s->written += c->body.len;
+	if (c->status != 0) {
+		move(c, &s->ready);
+		return;
+	}
+	move(c, c->conn != NULL ? &s->calling : &s->waiting);
+	if (c->conn == NULL)
+		s->until = kith_us_min(s->until, c->until);
+}
+
+struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t,
+				     const struct kith_http_asked *asked, void *user)
+{
+	static const char malformed[] = "the path or query string is malformed";
+	const struct kith_alloc *alloc = s->host.directory->alloc;
+	struct kith_http_call *c = kith_mem_new(alloc, 1, sizeof(*c));
+	int rc;
+
+	if (c == NULL)
+		return NULL;
+	s->now = t.now;
+	c->host = &s->host;
+	c->server = s;
+	c->user = user;
+	c->until = KITH_NEVER;
+	kith_buf_init(&c->headers, alloc, KITH_HTTP_HEADERS_MAX);
+	kith_buf_init(&c->body, alloc, KITH_RPC_OUT_MAX);
+	kith_buf_init(&c->packed, alloc, KITH_RPC_BODY_MAX);
+	rc = kith_http_target_read(asked->target, alloc, &c->request, &c->memory);
+	c->request.method = method_of(asked->method);
+	c->request.from = asked->from;
+	c->request.accept = asked->accept;
+	c->request.body = asked->body;
+	if (rc == KITH_ENOMEM)
+		kith_http_say(c, 503, no_memory);
+	else if (rc != 0 && strncmp(asked->target, "/kith/", 6) == 0)
+		kith_http_native_refuse(c, 400, "usage", malformed, "");
+	else if (rc != 0)
+		kith_http_say(c, 400, malformed);
+	else if (admit(c, asked)) {
+		if (has_turn(s))
+			run(c, t);
+		else
+			move(c, &s->due);
+		return c;
+	}
+	move(c, &s->ready);
+	return c;
+}
+
+/* As it is closed, since most are answered at once, and never among the ready ones. */
+static void count(struct kith_http_counters *counters, unsigned status)
+{
+	counters->answers += status != 0;
+	counters->refused += status >= 400 && status < 500;
+	counters->failed += status >= 500;
+}
+
+void kith_http_close(struct kith_http_call **call)
+{
+	struct kith_http_call *c = *call;
+	const struct kith_alloc *alloc;
+
+	if (c == NULL)
+		return;
+	alloc = c->host->directory->alloc;
+	count(&c->server->counters, c->status);
+	kith_list_remove(&c->link);
+	kith_buf_fini(&c->headers);
+	kith_buf_fini(&c->body);
+	if (c->tree != NULL)
+		kith_tree_free(&c->tree);
+	kith_buf_fini(&c->packed);
+	kith_rpc_close(&c->conn);
+	kith_mem_free(alloc, c->memory);
+	kith_mem_free(alloc, c);
+	*call = NULL;
+}
+
+static struct kith_http_call *first_of(struct kith_link *list)
+{
+	return kith_list_is_empty(list) ? NULL : KITH_CONTAINER(list->next, struct kith_http_call, link);
+}
+
+struct kith_http_call *kith_http_ready(struct kith_http *s)
+{
+	struct kith_http_call *c = first_of(&s->ready);
+
+	if (c != NULL)
+		kith_list_remove(&c->link);
+	return c;
+}
+
+struct kith_http_counters kith_http_counted(const struct kith_http *s)
+{
+	struct kith_http_counters counted = s->counters;
+
+	for (const struct kith_link *link = s->waiting.next; link != &s->waiting; link = link->next)
+		counted.waiting++;
+	return counted;
+}
+
+/* --- time ------------------------------------------------------------------------------------ */
+
+/* Whose time is over, or everybody, is to be run again. */
+static void call_up(struct kith_http *s, kith_us now, bool is_everybody)
+{
+	struct kith_link *link = s->waiting.next, *next;
+
+	s->until = KITH_NEVER;
+	for (; link != &s->waiting; link = next) {
+		struct kith_http_call *c = KITH_CONTAINER(link, struct kith_http_call, link);
+
+		next = link->next;
+		if (is_everybody || now >= c->until)
+			move(c, &s->due);
+		else
+			s->until = kith_us_min(s->until, c->until);
+	}
+}
+
+/* Those that the RPC has answered meanwhile. */
+static void collect(struct kith_http *s)
+{
+	struct kith_link *link = s->calling.next, *next;
+
+	for (; link != &s->calling; link = next) {
+		struct kith_http_call *c = KITH_CONTAINER(link, struct kith_http_call, link);
+
+		next = link->next;
+		if (kith_conn_is_answered(c->conn))
+			move(c, &s->due);
+	}
+}
+
+/* Thousands wait for the same thing: whoever asks word for word what was just answered gets a copy. The
+ * types that a client takes make no difference to anything that is waited for. */
+static bool is_answered_by(const struct kith_http_call *c, const struct kith_http_call *last, kith_us now)
+{
+	return last != NULL && last->status == 200 && c->conn == NULL && c->until != KITH_NEVER &&
+	       last->until != KITH_NEVER && c->route == last->route &&
+	       kith_http_is_same(&c->request, &last->request) && (now >= c->until) == last->is_over;
+}
+
+static void copy_answer(struct kith_http_call *c, const struct kith_http_call *last)
+{
+	kith_http_answer(c, last->status, last->type);
+	kith_buf_add(&c->headers, last->headers.p, last->headers.len);
+	kith_buf_add(&c->body, last->body.p, last->body.len);
+	if (c->body.bad || c->headers.bad)
+		kith_http_say(c, 503, no_memory);
+	c->server->runs++;
+	c->server->written += c->body.len;
+	move(c, &c->server->ready);
+}
+
+void kith_http_tick(struct kith_http *s, struct kith_rpc_time t)
+{
+	const struct kith_http_call *last = NULL; /* it stays until the host has it */
+	struct kith_directory *d = s->host.directory;
+	struct kith_http_call *c;
+
+	s->now = t.now;
+	if (!kith_list_is_empty(&s->waiting) && t.now >= kith_us_add(s->looked, KITH_HTTP_LOOK_GAP) &&
+	    !kith_directory_is_current(d)) {
+		s->looked = t.now;
+		/* Without memory it is as it was, until the next look. */
+		(void)!kith_directory_follow(d, t.now);
+	}
+	if (d->index != s->index || t.now >= s->until)
+		call_up(s, t.now, d->index != s->index);
+	s->index = d->index;
+	collect(s);
+	begin_turn(s); /* whoever asks all the time does not stop those that wait */
+	while (has_turn(s) && (c = first_of(&s->due)) != NULL) {
+		if (is_answered_by(c, last, t.now)) {
+			copy_answer(c, last);
+		} else {
+			run(c, t);
+			last = c;
+		}
+	}
+	begin_turn(s);
+}
+
+kith_us kith_http_deadline(const struct kith_http *s)
+{
+	/* A request that came since the last tick may have brought the directory up to date. */
+	if (!kith_list_is_empty(&s->due) ||
+	    (!kith_list_is_empty(&s->waiting) && s->host.directory->index != s->index))
+		return s->now;
+	if (!kith_list_is_empty(&s->waiting) && !kith_directory_is_current(s->host.directory))
+		return kith_us_add(s->looked, KITH_HTTP_LOOK_GAP);
+	return s->until;
+}
+
+/* --- life ------------------------------------------------------------------------------------ */
+
+int kith_http_new(struct kith_http **out, const struct kith_http_host *host,
+		  const struct kith_http_route *const *extra_tables)
+{
+	struct kith_http *s = kith_mem_new(host->directory->alloc, 1, sizeof(*s));
+
+	if (s == NULL)
+		return KITH_ENOMEM;
+	s->host = *host;
+	s->extra_tables = extra_tables;
+	s->index = host->directory->index;
+	s->until = KITH_NEVER;
+	kith_list_init(&s->waiting);
+	kith_list_init(&s->due);
+	kith_list_init(&s->calling);
+	kith_list_init(&s->ready);
+	*out = s;
+	return 0;
+}
+
+void kith_http_free(struct kith_http **http)
+{
+	struct kith_http *s = *http;
+	struct kith_link *const lists[] = {&s->waiting, &s->due, &s->calling, &s->ready};
+
+	if (s == NULL)
+		return;
+	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
+		while (!kith_list_is_empty(lists[i])) {
+			struct kith_http_call *c = first_of(lists[i]);
+
+			kith_http_close(&c);
+		}
+	kith_mem_free(s->host.directory->alloc, s);
+	*http = NULL;
+}

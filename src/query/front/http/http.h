@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/front/http/http.h: HTTP's door: a whole request in, a whole answer out. No I/O and no clock;
+ * the daemon has the sockets (daemon/net/http.c) and says what time it is.
+ *
+ *	request --http_request--> path, arguments --http_gate--> who may --http.c--> the route
+ *	--its handler--> status, headers, body
+ *
+ * A route is a row of a table, and a table belongs to who answers its rows: http_native.c has kith's own,
+ * which are made from the table of calls. http.c lists the tables; the daemon adds Consul's.
+ * To add a route: a row and a handler,
+ *
+ *	static void services(struct kith_http_call *c)
+ *	{
+ *		const struct kith_offer_range range = kith_directory_offers(d, c->params[0]);
+ *		struct kith_writer w;
+ *
+ *		if (range.index <= asked && !c->is_over) {
+ *			kith_http_wait(c, until);    a long poll: from the start again when something
+ *			return;                      has changed, and once more when the time is over
+ *		}
+ *		kith_http_answer(c, 200, KITH_HTTP_JSON);
+ *		kith_write_init(&w, &kith_form_json, &c->body);
+ *		...
+ *	}
+ *
+ * The directory is recent when a handler runs (kith_directory_follow()); kith's own calls see to that
+ * themselves. What a handler has written before it waits is forgotten.
+ *
+ * The host's loop:
+ *
+ *	request complete:  c = kith_http_ask(s, t, &asked, user);
+ *	always at the end: kith_http_tick(s, t);
+ *	then:              while ((c = kith_http_ready(s)) != NULL)
+ *	                           send c->status, the headers, c->body; kith_http_close(&c)
+ *	client gone:       kith_http_close(&c);
+ *	wait until:        kith_http_deadline(s)
+ */
+#ifndef KITH_QUERY_HTTP_H
+#define KITH_QUERY_HTTP_H
+
+#include "base/list.h"
+#include "query/codec/buf.h"
+#include "query/services/directory.h"
+#include "query/codec/out.h"
+#include "query/front/rpc/rpc.h"
+#include "query/codec/tree.h"
+
+#define KITH_HTTP_JSON "application/json"
+#define KITH_HTTP_TEXT "text/plain; charset=utf-8"
+
+enum { KITH_HTTP_PARAMS_MAX = 2 }; /* in the pattern of a route */
+
+#define KITH_HTTP_METHODS(X) \
+	X(GET) \
+	X(PUT) \
+	X(POST) \
+	X(DELETE)
+enum kith_http_method {
+#define X(name) KITH_HTTP_##name,
+	KITH_HTTP_METHODS(X)
+#undef X
+	KITH_HTTP_METHOD_COUNT
+};
+
+/* Columns and kinds as in kith/stats.h. */
+#define KITH_HTTP_COUNTERS_BY_KIND(X, NOW) \
+	X(answers, "requests answered") \
+	X(refused, "requests answered with 4xx: invalid, unknown or not allowed") \
+	X(failed, "requests answered with 5xx: not carried out") \
+	NOW(waiting, "blocking requests waiting now")
+struct kith_http_counters {
+#define X(name, help) uint64_t name;
+	KITH_HTTP_COUNTERS_BY_KIND(X, X)
+#undef X
+};
+
+/* Where a request came from, which decides what it may. */
+enum kith_http_from {
+	KITH_HTTP_UNIX,     /* the daemon's own socket: everything */
+	KITH_HTTP_LOOPBACK, /* looks without a token */
+	KITH_HTTP_NETWORK   /* shows a token for everything */
+};
+
+/* A request as it was received: all borrowed until the call is closed; headers that are missing are
+ * NULL. */
+struct kith_http_asked {
+	enum kith_http_from from;
+	const char *method, *target;
+	const char *host, *origin, *token;
+	const char *accept;      /* the types that the client takes */
+	struct kith_bytes body;
+};
+
+/* "?name=value", both decoded. Without "=" the value has no bytes. */
+struct kith_http_arg {
+	struct kith_bytes name, value;
+};
+
+struct kith_http_request {
+	enum kith_http_method method;
+	enum kith_http_from from;
+	struct kith_bytes *segments;       /* of the path, each decoded by itself */
+	const struct kith_http_arg *args;  /* in their order, also those that come again */
+	uint32_t segment_count, arg_count;
+	const char *accept;                /* as it was asked; may be NULL */
+	struct kith_bytes body;
+};
+
+/* What the daemon lends; all is borrowed as long as the server lives. */
+struct kith_http_host {
+	struct kith_node *node;
+	struct kith_directory *directory;
+	struct kith_offers *offers;
+	struct kith_rpc *rpc;
+	const char *cluster; /* name */
+	const char *version; /* of the daemon */
+	const char *token;   /* that allows changes over TCP, and all from the network; "": none does */
+	bool is_loopback_trusted; /* changes over TCP, too, need no token if they come from this host */
+};
+
+struct kith_http;
+struct kith_http_call;
+
+struct kith_http_route {
+	enum kith_http_method method;
+	const char *path; /* "/v1/health/service/:name"; NULL ends a table */
+	bool is_change;
+	void (*run)(struct kith_http_call *c);
+	const char *help; /* a line */
+};
+
+/* One request, from its arrival until its answer is sent. */
+struct kith_http_call {
+	const struct kith_http_host *host;
+	struct kith_http_request request;
+	struct kith_bytes params[KITH_HTTP_PARAMS_MAX]; /* what stands for ":..." in the path, in order */
+	struct kith_rpc_time t;
+	bool is_over; /* the time that was waited for is over: it has to be answered */
+
+	/* The answer. */
+	unsigned status;
+	const char *type;        /* of the body; borrowed; NULL: there is no body */
+	struct kith_buf headers; /* name NUL value NUL, ... */
+	struct kith_buf body;
+
+	/* http.c's own. */
+	struct kith_http *server;
+	const struct kith_http_route *route;
+	void *user;              /* the host's */
+	struct kith_link link;   /* in the list of those that wait, or that are ready */
+	kith_us until;
+	void *memory;            /* owned: path and arguments */
+	struct kith_buf packed;  /* the body as msgpack, and */
+	struct kith_tree *tree;  /* owned: as values; both made when it is asked for */
+	struct kith_rpc_conn *conn; /* owned: of a call of the RPC that is answered later (http_native.c) */
+	uint64_t known;          /* the index that the client has */
+};
+
+/* --- for handlers ---------------------------------------------------------------------------- */
+
+/* Begins an answer: what was written before is gone. */
+void kith_http_answer(struct kith_http_call *c, unsigned status, const char *type);
+/* A whole answer of plain text. */
+void kith_http_say(struct kith_http_call *c, unsigned status, const char *text);
+void kith_http_header(struct kith_http_call *c, const char *name, const char *value);
+void kith_http_header_u64(struct kith_http_call *c, const char *name, uint64_t value);
+/* Not now: runs the handler again when the directory has changed, and at `until` at the latest. */
+void kith_http_wait(struct kith_http_call *c, kith_us until);
+/* The first argument of a name, or NULL. */
+const struct kith_http_arg *kith_http_arg(const struct kith_http_call *c, const char *name);
+
+/* The body as a value, whatever it says that it is; nil without one. Borrowed until the call is closed.
+ * KITH_EMALFORMED: it is no JSON; KITH_ETOOBIG, KITH_ENOMEM; `why` (of 128 bytes or more) says where and
+ * what. */
+KITH_MUST_USE int kith_http_body(struct kith_http_call *c, struct kith_value *out, char *why, size_t size);
+
+/* All routes of all tables; NULL after the last. */
+const struct kith_http_route *kith_http_route_at(const struct kith_http *s, size_t i);
+
+/* --- for the daemon -------------------------------------------------------------------------- */
+
+/* Serves the built-in routes and `extra_tables`, a borrowed list that ends with NULL. May return
+ * KITH_ENOMEM. */
+KITH_MUST_USE int kith_http_new(struct kith_http **s, const struct kith_http_host *host,
+				const struct kith_http_route *const *extra_tables);
+/* Frees every call still open, too. */
+void kith_http_free(struct kith_http **s);
+/* A request is complete. NULL: no memory. */
+struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t,
+				     const struct kith_http_asked *asked, void *user);
+/* The next call that has its answer; it stays the host's until it is closed. NULL: none. */
+struct kith_http_call *kith_http_ready(struct kith_http *s);
+void kith_http_close(struct kith_http_call **c);
+struct kith_http_counters kith_http_counted(const struct kith_http *s);
+/* Time passed, or the node changed. */
+void kith_http_tick(struct kith_http *s, struct kith_rpc_time t);
+kith_us kith_http_deadline(const struct kith_http *s);
+
+#endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/front/http/http_gate.h: who may ask what over HTTP.
+ *
+ *	the unix socket       everything: its mode and group decide who reaches it
+ *	with the token        everything
+ *	loopback, without     may look
+ *	the network, without  nothing
+ *
+ * A browser on this host reaches loopback, too, for whoever wrote the page that it shows. So a request
+ * without the token must be for this host by its address, or for localhost: a name that somebody else's
+ * DNS turns to 127.0.0.1 is refused (DNS rebinding). And a page of another origin is refused.
+ */
+#ifndef KITH_QUERY_HTTP_GATE_H
+#define KITH_QUERY_HTTP_GATE_H
+
+#include "query/front/http/http.h"
+
+enum kith_http_right {
+	KITH_HTTP_NOTHING,
+	KITH_HTTP_FOREIGN, /* nothing: it is a page of somebody else's that asks */
+	KITH_HTTP_LOOK,
+	KITH_HTTP_CHANGE
+};
+
+/* `wanted` is the token of the configuration, "" if there is none. */
+enum kith_http_right kith_http_right_of(const struct kith_http_asked *asked, const char *wanted);
+
+#endif

@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/front/http/http_openapi.h"
+#include "query/codec/calls.h"
+#include "query/front/http/http_native.h"
+#include "query/codec/json.h"
+#include "query/front/rpc/table.h"
+
+#include <string.h>
+
+/* --- arguments ------------------------------------------------------------------------------- */
+
+/* Columns: type, its name there, that of its items, that of its values; "": it has none. */
+#define SCHEMAS(X) \
+	X(TEXT, "string", "", "") \
+	X(BYTES, "string", "", "") \
+	X(TEXTS, "array", "string", "") \
+	X(TEXT_MAP, "object", "", "string") \
+	X(UINT_MAP, "object", "", "integer") \
+	X(MAPS, "array", "object", "") \
+	X(UINT, "integer", "", "") \
+	X(INT, "integer", "", "") \
+	X(BOOL, "boolean", "", "")
+
+static void write_type(struct kith_writer *w, const char *key, const char *type)
+{
+	if (type[0] == '\0')
+		return;
+	kith_write_key_map(w, key);
+	kith_write_key_text(w, "type", type);
+	kith_write_end(w);
+}
+
+static void write_schema(struct kith_writer *w, enum kith_arg_type type)
+{
+	static const struct {
+		const char *type, *items, *values;
+	} schemas[] = {
+#define X(upper, type, items, values) [KITH_ARG_##upper] = {type, items, values},
+		SCHEMAS(X)
+#undef X
+	};
+
+	kith_write_map(w);
+	kith_write_key_text(w, "type", schemas[type].type);
+	write_type(w, "items", schemas[type].items);
+	write_type(w, "additionalProperties", schemas[type].values);
+	kith_write_end(w);
+}
+
+static void write_parameter(struct kith_writer *w, const char *name, size_t len, bool is_in_path,
+			    enum kith_arg_type type)
+{
+	kith_write_map(w);
+	kith_write_key(w, "name");
+	kith_write_textn(w, name, len);
+	kith_write_key_text(w, "in", is_in_path ? "path" : "query");
+	kith_write_key_bool(w, "required", is_in_path);
+	kith_write_key(w, "schema");
+	write_schema(w, type);
+	kith_write_end(w);
+}
+
+/* Whether the path has the argument in it. */
+static bool is_in_path(const char *path, const char *name)
+{
+	const size_t len = strlen(name);
+
+	while ((path = strchr(path, ':')) != NULL)
+		if (strncmp(++path, name, len) == 0 && (path[len] == '/' || path[len] == '\0'))
+			return true;
+	return false;
+}
+
+/* What a look takes in its target, a change takes in its body. */
+static void write_parameters(struct kith_writer *w, const struct kith_http_route *route,
+			     const struct kith_call *call, bool is_waited_for)
+{
+	const char *p = route->path;
+
+	kith_write_key_array(w, "parameters");
+	while ((p = strchr(p, ':')) != NULL) {
+		const size_t len = strcspn(++p, "/");
+
+		write_parameter(w, p, len, true, KITH_ARG_TEXT);
+	}
+	if (call != NULL && !route->is_change)
+		for (const struct kith_arg *arg = call->args; arg != NULL && arg->name != NULL; arg++)
+			if (!is_in_path(route->path, arg->name))
+				write_parameter(w, arg->name, strlen(arg->name), false, arg->type);
+	if (is_waited_for && kith_call_arg(call, (struct kith_bytes){(const uint8_t *)"from", 4}) == NULL) {
+		write_parameter(w, "index", strlen("index"), false, KITH_ARG_UINT);
+		write_parameter(w, "wait_ms", strlen("wait_ms"), false, KITH_ARG_UINT);
+	}
+	kith_write_end(w);
+}
+
+static void write_properties(struct kith_writer *w, const struct kith_http_route *route,
+			     const struct kith_call *call, bool only_names)
+{
+	for (const struct kith_arg *arg = call->args; arg != NULL && arg->name != NULL; arg++) {
+		if (is_in_path(route->path, arg->name))
+			continue;
+		if (!only_names) {
+			kith_write_key(w, arg->name);
+			write_schema(w, arg->type);
+		} else if (arg->is_required) {
+			kith_write_text(w, arg->name);
+		}
+	}
+}
+
+/* An empty "required" is not allowed there. */
+static bool requires_any(const struct kith_http_route *route, const struct kith_call *call)
+{
+	for (const struct kith_arg *arg = call->args; arg != NULL && arg->name != NULL; arg++)
+		if (arg->is_required && !is_in_path(route->path, arg->name))
+			return true;
+	return false;
+}
+
+static void write_body(struct kith_writer *w, const struct kith_http_route *route,
+		       const struct kith_call *call)
+{
+	const bool is_required = requires_any(route, call);
+
+	kith_write_key_map(w, "requestBody");
+	kith_write_key_bool(w, "required", is_required);
+	kith_write_key_map(w, "content");
+	kith_write_key_map(w, KITH_HTTP_JSON);
+	kith_write_key_map(w, "schema");
+	kith_write_key_text(w, "type", "object");
+	kith_write_key_map(w, "properties");
+	write_properties(w, route, call, false);
+	kith_write_end(w);
+	if (is_required) {
+		kith_write_key_array(w, "required");
+		write_properties(w, route, call, true);
+		kith_write_end(w);
+	}
+	for (int i = 0; i < 4; i++)
+		kith_write_end(w);
+}
+
+/* --- answers --------------------------------------------------------------------------------- */
+
+static void write_response(struct kith_writer *w, const char *status, const char *description,
+			   const char *schema)
+{
+	kith_write_key_map(w, status);
+	kith_write_key_text(w, "description", description);
+	if (schema != NULL) {
+		kith_write_key_map(w, "content");
+		kith_write_key_map(w, KITH_HTTP_JSON);
+		kith_write_key_map(w, "schema");
+		kith_write_key_text(w, "$ref", schema);
+		for (int i = 0; i < 3; i++)
+			kith_write_end(w);
+	}
+	kith_write_end(w);
+}
+
+static void write_responses(struct kith_writer *w, bool is_native)
+{
+	kith_write_key_map(w, "responses");
+	write_response(w, "200", "the result", is_native ? "#/components/schemas/Answer" : NULL);
+	write_response(w, "default", "an error", is_native ? "#/components/schemas/Refusal" : NULL);
+	kith_write_end(w);
+}
+
+/* --- the document ---------------------------------------------------------------------------- */
+
+static void write_operation(struct kith_writer *w, const struct kith_http_route *route)
+{
+	static const char *const methods[] = {"get", "put", "post", "delete"};
+	bool is_waited_for = false;
+	const struct kith_call *call = kith_http_native_call(route, &is_waited_for);
+
+	kith_write_key_map(w, methods[route->method]);
+	if (call != NULL)
+		kith_write_key_text(w, "operationId", call->name);
+	kith_write_key_text(w, "summary", route->help);
+	write_parameters(w, route, call, is_waited_for);
+	if (call != NULL && route->is_change && call->args != NULL)
+		write_body(w, route, call);
+	write_responses(w, call != NULL);
+	kith_write_end(w);
+}
+
+/* "/members/:name" is "/members/{name}" there. */
+static void write_path(struct kith_writer *w, const char *path)
+{
+	char text[128];
+	size_t len = 0;
+
+	while (*path != '\0' && len + 2 < sizeof(text)) {
+		const size_t n = *path == ':' ? strcspn(path, "/") : 1;
+
+		text[len++] = *path == ':' ? '{' : *path;
+		for (size_t i = 1; i < n && len + 2 < sizeof(text); i++)
+			text[len++] = path[i];
+		if (*path == ':')
+			text[len++] = '}';
+		path += n;
+	}
+	kith_write_keyn(w, text, len);
+}
+
+static bool is_first_of_path(const struct kith_http *s, size_t i)
+{
+	for (size_t j = 0; j < i; j++)
+		if (strcmp(kith_http_route_at(s, j)->path, kith_http_route_at(s, i)->path) == 0)
+			return false;
+	return true;
+}
+
+static void write_paths(struct kith_writer *w, const struct kith_http *s)
+{
+	const struct kith_http_route *route, *other;
+
+	kith_write_key_map(w, "paths");
+	for (size_t i = 0; (route = kith_http_route_at(s, i)) != NULL; i++) {
+		if (!is_first_of_path(s, i))
+			continue;
+		write_path(w, route->path);
+		kith_write_map(w);
+		for (size_t j = i; (other = kith_http_route_at(s, j)) != NULL; j++)
+			if (strcmp(other->path, route->path) == 0)
+				write_operation(w, other);
+		kith_write_end(w);
+	}
+	kith_write_end(w);
+}
+
+static void write_property(struct kith_writer *w, const char *name, const char *type,
+			   const char *description)
+{
+	kith_write_key_map(w, name);
+	kith_write_key_text(w, "type", type);
+	if (description[0] != '\0')
+		kith_write_key_text(w, "description", description);
+	kith_write_end(w);
+}
+
+static void begin_schema(struct kith_writer *w, const char *name)
+{
+	kith_write_key_map(w, name);
+	kith_write_key_text(w, "type", "object");
+	kith_write_key_map(w, "properties");
+	write_property(w, "v", "integer", "");
+	write_property(w, "ok", "boolean", "");
+}
+
+static void write_components(struct kith_writer *w)
+{
+	kith_write_key_map(w, "components");
+	kith_write_key_map(w, "schemas");
+	begin_schema(w, "Answer");
+	write_property(w, "index", "integer", "index of the last change to the result");
+	write_property(w, "age_ms", "integer", "maximum age of this view; null if no other member has answered yet");
+	write_property(w, "isolated", "boolean", "this host may be cut off from the others");
+	kith_write_end(w);
+	kith_write_end(w);
+	begin_schema(w, "Refusal");
+	kith_write_key_map(w, "error");
+	kith_write_key_text(w, "type", "object");
+	kith_write_key_map(w, "properties");
+	write_property(w, "code", "string", "");
+	write_property(w, "message", "string", "");
+	write_property(w, "hint", "string", "suggested fix; may be empty");
+	for (int i = 0; i < 6; i++)
+		kith_write_end(w);
+}
+
+void kith_http_openapi(struct kith_http_call *c)
+{
+	struct kith_writer w;
+
+	kith_http_answer(c, 200, KITH_HTTP_JSON);
+	kith_write_init(&w, &kith_form_json, &c->body);
+	kith_write_map(&w);
+	kith_write_key_text(&w, "openapi", "3.0.3");
+	kith_write_key_map(&w, "info");
+	kith_write_key_text(&w, "title", "kithd");
+	kith_write_key_text(&w, "version", c->host->version);
+	kith_write_end(&w);
+	write_paths(&w, c->server);
+	write_components(&w);
+	kith_write_end(&w);
+	(void)kith_write_done(&w);
+}

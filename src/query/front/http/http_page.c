@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/front/http/http_page.h"
+#include "base/addr.h"
+#include "base/check.h"
+#include "query/codec/limits.h"
+#include "query/front/http/page.inc" /* page_html, page_css, page_js: built from page/ */
+
+#include <string.h>
+
+#define FILE_BYTES(name) ((struct kith_bytes){name, sizeof(name)})
+
+static void answer(struct kith_http_call *c, const char *type)
+{
+	kith_http_answer(c, 200, type);
+	kith_http_header(c, "Cache-Control", "no-cache");
+	kith_http_header(c, "X-Content-Type-Options", "nosniff");
+	kith_http_header(c, "Referrer-Policy", "no-referrer");
+	kith_http_header(c, "Content-Security-Policy",
+			 "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; "
+			 "base-uri 'none'; form-action 'none'; frame-ancestors 'none'");
+}
+
+static void cell(struct kith_buf *out, const char *text)
+{
+	kith_buf_add(out, "<td>", 4);
+	for (; *text != '\0'; text++) {
+		if (*text == '<' || *text == '&')
+			kith_buf_add(out, *text == '<' ? "&lt;" : "&amp;", *text == '<' ? 4 : 5);
+		else
+			kith_buf_add(out, text, 1);
+	}
+}
+
+/* In the columns of the table in page.html; page.js writes them anew. */
+static void row(struct kith_buf *out, const struct kith_member *m)
+{
+	char addr[KITH_ADDR_TEXT_MAX];
+
+	kith_buf_add(out, "<tr>", 4);
+	cell(out, m->quarantined ? "quarantined" : kith_status_name(m->status));
+	cell(out, m->name);
+	cell(out, m->zone);
+	cell(out, "");
+	cell(out, "");
+	cell(out, m->addr_count > 0 ? kith_addr_print(&m->addrs[0], addr, sizeof(addr)) : "");
+	cell(out, "");
+}
+
+static void html(struct kith_http_call *c)
+{
+	static const char mark[] = "<!--members-->";
+	const struct kith_directory *d = c->host->directory;
+	const struct kith_bytes page = FILE_BYTES(page_html);
+	size_t at = 0;
+
+	while (memcmp(page.p + at, mark, sizeof(mark) - 1) != 0)
+		KITH_ASSERT(++at + sizeof(mark) <= page.len);
+	answer(c, "text/html; charset=utf-8");
+	kith_buf_add(&c->body, page.p, at);
+	for (uint32_t i = 0, rows = 0; i < d->member_count && rows < KITH_HTTP_PAGE_ROWS; i++) {
+		if (d->by_name[i]->status == KITH_STATUS_LEFT)
+			continue;
+		row(&c->body, d->by_name[i]);
+		rows++;
+	}
+	kith_buf_add(&c->body, page.p + at, page.len - at);
+}
+
+static void css(struct kith_http_call *c)
+{
+	answer(c, "text/css; charset=utf-8");
+	kith_buf_add(&c->body, page_css, sizeof(page_css));
+}
+
+static void js(struct kith_http_call *c)
+{
+	answer(c, "text/javascript; charset=utf-8");
+	kith_buf_add(&c->body, page_js, sizeof(page_js));
+}
+
+const struct kith_http_route kith_http_page_routes[] = {
+	{KITH_HTTP_GET, "/", false, html, "the status page"},
+	{KITH_HTTP_GET, "/page.css", false, css, "the status page's style sheet"},
+	{KITH_HTTP_GET, "/page.js", false, js, "the status page's script"},
+	{.path = NULL},
+};

@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: ISC */
+/* The row kith.status: one screen, with the verdict in its first word. */
+#include "base/addr.h"
+#include "base/text.h"
+#include "base/time.h"
+#include "query/front/rpc/members.h"
+#include "query/front/rpc/native.h"
+#include "query/front/rpc/problems.h"
+#include "query/front/rpc/reply.h"
+#include "query/codec/when.h"
+
+#include <string.h>
+
+/* --- verdict --------------------------------------------------------------------------------- */
+
+struct tally {
+	uint32_t count;
+	char first[200]; /* the first problem's sentence */
+};
+
+static void tally_one(struct kith_condition *s, const struct kith_problem *p, void *ctx)
+{
+	struct tally *tally = ctx;
+	struct kith_text t;
+
+	(void)s;
+	if (p->is_note || tally->count++ > 0)
+		return;
+	kith_text_init(&t, tally->first, sizeof(tally->first));
+	kith_text_str(&t, p->message);
+}
+
+static enum kith_call_state verdict(const struct kith_condition *s, const struct tally *tally)
+{
+	if (!s->view.started)
+		return KITH_CALL_STATE_STARTING;
+	if (s->r->s->is_leaving || s->self.status == KITH_STATUS_LEFT)
+		return KITH_CALL_STATE_LEAVING;
+	if (s->view.isolated)
+		return KITH_CALL_STATE_ISOLATED;
+	if (tally->count > 0)
+		return KITH_CALL_STATE_DEGRADED;
+	if (s->others == 0)
+		return s->is_seed_open ? KITH_CALL_STATE_JOINING : KITH_CALL_STATE_ALONE;
+	return s->view.joined ? KITH_CALL_STATE_HEALTHY : KITH_CALL_STATE_JOINING;
+}
+
+/* What stands behind the first word: "degraded - 1 member failed". */
+static void message(struct kith_text *t, const struct kith_condition *s, const struct tally *tally,
+		    enum kith_call_state state)
+{
+	static const char *const sentences[] = {
+		[KITH_CALL_STATE_STARTING] = "waiting for the epoch to be stored",
+		[KITH_CALL_STATE_LEAVING] = "leaving, or has left",
+		[KITH_CALL_STATE_ISOLATED] = "more than a third of the members failed: probably cut off",
+		[KITH_CALL_STATE_DEGRADED] = "",
+		[KITH_CALL_STATE_JOINING] = "waiting for the first answers",
+		[KITH_CALL_STATE_ALONE] = "no other member is known",
+		[KITH_CALL_STATE_HEALTHY] = "",
+	};
+
+	if (state != KITH_CALL_STATE_DEGRADED) {
+		kith_text_str(t, sentences[state]);
+	} else if (s->view.failed > 0) {
+		kith_text_u64(t, s->view.failed);
+		kith_text_str(t, s->view.failed == 1 ? " member failed" : " members failed");
+	} else {
+		kith_text_str(t, tally->first);
+	}
+}
+
+/* --- writing --------------------------------------------------------------------------------- */
+
+static void write_problem(struct kith_condition *s, const struct kith_problem *p, void *ctx)
+{
+	struct kith_writer *w = &s->r->w;
+
+	(void)ctx;
+	kith_write_map(w);
+	kith_write_key_text(w, "code", p->code);
+	kith_write_key(w, "member");
+	if (p->member != NULL)
+		kith_write_text(w, p->member);
+	else
+		kith_write_null(w);
+	kith_write_key_when(s->r, "since", p->since);
+	kith_write_key_text(w, "message", p->message);
+	kith_write_key_text(w, "hint", p->hint);
+	kith_write_key_bool(w, "note", p->is_note);
+	kith_write_end(w);
+}
+
+static void write_self(struct kith_condition *s)
+{
+	struct kith_writer *w = &s->r->w;
+
+	kith_write_key_map(w, "self");
+	kith_write_key_text(w, "name", s->self.name);
+	kith_write_key_id(w, "id", &s->self.mid);
+	kith_write_key_text(w, "state", kith_status_name(s->self.status));
+	kith_write_key_text(w, "zone", s->self.zone);
+	kith_write_key(w, "addrs");
+	kith_write_addrs(w, s->self.addrs, s->self.addr_count);
+	kith_write_key_text(w, "version", s->r->s->host.version);
+	kith_write_key_u64(w, "uptime_s",
+			   (uint64_t)(kith_us_elapsed(s->r->s->born, s->r->t.now) / KITH_SECOND));
+	kith_write_key_u64(w, "self_health", s->view.health);
+	kith_write_key_u64(w, "epoch", s->self.epoch);
+	kith_write_key_u64(w, "seq", s->self.seq);
+	kith_write_key_unix(w, "certificate_not_after", s->self.certificate_not_after);
+	kith_write_key(w, "certificate_left_s");
+	kith_write_i64(w, kith_certificate_left_s(s));
+	kith_write_end(w);
+}
+
+static void write_counts(struct kith_condition *s)
+{
+	struct kith_writer *w = &s->r->w;
+
+	kith_write_key_map(w, "members");
+	kith_write_key_u64(w, "alive", s->view.alive);
+	kith_write_key_u64(w, "restarting", s->view.restarting);
+	kith_write_key_u64(w, "suspect", s->view.suspect);
+	kith_write_key_u64(w, "failed", s->view.failed);
+	kith_write_key_u64(w, "left", s->view.left);
+	kith_write_end(w);
+}
+
+static void write_services(struct kith_condition *s)
+{
+	struct kith_directory *d = s->r->s->host.directory;
+	struct kith_writer *w = &s->r->w;
+	uint64_t unusable = 0;
+
+	if (kith_directory_update(d) != 0) {
+		kith_write_key_null(w, "services");
+		return;
+	}
+	for (uint32_t i = 0; i < d->offer_count; i++)
+		unusable += !kith_service_is_usable(&d->offers[i].service);
+	kith_write_key_map(w, "services");
+	kith_write_key_u64(w, "names", d->name_count);
+	kith_write_key_u64(w, "instances", d->offer_count);
+	kith_write_key_u64(w, "unusable", unusable);
+	kith_write_end(w);
+}
+
+static void write_sync(struct kith_condition *s)
+{
+	struct kith_writer *w = &s->r->w;
+	char root[2 * sizeof(s->view.root) + 1];
+
+	kith_write_key_map(w, "sync");
+	kith_write_key_bool(w, "joined", s->view.joined);
+	kith_write_key_age_ms(s->r, "answered_age_ms", s->view.answered);
+	kith_write_key_age_ms(s->r, "synced_age_ms", s->view.synced);
+	kith_hex_write(s->view.root, sizeof(s->view.root), root);
+	kith_write_key_text(w, "root", root);
+	kith_write_end(w);
+}
+
+static void write_seeds(struct kith_condition *s)
+{
+	static const char *const words[] = {
+#define X(upper, word, text) [KITH_CALL_SEED_##upper] = word,
+		KITH_CALL_SEEDS(X)
+#undef X
+	};
+	static const char *const sentences[] = {
+#define X(upper, word, text) [KITH_CALL_SEED_##upper] = text,
+		KITH_CALL_SEEDS(X)
+#undef X
+	};
+	struct kith_writer *w = &s->r->w;
+	char addr[KITH_ADDR_TEXT_MAX];
+	struct kith_seed seed;
+	uint32_t cursor = 0;
+
+	kith_write_key_array(w, "seeds");
+	while (kith_node_seeds(s->r->s->host.node, &cursor, &seed)) {
+		kith_write_map(w);
+		kith_write_key_text(w, "addr", kith_addr_print(&seed.addr, addr, sizeof(addr)));
+		kith_write_key(w, "result");
+		if (seed.tried)
+			kith_write_text(w, words[seed.result]);
+		else
+			kith_write_null(w);
+		kith_write_key_text(w, "message",
+				    seed.tried ? sentences[seed.result] : "not tried yet");
+		kith_write_key_age_ms(s->r, "age_ms", seed.tried ? seed.last : KITH_NEVER);
+		kith_write_key_u64(w, "attempts", seed.attempts);
+		kith_write_end(w);
+	}
+	kith_write_end(w);
+}
+
+static void write_daemon(struct kith_condition *s)
+{
+	struct kith_writer *w = &s->r->w;
+	const struct kith_rpc_host *host = &s->r->s->host;
+	char when[KITH_WHEN_TEXT];
+
+	kith_write_key_map(w, "cluster");
+	kith_write_key_text(w, "name", host->cluster);
+	kith_write_end(w);
+	kith_write_key_map(w, "daemon");
+	kith_write_key_text(w, "config_path", host->config_path ? host->config_path : "");
+	kith_write_key_text(w, "state_dir", host->state_dir ? host->state_dir : "");
+	kith_write_key_text(w, "started", kith_when_rfc3339(host->started_unix_ms, when));
+	kith_write_end(w);
+}
+
+void kith_native_status(struct kith_request *r)
+{
+	static const char *const words[] = {
+#define X(upper, word, help) [KITH_CALL_STATE_##upper] = word,
+		KITH_CALL_STATES(X)
+#undef X
+	};
+	struct kith_condition s;
+	struct tally tally = {.count = 0};
+	enum kith_call_state state;
+	char text[256];
+	struct kith_text t;
+
+	kith_condition_look(&s, r);
+	kith_problems(&s, tally_one, &tally);
+	state = verdict(&s, &tally);
+	kith_text_init(&t, text, sizeof(text));
+	message(&t, &s, &tally, state);
+
+	kith_reply_ok(r);
+	kith_write_key_text(&r->w, "state", words[state]);
+	kith_write_key_text(&r->w, "message", text);
+	write_counts(&s);
+	write_services(&s);
+	write_self(&s);
+	write_sync(&s);
+	write_seeds(&s);
+	write_daemon(&s);
+	kith_write_key_array(&r->w, "problems");
+	kith_problems(&s, write_problem, NULL);
+	kith_write_end(&r->w);
+	kith_reply_end(r);
+}

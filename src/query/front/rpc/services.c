@@ -1,0 +1,380 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/front/rpc/services.h"
+#include "base/shell.h"
+#include "base/text.h"
+#include "base/time.h"
+#include "query/front/rpc/conn.h"
+#include "query/front/rpc/members.h"
+#include "query/front/rpc/native.h"
+#include "query/front/rpc/reply.h"
+
+#include <string.h>
+
+/* --- answering ------------------------------------------------------------------------------- */
+
+/* "kept" is null of what is not to be kept. */
+static void write_kept(struct kith_request *r, bool is_on_disk)
+{
+	const struct kith_service_wait *wait = &r->c->service;
+
+	if (wait->is_session)
+		kith_write_key_null(&r->w, "kept");
+	else
+		kith_write_key_bool(&r->w, "kept", is_on_disk);
+}
+
+static void write_drain(struct kith_request *r)
+{
+	const struct kith_service_wait *wait = &r->c->service;
+
+	kith_write_key_map(&r->w, "maintenance");
+	if (wait->id[0] != '\0')
+		kith_write_key_text(&r->w, "id", wait->id);
+	else
+		kith_write_key_null(&r->w, "id");
+	kith_write_key_bool(&r->w, "on", wait->is_drained);
+	kith_write_key_text(&r->w, "reason", wait->reason);
+	kith_write_end(&r->w);
+}
+
+static void write_service(struct kith_request *r, const char *noun)
+{
+	const struct kith_service_wait *wait = &r->c->service;
+
+	kith_write_key_map(&r->w, noun);
+	kith_write_key_text(&r->w, "name", wait->name);
+	kith_write_key_text(&r->w, "id", wait->id);
+	kith_write_key_text(&r->w, "change", wait->change);
+	kith_write_end(&r->w);
+}
+
+static void write_tags(struct kith_request *r)
+{
+	struct kith_member self;
+
+	kith_node_self(r->s->host.node, &self);
+	kith_write_key(&r->w, "tags");
+	kith_write_tags(&r->w, self.tags);
+}
+
+static void answer(struct kith_request *r, bool is_on_disk)
+{
+	kith_reply_ok(r);
+	if (r->call->run == kith_services_drain)
+		write_drain(r);
+	else if (r->call->run == kith_native_tags)
+		write_tags(r);
+	else
+		write_service(r, r->call->run == kith_services_register ? "registered" : "deregistered");
+	write_kept(r, is_on_disk);
+	kith_reply_end(r);
+}
+
+/* A crash right after the answer must not undo what it says. */
+static void answer_when_kept(struct kith_request *r)
+{
+	const struct kith_rpc_host *host = &r->s->host;
+	uint64_t ticket = 0;
+
+	if (!r->c->service.is_session && host->keep != NULL)
+		ticket = host->keep(host->ctx, KITH_RPC_KEEP_SERVICES);
+	if (ticket == 0) {
+		answer(r, true);
+		return;
+	}
+	r->c->pending = KITH_PENDING_SERVICE;
+	r->c->pending_ticket = ticket;
+	r->c->pending_until = kith_us_add(r->t.now, KITH_RPC_KEPT_WAIT);
+}
+
+void kith_services_answer_tags(struct kith_request *r)
+{
+	r->c->service.is_session = false;
+	answer_when_kept(r);
+}
+
+void kith_services_kept(struct kith_rpc_conn *c, struct kith_rpc_time t, bool is_on_disk)
+{
+	struct kith_request r = kith_conn_pending(c, t);
+
+	answer(&r, is_on_disk);
+	if (!c->is_closed)
+		kith_conn_settled(c);
+}
+
+/* --- refusing -------------------------------------------------------------------------------- */
+
+static bool is_offered_here(struct kith_request *r)
+{
+	if (r->s->host.offers != NULL)
+		return true;
+	kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "this kithd does not support local services", "");
+	return false;
+}
+
+/* The message "NAME TEXT". */
+static void refuse_about(struct kith_request *r, enum kith_call_error code, const char *name,
+			 const char *text, const char *hint)
+{
+	char message[KITH_SERVICE_ID_MAX + 160];
+	struct kith_text t;
+
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_str(&t, name);
+	kith_text_str(&t, text);
+	kith_reply_refuse(r, code, message, hint);
+}
+
+/* Refuses with a hint that ends in a command; the service's id becomes its operand. */
+static void refuse_with_command(struct kith_request *r, const char *id, const char *text,
+				const char *command)
+{
+	char hint[4 * KITH_SERVICE_ID_MAX + 128];
+	struct kith_text t;
+
+	kith_text_init(&t, hint, sizeof(hint));
+	kith_text_str(&t, command);
+	kith_text_str(&t, *id == '-' ? "-- " : "");
+	kith_text_shell(&t, id);
+	refuse_about(r, KITH_CALL_REFUSED, id, text, hint);
+}
+
+/* The right is the certificate's: its cure is where the authority's file is. */
+static void refuse_right(struct kith_request *r, const struct kith_definition *d)
+{
+	char hint[2 * KITH_SERVICE_NAME_MAX + 256], message[KITH_SERVICE_NAME_MAX + 128];
+	struct kith_member self;
+	struct kith_text t, m;
+
+	kith_node_self(r->s->host.node, &self);
+	kith_text_init(&t, hint, sizeof(hint));
+	kith_text_str(&t, "on the host with the authority file: kith renew ");
+	kith_text_member(&t, r->s->host.node, &self);
+	kith_text_str(&t, " --service '");
+	kith_text_str(&t, d->name);
+	kith_text_str(&t, d->addrs_len > 0 ? "' --external" : "'");
+	if (kith_native_is_of_ticket(r->s->host.node, &self))
+		kith_text_str(&t, "; that frees this host from its ticket's expiry and revocation, "
+				  "which a new ticket would not");
+	kith_text_init(&m, message, sizeof(message));
+	kith_text_str(&m, "the certificate of this host does not allow the service ");
+	kith_text_str(&m, d->name);
+	kith_text_str(&m, d->addrs_len > 0 ? " or an external address" : "");
+	kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, message, hint);
+}
+
+/* d: what was to be offered; NULL: it is about what is offered already. */
+static void refuse_offer(struct kith_request *r, const struct kith_definition *d, int rc)
+{
+	switch (rc) {
+	case KITH_ERIGHT:
+		if (d != NULL)
+			refuse_right(r, d);
+		else
+			kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, kith_strerror(rc), "");
+		break;
+	case KITH_ETOOBIG:
+		kith_reply_refuse(r, KITH_CALL_TOO_BIG,
+				  "tags and meta must fit 8 KiB, and the other fields about 800 bytes",
+				  "shorten its tags or its meta");
+		break;
+	case KITH_EFULL:
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host has reached its limit of services",
+				  "remove one: kith deregister ID");
+		break;
+	case KITH_ESTATE:
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host is leaving the cluster",
+				  "start kithd again: systemctl restart kithd");
+		break;
+	case KITH_ENOMEM:
+		kith_reply_refuse(r, KITH_CALL_NO_MEMORY, "kithd is out of memory", "");
+		break;
+	default:
+		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc), "");
+	}
+}
+
+/* Of one id there is one offer, and two who ask for it do not know of each other. */
+static bool is_taken(struct kith_request *r, const struct kith_definition *known, bool is_session)
+{
+	if (known == NULL)
+		return false;
+	if (known->origin == KITH_OFFER_CONFIGURED)
+		refuse_about(r, KITH_CALL_REFUSED, known->id, " is defined in kith.conf",
+			     "change it there, then: kith reload; or give another --id");
+	else if (known->origin == KITH_OFFER_REGISTERED && is_session)
+		refuse_with_command(r, known->id, " is already registered persistently",
+				    "give another --id, or remove it: kith deregister ");
+	else if (known->origin == KITH_OFFER_SESSION && known->session != r->c)
+		refuse_about(r, KITH_CALL_REFUSED, known->id,
+			     " is registered by another running program",
+			     "stop that program, or give another --id");
+	else if (known->origin == KITH_OFFER_SESSION && !is_session)
+		refuse_with_command(r, known->id, " is already registered for this session",
+				    "give another --id, or remove it: kith deregister ");
+	else
+		return false;
+	return true;
+}
+
+/* --- the rows -------------------------------------------------------------------------------- */
+
+static void copy(char *out, size_t size, const char *text)
+{
+	struct kith_text t;
+
+	kith_text_init(&t, out, size);
+	kith_text_str(&t, text);
+}
+
+static void remember(struct kith_request *r, const struct kith_definition *d, const char *change,
+		     bool is_session)
+{
+	struct kith_service_wait *wait = &r->c->service;
+
+	*wait = (struct kith_service_wait){.change = change, .is_session = is_session};
+	copy(wait->name, sizeof(wait->name), d->name);
+	copy(wait->id, sizeof(wait->id), d->id);
+}
+
+static const char *change_of(const struct kith_definition *known, const struct kith_definition *d)
+{
+	if (known == NULL)
+		return "added";
+	return kith_definition_is_same(known, d) ? "none" : "changed";
+}
+
+void kith_services_register(struct kith_request *r)
+{
+	const struct kith_definition *known;
+	struct kith_definition d;
+	bool is_session = false;
+	const char *change;
+	char why[160];
+	int rc;
+
+	if (!is_offered_here(r))
+		return;
+	(void)kith_value_bool(kith_value_get(r->args, "session"), &is_session);
+	if (is_session && r->c->kind == KITH_RPC_ONCE) {
+		kith_reply_refuse(r, KITH_CALL_USAGE, "a session registration needs an RPC connection",
+				  "use kith run --service NAME:PORT -- COMMAND, or a TTL check");
+		return;
+	}
+	rc = kith_definition_read(r->args, &d, why, sizeof(why));
+	if (rc != 0) {
+		kith_reply_refuse(r, rc == KITH_ETOOBIG ? KITH_CALL_TOO_BIG : KITH_CALL_USAGE, why, "");
+		return;
+	}
+	known = kith_offers_find(r->s->host.offers, d.id);
+	if (is_taken(r, known, is_session))
+		return;
+	change = change_of(known, &d);
+	rc = kith_offers_put(r->s->host.offers, r->t.now, &d,
+			     is_session ? KITH_OFFER_SESSION : KITH_OFFER_REGISTERED,
+			     is_session ? r->c : NULL);
+	if (rc != 0) {
+		refuse_offer(r, &d, rc);
+		return;
+	}
+	r->c->has_session |= is_session;
+	remember(r, &d, change, is_session);
+	answer_when_kept(r);
+}
+
+/* An id of this host that an argument names. NULL: it is answered that there is none. */
+static const struct kith_definition *find(struct kith_request *r, const char *hint)
+{
+	const struct kith_definition *known = NULL;
+	char id[KITH_SERVICE_ID_MAX + 1] = "";
+	struct kith_bytes text = {0};
+
+	(void)kith_value_text(kith_value_get(r->args, "id"), &text);
+	if (text.len < sizeof(id) && memchr(text.p, '\0', text.len) == NULL) {
+		memcpy(id, text.p, text.len);
+		known = kith_offers_find(r->s->host.offers, id);
+	}
+	if (known == NULL)
+		refuse_about(r, KITH_CALL_NOT_FOUND, "this host has no service with the id ",
+			     id[0] != '\0' ? id : "that was given", hint);
+	return known;
+}
+
+static const char list_hint[] = "kith services --all -v lists the ids";
+
+void kith_services_deregister(struct kith_request *r)
+{
+	const struct kith_definition *known;
+	int rc;
+
+	if (!is_offered_here(r))
+		return;
+	known = find(r, list_hint);
+	if (known == NULL)
+		return;
+	if (known->origin == KITH_OFFER_CONFIGURED) {
+		refuse_with_command(r, known->id, " is defined in kith.conf",
+				    "remove it there, then: kith reload; or take it out of the answers: kith drain ");
+		return;
+	}
+	remember(r, known, "removed", known->origin == KITH_OFFER_SESSION);
+	rc = kith_offers_drop(r->s->host.offers, r->t.now, r->c->service.id);
+	if (rc != 0)
+		refuse_offer(r, NULL, rc);
+	else
+		answer_when_kept(r);
+}
+
+/* False: it is answered that this is no reason. */
+static bool read_reason(struct kith_request *r, char out[KITH_SERVICE_NOTE_MAX + 1])
+{
+	struct kith_bytes text = {0};
+
+	out[0] = '\0';
+	if (!kith_value_text(kith_value_get(r->args, "reason"), &text) || text.len == 0)
+		return true;
+	if (text.len > KITH_SERVICE_NOTE_MAX || !kith_text_is_line(text.p, text.len)) {
+		kith_reply_refuse(r, KITH_CALL_USAGE,
+				  "'reason' must be a string of at most 80 bytes, without control characters", "");
+		return false;
+	}
+	memcpy(out, text.p, text.len);
+	out[text.len] = '\0';
+	return true;
+}
+
+void kith_services_drain(struct kith_request *r)
+{
+	struct kith_offers *offers = r->s->host.offers;
+	const struct kith_definition *known = NULL;
+	char reason[KITH_SERVICE_NOTE_MAX + 1];
+	struct kith_bytes id;
+	bool is_on = false;
+	int rc;
+
+	if (!is_offered_here(r) || !read_reason(r, reason))
+		return;
+	(void)kith_value_bool(kith_value_get(r->args, "on"), &is_on);
+	if (kith_value_text(kith_value_get(r->args, "id"), &id)) {
+		known = find(r, list_hint);
+		if (known == NULL)
+			return;
+	}
+	if (known != NULL && !is_on && kith_offers_is_drained(offers)) {
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host is drained, with all its services",
+				  "undrain the whole host: kith undrain");
+		return;
+	}
+	rc = kith_offers_drain(offers, r->t.now, known != NULL ? known->id : NULL, is_on, reason);
+	if (rc != 0) {
+		refuse_offer(r, known, rc);
+		return;
+	}
+	if (known != NULL)
+		remember(r, known, "", known->origin == KITH_OFFER_SESSION);
+	else
+		r->c->service = (struct kith_service_wait){.change = ""};
+	r->c->service.is_drained = is_on;
+	copy(r->c->service.reason, sizeof(r->c->service.reason), is_on ? reason : "");
+	answer_when_kept(r);
+}

@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: ISC */
+/* The row kith.services: who offers what, as this node sees it, in pages. */
+#include "query/front/rpc/services.h"
+#include "base/addr.h"
+#include "base/glob.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "query/services/directory.h"
+#include "query/front/rpc/filter.h"
+#include "query/front/rpc/members.h"
+#include "query/front/rpc/reply.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* --- which ----------------------------------------------------------------------------------- */
+
+struct wanted {
+	const struct kith_node *node;
+	struct kith_bytes name; /* a glob; without bytes: any */
+	struct kith_expr filter;
+	bool has_unusable_too;
+};
+
+/* Who asks about what makes a service unusable means those, too. */
+static int read_wanted(struct kith_request *r, struct wanted *w, char why[KITH_EXPR_WHY_MAX])
+{
+	const int rc = kith_filter_read(&w->filter, &kith_filter_services,
+					kith_value_get(r->args, "filter"), why);
+
+	w->node = r->s->host.node;
+	w->name = (struct kith_bytes){0};
+	w->has_unusable_too = rc == 0 && (kith_expr_asks(&w->filter, "state") ||
+					  kith_expr_asks(&w->filter, "health") ||
+					  kith_expr_asks(&w->filter, "drained"));
+	(void)kith_value_bool(kith_value_get(r->args, "all"), &w->has_unusable_too);
+	(void)kith_value_text(kith_value_get(r->args, "name"), &w->name);
+	return rc;
+}
+
+static bool is_wanted(const struct wanted *w, const struct kith_offer *offer)
+{
+	const struct kith_filter_offer object = {w->node, offer};
+
+	return (w->has_unusable_too || kith_service_is_usable(&offer->service)) &&
+	       (w->name.len == 0 || kith_glob_matches(w->name, offer->service.name)) &&
+	       kith_expr_matches(&w->filter, &object);
+}
+
+/* --- where a page begins --------------------------------------------------------------------- */
+
+enum { CURSOR_MAX = KITH_SERVICE_NAME_MAX + KITH_NAME_MAX + 2 * 16 + KITH_SERVICE_ID_MAX + 4 };
+
+/* Behind this one. A cursor is "name TAB node TAB owner TAB id": no control character is in them. */
+struct cursor {
+	struct kith_service last;
+	char node[KITH_NAME_MAX + 1];
+};
+
+static bool take_word(struct kith_bytes *rest, struct kith_bytes *word)
+{
+	const uint8_t *tab = rest->len > 0 ? memchr(rest->p, '\t', rest->len) : NULL;
+
+	if (tab == NULL)
+		return false;
+	*word = (struct kith_bytes){rest->p, (size_t)(tab - rest->p)};
+	rest->len -= word->len + 1;
+	rest->p = tab + 1;
+	return true;
+}
+
+static bool read_cursor(struct kith_bytes text, struct cursor *c)
+{
+	char hex[2 * sizeof(c->last.owner.b) + 1] = "";
+	struct kith_bytes node, owner;
+
+	*c = (struct cursor){.node = ""};
+	if (!take_word(&text, &c->last.name) || !take_word(&text, &node) || !take_word(&text, &owner) ||
+	    node.len >= sizeof(c->node) || owner.len != sizeof(hex) - 1)
+		return false;
+	memcpy(c->node, node.p, node.len);
+	memcpy(hex, owner.p, owner.len);
+	c->last.node = c->node;
+	c->last.id = text;
+	return kith_hex_read(hex, c->last.owner.b, sizeof(c->last.owner.b)) == 0;
+}
+
+static void write_next(struct kith_request *r, const struct kith_service *last)
+{
+	char text[CURSOR_MAX];
+	struct kith_text t;
+
+	if (last == NULL) {
+		kith_write_key_null(&r->w, "next");
+		return;
+	}
+	kith_text_init(&t, text, sizeof(text));
+	kith_text_mem(&t, (const char *)last->name.p, last->name.len);
+	kith_text_str(&t, "\t");
+	kith_text_str(&t, last->node);
+	kith_text_str(&t, "\t");
+	kith_text_hex(&t, last->owner.b, sizeof(last->owner.b));
+	kith_text_str(&t, "\t");
+	kith_text_mem(&t, (const char *)last->id.p, last->id.len);
+	kith_write_key(&r->w, "next");
+	kith_write_textn(&r->w, text, t.len);
+}
+
+/* --- writing --------------------------------------------------------------------------------- */
+
+static void write_key_bytes(struct kith_writer *w, const char *key, struct kith_bytes text)
+{
+	kith_write_key(w, key);
+	kith_write_textn(w, (const char *)text.p, text.len);
+}
+
+/* Its own, else those of its host, without the port of gossip. */
+static void write_addrs(struct kith_writer *w, const struct kith_offer *offer)
+{
+	char text[KITH_ADDR_TEXT_MAX];
+
+	kith_write_key(w, "addrs");
+	if (offer->service.addrs.len > 0) {
+		kith_write_texts(w, offer->service.addrs);
+		return;
+	}
+	kith_write_array(w);
+	for (uint8_t i = 0; offer->member != NULL && i < offer->member->addr_count; i++) {
+		struct kith_addr a = offer->member->addrs[i];
+
+		a.port = 0;
+		kith_write_text(w, kith_addr_print(&a, text, sizeof(text)));
+	}
+	kith_write_end(w);
+}
+
+/* Which of the ways of query/services/offers.h, of those of this host; null of others'. */
+static void write_origin(struct kith_request *r, const struct kith_service *s)
+{
+	const struct kith_definition *own = NULL;
+	char id[KITH_SERVICE_ID_MAX + 1] = "";
+
+	if (s->self && r->s->host.offers != NULL && s->id.len < sizeof(id)) {
+		memcpy(id, s->id.p, s->id.len);
+		own = kith_offers_find(r->s->host.offers, id);
+	}
+	if (own != NULL)
+		kith_write_key_text(&r->w, "origin", kith_offer_origin_name(own->origin));
+	else
+		kith_write_key_null(&r->w, "origin");
+}
+
+static void write_rtt(struct kith_request *r, const struct kith_offer *offer)
+{
+	const uint32_t rtt_us = kith_near_rtt(&r->s->near, r->s->host.directory, offer->member);
+
+	if (rtt_us != KITH_FAR_US)
+		kith_write_key_u64(&r->w, "rtt_us", rtt_us);
+	else
+		kith_write_key_null(&r->w, "rtt_us");
+}
+
+void kith_write_service(struct kith_request *r, const struct kith_offer *offer)
+{
+	const struct kith_service *s = &offer->service;
+	struct kith_writer *w = &r->w;
+
+	kith_write_map(w);
+	write_key_bytes(w, "name", s->name);
+	write_key_bytes(w, "id", s->id);
+	kith_write_key_text(w, "node", s->node);
+	kith_write_key_id(w, "node_id", &s->owner);
+	kith_write_key_text(w, "state", kith_status_name(s->status));
+	kith_write_key_bool(w, "quarantined", s->quarantined);
+	kith_write_key_bool(w, "self", s->self);
+	write_origin(r, s);
+	kith_write_key_text(w, "zone", s->zone);
+	write_addrs(w, offer);
+	if (s->port != 0)
+		kith_write_key_u64(w, "port", s->port);
+	else
+		kith_write_key_null(w, "port");
+	kith_write_key(w, "ports");
+	kith_write_ports(w, s->ports);
+	kith_write_key(w, "tags");
+	kith_write_texts(w, s->tags);
+	kith_write_key(w, "meta");
+	kith_write_tags(w, s->meta);
+	kith_write_key_u64(w, "weight", s->weight);
+	kith_write_key_text(w, "health", kith_service_health_name(s->health));
+	if (s->health_since != 0)
+		kith_write_key_unix(w, "health_since", s->health_since);
+	else
+		kith_write_key_null(w, "health_since");
+	write_key_bytes(w, "note", s->note);
+	kith_write_key_bool(w, "maintenance", s->maintenance);
+	kith_write_key_bool(w, "usable", kith_service_is_usable(s));
+	write_rtt(r, offer);
+	kith_write_end(w);
+}
+
+static void write_page(struct kith_request *r, const struct wanted *wanted, const struct cursor *after,
+		       uint64_t limit)
+{
+	const struct kith_directory *d = r->s->host.directory;
+	const struct kith_service *last = NULL;
+	uint64_t told = 0, total = 0;
+	bool has_more = false;
+
+	kith_reply_ok(r);
+	kith_write_key_array(&r->w, "services");
+	for (uint32_t i = 0; i < d->offer_count; i++) {
+		const struct kith_service *s = &d->offers[i].service;
+
+		if (!is_wanted(wanted, &d->offers[i]))
+			continue;
+		total++;
+		if (after != NULL && kith_directory_order(s, &after->last) <= 0)
+			continue;
+		if (told == limit) {
+			has_more = true;
+			continue;
+		}
+		kith_write_service(r, &d->offers[i]);
+		last = s;
+		told++;
+	}
+	kith_write_end(&r->w);
+	kith_write_key_u64(&r->w, "total", total);
+	write_next(r, has_more ? last : NULL);
+	kith_reply_end(r);
+}
+
+/* --- the nearest ones ------------------------------------------------------------------------ */
+
+struct distance {
+	uint32_t rtt_us, place;
+};
+
+static int order_of_distances(const void *a, const void *b)
+{
+	const struct distance *x = a, *y = b;
+
+	if (x->rtt_us != y->rtt_us)
+		return x->rtt_us < y->rtt_us ? -1 : 1;
+	return x->place < y->place ? -1 : 1;
+}
+
+static void write_nearest(struct kith_request *r, const struct wanted *wanted, uint64_t limit)
+{
+	const struct kith_directory *d = r->s->host.directory;
+	struct distance *all = kith_mem_new(&r->s->host.alloc, d->offer_count + 1u, sizeof(*all));
+	uint32_t total = 0;
+
+	if (all == NULL) {
+		kith_reply_refuse(r, KITH_CALL_NO_MEMORY, "kithd is out of memory", "");
+		return;
+	}
+	for (uint32_t i = 0; i < d->offer_count; i++) {
+		const uint32_t rtt_us = kith_near_rtt(&r->s->near, d, d->offers[i].member);
+
+		if (is_wanted(wanted, &d->offers[i]))
+			all[total++] = (struct distance){rtt_us, i};
+	}
+	qsort(all, total, sizeof(*all), order_of_distances);
+	kith_reply_ok(r);
+	kith_write_key_array(&r->w, "services");
+	for (uint32_t i = 0; i < total && i < limit; i++)
+		kith_write_service(r, &d->offers[all[i].place]);
+	kith_write_end(&r->w);
+	kith_write_key_u64(&r->w, "total", total);
+	write_next(r, NULL);
+	kith_reply_end(r);
+	kith_mem_free(&r->s->host.alloc, all);
+}
+
+/* --- the row --------------------------------------------------------------------------------- */
+
+bool kith_services_are_known(struct kith_request *r)
+{
+	const uint32_t unix_s = (uint32_t)(r->t.unix_ms / 1000);
+
+	return kith_directory_update(r->s->host.directory) == 0 &&
+	       kith_near_update(&r->s->near, r->s->host.directory, unix_s) == 0;
+}
+
+void kith_services_list(struct kith_request *r)
+{
+	bool is_near = false;
+	struct kith_bytes after_text = {0};
+	uint64_t limit = KITH_PAGE_MAX;
+	char why[KITH_EXPR_WHY_MAX];
+	struct wanted wanted;
+	struct cursor after;
+	bool has_after;
+
+	(void)kith_value_u64(kith_value_get(r->args, "limit"), &limit);
+	(void)kith_value_bool(kith_value_get(r->args, "near"), &is_near);
+	has_after = kith_value_text(kith_value_get(r->args, "after"), &after_text);
+	if (limit < 1 || limit > KITH_PAGE_MAX)
+		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.services: 'limit' must be 1 to 1000", "");
+	else if (has_after && !read_cursor(after_text, &after))
+		kith_reply_refuse(r, KITH_CALL_USAGE,
+				  "kith.services: 'after' must be the 'next' of the previous page", "");
+	else if (has_after && is_near)
+		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.services: 'near' returns one page; omit 'after'", "");
+	else if (read_wanted(r, &wanted, why) != 0)
+		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see kith-filter(7)");
+	else if (!kith_services_are_known(r))
+		kith_reply_refuse(r, KITH_CALL_NO_MEMORY, "kithd is out of memory", "");
+	else if (is_near)
+		write_nearest(r, &wanted, limit);
+	else
+		write_page(r, &wanted, has_after ? &after : NULL, limit);
+}

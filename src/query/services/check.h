@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/services/check.h: what is said of one check of a service, without pointers, as
+ * query/services/definition.h, whose part it is: how it is made, how often, and how many results in a
+ * row change its state. What comes of it is query/services/checks.h's.
+ */
+#ifndef KITH_QUERY_CHECK_H
+#define KITH_QUERY_CHECK_H
+
+#include "query/codec/limits.h"
+#include "query/codec/out.h"
+#include "query/codec/tree.h"
+#include <kith/kith.h>
+
+/* Columns: name, word, meaning. */
+#define KITH_CHECK_KINDS(X) \
+	X(TCP, tcp, "target, HOST:PORT, accepts a connection") \
+	X(HTTP, http, "target, a URL, returns 2xx; 429 is a warning") \
+	X(EXEC, exec, "target, a shell command, exits with 0; 1 is a warning") \
+	X(TTL, ttl, "the service reports its health within each interval")
+/* A command may fill a line of kith.conf; other targets end at KITH_CHECK_TARGET_MAX. */
+enum { KITH_CHECK_COMMAND_MAX = 4096 };
+
+enum kith_check_kind {
+#define X(upper, lower, help) KITH_CHECK_##upper,
+	KITH_CHECK_KINDS(X)
+#undef X
+	KITH_CHECK_KIND_COUNT
+};
+
+struct kith_check {
+	char id[KITH_CHECK_ID_MAX + 1];   /* of all checks of the host; "service:ID", as Consul's */
+	char name[KITH_CHECK_NAME_MAX + 1];
+	char target[KITH_CHECK_COMMAND_MAX + 1]; /* TTL: "" */
+	char method[KITH_CHECK_METHOD_MAX + 1]; /* of HTTP; "": GET */
+	char headers[KITH_CHECK_HEADERS_MAX + 1]; /* "NAME: VALUE", each with a newline behind it */
+	enum kith_check_kind kind;
+	enum kith_service_health initial; /* until there are results */
+	uint32_t interval_ms, timeout_ms;
+	uint16_t passes, failures;        /* so many results in a row that are better, or worse, count */
+	bool is_insecure;                 /* https: whatever certificate */
+};
+
+const char *kith_check_kind_name(enum kith_check_kind kind);
+/* false, and *out as it was: it is no text, or none of the words. */
+bool kith_value_health(struct kith_value v, enum kith_service_health *out);
+
+/* From a map with the keys of "checks" in kith.register (query/codec/calls.h); others are skipped. Without
+ * an id it is "". KITH_EINVAL with a sentence (size >= 160); *out is written on success only. */
+KITH_MUST_USE int kith_check_read(struct kith_value map, struct kith_check *out, char *why, size_t size);
+/* As a map. */
+void kith_check_write(struct kith_writer *w, const struct kith_check *check);
+/* Its keys and values into a map that is open. */
+void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check);
+bool kith_check_is_same(const struct kith_check *a, const struct kith_check *b);
+
+#endif

@@ -1,0 +1,525 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/services/checks.h"
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/rng.h"
+#include "base/text.h"
+#include "base/time.h"
+
+#include <string.h>
+
+struct entry {
+	struct kith_checked shown; /* its output is owned, or "" */
+	char *output;              /* owned; NULL: "" */
+	kith_us started, due;      /* due: KITH_NEVER while it runs; TTL: when it is over */
+	uint64_t token;            /* of the run; 0: none */
+	bool is_better;            /* what the last results in a row say, and */
+	uint16_t row;              /* how many they are */
+};
+
+struct group {
+	char service[KITH_SERVICE_ID_MAX + 1];
+	struct entry *entries; /* owned */
+	uint32_t count;
+	struct kith_verdict verdict;
+	bool is_guess; /* nothing was checked yet */
+	kith_us free_at[KITH_CHECKS_BETTER]; /* when it may be told to be better again; a ring */
+	uint32_t next_free;
+	kith_us held_until; /* it is better, but that is not told yet; else KITH_NEVER */
+};
+
+struct kith_checks {
+	struct kith_alloc alloc;
+	struct kith_rng rng;
+	struct group **all; /* owned, each of them too; by the id of the service */
+	uint32_t count, room;
+	uint64_t last_token, revision;
+	kith_us deadline;
+	uint64_t counted[KITH_CHECK_KIND_COUNT][KITH_SERVICE_HEALTH_COUNT];
+};
+
+struct kith_checks *kith_checks_new(const struct kith_alloc *alloc, const uint8_t seed[16])
+{
+	struct kith_checks *c = kith_mem_new(alloc, 1, sizeof(*c));
+
+	if (c == NULL)
+		return NULL;
+	c->alloc = *alloc;
+	c->deadline = KITH_NEVER;
+	kith_rng_init(&c->rng, seed);
+	return c;
+}
+
+static void free_entries(const struct kith_checks *c, struct entry *entries, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		kith_mem_free(&c->alloc, entries[i].output);
+	kith_mem_free(&c->alloc, entries);
+}
+
+static void free_group(const struct kith_checks *c, struct group *g)
+{
+	free_entries(c, g->entries, g->count);
+	kith_mem_free(&c->alloc, g);
+}
+
+void kith_checks_free(struct kith_checks **out)
+{
+	struct kith_checks *c = *out;
+	struct kith_alloc alloc;
+
+	if (c == NULL)
+		return;
+	alloc = c->alloc;
+	for (uint32_t i = 0; i < c->count; i++)
+		free_group(c, c->all[i]);
+	kith_mem_free(&alloc, c->all);
+	kith_mem_free(&alloc, c);
+	*out = NULL;
+}
+
+/* --- finding --------------------------------------------------------------------------------- */
+
+/* Where a service is, or would be. */
+static uint32_t place_of(const struct kith_checks *c, const char *service, bool *is_there)
+{
+	uint32_t low = 0, high = c->count;
+
+	while (low < high) {
+		const uint32_t middle = low + (high - low) / 2;
+
+		if (strcmp(c->all[middle]->service, service) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	*is_there = low < c->count && strcmp(c->all[low]->service, service) == 0;
+	return low;
+}
+
+const struct kith_checked *kith_checks_at(const struct kith_checks *c, uint32_t i)
+{
+	for (uint32_t g = 0; g < c->count; g++) {
+		if (i < c->all[g]->count)
+			return &c->all[g]->entries[i].shown;
+		i -= c->all[g]->count;
+	}
+	return NULL;
+}
+
+/* By its id, or by the token of its run. */
+static struct entry *find(const struct kith_checks *c, const char *id, uint64_t token, struct group **of)
+{
+	for (uint32_t g = 0; g < c->count; g++) {
+		*of = c->all[g];
+		for (uint32_t i = 0; i < (*of)->count; i++) {
+			struct entry *e = &(*of)->entries[i];
+
+			if (id != NULL ? strcmp(e->shown.check.id, id) == 0 : e->token == token)
+				return e;
+		}
+	}
+	return NULL;
+}
+
+const struct kith_checked *kith_checks_find(const struct kith_checks *c, const char *id)
+{
+	struct group *of;
+	const struct entry *e = find(c, id, 0, &of);
+
+	return e != NULL ? &e->shown : NULL;
+}
+
+bool kith_checks_verdict(const struct kith_checks *c, const char *service, struct kith_verdict *out)
+{
+	bool is_there;
+	const uint32_t place = place_of(c, service, &is_there);
+
+	if (is_there)
+		*out = c->all[place]->verdict;
+	return is_there;
+}
+
+uint64_t kith_checks_revision(const struct kith_checks *c)
+{
+	return c->revision;
+}
+
+uint64_t kith_checks_counted(const struct kith_checks *c, enum kith_check_kind kind,
+			     enum kith_service_health health)
+{
+	return c->counted[kind][health];
+}
+
+/* --- the verdict ----------------------------------------------------------------------------- */
+
+static const struct entry *worst_of(const struct group *g)
+{
+	const struct entry *worst = &g->entries[0];
+
+	for (uint32_t i = 1; i < g->count; i++)
+		if (g->entries[i].shown.health > worst->shown.health)
+			worst = &g->entries[i];
+	return worst;
+}
+
+/* What fits the record of the first line: whole characters. */
+static void set_note(char note[KITH_SERVICE_NOTE_MAX + 1], const char *output)
+{
+	size_t len = 0;
+
+	while (len < KITH_SERVICE_NOTE_MAX && (unsigned char)output[len] >= ' ' && output[len] != 0x7f)
+		len++;
+	while (len > 0 && ((unsigned char)output[len] & 0xC0) == 0x80)
+		len--;
+	if (!kith_text_is_line(output, len))
+		len = 0;
+	memcpy(note, output, len);
+	note[len] = '\0';
+}
+
+static void tell(struct kith_checks *c, struct group *g, kith_us now, const struct entry *worst)
+{
+	g->held_until = KITH_NEVER;
+	if (g->verdict.health != worst->shown.health || g->verdict.since == 0)
+		g->verdict.since = now;
+	g->verdict.health = worst->shown.health;
+	g->is_guess = worst->output == NULL;
+	set_note(g->verdict.note, worst->shown.health != KITH_SERVICE_PASSING ? worst->shown.output : "");
+	c->revision++;
+}
+
+static void judge(struct kith_checks *c, struct group *g, kith_us now)
+{
+	const struct entry *worst = worst_of(g);
+	kith_us *free_at = &g->free_at[g->next_free];
+
+	g->held_until = KITH_NEVER;
+	if (worst->shown.health == g->verdict.health) {
+		if (g->is_guess && worst->output != NULL)
+			tell(c, g, now, worst); /* the reason, at least */
+		return;
+	}
+	if (worst->shown.health < g->verdict.health) {
+		if (now < *free_at) {
+			g->held_until = *free_at;
+			return;
+		}
+		*free_at = kith_us_add(now, KITH_CHECKS_BETTER_IN);
+		g->next_free = (g->next_free + 1) % KITH_CHECKS_BETTER;
+	}
+	tell(c, g, now, worst);
+}
+
+static void set_deadline(struct kith_checks *c)
+{
+	c->deadline = KITH_NEVER;
+	for (uint32_t g = 0; g < c->count; g++) {
+		c->deadline = kith_us_min(c->deadline, c->all[g]->held_until);
+		for (uint32_t i = 0; i < c->all[g]->count; i++)
+			c->deadline = kith_us_min(c->deadline, c->all[g]->entries[i].due);
+	}
+}
+
+/* --- which there are ------------------------------------------------------------------------- */
+
+static kith_us interval_of(const struct entry *e)
+{
+	return (kith_us)e->shown.check.interval_ms * KITH_MS;
+}
+
+static kith_us some_of(struct kith_checks *c, kith_us span)
+{
+	return kith_rng_below(&c->rng, (uint32_t)(span / KITH_MS) + 1) * KITH_MS;
+}
+
+static void begin_entry(struct kith_checks *c, struct entry *e, kith_us now, const struct kith_check *check)
+{
+	*e = (struct entry){.shown = {.check = *check, .health = check->initial, .since = now,
+				      .output = "not checked yet", .believed = now}};
+	e->due = check->kind == KITH_CHECK_TTL
+			 ? kith_us_add(now, interval_of(e))
+			 : kith_us_add(now, some_of(c, kith_us_min(interval_of(e), KITH_CHECKS_FIRST)));
+}
+
+/* What is known of a check stays until its next result, also when it is made otherwise now: else each
+ * edit would take its service out of the answers for a moment. */
+static void take_over(struct entry *e, struct entry *old)
+{
+	const struct entry begun = *e;
+
+	*e = *old;
+	old->output = NULL;
+	if (kith_check_is_same(&begun.shown.check, &old->shown.check))
+		return;
+	e->shown.check = begun.shown.check;
+	e->due = begun.due;
+	e->token = 0; /* what runs is the former one */
+	e->row = 0;
+}
+
+static void fill_group(struct kith_checks *c, struct group *g, kith_us now, struct entry *entries,
+		       const struct kith_check *checks, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++) {
+		begin_entry(c, &entries[i], now, &checks[i]);
+		for (uint32_t k = 0; k < g->count; k++) {
+			const struct kith_check *old = &g->entries[k].shown.check;
+
+			if (old->kind == checks[i].kind && strcmp(old->id, checks[i].id) == 0) {
+				take_over(&entries[i], &g->entries[k]);
+				break;
+			}
+		}
+		entries[i].shown.service = g->service;
+	}
+	free_entries(c, g->entries, g->count);
+	g->entries = entries;
+	g->count = count;
+}
+
+static struct group *add_group(struct kith_checks *c, uint32_t place, const char *service)
+{
+	struct group *g = kith_mem_new(&c->alloc, 1, sizeof(*g));
+	void *all = c->all;
+
+	if (g == NULL || !kith_mem_grow(&c->alloc, &all, &c->room, c->count + 1, sizeof(struct group *))) {
+		kith_mem_free(&c->alloc, g);
+		return NULL;
+	}
+	c->all = all;
+	memmove(&c->all[place + 1], &c->all[place], (c->count - place) * sizeof(c->all[0]));
+	c->all[place] = g;
+	c->count++;
+	memcpy(g->service, service, strlen(service) + 1);
+	return g;
+}
+
+static void drop_group(struct kith_checks *c, uint32_t place)
+{
+	free_group(c, c->all[place]);
+	c->count--;
+	memmove(&c->all[place], &c->all[place + 1], (c->count - place) * sizeof(c->all[0]));
+	c->revision++;
+}
+
+int kith_checks_set(struct kith_checks *c, kith_us now, const char *service,
+		    const struct kith_check *checks, uint32_t count)
+{
+	bool is_there;
+	const uint32_t place = place_of(c, service, &is_there);
+	struct group *g = is_there ? c->all[place] : NULL;
+	struct entry *entries;
+
+	KITH_ASSERT(count <= KITH_CHECKS_MAX && strlen(service) <= KITH_SERVICE_ID_MAX);
+	if (count == 0) {
+		if (is_there)
+			drop_group(c, place);
+		set_deadline(c);
+		return 0;
+	}
+	entries = kith_mem_new(&c->alloc, count, sizeof(*entries));
+	if (entries != NULL && !is_there)
+		g = add_group(c, place, service);
+	if (entries == NULL || g == NULL) {
+		kith_mem_free(&c->alloc, entries);
+		return KITH_ENOMEM;
+	}
+	fill_group(c, g, now, entries, checks, count);
+	if (is_there)
+		judge(c, g, now);
+	else
+		tell(c, g, now, worst_of(g));
+	set_deadline(c);
+	return 0;
+}
+
+/* --- results --------------------------------------------------------------------------------- */
+
+/* Without memory the former one stays. */
+static void set_output(struct kith_checks *c, struct entry *e, struct kith_bytes output)
+{
+	const uint8_t *nul = output.len > 0 ? memchr(output.p, '\0', output.len) : NULL;
+	size_t len = nul != NULL ? (size_t)(nul - output.p) : output.len;
+	char *copy;
+
+	if (len > KITH_CHECK_OUTPUT_MAX)
+		for (len = KITH_CHECK_OUTPUT_MAX; len > 0 && (output.p[len] & 0xC0) == 0x80;)
+			len--;
+	copy = kith_mem_bytes(&c->alloc, len + 1);
+	if (copy == NULL)
+		return;
+	if (len > 0)
+		memcpy(copy, output.p, len);
+	copy[len] = '\0';
+	kith_mem_free(&c->alloc, e->output);
+	e->output = copy;
+	e->shown.output = copy;
+}
+
+static void set_health(struct entry *e, kith_us now, enum kith_service_health health)
+{
+	e->row = 0;
+	if (e->shown.health == health)
+		return;
+	e->shown.health = health;
+	e->shown.since = now;
+}
+
+/* One result among others: it counts when as many in a row say better, or worse, as the check wants. */
+static void weigh(struct entry *e, kith_us now, enum kith_service_health health)
+{
+	const bool is_better = health < e->shown.health;
+
+	if (health == e->shown.health || is_better != e->is_better)
+		e->row = 0;
+	e->is_better = is_better;
+	if (health != e->shown.health &&
+	    ++e->row >= (is_better ? e->shown.check.passes : e->shown.check.failures))
+		set_health(e, now, health);
+}
+
+static void take_report(struct kith_checks *c, struct entry *e, kith_us now,
+			enum kith_service_health health, struct kith_bytes output)
+{
+	c->counted[KITH_CHECK_TTL][health]++;
+	set_output(c, e, output);
+	set_health(e, now, health);
+	e->due = e->shown.believed = kith_us_add(now, interval_of(e));
+}
+
+int kith_checks_report(struct kith_checks *c, kith_us now, const char *id,
+		       enum kith_service_health health, struct kith_bytes output)
+{
+	int rc = KITH_ENOTFOUND;
+
+	for (uint32_t g = 0; g < c->count; g++) {
+		for (uint32_t i = 0; i < c->all[g]->count; i++) {
+			struct entry *e = &c->all[g]->entries[i];
+
+			if (strcmp(e->shown.check.id, id) != 0)
+				continue;
+			if (e->shown.check.kind == KITH_CHECK_TTL) {
+				take_report(c, e, now, health, output);
+				judge(c, c->all[g], now);
+				rc = 0;
+			} else if (rc != 0) {
+				rc = KITH_EINVAL;
+			}
+		}
+	}
+	set_deadline(c);
+	return rc;
+}
+
+/* Up to a tenth early, so that those that began together do not stay so; and a slow one leaves its target
+ * some rest. */
+static kith_us next_due(struct kith_checks *c, const struct entry *e, kith_us now)
+{
+	const kith_us interval = interval_of(e);
+
+	return kith_us_max(kith_us_add(e->started, interval - some_of(c, interval / 10)),
+			   kith_us_add(now, interval / 10));
+}
+
+void kith_checks_result(struct kith_checks *c, kith_us now, uint64_t token,
+			enum kith_service_health health, struct kith_bytes output)
+{
+	struct group *of;
+	struct entry *e = find(c, NULL, token, &of);
+
+	KITH_ASSERT(token != 0);
+	if (e == NULL)
+		return;
+	e->token = 0;
+	c->counted[e->shown.check.kind][health]++;
+	set_output(c, e, output);
+	weigh(e, now, health);
+	e->due = next_due(c, e, now);
+	e->shown.believed = kith_us_add(e->due, KITH_CHECKS_BELIEVED);
+	judge(c, of, now);
+	set_deadline(c);
+}
+
+void kith_checks_skip(struct kith_checks *c, kith_us now, uint64_t token)
+{
+	struct group *of;
+	struct entry *e = find(c, NULL, token, &of);
+
+	KITH_ASSERT(token != 0);
+	if (e == NULL)
+		return;
+	e->token = 0;
+	e->due = next_due(c, e, now);
+	set_deadline(c);
+}
+
+void kith_checks_resume(struct kith_checks *c, kith_us now, const char *id,
+			enum kith_service_health health, kith_us believed)
+{
+	struct group *of;
+	struct entry *e = find(c, id, 0, &of);
+
+	/* What is believed for longer than it ever is was said before the machine booted. */
+	if (e == NULL || believed <= now ||
+	    believed - now > kith_us_add(interval_of(e), KITH_CHECKS_BELIEVED))
+		return;
+	set_health(e, now, health);
+	e->shown.believed = believed;
+	if (e->shown.check.kind == KITH_CHECK_TTL)
+		e->due = believed;
+	tell(c, of, now, worst_of(of));
+	set_deadline(c);
+}
+
+/* --- time ------------------------------------------------------------------------------------ */
+
+bool kith_checks_next(struct kith_checks *c, kith_us now, struct kith_check_run *run)
+{
+	if (now < c->deadline)
+		return false;
+	for (uint32_t g = 0; g < c->count; g++) {
+		for (uint32_t i = 0; i < c->all[g]->count; i++) {
+			struct entry *e = &c->all[g]->entries[i];
+
+			if (now < e->due || e->shown.check.kind == KITH_CHECK_TTL)
+				continue;
+			e->token = ++c->last_token;
+			e->started = now;
+			e->due = KITH_NEVER;
+			*run = (struct kith_check_run){.token = e->token, .check = &e->shown.check};
+			set_deadline(c);
+			return true;
+		}
+	}
+	return false;
+}
+
+static void expire(struct kith_checks *c, struct entry *e, kith_us now)
+{
+	static const char said[] = "TTL expired"; /* as Consul says it: its clients look for this */
+
+	if (e->shown.check.kind != KITH_CHECK_TTL || now < e->due)
+		return;
+	c->counted[KITH_CHECK_TTL][KITH_SERVICE_CRITICAL]++;
+	set_output(c, e, (struct kith_bytes){(const uint8_t *)said, sizeof(said) - 1});
+	set_health(e, now, KITH_SERVICE_CRITICAL);
+	e->due = KITH_NEVER; /* until it is reported again */
+}
+
+void kith_checks_tick(struct kith_checks *c, kith_us now)
+{
+	if (now < c->deadline)
+		return;
+	for (uint32_t g = 0; g < c->count; g++) {
+		for (uint32_t i = 0; i < c->all[g]->count; i++)
+			expire(c, &c->all[g]->entries[i], now);
+		judge(c, c->all[g], now);
+	}
+	set_deadline(c);
+}
+
+kith_us kith_checks_deadline(const struct kith_checks *c)
+{
+	return c->deadline;
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/services/checks.h: whether the services of this host work: a state machine without clock or socket.
+ *
+ *	kith_checks_set()      a service has these checks
+ *	kith_checks_next()     one is due: the host tries its target,
+ *	kith_checks_result()   and says what came of it; or
+ *	kith_checks_report()   the service itself says how it is (kind ttl)
+ *	-> state of the check  after as many results in a row as it wants
+ *	-> its service's verdict, the worst of its checks, told to the cluster (query/services/offers.h)
+ *
+ * What gets worse is told at once. What gets better is, KITH_CHECKS_BETTER times a minute; then it waits
+ * until the first of these is a minute ago. So a service that flips is out of the answers most of the
+ * time, and the cluster hears of it a few times a minute.
+ *
+ * The service "" is the host itself: its checks count for each of its services.
+ */
+#ifndef KITH_QUERY_CHECKS_H
+#define KITH_QUERY_CHECKS_H
+
+#include "query/services/check.h"
+
+/* How a check is. */
+struct kith_checked {
+	struct kith_check check;
+	const char *service;             /* its id; "": the host */
+	enum kith_service_health health;
+	kith_us since;                   /* of that */
+	const char *output;              /* of the last result, or "" */
+	kith_us believed;                /* until when, if the host's program restarts meanwhile */
+};
+
+/* What the checks of one service say together. */
+struct kith_verdict {
+	enum kith_service_health health;
+	char note[KITH_SERVICE_NOTE_MAX + 1]; /* why it is not passing, or "" */
+	kith_us since;                        /* of the health */
+};
+
+/* A check to be made now. */
+struct kith_check_run {
+	uint64_t token;                  /* never 0 */
+	const struct kith_check *check;  /* borrowed until the next call */
+};
+
+struct kith_checks;
+
+/* NULL: no memory. seed: any 16 bytes, for when checks begin. */
+struct kith_checks *kith_checks_new(const struct kith_alloc *alloc, const uint8_t seed[16]);
+void kith_checks_free(struct kith_checks **c);
+
+/* These are all checks of a service, at most KITH_CHECKS_MAX, each with an id of its own; none: it has no
+ * verdict any more. One of an id and kind that was there keeps its state, until its next result.
+ * KITH_ENOMEM: nothing changed; never for none. */
+KITH_MUST_USE int kith_checks_set(struct kith_checks *c, kith_us now, const char *service,
+				  const struct kith_check *checks, uint32_t count);
+/* The i-th, those of a service together, by its id; NULL after the last. Borrowed until the next call
+ * that changes something. */
+const struct kith_checked *kith_checks_at(const struct kith_checks *c, uint32_t i);
+/* By its id; NULL: there is none. */
+const struct kith_checked *kith_checks_find(const struct kith_checks *c, const char *id);
+/* false: the service has no checks. */
+bool kith_checks_verdict(const struct kith_checks *c, const char *service, struct kith_verdict *out);
+/* Rises whenever a verdict changes. */
+uint64_t kith_checks_revision(const struct kith_checks *c);
+
+/* What a service says of itself, by the id of the check; where several services gave theirs the same id, as
+ * Consul's clients may, it is said of all. output: cut after KITH_CHECK_OUTPUT_MAX bytes.
+ * KITH_ENOTFOUND; KITH_EINVAL: it is not of the kind ttl. */
+KITH_MUST_USE int kith_checks_report(struct kith_checks *c, kith_us now, const char *id,
+				     enum kith_service_health health, struct kith_bytes output);
+
+/* The next check that is due; false: none. Each is answered with kith_checks_result(), exactly once. */
+bool kith_checks_next(struct kith_checks *c, kith_us now, struct kith_check_run *run);
+/* One that is gone meanwhile, or was changed, is passed over. */
+void kith_checks_result(struct kith_checks *c, kith_us now, uint64_t token,
+			enum kith_service_health health, struct kith_bytes output);
+/* Ends a run without a result: the check keeps its state and is due after its interval. */
+void kith_checks_skip(struct kith_checks *c, kith_us now, uint64_t token);
+/* Time passed: a service said nothing for too long, or may be told to be better. */
+void kith_checks_tick(struct kith_checks *c, kith_us now);
+/* When to call kith_checks_next() and kith_checks_tick() at the latest. */
+kith_us kith_checks_deadline(const struct kith_checks *c);
+
+/* How many results there were. */
+uint64_t kith_checks_counted(const struct kith_checks *c, enum kith_check_kind kind,
+			     enum kith_service_health health);
+
+/* How a check was before the host's program restarted, if that is still believed. `now` is of the same
+ * clock, which a boot of the machine sets back. */
+void kith_checks_resume(struct kith_checks *c, kith_us now, const char *id,
+			enum kith_service_health health, kith_us believed);
+
+#endif

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/services/definition.h: what is said of a service that this host offers, in one piece of memory
+ * without owned pointers, so that it can be copied, compared and kept.
+ *
+ *	arguments of kith.register, a [service.NAME] section, an entry of the kept file
+ *	-> msgpack map -> kith_definition_read() -> kith_definition_def() -> kith_node_service_put()
+ *
+ * Reading judges all that can be judged without the node, and puts maps in the order of their keys, so
+ * that the same said in another order is the same.
+ */
+#ifndef KITH_QUERY_DEFINITION_H
+#define KITH_QUERY_DEFINITION_H
+
+#include "query/services/check.h"
+
+#define KITH_OFFER_ORIGINS(X) \
+	X(CONFIGURED, configured) \
+	X(REGISTERED, registered) \
+	X(SESSION, session)
+enum kith_offer_origin {
+#define X(upper, lower) KITH_OFFER_##upper,
+	KITH_OFFER_ORIGINS(X)
+#undef X
+};
+
+struct kith_definition {
+	char name[KITH_SERVICE_NAME_MAX + 1];
+	char id[KITH_SERVICE_ID_MAX + 1];
+	char note[KITH_SERVICE_NOTE_MAX + 1];
+	uint16_t port, weight;
+	enum kith_service_health health;
+	/* msgpack values, one behind the other in `values`; 0 bytes: nothing is said. */
+	uint16_t addrs_len, ports_len, tags_len, meta_len;
+	uint8_t values[KITH_SERVICE_WORDS_MAX + KITH_RECORD_MAX];
+	/* Of this host alone: others see what comes of them. */
+	uint32_t check_count;
+	uint32_t deregister_after_ms; /* critical for so long, it is withdrawn; 0: never */
+	struct kith_check checks[KITH_CHECKS_MAX];
+
+	/* Registration state. kith_offers_put() sets it in its own copy; the functions below neither
+	 * parse, serialise nor compare it. */
+	enum kith_offer_origin origin;
+	const void *session; /* identifies the client of a SESSION service; NULL once it is gone */
+	bool is_drained;     /* by its id, regardless of the host's drain */
+	char reason[KITH_SERVICE_NOTE_MAX + 1];
+};
+
+/* From a map with the keys of kith.register (query/codec/calls.h); others are skipped. KITH_EINVAL, or
+ * KITH_ETOOBIG, with a sentence (size >= 160); *d is written on success only. A check that runs a command
+ * is refused, whoever asks: */
+KITH_MUST_USE int kith_definition_read(struct kith_value map, struct kith_definition *d, char *why,
+				       size_t size);
+/* only who writes the configuration may run what he likes as the daemon's user. */
+KITH_MUST_USE int kith_definition_read_configured(struct kith_value map, struct kith_definition *d,
+						  char *why, size_t size);
+/* A check to be put to the others of the same id, or behind them; without an id or a name it gets those
+ * that Consul would give it. KITH_EFULL; then nothing changed. */
+KITH_MUST_USE int kith_definition_add_check(struct kith_definition *d, const struct kith_check *check);
+/* The same keys and values into a map that is open. */
+void kith_definition_write(struct kith_writer *w, const struct kith_definition *d);
+/* "checks" of it alone; nothing when there are none. */
+void kith_definition_write_checks(struct kith_writer *w, const struct kith_definition *d);
+/* As the node wants it: not in maintenance. It borrows from d. */
+void kith_definition_def(const struct kith_definition *d, struct kith_service_def *def);
+bool kith_definition_is_same(const struct kith_definition *a, const struct kith_definition *b);
+
+/* {text: number} of named ports, [text] of addresses or tags, as the node has them. */
+void kith_write_ports(struct kith_writer *w, struct kith_bytes ports);
+void kith_write_texts(struct kith_writer *w, struct kith_bytes texts);
+/* Removes surrounding blanks and trailing dots, which hide a name from DNS. Never empties it. */
+void kith_definition_trim_name(char *name);
+
+#endif

@@ -1,0 +1,393 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/services/offers.h"
+#include "base/check.h"
+#include "base/mem.h"
+#include "query/services/offers_in.h"
+
+#include <string.h>
+
+struct kith_offers *kith_offers_new(struct kith_node *node, const struct kith_alloc *alloc)
+{
+	struct kith_offers *o = kith_mem_new(alloc, 1, sizeof(*o));
+	struct kith_member self;
+
+	if (o == NULL)
+		return NULL;
+	o->alloc = *alloc;
+	o->node = node;
+	o->look_at = KITH_NEVER;
+	kith_node_self(node, &self);
+	o->checks = kith_checks_new(alloc, self.mid.b); /* no two hosts begin at the same time */
+	if (o->checks == NULL)
+		kith_offers_free(&o);
+	return o;
+}
+
+void kith_offers_free(struct kith_offers **out)
+{
+	struct kith_offers *o = *out;
+	struct kith_alloc alloc;
+
+	if (o == NULL)
+		return;
+	alloc = o->alloc;
+	for (uint32_t i = 0; i < o->count; i++)
+		kith_mem_free(&alloc, o->all[i]);
+	kith_checks_free(&o->checks);
+	kith_mem_free(&alloc, o->all);
+	kith_mem_free(&alloc, o);
+	*out = NULL;
+}
+
+const char *kith_offer_origin_name(enum kith_offer_origin origin)
+{
+	static const char *const names[] = {
+#define X(upper, lower) [KITH_OFFER_##upper] = #lower,
+		KITH_OFFER_ORIGINS(X)
+#undef X
+	};
+
+	return names[origin];
+}
+
+/* Where an id is, or would be. */
+static uint32_t place_of(const struct kith_offers *o, const char *id, bool *is_there)
+{
+	uint32_t low = 0, high = o->count;
+
+	while (low < high) {
+		const uint32_t middle = low + (high - low) / 2;
+
+		if (strcmp(o->all[middle]->id, id) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	*is_there = low < o->count && strcmp(o->all[low]->id, id) == 0;
+	return low;
+}
+
+struct kith_definition *kith_offers_get(const struct kith_offers *o, const char *id)
+{
+	bool is_there;
+	const uint32_t place = place_of(o, id, &is_there);
+
+	return is_there ? o->all[place] : NULL;
+}
+
+const struct kith_definition *kith_offers_find(const struct kith_offers *o, const char *id)
+{
+	return kith_offers_get(o, id);
+}
+
+const struct kith_definition *kith_offers_at(const struct kith_offers *o, uint32_t i)
+{
+	return i < o->count ? o->all[i] : NULL;
+}
+
+/* --- telling the node ------------------------------------------------------------------------ */
+
+void kith_offers_def(const struct kith_offers *o, const struct kith_definition *offer,
+		     struct kith_verdict *v, struct kith_service_def *def)
+{
+	const char *reason = offer->is_drained ? offer->reason : o->reason;
+
+	kith_definition_def(offer, def);
+	kith_offers_judge(o, offer, v, def);
+	def->maintenance = offer->is_drained || o->is_drained;
+	if (def->maintenance && reason[0] != '\0')
+		def->note = reason;
+}
+
+int kith_offers_tell(const struct kith_offers *o, kith_us now, const struct kith_definition *offer)
+{
+	struct kith_service_def def;
+	struct kith_verdict v;
+	int rc;
+
+	kith_offers_def(o, offer, &v, &def);
+	rc = kith_node_service_put(o->node, now, &def);
+	/* How it is matters more than why; what was said of it stays whole. */
+	if (rc == KITH_ETOOBIG && def.note != NULL && def.note != offer->note) {
+		def.note = NULL;
+		rc = kith_node_service_put(o->node, now, &def);
+	}
+	return rc;
+}
+
+bool kith_offers_is_kept(const struct kith_definition *offer)
+{
+	return offer->origin == KITH_OFFER_REGISTERED || offer->origin == KITH_OFFER_CONFIGURED;
+}
+
+/* --- putting and dropping -------------------------------------------------------------------- */
+
+static bool make_room(struct kith_offers *o)
+{
+	void *all = o->all;
+
+	if (!kith_mem_grow(&o->alloc, &all, &o->room, o->count + 1, sizeof(struct kith_definition *)))
+		return false;
+	o->all = all;
+	return true;
+}
+
+static void link_at(struct kith_offers *o, uint32_t place, struct kith_definition *offer)
+{
+	KITH_ASSERT(o->count < o->room);
+	memmove(&o->all[place + 1], &o->all[place], (o->count - place) * sizeof(o->all[0]));
+	o->all[place] = offer;
+	o->count++;
+}
+
+static void unlink_at(struct kith_offers *o, uint32_t place)
+{
+	(void)!kith_checks_set(o->checks, 0, o->all[place]->id, NULL, 0);
+	kith_mem_free(&o->alloc, o->all[place]);
+	o->count--;
+	memmove(&o->all[place], &o->all[place + 1], (o->count - place) * sizeof(o->all[0]));
+}
+
+/* One that is new, with its checks: until they have found something they say how it is. */
+static int tell_new(struct kith_offers *o, kith_us now, const struct kith_definition *offer)
+{
+	int rc = kith_checks_set(o->checks, now, offer->id, offer->checks, offer->check_count);
+
+	if (rc == 0)
+		rc = kith_offers_tell(o, now, offer);
+	if (rc != 0)
+		(void)!kith_checks_set(o->checks, now, offer->id, NULL, 0);
+	return rc;
+}
+
+/* One that takes the place of another: the node comes first, so that what it refuses costs the checks
+ * nothing of what they know. */
+static int tell_anew(struct kith_offers *o, kith_us now, const struct kith_definition *offer,
+		     const struct kith_definition *old)
+{
+	const uint64_t revision = kith_checks_revision(o->checks);
+	int rc = kith_offers_tell(o, now, offer);
+
+	if (rc != 0)
+		return rc;
+	rc = kith_checks_set(o->checks, now, offer->id, offer->checks, offer->check_count);
+	if (rc != 0)
+		(void)!kith_offers_tell(o, now, old);
+	else if (kith_checks_revision(o->checks) != revision)
+		(void)!kith_offers_tell(o, now, offer); /* without memory the next tick does */
+	return rc;
+}
+
+static int put(struct kith_offers *o, kith_us now, const struct kith_definition *wanted)
+{
+	struct kith_definition *offer = kith_mem_new(&o->alloc, 1, sizeof(*offer));
+	bool is_there;
+	uint32_t place;
+	int rc;
+
+	if (offer == NULL || !make_room(o)) {
+		kith_mem_free(&o->alloc, offer);
+		return KITH_ENOMEM;
+	}
+	*offer = *wanted;
+	place = place_of(o, offer->id, &is_there);
+	rc = is_there ? tell_anew(o, now, offer, o->all[place]) : tell_new(o, now, offer);
+	if (rc != 0) {
+		kith_mem_free(&o->alloc, offer);
+		return rc;
+	}
+	if (offer->deregister_after_ms > 0)
+		o->look_at = now; /* and reckons when */
+	if (is_there) {
+		kith_mem_free(&o->alloc, o->all[place]);
+		o->all[place] = offer;
+	} else {
+		link_at(o, place, offer);
+	}
+	return 0;
+}
+
+static void set_reason(char out[KITH_SERVICE_NOTE_MAX + 1], const char *reason)
+{
+	KITH_ASSERT(strlen(reason) <= KITH_SERVICE_NOTE_MAX);
+	memcpy(out, reason, strlen(reason) + 1);
+}
+
+int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_definition *d,
+		    enum kith_offer_origin origin, const void *session)
+{
+	struct kith_definition wanted = *d;
+	const struct kith_definition *old = kith_offers_get(o, d->id);
+	bool was_kept, is_same;
+	int rc;
+
+	KITH_ASSERT((origin == KITH_OFFER_SESSION) == (session != NULL));
+	wanted.origin = origin;
+	wanted.session = session;
+	wanted.is_drained = old != NULL && old->is_drained;
+	set_reason(wanted.reason, old != NULL ? old->reason : "");
+	was_kept = old != NULL && kith_offers_is_kept(old);
+	is_same = was_kept && old->origin == origin && kith_definition_is_same(old, d);
+	rc = put(o, now, &wanted);
+	if (rc == 0 && !is_same && (was_kept || kith_offers_is_kept(&wanted)))
+		o->revision++;
+	return rc;
+}
+
+int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32_t place)
+{
+	const int rc = kith_node_service_drop(o->node, now, o->all[place]->id);
+
+	/* One that the node does not know is gone all the same. */
+	if (rc != 0 && rc != KITH_ENOTFOUND)
+		return rc;
+	o->revision += kith_offers_is_kept(o->all[place]);
+	unlink_at(o, place);
+	return 0;
+}
+
+int kith_offers_drop(struct kith_offers *o, kith_us now, const char *id)
+{
+	bool is_there;
+	const uint32_t place = place_of(o, id, &is_there);
+
+	return is_there ? kith_offers_drop_at(o, now, place) : KITH_ENOTFOUND;
+}
+
+void kith_offers_session_over(struct kith_offers *o, kith_us now, const void *session)
+{
+	for (uint32_t i = o->count; i-- > 0;) {
+		if (o->all[i]->origin != KITH_OFFER_SESSION || o->all[i]->session != session)
+			continue;
+		o->all[i]->session = NULL;
+		/* After a leave nothing is offered any more. */
+		if (kith_offers_drop_at(o, now, i) == KITH_ENOMEM)
+			o->has_over = true;
+	}
+}
+
+void kith_offers_tick(struct kith_offers *o, kith_us now)
+{
+	if (o->has_over) {
+		o->has_over = false;
+		kith_offers_session_over(o, now, NULL);
+	}
+	kith_offers_look(o, now);
+}
+
+/* --- what is configured ---------------------------------------------------------------------- */
+
+static bool is_among(const struct kith_definition *all, uint32_t count, const char *id)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (strcmp(all[i].id, id) == 0)
+			return true;
+	return false;
+}
+
+/* First what goes, which makes room for what comes. */
+static int apply(struct kith_offers *o, kith_us now, const struct kith_definition *all, uint32_t count,
+		 uint32_t *failed)
+{
+	int rc = 0;
+
+	*failed = 0;
+	for (uint32_t i = o->count; i-- > 0 && rc == 0;)
+		if (o->all[i]->origin == KITH_OFFER_CONFIGURED && !is_among(all, count, o->all[i]->id))
+			rc = kith_offers_drop_at(o, now, i);
+	for (uint32_t i = 0; i < count && rc == 0; i++) {
+		*failed = i;
+		rc = kith_offers_put(o, now, &all[i], KITH_OFFER_CONFIGURED, NULL);
+	}
+	return rc;
+}
+
+/* What was offered before is offered again; that it was accepted once, it is again, but for a leave
+ * meanwhile or memory that ran out: then there is less. */
+static void roll_back(struct kith_offers *o, kith_us now, const struct kith_definition *before,
+		      uint32_t count)
+{
+	for (uint32_t i = o->count; i-- > 0;) {
+		bool was_there = false;
+
+		for (uint32_t k = 0; k < count; k++)
+			was_there |= strcmp(before[k].id, o->all[i]->id) == 0;
+		if (!was_there)
+			(void)!kith_offers_drop_at(o, now, i);
+	}
+	for (uint32_t k = 0; k < count; k++)
+		(void)!put(o, now, &before[k]);
+}
+
+int kith_offers_configure(struct kith_offers *o, kith_us now, const struct kith_definition *all,
+			  uint32_t count, uint32_t *failed)
+{
+	const uint32_t before_count = o->count;
+	struct kith_definition *before = kith_mem_new(&o->alloc, before_count + 1, sizeof(*before));
+	int rc;
+
+	*failed = 0;
+	if (before == NULL)
+		return KITH_ENOMEM;
+	for (uint32_t i = 0; i < before_count; i++)
+		before[i] = *o->all[i];
+	rc = apply(o, now, all, count, failed);
+	if (rc != 0)
+		roll_back(o, now, before, before_count);
+	kith_mem_free(&o->alloc, before);
+	return rc;
+}
+
+/* --- drains ---------------------------------------------------------------------------------- */
+
+static int drain_one(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
+		     const char *reason)
+{
+	struct kith_definition *offer = kith_offers_get(o, id);
+	struct kith_definition before;
+	int rc;
+
+	if (offer == NULL)
+		return KITH_ENOTFOUND;
+	if (o->is_drained && !is_drained)
+		return KITH_ESTATE;
+	before = *offer;
+	offer->is_drained = is_drained;
+	set_reason(offer->reason, is_drained ? reason : "");
+	rc = kith_offers_tell(o, now, offer);
+	if (rc != 0)
+		*offer = before;
+	else if (before.is_drained != is_drained || strcmp(before.reason, offer->reason) != 0)
+		o->revision += kith_offers_is_kept(&before) || kith_offers_is_kept(offer);
+	return rc;
+}
+
+static int drain_all(struct kith_offers *o, kith_us now, bool is_drained, const char *reason)
+{
+	int rc = 0, first = 0;
+
+	o->revision++;
+	o->is_drained = is_drained;
+	set_reason(o->reason, is_drained ? reason : "");
+	for (uint32_t i = 0; i < o->count; i++) {
+		if (!is_drained) {
+			o->all[i]->is_drained = false;
+			set_reason(o->all[i]->reason, "");
+		}
+		rc = kith_offers_tell(o, now, o->all[i]);
+		first = first != 0 ? first : rc;
+	}
+	return first;
+}
+
+int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
+		      const char *reason)
+{
+	return id != NULL ? drain_one(o, now, id, is_drained, reason)
+			  : drain_all(o, now, is_drained, reason);
+}
+
+bool kith_offers_is_drained(const struct kith_offers *o)
+{
+	return o->is_drained;
+}

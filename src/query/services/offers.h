@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/services/offers.h: the services that this host offers, who asked for each, and until when.
+ *
+ *	configured    by a [service.NAME] section: until the configuration says otherwise
+ *	registered    by a command, for good: also after a restart
+ *	session       by a command, for as long as its client stays connected
+ *
+ * Each is put to the node; what outlives a restart is given out as entries of bytes, which the daemon
+ * keeps and gives back (kith_offers_entry(), kith_offers_restore()). Of one id there is one offer. A
+ * configured one takes the place of any other; which of the others may follow which is the caller's to
+ * judge (kith_offers_find()).
+ *
+ * Each may have checks (query/services/checks.h): the worst of them is its health, which
+ * kith_offers_tick() tells. Whoever looks after the sockets asks kith_offers_checks() which are due,
+ * and says there what came of them.
+ *
+ * A drain is of the whole host, also of what is registered later, or of one offer. An offer is in
+ * maintenance while either holds.
+ */
+#ifndef KITH_QUERY_OFFERS_H
+#define KITH_QUERY_OFFERS_H
+
+#include "query/services/checks.h"
+#include "query/services/definition.h"
+
+enum { KITH_OFFERS_ENTRY_MAX = 16 * 1024 }; /* to keep: a definition with its checks, and its drain */
+
+struct kith_offers;
+
+/* The node is borrowed. NULL: no memory. */
+struct kith_offers *kith_offers_new(struct kith_node *node, const struct kith_alloc *alloc);
+/* Withdraws nothing. */
+void kith_offers_free(struct kith_offers **o);
+
+const char *kith_offer_origin_name(enum kith_offer_origin origin);
+/* NULL: there is none of this id. */
+const struct kith_definition *kith_offers_find(const struct kith_offers *o, const char *id);
+/* The i-th in the order of their ids; NULL after the last. */
+const struct kith_definition *kith_offers_at(const struct kith_offers *o, uint32_t i);
+
+/* What the node is told of one, its drain and its checks included; def borrows from the offer and v. */
+void kith_offers_def(const struct kith_offers *o, const struct kith_definition *offer,
+		     struct kith_verdict *v, struct kith_service_def *def);
+
+/* Offers it, or changes what is said of it; a drain of its id stays. The errors of
+ * kith_node_service_put(): then nothing changed. */
+KITH_MUST_USE int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_definition *d,
+				  enum kith_offer_origin origin, const void *session);
+/* KITH_ENOTFOUND, and the errors of kith_node_service_drop(). */
+KITH_MUST_USE int kith_offers_drop(struct kith_offers *o, kith_us now, const char *id);
+/* The session ended: what it offers is withdrawn. */
+void kith_offers_session_over(struct kith_offers *o, kith_us now, const void *session);
+/* Tells what the checks found, withdraws what was critical for too long, or found no memory for it; cheap
+ * when there is nothing. */
+void kith_offers_tick(struct kith_offers *o, kith_us now);
+/* When to call it at the latest, or kith_checks_next(). */
+kith_us kith_offers_deadline(const struct kith_offers *o);
+/* These are all that is configured; all or nothing: on an error *failed is the place of the one that
+ * was refused, and all is as before. */
+KITH_MUST_USE int kith_offers_configure(struct kith_offers *o, kith_us now,
+					const struct kith_definition *all, uint32_t count,
+					uint32_t *failed);
+
+/* Of all that is offered, and of the host. Which there are is said by the definitions alone; what they find
+ * is told with the next kith_offers_tick(). */
+struct kith_checks *kith_offers_checks(const struct kith_offers *o);
+/* One check more, or another one of its id, for the offer `service`; "": for the host, which has to have an
+ * id. It goes with the offer; that of one that is configured, with the next reload. KITH_ENOTFOUND: there
+ * is no such offer; KITH_EFULL: it has KITH_CHECKS_MAX; and the errors of kith_offers_put(). */
+KITH_MUST_USE int kith_offers_check_put(struct kith_offers *o, kith_us now, const char *service,
+					const struct kith_check *check);
+/* By the id of the check. KITH_ENOTFOUND, and the errors of kith_offers_put(). */
+KITH_MUST_USE int kith_offers_check_drop(struct kith_offers *o, kith_us now, const char *id);
+
+/* Drains, or ends it; id NULL: the whole host, whose end ends the drains of all ids, too. reason: at
+ * most KITH_SERVICE_NOTE_MAX bytes without control characters, or "". KITH_ENOTFOUND; KITH_ESTATE: the
+ * whole host is drained, and one id is not taken out of it, or this host has left; or an error of
+ * kith_node_service_put(): then some may have changed. */
+KITH_MUST_USE int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
+				    const char *reason);
+bool kith_offers_is_drained(const struct kith_offers *o);
+
+/* The host's persistent tags, stored with its registrations: a msgpack map of at most KITH_TAGS_MAX bytes,
+ * or no bytes. */
+struct kith_bytes kith_offers_tags(const struct kith_offers *o);
+void kith_offers_set_tags(struct kith_offers *o, struct kith_bytes tags);
+
+/* Rises with each change of what is to be kept. */
+uint64_t kith_offers_revision(const struct kith_offers *o);
+/* The next entry to keep into buf, which is emptied: *at = 0 to start; 1, 0 at the end, KITH_ENOMEM. */
+KITH_MUST_USE int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf *buf);
+/* An entry that was kept. An offer that is configured by now stays that. KITH_EMALFORMED: it is none;
+ * or the errors of kith_offers_put(): it is not offered. `about` gets the id that it speaks of. */
+KITH_MUST_USE int kith_offers_restore(struct kith_offers *o, kith_us now, struct kith_bytes entry,
+				      char about[KITH_SERVICE_ID_MAX + 1]);
+
+#endif

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/services/offers_in.h"
+#include "base/check.h"
+#include "base/time.h"
+
+#include <string.h>
+
+struct kith_checks *kith_offers_checks(const struct kith_offers *o)
+{
+	return o->checks;
+}
+
+/* --- what follows from them ------------------------------------------------------------------ */
+
+void kith_offers_judge(const struct kith_offers *o, const struct kith_definition *offer,
+		       struct kith_verdict *v, struct kith_service_def *def)
+{
+	struct kith_verdict of_host;
+
+	if (!kith_checks_verdict(o->checks, offer->id, v))
+		v->health = KITH_SERVICE_PASSING;
+	if (kith_checks_verdict(o->checks, "", &of_host) && of_host.health > v->health)
+		*v = of_host;
+	if (v->health <= def->health)
+		return;
+	def->health = v->health;
+	def->note = v->note[0] != '\0' ? v->note : NULL;
+}
+
+/* When it is withdrawn if it goes on like this. A configured one never is: the configuration would bring
+ * it back with the next reload. */
+static kith_us over_at(const struct kith_offers *o, const struct kith_definition *offer)
+{
+	struct kith_verdict v;
+
+	if (offer->deregister_after_ms == 0 || offer->origin == KITH_OFFER_CONFIGURED ||
+	    !kith_checks_verdict(o->checks, offer->id, &v) || v.health != KITH_SERVICE_CRITICAL)
+		return KITH_NEVER;
+	return kith_us_add(v.since, (kith_us)offer->deregister_after_ms * KITH_MS);
+}
+
+static void withdraw_dead(struct kith_offers *o, kith_us now)
+{
+	o->look_at = KITH_NEVER;
+	for (uint32_t i = o->count; i-- > 0;) {
+		const kith_us at = over_at(o, o->all[i]);
+
+		/* After a leave nothing is offered any more; without memory it is tried again. */
+		if (at > now)
+			o->look_at = kith_us_min(o->look_at, at);
+		else if (kith_offers_drop_at(o, now, i) == KITH_ENOMEM)
+			o->look_at = now;
+	}
+}
+
+void kith_offers_look(struct kith_offers *o, kith_us now)
+{
+	uint64_t revision;
+	bool is_told = true;
+
+	kith_checks_tick(o->checks, now);
+	revision = kith_checks_revision(o->checks);
+	if (o->told != revision) {
+		for (uint32_t i = 0; i < o->count; i++) /* the node sends nothing where nothing differs */
+			is_told &= kith_offers_tell(o, now, o->all[i]) != KITH_ENOMEM;
+		o->look_at = now;
+	}
+	if (is_told)
+		o->told = revision;
+	if (now >= o->look_at)
+		withdraw_dead(o, now);
+}
+
+kith_us kith_offers_deadline(const struct kith_offers *o)
+{
+	return kith_us_min(o->look_at, kith_checks_deadline(o->checks));
+}
+
+/* --- one by one ------------------------------------------------------------------------------ */
+
+static int set(struct kith_offers *o, kith_us now, const struct kith_definition *offer,
+	       const struct kith_definition *d)
+{
+	int rc;
+
+	if (offer != NULL)
+		return kith_offers_put(o, now, d, offer->origin, offer->session);
+	rc = kith_checks_set(o->checks, now, "", d->checks, d->check_count);
+	if (rc == 0) {
+		o->host = *d;
+		o->revision++;
+	}
+	return rc;
+}
+
+int kith_offers_check_put(struct kith_offers *o, kith_us now, const char *service,
+			  const struct kith_check *check)
+{
+	const struct kith_definition *offer = kith_offers_get(o, service);
+	struct kith_definition d;
+	int rc;
+
+	if (offer == NULL && service[0] != '\0')
+		return KITH_ENOTFOUND;
+	d = offer != NULL ? *offer : o->host;
+	rc = kith_definition_add_check(&d, check);
+	return rc != 0 ? rc : set(o, now, offer, &d);
+}
+
+int kith_offers_check_drop(struct kith_offers *o, kith_us now, const char *id)
+{
+	const struct kith_checked *known = kith_checks_find(o->checks, id);
+	const struct kith_definition *offer;
+	struct kith_definition d;
+	uint32_t kept = 0;
+
+	if (known == NULL)
+		return KITH_ENOTFOUND;
+	offer = kith_offers_get(o, known->service);
+	d = offer != NULL ? *offer : o->host;
+	KITH_ASSERT(d.check_count <= KITH_CHECKS_MAX);
+	for (uint32_t i = 0; i < d.check_count; i++)
+		if (strcmp(d.checks[i].id, id) != 0)
+			d.checks[kept++] = d.checks[i];
+	d.check_count = kept;
+	return set(o, now, offer, &d);
+}

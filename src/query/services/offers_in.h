@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/services/offers_in.h: the insides of what this host offers, shared by the files that make it up.
+ *
+ *	offers.c         which there are, and telling the node
+ *	offers_check.c   their checks, and what follows from them
+ *	offers_keep.c    what outlives a restart
+ */
+#ifndef KITH_QUERY_OFFERS_IN_H
+#define KITH_QUERY_OFFERS_IN_H
+
+#include "query/services/offers.h"
+
+struct kith_offers {
+	struct kith_alloc alloc;
+	struct kith_node *node; /* borrowed */
+	struct kith_definition **all; /* owned, each of them too; by id */
+	uint32_t count, room;
+	bool is_drained; /* the whole host */
+	char reason[KITH_SERVICE_NOTE_MAX + 1];
+	bool has_over;   /* some of a session that ended are still offered */
+	uint64_t revision;
+	uint8_t tags[KITH_TAGS_MAX]; /* the host's persistent tags */
+	size_t tags_len;
+
+	struct kith_checks *checks; /* owned; of the offers, and of the host: the id "" */
+	struct kith_definition host; /* of the checks of the host alone */
+	uint64_t told;              /* revision of the checks that the node knows of */
+	kith_us look_at;            /* when one was critical for so long that it is withdrawn */
+};
+
+/* offers.c */
+struct kith_definition *kith_offers_get(const struct kith_offers *o, const char *id);
+/* The node learns how it is now. */
+KITH_MUST_USE int kith_offers_tell(const struct kith_offers *o, kith_us now,
+				   const struct kith_definition *offer);
+KITH_MUST_USE int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32_t place);
+/* Whether a restart has to remember it: a registration, or the id and drain of a configured service. */
+bool kith_offers_is_kept(const struct kith_definition *offer);
+
+/* offers_check.c */
+/* The worst of what is said of it, of its checks, and of those of the host. The note of def borrows from
+ * v. */
+void kith_offers_judge(const struct kith_offers *o, const struct kith_definition *offer,
+		       struct kith_verdict *v, struct kith_service_def *def);
+/* What its checks found meanwhile is told. */
+void kith_offers_look(struct kith_offers *o, kith_us now);
+
+#endif

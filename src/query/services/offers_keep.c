@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/services/offers_in.h"
+
+#include <string.h>
+
+enum { ENTRY_TOKENS = 1024 };
+
+uint64_t kith_offers_revision(const struct kith_offers *o)
+{
+	return o->revision;
+}
+
+struct kith_bytes kith_offers_tags(const struct kith_offers *o)
+{
+	return (struct kith_bytes){o->tags, o->tags_len};
+}
+
+void kith_offers_set_tags(struct kith_offers *o, struct kith_bytes tags)
+{
+	memcpy(o->tags, tags.p, tags.len);
+	o->tags_len = tags.len;
+	o->revision++;
+}
+
+/* How the checks of a service, or of the host, were: it is believed for a while after a restart. */
+static void write_found(const struct kith_offers *o, const char *service, struct kith_writer *w)
+{
+	const struct kith_checked *known;
+
+	kith_write_key_array(w, "found");
+	for (uint32_t i = 0; (known = kith_checks_at(o->checks, i)) != NULL; i++) {
+		if (strcmp(known->service, service) != 0)
+			continue;
+		kith_write_map(w);
+		kith_write_key_text(w, "id", known->check.id);
+		kith_write_key_text(w, "health", kith_service_health_name(known->health));
+		kith_write_key_u64(w, "believed_us", (uint64_t)known->believed);
+		kith_write_end(w);
+	}
+	kith_write_end(w);
+}
+
+/* An entry is the arguments of kith.register, and "drained", "reason", "found"; without a name it is of an
+ * id that is configured, and without an id of the host, whose checks have no other place. */
+static void write_entry(const struct kith_offers *o, const struct kith_definition *offer,
+			struct kith_writer *w)
+{
+	const struct kith_definition *d = offer != NULL ? offer : &o->host;
+
+	kith_write_map(w);
+	if (offer != NULL && offer->origin == KITH_OFFER_REGISTERED)
+		kith_definition_write(w, offer);
+	else if (offer != NULL)
+		kith_write_key_text(w, "id", offer->id);
+	else
+		kith_definition_write_checks(w, &o->host);
+	if (offer == NULL && o->tags_len > 0) {
+		kith_write_key(w, "node_tags");
+		kith_write_bytes(w, o->tags, o->tags_len);
+	}
+	kith_write_key_bool(w, "drained", offer != NULL ? offer->is_drained : o->is_drained);
+	kith_write_key_text(w, "reason", offer != NULL ? offer->reason : o->reason);
+	if (d->check_count > 0)
+		write_found(o, d->id, w);
+	kith_write_end(w);
+}
+
+/* Place 0 is the host, place i + 1 is offer i. */
+int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf *buf)
+{
+	for (; *at <= o->count; (*at)++) {
+		const struct kith_definition *offer = *at > 0 ? o->all[*at - 1] : NULL;
+		struct kith_writer w;
+
+		if (offer != NULL ? !kith_offers_is_kept(offer)
+				  : !o->is_drained && o->host.check_count == 0 && o->tags_len == 0)
+			continue;
+		kith_buf_cut(buf, 0);
+		kith_write_init(&w, &kith_form_msgpack, buf);
+		write_entry(o, offer, &w);
+		(*at)++;
+		return kith_write_done(&w) ? 1 : KITH_ENOMEM;
+	}
+	return 0;
+}
+
+/* A text of the entry that may be missing; false: it is too long. */
+static bool copy_text(struct kith_value map, const char *key, char *out, size_t most)
+{
+	struct kith_bytes text = {0};
+
+	out[0] = '\0';
+	if (!kith_value_text(kith_value_get(map, key), &text))
+		return true;
+	if (text.len > most || memchr(text.p, '\0', text.len) != NULL)
+		return false;
+	memcpy(out, text.p, text.len);
+	out[text.len] = '\0';
+	return true;
+}
+
+static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value map)
+{
+	const struct kith_definition *known;
+	struct kith_definition d;
+	char why[160];
+
+	if (kith_definition_read(map, &d, why, sizeof(why)) != 0)
+		return KITH_EMALFORMED;
+	known = kith_offers_get(o, d.id);
+	if (known != NULL && known->origin == KITH_OFFER_CONFIGURED)
+		return 0;
+	return kith_offers_put(o, now, &d, KITH_OFFER_REGISTERED, NULL);
+}
+
+static int restore_host(struct kith_offers *o, kith_us now, struct kith_value map)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_value_get(map, "checks"));
+	struct kith_value item;
+	struct kith_check check;
+	struct kith_bytes tags;
+	char why[160];
+	int rc = 0;
+
+	if (kith_value_bytes(kith_value_get(map, "node_tags"), &tags) && tags.len <= KITH_TAGS_MAX)
+		kith_offers_set_tags(o, tags);
+	while (rc == 0 && kith_value_next(&walk, &item))
+		rc = kith_check_read(item, &check, why, sizeof(why)) != 0
+			     ? KITH_EMALFORMED
+			     : kith_offers_check_put(o, now, "", &check);
+	return rc;
+}
+
+static void restore_found(struct kith_offers *o, kith_us now, struct kith_value map)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_value_get(map, "found"));
+	char id[KITH_CHECK_ID_MAX + 1];
+	enum kith_service_health health;
+	struct kith_value item;
+	uint64_t believed = 0;
+
+	while (kith_value_next(&walk, &item))
+		if (copy_text(item, "id", id, KITH_CHECK_ID_MAX) &&
+		    kith_value_health(kith_value_get(item, "health"), &health) &&
+		    kith_value_u64(kith_value_get(item, "believed_us"), &believed) && believed <= INT64_MAX)
+			kith_checks_resume(o->checks, now, id, health, (kith_us)believed);
+}
+
+static int restore_map(struct kith_offers *o, kith_us now, struct kith_value map,
+		       char about[KITH_SERVICE_ID_MAX + 1])
+{
+	char reason[KITH_SERVICE_NOTE_MAX + 1];
+	bool is_drained = false;
+	int rc = 0;
+
+	if (!kith_value_is(map, KITH_TREE_MAP) || !copy_text(map, "id", about, KITH_SERVICE_ID_MAX) ||
+	    !copy_text(map, "reason", reason, KITH_SERVICE_NOTE_MAX))
+		return KITH_EMALFORMED;
+	(void)kith_value_bool(kith_value_get(map, "drained"), &is_drained);
+	if (!kith_value_is(kith_value_get(map, "name"), KITH_TREE_NIL))
+		rc = restore_offer(o, now, map);
+	else if (about[0] == '\0')
+		rc = restore_host(o, now, map);
+	/* It was removed from the configuration, or is refused now. Peers still list it. */
+	if (about[0] != '\0' && kith_offers_get(o, about) == NULL)
+		(void)!kith_node_service_retract(o->node, now, about);
+	if (rc != 0)
+		return rc;
+	restore_found(o, now, map);
+	if (!is_drained)
+		return 0;
+	rc = kith_offers_drain(o, now, about[0] != '\0' ? about : NULL, true, reason);
+	return rc == KITH_ENOTFOUND ? 0 : rc; /* it is configured no longer */
+}
+
+int kith_offers_restore(struct kith_offers *o, kith_us now, struct kith_bytes entry,
+			char about[KITH_SERVICE_ID_MAX + 1])
+{
+	const struct kith_tree_limits limits = {
+		.len = KITH_OFFERS_ENTRY_MAX, .tokens = ENTRY_TOKENS, .depth = 4};
+	struct kith_tree *tree = kith_tree_new(&o->alloc);
+	int rc;
+
+	about[0] = '\0';
+	if (tree == NULL)
+		return KITH_ENOMEM;
+	kith_tree_start(tree, &limits);
+	rc = kith_tree_feed(tree, entry.p, entry.len);
+	if (rc == 1 && kith_tree_used(tree) == entry.len)
+		rc = restore_map(o, now, kith_tree_root(tree), about);
+	else if (rc != KITH_ENOMEM)
+		rc = KITH_EMALFORMED;
+	kith_tree_free(&tree);
+	return rc;
+}
