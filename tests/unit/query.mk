@@ -6,91 +6,91 @@ query_ldadd = libkith_rpcclient.la libkith_query.la libkith_json.la libkith_fake
 	libkith_support.la libkith_sim.la libkith_wire.la libkith_base.la $(CMOCKA_LIBS) $(MSGPACK_LIBS)
 
 unit_tests += \
-	%D%/test_query_apart \
-	%D%/test_query_buf \
-	%D%/test_query_changes \
-	%D%/test_query_checks \
-	%D%/test_query_conn \
-	%D%/test_query_definition \
-	%D%/test_query_directory \
-	%D%/test_query_expr \
-	%D%/test_query_filter \
-	%D%/test_query_join \
-	%D%/test_query_json \
-	%D%/test_query_metrics \
-	%D%/test_query_monitor \
-	%D%/test_query_native \
-	%D%/test_query_native_status \
-	%D%/test_query_offers \
-	%D%/test_query_out \
-	%D%/test_query_pattern \
-	%D%/test_query_ping \
-	%D%/test_query_revoked \
-	%D%/test_query_rpc \
-	%D%/test_query_serf \
-	%D%/test_query_services \
-	%D%/test_query_stream \
-	%D%/test_query_table \
-	%D%/test_query_tree \
-	%D%/test_query_utf8 \
-	%D%/test_query_when
+	%D%/query/codec/test_query_apart \
+	%D%/query/codec/test_query_buf \
+	%D%/query/codec/test_query_expr \
+	%D%/query/codec/test_query_json \
+	%D%/query/codec/test_query_out \
+	%D%/query/codec/test_query_pattern \
+	%D%/query/codec/test_query_tree \
+	%D%/query/codec/test_query_utf8 \
+	%D%/query/codec/test_query_when \
+	%D%/query/front/rpc/test_query_changes \
+	%D%/query/front/rpc/test_query_conn \
+	%D%/query/front/rpc/test_query_filter \
+	%D%/query/front/rpc/test_query_join \
+	%D%/query/front/rpc/test_query_metrics \
+	%D%/query/front/rpc/test_query_monitor \
+	%D%/query/front/rpc/test_query_native \
+	%D%/query/front/rpc/test_query_native_status \
+	%D%/query/front/rpc/test_query_ping \
+	%D%/query/front/rpc/test_query_revoked \
+	%D%/query/front/rpc/test_query_rpc \
+	%D%/query/front/rpc/test_query_serf \
+	%D%/query/front/rpc/test_query_services \
+	%D%/query/front/rpc/test_query_stream \
+	%D%/query/front/rpc/test_query_table \
+	%D%/query/services/test_query_checks \
+	%D%/query/services/test_query_definition \
+	%D%/query/services/test_query_directory \
+	%D%/query/services/test_query_offers
 
-tests_unit_test_query_apart_LDADD = $(query_ldadd)
-tests_unit_test_query_buf_LDADD = $(query_ldadd)
-tests_unit_test_query_changes_LDADD = $(query_ldadd)
-tests_unit_test_query_checks_LDADD = $(query_ldadd)
-tests_unit_test_query_conn_LDADD = $(query_ldadd)
-tests_unit_test_query_definition_LDADD = $(query_ldadd)
-tests_unit_test_query_directory_LDADD = $(query_ldadd)
-tests_unit_test_query_expr_LDADD = $(query_ldadd)
-tests_unit_test_query_filter_LDADD = $(query_ldadd)
-tests_unit_test_query_join_LDADD = $(query_ldadd)
-tests_unit_test_query_json_LDADD = $(query_ldadd)
-tests_unit_test_query_metrics_LDADD = $(query_ldadd)
-tests_unit_test_query_monitor_LDADD = $(query_ldadd)
-tests_unit_test_query_native_LDADD = $(query_ldadd)
-tests_unit_test_query_native_status_LDADD = $(query_ldadd)
-tests_unit_test_query_offers_LDADD = $(query_ldadd)
-tests_unit_test_query_out_LDADD = $(query_ldadd)
-tests_unit_test_query_pattern_LDADD = $(query_ldadd)
-tests_unit_test_query_ping_LDADD = $(query_ldadd)
-tests_unit_test_query_revoked_LDADD = $(query_ldadd)
-tests_unit_test_query_rpc_LDADD = $(query_ldadd)
-tests_unit_test_query_serf_LDADD = $(query_ldadd)
-tests_unit_test_query_services_LDADD = $(query_ldadd)
-tests_unit_test_query_stream_LDADD = $(query_ldadd)
-tests_unit_test_query_table_LDADD = $(query_ldadd)
-tests_unit_test_query_tree_LDADD = $(query_ldadd)
-tests_unit_test_query_utf8_LDADD = $(query_ldadd)
-tests_unit_test_query_when_LDADD = $(query_ldadd)
+tests_unit_query_codec_test_query_apart_LDADD = $(query_ldadd)
+tests_unit_query_codec_test_query_buf_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_changes_LDADD = $(query_ldadd)
+tests_unit_query_services_test_query_checks_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_conn_LDADD = $(query_ldadd)
+tests_unit_query_services_test_query_definition_LDADD = $(query_ldadd)
+tests_unit_query_services_test_query_directory_LDADD = $(query_ldadd)
+tests_unit_query_codec_test_query_expr_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_filter_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_join_LDADD = $(query_ldadd)
+tests_unit_query_codec_test_query_json_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_metrics_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_monitor_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_native_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_native_status_LDADD = $(query_ldadd)
+tests_unit_query_services_test_query_offers_LDADD = $(query_ldadd)
+tests_unit_query_codec_test_query_out_LDADD = $(query_ldadd)
+tests_unit_query_codec_test_query_pattern_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_ping_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_revoked_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_rpc_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_serf_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_services_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_stream_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_table_LDADD = $(query_ldadd)
+tests_unit_query_codec_test_query_tree_LDADD = $(query_ldadd)
+tests_unit_query_codec_test_query_utf8_LDADD = $(query_ldadd)
+tests_unit_query_codec_test_query_when_LDADD = $(query_ldadd)
 
 if HAVE_HTTP
 unit_tests += \
-	%D%/test_query_consul_catalog \
-	%D%/test_query_consul_change \
-	%D%/test_query_consul_shape \
-	%D%/test_query_fresh \
-	%D%/test_query_http \
-	%D%/test_query_http_page \
-	%D%/test_query_http_prometheus
+	%D%/query/front/consul/test_query_consul_catalog \
+	%D%/query/front/consul/test_query_consul_change \
+	%D%/query/front/consul/test_query_consul_shape \
+	%D%/query/front/http/test_query_fresh \
+	%D%/query/front/http/test_query_http \
+	%D%/query/front/http/test_query_http_page \
+	%D%/query/front/http/test_query_http_prometheus
 
 http_ldadd = libkith_httpclient.la $(http_libs) $(query_ldadd)
-tests_unit_test_query_consul_catalog_LDADD = $(http_ldadd)
-tests_unit_test_query_consul_change_LDADD = $(http_ldadd)
-tests_unit_test_query_consul_shape_LDADD = $(http_ldadd)
+tests_unit_query_front_consul_test_query_consul_catalog_LDADD = $(http_ldadd)
+tests_unit_query_front_consul_test_query_consul_change_LDADD = $(http_ldadd)
+tests_unit_query_front_consul_test_query_consul_shape_LDADD = $(http_ldadd)
 # This one reads real nodes in the simulator.
-tests_unit_test_query_fresh_LDADD = $(http_libs) libkith_query.la libkith_json.la $(LDADD)
-tests_unit_test_query_http_LDADD = $(http_ldadd)
-tests_unit_test_query_http_page_LDADD = $(http_ldadd)
-tests_unit_test_query_http_prometheus_LDADD = $(http_ldadd)
+tests_unit_query_front_http_test_query_fresh_LDADD = $(http_libs) libkith_query.la libkith_json.la $(LDADD)
+tests_unit_query_front_http_test_query_http_LDADD = $(http_ldadd)
+tests_unit_query_front_http_test_query_http_page_LDADD = $(http_ldadd)
+tests_unit_query_front_http_test_query_http_prometheus_LDADD = $(http_ldadd)
 endif
 
 if HAVE_DNS
 unit_tests += \
-	%D%/test_query_dns \
-	%D%/test_query_dns_message
+	%D%/query/front/dns/test_query_dns \
+	%D%/query/front/dns/test_query_dns_message
 
 dns_ldadd = libkith_dnsclient.la $(dns_libs) $(query_ldadd)
-tests_unit_test_query_dns_LDADD = $(dns_ldadd)
-tests_unit_test_query_dns_message_LDADD = $(dns_ldadd)
+tests_unit_query_front_dns_test_query_dns_LDADD = $(dns_ldadd)
+tests_unit_query_front_dns_test_query_dns_message_LDADD = $(dns_ldadd)
 endif
