@@ -45,6 +45,13 @@ def find_object(build, file):
     return max(found, key=os.path.getmtime, default=None)
 
 
+def optional_sources(source):
+    """Returns the sources that local.mk lists under a condition, which a build may leave out."""
+    makefile = source / "local.mk"
+    blocks = re.findall(r"^if .*?^endif", makefile.read_text() if makefile.exists() else "", re.M | re.S)
+    return {Path(name) for block in blocks for name in re.findall(r"%D%/(\S+\.c)\b", block)}
+
+
 def references(objects):
     """Yields (file, defining file, description) for each symbol that one object takes from another."""
     home, undefined = {}, []
@@ -77,6 +84,8 @@ def examine(source, build, layers):
     files = sorted(path.relative_to(source) for path in source.rglob("*.[ch]"))
     rank = {Path(layer): i for i, layer in enumerate(layers)}
     objects = {file: find_object(build, file) for file in files if file.suffix == ".c"}
+    optional = optional_sources(source)
+    objects = {file: path for file, path in objects.items() if path or file not in optional}
     faults = [f"{file} is in no layer of layers.txt" for file in files if file.parent not in rank]
     faults += [f"layer {layer} has no file" for layer in rank.keys() - {file.parent for file in files}]
     faults += [f"{file} has no object: run make" for file, path in objects.items() if not path]
@@ -99,7 +108,7 @@ def examine_sample(files):
             path = source / name
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text + "\n")
-            if path.suffix == ".c":
+            if path.suffix == ".c" and path.stem != "unbuilt":
                 subprocess.run([*CC, "-I", tmp, "-c", path, "-o", path.with_suffix(".o")], check=True)
         return examine(source, source, ["low", "high"])[0]
 
@@ -121,6 +130,10 @@ SAMPLES = [
      {"low/a.c": '#include "sample/high/high.h"\nint a(struct high *h) { return h->field; }'}, "includes"),
     ("a relative include is caught", {"low/a.h": '#include "../high/high.h"'}, "includes"),
     ("a file outside the layers is caught", {"a.h": ""}, "no layer"),
+    ("a missing object is caught", {"low/unbuilt.c": "", "local.mk": "%D%/low/unbuilt.c"}, "no object"),
+    ("an optional source needs no object, but its includes are checked",
+     {"low/unbuilt.c": '#include "../high/high.h"', "local.mk": "if X\n%D%/low/unbuilt.c\nendif"},
+     "includes"),
     ("a cycle at the limit passes", ring(CYCLE_MAX), None),
     ("a cycle above the limit is caught", ring(CYCLE_MAX + 1), "cycle"),
 ]
