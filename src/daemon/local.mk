@@ -113,3 +113,10 @@ sbin_PROGRAMS += kithd
 kithd_SOURCES = %D%/main.c
 kithd_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE
 kithd_LDADD = $(daemon_libs)
+
+EXTRA_DIST += \
+	%D%/README.md \
+	%D%/checks/README.md \
+	%D%/config/README.md \
+	%D%/net/README.md \
+	%D%/runtime/README.md

@@ -180,3 +180,12 @@ dns_libs = libkith_dns.la $(LDNS_LIBS)
 else
 dns_libs =
 endif
+
+EXTRA_DIST += \
+	%D%/README.md \
+	%D%/codec/README.md \
+	%D%/front/consul/README.md \
+	%D%/front/dns/README.md \
+	%D%/front/http/README.md \
+	%D%/front/rpc/README.md \
+	%D%/services/README.md
