@@ -70,7 +70,7 @@ const char *kith_client_why(const struct kith_client *c)
 	return c->why;
 }
 
-/* Codes of kithd's errors (query/calls.h) that are errors of ours. */
+/* Codes of kithd's errors (query/codec/calls.h) that are errors of ours. */
 static int error_of(const char *code)
 {
 	static const struct {

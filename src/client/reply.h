@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * client/reply.h: one value that kithd sent, and easy ways to read it. query/tree.h does the parsing
+ * client/reply.h: one value that kithd sent, and easy ways to read it. query/codec/tree.h does the parsing
  * within its bounds; here are the bytes that it borrows, and texts that end in NUL.
  */
 #ifndef KITH_CLIENT_REPLY_H

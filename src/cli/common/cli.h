@@ -17,7 +17,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-/* What the exit codes of query/calls.h mean. Columns: name, number, meaning; kith(1) says the same. */
+/* What the exit codes of calls.h mean. Columns: name, number, meaning; kith(1) says the same. */
 #define KITH_EXITS(X) \
 	X(YES, 0, "success") \
 	X(NO, 1, "negative result: degraded, no match, not found, no answer to a ping") \

@@ -4,7 +4,7 @@
  *
  * One server per daemon, one connection per accepted socket. The way of one request:
  *
- *	socket -> kith_rpc_input() -> frame (query/frame.h) -> row of the table (query/codec/calls.h)
+ *	socket -> kith_rpc_input() -> frame -> row of the table (query/codec/calls.h)
  *	-> handler reads the node -> writer (query/codec/out.h) -> kith_rpc_output() -> socket
  *
  * and of one event: kith_node_next() -> kith_rpc_event() -> coalesced -> kith_rpc_output() of
