@@ -188,7 +188,7 @@ def bootstrap(cluster):
     for _ in range(2):
         cluster.end()
         took.append(cluster.boot())
-    yield f"{len(cluster.hosts)} hosts start at once: all see all", "s", median(took)
+    yield f"{len(cluster.hosts)} hosts start at once: converged", "s", median(took)
 
 
 def one_after_the_other(cluster, fault, times):
@@ -205,12 +205,12 @@ def one_after_the_other(cluster, fault, times):
 
 
 def crash(cluster):
-    yield "a process is killed: known at all others", "s", one_after_the_other(
+    yield "a process is killed: detected by all", "s", one_after_the_other(
         cluster, cluster.kill, 5)
 
 
 def silence(cluster):
-    yield "a host is cut off: known at all others", "s", one_after_the_other(
+    yield "a host is cut off: detected by all", "s", one_after_the_other(
         cluster, cluster.lab.net.cut, 3)
 
 
@@ -220,13 +220,13 @@ def halves(cluster):
     since = time.monotonic()
     cluster.lab.net.split(one, other)
     parted = [cluster.last(one, other, False, since), cluster.last(other, one, False, since)]
-    yield "cut into halves: each holds the other failed", "s", (
+    yield "cut into halves: detected by all", "s", (
         None if None in parted else max(parted) - since)
     time.sleep(max(0, since + 60 - time.monotonic()))
     since = time.monotonic()
     cluster.lab.net.heal()
     when = cluster.last(cluster.hosts, cluster.hosts, True, since)
-    yield "the network is back after a minute: all see all", "s", (
+    yield "the network is back after a minute: converged", "s", (
         None if when is None else when - since)
 
 
@@ -239,7 +239,7 @@ def pauses(cluster):
         cluster.signal(quarter, signal.SIGCONT)
         time.sleep(4)
     time.sleep(10)
-    yield "a quarter stops for 4 s, five times: held failed", "times", cluster.failures_since(since)
+    yield "a quarter stops for 4 s, five times: false failures", "times", cluster.failures_since(since)
 
 
 def loss(cluster):
@@ -247,9 +247,9 @@ def loss(cluster):
     since, before = time.monotonic(), cluster.sent()
     time.sleep(60)
     took = time.monotonic() - since
-    yield "30 % of all packets are lost, a minute: held failed", "times", (
+    yield "30 % of all packets are lost, a minute: false failures", "times", (
         cluster.failures_since(since))
-    yield "and what a host sends meanwhile", "B/s", (
+    yield "traffic of a host under that loss", "B/s", (
         (cluster.sent() - before) / took / len(cluster.hosts))
 
 
@@ -258,7 +258,7 @@ def idle(cluster):
     since, sent, cpu = time.monotonic(), cluster.sent(), cluster.cpu_s()
     time.sleep(60)
     took, count = time.monotonic() - since, len(cluster.hosts)
-    yield "at rest: what a host sends", "B/s", (cluster.sent() - sent) / took / count
+    yield "at rest: traffic of a host", "B/s", (cluster.sent() - sent) / took / count
     yield "at rest: CPU of a host", "ms/s", 1000 * (cluster.cpu_s() - cpu) / took / count
     yield "at rest: memory of a host", "MB", cluster.memory_mb()
 
