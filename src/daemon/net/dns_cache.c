@@ -99,7 +99,7 @@ static size_t free_slot(struct kith_dns_cache *cache, kith_us now)
 		return cache->entries[cache->count] != NULL ? cache->count++ : ENTRIES_MAX;
 	}
 	for (size_t i = 0; i < cache->count; i++) {
-		const struct entry *e = cache->entries[i];
+		struct entry *e = cache->entries[i];
 
 		if (!e->is_resolving && !ev_is_pending(&e->wait) && e->used_at < oldest) {
 			oldest = e->used_at;
