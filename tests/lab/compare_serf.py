@@ -1,325 +1,218 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""The same faults for kithd and for serf, in the same network, and one table of what came of them.
+"""Puts Serf and kithd through the same faults, and prints one table.
 
-compare_serf.py [HOSTS]     32 hosts by default; about a quarter of an hour. contrib/compare-serf
-                            finds the programs and calls it.
-
-Both run as they come: serf with its profile "lan" and an encryption key, kithd with its defaults. Each
-row begins with a new cluster that is whole. What a daemon concludes is read from its log as it
-comes, so that nobody is kept busy by questions; times are of the last host that had to know.
+Both use their defaults; Serf has an encryption key. Times run until the last host knows.
+Costs are per host, and bytes include IP headers. Each row also goes to standard error as soon as
+it is known. The whole run takes about 22 minutes and needs an idle machine.
 """
 
+import argparse
 import collections
+import contextlib
 import datetime
+import math
+import multiprocessing
+import multiprocessing.connection
 import os
+import pathlib
 import re
-import selectors
 import signal
 import statistics
-import subprocess
 import sys
-import threading
 import time
 
-from lab import ALL, BUILD, Lab, Unavailable, _die_with_parent, _ready
+from compare_cluster import PRIORITY_GAP, Cluster, switched
+from compare_programs import PROGRAMS
+from compare_scenes import STAGES
+from lab import Unavailable, _die_with_parent, _ready
 
-LIBS = os.path.join(BUILD, ".libs")  # libtool's wrapper takes longer to start than kithd
-BOUND_S = 120
-SERF_KEY = "cg8StVXbQJ0gPvMd9o7yrg=="  # of this comparison alone: both seal what they send
-HEAD = ("", "serf", "kith", "serf/kith")
+SCENES = [scene for stage in STAGES for scene in stage.scenes]
+ROWS = {f"{m.__name__}:{scene.hosts}": m.__doc__ for scene in SCENES for m in scene.measurements}
+HOSTS_MIN, SWITCHED_MAX = 4, 250
 
-
-class Kith:
-    name = "kith"
-    told = re.compile(r" member\.(joined|alive|failed|left|quarantined) .*?node=(\S+)")
-    is_up = {"joined": True, "alive": True, "failed": False, "left": False, "quarantined": False}
-    environment = {"LD_LIBRARY_PATH": LIBS}
-
-    @staticmethod
-    def command(host, _seed):
-        kept = os.path.join(host.state, "kept")
-        if os.path.exists(kept):
-            os.unlink(kept)  # a cluster that is new
-        return [os.path.join(LIBS, "kithd"), "-c", host.conf, "--state", host.state, "--socket",
-                host.socket, "--log", "text"]
-
-    @staticmethod
-    def version():
-        said = subprocess.run([os.path.join(BUILD, "kithd"), "--version"], check=True, text=True,
-                              capture_output=True).stdout
-        return said.split("\n", maxsplit=1)[0]
+# ---- options
 
 
-class Serf:
-    name = "serf"
-    told = re.compile(r"serf: EventMember(Join|Failed|Leave): (\S+)")
-    is_up = {"Join": True, "Failed": False, "Leave": False}
-    environment = {}
-
-    @staticmethod
-    def command(host, seed):
-        join = [] if seed is host else [f"-join={seed.address('4')}:7946"]
-        return ["serf", "agent", f"-node={host.name}", f"-bind={host.address('4')}:7946",
-                "-rpc-addr=127.0.0.1:7373", f"-encrypt={SERF_KEY}", "-log-level=info", *join]
-
-    @staticmethod
-    def version():
-        said = subprocess.run(["serf", "version"], check=True, text=True, capture_output=True).stdout
-        return "serf " + said.split("\n", maxsplit=1)[0].removeprefix("Serf v")
+def number(least):
+    def parse(text):
+        if not text.isdecimal() or not least <= int(text) <= 10000:
+            raise argparse.ArgumentTypeError(f"'{text}' is not a number from {least} to 10000")
+        return int(text)
+    return parse
 
 
-class Cluster:
-    """All daemons of one kind, each in its namespace, and what each has told of the others."""
-
-    def __init__(self, lab, kind):
-        self.lab, self.kind, self.hosts = lab, kind, lab.hosts
-        self.running = {}  # host: process
-        self.view = collections.defaultdict(dict)  # host: {name: (is_up, when)}
-        self.failures = []  # when somebody was held failed
-        self.selector = selectors.DefaultSelector()
-        self.lock = threading.Lock()
-        threading.Thread(target=self._follow, daemon=True).start()
-
-    def _follow(self):
-        while True:
-            for key, _ in self.selector.select(0.2):
-                chunk = os.read(key.fd, 65536)
-                if not chunk:
-                    self.selector.unregister(key.fileobj)
-                    continue
-                host, rest = key.data
-                lines = (rest[0] + chunk).split(b"\n")
-                rest[0] = lines.pop()
-                for line in lines:
-                    self._hear(host, line.decode(errors="replace"))
-
-    def _hear(self, host, line):
-        said = self.kind.told.search(line)
-        if said is None or said[2] == host.name:
-            return
-        is_up, now = self.kind.is_up[said[1]], time.monotonic()
-        with self.lock:
-            self.view[host][said[2]] = (is_up, now)
-            if not is_up:
-                self.failures.append(now)
-
-    def start(self, hosts):
-        for host in hosts:
-            # pylint: disable=consider-using-with, subprocess-popen-preexec-fn
-            process = subprocess.Popen(
-                ["nsenter", f"--net={host.namespace}", "--",
-                 *self.kind.command(host, self.hosts[0])],
-                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                preexec_fn=_die_with_parent, env={**os.environ, **self.kind.environment})
-            self.running[host] = process
-            self.selector.register(process.stdout, selectors.EVENT_READ, (host, [b""]))
-
-    def kill(self, host):
-        process = self.running.pop(host)
-        process.send_signal(signal.SIGKILL)
-        process.wait()
-
-    def signal(self, hosts, number):
-        for host in hosts:
-            self.running[host].send_signal(number)
-
-    def end(self):
-        for host in list(self.running):
-            self.kill(host)
-        time.sleep(0.5)  # what they had said is read
-        with self.lock:
-            self.view.clear()
-            self.failures.clear()
-        self.lab.net.heal()
-
-    def last(self, viewers, seen, is_up, since, within_s=BOUND_S):
-        """When the last of the viewers came to hold all these up, or failed; None: not in time."""
-        while time.monotonic() - since < within_s:
-            with self.lock:
-                told = [self.view[v].get(s.name) for v in viewers for s in seen if v is not s]
-            if all(t is not None and t[0] == is_up for t in told):
-                return max((t[1] for t in told), default=since)
-            time.sleep(0.05)
-        return None
-
-    def boot(self):
-        """Seconds until all see all, from the start of all but the first, at once."""
-        self.start(self.hosts[:1])
-        time.sleep(1)
-        since = time.monotonic()
-        self.start(self.hosts[1:])
-        when = self.last(self.hosts, self.hosts, True, since)
-        return None if when is None else when - since
-
-    def failures_since(self, since):
-        with self.lock:
-            return sum(when >= since for when in self.failures)
-
-    def cpu_s(self):
-        total = 0
-        for process in self.running.values():
-            with open(f"/proc/{process.pid}/stat", encoding="ascii") as stat:
-                words = stat.read().rsplit(")", 1)[1].split()
-            total += int(words[11]) + int(words[12])
-        return total / os.sysconf("SC_CLK_TCK")
-
-    def memory_mb(self):
-        total = 0
-        for process in self.running.values():
-            with open(f"/proc/{process.pid}/status", encoding="ascii") as status:
-                total += next(int(line.split()[1]) for line in status if line.startswith("VmRSS:"))
-        return total / 1024 / len(self.running)
-
-    def sent(self):
-        count = self.lab.net.count(ALL, ALL)
-        return count["udp_bytes"] + count["tcp_bytes"]
+def list_of(known):
+    def parse(text):
+        for word in text.split(","):
+            if word not in known:
+                raise argparse.ArgumentTypeError(f"'{word}' is unknown: use {', '.join(sorted(known))}")
+        return text.split(",")
+    return parse
 
 
-# ---- what is measured: each a list of (what, unit, value); value None: not within the bound
+def resize(text):
+    old, _, new = text.partition("=")
+    list_of({str(scene.hosts) for scene in SCENES})(old)
+    return int(old), number(HOSTS_MIN)(new)
 
 
-def median(values):
-    return None if None in values else statistics.median(values)
+def size_of(scene, options):
+    return min(dict([(32, options.hosts), *options.size]).get(scene.hosts, scene.hosts), options.max_hosts)
 
 
-def bootstrap(cluster):
-    took = [cluster.boot()]
-    for _ in range(2):
-        cluster.end()
-        took.append(cluster.boot())
-    yield f"{len(cluster.hosts)} hosts start at once: converged", "s", median(took)
+def parse_options():
+    parser = argparse.ArgumentParser(
+        prog="sh contrib/compare-serf", description=__doc__,
+        epilog="rows:\n" + "\n".join(f"  {name:14}{text}" for name, text in ROWS.items()),
+        formatter_class=argparse.RawDescriptionHelpFormatter)
+    add = parser.add_argument
+    add("hosts", nargs="?", type=number(HOSTS_MIN), default=32, metavar="HOSTS",
+        help="the same as --size 32=HOSTS")
+    add("--rows", type=list_of({*ROWS, *(name.split(":")[0] for name in ROWS)}), default=list(ROWS),
+        metavar="ROW,...", help="only these, as in tag,kill:150")
+    add("--programs", type=list_of(PROGRAMS), default=list(PROGRAMS), metavar="NAME,...",
+        help="serf, kith or both")
+    add("--runs", type=number(1), default=10, metavar="N", help="faults of each kind (10)")
+    add("--starts", type=number(1), default=3, metavar="N",
+        help="mass starts of each size (3); none follows once they took a quarter of the bound")
+    add("--size", type=resize, action="append", default=[], metavar="OLD=NEW",
+        help="resize the clusters of OLD hosts; may be repeated")
+    add("--max-hosts", type=number(HOSTS_MIN), default=math.inf, metavar="N", help="cap all sizes")
+    add("--bound", type=number(1), default=120, metavar="SECONDS", help="limit of each wait (120)")
+    add("--serial", action="store_true", help="run one cluster at a time")
+    add("--check", action="store_true", help="only validate the options")
+    options = parser.parse_args()
+    largest = max(size_of(scene, options) for scene in SCENES if scene.network is switched)
+    if largest > SWITCHED_MAX:
+        parser.error(f"{largest} hosts are too many for the lab's switch: use at most {SWITCHED_MAX}")
+    if not any(jobs_of(stage, options) for stage in STAGES):
+        parser.error("these rows are measured only for kith: add it to --programs")
+    return options
 
 
-def one_after_the_other(cluster, fault, times):
-    """Seconds until the last of those that are fine holds each victim failed; they stay so."""
-    fine, took = list(cluster.hosts), []
-    for _ in range(times):
-        victim = fine.pop(len(fine) // 2)
-        since = time.monotonic()
-        fault(victim)
-        when = cluster.last(fine, [victim], False, since)
-        took.append(None if when is None else when - since)
-        time.sleep(2)
-    return median(took)
+# ---- running
+
+Job = collections.namedtuple("Job", "scene program hosts measurements")
 
 
-def crash(cluster):
-    yield "a process is killed: detected by all", "s", one_after_the_other(
-        cluster, cluster.kill, 5)
+def jobs_of(stage, options):
+    jobs = []
+    for scene in stage.scenes:
+        chosen = [m for m in scene.measurements
+                  if m.__name__ in options.rows or f"{m.__name__}:{scene.hosts}" in options.rows]
+        jobs += [Job(scene, name, size_of(scene, options), chosen)
+                 for name in scene.programs if chosen and name in options.programs]
+    return jobs
 
 
-def silence(cluster):
-    yield "a host is cut off: detected by all", "s", one_after_the_other(
-        cluster, cluster.lab.net.cut, 3)
+def work(job, options, pipe):
+    """Runs in its own process. Sends each measurement's name, samples and error."""
+    _die_with_parent()
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent terminates it
+    with job.scene.network(job.hosts) as (hosts, net):
+        cluster = Cluster(PROGRAMS[job.program], hosts, net, options.bound)
+        try:
+            for measurement in job.measurements:
+                samples, problem = collections.defaultdict(list), None
+                try:
+                    for label, unit, value in measurement(cluster, options):
+                        samples[label, unit].append(value)
+                except (OSError, RuntimeError) as error:
+                    problem = str(error)
+                    cluster.kill(hosts)
+                pipe.send((measurement.__name__, samples, problem))
+        finally:
+            cluster.kill(hosts)
 
 
-def halves(cluster):
-    half = len(cluster.hosts) // 2
-    one, other = cluster.hosts[:half], cluster.hosts[half:]
-    since = time.monotonic()
-    cluster.lab.net.split(one, other)
-    parted = [cluster.last(one, other, False, since), cluster.last(other, one, False, since)]
-    yield "cut into halves: detected by all", "s", (
-        None if None in parted else max(parted) - since)
-    time.sleep(max(0, since + 60 - time.monotonic()))
-    since = time.monotonic()
-    cluster.lab.net.heal()
-    when = cluster.last(cluster.hosts, cluster.hosts, True, since)
-    yield "the network is back after a minute: converged", "s", (
-        None if when is None else when - since)
-
-
-def pauses(cluster):
-    quarter = cluster.hosts[1::4]
-    since = time.monotonic()
-    for _ in range(5):
-        cluster.signal(quarter, signal.SIGSTOP)
-        time.sleep(4)
-        cluster.signal(quarter, signal.SIGCONT)
-        time.sleep(4)
-    time.sleep(10)
-    yield "a quarter stops for 4 s, five times: false failures", "times", cluster.failures_since(since)
-
-
-def loss(cluster):
-    cluster.lab.net.loss(30)
-    since, before = time.monotonic(), cluster.sent()
-    time.sleep(60)
-    took = time.monotonic() - since
-    yield "30 % of all packets are lost, a minute: false failures", "times", (
-        cluster.failures_since(since))
-    yield "traffic of a host under that loss", "B/s", (
-        (cluster.sent() - before) / took / len(cluster.hosts))
-
-
-def idle(cluster):
-    time.sleep(20)  # the news of the start are over
-    since, sent, cpu = time.monotonic(), cluster.sent(), cluster.cpu_s()
-    time.sleep(60)
-    took, count = time.monotonic() - since, len(cluster.hosts)
-    yield "at rest: traffic of a host", "B/s", (cluster.sent() - sent) / took / count
-    yield "at rest: CPU of a host", "ms/s", 1000 * (cluster.cpu_s() - cpu) / took / count
-    yield "at rest: memory of a host", "MB", cluster.memory_mb()
-
-
-MEASURES = (bootstrap, crash, silence, halves, pauses, loss, idle)
-
-
-def measure_all(kind, hosts):
-    rows = {}
-    with Lab(hosts=hosts, families="4", cluster=kind is Kith) as lab:
-        cluster = Cluster(lab, kind)
-        for measure in MEASURES:
-            print(f"{kind.name}: {measure.__name__}", file=sys.stderr, flush=True)
-            whole = measure is bootstrap or cluster.boot() is not None
-            for what, unit, value in measure(cluster) if whole else ():
-                rows[what] = (unit, value)
-            cluster.end()
-    return rows
+def run_together(jobs, options, table):
+    context, running = multiprocessing.get_context("fork"), {}
+    for job in jobs:
+        reader, writer = context.Pipe(duplex=False)
+        process = context.Process(target=work, args=(job, options, writer), daemon=True)
+        process.start()
+        writer.close()
+        running[reader] = job, process
+    while running:
+        for reader in multiprocessing.connection.wait(running):
+            job, process = running[reader]
+            try:
+                table.add(job, *reader.recv())
+            except EOFError:
+                del running[reader]
+                process.join()
+                if process.exitcode != 0:
+                    table.add(job, ",".join(m.__name__ for m in job.measurements), {},
+                              f"its process ended with status {process.exitcode}")
 
 
 # ---- the table
 
 
-def text(unit, value):
-    if value is None:
-        return f"> {BOUND_S} s"
-    return f"{value:.0f} {unit}" if unit in ("times", "B/s") else f"{value:.2f} {unit}"
+def cells(values, unit):
+    """The median, the worst value and the number of runs."""
+    def text(value):
+        decimals = 2 if unit in ("s", "ms/s", "MB") else 0
+        return "timeout" if value == math.inf else f"{value:,.{decimals}f} {unit}".strip()
+    return [text(statistics.median(values)), text(max(values)), str(len(values))] if values else ["-"] * 3
 
 
-def ratio(serf, kith):
-    if serf is None or kith is None or kith == 0:
-        return "" if serf == kith else "-"
-    return f"{serf / kith:.1f}"
+class Table:
+    def __init__(self):
+        self.rows, self.problems, self.since = collections.defaultdict(dict), [], time.monotonic()
+
+    def log(self, text):
+        print(f"{time.monotonic() - self.since:5.0f} s  {text}", file=sys.stderr, flush=True)
+
+    def add(self, job, name, samples, problem):
+        subject = f"{job.program}, {job.hosts} hosts"
+        for (label, unit), values in samples.items():
+            self.rows[SCENES.index(job.scene), label, unit, job.hosts][job.program] = values
+            self.log("{}, {}: median {}, worst {}, runs {}".format(subject, label, *cells(values, unit)))
+        if problem is not None:
+            self.problems.append(f"{subject}, {name} failed: {problem}")
+            self.log(self.problems[-1])
+
+    def show(self, programs):
+        lines = [["", "hosts", *(word for name in programs for word in (name, "worst", "runs"))]]
+        for (_, label, unit, hosts), values in sorted(self.rows.items(), key=lambda row: row[0][0]):
+            lines.append([label, str(hosts), *(c for p in programs for c in cells(values.get(p), unit))])
+        widths = [max(map(len, column)) for column in zip(*lines)]
+        for line in lines:
+            print(line[0].ljust(widths[0]), *map(str.rjust, line[1:], widths[1:]), sep="  ")
+        for problem in self.problems:
+            print(problem)
 
 
-def show(results, hosts):
-    with open("/proc/cpuinfo", encoding="utf-8") as info:
-        model = next((line.split(":", 1)[1].strip() for line in info
-                      if line.startswith("model name")), "unknown processor")
-    print(f"{datetime.date.today().isoformat()}, {hosts} hosts on {os.cpu_count()} cores of {model}")
-    print(f"{Serf.version()}; {Kith.version()}")
-    rows = [HEAD]
-    for what in results[Kith]:
-        unit, kith = results[Kith][what]
-        serf = results[Serf].get(what, (unit, None))[1]
-        rows.append((what, text(unit, serf), text(unit, kith), ratio(serf, kith)))
-    widths = [max(len(row[i]) for row in rows) for i in range(len(HEAD))]
-    for row in rows:
-        print("  ".join([row[0].ljust(widths[0])] +
-                        [cell.rjust(width) for cell, width in zip(row[1:], widths[1:])]))
+def print_heading(options):
+    model = re.search(r"model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text())
+    print(f"{datetime.date.today()}, {os.cpu_count()} cores of {model[1] if model else 'an unknown CPU'}")
+    print("; ".join(PROGRAMS[name].version() for name in options.programs), flush=True)
 
 
 def main():
-    hosts = int(sys.argv[1]) if len(sys.argv) > 1 else 32
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    options, table = parse_options(), Table()
+    if options.check:
+        return 0
+    for signal_number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(signal_number, lambda *_: sys.exit(1))
     try:
         _ready()
-        show({kind: measure_all(kind, hosts) for kind in (Serf, Kith)}, hosts)
-    except Unavailable as reason:
-        sys.exit(f"compare-serf: this machine allows no network of its own: {reason}")
+        print_heading(options)
+    except (Unavailable, FileNotFoundError) as reason:
+        return f"compare-serf: cannot run on this machine: {reason}"
+    with contextlib.suppress(PermissionError):
+        os.nice(-PRIORITY_GAP)
+    try:
+        for stage in STAGES:
+            jobs = jobs_of(stage, options)
+            for batch in [jobs] if stage.is_parallel and not options.serial else [[job] for job in jobs]:
+                run_together(batch, options, table)
+    finally:
+        table.show(options.programs)
+    return 1 if table.problems else 0
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

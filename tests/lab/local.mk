@@ -30,5 +30,7 @@ lab_tests = \
 dist_check_SCRIPTS += $(lab_tests)
 TESTS += $(lab_tests)
 
-EXTRA_DIST += %D%/clients.py %D%/compare_serf.py %D%/delays.py %D%/insider.py %D%/lab.py %D%/long_figures.py %D%/theft.py \
+EXTRA_DIST += %D%/compare_serf.py %D%/compare_cluster.py %D%/compare_programs.py %D%/compare_scenes.py
+
+EXTRA_DIST += %D%/clients.py %D%/delays.py %D%/insider.py %D%/lab.py %D%/long_figures.py %D%/theft.py \
 	%D%/datacenter.py %D%/examples.py %D%/terminal.py
