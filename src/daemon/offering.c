@@ -70,6 +70,22 @@ static bool collect(const struct kith_offers *offers, struct kith_kept_batch *b)
 	return is_whole;
 }
 
+/* A new registration is appended: rewriting the file for each would take quadratic time. */
+static bool append(struct kith_daemon *d)
+{
+	struct kith_kept_batch b = {.bytes = NULL};
+	struct kith_buf buf;
+	bool is_queued;
+
+	kith_buf_init(&buf, &kith_alloc_libc, KITH_OFFERS_ENTRY_MAX);
+	is_queued = kith_offers_added_entry(d->offering.offers, d->offering.asked, &buf) &&
+		    kith_kept_add(&b, (struct kith_bytes){buf.p, buf.len}) &&
+		    kith_saver_add_services(d->saver, &b, d->offering.ticket + 1);
+	kith_kept_batch_free(&b);
+	kith_buf_fini(&buf);
+	return is_queued;
+}
+
 static void retry_later(struct kith_daemon *d)
 {
 	ev_timer_stop(d->host.loop, &d->offering.timer);
@@ -86,6 +102,10 @@ uint64_t kith_offering_keep(struct kith_daemon *d)
 		return 0;
 	if (revision == d->offering.asked)
 		return d->offering.ticket; /* it is on its way */
+	if (append(d)) {
+		d->offering.asked = revision;
+		return ++d->offering.ticket;
+	}
 	if (!collect(d->offering.offers, &b)) {
 		kith_kept_batch_free(&b);
 		retry_later(d);
@@ -99,7 +119,7 @@ uint64_t kith_offering_keep(struct kith_daemon *d)
 void kith_offering_saved(struct kith_daemon *d, uint64_t ticket, bool is_on_disk)
 {
 	if (!is_on_disk) {
-		d->offering.asked = d->offering.saved;
+		d->offering.saved = d->offering.asked = UINT64_MAX; /* the retry writes all entries */
 		retry_later(d);
 	} else if (ticket == d->offering.ticket) {
 		d->offering.saved = d->offering.asked;

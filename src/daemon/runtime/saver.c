@@ -28,7 +28,12 @@ struct kith_saver {
 	struct kith_kept_batch kept; /* owned; of the waiting job, as services */
 	bool is_whole;               /* it replaces what is there */
 	struct kith_kept_batch services;
+	bool has_services, replaces_services; /* a whole set was ever given; `services` is one */
 	bool ends;
+
+	struct kith_kept_batch stored; /* owned by the thread: all entries of the services file */
+	bool is_stored;                /* the file holds exactly these */
+	bool is_partial;               /* memory ran out, and `stored` lacks entries */
 
 	char dir[KITH_PATH_MAX];
 	struct kith_mid mid;
@@ -53,18 +58,6 @@ static enum kith_file_result write_kept(struct kith_saver *s, struct kith_kept_b
 	return result;
 }
 
-static enum kith_file_result write_services(struct kith_saver *s, struct kith_kept_batch *b,
-					    struct kith_report *r)
-{
-	char path[KITH_PATH_MAX + 16];
-	enum kith_file_result result;
-
-	snprintf(path, sizeof path, "%s/%s", s->dir, KITH_STATE_SERVICES);
-	result = kith_kept_write(path, KITH_KEPT_SERVICES, b, r);
-	kith_kept_batch_free(b);
-	return result;
-}
-
 /* Takes a batch away from a job, which then has none. */
 static struct kith_kept_batch take(struct kith_kept_batch *from)
 {
@@ -72,6 +65,33 @@ static struct kith_kept_batch take(struct kith_kept_batch *from)
 
 	*from = (struct kith_kept_batch){.bytes = NULL};
 	return b;
+}
+
+/* Appends where it can. After any failure, the file may be torn or gone and is written whole. */
+static enum kith_file_result write_services(struct kith_saver *s, struct kith_kept_batch *b, bool whole,
+					    struct kith_report *r)
+{
+	char path[KITH_PATH_MAX + 16];
+	enum kith_file_result result = KITH_FILE_OS;
+
+	snprintf(path, sizeof path, "%s/%s", s->dir, KITH_STATE_SERVICES);
+	if (whole) {
+		kith_kept_batch_free(&s->stored);
+		s->stored = take(b);
+		s->is_partial = false;
+	} else {
+		if (s->is_stored)
+			result = kith_kept_append(path, b, r);
+		kith_report_clear(r);
+		s->is_partial |= !kith_kept_join(&s->stored, b);
+		kith_kept_batch_free(b);
+	}
+	if (result != KITH_FILE_OK && s->is_partial)
+		kith_report_add(r, path, 0, "out of memory");
+	else if (result != KITH_FILE_OK)
+		result = kith_kept_write(path, KITH_KEPT_SERVICES, &s->stored, r);
+	s->is_stored = result == KITH_FILE_OK;
+	return result;
 }
 
 static void tell(struct job *j, uint64_t token, enum kith_file_result result,
@@ -93,7 +113,7 @@ static void run_job(struct kith_saver *s, enum kith_save what)
 	uint64_t token = j->token;
 	uint32_t epoch = j->epoch;
 	struct kith_kept_batch b = {.bytes = NULL};
-	bool whole = s->is_whole;
+	bool whole = what == KITH_SAVE_SERVICES ? s->replaces_services : s->is_whole;
 
 	j->waits = false;
 	if (what != KITH_SAVE_EPOCH)
@@ -102,7 +122,7 @@ static void run_job(struct kith_saver *s, enum kith_save what)
 	if (what == KITH_SAVE_KEPT)
 		result = write_kept(s, &b, whole, &r);
 	else if (what == KITH_SAVE_SERVICES)
-		result = write_services(s, &b, &r);
+		result = write_services(s, &b, whole, &r);
 	else
 		result = kith_epoch_write(s->dir, &s->mid, epoch, &r);
 	pthread_mutex_lock(&s->lock);
@@ -210,6 +230,7 @@ void kith_saver_free(struct kith_saver **saver)
 	pthread_mutex_destroy(&s->lock);
 	kith_kept_batch_free(&s->kept);
 	kith_kept_batch_free(&s->services);
+	kith_kept_batch_free(&s->stored);
 	free(s);
 	*saver = NULL;
 }
@@ -233,10 +254,28 @@ void kith_saver_services(struct kith_saver *s, struct kith_kept_batch *b, uint64
 	pthread_mutex_lock(&s->lock);
 	kith_kept_batch_free(&s->services);
 	s->services = take(b);
+	s->has_services = s->replaces_services = true;
 	j->waits = true;
 	j->token = token;
 	pthread_cond_signal(&s->wake);
 	pthread_mutex_unlock(&s->lock);
+}
+
+bool kith_saver_add_services(struct kith_saver *s, struct kith_kept_batch *b, uint64_t token)
+{
+	struct job *j = &s->jobs[KITH_SAVE_SERVICES];
+	bool is_added;
+
+	pthread_mutex_lock(&s->lock);
+	is_added = s->has_services && kith_kept_join(&s->services, b);
+	if (is_added) {
+		s->replaces_services &= j->waits;
+		j->waits = true;
+		j->token = token;
+		pthread_cond_signal(&s->wake);
+	}
+	pthread_mutex_unlock(&s->lock);
+	return is_added;
 }
 
 void kith_saver_kept(struct kith_saver *s, struct kith_kept_batch *b, bool whole, uint64_t token)

@@ -22,6 +22,7 @@ struct group {
 	struct entry *entries; /* owned */
 	uint32_t count;
 	struct kith_verdict verdict;
+	uint64_t revision; /* of the verdict's last change */
 	bool is_guess; /* nothing was checked yet */
 	kith_us free_at[KITH_CHECKS_BETTER]; /* when it may be told to be better again; a ring */
 	uint32_t next_free;
@@ -34,6 +35,7 @@ struct kith_checks {
 	struct group **all; /* owned, each of them too; by the id of the service */
 	uint32_t count, room;
 	uint64_t last_token, revision;
+	uint64_t dropped; /* revision at which a service, or the host, last lost all its checks */
 	kith_us deadline;
 	uint64_t counted[KITH_CHECK_KIND_COUNT][KITH_SERVICE_HEALTH_COUNT];
 };
@@ -107,6 +109,14 @@ const struct kith_checked *kith_checks_at(const struct kith_checks *c, uint32_t 
 	return NULL;
 }
 
+const struct kith_checked *kith_checks_of(const struct kith_checks *c, const char *service, uint32_t i)
+{
+	bool is_there;
+	const uint32_t place = place_of(c, service, &is_there);
+
+	return is_there && i < c->all[place]->count ? &c->all[place]->entries[i].shown : NULL;
+}
+
 /* By its id, or by the token of its run. */
 static struct entry *find(const struct kith_checks *c, const char *id, uint64_t token, struct group **of)
 {
@@ -143,6 +153,19 @@ bool kith_checks_verdict(const struct kith_checks *c, const char *service, struc
 uint64_t kith_checks_revision(const struct kith_checks *c)
 {
 	return c->revision;
+}
+
+const char *kith_checks_changed(const struct kith_checks *c, uint64_t since, uint32_t *at)
+{
+	if (c->dropped > since)
+		return (*at)++ == 0 ? "" : NULL;
+	while (*at < c->count) {
+		const struct group *g = c->all[(*at)++];
+
+		if (g->revision > since)
+			return g->service;
+	}
+	return NULL;
 }
 
 uint64_t kith_checks_counted(const struct kith_checks *c, enum kith_check_kind kind,
@@ -186,7 +209,7 @@ static void tell(struct kith_checks *c, struct group *g, kith_us now, const stru
 	g->verdict.health = worst->shown.health;
 	g->is_guess = worst->output == NULL;
 	set_note(g->verdict.note, worst->shown.health != KITH_SERVICE_PASSING ? worst->shown.output : "");
-	c->revision++;
+	g->revision = ++c->revision;
 }
 
 static void judge(struct kith_checks *c, struct group *g, kith_us now)
@@ -300,7 +323,7 @@ static void drop_group(struct kith_checks *c, uint32_t place)
 	free_group(c, c->all[place]);
 	c->count--;
 	memmove(&c->all[place], &c->all[place + 1], (c->count - place) * sizeof(c->all[0]));
-	c->revision++;
+	c->dropped = ++c->revision;
 }
 
 int kith_checks_set(struct kith_checks *c, kith_us now, const char *service,

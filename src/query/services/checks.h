@@ -57,12 +57,17 @@ KITH_MUST_USE int kith_checks_set(struct kith_checks *c, kith_us now, const char
 /* The i-th, those of a service together, by its id; NULL after the last. Borrowed until the next call
  * that changes something. */
 const struct kith_checked *kith_checks_at(const struct kith_checks *c, uint32_t i);
+/* The i-th check of one service; NULL after the last. */
+const struct kith_checked *kith_checks_of(const struct kith_checks *c, const char *service, uint32_t i);
 /* By its id; NULL: there is none. */
 const struct kith_checked *kith_checks_find(const struct kith_checks *c, const char *id);
 /* false: the service has no checks. */
 bool kith_checks_verdict(const struct kith_checks *c, const char *service, struct kith_verdict *out);
 /* Rises whenever a verdict changes. */
 uint64_t kith_checks_revision(const struct kith_checks *c);
+/* Walks the ids of the services whose verdict changed after this revision: *at = 0 to start, NULL at the
+ * end. "" means that any service may be affected. */
+const char *kith_checks_changed(const struct kith_checks *c, uint64_t since, uint32_t *at);
 
 /* What a service says of itself, by the id of the check; where several services gave theirs the same id, as
  * Consul's clients may, it is said of all. output: cut after KITH_CHECK_OUTPUT_MAX bytes.

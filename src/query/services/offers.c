@@ -231,6 +231,10 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 	rc = put(o, now, &wanted);
 	if (rc == 0 && !is_same && (was_kept || kith_offers_is_kept(&wanted)))
 		o->revision++;
+	if (rc == 0 && !was_kept && kith_offers_is_kept(&wanted)) {
+		o->added_revision = o->revision;
+		memcpy(o->added_id, wanted.id, sizeof(o->added_id));
+	}
 	return rc;
 }
 

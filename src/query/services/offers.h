@@ -90,6 +90,8 @@ void kith_offers_set_tags(struct kith_offers *o, struct kith_bytes tags);
 uint64_t kith_offers_revision(const struct kith_offers *o);
 /* The next entry to keep into buf, which is emptied: *at = 0 to start; 1, 0 at the end, KITH_ENOMEM. */
 KITH_MUST_USE int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf *buf);
+/* If the only change after revision `since` is one new entry, writes it into buf and returns true. */
+bool kith_offers_added_entry(const struct kith_offers *o, uint64_t since, struct kith_buf *buf);
 /* An entry that was kept. An offer that is configured by now stays that. KITH_EMALFORMED: it is none;
  * or the errors of kith_offers_put(): it is not offered. `about` gets the id that it speaks of. */
 KITH_MUST_USE int kith_offers_restore(struct kith_offers *o, kith_us now, struct kith_bytes entry,

@@ -53,6 +53,32 @@ static void withdraw_dead(struct kith_offers *o, kith_us now)
 	}
 }
 
+/* The node sends nothing for a service that is unchanged. */
+static bool publish_all(const struct kith_offers *o, kith_us now)
+{
+	bool is_complete = true;
+
+	for (uint32_t i = 0; i < o->count; i++)
+		is_complete &= kith_offers_tell(o, now, o->all[i]) != KITH_ENOMEM;
+	return is_complete;
+}
+
+/* Passes the services whose verdict changed to the node. Returns false if memory ran out. */
+static bool publish_verdicts(const struct kith_offers *o, kith_us now)
+{
+	bool is_complete = true;
+	const char *id;
+
+	for (uint32_t at = 0; (id = kith_checks_changed(o->checks, o->told, &at)) != NULL;) {
+		const struct kith_definition *offer = kith_offers_get(o, id);
+
+		if (offer == NULL)
+			return publish_all(o, now);
+		is_complete &= kith_offers_tell(o, now, offer) != KITH_ENOMEM;
+	}
+	return is_complete;
+}
+
 void kith_offers_look(struct kith_offers *o, kith_us now)
 {
 	uint64_t revision;
@@ -61,8 +87,7 @@ void kith_offers_look(struct kith_offers *o, kith_us now)
 	kith_checks_tick(o->checks, now);
 	revision = kith_checks_revision(o->checks);
 	if (o->told != revision) {
-		for (uint32_t i = 0; i < o->count; i++) /* the node sends nothing where nothing differs */
-			is_told &= kith_offers_tell(o, now, o->all[i]) != KITH_ENOMEM;
+		is_told = publish_verdicts(o, now);
 		o->look_at = now;
 	}
 	if (is_told)

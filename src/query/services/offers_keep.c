@@ -28,9 +28,7 @@ static void write_found(const struct kith_offers *o, const char *service, struct
 	const struct kith_checked *known;
 
 	kith_write_key_array(w, "found");
-	for (uint32_t i = 0; (known = kith_checks_at(o->checks, i)) != NULL; i++) {
-		if (strcmp(known->service, service) != 0)
-			continue;
+	for (uint32_t i = 0; (known = kith_checks_of(o->checks, service, i)) != NULL; i++) {
 		kith_write_map(w);
 		kith_write_key_text(w, "id", known->check.id);
 		kith_write_key_text(w, "health", kith_service_health_name(known->health));
@@ -82,6 +80,19 @@ int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf
 		return kith_write_done(&w) ? 1 : KITH_ENOMEM;
 	}
 	return 0;
+}
+
+bool kith_offers_added_entry(const struct kith_offers *o, uint64_t since, struct kith_buf *buf)
+{
+	const struct kith_definition *offer = kith_offers_get(o, o->added_id);
+	struct kith_writer w;
+
+	if (offer == NULL || o->added_revision != o->revision || since != o->revision - 1)
+		return false;
+	kith_buf_cut(buf, 0);
+	kith_write_init(&w, &kith_form_msgpack, buf);
+	write_entry(o, offer, &w);
+	return kith_write_done(&w);
 }
 
 /* A text of the entry that may be missing; false: it is too long. */

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 #include <ev.h>
 #include <string.h>
+#include <unistd.h>
 
 static struct tmpdir dir;
 static struct kith_report report;
@@ -183,6 +184,57 @@ static void services_replace_each_other(void **state)
 	assert_int_equal(kept(), 1);
 }
 
+static bool add_service(void)
+{
+	struct kith_kept_batch b = {.bytes = NULL};
+	bool is_added;
+
+	assert_true(kith_kept_add(&b, (struct kith_bytes){(const uint8_t *)"new", 3}));
+	is_added = kith_saver_add_services(saver, &b, 1);
+	kith_kept_batch_free(&b);
+	return is_added;
+}
+
+static size_t count_services(void)
+{
+	struct kith_kept_log log;
+	size_t count;
+
+	assert_int_equal(kith_kept_read(tmpdir_file(&dir, "services"), KITH_KEPT_SERVICES, &log, &report),
+			 KITH_FILE_OK);
+	count = log.count;
+	kith_kept_log_free(&log);
+	return count;
+}
+
+static void added_services_survive_disk_faults(void **state)
+{
+	(void)state;
+	assert_false(add_service());
+	give_services("a", 1);
+	wait_for_calls(1);
+	assert_true(add_service());
+	wait_for_calls(2);
+	assert_int_equal(count_services(), 2);
+	tmpdir_limit(10);
+	assert_true(add_service());
+	wait_for_calls(3);
+	tmpdir_limit(0);
+	assert_int_equal(last.result, KITH_FILE_FULL);
+	assert_true(add_service());
+	wait_for_calls(4);
+	assert_int_equal(count_services(), 4);
+	assert_int_equal(unlink(tmpdir_file(&dir, "services")), 0);
+	assert_true(add_service());
+	wait_for_calls(5);
+	assert_int_equal(last.result, KITH_FILE_OK);
+	assert_int_equal(count_services(), 5);
+	give_services("b", 1);
+	assert_true(add_service());
+	kith_saver_free(&saver);
+	assert_int_equal(count_services(), 2);
+}
+
 static void a_file_that_is_gone_is_told(void **state)
 {
 	(void)state;
@@ -209,6 +261,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_full_disk_is_told_and_survived, setup, teardown),
 		cmocka_unit_test_setup_teardown(what_is_kept_adds_up, setup, teardown),
 		cmocka_unit_test_setup_teardown(services_replace_each_other, setup, teardown),
+		cmocka_unit_test_setup_teardown(added_services_survive_disk_faults, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_file_that_is_gone_is_told, setup, teardown),
 		cmocka_unit_test_setup_teardown(ending_finishes_what_waits, setup, teardown),
 	};

@@ -290,6 +290,27 @@ static void restart(void)
 	assert_non_null(offers);
 }
 
+static void only_a_new_entry_is_appended(void **state)
+{
+	struct kith_buf buf;
+
+	(void)state;
+	kith_buf_init(&buf, &kith_alloc_libc, KITH_OFFERS_ENTRY_MAX);
+	assert_false(kith_offers_added_entry(offers, UINT64_MAX, &buf));
+	assert_int_equal(put("b", 1, KITH_OFFER_REGISTERED, NULL), 0);
+	assert_int_equal(put("a", 1, KITH_OFFER_REGISTERED, NULL), 0);
+	assert_false(kith_offers_added_entry(offers, 0, &buf));
+	assert_true(kith_offers_added_entry(offers, 1, &buf));
+	keep();
+	assert_int_equal(buf.len, entries[0].len);
+	assert_memory_equal(buf.p, entries[0].p, buf.len);
+	assert_int_equal(put("a", 2, KITH_OFFER_REGISTERED, NULL), 0);
+	assert_false(kith_offers_added_entry(offers, 2, &buf));
+	assert_int_equal(kith_offers_drop(offers, now, "b"), 0);
+	assert_false(kith_offers_added_entry(offers, 3, &buf));
+	kith_buf_fini(&buf);
+}
+
 static void what_is_for_good_outlives_a_restart(void **state)
 {
 	static const char *const ab[] = {"a", "b"};
@@ -560,6 +581,7 @@ int main(void)
 		TEST(a_reason_without_room_keeps_no_drain_back),
 		TEST(what_was_refused_changed_nothing),
 		TEST(what_is_for_good_outlives_a_restart),
+		TEST(only_a_new_entry_is_appended),
 		TEST(a_drained_host_is_drained_after_a_restart),
 		TEST(what_is_no_entry_is_refused),
 		TEST(the_worst_check_is_told),
