@@ -70,6 +70,25 @@ KITH_API KITH_MUST_USE int kith_node_services(const struct kith_node *n, uint64_
 /* One service of a member. KITH_ENOTFOUND. */
 KITH_API KITH_MUST_USE int kith_node_service(const struct kith_node *n, const struct kith_mid *owner,
 					     struct kith_bytes id, struct kith_service *s);
+
+enum kith_delta_kind {
+	KITH_DELTA_MEMBER,      /* read it with kith_node_member(); its services share its new state */
+	KITH_DELTA_SERVICE,     /* `service` holds the present state */
+	KITH_DELTA_SERVICE_GONE /* only `service.key` is set */
+};
+struct kith_delta {
+	enum kith_delta_kind kind;
+	struct kith_mid mid; /* the member, or the service's owner */
+	struct kith_service service;
+};
+#define KITH_DELTAS_START UINT64_MAX
+/* Walks the members and services that may have changed since *cursor, to keep a copy of them current.
+ * Returns 1 and *delta, or 0 at the end; keep the cursor for the next walk. Entries may repeat.
+ * KITH_ENOTFOUND: *cursor was KITH_DELTAS_START, or the node no longer holds those changes. The cursor
+ * is then at the end: read all members and services before the node's next input. */
+KITH_API KITH_MUST_USE int kith_node_deltas(const struct kith_node *n, uint64_t *cursor,
+					    struct kith_delta *delta);
+
 /* Whether an answer may name it: its owner is alive, suspect or restarting and not quarantined, and it is
  * neither in maintenance nor critical. */
 KITH_API bool kith_service_is_usable(const struct kith_service *s);

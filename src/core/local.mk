@@ -54,6 +54,8 @@ libkith_core_la_SOURCES = \
 	%D%/local/rotate.h \
 	%D%/members/coord.c \
 	%D%/members/coord.h \
+	%D%/members/deltas.c \
+	%D%/members/deltas.h \
 	%D%/members/evidence.c \
 	%D%/members/evidence.h \
 	%D%/members/flap.c \

@@ -68,6 +68,34 @@ int kith_node_service(const struct kith_node *n, const struct kith_mid *owner, s
 	return 0;
 }
 
+int kith_node_deltas(const struct kith_node *n, uint64_t *cursor, struct kith_delta *delta)
+{
+	const struct kith_delta_key *key = kith_deltas_at(&n->peers->deltas, *cursor);
+	const struct kith_service_entry *o;
+	const struct kith_peer *p;
+
+	if (*cursor == n->peers->deltas.total)
+		return 0;
+	if (key == NULL) {
+		*cursor = n->peers->deltas.total;
+		return KITH_ENOTFOUND;
+	}
+	(*cursor)++;
+	*delta = (struct kith_delta){.kind = KITH_DELTA_MEMBER, .mid = key->mid};
+	if (!key->is_service)
+		return 1;
+	p = kith_peer_find(n, &key->mid);
+	o = p != NULL ? kith_catalogue_find(n, p, key->service) : NULL;
+	if (o != NULL && kith_offer_listed(o) != NULL) {
+		delta->kind = KITH_DELTA_SERVICE;
+		describe(p, o, &delta->service);
+	} else {
+		delta->kind = KITH_DELTA_SERVICE_GONE;
+		memcpy(delta->service.key, key->service, sizeof(key->service));
+	}
+	return 1;
+}
+
 bool kith_service_is_usable(const struct kith_service *s)
 {
 	return (s->status == KITH_STATUS_ALIVE || s->status == KITH_STATUS_SUSPECT ||

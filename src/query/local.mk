@@ -90,7 +90,12 @@ libkith_query_la_SOURCES = \
 	%D%/services/definition.h \
 	%D%/services/directory.c \
 	%D%/services/directory.h \
-	%D%/services/directory_index.c \
+	%D%/services/directory_groups.c \
+	%D%/services/directory_in.h \
+	%D%/services/directory_members.c \
+	%D%/services/directory_offers.c \
+	%D%/services/ranked.c \
+	%D%/services/ranked.h \
 	%D%/services/near.c \
 	%D%/services/near.h \
 	%D%/services/offers.c \

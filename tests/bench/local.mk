@@ -6,7 +6,7 @@
 #			how soon after its start, on this machine; needs dnsperf and wrk, and root or user
 #			namespaces
 
-EXTRA_DIST += %D%/boot.py %D%/discovery.py %D%/join.py
+EXTRA_DIST += %D%/boot.py %D%/discovery.py %D%/join.py %D%/register.py
 .PHONY: bench
 bench: all tests/support/crowd tests/bench/bench_echo
 	top_builddir='$(abs_top_builddir)' python3 -B '$(srcdir)'/%D%/join.py
@@ -18,6 +18,9 @@ tests_bench_bench_seal_LDADD = $(room_libs) $(SODIUM_LIBS) $(MSGPACK_LIBS)
 
 EXTRA_PROGRAMS += %D%/bench_join
 tests_bench_bench_join_LDADD = $(core_ldadd)
+
+EXTRA_PROGRAMS += %D%/bench_directory
+tests_bench_bench_directory_LDADD = libkith_query.la libkith_json.la $(core_ldadd)
 
 EXTRA_PROGRAMS += %D%/bench_echo
 tests_bench_bench_echo_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE

@@ -282,6 +282,15 @@ int kith_node_service(const struct kith_node *n, const struct kith_mid *owner, s
 	return KITH_ENOTFOUND;
 }
 
+/* Tests edit the arrays directly, so there is no history. */
+int kith_node_deltas(const struct kith_node *n, uint64_t *cursor, struct kith_delta *delta)
+{
+	(void)n;
+	(void)delta;
+	*cursor = 0;
+	return KITH_ENOTFOUND;
+}
+
 bool kith_service_is_usable(const struct kith_service *s)
 {
 	return s->status <= KITH_STATUS_SUSPECT && !s->quarantined && !s->maintenance &&

@@ -33,6 +33,8 @@ unit_tests += \
 	%D%/query/services/test_query_checks \
 	%D%/query/services/test_query_definition \
 	%D%/query/services/test_query_directory \
+	%D%/query/services/test_query_incremental \
+	%D%/query/services/test_query_ranked \
 	%D%/query/services/test_query_offers
 
 tests_unit_query_codec_test_query_apart_LDADD = $(query_ldadd)
@@ -42,6 +44,9 @@ tests_unit_query_services_test_query_checks_LDADD = $(query_ldadd)
 tests_unit_query_front_rpc_test_query_conn_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_definition_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_directory_LDADD = $(query_ldadd)
+# This one reads a real node.
+tests_unit_query_services_test_query_incremental_LDADD = libkith_query.la libkith_json.la $(core_ldadd)
+tests_unit_query_services_test_query_ranked_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_expr_LDADD = $(query_ldadd)
 tests_unit_query_front_rpc_test_query_filter_LDADD = $(query_ldadd)
 tests_unit_query_front_rpc_test_query_join_LDADD = $(query_ldadd)

@@ -77,7 +77,7 @@ void kith_flap_release(struct kith_node *n, struct kith_peer *p)
 	f->penalty = 0;
 	kith_timer_stop(n, &f->release);
 	n->ledgers->quarantined--;
-	n->peers->changes++;
+	kith_peer_changed(n, p);
 	kith_trace(n, "release", p, NULL);
 	kith_peer_released(n, p);
 }

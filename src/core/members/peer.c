@@ -90,6 +90,7 @@ void kith_peers_fini(struct kith_node *n)
 		peer_free(n, kith_ring_at(n, i));
 	kith_slab_fini(&ps->table);
 	kith_ring_fini(n);
+	kith_deltas_fini(&ps->deltas, &n->alloc);
 	kith_map_fini(&ps->by_sid);
 	kith_timer_fini(n, &ps->sweep);
 	memset(ps, 0, sizeof(*ps));
@@ -146,12 +147,18 @@ static void set_facts(struct kith_node *n, struct kith_peer *p, struct kith_cert
 	p->has_no_pair = false;
 }
 
+void kith_peer_changed(struct kith_node *n, const struct kith_peer *p)
+{
+	n->peers->changes++;
+	kith_deltas_add(&n->peers->deltas, &n->alloc, n->peers->count, &p->record->mid, NULL);
+}
+
 /* The peer has a newer record. */
 static void note_record(struct kith_node *n, struct kith_peer *p)
 {
 	p->addr_index = 0;
 	p->is_kept = false;
-	n->peers->changes++;
+	kith_peer_changed(n, p);
 	remember_recent(n, p);
 }
 
@@ -373,7 +380,7 @@ void kith_peer_certify(struct kith_node *n, struct kith_peer *p, struct kith_cer
 	note_due(n, p);
 	count_in(n, p);
 	p->is_kept = false;
-	n->peers->changes++;
+	kith_peer_changed(n, p);
 	if (!p->is_self && !kith_flap_is_quarantined(p))
 		announce(n, p, KITH_EVENT_UPDATED, p->status, NULL);
 	n->peer_hooks->certificate_changed(n, p);
@@ -431,7 +438,7 @@ void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_st
 	count_out(n, p);
 	n->peers->by_status[from]--;
 	n->peers->by_status[to]++;
-	n->peers->changes++;
+	kith_peer_changed(n, p);
 	p->status = to;
 	count_in(n, p);
 	p->since = n->now;
@@ -499,7 +506,7 @@ void kith_peer_reap(struct kith_node *n, struct kith_peer *p)
 	count_out(n, p);
 	ps->by_status[p->status]--;
 	kith_leaf_take(n, p);
-	ps->changes++;
+	kith_peer_changed(n, p);
 	kith_map_drop(&ps->by_sid, kith_get_u64(p->record->sid));
 	kith_tomb_bury(n, &p->record->mid, p->record->epoch, p->record->seq, p->record->expires);
 	peer_free(n, p);

@@ -14,6 +14,7 @@
 
 #include "base/map.h"
 #include "base/slab.h"
+#include "core/members/deltas.h"
 #include "core/members/ledger.h"
 #include "core/members/ring.h"
 #include "core/members/root.h"
@@ -75,6 +76,7 @@ struct kith_peers {
 	struct kith_leaves leaves;
 	struct kith_root root; /* made last */
 	uint64_t changes;
+	struct kith_deltas deltas; /* of members and of their services */
 	kith_us heard; /* something of anybody last opened */
 	kith_us heard_datagram; /* and a datagram */
 	bool isolated;
@@ -90,6 +92,8 @@ struct kith_peers {
 
 KITH_MUST_USE bool kith_peers_init(struct kith_node *n, const uint64_t secret[2]);
 void kith_peers_fini(struct kith_node *n);
+/* Records a visible change of the member, so that cached views read it again. */
+void kith_peer_changed(struct kith_node *n, const struct kith_peer *p);
 
 /* The peer in that slot, or NULL. */
 struct kith_peer *kith_peer_at(const struct kith_node *n, uint32_t slot);

@@ -237,6 +237,12 @@ static void wake_at(struct kith_node *n, kith_us at)
 	kith_timer_set_earlier(n, &n->catalogue->timer, at);
 }
 
+static void add_delta(struct kith_node *n, const struct kith_service_entry *o)
+{
+	kith_deltas_add(&n->peers->deltas, &n->alloc, n->peers->count + n->catalogue->count,
+			&o->record->mid, o->record->body.key);
+}
+
 /* Counts the entry, by 1 or -1, as what it is. */
 static void count(struct kith_node *n, struct kith_service_entries *os,
 		  const struct kith_service_entry *o, uint32_t by)
@@ -245,6 +251,8 @@ static void count(struct kith_node *n, struct kith_service_entries *os,
 	os->former += o->is_former ? by : 0;
 	n->catalogue->live += !kith_offer_is_deleted(o) && !o->is_former ? by : 0;
 	n->catalogue->wholes += o->whole != NULL ? by : 0;
+	if (by == 1) /* every new or changed entry is counted in */
+		add_delta(n, o);
 }
 
 static void unref_whole(struct kith_node *n, struct kith_service_record *whole)
@@ -257,6 +265,7 @@ static void take_out(struct kith_node *n, struct kith_service_entries *os, struc
 {
 	kith_rumor_drop(n, &o->rumor, &o->record->fact);
 	count(n, os, o, (uint32_t)-1);
+	add_delta(n, o);
 	kith_fact_unref(n, &o->record->fact);
 	unref_whole(n, o->whole);
 	memmove(o, o + 1, (size_t)(&os->table[os->count] - (o + 1)) * sizeof(*o));
@@ -543,6 +552,8 @@ void kith_catalogue_judge(struct kith_node *n, struct kith_peer *owner)
 
 		o->is_allowed = is_all_allowed(owner, o);
 		tell_change(n, owner, was, kith_offer_listed(o));
+		if (was != kith_offer_listed(o))
+			add_delta(n, o);
 	}
 }
 

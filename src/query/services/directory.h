@@ -3,26 +3,25 @@
  * query/services/directory.h: who is there and what they offer, as this node sees it, in an order that
  * can be looked up and paged through. A daemon has one: DNS, the RPC and HTTP answer from it.
  *
- *	node --kith_directory_update()--> a snapshot, sorted --> offers by name, members by name or
- *	address, zones
+ *	kith_node_deltas() --kith_directory_update()--> sorted sets --> offers by name, members by
+ *	name or address, zones
  *
- * The snapshot is made anew when the node's members or services have visibly changed since, and else an
- * update costs a look at two numbers. All of it lies in one block of its own, so that nothing is borrowed
- * from the node; what it hands out is good until the next update. What changes without a visible change
- * (when a member was heard, its round trip, where it lies) is as old as the snapshot: ask the node.
- * Its size follows what the node holds, which core bounds, and never what a client asks.
+ * An update costs O(log n) for each member and instance that changed. It scans the whole node only the
+ * first time, and when the node has dropped changes that the directory has not read.
  *
- * Indexes tell whoever waits for a change whether there was one. A new snapshot is compared with the
- * former one (directory_index.c), and what differs gets the next index: an offer, all offers of its name,
- * a member. A name that is gone keeps nothing; who asks for it is told of the last removal of any.
+ * The directory borrows nothing from the node, and its results are valid until the next update. Ask the
+ * node for a member's last contact, round trip and coordinate: here they date from its last change.
+ * The core's limits bound the directory's size; no request grows it.
+ *
+ * Indexes serve blocking queries. Each changed offer, service name and member name gets the next index.
+ * An unknown name has the index of the last removal.
  */
 #ifndef KITH_QUERY_DIRECTORY_H
 #define KITH_QUERY_DIRECTORY_H
 
 #include <kith/kith.h>
 
-/* A snapshot takes up to a microsecond for each member and each offer, during which nothing else is done;
- * one that is followed stays for ten. */
+/* Microseconds per member and offer between two scans by kith_directory_follow(). */
 #define KITH_DIRECTORY_FOLLOWED ((kith_us)10)
 
 /* One instance of a service. */
@@ -34,7 +33,8 @@ struct kith_offer {
 
 /* All offers of one name, in whatever letter case it is written; those of one spelling are together. */
 struct kith_offer_range {
-	const struct kith_offer *first;
+	const struct kith_directory *directory;
+	uint32_t rank; /* of the first; read them with kith_range_offer() */
 	uint32_t count;
 	uint64_t index; /* of the last change of any of them, removals included */
 };
@@ -46,28 +46,21 @@ struct kith_member_index {
 	bool is_hidden;  /* its name leads to another member, which is better off */
 };
 
-/* One address, without its port, and who lists it. */
-struct kith_dwelling {
-	struct kith_addr addr;
-	const struct kith_member *member;
-};
-
 struct kith_offers;
+struct kith_ranked;
 
 struct kith_directory {
 	const struct kith_offers *local; /* borrowed; see kith_directory_list_unsigned() */
 	const struct kith_node *node;   /* borrowed */
 	const struct kith_alloc *alloc; /* borrowed */
-	void *block;                    /* owned: all that is below lies in it */
-	struct kith_offer *offers;      /* by name without regard to letter case, name, node, owner, id */
-	struct kith_offer_range *names; /* their names, in the same order */
-	struct kith_member *members;    /* in the order of their ids; without certificates */
-	struct kith_member_index *indexes;     /* of each of them */
-	const struct kith_member **by_name;    /* of one name first the one that is best off */
-	struct kith_dwelling *dwellings;       /* by address, then as by_name */
-	const char **zones;             /* sorted, each once */
+	struct {                        /* owned; see directory_in.h */
+		struct kith_ranked *offers, *by_id, *by_name, *by_address;
+		struct kith_ranked *service_names, *member_names, *zones;
+	} sets;
+	uint64_t cursor; /* of kith_node_deltas() */
+	uint64_t scans;  /* full scans so far */
 	const struct kith_member *self;
-	uint32_t offer_count, name_count, member_count, dwelling_count, zone_count;
+	uint32_t offer_count, name_count, member_count, zone_count;
 	uint64_t changes, service_changes; /* the node's, when the snapshot was made */
 	kith_us followed_until;
 	bool is_made;
@@ -85,11 +78,10 @@ struct kith_directory {
 void kith_directory_init(struct kith_directory *d, const struct kith_node *node,
 			 const struct kith_alloc *alloc, int64_t unix_ms);
 void kith_directory_fini(struct kith_directory *d);
-/* To be called before each use. KITH_ENOMEM: the snapshot is the former one, or there is none; the next
- * call tries again. */
+/* Call it before each use. KITH_ENOMEM: the directory is usable but lacks some changes; the next call
+ * tries again. */
 KITH_MUST_USE int kith_directory_update(struct kith_directory *d);
-/* The same for who asks all the time: while others change it again and again, a large snapshot is followed
- * for a while, so that making them takes a tenth of the time at most. */
+/* The same for frequent callers: it postpones a full scan that closely follows another. */
 KITH_MUST_USE int kith_directory_follow(struct kith_directory *d, kith_us now);
 /* This host changed something itself: nobody follows a snapshot without it. */
 void kith_directory_expire(struct kith_directory *d);
@@ -100,6 +92,14 @@ void kith_directory_list_unsigned(struct kith_directory *d, const struct kith_of
 bool kith_directory_is_current(const struct kith_directory *d);
 /* The next index, for something that happened now and is told elsewhere (query/front/rpc/changes.h). */
 uint64_t kith_directory_next(struct kith_directory *d, int64_t unix_ms);
+
+/* Access by rank, which must be below the matching count. Offers are in kith_directory_order(). Among
+ * members of one name the healthiest comes first. Members carry no certificate. */
+const struct kith_offer *kith_directory_offer(const struct kith_directory *d, uint32_t rank);
+const struct kith_offer *kith_range_offer(const struct kith_offer_range *range, uint32_t i);
+const struct kith_member *kith_directory_by_id(const struct kith_directory *d, uint32_t rank);
+const struct kith_member *kith_directory_by_name(const struct kith_directory *d, uint32_t rank);
+const char *kith_directory_zone(const struct kith_directory *d, uint32_t rank);
 
 /* Without offers where there are none of this name. */
 struct kith_offer_range kith_directory_offers(const struct kith_directory *d, struct kith_bytes name);
@@ -114,8 +114,6 @@ bool kith_directory_has_zone(const struct kith_directory *d, struct kith_bytes z
 
 /* The order of offers; of a service its name, node, owner and id are looked at. */
 int kith_directory_order(const struct kith_service *x, const struct kith_service *y);
-/* Gives the objects of a new snapshot their indexes; `former` is the one before. */
-void kith_directory_compare(struct kith_directory *d, const struct kith_directory *former);
 /* The order of texts: byte by byte, ASCII's capitals counting as small letters. */
 int kith_fold_compare(struct kith_bytes a, struct kith_bytes b);
 

@@ -316,7 +316,7 @@ static void members(struct kith_http_call *c)
 	begin(c, &w);
 	kith_write_array(&w);
 	for (uint32_t i = 0; i < d->member_count; i++)
-		kith_consul_write_member(&w, c->host->cluster, d->by_name[i]);
+		kith_consul_write_member(&w, c->host->cluster, kith_directory_by_name(d, i));
 	kith_write_end(&w);
 }
 

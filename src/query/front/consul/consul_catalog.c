@@ -122,9 +122,10 @@ static void answer_offers(struct kith_http_call *c, const struct kith_consul_row
 		return;
 	for (uint32_t i = 0; i < range.count; i++)
 		if (row == &check_row)
-			add_checks(&ask, &range.first[i], NULL);
+			add_checks(&ask, kith_range_offer(&range, i), NULL);
 		else
-			kith_consul_ask_add(&ask, range.first[i].member, &range.first[i], 0);
+			kith_consul_ask_add(&ask, kith_range_offer(&range, i)->member,
+					    kith_range_offer(&range, i), 0);
 	kith_consul_ask_answer(&ask);
 }
 
@@ -170,7 +171,7 @@ static bool find_node(struct kith_consul_ask *a, struct kith_http_call *c,
 static void add_offers_of(struct kith_consul_ask *a, const struct kith_member *m, bool are_checks)
 {
 	for (uint32_t i = 0; i < a->d->offer_count; i++) {
-		const struct kith_offer *o = &a->d->offers[i];
+		const struct kith_offer *o = kith_directory_offer(a->d, i);
 
 		if (o->member == m && are_checks)
 			add_checks(a, o, NULL);
@@ -247,7 +248,7 @@ static void catalog_nodes(struct kith_http_call *c)
 	if (!kith_consul_ask_read(&ask, c, &node_row) || !kith_consul_ask_is_due(&ask, d->last.members))
 		return;
 	for (uint32_t i = 0; i < d->member_count; i++)
-		kith_consul_ask_add(&ask, d->by_name[i], NULL, 0);
+		kith_consul_ask_add(&ask, kith_directory_by_name(d, i), NULL, 0);
 	kith_consul_ask_answer(&ask);
 }
 
@@ -262,8 +263,9 @@ static void coordinates(struct kith_http_call *c)
 	    !kith_consul_ask_is_due(&ask, d->last.members))
 		return;
 	for (uint32_t i = 0; i < d->member_count; i++)
-		if (kith_node_member(d->node, &d->by_name[i]->mid, &m) == 0 && m.has_coordinate)
-			kith_consul_ask_add(&ask, d->by_name[i], NULL, 0);
+		if (kith_node_member(d->node, &kith_directory_by_name(d, i)->mid, &m) == 0 &&
+		    m.has_coordinate)
+			kith_consul_ask_add(&ask, kith_directory_by_name(d, i), NULL, 0);
 	kith_consul_ask_answer(&ask);
 }
 
@@ -293,10 +295,10 @@ static void health_state(struct kith_http_call *c)
 	    !kith_consul_ask_is_due(&ask, index))
 		return;
 	for (uint32_t i = 0; is_state && i < d->member_count; i++)
-		if (only == NULL || kith_consul_member_check(d->by_name[i]).status == *only)
-			kith_consul_ask_add(&ask, d->by_name[i], NULL, 0);
+		if (only == NULL || kith_consul_member_check(kith_directory_by_name(d, i)).status == *only)
+			kith_consul_ask_add(&ask, kith_directory_by_name(d, i), NULL, 0);
 	for (uint32_t i = 0; is_state && i < d->offer_count; i++)
-		add_checks(&ask, &d->offers[i], only);
+		add_checks(&ask, kith_directory_offer(d, i), only);
 	kith_consul_ask_answer(&ask);
 }
 
@@ -389,7 +391,7 @@ static void catalog_services(struct kith_http_call *c)
 		return;
 	ask.near = NULL;
 	for (uint32_t i = 0; i < d->offer_count; i++)
-		kith_consul_ask_add(&ask, d->offers[i].member, &d->offers[i], 0);
+		kith_consul_ask_add(&ask, kith_directory_offer(d, i)->member, kith_directory_offer(d, i), 0);
 	if (!kith_consul_ask_select(&ask))
 		return;
 	kith_write_init(&w, &kith_form_json, &c->body);
@@ -430,8 +432,8 @@ static void leader(struct kith_http_call *c)
 	struct kith_writer w;
 
 	for (uint32_t i = 0; i < d->member_count && text[0] == '\0'; i++)
-		if (is_peer(&d->members[i]))
-			(void)kith_addr_print(&d->members[i].addrs[0], text, sizeof(text));
+		if (is_peer(kith_directory_by_id(d, i)))
+			(void)kith_addr_print(&kith_directory_by_id(d, i)->addrs[0], text, sizeof(text));
 	begin(c, &w);
 	kith_write_text(&w, text);
 }
@@ -445,8 +447,9 @@ static void peers(struct kith_http_call *c)
 	begin(c, &w);
 	kith_write_array(&w);
 	for (uint32_t i = 0; i < d->member_count; i++)
-		if (is_peer(&d->members[i]))
-			kith_write_text(&w, kith_addr_print(&d->members[i].addrs[0], text, sizeof(text)));
+		if (is_peer(kith_directory_by_id(d, i)))
+			kith_write_text(&w, kith_addr_print(&kith_directory_by_id(d, i)->addrs[0], text,
+							    sizeof(text)));
 	kith_write_end(&w);
 }
 

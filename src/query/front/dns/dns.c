@@ -77,7 +77,7 @@ void kith_dns_free(struct kith_dns **dns)
 	alloc = (*dns)->a.directory->alloc;
 	kith_dns_writer_fini(&(*dns)->a.w);
 	kith_near_fini(&(*dns)->a.near, alloc);
-	kith_mem_free(alloc, (*dns)->a.picked.places);
+	kith_dns_picked_fini(&(*dns)->a.picked, alloc);
 	kith_mem_free(alloc, *dns);
 	*dns = NULL;
 }

@@ -24,8 +24,8 @@ static bool is_above_nodes(const struct kith_dns_answer *a)
 	const struct kith_directory *d = a->directory;
 
 	for (uint32_t i = 0; i < d->member_count; i++)
-		if (is_listed(a, &d->members[i]) &&
-		    kith_dns_is_above(a->meaning.name, kith_dns_text(d->members[i].name)))
+		if (is_listed(a, kith_directory_by_id(d, i)) &&
+		    kith_dns_is_above(a->meaning.name, kith_dns_text(kith_directory_by_id(d, i)->name)))
 			return true;
 	return false;
 }
@@ -120,7 +120,7 @@ static bool is_above_zones(const struct kith_dns_answer *a)
 	const struct kith_directory *d = a->directory;
 
 	for (uint32_t i = 0; i < d->zone_count; i++)
-		if (kith_dns_is_above(a->meaning.zone, kith_dns_text(d->zones[i])))
+		if (kith_dns_is_above(a->meaning.zone, kith_dns_text(kith_directory_zone(d, i))))
 			return true;
 	return kith_dns_is_above(a->meaning.zone, kith_dns_text(a->set.cluster));
 }

@@ -38,8 +38,8 @@ static enum match match_tag(const struct kith_service *s, struct kith_bytes tag)
 bool kith_dns_has_tag(const struct kith_directory *d, struct kith_bytes tag, struct kith_bytes zone)
 {
 	for (uint32_t i = 0; i < d->offer_count; i++)
-		if ((zone.len == 0 || is_in(&d->offers[i], zone)) &&
-		    match_tag(&d->offers[i].service, tag) == SAME)
+		if ((zone.len == 0 || is_in(kith_directory_offer(d, i), zone)) &&
+		    match_tag(&kith_directory_offer(d, i)->service, tag) == SAME)
 			return true;
 	return false;
 }
@@ -111,7 +111,7 @@ static uint32_t sift(struct kith_dns_picked *p, uint32_t first, uint32_t end, si
 	for (uint32_t i = first; i < end; i++) {
 		const uint32_t place = p->places[i];
 
-		if (!passes(&p->range.first[place], s))
+		if (!passes(p->offers[place], s))
 			continue;
 		p->places[i] = p->places[kept];
 		p->places[kept++] = place;
@@ -128,7 +128,7 @@ static void look_around(struct kith_dns_picked *p, struct sight *s)
 	uint64_t nearest_us = KITH_FAR_US;
 
 	for (uint32_t i = 0; i < sound; i++) {
-		const struct kith_offer *o = &p->range.first[p->places[i]];
+		const struct kith_offer *o = kith_dns_picked_at(p, i);
 		const uint32_t rtt_us = kith_near_rtt(s->wanted->near, s->directory, o->member);
 
 		nearest_us = rtt_us < nearest_us ? rtt_us : nearest_us;
@@ -147,21 +147,40 @@ static void order(struct kith_dns_picked *p, const struct sight *s, uint32_t fir
 	kith_rng_shuffle(rng, p->places + first + near, end - first - near);
 }
 
+static bool load_range(struct kith_dns_picked *p, const struct kith_alloc *alloc)
+{
+	void *places = p->places, *offers = p->offers;
+
+	if (!kith_mem_grow(alloc, &places, &p->room, p->range.count, sizeof(*p->places)))
+		return false;
+	p->places = places;
+	if (!kith_mem_grow(alloc, &offers, &p->offers_room, p->range.count, sizeof(*p->offers)))
+		return false;
+	p->offers = offers;
+	for (uint32_t i = 0; i < p->range.count; i++)
+		p->offers[i] = kith_range_offer(&p->range, i);
+	return true;
+}
+
+void kith_dns_picked_fini(struct kith_dns_picked *p, const struct kith_alloc *alloc)
+{
+	kith_mem_free(alloc, p->places);
+	kith_mem_free(alloc, p->offers);
+}
+
 int kith_dns_pick(struct kith_dns_picked *p, const struct kith_directory *d,
 		  const struct kith_dns_wanted *w, struct kith_rng *rng, const struct kith_alloc *alloc)
 {
 	struct sight s = {.wanted = w, .directory = d};
-	void *places = p->places;
 	uint32_t kept, sound;
 
 	p->range = kith_directory_offers(d, w->name);
 	p->count = 0;
 	p->is_above = false;
-	if (!kith_mem_grow(alloc, &places, &p->room, p->range.count, sizeof(*p->places)))
+	if (!load_range(p, alloc))
 		return KITH_ENOMEM;
-	p->places = places;
 	for (uint32_t i = 0; i < p->range.count; i++)
-		if (is_wanted(p, &p->range.first[i], w))
+		if (is_wanted(p, p->offers[i], w))
 			p->places[p->count++] = i;
 	if (p->count == 0)
 		return 0;

@@ -28,7 +28,8 @@ struct kith_dns_wanted {
 /* Kept from one answer to the next. */
 struct kith_dns_picked {
 	uint32_t *places;     /* owned: in `range` */
-	uint32_t count, room;
+	const struct kith_offer **offers; /* owned array: all of `range`, for repeated access */
+	uint32_t count, room, offers_room;
 	struct kith_offer_range range;
 	bool is_above;        /* the name is there, since tags end in it: "b", and there is a tag "a.b" */
 };
@@ -37,10 +38,11 @@ struct kith_dns_picked {
 KITH_MUST_USE int kith_dns_pick(struct kith_dns_picked *p, const struct kith_directory *d,
 				const struct kith_dns_wanted *wanted, struct kith_rng *rng,
 				const struct kith_alloc *alloc);
+void kith_dns_picked_fini(struct kith_dns_picked *p, const struct kith_alloc *alloc);
 
 static inline const struct kith_offer *kith_dns_picked_at(const struct kith_dns_picked *p, uint32_t i)
 {
-	return &p->range.first[p->places[i]];
+	return p->offers[p->places[i]];
 }
 
 /* Whether any service of this zone (empty: of all) has the tag. */

@@ -184,7 +184,7 @@ static bool is_alias(const struct kith_dns_answer *a)
 	struct kith_addr addr;
 
 	for (uint32_t i = 0; i < a->picked.range.count; i++) {
-		const struct kith_offer *o = &a->picked.range.first[i];
+		const struct kith_offer *o = kith_range_offer(&a->picked.range, i);
 
 		if (o->service.port != 0 || addr_of(a, o, KITH_DNS_TYPE_A, &addr) ||
 		    addr_of(a, o, KITH_DNS_TYPE_AAAA, &addr))
@@ -352,7 +352,7 @@ static void answer_chain(struct kith_dns_answer *a)
 	}
 	answer_addrs(a);
 	if (hops > 0)
-		kith_mem_free(a->directory->alloc, a->picked.places);
+		kith_dns_picked_fini(&a->picked, a->directory->alloc);
 	a->picked = first;
 }
 

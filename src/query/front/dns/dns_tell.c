@@ -132,7 +132,7 @@ static bool has_tag(const struct kith_service *s, struct kith_bytes tag)
 
 static enum why why_of(const struct kith_dns_answer *a, uint32_t place, bool is_answered)
 {
-	const struct kith_offer *o = &a->picked.range.first[place];
+	const struct kith_offer *o = kith_range_offer(&a->picked.range, place);
 	const struct kith_service *s = &o->service;
 
 	if (is_picked(&a->picked, place))
@@ -158,7 +158,7 @@ static void write_instances(struct kith_writer *w, const struct kith_dns_answer 
 {
 	kith_write_key_array(w, "instances");
 	for (uint32_t i = 0; is_of_service && i < a->picked.range.count; i++) {
-		const struct kith_offer *o = &a->picked.range.first[i];
+		const struct kith_offer *o = kith_range_offer(&a->picked.range, i);
 
 		kith_write_map(w);
 		kith_write_key_text(w, "node", o->member->name);

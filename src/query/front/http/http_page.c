@@ -58,9 +58,9 @@ static void html(struct kith_http_call *c)
 	answer(c, "text/html; charset=utf-8");
 	kith_buf_add(&c->body, page.p, at);
 	for (uint32_t i = 0, rows = 0; i < d->member_count && rows < KITH_HTTP_PAGE_ROWS; i++) {
-		if (d->by_name[i]->status == KITH_STATUS_LEFT)
+		if (kith_directory_by_name(d, i)->status == KITH_STATUS_LEFT)
 			continue;
-		row(&c->body, d->by_name[i]);
+		row(&c->body, kith_directory_by_name(d, i));
 		rows++;
 	}
 	kith_buf_add(&c->body, page.p + at, page.len - at);

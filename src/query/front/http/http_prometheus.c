@@ -211,13 +211,13 @@ static void services(struct kith_http_call *c)
 	kith_write_init(&w, &kith_form_json, &c->body);
 	kith_write_array(&w);
 	for (uint32_t i = 0; i < d->offer_count; i++) {
-		const struct kith_service *s = &d->offers[i].service;
+		const struct kith_service *s = &kith_directory_offer(d, i)->service;
 		const uint16_t port = port_of(s, port_name);
 		char room[KITH_ADDR_TEXT_MAX];
 
 		if (port == 0 || s->status == KITH_STATUS_LEFT || !is_asked_for(c, s))
 			continue;
-		begin_target(&w, host_of(s, d->offers[i].member, room), port);
+		begin_target(&w, host_of(s, kith_directory_offer(d, i)->member, room), port);
 		label(&w, "__meta_kith_service", s->name);
 		label(&w, "__meta_kith_service_id", s->id);
 		kith_write_key_text(&w, "__meta_kith_node", s->node);
@@ -261,7 +261,7 @@ static void members(struct kith_http_call *c)
 	kith_write_init(&w, &kith_form_json, &c->body);
 	kith_write_array(&w);
 	for (uint32_t i = 0; i < d->member_count; i++) {
-		const struct kith_member *m = d->by_name[i];
+		const struct kith_member *m = kith_directory_by_name(d, i);
 		char room[KITH_ADDR_TEXT_MAX];
 
 		if (m->status == KITH_STATUS_LEFT || m->addr_count == 0)

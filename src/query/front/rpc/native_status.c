@@ -137,7 +137,7 @@ static void write_services(struct kith_condition *s)
 		return;
 	}
 	for (uint32_t i = 0; i < d->offer_count; i++)
-		unusable += !kith_service_is_usable(&d->offers[i].service);
+		unusable += !kith_service_is_usable(&kith_directory_offer(d, i)->service);
 	kith_write_key_map(w, "services");
 	kith_write_key_u64(w, "names", d->name_count);
 	kith_write_key_u64(w, "instances", d->offer_count);

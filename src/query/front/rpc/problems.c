@@ -380,8 +380,9 @@ static void shared_names(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	struct kith_text t;
 
 	for (uint32_t i = 0; i < d->member_count; i++)
-		if (d->indexes[i].is_hidden && is_up(&d->members[i])) {
-			name = d->members[i].name;
+		if (kith_directory_index(d, kith_directory_by_id(d, i)).is_hidden &&
+		    is_up(kith_directory_by_id(d, i))) {
+			name = kith_directory_by_id(d, i)->name;
 			hidden++;
 		}
 	if (hidden == 0)

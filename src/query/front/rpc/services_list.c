@@ -210,9 +210,9 @@ static void write_page(struct kith_request *r, const struct wanted *wanted, cons
 	kith_reply_ok(r);
 	kith_write_key_array(&r->w, "services");
 	for (uint32_t i = 0; i < d->offer_count; i++) {
-		const struct kith_service *s = &d->offers[i].service;
+		const struct kith_service *s = &kith_directory_offer(d, i)->service;
 
-		if (!is_wanted(wanted, &d->offers[i]))
+		if (!is_wanted(wanted, kith_directory_offer(d, i)))
 			continue;
 		total++;
 		if (after != NULL && kith_directory_order(s, &after->last) <= 0)
@@ -221,7 +221,7 @@ static void write_page(struct kith_request *r, const struct wanted *wanted, cons
 			has_more = true;
 			continue;
 		}
-		kith_write_service(r, &d->offers[i]);
+		kith_write_service(r, kith_directory_offer(d, i));
 		last = s;
 		told++;
 	}
@@ -257,16 +257,16 @@ static void write_nearest(struct kith_request *r, const struct wanted *wanted, u
 		return;
 	}
 	for (uint32_t i = 0; i < d->offer_count; i++) {
-		const uint32_t rtt_us = kith_near_rtt(&r->s->near, d, d->offers[i].member);
+		const uint32_t rtt_us = kith_near_rtt(&r->s->near, d, kith_directory_offer(d, i)->member);
 
-		if (is_wanted(wanted, &d->offers[i]))
+		if (is_wanted(wanted, kith_directory_offer(d, i)))
 			all[total++] = (struct distance){rtt_us, i};
 	}
 	qsort(all, total, sizeof(*all), order_of_distances);
 	kith_reply_ok(r);
 	kith_write_key_array(&r->w, "services");
 	for (uint32_t i = 0; i < total && i < limit; i++)
-		kith_write_service(r, &d->offers[all[i].place]);
+		kith_write_service(r, kith_directory_offer(d, all[i].place));
 	kith_write_end(&r->w);
 	kith_write_key_u64(&r->w, "total", total);
 	write_next(r, NULL);

@@ -7,13 +7,13 @@
 
 #include <string.h>
 
-static void answer(struct kith_request *r, const struct kith_offer *offers,
+static void answer(struct kith_request *r, const struct kith_offer_range *range,
 		   const struct kith_rendezvous *best, uint32_t count)
 {
 	kith_reply_ok(r);
 	kith_write_key_array(&r->w, "picked");
 	for (uint32_t i = 0; i < count; i++)
-		kith_write_service(r, &offers[best[i].place]);
+		kith_write_service(r, kith_range_offer(range, best[i].place));
 	kith_write_end(&r->w);
 	kith_reply_end(r);
 }
@@ -26,13 +26,13 @@ static void pick(struct kith_request *r, struct kith_bytes key, struct kith_byte
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < range.count; i++) {
-		const struct kith_service *s = &range.first[i].service;
+		const struct kith_service *s = &kith_range_offer(&range, i)->service;
 
 		if (kith_service_is_usable(s) && memcmp(s->name.p, name.p, name.len) == 0)
 			kith_rendezvous_add(best, &count, most,
 					    kith_rendezvous_cost(key, &s->owner, s->id, s->weight), i);
 	}
-	answer(r, range.first, best, count);
+	answer(r, &range, best, count);
 }
 
 void kith_services_pick(struct kith_request *r)

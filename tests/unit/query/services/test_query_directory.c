@@ -58,7 +58,7 @@ static const char *told(struct kith_offer_range range)
 
 	text[0] = '\0';
 	for (uint32_t i = 0; i < range.count; i++) {
-		const struct kith_service *s = &range.first[i].service;
+		const struct kith_service *s = &kith_range_offer(&range, i)->service;
 
 		at += (size_t)snprintf(text + at, sizeof(text) - at, "%s%.*s/%s/%.*s", i > 0 ? " " : "",
 				       (int)s->name.len, (const char *)s->name.p, s->node, (int)s->id.len,
@@ -74,7 +74,7 @@ static struct kith_addr ten(uint8_t last)
 
 static const char *all(void)
 {
-	return told((struct kith_offer_range){d.offers, d.offer_count, 0});
+	return told((struct kith_offer_range){&d, 0, d.offer_count, 0});
 }
 
 static void nobody_offers_nothing(void **state)
@@ -107,7 +107,7 @@ static void offers_are_in_order(void **state)
 	assert_string_equal(told(kith_directory_offers(&d, bytes("w"))), "");
 	assert_string_equal(told(kith_directory_offers(&d, bytes("zoo"))), "");
 	assert_string_equal(told(kith_directory_offers(&d, bytes("webs"))), "webs/n1/webs");
-	assert_ptr_equal(d.offers[0].member, kith_directory_member(&d, bytes("n1")));
+	assert_ptr_equal(kith_directory_offer(&d, 0)->member, kith_directory_member(&d, bytes("n1")));
 	assert_ptr_equal(d.self, kith_directory_member(&d, bytes("N2")));
 }
 
@@ -126,9 +126,9 @@ static void nothing_is_borrowed(void **state)
 	memset(tags, 'x', sizeof(tags));
 	memset(node->names[0], 'x', 2);
 	assert_string_equal(all(), "web/n1/web");
-	assert_int_equal(kith_text_next(d.offers[0].service.tags, &at, &text), 1);
+	assert_int_equal(kith_text_next(kith_directory_offer(&d, 0)->service.tags, &at, &text), 1);
 	assert_memory_equal(text.p, "v1", 2);
-	assert_string_equal(d.members[0].name, "n1");
+	assert_string_equal(kith_directory_by_id(&d, 0)->name, "n1");
 }
 
 static void it_is_made_anew_when_something_changed(void **state)
@@ -140,14 +140,14 @@ static void it_is_made_anew_when_something_changed(void **state)
 	assert_int_equal(kith_directory_update(&d), 0);
 	node->services[0].port = 81; /* unseen, since nothing says so */
 	assert_int_equal(kith_directory_update(&d), 0);
-	assert_int_equal(d.offers[0].service.port, 80);
+	assert_int_equal(kith_directory_offer(&d, 0)->service.port, 80);
 	node->view.service_changes++;
 	assert_int_equal(kith_directory_update(&d), 0);
-	assert_int_equal(d.offers[0].service.port, 81);
+	assert_int_equal(kith_directory_offer(&d, 0)->service.port, 81);
 	node->members[0].status = KITH_STATUS_FAILED;
 	node->view.changes++;
 	assert_int_equal(kith_directory_update(&d), 0);
-	assert_int_equal(d.members[0].status, KITH_STATUS_FAILED);
+	assert_int_equal(kith_directory_by_id(&d, 0)->status, KITH_STATUS_FAILED);
 	assert_int_equal(d.offer_count, 1);
 }
 

@@ -65,15 +65,15 @@ static void describe(const struct kith_directory *d, unsigned parts, char out[TE
 
 	kith_text_init(&t, out, TEXT_MAX);
 	for (uint32_t i = 0; (parts & MEMBERS) && i < d->member_count; i++)
-		write_member(&t, &d->members[i]);
+		write_member(&t, kith_directory_by_id(d, i));
 	for (uint32_t i = 0; (parts & SERVICES) && i < d->offer_count; i++) {
-		const struct kith_service *s = &d->offers[i].service;
+		const struct kith_service *s = &kith_directory_offer(d, i)->service;
 
 		kith_text_u64(&t, s->port);
 		kith_text_str(&t, kith_service_is_usable(s) ? " usable " : " unusable ");
 		if (parts & TIMES)
 			kith_text_u64(&t, s->health_since);
-		write_member(&t, d->offers[i].member);
+		write_member(&t, kith_directory_offer(d, i)->member);
 	}
 	assert_false(t.cut);
 }

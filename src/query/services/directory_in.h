@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/services/directory_in.h: the directory's entries, shared by its files.
+ *
+ *	directory.c           reads the node's changes
+ *	directory_members.c   stores and finds members
+ *	directory_offers.c    stores and finds service instances
+ *	directory_groups.c    counts the entries that share a name
+ */
+#ifndef KITH_QUERY_DIRECTORY_IN_H
+#define KITH_QUERY_DIRECTORY_IN_H
+
+#include "base/list.h"
+#include "query/services/directory.h"
+#include "query/services/ranked.h"
+
+#include <string.h>
+
+/* A service name, member name or zone, in any letter case. It lives as long as an entry uses it. */
+struct kith_name_group {
+	struct kith_ranked link;
+	uint32_t users, len;
+	uint64_t member_index, offer_index; /* of the last change under this name */
+	char name[];
+};
+
+struct kith_listed_member {
+	struct kith_member member; /* first, so that a member's address is its entry's */
+	struct kith_ranked by_id, by_name;
+	struct kith_ranked *offers; /* owned, by key */
+	struct kith_name_group *name, *zone;
+	struct kith_listed_address *addresses; /* owned; the member's texts follow in this block */
+	uint64_t scan;			       /* the last full scan that found it */
+};
+
+/* All changes of one update get this index. */
+static inline uint64_t kith_directory_pending(const struct kith_directory *d)
+{
+	return d->index + 1;
+}
+
+static inline struct kith_bytes kith_listed_text(const char *s)
+{
+	return (struct kith_bytes){(const uint8_t *)s, strlen(s)};
+}
+
+static inline bool kith_listed_equal(struct kith_bytes a, struct kith_bytes b)
+{
+	return a.len == b.len && (a.len == 0 || memcmp(a.p, b.p, a.len) == 0);
+}
+
+/* Copies the bytes to *at, advances it, and returns the copy. */
+static inline struct kith_bytes kith_listed_copy(uint8_t **at, struct kith_bytes b)
+{
+	const struct kith_bytes copy = {*at, b.len};
+
+	if (b.len > 0)
+		memcpy(*at, b.p, b.len);
+	*at += b.len;
+	return copy;
+}
+
+struct kith_name_group *kith_name_group_find(struct kith_ranked *set, struct kith_bytes name);
+/* Adds a user to the name's group, which it creates if needed. Returns NULL without memory. */
+struct kith_name_group *kith_name_group_join(struct kith_directory *d, struct kith_ranked **set,
+					     struct kith_bytes name);
+/* Removes a user. The group may be NULL. */
+void kith_name_group_leave(struct kith_directory *d, struct kith_ranked **set,
+			   struct kith_name_group *g);
+
+/* The put functions add or replace an entry; KITH_ENOMEM changes nothing. The drop functions accept
+ * an unknown key. The sweep functions drop the entries that the scan d->scans did not find. */
+struct kith_listed_member *kith_listed_member_find(const struct kith_directory *d,
+						   const struct kith_mid *mid);
+KITH_MUST_USE int kith_listed_member_put(struct kith_directory *d, const struct kith_member *m);
+void kith_listed_member_drop(struct kith_directory *d, const struct kith_mid *mid);
+void kith_listed_members_sweep(struct kith_directory *d);
+
+KITH_MUST_USE int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *owner,
+					const struct kith_service *s);
+void kith_listed_offer_drop(struct kith_directory *d, struct kith_listed_member *owner,
+			    const uint8_t *key);
+void kith_listed_offers_sweep(struct kith_directory *d, struct kith_listed_member *owner);
+void kith_listed_offers_clear(struct kith_directory *d, struct kith_listed_member *owner);
+/* Copies the owner's new state into its offers. Its previous texts must still be allocated. */
+void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_member *owner);
+
+#endif

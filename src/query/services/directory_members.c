@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/services/directory_in.h"
+#include "base/addr.h"
+#include "base/mem.h"
+
+struct kith_listed_address {
+	struct kith_ranked link;
+	const struct kith_member *member;
+	struct kith_addr addr; /* without its port */
+};
+
+/* --- orders --- */
+
+static struct kith_listed_member *entry_of(struct kith_ranked *by_id)
+{
+	return KITH_CONTAINER(by_id, struct kith_listed_member, by_id);
+}
+
+static const struct kith_member *member_of(struct kith_ranked *by_name)
+{
+	return &KITH_CONTAINER(by_name, struct kith_listed_member, by_name)->member;
+}
+
+static const struct kith_listed_address *address_of(struct kith_ranked *item)
+{
+	return KITH_CONTAINER(item, struct kith_listed_address, link);
+}
+
+static int order_by_id(const void *mid, struct kith_ranked *item)
+{
+	return memcmp(mid, &entry_of(item)->member.mid, sizeof(struct kith_mid));
+}
+
+/* Among members that share a name or an address, the healthiest comes first. */
+static int compare_health(const struct kith_member *x, const struct kith_member *y)
+{
+	if (x->status != y->status)
+		return x->status < y->status ? -1 : 1;
+	return memcmp(&x->mid, &y->mid, sizeof(x->mid));
+}
+
+static int match_name(const void *name, struct kith_ranked *item)
+{
+	return kith_fold_compare(*(const struct kith_bytes *)name,
+				 kith_listed_text(member_of(item)->name));
+}
+
+static int order_by_name(const void *key, struct kith_ranked *item)
+{
+	const struct kith_member *m = key;
+	const struct kith_bytes name = kith_listed_text(m->name);
+	const int order = match_name(&name, item);
+
+	return order != 0 ? order : compare_health(m, member_of(item));
+}
+
+static int match_address(const void *addr, struct kith_ranked *item)
+{
+	return kith_addr_cmp(addr, &address_of(item)->addr);
+}
+
+static int order_by_address(const void *key, struct kith_ranked *item)
+{
+	const struct kith_listed_address *x = key, *y = address_of(item);
+	int order = match_address(&x->addr, item);
+
+	if (order == 0)
+		order = compare_health(x->member, y->member);
+	return order != 0 ? order : (x > y) - (x < y); /* one member, with several ports */
+}
+
+/* --- storing --- */
+
+/* Compares the fields that answers about a member's services show. */
+static bool is_same_host(const struct kith_member *x, const struct kith_member *y)
+{
+	if (x->addr_count != y->addr_count)
+		return false;
+	for (uint8_t i = 0; i < x->addr_count; i++)
+		if (!kith_addr_eq(&x->addrs[i], &y->addrs[i]))
+			return false;
+	return x->status == y->status && x->quarantined == y->quarantined &&
+	       strcmp(x->name, y->name) == 0 && strcmp(x->zone, y->zone) == 0 &&
+	       kith_listed_equal(x->tags, y->tags);
+}
+
+/* Compares the other visible fields. A routine renewal of the record changes none of them. */
+static bool has_same_details(const struct kith_member *x, const struct kith_member *y)
+{
+	return x->epoch == y->epoch && x->since == y->since && x->proto_min == y->proto_min &&
+	       x->proto_max == y->proto_max && x->rights == y->rights &&
+	       memcmp(x->version, y->version, sizeof(x->version)) == 0 &&
+	       x->certificate_not_after == y->certificate_not_after &&
+	       memcmp(x->issuer, y->issuer, sizeof(x->issuer)) == 0;
+}
+
+static void touch(struct kith_directory *d, struct kith_listed_member *e)
+{
+	e->name->member_index = d->last.members = kith_directory_pending(d);
+}
+
+/* The member's name now leads to another member, or to none. */
+static void vacate_name(struct kith_directory *d, struct kith_listed_member *e)
+{
+	touch(d, e);
+	e->name->offer_index = d->last.members_removed = kith_directory_pending(d);
+}
+
+static void link_entry(struct kith_directory *d, struct kith_listed_member *e)
+{
+	kith_ranked_add(&d->sets.by_name, order_by_name, &e->member, &e->by_name);
+	for (uint8_t i = 0; i < e->member.addr_count; i++) {
+		struct kith_listed_address *a = &e->addresses[i];
+
+		a->member = &e->member;
+		a->addr = e->member.addrs[i];
+		a->addr.port = 0;
+		kith_ranked_add(&d->sets.by_address, order_by_address, a, &a->link);
+	}
+}
+
+static void unlink_entry(struct kith_directory *d, struct kith_listed_member *e)
+{
+	kith_ranked_remove(&d->sets.by_name, order_by_name, &e->member);
+	for (uint8_t i = 0; i < e->member.addr_count; i++)
+		kith_ranked_remove(&d->sets.by_address, order_by_address, &e->addresses[i]);
+}
+
+static void release(struct kith_directory *d, const struct kith_listed_member *e)
+{
+	kith_name_group_leave(d, &d->sets.member_names, e->name);
+	kith_name_group_leave(d, &d->sets.zones, e->zone);
+	kith_mem_free(d->alloc, e->addresses);
+}
+
+/* Gives the entry its groups and its own copy of the member. Returns false without memory. */
+static bool acquire(struct kith_directory *d, struct kith_listed_member *e,
+		    const struct kith_member *m)
+{
+	struct kith_bytes name = kith_listed_text(m->name), zone = kith_listed_text(m->zone);
+	uint8_t *at;
+
+	e->name = kith_name_group_join(d, &d->sets.member_names, name);
+	e->zone = kith_name_group_join(d, &d->sets.zones, zone);
+	name.len++; /* the copies end in NUL */
+	zone.len++;
+	e->addresses = kith_mem_bytes(d->alloc, m->addr_count * sizeof(*e->addresses) + name.len +
+							zone.len + m->tags.len);
+	if (e->name == NULL || e->zone == NULL || e->addresses == NULL) {
+		release(d, e);
+		return false;
+	}
+	at = (uint8_t *)(e->addresses + m->addr_count);
+	e->member = *m;
+	e->member.name = (const char *)kith_listed_copy(&at, name).p;
+	e->member.zone = (const char *)kith_listed_copy(&at, zone).p;
+	e->member.tags = kith_listed_copy(&at, m->tags);
+	return true;
+}
+
+static struct kith_listed_member *add(struct kith_directory *d, const struct kith_member *m)
+{
+	struct kith_listed_member *e = kith_mem_new(d->alloc, 1, sizeof(*e));
+
+	if (e == NULL || !acquire(d, e, m)) {
+		kith_mem_free(d->alloc, e);
+		return NULL;
+	}
+	kith_ranked_add(&d->sets.by_id, order_by_id, &m->mid, &e->by_id);
+	link_entry(d, e);
+	touch(d, e);
+	return e;
+}
+
+static bool replace(struct kith_directory *d, struct kith_listed_member *e,
+		    const struct kith_member *m)
+{
+	const struct kith_listed_member old = *e;
+	struct kith_listed_member next = *e;
+
+	if (!acquire(d, &next, m))
+		return false;
+	if (next.name != old.name)
+		vacate_name(d, e);
+	unlink_entry(d, e);
+	*e = next;
+	link_entry(d, e);
+	touch(d, e);
+	kith_listed_offers_follow(d, e);
+	release(d, &old);
+	return true;
+}
+
+/* Updates the fields that no order and no offer depends on. */
+static void refresh(struct kith_directory *d, struct kith_listed_member *e, struct kith_member m)
+{
+	if (!has_same_details(&e->member, &m))
+		touch(d, e);
+	m.name = e->member.name;
+	m.zone = e->member.zone;
+	m.tags = e->member.tags;
+	e->member = m;
+}
+
+int kith_listed_member_put(struct kith_directory *d, const struct kith_member *m)
+{
+	struct kith_listed_member *e = kith_listed_member_find(d, &m->mid);
+
+	if (e == NULL)
+		e = add(d, m);
+	else if (is_same_host(&e->member, m))
+		refresh(d, e, *m);
+	else if (!replace(d, e, m))
+		return KITH_ENOMEM;
+	if (e == NULL)
+		return KITH_ENOMEM;
+	e->member.certificate = (struct kith_bytes){0};
+	e->scan = d->scans;
+	if (m->self)
+		d->self = &e->member;
+	return 0;
+}
+
+void kith_listed_member_drop(struct kith_directory *d, const struct kith_mid *mid)
+{
+	struct kith_listed_member *e = kith_listed_member_find(d, mid);
+
+	if (e == NULL)
+		return;
+	if (d->self == &e->member)
+		d->self = NULL;
+	kith_listed_offers_clear(d, e);
+	vacate_name(d, e);
+	unlink_entry(d, e);
+	kith_ranked_remove(&d->sets.by_id, order_by_id, mid);
+	release(d, e);
+	kith_mem_free(d->alloc, e);
+}
+
+void kith_listed_members_sweep(struct kith_directory *d)
+{
+	for (uint32_t i = kith_ranked_count(d->sets.by_id); i-- > 0;) {
+		struct kith_listed_member *e = entry_of(kith_ranked_at(d->sets.by_id, i));
+
+		if (e->scan == d->scans)
+			kith_listed_offers_sweep(d, e);
+		else
+			kith_listed_member_drop(d, &e->member.mid);
+	}
+}
+
+/* --- finding --- */
+
+struct kith_listed_member *kith_listed_member_find(const struct kith_directory *d,
+						   const struct kith_mid *mid)
+{
+	struct kith_ranked *item = kith_ranked_find(d->sets.by_id, order_by_id, mid);
+
+	return item != NULL ? entry_of(item) : NULL;
+}
+
+const struct kith_member *kith_directory_by_id(const struct kith_directory *d, uint32_t rank)
+{
+	return &entry_of(kith_ranked_at(d->sets.by_id, rank))->member;
+}
+
+const struct kith_member *kith_directory_by_name(const struct kith_directory *d, uint32_t rank)
+{
+	return member_of(kith_ranked_at(d->sets.by_name, rank));
+}
+
+const struct kith_member *kith_directory_member(const struct kith_directory *d,
+						struct kith_bytes name)
+{
+	struct kith_ranked *item = kith_ranked_find(d->sets.by_name, match_name, &name);
+
+	return item != NULL ? member_of(item) : NULL;
+}
+
+const struct kith_member *kith_directory_member_at(const struct kith_directory *d,
+						   struct kith_addr addr)
+{
+	struct kith_ranked *item;
+
+	addr.port = 0;
+	item = kith_ranked_find(d->sets.by_address, match_address, &addr);
+	return item != NULL ? address_of(item)->member : NULL;
+}
+
+struct kith_member_index kith_directory_index(const struct kith_directory *d,
+					      const struct kith_member *m)
+{
+	const struct kith_name_group *g;
+
+	if (m == NULL)
+		return (struct kith_member_index){d->last.members_removed, d->last.services_removed,
+						  false};
+	g = ((const struct kith_listed_member *)m)->name;
+	return (struct kith_member_index){
+		g->member_index, g->offer_index,
+		g->users > 1 && kith_directory_member(d, kith_listed_text(m->name)) != m};
+}

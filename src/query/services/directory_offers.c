@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/services/directory_in.h"
+#include "base/check.h"
+#include "base/mem.h"
+
+struct entry {
+	struct kith_ranked in_directory, in_owner;
+	struct kith_offer offer;
+	struct kith_name_group *name;
+	uint64_t scan; /* the last full scan that found it */
+	uint8_t texts[];
+};
+
+/* --- orders --- */
+
+static struct entry *listed(struct kith_ranked *item)
+{
+	return KITH_CONTAINER(item, struct entry, in_directory);
+}
+
+static struct entry *owned(struct kith_ranked *item)
+{
+	return KITH_CONTAINER(item, struct entry, in_owner);
+}
+
+static int compare_bytes(struct kith_bytes a, struct kith_bytes b)
+{
+	const size_t len = a.len < b.len ? a.len : b.len;
+	const int order = len > 0 ? memcmp(a.p, b.p, len) : 0;
+
+	return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
+}
+
+int kith_directory_order(const struct kith_service *x, const struct kith_service *y)
+{
+	int order = kith_fold_compare(x->name, y->name);
+
+	if (order == 0)
+		order = compare_bytes(x->name, y->name);
+	if (order == 0)
+		order = strcmp(x->node, y->node);
+	if (order == 0)
+		order = memcmp(&x->owner, &y->owner, sizeof(x->owner));
+	return order != 0 ? order : compare_bytes(x->id, y->id);
+}
+
+/* The key breaks ties, so that the order is total whatever ids a peer signs. */
+static int order_in_directory(const void *service, struct kith_ranked *item)
+{
+	const struct kith_service *x = service, *y = &listed(item)->offer.service;
+	const int order = kith_directory_order(x, y);
+
+	return order != 0 ? order : memcmp(x->key, y->key, sizeof(x->key));
+}
+
+static int order_in_owner(const void *key, struct kith_ranked *item)
+{
+	const struct kith_service *s = &owned(item)->offer.service;
+
+	return memcmp(key, s->key, sizeof(s->key));
+}
+
+static int match_name(const void *name, struct kith_ranked *item)
+{
+	return kith_fold_compare(*(const struct kith_bytes *)name,
+				 listed(item)->offer.service.name);
+}
+
+/* --- storing --- */
+
+static bool is_same_instance(const struct kith_service *a, const struct kith_service *b)
+{
+	return kith_listed_equal(a->name, b->name) && kith_listed_equal(a->id, b->id);
+}
+
+static bool has_same_content(const struct kith_service *a, const struct kith_service *b)
+{
+	return a->port == b->port && a->weight == b->weight && a->maintenance == b->maintenance &&
+	       a->health == b->health && a->health_since == b->health_since &&
+	       kith_listed_equal(a->note, b->note) && kith_listed_equal(a->addrs, b->addrs) &&
+	       kith_listed_equal(a->ports, b->ports) && kith_listed_equal(a->tags, b->tags) &&
+	       kith_listed_equal(a->meta, b->meta);
+}
+
+static void touch(struct kith_directory *d, struct kith_listed_member *owner, struct entry *e)
+{
+	d->last.services = kith_directory_pending(d);
+	e->offer.index = e->name->offer_index = owner->name->offer_index = d->last.services;
+}
+
+/* Copies the service into an entry that has space for its texts. */
+static void fill(const struct kith_directory *d, const struct kith_listed_member *owner,
+		 struct entry *e, const struct kith_service *s)
+{
+	struct kith_service *copy = &e->offer.service;
+	uint8_t *at = e->texts;
+
+	*copy = *s;
+	copy->node = owner->member.name;
+	copy->zone = owner->member.zone;
+	copy->name = kith_listed_copy(&at, s->name);
+	copy->id = kith_listed_copy(&at, s->id);
+	copy->note = kith_listed_copy(&at, s->note);
+	copy->addrs = kith_listed_copy(&at, s->addrs);
+	copy->ports = kith_listed_copy(&at, s->ports);
+	copy->tags = kith_listed_copy(&at, s->tags);
+	copy->meta = kith_listed_copy(&at, s->meta);
+	e->offer.member = &owner->member;
+	e->scan = d->scans;
+}
+
+static struct entry *allocate(struct kith_directory *d, const struct kith_service *s)
+{
+	const size_t texts_len = s->name.len + s->id.len + s->note.len + s->addrs.len +
+				 s->ports.len + s->tags.len + s->meta.len;
+	struct entry *e = kith_mem_new(d->alloc, 1, sizeof(*e) + texts_len);
+
+	if (e == NULL)
+		return NULL;
+	e->name = kith_name_group_join(d, &d->sets.service_names, s->name);
+	if (e->name != NULL)
+		return e;
+	kith_mem_free(d->alloc, e);
+	return NULL;
+}
+
+static void discard(struct kith_directory *d, struct kith_listed_member *owner, struct entry *e)
+{
+	kith_ranked_remove(&d->sets.offers, order_in_directory, &e->offer.service);
+	kith_ranked_remove(&owner->offers, order_in_owner, e->offer.service.key);
+	kith_name_group_leave(d, &d->sets.service_names, e->name);
+	kith_mem_free(d->alloc, e);
+}
+
+static void withdraw(struct kith_directory *d, struct kith_listed_member *owner, struct entry *e)
+{
+	touch(d, owner, e);
+	d->last.names = d->last.services_removed = kith_directory_pending(d);
+	discard(d, owner, e);
+}
+
+static struct entry *find(const struct kith_listed_member *owner, const uint8_t *key)
+{
+	struct kith_ranked *item = kith_ranked_find(owner->offers, order_in_owner, key);
+
+	return item != NULL ? owned(item) : NULL;
+}
+
+int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *owner,
+			  const struct kith_service *s)
+{
+	struct entry *old = find(owner, s->key), *e;
+	const bool is_update = old != NULL && is_same_instance(&old->offer.service, s);
+
+	if (is_update && has_same_content(&old->offer.service, s)) {
+		fill(d, owner, old, s);
+		return 0;
+	}
+	e = allocate(d, s);
+	if (e == NULL)
+		return KITH_ENOMEM;
+	if (!is_update || !kith_listed_equal(old->offer.service.tags, s->tags))
+		d->last.names = kith_directory_pending(d);
+	if (is_update)
+		discard(d, owner, old);
+	else if (old != NULL)
+		withdraw(d, owner, old);
+	fill(d, owner, e, s);
+	kith_ranked_add(&d->sets.offers, order_in_directory, &e->offer.service, &e->in_directory);
+	kith_ranked_add(&owner->offers, order_in_owner, s->key, &e->in_owner);
+	touch(d, owner, e);
+	return 0;
+}
+
+void kith_listed_offer_drop(struct kith_directory *d, struct kith_listed_member *owner,
+			    const uint8_t *key)
+{
+	struct entry *e = find(owner, key);
+
+	if (e != NULL)
+		withdraw(d, owner, e);
+}
+
+void kith_listed_offers_sweep(struct kith_directory *d, struct kith_listed_member *owner)
+{
+	for (uint32_t i = kith_ranked_count(owner->offers); i-- > 0;) {
+		struct entry *e = owned(kith_ranked_at(owner->offers, i));
+
+		if (e->scan != d->scans)
+			withdraw(d, owner, e);
+	}
+}
+
+void kith_listed_offers_clear(struct kith_directory *d, struct kith_listed_member *owner)
+{
+	while (owner->offers != NULL)
+		withdraw(d, owner, owned(owner->offers));
+}
+
+void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_member *owner)
+{
+	for (uint32_t i = 0; i < kith_ranked_count(owner->offers); i++) {
+		struct entry *e = owned(kith_ranked_at(owner->offers, i));
+		struct kith_service *s = &e->offer.service;
+
+		if (strcmp(s->node, owner->member.name) != 0) {
+			kith_ranked_remove(&d->sets.offers, order_in_directory, s);
+			s->node = owner->member.name;
+			kith_ranked_add(&d->sets.offers, order_in_directory, s, &e->in_directory);
+			d->last.names = d->last.services_removed = kith_directory_pending(d);
+		}
+		s->node = owner->member.name;
+		s->zone = owner->member.zone;
+		s->status = owner->member.status;
+		s->quarantined = owner->member.quarantined;
+		touch(d, owner, e);
+	}
+}
+
+/* --- finding --- */
+
+const struct kith_offer *kith_directory_offer(const struct kith_directory *d, uint32_t rank)
+{
+	return &listed(kith_ranked_at(d->sets.offers, rank))->offer;
+}
+
+struct kith_offer_range kith_directory_offers(const struct kith_directory *d,
+					      struct kith_bytes name)
+{
+	const struct kith_name_group *g = kith_name_group_find(d->sets.service_names, name);
+
+	if (g == NULL)
+		return (struct kith_offer_range){d, 0, 0, d->last.services_removed};
+	return (struct kith_offer_range){d, kith_ranked_below(d->sets.offers, match_name, &name),
+					 g->users, g->offer_index};
+}
+
+const struct kith_offer *kith_range_offer(const struct kith_offer_range *range, uint32_t i)
+{
+	KITH_ASSERT(i < range->count);
+	return kith_directory_offer(range->directory, range->rank + i);
+}
