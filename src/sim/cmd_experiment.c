@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 static const struct sim_experiment *const experiments[] = {
+	&sim_availability,
 	&sim_bootstrap,
 	&sim_change,
 	&sim_churn,
@@ -38,6 +39,8 @@ const struct sim_flag sim_experiment_flags[] = {
 	{"plot", "FILE", "draw the rows with gnuplot into an SVG file"},
 	{"progress", NULL, "report progress on standard error (default on a terminal)"},
 	SIM_CLEAR_FLAG,
+	{"day", "T", "availability: simulated time (24h)"},
+	{"down", "T", "availability: time without a daemon in each host's upgrade (500ms)"},
 	{"crashed", "N", "crash: hosts that fail at once (10)"},
 	{"silent", NULL, "crash: power the hosts off, so that probes time out"},
 	{"loss", "P,...", "change (0%,30%), insiders (30%), join (10%,20%,30%): packet loss"},

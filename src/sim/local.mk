@@ -18,6 +18,7 @@ libkith_sim_la_SOURCES = \
 	%D%/common/hash.h \
 	%D%/common/room.c \
 	%D%/common/room.h \
+	%D%/experiments/exp_availability.c \
 	%D%/experiments/exp_bootstrap.c \
 	%D%/experiments/exp_change.c \
 	%D%/experiments/exp_churn.c \
@@ -116,6 +117,6 @@ kith_sim_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=crypto_sign_seed_keypair \
 	-Wl,--wrap=crypto_sign_verify_detached \
 	-Wl,--wrap=randombytes_buf_deterministic
-kith_sim_LDADD = libkith_sim.la $(room_libs) $(SODIUM_LIBS) $(MSGPACK_LIBS)
+kith_sim_LDADD = libkith_sim.la libkith_query.la libkith_json.la $(room_libs) $(SODIUM_LIBS) $(MSGPACK_LIBS)
 
 EXTRA_DIST += %D%/README.md

@@ -257,7 +257,7 @@ void cluster_config(struct cluster *c, uint32_t i, struct kith_config *cfg)
 	const struct kith_timing *t = &c->opts.timing;
 
 	kith_config_init(cfg, c->opts.profile);
-	if (c->opts.check)
+	if (c->opts.check || c->opts.count_heap)
 		cfg->alloc = alloc_fail_hook(&n->heap);
 	cfg->cluster = c->cluster_name;
 	memcpy(cfg->identity_seed, n->identity_seed, sizeof(cfg->identity_seed));

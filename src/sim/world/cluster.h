@@ -61,6 +61,7 @@ struct cluster_opts {
 	bool echo;                 /* and print each on standard output as it comes */
 	bool events;               /* print each event as it comes */
 	bool check;                /* kith_node_check() after every input, addresses, leaks */
+	bool count_heap;           /* count each node's memory even without `check` */
 	bool diary;                /* keep every event of every node */
 	bool share;                /* verified facts are shared (core/trust/pool.h); nothing shows it */
 	bool watch;                /* the checker looks at every step */
