@@ -115,6 +115,7 @@ libkith_core_la_SOURCES = \
 	%D%/runtime/timer.h \
 	%D%/services/catalogue.c \
 	%D%/services/catalogue.h \
+	%D%/services/catalogue_digest.c \
 	%D%/services/parts.c \
 	%D%/services/parts.h \
 	%D%/sync/compare.c \

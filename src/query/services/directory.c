@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/services/directory_in.h"
+#include "query/services/directory.h"
 #include "base/time.h"
+#include "query/services/directory_in.h"
 #include "query/services/offers.h"
 
 static int put_service(struct kith_directory *d, const struct kith_service *s)

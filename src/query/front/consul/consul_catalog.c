@@ -391,7 +391,8 @@ static void catalog_services(struct kith_http_call *c)
 		return;
 	ask.near = NULL;
 	for (uint32_t i = 0; i < d->offer_count; i++)
-		kith_consul_ask_add(&ask, kith_directory_offer(d, i)->member, kith_directory_offer(d, i), 0);
+		kith_consul_ask_add(&ask, kith_directory_offer(d, i)->member,
+				    kith_directory_offer(d, i), 0);
 	if (!kith_consul_ask_select(&ask))
 		return;
 	kith_write_init(&w, &kith_form_json, &c->body);
