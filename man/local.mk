@@ -10,6 +10,7 @@ dist_man_MANS += \
 	%D%/kith-consul.7 \
 	%D%/kith-dns.7 \
 	%D%/kith-experiments.7 \
+	%D%/kith-failover.7 \
 	%D%/kith-fallacies.7 \
 	%D%/kith-filter.7 \
 	%D%/kith-intro.7 \

@@ -99,6 +99,23 @@ KITH_API KITH_MUST_USE int kith_client_wait(struct kith_client *c, const char *n
  * KITH_EUNREACHABLE, KITH_ETIMEOUT: try again after a moment. */
 KITH_API KITH_MUST_USE int kith_client_fd(struct kith_client *c, int timeout_ms);
 
+/* Returns up to 1000 instances: those of the first entry of the failover list `name` (not NULL) that has
+ * usable ones. Unless `entry` is NULL, it receives that entry's text, or "" if there is none; the text is
+ * borrowed like the answer. KITH_ENOTFOUND: this host has no such list. KITH_EREFUSED: kithd is too old.
+ * Other errors and the cache are those of kith_client_services(). */
+KITH_API KITH_MUST_USE int kith_client_failover(struct kith_client *c, const char *name, int timeout_ms,
+						const struct kith_client_answer **answer,
+						const char **entry);
+/* Like kith_client_wait(), for a failover list. A change of any member or service ends the wait. */
+KITH_API KITH_MUST_USE int kith_client_failover_wait(struct kith_client *c, const char *name,
+						     int timeout_ms);
+/* Reports the outcome of one call to this host's circuit breaker for an instance from an answer. The answer
+ * stays valid. KITH_EINVAL: the instance lacks name, id or node_id. KITH_ENOTFOUND: it is gone.
+ * KITH_ERIGHT: this user may not make changes. KITH_EREFUSED: kithd is too old, or has 4096 open breakers.
+ * KITH_EUNREACHABLE, KITH_ETIMEOUT, KITH_EMALFORMED, KITH_ENOMEM: the report is not repeated. */
+KITH_API int kith_client_report(struct kith_client *c, const struct kith_client_service *instance,
+				bool succeeded, int timeout_ms);
+
 /* Offers a service of this program to the whole cluster, or changes what is said of it. It is withdrawn
  * when the client or the process ends, however it does. KITH_ERIGHT: this host may not offer the name;
  * KITH_EINVAL, KITH_ETOOBIG, KITH_EREFUSED, KITH_ENOMEM. After KITH_EUNREACHABLE and KITH_ETIMEOUT, and

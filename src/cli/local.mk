@@ -59,6 +59,7 @@ libkith_cli_la_SOURCES = \
 	%D%/verbs/cmd_deregister.c \
 	%D%/verbs/cmd_dns.c \
 	%D%/verbs/cmd_drain.c \
+	%D%/verbs/cmd_failover.c \
 	%D%/verbs/cmd_forget.c \
 	%D%/verbs/cmd_help.c \
 	%D%/verbs/cmd_init.c \
@@ -73,6 +74,7 @@ libkith_cli_la_SOURCES = \
 	%D%/verbs/cmd_release.c \
 	%D%/verbs/cmd_reload.c \
 	%D%/verbs/cmd_renew.c \
+	%D%/verbs/cmd_report.c \
 	%D%/verbs/cmd_revoke.c \
 	%D%/verbs/cmd_rtt.c \
 	%D%/verbs/cmd_run.c \

@@ -190,7 +190,7 @@ static void read_member(struct kith_client_told *t, struct kith_value from, stru
 
 int kith_told_add(struct kith_client_told *t, struct kith_value reply)
 {
-	const bool is_services = t->kind == KITH_ANSWER_SERVICES;
+	const bool is_services = t->kind != KITH_ANSWER_MEMBERS;
 	const struct kith_value list = kith_value_get(reply, is_services ? "services" : "members");
 	struct kith_value_walk walk = kith_value_walk(list);
 	struct kith_client_service *services;
@@ -201,6 +201,8 @@ int kith_told_add(struct kith_client_told *t, struct kith_value reply)
 			   (uint32_t)t->answer.count + kith_value_count(list),
 			   is_services ? sizeof(*services) : sizeof(*members)))
 		return KITH_ENOMEM;
+	if (t->kind == KITH_ANSWER_FAILOVER)
+		t->entry = text_of(t, kith_value_get(reply, "failover"), "entry");
 	services = t->items;
 	members = t->items;
 	while (kith_value_next(&walk, &item)) {

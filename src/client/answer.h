@@ -13,7 +13,7 @@
 
 #include <kith/client.h>
 
-enum kith_answer_kind { KITH_ANSWER_SERVICES, KITH_ANSWER_MEMBERS };
+enum kith_answer_kind { KITH_ANSWER_SERVICES, KITH_ANSWER_MEMBERS, KITH_ANSWER_FAILOVER };
 
 struct kith_answer_block;
 
@@ -23,6 +23,7 @@ struct kith_client_told {
 	struct kith_answer_block *blocks; /* owned: texts and lists */
 	void *items;                      /* owned: the services or members */
 	uint32_t room;
+	const char *entry; /* the failover entry that answered, or ""; lies in the blocks */
 	bool has_no_memory;
 };
 

@@ -6,6 +6,7 @@
  *	look.c    services and members: asked for anew each time, and kept for when kithd is not there
  *	wait.c    a connection of its own that waits for changes, and marks what they make old
  *	offer.c   what this program offers: a connection whose end withdraws it
+ *	report.c  outcomes for the circuit breakers
  *
  * A question has a connection for itself: it costs some microseconds on a unix socket, and an answer that
  * is late can then be mixed up with nothing, nor withdraw what is offered.
@@ -77,6 +78,9 @@ void kith_client_age(struct kith_client *c, const char *name, uint64_t index);
 struct kith_client_kept *kith_client_find(struct kith_client *c, enum kith_answer_kind kind,
 					  const char *name);
 void kith_client_kept_free(struct kith_client *c);
+
+/* report.c: returns true if the instance has the mark of base/external.h. */
+bool kith_client_is_external(const struct kith_client_service *s);
 
 /* wait.c: kithd does not answer: before it is asked again it is waited for. */
 void kith_client_lose(struct kith_client *c);

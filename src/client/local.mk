@@ -20,6 +20,7 @@ libkith_client_la_SOURCES = \
 	%D%/client.h \
 	%D%/look.c \
 	%D%/offer.c \
+	%D%/report.c \
 	%D%/wait.c
 libkith_client_la_LIBADD = libkith_exchange.la libkith_json.la libkith_base.la
 libkith_client_la_DEPENDENCIES = $(libkith_client_la_LIBADD) %D%/libkith-client.map

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "client/client.h"
 
+#include "base/external.h"
 #include "base/glob.h"
 #include "base/text.h"
 
@@ -72,18 +73,20 @@ static struct kith_client_kept *place_for(struct kith_client *c, enum kith_answe
 static int ask_page(struct kith_exchange *x, enum kith_answer_kind kind, const char *name,
 		    const char **after, struct kith_reply *r, int64_t deadline_ms)
 {
-	const bool is_services = kind == KITH_ANSWER_SERVICES;
+	static const char *const calls[] = {[KITH_ANSWER_SERVICES] = "kith.services",
+					    [KITH_ANSWER_MEMBERS] = "kith.members",
+					    [KITH_ANSWER_FAILOVER] = "kith.failover"};
 	struct kith_writer w;
 	struct kith_buf body;
 	int rc;
 
 	kith_request_begin(&w, &body);
-	if (is_services)
+	if (kind != KITH_ANSWER_MEMBERS)
 		kith_write_key_text(&w, "name", name);
 	if (*after != NULL)
 		kith_write_key_text(&w, "after", *after);
 	kith_write_end(&w);
-	rc = kith_exchange_call(x, is_services ? "kith.services" : "kith.members", &body, r, deadline_ms);
+	rc = kith_exchange_call(x, calls[kind], &body, r, deadline_ms);
 	kith_buf_fini(&body);
 	*after = kith_reply_text(r, r->root, "next", NULL);
 	return rc;
@@ -152,7 +155,7 @@ static int look(struct kith_client *c, enum kith_answer_kind kind, const char *n
 		kith_client_lose(c);
 		forget(&new);
 		k = kith_client_find(c, kind, name);
-		if (k == NULL)
+		if (k == NULL || rc == KITH_ENOTFOUND)
 			return rc;
 	}
 	k->used = ++c->uses;
@@ -173,6 +176,17 @@ int kith_client_members(struct kith_client *c, int timeout_ms, const struct kith
 	return look(c, KITH_ANSWER_MEMBERS, "", timeout_ms, answer);
 }
 
+int kith_client_failover(struct kith_client *c, const char *name, int timeout_ms,
+			 const struct kith_client_answer **answer, const char **entry)
+{
+	const int rc = look(c, KITH_ANSWER_FAILOVER, name, timeout_ms, answer);
+
+	for (uint32_t i = 0; rc == 0 && entry != NULL && i < c->kept_count; i++)
+		if (*answer == &c->kept[i].told.answer)
+			*entry = c->kept[i].told.entry;
+	return rc;
+}
+
 static uint32_t choose(const struct kith_client_answer *all, const char *key, unsigned count,
 		       struct kith_rendezvous best[KITH_PICKED_MAX])
 {
@@ -185,6 +199,8 @@ static uint32_t choose(const struct kith_client_answer *all, const char *key, un
 
 		if (kith_hex_read(s->node_id, owner.b, sizeof(owner.b)) != 0)
 			continue;
+		if (kith_client_is_external(s))
+			owner = kith_external_owner(bytes_of(s->addrs[0]), s->port);
 		cost = kith_rendezvous_cost(bytes_of(key), &owner, bytes_of(s->id), s->weight);
 		kith_rendezvous_add(best, &found, count, cost, (uint32_t)i);
 	}

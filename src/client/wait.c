@@ -27,6 +27,9 @@ static void take_news(struct kith_client *c)
 	if (kith_reply_bool(c->news.root, "lost", false))
 		kith_client_age(c, NULL, UINT64_MAX);
 	c->seen = kith_reply_uint(c->news.root, "index", 0);
+	/* A list depends on several services, and on reloads, which only move the index. */
+	for (struct kith_client_kept *k = c->kept; k < c->kept + c->kept_count; k++)
+		k->is_old |= k->told.kind == KITH_ANSWER_FAILOVER && c->seen > k->index;
 }
 
 /* Changes are told from the oldest answer that is kept on. */
@@ -120,9 +123,8 @@ static void pause_until(int64_t deadline_ms)
 
 /* --- calls ----------------------------------------------------------------------------------- */
 
-int kith_client_wait(struct kith_client *c, const char *name, int timeout_ms)
+static int wait_for(struct kith_client *c, enum kith_answer_kind kind, const char *name, int timeout_ms)
 {
-	const enum kith_answer_kind kind = name != NULL ? KITH_ANSWER_SERVICES : KITH_ANSWER_MEMBERS;
 	const int64_t deadline_ms = kith_client_until(timeout_ms);
 
 	kith_client_enter(c);
@@ -142,6 +144,16 @@ int kith_client_wait(struct kith_client *c, const char *name, int timeout_ms)
 		if (rc != 0 && kith_now_ms() >= deadline_ms)
 			return 0;
 	}
+}
+
+int kith_client_wait(struct kith_client *c, const char *name, int timeout_ms)
+{
+	return wait_for(c, name != NULL ? KITH_ANSWER_SERVICES : KITH_ANSWER_MEMBERS, name, timeout_ms);
+}
+
+int kith_client_failover_wait(struct kith_client *c, const char *name, int timeout_ms)
+{
+	return wait_for(c, KITH_ANSWER_FAILOVER, name, timeout_ms);
 }
 
 int kith_client_fd(struct kith_client *c, int timeout_ms)

@@ -309,6 +309,7 @@ static int make_parts(struct kith_daemon *d, const struct kith_setup *setup, str
 	kith_rpchost_fill(d, &rpc_host);
 	if (kith_rpc_new(&d->rpc, &rpc_host, kith_control_time()) != 0)
 		return no_memory(r);
+	kith_routing_configure(d);
 	d->udp = kith_udp_new(&d->host, &d->listens);
 	d->streams = kith_streams_new(&d->host, &d->listens);
 	d->dns = kith_dns_start(&d->host, &d->dns_listens, d->conf);

@@ -172,6 +172,14 @@ void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured);
 /* A job of the saver ended. */
 void kith_offering_saved(struct kith_daemon *d, uint64_t ticket, bool is_on_disk);
 
+/* routing.c */
+/* Passes the failover lists of d->conf to the front ends. */
+void kith_routing_configure(struct kith_daemon *d);
+/* Logs a breaker's new state; every change passes through here. ctx is the daemon. */
+void kith_routing_breaker_changed(void *ctx, const struct kith_breaker *b, bool is_held);
+/* Returns the breakers' counters, like kith_counters_row(). */
+bool kith_routing_counter(const struct kith_daemon *d, size_t *i, struct kith_rpc_counter *c);
+
 /* stop.c */
 void kith_signals_start(struct kith_daemon *d);
 void kith_signals_stop(struct kith_daemon *d);

@@ -19,6 +19,7 @@ libkith_daemon_la_SOURCES = \
 	%D%/config/args.h \
 	%D%/config/conf.c \
 	%D%/config/conf.h \
+	%D%/config/conf_failover.c \
 	%D%/config/conf_in.h \
 	%D%/config/conf_service.c \
 	%D%/config/conf_text.c \
@@ -67,6 +68,7 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/udp.h \
 	%D%/offering.c \
 	%D%/reload.c \
+	%D%/routing.c \
 	%D%/rpchost.c \
 	%D%/runtime/clock.c \
 	%D%/runtime/clock.h \

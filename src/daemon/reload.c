@@ -82,6 +82,7 @@ static void apply(struct kith_daemon *d, const struct kith_conf *old, const stru
 	 * were packed; while we leave it no longer matters. */
 	if (!kith_conf_same(old, d->conf, KITH_OPTION_NODE_TAG))
 		kith_offering_tags(d, (struct kith_bytes){tags->bytes, tags->len});
+	kith_routing_configure(d);
 	kith_dns_reload(d->dns, d->conf);
 	if (d->resolver != NULL)
 		kith_resolver_reload(d->resolver);

@@ -159,6 +159,7 @@ static bool counter(void *ctx, size_t i, struct kith_rpc_counter *c)
 		d->counters.start_time_ms = (uint64_t)d->started_unix_ms;
 	}
 	return kith_counters_row(&d->counters, &i, c) || counter_of_checks(d, &i, c) ||
+	       kith_routing_counter(d, &i, c) ||
 	       counter_of_dns(kith_dns_counted(d->dns), &i, c) || counter_of_http(d->http, &i, c);
 }
 
@@ -242,6 +243,7 @@ void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out)
 		.reload = reload,
 		.keep = keep,
 		.dns = dns,
+		.breaker = kith_routing_breaker_changed,
 		.stop = stop,
 		.counter = counter,
 		.problem = problem,

@@ -35,6 +35,8 @@ libkith_query_la_SOURCES = \
 	%D%/codec/when.h \
 	%D%/front/dns/dns_name.c \
 	%D%/front/dns/dns_name.h \
+	%D%/front/rpc/breakers.c \
+	%D%/front/rpc/breakers.h \
 	%D%/front/rpc/changes.c \
 	%D%/front/rpc/changes.h \
 	%D%/front/rpc/conn.c \
@@ -74,6 +76,7 @@ libkith_query_la_SOURCES = \
 	%D%/front/rpc/services.c \
 	%D%/front/rpc/services.h \
 	%D%/front/rpc/services_check.c \
+	%D%/front/rpc/services_failover.c \
 	%D%/front/rpc/services_list.c \
 	%D%/front/rpc/services_pick.c \
 	%D%/front/rpc/stream.c \
@@ -82,6 +85,8 @@ libkith_query_la_SOURCES = \
 	%D%/front/rpc/table.h \
 	%D%/front/rpc/tags.c \
 	%D%/front/rpc/tags.h \
+	%D%/services/breaker.c \
+	%D%/services/breaker.h \
 	%D%/services/check.c \
 	%D%/services/check.h \
 	%D%/services/checks.c \
@@ -96,6 +101,12 @@ libkith_query_la_SOURCES = \
 	%D%/services/directory_offers.c \
 	%D%/services/ranked.c \
 	%D%/services/ranked.h \
+	%D%/services/external.c \
+	%D%/services/external.h \
+	%D%/services/failover.c \
+	%D%/services/failover.h \
+	%D%/services/routing.c \
+	%D%/services/routing.h \
 	%D%/services/near.c \
 	%D%/services/near.h \
 	%D%/services/offers.c \

@@ -18,4 +18,4 @@ endif
 dist_check_SCRIPTS += %D%/installed.sh %D%/pair.sh
 TESTS += %D%/installed.sh %D%/pair.sh
 
-EXTRA_DIST += %D%/calls.c %D%/follow.c %D%/pair.c
+EXTRA_DIST += %D%/calls.c %D%/failover.c %D%/follow.c %D%/pair.c

@@ -45,6 +45,14 @@ picked() {
 	"$tmp/calls" pick cache $keys | diff "$tmp/picked" - && [ "$(sort -u "$tmp/picked" | wc -l)" -gt 1 ]
 }
 check "kithd and the client pick the same" picked
+ask a register cache:4 --addr 127.0.0.1 --tag managed --meta kith-external=true 2>/dev/null
+check "also with an external instance" picked
+
+printf '[failover.store]\ntry = cache tag=managed\ntry = cache\n' >>"$tmp/none.conf"
+ask a reload 2>/dev/null
+check "the failover test compiles" \
+	compiles c "$CC -std=c11" "$top_srcdir/tests/api/failover.c" "$library" "$tmp/failover"
+check "reports open breakers and move a failover list" "$tmp/failover"
 
 check "the example compiles" compiles c "$CC -std=c11" "$example" "$library" "$tmp/follow"
 if [ -n "$CXX" ]; then

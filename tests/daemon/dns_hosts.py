@@ -47,9 +47,9 @@ class World:
         self.kithd.kith("register", name, "--port", "80", "--addr", host or f"{name}.test")
         until(lambda: self.dig(name, "SRV")[0] == "NOERROR")
 
-    def ask(self, name, *options):
+    def ask(self, name, *options, kind="service"):
         return subprocess.Popen(["dig", "@127.0.0.1", "-p", self.port, "+tries=1", "+noall", "+comments",
-                                 "+answer", f"{name}.service.kith.internal", *options],
+                                 "+answer", f"{name}.{kind}.kith.internal", *options],
                                 stdout=subprocess.PIPE, text=True)
 
     def dig(self, name, *options):
@@ -68,6 +68,14 @@ def the_first_query_gets_the_addresses(w):
         assert w.dig(name, f"+{name}") == ["NOERROR", "192.0.2.1", "192.0.2.2"]
         assert w.dig(name, "AAAA") == ["NOERROR", "2001:db8::1"]
         assert w.dig(name, "SRV") == ["NOERROR", f"1 1 80 {name}.test."]
+
+
+def a_failover_list_resolves_its_provider(w):
+    w.publish("provider", "192.0.2.9")
+    w.register("provider")
+    w.kithd.conf.write_text("[failover.pay]\ntry = absent\ntry = provider\n")
+    w.kithd.kith("reload")
+    assert answer(w.ask("pay", kind="query")) == ["NOERROR", "192.0.2.9"]
 
 
 def an_unknown_host_is_servfail_until_it_resolves(w):
@@ -132,7 +140,7 @@ def main():
     if sys.argv[1:] == ["--inside"]:
         run([the_first_query_gets_the_addresses, an_unknown_host_is_servfail_until_it_resolves,
              a_refresh_replaces_the_addresses_unless_it_fails, served_domains_are_never_looked_up,
-             a_silent_name_server_blocks_nothing])
+             a_failover_list_resolves_its_provider, a_silent_name_server_blocks_nothing])
     elif re.search(b"no (DNS|HTTP|resolver)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
         print("1..0 # SKIP kithd is built without DNS, HTTP or c-ares")
     elif not all(map(shutil.which, ["dnsmasq", "dig", "ip", "unshare"])) or \

@@ -58,6 +58,8 @@ SETUP = {
     "kith-authority.7": CLUSTER + member("db-1", "b") + ADMIN + FORWARD,
     "kith-dns.7": CLUSTER + WEB,
     "kith-experiments.7": [],
+    "kith-failover.7": [("web-1", "printf '[failover.payments]\\ntry = pay\\n' >/etc/kith/kith.conf")]
+    + CLUSTER,
     "kith-filter.7": CLUSTER + member("db-3", "a") + WEB + WEB_2,
     "kith-intro.7": CLUSTER + WEBD + [("web-1", "./webd &")] + until(": </dev/tcp/127.0.0.1/8080"),
     "kith-key.1": CLUSTER + member("db-1", "b") + ADMIN + FORWARD,
@@ -99,6 +101,9 @@ OUTPUT = {
     "kith members$": r"\A.*\nalive +a .*\nalive +b .*\n(?!alive)",
     "kith why (b|db-3)": "refused",
     "kith ping db-3": "refused",
+    "kith services api": "ejected .*:8081",
+    "curl .*/report/": '"reported"',
+    "curl .*/failover/": '"entry":"pay"',
     "kith watch members": "db-3 +failed",
     "kith run": "Serving HTTP",
     "kith stats drops": "replay",

@@ -31,6 +31,7 @@ unit_tests += \
 	%D%/query/front/rpc/test_query_stream \
 	%D%/query/front/rpc/test_query_table \
 	%D%/query/services/test_query_checks \
+	%D%/query/services/test_query_routing \
 	%D%/query/services/test_query_definition \
 	%D%/query/services/test_query_directory \
 	%D%/query/services/test_query_incremental \
@@ -42,6 +43,7 @@ tests_unit_query_codec_test_query_buf_LDADD = $(query_ldadd)
 tests_unit_query_front_rpc_test_query_changes_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_checks_LDADD = $(query_ldadd)
 tests_unit_query_front_rpc_test_query_conn_LDADD = $(query_ldadd)
+tests_unit_query_services_test_query_routing_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_definition_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_directory_LDADD = $(query_ldadd)
 # This one reads a real node.

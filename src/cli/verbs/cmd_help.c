@@ -16,6 +16,7 @@ static const struct topic {
 	{"monitoring", 3, {"status", "members", "why", "watch", "wait", "ping", "rtt", "stats"}},
 	{"discovery", 2,
 	 {"services", "register", "deregister", "run", "check", "drain", "undrain", "dns", "pick"}},
+	{"resilience", 0, {"report", "failover"}},
 	{"membership", 5, {"init", "admit", "join", "leave", "revoke", "ticket", "forget", "release", "tag"}},
 	{"security", 0, {"renew", "key", "authority", "issued"}},
 	{"other", 0, {"demo", "config", "reload", "completion", "help", "version"}},

@@ -12,6 +12,7 @@ enum { TEXT_MAX_LEN = 512 };
 
 static const struct kith_flag kith_register_flags[] = {
 	{"port", 'P', "N|NAME=N", "the service's port, or an additional named port; repeatable"},
+	{"external", 0, NULL, "it runs no kithd; the hosts that check it vote on its health"},
 	KITH_DEFINE_FLAGS,
 	{NULL, 0, NULL, NULL},
 };
@@ -80,6 +81,8 @@ static enum kith_exit kith_cmd_register(struct kith_cli *c, const struct kith_ar
 
 	kith_reply_init(&r);
 	kith_ask_init(&q);
+	if (kith_args_has(a, "external"))
+		kith_write_key_bool(&q.w, "external", true);
 	got = kith_define_read(c, "register", a->operands[0], name, &port);
 	if (got == KITH_EXIT_YES)
 		got = write_ports(c, a, &port, &q.w);

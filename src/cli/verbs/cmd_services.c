@@ -13,6 +13,7 @@ enum { CELL_MAX = 512 };
 static const struct kith_flag kith_services_flags[] = {
 	{"near", 'N', NULL, "sort by estimated round-trip time, and show it"},
 	{"all", 'a', NULL, "include unusable instances: drained, critical, on failed hosts"},
+	{"checkers", 0, NULL, "list external services once for each host that checks them"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -23,6 +24,8 @@ static void write_arguments(struct kith_writer *w, const struct kith_args *a)
 		kith_write_key_bool(w, "all", true);
 	if (kith_args_has(a, "near"))
 		kith_write_key_bool(w, "near", true);
+	if (kith_args_has(a, "checkers"))
+		kith_write_key_bool(w, "checkers", true);
 }
 
 static const struct kith_listing listing = {"kith.services", "services", write_arguments};
@@ -38,12 +41,14 @@ static const char *state_of(struct kith_reply *r, struct kith_value s)
 		return "quarantined";
 	if (kith_reply_bool(s, "maintenance", false))
 		return "drained";
+	if (strcmp(kith_reply_text(r, s, "breaker.state", ""), "open") == 0)
+		return "ejected";
 	return kith_reply_text(r, s, "health", "?");
 }
 
 static enum kith_color color_of(struct kith_value s, const char *state)
 {
-	if (kith_reply_bool(s, "usable", false))
+	if (kith_reply_bool(s, "usable", false) || strcmp(state, "passing") == 0)
 		return strcmp(state, "passing") == 0 ? KITH_COLOR_GOOD : KITH_COLOR_WARN;
 	return strcmp(state, "drained") == 0 ? KITH_COLOR_DIM : KITH_COLOR_BAD;
 }
@@ -59,10 +64,30 @@ static const char *round_trip(struct kith_value s, char out[KITH_AGE_TEXT_MAX])
 	return out;
 }
 
+/* Returns the instance's note, after the state of its breaker or the vote of its checkers. */
+static const char *note_of(struct kith_reply *r, struct kith_value s, char out[CELL_MAX])
+{
+	const char *breaker = kith_reply_text(r, s, "breaker.state", NULL);
+	const char *note = kith_reply_text(r, s, "note", ""), *between = *note != '\0' ? "; " : "";
+	char left[KITH_AGE_TEXT_MAX];
+
+	if (breaker != NULL)
+		snprintf(out, CELL_MAX, "breaker %s, %s left: %s%s%s", breaker,
+			 kith_ask_age(s, "breaker.left_ms", left),
+			 kith_reply_text(r, s, "breaker.reason", "?"), between, note);
+	else if (kith_value_is(kith_reply_get(s, "external"), KITH_TREE_MAP))
+		snprintf(out, CELL_MAX, "external, healthy for %u of %u checkers%s%s",
+			 (unsigned)kith_reply_uint(s, "external.healthy", 0),
+			 (unsigned)kith_reply_uint(s, "external.checkers", 0), between, note);
+	else
+		return note;
+	return out;
+}
+
 static void add_row(struct kith_table *t, struct kith_cli *c, struct kith_reply *r, struct kith_value s)
 {
 	char addrs[CELL_MAX], tags[CELL_MAX], ports[CELL_MAX], meta[CELL_MAX], weight[24];
-	char since[KITH_AGE_TEXT_MAX], rtt[KITH_AGE_TEXT_MAX];
+	char since[KITH_AGE_TEXT_MAX], rtt[KITH_AGE_TEXT_MAX], note[CELL_MAX];
 	const char *state = state_of(r, s);
 	struct kith_text number;
 	const char *cells[] = {
@@ -73,7 +98,7 @@ static void add_row(struct kith_table *t, struct kith_cli *c, struct kith_reply 
 		kith_service_place(r, s, c->verbose, addrs, sizeof(addrs)),
 		weight,
 		kith_ask_texts(r, s, "tags", " ", tags, sizeof(tags)),
-		kith_reply_text(r, s, "note", ""),
+		c->plain ? kith_reply_text(r, s, "note", "") : note_of(r, s, note),
 		round_trip(s, rtt),
 		kith_reply_text(r, s, "id", "?"),
 		kith_ask_since(kith_reply_text(r, s, "health_since", ""), since),
@@ -131,9 +156,9 @@ static enum kith_exit kith_cmd_services(struct kith_cli *c, const struct kith_ar
 	if (got == KITH_EXIT_YES)
 		kith_ask_warn(c, &p.all[0]);
 	if (got == KITH_EXIT_YES && kith_pages_are_empty(&p, &listing)) {
-		kith_cli_say(c, kith_args_has(a, "all") ? "kith: no service matches"
-							: "kith: no usable service matches; --all shows "
-							  "the others");
+		kith_cli_say(c, kith_args_has(a, "all") || kith_args_has(a, "checkers")
+					? "kith: no service matches"
+					: "kith: no usable service matches; --all shows the others");
 		got = KITH_EXIT_NO;
 	}
 	kith_pages_fini(&p);
@@ -146,7 +171,7 @@ const struct kith_verb kith_verb_services = {
 	.args = "[FILTER...]",
 	.synopsis = "list the services and their addresses",
 	.help = "Lists the usable instances by name and host. --all adds those that are drained,\n"
-		"critical, or on a host that failed or left. A FILTER is a name or a test:\n"
+		"critical, ejected, or on a failed or left host. A FILTER is a name or a test:\n"
 		"  web  tag=v2  zone=a  'meta.env == prod'\n"
 		"-v adds all addresses, ids, ports, metadata and the origin of local services.\n"
 		"Exits with 1 if nothing matches.",

@@ -40,6 +40,7 @@ struct kith_verb {
 	X(services) \
 	X(dns) \
 	X(pick) \
+	X(failover) \
 	X(why) \
 	X(watch) \
 	X(wait) \
@@ -61,6 +62,7 @@ struct kith_verb {
 	X(drain) \
 	X(undrain) \
 	X(check) \
+	X(report) \
 	X(run) \
 	X(authority) \
 	X(config) \

@@ -199,6 +199,8 @@ void kith_conf_take(struct kith_conf_load *l, const struct kith_ini_item *item)
 
 	if (kith_conf_is_service(item->section))
 		kith_conf_take_service(l, item);
+	else if (kith_conf_is_failover(item->section))
+		kith_conf_take_failover(l, item);
 	else if (!kith_option_has_section(item->section))
 		unknown_section(l, item);
 	else if (id == KITH_OPTION_COUNT)
@@ -410,6 +412,8 @@ void kith_conf_free(struct kith_conf **c)
 	for (size_t i = 0; i < (*c)->file_count; i++)
 		free((*c)->files[i]);
 	free((*c)->files);
+	free((*c)->failovers);
+	free((*c)->failover_origins);
 	kith_report_clear(&(*c)->warnings);
 	kith_conf_free_services(*c);
 	free(*c);
@@ -514,4 +518,5 @@ void kith_conf_print(const struct kith_conf *c, FILE *out)
 			fprintf(out, ";%s =%*s ; not set\n", o->key, 37 - (int)strlen(o->key), "");
 	}
 	kith_conf_print_services(c, out);
+	kith_conf_print_failovers(c, out);
 }

@@ -61,6 +61,9 @@ __attribute__((format(printf, 5, 6))) void kith_conf_blame(const struct kith_con
 							   const char *format, ...);
 /* Whether both have the same values for it. */
 bool kith_conf_same(const struct kith_conf *a, const struct kith_conf *b, enum kith_option_id id);
+/* Returns the [failover.NAME] lists, which live as long as c. */
+struct kith_failover;
+const struct kith_failover *kith_conf_failovers(const struct kith_conf *c, uint32_t *count);
 /* The [service.NAME] sections that have settings, in the order in which they came. */
 struct kith_conf_service;
 size_t kith_conf_service_count(const struct kith_conf *c);

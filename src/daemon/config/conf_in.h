@@ -30,6 +30,9 @@ struct kith_conf {
 	size_t service_count;
 	char **files; /* owned names */
 	size_t file_count;
+	struct kith_failover *failovers;                    /* owned */
+	struct kith_conf_failover_origin *failover_origins; /* owned; one for each list */
+	uint32_t failover_count;
 	bool no_memory;
 	struct kith_report warnings;
 	bool is_literal;           /* see "Older files" in kith.conf(5) */
@@ -71,6 +74,12 @@ void kith_setting_add(struct kith_conf *c, struct kith_setting *s, const char *t
 void kith_setting_take(struct kith_conf_load *l, const struct kith_ini_item *item,
 		       const struct kith_option *o, struct kith_setting *s);
 void kith_setting_print(const char *key, const char *text, const struct kith_conf_value *v, FILE *out);
+
+/* conf_failover.c */
+extern const struct kith_option kith_failover_option;
+bool kith_conf_is_failover(const char *section);
+void kith_conf_take_failover(struct kith_conf_load *l, const struct kith_ini_item *item);
+void kith_conf_print_failovers(const struct kith_conf *c, FILE *out);
 
 /* conf_text.c */
 void kith_conf_read_text(struct kith_conf_load *l, const char *text, size_t len);

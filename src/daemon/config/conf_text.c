@@ -19,7 +19,7 @@ static void clean_section(const char *section, char out[SECTION_SIZE])
 	snprintf(copy, sizeof copy, "%s", section);
 	name = kith_ini_trim(copy);
 	dot = strchr(name, '.');
-	if (dot != NULL && kith_conf_is_service(name)) {
+	if (dot != NULL && (kith_conf_is_service(name) || kith_conf_is_failover(name))) {
 		char *service = kith_ini_unquote(kith_ini_trim(dot + 1));
 
 		kith_definition_trim_name(service);
@@ -36,6 +36,8 @@ static const struct kith_option *find_option(const char *section, const char *ke
 
 	if (kith_conf_is_service(section) && of_service != KITH_SERVICE_OPTION_COUNT)
 		return &kith_service_options[of_service];
+	if (kith_conf_is_failover(section) && strcmp(key, kith_failover_option.key) == 0)
+		return &kith_failover_option;
 	return id != KITH_OPTION_COUNT ? &kith_options[id] : NULL;
 }
 
@@ -60,7 +62,8 @@ static bool is_known_header(const char *text)
 		return false;
 	snprintf(name, sizeof name, "%.*s", (int)strcspn(text + 1, "]"), text + 1);
 	clean_section(name, name);
-	return kith_conf_is_service(name) || kith_option_has_section(name);
+	return kith_conf_is_service(name) || kith_conf_is_failover(name) ||
+	       kith_option_has_section(name);
 }
 
 /* Returns true for "word = value", and false for "word=value". */

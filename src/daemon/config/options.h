@@ -128,6 +128,8 @@ enum kith_option_type {
 	  "metadata, one value per key") \
 	X(WEIGHT, "service", "weight", COUNT, 1, "1", 0, UINT16_MAX, "", true, \
 	  "share of traffic among the instances of the service") \
+	X(EXTERNAL, "service", "external", WORD, 1, "", 0, 0, "no yes", true, \
+	  "yes: it runs no kithd; the hosts that check it vote on its health") \
 	X(CHECK_TCP, "service", "check.tcp", TEXT, 1, "", 1, KITH_CHECK_TARGET_MAX, "", true, \
 	  "passes if HOST:PORT, or a local port, accepts a connection") \
 	X(CHECK_HTTP, "service", "check.http", TEXT, 1, "", 1, KITH_CHECK_TARGET_MAX, "", true, \

@@ -106,6 +106,9 @@ static bool write_map(struct kith_buf *buf, const struct kith_conf_service *s)
 	write_pairs(&w, "ports", s, KITH_SERVICE_OPTION_PORT_OF, true);
 	write_pairs(&w, "meta", s, KITH_SERVICE_OPTION_META, false);
 	write_checks(&w, s);
+	if (values_of(s, KITH_SERVICE_OPTION_EXTERNAL) > 0)
+		kith_write_key_bool(&w, "external",
+				    kith_conf_service_number(s, KITH_SERVICE_OPTION_EXTERNAL, 0) == 1);
 	kith_write_end(&w);
 	return kith_write_done(&w);
 }

@@ -45,6 +45,9 @@
 	  "a service of another member was added, changed or removed") \
 	X(SERVICE_REFUSED, "service.refused", WARN, \
 	  "a registered service could not be restored after a restart") \
+	X(BREAKER_OPENED, "breaker.opened", WARN, "reported failures opened an instance's circuit breaker") \
+	X(BREAKER_TRIAL, "breaker.trial", INFO, "an instance is back in the answers, on trial") \
+	X(BREAKER_CLOSED, "breaker.closed", INFO, "an instance's circuit breaker closed") \
 	X(CHECKER_FAILED, "checker.failed", WARN, \
 	  "kith-check, which runs the HTTP checks, exited or cannot start") \
 	X(CHECK_SKIPPED, "check.skipped", WARN, "a health check could not run; it keeps its state") \

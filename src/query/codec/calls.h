@@ -125,6 +125,23 @@
  *		"tags":[text],"meta":{text:text},"weight","health" (kith_service_health_name),
  *		"health_since"|null,"note","maintenance":bool (drained),"usable":bool,
  *		"rtt_us" (estimated, to its member)|null}
+ *		Only where they apply: "external":{"checkers" (live ones),"healthy"},
+ *		"breaker":{"state":"open"|"held"|"trial","reason","since","left_ms"}
+ *	With "checkers":true it lists only external services, once for each checker.
+ *
+ * kith.failover     {"name"}
+ *	"failover": LIST;  "services": [SERVICE], at most 1000 instances of the entry that answers
+ *	LIST: {"name","entry" (that answers)|null,"entries":[{"entry","usable":number,"active":bool}]}
+ *	error not_found
+ *
+ * kith.failovers    {}
+ *	"failovers": [LIST]
+ *
+ * kith.report       {"name": of a service or list,"instance": ADDRESS[:PORT], a host's name or id, or an
+ *		instance id,"id","outcome":"ok"|"fail"|"reset"}
+ *	Feeds the instance's circuit breaker. kith.changes reports a new state in the key "breaker".
+ *	"reported": SERVICE
+ *	error not_found, ambiguous; refused: the table of breakers is full
  *
  * kith.pick         {"key": text, "name": of a service, "count":1..16 (default 1)}
  *	Which of its usable instances the key belongs to: by weight, and the same on every host that sees
@@ -134,7 +151,7 @@
  * kith.register     {"name","id" (default: the name),"port","addrs":[text],"ports":{text:number},
  *		"tags":[text],"meta":{text:text},"weight" (default 1),"health" (default passing),"note",
  *		"checks":[CHECK], "deregister_after_ms" (critical for so long, it is withdrawn; default:
- *		never), "session":bool}
+ *		never), "session":bool, "external":bool (needs addrs and checks)}
  *	This host offers it, or what is said of it changes. With `session` it is withdrawn when this
  *	connection ends; else it is kept over restarts, and answered once it is on disk, or after
  *	five seconds.

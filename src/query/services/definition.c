@@ -3,6 +3,7 @@
 #include "base/addr.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "query/services/external.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -322,6 +323,19 @@ static int read_deregister_after(struct reading *g, struct kith_value map)
 	return 0;
 }
 
+static int read_external(struct reading *g, struct kith_value map)
+{
+	bool is_external = false;
+	const char *problem;
+
+	if (!kith_value_bool(kith_value_get(map, "external"), &is_external) || !is_external)
+		return 0;
+	problem = kith_external_problem(map);
+	if (problem != NULL)
+		return object(g, "external", problem);
+	return kith_external_mark(g->d, PAIRS_MAX) ? 0 : too_big(g);
+}
+
 /* --- the whole ------------------------------------------------------------------------------- */
 
 static int read_values(struct reading *g, struct kith_value map)
@@ -387,6 +401,8 @@ static int read_all(struct kith_value map, struct kith_definition *out, bool is_
 		rc = read_checks(&g, map);
 	if (rc == 0)
 		rc = read_deregister_after(&g, map);
+	if (rc == 0)
+		rc = read_external(&g, map);
 	if (rc == 0)
 		*out = d;
 	return rc;

@@ -106,7 +106,8 @@ bool kith_directory_is_current(const struct kith_directory *d)
 	struct kith_view v;
 
 	kith_node_view(d->node, &v);
-	return d->is_made && d->changes == v.changes && d->service_changes == v.service_changes;
+	return d->is_made && d->changes == v.changes && d->service_changes == v.service_changes &&
+	       kith_list_is_empty(&d->routing.queue);
 }
 
 int kith_directory_update(struct kith_directory *d)
@@ -122,6 +123,8 @@ int kith_directory_update(struct kith_directory *d)
 	rc = read_changes(d);
 	if (rc != 0 || d->local != NULL)
 		d->cursor = KITH_DELTAS_START; /* the next update scans */
+	if (kith_routing_update(d) != 0)
+		rc = KITH_ENOMEM;
 	d->is_made = rc == 0;
 	d->changes = v.changes;
 	d->service_changes = v.service_changes;
@@ -170,6 +173,7 @@ void kith_directory_init(struct kith_directory *d, const struct kith_node *node,
 	const uint64_t index = unix_ms > 0 ? (uint64_t)unix_ms : 1;
 
 	*d = (struct kith_directory){.node = node, .alloc = alloc, .index = index};
+	kith_list_init(&d->routing.queue);
 	d->cursor = KITH_DELTAS_START;
 	d->last.members = d->last.services = d->last.names = index;
 	d->last.members_removed = d->last.services_removed = index;
@@ -179,6 +183,8 @@ void kith_directory_fini(struct kith_directory *d)
 {
 	d->scans++; /* a scan that finds nothing */
 	kith_listed_members_sweep(d);
+	if (d->alloc != NULL)
+		kith_breakers_fini(&d->routing.breakers, d->alloc);
 	*d = (struct kith_directory){.node = NULL};
 }
 

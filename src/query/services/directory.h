@@ -19,6 +19,7 @@
 #ifndef KITH_QUERY_DIRECTORY_H
 #define KITH_QUERY_DIRECTORY_H
 
+#include "query/services/routing.h"
 #include <kith/kith.h>
 
 /* Microseconds per member and offer between two scans by kith_directory_follow(). */
@@ -29,6 +30,7 @@ struct kith_offer {
 	struct kith_service service;
 	const struct kith_member *member; /* its owner */
 	uint64_t index;                   /* of its last change, or of its owner's */
+	struct kith_decision route;
 };
 
 /* All offers of one name, in whatever letter case it is written; those of one spelling are together. */
@@ -57,6 +59,7 @@ struct kith_directory {
 		struct kith_ranked *offers, *by_id, *by_name, *by_address;
 		struct kith_ranked *service_names, *member_names, *zones;
 	} sets;
+	struct kith_routing routing;
 	uint64_t cursor; /* of kith_node_deltas() */
 	uint64_t scans;  /* full scans so far */
 	const struct kith_member *self;

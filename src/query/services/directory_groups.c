@@ -65,6 +65,7 @@ void kith_name_group_leave(struct kith_directory *d, struct kith_ranked **set,
 	if (g == NULL || --g->users > 0)
 		return;
 	name = name_of(g);
+	kith_list_remove(&g->in_queue);
 	kith_ranked_remove(set, order_by_name, &name);
 	kith_mem_free(d->alloc, g);
 }

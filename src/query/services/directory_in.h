@@ -21,6 +21,8 @@ struct kith_name_group {
 	struct kith_ranked link;
 	uint32_t users, len;
 	uint64_t member_index, offer_index; /* of the last change under this name */
+	struct kith_link in_queue;	    /* of kith_routing */
+	bool is_routed;			    /* it has external services or tripped breakers */
 	char name[];
 };
 
@@ -82,6 +84,8 @@ void kith_listed_offer_drop(struct kith_directory *d, struct kith_listed_member 
 			    const uint8_t *key);
 void kith_listed_offers_sweep(struct kith_directory *d, struct kith_listed_member *owner);
 void kith_listed_offers_clear(struct kith_directory *d, struct kith_listed_member *owner);
+/* Stores a changed decision of routing.c. */
+void kith_listed_offer_route(struct kith_directory *d, uint32_t rank, struct kith_decision route);
 /* Copies the owner's new state into its offers. Its previous texts must still be allocated. */
 void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_member *owner);
 

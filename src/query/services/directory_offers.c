@@ -86,6 +86,7 @@ static void touch(struct kith_directory *d, struct kith_listed_member *owner, st
 {
 	d->last.services = kith_directory_pending(d);
 	e->offer.index = e->name->offer_index = owner->name->offer_index = d->last.services;
+	kith_routing_note(d, e->name, &e->offer.service);
 }
 
 /* Copies the service into an entry that has space for its texts. */
@@ -215,6 +216,16 @@ void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_memb
 		s->quarantined = owner->member.quarantined;
 		touch(d, owner, e);
 	}
+}
+
+void kith_listed_offer_route(struct kith_directory *d, uint32_t rank, struct kith_decision route)
+{
+	struct entry *e = listed(kith_ranked_at(d->sets.offers, rank));
+
+	if (e->offer.route.is_duplicate != route.is_duplicate)
+		d->last.names = kith_directory_pending(d); /* checkers may differ in their tags */
+	e->offer.route = route;
+	touch(d, kith_listed_member_find(d, &e->offer.service.owner), e);
 }
 
 /* --- finding --- */

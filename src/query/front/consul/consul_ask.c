@@ -207,7 +207,7 @@ static bool is_meant(const struct kith_consul_ask *a, const struct kith_member *
 {
 	const struct kith_http_request *r = &a->c->request;
 
-	if (m->status == KITH_STATUS_LEFT ||
+	if (m->status == KITH_STATUS_LEFT || (o != NULL && o->route.is_duplicate) ||
 	    (a->zone.len > 0 && kith_fold_compare(a->zone, text_of(m->zone)) != 0) ||
 	    (o != NULL && a->only_passing && kith_consul_health(o) != KITH_SERVICE_PASSING))
 		return false;

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "query/front/consul/consul_ask.h"
 #include "query/codec/json.h"
+#include "query/services/failover.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -151,6 +152,59 @@ static void no_service(struct kith_http_call *c)
 
 	if (kith_consul_ask_read(&ask, c, &health_row) && kith_consul_ask_is_due(&ask, 1))
 		kith_consul_ask_answer(&ask);
+}
+
+/* --- failover lists, as prepared queries ----------------------------------------------------- */
+
+static void write_query(const struct kith_consul_ask *a, const struct kith_failover *list,
+			const struct kith_failover_entry *used)
+{
+	char text[KITH_FAILOVER_TEXT_SIZE];
+	struct kith_writer w;
+
+	kith_write_init(&w, &kith_form_json, &a->c->body);
+	kith_write_map(&w);
+	kith_write_key_text(&w, "Service", used != NULL ? used->service : "");
+	kith_write_key_text(&w, "Entry", used != NULL ? kith_failover_text(used, text) : "");
+	kith_write_key_array(&w, "Nodes");
+	for (uint32_t i = 0; i < a->count; i++)
+		write_health(&w, a, &a->items[i]);
+	kith_write_end(&w);
+	kith_write_key_map(&w, "DNS");
+	kith_write_key_text(&w, "TTL", "");
+	kith_write_end(&w);
+	kith_write_key_text(&w, "Datacenter", datacenter_of(a));
+	kith_write_key_u64(&w, "Failovers", used != NULL ? (uint64_t)(used - list->entries) : list->count);
+	kith_write_end(&w);
+}
+
+static void execute_query(struct kith_http_call *c)
+{
+	const struct kith_directory *d = c->host->directory;
+	const struct kith_failover *list = kith_failover_find(d, c->params[0]);
+	const struct kith_failover_entry *used;
+	struct kith_offer_range range;
+	struct kith_consul_ask ask;
+
+	if (list == NULL) {
+		kith_http_say(c, 404, "Query not found");
+		return;
+	}
+	if (!kith_consul_ask_read(&ask, c, &health_row) ||
+	    !kith_consul_ask_is_due(&ask, kith_failover_index(d, c->params[0])))
+		return;
+	used = kith_failover_choose(d, list, ask.only_passing);
+	range = kith_failover_offers(d, used);
+	for (uint32_t i = 0; i < range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&range, i);
+
+		if (kith_failover_includes(d, used, o))
+			kith_consul_ask_add(&ask, o->member, o, 0);
+	}
+	if (!kith_consul_ask_select(&ask))
+		return;
+	write_query(&ask, list, used);
+	kith_consul_ask_free(&ask);
 }
 
 /* --- by the name of a node ------------------------------------------------------------------- */
@@ -480,6 +534,7 @@ const struct kith_http_route kith_consul_catalog_routes[] = {
 	GET("/v1/health/checks/:name", health_checks, "checks of a service"),
 	GET("/v1/health/node/:name", health_node, "checks of a member and its services"),
 	GET("/v1/health/state/:state", health_state, "checks that are passing, warning, critical or any"),
+	GET("/v1/query/:name/execute", execute_query, "the instances that a failover list answers with"),
 	GET("/v1/coordinate/nodes", coordinates, "network coordinates of the members"),
 	GET("/v1/status/leader", leader, "the address of one live member"),
 	GET("/v1/status/peers", peers, "the addresses of all live members"),

@@ -264,6 +264,14 @@ uint32_t kith_consul_offer_checks(const struct kith_offer *o,
 		.prefix = "service:", .id = s->id, .type = "", .status = s->health, .notes = text_of(""),
 		.output = s->maintenance ? text_of("") : s->note,
 	};
+	if (!s->maintenance && o->route.breaker == KITH_BREAKER_OPEN) {
+		checks[1] = (struct kith_consul_check){
+			.prefix = "_circuit_breaker:", .id = s->id, .name = "Circuit Breaker", .type = "",
+			.status = KITH_SERVICE_CRITICAL, .notes = text_of(""),
+			.output = text_of("Applications on this agent's host report failed calls"),
+		};
+		return 2;
+	}
 	if (!s->maintenance)
 		return 1;
 	checks[1] = (struct kith_consul_check){
@@ -276,7 +284,7 @@ uint32_t kith_consul_offer_checks(const struct kith_offer *o,
 
 enum kith_service_health kith_consul_health(const struct kith_offer *o)
 {
-	if (!is_there(o->member) || o->service.maintenance)
+	if (!is_there(o->member) || o->service.maintenance || o->route.breaker == KITH_BREAKER_OPEN)
 		return KITH_SERVICE_CRITICAL;
 	return o->service.health;
 }

@@ -171,6 +171,8 @@ static bool answer_missing_zone(const struct kith_dns_answer *a)
 /* Writes the records; whether there is such a name. */
 static bool answer(struct kith_dns_answer *a)
 {
+	if (a->meaning.is_failover && a->directory->routing.list_count == 0)
+		return false;
 	if (!kith_dns_find_zone(a, &a->meaning.zone))
 		return answer_missing_zone(a);
 	switch (a->meaning.kind) {

@@ -296,15 +296,15 @@ void kith_dns_name_claim(struct kith_dns_meaning *m, const struct kith_dns_name 
 
 /* --- meaning --------------------------------------------------------------------------------- */
 
-enum keyword { SERVICE, NODE, ADDR, UNKNOWN, NO_KEYWORD };
+enum keyword { SERVICE, NODE, ADDR, QUERY, UNKNOWN, NO_KEYWORD };
 
-/* The last four are Consul's for what is not offered here. */
+/* The last three are Consul's for what is not offered here. */
 static enum keyword keyword_of(struct kith_bytes label)
 {
 	static const struct {
 		const char *word;
 		enum keyword keyword;
-	} words[] = {{"service", SERVICE}, {"node", NODE},	 {"addr", ADDR},     {"query", UNKNOWN},
+	} words[] = {{"service", SERVICE}, {"node", NODE},	 {"addr", ADDR},     {"query", QUERY},
 		     {"connect", UNKNOWN}, {"ingress", UNKNOWN}, {"virtual", UNKNOWN}};
 
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
@@ -395,9 +395,10 @@ static enum kith_dns_kind read_labels(struct kith_dns_meaning *m, const struct l
 		return read_plain(m, &at, l);
 	if (keyword == UNKNOWN || !join(m, &at, l->all + i + 1, l->count - i - 1, &m->zone))
 		return KITH_DNS_NOTHING;
+	m->is_failover = keyword == QUERY;
 	if (i == 0)
 		return KITH_DNS_KEYWORD;
-	if (keyword == SERVICE)
+	if (keyword == SERVICE || keyword == QUERY)
 		return read_service(m, &at, l->all, i);
 	if (keyword == ADDR)
 		return read_addr(m, l->all, i);

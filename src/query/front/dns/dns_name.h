@@ -5,6 +5,7 @@
  *
  *	a domain of ours:	NODE.node[.ZONE]	[TAG.]SERVICE.service[.ZONE]
  *				_SERVICE._TAG[.service][.ZONE]	HEX.addr[.ZONE]	ns	ZONE
+ *				LIST.query	_LIST._tcp.query
  *	the reverse trees:	4.3.2.1.in-addr.arpa	... .ip6.arpa
  *
  * This looks at the words alone; whether there is such a node or zone is dns_answer.c's to find. Letters
@@ -71,6 +72,7 @@ struct kith_dns_meaning {
 	uint8_t apex;
 	bool is_srv;              /* SERVICE: written without the word, so only SRV records are there */
 	bool has_tag;
+	bool is_failover;         /* below "query": the name of a SERVICE is that of a failover list */
 	bool is_in_network;       /* a reverse name in a configured network; `apex` is set */
 	struct kith_bytes name;   /* of node, service; or the tag of a TAG */
 	struct kith_bytes tag;

@@ -49,7 +49,7 @@ static bool is_wanted(struct kith_dns_picked *p, const struct kith_offer *o,
 {
 	enum match match = SAME;
 
-	if (!kith_service_is_usable(&o->service) ||
+	if (!kith_offer_is_usable(o) ||
 	    (w->only_passing && o->service.health != KITH_SERVICE_PASSING) ||
 	    (w->zone.len > 0 && !is_in(o, w->zone)))
 		return false;

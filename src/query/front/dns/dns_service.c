@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "query/front/dns/dns_record.h"
+#include "query/services/failover.h"
 
 #include <string.h>
 
@@ -296,6 +297,25 @@ static void answer_srv(struct kith_dns_answer *a)
 
 /* --- all ------------------------------------------------------------------------------------- */
 
+/* Replaces a failover list with the entry that answers, or else with a name that no service has. */
+static void follow_list(const struct kith_dns_answer *a, struct kith_dns_meaning *m)
+{
+	const struct kith_failover_entry *e = NULL;
+	const struct kith_failover *list;
+
+	if (!m->is_failover)
+		return;
+	list = kith_failover_find(a->directory, m->name);
+	if (list != NULL && !m->has_tag && m->zone.len == 0)
+		e = kith_failover_choose(a->directory, list, a->set.only_passing);
+	m->name = kith_dns_text(e != NULL ? e->service : "");
+	if (e == NULL)
+		return;
+	m->zone = kith_dns_text(kith_failover_zone(a->directory, e));
+	m->tag = kith_dns_text(e->tag);
+	m->has_tag = m->tag.len > 0;
+}
+
 /* Selects the instances of a service into a->picked. Returns false without memory. */
 static bool pick(struct kith_dns_answer *a, const struct kith_dns_meaning *meaning, bool wants_srv)
 {
@@ -347,6 +367,7 @@ static void answer_chain(struct kith_dns_answer *a)
 	while (hops < HOPS_MAX && names_service(a, &name, &next)) {
 		if (hops++ == 0)
 			a->picked = (struct kith_dns_picked){.places = NULL};
+		follow_list(a, &next);
 		if (!pick(a, &next, false))
 			break;
 	}
@@ -360,6 +381,7 @@ bool kith_dns_service(struct kith_dns_answer *a)
 {
 	const bool wants_srv = a->meaning.is_srv || a->q->type == KITH_DNS_TYPE_SRV;
 
+	follow_list(a, &a->meaning);
 	if (!pick(a, &a->meaning, wants_srv))
 		return false;
 	if (a->picked.count == 0)

@@ -143,6 +143,8 @@ static enum why why_of(const struct kith_dns_answer *a, uint32_t place, bool is_
 		return WHY_CRITICAL;
 	if (!kith_service_is_usable(s))
 		return WHY_GONE;
+	if (o->route.breaker == KITH_BREAKER_OPEN)
+		return WHY_EJECTED;
 	if (a->set.only_passing && s->health != KITH_SERVICE_PASSING)
 		return WHY_WARNING;
 	if (a->meaning.zone.len > 0 &&
@@ -160,6 +162,8 @@ static void write_instances(struct kith_writer *w, const struct kith_dns_answer 
 	for (uint32_t i = 0; is_of_service && i < a->picked.range.count; i++) {
 		const struct kith_offer *o = kith_range_offer(&a->picked.range, i);
 
+		if (o->route.is_duplicate)
+			continue;
 		kith_write_map(w);
 		kith_write_key_text(w, "node", o->member->name);
 		kith_write_key(w, "id");

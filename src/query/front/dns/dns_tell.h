@@ -19,6 +19,7 @@
 	X(GONE, "gone", "its host failed, left, or is quarantined") \
 	X(DRAINED, "drained", "it is in maintenance") \
 	X(CRITICAL, "critical", "its checks fail") \
+	X(EJECTED, "ejected", "its circuit breaker is open") \
 	X(WARNING, "warning", "its checks warn, and dns.only-passing is set") \
 	X(ZONE, "zone", "it is not in the requested zone") \
 	X(TAG, "tag", "it lacks the requested tag") \

@@ -7,6 +7,7 @@
 #include "query/front/rpc/filter.h"
 #include "query/front/http/http_openapi.h"
 #include "query/codec/json.h"
+#include "query/services/failover.h"
 
 #include <string.h>
 
@@ -33,6 +34,11 @@ static uint64_t index_of_services(const struct kith_http_call *c)
 	    memchr(name->value.p, '?', name->value.len) != NULL)
 		return c->host->directory->last.services;
 	return kith_directory_offers(c->host->directory, name->value).index;
+}
+
+static uint64_t index_of_failover(const struct kith_http_call *c)
+{
+	return kith_failover_index(c->host->directory, c->params[0]);
 }
 
 /* All that are given are one. As kith_expr_parse(). */
@@ -87,12 +93,15 @@ static uint64_t index_of_changes(const struct kith_http_call *c)
 	X(GET, "/changes", "kith.changes", false, index_of_changes, "changes since an index") \
 	X(GET, "/services", "kith.services", false, index_of_services, "instances of services") \
 	X(GET, "/pick/:name", "kith.pick", false, NULL, "the instances of a service that a key maps to") \
+	X(GET, "/failover", "kith.failovers", false, NULL, "the failover lists of this host") \
+	X(GET, "/failover/:name", "kith.failover", false, index_of_failover, "the first entry of a list that has usable instances") \
 	X(GET, "/checks", "kith.checks", false, NULL, "the checks of this host, with their output") \
 	X(GET, "/authorities", "kith.authorities", false, NULL, "authorities and tickets that may admit hosts") \
 	X(GET, "/stats", "kith.stats", false, NULL, "counters") \
 	X(PUT, "/services/:id", "kith.register", true, NULL, "registers a local service") \
 	X(DELETE, "/services/:id", "kith.deregister", true, NULL, "deregisters a local service") \
 	X(POST, "/checks/:id", "kith.check", true, NULL, "reports the result of a TTL check") \
+	X(POST, "/report/:name", "kith.report", true, NULL, "reports a call to an instance's circuit breaker") \
 	X(POST, "/maintenance", "kith.maintenance", true, NULL, "drains or undrains a service or this host") \
 	X(POST, "/join", "kith.join", true, NULL, "joins the cluster through these addresses") \
 	X(POST, "/leave", "kith.leave", true, NULL, "leaves the cluster, and stops kithd") \

@@ -215,7 +215,8 @@ static void services(struct kith_http_call *c)
 		const uint16_t port = port_of(s, port_name);
 		char room[KITH_ADDR_TEXT_MAX];
 
-		if (port == 0 || s->status == KITH_STATUS_LEFT || !is_asked_for(c, s))
+		if (port == 0 || s->status == KITH_STATUS_LEFT || !is_asked_for(c, s) ||
+		    kith_directory_offer(d, i)->route.is_duplicate)
 			continue;
 		begin_target(&w, host_of(s, kith_directory_offer(d, i)->member, room), port);
 		label(&w, "__meta_kith_service", s->name);

@@ -81,6 +81,13 @@ void kith_changes_event(struct kith_rpc *s, const struct kith_event *e, enum kit
 	copy_name(s, &e->by, c->by_name);
 }
 
+void kith_changes_breaker(struct kith_rpc *s, const struct kith_event *e, const char *state)
+{
+	kith_changes_event(s, e, KITH_CHANGED_SERVICE);
+	if (s->changed_lost != s->changed_of[KITH_CHANGED_SERVICE]) /* the event was stored */
+		at(s, s->changed_count - 1)->breaker = state;
+}
+
 void kith_changes_tick(struct kith_rpc *s)
 {
 	struct kith_member self;
@@ -165,6 +172,8 @@ static void write_service_change(struct kith_writer *w, const struct kith_change
 	kith_write_key_text(w, "change", kith_changed_word(c->event.change));
 	kith_write_key_text(w, "health", kith_service_health_name(c->event.health));
 	kith_write_key_bool(w, "maintenance", c->event.maintenance);
+	if (c->breaker != NULL)
+		kith_write_key_text(w, "breaker", c->breaker);
 }
 
 static void write_change(struct kith_writer *w, const struct kith_changed *c)

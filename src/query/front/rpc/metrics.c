@@ -28,6 +28,7 @@
 	X(node_info, "name, zone and cluster of this host; always 1") \
 	X(members, "members by state, this host included") \
 	X(services, "services of the whole cluster by state, as seen from here") \
+	X(breakers_open, "open circuit breakers of each service that applications report on") \
 	X(service_up, "1 if the local service is usable, 0 if it is drained or critical")
 
 /* Of a service the first that holds is told: its host does not take part, it is in maintenance, or its
@@ -379,6 +380,20 @@ static void service_up(struct scrape *m, const char *name)
 			continue;
 		sample(m, name, (const struct label[]){{"service", s.name}, {"id", s.id}}, 2,
 		       kith_service_is_usable(&s));
+	}
+}
+
+static void breakers_open(struct scrape *m, const char *name)
+{
+	const struct kith_breakers *t = &m->s->host.directory->routing.breakers;
+
+	for (uint32_t i = 0; i < t->count;) {
+		const struct label service = {"service", text(t->all[i]->name)};
+		uint64_t open = 0;
+
+		for (; i < t->count && kith_fold_compare(text(t->all[i]->name), service.value) == 0; i++)
+			open += t->all[i]->state == KITH_BREAKER_OPEN;
+		sample(m, name, &service, 1, open);
 	}
 }
 

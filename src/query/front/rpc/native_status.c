@@ -130,18 +130,22 @@ static void write_services(struct kith_condition *s)
 {
 	struct kith_directory *d = s->r->s->host.directory;
 	struct kith_writer *w = &s->r->w;
-	uint64_t unusable = 0;
+	uint64_t instances = 0, usable = 0;
 
 	if (kith_directory_update(d) != 0) {
 		kith_write_key_null(w, "services");
 		return;
 	}
-	for (uint32_t i = 0; i < d->offer_count; i++)
-		unusable += !kith_service_is_usable(&kith_directory_offer(d, i)->service);
+	for (uint32_t i = 0; i < d->offer_count; i++) {
+		const struct kith_offer *o = kith_directory_offer(d, i);
+
+		instances += !o->route.is_duplicate;
+		usable += kith_offer_is_usable(o);
+	}
 	kith_write_key_map(w, "services");
 	kith_write_key_u64(w, "names", d->name_count);
-	kith_write_key_u64(w, "instances", d->offer_count);
-	kith_write_key_u64(w, "unusable", unusable);
+	kith_write_key_u64(w, "instances", instances);
+	kith_write_key_u64(w, "unusable", instances - usable);
 	kith_write_end(w);
 }
 

@@ -5,6 +5,7 @@
 #include "base/time.h"
 #include "query/codec/apart.h"
 #include "query/codec/limits.h"
+#include "query/front/rpc/breakers.h"
 #include "query/front/rpc/members.h"
 #include "query/front/rpc/native.h"
 
@@ -427,6 +428,7 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 					.since = KITH_NEVER, .is_note = p.is_note}, ctx);
 	failed_seeds(s, fn, ctx);
 	absent_members(s, fn, ctx);
+	kith_breakers_problem(s, fn, ctx);
 	shared_names(s, fn, ctx);
 	drained_host(s, fn, ctx);
 	dropped_packets(s, fn, ctx);

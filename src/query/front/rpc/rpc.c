@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/time.h"
+#include "query/front/rpc/breakers.h"
 #include "query/front/rpc/changes.h"
 #include "query/front/rpc/dispatch.h"
 #include "query/front/rpc/join.h"
@@ -192,7 +193,7 @@ void kith_rpc_event(struct kith_rpc *s, struct kith_rpc_time t, const struct kit
 		kith_stream_event(s, e);
 		kith_revoked_event(s, e);
 	} else if (e->kind == KITH_EVENT_SERVICE) {
-		kith_changes_event(s, e, KITH_CHANGED_SERVICE);
+		kith_changes_service(s, e);
 	} else if (e->kind == KITH_EVENT_STARTED) {
 		(void)kith_changes_news(s, KITH_CHANGED_MEMBER); /* the node itself is alive from here on */
 	} else if (e->kind == KITH_EVENT_SEED) {
@@ -226,6 +227,7 @@ void kith_rpc_tick(struct kith_rpc *s, struct kith_rpc_time t)
 	struct kith_rpc_conn *c;
 
 	s->t = t;
+	kith_breakers_tick(s);
 	kith_changes_tick(s);
 	s->has_work = false;
 	kith_stream_tick(s);
@@ -258,5 +260,5 @@ kith_us kith_rpc_deadline(const struct kith_rpc *s)
 		deadline = kith_us_min(deadline, c->pending_until);
 	if (s->host.offers != NULL)
 		deadline = kith_us_min(deadline, kith_offers_deadline(s->host.offers));
-	return deadline;
+	return kith_us_min(deadline, kith_breakers_deadline(&s->host.directory->routing.breakers));
 }

@@ -35,7 +35,9 @@
 
 #include <kith/kith.h>
 
+struct kith_breaker;
 struct kith_directory;
+struct kith_failover;
 struct kith_offers;
 struct kith_writer;
 struct kith_rpc;
@@ -138,6 +140,8 @@ struct kith_rpc_host {
 	 * that. KITH_EINVAL and what is wrong; KITH_ENOTFOUND: no DNS is served. */
 	int (*dns)(void *ctx, struct kith_bytes name, struct kith_bytes type, struct kith_writer *w,
 		   struct kith_rpc_said *said);
+	/* Optional. A circuit breaker changed its state. is_held: the instance stays in the answers. */
+	void (*breaker)(void *ctx, const struct kith_breaker *b, bool is_held);
 	/* Optional. Stop without leaving. */
 	int (*stop)(void *ctx, struct kith_rpc_time t);
 	/* Optional. The i-th counter, problem or histogram of the daemon itself; false at the end.
@@ -154,6 +158,8 @@ KITH_MUST_USE int kith_rpc_new(struct kith_rpc **s, const struct kith_rpc_host *
 			       struct kith_rpc_time t);
 /* Frees the server and every connection still open. Sets *s to NULL; NULL inside is fine. */
 void kith_rpc_free(struct kith_rpc **s);
+/* Replaces the failover lists, which are borrowed until the next call. host.reload may call it. */
+void kith_rpc_failovers(struct kith_rpc *s, const struct kith_failover *lists, uint32_t count);
 
 /* A client connected. NULL: out of memory, or 256 are open (query/codec/limits.h): close the socket. */
 struct kith_rpc_conn *kith_rpc_open(struct kith_rpc *s, struct kith_rpc_time t,

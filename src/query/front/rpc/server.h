@@ -89,6 +89,7 @@ struct kith_changed {
 	enum kith_changed_kind kind;
 	struct kith_event event;
 	char name[KITH_NAME_MAX + 1], by_name[KITH_NAME_MAX + 1];
+	const char *breaker; /* the new state of the service's breaker, or NULL; static */
 };
 
 /* Whose packets were dropped last for one reason. */

@@ -13,6 +13,8 @@
 
 void kith_services_list(struct kith_request *r); /* services_list.c */
 void kith_services_pick(struct kith_request *r); /* services_pick.c */
+void kith_services_failover(struct kith_request *r); /* services_failover.c */
+void kith_services_failovers(struct kith_request *r);
 void kith_services_register(struct kith_request *r);
 void kith_services_deregister(struct kith_request *r);
 void kith_services_drain(struct kith_request *r);

@@ -6,6 +6,8 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "query/services/directory.h"
+#include "query/services/external.h"
+#include "query/front/rpc/breakers.h"
 #include "query/front/rpc/filter.h"
 #include "query/front/rpc/members.h"
 #include "query/front/rpc/reply.h"
@@ -20,6 +22,7 @@ struct wanted {
 	struct kith_bytes name; /* a glob; without bytes: any */
 	struct kith_expr filter;
 	bool has_unusable_too;
+	bool wants_checkers; /* every checker's record of the external services, and no others */
 };
 
 /* Who asks about what makes a service unusable means those, too. */
@@ -33,6 +36,8 @@ static int read_wanted(struct kith_request *r, struct wanted *w, char why[KITH_E
 	w->has_unusable_too = rc == 0 && (kith_expr_asks(&w->filter, "state") ||
 					  kith_expr_asks(&w->filter, "health") ||
 					  kith_expr_asks(&w->filter, "drained"));
+	w->wants_checkers = false;
+	(void)kith_value_bool(kith_value_get(r->args, "checkers"), &w->wants_checkers);
 	(void)kith_value_bool(kith_value_get(r->args, "all"), &w->has_unusable_too);
 	(void)kith_value_text(kith_value_get(r->args, "name"), &w->name);
 	return rc;
@@ -42,7 +47,9 @@ static bool is_wanted(const struct wanted *w, const struct kith_offer *offer)
 {
 	const struct kith_filter_offer object = {w->node, offer};
 
-	return (w->has_unusable_too || kith_service_is_usable(&offer->service)) &&
+	if (w->wants_checkers ? !kith_is_external(&offer->service) : offer->route.is_duplicate)
+		return false;
+	return (w->has_unusable_too || w->wants_checkers || kith_offer_is_usable(offer)) &&
 	       (w->name.len == 0 || kith_glob_matches(w->name, offer->service.name)) &&
 	       kith_expr_matches(&w->filter, &object);
 }
@@ -160,6 +167,16 @@ static void write_rtt(struct kith_request *r, const struct kith_offer *offer)
 		kith_write_key_null(&r->w, "rtt_us");
 }
 
+static void write_external(struct kith_writer *w, const struct kith_offer *offer)
+{
+	if (!kith_is_external(&offer->service))
+		return;
+	kith_write_key_map(w, "external");
+	kith_write_key_u64(w, "checkers", offer->route.checkers);
+	kith_write_key_u64(w, "healthy", offer->route.healthy);
+	kith_write_end(w);
+}
+
 void kith_write_service(struct kith_request *r, const struct kith_offer *offer)
 {
 	const struct kith_service *s = &offer->service;
@@ -194,8 +211,10 @@ void kith_write_service(struct kith_request *r, const struct kith_offer *offer)
 		kith_write_key_null(w, "health_since");
 	write_key_bytes(w, "note", s->note);
 	kith_write_key_bool(w, "maintenance", s->maintenance);
-	kith_write_key_bool(w, "usable", kith_service_is_usable(s));
+	kith_write_key_bool(w, "usable", kith_offer_is_usable(offer));
 	write_rtt(r, offer);
+	write_external(w, offer);
+	kith_write_breaker(r, offer);
 	kith_write_end(w);
 }
 

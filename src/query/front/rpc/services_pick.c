@@ -3,6 +3,7 @@
 #include "query/front/rpc/services.h"
 #include "base/rendezvous.h"
 #include "query/services/directory.h"
+#include "query/services/external.h"
 #include "query/front/rpc/reply.h"
 
 #include <string.h>
@@ -26,11 +27,13 @@ static void pick(struct kith_request *r, struct kith_bytes key, struct kith_byte
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < range.count; i++) {
-		const struct kith_service *s = &kith_range_offer(&range, i)->service;
+		const struct kith_offer *o = kith_range_offer(&range, i);
+		const struct kith_service *s = &o->service;
+		const struct kith_mid owner = kith_instance_owner(s);
 
-		if (kith_service_is_usable(s) && memcmp(s->name.p, name.p, name.len) == 0)
+		if (kith_offer_is_usable(o) && memcmp(s->name.p, name.p, name.len) == 0)
 			kith_rendezvous_add(best, &count, most,
-					    kith_rendezvous_cost(key, &s->owner, s->id, s->weight), i);
+					    kith_rendezvous_cost(key, &owner, s->id, s->weight), i);
 	}
 	answer(r, &range, best, count);
 }

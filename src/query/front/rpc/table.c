@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/rpc/table.h"
 #include "base/text.h"
+#include "query/front/rpc/breakers.h"
 #include "query/front/rpc/join.h"
 #include "query/front/rpc/native.h"
 #include "query/front/rpc/ping.h"
@@ -92,14 +93,20 @@ static const struct kith_call rows[] = {
 	NATIVE("kith.services", LOOK, .run = kith_services_list,
 	       .args = ARGS(MAY("name", TEXT), MAY("filter", TEXTS),
 			    MAY("all", BOOL), MAY("near", BOOL), MAY("after", TEXT),
-			    MAY("limit", UINT))),
+			    MAY("limit", UINT), MAY("checkers", BOOL))),
 	NATIVE("kith.pick", LOOK, .run = kith_services_pick,
 	       .args = ARGS(NEED("key", TEXT), NEED("name", TEXT), MAY("count", UINT))),
+	NATIVE("kith.failovers", LOOK, .run = kith_services_failovers),
+	NATIVE("kith.failover", LOOK, .run = kith_services_failover,
+	       .args = ARGS(NEED("name", TEXT))),
+	NATIVE("kith.report", CHANGE, .run = kith_native_report,
+	       .args = ARGS(NEED("name", TEXT), NEED("instance", TEXT), MAY("id", TEXT),
+			    NEED("outcome", TEXT))),
 	NATIVE("kith.register", CHANGE, .run = kith_services_register,
 	       .args = ARGS(NEED("name", TEXT), MAY("id", TEXT), MAY("port", UINT),
 			    MAY("addrs", TEXTS), MAY("ports", UINT_MAP), MAY("tags", TEXTS),
 			    MAY("meta", TEXT_MAP), MAY("weight", UINT), MAY("health", TEXT),
-			    MAY("note", TEXT), MAY("checks", MAPS),
+			    MAY("note", TEXT), MAY("checks", MAPS), MAY("external", BOOL),
 			    MAY("deregister_after_ms", UINT), MAY("session", BOOL))),
 	NATIVE("kith.deregister", CHANGE, .run = kith_services_deregister,
 	       .args = ARGS(NEED("id", TEXT))),

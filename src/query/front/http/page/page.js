@@ -9,7 +9,7 @@ const LIMIT = 500, CHANGES = 50, WAIT_MS = 5000, STALE_S = 12;
 const LOOKS = {
 	healthy: "ok", alive: "ok", passing: "ok", joining: "wait", starting: "wait", restarting: "wait",
 	alone: "wait", leaving: "wait", degraded: "warn", suspect: "warn", warning: "warn", isolated: "bad",
-	failed: "bad", quarantined: "bad", critical: "bad", left: "off", drained: "off", absent: "off",
+	failed: "bad", quarantined: "bad", critical: "bad", ejected: "bad", left: "off", drained: "off", absent: "off",
 };
 const by = id => document.getElementById(id);
 let chosen = null; /* name of the member that is looked at, and from; null: this host */
@@ -82,7 +82,7 @@ const clock = at => new Date(at).toLocaleTimeString([], {hour12: false});
 const count = (n, one) => `${n.toLocaleString("en")} ${one}${n === 1 ? "" : "s"}`;
 const state = m => m.quarantined_ms ? "quarantined" : m.state;
 const stateOf = s => s.quarantined || s.state === "failed" || s.state === "left" ? "absent"
-	: s.maintenance ? "drained" : s.health;
+	: s.maintenance ? "drained" : s.breaker?.state === "open" ? "ejected" : s.health;
 
 /* --- the map --------------------------------------------------------------------------------- */
 /*

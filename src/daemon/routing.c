@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: ISC */
+/* Connects the circuit breakers and failover lists to the log, the counters and kith.conf. */
+#include "daemon/daemon.h"
+
+void kith_routing_configure(struct kith_daemon *d)
+{
+	uint32_t count;
+	const struct kith_failover *lists = kith_conf_failovers(d->conf, &count);
+
+	kith_rpc_failovers(d->rpc, lists, count);
+}
+
+void kith_routing_breaker_changed(void *ctx, const struct kith_breaker *b, bool is_held)
+{
+	static const enum kith_log_id ids[] = {
+		[KITH_BREAKER_CLOSED] = KITH_LOG_ID_BREAKER_CLOSED,
+		[KITH_BREAKER_OPEN] = KITH_LOG_ID_BREAKER_OPENED,
+		[KITH_BREAKER_TRIAL] = KITH_LOG_ID_BREAKER_TRIAL,
+	};
+	struct kith_daemon *d = ctx;
+	struct kith_log_field fields[7] = {
+		kith_f_text("service", b->name),
+		kith_f_text("id", b->id),
+		kith_f_text("node", b->node),
+		kith_f_text("why", b->reason),
+	};
+
+	if (b->state == KITH_BREAKER_OPEN) {
+		fields[4] = kith_f_number("for_s", b->open_s);
+		fields[5] = kith_f_text("ejected", is_held ? "no" : "yes");
+	}
+	kith_log_write(d->host.log, ids[b->state], fields);
+}
+
+bool kith_routing_counter(const struct kith_daemon *d, size_t *i, struct kith_rpc_counter *c)
+{
+	const struct kith_breakers *t = &d->directory.routing.breakers;
+	const struct kith_rpc_counter rows[] = {
+		{"breaker", "reports", t->reports, "calls that applications reported", false},
+		{"breaker", "failures", t->failures, "reported calls that failed", false},
+		{"breaker", "openings", t->openings, "times that a circuit breaker opened", false},
+	};
+	const size_t count = sizeof rows / sizeof rows[0];
+
+	if (*i >= count) {
+		*i -= count;
+		return false;
+	}
+	*c = rows[*i];
+	return true;
+}

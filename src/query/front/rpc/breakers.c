@@ -1,0 +1,329 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/front/rpc/breakers.h"
+#include "base/addr.h"
+#include "base/text.h"
+#include "base/time.h"
+#include "query/front/rpc/changes.h"
+#include "query/front/rpc/reply.h"
+#include "query/front/rpc/services.h"
+#include "query/services/failover.h"
+
+#include <string.h>
+
+enum { ADDRESS_SIZE = 264, MESSAGE_SIZE = 512 }; /* a host name with its port */
+
+static struct kith_bytes bytes_of(const char *text)
+{
+	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
+}
+
+/* --- changes of state --- */
+
+/* Returns the listed instance of a breaker, or NULL if it is gone. */
+static const struct kith_offer *offer_of(const struct kith_directory *d,
+					 const struct kith_breaker *b)
+{
+	const struct kith_offer_range range = kith_directory_offers(d, bytes_of(b->name));
+
+	for (uint32_t i = 0; i < range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&range, i);
+
+		if (!o->route.is_duplicate &&
+		    kith_breakers_find(&d->routing.breakers, &o->service) == b)
+			return o;
+	}
+	return NULL;
+}
+
+/* Passes a change of state to the answers, the watchers and the daemon. Returns offer_of(). */
+static const struct kith_offer *publish(struct kith_rpc *s, const struct kith_breaker *b)
+{
+	struct kith_directory *d = s->host.directory;
+	struct kith_event e = {.kind = KITH_EVENT_SERVICE, .change = KITH_SERVICE_CHANGED};
+	const struct kith_offer *o;
+
+	kith_directory_reroute(d, bytes_of(b->name));
+	(void)!kith_directory_update(d); /* without memory, the next query tries again */
+	o = offer_of(d, b);
+	if (o != NULL) {
+		e.mid = o->service.owner;
+		e.health = o->service.health;
+		e.maintenance = o->service.maintenance;
+		memcpy(e.service, b->name, sizeof(e.service));
+		memcpy(e.service_id, b->id, sizeof(e.service_id));
+		kith_changes_breaker(s, &e, kith_breaker_word(o->route.breaker));
+	}
+	if (s->host.breaker != NULL)
+		s->host.breaker(s->host.ctx, b, o != NULL && o->route.breaker == KITH_BREAKER_HELD);
+	return o;
+}
+
+void kith_changes_service(struct kith_rpc *s, const struct kith_event *e)
+{
+	const struct kith_offer *o = NULL;
+	struct kith_event routed = *e;
+	const char *breaker = NULL;
+	struct kith_service record;
+
+	if (e->change != KITH_SERVICE_REMOVED &&
+	    kith_node_service(s->host.node, &e->mid, bytes_of(e->service_id), &record) == 0)
+		o = kith_routing_listed(s->host.directory, &record);
+	if (o != NULL) {
+		routed.health = o->service.health;
+		routed.maintenance = o->service.maintenance;
+		if (o->route.breaker != KITH_BREAKER_CLOSED)
+			breaker = kith_breaker_word(o->route.breaker);
+	}
+	kith_changes_breaker(s, &routed, breaker);
+}
+
+void kith_breakers_tick(struct kith_rpc *s)
+{
+	struct kith_directory *d = s->host.directory;
+	const struct kith_breaker *b;
+
+	while ((b = kith_breakers_expire(&d->routing.breakers, d->alloc, s->t.now)) != NULL)
+		(void)publish(s, b);
+}
+
+/* --- finding the instance --- */
+
+struct search {
+	struct kith_bytes instance, id; /* as given; the id may be empty */
+	struct kith_addr addr;		/* the instance as an address; family 0 if it is none */
+	const struct kith_offer *found;
+	bool is_ambiguous;
+};
+
+static struct kith_addr scan_addr(struct kith_bytes text)
+{
+	char copy[KITH_ADDR_TEXT_MAX] = "";
+	struct kith_addr addr;
+
+	if (text.len > 0 && text.len < sizeof(copy))
+		memcpy(copy, text.p, text.len);
+	return kith_addr_scan(copy, 0, &addr) == 0 ? addr : (struct kith_addr){.family = 0};
+}
+
+static bool is_addr(const struct search *q, struct kith_addr addr, uint16_t port)
+{
+	addr.port = q->addr.port != 0 ? port : 0;
+	return q->addr.family != 0 && kith_addr_eq(&addr, &q->addr);
+}
+
+static bool is_host(const struct search *q, struct kith_bytes host, uint16_t port)
+{
+	char with_port[ADDRESS_SIZE];
+	struct kith_text t;
+
+	kith_text_init(&t, with_port, sizeof(with_port));
+	kith_text_mem(&t, (const char *)host.p, host.len);
+	kith_text_str(&t, ":");
+	kith_text_u64(&t, port);
+	return kith_fold_compare(q->instance, host) == 0 ||
+	       kith_fold_compare(q->instance, bytes_of(with_port)) == 0;
+}
+
+static bool has_address(const struct search *q, const struct kith_offer *o)
+{
+	const struct kith_service *s = &o->service;
+	struct kith_bytes host;
+	size_t at = 0;
+
+	while (kith_text_next(s->addrs, &at, &host))
+		if (is_addr(q, scan_addr(host), s->port) || is_host(q, host, s->port))
+			return true;
+	for (uint8_t i = 0; s->addrs.len == 0 && i < o->member->addr_count; i++)
+		if (is_addr(q, o->member->addrs[i], s->port))
+			return true;
+	return false;
+}
+
+static bool has_id(const struct kith_service *s, struct kith_bytes id)
+{
+	return s->id.len == id.len && memcmp(s->id.p, id.p, id.len) == 0;
+}
+
+static bool matches(const struct search *q, const struct kith_offer *o)
+{
+	const struct kith_service *s = &o->service;
+	char node_id[2 * sizeof(s->owner.b) + 1];
+
+	if (o->route.is_duplicate || (q->id.len > 0 && !has_id(s, q->id)))
+		return false;
+	kith_hex_write(s->owner.b, sizeof(s->owner.b), node_id);
+	return has_id(s, q->instance) || kith_bytes_are(q->instance, node_id) ||
+	       is_host(q, bytes_of(s->node), s->port) || has_address(q, o);
+}
+
+/* A live instance wins over others, such as the failed host that had its address before. */
+static void search_range(struct search *q, struct kith_offer_range range)
+{
+	for (uint32_t i = 0; i < range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&range, i);
+		int order = 1;
+
+		if (o == q->found || !matches(q, o))
+			continue;
+		if (q->found != NULL)
+			order = kith_service_is_usable(&o->service) -
+				kith_service_is_usable(&q->found->service);
+		if (order >= 0)
+			q->is_ambiguous = order == 0;
+		if (order > 0)
+			q->found = o;
+	}
+}
+
+static void quote(struct kith_text *t, struct kith_bytes text)
+{
+	const bool is_printable =
+		text.len <= KITH_SERVICE_ID_MAX && kith_text_is_line(text.p, text.len);
+
+	kith_text_str(t, "'");
+	kith_text_mem(t, is_printable ? (const char *)text.p : "...", is_printable ? text.len : 3);
+	kith_text_str(t, "'");
+}
+
+/* Searches the service, then the failover list of that name. Returns NULL after a refusal. */
+static const struct kith_offer *find_instance(struct kith_request *r)
+{
+	const struct kith_directory *d = r->s->host.directory;
+	const struct kith_failover *list;
+	struct kith_bytes name = bytes_of("");
+	struct search q = {.instance = name};
+	char message[MESSAGE_SIZE];
+	struct kith_text t;
+
+	(void)kith_value_text(kith_value_get(r->args, "name"), &name);
+	(void)kith_value_text(kith_value_get(r->args, "instance"), &q.instance);
+	(void)kith_value_text(kith_value_get(r->args, "id"), &q.id);
+	q.addr = scan_addr(q.instance);
+	search_range(&q, kith_directory_offers(d, name));
+	list = q.found == NULL ? kith_failover_find(d, name) : NULL;
+	for (uint32_t i = 0; list != NULL && i < list->count; i++)
+		search_range(&q, kith_failover_offers(d, &list->entries[i]));
+	if (q.found != NULL && !q.is_ambiguous)
+		return q.found;
+	kith_text_init(&t, message, sizeof(message));
+	quote(&t, q.instance);
+	kith_text_str(&t, q.is_ambiguous ? " matches several instances of "
+					 : " matches no instance of ");
+	quote(&t, name);
+	if (q.id.len > 0) {
+		kith_text_str(&t, " with the id ");
+		quote(&t, q.id);
+	}
+	kith_reply_refuse(
+		r, q.is_ambiguous ? KITH_CALL_AMBIGUOUS : KITH_CALL_NOT_FOUND, message,
+		"give ADDRESS:PORT, or the host and the id; kith services --all -v lists them");
+	return NULL;
+}
+
+/* --- kith.report --- */
+
+/* Returns false after a refusal. */
+static bool read_outcome(struct kith_request *r, enum kith_reported *outcome)
+{
+	static const char *const words[] = {[KITH_REPORTED_OK] = "ok",
+					    [KITH_REPORTED_FAIL] = "fail",
+					    [KITH_REPORTED_RESET] = "reset"};
+	struct kith_bytes word = bytes_of("");
+	char message[MESSAGE_SIZE];
+	struct kith_text t;
+
+	(void)kith_value_text(kith_value_get(r->args, "outcome"), &word);
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+		*outcome = (enum kith_reported)i;
+		if (kith_bytes_are(word, words[i]))
+			return true;
+	}
+	kith_text_init(&t, message, sizeof(message));
+	quote(&t, word);
+	kith_text_str(&t, " is not an outcome: use ok, fail or reset");
+	kith_reply_refuse(r, KITH_CALL_USAGE, message, "");
+	return false;
+}
+
+void kith_native_report(struct kith_request *r)
+{
+	struct kith_directory *d = r->s->host.directory;
+	const struct kith_offer *o = NULL;
+	enum kith_reported outcome;
+	int rc = KITH_ENOMEM;
+
+	if (!read_outcome(r, &outcome))
+		return;
+	if (kith_services_are_known(r)) {
+		o = find_instance(r);
+		if (o == NULL)
+			return;
+		rc = kith_breakers_report(&d->routing.breakers, d->alloc, r->t.now, &o->service,
+					  outcome);
+	}
+	if (rc == 1)
+		o = publish(r->s, kith_breakers_find(&d->routing.breakers, &o->service));
+	if (rc == KITH_EFULL) {
+		kith_reply_refuse(r, KITH_CALL_REFUSED,
+				  "4096 breakers are open or on trial, the limit for one host",
+				  "check this host's network");
+	} else if (rc < 0 || o == NULL) {
+		kith_reply_refuse(r, KITH_CALL_NO_MEMORY, "kithd is out of memory", "");
+	} else {
+		kith_reply_ok(r);
+		kith_write_key(&r->w, "reported");
+		kith_write_service(r, o);
+		kith_reply_end(r);
+	}
+}
+
+/* --- other answers --- */
+
+void kith_write_breaker(struct kith_request *r, const struct kith_offer *o)
+{
+	const struct kith_breaker *b =
+		kith_breakers_find(&r->s->host.directory->routing.breakers, &o->service);
+
+	if (b == NULL || o->route.breaker == KITH_BREAKER_CLOSED)
+		return;
+	kith_write_key_map(&r->w, "breaker");
+	kith_write_key_text(&r->w, "state", kith_breaker_word(o->route.breaker));
+	kith_write_key_text(&r->w, "reason", b->reason);
+	kith_write_key_when(r, "since", b->since);
+	kith_write_key_u64(&r->w, "left_ms",
+			   (uint64_t)(kith_us_elapsed(r->t.now, b->until) / KITH_MS));
+	kith_write_end(&r->w);
+}
+
+/* A note, because the fault lies with the instance and not with this host or the cluster. */
+void kith_breakers_problem(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	const struct kith_breakers *all = &s->r->s->host.directory->routing.breakers;
+	const struct kith_breaker *first = NULL;
+	char message[MESSAGE_SIZE];
+	uint32_t count = 0;
+	struct kith_text t;
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (all->all[i]->state == KITH_BREAKER_OPEN && count++ == 0)
+			first = all->all[i];
+	if (first == NULL)
+		return;
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_str(&t, "the circuit breaker is open for ");
+	kith_text_str(&t, first->name);
+	kith_text_str(&t, first->node[0] != '\0' ? " on " : "");
+	kith_text_str(&t, first->node);
+	if (count > 1) {
+		kith_text_str(&t, " and ");
+		kith_text_u64(&t, count - 1);
+		kith_text_str(&t, " more");
+	}
+	fn(s,
+	   &(struct kith_problem){.code = "breaker_open",
+				  .message = message,
+				  .hint = "kith services --all",
+				  .since = first->since,
+				  .is_note = true},
+	   ctx);
+}

@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/services/failover.h"
+#include "base/text.h"
+
+#include <string.h>
+
+static const char blanks[] = " \t";
+
+static struct kith_bytes bytes_of(const char *text)
+{
+	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
+}
+
+static bool is_word(struct kith_bytes text, const char *word)
+{
+	return kith_fold_compare(text, bytes_of(word)) == 0;
+}
+
+/* --- syntax --- */
+
+/* Returns no bytes at the end. */
+static struct kith_bytes next_word(const char **text)
+{
+	const char *start = *text + strspn(*text, blanks);
+	const size_t len = strcspn(start, blanks);
+
+	*text = start + len;
+	return (struct kith_bytes){(const uint8_t *)start, len};
+}
+
+static bool take_prefix(struct kith_bytes *word, const char *prefix)
+{
+	const size_t len = strlen(prefix);
+
+	if (word->len < len || !is_word((struct kith_bytes){word->p, len}, prefix))
+		return false;
+	word->p += len;
+	word->len -= len;
+	return true;
+}
+
+static const char *store(char out[KITH_FAILOVER_WORD_MAX + 1], struct kith_bytes word)
+{
+	if (out[0] != '\0')
+		return "has two zones or two tags; write one entry for each";
+	if (word.len == 0 || word.len > KITH_FAILOVER_WORD_MAX ||
+	    !kith_text_is_line(word.p, word.len))
+		return "has an invalid service, zone or tag; use 1 to 63 bytes of text";
+	if (memchr(word.p, ',', word.len) != NULL)
+		return "has a comma; write each entry on its own line";
+	memcpy(out, word.p, word.len);
+	return NULL;
+}
+
+const char *kith_failover_parse(struct kith_failover_entry *e, const char *text)
+{
+	static const char syntax[] = "is not SERVICE [same-zone | zone=ZONE] [tag=TAG]; write each "
+				     "entry on its own line";
+	struct kith_bytes word = next_word(&text);
+	const char *problem;
+
+	memset(e, 0, sizeof(*e));
+	if (memchr(word.p, '=', word.len) != NULL || is_word(word, "same-zone"))
+		return "names no service; start the entry with one";
+	problem = store(e->service, word);
+	for (word = next_word(&text); problem == NULL && word.len > 0; word = next_word(&text)) {
+		if (is_word(word, "same-zone"))
+			e->is_same_zone = true;
+		else if (take_prefix(&word, "zone="))
+			problem = store(e->zone, word);
+		else if (take_prefix(&word, "tag="))
+			problem = store(e->tag, word);
+		else
+			problem = syntax;
+	}
+	if (e->is_same_zone && e->zone[0] != '\0')
+		return "has both same-zone and a zone; write one entry for each";
+	return problem;
+}
+
+const char *kith_failover_text(const struct kith_failover_entry *e,
+			       char out[KITH_FAILOVER_TEXT_SIZE])
+{
+	struct kith_text t;
+
+	kith_text_init(&t, out, KITH_FAILOVER_TEXT_SIZE);
+	kith_text_str(&t, e->service);
+	kith_text_str(&t, e->is_same_zone ? " same-zone" : "");
+	kith_text_str(&t, e->zone[0] != '\0' ? " zone=" : "");
+	kith_text_str(&t, e->zone);
+	kith_text_str(&t, e->tag[0] != '\0' ? " tag=" : "");
+	kith_text_str(&t, e->tag);
+	return out;
+}
+
+/* --- entries --- */
+
+struct kith_offer_range kith_failover_offers(const struct kith_directory *d,
+					     const struct kith_failover_entry *e)
+{
+	return kith_directory_offers(d, bytes_of(e != NULL ? e->service : ""));
+}
+
+const char *kith_failover_zone(const struct kith_directory *d, const struct kith_failover_entry *e)
+{
+	return e->is_same_zone && d->self != NULL ? d->self->zone : e->zone;
+}
+
+static bool has_tag(const struct kith_service *s, const char *wanted)
+{
+	struct kith_bytes tag;
+	size_t at = 0;
+
+	while (kith_text_next(s->tags, &at, &tag))
+		if (is_word(tag, wanted))
+			return true;
+	return false;
+}
+
+bool kith_failover_includes(const struct kith_directory *d, const struct kith_failover_entry *e,
+			    const struct kith_offer *o)
+{
+	const char *zone = kith_failover_zone(d, e);
+
+	return kith_offer_is_usable(o) &&
+	       (zone[0] == '\0' || is_word(bytes_of(o->member->zone), zone)) &&
+	       (e->tag[0] == '\0' || has_tag(&o->service, e->tag));
+}
+
+/* --- lists --- */
+
+const struct kith_failover *kith_failover_find(const struct kith_directory *d,
+					       struct kith_bytes name)
+{
+	for (uint32_t i = 0; i < d->routing.list_count; i++)
+		if (is_word(name, d->routing.lists[i].name))
+			return &d->routing.lists[i];
+	return NULL;
+}
+
+uint64_t kith_failover_index(const struct kith_directory *d, struct kith_bytes name)
+{
+	const struct kith_failover *list = kith_failover_find(d, name);
+	uint64_t index = d->routing.lists_index;
+
+	if (list == NULL)
+		return UINT64_MAX;
+	for (uint32_t i = 0; i < list->count; i++) {
+		const uint64_t each = kith_failover_offers(d, &list->entries[i]).index;
+
+		index = each > index ? each : index;
+	}
+	return index;
+}
+
+const struct kith_failover_entry *kith_failover_choose(const struct kith_directory *d,
+						       const struct kith_failover *list,
+						       bool only_passing)
+{
+	const struct kith_failover_entry *last_resort = NULL;
+
+	for (uint32_t k = 0; k < list->count; k++) {
+		const struct kith_failover_entry *e = &list->entries[k];
+		const struct kith_offer_range range = kith_failover_offers(d, e);
+
+		for (uint32_t i = 0; i < range.count; i++) {
+			const struct kith_offer *o = kith_range_offer(&range, i);
+
+			if (!kith_failover_includes(d, e, o) ||
+			    (only_passing && o->service.health != KITH_SERVICE_PASSING))
+				continue;
+			if (o->route.breaker != KITH_BREAKER_HELD)
+				return e;
+			if (last_resort == NULL)
+				last_resort = e;
+		}
+	}
+	return last_resort;
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/services/failover.h: failover lists. A list answers with its first entry that has a usable
+ * instance. An entry reads: SERVICE [same-zone | zone=ZONE] [tag=TAG].
+ */
+#ifndef KITH_QUERY_FAILOVER_H
+#define KITH_QUERY_FAILOVER_H
+
+#include "query/services/directory.h"
+
+enum {
+	KITH_FAILOVERS_MAX = 256,
+	KITH_FAILOVER_ENTRIES_MAX = 16,
+	KITH_FAILOVER_WORD_MAX = 63, /* a DNS label */
+	KITH_FAILOVER_TEXT_SIZE = 256
+};
+
+struct kith_failover_entry {
+	char service[KITH_FAILOVER_WORD_MAX + 1];
+	char zone[KITH_FAILOVER_WORD_MAX + 1], tag[KITH_FAILOVER_WORD_MAX + 1]; /* "": any */
+	bool is_same_zone;
+};
+
+struct kith_failover {
+	char name[KITH_FAILOVER_WORD_MAX + 1];
+	uint32_t count;
+	struct kith_failover_entry entries[KITH_FAILOVER_ENTRIES_MAX];
+};
+
+/* Parses an entry. Returns NULL, or the problem and its cure. */
+const char *kith_failover_parse(struct kith_failover_entry *e, const char *text);
+/* Writes an entry in the form that kith_failover_parse() reads. Returns `out`. */
+const char *kith_failover_text(const struct kith_failover_entry *e,
+			       char out[KITH_FAILOVER_TEXT_SIZE]);
+
+/* Ignores letter case. Returns NULL if there is no such list. */
+const struct kith_failover *kith_failover_find(const struct kith_directory *d,
+					       struct kith_bytes name);
+/* Returns the index of the last change to the list of this name, or to one of its services.
+ * Returns UINT64_MAX for an unknown name, so that no request waits for it. */
+uint64_t kith_failover_index(const struct kith_directory *d, struct kith_bytes name);
+/* Returns the entry that answers, or NULL. An entry whose instances all have a held breaker
+ * answers only if no other entry can. */
+const struct kith_failover_entry *kith_failover_choose(const struct kith_directory *d,
+						       const struct kith_failover *list,
+						       bool only_passing);
+
+/* Returns all instances of the entry's service; none if `e` is NULL. */
+struct kith_offer_range kith_failover_offers(const struct kith_directory *d,
+					     const struct kith_failover_entry *e);
+/* Returns the zone that the entry selects; "" for any. */
+const char *kith_failover_zone(const struct kith_directory *d, const struct kith_failover_entry *e);
+/* Returns true if one of kith_failover_offers() is usable and has the entry's zone and tag. */
+bool kith_failover_includes(const struct kith_directory *d, const struct kith_failover_entry *e,
+			    const struct kith_offer *o);
+
+#endif
