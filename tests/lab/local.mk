@@ -15,6 +15,7 @@ lab_tests = \
 	%D%/case_crash.py \
 	%D%/case_cut.py \
 	%D%/case_discovery.py \
+	%D%/case_failover.py \
 	%D%/case_insider.py \
 	%D%/case_join.py \
 	%D%/case_kept.py \
