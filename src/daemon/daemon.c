@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
 #include "base/mem.h"
-#include "daemon/net/advertise.h"
+#include "daemon/addresses.h"
 #include "daemon/runtime/clock.h"
 #include "daemon/harden.h"
 #include "daemon/runtime/notify.h"
@@ -73,11 +73,11 @@ static int first_addresses(struct kith_advertised *own, const struct kith_setup 
 			   struct kith_report *r)
 {
 	struct kith_addr seeds[KITH_SEEDS_MAX];
-	struct kith_advertise_inputs in = {
-		.configured = kith_advertise_setting(c), .listens = l, .seeds = seeds, .log = log};
+	struct kith_advertise_inputs in = kith_addresses_inputs(c, l, log);
 	struct kith_seeds_list list;
 
 	kith_reload_seeds(&list, &s->id, c);
+	in.seeds = seeds;
 	in.seed_count = kith_seeds_list_addrs(&list, seeds, KITH_SEEDS_MAX);
 	if (kith_advertise(own, &in) && own->count > 0)
 		return 0;
@@ -315,8 +315,7 @@ static int make_parts(struct kith_daemon *d, const struct kith_setup *setup, str
 	d->dns = kith_dns_start(&d->host, &d->dns_listens, d->conf);
 	d->control = kith_control_new(&d->host, d->rpc, &d->sockets);
 	d->resolver = kith_resolver_new(d->host.loop);
-	d->seeder = kith_seeder_new(&d->host, d->resolver);
-	d->host.netwatch = kith_netwatch_new(&d->host, d->conf, &d->listens, d->seeder);
+	kith_addresses_start(d);
 	d->checker = kith_checker_new(&d->host, kith_offers_checks(d->offering.offers), d->resolver);
 	if (d->udp == NULL || d->streams == NULL || d->control == NULL || d->seeder == NULL ||
 	    d->checker == NULL || (d->dns == NULL && d->dns_listens.count > 0) || start_http(d) != 0 ||
@@ -340,7 +339,7 @@ static void begin(struct kith_daemon *d)
 		 kith_f_text("version", kith_version()));
 	kith_tick_start(d);
 	kith_reload_seeds(&list, &d->id, d->conf);
-	kith_seeder_set(d->seeder, &list);
+	kith_addresses_set_seeds(d, &list);
 	kith_netwatch_choose(d->host.netwatch); /* by the restored members, before the first record */
 	kith_notify("READY=1");
 }
@@ -412,8 +411,7 @@ void kith_daemon_end(struct kith_daemon *d)
 	kith_keep_stop(d);
 	kith_checker_free(&d->checker);
 	kith_resolver_free(&d->resolver);
-	kith_netwatch_free(&d->host.netwatch);
-	kith_seeder_free(&d->seeder);
+	kith_addresses_stop(d);
 	kith_httpd_stop(&d->http);
 	kith_control_free(&d->control);
 	kith_streams_free(&d->streams);

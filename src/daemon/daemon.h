@@ -23,14 +23,14 @@
 #include "daemon/net/dns.h"
 #include "daemon/runtime/host.h"
 #include "daemon/net/http.h"
-#include "daemon/net/netwatch.h"
 #include "daemon/net/resolve.h"
-#include "daemon/runtime/saver.h"
-#include "daemon/net/seeds.h"
 #include "daemon/config/services.h"
 #include "daemon/config/setup.h"
 #include "daemon/net/stream.h"
 #include "daemon/net/udp.h"
+#include "host/identity.h"
+#include "host/netwatch.h"
+#include "host/snapshot.h"
 #include "query/services/directory.h"
 #include "query/services/offers.h"
 #include <ev.h>
@@ -68,19 +68,14 @@ struct kith_daemon {
 	struct kith_resolver *resolver;
 	struct kith_checker *checker;
 	struct kith_seeder *seeder;
+	ev_io netlink;
 	struct kith_host_counters counters;
 
 	/* Files (keep.c). */
 	struct kith_saver *saver;
-	struct {
-		size_t size, live;            /* bytes of the file, and of those that counted once */
-		bool is_lost;                 /* the file is not what the node believes it to be */
-		double saved, gap_s;          /* uptime at the last write; until the next one */
-		struct kith_kept_batch batch; /* owned; of the save under way, if is_saving */
-		bool is_saving, is_whole;     /* it replaces the file */
-		uint64_t ticket;              /* of the last save */
-		ev_timer timer;
-	} kept;
+	ev_io saver_done;
+	struct kith_snapshot snapshot;
+	ev_timer snapshot_timer;
 	struct {                              /* offering.c */
 		struct kith_offers *offers;
 		uint64_t saved, asked;        /* their revision on disk, and on its way there */
@@ -147,8 +142,6 @@ void kith_keep_epoch(struct kith_daemon *d, uint32_t epoch, uint64_t token);
 void kith_keep_changed(struct kith_daemon *d);
 /* The newer certificate of this host goes into its identity file. */
 void kith_keep_certificate(struct kith_daemon *d);
-/* The authority with this id, by a path that counts if there is one. False: none. */
-bool kith_keep_issuer(const struct kith_daemon *d, const uint8_t id[16], struct kith_authority *a);
 /* It is saved now. A ticket, for kith_rpc_kept(); 0: nothing changed, or there is no memory. */
 uint64_t kith_keep_now(struct kith_daemon *d);
 /* Saves what changed and waits for it. */

@@ -8,6 +8,8 @@ libkith_daemon_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE $(CARES_CFLAGS) $(MICR
 	-DKITH_RUN_DIR='"$(runstatedir)/kith"' \
 	-DKITH_CHECK_PROGRAM='"$(pkglibexecdir)/kith-check"'
 libkith_daemon_la_SOURCES = \
+	%D%/addresses.c \
+	%D%/addresses.h \
 	%D%/checks/check_exec.c \
 	%D%/checks/check_tcp.c \
 	%D%/checks/checker.c \
@@ -43,8 +45,6 @@ libkith_daemon_la_SOURCES = \
 	%D%/keep.c \
 	%D%/net/accept.c \
 	%D%/net/accept.h \
-	%D%/net/advertise.c \
-	%D%/net/advertise.h \
 	%D%/net/control.c \
 	%D%/net/control.h \
 	%D%/net/dns.h \
@@ -53,14 +53,7 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/listen.h \
 	%D%/net/local.c \
 	%D%/net/local.h \
-	%D%/net/netwatch.c \
-	%D%/net/netwatch.h \
 	%D%/net/resolve.h \
-	%D%/net/route.c \
-	%D%/net/route.h \
-	%D%/net/seeds.c \
-	%D%/net/seeds.h \
-	%D%/net/sockaddr.c \
 	%D%/net/sockaddr.h \
 	%D%/net/stream.c \
 	%D%/net/stream.h \
@@ -70,7 +63,6 @@ libkith_daemon_la_SOURCES = \
 	%D%/reload.c \
 	%D%/routing.c \
 	%D%/rpchost.c \
-	%D%/runtime/clock.c \
 	%D%/runtime/clock.h \
 	%D%/runtime/counters.c \
 	%D%/runtime/counters.h \
@@ -80,8 +72,6 @@ libkith_daemon_la_SOURCES = \
 	%D%/runtime/log_ids.h \
 	%D%/runtime/notify.c \
 	%D%/runtime/notify.h \
-	%D%/runtime/saver.c \
-	%D%/runtime/saver.h \
 	%D%/state.c \
 	%D%/stop.c \
 	%D%/tick.c \
@@ -108,7 +98,8 @@ else
 libkith_daemon_la_SOURCES += %D%/net/resolve_none.c
 endif
 
-daemon_libs = libkith_daemon.la libkith_files.la $(dns_libs) $(http_libs) libkith_query.la libkith_json.la libkith.la \
+daemon_libs = libkith_daemon.la libkith_host.la \
+	libkith_files.la $(dns_libs) $(http_libs) libkith_query.la libkith_json.la libkith.la \
 	libkith_base.la $(EV_LIBS) $(CARES_LIBS) $(MICROHTTPD_LIBS) $(MSGPACK_LIBS) $(PTHREAD_LIBS)
 
 sbin_PROGRAMS += kithd

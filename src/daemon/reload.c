@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/daemon.h"
+#include "daemon/addresses.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "daemon/runtime/clock.h"
@@ -87,7 +87,7 @@ static void apply(struct kith_daemon *d, const struct kith_conf *old, const stru
 	if (d->resolver != NULL)
 		kith_resolver_reload(d->resolver);
 	kith_reload_seeds(&list, &d->id, d->conf);
-	kith_seeder_set(d->seeder, &list);
+	kith_addresses_set_seeds(d, &list);
 }
 
 static int reload(struct kith_daemon *d, char *said, size_t size)

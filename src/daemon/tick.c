@@ -17,7 +17,8 @@ static void write_cure(const struct kith_daemon *d, const struct kith_member *se
 	struct kith_authority a;
 
 	if (kith_certificate_read(self->certificate.p, self->certificate.len, &cert) == 0 &&
-	    kith_keep_issuer(d, cert.issuer, &a) && (a.scope.flags & KITH_VOUCH_TICKET) != 0)
+	    kith_identity_issuer(d->host.node, cert.issuer, &a) &&
+	    (a.scope.flags & KITH_VOUCH_TICKET) != 0)
 		snprintf(cure, size, "stop kithd; with a new ticket: kith join --ticket FILE --name %s; then start kithd",
 			 self->name);
 	else
@@ -48,13 +49,9 @@ static void warn_of_end(struct kith_daemon *d)
 static void tell(struct kith_daemon *d)
 {
 	bool trusted = kith_clock_is_trusted();
-	uint8_t entropy[32];
 
 	warn_of_end(d);
-	kith_clock_entropy(entropy, sizeof entropy);
-	kith_node_reseed(d->host.node, entropy);
-	explicit_bzero(entropy, sizeof entropy);
-	kith_node_clock(d->host.node, kith_clock_now(), kith_clock_unix_ms(), trusted);
+	kith_clock_report(d->host.node, trusted);
 	if (trusted == d->is_clock_trusted)
 		return;
 	d->is_clock_trusted = trusted;

@@ -73,6 +73,7 @@ static void set_deadline(struct kith_daemon *d)
 	kith_us at = kith_us_min(kith_node_deadline(d->host.node), kith_rpc_deadline(d->rpc));
 
 	at = kith_us_min(at, kith_httpd_deadline(d->http));
+	at = kith_us_min(at, kith_netwatch_deadline(d->host.netwatch));
 	ev_timer_stop(d->host.loop, &d->deadline);
 	if (at == KITH_NEVER)
 		return;
@@ -88,6 +89,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 
 	(void)events;
 	kith_node_tick(d->host.node, kith_clock_now());
+	kith_netwatch_tick(d->host.netwatch);
 	kith_checker_turn(d->checker);
 	kith_rpc_tick(d->rpc, kith_control_time());
 	drain_node(d);

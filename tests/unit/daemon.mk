@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 
-daemon_test_ldadd = libkith_daemon.la libkith_files.la $(dns_libs) libkith_query.la libkith_json.la $(LDADD) \
+daemon_test_ldadd = libkith_daemon.la libkith_host.la \
+	libkith_files.la $(dns_libs) libkith_query.la libkith_json.la $(LDADD) \
 	$(EV_LIBS) $(CARES_LIBS) $(PTHREAD_LIBS)
 
 if HAVE_DNS
@@ -15,11 +16,9 @@ unit_tests += \
 	%D%/daemon/config/test_daemon_services \
 	%D%/daemon/config/test_daemon_tags \
 	%D%/daemon/net/test_daemon_listen \
-	%D%/daemon/net/test_daemon_sockaddr \
 	%D%/daemon/net/test_daemon_stream \
 	%D%/daemon/runtime/test_daemon_clock \
-	%D%/daemon/runtime/test_daemon_log \
-	%D%/daemon/runtime/test_daemon_saver
+	%D%/daemon/runtime/test_daemon_log
 
 tests_unit_daemon_config_test_daemon_args_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_runtime_test_daemon_clock_LDADD = $(daemon_libs) $(CMOCKA_LIBS)
@@ -27,9 +26,7 @@ tests_unit_daemon_config_test_daemon_conf_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_net_test_daemon_listen_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_runtime_test_daemon_log_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_config_test_daemon_options_LDADD = $(daemon_test_ldadd)
-tests_unit_daemon_runtime_test_daemon_saver_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_config_test_daemon_services_LDADD = $(daemon_test_ldadd)
-tests_unit_daemon_net_test_daemon_sockaddr_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_net_test_daemon_stream_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_net_test_daemon_stream_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=kith_node_stream -Wl,--wrap=kith_node_stream_data

@@ -10,6 +10,7 @@
 #include "files/ini.h"
 #include "query/front/dns/dns_name.h"
 #include "query/codec/limits.h"
+#include "host/sockets.h"
 #include <kith/types.h>
 #include <stdbool.h>
 
@@ -159,7 +160,6 @@ enum {
 	KITH_OPTION_TEXT_MAX = KITH_INI_LINE_MAX, /* a line of the file */
 	KITH_SERVICES_MAX = 512,    /* as many as a node offers */
 	KITH_OPTION_VALUES_MAX = 64, /* as many seeds as kith_node_join() takes */
-	KITH_LISTENS_MAX = 4,
 	KITH_PORT_HTTP = 5485,
 	KITH_PORT_DNS = 5486,
 	KITH_PORT_SERF = 7373 /* of its RPC */

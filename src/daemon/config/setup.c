@@ -5,42 +5,12 @@
 #include "daemon/runtime/clock.h"
 #include "files/epoch.h"
 #include "files/secret.h"
-#include <stdlib.h>
+#include "host/identity.h"
 #include <string.h>
 
 enum { BAD = 78 };
 
 /* --- identity -------------------------------------------------------------------------------- */
-
-/* Where the file and the state directory both have one, they must agree. */
-static int find_identity(struct kith_setup *s, const struct kith_state *state, const char *path,
-			 bool *is_installed, struct kith_report *r)
-{
-	uint8_t seed[KITH_KEY_LEN];
-	enum kith_file_result result = kith_state_identity_read(state, seed, r);
-	int code = 0;
-
-	*is_installed = result == KITH_FILE_OK;
-	if (result != KITH_FILE_OK && result != KITH_FILE_ABSENT) {
-		code = kith_file_exit_code(result);
-	} else if (result == KITH_FILE_ABSENT && !s->id.has_identity) {
-		kith_report_add(r, path, 0,
-				"the file needs an existing identity (admit --key), but %s has none; use "
-				"it on the host that made the key", state->path);
-		code = BAD;
-	} else if (result == KITH_FILE_OK && s->id.has_identity &&
-		   memcmp(seed, s->id.identity, sizeof seed) != 0) {
-		kith_report_add(r, path, 0,
-				"its identity is not the one in %s; choose another state directory with "
-				"--state, or install the file with kith join FILE", state->path);
-		code = BAD;
-	} else if (result == KITH_FILE_OK) {
-		memcpy(s->id.identity, seed, sizeof seed);
-		s->id.has_identity = true;
-	}
-	explicit_bzero(seed, sizeof seed);
-	return code;
-}
 
 static bool matches(const struct kith_conf *c, enum kith_option_id option, const char *what,
 		    const char *is, struct kith_report *r)
@@ -139,47 +109,19 @@ static int read_identity(struct kith_setup *s, const struct kith_conf *c,
 			 const struct kith_state *state, bool *is_installed, struct kith_report *r)
 {
 	const char *path = kith_conf_text(c, KITH_OPTION_CLUSTER_JOIN_FILE);
-	enum kith_file_result result;
-	int code;
+	const enum kith_file_result result = kith_identity_read(&s->id, path, state, is_installed, r);
 
-	result = kith_idfile_read(path, &s->id, r);
-	if (result == KITH_FILE_ABSENT)
-		kith_report_add(r, path, 0,
-				"there is no identity file; install the one that kith admit printed: "
-				"kith join FILE (a new cluster: kith init NAME)");
-	if (result != KITH_FILE_OK)
-		return kith_file_exit_code(result);
-	if (s->id.has_ticket) {
-		kith_report_add(r, path, 0, "this is a ticket, not an identity file; install it with kith join FILE");
-		return BAD;
-	}
-	code = find_identity(s, state, path, is_installed, r);
-	return code != 0 ? code : check_certificate(s, c, path, r);
+	return result != KITH_FILE_OK ? kith_file_exit_code(result) : check_certificate(s, c, path, r);
 }
 
-/* An identity that was installed had an epoch: if it is gone, the past could come back. */
 static int read_epoch(struct kith_setup *s, const struct kith_state *state, bool is_installed,
 		      struct kith_report *r, struct kith_report *hints)
 {
-	struct kith_report found = {0};
-	enum kith_file_result result = kith_epoch_read(state->path, &s->mid, &s->epoch, &found);
-	struct kith_report *to = result == KITH_FILE_OK ? hints : r;
+	const enum kith_file_result result =
+		kith_identity_epoch(&s->epoch, s->id.name, &s->mid, state, is_installed, r, hints);
 
-	if (found.count > 0)
-		kith_report_add(to, NULL, 0, "%.*s", (int)strlen(kith_report_text(&found)) - 1,
-				kith_report_text(&found));
-	kith_report_clear(&found);
-	if (result == KITH_FILE_OK)
-		return 0;
-	s->is_first_start = result == KITH_FILE_ABSENT && !is_installed;
-	if (s->is_first_start)
-		return 0;
-	if (result == KITH_FILE_ABSENT)
-		kith_report_add(r, state->path, 0,
-				"there is an identity but no epoch, so this directory is incomplete; "
-				"create a new identity (kith admit %s, then kith join FILE into an empty "
-				"state directory)", s->id.name);
-	return kith_file_exit_code(result);
+	s->is_first_start = result == KITH_FILE_ABSENT;
+	return s->is_first_start ? 0 : kith_file_exit_code(result);
 }
 
 /* --- the rest -------------------------------------------------------------------------------- */
@@ -296,18 +238,6 @@ static void set_timing(struct kith_timing *t, const struct kith_conf *c)
 			*values[i] = kith_conf_number(c, options[i]);
 }
 
-static void set_version(uint8_t version[3])
-{
-	const char *p = kith_version();
-
-	for (int i = 0; i < 3 && *p != '\0'; i++) {
-		char *end;
-
-		version[i] = (uint8_t)strtoul(p, &end, 10);
-		p = *end == '.' ? end + 1 : "";
-	}
-}
-
 void kith_setup_config(struct kith_config *out, const struct kith_setup *s,
 		       const struct kith_conf *c)
 {
@@ -316,20 +246,9 @@ void kith_setup_config(struct kith_config *out, const struct kith_setup *s,
 
 	kith_config_init(out, profiles[kith_conf_number(c, KITH_OPTION_TIMING_PROFILE)]);
 	set_timing(&out->timing, c);
-	set_version(out->version);
-	out->cluster = s->id.cluster;
-	memcpy(out->identity_seed, s->id.identity, sizeof out->identity_seed);
-	out->certificate = (struct kith_bytes){s->id.certificate, s->id.certificate_len};
+	kith_identity_configure(out, &s->id, s->epoch);
 	memcpy(out->authorities, s->authorities, sizeof out->authorities);
 	out->authority_count = s->authority_count;
-	for (uint8_t i = 0; i < s->id.vouching_count; i++)
-		out->vouchings[i] = (struct kith_bytes){s->id.vouchings[i].bytes, s->id.vouchings[i].len};
-	out->vouching_count = s->id.vouching_count;
-	memcpy(out->cluster_keys, s->id.cluster_keys, sizeof out->cluster_keys);
-	out->cluster_key_count = s->id.cluster_key_count;
-	out->epoch = s->epoch;
-	kith_clock_entropy(out->secret_seed, sizeof out->secret_seed);
-	kith_clock_entropy(out->choice_seed, sizeof out->choice_seed);
 	out->tags = (struct kith_bytes){s->tags.bytes, s->tags.len};
 	out->reap_after = kith_conf_number(c, KITH_OPTION_TIMING_FORGET_AFTER);
 	out->max_members = (uint32_t)kith_conf_number(c, KITH_OPTION_LIMITS_MAX_MEMBERS);

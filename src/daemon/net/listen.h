@@ -9,16 +9,7 @@
 
 #include "daemon/config/conf.h"
 #include "daemon/runtime/log.h"
-
-struct kith_listen {
-	struct kith_addr addr; /* as bound, with its port */
-	int udp, tcp;          /* owned */
-};
-
-struct kith_listens {
-	struct kith_listen all[2 * KITH_LISTENS_MAX];
-	size_t count;
-};
+#include "host/sockets.h"
 
 /* Opens what an option says, KITH_OPTION_NETWORK_LISTEN, _DNS_LISTEN or _HTTP_LISTEN. 0, or an exit code
  * (71, 77) with sentences in r. log may be NULL. */
@@ -27,13 +18,5 @@ KITH_MUST_USE int kith_listens_open(struct kith_listens *l, const struct kith_co
 /* The addresses of gossip that would be opened, with no sockets (-1): to check a configuration while a
  * daemon runs. */
 void kith_listens_pretend(struct kith_listens *l, const struct kith_conf *c);
-void kith_listens_close(struct kith_listens *l);
-
-/* Lets no TCP packet of this socket, nor of those that it accepts, be longer than 1280 bytes, as
- * no datagram is: a path that swallows longer ones without a word then does not matter. A wish. */
-void kith_tcp_short_segments(int fd);
-
-/* A TCP listener with short segments, not blocking. -1 with errno. */
-int kith_listen_tcp(const struct kith_addr *a);
 
 #endif

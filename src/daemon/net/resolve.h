@@ -7,12 +7,10 @@
 #ifndef KITH_DAEMON_RESOLVE_H
 #define KITH_DAEMON_RESOLVE_H
 
-#include <kith/types.h>
+#include "host/seeds.h"
 
 struct ev_loop;
 struct kith_resolver;
-
-enum { KITH_RESOLVED_MAX = 32 };
 
 /* The answer: addresses with their port, or none and a sentence why. */
 typedef void (*kith_resolved_f)(void *ctx, uint64_t ticket, const struct kith_addr *addrs,

@@ -2,25 +2,17 @@
 #include "daemon/net/stream.h"
 #include "base/check.h"
 #include "base/list.h"
-#include "base/mem.h"
 #include "daemon/net/accept.h"
 #include "daemon/runtime/clock.h"
-#include "daemon/net/netwatch.h"
 #include "daemon/net/sockaddr.h"
+#include "host/netwatch.h"
+#include "host/tcp.h"
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-enum {
-	READ_ROOM = 4 * 1024,     /* what libkith(3) says of slices */
-	STREAMS_MAX = 1024,       /* four times the node's bound for unauthenticated ones */
-	PENDING_MAX = 256 * 1024, /* 64 KiB past a missing WRITABLE, and a frame of 64 KiB, twice */
-};
-static const double finish_s = 10.; /* for the other side to take what was written: it may never read */
-static const double linger_s = 2.;  /* for its end of file */
 
 enum stage {
 	CONNECTING,
@@ -36,8 +28,7 @@ struct stream {
 	struct kith_streams *all;
 	uint64_t id;
 	enum stage stage;
-	uint8_t *pending; /* owned; bytes [at, len) wait for the socket */
-	uint32_t at, len, room;
+	struct kith_tcp_queue pending;
 	bool owes_writable;
 	bool is_half_closed; /* the other side said end of file while our bytes still go out */
 };
@@ -84,7 +75,7 @@ static void destroy(struct stream *s)
 	close(s->io.fd);
 	kith_list_remove(&s->link);
 	s->all->count--;
-	free(s->pending);
+	free(s->pending.bytes);
 	free(s);
 }
 
@@ -117,7 +108,7 @@ static void begin_linger(struct stream *s)
 	s->stage = LINGERING;
 	(void)shutdown(s->io.fd, SHUT_WR);
 	listen_for(s, EV_READ);
-	end_within(s, linger_s);
+	end_within(s, KITH_TCP_LINGER_S);
 }
 
 /* --- events ---------------------------------------------------------------------------------- */
@@ -132,14 +123,11 @@ static void on_linger_over(struct ev_loop *loop, ev_timer *timer, int events)
 /* False: the stream is gone. */
 static bool finish_connect(struct stream *s)
 {
-	socklen_t len = sizeof(int);
+	const enum kith_stream_what result = kith_tcp_connect_result(s->io.fd);
 	struct kith_addr peer;
-	int error = 0;
 
-	if (getsockopt(s->io.fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0)
-		error = errno;
-	if (error != 0) {
-		end(s, error == ECONNREFUSED ? KITH_STREAM_REFUSED : KITH_STREAM_FAILED);
+	if (result != KITH_STREAM_CONNECTED) {
+		end(s, result);
 		return false;
 	}
 	s->stage = OPEN;
@@ -153,19 +141,12 @@ static bool finish_connect(struct stream *s)
 /* Writes what the socket takes. False: the stream is gone. */
 static bool write_pending(struct stream *s)
 {
-	while (s->at < s->len) {
-		ssize_t n = send(s->io.fd, s->pending + s->at, s->len - s->at, MSG_NOSIGNAL);
-
-		if (n > 0) {
-			s->at += (uint32_t)n;
-		} else if (errno == EAGAIN) {
-			return true;
-		} else if (errno != EINTR) {
-			end(s, KITH_STREAM_FAILED);
-			return false;
-		}
+	if (!kith_tcp_queue_flush(&s->pending, s->io.fd)) {
+		end(s, KITH_STREAM_FAILED);
+		return false;
 	}
-	s->at = s->len = 0;
+	if (s->pending.len > 0)
+		return true;
 	if (s->stage == FINISHING && s->is_half_closed) {
 		destroy(s);
 		return false;
@@ -186,7 +167,7 @@ static bool write_pending(struct stream *s)
  * then it is the turn of the other sockets, whose datagrams are probes. */
 static void read_some(struct stream *s)
 {
-	uint8_t buf[READ_ROOM];
+	uint8_t buf[KITH_TCP_SLICE_BYTES];
 	ssize_t n = recv(s->io.fd, buf, sizeof buf, 0);
 
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
@@ -248,7 +229,7 @@ static void on_accepted(void *ctx, int fd)
 	struct kith_addr from = kith_sockaddr_peer(fd);
 	uint64_t id = all->next_id;
 
-	if (from.family == 0 || all->count >= STREAMS_MAX || add(all, fd, id, OPEN) == NULL) {
+	if (from.family == 0 || all->count >= KITH_TCP_STREAMS_MAX || add(all, fd, id, OPEN) == NULL) {
 		close(fd);
 		return;
 	}
@@ -261,24 +242,14 @@ static void on_accepted(void *ctx, int fd)
 
 void kith_streams_connect(struct kith_streams *all, uint64_t id, const struct kith_addr *to)
 {
-	struct sockaddr_storage addr;
-	socklen_t len = kith_sockaddr_write(to, &addr);
-	int fd = -1, error = EMFILE;
+	enum kith_stream_what failure = KITH_STREAM_FAILED;
+	const int fd = all->count < KITH_TCP_STREAMS_MAX ? kith_tcp_connect(to, &failure) : -1;
 
-	if (all->count < STREAMS_MAX) {
-		fd = socket(addr.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-		error = fd < 0 ? errno : 0;
-	}
-	if (fd >= 0)
-		kith_tcp_short_segments(fd);
-	if (fd >= 0 && connect(fd, (struct sockaddr *)&addr, len) != 0 && errno != EINPROGRESS)
-		error = errno;
-	if (error == 0 && add(all, fd, id, CONNECTING) != NULL)
+	if (fd >= 0 && add(all, fd, id, CONNECTING) != NULL)
 		return;
 	if (fd >= 0)
 		close(fd);
-	kith_node_stream(all->host->node, kith_clock_now(), id,
-			 error == ECONNREFUSED ? KITH_STREAM_REFUSED : KITH_STREAM_FAILED, NULL);
+	kith_node_stream(all->host->node, kith_clock_now(), id, failure, NULL);
 }
 
 void kith_streams_write(struct kith_streams *all, uint64_t id, const uint8_t *p, size_t len)
@@ -288,19 +259,10 @@ void kith_streams_write(struct kith_streams *all, uint64_t id, const uint8_t *p,
 	if (s == NULL)
 		return;
 	KITH_ASSERT(s->stage == OPEN);
-	if (s->at > 0) {
-		memmove(s->pending, s->pending + s->at, s->len - s->at);
-		s->len -= s->at;
-		s->at = 0;
-	}
-	KITH_ASSERT(s->len + len <= PENDING_MAX);
-	if (!kith_mem_grow(&kith_alloc_libc, (void **)&s->pending, &s->room,
-			   s->len + (uint32_t)len, 1)) {
+	if (!kith_tcp_queue_add(&s->pending, p, len)) {
 		end(s, KITH_STREAM_FAILED);
 		return;
 	}
-	memcpy(s->pending + s->len, p, len);
-	s->len += (uint32_t)len;
 	s->owes_writable = true;
 	/* Sent from the loop: many small writes of one turn become one call. */
 	listen_for(s, EV_READ | EV_WRITE);
@@ -318,13 +280,13 @@ void kith_streams_finish(struct kith_streams *all, uint64_t id)
 	}
 	s->stage = FINISHING;
 	listen_for(s, EV_READ | EV_WRITE);
-	end_within(s, finish_s);
+	end_within(s, KITH_TCP_FINISH_S);
 }
 
 bool kith_streams_are_flushed(struct kith_streams *all)
 {
 	for (struct kith_link *l = all->head.next; l != &all->head; l = l->next)
-		if (KITH_CONTAINER(l, struct stream, link)->len > 0)
+		if (KITH_CONTAINER(l, struct stream, link)->pending.len > 0)
 			return false;
 	return true;
 }

@@ -3,10 +3,9 @@
 #include "base/addr.h"
 #include "daemon/runtime/clock.h"
 #include "daemon/net/sockaddr.h"
+#include "host/icmp.h"
 #include <errno.h>
 #include <ev.h>
-#include <linux/errqueue.h>
-#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,12 +26,12 @@ struct batch {
 struct udp_socket {
 	ev_io io;
 	struct kith_udp *udp;
-	struct kith_addr local;
 	struct batch out;
 };
 
 struct kith_udp {
 	struct kith_host *host; /* borrowed */
+	const struct kith_listens *listens; /* borrowed */
 	struct udp_socket *sockets; /* owned */
 	size_t count;
 	uint64_t dropped;
@@ -41,61 +40,9 @@ struct kith_udp {
 
 /* --- errors ---------------------------------------------------------------------------------- */
 
-static bool read_why(const struct sock_extended_err *e, enum kith_unreachable *why)
-{
-	if (e->ee_origin == SO_EE_ORIGIN_ICMP && e->ee_type == 3 && e->ee_code != 4)
-		*why = e->ee_code == 3 ? KITH_UNREACHABLE_PORT : KITH_UNREACHABLE_HOST;
-	else if (e->ee_origin == SO_EE_ORIGIN_ICMP6 && e->ee_type == 1)
-		*why = e->ee_code == 4 ? KITH_UNREACHABLE_PORT : KITH_UNREACHABLE_HOST;
-	else
-		return false; /* ours (too big), or a redirect, or a time exceeded */
-	return true;
-}
-
-static bool find_why(struct msghdr *m, enum kith_unreachable *why)
-{
-	for (struct cmsghdr *c = CMSG_FIRSTHDR(m); c != NULL; c = CMSG_NXTHDR(m, c)) {
-		struct sock_extended_err e;
-
-		if (!(c->cmsg_level == IPPROTO_IP && c->cmsg_type == IP_RECVERR) &&
-		    !(c->cmsg_level == IPPROTO_IPV6 && c->cmsg_type == IPV6_RECVERR))
-			continue;
-		memcpy(&e, CMSG_DATA(c), sizeof e);
-		return read_why(&e, why);
-	}
-	return false;
-}
-
-/* Empties the error queue; true if there was anything. */
 static bool drain_errors(struct udp_socket *s)
 {
-	bool any = false;
-
-	for (;;) {
-		_Alignas(struct cmsghdr) char control[512];
-		struct sockaddr_storage to = {0};
-		uint8_t quoted[ROOM];
-		struct iovec piece = {quoted, sizeof quoted};
-		struct msghdr m = {
-			.msg_name = &to,
-			.msg_namelen = sizeof to,
-			.msg_iov = &piece,
-			.msg_iovlen = 1,
-			.msg_control = control,
-			.msg_controllen = sizeof control,
-		};
-		ssize_t n = recvmsg(s->io.fd, &m, MSG_ERRQUEUE | MSG_DONTWAIT);
-		enum kith_unreachable why;
-		struct kith_addr addr;
-
-		if (n < 0)
-			return any;
-		any = true;
-		addr = kith_sockaddr_read(&to);
-		if (addr.family != 0 && find_why(&m, &why))
-			kith_node_unreachable(s->udp->host->node, kith_clock_now(), &addr, why,
-					      quoted, (size_t)n);
-	}
+	return kith_icmp_drain(s->io.fd, s->udp->host->node);
 }
 
 /* --- in -------------------------------------------------------------------------------------- */
@@ -144,23 +91,11 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 
 /* --- out ------------------------------------------------------------------------------------- */
 
-/* Loopback reaches loopback only, and a socket bound to one address sends from there. */
 static struct udp_socket *choose(struct kith_udp *u, const struct kith_addr *to)
 {
-	struct udp_socket *second = NULL;
+	const size_t i = kith_listens_source(u->listens, to);
 
-	for (size_t i = 0; i < u->count; i++) {
-		struct udp_socket *s = &u->sockets[i];
-
-		if (s->local.family != to->family)
-			continue;
-		if (kith_addr_is_loopback(&s->local) == kith_addr_is_loopback(to) ||
-		    kith_addr_is_unspecified(&s->local))
-			return s;
-		if (second == NULL)
-			second = s;
-	}
-	return second;
+	return i < u->count ? &u->sockets[i] : NULL;
 }
 
 static void flush(struct udp_socket *s)
@@ -244,12 +179,12 @@ struct kith_udp *kith_udp_new(struct kith_host *host, const struct kith_listens 
 		return NULL;
 	}
 	u->host = host;
+	u->listens = l;
 	init_batch(&u->in);
 	for (size_t i = 0; i < l->count; i++) {
 		struct udp_socket *s = &u->sockets[u->count++];
 
 		s->udp = u;
-		s->local = l->all[i].addr;
 		init_batch(&s->out);
 		ev_io_init(&s->io, on_readable, l->all[i].udp, EV_READ);
 		ev_set_priority(&s->io, KITH_UDP_PRIORITY);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* A stand-in for the node, which writes what the socket takes, and a peer on the loopback. */
 #include "daemon/net/stream.h"
-#include "daemon/net/netwatch.h"
+#include "host/netwatch.h"
 #include "daemon/net/sockaddr.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -29,11 +29,11 @@ static void snapshots_are_spaced_by_uptime(void **state)
 
 	(void)state;
 	d.host.loop = ev_loop_new(EVFLAG_NOENV);
-	d.kept.saved = (double)kith_clock_now() / KITH_SECOND;
-	d.kept.gap_s = 60.;
-	ev_timer_set(&d.kept.timer, 300., 0.);
+	d.snapshot.saved = kith_clock_now();
+	d.snapshot.gap = 60 * KITH_SECOND;
+	d.snapshot.due = d.snapshot.saved + 300 * KITH_SECOND;
 	kith_keep_changed(&d);
-	assert_in_range((int)ev_timer_remaining(d.host.loop, &d.kept.timer), 30, 60);
+	assert_in_range((int)ev_timer_remaining(d.host.loop, &d.snapshot_timer), 30, 60);
 	ev_loop_destroy(d.host.loop);
 }
 

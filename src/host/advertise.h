@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * daemon/net/advertise.h: chooses the addresses that this host advertises.
+ * host/advertise.h: chooses the addresses that this host advertises.
  *
  * A configured address is used as it is, and so is a specific listen address. For a wildcard socket the
- * routes to seeds and members decide (daemon/net/route.h). kithd(8), Addresses, has the rules.
+ * routes to seeds and members decide (host/route.h). kithd(8), Addresses, has the rules.
  */
-#ifndef KITH_DAEMON_ADVERTISE_H
-#define KITH_DAEMON_ADVERTISE_H
+#ifndef KITH_HOST_ADVERTISE_H
+#define KITH_HOST_ADVERTISE_H
 
-#include "daemon/net/listen.h"
+#include "host/sockets.h"
 #include <kith/kith.h>
 
 struct kith_advertised {
@@ -24,11 +24,11 @@ struct kith_advertise_inputs {
 	size_t seed_count;
 	const struct kith_node *node; /* NULL before the start */
 	struct kith_addr caller;      /* the other end of the last connection while alone; or zero */
-	struct kith_log *log;         /* may be NULL */
+	/* Reports a new choice among several local addresses; may be NULL. */
+	void (*on_choice)(void *ctx, const struct kith_addr *chosen, const char *others);
+	void *ctx;
 };
 
-/* Returns network.advertise. */
-struct kith_advertised kith_advertise_setting(const struct kith_conf *c);
 /* Updates *own, which holds the current addresses or none. They stay if no others can be used.
  * Returns false if descriptors or memory ran out. */
 KITH_MUST_USE bool kith_advertise(struct kith_advertised *own, const struct kith_advertise_inputs *in);

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * daemon/net/route.h: finds the local addresses that lead to the cluster.
+ * host/route.h: finds the local addresses that lead to the cluster.
  *
  * Each seed and member votes for the source address of the kernel's route to it. The address
  * with the most votes wins, and its interface supplies the other family. Nothing is sent.
  *
  *	kith_routes_read() -> kith_routes_vote() for each peer -> kith_routes_best() for each family
  */
-#ifndef KITH_DAEMON_ROUTE_H
-#define KITH_DAEMON_ROUTE_H
+#ifndef KITH_HOST_ROUTE_H
+#define KITH_HOST_ROUTE_H
 
 #include <kith/types.h>
 #include <stdbool.h>

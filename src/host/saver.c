@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/runtime/saver.h"
+#include "host/saver.h"
 #include "base/check.h"
 #include "files/epoch.h"
 #include "files/state.h"
-#include <ev.h>
-#include <pthread.h>
-#include <signal.h>
+#include "host/thread.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 
 struct job {
 	bool waits;
@@ -38,8 +38,7 @@ struct kith_saver {
 	char dir[KITH_PATH_MAX];
 	struct kith_mid mid;
 
-	struct ev_loop *loop; /* borrowed; these are the loop's */
-	ev_async done;
+	int done_fd; /* an eventfd */
 	kith_saved_f on_saved;
 	void *ctx;
 };
@@ -130,7 +129,7 @@ static void run_job(struct kith_saver *s, enum kith_save what)
 	if (!j->is_done || j->result == KITH_FILE_OK)
 		tell(j, token, result, &r);
 	kith_report_clear(&r);
-	ev_async_send(s->loop, &s->done);
+	(void)eventfd_write(s->done_fd, 1);
 }
 
 static void *run(void *ctx)
@@ -155,12 +154,16 @@ static void *run(void *ctx)
 	return NULL;
 }
 
-static void on_done(struct ev_loop *loop, ev_async *async, int events)
+int kith_saver_fd(const struct kith_saver *s)
 {
-	struct kith_saver *s = async->data;
+	return s->done_fd;
+}
 
-	(void)loop;
-	(void)events;
+void kith_saver_collect(struct kith_saver *s)
+{
+	eventfd_t count;
+
+	(void)eventfd_read(s->done_fd, &count);
 	for (int i = 0; i < KITH_SAVE_COUNT; i++) {
 		struct job j;
 
@@ -173,21 +176,8 @@ static void on_done(struct ev_loop *loop, ev_async *async, int events)
 	}
 }
 
-/* Signals are the loop's alone. */
-static int start_thread(struct kith_saver *s)
-{
-	sigset_t all, before;
-	int error;
-
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	error = pthread_create(&s->thread, NULL, run, s);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	return error;
-}
-
-struct kith_saver *kith_saver_new(struct ev_loop *loop, const char *dir, const struct kith_mid *mid,
-				  kith_saved_f on_saved, void *ctx)
+struct kith_saver *kith_saver_new(const char *dir, const struct kith_mid *mid, kith_saved_f on_saved,
+				  void *ctx)
 {
 	struct kith_saver *s = calloc(1, sizeof *s);
 
@@ -196,16 +186,14 @@ struct kith_saver *kith_saver_new(struct ev_loop *loop, const char *dir, const s
 	KITH_ASSERT(strlen(dir) < sizeof s->dir);
 	memcpy(s->dir, dir, strlen(dir) + 1);
 	s->mid = *mid;
-	s->loop = loop;
 	s->on_saved = on_saved;
 	s->ctx = ctx;
 	pthread_mutex_init(&s->lock, NULL);
 	pthread_cond_init(&s->wake, NULL);
-	ev_async_init(&s->done, on_done);
-	s->done.data = s;
-	ev_async_start(loop, &s->done);
-	if (start_thread(s) != 0) {
-		ev_async_stop(loop, &s->done);
+	s->done_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+	if (s->done_fd < 0 || kith_thread_start(&s->thread, run, s) != 0) {
+		if (s->done_fd >= 0)
+			close(s->done_fd);
 		pthread_cond_destroy(&s->wake);
 		pthread_mutex_destroy(&s->lock);
 		free(s);
@@ -225,7 +213,7 @@ void kith_saver_free(struct kith_saver **saver)
 	pthread_cond_signal(&s->wake);
 	pthread_mutex_unlock(&s->lock);
 	pthread_join(s->thread, NULL);
-	ev_async_stop(s->loop, &s->done);
+	close(s->done_fd);
 	pthread_cond_destroy(&s->wake);
 	pthread_mutex_destroy(&s->lock);
 	kith_kept_batch_free(&s->kept);
@@ -297,7 +285,7 @@ void kith_saver_kept(struct kith_saver *s, struct kith_kept_batch *b, bool whole
 		j->done_token = token;
 		j->result = KITH_FILE_OS;
 		snprintf(j->text, sizeof j->text, "out of memory");
-		ev_async_send(s->loop, &s->done);
+		(void)eventfd_write(s->done_fd, 1);
 	}
 	pthread_mutex_unlock(&s->lock);
 }

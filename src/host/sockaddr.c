@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/net/sockaddr.h"
+#include "host/sockaddr.h"
 #include "base/addr.h"
 #include <netinet/in.h>
 #include <string.h>

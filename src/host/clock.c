@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/runtime/clock.h"
+#include "host/clock.h"
 #include "base/check.h"
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/random.h>
 #include <sys/timerfd.h>
 #include <sys/timex.h>
@@ -59,4 +60,14 @@ void kith_clock_entropy(void *out, size_t len)
 			len -= (size_t)n;
 		}
 	}
+}
+
+void kith_clock_report(struct kith_node *node, bool trusted)
+{
+	uint8_t entropy[32];
+
+	kith_clock_entropy(entropy, sizeof entropy);
+	kith_node_reseed(node, entropy);
+	explicit_bzero(entropy, sizeof entropy);
+	kith_node_clock(node, kith_clock_now(), kith_clock_unix_ms(), trusted);
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/net/route.h"
+#include "host/route.h"
 #include "base/addr.h"
 #include "base/check.h"
-#include "daemon/net/sockaddr.h"
+#include "host/sockaddr.h"
 #include <errno.h>
 #include <ifaddrs.h>
 #include <net/if.h>

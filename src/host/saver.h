@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * daemon/runtime/saver.h: the one thread that writes to the state directory, since fsync() on a busy disk
+ * host/saver.h: the one thread that writes to the state directory, since fsync() on a busy disk
  * takes seconds and the protocol must not stand still meanwhile. A job is handed over, written, and
  * its end told in the loop. Of each kind one waits at most: a newer epoch and newer services replace it,
  * more entries of what is kept are added to it.
  */
-#ifndef KITH_DAEMON_SAVER_H
-#define KITH_DAEMON_SAVER_H
+#ifndef KITH_HOST_SAVER_H
+#define KITH_HOST_SAVER_H
 
 #include "files/kept.h"
 
-struct ev_loop;
 struct kith_saver;
 
 enum kith_save { KITH_SAVE_EPOCH, KITH_SAVE_SERVICES, KITH_SAVE_KEPT, KITH_SAVE_COUNT };
@@ -19,9 +18,12 @@ enum kith_save { KITH_SAVE_EPOCH, KITH_SAVE_SERVICES, KITH_SAVE_KEPT, KITH_SAVE_
 typedef void (*kith_saved_f)(void *ctx, enum kith_save what, uint64_t token,
 			     enum kith_file_result result, const char *text);
 
-/* dir and mid are copied. NULL: no memory, or no thread. */
-struct kith_saver *kith_saver_new(struct ev_loop *loop, const char *dir, const struct kith_mid *mid,
-				  kith_saved_f on_saved, void *ctx);
+/* dir and mid are copied. NULL: no memory, descriptor or thread. */
+struct kith_saver *kith_saver_new(const char *dir, const struct kith_mid *mid, kith_saved_f on_saved,
+				  void *ctx);
+/* The descriptor is readable when a job has ended. kith_saver_collect() then calls on_saved. */
+int kith_saver_fd(const struct kith_saver *s);
+void kith_saver_collect(struct kith_saver *s);
 /* Finishes what waits, tells nobody, and ends the thread. */
 void kith_saver_free(struct kith_saver **s);
 

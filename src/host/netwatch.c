@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/net/netwatch.h"
+#include "host/netwatch.h"
 #include "base/addr.h"
-#include "daemon/runtime/clock.h"
-#include "daemon/net/route.h"
-#include "query/services/directory.h"
+#include "base/time.h"
+#include "host/clock.h"
+#include "host/route.h"
 #include <errno.h>
-#include <ev.h>
 #include <linux/rtnetlink.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,24 +14,24 @@
 enum { READS_MAX = 256 }; /* netlink messages in one turn of the loop */
 
 /* The delay also joins the steps of one change: delete an address, add one, add a route. */
-static const double delay_s = 0.25, poll_s = 1.;
+static const kith_us delay_us = 250 * KITH_MS, poll_us = KITH_SECOND;
 
 struct kith_netwatch {
-	struct kith_host *host;	    /* borrowed */
+	struct kith_node *node;	    /* borrowed */
 	struct kith_seeder *seeder; /* borrowed */
 	struct kith_advertise_inputs inputs;
 	struct kith_advertised own;
 	struct kith_addr last_source; /* of the route to the last connected peer */
-	ev_io netlink;		      /* fd -1: not available */
-	ev_timer timer;
+	int netlink_fd;		      /* -1: not available */
+	kith_us due;		      /* the next choice */
+	kith_readdressed_f on_change;
+	void *ctx;
 };
 
-static void schedule(struct kith_netwatch *w, double after_s)
+static void schedule(struct kith_netwatch *w, kith_us after)
 {
-	if (ev_is_active(&w->timer))
-		return;
-	ev_timer_set(&w->timer, after_s, 0.);
-	ev_timer_start(w->host->loop, &w->timer);
+	if (w->due == KITH_NEVER)
+		w->due = kith_clock_now() + after;
 }
 
 void kith_netwatch_choose(struct kith_netwatch *w)
@@ -40,42 +39,52 @@ void kith_netwatch_choose(struct kith_netwatch *w)
 	struct kith_advertised next = w->own;
 
 	w->inputs.seeds = kith_seeder_addrs(w->seeder, &w->inputs.seed_count);
-	if (!kith_advertise(&next, &w->inputs) || w->netlink.fd < 0)
-		schedule(w, poll_s);
+	if (!kith_advertise(&next, &w->inputs) || w->netlink_fd < 0)
+		schedule(w, poll_us);
 	if (kith_addrs_eq(next.addrs, next.count, w->own.addrs, w->own.count) ||
-	    kith_node_advertise(w->host->node, kith_clock_now(), next.addrs, next.count) != 0)
+	    kith_node_advertise(w->node, kith_clock_now(), next.addrs, next.count) != 0)
 		return;
-	kith_log(w->host->log, ADVERTISE_CHANGED, kith_f_addr("addr", &next.addrs[0]),
-		 kith_f_addr("was", &w->own.addrs[0]), kith_f_number("addresses", next.count));
+	if (w->on_change != NULL)
+		w->on_change(w->ctx, &next, &w->own.addrs[0]);
 	w->own = next;
-	kith_directory_expire(w->host->directory);
 	kith_seeder_retry(w->seeder);
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+void kith_netwatch_tick(struct kith_netwatch *w)
 {
-	(void)loop;
-	(void)events;
-	kith_netwatch_choose(timer->data);
+	if (kith_seeder_tick(w->seeder))
+		kith_netwatch_touch(w);
+	if (w->due > kith_clock_now())
+		return;
+	w->due = KITH_NEVER;
+	kith_netwatch_choose(w);
+}
+
+kith_us kith_netwatch_deadline(const struct kith_netwatch *w)
+{
+	return kith_us_min(w->due, kith_seeder_deadline(w->seeder));
+}
+
+int kith_netwatch_fd(const struct kith_netwatch *w)
+{
+	return w->netlink_fd;
 }
 
 /* The messages are not parsed: any of them, or their loss (ENOBUFS), leads to a new choice. */
-static void on_netlink(struct ev_loop *loop, ev_io *io, int events)
+void kith_netwatch_read(struct kith_netwatch *w)
 {
 	char byte;
 
-	(void)loop;
-	(void)events;
 	for (int i = 0; i < READS_MAX; i++)
-		if (recv(io->fd, &byte, sizeof byte, 0) < 0 && errno != ENOBUFS)
+		if (recv(w->netlink_fd, &byte, sizeof byte, 0) < 0 && errno != ENOBUFS)
 			break;
-	kith_netwatch_touch(io->data);
+	kith_netwatch_touch(w);
 }
 
 void kith_netwatch_touch(struct kith_netwatch *w)
 {
 	w->last_source = (struct kith_addr){0};
-	schedule(w, delay_s);
+	schedule(w, delay_us);
 }
 
 void kith_netwatch_connected(struct kith_netwatch *w, const struct kith_addr *peer)
@@ -85,7 +94,7 @@ void kith_netwatch_connected(struct kith_netwatch *w, const struct kith_addr *pe
 
 	if (w == NULL || peer->family == 0 || kith_addr_is_loopback(peer))
 		return;
-	kith_node_view(w->host->node, &view);
+	kith_node_view(w->node, &view);
 	if (view.alive > 1 && view.synced != KITH_NEVER)
 		return;
 	source = kith_route_source(peer);
@@ -111,30 +120,28 @@ static int open_netlink(void)
 	return -1;
 }
 
-struct kith_netwatch *kith_netwatch_new(struct kith_host *host, const struct kith_conf *c,
-					const struct kith_listens *l, struct kith_seeder *seeder)
+struct kith_netwatch *kith_netwatch_new(struct kith_node *node,
+					const struct kith_advertise_inputs *inputs,
+					struct kith_seeder *seeder, kith_readdressed_f on_change,
+					void *ctx)
 {
 	struct kith_netwatch *w = calloc(1, sizeof *w);
 	struct kith_member self;
 
 	if (w == NULL)
 		return NULL;
-	w->host = host;
+	w->node = node;
 	w->seeder = seeder;
-	w->inputs = (struct kith_advertise_inputs){
-		.configured = kith_advertise_setting(c),
-		.listens = l,
-		.node = host->node,
-		.log = host->log,
-	};
-	kith_node_self(host->node, &self);
+	w->on_change = on_change;
+	w->ctx = ctx;
+	w->inputs = *inputs;
+	w->inputs.node = node;
+	w->inputs.seeds = NULL; /* each choice asks the seeder */
+	kith_node_self(node, &self);
 	memcpy(w->own.addrs, self.addrs, sizeof w->own.addrs);
 	w->own.count = self.addr_count;
-	ev_init(&w->timer, on_timer);
-	ev_io_init(&w->netlink, on_netlink, open_netlink(), EV_READ);
-	w->timer.data = w->netlink.data = w;
-	if (w->netlink.fd >= 0)
-		ev_io_start(host->loop, &w->netlink);
+	w->due = KITH_NEVER;
+	w->netlink_fd = open_netlink();
 	return w;
 }
 
@@ -142,10 +149,8 @@ void kith_netwatch_free(struct kith_netwatch **w)
 {
 	if (*w == NULL)
 		return;
-	ev_timer_stop((*w)->host->loop, &(*w)->timer);
-	ev_io_stop((*w)->host->loop, &(*w)->netlink);
-	if ((*w)->netlink.fd >= 0)
-		close((*w)->netlink.fd);
+	if ((*w)->netlink_fd >= 0)
+		close((*w)->netlink_fd);
 	free(*w);
 	*w = NULL;
 }

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/net/seeds.h"
+#include "host/seeds.h"
 #include "base/addr.h"
 #include "base/rng.h"
 #include "base/text.h"
-#include "daemon/runtime/clock.h"
-#include "daemon/net/netwatch.h"
-#include <ev.h>
+#include "host/clock.h"
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,13 +27,15 @@ struct entry {
 };
 
 struct kith_seeder {
-	struct kith_host *host; /* borrowed */
-	struct kith_resolver *resolver;
+	struct kith_node *node; /* borrowed */
+	kith_lookup_f lookup;
+	void *ctx;
 	struct kith_addr addrs[KITH_SEEDS_MAX];
 	size_t addr_count, count;
 	uint64_t next_ticket;
 	struct kith_rng rng;
-	ev_timer timer;
+	kith_us due; /* the next round of lookups */
+	bool has_published;
 	uint32_t gap_ms;
 	struct entry entries[ENTRIES_MAX];
 };
@@ -76,7 +76,7 @@ static bool is_own(const struct kith_seeder *s, const struct kith_addr *a)
 {
 	struct kith_member self;
 
-	kith_node_self(s->host->node, &self);
+	kith_node_self(s->node, &self);
 	return kith_addr_is_among(a, self.addrs, self.addr_count);
 }
 
@@ -104,8 +104,8 @@ static void publish(struct kith_seeder *s)
 		if (!is_own(s, &s->addrs[i]))
 			others[count++] = s->addrs[i];
 	/* Seeds that find no room or memory get another try after the next lookup. */
-	(void)!kith_node_set_seeds(s->host->node, kith_clock_now(), others, count);
-	kith_netwatch_touch(s->host->netwatch);
+	(void)!kith_node_set_seeds(s->node, kith_clock_now(), others, count);
+	s->has_published = true;
 }
 
 const struct kith_addr *kith_seeder_addrs(const struct kith_seeder *s, size_t *count)
@@ -135,28 +135,24 @@ const char *kith_seeder_unresolved(const struct kith_seeder *s)
 	return NULL;
 }
 
-static void on_resolved(void *ctx, uint64_t ticket, const struct kith_addr *addrs, size_t count,
-			const char *why)
+const char *kith_seeder_resolved(struct kith_seeder *s, uint64_t ticket, const struct kith_addr *addrs,
+				 size_t count, const char *why)
 {
-	struct kith_seeder *s = ctx;
 	struct entry *e = s->entries;
 
 	while (e < s->entries + s->count && e->ticket != ticket)
 		e++;
 	if (e == s->entries + s->count)
-		return; /* a reload removed the seed */
+		return NULL; /* a reload removed the seed */
 	e->ticket = 0;
 	if (count == 0) {
-		kith_log(s->host->log, RESOLVE_FAILED, kith_f_text("name", e->text),
-			 kith_f_text("why", why));
 		set_failure(e, why);
-		return;
+		return e->text;
 	}
-	kith_log(s->host->log, RESOLVE, kith_f_text("name", e->text),
-		 kith_f_number("addresses", (int64_t)count));
 	memcpy(e->addrs, addrs, count * sizeof *addrs);
 	e->addr_count = count;
 	publish(s);
+	return e->text;
 }
 
 static void resolve(struct kith_seeder *s, struct entry *e)
@@ -164,17 +160,12 @@ static void resolve(struct kith_seeder *s, struct entry *e)
 	if (e->ticket != 0)
 		return;
 	e->ticket = s->next_ticket++;
-	if (s->resolver != NULL)
-		kith_resolver_ask(s->resolver, e->seed.host, e->seed.port, on_resolved, s, e->ticket);
-	else
-		on_resolved(s, e->ticket, NULL, 0, "this kithd cannot resolve names; use an IP address");
+	s->lookup(s->ctx, e->seed.host, e->seed.port, e->ticket);
 }
 
 static void schedule(struct kith_seeder *s, uint32_t after_ms)
 {
-	ev_timer_stop(s->host->loop, &s->timer);
-	ev_timer_set(&s->timer, after_ms / 1e3, 0.);
-	ev_timer_start(s->host->loop, &s->timer);
+	s->due = kith_clock_now() + after_ms * KITH_MS;
 }
 
 /* One round of lookups. The first after a start or a change is never skipped. */
@@ -183,7 +174,7 @@ static void refresh(struct kith_seeder *s)
 	struct kith_view view;
 	bool takes_part, has_names = false;
 
-	kith_node_view(s->host->node, &view);
+	kith_node_view(s->node, &view);
 	takes_part = s->gap_ms == GAP_FIRST_MS || !view.joined || view.alive <= RESOLVERS ||
 		     kith_rng_below(&s->rng, view.alive) < RESOLVERS;
 	if (s->gap_ms == GAP_FIRST_MS)
@@ -200,11 +191,22 @@ static void refresh(struct kith_seeder *s)
 	s->gap_ms = 2 * s->gap_ms < GAP_MAX_MS ? 2 * s->gap_ms : GAP_MAX_MS;
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+bool kith_seeder_tick(struct kith_seeder *s)
 {
-	(void)loop;
-	(void)events;
-	refresh(timer->data);
+	bool has_published;
+
+	if (s->due <= kith_clock_now()) {
+		s->due = KITH_NEVER;
+		refresh(s);
+	}
+	has_published = s->has_published;
+	s->has_published = false;
+	return has_published;
+}
+
+kith_us kith_seeder_deadline(const struct kith_seeder *s)
+{
+	return s->has_published ? kith_clock_now() : s->due;
 }
 
 void kith_seeder_retry(struct kith_seeder *s)
@@ -242,7 +244,7 @@ static void remove_entry(struct kith_seeder *s, size_t at)
 	memmove(&s->entries[at], &s->entries[at + 1], (s->count - at) * sizeof *s->entries);
 }
 
-void kith_seeder_set(struct kith_seeder *s, const struct kith_seeds_list *list)
+size_t kith_seeder_set(struct kith_seeder *s, const struct kith_seeds_list *list)
 {
 	for (size_t i = s->count; i-- > 0;) {
 		if (has_text(list, s->entries[i].text))
@@ -255,13 +257,11 @@ void kith_seeder_set(struct kith_seeder *s, const struct kith_seeds_list *list)
 
 		/* A new literal is dialled even if it is a member, so that the status has its result. */
 		if (e != NULL && e->addr_count > 0 && !is_own(s, e->addrs))
-			(void)!kith_node_join(s->host->node, kith_clock_now(), e->addrs, 1);
+			(void)!kith_node_join(s->node, kith_clock_now(), e->addrs, 1);
 	}
-	if (s->count > KITH_SEEDS_MAX)
-		kith_log(s->host->log, SEED_SKIPPED,
-			 kith_f_number("count", (int64_t)s->count - KITH_SEEDS_MAX));
 	s->gap_ms = GAP_FIRST_MS;
 	refresh(s);
+	return s->count > KITH_SEEDS_MAX ? s->count - KITH_SEEDS_MAX : 0;
 }
 
 void kith_seeder_follow(struct kith_seeder *s, const char *text)
@@ -279,29 +279,26 @@ void kith_seeder_follow(struct kith_seeder *s, const char *text)
 
 /* --- life ------------------------------------------------------------------------------------ */
 
-struct kith_seeder *kith_seeder_new(struct kith_host *host, struct kith_resolver *resolver)
+struct kith_seeder *kith_seeder_new(struct kith_node *node, kith_lookup_f lookup, void *ctx)
 {
 	struct kith_seeder *s = calloc(1, sizeof *s);
 	uint8_t entropy[16];
 
 	if (s == NULL)
 		return NULL;
-	s->host = host;
-	s->resolver = resolver;
+	s->node = node;
+	s->lookup = lookup;
+	s->ctx = ctx;
 	s->next_ticket = 1;
 	kith_clock_entropy(entropy, sizeof entropy);
 	kith_rng_init(&s->rng, entropy);
-	ev_init(&s->timer, on_timer);
-	s->timer.data = s;
+	s->due = KITH_NEVER;
 	return s;
 }
 
 /* The resolver, which holds our tickets, is freed first. */
 void kith_seeder_free(struct kith_seeder **s)
 {
-	if (*s == NULL)
-		return;
-	ev_timer_stop((*s)->host->loop, &(*s)->timer);
 	free(*s);
 	*s = NULL;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/runtime/saver.h"
+#include "host/saver.h"
 #include "files/epoch.h"
 #include "support/tmpdir.h"
 #include <setjmp.h>
@@ -7,13 +7,12 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
-#include <ev.h>
+#include <poll.h>
 #include <string.h>
 #include <unistd.h>
 
 static struct tmpdir dir;
 static struct kith_report report;
-static struct ev_loop *loop;
 static struct kith_saver *saver;
 static const struct kith_mid mid = {{4, 5, 6}};
 
@@ -34,7 +33,6 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 	last.token = token;
 	last.result = result;
 	memcpy(last.text, text, strlen(text) + 1);
-	ev_break(loop, EVBREAK_ONE);
 }
 
 static int setup(void **state)
@@ -42,8 +40,7 @@ static int setup(void **state)
 	(void)state;
 	tmpdir_make(&dir);
 	memset(&last, 0, sizeof last);
-	loop = ev_loop_new(EVFLAG_NOENV);
-	saver = kith_saver_new(loop, dir.path, &mid, on_saved, &last);
+	saver = kith_saver_new(dir.path, &mid, on_saved, &last);
 	return saver != NULL ? 0 : -1;
 }
 
@@ -51,7 +48,6 @@ static int teardown(void **state)
 {
 	(void)state;
 	kith_saver_free(&saver);
-	ev_loop_destroy(loop);
 	kith_report_clear(&report);
 	tmpdir_remove(&dir);
 	return 0;
@@ -59,8 +55,12 @@ static int teardown(void **state)
 
 static void wait_for_calls(int calls)
 {
-	while (last.calls < calls)
-		ev_run(loop, 0);
+	struct pollfd done = {.fd = kith_saver_fd(saver), .events = POLLIN};
+
+	while (last.calls < calls) {
+		assert_int_equal(poll(&done, 1, -1), 1);
+		kith_saver_collect(saver);
+	}
 }
 
 static void an_epoch_is_told_when_it_is_durable(void **state)
@@ -131,7 +131,7 @@ static void what_is_kept_adds_up(void **state)
 	give("c", false);
 	kith_saver_free(&saver);
 	assert_int_equal(kept(), 3);
-	saver = kith_saver_new(loop, dir.path, &mid, on_saved, NULL);
+	saver = kith_saver_new(dir.path, &mid, on_saved, NULL);
 	assert_non_null(saver);
 	give("d", false);
 	give("e", true);

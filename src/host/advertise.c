@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/net/advertise.h"
+#include "host/advertise.h"
 #include "base/addr.h"
 #include "base/text.h"
-#include "daemon/net/route.h"
+#include "host/route.h"
 #include <string.h>
 
 enum { VOTERS_MAX = 32 }; /* members; they are sorted by id, so the first ones are a random sample */
@@ -88,7 +88,8 @@ static void add(struct kith_advertised *out, struct kith_addr a, uint16_t port)
 		out->addrs[out->count++] = a;
 }
 
-static void log_choice(struct kith_log *log, const struct kith_routes *r, const struct kith_route *chosen)
+static void report_choice(const struct kith_advertise_inputs *in, const struct kith_routes *r,
+			  const struct kith_route *chosen)
 {
 	char others[512], addr[KITH_ADDR_TEXT_MAX];
 	struct kith_text t;
@@ -100,14 +101,13 @@ static void log_choice(struct kith_log *log, const struct kith_routes *r, const 
 		kith_text_str(&t, t.len > 0 ? " " : "");
 		kith_text_str(&t, kith_addr_print(&r->all[i].source, addr, sizeof addr));
 	}
-	if (log != NULL && t.len > 0 && !chosen->is_current)
-		kith_log(log, ADVERTISE_CHOICE, kith_f_addr("chosen", &chosen->source),
-			 kith_f_text("others", others));
+	if (in->on_choice != NULL && t.len > 0 && !chosen->is_current)
+		in->on_choice(in->ctx, &chosen->source, others);
 }
 
 /* Returns the address for a wildcard socket, without a port; family 0 if there is none. */
 static struct kith_addr choose(const struct kith_routes *r, uint8_t family, bool is_on_loopback,
-			       struct kith_log *log)
+			       const struct kith_advertise_inputs *in)
 {
 	static const struct kith_addr v4 = {.family = 4, .ip = {127, 0, 0, 1}};
 	static const struct kith_addr v6 = {.family = 6, .port = 1, .ip = {[15] = 1}};
@@ -115,7 +115,7 @@ static struct kith_addr choose(const struct kith_routes *r, uint8_t family, bool
 
 	if (best == NULL)
 		return family == 4 ? v4 : kith_route_source(&v6);
-	log_choice(log, r, best);
+	report_choice(in, r, best);
 	return best->source;
 }
 
@@ -127,7 +127,7 @@ static void add_auto(struct kith_advertised *out, const struct kith_advertise_in
 	for (size_t i = 0; i < in->listens->count; i++) {
 		const struct kith_addr *bound = &in->listens->all[i].addr;
 		const struct kith_addr a = kith_addr_is_unspecified(bound)
-						   ? choose(r, bound->family, is_on_loopback, in->log)
+						   ? choose(r, bound->family, is_on_loopback, in)
 						   : *bound;
 
 		add(kith_addr_is_loopback(&a) ? &loopback : out, a, bound->port);
@@ -135,16 +135,6 @@ static void add_auto(struct kith_advertised *out, const struct kith_advertise_in
 	/* Others cannot use a loopback address beside a real one. */
 	if (out->count == 0)
 		*out = loopback;
-}
-
-struct kith_advertised kith_advertise_setting(const struct kith_conf *c)
-{
-	const enum kith_option_id id = KITH_OPTION_NETWORK_ADVERTISE;
-	struct kith_advertised setting = {.count = (uint8_t)kith_conf_count(c, id)};
-
-	for (size_t i = 0; i < setting.count; i++)
-		setting.addrs[i] = kith_option_addr(&kith_options[id], kith_conf_item(c, id, i));
-	return setting;
 }
 
 bool kith_advertise(struct kith_advertised *own, const struct kith_advertise_inputs *in)

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/addresses.h"
+
+static void on_choice(void *log, const struct kith_addr *chosen, const char *others)
+{
+	if (log != NULL)
+		kith_log(log, ADVERTISE_CHOICE, kith_f_addr("chosen", chosen),
+			 kith_f_text("others", others));
+}
+
+struct kith_advertise_inputs
+kith_addresses_inputs(const struct kith_conf *c, const struct kith_listens *l, struct kith_log *log)
+{
+	const enum kith_option_id id = KITH_OPTION_NETWORK_ADVERTISE;
+	struct kith_advertise_inputs in = {.listens = l, .on_choice = on_choice, .ctx = log};
+
+	in.configured.count = (uint8_t)kith_conf_count(c, id);
+	for (size_t i = 0; i < in.configured.count; i++)
+		in.configured.addrs[i] =
+			kith_option_addr(&kith_options[id], kith_conf_item(c, id, i));
+	return in;
+}
+
+static void on_change(void *ctx, const struct kith_advertised *now, const struct kith_addr *was)
+{
+	struct kith_daemon *d = ctx;
+
+	kith_log(d->host.log, ADVERTISE_CHANGED, kith_f_addr("addr", &now->addrs[0]),
+		 kith_f_addr("was", was), kith_f_number("addresses", now->count));
+	kith_directory_expire(&d->directory);
+}
+
+static void on_resolved(void *ctx, uint64_t ticket, const struct kith_addr *addrs, size_t count,
+			const char *why)
+{
+	struct kith_daemon *d = ctx;
+	const char *seed = kith_seeder_resolved(d->seeder, ticket, addrs, count, why);
+
+	if (seed == NULL)
+		return;
+	if (count == 0)
+		kith_log(d->host.log, RESOLVE_FAILED, kith_f_text("name", seed),
+			 kith_f_text("why", why));
+	else
+		kith_log(d->host.log, RESOLVE, kith_f_text("name", seed),
+			 kith_f_number("addresses", (int64_t)count));
+}
+
+static void look_up(void *ctx, const char *host, uint16_t port, uint64_t ticket)
+{
+	struct kith_daemon *d = ctx;
+
+	if (d->resolver != NULL)
+		kith_resolver_ask(d->resolver, host, port, on_resolved, d, ticket);
+	else
+		on_resolved(d, ticket, NULL, 0,
+			    "this kithd cannot resolve names; use an IP address");
+}
+
+static void on_netlink(struct ev_loop *loop, ev_io *io, int events)
+{
+	(void)loop;
+	(void)events;
+	kith_netwatch_read(io->data);
+}
+
+void kith_addresses_start(struct kith_daemon *d)
+{
+	const struct kith_advertise_inputs in =
+		kith_addresses_inputs(d->conf, &d->listens, d->host.log);
+
+	d->seeder = kith_seeder_new(d->host.node, look_up, d);
+	d->host.netwatch = kith_netwatch_new(d->host.node, &in, d->seeder, on_change, d);
+	if (d->host.netwatch == NULL || kith_netwatch_fd(d->host.netwatch) < 0)
+		return;
+	ev_io_init(&d->netlink, on_netlink, kith_netwatch_fd(d->host.netwatch), EV_READ);
+	d->netlink.data = d->host.netwatch;
+	ev_io_start(d->host.loop, &d->netlink);
+}
+
+void kith_addresses_stop(struct kith_daemon *d)
+{
+	if (ev_is_active(&d->netlink))
+		ev_io_stop(d->host.loop, &d->netlink);
+	kith_netwatch_free(&d->host.netwatch);
+	kith_seeder_free(&d->seeder);
+}
+
+void kith_addresses_set_seeds(struct kith_daemon *d, const struct kith_seeds_list *list)
+{
+	const size_t skipped = kith_seeder_set(d->seeder, list);
+
+	if (skipped > 0)
+		kith_log(d->host.log, SEED_SKIPPED, kith_f_number("count", (int64_t)skipped));
+}

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: ISC */
+#include "host/identity.h"
+#include "files/epoch.h"
+#include "host/clock.h"
+#include <stdlib.h>
+#include <string.h>
+
+/* If the file and the state directory both have an identity, they must agree. */
+static enum kith_file_result find_identity(struct kith_idfile *id, const struct kith_state *state,
+					   const char *path, bool *is_installed,
+					   struct kith_report *r)
+{
+	uint8_t seed[KITH_KEY_LEN];
+	enum kith_file_result result = kith_state_identity_read(state, seed, r);
+	enum kith_file_result verdict = KITH_FILE_OK;
+
+	*is_installed = result == KITH_FILE_OK;
+	if (result != KITH_FILE_OK && result != KITH_FILE_ABSENT) {
+		verdict = result;
+	} else if (result == KITH_FILE_ABSENT && !id->has_identity) {
+		kith_report_add(
+			r, path, 0,
+			"the file needs an existing identity (admit --key), but %s has none; use "
+			"it on the host that made the key",
+			state->path);
+		verdict = KITH_FILE_BAD;
+	} else if (result == KITH_FILE_OK && id->has_identity &&
+		   memcmp(seed, id->identity, sizeof seed) != 0) {
+		kith_report_add(
+			r, path, 0,
+			"its identity is not the one in %s; choose another state directory with "
+			"--state, or install the file with kith join FILE",
+			state->path);
+		verdict = KITH_FILE_BAD;
+	} else if (result == KITH_FILE_OK) {
+		memcpy(id->identity, seed, sizeof seed);
+		id->has_identity = true;
+	}
+	explicit_bzero(seed, sizeof seed);
+	return verdict;
+}
+
+enum kith_file_result kith_identity_read(struct kith_idfile *id, const char *path,
+					 const struct kith_state *state, bool *is_installed,
+					 struct kith_report *r)
+{
+	const enum kith_file_result result = kith_idfile_read(path, id, r);
+
+	if (result == KITH_FILE_ABSENT)
+		kith_report_add(
+			r, path, 0,
+			"there is no identity file; install the one that kith admit printed: "
+			"kith join FILE (a new cluster: kith init NAME)");
+	if (result != KITH_FILE_OK)
+		return result;
+	if (id->has_ticket) {
+		kith_report_add(
+			r, path, 0,
+			"this is a ticket, not an identity file; install it with kith join FILE");
+		return KITH_FILE_BAD;
+	}
+	return find_identity(id, state, path, is_installed, r);
+}
+
+/* An installed identity had an epoch. Without it, old records of this member could be replayed. */
+enum kith_file_result kith_identity_epoch(uint32_t *epoch, const char *name,
+					  const struct kith_mid *mid,
+					  const struct kith_state *state, bool is_installed,
+					  struct kith_report *r, struct kith_report *hints)
+{
+	struct kith_report found = {0};
+	enum kith_file_result result = kith_epoch_read(state->path, mid, epoch, &found);
+	struct kith_report *to = result == KITH_FILE_OK ? hints : r;
+
+	if (found.count > 0)
+		kith_report_add(to, NULL, 0, "%.*s", (int)strlen(kith_report_text(&found)) - 1,
+				kith_report_text(&found));
+	kith_report_clear(&found);
+	if (result != KITH_FILE_ABSENT || !is_installed)
+		return result;
+	kith_report_add(r, state->path, 0,
+			"there is an identity but no epoch, so this directory is incomplete; "
+			"create a new identity (kith admit %s, then kith join FILE into an empty "
+			"state directory)",
+			name);
+	return KITH_FILE_BAD;
+}
+
+static void set_version(uint8_t version[3])
+{
+	const char *p = kith_version();
+
+	for (int i = 0; i < 3 && *p != '\0'; i++) {
+		char *end;
+
+		version[i] = (uint8_t)strtoul(p, &end, 10);
+		p = *end == '.' ? end + 1 : "";
+	}
+}
+
+void kith_identity_configure(struct kith_config *out, const struct kith_idfile *id, uint32_t epoch)
+{
+	set_version(out->version);
+	out->cluster = id->cluster;
+	memcpy(out->identity_seed, id->identity, sizeof out->identity_seed);
+	out->certificate = (struct kith_bytes){id->certificate, id->certificate_len};
+	memcpy(out->authorities, id->authorities, sizeof out->authorities);
+	out->authority_count = id->authority_count;
+	for (uint8_t i = 0; i < id->vouching_count; i++)
+		out->vouchings[i] =
+			(struct kith_bytes){id->vouchings[i].bytes, id->vouchings[i].len};
+	out->vouching_count = id->vouching_count;
+	memcpy(out->cluster_keys, id->cluster_keys, sizeof out->cluster_keys);
+	out->cluster_key_count = id->cluster_key_count;
+	out->epoch = epoch;
+	kith_clock_entropy(out->secret_seed, sizeof out->secret_seed);
+	kith_clock_entropy(out->choice_seed, sizeof out->choice_seed);
+}
+
+bool kith_identity_issuer(const struct kith_node *node, const uint8_t id[16],
+			  struct kith_authority *a)
+{
+	struct kith_authority each;
+	bool is_found = false;
+	uint32_t cursor = 0;
+
+	while ((!is_found || a->is_retired) && kith_node_authorities(node, &cursor, &each) == 1)
+		if (memcmp(each.id, id, sizeof(each.id)) == 0) {
+			*a = each;
+			is_found = true;
+		}
+	return is_found;
+}
+
+/* The next start needs the delegations that lead to the certificate's issuer. */
+static void copy_delegations(const struct kith_node *node, const struct kith_member *self,
+			     struct kith_idfile *id)
+{
+	struct kith_certificate cert;
+	struct kith_authority a;
+
+	if (kith_certificate_read(self->certificate.p, self->certificate.len, &cert) != 0)
+		return;
+	id->vouching_count = 0;
+	while (id->vouching_count < KITH_VOUCHINGS_MAX &&
+	       kith_identity_issuer(node, cert.issuer, &a) && !a.is_configured) {
+		memmove(&id->vouchings[1], &id->vouchings[0],
+			id->vouching_count * sizeof id->vouchings[0]);
+		memcpy(id->vouchings[0].bytes, a.vouching.p, a.vouching.len);
+		id->vouchings[0].len = a.vouching.len;
+		id->vouching_count++;
+		memcpy(cert.issuer, a.voucher, sizeof(cert.issuer));
+	}
+}
+
+enum kith_file_result kith_identity_store_certificate(const struct kith_node *node,
+						      const char *path, struct kith_report *r)
+{
+	struct kith_member self;
+	struct kith_idfile id;
+	enum kith_file_result result = kith_idfile_read(path, &id, r);
+
+	if (result != KITH_FILE_OK)
+		return result;
+	kith_node_self(node, &self);
+	memcpy(id.certificate, self.certificate.p, self.certificate.len);
+	id.certificate_len = self.certificate.len;
+	copy_delegations(node, &self, &id);
+	result = kith_idfile_write(path, 0, &id, r);
+	kith_idfile_wipe(&id);
+	return result;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: ISC */
+/* host/identity.h: reads a member's identity and epoch, and stores its renewed certificate. */
+#ifndef KITH_HOST_IDENTITY_H
+#define KITH_HOST_IDENTITY_H
+
+#include "files/state.h"
+#include <kith/kith.h>
+
+/* Reads an identity file, and takes the key from the state directory if it is installed there.
+ * Reports every failure in r. Wipe *id in any case. */
+enum kith_file_result kith_identity_read(struct kith_idfile *id, const char *path,
+					 const struct kith_state *state, bool *is_installed,
+					 struct kith_report *r);
+/* Reads the last epoch. KITH_FILE_ABSENT means a first start and is no failure. Damage to one of
+ * the two copies goes to `hints`. */
+enum kith_file_result kith_identity_epoch(uint32_t *epoch, const char *name,
+					  const struct kith_mid *mid,
+					  const struct kith_state *state, bool is_installed,
+					  struct kith_report *r, struct kith_report *hints);
+/* Sets the keys, certificate, epoch, version and random seeds. *out borrows from *id. */
+void kith_identity_configure(struct kith_config *out, const struct kith_idfile *id, uint32_t epoch);
+/* Finds an authority, by a valid delegation if it has one. Returns false if it is unknown. */
+bool kith_identity_issuer(const struct kith_node *node, const uint8_t id[16],
+			  struct kith_authority *a);
+/* Writes the node's current certificate into its identity file. */
+enum kith_file_result kith_identity_store_certificate(const struct kith_node *node,
+						      const char *path, struct kith_report *r);
+
+#endif

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: ISC
+#
+# The I/O that kithd and the agent of libkith share. Link it before libkith_files.la.
+
+noinst_LTLIBRARIES += libkith_host.la
+libkith_host_la_SOURCES = \
+	%D%/advertise.c \
+	%D%/advertise.h \
+	%D%/clock.c \
+	%D%/clock.h \
+	%D%/icmp.c \
+	%D%/icmp.h \
+	%D%/identity.c \
+	%D%/identity.h \
+	%D%/netwatch.c \
+	%D%/netwatch.h \
+	%D%/route.c \
+	%D%/route.h \
+	%D%/saver.c \
+	%D%/saver.h \
+	%D%/seeds.c \
+	%D%/seeds.h \
+	%D%/snapshot.c \
+	%D%/snapshot.h \
+	%D%/sockaddr.c \
+	%D%/sockaddr.h \
+	%D%/sockets.c \
+	%D%/sockets.h \
+	%D%/tcp.c \
+	%D%/tcp.h \
+	%D%/thread.c \
+	%D%/thread.h
+
+EXTRA_DIST += %D%/README.md

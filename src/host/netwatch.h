@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * host/netwatch.h: keeps the advertised addresses current while a node runs.
+ *
+ * A netlink message, a new seed or a member event makes the choice (host/advertise.h) stale.
+ * It is then made again, at most four times a second. Without netlink it is made every second.
+ */
+#ifndef KITH_HOST_NETWATCH_H
+#define KITH_HOST_NETWATCH_H
+
+#include "host/advertise.h"
+#include "host/seeds.h"
+
+/* Reports new advertised addresses. */
+typedef void (*kith_readdressed_f)(void *ctx, const struct kith_advertised *now,
+				   const struct kith_addr *was);
+
+/* Copies *inputs, and borrows the rest. on_change may be NULL. Returns NULL without memory. */
+struct kith_netwatch *kith_netwatch_new(struct kith_node *node,
+					const struct kith_advertise_inputs *inputs,
+					struct kith_seeder *seeder, kith_readdressed_f on_change,
+					void *ctx);
+void kith_netwatch_free(struct kith_netwatch **w);
+/* Returns the netlink socket, or -1. Call kith_netwatch_read() when it is readable. */
+int kith_netwatch_fd(const struct kith_netwatch *w);
+void kith_netwatch_read(struct kith_netwatch *w);
+/* Runs the timers of the watcher and of its seeder. Call it in every turn of the loop. */
+void kith_netwatch_tick(struct kith_netwatch *w);
+kith_us kith_netwatch_deadline(const struct kith_netwatch *w);
+/* Makes the choice now. */
+void kith_netwatch_choose(struct kith_netwatch *w);
+/* The seeds or the members changed. */
+void kith_netwatch_touch(struct kith_netwatch *w);
+/* A connection with `peer` is about to carry the member record. A host that knows no live member
+ * chooses at once, so that the cluster never learns a provisional address. w may be NULL. */
+void kith_netwatch_connected(struct kith_netwatch *w, const struct kith_addr *peer);
+
+#endif

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: ISC */
+#include "host/snapshot.h"
+#include "base/time.h"
+#include "host/clock.h"
+#include <string.h>
+
+/* A burst of changes is one write, and the gap between writes doubles while changes go on.
+ * An idle node writes a time mark, which bounds the apparent age of its state after a crash. */
+static const kith_us delay_us = KITH_SECOND, gap_max_us = 60 * KITH_SECOND,
+		     idle_us = 300 * KITH_SECOND;
+
+enum {
+	SLACK_BYTES = 64 * 1024, /* a small file is not worth a rewrite */
+	SLICE_ENTRIES = 256
+};
+
+static void begin(struct kith_snapshot *s, bool is_whole)
+{
+	kith_kept_batch_free(&s->batch);
+	s->is_whole = is_whole;
+	if (is_whole)
+		kith_node_keep_all(s->node);
+}
+
+/* Passes the batch to the saver. If entries were lost, the next save rewrites the file. */
+static void end(struct kith_snapshot *s, bool is_lost)
+{
+	struct kith_kept_batch *b = &s->batch;
+	const size_t len = b->len;
+
+	s->is_saving = false;
+	/* The write before this one may have failed meanwhile. */
+	s->is_lost = is_lost || (s->is_lost && !s->is_whole);
+	if (s->is_lost || len == 0) {
+		kith_kept_batch_free(b);
+		return;
+	}
+	s->size = s->is_whole ? len : s->size + len;
+	s->live = s->is_whole ? len : s->live;
+	s->saved = kith_clock_now();
+	kith_saver_kept(s->saver, b, s->is_whole, ++s->ticket);
+}
+
+/* Starts or continues a save. Returns false if more entries remain. */
+static bool save_some(struct kith_snapshot *s, uint32_t most)
+{
+	struct kith_bytes entry;
+
+	if (!s->is_saving)
+		begin(s, s->is_lost);
+	s->is_saving = true;
+	for (; most > 0; most--) {
+		const bool is_any = kith_node_keep(s->node, &entry);
+
+		if (!is_any && !s->is_whole && s->size + s->batch.len > 2 * s->live + SLACK_BYTES) {
+			begin(s, true);
+		} else if (!is_any || !kith_kept_add(&s->batch, entry)) {
+			end(s, is_any);
+			return true;
+		}
+	}
+	return false;
+}
+
+uint64_t kith_snapshot_save(struct kith_snapshot *s)
+{
+	const uint64_t before = s->ticket;
+
+	while (!save_some(s, UINT32_MAX))
+		continue;
+	return s->ticket > before ? s->ticket : 0;
+}
+
+void kith_snapshot_step(struct kith_snapshot *s)
+{
+	const kith_us now = kith_clock_now();
+
+	if (!s->is_saving)
+		s->gap = now - s->saved >= idle_us ? delay_us : kith_us_min(2 * s->gap, gap_max_us);
+	s->due = now;
+	if (save_some(s, SLICE_ENTRIES))
+		s->due = kith_clock_now() + (s->is_lost ? gap_max_us : idle_us);
+}
+
+void kith_snapshot_changed(struct kith_snapshot *s)
+{
+	s->due = kith_us_min(s->due, kith_us_max(s->saved + s->gap, kith_clock_now() + delay_us));
+}
+
+struct restored {
+	uint32_t refused, untrusted;
+	size_t live;
+};
+
+/* Loads the entries, newest first. An entry that may depend on another one stays in the log.
+ * Returns whether another pass could load more. */
+static bool restore_pass(struct kith_node *node, struct restored *s, struct kith_kept_log *log)
+{
+	struct kith_bytes *waiting = log->entries + log->count;
+	bool is_any_taken = false;
+
+	if (log->count == 0)
+		return false;
+	s->untrusted = 0;
+	for (size_t i = log->count; i-- > 0;) {
+		struct kith_bytes entry = log->entries[i];
+		int error = kith_node_restore(node, kith_clock_now(), entry);
+
+		if (error == 0)
+			s->live += KITH_KEPT_FRAME + entry.len;
+		else if (error == KITH_ECERT || error == KITH_ENOTFOUND)
+			*--waiting = entry;
+		else if (error != KITH_EREPLAY && error != KITH_EEXPIRED && error != KITH_EREVOKED)
+			s->refused++;
+		s->untrusted += error == KITH_ECERT ? 1 : 0;
+		is_any_taken = is_any_taken || error == 0;
+	}
+	log->count = (size_t)(log->entries + log->count - waiting);
+	memmove(log->entries, waiting, log->count * sizeof *waiting);
+	return is_any_taken && log->count > 0;
+}
+
+uint32_t kith_snapshot_restore(struct kith_snapshot *s, struct kith_node *node,
+			       struct kith_saver *saver, const struct kith_state *state,
+			       struct kith_report *r)
+{
+	struct restored restored = {0};
+	struct kith_kept_log log;
+	char path[KITH_PATH_MAX];
+
+	*s = (struct kith_snapshot){.node = node, .saver = saver, .gap = delay_us};
+	kith_state_path(state, KITH_STATE_KEPT, path);
+	/* Nothing can be appended to a damaged or missing file. */
+	s->is_lost = kith_kept_read(path, KITH_KEPT_NODE, &log, r) != KITH_FILE_OK;
+	while (restore_pass(node, &restored, &log))
+		continue;
+	s->size = log.len;
+	s->live = restored.live;
+	s->saved = kith_clock_now() - idle_us;
+	s->due = kith_clock_now() + idle_us;
+	kith_kept_log_free(&log);
+	return restored.refused + restored.untrusted;
+}

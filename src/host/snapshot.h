@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * host/snapshot.h: restores a node's members and services, and decides when to save them.
+ *
+ * Changes are appended to the file `kept`, which is rewritten when half of it is obsolete.
+ * The saver's thread does the writing.
+ */
+#ifndef KITH_HOST_SNAPSHOT_H
+#define KITH_HOST_SNAPSHOT_H
+
+#include "files/state.h"
+#include "host/saver.h"
+#include <kith/kith.h>
+
+struct kith_snapshot {
+	struct kith_node *node;	  /* borrowed */
+	struct kith_saver *saver; /* borrowed */
+	kith_us due;		  /* when to call kith_snapshot_step() */
+	bool is_lost;		  /* set it after a failed write, to rewrite the file */
+
+	size_t size, live;  /* bytes in the file; bytes that were current at its last rewrite */
+	kith_us saved, gap; /* the last write; the least time until the next */
+	struct kith_kept_batch batch; /* owned; the save in progress */
+	bool is_saving, is_whole;     /* a whole save replaces the file */
+	uint64_t ticket;	      /* of the last save */
+};
+
+/* Initialises *s and loads the file into a node that has not started. Reports damage in r. Returns
+ * the number of entries that the node refused. */
+uint32_t kith_snapshot_restore(struct kith_snapshot *s, struct kith_node *node,
+			       struct kith_saver *saver, const struct kith_state *state,
+			       struct kith_report *r);
+/* Schedules a save: in a second, or up to a minute after the last one. */
+void kith_snapshot_changed(struct kith_snapshot *s);
+/* Does about a millisecond of the save that is due. */
+void kith_snapshot_step(struct kith_snapshot *s);
+/* Passes all changes to the saver. Returns the job's token; 0 without changes or memory. */
+uint64_t kith_snapshot_save(struct kith_snapshot *s);
+
+#endif

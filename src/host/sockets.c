@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: ISC */
+#include "host/sockets.h"
+#include "base/addr.h"
+#include "host/sockaddr.h"
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <unistd.h>
+
+enum {
+	BACKLOG = 256,		  /* as many unauthenticated connections as the node holds */
+	FREE_PORT_TRIES = 32,	  /* the port UDP got may be taken for TCP */
+	RECEIVE_BUFFER = 4 << 20, /* holds a burst while the process is not scheduled */
+	SEND_BUFFER = 1 << 20,
+	SEGMENT = 1280 - 40 - 20, /* headers of IPv6 and TCP; the kernel takes off TCP's options */
+};
+
+bool kith_socket_set(int fd, int level, int name, int value)
+{
+	return setsockopt(fd, level, name, &value, sizeof value) == 0;
+}
+
+static int open_socket(const struct kith_addr *a, int type)
+{
+	struct sockaddr_storage s;
+	socklen_t len = kith_sockaddr_write(a, &s);
+	int fd = socket(s.ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	int error;
+
+	if (fd < 0)
+		return -1;
+	if ((a->family == 6 && !kith_socket_set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1)) ||
+	    (type == SOCK_STREAM && !kith_socket_set(fd, SOL_SOCKET, SO_REUSEADDR, 1)) ||
+	    bind(fd, (struct sockaddr *)&s, len) != 0) {
+		error = errno;
+		close(fd);
+		errno = error;
+		return -1;
+	}
+	return fd;
+}
+
+/* Gossip fits every IPv6 path. An IPv4 path below 1260 bytes must be able to fragment it. */
+bool kith_socket_gossip_options(int fd, const struct kith_addr *a)
+{
+	if (a->family == 4)
+		return kith_socket_set(fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT) &&
+		       kith_socket_set(fd, IPPROTO_IP, IP_RECVERR, 1);
+	return kith_socket_set(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_DO) &&
+	       kith_socket_set(fd, IPPROTO_IPV6, IPV6_RECVERR, 1);
+}
+
+void kith_tcp_short_segments(int fd)
+{
+	(void)kith_socket_set(fd, IPPROTO_TCP, TCP_MAXSEG, SEGMENT);
+}
+
+int kith_listen_tcp(const struct kith_addr *a)
+{
+	int fd = open_socket(a, SOCK_STREAM), error;
+
+	if (fd < 0)
+		return -1;
+	kith_tcp_short_segments(fd);
+	if (listen(fd, BACKLOG) != 0) {
+		error = errno;
+		close(fd);
+		errno = error;
+		return -1;
+	}
+	return fd;
+}
+
+/* The kernel may grant smaller buffers. */
+static bool set_udp_options(int fd, const struct kith_addr *a, kith_udp_options_f options)
+{
+	(void)kith_socket_set(fd, SOL_SOCKET, SO_RCVBUF, RECEIVE_BUFFER);
+	(void)kith_socket_set(fd, SOL_SOCKET, SO_SNDBUF, SEND_BUFFER);
+	return options(fd, a);
+}
+
+static int open_udp(const struct kith_addr *a, kith_udp_options_f options)
+{
+	int fd = open_socket(a, SOCK_DGRAM), error;
+
+	if (fd >= 0 && !set_udp_options(fd, a, options)) {
+		error = errno;
+		close(fd);
+		errno = error;
+		return -1;
+	}
+	return fd;
+}
+
+static bool open_single(struct kith_listen *l, const struct kith_addr *a)
+{
+	l->udp = -1;
+	l->tcp = kith_listen_tcp(a);
+	if (l->tcp >= 0)
+		l->addr = kith_sockaddr_local(l->tcp);
+	return l->tcp >= 0;
+}
+
+/* Both sockets on one port; with port 0 the next free one that both can have. */
+static bool open_pair(struct kith_listen *l, struct kith_addr a, kith_udp_options_f options)
+{
+	if (options == NULL)
+		return open_single(l, &a);
+	for (int i = 0; i < FREE_PORT_TRIES; i++) {
+		l->udp = open_udp(&a, options);
+		if (l->udp < 0)
+			return false;
+		l->addr = kith_sockaddr_local(l->udp);
+		l->tcp = kith_listen_tcp(&l->addr);
+		if (l->tcp >= 0)
+			return true;
+		close(l->udp);
+		if (a.port != 0 || errno != EADDRINUSE)
+			return false;
+	}
+	return false;
+}
+
+static bool has_no_family(int error)
+{
+	return error == EAFNOSUPPORT || error == EADDRNOTAVAIL || error == EPROTONOSUPPORT;
+}
+
+static void close_pair(struct kith_listen *l)
+{
+	if (l->udp >= 0)
+		close(l->udp);
+	if (l->tcp >= 0)
+		close(l->tcp);
+}
+
+/* [::]: IPv4 too, at the same port; one of the two is enough. A free port of the one family may be
+ * taken in the other. */
+static int open_both(struct kith_listens *l, struct kith_addr v6, kith_udp_options_f options,
+		     const char **missing)
+{
+	static const uint8_t any[4];
+	struct kith_listen *six = &l->all[l->count], *four = six + 1;
+	int error = 0;
+
+	for (int i = 0; i < FREE_PORT_TRIES; i++) {
+		if (!open_pair(six, v6, options)) {
+			if (!has_no_family(errno))
+				return errno;
+			*missing = "IPv6";
+			if (!open_pair(six, kith_addr_make(4, any, v6.port), options))
+				return errno;
+			l->count++;
+			return 0;
+		}
+		if (open_pair(four, kith_addr_make(4, any, six->addr.port), options)) {
+			l->count += 2;
+			return 0;
+		}
+		error = errno;
+		if (has_no_family(error)) {
+			*missing = "IPv4";
+			l->count++;
+			return 0;
+		}
+		close_pair(six);
+		if (v6.port != 0 || error != EADDRINUSE)
+			return error;
+	}
+	return error;
+}
+
+int kith_listens_add(struct kith_listens *l, struct kith_addr a, kith_udp_options_f options,
+		     const char **missing)
+{
+	*missing = NULL;
+	if (a.family == 6 && kith_addr_is_unspecified(&a))
+		return open_both(l, a, options, missing);
+	if (!open_pair(&l->all[l->count], a, options))
+		return errno;
+	l->count++;
+	return 0;
+}
+
+const char *kith_listen_cure(int error)
+{
+	if (error == EADDRINUSE)
+		return "; another program has the port, perhaps another kithd (ss -lunp, ss -ltnp)";
+	if (error == EADDRNOTAVAIL)
+		return "; this host has no such address (ip addr)";
+	if (error == EACCES || error == EPERM)
+		return "; ports below 1024 need privileges: use a higher one";
+	return "";
+}
+
+void kith_listens_close(struct kith_listens *l)
+{
+	for (size_t i = 0; i < l->count; i++)
+		close_pair(&l->all[i]);
+	l->count = 0;
+}
+
+/* Loopback reaches loopback only, and a socket bound to one address sends from there. */
+size_t kith_listens_source(const struct kith_listens *l, const struct kith_addr *to)
+{
+	size_t fallback = l->count;
+
+	for (size_t i = 0; i < l->count; i++) {
+		const struct kith_addr *local = &l->all[i].addr;
+
+		if (local->family != to->family)
+			continue;
+		if (kith_addr_is_loopback(local) == kith_addr_is_loopback(to) ||
+		    kith_addr_is_unspecified(local))
+			return i;
+		if (fallback == l->count)
+			fallback = i;
+	}
+	return fallback;
+}

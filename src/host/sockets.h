@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: ISC */
+/* host/sockets.h: opens a UDP socket and a TCP listener on one port. No socket blocks. */
+#ifndef KITH_HOST_SOCKETS_H
+#define KITH_HOST_SOCKETS_H
+
+#include <kith/types.h>
+#include <stdbool.h>
+
+enum { KITH_LISTENS_MAX = 4 }; /* configured addresses; [::] opens two */
+
+struct kith_listen {
+	struct kith_addr addr; /* as bound, with its port */
+	int udp, tcp;	       /* owned */
+};
+
+struct kith_listens {
+	struct kith_listen all[2 * KITH_LISTENS_MAX];
+	size_t count;
+};
+
+/* Prepares a UDP socket for its protocol. Returns false with errno. */
+typedef bool (*kith_udp_options_f)(int fd, const struct kith_addr *a);
+bool kith_socket_gossip_options(int fd, const struct kith_addr *a);
+bool kith_socket_set(int fd, int level, int name, int value);
+
+/* Adds the sockets of one address; only TCP if options is NULL. [::] also opens 0.0.0.0, and
+ * *missing names a family that this host lacks, or is NULL. Returns 0 or an errno value. */
+int kith_listens_add(struct kith_listens *l, struct kith_addr a, kith_udp_options_f options,
+		     const char **missing);
+/* Returns "; " and advice for that errno value, or "". */
+const char *kith_listen_cure(int error);
+void kith_listens_close(struct kith_listens *l);
+/* Returns the index of the socket that sends to `to`, or l->count if its family has none. */
+size_t kith_listens_source(const struct kith_listens *l, const struct kith_addr *to);
+
+/* Limits TCP packets to 1280 bytes, like datagrams, so that an MTU black hole does no harm. */
+void kith_tcp_short_segments(int fd);
+/* Returns a TCP listener with short segments, or -1 with errno. */
+int kith_listen_tcp(const struct kith_addr *a);
+
+#endif
