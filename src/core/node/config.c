@@ -29,6 +29,32 @@ void kith_config_init(struct kith_config *c, enum kith_profile profile)
 	c->max_members = KITH_MEMBERS_DEFAULT;
 }
 
+int kith_config_complete(struct kith_config *out, const struct kith_config *given)
+{
+	/* Only whole fields are copied. Add a row for each field that is appended. */
+	static const size_t ends[] = {
+		offsetof(struct kith_config, tags),
+		offsetof(struct kith_config, version),
+		offsetof(struct kith_config, profile),
+		offsetof(struct kith_config, timing),
+		offsetof(struct kith_config, reap_after),
+		offsetof(struct kith_config, max_members),
+		offsetof(struct kith_config, trace),
+		sizeof(struct kith_config),
+	};
+	size_t len = 0;
+
+	for (size_t i = 0; i < sizeof ends / sizeof *ends && ends[i] <= given->size; i++)
+		len = ends[i];
+	if (len == 0 || given->size > sizeof *out)
+		return KITH_EINVAL;
+	kith_config_init(out,
+			 len > offsetof(struct kith_config, profile) ? given->profile : KITH_PROFILE_LAN);
+	memcpy(out, given, len);
+	out->size = sizeof *out;
+	return 0;
+}
+
 static bool is_within(kith_us v, kith_us lo, kith_us hi)
 {
 	return v >= lo && v <= hi;

@@ -91,6 +91,7 @@ static int create(struct kith_node **out, const struct kith_config *c, kith_us n
 
 int kith_node_new(struct kith_node **n, const struct kith_config *c, kith_us now, int64_t unix_ms)
 {
+	struct kith_config whole;
 	int r;
 
 	if (n == NULL || c == NULL || now < 0 || now == KITH_NEVER || unix_ms < 0 ||
@@ -98,8 +99,13 @@ int kith_node_new(struct kith_node **n, const struct kith_config *c, kith_us now
 		return KITH_EINVAL;
 	r = kith_seal_init();
 	if (r == 0)
-		r = kith_config_check(c);
-	return r != 0 ? r : create(n, c, now, unix_ms);
+		r = kith_config_complete(&whole, c);
+	if (r == 0)
+		r = kith_config_check(&whole);
+	if (r == 0)
+		r = create(n, &whole, now, unix_ms);
+	kith_wipe(&whole, sizeof(whole));
+	return r;
 }
 
 void kith_node_free(struct kith_node **np)
