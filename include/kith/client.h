@@ -58,6 +58,30 @@ struct kith_client_member {
 	const char *const *addrs; /* with the port of gossip */
 	const struct kith_client_pair *tags;
 	bool is_self;
+	bool is_quarantined;      /* it flaps: do not rely on it, whatever its status */
+};
+
+/* Changes of a member. Columns: name, text. */
+#define KITH_CLIENT_CHANGES(X) \
+	X(ADDED, added)             /* it is new to this client, in any status but left */ \
+	X(STATUS, status)           /* its status changed */ \
+	X(QUARANTINED, quarantined) /* its status changes are not reported until RELEASED */ \
+	X(RELEASED, released) \
+	X(UPDATED, updated)         /* its name, zone, addresses or tags changed */ \
+	X(REMOVED, removed)         /* it left, or kithd forgot it */
+enum kith_client_change {
+#define X(upper, lower) KITH_CLIENT_##upper,
+	KITH_CLIENT_CHANGES(X)
+#undef X
+	KITH_CLIENT_CHANGE_COUNT
+};
+
+/* The client owns it until the next kith_client_next_event(). */
+struct kith_client_event {
+	enum kith_client_change change;
+	const struct kith_client_member *member; /* its new state, or its last if kithd forgot it */
+	const struct kith_client_member *before; /* ADDED: NULL */
+	bool is_live, was_live;                  /* alive, suspect or restarting, and not quarantined */
 };
 
 struct kith_client_answer {
@@ -76,6 +100,11 @@ KITH_API KITH_MUST_USE int kith_client_new(struct kith_client **c, const char *s
 KITH_API void kith_client_free(struct kith_client **c);
 /* Why the last call failed, and what helps: a sentence for the log; "" if it did not. */
 KITH_API const char *kith_client_why(const struct kith_client *c);
+/* Constant strings, never NULL: an error's message; "alive", "passing", "added"; "?" for other values. */
+KITH_API const char *kith_client_strerror(int error);
+KITH_API const char *kith_client_status_name(enum kith_status status);
+KITH_API const char *kith_client_health_name(enum kith_service_health health);
+KITH_API const char *kith_client_change_name(enum kith_client_change change);
 
 /* The instances of a service that may be used, by name and host. In `name` * and ? stand for any text and
  * any character; NULL: all services. KITH_EUNREACHABLE, KITH_ETIMEOUT: no answer, and none is kept. */
@@ -94,6 +123,12 @@ KITH_API KITH_MUST_USE int kith_client_members(struct kith_client *c, int timeou
 /* Waits until the answer about these services, or with NULL about the members, may be another one than that
  * given last: 1, ask again; 0: not within the time. A kithd that restarts is waited for. KITH_ENOMEM. */
 KITH_API KITH_MUST_USE int kith_client_wait(struct kith_client *c, const char *name, int timeout_ms);
+/* Returns 1 and the next change of a member, or 0 if there is none within wait_ms. The first events add
+ * the current members. Reading the members may take timeout_ms more. KITH_EUNREACHABLE, KITH_ETIMEOUT: that
+ * failed; nothing is lost, and the next call waits for kithd. KITH_EINVAL: the socket path is too long.
+ * KITH_EREFUSED, KITH_EMALFORMED, KITH_ETOOBIG: no usable answer. KITH_ENOMEM. */
+KITH_API KITH_MUST_USE int kith_client_next_event(struct kith_client *c, int wait_ms, int timeout_ms,
+						  const struct kith_client_event **event);
 /* A descriptor to poll for POLLIN, with others: when it is readable, kith_client_wait() with no time tells
  * what for. Ask for it before each poll, since it may be another one. Negative errors, which poll() skips:
  * KITH_EUNREACHABLE, KITH_ETIMEOUT: try again after a moment. */

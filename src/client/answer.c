@@ -155,6 +155,16 @@ static const char *const statuses[] = {
 #undef X
 };
 
+const char *kith_client_health_name(enum kith_service_health health)
+{
+	return (unsigned)health < KITH_SERVICE_HEALTH_COUNT ? healths[health] : "?";
+}
+
+const char *kith_client_status_name(enum kith_status status)
+{
+	return (unsigned)status < KITH_STATUS_COUNT ? statuses[status] : "?";
+}
+
 static void read_service(struct kith_client_told *t, struct kith_value from, struct kith_client_service *s)
 {
 	int64_t rtt_us;
@@ -186,6 +196,7 @@ static void read_member(struct kith_client_told *t, struct kith_value from, stru
 	m->addrs = texts_of(t, from, "addrs");
 	m->tags = pairs_of(t, from, "tags");
 	m->is_self = kith_reply_bool(from, "self", false);
+	m->is_quarantined = kith_reply_uint(from, "quarantined_ms", UINT64_MAX) != UINT64_MAX;
 }
 
 int kith_told_add(struct kith_client_told *t, struct kith_value reply)

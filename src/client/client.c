@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "client/client.h"
 
+#include "base/err.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,6 +45,7 @@ void kith_client_free(struct kith_client **c)
 	disconnect(*c);
 	kith_client_offers_free(*c);
 	kith_client_kept_free(*c);
+	kith_member_diff_free(&(*c)->diff);
 	free((*c)->socket);
 	free(*c);
 	*c = NULL;
@@ -68,6 +71,11 @@ int64_t kith_client_until(int timeout_ms)
 const char *kith_client_why(const struct kith_client *c)
 {
 	return c->why;
+}
+
+const char *kith_client_strerror(int error)
+{
+	return kith_err_text(error);
 }
 
 /* Codes of kithd's errors (query/codec/calls.h) that are errors of ours. */

@@ -16,6 +16,7 @@
 
 #include "base/rendezvous.h"
 #include "client/answer.h"
+#include "client/diff.h"
 #include "client/exchange.h"
 
 #include <sys/types.h>
@@ -23,6 +24,9 @@
 enum {
 	KITH_KEPT_MAX = 64 /* answers kept; a program asks for a handful of services by name */
 };
+
+/* The name of the query for all members, including those that left. */
+#define KITH_CLIENT_ALL_MEMBERS "all"
 
 /* The last good answer to one question. */
 struct kith_client_kept {
@@ -57,6 +61,7 @@ struct kith_client {
 	struct kith_reply news; /* on its way */
 	uint64_t seen;      /* index of the last change that was told; 0: none yet */
 	bool is_lost;       /* the last question had no answer, and kithd was not heard since */
+	struct kith_member_diff diff;
 
 	struct kith_exchange session;
 	struct kith_reply late; /* the last answer there, or what there is of it */
@@ -78,6 +83,8 @@ void kith_client_age(struct kith_client *c, const char *name, uint64_t index);
 struct kith_client_kept *kith_client_find(struct kith_client *c, enum kith_answer_kind kind,
 					  const char *name);
 void kith_client_kept_free(struct kith_client *c);
+/* Reads all members into c->diff. The cache keeps only the index of that answer. */
+int kith_client_read_diff(struct kith_client *c, int timeout_ms);
 
 /* report.c: returns true if the instance has the mark of base/external.h. */
 bool kith_client_is_external(const struct kith_client_service *s);

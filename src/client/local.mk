@@ -18,6 +18,8 @@ libkith_client_la_SOURCES = \
 	%D%/answer.h \
 	%D%/client.c \
 	%D%/client.h \
+	%D%/diff.c \
+	%D%/diff.h \
 	%D%/look.c \
 	%D%/offer.c \
 	%D%/report.c \

@@ -83,6 +83,8 @@ static int ask_page(struct kith_exchange *x, enum kith_answer_kind kind, const c
 	kith_request_begin(&w, &body);
 	if (kind != KITH_ANSWER_MEMBERS)
 		kith_write_key_text(&w, "name", name);
+	else if (strcmp(name, KITH_CLIENT_ALL_MEMBERS) == 0)
+		kith_write_key_bool(&w, "all", true);
 	if (*after != NULL)
 		kith_write_key_text(&w, "after", *after);
 	kith_write_end(&w);
@@ -134,30 +136,52 @@ static int ask(struct kith_client *c, const char *name, struct kith_client_kept 
 	return rc;
 }
 
+/* Asks, and caches a good answer. */
+static int refresh(struct kith_client *c, enum kith_answer_kind kind, const char *name, int64_t deadline_ms,
+		   struct kith_client_kept **k)
+{
+	struct kith_client_kept new = {.told = {.kind = kind}};
+	int rc = ask(c, name, &new, deadline_ms);
+
+	if (rc == 0 && (new.name = strdup(name)) == NULL)
+		rc = KITH_ENOMEM;
+	if (rc != 0) {
+		kith_client_lose(c);
+		forget(&new);
+		return rc;
+	}
+	*k = place_for(c, kind, name);
+	**k = new;
+	c->is_lost = false;
+	return 0;
+}
+
+int kith_client_read_diff(struct kith_client *c, int timeout_ms)
+{
+	const int64_t deadline_ms = kith_client_until(timeout_ms);
+	struct kith_client_kept *k;
+	const int rc = refresh(c, KITH_ANSWER_MEMBERS, KITH_CLIENT_ALL_MEMBERS, deadline_ms, &k);
+
+	if (rc != 0)
+		return rc;
+	k->used = ++c->uses;
+	kith_member_diff_advance(&c->diff, &k->told);
+	return 0;
+}
+
 /* Asks, and else gives what is kept. */
 static int look(struct kith_client *c, enum kith_answer_kind kind, const char *name, int timeout_ms,
 		const struct kith_client_answer **answer)
 {
 	const int64_t deadline_ms = kith_client_until(timeout_ms);
-	struct kith_client_kept new = {.told = {.kind = kind}}, *k;
+	struct kith_client_kept *k;
 	int rc;
 
 	kith_client_enter(c);
 	kith_client_offer_all(c, deadline_ms);
-	rc = ask(c, name, &new, deadline_ms);
-	if (rc == 0 && (new.name = strdup(name)) == NULL)
-		rc = KITH_ENOMEM;
-	if (rc == 0) {
-		k = place_for(c, kind, name);
-		*k = new;
-		c->is_lost = false;
-	} else {
-		kith_client_lose(c);
-		forget(&new);
-		k = kith_client_find(c, kind, name);
-		if (k == NULL || rc == KITH_ENOTFOUND)
-			return rc;
-	}
+	rc = refresh(c, kind, name, deadline_ms, &k);
+	if (rc != 0 && ((k = kith_client_find(c, kind, name)) == NULL || rc == KITH_ENOTFOUND))
+		return rc;
 	k->used = ++c->uses;
 	k->told.answer.is_kept = rc != 0;
 	k->told.answer.age_ms = k->age_ms + kith_now_ms() - k->told_ms;

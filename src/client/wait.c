@@ -20,16 +20,23 @@ static void take_change(struct kith_client *c, struct kith_reply *r, struct kith
 static void take_news(struct kith_client *c)
 {
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(c->news.root, "changes"));
+	struct kith_client_kept *all = kith_client_find(c, KITH_ANSWER_MEMBERS, KITH_CLIENT_ALL_MEMBERS);
+	uint64_t last_listed = 0;
 	struct kith_value change;
 
-	while (kith_value_next(&walk, &change))
+	while (kith_value_next(&walk, &change)) {
 		take_change(c, &c->news, change);
+		last_listed = kith_reply_uint(change, "index", 0);
+	}
 	if (kith_reply_bool(c->news.root, "lost", false))
 		kith_client_age(c, NULL, UINT64_MAX);
 	c->seen = kith_reply_uint(c->news.root, "index", 0);
 	/* A list depends on several services, and on reloads, which only move the index. */
 	for (struct kith_client_kept *k = c->kept; k < c->kept + c->kept_count; k++)
 		k->is_old |= k->told.kind == KITH_ANSWER_FAILOVER && c->seen > k->index;
+	/* A change of the local or a quarantined member moves the index, but is not listed. */
+	if (all != NULL && c->seen > all->index && c->seen > last_listed)
+		all->is_old = true;
 }
 
 /* Changes are told from the oldest answer that is kept on. */
@@ -123,13 +130,11 @@ static void pause_until(int64_t deadline_ms)
 
 /* --- calls ----------------------------------------------------------------------------------- */
 
-static int wait_for(struct kith_client *c, enum kith_answer_kind kind, const char *name, int timeout_ms)
+static int wait_for(struct kith_client *c, enum kith_answer_kind kind, const char *name,
+		    int64_t deadline_ms)
 {
-	const int64_t deadline_ms = kith_client_until(timeout_ms);
-
-	kith_client_enter(c);
 	for (;;) {
-		const struct kith_client_kept *k = kith_client_find(c, kind, name != NULL ? name : "");
+		const struct kith_client_kept *k = kith_client_find(c, kind, name);
 		const bool is_due = k == NULL || k->is_old;
 		int rc;
 
@@ -148,12 +153,38 @@ static int wait_for(struct kith_client *c, enum kith_answer_kind kind, const cha
 
 int kith_client_wait(struct kith_client *c, const char *name, int timeout_ms)
 {
-	return wait_for(c, name != NULL ? KITH_ANSWER_SERVICES : KITH_ANSWER_MEMBERS, name, timeout_ms);
+	const enum kith_answer_kind kind = name != NULL ? KITH_ANSWER_SERVICES : KITH_ANSWER_MEMBERS;
+
+	kith_client_enter(c);
+	return wait_for(c, kind, name != NULL ? name : "", kith_client_until(timeout_ms));
+}
+
+int kith_client_next_event(struct kith_client *c, int wait_ms, int timeout_ms,
+			   const struct kith_client_event **event)
+{
+	const int64_t deadline_ms = kith_client_until(wait_ms);
+
+	kith_client_enter(c);
+	*event = kith_member_diff_next(&c->diff);
+	while (*event == NULL) {
+		int rc = wait_for(c, KITH_ANSWER_MEMBERS, KITH_CLIENT_ALL_MEMBERS, deadline_ms);
+
+		if (rc <= 0)
+			return rc;
+		rc = kith_client_read_diff(c, timeout_ms);
+		if (rc != 0)
+			return rc;
+		*event = kith_member_diff_next(&c->diff);
+		if (kith_now_ms() >= deadline_ms)
+			break;
+	}
+	return *event != NULL;
 }
 
 int kith_client_failover_wait(struct kith_client *c, const char *name, int timeout_ms)
 {
-	return wait_for(c, KITH_ANSWER_FAILOVER, name, timeout_ms);
+	kith_client_enter(c);
+	return wait_for(c, KITH_ANSWER_FAILOVER, name != NULL ? name : "", kith_client_until(timeout_ms));
 }
 
 int kith_client_fd(struct kith_client *c, int timeout_ms)

@@ -14,6 +14,12 @@ for one in a b c; do
 	until_true sees $one alive b && until_true sees $one alive c
 done
 listen_b=$(addr b)
+. "$top_srcdir/tests/support/example.sh"
+client=${top_builddir:?}/.libs/libkith-client.so
+[ -f "$client" ] || client=${client%.so}.a
+compiles c "${CC:-cc}" "$top_srcdir/contrib/examples/peers.c" "$client" "$tmp/peers"
+KITH_SOCKET=$tmp/a.sock "$tmp/peers" >"$tmp/peers.log" 2>&1 &
+echo $! >"$tmp/peers.pid"
 
 # dies TIMES STATE: and is back each time, as a and c see it.
 dies() {
@@ -29,6 +35,7 @@ check "and is told so" test "$(grep -c 'member\.alive node=b' "$tmp/a.log")" -ge
 check "no more than that is held against it" sh -c "! grep -q 'member\.quarantined' '$tmp/a.log'"
 check "the fourth time it is quarantined" dies 1 quarantined
 check "that is logged" logged a 'member\.quarantined node=b'
+check "libkith-client reports it" until_true logged peers '^b quarantined: alive, 1 live'
 ask a members b --json >"$tmp/members.out"
 check "its member says for how long: less than 20 minutes" grep -qE '"quarantined_ms": ?1[01][0-9]{5},' \
 	"$tmp/members.out"
@@ -50,6 +57,7 @@ suggested=$(sed -n 's/.*kith release \([^ ]*\).*/\1/p' "$tmp/why.out")
 check "it is released" ask a release "$suggested"
 check "and that is logged" logged a 'member\.released node=b .*is=alive'
 check "it is as anybody" until_true sees a alive b
+check "also to libkith-client" until_true logged peers '^b released: alive, 2 live'
 ask a release b 2>"$tmp/again.out"
 check "once is enough" grep -q 'not quarantined' "$tmp/again.out"
 check "others judge by themselves" sees c quarantined b

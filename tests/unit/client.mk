@@ -5,8 +5,11 @@
 client_ldadd = libkith_support.la libkith_exchange.la libkith_json.la libkith_base.la $(CMOCKA_LIBS)
 
 unit_tests += \
+	%D%/client/test_client_diff \
 	%D%/client/test_client_exchange \
 	%D%/client/test_client_reply
 
+tests_unit_client_test_client_diff_LDADD = $(libkith_client_la_OBJECTS) $(client_ldadd)
+EXTRA_tests_unit_client_test_client_diff_DEPENDENCIES = libkith-client.la
 tests_unit_client_test_client_exchange_LDADD = $(client_ldadd)
 tests_unit_client_test_client_reply_LDADD = $(client_ldadd)
