@@ -4,6 +4,7 @@
 
 dist_man_MANS += \
 	%D%/kith-admit.1 \
+	%D%/kith-agent.3 \
 	%D%/kith-api.7 \
 	%D%/kith-authority.7 \
 	%D%/kith-client.3 \

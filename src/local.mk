@@ -10,6 +10,7 @@ include %D%/core/local.mk
 include %D%/lib/local.mk
 include %D%/files/local.mk
 include %D%/host/local.mk
+include %D%/agent/local.mk
 include %D%/query/local.mk
 include %D%/fetch/local.mk
 include %D%/client/local.mk

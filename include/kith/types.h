@@ -96,7 +96,8 @@ enum kith_service_health {
 	X(UNREACHABLE, -17, 0, "the local kithd is not running, or access is denied") \
 	X(TIMEOUT, -18, 0, "no answer in time: the outcome is unknown") \
 	X(REFUSED, -19, 0, "the local kithd refused the request") \
-	X(SCOPE, -20, 0, "the certificate is outside its authority's scope")
+	X(SCOPE, -20, 0, "the certificate is outside its authority's scope") \
+	X(SYSTEM, -21, 0, "the system refused a file, socket or thread")
 enum kith_error {
 	KITH_OK = 0,
 #define X(name, value, fatal, text) KITH_E##name = value,

@@ -1,22 +1,25 @@
 # SPDX-License-Identifier: ISC
 #
-# The public functions that change no node, and libkith itself: the archives of base, wire, seal, core
-# and lib behind the names in libkith.map.
+# The public functions that change no node, and libkith itself: the archives of base, wire, seal, core,
+# lib, files, host and agent behind the names in libkith.map.
 # A public function is added to include/kith/, to the map and to a manual page.
 
 noinst_LTLIBRARIES += libkith_lib.la
 libkith_lib_la_SOURCES = \
 	%D%/reads.c \
 	%D%/services.c \
+	%D%/tags.c \
 	%D%/trust.c \
 	%D%/words.c
 
 kithincludedir = $(includedir)/kith
 kithinclude_HEADERS = \
+	include/kith/agent.h \
 	include/kith/client.h \
 	include/kith/kith.h \
 	include/kith/service.h \
 	include/kith/stats.h \
+	include/kith/tags.h \
 	include/kith/trust.h \
 	include/kith/types.h
 
@@ -25,8 +28,8 @@ room_libs = libkith_lib.la libkith_core.la libkith_seal.la libkith_wire.la libki
 
 lib_LTLIBRARIES += libkith.la
 libkith_la_SOURCES =
-libkith_la_LIBADD = $(room_libs) $(SODIUM_LIBS) $(MSGPACK_LIBS)
-libkith_la_DEPENDENCIES = $(room_libs) %D%/libkith.map
+libkith_la_LIBADD = $(agent_libs) $(room_libs) $(SODIUM_LIBS) $(MSGPACK_LIBS) $(PTHREAD_LIBS)
+libkith_la_DEPENDENCIES = $(agent_libs) $(room_libs) %D%/libkith.map
 libkith_la_LDFLAGS = $(lib_ldflags) -version-info $(LIBKITH_VERSION_INFO)
 if HAVE_VERSION_SCRIPT
 libkith_la_LDFLAGS += -Wl,--version-script=$(srcdir)/%D%/libkith.map

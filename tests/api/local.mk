@@ -15,7 +15,8 @@ TESTS += $(api_tests)
 endif
 # The scripts compile their programs themselves: as C and as C++, without any flag of ours.
 
-dist_check_SCRIPTS += %D%/installed.sh %D%/pair.sh
-TESTS += %D%/installed.sh %D%/pair.sh
+dist_check_SCRIPTS += %D%/examples.sh %D%/installed.sh %D%/pair.sh
+TESTS += %D%/examples.sh %D%/installed.sh %D%/pair.sh
 
 EXTRA_DIST += %D%/calls.c %D%/failover.c %D%/follow.c %D%/pair.c
+EXTRA_DIST += contrib/examples/member.c contrib/examples/peers.c contrib/examples/service.c

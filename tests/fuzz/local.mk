@@ -39,6 +39,10 @@ fuzz_programs += %D%/fuzz_stream
 tests_fuzz_fuzz_stream_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_stream.in
 
+fuzz_programs += %D%/fuzz_tags
+tests_fuzz_fuzz_tags_LDADD = $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_tags.in
+
 fuzz_programs += %D%/fuzz_scenario
 tests_fuzz_fuzz_scenario_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_scenario.in

@@ -32,6 +32,7 @@ PAGES_AT_ONCE = 6  # a page mostly waits for timers
 CLUSTER = [("web-1", "kith init prod --zone a && systemctl start kithd")]
 ADMIN = [("admin", "mv ../web-1/prod.* .")]
 FORWARD = [("admin", "ssh -fNL ~/s:/run/kith/kithd.sock root@web-1 && export KITH_SOCKET=~/s")]
+AGENT = [("web-1", "umask 077; kith init prod && kith admit app >FILE")]
 WEB = [("web-1", "kith register web:8080 --tag v2")]
 WEB_2 = [("web-1", "kith register web:8081 --id second")]
 WEBD = [("web-1", "touch health; printf '#!/bin/sh\\nexec python3 -m http.server -b 127.0.0.1 8080' >webd;"
@@ -74,6 +75,8 @@ SETUP = {
 QUOTED_SETUP = {
     "kith init": [],
     "kithd |systemctl ": [("web-1", "kith init prod")],
+    "kith join FILE --state": AGENT,
+    "kith key add FILE --state": AGENT + [("web-1", "kith join FILE --state DIR && kith key new >FILE")],
     "kith services": CLUSTER + WEB,
 }
 # Events in the middle of a page.
@@ -87,6 +90,7 @@ SKIP = {
     "sh contrib/compare-serf": "needs Serf and about 22 minutes",
     "make ": "builds or installs programs",
     "cc (pair|follow).c": "tests/api/pair.sh and tests/daemon/client.sh compile and run these programs",
+    "cc -o member ": "tests/api/examples.sh compiles and runs this program",
     "tests/unit/": "make check runs it",
     "tests/bench/": "make check does not build benchmarks",
     "resolvectl |ip .* kith0": "part of a recipe that needs systemd-resolved",

@@ -14,7 +14,7 @@
 # Tools are unquoted below: libtool sets NM to a command with an option.
 : "${top_builddir:?}" "${CC:=cc}" "${NM:=nm}" "${OBJDUMP:=objdump}"
 
-all_rooms="base wire seal core lib files host query fetch client daemon cli nss sim"
+all_rooms="base wire seal core lib files host agent query fetch client daemon cli nss sim"
 pure_rooms="base wire seal core lib"
 
 # ---- the table
@@ -30,6 +30,7 @@ rooms_of() {
 	query) echo base query ;;
 	files) echo base files ;;
 	host) echo base files host ;;
+	agent) echo base files host agent ;;
 	fetch) echo fetch ;;
 	daemon) echo base files host query daemon ;;
 	sim) echo base query sim ;;
@@ -47,7 +48,7 @@ doors_of() {
 	case $1 in
 	wire | files) echo kith/trust.h ;; # what an authority says of another, as a structure
 	seal | core) echo kith/kith.h kith/trust.h ;;
-	lib | query | host) echo 'kith/*.h' ;;
+	lib | query | host | agent) echo 'kith/*.h' ;;
 	# fetch/words.h: what it says to kith-check.
 	daemon) echo 'kith/*.h' fetch/words.h ;;
 	# core/node/node.h: an insider has the keys of its node, and a baseline replaces its detector (see below).
@@ -78,7 +79,7 @@ headers_of() {
 		;;
 	files) echo '*' uthash.h ;;
 	fetch) echo '*' 'curl/*' ;;
-	client | nss | host) echo '*' ;;
+	client | nss | host | agent) echo '*' ;;
 	daemon) echo '*' ev.h microhttpd.h ares.h uthash.h ;;
 	cli) echo '*' msgpack.h 'msgpack/*.h' sodium.h uthash.h ;;
 	# sodium.h: its primitives are what the clear-text seal replaces.

@@ -74,6 +74,18 @@ fi
 
 public_functions "$top_srcdir/include" >"$tmp/names"
 covers "public function" include/kith/kith.h '*.3'
+constants() { x_rows "$top_srcdir/include/kith/$1" "$2" | sed "s/^/$3/"; }
+{
+	constants types.h KITH_STATUSES KITH_STATUS_
+	constants types.h KITH_SERVICE_HEALTHS KITH_SERVICE_
+	constants client.h KITH_CLIENT_CHANGES KITH_CLIENT_
+} >"$tmp/names"
+covers "constant of the client" include/kith/client.h kith-client.3
+{
+	constants kith.h KITH_EVENTS KITH_EVENT_
+	grep -oE 'KITH_RIGHT_[A-Z]+' "$top_srcdir/include/kith/trust.h"
+} >"$tmp/names"
+covers "event and right" include/kith/kith.h '*.3'
 # counters FILE TABLE KIND: each row of an X-table has its entry in kith-metrics(7).
 counters() {
 	x_rows "$top_srcdir/$1" "$2" >"$tmp/names"

@@ -1,3 +1,3 @@
 # SPDX-License-Identifier: ISC
 
-unit_tests +=
+unit_tests += %D%/lib/test_lib_tags

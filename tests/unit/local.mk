@@ -19,6 +19,8 @@ include %D%/seal.mk
 include %D%/core.mk
 include %D%/lib.mk
 include %D%/files.mk
+include %D%/host.mk
+include %D%/agent.mk
 include %D%/nss.mk
 include %D%/query.mk
 include %D%/daemon.mk

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * kith/agent.h: makes a program a member of a cluster. An agent is a node of kith/kith.h with
+ * sockets, clocks and a state directory. The manual is kith-agent(3).
+ *
+ *	kith_agent_open(&a, &config, why, sizeof why);
+ *	while (kith_agent_next(a, -1, &event) >= 0)
+ *		...
+ *	kith_agent_close(&a);
+ *
+ * The protocol runs only inside kith_agent_next(). Use an agent from one thread at a time, and not
+ * in the child after fork(). Arguments are borrowed during a call only. Lists end with NULL.
+ */
+#ifndef KITH_AGENT_H
+#define KITH_AGENT_H
+
+#include <kith/kith.h>
+#include <kith/tags.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+struct kith_agent;
+
+/* Only size and state_dir are required; zero selects the default. */
+struct kith_agent_config {
+	size_t size;		      /* sizeof(struct kith_agent_config) */
+	const char *state_dir;	      /* created if absent, and locked while the agent is open */
+	const char *join_file;	      /* from kith admit; default: cluster.join in state_dir */
+	const char *listen;	      /* IP[:PORT]; default "[::]:5484", IPv6 and IPv4 */
+	const char *const *advertise; /* up to 4 of IP[:PORT]; default: chosen by the routes */
+	const char *const *seeds;     /* up to 64 of HOST[:PORT], besides those of join_file */
+	const char *const *tags;      /* "KEY=VALUE", KITH_TAGS_MAX bytes when encoded */
+	enum kith_profile profile;    /* default KITH_PROFILE_LAN */
+};
+
+enum kith_agent_event_kind {
+	KITH_AGENT_MEMBER = 1, /* a member joined, changed or was forgotten */
+	KITH_AGENT_SERVICE,    /* a service was added, changed or removed */
+	KITH_AGENT_WARNING,    /* a problem for the log; the agent keeps running */
+	KITH_AGENT_LOST,       /* events were dropped: read the members and services again */
+	KITH_AGENT_OTHER       /* any other event of the node */
+};
+
+/* The agent owns it until the next call on the agent or its node, reads excepted. */
+struct kith_agent_event {
+	enum kith_agent_event_kind kind;
+	const char *text;		  /* "joined", "failed", "added", ...; or a message */
+	const char *name;		  /* of the member or the service's owner, or "" */
+	const struct kith_member *member; /* its state now; NULL if forgotten or none */
+	const struct kith_event *detail;  /* NULL for the agent's own warnings and LOST */
+};
+
+/* Only name is required. The limits are those of struct kith_service_def. */
+struct kith_agent_service {
+	const char *name;
+	const char *id;	 /* default: the name */
+	uint16_t port;	 /* 0: none */
+	uint16_t weight; /* default 1 */
+	enum kith_service_health health;
+	bool maintenance;
+	const char *note;
+	const char *const *addrs; /* IP addresses or host names; default: the member's */
+	const char *const *tags;
+	const char *const *meta; /* "KEY=VALUE" */
+	const struct kith_named_port *ports;
+};
+
+/* Restores the last known members and starts to join. It waits for the disk, not the network.
+ * A failure leaves *a unchanged and writes one line to `why`, which may be NULL if why_size is 0.
+ * KITH_EINVAL: a field is invalid. KITH_ETOOBIG: the tags. KITH_ENOTFOUND: no join file.
+ * KITH_EMALFORMED: a file is damaged or does not fit. KITH_ESTATE: state_dir is in use.
+ * KITH_ESYSTEM: a file, socket or thread was refused. Also the errors of kith_node_new(). */
+KITH_API KITH_MUST_USE int kith_agent_open(struct kith_agent **a,
+					   const struct kith_agent_config *config, char *why,
+					   size_t why_size);
+/* Leaves unless kith_agent_leave() was called, saves the state and frees the agent. Sets *a to
+ * NULL; does nothing if it is NULL. */
+KITH_API void kith_agent_close(struct kith_agent **a);
+/* Leaves the cluster if back_s is 0, or announces a restart within 1 to 300 seconds. Blocks until
+ * peers confirm, at most 4 s. KITH_EINVAL: back_s. KITH_ESTATE: it has left, or is revoked. */
+KITH_API KITH_MUST_USE int kith_agent_leave(struct kith_agent *a, unsigned back_s);
+
+/* Runs the protocol for up to timeout_ms; negative means no limit. Returns 1 and *event, or 0 and
+ * NULL after the timeout or a signal. KITH_EREVOKED, or KITH_ESTATE after a leave, follows the last
+ * event. KITH_ESYSTEM: the agent's descriptor was closed. */
+KITH_API KITH_MUST_USE int kith_agent_next(struct kith_agent *a, int timeout_ms,
+					   const struct kith_agent_event **event);
+/* Returns a descriptor that is readable whenever kith_agent_next() has work, timers included. The
+ * agent owns it, and it never changes. */
+KITH_API int kith_agent_fd(const struct kith_agent *a);
+
+/* Replaces all tags. KITH_EINVAL, KITH_ETOOBIG; KITH_ESTATE after a leave. */
+KITH_API KITH_MUST_USE int kith_agent_set_tags(struct kith_agent *a, const char *const *tags);
+/* Registers or updates a service until the agent closes. Errors of kith_node_service_put(). */
+KITH_API KITH_MUST_USE int kith_agent_register(struct kith_agent *a,
+					       const struct kith_agent_service *service);
+/* KITH_EINVAL: id is NULL. Other errors of kith_node_service_drop(). */
+KITH_API KITH_MUST_USE int kith_agent_deregister(struct kith_agent *a, const char *id);
+/* Rereads the cluster keys from the join file. KITH_ENOTFOUND, KITH_EMALFORMED, KITH_ESYSTEM. */
+KITH_API KITH_MUST_USE int kith_agent_reload_keys(struct kith_agent *a);
+
+/* Returns the node, for the reads and commands of kith/kith.h. The agent owns it and handles its
+ * inputs and outputs. Give a command kith_agent_now(), then call kith_agent_next(). */
+KITH_API struct kith_node *kith_agent_node(const struct kith_agent *a);
+/* Returns the time on the nodes' clock, in microseconds. */
+KITH_API kith_us kith_agent_now(void);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: ISC */
+/* agent/agent.h: the state of an agent, and the calls between its files. */
+#ifndef KITH_AGENT_AGENT_H
+#define KITH_AGENT_AGENT_H
+
+#include "agent/events.h"
+#include "agent/poller.h"
+#include "base/list.h"
+#include "host/netwatch.h"
+#include "host/snapshot.h"
+
+enum { KITH_AGENT_SOCKETS_MAX = 2 }; /* one listen address, in both families */
+
+struct kith_agent {
+	struct kith_node *node;
+	struct kith_poller poller;
+	struct kith_agent_events events;
+	int end; /* 0 while it is a member; then KITH_ESTATE or KITH_EREVOKED */
+
+	struct kith_listens listens;
+	struct kith_poll_source udp[KITH_AGENT_SOCKETS_MAX], tcp[KITH_AGENT_SOCKETS_MAX];
+	kith_us accept_due; /* the end of a pause for lack of descriptors */
+	struct kith_link streams;
+	size_t stream_count;
+	uint64_t last_stream_id; /* even */
+
+	struct kith_seeder *seeder;
+	struct kith_netwatch *netwatch;
+	int lookup_fds[2]; /* answers are read from the first */
+	struct kith_poll_source netlink, lookups;
+
+	struct kith_state state;
+	char join_path[KITH_PATH_MAX];
+	struct kith_saver *saver;
+	struct kith_poll_source saver_done;
+	struct kith_snapshot snapshot;
+	uint32_t epoch; /* the last one that the node asked to store */
+	uint64_t epoch_token;
+	kith_us epoch_due; /* the retry after a failed write */
+
+	int clock_fd;
+	struct kith_poll_source clock_set;
+	kith_us clock_due, expiry_warning_due;
+};
+
+/* loop.c. Starts all sources of a new node. Returns false with errno. */
+KITH_MUST_USE bool kith_agent_loop_start(struct kith_agent *a, const struct kith_mid *mid,
+					 const struct kith_advertise_inputs *inputs);
+/* Carries out one output of the node. */
+void kith_agent_output(struct kith_agent *a, const struct kith_out *out);
+
+/* streams.c */
+void kith_agent_stream_accept(struct kith_poll_source *listener, uint32_t events);
+/* Handles KITH_OUT_CONNECT, _STREAM_DATA and _STREAM_CLOSE. */
+void kith_agent_stream_output(struct kith_agent *a, const struct kith_out *out);
+/* Runs the timers of the streams, and returns the next deadline. */
+kith_us kith_agent_streams_tick(struct kith_agent *a);
+bool kith_agent_streams_are_flushed(struct kith_agent *a);
+void kith_agent_streams_free(struct kith_agent *a);
+
+#endif

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: ISC */
+/* The agent's accessors, tags and services. */
+#include "agent/agent.h"
+#include "host/clock.h"
+
+int kith_agent_fd(const struct kith_agent *a)
+{
+	return a->poller.fd;
+}
+
+struct kith_node *kith_agent_node(const struct kith_agent *a)
+{
+	return a->node;
+}
+
+kith_us kith_agent_now(void)
+{
+	return kith_clock_now();
+}
+
+int kith_agent_set_tags(struct kith_agent *a, const char *const *tags)
+{
+	uint8_t bytes[KITH_TAGS_MAX];
+	struct kith_bytes encoded = {bytes, sizeof bytes};
+	const int error = kith_tags_encode(tags, bytes, &encoded.len);
+
+	kith_poller_wake_at(&a->poller, 0);
+	return error != 0 ? error : kith_node_tags(a->node, kith_clock_now(), encoded);
+}
+
+int kith_agent_register(struct kith_agent *a, const struct kith_agent_service *service)
+{
+	uint8_t addrs[KITH_RECORD_MAX], ports[KITH_RECORD_MAX];
+	uint8_t tags[KITH_SERVICE_WORDS_MAX], meta[KITH_SERVICE_WORDS_MAX];
+	struct kith_service_def def = {
+		.name = service->name,
+		.id = service->id,
+		.port = service->port,
+		.weight = service->weight != 0 ? service->weight : 1,
+		.maintenance = service->maintenance,
+		.health = service->health,
+		.note = service->note,
+		.addrs = {addrs, sizeof addrs},
+		.ports = {ports, sizeof ports},
+		.tags = {tags, sizeof tags},
+		.meta = {meta, sizeof meta},
+	};
+	int error = kith_texts_encode(service->addrs, addrs, &def.addrs.len);
+
+	if (error == 0)
+		error = kith_ports_encode(service->ports, ports, &def.ports.len);
+	if (error == 0)
+		error = kith_texts_encode(service->tags, tags, &def.tags.len);
+	if (error == 0)
+		error = kith_tags_encode(service->meta, meta, &def.meta.len);
+	kith_poller_wake_at(&a->poller, 0);
+	return error != 0 ? error : kith_node_service_put(a->node, kith_clock_now(), &def);
+}
+
+int kith_agent_deregister(struct kith_agent *a, const char *id)
+{
+	kith_poller_wake_at(&a->poller, 0);
+	return id == NULL ? KITH_EINVAL : kith_node_service_drop(a->node, kith_clock_now(), id);
+}

@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: ISC */
+#include "agent/events.h"
+#include "base/addr.h"
+#include "base/mem.h"
+#include "host/clock.h"
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct kith_agent_queued {
+	struct kith_agent_queued *next;
+	enum kith_agent_event_kind kind;
+	bool has_detail;
+	struct kith_event detail;
+	char name[KITH_NAME_MAX + 1];
+	char text[];
+};
+
+struct kith_agent_name {
+	struct kith_mid mid;
+	char name[KITH_NAME_MAX + 1];
+};
+
+/* Returns whether the id has an entry, and its place in either case. */
+static bool find_name(const struct kith_agent_events *q, const struct kith_mid *mid, uint32_t *at)
+{
+	uint32_t end = q->name_count;
+
+	for (*at = 0; *at < end;) {
+		const uint32_t middle = *at + (end - *at) / 2;
+
+		if (memcmp(&q->names[middle].mid, mid, sizeof *mid) < 0)
+			*at = middle + 1;
+		else
+			end = middle;
+	}
+	return *at < q->name_count && memcmp(&q->names[*at].mid, mid, sizeof *mid) == 0;
+}
+
+static void remember_name(struct kith_agent_events *q, const struct kith_member *m)
+{
+	uint32_t at;
+
+	if (!find_name(q, &m->mid, &at)) {
+		if (!kith_mem_grow(&kith_alloc_libc, (void **)&q->names, &q->name_room,
+				   q->name_count + 1, sizeof *q->names))
+			return;
+		memmove(&q->names[at + 1], &q->names[at],
+			(q->name_count++ - at) * sizeof *q->names);
+	}
+	q->names[at].mid = m->mid;
+	snprintf(q->names[at].name, sizeof q->names[at].name, "%s", m->name);
+}
+
+static void push(struct kith_agent_events *q, enum kith_agent_event_kind kind, const char *text,
+		 const struct kith_event *detail)
+{
+	const size_t len = strcspn(text, "\n");
+	struct kith_agent_queued *e = NULL;
+	uint32_t at;
+
+	/* After a loss the queue only drains, so that the program reaches the report. */
+	if (!q->has_lost && q->count < KITH_AGENT_QUEUE_MAX)
+		e = calloc(1, sizeof *e + len + 1);
+	if (e == NULL) {
+		q->has_lost = true;
+		return;
+	}
+	e->kind = kind;
+	memcpy(e->text, text, len);
+	if (detail != NULL) {
+		e->has_detail = true;
+		e->detail = *detail;
+		if (find_name(q, &detail->mid, &at))
+			memcpy(e->name, q->names[at].name, sizeof e->name);
+	}
+	if (q->count++ == 0)
+		q->first = e;
+	else
+		q->last->next = e;
+	q->last = e;
+}
+
+/* Returns a message if the event shows a problem, or NULL. */
+static const char *problem_of(const struct kith_event *e, char *buf, size_t size)
+{
+#define X(upper, lower, help) help,
+	static const char *const events[] = {KITH_EVENTS(X)};
+	static const char *const seed_results[] = {KITH_SEED_RESULTS(X)};
+#undef X
+#define X(upper, counter) #counter,
+	static const char *const drops[] = {KITH_DROPPED(X)};
+#undef X
+	char addr[KITH_ADDR_TEXT_MAX];
+
+	switch (e->kind) {
+	case KITH_EVENT_SEED:
+		if (e->result == KITH_SEED_JOINED || e->result == KITH_SEED_SELF ||
+		    e->result == KITH_SEED_BUSY)
+			return NULL;
+		snprintf(buf, size, "cannot join through %s: %s",
+			 kith_addr_text(&e->addr, addr, sizeof addr), seed_results[e->result]);
+		return buf;
+	case KITH_EVENT_DROPPED:
+		snprintf(buf, size, "dropping packets from %s: see %s in kith-metrics(7)",
+			 kith_addr_text(&e->addr, addr, sizeof addr), drops[e->dropped]);
+		return buf;
+	case KITH_EVENT_ISOLATED:
+	case KITH_EVENT_DUPLICATE:
+	case KITH_EVENT_CLOCK_DIFFERS:
+		return events[e->kind];
+	default:
+		return NULL;
+	}
+}
+
+void kith_agent_events_add(struct kith_agent_events *q, const struct kith_node *node,
+			   const struct kith_event *e)
+{
+	static const char *const changes[] = {
+		[KITH_SERVICE_ADDED] = "added",
+		[KITH_SERVICE_CHANGED] = "changed",
+		[KITH_SERVICE_REMOVED] = "removed",
+	};
+	char buf[256];
+	const char *problem = problem_of(e, buf, sizeof buf);
+	struct kith_member m;
+	uint32_t at;
+
+	if (kith_node_member(node, &e->mid, &m) == 0)
+		remember_name(q, &m);
+	if (problem != NULL)
+		push(q, KITH_AGENT_WARNING, problem, e);
+	else if (e->kind == KITH_EVENT_SERVICE)
+		push(q, KITH_AGENT_SERVICE, changes[e->change], e);
+	else if (e->kind <= KITH_EVENT_REAPED)
+		push(q, KITH_AGENT_MEMBER, kith_event_name(e->kind), e);
+	else
+		push(q, KITH_AGENT_OTHER, kith_event_name(e->kind), e);
+	if (e->kind == KITH_EVENT_REAPED && find_name(q, &e->mid, &at))
+		memmove(&q->names[at], &q->names[at + 1],
+			(--q->name_count - at) * sizeof *q->names);
+}
+
+static bool is_live(enum kith_status status)
+{
+	return status != KITH_STATUS_FAILED && status != KITH_STATUS_LEFT;
+}
+
+void kith_agent_events_restore(struct kith_agent_events *q, const struct kith_node *node)
+{
+	const int64_t unix_ms = kith_clock_unix_ms();
+	struct kith_service s;
+	struct kith_member m;
+
+	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);) {
+		const struct kith_event e = {.kind = KITH_EVENT_JOINED,
+					     .mid = m.mid,
+					     .to = m.status,
+					     .unix_ms = unix_ms};
+
+		remember_name(q, &m);
+		if (!m.self && is_live(m.status))
+			kith_agent_events_add(q, node, &e);
+	}
+	for (uint64_t cursor = 0; kith_node_services(node, &cursor, &s);) {
+		struct kith_event e = {
+			.kind = KITH_EVENT_SERVICE,
+			.change = KITH_SERVICE_ADDED,
+			.mid = s.owner,
+			.health = s.health,
+			.maintenance = s.maintenance,
+			.unix_ms = unix_ms,
+		};
+
+		snprintf(e.service, sizeof e.service, "%.*s", (int)s.name.len, s.name.p);
+		snprintf(e.service_id, sizeof e.service_id, "%.*s", (int)s.id.len, s.id.p);
+		if (is_live(s.status))
+			kith_agent_events_add(q, node, &e);
+	}
+}
+
+void kith_agent_warn(struct kith_agent_events *q, const char *format, ...)
+{
+	char text[1024];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof text, format, args);
+	va_end(args);
+	push(q, KITH_AGENT_WARNING, text, NULL);
+}
+
+const struct kith_agent_event *kith_agent_events_take(struct kith_agent_events *q,
+						      const struct kith_node *node)
+{
+	static const struct kith_agent_event lost = {
+		.kind = KITH_AGENT_LOST,
+		.text = "events were lost: read the members and services again",
+		.name = "",
+	};
+	struct kith_agent_queued *e = q->first;
+
+	free(q->current);
+	q->current = e;
+	if (e == NULL) {
+		const bool has_lost = q->has_lost;
+
+		q->has_lost = false;
+		return has_lost ? &lost : NULL;
+	}
+	q->first = e->next;
+	q->count--;
+	q->event = (struct kith_agent_event){.kind = e->kind, .text = e->text, .name = e->name};
+	if (e->has_detail) {
+		q->event.detail = &e->detail;
+		if (kith_node_member(node, &e->detail.mid, &q->member) == 0)
+			q->event.member = &q->member;
+	}
+	return &q->event;
+}
+
+void kith_agent_events_free(struct kith_agent_events *q)
+{
+	while (q->first != NULL) {
+		struct kith_agent_queued *e = q->first;
+
+		q->first = e->next;
+		free(e);
+	}
+	free(q->current);
+	free(q->names);
+}

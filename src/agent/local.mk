@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: ISC
+#
+# The functions of kith/agent.h; a part of libkith.
+
+noinst_LTLIBRARIES += libkith_agent.la
+libkith_agent_la_SOURCES = \
+	%D%/agent.h \
+	%D%/commands.c \
+	%D%/events.c \
+	%D%/events.h \
+	%D%/lookup.c \
+	%D%/lookup.h \
+	%D%/loop.c \
+	%D%/open.c \
+	%D%/poller.c \
+	%D%/poller.h \
+	%D%/settings.c \
+	%D%/settings.h \
+	%D%/streams.c
+
+agent_libs = libkith_agent.la libkith_host.la libkith_files.la
+
+EXTRA_DIST += %D%/README.md

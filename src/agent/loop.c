@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: ISC */
+/* Passes the agent's input to the node, runs the timers, and carries out the node's output. */
+#include "agent/agent.h"
+#include "agent/lookup.h"
+#include "base/time.h"
+#include "host/clock.h"
+#include "host/icmp.h"
+#include "host/identity.h"
+#include "host/sockaddr.h"
+#include <errno.h>
+#include <string.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+enum {
+	DATAGRAMS_MAX = 8192, /* in one turn, so that a flood does not stop the timers */
+	RESTART_MAX_S = 300,
+	DAY_S = 86400,
+	EXPIRY_WARNING_S = 30 * DAY_S
+};
+static const kith_us clock_period_us = 60 * KITH_SECOND, epoch_retry_us = 5 * KITH_SECOND,
+		     leave_max_us = 4 * KITH_SECOND;
+
+/* --- inputs ---------------------------------------------------------------------------------- */
+
+static void on_datagrams(struct kith_poll_source *source, uint32_t events)
+{
+	struct kith_agent *a = source->ctx;
+
+	if ((events & EPOLLERR) != 0)
+		kith_icmp_drain(source->fd, a->node);
+	for (int i = 0; i < DATAGRAMS_MAX; i++) {
+		uint8_t buf[KITH_DATAGRAM_MAX + 1]; /* the node rejects an oversized one */
+		struct sockaddr_storage peer = {0};
+		socklen_t len = sizeof peer;
+		const ssize_t n =
+			recvfrom(source->fd, buf, sizeof buf, 0, (struct sockaddr *)&peer, &len);
+		const struct kith_addr from = kith_sockaddr_read(&peer);
+
+		if (n >= 0)
+			kith_node_datagram(a->node, kith_clock_now(), &from, buf, (size_t)n);
+		else if (errno == EAGAIN)
+			return;
+	}
+}
+
+static void end_lookup(struct kith_agent *a, uint64_t ticket, const struct kith_addr *addrs,
+		       size_t count, const char *why)
+{
+	const char *seed = kith_seeder_resolved(a->seeder, ticket, addrs, count, why);
+
+	if (seed != NULL && count == 0)
+		kith_agent_warn(&a->events, "seed %s has no address: %s", seed, why);
+}
+
+static void start_lookup(void *ctx, const char *host, uint16_t port, uint64_t ticket)
+{
+	struct kith_agent *a = ctx;
+	int error;
+
+	if (host[0] == '_') {
+		end_lookup(a, ticket, NULL, 0, "an agent reads no SRV records; use a host name");
+		return;
+	}
+	error = kith_lookup_start(a->lookup_fds[1], host, port, ticket);
+	if (error != 0)
+		end_lookup(a, ticket, NULL, 0, strerror(error));
+}
+
+static void on_lookup(struct kith_poll_source *source, uint32_t events)
+{
+	struct kith_lookup_answer answer;
+
+	(void)events;
+	if (recv(source->fd, &answer, sizeof answer, MSG_DONTWAIT) == (ssize_t)sizeof answer)
+		end_lookup(source->ctx, answer.ticket, answer.addrs, answer.count, answer.why);
+}
+
+static void on_netlink(struct kith_poll_source *source, uint32_t events)
+{
+	struct kith_agent *a = source->ctx;
+
+	(void)events;
+	kith_netwatch_read(a->netwatch);
+}
+
+static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_file_result result,
+		     const char *text)
+{
+	struct kith_agent *a = ctx;
+
+	if (result == KITH_FILE_OK) {
+		if (what == KITH_SAVE_EPOCH)
+			kith_node_persisted(a->node, kith_clock_now(), token);
+		return;
+	}
+	kith_agent_warn(&a->events, "%s", text);
+	if (what == KITH_SAVE_EPOCH) {
+		a->epoch_due = kith_clock_now() + epoch_retry_us;
+	} else {
+		a->snapshot.is_lost = true;
+		kith_snapshot_changed(&a->snapshot);
+	}
+}
+
+static void on_saver_done(struct kith_poll_source *source, uint32_t events)
+{
+	struct kith_agent *a = source->ctx;
+
+	(void)events;
+	kith_saver_collect(a->saver);
+}
+
+static void on_clock_set(struct kith_poll_source *source, uint32_t events)
+{
+	struct kith_agent *a = source->ctx;
+	uint64_t count;
+
+	(void)events;
+	(void)!read(source->fd, &count, sizeof count);
+	kith_clock_watch(source->fd);
+	a->clock_due = 0;
+}
+
+static bool watch(struct kith_agent *a, struct kith_poll_source *source, int fd,
+		  void (*on_ready)(struct kith_poll_source *, uint32_t))
+{
+	*source = (struct kith_poll_source){.fd = fd, .on_ready = on_ready, .ctx = a};
+	return kith_poller_watch(&a->poller, source, EPOLLIN);
+}
+
+bool kith_agent_loop_start(struct kith_agent *a, const struct kith_mid *mid,
+			   const struct kith_advertise_inputs *inputs)
+{
+	int pair[2], netlink_fd;
+
+	if (!kith_poller_open(&a->poller) ||
+	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0)
+		return false;
+	memcpy(a->lookup_fds, pair, sizeof pair);
+	a->clock_fd = timerfd_create(CLOCK_REALTIME, TFD_NONBLOCK | TFD_CLOEXEC);
+	a->seeder = kith_seeder_new(a->node, start_lookup, a);
+	a->netwatch = kith_netwatch_new(a->node, inputs, a->seeder, NULL, NULL);
+	a->saver = kith_saver_new(a->state.path, mid, on_saved, a);
+	if (a->clock_fd < 0 || a->seeder == NULL || a->netwatch == NULL || a->saver == NULL)
+		return false;
+	kith_clock_watch(a->clock_fd);
+	for (size_t i = 0; i < a->listens.count; i++)
+		if (!watch(a, &a->udp[i], a->listens.all[i].udp, on_datagrams) ||
+		    !watch(a, &a->tcp[i], a->listens.all[i].tcp, kith_agent_stream_accept))
+			return false;
+	kith_poller_wake_at(&a->poller, 0);
+	netlink_fd = kith_netwatch_fd(a->netwatch);
+	return watch(a, &a->lookups, a->lookup_fds[0], on_lookup) &&
+	       watch(a, &a->clock_set, a->clock_fd, on_clock_set) &&
+	       watch(a, &a->saver_done, kith_saver_fd(a->saver), on_saver_done) &&
+	       (netlink_fd < 0 || watch(a, &a->netlink, netlink_fd, on_netlink));
+}
+
+/* --- outputs --------------------------------------------------------------------------------- */
+
+static void send_datagram(struct kith_agent *a, const struct kith_out *out)
+{
+	const size_t i = kith_listens_source(&a->listens, &out->addr);
+	struct sockaddr_storage to;
+	const socklen_t len = kith_sockaddr_write(&out->addr, &to);
+
+	/* The first attempt may fail with the ICMP error of an earlier datagram. */
+	for (int attempt = 0; attempt < 2 && i < a->listens.count; attempt++)
+		if (sendto(a->udp[i].fd, out->data, out->len, 0, (struct sockaddr *)&to, len) >= 0)
+			return;
+}
+
+static void store_certificate(struct kith_agent *a)
+{
+	struct kith_report r = {0};
+
+	if (kith_identity_store_certificate(a->node, a->join_path, &r) != KITH_FILE_OK)
+		kith_agent_warn(&a->events, "cannot store the renewed certificate in %s: %s",
+				a->join_path, r.count > 0 ? kith_report_text(&r) : "no such file");
+	kith_report_clear(&r);
+}
+
+static bool is_self(const struct kith_agent *a, const struct kith_mid *mid)
+{
+	struct kith_member self;
+
+	kith_node_self(a->node, &self);
+	return memcmp(&self.mid, mid, sizeof *mid) == 0;
+}
+
+static void on_event(struct kith_agent *a, const struct kith_event *e)
+{
+	const bool is_member_event = e->kind <= KITH_EVENT_REAPED;
+
+	kith_agent_events_add(&a->events, a->node, e);
+	if (is_member_event || e->kind == KITH_EVENT_SEED)
+		kith_netwatch_touch(a->netwatch);
+	if (is_member_event || (e->kind == KITH_EVENT_SERVICE && !is_self(a, &e->mid)))
+		kith_snapshot_changed(&a->snapshot);
+	if (e->kind == KITH_EVENT_RENEWED)
+		store_certificate(a);
+	else if (e->kind == KITH_EVENT_REVOKED && is_self(a, &e->mid))
+		a->end = KITH_EREVOKED;
+	else if (e->kind == KITH_EVENT_LEAVE_DONE && a->end == 0)
+		a->end = KITH_ESTATE;
+}
+
+void kith_agent_output(struct kith_agent *a, const struct kith_out *out)
+{
+	switch (out->kind) {
+	case KITH_OUT_DATAGRAM:
+		send_datagram(a, out);
+		break;
+	case KITH_OUT_CONNECT:
+	case KITH_OUT_STREAM_DATA:
+	case KITH_OUT_STREAM_CLOSE:
+		kith_agent_stream_output(a, out);
+		break;
+	case KITH_OUT_PERSIST:
+		a->epoch = out->epoch;
+		a->epoch_token = out->token;
+		a->epoch_due = 0;
+		break;
+	case KITH_OUT_EVENT:
+		on_event(a, &out->event);
+		break;
+	default:
+		break;
+	}
+}
+
+/* --- the loop -------------------------------------------------------------------------------- */
+
+static void report_clock(struct kith_agent *a, kith_us now)
+{
+	struct kith_member self;
+	long long left_s;
+
+	a->clock_due = now + clock_period_us;
+	kith_clock_report(a->node, kith_clock_is_trusted());
+	kith_node_self(a->node, &self);
+	left_s = self.certificate_not_after - kith_clock_unix_ms() / 1000;
+	if (left_s >= EXPIRY_WARNING_S || now < a->expiry_warning_due)
+		return;
+	a->expiry_warning_due = now + DAY_S * KITH_SECOND;
+	kith_agent_warn(&a->events, "the certificate of %s ends in %lld hours; renew it", self.name,
+			left_s / 3600);
+}
+
+/* Runs the timers and the node's outputs. Returns the next deadline. */
+static kith_us tick(struct kith_agent *a)
+{
+	const kith_us now = kith_clock_now();
+	struct kith_out out;
+	kith_us at;
+
+	if (a->clock_due <= now)
+		report_clock(a, now);
+	kith_netwatch_tick(a->netwatch);
+	kith_node_tick(a->node, kith_clock_now());
+	while (kith_node_next(a->node, &out))
+		kith_agent_output(a, &out);
+	if (a->epoch_due <= now) {
+		a->epoch_due = KITH_NEVER;
+		kith_saver_epoch(a->saver, a->epoch, a->epoch_token);
+	}
+	if (a->snapshot.due <= now)
+		kith_snapshot_step(&a->snapshot);
+	at = kith_us_min(kith_agent_streams_tick(a), kith_node_deadline(a->node));
+	at = kith_us_min(at, kith_us_min(a->epoch_due, a->snapshot.due));
+	return kith_us_min(at, kith_us_min(a->clock_due, kith_netwatch_deadline(a->netwatch)));
+}
+
+/* Waits for input or a timer, at most until the given time. Returns false with errno. */
+static bool turn(struct kith_agent *a, kith_us until)
+{
+	const kith_us wait = kith_us_min(kith_us_elapsed(kith_clock_now(), until), clock_period_us);
+
+	if (!kith_poller_run(&a->poller, (int)((wait + KITH_MS - 1) / KITH_MS)))
+		return false;
+	kith_poller_wake_at(&a->poller, tick(a));
+	return true;
+}
+
+int kith_agent_next(struct kith_agent *a, int timeout_ms, const struct kith_agent_event **event)
+{
+	const kith_us end = timeout_ms < 0 ? KITH_NEVER : kith_clock_now() + timeout_ms * KITH_MS;
+	kith_us until = 0; /* the first turn does not wait: a command may have left output */
+
+	*event = NULL;
+	do {
+		if (a->end == 0 && !turn(a, until))
+			return errno == EINTR ? 0 : KITH_ESYSTEM;
+		*event = kith_agent_events_take(&a->events, a->node);
+		until = end;
+	} while (*event == NULL && a->end == 0 && kith_clock_now() < end);
+	if (*event == NULL)
+		return a->end;
+	kith_poller_wake_at(&a->poller, 0); /* more events may be queued */
+	return 1;
+}
+
+int kith_agent_leave(struct kith_agent *a, unsigned back_s)
+{
+	const kith_us now = kith_clock_now(), until = now + leave_max_us;
+	int error;
+
+	if (back_s > RESTART_MAX_S)
+		return KITH_EINVAL;
+	if (a->end != 0)
+		return KITH_ESTATE;
+	error = back_s > 0 ? kith_node_restart(a->node, now, (uint16_t)back_s)
+			   : kith_node_leave(a->node, now);
+	if (error != 0)
+		return error;
+	kith_poller_wake_at(&a->poller, 0);
+	while ((a->end == 0 || !kith_agent_streams_are_flushed(a)) && kith_clock_now() < until)
+		if (!turn(a, until) && errno != EINTR)
+			break;
+	if (a->end == 0)
+		a->end = KITH_ESTATE;
+	kith_poller_wake_at(&a->poller, 0);
+	return 0;
+}

@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: ISC */
+/* Opens and closes an agent, and reads its files. */
+#include "agent/agent.h"
+#include "agent/settings.h"
+#include "base/addr.h"
+#include "files/epoch.h"
+#include "host/clock.h"
+#include "host/identity.h"
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Needed only while an agent opens. It holds secrets. */
+struct opening {
+	struct kith_agent_settings settings;
+	struct kith_idfile id;
+	struct kith_mid mid;
+	uint32_t epoch;
+	struct kith_config node_config;
+	struct kith_report errors, warnings;
+};
+
+static int error_of(enum kith_file_result result)
+{
+	switch (result) {
+	case KITH_FILE_OK:
+		return 0;
+	case KITH_FILE_ABSENT:
+		return KITH_ENOTFOUND;
+	case KITH_FILE_BAD:
+		return KITH_EMALFORMED;
+	case KITH_FILE_BUSY:
+		return KITH_ESTATE;
+	default:
+		return KITH_ESYSTEM;
+	}
+}
+
+static int refused(struct opening *o, const char *what)
+{
+	kith_report_add(&o->errors, NULL, 0, "cannot %s: %s", what, strerror(errno));
+	return KITH_ESYSTEM;
+}
+
+/* Keeps a path valid after chdir(). Unlike realpath() it follows no link, which may be replaced. */
+static int make_absolute(char out[KITH_PATH_MAX], const char *path, struct opening *o)
+{
+	char cwd[KITH_PATH_MAX] = "";
+
+	if (path[0] != '/' && getcwd(cwd, sizeof cwd) == NULL)
+		return refused(o, "read the working directory");
+	if (snprintf(out, KITH_PATH_MAX, "%s%s%s", cwd, path[0] != '/' ? "/" : "", path) <=
+	    KITH_PATH_MAX - KITH_STATE_NAME_ROOM)
+		return 0;
+	kith_report_add(&o->errors, NULL, 0, "'%.80s...' is too long: use a shorter path", path);
+	return KITH_EINVAL;
+}
+
+static int read_files(struct kith_agent *a, struct opening *o, const struct kith_agent_config *c)
+{
+	enum kith_file_result result;
+	bool is_installed;
+	int error = make_absolute(a->state.path, c->state_dir, o);
+
+	if (error == 0 && c->join_file != NULL)
+		error = make_absolute(a->join_path, c->join_file, o);
+	if (error != 0)
+		return error;
+	if (c->join_file == NULL)
+		kith_state_path(&a->state, KITH_STATE_JOIN, a->join_path);
+	/* The identity comes first, so that a wrong file creates no directory. */
+	result = kith_identity_read(&o->id, a->join_path, &a->state, &is_installed, &o->errors);
+	if (result == KITH_FILE_OK)
+		result = kith_state_open(&a->state, a->state.path, &o->errors);
+	if (result != KITH_FILE_OK)
+		return error_of(result);
+	error = kith_identity_public(o->id.identity, NULL, &o->mid);
+	if (error != 0)
+		return error;
+	for (size_t i = 0; i < o->id.seed_count; i++)
+		kith_seeds_list_add(&o->settings.seeds, o->id.seeds[i]);
+	result = kith_identity_epoch(&o->epoch, o->id.name, &o->mid, &a->state, is_installed,
+				     &o->errors, &o->warnings);
+	return result == KITH_FILE_ABSENT ? 0 : error_of(result);
+}
+
+static int open_sockets(struct kith_agent *a, struct opening *o)
+{
+	char text[KITH_ADDR_TEXT_MAX];
+	const char *missing;
+	const int error = kith_listens_add(&a->listens, o->settings.listen,
+					   kith_socket_gossip_options, &missing);
+
+	if (error == 0)
+		return 0;
+	kith_report_add(&o->errors, NULL, 0, "cannot listen on %s: %s%s",
+			kith_addr_text(&o->settings.listen, text, sizeof text), strerror(error),
+			kith_listen_cure(error));
+	return KITH_ESYSTEM;
+}
+
+static int make_node(struct kith_agent *a, struct opening *o, enum kith_profile profile)
+{
+	struct kith_addr seeds[KITH_SEEDS_MAX];
+	const struct kith_advertise_inputs inputs = {
+		.configured = o->settings.advertise,
+		.listens = &a->listens,
+		.seeds = seeds,
+		.seed_count = kith_seeds_list_addrs(&o->settings.seeds, seeds, KITH_SEEDS_MAX),
+	};
+	struct kith_config *c = &o->node_config;
+	struct kith_advertised own = {0};
+	int error;
+
+	if (!kith_advertise(&own, &inputs))
+		return refused(o, "list the local addresses");
+	kith_config_init(c, profile);
+	kith_identity_configure(c, &o->id, o->epoch);
+	memcpy(c->addrs, own.addrs, sizeof c->addrs);
+	c->addr_count = own.count;
+	c->tags = (struct kith_bytes){o->settings.tags, o->settings.tags_len};
+	error = kith_node_new(&a->node, c, kith_clock_now(), kith_clock_unix_ms());
+	if (error != 0) {
+		kith_report_add(&o->errors, a->join_path, 0, "%s", kith_strerror(error));
+		return error;
+	}
+	kith_clock_report(a->node, kith_clock_is_trusted());
+	return kith_agent_loop_start(a, &o->mid, &inputs) ? 0 : refused(o, "start the agent");
+}
+
+static void restore(struct kith_agent *a, struct opening *o)
+{
+	const uint32_t ignored =
+		kith_snapshot_restore(&a->snapshot, a->node, a->saver, &a->state, &o->warnings);
+	const char *line, *end;
+
+	if (ignored > 0)
+		kith_report_add(&o->warnings, a->state.path, 0,
+				"ignored %u damaged or untrusted snapshot entries", ignored);
+	for (line = kith_report_text(&o->warnings); (end = strchr(line, '\n')) != NULL;
+	     line = end + 1)
+		kith_agent_warn(&a->events, "%s", line);
+	kith_agent_events_restore(&a->events, a->node);
+}
+
+/* Writes the first epoch in this thread, so that a disk error fails the open. */
+static int start(struct kith_agent *a, struct opening *o)
+{
+	struct kith_out out;
+
+	restore(a, o);
+	while (kith_node_next(a->node, &out))
+		kith_agent_output(a, &out);
+	if (a->epoch_due == KITH_NEVER)
+		return KITH_ENOMEM; /* the node could not queue its request */
+	a->epoch_due = KITH_NEVER;
+	if (kith_epoch_write(a->state.path, &o->mid, a->epoch, &o->errors) != KITH_FILE_OK)
+		return KITH_ESYSTEM;
+	if (kith_seeder_set(a->seeder, &o->settings.seeds) > 0)
+		kith_agent_warn(&a->events, "only the first %d seeds are used", KITH_SEEDS_MAX);
+	kith_netwatch_choose(a->netwatch);
+	kith_node_persisted(a->node, kith_clock_now(), a->epoch_token);
+	return 0;
+}
+
+static void destroy(struct kith_agent *a)
+{
+	const int fds[] = {a->lookup_fds[0], a->lookup_fds[1], a->clock_fd};
+
+	kith_saver_free(&a->saver);
+	kith_agent_streams_free(a);
+	kith_poller_close(&a->poller);
+	for (size_t i = 0; i < sizeof fds / sizeof *fds; i++)
+		if (fds[i] >= 0)
+			close(fds[i]);
+	kith_netwatch_free(&a->netwatch);
+	kith_seeder_free(&a->seeder);
+	kith_listens_close(&a->listens);
+	kith_agent_events_free(&a->events);
+	kith_node_free(&a->node);
+	if (a->state.lock_fd >= 0)
+		kith_state_close(&a->state);
+	free(a);
+}
+
+static int create(struct kith_agent **out, struct opening *o, const struct kith_agent_config *c)
+{
+	struct kith_agent *a = malloc(sizeof *a);
+	int error;
+
+	if (a == NULL)
+		return KITH_ENOMEM;
+	*a = (struct kith_agent){
+		.poller = {-1, -1},
+		.lookup_fds = {-1, -1},
+		.state.lock_fd = -1,
+		.clock_fd = -1,
+		.accept_due = KITH_NEVER,
+		.epoch_due = KITH_NEVER,
+	};
+	kith_list_init(&a->streams);
+	error = kith_agent_settings_read(&o->settings, c, &o->errors);
+	if (error == 0)
+		error = read_files(a, o, c);
+	if (error == 0)
+		error = open_sockets(a, o);
+	if (error == 0)
+		error = make_node(a, o, c->profile);
+	if (error == 0)
+		error = start(a, o);
+	if (error == 0)
+		*out = a;
+	else
+		destroy(a);
+	return error;
+}
+
+int kith_agent_open(struct kith_agent **a, const struct kith_agent_config *config, char *why,
+		    size_t why_size)
+{
+	struct opening *o = calloc(1, sizeof *o);
+	const int error = o != NULL ? create(a, o, config) : KITH_ENOMEM;
+	const char *text = o != NULL ? kith_report_text(&o->errors) : "";
+
+	if (error != 0 && text[0] == '\0')
+		text = kith_strerror(error);
+	snprintf(why, why_size, "%.*s", (int)strcspn(text, "\n"), text);
+	if (o != NULL) {
+		kith_report_clear(&o->errors);
+		kith_report_clear(&o->warnings);
+		explicit_bzero(o, sizeof *o);
+		free(o);
+	}
+	return error;
+}
+
+void kith_agent_close(struct kith_agent **a)
+{
+	if (*a == NULL)
+		return;
+	(void)!kith_agent_leave(*a, 0); /* fails if it has left already */
+	kith_snapshot_save(&(*a)->snapshot);
+	destroy(*a);
+	*a = NULL;
+}
+
+int kith_agent_reload_keys(struct kith_agent *a)
+{
+	struct kith_report r = {0};
+	struct kith_idfile id;
+	int error = error_of(kith_idfile_read(a->join_path, &id, &r));
+
+	if (error == 0)
+		error = kith_node_cluster_keys(a->node, id.cluster_keys, id.cluster_key_count);
+	kith_idfile_wipe(&id);
+	kith_report_clear(&r);
+	return error;
+}

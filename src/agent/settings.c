@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: ISC */
+#include "agent/settings.h"
+#include "base/addr.h"
+
+static int refuse(struct kith_report *r, const char *field, const char *value, const char *problem)
+{
+	kith_report_add(r, field, 0, "'%.80s' %s", value, problem);
+	return KITH_EINVAL;
+}
+
+static int read_listen(struct kith_addr *out, const char *text, struct kith_report *r)
+{
+	struct kith_addr with_port;
+
+	if (kith_addr_parse(text, KITH_PORT_DEFAULT, out) == 0) {
+		with_port = kith_addr_make(out->family, out->ip, KITH_PORT_DEFAULT);
+		if (kith_addr_is_unspecified(out) || kith_addr_is_usable(&with_port))
+			return 0;
+	}
+	return refuse(r, "listen", text, "is not a unicast address: use [::]:5484 or 10.0.0.5");
+}
+
+static int read_advertise(struct kith_advertised *out, const char *const *list,
+			  struct kith_report *r)
+{
+	for (; list != NULL && *list != NULL; list++) {
+		struct kith_addr with_port;
+
+		if (out->count == KITH_ADDRS_MAX)
+			return refuse(r, "advertise", *list, "is one too many: give at most 4");
+		if (kith_addr_parse(*list, KITH_PORT_DEFAULT, &with_port) != 0 ||
+		    !kith_addr_is_usable(&with_port) ||
+		    kith_addr_parse(*list, 0, &out->addrs[out->count++]) != 0)
+			return refuse(r, "advertise", *list,
+				      "cannot be dialled: use an address like 10.0.0.5");
+	}
+	if (out->count == 0)
+		out->count = 1; /* family 0 selects the automatic choice */
+	return 0;
+}
+
+static int read_seeds(struct kith_seeds_list *out, const char *const *list, struct kith_report *r)
+{
+	for (; list != NULL && *list != NULL; list++) {
+		struct kith_seed_text seed;
+
+		if (out->count == KITH_SEEDS_MAX)
+			return refuse(r, "seeds", *list, "is one too many: give at most 64");
+		if (kith_seed_scan(*list, &seed) != 0)
+			return refuse(r, "seeds", *list, "is not a seed: use HOST or HOST:PORT");
+		kith_seeds_list_add(out, *list);
+	}
+	return 0;
+}
+
+static int read_tags(struct kith_agent_settings *s, const char *const *tags, struct kith_report *r)
+{
+	for (const char *const *tag = tags; tag != NULL && *tag != NULL; tag++) {
+		const char *const alone[] = {*tag, NULL};
+		size_t len = sizeof s->tags;
+
+		if (kith_tags_encode(alone, s->tags, &len) == KITH_EINVAL)
+			return refuse(r, "tags", *tag, "is not a tag: use KEY=VALUE in UTF-8");
+	}
+	s->tags_len = sizeof s->tags;
+	if (kith_tags_encode(tags, s->tags, &s->tags_len) == 0)
+		return 0;
+	kith_report_add(r, "tags", 0, "they take more than %d bytes: shorten them", KITH_TAGS_MAX);
+	return KITH_ETOOBIG;
+}
+
+int kith_agent_settings_read(struct kith_agent_settings *s, const struct kith_agent_config *c,
+			     struct kith_report *r)
+{
+	if (c == NULL || c->size != sizeof *c) {
+		kith_report_add(r, "size", 0, "%zu is wrong: use sizeof(struct kith_agent_config)",
+				c != NULL ? c->size : 0);
+		return KITH_EINVAL;
+	}
+	if (c->state_dir == NULL || c->state_dir[0] == '\0')
+		return refuse(r, "state_dir", "", "is empty: name a directory for this member");
+	if ((unsigned)c->profile >= KITH_PROFILE_COUNT) {
+		kith_report_add(r, "profile", 0,
+				"%d is unknown: use KITH_PROFILE_LAN, _LOCAL or _WAN",
+				(int)c->profile);
+		return KITH_EINVAL;
+	}
+	if (read_listen(&s->listen, c->listen != NULL ? c->listen : "[::]", r) != 0 ||
+	    read_advertise(&s->advertise, c->advertise, r) != 0 ||
+	    read_seeds(&s->seeds, c->seeds, r) != 0)
+		return KITH_EINVAL;
+	return read_tags(s, c->tags, r);
+}

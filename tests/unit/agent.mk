@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: ISC
+
+unit_tests += %D%/agent/test_agent
+tests_unit_agent_test_agent_LDADD = $(agent_libs) $(LDADD) $(PTHREAD_LIBS)
