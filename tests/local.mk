@@ -28,6 +28,7 @@ slow_tests =
 include %D%/support/local.mk
 include %D%/unit/local.mk
 include %D%/api/local.mk
+include %D%/compat/local.mk
 include %D%/fuzz/local.mk
 include %D%/vectors/local.mk
 include %D%/bench/local.mk

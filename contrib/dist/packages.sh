@@ -16,7 +16,7 @@ check="g++ binutils xz-utils libcmocka-dev mandoc python3 python3-nacl python3-c
 	libfaketime gnuplot-nox bind9-dnsutils curl jq spin shellcheck dnsmasq-base python3-consul
 	nftables clang-format clang-tidy flake8 mypy"
 command -v npm >/dev/null || check="$check npm" # which may well be here and not be Debian's
-full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk"
+full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk git libinih-dev"
 
 case ${1-} in
 build) wanted=$build ;;

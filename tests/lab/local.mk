@@ -12,6 +12,7 @@ tests_lab_switch_LDADD = libkith_base.la
 
 lab_tests = \
 	%D%/case_addresses.py \
+	%D%/case_agent.py \
 	%D%/case_crash.py \
 	%D%/case_cut.py \
 	%D%/case_discovery.py \
@@ -34,4 +35,4 @@ TESTS += $(lab_tests)
 EXTRA_DIST += %D%/compare_serf.py %D%/compare_cluster.py %D%/compare_programs.py %D%/compare_scenes.py
 
 EXTRA_DIST += %D%/clients.py %D%/delays.py %D%/insider.py %D%/lab.py %D%/long_figures.py %D%/theft.py \
-	%D%/datacenter.py %D%/examples.py %D%/terminal.py
+	%D%/datacenter.py %D%/examples.py %D%/long_upgrade.py %D%/terminal.py

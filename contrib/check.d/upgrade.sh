@@ -1,0 +1,17 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# Builds the first release from git, then upgrades a cluster of it host by host and goes back
+# (tests/lab/long_upgrade.py).
+
+: "${top_srcdir:?}" "${top_builddir:?}" "${jobs:?}"
+release=d834cd7
+old=$top_srcdir/build-check-$release
+if ! git -C "$top_srcdir" cat-file -e "$release^{commit}"; then
+	echo "commit $release is missing: use a full clone, or run git fetch --unshallow" >&2
+	exit 1
+fi
+mkdir -p "$old" && git -C "$top_srcdir" archive $release | tar -x -C "$old" &&
+	(cd "$old" && autoreconf -fi && ./configure -q CFLAGS=-O0 && make -s -j"$jobs" kith kithd) &&
+	make -C "$top_builddir" tests/lab/switch || exit 99
+OLD_KITH=$old/kith OLD_KITHD=$old/kithd exec python3 -B "$top_srcdir/tests/lab/long_upgrade.py"

@@ -1,0 +1,42 @@
+# shellcheck shell=sh
+# SPDX-License-Identifier: ISC
+#
+# Source it after tests/daemon/lib.sh. The fixtures are written and read on 2020-01-01, so the real
+# date never matters.
+
+: "${tmp:?}"
+for faketime in /usr/lib/*/faketime/libfaketime.so.1; do :; done
+
+# pin_clock MINUTES: wraps $kith and $kithd, with a clock that starts this long after midnight.
+pin_clock() {
+	offset_s=$(printf %+d $((1577836800 + 60 * $1 - $(date +%s))))
+	for program in "$kith" "$kithd"; do
+		cat >"$tmp/${program##*/}" <<-END
+			#!/bin/sh
+			export LD_PRELOAD='$faketime' FAKETIME=$offset_s FAKETIME_DONT_FAKE_MONOTONIC=1
+			echo \$\$ >>'$tmp/pinned'
+			exec '$program' "\$@"
+		END
+		chmod +x "$tmp/${program##*/}"
+	done
+	kith=$tmp/kith kithd=$tmp/kithd
+	trap 'remove_faketime_files; at_end' EXIT
+}
+
+# libfaketime leaves these behind when a process is killed or calls exec.
+remove_faketime_files() {
+	sed 's|.*|/dev/shm/faketime_shm_& /dev/shm/sem.faketime_sem_&|' "$tmp/pinned" | xargs rm -f
+}
+
+# The parts of kithd's answers that must survive an upgrade.
+remembered() { # NAME
+	ask "$1" members --all --json | jq -cS '.members[] | {name, id, zone, tags, left: (.state == "left")}'
+	ask "$1" services --all --json |
+		jq -cS '.services[] | {name, id, node, port, ports, tags, meta, weight, maintenance}'
+	ask "$1" stats --json | jq -c '.. | objects | select(has("revocations")) | {revocations, authorities}'
+}
+
+# The settings that kith.conf sets, as kithd understands them.
+settings() {
+	"$kithd" -c kith.conf --print-config | sed -n 's/ *; kith\.conf:/ ; line /p' | sort
+}

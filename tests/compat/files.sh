@@ -1,0 +1,68 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# Today's programs read every kind of file that d834cd7 wrote, lose nothing, and write the same formats.
+
+. "${top_srcdir:?}/tests/daemon/lib.sh"
+. "$top_srcdir/tests/compat/clock.sh"
+: "${tmp:?}" "${kith:?}" "${kithd:?}"
+if [ ! -f "${faketime:?}" ] || [ -n "$SANITIZER" ]; then
+	echo "1..0 # SKIP needs libfaketime, and a build without sanitizers"
+	exit
+fi
+old=$top_srcdir/tests/compat/releases/d834cd7/files
+pin_clock 2
+umask 077
+cp -R "$old/." "$tmp" && chmod -R u+w,go= "$tmp" && cd "$tmp" || exit 99
+: >none.conf
+
+has_settings() { settings | diff settings.txt -; }
+check "kith.conf means the same" has_settings
+check "the kith.conf of kith init is valid" "$kithd" --check -c initial.conf --state a
+
+remembers() { remembered a | diff remembered.txt -; }
+is_quiet() { ! grep -E 'file\.|kept\.refused|config\.warning' a.log; }
+epoch() { sed -n 's/^epoch = //p' "$1/epoch"; }
+start a -c kith.conf
+until_true remembers
+check "members, services, drains and revocations are restored" remembers
+check "without a complaint" is_quiet
+check "the epoch continues" test "$(epoch a)" -eq $(($(epoch "$old/a") + 1))
+
+check "the log of certificates is intact" "$kith" issued -a test.authority
+"$kith" admit -q plain -a test.authority >plain.join
+"$kith" admit -q east-1 -a east.authority >east-1.join
+"$kith" admit -q locked -a sealed/test.authority --passphrase passphrase >locked.join
+check "and continues" "$kith" issued -a test.authority
+check "the ticket installs" "$kith" join worker.ticket --name worker-1 --state worker-1 --config conf
+for name in fresh plain east-1 locked; do
+	check "$name.join installs" "$kith" join $name.join --state $name --config conf
+done
+for name in worker-1 fresh plain east-1 locked; do
+	start $name -o "cluster.seed=$(addr a)"
+	check "$name joins" until_true sees a alive $name
+done
+
+# An old release refuses other versions and unknown keys, so they would prevent a downgrade.
+keys() { sed -nE '/^version = /{p;d}; s/^([a-z-]+) = .*/\1/p' "$1" | sort -u | tr '\n' ' '; }
+same_keys() { # NEW OLD
+	echo "new: $(keys "$1"); old: $(keys "$old/$2")"
+	[ "$(keys "$1")" = "$(keys "$old/$2")" ]
+}
+ask a ticket -q -a test.authority >new.ticket
+"$kith" init -q new --name new --state new --config conf --seed "$(addr a)"
+ask fresh register -q web:80
+stop fresh QUIT
+for file in identity epoch epoch.old; do
+	check "$file keeps its version and keys" same_keys fresh/$file a/$file
+done
+cat fresh/cluster.join fresh/identity >installed
+check "so does cluster.join" same_keys installed fresh.join
+check "a join file" same_keys plain.join fresh.join
+check "a ticket" same_keys new.ticket worker.ticket
+check "and an authority file" same_keys new.authority test.authority
+for file in kept services; do
+	check "$file keeps its version" test "$(head -n 1 fresh/$file)" = "$(head -n 1 "$old/a/$file")"
+done
+
+done_testing

@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: ISC
+#
+# Today's build against the fixtures of earlier releases; see README.md.
+
+compat_tests = %D%/abi.py %D%/files.sh %D%/programs.sh
+dist_check_SCRIPTS += $(compat_tests)
+TESTS += $(compat_tests)
+
+EXTRA_DIST += %D%/README.md %D%/clock.sh %D%/config_size.c %D%/record_files.sh %D%/releases

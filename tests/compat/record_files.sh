@@ -1,0 +1,74 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# record_files.sh NAME PREFIX: lets the release installed in PREFIX write releases/NAME/files.
+
+top_srcdir=$(cd "$(dirname "$0")/../.." && pwd) top_builddir=${2:?usage: record_files.sh NAME PREFIX}
+export top_builddir LD_LIBRARY_PATH="$2/lib"
+. "$top_srcdir/tests/daemon/lib.sh"
+. "$top_srcdir/tests/compat/clock.sh"
+: "${tmp:?}"
+kith=$2/bin/kith kithd=$2/sbin/kithd
+pin_clock 0
+set -e
+umask 077
+cd "$tmp"
+: >none.conf
+echo 'a fixture, not a secret' >passphrase
+mkdir sealed
+"$kith" init test --name a --zone east --state a --config conf --seed 127.84.0.1:15484
+cp conf/kith.conf initial.conf
+for name in b left revoked fresh; do
+	"$kith" admit $name -a test.authority >$name.join
+	"$kith" join $name.join --state $name --config conf
+done
+cat >kith.conf <<'END'
+; A comment.
+[node]
+tag = role=db
+tag = note=two words
+[network]
+listen = 127.84.0.1:15484 ; a comment after a value
+[timing]
+profile = local
+restart-grace = 5m
+forget-after = 2d
+[dns]
+domain = old.internal
+ttl = 5s
+[limits]
+max-members = 100
+[service.postgres]
+port = 5432
+tag = primary
+END
+start a -c kith.conf -o network.listen= -o network.listen=127.84.0.1:15484
+host=1
+for name in b left revoked; do
+	host=$((host + 1))
+	start $name -o network.listen= -o network.listen=127.84.0.$host:15484 -o node.tag=rack=$host \
+		-o timing.restart-grace=5m
+	until_true sees a alive $name
+done
+ask a authority vouch east -a test.authority --name 'east-*'
+ask a ticket -a test.authority --name 'worker-*' >worker.ticket
+cp test.authority sealed/
+"$kith" key passphrase sealed/test.authority --new passphrase
+ask a register web:80 --tag v1 --meta path=/ --port admin=81 --weight 3
+ask a register cache:11211
+ask a drain cache --reason upgrade
+ask b register web:8080 --tag v2
+until_true ask a services web node=b
+ask left leave
+ask a revoke revoked -a test.authority
+until_true sees a left left
+until_true sees_nobody a revoked
+remembered a >remembered.txt
+settings >settings.txt
+set +e
+stop b
+stop a
+rm a/lock
+mkdir "$top_srcdir/tests/compat/releases/$1/files" &&
+	cp -R a sealed passphrase ./*.authority ./*.issued fresh.join worker.ticket initial.conf kith.conf \
+		remembered.txt settings.txt "$top_srcdir/tests/compat/releases/$1/files"
