@@ -88,10 +88,10 @@ static int read_files(struct kith_agent *a, struct opening *o, const struct kith
 
 static int open_sockets(struct kith_agent *a, struct opening *o)
 {
+	static const struct kith_socket_use gossip = {kith_socket_bind, kith_socket_gossip_options};
 	char text[KITH_ADDR_TEXT_MAX];
 	const char *missing;
-	const int error = kith_listens_add(&a->listens, o->settings.listen,
-					   kith_socket_gossip_options, &missing);
+	const int error = kith_listens_add(&a->listens, o->settings.listen, &gossip, &missing);
 
 	if (error == 0)
 		return 0;

@@ -20,7 +20,7 @@ bool kith_socket_set(int fd, int level, int name, int value)
 	return setsockopt(fd, level, name, &value, sizeof value) == 0;
 }
 
-static int open_socket(const struct kith_addr *a, int type)
+int kith_socket_bind(const struct kith_addr *a, int type)
 {
 	struct sockaddr_storage s;
 	socklen_t len = kith_sockaddr_write(a, &s);
@@ -55,9 +55,9 @@ void kith_tcp_short_segments(int fd)
 	(void)kith_socket_set(fd, IPPROTO_TCP, TCP_MAXSEG, SEGMENT);
 }
 
-int kith_listen_tcp(const struct kith_addr *a)
+int kith_socket_listen(int fd)
 {
-	int fd = open_socket(a, SOCK_STREAM), error;
+	int error;
 
 	if (fd < 0)
 		return -1;
@@ -72,18 +72,18 @@ int kith_listen_tcp(const struct kith_addr *a)
 }
 
 /* The kernel may grant smaller buffers. */
-static bool set_udp_options(int fd, const struct kith_addr *a, kith_udp_options_f options)
+static bool set_udp_options(int fd, const struct kith_addr *a, const struct kith_socket_use *use)
 {
 	(void)kith_socket_set(fd, SOL_SOCKET, SO_RCVBUF, RECEIVE_BUFFER);
 	(void)kith_socket_set(fd, SOL_SOCKET, SO_SNDBUF, SEND_BUFFER);
-	return options(fd, a);
+	return use->udp_options(fd, a);
 }
 
-static int open_udp(const struct kith_addr *a, kith_udp_options_f options)
+static int open_udp(const struct kith_addr *a, const struct kith_socket_use *use)
 {
-	int fd = open_socket(a, SOCK_DGRAM), error;
+	int fd = use->bind(a, SOCK_DGRAM), error;
 
-	if (fd >= 0 && !set_udp_options(fd, a, options)) {
+	if (fd >= 0 && !set_udp_options(fd, a, use)) {
 		error = errno;
 		close(fd);
 		errno = error;
@@ -92,26 +92,27 @@ static int open_udp(const struct kith_addr *a, kith_udp_options_f options)
 	return fd;
 }
 
-static bool open_single(struct kith_listen *l, const struct kith_addr *a)
+static bool open_single(struct kith_listen *l, const struct kith_addr *a,
+			const struct kith_socket_use *use)
 {
 	l->udp = -1;
-	l->tcp = kith_listen_tcp(a);
+	l->tcp = kith_socket_listen(use->bind(a, SOCK_STREAM));
 	if (l->tcp >= 0)
 		l->addr = kith_sockaddr_local(l->tcp);
 	return l->tcp >= 0;
 }
 
 /* Both sockets on one port; with port 0 the next free one that both can have. */
-static bool open_pair(struct kith_listen *l, struct kith_addr a, kith_udp_options_f options)
+static bool open_pair(struct kith_listen *l, struct kith_addr a, const struct kith_socket_use *use)
 {
-	if (options == NULL)
-		return open_single(l, &a);
+	if (use->udp_options == NULL)
+		return open_single(l, &a, use);
 	for (int i = 0; i < FREE_PORT_TRIES; i++) {
-		l->udp = open_udp(&a, options);
+		l->udp = open_udp(&a, use);
 		if (l->udp < 0)
 			return false;
 		l->addr = kith_sockaddr_local(l->udp);
-		l->tcp = kith_listen_tcp(&l->addr);
+		l->tcp = kith_socket_listen(use->bind(&l->addr, SOCK_STREAM));
 		if (l->tcp >= 0)
 			return true;
 		close(l->udp);
@@ -136,7 +137,7 @@ static void close_pair(struct kith_listen *l)
 
 /* [::]: IPv4 too, at the same port; one of the two is enough. A free port of the one family may be
  * taken in the other. */
-static int open_both(struct kith_listens *l, struct kith_addr v6, kith_udp_options_f options,
+static int open_both(struct kith_listens *l, struct kith_addr v6, const struct kith_socket_use *use,
 		     const char **missing)
 {
 	static const uint8_t any[4];
@@ -144,16 +145,16 @@ static int open_both(struct kith_listens *l, struct kith_addr v6, kith_udp_optio
 	int error = 0;
 
 	for (int i = 0; i < FREE_PORT_TRIES; i++) {
-		if (!open_pair(six, v6, options)) {
+		if (!open_pair(six, v6, use)) {
 			if (!has_no_family(errno))
 				return errno;
 			*missing = "IPv6";
-			if (!open_pair(six, kith_addr_make(4, any, v6.port), options))
+			if (!open_pair(six, kith_addr_make(4, any, v6.port), use))
 				return errno;
 			l->count++;
 			return 0;
 		}
-		if (open_pair(four, kith_addr_make(4, any, six->addr.port), options)) {
+		if (open_pair(four, kith_addr_make(4, any, six->addr.port), use)) {
 			l->count += 2;
 			return 0;
 		}
@@ -170,13 +171,13 @@ static int open_both(struct kith_listens *l, struct kith_addr v6, kith_udp_optio
 	return error;
 }
 
-int kith_listens_add(struct kith_listens *l, struct kith_addr a, kith_udp_options_f options,
+int kith_listens_add(struct kith_listens *l, struct kith_addr a, const struct kith_socket_use *use,
 		     const char **missing)
 {
 	*missing = NULL;
 	if (a.family == 6 && kith_addr_is_unspecified(&a))
-		return open_both(l, a, options, missing);
-	if (!open_pair(&l->all[l->count], a, options))
+		return open_both(l, a, use, missing);
+	if (!open_pair(&l->all[l->count], a, use))
 		return errno;
 	l->count++;
 	return 0;

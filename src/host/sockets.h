@@ -18,14 +18,20 @@ struct kith_listens {
 	size_t count;
 };
 
-/* Prepares a UDP socket for its protocol. Returns false with errno. */
-typedef bool (*kith_udp_options_f)(int fd, const struct kith_addr *a);
+/* How to open the sockets of one protocol. Both functions set errno on failure. */
+struct kith_socket_use {
+	int (*bind)(const struct kith_addr *a, int type);
+	bool (*udp_options)(int fd, const struct kith_addr *a); /* NULL: TCP only */
+};
+
+/* Returns a bound SOCK_STREAM or SOCK_DGRAM socket, or -1. */
+int kith_socket_bind(const struct kith_addr *a, int type);
 bool kith_socket_gossip_options(int fd, const struct kith_addr *a);
 bool kith_socket_set(int fd, int level, int name, int value);
 
-/* Adds the sockets of one address; only TCP if options is NULL. [::] also opens 0.0.0.0, and
- * *missing names a family that this host lacks, or is NULL. Returns 0 or an errno value. */
-int kith_listens_add(struct kith_listens *l, struct kith_addr a, kith_udp_options_f options,
+/* Adds the sockets of one address. [::] also opens 0.0.0.0, and *missing names a family that this
+ * host lacks, or is NULL. Returns 0 or an errno value. */
+int kith_listens_add(struct kith_listens *l, struct kith_addr a, const struct kith_socket_use *use,
 		     const char **missing);
 /* Returns "; " and advice for that errno value, or "". */
 const char *kith_listen_cure(int error);
@@ -35,7 +41,8 @@ size_t kith_listens_source(const struct kith_listens *l, const struct kith_addr 
 
 /* Limits TCP packets to 1280 bytes, like datagrams, so that an MTU black hole does no harm. */
 void kith_tcp_short_segments(int fd);
-/* Returns a TCP listener with short segments, or -1 with errno. */
-int kith_listen_tcp(const struct kith_addr *a);
+/* Makes fd a listener with short segments and returns it, or closes it and returns -1 with errno.
+ * fd may be -1. */
+int kith_socket_listen(int fd);
 
 #endif

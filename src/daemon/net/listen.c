@@ -7,6 +7,16 @@
 #include <string.h>
 #include <unistd.h>
 
+static int open_socket(const struct kith_addr *a, int type)
+{
+	return kith_socket_bind(a, type);
+}
+
+int kith_listen_tcp(const struct kith_addr *a)
+{
+	return kith_socket_listen(open_socket(a, SOCK_STREAM));
+}
+
 /* Whom an answer of the DNS is for learns of its loss by waiting, and asks again; what a router says of its
  * path is nothing that anybody has proved. Answers come from the address that was asked. */
 static bool set_dns_options(int fd, const struct kith_addr *a)
@@ -33,11 +43,14 @@ static int blame(const struct kith_conf *c, enum kith_option_id id, size_t i, co
 static int open_address(struct kith_listens *l, struct kith_addr a, enum kith_option_id id,
 			struct kith_log *log)
 {
-	const kith_udp_options_f options = id == KITH_OPTION_HTTP_LISTEN  ? NULL
-					   : id == KITH_OPTION_DNS_LISTEN ? set_dns_options
-									  : kith_socket_gossip_options;
+	const struct kith_socket_use use = {
+		.bind = open_socket,
+		.udp_options = id == KITH_OPTION_HTTP_LISTEN  ? NULL
+			       : id == KITH_OPTION_DNS_LISTEN ? set_dns_options
+							      : kith_socket_gossip_options,
+	};
 	const char *missing;
-	const int error = kith_listens_add(l, a, options, &missing);
+	const int error = kith_listens_add(l, a, &use, &missing);
 
 	if (missing != NULL && log != NULL)
 		kith_log(log, LISTEN_FAMILY, kith_f_text("missing", missing));

@@ -19,4 +19,7 @@ KITH_MUST_USE int kith_listens_open(struct kith_listens *l, const struct kith_co
  * daemon runs. */
 void kith_listens_pretend(struct kith_listens *l, const struct kith_conf *c);
 
+/* A TCP listener with short segments, not blocking. -1 with errno. */
+int kith_listen_tcp(const struct kith_addr *a);
+
 #endif
