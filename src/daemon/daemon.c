@@ -2,6 +2,7 @@
 #include "daemon/daemon.h"
 #include "base/mem.h"
 #include "daemon/addresses.h"
+#include "daemon/net/held.h"
 #include "daemon/runtime/clock.h"
 #include "daemon/harden.h"
 #include "daemon/runtime/notify.h"
@@ -33,6 +34,7 @@ static int load(struct plan *p, const struct kith_args *args, struct kith_report
 	p->source = (struct kith_conf_source){
 		.path = args->config != NULL ? args->config : p->paths.config,
 		.must_exist = args->config != NULL,
+		.environment = args->dev ? NULL : environ,
 		.overrides = args->overrides,
 		.override_count = args->override_count,
 		.override_origin = "command line",
@@ -341,6 +343,7 @@ static void begin(struct kith_daemon *d)
 	kith_reload_seeds(&list, &d->id, d->conf);
 	kith_addresses_set_seeds(d, &list);
 	kith_netwatch_choose(d->host.netwatch); /* by the restored members, before the first record */
+	kith_held_commit(d->host.log);
 	kith_notify("READY=1");
 }
 

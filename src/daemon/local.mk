@@ -22,6 +22,7 @@ libkith_daemon_la_SOURCES = \
 	%D%/config/conf.c \
 	%D%/config/conf.h \
 	%D%/config/conf_failover.c \
+	%D%/config/conf_env.c \
 	%D%/config/conf_in.h \
 	%D%/config/conf_service.c \
 	%D%/config/conf_text.c \
@@ -48,6 +49,10 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/control.c \
 	%D%/net/control.h \
 	%D%/net/dns.h \
+	%D%/net/handover.c \
+	%D%/net/handover.h \
+	%D%/net/held.c \
+	%D%/net/held.h \
 	%D%/net/http.h \
 	%D%/net/listen.c \
 	%D%/net/listen.h \

@@ -4,6 +4,7 @@
 #include "daemon/dev.h"
 #include "daemon/harden.h"
 #include "daemon/checks/spawn.h"
+#include "daemon/net/held.h"
 #include <stdlib.h>
 
 static void print_version(bool with_libraries)
@@ -89,6 +90,8 @@ int main(int argc, char **argv)
 	kith_supervise_if_asked(argc, argv);
 	kith_harden();
 	code = kith_args_read(&args, argc, argv, &r);
+	if (code == 0 && args.mode == KITH_MODE_RUN)
+		code = kith_held_inherit(&r);
 	if (code == 0)
 		code = dispatch(&args, &r);
 	fputs(kith_report_text(&r), stderr);

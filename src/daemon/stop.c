@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
+#include "daemon/net/handover.h"
 #include "daemon/runtime/clock.h"
 #include "daemon/runtime/notify.h"
 #include <signal.h>
@@ -81,7 +82,7 @@ void kith_stop_look(struct kith_daemon *d)
 {
 	if (d->stage == KITH_STAGE_DRAINING && kith_control_is_flushed(d->control) &&
 	    kith_httpd_is_flushed(d->http) &&
-	    kith_streams_are_flushed(d->streams))
+	    kith_streams_are_flushed(d->streams) && kith_handover_finish(d->host.loop))
 		end(d);
 }
 

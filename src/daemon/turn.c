@@ -2,6 +2,7 @@
 #include "daemon/daemon.h"
 #include "base/histogram.h"
 #include "base/time.h"
+#include "daemon/net/handover.h"
 #include "daemon/runtime/clock.h"
 #include <string.h>
 
@@ -29,6 +30,8 @@ static void on_node_event(struct kith_daemon *d, const struct kith_event *e)
 		kith_stop_left(d);
 	else if (e->kind == KITH_EVENT_REVOKED && kith_events_is_own(&d->host, e))
 		kith_stop_revoked(d);
+	else if (e->kind == KITH_EVENT_STARTED)
+		kith_handover_serve(d->host.loop);
 	else if (e->kind == KITH_EVENT_RENEWED)
 		kith_keep_certificate(d);
 	else if (e->kind <= KITH_EVENT_REAPED || /* of a member; a stranger writes no file of ours */

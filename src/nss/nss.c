@@ -25,7 +25,7 @@
 
 #define EXPORTED __attribute__((visibility("default")))
 
-enum { PATIENCE_MS = 500, PREFIX = 2 }; /* for each of two answers; of DNS on a stream, RFC 1035 4.2.2 */
+enum { PATIENCE_MS = 1000, PREFIX = 2 }; /* for each of two answers; of DNS on a stream, RFC 1035 4.2.2 */
 
 nss_gethostbyname4_r _nss_kith_gethostbyname4_r;
 nss_gethostbyname3_r _nss_kith_gethostbyname3_r;
@@ -44,7 +44,7 @@ static int64_t now_ms(void)
 
 static int dial(void)
 {
-	const struct timeval patience = {.tv_usec = PATIENCE_MS * 1000};
+	const struct timeval patience = {.tv_sec = PATIENCE_MS / 1000};
 	struct sockaddr_un to = {.sun_family = AF_UNIX, .sun_path = KITH_RUN_DIR "/dns.sock"};
 	const char *path = secure_getenv("KITH_DNS_SOCKET");
 	int fd;

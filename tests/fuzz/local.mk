@@ -88,6 +88,11 @@ tests_fuzz_fuzz_http_LDADD = libkith_httpclient.la libkith_rpcclient.la $(http_l
 	libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_http.in
 
+fuzz_programs += %D%/fuzz_environment
+tests_fuzz_fuzz_environment_LDADD = libkith_daemon.la libkith_files.la libkith_query.la libkith_json.la \
+	$(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_environment.in
+
 fuzz_programs += %D%/fuzz_ini
 tests_fuzz_fuzz_ini_LDADD = libkith_files.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_ini.in

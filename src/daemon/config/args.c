@@ -44,6 +44,7 @@ void kith_args_help(FILE *out)
 	      "  -h, --help           print this help\n"
 	      "      --version        print the version; -V adds library versions\n"
 	      "\n"
+	      "Variables such as KITHD_CLUSTER_SEED (cluster.seed) override the files.\n"
 	      "Manual: man kithd, man kith.conf. Is it running? kith status\n", out);
 }
 

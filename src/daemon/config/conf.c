@@ -23,7 +23,7 @@ void kith_setting_clear(struct kith_setting *s)
 	s->count = 0;
 }
 
-static const char *intern(struct kith_conf *c, const char *name)
+const char *kith_conf_intern(struct kith_conf *c, const char *name)
 {
 	char *copy = strdup(name);
 	char **files = realloc(c->files, (c->file_count + 1) * sizeof *files);
@@ -231,7 +231,7 @@ static enum kith_file_result load_file(struct kith_conf_load *l, const char *pat
 		warn_of_dangling_link(l, path);
 	if (result != KITH_FILE_OK)
 		return result;
-	l->file = intern(l->c, path);
+	l->file = kith_conf_intern(l->c, path);
 	l->has_unknown = false;
 	kith_conf_read_text(l, text, len);
 	kith_file_free(&text, len);
@@ -318,9 +318,10 @@ static int load_all(struct kith_conf_load *l, const struct kith_conf_source *sou
 	if (result != KITH_FILE_OK && (result != KITH_FILE_ABSENT || source->must_exist))
 		code = kith_file_exit_code(result);
 	drop_ins = load_drop_ins(l, source->path);
+	kith_conf_read_environment(l, source->environment);
 	if (source->override_count > 0) {
 		l->is_command_line = true;
-		l->file = intern(l->c, source->override_origin);
+		l->file = kith_conf_intern(l->c, source->override_origin);
 		for (size_t i = 0; i < source->override_count; i++)
 			load_override(l, source->overrides[i]);
 	}

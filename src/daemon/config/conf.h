@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * daemon/config/conf.h: the configuration: kith.conf, then conf.d/ *.conf beside it in the order of their
- * names, then the command line. Each value knows where it came from.
+ * names, then the environment, then the command line. Each value knows where it came from.
  *
  * A later file replaces a single setting and adds to a repeatable one; a repeatable setting with
  * an empty value forgets what came before. The first -o of a setting replaces it whole. All
@@ -19,6 +19,7 @@ struct kith_conf;
 struct kith_conf_source {
 	const char *path;          /* of kith.conf */
 	bool must_exist;           /* it was named on the command line */
+	char *const *environment;  /* as environ(7); may be NULL */
 	const char *const *overrides; /* "SECTION.KEY=VALUE" */
 	size_t override_count;
 	const char *override_origin;  /* how they are called in sentences: "-o" */

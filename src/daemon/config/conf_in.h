@@ -61,6 +61,8 @@ struct kith_conf_service {
 };
 
 /* conf.c */
+/* Returns a copy of the name of a file or variable, which the configuration owns. */
+const char *kith_conf_intern(struct kith_conf *c, const char *name);
 void kith_conf_take(struct kith_conf_load *l, const struct kith_ini_item *item);
 /* Returns true if the setting has no room for another value, and reports that once. */
 bool kith_setting_is_full(struct kith_conf_load *l, const struct kith_ini_item *item,
@@ -80,6 +82,9 @@ extern const struct kith_option kith_failover_option;
 bool kith_conf_is_failover(const char *section);
 void kith_conf_take_failover(struct kith_conf_load *l, const struct kith_ini_item *item);
 void kith_conf_print_failovers(const struct kith_conf *c, FILE *out);
+
+/* conf_env.c */
+void kith_conf_read_environment(struct kith_conf_load *l, char *const *entries);
 
 /* conf_text.c */
 void kith_conf_read_text(struct kith_conf_load *l, const char *text, size_t len);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/accept.h"
+#include "daemon/net/handover.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -38,10 +39,13 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 	struct kith_accept *a = io->data;
 
 	(void)events;
+	if (kith_handover_defers(loop, io))
+		return;
 	for (int i = 0; i < ACCEPTS_A_TURN; i++) {
 		int fd = accept_below_reserve(a);
 
 		if (fd >= 0) {
+			kith_handover_accepted(io->fd, fd);
 			a->on_connected(a->ctx, fd);
 			continue;
 		}

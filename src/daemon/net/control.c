@@ -3,6 +3,7 @@
 #include "base/addr.h"
 #include "base/list.h"
 #include "daemon/net/accept.h"
+#include "daemon/net/held.h"
 #include "daemon/runtime/clock.h"
 #include "daemon/net/listen.h"
 #include "daemon/net/local.h"
@@ -208,8 +209,10 @@ static int open_tcp(struct kith_control_sockets *s, const struct kith_conf *c, s
 	s->addr = kith_option_addr(&kith_options[KITH_OPTION_RPC_LISTEN],
 				   kith_conf_text(c, KITH_OPTION_RPC_LISTEN));
 	s->tcp = kith_listen_tcp(&s->addr);
-	if (s->tcp >= 0)
+	if (s->tcp >= 0) {
+		kith_held_add(s->tcp);
 		return 0;
+	}
 	kith_conf_blame(c, KITH_OPTION_RPC_LISTEN, 0, r, "cannot listen there: %s", strerror(errno));
 	return errno == EACCES ? 77 : 71;
 }

@@ -8,6 +8,8 @@
 #include "daemon/net/dns_cache.h"
 #include "daemon/net/dns_rate.h"
 #include "daemon/net/dns_tcp.h"
+#include "daemon/net/handover.h"
+#include "daemon/net/held.h"
 #include "daemon/net/local.h"
 #include "daemon/net/sockaddr.h"
 #include "query/front/dns/dns_tell.h"
@@ -205,8 +207,9 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 {
 	struct kith_dns_host *h = io->data;
 
-	(void)loop;
 	(void)events;
+	if (kith_handover_defers(loop, io))
+		return;
 	for (int i = 0; i < READ_BATCHES; i++) {
 		int n;
 
@@ -303,7 +306,8 @@ static void open_local(struct kith_dns_host *h, const struct kith_conf *c)
 	if (!kith_local_beside(kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), "dns", h->path,
 			       sizeof h->path))
 		return;
-	if (kith_local_open(&h->local, h->path, c, &why) != 0 || chmod(h->path, 0666) != 0) {
+	if (kith_local_open(&h->local, h->path, c, &why) != 0 ||
+	    (!kith_held_is_activated(h->local) && chmod(h->path, 0666) != 0)) {
 		snprintf(text, sizeof text, "%.*s", (int)strcspn(kith_report_text(&why), "\n"),
 			 kith_report_text(&why));
 		kith_log(h->host->log, SOCKET_FAILED, kith_f_text("call", h->path), kith_f_text("why", text));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/listen.h"
 #include "base/addr.h"
+#include "daemon/net/held.h"
 #include "daemon/net/sockaddr.h"
 #include <errno.h>
 #include <netinet/in.h>
@@ -9,7 +10,9 @@
 
 static int open_socket(const struct kith_addr *a, int type)
 {
-	return kith_socket_bind(a, type);
+	const int fd = kith_held_take(a, type);
+
+	return fd >= 0 ? fd : kith_socket_bind(a, type);
 }
 
 int kith_listen_tcp(const struct kith_addr *a)
@@ -69,6 +72,10 @@ int kith_listens_open(struct kith_listens *l, const struct kith_conf *c, enum ki
 			kith_listens_close(l);
 			return blame(c, id, i, &a, error, r);
 		}
+	}
+	for (size_t i = 0; i < l->count && id != KITH_OPTION_NETWORK_LISTEN; i++) {
+		kith_held_add(l->all[i].udp);
+		kith_held_add(l->all[i].tcp);
 	}
 	if (l->count > 0 || id != KITH_OPTION_NETWORK_LISTEN)
 		return 0;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/local.h"
+#include "daemon/net/held.h"
 #include "files/disk.h"
 #include "files/state.h"
 #include <errno.h>
@@ -10,7 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-enum { BACKLOG = 64, SOCKET_MODE = 0660 };
+enum { BACKLOG = 1024, SOCKET_MODE = 0660 }; /* the backlog holds the clients during a restart */
 
 bool kith_local_beside(const char *control, const char *name, char *out, size_t size)
 {
@@ -71,7 +72,7 @@ void kith_local_make_directory(const char *socket, uid_t owner)
 	umask(mask);
 }
 
-static int set_access(const char *path, const struct kith_conf *c, struct kith_report *r)
+static int set_group(const char *path, const struct kith_conf *c, struct kith_report *r)
 {
 	gid_t group = (gid_t)kith_conf_number(c, KITH_OPTION_CONTROL_GROUP);
 
@@ -81,7 +82,15 @@ static int set_access(const char *path, const struct kith_conf *c, struct kith_r
 				path, strerror(errno));
 		return 77;
 	}
-	return chmod(path, SOCKET_MODE) == 0 ? 0 : blame_path(path, "", r);
+	return 0;
+}
+
+/* A stored socket keeps its mode, but control.group may have been changed or removed. */
+static int update_group(const char *path, const struct kith_conf *c, struct kith_report *r)
+{
+	if (kith_conf_is_set(c, KITH_OPTION_CONTROL_GROUP))
+		return set_group(path, c, r);
+	return chown(path, (uid_t)-1, getegid()) == 0 ? 0 : blame_path(path, "", r);
 }
 
 static int bind_to(int fd, const struct sockaddr_un *a)
@@ -93,7 +102,7 @@ static int bind_to(int fd, const struct sockaddr_un *a)
 	return bound;
 }
 
-int kith_local_open(int *out, const char *path, const struct kith_conf *c, struct kith_report *r)
+static int create(int *out, const char *path, const struct kith_conf *c, struct kith_report *r)
 {
 	struct sockaddr_un a = {.sun_family = AF_UNIX};
 	int code, fd;
@@ -116,8 +125,8 @@ int kith_local_open(int *out, const char *path, const struct kith_conf *c, struc
 		close(fd);
 		return code;
 	}
-	code = set_access(path, c, r);
-	if (code == 0 && listen(fd, BACKLOG) != 0)
+	code = set_group(path, c, r);
+	if (code == 0 && (chmod(path, SOCKET_MODE) != 0 || listen(fd, BACKLOG) != 0))
 		code = blame_path(path, "", r);
 	if (code == 0)
 		*out = fd;
@@ -126,11 +135,29 @@ int kith_local_open(int *out, const char *path, const struct kith_conf *c, struc
 	return code;
 }
 
+int kith_local_open(int *out, const char *path, const struct kith_conf *c, struct kith_report *r)
+{
+	int fd = kith_held_take_unix(path), code = 0;
+
+	if (fd < 0)
+		code = create(&fd, path, c, r);
+	else if (!kith_held_is_activated(fd))
+		code = update_group(path, c, r);
+	if (code != 0) {
+		kith_local_close(&fd, path);
+		return code;
+	}
+	kith_held_add(fd);
+	*out = fd;
+	return 0;
+}
+
 void kith_local_close(int *fd, const char *path)
 {
 	if (*fd < 0)
 		return;
 	close(*fd);
-	(void)unlink(path);
+	if (!kith_held_has(*fd))
+		(void)unlink(path);
 	*fd = -1;
 }

@@ -19,7 +19,7 @@ void kith_local_make_directory(const char *socket, uid_t owner);
 /* 0 and the socket, or an exit code with sentences in r. */
 KITH_MUST_USE int kith_local_open(int *fd, const char *path, const struct kith_conf *c,
 				  struct kith_report *r);
-/* Closes it and removes its file; fd -1: neither. */
+/* Closes it and removes its file, unless a service manager holds it; fd -1: neither. */
 void kith_local_close(int *fd, const char *path);
 
 #endif

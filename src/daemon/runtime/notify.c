@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/runtime/notify.h"
+#include <fcntl.h>
+#include <poll.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,24 +12,63 @@
 #include <time.h>
 #include <unistd.h>
 
-void kith_notify(const char *state)
+enum { BARRIER_MS = 5000 };
+
+static bool send_state(int to, const char *state, int passed)
+{
+	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof passed)] = {0};
+	struct iovec text = {(void *)(uintptr_t)state, strlen(state)};
+	struct msghdr m = {.msg_iov = &text, .msg_iovlen = 1};
+
+	if (passed >= 0) {
+		struct cmsghdr *rights = m.msg_control = control;
+
+		m.msg_controllen = sizeof control;
+		rights->cmsg_len = CMSG_LEN(sizeof passed);
+		rights->cmsg_level = SOL_SOCKET;
+		rights->cmsg_type = SCM_RIGHTS;
+		memcpy(CMSG_DATA(rights), &passed, sizeof passed);
+	}
+	return sendmsg(to, &m, MSG_NOSIGNAL) >= 0;
+}
+
+bool kith_notify_fd(const char *state, int passed)
 {
 	const char *path = getenv("NOTIFY_SOCKET");
 	struct sockaddr_un a = {.sun_family = AF_UNIX};
 	size_t len = path != NULL ? strlen(path) : 0;
+	bool is_sent;
 	int fd;
 
 	if (len < 2 || len >= sizeof a.sun_path || (*path != '/' && *path != '@'))
-		return;
+		return false;
 	memcpy(a.sun_path, path, len);
 	if (*path == '@')
 		a.sun_path[0] = '\0'; /* an abstract name has no final NUL either */
 	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd < 0)
-		return;
-	(void)!sendto(fd, state, strlen(state), MSG_NOSIGNAL, (struct sockaddr *)&a,
-		      (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len + (*path == '/')));
+		return false;
+	len += offsetof(struct sockaddr_un, sun_path) + (*path == '/');
+	is_sent = connect(fd, (struct sockaddr *)&a, (socklen_t)len) == 0 && send_state(fd, state, passed);
 	close(fd);
+	return is_sent;
+}
+
+void kith_notify(const char *state)
+{
+	(void)kith_notify_fd(state, -1);
+}
+
+void kith_notify_barrier(void)
+{
+	int ends[2];
+
+	if (pipe2(ends, O_CLOEXEC) != 0)
+		return;
+	(void)kith_notify_fd("BARRIER=1", ends[1]);
+	close(ends[1]);
+	(void)poll(&(struct pollfd){.fd = ends[0]}, 1, BARRIER_MS);
+	close(ends[0]);
 }
 
 void kith_notify_reloading(void)

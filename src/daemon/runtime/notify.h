@@ -6,8 +6,14 @@
 #ifndef KITH_DAEMON_NOTIFY_H
 #define KITH_DAEMON_NOTIFY_H
 
+#include <stdbool.h>
+
 /* Sends a state such as "READY=1". */
 void kith_notify(const char *state);
+/* Sends a state with a copy of a descriptor. Returns false if it was not sent. */
+bool kith_notify_fd(const char *state, int passed);
+/* Waits up to five seconds until the manager has processed all earlier states. */
+void kith_notify_barrier(void);
 /* A reload begins, and ends, with success or without. */
 void kith_notify_reloading(void);
 void kith_notify_reloaded(void);

@@ -1,0 +1,139 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Restarts kithd under a service manager that holds its listeners. The test is the manager."""
+
+import fcntl
+import os
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+import lookups
+
+BUILD = Path(os.environ["top_builddir"]).resolve()
+RESTARTS = 5
+results = []
+
+
+def check(name, is_good):
+    results.append(is_good)
+    print(f"{'ok' if is_good else 'not ok'} {len(results)} - {name}", flush=True)
+
+
+def kith(*words):
+    subprocess.run([BUILD / "kith", "-q", "-s", "./kithd.sock", *words], check=True, stdout=sys.stderr)
+
+
+class Manager:
+    def __init__(self):
+        self.notify = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        self.notify.bind("notify")
+        self.notify.settimeout(lookups.PATIENCE_S)
+        self.held, self.pid = [], None  # pairs of a name and a socket
+
+    def spawn(self, *settings, **variables):
+        copies = [fcntl.fcntl(s, fcntl.F_DUPFD_CLOEXEC, 100) for _, s in self.held]
+        files = [(os.POSIX_SPAWN_DUP2, fd, 3 + i) for i, fd in enumerate(copies)]
+        files.append((os.POSIX_SPAWN_OPEN, 2, "log", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600))
+        env = dict(os.environ, NOTIFY_SOCKET=os.path.abspath("notify"), FDSTORE="64",
+                   LISTEN_FDS=str(len(copies)), LISTEN_FDNAMES=":".join(name for name, _ in self.held))
+        self.pid = os.posix_spawn("/bin/sh", [
+            "sh", "-c", 'LISTEN_PID=$$ exec "$@"', "-", BUILD / "kithd", "-c", "kith.conf",
+            "--state", "state", "--socket", "./kithd.sock", "-onetwork.listen=127.0.0.1:0",
+            *(f"-o{setting}" for setting in settings)], env | variables, file_actions=files)
+        for fd in copies:
+            os.close(fd)
+
+    def start(self, *settings, **variables):
+        self.spawn(*settings, **variables)
+        state = {}
+        while "READY" not in state:
+            text, fds, _, _ = socket.recv_fds(self.notify, 4096, 1)
+            state = dict(line.split("=") for line in text.decode().split("\n"))
+            if "FDSTOREREMOVE" in state:
+                self.held = [pair for pair in self.held if pair[0] != state["FDNAME"]]
+            elif "FDSTORE" in state:
+                os.set_inheritable(fds[0], False)
+                self.held.append((state["FDNAME"], socket.socket(fileno=fds[0])))
+            elif "BARRIER" in state:
+                os.close(fds[0])
+
+    def stop(self, number=signal.SIGTERM):
+        os.kill(self.pid, number)
+        pid, self.pid = self.pid, None
+        return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+
+    def addresses(self):
+        return [s.getsockname() for _, s in self.held if s.family == socket.AF_INET]
+
+    def restarts_unnoticed(self, port, omit=None, **variables):
+        def restart():
+            for _ in range(RESTARTS):
+                assert self.stop() == 0
+                self.start(f"dns.listen=127.0.0.1:{port}", **variables)
+                kith("wait", "service web>=1")
+        ways = lookups.ways(".", port, "127.0.0.1")
+        ways.pop(omit, None)
+        return lookups.all_succeed(ways, restart)
+
+
+def scenes(m):
+    kith("init", "test", "--name", "a", "--state", "state", "--config", ".", "--seed", "127.0.0.1:1")
+    m.start("dns.listen=127.0.0.1:0")
+    port = m.addresses()[0][1]
+    dns = f"dns.listen=127.0.0.1:{port}"
+    check("kithd stores three unix sockets and the DNS port, but not the gossip port",
+          len(m.held) == 5 and m.addresses() == [("127.0.0.1", port)] * 2)
+    kith("register", "web:80")
+    kith("wait", "service web>=1")
+    check("no lookup fails during restarts with the store", m.restarts_unnoticed(port))
+    check("the store does not grow", len(m.held) == 5)
+
+    m.stop(signal.SIGKILL)
+    os.unlink("kithd.sock")
+    m.start(dns)
+    check("a deleted socket file is created again", os.path.exists("kithd.sock") and len(m.held) == 5)
+
+    m.held = [("kithd.socket", s) for _, s in m.held]
+    check("no lookup fails during restarts with a socket unit", m.restarts_unnoticed(port))
+    check("its sockets are not stored", [name for name, _ in m.held] == ["kithd.socket"] * 5)
+    m.stop()
+    m.start("dns.listen=")
+    check("an unused socket is reported", f"127.0.0.1:{port} is not served" in Path("log").read_text())
+    m.stop()
+
+    m.held = [("kithd.socket", socket.socket())]
+    for count, message in ("1", "descriptor 3 is not a listening"), ("x", "'x' is not"), ("65", "0 to 64"):
+        m.spawn(dns, LISTEN_FDS=count)
+        check(f"LISTEN_FDS={count} is refused", m.stop(0) == 78 and message in Path("log").read_text())
+
+    m.held = []
+    m.start(dns, FDSTORE="0")
+    # A lost datagram would show only after the whole timeout.
+    check("without a store the same lookups fail", not m.restarts_unnoticed(port, "UDP", FDSTORE="0"))
+    check("and a stop removes the sockets", m.stop() == 0 and not list(Path().glob("*.sock")))
+
+
+def main():
+    versions = subprocess.check_output([BUILD / "kithd", "-V"], text=True)
+    if "ldns" not in versions or "libmicrohttpd" not in versions:
+        print("1..0 # SKIP kithd was built without DNS or HTTP")
+        return 0
+    with tempfile.TemporaryDirectory(prefix="kith-test.") as tmp:
+        os.chdir(tmp)
+        manager = Manager()
+        try:
+            scenes(manager)
+        finally:
+            if manager.pid is not None:
+                manager.stop(signal.SIGKILL)
+                print(Path("log").read_text(), file=sys.stderr)
+    print(f"1..{len(results)}")
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
