@@ -65,6 +65,7 @@ libkith_cli_la_SOURCES = \
 	%D%/verbs/cmd_init.c \
 	%D%/verbs/cmd_issued.c \
 	%D%/verbs/cmd_join.c \
+	%D%/verbs/cmd_join.h \
 	%D%/verbs/cmd_key.c \
 	%D%/verbs/cmd_leave.c \
 	%D%/verbs/cmd_members.c \
@@ -79,6 +80,7 @@ libkith_cli_la_SOURCES = \
 	%D%/verbs/cmd_rtt.c \
 	%D%/verbs/cmd_run.c \
 	%D%/verbs/cmd_services.c \
+	%D%/verbs/cmd_start.c \
 	%D%/verbs/cmd_stats.c \
 	%D%/verbs/cmd_status.c \
 	%D%/verbs/cmd_tag.c \
@@ -88,6 +90,9 @@ libkith_cli_la_SOURCES = \
 	%D%/verbs/cmd_wait.c \
 	%D%/verbs/cmd_watch.c \
 	%D%/verbs/cmd_why.c \
+	%D%/verbs/completion.h \
+	%D%/verbs/completion_fish.c \
+	%D%/verbs/completion_zsh.c \
 	%D%/verbs/demo_cluster.c \
 	%D%/verbs/demo_cluster.h \
 	%D%/verbs/verb.c \

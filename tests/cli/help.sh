@@ -104,7 +104,7 @@ cp "$tmp/out" "$tmp/completion"
 run completion bash --json
 check "as JSON" json 'd["completion"] == open("'"$tmp"'/completion").read()'
 run completion csh
-check "no other shell yet" exits 2
+check "an unknown shell is refused" exits 2
 
 # complete WORD... : what bash offers after these words, sorted.
 cat >"$tmp/complete" <<'BASH'

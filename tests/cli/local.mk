@@ -4,6 +4,7 @@
 # fake_kithd.py, which answers from a script.
 
 cli_tests = \
+	%D%/completion.sh \
 	%D%/config.sh \
 	%D%/demo.sh \
 	%D%/exits.sh \

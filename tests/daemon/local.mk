@@ -14,7 +14,9 @@ daemon_tests = \
 	%D%/disk_restart.sh \
 	%D%/dns.sh \
 	%D%/dns_hosts.py \
+	%D%/environment.sh \
 	%D%/flap.sh \
+	%D%/handover.py \
 	%D%/http.sh \
 	%D%/interop.py \
 	%D%/kept.sh \
@@ -34,5 +36,5 @@ daemon_tests = \
 	%D%/watch.sh
 
 dist_check_SCRIPTS += $(daemon_tests)
-EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/lib.sh %D%/many.py %D%/page.py
+EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py
 TESTS += $(daemon_tests)

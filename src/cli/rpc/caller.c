@@ -8,6 +8,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <unistd.h>
 #include <sys/un.h>
 
 /* --- what fails ------------------------------------------------------------------------------ */
@@ -17,6 +18,13 @@ static enum kith_exit broken(struct kith_caller *k, const char *what)
 	return kith_cli_fail(k->cli, KITH_EXIT_BUG, "bad_answer",
 			     "compare the versions: kith version, kithd --version",
 			     "invalid answer from %s: %s", k->cli->socket, what);
+}
+
+/* Returns true if the socket is the system's, and this host has never joined a cluster. */
+static bool lacks_identity(const char *socket)
+{
+	return strcmp(socket, KITH_RUN_DIR "/kithd.sock") == 0 &&
+	       access(KITH_STATE_DIR "/cluster.join", F_OK) != 0 && errno == ENOENT;
 }
 
 static enum kith_exit unreachable(struct kith_caller *k)
@@ -33,6 +41,13 @@ static enum kith_exit unreachable(struct kith_caller *k)
 				     "join the socket's group (ls -l shows it), or use sudo",
 				     "not allowed to connect to kithd at %s: %s", socket,
 				     strerror(error));
+	if (error == ENOENT && lacks_identity(socket))
+		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
+				     "create a cluster: kith init NAME\n"
+				     "or join one: kith join FILE\n"
+				     "then: systemctl start kithd\n"
+				     "or name another socket with --socket PATH",
+				     "cannot reach kithd at %s: this host has no identity yet", socket);
 	return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
 			     "start it with: systemctl start kithd\n"
 			     "see the log: journalctl -u kithd -n 20\n"

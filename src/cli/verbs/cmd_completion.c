@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* kith completion: generates the bash completion from the table of verbs. */
-#include "cli/verbs/verb.h"
+/* kith completion: generates a shell's completion from the table of verbs. */
+#include "cli/verbs/completion.h"
 
 #include "cli/common/answer.h"
 
@@ -27,10 +27,7 @@ static void print_case(FILE *f, const struct kith_verb *v)
 		      "-f2)\n",
 		      f);
 		if (v->operands == KITH_OPERANDS_FILTERS)
-			fputs("\t\twords=\"$words not state=alive state=suspect state=failed "
-			      "state=left "
-			      "state=restarting\"\n",
-			      f);
+			fputs("\t\twords=\"$words " KITH_COMPLETION_FILTERS "\"\n", f);
 		break;
 	case KITH_OPERANDS_SERVICES:
 		fputs("\t\twords=$(\"$1\" --timeout 200ms --plain services --all 2>/dev/null | cut "
@@ -83,7 +80,7 @@ static void print_bash(FILE *f, const struct kith_verb *const *verbs)
 		print_case(f, verbs[i]);
 	fputs("\tesac\n\tcase ${COMP_WORDS[COMP_CWORD - 1]} in\n"
 	      "\t--socket|--state|--config|--authority|-s|-a) files=yes words= ;;\n"
-	      "\t--color) words=\"auto always never\" ;;\n\tesac\n"
+	      "\t--color) words=\"" KITH_COMPLETION_COLORS "\" ;;\n\tesac\n"
 	      "\t[[ $cur == -* ]] && words=$flags files=\n"
 	      "\tmapfile -t COMPREPLY < <(compgen -W \"$words\" -- \"$cur\")\n"
 	      "\t[[ $files ]] && mapfile -t COMPREPLY < <(compgen -f -- \"$cur\")\n"
@@ -91,27 +88,40 @@ static void print_bash(FILE *f, const struct kith_verb *const *verbs)
 	      f);
 }
 
+static const struct shell {
+	const char *name;
+	void (*print)(FILE *f, const struct kith_verb *const *verbs);
+} shells[] = {
+	{"bash", print_bash},
+	{"zsh", kith_completion_zsh},
+	{"fish", kith_completion_fish},
+	{NULL, NULL},
+};
+
 static enum kith_exit kith_cmd_completion(struct kith_cli *c, const struct kith_args *a)
 {
+	const struct shell *shell = shells;
 	struct kith_answer an;
 	char *text = NULL;
 	size_t len = 0;
 	FILE *f;
 
-	if (strcmp(a->operands[0], "bash") != 0)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith completion bash",
+	while (shell->name != NULL && strcmp(a->operands[0], shell->name) != 0)
+		shell++;
+	if (shell->name == NULL)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use bash, zsh or fish",
 				     "no completion for '%s'", a->operands[0]);
 	if (!c->json) {
-		print_bash(c->out, c->verbs);
+		shell->print(c->out, c->verbs);
 		return KITH_EXIT_YES;
 	}
 	f = open_memstream(&text, &len);
 	if (f == NULL)
 		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot generate the completion");
-	print_bash(f, c->verbs);
+	shell->print(f, c->verbs);
 	fclose(f);
 	kith_answer_init(&an, true);
-	kith_answer_text(&an, "shell", "bash");
+	kith_answer_text(&an, "shell", shell->name);
 	kith_answer_text(&an, "completion", text);
 	free(text);
 	return kith_answer_print(&an, c);
@@ -120,13 +130,15 @@ static enum kith_exit kith_cmd_completion(struct kith_cli *c, const struct kith_
 const struct kith_verb kith_verb_completion = {
 	.group = "manage",
 	.name = "completion",
-	.args = "bash",
+	.args = "bash|zsh|fish",
 	.synopsis = "print the shell completion script",
-	.help = "Prints the completion script. To install it:\n"
-		"  kith completion bash >/etc/bash_completion.d/kith",
+	.help = "Prints the completion script. The Debian package installs all three. Otherwise:\n"
+		"  kith completion bash >/etc/bash_completion.d/kith\n"
+		"  kith completion zsh >/usr/local/share/zsh/site-functions/_kith\n"
+		"  kith completion fish >/etc/fish/completions/kith.fish",
 	.operands_min = 1,
 	.operands_max = 1,
 	.operands = KITH_OPERANDS_WORDS,
-	.words = "bash",
+	.words = "bash zsh fish",
 	.run = kith_cmd_completion,
 };

@@ -19,7 +19,7 @@ static const struct topic {
 	{"resilience", 0, {"report", "failover"}},
 	{"membership", 5, {"init", "admit", "join", "leave", "revoke", "ticket", "forget", "release", "tag"}},
 	{"security", 0, {"renew", "key", "authority", "issued"}},
-	{"other", 0, {"demo", "config", "reload", "completion", "help", "version"}},
+	{"other", 0, {"demo", "start", "config", "reload", "completion", "help", "version"}},
 	{NULL, 0, {NULL}},
 };
 

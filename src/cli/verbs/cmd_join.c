@@ -3,6 +3,7 @@
  * `kith join FILE|-` installs an identity file, with no daemon running;
  * `kith join ADDR...` asks the running daemon to join through more seeds.
  */
+#include "cli/verbs/cmd_join.h"
 #include "cli/verbs/verb.h"
 
 #include "cli/rpc/ask.h"
@@ -186,16 +187,21 @@ static enum kith_exit use_ticket(struct kith_cli *c, struct kith_install *in, co
 	return got;
 }
 
-static enum kith_exit check_kind(struct kith_cli *c, const struct kith_args *a, const struct kith_idfile *f)
+struct request {
+	const char *state, *config, *name; /* NULL: the default */
+	bool needs_ticket, is_quiet;
+};
+
+static enum kith_exit check_kind(struct kith_cli *c, const struct request *q, const struct kith_idfile *f)
 {
-	if (f->has_ticket || (!kith_args_has(a, "ticket") && !kith_args_has(a, "name")))
+	if (f->has_ticket || !q->needs_ticket)
 		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
 			     "install it on that host, without --ticket and --name",
 			     "this is the identity file of %s, not a ticket", f->name);
 }
 
-static enum kith_exit join_file(struct kith_cli *c, const struct kith_args *a, const char *path)
+static enum kith_exit join_file(struct kith_cli *c, const struct request *q, const char *path)
 {
 	struct kith_certificate cert;
 	uint8_t key[KITH_KEY_LEN];
@@ -206,26 +212,31 @@ static enum kith_exit join_file(struct kith_cli *c, const struct kith_args *a, c
 
 	if (got != KITH_EXIT_YES)
 		return got;
-	got = check_kind(c, a, &file);
+	got = check_kind(c, q, &file);
 	if (got == KITH_EXIT_YES)
-		got = kith_install_open(&in, c, kith_args_get(a, "state"), kith_args_get(a, "config"));
+		got = kith_install_open(&in, c, q->state, q->config);
 	if (got != KITH_EXIT_YES) {
 		kith_idfile_wipe(&file);
 		return got;
 	}
 	if (file.has_ticket)
-		got = use_ticket(c, &in, kith_args_get(a, "name"), &file);
+		got = use_ticket(c, &in, q->name, &file);
 	if (got == KITH_EXIT_YES)
 		got = find_identity(c, &in, &file, key, &mid);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_judge(c, &file, key, &cert);
 	if (got == KITH_EXIT_YES)
 		got = kith_install_file(&in, c, &file, &mid);
-	if (got == KITH_EXIT_YES)
+	if (got == KITH_EXIT_YES && !q->is_quiet)
 		got = tell(c, &in, &file, &cert, path);
 	kith_install_close(&in);
 	kith_idfile_wipe(&file);
 	return got;
+}
+
+enum kith_exit kith_join_quietly(struct kith_cli *c, const char *path, const char *state, const char *name)
+{
+	return join_file(c, &(struct request){.state = state, .name = name, .is_quiet = true}, path);
 }
 
 /* --- join ADDR ------------------------------------------------------------------------------- */
@@ -296,6 +307,11 @@ static bool is_file(const char *operand)
 
 static enum kith_exit kith_cmd_join(struct kith_cli *c, const struct kith_args *a)
 {
+	const struct request q = {.state = kith_args_get(a, "state"),
+				  .config = kith_args_get(a, "config"),
+				  .name = kith_args_get(a, "name"),
+				  .needs_ticket = kith_args_has(a, "ticket") || kith_args_has(a, "name")};
+
 	if (!is_file(a->operands[0])) {
 		if (kith_args_has(a, "state") || kith_args_has(a, "config") || kith_args_has(a, "name") ||
 		    kith_args_has(a, "ticket"))
@@ -308,7 +324,7 @@ static enum kith_exit kith_cmd_join(struct kith_cli *c, const struct kith_args *
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help join",
 				     "unexpected argument '%s': give only one identity file",
 				     a->operands[1]);
-	return join_file(c, a, a->operands[0]);
+	return join_file(c, &q, a->operands[0]);
 }
 
 const struct kith_verb kith_verb_join = {

@@ -178,10 +178,22 @@ enum kith_exit kith_demo_prepare(struct kith_demo_cluster *d, struct kith_cli *c
 
 /* --- processes ------------------------------------------------------------------------------- */
 
+/* KITHD_* variables are meant for the host's real daemon, and would override the demo's files. */
+static void drop_daemon_settings(void)
+{
+	char **kept = environ;
+
+	for (char **entry = environ; *entry != NULL; entry++)
+		if (strncmp(*entry, "KITHD_", strlen("KITHD_")) != 0)
+			*kept++ = *entry;
+	*kept = NULL;
+}
+
 enum kith_exit kith_demo_start(struct kith_demo_cluster *d, struct kith_cli *c)
 {
 	enum kith_exit got = KITH_EXIT_YES;
 
+	drop_daemon_settings();
 	for (unsigned i = 0; i < KITH_DEMO_NODES && got == KITH_EXIT_YES; i++) {
 		char config[KITH_PLACE_MAX], state[KITH_PLACE_MAX], log[KITH_PLACE_MAX];
 		char config_flag[] = "-c", state_flag[] = "--state";

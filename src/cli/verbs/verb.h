@@ -51,6 +51,7 @@ struct kith_verb {
 	X(admit) \
 	X(ticket) \
 	X(join) \
+	X(start) \
 	X(leave) \
 	X(forget) \
 	X(renew) \

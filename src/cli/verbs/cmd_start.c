@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: ISC */
+/* kith start: joins if necessary, then replaces this process with kithd. */
+#include "cli/verbs/verb.h"
+
+#include "cli/admission/install.h"
+#include "cli/admission/vouch.h"
+#include "cli/verbs/cmd_join.h"
+#include "files/seed.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { SEEDS_MAX = 16, SETTING_SIZE = KITH_SEED_TEXT_MAX + 32, FIXED_WORDS_MAX = 6 };
+
+static const struct kith_flag start_flags[] = {
+	{"seed", 0, "ADDR", "address or host name of a seed; repeatable"},
+	{"name", 'n', "NAME", "member name at the first start, with a ticket"},
+	{"state", 0, "DIR", "the state directory"},
+	{NULL, 0, NULL, NULL},
+};
+
+struct command {
+	char program[KITH_PLACE_MAX], seeds[SEEDS_MAX][SETTING_SIZE];
+	const char *argv[FIXED_WORDS_MAX + SEEDS_MAX];
+};
+
+static enum kith_exit make_command(struct kith_cli *c, const struct kith_args *a, const char *state,
+				   struct command *command)
+{
+	const char **word = command->argv, *seed;
+	struct kith_seed_text parsed;
+
+	if (!kith_place_kithd(c, command->program))
+		return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "no_kithd",
+				     "set KITHD to the path of kithd",
+				     "cannot find kithd in this program's directory or in PATH");
+	*word++ = command->program;
+	*word++ = "--state";
+	*word++ = state;
+	if (kith_args_has(a, "socket")) {
+		*word++ = "--socket";
+		*word++ = c->socket;
+	}
+	for (unsigned at = 0, count = 0; (seed = kith_args_next(a, "seed", &at)) != NULL; count++) {
+		if (count == SEEDS_MAX)
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+					     "use one host name that lists them",
+					     "--seed: more than %d seeds", SEEDS_MAX);
+		if (kith_seed_scan(seed, &parsed) != 0)
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+					     "use 10.0.0.1 or seed.example.org:5484",
+					     "--seed: '%s' is not an address or host name", seed);
+		snprintf(command->seeds[count], SETTING_SIZE, "--set=cluster.seed=%s", seed);
+		*word++ = command->seeds[count];
+	}
+	*word = NULL;
+	return KITH_EXIT_YES;
+}
+
+/* Returns the expiry of a ticket, or of the ticket that signed an identity file; otherwise 0. */
+static int64_t ticket_expiry_s(const struct kith_idfile *f)
+{
+	struct kith_vouching v;
+
+	if (f->vouching_count == 0 || !kith_vouch_read(&f->vouchings[f->vouching_count - 1], &v))
+		return 0;
+	return (v.flags & KITH_VOUCH_TICKET) != 0 ? (int64_t)v.until : 0;
+}
+
+/* Only a later ticket is installed again: the first file would undo renewals and key rotations. */
+static bool is_later_ticket(struct kith_cli *c, const char *path,
+			    const struct kith_idfile *installed)
+{
+	const int64_t expiry_s = ticket_expiry_s(installed);
+	struct kith_report report = {0};
+	struct kith_idfile f = {0};
+	bool is_later = false;
+	char *text = NULL;
+	size_t len = 0;
+
+	if (kith_file_read(path, 0, &text, &len, &report) == KITH_FILE_OK) {
+		if (kith_idfile_parse(path, text, len, &f, &report) == KITH_FILE_OK &&
+		    strcmp(f.cluster, installed->cluster) == 0)
+			is_later = f.has_ticket && expiry_s != 0 && ticket_expiry_s(&f) > expiry_s;
+		else
+			kith_cli_say(c, "%s is ignored: it is not a valid file of cluster %s", path,
+				     installed->cluster);
+		kith_file_free(&text, len);
+	} else if (report.count > 0) {
+		kith_cli_say(c, "%s is ignored: it cannot be read", path);
+	}
+	kith_idfile_wipe(&f);
+	kith_report_clear(&report);
+	return is_later;
+}
+
+/* The daemon refuses a certificate that differs from KITHD_NODE_NAME, so that is the default. */
+static const char *first_name(const struct kith_args *a)
+{
+	const char *name = getenv("KITHD_NODE_NAME");
+
+	if (kith_args_has(a, "name") || name == NULL || *name == '\0')
+		return kith_args_get(a, "name");
+	return name;
+}
+
+static enum kith_exit join_if_necessary(struct kith_cli *c, const struct kith_args *a,
+					const struct kith_install *in)
+{
+	const char *file = a->operands[0];
+	struct kith_report report = {0};
+	struct kith_idfile installed = {0};
+	char path[KITH_PATH_MAX];
+	const enum kith_file_result result = kith_idfile_read(
+		kith_state_path(&in->state, KITH_STATE_JOIN, path), &installed, &report);
+	enum kith_exit got = KITH_EXIT_YES;
+
+	if (result == KITH_FILE_ABSENT)
+		got = kith_join_quietly(c, file, in->state_dir, first_name(a));
+	else if (result != KITH_FILE_OK)
+		got = kith_admit_file_failure(c, result, &report, path, NULL);
+	else if (is_later_ticket(c, file, &installed))
+		got = kith_join_quietly(c, file, in->state_dir, installed.name);
+	kith_idfile_wipe(&installed);
+	kith_report_clear(&report);
+	return got;
+}
+
+static enum kith_exit run_start(struct kith_cli *c, const struct kith_args *a)
+{
+	struct command command;
+	struct kith_install in;
+	enum kith_exit got = kith_install_find(&in, c, kith_args_get(a, "state"), NULL);
+
+	if (got == KITH_EXIT_YES)
+		got = make_command(c, a, in.state_dir, &command);
+	if (got == KITH_EXIT_YES)
+		got = join_if_necessary(c, a, &in);
+	if (got != KITH_EXIT_YES)
+		return got;
+	fflush(NULL);
+	execv(command.program, (char *const *)(void *)command.argv);
+	return kith_cli_fail_errno(c, errno, "set KITHD to the path of kithd", "cannot run %s",
+				   command.program);
+}
+
+const struct kith_verb kith_verb_start = {
+	.group = "change",
+	.name = "start",
+	.args = "FILE",
+	.synopsis = "join if necessary, then run the daemon in the foreground",
+	.help = "For containers and images. At the first start, installs the ticket or identity\n"
+		"file FILE, which may be read-only. Later starts keep the identity, and use FILE\n"
+		"only if it is a ticket that expires later. The daemon then replaces this\n"
+		"process. It takes settings from variables such as KITHD_NODE_TAG.",
+	.flags = start_flags,
+	.operands_min = 1,
+	.operands_max = 1,
+	.operands = KITH_OPERANDS_FILES,
+	.run = run_start,
+};

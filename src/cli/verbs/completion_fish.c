@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: ISC */
+/* The completion of fish. */
+#include "cli/verbs/completion.h"
+
+static void end_with_description(FILE *f, const char *text)
+{
+	fputs(" -d '", f);
+	for (; *text != '\0'; text++)
+		fprintf(f, "%s%c", *text == '\'' || *text == '\\' ? "\\" : "", *text);
+	fputs("'\n", f);
+}
+
+/* Starts a rule for one verb; "" is the place before the verb, and NULL is everywhere. */
+static void start_rule(FILE *f, const char *verb)
+{
+	fputs("complete -c 'kith'", f);
+	if (verb != NULL)
+		fprintf(f, " -n '__kith_verb_is %s'", verb);
+}
+
+static void print_flags(FILE *f, const char *verb, const struct kith_flag *flag)
+{
+	for (; flag != NULL && flag->name != NULL; flag++) {
+		start_rule(f, verb);
+		fprintf(f, " -l %s", flag->name);
+		if (flag->letter != 0)
+			fprintf(f, " -s %c", flag->letter);
+		if (flag->value != NULL)
+			fputs(kith_flag_takes_path(flag) ? " -r -F" : " -x", f);
+		if (strcmp(flag->name, "color") == 0)
+			fputs(" -a '" KITH_COMPLETION_COLORS "'", f);
+		end_with_description(f, flag->help);
+	}
+}
+
+static void print_verbs(FILE *f, const char *after, const struct kith_verb *const *verbs)
+{
+	for (; *verbs != NULL; verbs++) {
+		start_rule(f, after);
+		fprintf(f, " -a %s", (*verbs)->name);
+		end_with_description(f, (*verbs)->synopsis);
+	}
+}
+
+static void print_operands(FILE *f, const struct kith_verb *v)
+{
+	start_rule(f, v->name);
+	if (v->operands == KITH_OPERANDS_WORDS)
+		fprintf(f, " -a '%s'\n", v->words);
+	else if (v->operands == KITH_OPERANDS_MEMBERS)
+		fputs(" -a '(__kith_names members)'\n", f);
+	else if (v->operands == KITH_OPERANDS_FILTERS)
+		fputs(" -a '(__kith_names members) " KITH_COMPLETION_FILTERS "'\n", f);
+	else if (v->operands == KITH_OPERANDS_SERVICES)
+		fputs(" -a '(__kith_names services)'\n", f);
+	else
+		fputs(" -F\n", f);
+}
+
+void kith_completion_fish(FILE *f, const struct kith_verb *const *verbs)
+{
+	fputs("function __kith_names\n"
+	      "\tset -l program (commandline -opc)[1]\n"
+	      "\t$program --timeout 200ms --plain $argv --all 2>/dev/null | cut -f2\n"
+	      "end\n"
+	      "function __kith_verb_is -a verb\n"
+	      "\targparse --stop-nonopt",
+	      f);
+	for (const struct kith_flag *flag = kith_global_flags; flag->name != NULL; flag++) {
+		fputc(' ', f);
+		if (flag->letter != 0)
+			fprintf(f, "%c/", flag->letter);
+		fprintf(f, "%s%s", flag->name, flag->value != NULL ? "=" : "");
+	}
+	fputs(" -- (commandline -opc)[2..] 2>/dev/null\n"
+	      "\tand test \"$argv[1]\" = \"$verb\"\n"
+	      "end\n",
+	      f);
+	start_rule(f, NULL);
+	fputs(" -f\n", f);
+	print_flags(f, NULL, kith_global_flags);
+	print_verbs(f, "", verbs);
+	for (size_t i = 0; verbs[i] != NULL; i++) {
+		print_flags(f, verbs[i]->name, verbs[i]->flags);
+		if (verbs[i]->operands == KITH_OPERANDS_VERBS)
+			print_verbs(f, verbs[i]->name, verbs);
+		else if (verbs[i]->operands != KITH_OPERANDS_NONE)
+			print_operands(f, verbs[i]);
+	}
+}
