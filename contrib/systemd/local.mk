@@ -1,15 +1,21 @@
 # SPDX-License-Identifier: ISC
 #
-# The service. Installed when configure was given --with-systemdsystemunitdir.
+# The units. Installed when configure was given --with-systemdsystemunitdir.
+
+unit_paths = -e 's|[@]sbindir[@]|$(sbindir)|g' -e 's|[@]sysconfdir[@]|$(sysconfdir)|g'
 
 kithd.service: %D%/kithd.service.in Makefile
-	$(AM_V_GEN)$(SED) 's|[@]sbindir[@]|$(sbindir)|g' $(srcdir)/%D%/kithd.service.in >$@
+	$(AM_V_GEN)$(SED) $(unit_paths) $(srcdir)/%D%/kithd.service.in >$@
 
-check_DATA += kithd.service
-CLEANFILES += kithd.service
+kithd@.service: %D%/kithd.service.in %D%/instance.sed Makefile
+	$(AM_V_GEN)$(SED) -f $(srcdir)/%D%/instance.sed $(unit_paths) $(srcdir)/%D%/kithd.service.in >$@
+
+check_DATA += kithd.service kithd@.service
+CLEANFILES += kithd.service kithd@.service
 
 if SYSTEMD
-systemdsystemunit_DATA = kithd.service
+systemdsystemunit_DATA = kithd.service kithd@.service %D%/kithd.socket
+pkgdata_DATA = %D%/command-checks.conf
 sysusersdir = $(prefix)/lib/sysusers.d
 sysusers_DATA = %D%/sysusers.d/kith.conf
 endif

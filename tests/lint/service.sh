@@ -26,6 +26,12 @@ understood() {
 	systemd-analyze verify --man=no "$1" >"$tmp/out" 2>&1 && ! grep -F "$1" "$tmp/out"
 }
 check "systemd understands the service" understood "$tmp/kithd.service"
+mkdir "$tmp/kithd@.service.d"
+cp "$top_srcdir/contrib/systemd/kithd.socket" "$tmp"
+cp "$top_srcdir/contrib/systemd/command-checks.conf" "$tmp/kithd@.service.d"
+sed 's|^ExecStart=[^ ]*|ExecStart=/bin/true|' "$top_builddir/kithd@.service" >"$tmp/kithd@.service"
+check "and the socket" understood "$tmp/kithd.socket"
+check "and the template with the drop-in for command checks" understood "$tmp/kithd@.service"
 mkdir "$tmp/mutant"
 sed 's/^ProtectHome=yes/ProtectHomes=yes/' "$tmp/kithd.service" >"$tmp/mutant/kithd.service"
 check "and an unknown setting is caught" sh -c \
@@ -37,6 +43,9 @@ if systemd-analyze security --offline=yes /dev/null 2>&1 | grep -q 'unrecognized
 	skip "the cage is tight" "systemd-analyze has no --offline"
 else
 	check "the cage is tight" tight "$tmp/kithd.service" 18
+	diag "$(tail -n 1 "$tmp/out")"
+	cat "$tmp/kithd@.service" "$tmp"/kithd@.service.d/*.conf >"$tmp/relaxed.service"
+	check "with command checks the exposure is at most 2.0" tight "$tmp/relaxed.service" 20
 	diag "$(tail -n 1 "$tmp/out")"
 	sed '/^SystemCallFilter=/d' "$tmp/kithd.service" >"$tmp/mutant/kithd.service"
 	check "and a door left open is caught" sh -c \
