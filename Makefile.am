@@ -35,6 +35,12 @@ EXTRA_DIST += LICENSE README.md .clang-format .clang-tidy .editorconfig .gitattr
 
 AM_DISTCHECK_CONFIGURE_FLAGS = --enable-werror
 
+# The loader finds a library in /usr/local/lib only through its cache.
+install-exec-hook:
+	@if [ -z '$(DESTDIR)' ] && [ -w /etc ] && grep -qsxF '$(libdir)' /etc/ld.so.conf.d/*.conf; then \
+		/sbin/ldconfig; \
+	fi
+
 dist-hook:
 	printf '%s\n' '$(VERSION)' >$(distdir)/.tarball-version
 

@@ -50,7 +50,7 @@ AC_ARG_WITH([fuzzer],
 	[], [with_fuzzer=no])
 
 AC_ARG_WITH([systemdsystemunitdir],
-	[AS_HELP_STRING([--with-systemdsystemunitdir[[=DIR]]], [install kithd.service, and the user that it needs])],
+	[AS_HELP_STRING([--with-systemdsystemunitdir[[=DIR]]], [install the systemd units, and the user that they need])],
 	[], [with_systemdsystemunitdir=no])
 AS_IF([test "x$with_systemdsystemunitdir" = xyes],
 	[with_systemdsystemunitdir=`$PKG_CONFIG --variable=systemdsystemunitdir systemd`
@@ -123,9 +123,9 @@ AM_CONDITIONAL([HAVE_CMOCKA], [test "x$have_cmocka" = xyes])
 dnl ---- libtool: late, for its many questions; a missing library is told within a second
 
 AM_PROG_AR
-dnl One compilation a file: our archives are only stations on the way to libkith.so.
-LT_INIT([disable-static pic-only])
-AS_IF([test "x$enable_static" = xyes], [kith_pic=none],
+dnl One compilation a file: the static libraries hold the objects of the shared ones.
+LT_INIT([pic-only])
+AS_IF([test "x$enable_shared" = xno], [kith_pic=none],
 	[kith_pic=`echo $lt_prog_compiler_pic | tr " " ,`])
 LIBTOOL="\$(SHELL) \$(top_srcdir)/contrib/dist/libtool.sh $kith_pic $LIBTOOL"
 

@@ -6,7 +6,7 @@
 # forks dozens to hundreds of processes to find out that this is a plain compiler call, more work
 # than the call itself. Everything else, libraries and whatever links a shared one of ours, goes to
 # libtool untouched. The flags make position-independent code; objects go to libtool, too, when they
-# are "none", since then libraries are built twice.
+# are "none", as in a build without shared libraries.
 
 pic=$1 shell=$2 libtool=$3
 shift 3

@@ -14,7 +14,7 @@ lib_LTLIBRARIES += libnss_kith.la
 libnss_kith_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE -DKITH_RUN_DIR='"$(runstatedir)/kith"'
 libnss_kith_la_SOURCES = %D%/nss.c
 libnss_kith_la_LIBADD = libkith_nss.la
-libnss_kith_la_LDFLAGS = $(lib_ldflags) -module -avoid-version -shrext .so.2
+libnss_kith_la_LDFLAGS = $(lib_ldflags) -module -shared -avoid-version -shrext .so.2
 endif
 
 EXTRA_DIST += %D%/README.md
