@@ -14,6 +14,7 @@ dist_man_MANS += \
 	%D%/kith-failover.7 \
 	%D%/kith-fallacies.7 \
 	%D%/kith-filter.7 \
+	%D%/kith-install.7 \
 	%D%/kith-intro.7 \
 	%D%/kith-key.1 \
 	%D%/kith-metrics.7 \

@@ -38,6 +38,7 @@ include %D%/sim/local.mk
 include %D%/model/local.mk
 include %D%/daemon/local.mk
 include %D%/lab/local.mk
+include %D%/install/local.mk
 include %D%/lint/local.mk
 
 dist_check_SCRIPTS += $(slow_tests)

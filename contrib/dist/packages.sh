@@ -1,29 +1,33 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# packages.sh build|check|full: installs the Debian packages that are still missing for that much,
+# packages.sh build|deb|check|full: installs the Debian packages that are still missing for that much,
 # as root or through sudo. Says nothing to apt when nothing is missing. What would start a service is for
 # unpack.sh.
 #
 # build   what configure and make ask for
+# deb     build, and the tools of contrib/dist/deb
 # check   build, and what the tests and gates use
 # full    check, and what the long cases use
 
 build="autoconf automake libtool make gcc libc6-dev pkg-config
 	libsodium-dev libmsgpack-dev libev-dev libc-ares-dev libldns-dev
 	libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev uthash-dev"
+deb="build-essential debhelper dh-nss git"
 check="g++ binutils xz-utils libcmocka-dev mandoc python3 python3-nacl python3-cryptography iproute2 procps
 	libfaketime gnuplot-nox bind9-dnsutils curl jq spin shellcheck dnsmasq-base python3-consul
-	nftables clang-format clang-tidy flake8 mypy"
+	nftables clang-format clang-tidy flake8 mypy zsh fish"
 command -v npm >/dev/null || check="$check npm" # which may well be here and not be Debian's
-full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk git libinih-dev"
+full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk git
+	$deb debootstrap lintian libinih-dev"
 
 case ${1-} in
 build) wanted=$build ;;
+deb) wanted="$build $deb" ;;
 check) wanted="$build $check" ;;
 full) wanted="$build $check $full" ;;
 *)
-	echo "usage: packages.sh build|check|full" >&2
+	echo "usage: packages.sh build|deb|check|full" >&2
 	exit 2
 	;;
 esac

@@ -86,6 +86,9 @@ BEFORE = {
 }
 SKIP = {
     "sh contrib/quickstart": "installs packages",
+    "sh contrib/dist/|apt |autoreconf |.*(kithd?@|kithd.socket|command-checks)":
+        "contrib/check.d/deb-install.sh and from-git.sh run these on fresh hosts",
+    ".*docker ": "needs a container engine",
     "sh contrib/check|make check": "runs this test",
     "sh contrib/compare-serf": "needs Serf and about 22 minutes",
     "make ": "builds or installs programs",

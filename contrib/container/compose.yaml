@@ -1,0 +1,21 @@
+# SPDX-License-Identifier: ISC
+# Three members that find each other by the name of their service; see kith-install(7).
+services:
+  member:
+    build:
+      context: ../../build-deb
+      dockerfile: ../contrib/container/Containerfile
+    deploy:
+      replicas: 3
+    environment:
+      KITHD_CLUSTER_SEED: member
+      KITHD_NODE_TAG: role=example
+    secrets: [ticket]
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    restart: on-failure
+
+secrets:
+  ticket:
+    file: ${TICKET:?set TICKET to the absolute path of a file from kith ticket}

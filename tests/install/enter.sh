@@ -1,0 +1,34 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# enter.sh ROOT COMMAND...: runs the command as process 1, with ROOT as its root and host name.
+# The command cannot change the kernel's settings, modules or clock.
+# READ_ONLY=DIRECTORY makes everything read-only except that directory.
+
+set -eu
+if [ $$ -ne 1 ]; then
+	exec unshare --mount --pid --uts --ipc --cgroup --kill-child sh "$0" "$@"
+fi
+mount --bind "$1" "$1"
+cd "$1"
+hostname "${1##*/}"
+shift
+
+mount -t proc proc proc
+mount --bind -o ro proc/sys proc/sys
+mount --bind -o ro /sys sys
+mount -t cgroup2 cgroup2 sys/fs/cgroup
+[ "$1" = /lib/systemd/systemd ] || mount -o remount,bind,ro sys/fs/cgroup
+mount -t tmpfs -o mode=755 dev dev
+cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty dev
+ln -s /proc/self/fd pts/ptmx dev
+mkdir dev/pts
+mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
+pivot_root . mnt
+umount -l /mnt
+if [ -n "${READ_ONLY-}" ]; then
+	mount --bind "$READ_ONLY" "$READ_ONLY"
+	mount -o remount,bind,ro /
+fi
+exec /usr/bin/env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin HOME=/root container=other \
+	DEBIAN_FRONTEND=noninteractive setpriv --bounding-set -sys_time,-sys_module,-sys_rawio,-syslog "$@"

@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: ISC
+#
+# Support for the long tests in contrib/check.d/ that install kith on fresh hosts.
+
+EXTRA_DIST += %D%/enter.sh %D%/lib.sh %D%/link.sh
