@@ -147,7 +147,8 @@ check "the epoch went on" until_true logged a 'node\.started .*epoch=3'
 stop a QUIT
 
 start a -o control.socket="$tmp/var/run/kith/a.sock"
-check "the directories of its socket are made" until_true "$kith" --socket "$tmp/var/run/kith/a.sock" members
+check "the directories of its socket are made" \
+	until_true "$kith" --socket "$tmp/var/run/kith/a.sock" members
 check "and a group can reach it through them" \
 	test "$(stat -c %a "$tmp/var" "$tmp/var/run" "$tmp/var/run/kith" | sort -u)" = 755
 check "who wants no DNS is not told that it is off" sh -c "! '$kith' --socket '$tmp/var/run/kith/a.sock' status |
