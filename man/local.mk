@@ -15,6 +15,7 @@ dist_man_MANS += \
 	%D%/kith-fallacies.7 \
 	%D%/kith-filter.7 \
 	%D%/kith-install.7 \
+	%D%/kith-incidents.7 \
 	%D%/kith-intro.7 \
 	%D%/kith-key.1 \
 	%D%/kith-metrics.7 \

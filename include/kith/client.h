@@ -151,6 +151,26 @@ KITH_API KITH_MUST_USE int kith_client_failover_wait(struct kith_client *c, cons
 KITH_API int kith_client_report(struct kith_client *c, const struct kith_client_service *instance,
 				bool succeeded, int timeout_ms);
 
+enum kith_client_outcome {
+	KITH_CLIENT_NOT_SENT, /* kithd did not get the request */
+	KITH_CLIENT_DONE,
+	KITH_CLIENT_REFUSED,  /* kithd answered with an error and changed nothing */
+	KITH_CLIENT_UNKNOWN   /* kithd may have made the change, or may still make it */
+};
+/* Returns the outcome of the last kith_client_drain(), _register() or _deregister(). */
+KITH_API enum kith_client_outcome kith_client_last_outcome(const struct kith_client *c);
+
+/* Takes the local instance `id` (NULL: the whole host) out of the answers, or back if `on` is false.
+ * `reason` has at most 80 bytes. `key` is an idempotency key of 1 to 255 printable ASCII characters: a
+ * repeat returns the first result. Both may be NULL. The texts are borrowed during the call. Errors:
+ * - KITH_EINVAL: the reason, the key or the socket path is invalid.
+ * - KITH_ENOTFOUND: this host has no such instance.
+ * - KITH_EREFUSED: the key belongs to another request, kithd cannot store it, or the host's state
+ *   forbids the change.
+ * - KITH_EUNREACHABLE, KITH_ETIMEOUT, KITH_ENOMEM, KITH_EMALFORMED: see kith_client_last_outcome(). */
+KITH_API KITH_MUST_USE int kith_client_drain(struct kith_client *c, const char *id, bool on,
+					     const char *reason, const char *key, int timeout_ms);
+
 /* Offers a service of this program to the whole cluster, or changes what is said of it. It is withdrawn
  * when the client or the process ends, however it does. KITH_ERIGHT: this host may not offer the name;
  * KITH_EINVAL, KITH_ETOOBIG, KITH_EREFUSED, KITH_ENOMEM. After KITH_EUNREACHABLE and KITH_ETIMEOUT, and

@@ -89,6 +89,24 @@ static enum kith_exit check_operands(struct kith_cli *c, const struct kith_verb 
 			     "missing argument; usage: kith %s %s", verb->name, verb->args);
 }
 
+static enum kith_exit prepare_change(struct kith_cli *c, const struct kith_verb *verb,
+				     const struct kith_args *a)
+{
+	/* These verbs write files, sign records or start programs, which kithd cannot replay. */
+	static const char *const local[] = {"init",	 "admit", "ticket", "renew", "revoke",
+					    "authority", "key",	  "run",    "demo"};
+
+	c->is_change = strcmp(verb->group, "change") == 0 || verb == &kith_verb_reload;
+	c->idempotency_key = kith_args_get(a, "idempotency-key");
+	for (size_t i = 0; c->idempotency_key != NULL && i < sizeof(local) / sizeof(*local); i++)
+		if (strcmp(verb->name, local[i]) == 0)
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "omit the flag",
+					     "--idempotency-key cannot protect '%s', which also "
+					     "acts outside kithd",
+					     verb->name);
+	return KITH_EXIT_YES;
+}
+
 /* Answers --help as `kith help NAME` does; name may be NULL. */
 static enum kith_exit help(struct kith_cli *c, char *name)
 {
@@ -122,6 +140,8 @@ static enum kith_exit run(struct kith_cli *c, int argc, char **argv)
 	if (kith_args_has(&args, "help"))
 		return help(c, at < argc ? argv[at] : NULL);
 	got = check_operands(c, verb, &args);
+	if (got == KITH_EXIT_YES)
+		got = prepare_change(c, verb, &args);
 	return got == KITH_EXIT_YES ? verb->run(c, &args) : got;
 }
 

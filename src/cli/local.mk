@@ -52,6 +52,7 @@ libkith_cli_la_SOURCES = \
 	%D%/rpc/why.h \
 	%D%/verbs/cmd_admit.c \
 	%D%/verbs/cmd_authority.c \
+	%D%/verbs/cmd_chaos.c \
 	%D%/verbs/cmd_check.c \
 	%D%/verbs/cmd_completion.c \
 	%D%/verbs/cmd_config.c \
@@ -62,6 +63,7 @@ libkith_cli_la_SOURCES = \
 	%D%/verbs/cmd_failover.c \
 	%D%/verbs/cmd_forget.c \
 	%D%/verbs/cmd_help.c \
+	%D%/verbs/cmd_history.c \
 	%D%/verbs/cmd_init.c \
 	%D%/verbs/cmd_issued.c \
 	%D%/verbs/cmd_join.c \

@@ -18,6 +18,7 @@
 #include "client/answer.h"
 #include "client/diff.h"
 #include "client/exchange.h"
+#include "client/outcome.h"
 
 #include <sys/types.h>
 
@@ -50,6 +51,7 @@ struct kith_client {
 	char *socket;       /* owned */
 	pid_t pid;          /* a child has the parent's descriptors, but not its services */
 	char why[512];
+	enum kith_client_outcome outcome;
 
 	struct kith_client_kept kept[KITH_KEPT_MAX];
 	uint32_t kept_count;
@@ -76,6 +78,10 @@ int kith_client_fail(struct kith_client *c, const struct kith_exchange *x, struc
 		     int rc);
 /* The deadline of a call that may take this long. */
 int64_t kith_client_until(int timeout_ms);
+
+/* change.c: makes a change over a new connection and sets the outcome. `key` may be NULL. */
+int kith_client_change(struct kith_client *c, const char *command, const struct kith_buf *body,
+		       const char *key, int timeout_ms);
 
 /* look.c: what changed makes answers old: the service `name`, or with NULL all of them. */
 void kith_client_age(struct kith_client *c, const char *name, uint64_t index);

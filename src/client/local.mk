@@ -7,6 +7,8 @@ libkith_exchange_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE -DKITH_RUN_DIR='"$(r
 libkith_exchange_la_SOURCES = \
 	%D%/exchange.c \
 	%D%/exchange.h \
+	%D%/outcome.c \
+	%D%/outcome.h \
 	%D%/reply.c \
 	%D%/reply.h
 
@@ -16,6 +18,7 @@ libkith_client_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE
 libkith_client_la_SOURCES = \
 	%D%/answer.c \
 	%D%/answer.h \
+	%D%/change.c \
 	%D%/client.c \
 	%D%/client.h \
 	%D%/diff.c \

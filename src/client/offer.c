@@ -185,6 +185,14 @@ void kith_client_offer_all(struct kith_client *c, int64_t deadline_ms)
 
 /* --- calls ----------------------------------------------------------------------------------- */
 
+/* An error that leaves the session open and idle is a refusal. */
+static enum kith_client_outcome outcome_of(const struct kith_client *c, int rc)
+{
+	if (rc == 0)
+		return KITH_CLIENT_DONE;
+	return c->session.fd >= 0 && !c->session.is_receiving ? KITH_CLIENT_REFUSED : KITH_CLIENT_UNKNOWN;
+}
+
 int kith_client_register(struct kith_client *c, const struct kith_client_service *service, int timeout_ms)
 {
 	const char *id = service->id != NULL ? service->id : service->name;
@@ -195,14 +203,18 @@ int kith_client_register(struct kith_client *c, const struct kith_client_service
 	kith_client_enter(c);
 	write_service(&body, service);
 	rc = begin(c, deadline_ms);
-	if (rc == 0)
+	c->outcome = KITH_CLIENT_NOT_SENT;
+	if (rc == 0) {
 		rc = tell(c, "kith.register", &body, deadline_ms);
+		c->outcome = outcome_of(c, rc);
+	}
 	if ((rc == 0 || is_to_be_tried_again(rc)) && keep(c, id, &body, rc == 0))
 		return rc;
 	kith_buf_fini(&body);
 	if (rc != 0)
 		return rc;
 	end(c); /* what is not kept here must not be offered there */
+	c->outcome = KITH_CLIENT_UNKNOWN;
 	return kith_client_fail(c, &c->session, NULL, KITH_ENOMEM);
 }
 
@@ -216,6 +228,7 @@ int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms
 	int rc = 0;
 
 	kith_client_enter(c);
+	c->outcome = KITH_CLIENT_NOT_SENT;
 	o = find(c, id);
 	if (o == NULL)
 		return KITH_ENOTFOUND;
@@ -235,5 +248,6 @@ int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms
 		rc = KITH_ETIMEOUT;
 	}
 	drop(c, o);
+	c->outcome = outcome_of(c, rc == KITH_EUNREACHABLE ? 0 : rc);
 	return rc == KITH_EUNREACHABLE ? 0 : rc; /* then it went with the connection */
 }

@@ -18,6 +18,9 @@
 
 #include "daemon/config/args.h"
 #include "daemon/checks/checker.h"
+#include "daemon/drill.h"
+#include "daemon/journal.h"
+#include "daemon/retry_file.h"
 #include "daemon/net/control.h"
 #include "daemon/runtime/counters.h"
 #include "daemon/net/dns.h"
@@ -60,6 +63,7 @@ struct kith_daemon {
 	struct kith_control_sockets sockets;
 	struct kith_udp *udp;
 	struct kith_streams *streams;
+	struct kith_drill drill;
 	struct kith_dns_host *dns;            /* NULL: none */
 	struct kith_rpc *rpc;
 	struct kith_control *control;
@@ -76,6 +80,8 @@ struct kith_daemon {
 	ev_io saver_done;
 	struct kith_snapshot snapshot;
 	ev_timer snapshot_timer;
+	struct kith_journal journal;
+	struct kith_retry_file retry_file;
 	struct {                              /* offering.c */
 		struct kith_offers *offers;
 		uint64_t saved, asked;        /* their revision on disk, and on its way there */

@@ -151,6 +151,8 @@ bool kith_keep_start(struct kith_daemon *d, const struct kith_mid *mid)
 	ev_io_init(&d->saver_done, on_saver_done, kith_saver_fd(d->saver), EV_READ);
 	d->saver_done.data = d->saver;
 	ev_io_start(d->host.loop, &d->saver_done);
+	kith_journal_start(d);
+	kith_retry_file_restore(d);
 	restore(d);
 	set_kept_timer(d);
 	return true;
@@ -166,6 +168,7 @@ void kith_keep_stop(struct kith_daemon *d)
 	(void)kith_keep_now(d);
 	ev_io_stop(d->host.loop, &d->saver_done);
 	kith_saver_free(&d->saver);
+	kith_journal_stop(d);
 }
 
 /* --- the own certificate --------------------------------------------------------------------- */

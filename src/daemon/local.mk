@@ -40,12 +40,18 @@ libkith_daemon_la_SOURCES = \
 	%D%/daemon.h \
 	%D%/dev.c \
 	%D%/dev.h \
+	%D%/drill.c \
+	%D%/drill.h \
 	%D%/events.c \
 	%D%/harden.c \
 	%D%/harden.h \
+	%D%/journal.c \
+	%D%/journal.h \
 	%D%/keep.c \
 	%D%/net/accept.c \
 	%D%/net/accept.h \
+	%D%/net/chaos.c \
+	%D%/net/chaos.h \
 	%D%/net/control.c \
 	%D%/net/control.h \
 	%D%/net/dns.h \
@@ -67,11 +73,15 @@ libkith_daemon_la_SOURCES = \
 	%D%/offering.c \
 	%D%/reload.c \
 	%D%/routing.c \
+	%D%/retry_file.c \
+	%D%/retry_file.h \
 	%D%/rpchost.c \
 	%D%/runtime/clock.h \
 	%D%/runtime/counters.c \
 	%D%/runtime/counters.h \
 	%D%/runtime/host.h \
+	%D%/runtime/journal_file.c \
+	%D%/runtime/journal_file.h \
 	%D%/runtime/log.c \
 	%D%/runtime/log.h \
 	%D%/runtime/log_ids.h \

@@ -188,14 +188,18 @@ static bool has_synced(const struct kith_node *node)
 
 static bool problem(void *ctx, size_t i, struct kith_rpc_problem *p)
 {
-	const struct kith_daemon *d = ctx;
+	struct kith_daemon *d = ctx;
+	const char *fault = kith_drill_describe(d);
 	const char *unresolved = kith_seeder_unresolved(d->seeder);
 	const struct {
 		bool is;
 		struct kith_rpc_problem problem;
 	} all[] = {
+		{fault != NULL, {"chaos", fault, "kith chaos off", false}},
 		{d->is_disk_failing,
 		 {"disk_failing", "the state directory cannot be written", "df; journalctl -u kithd", false}},
+		{kith_journal_is_behind(&d->journal),
+		 {"history_behind", "the history is not reaching the disk", "df; journalctl -u kithd", true}},
 		{unresolved != NULL,
 		 {"seed_unresolved", unresolved, "check the name and /etc/resolv.conf; kithd keeps trying",
 		  has_synced(d->host.node)}},
@@ -242,6 +246,10 @@ void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out)
 		.leave = leave,
 		.reload = reload,
 		.keep = keep,
+		.record = kith_journal_record,
+		.search = kith_journal_request_search,
+		.save_retries = kith_retry_file_save,
+		.chaos = kith_drill_set,
 		.dns = dns,
 		.breaker = kith_routing_breaker_changed,
 		.stop = stop,

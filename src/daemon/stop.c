@@ -43,6 +43,7 @@ int kith_stop_begin(struct kith_daemon *d, uint16_t back_s, const char *why)
 	kith_log(d->host.log, STOP, kith_f_text("why", why),
 		 back_s > 0 ? kith_f_number("back_within_s", back_s)
 			    : kith_f_text("as", "leaving"));
+	kith_journal_note(d, "stopping", why);
 	kith_notify("STOPPING=1");
 	if (back_s > 0)
 		error = kith_node_restart(d->host.node, now, back_s);
@@ -61,6 +62,7 @@ int kith_stop_begin(struct kith_daemon *d, uint16_t back_s, const char *why)
 void kith_stop_now(struct kith_daemon *d, const char *why)
 {
 	kith_log(d->host.log, STOP, kith_f_text("why", why), kith_f_text("as", "silent"));
+	kith_journal_note(d, "stopping", why);
 	kith_notify("STOPPING=1");
 	drain(d);
 }
@@ -114,7 +116,8 @@ static void on_reload(struct ev_loop *loop, ev_signal *signal, int events)
 
 	(void)loop;
 	(void)events;
-	(void)kith_reload(signal->data, said, sizeof said);
+	if (kith_reload(signal->data, said, sizeof said) == 0)
+		kith_journal_note(signal->data, "reloaded", "SIGHUP");
 }
 
 static void on_state(struct ev_loop *loop, ev_signal *signal, int events)

@@ -8,9 +8,11 @@
  *	cluster.join   the identity file without its identity
  *	kept           what outlives a restart: members and tombs (files/kept.h)
  *	services       what this host offers for good, and its drains (files/kept.h)
+ *	retries        idempotency keys and their results (files/kept.h)
+ *	history        the history (query/codec/history_line.h); history.old is its older half
  *	lock           flock()ed; tells the pid of its holder
  *
- * All are 0600, and all but the lock have a version line.
+ * All are 0600, and all but the lock and the history have a version line.
  */
 #ifndef KITH_FILES_STATE_H
 #define KITH_FILES_STATE_H
@@ -23,6 +25,9 @@
 #define KITH_STATE_JOIN "cluster.join"
 #define KITH_STATE_KEPT "kept"
 #define KITH_STATE_SERVICES "services"
+#define KITH_STATE_RETRIES "retries"
+#define KITH_STATE_HISTORY "history"
+#define KITH_STATE_HISTORY_OLD "history.old"
 #define KITH_STATE_LOCK "lock"
 
 enum {

@@ -29,6 +29,7 @@ struct kith_saver {
 	bool is_whole;               /* it replaces what is there */
 	struct kith_kept_batch services;
 	bool has_services, replaces_services; /* a whole set was ever given; `services` is one */
+	struct kith_link tasks, finished_tasks;
 	bool ends;
 
 	struct kith_kept_batch stored; /* owned by the thread: all entries of the services file */
@@ -132,12 +133,47 @@ static void run_job(struct kith_saver *s, enum kith_save what)
 	(void)eventfd_write(s->done_fd, 1);
 }
 
+/* Returns NULL if the list is empty. */
+static struct kith_saver_task *take_task(struct kith_link *list)
+{
+	struct kith_link *first = list->next;
+
+	if (first == list)
+		return NULL;
+	kith_list_remove(first);
+	return KITH_CONTAINER(first, struct kith_saver_task, link);
+}
+
+static void run_task(struct kith_saver *s, struct kith_saver_task *task)
+{
+	pthread_mutex_unlock(&s->lock);
+	task->work(task->ctx);
+	pthread_mutex_lock(&s->lock);
+	kith_list_append(&s->finished_tasks, &task->link);
+	(void)eventfd_write(s->done_fd, 1);
+}
+
+static void finish_tasks(struct kith_saver *s)
+{
+	struct kith_saver_task *task;
+	struct kith_link finished;
+
+	kith_list_init(&finished);
+	pthread_mutex_lock(&s->lock);
+	while ((task = take_task(&s->finished_tasks)) != NULL)
+		kith_list_append(&finished, &task->link);
+	pthread_mutex_unlock(&s->lock);
+	while ((task = take_task(&finished)) != NULL)
+		task->done(task->ctx);
+}
+
 static void *run(void *ctx)
 {
 	struct kith_saver *s = ctx;
 
 	pthread_mutex_lock(&s->lock);
 	for (;;) {
+		struct kith_saver_task *task;
 		int what = 0;
 
 		/* In the order of their kinds: the node waits for its epoch, a client for its service. */
@@ -145,6 +181,8 @@ static void *run(void *ctx)
 			what++;
 		if (what < KITH_SAVE_COUNT)
 			run_job(s, (enum kith_save)what);
+		else if ((task = take_task(&s->tasks)) != NULL)
+			run_task(s, task);
 		else if (s->ends)
 			break;
 		else
@@ -174,6 +212,7 @@ void kith_saver_collect(struct kith_saver *s)
 		if (j.is_done)
 			s->on_saved(s->ctx, (enum kith_save)i, j.done_token, j.result, j.text);
 	}
+	finish_tasks(s);
 }
 
 struct kith_saver *kith_saver_new(const char *dir, const struct kith_mid *mid, kith_saved_f on_saved,
@@ -188,6 +227,8 @@ struct kith_saver *kith_saver_new(const char *dir, const struct kith_mid *mid, k
 	s->mid = *mid;
 	s->on_saved = on_saved;
 	s->ctx = ctx;
+	kith_list_init(&s->tasks);
+	kith_list_init(&s->finished_tasks);
 	pthread_mutex_init(&s->lock, NULL);
 	pthread_cond_init(&s->wake, NULL);
 	s->done_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
@@ -221,6 +262,14 @@ void kith_saver_free(struct kith_saver **saver)
 	kith_kept_batch_free(&s->stored);
 	free(s);
 	*saver = NULL;
+}
+
+void kith_saver_run(struct kith_saver *s, struct kith_saver_task *task)
+{
+	pthread_mutex_lock(&s->lock);
+	kith_list_append(&s->tasks, &task->link);
+	pthread_cond_signal(&s->wake);
+	pthread_mutex_unlock(&s->lock);
 }
 
 void kith_saver_epoch(struct kith_saver *s, uint32_t epoch, uint64_t token)

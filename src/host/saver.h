@@ -8,6 +8,7 @@
 #ifndef KITH_HOST_SAVER_H
 #define KITH_HOST_SAVER_H
 
+#include "base/list.h"
 #include "files/kept.h"
 
 struct kith_saver;
@@ -36,5 +37,14 @@ bool kith_saver_add_services(struct kith_saver *s, struct kith_kept_batch *b, ui
 /* Entries to add to what is kept, or, whole, to replace it with. They are moved, b is empty after;
  * without memory they are lost, which on_saved tells as KITH_FILE_OS. */
 void kith_saver_kept(struct kith_saver *s, struct kith_kept_batch *b, bool whole, uint64_t token);
+
+/* Other disk work. `work` runs in the thread, after all waiting jobs above; then `done` in the loop. */
+struct kith_saver_task {
+	struct kith_link link;
+	void (*work)(void *ctx), (*done)(void *ctx);
+	void *ctx;
+};
+/* Borrows the task until it calls `done`. */
+void kith_saver_run(struct kith_saver *s, struct kith_saver_task *task);
 
 #endif

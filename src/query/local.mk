@@ -23,11 +23,15 @@ noinst_LTLIBRARIES += libkith_query.la
 libkith_query_la_SOURCES = \
 	%D%/codec/apart.c \
 	%D%/codec/apart.h \
+	%D%/codec/digest.c \
+	%D%/codec/digest.h \
 	%D%/codec/expr.c \
 	%D%/codec/expr.h \
 	%D%/codec/expr_parse.c \
 	%D%/codec/expr_scan.c \
 	%D%/codec/expr_scan.h \
+	%D%/codec/history_line.c \
+	%D%/codec/history_line.h \
 	%D%/codec/limits.h \
 	%D%/codec/pattern.c \
 	%D%/codec/pattern.h \
@@ -37,14 +41,24 @@ libkith_query_la_SOURCES = \
 	%D%/front/dns/dns_name.h \
 	%D%/front/rpc/breakers.c \
 	%D%/front/rpc/breakers.h \
+	%D%/front/rpc/audit.c \
+	%D%/front/rpc/audit.h \
+	%D%/front/rpc/change.c \
+	%D%/front/rpc/change.h \
 	%D%/front/rpc/changes.c \
 	%D%/front/rpc/changes.h \
+	%D%/front/rpc/chaos.c \
+	%D%/front/rpc/chaos.h \
 	%D%/front/rpc/conn.c \
 	%D%/front/rpc/conn.h \
 	%D%/front/rpc/dispatch.c \
 	%D%/front/rpc/dispatch.h \
 	%D%/front/rpc/filter.c \
 	%D%/front/rpc/filter.h \
+	%D%/front/rpc/history.c \
+	%D%/front/rpc/history.h \
+	%D%/front/rpc/history_add.c \
+	%D%/front/rpc/history_events.c \
 	%D%/front/rpc/join.c \
 	%D%/front/rpc/join.h \
 	%D%/front/rpc/members.c \
@@ -66,6 +80,8 @@ libkith_query_la_SOURCES = \
 	%D%/front/rpc/problems.h \
 	%D%/front/rpc/reply.c \
 	%D%/front/rpc/reply.h \
+	%D%/front/rpc/retries.c \
+	%D%/front/rpc/retries.h \
 	%D%/front/rpc/revoked.c \
 	%D%/front/rpc/revoked.h \
 	%D%/front/rpc/rpc.c \
@@ -127,6 +143,8 @@ libkith_http_la_SOURCES = \
 	%D%/front/consul/consul_agent.c \
 	%D%/front/consul/consul_ask.c \
 	%D%/front/consul/consul_ask.h \
+	%D%/front/consul/consul_audit.c \
+	%D%/front/consul/consul_audit.h \
 	%D%/front/consul/consul_body.c \
 	%D%/front/consul/consul_body.h \
 	%D%/front/consul/consul_catalog.c \
@@ -142,6 +160,8 @@ libkith_http_la_SOURCES = \
 	%D%/front/http/http_accept.c \
 	%D%/front/http/http_accept.h \
 	%D%/front/http/http_body.c \
+	%D%/front/http/http_change.c \
+	%D%/front/http/http_change.h \
 	%D%/front/http/http_gate.c \
 	%D%/front/http/http_gate.h \
 	%D%/front/http/http_native.c \

@@ -24,6 +24,9 @@ export KITH_SOCKET
 check "the calls compile" compiles c "$CC -std=gnu11" "$top_srcdir/tests/api/calls.c" "$library" "$tmp/calls"
 check "each call does what it says" "$tmp/calls"
 check "a kithd that is slow loses nothing, and keeps nothing" "$tmp/calls" slow "$(pid a)"
+check "the outcomes compile" \
+	compiles c "$CC -std=gnu11" "$top_srcdir/tests/api/outcomes.c" "$library" "$tmp/outcomes"
+check "each outcome of a change is reported" "$tmp/outcomes" "$(pid a)"
 
 for id in 1 2 3; do
 	ask a register cache --id "cache-$id" --port "$id" --weight "$id" 2>/dev/null

@@ -324,6 +324,13 @@ def authorities(first):
     os.remove("new.authority")
 
 
+def chaos(first):
+    refusal = first.refused("kith chaos cut")
+    first.config.write_text(first.config.read_text() + "\n[chaos]\nallow = yes\n")
+    first.follow(refusal, "kith reload")
+    first.follow(first.run("kith chaos delay 1ms"), "kith chaos")
+
+
 def development(first):
     one, two = Host("dev-1"), Host("dev-2")
     one.spawn("kithd --dev")
@@ -388,7 +395,7 @@ def main():
         os.environ.pop("NOTIFY_SOCKET", None)
         first = Host("h1")
         try:
-            for scene in first_steps, services, keys, tickets, reinstall, authorities, development:
+            for scene in first_steps, chaos, services, keys, tickets, reinstall, authorities, development:
                 scene(first)
             coverage(first)
         finally:

@@ -64,6 +64,10 @@ tests_fuzz_fuzz_rpc_LDADD = libkith_rpcclient.la libkith_query.la libkith_json.l
 	libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_rpc.in %D%/fuzz_rpc.repro
 
+fuzz_programs += %D%/fuzz_history
+tests_fuzz_fuzz_history_LDADD = libkith_query.la libkith_json.la $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_history.in
+
 fuzz_programs += %D%/fuzz_expr
 tests_fuzz_fuzz_expr_LDADD = libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_expr.in

@@ -62,6 +62,7 @@ SETUP = {
     "kith-failover.7": [("web-1", "printf '[failover.payments]\\ntry = pay\\n' >/etc/kith/kith.conf")]
     + CLUSTER,
     "kith-filter.7": CLUSTER + member("db-3", "a") + WEB + WEB_2,
+    "kith-incidents.7": CLUSTER + WEB,
     "kith-intro.7": CLUSTER + WEBD + [("web-1", "./webd &")] + until(": </dev/tcp/127.0.0.1/8080"),
     "kith-key.1": CLUSTER + member("db-1", "b") + ADMIN + FORWARD,
     "kith-protocol.7": [],

@@ -29,6 +29,11 @@ lab_tests = \
 	%D%/case_wrong_turns.py \
 	%D%/case_zones.py
 
+if HAVE_HTTP
+lab_tests += %D%/case_chaos.py %D%/case_history.py %D%/case_retries.py
+endif
+EXTRA_DIST += %D%/incidents.py %D%/long_incidents.py
+
 dist_check_SCRIPTS += $(lab_tests)
 TESTS += $(lab_tests)
 

@@ -24,6 +24,7 @@ unit_tests += \
 	%D%/query/front/rpc/test_query_native \
 	%D%/query/front/rpc/test_query_native_status \
 	%D%/query/front/rpc/test_query_ping \
+	%D%/query/front/rpc/test_query_retries \
 	%D%/query/front/rpc/test_query_revoked \
 	%D%/query/front/rpc/test_query_rpc \
 	%D%/query/front/rpc/test_query_serf \
@@ -61,6 +62,7 @@ tests_unit_query_services_test_query_offers_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_out_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_pattern_LDADD = $(query_ldadd)
 tests_unit_query_front_rpc_test_query_ping_LDADD = $(query_ldadd)
+tests_unit_query_front_rpc_test_query_retries_LDADD = $(query_ldadd)
 tests_unit_query_front_rpc_test_query_revoked_LDADD = $(query_ldadd)
 tests_unit_query_front_rpc_test_query_rpc_LDADD = $(query_ldadd)
 tests_unit_query_front_rpc_test_query_serf_LDADD = $(query_ldadd)

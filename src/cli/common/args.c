@@ -15,6 +15,7 @@ const struct kith_flag kith_global_flags[] = {
 	{"plain", 'p', NULL, "print tab-separated columns, no header or colour"},
 	{"color", 0, "WHEN", "auto, always or never"},
 	{"timeout", 't', "DUR", "time limit for each answer from kithd (default 10s)"},
+	{"idempotency-key", 0, "KEY", "make a change safe to repeat with the same KEY"},
 	{"passphrase", 0, "FILE", "read the authority's passphrase from FILE (default: prompt)"},
 	{"quiet", 'q', NULL, "print only errors on standard error"},
 	{"verbose", 'v', NULL, "print more columns, more detail and a legend"},
@@ -23,7 +24,7 @@ const struct kith_flag kith_global_flags[] = {
 	{NULL, 0, NULL, NULL},
 };
 
-enum { TABLE_MAX = 32, FIRST_VALUE = 256, HINT_MAX = 128 };
+enum { TABLE_MAX = 48, FIRST_VALUE = 256, HINT_MAX = 128 };
 
 /* One table for getopt_long; option number FIRST_VALUE + i is flags[i]. */
 struct table {

@@ -71,6 +71,8 @@ static void report_json(struct kith_cli *c)
 	kith_write_key_text(&an.w, "hint", c->failure.hint);
 	kith_write_key_u64(&an.w, "exit", c->failure.exit);
 	kith_write_end(&an.w);
+	if (c->failure.outcome != NULL)
+		kith_write_key_text(&an.w, "outcome", c->failure.outcome);
 	(void)kith_answer_print(&an, c);
 }
 
@@ -99,6 +101,10 @@ void kith_cli_report(struct kith_cli *c)
 	}
 	print_lines(c->err, "kith: ", "      ", c->failure.message);
 	print_lines(c->err, "      ", "      ", c->failure.hint);
+	if (c->failure.outcome != NULL && strcmp(c->failure.outcome, "not_sent") == 0)
+		fputs("      the request was not sent\n", c->err);
+	if (c->failure.outcome != NULL && strcmp(c->failure.outcome, "unknown") == 0)
+		fputs("      the outcome is unknown: the change may have been made; see kith-incidents(7)\n", c->err);
 }
 
 void kith_cli_say(struct kith_cli *c, const char *format, ...)

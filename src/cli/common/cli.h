@@ -33,6 +33,7 @@ struct kith_failure {
 	enum kith_exit exit; /* KITH_EXIT_YES: nothing failed */
 	bool is_told;        /* kithd's own document with the error is on stdout already */
 	char code[32];       /* word for programs: "daemon_down" */
+	const char *outcome; /* of a change: "refused", "not_sent" or "unknown"; else NULL */
 	char message[512];
 	char hint[512];      /* what to do about it, may have several lines; or "" */
 };
@@ -43,6 +44,8 @@ struct kith_cli {
 	const char *socket;    /* path of kithd's socket; borrowed, or socket_buf */
 	char socket_buf[256];
 	const char *passphrase; /* file with that of the authority, "-": standard input; or NULL */
+	const char *idempotency_key; /* borrowed; or NULL */
+	bool is_change;        /* the verb changes something, so a failed request has an outcome */
 	bool json, plain, color, quiet, verbose;
 	int64_t timeout_ms;    /* for each answer of kithd */
 	bool timeout_given;    /* by --timeout; else a verb that takes long may raise it */

@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "cli/common/args.h"
 
 #include <stdlib.h>
 #include <time.h>
@@ -35,6 +36,20 @@ void kith_ask_write_filter(struct kith_writer *w, char *const *words, int count)
 	for (int i = 0; i < count; i++)
 		kith_write_text(w, words[i]);
 	kith_write_end(w);
+}
+
+enum kith_exit kith_ask_write_duration(struct kith_ask *q, struct kith_cli *c, const char *key,
+				       const char *label, const char *text)
+{
+	int64_t ms;
+
+	if (text == NULL)
+		return KITH_EXIT_YES;
+	if (!kith_duration_parse(text, &ms))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "%s: '%s' is not a duration: use 200ms, 5s, 1m or 2h", label, text);
+	kith_write_key_u64(&q->w, key, (uint64_t)ms);
+	return KITH_EXIT_YES;
 }
 
 enum kith_exit kith_ask_changes(struct kith_caller *k, const struct kith_watched *what,

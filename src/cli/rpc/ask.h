@@ -24,6 +24,10 @@ enum kith_exit kith_ask(struct kith_ask *q, struct kith_cli *c, const char *comm
 /* "filter": words of the command line, none of them if there are none. */
 void kith_ask_write_filter(struct kith_writer *w, char *const *words, int count);
 
+/* Writes a duration in ms, unless `text` is NULL. An error message starts with `label`. */
+enum kith_exit kith_ask_write_duration(struct kith_ask *q, struct kith_cli *c, const char *key,
+				       const char *label, const char *text);
+
 /* Which changes are meant. */
 struct kith_watched {
 	const char *kind;    /* "member", "service", or NULL for both */

@@ -2,6 +2,7 @@
 #include "cli/rpc/caller.h"
 
 #include "cli/common/answer.h"
+#include "client/outcome.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -57,6 +58,27 @@ static enum kith_exit unreachable(struct kith_caller *k)
 			     : error == ECONNREFUSED ? "connection refused" : strerror(error));
 }
 
+/* Prints kithd's error document, and adds the outcome of a change. */
+static bool print_refusal(struct kith_cli *c, struct kith_value root)
+{
+	struct kith_value_walk walk = kith_value_walk(root);
+	struct kith_answer an;
+	struct kith_value value;
+	struct kith_bytes key;
+
+	if (c->failure.outcome == NULL)
+		return kith_answer_value(c, root) == KITH_EXIT_YES;
+	kith_answer_init(&an, false);
+	while (kith_value_pair(&walk, &key, &value)) {
+		if (kith_bytes_are(key, "v") || kith_bytes_are(key, "ok"))
+			continue;
+		kith_write_keyn(&an.w, (const char *)key.p, key.len);
+		kith_write_value(&an.w, value);
+	}
+	kith_write_key_text(&an.w, "outcome", c->failure.outcome);
+	return kith_answer_print(&an, c) == KITH_EXIT_YES;
+}
+
 static enum kith_exit refused(struct kith_caller *k, const char *command, struct kith_reply *reply)
 {
 	struct kith_reply none = {.is_complete = false};
@@ -78,7 +100,7 @@ static enum kith_exit refused(struct kith_caller *k, const char *command, struct
 	if (!known || exit == KITH_EXIT_YES)
 		exit = KITH_EXIT_REFUSED;
 	if (k->cli->json && kith_value_is(detail, KITH_TREE_MAP))
-		k->cli->failure.is_told = kith_answer_value(k->cli, reply->root) == KITH_EXIT_YES;
+		k->cli->failure.is_told = print_refusal(k->cli, reply->root);
 	return kith_cli_fail(k->cli, exit, kith_reply_text(reply, detail, "code", "refused"),
 			     kith_reply_text(reply, detail, "hint", NULL), "%s",
 			     kith_reply_text(reply, detail, "message", error));
@@ -112,16 +134,46 @@ static enum kith_exit ended(struct kith_caller *k, int rc, const char *command, 
 
 /* --- asking ---------------------------------------------------------------------------------- */
 
+static void set_outcome(struct kith_cli *c, enum kith_client_outcome outcome)
+{
+	static const char *const words[] = {
+		[KITH_CLIENT_NOT_SENT] = "not_sent",
+		[KITH_CLIENT_REFUSED] = "refused",
+		[KITH_CLIENT_UNKNOWN] = "unknown",
+	};
+
+	if (c->is_change && c->failure.exit == KITH_EXIT_YES)
+		c->failure.outcome = words[outcome];
+}
+
+/* kithd applies the key to the first change on this connection. */
+static enum kith_exit send_key(struct kith_caller *k)
+{
+	const int64_t deadline_ms = kith_now_ms() + k->cli->timeout_ms;
+	struct kith_reply reply;
+	enum kith_exit got;
+	int rc;
+
+	kith_reply_init(&reply);
+	rc = kith_exchange_set_key(&k->x, k->cli->idempotency_key, &reply, deadline_ms);
+	got = ended(k, rc, "idempotency keys", &reply);
+	kith_reply_fini(&reply);
+	return got;
+}
+
 enum kith_exit kith_caller_open(struct kith_caller *k, struct kith_cli *c)
 {
 	const int rc = kith_exchange_open(&k->x, c->socket, kith_now_ms() + c->timeout_ms);
 
 	k->cli = c;
 	k->is_watching = false;
+	set_outcome(c, KITH_CLIENT_NOT_SENT);
 	if (rc == KITH_EINVAL)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
 				     "--socket: the path is longer than the system's limit of %zu bytes",
 				     sizeof(((struct sockaddr_un *)NULL)->sun_path) - 1);
+	if (rc == 0 && c->idempotency_key != NULL)
+		return send_key(k);
 	return ended(k, rc, "handshake", NULL);
 }
 
@@ -156,8 +208,14 @@ enum kith_exit kith_caller_call(struct kith_caller *k, const char *command, cons
 
 	if (got != KITH_EXIT_YES)
 		return got;
-	if (rc == 0)
-		rc = kith_exchange_receive(&k->x, reply, deadline_ms);
+	if (rc != 0) {
+		set_outcome(k->cli, KITH_CLIENT_NOT_SENT);
+		return ended(k, rc, command, reply);
+	}
+	rc = kith_exchange_receive(&k->x, reply, deadline_ms);
+	set_outcome(k->cli, kith_exchange_outcome(rc, reply));
+	if (reply != NULL && kith_reply_bool(reply->root, "replayed", false))
+		kith_cli_say(k->cli, "kith: a repeated request changes nothing; this is its first result");
 	return ended(k, rc, command, reply);
 }
 

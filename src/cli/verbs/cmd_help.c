@@ -13,13 +13,13 @@ static const struct topic {
 	unsigned main_count; /* the short help describes this many verbs, and only names the rest */
 	const char *verbs[TOPIC_VERBS_MAX];
 } topics[] = {
-	{"monitoring", 3, {"status", "members", "why", "watch", "wait", "ping", "rtt", "stats"}},
+	{"monitoring", 3, {"status", "members", "why", "history", "watch", "wait", "ping", "rtt", "stats"}},
 	{"discovery", 2,
 	 {"services", "register", "deregister", "run", "check", "drain", "undrain", "dns", "pick"}},
 	{"resilience", 0, {"report", "failover"}},
 	{"membership", 5, {"init", "admit", "join", "leave", "revoke", "ticket", "forget", "release", "tag"}},
 	{"security", 0, {"renew", "key", "authority", "issued"}},
-	{"other", 0, {"demo", "start", "config", "reload", "completion", "help", "version"}},
+	{"other", 0, {"demo", "start", "chaos", "config", "reload", "completion", "help", "version"}},
 	{NULL, 0, {NULL}},
 };
 

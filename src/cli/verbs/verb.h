@@ -42,6 +42,7 @@ struct kith_verb {
 	X(pick) \
 	X(failover) \
 	X(why) \
+	X(history) \
 	X(watch) \
 	X(wait) \
 	X(stats) \
@@ -57,6 +58,7 @@ struct kith_verb {
 	X(renew) \
 	X(revoke) \
 	X(release) \
+	X(chaos) \
 	X(tag) \
 	X(register) \
 	X(deregister) \

@@ -105,6 +105,10 @@ enum kith_option_type {
 	  "yes: check.exec of a service runs a command as kithd's user") \
 	X(HTTP_LOCAL_CHANGES, "http", "local-changes", WORD, 1, "no", 0, 0, "no yes", false, \
 	  "yes: allow changes over loopback without the token, as Consul does") \
+	X(HISTORY_MAX_KIB, "history", "max-kib", COUNT, 1, "8192", 0, 65536, "", true, \
+	  "disk space for the history, in KiB; 0: off") \
+	X(CHAOS_ALLOW, "chaos", "allow", WORD, 1, "no", 0, 0, "no yes", true, \
+	  "yes: clients may inject faults into this host's gossip") \
 	X(LOG_LEVEL, "log", "level", WORD, 1, "info", 0, 0, "error warning info debug", true, \
 	  "lowest level that is logged") \
 	X(LOG_FORMAT, "log", "format", WORD, 1, "auto", 0, 0, "auto journal text json", true, \

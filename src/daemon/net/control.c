@@ -7,6 +7,7 @@
 #include "daemon/runtime/clock.h"
 #include "daemon/net/listen.h"
 #include "daemon/net/local.h"
+#include "daemon/net/sockaddr.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,6 +35,18 @@ struct kith_control {
 struct kith_rpc_time kith_control_time(void)
 {
 	return (struct kith_rpc_time){kith_clock_now(), kith_clock_unix_ms()};
+}
+
+struct kith_rpc_caller kith_control_caller(int fd)
+{
+	struct kith_rpc_caller caller = {.addr = kith_sockaddr_peer(fd)};
+	struct ucred peer;
+	socklen_t len = sizeof peer;
+
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 && peer.uid != (uid_t)-1 &&
+	    caller.addr.family == 0)
+		caller = (struct kith_rpc_caller){.has_uid = true, .uid = peer.uid};
+	return caller;
 }
 
 /* --- clients --------------------------------------------------------------------------------- */
@@ -128,6 +141,7 @@ static void add(struct kith_control *control, int fd, enum kith_rpc_kind kind)
 		free(c);
 		return;
 	}
+	kith_rpc_set_caller(c->conn, kith_control_caller(fd));
 	ev_io_init(&c->io, on_event, fd, EV_READ);
 	c->io.data = c;
 	kith_list_append(&control->clients, &c->link);

@@ -36,5 +36,7 @@ bool kith_control_is_flushed(const struct kith_control *c);
 
 /* Both clocks, as the server wants them. */
 struct kith_rpc_time kith_control_time(void);
+/* Identifies the client of a connected socket. */
+struct kith_rpc_caller kith_control_caller(int fd);
 
 #endif

@@ -285,6 +285,9 @@ static enum MHD_Result ask(struct exchange *e, const char *method)
 		.host = header(e, "Host"),
 		.origin = header(e, "Origin"),
 		.token = token_of(e),
+		.idempotency_key = header(e, "Idempotency-Key"),
+		.caller = strcmp(method, "GET") != 0 ? kith_control_caller(e->client->fd)
+						     : (struct kith_rpc_caller){0},
 		.accept = header(e, "Accept"),
 		.body = {e->body.p, e->body.len},
 	};

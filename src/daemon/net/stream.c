@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/list.h"
 #include "daemon/net/accept.h"
+#include "daemon/net/chaos.h"
 #include "daemon/runtime/clock.h"
 #include "daemon/net/sockaddr.h"
 #include "host/netwatch.h"
@@ -24,6 +25,7 @@ enum stage {
 struct stream {
 	ev_io io;
 	ev_timer linger;
+	struct kith_chaos_pause pause;
 	struct kith_link link;
 	struct kith_streams *all;
 	uint64_t id;
@@ -72,6 +74,7 @@ static void destroy(struct stream *s)
 
 	ev_io_stop(loop, &s->io);
 	ev_timer_stop(loop, &s->linger);
+	ev_timer_stop(loop, &s->pause.timer);
 	close(s->io.fd);
 	kith_list_remove(&s->link);
 	s->all->count--;
@@ -191,6 +194,9 @@ static void on_event(struct ev_loop *loop, ev_io *io, int events)
 	struct stream *s = io->data;
 
 	(void)loop;
+	events = kith_chaos_admit(s->all->host->chaos, &s->pause, io, events);
+	if (events == 0)
+		return;
 	if (s->stage == CONNECTING) {
 		(void)finish_connect(s);
 		return;
@@ -240,7 +246,7 @@ static void on_accepted(void *ctx, int fd)
 
 /* --- the node's wishes ----------------------------------------------------------------------- */
 
-void kith_streams_connect(struct kith_streams *all, uint64_t id, const struct kith_addr *to)
+static void dial(struct kith_streams *all, uint64_t id, const struct kith_addr *to)
 {
 	enum kith_stream_what failure = KITH_STREAM_FAILED;
 	const int fd = all->count < KITH_TCP_STREAMS_MAX ? kith_tcp_connect(to, &failure) : -1;
@@ -250,6 +256,12 @@ void kith_streams_connect(struct kith_streams *all, uint64_t id, const struct ki
 	if (fd >= 0)
 		close(fd);
 	kith_node_stream(all->host->node, kith_clock_now(), id, failure, NULL);
+}
+
+void kith_streams_connect(struct kith_streams *all, uint64_t id, const struct kith_addr *to)
+{
+	if (!kith_chaos_is_cut(all->host->chaos)) /* else the node times out */
+		dial(all, id, to);
 }
 
 void kith_streams_write(struct kith_streams *all, uint64_t id, const uint8_t *p, size_t len)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/udp.h"
 #include "base/addr.h"
+#include "daemon/net/chaos.h"
 #include "daemon/runtime/clock.h"
 #include "daemon/net/sockaddr.h"
 #include "host/icmp.h"
@@ -54,6 +55,9 @@ static void deliver(struct kith_udp *u, unsigned count)
 	for (unsigned i = 0; i < count; i++) {
 		struct kith_addr from = kith_sockaddr_read(&u->in.addrs[i]);
 
+		if (kith_chaos_takes(u->host->chaos, KITH_CHAOS_IN, &from, u->in.data[i],
+				     u->in.headers[i].msg_len))
+			continue;
 		kith_node_datagram(u->host->node, now, &from, u->in.data[i],
 				   u->in.headers[i].msg_len);
 	}
@@ -132,6 +136,8 @@ void kith_udp_send(struct kith_udp *u, const struct kith_addr *to, const uint8_t
 		u->dropped++;
 		return;
 	}
+	if (kith_chaos_takes(u->host->chaos, KITH_CHAOS_OUT, to, p, len))
+		return;
 	b = &s->out;
 	i = b->count++;
 	memcpy(b->data[i], p, len);

@@ -18,6 +18,7 @@ struct kith_host {
 	struct kith_node *node;
 	struct kith_directory *directory; /* of the node */
 	struct kith_netwatch *netwatch;
+	struct kith_chaos *chaos; /* the injected fault, or NULL */
 	struct kith_log *log;
 	const char *cluster; /* its name */
 };

@@ -72,6 +72,9 @@
 	X(FILE_FAILED, "file.failed", ERROR, "cannot write a file in the state directory") \
 	X(FILE_WRITTEN, "file.written", INFO, "a file was written after an earlier failure") \
 	X(FILE_IGNORED, "file.ignored", WARN, "damaged or unusable data in a file was ignored") \
+	X(HISTORY_FAILED, "history.failed", WARN, "cannot write the history; new entries wait in memory") \
+	X(CHAOS_STARTED, "chaos.started", WARN, "a client injected a fault into this host's gossip") \
+	X(CHAOS_ENDED, "chaos.ended", INFO, "the injected fault ended") \
 	X(KEPT, "kept.restored", INFO, \
 	  "members were restored from the snapshot") \
 	X(KEPT_REFUSED, "kept.refused", WARN, \

@@ -242,6 +242,19 @@
  *	"stats": {group:{name:number}}; groups "node" (KITH_STATS), "drops" (KITH_DROPS), "rpc", and the
  *	daemon's own. `prefix` is compared with "group.name".
  *
+ * kith.history      {"name": glob, "since_ms", "until_ms": ages, "limit":1..10000 (default 1000)}
+ *	"history": [{"at", and KITH_HISTORY_FIELDS, each may be null}], the newest matches, oldest first
+ *	"total": the number of matches
+ *	error not_offered: the history is off; disk, timeout: it cannot be read
+ *
+ * kith.idempotency  {"key"}
+ *	Sets the idempotency key for the next well-formed change on this connection. A repeat of that
+ *	change gets the first reply and "replayed":true, or the error key_reused or outcome_unknown.
+ *
+ * kith.chaos        {"fault":"loss"|"delay"|"cut"|"off", "percent", "delay_ms", "for_ms"}
+ *	"chaos": the same keys, with the values in effect
+ *	error not_allowed: chaos.allow is off
+ *
  * kith.reload       {}
  *	"message": "reloaded; needs restart: network.listen"
  *	error config with the first mistake found; then nothing has changed
@@ -279,6 +292,9 @@ enum kith_exit {
 	X(REFUSED, "refused", KITH_EXIT_REFUSED, 409) \
 	X(TOO_BIG, "too_big", KITH_EXIT_REFUSED, 413) \
 	X(CONFIG, "config", KITH_EXIT_CONFIG, 422) \
+	X(KEY_REUSED, "key_reused", KITH_EXIT_REFUSED, 422) \
+	X(OUTCOME_UNKNOWN, "outcome_unknown", KITH_EXIT_TIMEOUT, 409) \
+	X(DISK, "disk", KITH_EXIT_REFUSED, 503) \
 	X(NO_MEMORY, "no_memory", KITH_EXIT_REFUSED, 503)
 enum kith_call_error {
 #define X(upper, code, exit, status) KITH_CALL_##upper,

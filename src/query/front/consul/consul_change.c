@@ -4,6 +4,7 @@
 #include "query/front/consul/consul.h"
 #include "base/text.h"
 #include "query/front/consul/consul_ask.h"
+#include "query/front/consul/consul_audit.h"
 #include "query/front/consul/consul_body.h"
 #include "query/front/consul/consul_word.h"
 #include "query/codec/json.h"
@@ -59,6 +60,7 @@ static void finish(struct kith_http_call *c, int rc, const char *id)
 		done(c);
 	else
 		refuse(c, rc, id);
+	kith_consul_audit(c);
 }
 
 /* --- what is asked --------------------------------------------------------------------------- */

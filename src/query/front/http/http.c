@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "query/front/rpc/conn.h"
+#include "query/front/http/http_change.h"
 #include "query/front/http/http_gate.h"
 #include "query/front/http/http_native.h"
 #include "query/front/http/http_page.h"
@@ -29,7 +30,7 @@ struct kith_http {
 	const struct kith_http_route *const *extra_tables;
 	struct kith_link waiting; /* for a change, or until their time is over */
 	struct kith_link due;     /* to be run again */
-	struct kith_link calling; /* for an answer of the RPC */
+	struct kith_link calling; /* for an answer of the RPC, or for an idempotency key */
 	struct kith_link ready;
 	struct kith_http_counters counters;
 	uint64_t index;           /* of the directory, when those that wait were last run */
@@ -221,7 +222,7 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 		fail(c, 403, "not_allowed", "a change over TCP needs the token in http.token-file",
 		     "send Authorization: Bearer TOKEN, or use the unix socket");
 	else
-		return true;
+		return !c->route->is_change || kith_http_change_read_key(c, asked->idempotency_key);
 	return false;
 }
 
@@ -262,14 +263,22 @@ static void run(struct kith_http_call *c, struct kith_rpc_time t)
 	c->t = t;
 	c->is_over = t.now >= c->until;
 	kith_http_answer(c, 0, NULL);
-	if (has_directory(c, t.now))
-		c->route->run(c);
-	else
+	if (!has_directory(c, t.now)) {
+		kith_retry_end(&s->host.rpc->retries, &c->retry);
 		kith_http_say(c, 503, no_memory);
+	} else if (c->route->is_change) {
+		kith_http_change_run(c);
+	} else {
+		c->route->run(c);
+	}
 	if (c->body.bad || c->headers.bad)
 		kith_http_say(c, 503, no_memory);
 	s->runs++;
 	s->written += c->body.len;
+	if (kith_retry_is_waiting(&c->retry)) {
+		move(c, &s->calling);
+		return;
+	}
 	if (c->status != 0) {
 		move(c, &s->ready);
 		return;
@@ -293,6 +302,7 @@ struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t
 	c->host = &s->host;
 	c->server = s;
 	c->user = user;
+	c->caller = asked->caller;
 	c->until = KITH_NEVER;
 	kith_buf_init(&c->headers, alloc, KITH_HTTP_HEADERS_MAX);
 	kith_buf_init(&c->body, alloc, KITH_RPC_OUT_MAX);
@@ -334,6 +344,13 @@ void kith_http_close(struct kith_http_call **call)
 
 	if (c == NULL)
 		return;
+	if (c->retry.stage == KITH_RETRY_RUNNING && c->conn != NULL && !c->is_abandoned) {
+		c->is_abandoned = true;
+		c->request.body = (struct kith_bytes){0};
+		*call = NULL;
+		return;
+	}
+	kith_retry_end(&c->host->rpc->retries, &c->retry);
 	alloc = c->host->directory->alloc;
 	count(&c->server->counters, c->status);
 	kith_list_remove(&c->link);
@@ -355,8 +372,10 @@ static struct kith_http_call *first_of(struct kith_link *list)
 
 struct kith_http_call *kith_http_ready(struct kith_http *s)
 {
-	struct kith_http_call *c = first_of(&s->ready);
+	struct kith_http_call *c;
 
+	while ((c = first_of(&s->ready)) != NULL && c->is_abandoned)
+		kith_http_close(&c);
 	if (c != NULL)
 		kith_list_remove(&c->link);
 	return c;
@@ -390,6 +409,11 @@ static void call_up(struct kith_http *s, kith_us now, bool is_everybody)
 	}
 }
 
+static kith_us retry_deadline(const struct kith_http_call *c)
+{
+	return kith_retry_deadline(&c->host->rpc->retries, &c->retry, c->server->now);
+}
+
 /* Those that the RPC has answered meanwhile. */
 static void collect(struct kith_http *s)
 {
@@ -399,8 +423,8 @@ static void collect(struct kith_http *s)
 		struct kith_http_call *c = KITH_CONTAINER(link, struct kith_http_call, link);
 
 		next = link->next;
-		if (kith_conn_is_answered(c->conn))
-			move(c, &s->due);
+		if (c->conn != NULL ? kith_conn_is_answered(c->conn) : s->now >= retry_deadline(c))
+			move(c, c->retry.stage == KITH_RETRY_STORING_RESULT ? &s->ready : &s->due);
 	}
 }
 
@@ -456,13 +480,17 @@ void kith_http_tick(struct kith_http *s, struct kith_rpc_time t)
 
 kith_us kith_http_deadline(const struct kith_http *s)
 {
+	kith_us until = s->until;
+
 	/* A request that came since the last tick may have brought the directory up to date. */
 	if (!kith_list_is_empty(&s->due) ||
 	    (!kith_list_is_empty(&s->waiting) && s->host.directory->index != s->index))
 		return s->now;
 	if (!kith_list_is_empty(&s->waiting) && !kith_directory_is_current(s->host.directory))
 		return kith_us_add(s->looked, KITH_HTTP_LOOK_GAP);
-	return s->until;
+	for (struct kith_link *l = s->calling.next; l != &s->calling; l = l->next)
+		until = kith_us_min(until, retry_deadline(KITH_CONTAINER(l, struct kith_http_call, link)));
+	return until;
 }
 
 /* --- life ------------------------------------------------------------------------------------ */

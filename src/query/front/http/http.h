@@ -43,6 +43,7 @@
 #include "query/codec/buf.h"
 #include "query/services/directory.h"
 #include "query/codec/out.h"
+#include "query/front/rpc/retries.h"
 #include "query/front/rpc/rpc.h"
 #include "query/codec/tree.h"
 
@@ -88,6 +89,8 @@ struct kith_http_asked {
 	enum kith_http_from from;
 	const char *method, *target;
 	const char *host, *origin, *token;
+	const char *idempotency_key;
+	struct kith_rpc_caller caller;
 	const char *accept;      /* the types that the client takes */
 	struct kith_bytes body;
 };
@@ -134,6 +137,7 @@ struct kith_http_route {
 struct kith_http_call {
 	const struct kith_http_host *host;
 	struct kith_http_request request;
+	struct kith_rpc_caller caller;
 	struct kith_bytes params[KITH_HTTP_PARAMS_MAX]; /* what stands for ":..." in the path, in order */
 	struct kith_rpc_time t;
 	bool is_over; /* the time that was waited for is over: it has to be answered */
@@ -150,6 +154,8 @@ struct kith_http_call {
 	void *user;              /* the host's */
 	struct kith_link link;   /* in the list of those that wait, or that are ready */
 	kith_us until;
+	struct kith_retry retry;
+	bool is_abandoned;       /* the client has gone, but its retry will need the result */
 	void *memory;            /* owned: path and arguments */
 	struct kith_buf packed;  /* the body as msgpack, and */
 	struct kith_tree *tree;  /* owned: as values; both made when it is asked for */

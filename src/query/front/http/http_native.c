@@ -91,6 +91,7 @@ static uint64_t index_of_changes(const struct kith_http_call *c)
 	X(GET, "/rtt/:name", "kith.rtt", false, NULL, "estimated round-trip time between two members; sends no probe") \
 	X(GET, "/dns/:name", "kith.dns", false, NULL, "explains this host's answer to a DNS query") \
 	X(GET, "/changes", "kith.changes", false, index_of_changes, "changes since an index") \
+	X(GET, "/history", "kith.history", false, NULL, "past state changes, with reasons and callers") \
 	X(GET, "/services", "kith.services", false, index_of_services, "instances of services") \
 	X(GET, "/pick/:name", "kith.pick", false, NULL, "the instances of a service that a key maps to") \
 	X(GET, "/failover", "kith.failovers", false, NULL, "the failover lists of this host") \
@@ -111,6 +112,7 @@ static uint64_t index_of_changes(const struct kith_http_call *c)
 	X(POST, "/revoke", "kith.revoke", true, NULL, "publishes a revocation signed by an authority") \
 	X(POST, "/vouch", "kith.vouch", true, NULL, "publishes a delegation that lets another key admit hosts") \
 	X(POST, "/tags", "kith.tags", true, NULL, "changes the tags of this host") \
+	X(POST, "/chaos", "kith.chaos", true, NULL, "injects a temporary fault into this host's gossip") \
 	X(POST, "/reload", "kith.reload", true, NULL, "reloads the configuration") \
 	X(POST, "/stop", "kith.stop", true, NULL, "stops kithd without leaving")
 
@@ -391,6 +393,7 @@ static void call(struct kith_http_call *c, uint64_t index, struct kith_bytes arg
 		return;
 	}
 	c->conn->index = index;
+	kith_rpc_set_caller(c->conn, c->caller);
 	kith_conn_call(c->conn, c->t, kith_http_native_call(c->route, &is_waited_for), args);
 	if (kith_conn_is_answered(c->conn))
 		take(c);

@@ -83,6 +83,13 @@ static void write_parameters(struct kith_writer *w, const struct kith_http_route
 
 		write_parameter(w, p, len, true, KITH_ARG_TEXT);
 	}
+	if (route->is_change) {
+		kith_write_map(w);
+		kith_write_key_text(w, "name", "Idempotency-Key");
+		kith_write_key_text(w, "in", "header");
+		write_type(w, "schema", "string");
+		kith_write_end(w);
+	}
 	if (call != NULL && !route->is_change)
 		for (const struct kith_arg *arg = call->args; arg != NULL && arg->name != NULL; arg++)
 			if (!is_in_path(route->path, arg->name))

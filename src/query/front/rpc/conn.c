@@ -2,6 +2,7 @@
 #include "query/front/rpc/conn.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "query/front/rpc/audit.h"
 #include "query/front/rpc/join.h"
 
 #include <string.h>
@@ -57,6 +58,8 @@ void kith_conn_free(struct kith_rpc_conn *c)
 	const struct kith_alloc *alloc = &c->server->host.alloc;
 
 	kith_conn_end_session(c);
+	kith_audit_end(c, 0);
+	kith_retry_end(&c->server->retries, &c->retry);
 	kith_join_free(&c->join, alloc);
 	kith_mem_free(alloc, c->changes_filter);
 	kith_tree_free(&c->tree);
@@ -78,6 +81,7 @@ void kith_conn_shut(struct kith_rpc_conn *c)
 	c->pending = KITH_PENDING_NONE;
 	c->pending_until = KITH_NEVER;
 	kith_join_free(&c->join, &c->server->host.alloc);
+	kith_retry_end(&c->server->retries, &c->retry);
 	c->is_closed = true;
 	kith_conn_is_ready(c);
 }
@@ -166,7 +170,8 @@ void kith_conn_write_head(struct kith_writer *w, uint64_t seq, const char *error
 
 size_t kith_rpc_output(const struct kith_rpc_conn *c, const uint8_t **p)
 {
-	const size_t len = c->pending == KITH_PENDING_KEPT ? 0 : waiting(c);
+	const bool is_held = c->pending == KITH_PENDING_KEPT || c->retry.stage == KITH_RETRY_STORING_RESULT;
+	const size_t len = is_held ? 0 : waiting(c);
 
 	*p = len > 0 ? c->out.p + c->out_head : NULL;
 	return len;
@@ -289,7 +294,7 @@ bool kith_conn_is_answered(const struct kith_rpc_conn *c)
 bool kith_rpc_wants_input(const struct kith_rpc_conn *c)
 {
 	/* A long wait reads on, to notice a client that is gone; but no second request ahead. */
-	return !c->is_closed && !c->has_eof && !c->is_choked &&
+	return !c->is_closed && !c->has_eof && !c->is_choked && !kith_retry_is_waiting(&c->retry) &&
 	       (c->pending == KITH_PENDING_NONE ||
 		(c->pending == KITH_PENDING_CHANGES && c->in.len == 0));
 }
@@ -297,6 +302,11 @@ bool kith_rpc_wants_input(const struct kith_rpc_conn *c)
 bool kith_rpc_is_closed(const struct kith_rpc_conn *c)
 {
 	return c->is_closed;
+}
+
+void kith_rpc_set_caller(struct kith_rpc_conn *c, struct kith_rpc_caller caller)
+{
+	c->caller = caller;
 }
 
 void *kith_rpc_user(const struct kith_rpc_conn *c)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/rpc/dispatch.h"
 #include "base/check.h"
+#include "query/front/rpc/change.h"
 #include "query/front/rpc/reply.h"
 
 static void start_value(struct kith_rpc_conn *c, bool is_body)
@@ -46,6 +47,8 @@ static void run(struct kith_rpc_conn *c, struct kith_rpc_time t, struct kith_val
 	} else if (c->kind == KITH_RPC_UNIX_LOOKING && c->call->right == KITH_CALL_CHANGE) {
 		kith_reply_refuse(&r, KITH_CALL_NOT_ALLOWED, "this user has read-only access",
 				  "run as root or as a member of the control group");
+	} else if (c->call->right == KITH_CALL_CHANGE) {
+		kith_change_run(&r);
 	} else {
 		c->call->run(&r);
 	}
@@ -116,14 +119,12 @@ static void take_header(struct kith_rpc_conn *c, struct kith_rpc_time t)
 }
 
 /* Handles one header or body. Returns false if it is incomplete or has to wait. */
-static bool step(struct kith_rpc_conn *c, struct kith_rpc_time t)
+static bool take_value(struct kith_rpc_conn *c, struct kith_rpc_time t)
 {
+	const bool is_body = c->is_in_body;
 	size_t used;
 	int rc;
 
-	if (c->is_closed || c->is_choked || c->pending != KITH_PENDING_NONE ||
-	    c->in_head == c->in.len)
-		return false;
 	rc = kith_tree_feed(c->tree, c->in.p + c->in_head, c->in.len - c->in_head);
 	if (rc == 0)
 		return false;
@@ -132,14 +133,25 @@ static bool step(struct kith_rpc_conn *c, struct kith_rpc_time t)
 		return false;
 	}
 	used = kith_tree_used(c->tree);
-	if (c->is_in_body) {
+	if (is_body) {
 		run(c, t, kith_tree_root(c->tree));
 		start_value(c, false);
 	} else {
 		take_header(c, t);
 	}
+	/* A request that waits for its idempotency key stays in the input, and is parsed again. */
+	if (c->retry.stage == KITH_RETRY_QUEUED || c->retry.stage == KITH_RETRY_STORING_KEY) {
+		start_value(c, is_body);
+		return false;
+	}
 	c->in_head += used;
 	return true;
+}
+
+static bool is_free(const struct kith_rpc_conn *c)
+{
+	return !c->is_closed && !c->is_choked && c->pending == KITH_PENDING_NONE &&
+	       !kith_retry_is_waiting(&c->retry);
 }
 
 void kith_conn_work(struct kith_rpc_conn *c, struct kith_rpc_time t)
@@ -147,16 +159,26 @@ void kith_conn_work(struct kith_rpc_conn *c, struct kith_rpc_time t)
 	bool was_wanted = kith_rpc_wants_input(c);
 
 	c->has_work = false;
-	while (step(c, t))
+	while (is_free(c) && c->in_head < c->in.len && take_value(c, t))
 		;
 	kith_buf_skip(&c->in, c->in_head);
 	c->in_head = 0;
 	kith_buf_trim(&c->in, KITH_CONN_BUFFER_KEPT);
 	/* The client has stopped sending, and all its requests are answered. */
-	if (c->has_eof && !c->is_closed && !c->is_choked && c->pending == KITH_PENDING_NONE)
+	if (c->has_eof && is_free(c))
 		kith_conn_shut(c);
 	if (kith_rpc_wants_input(c) != was_wanted)
 		kith_conn_is_ready(c);
+}
+
+void kith_conn_resume(struct kith_rpc_conn *c, struct kith_rpc_time t)
+{
+	if (c->retry.stage == KITH_RETRY_STORING_RESULT)
+		kith_retry_end(&c->server->retries, &c->retry);
+	else
+		(void)take_value(c, t);
+	c->has_work = true;
+	kith_conn_is_ready(c);
 }
 
 void kith_rpc_input(struct kith_rpc_conn *c, struct kith_rpc_time t, const uint8_t *buf, size_t len)

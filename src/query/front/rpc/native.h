@@ -9,6 +9,9 @@
 KITH_MUST_USE bool kith_native_find(struct kith_request *r, const char *argument,
 				    struct kith_member *m);
 
+/* Returns the sentence that kith.why concludes with. */
+const char *kith_native_diagnosis(const struct kith_node *node, const struct kith_member *m);
+
 /* Whether the member was admitted by a ticket; native_trust.c. */
 bool kith_native_is_of_ticket(const struct kith_node *node, const struct kith_member *m);
 

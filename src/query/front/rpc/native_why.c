@@ -214,15 +214,21 @@ static void write_hint(struct kith_request *r, const struct kith_member *m, cons
 	kith_write_key_text(&r->w, "hint", text);
 }
 
+static const struct {
+	const char *word, *text, *hint;
+} verdicts[] = {
+#define X(upper, word, text, hint) [KITH_CALL_VERDICT_##upper] = {word, text, hint},
+	KITH_CALL_VERDICTS(X)
+#undef X
+};
+
+const char *kith_native_diagnosis(const struct kith_node *node, const struct kith_member *m)
+{
+	return verdicts[verdict(node, m)].text;
+}
+
 void kith_native_why(struct kith_request *r)
 {
-	static const struct {
-		const char *word, *text, *hint;
-	} verdicts[] = {
-#define X(upper, word, text, hint) [KITH_CALL_VERDICT_##upper] = {word, text, hint},
-		KITH_CALL_VERDICTS(X)
-#undef X
-	};
 	enum kith_call_verdict v;
 	struct kith_member m;
 	struct kith_why why;

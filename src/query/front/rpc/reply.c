@@ -2,6 +2,7 @@
 #include "query/front/rpc/reply.h"
 #include "base/check.h"
 #include "base/time.h"
+#include "query/front/rpc/audit.h"
 #include "query/front/rpc/conn.h"
 #include "query/codec/json.h"
 #include "query/codec/when.h"
@@ -23,7 +24,7 @@ void kith_reply_head(struct kith_request *r, const char *error)
 	r->start = kith_conn_begin(r->c);
 	r->s->counters.requests++;
 	r->s->counters.requests_failed += error[0] != '\0';
-	r->c->status = STATUS_OK;
+	r->c->status = error[0] == '\0' ? STATUS_OK : errors[KITH_CALL_REFUSED].status;
 	if (r->c->kind == KITH_RPC_ONCE) {
 		kith_write_init(&r->w, &kith_form_json, &r->c->out);
 		return;
@@ -75,6 +76,12 @@ void kith_reply_end(struct kith_request *r)
 		kith_write_end(&r->w);
 	(void)kith_write_done(&r->w);
 	kith_conn_end(r->c, r->start, NULL);
+	kith_audit_end(r->c, r->c->status);
+	if (r->c->retry.stage == KITH_RETRY_RUNNING) {
+		const struct kith_bytes reply = {r->c->out.p + r->start, r->c->out.len - r->start};
+
+		kith_retry_finish(&r->s->retries, &r->c->retry, r->c->status, reply, r->t.now);
+	}
 }
 
 static void write_key_real(struct kith_writer *w, const char *key, double v)

@@ -44,6 +44,7 @@ int kith_rpc_new(struct kith_rpc **out, const struct kith_rpc_host *host, struct
 		s->changed_of[i] = s->changed_lost;
 	kith_list_init(&s->conns);
 	kith_list_init(&s->ready);
+	kith_retries_init(&s->retries, &s->host.alloc);
 	*out = s;
 	return 0;
 }
@@ -64,11 +65,17 @@ void kith_rpc_free(struct kith_rpc **out)
 	kith_stream_fini(s);
 	kith_changes_fini(s);
 	kith_revoked_fini(s);
+	kith_retries_fini(&s->retries);
 	kith_monitor_fini(s);
 	kith_near_fini(&s->near, &s->host.alloc);
 	alloc = s->host.alloc;
 	kith_mem_free(&alloc, s);
 	*out = NULL;
+}
+
+struct kith_retries *kith_rpc_retries(struct kith_rpc *s)
+{
+	return &s->retries;
 }
 
 struct kith_rpc_conn *kith_rpc_open(struct kith_rpc *s, struct kith_rpc_time t,
@@ -123,7 +130,7 @@ bool kith_rpc_is_idle(const struct kith_rpc *s)
 		if (kith_rpc_output(c, &p) > 0 || c->pending == KITH_PENDING_KEPT ||
 		    (c->has_asked_to_leave && !c->has_eof && !c->is_closed))
 			return false;
-	return true;
+	return s->retries.ended == s->retries.revision;
 }
 
 /* --- news ------------------------------------------------------------------------------------ */
@@ -188,6 +195,7 @@ void kith_rpc_event(struct kith_rpc *s, struct kith_rpc_time t, const struct kit
 	struct kith_rpc_conn *c;
 
 	s->t = t;
+	kith_history_event(s, e);
 	if (e->kind <= KITH_EVENT_REAPED) {
 		kith_changes_event(s, e, KITH_CHANGED_MEMBER);
 		kith_stream_event(s, e);
@@ -221,6 +229,11 @@ void kith_rpc_log(struct kith_rpc *s, struct kith_rpc_time t, enum kith_rpc_leve
 
 /* --- time ------------------------------------------------------------------------------------ */
 
+static bool must_save_retries(const struct kith_rpc *s)
+{
+	return s->host.save_retries != NULL && kith_retries_need_write(&s->retries);
+}
+
 void kith_rpc_tick(struct kith_rpc *s, struct kith_rpc_time t)
 {
 	struct kith_link *link;
@@ -231,11 +244,13 @@ void kith_rpc_tick(struct kith_rpc *s, struct kith_rpc_time t)
 	kith_changes_tick(s);
 	s->has_work = false;
 	kith_stream_tick(s);
+	kith_history_tick(s);
 	if (s->host.offers != NULL)
 		kith_offers_tick(s->host.offers, t.now);
 	EACH_CONN(s, link, c) {
 		kith_join_step(c, t);
 		kith_changes_step(c, t);
+		kith_history_step(c, t);
 		kith_ping_step(c, t);
 		if (c->pending == KITH_PENDING_LEAVE && t.now >= c->pending_until)
 			kith_native_leave_late(c, t);
@@ -243,9 +258,13 @@ void kith_rpc_tick(struct kith_rpc *s, struct kith_rpc_time t)
 			kith_conn_settled(c);
 		if (c->pending == KITH_PENDING_SERVICE && t.now >= c->pending_until)
 			kith_services_kept(c, t, false);
+		if (t.now >= kith_retry_deadline(&s->retries, &c->retry, t.now))
+			kith_conn_resume(c, t);
 		if (c->has_work)
 			kith_conn_work(c, t);
 	}
+	if (must_save_retries(s))
+		s->host.save_retries(s->host.ctx);
 }
 
 kith_us kith_rpc_deadline(const struct kith_rpc *s)
@@ -254,10 +273,12 @@ kith_us kith_rpc_deadline(const struct kith_rpc *s)
 	struct kith_link *link;
 	struct kith_rpc_conn *c;
 
-	if (s->has_work)
+	if (s->has_work || must_save_retries(s))
 		return s->t.now;
-	EACH_CONN(s, link, c)
+	EACH_CONN(s, link, c) {
 		deadline = kith_us_min(deadline, c->pending_until);
+		deadline = kith_us_min(deadline, kith_retry_deadline(&s->retries, &c->retry, s->t.now));
+	}
 	if (s->host.offers != NULL)
 		deadline = kith_us_min(deadline, kith_offers_deadline(s->host.offers));
 	return kith_us_min(deadline, kith_breakers_deadline(&s->host.directory->routing.breakers));

@@ -38,6 +38,8 @@
 struct kith_breaker;
 struct kith_directory;
 struct kith_failover;
+struct kith_gossip_fault;
+struct kith_history_entry;
 struct kith_offers;
 struct kith_writer;
 struct kith_rpc;
@@ -69,6 +71,13 @@ enum kith_rpc_kind {
 	KITH_RPC_UNIX_LOOKING, /* the same, but only rows that change nothing */
 	KITH_RPC_TCP,          /* Serf's listener: everything, after the key if one is configured */
 	KITH_RPC_ONCE          /* no connection: one call, whose answer is JSON (query/front/rpc/conn.h) */
+};
+
+/* A client's identity: its user on a unix socket, or its address over TCP. */
+struct kith_rpc_caller {
+	bool has_uid;
+	uint32_t uid;
+	struct kith_addr addr;
 };
 
 /* What the host puts on disk when it is asked to. */
@@ -142,6 +151,14 @@ struct kith_rpc_host {
 		   struct kith_rpc_said *said);
 	/* Optional. A circuit breaker changed its state. is_held: the instance stays in the answers. */
 	void (*breaker)(void *ctx, const struct kith_breaker *b, bool is_held);
+	/* Optional. Adds an entry to the history. */
+	void (*record)(void *ctx, const struct kith_history_entry *e);
+	/* Optional. Schedules kith_history_next_query(). Returns false if the history is off. */
+	bool (*search)(void *ctx);
+	/* Optional. Writes kith_rpc_retries() to disk, after the earlier writes of `keep`. */
+	void (*save_retries)(void *ctx);
+	/* Optional. Replaces the injected fault. Returns false if the configuration forbids it. */
+	bool (*chaos)(void *ctx, const struct kith_gossip_fault *fault);
 	/* Optional. Stop without leaving. */
 	int (*stop)(void *ctx, struct kith_rpc_time t);
 	/* Optional. The i-th counter, problem or histogram of the daemon itself; false at the end.
@@ -160,11 +177,14 @@ KITH_MUST_USE int kith_rpc_new(struct kith_rpc **s, const struct kith_rpc_host *
 void kith_rpc_free(struct kith_rpc **s);
 /* Replaces the failover lists, which are borrowed until the next call. host.reload may call it. */
 void kith_rpc_failovers(struct kith_rpc *s, const struct kith_failover *lists, uint32_t count);
+/* Returns the server's idempotency keys. */
+struct kith_retries *kith_rpc_retries(struct kith_rpc *s);
 
 /* A client connected. NULL: out of memory, or 256 are open (query/codec/limits.h): close the socket. */
 struct kith_rpc_conn *kith_rpc_open(struct kith_rpc *s, struct kith_rpc_time t,
 				    enum kith_rpc_kind kind, void *user);
 void *kith_rpc_user(const struct kith_rpc_conn *c);
+void kith_rpc_set_caller(struct kith_rpc_conn *c, struct kith_rpc_caller caller);
 /* Forgets the connection, whatever it still holds. Sets *c to NULL. */
 void kith_rpc_close(struct kith_rpc_conn **c);
 

@@ -27,6 +27,8 @@
 #include "query/services/near.h"
 #include "query/services/offers.h"
 #include "query/codec/out.h"
+#include "query/front/rpc/history.h"
+#include "query/front/rpc/retries.h"
 #include "query/front/rpc/rpc.h"
 #include "query/codec/tree.h"
 
@@ -115,6 +117,8 @@ struct kith_rpc {
 	bool is_leaving, has_left;
 	bool has_work;             /* a tick at once is wanted */
 	struct kith_rpc_counters counters;
+	struct kith_retries retries;
+	struct kith_history_owners owners;
 
 	struct kith_change *changes; /* owned; in no order */
 	uint32_t change_count, change_room;
@@ -162,6 +166,7 @@ enum kith_pending {
 	KITH_PENDING_JOIN,
 	KITH_PENDING_LEAVE,
 	KITH_PENDING_CHANGES,
+	KITH_PENDING_HISTORY,
 	KITH_PENDING_KEPT, /* its answer is written, and held back until it is true after a crash, too */
 	KITH_PENDING_PING,
 	KITH_PENDING_SERVICE /* what it changed is on its way to the disk (services.c) */
@@ -194,6 +199,10 @@ struct kith_rpc_conn {
 	enum kith_rpc_kind kind;
 	void *user;              /* the host's */
 	struct kith_link in_conns, in_ready;
+	struct kith_rpc_caller caller;
+	struct kith_retry retry;
+	struct kith_audit *audit; /* owned; the change in progress, or NULL */
+	struct kith_history_query history;
 
 	struct kith_buf in;
 	size_t in_head;          /* the present value begins here */

@@ -2,6 +2,8 @@
 #include "query/front/rpc/table.h"
 #include "base/text.h"
 #include "query/front/rpc/breakers.h"
+#include "query/front/rpc/change.h"
+#include "query/front/rpc/chaos.h"
 #include "query/front/rpc/join.h"
 #include "query/front/rpc/native.h"
 #include "query/front/rpc/ping.h"
@@ -112,7 +114,7 @@ static const struct kith_call rows[] = {
 	       .args = ARGS(NEED("id", TEXT))),
 	NATIVE("kith.checks", LOOK, .run = kith_services_checks,
 	       .args = ARGS(MAY("id", TEXT))),
-	NATIVE("kith.check", CHANGE, .run = kith_services_check,
+	NATIVE("kith.check", CHANGE, .run = kith_services_check, .is_frequent = true,
 	       .args = ARGS(NEED("id", TEXT), NEED("health", TEXT), MAY("note", TEXT))),
 	NATIVE("kith.maintenance", CHANGE, .run = kith_services_drain,
 	       .args = ARGS(MAY("id", TEXT), NEED("on", BOOL), MAY("reason", TEXT))),
@@ -135,6 +137,13 @@ static const struct kith_call rows[] = {
 	       .args = ARGS(MAY("set", TEXT_MAP), MAY("unset", TEXTS), MAY("persist", BOOL))),
 	NATIVE("kith.stats", LOOK, .run = kith_native_stats,
 	       .args = ARGS(MAY("prefix", TEXT))),
+	NATIVE("kith.history", LOOK, .run = kith_history_start,
+	       .args = ARGS(MAY("name", TEXT), MAY("since_ms", UINT), MAY("until_ms", UINT),
+			    MAY("limit", UINT))),
+	NATIVE("kith.idempotency", LOOK, .run = kith_change_set_key, .args = ARGS(NEED("key", TEXT))),
+	NATIVE("kith.chaos", CHANGE, .run = kith_chaos_call,
+	       .args = ARGS(NEED("fault", TEXT), MAY("percent", UINT), MAY("delay_ms", UINT),
+			    MAY("for_ms", UINT))),
 	NATIVE("kith.reload", CHANGE, .run = kith_native_reload),
 	NATIVE("kith.stop", CHANGE, .run = kith_native_stop),
 };

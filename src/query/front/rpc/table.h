@@ -53,6 +53,7 @@ struct kith_call {
 	const char *name;
 	enum kith_call_kind kind;
 	enum kith_call_right right;
+	bool is_frequent; /* a change such as a heartbeat, which would flood the history */
 	bool has_body; /* of the request; native rows always have one */
 	enum kith_reply_shape shape;
 	const struct kith_arg *args; /* NULL: none */

@@ -132,6 +132,8 @@ static void every_call_has_a_route(void **state)
 		const struct kith_http_route *route;
 		bool is_waited_for, is_found = call->kind == KITH_CALL_SERF;
 
+		if (strcmp(call->name, "kith.idempotency") == 0)
+			continue; /* HTTP has a header for it */
 		for (size_t j = 0; (route = kith_http_route_at(w.http, j)) != NULL && !is_found; j++)
 			if (kith_http_native_call(route, &is_waited_for) == call) {
 				is_found = true;

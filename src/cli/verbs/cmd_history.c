@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: ISC */
+/* kith history: lists past state changes and their reasons. */
+#include "cli/verbs/verb.h"
+
+#include "cli/rpc/ask.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <pwd.h>
+
+enum { LIMIT_MAX = 10000, TEXT_BYTES = 640 };
+
+static const struct kith_flag flags[] = {
+	{"since", 0, "DUR", "only entries of the last DUR, such as 2h"},
+	{"until", 0, "DUR", "only entries older than DUR"},
+	{"limit", 'n', "N", "only the newest N entries (default 1000)"},
+	{NULL, 0, NULL, NULL},
+};
+
+static const char *describe_caller(struct kith_reply *r, struct kith_value e, char out[TEXT_BYTES])
+{
+	const char *interface = kith_reply_text(r, e, "interface", NULL);
+	const uint64_t uid = kith_reply_uint(e, "uid", UINT64_MAX);
+	const struct passwd *user;
+
+	if (interface == NULL)
+		return "";
+	if (uid == UINT64_MAX) {
+		snprintf(out, TEXT_BYTES, "%s/%s", kith_reply_text(r, e, "address", "?"),
+			 interface);
+		return out;
+	}
+	user = getpwuid((uid_t)uid);
+	if (user != NULL)
+		snprintf(out, TEXT_BYTES, "%s/%s", user->pw_name, interface);
+	else
+		snprintf(out, TEXT_BYTES, "%" PRIu64 "/%s", uid, interface);
+	return out;
+}
+
+static const char *describe_target(struct kith_reply *r, struct kith_value e, char out[TEXT_BYTES])
+{
+	const char *id = kith_reply_text(r, e, "id", ""),
+		   *service = kith_reply_text(r, e, "service", id);
+
+	if (strcmp(kith_reply_text(r, e, "kind", ""), "member") == 0)
+		return "";
+	if (*id == '\0' || strcmp(service, id) == 0)
+		return service;
+	snprintf(out, TEXT_BYTES, "%s/%s", service, id);
+	return out;
+}
+
+static const char *describe_reason(struct kith_reply *r, struct kith_value e, char out[TEXT_BYTES])
+{
+	const char *reason = kith_reply_text(r, e, "reason", ""),
+		   *outcome = kith_reply_text(r, e, "outcome", "");
+
+	snprintf(out, TEXT_BYTES, "%s%s%s", outcome,
+		 *outcome != '\0' && *reason != '\0' ? ": " : "", reason);
+	return out;
+}
+
+static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
+{
+	static const char *const heads[] = {"TIME", "NODE",   "TARGET", "EVENT",
+					    "BY",   "REASON", NULL};
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "history"));
+	const uint64_t total = kith_reply_uint(r->root, "total", 0);
+	enum kith_exit got = KITH_EXIT_YES;
+	struct kith_table table;
+	struct kith_value e;
+
+	kith_table_init(&table, heads);
+	while (kith_value_next(&walk, &e)) {
+		char target[TEXT_BYTES], caller[TEXT_BYTES], reason[TEXT_BYTES];
+		const char *const cells[] = {
+			kith_reply_text(r, e, "at", ""), kith_reply_text(r, e, "node", ""),
+			describe_target(r, e, target),	 kith_reply_text(r, e, "event", ""),
+			describe_caller(r, e, caller),	 describe_reason(r, e, reason)};
+
+		kith_table_row(&table, KITH_COLOR_NONE, cells);
+	}
+	if (table.failed)
+		got = kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the history");
+	else if (total == 0)
+		kith_cli_say(c, "no entry matches");
+	else
+		kith_table_print(&table, c);
+	if (total > table.rows && fflush(c->out) == 0)
+		kith_cli_say(c,
+			     "the newest %zu of %" PRIu64
+			     " entries; --limit or --until shows older ones",
+			     table.rows, total);
+	kith_table_fini(&table);
+	return got;
+}
+
+static enum kith_exit run(struct kith_cli *c, const struct kith_args *a)
+{
+	const char *limit = kith_args_get(a, "limit");
+	unsigned long count = 0;
+	struct kith_reply r;
+	struct kith_ask q;
+	enum kith_exit got;
+
+	if (limit != NULL && !kith_number_parse(limit, 1, LIMIT_MAX, &count))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--limit: '%s' is not a number from 1 to %d", limit,
+				     LIMIT_MAX);
+	kith_ask_init(&q);
+	if (limit != NULL)
+		kith_write_key_u64(&q.w, "limit", count);
+	if (a->operand_count > 0)
+		kith_write_key_text(&q.w, "name", a->operands[0]);
+	got = kith_ask_write_duration(&q, c, "since_ms", "--since", kith_args_get(a, "since"));
+	if (got == KITH_EXIT_YES)
+		got = kith_ask_write_duration(&q, c, "until_ms", "--until",
+					      kith_args_get(a, "until"));
+	if (got != KITH_EXIT_YES) {
+		kith_buf_fini(&q.buf);
+		return got;
+	}
+	kith_reply_init(&r);
+	got = kith_ask(&q, c, "kith.history", &r);
+	if (got == KITH_EXIT_YES)
+		got = c->json ? kith_answer_value(c, r.root) : print(c, &r);
+	if (got == KITH_EXIT_YES && kith_reply_uint(r.root, "total", 0) == 0)
+		got = KITH_EXIT_NO;
+	kith_reply_fini(&r);
+	return got;
+}
+
+const struct kith_verb kith_verb_history = {
+	.group = "look",
+	.name = "history",
+	.args = "[NAME]",
+	.synopsis = "past state changes, with reasons and callers",
+	.help = "Lists the state changes of members and services that this host saw, and the\n"
+		"changes that its clients made, oldest first. NAME is a member, a service or\n"
+		"an instance id, and may contain * and ?. Exits with 1 if nothing matches.",
+	.flags = flags,
+	.operands_max = 1,
+	.operands = KITH_OPERANDS_MEMBERS,
+	.run = run,
+};

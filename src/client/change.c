@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: ISC */
+/* Changes that outlast their connection, and therefore take an idempotency key. */
+#include "client/client.h"
+
+#include <stdio.h>
+
+enum kith_client_outcome kith_client_last_outcome(const struct kith_client *c)
+{
+	return c->outcome;
+}
+
+int kith_client_change(struct kith_client *c, const char *command, const struct kith_buf *body,
+		       const char *key, int timeout_ms)
+{
+	const int64_t deadline_ms = kith_client_until(timeout_ms);
+	struct kith_exchange x;
+	struct kith_reply reply;
+	int rc = kith_exchange_open(&x, c->socket, deadline_ms);
+
+	kith_reply_init(&reply);
+	c->outcome = KITH_CLIENT_NOT_SENT;
+	if (rc == 0 && key != NULL)
+		rc = kith_exchange_set_key(&x, key, &reply, deadline_ms);
+	if (rc == 0)
+		rc = kith_exchange_send(&x, command, body, deadline_ms);
+	if (rc == 0) {
+		kith_reply_fini(&reply);
+		rc = kith_exchange_receive(&x, &reply, deadline_ms);
+		c->outcome = kith_exchange_outcome(rc, &reply);
+	}
+	rc = kith_client_fail(c, &x, &reply, rc);
+	if (c->outcome == KITH_CLIENT_NOT_SENT && strcmp(x.error, "Unsupported command") == 0)
+		snprintf(c->why, sizeof(c->why),
+			 "this kithd does not support idempotency keys; upgrade it");
+	kith_reply_fini(&reply);
+	kith_exchange_close(&x);
+	return rc == KITH_EREFUSED && c->outcome == KITH_CLIENT_UNKNOWN ? KITH_ETIMEOUT : rc;
+}
+
+int kith_client_drain(struct kith_client *c, const char *id, bool on, const char *reason,
+		      const char *key, int timeout_ms)
+{
+	const int64_t deadline_ms = kith_client_until(timeout_ms);
+	struct kith_writer w;
+	struct kith_buf body;
+	int rc;
+
+	kith_client_enter(c);
+	kith_client_offer_all(c, deadline_ms);
+	c->why[0] = '\0';
+	kith_request_begin(&w, &body);
+	if (id != NULL)
+		kith_write_key_text(&w, "id", id);
+	kith_write_key_bool(&w, "on", on);
+	if (reason != NULL)
+		kith_write_key_text(&w, "reason", reason);
+	kith_write_end(&w);
+	rc = kith_client_change(c, "kith.maintenance", &body, key,
+				(int)(deadline_ms - kith_now_ms()));
+	kith_buf_fini(&body);
+	return rc;
+}

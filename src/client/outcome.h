@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: ISC */
+/* Idempotency keys and the outcome of a change, for the command and the library. */
+#ifndef KITH_CLIENT_OUTCOME_H
+#define KITH_CLIENT_OUTCOME_H
+
+#include "client/exchange.h"
+
+#include <kith/client.h>
+
+/* Sets the key for the connection's next change. Arguments and errors as for kith_exchange_call().
+ * An older kithd refuses this call, so it never makes a change without the key's protection. */
+KITH_MUST_USE int kith_exchange_set_key(struct kith_exchange *x, const char *key,
+					struct kith_reply *reply, int64_t deadline_ms);
+/* Returns the outcome of a sent request from the result of kith_exchange_receive(). `reply` may be
+ * NULL. */
+enum kith_client_outcome kith_exchange_outcome(int rc, struct kith_reply *reply);
+
+#endif

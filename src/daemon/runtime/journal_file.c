@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/runtime/journal_file.h"
+
+#include "base/mem.h"
+#include "files/state.h"
+#include "query/codec/digest.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { INSTANCES_MAX = 4096 };
+
+/* A registered instance that matches the query, as digests. */
+struct instance {
+	uint64_t node, id;
+};
+
+static const char *path_of(const char *dir, const char *name, char out[KITH_PATH_MAX])
+{
+	snprintf(out, KITH_PATH_MAX, "%s/%s", dir, name);
+	return out;
+}
+
+/* Returns the length of the complete lines among the first `len` bytes. */
+static size_t whole_lines(const uint8_t *p, size_t len)
+{
+	while (len > 0 && p[len - 1] != '\n')
+		len--;
+	return len;
+}
+
+/* Appends as many lines as fit, and at least one to an empty file. */
+static int fill(int fd, size_t max_bytes, struct kith_buf *lines)
+{
+	struct kith_bytes rest = {lines->p, lines->len};
+	off_t size = lseek(fd, 0, SEEK_END);
+	size_t len, done = 0;
+	char last = '\n';
+
+	if (size < 0 || (size > 0 && pread(fd, &last, 1, size - 1) < 0))
+		return errno;
+	if ((size_t)size >= max_bytes)
+		return 0;
+	/* A torn line must not swallow the next one. */
+	if (last != '\n' && write(fd, "\n", 1) < 0)
+		return errno;
+	size += last != '\n';
+	len = max_bytes - (size_t)size;
+	len = whole_lines(lines->p, len < lines->len ? len : lines->len);
+	if (len == 0 && size == 0)
+		len = kith_history_take_line(&rest).len;
+	while (done < len) {
+		const ssize_t n = write(fd, lines->p + done, len - done);
+
+		if (n <= 0) {
+			const int error = n < 0 ? errno : EIO;
+
+			done = whole_lines(lines->p, done);
+			(void)!ftruncate(fd, size + (off_t)done);
+			kith_buf_skip(lines, done);
+			return error;
+		}
+		done += (size_t)n;
+	}
+	kith_buf_skip(lines, done);
+	return 0;
+}
+
+int kith_journal_append(const char *dir, size_t max_bytes, struct kith_buf *lines)
+{
+	char path[KITH_PATH_MAX], old[KITH_PATH_MAX];
+	int error = 0;
+
+	path_of(dir, KITH_STATE_HISTORY, path);
+	while (error == 0 && lines->len > 0) {
+		const int fd =
+			open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+
+		if (fd < 0)
+			return errno;
+		error = fill(fd, max_bytes / 2, lines);
+		close(fd);
+		if (error == 0 && lines->len > 0 &&
+		    rename(path, path_of(dir, KITH_STATE_HISTORY_OLD, old)) != 0)
+			error = errno;
+	}
+	return error;
+}
+
+static void keep_newest(struct kith_journal_search *s)
+{
+	struct kith_bytes rest = {s->lines.p, s->lines.len};
+
+	if (s->lines.bad || s->count <= s->query.limit)
+		return;
+	for (; s->count > s->query.limit; s->count--)
+		(void)kith_history_take_line(&rest);
+	kith_buf_skip(&s->lines, s->lines.len - rest.len);
+}
+
+/* Returns true if it removed an instance. */
+static bool forget(struct kith_buf *instances, struct instance gone, bool is_whole_node)
+{
+	struct instance *all = (void *)instances->p;
+	const size_t before = instances->len / sizeof(*all);
+	size_t count = before;
+
+	for (size_t i = count; i-- > 0;)
+		if (all[i].node == gone.node && (is_whole_node || all[i].id == gone.id))
+			all[i] = all[--count];
+	kith_buf_cut(instances, count * sizeof(*all));
+	return count < before;
+}
+
+/* The node drops the services of a departing member without events. The departure therefore counts
+ * as an entry of each instance that the member had. */
+static bool is_relevant(struct kith_journal_search *s, const struct kith_history_entry *e)
+{
+	struct instance instance;
+	bool is_match;
+
+	if (kith_history_matches(&s->query, e->node))
+		return true;
+	is_match = kith_history_matches(&s->query, e->service) ||
+		   kith_history_matches(&s->query, e->id);
+	if (is_match && strcmp(e->kind, "service") == 0) {
+		instance =
+			(struct instance){kith_digest_text(0, e->node), kith_digest_text(0, e->id)};
+		(void)forget(&s->instances, instance, false);
+		if (strcmp(e->event, "removed") != 0)
+			kith_buf_add(&s->instances, &instance, sizeof(instance));
+	} else if (strcmp(e->event, "left") == 0 || strcmp(e->event, "revoked") == 0) {
+		instance = (struct instance){.node = kith_digest_text(0, e->node)};
+		is_match |= forget(&s->instances, instance, true);
+	}
+	return is_match;
+}
+
+static void search_lines(struct kith_bytes lines, struct kith_journal_search *s)
+{
+	char texts[KITH_HISTORY_LINE_BYTES];
+	struct kith_history_entry e;
+
+	while (lines.len > 0) {
+		const struct kith_bytes line = kith_history_take_line(&lines);
+
+		if (!kith_history_parse(line, texts, &e) || !is_relevant(s, &e) ||
+		    e.unix_ms < s->query.from_unix_ms || e.unix_ms > s->query.to_unix_ms)
+			continue;
+		kith_buf_add(&s->lines, line.p, line.len);
+		s->total++;
+		if (++s->count > s->query.limit + s->query.limit / 4)
+			keep_newest(s);
+	}
+}
+
+static int search_file(const char *dir, const char *name, struct kith_journal_search *s)
+{
+	uint8_t block[KITH_HISTORY_LINE_BYTES];
+	char path[KITH_PATH_MAX];
+	const int fd =
+		open(path_of(dir, name, path), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	off_t at = 0;
+	ssize_t n;
+	int error;
+
+	if (fd < 0)
+		return errno == ENOENT ? 0 : errno;
+	while ((n = pread(fd, block, sizeof(block), at)) > 0) {
+		const size_t len = whole_lines(block, (size_t)n);
+
+		search_lines((struct kith_bytes){block, len}, s);
+		at += len > 0 ? (off_t)len : n;
+	}
+	error = n < 0 ? errno : 0;
+	close(fd);
+	return error;
+}
+
+int kith_journal_search(const char *dir, struct kith_bytes unwritten, struct kith_journal_search *s)
+{
+	int error;
+
+	kith_buf_init(&s->instances, &kith_alloc_libc, INSTANCES_MAX * sizeof(struct instance));
+	error = search_file(dir, KITH_STATE_HISTORY_OLD, s);
+	if (error == 0)
+		error = search_file(dir, KITH_STATE_HISTORY, s);
+	search_lines(unwritten, s);
+	keep_newest(s);
+	kith_buf_fini(&s->instances);
+	return s->lines.bad ? ENOMEM : error;
+}

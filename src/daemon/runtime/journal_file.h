@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: ISC */
+/* The two files of the history. These functions block, so the saver's thread runs them. */
+#ifndef KITH_DAEMON_JOURNAL_FILE_H
+#define KITH_DAEMON_JOURNAL_FILE_H
+
+#include "query/codec/buf.h"
+#include "query/codec/history_line.h"
+
+struct kith_journal_search {
+	struct kith_history_query query;
+	struct kith_buf lines;	   /* the newest matches, oldest first */
+	uint64_t count, total;	   /* matches in `lines`, and in all */
+	struct kith_buf instances; /* used during the search */
+};
+
+/* Appends without fsync, and removes the written lines from `lines`. A file that reaches half of
+ * `max_bytes` replaces the older one. Returns 0 or errno. */
+int kith_journal_append(const char *dir, size_t max_bytes, struct kith_buf *lines);
+/* Searches both files and then `unwritten`. Skips damaged lines. Returns 0 or errno. */
+int kith_journal_search(const char *dir, struct kith_bytes unwritten,
+			struct kith_journal_search *s);
+
+#endif

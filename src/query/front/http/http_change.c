@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/front/http/http_change.h"
+
+#include "query/codec/digest.h"
+#include "query/front/http/http_native.h"
+#include "query/front/rpc/server.h"
+
+#include <stdio.h>
+
+enum { STATUS_OK = 200 };
+
+static bool is_native(const struct kith_http_call *c)
+{
+	bool is_waited_for;
+
+	return kith_http_native_call(c->route, &is_waited_for) != NULL;
+}
+
+static void refuse(struct kith_http_call *c, enum kith_call_error error, const char *message,
+		   const char *hint)
+{
+	static const struct {
+		const char *code;
+		unsigned status;
+	} errors[] = {
+#define X(upper, code, exit, status) [KITH_CALL_##upper] = {code, status},
+		KITH_CALL_ERRORS(X)
+#undef X
+	};
+	char text[320];
+
+	snprintf(text, sizeof(text), "%s%s%s", message, *hint != '\0' ? "; " : "", hint);
+	if (is_native(c))
+		kith_http_native_refuse(c, errors[error].status, errors[error].code, message, hint);
+	else
+		kith_http_say(c, errors[error].status, text);
+}
+
+bool kith_http_change_read_key(struct kith_http_call *c, const char *value)
+{
+	struct kith_bytes key;
+	char why[160];
+
+	if (value == NULL)
+		return true;
+	key = (struct kith_bytes){(const uint8_t *)value, strlen(value)};
+	while (key.len > 0 && (value[key.len - 1] == ' ' || value[key.len - 1] == '\t'))
+		key.len--;
+	if (key.len >= 2 && value[0] == '"' && value[key.len - 1] == '"')
+		key = (struct kith_bytes){key.p + 1, key.len - 2};
+	if (kith_retry_set_key(&c->retry, key, why, sizeof(why)))
+		return true;
+	refuse(c, KITH_CALL_USAGE, why, "");
+	return false;
+}
+
+/* A retry may have another token, wait longer, or format its JSON differently. */
+static uint64_t request_digest(struct kith_http_call *c)
+{
+	const struct kith_http_request *r = &c->request;
+	uint64_t digest = r->method;
+	struct kith_value body;
+	char why[160];
+
+	for (uint32_t i = 0; i < r->segment_count; i++)
+		digest = kith_digest_bytes(digest, r->segments[i]);
+	for (uint32_t i = 0; i < r->arg_count; i++)
+		if (!kith_bytes_are(r->args[i].name, "token") &&
+		    !kith_bytes_are(r->args[i].name, "wait_ms"))
+			digest = kith_digest_bytes(kith_digest_bytes(digest, r->args[i].name),
+						   r->args[i].value);
+	if (kith_http_body(c, &body, why, sizeof(why)) != 0)
+		return kith_digest_bytes(digest, r->body);
+	return kith_digest_value(digest, body, "wait_ms");
+}
+
+/* Returns true if the handler may run. */
+static bool apply_key(struct kith_http_call *c)
+{
+	const struct kith_retry_step step =
+		kith_retry_begin(&c->host->rpc->retries, &c->retry, request_digest(c), c->t);
+
+	if (step.action == KITH_RETRY_REFUSE) {
+		refuse(c, step.error, step.message, step.hint);
+	} else if (step.action == KITH_RETRY_REPLAY) {
+		const char *type =
+			is_native(c) || step.status == STATUS_OK ? KITH_HTTP_JSON : KITH_HTTP_TEXT;
+
+		kith_http_answer(c, step.status, step.result.len > 0 ? type : NULL);
+		kith_buf_add(&c->body, step.result.p, step.result.len);
+		kith_http_header(c, "Idempotent-Replayed", "true");
+	}
+	return step.action == KITH_RETRY_RUN;
+}
+
+void kith_http_change_run(struct kith_http_call *c)
+{
+	struct kith_retries *retries = &c->host->rpc->retries;
+
+	if (c->retry.stage != KITH_RETRY_NO_KEY && c->retry.stage != KITH_RETRY_RUNNING &&
+	    !apply_key(c))
+		return;
+	c->route->run(c);
+	if (c->status == 0 || c->retry.stage != KITH_RETRY_RUNNING || c->body.bad || c->headers.bad)
+		return;
+	kith_retry_finish(retries, &c->retry, (uint16_t)c->status,
+			  (struct kith_bytes){c->body.p, c->body.len}, c->t.now);
+}

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: ISC */
+/* Turns the node's events into entries of the history, each with its reason. */
+#include "query/front/rpc/history.h"
+
+#include "base/text.h"
+#include "query/front/rpc/native.h"
+#include "query/front/rpc/stream.h"
+
+#include <stdio.h>
+
+enum { TEXT_BYTES = KITH_HISTORY_FIELD_BYTES + 1 };
+
+/* The recorded events, apart from those of services. */
+static const char *const reasons[KITH_EVENT_COUNT] = {
+	[KITH_EVENT_JOINED] = "",
+	[KITH_EVENT_ALIVE] = "it answers again",
+	[KITH_EVENT_SUSPECT] = "it does not answer",
+	[KITH_EVENT_FAILED] = "it does not answer",
+	[KITH_EVENT_RESTARTING] = "it announced a restart",
+	[KITH_EVENT_LEFT] = "it left the cluster gracefully",
+	[KITH_EVENT_UPDATED] = "its addresses, tags or certificate changed",
+	[KITH_EVENT_QUARANTINED] = "it failed and recovered repeatedly",
+	[KITH_EVENT_RELEASED] = "its quarantine ended",
+	[KITH_EVENT_REVOKED] = "an authority revoked it",
+	[KITH_EVENT_REAPED] = "it was removed from the member list",
+	[KITH_EVENT_ISOLATED] = "over a third of the members failed: this host may be cut off",
+	[KITH_EVENT_REJOINED] = "this host is no longer isolated",
+	[KITH_EVENT_RENEWED] = "this host has a new certificate",
+};
+
+static const char *name_of(const struct kith_rpc *s, const struct kith_mid *mid)
+{
+	struct kith_member m;
+
+	return kith_node_member(s->host.node, mid, &m) == 0 ? m.name
+							    : kith_stream_departed_name(s, mid);
+}
+
+static bool is_absent(enum kith_status status)
+{
+	return status == KITH_STATUS_FAILED || status == KITH_STATUS_LEFT;
+}
+
+static void explain_service(const struct kith_rpc *s, const struct kith_service *v,
+			    char out[TEXT_BYTES])
+{
+	struct kith_member owner;
+	struct kith_text t;
+
+	kith_text_init(&t, out, TEXT_BYTES);
+	kith_text_str(&t, kith_service_is_usable(v) ? "in the answers: " : "out of the answers: ");
+	if (v->quarantined) {
+		kith_text_str(&t, "member quarantined");
+	} else if (is_absent(v->status) && kith_node_member(s->host.node, &v->owner, &owner) == 0) {
+		kith_text_str(&t,
+			      v->status == KITH_STATUS_LEFT ? "member left: " : "member failed: ");
+		kith_text_str(&t, kith_native_diagnosis(s->host.node, &owner));
+	} else {
+		kith_text_str(&t, v->maintenance ? "drained" : kith_service_health_name(v->health));
+		if (v->note.len > 0) {
+			kith_text_str(&t, ": ");
+			kith_text_mem(&t, (const char *)v->note.p, v->note.len);
+		}
+	}
+}
+
+static void record_service(struct kith_rpc *s, const struct kith_event *e)
+{
+	static const char *const events[] = {
+		[KITH_SERVICE_ADDED] = "added",
+		[KITH_SERVICE_CHANGED] = "changed",
+		[KITH_SERVICE_REMOVED] = "removed",
+	};
+	const struct kith_bytes id = {(const uint8_t *)e->service_id, strlen(e->service_id)};
+	char reason[TEXT_BYTES] = "out of the answers: withdrawn";
+	struct kith_service v;
+
+	if (e->change != KITH_SERVICE_REMOVED) {
+		/* The catalogue may already hold a later state than the event. */
+		if (kith_node_service(s->host.node, &e->mid, id, &v) != 0 ||
+		    v.health != e->health || v.maintenance != e->maintenance)
+			v = (struct kith_service){.status = KITH_STATUS_ALIVE,
+						  .health = e->health,
+						  .maintenance = e->maintenance};
+		explain_service(s, &v, reason);
+	}
+	kith_history_add(s, (struct kith_history_entry){.kind = "service",
+							.event = events[e->change],
+							.node = name_of(s, &e->mid),
+							.service = e->service,
+							.id = e->service_id,
+							.reason = reason});
+}
+
+static bool has_owner(const struct kith_history_owners *owners, const struct kith_mid *mid)
+{
+	for (uint32_t i = 0; i < owners->count; i++)
+		if (memcmp(&owners->mids[i], mid, sizeof(*mid)) == 0)
+			return true;
+	return false;
+}
+
+void kith_history_tick(struct kith_rpc *s)
+{
+	char name[TEXT_BYTES], id[TEXT_BYTES], reason[TEXT_BYTES];
+	struct kith_service v;
+	uint64_t cursor = 0;
+
+	while (s->owners.count > 0 && kith_node_services(s->host.node, &cursor, &v) == 1) {
+		if (!has_owner(&s->owners, &v.owner))
+			continue;
+		snprintf(name, sizeof(name), "%.*s", (int)v.name.len, (const char *)v.name.p);
+		snprintf(id, sizeof(id), "%.*s", (int)v.id.len, (const char *)v.id.p);
+		explain_service(s, &v, reason);
+		kith_history_add(s, (struct kith_history_entry){.kind = "service",
+								.event = "changed",
+								.node = v.node,
+								.service = name,
+								.id = id,
+								.reason = reason});
+	}
+	s->owners.count = 0;
+}
+
+static bool affects_answers(const struct kith_event *e)
+{
+	if (e->kind == KITH_EVENT_JOINED || e->kind == KITH_EVENT_REAPED)
+		return false;
+	return e->kind == KITH_EVENT_QUARANTINED || e->kind == KITH_EVENT_RELEASED ||
+	       is_absent(e->from) != is_absent(e->to);
+}
+
+static void record_member(struct kith_rpc *s, const struct kith_event *e)
+{
+	char id[2 * sizeof(e->mid.b) + 1];
+	struct kith_history_entry entry = {.kind = "member",
+					   .event = kith_event_name(e->kind),
+					   .node = name_of(s, &e->mid),
+					   .id = id,
+					   .reason = reasons[e->kind]};
+	struct kith_member m;
+
+	kith_hex_write(e->mid.b, sizeof(e->mid.b), id);
+	if ((e->kind == KITH_EVENT_SUSPECT || e->kind == KITH_EVENT_FAILED) &&
+	    kith_node_member(s->host.node, &e->mid, &m) == 0 && m.status == e->to)
+		entry.reason = kith_native_diagnosis(s->host.node, &m);
+	kith_history_add(s, entry);
+	if (!affects_answers(e))
+		return;
+	s->owners.mids[s->owners.count++] = e->mid;
+	s->has_work = true;
+	if (s->owners.count == sizeof(s->owners.mids) / sizeof(*s->owners.mids))
+		kith_history_tick(s);
+}
+
+void kith_history_event(struct kith_rpc *s, const struct kith_event *e)
+{
+	if (s->host.record == NULL)
+		return;
+	if (e->kind == KITH_EVENT_SERVICE)
+		record_service(s, e);
+	else if (e->kind <= KITH_EVENT_REAPED)
+		record_member(s, e);
+	else if (reasons[e->kind] != NULL)
+		kith_history_add(s, (struct kith_history_entry){.kind = "daemon",
+								.event = kith_event_name(e->kind),
+								.reason = reasons[e->kind]});
+}

@@ -1,0 +1,46 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""kith chaos disturbs UDP and TCP in both directions, needs permission, and ends by itself."""
+
+import json
+from pathlib import Path
+
+from incidents import CONF, entries, failure, problems, request
+from lab import check, run, scene, wait_for
+
+
+def ping(host, target):
+    return json.loads(request(host, "GET", f"/kith/v1/ping/{target.name}")[1])["ping"]
+
+
+def delay(lab):
+    host, peer = lab.hosts
+    host.kith("chaos", "delay", "40ms")
+    check("kith status shows the fault", "chaos" in problems(host))
+    for a, b in ((host, peer), (peer, host)):
+        ways = ping(a, b)
+        check(f"from {a.name}, UDP and TCP take both delays",
+              all((ways[way]["rtt_us"] or 0) >= 80000 for way in ("direct", "tcp")), ways)
+    host.kith("chaos", "loss", "50%", "--for", "100ms")
+    wait_for(lambda: "chaos" not in problems(host), 30, "a fault ends by itself")
+    check("the history has its end", entries(host, event="chaos_ended", reason="its time is over"))
+
+
+def cut(lab):
+    host, peer = lab.hosts
+    request(host, "POST", "/kith/v1/chaos", None, {"fault": "cut"})
+    received = host.stats("node.datagrams_received")
+    sent = lab.net.count(host, peer)["udp"]
+    ways = ping(peer, host)
+    check("a cut silences UDP and TCP", ways["direct"]["result"] == ways["tcp"]["result"] == "silent", ways)
+    check("no datagram enters or leaves", host.stats("node.datagrams_received") == received and
+          lab.net.count(host, peer)["udp"] == sent)
+    for words in (["loss", "101"], ["delay", "11s"], ["loss", "--for", "2h"], ["cut", "5"], ["fire"]):
+        check(f"{words} is refused", failure(host.kith("chaos", *words))[1:] == ("usage", 2))
+    Path(host.conf).write_text(CONF.replace("yes", "no"))
+    host.kith("reload")
+    check("without permission it is refused", failure(host.kith("chaos", "cut"))[1:] == ("not_allowed", 4))
+    check("and the reload ended the cut", ping(peer, host)["tcp"]["result"] == "answered")
+
+
+run(scene([delay, cut], hosts=2, families="4", conf=CONF))
