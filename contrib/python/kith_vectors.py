@@ -358,6 +358,8 @@ MESSAGES = {
     1: "ping seq root", 2: "ack seq root health coord clock", 3: "relay seq mid blob",
     4: "relayed seq mid blob", 5: "nack seq", 6: "record blob", 7: "intro certificate blob",
     8: "want mid epoch record_seq", 9: "put id item...", 10: "got id",
+    12: "fetch mid epoch record_seq", 13: "digest blob", 14: "heads blob",
+    15: "envelope clock record_seq blob",
     16: "hello proto unix_s trust root owners flags", 18: "list lo hi blob", 19: "need blob",
     20: "owner certificate item...", 21: "busy item...", 22: "end", 23: "names blob",
     24: "parts lo depth blob", 25: "full", 26: "back seq root", 27: "services mid epoch flags blob",

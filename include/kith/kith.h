@@ -272,6 +272,8 @@ KITH_API void kith_node_stream_data(struct kith_node *n, kith_us now, uint64_t i
 /* The wall clock is unix_ms now; `trusted`: the kernel says that it is synchronised, which is assumed until
  * the first call. One that is not may be years behind: the node goes by what it kept, and by the others. */
 KITH_API void kith_node_clock(struct kith_node *n, kith_us now, int64_t unix_ms, bool trusted);
+/* Replaces kith_config.trace. */
+KITH_API void kith_node_trace(struct kith_node *n, bool on);
 /* Fresh entropy, on top of that of the start: call it now and then, and before kith_node_clock(). A
  * machine that went back to a snapshot would draw the secrets of its former future again. */
 KITH_API void kith_node_reseed(struct kith_node *n, const uint8_t entropy[32]);

@@ -8,6 +8,21 @@
 
 noinst_LTLIBRARIES += libkith_core.la
 libkith_core_la_SOURCES = \
+	%D%/broadcast/broadcast.c \
+	%D%/broadcast/broadcast.h \
+	%D%/broadcast/courier.c \
+	%D%/broadcast/courier.h \
+	%D%/broadcast/inbox.c \
+	%D%/broadcast/inbox.h \
+	%D%/broadcast/journal.c \
+	%D%/broadcast/journal.h \
+	%D%/broadcast/layer.h \
+	%D%/broadcast/outbox.c \
+	%D%/broadcast/outbox.h \
+	%D%/broadcast/repair.c \
+	%D%/broadcast/repair.h \
+	%D%/broadcast/spread.c \
+	%D%/broadcast/spread.h \
 	%D%/detector/accuse.c \
 	%D%/detector/accuse.h \
 	%D%/detector/dispute.c \
@@ -81,6 +96,7 @@ libkith_core_la_SOURCES = \
 	%D%/members/trace.h \
 	%D%/members/zone.c \
 	%D%/members/zone.h \
+	%D%/node/broadcast_api.c \
 	%D%/node/check.c \
 	%D%/node/config.c \
 	%D%/node/config.h \
@@ -152,6 +168,7 @@ libkith_core_la_SOURCES = \
 
 EXTRA_DIST += \
 	%D%/README.md \
+	%D%/broadcast/README.md \
 	%D%/detector/README.md \
 	%D%/ingest/README.md \
 	%D%/local/README.md \

@@ -15,6 +15,7 @@ libkith_lib_la_SOURCES = \
 kithincludedir = $(includedir)/kith
 kithinclude_HEADERS = \
 	include/kith/agent.h \
+	include/kith/broadcast.h \
 	include/kith/client.h \
 	include/kith/kith.h \
 	include/kith/service.h \

@@ -27,6 +27,7 @@ void kith_gate_make(struct kith_gate *g, const uint8_t cluster_key[KITH_KEY_LEN]
 	struct kith_bytes cid_part = {cid->b, sizeof(cid->b)};
 
 	kith_hash(&g->hint, 1, KITH_LABEL_GATE_HINT, NULL, 0, &key_part, 1);
+	kith_hash(g->id, sizeof(g->id), KITH_LABEL_GATE_HINT, NULL, 0, &key_part, 1);
 	kith_hash(g->udp, sizeof(g->udp), KITH_LABEL_GATE_UDP, cluster_key, KITH_KEY_LEN,
 		  &cid_part, 1);
 	kith_hash(g->tcp, sizeof(g->tcp), KITH_LABEL_GATE_TCP, cluster_key, KITH_KEY_LEN,

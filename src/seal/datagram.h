@@ -28,6 +28,7 @@ enum {
 /* What a cluster key G yields; the admission to processing, never to trust. */
 struct kith_gate {
 	uint8_t hint;
+	uint8_t id[4]; /* as kith key list prints it */
 	uint8_t udp[32], tcp[32]; /* secret */
 };
 void kith_gate_make(struct kith_gate *g, const uint8_t cluster_key[KITH_KEY_LEN],

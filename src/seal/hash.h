@@ -14,6 +14,7 @@
 #define KITH_LABEL_AUTHORITY "kth.authority"
 #define KITH_LABEL_CERT "kth.cert"
 #define KITH_LABEL_RECORD "kth.record"
+#define KITH_LABEL_ENVELOPE "kth.envelope"
 #define KITH_LABEL_SERVICE "kth.service"
 #define KITH_LABEL_SESSION "kth.session"
 #define KITH_LABEL_PAIR "kth.pair"

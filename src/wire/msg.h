@@ -31,6 +31,10 @@
 	X(WANT, want, 8, "Meq", "send me this member's certificate and record, if newer than epoch, seq") \
 	X(PUT, put, 9, "k*", "records whose arrival matters") \
 	X(GOT, got, 10, "k", "they arrived") \
+	X(FETCH, fetch, 12, "Meq", "send the user events of this origin and epoch, from seq on") \
+	X(DIGEST, digest, 13, "B", "the sum of my event digests, or all 64 to ask for heads") \
+	X(HEADS, heads, 14, "B", "my last user events: mid[16] || epoch u32 || seq u32 ...") \
+	X(ENVELOPE, envelope, 15, "tqB", "an event with its age and the fetched seq; a query; an answer") \
 	X(HELLO, hello, 16, "puTRof", "start of a synchronisation") \
 	X(LIST, list, 18, "LHB", "owners of the range lo..hi: mid[16] || leaf[8], sorted") \
 	X(NEED, need, 19, "B", "send everything of these owners: mid[16]...") \
@@ -44,7 +48,7 @@
 	X(SERVICES, services, 27, "MefB", "services of a member's epoch: key[8] || seq u32 || leaf[8] ..., sorted") \
 	X(SEEN, seen, 28, "B", "the IP address that this stream comes from: 4 or 16 bytes") \
 	X(QUARANTINED, quarantined, 29, "", "the sender of the ack has quarantined the receiver")
-/* Kinds 11 to 15 are reserved: fetch and body of large records, events. */
+/* Kind 11 stays unassigned: the test vectors use it as an unknown kind. */
 enum kith_msg_kind {
 #define X(upper, lower, number, fields, help) KITH_MSG_##upper = number,
 	KITH_MSGS(X)

@@ -45,6 +45,8 @@ rooms_of() {
 # layer of core, so the symbols keep lower code from calling one.
 doors_of() {
 	echo kith/types.h kith/stats.h
+	# The content and the bounds of events and queries.
+	case $1 in wire | core | cli) echo kith/broadcast.h ;; esac
 	case $1 in
 	wire | files) echo kith/trust.h ;; # what an authority says of another, as a structure
 	seal | core) echo kith/kith.h kith/trust.h ;;

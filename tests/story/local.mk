@@ -23,6 +23,7 @@ story_tests += %D%/story_session
 story_tests += %D%/story_memory
 story_tests += %D%/story_forget
 story_tests += %D%/story_ping
+story_tests += %D%/story_queries
 story_tests += %D%/story_ticket
 
 # Those of many runs, for a median or for luck's sake: contrib/check runs them optimised, full both ways.
@@ -30,6 +31,7 @@ story_long =
 story_long += %D%/story_change
 story_long += %D%/story_clock
 story_long += %D%/story_crash
+story_long += %D%/story_events
 story_long += %D%/story_join
 story_long += %D%/story_partition
 story_long += %D%/story_pause

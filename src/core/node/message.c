@@ -111,6 +111,7 @@ static void on_ping(struct kith_node *n, const struct context *c, const struct k
 	if (!kith_packet_begin(n, &pk, c->from) || !kith_packet_add(&pk, &ack))
 		return;
 	kith_feedback_add_quarantine(&pk);
+	kith_repair_add_digest(n, &pk);
 	talk = kith_talk_of(n, c->from);
 	if (!is_same && talk != NULL && kith_us_elapsed(talk->named, n->now) >= KITH_NAMES_GAP) {
 		talk->named = n->now;
@@ -294,6 +295,7 @@ void kith_message_in(struct kith_node *n, struct kith_peer *from, struct kith_by
 			continue;
 		}
 		answered |= UINT32_C(1) << m.kind;
+		kith_broadcast_in(n, from, &m);
 		for (i = 0; i < sizeof(handlers) / sizeof(handlers[0]); i++)
 			if (handlers[i].kind == m.kind) {
 				handlers[i].handle(n, &c, &m);

@@ -115,6 +115,7 @@ void kith_node_free(struct kith_node **np)
 
 	if (n == NULL)
 		return;
+	kith_broadcast_fini(n);
 	kith_streams_fini(n);
 	kith_peers_fini(n);
 	kith_catalogue_fini(n);
@@ -167,6 +168,16 @@ static void enter(struct kith_node *n, kith_us now)
 	n->now = now;
 	kith_out_settle(n);
 	notice_pause(n);
+}
+
+void kith_core_enter(struct kith_node *n, kith_us now)
+{
+	enter(n, now);
+}
+
+void kith_node_trace(struct kith_node *n, bool on)
+{
+	n->trace = on;
 }
 
 void kith_node_tick(struct kith_node *n, kith_us now)

@@ -16,6 +16,7 @@
 #ifndef KITH_CORE_NODE_H
 #define KITH_CORE_NODE_H
 
+#include "core/broadcast/broadcast.h"
 #include "core/detector/dispute.h"
 #include "core/detector/period.h"
 #include "core/detector/ping.h"
@@ -89,5 +90,8 @@ struct kith_node_block {
 	struct kith_leave leave;
 	struct kith_kept kept;
 };
+
+/* Begins an input: sets the time and releases the borrowed output. */
+void kith_core_enter(struct kith_node *n, kith_us now);
 
 #endif

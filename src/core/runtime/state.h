@@ -97,6 +97,9 @@ struct kith_node {
 	struct kith_feedback_state *feedback;
 	struct kith_syncs *syncs;
 
+	/* broadcast/ */
+	struct kith_broadcasts *broadcasts; /* owned; NULL before the first event or query */
+
 	/* node/ */
 	struct kith_packets *packets;
 	struct kith_leave *leave;

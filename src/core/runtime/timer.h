@@ -31,6 +31,11 @@ struct kith_node;
 	X(FORMER, kith_rotate_on_timer) \
 	X(OFFER, kith_offer_on_timer) \
 	X(CATALOGUE, kith_catalogue_on_timer) \
+	X(EVENT_PUSH, kith_spread_on_push) \
+	X(EVENT_FETCH, kith_repair_on_fetch) \
+	X(EVENT_ANNOUNCE, kith_repair_on_announce) \
+	X(EVENT_SWEEP, kith_broadcast_on_sweep) \
+	X(QUERY, kith_broadcast_on_ask) \
 	X(LEAVE, kith_leave_on_timer) \
 	X(RELEASE, kith_flap_on_release) \
 	X(SWEEP, kith_lifecycle_on_sweep)

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * kith/broadcast.h: user events and queries.
+ *
+ * An event goes to every member, and members store it for others that missed it. A query goes to
+ * chosen members, and each returns one answer. The origin signs both.
+ *
+ * Nothing here appears in kith_node_next(). Poll the three *_next() functions after each tick.
+ * Arguments are copied. Results are borrowed until the next call that takes a non-const node.
+ */
+#ifndef KITH_BROADCAST_H
+#define KITH_BROADCAST_H
+
+#include <kith/kith.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+enum {
+	KITH_BROADCAST_BYTES_MAX = 1024, /* name, filter and payload together; also one answer */
+	KITH_BROADCAST_NAME_MAX = 255,
+	KITH_USER_EVENTS_PER_S = 50, /* from one origin, after a burst */
+	KITH_USER_EVENTS_BURST = 2000,
+	KITH_USER_EVENTS_KEPT_S = 3600,
+	KITH_QUERIES_PER_S = 20, /* from one origin, after a burst */
+	KITH_QUERIES_BURST = 200,
+	KITH_QUERIES_OPEN_MAX = 64, /* of one origin */
+	KITH_QUERY_TIMEOUT_MS_MAX = 3600000,
+	KITH_QUERY_RELAYS_MAX = 5,
+	KITH_KEY_ID_LEN = 4
+};
+
+/* The node answers these queries itself: with nothing, and with the ids of its cluster keys. */
+#define KITH_QUERY_PING "_serf_ping"
+#define KITH_QUERY_KEYS "_serf_list-keys"
+
+/* The content of an event or query. */
+struct kith_content {
+	struct kith_bytes name; /* 1 to 255 bytes of UTF-8 without control characters */
+	struct kith_bytes payload;
+	struct kith_bytes filter; /* events: selects receivers; the host interprets it */
+	bool coalesce;		  /* events: a newer one of this name may replace it; likewise */
+};
+
+/* A received event or query. Origin, epoch and seq identify it among its kind. */
+struct kith_broadcast {
+	uint64_t index; /* order of arrival at this node, from 1 */
+	struct kith_mid origin;
+	uint32_t epoch, seq; /* seq counts from 1 in each epoch of the origin */
+	const struct kith_certificate *certificate; /* of the origin */
+	uint64_t ltime; /* Lamport time; at least the origin's unix time in ms */
+	struct kith_content content;
+	kith_us sent;  /* events: on the node's clock; may be negative */
+	uint32_t lost; /* events: missing between the origin's previous event here and this one */
+	bool expired;  /* events: too old to act on; it only shows the origin's last seq */
+	kith_us deadline; /* queries: on the node's clock */
+};
+
+/* Sends an event to all members, including this node, and describes it in *sent.
+ * KITH_EINVAL: bad name. KITH_ETOOBIG. KITH_ERIGHT: the certificate lacks KITH_RIGHT_EVENT.
+ * KITH_EFULL: over the rate limit. KITH_ESTATE: not started, or stopping. KITH_ENOMEM. */
+KITH_API KITH_MUST_USE int kith_node_user_event(struct kith_node *n, kith_us now,
+						const struct kith_content *content,
+						struct kith_broadcast *sent);
+
+/* Returns 1 and the first stored event with an index above `after`, or 0. The events of one origin
+ * and epoch come in order. Events of a revoked origin are omitted. */
+KITH_API KITH_MUST_USE int kith_node_user_event_next(const struct kith_node *n, uint64_t after,
+						     struct kith_broadcast *event);
+
+/* Returns the number of events that wait to be forwarded. */
+KITH_API uint64_t kith_node_user_events_queued(const struct kith_node *n);
+
+struct kith_query {
+	struct kith_content content;
+	const struct kith_mid *targets; /* distinct; may include this node */
+	uint32_t target_count;		/* 0 to kith_config.max_members */
+	uint32_t timeout_ms;		/* 1 to KITH_QUERY_TIMEOUT_MS_MAX */
+	uint8_t relays; /* extra copies through other members, 0 to KITH_QUERY_RELAYS_MAX */
+};
+
+enum kith_outcome {
+	KITH_OUTCOME_ACK, /* the query arrived; precedes each of the next three */
+	KITH_OUTCOME_ANSWERED,
+	KITH_OUTCOME_EMPTY,  /* the member has no answer */
+	KITH_OUTCOME_FAILED, /* the payload explains the failure */
+	KITH_OUTCOME_END     /* all targets have answered, or the time is up */
+};
+
+struct kith_query_result {
+	enum kith_outcome outcome;
+	uint32_t target;     /* index into kith_query.targets; unused in END and when answering */
+	uint8_t exit_status; /* FAILED */
+	struct kith_bytes payload;
+};
+
+/* Starts a query and writes its token. It counts as open until its END is read. Errors as for
+ * kith_node_user_event(), with KITH_RIGHT_QUERY; KITH_EINVAL also for a field out of range,
+ * KITH_EFULL also for too many open queries. */
+KITH_API KITH_MUST_USE int kith_node_query(struct kith_node *n, kith_us now,
+					   const struct kith_query *query, uint32_t *token);
+
+/* Returns 1 and takes the query's next result, or 0 if there is none or the token is unknown. */
+KITH_API KITH_MUST_USE int kith_node_query_result_next(struct kith_node *n, uint32_t token,
+						       struct kith_query_result *result);
+
+/* Returns 1 and the first unanswered incoming query with an index above `after`, or 0. */
+KITH_API KITH_MUST_USE int kith_node_query_next(const struct kith_node *n, uint64_t after,
+						struct kith_broadcast *query);
+
+/* Answers the incoming query with this index. KITH_EINVAL: the outcome is ACK or END.
+ * KITH_ETOOBIG. KITH_ENOTFOUND: unknown, or past its deadline. KITH_ESTATE: already answered. */
+KITH_API KITH_MUST_USE int kith_node_query_answer(struct kith_node *n, kith_us now, uint64_t index,
+						  const struct kith_query_result *answer);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

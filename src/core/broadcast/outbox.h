@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/broadcast/outbox.h: the queries of the local node.
+ *
+ * A query goes to each target separately, and again until that target has answered. The pace of
+ * the requests also paces the answers.
+ */
+#ifndef KITH_CORE_BROADCAST_OUTBOX_H
+#define KITH_CORE_BROADCAST_OUTBOX_H
+
+#include "core/broadcast/layer.h"
+
+/* Starts a valid query. KITH_EFULL, KITH_ENOMEM. */
+int kith_outbox_start(struct kith_node *n, const struct kith_query *query, uint32_t *token);
+/* Sends the requests that are due. `ask_self` receives those for the local node. */
+void kith_outbox_send(struct kith_node *n, void (*ask_self)(struct kith_node *, struct kith_peer *,
+							    const struct kith_envelope *));
+/* Takes an authenticated answer. */
+void kith_outbox_answer_in(struct kith_node *n, const struct kith_peer *origin,
+			   const struct kith_envelope *e);
+bool kith_outbox_next(struct kith_node *n, uint32_t token, struct kith_query_result *out);
+void kith_outbox_fini(struct kith_node *n);
+
+#endif

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: ISC */
+#include "core/broadcast/spread.h"
+
+#include "core/broadcast/repair.h"
+#include "core/members/zone.h"
+#include "core/runtime/clock.h"
+#include "core/trust/self.h"
+#include <string.h>
+
+enum { PUSH_BYTES = 3500 }; /* for one member in one turn: about four datagrams */
+
+#define PICK_GAP (1 * KITH_SECOND) /* a burst goes to the same members, so it has no gaps */
+#define NEWS_AGE (1 * KITH_SECOND) /* an older fetched event is not forwarded */
+
+static void deliver(struct kith_node *n, struct kith_event_log *log, bool skip)
+{
+	struct kith_broadcasts *b = n->broadcasts;
+
+	kith_journal_deliver(n, log, skip);
+	if (b->pushed_index < b->last_index)
+		kith_timer_set_earlier(n, &b->push, kith_us_max(n->now, b->next_push));
+}
+
+int kith_spread_send(struct kith_node *n, const struct kith_content *content,
+		     struct kith_broadcast *sent)
+{
+	const struct kith_peer *self = n->own->peer;
+	struct kith_event_log *log = kith_journal_open(n, self, self->record->epoch);
+	struct kith_envelope envelope = {.type = KITH_ENVELOPE_EVENT, .content = *content};
+	uint8_t raw[KITH_ENVELOPE_MAX];
+	struct kith_stored_event *e;
+
+	if (log == NULL)
+		return KITH_ENOMEM;
+	envelope.seq = log->delivered + 1;
+	if (envelope.seq == UINT32_MAX ||
+	    !kith_bucket_take(&n->broadcasts->events_sent, n->now, KITH_USER_EVENTS_PER_S,
+			      KITH_USER_EVENTS_BURST))
+		return KITH_EFULL;
+	envelope.ltime = kith_ltime_next(n);
+	envelope.sent_unix_s = kith_now_unix_s(n);
+	e = kith_journal_add(n, log, kith_courier_sign(n, &envelope, raw), 0);
+	if (e == NULL)
+		return KITH_ENOMEM;
+	e->from_slot = self->slot;
+	e->is_news = true;
+	deliver(n, log, false);
+	kith_journal_describe(n, e, sent);
+	return 0;
+}
+
+/* The reported age needs no synchronised clocks. The signed time limits a false report. */
+static kith_us age_of(const struct kith_node *n, const struct kith_envelope *e, uint32_t age_ms)
+{
+	const int64_t least_s = (int64_t)kith_now_unix_s(n) - e->sent_unix_s - KITH_RECORD_SLACK_S;
+
+	return kith_us_max(age_ms * KITH_MS, least_s * KITH_SECOND);
+}
+
+/* Stores the event if it is new, within the bounds and signed. Returns its log, if there is one. */
+static struct kith_event_log *store(struct kith_node *n, struct kith_peer *from,
+				    const struct kith_peer *origin,
+				    const struct kith_envelope *envelope, const struct kith_msg *m)
+{
+	/* Twice the sender's limit, so that a member can catch up. */
+	enum { RATE = 2 * KITH_USER_EVENTS_PER_S, BURST = 2 * KITH_USER_EVENTS_BURST };
+	struct kith_event_log *log = kith_journal_find(n, &envelope->origin, envelope->epoch);
+	const kith_us age = age_of(n, envelope, m->t);
+	struct kith_stored_event *e;
+
+	if (log != NULL ? !kith_journal_wants(n, log, envelope->seq)
+			: !kith_journal_admits(n, origin, envelope->epoch))
+		return log;
+	if (log != NULL && !kith_bucket_has(&log->event_rate, n->now, RATE, BURST)) {
+		KITH_DROP(n, record_quota);
+		return log;
+	}
+	if (!kith_courier_verify(n, from, origin, m->blob))
+		return log;
+	log = kith_journal_open(n, origin, envelope->epoch);
+	e = log != NULL ? kith_journal_add(n, log, m->blob, age) : NULL;
+	if (e == NULL)
+		return log;
+	kith_bucket_take(&log->event_rate, n->now, RATE, BURST);
+	kith_ltime_witness(n, envelope->ltime);
+	e->from_slot = from->slot;
+	e->is_news = m->q == 0 || age < NEWS_AGE;
+	deliver(n, log, false);
+	return log;
+}
+
+void kith_spread_event_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m,
+			  const struct kith_envelope *e)
+{
+	const struct kith_stored_event *next;
+	const struct kith_peer *origin = kith_peer_find(n, &e->origin);
+	struct kith_event_log *log;
+
+	if (origin == NULL || (origin->is_self && e->epoch == origin->record->epoch) ||
+	    !(origin->certificate->c.rights & KITH_RIGHT_EVENT))
+		return;
+	log = store(n, from, origin, e, m);
+	if (log == NULL)
+		return;
+	/* The sender was asked for the next event, and has nothing before the first waiting one. */
+	next = m->q == log->delivered + 1 ? kith_journal_from(log, m->q) : NULL;
+	if (next != NULL && e->seq >= next->envelope.seq && kith_repair_denied(log, from))
+		deliver(n, log, true);
+	kith_repair_expect(n, log, from, e->seq);
+}
+
+static void pick_members(struct kith_node *n)
+{
+	struct kith_broadcasts *b = n->broadcasts;
+	struct kith_peer *to[KITH_PUSH_FANOUT] = {kith_ring_successor(n)};
+
+	b->push_count = to[0] != NULL;
+	b->push_count += kith_zone_pick(n, to + b->push_count, KITH_PUSH_FANOUT - 1, to[0],
+					kith_zone_gossip_far_permille(n));
+	for (uint32_t i = 0; i < b->push_count; i++)
+		b->push_to[i] = to[i]->record->mid;
+	b->next_pick = n->now + PICK_GAP;
+}
+
+static void push(struct kith_node *n, struct kith_peer *to, uint64_t after, uint64_t last)
+{
+	struct kith_batch batch = {.to = to, .datagrams_left = UINT32_MAX};
+	const struct kith_stored_event *e;
+	struct kith_msg m;
+
+	for (; (e = kith_journal_after(n, after)) != NULL && e->index <= last; after = e->index) {
+		if (!e->is_news || e->from_slot == to->slot ||
+		    memcmp(&e->log->origin, &to->record->mid, sizeof(struct kith_mid)) == 0)
+			continue;
+		kith_journal_message(n, e, 0, &m);
+		kith_batch_add(n, &batch, &m);
+	}
+	kith_batch_flush(n, &batch);
+}
+
+void kith_spread_on_push(struct kith_node *n, void *owner)
+{
+	struct kith_broadcasts *b = owner;
+	const uint64_t after = b->pushed_index;
+	const struct kith_stored_event *e;
+	size_t bytes = 0;
+
+	while ((e = kith_journal_after(n, b->pushed_index)) != NULL &&
+	       bytes + e->len <= PUSH_BYTES) {
+		bytes += e->is_news ? e->len : 0;
+		b->pushed_index = e->index;
+	}
+	if (n->now >= b->next_pick)
+		pick_members(n);
+	for (uint32_t i = 0; i < b->push_count; i++) {
+		struct kith_peer *to = kith_peer_find(n, &b->push_to[i]);
+
+		if (to != NULL)
+			push(n, to, after, b->pushed_index);
+	}
+	kith_repair_announce(n);
+	b->next_push = n->now + KITH_BROADCAST_PACE;
+	if (e != NULL)
+		kith_timer_set(n, &b->push, b->next_push);
+	else
+		b->pushed_index = b->last_index;
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/broadcast/spread.h: sends, accepts and forwards events.
+ *
+ * Each member forwards a delivered event once, to its ring successor and to three random members.
+ * The random members make it fast; the ring reaches those that chance leaves out.
+ */
+#ifndef KITH_CORE_BROADCAST_SPREAD_H
+#define KITH_CORE_BROADCAST_SPREAD_H
+
+#include "core/broadcast/layer.h"
+
+/* Signs and delivers an event with valid content. KITH_EFULL, KITH_ENOMEM. */
+int kith_spread_send(struct kith_node *n, const struct kith_content *content,
+		     struct kith_broadcast *sent);
+void kith_spread_event_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m,
+			  const struct kith_envelope *e);
+
+#endif

@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: ISC */
+/* User events arrive whole and in order under loss, partitions, restarts and floods. */
+#include "story/story.h"
+
+#include "core/node/node.h"
+#include "sim/world/process.h"
+
+static const uint8_t filler[KITH_BROADCAST_BYTES_MAX];
+
+static int try_send(struct cluster *c, uint32_t origin, size_t len)
+{
+	const struct kith_content content = {.name = {(const uint8_t *)"e", 1},
+					     .payload = {filler, len}};
+	struct kith_broadcast sent;
+	const int rc = kith_node_user_event(cluster_node(c, origin), cluster_clock(c, origin),
+					    &content, &sent);
+
+	process_tick(&c->nodes[origin]);
+	return rc;
+}
+
+static void send_events(struct cluster *c, uint32_t origin, uint32_t count, size_t len)
+{
+	while (count-- > 0)
+		assert_int_equal(try_send(c, origin, len), 0);
+}
+
+struct seen {
+	uint32_t count, lost, last_seq;
+	bool is_expired;
+};
+
+/* Reads the stored events of one origin, and checks their order. */
+static struct seen read_events(struct cluster *c, uint32_t reader, uint32_t origin)
+{
+	struct kith_broadcast e = {0};
+	struct seen seen = {0};
+	uint32_t epoch = 0;
+
+	while (kith_node_user_event_next(cluster_node(c, reader), e.index, &e)) {
+		if (cluster_index(c, &e.origin) != origin)
+			continue;
+		assert_string_equal(e.certificate->name, c->nodes[origin].name);
+		assert_true(e.epoch >= epoch);
+		if (e.epoch == epoch)
+			assert_int_equal(e.seq, seen.last_seq + e.lost + 1);
+		epoch = e.epoch;
+		seen = (struct seen){seen.count + 1, seen.lost + e.lost, e.seq, e.expired};
+	}
+	return seen;
+}
+
+/* Waits until each running member that knows events has so many. */
+static void wait_events(struct cluster *c, uint32_t origin, uint32_t count, kith_us within)
+{
+	const kith_us start = cluster_now(c);
+
+	for (uint32_t i = 0; i < c->count; i++) {
+		if (!cluster_is_running(c, i) || !KITH_USES(cluster_node(c, i), BROADCAST))
+			continue;
+		while (read_events(c, i, origin).count < count && cluster_now(c) - start < within)
+			cluster_run(c, within / 100);
+		assert_int_equal(read_events(c, i, origin).count, count);
+	}
+}
+
+static void one_event_is_fast_and_outside_the_view(void **state)
+{
+	struct cluster *c = story_joined(16, 1);
+	struct kith_view before, after;
+
+	(void)state;
+	cluster_view(c, 0, &before);
+	assert_null(cluster_node(c, 0)->broadcasts);
+	assert_int_equal(try_send(c, 0, sizeof(filler)), KITH_ETOOBIG);
+	for (uint32_t origin = 0; origin < 4; origin++) {
+		send_events(c, origin, 1, sizeof(filler) - 1);
+		wait_events(c, origin, 1, 20 * MS);
+		cluster_run(c, 1 * S);
+	}
+	assert_int_equal(kith_node_user_events_queued(cluster_node(c, 0)), 0);
+	cluster_view(c, 0, &after);
+	assert_memory_equal(before.root, after.root, sizeof(before.root));
+
+	/* Three quarters of the members skip the new messages, as older releases do. */
+	for (uint32_t i = 0; i < 12; i++)
+		cluster_node(c, i)->disabled |= KITH_FEATURE_BROADCAST;
+	send_events(c, 15, 20, 10);
+	wait_events(c, 15, 20, 60 * S);
+	cluster_free(&c);
+}
+
+static void a_burst_survives_loss_and_reordering(void **state)
+{
+	struct cluster *c = story_joined(6, 2);
+
+	(void)state;
+	c->net.weather.loss_ppm = 300000;
+	c->net.weather.duplicate_ppm = c->net.weather.reorder_ppm = 100000;
+	c->net.weather.reorder_us = 50 * MS;
+	send_events(c, 0, 400, 100);
+	send_events(c, 1, 20, 1000);
+	wait_events(c, 0, 400, 30 * S);
+	wait_events(c, 1, 20, 30 * S);
+	cluster_free(&c);
+}
+
+static void a_healed_partition_gets_the_tail_without_the_origin(void **state)
+{
+	struct cluster *c = story_joined(6, 3);
+
+	(void)state;
+	cluster_partition(c, 3);
+	send_events(c, 0, 5, 10);
+	send_events(c, 5, 7, 10);
+	cluster_run(c, 30 * S);
+	assert_int_equal(read_events(c, 4, 0).count, 0);
+	cluster_crash(c, 0);
+	cluster_heal(c);
+	wait_events(c, 0, 5, 60 * S);
+	wait_events(c, 5, 7, 60 * S);
+	cluster_free(&c);
+}
+
+static void restarted_members_fetch_each_epoch_in_order(void **state)
+{
+	struct cluster *c = story_joined(4, 4);
+
+	(void)state;
+	cluster_crash(c, 3);
+	for (uint32_t round = 1; round <= 2; round++) {
+		send_events(c, 1, 60, 10);
+		wait_events(c, 1, 60 * round, 10 * S);
+		cluster_restart(c, 1);
+		cluster_join(c, 1, 0);
+		wait_events(c, 1, 60 * round, 10 * S);
+	}
+	cluster_restart(c, 3);
+	cluster_join(c, 3, 0);
+	wait_events(c, 1, 120, 10 * S);
+	assert_int_equal(cluster_revoke(c, 0, 1), 0);
+	assert_int_equal(read_events(c, 0, 1).count, 0);
+	cluster_free(&c);
+}
+
+static void expired_events_are_a_reported_gap(void **state)
+{
+	struct cluster *c = story_joined(2, 5);
+	struct seen seen;
+
+	(void)state;
+	send_events(c, 0, 1, 10);
+	wait_events(c, 0, 1, 1 * S);
+	cluster_cut_off(c, 1);
+	send_events(c, 0, 9, 10);
+	cluster_run(c, (KITH_USER_EVENTS_KEPT_S + 61) * S);
+	assert_int_equal(read_events(c, 0, 0).count, 1);
+	cluster_heal(c);
+	cluster_wait_all_see_all(c, 120 * S);
+	cluster_run(c, 5 * S);
+	seen = read_events(c, 1, 0);
+	assert_int_equal(seen.last_seq, 10);
+	assert_int_equal(seen.lost, 8);
+	assert_true(seen.is_expired);
+	cluster_free(&c);
+}
+
+static void a_flood_is_refused_and_does_not_delay_detection(void **state)
+{
+	struct cluster_opts opts;
+	struct cluster *c;
+
+	(void)state;
+	cluster_opts_init(&opts, cluster_seed(6));
+	opts.watch = false; /* its memory bound allows for no events; the one below does */
+	c = cluster_new(4, &opts);
+	cluster_join_all(c);
+	story_others_stay_alive(c, 3);
+	send_events(c, 0, KITH_USER_EVENTS_BURST, 1000);
+	assert_int_equal(try_send(c, 0, 1), KITH_EFULL);
+	cluster_crash(c, 3);
+	cluster_wait_status_everywhere(c, 3, KITH_STATUS_FAILED, 4 * S);
+	assert_true(kith_node_user_events_queued(cluster_node(c, 0)) > 0);
+	wait_events(c, 0, KITH_USER_EVENTS_BURST, 20 * S);
+	send_events(c, 0, 100, 1);
+	wait_events(c, 0, KITH_JOURNAL_PER_LOG, 20 * S);
+	assert_int_equal(CLUSTER_TOTAL(c, drops.rate), 0);
+	assert_true(c->nodes[1].heap.bytes_peak < KITH_JOURNAL_PER_LOG * 1400 + 512 * 1024);
+	cluster_free(&c);
+}
+
+static void forgeries_and_false_heads_change_nothing(void **state)
+{
+	struct cluster *c = story_joined(3, 7);
+	struct kith_envelope e = {
+		.type = KITH_ENVELOPE_EVENT, .seq = 2, .content.name = {(const uint8_t *)"x", 1}};
+	struct kith_node *victim = cluster_node(c, 2);
+	struct kith_peer *liar = kith_peer_find(victim, &c->nodes[1].mid);
+	uint8_t raw[KITH_ENVELOPE_MAX];
+	struct kith_msg m = {.kind = KITH_MSG_ENVELOPE, .blob = {raw, 0}};
+
+	(void)state;
+	send_events(c, 0, 1, 1);
+	wait_events(c, 0, 1, 1 * S);
+	e.origin = c->nodes[0].mid;
+	e.epoch = cluster_node(c, 0)->own->epoch;
+	m.blob.len = kith_envelope_write(&e, raw);
+	kith_core_enter(victim, cluster_clock(c, 2));
+	kith_broadcast_in(victim, liar, &m);
+	assert_int_equal(victim->stats.drops.record_signature, 1);
+	/* Origin, epoch and seq of an envelope have the layout of a head. */
+	kith_broadcast_in(victim, liar,
+			  &(struct kith_msg){.kind = KITH_MSG_HEADS, .blob = {raw + 1, 24}});
+	process_tick(&c->nodes[2]);
+	cluster_run(c, 10 * S);
+	assert_true(kith_list_is_empty(&victim->broadcasts->incomplete));
+	assert_int_equal(read_events(c, 2, 0).count, 1);
+	send_events(c, 0, 1, 1);
+	wait_events(c, 0, 2, 1 * S);
+	cluster_free(&c);
+}
+
+/* Stores events without signing them, which would take seconds. */
+static void fill_log(struct kith_node *n, uint32_t epoch, uint32_t first_seq, uint32_t count)
+{
+	struct kith_envelope e = {.type = KITH_ENVELOPE_EVENT,
+				  .content.name = {(const uint8_t *)"x", 1}};
+	struct kith_event_log *log = kith_journal_open(n, n->own->peer, epoch);
+	uint8_t raw[KITH_ENVELOPE_MAX];
+
+	for (e.seq = first_seq; count > 0 && kith_journal_wants(n, log, e.seq); e.seq++, count--) {
+		kith_journal_add(n, log, (struct kith_bytes){raw, kith_envelope_write(&e, raw)}, 0);
+		kith_journal_deliver(n, log, false);
+	}
+}
+
+static void the_journal_is_bounded(void **state)
+{
+	struct cluster *c = story_new(1, 9);
+	struct kith_node *n;
+
+	(void)state;
+	c->nodes[0].disk_epoch = 100;
+	cluster_start(c, 0);
+	cluster_run(c, 1 * S);
+	n = cluster_node(c, 0);
+	assert_true(kith_broadcast_init(n));
+	for (uint32_t epoch = 1; epoch <= 10; epoch++) {
+		fill_log(n, epoch, 1, 1500);
+		fill_log(n, epoch, 2000, 1500);
+		assert_true(n->broadcasts->waiting <= KITH_WAITING_MAX + n->broadcasts->logs.count);
+	}
+	assert_int_equal(n->broadcasts->logs.count, KITH_EVENT_LOGS_PER_ORIGIN);
+	assert_int_equal(n->broadcasts->journal.count,
+			 KITH_JOURNAL_MAX + KITH_EVENT_LOGS_PER_ORIGIN);
+	assert_null(kith_journal_open(n, n->own->peer, 2));
+	assert_null(kith_journal_open(n, n->own->peer, n->own->epoch + 1));
+	cluster_free(&c);
+}
+
+static void a_failed_allocation_only_delays(void **state)
+{
+	(void)state;
+	for (uint64_t nth = 1; nth <= 10; nth++) {
+		struct cluster *c = story_joined(2, 8);
+
+		alloc_fail_next(&c->nodes[0].heap, nth, false);
+		alloc_fail_next(&c->nodes[1].heap, nth, false);
+		for (int sent = 0; sent < 3;)
+			sent += try_send(c, 0, 1) != KITH_ENOMEM;
+		wait_events(c, 0, 3, 5 * S);
+		cluster_free(&c);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(one_event_is_fast_and_outside_the_view),
+		cmocka_unit_test(a_burst_survives_loss_and_reordering),
+		cmocka_unit_test(a_healed_partition_gets_the_tail_without_the_origin),
+		cmocka_unit_test(restarted_members_fetch_each_epoch_in_order),
+		cmocka_unit_test(expired_events_are_a_reported_gap),
+		cmocka_unit_test(a_flood_is_refused_and_does_not_delay_detection),
+		cmocka_unit_test(forgeries_and_false_heads_change_nothing),
+		cmocka_unit_test(the_journal_is_bounded),
+		cmocka_unit_test(a_failed_allocation_only_delays),
+	};
+
+	return story_run(tests);
+}
