@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
 #include "files/seed.h"
+#include <unistd.h>
 
 static void on_resolved(void *ctx, uint64_t ticket, const struct kith_addr *addrs, size_t count,
 			const char *why)
@@ -239,6 +240,8 @@ void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out)
 		.config_path = d->config_path,
 		.state_dir = d->state.path,
 		.auth_key = d->auth_key,
+		.is_loopback_trusted = kith_conf_number(d->conf, KITH_OPTION_HTTP_LOCAL_CHANGES) != 0,
+		.cpu_count = (uint32_t)sysconf(_SC_NPROCESSORS_ONLN),
 		.started_unix_ms = d->started_unix_ms,
 		.gossip_port = KITH_PORT_DEFAULT,
 		.ctx = d,

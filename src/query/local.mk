@@ -59,6 +59,12 @@ libkith_query_la_SOURCES = \
 	%D%/front/rpc/history.h \
 	%D%/front/rpc/history_add.c \
 	%D%/front/rpc/history_events.c \
+	%D%/front/rpc/follow.c \
+	%D%/front/rpc/follow.h \
+	%D%/front/rpc/forced.c \
+	%D%/front/rpc/forced.h \
+	%D%/front/rpc/forced_list.c \
+	%D%/front/rpc/forced_list.h \
 	%D%/front/rpc/join.c \
 	%D%/front/rpc/join.h \
 	%D%/front/rpc/members.c \
@@ -78,14 +84,24 @@ libkith_query_la_SOURCES = \
 	%D%/front/rpc/ping.h \
 	%D%/front/rpc/problems.c \
 	%D%/front/rpc/problems.h \
+	%D%/front/rpc/queries.c \
+	%D%/front/rpc/queries.h \
+	%D%/front/rpc/query_report.c \
+	%D%/front/rpc/query_report.h \
+	%D%/front/rpc/query_targets.c \
+	%D%/front/rpc/query_targets.h \
 	%D%/front/rpc/reply.c \
 	%D%/front/rpc/reply.h \
 	%D%/front/rpc/retries.c \
 	%D%/front/rpc/retries.h \
+	%D%/front/rpc/respond.c \
+	%D%/front/rpc/respond.h \
 	%D%/front/rpc/revoked.c \
 	%D%/front/rpc/revoked.h \
 	%D%/front/rpc/rpc.c \
 	%D%/front/rpc/rpc.h \
+	%D%/front/rpc/sending.c \
+	%D%/front/rpc/sending.h \
 	%D%/front/rpc/serf.c \
 	%D%/front/rpc/serf.h \
 	%D%/front/rpc/server.h \
@@ -103,6 +119,8 @@ libkith_query_la_SOURCES = \
 	%D%/front/rpc/tags.h \
 	%D%/services/breaker.c \
 	%D%/services/breaker.h \
+	%D%/front/rpc/user_events.c \
+	%D%/front/rpc/user_events.h \
 	%D%/services/check.c \
 	%D%/services/check.h \
 	%D%/services/checks.c \

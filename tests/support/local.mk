@@ -13,6 +13,7 @@ libkith_support_la_SOURCES = \
 # The room under test stands between them on the link line: the client needs it, it needs a node.
 check_LTLIBRARIES += libkith_fakenode.la libkith_rpcclient.la
 libkith_fakenode_la_SOURCES = \
+	%D%/fake_broadcast.c \
 	%D%/fake_node.c \
 	%D%/fake_node.h
 libkith_rpcclient_la_SOURCES = \

@@ -31,7 +31,7 @@ struct kith_log {
 	int fd;
 	enum kith_log_level level;
 	enum kith_log_format format; /* never AUTO */
-	bool verbose;
+	bool verbose, sink_debug;
 	int64_t clock_unix_ms;
 	kith_log_sink_f sink;
 	void *sink_ctx; /* borrowed */
@@ -101,9 +101,14 @@ void kith_log_verbose(struct kith_log *log, bool on)
 	log->verbose = on;
 }
 
+void kith_log_sink_debug(struct kith_log *log, bool on)
+{
+	log->sink_debug = on;
+}
+
 bool kith_log_wants(const struct kith_log *log, enum kith_log_level level)
 {
-	return log->verbose || level <= log->level;
+	return log->verbose || log->sink_debug || level <= log->level;
 }
 
 void kith_log_clock(struct kith_log *log, int64_t unix_ms)
@@ -332,7 +337,8 @@ void kith_log_write(struct kith_log *log, enum kith_log_id id, const struct kith
 		append_fields(&t, fields, suppressed, false);
 	}
 	line[t.len] = '\n'; /* there is room beyond what the builder knows */
-	write_all(log->fd, line, t.len + 1);
+	if (log->verbose || events[id].level <= log->level)
+		write_all(log->fd, line, t.len + 1);
 	if (log->sink != NULL)
 		log->sink(log->sink_ctx, events[id].level, plain);
 }

@@ -226,9 +226,25 @@
  *	"services","live_max"|null,"until","vouching": as it was signed, in hex}]
  *	"revocations": [{"id","until_s": unix seconds}] that the authority `by` has signed; none without it
  *
+ * kith.event        {"name", "payload": bytes, "filter": text, "coalesce"}
+ *	"id", "ltime"; error too_big, not_found (no member matches), refused (rate limit)
+ *
+ * kith.query        {"name", "payload": bytes, "filter": text, "timeout_ms", "relays"}
+ *	"asked", "timeout_ms"; errors as for kith.event. Records with the request's Seq follow:
+ *	{"node","id","result","elapsed_us","output"; "exit" if failed; "output_base64" unless UTF-8}.
+ *	Each member has at most one "ack", then one of answered, empty, failed, timeout, unreached.
+ *
+ * kith.follow       {"handler": its name, "types": as Type of Serf's stream, "from": see kith-events(7)}
+ *	Serf's stream records follow, with "matches": how often to run the handler, possibly 0.
+ *	Events and queries add "id" and "from": {"name","id"}; queries "deadline_unix_ms"; events
+ *	"epoch", "seq", "sent_unix_ms", "expired" and "replay". It starts at the oldest stored event.
+ *
+ * kith.respond      {"id": ID of the query's record, "payload": bytes, "exit": 0 to 255}
+ *	Reports one run of a handler. error not_found (already answered, or too late)
+ *
  * kith.forget       {"name": as for kith.member}
  *	A failed or left member is listed here no longer. Nobody else is told; if it lives, it comes
- *	back. Serf's force-leave does the same, with and without Prune. It is answered once that is on
+ *	back. Serf's force-leave builds on it (front/rpc/forced.h). It is answered once that is on
  *	disk, or after five seconds (a failing disk is told by kith.status).
  *	"forgotten": {"name","id","state"}, as it was
  *	error not_found, ambiguous; refused when it is neither failed nor left

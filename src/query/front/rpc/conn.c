@@ -38,10 +38,16 @@ struct kith_rpc_conn *kith_conn_new(struct kith_rpc *s, enum kith_rpc_kind kind,
 	return c;
 }
 
+static void drop_sub(struct kith_rpc *s, struct kith_sub *sub)
+{
+	s->stream_count -= !sub->is_monitor;
+	kith_mem_free(&s->host.alloc, sub->follow);
+}
+
 static void drop_subs(struct kith_rpc_conn *c)
 {
 	for (uint32_t i = 0; i < c->sub_count; i++)
-		c->server->stream_count -= !c->subs[i].is_monitor;
+		drop_sub(c->server, &c->subs[i]);
 	c->sub_count = 0;
 }
 
@@ -245,7 +251,7 @@ void kith_conn_unsubscribe(struct kith_rpc_conn *c, uint64_t seq)
 		if (c->subs[i].seq != seq)
 			c->subs[kept++] = c->subs[i];
 		else
-			c->server->stream_count -= !c->subs[i].is_monitor;
+			drop_sub(c->server, &c->subs[i]);
 	}
 	c->sub_count = kept;
 }

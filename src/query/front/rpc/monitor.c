@@ -75,6 +75,18 @@ static bool has_monitor(const struct kith_rpc_conn *c)
 	return false;
 }
 
+bool kith_rpc_wants_debug(const struct kith_rpc *s)
+{
+	for (struct kith_link *link = s->conns.next; link != &s->conns; link = link->next) {
+		const struct kith_rpc_conn *c = KITH_CONTAINER(link, struct kith_rpc_conn, in_conns);
+
+		for (uint32_t i = 0; i < c->sub_count; i++)
+			if (c->subs[i].is_monitor && c->subs[i].mask <= KITH_RPC_DEBUG)
+				return true;
+	}
+	return false;
+}
+
 void kith_serf_monitor(struct kith_request *r)
 {
 	char upper[32], error[64];

@@ -6,13 +6,19 @@
 #include "query/front/rpc/breakers.h"
 #include "query/front/rpc/changes.h"
 #include "query/front/rpc/dispatch.h"
+#include "query/front/rpc/follow.h"
+#include "query/front/rpc/forced.h"
+#include "query/front/rpc/forced_list.h"
 #include "query/front/rpc/join.h"
 #include "query/front/rpc/monitor.h"
 #include "query/front/rpc/native.h"
 #include "query/front/rpc/ping.h"
+#include "query/front/rpc/queries.h"
+#include "query/front/rpc/respond.h"
 #include "query/front/rpc/revoked.h"
 #include "query/front/rpc/services.h"
 #include "query/front/rpc/stream.h"
+#include "query/front/rpc/user_events.h"
 
 /* A callback of the host may close no connection, so a walk need not fear for its next one. */
 #define EACH_CONN(s, link, c) \
@@ -63,6 +69,9 @@ void kith_rpc_free(struct kith_rpc **out)
 		kith_rpc_close(&c);
 	}
 	kith_stream_fini(s);
+	kith_queries_fini(s);
+	kith_respond_fini(s);
+	kith_forced_fini(s);
 	kith_changes_fini(s);
 	kith_revoked_fini(s);
 	kith_retries_fini(&s->retries);
@@ -103,6 +112,7 @@ void kith_rpc_close(struct kith_rpc_conn **c)
 	kith_list_remove(&(*c)->in_conns);
 	kith_list_remove(&(*c)->in_ready);
 	(*c)->server->counters.connections--;
+	kith_queries_detach(*c);
 	kith_conn_free(*c);
 	*c = NULL;
 }
@@ -198,7 +208,10 @@ void kith_rpc_event(struct kith_rpc *s, struct kith_rpc_time t, const struct kit
 	kith_history_event(s, e);
 	if (e->kind <= KITH_EVENT_REAPED) {
 		kith_changes_event(s, e, KITH_CHANGED_MEMBER);
-		kith_stream_event(s, e);
+		if (kith_forced_hides(s, e))
+			kith_stream_forget(s, &e->mid);
+		else
+			kith_stream_event(s, e);
 		kith_revoked_event(s, e);
 	} else if (e->kind == KITH_EVENT_SERVICE) {
 		kith_changes_service(s, e);
@@ -245,6 +258,9 @@ void kith_rpc_tick(struct kith_rpc *s, struct kith_rpc_time t)
 	s->has_work = false;
 	kith_stream_tick(s);
 	kith_history_tick(s);
+	kith_user_events_tick(s);
+	kith_respond_tick(s);
+	kith_queries_tick(s);
 	if (s->host.offers != NULL)
 		kith_offers_tick(s->host.offers, t.now);
 	EACH_CONN(s, link, c) {
@@ -275,6 +291,7 @@ kith_us kith_rpc_deadline(const struct kith_rpc *s)
 
 	if (s->has_work || must_save_retries(s))
 		return s->t.now;
+	deadline = kith_us_min(deadline, kith_us_min(kith_follow_deadline(s), kith_queries_deadline(s)));
 	EACH_CONN(s, link, c) {
 		deadline = kith_us_min(deadline, c->pending_until);
 		deadline = kith_us_min(deadline, kith_retry_deadline(&s->retries, &c->retry, s->t.now));

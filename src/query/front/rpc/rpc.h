@@ -128,6 +128,8 @@ struct kith_rpc_host {
 	const char *config_path;  /* or "" */
 	const char *state_dir;    /* or "" */
 	const char *auth_key;     /* what TCP clients must show; NULL or "" = none is needed */
+	bool is_loopback_trusted; /* TCP clients may send events and queries without a key */
+	uint32_t cpu_count;
 	int64_t started_unix_ms;
 	uint16_t gossip_port;     /* default port of addresses given to join */
 	void *ctx;
@@ -219,6 +221,8 @@ void kith_rpc_event(struct kith_rpc *s, struct kith_rpc_time t, const struct kit
 /* A line of the daemon's log, without time, level and newline. Empty lines are ignored. */
 void kith_rpc_log(struct kith_rpc *s, struct kith_rpc_time t, enum kith_rpc_level level,
 		  const char *text);
+/* Returns whether a client monitors the log at debug level. */
+bool kith_rpc_wants_debug(const struct kith_rpc *s);
 /* Time passed: coalesced events and overdue answers. Call it at kith_rpc_deadline() at the latest. */
 void kith_rpc_tick(struct kith_rpc *s, struct kith_rpc_time t);
 kith_us kith_rpc_deadline(const struct kith_rpc *s);

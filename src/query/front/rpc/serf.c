@@ -2,8 +2,9 @@
 #include "query/front/rpc/serf.h"
 #include "base/text.h"
 #include "query/front/rpc/conn.h"
+#include "query/front/rpc/follow.h"
+#include "query/front/rpc/forced_list.h"
 #include "query/front/rpc/members.h"
-#include "query/front/rpc/native.h"
 #include "query/codec/pattern.h"
 #include "query/front/rpc/reply.h"
 #include "query/front/rpc/tags.h"
@@ -236,8 +237,10 @@ static bool filter_matches(const void *ctx, const struct kith_member *m)
 	return true;
 }
 
-static void write_members(struct kith_request *r, const struct kith_member_list *list)
+static void write_members(struct kith_request *r, const struct kith_member_list *list,
+			  const struct serf_filter *filter)
 {
+	const struct kith_member *forced;
 	struct kith_member m;
 
 	kith_reply_head(r, "");
@@ -246,6 +249,9 @@ static void write_members(struct kith_request *r, const struct kith_member_list 
 	for (uint32_t i = 0; i < list->count; i++)
 		if (kith_node_member(r->s->host.node, &list->refs[i].mid, &m) == 0)
 			kith_serf_write_member(&r->w, &m, kith_serf_status(&m));
+	for (uint32_t i = 0; (forced = kith_forced_next(r->s, &i)) != NULL;)
+		if (filter_matches(filter, forced))
+			kith_serf_write_member(&r->w, forced, "left");
 	kith_write_end(&r->w);
 	kith_write_end(&r->w);
 	kith_reply_end(r);
@@ -269,22 +275,9 @@ void kith_serf_members(struct kith_request *r)
 		kith_reply_refuse(r, KITH_CALL_NO_MEMORY, "out of memory", "");
 		kith_member_list_fini(&list);
 	} else {
-		write_members(r, &list);
+		write_members(r, &list, &filter);
 		kith_member_list_fini(&list);
 	}
-}
-
-/* Serf reports success for an unknown name, so scripts repeat the command. */
-void kith_serf_force_leave(struct kith_request *r)
-{
-	struct kith_bytes name = {0};
-	struct kith_member m;
-
-	(void)kith_value_text(kith_value_get(r->args, "Node"), &name);
-	if (kith_member_find(r->s->host.node, name, &m) == KITH_ENOTFOUND)
-		kith_reply_done(r);
-	else
-		kith_native_forget(r);
 }
 
 /* --- tags ------------------------------------------------------------------------------------ */
@@ -322,14 +315,22 @@ static void group_serf(struct kith_request *r)
 
 	kith_node_view(r->s->host.node, &view);
 	kith_node_stats(r->s->host.node, &stats);
+	for (uint32_t i = 0; kith_forced_next(r->s, &i) != NULL;)
+		view.left++;
 	kith_write_key_map(&r->w, "serf");
+	leaf_u64(&r->w, "coordinate_resets", 0); /* integer coordinates are never invalid */
 	kith_write_key_text(&r->w, "encrypted", "true");
+	leaf_u64(&r->w, "event_queue", kith_node_user_events_queued(r->s->host.node));
+	leaf_u64(&r->w, "event_time", r->s->broadcasts.event_ltime);
 	leaf_u64(&r->w, "failed", view.failed);
 	leaf_u64(&r->w, "health_score", view.health);
 	leaf_u64(&r->w, "intent_queue", stats.gossip_queue);
 	leaf_u64(&r->w, "left", view.left);
+	leaf_u64(&r->w, "member_time", view.changes);
 	leaf_u64(&r->w, "members",
 		 (uint64_t)view.alive + view.restarting + view.suspect + view.failed + view.left);
+	leaf_u64(&r->w, "query_queue", r->s->broadcasts.query_count);
+	leaf_u64(&r->w, "query_time", r->s->broadcasts.query_ltime);
 	kith_write_end(&r->w);
 }
 
@@ -341,6 +342,9 @@ static void group_runtime(struct kith_request *r)
 #elif defined(__aarch64__)
 	kith_write_key_text(&r->w, "arch", "arm64");
 #endif
+	leaf_u64(&r->w, "cpu_count", r->s->host.cpu_count);
+	leaf_u64(&r->w, "goroutines", 0);
+	leaf_u64(&r->w, "max_procs", 1); /* one event loop */
 #if defined(__linux__)
 	kith_write_key_text(&r->w, "os", "linux");
 #elif defined(__FreeBSD__)
@@ -365,6 +369,7 @@ void kith_serf_stats(struct kith_request *r)
 	kith_write_key_text(&r->w, "name", self.name);
 	kith_write_end(&r->w);
 	kith_write_key_map(&r->w, "event_handlers");
+	kith_follow_write_handlers(r);
 	kith_write_end(&r->w);
 	kith_write_key_map(&r->w, "kith");
 	kith_write_key_text(&r->w, "cluster", r->s->host.cluster);

@@ -12,7 +12,6 @@
 void kith_serf_handshake(struct kith_request *r);
 void kith_serf_auth(struct kith_request *r);
 void kith_serf_members(struct kith_request *r); /* both members and members-filtered */
-void kith_serf_force_leave(struct kith_request *r);
 void kith_serf_tags(struct kith_request *r);
 void kith_serf_stats(struct kith_request *r);
 void kith_serf_coordinate(struct kith_request *r);

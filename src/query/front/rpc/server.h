@@ -41,6 +41,9 @@
 	X(requests_failed, "requests answered with an error") \
 	X(malformed, "connections closed for malformed data") \
 	X(keys_wrong, "attempts with a wrong RPC key") \
+	X(events, "user events received, including local ones") \
+	X(events_lost, "user events that no member could supply any more") \
+	X(queries, "queries received, including local ones") \
 	X(records, "stream and log records queued") \
 	X(records_lost, "records lost because a client did not read")
 #define KITH_RPC_COUNTERS(X) KITH_RPC_COUNTERS_BY_KIND(X, X)
@@ -107,6 +110,19 @@ struct kith_log_line {
 	char *text; /* owned */
 };
 
+/* User events and queries. */
+struct kith_rpc_broadcasts {
+	uint64_t event_index, query_index; /* the last ones taken from the node */
+	uint64_t event_ltime, query_ltime;
+	uint64_t replay_after; /* event index at the last join with Replay */
+	kith_us replay_until;
+	struct kith_running_query *queries; /* owned list (queries.c) */
+	uint32_t query_count;
+	struct kith_awaited *awaited; /* owned list (respond.c) */
+	struct kith_forced *forced;   /* owned array, oldest first (forced_list.c) */
+	uint32_t forced_count, forced_room;
+};
+
 struct kith_rpc {
 	struct kith_rpc_host host; /* its texts are borrowed from the host */
 	struct kith_link conns;    /* struct kith_rpc_conn.in_conns */
@@ -126,6 +142,12 @@ struct kith_rpc {
 	uint32_t stream_count;     /* subscriptions; without any no change is kept */
 	struct kith_departed *departed; /* owned; in no order */
 	uint32_t departed_count, departed_room;
+	struct { /* this host, as streams last saw it */
+		bool is_listed;
+		size_t tags_len;
+		uint8_t tags[KITH_TAGS_MAX];
+	} self;
+	struct kith_rpc_broadcasts broadcasts;
 	struct kith_revoked_member *revoked; /* owned; oldest first (revoked.c) */
 	uint32_t revoked_count, revoked_room;
 
@@ -150,6 +172,7 @@ struct kith_sub {
 	uint64_t seq; /* of the request that opened it */
 	uint32_t id;  /* never 0, never used again on this connection */
 	bool is_monitor;
+	struct kith_follow *follow; /* owned; NULL for a monitor (follow.h) */
 	uint32_t mask;   /* stream: bits of enum kith_tell_kind; monitor: the lowest level */
 	uint32_t queued; /* records not yet read by the client */
 	uint64_t lost;   /* since the queue was last empty */
@@ -168,6 +191,7 @@ enum kith_pending {
 	KITH_PENDING_CHANGES,
 	KITH_PENDING_HISTORY,
 	KITH_PENDING_KEPT, /* its answer is written, and held back until it is true after a crash, too */
+	KITH_PENDING_KEYS,
 	KITH_PENDING_PING,
 	KITH_PENDING_SERVICE /* what it changed is on its way to the disk (services.c) */
 };

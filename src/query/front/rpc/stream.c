@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "query/front/rpc/conn.h"
+#include "query/front/rpc/follow.h"
 #include "query/front/rpc/reply.h"
 #include "query/front/rpc/serf.h"
 
@@ -19,6 +20,7 @@ static const char *const words[] = {
 enum { ALL_KINDS = (1 << KITH_TELL_KIND_COUNT) - 1 };
 
 static void flush(struct kith_rpc *s);
+static void watch_self(struct kith_rpc *s);
 
 /* --- subscribing ----------------------------------------------------------------------------- */
 
@@ -31,7 +33,7 @@ static uint32_t item_bits(struct kith_bytes item)
 	for (kind = 0; kind < KITH_TELL_KIND_COUNT; kind++)
 		if (kith_bytes_are(item, words[kind]))
 			return 1u << kind;
-	/* "user:NAME", "query:NAME": the name does not matter as long as there are none. */
+	/* "user:NAME", "query:NAME": follow.c compares the name. */
 	for (kind = KITH_TELL_USER; kind <= KITH_TELL_QUERY; kind++) {
 		size_t len = strlen(words[kind]);
 
@@ -67,20 +69,27 @@ bool kith_stream_read_mask(struct kith_bytes text, uint32_t *mask)
 	return true;
 }
 
-void kith_serf_stream(struct kith_request *r)
+/* Returns the new stream, or refuses the request and returns NULL. */
+static struct kith_sub *subscribe(struct kith_request *r, const char *types_key)
 {
 	struct kith_bytes text = {0};
 	uint32_t mask = 0;
 
-	(void)kith_value_text(kith_value_get(r->args, "Type"), &text);
+	(void)kith_value_text(kith_value_get(r->args, types_key), &text);
+	watch_self(r->s);
 	flush(r->s); /* what happened before is not for this one */
 	if (kith_conn_sub(r->c, r->seq, false) != NULL)
 		kith_reply_refuse(r, KITH_CALL_REFUSED, "Stream with given sequence exists", "");
 	else if (!kith_stream_read_mask(text, &mask))
 		kith_reply_refuse(r, KITH_CALL_USAGE, "Invalid event filter", "");
-	else if (kith_conn_subscribe(r->c, r->seq, false, mask) == NULL)
-		kith_reply_refuse(r, KITH_CALL_REFUSED, "too many streams on this connection", "");
 	else
+		return kith_follow_subscribe(r, mask, text);
+	return NULL;
+}
+
+void kith_serf_stream(struct kith_request *r)
+{
+	if (subscribe(r, "Type") != NULL)
 		kith_reply_done(r);
 }
 
@@ -301,6 +310,9 @@ static void write_record(struct kith_rpc_conn *c, struct kith_sub *sub, const st
 	kith_conn_write_head(&w, sub->seq, "");
 	kith_write_map(&w);
 	kith_write_key_text(&w, "Event", words[told->kind]);
+	if (*sub->follow->handler != '\0')
+		kith_write_key_u64(&w, "matches",
+				   kith_follow_matches(sub->follow, words[told->kind], NULL));
 	kith_write_key_array(&w, "Members");
 	for (uint32_t i = 0; i < count; i++)
 		kith_serf_write_member(&w, &told[i].m, told[i].status);
@@ -354,6 +366,42 @@ static void flush(struct kith_rpc *s)
 	kith_mem_free(&s->host.alloc, told);
 }
 
+void kith_stream_send_member(struct kith_rpc *s, enum kith_tell_kind kind, const struct kith_member *m)
+{
+	flush(s);
+	tell(s, &(struct told){kind, "left", *m}, 1);
+}
+
+void kith_stream_forget(struct kith_rpc *s, const struct kith_mid *mid)
+{
+	forget(s, mid);
+}
+
+void kith_native_follow(struct kith_request *r)
+{
+	struct kith_sub *sub = subscribe(r, "types");
+	struct told batch[KITH_RPC_RECORD_MEMBERS];
+	uint32_t cursor = 0, count = 0;
+	struct kith_member m;
+
+	if (sub == NULL)
+		return;
+	kith_reply_ok(r);
+	kith_reply_end(r);
+	if (r->c->is_closed || !(sub->mask >> KITH_TELL_JOIN & 1))
+		return;
+	while (kith_node_members(r->s->host.node, &cursor, &m)) {
+		if (strcmp(kith_serf_status(&m), "alive") == 0)
+			batch[count++] = (struct told){KITH_TELL_JOIN, "alive", m};
+		if (count == KITH_RPC_RECORD_MEMBERS) {
+			write_record(r->c, sub, batch, count);
+			count = 0;
+		}
+	}
+	if (count > 0)
+		write_record(r->c, sub, batch, count);
+}
+
 kith_us kith_stream_deadline(const struct kith_rpc *s)
 {
 	if (s->change_count == 0)
@@ -362,8 +410,32 @@ kith_us kith_stream_deadline(const struct kith_rpc *s)
 			   kith_us_add(s->changed_last, KITH_RPC_QUIET));
 }
 
+/* The node has no member events about itself. Serf reports its own join and tag changes. */
+static void watch_self(struct kith_rpc *s)
+{
+	struct kith_event e = {.from = KITH_STATUS_ALIVE, .to = KITH_STATUS_ALIVE};
+	struct kith_member self;
+
+	kith_node_self(s->host.node, &self);
+	e.mid = self.mid;
+	e.kind = s->self.is_listed ? KITH_EVENT_UPDATED : KITH_EVENT_JOINED;
+	if (kith_node_member(s->host.node, &e.mid, &self) != 0)
+		return;
+	if (self.tags.len == 1) /* an empty map */
+		self.tags.len = 0;
+	if (s->self.is_listed && self.tags.len == s->self.tags_len &&
+	    (self.tags.len == 0 || memcmp(self.tags.p, s->self.tags, self.tags.len) == 0))
+		return;
+	s->self.is_listed = true;
+	s->self.tags_len = self.tags.len;
+	if (self.tags.len > 0)
+		memcpy(s->self.tags, self.tags.p, self.tags.len);
+	kith_stream_event(s, &e);
+}
+
 void kith_stream_tick(struct kith_rpc *s)
 {
+	watch_self(s);
 	if (s->t.now >= kith_stream_deadline(s))
 		flush(s);
 }

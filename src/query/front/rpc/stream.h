@@ -32,6 +32,12 @@ enum kith_tell_kind {
 bool kith_stream_read_mask(struct kith_bytes text, uint32_t *mask);
 /* A member event. */
 void kith_stream_event(struct kith_rpc *s, const struct kith_event *e);
+/* kith.follow: opens a handler's stream, which begins with a member-join of all live members. */
+void kith_native_follow(struct kith_request *r);
+/* Sends a record about one member that has left, at once. */
+void kith_stream_send_member(struct kith_rpc *s, enum kith_tell_kind kind, const struct kith_member *m);
+/* Drops the stored name of a member that was reaped without a record. */
+void kith_stream_forget(struct kith_rpc *s, const struct kith_mid *mid);
 /* Sends what is due. */
 void kith_stream_tick(struct kith_rpc *s);
 /* The name of a member that failed or left, also when it is reaped; "" when it is not kept. */

@@ -4,11 +4,16 @@
 #include "query/front/rpc/breakers.h"
 #include "query/front/rpc/change.h"
 #include "query/front/rpc/chaos.h"
+#include "query/front/rpc/forced.h"
 #include "query/front/rpc/join.h"
 #include "query/front/rpc/native.h"
 #include "query/front/rpc/ping.h"
 #include "query/front/rpc/reply.h"
+#include "query/front/rpc/queries.h"
+#include "query/front/rpc/respond.h"
 #include "query/front/rpc/serf.h"
+#include "query/front/rpc/stream.h"
+#include "query/front/rpc/user_events.h"
 #include "query/front/rpc/services.h"
 
 #include <string.h>
@@ -41,7 +46,7 @@ static const struct kith_call rows[] = {
 	SERF("members-filtered", LOOK, BODY, REPLY(MEMBERS), .run = kith_serf_members,
 	     .args = ARGS(MAY("Tags", TEXT_MAP), MAY("Status", TEXT),
 			  MAY("Name", TEXT))),
-	SERF("join", CHANGE, BODY, REPLY(JOIN), .run = kith_join_begin,
+	SERF("join", CHANGE, BODY, REPLY(JOIN), .run = kith_serf_join,
 	     .args = ARGS(MAY("Existing", TEXTS), MAY("Replay", BOOL))),
 	SERF("leave", CHANGE, .run = kith_native_leave),
 	SERF("tags", CHANGE, BODY, .run = kith_serf_tags,
@@ -57,20 +62,20 @@ static const struct kith_call rows[] = {
 	SERF("event", CHANGE, BODY,
 	     .args = ARGS(MAY("Name", TEXT), MAY("Payload", BYTES),
 			  MAY("Coalesce", BOOL)),
-	     REFUSE("user events are not supported by this kithd")),
+	     .run = kith_user_event_send),
 	SERF("query", CHANGE, BODY,
 	     .args = ARGS(MAY("FilterNodes", TEXTS), MAY("FilterTags", TEXT_MAP),
 			  MAY("RequestAck", BOOL), MAY("RelayFactor", UINT),
 			  MAY("Timeout", INT), MAY("Name", TEXT),
 			  MAY("Payload", BYTES)),
-	     REFUSE("queries are not supported by this kithd")),
+	     .run = kith_queries_start),
 	SERF("respond", CHANGE, BODY,
 	     .args = ARGS(MAY("ID", UINT), MAY("Payload", BYTES)),
-	     REFUSE("No pending queries matching ID")),
+	     .run = kith_serf_respond),
 	KEY_ROW("install-key"),
 	KEY_ROW("use-key"),
 	KEY_ROW("remove-key"),
-	SERF("list-keys", LOOK, REPLY(KEYS), REFUSE(KEYS_REFUSED)),
+	SERF("list-keys", LOOK, REPLY(KEYS), .run = kith_serf_list_keys),
 	SERF("get-coordinate", LOOK, BODY, REPLY(COORD), .run = kith_serf_coordinate,
 	     .args = ARGS(MAY("Node", TEXT))),
 
@@ -85,6 +90,16 @@ static const struct kith_call rows[] = {
 	       .args = ARGS(NEED("name", TEXT))),
 	NATIVE("kith.ping", LOOK, .run = kith_ping_start,
 	       .args = ARGS(NEED("name", TEXT))),
+	NATIVE("kith.event", CHANGE, .run = kith_user_event_send,
+	       .args = ARGS(NEED("name", TEXT), MAY("payload", BYTES), MAY("filter", TEXT),
+			    MAY("coalesce", BOOL))),
+	NATIVE("kith.query", CHANGE, .run = kith_queries_start,
+	       .args = ARGS(NEED("name", TEXT), MAY("payload", BYTES), MAY("filter", TEXT),
+			    MAY("timeout_ms", INT), MAY("relays", UINT))),
+	NATIVE("kith.follow", LOOK, .run = kith_native_follow,
+	       .args = ARGS(NEED("handler", TEXT), MAY("types", TEXT), MAY("from", TEXT))),
+	NATIVE("kith.respond", CHANGE, .run = kith_native_respond,
+	       .args = ARGS(NEED("id", UINT), MAY("payload", BYTES), MAY("exit", UINT))),
 	NATIVE("kith.rtt", LOOK, .run = kith_native_rtt,
 	       .args = ARGS(NEED("name", TEXT), MAY("from", TEXT))),
 	NATIVE("kith.dns", LOOK, .run = kith_native_dns,

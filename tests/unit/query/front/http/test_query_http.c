@@ -122,6 +122,13 @@ static void who_may_what(void **state)
 
 /* --- calls ----------------------------------------------------------------------------------- */
 
+/* These calls reach handlers. The HTTP token, which scrapers hold too, must not start programs. */
+static bool is_rpc_only(const char *name)
+{
+	return strcmp(name, "kith.event") == 0 || strcmp(name, "kith.query") == 0 ||
+	       strcmp(name, "kith.follow") == 0 || strcmp(name, "kith.respond") == 0;
+}
+
 /* And changes are what the RPC takes for changes. */
 static void every_call_has_a_route(void **state)
 {
@@ -139,7 +146,9 @@ static void every_call_has_a_route(void **state)
 				is_found = true;
 				assert_int_equal(route->is_change, call->right == KITH_CALL_CHANGE);
 			}
-		if (!is_found)
+		if (is_rpc_only(call->name))
+			assert_false(is_found);
+		else if (!is_found)
 			fail_msg("no route leads to %s", call->name);
 	}
 }

@@ -262,9 +262,9 @@ static void known_quirks_of_clients_are_taken(void **state)
 	rpc_send_text(&w, c, "{'Command':'stop','Seq':2.0}{'Stop':4294967296.0}"); /* floats */
 	rpc_expect(&w, c, "{'Error':'','Seq':2}");
 	rpc_ask(&w, c, "event", 3, "{'Name':'a','Payload':'text','Coalesce':1,'More':[]}");
-	rpc_expect(&w, c, "{'Error':'user events are not supported by this kithd','Seq':3}");
+	rpc_expect(&w, c, "{'Error':'events and queries over TCP need an RPC key: set rpc.auth-key-file, or http.local-changes = yes','Seq':3}");
 	rpc_ask(&w, c, "query", 4, "{'Name':'a','Timeout':5000000000.0,'FilterNodes':null}");
-	rpc_expect(&w, c, "{'Error':'queries are not supported by this kithd','Seq':4}");
+	rpc_expect(&w, c, "{'Error':'events and queries over TCP need an RPC key: set rpc.auth-key-file, or http.local-changes = yes','Seq':4}");
 	rpc_send_text(&w, c, "{'Command':null,'Command':'tags','Seq':1,'Seq':5}{}"); /* the last holds */
 	rpc_expect(&w, c, "{'Error':'','Seq':5}");
 	/* `leave` whose sender closes its writing side right behind it is still done. */

@@ -168,9 +168,9 @@ static void what_is_not_offered_is_refused_with_its_whole_body(void **state)
 		{"install-key", "{'Key':'aa'}", "cluster keys cannot be changed over RPC; see kith-key(1)", keys},
 		{"use-key", "{'Key':'aa'}", "cluster keys cannot be changed over RPC; see kith-key(1)", keys},
 		{"remove-key", "{}", "cluster keys cannot be changed over RPC; see kith-key(1)", keys},
-		{"list-keys", NULL, "cluster keys cannot be changed over RPC; see kith-key(1)", keys},
-		{"event", "{'Name':'x','Payload':null,'Coalesce':true}", "user events are not supported by this kithd", ""},
-		{"query", "{'Name':'x','RequestAck':true,'RelayFactor':0,'Timeout':0}", "queries are not supported by this kithd", ""},
+		{"list-keys", NULL, "this host has not started yet, or is stopping", keys},
+		{"event", "{'Name':'x','Payload':null,'Coalesce':true}", "events and queries over TCP need an RPC key: set rpc.auth-key-file, or http.local-changes = yes", ""},
+		{"query", "{'Name':'x','RequestAck':true,'RelayFactor':0,'Timeout':0}", "events and queries over TCP need an RPC key: set rpc.auth-key-file, or http.local-changes = yes", ""},
 		{"respond", "{'ID':1,'Payload':b'00'}", "No pending queries matching ID", ""},
 		{"force-leave", "{'Node':'x','Prune':false}", "", ""},
 	};
@@ -267,8 +267,10 @@ static void stats_are_texts_in_groups(void **state)
 	text = rpc_take(&w, c);
 	rpc_holds(text, "{'agent':{'name':'web-1'},'event_handlers':{},"
 			"'kith':{'cluster':'prod','zone':'a'},");
-	rpc_holds(text, "'serf':{'encrypted':'true','failed':'1','health_score':'3','intent_queue':'17',"
-			"'left':'1','members':'5'},'tags':{}}");
+	rpc_holds(text, "'serf':{'coordinate_resets':'0','encrypted':'true','event_queue':'0',"
+			"'event_time':'0','failed':'1','health_score':'3','intent_queue':'17',"
+			"'left':'1','member_time':'0','members':'5',"
+			"'query_queue':'0','query_time':'0'},'tags':{}}");
 	rpc_holds(text, "'version':'0.1.0'}");
 	/* The stock client fails on a leaf that is no text. */
 	for (const char *p = text; (p = strchr(p, ':')) != NULL; p++)
