@@ -7,14 +7,18 @@ unit_paths = -e 's|[@]sbindir[@]|$(sbindir)|g' -e 's|[@]sysconfdir[@]|$(sysconfd
 kithd.service: %D%/kithd.service.in Makefile
 	$(AM_V_GEN)$(SED) $(unit_paths) $(srcdir)/%D%/kithd.service.in >$@
 
+kith-handle.service: %D%/kith-handle.service.in Makefile
+	$(AM_V_GEN)$(SED) -e 's|[@]bindir[@]|$(bindir)|g' -e 's|[@]sysconfdir[@]|$(sysconfdir)|g' \
+		$(srcdir)/%D%/kith-handle.service.in >$@
+
 kithd@.service: %D%/kithd.service.in %D%/instance.sed Makefile
 	$(AM_V_GEN)$(SED) -f $(srcdir)/%D%/instance.sed $(unit_paths) $(srcdir)/%D%/kithd.service.in >$@
 
-check_DATA += kithd.service kithd@.service
-CLEANFILES += kithd.service kithd@.service
+check_DATA += kithd.service kithd@.service kith-handle.service
+CLEANFILES += kithd.service kithd@.service kith-handle.service
 
 if SYSTEMD
-systemdsystemunit_DATA = kithd.service kithd@.service %D%/kithd.socket
+systemdsystemunit_DATA = kithd.service kithd@.service kith-handle.service %D%/kithd.socket
 pkgdata_DATA = %D%/command-checks.conf
 sysusersdir = $(prefix)/lib/sysusers.d
 sysusers_DATA = %D%/sysusers.d/kith.conf

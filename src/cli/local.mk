@@ -32,6 +32,20 @@ libkith_cli_la_SOURCES = \
 	%D%/common/text.h \
 	%D%/dispatch.c \
 	%D%/dispatch.h \
+	%D%/handle/cursors.c \
+	%D%/handle/cursors.h \
+	%D%/handle/handlers.c \
+	%D%/handle/handlers.h \
+	%D%/handle/invocation.c \
+	%D%/handle/invocation.h \
+	%D%/handle/script.c \
+	%D%/handle/script.h \
+	%D%/handle/supervisor.c \
+	%D%/handle/supervisor.h \
+	%D%/handle/waiting.c \
+	%D%/handle/waiting.h \
+	%D%/handle/worker.c \
+	%D%/handle/worker.h \
 	%D%/host/child.c \
 	%D%/host/child.h \
 	%D%/host/place.c \
@@ -44,6 +58,8 @@ libkith_cli_la_SOURCES = \
 	%D%/rpc/caller.h \
 	%D%/rpc/change.c \
 	%D%/rpc/change.h \
+	%D%/rpc/content.c \
+	%D%/rpc/content.h \
 	%D%/rpc/define.c \
 	%D%/rpc/define.h \
 	%D%/rpc/pages.c \
@@ -61,7 +77,9 @@ libkith_cli_la_SOURCES = \
 	%D%/verbs/cmd_dns.c \
 	%D%/verbs/cmd_drain.c \
 	%D%/verbs/cmd_failover.c \
+	%D%/verbs/cmd_event.c \
 	%D%/verbs/cmd_forget.c \
+	%D%/verbs/cmd_handle.c \
 	%D%/verbs/cmd_help.c \
 	%D%/verbs/cmd_history.c \
 	%D%/verbs/cmd_init.c \
@@ -73,6 +91,7 @@ libkith_cli_la_SOURCES = \
 	%D%/verbs/cmd_members.c \
 	%D%/verbs/cmd_pick.c \
 	%D%/verbs/cmd_ping.c \
+	%D%/verbs/cmd_query.c \
 	%D%/verbs/cmd_register.c \
 	%D%/verbs/cmd_release.c \
 	%D%/verbs/cmd_reload.c \

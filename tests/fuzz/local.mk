@@ -84,6 +84,11 @@ tests_fuzz_fuzz_dns_LDADD = libkith_dnsclient.la $(dns_libs) libkith_query.la li
 	libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_dns.in %D%/fuzz_dns.repro
 
+fuzz_programs += %D%/fuzz_envelope %D%/fuzz_handlers
+tests_fuzz_fuzz_envelope_LDADD = $(fuzz_ldadd)
+tests_fuzz_fuzz_handlers_LDADD = $(cli_libs) $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_envelope.in %D%/fuzz_handlers.in
+
 # HTTP over the RPC server over such a node.
 if HAVE_HTTP
 fuzz_programs += %D%/fuzz_http

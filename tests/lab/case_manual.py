@@ -68,6 +68,7 @@ SETUP = {
     "kith-protocol.7": [],
     "kith-quickstart.7": [],
     "kith-scenario.5": [],
+    "kith-serf.7": [],
     "kith-sim.1": [],
     "kith.1": CLUSTER + member("db-3", "b") + ADMIN + FORWARD + WEBD + WEB_2,
     "kithd.8": [],
@@ -84,6 +85,7 @@ QUOTED_SETUP = {
 BEFORE = {
     "kith members zone=b state=failed": until("kith rtt db-1 db-3") + CRASH,
     "kith watch members tag:role=db": RECOVER,
+    "kith query kernel": until("kith query kernel"),
 }
 SKIP = {
     "sh contrib/quickstart": "installs packages",
@@ -92,6 +94,7 @@ SKIP = {
     ".*docker ": "needs a container engine",
     "sh contrib/check|make check": "runs this test",
     "sh contrib/compare-serf": "needs Serf and about 22 minutes",
+    "contrib/serf2kith|cp -r kith-config": "needs Serf's files; tests/daemon/serf2kith.sh runs it",
     "make ": "builds or installs programs",
     "cc (pair|follow).c": "tests/api/pair.sh and tests/daemon/client.sh compile and run these programs",
     "cc -o member ": "tests/api/examples.sh compiles and runs this program",

@@ -537,5 +537,10 @@ def run(*scenes):
     except Unavailable as reason:
         print(f"1..0 # SKIP {reason}")
         sys.exit(0)
+    finish()
+
+
+def finish():
+    """Prints the TAP plan and exits."""
     print(f"1..{_count}")
     sys.exit(_failed != 0)

@@ -17,6 +17,7 @@ lab_tests = \
 	%D%/case_cut.py \
 	%D%/case_discovery.py \
 	%D%/case_failover.py \
+	%D%/case_events.py \
 	%D%/case_insider.py \
 	%D%/case_join.py \
 	%D%/case_kept.py \
@@ -36,6 +37,7 @@ EXTRA_DIST += %D%/incidents.py %D%/long_incidents.py
 
 dist_check_SCRIPTS += $(lab_tests)
 TESTS += $(lab_tests)
+EXTRA_DIST += %D%/agents.py %D%/compare_events.py %D%/long_events.py
 
 EXTRA_DIST += %D%/compare_serf.py %D%/compare_cluster.py %D%/compare_programs.py %D%/compare_scenes.py
 

@@ -18,6 +18,7 @@ static const struct topic {
 	 {"services", "register", "deregister", "run", "check", "drain", "undrain", "dns", "pick"}},
 	{"resilience", 0, {"report", "failover"}},
 	{"membership", 5, {"init", "admit", "join", "leave", "revoke", "ticket", "forget", "release", "tag"}},
+	{"events", 0, {"event", "query", "handle"}},
 	{"security", 0, {"renew", "key", "authority", "issued"}},
 	{"other", 0, {"demo", "start", "chaos", "config", "reload", "completion", "help", "version"}},
 	{NULL, 0, {NULL}},

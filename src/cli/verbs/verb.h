@@ -67,6 +67,9 @@ struct kith_verb {
 	X(check) \
 	X(report) \
 	X(run) \
+	X(event) \
+	X(query) \
+	X(handle) \
 	X(authority) \
 	X(config) \
 	X(reload) \

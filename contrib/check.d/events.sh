@@ -1,0 +1,7 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# npm's node-serf and a handler script under Serf and under kith; more events than a host stores.
+
+: "${top_srcdir:?}" "${top_builddir:?}"
+exec python3 -B "$top_srcdir/tests/lab/long_events.py"

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/handle/waiting.h"
+
+#include "client/exchange.h"
+#include <poll.h>
+#include <unistd.h>
+#ifdef __linux__
+#include <sys/prctl.h>
+#endif
+
+volatile sig_atomic_t kith_got_stop, kith_got_hangup;
+
+static void on_signal(int number)
+{
+	if (number == SIGHUP)
+		kith_got_hangup = 1;
+	else if (number == SIGTERM || number == SIGINT)
+		kith_got_stop = 1;
+}
+
+static void set_signals(void (*handler)(int), int how)
+{
+	static const int numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGCHLD, SIGPIPE};
+	const struct sigaction action = {.sa_handler = handler};
+	sigset_t set;
+
+	sigemptyset(&set);
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
+		sigaddset(&set, numbers[i]);
+		sigaction(numbers[i], &action, NULL);
+	}
+	sigprocmask(how, &set, NULL);
+}
+
+void kith_waiting_init(void)
+{
+	set_signals(on_signal, SIG_BLOCK);
+}
+
+void kith_waiting_reset(void)
+{
+	set_signals(SIG_DFL, SIG_UNBLOCK);
+}
+
+bool kith_wait_input(int fd, int64_t deadline_ms)
+{
+	const int64_t now_ms = kith_now_ms(),
+		      left_ms = deadline_ms > now_ms ? deadline_ms - now_ms : 0;
+	const struct timespec left = {.tv_sec = left_ms / 1000,
+				      .tv_nsec = left_ms % 1000 * 1000000};
+	struct pollfd p = {.fd = fd, .events = POLLIN};
+	sigset_t none;
+
+	sigemptyset(&none);
+	if (ppoll(&p, 1, deadline_ms == INT64_MAX ? NULL : &left, &none) <= 0)
+		return false;
+	ppoll(NULL, 0, &(struct timespec){0}, &none); /* input takes precedence over signals */
+	return true;
+}
+
+pid_t kith_fork_bound(void)
+{
+	const pid_t parent = getpid(), child = fork();
+
+	if (child != 0)
+		return child;
+#ifdef __linux__
+	prctl(PR_SET_PDEATHSIG, SIGTERM);
+#endif
+	if (getppid() != parent)
+		_exit(1);
+	return 0;
+}

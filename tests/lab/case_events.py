@@ -1,0 +1,157 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Events, queries and handlers with real daemons, through kith and through Serf's RPC."""
+
+import json
+import re
+import signal
+
+from agents import Cluster, Kith, kith, until
+from lab import CRIES, check, finish
+
+HANDLERS = [
+    'user:note=read -r line ; echo "$line" >>notes',
+    'query:env=echo "$SERF_SELF_NAME $SERF_TAG_ROLE $KITH_FROM $SERF_QUERY_NAME $(cat)"',
+    "query:sh=sh\nfrom = A\ntimeout = 2s",
+    "user:slow=echo $KITH_ID >>slow; test -e go || sleep 100",
+    "member-join,member-update,member-leave=sed s/^/$SERF_EVENT:/ >>members",
+]
+
+
+def same(claim, got, expected):
+    check(claim, got == expected, f"got {got!r}\nnot {expected!r}")
+
+
+def notes_become(claim, agent, expected):
+    until(lambda: expected[-1] in agent.read("notes").split())
+    same(claim, agent.read("notes").split(), expected)
+    (agent.directory / "notes").unlink(missing_ok=True)
+
+
+def send(agent, name, payloads, coalesce=False):
+    client = agent.client()
+    return {client.call("event", Name=name, Payload=payload, Coalesce=coalesce) for payload in payloads}
+
+
+def query(agent, *words):
+    done = agent.kith("query", "--plain", *words)
+    return done.returncode, sorted(done.stdout.replace("\t", " ").splitlines())
+
+
+def queries(a, b):
+    same("a query ends with the last answer, and its payload stays text", query(a, "-t1h", "env", "$(id)"),
+         (0, ["a answered 0 a web a env $(id)", "b answered 0 b web a env $(id)"]))
+    same("a failure comes back", query(a, "-fb", "sh", "echo no >&2; exit 3"), (1, ["b failed 3 no"]))
+    same("so does a timeout", query(a, "-fb", "sh", "sleep 99"), (1, ["b failed 124 timed out after 2s"]))
+    check("and an oversized answer", "exceeds 1024" in query(a, "-fb", "sh", "seq 9999")[1][0])
+    same("a handler ignores other senders", query(b, "sh", "echo x"), (1, ["a empty 0 ", "b empty 0 "]))
+    answer = json.loads(a.kith("query", "-jfb", "sh", "-", input=r"printf '\377'").stdout)
+    same("--json keeps binary output", answer["results"][0]["output_base64"], "/w==")
+    b.client().call("tags", Tags={"role": "db"})
+    same("tags are read at each run", query(a, "-fb", "env"), (0, ["b answered 0 b db a env "]))
+
+    asker, responder = a.client(), b.client()
+    responder.call("stream", Type="query:rpc")
+    asker.call("query", Name="rpc", FilterNodes=["b"], RequestAck=True, Timeout=600 * 10**9)
+    number = responder.record()["ID"]
+    responder.call("respond", ID=number, Payload="hi")
+    same("a client responds", asker.results(), [("ack", "b", None), ("response", "b", "hi")])
+    check("only once", "already sent" in responder.call("respond", ID=number, Payload="again"))
+    same("a missing answer gives exit 5", query(a, "-fb", "-t1s", "rpc"), (5, ["b timeout 0 "]))
+    check("a host's own tags are a member-update", until(lambda: "member-update:b" in b.read("members")))
+    (key, holders), = asker.get("list-keys")["Keys"].items()
+    check("list-keys counts ids", holders == 2
+          and key in kith("key", "list", "--state", a.directory).stdout)
+
+
+def events(a, b):
+    stream, burst = b.client(), [str(i) for i in range(1000)]
+    stream.call("stream", Type="user:burst")
+    a.kith("event", "note", "for-a", "--filter", "a")
+    send(a, "burst", burst)
+    same("a burst waits for a slow stream", [stream.record()["Payload"] for _ in burst], burst)
+    send(a, "note", "123", coalesce=True)
+    send(a, "note", "45")
+    notes_become("events coalesce on request only", b, list("345"))
+    notes_become("a filter selects the receivers", a, ["for-a", *"345"])
+
+
+def debug_lines(a):
+    monitor = a.client()
+    monitor.call("monitor", LogLevel="debug")
+    while "[DEBUG] kith: trace" not in monitor.record()["Log"]:
+        pass
+    check("debug lines go to the monitor only", " trace " not in a.read("daemon.log"))
+
+
+def restarts(a, b):
+    event_id = a.kith("event", "-p", "slow", "-fb").stdout
+    until(lambda: b.read("slow"))
+    b.kill("daemon", "handle")
+    send(a, "note", "678")
+    (b.directory / "go").touch()
+    b.start_handlers()
+    b.start_daemon("-o", "http.local-changes=no")
+    notes_become("a killed host gets exactly the missed events", b, list("678"))
+    check("an interrupted handler reruns with the same id", until(lambda: b.read("slow") == 2 * event_id))
+    for command in ("event", "query"):
+        check(f"{command} over TCP needs a key", "need an RPC key" in b.client().call(command, Name="x"))
+
+    for text, logged in (("[x", "nothing changed"), ("\ufeff[H0] \r\nRUN = User:other=cat >>notes \r\n",
+                                                     "listening for user:other")):
+        (b.directory / "handlers.conf").write_text(text)
+        b.processes["handle"].send_signal(signal.SIGHUP)
+        check(f"reload: {logged}", until(lambda: logged in b.read("handle.log")), b.read("handle.log"))
+    b.kill("daemon")
+    send(a, "other", "9")
+    b.start_daemon()
+    notes_become("handlers outlive kithd", b, ["9"])
+
+
+def newcomer(a, b, twin):
+    send(a, "note", ["new"])
+    notes_become("a new host gets no old events", twin, ["new"])
+    twin.kill("handle")
+    twin.start_handlers("--replay", "--state", "fresh")
+    until(lambda: "new" in twin.read("notes"))
+    same("unless it asks", twin.read("notes").split()[-6:], [*"45678", "new"])
+    names = {line.split()[0] for line in query(a, "-fb", "env")[1]}
+    check("namesakes answer apart", len(names) == 2 and all(re.fullmatch(r"b/\w{8}", n) for n in names))
+
+    twin.kill()
+    until(lambda: a.members("failed") and b.members("failed"))
+    b.client().call("force-leave", Node="b")
+    check("force-leave lists it as left everywhere", until(lambda: a.members("left") and b.members("left")))
+    check("and runs handlers", until(lambda: "leave:b\t127.0.0.1\tweb\trole=web\n" in a.read("members")))
+    check("which began with a join of this host", "member-join:a\t" in a.read("members"))
+    b.client().call("force-leave", Node="b", Prune=True)
+    check("prune removes it", until(lambda: not a.members("left") and not b.members("left")))
+
+
+def mistakes(a):
+    for status, text, *words in (
+            (6, "exceeds limit of 1024", "event", "x", "y" * 1024),
+            (2, "1 to 255 bytes", "event", ""),
+            (2, "_serf_", "event", "_serf_force-leave"),
+            (2, "--filter is empty", "event", "x", "-f", ""),
+            (1, "nothing was sent", "query", "x", "-fnobody"),
+            (2, "one hour", "query", "x", "-t2h"),
+            (2, "'usr' is not an event type", "handle", "usr=cat"),
+            (2, "not a sender", "handle", "cat", "--from", "id=12"),
+            (78, "no such file", "handle", "--file", a.directory / "none"),
+            (6, "in use", "handle", "cat", "--state", a.directory / "cursors")):
+        done = a.kith(*words)
+        check(f"kith {words[0]}: {text}", done.returncode == status and text in done.stderr, done)
+
+
+with Cluster(Kith) as cluster:
+    pair = cluster.add("ab", HANDLERS)
+    queries(*pair)
+    events(*pair)
+    debug_lines(pair[0])
+    restarts(*pair)
+    newcomer(*pair, *cluster.add("b", HANDLERS[:2]))
+    mistakes(pair[0])
+    logs = "".join(agent.read("daemon.log") + agent.read("handle.log") for agent in cluster)
+    check("no crash and no gap", not any(word in logs for word in (*CRIES, "missed")), logs)
+finish()
