@@ -10,6 +10,7 @@ dist_man_MANS += \
 	%D%/kith-client.3 \
 	%D%/kith-consul.7 \
 	%D%/kith-dns.7 \
+	%D%/kith-events.7 \
 	%D%/kith-experiments.7 \
 	%D%/kith-failover.7 \
 	%D%/kith-fallacies.7 \
@@ -22,6 +23,7 @@ dist_man_MANS += \
 	%D%/kith-protocol.7 \
 	%D%/kith-quickstart.7 \
 	%D%/kith-scenario.5 \
+	%D%/kith-serf.7 \
 	%D%/kith-services.5 \
 	%D%/kith-sim.1 \
 	%D%/kith-troubleshooting.7 \

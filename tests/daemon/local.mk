@@ -29,6 +29,7 @@ daemon_tests = \
 	%D%/revoke.sh \
 	%D%/saved_files.sh \
 	%D%/serf.sh \
+	%D%/serf2kith.sh \
 	%D%/services.sh \
 	%D%/signals.sh \
 	%D%/start.sh \
