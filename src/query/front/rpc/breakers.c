@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "query/front/rpc/changes.h"
+#include "query/front/rpc/history.h"
 #include "query/front/rpc/reply.h"
 #include "query/front/rpc/services.h"
 #include "query/services/failover.h"
@@ -35,6 +36,26 @@ static const struct kith_offer *offer_of(const struct kith_directory *d,
 	return NULL;
 }
 
+static void add_to_history(struct kith_rpc *s, const struct kith_breaker *b,
+			   const struct kith_offer *o)
+{
+	const bool is_usable = o != NULL && kith_offer_is_usable(o);
+	char reason[MESSAGE_SIZE];
+	struct kith_text t;
+
+	kith_text_init(&t, reason, sizeof(reason));
+	kith_text_str(&t, is_usable ? "in the answers: breaker " : "out of the answers: breaker ");
+	kith_text_str(&t, kith_breaker_word(o != NULL ? o->route.breaker : b->state));
+	kith_text_str(&t, ": ");
+	kith_text_str(&t, b->reason);
+	kith_history_add(s, (struct kith_history_entry){.kind = "service",
+							.event = "changed",
+							.node = b->node,
+							.service = b->name,
+							.id = b->id,
+							.reason = reason});
+}
+
 /* Passes a change of state to the answers, the watchers and the daemon. Returns offer_of(). */
 static const struct kith_offer *publish(struct kith_rpc *s, const struct kith_breaker *b)
 {
@@ -53,6 +74,7 @@ static const struct kith_offer *publish(struct kith_rpc *s, const struct kith_br
 		memcpy(e.service_id, b->id, sizeof(e.service_id));
 		kith_changes_breaker(s, &e, kith_breaker_word(o->route.breaker));
 	}
+	add_to_history(s, b, o);
 	if (s->host.breaker != NULL)
 		s->host.breaker(s->host.ctx, b, o != NULL && o->route.breaker == KITH_BREAKER_HELD);
 	return o;

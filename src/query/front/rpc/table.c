@@ -116,7 +116,7 @@ static const struct kith_call rows[] = {
 	NATIVE("kith.failovers", LOOK, .run = kith_services_failovers),
 	NATIVE("kith.failover", LOOK, .run = kith_services_failover,
 	       .args = ARGS(NEED("name", TEXT))),
-	NATIVE("kith.report", CHANGE, .run = kith_native_report,
+	NATIVE("kith.report", CHANGE, .run = kith_native_report, .is_frequent = true,
 	       .args = ARGS(NEED("name", TEXT), NEED("instance", TEXT), MAY("id", TEXT),
 			    NEED("outcome", TEXT))),
 	NATIVE("kith.register", CHANGE, .run = kith_services_register,
