@@ -3,10 +3,10 @@
 #include "base/mem.h"
 #include "daemon/addresses.h"
 #include "daemon/net/held.h"
-#include "daemon/runtime/clock.h"
 #include "daemon/harden.h"
 #include "daemon/runtime/notify.h"
 #include "daemon/config/paths.h"
+#include "host/clock.h"
 #include <string.h>
 #include <unistd.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/dev.h"
 #include "base/addr.h"
-#include "daemon/runtime/clock.h"
 #include "files/authority.h"
+#include "host/clock.h"
 #include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 
 #include "base/mem.h"
 #include "daemon/daemon.h"
-#include "daemon/runtime/clock.h"
+#include "host/clock.h"
 #include "query/front/rpc/history.h"
 
 #include <inttypes.h>

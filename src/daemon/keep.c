@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
 #include "base/time.h"
-#include "daemon/runtime/clock.h"
+#include "host/clock.h"
 
 static const double epoch_retry_s = 5.;
 

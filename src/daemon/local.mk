@@ -65,7 +65,6 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/local.c \
 	%D%/net/local.h \
 	%D%/net/resolve.h \
-	%D%/net/sockaddr.h \
 	%D%/net/stream.c \
 	%D%/net/stream.h \
 	%D%/net/udp.c \
@@ -76,7 +75,6 @@ libkith_daemon_la_SOURCES = \
 	%D%/retry_file.c \
 	%D%/retry_file.h \
 	%D%/rpchost.c \
-	%D%/runtime/clock.h \
 	%D%/runtime/counters.c \
 	%D%/runtime/counters.h \
 	%D%/runtime/host.h \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
 #include "base/mem.h"
-#include "daemon/runtime/clock.h"
+#include "host/clock.h"
 #include "query/front/rpc/tags.h"
 
 static const double retry_s = 5.; /* a disk that failed is tried again */

@@ -2,8 +2,8 @@
 #include "daemon/addresses.h"
 #include "base/check.h"
 #include "base/text.h"
-#include "daemon/runtime/clock.h"
 #include "daemon/runtime/notify.h"
+#include "host/clock.h"
 #include <string.h>
 
 void kith_reload_seeds(struct kith_seeds_list *list, const struct kith_idfile *id,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
 #include "daemon/net/handover.h"
-#include "daemon/runtime/clock.h"
 #include "daemon/runtime/notify.h"
+#include "host/clock.h"
 #include <signal.h>
 
 /* The node says LEAVE_DONE within 3 s; what is written then has a second more to get out. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
-#include "daemon/runtime/clock.h"
 #include "daemon/runtime/notify.h"
+#include "host/clock.h"
 #include <stdio.h>
 #include <string.h>
 #include <sys/timerfd.h>

@@ -3,7 +3,7 @@
 #include "base/histogram.h"
 #include "base/time.h"
 #include "daemon/net/handover.h"
-#include "daemon/runtime/clock.h"
+#include "host/clock.h"
 #include <string.h>
 
 static void on_trace(struct kith_daemon *d, const struct kith_out *out)

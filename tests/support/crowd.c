@@ -13,9 +13,9 @@
  * part of one core.
  */
 #include "core/node/share.h"
-#include "daemon/runtime/clock.h"
 #include "files/authority.h"
 #include "files/kept.h"
+#include "host/clock.h"
 #include "support/crowd_silence.h"
 #include <arpa/inet.h>
 #include <kith/kith.h>

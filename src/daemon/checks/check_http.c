@@ -5,9 +5,9 @@
  * critical because of our own trouble, until its time-out.
  */
 #include "daemon/checks/checker.h"
-#include "daemon/runtime/clock.h"
 #include "daemon/checks/spawn.h"
 #include "fetch/words.h"
+#include "host/clock.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>

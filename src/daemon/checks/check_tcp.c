@@ -3,8 +3,8 @@
 #include "base/addr.h"
 #include "daemon/checks/checker.h"
 #include "daemon/net/resolve.h"
-#include "daemon/net/sockaddr.h"
 #include "fetch/words.h"
+#include "host/sockaddr.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

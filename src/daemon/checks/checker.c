@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/checks/checker.h"
 #include "base/text.h"
-#include "daemon/runtime/clock.h"
 #include "fetch/words.h"
+#include "host/clock.h"
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>

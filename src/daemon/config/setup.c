@@ -2,9 +2,9 @@
 #include "daemon/config/setup.h"
 #include "base/addr.h"
 #include "base/crc.h"
-#include "daemon/runtime/clock.h"
 #include "files/epoch.h"
 #include "files/secret.h"
+#include "host/clock.h"
 #include "host/identity.h"
 #include <string.h>
 

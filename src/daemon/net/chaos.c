@@ -2,7 +2,7 @@
 #include "daemon/net/chaos.h"
 
 #include "base/time.h"
-#include "daemon/runtime/clock.h"
+#include "host/clock.h"
 
 #include <linux/filter.h>
 #include <stdlib.h>

@@ -4,10 +4,10 @@
 #include "base/list.h"
 #include "daemon/net/accept.h"
 #include "daemon/net/held.h"
-#include "daemon/runtime/clock.h"
 #include "daemon/net/listen.h"
 #include "daemon/net/local.h"
-#include "daemon/net/sockaddr.h"
+#include "host/clock.h"
+#include "host/sockaddr.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

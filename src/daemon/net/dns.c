@@ -3,7 +3,6 @@
 #include "base/addr.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "daemon/runtime/clock.h"
 #include "daemon/net/control.h"
 #include "daemon/net/dns_cache.h"
 #include "daemon/net/dns_rate.h"
@@ -11,7 +10,8 @@
 #include "daemon/net/handover.h"
 #include "daemon/net/held.h"
 #include "daemon/net/local.h"
-#include "daemon/net/sockaddr.h"
+#include "host/clock.h"
+#include "host/sockaddr.h"
 #include "query/front/dns/dns_tell.h"
 #include <errno.h>
 #include <ev.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/dns_cache.h"
-#include "daemon/runtime/clock.h"
 #include "daemon/net/resolve.h"
+#include "host/clock.h"
 
 #include <ev.h>
 #include <stdio.h>

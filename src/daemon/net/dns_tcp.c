@@ -2,8 +2,8 @@
 #include "daemon/net/dns_tcp.h"
 #include "base/list.h"
 #include "daemon/net/accept.h"
-#include "daemon/runtime/clock.h"
 #include "daemon/net/control.h"
+#include "host/clock.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/handover.h"
 #include "daemon/net/held.h"
-#include "daemon/runtime/clock.h"
+#include "host/clock.h"
 #include <fcntl.h>
 
 enum { RECENT_MAX = 128 };

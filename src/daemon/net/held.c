@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/held.h"
 #include "base/addr.h"
-#include "daemon/net/sockaddr.h"
 #include "daemon/runtime/notify.h"
+#include "host/sockaddr.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,10 +4,10 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "daemon/net/accept.h"
-#include "daemon/runtime/clock.h"
 #include "daemon/net/control.h"
 #include "daemon/net/http_head.h"
-#include "daemon/net/sockaddr.h"
+#include "host/clock.h"
+#include "host/sockaddr.h"
 #include "query/front/consul/consul.h"
 #include "query/codec/limits.h"
 #include <microhttpd.h>

@@ -2,7 +2,7 @@
 #include "daemon/net/listen.h"
 #include "base/addr.h"
 #include "daemon/net/held.h"
-#include "daemon/net/sockaddr.h"
+#include "host/sockaddr.h"
 #include <errno.h>
 #include <netinet/in.h>
 #include <string.h>

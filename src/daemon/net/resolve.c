@@ -2,8 +2,8 @@
 #include "daemon/net/resolve.h"
 #include "base/addr.h"
 #include "base/rng.h"
-#include "daemon/runtime/clock.h"
-#include "daemon/net/sockaddr.h"
+#include "host/clock.h"
+#include "host/sockaddr.h"
 #include <ares.h>
 #include <ev.h>
 #include <netdb.h>

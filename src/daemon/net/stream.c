@@ -4,9 +4,9 @@
 #include "base/list.h"
 #include "daemon/net/accept.h"
 #include "daemon/net/chaos.h"
-#include "daemon/runtime/clock.h"
-#include "daemon/net/sockaddr.h"
+#include "host/clock.h"
 #include "host/netwatch.h"
+#include "host/sockaddr.h"
 #include "host/tcp.h"
 #include <errno.h>
 #include <netinet/in.h>

@@ -2,9 +2,9 @@
 #include "daemon/net/udp.h"
 #include "base/addr.h"
 #include "daemon/net/chaos.h"
-#include "daemon/runtime/clock.h"
-#include "daemon/net/sockaddr.h"
+#include "host/clock.h"
 #include "host/icmp.h"
+#include "host/sockaddr.h"
 #include <errno.h>
 #include <ev.h>
 #include <stdlib.h>

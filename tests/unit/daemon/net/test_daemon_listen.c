@@ -2,7 +2,7 @@
 #define _GNU_SOURCE /* unshare */
 #include "daemon/net/listen.h"
 #include "base/addr.h"
-#include "daemon/net/sockaddr.h"
+#include "host/sockaddr.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

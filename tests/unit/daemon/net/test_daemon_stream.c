@@ -2,7 +2,7 @@
 /* A stand-in for the node, which writes what the socket takes, and a peer on the loopback. */
 #include "daemon/net/stream.h"
 #include "host/netwatch.h"
-#include "daemon/net/sockaddr.h"
+#include "host/sockaddr.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* The daemon's timers do not depend on the date. */
-#include "daemon/runtime/clock.h"
 #include "daemon/daemon.h"
+#include "host/clock.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
