@@ -16,6 +16,7 @@ import sys
 from pathlib import Path
 
 from clients import dig
+from incidents import entries
 from lab import BOUND_S, BUILD, KITH, KITHD, becomes_true, check, run, scene, skip, wait_for
 
 LIST = "\ufeff[failover.Shop]\r\ntry = web SAME-ZONE  \r\n    web\r\ntry = pay\r\n"
@@ -78,6 +79,15 @@ def refused(answer, code, text):
     check(f"refused: {text}", error.get("code") == code and text in error["message"], answer)
 
 
+def recorded(host, name, owner, reason):
+    """Checks the start of the history's latest reason for one member's record."""
+    def latest():
+        return entries(host, name, kind="service", node=owner.name)[-1]["reason"]
+
+    took = becomes_true(lambda: latest().startswith(reason), BOUND_S)
+    check(f"history: {reason}", took is not None, latest())
+
+
 def fail(host, name, instance):
     body = {"instance": instance, "outcome": "fail"}
     reports = [get(host, f"/kith/v1/report/{name}", "POST", body)["reported"] for _ in range(5)]
@@ -120,6 +130,10 @@ def breakers(lab):
     check("a second of three is held", fail(h1, "web", "h3")[-1] == "held")
     expect(h1, "web.service", [h2, h3], "the reporting host omits the first")
     expect(h2, "web.service", [h2, h3, h4], "other hosts do not")
+    recorded(h1, "web", h4, "out of the answers: breaker open")
+    recorded(h1, "web", h3, "in the answers: breaker held")
+    h4.kith("register", "web:80", "--meta", "version=2")
+    recorded(h1, "web", h4, "out of the answers: breaker open; passing")
     check("pick omits it", len(h1.kith("pick", "k", "--of", "web", "-n", "3")["picked"]) == 2)
     check("services shows it", "ejected\tweb\th4" in h1.run(KITH, "--socket", h1.socket, "services", "-ap"))
     check("status shows it", "breaker_open" in [p["code"] for p in h1.kith("status")["problems"]])
@@ -132,6 +146,10 @@ def breakers(lab):
     for host in (h3, h4):
         h1.kith("report", "web", host.address() + ":80", "reset")
     expect(h1, "web.service", [h2, h3, h4], "a reset restores the answers")
+    recorded(h1, "web", h4, "in the answers: breaker closed")
+    replies = [h1.kith("report", "web", "h2", "ok", "--idempotency-key", "once") for _ in range(2)]
+    check("a keyed report counts once", replies[1].get("replayed") and h1.stats("breaker.reports") == 11)
+    check("the history omits reports", not entries(h1, event="report"))
     log = h1.log_tail(100)
     check("the log has each change", log.count("breaker.opened") == log.count("breaker.closed") == 2, log)
 
@@ -187,9 +205,11 @@ def external(lab):
     expect(h2, "pay.service", [provider], "the others outvote it")
     changes = get(h2, "/kith/v1/changes?from=1&kinds=service")["changes"]
     check("for watchers too", (changes[-1]["node"], changes[-1]["health"]) == ("h2", "passing"), changes)
+    recorded(h2, "pay", h2, "in the answers: healthy for 2 of 3 checkers; this one: critical")
     lab.net.split(h3, provider)
     wait_for(lambda: votes(h1) == (1, 3), BOUND_S, "a second one does")
     expect(h1, "pay.service", [], "the majority takes it out of the answers")
+    recorded(h2, "pay", h3, "out of the answers: healthy for 1 of 3 checkers")
     lab.net.heal()
     wait_for(lambda: votes(h2) == (3, 3), BOUND_S, "the routes return")
     h1.kill()
@@ -202,6 +222,10 @@ def external(lab):
     wait_for(is_noticed, BOUND_S, "the listed checker crashes")
     check("every answer meanwhile had the instance once", not any(gaps))
     expect(h2, "pay.service", [provider], "it outlives that checker")
+    recorded(h2, "pay", h1, "in the answers: healthy for 2 of 2 checkers; this one: member failed")
+    Path(h3.conf).write_text(LIST, encoding="utf-8")
+    h3.kith("reload")
+    recorded(h2, "pay", h3, "in the answers: healthy for 1 of 1 checkers; this one: withdrawn")
     check("h4 never ran the check", lab.net.count(h4, provider)["tcp"] == 0)
 
 

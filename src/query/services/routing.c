@@ -169,6 +169,25 @@ const struct kith_offer *kith_routing_listed(struct kith_directory *d, const str
 	return NULL;
 }
 
+const struct kith_offer *kith_routing_external(struct kith_directory *d, struct kith_bytes name,
+					       struct kith_bytes id)
+{
+	const struct kith_name_group *g = kith_name_group_find(d->sets.service_names, name);
+	struct kith_offer_range range;
+
+	if (g == NULL || !g->is_routed || kith_directory_update(d) != 0)
+		return NULL;
+	range = kith_directory_offers(d, name);
+	for (uint32_t i = 0; i < range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&range, i);
+
+		if (o->route.checkers > 0 && !o->route.is_duplicate &&
+		    compare_bytes(o->service.id, id) == 0)
+			return o;
+	}
+	return NULL;
+}
+
 static bool is_same_route(const struct kith_decision *a, const struct kith_decision *b)
 {
 	return a->checkers == b->checkers && a->healthy == b->healthy && a->breaker == b->breaker &&

@@ -40,6 +40,9 @@ bool kith_offer_is_usable(const struct kith_offer *o);
  * offer that stands for its instance. Returns NULL for any other record, and without memory. */
 const struct kith_offer *kith_routing_listed(struct kith_directory *d,
 					     const struct kith_service *s);
+/* Likewise by name and id, for an external instance with a live checker. */
+const struct kith_offer *kith_routing_external(struct kith_directory *d, struct kith_bytes name,
+					       struct kith_bytes id);
 /* Makes the next update decide again about a service, after one of its breakers changed. */
 void kith_directory_reroute(struct kith_directory *d, struct kith_bytes name);
 

@@ -41,27 +41,52 @@ static bool is_absent(enum kith_status status)
 	return status == KITH_STATUS_FAILED || status == KITH_STATUS_LEFT;
 }
 
-static void explain_service(const struct kith_rpc *s, const struct kith_service *v,
-			    char out[TEXT_BYTES])
+static void explain_record(const struct kith_rpc *s, const struct kith_service *v,
+			   struct kith_text *t)
 {
 	struct kith_member owner;
+
+	if (v->quarantined) {
+		kith_text_str(t, "member quarantined");
+	} else if (is_absent(v->status) && kith_node_member(s->host.node, &v->owner, &owner) == 0) {
+		kith_text_str(t,
+			      v->status == KITH_STATUS_LEFT ? "member left: " : "member failed: ");
+		kith_text_str(t, kith_native_diagnosis(s->host.node, &owner));
+	} else {
+		kith_text_str(t, v->maintenance ? "drained" : kith_service_health_name(v->health));
+		if (v->note.len > 0) {
+			kith_text_str(t, ": ");
+			kith_text_mem(t, (const char *)v->note.p, v->note.len);
+		}
+	}
+}
+
+/* `v` is one member's record, or NULL once withdrawn. `listed` overrules it, unless it is NULL. */
+static void explain_service(const struct kith_rpc *s, const struct kith_service *v,
+			    const struct kith_offer *listed, char out[TEXT_BYTES])
+{
+	const bool is_usable = listed != NULL ? kith_offer_is_usable(listed)
+					      : v != NULL && kith_service_is_usable(v);
 	struct kith_text t;
 
 	kith_text_init(&t, out, TEXT_BYTES);
-	kith_text_str(&t, kith_service_is_usable(v) ? "in the answers: " : "out of the answers: ");
-	if (v->quarantined) {
-		kith_text_str(&t, "member quarantined");
-	} else if (is_absent(v->status) && kith_node_member(s->host.node, &v->owner, &owner) == 0) {
-		kith_text_str(&t,
-			      v->status == KITH_STATUS_LEFT ? "member left: " : "member failed: ");
-		kith_text_str(&t, kith_native_diagnosis(s->host.node, &owner));
-	} else {
-		kith_text_str(&t, v->maintenance ? "drained" : kith_service_health_name(v->health));
-		if (v->note.len > 0) {
-			kith_text_str(&t, ": ");
-			kith_text_mem(&t, (const char *)v->note.p, v->note.len);
-		}
+	kith_text_str(&t, is_usable ? "in the answers: " : "out of the answers: ");
+	if (listed != NULL && listed->route.breaker != KITH_BREAKER_CLOSED) {
+		kith_text_str(&t, "breaker ");
+		kith_text_str(&t, kith_breaker_word(listed->route.breaker));
+		kith_text_str(&t, "; ");
 	}
+	if (listed != NULL && listed->route.checkers > 0) {
+		kith_text_str(&t, "healthy for ");
+		kith_text_u64(&t, listed->route.healthy);
+		kith_text_str(&t, " of ");
+		kith_text_u64(&t, listed->route.checkers);
+		kith_text_str(&t, " checkers; this one: ");
+	}
+	if (v != NULL)
+		explain_record(s, v, &t);
+	else
+		kith_text_str(&t, "withdrawn");
 }
 
 static void record_service(struct kith_rpc *s, const struct kith_event *e)
@@ -72,17 +97,26 @@ static void record_service(struct kith_rpc *s, const struct kith_event *e)
 		[KITH_SERVICE_REMOVED] = "removed",
 	};
 	const struct kith_bytes id = {(const uint8_t *)e->service_id, strlen(e->service_id)};
-	char reason[TEXT_BYTES] = "out of the answers: withdrawn";
+	char reason[TEXT_BYTES];
 	struct kith_service v;
 
-	if (e->change != KITH_SERVICE_REMOVED) {
+	if (e->change == KITH_SERVICE_REMOVED) {
+		const struct kith_bytes name = {(const uint8_t *)e->service, strlen(e->service)};
+
+		/* An external instance stays while it has other checkers. */
+		explain_service(s, NULL, kith_routing_external(s->host.directory, name, id),
+				reason);
+	} else {
+		const bool is_stored = kith_node_service(s->host.node, &e->mid, id, &v) == 0;
+		const struct kith_offer *listed =
+			is_stored ? kith_routing_listed(s->host.directory, &v) : NULL;
+
 		/* The catalogue may already hold a later state than the event. */
-		if (kith_node_service(s->host.node, &e->mid, id, &v) != 0 ||
-		    v.health != e->health || v.maintenance != e->maintenance)
+		if (!is_stored || v.health != e->health || v.maintenance != e->maintenance)
 			v = (struct kith_service){.status = KITH_STATUS_ALIVE,
 						  .health = e->health,
 						  .maintenance = e->maintenance};
-		explain_service(s, &v, reason);
+		explain_service(s, &v, listed, reason);
 	}
 	kith_history_add(s, (struct kith_history_entry){.kind = "service",
 							.event = events[e->change],
@@ -111,7 +145,7 @@ void kith_history_tick(struct kith_rpc *s)
 			continue;
 		snprintf(name, sizeof(name), "%.*s", (int)v.name.len, (const char *)v.name.p);
 		snprintf(id, sizeof(id), "%.*s", (int)v.id.len, (const char *)v.id.p);
-		explain_service(s, &v, reason);
+		explain_service(s, &v, kith_routing_listed(s->host.directory, &v), reason);
 		kith_history_add(s, (struct kith_history_entry){.kind = "service",
 								.event = "changed",
 								.node = v.node,
