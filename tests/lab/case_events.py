@@ -76,6 +76,21 @@ def events(a, b):
     notes_become("a filter selects the receivers", a, ["for-a", *"345"])
 
 
+def keys_and_history(a, b):
+    once = ("event", "-j", "-fb", "--idempotency-key", "once", "note")
+    first, again = (json.loads(a.kith(*once, "hunter2").stdout) for _ in range(2))
+    same("a repeated key returns the first event", again, {**first, "replayed": True})
+    check("and refuses another payload", "key_reused" in a.kith(*once, "other").stdout)
+    a.kith("event", "-fb", "note", "end")
+    notes_become("the event is handled once", b, ["hunter2", "end"])
+    for agent, changes in (a, []), (b, ["tags"]):
+        history = json.loads(agent.kith("history", "-j").stdout)["history"]
+        same("the history omits events, queries and responses",
+             [entry["event"] for entry in history if entry["kind"] == "change"], changes)
+    check("no payload is stored with it or the key", all(
+        b"hunter2" not in (a.directory / name).read_bytes() for name in ("history", "retries")))
+
+
 def debug_lines(a):
     monitor = a.client()
     monitor.call("monitor", LogLevel="debug")
@@ -114,7 +129,7 @@ def newcomer(a, b, twin):
     twin.kill("handle")
     twin.start_handlers("--replay", "--state", "fresh")
     until(lambda: "new" in twin.read("notes"))
-    same("unless it asks", twin.read("notes").split()[-6:], [*"45678", "new"])
+    same("unless it asks", twin.read("notes").split()[-8:], [*"45", "hunter2", "end", *"678", "new"])
     names = {line.split()[0] for line in query(a, "-fb", "env")[1]}
     check("namesakes answer apart", len(names) == 2 and all(re.fullmatch(r"b/\w{8}", n) for n in names))
 
@@ -136,6 +151,8 @@ def mistakes(a):
             (2, "--filter is empty", "event", "x", "-f", ""),
             (1, "nothing was sent", "query", "x", "-fnobody"),
             (2, "one hour", "query", "x", "-t2h"),
+            (2, "takes no idempotency key", "query", "x", "--idempotency-key", "k"),
+            (2, "cannot protect", "handle", "cat", "--idempotency-key", "k"),
             (2, "'usr' is not an event type", "handle", "usr=cat"),
             (2, "not a sender", "handle", "cat", "--from", "id=12"),
             (78, "no such file", "handle", "--file", a.directory / "none"),
@@ -148,6 +165,7 @@ with Cluster(Kith) as cluster:
     pair = cluster.add("ab", HANDLERS)
     queries(*pair)
     events(*pair)
+    keys_and_history(*pair)
     debug_lines(pair[0])
     restarts(*pair)
     newcomer(*pair, *cluster.add("b", HANDLERS[:2]))

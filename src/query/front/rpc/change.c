@@ -6,6 +6,7 @@
 #include "query/front/rpc/audit.h"
 #include "query/front/rpc/conn.h"
 #include "query/front/rpc/native.h"
+#include "query/front/rpc/queries.h"
 #include "query/front/rpc/reply.h"
 
 #include <stdio.h>
@@ -64,20 +65,28 @@ static void replay(struct kith_request *r, struct kith_bytes reply)
 	kith_reply_end(r);
 }
 
+static struct kith_retry_step refuse_key(struct kith_request *r, const char *message,
+					 const char *hint)
+{
+	kith_retry_end(&r->s->retries, &r->c->retry);
+	return (struct kith_retry_step){.action = KITH_RETRY_REFUSE,
+					.error = KITH_CALL_USAGE,
+					.message = message,
+					.hint = hint};
+}
+
 static struct kith_retry_step apply_key(struct kith_request *r)
 {
 	bool is_session = false;
 
 	if (r->c->retry.stage == KITH_RETRY_NO_KEY)
 		return (struct kith_retry_step){.action = KITH_RETRY_RUN};
-	if (kith_value_bool(kith_value_get(r->args, "session"), &is_session) && is_session) {
-		kith_retry_end(&r->s->retries, &r->c->retry);
-		return (struct kith_retry_step){
-			.action = KITH_RETRY_REFUSE,
-			.error = KITH_CALL_USAGE,
-			.message = "a session registration takes no idempotency key",
-			.hint = "it ends with its connection, so it is safe to repeat"};
-	}
+	if (kith_value_bool(kith_value_get(r->args, "session"), &is_session) && is_session)
+		return refuse_key(r, "a session registration takes no idempotency key",
+				  "it ends with its connection, so it is safe to repeat");
+	if (r->call->run == kith_queries_start)
+		return refuse_key(r, "a query takes no idempotency key: its answers are not stored",
+				  "omit the key, or send an event instead");
 	/* A retry may wait longer than the first attempt. */
 	return kith_retry_begin(
 		&r->s->retries, &r->c->retry,
