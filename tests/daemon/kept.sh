@@ -8,7 +8,8 @@
 
 crowd=${top_builddir:?}/tests/support/crowd
 services() { ask "$1" services --plain | wc -l; }
-members() { ask "$1" members --plain | wc -l; }
+# A host lists itself only once its epoch is on disk.
+others() { ask "$1" members --plain | grep -cvw "$1"; }
 offers() { ask "$1" services --plain | grep -q "$2"; }
 
 cluster web-1 web-2 web-3
@@ -27,7 +28,7 @@ check "its first answer after a crash of both has it" offers web-1 orders
 has_dns=yes
 "$kithd" -VV | grep -q '^no DNS' && has_dns=
 start web-3 ${has_dns:+-o dns.listen=127.0.0.1:0}
-check "a thousand members are there in the first answer" test "$(members web-3)" = 1001
+check "a thousand members are there in the first answer" test "$(others web-3)" = 1000
 check "with three thousand services" test "$(services web-3)" = 3000
 until_true logged web-3 ' node\.started '
 if [ -z "$has_dns" ]; then
