@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 #
 # Builds the first release from git, then upgrades a cluster of it host by host and goes back
-# (tests/lab/long_upgrade.py).
+# (tests/lab/long_upgrade.py). Then tries the newer features beside members of that release.
 
 : "${top_srcdir:?}" "${top_builddir:?}" "${jobs:?}"
 release=d834cd7
@@ -14,4 +14,12 @@ fi
 mkdir -p "$old" && git -C "$top_srcdir" archive $release | tar -x -C "$old" &&
 	(cd "$old" && autoreconf -fi && ./configure -q CFLAGS=-O0 && make -s -j"$jobs" kith kithd) &&
 	make -C "$top_builddir" tests/lab/switch || exit 99
-OLD_KITH=$old/kith OLD_KITHD=$old/kithd exec python3 -B "$top_srcdir/tests/lab/long_upgrade.py"
+
+export OLD_KITH="$old/kith" OLD_KITHD="$old/kithd" KITHD_OLD="$old/kithd"
+lab=$top_srcdir/tests/lab
+status=0
+python3 -B "$lab/long_upgrade.py" || status=1
+python3 -B "$lab/case_failover.py" || status=1
+python3 -B "$lab/long_incidents.py" old_member rehearsal || status=1
+python3 -B "$lab/long_mixed_events.py" || status=1
+exit $status

@@ -133,6 +133,8 @@ class Serf(Agent):
 
 
 class Kith(Agent):
+    program = KITHD
+
     def setup(self, seed, handlers):
         authority = ("--authority", seed.directory / "t.authority")
         places = ("--state", self.directory, "--config", self.directory)
@@ -149,7 +151,7 @@ class Kith(Agent):
         self.start_handlers()
 
     def start_daemon(self, *options):
-        self.spawn("daemon", os.path.abspath(KITHD), "-c", "kith.conf", "--state", self.directory,
+        self.spawn("daemon", os.path.abspath(self.program), "-c", "kith.conf", "--state", self.directory,
                    "--socket", self.directory / "sock", "--log", "text", *options)
 
     def start_handlers(self, *options):
