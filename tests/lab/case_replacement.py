@@ -87,6 +87,9 @@ def rolling_replacement(lab):
         dns.publish(hosts)
         lab.start(hosts)
         lab.wait_all(BOUND_S, "eight hosts that started before their network form one cluster")
+        wait_for(lambda: all(advertised(viewer, host) == {host.seed()}
+                             for viewer in hosts for host in hosts),
+                 BOUND_S, "each has switched to its cluster address")
         application = Application(hosts)
         application.start()
         for step, new in enumerate(spares):
