@@ -47,6 +47,8 @@ libkith_core_la_SOURCES = \
 	%D%/ingest/entry.h \
 	%D%/ingest/expel.c \
 	%D%/ingest/expel.h \
+	%D%/ingest/fetch.c \
+	%D%/ingest/fetch.h \
 	%D%/ingest/renew.c \
 	%D%/ingest/renew.h \
 	%D%/ingest/store.c \
@@ -153,6 +155,8 @@ libkith_core_la_SOURCES = \
 	%D%/transport/packet.h \
 	%D%/transport/stream.c \
 	%D%/transport/stream.h \
+	%D%/transport/tree.c \
+	%D%/transport/tree.h \
 	%D%/trust/fact.c \
 	%D%/trust/fact.h \
 	%D%/trust/pool.c \

@@ -45,7 +45,7 @@ const struct sim_flag sim_experiment_flags[] = {
 	{"silent", NULL, "crash: power the hosts off, so that probes time out"},
 	{"loss", "P,...", "change (0%,30%), insiders (30%), join (10%,20%,30%): packet loss"},
 	{"met", NULL, "churn, crash, flipflop, insiders, lossy, storm: start with a formed cluster"},
-	{"insiders", "N,...", "insiders: number of malicious members (2)"},
+	{"insiders", "N,...", "change (0), insiders (2): number of malicious members"},
 	{"way", "WORD", "insiders: run only this attack"},
 	{"faulty", "N", "flipflop, lossy: number of faulty hosts (1 %)"},
 	{"cut", "T,...", "heal: duration of the partition (60s)"},

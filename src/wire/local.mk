@@ -17,6 +17,8 @@ libkith_wire_la_SOURCES = \
 	%D%/msg.h \
 	%D%/record.c \
 	%D%/record.h \
+	%D%/record_id.c \
+	%D%/record_id.h \
 	%D%/service.c \
 	%D%/service.h \
 	%D%/vouching.c \

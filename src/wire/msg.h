@@ -47,7 +47,9 @@
 	X(BACK, back, 26, "nR", "a ping to be answered straight, whichever way it came") \
 	X(SERVICES, services, 27, "MefB", "services of a member's epoch: key[8] || seq u32 || leaf[8] ..., sorted") \
 	X(SEEN, seen, 28, "B", "the IP address that this stream comes from: 4 or 16 bytes") \
-	X(QUARANTINED, quarantined, 29, "", "the sender of the ack has quarantined the receiver")
+	X(QUARANTINED, quarantined, 29, "", "the sender of the ack has quarantined the receiver") \
+	X(HAVE, have, 30, "dB", "ids of new records; with a depth above 0, forward them down the tree") \
+	X(FETCH, fetch, 31, "B", "send the records with these ids")
 /* Kind 11 stays unassigned: the test vectors use it as an unknown kind. */
 enum kith_msg_kind {
 #define X(upper, lower, number, fields, help) KITH_MSG_##upper = number,

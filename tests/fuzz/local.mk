@@ -35,6 +35,10 @@ fuzz_programs += %D%/fuzz_record
 tests_fuzz_fuzz_record_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_record.in
 
+fuzz_programs += %D%/fuzz_record_id
+tests_fuzz_fuzz_record_id_LDADD = $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_record_id.in
+
 fuzz_programs += %D%/fuzz_stream
 tests_fuzz_fuzz_stream_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_stream.in

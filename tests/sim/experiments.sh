@@ -126,6 +126,7 @@ run change --hosts 16 --json
 check "change" exits 0
 check "all know each of twenty, in time" holds \
 	'all(r["changes"] == 20 and r["missed"] == 0 and r["each_median_s"] <= r["all_median_s"] < 2 for r in rows)'
+check "without loss, a change costs a host less than 1,000 bytes" holds '200 < rows[0]["cost_B_per_host"] < 1000'
 
 # ---- hosts that are neither up nor down
 

@@ -42,14 +42,17 @@ static void load_on_a_lost_seed_is_flat(void **state)
 	for (uint32_t hosts = 9; hosts <= 36; hosts *= 4) {
 		struct cluster *c = story_joined(hosts, 2700);
 		const uint32_t to_join = dials(c, cluster_addr(c, 0));
+		kith_us gone;
 
 		cluster_run(c, 20 * S);
 		assert_int_equal(dials(c, cluster_addr(c, 0)), to_join); /* it is a live member */
+		assert_int_equal(cluster_events(c, 1, KITH_EVENT_SEED, CLUSTER_ANY, 0), 1);
 		retire_seed(c);
+		gone = cluster_now(c);
 		cluster_run(c, 60 * S);
 		assert_in_range(dials(c, cluster_addr(c, 0)) - to_join, 40, 100);
-		/* One success and one failure at most: repeated results are not reported. */
-		assert_in_range(cluster_events(c, 1, KITH_EVENT_SEED, CLUSTER_ANY, 0), 1, 2);
+		/* One failure at most: repeated results are not reported. */
+		assert_in_range(cluster_events(c, 1, KITH_EVENT_SEED, CLUSTER_ANY, gone), 0, 1);
 		cluster_start(c, 0);
 		cluster_wait_all_see_all(c, 30 * S);
 		cluster_free(&c);

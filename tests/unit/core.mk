@@ -59,6 +59,7 @@ unit_tests += \
 	%D%/core/sync/test_core_stock \
 	%D%/core/sync/test_core_sync \
 	%D%/core/transport/test_core_gossip \
+	%D%/core/transport/test_core_tree \
 	%D%/core/transport/test_core_packet \
 	%D%/core/transport/test_core_stream \
 	%D%/core/trust/test_core_authority \
@@ -104,6 +105,7 @@ tests_unit_core_services_test_core_parts_LDADD = $(core_ldadd)
 tests_unit_core_sync_test_core_stock_LDADD = $(core_ldadd)
 tests_unit_core_sync_test_core_sync_LDADD = $(core_ldadd)
 tests_unit_core_transport_test_core_gossip_LDADD = $(core_ldadd)
+tests_unit_core_transport_test_core_tree_LDADD = $(core_ldadd)
 tests_unit_core_transport_test_core_packet_LDADD = $(core_ldadd)
 tests_unit_core_transport_test_core_stream_LDADD = $(core_ldadd)
 tests_unit_core_trust_test_core_authority_LDADD = $(core_ldadd)

@@ -376,6 +376,8 @@ static void succeed(struct kith_node *n, struct kith_round *r, bool first_ping_l
 
 	note_verdict(n, p, false);
 	note_first_ping(n, r, first_ping_lost);
+	if (r->kind == KITH_ROUND_PERIOD)
+		kith_gossip_note_probe(n, first_ping_lost);
 	ps->answered = n->now;
 	kith_health_adjust(n, -1);
 	round_end(n, r);

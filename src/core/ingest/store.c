@@ -8,6 +8,7 @@
 #include "core/ingest/entry.h"
 #include "core/ingest/renew.h"
 #include "core/local/own.h"
+#include "core/members/evidence.h"
 #include "core/members/ledger.h"
 #include "core/members/peer.h"
 #include "core/members/tomb.h"
@@ -19,6 +20,7 @@
 #include "core/trust/self.h"
 #include "core/trust/trust.h"
 #include "seal/certificate.h"
+#include "wire/record_id.h"
 #include <string.h>
 
 /* --- member records ------------------------------------------------------------------------- */
@@ -87,8 +89,12 @@ static void spread(struct kith_node *n, struct kith_peer *p, const struct kith_e
 		   const struct former *was)
 {
 	const enum kith_lane lane = lane_of(n, p, e, was);
+	struct kith_rumor *rumor;
 
 	kith_gossip_put(n, &p->rumor, &p->record->fact, lane);
+	rumor = kith_rumor_at(n->gossip, p->rumor);
+	rumor->is_join = was->is_new;
+	rumor->is_fragile = !kith_peer_is_up(p) || !kith_may_charge(n, p, KITH_CHARGE_RECORD);
 	if (lane < KITH_LANE_NOISE)
 		kith_gossip_relay(n, e->deliverer);
 }
@@ -161,8 +167,9 @@ static enum kith_store_result judge_member(struct kith_node *n, struct kith_entr
 
 	if (r == KITH_EAUTH)
 		return kith_entry_convict(n, e);
-	if (e->owner != NULL && e->way == KITH_STORE_BY_DATAGRAM && r != KITH_ENOMEM)
-		(void)kith_charge(n, e->owner, KITH_CHARGE_RECORD);
+	if (e->owner != NULL && e->way == KITH_STORE_BY_DATAGRAM && r != KITH_ENOMEM &&
+	    !kith_charge(n, e->owner, KITH_CHARGE_RECORD))
+		(void)kith_charge(n, e->owner, KITH_CHARGE_LEAVE);
 	if (r == KITH_EMALFORMED)
 		KITH_DROP(n, record_malformed);
 	if (r != 0)
@@ -200,6 +207,22 @@ static bool exceeds_ticket(const struct kith_node *n, const struct kith_entry *e
 	return !kith_peer_is_present(e->owner) && !has_witness && !kith_peers_issuer_has_room(n, c);
 }
 
+/* A member that stops cannot repeat its last record, so that record has a reserve beyond the usual
+ * quota. The unverified state byte decides nothing else. */
+static int member_quota(const struct kith_node *n, const struct kith_entry *e)
+{
+	enum { STATE_AT = 34 }; /* wire/record.h */
+	const struct kith_bytes body = kith_record_body(e->record.p, &e->head);
+	const bool stops = body.len > STATE_AT && (body.p[STATE_AT] == KITH_MEMBER_LEFT ||
+						   body.p[STATE_AT] == KITH_MEMBER_RESTARTING);
+
+	if (e->owner == NULL)
+		return KITH_NO_QUOTA;
+	return stops && !kith_may_charge(n, e->owner, KITH_CHARGE_RECORD) && kith_peer_is_up(e->owner)
+		       ? KITH_CHARGE_LEAVE
+		       : KITH_CHARGE_RECORD;
+}
+
 static enum kith_store_result member_record(struct kith_node *n, struct kith_entry *e)
 {
 	struct kith_cert_fact *cert;
@@ -229,7 +252,7 @@ static enum kith_store_result member_record(struct kith_node *n, struct kith_ent
 		KITH_DROP(n, record_old);
 		return KITH_STORE_OLD;
 	}
-	if (kith_entry_is_over_rate(n, e, p != NULL ? KITH_CHARGE_RECORD : KITH_NO_QUOTA))
+	if (kith_entry_is_over_rate(n, e, member_quota(n, e)))
 		return KITH_STORE_BAD;
 	r = judge_certificate(n, e, &cert);
 	if (r != 0) {
@@ -268,6 +291,44 @@ static void commit_number(struct kith_ledger *l, const struct kith_record_head *
 	kith_window_commit(&l->numbered, h->seq);
 }
 
+/* Returns whether the suspicions of other members, of this kind or a stronger one, already suffice
+ * to declare the target failed. */
+static bool adds_no_evidence(const struct kith_node *n, const struct kith_peer *by,
+			     const struct kith_peer *target, uint8_t kind)
+{
+	const struct kith_case *c = kith_peer_case(target);
+	uint8_t evidence, need, others = 0;
+
+	for (int i = 0; c != NULL && i < c->held_count; i++)
+		others += !c->held[i].is_cleared && c->held[i].kind >= kind &&
+			  memcmp(&c->held[i].by, &by->record->mid, sizeof(c->held[i].by)) != 0;
+	kith_evidence_weigh(n, target, &evidence, &need);
+	return others >= need;
+}
+
+bool kith_store_lacks_suspicion(const struct kith_node *n, const struct kith_peer *by,
+				const struct kith_peer *target, const struct kith_record_id *id)
+{
+	const struct kith_record_head head = {.epoch = id->epoch, .seq = id->seq};
+	const struct kith_suspicion s = {.kind = id->suspicion_kind};
+
+	if (by->is_self || !is_numbered_new(by, &head) ||
+	    !kith_may_charge(n, by, KITH_CHARGE_SUSPICION))
+		return false;
+	if (id->target_seq != target->record->seq)
+		return id->target_seq > target->record->seq;
+	return n->rules->wants(n, by, target, &s) && !adds_no_evidence(n, by, target, s.kind);
+}
+
+static void stop_relaying(struct kith_node *n, const struct kith_peer *by,
+			  const struct kith_peer *target)
+{
+	struct kith_held *h = kith_evidence_held_by(kith_peer_case(target), &by->record->mid);
+
+	if (h != NULL)
+		kith_rumor_drop(n, &h->rumor, h->record);
+}
+
 /* The verified suspicion is taken. Without memory for its number it has not come. */
 static enum kith_store_result take_suspicion(struct kith_node *n, struct kith_entry *e,
 					     struct kith_peer *target,
@@ -283,7 +344,10 @@ static enum kith_store_result take_suspicion(struct kith_node *n, struct kith_en
 		(void)kith_charge(n, e->owner, KITH_CHARGE_SUSPICION);
 	if (!n->rules->received(n, e->owner, target, s, record, e->head.expires))
 		return KITH_STORE_OLD;
-	if (e->way == KITH_STORE_BY_DATAGRAM && kith_dispute_lane(n, target, s->kind) < KITH_LANE_NOISE)
+	if (KITH_USES(n, EAGER_GOSSIP) && adds_no_evidence(n, e->owner, target, s->kind))
+		stop_relaying(n, e->owner, target);
+	else if (e->way == KITH_STORE_BY_DATAGRAM &&
+		 kith_dispute_lane(n, target, s->kind) < KITH_LANE_NOISE)
 		kith_gossip_relay(n, e->deliverer);
 	return KITH_STORE_NEWS;
 }

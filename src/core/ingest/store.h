@@ -13,6 +13,7 @@ struct kith_member_fact;
 struct kith_node;
 struct kith_peer;
 struct kith_record_head;
+struct kith_record_id;
 
 enum kith_store_result {
 	KITH_STORE_NEWS, /* taken */
@@ -33,6 +34,9 @@ enum kith_store_result kith_store_record(struct kith_node *n, struct kith_peer *
 /* Whether this member record takes the place of the one that is known. */
 bool kith_store_is_news(const struct kith_member_fact *known, const struct kith_record_head *h,
 			struct kith_bytes record);
+/* Returns whether an announced suspicion is worth fetching. */
+bool kith_store_lacks_suspicion(const struct kith_node *n, const struct kith_peer *by,
+				const struct kith_peer *target, const struct kith_record_id *id);
 /* A word of an authority that the host was given; its kind is KITH_RECORD_VOUCH or KITH_RECORD_REVOKE.
  * Errors: see kith_node_revoke(). */
 KITH_MUST_USE int kith_store_given(struct kith_node *n, struct kith_bytes record, uint8_t kind,

@@ -205,17 +205,24 @@ static void note_due(struct kith_node *n, const struct kith_peer *p)
 		ps->expiry_due_s = p->certificate->c.not_after;
 }
 
+static bool is_push_only(const struct kith_peer *p)
+{
+	return kith_peer_is_up(p) && (p->record->body.flags & KITH_MEMBER_FETCHES) == 0;
+}
+
 /* These two enclose every change of a peer's status, record or certificate. */
 static void count_in(struct kith_node *n, struct kith_peer *p)
 {
 	kith_zone_enter(n, p);
 	n->peers->stopped += kith_peer_is_stopped(p);
+	n->peers->push_only += is_push_only(p);
 }
 
 static void count_out(struct kith_node *n, struct kith_peer *p)
 {
 	kith_zone_leave(n, p);
 	n->peers->stopped -= kith_peer_is_stopped(p);
+	n->peers->push_only -= is_push_only(p);
 }
 
 /* Puts the peer into the ring and counts it; nothing here can fail. */

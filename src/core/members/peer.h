@@ -72,6 +72,7 @@ struct kith_peers {
 	struct kith_map by_sid;
 	uint32_t by_status[KITH_STATUS_COUNT];
 	uint32_t stopped; /* of the failed: they announced their stop (core/members/isolation.h) */
+	uint32_t push_only; /* members that are up and lack KITH_MEMBER_FETCHES */
 	uint64_t leaf_sum;
 	struct kith_leaves leaves;
 	struct kith_root root; /* made last */

@@ -3,6 +3,7 @@
 
 #include "base/cur.h"
 #include "core/detector/obituary.h"
+#include "core/ingest/fetch.h"
 #include "core/ingest/store.h"
 #include "core/node/node.h"
 #include <stddef.h>
@@ -205,6 +206,16 @@ static void on_want(struct kith_node *n, const struct context *c, const struct k
 	kith_packet_send(n, &pk);
 }
 
+static void on_have(struct kith_node *n, const struct context *c, const struct kith_msg *m)
+{
+	kith_fetch_on_have(n, c->from, m);
+}
+
+static void on_fetch(struct kith_node *n, const struct context *c, const struct kith_msg *m)
+{
+	kith_fetch_on_request(n, c->from, m);
+}
+
 static void on_put(struct kith_node *n, const struct context *c, const struct kith_msg *m)
 {
 	struct kith_msg got = {.kind = KITH_MSG_GOT, .k = m->k};
@@ -272,6 +283,8 @@ static const struct {
 	{KITH_MSG_INTRO, on_intro}, {KITH_MSG_WANT, on_want},       {KITH_MSG_PUT, on_put},
 	{KITH_MSG_GOT, on_got},     {KITH_MSG_NAMES, on_names},   {KITH_MSG_BACK, on_ping},
 	{KITH_MSG_QUARANTINED, on_quarantined},
+	{KITH_MSG_HAVE, on_have},
+	{KITH_MSG_FETCH, on_fetch},
 };
 
 /* Messages that are answered whatever they say: a datagram full of them would be answered by

@@ -130,6 +130,9 @@ enum {
 	KITH_OBSERVERS = 4,
 	/* Peers per gossip tick, and per relay on receipt. */
 	KITH_GOSSIP_FANOUT = 3,
+	/* Records that wait for the tree, and its datagrams a second. Any more are only announced. */
+	KITH_TREE_PENDING = 64,
+	KITH_TREE_RATE = 200,
 	/* Zones told apart, more than clusters have: members of others are small ones'. Of how many a
 	 * zone looks after itself: fewer would lack observers. */
 	KITH_ZONES_MAX = 64,

@@ -21,6 +21,7 @@ struct kith_node;
 	X(REPROBE, kith_period_on_reprobe) \
 	X(BACK, kith_suspect_on_back) \
 	X(GOSSIP, kith_gossip_on_tick) \
+	X(NEWS, kith_gossip_on_news) \
 	X(RELAY, kith_relay_on_timer) \
 	X(PING, kith_ping_on_timer) \
 	X(STREAM, kith_stream_on_timer) \

@@ -6,8 +6,10 @@
 #include "core/members/zone.h"
 #include "core/runtime/state.h"
 #include "core/transport/packet.h"
+#include "core/transport/tree.h"
 #include "core/trust/fact.h"
 #include "core/trust/rumor.h"
+#include "core/trust/self.h"
 #include <string.h>
 
 /* floor(e^(k/4)). The first k with e^(k/4) >= n + 1 is ceil(4 ln(n + 1)), and no floating point decides. */
@@ -21,7 +23,20 @@ enum { SENDS_COUNT = sizeof(members_by_sends) / sizeof(members_by_sends[0]) };
 
 _Static_assert((int)SENDS_COUNT <= (int)KITH_SENDS_MAX, "a list for every number of sends");
 _Static_assert((int)KITH_SENDS_MAX == 64, "and a bit");
-enum { OWNER_AT = 4 }; /* in each record (wire/record.h) */
+enum { KIND_AT = 1, OWNER_AT = 4 }; /* in each record (wire/record.h) */
+enum {
+	ANNOUNCEMENTS = 6,    /* of an id by each member: two ticks */
+	FIRST_TICK_PARTS = 4, /* the first of them comes within a quarter of the interval */
+	LOSSY_RETRIES = 4,    /* of the last 16 answered probes; half as many of the recent ones */
+	RECENT_PROBES = 0xf   /* mask of the last 4 */
+};
+
+/* A packet that is being filled. */
+struct filling {
+	struct kith_packet *pk;
+	bool floods;
+	struct kith_id_list ids;
+};
 
 uint8_t kith_gossip_sends(uint32_t count, bool is_lazy)
 {
@@ -49,7 +64,8 @@ bool kith_gossip_init(struct kith_node *n)
 	if (kith_slab_take(&g->rumors, &at) == NULL)
 		return false;
 	kith_slab_give(&g->rumors, at);
-	return kith_timer_init(n, &g->tick, KITH_TIMER_GOSSIP, NULL);
+	return kith_timer_init(n, &g->tick, KITH_TIMER_GOSSIP, NULL) &&
+	       kith_timer_init(n, &g->news, KITH_TIMER_NEWS, NULL);
 }
 
 void kith_gossip_fini(struct kith_node *n)
@@ -57,6 +73,7 @@ void kith_gossip_fini(struct kith_node *n)
 	KITH_ASSERT(n->gossip->count == 0);
 	kith_slab_fini(&n->gossip->rumors);
 	kith_timer_fini(n, &n->gossip->tick);
+	kith_timer_fini(n, &n->gossip->news);
 }
 
 static void start_tick(struct kith_node *n, kith_us wait)
@@ -65,13 +82,65 @@ static void start_tick(struct kith_node *n, kith_us wait)
 		kith_timer_set(n, &n->gossip->tick, kith_us_add(n->now, wait));
 }
 
+static bool uses_tree(const struct kith_node *n)
+{
+	return KITH_USES(n, EAGER_GOSSIP) && n->peers->push_only == 0;
+}
+
+static int count_bits(unsigned bits)
+{
+	int count = 0;
+
+	for (; bits != 0; bits &= bits - 1)
+		count++;
+	return count;
+}
+
+/* A fetch needs three datagrams in a row to arrive, and a flooded record needs one. */
+static bool floods(const struct kith_node *n)
+{
+	const unsigned retried = n->gossip->retried;
+
+	return !uses_tree(n) || count_bits(retried) >= LOSSY_RETRIES ||
+	       count_bits(retried & RECENT_PROBES) >= LOSSY_RETRIES / 2;
+}
+
+void kith_gossip_note_probe(struct kith_node *n, bool was_retried)
+{
+	n->gossip->retried = (uint16_t)(n->gossip->retried << 1 | was_retried);
+}
+
+static bool is_owner(const struct kith_peer *p, const struct kith_fact *record)
+{
+	return memcmp(record->raw.p + OWNER_AT, p->record->mid.b, sizeof(struct kith_mid)) == 0;
+}
+
+static bool has_id(const struct kith_fact *record)
+{
+	return kith_record_id_len(record->raw.p[KIND_AT]) > 0;
+}
+
+void kith_gossip_route(struct kith_node *n, uint32_t number, const struct kith_fact *record,
+		       uint8_t depth)
+{
+	if (!uses_tree(n) || kith_rumor_of(n, number, record) == NULL)
+		return;
+	kith_tree_add(n, number, depth);
+	if (n->peers->count > 1) /* else the first tick after the join sends it */
+		kith_timer_set_earlier(n, &n->gossip->news, n->now);
+}
+
 void kith_gossip_put(struct kith_node *n, uint32_t *r, struct kith_fact *record,
 		     enum kith_lane lane)
 {
+	const kith_us phase_us = n->timing.gossip_tick / (floods(n) ? 1 : FIRST_TICK_PARTS);
+
 	kith_rumor_add(n, r, record, lane);
+	if (has_id(record) && n->own->peer != NULL && is_owner(n->own->peer, record))
+		kith_gossip_route(n, *r, record, KITH_TREE_ROOT);
 	/* At a random phase, as if it had never stood still: all who wake by the same news would tick
 	 * together, and whom the first wave missed would wait for a whole tick. */
-	start_tick(n, 1 + kith_rng_below(&n->rng, (uint32_t)n->timing.gossip_tick));
+	start_tick(n, 1 + kith_rng_below(&n->rng, (uint32_t)phase_us));
 }
 
 void kith_gossip_known(struct kith_node *n)
@@ -84,41 +153,70 @@ void kith_gossip_known(struct kith_node *n)
 
 /* --- telling --------------------------------------------------------------------------------- */
 
-static uint8_t sends_in(const struct kith_node *n, int lane)
+static uint8_t sends_in(const struct kith_node *n, int lane, bool is_thorough)
 {
-	const uint8_t sends = kith_gossip_sends(n->peers->count, lane >= KITH_LANE_NOISE);
+	uint8_t sends = kith_gossip_sends(n->peers->count, lane >= KITH_LANE_NOISE);
 
-	return lane == KITH_LANE_NOISE ? sends + KITH_NOISE_SENDS : sends;
+	if (lane == KITH_LANE_NOISE)
+		sends += KITH_NOISE_SENDS;
+	return is_thorough || sends < ANNOUNCEMENTS ? sends : ANNOUNCEMENTS;
+}
+
+static bool is_flooded(const struct filling *f, const struct kith_rumor *r)
+{
+	return f->floods || !has_id(r->record);
+}
+
+/* Returns whether a few announcements may not do: loss may have just begun, or the tree failed a
+ * suspicion, as it does in a partition. No view digest reveals a missed suspicion. */
+static bool is_at_risk(const struct kith_node *n, const struct kith_rumor *r)
+{
+	return r->is_fragile || (n->gossip->retried & RECENT_PROBES) != 0 ||
+	       (r->record->raw.p[KIND_AT] == KITH_RECORD_SUSPICION &&
+		(!r->is_routed || r->depth == KITH_TREE_ROOT));
+}
+
+/* The local member record always goes whole: its owner may be stopping, or unable to receive. */
+static bool is_sent_whole(const struct kith_node *n, const struct filling *f,
+			  const struct kith_rumor *r)
+{
+	return is_flooded(f, r) || r->record == &n->own->peer->record->fact;
 }
 
 /* Copies the rumor into the packet and moves it on, or out of the queue when told often enough. */
-static bool tell(struct kith_node *n, struct kith_packet *pk, uint32_t number)
+static bool tell(struct kith_node *n, struct filling *f, uint32_t number)
 {
 	struct kith_rumor *r = kith_rumor_at(n->gossip, number);
+	struct kith_record_id id;
+	bool is_added;
 
-	if (!kith_packet_add_record(pk, r->record->raw))
+	if (is_sent_whole(n, f, r))
+		is_added = kith_packet_add_record(f->pk, r->record->raw);
+	else
+		is_added = kith_record_id_of(r->record->raw, &id) &&
+			   kith_id_list_add(&f->ids, f->pk, &id);
+	if (!is_added)
 		return false;
 	KITH_COUNT(n, gossip_sent);
 	r->stamp = n->gossip->packet_stamp;
-	if (r->sent + 1 >= sends_in(n, r->lane))
+	if (r->sent + 1 >= sends_in(n, r->lane, is_flooded(f, r) || is_at_risk(n, r)))
 		kith_rumor_remove(n, number);
 	else
 		kith_rumor_sent(n, number);
 	return true;
 }
 
-static bool fits(const struct kith_node *n, const struct kith_packet *pk,
-		 const struct kith_rumor *r)
+static bool fits(const struct kith_node *n, const struct filling *f, const struct kith_rumor *r)
 {
 	/* Array, kind and a two-byte length come before the bytes. Its owner knows it. */
-	return r->stamp != n->gossip->packet_stamp &&
-	       r->record->raw.len + 5u <= pk->room - pk->len &&
-	       memcmp(r->record->raw.p + OWNER_AT, pk->to->record->mid.b,
-		      sizeof(struct kith_mid)) != 0;
+	const size_t len = is_sent_whole(n, f, r) ? r->record->raw.len + 5u : KITH_RECORD_ID_MAX;
+
+	return r->stamp != n->gossip->packet_stamp && len <= kith_packet_left(f->pk, &f->ids) &&
+	       !is_owner(f->pk->to, r->record);
 }
 
 /* The fewest-told rumor of the lane that fits; 0 if none of the first few does. */
-static uint32_t choose(const struct kith_node *n, const struct kith_packet *pk, int lane)
+static uint32_t choose(const struct kith_node *n, const struct filling *f, int lane)
 {
 	uint64_t busy = n->gossip->busy[lane];
 	uint32_t number;
@@ -127,7 +225,7 @@ static uint32_t choose(const struct kith_node *n, const struct kith_packet *pk, 
 	for (; busy != 0; busy &= busy - 1) {
 		number = n->gossip->queue[lane][__builtin_ctzll(busy)].first;
 		for (; number != 0; number = kith_rumor_at(n->gossip, number)->next) {
-			if (fits(n, pk, kith_rumor_at(n->gossip, number)))
+			if (fits(n, f, kith_rumor_at(n->gossip, number)))
 				return number;
 			if (++misses >= 32)
 				return 0;
@@ -138,6 +236,13 @@ static uint32_t choose(const struct kith_node *n, const struct kith_packet *pk, 
 
 void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk)
 {
+	struct filling f;
+
+	if (n->gossip->count == 0)
+		return;
+	f.pk = pk;
+	f.floods = floods(n) || (pk->to->record->body.flags & KITH_MEMBER_FETCHES) == 0;
+	f.ids.len = 0;
 	n->gossip->packet_stamp++;
 	for (;;) {
 		uint32_t r = 0;
@@ -145,12 +250,13 @@ void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk)
 
 		if (++n->gossip->picks % 5 == 0) /* the lower lanes' turn */
 			for (lane = KITH_LANE_COUNT - 1; lane > 0 && r == 0; lane--)
-				r = choose(n, pk, lane);
+				r = choose(n, &f, lane);
 		for (lane = 0; lane < KITH_LANE_COUNT && r == 0; lane++)
-			r = choose(n, pk, lane);
-		if (r == 0 || !tell(n, pk, r))
-			return;
+			r = choose(n, &f, lane);
+		if (r == 0 || !tell(n, &f, r))
+			break;
 	}
+	kith_packet_add_ids(pk, KITH_MSG_HAVE, &f.ids);
 }
 
 /* Probes and acks take some of it along all the same. */
@@ -158,6 +264,34 @@ static bool is_left_to_syncs(const struct kith_node *n)
 {
 	return n->gossip->count > KITH_GOSSIP_CROWD && n->gossip->busy[KITH_LANE_URGENT] == 0 &&
 	       n->now < n->gossip->bulk_until;
+}
+
+static bool is_announcing_briefly(const struct kith_node *n)
+{
+	uint64_t sends = 0;
+
+	for (int lane = 0; lane < KITH_LANE_LAZY; lane++)
+		sends |= n->gossip->busy[lane];
+	return sends != 0 && sends >> ANNOUNCEMENTS == 0 && !floods(n) && kith_own_is_started(n);
+}
+
+/* A few random announcements can all miss a member. So two near targets of each tick are replaced
+ * by the local node's observers, in turn: each member then has four neighbours that announce to it. */
+static void prefer_observers(struct kith_node *n, struct kith_peer **to, uint32_t count)
+{
+	struct kith_peer *observers[KITH_OBSERVERS];
+	const uint32_t found = kith_ring_observers(n, n->own->peer, observers);
+
+	for (uint32_t i = 0; i + 1 < count && i < found; i++) {
+		struct kith_peer *next = observers[n->gossip->observer_turn++ % found];
+
+		if (!kith_zone_is_near(n, to[i]) || !kith_zone_is_near(n, next))
+			continue;
+		for (uint32_t k = 0; k < count; k++)
+			if (to[k] == next)
+				to[k] = to[i];
+		to[i] = next;
+	}
 }
 
 /* Whether there was anything to tell anybody. */
@@ -169,6 +303,8 @@ static bool tell_peers(struct kith_node *n, const struct kith_peer *except)
 	bool told = false;
 	uint32_t i;
 
+	if (is_announcing_briefly(n))
+		prefer_observers(n, to, count);
 	for (i = 0; i < count; i++) {
 		struct kith_packet pk;
 
@@ -180,7 +316,7 @@ static bool tell_peers(struct kith_node *n, const struct kith_peer *except)
 	return told;
 }
 
-void kith_gossip_relay(struct kith_node *n, const struct kith_peer *except)
+static void relay_now(struct kith_node *n, const struct kith_peer *except)
 {
 	int i;
 
@@ -192,9 +328,50 @@ void kith_gossip_relay(struct kith_node *n, const struct kith_peer *except)
 	(void)tell_peers(n, except);
 }
 
+/* Returns whether the newest urgent record came from its owner, which has started a tree for it. */
+static bool is_first_hand(const struct kith_gossip *g, const struct kith_peer *from)
+{
+	const uint32_t newest = g->queue[KITH_LANE_URGENT][0].last;
+
+	return from != NULL && newest != 0 && is_owner(from, kith_rumor_at(g, newest)->record);
+}
+
+void kith_gossip_relay(struct kith_node *n, const struct kith_peer *except)
+{
+	if (floods(n)) {
+		relay_now(n, except);
+	} else if (n->peers->count > 1 && !is_first_hand(n->gossip, except)) {
+		/* The rest of the datagram may still route the record. */
+		n->gossip->has_news = true;
+		kith_timer_set_earlier(n, &n->gossip->news, n->now);
+	}
+}
+
+/* Returns whether the newest record of a lane arrived outside the tree, so others may lack it too. */
+static bool has_unrouted(const struct kith_gossip *g)
+{
+	for (int lane = 0; lane < KITH_LANE_NOISE; lane++) {
+		const uint32_t newest = g->queue[lane][0].last;
+
+		if (newest != 0 && !kith_rumor_at(g, newest)->is_routed)
+			return true;
+	}
+	return false;
+}
+
+void kith_gossip_on_news(struct kith_node *n, void *owner)
+{
+	(void)owner;
+	kith_tree_flush(n);
+	if (n->gossip->has_news && has_unrouted(n->gossip))
+		relay_now(n, NULL);
+	n->gossip->has_news = false;
+}
+
 void kith_gossip_on_tick(struct kith_node *n, void *owner)
 {
 	(void)owner;
+	kith_tree_flush(n);
 	/* What is left may be news to nobody here (a peer's record among two): the next record, or
 	 * the next probe of somebody else, takes it along. */
 	if (is_left_to_syncs(n) || tell_peers(n, NULL))

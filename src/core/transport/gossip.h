@@ -8,6 +8,10 @@
  * noise: told k times by each it misses some e^-k of all, who learn of a record from the roots of others.
  * The number is not taken back then; it is told from another rumor's by the record.
  *
+ * Normally core/transport/tree.h delivers a record, and this queue only announces its id a few
+ * times (core/ingest/fetch.h). It floods whole records, as often as above, under packet loss and
+ * while a member of an older release is up. Authority records are always flooded.
+ *
  * Gossip is for what is fresh. What a synchronisation brought others have known for a while, and
  * many of it at once are more than datagrams carry: a few of them are told lazily, the rest is left
  * to synchronisations; while these bring much, a crowded queue sends no datagrams of its own unless
@@ -29,6 +33,11 @@ void kith_gossip_fini(struct kith_node *n);
  * memory the most-told rumor makes room, as at the bound. */
 void kith_gossip_put(struct kith_node *n, uint32_t *r, struct kith_fact *record,
 		     enum kith_lane lane);
+/* Forwards a record down the tree from this depth, if it is still queued under that number. */
+void kith_gossip_route(struct kith_node *n, uint32_t number, const struct kith_fact *record,
+		       uint8_t depth);
+/* Records whether an answered probe needed more than its first ping, as an estimate of loss. */
+void kith_gossip_note_probe(struct kith_node *n, bool was_retried);
 /* Others know what we know: the news of joins, changes and services goes on lazily. */
 void kith_gossip_known(struct kith_node *n);
 /* Fills the rest of a packet with rumors. */

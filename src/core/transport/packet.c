@@ -12,6 +12,8 @@
 #include <stddef.h>
 #include <string.h>
 
+enum { ID_LIST_HEAD = 6 }; /* array, kind, depth and length */
+
 bool kith_packet_begin_as(struct kith_node *n, struct kith_packet *pk, struct kith_peer *to,
 			  enum kith_packet_form form)
 {
@@ -54,6 +56,29 @@ bool kith_packet_add_record(struct kith_packet *pk, struct kith_bytes record)
 	struct kith_msg m = {.kind = KITH_MSG_RECORD, .blob = record};
 
 	return kith_packet_add(pk, &m);
+}
+
+size_t kith_packet_left(const struct kith_packet *pk, const struct kith_id_list *ids)
+{
+	return pk->room - pk->len - (ids->len > 0 ? ID_LIST_HEAD + ids->len : 0);
+}
+
+bool kith_id_list_add(struct kith_id_list *ids, const struct kith_packet *pk,
+		      const struct kith_record_id *id)
+{
+	if (pk->len + ID_LIST_HEAD + ids->len + kith_record_id_len(id->kind) > pk->room)
+		return false;
+	ids->len += kith_record_id_write(id, ids->bytes + ids->len);
+	return true;
+}
+
+void kith_packet_add_ids(struct kith_packet *pk, enum kith_msg_kind kind,
+			 const struct kith_id_list *ids)
+{
+	const struct kith_msg m = {.kind = kind, .blob = {ids->bytes, ids->len}};
+
+	if (ids->len > 0)
+		(void)kith_packet_add(pk, &m);
 }
 
 size_t kith_packet_seal(struct kith_node *n, struct kith_packet *pk, uint8_t *out)

@@ -12,6 +12,7 @@
 #include "core/runtime/limits.h"
 #include "seal/datagram.h"
 #include "wire/msg.h"
+#include "wire/record_id.h"
 
 struct kith_node;
 struct kith_peer;
@@ -21,6 +22,12 @@ struct kith_packet {
 	bool is_intro, wants_intro;
 	size_t room, len;
 	uint8_t plain[KITH_DATA_PLAIN_MAX];
+};
+
+/* Record ids that will end a packet, as one message. */
+struct kith_id_list {
+	size_t len;
+	uint8_t bytes[KITH_DATA_PLAIN_MAX];
 };
 
 /* False: the peer cannot be sent to (no own record yet, no keys); nothing is to be done then. */
@@ -37,6 +44,14 @@ KITH_MUST_USE bool kith_packet_begin_as(struct kith_node *n, struct kith_packet 
 /* False: it does not fit; nothing was added. */
 bool kith_packet_add(struct kith_packet *pk, const struct kith_msg *m);
 bool kith_packet_add_record(struct kith_packet *pk, struct kith_bytes record);
+/* Returns the bytes that remain in the packet once it holds the list. */
+size_t kith_packet_left(const struct kith_packet *pk, const struct kith_id_list *ids);
+/* Returns false, and adds nothing, if the list would no longer fit into the packet. */
+bool kith_id_list_add(struct kith_id_list *ids, const struct kith_packet *pk,
+		      const struct kith_record_id *id);
+/* Adds the list as a `have` or a `fetch`, unless it is empty. */
+void kith_packet_add_ids(struct kith_packet *pk, enum kith_msg_kind kind,
+			 const struct kith_id_list *ids);
 /* Seals and queues it to the address that last answered, or to listed address `addr_index` (modulo
  * their number). An empty packet that is not an INTRO is not sent. */
 void kith_packet_send(struct kith_node *n, struct kith_packet *pk);

@@ -11,6 +11,7 @@
 
 #include "base/slab.h"
 #include "core/runtime/bucket.h"
+#include "core/runtime/limits.h"
 #include "core/runtime/timer.h"
 #include "core/trust/fact.h"
 
@@ -31,6 +32,11 @@ struct kith_rumor {
 	struct kith_fact *record; /* owned reference */
 	uint32_t stamp;		  /* last packet that carried it */
 	uint8_t lane, sent;
+	uint8_t depth;	     /* of the local node in its tree (core/transport/tree.h) */
+	bool is_routed : 1;  /* it has a depth */
+	bool is_pending : 1; /* and waits to be forwarded */
+	bool is_join : 1;    /* a new member's record: others need the certificate too */
+	bool is_fragile : 1; /* a leave, or a record that rate limits may have dropped elsewhere */
 };
 
 struct kith_rumor_list {
@@ -47,6 +53,12 @@ struct kith_gossip {
 	struct kith_timer tick;
 	struct kith_bucket relayed; /* datagrams of news relayed on receipt */
 	kith_us bulk_until;	    /* synchronisations carry most news until then */
+	struct kith_timer news;	    /* fires when the current input is handled */
+	bool has_news;		    /* a record was to be relayed on receipt */
+	uint8_t observer_turn;	    /* counts announcements to observers */
+	uint16_t retried;	    /* bit i: the i-th last answered probe needed a retry */
+	struct kith_bucket routed;  /* datagrams sent down the tree */
+	uint32_t pending[KITH_TREE_PENDING], pending_count; /* rumor numbers */
 };
 
 static inline struct kith_rumor *kith_rumor_at(const struct kith_gossip *g, uint32_t number)

@@ -2,13 +2,14 @@
 /*
  * Heal: a cluster falls in two, some hosts of each part start again meanwhile, and the network comes
  * back. Measured from there: when all held each other for alive again, when the records of all were the
- * same, and what all of them sent until then.
+ * same, and what all of them sent until 5 s later.
  */
 #include "sim/world/claims.h"
 #include "sim/experiments/experiment.h"
 #include "sim/world/faults.h"
 
 #define WITHIN (120 * KITH_SECOND)
+#define AFTERMATH (5 * KITH_SECOND) /* gossip goes on after all agree */
 
 static const struct sim_table tables[] = SIM_ONE_TABLE("sizes",
 	{"hosts", "", 0},
@@ -84,6 +85,7 @@ static bool run_once(struct sim_trial *t, const struct fall *f, uint32_t run, st
 			sim_samples_add_us(&s->same, cluster_now(c) - began);
 		else
 			s->missed++;
+		cluster_run(c, AFTERMATH);
 		sim_traffic_note(c, before, f->hosts, &s->datagrams, &s->sent);
 	}
 	cluster_free(&c);
