@@ -129,6 +129,8 @@ static bool run_once(struct sim_trial *t, uint32_t hosts, uint32_t crashed, uint
 	assert(w.fates != NULL);
 	has_joined = sim_join_all(t, c, run);
 	if (has_joined) {
+		/* At a random point of the probe schedule. */
+		cluster_run(c, (kith_us)world_below(&c->world, 2 * KITH_SECOND));
 		w.began = cluster_now(c);
 		before = sim_traffic_of(c);
 		crash_some(c, &w, sim_args_get(t->args, "silent") != NULL);

@@ -319,6 +319,13 @@ static void run_resume(scn *s, value *v)
 	});
 }
 
+static void run_proxy(scn *s, value *v)
+{
+	const enum net_proxy proxy = strcmp(v[1].word, "holds") == 0 ? NET_PROXY_HOLDS : NET_PROXY_CLOSES;
+
+	EACH(s, &v[0], c->net.hosts[h].proxy = proxy);
+}
+
 static void run_move(scn *s, value *v)
 {
 	EACH(s, &v[0], cluster_move(c, h));
@@ -481,6 +488,8 @@ const struct scenario_verb scenario_verbs[] = {
 
 	{"pause", "HOSTS", NULL, run_pause, {POS(SCN_HOSTS)}},
 	{"resume", "HOSTS", NULL, run_resume, {POS(SCN_HOSTS)}},
+	{"proxy", "HOSTS closes|holds", NULL, run_proxy,
+	 {POS(SCN_HOSTS), {NULL, SCN_WORD, false, "closes|holds"}}},
 	{"move", "HOSTS", NULL, run_move, {POS(SCN_HOSTS)}},
 	{"clog", "HOSTS TIME", NULL, run_clog, {POS(SCN_HOSTS), POS(SCN_TIME)}},
 	{"cut-off", "HOSTS", NULL, run_cut_off, {POS(SCN_HOSTS)}},

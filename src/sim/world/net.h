@@ -47,6 +47,9 @@ struct net_weather {
 
 enum net_cut { NET_CUT_UDP = 1, NET_CUT_TCP = 2, NET_CUT_ALL = 3 };
 
+/* A TCP proxy accepts for a dead process, and then closes the connection or holds it open. */
+enum net_proxy { NET_PROXY_NONE, NET_PROXY_CLOSES, NET_PROXY_HOLDS };
+
 enum net_input_kind { NET_DATAGRAM, NET_UNREACHABLE, NET_STREAM, NET_STREAM_DATA };
 
 /* What a process is told. `buf` is borrowed during the call. */
@@ -95,6 +98,7 @@ struct net_host {
 	bool offline;   /* nothing in, nothing out */
 	uint8_t group;  /* of a partition */
 	uint8_t zone;
+	enum net_proxy proxy;
 	kith_us clogged_until; /* what it sends or gets before arrives then */
 	kith_us egress_free;   /* when its last packet has left */
 	struct net_queued *first, *last; /* owned */

@@ -359,6 +359,11 @@ void nettcp_consumed(struct net *net, uint32_t host, uint64_t id, size_t len)
 	pump(net, e->connection, side_of(e->connection, peer));
 }
 
+static bool is_held_by_proxy(const struct net *net, uint32_t host)
+{
+	return !net->hosts[host].listening && net->hosts[host].proxy == NET_PROXY_HOLDS;
+}
+
 void nettcp_kill(struct net *net, uint32_t host)
 {
 	struct net_connection *c;
@@ -373,7 +378,7 @@ void nettcp_kill(struct net *net, uint32_t host)
 			if (e->host != host || !is_alive(e))
 				continue;
 			end_gone(net, e);
-			if (!up || !both_ways(net, c))
+			if (!up || !both_ways(net, c) || is_held_by_proxy(net, host))
 				continue;
 			end = world_chance(net->world, NET_EVERY / 2) ? FIN : RESET;
 			later(net, c, !s, end, arrival(net, e, 0), NULL, 0);
@@ -400,7 +405,7 @@ static void on_syn(struct net *net, struct net_connection *c)
 	if (found < 0 || !net_path_is_open(net, from, to, c->plane, NET_CUT_TCP))
 		return;
 	h = &net->hosts[to];
-	accepts = h->listening && h->addrs[c->plane].port == c->to.port;
+	accepts = (h->listening || h->proxy != NET_PROXY_NONE) && h->addrs[c->plane].port == c->to.port;
 	if (accepts && h->stopped && h->queued_accepts++ >= NETTCP_BACKLOG)
 		return;
 	c->end[1].host = to;
@@ -432,7 +437,8 @@ static void on_accept(struct net *net, struct net_connection *c)
 		return;
 	if (!h->listening) {
 		end_gone(net, e);
-		later(net, c, 0, RESET, arrival(net, e, 0), NULL, 0);
+		if (!is_held_by_proxy(net, e->host))
+			later(net, c, 0, RESET, arrival(net, e, 0), NULL, 0);
 		return;
 	}
 	e->state = END_UP;
@@ -450,7 +456,7 @@ static void on_data(struct net *net, struct net_connection *c, int side,
 	in.len = event->len;
 	if (e->state == END_UP)
 		net_deliver(net, e->host, &in);
-	else if (is_alive(&c->end[!side]) && both_ways(net, c))
+	else if (is_alive(&c->end[!side]) && both_ways(net, c) && !is_held_by_proxy(net, e->host))
 		later(net, c, !side, RESET, arrival(net, e, 0), NULL, 0);
 }
 
