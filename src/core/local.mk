@@ -25,10 +25,13 @@ libkith_core_la_SOURCES = \
 	%D%/broadcast/spread.h \
 	%D%/detector/accuse.c \
 	%D%/detector/accuse.h \
+	%D%/detector/confidence.c \
 	%D%/detector/dispute.c \
 	%D%/detector/dispute.h \
 	%D%/detector/helper.c \
 	%D%/detector/helper.h \
+	%D%/detector/idle.c \
+	%D%/detector/idle.h \
 	%D%/detector/obituary.c \
 	%D%/detector/obituary.h \
 	%D%/detector/period.c \
@@ -41,8 +44,12 @@ libkith_core_la_SOURCES = \
 	%D%/detector/relay.h \
 	%D%/detector/rules.c \
 	%D%/detector/rules.h \
+	%D%/detector/schedule.c \
+	%D%/detector/schedule.h \
 	%D%/detector/suspect.c \
 	%D%/detector/suspect.h \
+	%D%/detector/timeout.c \
+	%D%/detector/timeout.h \
 	%D%/ingest/entry.c \
 	%D%/ingest/entry.h \
 	%D%/ingest/expel.c \

@@ -36,6 +36,7 @@
 	X(HEADS, heads, 14, "B", "my last user events: mid[16] || epoch u32 || seq u32 ...") \
 	X(ENVELOPE, envelope, 15, "tqB", "an event with its age and the fetched seq; a query; an answer") \
 	X(HELLO, hello, 16, "puTRof", "start of a synchronisation") \
+	X(IDLE, idle, 17, "f", "keep this stream open and idle; or: it is about to close") \
 	X(LIST, list, 18, "LHB", "owners of the range lo..hi: mid[16] || leaf[8], sorted") \
 	X(NEED, need, 19, "B", "send everything of these owners: mid[16]...") \
 	X(OWNER, owner, 20, "C*", "everything of one owner; without certificate: is yours newer?") \
@@ -58,6 +59,8 @@ enum kith_msg_kind {
 };
 
 enum { KITH_MSG_ITEMS_MAX = 64, KITH_HELLO_JOIN = 1 << 0 };
+/* Flag of `idle`. */
+enum { KITH_IDLE_CLOSING = 1 << 0 };
 /* Flag of `services`: send me these, whatever number you have of them; else it is all that I have. */
 enum { KITH_SERVICES_WANTED = 1 << 0 };
 

@@ -68,6 +68,12 @@ enum kith_member_flag {
 	KITH_MEMBER_FETCHES = 1 << 3    /* understands `have` and `fetch` */
 };
 
+/* Flags of a member record that advertise parts of its detector. */
+enum {
+	KITH_MEMBER_IDLE = 1 << 4, /* it accepts idle connections */
+	KITH_MEMBER_GRACE = 1 << 5 /* it reports a stalled member only after the grace period */
+};
+
 /* Body: session pk[32] | proto min, max | state | back_by u16 | flags | version u8[3] | profile |
  * naddr, then per address kind u8 | len u8 | bytes | len16 + tags msgpack. Address kinds: 4 (ip[4],
  * port u16), 6 (ip[16], port u16), 7 (relay, a mid; reserved). A kind that is unknown here, or

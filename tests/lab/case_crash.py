@@ -41,22 +41,22 @@ def announced_restart(lab):
 
 
 def pause(lab):
-    """Of 3 s: S and the shortest round take 3.4 s before anybody may be held failed. One that took
-    longer on a busy machine proves nothing, and is made again."""
+    """Of 5 s: a dead host would be failed by then. A pause that outlasts the grace period on a busy
+    machine proves nothing, and is repeated."""
     host = lab.hosts[1]
     for _ in range(5):
         before, pauses = lab.failures(), host.stats("node.pauses")
         began = time.monotonic()
         host.pause()
-        time.sleep(3)
+        time.sleep(5)
         host.resume()
         lasted = time.monotonic() - began
         wait_for(lambda n=pauses: host.stats("node.pauses") > n, 60, "a paused host notices")
         lab.wait_all(60, "all see it alive")
-        if lasted < 3.3:
+        if lasted < 12:
             check("nobody called it failed", lab.failures() == before)
             return
-    check("the machine can sleep for 3 s", False)
+    check("the machine can sleep for 5 s", False)
 
 
 def stopped(lab):

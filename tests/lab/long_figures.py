@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 """How fast 32 daemons agree, and that they do not err. Prints figures; their bounds are far off.
 
-The targets, for a machine that has the time for it: a crash 3.5 s (median of ten), a cut host 7 s,
+The targets, for a machine that has the time for it: a crash 0.7 s (median of ten), a cut host 3.5 s,
 two healed halves 5 s, no false failure in five minutes of 20 % loss, a stolen host out
 5 s after kith revoke.
 """
@@ -74,6 +74,18 @@ def halves(lab):
     figures("two halves, healed: alive", healed)
 
 
+def pauses(lab):
+    before = lab.failures()
+    for _ in range(3):
+        for host in lab.hosts[::4]:
+            host.pause()
+        time.sleep(10)
+        for host in lab.hosts[::4]:
+            host.resume()
+        lab.wait_all(60, "all see all after a pause")
+    check("a quarter stops for 10 s, three times: no failure", lab.failures() == before)
+
+
 def loss(lab):
     before, failed = lab.failures(), sum(h.stats("node.rounds_failed") for h in lab.hosts)
     suspicions = sum(h.stats("node.suspicions_sent") for h in lab.hosts)
@@ -116,5 +128,5 @@ def kills(lab):
 
 
 run(scene(DELAYS, hosts=HOSTS, families="4"),
-    scene([crashes, cuts, halves, loss, stolen_host], hosts=HOSTS),
+    scene([crashes, cuts, halves, pauses, loss, stolen_host], hosts=HOSTS),
     scene([kills], hosts=5))

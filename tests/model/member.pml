@@ -22,6 +22,7 @@
 #define VERDICT 8    /* an answer does not end it */
 #define REFUTATION 9 /* who is suspected signs anew */
 #define ANEW 10      /* no life begins with the record of the one before */
+#define GRACE 11     /* an unreported probe of a stalled member decides nothing */
 byte without;
 #define rule(r) (without != r)
 
@@ -167,6 +168,15 @@ end:
 			looks[h] = looks[h] + 1;
 			accused[shown[h]] = true;
 			weigh(h)
+		:: else -> skip
+		fi;
+		h = 0 }
+	/* A probe in the grace period: it counts locally, and no suspicion is signed. */
+	:: atomic { !quiet ->
+		select(h : 0 .. HOSTS - 1);
+		if
+		:: is_up(h) && may_refute(shown[h]) && looks[h] == 0 -> looks[h] = 1
+		:: is_up(h) && looks[h] == 1 && !rule(GRACE) -> looks[h] = 2; weigh(h)
 		:: else -> skip
 		fi;
 		h = 0 }

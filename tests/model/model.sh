@@ -61,5 +61,6 @@ done <<-'RULES'
 	8 VERDICT status_goes_back
 	9 REFUTATION views_agree
 	10 ANEW one_record_one_content
+	11 GRACE views_agree
 RULES
 done_testing

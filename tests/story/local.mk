@@ -10,6 +10,7 @@ story_tests =
 story_tests += %D%/story_network
 story_tests += %D%/story_join
 story_tests += %D%/story_links
+story_tests += %D%/story_idle
 story_tests += %D%/story_keys
 story_tests += %D%/story_renew
 story_tests += %D%/story_restart

@@ -62,25 +62,25 @@ static void crash_figures(uint32_t n, uint64_t seed, uint32_t runs, kith_us medi
 static void of_2(void **state)
 {
 	(void)state;
-	crash_figures(2, 200, 99, 2 * S, 4 * S);
+	crash_figures(2, 200, 99, 700 * MS, S);
 }
 
 static void of_3(void **state)
 {
 	(void)state;
-	crash_figures(3, 220, 99, 2 * S, 4 * S);
+	crash_figures(3, 220, 99, 700 * MS, S);
 }
 
 static void of_8(void **state)
 {
 	(void)state;
-	crash_figures(8, 240, 9, 2200 * MS, 4 * S);
+	crash_figures(8, 240, 9, 700 * MS, S);
 }
 
 static void of_32(void **state)
 {
 	(void)state;
-	crash_figures(32, 260, 5, 2200 * MS, 4 * S);
+	crash_figures(32, 260, 5, 700 * MS, S);
 }
 
 /* ICMP only starts the relay stage earlier: no verdict comes from it. */

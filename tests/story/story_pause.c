@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Processes that are stopped and go on (3-membership.md: "Silence may be a pause", "Own pauses are
- * knowable", "pauses tolerated up to 4 s").
+ * knowable").
  */
 #include "story/story.h"
 
-static void four_seconds_are_tolerated(void **state)
+static void twelve_seconds_are_tolerated(void **state)
 {
 	uint64_t seed;
 
@@ -20,10 +20,33 @@ static void four_seconds_are_tolerated(void **state)
 
 			cluster_run(c, (kith_us)world_below(&c->world, 2 * S));
 			cluster_pause(c, who);
-			cluster_run(c, 4 * S);
+			cluster_run(c, 12 * S);
 			cluster_resume(c, who);
 			cluster_run(c, 5 * S);
 			cluster_wait_all_see_all(c, 1 * S);
+		}
+		assert_int_equal(CLUSTER_TOTAL(c, suspicions_sent), 0);
+		cluster_free(&c);
+	}
+}
+
+/* The kernel stands still too, and all packets are lost. Each member pauses once. */
+static void a_machine_may_pause_for_two_seconds(void **state)
+{
+	static const uint32_t sizes[] = {2, 3, 5, 16};
+
+	(void)state;
+	for (uint32_t k = 0; k < 4; k++) {
+		struct cluster *c = story_joined(sizes[k], 820 + k);
+
+		story_others_stay_alive(c, CLUSTER_ANY);
+		for (uint32_t i = 0; i < sizes[k]; i++) {
+			cluster_pause(c, i);
+			cluster_cut_off(c, i);
+			cluster_run(c, 2 * S);
+			cluster_reconnect(c, i);
+			cluster_resume(c, i);
+			cluster_run(c, 4 * S + (kith_us)world_below(&c->world, 2 * S));
 		}
 		cluster_free(&c);
 	}
@@ -100,8 +123,8 @@ static void a_minute_is_too_long_but_mends(void **state)
 	story_others_stay_alive(c, 2);
 	assert_true(cluster_member(c, 0, 2, &before));
 	cluster_pause(c, 2);
-	cluster_wait_status_everywhere(c, 2, KITH_STATUS_FAILED, 8 * S);
-	cluster_run(c, 52 * S);
+	cluster_wait_status_everywhere(c, 2, KITH_STATUS_FAILED, 15 * S);
+	cluster_run(c, 45 * S);
 	cluster_resume(c, 2);
 	cluster_wait_all_see_all(c, 5 * S);
 	assert_int_equal(cluster_events(c, 2, KITH_EVENT_FAILED, CLUSTER_ANY, start), 0);
@@ -154,7 +177,8 @@ static void all_sleep(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(four_seconds_are_tolerated),
+		cmocka_unit_test(twelve_seconds_are_tolerated),
+		cmocka_unit_test(a_machine_may_pause_for_two_seconds),
 		cmocka_unit_test(own_pause_blames_nobody),
 		cmocka_unit_test(half_a_second_is_the_boundary),
 		cmocka_unit_test(a_minute_is_too_long_but_mends),

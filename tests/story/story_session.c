@@ -57,17 +57,19 @@ static void machine_start(struct cluster *c, uint32_t i)
 	assert_int_equal(cluster_start_with(c, i, &config), 0);
 }
 
-static bool has_no_stream(struct cluster *c, void *arg)
+static bool has_only_idle_streams(struct cluster *c, void *arg)
 {
 	const struct machine *m = arg;
+	struct kith_stats stats;
 
-	return c->nodes[m->host].streams == NULL;
+	cluster_stats(c, m->host, &stats);
+	return stats.streams == 2;
 }
 
-/* Its connections do not outlive the way back, so that there are none is waited for. */
+/* Only the two idle connections, which carry no data, survive the return to a snapshot. */
 static void machine_save(struct cluster *c)
 {
-	cluster_wait(c, 60 * S, has_no_stream, &machine, "a moment without a connection");
+	cluster_wait(c, 60 * S, has_only_idle_streams, &machine, "only idle connections");
 	memcpy(machine.snapshot, machine.memory, machine.used);
 	machine.used_then = machine.used;
 	machine.last_stream = c->nodes[machine.host].last_stream;
@@ -77,7 +79,7 @@ static void machine_revert(struct cluster *c)
 {
 	static const uint8_t entropy[32] = {1};
 
-	cluster_wait(c, 60 * S, has_no_stream, &machine, "a moment without a connection");
+	cluster_wait(c, 60 * S, has_only_idle_streams, &machine, "only idle connections");
 	memcpy(machine.memory, machine.snapshot, machine.used_then);
 	machine.used = machine.used_then;
 	c->nodes[machine.host].last_stream = machine.last_stream;

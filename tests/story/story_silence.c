@@ -8,18 +8,11 @@
 #include <assert.h>
 #include <stdio.h>
 
-/* S = (1 + 2 x max(1, log10 n)) x period; rounded to the next millisecond. */
+/* Two periods if other members confirm the silence. A pair has none, and waits for S. */
 static kith_us suspicion_time(uint32_t n)
 {
-	switch (n) {
-	case 32:
-		return 4010 * MS;
-	case 16:
-		return 3408 * MS;
-	default:
-		assert(n <= 10);
-		return 3 * S;
-	}
+	assert(n <= 100);
+	return n == 2 ? 3 * S : 2 * S;
 }
 
 /* The boundary pair, at one observer: from its suspicion, not at S - 0.1 s, but at S + 0.5 s. */
@@ -141,20 +134,20 @@ static void of_2(void **state)
 static void of_3(void **state)
 {
 	(void)state;
-	silence_figures(3, 340, 9, 5500 * MS, 7 * S);
+	silence_figures(3, 340, 9, 3700 * MS, 4 * S);
 }
 
 static void of_8(void **state)
 {
 	(void)state;
-	silence_figures(8, 360, 9, 5500 * MS, 7 * S);
+	silence_figures(8, 360, 9, 3700 * MS, 4 * S);
 }
 
 static void of_32(void **state)
 {
 	(void)state;
-	/* The median of many runs is 5.5 s (41 of them: 5.51), that of fifteen up to 0.2 s off. */
-	silence_figures(32, 380, 15, 5700 * MS, 7 * S);
+	/* The median of many runs is 3.3 s, that of fifteen up to 0.3 s off. */
+	silence_figures(32, 380, 15, 3600 * MS, 4 * S);
 }
 
 /* A host that hears nobody for a while finds whom it probes silent, and has no word in it. */

@@ -26,7 +26,7 @@ static bool somebody_suspects(struct cluster *c, void *arg)
 	return false;
 }
 
-/* It is stopped until two have suspected it, and goes on: it answers with a newer record. */
+/* Its machine is paused until two have suspected it, and goes on: it answers with a newer record. */
 static void two_suspicions_are_refuted(void **state)
 {
 	uint64_t seed;
@@ -41,7 +41,9 @@ static void two_suspicions_are_refuted(void **state)
 		story_others_stay_alive(c, CLUSTER_ANY);
 		cluster_stats(c, who, &before);
 		cluster_pause(c, who);
+		cluster_cut_off(c, who);
 		cluster_wait(c, 5 * S, somebody_suspects, &who, "two suspicions of it");
+		cluster_reconnect(c, who);
 		cluster_resume(c, who);
 		cluster_wait_status_everywhere(c, who, KITH_STATUS_ALIVE, 1 * S);
 		cluster_run(c, 5 * S);

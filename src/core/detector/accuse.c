@@ -4,6 +4,7 @@
 #include "core/detector/dispute.h"
 #include "core/detector/probe.h"
 #include "core/detector/suspect.h"
+#include "core/detector/timeout.h"
 #include "core/local/own.h"
 #include "core/members/evidence.h"
 #include "core/members/peer.h"
@@ -80,8 +81,12 @@ static void sign(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t
 
 void kith_accuse(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t path)
 {
-	if (!c->own_quiet)
-		sign(n, c, kind, path);
+	if (c->own_quiet || kith_timeout_in_grace(n, c))
+		return;
+	/* This ends the grace period of others, even if the last connection was not accepted. */
+	if (c->stalled_at != KITH_NEVER && !c->own_refused)
+		path = (uint8_t)((path & ~KITH_PATH_TCP_TIMEOUT) | KITH_PATH_TCP_ACCEPTED);
+	sign(n, c, kind, path);
 }
 
 void kith_accuse_heard(struct kith_node *n, struct kith_case *c)

@@ -24,8 +24,8 @@ struct kith_case;
 /* Whether we say nothing of silence. */
 bool kith_accuse_is_mute(const struct kith_node *n);
 /* Signs our suspicion of c's target, once per incarnation, and again when silence turns out to be refusal;
- * not if our last round on it is our own affair (own_quiet). kind: enum kith_suspicion_kind;
- * path: KITH_PATH_... */
+ * not if our last round on it is our own affair (own_quiet), nor in a grace period.
+ * kind: enum kith_suspicion_kind; path: KITH_PATH_... */
 void kith_accuse(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t path);
 /* Signs one of silence, unless there is one of ours that stands, or the target is noisy and there are
  * enough to refute: it was just heard. */

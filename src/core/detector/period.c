@@ -3,9 +3,11 @@
 
 #include "base/mem.h"
 #include "core/detector/dispute.h"
+#include "core/detector/idle.h"
 #include "core/detector/obituary.h"
 #include "core/detector/probe.h"
 #include "core/detector/rules.h"
+#include "core/detector/schedule.h"
 #include "core/local/partner.h"
 #include "core/members/evidence.h"
 #include "core/members/ledger.h"
@@ -19,7 +21,8 @@
 
 bool kith_period_init(struct kith_node *n)
 {
-	return kith_timer_init(n, &n->period->timer, KITH_TIMER_PERIOD, NULL);
+	n->period->reported_at = n->period->swept_at = KITH_NEVER;
+	return kith_timer_init(n, &n->period->timer, KITH_TIMER_PERIOD, NULL) && kith_idle_init(n);
 }
 
 void kith_period_fini(struct kith_node *n)
@@ -27,6 +30,7 @@ void kith_period_fini(struct kith_node *n)
 	struct kith_period *t = n->period;
 
 	kith_timer_fini(n, &t->timer);
+	kith_idle_fini(n);
 	kith_mem_free(&n->alloc, t->near.slots);
 	kith_mem_free(&n->alloc, t->far.slots);
 	t->near.slots = t->far.slots = NULL;
@@ -37,6 +41,8 @@ void kith_period_start(struct kith_node *n)
 	/* A random phase: hosts started together do not probe together. */
 	const kith_us phase = kith_rng_below(&n->rng, (uint32_t)n->timing.period);
 
+	/* Nor do they probe other zones, or failed members, in the same period. */
+	n->period->turn = n->own->peer->record->mid.b[1];
 	kith_timer_set(n, &n->period->timer, kith_us_add(n->now, phase));
 }
 
@@ -44,6 +50,7 @@ void kith_period_stop(struct kith_node *n)
 {
 	kith_timer_stop(n, &n->period->timer);
 	kith_probe_abort_all(n);
+	kith_idle_stop(n);
 }
 
 /* Without memory it stays empty until the next time. */
@@ -130,7 +137,9 @@ static struct kith_peer *next_target(struct kith_node *n)
 		n->zones->far > 0 && turn % KITH_ZONE_PROBE_FAR == 1 ? KITH_FAR : KITH_NEAR;
 	struct kith_peer *p = NULL;
 
-	if (turn % 2 == 0 && KITH_USES(n, RING_PROBE))
+	if (kith_schedule_applies(n) && n->zones->far == 0)
+		p = kith_schedule_target(n, n->period->slot);
+	else if (turn % 2 == 0 && KITH_USES(n, RING_PROBE))
 		p = kith_ring_successor(n);
 	if (p == NULL || kith_probe_is_probed(n, p))
 		p = next_of_list(n, where);
@@ -147,12 +156,44 @@ void kith_period_on_timer(struct kith_node *n, void *owner)
 	(void)owner;
 	kith_ledgers_tidy(n, KITH_DISPUTE_MEMORY(n));
 	n->period->turn++;
+	n->period->slot++;
 	p = next_target(n);
 	if (p != NULL)
 		kith_probe_begin(n, p, n->rules->period_round);
 	if (n->period->turn % 2 == 1)
 		ping_a_dead(n);
-	kith_timer_set(n, &n->period->timer, kith_us_add(n->now, interval));
+	kith_idle_on_period(n);
+	kith_timer_set(n, &n->period->timer,
+		       kith_schedule_applies(n) ? kith_schedule_next(n, &n->period->slot)
+						: kith_us_add(n->now, interval));
+}
+
+static bool is_sweeping(const struct kith_node *n)
+{
+	return kith_us_elapsed(n->period->swept_at, n->now) < 3 * n->timing.period;
+}
+
+void kith_period_sweep(struct kith_node *n)
+{
+	struct kith_peer *p;
+
+	if (!is_sweeping(n) || !kith_probe_is_reliable(n))
+		return;
+	p = kith_ring_successor(n);
+	if (p != NULL && !kith_probe_is_probed(n, p))
+		kith_probe_begin(n, p, KITH_ROUND_PERIOD);
+}
+
+void kith_period_reported(struct kith_node *n)
+{
+	struct kith_period *t = n->period;
+	const bool is_second = kith_us_elapsed(t->reported_at, n->now) < n->timing.period;
+
+	t->reported_at = n->now;
+	if (!is_second || is_sweeping(n))
+		return;
+	t->swept_at = n->now;
+	kith_period_sweep(n);
 }
 
 void kith_period_on_reprobe(struct kith_node *n, void *owner)

@@ -27,7 +27,10 @@ struct kith_period {
 	struct kith_timer timer;
 	struct kith_period_list near, far;
 	uint32_t turn;            /* counts periods: whose turn it is */
+	uint32_t slot;            /* the same, by the wall clock (core/detector/schedule.h) */
 	struct kith_bucket zones; /* rounds that confirm what happened to a zone */
+	kith_us reported_at;      /* the last first suspicion of a member; KITH_NEVER */
+	kith_us swept_at;         /* the last sweep began; KITH_NEVER */
 };
 
 KITH_MUST_USE bool kith_period_init(struct kith_node *n);
@@ -37,5 +40,9 @@ void kith_period_start(struct kith_node *n);
 void kith_period_stop(struct kith_node *n);
 /* A far member's round failed: so may have those of others in its zone. */
 void kith_period_confirm(struct kith_node *n, const struct kith_peer *p);
+/* The first suspicion of an unreachable member arrived. Two in one period start a sweep. */
+void kith_period_reported(struct kith_node *n);
+/* During a sweep, probes the next unsuspected successor: its usual prober may be down too. */
+void kith_period_sweep(struct kith_node *n);
 
 #endif

@@ -7,6 +7,7 @@
 #include "core/detector/period.h"
 #include "core/detector/rules.h"
 #include "core/detector/suspect.h"
+#include "core/detector/timeout.h"
 #include "core/local/clocks.h"
 #include "core/local/health.h"
 #include "core/local/partner.h"
@@ -15,6 +16,7 @@
 #include "core/members/evidence.h"
 #include "core/members/ledger.h"
 #include "core/members/peer.h"
+#include "core/members/ring.h"
 #include "core/members/rtt.h"
 #include "core/members/trace.h"
 #include "core/members/zone.h"
@@ -79,18 +81,13 @@ void kith_probes_fini(struct kith_node *n)
 		kith_timer_fini(n, &n->probes->rounds[i].timer);
 }
 
-uint32_t kith_probe_count(uint32_t history)
+static void note_answer(struct kith_node *n, bool is_slow)
 {
-	uint32_t count = 0;
+	struct kith_probes *ps = n->probes;
 
-	for (; history != 0; history &= history - 1)
-		count++;
-	return count;
-}
-
-bool kith_probe_is_doubtful(const struct kith_node *n)
-{
-	return kith_probe_count(n->probes->verdicts & 0xffff) >= 8;
+	ps->slow_answers = ps->slow_answers << 1 | (is_slow ? 1 : 0);
+	if (ps->answer_count < 32)
+		ps->answer_count++;
 }
 
 /* --- a round's steps ------------------------------------------------------------------------ */
@@ -178,6 +175,11 @@ static bool is_unconfirmed(const struct kith_node *n, const struct kith_round *r
 	       near->mean + near->deviation < n->timing.relay_timeout / 5;
 }
 
+static bool is_stalled(struct kith_node *n, const struct kith_round *r)
+{
+	return r->is_light || (r->stream != 0 && kith_stream_is_accepted(n, r->stream));
+}
+
 static void verdict(struct kith_node *n, struct kith_round *r)
 {
 	struct kith_peer *p = r->target;
@@ -185,7 +187,13 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 	const bool is_express = r->kind != KITH_ROUND_PERIOD;
 	const bool triple = r->kind == KITH_ROUND_TRIPLE && r->refusals >= 3;
 	const bool is_alone = !refused && n->peers->heard < r->begun;
+	const bool stalled = !refused && is_stalled(n, r);
+	const bool sweeps_on = !stalled && !is_alone && p == kith_ring_successor(n);
+	/* In a mass failure all relays of a wave may be down. Others are tried at once. */
+	const bool lost_relays = !stalled && !is_alone && r->is_new && is_unconfirmed(n, r) &&
+				 kith_probe_is_reliable(n);
 	uint8_t path = KITH_PATH_DIRECT;
+	struct kith_round_verdict v;
 
 	/* We heard nobody when it began, and do now: it was our ears. */
 	if (!refused && !is_alone && r->is_deaf) {
@@ -193,17 +201,15 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 		return;
 	}
 	path |= (uint8_t)((r->nacks > 3 ? 3 : r->nacks) << KITH_PATH_NACK_SHIFT);
-	path |= refused					? KITH_PATH_TCP_REFUSED
-		: kith_stream_is_accepted(n, r->stream) ? KITH_PATH_TCP_ACCEPTED
-							: KITH_PATH_TCP_TIMEOUT;
+	path |= refused ? KITH_PATH_TCP_REFUSED : stalled ? KITH_PATH_TCP_ACCEPTED : KITH_PATH_TCP_TIMEOUT;
 	/* Helpers that stay silent too speak against our own link; a refusal speaks for it. Who is
 	 * suspected is asked again and again: that says no more about us each time. */
 	if (r->is_new) {
-		if (!refused && r->nacks < r->first_wave)
+		if (!refused && r->nacks == 0 && r->first_wave > 0)
 			kith_health_adjust(n, 1);
 		note_verdict(n, p, !refused);
 	}
-	if (!refused)
+	if (!refused && !stalled)
 		note_first_ping(n, r, true);
 	KITH_COUNT(n, rounds_failed);
 	kith_trace(n, "round.failed", p, refused ? "refused" : "silent");
@@ -211,18 +217,35 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 	/* Without memory for it the period comes back to it. */
 	if (kith_ledger(n, p) != NULL)
 		kith_timer_set_earlier(n, &p->ledger->reprobe,
-				       kith_us_add(n->now, refused ? KITH_REPROBE_REFUSED
-								   : KITH_REPROBE_SILENT));
-	if (r->is_new && !refused && !kith_zone_is_near(n, p))
-		kith_period_confirm(n, p);
-	kith_suspect_round_failed(n, p, &(struct kith_round_verdict){
+				       kith_us_add(n->now, refused	 ? KITH_REPROBE_REFUSED
+							   : lost_relays ? 0
+									 : KITH_REPROBE_SILENT));
+	/* The next round may reuse r. */
+	v = (struct kith_round_verdict){
+		.begun = r->begun,
+		.seq = r->seq,
 		.kind = refused ? KITH_SUSPICION_REFUSAL : KITH_SUSPICION_SILENCE,
 		.path = path,
 		.is_express = is_express,
 		.is_triple_refused = triple,
 		.is_alone = is_alone,
 		.is_unconfirmed = !refused && is_unconfirmed(n, r),
-	});
+	};
+	if (r->is_new && !refused && !stalled && !kith_zone_is_near(n, p))
+		kith_period_confirm(n, p);
+	kith_suspect_round_failed(n, p, &v);
+	if (sweeps_on)
+		kith_period_sweep(n);
+}
+
+/* Relays and introductions are of no use once the target's host has answered for the process. */
+static unsigned useful_actions(struct kith_node *n, const struct kith_round *r, unsigned actions)
+{
+	if (r->kind == KITH_ROUND_PERIOD && is_stalled(n, r))
+		return actions & KITH_DO_PING;
+	if (r->refusals >= 2 && kith_probe_is_reliable(n))
+		return actions & (KITH_DO_PING | KITH_DO_CONNECT);
+	return actions;
 }
 
 /* Does all that is due and sets the timer for the next row. */
@@ -234,6 +257,7 @@ static void run_steps(struct kith_node *n, struct kith_round *r)
 	for (;;) {
 		const struct kith_round_step *s = &table[r->step];
 		const kith_us at = step_at(n, r, s);
+		unsigned actions;
 
 		if (at > n->now) {
 			kith_timer_set(n, &r->timer, at);
@@ -249,11 +273,12 @@ static void run_steps(struct kith_node *n, struct kith_round *r)
 			}
 			return;
 		}
-		if (s->actions & KITH_DO_PING)
-			send_ping(n, r, s->actions);
-		if (s->actions & KITH_DO_HELPERS)
+		actions = useful_actions(n, r, s->actions);
+		if (actions & KITH_DO_PING)
+			send_ping(n, r, actions);
+		if (actions & KITH_DO_HELPERS)
 			kith_helpers_ask(n, r);
-		if (s->actions & KITH_DO_CONNECT)
+		if (actions & KITH_DO_CONNECT)
 			connect_tcp(n, r);
 	}
 }
@@ -302,6 +327,9 @@ bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_
 	r->factor = n->health->score + 1;
 	kith_evidence_weigh(n, p, &evidence, &need);
 	r->is_new = evidence == 0;
+	r->is_light = kind == KITH_ROUND_PERIOD && kith_timeout_in_grace(n, kith_peer_case(p)) &&
+		      kith_peer_case(p)->stalled_at != KITH_NEVER && p->heard_session &&
+		      kith_helper_known(n, p) == NULL;
 	KITH_COUNT(n, rounds);
 	kith_trace(n, kind == KITH_ROUND_PERIOD || kind == KITH_ROUND_CUSTOM ? "round.begin"
 									     : "round.express",
@@ -378,10 +406,23 @@ static void succeed(struct kith_node *n, struct kith_round *r, bool first_ping_l
 	note_first_ping(n, r, first_ping_lost);
 	if (r->kind == KITH_ROUND_PERIOD)
 		kith_gossip_note_probe(n, first_ping_lost);
+	note_answer(n, first_ping_lost || n->now - begun > r->timeout);
 	ps->answered = n->now;
 	kith_health_adjust(n, -1);
 	round_end(n, r);
 	n->rules->answered(n, p, begun);
+}
+
+/* A stalled member answers its queued pings when it runs again. That needs no further round. */
+static void on_late_ack(struct kith_node *n, struct kith_peer *from, uint32_t seq)
+{
+	const struct kith_case *c = kith_peer_case(from);
+
+	if (c == NULL || c->stalled_at == KITH_NEVER || c->own_refused || !kith_peer_is_up(from) ||
+	    seq - c->stalled_seq >= n->probes->next_seq - c->stalled_seq)
+		return;
+	note_answer(n, true);
+	kith_suspect_answered(n, from, c->stalled_at);
 }
 
 bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m,
@@ -390,8 +431,10 @@ bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct
 	struct kith_round *r = round_of(n, from, m->n);
 	const uint32_t which = m->n & 15;
 
-	if (r == NULL)
+	if (r == NULL) {
+		on_late_ack(n, from, m->n);
 		return false;
+	}
 	/* One that was kept back somewhere answers no round. */
 	kith_clocks_ack(n, &from->record->mid, m->t);
 	kith_rotate_answered(n);
@@ -461,10 +504,11 @@ void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to)
 		struct kith_round *r = &n->probes->rounds[i];
 
 		/* What is overdue is the tick's business: perhaps we were stopped. */
-		if (!r->in_use || r->kind != KITH_ROUND_PERIOD || r->relay_begun ||
+		if (!r->in_use || r->kind != KITH_ROUND_PERIOD || r->relay_begun || r->step > 2 ||
 		    r->timer.heap.at <= n->now || kith_peer_lists(r->target, to) < 0)
 			continue;
 		r->step = 2;
+		r->is_light = false;
 		r->begun = kith_us_min(r->begun, n->now - quarters(r, 4));
 		run_steps(n, r);
 	}

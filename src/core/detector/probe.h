@@ -51,6 +51,7 @@ struct kith_round {
 	kith_us ping_at[3];
 	uint64_t stream; /* the TCP probe under way, 0 = none */
 	bool relay_begun;
+	bool is_light; /* pings only: the target is known to be stalled */
 	bool is_deaf; /* nobody had been heard for a while when it began */
 	bool is_new; /* nothing was held against the target when it began */
 	struct kith_timer timer;
@@ -62,6 +63,8 @@ struct kith_probes {
 	uint32_t verdicts;    /* bit i: the i-th last round failed (32 kept) */
 	uint32_t first_pings; /* bit i: the i-th last first ping failed (32 kept) */
 	uint8_t first_ping_count;
+	uint32_t slow_answers; /* bit i: the i-th last answer was late or needed a retry (32 kept) */
+	uint8_t answer_count;
 	uint32_t helper;      /* slot + 1 of who helped last; 0: nobody yet */
 	struct kith_bucket express; /* corroborations */
 	struct kith_bucket looks;   /* last looks */
@@ -94,6 +97,9 @@ void kith_probe_abort_all(struct kith_node *n);
 void kith_probe_forget(struct kith_node *n, const struct kith_peer *p);
 /* While half of the last 16 rounds failed, we are more likely the broken one. */
 bool kith_probe_is_doubtful(const struct kith_node *n);
+/* Returns whether silence is strong evidence here: the node is healthy, and at least 7 of 8 recent
+ * answers came promptly. */
+bool kith_probe_is_reliable(const struct kith_node *n);
 /* How many of those in a history failed: the bits that are set. */
 uint32_t kith_probe_count(uint32_t history);
 

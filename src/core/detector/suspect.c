@@ -5,7 +5,9 @@
 #include "core/detector/accuse.h"
 #include "core/detector/dispute.h"
 #include "core/detector/obituary.h"
+#include "core/detector/period.h"
 #include "core/detector/probe.h"
+#include "core/detector/timeout.h"
 #include "core/local/health.h"
 #include "core/local/own.h"
 #include "core/local/partner.h"
@@ -36,32 +38,6 @@ static uint32_t others_refusing(const struct kith_case *c)
 	return sum;
 }
 
-uint32_t kith_suspect_log10_milli(uint32_t v)
-{
-	const uint32_t whole = v > 0 ? 31u - (uint32_t)__builtin_clz(v) : 0;
-	uint64_t x = (uint64_t)v << (31 - whole);
-	uint32_t log2_q10 = whole << 10;
-	int bit;
-
-	for (bit = 9; bit >= 0; bit--) {
-		x = x * x >> 31;
-		if (x >> 32) {
-			x >>= 1;
-			log2_q10 |= 1u << bit;
-		}
-	}
-	return (uint32_t)((uint64_t)log2_q10 * 30103 / (1024 * 100));
-}
-
-kith_us kith_suspect_patience(const struct kith_node *n)
-{
-	uint32_t milli = kith_suspect_log10_milli(kith_peers_present(n));
-
-	if (milli < 1000)
-		milli = 1000;
-	return n->timing.period * (1000 + 2 * milli) / 1000 * (kith_probe_is_doubtful(n) ? 2 : 1);
-}
-
 /* --- judging -------------------------------------------------------------------------------- */
 
 static void fail(struct kith_node *n, struct kith_case *c)
@@ -88,7 +64,7 @@ static void withdraw(struct kith_node *n, struct kith_peer *p)
 	c->own_rounds = 0;
 	kith_peer_set_status(n, p, KITH_STATUS_ALIVE, NULL);
 	c->own_refused = c->own_triple = c->own_quiet = false;
-	c->suspect_at = c->looked_at = KITH_NEVER;
+	c->suspect_at = c->looked_at = c->stalled_at = KITH_NEVER;
 	kith_timer_set(n, &c->timer, n->now); /* closes it, or keeps what is to be told */
 }
 
@@ -141,8 +117,7 @@ static kith_us failure_due(const struct kith_node *n, const struct kith_case *c,
 	kith_us due = KITH_NEVER;
 
 	if (evidence >= need && c->suspect_at != KITH_NEVER)
-		due = kith_us_add(c->suspect_at, kith_suspect_patience(n) *
-							 (kith_is_disputed(n, c->peer) ? 2 : 1));
+		due = kith_timeout_due(n, c);
 	/* A process that is gone refuses us as well: the word of others does not turn our silence into a
 	 * refusal, or three of them could convict whoever does not answer one look of ours. */
 	if (c->refused_at != KITH_NEVER && c->own_refused)
@@ -171,18 +146,18 @@ static void set_suspect(struct kith_node *n, struct kith_case *c, uint8_t eviden
 		kith_peer_set_status(n, p, KITH_STATUS_ALIVE, NULL);
 }
 
-/* Rule (c): three own connects refused, and one other's refusal; none needed below 3 hosts. True:
- * decided. Starts the triple look when there is reason to. */
+/* Rule (c): three own connects refused, and one other's refusal; below 3 hosts, a second own round.
+ * True: decided. Starts the triple look when there is reason to. */
 static bool judge_refusal(struct kith_node *n, struct kith_case *c)
 {
 	const uint32_t others = others_refusing(c);
 	const bool is_small = kith_peers_present(n) < 3;
 
-	if (c->own_triple && (others >= 1 || is_small)) {
+	if (c->own_triple && (others >= 1 || (is_small && c->own_rounds >= 2))) {
 		fail(n, c);
 		return true;
 	}
-	if (!c->own_triple &&
+	if ((!c->own_triple || is_small) &&
 	    (others + (c->own_refused ? 1 : 0) >= 2 || (c->own_refused && is_small)) &&
 	    kith_us_elapsed(c->tripled_at, n->now) >= KITH_SECOND &&
 	    kith_probe_express(n, c->peer, KITH_ROUND_TRIPLE, true))
@@ -190,10 +165,43 @@ static bool judge_refusal(struct kith_node *n, struct kith_case *c)
 	return false;
 }
 
+/* Starts an express round at `at`. Its verdict leads back to judge(). */
+static void look_at(struct kith_node *n, struct kith_case *c, kith_us at)
+{
+	if (n->now < at) {
+		kith_timer_set(n, &c->timer, at);
+	} else if (kith_probe_express(n, c->peer, KITH_ROUND_EXPRESS, true)) {
+		c->expressed_at = n->now;
+		kith_timer_stop(n, &c->timer);
+	} else {
+		kith_timer_set(n, &c->timer, kith_us_add(n->now, 100 * KITH_MS));
+	}
+}
+
+/* The observers may be down too, so the next members on the ring probe one after the other.
+ * Any other node follows if the third suspicion does not arrive. */
+static void back_up_observers(struct kith_node *n, struct kith_case *c)
+{
+	const struct kith_held *first = kith_evidence_first(c);
+	const uint32_t distance = kith_ring_distance(n, c->peer);
+	kith_us at;
+
+	if (!KITH_USES(n, CORROBORATION) || first == NULL || !kith_probe_is_reliable(n) ||
+	    kith_is_noisy(n, c->peer) || kith_timeout_in_grace(n, c))
+		return;
+	at = distance <= KITH_BACKUP_OBSERVERS
+		     ? kith_us_add(first->came, n->timing.probe_timeout * (16 + distance) / 8)
+		     : kith_us_add(c->suspect_at, 3 * n->timing.period / 2);
+	if (n->now < at)
+		kith_timer_set_earlier(n, &c->timer, at);
+	else
+		kith_timer_set_earlier(n, &c->peer->ledger->reprobe, n->now);
+}
+
 static void judge(struct kith_node *n, struct kith_peer *p)
 {
 	struct kith_case *c = kith_peer_case(p);
-	const kith_us look = 2 * n->timing.probe_timeout * (n->health->score + 1);
+	kith_us look = 2 * n->timing.probe_timeout * (n->health->score + 1);
 	uint8_t evidence, need;
 	bool is_fresh;
 	kith_us due;
@@ -204,32 +212,36 @@ static void judge(struct kith_node *n, struct kith_peer *p)
 	set_suspect(n, c, evidence, need);
 	if (judge_refusal(n, c))
 		return;
+	if (c->stalled_at != KITH_NEVER && kith_timeout_in_grace(n, c)) {
+		look_at(n, c, kith_timeout_grace_end(n, c) - look);
+		return;
+	}
 	due = failure_due(n, c, evidence, need);
 	if (due == KITH_NEVER) {
+		kith_timer_set(n, &c->timer, next_purge(c));
 		/* Enough may have looked to convince the others, and word of few of them come here. */
-		if (evidence > 0 && c->own_rounds == 0)
+		if (evidence > 0 && c->own_rounds == 0) {
 			kith_timer_set_earlier(n, &p->ledger->reprobe,
 					       kith_us_add(n->now, kith_dispute_hearsay(n, p)));
-		kith_timer_set(n, &c->timer, next_purge(c));
+			back_up_observers(n, c);
+		}
 		return;
 	}
 	/* Our failed look must still be fresh when the time has come; nobody heard then, and somebody
 	 * now, says that it was our ears. */
 	is_fresh = kith_us_elapsed(c->looked_at, kith_us_max(due, n->now)) <= KITH_LOOK_FRESH(n) &&
 		   !(c->looked_alone && n->peers->heard > c->looked_at);
-	if (is_fresh && n->now >= due) {
-		fail(n, c);
-	} else if (is_fresh) {
-		kith_timer_set(n, &c->timer, due);
-	} else if (n->now < due - look) {
-		kith_timer_set(n, &c->timer, due - look);
-	} else if (kith_probe_express(n, p, KITH_ROUND_EXPRESS, true)) {
-		/* The last look: its verdict comes back here. */
-		c->expressed_at = n->now;
-		kith_timer_stop(n, &c->timer);
-	} else {
-		kith_timer_set(n, &c->timer, kith_us_add(n->now, 100 * KITH_MS));
+	/* A short timeout has no slack: an earlier round could fall wholly into a tolerated pause. */
+	if (!c->own_refused && kith_timeout_is_short(n, c)) {
+		look = 2 * n->timing.probe_timeout;
+		is_fresh = is_fresh && c->look_began >= due - look;
 	}
+	if (!is_fresh)
+		look_at(n, c, due - look);
+	else if (n->now < due)
+		kith_timer_set(n, &c->timer, due);
+	else
+		fail(n, c);
 }
 
 void kith_suspect_on_case(struct kith_node *n, struct kith_peer *p)
@@ -305,7 +317,12 @@ void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 	c->own_quiet = v->is_alone || (v->kind == KITH_SUSPICION_SILENCE && kith_accuse_is_mute(n));
 	if (v->is_express) {
 		c->looked_at = n->now;
+		c->look_began = v->begun;
 		c->looked_alone = v->is_alone;
+	}
+	if ((v->path & KITH_PATH_TCP_ACCEPTED) != 0 && c->stalled_at == KITH_NEVER) {
+		c->stalled_at = v->begun;
+		c->stalled_seq = v->seq;
 	}
 	remember(n, p, KITH_WHY_ROUND, NULL, (uint8_t)v->kind, v->path);
 	if (!v->is_unconfirmed || c->own_rounds >= KITH_DISPUTE_ROUNDS)
@@ -333,7 +350,7 @@ void kith_suspect_answered(struct kith_node *n, struct kith_peer *p, kith_us beg
 			c->held[i].is_cleared = true;
 	c->own_rounds = 0;
 	c->own_refused = c->own_triple = c->own_quiet = false;
-	c->looked_at = KITH_NEVER;
+	c->looked_at = c->stalled_at = KITH_NEVER;
 	remember(n, p, KITH_WHY_ANSWER, NULL, 0, 0);
 	judge(n, p);
 	c = kith_peer_case(p);
@@ -368,7 +385,7 @@ void kith_suspect_heard(struct kith_node *n, struct kith_peer *p)
 		return;
 	kith_evidence_weigh(n, p, &evidence, &need);
 	/* It is heard, but that does not clear it: links may be one-way. Ask it at once. */
-	if (evidence > 0)
+	if (evidence > 0 && !kith_timeout_in_grace(n, kith_peer_case(p)))
 		corroborate(n, kith_peer_case(p), KITH_ROUND_EXPRESS, false);
 }
 
@@ -434,9 +451,12 @@ bool kith_suspect_received(struct kith_node *n, struct kith_peer *by, struct kit
 		   s->kind == KITH_SUSPICION_REFUSAL ? "refused" : "silent");
 	if (!kith_peer_is_up(target))
 		return true;
-	if (KITH_USES(n, CORROBORATION) && kith_ring_observes(n, target))
+	if (KITH_USES(n, CORROBORATION) && !c->own_triple && kith_ring_observes(n, target))
 		corroborate(n, c, s->kind == KITH_SUSPICION_REFUSAL ? KITH_ROUND_TRIPLE
 								    : KITH_ROUND_EXPRESS, false);
+	if (KITH_USES(n, CORROBORATION) && c->held_count == 1 && !kith_is_noisy(n, target) &&
+	    (s->path & KITH_PATH_TCP_ACCEPTED) == 0)
+		kith_period_reported(n);
 	judge(n, target);
 	return true;
 }

@@ -22,7 +22,7 @@ struct kith_case *kith_evidence_open(struct kith_node *n, struct kith_peer *p)
 	}
 	c->peer = p;
 	c->suspect_at = c->refused_at = c->looked_at = KITH_NEVER;
-	c->expressed_at = c->tripled_at = KITH_NEVER;
+	c->expressed_at = c->tripled_at = c->stalled_at = KITH_NEVER;
 	p->ledger->kase = c;
 	n->suspects->cases++;
 	return c;

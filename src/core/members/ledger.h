@@ -34,6 +34,7 @@ struct kith_case;
 	X(RETURNED, 200, 400, "a record that it asked us for") \
 	X(NAMES, 1, 1, "a list of its newest records") \
 	X(INTRO, 1, 1, "an introduction that it asked us for") \
+	X(IDLE, 1, 1, "a probe after it closed an idle connection") \
 	X(RELAY, 20, 40, "a packet that we carry for it") \
 	X(OBITUARY, 1, 1, "suspicions of it while it is held failed, or of one that it tells of") \
 	X(REFLECTED, 1, 1, "its newer record, returned to an older life of it")

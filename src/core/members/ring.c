@@ -318,3 +318,10 @@ bool kith_ring_observes(const struct kith_node *n, const struct kith_peer *p)
 			return true;
 	return false;
 }
+
+uint32_t kith_ring_distance(const struct kith_node *n, const struct kith_peer *p)
+{
+	const uint32_t own = kith_ring_seek(n, &n->own->peer->record->mid);
+
+	return (own + n->peers->count - kith_ring_seek(n, &p->record->mid)) % n->peers->count;
+}

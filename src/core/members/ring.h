@@ -75,5 +75,7 @@ uint32_t kith_ring_observers(const struct kith_node *n, const struct kith_peer *
 			     struct kith_peer *out[KITH_OBSERVERS]);
 /* Whether we are one. */
 bool kith_ring_observes(const struct kith_node *n, const struct kith_peer *p);
+/* Returns how many positions the local node lies after p. */
+uint32_t kith_ring_distance(const struct kith_node *n, const struct kith_peer *p);
 
 #endif

@@ -18,6 +18,7 @@
 
 #include "core/broadcast/broadcast.h"
 #include "core/detector/dispute.h"
+#include "core/detector/idle.h"
 #include "core/detector/period.h"
 #include "core/detector/ping.h"
 #include "core/detector/probe.h"
@@ -81,6 +82,7 @@ struct kith_node_block {
 	struct kith_partners partners;
 	struct kith_probes probes;
 	struct kith_period period;
+	struct kith_idle idle;
 	struct kith_relays relays;
 	struct kith_pings pings;
 	struct kith_expulsions expulsions;

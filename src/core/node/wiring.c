@@ -19,9 +19,27 @@ static const struct kith_peer_hooks peer_hooks = {
 	.digest = kith_catalogue_leaf,
 };
 
+static bool stream_opened(struct kith_node *n, struct kith_stream *s)
+{
+	return s->purpose == KITH_STREAM_FOR_IDLE ? kith_idle_on_open(n, s) : kith_sync_begin(n, s);
+}
+
+/* An accepted stream is a synchronisation, unless its first frame asks for an idle connection. */
+static bool stream_frame(struct kith_node *n, struct kith_stream *s, struct kith_bytes plain)
+{
+	if (s->purpose == KITH_STREAM_FOR_IDLE)
+		return kith_idle_on_frame(n, s, plain);
+	if (s->sync->is_initiator || s->sync->hello_seen || s->is_revoked ||
+	    !kith_idle_is_request(plain))
+		return kith_sync_frame(n, s, plain);
+	kith_sync_free(n, &s->sync);
+	kith_idle_accept(n, s);
+	return true;
+}
+
 static enum kith_seed_result stream_failure(const struct kith_stream *s)
 {
-	return s->sync->overflows ? KITH_SEED_OVERFLOW : KITH_SEED_CLOSED;
+	return s->sync != NULL && s->sync->overflows ? KITH_SEED_OVERFLOW : KITH_SEED_CLOSED;
 }
 
 /* Continues the synchronisation, and ends the stream when it is complete. */
@@ -51,6 +69,8 @@ static void stream_closed(struct kith_node *n, uint64_t id, enum kith_stream_pur
 				  result == KITH_SEED_JOINED	? KITH_PROBE_TCP_PROVEN
 				  : result == KITH_SEED_REFUSED ? KITH_PROBE_TCP_REFUSED
 								: KITH_PROBE_TCP_NONE);
+	else if (purpose == KITH_STREAM_FOR_IDLE)
+		kith_idle_on_close(n, id);
 	else if (purpose == KITH_STREAM_FOR_SEED)
 		kith_join_on_end(n, seed, result);
 	else if (purpose == KITH_STREAM_FOR_SYNC)
@@ -59,8 +79,8 @@ static void stream_closed(struct kith_node *n, uint64_t id, enum kith_stream_pur
 
 static const struct kith_stream_hooks stream_hooks = {
 	.credential = kith_store_credential,
-	.opened = kith_sync_begin,
-	.frame = kith_sync_frame,
+	.opened = stream_opened,
+	.frame = stream_frame,
 	.failure = stream_failure,
 	.writable = stream_writable,
 	.closing = kith_feedback_on_end,
@@ -96,6 +116,7 @@ void kith_wiring_connect(struct kith_node_block *b)
 	n->partners = &b->partners;
 	n->probes = &b->probes;
 	n->period = &b->period;
+	n->idle = &b->idle;
 	n->relays = &b->relays;
 	n->pings = &b->pings;
 	n->expulsions = &b->expulsions;

@@ -128,6 +128,16 @@ enum {
 	KITH_LEAVE_CONFIRMS = 3,
 	/* Observers of a member: those who are told a suspicion at once. */
 	KITH_OBSERVERS = 4,
+	/* Ring positions after a member that step in when its observers report nothing. */
+	KITH_BACKUP_OBSERVERS = 12,
+	/* A stalled member is not reported for this long: the most that keeps its failure below 15 s. */
+	KITH_GRACE_PERIODS = 12,
+	/* Idle connections that a node accepts: one is usual, more while views differ. */
+	KITH_IDLE_ACCEPTED = 3,
+	/* The first observer must stay the same for this long before it is dialled. Each further dial
+	 * waits four times as long, up to the second value. */
+	KITH_IDLE_SETTLE_PERIODS = 2,
+	KITH_IDLE_BACKOFF_PERIODS = 2048,
 	/* Peers per gossip tick, and per relay on receipt. */
 	KITH_GOSSIP_FANOUT = 3,
 	/* Records that wait for the tree, and its datagrams a second. Any more are only announced. */

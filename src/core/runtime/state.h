@@ -87,6 +87,7 @@ struct kith_node {
 	const struct kith_rules *rules;
 	struct kith_probes *probes;
 	struct kith_period *period;
+	struct kith_idle *idle;
 	struct kith_relays *relays;
 	struct kith_pings *pings;
 

@@ -254,7 +254,7 @@ static void pump(struct kith_node *n, struct kith_stream *s)
 /* Whoever is expelled has the time of a handshake to hear that. */
 static void prolong(struct kith_node *n, struct kith_stream *s)
 {
-	if (s->is_revoked)
+	if (s->is_revoked || s->purpose == KITH_STREAM_FOR_IDLE)
 		return;
 	kith_timer_set(n, &s->timer,
 		       kith_us_min(kith_us_add(n->now, KITH_SYNC_TIME),

@@ -231,7 +231,7 @@ static void check_vector(const struct vector *v)
 static void golden_bytes_stay(void **state)
 {
 	(void)state;
-	assert_int_equal(vectors_each("messages.txt", check_vector), 36);
+	assert_int_equal(vectors_each("messages.txt", check_vector), 38);
 }
 
 static unsigned kinds_seen;
@@ -566,7 +566,7 @@ static void names_and_numbers(void **state)
 	assert_string_equal(kith_msg_name(KITH_MSG_NAMES), "names");
 	assert_null(kith_msg_name(0));
 	assert_null(kith_msg_name(11));
-	assert_null(kith_msg_name(17));
+	assert_string_equal(kith_msg_name(17), "idle");
 	assert_null(kith_msg_name(32));
 	assert_null(kith_msg_name(UINT32_MAX));
 	for (int i = 0; i < ROWS; i++)

@@ -406,7 +406,7 @@ static void only_the_first_silence_is_held_against_us(void **state)
 	fix_end(&s.f);
 }
 
-/* When all helpers say that it is silent to them too, our own link is not to blame. */
+/* When a relay reports that the target is silent, our own link is not to blame. */
 static void helpers_that_nack_spare_our_health(void **state)
 {
 	struct scene s;
@@ -428,6 +428,11 @@ static void helpers_that_nack_spare_our_health(void **state)
 	for (i = 0; i < 3; i++)
 		nack(&s, 0);
 	assert_int_equal(round_of(&s)->nacks, 1);
+	fix_run(&s.f, 400 * KITH_MS);
+	assert_int_equal(s.f.n->health->score, 0); /* the other relays may be down */
+	fix_end(&s.f);
+	scene_setup(&s, 3);
+	begin(&s, KITH_ROUND_EXPRESS);
 	fix_run(&s.f, 400 * KITH_MS);
 	assert_int_equal(s.f.n->health->score, 1);
 	fix_end(&s.f);

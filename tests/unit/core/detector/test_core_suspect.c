@@ -373,6 +373,8 @@ static void three_own_refusals_and_one_others(void **state)
 							 .path = KITH_PATH_TCP_REFUSED,
 							 .is_express = true,
 							 .is_triple_refused = true});
+	assert_int_equal(s.t->status, KITH_STATUS_ALIVE); /* one round is one piece of evidence */
+	own_failure(&s, REFUSED, true);
 	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
 	fix_end(&s.f);
 }
