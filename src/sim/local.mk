@@ -29,6 +29,7 @@ libkith_sim_la_SOURCES = \
 	%D%/experiments/exp_insiders.c \
 	%D%/experiments/exp_join.c \
 	%D%/experiments/exp_lifeguard.c \
+	%D%/experiments/exp_overload.c \
 	%D%/experiments/exp_partial.c \
 	%D%/experiments/exp_regions.c \
 	%D%/experiments/exp_storm.c \
@@ -64,6 +65,8 @@ libkith_sim_la_SOURCES = \
 	%D%/world/claims.h \
 	%D%/world/cluster.c \
 	%D%/world/cluster.h \
+	%D%/world/cpu.c \
+	%D%/world/cpu.h \
 	%D%/world/faults.c \
 	%D%/world/faults.h \
 	%D%/world/insider.c \

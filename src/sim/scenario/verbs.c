@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "sim/world/claims.h"
+#include "sim/world/cpu.h"
 #include "sim/world/faults.h"
 #include "sim/world/insider.h"
 #include "sim/world/offers.h"
@@ -326,6 +327,17 @@ static void run_proxy(scn *s, value *v)
 	EACH(s, &v[0], c->net.hosts[h].proxy = proxy);
 }
 
+static void run_cpu(scn *s, value *v)
+{
+	struct cpu_budget *budget;
+
+	CLUSTER_CHECK(s->cluster, v[1].number >= 1 && v[1].number <= 1000000,
+		      "%llu millicores is out of range: use 1 to 1000000", (unsigned long long)v[1].number);
+	budget = cpu_budget_new(s->cluster, (uint32_t)v[1].number);
+	for (uint32_t i = 0; i < v[0].host_count; i++)
+		cpu_assign(budget, v[0].hosts[i]);
+}
+
 static void run_move(scn *s, value *v)
 {
 	EACH(s, &v[0], cluster_move(c, h));
@@ -490,6 +502,8 @@ const struct scenario_verb scenario_verbs[] = {
 	{"resume", "HOSTS", NULL, run_resume, {POS(SCN_HOSTS)}},
 	{"proxy", "HOSTS closes|holds", NULL, run_proxy,
 	 {POS(SCN_HOSTS), {NULL, SCN_WORD, false, "closes|holds"}}},
+	{"cpu", "HOSTS millicores NUMBER", NULL, run_cpu,
+	 {POS(SCN_HOSTS), {"millicores", SCN_NUMBER, false, NULL}}},
 	{"move", "HOSTS", NULL, run_move, {POS(SCN_HOSTS)}},
 	{"clog", "HOSTS TIME", NULL, run_clog, {POS(SCN_HOSTS), POS(SCN_TIME)}},
 	{"cut-off", "HOSTS", NULL, run_cut_off, {POS(SCN_HOSTS)}},

@@ -6,6 +6,7 @@
 #include "sim/world/claims.h"
 #include "sim/world/lookup.h"
 #include "sim/world/offers.h"
+#include "sim/world/cpu.h"
 #include "sim/world/process.h"
 #include "sim/world/report.h"
 #include "sim/common/room.h"
@@ -51,6 +52,13 @@ static void on_idle(void *ctx, uint32_t host)
 
 	if (host < c->count)
 		process_idle(c, host);
+}
+
+static bool on_defer(void *ctx, uint32_t host)
+{
+	struct cluster *c = ctx;
+
+	return host < c->count && cpu_wake(c, host);
 }
 
 static bool on_tap(void *ctx, const struct net_sent *s, uint8_t *buf, size_t *len)
@@ -181,7 +189,7 @@ static void node_init(struct cluster *c, uint32_t i)
 struct cluster *cluster_new(uint32_t n, const struct cluster_opts *o)
 {
 	struct cluster *c = calloc(1, sizeof(*c));
-	struct net_ops ops = {.input = on_input, .idle = on_idle, .tap = on_tap};
+	struct net_ops ops = {.input = on_input, .idle = on_idle, .defer = on_defer, .tap = on_tap};
 	uint64_t pool_key[2];
 	uint32_t i;
 
@@ -233,6 +241,7 @@ void cluster_free(struct cluster **cp)
 		free(c->packets[i].bytes);
 	free(c->packets);
 	watch_close(c);
+	cpu_fini(c);
 	net_fini(&c->net);
 	world_fini(&c->world);
 	report_current(NULL);

@@ -90,6 +90,7 @@ struct cluster_node {
 
 	struct kith_node *node;      /* owned; NULL: no process */
 	struct alloc_fail heap;
+	struct cpu_task *task;       /* owned; NULL without a processor budget (sim/world/cpu.h) */
 	uint32_t starts;
 	uint64_t alarm_serial;       /* of the alarm that counts; older ones are stale */
 	bool started;                /* its first PERSIST was answered */
@@ -169,6 +170,7 @@ struct cluster {
 	struct cluster_opts opts;
 	struct world world;
 	struct net net;
+	struct cpu_budget *budgets; /* owned list */
 	struct kith_pool *pool; /* owned, or NULL */
 	uint32_t count;
 	struct cluster_node *nodes; /* owned */

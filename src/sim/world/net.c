@@ -187,15 +187,14 @@ void net_stop(struct net *net, uint32_t host)
 	net->hosts[host].stopped = true;
 }
 
-void net_continue(struct net *net, uint32_t host)
+bool net_read(struct net *net, uint32_t host, uint32_t max)
 {
 	struct net_host *h = &net->hosts[host];
 	struct net_queued *q;
 
-	assert(h->listening && h->stopped);
-	h->stopped = false;
-	while ((q = h->first) != NULL) {
+	while (max-- > 0 && (q = h->first) != NULL) {
 		h->first = q->next;
+		h->queued_datagrams -= q->in.kind == NET_DATAGRAM;
 		if (h->first == NULL)
 			h->last = NULL;
 		net->ops.input(net->ops.ctx, host, &q->in);
@@ -203,8 +202,15 @@ void net_continue(struct net *net, uint32_t host)
 			nettcp_consumed(net, host, q->in.stream, q->in.len);
 		free(q);
 	}
-	h->queued_datagrams = 0;
 	h->queued_accepts = 0;
+	return h->first == NULL;
+}
+
+void net_continue(struct net *net, uint32_t host)
+{
+	assert(net->hosts[host].listening && net->hosts[host].stopped);
+	net->hosts[host].stopped = false;
+	(void)net_read(net, host, UINT32_MAX);
 	net->ops.idle(net->ops.ctx, host);
 }
 
@@ -238,7 +244,7 @@ void net_deliver(struct net *net, uint32_t host, const struct net_input *in)
 
 	if (!h->listening)
 		return;
-	if (!h->stopped) {
+	if (!h->stopped && (net->ops.defer == NULL || !net->ops.defer(net->ops.ctx, host))) {
 		net->ops.input(net->ops.ctx, host, in);
 		if (in->kind == NET_STREAM_DATA)
 			nettcp_consumed(net, host, in->stream, in->len);
@@ -246,8 +252,9 @@ void net_deliver(struct net *net, uint32_t host, const struct net_input *in)
 			net->ops.idle(net->ops.ctx, host);
 		return;
 	}
-	if (in->kind == NET_DATAGRAM && h->queued_datagrams++ >= NET_RECEIVE_QUEUE)
+	if (in->kind == NET_DATAGRAM && h->queued_datagrams >= NET_RECEIVE_QUEUE)
 		return;
+	h->queued_datagrams += in->kind == NET_DATAGRAM;
 	enqueue(h, in);
 }
 

@@ -79,6 +79,8 @@ struct net_ops {
 	void (*input)(void *ctx, uint32_t host, const struct net_input *in);
 	/* Its sockets are read empty: time may pass for it. */
 	void (*idle)(void *ctx, uint32_t host);
+	/* Returns true to leave an input in the sockets until net_read(). May be NULL. */
+	bool (*defer)(void *ctx, uint32_t host);
 	/* A packet enters the network. May be NULL. For a datagram, buf may be changed up to len
 	 * bytes; false: it vanishes. */
 	bool (*tap)(void *ctx, const struct net_sent *s, uint8_t *buf, size_t *len);
@@ -139,6 +141,8 @@ void net_kill(struct net *net, uint32_t host);
 void net_stop(struct net *net, uint32_t host);
 /* The process finds what came meanwhile, then is told that its sockets are empty. */
 void net_continue(struct net *net, uint32_t host);
+/* Passes the process up to `max` inputs that wait in its sockets. Returns whether those are empty. */
+bool net_read(struct net *net, uint32_t host, uint32_t max);
 /* Other addresses from now on; what was open breaks. */
 void net_move(struct net *net, uint32_t host, const struct kith_addr *addrs, uint8_t count);
 

@@ -2,6 +2,7 @@
 #include "sim/world/process.h"
 
 #include "sim/common/hash.h"
+#include "sim/world/cpu.h"
 #include "sim/world/insider.h"
 #include "sim/world/report.h"
 #include "sim/world/watch.h"
@@ -446,7 +447,7 @@ static void on_alarm(void *ctx, void *what)
 	if (n->node == NULL || n->starts != l->starts || n->alarm_serial != l->serial)
 		return;
 	n->alarm_at = KITH_NEVER;
-	if (!c->net.hosts[l->index].stopped)
+	if (!c->net.hosts[l->index].stopped && !cpu_wake(c, l->index))
 		process_tick(n);
 }
 
@@ -467,7 +468,7 @@ static void on_disk(void *ctx, void *what)
 	if (n->starts != l->starts || n->node == NULL || n->disk_hangs)
 		return;
 	n->disk_epoch = l->epoch;
-	if (c->net.hosts[l->index].stopped) {
+	if (c->net.hosts[l->index].stopped || cpu_wake(c, l->index)) {
 		n->persist_waits = true;
 		n->persist_token = l->token;
 		return;
@@ -488,7 +489,8 @@ static void on_wall(void *ctx, void *what)
 		kith_node_clock(n->node, cluster_clock(c, l->index), process_wall_clock(n),
 				!n->wall_untrusted);
 		check_node(n);
-		process_tick(n);
+		if (!cpu_wake(c, l->index))
+			process_tick(n);
 	}
 	world_at(&c->world, c->world.now + WALL_EVERY_S * KITH_SECOND, on_wall, c, later_new(n));
 }
