@@ -75,6 +75,7 @@ libkith_daemon_la_SOURCES = \
 	%D%/retry_file.c \
 	%D%/retry_file.h \
 	%D%/rpchost.c \
+	%D%/runtime/budget.h \
 	%D%/runtime/counters.c \
 	%D%/runtime/counters.h \
 	%D%/runtime/host.h \

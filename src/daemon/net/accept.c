@@ -41,7 +41,7 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 	(void)events;
 	if (kith_handover_defers(loop, io))
 		return;
-	for (int i = 0; i < ACCEPTS_A_TURN; i++) {
+	for (int i = 0; i < ACCEPTS_A_TURN && (a->is_ready == NULL || a->is_ready(a->ctx)); i++) {
 		int fd = accept_below_reserve(a);
 
 		if (fd >= 0) {
@@ -69,6 +69,7 @@ void kith_accept_start(struct kith_accept *a, struct kith_host *host, int fd,
 	a->host = host;
 	a->on_connected = on_connected;
 	a->ctx = ctx;
+	a->is_ready = NULL;
 	a->is_control = false;
 	ev_io_init(&a->io, on_readable, fd, EV_READ);
 	a->io.data = a;

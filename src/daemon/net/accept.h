@@ -21,6 +21,7 @@ struct kith_accept {
 	struct kith_host *host; /* borrowed */
 	kith_accept_f on_connected;
 	void *ctx;
+	bool (*is_ready)(void *ctx); /* optional; false leaves connections in the backlog for this turn */
 	bool is_control; /* set after kith_accept_start() */
 };
 

@@ -4,6 +4,7 @@
 #include "base/list.h"
 #include "daemon/net/accept.h"
 #include "daemon/net/chaos.h"
+#include "daemon/runtime/budget.h"
 #include "host/clock.h"
 #include "host/netwatch.h"
 #include "host/sockaddr.h"
@@ -32,6 +33,7 @@ struct stream {
 	enum stage stage;
 	struct kith_tcp_queue pending;
 	bool owes_writable;
+	bool is_unread;      /* accepted, and nothing is read yet */
 	bool is_half_closed; /* the other side said end of file while our bytes still go out */
 };
 
@@ -39,6 +41,8 @@ struct kith_streams {
 	struct kith_host *host; /* borrowed */
 	struct kith_link head;
 	size_t count;
+	unsigned read_turn; /* the last turn of the loop in which a stream was read */
+	unsigned accept_turn; /* the first turn in which a connection may be accepted */
 	uint64_t next_id; /* even */
 	struct kith_accept *accepts; /* owned */
 	size_t accept_count;
@@ -166,6 +170,42 @@ static bool write_pending(struct stream *s)
 	return true;
 }
 
+/* Returns whether the caller has hung up behind its first message, so that a handshake would be wasted. */
+static bool is_expired(struct stream *s)
+{
+	const bool is_first = s->is_unread;
+	uint8_t next;
+
+	s->is_unread = false;
+	return is_first && s->stage == OPEN && recv(s->io.fd, &next, 1, MSG_PEEK) == 0;
+}
+
+/* Each turn reads at least one stream, so that a flood of datagrams cannot stop all syncs. */
+static bool may_read(struct kith_streams *all)
+{
+	const unsigned turn = ev_iteration(all->host->loop);
+	const bool is_first = all->read_turn != turn;
+
+	all->read_turn = turn;
+	if (is_first || !kith_budget_is_spent(all->host->loop))
+		return true;
+	all->accept_turn = turn + 2;
+	return false;
+}
+
+/* Accepts one connection a turn, and none while open streams wait to be read. A caller that waits in
+ * the backlog costs nothing, and sees a slow process rather than a dead one. */
+static bool may_accept(void *ctx)
+{
+	struct kith_streams *all = ctx;
+	const unsigned turn = ev_iteration(all->host->loop);
+
+	if (all->accept_turn - turn - 1 < 2)
+		return false;
+	all->accept_turn = turn + 1;
+	return true;
+}
+
 /* One piece an event: it completes one large frame at most, whose signatures are checked in 3 ms or so, and
  * then it is the turn of the other sockets, whose datagrams are probes. */
 static void read_some(struct stream *s)
@@ -180,8 +220,8 @@ static void read_some(struct stream *s)
 		listen_for(s, EV_WRITE);
 		return;
 	}
-	if (n <= 0) {
-		end(s, n == 0 ? KITH_STREAM_CLOSED : KITH_STREAM_FAILED);
+	if (n <= 0 || is_expired(s)) {
+		end(s, n >= 0 ? KITH_STREAM_CLOSED : KITH_STREAM_FAILED);
 		return;
 	}
 	/* The node only queues what it wants done, so the stream outlives this call. */
@@ -203,7 +243,7 @@ static void on_event(struct ev_loop *loop, ev_io *io, int events)
 	}
 	if ((events & EV_WRITE) && !write_pending(s))
 		return;
-	if (events & EV_READ)
+	if ((events & EV_READ) && may_read(s->all))
 		read_some(s);
 }
 
@@ -219,7 +259,9 @@ static struct stream *add(struct kith_streams *all, int fd, uint64_t id, enum st
 	s->all = all;
 	s->id = id;
 	s->stage = stage;
+	s->is_unread = stage == OPEN;
 	ev_io_init(&s->io, on_event, fd, stage == CONNECTING ? EV_WRITE : EV_READ);
+	ev_set_priority(&s->io, -1); /* after datagrams and local queries */
 	s->io.data = s;
 	ev_init(&s->linger, on_linger_over);
 	s->linger.data = s;
@@ -319,9 +361,11 @@ struct kith_streams *kith_streams_new(struct kith_host *host, const struct kith_
 	all->host = host;
 	all->next_id = 2;
 	kith_list_init(&all->head);
-	for (size_t i = 0; i < l->count; i++)
+	for (size_t i = 0; i < l->count; i++) {
 		kith_accept_start(&all->accepts[all->accept_count++], host, l->all[i].tcp,
 				  on_accepted, all);
+		all->accepts[i].is_ready = may_accept;
+	}
 	return all;
 }
 

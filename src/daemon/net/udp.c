@@ -2,6 +2,7 @@
 #include "daemon/net/udp.h"
 #include "base/addr.h"
 #include "daemon/net/chaos.h"
+#include "daemon/runtime/budget.h"
 #include "host/clock.h"
 #include "host/icmp.h"
 #include "host/sockaddr.h"
@@ -11,9 +12,9 @@
 #include <string.h>
 
 enum {
-	BATCH = 32,
+	BATCH = 8,
 	ROOM = 1536,       /* longer than any datagram of ours, so that a longer one shows */
-	READ_BATCHES = 256 /* a turn: 8,192 datagrams; a flood must not keep time from passing */
+	READ_BATCHES = 1024 /* a turn: 8,192 datagrams; a flood must not keep time from passing */
 };
 
 struct batch {
@@ -68,7 +69,6 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 	struct udp_socket *s = (struct udp_socket *)(void *)io;
 	struct kith_udp *u = s->udp;
 
-	(void)loop;
 	(void)events;
 	for (int i = 0; i < READ_BATCHES; i++) {
 		int n;
@@ -78,7 +78,7 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 		n = recvmmsg(io->fd, u->in.headers, BATCH, MSG_DONTWAIT, NULL);
 		if (n > 0) {
 			deliver(u, (unsigned)n);
-			if (n < BATCH)
+			if (n < BATCH || kith_budget_is_spent(loop))
 				return;
 			continue;
 		}

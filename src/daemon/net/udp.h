@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * daemon/net/udp.h: datagrams in and out, 32 a system call. What comes goes straight to the node; what
+ * daemon/net/udp.h: datagrams in and out, 8 a system call. What comes goes straight to the node; what
  * goes out is collected until kith_udp_flush(): in each turn of the loop after the datagrams were read, and
  * at its end. ICMP errors are read from the socket's error queue and told to the node with what they quote.
  */
