@@ -131,6 +131,8 @@ libkith_core_la_SOURCES = \
 	%D%/runtime/floor.c \
 	%D%/runtime/floor.h \
 	%D%/runtime/limits.h \
+	%D%/runtime/load.c \
+	%D%/runtime/load.h \
 	%D%/runtime/out.c \
 	%D%/runtime/out.h \
 	%D%/runtime/state.h \

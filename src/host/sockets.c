@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 enum {
-	BACKLOG = 256,		  /* as many unauthenticated connections as the node holds */
+	BACKLOG = 4096,		  /* with a full backlog, a slow process looks like a dead host */
 	FREE_PORT_TRIES = 32,	  /* the port UDP got may be taken for TCP */
 	RECEIVE_BUFFER = 4 << 20, /* holds a burst while the process is not scheduled */
 	SEND_BUFFER = 1 << 20,

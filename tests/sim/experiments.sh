@@ -189,6 +189,10 @@ check "a crowd" exits 0
 check "comes and goes" holds '(rows[0]["came"], rows[0]["left"]) == (8, 7)'
 check "and all know within seconds" holds \
 	'rows[0]["in_max_s"] < 5 and rows[0]["out_max_s"] < 5 and rows[0]["missed"] == 0'
+run overload --clear --hosts 64 --millicores 100 --runs 1 --json
+check "overload" exits 0
+check "ends by itself, without a false verdict" holds \
+	'len(rows) == 2 and all(r["failures"] == 0 and r["rest_s"] - r["alive_s"] < 30 for r in rows)'
 run storm --hosts 24 --rate 50 --json
 check "a storm" exits 0
 check "a leave passes it: all know within two seconds" holds \

@@ -54,6 +54,7 @@ unit_tests += \
 	%D%/core/node/test_core_message \
 	%D%/core/node/test_core_noise \
 	%D%/core/runtime/test_core_floor \
+	%D%/core/runtime/test_core_load \
 	%D%/core/runtime/test_core_out \
 	%D%/core/runtime/test_core_stranger \
 	%D%/core/services/test_core_catalogue \
@@ -102,6 +103,7 @@ tests_unit_core_node_test_core_kept_services_LDADD = $(core_ldadd)
 tests_unit_core_node_test_core_message_LDADD = $(core_ldadd)
 tests_unit_core_node_test_core_noise_LDADD = $(core_ldadd)
 tests_unit_core_runtime_test_core_floor_LDADD = $(core_ldadd)
+tests_unit_core_runtime_test_core_load_LDADD = $(core_ldadd)
 tests_unit_core_runtime_test_core_out_LDADD = $(core_ldadd)
 tests_unit_core_runtime_test_core_stranger_LDADD = $(core_ldadd)
 tests_unit_core_services_test_core_catalogue_LDADD = $(core_ldadd)

@@ -125,7 +125,7 @@ void kith_idle_on_period(struct kith_node *n)
 	for (int i = 0; i < LINKS; i++)
 		if (n->idle->links[i].in_use && running(n, &n->idle->links[i].peer) == NULL)
 			close_link(n, &n->idle->links[i]);
-	if (KITH_USES(n, REFUSAL) && kith_schedule_applies(n))
+	if (KITH_USES(n, REFUSAL) && kith_schedule_applies(n) && kith_load_lag_us(n) == 0)
 		follow_ring(n);
 }
 

@@ -325,6 +325,8 @@ bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_
 	if (kind != KITH_ROUND_PERIOD)
 		r->timeout = kith_us_max(r->timeout, n->timing.probe_timeout);
 	r->factor = n->health->score + 1;
+	r->lag_us = kith_load_lag_us(n);
+	r->timeout += 4 * r->lag_us / r->factor;
 	kith_evidence_weigh(n, p, &evidence, &need);
 	r->is_new = evidence == 0;
 	r->is_light = kind == KITH_ROUND_PERIOD && kith_timeout_in_grace(n, kith_peer_case(p)) &&
@@ -521,6 +523,14 @@ void kith_probe_abort_all(struct kith_node *n)
 	for (i = 0; i < KITH_ROUNDS_MAX; i++)
 		if (n->probes->rounds[i].in_use)
 			abort_round(n, &n->probes->rounds[i]);
+}
+
+/* An overloaded node pauses all the time. Restarting its rounds each time would keep it overloaded. */
+void kith_probe_on_pause(struct kith_node *n, kith_us pause_us)
+{
+	for (struct kith_round *r = n->probes->rounds; r < n->probes->rounds + KITH_ROUNDS_MAX; r++)
+		if (r->in_use && pause_us > 2 * r->lag_us)
+			abort_round(n, r);
 }
 
 void kith_probe_forget(struct kith_node *n, const struct kith_peer *p)

@@ -48,6 +48,7 @@ struct kith_round {
 	uint8_t helper_count, first_wave, nacks;
 	uint32_t helpers[KITH_HELPERS_ROUND]; /* slots of those asked */
 	kith_us begun, timeout, factor; /* timeout: Td; factor: local health + 1 */
+	kith_us lag_us; /* of the node, when the round began */
 	kith_us ping_at[3];
 	uint64_t stream; /* the TCP probe under way, 0 = none */
 	bool relay_begun;
@@ -93,6 +94,8 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to);
 /* All rounds end without a verdict: we were stopped. */
 void kith_probe_abort_all(struct kith_node *n);
+/* Ends the rounds whose timeouts did not allow for a local pause of this length. */
+void kith_probe_on_pause(struct kith_node *n, kith_us pause_us);
 /* Rounds of a peer that goes. */
 void kith_probe_forget(struct kith_node *n, const struct kith_peer *p);
 /* While half of the last 16 rounds failed, we are more likely the broken one. */

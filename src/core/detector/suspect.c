@@ -320,7 +320,8 @@ void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 		c->look_began = v->begun;
 		c->looked_alone = v->is_alone;
 	}
-	if ((v->path & KITH_PATH_TCP_ACCEPTED) != 0 && c->stalled_at == KITH_NEVER) {
+	if (c->stalled_at == KITH_NEVER &&
+	    ((v->path & KITH_PATH_TCP_ACCEPTED) != 0 || (kith_load_is_severe(n) && !c->own_refused))) {
 		c->stalled_at = v->begun;
 		c->stalled_seq = v->seq;
 	}
@@ -385,7 +386,7 @@ void kith_suspect_heard(struct kith_node *n, struct kith_peer *p)
 		return;
 	kith_evidence_weigh(n, p, &evidence, &need);
 	/* It is heard, but that does not clear it: links may be one-way. Ask it at once. */
-	if (evidence > 0 && !kith_timeout_in_grace(n, kith_peer_case(p)))
+	if (evidence > 0 && !kith_timeout_in_grace(n, kith_peer_case(p)) && !kith_load_is_severe(n))
 		corroborate(n, kith_peer_case(p), KITH_ROUND_EXPRESS, false);
 }
 

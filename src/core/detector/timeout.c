@@ -19,7 +19,8 @@ static bool has_waited(const struct kith_node *n, const struct kith_held *h)
 
 kith_us kith_timeout_grace_end(const struct kith_node *n, const struct kith_case *c)
 {
-	const kith_us grace = KITH_GRACE_PERIODS * kith_us_min(n->timing.period, KITH_SECOND);
+	const kith_us grace = KITH_GRACE_PERIODS * kith_us_min(n->timing.period, KITH_SECOND) +
+			      kith_load_allowance_us(n);
 	kith_us end = kith_us_add(c->stalled_at, grace);
 
 	/* Reports count too: a full accept queue makes a stalled member look unreachable. */
@@ -61,7 +62,7 @@ static bool has_refuted_lately(const struct kith_node *n, const struct kith_peer
 
 bool kith_timeout_is_short(const struct kith_node *n, const struct kith_case *c)
 {
-	return kith_probe_is_reliable(n) && !has_refuted_lately(n, c->peer) &&
+	return !kith_load_is_severe(n) && kith_probe_is_reliable(n) && !has_refuted_lately(n, c->peer) &&
 	       (kith_timeout_grace_end(n, c) != KITH_NEVER || is_unreachable(n, c));
 }
 
@@ -70,7 +71,7 @@ kith_us kith_timeout_due(const struct kith_node *n, const struct kith_case *c)
 	const kith_us grace_end = kith_timeout_grace_end(n, c);
 	const bool is_stalled = grace_end != KITH_NEVER;
 	const kith_us from = is_stalled ? kith_us_max(c->suspect_at, grace_end) : c->suspect_at;
-	const kith_us usual = kith_suspect_patience(n);
+	const kith_us usual = kith_suspect_patience(n) + kith_load_allowance_us(n);
 
 	if (kith_is_disputed(n, c->peer))
 		return kith_us_add(from, 2 * usual);

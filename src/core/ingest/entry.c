@@ -81,6 +81,8 @@ void kith_entry_want(struct kith_node *n, const struct kith_entry *e, const stru
 	struct kith_msg m = {.kind = KITH_MSG_WANT, .mid = mid->b, .e = epoch, .q = seq};
 	struct kith_packet pk;
 
+	if (kith_load_lag_us(n) > 0 || kith_load_is_mass_join(n))
+		return; /* the next sync fetches it, with all others */
 	if (e->deliverer == NULL || !kith_charge(n, e->deliverer, KITH_CHARGE_WANT) ||
 	    !kith_packet_begin(n, &pk, e->deliverer))
 		return;

@@ -72,7 +72,7 @@ static bool is_useful(const struct kith_node *n, const struct kith_record_id *id
 		      const struct stored *s)
 {
 	if (s->owner == NULL)
-		return true;
+		return !kith_load_is_mass_join(n);
 	if (id->kind == KITH_RECORD_MEMBER)
 		return kith_may_charge(n, s->owner, KITH_CHARGE_RECORD);
 	if (id->kind == KITH_RECORD_SERVICE)

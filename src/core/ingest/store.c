@@ -9,6 +9,7 @@
 #include "core/ingest/renew.h"
 #include "core/local/own.h"
 #include "core/members/evidence.h"
+#include "core/local/partner.h"
 #include "core/members/ledger.h"
 #include "core/members/peer.h"
 #include "core/members/tomb.h"
@@ -150,7 +151,11 @@ static enum kith_store_result take(struct kith_node *n, struct kith_entry *e,
 	if (p == NULL)
 		return KITH_STORE_BAD;
 	KITH_COUNT(n, records_accepted);
-	spread(n, p, e, &was);
+	if (was.is_new)
+		kith_load_count_join(n);
+	/* To a node that is joining, every member is new. */
+	if (!was.is_new || (n->partners->is_joined && !kith_load_is_mass_join(n)))
+		spread(n, p, e, &was);
 	if (e->certificate.len == 0)
 		kith_renew_ask(n, p);
 	return KITH_STORE_NEWS;

@@ -101,6 +101,23 @@ static bool sync_with(struct kith_node *n, const struct kith_peer *p)
 
 /* --- when ------------------------------------------------------------------------------------ */
 
+/* Delays the next sync of an overloaded node, and returns true if it did. Hosts that share processors
+ * then take turns, as senders on a shared medium do. */
+static bool backs_off(struct kith_node *n)
+{
+	struct kith_partners *s = n->partners;
+	const kith_us lag_us = kith_load_lag_us(n);
+
+	if (lag_us == 0 || (s->backoff_until != 0 && n->now >= s->backoff_until)) {
+		s->backoff_until = 0;
+		return false;
+	}
+	if (s->backoff_until == 0)
+		s->backoff_until = n->now + 1 + kith_rng_below(&n->rng, (uint32_t)(KITH_LAG_SYNC_FACTOR * lag_us));
+	kith_timer_set(n, &s->timer, kith_us_min(s->backoff_until, n->now + n->timing.period));
+	return true;
+}
+
 void kith_partner_on_timer(struct kith_node *n, void *owner)
 {
 	struct kith_partners *s = n->partners;
@@ -116,7 +133,7 @@ void kith_partner_on_timer(struct kith_node *n, void *owner)
 		s->is_joined = s->is_joined || s->count > 0;
 		return;
 	}
-	if (!sync_with(n, p))
+	if (!backs_off(n) && !sync_with(n, p))
 		kith_timer_set(n, &s->timer, kith_us_add(n->now, s->wait));
 }
 
@@ -191,8 +208,10 @@ static void count_agreement(struct kith_node *n, bool differs)
 		return;
 	if (s->agreed < KITH_AGREED && ++s->agreed == KITH_AGREED)
 		kith_gossip_known(n);
-	if (s->agreed == KITH_AGREED)
+	if (s->agreed == KITH_AGREED) {
 		s->is_catching_up = false;
+		n->own->agreed_at = n->now;
+	}
 }
 
 void kith_partner_behind(struct kith_node *n, const struct kith_peer *p)
@@ -201,12 +220,13 @@ void kith_partner_behind(struct kith_node *n, const struct kith_peer *p)
 
 	if (!s->is_joined || s->stream != 0 || n->own->is_over)
 		return;
-	if (kith_us_elapsed(s->began, n->now) >= s->gap) {
+	if (kith_us_elapsed(s->began, n->now) >= s->gap && kith_load_lag_us(n) == 0) {
 		(void)sync_with(n, p);
 		return;
 	}
 	s->is_behind = true;
-	kith_timer_set_earlier(n, &s->timer, kith_us_add(s->began, s->gap));
+	kith_timer_set_earlier(n, &s->timer,
+			       s->began == KITH_NEVER ? n->now : kith_us_max(n->now, s->began + s->gap));
 }
 
 void kith_partner_root(struct kith_node *n, const struct kith_peer *p, bool differs)

@@ -153,12 +153,13 @@ static void notice_pause(struct kith_node *n)
 	const struct kith_heap_node *first = kith_heap_first(&n->timers);
 	const kith_us late = first != NULL && first->at < n->now ? n->now - first->at : 0;
 
+	kith_load_sample(n, late);
 	if (late <= KITH_PAUSE || !KITH_USES(n, PAUSE))
 		return;
 	KITH_COUNT(n, pauses);
 	kith_trace(n, "paused", NULL, NULL);
 	kith_heap_shift(&n->timers, late);
-	kith_probe_abort_all(n);
+	kith_probe_on_pause(n, late);
 	kith_health_adjust(n, 1);
 }
 

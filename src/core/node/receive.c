@@ -127,13 +127,28 @@ static struct kith_bucket *source_bucket(struct kith_node *n, const struct kith_
 	return &n->packets->sources[h % KITH_SOURCES];
 }
 
-static void answer_intro(struct kith_node *n, struct kith_peer *p)
+/* Names other members to a newcomer, so that a crowd need not wait for syncs with its one seed. */
+static void add_referrals(struct kith_node *n, struct kith_packet *pk)
+{
+	struct kith_peer *others[KITH_JOIN_PARTNERS];
+	const uint32_t count =
+		kith_zone_pick(n, others, KITH_JOIN_PARTNERS, pk->to, KITH_ZONE_SYNC_FAR_PERMILLE);
+
+	for (uint32_t i = 0; i < count; i++)
+		kith_packet_add(pk, &(struct kith_msg){.kind = KITH_MSG_INTRO,
+						       .certificate = others[i]->certificate->fact.raw,
+						       .blob = others[i]->record->fact.raw});
+}
+
+static void answer_intro(struct kith_node *n, struct kith_peer *p, bool is_joining)
 {
 	struct kith_packet pk;
 
 	if (!kith_charge(n, p, KITH_CHARGE_INTRO) ||
 	    !kith_packet_begin_as(n, &pk, p, KITH_PACKET_INTRO))
 		return;
+	if (is_joining && kith_load_is_mass_join(n))
+		add_referrals(n, &pk);
 	kith_gossip_fill(n, &pk);
 	kith_packet_send(n, &pk);
 }
@@ -289,7 +304,7 @@ static void intro_in(struct kith_node *n, const struct kith_addr *from, const ui
 		data_in(n, from, in.data.p, in.data.len);
 	p = kith_peer_find(n, &head.owner);
 	if (p != NULL && (in.flags & KITH_INTRO_WANT) && p->status != KITH_STATUS_LEFT)
-		answer_intro(n, p);
+		answer_intro(n, p, in.data.len == 0);
 }
 
 void kith_receive_datagram(struct kith_node *n, const struct kith_addr *from, const uint8_t *buf,

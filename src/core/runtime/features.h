@@ -20,7 +20,8 @@ enum kith_feature {
 	KITH_FEATURE_CORROBORATION = 1 << 8, /* observers probe a suspect at once */
 	KITH_FEATURE_DAMPING = 1 << 9,	     /* suspicion damping */
 	KITH_FEATURE_QUOTA = 1 << 10,	     /* rate limit on incoming suspicions */
-	KITH_FEATURE_BROADCAST = 1 << 20,    /* accept user events and queries */
+	KITH_FEATURE_BROADCAST = 1 << 11,    /* accept user events and queries */
+	KITH_FEATURE_SHEDDING = 1 << 12,     /* do less while overloaded */
 };
 
 #define KITH_USES(n, feature) (((n)->disabled & KITH_FEATURE_##feature) == 0)

@@ -112,6 +112,8 @@ enum {
 	/* Signatures in one frame, of certificates and records: they are checked in one go, in 3 ms or
 	 * so, and no probe is answered meanwhile. */
 	KITH_FRAME_SIGNATURES = 64,
+	/* Sent frames have fewer, so that a receiver with 1% of a core is not deaf for half a second. */
+	KITH_FRAME_SIGNATURES_SENT = 20,
 	/* Signatures that one member has us check in synchronisations: all that there is at once, and then
 	 * so many in a second, a hundredth of a core. */
 	KITH_SYNCED_RATE = 200,
@@ -263,6 +265,24 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_EXPEL_GAP (100 * KITH_MS)
 #define KITH_WORDS_DOUBT (24 * 3600 * KITH_SECOND) /* after our clock jumped ahead */
 #define KITH_SWEEP (60 * KITH_SECOND)        /* reaping and expiry are looked for this often */
+
+/* Overload; see core/runtime/load.h. A busy but healthy host runs its timers a few milliseconds late. */
+#define KITH_LAG_MIN (40 * KITH_MS)
+#define KITH_LAG_MAX (4 * KITH_SECOND)
+/* A scheduler favours idle processes, so the busiest member lags far more, and longer, than its observers. */
+#define KITH_LAG_ALLOWANCE (20 * KITH_SECOND)
+#define KITH_LAG_SEVERE_HOLD (5 * KITH_SECOND)
+enum {
+	/* Lateness counts for this many probe periods, each of which has at least one timer. */
+	KITH_LAG_PERIODS = 2,
+	/* Gossip rounds that an overloaded node may send at once, so that a single change stays fast. */
+	KITH_LAG_GOSSIP_BURST = 3,
+	/* An overloaded node waits up to this many times its lag before it starts a sync. */
+	KITH_LAG_SYNC_FACTOR = 8,
+	/* Joins that a node gossips: per second, and at once. */
+	KITH_JOIN_GOSSIP_RATE = 8,
+	KITH_JOIN_GOSSIP_BURST = 8,
+};
 
 enum { KITH_MID_NIBBLES = 32 };
 

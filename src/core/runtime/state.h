@@ -14,6 +14,7 @@
 #include "core/runtime/features.h"
 #include "core/runtime/floor.h"
 #include "core/runtime/limits.h"
+#include "core/runtime/load.h"
 #include "core/runtime/out.h"
 #include "core/runtime/stranger.h"
 #include "core/runtime/timer.h"
@@ -47,6 +48,7 @@ struct kith_node {
 	struct kith_histogram probe_rtt; /* of direct answers */
 	struct kith_heap timers;
 	uint32_t timer_count;
+	struct kith_load load;
 
 	struct kith_outq out;
 	struct kith_strangers strangers;

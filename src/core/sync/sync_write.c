@@ -38,7 +38,8 @@ static bool add(struct frame *f, const struct kith_msg *m)
 {
 	const uint32_t signatures = f->signatures + kith_sync_signatures(m);
 
-	if (signatures > KITH_FRAME_SIGNATURES || !kith_msg_write(m, f->p, f->room, &f->len))
+	if (signatures > (f->signatures > 0 ? KITH_FRAME_SIGNATURES_SENT : KITH_FRAME_SIGNATURES) ||
+	    !kith_msg_write(m, f->p, f->room, &f->len))
 		return false;
 	f->signatures = signatures;
 	return true;

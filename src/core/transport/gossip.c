@@ -320,7 +320,7 @@ static void relay_now(struct kith_node *n, const struct kith_peer *except)
 {
 	int i;
 
-	if (!KITH_USES(n, EAGER_GOSSIP) || is_left_to_syncs(n))
+	if (!KITH_USES(n, EAGER_GOSSIP) || is_left_to_syncs(n) || !kith_load_may_gossip(n))
 		return;
 	for (i = 0; i < KITH_GOSSIP_FANOUT; i++)
 		if (!kith_bucket_take(&n->gossip->relayed, n->now, 30, 30))
@@ -374,6 +374,6 @@ void kith_gossip_on_tick(struct kith_node *n, void *owner)
 	kith_tree_flush(n);
 	/* What is left may be news to nobody here (a peer's record among two): the next record, or
 	 * the next probe of somebody else, takes it along. */
-	if (is_left_to_syncs(n) || tell_peers(n, NULL))
+	if (is_left_to_syncs(n) || !kith_load_may_gossip(n) || tell_peers(n, NULL))
 		start_tick(n, n->timing.gossip_tick);
 }

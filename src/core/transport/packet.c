@@ -28,7 +28,7 @@ bool kith_packet_begin_as(struct kith_node *n, struct kith_packet *pk, struct ki
 	pk->room = KITH_DATA_PLAIN_MAX;
 	pk->wants_intro = form == KITH_PACKET_INTRO_WANT;
 	pk->is_intro = form != KITH_PACKET_ANY ||
-		       (!to->heard_session &&
+		       (!to->heard_session && own->agreed_at <= own->session_since &&
 			kith_us_elapsed(n->own->session_since, n->now) < KITH_INTRO_TIME);
 	if (pk->is_intro) {
 		const size_t room = kith_intro_room(own->certificate->fact.raw.len,

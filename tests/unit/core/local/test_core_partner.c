@@ -43,6 +43,7 @@ static void a_newcomer_asks_at_once(void **state)
 static bool asks_within(struct fix *f, kith_us time)
 {
 	assert_int_equal(f->n->partners->stream, 0);
+	f->n->disabled |= KITH_FEATURE_SHEDDING; /* each jump is a late timer */
 	fix_jump(f, time);
 	return f->n->partners->stream != 0;
 }
