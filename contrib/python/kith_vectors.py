@@ -358,7 +358,7 @@ MESSAGES = {
     1: "ping seq root", 2: "ack seq root health coord clock", 3: "relay seq mid blob",
     4: "relayed seq mid blob", 5: "nack seq", 6: "record blob", 7: "intro certificate blob",
     8: "want mid epoch record_seq", 9: "put id item...", 10: "got id",
-    12: "fetch mid epoch record_seq", 13: "digest blob", 14: "heads blob",
+    12: "resend mid epoch record_seq", 13: "digest blob", 14: "heads blob",
     15: "envelope clock record_seq blob",
     16: "hello proto unix_s trust root owners flags", 17: "idle flags",
     18: "list lo hi blob", 19: "need blob",

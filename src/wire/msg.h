@@ -31,7 +31,7 @@
 	X(WANT, want, 8, "Meq", "send me this member's certificate and record, if newer than epoch, seq") \
 	X(PUT, put, 9, "k*", "records whose arrival matters") \
 	X(GOT, got, 10, "k", "they arrived") \
-	X(FETCH, fetch, 12, "Meq", "send the user events of this origin and epoch, from seq on") \
+	X(RESEND, resend, 12, "Meq", "send the user events of this origin and epoch, from seq on") \
 	X(DIGEST, digest, 13, "B", "the sum of my event digests, or all 64 to ask for heads") \
 	X(HEADS, heads, 14, "B", "my last user events: mid[16] || epoch u32 || seq u32 ...") \
 	X(ENVELOPE, envelope, 15, "tqB", "an event with its age and the fetched seq; a query; an answer") \

@@ -113,13 +113,13 @@ void kith_broadcast_in(struct kith_node *n, struct kith_peer *from, const struct
 	static void (*const handlers[])(struct kith_node *, struct kith_peer *,
 					const struct kith_msg *) = {
 
-		[KITH_MSG_FETCH] = kith_repair_fetch_in,
+		[KITH_MSG_RESEND] = kith_repair_fetch_in,
 		[KITH_MSG_DIGEST] = kith_repair_digest_in,
 		[KITH_MSG_HEADS] = kith_repair_heads_in,
 		[KITH_MSG_ENVELOPE] = envelope_in,
 	};
 
-	if (m->kind >= KITH_MSG_FETCH && m->kind <= KITH_MSG_ENVELOPE && KITH_USES(n, BROADCAST) &&
+	if (m->kind >= KITH_MSG_RESEND && m->kind <= KITH_MSG_ENVELOPE && KITH_USES(n, BROADCAST) &&
 	    !kith_entry_is_from_convict(n, from) && kith_broadcast_init(n))
 		handlers[m->kind](n, from, m);
 }

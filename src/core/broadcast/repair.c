@@ -132,7 +132,7 @@ void kith_repair_digest_in(struct kith_node *n, struct kith_peer *from, const st
 static void send_fetch(struct kith_node *n, struct kith_peer *to, const struct kith_mid *origin,
 		       uint32_t epoch, uint32_t seq)
 {
-	const struct kith_msg m = {.kind = KITH_MSG_FETCH, .mid = origin->b, .e = epoch, .q = seq};
+	const struct kith_msg m = {.kind = KITH_MSG_RESEND, .mid = origin->b, .e = epoch, .q = seq};
 
 	kith_courier_send(n, to, &m);
 }
