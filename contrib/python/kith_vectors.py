@@ -364,7 +364,7 @@ MESSAGES = {
     18: "list lo hi blob", 19: "need blob",
     20: "owner certificate item...", 21: "busy item...", 22: "end", 23: "names blob",
     24: "parts lo depth blob", 25: "full", 26: "back seq root", 27: "services mid epoch flags blob",
-    28: "seen blob", 29: "quarantined",
+    28: "seen blob", 29: "quarantined", 30: "have depth blob", 31: "fetch blob",
 }
 
 
