@@ -93,8 +93,9 @@ static enum kith_exit prepare_change(struct kith_cli *c, const struct kith_verb 
 				     const struct kith_args *a)
 {
 	/* These verbs write files, sign records or start programs, which kithd cannot replay. */
-	static const char *const local[] = {"init", "admit", "ticket", "renew", "revoke", "authority",
-					    "key",  "run",   "demo",   "start", "handle"};
+	static const char *const local[] = {"init",   "admit",	   "ticket", "renew",
+					    "revoke", "authority", "key",    "run",
+					    "demo",   "start",	   "handle"};
 
 	c->is_change = strcmp(verb->group, "change") == 0 || verb == &kith_verb_reload;
 	c->idempotency_key = kith_args_get(a, "idempotency-key");

@@ -62,7 +62,8 @@ static bool has_refuted_lately(const struct kith_node *n, const struct kith_peer
 
 bool kith_timeout_is_short(const struct kith_node *n, const struct kith_case *c)
 {
-	return !kith_load_is_severe(n) && kith_probe_is_reliable(n) && !has_refuted_lately(n, c->peer) &&
+	return !kith_load_is_severe(n) && kith_probe_is_reliable(n) &&
+	       !has_refuted_lately(n, c->peer) &&
 	       (kith_timeout_grace_end(n, c) != KITH_NEVER || is_unreachable(n, c));
 }
 

@@ -113,7 +113,8 @@ static bool backs_off(struct kith_node *n)
 		return false;
 	}
 	if (s->backoff_until == 0)
-		s->backoff_until = n->now + 1 + kith_rng_below(&n->rng, (uint32_t)(KITH_LAG_SYNC_FACTOR * lag_us));
+		s->backoff_until =
+			n->now + 1 + kith_rng_below(&n->rng, (uint32_t)(KITH_LAG_SYNC_FACTOR * lag_us));
 	kith_timer_set(n, &s->timer, kith_us_min(s->backoff_until, n->now + n->timing.period));
 	return true;
 }

@@ -181,7 +181,8 @@ static void on_record(struct kith_node *n, const struct context *c, const struct
 
 static void on_intro(struct kith_node *n, const struct context *c, const struct kith_msg *m)
 {
-	if (kith_store_record(n, c->from, m->certificate, m->blob, KITH_STORE_BY_DATAGRAM) == KITH_STORE_NEWS)
+	if (kith_store_record(n, c->from, m->certificate, m->blob, KITH_STORE_BY_DATAGRAM) ==
+	    KITH_STORE_NEWS)
 		kith_partner_now(n);
 }
 

@@ -135,9 +135,10 @@ static void add_referrals(struct kith_node *n, struct kith_packet *pk)
 		kith_zone_pick(n, others, KITH_JOIN_PARTNERS, pk->to, KITH_ZONE_SYNC_FAR_PERMILLE);
 
 	for (uint32_t i = 0; i < count; i++)
-		kith_packet_add(pk, &(struct kith_msg){.kind = KITH_MSG_INTRO,
-						       .certificate = others[i]->certificate->fact.raw,
-						       .blob = others[i]->record->fact.raw});
+		kith_packet_add(pk,
+				&(struct kith_msg){.kind = KITH_MSG_INTRO,
+						   .certificate = others[i]->certificate->fact.raw,
+						   .blob = others[i]->record->fact.raw});
 }
 
 static void answer_intro(struct kith_node *n, struct kith_peer *p, bool is_joining)

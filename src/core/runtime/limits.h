@@ -269,7 +269,7 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 /* Overload; see core/runtime/load.h. A busy but healthy host runs its timers a few milliseconds late. */
 #define KITH_LAG_MIN (40 * KITH_MS)
 #define KITH_LAG_MAX (4 * KITH_SECOND)
-/* A scheduler favours idle processes, so the busiest member lags far more, and longer, than its observers. */
+/* A scheduler favours idle processes, so the busiest member lags far more than its observers. */
 #define KITH_LAG_ALLOWANCE (20 * KITH_SECOND)
 #define KITH_LAG_SEVERE_HOLD (5 * KITH_SECOND)
 enum {

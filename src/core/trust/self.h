@@ -33,7 +33,7 @@ struct kith_own {
 	uint64_t next_token;
 	uint32_t numbered; /* second counter: suspicions; begins at the unix seconds */
 	kith_us signed_at;
-	kith_us session_since;	      /* start of the current session */
+	kith_us session_since; /* start of the current session */
 	kith_us agreed_at; /* peers last confirmed the view digest, and so the session; 0 = never */
 	kith_us lone_next, lone_wait; /* back-off of answers to a lone suspector */
 	kith_us jump_next, jump_wait; /* back-off of epochs jumped to, against a second process */

@@ -26,8 +26,8 @@ struct cpu_task {
 	uint32_t starts; /* the process that billed_ns counts */
 	uint64_t billed_ns, debt_ns;
 	uint64_t share_ns; /* the task is over its fair share until the budget reaches this value */
-	kith_us woken_at; /* for the next turn, or KITH_NEVER */
-	kith_us turn_at;  /* for the current turn, or KITH_NEVER */
+	kith_us woken_at;  /* for the next turn, or KITH_NEVER */
+	kith_us turn_at;   /* for the current turn, or KITH_NEVER */
 	bool is_queued;
 };
 
@@ -58,7 +58,8 @@ static void begin_turn(struct cpu_task *t)
 	struct cluster *c = t->host->cluster;
 
 	t->turn_at = t->woken_at;
-	t->woken_at = net_read(&c->net, t->host->index, INPUTS_A_TURN) ? KITH_NEVER : cluster_now(c);
+	t->woken_at =
+		net_read(&c->net, t->host->index, INPUTS_A_TURN) ? KITH_NEVER : cluster_now(c);
 	t->debt_ns += TURN_NS;
 	bill(t);
 }
