@@ -235,7 +235,7 @@ void kith_partner_root(struct kith_node *n, const struct kith_peer *p, bool diff
 	struct kith_partners *s = n->partners;
 
 	count_agreement(n, differs);
-	if (n->suspects->has_private)
+	if (n->suspects->has_private && n->peers->by_status[KITH_STATUS_FAILED] > 0)
 		kith_partner_behind(n, p);
 	if (!differs) {
 		s->differs_since = KITH_NEVER;
