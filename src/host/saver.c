@@ -167,26 +167,35 @@ static void finish_tasks(struct kith_saver *s)
 		task->done(task->ctx);
 }
 
+/* Runs each waiting job and then one task, so that steady changes starve neither. The task is taken
+ * first, because it must follow all jobs queued before it. Returns false if there was no work. */
+static bool run_round(struct kith_saver *s)
+{
+	struct kith_saver_task *task = take_task(&s->tasks);
+	bool has_worked = task != NULL;
+
+	for (int what = 0; what < KITH_SAVE_COUNT; what++) {
+		if (!s->jobs[what].waits)
+			continue;
+		run_job(s, (enum kith_save)what);
+		has_worked = true;
+	}
+	if (task != NULL)
+		run_task(s, task);
+	return has_worked;
+}
+
 static void *run(void *ctx)
 {
 	struct kith_saver *s = ctx;
 
 	pthread_mutex_lock(&s->lock);
 	for (;;) {
-		struct kith_saver_task *task;
-		int what = 0;
-
-		/* In the order of their kinds: the node waits for its epoch, a client for its service. */
-		while (what < KITH_SAVE_COUNT && !s->jobs[what].waits)
-			what++;
-		if (what < KITH_SAVE_COUNT)
-			run_job(s, (enum kith_save)what);
-		else if ((task = take_task(&s->tasks)) != NULL)
-			run_task(s, task);
-		else if (s->ends)
+		if (run_round(s))
+			continue;
+		if (s->ends)
 			break;
-		else
-			pthread_cond_wait(&s->wake, &s->lock);
+		pthread_cond_wait(&s->wake, &s->lock);
 	}
 	pthread_mutex_unlock(&s->lock);
 	return NULL;

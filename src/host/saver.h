@@ -38,7 +38,7 @@ bool kith_saver_add_services(struct kith_saver *s, struct kith_kept_batch *b, ui
  * without memory they are lost, which on_saved tells as KITH_FILE_OS. */
 void kith_saver_kept(struct kith_saver *s, struct kith_kept_batch *b, bool whole, uint64_t token);
 
-/* Other disk work. `work` runs in the thread, after all waiting jobs above; then `done` in the loop. */
+/* Other disk work. `work` runs in the thread, after all earlier jobs above; then `done` in the loop. */
 struct kith_saver_task {
 	struct kith_link link;
 	void (*work)(void *ctx), (*done)(void *ctx);

@@ -8,6 +8,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 #include <poll.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -235,6 +236,26 @@ static void added_services_survive_disk_faults(void **state)
 	assert_int_equal(count_services(), 2);
 }
 
+static void set_flag(void *flag)
+{
+	atomic_store((atomic_bool *)flag, true);
+}
+
+static void steady_changes_starve_no_task(void **state)
+{
+	static atomic_bool has_run;
+	static struct kith_saver_task task = {.work = set_flag, .done = set_flag, .ctx = &has_run};
+
+	(void)state;
+	give_services("a", 1);
+	kith_saver_run(saver, &task);
+	while (!atomic_load(&has_run)) {
+		assert_in_range(last.calls, 0, 2); /* the current round, and the task's */
+		give_services("a", 1);
+		kith_saver_collect(saver);
+	}
+}
+
 static void a_file_that_is_gone_is_told(void **state)
 {
 	(void)state;
@@ -262,6 +283,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(what_is_kept_adds_up, setup, teardown),
 		cmocka_unit_test_setup_teardown(services_replace_each_other, setup, teardown),
 		cmocka_unit_test_setup_teardown(added_services_survive_disk_faults, setup, teardown),
+		cmocka_unit_test_setup_teardown(steady_changes_starve_no_task, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_file_that_is_gone_is_told, setup, teardown),
 		cmocka_unit_test_setup_teardown(ending_finishes_what_waits, setup, teardown),
 	};
