@@ -132,6 +132,14 @@ def breakers(lab):
     expect(h2, "web.service", [h2, h3, h4], "other hosts do not")
     recorded(h1, "web", h4, "out of the answers: breaker open")
     recorded(h1, "web", h3, "in the answers: breaker held")
+    index = h1.kith("status")["index"]
+    h2.kith("register", "web:82", "--id", "fourth")
+    recorded(h1, "web", h3, "out of the answers: breaker open")
+    h2.kith("deregister", "fourth")
+    recorded(h1, "web", h3, "in the answers: breaker held")
+    changes = get(h1, f"/kith/v1/changes?from={index}")["changes"]
+    check("watchers see the limit of half move",
+          [c["breaker"] for c in changes if "breaker" in c] == ["open", "held"], changes)
     h4.kith("register", "web:80", "--meta", "version=2")
     recorded(h1, "web", h4, "out of the answers: breaker open; passing")
     check("pick omits it", len(h1.kith("pick", "k", "--of", "web", "-n", "3")["picked"]) == 2)

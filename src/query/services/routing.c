@@ -13,6 +13,7 @@ struct candidate {
 	struct kith_mid owner; /* from kith_instance_owner() */
 	kith_us opened_at;     /* KITH_NEVER unless it is usable and its breaker is open */
 	struct kith_decision route;
+	bool is_shown_held;
 };
 
 bool kith_offer_is_usable(const struct kith_offer *o)
@@ -118,7 +119,7 @@ static int by_opening(const void *a, const void *b)
 	return (x->rank > y->rank) - (x->rank < y->rank);
 }
 
-static void apply_breakers(const struct kith_directory *d, struct candidate *all, uint32_t count)
+static void apply_breakers(struct kith_directory *d, struct candidate *all, uint32_t count)
 {
 	uint32_t usable = 0;
 
@@ -132,12 +133,19 @@ static void apply_breakers(const struct kith_directory *d, struct candidate *all
 		if (b == NULL)
 			continue;
 		c->route.breaker = b->state;
+		c->is_shown_held = b->is_shown_held;
 		if (b->state == KITH_BREAKER_OPEN && kith_service_is_usable(c->service))
 			c->opened_at = b->since;
 	}
 	qsort(all, count, sizeof(*all), by_opening);
-	for (uint32_t i = usable / 2; i < count && all[i].opened_at != KITH_NEVER; i++)
-		all[i].route.breaker = KITH_BREAKER_HELD;
+	for (uint32_t i = 0; i < count && all[i].opened_at != KITH_NEVER; i++) {
+		const bool is_held = i >= usable / 2;
+
+		if (is_held)
+			all[i].route.breaker = KITH_BREAKER_HELD;
+		if (is_held != all[i].is_shown_held)
+			d->routing.has_hold_change = true;
+	}
 }
 
 /* --- the queue of names --- */

@@ -32,6 +32,7 @@ struct kith_routing {
 	const struct kith_failover *lists; /* borrowed from the configuration */
 	uint32_t list_count;
 	uint64_t lists_index; /* of their last reload */
+	bool has_hold_change; /* a breaker may differ from its is_shown_held */
 };
 
 /* Returns true if answers include the instance. */

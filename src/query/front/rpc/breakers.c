@@ -56,17 +56,14 @@ static void add_to_history(struct kith_rpc *s, const struct kith_breaker *b,
 							.reason = reason});
 }
 
-/* Passes a change of state to the answers, the watchers and the daemon. Returns offer_of(). */
-static const struct kith_offer *publish(struct kith_rpc *s, const struct kith_breaker *b)
+/* Passes a breaker's state to the watchers and the history. */
+static void show(struct kith_rpc *s, const struct kith_breaker *b, const struct kith_offer *o)
 {
-	struct kith_directory *d = s->host.directory;
 	struct kith_event e = {.kind = KITH_EVENT_SERVICE, .change = KITH_SERVICE_CHANGED};
-	const struct kith_offer *o;
 
-	kith_directory_reroute(d, bytes_of(b->name));
-	(void)!kith_directory_update(d); /* without memory, the next query tries again */
-	o = offer_of(d, b);
 	if (o != NULL) {
+		kith_breakers_show_held(&s->host.directory->routing.breakers, &o->service,
+					o->route.breaker == KITH_BREAKER_HELD);
 		e.mid = o->service.owner;
 		e.health = o->service.health;
 		e.maintenance = o->service.maintenance;
@@ -75,6 +72,18 @@ static const struct kith_offer *publish(struct kith_rpc *s, const struct kith_br
 		kith_changes_breaker(s, &e, kith_breaker_word(o->route.breaker));
 	}
 	add_to_history(s, b, o);
+}
+
+/* Passes a change of state to the answers, the watchers and the daemon. Returns offer_of(). */
+static const struct kith_offer *publish(struct kith_rpc *s, const struct kith_breaker *b)
+{
+	struct kith_directory *d = s->host.directory;
+	const struct kith_offer *o;
+
+	kith_directory_reroute(d, bytes_of(b->name));
+	(void)!kith_directory_update(d); /* without memory, the next query tries again */
+	o = offer_of(d, b);
+	show(s, b, o);
 	if (s->host.breaker != NULL)
 		s->host.breaker(s->host.ctx, b, o != NULL && o->route.breaker == KITH_BREAKER_HELD);
 	return o;
@@ -99,6 +108,29 @@ void kith_changes_service(struct kith_rpc *s, const struct kith_event *e)
 	kith_changes_breaker(s, &routed, breaker);
 }
 
+/* The limit of half ejects or restores an instance when other instances change. */
+static void show_hold_changes(struct kith_rpc *s)
+{
+	struct kith_directory *d = s->host.directory;
+	const struct kith_breakers *t = &d->routing.breakers;
+
+	if (t->count == 0 || kith_directory_follow(d, s->t.now) != 0 ||
+	    !kith_directory_is_current(d) || !d->routing.has_hold_change)
+		return;
+	d->routing.has_hold_change = false;
+	for (uint32_t i = 0; i < d->offer_count; i++) {
+		const struct kith_offer *o = kith_directory_offer(d, i);
+		const bool is_held = o->route.breaker == KITH_BREAKER_HELD;
+		const struct kith_breaker *b;
+
+		if (o->route.breaker == KITH_BREAKER_CLOSED || !kith_service_is_usable(&o->service))
+			continue;
+		b = kith_breakers_find(t, &o->service);
+		if (b != NULL && b->is_shown_held != is_held)
+			show(s, b, o);
+	}
+}
+
 void kith_breakers_tick(struct kith_rpc *s)
 {
 	struct kith_directory *d = s->host.directory;
@@ -106,6 +138,7 @@ void kith_breakers_tick(struct kith_rpc *s)
 
 	while ((b = kith_breakers_expire(&d->routing.breakers, d->alloc, s->t.now)) != NULL)
 		(void)publish(s, b);
+	show_hold_changes(s);
 }
 
 /* --- finding the instance --- */
