@@ -33,7 +33,8 @@ claim_exit "kithd accepts the settings" 0 "[fd00::1]:5484" "seed.example.org:548
 convert "$tmp/serf" -o "$tmp/out"
 claim_exit "it overwrites nothing" 1 "is not empty"
 
-for bad in '{' '{"tags": {"a": 1}}' '{"event_handlers": ["usr=x"]}' '{"start_join": ["a\n[b]"]}'; do
+for bad in '{' '{"tags": {"a": 1}}' '{"event_handlers": ["usr=x"]}' '{"start_join": ["a\n[b]"]}' \
+	'{"event_handlers": ["user:a = x"]}'; do
 	printf '%s' "$bad" >"$tmp/bad.json"
 	convert "$tmp/bad.json" -o "$tmp/none"
 	claim_exit "bad input is refused" 1 "nothing was written"

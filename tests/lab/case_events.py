@@ -154,6 +154,8 @@ def mistakes(a):
             (2, "takes no idempotency key", "query", "x", "--idempotency-key", "k"),
             (2, "cannot protect", "handle", "cat", "--idempotency-key", "k"),
             (2, "'usr' is not an event type", "handle", "usr=cat"),
+            (2, "'user:x ' has a blank", "handle", "--check", "user:x = cat"),
+            (2, "'query: x' has a blank", "handle", "--check", "query: x=cat"),
             (2, "not a sender", "handle", "cat", "--from", "id=12"),
             (78, "no such file", "handle", "--file", a.directory / "none"),
             (6, "in use", "handle", "cat", "--state", a.directory / "cursors")):

@@ -57,15 +57,19 @@ static void set_run(struct parser *p, const char *spec)
 	if (*script == '\0')
 		COMPLAIN(p, "'%s' has no script: use [TYPES=]SCRIPT", spec);
 	for (char *item = h->types;; item++) {
-		const size_t len = strcspn(item, ",");
+		const size_t len = strcspn(item, ","), type_len = strcspn(item, ",:");
 
-		to_lower(item, strcspn(item, ",:"));
+		to_lower(item, type_len);
 		if (!is_type(item))
 			COMPLAIN(
 				p,
 				"'%.*s' is not an event type: use user[:NAME], query[:NAME], "
 				"member-join, -leave, -failed, -update, -reap, or *=SCRIPT for all",
 				(int)len, item);
+		else if (isblank((unsigned char)item[len - 1]) ||
+			 (type_len < len && isblank((unsigned char)item[type_len + 1])))
+			COMPLAIN(p, "'%.*s' has a blank around the name: remove it", (int)len,
+				 item);
 		item += len;
 		if (*item == '\0')
 			return;
