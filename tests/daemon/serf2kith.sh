@@ -32,6 +32,9 @@ claim_exit "kithd accepts the settings" 0 "[fd00::1]:5484" "seed.example.org:548
 	"motd=no #1 " "role=web" "profile = wan" "127.0.0.1:7373"
 convert "$tmp/serf" -o "$tmp/out"
 claim_exit "it overwrites nothing" 1 "is not empty"
+printf '{"node_name": "zo\303\253"}' >"$tmp/accent.json"
+check "it reports any name in an ASCII locale" env PYTHONIOENCODING=ascii \
+	python3 "$top_srcdir/contrib/serf2kith" "$tmp/accent.json" -o "$tmp/accent"
 
 for bad in '{' '{"tags": {"a": 1}}' '{"event_handlers": ["usr=x"]}' '{"start_join": ["a\n[b]"]}' \
 	'{"event_handlers": ["user:a = x"]}'; do
