@@ -201,8 +201,8 @@ void kith_period_on_reprobe(struct kith_node *n, void *owner)
 	struct kith_peer *p = owner;
 
 	if (kith_peer_case(p) != NULL && kith_peer_is_up(p) && !kith_probe_is_probed(n, p) &&
-	    !n->own->is_over)
-		kith_probe_begin(n, p, KITH_ROUND_PERIOD);
+	    !n->own->is_over && !kith_probe_begin(n, p, KITH_ROUND_PERIOD)) /* all rounds are in use */
+		kith_timer_set(n, &p->ledger->reprobe, kith_us_add(n->now, n->timing.period));
 }
 
 /* A far member is silent: is it alone, or is its zone cut off? Far ones have one turn in eight, so some
