@@ -13,7 +13,8 @@ enum {
 	VERIFY_NS = 70000,
 	SIGN_NS = 21000,
 	KEY_AGREEMENT_NS = 40000,
-	STREAM_NS = 300000,
+	CONNECTION_NS = 50000,
+	HANDSHAKE_NS = 250000,
 	DATAGRAM_NS = 10000,
 	BYTE_NS = 6,
 };
@@ -34,11 +35,14 @@ struct cpu_task {
 static uint64_t work_ns(const struct kith_node *node)
 {
 	struct kith_stats s;
+	uint64_t handshakes;
 
 	kith_node_stats(node, &s);
+	/* A node dials half of its syncs. Its other dials are mostly refused or unanswered. */
+	handshakes = s.streams_accepted + s.syncs / 2 + s.rounds_stream;
 	return START_NS + VERIFY_NS * s.signatures_checked + SIGN_NS * s.signatures_made +
 	       KEY_AGREEMENT_NS * s.key_agreements +
-	       STREAM_NS * (s.streams_opened + s.streams_accepted) +
+	       CONNECTION_NS * (s.streams_opened + s.streams_accepted) + HANDSHAKE_NS * handshakes +
 	       DATAGRAM_NS * (s.datagrams_sent + s.datagrams_received) +
 	       BYTE_NS * (s.bytes_sent + s.bytes_received + s.stream_bytes_sent +
 			  s.stream_bytes_received);
