@@ -83,6 +83,10 @@ void kith_accuse(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t
 {
 	if (c->own_quiet || kith_timeout_in_grace(n, c))
 		return;
+	/* Two reports already make every node check for itself. */
+	if (kind == KITH_SUSPICION_REFUSAL && kith_evidence_refusals(c) >= 2 &&
+	    !kith_ring_observes(n, c->peer))
+		return;
 	/* This ends the grace period of others, even if the last connection was not accepted. */
 	if (c->stalled_at != KITH_NEVER && !c->own_refused)
 		path = (uint8_t)((path & ~KITH_PATH_TCP_TIMEOUT) | KITH_PATH_TCP_ACCEPTED);

@@ -55,7 +55,7 @@ static kith_us step_at(const struct kith_node *n, const struct kith_round *r,
 	const bool is_hurried = r->kind == KITH_ROUND_EXPRESS && r->refusals > 0 &&
 				(s->actions & KITH_DO_VERDICT);
 
-	return kith_us_add(r->begun,
+	return kith_us_add(r->begun + r->slip_us,
 			   quarters(r, is_hurried ? EXPRESS_REFUSED_QUARTERS : s->quarters_td) +
 				   s->halves_trel * n->timing.relay_timeout / 2 * r->factor);
 }
@@ -238,11 +238,22 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 		kith_period_sweep(n);
 }
 
+/* Two members were refused and have tried relays, and this node never needed one for the target. */
+static bool is_confirming(struct kith_node *n, const struct kith_round *r)
+{
+	const struct kith_case *c = kith_peer_case(r->target);
+
+	return c != NULL && kith_evidence_refusals(c) >= 2 && kith_helper_known(n, r->target) == NULL &&
+	       (r->connects == 0 || r->refusals > 0);
+}
+
 /* Relays and introductions are of no use once the target's host has answered for the process. */
 static unsigned useful_actions(struct kith_node *n, const struct kith_round *r, unsigned actions)
 {
 	if (r->kind == KITH_ROUND_PERIOD && is_stalled(n, r))
 		return actions & KITH_DO_PING;
+	if (r->kind == KITH_ROUND_TRIPLE && is_confirming(n, r))
+		return actions & (KITH_DO_PING | KITH_DO_CONNECT);
 	if (r->refusals >= 2 && kith_probe_is_reliable(n))
 		return actions & (KITH_DO_PING | KITH_DO_CONNECT);
 	return actions;
@@ -263,6 +274,9 @@ static void run_steps(struct kith_node *n, struct kith_round *r)
 			kith_timer_set(n, &r->timer, at);
 			return;
 		}
+		/* A late step delays the next ones, or it would have no time for its answer. */
+		if (n->now - at >= KITH_LAG_MIN && KITH_USES(n, SHEDDING))
+			r->slip_us += n->now - at;
 		r->step++;
 		if (s->actions & KITH_DO_VERDICT) {
 			if (r->kind == KITH_ROUND_CUSTOM) {
@@ -326,7 +340,8 @@ bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_
 		r->timeout = kith_us_max(r->timeout, n->timing.probe_timeout);
 	r->factor = n->health->score + 1;
 	r->lag_us = kith_load_lag_us(n);
-	r->timeout += 4 * r->lag_us / r->factor;
+	if (kind != KITH_ROUND_TRIPLE) /* a kernel refuses at once, however busy the host is */
+		r->timeout += 4 * r->lag_us / r->factor;
 	kith_evidence_weigh(n, p, &evidence, &need);
 	r->is_new = evidence == 0;
 	r->is_light = kind == KITH_ROUND_PERIOD && kith_timeout_in_grace(n, kith_peer_case(p)) &&

@@ -48,6 +48,7 @@ struct kith_round {
 	uint8_t helper_count, first_wave, nacks;
 	uint32_t helpers[KITH_HELPERS_ROUND]; /* slots of those asked */
 	kith_us begun, timeout, factor; /* timeout: Td; factor: local health + 1 */
+	kith_us slip_us; /* how much late timers have delayed its steps */
 	kith_us lag_us; /* of the node, when the round began */
 	kith_us ping_at[3];
 	uint64_t stream; /* the TCP probe under way, 0 = none */

@@ -24,20 +24,6 @@
 
 /* --- weighing ------------------------------------------------------------------------------- */
 
-/* Distinct others who met a refusal. */
-static uint32_t others_refusing(const struct kith_case *c)
-{
-	uint32_t sum = 0;
-	int i;
-
-	for (i = 0; i < c->held_count; i++)
-		sum += kith_evidence_counts(&c->held[i]) &&
-				       c->held[i].kind == KITH_SUSPICION_REFUSAL
-			       ? 1
-			       : 0;
-	return sum;
-}
-
 /* --- judging -------------------------------------------------------------------------------- */
 
 static void fail(struct kith_node *n, struct kith_case *c)
@@ -128,7 +114,7 @@ static kith_us failure_due(const struct kith_node *n, const struct kith_case *c,
 static void set_suspect(struct kith_node *n, struct kith_case *c, uint8_t evidence, uint8_t need)
 {
 	struct kith_peer *p = c->peer;
-	const uint32_t refusing = others_refusing(c) + (c->own_refused ? 1 : 0);
+	const uint32_t refusing = kith_evidence_refusals(c) + (c->own_refused ? 1 : 0);
 	const bool may_count = !kith_is_disputed(n, p) || kith_evidence_first(c) != NULL || c->own_quiet;
 	const bool is_suspect = evidence >= 2 && (may_count || c->suspect_at != KITH_NEVER);
 
@@ -150,7 +136,7 @@ static void set_suspect(struct kith_node *n, struct kith_case *c, uint8_t eviden
  * True: decided. Starts the triple look when there is reason to. */
 static bool judge_refusal(struct kith_node *n, struct kith_case *c)
 {
-	const uint32_t others = others_refusing(c);
+	const uint32_t others = kith_evidence_refusals(c);
 	const bool is_small = kith_peers_present(n) < 3;
 
 	if (c->own_triple && (others >= 1 || (is_small && c->own_rounds >= 2))) {

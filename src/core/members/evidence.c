@@ -143,3 +143,16 @@ bool kith_evidence_is_private(const struct kith_peer *p)
 	return p->status == KITH_STATUS_FAILED && c != NULL && c->own_quiet &&
 	       kith_evidence_first(c) == NULL;
 }
+
+uint32_t kith_evidence_refusals(const struct kith_case *c)
+{
+	uint32_t sum = 0;
+	int i;
+
+	for (i = 0; i < c->held_count; i++)
+		sum += kith_evidence_counts(&c->held[i]) &&
+				       c->held[i].kind == KITH_SUSPICION_REFUSAL
+			       ? 1
+			       : 0;
+	return sum;
+}

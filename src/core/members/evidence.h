@@ -77,5 +77,7 @@ const struct kith_held *kith_evidence_first(const struct kith_case *c);
 /* Returns whether p is considered failed on unreported local rounds alone. It has nothing to refute
  * then, so an ack is enough to revive it. */
 bool kith_evidence_is_private(const struct kith_peer *p);
+/* Counts the other members that report a refusal. */
+uint32_t kith_evidence_refusals(const struct kith_case *c);
 
 #endif
