@@ -132,6 +132,7 @@ def detection(cluster, options, label, fault, count=1):
         took_s = cluster.wait(cluster.have_lost(victims), since)
         yield f"{label}: detected by all", "s", took_s
         cluster.restart(victims)
+        cluster.sleep(4)  # a new process needs a few probes before it trusts its timeouts
         if took_s == math.inf:
             return
 
