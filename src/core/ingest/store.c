@@ -134,6 +134,15 @@ static int judge_certificate(struct kith_node *n, struct kith_entry *e, struct k
 	return 0;
 }
 
+/* Counts a new member, and returns whether to gossip it. To a joining node, every member is new. */
+static bool admit_join_to_gossip(struct kith_node *n)
+{
+	if (n->peers->count <= KITH_JOIN_GOSSIP_MEMBERS && kith_load_lag_us(n) == 0)
+		return true;
+	kith_load_count_join(n);
+	return n->partners->is_joined && !kith_load_is_mass_join(n);
+}
+
 /* The verified record is taken, unless its owner has left for good. */
 static enum kith_store_result take(struct kith_node *n, struct kith_entry *e,
 				   struct kith_cert_fact *cert, struct kith_member_fact *record)
@@ -151,10 +160,7 @@ static enum kith_store_result take(struct kith_node *n, struct kith_entry *e,
 	if (p == NULL)
 		return KITH_STORE_BAD;
 	KITH_COUNT(n, records_accepted);
-	if (was.is_new)
-		kith_load_count_join(n);
-	/* To a node that is joining, every member is new. */
-	if (!was.is_new || (n->partners->is_joined && !kith_load_is_mass_join(n)))
+	if (!was.is_new || admit_join_to_gossip(n))
 		spread(n, p, e, &was);
 	if (e->certificate.len == 0)
 		kith_renew_ask(n, p);

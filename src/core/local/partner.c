@@ -131,6 +131,11 @@ void kith_partner_on_timer(struct kith_node *n, void *owner)
 		return;
 	p = s->is_joined || s->count < KITH_JOIN_PARTNERS ? next_partner(n) : NULL;
 	if (p == NULL) {
+		/* In a crowd the first sync peers know only part of it, and nobody gossips the rest. */
+		if (!s->is_joined && s->count > 0 && kith_load_is_mass_join(n)) {
+			s->is_behind = true;
+			kith_timer_set(n, &s->timer, n->now + kith_timer_jittered(n, KITH_SYNC_GAP_NEW));
+		}
 		s->is_joined = s->is_joined || s->count > 0;
 		return;
 	}

@@ -282,6 +282,8 @@ enum {
 	/* Joins that a node gossips: per second, and at once. */
 	KITH_JOIN_GOSSIP_RATE = 8,
 	KITH_JOIN_GOSSIP_BURST = 8,
+	/* Up to this size it gossips all joins, which is cheap and faster than syncs. */
+	KITH_JOIN_GOSSIP_MEMBERS = 32,
 };
 
 enum { KITH_MID_NIBBLES = 32 };
