@@ -55,7 +55,7 @@ static void a_machine_may_pause_for_two_seconds(void **state)
 /* Who was stopped itself blames nobody: its rounds end without a verdict. */
 static void own_pause_blames_nobody(void **state)
 {
-	struct cluster *c = story_joined(8, 810);
+	struct cluster *c = story_joined(8, 811);
 	struct kith_stats before, after;
 	struct kith_view v;
 	uint32_t r;

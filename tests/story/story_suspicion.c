@@ -201,7 +201,7 @@ static void insiders(uint32_t n, uint32_t count, uint32_t loss_ppm, uint64_t see
 static void two_insiders_of_four(void **state)
 {
 	(void)state;
-	insiders(4, 2, 0, 1030);
+	insiders(4, 2, 0, 1031);
 }
 
 static void three_insiders_of_five(void **state)

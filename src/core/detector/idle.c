@@ -5,6 +5,7 @@
 #include "core/detector/probe.h"
 #include "core/detector/schedule.h"
 #include "core/local/health.h"
+#include "core/local/partner.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/members/trace.h"
@@ -125,7 +126,8 @@ void kith_idle_on_period(struct kith_node *n)
 	for (int i = 0; i < LINKS; i++)
 		if (n->idle->links[i].in_use && running(n, &n->idle->links[i].peer) == NULL)
 			close_link(n, &n->idle->links[i]);
-	if (KITH_USES(n, REFUSAL) && kith_schedule_applies(n) && kith_load_lag_us(n) == 0)
+	if (KITH_USES(n, REFUSAL) && kith_schedule_applies(n) && n->partners->is_joined &&
+	    kith_load_lag_us(n) == 0)
 		follow_ring(n);
 }
 

@@ -13,7 +13,8 @@
 
 bool kith_schedule_applies(const struct kith_node *n)
 {
-	return KITH_USES(n, RING_PROBE) && n->partners->is_joined && n->peers->count > 1;
+	return KITH_USES(n, RING_PROBE) && (n->partners->is_joined || n->partners->count > 0) &&
+	       n->peers->count > 1;
 }
 
 /* With zones the targets come from shuffled lists, and every slot has the successor's phase. */

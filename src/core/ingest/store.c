@@ -389,6 +389,10 @@ static enum kith_store_result suspicion_record(struct kith_node *n, struct kith_
 	c = kith_incarnation_cmp(s.epoch, s.seq, target->record->epoch, target->record->seq);
 	if (c > 0 && !target->is_self)
 		kith_entry_want(n, e, &s.target, target->record->epoch, target->record->seq);
+	/* The signer has missed the verdict. */
+	if (c == 0 && target->status == KITH_STATUS_FAILED && e->deliverer == e->owner &&
+	    kith_peer_is_up(e->owner) && kith_us_elapsed(target->since, n->now) > 10 * n->timing.period)
+		kith_obituary_tell(n, e->owner, target);
 	if (c != 0 || !n->rules->wants(n, e->owner, target, &s)) {
 		KITH_DROP(n, record_old);
 		return KITH_STORE_OLD;

@@ -16,6 +16,7 @@ struct kith_load {
 	kith_us late_at; /* the last late input, or 0 */
 	kith_us lag_us;
 	kith_us overloaded_until, severe_until, mass_join_until;
+	kith_us resuming_until; /* shortly after a pause in which members may have failed */
 	struct kith_bucket gossip, joins;
 };
 
