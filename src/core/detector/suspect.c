@@ -148,6 +148,9 @@ static bool judge_refusal(struct kith_node *n, struct kith_case *c)
 	    kith_us_elapsed(c->tripled_at, n->now) >= KITH_SECOND &&
 	    kith_probe_express(n, c->peer, KITH_ROUND_TRIPLE, true))
 		c->tripled_at = c->expressed_at = n->now;
+	else if (others >= 2 && !kith_probe_is_probed(n, c->peer)) /* a local pause ended the last round */
+		kith_timer_set_earlier(n, &c->peer->ledger->reprobe,
+				       kith_us_add(n->now, KITH_REPROBE_REFUSED));
 	return false;
 }
 
