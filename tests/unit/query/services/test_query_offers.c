@@ -304,6 +304,8 @@ static void only_a_new_entry_is_appended(void **state)
 	keep();
 	assert_int_equal(buf.len, entries[0].len);
 	assert_memory_equal(buf.p, entries[0].p, buf.len);
+	while (entry_count > 0)
+		kith_buf_fini(&entries[--entry_count]);
 	assert_int_equal(put("a", 2, KITH_OFFER_REGISTERED, NULL), 0);
 	assert_false(kith_offers_added_entry(offers, 2, &buf));
 	assert_int_equal(kith_offers_drop(offers, now, "b"), 0);
