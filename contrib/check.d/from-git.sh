@@ -5,6 +5,7 @@
 # CFLAGS=-O0 in the environment shortens the build.
 
 . "${top_srcdir:?}/tests/install/lib.sh"
+: "${work:?}"
 
 new_host a
 need "git clone" git clone -q "$top_srcdir" "$work/a/root/kith"

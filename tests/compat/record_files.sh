@@ -7,7 +7,7 @@ top_srcdir=$(cd "$(dirname "$0")/../.." && pwd) top_builddir=${2:?usage: record_
 export top_builddir LD_LIBRARY_PATH="$2/lib"
 . "$top_srcdir/tests/daemon/lib.sh"
 . "$top_srcdir/tests/compat/clock.sh"
-: "${tmp:?}"
+: "${tmp:?}" "${kithd:?}"
 kith=$2/bin/kith kithd=$2/sbin/kithd
 pin_clock 0
 set -e

@@ -4,6 +4,7 @@
 # contrib/serf2kith writes files that kith accepts, and writes nothing for bad input.
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
+: "${tmp:?}" "${kith:?}" "${out=}" "${code=}"
 
 convert() {
 	out=$(python3 "$top_srcdir/contrib/serf2kith" "$@" 2>&1)
