@@ -216,7 +216,8 @@ static void count_agreement(struct kith_node *n, bool differs)
 		kith_gossip_known(n);
 	if (s->agreed == KITH_AGREED) {
 		s->is_catching_up = false;
-		n->own->agreed_at = n->now;
+		if (n->stats.sessions == 1) /* later introductions may carry a renewed certificate */
+			n->own->agreed_at = n->now;
 	}
 }
 
