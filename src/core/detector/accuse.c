@@ -79,12 +79,27 @@ static void sign(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t
 	kith_gossip_put(n, &h->rumor, h->record, kith_dispute_lane(n, p, kind));
 }
 
+/* Counts the refusals that reach every node. Nodes do not relay those of a disputed member. */
+static int count_relayed_refusals(const struct kith_node *n, const struct kith_case *c)
+{
+	int count = 0;
+
+	for (int i = 0; i < c->held_count; i++) {
+		const struct kith_held *h = &c->held[i];
+		const struct kith_peer *by = kith_peer_find(n, &h->by);
+
+		count += kith_evidence_counts(h) && h->kind == KITH_SUSPICION_REFUSAL &&
+			 by != NULL && !kith_is_disputed(n, by);
+	}
+	return count;
+}
+
 void kith_accuse(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t path)
 {
 	if (c->own_quiet || kith_timeout_in_grace(n, c))
 		return;
 	/* Two reports already make every node check for itself. */
-	if (kind == KITH_SUSPICION_REFUSAL && kith_evidence_refusals(c) >= 2 &&
+	if (kind == KITH_SUSPICION_REFUSAL && count_relayed_refusals(n, c) >= 2 &&
 	    !kith_ring_observes(n, c->peer))
 		return;
 	/* This ends the grace period of others, even if the last connection was not accepted. */
