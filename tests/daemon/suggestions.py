@@ -12,7 +12,6 @@ import json
 import os
 import re
 import shlex
-import signal
 import subprocess
 import sys
 import tempfile
@@ -319,15 +318,9 @@ def authorities(first):
     first.follow(out, "kith authority vouch", NAME="new")
     out = first.refused("kith authority retire --heir new.authority -a prod.authority")
     first.follow(out, "kith renew", NODE="db-1", FILE="new.authority")
-    # A member that still stores db-1's former certificate, which stays valid, would list it again.
-    others = [process for process in daemons if process is not first.process]
-    for process in others:
-        process.send_signal(signal.SIGSTOP)
     first.run("kith authority vouch new --name nobody -a prod.authority")
     until(lambda: first.why("db-1")["verdict"] == "revoked")
     check("why explains a narrowed scope", first.why("db-1")["revoked"]["cause"] == "scope")
-    for process in others:
-        process.send_signal(signal.SIGCONT)
     os.remove("new.authority")
 
 

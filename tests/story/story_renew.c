@@ -127,12 +127,39 @@ static void a_lost_one_is_sent_again(void **state)
 	cluster_free(&c);
 }
 
+/* Too many hosts for the owner to introduce itself to each. */
+static void a_renewal_spreads_with_the_next_record(void **state)
+{
+	enum { MANY = 24 };
+	struct cluster *c = story_joined(MANY, 2630);
+	const uint32_t was = ends(c, 0, 0);
+
+	(void)state;
+	for (uint32_t who = 1; who < MANY; who++) {
+		const struct kith_bytes cert = renewed(c, who, c->authority_seed, A_YEAR_S);
+
+		if (who % 4 != 0) {
+			assert_int_equal(hand_over(c, 0, cert), 0);
+		} else {
+			cluster_crash(c, who);
+			memcpy(c->nodes[who].certificate, cert.p, cert.len);
+			cluster_start(c, who);
+			cluster_join(c, who, 0);
+		}
+		cluster_run(c, S);
+		for (uint32_t i = 0; i < MANY; i++)
+			assert_int_equal(ends(c, i, who), was + A_YEAR_S);
+	}
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_finds_its_member_and_then_all),
 		cmocka_unit_test(what_its_authority_did_not_sign_is_refused),
 		cmocka_unit_test(a_lost_one_is_sent_again),
+		cmocka_unit_test(a_renewal_spreads_with_the_next_record),
 	};
 
 	return story_run(tests);

@@ -155,7 +155,8 @@ void kith_fetch_on_request(struct kith_node *n, struct kith_peer *from, const st
 
 		if (s.record == NULL || !kith_charge(n, from, KITH_CHARGE_RETURNED))
 			continue;
-		if (id.epoch == 0 && s.owner != introduced) {
+		if ((id.epoch == 0 || (id.kind == KITH_RECORD_MEMBER && s.owner->is_renewed)) &&
+		    s.owner != introduced) {
 			answer.kind = KITH_MSG_INTRO;
 			answer.certificate = s.owner->certificate->fact.raw;
 			answer.blob = s.owner->record->fact.raw;

@@ -94,7 +94,7 @@ static void spread(struct kith_node *n, struct kith_peer *p, const struct kith_e
 
 	kith_gossip_put(n, &p->rumor, &p->record->fact, lane);
 	rumor = kith_rumor_at(n->gossip, p->rumor);
-	rumor->is_join = was->is_new;
+	rumor->is_intro = was->is_new || p->is_renewed;
 	rumor->is_fragile = !kith_peer_is_up(p) || !kith_may_charge(n, p, KITH_CHARGE_RECORD);
 	if (lane < KITH_LANE_NOISE)
 		kith_gossip_relay(n, e->deliverer);
@@ -160,6 +160,8 @@ static enum kith_store_result take(struct kith_node *n, struct kith_entry *e,
 	if (p == NULL)
 		return KITH_STORE_BAD;
 	KITH_COUNT(n, records_accepted);
+	if (e->certificate.len == 0)
+		p->is_renewed = false;
 	if (!was.is_new || admit_join_to_gossip(n))
 		spread(n, p, e, &was);
 	if (e->certificate.len == 0)

@@ -363,6 +363,7 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 		n->peer_hooks->refuted(n, p);
 	if (record->epoch != p->record->epoch)
 		n->peer_hooks->probes_obsolete(n, p); /* what they find out is of the life before */
+	p->is_renewed = p->is_renewed || certificate != p->certificate;
 	count_out(n, p);
 	set_facts(n, p, certificate, record);
 	count_in(n, p);
@@ -384,6 +385,7 @@ void kith_peer_certify(struct kith_node *n, struct kith_peer *p, struct kith_cer
 	kith_fact_ref(&certificate->fact);
 	kith_fact_unref(n, &p->certificate->fact);
 	p->certificate = certificate;
+	p->is_renewed = true;
 	note_due(n, p);
 	count_in(n, p);
 	p->is_kept = false;

@@ -38,11 +38,12 @@ struct kith_peer {
 	uint8_t suspicions_live; /* of its suspicions, held here */
 	uint8_t addr_index;      /* the address that last answered */
 	uint8_t zone;            /* its place among them (core/members/zone.h) */
-	enum kith_status status : 4;
+	enum kith_status status : 3;
 	bool is_self : 1;
 	bool is_kept : 1;       /* the host has record and status as they are (core/node/kept.h) */
 	bool has_no_pair : 1;   /* its session's key is of small order: there are none */
 	bool heard_session : 1; /* something sealed to our present session opened */
+	bool is_renewed : 1;    /* others may lack its certificate: send it with the record */
 };
 _Static_assert(sizeof(void *) > 8 || sizeof(struct kith_peer) <= 48, "see above");
 _Static_assert((int)KITH_SUSPICIONS_PER_SUSPECTOR <= UINT8_MAX, "it is counted");

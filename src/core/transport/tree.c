@@ -41,14 +41,14 @@ static bool add_routed(struct kith_node *n, struct kith_packet *pk, const struct
 	uint8_t encoded[KITH_RECORD_ID_MAX];
 	struct kith_msg m = {.kind = KITH_MSG_RECORD, .blob = r->record->raw};
 	const size_t len_before = pk->len;
-	const struct kith_peer *joiner =
-		r->is_join ? kith_peer_find(n, &kith_member_fact_of(r->record)->mid) : NULL;
+	const struct kith_peer *introduced =
+		r->is_intro ? kith_peer_find(n, &kith_member_fact_of(r->record)->mid) : NULL;
 	const bool is_in_intro = pk->is_intro && r->record == &n->own->peer->record->fact;
 	struct kith_record_id id;
 
-	if (joiner != NULL) {
+	if (introduced != NULL) {
 		m.kind = KITH_MSG_INTRO;
-		m.certificate = joiner->certificate->fact.raw;
+		m.certificate = introduced->certificate->fact.raw;
 	}
 	if (!kith_record_id_of(r->record->raw, &id) || (!is_in_intro && !kith_packet_add(pk, &m)))
 		return false;

@@ -35,7 +35,7 @@ struct kith_rumor {
 	uint8_t depth;	     /* of the local node in its tree (core/transport/tree.h) */
 	bool is_routed : 1;  /* it has a depth */
 	bool is_pending : 1; /* and waits to be forwarded */
-	bool is_join : 1;    /* a new member's record: others need the certificate too */
+	bool is_intro : 1;   /* of a new or renewed member: others need the certificate too */
 	bool is_fragile : 1; /* a leave, or a record that rate limits may have dropped elsewhere */
 };
 
