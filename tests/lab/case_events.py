@@ -15,6 +15,7 @@ HANDLERS = [
     "query:sh=sh\nfrom = A\ntimeout = 2s",
     "user:slow=echo $KITH_ID >>slow; test -e go || sleep 100",
     "member-join,member-update,member-leave=sed s/^/$SERF_EVENT:/ >>members",
+    "user:gate,query:gate=cat >>gated; until test -e open; do sleep 0.05; done",
 ]
 
 
@@ -143,6 +144,24 @@ def newcomer(a, b, twin):
     check("prune removes it", until(lambda: not a.members("left") and not b.members("left")))
 
 
+def revoked_sender(a, rogue):
+    stream = a.client()
+    stream.call("stream", Type="user:gate,query:gate")
+    for payload in "running", "queued":
+        rogue.kith("event", "-fa", "gate", payload)
+    rogue.client().call("query", Name="gate", Payload="asked", FilterNodes=["a"], Timeout=600 * 10**9)
+    same("a busy handler's work arrives", {stream.record()["Payload"] for _ in range(3)},
+         {"running", "queued", "asked"})
+    until(lambda: a.read("gated"))
+    before = a.read("gated").split()
+    a.kith("revoke", rogue.name, "--authority", a.directory / "t.authority", check=True)
+    (a.directory / "open").touch()
+    a.kith("event", "-fa", "gate", "end")
+    until(lambda: "end" in a.read("gated"))
+    same("and is skipped once its sender is revoked", a.read("gated").split(), [*before, "end"])
+    same("with a log line each", a.read("handle.log").count("its sender is revoked"), 2)
+
+
 def mistakes(a):
     for status, text, *words in (
             (6, "exceeds limit of 1024", "event", "x", "y" * 1024),
@@ -171,6 +190,7 @@ with Cluster(Kith) as cluster:
     debug_lines(pair[0])
     restarts(*pair)
     newcomer(*pair, *cluster.add("b", HANDLERS[:2]))
+    revoked_sender(*pair)
     mistakes(pair[0])
     logs = "".join(agent.read("daemon.log") + agent.read("handle.log") for agent in cluster)
     check("no crash and no gap", not any(word in logs for word in (*CRIES, "missed")), logs)

@@ -129,14 +129,52 @@ static enum kith_exit run_once(struct worker *w, struct kith_reply *record, bool
 	return KITH_EXIT_YES;
 }
 
+/* A record can wait behind a slow script, so kithd may have revoked its sender since. */
+static enum kith_exit check_sender(struct worker *w, struct kith_reply *record, bool *is_revoked)
+{
+	const char *id = kith_reply_text(record, record->root, "from.id", NULL);
+	struct kith_reply why;
+	struct kith_ask q;
+	enum kith_exit got;
+
+	*is_revoked = false;
+	if (id == NULL) /* a member event */
+		return KITH_EXIT_YES;
+	kith_reply_init(&why);
+	kith_ask_init(&q);
+	kith_write_key_text(&q.w, "name", id);
+	kith_write_end(&q.w);
+	got = kith_caller_call(&w->calls, "kith.why", &q.buf, &why);
+	if (got == KITH_EXIT_YES) {
+		*is_revoked =
+			strcmp(kith_reply_text(&why, why.root, "verdict", ""), "revoked") == 0;
+	} else if (got == KITH_EXIT_NO || got == KITH_EXIT_USAGE) { /* forgotten, or ambiguous */
+		w->c->failure = (struct kith_failure){0};
+		got = KITH_EXIT_YES;
+	}
+	kith_buf_fini(&q.buf);
+	kith_reply_fini(&why);
+	return got;
+}
+
 /* As in Serf, a filter that matches twice runs the script twice. */
 static enum kith_exit run_matches(struct worker *w, struct kith_reply *record, bool is_query)
 {
 	enum kith_exit got = KITH_EXIT_YES;
 
 	for (uint64_t n = kith_reply_uint(record->root, "matches", 0);
-	     n > 0 && got == KITH_EXIT_YES; n--)
-		got = run_once(w, record, is_query);
+	     n > 0 && got == KITH_EXIT_YES; n--) {
+		bool is_revoked;
+
+		got = check_sender(w, record, &is_revoked);
+		if (is_revoked)
+			log_line(w, "skipped %s:%s from %s: its sender is revoked",
+				 is_query ? "query" : "user",
+				 kith_reply_text(record, record->root, "Name", "?"),
+				 kith_reply_text(record, record->root, "from.name", "?"));
+		else if (got == KITH_EXIT_YES)
+			got = run_once(w, record, is_query);
+	}
 	return got;
 }
 
