@@ -100,6 +100,12 @@ static void change(struct cluster *c, struct watch *w, uint32_t number)
 	sim_samples_add(&s->cost, (bytes_since(c, before) - rest_bytes) / c->count);
 }
 
+/* Under heavy loss, the traffic at rest can vary by more than a change costs. */
+static struct sim_value mean_cost(struct sim_samples *cost)
+{
+	return sim_samples_at(cost, 100).number > 0 ? sim_samples_mean(cost) : SIM_UNKNOWN;
+}
+
 static bool run_row(struct sim_trial *t, uint32_t hosts, uint32_t loss_ppm, uint32_t insiders)
 {
 	struct sums s = {.missed = 0};
@@ -126,7 +132,7 @@ static bool run_row(struct sim_trial *t, uint32_t hosts, uint32_t loss_ppm, uint
 		SIM_NUMBER(hosts), SIM_NUMBER(loss_ppm / 1e4), SIM_NUMBER(s.all.count + s.missed),
 		sim_samples_at(&s.each, 500), sim_samples_at(&s.each, 990), sim_samples_at(&s.all, 500),
 		sim_samples_at(&s.all, 990), sim_samples_at(&s.all, 1000), SIM_NUMBER(s.missed),
-		sim_samples_mean(&s.datagrams), sim_samples_mean(&s.sent), sim_samples_mean(&s.cost)});
+		sim_samples_mean(&s.datagrams), sim_samples_mean(&s.sent), mean_cost(&s.cost)});
 	is_fine = is_fine && s.missed == 0;
 	SIM_SAMPLES_FREE(&s.each, &s.all, &s.datagrams, &s.sent, &s.cost);
 	return is_fine;
