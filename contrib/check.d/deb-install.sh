@@ -145,6 +145,21 @@ check "the drop-in allows a command check" on a '
 		>/etc/kith/conf.d/load.conf
 	install -Dm644 /usr/share/kith/command-checks.conf -t /run/systemd/system/kithd.service.d
 	systemctl daemon-reload; systemctl restart kithd; kith wait "service load>=1"; kith config check'
+check "kith-handle.service answers a query, outside kithd's sandbox" until_true on a '
+	printf "[save]\nrun = user:save,query:save=tee -a /etc/saved\n" >/etc/kith/handlers.conf
+	systemctl enable --now kith-handle; kith query -fa save one; grep -x one /etc/saved'
+check "it refuses to reload an invalid file, and keeps running" on a '
+	cp /etc/kith/handlers.conf .; echo "[x" >>/etc/kith/handlers.conf; not systemctl reload kith-handle
+	cp handlers.conf /etc/kith; kith query -fa save two'
+on a 'systemctl stop kith-handle kithd.socket kithd'
+on b 'kith event save three'
+check "it runs an event that was sent while both units were stopped" until_true on a '
+	systemctl start kithd.socket kith-handle; test "$(xargs </etc/saved)" = "one two three"'
+on a 'mkdir /run/systemd/system/kith-handle.service.d
+	printf "[Service]\nUser=nobody\n" >/run/systemd/system/kith-handle.service.d/user.conf
+	printf "[who]\nrun = query:who=id -un\n" >>/etc/kith/handlers.conf
+	systemctl daemon-reload; systemctl restart kith-handle'
+check "a drop-in gives the handlers another user" until_true on b 'kith query -fa who | grep nobody'
 check "a second cluster waits for its address" on a '
 	kith init lab --state /var/lib/kith@lab --config /etc/kith@lab --seed 192.0.2.9:5494
 	printf "[network]\nlisten = 192.0.2.9:5494\n[dns]\nlisten = 127.0.0.1:5496\n" >>/etc/kith@lab/kith.conf
@@ -160,7 +175,7 @@ check "an upgrade restarts it too" on a "
 # ---- remove and purge
 
 check "removing stops all units, restores nsswitch.conf and keeps the state" on a '
-	apt-get remove -y kithd libnss-kith
+	apt-get remove -y kithd libnss-kith; not systemctl is-active kith-handle
 	not grep : /proc/net/udp; cmp nsswitch.conf /etc/nsswitch.conf; test -s /var/lib/kith/identity'
 check "purging leaves no file and no user" on a '
 	rm -r /run/systemd/system/kithd.*; apt-get purge -y "^kith" "^libkith" libnss-kith
