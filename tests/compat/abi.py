@@ -74,6 +74,8 @@ def claim(condition, subject):
 
 
 def same_value(name, old):
+    if old.startswith('"'):
+        return claim(f"__builtin_strcmp({name}, {old}) == 0", name)
     return claim(f"(long long){name} {'>=' if MAY_RISE.search(name) else '=='} (long long)({old})", name)
 
 
@@ -124,13 +126,15 @@ def record(name, prefix):
         (RELEASES / name / f"{file}.txt").write_text("".join(wrapped))
 
 
-SAMPLE = "enum e { KITH_A, KITH_COUNT }; struct kith_s { int a, b; char c; }; int kith_f(int);"
+SAMPLE = """#define KITH_TEXT "old"
+enum e { KITH_A, KITH_COUNT }; struct kith_s { int a, b; char c; }; int kith_f(int);"""
 # Name, text of the sample, its replacement, and whether that breaks old programs.
 MUTANTS = [
     ("swapped fields", "a, b", "b, a", True),
     ("a field of another type", "int a", "float a", True),
     ("a larger struct", "char c;", "char c; int d;", True),
     ("a renumbered constant", "KITH_A", "KITH_B, KITH_A", True),
+    ("another string constant", '"old"', '"new"', True),
     ("another parameter", "(int)", "(long)", True),
     ("a missing function", "kith_f", "kith_g", True),
     ("a field in the padding", "char c", "char c, d", False),
