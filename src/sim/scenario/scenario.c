@@ -343,6 +343,7 @@ struct cluster *scenario_run(struct scenario *s, const uint64_t *seed, const str
 	c = s->cluster = cluster_new(s->hosts, &s->opts);
 	snprintf(s->again, sizeof(s->again), "kith-sim run --seed %" PRIu64 " %s", s->opts.seed,
 		 s->file);
+	s->mark = c->world.now;
 	c->where = s->where;
 	c->again = s->again;
 	look_at(look, c);

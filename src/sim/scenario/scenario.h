@@ -60,6 +60,7 @@ struct scenario {
 
 	/* While it runs. */
 	struct cluster *cluster;
+	kith_us mark;     /* time of the last `mark`, or of the start */
 	uint8_t *remains; /* owned; by host, bits of what may still hold at the end */
 	char where[SCENARIO_LINE_MAX + 128]; /* file:line: the statement, for a failure */
 	char again[1024];             /* the command that repeats the run */

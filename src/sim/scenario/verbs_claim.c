@@ -107,11 +107,20 @@ void scenario_run_wait(struct scenario *s, const struct scenario_value *v)
 {
 	struct asked q = {s, &v[0], &v[2], v[1].status, false};
 	struct cluster *c = s->cluster;
+	const kith_us from = v[5].given ? s->mark : c->world.now;
 
+	CLUSTER_CHECK(c, c->world.now <= from + (v[3].given ? v[3].us : v[4].us),
+		      "that time after the mark has passed: put the shortest wait first");
 	if (v[3].given)
-		CLUSTER_CHECK(c, !cluster_try_wait(c, v[3].us, holds_somewhere, &q),
+		CLUSTER_CHECK(c, !cluster_try_wait(c, from + v[3].us - c->world.now, holds_somewhere, &q),
 			      "a host saw the state earlier than %.3f s", (double)v[3].us / 1e6);
-	cluster_wait(c, v[4].us - v[3].us, holds, &q, "the hosts reach the expected state");
+	cluster_wait(c, from + v[4].us - c->world.now, holds, &q, "the hosts reach the expected state");
+}
+
+void scenario_run_mark(struct scenario *s, const struct scenario_value *v)
+{
+	(void)v;
+	s->mark = s->cluster->world.now;
 }
 
 void scenario_run_never(struct scenario *s, const struct scenario_value *v)

@@ -13,6 +13,7 @@ void scenario_run_joined(struct scenario *s, const struct scenario_value *v);
 void scenario_run_agree(struct scenario *s, const struct scenario_value *v);
 void scenario_run_is(struct scenario *s, const struct scenario_value *v);
 void scenario_run_wait(struct scenario *s, const struct scenario_value *v);
+void scenario_run_mark(struct scenario *s, const struct scenario_value *v);
 void scenario_run_never(struct scenario *s, const struct scenario_value *v);
 void scenario_run_allow(struct scenario *s, const struct scenario_value *v);
 void scenario_run_offered(struct scenario *s, const struct scenario_value *v);
