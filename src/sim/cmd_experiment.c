@@ -28,6 +28,7 @@ static const struct sim_experiment *const experiments[] = {
 	&sim_partial,
 	&sim_regions,
 	&sim_storm,
+	&sim_worst,
 };
 enum { EXPERIMENT_COUNT = sizeof(experiments) / sizeof(experiments[0]) };
 
@@ -45,7 +46,7 @@ const struct sim_flag sim_experiment_flags[] = {
 	{"crashed", "N", "crash: hosts that fail at once (10)"},
 	{"silent", NULL, "crash: power the hosts off, so that probes time out"},
 	{"loss", "P,...", "change (0%,30%), insiders (30%), join (10%,20%,30%): packet loss"},
-	{"met", NULL, "churn, crash, flipflop, insiders, lossy, storm: start with a formed cluster"},
+	{"met", NULL, "churn, crash, flipflop, insiders, lossy, storm, worst: start with a formed cluster"},
 	{"insiders", "N,...", "change (0), insiders (2): number of malicious members"},
 	{"way", "WORD", "insiders: run only this attack"},
 	{"faulty", "N", "flipflop, lossy: number of faulty hosts (1 %)"},
@@ -53,6 +54,7 @@ const struct sim_flag sim_experiment_flags[] = {
 	{"island", "N", "heal: hosts on the smaller side (half)"},
 	{"churn", "P,...", "heal: share of hosts that restart during the partition (1%)"},
 	{"session", "T,...", "churn: mean uptime of a host (1h,10m)"},
+	{"fault", "NAME", "worst: run only this fault"},
 	{"rate", "N,...", "storm: changes per second in the whole cluster (10,100)"},
 	{"millicores", "N", "overload: processor time that all hosts share (2000, two cores)"},
 	{"blocked", "N,...", "lifeguard: hosts that block at once (4,16,32)"},

@@ -33,6 +33,7 @@ libkith_sim_la_SOURCES = \
 	%D%/experiments/exp_partial.c \
 	%D%/experiments/exp_regions.c \
 	%D%/experiments/exp_storm.c \
+	%D%/experiments/exp_worst.c \
 	%D%/experiments/experiment.c \
 	%D%/experiments/experiment.h \
 	%D%/experiments/result.c \
@@ -89,6 +90,8 @@ libkith_sim_la_SOURCES = \
 	%D%/world/pcap.h \
 	%D%/world/process.c \
 	%D%/world/process.h \
+	%D%/world/reach.c \
+	%D%/world/reach.h \
 	%D%/world/report.c \
 	%D%/world/report.h \
 	%D%/world/watch.c \

@@ -40,6 +40,10 @@ struct pair {
 	bool is_quarantined;  /* by the events */
 	bool is_failed_privately; /* called failed by one who may withdraw it */
 	bool is_listed, is_expelled;
+	struct {
+		struct checker_truth first; /* with the highest bound since */
+		uint32_t epoch, seq;
+	} truth;
 };
 
 struct host {
@@ -314,6 +318,7 @@ void checker_event(struct checker *k, uint32_t host, uint32_t who, bool is_priva
 		p->is_quarantined = false;
 		p->told = UNKNOWN;
 		p->is_listed = false;
+		p->truth.first.reach = CHECKER_UNSURE;
 		p->wants = 0;
 		/* Records expired: what was buried may be gone as well. */
 		if (h->is_clock_off || (e->from != KITH_STATUS_FAILED && e->from != KITH_STATUS_LEFT))
@@ -520,6 +525,28 @@ void checker_seed(struct checker *k, uint32_t host, uint32_t seed, kith_us calm_
 		broken(k, host, CHECKER_ONE_CLUSTER,
 		       "it is still separated from its seed, host %u, after %.0f s", seed,
 		       (double)calm_us / 1e6);
+}
+
+void checker_verdict(struct checker *k, uint32_t host, uint32_t who, const struct kith_member *m,
+		     const struct checker_truth *truth)
+{
+	struct pair *p = &k->hosts[host].pairs[who];
+	struct checker_truth *first = &p->truth.first;
+	const bool is_up = m->status == KITH_STATUS_ALIVE || m->status == KITH_STATUS_SUSPECT;
+
+	if (truth->reach != first->reach || compare(m->epoch, m->seq, p->truth.epoch, p->truth.seq) != 0)
+		*first = *truth;
+	p->truth.epoch = m->epoch;
+	p->truth.seq = m->seq;
+	first->bound_us = kith_us_max(first->bound_us, truth->bound_us);
+	if (truth->now - first->now < first->bound_us)
+		return;
+	if (truth->reach == CHECKER_DOWN && is_up)
+		broken(k, host, CHECKER_DETECTED, "member %u is %s after %.1f s down", who,
+		       kith_status_name(m->status), (double)first->bound_us / 1e6);
+	if (truth->reach == CHECKER_REACHABLE && m->status == KITH_STATUS_FAILED)
+		broken(k, host, CHECKER_REVIVED, "member %u is failed after %.1f s within reach", who,
+		       (double)first->bound_us / 1e6);
 }
 
 /* --- bounds ----------------------------------------------------------------------------------- */

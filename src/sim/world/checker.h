@@ -44,6 +44,8 @@ enum { CHECKER_HOSTS_MAX = 1024 };
 	X(REVOKED, "revoked-is-gone", "a host never lists a member again after reporting it as revoked") \
 	X(QUARANTINE, "quarantine-is-silent", "a quarantined member causes no events but the start and end of its quarantine") \
 	X(EVIDENCE, "two-pieces-convict", "failed needs two pieces of evidence, or an overdue announced restart") \
+	X(DETECTED, "failure-is-detected", "a connected host lists no member as alive or suspect that has been down for the bound B") \
+	X(REVIVED, "return-is-detected", "a host lists no member as failed that it could reach for the bound B") \
 	X(OWN_STATUS, "own-status", "a node considers itself alive until it announces its departure") \
 	X(ONE_CLUSTER, "common-seed-one-cluster", "after 30 s without faults, a host and the running host at its seed address know each other") \
 	X(COUNTS, "counts-agree", "the counts of a view match its member list") \
@@ -97,6 +99,21 @@ void checker_walked(struct checker *k, uint32_t host, const struct kith_view *v)
 
 /* `host` has the address of `seed` among its seeds. Both have run for calm_us without any fault. */
 void checker_seed(struct checker *k, uint32_t host, uint32_t seed, kith_us calm_us);
+
+enum checker_reach {
+	CHECKER_UNSURE, /* either verdict may be right, or the host is in no state to judge */
+	CHECKER_DOWN,
+	CHECKER_REACHABLE
+};
+struct checker_truth {
+	enum checker_reach reach;
+	kith_us now; /* of the run */
+	kith_us bound_us;
+};
+/* Compares a member's status at `host` with the truth. The bound counts from the last change of the
+ * truth, of the member's record, or of the host's process; its highest value since then applies. */
+void checker_verdict(struct checker *k, uint32_t host, uint32_t who, const struct kith_member *m,
+		     const struct checker_truth *truth);
 
 /* Bounds, after every step. heap_bytes: 0 where it is not counted. */
 void checker_bounds(struct checker *k, uint32_t host, const struct kith_stats *s,

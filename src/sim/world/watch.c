@@ -3,6 +3,7 @@
 
 #include "base/time.h"
 #include "sim/world/checker.h"
+#include "sim/world/reach.h"
 #include "sim/world/report.h"
 
 #include <assert.h>
@@ -10,6 +11,7 @@
 
 struct watch {
 	struct checker *checker; /* owned */
+	kith_us reach_due;       /* of the next reach_check() */
 	struct watch_host {
 		uint32_t walks;
 		kith_us walked_at; /* virtual time */
@@ -160,6 +162,10 @@ void watch_step(struct cluster_node *n, const struct kith_view *v, bool changed)
 			     c->world.now - h->walked_at >= KITH_SECOND))
 		walk(n, &s, v, h->walks++ % WATCH_FULL_EVERY == 0);
 	checker_bounds(w->checker, n->index, &s, v, c->opts.check ? n->heap.bytes : 0);
+	if (c->world.now >= w->reach_due) {
+		w->reach_due = c->world.now + KITH_SECOND;
+		reach_check(c, w->checker);
+	}
 }
 
 void watch_all(struct cluster *c)

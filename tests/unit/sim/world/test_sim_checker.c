@@ -407,6 +407,46 @@ static void heap_without_bound(struct fix *f)
 	bounds(f, 256 * 1024 * 1024);
 }
 
+/* Host 0 shows member 1 with this status and sequence number, against a bound of 10 s. */
+static void judges(struct fix *f, enum kith_status status, uint32_t seq, enum checker_reach reach,
+		   int at_s)
+{
+	const struct checker_truth truth = {reach, at_s * KITH_SECOND, 10 * KITH_SECOND};
+	const struct kith_member m = {.status = status, .epoch = 1, .seq = seq};
+
+	checker_verdict(f->k, 0, 1, &m, &truth);
+}
+
+static void suspect_for_too_long(struct fix *f)
+{
+	judges(f, KITH_STATUS_ALIVE, 1, CHECKER_DOWN, 0);
+	judges(f, KITH_STATUS_SUSPECT, 1, CHECKER_DOWN, 10);
+}
+
+static void failed_for_too_long(struct fix *f)
+{
+	judges(f, KITH_STATUS_FAILED, 1, CHECKER_REACHABLE, 0);
+	judges(f, KITH_STATUS_FAILED, 1, CHECKER_REACHABLE, 10);
+}
+
+static void the_bound_counts_from_the_last_change(void **state)
+{
+	struct fix f;
+
+	(void)state;
+	setup(&f);
+	judges(&f, KITH_STATUS_ALIVE, 1, CHECKER_DOWN, 0);
+	judges(&f, KITH_STATUS_ALIVE, 1, CHECKER_UNSURE, 5);
+	judges(&f, KITH_STATUS_ALIVE, 1, CHECKER_DOWN, 6);
+	judges(&f, KITH_STATUS_ALIVE, 2, CHECKER_DOWN, 15);
+	judges(&f, KITH_STATUS_ALIVE, 2, CHECKER_DOWN, 24);
+	judges(&f, KITH_STATUS_FAILED, 2, CHECKER_DOWN, 60);
+	assert_int_equal(hits(&f), 0);
+	judges(&f, KITH_STATUS_ALIVE, 2, CHECKER_DOWN, 61);
+	assert_int_equal(f.hits[CHECKER_DETECTED], 1);
+	checker_free(&f.k);
+}
+
 static const struct {
 	enum checker_invariant broken;
 	void (*wrong)(struct fix *f);
@@ -435,6 +475,8 @@ static const struct {
 	{CHECKER_QUARANTINE, quarantined_without_a_return},
 	{CHECKER_QUARANTINE, quarantined_without_a_word},
 	{CHECKER_EVIDENCE, one_piece_convicts},
+	{CHECKER_DETECTED, suspect_for_too_long},
+	{CHECKER_REVIVED, failed_for_too_long},
 	{CHECKER_OWN_STATUS, holds_itself_failed},
 	{CHECKER_OWN_STATUS, shows_itself_suspect},
 	{CHECKER_ONE_CLUSTER, unknown_to_its_seed},
@@ -585,6 +627,7 @@ int main(void)
 		cmocka_unit_test(what_may_be_is_not_reported),
 		cmocka_unit_test(the_quarantined_may_do_what_it_likes),
 		cmocka_unit_test(the_living_come_back_as_they_are),
+		cmocka_unit_test(the_bound_counts_from_the_last_change),
 		cmocka_unit_test(lost_epoch_is_no_fault),
 		cmocka_unit_test(strangers_are_counted),
 	};

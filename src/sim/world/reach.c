@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: ISC */
+#include "sim/world/reach.h"
+
+#include "sim/world/watch.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Returns whether the host runs an honest node that can take part in the protocol. */
+static bool is_sound(const struct cluster *c, uint32_t host)
+{
+	const struct cluster_node *n = &c->nodes[host];
+	const struct net_host *h = &c->net.hosts[host];
+	struct kith_member self;
+
+	if (n->node == NULL || !n->started || n->disk_hangs || n->insider != NULL ||
+	    n->is_revoked || h->stopped || h->clogged_until > c->world.now ||
+	    llabs(n->wall_skew_ms) > WATCH_CLOCK_OFF_MS)
+		return false;
+	kith_node_self(n->node, &self);
+	return self.status == KITH_STATUS_ALIVE;
+}
+
+static bool is_open(const struct cluster *c, uint32_t a, uint32_t b)
+{
+	for (uint8_t plane = 0; plane < c->opts.planes; plane++)
+		if (net_path_is_open(&c->net, a, b, plane, NET_CUT_ALL) &&
+		    net_path_is_open(&c->net, b, a, plane, NET_CUT_ALL) &&
+		    net_weather_of(&c->net, a, b)->mtu >= KITH_DATAGRAM_MAX + NET_UDP_HEADERS)
+			return true;
+	return false;
+}
+
+/* A cut path decides nothing, because a relay may get around it. */
+static enum checker_reach reach_of(const struct cluster *c, uint32_t host,
+				   const struct kith_member *m)
+{
+	const uint32_t who = cluster_index(c, &m->mid);
+	const struct net_host *h;
+
+	if (who == CLUSTER_ANY || who == host)
+		return CHECKER_UNSURE;
+	h = &c->net.hosts[who];
+	if (c->nodes[who].node == NULL || h->stopped || h->offline ||
+	    h->group != c->net.hosts[host].group)
+		return CHECKER_DOWN;
+	return is_sound(c, who) && is_open(c, host, who) &&
+			       memcmp(&m->addrs[0], &h->addrs[0], sizeof(h->addrs[0])) == 0
+		       ? CHECKER_REACHABLE
+		       : CHECKER_UNSURE;
+}
+
+/* The conditions at one host that B depends on. */
+struct terms {
+	uint32_t members, down;
+	uint32_t loss_ppm; /* on its worst path to a reachable member */
+	bool is_connected;
+};
+
+static struct terms terms_of(const struct cluster *c, uint32_t host)
+{
+	struct terms t = {.members = 0};
+	struct kith_member m;
+	uint32_t cursor = 0;
+
+	while (kith_node_members(c->nodes[host].node, &cursor, &m)) {
+		const enum checker_reach reach = reach_of(c, host, &m);
+		const struct net_weather *w;
+
+		t.members++;
+		t.down += reach == CHECKER_DOWN;
+		if (reach != CHECKER_REACHABLE)
+			continue;
+		t.is_connected = true;
+		w = net_weather_of(&c->net, host, cluster_index(c, &m.mid));
+		if (w->loss_ppm + w->corrupt_ppm > t.loss_ppm)
+			t.loss_ppm = w->loss_ppm + w->corrupt_ppm;
+	}
+	t.is_connected = t.is_connected && t.loss_ppm < NET_EVERY;
+	return t;
+}
+
+static kith_us period_us(const struct cluster *c)
+{
+	if (c->opts.timing.period != 0)
+		return c->opts.timing.period;
+	return (c->opts.profile == KITH_PROFILE_WAN ? 3 : 1) * KITH_SECOND;
+}
+
+static uint32_t ceil_log10(uint32_t members)
+{
+	uint32_t digits = 1;
+
+	for (uint32_t power = 10; power < members; power *= 10)
+		digits++;
+	return digits;
+}
+
+static kith_us bound_us(const struct cluster *c, uint32_t host, const struct terms *t,
+			const struct kith_member *m)
+{
+	const double s = 1 + 2 * ceil_log10(t->members);
+	const double delivered = 1 - (double)t->loss_ppm / NET_EVERY;
+	const double periods = 15 + (m->disputed ? 11 : 4) * s + 2.0 * t->down;
+	const kith_us overload_us = c->nodes[host].task != NULL ? 20 * KITH_SECOND : 0;
+
+	return (kith_us)(periods / (delivered * delivered) * (double)period_us(c)) + overload_us;
+}
+
+static void check_host(const struct cluster *c, struct checker *k, uint32_t host)
+{
+	const struct terms t = terms_of(c, host);
+	const bool is_judged = t.is_connected && is_sound(c, host);
+	struct kith_member m;
+	uint32_t cursor = 0;
+
+	while (kith_node_members(c->nodes[host].node, &cursor, &m)) {
+		const uint32_t who = cluster_index(c, &m.mid);
+		struct checker_truth truth = {.reach = CHECKER_UNSURE, .now = c->world.now};
+
+		if (is_judged) {
+			truth.reach = reach_of(c, host, &m);
+			truth.bound_us = bound_us(c, host, &t, &m);
+		}
+		if (who != CLUSTER_ANY)
+			checker_verdict(k, host, who, &m, &truth);
+	}
+}
+
+void reach_check(const struct cluster *c, struct checker *k)
+{
+	for (uint32_t host = 0; host < c->count; host++)
+		if (c->nodes[host].node != NULL)
+			check_host(c, k, host);
+}

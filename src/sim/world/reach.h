@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * sim/world/reach.h: which members a host can really reach, and the time B that it has to find out
+ * (kith-protocol(7), Detection bound). sim/world/watch.h passes both to the checker.
+ */
+#ifndef KITH_SIM_REACH_H
+#define KITH_SIM_REACH_H
+
+#include "sim/world/checker.h"
+#include "sim/world/cluster.h"
+
+/* Shows every member of every host to checker_verdict(). */
+void reach_check(const struct cluster *c, struct checker *k);
+
+#endif
