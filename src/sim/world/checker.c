@@ -38,7 +38,6 @@ struct pair {
 	uint64_t walk; /* the last one that met it */
 	uint8_t status, told, wants; /* in the last walk; by the events; from the next walk */
 	bool is_quarantined;  /* by the events */
-	bool is_failed_privately; /* called failed by one who may withdraw it */
 	bool is_listed, is_expelled;
 	struct {
 		struct checker_truth first; /* with the highest bound since */
@@ -253,15 +252,14 @@ static const struct {
 				 [KITH_STATUS_RESTARTING] = {true, WANTS_NEWER},
 				 [KITH_STATUS_FAILED] = {true, 0},
 				 [KITH_STATUS_LEFT] = {true, WANTS_NEWER}},
-	[KITH_STATUS_FAILED] = {[KITH_STATUS_ALIVE] = {true, WANTS_NEWER},
+	[KITH_STATUS_FAILED] = {[KITH_STATUS_ALIVE] = {true, WANTS_ANSWER},
 				[KITH_STATUS_RESTARTING] = {true, WANTS_NEWER},
 				[KITH_STATUS_LEFT] = {true, WANTS_NEWER}},
 	[KITH_STATUS_LEFT] = {[KITH_STATUS_ALIVE] = {true, WANTS_EPOCH},
 			      [KITH_STATUS_RESTARTING] = {true, WANTS_EPOCH}},
 };
 
-static void check_step(struct checker *k, uint32_t host, uint32_t who, bool is_private,
-		       const struct kith_event *e)
+static void check_step(struct checker *k, uint32_t host, uint32_t who, const struct kith_event *e)
 {
 	struct pair *p = &k->hosts[host].pairs[who];
 
@@ -279,9 +277,8 @@ static void check_step(struct checker *k, uint32_t host, uint32_t who, bool is_p
 		broken(k, host, e->from == KITH_STATUS_LEFT ? CHECKER_LEAVE : CHECKER_STATUS_BACK,
 		       "member %u went from %s to %s", who, kith_status_name(e->from),
 		       kith_status_name(e->to));
-	else if (e->from != KITH_STATUS_FAILED || e->to != KITH_STATUS_ALIVE || !p->is_failed_privately)
+	else
 		p->wants |= next_of[e->from][e->to].wants;
-	p->is_failed_privately = e->to == KITH_STATUS_FAILED && is_private;
 }
 
 /* It begins with a return from failed, which no other event tells; at its end the status is told. */
@@ -298,12 +295,11 @@ static void check_quarantine(struct checker *k, uint32_t host, uint32_t who, con
 		       p->is_quarantined ? "quarantined" : "not quarantined");
 	p->is_quarantined = begins;
 	p->told = (uint8_t)e->to;
-	if (begins && !p->is_failed_privately)
-		p->wants |= WANTS_NEWER;
+	if (begins)
+		p->wants |= WANTS_ANSWER;
 }
 
-void checker_event(struct checker *k, uint32_t host, uint32_t who, bool is_private,
-		   const struct kith_event *e)
+void checker_event(struct checker *k, uint32_t host, uint32_t who, const struct kith_event *e)
 {
 	struct host *h = &k->hosts[host];
 	struct pair *p = &h->pairs[who];
@@ -335,7 +331,7 @@ void checker_event(struct checker *k, uint32_t host, uint32_t who, bool is_priva
 	}
 	if (!is_of_status(e->kind))
 		return;
-	check_step(k, host, who, is_private, e);
+	check_step(k, host, who, e);
 	if (e->kind == KITH_EVENT_FAILED && e->from != KITH_STATUS_RESTARTING && e->evidence < 2)
 		broken(k, host, CHECKER_EVIDENCE, "member %u failed by %u of %u pieces of evidence", who,
 		       e->evidence, e->need);
@@ -418,7 +414,7 @@ static void check_wishes(struct checker *k, uint32_t host, uint32_t who,
 	if ((p->wants & WANTS_ANSWER) && !is_newer && m->heard == p->heard && m->heard != h->now &&
 	    h->answers_by_stream == h->streams_before && h->walk > h->forgives)
 		broken(k, host, CHECKER_STATUS_BACK,
-		       "member %u went from suspect to %s without a packet from it",
+		       "member %u is %s again without a packet from it",
 		       who, kith_status_name(m->status));
 }
 

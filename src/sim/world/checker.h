@@ -21,9 +21,6 @@
 /* A row per host and member: above this many hosts a run goes without a checker. */
 enum { CHECKER_HOSTS_MAX = 1024 };
 
-/* The shortest round of any profile. */
-#define CHECKER_ROUND (100 * KITH_MS)
-
 /* Hosts with a common seed form one cluster within this time. */
 #define CHECKER_MERGE (30 * KITH_SECOND)
 
@@ -37,8 +34,8 @@ enum { CHECKER_HOSTS_MAX = 1024 };
 	X(RECORD_BACK, "record-goes-back", "a view never goes back to an older record; a forgotten member returns with a newer record or, " \
 	  "while it runs, with one signed since its start") \
 	X(OF_RECORD, "status-of-record", "a member is shown as left or restarting exactly when its record has that state") \
-	X(STATUS_BACK, "status-goes-back", "failed and restarting end only with a newer record, unless the observer was isolated; suspect " \
-	  "also ends with an answer or the revocation of an accuser") \
+	X(STATUS_BACK, "status-goes-back", "restarting ends only with a newer record; failed also with an answer; suspect also with " \
+	  "the revocation of an accuser") \
 	X(LEAVE, "leave-is-final", "a member that left returns only in a later epoch") \
 	X(EVENTS, "events-follow-view", "the events are enough to reconstruct the members and their states") \
 	X(REVOKED, "revoked-is-gone", "a host never lists a member again after reporting it as revoked") \
@@ -84,10 +81,8 @@ void checker_durable(struct checker *k, uint32_t host, uint32_t epoch);
 void checker_end(struct checker *k, uint32_t host, kith_us run_now);
 /* What it shows of itself, after every single input: no own record may be missed. */
 void checker_own(struct checker *k, uint32_t host, const struct kith_member *self);
-/* An event about member `who`, in the order in which they come out. is_private: the host has heard nobody
- * at all for CHECKER_ROUND, or is disputed itself, so that what it concludes may be withdrawn. */
-void checker_event(struct checker *k, uint32_t host, uint32_t who, bool is_private,
-		   const struct kith_event *e);
+/* An event about member `who`, in the order in which they come out. */
+void checker_event(struct checker *k, uint32_t host, uint32_t who, const struct kith_event *e);
 
 /* A walk over its members: all events before it have been told. `full`: contents are compared
  * although the number did not change. `now` is of the node's own clock, `run_now` the run's. A member

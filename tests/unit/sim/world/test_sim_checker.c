@@ -31,7 +31,6 @@ struct fix {
 	struct shown shown[HOSTS];
 	struct kith_stats stats;
 	struct kith_view view;
-	bool is_private;
 };
 
 static void on_broken(void *ctx, uint32_t host, enum checker_invariant broken, const char *text)
@@ -78,7 +77,7 @@ static void tells_by(struct fix *f, uint32_t who, enum kith_event_kind kind, enu
 	e.to = to;
 	e.evidence = evidence;
 	e.need = 2;
-	checker_event(f->k, 0, who, f->is_private, &e);
+	checker_event(f->k, 0, who, &e);
 	f->shown[who].status = to;
 }
 
@@ -232,12 +231,11 @@ static void alive_with_a_record_of_leave(struct fix *f)
 	looks(f);
 }
 
-static void failed_lives_without_a_record(struct fix *f)
+static void failed_lives_unheard(struct fix *f)
 {
 	tells(f, 1, KITH_EVENT_FAILED, KITH_STATUS_FAILED);
 	looks(f);
 	tells(f, 1, KITH_EVENT_ALIVE, KITH_STATUS_ALIVE);
-	f->shown[1].heard++; /* an answer is not enough */
 	looks(f);
 }
 
@@ -461,7 +459,7 @@ static const struct {
 	{CHECKER_RECORD_BACK, older_record_after_it_was_forgotten},
 	{CHECKER_OF_RECORD, leave_without_such_a_record},
 	{CHECKER_OF_RECORD, alive_with_a_record_of_leave},
-	{CHECKER_STATUS_BACK, failed_lives_without_a_record},
+	{CHECKER_STATUS_BACK, failed_lives_unheard},
 	{CHECKER_STATUS_BACK, suspect_lives_unheard},
 	{CHECKER_STATUS_BACK, failed_is_suspect_again},
 	{CHECKER_LEAVE, back_in_the_epoch_that_it_left},
@@ -540,8 +538,11 @@ static void what_may_be_is_not_reported(void **state)
 	renews(&f, KITH_STATUS_ALIVE, 2, 1);
 	tells(&f, 1, KITH_EVENT_JOINED, KITH_STATUS_ALIVE);
 	looks(&f);
-	f.is_private = true;
-	failed_lives_without_a_record(&f);
+	tells(&f, 1, KITH_EVENT_FAILED, KITH_STATUS_FAILED);
+	looks(&f);
+	tells(&f, 1, KITH_EVENT_ALIVE, KITH_STATUS_ALIVE);
+	f.shown[1].heard++; /* it answers */
+	looks(&f);
 	assert_int_equal(hits(&f), 0);
 	checker_free(&f.k);
 }
