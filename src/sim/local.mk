@@ -68,6 +68,8 @@ libkith_sim_la_SOURCES = \
 	%D%/world/cluster.h \
 	%D%/world/cpu.c \
 	%D%/world/cpu.h \
+	%D%/world/deliveries.c \
+	%D%/world/deliveries.h \
 	%D%/world/faults.c \
 	%D%/world/faults.h \
 	%D%/world/insider.c \
@@ -94,6 +96,8 @@ libkith_sim_la_SOURCES = \
 	%D%/world/reach.h \
 	%D%/world/report.c \
 	%D%/world/report.h \
+	%D%/world/user_events.c \
+	%D%/world/user_events.h \
 	%D%/world/watch.c \
 	%D%/world/watch.h \
 	%D%/world/world.c \

@@ -4,49 +4,19 @@
 
 #include "core/node/node.h"
 #include "sim/world/process.h"
-
-static const uint8_t filler[KITH_BROADCAST_BYTES_MAX];
-
-static int try_send(struct cluster *c, uint32_t origin, size_t len)
-{
-	const struct kith_content content = {.name = {(const uint8_t *)"e", 1},
-					     .payload = {filler, len}};
-	struct kith_broadcast sent;
-	const int rc = kith_node_user_event(cluster_node(c, origin), cluster_clock(c, origin),
-					    &content, &sent);
-
-	process_tick(&c->nodes[origin]);
-	return rc;
-}
+#include "sim/world/user_events.h"
 
 static void send_events(struct cluster *c, uint32_t origin, uint32_t count, size_t len)
 {
 	while (count-- > 0)
-		assert_int_equal(try_send(c, origin, len), 0);
+		assert_int_equal(user_events_send(c, origin, "e", len), 0);
 }
 
-struct seen {
-	uint32_t count, lost, last_seq;
-	bool is_expired;
-};
-
-/* Reads the stored events of one origin, and checks their order. */
-static struct seen read_events(struct cluster *c, uint32_t reader, uint32_t origin)
+static struct user_events read_events(struct cluster *c, uint32_t reader, uint32_t origin)
 {
-	struct kith_broadcast e = {0};
-	struct seen seen = {0};
-	uint32_t epoch = 0;
+	const struct user_events seen = user_events_read(c, reader, origin, "e");
 
-	while (kith_node_user_event_next(cluster_node(c, reader), e.index, &e)) {
-		if (cluster_index(c, &e.origin) != origin)
-			continue;
-		assert_string_equal(e.certificate->name, c->nodes[origin].name);
-		assert_true(e.epoch >= epoch);
-		if (e.epoch == epoch)
-			assert_int_equal(e.seq, seen.last_seq + e.lost + 1);
-		epoch = e.epoch;
-		seen = (struct seen){seen.count + 1, seen.lost + e.lost, e.seq, e.expired};
-	}
+	assert_false(seen.has_epochs_reversed);
 	return seen;
 }
 
@@ -72,9 +42,9 @@ static void one_event_is_fast_and_outside_the_view(void **state)
 	(void)state;
 	cluster_view(c, 0, &before);
 	assert_null(cluster_node(c, 0)->broadcasts);
-	assert_int_equal(try_send(c, 0, sizeof(filler)), KITH_ETOOBIG);
+	assert_int_equal(user_events_send(c, 0, "e", KITH_BROADCAST_BYTES_MAX), KITH_ETOOBIG);
 	for (uint32_t origin = 0; origin < 4; origin++) {
-		send_events(c, origin, 1, sizeof(filler) - 1);
+		send_events(c, origin, 1, KITH_BROADCAST_BYTES_MAX - 1);
 		wait_events(c, origin, 1, 20 * MS);
 		cluster_run(c, 1 * S);
 	}
@@ -146,7 +116,7 @@ static void restarted_members_fetch_each_epoch_in_order(void **state)
 static void expired_events_are_a_reported_gap(void **state)
 {
 	struct cluster *c = story_joined(2, 5);
-	struct seen seen;
+	struct user_events seen;
 
 	(void)state;
 	send_events(c, 0, 1, 10);
@@ -161,23 +131,18 @@ static void expired_events_are_a_reported_gap(void **state)
 	seen = read_events(c, 1, 0);
 	assert_int_equal(seen.last_seq, 10);
 	assert_int_equal(seen.lost, 8);
-	assert_true(seen.is_expired);
+	assert_int_equal(seen.expired, seen.count);
 	cluster_free(&c);
 }
 
 static void a_flood_is_refused_and_does_not_delay_detection(void **state)
 {
-	struct cluster_opts opts;
-	struct cluster *c;
+	struct cluster *c = story_joined(4, 6);
 
 	(void)state;
-	cluster_opts_init(&opts, cluster_seed(6));
-	opts.watch = false; /* its memory bound allows for no events; the one below does */
-	c = cluster_new(4, &opts);
-	cluster_join_all(c);
 	story_others_stay_alive(c, 3);
 	send_events(c, 0, KITH_USER_EVENTS_BURST, 1000);
-	assert_int_equal(try_send(c, 0, 1), KITH_EFULL);
+	assert_int_equal(user_events_send(c, 0, "e", 1), KITH_EFULL);
 	cluster_crash(c, 3);
 	cluster_wait_status_everywhere(c, 3, KITH_STATUS_FAILED, 4 * S);
 	assert_true(kith_node_user_events_queued(cluster_node(c, 0)) > 0);
@@ -267,7 +232,7 @@ static void a_failed_allocation_only_delays(void **state)
 		alloc_fail_next(&c->nodes[0].heap, nth, false);
 		alloc_fail_next(&c->nodes[1].heap, nth, false);
 		for (int sent = 0; sent < 3;)
-			sent += try_send(c, 0, 1) != KITH_ENOMEM;
+			sent += user_events_send(c, 0, "e", 1) != KITH_ENOMEM;
 		wait_events(c, 0, 3, 5 * S);
 		cluster_free(&c);
 	}

@@ -45,10 +45,12 @@ enum { CHECKER_HOSTS_MAX = 1024 };
 	X(REVIVED, "return-is-detected", "a host lists no member as failed that it could reach for the bound B") \
 	X(OWN_STATUS, "own-status", "a node considers itself alive until it announces its departure") \
 	X(ONE_CLUSTER, "common-seed-one-cluster", "after 30 s without faults, a host and the running host at its seed address know each other") \
+	X(DELIVERY, "user-events-in-order", "a host delivers an origin's events in order, once, unchanged and not expired early, and reports each gap") \
+	X(CAUGHT_UP, "user-events-arrive", "after 60 s without faults, a host has come as far in an origin's events as any other") \
 	X(COUNTS, "counts-agree", "the counts of a view match its member list") \
 	X(REBROADCASTS, "rebroadcasts-bounded", "records gossiped: 4 ln(n + 1), and 1.5 ln(n + 1) + 9, for each one accepted or signed") \
 	X(QUEUES, "queues-in-bounds", "gossip queue, streams and members stay inside their bounds") \
-	X(MEMORY, "memory-in-bounds", "the heap grows with members and streams only")
+	X(MEMORY, "memory-in-bounds", "the heap grows with members, streams and user events only")
 enum checker_invariant {
 #define X(upper, name, help) CHECKER_##upper,
 	CHECKER_INVARIANTS(X)

@@ -189,6 +189,7 @@ struct cluster {
 	uint32_t claim_count, claim_room;
 	struct cluster_steady *steady; /* owned */
 	uint32_t steady_count;
+	uint64_t user_event_count; /* makes each payload different (sim/world/user_events.h) */
 	/* Called for every event of every node, before a diary takes it. */
 	cluster_event_fn *on_event;
 	/* Called when a process is about to end, for its last figures. */

@@ -3,6 +3,7 @@
 
 #include "base/time.h"
 #include "sim/world/checker.h"
+#include "sim/world/deliveries.h"
 #include "sim/world/reach.h"
 #include "sim/world/report.h"
 
@@ -11,9 +12,11 @@
 
 struct watch {
 	struct checker *checker; /* owned */
+	struct deliveries *deliveries; /* owned */
 	kith_us reach_due;       /* of the next reach_check() */
 	struct watch_host {
 		uint32_t walks;
+		uint64_t event_index; /* of the last user event that was checked */
 		kith_us walked_at; /* virtual time */
 		bool is_behind;    /* a change was not walked yet */
 	} *hosts; /* owned */
@@ -35,6 +38,7 @@ void watch_open(struct cluster *c)
 	c->watch = calloc(1, sizeof(*c->watch));
 	assert(c->watch != NULL);
 	c->watch->checker = checker_new(c->count, on_broken, c);
+	c->watch->deliveries = deliveries_new(c->count, on_broken, c);
 	c->watch->hosts = calloc(c->count, sizeof(*c->watch->hosts));
 	assert(c->watch->hosts != NULL);
 }
@@ -44,6 +48,7 @@ void watch_close(struct cluster *c)
 	if (c->watch == NULL)
 		return;
 	checker_free(&c->watch->checker);
+	deliveries_free(c->watch->deliveries);
 	free(c->watch->hosts);
 	free(c->watch);
 	c->watch = NULL;
@@ -57,6 +62,7 @@ void watch_begin(struct cluster_node *n)
 		return;
 	w->hosts[n->index] = (struct watch_host){.is_behind = true};
 	checker_begin(w->checker, n->index, n->disk_epoch);
+	deliveries_begin(w->deliveries, n->index);
 }
 
 void watch_end(struct cluster_node *n)
@@ -71,8 +77,10 @@ void watch_durable(struct cluster_node *n)
 {
 	struct watch *w = n->cluster->watch;
 
-	if (w != NULL)
-		checker_durable(w->checker, n->index, n->disk_epoch);
+	if (w == NULL)
+		return;
+	checker_durable(w->checker, n->index, n->disk_epoch);
+	deliveries_durable(w->deliveries, n->index, cluster_clock(n->cluster, n->index));
 }
 
 void watch_insider(struct cluster_node *n)
@@ -104,6 +112,41 @@ void watch_event(struct cluster_node *n, const struct kith_event *e)
 		checker_event(w->checker, n->index, who, e);
 }
 
+void watch_user_event(struct cluster_node *n, const struct kith_broadcast *e)
+{
+	struct watch *w = n->cluster->watch;
+
+	if (w != NULL)
+		deliveries_sent(w->deliveries, n->index, e, n->cluster->world.now);
+}
+
+bool watch_caught_up(struct cluster *c, uint32_t host, uint32_t peer, uint32_t origin, kith_us calm_us)
+{
+	return c->watch == NULL || deliveries_caught_up(c->watch->deliveries, host, peer, origin, calm_us);
+}
+
+static void read_user_events(struct cluster_node *n)
+{
+	struct cluster *c = n->cluster;
+	uint64_t *index = &c->watch->hosts[n->index].event_index;
+	struct kith_broadcast e;
+
+	for (; kith_node_user_event_next(n->node, *index, &e); *index = e.index) {
+		const uint32_t origin = cluster_index(c, &e.origin);
+
+		if (origin != CLUSTER_ANY)
+			deliveries_delivered(c->watch->deliveries, n->index, origin, &e, c->world.now);
+	}
+}
+
+/* Returns the node's heap less the allowance for user events; 0 where it is not counted. */
+static size_t heap_bytes(const struct cluster_node *n)
+{
+	const size_t event_bytes = deliveries_heap_bytes(n->cluster->watch->deliveries);
+
+	return n->cluster->opts.check && n->heap.bytes > event_bytes ? n->heap.bytes - event_bytes : 0;
+}
+
 static void walk(struct cluster_node *n, const struct kith_stats *s, const struct kith_view *v,
 		 bool full)
 {
@@ -128,8 +171,11 @@ void watch_step(struct cluster_node *n, const struct kith_view *v, bool changed)
 	struct watch_host *h;
 	struct kith_stats s;
 
+	if (w != NULL && (n->wall_skew_ms != 0 || n->wall_untrusted))
+		deliveries_clock_off(w->deliveries, n->index);
 	if (w == NULL || n->insider != NULL)
 		return;
+	read_user_events(n);
 	h = &w->hosts[n->index];
 	h->is_behind |= changed;
 	if (n->wall_skew_ms > WATCH_CLOCK_OFF_MS || n->wall_skew_ms < -WATCH_CLOCK_OFF_MS)
@@ -138,7 +184,7 @@ void watch_step(struct cluster_node *n, const struct kith_view *v, bool changed)
 	if (h->is_behind && (v->alive + v->failed + v->left < WATCH_MANY ||
 			     c->world.now - h->walked_at >= KITH_SECOND))
 		walk(n, &s, v, h->walks++ % WATCH_FULL_EVERY == 0);
-	checker_bounds(w->checker, n->index, &s, v, c->opts.check ? n->heap.bytes : 0);
+	checker_bounds(w->checker, n->index, &s, v, heap_bytes(n));
 	if (c->world.now >= w->reach_due) {
 		w->reach_due = c->world.now + KITH_SECOND;
 		reach_check(c, w->checker);

@@ -12,6 +12,8 @@
 
 #include "sim/world/cluster.h"
 
+#include <kith/broadcast.h>
+
 /* Walks of a host between two that compare all contents. */
 enum { WATCH_FULL_EVERY = 64 };
 /* Above this many members a host is walked once a virtual second at most. */
@@ -28,6 +30,10 @@ void watch_all(struct cluster *c);
 /* This host may say what it likes from now on: neither what it shows is judged, nor its record
  * elsewhere. */
 void watch_insider(struct cluster_node *n);
+/* The host has sent this user event, and has not ticked since. */
+void watch_user_event(struct cluster_node *n, const struct kith_broadcast *e);
+/* See deliveries_caught_up(). */
+bool watch_caught_up(struct cluster *c, uint32_t host, uint32_t peer, uint32_t origin, kith_us calm_us);
 
 /* For sim/world/process.c only. */
 void watch_begin(struct cluster_node *n);

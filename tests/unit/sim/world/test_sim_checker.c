@@ -4,6 +4,7 @@
  * protocol allows goes by in silence.
  */
 #include "sim/world/checker.h"
+#include "sim/world/deliveries.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -445,6 +446,79 @@ static void the_bound_counts_from_the_last_change(void **state)
 	checker_free(&f.k);
 }
 
+/* Member 1 has sent events 1/1 to 1/3, and has delivered them itself. */
+static struct deliveries *three_events(struct fix *f)
+{
+	struct deliveries *d = deliveries_new(HOSTS, on_broken, f);
+	struct kith_broadcast e = {.epoch = 1};
+
+	for (e.seq = 1; e.seq <= 3; e.seq++) {
+		deliveries_sent(d, 1, &e, NOW);
+		deliveries_delivered(d, 1, 1, &e, NOW);
+	}
+	return d;
+}
+
+/* Host 0 delivers event 1/first_seq, unless that is 0, and then `e`. */
+static void delivers(struct fix *f, uint32_t first_seq, struct kith_broadcast e)
+{
+	const struct kith_broadcast first = {.epoch = 1, .seq = first_seq, .sent = -1};
+	struct deliveries *d = three_events(f);
+
+	if (first_seq != 0)
+		deliveries_delivered(d, 0, 1, &first, NOW);
+	assert_int_equal(hits(f), 0);
+	e.epoch = 1;
+	deliveries_delivered(d, 0, 1, &e, NOW);
+	deliveries_free(d);
+}
+
+static void user_event_twice(struct fix *f)
+{
+	delivers(f, 1, (struct kith_broadcast){.seq = 1});
+}
+
+static void user_event_out_of_order(struct fix *f)
+{
+	delivers(f, 2, (struct kith_broadcast){.seq = 1});
+}
+
+static void user_event_changed(struct fix *f)
+{
+	delivers(f, 1, (struct kith_broadcast){.seq = 2, .content.payload = {(const uint8_t *)"x", 1}});
+}
+
+static void user_event_never_sent(struct fix *f)
+{
+	delivers(f, 3, (struct kith_broadcast){.seq = 4});
+}
+
+static void user_event_expired_early(struct fix *f)
+{
+	delivers(f, 1, (struct kith_broadcast){.seq = 2, .expired = true});
+}
+
+static void gap_not_reported(struct fix *f)
+{
+	delivers(f, 1, (struct kith_broadcast){.seq = 3});
+}
+
+static void first_gap_not_reported(struct fix *f)
+{
+	delivers(f, 0, (struct kith_broadcast){.seq = 2});
+}
+
+static void user_events_never_arrive(struct fix *f)
+{
+	struct deliveries *d = three_events(f);
+
+	assert_true(deliveries_caught_up(d, 1, 0, 1, DELIVERIES_REPAIR_US));
+	assert_false(deliveries_caught_up(d, 0, 1, 1, DELIVERIES_REPAIR_US - 1));
+	assert_int_equal(hits(f), 0);
+	assert_false(deliveries_caught_up(d, 0, 1, 1, DELIVERIES_REPAIR_US));
+	deliveries_free(d);
+}
+
 static const struct {
 	enum checker_invariant broken;
 	void (*wrong)(struct fix *f);
@@ -478,6 +552,14 @@ static const struct {
 	{CHECKER_OWN_STATUS, holds_itself_failed},
 	{CHECKER_OWN_STATUS, shows_itself_suspect},
 	{CHECKER_ONE_CLUSTER, unknown_to_its_seed},
+	{CHECKER_DELIVERY, user_event_twice},
+	{CHECKER_DELIVERY, user_event_out_of_order},
+	{CHECKER_DELIVERY, user_event_changed},
+	{CHECKER_DELIVERY, user_event_never_sent},
+	{CHECKER_DELIVERY, user_event_expired_early},
+	{CHECKER_DELIVERY, gap_not_reported},
+	{CHECKER_DELIVERY, first_gap_not_reported},
+	{CHECKER_CAUGHT_UP, user_events_never_arrive},
 	{CHECKER_COUNTS, counts_one_too_many},
 	{CHECKER_REBROADCASTS, sent_once_too_often},
 	{CHECKER_QUEUES, more_waits_than_members_say},
