@@ -7,6 +7,7 @@
 #include "sim/world/faults.h"
 #include "sim/world/insider.h"
 #include "sim/world/offers.h"
+#include "sim/world/user_events.h"
 #include "sim/scenario/verbs_claim.h"
 #include "sim/scenario/verbs_trust.h"
 
@@ -285,6 +286,20 @@ static void run_withdraw(scn *s, value *v)
 	EACH(s, &v[0], (need_awake(s, h), done(s, h, cluster_offer(c, h, v[1].word, 0, 0))));
 }
 
+static void run_event(scn *s, value *v)
+{
+	const uint64_t count = v[2].given ? v[2].number : 1;
+
+	CLUSTER_CHECK(s->cluster, v[3].number <= KITH_BROADCAST_BYTES_MAX,
+		      "%llu bytes is too large: use at most %d", (unsigned long long)v[3].number,
+		      KITH_BROADCAST_BYTES_MAX);
+	EACH(s, &v[0], {
+		need_awake(s, h);
+		for (uint64_t i = 0; i < count; i++)
+			done(s, h, user_events_send(c, h, v[1].word, (size_t)v[3].number));
+	});
+}
+
 static void run_disk(scn *s, value *v)
 {
 	EACH(s, &v[0], cluster_disk_hangs(c, h, strcmp(v[1].word, "hangs") == 0));
@@ -490,6 +505,9 @@ const struct scenario_verb scenario_verbs[] = {
 	{"offer", "HOSTS NAME NUMBER [saying NUMBER]", NULL, run_offer,
 	 {POS(SCN_HOSTS), POS(SCN_WORD), POS(SCN_NUMBER), {"saying", SCN_NUMBER, true, NULL}}},
 	{"withdraw", "HOSTS NAME", NULL, run_withdraw, {POS(SCN_HOSTS), POS(SCN_WORD)}},
+	{"event", "HOSTS NAME [count NUMBER] [bytes NUMBER]", NULL, run_event,
+	 {POS(SCN_HOSTS), POS(SCN_WORD), {"count", SCN_NUMBER, true, NULL},
+	  {"bytes", SCN_NUMBER, true, NULL}}},
 	{"disk", "HOSTS hangs|works", NULL, run_disk,
 	 {POS(SCN_HOSTS), {NULL, SCN_WORD, false, "hangs|works"}}},
 	{"clock", "HOSTS ahead|behind TIME [trust no]", NULL, run_clock,
@@ -546,6 +564,10 @@ const struct scenario_verb scenario_verbs[] = {
 	 {POS(SCN_HOSTS), POS(SCN_WORD), AT}},
 	{"tagged", "HOSTS KEY VALUE [at HOSTS] within TIME", NULL, scenario_run_tagged,
 	 {POS(SCN_HOSTS), POS(SCN_WORD), POS(SCN_WORD), AT, {"within", SCN_TIME, false, NULL}}},
+	{"delivered", "HOSTS NAME [count NUMBER] [lost NUMBER] [at HOSTS] within TIME", NULL,
+	 scenario_run_delivered,
+	 {POS(SCN_HOSTS), POS(SCN_WORD), {"count", SCN_NUMBER, true, NULL},
+	  {"lost", SCN_NUMBER, true, NULL}, AT, {"within", SCN_TIME, false, NULL}}},
 	{"stat", "COUNTER [at HOSTS] [min NUMBER] [max NUMBER]", NULL, scenario_run_stat,
 	 {POS(SCN_STAT), AT, {"min", SCN_NUMBER, true, NULL}, {"max", SCN_NUMBER, true, NULL}}},
 	{"remains", "down|paused|cut|suspect HOSTS", NULL, scenario_run_remains,

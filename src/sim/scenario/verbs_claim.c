@@ -4,6 +4,7 @@
 #include "sim/world/offers.h"
 
 #include "sim/world/claims.h"
+#include "sim/world/user_events.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -214,6 +215,48 @@ void scenario_run_steady(struct scenario *s, const struct scenario_value *v)
 		for (k = 0; k < v[2].host_count; k++)
 			cluster_steady(s->cluster, v[2].hosts[k], v[0].hosts[i], v[1].word);
 	}
+}
+
+/* --- user events ------------------------------------------------------------------------------- */
+
+struct delivered {
+	scn *s;
+	value *origins, *at;
+	const char *name;
+	uint64_t count, lost;
+	uint32_t host, origin; /* the last pair that was read, and its result */
+	struct user_events seen;
+};
+
+static bool is_delivered(struct cluster *c, void *arg)
+{
+	struct delivered *d = arg;
+
+	for (d->host = 0; d->host < c->count; d->host++) {
+		if (!is_observer(d->s, d->at, d->origins, d->host))
+			continue;
+		CLUSTER_CHECK(c, c->nodes[d->host].node != NULL, "%s is not running",
+			      c->nodes[d->host].name);
+		for (uint32_t i = 0; i < d->origins->host_count; i++) {
+			d->origin = d->origins->hosts[i];
+			d->seen = user_events_read(c, d->host, d->origin, d->name);
+			if (d->seen.count - d->seen.expired != d->count || d->seen.lost != d->lost)
+				return false;
+		}
+	}
+	return true;
+}
+
+void scenario_run_delivered(struct scenario *s, const struct scenario_value *v)
+{
+	struct delivered d = {.s = s, .origins = &v[0], .name = v[1].word, .at = &v[4],
+			      .count = v[2].given ? v[2].number : 1, .lost = v[3].number};
+	struct cluster *c = s->cluster;
+
+	CLUSTER_CHECK(c, cluster_try_wait(c, v[5].us, is_delivered, &d),
+		      "not within %.3f s: %s has %u such events of %s, %u of them expired, and reports %u lost",
+		      (double)v[5].us / 1e6, c->nodes[d.host].name, d.seen.count, c->nodes[d.origin].name,
+		      d.seen.expired, d.seen.lost);
 }
 
 /* --- counters ---------------------------------------------------------------------------------- */
