@@ -202,7 +202,7 @@ struct kith_stored_event *kith_journal_add(struct kith_node *n, struct kith_even
 	if (is_crowded(n, log))
 		drop_event(n, log->events.at[log->events.count - 1]);
 	e->log = log;
-	e->sent = n->now - age;
+	e->sent = e->sent_checked = n->now - age;
 	e->len = raw.len;
 	memcpy(e->raw, raw.p, raw.len);
 	is_valid = kith_envelope_read((struct kith_bytes){e->raw, e->len}, &e->envelope);
@@ -213,9 +213,9 @@ struct kith_stored_event *kith_journal_add(struct kith_node *n, struct kith_even
 	return e;
 }
 
-static bool is_expired(const struct kith_node *n, const struct kith_stored_event *e)
+static bool is_expired(const struct kith_node *n, kith_us sent)
 {
-	return n->now - e->sent >= KITH_USER_EVENTS_KEPT_S * KITH_SECOND;
+	return n->now - sent >= KITH_USER_EVENTS_KEPT_S * KITH_SECOND;
 }
 
 static bool is_last(const struct kith_stored_event *e)
@@ -291,9 +291,9 @@ void kith_journal_describe(const struct kith_node *n, const struct kith_stored_e
 		.certificate = origin != NULL ? &origin->certificate->c : &e->log->certificate->c,
 		.ltime = e->envelope.ltime,
 		.content = e->envelope.content,
-		.sent = e->sent,
+		.sent = e->sent_checked,
 		.lost = e->lost,
-		.expired = is_expired(n, e),
+		.expired = is_expired(n, e->sent_checked),
 	};
 }
 
@@ -321,9 +321,12 @@ void kith_journal_sweep(struct kith_node *n)
 {
 	struct kith_broadcasts *b = n->broadcasts;
 
-	for (uint32_t i = b->journal.count; i-- > 0;)
-		if (is_expired(n, b->journal.at[i]) && !is_last(b->journal.at[i]))
-			drop_event(n, b->journal.at[i]);
+	for (uint32_t i = b->journal.count; i-- > 0;) {
+		struct kith_stored_event *e = b->journal.at[i];
+
+		if (is_expired(n, e->sent) && !is_last(e))
+			drop_event(n, e);
+	}
 	for (uint32_t i = b->logs.count; i-- > 0;) {
 		update_digest(n, b->logs.at[i]);
 		if (is_obsolete(n, b->logs.at[i]))

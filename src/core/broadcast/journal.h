@@ -37,7 +37,8 @@ struct kith_stored_event {
 	struct kith_event_log *log;
 	uint64_t index;		       /* 0 while it waits */
 	struct kith_envelope envelope; /* points into raw */
-	kith_us sent;
+	kith_us sent;	      /* by the reported age, which is all that other members get */
+	kith_us sent_checked; /* no later than the signed time allows; for the host only */
 	uint32_t lost;
 	uint32_t from_slot; /* the member that delivered it */
 	bool is_news;	    /* to be forwarded */

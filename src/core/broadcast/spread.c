@@ -2,12 +2,16 @@
 #include "core/broadcast/spread.h"
 
 #include "core/broadcast/repair.h"
+#include "core/local/clocks.h"
 #include "core/members/zone.h"
 #include "core/runtime/clock.h"
 #include "core/trust/self.h"
 #include <string.h>
 
-enum { PUSH_BYTES = 3500 }; /* for one member in one turn: about four datagrams */
+enum {
+	PUSH_BYTES = 3500,  /* for one member in one turn: about four datagrams */
+	PEER_CLOCKS_MIN = 2 /* so that no single member can move the time of another */
+};
 
 #define PICK_GAP (1 * KITH_SECOND) /* a burst goes to the same members, so it has no gaps */
 #define NEWS_AGE (1 * KITH_SECOND) /* an older fetched event is not forwarded */
@@ -19,6 +23,28 @@ static void deliver(struct kith_node *n, struct kith_event_log *log, bool skip)
 	kith_journal_deliver(n, log, skip);
 	if (b->pushed_index < b->last_index)
 		kith_timer_set_earlier(n, &b->push, kith_us_max(n->now, b->next_push));
+}
+
+/* Returns the median of the peers' clocks, or the local time if too few are known. */
+static uint32_t peers_unix_s(const struct kith_node *n)
+{
+	const int64_t median_s = (int64_t)kith_wall_unix_s(n) - n->clocks->ahead_s;
+
+	if (n->clocks->others < PEER_CLOCKS_MIN || median_s < 0 || median_s > UINT32_MAX)
+		return kith_now_unix_s(n);
+	return (uint32_t)median_s;
+}
+
+/* Either time may be the wrong one. An origin signs the later and a receiver checks with the
+ * earlier, so that neither makes a new event look old. */
+static uint32_t latest_unix_s(const struct kith_node *n)
+{
+	return peers_unix_s(n) > kith_now_unix_s(n) ? peers_unix_s(n) : kith_now_unix_s(n);
+}
+
+static uint32_t earliest_unix_s(const struct kith_node *n)
+{
+	return peers_unix_s(n) < kith_now_unix_s(n) ? peers_unix_s(n) : kith_now_unix_s(n);
 }
 
 int kith_spread_send(struct kith_node *n, const struct kith_content *content,
@@ -38,7 +64,7 @@ int kith_spread_send(struct kith_node *n, const struct kith_content *content,
 			      KITH_USER_EVENTS_BURST))
 		return KITH_EFULL;
 	envelope.ltime = kith_ltime_next(n);
-	envelope.sent_unix_s = kith_now_unix_s(n);
+	envelope.sent_unix_s = latest_unix_s(n);
 	e = kith_journal_add(n, log, kith_courier_sign(n, &envelope, raw), 0);
 	if (e == NULL)
 		return KITH_ENOMEM;
@@ -50,11 +76,11 @@ int kith_spread_send(struct kith_node *n, const struct kith_content *content,
 }
 
 /* The reported age needs no synchronised clocks. The signed time limits a false report. */
-static kith_us age_of(const struct kith_node *n, const struct kith_envelope *e, uint32_t age_ms)
+static kith_us checked_age(const struct kith_node *n, const struct kith_envelope *e, kith_us age)
 {
-	const int64_t least_s = (int64_t)kith_now_unix_s(n) - e->sent_unix_s - KITH_RECORD_SLACK_S;
+	const int64_t least_s = (int64_t)earliest_unix_s(n) - e->sent_unix_s - KITH_RECORD_SLACK_S;
 
-	return kith_us_max(age_ms * KITH_MS, least_s * KITH_SECOND);
+	return kith_us_max(age, least_s * KITH_SECOND);
 }
 
 /* Stores the event if it is new, within the bounds and signed. Returns its log, if there is one. */
@@ -65,7 +91,7 @@ static struct kith_event_log *store(struct kith_node *n, struct kith_peer *from,
 	/* Twice the sender's limit, so that a member can catch up. */
 	enum { RATE = 2 * KITH_USER_EVENTS_PER_S, BURST = 2 * KITH_USER_EVENTS_BURST };
 	struct kith_event_log *log = kith_journal_find(n, &envelope->origin, envelope->epoch);
-	const kith_us age = age_of(n, envelope, m->t);
+	const kith_us age = m->t * KITH_MS;
 	struct kith_stored_event *e;
 
 	if (log != NULL ? !kith_journal_wants(n, log, envelope->seq)
@@ -83,6 +109,7 @@ static struct kith_event_log *store(struct kith_node *n, struct kith_peer *from,
 		return log;
 	kith_bucket_take(&log->event_rate, n->now, RATE, BURST);
 	kith_ltime_witness(n, envelope->ltime);
+	e->sent_checked = n->now - checked_age(n, envelope, age);
 	e->from_slot = from->slot;
 	e->is_news = m->q == 0 || age < NEWS_AGE;
 	deliver(n, log, false);
