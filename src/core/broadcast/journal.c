@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/mem.h"
+#include "core/trust/self.h"
 #include <string.h>
 
 /* A member that was away for up to this long learns how many events it missed. */
@@ -267,7 +268,8 @@ void kith_journal_deliver(struct kith_node *n, struct kith_event_log *log, bool 
 
 		if (gap > 0 && !skip)
 			break;
-		e->lost = log->delivered > 0 ? gap : 0;
+		/* A new process has not missed the events from before its start. */
+		e->lost = log->delivered > 0 || e->sent >= n->own->peer->since ? gap : 0;
 		e->index = ++b->last_index;
 		insert(&b->journal, b->journal.count, e);
 		log->delivered = e->envelope.seq;
@@ -276,6 +278,8 @@ void kith_journal_deliver(struct kith_node *n, struct kith_event_log *log, bool 
 		enforce_bounds(n, log);
 	}
 	update_digest(n, log);
+	if (b->pushed_index < b->last_index)
+		kith_timer_set_earlier(n, &b->push, kith_us_max(n->now, b->next_push));
 }
 
 void kith_journal_describe(const struct kith_node *n, const struct kith_stored_event *e,
@@ -312,6 +316,8 @@ static bool is_obsolete(const struct kith_node *n, const struct kith_event_log *
 {
 	const struct kith_peer *origin = kith_peer_find(n, &log->origin);
 
+	if (log->waiting > 0)
+		return false;
 	if (origin == NULL)
 		return idle_time(n, log) >= KITH_USER_EVENTS_KEPT_S * KITH_SECOND;
 	return origin->record->epoch != log->epoch && log->digest == 0;
@@ -328,8 +334,12 @@ void kith_journal_sweep(struct kith_node *n)
 			drop_event(n, e);
 	}
 	for (uint32_t i = b->logs.count; i-- > 0;) {
-		update_digest(n, b->logs.at[i]);
-		if (is_obsolete(n, b->logs.at[i]))
+		struct kith_event_log *log = b->logs.at[i];
+
+		/* The fetch ends every wait: it fills the gap or gives it up. */
+		KITH_ASSERT(log->waiting == 0 || kith_list_has(&log->fetch.link));
+		update_digest(n, log);
+		if (is_obsolete(n, log))
 			drop_log(n, i);
 	}
 }

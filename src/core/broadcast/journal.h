@@ -66,7 +66,8 @@ bool kith_journal_wants(const struct kith_node *n, const struct kith_event_log *
 /* Adds a wanted, verified event as waiting. Returns NULL without memory. */
 struct kith_stored_event *kith_journal_add(struct kith_node *n, struct kith_event_log *log,
 					   struct kith_bytes raw, kith_us age);
-/* Delivers waiting events up to the next gap. With `skip`, gives up the first gap. */
+/* Delivers waiting events up to the next gap, and schedules their forwarding. With `skip`, gives up
+ * the first gap. */
 void kith_journal_deliver(struct kith_node *n, struct kith_event_log *log, bool skip);
 void kith_journal_describe(const struct kith_node *n, const struct kith_stored_event *e,
 			   struct kith_broadcast *out);

@@ -13,6 +13,7 @@ enum {
 	FETCH_DATAGRAMS = 6,	/* one reply; at the usual pace they use the whole budget */
 	FETCHES_PER_TURN = 2,
 	FETCH_TRIES = 12, /* the next differing digest starts over */
+	GAP_TRIES = 35,	  /* while events wait behind the gap: 63 s */
 	FIRST_FETCHES_PER_S = 100,
 	DENIALS_NEEDED = 4,
 	SURVEYS_PER_S = 5,
@@ -255,7 +256,11 @@ void kith_repair_on_fetch(struct kith_node *n, void *owner)
 			continue;
 		}
 		kith_list_remove(&log->fetch.link);
-		if (log->fetch.claimed <= log->delivered || log->fetch.tries == FETCH_TRIES) {
+		if (log->fetch.claimed <= log->delivered ||
+		    log->fetch.tries >= (log->waiting > 0 ? GAP_TRIES : FETCH_TRIES)) {
+			/* No member in reach has come further, so all gaps are given up. */
+			while (log->waiting > 0)
+				kith_journal_deliver(n, log, true);
 			log->fetch.claimed = log->fetch.tries = 0;
 			continue;
 		}

@@ -16,15 +16,6 @@ enum {
 #define PICK_GAP (1 * KITH_SECOND) /* a burst goes to the same members, so it has no gaps */
 #define NEWS_AGE (1 * KITH_SECOND) /* an older fetched event is not forwarded */
 
-static void deliver(struct kith_node *n, struct kith_event_log *log, bool skip)
-{
-	struct kith_broadcasts *b = n->broadcasts;
-
-	kith_journal_deliver(n, log, skip);
-	if (b->pushed_index < b->last_index)
-		kith_timer_set_earlier(n, &b->push, kith_us_max(n->now, b->next_push));
-}
-
 /* Returns the median of the peers' clocks, or the local time if too few are known. */
 static uint32_t peers_unix_s(const struct kith_node *n)
 {
@@ -70,7 +61,7 @@ int kith_spread_send(struct kith_node *n, const struct kith_content *content,
 		return KITH_ENOMEM;
 	e->from_slot = self->slot;
 	e->is_news = true;
-	deliver(n, log, false);
+	kith_journal_deliver(n, log, false);
 	kith_journal_describe(n, e, sent);
 	return 0;
 }
@@ -112,7 +103,7 @@ static struct kith_event_log *store(struct kith_node *n, struct kith_peer *from,
 	e->sent_checked = n->now - checked_age(n, envelope, age);
 	e->from_slot = from->slot;
 	e->is_news = m->q == 0 || age < NEWS_AGE;
-	deliver(n, log, false);
+	kith_journal_deliver(n, log, false);
 	return log;
 }
 
@@ -132,7 +123,7 @@ void kith_spread_event_in(struct kith_node *n, struct kith_peer *from, const str
 	/* The sender was asked for the next event, and has nothing before the first waiting one. */
 	next = m->q == log->delivered + 1 ? kith_journal_from(log, m->q) : NULL;
 	if (next != NULL && e->seq >= next->envelope.seq && kith_repair_denied(log, from))
-		deliver(n, log, true);
+		kith_journal_deliver(n, log, true);
 	kith_repair_expect(n, log, from, e->seq);
 }
 
