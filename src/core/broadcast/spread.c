@@ -3,6 +3,7 @@
 
 #include "core/broadcast/repair.h"
 #include "core/local/clocks.h"
+#include "core/local/own.h"
 #include "core/members/zone.h"
 #include "core/runtime/clock.h"
 #include "core/trust/self.h"
@@ -107,6 +108,18 @@ static struct kith_event_log *store(struct kith_node *n, struct kith_peer *from,
 	return log;
 }
 
+/* An event of the current epoch that this process has not sent proves that the epoch was used
+ * before. Other members would take new events for copies, so the node moves to the next one. */
+static void own_event_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m,
+			 const struct kith_envelope *e)
+{
+	const struct kith_event_log *log = kith_journal_find(n, &e->origin, e->epoch);
+
+	if ((log == NULL || e->seq > log->delivered) && n->now >= n->own->jump_next &&
+	    kith_courier_verify(n, from, n->own->peer, m->blob))
+		kith_own_reflected(n, e->epoch);
+}
+
 void kith_spread_event_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m,
 			  const struct kith_envelope *e)
 {
@@ -114,9 +127,12 @@ void kith_spread_event_in(struct kith_node *n, struct kith_peer *from, const str
 	const struct kith_peer *origin = kith_peer_find(n, &e->origin);
 	struct kith_event_log *log;
 
-	if (origin == NULL || (origin->is_self && e->epoch == origin->record->epoch) ||
-	    !(origin->certificate->c.rights & KITH_RIGHT_EVENT))
+	if (origin == NULL || !(origin->certificate->c.rights & KITH_RIGHT_EVENT))
 		return;
+	if (origin->is_self && e->epoch == origin->record->epoch) {
+		own_event_in(n, from, m, e);
+		return;
+	}
 	log = store(n, from, origin, e, m);
 	if (log == NULL)
 		return;
