@@ -84,7 +84,7 @@ static bool on_datagram(void *ctx, const struct net_sent *sent, uint8_t *buf, si
 		o->len = *len;
 		memcpy(o->bytes, buf, *len);
 	}
-	return true;
+	return !s->drops_datagrams;
 }
 
 /* --- agreement ---------------------------------------------------------------------------------- */
@@ -312,6 +312,32 @@ static void stay_quiet(struct run *run)
 	CLUSTER_CHECK(c, agrees(c, run), "not quiet: they no longer agree");
 }
 
+/* Hosts exchange only the events of members that they list. */
+static bool follows(const struct run *run, uint32_t host, uint32_t origin)
+{
+	return is_live(run, host) && cluster_status(run->swarm.cluster, host, origin) != CLUSTER_UNKNOWN;
+}
+
+static bool have_same_events(const struct run *run, kith_us calm_us)
+{
+	struct cluster *c = run->swarm.cluster;
+
+	for (uint32_t origin = 0; origin < c->count; origin++)
+		for (uint32_t host = 0; host < c->count; host++)
+			for (uint32_t peer = 0; peer < c->count; peer++)
+				if (follows(run, host, origin) && follows(run, peer, origin) &&
+				    !watch_caught_up(c, host, peer, origin, calm_us))
+					return false;
+	return true;
+}
+
+/* The checker ends the run if this takes too long. */
+static void catch_up(struct run *run)
+{
+	for (kith_us calm_us = 0; !have_same_events(run, calm_us); calm_us += KITH_SECOND)
+		cluster_run(run->swarm.cluster, KITH_SECOND);
+}
+
 /* --- a run -------------------------------------------------------------------------------------- */
 
 static void first_start(struct swarm *s, uint32_t i, uint32_t unused)
@@ -403,6 +429,7 @@ void swarm_run(const struct swarm_plan *plan, bool tells, const struct look *loo
 	swarm_faults_stop(&run->swarm);
 	result->healed_us = heal(run);
 	stay_quiet(run);
+	catch_up(run);
 	watch_all(c);
 	result->ran_us = cluster_now(c) - WORLD_START;
 	result->steps = c->world.steps;

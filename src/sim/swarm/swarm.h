@@ -16,6 +16,7 @@
  *	- for SWARM_QUIET after it nothing happens: no status changes, no suspicion is signed, no
  *	  synchronisation runs. (An answer to a lone suspicion that was put off may come: its record
  *	  may cost a newcomer a synchronisation.)
+ *	- all live hosts then come equally far in the user events of each member that they list.
  * One thing is let pass, since that is how a command works. Who was told to forget a member
  * (kith_node_forget) goes on to count the forgotten record like those who list it: if they list
  * another (they come from a disk with an older one), digests differ, and synchronisations run, until

@@ -24,6 +24,7 @@ struct swarm {
 	const struct swarm_plan *plan;
 	struct cluster *cluster; /* owned by who runs the swarm */
 	bool log;
+	bool drops_datagrams; /* all that are sent meanwhile */
 	struct swarm_kind {
 		struct kith_rng rng;
 		kith_us next; /* KITH_NEVER: does not strike */

@@ -42,7 +42,9 @@ enum { SWARM_HOSTS_MIN = 2, SWARM_HOSTS_MAX = 64, SWARM_ZONES_MAX = 6, SWARM_PLA
 	X(GARBAGE, garbage, 40, "random bytes arrive from any address") \
 	X(REPLAY, replay, 40, "an earlier datagram is replayed to any host") \
 	X(INSIDER, insider, 3, "a member lies for some seconds, in one way or in all; it is expelled when the faults stop") \
-	X(STRANGER, stranger, 10, "an attacker without keys connects and sends nothing or garbage, or connects very often")
+	X(STRANGER, stranger, 10, "an attacker without keys connects and sends nothing or garbage, or connects very often") \
+	X(EVENT, event, 40, "a host sends up to 40 user events") \
+	X(GAP, gap, 3, "a host sends a user event that reaches nobody, then another, and is killed")
 enum swarm_fault {
 #define X(upper, lower, most, help) SWARM_##upper,
 	SWARM_FAULTS(X)

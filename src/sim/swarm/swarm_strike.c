@@ -5,6 +5,7 @@
 #include "sim/world/insider.h"
 #include "sim/world/offers.h"
 #include "sim/world/report.h"
+#include "sim/world/user_events.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -414,6 +415,50 @@ static void offer(struct swarm *s, struct kith_rng *r)
 		(void)cluster_offer(s->cluster, i, name, port, words);
 }
 
+static void send_events(struct swarm *s, uint32_t i, uint32_t count, size_t payload_bytes)
+{
+	uint32_t sent = 0;
+
+	while (sent < count && user_events_send(s->cluster, i, "e", payload_bytes) == 0)
+		sent++;
+	swarm_say(s, "n%02u sends %u events of %zu bytes", i, sent, payload_bytes);
+}
+
+static void event(struct swarm *s, struct kith_rng *r)
+{
+	const uint32_t count = 1 + (uint32_t)swarm_up_to(r, 39);
+	const size_t payload_bytes = (size_t)swarm_up_to(r, KITH_BROADCAST_BYTES_MAX - 1);
+	const uint32_t i = pick(s, r);
+
+	if (i != NOBODY)
+		send_events(s, i, count, payload_bytes);
+}
+
+static void send_and_crash(struct swarm *s, uint32_t i, uint32_t down_ms)
+{
+	if (!cluster_is_running(s->cluster, i) || s->is_leaving[i])
+		return;
+	send_events(s, i, 1, 0);
+	kill_process(s, i);
+	swarm_say(s, "crash n%02u for %.3f s", i, down_ms / 1e3);
+	later(s, down_ms * KITH_MS, start_again, i, 0);
+}
+
+/* The second event leaves in the next batch, and the origin dies before any request arrives. */
+static void gap(struct swarm *s, struct kith_rng *r)
+{
+	const uint32_t down_ms = (uint32_t)swarm_up_to(r, LONGEST_DOWN / KITH_MS);
+	const uint32_t i = pick(s, r);
+
+	if (i == NOBODY)
+		return;
+	swarm_say(s, "the next event of n%02u reaches nobody", i);
+	s->drops_datagrams = true;
+	send_events(s, i, 1, 0);
+	s->drops_datagrams = false;
+	later(s, 25 * KITH_MS, send_and_crash, i, down_ms);
+}
+
 static void forget(struct swarm *s, struct kith_rng *r)
 {
 	const uint32_t i = pick(s, r);
@@ -569,6 +614,7 @@ static const struct {
 	[SWARM_FORGET] = {forget}, [SWARM_REVOKE] = {revoke}, [SWARM_PING] = {ping}, [SWARM_JOIN] = {join},
 	[SWARM_GARBAGE] = {garbage}, [SWARM_REPLAY] = {replay}, [SWARM_INSIDER] = {insider},
 	[SWARM_STRANGER] = {stranger}, [SWARM_READDRESS] = {readdress}, [SWARM_RESEED] = {reseed},
+	[SWARM_EVENT] = {event}, [SWARM_GAP] = {gap},
 };
 
 void swarm_strike(struct swarm *s, enum swarm_fault f, struct kith_rng *r)
