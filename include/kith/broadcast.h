@@ -52,7 +52,7 @@ struct kith_broadcast {
 	uint64_t ltime; /* Lamport time; at least the origin's unix time in ms */
 	struct kith_content content;
 	kith_us sent;  /* events: on the node's clock; may be negative */
-	uint32_t lost; /* events: missing between the origin's previous event here and this one */
+	uint32_t lost; /* events: the origin's events that are missing just before this one */
 	bool expired;  /* events: too old to act on; it only shows the origin's last seq */
 	kith_us deadline; /* queries: on the node's clock */
 };

@@ -269,7 +269,7 @@ void kith_journal_deliver(struct kith_node *n, struct kith_event_log *log, bool 
 		if (gap > 0 && !skip)
 			break;
 		/* A new process has not missed the events from before its start. */
-		e->lost = log->delivered > 0 || e->sent >= n->own->peer->since ? gap : 0;
+		e->lost = log->delivered > 0 || e->sent >= n->own->started_at ? gap : 0;
 		e->index = ++b->last_index;
 		insert(&b->journal, b->journal.count, e);
 		log->delivered = e->envelope.seq;

@@ -227,6 +227,8 @@ void kith_own_sign(struct kith_node *n, enum kith_own_cause cause)
 	}
 	own->seq = h.seq;
 	own->signed_at = n->now;
+	if (is_first)
+		own->started_at = n->now;
 	own->refute_due = false;
 	own->is_over = own->body.state != KITH_MEMBER_ALIVE;
 	kith_trace(n, "sign", own->peer, NULL);
