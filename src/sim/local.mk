@@ -52,6 +52,8 @@ libkith_sim_la_SOURCES = \
 	%D%/swarm/swarm.h \
 	%D%/swarm/swarm_fault.c \
 	%D%/swarm/swarm_fault.h \
+	%D%/swarm/swarm_outsider.c \
+	%D%/swarm/swarm_outsider.h \
 	%D%/swarm/swarm_plan.c \
 	%D%/swarm/swarm_plan.h \
 	%D%/swarm/swarm_strike.c \
