@@ -76,6 +76,7 @@ static void who_was_away_gets_the_key_by_hand(void **state)
 	give_all(c, NEW, OLD, 9);
 	give_all(c, NEW, 0, 9);
 	cluster_reconnect(c, 9);
+	c->nodes[9].is_locked_out = true;
 	cluster_config(c, 9, &config);
 	assert_int_equal(cluster_start_with(c, 9, &config), 0);
 	cluster_join(c, 9, 0);
@@ -85,6 +86,7 @@ static void who_was_away_gets_the_key_by_hand(void **state)
 	cluster_run(c, 30 * S);
 	assert_int_equal(cluster_status(c, 9, 0), CLUSTER_UNKNOWN);
 	give(c, 9, NEW, OLD);
+	c->nodes[9].is_locked_out = false;
 	cluster_wait_all_see_all(c, 60 * S);
 	cluster_free(&c);
 }

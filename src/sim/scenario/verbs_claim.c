@@ -326,12 +326,14 @@ void scenario_run_remains(struct scenario *s, const struct scenario_value *v)
 		s->remains[v[1].hosts[i]] |= (uint8_t)(1u << bit);
 }
 
+/* A revoked insider runs on, and suspects everyone that now ignores it. */
 static bool is_suspected(struct cluster *c, uint32_t h)
 {
 	uint32_t o;
 
 	for (o = 0; o < c->count; o++)
-		if (cluster_is_running(c, o) && cluster_status(c, o, h) == KITH_STATUS_SUSPECT)
+		if (cluster_is_running(c, o) && !c->nodes[o].is_revoked &&
+		    cluster_status(c, o, h) == KITH_STATUS_SUSPECT)
 			return true;
 	return false;
 }

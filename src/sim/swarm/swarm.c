@@ -258,7 +258,7 @@ static kith_us heal(struct run *run)
 {
 	const struct swarm_plan *p = run->swarm.plan;
 	const kith_us period = (p->profile == KITH_PROFILE_WAN ? 3 : 1) * KITH_SECOND;
-	const kith_us bound = SWARM_BOUND(p->faults_for, p->hosts, period);
+	const kith_us bound = SWARM_BOUND(p->hosts, period);
 	struct cluster *c = run->swarm.cluster;
 	const kith_us start = c->world.now;
 	kith_us agreed;
@@ -318,6 +318,18 @@ static bool follows(const struct run *run, uint32_t host, uint32_t origin)
 	return is_live(run, host) && cluster_status(run->swarm.cluster, host, origin) != CLUSTER_UNKNOWN;
 }
 
+/* An origin that lost its state can return in a lower epoch, to a host that had forgotten it. Nobody
+ * fetches the events of the higher one. */
+static bool is_below_its_past(const struct run *run, uint32_t origin)
+{
+	const struct cluster *c = run->swarm.cluster;
+
+	for (uint32_t i = 0; i < c->count; i++)
+		if (run->swarm.forgot[i][origin].epoch > c->nodes[origin].disk_epoch)
+			return true;
+	return false;
+}
+
 static bool have_same_events(const struct run *run, kith_us calm_us)
 {
 	struct cluster *c = run->swarm.cluster;
@@ -326,6 +338,7 @@ static bool have_same_events(const struct run *run, kith_us calm_us)
 		for (uint32_t host = 0; host < c->count; host++)
 			for (uint32_t peer = 0; peer < c->count; peer++)
 				if (follows(run, host, origin) && follows(run, peer, origin) &&
+				    !is_below_its_past(run, origin) &&
 				    !watch_caught_up(c, host, peer, origin, calm_us))
 					return false;
 	return true;

@@ -23,10 +23,8 @@
  * the member is reaped.
  *
  * The bound follows from what the protocol promises (3-membership.md). Two sides that hold each
- * other failed meet by the pings of the dead within seconds (Healing), and who is suspected
- * refutes. A host that single members suspected again and again answers the next lone one late: the
- * back-off doubles from 30 s, so after faults of length T it is at most T + 30 s away
- * (KITH_LONE_FIRST). A seed that was out of reach is dialled again after 30 s at most. What is
+ * other failed meet by the pings of the dead within seconds (Healing), and a member that answers
+ * is alive again. A seed that was out of reach is dialled again after 30 s at most. What is
  * left is one synchronisation a host, 10 s apart at least, and 5 s until a difference is believed:
  * a minute for some of them in a row. Who was forgotten while it lived introduces itself when a round
  * of its list comes to the one who forgot it: two periods a member (core/members/tomb.h).
@@ -37,8 +35,7 @@
 #include "sim/world/look.h"
 #include "sim/swarm/swarm_plan.h"
 
-#define SWARM_BOUND(faults_for, hosts, period) \
-	((faults_for) + 30 * KITH_SECOND + 60 * KITH_SECOND + 2 * (period) * (kith_us)(hosts))
+#define SWARM_BOUND(hosts, period) (30 * KITH_SECOND + 60 * KITH_SECOND + 2 * (period) * (kith_us)(hosts))
 /* Agreement that lasts this long is no accident: evidence that was under way has come to its end. */
 #define SWARM_STEADY (15 * KITH_SECOND)
 #define SWARM_QUIET (60 * KITH_SECOND)

@@ -39,10 +39,7 @@ struct pair {
 	uint8_t status, told, wants; /* in the last walk; by the events; from the next walk */
 	bool is_quarantined;  /* by the events */
 	bool is_listed, is_expelled;
-	struct {
-		struct checker_truth first; /* with the highest bound since */
-		uint32_t epoch, seq;
-	} truth;
+	struct checker_truth wrong_since; /* with the highest bound since then */
 };
 
 struct host {
@@ -314,7 +311,7 @@ void checker_event(struct checker *k, uint32_t host, uint32_t who, const struct 
 		p->is_quarantined = false;
 		p->told = UNKNOWN;
 		p->is_listed = false;
-		p->truth.first.reach = CHECKER_UNSURE;
+		p->wrong_since.reach = CHECKER_UNSURE;
 		p->wants = 0;
 		/* Records expired: what was buried may be gone as well. */
 		if (h->is_clock_off || (e->from != KITH_STATUS_FAILED && e->from != KITH_STATUS_LEFT))
@@ -526,21 +523,20 @@ void checker_seed(struct checker *k, uint32_t host, uint32_t seed, kith_us calm_
 void checker_verdict(struct checker *k, uint32_t host, uint32_t who, const struct kith_member *m,
 		     const struct checker_truth *truth)
 {
-	struct pair *p = &k->hosts[host].pairs[who];
-	struct checker_truth *first = &p->truth.first;
+	struct checker_truth *first = &k->hosts[host].pairs[who].wrong_since;
 	const bool is_up = m->status == KITH_STATUS_ALIVE || m->status == KITH_STATUS_SUSPECT;
+	const bool is_wrong = is_up ? truth->reach == CHECKER_DOWN
+				    : truth->reach == CHECKER_REACHABLE && m->status == KITH_STATUS_FAILED;
 
-	if (truth->reach != first->reach || compare(m->epoch, m->seq, p->truth.epoch, p->truth.seq) != 0)
+	if (!is_wrong || truth->reach != first->reach)
 		*first = *truth;
-	p->truth.epoch = m->epoch;
-	p->truth.seq = m->seq;
 	first->bound_us = kith_us_max(first->bound_us, truth->bound_us);
-	if (truth->now - first->now < first->bound_us)
+	if (!is_wrong || truth->now - first->now < first->bound_us)
 		return;
-	if (truth->reach == CHECKER_DOWN && is_up)
+	if (is_up)
 		broken(k, host, CHECKER_DETECTED, "member %u is %s after %.1f s down", who,
 		       kith_status_name(m->status), (double)first->bound_us / 1e6);
-	if (truth->reach == CHECKER_REACHABLE && m->status == KITH_STATUS_FAILED)
+	else
 		broken(k, host, CHECKER_REVIVED, "member %u is failed after %.1f s within reach", who,
 		       (double)first->bound_us / 1e6);
 }

@@ -107,8 +107,8 @@ struct checker_truth {
 	kith_us now; /* of the run */
 	kith_us bound_us;
 };
-/* Compares a member's status at `host` with the truth. The bound counts from the last change of the
- * truth, of the member's record, or of the host's process; its highest value since then applies. */
+/* Compares a member's status at `host` with the truth. The bound counts from the last call that
+ * found it right, or another truth; its highest value since then applies. */
 void checker_verdict(struct checker *k, uint32_t host, uint32_t who, const struct kith_member *m,
 		     const struct checker_truth *truth);
 

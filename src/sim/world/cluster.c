@@ -387,7 +387,9 @@ void cluster_join_addrs(struct cluster *c, uint32_t i, const struct kith_addr *s
 {
 	int err = kith_node_join(c->nodes[i].node, cluster_clock(c, i), seeds, count);
 
-	CLUSTER_CHECK(c, err == 0, "kith_node_join: %s", kith_strerror(err));
+	/* A node that knows of its revocation takes no seeds. */
+	CLUSTER_CHECK(c, err == 0 || (err == KITH_ESTATE && c->nodes[i].is_revoked), "kith_node_join: %s",
+		      kith_strerror(err));
 	process_tick(&c->nodes[i]);
 }
 

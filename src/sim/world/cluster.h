@@ -113,6 +113,7 @@ struct cluster_node {
 	int64_t wall_skew_ms;
 	bool wall_untrusted;
 	uint32_t issuer; /* of its certificate (sim/world/authorities.h) */
+	bool is_locked_out; /* a test gave it other cluster keys, so it counts as out of reach */
 	bool is_revoked; /* it, or an authority that it was admitted by */
 
 	struct cluster_offer {

@@ -14,7 +14,7 @@ static bool is_sound(const struct cluster *c, uint32_t host)
 	struct kith_member self;
 
 	if (n->node == NULL || !n->started || n->disk_hangs || n->insider != NULL ||
-	    n->is_revoked || h->stopped || h->clogged_until > c->world.now ||
+	    n->is_revoked || n->is_locked_out || h->stopped || h->clogged_until > c->world.now ||
 	    llabs(n->wall_skew_ms) > WATCH_CLOCK_OFF_MS)
 		return false;
 	kith_node_self(n->node, &self);
@@ -101,8 +101,9 @@ static kith_us bound_us(const struct cluster *c, uint32_t host, const struct ter
 {
 	const double s = 1 + 2 * ceil_log10(t->members);
 	const double delivered = 1 - (double)t->loss_ppm / NET_EVERY;
-	const double periods = 15 + (m->disputed ? 11 : 4) * s + 2.0 * t->down;
-	const kith_us overload_us = c->nodes[host].task != NULL ? 20 * KITH_SECOND : 0;
+	const double per_down = m->status == KITH_STATUS_FAILED ? 2 : 0.02;
+	const double periods = 20 + (m->disputed ? 10 : 3) * s + per_down * t->down;
+	const kith_us overload_us = c->nodes[host].task != NULL ? 60 * KITH_SECOND : 0;
 
 	return (kith_us)(periods / (delivered * delivered) * (double)period_us(c)) + overload_us;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * sim/world/reach.h: which members a host can really reach, and the time B that it has to find out
- * (kith-protocol(7), Detection bound). sim/world/watch.h passes both to the checker.
+ * (kith-protocol(7), DETECTION BOUND). sim/world/watch.h passes both to the checker.
  */
 #ifndef KITH_SIM_REACH_H
 #define KITH_SIM_REACH_H

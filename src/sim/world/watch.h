@@ -5,7 +5,8 @@
  * run by its name.
  *
  * After every input the own record is read; at the end of a step the view's counts and bounds are,
- * and the members if the view changed; once a second, all verdicts. Looking draws no random number and changes no run.
+ * and the members if the view changed; once a second, all verdicts.
+ * Looking draws no random number and changes no run.
  */
 #ifndef KITH_SIM_WATCH_H
 #define KITH_SIM_WATCH_H

@@ -4,7 +4,6 @@
  * protocol allows goes by in silence.
  */
 #include "sim/world/checker.h"
-#include "sim/world/deliveries.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -406,119 +405,6 @@ static void heap_without_bound(struct fix *f)
 	bounds(f, 256 * 1024 * 1024);
 }
 
-/* Host 0 shows member 1 with this status and sequence number, against a bound of 10 s. */
-static void judges(struct fix *f, enum kith_status status, uint32_t seq, enum checker_reach reach,
-		   int at_s)
-{
-	const struct checker_truth truth = {reach, at_s * KITH_SECOND, 10 * KITH_SECOND};
-	const struct kith_member m = {.status = status, .epoch = 1, .seq = seq};
-
-	checker_verdict(f->k, 0, 1, &m, &truth);
-}
-
-static void suspect_for_too_long(struct fix *f)
-{
-	judges(f, KITH_STATUS_ALIVE, 1, CHECKER_DOWN, 0);
-	judges(f, KITH_STATUS_SUSPECT, 1, CHECKER_DOWN, 10);
-}
-
-static void failed_for_too_long(struct fix *f)
-{
-	judges(f, KITH_STATUS_FAILED, 1, CHECKER_REACHABLE, 0);
-	judges(f, KITH_STATUS_FAILED, 1, CHECKER_REACHABLE, 10);
-}
-
-static void the_bound_counts_from_the_last_change(void **state)
-{
-	struct fix f;
-
-	(void)state;
-	setup(&f);
-	judges(&f, KITH_STATUS_ALIVE, 1, CHECKER_DOWN, 0);
-	judges(&f, KITH_STATUS_ALIVE, 1, CHECKER_UNSURE, 5);
-	judges(&f, KITH_STATUS_ALIVE, 1, CHECKER_DOWN, 6);
-	judges(&f, KITH_STATUS_ALIVE, 2, CHECKER_DOWN, 15);
-	judges(&f, KITH_STATUS_ALIVE, 2, CHECKER_DOWN, 24);
-	judges(&f, KITH_STATUS_FAILED, 2, CHECKER_DOWN, 60);
-	assert_int_equal(hits(&f), 0);
-	judges(&f, KITH_STATUS_ALIVE, 2, CHECKER_DOWN, 61);
-	assert_int_equal(f.hits[CHECKER_DETECTED], 1);
-	checker_free(&f.k);
-}
-
-/* Member 1 has sent events 1/1 to 1/3, and has delivered them itself. */
-static struct deliveries *three_events(struct fix *f)
-{
-	struct deliveries *d = deliveries_new(HOSTS, on_broken, f);
-	struct kith_broadcast e = {.epoch = 1};
-
-	for (e.seq = 1; e.seq <= 3; e.seq++) {
-		deliveries_sent(d, 1, &e, NOW);
-		deliveries_delivered(d, 1, 1, &e, NOW);
-	}
-	return d;
-}
-
-/* Host 0 delivers event 1/first_seq, unless that is 0, and then `e`. */
-static void delivers(struct fix *f, uint32_t first_seq, struct kith_broadcast e)
-{
-	const struct kith_broadcast first = {.epoch = 1, .seq = first_seq, .sent = -1};
-	struct deliveries *d = three_events(f);
-
-	if (first_seq != 0)
-		deliveries_delivered(d, 0, 1, &first, NOW);
-	assert_int_equal(hits(f), 0);
-	e.epoch = 1;
-	deliveries_delivered(d, 0, 1, &e, NOW);
-	deliveries_free(d);
-}
-
-static void user_event_twice(struct fix *f)
-{
-	delivers(f, 1, (struct kith_broadcast){.seq = 1});
-}
-
-static void user_event_out_of_order(struct fix *f)
-{
-	delivers(f, 2, (struct kith_broadcast){.seq = 1});
-}
-
-static void user_event_changed(struct fix *f)
-{
-	delivers(f, 1, (struct kith_broadcast){.seq = 2, .content.payload = {(const uint8_t *)"x", 1}});
-}
-
-static void user_event_never_sent(struct fix *f)
-{
-	delivers(f, 3, (struct kith_broadcast){.seq = 4});
-}
-
-static void user_event_expired_early(struct fix *f)
-{
-	delivers(f, 1, (struct kith_broadcast){.seq = 2, .expired = true});
-}
-
-static void gap_not_reported(struct fix *f)
-{
-	delivers(f, 1, (struct kith_broadcast){.seq = 3});
-}
-
-static void first_gap_not_reported(struct fix *f)
-{
-	delivers(f, 0, (struct kith_broadcast){.seq = 2});
-}
-
-static void user_events_never_arrive(struct fix *f)
-{
-	struct deliveries *d = three_events(f);
-
-	assert_true(deliveries_caught_up(d, 1, 0, 1, DELIVERIES_REPAIR_US));
-	assert_false(deliveries_caught_up(d, 0, 1, 1, DELIVERIES_REPAIR_US - 1));
-	assert_int_equal(hits(f), 0);
-	assert_false(deliveries_caught_up(d, 0, 1, 1, DELIVERIES_REPAIR_US));
-	deliveries_free(d);
-}
-
 static const struct {
 	enum checker_invariant broken;
 	void (*wrong)(struct fix *f);
@@ -547,19 +433,9 @@ static const struct {
 	{CHECKER_QUARANTINE, quarantined_without_a_return},
 	{CHECKER_QUARANTINE, quarantined_without_a_word},
 	{CHECKER_EVIDENCE, one_piece_convicts},
-	{CHECKER_DETECTED, suspect_for_too_long},
-	{CHECKER_REVIVED, failed_for_too_long},
 	{CHECKER_OWN_STATUS, holds_itself_failed},
 	{CHECKER_OWN_STATUS, shows_itself_suspect},
 	{CHECKER_ONE_CLUSTER, unknown_to_its_seed},
-	{CHECKER_DELIVERY, user_event_twice},
-	{CHECKER_DELIVERY, user_event_out_of_order},
-	{CHECKER_DELIVERY, user_event_changed},
-	{CHECKER_DELIVERY, user_event_never_sent},
-	{CHECKER_DELIVERY, user_event_expired_early},
-	{CHECKER_DELIVERY, gap_not_reported},
-	{CHECKER_DELIVERY, first_gap_not_reported},
-	{CHECKER_CAUGHT_UP, user_events_never_arrive},
 	{CHECKER_COUNTS, counts_one_too_many},
 	{CHECKER_REBROADCASTS, sent_once_too_often},
 	{CHECKER_QUEUES, more_waits_than_members_say},
@@ -570,7 +446,9 @@ static const struct {
 
 static void every_invariant_bites(void **state)
 {
-	bool has_row[CHECKER_COUNT] = {false};
+	/* test_sim_liveness.c has these. */
+	bool has_row[CHECKER_COUNT] = {[CHECKER_DETECTED] = true, [CHECKER_REVIVED] = true,
+				       [CHECKER_DELIVERY] = true, [CHECKER_CAUGHT_UP] = true};
 	struct fix f;
 	size_t i;
 
@@ -710,7 +588,6 @@ int main(void)
 		cmocka_unit_test(what_may_be_is_not_reported),
 		cmocka_unit_test(the_quarantined_may_do_what_it_likes),
 		cmocka_unit_test(the_living_come_back_as_they_are),
-		cmocka_unit_test(the_bound_counts_from_the_last_change),
 		cmocka_unit_test(lost_epoch_is_no_fault),
 		cmocka_unit_test(strangers_are_counted),
 	};
