@@ -436,7 +436,8 @@ KITH_API KITH_MUST_USE int kith_tag_next(struct kith_bytes tags, size_t *at,
 	X(SUSPICION, suspicion, "another member signed a suspicion") \
 	X(STATUS, status, "this node changed the member's status") \
 	X(ANSWER, answer, "it answered a local probe, or signed a newer record") \
-	X(RESTORED, restored, "its status `to` was restored from the snapshot")
+	X(RESTORED, restored, "its status `to` was restored from the snapshot") \
+	X(VERDICT, verdict, "another member has declared it failed")
 enum kith_why_kind {
 #define X(upper, lower, help) KITH_WHY_##upper,
 	KITH_WHY_KINDS(X)
@@ -455,7 +456,7 @@ enum kith_path {
 struct kith_why {
 	enum kith_why_kind kind;
 	int64_t unix_ms;            /* wall clock here */
-	struct kith_mid by;         /* SUSPICION: the suspector */
+	struct kith_mid by;         /* SUSPICION, VERDICT: the other member */
 	const char *by_name;        /* its name here, or "" */
 	bool refusal;               /* ROUND, SUSPICION: refusal rather than silence */
 	uint8_t path;               /* ROUND, SUSPICION: enum kith_path */

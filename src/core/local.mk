@@ -30,6 +30,8 @@ libkith_core_la_SOURCES = \
 	%D%/detector/dispute.h \
 	%D%/detector/helper.c \
 	%D%/detector/helper.h \
+	%D%/detector/hints.c \
+	%D%/detector/hints.h \
 	%D%/detector/idle.c \
 	%D%/detector/idle.h \
 	%D%/detector/obituary.c \
@@ -50,6 +52,8 @@ libkith_core_la_SOURCES = \
 	%D%/detector/suspect.h \
 	%D%/detector/timeout.c \
 	%D%/detector/timeout.h \
+	%D%/detector/verdicts.c \
+	%D%/detector/verdicts.h \
 	%D%/ingest/entry.c \
 	%D%/ingest/entry.h \
 	%D%/ingest/expel.c \

@@ -50,7 +50,10 @@
 	X(SEEN, seen, 28, "B", "the IP address that this stream comes from: 4 or 16 bytes") \
 	X(QUARANTINED, quarantined, 29, "", "the sender of the ack has quarantined the receiver") \
 	X(HAVE, have, 30, "dB", "ids of new records; with a depth above 0, forward them down the tree") \
-	X(FETCH, fetch, 31, "B", "send the records with these ids")
+	X(FETCH, fetch, 31, "B", "send the records with these ids") \
+	X(VERDICTS, verdicts, 32, "k", "digest of my failed members, for the ack that follows; else 0") \
+	X(FAILED, failed, 33, "eqB", "my failed members with keys from e to q: key u32 ..., sorted") \
+	X(DIFFER, differ, 34, "fB", "members of that range that are failed only there, or only here")
 /* Kind 11 stays unassigned: the test vectors use it as an unknown kind. */
 enum kith_msg_kind {
 #define X(upper, lower, number, fields, help) KITH_MSG_##upper = number,
@@ -61,6 +64,8 @@ enum kith_msg_kind {
 enum { KITH_MSG_ITEMS_MAX = 64, KITH_HELLO_JOIN = 1 << 0 };
 /* Flag of `idle`. */
 enum { KITH_IDLE_CLOSING = 1 << 0 };
+/* Flag of `differ`: the sender has declared these failed; else they are alive there. */
+enum { KITH_DIFFER_FAILED = 1 << 0 };
 /* Flag of `services`: send me these, whatever number you have of them; else it is all that I have. */
 enum { KITH_SERVICES_WANTED = 1 << 0 };
 

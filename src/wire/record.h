@@ -71,7 +71,8 @@ enum kith_member_flag {
 /* Flags of a member record that advertise parts of its detector. */
 enum {
 	KITH_MEMBER_IDLE = 1 << 4, /* it accepts idle connections */
-	KITH_MEMBER_GRACE = 1 << 5 /* it reports a stalled member only after the grace period */
+	KITH_MEMBER_GRACE = 1 << 5, /* it reports a stalled member only after the grace period */
+	KITH_MEMBER_VERDICTS = 1 << 6 /* it takes part in verdict repair */
 };
 
 /* Body: session pk[32] | proto min, max | state | back_by u16 | flags | version u8[3] | profile |

@@ -30,6 +30,9 @@ EXTRA_DIST += %D%/fuzz_nss.in
 fuzz_programs += %D%/fuzz_node
 tests_fuzz_fuzz_node_LDADD = libkith_corefix.la $(fuzz_ldadd) $(CMOCKA_LIBS)
 EXTRA_DIST += %D%/fuzz_node.in %D%/fuzz_node.repro
+fuzz_programs += %D%/fuzz_verdicts
+tests_fuzz_fuzz_verdicts_LDADD = $(tests_fuzz_fuzz_node_LDADD)
+EXTRA_DIST += %D%/fuzz_verdicts.in
 
 fuzz_programs += %D%/fuzz_record
 tests_fuzz_fuzz_record_LDADD = $(fuzz_ldadd)

@@ -19,10 +19,9 @@
 #define TOMB 5       /* nor one that was buried */
 #define EVIDENCE 6   /* it takes two pieces */
 #define LOOK 7       /* one of them our own */
-#define VERDICT 8    /* an answer does not end it */
-#define REFUTATION 9 /* who is suspected signs anew */
+#define ANSWER 8     /* a verdict ends with an answer, and not with a claim of others */
+#define REVIVAL 9    /* an answer ends it without a refutation, which may be put off */
 #define ANEW 10      /* no life begins with the record of the one before */
-#define GRACE 11     /* an unreported probe of a stalled member decides nothing */
 byte without;
 #define rule(r) (without != r)
 
@@ -125,12 +124,13 @@ inline weigh(h)
 
 inline answered(h)
 {
-	claim(status_goes_back, status[h] != FAILED);
+	claim(status_goes_back, up);
 	looks[h] = 0;
 	others[h] = 0;
 	status[h] = ALIVE
 }
-#define asked(h) (up && evidence(h) > 0 && (is_up(h) || (!rule(VERDICT) && status[h] == FAILED)))
+#define asked(h) ((up || !rule(ANSWER)) && evidence(h) > 0 && \
+		  (is_up(h) || (rule(REVIVAL) && status[h] == FAILED)))
 
 /* What is held against a record that it has: whoever holds it failed tells it so as soon as it is heard. */
 #define holds(h) (shown[h] == now_n && others[h] > 0)
@@ -176,7 +176,6 @@ end:
 		select(h : 0 .. HOSTS - 1);
 		if
 		:: is_up(h) && may_refute(shown[h]) && looks[h] == 0 -> looks[h] = 1
-		:: is_up(h) && looks[h] == 1 && !rule(GRACE) -> looks[h] = 2; weigh(h)
 		:: else -> skip
 		fi;
 		h = 0 }
@@ -194,7 +193,7 @@ end:
 		:: else -> skip
 		fi;
 		h = 0 }
-	:: atomic { rule(REFUTATION) && up && suspected && seq_of(now_n) < SEQS - 1 -> sign(now_n + 1, false) }
+	:: atomic { !quiet && up && suspected && seq_of(now_n) < SEQS - 1 -> sign(now_n + 1, false) }
 	/* The newest record comes to all in the end; who was buried and lives proves it. */
 	:: atomic { quiet && now_n > shown[0] && now_n > tomb[0] -> take(0, now_n) }
 	:: atomic { quiet && now_n > shown[1] && now_n > tomb[1] -> take(1, now_n) }

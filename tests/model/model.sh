@@ -58,9 +58,8 @@ done <<-'RULES'
 	5 TOMB record_goes_back
 	6 EVIDENCE two_pieces_convict
 	7 LOOK own_look_convicts
-	8 VERDICT status_goes_back
-	9 REFUTATION views_agree
+	8 ANSWER status_goes_back
+	9 REVIVAL views_agree
 	10 ANEW one_record_one_content
-	11 GRACE views_agree
 RULES
 done_testing

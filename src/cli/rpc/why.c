@@ -58,8 +58,8 @@ static void describe(struct kith_text *t, struct kith_reply *r, struct kith_valu
 		kith_text_str(t, kith_reply_bool(entry, "refusal", false)
 					 ? "local probe refused" : "local probe failed");
 		add_path(t, r, entry);
-	} else if (strcmp(kind, "suspicion") == 0) {
-		kith_text_str(t, "suspected by ");
+	} else if (strcmp(kind, "suspicion") == 0 || strcmp(kind, "verdict") == 0) {
+		kith_text_str(t, strcmp(kind, "verdict") == 0 ? "declared failed by " : "suspected by ");
 		kith_text_str(t, kith_reply_text(r, entry, "by.name",
 						 kith_reply_text(r, entry, "by.id", "?")));
 		add_path(t, r, entry);

@@ -60,7 +60,7 @@ static void sign(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t
 	if (h != NULL ? h->kind >= kind && !h->is_cleared
 		      : words(c) >= KITH_SUSPICIONS_PER_TARGET)
 		return;
-	if (kind != KITH_SUSPICION_REFUSAL && kith_peer_is_up(p) && !kith_dispute_may_say(n, c))
+	if (kind != KITH_SUSPICION_REFUSAL && !kith_dispute_may_say(n, c))
 		return;
 	if (kith_probe_is_doubtful(n) && !kith_bucket_take(&n->suspects->signing, n->now, 1, 1))
 		return;
@@ -96,6 +96,9 @@ static int count_relayed_refusals(const struct kith_node *n, const struct kith_c
 
 void kith_accuse(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t path)
 {
+	/* After a verdict elsewhere, verdict repair informs the rest, if all take part in it. */
+	if (c->has_witness && n->peers->unrepaired == 0)
+		return;
 	if (c->own_quiet || kith_timeout_in_grace(n, c))
 		return;
 	/* Two reports already make every node check for itself. */
@@ -106,13 +109,4 @@ void kith_accuse(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t
 	if (c->stalled_at != KITH_NEVER && !c->own_refused)
 		path = (uint8_t)((path & ~KITH_PATH_TCP_TIMEOUT) | KITH_PATH_TCP_ACCEPTED);
 	sign(n, c, kind, path);
-}
-
-void kith_accuse_heard(struct kith_node *n, struct kith_case *c)
-{
-	const struct kith_held *ours = kith_evidence_held_by(c, &n->own->peer->record->mid);
-
-	/* Two make it answer at once; of one that comes and goes all others have signed some, too. */
-	if ((ours == NULL || ours->is_cleared) && (words(c) < 2 || !kith_is_noisy(n, c->peer)))
-		sign(n, c, KITH_SUSPICION_SILENCE, KITH_PATH_DIRECT);
 }

@@ -27,8 +27,5 @@ bool kith_accuse_is_mute(const struct kith_node *n);
  * not if our last round on it is our own affair (own_quiet), nor in a grace period.
  * kind: enum kith_suspicion_kind; path: KITH_PATH_... */
 void kith_accuse(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t path);
-/* Signs one of silence, unless there is one of ours that stands, or the target is noisy and there are
- * enough to refute: it was just heard. */
-void kith_accuse_heard(struct kith_node *n, struct kith_case *c);
 
 #endif

@@ -1,10 +1,41 @@
 /* SPDX-License-Identifier: ISC */
-/* Derives from the recent rounds how far the node can trust its probes, and from that S. */
+/* Records the recent rounds, and derives how far the node can trust its probes, and from that S. */
 #include "core/detector/probe.h"
 #include "core/detector/suspect.h"
 #include "core/local/health.h"
 #include "core/members/peer.h"
+#include "core/members/zone.h"
 #include "core/runtime/state.h"
+
+void kith_probe_note_answer(struct kith_node *n, bool is_slow)
+{
+	struct kith_probes *ps = n->probes;
+
+	ps->slow_answers = ps->slow_answers << 1 | (is_slow ? 1 : 0);
+	if (ps->answer_count < 32)
+		ps->answer_count++;
+}
+
+/* How the first ping of a near one's round fared: the measure of what the network loses around us.
+ * Who is suspected already tells of itself: a rack without power is no loss of packets. */
+void kith_probe_note_first_ping(struct kith_node *n, const struct kith_round *r, bool lost)
+{
+	struct kith_probes *ps = n->probes;
+
+	if (r->kind != KITH_ROUND_PERIOD || !r->is_new || !kith_zone_is_near(n, r->target))
+		return;
+	ps->first_pings = ps->first_pings << 1 | (lost ? 1 : 0);
+	if (ps->first_ping_count < 32)
+		ps->first_ping_count++;
+}
+
+/* How our rounds went, for kith_probe_is_doubtful(). Where a zone is cut off, rounds of far ones
+ * fail as they come: that says nothing about us as long as near ones answer. */
+void kith_probe_note_verdict(struct kith_node *n, const struct kith_peer *p, bool failed)
+{
+	if (kith_zone_is_near(n, p))
+		n->probes->verdicts = n->probes->verdicts << 1 | (failed ? 1 : 0);
+}
 
 uint32_t kith_probe_count(uint32_t history)
 {
@@ -20,13 +51,16 @@ bool kith_probe_is_doubtful(const struct kith_node *n)
 	return kith_probe_count(n->probes->verdicts & 0xffff) >= 8;
 }
 
+bool kith_probe_is_prompt(const struct kith_node *n)
+{
+	return 8 * kith_probe_count(n->probes->slow_answers) <= n->probes->answer_count;
+}
+
 bool kith_probe_is_reliable(const struct kith_node *n)
 {
 	enum { ANSWERS_MIN = 4, HEALTH_MAX = 2 };
-	const struct kith_probes *ps = n->probes;
 
-	return ps->answer_count >= ANSWERS_MIN &&
-	       8 * kith_probe_count(ps->slow_answers) <= ps->answer_count &&
+	return n->probes->answer_count >= ANSWERS_MIN && kith_probe_is_prompt(n) &&
 	       n->health->score <= HEALTH_MAX && !kith_probe_is_doubtful(n);
 }
 

@@ -21,7 +21,7 @@
 
 bool kith_period_init(struct kith_node *n)
 {
-	n->period->reported_at = n->period->swept_at = KITH_NEVER;
+	n->period->reported_at = KITH_NEVER;
 	return kith_timer_init(n, &n->period->timer, KITH_TIMER_PERIOD, NULL) && kith_idle_init(n);
 }
 
@@ -43,6 +43,7 @@ void kith_period_start(struct kith_node *n)
 
 	/* Nor do they probe other zones, or failed members, in the same period. */
 	n->period->turn = n->own->peer->record->mid.b[1];
+	n->period->dead_at = kith_rng_below(&n->rng, KITH_MEMBERS_MAX);
 	kith_timer_set(n, &n->period->timer, kith_us_add(n->now, phase));
 }
 
@@ -94,13 +95,12 @@ static struct kith_peer *next_of_list(struct kith_node *n, enum kith_where where
 static void ping_a_dead(struct kith_node *n)
 {
 	const uint32_t count = n->peers->count;
-	uint32_t at, i;
+	uint32_t i;
 
 	if (n->peers->by_status[KITH_STATUS_FAILED] == 0)
 		return;
-	at = kith_rng_below(&n->rng, count);
 	for (i = 0; i < count; i++) {
-		struct kith_peer *p = kith_ring_at(n, (at + i) % count);
+		struct kith_peer *p = kith_ring_at(n, n->period->dead_at++ % count);
 		uint8_t root[8];
 		struct kith_msg m;
 		struct kith_packet pk;
@@ -111,17 +111,17 @@ static void ping_a_dead(struct kith_node *n)
 		if (kith_us_elapsed(n->peers->heard_datagram, n->now) > 4 * n->timing.period)
 			kith_partner_behind(n, p);
 		/* Datagrams may not pass between us, and streams do. */
-		if (n->period->turn % KITH_DEAD_DIAL == 1 && p->record->body.addr_count > 0)
+		if (kith_rng_below(&n->rng, KITH_DEAD_DIAL / 2) == 0 && p->record->body.addr_count > 0)
 			(void)kith_stream_dial(n, &p->record->body.addrs[p->addr_index],
 					       KITH_STREAM_FOR_SYNC, &p->record->mid, 0);
-		/* Whom we gave up without a word can answer no word of ours. */
-		if (kith_evidence_is_private(p) && !kith_probe_is_probed(n, p) &&
+		/* The local link was at fault, and may still lose a single ping. */
+		if (kith_evidence_is_unreported(p) && !kith_probe_is_probed(n, p) &&
 		    kith_probe_begin(n, p, KITH_ROUND_PERIOD))
 			return;
 		kith_packet_ping(n, KITH_MSG_PING, 0, root, &m);
 		if (kith_packet_begin_as(n, &pk, p, KITH_PACKET_INTRO_WANT) &&
 		    kith_packet_add(&pk, &m)) {
-			kith_obituary_carry(&pk, pk.to);
+			kith_obituary_carry(n, &pk);
 			kith_packet_send_to(n, &pk, (uint8_t)n->period->turn);
 		}
 		return;
@@ -168,32 +168,30 @@ void kith_period_on_timer(struct kith_node *n, void *owner)
 						: kith_us_add(n->now, interval));
 }
 
-static bool is_sweeping(const struct kith_node *n)
+/* Probes the next successors that are neither suspected nor being probed. */
+static void probe_successors(struct kith_node *n, int count)
 {
-	return kith_us_elapsed(n->period->swept_at, n->now) < 3 * n->timing.period;
+	struct kith_peer *p = n->own->peer;
+
+	if (!kith_timer_is_set(&n->period->timer))
+		return; /* the node has stopped probing */
+	while (count > 0 && (p = kith_ring_successor_of(n, p)) != NULL)
+		if (!kith_probe_is_probed(n, p))
+			count = kith_probe_begin(n, p, KITH_ROUND_PERIOD) ? count - 1 : 0;
 }
 
 void kith_period_sweep(struct kith_node *n)
 {
-	struct kith_peer *p;
-
-	if (!is_sweeping(n) || !kith_probe_is_reliable(n))
-		return;
-	p = kith_ring_successor(n);
-	if (p != NULL && !kith_probe_is_probed(n, p))
-		kith_probe_begin(n, p, KITH_ROUND_PERIOD);
+	probe_successors(n, 2);
 }
 
 void kith_period_reported(struct kith_node *n)
 {
-	struct kith_period *t = n->period;
-	const bool is_second = kith_us_elapsed(t->reported_at, n->now) < n->timing.period;
-
-	t->reported_at = n->now;
-	if (!is_second || is_sweeping(n))
+	if (kith_us_elapsed(n->period->reported_at, n->now) < n->timing.period ||
+	    !kith_probe_is_prompt(n) || kith_load_is_severe(n))
 		return;
-	t->swept_at = n->now;
-	kith_period_sweep(n);
+	n->period->reported_at = n->now;
+	probe_successors(n, 1);
 }
 
 void kith_period_on_reprobe(struct kith_node *n, void *owner)

@@ -29,8 +29,8 @@ struct kith_period {
 	uint32_t turn;            /* counts periods: whose turn it is */
 	uint32_t slot;            /* the same, by the wall clock (core/detector/schedule.h) */
 	struct kith_bucket zones; /* rounds that confirm what happened to a zone */
-	kith_us reported_at;      /* the last first suspicion of a member; KITH_NEVER */
-	kith_us swept_at;         /* the last sweep began; KITH_NEVER */
+	uint32_t dead_at;         /* ring position after the failed member that was pinged last */
+	kith_us reported_at;      /* a suspicion last started a probe of the successor; KITH_NEVER */
 };
 
 KITH_MUST_USE bool kith_period_init(struct kith_node *n);
@@ -40,9 +40,11 @@ void kith_period_start(struct kith_node *n);
 void kith_period_stop(struct kith_node *n);
 /* A far member's round failed: so may have those of others in its zone. */
 void kith_period_confirm(struct kith_node *n, const struct kith_peer *p);
-/* The first suspicion of an unreachable member arrived. Two in one period start a sweep. */
+/* The first suspicion of an unreachable member arrived. Failures come together, so this probes the
+ * successor, at most once a period. */
 void kith_period_reported(struct kith_node *n);
-/* During a sweep, probes the next unsuspected successor: its usual prober may be down too. */
+/* The successor has missed a round, and may have been the prober of other dead members. Probes the
+ * next two, so that a run of k takes log2 k rounds. */
 void kith_period_sweep(struct kith_node *n);
 
 #endif

@@ -2,6 +2,7 @@
 #include "core/detector/probe.h"
 
 #include "base/check.h"
+#include "base/mem.h"
 #include "core/detector/helper.h"
 #include "core/detector/obituary.h"
 #include "core/detector/period.h"
@@ -41,6 +42,7 @@ static const struct kith_round_step steps[KITH_ROUND_CUSTOM][5] = {
 			       {4, 0, KITH_DO_PING | KITH_DO_INTRO | KITH_DO_HELPERS},
 			       {6, 0, KITH_DO_CONNECT},
 			       {8, 0, KITH_DO_VERDICT}},
+	[KITH_ROUND_PING] = {{0, 0, KITH_DO_PING}, {8, 0, KITH_DO_VERDICT}},
 };
 enum { EXPRESS_REFUSED_QUARTERS = 6 }; /* an express round's verdict when TCP was refused */
 
@@ -60,34 +62,38 @@ static kith_us step_at(const struct kith_node *n, const struct kith_round *r,
 				   s->halves_trel * n->timing.relay_timeout / 2 * r->factor);
 }
 
-bool kith_probes_init(struct kith_node *n)
+/* Returns a round that is not in use, or NULL. */
+static struct kith_round *spare_round(struct kith_node *n)
 {
 	struct kith_probes *ps = n->probes;
-	int i;
+	struct kith_round *r;
 
-	ps->answered = KITH_NEVER;
-	ps->next_seq = 16;
-	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		if (!kith_timer_init(n, &ps->rounds[i].timer, KITH_TIMER_ROUND, &ps->rounds[i]))
-			return false;
-	return true;
+	for (uint32_t i = 0; i < ps->round_count; i++)
+		if (!ps->rounds[i]->in_use)
+			return ps->rounds[i];
+	r = ps->round_count < KITH_ROUNDS_MAX ? kith_mem_new(&n->alloc, 1, sizeof(*r)) : NULL;
+	if (r == NULL || !kith_timer_init(n, &r->timer, KITH_TIMER_ROUND, r)) {
+		kith_mem_free(&n->alloc, r);
+		return NULL;
+	}
+	return ps->rounds[ps->round_count++] = r;
+}
+
+bool kith_probes_init(struct kith_node *n)
+{
+	n->probes->answered = KITH_NEVER;
+	n->probes->next_seq = 16;
+	return spare_round(n) != NULL;
 }
 
 void kith_probes_fini(struct kith_node *n)
 {
-	int i;
+	while (n->probes->round_count > 0) {
+		struct kith_round *r = n->probes->rounds[--n->probes->round_count];
 
-	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		kith_timer_fini(n, &n->probes->rounds[i].timer);
-}
-
-static void note_answer(struct kith_node *n, bool is_slow)
-{
-	struct kith_probes *ps = n->probes;
-
-	ps->slow_answers = ps->slow_answers << 1 | (is_slow ? 1 : 0);
-	if (ps->answer_count < 32)
-		ps->answer_count++;
+		kith_timer_fini(n, &r->timer);
+		kith_mem_free(&n->alloc, r);
+	}
 }
 
 /* --- a round's steps ------------------------------------------------------------------------ */
@@ -99,6 +105,7 @@ static void round_end(struct kith_node *n, struct kith_round *r)
 		kith_stream_abandon(n, r->stream);
 	r->stream = 0;
 	r->in_use = false;
+	n->probes->running--;
 }
 
 static void send_ping(struct kith_node *n, struct kith_round *r, unsigned actions)
@@ -115,7 +122,7 @@ static void send_ping(struct kith_node *n, struct kith_round *r, unsigned action
 	kith_packet_ping(n, KITH_MSG_PING, r->seq + r->pings, root, &m);
 	if (kith_packet_begin_as(n, &pk, r->target, form) && kith_packet_add(&pk, &m)) {
 		if (KITH_USES(n, BUDDY))
-			kith_obituary_carry(&pk, pk.to);
+			kith_obituary_carry(n, &pk);
 		kith_gossip_fill(n, &pk);
 		kith_packet_send_to(n, &pk, (uint8_t)(r->target->addr_index + r->pings));
 	}
@@ -134,27 +141,6 @@ static void connect_tcp(struct kith_node *n, struct kith_round *r)
 						  body->addr_count],
 				     KITH_STREAM_FOR_PROBE, &p->record->mid, 0);
 	r->connects++;
-}
-
-/* How the first ping of a near one's round fared: the measure of what the network loses around us. Who is
- * suspected already tells of itself: a rack without power is no loss of packets. */
-static void note_first_ping(struct kith_node *n, const struct kith_round *r, bool lost)
-{
-	struct kith_probes *ps = n->probes;
-
-	if (r->kind != KITH_ROUND_PERIOD || !r->is_new || !kith_zone_is_near(n, r->target))
-		return;
-	ps->first_pings = ps->first_pings << 1 | (lost ? 1 : 0);
-	if (ps->first_ping_count < 32)
-		ps->first_ping_count++;
-}
-
-/* How our rounds went, for kith_probe_is_doubtful(). Where a zone is cut off, rounds of far ones fail as
- * they come: that says nothing about us as long as near ones answer. */
-static void note_verdict(struct kith_node *n, const struct kith_peer *p, bool failed)
-{
-	if (kith_zone_is_near(n, p))
-		n->probes->verdicts = n->probes->verdicts << 1 | (failed ? 1 : 0);
 }
 
 /* It ends without a word against anybody. */
@@ -188,10 +174,11 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 	const bool triple = r->kind == KITH_ROUND_TRIPLE && r->refusals >= 3;
 	const bool is_alone = !refused && n->peers->heard < r->begun;
 	const bool stalled = !refused && is_stalled(n, r);
-	const bool sweeps_on = !stalled && !is_alone && p == kith_ring_successor(n);
-	/* In a mass failure all relays of a wave may be down. Others are tried at once. */
-	const bool lost_relays = !stalled && !is_alone && r->is_new && is_unconfirmed(n, r) &&
-				 kith_probe_is_reliable(n);
+	const bool link_works = refused || (kith_probe_is_prompt(n) && n->probes->nacked_at >= r->begun);
+	const bool is_lost = !stalled && !is_alone && kith_probe_is_prompt(n);
+	const bool is_successor = p == kith_ring_successor(n), is_new = r->is_new;
+	/* In a mass failure the relays and the observers may be down too. */
+	const bool repeats = is_lost && r->is_new;
 	uint8_t path = KITH_PATH_DIRECT;
 	struct kith_round_verdict v;
 
@@ -202,15 +189,14 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 	}
 	path |= (uint8_t)((r->nacks > 3 ? 3 : r->nacks) << KITH_PATH_NACK_SHIFT);
 	path |= refused ? KITH_PATH_TCP_REFUSED : stalled ? KITH_PATH_TCP_ACCEPTED : KITH_PATH_TCP_TIMEOUT;
-	/* Helpers that stay silent too speak against our own link; a refusal speaks for it. Who is
-	 * suspected is asked again and again: that says no more about us each time. */
+	/* A suspect is asked again and again, which says no more about the local link each time. */
 	if (r->is_new) {
-		if (!refused && r->nacks == 0 && r->first_wave > 0)
+		if (!link_works && r->nacks == 0 && r->first_wave > 0)
 			kith_health_adjust(n, 1);
-		note_verdict(n, p, !refused);
+		kith_probe_note_verdict(n, p, !link_works);
 	}
 	if (!refused && !stalled)
-		note_first_ping(n, r, true);
+		kith_probe_note_first_ping(n, r, true);
 	KITH_COUNT(n, rounds_failed);
 	kith_trace(n, "round.failed", p, refused ? "refused" : "silent");
 	round_end(n, r);
@@ -218,7 +204,7 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 	if (kith_ledger(n, p) != NULL)
 		kith_timer_set_earlier(n, &p->ledger->reprobe,
 				       kith_us_add(n->now, refused	 ? KITH_REPROBE_REFUSED
-							   : lost_relays ? 0
+							   : repeats ? 0
 									 : KITH_REPROBE_SILENT));
 	/* The next round may reuse r. */
 	v = (struct kith_round_verdict){
@@ -234,8 +220,10 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 	if (r->is_new && !refused && !stalled && !kith_zone_is_near(n, p))
 		kith_period_confirm(n, p);
 	kith_suspect_round_failed(n, p, &v);
-	if (sweeps_on)
+	if (is_lost && is_successor)
 		kith_period_sweep(n);
+	else if (is_lost && is_new)
+		kith_period_reported(n);
 }
 
 /* Two members were refused and have tried relays, and this node never needed one for the target. */
@@ -247,14 +235,17 @@ static bool is_confirming(struct kith_node *n, const struct kith_round *r)
 	       (r->connects == 0 || r->refusals > 0);
 }
 
-/* Relays and introductions are of no use once the target's host has answered for the process. */
+/* Relays and introductions are of no use once the target's host has answered for the process. An
+ * overloaded cluster cannot afford them in the final probes of all members. */
 static unsigned useful_actions(struct kith_node *n, const struct kith_round *r, unsigned actions)
 {
 	if (r->kind == KITH_ROUND_PERIOD && is_stalled(n, r))
 		return actions & KITH_DO_PING;
 	if (r->kind == KITH_ROUND_TRIPLE && is_confirming(n, r))
 		return actions & (KITH_DO_PING | KITH_DO_CONNECT);
-	if (r->refusals >= 2 && kith_probe_is_reliable(n))
+	if ((r->refusals >= 2 && kith_probe_is_reliable(n)) ||
+	    (r->kind == KITH_ROUND_EXPRESS && kith_load_is_severe(n) &&
+	     kith_helper_known(n, r->target) == NULL))
 		return actions & (KITH_DO_PING | KITH_DO_CONNECT);
 	return actions;
 }
@@ -282,6 +273,8 @@ static void run_steps(struct kith_node *n, struct kith_round *r)
 			if (r->kind == KITH_ROUND_CUSTOM) {
 				round_end(n, r);
 				n->rules->custom_failed(n, r);
+			} else if (r->kind == KITH_ROUND_PING) {
+				round_end(n, r);
 			} else {
 				verdict(n, r);
 			}
@@ -316,40 +309,38 @@ uint32_t kith_probe_numbers(struct kith_node *n)
 bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_kind kind)
 {
 	struct kith_timer timer;
-	struct kith_round *r = NULL;
+	struct kith_round *r = spare_round(n);
 	uint8_t evidence, need;
-	int i;
 
-	for (i = 0; i < KITH_ROUNDS_MAX && r == NULL; i++)
-		if (!n->probes->rounds[i].in_use)
-			r = &n->probes->rounds[i];
 	if (r == NULL)
 		return false;
 	timer = r->timer;
 	memset(r, 0, sizeof(*r));
 	r->timer = timer;
 	r->in_use = true;
+	n->probes->running++;
 	r->kind = kind;
 	r->target = p;
 	r->seq = kith_probe_numbers(n);
 	r->begun = n->now;
+	r->lag_us = kith_load_lag_us(n);
 	r->is_deaf = kith_us_elapsed(n->peers->heard, n->now) > 2 * n->timing.period;
 	r->timeout = kith_rtt_timeout(n, p);
 	/* What convicts takes its time: the member may be slower than its round trips so far. */
 	if (kind != KITH_ROUND_PERIOD)
 		r->timeout = kith_us_max(r->timeout, n->timing.probe_timeout);
 	r->factor = n->health->score + 1;
-	r->lag_us = kith_load_lag_us(n);
 	if (kind != KITH_ROUND_TRIPLE) /* a kernel refuses at once, however busy the host is */
-		r->timeout += 4 * r->lag_us / r->factor;
+		r->timeout += (kind == KITH_ROUND_EXPRESS ? 2 : 4) * r->lag_us / r->factor;
 	kith_evidence_weigh(n, p, &evidence, &need);
-	r->is_new = evidence == 0;
+	r->is_new = evidence == 0 && kith_peer_is_up(p) &&
+		    !(kith_peer_case(p) != NULL && kith_peer_case(p)->has_witness);
 	r->is_light = kind == KITH_ROUND_PERIOD && kith_timeout_in_grace(n, kith_peer_case(p)) &&
 		      kith_peer_case(p)->stalled_at != KITH_NEVER && p->heard_session &&
 		      kith_helper_known(n, p) == NULL;
 	KITH_COUNT(n, rounds);
-	kith_trace(n, kind == KITH_ROUND_PERIOD || kind == KITH_ROUND_CUSTOM ? "round.begin"
-									     : "round.express",
+	kith_trace(n, kind == KITH_ROUND_EXPRESS || kind == KITH_ROUND_TRIPLE ? "round.express"
+									      : "round.begin",
 		   p, NULL);
 	run_steps(n, r);
 	return true;
@@ -358,12 +349,13 @@ bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_
 /* The express or triple round of p under way, or NULL. */
 static struct kith_round *express_of(struct kith_node *n, const struct kith_peer *p)
 {
-	int i;
+	uint32_t i;
 
-	for (i = 0; i < KITH_ROUNDS_MAX; i++) {
-		struct kith_round *r = &n->probes->rounds[i];
+	for (i = 0; i < n->probes->round_count; i++) {
+		struct kith_round *r = n->probes->rounds[i];
 
-		if (r->in_use && r->target == p && r->kind != KITH_ROUND_PERIOD)
+		if (r->in_use && r->target == p && r->kind != KITH_ROUND_PERIOD &&
+		    r->kind != KITH_ROUND_PING)
 			return r;
 	}
 	return NULL;
@@ -377,7 +369,8 @@ bool kith_probe_express(struct kith_node *n, struct kith_peer *p, enum kith_roun
 	KITH_ASSERT(kind != KITH_ROUND_PERIOD);
 	if (r != NULL && (r->kind == KITH_ROUND_TRIPLE || kind == KITH_ROUND_EXPRESS))
 		return true;
-	if (is_last_look ? !kith_bucket_take(&n->probes->looks, n->now, 50, 50)
+	if (is_last_look ? !kith_bucket_take(&n->probes->looks, n->now, KITH_FINAL_PROBE_RATE,
+					     KITH_FINAL_PROBE_RATE)
 			 : !kith_bucket_take(&n->probes->express, n->now, 10, 10))
 		return false;
 	if (r != NULL)
@@ -386,12 +379,18 @@ bool kith_probe_express(struct kith_node *n, struct kith_peer *p, enum kith_roun
 	return kith_probe_begin(n, p, kind);
 }
 
+bool kith_probe_is_busy(const struct kith_node *n)
+{
+	return n->probes->running == KITH_ROUNDS_MAX;
+}
+
 bool kith_probe_is_probed(const struct kith_node *n, const struct kith_peer *p)
 {
-	int i;
+	uint32_t i;
 
-	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		if (n->probes->rounds[i].in_use && n->probes->rounds[i].target == p)
+	for (i = 0; i < n->probes->round_count; i++)
+		if (n->probes->rounds[i]->in_use && n->probes->rounds[i]->target == p &&
+		    n->probes->rounds[i]->kind != KITH_ROUND_PING)
 			return true;
 	return false;
 }
@@ -401,10 +400,10 @@ bool kith_probe_is_probed(const struct kith_node *n, const struct kith_peer *p)
 static struct kith_round *round_of(struct kith_node *n, const struct kith_peer *target,
 				   uint32_t seq)
 {
-	int i;
+	uint32_t i;
 
-	for (i = 0; i < KITH_ROUNDS_MAX; i++) {
-		struct kith_round *r = &n->probes->rounds[i];
+	for (i = 0; i < n->probes->round_count; i++) {
+		struct kith_round *r = n->probes->rounds[i];
 
 		if (r->in_use && r->seq == (seq & ~UINT32_C(15)) &&
 		    (target == NULL || r->target == target))
@@ -419,27 +418,27 @@ static void succeed(struct kith_node *n, struct kith_round *r, bool first_ping_l
 	struct kith_peer *p = r->target;
 	const kith_us begun = r->begun;
 
-	note_verdict(n, p, false);
-	note_first_ping(n, r, first_ping_lost);
+	kith_probe_note_verdict(n, p, false);
+	kith_probe_note_first_ping(n, r, first_ping_lost);
 	if (r->kind == KITH_ROUND_PERIOD)
 		kith_gossip_note_probe(n, first_ping_lost);
-	note_answer(n, first_ping_lost || n->now - begun > r->timeout);
+	kith_probe_note_answer(n, first_ping_lost || n->now - begun > r->timeout);
 	ps->answered = n->now;
 	kith_health_adjust(n, -1);
 	round_end(n, r);
 	n->rules->answered(n, p, begun);
 }
 
-/* A stalled member answers its queued pings when it runs again. That needs no further round. */
+/* A stalled or overloaded member answers its queued pings late. That needs no further round. */
 static void on_late_ack(struct kith_node *n, struct kith_peer *from, uint32_t seq)
 {
 	const struct kith_case *c = kith_peer_case(from);
 
-	if (c == NULL || c->stalled_at == KITH_NEVER || c->own_refused || !kith_peer_is_up(from) ||
-	    seq - c->stalled_seq >= n->probes->next_seq - c->stalled_seq)
+	if (c == NULL || c->own_rounds == 0 || c->own_refused || !kith_peer_is_up(from) ||
+	    seq - c->silent_seq >= n->probes->next_seq - c->silent_seq)
 		return;
-	note_answer(n, true);
-	kith_suspect_answered(n, from, c->stalled_at);
+	kith_probe_note_answer(n, true);
+	kith_suspect_answered(n, from, c->silent_at);
 }
 
 bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m,
@@ -475,18 +474,26 @@ void kith_probe_on_nack(struct kith_node *n, struct kith_peer *from, const struc
 	for (i = 0; r != NULL && i < r->helper_count; i++)
 		if (r->helpers[i] == from->slot) {
 			r->nacks++;
+			n->probes->nacked_at = n->now;
 			r->helpers[i] = UINT32_MAX; /* counts once */
 		}
+}
+
+/* Only three refusals can decide, so a round with three connections takes over. */
+static void confirm_refusal(struct kith_node *n, struct kith_round *r)
+{
+	if (kith_probe_express(n, r->target, KITH_ROUND_TRIPLE, true))
+		round_end(n, r);
 }
 
 void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp result)
 {
 	struct kith_round *r = NULL;
-	int i;
+	uint32_t i;
 
-	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		if (n->probes->rounds[i].in_use && n->probes->rounds[i].stream == stream)
-			r = &n->probes->rounds[i];
+	for (i = 0; i < n->probes->round_count; i++)
+		if (n->probes->rounds[i]->in_use && n->probes->rounds[i]->stream == stream)
+			r = n->probes->rounds[i];
 	if (r == NULL)
 		return;
 	r->stream = 0;
@@ -506,6 +513,9 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 	r->refusals++;
 	if (r->kind == KITH_ROUND_TRIPLE && r->refusals >= 3)
 		verdict(n, r);
+	else if (r->kind == KITH_ROUND_PERIOD && !r->is_new && kith_peer_is_up(r->target) &&
+		 r->lag_us == 0)
+		confirm_refusal(n, r);
 	else if (r->kind == KITH_ROUND_EXPRESS)
 		kith_timer_set_earlier(n, &r->timer,
 				       kith_us_max(n->now,
@@ -514,11 +524,11 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 
 void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to)
 {
-	int i;
+	uint32_t i;
 
 	/* The error may be forged, so it only hurries: the relay stage begins now. */
-	for (i = 0; i < KITH_ROUNDS_MAX; i++) {
-		struct kith_round *r = &n->probes->rounds[i];
+	for (i = 0; i < n->probes->round_count; i++) {
+		struct kith_round *r = n->probes->rounds[i];
 
 		/* What is overdue is the tick's business: perhaps we were stopped. */
 		if (!r->in_use || r->kind != KITH_ROUND_PERIOD || r->relay_begun || r->step > 2 ||
@@ -533,26 +543,32 @@ void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to)
 
 void kith_probe_abort_all(struct kith_node *n)
 {
-	int i;
+	uint32_t i;
 
-	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		if (n->probes->rounds[i].in_use)
-			abort_round(n, &n->probes->rounds[i]);
+	for (i = 0; i < n->probes->round_count; i++)
+		if (n->probes->rounds[i]->in_use)
+			abort_round(n, n->probes->rounds[i]);
 }
 
-/* An overloaded node pauses all the time. Restarting its rounds each time would keep it overloaded. */
+/* An overloaded node pauses all the time. Restarting its rounds each time would keep it overloaded.
+ * Their timeouts include the lag, so the pause need not also delay one whose target seems dead. */
 void kith_probe_on_pause(struct kith_node *n, kith_us pause_us)
 {
-	for (struct kith_round *r = n->probes->rounds; r < n->probes->rounds + KITH_ROUNDS_MAX; r++)
+	for (uint32_t i = 0; i < n->probes->round_count; i++) {
+		struct kith_round *r = n->probes->rounds[i];
+
 		if (r->in_use && pause_us > 2 * r->lag_us)
 			abort_round(n, r);
+		else if (r->in_use && r->kind != KITH_ROUND_TRIPLE && r->connects > 0 && !is_stalled(n, r))
+			kith_timer_set(n, &r->timer, kith_us_max(n->now, r->timer.heap.at - pause_us));
+	}
 }
 
 void kith_probe_forget(struct kith_node *n, const struct kith_peer *p)
 {
-	int i;
+	uint32_t i;
 
-	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		if (n->probes->rounds[i].in_use && n->probes->rounds[i].target == p)
-			round_end(n, &n->probes->rounds[i]);
+	for (i = 0; i < n->probes->round_count; i++)
+		if (n->probes->rounds[i]->in_use && n->probes->rounds[i]->target == p)
+			round_end(n, n->probes->rounds[i]);
 }

@@ -21,6 +21,7 @@ enum kith_round_kind {
 	KITH_ROUND_PERIOD,  /* the period's round, or an own suspect's again */
 	KITH_ROUND_EXPRESS, /* all at once */
 	KITH_ROUND_TRIPLE,  /* express, with three TCP connects: tells refusal for certain */
+	KITH_ROUND_PING,    /* one ping of a failed member, and no verdict */
 	KITH_ROUND_CUSTOM   /* steps and verdict come from core/detector/rules.h */
 };
 
@@ -60,7 +61,8 @@ struct kith_round {
 };
 
 struct kith_probes {
-	struct kith_round rounds[KITH_ROUNDS_MAX];
+	struct kith_round *rounds[KITH_ROUNDS_MAX]; /* owned; the first round_count, made on demand */
+	uint32_t round_count, running;
 	uint32_t next_seq;
 	uint32_t verdicts;    /* bit i: the i-th last round failed (32 kept) */
 	uint32_t first_pings; /* bit i: the i-th last first ping failed (32 kept) */
@@ -71,18 +73,21 @@ struct kith_probes {
 	struct kith_bucket express; /* corroborations */
 	struct kith_bucket looks;   /* last looks */
 	kith_us answered;
+	kith_us nacked_at; /* a relay last reported a silent target; 0: never */
 };
 
 KITH_MUST_USE bool kith_probes_init(struct kith_node *n);
 void kith_probes_fini(struct kith_node *n);
 /* The first of 16 numbers for pings, multiples of 16 apart: no two askers have the same. */
 uint32_t kith_probe_numbers(struct kith_node *n);
-/* Begins a round of p. False: there is no room for one more. */
+/* Begins a round of p. False: there is no room or memory for one more. */
 bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_kind kind);
-/* Whether a round of p is under way. */
+/* Returns whether KITH_ROUNDS_MAX rounds are under way. */
+bool kith_probe_is_busy(const struct kith_node *n);
+/* Whether a round of p is under way that ends with a verdict. */
 bool kith_probe_is_probed(const struct kith_node *n, const struct kith_peer *p);
 /* An express or triple round of p, unless one is under way (a triple takes the place of an
- * express one). False: over the rate or no room. */
+ * express one). False: over the rate, or as above. */
 bool kith_probe_express(struct kith_node *n, struct kith_peer *p, enum kith_round_kind kind,
 			bool is_last_look);
 bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m,
@@ -99,10 +104,16 @@ void kith_probe_abort_all(struct kith_node *n);
 void kith_probe_on_pause(struct kith_node *n, kith_us pause_us);
 /* Rounds of a peer that goes. */
 void kith_probe_forget(struct kith_node *n, const struct kith_peer *p);
+/* These add to the histories in struct kith_probes. */
+void kith_probe_note_answer(struct kith_node *n, bool is_slow);
+void kith_probe_note_first_ping(struct kith_node *n, const struct kith_round *r, bool lost);
+void kith_probe_note_verdict(struct kith_node *n, const struct kith_peer *p, bool failed);
 /* While half of the last 16 rounds failed, we are more likely the broken one. */
 bool kith_probe_is_doubtful(const struct kith_node *n);
-/* Returns whether silence is strong evidence here: the node is healthy, and at least 7 of 8 recent
- * answers came promptly. */
+/* Returns whether at least 7 of 8 recent answers came promptly. Loss spoils that; a mass failure
+ * does not. */
+bool kith_probe_is_prompt(const struct kith_node *n);
+/* Returns whether silence is strong evidence here: the node is healthy, and has had prompt answers. */
 bool kith_probe_is_reliable(const struct kith_node *n);
 /* How many of those in a history failed: the bits that are set. */
 uint32_t kith_probe_count(uint32_t history);

@@ -4,17 +4,17 @@
 #include "base/check.h"
 #include "core/detector/accuse.h"
 #include "core/detector/dispute.h"
-#include "core/detector/obituary.h"
+#include "core/detector/hints.h"
 #include "core/detector/period.h"
 #include "core/detector/probe.h"
 #include "core/detector/timeout.h"
 #include "core/local/health.h"
 #include "core/local/own.h"
-#include "core/local/partner.h"
 #include "core/members/evidence.h"
 #include "core/members/ledger.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
+#include "core/members/talk.h"
 #include "core/members/trace.h"
 #include "core/runtime/state.h"
 #include "core/transport/gossip.h"
@@ -22,55 +22,22 @@
 #include "core/trust/self.h"
 #include <string.h>
 
-/* --- weighing ------------------------------------------------------------------------------- */
-
 /* --- judging -------------------------------------------------------------------------------- */
 
 static void fail(struct kith_node *n, struct kith_case *c)
 {
 	struct kith_peer *p = c->peer;
-	const struct kith_held *last = NULL;
+	const struct kith_mid *by = c->has_witness ? &c->witness : NULL;
 	int i;
 
 	for (i = 0; i < c->held_count; i++)
 		if (kith_evidence_counts(&c->held[i]))
-			last = &c->held[i];
+			by = &c->held[i].by;
 	kith_timer_stop(n, &c->timer);
 	kith_accuse(n, c, c->own_refused ? KITH_SUSPICION_REFUSAL : KITH_SUSPICION_SILENCE,
 		    c->own_refused ? KITH_PATH_TCP_REFUSED : KITH_PATH_DIRECT);
-	kith_peer_set_status(n, p, KITH_STATUS_FAILED, last != NULL ? &last->by : NULL);
-	n->suspects->has_private = n->suspects->has_private || kith_evidence_is_private(p);
-}
-
-static void withdraw(struct kith_node *n, struct kith_peer *p)
-{
-	struct kith_case *c = kith_peer_case(p);
-
-	kith_trace(n, "failed.withdrawn", p, NULL);
-	c->own_rounds = 0;
-	kith_peer_set_status(n, p, KITH_STATUS_ALIVE, NULL);
-	c->own_refused = c->own_triple = c->own_quiet = false;
-	c->suspect_at = c->looked_at = c->stalled_at = KITH_NEVER;
-	kith_timer_set(n, &c->timer, n->now); /* closes it, or keeps what is to be told */
-}
-
-void kith_suspect_not_alone(struct kith_node *n, kith_us asked)
-{
-	uint32_t i;
-
-	if (!n->suspects->has_private || n->own->is_over)
-		return;
-	n->suspects->has_private = false;
-	for (i = 0; i < n->peers->count; i++) {
-		struct kith_peer *p = kith_ring_at(n, i);
-
-		if (!kith_evidence_is_private(p))
-			continue;
-		if (p->since < asked)
-			withdraw(n, p);
-		else
-			n->suspects->has_private = true;
-	}
+	kith_evidence_discharge(n, c);
+	kith_peer_set_status(n, p, KITH_STATUS_FAILED, by);
 }
 
 /* Suspicions live 300 s while their target is alive here. */
@@ -115,7 +82,8 @@ static void set_suspect(struct kith_node *n, struct kith_case *c, uint8_t eviden
 {
 	struct kith_peer *p = c->peer;
 	const uint32_t refusing = kith_evidence_refusals(c) + (c->own_refused ? 1 : 0);
-	const bool may_count = !kith_is_disputed(n, p) || kith_evidence_first(c) != NULL || c->own_quiet;
+	const bool may_count = !kith_is_disputed(n, p) || kith_evidence_first(c) != NULL ||
+			       c->own_quiet || c->has_witness;
 	const bool is_suspect = evidence >= 2 && (may_count || c->suspect_at != KITH_NEVER);
 
 	if (is_suspect && c->suspect_at == KITH_NEVER)
@@ -132,11 +100,11 @@ static void set_suspect(struct kith_node *n, struct kith_case *c, uint8_t eviden
 		kith_peer_set_status(n, p, KITH_STATUS_ALIVE, NULL);
 }
 
-/* Rule (c): three own connects refused, and one other's refusal; below 3 hosts, a second own round.
- * True: decided. Starts the triple look when there is reason to. */
+/* Rule (c): three own connects refused, and one other's refusal or verdict; below 3 hosts, a second
+ * own round. True: decided. Starts the triple look when there is reason to. */
 static bool judge_refusal(struct kith_node *n, struct kith_case *c)
 {
-	const uint32_t others = kith_evidence_refusals(c);
+	const uint32_t others = kith_evidence_refusals(c) + (c->has_witness && c->own_refused);
 	const bool is_small = kith_peers_present(n) < 3;
 
 	if (c->own_triple && (others >= 1 || (is_small && c->own_rounds >= 2))) {
@@ -167,30 +135,38 @@ static void look_at(struct kith_node *n, struct kith_case *c, kith_us at)
 	}
 }
 
-/* The observers may be down too, so the next members on the ring probe one after the other.
- * Any other node follows if the third suspicion does not arrive. */
-static void back_up_observers(struct kith_node *n, struct kith_case *c)
+/* Returns when a node that stores too few suspicions probes their target itself. The observers may be
+ * down too, so four times as many members follow them with each round's time. A refusal
+ * brings all at once, but late enough for observers to sign first. */
+static kith_us turn_at(const struct kith_node *n, const struct kith_case *c)
 {
-	const struct kith_held *first = kith_evidence_first(c);
-	const uint32_t distance = kith_ring_distance(n, c->peer);
-	kith_us at;
+	const kith_us step_us = 5 * n->timing.probe_timeout / 2 + 8 * kith_load_lag_us(n);
+	kith_us at = kith_evidence_first(c)->came + step_us;
 
-	if (!KITH_USES(n, CORROBORATION) || first == NULL || !kith_probe_is_reliable(n) ||
-	    kith_is_noisy(n, c->peer) || kith_timeout_in_grace(n, c))
-		return;
-	at = distance <= KITH_BACKUP_OBSERVERS
-		     ? kith_us_add(first->came, n->timing.probe_timeout * (16 + distance) / 8)
-		     : kith_us_add(c->suspect_at, 3 * n->timing.period / 2);
-	if (n->now < at)
-		kith_timer_set_earlier(n, &c->timer, at);
+	if (kith_evidence_refusals(c) > 0 && kith_load_lag_us(n) == 0)
+		return kith_evidence_first(c)->came + n->timing.probe_timeout / 2;
+	for (uint32_t left = kith_ring_distance(n, c->peer) / 4; left > KITH_OBSERVERS; left /= 4)
+		at += step_us;
+	return at;
+}
+
+static void await_turn(struct kith_node *n, struct kith_case *c)
+{
+	struct kith_timer *reprobe = &c->peer->ledger->reprobe;
+
+	if (!KITH_USES(n, CORROBORATION) || kith_is_noisy(n, c->peer) || kith_timeout_in_grace(n, c))
+		kith_timer_set_earlier(n, reprobe, n->now + kith_dispute_hearsay(n, c->peer));
+	else if (n->now < turn_at(n, c))
+		kith_timer_set_earlier(n, &c->timer, turn_at(n, c));
 	else
-		kith_timer_set_earlier(n, &c->peer->ledger->reprobe, n->now);
+		kith_timer_set_earlier(n, reprobe, n->now);
 }
 
 static void judge(struct kith_node *n, struct kith_peer *p)
 {
 	struct kith_case *c = kith_peer_case(p);
-	kith_us look = 2 * n->timing.probe_timeout * (n->health->score + 1);
+	const kith_us slack_us = 4 * kith_load_lag_us(n);
+	kith_us look = 2 * n->timing.probe_timeout * (n->health->score + 1) + slack_us;
 	uint8_t evidence, need;
 	bool is_fresh;
 	kith_us due;
@@ -208,17 +184,14 @@ static void judge(struct kith_node *n, struct kith_peer *p)
 	due = failure_due(n, c, evidence, need);
 	if (due == KITH_NEVER) {
 		kith_timer_set(n, &c->timer, next_purge(c));
-		/* Enough may have looked to convince the others, and word of few of them come here. */
-		if (evidence > 0 && c->own_rounds == 0) {
-			kith_timer_set_earlier(n, &p->ledger->reprobe,
-					       kith_us_add(n->now, kith_dispute_hearsay(n, p)));
-			back_up_observers(n, c);
-		}
+		if (evidence > 0 && c->own_rounds == 0)
+			await_turn(n, c);
 		return;
 	}
 	/* Our failed look must still be fresh when the time has come; nobody heard then, and somebody
 	 * now, says that it was our ears. */
-	is_fresh = kith_us_elapsed(c->looked_at, kith_us_max(due, n->now)) <= KITH_LOOK_FRESH(n) &&
+	is_fresh = kith_us_elapsed(c->looked_at, kith_us_max(due, n->now)) <=
+			   KITH_LOOK_FRESH(n) + slack_us &&
 		   !(c->looked_alone && n->peers->heard > c->looked_at);
 	/* A short timeout has no slack: an earlier round could fall wholly into a tolerated pause. */
 	if (!c->own_refused && kith_timeout_is_short(n, c)) {
@@ -268,9 +241,12 @@ void kith_suspect_disown(struct kith_node *n, const struct kith_mid *by)
 		struct kith_case *c = kith_peer_case(p);
 		const struct kith_held *h = c != NULL ? kith_evidence_held_by(c, by) : NULL;
 
-		if (h == NULL)
+		if (c != NULL && memcmp(&c->witness, by, sizeof(*by)) == 0)
+			c->has_witness = false;
+		else if (h == NULL)
 			continue;
-		kith_evidence_drop(n, c, (int)(h - c->held));
+		if (h != NULL)
+			kith_evidence_drop(n, c, (int)(h - c->held));
 		kith_suspect_look_again(n, p);
 	}
 }
@@ -299,6 +275,14 @@ void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 	c = kith_evidence_open(n, p);
 	if (c == NULL)
 		return;
+	if (c->own_rounds == 0) {
+		c->silent_at = v->begun;
+		c->silent_seq = v->seq;
+		if (!v->is_alone)
+			kith_hints_earn(n, KITH_HINT_DOWN);
+		if (c->has_witness)
+			remember(n, p, KITH_WHY_VERDICT, &c->witness, 0, 0);
+	}
 	if (c->own_rounds < UINT8_MAX)
 		c->own_rounds++;
 	c->own_refused = c->own_refused || v->kind == KITH_SUSPICION_REFUSAL;
@@ -309,15 +293,20 @@ void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 		c->look_began = v->begun;
 		c->looked_alone = v->is_alone;
 	}
-	if (c->stalled_at == KITH_NEVER &&
-	    ((v->path & KITH_PATH_TCP_ACCEPTED) != 0 || (kith_load_is_severe(n) && !c->own_refused))) {
+	if (c->stalled_at == KITH_NEVER && (v->path & KITH_PATH_TCP_ACCEPTED) != 0)
 		c->stalled_at = v->begun;
-		c->stalled_seq = v->seq;
-	}
 	remember(n, p, KITH_WHY_ROUND, NULL, (uint8_t)v->kind, v->path);
 	if (!v->is_unconfirmed || c->own_rounds >= KITH_DISPUTE_ROUNDS)
 		kith_accuse(n, c, (uint8_t)v->kind, v->path);
 	judge(n, p);
+}
+
+/* A replaced host must not bring its ticket above the limit. As with a record, it returns all the
+ * same if another member lists it, or if only the local link was at fault. */
+static bool may_return(const struct kith_node *n, const struct kith_peer *p, kith_us begun)
+{
+	return (p->ledger != NULL && p->ledger->hinted_at >= begun) ||
+	       kith_evidence_is_unreported(p) || kith_peers_issuer_has_room(n, &p->certificate->c);
 }
 
 void kith_suspect_answered(struct kith_node *n, struct kith_peer *p, kith_us begun)
@@ -326,26 +315,46 @@ void kith_suspect_answered(struct kith_node *n, struct kith_peer *p, kith_us beg
 	int i;
 
 	/* Who has left concludes nothing more, nothing good either. */
-	if (c == NULL || n->own->is_over)
+	if (n->own->is_over)
 		return;
-	if (kith_evidence_is_private(p)) {
+	if (kith_peer_has_verdict(p) && may_return(n, p, begun)) {
+		kith_evidence_close(n, p);
 		remember(n, p, KITH_WHY_ANSWER, NULL, 0, 0);
-		withdraw(n, p);
+		kith_peer_set_status(n, p, KITH_STATUS_ALIVE, NULL);
+		kith_hints_earn(n, KITH_HINT_UP);
 		return;
 	}
-	if (!kith_peer_is_up(p))
+	if (c == NULL || !kith_peer_is_up(p))
 		return;
+	if (c->held_count == 0 && c->own_rounds == 0 && p->status == KITH_STATUS_ALIVE) {
+		kith_evidence_close(n, p); /* a witness was wrong, which explains nothing */
+		return;
+	}
 	for (i = 0; i < c->held_count; i++)
 		if (c->held[i].came <= begun)
 			c->held[i].is_cleared = true;
 	c->own_rounds = 0;
-	c->own_refused = c->own_triple = c->own_quiet = false;
+	c->own_refused = c->own_triple = c->own_quiet = c->has_witness = false;
 	c->looked_at = c->stalled_at = KITH_NEVER;
 	remember(n, p, KITH_WHY_ANSWER, NULL, 0, 0);
 	judge(n, p);
 	c = kith_peer_case(p);
 	if (c != NULL && c->held_count == 0)
 		kith_evidence_close(n, p);
+}
+
+void kith_suspect_witnessed(struct kith_node *n, struct kith_peer *p, const struct kith_mid *by)
+{
+	struct kith_case *c = kith_evidence_open(n, p);
+
+	if (c == NULL || c->has_witness)
+		return;
+	c->has_witness = true;
+	c->witness = *by;
+	if (c->own_rounds == 0)
+		return;
+	remember(n, p, KITH_WHY_VERDICT, by, 0, 0);
+	judge(n, p);
 }
 
 static void corroborate(struct kith_node *n, struct kith_case *c, enum kith_round_kind kind,
@@ -359,18 +368,15 @@ static void corroborate(struct kith_node *n, struct kith_case *c, enum kith_roun
 
 void kith_suspect_heard(struct kith_node *n, struct kith_peer *p)
 {
+	const struct kith_talk *talk = kith_talk_of(n, p);
+	const bool is_datagram = talk != NULL && talk->heard == n->now;
 	uint8_t evidence, need;
 
-	if (p->status == KITH_STATUS_FAILED) {
-		if (!kith_evidence_is_private(p)) {
-			kith_obituary_return(n, p);
-			return;
-		}
-		/* It has not heard of it, so it is for us to ask: it, and what others hold against it. */
-		corroborate(n, kith_peer_case(p), KITH_ROUND_EXPRESS, false);
-		kith_partner_behind(n, p);
-		return;
-	}
+	if (kith_peer_has_verdict(p) && !n->own->is_over && !kith_probe_is_probed(n, p) &&
+	    kith_charge(n, p, KITH_CHARGE_RETURN))
+		(void)kith_probe_begin(n, p, is_datagram && !kith_evidence_is_unreported(p)
+						     ? KITH_ROUND_PING
+						     : KITH_ROUND_PERIOD);
 	if (kith_peer_case(p) == NULL || !kith_peer_is_up(p))
 		return;
 	kith_evidence_weigh(n, p, &evidence, &need);
@@ -394,12 +400,12 @@ bool kith_suspect_wants(const struct kith_node *n, const struct kith_peer *by,
 			return true; /* it takes the place of its former one */
 		has_room = has_room || c->held[i].is_cleared;
 	}
-	return has_room && by->suspicions_live < KITH_SUSPICIONS_PER_SUSPECTOR;
+	return has_room &&
+	       (!kith_peer_is_up(target) || by->suspicions_live < KITH_SUSPICIONS_PER_SUSPECTOR);
 }
 
 /* We are suspected. Two say so: refute at once. A lone one: the first time at once, then with a
- * back-off that an hour of quiet forgets, so that one insider cannot make us sign for ever. Later is
- * not never: an honest one, cut off alone, holds us failed until we answer it. */
+ * back-off that an hour of quiet forgets, so that one insider cannot make us sign for ever. */
 static void suspected(struct kith_node *n, struct kith_case *c)
 {
 	struct kith_own *own = n->own;

@@ -6,7 +6,7 @@
  * evidence 2; failed with enough evidence, time, and a last look of our own that failed too. A
  * newer record of the member, or its answer to a round begun later, closes it.
  *
- * No message says "failed", and no number of others makes a host that can reach X call X failed.
+ * No number of others makes a host that can reach X call X failed.
  */
 #ifndef KITH_CORE_SUSPECT_H
 #define KITH_CORE_SUSPECT_H
@@ -36,10 +36,9 @@ struct kith_round_verdict {
 /* A round of ours on p failed. Who was alone, or is mute, concludes for itself, and tells nobody. */
 void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 			       const struct kith_round_verdict *v);
-/* Another member has told what it knows (core/sync/sync.h), asked at `asked`: whom it holds nothing against
- * is not held failed any more for reasons of that kind, of then. */
-void kith_suspect_not_alone(struct kith_node *n, kith_us asked);
-/* p answered a round that began at `begun`. */
+/* The member `by` has declared p failed, which is up here. */
+void kith_suspect_witnessed(struct kith_node *n, struct kith_peer *p, const struct kith_mid *by);
+/* p answered a round that began at `begun`. That also ends its failure. */
 void kith_suspect_answered(struct kith_node *n, struct kith_peer *p, kith_us begun);
 /* What this member said of others counts no longer. */
 void kith_suspect_disown(struct kith_node *n, const struct kith_mid *by);

@@ -72,7 +72,7 @@ kith_us kith_timeout_due(const struct kith_node *n, const struct kith_case *c)
 	const kith_us grace_end = kith_timeout_grace_end(n, c);
 	const bool is_stalled = grace_end != KITH_NEVER;
 	const kith_us from = is_stalled ? kith_us_max(c->suspect_at, grace_end) : c->suspect_at;
-	const kith_us usual = kith_suspect_patience(n) + kith_load_allowance_us(n);
+	const kith_us usual = kith_suspect_patience(n) + (is_stalled ? kith_load_allowance_us(n) : 0);
 
 	if (kith_is_disputed(n, c->peer))
 		return kith_us_add(from, 2 * usual);

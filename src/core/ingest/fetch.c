@@ -119,7 +119,6 @@ void kith_fetch_on_have(struct kith_node *n, struct kith_peer *from, const struc
 				id.epoch = 0; /* asks for the certificate too */
 			(void)kith_id_list_add(&wanted, &pk, &id);
 		} else if (order <= 0 && id.kind == KITH_RECORD_MEMBER &&
-			   s.owner->status == KITH_STATUS_FAILED &&
 			   from->status != KITH_STATUS_FAILED) {
 			kith_obituary_tell(n, from, s.owner);
 		}

@@ -258,8 +258,8 @@ static enum kith_store_result member_record(struct kith_node *n, struct kith_ent
 		return KITH_STORE_BAD;
 	}
 	if (p != NULL && !kith_store_is_news(p->record, &e->head, e->record)) {
-		if (p->status == KITH_STATUS_FAILED && e->way == KITH_STORE_BY_DATAGRAM &&
-		    e->deliverer != NULL && e->deliverer->status != KITH_STATUS_FAILED)
+		if (e->way == KITH_STORE_BY_DATAGRAM && e->deliverer != NULL &&
+		    e->deliverer->status != KITH_STATUS_FAILED)
 			kith_obituary_tell(n, e->deliverer, p);
 		renew_certificate(n, e);
 		KITH_DROP(n, record_old);
@@ -392,8 +392,8 @@ static enum kith_store_result suspicion_record(struct kith_node *n, struct kith_
 	if (c > 0 && !target->is_self)
 		kith_entry_want(n, e, &s.target, target->record->epoch, target->record->seq);
 	/* The signer has missed the verdict. */
-	if (c == 0 && target->status == KITH_STATUS_FAILED && e->deliverer == e->owner &&
-	    kith_peer_is_up(e->owner) && kith_us_elapsed(target->since, n->now) > 10 * n->timing.period)
+	if (c == 0 && e->deliverer == e->owner && kith_peer_is_up(e->owner) &&
+	    kith_us_elapsed(target->since, n->now) > 10 * n->timing.period)
 		kith_obituary_tell(n, e->owner, target);
 	if (c != 0 || !n->rules->wants(n, e->owner, target, &s)) {
 		KITH_DROP(n, record_old);

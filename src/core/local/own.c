@@ -47,7 +47,8 @@ int kith_own_init(struct kith_node *n, const struct kith_config *c)
 	own->body.state = KITH_MEMBER_ALIVE;
 	memcpy(own->body.version, c->version, sizeof(own->body.version));
 	own->body.profile = (uint8_t)c->profile;
-	own->body.flags = KITH_MEMBER_FETCHES | KITH_MEMBER_IDLE | KITH_MEMBER_GRACE;
+	own->body.flags = KITH_MEMBER_FETCHES | KITH_MEMBER_IDLE | KITH_MEMBER_GRACE |
+			  KITH_MEMBER_VERDICTS;
 	if (kith_trust_is_by_ticket(n, &own->certificate->c))
 		own->body.flags |= KITH_MEMBER_EPHEMERAL;
 	memcpy(own->body.addrs, c->addrs, c->addr_count * sizeof(c->addrs[0]));

@@ -2,7 +2,6 @@
 #include "core/local/partner.h"
 
 #include "core/local/join.h"
-#include "core/members/evidence.h"
 #include "core/members/peer.h"
 #include "core/members/trace.h"
 #include "core/members/zone.h"
@@ -241,8 +240,6 @@ void kith_partner_root(struct kith_node *n, const struct kith_peer *p, bool diff
 	struct kith_partners *s = n->partners;
 
 	count_agreement(n, differs);
-	if (n->suspects->has_private && n->peers->by_status[KITH_STATUS_FAILED] > 0)
-		kith_partner_behind(n, p);
 	if (!differs) {
 		s->differs_since = KITH_NEVER;
 		s->is_behind = false;

@@ -28,12 +28,24 @@ struct kith_case *kith_evidence_open(struct kith_node *n, struct kith_peer *p)
 	return c;
 }
 
-static void release(struct kith_node *n, struct kith_held *h)
+static void discharge(struct kith_node *n, struct kith_held *h)
 {
-	struct kith_peer *by = kith_peer_find(n, &h->by);
+	struct kith_peer *by = h->is_charged ? kith_peer_find(n, &h->by) : NULL;
 
 	if (by != NULL && by->suspicions_live > 0)
 		by->suspicions_live--;
+	h->is_charged = false;
+}
+
+void kith_evidence_discharge(struct kith_node *n, struct kith_case *c)
+{
+	for (int i = 0; i < c->held_count; i++)
+		discharge(n, &c->held[i]);
+}
+
+static void release(struct kith_node *n, struct kith_held *h)
+{
+	discharge(n, h);
 	kith_rumor_drop(n, &h->rumor, h->record);
 	kith_fact_unref(n, h->record);
 }
@@ -46,8 +58,6 @@ void kith_evidence_drop(struct kith_node *n, struct kith_case *c, int i)
 	c->held[i] = *last;
 	memset(last, 0, sizeof(*last));
 	c->held_count--;
-	/* The suspicions of others may expire while the local evidence remains. */
-	n->suspects->has_private = n->suspects->has_private || kith_evidence_is_private(c->peer);
 }
 
 void kith_evidence_close(struct kith_node *n, struct kith_peer *p)
@@ -93,7 +103,8 @@ struct kith_held *kith_evidence_hold(struct kith_node *n, struct kith_case *c,
 	if (h == NULL) {
 		h = &c->held[c->held_count++];
 		/* The limit per suspector does not apply to the local node. */
-		if (suspector != NULL && !suspector->is_self)
+		h->is_charged = suspector != NULL && !suspector->is_self && kith_peer_is_up(c->peer);
+		if (h->is_charged)
 			suspector->suspicions_live++;
 	}
 	kith_fact_ref(record);
@@ -116,13 +127,15 @@ void kith_evidence_weigh(const struct kith_node *n, const struct kith_peer *p, u
 	const uint32_t present = kith_peers_present(n);
 	const uint32_t others = present - (kith_peer_is_up(p) && present > 0 ? 1 : 0);
 	const struct kith_case *c = kith_peer_case(p);
-	uint32_t sum = c != NULL ? c->own_rounds : 0;
+	uint32_t sum = 0;
 	int i;
 
 	for (i = 0; c != NULL && i < c->held_count; i++)
 		sum += kith_evidence_counts(&c->held[i]) ? 1 : 0;
-	*evidence = (uint8_t)(sum > UINT8_MAX ? UINT8_MAX : sum);
 	*need = others >= 3 ? 3 : 2; /* min(3, max(2, others)) */
+	if (c != NULL && c->own_rounds > 0)
+		sum = c->own_rounds + (c->has_witness && sum < *need - 1u ? *need - 1u : sum);
+	*evidence = (uint8_t)(sum > UINT8_MAX ? UINT8_MAX : sum);
 }
 
 const struct kith_held *kith_evidence_first(const struct kith_case *c)
@@ -136,11 +149,11 @@ const struct kith_held *kith_evidence_first(const struct kith_case *c)
 	return first;
 }
 
-bool kith_evidence_is_private(const struct kith_peer *p)
+bool kith_evidence_is_unreported(const struct kith_peer *p)
 {
 	const struct kith_case *c = kith_peer_case(p);
 
-	return p->status == KITH_STATUS_FAILED && c != NULL && c->own_quiet &&
+	return p->status == KITH_STATUS_FAILED && c != NULL && c->own_quiet && !c->has_witness &&
 	       kith_evidence_first(c) == NULL;
 }
 

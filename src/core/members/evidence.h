@@ -22,6 +22,7 @@ struct kith_held {
 	uint8_t kind, path;
 	bool is_own;	 /* signed locally: relayed, but own_rounds counts instead */
 	bool is_cleared; /* the target answered a later round: no longer evidence */
+	bool is_charged; /* it counts in its signer's suspicions_live */
 	kith_us came;
 	kith_us until;
 	uint32_t rumor; /* its number (core/trust/rumor.h) */
@@ -36,19 +37,21 @@ struct kith_case {
 	bool own_triple;    /* all three connects of one round were refused */
 	bool own_quiet;	    /* the last of them was not reported (core/detector/accuse.h) */
 	bool looked_alone;  /* no packet arrived during the round at looked_at */
+	bool has_witness;
+	struct kith_mid witness; /* it has declared the target failed (core/detector/verdicts.h) */
 	kith_us suspect_at; /* evidence reached 2, and damping lets it count; KITH_NEVER */
 	kith_us refused_at; /* `need` refusing witnesses; KITH_NEVER */
 	kith_us looked_at;  /* end of our last failed express round; KITH_NEVER */
 	kith_us look_began; /* start of that round */
 	kith_us stalled_at; /* start of the first round whose connection was accepted; KITH_NEVER */
-	uint32_t stalled_seq;		  /* first ping number of that round */
+	kith_us silent_at; /* start of the first of own_rounds */
+	uint32_t silent_seq; /* first ping number of that round */
 	kith_us expressed_at, tripled_at; /* start of the last such rounds; KITH_NEVER */
 	struct kith_timer timer;
 };
 
 struct kith_suspects {
 	struct kith_bucket signing; /* limits suspicions while many local rounds fail */
-	bool has_private;	    /* kith_evidence_is_private() may hold for a member */
 	uint32_t cases;		    /* open now */
 };
 
@@ -69,14 +72,16 @@ struct kith_held *kith_evidence_hold(struct kith_node *n, struct kith_case *c,
 struct kith_held *kith_evidence_held_by(struct kith_case *c, const struct kith_mid *by);
 /* Removes c->held[i]; the last entry takes its place. */
 void kith_evidence_drop(struct kith_node *n, struct kith_case *c, int i);
-/* Counts the evidence against p, and the amount needed to declare it failed. */
+/* The target has failed: its suspicions no longer count against the limits of their signers. */
+void kith_evidence_discharge(struct kith_node *n, struct kith_case *c);
+/* Counts the evidence against p, and the amount needed to declare it failed. Once a local round has
+ * failed, a witness counts for all the rest. */
 void kith_evidence_weigh(const struct kith_node *n, const struct kith_peer *p, uint8_t *evidence,
 			 uint8_t *need);
 /* Returns the oldest suspicion that is not cleared, or NULL. */
 const struct kith_held *kith_evidence_first(const struct kith_case *c);
-/* Returns whether p is considered failed on unreported local rounds alone. It has nothing to refute
- * then, so an ack is enough to revive it. */
-bool kith_evidence_is_private(const struct kith_peer *p);
+/* Returns whether p is failed on local rounds alone, which the node was too cut off to report. */
+bool kith_evidence_is_unreported(const struct kith_peer *p);
 /* Counts the other members that report a refusal. */
 uint32_t kith_evidence_refusals(const struct kith_case *c);
 

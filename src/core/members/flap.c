@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/members/flap.h"
 
+#include "core/members/isolation.h"
 #include "core/members/ledger.h"
 #include "core/members/peer.h"
 #include "core/members/trace.h"
@@ -26,18 +27,12 @@ static kith_us time_to(uint32_t from, uint32_t left)
 			    : time + (2 * KITH_FLAP_HALF_LIFE * (from - left) + from - 1) / from;
 }
 
-/* The network that fails takes many members with it. */
-static bool is_of_the_network(const struct kith_node *n)
-{
-	return n->peers->isolated || kith_us_elapsed(n->peers->rejoined, n->now) < KITH_FLAP_REJOINED;
-}
-
 void kith_flap_returned(struct kith_node *n, struct kith_peer *p)
 {
 	struct kith_ledger *l = kith_ledger(n, p);
 	struct kith_flap *f;
 
-	if (l == NULL || is_of_the_network(n))
+	if (l == NULL || kith_isolation_is_recent(n)) /* the network was at fault */
 		return;
 	f = &l->flap;
 	f->penalty = penalty(f, n->now) + KITH_FLAP_RETURN;

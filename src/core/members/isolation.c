@@ -9,6 +9,12 @@ bool kith_peer_is_stopped(const struct kith_peer *p)
 	return p->status == KITH_STATUS_FAILED && p->record->body.state == KITH_MEMBER_RESTARTING;
 }
 
+bool kith_isolation_is_recent(const struct kith_node *n)
+{
+	return n->peers->isolated ||
+	       kith_us_elapsed(n->peers->rejoined, n->now) < KITH_FLAP_REJOINED;
+}
+
 void kith_isolation_judge(struct kith_node *n)
 {
 	struct kith_peers *ps = n->peers;

@@ -12,6 +12,8 @@
 
 /* Returns whether the member announced a restart and did not come back in time. */
 bool kith_peer_is_stopped(const struct kith_peer *p);
+/* Returns whether the node is isolated, or was within KITH_FLAP_REJOINED. */
+bool kith_isolation_is_recent(const struct kith_node *n);
 /* Call it after the member counts changed. Emits KITH_EVENT_ISOLATED or KITH_EVENT_REJOINED. */
 void kith_isolation_judge(struct kith_node *n);
 

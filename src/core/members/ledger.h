@@ -36,7 +36,9 @@ struct kith_case;
 	X(INTRO, 1, 1, "an introduction that it asked us for") \
 	X(IDLE, 1, 1, "a probe after it closed an idle connection") \
 	X(RELAY, 20, 40, "a packet that we carry for it") \
-	X(OBITUARY, 1, 1, "suspicions of it while it is held failed, or of one that it tells of") \
+	X(RETURN, 1, 1, "a probe after it was heard while failed") \
+	X(VERDICTS, 2 * KITH_VERDICT_PAGES, 2 * KITH_VERDICT_PAGES, "a list of its failed members") \
+	X(OBITUARY, 1, 1, "suspicions of a failure that it missed") \
 	X(REFLECTED, 1, 1, "its newer record, returned to an older life of it")
 enum kith_charge {
 #define X(name, rate, burst, help) KITH_CHARGE_##name,
@@ -70,6 +72,7 @@ struct kith_ledger {
 	struct kith_why_ring why;
 	struct kith_flap flap;
 	struct kith_dispute dispute;
+	kith_us hinted_at; /* start of the last round because a peer lists it as alive */
 	uint32_t helper; /* slot + 1 of through whom it answered last; 0: it answers itself */
 	struct kith_timer reprobe, back; /* own suspect probed again; announced absence over */
 };

@@ -2,6 +2,7 @@
 /* Finds and counts members without changing the table. core/members/peer.h declares these
  * functions. */
 #include "base/cur.h"
+#include "base/cur.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/runtime/state.h"
@@ -50,6 +51,11 @@ uint32_t kith_peers_of_issuer(const struct kith_node *n, const uint8_t id[16])
 							   sizeof(p->certificate->c.issuer)) == 0;
 	}
 	return count;
+}
+
+uint32_t kith_peer_failed_digest(const struct kith_peer *p)
+{
+	return kith_peer_has_verdict(p) ? kith_get_u32(p->record->mid.b + 4) | 1 : 0;
 }
 
 bool kith_peers_issuer_has_room(const struct kith_node *n, const struct kith_certificate *c)

@@ -22,8 +22,8 @@
 #include "core/trust/words.h"
 #include <string.h>
 
-/* Which conclusions may follow which (row: from, column: to). FAILED leads back only through a
- * newer record, which kith_peer_record() brings; LEFT ends an epoch, a new one begins ALIVE. */
+/* Which conclusions may follow which (row: from, column: to). FAILED leads back through an
+ * answer or a newer record; LEFT ends an epoch, a new one begins ALIVE. */
 static const bool allowed[KITH_STATUS_COUNT][KITH_STATUS_COUNT] = {
 	[KITH_STATUS_ALIVE] = {[KITH_STATUS_SUSPECT] = true, [KITH_STATUS_FAILED] = true,
 			       [KITH_STATUS_RESTARTING] = true, [KITH_STATUS_LEFT] = true},
@@ -216,6 +216,8 @@ static void count_in(struct kith_node *n, struct kith_peer *p)
 	kith_zone_enter(n, p);
 	n->peers->stopped += kith_peer_is_stopped(p);
 	n->peers->push_only += is_push_only(p);
+	n->peers->unrepaired += p->status != KITH_STATUS_LEFT && !kith_peer_repairs_verdicts(p);
+	n->peers->failed_digest += kith_peer_failed_digest(p);
 }
 
 static void count_out(struct kith_node *n, struct kith_peer *p)
@@ -223,6 +225,8 @@ static void count_out(struct kith_node *n, struct kith_peer *p)
 	kith_zone_leave(n, p);
 	n->peers->stopped -= kith_peer_is_stopped(p);
 	n->peers->push_only -= is_push_only(p);
+	n->peers->unrepaired -= p->status != KITH_STATUS_LEFT && !kith_peer_repairs_verdicts(p);
+	n->peers->failed_digest -= kith_peer_failed_digest(p);
 }
 
 /* Puts the peer into the ring and counts it; nothing here can fail. */
@@ -462,7 +466,7 @@ void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_st
 	kith_trace(n, "status", p, kith_peer_status_text(to));
 	if (!p->is_self)
 		tell_status(n, p, from, by);
-	if (to == KITH_STATUS_LEFT || to == KITH_STATUS_RESTARTING || to == KITH_STATUS_FAILED) {
+	if (from == KITH_STATUS_FAILED || !kith_peer_is_up(p)) {
 		if (p->ledger != NULL)
 			kith_timer_stop(n, &p->ledger->reprobe);
 		n->peer_hooks->probes_obsolete(n, p);

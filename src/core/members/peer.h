@@ -35,7 +35,7 @@ struct kith_peer {
 	uint32_t slot;
 	uint32_t rumor; /* number of its record's (core/transport/gossip.h) */
 	uint32_t talk;  /* number of its talk (core/members/talk.h); 0: none */
-	uint8_t suspicions_live; /* of its suspicions, held here */
+	uint8_t suspicions_live; /* of its suspicions of members that are up, held here */
 	uint8_t addr_index;      /* the address that last answered */
 	uint8_t zone;            /* its place among them (core/members/zone.h) */
 	enum kith_status status : 3;
@@ -54,7 +54,7 @@ _Static_assert((int)KITH_STATUS_COUNT <= 8, "a status has room, with or without 
 struct kith_peer_hooks {
 	/* A newer record refutes the evidence against p. Its case is still open. */
 	void (*refuted)(struct kith_node *n, struct kith_peer *p);
-	/* p restarted, went down or is being removed: running probes of it are pointless. */
+	/* p restarted, went down, returned or is being removed: running probes of it are pointless. */
 	void (*probes_obsolete)(struct kith_node *n, const struct kith_peer *p);
 	void (*record_changed)(struct kith_node *n, struct kith_peer *p, bool was_up);
 	void (*certificate_changed)(struct kith_node *n, struct kith_peer *p);
@@ -74,6 +74,8 @@ struct kith_peers {
 	uint32_t by_status[KITH_STATUS_COUNT];
 	uint32_t stopped; /* of the failed: they announced their stop (core/members/isolation.h) */
 	uint32_t push_only; /* members that are up and lack KITH_MEMBER_FETCHES */
+	uint32_t unrepaired; /* members that have not left and lack KITH_MEMBER_VERDICTS */
+	uint32_t failed_digest; /* over the members for which kith_peer_has_verdict() holds */
 	uint64_t leaf_sum;
 	struct kith_leaves leaves;
 	struct kith_root root; /* made last */
@@ -145,6 +147,17 @@ static inline bool kith_peer_is_up(const struct kith_peer *p)
 {
 	return p->status == KITH_STATUS_ALIVE || p->status == KITH_STATUS_SUSPECT;
 }
+/* Returns whether the detector has declared it failed, rather than an overdue restart. */
+static inline bool kith_peer_has_verdict(const struct kith_peer *p)
+{
+	return p->status == KITH_STATUS_FAILED && p->record->body.state == KITH_MEMBER_ALIVE;
+}
+static inline bool kith_peer_repairs_verdicts(const struct kith_peer *p)
+{
+	return (p->record->body.flags & KITH_MEMBER_VERDICTS) != 0;
+}
+/* Returns its term in the digest of failed members: 0 without a verdict, else odd. */
+uint32_t kith_peer_failed_digest(const struct kith_peer *p);
 /* Whether it is known, not failed, and has not left. p may be NULL. */
 static inline bool kith_peer_is_present(const struct kith_peer *p)
 {

@@ -11,7 +11,7 @@
 #include "core/trust/self.h"
 #include <string.h>
 
-static uint32_t key_of(const struct kith_mid *mid)
+uint32_t kith_ring_key(const struct kith_mid *mid)
 {
 	return (uint32_t)mid->b[0] << 24 | (uint32_t)mid->b[1] << 16 | (uint32_t)mid->b[2] << 8 |
 	       mid->b[3];
@@ -40,17 +40,25 @@ static inline int compare(const struct kith_node *n, uint32_t at, const struct k
 	return memcmp(kith_ring_at(n, at)->record->mid.b, mid->b, sizeof(mid->b));
 }
 
+uint32_t kith_ring_seek_key(const struct kith_node *n, uint64_t key)
+{
+	const struct kith_mid mid = {
+		{(uint8_t)(key >> 24), (uint8_t)(key >> 16), (uint8_t)(key >> 8), (uint8_t)key}};
+
+	return key > UINT32_MAX ? n->peers->count : kith_ring_seek(n, &mid);
+}
+
 int kith_ring_compare(const struct kith_node *n, uint32_t at, const struct kith_mid *mid)
 {
 	KITH_ASSERT(at < n->peers->count);
-	return compare(n, at, mid, key_of(mid));
+	return compare(n, at, mid, kith_ring_key(mid));
 }
 
 /* Mids are hashes, so whoever is sought lies near where it would if they were spread evenly. Steps from
  * there that double, but for the middle of what is left, bound the search where somebody chose them. */
 uint32_t kith_ring_seek(const struct kith_node *n, const struct kith_mid *mid)
 {
-	const uint32_t *before = &n->peers->leaves.before[mid->b[0]], key = key_of(mid);
+	const uint32_t *before = &n->peers->leaves.before[mid->b[0]], key = kith_ring_key(mid);
 	uint32_t lo = before[0], hi = before[1], step = 2;
 	uint32_t at = lo + (uint32_t)((uint64_t)(hi - lo) * (key & 0xffffff) >> 24);
 
@@ -71,7 +79,7 @@ uint32_t kith_ring_seek(const struct kith_node *n, const struct kith_mid *mid)
 
 bool kith_ring_is_at(const struct kith_node *n, uint32_t at, const struct kith_mid *mid)
 {
-	return at < n->peers->count && compare(n, at, mid, key_of(mid)) == 0;
+	return at < n->peers->count && compare(n, at, mid, kith_ring_key(mid)) == 0;
 }
 
 uint64_t kith_ring_leaf(const struct kith_node *n, uint32_t at)
@@ -93,7 +101,7 @@ bool kith_ring_is_same(const struct kith_node *n, uint32_t at, const struct kith
 	const struct kith_place *p = place_at(n, at);
 
 	KITH_ASSERT(at < n->peers->count);
-	return p->leaf == leaf && p->key == key_of(mid);
+	return p->leaf == leaf && p->key == kith_ring_key(mid);
 }
 
 /* --- who is in it --------------------------------------------------------------------------------- */
@@ -138,7 +146,7 @@ void kith_ring_enter(struct kith_node *n, const struct kith_peer *p)
 	KITH_ASSERT(n->peers->count < n->peers->ring.room && !kith_ring_is_at(n, at, mid));
 	move_gap(n, at);
 	n->peers->ring.places[n->peers->ring.gap++] =
-		(struct kith_place){kith_leaf_of(n, p), key_of(mid), p->slot};
+		(struct kith_place){kith_leaf_of(n, p), kith_ring_key(mid), p->slot};
 	n->peers->count++;
 }
 
@@ -170,7 +178,7 @@ void kith_ring_check(const struct kith_node *n)
 		const struct kith_peer *p = kith_ring_at(n, i);
 
 		KITH_ASSERT(p->slot == place_at(n, i)->slot);
-		KITH_ASSERT(key_of(&p->record->mid) == place_at(n, i)->key);
+		KITH_ASSERT(kith_ring_key(&p->record->mid) == place_at(n, i)->key);
 		KITH_ASSERT(kith_leaf_of(n, p) == place_at(n, i)->leaf);
 		KITH_ASSERT(i == 0 || memcmp(kith_ring_at(n, i - 1)->record->mid.b,
 					     p->record->mid.b, sizeof(p->record->mid.b)) < 0);
@@ -188,13 +196,20 @@ bool kith_ring_is_unsuspected(const struct kith_peer *p)
 
 struct kith_peer *kith_ring_successor(const struct kith_node *n)
 {
+	return kith_ring_successor_of(n, n->own->peer);
+}
+
+struct kith_peer *kith_ring_successor_of(const struct kith_node *n, const struct kith_peer *from)
+{
 	const uint32_t count = n->peers->count;
-	uint32_t at = kith_ring_seek(n, &n->own->peer->record->mid), i;
+	uint32_t at = kith_ring_seek(n, &from->record->mid), i;
 	struct kith_peer *far = NULL;
 
 	for (i = 1; i < count; i++) {
 		struct kith_peer *p = kith_ring_at(n, (at + i) % count);
 
+		if (p->is_self)
+			break;
 		if (!kith_ring_is_unsuspected(p))
 			continue;
 		if (kith_zone_is_near(n, p))

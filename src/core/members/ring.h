@@ -47,6 +47,10 @@ void kith_ring_check(const struct kith_node *n);
 struct kith_peer *kith_ring_at(const struct kith_node *n, uint32_t ring_index);
 /* Index in the ring of the first mid >= *mid; count if there is none. */
 uint32_t kith_ring_seek(const struct kith_node *n, const struct kith_mid *mid);
+/* Returns the first four bytes of the mid as a big-endian number, which sorts like the ring. */
+uint32_t kith_ring_key(const struct kith_mid *mid);
+/* Returns the index of the first member whose key is at least `key`; count if there is none. */
+uint32_t kith_ring_seek_key(const struct kith_node *n, uint64_t key);
 /* Whose mid is lower, that of who is at this index (< 0) or this one (> 0); as memcmp. */
 int kith_ring_compare(const struct kith_node *n, uint32_t ring_index, const struct kith_mid *mid);
 /* Whether the member of that mid is at this index. */
@@ -65,6 +69,8 @@ bool kith_ring_is_unsuspected(const struct kith_peer *p);
  * again anyway, and whoever comes after it would have nobody to ask for it meanwhile. Where none is
  * near, the next one. NULL: there is none. */
 struct kith_peer *kith_ring_successor(const struct kith_node *n);
+/* The same, among the members between p and the local node. */
+struct kith_peer *kith_ring_successor_of(const struct kith_node *n, const struct kith_peer *p);
 /* Adds distinct random peers that are up, not self, not `except`, and there, to the `got` in out, up to
  * `count` in all. Returns how many there are. */
 uint32_t kith_ring_pick(struct kith_node *n, struct kith_peer **out, uint32_t got, uint32_t count,

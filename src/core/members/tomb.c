@@ -45,6 +45,8 @@ static void uncount(struct kith_tombs *ts, struct kith_tomb *t)
 	t->counts = false;
 	ts->counted--;
 	ts->sum -= t->leaf;
+	ts->failed_digest -= t->failed_digest;
+	t->failed_digest = 0;
 }
 
 /* The last one takes the place of the one removed; its key is in the map, so this cannot fail. */
@@ -124,6 +126,17 @@ void kith_tomb_count(struct kith_node *n, const struct kith_mid *mid, uint64_t l
 	n->tombs->counted++;
 	n->tombs->sum += leaf;
 	n->tombs->due = kith_us_min(n->tombs->due, until);
+}
+
+void kith_tomb_keep_verdict(struct kith_node *n, const struct kith_mid *mid, uint32_t failed_digest)
+{
+	struct kith_tomb *t = find(n, mid);
+
+	if (t == NULL)
+		return;
+	KITH_ASSERT(t->counts && t->failed_digest == 0);
+	t->failed_digest = failed_digest;
+	n->tombs->failed_digest += failed_digest;
 }
 
 void kith_tomb_follow(struct kith_node *n, const struct kith_mid *mid, uint64_t leaf)

@@ -28,6 +28,7 @@ struct kith_tomb {
 	uint32_t until; /* unix seconds */
 	bool is_kept;   /* the host has it (core/node/kept.h) */
 	bool counts;    /* in the root, with this leaf, up to this time */
+	uint32_t failed_digest; /* its term in that digest (core/members/peer.h), while it counts */
 	uint64_t leaf;
 	kith_us counts_until;
 };
@@ -37,6 +38,7 @@ struct kith_tombs {
 	uint32_t count, room;
 	uint32_t counted; /* how many count in the root, and */
 	uint64_t sum;     /* the sum of their leaves */
+	uint32_t failed_digest; /* the sum of theirs */
 	kith_us due;      /* none stops counting before, */
 	uint32_t due_s;   /* and none is opened for its age (unix seconds) */
 	struct kith_map by_mid; /* first 8 bytes of the mid to the place in the table */
@@ -57,6 +59,8 @@ bool kith_tomb_is_there(const struct kith_node *n, const struct kith_mid *mid);
 void kith_tomb_kept(struct kith_node *n, const struct kith_mid *mid);
 /* The tomb just made, if there is one, counts in the root until then. */
 void kith_tomb_count(struct kith_node *n, const struct kith_mid *mid, uint64_t leaf, kith_us until);
+/* That tombstone also keeps the member's verdict, for hosts that have missed the failure. */
+void kith_tomb_keep_verdict(struct kith_node *n, const struct kith_mid *mid, uint32_t failed_digest);
 /* Somebody lists the member with this leaf: if its tomb counts, then so. What it offered last may not have
  * come here before it was forgotten. */
 void kith_tomb_follow(struct kith_node *n, const struct kith_mid *mid, uint64_t leaf);

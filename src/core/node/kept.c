@@ -78,7 +78,7 @@ static int member_entry(struct kith_node *n, struct kith_peer *p, struct kith_by
 	p->is_kept = true;
 	/* What we concluded alone is no more than a suspicion to our next life. */
 	write_head(n, &w, MEMBER, &p->record->mid,
-		   kith_evidence_is_private(p) ? KITH_STATUS_SUSPECT : p->status, p->since);
+		   kith_evidence_is_unreported(p) ? KITH_STATUS_SUSPECT : p->status, p->since);
 	kith_wr_u16(&w, (uint16_t)certificate.len);
 	kith_wr_bytes(&w, certificate.p, certificate.len);
 	kith_wr_bytes(&w, record.p, record.len);

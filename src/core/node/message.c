@@ -2,7 +2,6 @@
 #include "core/node/message.h"
 
 #include "base/cur.h"
-#include "core/detector/obituary.h"
 #include "core/ingest/fetch.h"
 #include "core/ingest/store.h"
 #include "core/node/node.h"
@@ -12,6 +11,7 @@
 /* Where a message came from. */
 struct context {
 	struct kith_peer *from, *helper;
+	uint32_t failed_digest; /* of the last `verdicts` in the datagram */
 };
 
 /* --- roots ------------------------------------------------------------------------------------- */
@@ -52,6 +52,18 @@ static bool make_ack(struct kith_node *n, const struct kith_msg *ping, uint8_t r
 	return has_same_root(n, ping->root, root);
 }
 
+static bool begin_ack(struct kith_node *n, struct kith_packet *pk, struct kith_peer *to,
+		      const struct kith_msg *ack)
+{
+	if (!kith_packet_begin(n, pk, to))
+		return false;
+	kith_verdicts_add_digest(n, pk);
+	if (!kith_packet_add(pk, ack))
+		return false;
+	kith_feedback_add_quarantine(pk);
+	return true;
+}
+
 /* Names of our newest records ride on an ack to a peer whose root differs: it wants what it lacks,
  * long before a synchronisation would tell. */
 static void add_names(struct kith_node *n, struct kith_packet *pk)
@@ -84,9 +96,8 @@ static void answer_ping_through(struct kith_node *n, const struct context *c,
 	struct kith_msg relay = {.kind = KITH_MSG_RELAY, .n = ping->n, .mid = c->from->record->mid.b};
 
 	(void)make_ack(n, ping, root, &ack);
-	if (!kith_packet_begin(n, &inner, c->from) || !kith_packet_add(&inner, &ack))
+	if (!begin_ack(n, &inner, c->from, &ack))
 		return;
-	kith_feedback_add_quarantine(&inner);
 	relay.blob.p = blob;
 	relay.blob.len = kith_packet_seal(n, &inner, blob);
 	if (relay.blob.len == 0 || relay.blob.len > KITH_RELAY_BLOB_MAX ||
@@ -109,9 +120,8 @@ static void on_ping(struct kith_node *n, const struct context *c, const struct k
 		return;
 	}
 	is_same = make_ack(n, m, root, &ack);
-	if (!kith_packet_begin(n, &pk, c->from) || !kith_packet_add(&pk, &ack))
+	if (!begin_ack(n, &pk, c->from, &ack))
 		return;
-	kith_feedback_add_quarantine(&pk);
 	kith_repair_add_digest(n, &pk);
 	talk = kith_talk_of(n, c->from);
 	if (!is_same && talk != NULL && kith_us_elapsed(talk->named, n->now) >= KITH_NAMES_GAP) {
@@ -134,6 +144,18 @@ static void on_ack(struct kith_node *n, const struct context *c, const struct ki
 	/* Who was not asked says nothing: it could say our own root again and again. */
 	if (is_of_round || is_of_ping || is_of_dead)
 		kith_partner_root(n, c->from, !is_same);
+	if (is_of_round)
+		kith_verdicts_on_digest(n, c->from, c->failed_digest);
+}
+
+static void on_failed(struct kith_node *n, const struct context *c, const struct kith_msg *m)
+{
+	kith_verdicts_on_failed(n, c->from, m);
+}
+
+static void on_differ(struct kith_node *n, const struct context *c, const struct kith_msg *m)
+{
+	kith_verdicts_on_differ(n, c->from, m);
 }
 
 static void on_quarantined(struct kith_node *n, const struct context *c, const struct kith_msg *m)
@@ -184,6 +206,7 @@ static void on_intro(struct kith_node *n, const struct context *c, const struct 
 	if (kith_store_record(n, c->from, m->certificate, m->blob, KITH_STORE_BY_DATAGRAM) ==
 	    KITH_STORE_NEWS)
 		kith_partner_now(n);
+	kith_receive_removed(n, m->blob);
 }
 
 static void on_want(struct kith_node *n, const struct context *c, const struct kith_msg *m)
@@ -203,9 +226,8 @@ static void on_want(struct kith_node *n, const struct context *c, const struct k
 	intro.blob = p->record->fact.raw;
 	if (!kith_packet_add(&pk, &intro))
 		return;
-	if (p->status == KITH_STATUS_FAILED) /* as the record goes, so does why it is not believed */
-		kith_obituary_carry(&pk, p);
 	kith_packet_send(n, &pk);
+	kith_obituary_tell(n, c->from, p);
 }
 
 static void on_have(struct kith_node *n, const struct context *c, const struct kith_msg *m)
@@ -287,21 +309,24 @@ static const struct {
 	{KITH_MSG_QUARANTINED, on_quarantined},
 	{KITH_MSG_HAVE, on_have},
 	{KITH_MSG_FETCH, on_fetch},
+	{KITH_MSG_FAILED, on_failed},
+	{KITH_MSG_DIFFER, on_differ},
 };
 
 /* Messages that are answered whatever they say: a datagram full of them would be answered by
  * hundreds, at an address of the sender's choice. Nobody honest sends two of them in one. */
 #define ONE_EACH \
-	(UINT32_C(1) << KITH_MSG_PING | UINT32_C(1) << KITH_MSG_PUT | UINT32_C(1) << KITH_MSG_BACK)
+	(UINT64_C(1) << KITH_MSG_PING | UINT64_C(1) << KITH_MSG_PUT | UINT64_C(1) << KITH_MSG_BACK)
 
 void kith_message_in(struct kith_node *n, struct kith_peer *from, struct kith_bytes plain,
 		     struct kith_peer *helper)
 {
 	/* Handlers may forget the peer's record, never the peer: reaping happens in its own timer. */
-	const struct context c = {from, helper};
+	struct context c = {from, helper, 0};
 	struct kith_msg m;
 	size_t at = 0, i;
-	uint32_t unknown = 0, answered = 0;
+	uint32_t unknown = 0;
+	uint64_t answered = 0;
 	int r;
 
 	while ((r = kith_msg_next(plain, &at, &m, &unknown)) == 1) {
@@ -309,7 +334,9 @@ void kith_message_in(struct kith_node *n, struct kith_peer *from, struct kith_by
 			KITH_DROP(n, rate);
 			continue;
 		}
-		answered |= UINT32_C(1) << m.kind;
+		answered |= UINT64_C(1) << m.kind;
+		if (m.kind == KITH_MSG_VERDICTS)
+			c.failed_digest = m.k;
 		kith_broadcast_in(n, from, &m);
 		for (i = 0; i < sizeof(handlers) / sizeof(handlers[0]); i++)
 			if (handlers[i].kind == m.kind) {

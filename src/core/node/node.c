@@ -60,6 +60,7 @@ static bool init_parts(struct kith_node *n, const struct kith_config *c)
 	kith_coord_init(n->coord);
 	kith_ledgers_init(n);
 	return kith_trust_init(n, c) && kith_peers_init(n, secret) && kith_gossip_init(n) &&
+	       kith_hints_init(n) &&
 	       kith_probes_init(n) && kith_period_init(n) && kith_relays_init(n) && kith_pings_init(n) &&
 	       kith_partners_init(n) && kith_leave_init(n) && kith_catalogue_init(n) &&
 	       kith_own_offers_init(n) && kith_join_init(n);
@@ -127,6 +128,7 @@ void kith_node_free(struct kith_node **np)
 	kith_expel_fini(n);
 	kith_own_fini(n);
 	kith_gossip_fini(n);
+	kith_hints_fini(n);
 	kith_probes_fini(n);
 	kith_period_fini(n);
 	kith_relays_fini(n);
@@ -453,6 +455,7 @@ int kith_node_forget(struct kith_node *n, kith_us now, const struct kith_mid *mi
 {
 	struct kith_peer *p;
 	uint64_t leaf;
+	uint32_t failed_digest;
 	kith_us until;
 
 	if (n == NULL || mid == NULL)
@@ -464,9 +467,11 @@ int kith_node_forget(struct kith_node *n, kith_us now, const struct kith_mid *mi
 	if (p->is_self || (p->status != KITH_STATUS_FAILED && p->status != KITH_STATUS_LEFT))
 		return KITH_ESTATE;
 	leaf = kith_leaf_of(n, p);
+	failed_digest = kith_peer_failed_digest(p);
 	until = kith_us_add(p->since, kith_peer_lingers(n, p)); /* as long as the others list it */
 	kith_peer_reap(n, p);
 	kith_tomb_count(n, mid, leaf, until);
+	kith_tomb_keep_verdict(n, mid, failed_digest);
 	return 0;
 }
 

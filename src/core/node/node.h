@@ -18,13 +18,16 @@
 
 #include "core/broadcast/broadcast.h"
 #include "core/detector/dispute.h"
+#include "core/detector/hints.h"
 #include "core/detector/idle.h"
+#include "core/detector/obituary.h"
 #include "core/detector/period.h"
 #include "core/detector/ping.h"
 #include "core/detector/probe.h"
 #include "core/detector/relay.h"
 #include "core/detector/rules.h"
 #include "core/detector/suspect.h"
+#include "core/detector/verdicts.h"
 #include "core/ingest/expel.h"
 #include "core/local/clocks.h"
 #include "core/local/health.h"
@@ -83,6 +86,8 @@ struct kith_node_block {
 	struct kith_probes probes;
 	struct kith_period period;
 	struct kith_idle idle;
+	struct kith_hints hints;
+	struct kith_verdicts verdicts;
 	struct kith_relays relays;
 	struct kith_pings pings;
 	struct kith_expulsions expulsions;

@@ -261,6 +261,18 @@ static void dial_removed(struct kith_node *n, const struct kith_mid *mid,
 		(void)kith_stream_dial(n, from, KITH_STREAM_FOR_SYNC, mid, 0);
 }
 
+void kith_receive_removed(struct kith_node *n, struct kith_bytes record)
+{
+	struct kith_record_head head;
+	struct kith_member_body body;
+
+	if (kith_record_read(record.p, record.len, &head) == 0 && head.kind == KITH_RECORD_MEMBER &&
+	    kith_tomb_covers(n, &head.owner, head.epoch, head.seq) &&
+	    kith_member_body_read(kith_record_body(record.p, &head), &body) == 0 &&
+	    body.state == KITH_MEMBER_ALIVE && body.addr_count > 0)
+		dial_removed(n, &head.owner, &body.addrs[0]);
+}
+
 static void intro_in(struct kith_node *n, const struct kith_addr *from, const uint8_t *buf)
 {
 	uint8_t scratch[KITH_INTRO_SEALED_MAX];

@@ -25,6 +25,8 @@ struct kith_packets {
 /* Handles a datagram from the network. */
 void kith_receive_datagram(struct kith_node *n, const struct kith_addr *from, const uint8_t *buf,
 			   size_t len);
+/* A peer has sent this record. If it is of a running member with a tombstone, dials that member. */
+void kith_receive_removed(struct kith_node *n, struct kith_bytes record);
 /* Decrypts a relayed DATA packet into `plain`, which has KITH_DATA_PLAIN_MAX bytes. Returns its
  * sender, or NULL. */
 struct kith_peer *kith_receive_relayed(struct kith_node *n, struct kith_bytes blob, uint8_t *plain,

@@ -51,9 +51,11 @@ static void stream_writable(struct kith_node *n, struct kith_stream *s)
 		return;
 	result = kith_sync_result(n, s);
 	if (s->sync->refusal == KITH_SEED_JOINED) {
-		if (s->sync->is_initiator)
-			kith_suspect_not_alone(n, s->sync->began);
+		struct kith_peer *p = kith_peer_find(n, &s->peer);
+
 		kith_partner_synced(n, &s->peer, s->sync->news, s->sync->is_initiator);
+		if (p != NULL && p->status == KITH_STATUS_FAILED) /* perhaps only TCP passes */
+			n->rules->heard(n, p);
 	}
 	kith_stream_end(n, s, result, false);
 }
@@ -117,6 +119,8 @@ void kith_wiring_connect(struct kith_node_block *b)
 	n->probes = &b->probes;
 	n->period = &b->period;
 	n->idle = &b->idle;
+	n->hints = &b->hints;
+	n->verdicts = &b->verdicts;
 	n->relays = &b->relays;
 	n->pings = &b->pings;
 	n->expulsions = &b->expulsions;

@@ -44,7 +44,7 @@ enum {
 	KITH_SERVICE_EACH_BURST = 4,
 	/* Suspicions kept per target: one above the largest need of 3. */
 	KITH_SUSPICIONS_PER_TARGET = 4,
-	/* Live suspicions of one suspector: it can not fill the gossip queue alone. */
+	/* Suspicions by one member of those that are up: it can not fill the gossip queue alone. */
 	KITH_SUSPICIONS_PER_SUSPECTOR = 128,
 	/* Members whose keys are kept, those talked with last, 140 bytes each: the next packet to or from
 	 * another one costs a key agreement. */
@@ -65,11 +65,25 @@ enum {
 	/* Own rounds that failed, after which it is said in any case: also by who is no observer, and if no
 	 * helper confirms it. */
 	KITH_DISPUTE_ROUNDS = 3,
-	/* Once in so many periods one of the dead is called by TCP, too. */
+	/* Once in so many periods, on average, one of the dead is called by TCP, too. */
 	KITH_DEAD_DIAL = 8,
-	/* Rounds under way: one of the period, corroborations and last looks of half a second, those that
-	 * confirm what became of a zone. */
-	KITH_ROUNDS_MAX = 64,
+	/* Rounds under way, each with one TCP connection at most. One is usual; a mass failure needs
+	 * one or two of half a second for each member. */
+	KITH_ROUNDS_MAX = 256,
+	/* Final probes a second, and at once. */
+	KITH_FINAL_PROBE_RATE = 500,
+	/* Datagrams in a request of verdict repair, and in each half of a reply; 280 members each. */
+	KITH_VERDICT_PAGES = 4,
+	/* The longest gap between two exchanges that compare the same two verdict digests. */
+	KITH_VERDICT_REPEAT_PERIODS = 8,
+	/* Probes that a batch of hints starts with, and hints that wait, of each kind. */
+	KITH_HINT_PROBES = 4,
+	KITH_HINTS_WAITING = 2048,
+	/* After so many members changed in quick succession, gossip is congested. For some periods the
+	 * node then compares verdicts several times a period. */
+	KITH_HURRY_CHANGES = 8,
+	KITH_HURRY_PERIODS = 3,
+	KITH_HURRY_PROBES = 5,
 	/* Relays under way that we carry for others; each lasts one second at most. */
 	KITH_RELAYS_MAX = 256,
 	/* Pings of the host under way, and begun in a second: each takes a token of what its helper
@@ -130,8 +144,6 @@ enum {
 	KITH_LEAVE_CONFIRMS = 3,
 	/* Observers of a member: those who are told a suspicion at once. */
 	KITH_OBSERVERS = 4,
-	/* Ring positions after a member that step in when its observers report nothing. */
-	KITH_BACKUP_OBSERVERS = 12,
 	/* A stalled member is not reported for this long: the most that keeps its failure below 15 s. */
 	KITH_GRACE_PERIODS = 12,
 	/* Idle connections that a node accepts: one is usual, more while views differ. */

@@ -20,8 +20,6 @@ void kith_load_sample(struct kith_node *n, kith_us late_us)
 		if (late_us >= n->timing.probe_timeout)
 			l->severe_until = kith_us_add(l->overloaded_until, KITH_LAG_SEVERE_HOLD);
 	}
-	if (late_us > n->timing.period && kith_load_lag_us(n) == 0)
-		l->resuming_until = kith_us_add(n->now, KITH_SECOND);
 	l->late_at = n->now;
 }
 

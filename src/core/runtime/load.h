@@ -16,7 +16,6 @@ struct kith_load {
 	kith_us late_at; /* the last late input, or 0 */
 	kith_us lag_us;
 	kith_us overloaded_until, severe_until, mass_join_until;
-	kith_us resuming_until; /* shortly after a pause in which members may have failed */
 	struct kith_bucket gossip, joins;
 };
 
@@ -26,7 +25,7 @@ void kith_load_sample(struct kith_node *n, kith_us late_us);
 kith_us kith_load_lag_us(const struct kith_node *n);
 /* Returns whether the lag is so long that a member's silence proves little. */
 bool kith_load_is_severe(const struct kith_node *n);
-/* Returns the extra time that a silent member gets; 0 unless the overload is severe. */
+/* Returns the extra time that a stalled member gets; 0 unless the overload is severe. */
 kith_us kith_load_allowance_us(const struct kith_node *n);
 /* Returns whether the node may send one more round of gossip datagrams, and counts the round. */
 bool kith_load_may_gossip(struct kith_node *n);

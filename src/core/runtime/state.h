@@ -90,6 +90,8 @@ struct kith_node {
 	struct kith_probes *probes;
 	struct kith_period *period;
 	struct kith_idle *idle;
+	struct kith_hints *hints;
+	struct kith_verdicts *verdicts;
 	struct kith_relays *relays;
 	struct kith_pings *pings;
 

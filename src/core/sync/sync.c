@@ -4,10 +4,10 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/mem.h"
-#include "core/detector/obituary.h"
+#include "core/detector/hints.h"
 #include "core/ingest/store.h"
 #include "core/local/clocks.h"
-#include "core/members/evidence.h"
+#include "core/local/partner.h"
 #include "core/members/ledger.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
@@ -29,37 +29,19 @@ enum {
 	TURNS_MAX = 2 * KITH_MID_NIBBLES /* a level each, and then the owners */
 };
 
-/* Whom we gave up hearing nobody: what others hold against them comes with their records. */
-static bool ask_for_private(struct kith_node *n, struct kith_sync *y)
-{
-	uint32_t i;
-
-	for (i = 0; n->suspects->has_private && i < n->peers->count; i++)
-		if (kith_evidence_is_private(kith_ring_at(n, i)) &&
-		    !kith_compare_need(n, y, &kith_ring_at(n, i)->record->mid))
-			return false;
-	return true;
-}
-
-/* Queues the suspicions of a caller that is considered failed, since datagrams may not reach it.
- * Returns false without memory. */
-static bool notify_failed_caller(struct kith_node *n, const struct kith_mid *caller, struct kith_told *told)
-{
-	struct kith_peer *p = kith_peer_find(n, caller);
-
-	return p == NULL || p->status != KITH_STATUS_FAILED || kith_evidence_is_private(p) ||
-	       (kith_obituary_prepare(n, p) && kith_compare_tell(n, told, p));
-}
-
 bool kith_sync_begin(struct kith_node *n, struct kith_stream *s)
 {
 	s->sync = kith_mem_new(&n->alloc, 1, sizeof(*s->sync));
 	if (s->sync == NULL)
 		return false;
-	s->sync->began = n->now;
 	s->sync->is_initiator = s->sync->is_our_turn = s->purpose != KITH_STREAM_FOR_PEER;
+	/* Once syncs bring little, a member that the peer lacks may be one that it has forgotten. */
+	s->sync->has_doubts = s->sync->is_initiator && n->partners->gap >= KITH_SYNC_GAP_USUAL &&
+			      !kith_hints_are_waiting(n);
+	if (s->sync->has_doubts)
+		kith_hints_begin(n);
 	if (s->sync->is_initiator)
-		return ask_for_private(n, s->sync) && kith_compare_all(n, s->sync);
+		return kith_compare_all(n, s->sync);
 	s->sync->tells_words = s->is_revoked;
 	if (s->is_revoked)
 		s->sync->refusal = KITH_SEED_UNTRUSTED;
@@ -67,7 +49,7 @@ bool kith_sync_begin(struct kith_node *n, struct kith_stream *s)
 		s->sync->refusal = KITH_SEED_BUSY;
 	s->sync->is_counted = s->sync->refusal == KITH_SEED_JOINED;
 	n->syncs->answering += s->sync->is_counted ? 1 : 0;
-	return !s->sync->is_counted || notify_failed_caller(n, &s->peer, &s->sync->differ);
+	return true;
 }
 
 void kith_sync_free(struct kith_node *n, struct kith_sync **sync)

@@ -63,7 +63,7 @@ struct kith_question {
 };
 
 struct kith_sync {
-	kith_us began;
+	bool has_doubts; /* members that the peer lacks are probed (core/detector/hints.h) */
 	bool is_initiator, is_counted;
 	/* The responder's word why it answers nothing: BUSY or FULL; else JOINED. */
 	enum kith_seed_result refusal;

@@ -3,6 +3,7 @@
 #include "core/sync/sync.h"
 
 #include "base/mem.h"
+#include "core/detector/hints.h"
 #include "core/local/partner.h"
 #include "core/members/evidence.h"
 #include "core/members/peer.h"
@@ -146,6 +147,8 @@ static bool add_whole(struct kith_node *n, struct kith_sync *y, const struct kit
 		return false;
 	y->is_owner_told = false;
 	y->service_at = 0;
+	if (y->has_doubts && kith_peer_is_up(p) && !p->is_self)
+		kith_hints_add(n, p, NULL);
 	return true;
 }
 

@@ -167,21 +167,12 @@ static bool is_flooded(const struct filling *f, const struct kith_rumor *r)
 	return f->floods || !has_id(r->record);
 }
 
-/* Returns whether a few announcements may not do: loss may have just begun, or the tree failed a
- * suspicion, as it does in a partition. No view digest reveals a missed suspicion. */
+/* Returns whether a few announcements may not do: loss may have just begun; a member without verdict
+ * repair is listed; or it is a local suspicion, whose first receivers may all be down as well. */
 static bool is_at_risk(const struct kith_node *n, const struct kith_rumor *r)
 {
-	return r->is_fragile || (n->gossip->retried & RECENT_PROBES) != 0 ||
-	       (r->record->raw.p[KIND_AT] == KITH_RECORD_SUSPICION &&
-		(!r->is_routed || r->depth == KITH_TREE_ROOT));
-}
-
-/* A record that waited in the socket during a pause may be of a member that has failed since. Peers answer
- * it with a suspicion notice, but only once they consider this node alive again. */
-static bool may_be_stale(const struct kith_node *n, const struct kith_rumor *r)
-{
-	return n->now < n->load.resuming_until && r->record->raw.p[KIND_AT] == KITH_RECORD_MEMBER &&
-	       !is_owner(n->own->peer, r->record);
+	return r->is_fragile || (n->gossip->retried & RECENT_PROBES) != 0 || n->peers->unrepaired > 0 ||
+	       (r->record->raw.p[KIND_AT] == KITH_RECORD_SUSPICION && is_owner(n->own->peer, r->record));
 }
 
 /* The local member record always goes whole: its owner may be stopping, or unable to receive. */
@@ -219,8 +210,6 @@ static bool fits(const struct kith_node *n, const struct filling *f, const struc
 	/* Array, kind and a two-byte length come before the bytes. Its owner knows it. */
 	const size_t len = is_sent_whole(n, f, r) ? r->record->raw.len + 5u : KITH_RECORD_ID_MAX;
 
-	if (r->sent >= ANNOUNCEMENTS / 2 && may_be_stale(n, r))
-		return false;
 	return r->stamp != n->gossip->packet_stamp && len <= kith_packet_left(f->pk, &f->ids) &&
 	       !is_owner(f->pk->to, r->record);
 }

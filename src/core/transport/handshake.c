@@ -76,7 +76,8 @@ void kith_handshake_begin(struct kith_node *n, struct kith_stream *s)
 	kith_hs_start(s->hs, &n->cid, &n->gates[0], &n->secret, n->own->secrets->session.siv_key,
 		      m1);
 	s->state = KITH_STREAM_WAITS_M2;
-	kith_timer_set(n, &s->timer, kith_us_add(n->now, KITH_HANDSHAKE_TIME));
+	if (s->purpose != KITH_STREAM_FOR_PROBE)
+		kith_timer_set(n, &s->timer, kith_us_add(n->now, KITH_HANDSHAKE_TIME));
 	kith_stream_write(n, s, m1, sizeof(m1));
 }
 

@@ -151,7 +151,8 @@ uint64_t kith_stream_dial(struct kith_node *n, const struct kith_addr *to,
 	if (want != NULL)
 		s->want = *want;
 	s->seed = seed;
-	kith_timer_set(n, &s->timer, kith_us_add(n->now, KITH_HANDSHAKE_TIME));
+	if (purpose != KITH_STREAM_FOR_PROBE) /* the caller ends a probe, which may last longer */
+		kith_timer_set(n, &s->timer, kith_us_add(n->now, KITH_HANDSHAKE_TIME));
 	KITH_COUNT(n, streams_opened);
 	o.stream = s->id;
 	kith_out_put(n, &o);

@@ -104,25 +104,15 @@ static struct kith_peer *pick_child(struct kith_node *n, struct span s)
 	return suspected;
 }
 
-/* Returns the ring index of the first id whose leading 32 bits are at least `key`. */
-static uint32_t seek(const struct kith_node *n, uint64_t key)
-{
-	const struct kith_mid mid = {
-		{(uint8_t)(key >> 24), (uint8_t)(key >> 16), (uint8_t)(key >> 8), (uint8_t)key}};
-
-	return key > UINT32_MAX ? n->peers->count : kith_ring_seek(n, &mid);
-}
-
 static struct span span_of(const struct kith_node *n, uint64_t prefix, unsigned shift)
 {
-	return (struct span){seek(n, prefix << shift), seek(n, (prefix + 1) << shift)};
+	return (struct span){kith_ring_seek_key(n, prefix << shift),
+			     kith_ring_seek_key(n, (prefix + 1) << shift)};
 }
 
 static void serve_near(struct kith_node *n, const struct batch *b, uint8_t depth)
 {
-	const uint8_t *mid = n->own->peer->record->mid.b;
-	const uint32_t key =
-		(uint32_t)mid[0] << 24 | (uint32_t)(mid[1] << 16 | mid[2] << 8 | mid[3]);
+	const uint32_t key = kith_ring_key(&n->own->peer->record->mid);
 
 	for (; depth < (uint8_t)KITH_TREE_LEAF; depth++) {
 		const unsigned shift = 32 - DIGIT_BITS * (unsigned)depth;

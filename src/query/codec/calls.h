@@ -66,8 +66,8 @@
  * kith.why          {"name": as for kith.member}
  *	"member", "namesakes": as for kith.member
  *	"verdict": KITH_CALL_VERDICTS;  "message": a sentence;  "hint": what to do next, or ""
- *	"why": [{"at","kind":"round"|"suspicion"|"status"|"answer"|"restored",
- *		"by":{"name","id"}|null (suspicion: the suspector),"refusal":bool (it refused; else it was
+ *	"why": [{"at","kind":"round"|"suspicion"|"status"|"answer"|"restored"|"verdict",
+ *		"by":{"name","id"}|null (suspicion, verdict: the other member),"refusal":bool (it refused; else it was
  *		silent),"path":["direct","nack:2","tcp_timeout","tcp_refused",
  *		"tcp_accepted"],"from"|null,"to"|null
  *		(states, for kind status),"evidence","need","epoch","seq"}], oldest first

@@ -165,8 +165,7 @@ static void answered(struct kith_node *n, struct kith_peer *p, kith_us begun)
 
 static void heard(struct kith_node *n, struct kith_peer *p)
 {
-	if (p->status == KITH_STATUS_FAILED)
-		kith_suspect_heard(n, p);
+	kith_obituary_tell(n, p, p);
 }
 
 /* The two tables are equal. confirmers() tells from the address whether LHA-Suspicion is on. */
@@ -186,6 +185,7 @@ void kith_plain_set(struct kith_node *n, const struct kith_plain *how)
 	if (!how->is_on)
 		return;
 	n->rules = how->has_suspicion ? &lifeguard_rules : &swim_rules;
+	n->own->body.flags &= (uint8_t)~KITH_MEMBER_VERDICTS;
 	n->disabled |= KITH_FEATURE_SHEDDING;
 	n->disabled |= KITH_FEATURE_EAGER_GOSSIP | KITH_FEATURE_RING_PROBE | KITH_FEATURE_KNOWN_RELAYS |
 		       KITH_FEATURE_PAUSE | KITH_FEATURE_DIRECT_REFUTE | KITH_FEATURE_QUOTA |

@@ -231,10 +231,10 @@ static void check_vector(const struct vector *v)
 static void golden_bytes_stay(void **state)
 {
 	(void)state;
-	assert_int_equal(vectors_each("messages.txt", check_vector), 38);
+	assert_int_equal(vectors_each("messages.txt", check_vector), 41);
 }
 
-static unsigned kinds_seen;
+static uint64_t kinds_seen;
 
 static void note_kind(const struct vector *v)
 {
@@ -244,7 +244,7 @@ static void note_kind(const struct vector *v)
 	uint32_t unknown = 0;
 
 	while (kith_msg_next((struct kith_bytes){bytes, len}, &at, &m, &unknown) == 1)
-		kinds_seen |= 1u << m.kind;
+		kinds_seen |= UINT64_C(1) << m.kind;
 }
 
 static void every_kind_has_a_vector(void **state)
@@ -252,7 +252,7 @@ static void every_kind_has_a_vector(void **state)
 	(void)state;
 	(void)vectors_each("messages.txt", note_kind);
 	for (int i = 0; i < ROWS; i++)
-		if (!(kinds_seen & 1u << rows[i].kind))
+		if (!(kinds_seen & UINT64_C(1) << rows[i].kind))
 			fail_msg("no golden bytes for %s", rows[i].name);
 }
 
@@ -567,7 +567,7 @@ static void names_and_numbers(void **state)
 	assert_null(kith_msg_name(0));
 	assert_null(kith_msg_name(11));
 	assert_string_equal(kith_msg_name(17), "idle");
-	assert_null(kith_msg_name(32));
+	assert_null(kith_msg_name(35));
 	assert_null(kith_msg_name(UINT32_MAX));
 	for (int i = 0; i < ROWS; i++)
 		for (int j = 0; j < i; j++)

@@ -43,6 +43,7 @@ static void write_why(struct kith_writer *w, const struct kith_why *why)
 		[KITH_WHY_STATUS] = "status",
 		[KITH_WHY_ANSWER] = "answer",
 		[KITH_WHY_RESTORED] = "restored",
+		[KITH_WHY_VERDICT] = "verdict",
 	};
 	char when[KITH_WHEN_TEXT];
 
@@ -50,7 +51,7 @@ static void write_why(struct kith_writer *w, const struct kith_why *why)
 	kith_write_key_text(w, "at", kith_when_rfc3339(why->unix_ms, when));
 	kith_write_key_text(w, "kind", kinds[why->kind]);
 	kith_write_key(w, "by");
-	if (why->kind == KITH_WHY_SUSPICION)
+	if (why->kind == KITH_WHY_SUSPICION || why->kind == KITH_WHY_VERDICT)
 		kith_write_name_and_id(w, why->by_name, &why->by);
 	else
 		kith_write_null(w);
@@ -93,6 +94,8 @@ static struct clues clues_of(const struct kith_node *node, const struct kith_mem
 		switch (why.kind) {
 		case KITH_WHY_ANSWER:
 			c = (struct clues){.is_refused = false};
+			break;
+		case KITH_WHY_VERDICT:
 			break;
 		case KITH_WHY_RESTORED:
 			c.is_kept = true;

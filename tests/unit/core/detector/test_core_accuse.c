@@ -96,32 +96,25 @@ static void fails_alone(struct scene *s)
 	assert_int_equal(s->f.n->stats.suspicions_sent, 0);
 }
 
-/* What others hold against it stands, whoever was alone. */
-static void only_what_was_concluded_alone_is_withdrawn(void **state)
+static void an_answer_ends_a_failure(void **state)
 {
 	struct scene s;
 
 	(void)state;
-	scene_setup(&s, 5);
-	fails_alone(&s);
-	kith_suspect_heard(s.f.n, s.t); /* the link may be one-way */
-	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
-	kith_suspect_not_alone(s.f.n, s.t->since); /* asked when it was not held failed yet */
-	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
-	kith_suspect_not_alone(s.f.n, s.t->since + 1);
-	assert_int_equal(s.t->status, KITH_STATUS_ALIVE);
-	own_failure(&s, SILENT, false);
-	assert_int_equal(s.f.n->stats.suspicions_sent, 1);
-	fix_end(&s.f);
-	scene_setup(&s, 5);
-	other_says(&s, 0, SILENT);
-	fails_alone(&s);
-	kith_suspect_not_alone(s.f.n, s.t->since + 1);
-	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
-	kith_evidence_drop(s.f.n, kith_peer_case(s.t), 0); /* until that is over */
-	kith_suspect_not_alone(s.f.n, s.t->since + 1);
-	assert_int_equal(s.t->status, KITH_STATUS_ALIVE);
-	fix_end(&s.f);
+	for (int is_reported = 0; is_reported < 2; is_reported++) {
+		scene_setup(&s, 5);
+		if (is_reported)
+			other_says(&s, 0, SILENT);
+		fails_alone(&s);
+		kith_suspect_heard(s.f.n, s.t); /* the link may be one-way */
+		assert_int_equal(s.t->status, KITH_STATUS_FAILED);
+		kith_suspect_answered(s.f.n, s.t, s.f.now);
+		assert_int_equal(s.t->status, KITH_STATUS_ALIVE);
+		assert_null(kith_peer_case(s.t));
+		own_failure(&s, SILENT, false);
+		assert_int_equal(s.f.n->stats.suspicions_sent, 1);
+		fix_end(&s.f);
+	}
 }
 
 /* A look that failed alone convicts only while we are alone. */
@@ -224,10 +217,6 @@ static void what_the_mute_concludes_an_answer_withdraws(void **state)
 	(void)state;
 	scene_setup(&s, 4);
 	gives_up_silently(&s);
-	other_says(&s, 0, SILENT); /* that it can refute, and has to */
-	kith_suspect_answered(s.f.n, s.t, s.f.now);
-	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
-	kith_evidence_drop(s.f.n, kith_peer_case(s.t), 0);
 	kith_suspect_answered(s.f.n, s.t, s.f.now);
 	assert_int_equal(s.t->status, KITH_STATUS_ALIVE);
 	fix_end(&s.f);
@@ -262,7 +251,7 @@ int main(void)
 		cmocka_unit_test(nothing_is_signed_when_four_are_held),
 		cmocka_unit_test(what_no_helper_confirms_is_not_said_at_once),
 		cmocka_unit_test(in_doubt_one_suspicion_a_second_is_signed),
-		cmocka_unit_test(only_what_was_concluded_alone_is_withdrawn),
+		cmocka_unit_test(an_answer_ends_a_failure),
 		cmocka_unit_test(who_hears_again_looks_again),
 		cmocka_unit_test(who_is_disputed_and_hears_badly_is_mute),
 		cmocka_unit_test(nobody_is_silenced_by_what_others_say),

@@ -150,7 +150,7 @@ static void who_is_alone_does_not_wait_for_a_word(void **state)
 		fix_collect(&s.f);
 	}
 	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
-	assert_true(kith_evidence_is_private(s.t));
+	assert_true(kith_evidence_is_unreported(s.t));
 	fix_end(&s.f);
 }
 

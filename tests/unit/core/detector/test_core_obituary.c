@@ -79,7 +79,7 @@ static void who_tells_of_the_dead_is_told(void **state)
 	fix_end(&s.f);
 }
 
-/* The record of a failed member goes with them. */
+/* The record of a failed member goes with them, unless verdict repair serves the receiver. */
 static void who_asks_for_it_gets_them_too(void **state)
 {
 	struct kith_msg want = {.kind = KITH_MSG_WANT};
@@ -100,6 +100,14 @@ static void who_asks_for_it_gets_them_too(void **state)
 	person_say(&s.f, &s.more[3], &want);
 	assert_int_equal(person_heard(&s.f, &s.more[3], KITH_MSG_INTRO, NULL), 1);
 	assert_int_equal(told(&s, &s.more[3]), 3);
+	person_init(&s.f, &s.more[4], 9);
+	s.more[4].body.flags |= KITH_MEMBER_VERDICTS;
+	(void)person_known(&s.f, &s.more[4]);
+	person_pair(&s.f, &s.more[4]);
+	fix_forget(&s.f);
+	person_say(&s.f, &s.more[4], &want);
+	assert_int_equal(person_heard(&s.f, &s.more[4], KITH_MSG_INTRO, NULL), 1);
+	assert_int_equal(told(&s, &s.more[4]), 0);
 	fix_end(&s.f);
 }
 

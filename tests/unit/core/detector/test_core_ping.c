@@ -274,9 +274,9 @@ static void a_round_and_a_ping_are_told_apart(void **state)
 	direct = asked(&s);
 	say_ack(&s, &s.target, direct);
 	assert_int_equal(fix_events(&s.f, KITH_EVENT_PING), 1);
-	assert_true(s.f.n->probes->rounds[0].in_use);
+	assert_true(s.f.n->probes->rounds[0]->in_use);
 	say_ack(&s, &s.target, round);
-	assert_false(s.f.n->probes->rounds[0].in_use);
+	assert_false(s.f.n->probes->rounds[0]->in_use);
 	assert_int_equal(fix_events(&s.f, KITH_EVENT_PING), 1);
 	fix_end(&s.f);
 }

@@ -33,11 +33,11 @@ static void scene_setup(struct scene *s, uint32_t more)
 
 static struct kith_round *round_of(struct scene *s)
 {
-	int i;
+	uint32_t i;
 
-	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		if (s->f.n->probes->rounds[i].in_use && s->f.n->probes->rounds[i].target == s->t)
-			return &s->f.n->probes->rounds[i];
+	for (i = 0; i < s->f.n->probes->round_count; i++)
+		if (s->f.n->probes->rounds[i]->in_use && s->f.n->probes->rounds[i]->target == s->t)
+			return s->f.n->probes->rounds[i];
 	return NULL;
 }
 

@@ -8,8 +8,8 @@ static uint32_t rounds_in_use(const struct fix *f)
 {
 	uint32_t i, count = 0;
 
-	for (i = 0; i < KITH_ROUNDS_MAX; i++)
-		count += f->n->probes->rounds[i].in_use;
+	for (i = 0; i < f->n->probes->round_count; i++)
+		count += f->n->probes->rounds[i]->in_use;
 	return count;
 }
 

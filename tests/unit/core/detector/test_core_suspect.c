@@ -101,7 +101,7 @@ static void only_a_round_begun_later_clears(void **state)
 
 /* --- looking ---------------------------------------------------------------------------------- */
 
-/* Who heard one alone looks itself, once S is over, and a quarter for a last look that others may cause. */
+/* A node with one suspicion probes when the observers have had time to add theirs. */
 static void one_word_is_looked_into(void **state)
 {
 	struct scene s;
@@ -111,7 +111,7 @@ static void one_word_is_looked_into(void **state)
 	other_says(&s, 0, SILENT);
 	end_all_rounds(&s);
 	fix_forget(&s.f);
-	fix_run(&s.f, 15 * KITH_SECOND / 4 - 1);
+	fix_run(&s.f, KITH_SECOND / 2 - 1);
 	assert_int_equal(person_heard(&s.f, &s.target, KITH_MSG_PING, NULL), 0);
 	fix_run(&s.f, 1);
 	assert_int_equal(person_heard(&s.f, &s.target, KITH_MSG_PING, NULL), 1);
@@ -128,6 +128,7 @@ static void what_was_told_stays_told(void **state)
 
 	(void)state;
 	scene_setup(&s, 3);
+	s.f.n->disabled = KITH_FEATURE_CORROBORATION;
 	other_says(&s, 0, SILENT);
 	end_all_rounds(&s);
 	s.f.n->now = s.f.now += 10 * KITH_SECOND;
@@ -158,6 +159,7 @@ static void against_the_living_a_suspicion_holds_300_s(void **state)
 
 	(void)state;
 	scene_setup(&s, 4);
+	s.f.n->disabled = KITH_FEATURE_CORROBORATION;
 	other_says(&s, 0, SILENT);
 	end_all_rounds(&s);
 	fix_run(&s.f, 0);
@@ -166,6 +168,21 @@ static void against_the_living_a_suspicion_holds_300_s(void **state)
 	assert_int_equal(evidence(&s), 1);
 	fix_run(&s.f, KITH_SECOND);
 	assert_null(kith_peer_case(s.t));
+	assert_int_equal(person_peer(&s.f, &s.more[0])->suspicions_live, 0);
+	fix_end(&s.f);
+}
+
+static void against_the_failed_it_costs_its_signer_nothing(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	scene_setup(&s, 4);
+	for (uint32_t i = 0; i < 3; i++)
+		other_says(&s, i, SILENT);
+	assert_int_equal(person_peer(&s.f, &s.more[0])->suspicions_live, 1);
+	fix_run(&s.f, 5 * KITH_SECOND);
+	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
 	assert_int_equal(person_peer(&s.f, &s.more[0])->suspicions_live, 0);
 	fix_end(&s.f);
 }
@@ -186,34 +203,28 @@ static void against_the_failed_it_holds_until_they_are_forgotten(void **state)
 	fix_end(&s.f);
 }
 
-/* Heard of again, the failed get what is said against them, once a second, so that they refute. */
+/* A failed member that is heard gets a ping with the suspicions, at most once a second. */
 static void the_failed_who_speak_are_told_why(void **state)
 {
+	const struct kith_msg ping = {.kind = KITH_MSG_PING, .n = 16, .root = fix_root};
+	struct kith_held *h;
 	struct scene s;
-	struct kith_msg ping = {.kind = KITH_MSG_PING, .n = 16, .root = fix_root};
-	struct kith_case *c;
-	int i;
 
 	(void)state;
 	scene_setup(&s, 2);
 	kith_peer_heard(s.f.n, s.t, NULL);
 	other_says(&s, 0, SILENT);
 	kith_peer_set_status(s.f.n, s.t, KITH_STATUS_FAILED, NULL);
-	/* Another's word may be one that it refuses: ours goes with it. */
-	person_say(&s.f, &s.target, &ping);
-	c = kith_peer_case(s.t);
-	assert_int_equal(c->held_count, 2);
-	assert_true(c->held[1].is_own);
-	for (i = 0; i < 2; i++) /* or they would ride along */
-		kith_rumor_drop(s.f.n, &c->held[i].rumor, c->held[i].record);
+	h = &kith_peer_case(s.t)->held[0];
+	kith_rumor_drop(s.f.n, &h->rumor, h->record); /* or it would ride along */
 	fix_forget(&s.f);
-	s.f.n->now = s.f.now += KITH_SECOND;
-	for (i = 0; i < 5; i++)
-		person_say(&s.f, &s.target, &ping);
-	assert_int_equal(person_heard(&s.f, &s.target, KITH_MSG_RECORD, NULL), 2);
-	s.f.n->now = s.f.now += KITH_SECOND;
-	person_say(&s.f, &s.target, &ping);
-	assert_int_equal(person_heard(&s.f, &s.target, KITH_MSG_RECORD, NULL), 4);
+	for (uint32_t second = 1; second <= 2; second++) {
+		for (int i = 0; i < 5; i++)
+			person_say(&s.f, &s.target, &ping);
+		assert_int_equal(person_heard(&s.f, &s.target, KITH_MSG_PING, NULL), second);
+		assert_int_equal(person_heard(&s.f, &s.target, KITH_MSG_RECORD, NULL), second);
+		fix_run(&s.f, KITH_SECOND);
+	}
 	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
 	fix_end(&s.f);
 }
@@ -463,6 +474,7 @@ int main(void)
 		cmocka_unit_test(one_word_is_looked_into),
 		cmocka_unit_test(what_was_told_stays_told),
 		cmocka_unit_test(against_the_living_a_suspicion_holds_300_s),
+		cmocka_unit_test(against_the_failed_it_costs_its_signer_nothing),
 		cmocka_unit_test(against_the_failed_it_holds_until_they_are_forgotten),
 		cmocka_unit_test(the_failed_who_speak_are_told_why),
 		cmocka_unit_test(a_new_epoch_drops_what_the_old_one_signed),

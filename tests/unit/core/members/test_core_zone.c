@@ -444,9 +444,9 @@ static void helpers_are_near_first(void **state)
 	(void)state;
 	setup(&s, 5, 40, 0, 0);
 	assert_true(kith_probe_begin(s.f.n, person_peer(&s.f, &s.people[20]), KITH_ROUND_PERIOD));
-	for (i = 0; i < KITH_ROUNDS_MAX && r == NULL; i++)
-		if (s.f.n->probes->rounds[i].in_use)
-			r = &s.f.n->probes->rounds[i];
+	for (i = 0; i < s.f.n->probes->round_count && r == NULL; i++)
+		if (s.f.n->probes->rounds[i]->in_use)
+			r = s.f.n->probes->rounds[i];
 	assert_non_null(r);
 	kith_helpers_ask(s.f.n, r);
 	assert_int_equal(r->helper_count, KITH_HELPERS);

@@ -18,7 +18,7 @@ static int setup(void **state)
 	kith_period_stop(f.n);
 	for (uint32_t i = 0; i < PEOPLE; i++) {
 		person_init(&f, &people[i], i + 1);
-		people[i].body.flags |= KITH_MEMBER_FETCHES;
+		people[i].body.flags |= KITH_MEMBER_FETCHES | KITH_MEMBER_VERDICTS;
 		person_known(&f, &people[i])->heard_session = true;
 		person_pair(&f, &people[i]);
 	}
@@ -128,6 +128,19 @@ static void loss_turns_ids_into_records(void **state)
 	for (int i = 0; i < 16; i++)
 		kith_gossip_note_probe(f.n, false);
 	assert_int_equal(copies_of_a_change(), 0);
+}
+
+static void a_member_without_verdict_repair_means_more_announcements(void **state)
+{
+	struct person old;
+
+	(void)state;
+	person_init(&f, &old, PEOPLE + 1);
+	old.body.flags |= KITH_MEMBER_FETCHES;
+	(void)person_known(&f, &old);
+	fix_run(&f, 3 * KITH_SECOND);
+	assert_int_equal(copies_of_a_change(), 0);
+	assert_true(count_sent(KITH_MSG_HAVE) > 6);
 }
 
 static void an_older_member_means_flooding_until_it_leaves(void **state)
@@ -247,6 +260,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(branches_cover_each_served_member_once),
 		TEST(loss_turns_ids_into_records),
+		TEST(a_member_without_verdict_repair_means_more_announcements),
 		TEST(an_older_member_means_flooding_until_it_leaves),
 		TEST(only_newer_records_are_fetched),
 		TEST(a_new_member_is_fetched_and_routed_with_its_certificate),

@@ -164,11 +164,11 @@ static void a_round_is_one_ping_and_three_relays(void **state)
 	(void)state;
 	scene_setup(&s, (struct kith_plain){.is_on = true});
 	begin_round(&s);
-	assert_int_equal(s.f.n->probes->rounds[0].kind, KITH_ROUND_CUSTOM);
-	assert_int_equal(s.f.n->probes->rounds[0].pings, 1);
+	assert_int_equal(s.f.n->probes->rounds[0]->kind, KITH_ROUND_CUSTOM);
+	assert_int_equal(s.f.n->probes->rounds[0]->pings, 1);
 	fix_run(&s.f, verdict - 1);
-	assert_int_equal(s.f.n->probes->rounds[0].pings, 1);
-	assert_int_equal(s.f.n->probes->rounds[0].helper_count, 3);
+	assert_int_equal(s.f.n->probes->rounds[0]->pings, 1);
+	assert_int_equal(s.f.n->probes->rounds[0]->helper_count, 3);
 	assert_int_equal(s.t->status, KITH_STATUS_ALIVE);
 	fix_run(&s.f, 1);
 	assert_int_equal(s.t->status, KITH_STATUS_SUSPECT);
@@ -221,7 +221,7 @@ static void silent_helpers_make_it_slower(void **state)
 	fix_run(&s.f, KITH_SECOND);
 	assert_int_equal(s.f.n->stats.health, 3); /* one for each */
 	kith_period_on_timer(s.f.n, NULL);
-	assert_int_equal(s.f.n->probes->rounds[0].factor, 4);
+	assert_int_equal(s.f.n->probes->rounds[0]->factor, 4);
 	assert_int_equal(s.f.n->period->timer.heap.at, s.f.n->now + 4 * KITH_SECOND);
 	fix_end(&s.f);
 }

@@ -265,6 +265,7 @@ function drawFacts(title, word, text, facts, why = []) {
 	list(by("evidence"), why.slice(-8), w => w.at + w.kind + (w.by ? w.by.name : ""), w => make("li", {},
 		make("time", {}, clock(w.at)), " ", w.kind === "status" ? `${w.from} → ${w.to}`
 			: w.kind === "suspicion" ? `${w.refusal ? "refused" : "did not answer"} ${w.by.name}`
+			: w.kind === "verdict" ? `declared failed by ${w.by.name}`
 			: w.kind === "round" ? (w.refusal ? "refused" : "did not answer") + " this host" : w.kind));
 }
 

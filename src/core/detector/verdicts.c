@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: ISC */
+#include "core/detector/verdicts.h"
+
+#include "base/cur.h"
+#include "core/detector/hints.h"
+#include "core/detector/probe.h"
+#include "core/detector/suspect.h"
+#include "core/members/evidence.h"
+#include "core/members/peer.h"
+#include "core/members/tomb.h"
+#include "core/members/trace.h"
+#include "core/runtime/state.h"
+#include "core/transport/packet.h"
+#include "core/trust/self.h"
+#include <string.h>
+
+enum { KEY_LEN = 4, MESSAGE_HEAD = 16 /* array, kind, two integers and a length */ };
+
+/* The keys of one datagram. */
+struct page {
+	struct kith_packet pk;
+	uint8_t keys[KITH_DATA_PLAIN_MAX];
+	size_t len;
+};
+
+static uint32_t key_of(const struct kith_peer *p)
+{
+	return kith_ring_key(&p->record->mid);
+}
+
+static bool page_begin(struct kith_node *n, struct page *g, struct kith_peer *to)
+{
+	g->len = 0;
+	return kith_packet_begin(n, &g->pk, to) && g->pk.room >= MESSAGE_HEAD + KEY_LEN;
+}
+
+/* Returns whether the page has room for another key after this one. */
+static bool page_add(struct page *g, uint32_t key)
+{
+	kith_put_u32(g->keys + g->len, key);
+	g->len += KEY_LEN;
+	return MESSAGE_HEAD + g->len + KEY_LEN <= g->pk.room;
+}
+
+static void page_send(struct kith_node *n, struct page *g, struct kith_msg *m)
+{
+	m->blob = (struct kith_bytes){g->keys, g->len};
+	if (kith_packet_add(&g->pk, m))
+		kith_packet_send(n, &g->pk);
+	g->len = g->pk.len = 0;
+}
+
+/* --- asking --------------------------------------------------------------------------------- */
+
+static uint32_t local_digest(const struct kith_node *n)
+{
+	return n->peers->failed_digest + n->tombs->failed_digest;
+}
+
+static bool hurries(const struct kith_node *n)
+{
+	return n->now < n->hints->hurry_until && kith_load_lag_us(n) == 0;
+}
+
+void kith_verdicts_add_digest(const struct kith_node *n, struct kith_packet *pk)
+{
+	if (local_digest(n) != 0 && kith_peer_repairs_verdicts(pk->to))
+		kith_packet_add(
+			pk, &(struct kith_msg){.kind = KITH_MSG_VERDICTS, .k = local_digest(n)});
+}
+
+/* Lists the failed members from *next_key on, as far as they fit, and advances it; to 0 at the end.
+ */
+static void send_request(struct kith_node *n, struct page *g, uint32_t *next_key)
+{
+	struct kith_msg m = {.kind = KITH_MSG_FAILED, .e = *next_key, .q = UINT32_MAX};
+
+	for (uint32_t at = kith_ring_seek_key(n, *next_key); at < n->peers->count; at++) {
+		const struct kith_peer *p = kith_ring_at(n, at);
+
+		if (kith_peer_has_verdict(p) && !page_add(g, key_of(p))) {
+			m.q = key_of(p);
+			break;
+		}
+	}
+	*next_key = m.q + 1;
+	page_send(n, g, &m);
+}
+
+/* A forgotten member may be alive, and has no address here. Requests the record of one, in turn;
+ * core/node/receive.h then dials it. */
+static void want_forgotten(struct kith_node *n, struct kith_packet *pk)
+{
+	for (uint32_t i = 0; n->tombs->failed_digest != 0 && i < n->tombs->count; i++) {
+		const struct kith_tomb *t =
+			&n->tombs->table[n->verdicts->next_tomb++ % n->tombs->count];
+
+		if (t->failed_digest == 0)
+			continue;
+		if (kith_packet_add(pk, &(struct kith_msg){.kind = KITH_MSG_WANT, .mid = t->mid.b}))
+			kith_packet_send(n, pk);
+		return;
+	}
+}
+
+void kith_verdicts_on_digest(struct kith_node *n, struct kith_peer *from, uint32_t digest)
+{
+	struct kith_verdicts *v = n->verdicts;
+	const uint32_t local = local_digest(n);
+	const bool is_repeat = local == v->local_digest && digest == v->peer_digest;
+	const kith_us gap_us = n->timing.period / 2 / (hurries(n) ? KITH_HURRY_PROBES : 1);
+	struct page g;
+
+	if (digest == local || !kith_peer_repairs_verdicts(from) || n->own->is_over ||
+	    (v->local_digest != v->peer_digest &&
+	     n->now - v->asked_at < (is_repeat ? v->repeat_us : gap_us)) ||
+	    !page_begin(n, &g, from))
+		return;
+	v->repeat_us = is_repeat ? kith_us_min(2 * v->repeat_us,
+					       KITH_VERDICT_REPEAT_PERIODS * n->timing.period)
+				 : gap_us;
+	v->peer = from->record->mid;
+	v->local_digest = local;
+	v->peer_digest = digest;
+	v->asked_at = n->now;
+	kith_trace(n, "verdicts.ask", from, NULL);
+	kith_hints_begin(n);
+	for (int pages = 0; pages < KITH_VERDICT_PAGES; pages++) {
+		send_request(n, &g, &v->next_key);
+		if (v->next_key == 0)
+			break;
+	}
+	want_forgotten(n, &g.pk);
+}
+
+/* --- answering ------------------------------------------------------------------------------ */
+
+static bool is_well_formed(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m)
+{
+	if (m->blob.len % KEY_LEN == 0 && m->e <= m->q)
+		return true;
+	KITH_DROP(n, malformed);
+	kith_trace_dropped(n, KITH_DROPPED_MALFORMED, from);
+	return false;
+}
+
+static bool lists(struct kith_bytes sorted, uint32_t key)
+{
+	size_t low = 0, high = sorted.len / KEY_LEN;
+
+	while (low < high) {
+		const size_t middle = (low + high) / 2;
+		const uint32_t found = kith_get_u32(sorted.p + middle * KEY_LEN);
+
+		if (found == key)
+			return true;
+		if (found < key)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return false;
+}
+
+/* Returns whether the ring's member at this index, or the tombstone behind the ring, is in that
+ * state here. Sets *key in any case. */
+static bool is_in_state(const struct kith_node *n, uint32_t at, bool is_failed, uint32_t *key)
+{
+	const struct kith_tomb *t;
+
+	if (at < n->peers->count) {
+		const struct kith_peer *p = kith_ring_at(n, at);
+
+		*key = key_of(p);
+		return is_failed ? kith_peer_has_verdict(p) : p->status == KITH_STATUS_ALIVE;
+	}
+	t = &n->tombs->table[at - n->peers->count];
+	*key = kith_ring_key(&t->mid);
+	return is_failed && t->failed_digest != 0;
+}
+
+/* Sends the members of the request's range that are failed only here, or only there. The walk
+ * starts at random, so that a reply that is cut short does not always omit the same ones. */
+static void send_reply(struct kith_node *n, struct page *g, const struct kith_msg *request,
+		       bool is_failed)
+{
+	struct kith_msg m = {.kind = KITH_MSG_DIFFER, .f = is_failed ? KITH_DIFFER_FAILED : 0};
+	const uint32_t count = n->peers->count + (n->tombs->counted > 0 ? n->tombs->count : 0);
+	const uint32_t start = kith_rng_below(&n->rng, count);
+	uint32_t key, pages = 0;
+
+	for (uint32_t i = 0; i < count && pages < KITH_VERDICT_PAGES; i++)
+		if (is_in_state(n, (start + i) % count, is_failed, &key) && key >= request->e &&
+		    key <= request->q && lists(request->blob, key) != is_failed &&
+		    !page_add(g, key)) {
+			page_send(n, g, &m);
+			pages++;
+		}
+	if (g->len > 0)
+		page_send(n, g, &m);
+}
+
+void kith_verdicts_on_failed(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m)
+{
+	struct page g;
+
+	if (!is_well_formed(n, from, m) || !kith_charge(n, from, KITH_CHARGE_VERDICTS) ||
+	    !page_begin(n, &g, from))
+		return;
+	send_reply(n, &g, m, true);
+	send_reply(n, &g, m, false);
+}
+
+/* --- probing -------------------------------------------------------------------------------- */
+
+void kith_verdicts_on_differ(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m)
+{
+	const struct kith_verdicts *v = n->verdicts;
+	const bool is_failed = (m->f & KITH_DIFFER_FAILED) != 0;
+
+	if (!is_well_formed(n, from, m) ||
+	    memcmp(&from->record->mid, &v->peer, sizeof(v->peer)) != 0 ||
+	    kith_us_elapsed(v->asked_at, n->now) > n->timing.period + 4 * kith_load_lag_us(n))
+		return;
+	for (size_t i = 0; i < m->blob.len; i += KEY_LEN) {
+		const uint32_t key = kith_get_u32(m->blob.p + i);
+
+		for (uint32_t at = kith_ring_seek_key(n, key);
+		     at < n->peers->count && key_of(kith_ring_at(n, at)) == key; at++) {
+			const struct kith_peer *p = kith_ring_at(n, at);
+
+			if (is_failed && kith_peer_is_up(p) && !p->is_self && p != from)
+				kith_hints_add(n, p, &v->peer);
+			else if (!is_failed && kith_peer_has_verdict(p))
+				kith_hints_add(n, p, NULL);
+		}
+	}
+}
+
+/* Returns whether the hint needed a round of its own. */
+static bool follow(struct kith_node *n, enum kith_hint_kind kind, const struct kith_hint *hint)
+{
+	struct kith_peer *p = kith_peer_find(n, &hint->member);
+	const struct kith_case *c = p != NULL ? kith_peer_case(p) : NULL;
+	const bool is_known = kind == KITH_HINT_DOWN && c != NULL && c->own_rounds > 0;
+
+	if (p == NULL || !(kind == KITH_HINT_DOWN ? kith_peer_is_up(p) : kith_peer_has_verdict(p)))
+		return false;
+	if (hint->has_witness)
+		kith_suspect_witnessed(n, p, &hint->witness);
+	if (is_known || kith_probe_is_probed(n, p))
+		return false;
+	if (kind == KITH_HINT_UP && kith_ledger(n, p) != NULL)
+		p->ledger->hinted_at = n->now;
+	if (!kith_probe_begin(n, p, KITH_ROUND_PERIOD))
+		kith_suspect_look_again(n, p); /* closes a case that has only the witness */
+	return true;
+}
+
+/* Probes a random member, because its ack has a digest. */
+static void poll_digest(struct kith_node *n)
+{
+	struct kith_verdicts *v = n->verdicts;
+	const kith_us gap_us = n->timing.period / KITH_HURRY_PROBES;
+	struct kith_peer *p;
+
+	if (n->now - v->polled_at >= gap_us) {
+		v->polled_at = n->now;
+		if (kith_ring_pick(n, &p, 0, 1, NULL, KITH_ANYWHERE) == 1 &&
+		    !kith_probe_is_probed(n, p))
+			(void)kith_probe_begin(n, p, KITH_ROUND_PERIOD);
+	}
+	kith_timer_set_earlier(n, &n->hints->timer, v->polled_at + gap_us);
+}
+
+void kith_verdicts_on_hints(struct kith_node *n, void *owner)
+{
+	struct kith_hint hint;
+
+	(void)owner;
+	if (n->own->is_over)
+		return;
+	for (enum kith_hint_kind kind = 0; kind < KITH_HINT_KINDS; kind++)
+		while (!kith_probe_is_busy(n) && kith_hints_take(n, kind, &hint))
+			n->hints->queues[kind].credit -= follow(n, kind, &hint);
+	if (kith_probe_is_busy(n))
+		kith_timer_set(n, &n->hints->timer, n->now + n->timing.probe_timeout / 2);
+	if (hurries(n))
+		poll_digest(n);
+}
