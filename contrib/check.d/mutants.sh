@@ -118,4 +118,6 @@ plant "one piece of evidence is enough" "src/core/members/evidence.c src/core/de
 	's/\*need = others >= 3 ? 3 : 2;.*/*need = 1; (void)others;/; s/is_suspect = evidence >= 2 /is_suspect = evidence >= 1 /'
 plant "reported refusals count without a local refusal" src/core/detector/suspect.c \
 	's/ \&\& c->own_refused)$/)/'
+plant "verdict digests are not compared" src/core/detector/verdicts.c \
+	's/if (digest == local || /if (digest == local || local == 0 || /'
 done_testing

@@ -1,11 +1,19 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Scenarios of some hundred hosts, under the clear-text seal: more than `make check` has the time for.
+# Every scenario with its own seed and ten others, those of some hundred hosts included, under the
+# clear-text seal.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
 
-for file in "$top_srcdir"/tests/scenario/long/*.scn; do
-	check "$(basename "$file" .scn)" "${top_builddir:?}/kith-sim" run --clear "$file"
+sim=${top_builddir:?}/kith-sim
+
+other_seeds() {
+	seq 101 110 | xargs -P "${jobs:?}" -I SEED "$sim" run --clear --seed SEED "$1"
+}
+
+for file in "$top_srcdir"/tests/scenario/*.scn "$top_srcdir"/tests/scenario/long/*.scn; do
+	check "$(basename "$file" .scn)" "$sim" run --clear "$file"
+	check "$(basename "$file" .scn), ten other seeds" other_seeds "$file"
 done
 done_testing

@@ -37,7 +37,7 @@ PY
 
 run
 check "without a name it lists them" exits 0
-for name in bootstrap change churn crash crowd flipflop heal insiders join lifeguard lossy partial regions storm; do
+for name in bootstrap change churn crash crowd flipflop heal insiders join lifeguard lossy partial regions storm worst; do
 	check "$name is in the list" says "^  $name  +[a-z]"
 done
 run botstrap
@@ -108,6 +108,17 @@ cp "$tmp/out" "$tmp/crash"
 run crash --hosts 24 --crashed 3 --silent --json
 check "silence takes longer than refusal" holds \
 	"rows[0]['all_median_s'] > json.loads(open('$tmp/crash').read())['all_median_s']"
+
+# ---- worst
+
+run worst --clear --hosts 30 --runs 2 --json
+check "worst" exits 0
+check "the last host knows within the goal of each fault" holds \
+	'len(rows) == 10 and all(r["missed"] == r["false"] == 0 and r["worst_s"] < {
+	 "killed": 2, "killed-outage": 3, "killed-restart": 3, "dead": 6, "dead-outage": 6, "dead-overload": 30,
+	 "third-killed": 3, "halves": 8, "halves-young": 8, "most-dead": 15}[r["fault"]] for r in rows)'
+run worst --fault flood
+check "an unknown fault is refused" tells "'flood' is not a fault: use one of killed "
 
 # ---- join, change
 
