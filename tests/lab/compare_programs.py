@@ -88,7 +88,23 @@ class Serf:
         return "serf " + output("serf", "version").splitlines()[0].removeprefix("Serf v")
 
 
-PROGRAMS = {program.name: program for program in (Serf, Kith)}
+class Old(Kith):
+    """The release that $KITHD_OLD names."""
+    name, every = "old", 1
+
+    @classmethod
+    def command(cls, host, seed):
+        program, *arguments = Kith.command(host, seed)
+        return [os.environ["KITHD_OLD"] if host.index % cls.every == 0 else program, *arguments]
+
+
+class Mixed(Old):
+    """Every third host runs it, so both halves of a split are mixed."""
+    name, every = "mixed", 3
+
+
+USUAL = (Serf.name, Kith.name)
+PROGRAMS = {program.name: program for program in (Serf, Kith, Old, Mixed)}
 
 
 def pack(value):

@@ -18,15 +18,19 @@ from compare_programs import PROGRAMS, query
 
 SETTLE_S = 8  # for the gossip of a new cluster to end
 TAG_WINDOW_S = 4
+OUTAGE_S = 2
 
 
 def at_random_moment(cluster):
-    """Waits until the cluster is whole and quiet, then for a random part of a probe interval."""
+    """Waits until the cluster is whole, then for a random part of a probe interval.
+
+    A host that was restarted gets no time to settle.
+    """
     is_running = all(host.process is not None for host in cluster.hosts)
     if not is_running or cluster.wait(cluster.is_whole, time.monotonic(), 30) == math.inf:
         cluster.form()
         cluster.sleep(SETTLE_S)
-    cluster.sleep(1.5 + random.random())
+    cluster.sleep(random.random())
 
 
 def traffic(cluster, seconds):
@@ -132,7 +136,6 @@ def detection(cluster, options, label, fault, count=1):
         took_s = cluster.wait(cluster.have_lost(victims), since)
         yield f"{label}: detected by all", "s", took_s
         cluster.restart(victims)
-        cluster.sleep(4)  # a new process needs a few probes before it trusts its timeouts
         if took_s == math.inf:
             return
 
@@ -150,6 +153,29 @@ def tenth(cluster, options):
 def cut(cluster, options):
     """one host goes silent"""
     return detection(cluster, options, "dead or cut host", cluster.net.cut)
+
+
+def outage(cluster, options):
+    """one daemon is killed while another host has no network for 2 s"""
+    for victim, absent in victims_in_turn(cluster, 2, math.ceil(options.runs / 2)):
+        at_random_moment(cluster)
+        cluster.net.cut([absent])
+        since, times_s = time.monotonic(), {}
+        cluster.kill([victim])
+        name, others = victim.name.encode(), [h for h in cluster.hosts if h not in (victim, absent)]
+
+        def note_times():
+            for label, hosts in (("the others", others), ("that host", [absent])):
+                if not any(name in host.up for host in hosts):
+                    times_s.setdefault(label, time.monotonic() - since)
+            return len(times_s) == 2
+
+        cluster.wait(lambda: note_times() and False, since, OUTAGE_S)
+        cluster.net.heal()
+        cluster.wait(note_times, since)
+        for label in ("the others", "that host"):
+            yield f"killed during an outage of another: {label}", "s", times_s.get(label, math.inf)
+        cluster.restart([victim])
 
 
 def split(cluster):
@@ -246,6 +272,7 @@ STAGES = [
                  Scene(switched, 32, [recovery]),
                  Scene(switched, 24, [heal]),
                  Scene(switched, 64, [stall])]),
+    Stage(True, [Scene(switched, 60, [outage])]),
     Stage(True, [Scene(loopback, 25, [tag]),
                  Scene(loopback, 150, [tag, kill, tenth])]),
     Stage(False, [Scene(loopback, 32, [start]),

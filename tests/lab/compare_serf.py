@@ -4,7 +4,7 @@
 
 Both use their defaults; Serf has an encryption key. Times run until the last host knows.
 Costs are per host, and bytes include IP headers. Each row also goes to standard error as soon as
-it is known. The whole run takes about 22 minutes and needs an idle machine.
+it is known. The whole run takes about 24 minutes and needs an idle machine.
 """
 
 import argparse
@@ -23,7 +23,7 @@ import sys
 import time
 
 from compare_cluster import PRIORITY_GAP, Cluster, switched
-from compare_programs import PROGRAMS
+from compare_programs import PROGRAMS, USUAL
 from compare_scenes import STAGES
 from lab import Unavailable, _die_with_parent, _ready
 
@@ -71,8 +71,8 @@ def parse_options():
         help="the same as --size 32=HOSTS")
     add("--rows", type=list_of({*ROWS, *(name.split(":")[0] for name in ROWS)}), default=list(ROWS),
         metavar="ROW,...", help="only these, as in tag,kill:150")
-    add("--programs", type=list_of(PROGRAMS), default=list(PROGRAMS), metavar="NAME,...",
-        help="serf, kith or both")
+    add("--programs", type=list_of(PROGRAMS), default=list(USUAL), metavar="NAME,...",
+        help="serf, kith (the default is both); old runs $KITHD_OLD, and mixed does on every third host")
     add("--runs", type=number(1), default=10, metavar="N", help="faults of each kind (10)")
     add("--starts", type=number(1), default=3, metavar="N",
         help="mass starts of each size (3); none follows once they took a quarter of the bound")
@@ -83,6 +83,8 @@ def parse_options():
     add("--serial", action="store_true", help="run one cluster at a time")
     add("--check", action="store_true", help="only validate the options")
     options = parser.parse_args()
+    if not set(options.programs) <= set(USUAL) and not os.access(os.environ.get("KITHD_OLD", ""), os.X_OK):
+        parser.error("old and mixed need another release: set KITHD_OLD to its kithd")
     largest = max(size_of(scene, options) for scene in SCENES if scene.network is switched)
     if largest > SWITCHED_MAX:
         parser.error(f"{largest} hosts are too many for the lab's switch: use at most {SWITCHED_MAX}")
