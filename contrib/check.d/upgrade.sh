@@ -1,24 +1,26 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Builds the first release from git, then upgrades a cluster of it host by host and goes back
-# (tests/lab/long_upgrade.py). Then tries the newer features beside members of that release.
+# Builds each release from git, then upgrades a cluster of it host by host and goes back
+# (tests/lab/long_upgrade.py). Then tries the newer features beside members of the first release.
 
 : "${top_srcdir:?}" "${top_builddir:?}" "${jobs:?}"
-release=d834cd7
-old=$top_srcdir/build-check-$release
-if ! git -C "$top_srcdir" cat-file -e "$release^{commit}"; then
-	echo "commit $release is missing: use a full clone, or run git fetch --unshallow" >&2
-	exit 1
-fi
-mkdir -p "$old" && git -C "$top_srcdir" archive $release | tar -x -C "$old" &&
-	(cd "$old" && autoreconf -fi && ./configure -q CFLAGS=-O0 && make -s -j"$jobs" kith kithd) &&
-	make -C "$top_builddir" tests/lab/switch || exit 99
-
-export OLD_KITH="$old/kith" OLD_KITHD="$old/kithd" KITHD_OLD="$old/kithd"
 lab=$top_srcdir/tests/lab
 status=0
-python3 -B "$lab/long_upgrade.py" || status=1
+make -C "$top_builddir" tests/lab/switch || exit 99
+
+for release in 30756b4 d834cd7; do
+	old=$top_srcdir/build-check-$release
+	if ! git -C "$top_srcdir" cat-file -e "$release^{commit}"; then
+		echo "commit $release is missing: use a full clone, or run git fetch --unshallow" >&2
+		exit 1
+	fi
+	mkdir -p "$old" && git -C "$top_srcdir" archive $release | tar -x -C "$old" &&
+		(cd "$old" && autoreconf -fi && ./configure -q CFLAGS=-O0 && make -s -j"$jobs" kith kithd) ||
+		exit 99
+	export OLD_KITH="$old/kith" OLD_KITHD="$old/kithd" KITHD_OLD="$old/kithd"
+	python3 -B "$lab/long_upgrade.py" || status=1
+done
 python3 -B "$lab/case_failover.py" || status=1
 python3 -B "$lab/long_incidents.py" old_member rehearsal || status=1
 python3 -B "$lab/long_mixed_events.py" || status=1
