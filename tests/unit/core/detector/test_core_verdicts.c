@@ -222,6 +222,7 @@ static void right_hints_pay_for_more(void **state)
 	assert_int_equal(reply(partner, KITH_DIFFER_FAILED, 1, FEW), KITH_HINT_PROBES);
 	for (int i = 0; i < 100; i++) { /* the node is not cut off */
 		person_say(&f, partner, &(struct kith_msg){.kind = KITH_MSG_GOT});
+		person_acks(&f, partner);
 		fix_run(&f, 100 * KITH_MS);
 	}
 	assert_int_equal(f.n->peers->by_status[KITH_STATUS_FAILED], FEW - 1);
