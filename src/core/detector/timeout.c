@@ -40,16 +40,22 @@ bool kith_timeout_in_grace(const struct kith_node *n, const struct kith_case *c)
 	return end != KITH_NEVER && n->now < end && !c->own_refused;
 }
 
+static bool others_agree(const struct kith_node *n, const struct kith_case *c)
+{
+	uint8_t evidence, need;
+
+	kith_evidence_weigh(n, c->peer, &evidence, &need);
+	return evidence - c->own_rounds >= need - 1;
+}
+
 /* Others agree, the local link works, and the suspect has sent nothing. */
 static bool is_unreachable(const struct kith_node *n, const struct kith_case *c)
 {
 	const struct kith_talk *talk = kith_talk_of(n, c->peer);
-	uint8_t evidence, need;
 
 	if (talk != NULL && talk->heard != KITH_NEVER && talk->heard >= c->suspect_at)
 		return false;
-	kith_evidence_weigh(n, c->peer, &evidence, &need);
-	return evidence - c->own_rounds >= need - 1 && !c->own_quiet;
+	return others_agree(n, c) && !c->own_quiet;
 }
 
 /* Other nodes may already consider it disputed, and then relay its refutation slowly. */
@@ -72,7 +78,9 @@ kith_us kith_timeout_due(const struct kith_node *n, const struct kith_case *c)
 	const kith_us grace_end = kith_timeout_grace_end(n, c);
 	const bool is_stalled = grace_end != KITH_NEVER;
 	const kith_us from = is_stalled ? kith_us_max(c->suspect_at, grace_end) : c->suspect_at;
-	const kith_us usual = kith_suspect_patience(n) + (is_stalled ? kith_load_allowance_us(n) : 0);
+	/* The answers of a sound member may wait in the backlog of an overloaded node. */
+	const kith_us usual = kith_suspect_patience(n) +
+			      (is_stalled || !others_agree(n, c) ? kith_load_allowance_us(n) : 0);
 
 	if (kith_is_disputed(n, c->peer))
 		return kith_us_add(from, 2 * usual);
