@@ -51,9 +51,9 @@ struct kith_broadcast {
 	const struct kith_certificate *certificate; /* of the origin */
 	uint64_t ltime; /* Lamport time; at least the origin's unix time in ms */
 	struct kith_content content;
-	kith_us sent;  /* events: on the node's clock; may be negative */
-	uint32_t lost; /* events: the origin's events that are missing just before this one */
-	bool expired;  /* events: too old to act on; it only shows the origin's last seq */
+	kith_us sent;	  /* events: on the node's clock; may be negative */
+	uint32_t lost;	  /* events: the origin's events that are missing just before this one */
+	bool expired;	  /* events: too old to act on; it only shows the origin's last seq */
 	kith_us deadline; /* queries: on the node's clock */
 };
 

@@ -103,7 +103,8 @@ struct kith_held *kith_evidence_hold(struct kith_node *n, struct kith_case *c,
 	if (h == NULL) {
 		h = &c->held[c->held_count++];
 		/* The limit per suspector does not apply to the local node. */
-		h->is_charged = suspector != NULL && !suspector->is_self && kith_peer_is_up(c->peer);
+		h->is_charged =
+			suspector != NULL && !suspector->is_self && kith_peer_is_up(c->peer);
 		if (h->is_charged)
 			suspector->suspicions_live++;
 	}

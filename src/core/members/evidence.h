@@ -39,13 +39,13 @@ struct kith_case {
 	bool looked_alone;  /* no packet arrived during the round at looked_at */
 	bool has_witness;
 	struct kith_mid witness; /* it has declared the target failed (core/detector/verdicts.h) */
-	kith_us suspect_at; /* evidence reached 2, and damping lets it count; KITH_NEVER */
-	kith_us refused_at; /* `need` refusing witnesses; KITH_NEVER */
-	kith_us looked_at;  /* end of our last failed express round; KITH_NEVER */
-	kith_us look_began; /* start of that round */
+	kith_us suspect_at;	 /* evidence reached 2, and damping lets it count; KITH_NEVER */
+	kith_us refused_at;	 /* `need` refusing witnesses; KITH_NEVER */
+	kith_us looked_at;	 /* end of our last failed express round; KITH_NEVER */
+	kith_us look_began;	 /* start of that round */
 	kith_us stalled_at; /* start of the first round whose connection was accepted; KITH_NEVER */
-	kith_us silent_at; /* start of the first of own_rounds */
-	uint32_t silent_seq; /* first ping number of that round */
+	kith_us silent_at;  /* start of the first of own_rounds */
+	uint32_t silent_seq;		  /* first ping number of that round */
 	kith_us expressed_at, tripled_at; /* start of the last such rounds; KITH_NEVER */
 	struct kith_timer timer;
 };

@@ -25,7 +25,7 @@ void kith_load_sample(struct kith_node *n, kith_us late_us);
 kith_us kith_load_lag_us(const struct kith_node *n);
 /* Returns whether the lag is so long that a member's silence proves little. */
 bool kith_load_is_severe(const struct kith_node *n);
-/* Returns the extra time that a stalled or unconfirmed suspect gets; 0 unless the overload is severe. */
+/* Returns the extra time for a stalled or unconfirmed suspect; 0 unless the overload is severe. */
 kith_us kith_load_allowance_us(const struct kith_node *n);
 /* Returns whether the node may send one more round of gossip datagrams, and counts the round. */
 bool kith_load_may_gossip(struct kith_node *n);

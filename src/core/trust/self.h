@@ -31,9 +31,9 @@ struct kith_own {
 	uint32_t epoch_wanted;
 	uint64_t token; /* of the PERSIST under way; 0 = none */
 	uint64_t next_token;
-	uint32_t numbered; /* second counter: suspicions; begins at the unix seconds */
+	uint32_t numbered;	       /* second counter: suspicions; begins at the unix seconds */
 	kith_us started_at, signed_at; /* of the first record, and of the last */
-	kith_us session_since; /* start of the current session */
+	kith_us session_since;	       /* start of the current session */
 	kith_us agreed_at; /* peers last confirmed the view digest, and so the session; 0 = never */
 	kith_us lone_next, lone_wait; /* back-off of answers to a lone suspector */
 	kith_us jump_next, jump_wait; /* back-off of epochs jumped to, against a second process */

@@ -8,7 +8,7 @@ void swarm_garbage(struct swarm *s, struct kith_rng *r)
 	const uint32_t to = kith_rng_below(r, s->plan->hosts);
 	const size_t len = (size_t)swarm_between(r, 1, KITH_DATAGRAM_MAX);
 	struct kith_addr from = cluster_addr(s->cluster, kith_rng_below(r, s->plan->hosts));
-	uint8_t bytes[KITH_DATAGRAM_MAX];
+	uint8_t bytes[KITH_DATAGRAM_MAX] = {0};
 	size_t i;
 
 	for (i = 0; i < len; i++)
