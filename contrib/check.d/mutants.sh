@@ -11,11 +11,14 @@
 # catch: the first that does not hold. Its name in $caught.
 catch() {
 	caught=
-	for scenario in "$top_srcdir"/tests/scenario/*.scn; do
-		if ! timeout $seconds "$sim" run --clear "$scenario" >"$build/out" 2>&1; then
-			caught="scenario $(basename "$scenario" .scn)"
+	# Some faults show only in a share of the runs, and each protocol change redraws them.
+	for seed in '' 101 102 103 104 105; do
+		for scenario in "$top_srcdir"/tests/scenario/*.scn; do
+			timeout $seconds "$sim" run --clear ${seed:+--seed "$seed"} "$scenario" \
+				>"$build/out" 2>&1 && continue
+			caught="scenario $(basename "$scenario" .scn)${seed:+, seed $seed}"
 			return 0
-		fi
+		done
 	done
 	if ! timeout $((2 * seconds)) "$sim" swarm --clear --count 1000000 --for ${seconds}s \
 		>"$build/out" 2>&1; then
