@@ -16,8 +16,8 @@ void kith_probe_note_answer(struct kith_node *n, bool is_slow)
 		ps->answer_count++;
 }
 
-/* How the first ping of a near one's round fared: the measure of what the network loses around us.
- * Who is suspected already tells of itself: a rack without power is no loss of packets. */
+/* First pings of near members estimate the packet loss around the node. Suspects do not count,
+ * because a rack without power is no packet loss. */
 void kith_probe_note_first_ping(struct kith_node *n, const struct kith_round *r, bool lost)
 {
 	struct kith_probes *ps = n->probes;
@@ -29,8 +29,7 @@ void kith_probe_note_first_ping(struct kith_node *n, const struct kith_round *r,
 		ps->first_ping_count++;
 }
 
-/* How our rounds went, for kith_probe_is_doubtful(). Where a zone is cut off, rounds of far ones
- * fail as they come: that says nothing about us as long as near ones answer. */
+/* Far members do not count: a zone that is cut off says nothing about the local link. */
 void kith_probe_note_verdict(struct kith_node *n, const struct kith_peer *p, bool failed)
 {
 	if (kith_zone_is_near(n, p))

@@ -40,7 +40,7 @@ bool kith_is_noisy(const struct kith_node *n, const struct kith_peer *p);
 enum kith_lane kith_dispute_lane(const struct kith_node *n, const struct kith_peer *p, uint8_t kind);
 /* Whether a suspicion of c's target may be signed now. S: kith_suspect_patience(). */
 bool kith_dispute_may_say(struct kith_node *n, const struct kith_case *c);
-/* After how long somebody who has heard of suspicions of p, and not looked, looks as well. */
+/* Returns how long a node with too few suspicions of a noisy or stalled member waits to probe it. */
 kith_us kith_dispute_hearsay(struct kith_node *n, const struct kith_peer *p);
 
 /* Who refutes in it again refutes again and again: longer than a turn of the slowest dispute. */

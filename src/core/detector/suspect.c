@@ -135,9 +135,9 @@ static void look_at(struct kith_node *n, struct kith_case *c, kith_us at)
 	}
 }
 
-/* Returns when a node that stores too few suspicions probes their target itself. The observers may be
- * down too, so four times as many members follow them with each round's time. A refusal
- * brings all at once, but late enough for observers to sign first. */
+/* Returns when a node with too few suspicions probes their target itself. The observers may be down
+ * too, so each step brings in four times as many members. A refusal brings in all at once, late
+ * enough for the observers to sign first. */
 static kith_us turn_at(const struct kith_node *n, const struct kith_case *c)
 {
 	const kith_us step_us = 5 * n->timing.probe_timeout / 2 + 8 * kith_load_lag_us(n);

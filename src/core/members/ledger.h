@@ -37,7 +37,7 @@ struct kith_case;
 	X(IDLE, 1, 1, "a probe after it closed an idle connection") \
 	X(RELAY, 20, 40, "a packet that we carry for it") \
 	X(RETURN, 1, 1, "a probe after it was heard while failed") \
-	X(VERDICTS, 2 * KITH_VERDICT_PAGES, 2 * KITH_VERDICT_PAGES, "a list of its failed members") \
+	X(VERDICTS, 2 * KITH_VERDICT_PAGES, 2 * KITH_VERDICT_PAGES, "an answer to its list of failed members") \
 	X(OBITUARY, 1, 1, "suspicions of a failure that it missed") \
 	X(REFLECTED, 1, 1, "its newer record, returned to an older life of it")
 enum kith_charge {
