@@ -373,6 +373,12 @@ KITH_API KITH_MUST_USE int kith_node_revoke(struct kith_node *n, kith_us now,
 KITH_API KITH_MUST_USE int kith_node_ping(struct kith_node *n, kith_us now,
 					  const struct kith_mid *mid, uint64_t *token);
 
+/* Marks a member as one that the host directs traffic to, or removes the mark. The node probes a marked
+ * member at the first report of its silence, and throughout an announced restart; the result shows in
+ * kith_member.silent. These probes change no status. KITH_ENOTFOUND. */
+KITH_API KITH_MUST_USE int kith_node_rely(struct kith_node *n, kith_us now, const struct kith_mid *mid,
+					  bool on);
+
 /* --- reads ----------------------------------------------------------------------------------- */
 
 /* Where a host lies in the network, as it says itself (Vivaldi, SIGCOMM 2004): the distance of two is
@@ -415,6 +421,9 @@ struct kith_member {
 	bool quarantined;          /* it came back from failed too often: its changes are no events */
 	kith_us released;          /* if so: when that ends, if it keeps still; else KITH_NEVER */
 	uint16_t back_s;           /* RESTARTING: announced absence, seconds */
+	bool silent;               /* it is up or restarting, and this node's last probe of it failed */
+	bool unconfirmed;          /* a peer has declared it failed, and this node has not reached it
+	                            * since its own start */
 };
 
 /* Walks all members in the order of their ids: start with *cursor = 0; returns 1 and *m, or 0 at

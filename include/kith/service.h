@@ -58,6 +58,7 @@ struct kith_service {
 	struct kith_bytes name, id, note;
 	uint16_t port, weight;
 	bool maintenance;
+	bool silent, unconfirmed;  /* the owner is, as in kith_member */
 	enum kith_service_health health;
 	uint32_t health_since;     /* unix seconds, on the owner's clock */
 	struct kith_bytes addrs, ports, tags, meta; /* as in kith_service_def */

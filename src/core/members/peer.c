@@ -494,7 +494,7 @@ void kith_peer_heard(struct kith_node *n, struct kith_peer *p, const struct kith
 	p->heard_session = true;
 	n->peers->heard = n->peers->heard_datagram = n->now;
 	if (index >= 0)
-		p->addr_index = (uint8_t)index;
+		p->addr_index = (unsigned)index & 3;
 }
 
 int kith_peer_lists(const struct kith_peer *p, const struct kith_addr *a)

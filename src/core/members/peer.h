@@ -36,7 +36,8 @@ struct kith_peer {
 	uint32_t rumor; /* number of its record's (core/transport/gossip.h) */
 	uint32_t talk;  /* number of its talk (core/members/talk.h); 0: none */
 	uint8_t suspicions_live; /* of its suspicions of members that are up, held here */
-	uint8_t addr_index;      /* the address that last answered */
+	uint8_t addr_index : 2;  /* the address that last answered */
+	bool is_relied_on : 1;   /* see kith_node_rely() */
 	uint8_t zone;            /* its place among them (core/members/zone.h) */
 	enum kith_status status : 3;
 	bool is_self : 1;
@@ -47,6 +48,7 @@ struct kith_peer {
 };
 _Static_assert(sizeof(void *) > 8 || sizeof(struct kith_peer) <= 48, "see above");
 _Static_assert((int)KITH_SUSPICIONS_PER_SUSPECTOR <= UINT8_MAX, "it is counted");
+_Static_assert(KITH_ADDRS_MAX <= 4, "addr_index has two bits");
 _Static_assert((int)KITH_ZONES_MAX <= UINT8_MAX, "a zone has room");
 _Static_assert((int)KITH_STATUS_COUNT <= 8, "a status has room, with or without a sign");
 

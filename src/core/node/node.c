@@ -491,6 +491,20 @@ int kith_node_release(struct kith_node *n, kith_us now, const struct kith_mid *m
 	return 0;
 }
 
+int kith_node_rely(struct kith_node *n, kith_us now, const struct kith_mid *mid, bool on)
+{
+	struct kith_peer *p;
+
+	if (n == NULL || mid == NULL)
+		return KITH_EINVAL;
+	enter(n, now);
+	p = kith_peer_find(n, mid);
+	if (p == NULL)
+		return KITH_ENOTFOUND;
+	p->is_relied_on = on;
+	return 0;
+}
+
 static int submit(struct kith_node *n, kith_us now, uint8_t kind, struct kith_bytes record)
 {
 	if (n == NULL || record.p == NULL)
