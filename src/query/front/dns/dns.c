@@ -172,9 +172,8 @@ static struct kith_bytes respond(struct kith_dns *dns, enum kith_dns_transport t
 	if (rcode == KITH_DNS_SERVFAIL || rcode == KITH_DNS_REFUSED)
 		kith_dns_begin(w, &q, limit_of(dns, transport, &q)); /* nothing that was half written */
 	count(dns, transport, rcode);
-	return kith_dns_end(w, &q, rcode,
-			    (rcode == KITH_DNS_NOERROR || rcode == KITH_DNS_NXDOMAIN) &&
-				    transport != KITH_DNS_UDP_LIMITED,
+	/* A rate-limited answer needs AA too: without it, glibc discards an empty answer. */
+	return kith_dns_end(w, &q, rcode, rcode == KITH_DNS_NOERROR || rcode == KITH_DNS_NXDOMAIN,
 			    dns->a.set.udp_limit);
 }
 

@@ -146,7 +146,8 @@ static void above_its_rate_a_source_is_sent_to_tcp(void **state)
 	struct dns_query bad = q;
 
 	(void)state;
-	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_UDP_LIMITED, &q)), "NOERROR tc: / edns");
+	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_UDP_LIMITED, &q)),
+			    "NOERROR aa tc: / edns");
 	assert_int_equal(dns_world_ask(&w, KITH_DNS_UDP_LIMITED, &q).len, q.len);
 	bad.p[5] = 2;
 	assert_string_equal(dns_told(&bad, dns_world_ask(&w, KITH_DNS_UDP_LIMITED, &bad)), "FORMERR:");
