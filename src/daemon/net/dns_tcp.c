@@ -65,10 +65,19 @@ static struct connection *oldest(const struct kith_dns_tcp *tcp)
 		       : KITH_CONTAINER(tcp->head.next, struct connection, link);
 }
 
+/* Skips connections that wait for a lookup: they are not idle. */
+static struct connection *oldest_closable(const struct kith_dns_tcp *tcp)
+{
+	for (struct kith_link *l = tcp->head.next; l != &tcp->head; l = l->next)
+		if (!KITH_CONTAINER(l, struct connection, link)->is_deferred)
+			return KITH_CONTAINER(l, struct connection, link);
+	return NULL;
+}
+
 /* When the oldest one is to go. */
 static void set_timer(struct kith_dns_tcp *tcp)
 {
-	const struct connection *c = oldest(tcp);
+	const struct connection *c = oldest_closable(tcp);
 	const kith_us left = c != NULL ? c->used + idle_max - kith_clock_now() : 0;
 
 	ev_timer_stop(tcp->host->loop, &tcp->idle);
@@ -76,18 +85,6 @@ static void set_timer(struct kith_dns_tcp *tcp)
 		return;
 	ev_timer_set(&tcp->idle, left > 0 ? (double)left / KITH_SECOND : 0., 0.);
 	ev_timer_start(tcp->host->loop, &tcp->idle);
-}
-
-static void on_idle(struct ev_loop *loop, ev_timer *timer, int events)
-{
-	struct kith_dns_tcp *tcp = timer->data;
-	struct connection *c;
-
-	(void)loop;
-	(void)events;
-	while ((c = oldest(tcp)) != NULL && c->used + idle_max <= kith_clock_now())
-		destroy(c);
-	set_timer(tcp);
 }
 
 static void use(struct connection *c)
@@ -199,6 +196,9 @@ void kith_dns_tcp_resume(struct kith_dns_tcp *tcp)
 		listen_for(c, EV_READ);
 		go_on(c);
 	}
+	set_timer(tcp);
+	for (size_t i = 0; i < tcp->accept_count; i++)
+		ev_io_start(tcp->host->loop, &tcp->accepts[i].io);
 }
 
 static void write_some(struct connection *c)
@@ -254,6 +254,53 @@ static size_t connections_max(void)
 	return (size_t)(files.rlim_cur / LIMIT_SHARE);
 }
 
+static bool has_unread(const struct connection *c)
+{
+	uint8_t byte;
+
+	return c->out == NULL && recv(c->io.fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+}
+
+/* Closes expired connections, and the oldest ones beyond `keep`. A query that has arrived is answered
+ * first, which makes its connection the newest. Reads are bounded, so clients cannot hold the loop. */
+static void close_idle(struct kith_dns_tcp *tcp, size_t keep)
+{
+	size_t reads = tcp->count;
+	struct connection *c;
+
+	while ((c = oldest_closable(tcp)) != NULL &&
+	       (tcp->count > keep || c->used + idle_max <= kith_clock_now())) {
+		if (reads > 0 && has_unread(c)) {
+			reads--;
+			read_some(c);
+		} else if (tcp->count > keep) {
+			drop(c);
+		} else {
+			destroy(c);
+		}
+	}
+}
+
+static void on_idle(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	close_idle(timer->data, SIZE_MAX);
+	set_timer(timer->data);
+}
+
+/* While all connections wait for lookups, new ones stay in the backlog until kith_dns_tcp_resume(). */
+static bool can_accept(void *ctx)
+{
+	struct kith_dns_tcp *tcp = ctx;
+
+	if (tcp->count == 0 || oldest_closable(tcp) != NULL || tcp->count < connections_max())
+		return true;
+	for (size_t i = 0; i < tcp->accept_count; i++)
+		kith_accept_stop(&tcp->accepts[i]);
+	return false;
+}
+
 static void on_connected(void *ctx, int fd)
 {
 	struct kith_dns_tcp *tcp = ctx;
@@ -263,8 +310,7 @@ static void on_connected(void *ctx, int fd)
 		close(fd);
 		return;
 	}
-	while (tcp->count > 0 && tcp->count >= connections_max())
-		drop(oldest(tcp));
+	close_idle(tcp, connections_max() - 1);
 	tcp->count++;
 	kith_dns_counters(tcp->dns)->connections++;
 	kith_dns_counters(tcp->dns)->connections_opened++;
@@ -294,6 +340,8 @@ struct kith_dns_tcp *kith_dns_tcp_new(struct kith_host *host, struct kith_dns *d
 				  tcp);
 	if (local >= 0)
 		kith_accept_start(&tcp->accepts[tcp->accept_count++], host, local, on_connected, tcp);
+	for (size_t i = 0; i < tcp->accept_count; i++)
+		tcp->accepts[i].is_ready = can_accept;
 	return tcp;
 }
 
