@@ -118,6 +118,9 @@ for step in upgrade:newer downgrade:.; do
 		test \$before != \$(systemctl show -p MainPID kithd)"
 done
 check "the service never left b's answers" test ! -e "$work/b/root/missed" -a -s "$work/answers"
+check "an upgrade corrects the action that earlier packages put in nsswitch.conf" on a '
+	sed -i "s/kith .!UNAVAIL=return./kith [NOTFOUND=return]/" /etc/nsswitch.conf; grep NOTFOUND /etc/nsswitch.conf
+	dpkg -i libnss-kith_*.deb; grep -F "kith [!UNAVAIL=return]" /etc/nsswitch.conf'
 check "a restart follows a changed address and group" on a '
 	usermod -aG users kith
 	printf "[dns]\nlisten = 0.0.0.0\n[control]\ngroup = users\n" >/etc/kith/conf.d/x.conf

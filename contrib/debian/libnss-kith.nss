@@ -1,1 +1,1 @@
-hosts before=resolve,dns kith [NOTFOUND=return]
+hosts before=resolve,dns kith [!UNAVAIL=return]

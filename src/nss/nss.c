@@ -96,7 +96,7 @@ static enum nss_status ask(const char *name, size_t addr_len, struct kith_nss_ad
 		return NSS_STATUS_NOTFOUND;
 	fd = dial();
 	if (fd < 0)
-		return NSS_STATUS_UNAVAIL;
+		return NSS_STATUS_TRYAGAIN;
 	query[0] = (uint8_t)(query_len >> 8);
 	query[1] = (uint8_t)query_len;
 	if (send(fd, query, PREFIX + query_len, MSG_NOSIGNAL) == (ssize_t)(PREFIX + query_len) &&
@@ -159,8 +159,8 @@ static enum nss_status failed(enum nss_status status, int *error, int *h_error)
 	return status;
 }
 
-/* Another source has it. NOTFOUND is for our own names, so that [NOTFOUND=return] may stand behind kith in
- * nsswitch.conf and keeps those from everybody else. */
+/* Another source has it. Only foreign names get UNAVAIL, so that [!UNAVAIL=return] behind kith in
+ * nsswitch.conf keeps cluster names from every other source, also while kithd is slow or stopped. */
 static enum nss_status not_ours(int *error, int *h_error)
 {
 	*error = ENOENT;

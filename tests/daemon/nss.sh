@@ -34,7 +34,7 @@ check "getaddrinfo() finds both families" finds 127.0.0.1 ahosts web.service.kit
 check "and one alone" finds 127.0.0.1 ahostsv4 web.service.kith.internal
 check "what is not there is not found" finds '' hosts db.service.kith.internal
 check "another name is the next source's, also where that is for what kith does not know" \
-	finds 127.0.0.1 -s 'hosts:kith [NOTFOUND=return] files' ahostsv4 localhost
+	finds 127.0.0.1 -s 'hosts:kith [!UNAVAIL=return] files' ahostsv4 localhost
 cat >"$tmp/errors.py" <<'PYTHON'
 import ctypes, os, socket, sys, threading
 getattr(ctypes.CDLL(None), "__nss_configure_lookup")(b"hosts", b"kith")
@@ -79,5 +79,16 @@ check "also by a program with a timer" gives_up
 kill -CONT "$(pid a)"
 stop a
 check "one that is not there, too" finds '' ahosts web.service.kith.internal
+
+upgrades() { # LINE WANTED
+	mkdir -p "$tmp/root/etc" && echo "$1" >"$tmp/root/etc/nsswitch.conf" &&
+		DPKG_ROOT=$tmp/root sh "$top_srcdir/contrib/debian/libnss-kith.postinst" configure 0.1 &&
+		grep -Fx "$2" "$tmp/root/etc/nsswitch.conf"
+}
+check "the package's upgrade corrects its own action, and no other" upgrades \
+	'hosts: files mdns4 [NOTFOUND=return] kith [NOTFOUND=return] dns' \
+	'hosts: files mdns4 [NOTFOUND=return] kith [!UNAVAIL=return] dns'
+check "it leaves an administrator's line alone" upgrades \
+	'hosts: kith dns # kith [NOTFOUND=return]' 'hosts: kith dns # kith [NOTFOUND=return]'
 
 done_testing
