@@ -90,6 +90,8 @@ enum kith_option_type {
 	  "largest UDP answer in bytes, if the client accepts that size") \
 	X(DNS_RATE, "dns", "rate", COUNT, 1, "200", 1, 65536, "", true, \
 	  "UDP answers per second to each remote source") \
+	X(DNS_MAX_ADDRESSES, "dns", "max-addresses", COUNT, 1, "0", 0, UINT16_MAX, "", true, \
+	  "addresses in an answer for a service; 1 spreads programs that sort them; 0: all") \
 	X(DNS_PREFER, "dns", "prefer", WORD, 1, "any", 0, 0, \
 	  "any zone nearest same-host", true, \
 	  "answer only with instances in this zone, nearby or on this host, if there are enough") \

@@ -275,6 +275,7 @@ static void read_settings(struct settings *s, const struct kith_host *host, cons
 		.ttl_s = seconds(c, KITH_OPTION_DNS_TTL),
 		.negative_ttl_s = seconds(c, KITH_OPTION_DNS_NEGATIVE_TTL),
 		.udp_limit = (uint16_t)kith_conf_number(c, KITH_OPTION_DNS_UDP_LIMIT),
+		.max_addrs = (uint16_t)kith_conf_number(c, KITH_OPTION_DNS_MAX_ADDRESSES),
 		.prefer = (enum kith_dns_prefer)kith_conf_number(c, KITH_OPTION_DNS_PREFER),
 		.zone_min = (uint32_t)kith_conf_number(c, KITH_OPTION_DNS_ZONE_MIN),
 		.only_passing = kith_conf_number(c, KITH_OPTION_DNS_ONLY_PASSING) != 0,

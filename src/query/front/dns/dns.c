@@ -23,6 +23,7 @@ int kith_dns_set(struct kith_dns *dns, const struct kith_dns_config *c)
 		.negative_ttl_s = c->negative_ttl_s,
 		.zone_min = c->zone_min,
 		.udp_limit = c->udp_limit,
+		.max_addrs = c->max_addrs,
 		.prefer = c->prefer,
 		.only_passing = c->only_passing,
 	};

@@ -71,6 +71,7 @@ struct kith_dns_config {
 	const char *cluster;        /* its name, borrowed for good; NULL: none that anybody asks by */
 	uint32_t ttl_s, negative_ttl_s;
 	uint16_t udp_limit;         /* KITH_DNS_UDP_LEAST to KITH_DNS_UDP_MOST */
+	uint16_t max_addrs;         /* in an A or AAAA answer for a service; 0: all */
 	enum kith_dns_prefer prefer;
 	uint32_t zone_min;          /* fewer than these are few */
 	bool only_passing;

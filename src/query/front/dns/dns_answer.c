@@ -206,6 +206,7 @@ unsigned kith_dns_answer_write(struct kith_dns_answer *a)
 
 	a->has_memory = true;
 	a->has_unknown_host = false;
+	a->alias = 0;
 	a->picked.range.count = 0; /* those of the last question may be gone */
 	a->picked.count = 0;
 	exists = answer(a);

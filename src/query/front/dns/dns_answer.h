@@ -24,7 +24,7 @@ struct kith_dns_settings {
 	uint8_t network_count;
 	const char *cluster; /* "": none */
 	uint32_t ttl_s, negative_ttl_s, zone_min;
-	uint16_t udp_limit;
+	uint16_t udp_limit, max_addrs;
 	enum kith_dns_prefer prefer;
 	bool only_passing;
 };
@@ -50,6 +50,7 @@ struct kith_dns_answer {
 	struct kith_dns_picked picked;
 	const struct kith_dns_question *q; /* borrowed during an answer, as the meaning */
 	struct kith_dns_meaning meaning;
+	size_t alias; /* where the target of the answer's CNAME lies in the message; 0: none */
 	uint32_t unix_s;
 	bool has_memory;
 	kith_dns_lookup_f lookup;

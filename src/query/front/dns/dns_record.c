@@ -27,6 +27,15 @@ bool kith_dns_put_addr(struct kith_dns_answer *a, enum kith_dns_section section,
 	return kith_dns_record_end(&a->w);
 }
 
+bool kith_dns_put_service_addr(struct kith_dns_answer *a, const struct kith_addr *addr)
+{
+	const unsigned written = a->w.counts[KITH_DNS_ANSWER] - (a->alias != 0 ? 1u : 0u);
+
+	if (a->set.max_addrs > 0 && written >= a->set.max_addrs && a->q->type != KITH_DNS_TYPE_ANY)
+		return false;
+	return kith_dns_put_addr(a, KITH_DNS_ANSWER, a->alias != 0 ? a->alias : KITH_DNS_QUESTION, addr);
+}
+
 /* A member may list one host with two ports. */
 static bool is_first_of_host(const struct kith_member *m, uint8_t i)
 {

@@ -38,6 +38,8 @@ bool kith_dns_fits(const struct kith_addr *addr, enum kith_dns_type type);
 /* false, here and below: it did not fit. */
 bool kith_dns_put_addr(struct kith_dns_answer *a, enum kith_dns_section section, size_t owner,
 		       const struct kith_addr *addr);
+/* Writes an address of the queried service, or of its CNAME's target. Also returns false at max_addrs. */
+bool kith_dns_put_service_addr(struct kith_dns_answer *a, const struct kith_addr *addr);
 /* All of a member, of one type. */
 bool kith_dns_put_addrs(struct kith_dns_answer *a, enum kith_dns_section section, size_t owner,
 			const struct kith_member *m, enum kith_dns_type type);

@@ -11,6 +11,7 @@
 
 enum {
 	SRV_PRIORITY = 1,
+	LOOKUP_ADDRS_MAX = 32, /* of one outside host name */
 	HOPS_MAX = 4,    /* from one service to another */
 	LOOKUPS_MAX = 16 /* outside host names in one answer */
 };
@@ -95,7 +96,7 @@ static bool put_addr_once(struct kith_dns_answer *a, const struct kith_addr *add
 
 	if (*at != 0)
 		return true;
-	if (!kith_dns_put_addr(a, KITH_DNS_ANSWER, KITH_DNS_QUESTION, addr))
+	if (!kith_dns_put_service_addr(a, addr))
 		return false;
 	*at = (uint16_t)(kith_dns_at(&a->w) - len);
 	return true;
@@ -122,15 +123,29 @@ static struct kith_dns_lookup look_up(struct kith_dns_answer *a, const struct ki
 	return found;
 }
 
+static bool put_shuffled(struct kith_dns_answer *a, const struct kith_dns_lookup *found,
+			 enum kith_dns_type type)
+{
+	uint32_t order[LOOKUP_ADDRS_MAX], count = 0;
+
+	for (uint32_t i = 0; i < found->count && count < LOOKUP_ADDRS_MAX; i++)
+		if (kith_dns_fits(&found->addrs[i], type))
+			order[count++] = i;
+	kith_rng_shuffle(&a->rng, order, count);
+	for (uint32_t i = 0; i < count; i++)
+		if (!put_addr_once(a, &found->addrs[order[i]]))
+			return false;
+	return true;
+}
+
 static bool put_outside_addrs(struct kith_dns_answer *a, enum kith_dns_type type)
 {
 	kith_dns_once_init(&a->hosts, &a->w, &a->rng, KITH_DNS_ONCE_ROOM / 2);
 	for (uint32_t i = 0; i < a->picked.count && i < LOOKUPS_MAX; i++) {
 		const struct kith_dns_lookup found = look_up(a, kith_dns_picked_at(&a->picked, i));
 
-		for (size_t k = 0; k < found.count; k++)
-			if (kith_dns_fits(&found.addrs[k], type) && !put_addr_once(a, &found.addrs[k]))
-				return false;
+		if (!put_shuffled(a, &found, type))
+			return false;
 	}
 	return true;
 }
@@ -161,6 +176,19 @@ static bool put_addrs(struct kith_dns_answer *a, enum kith_dns_type type)
 	return true;
 }
 
+static void answer_chain(struct kith_dns_answer *a);
+
+/* Adds the addresses of the CNAME's target, the picked instance `i`: a stub resolver follows no CNAME. */
+static void follow_alias(struct kith_dns_answer *a, uint32_t i, const struct kith_dns_name *host)
+{
+	const uint32_t count = a->picked.count;
+
+	a->alias = kith_dns_at(&a->w) - host->len;
+	a->picked.count = i + 1; /* the earlier ones have no valid name */
+	answer_chain(a);
+	a->picked.count = count;
+}
+
 /* Writes a CNAME to the host name of the first picked instance. */
 static void put_alias(struct kith_dns_answer *a)
 {
@@ -172,7 +200,8 @@ static void put_alias(struct kith_dns_answer *a)
 		if (!own_place(kith_dns_picked_at(&a->picked, i), &addr, &text) || addr.family != 0 ||
 		    !kith_dns_name_read(&host, text))
 			continue;
-		(void)kith_dns_put_name(a, KITH_DNS_TYPE_CNAME, &host);
+		if (kith_dns_put_name(a, KITH_DNS_TYPE_CNAME, &host) && a->q->type != KITH_DNS_TYPE_ANY)
+			follow_alias(a, i, &host);
 		return;
 	}
 }

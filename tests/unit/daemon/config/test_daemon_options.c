@@ -91,6 +91,8 @@ static void domains(void **state)
 	bad(KITH_OPTION_DNS_UDP_LIMIT, "511", "must be 512 to 4096");
 	bad(KITH_OPTION_DNS_UDP_LIMIT, "4097", "must be 512 to 4096");
 	bad(KITH_OPTION_DNS_RATE, "0", "must be 1 to 65536");
+	good(KITH_OPTION_DNS_MAX_ADDRESSES, "0", 0);
+	bad(KITH_OPTION_DNS_MAX_ADDRESSES, "65536", "must be 0 to 65535");
 }
 
 static void addresses(void **state)
