@@ -11,7 +11,7 @@ import tempfile
 import threading
 import time
 
-from clients import CLIENTS, ConsulLibrary, Prometheus, Resolver
+from clients import CLIENTS, ConsulLibrary, HAProxy, Prometheus, Resolver
 from lab import BOUND_S, Unavailable, becomes_true, check, run, say, scene, skip, wait_for
 
 
@@ -93,6 +93,14 @@ def resolvers(lab):
               client.status("web.service.kith.internal", "AAAA") == "NOERROR")
         check(f"{name}: a service that is not there",
               client.status("none.service.kith.internal", "A") == "NXDOMAIN")
+
+
+def weights(lab):
+    for haproxy in those(HAProxy):
+        for host, weight in zip(lab.hosts[1:], (0, 256, 257, 768)):
+            host.kith("register", "web", "--port", "80", "--weight", str(weight))
+        wanted = {host.address(): weight for host, weight in zip(lab.hosts, (1, 0, 1, 2, 3))}
+        wait_for(lambda: haproxy.weights() == wanted, 60, "HAProxy divides weights by 256 and rounds up")
 
 
 def libraries(lab):
@@ -206,8 +214,8 @@ def age(lab):
 with tempfile.NamedTemporaryFile("w", prefix="kith-token.") as TOKEN:
     TOKEN.write("secret\n")
     TOKEN.flush()
-    run(scene([offer, programs, resolvers, crash, drain, rolling_restart, partition, age, libraries], hosts=5,
-              families="4", conf=f"""
+    run(scene([offer, programs, resolvers, crash, drain, rolling_restart, partition, age, libraries, weights],
+              hosts=5, families="4", conf=f"""
 [http]
 listen = 0.0.0.0:5485
 listen = 127.0.0.1:8500

@@ -152,11 +152,14 @@ frontend in
 """ + recipe("kith-dns.7", "HAProxy")))
 
     def named(self):
+        return set(self.weights())
+
+    def weights(self):
         with socket.socket(socket.AF_UNIX) as s:
             s.connect(self.path("socket"))
             s.sendall(b"show servers state web\n")
             rows = [row.split() for row in s.makefile().read().splitlines()[2:] if row]
-        return {row[4] for row in rows if row[4] != "-"}
+        return {row[4]: int(row[7]) for row in rows if row[4] != "-"}
 
 
 class Prometheus(Client):
