@@ -4,14 +4,20 @@
 #include "base/rng.h"
 #include "host/clock.h"
 #include "host/sockaddr.h"
+#define CARES_NO_DEPRECATED /* the newer calls are missing in c-ares 1.16 */
 #include <ares.h>
 #include <ev.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+
+#ifndef ARES_OPT_QUERY_CACHE
+#define ARES_OPT_QUERY_CACHE (1 << 21)
+#endif
 
 enum {
 	SOCKETS_MAX = 64,
@@ -113,15 +119,22 @@ static void on_state(void *ctx, ares_socket_t fd, int readable, int writable)
 
 static bool make_channel(struct kith_resolver *r)
 {
-	struct ares_options o = {
-		.timeout = TIMEOUT_MS,
-		.tries = TRIES,
-		.sock_state_cb = on_state,
-		.sock_state_cb_data = r,
-	};
+	/* Newer c-ares caches answers for up to an hour unless qcache_max_ttl is 0.
+	 * The library may be newer than its header, so zeros stand in for the later fields.
+	 * An older library ignores the option. */
+	struct {
+		struct ares_options known;
+		void *later[32];
+	} o;
 
-	return ares_init_options(&r->channel, &o, ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES |
-							  ARES_OPT_SOCK_STATE_CB) == ARES_SUCCESS;
+	memset(&o, 0, sizeof o);
+	o.known.timeout = TIMEOUT_MS;
+	o.known.tries = TRIES;
+	o.known.sock_state_cb = on_state;
+	o.known.sock_state_cb_data = r;
+	return ares_init_options(&r->channel, &o.known,
+				 ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_SOCK_STATE_CB |
+					 ARES_OPT_QUERY_CACHE) == ARES_SUCCESS;
 }
 
 /* Returns whether resolv.conf was written, replaced, created or removed since the last call. */
@@ -234,6 +247,15 @@ static void look_up_host(struct question *q, const char *host, uint16_t port)
 		ares_getaddrinfo(q->resolver->channel, host, NULL, &hints, on_addrs, l);
 }
 
+/* A target is absolute: with a search domain appended it could name another host. */
+static void look_up_target(struct question *q, const struct ares_srv_reply *s)
+{
+	char name[NI_MAXHOST];
+
+	if (*s->host != '\0' && (size_t)snprintf(name, sizeof name, "%s.", s->host) < sizeof name)
+		look_up_host(q, name, s->port);
+}
+
 static void on_services(void *ctx, int status, int timeouts, unsigned char *buf, int len)
 {
 	struct lookup *l = ctx;
@@ -249,7 +271,7 @@ static void on_services(void *ctx, int status, int timeouts, unsigned char *buf,
 	for (struct ares_srv_reply *s = all; s != NULL; s = s->next, left--)
 		if (s->port != 0 && kith_rng_below(&l->question->resolver->rng, left) < wanted) {
 			wanted--;
-			look_up_host(l->question, s->host, s->port);
+			look_up_target(l->question, s);
 		}
 	if (all != NULL)
 		ares_free_data(all);
@@ -261,7 +283,7 @@ static void look_up_services(struct question *q, const char *name)
 	struct lookup *l = new_lookup(q, 0);
 
 	if (l != NULL)
-		ares_query(q->resolver->channel, name, CLASS_IN, TYPE_SRV, on_services, l);
+		ares_search(q->resolver->channel, name, CLASS_IN, TYPE_SRV, on_services, l);
 }
 
 void kith_resolver_ask(struct kith_resolver *r, const char *host, uint16_t port,
