@@ -96,7 +96,8 @@ static void report_choice(const struct kith_advertise_inputs *in, const struct k
 
 	kith_text_init(&t, others, sizeof others);
 	for (size_t i = 0; i < r->count; i++) {
-		if (&r->all[i] == chosen || r->all[i].source.family != chosen->source.family)
+		if (&r->all[i] == chosen || r->all[i].is_unusable ||
+		    r->all[i].source.family != chosen->source.family)
 			continue;
 		kith_text_str(&t, t.len > 0 ? " " : "");
 		kith_text_str(&t, kith_addr_print(&r->all[i].source, addr, sizeof addr));

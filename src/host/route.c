@@ -3,8 +3,10 @@
 #include "base/addr.h"
 #include "base/check.h"
 #include "host/sockaddr.h"
+#include "host/sockets.h"
 #include <errno.h>
 #include <ifaddrs.h>
+#include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <stdlib.h>
@@ -22,6 +24,7 @@ struct kith_addr kith_route_source(const struct kith_addr *to)
 
 	if (fd < 0)
 		return source;
+	kith_socket_prefer_public(fd, to);
 	if (connect(fd, (struct sockaddr *)&s, len) == 0)
 		source = kith_sockaddr_local(fd);
 	close(fd);
@@ -44,6 +47,8 @@ static struct kith_route *enter(struct kith_routes *r, struct kith_addr source)
 
 	KITH_ASSERT(r->all != NULL);
 	source.port = 1;
+	if (known != NULL && known->is_unusable)
+		return NULL;
 	if (known != NULL || r->count == r->room || !kith_addr_is_usable(&source) ||
 	    kith_addr_is_loopback(&source))
 		return known;
@@ -65,6 +70,78 @@ static void enter_interface(struct kith_routes *r, const struct ifaddrs *i)
 	route = enter(r, kith_sockaddr_read(&s));
 	if (route != NULL)
 		route->interface = if_nametoindex(i->ifa_name);
+}
+
+/* Copies the flags of one RTM_NEWADDR message. IFA_LOCAL is present only on a point-to-point link,
+ * where IFA_ADDRESS is the other end. */
+static void mark_address(struct kith_routes *r, const struct nlmsghdr *h)
+{
+	const struct ifaddrmsg *m = NLMSG_DATA(h);
+	const uint8_t *p = (const uint8_t *)h;
+	struct kith_addr a = {0};
+	struct kith_route *route;
+	struct rtattr attr;
+
+	for (size_t at = NLMSG_SPACE(sizeof *m); at + sizeof attr <= h->nlmsg_len;
+	     at += RTA_ALIGN(attr.rta_len)) {
+		memcpy(&attr, p + at, sizeof attr);
+		if (attr.rta_len < sizeof attr || at + attr.rta_len > h->nlmsg_len)
+			return;
+		if (attr.rta_len == RTA_LENGTH(sizeof a.ip) &&
+		    (attr.rta_type == IFA_LOCAL || (attr.rta_type == IFA_ADDRESS && a.family == 0)))
+			a = kith_addr_make(6, p + at + RTA_LENGTH(0), 0);
+	}
+	route = a.family == 6 ? find(r, &a) : NULL;
+	if (route == NULL || route->interface != m->ifa_index)
+		return;
+	route->is_unusable = (m->ifa_flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) != 0;
+	route->is_expiring = (m->ifa_flags & (IFA_F_TEMPORARY | IFA_F_DEPRECATED)) != 0;
+}
+
+/* Reads one datagram of the dump. Returns false at its end. */
+static bool read_dump(struct kith_routes *r, int fd)
+{
+	union {
+		struct nlmsghdr align;
+		uint8_t bytes[8192];
+	} in;
+	const ssize_t len = recv(fd, &in, sizeof in, 0);
+
+	if (len <= 0)
+		return len < 0 && errno == EINTR;
+	for (size_t at = 0; at + sizeof in.align <= (size_t)len;) {
+		const struct nlmsghdr *h = (const void *)(in.bytes + at);
+
+		if (h->nlmsg_type != RTM_NEWADDR || h->nlmsg_len < sizeof *h ||
+		    at + h->nlmsg_len > (size_t)len)
+			return false;
+		mark_address(r, h);
+		at += NLMSG_ALIGN(h->nlmsg_len);
+	}
+	return true;
+}
+
+/* getifaddrs() omits the state of IPv6 addresses. Without netlink all of them count as permanent.
+ */
+static void mark_states(struct kith_routes *r)
+{
+	static const struct {
+		struct nlmsghdr head;
+		struct ifaddrmsg body;
+	} dump = {
+		.head = {.nlmsg_len = NLMSG_LENGTH(sizeof(struct ifaddrmsg)),
+			 .nlmsg_type = RTM_GETADDR,
+			 .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
+		.body = {.ifa_family = AF_INET6},
+	};
+	const int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+
+	if (fd < 0)
+		return;
+	if (send(fd, &dump, sizeof dump, 0) > 0)
+		while (read_dump(r, fd))
+			continue;
+	close(fd);
 }
 
 /* No network uses the documentation prefixes (RFC 5737, RFC 3849): they take the default route. */
@@ -98,6 +175,7 @@ bool kith_routes_read(struct kith_routes *r, const struct kith_addr *current, si
 	freeifaddrs(interfaces);
 	if (r->all == NULL)
 		return false;
+	mark_states(r);
 	mark_defaults(r);
 	for (size_t i = 0; i < current_count; i++) {
 		struct kith_route *route = find(r, &current[i]);
@@ -116,7 +194,9 @@ void kith_routes_free(struct kith_routes *r)
 
 bool kith_routes_is_local(const struct kith_routes *r, const struct kith_addr *a)
 {
-	return kith_addr_is_loopback(a) || find(r, a) != NULL;
+	const struct kith_route *route = find(r, a);
+
+	return kith_addr_is_loopback(a) || (route != NULL && !route->is_unusable);
 }
 
 void kith_routes_vote(struct kith_routes *r, const struct kith_addr *to, uint64_t weight,
@@ -141,6 +221,21 @@ static uint64_t rank(const struct kith_route *route)
 	return 4 * route->votes + (is_preferred ? 2 : 0) + (route->is_current ? 1 : 0);
 }
 
+/* An expiring address yields to a lasting one of its interface. That may be of the other family,
+ * unless a peer needs this one. */
+static bool is_eligible(const struct kith_routes *r, const struct kith_route *route)
+{
+	for (size_t i = 0; i < r->count && route->is_expiring; i++) {
+		const struct kith_route *other = &r->all[i];
+
+		if (other->interface == route->interface && !other->is_expiring &&
+		    !other->is_unusable &&
+		    (other->source.family == route->source.family || !route->is_required))
+			return false;
+	}
+	return !route->is_unusable;
+}
+
 const struct kith_route *kith_routes_best(const struct kith_routes *r, uint8_t family)
 {
 	const struct kith_route *winner = r->all, *best = NULL;
@@ -153,7 +248,7 @@ const struct kith_route *kith_routes_best(const struct kith_routes *r, uint8_t f
 		const bool leads_there = !r->has_votes || route->is_required ||
 					 route->interface == winner->interface;
 
-		if (route->source.family == family && leads_there &&
+		if (route->source.family == family && leads_there && is_eligible(r, route) &&
 		    (best == NULL || rank(route) > rank(best)))
 			best = route;
 	}

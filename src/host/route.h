@@ -4,6 +4,7 @@
  *
  * Each seed and member votes for the source address of the kernel's route to it. The address
  * with the most votes wins, and its interface supplies the other family. Nothing is sent.
+ * An IPv6 address that will expire is the last resort, and a tentative one is never used.
  *
  *	kith_routes_read() -> kith_routes_vote() for each peer -> kith_routes_best() for each family
  */
@@ -20,6 +21,8 @@ struct kith_route {
 	bool is_default;  /* the source of the default route */
 	bool is_current;  /* advertised now; wins a tie */
 	bool is_required; /* a peer has no other address family */
+	bool is_unusable; /* IPv6: duplicate address detection has not passed */
+	bool is_expiring; /* IPv6: temporary or deprecated */
 };
 
 struct kith_routes {

@@ -40,9 +40,18 @@ int kith_socket_bind(const struct kith_addr *a, int type)
 	return fd;
 }
 
+void kith_socket_prefer_public(int fd, const struct kith_addr *a)
+{
+	enum { PREFER_SRC_PUBLIC = 2 }; /* from linux/in6.h, which clashes with netinet/in.h */
+
+	if (a->family == 6)
+		(void)kith_socket_set(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, PREFER_SRC_PUBLIC);
+}
+
 /* Gossip fits every IPv6 path. An IPv4 path below 1260 bytes must be able to fragment it. */
 bool kith_socket_gossip_options(int fd, const struct kith_addr *a)
 {
+	kith_socket_prefer_public(fd, a);
 	if (a->family == 4)
 		return kith_socket_set(fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT) &&
 		       kith_socket_set(fd, IPPROTO_IP, IP_RECVERR, 1);

@@ -24,6 +24,8 @@ struct kith_socket_use {
 	bool (*udp_options)(int fd, const struct kith_addr *a); /* NULL: TCP only */
 };
 
+/* Makes a socket of a's family send from a public IPv6 address, not a temporary one (RFC 5014). */
+void kith_socket_prefer_public(int fd, const struct kith_addr *a);
 /* Returns a bound SOCK_STREAM or SOCK_DGRAM socket, or -1. */
 int kith_socket_bind(const struct kith_addr *a, int type);
 bool kith_socket_gossip_options(int fd, const struct kith_addr *a);

@@ -26,6 +26,7 @@ int kith_tcp_connect(const struct kith_addr *to, enum kith_stream_what *failure)
 	if (fd < 0)
 		return -1;
 	kith_tcp_short_segments(fd);
+	kith_socket_prefer_public(fd, to);
 	if (connect(fd, (struct sockaddr *)&addr, len) == 0 || errno == EINPROGRESS)
 		return fd;
 	*failure = failure_of(errno);

@@ -48,6 +48,35 @@ def two_cards(lab):
     wait_right(first, second, "the member advertises the card that leads to its seed")
 
 
+def ipv6_states(lab):
+    host, other = lab.hosts
+    lab.admit([host])
+    ip(host, f"link add v0 type veth peer name v1 netns {other.namespace}")
+    ip(other, "addr add fd05::9/64 dev v1 nodad", "link set v1 up")
+    host.run("sh", "-c", "cd /proc/sys/net/ipv6/conf/v0; echo 2 >use_tempaddr; echo 999 >dad_transmits")
+    ip(host, "link set v0 up", "addr add 10.5.0.1/24 dev v0", "addr add fd05::9/64 dev v0",
+       "addr add fd05::2/64 dev v0", "addr add fd05::3/64 dev v0 nodad preferred_lft 0")
+
+    def has(state):
+        return host.run("ip", "-6", "addr", "show", "dev", "v0", "scope", "global", *state.split())
+
+    def wait_advertised(claim, *addresses):
+        wanted = {f"{address}:5484" for address in addresses}
+        if wait_for(lambda: advertised(host, host) == wanted, BOUND_S, claim) is None:
+            say(f"{advertised(host, host)}\n{has('')}")
+
+    wait_for(lambda: has("dadfailed"), BOUND_S, "the kernel finds a duplicate")
+    start(host, "-o", "cluster.seed=[fd05::9]")
+    wait_advertised("no duplicate, tentative or deprecated address is advertised", "10.5.0.1")
+    host.run("sh", "-c", "echo 0 >/proc/sys/net/ipv6/conf/v0/dad_transmits")
+    ip(host, "addr add fd05::4/64 dev v0 mngtmpaddr")
+    wait_for(lambda: has("temporary -tentative"), BOUND_S, "the kernel adds a temporary address")
+    ip(host, "addr del 10.5.0.1/24 dev v0", "addr add 10.5.0.2/24 dev v0")
+    wait_advertised("the public address is advertised instead", "10.5.0.2", "[fd05::4]")
+    ip(host, "addr del fd05::4/64 dev v0 mngtmpaddr", "addr del 10.5.0.2/24 dev v0")
+    wait_advertised("a deprecated address is the last resort", "[fd05::3]")
+
+
 def behind_nat(lab):
     seed, inner = lab.hosts
     lab.admit(lab.hosts)
@@ -72,4 +101,5 @@ def behind_nat(lab):
 
 run(scene([late_and_changing_network], hosts=3, cluster=False),
     *(scene([two_cards], hosts=2, cluster=False, families=families) for families in ("4", "6", "46")),
+    scene([ipv6_states], hosts=2, cluster=False, families="4"),
     scene([behind_nat], hosts=2, cluster=False, families="4", conf="[timing]\nprofile = local\n"))
