@@ -108,6 +108,8 @@ static bool set_up(CURL *easy, struct fetch *f, const char *url, long timeout_ms
 	       curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L) == CURLE_OK &&
 	       /* and the service itself, whatever the environment says. */
 	       curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK &&
+	       /* libcurl would keep an address for a minute, whatever its TTL. */
+	       curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L) == CURLE_OK &&
 	       curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
 	       /* A look-up that takes too long ends by itself: to wait for it would stop all others. */
 	       curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&

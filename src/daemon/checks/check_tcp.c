@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* Whether somebody takes a connection: at any address of the target, one after the other. */
+/* Whether somebody takes a connection: at any address of the target. The next address starts when one
+ * fails or stays silent for a moment, and the earlier attempts go on (RFC 8305, section 5). */
 #include "base/addr.h"
 #include "daemon/checks/checker.h"
 #include "daemon/net/resolve.h"
@@ -10,13 +11,29 @@
 #include <string.h>
 #include <unistd.h>
 
+static const double stagger_max_s = .25;
+
+static void hang_up(struct kith_job *job, ev_io *io)
+{
+	if (!ev_is_active(io))
+		return;
+	ev_io_stop(job->checker->host->loop, io);
+	close(io->fd);
+}
+
 static void stop(struct kith_job *job)
 {
-	if (job->io.fd < 0)
-		return;
-	ev_io_stop(job->checker->host->loop, &job->io);
-	close(job->io.fd);
-	job->io.fd = -1;
+	ev_timer_stop(job->checker->host->loop, &job->stagger);
+	for (uint32_t i = 0; i < job->at; i++)
+		hang_up(job, &job->dials[i]);
+}
+
+static bool is_dialing(const struct kith_job *job)
+{
+	for (uint32_t i = 0; i < job->at; i++)
+		if (ev_is_active(&job->dials[i]))
+			return true;
+	return false;
 }
 
 static void on_connected(struct ev_loop *loop, ev_io *io, int events);
@@ -24,6 +41,7 @@ static void on_connected(struct ev_loop *loop, ev_io *io, int events);
 /* 0: it is under way; else why not. */
 static int dial(struct kith_job *job, const struct kith_addr *a)
 {
+	ev_io *io = &job->dials[a - job->addrs];
 	struct sockaddr_storage to;
 	const socklen_t len = kith_sockaddr_write(a, &to);
 	const int fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -36,9 +54,9 @@ static int dial(struct kith_job *job, const struct kith_addr *a)
 		close(fd);
 		return error;
 	}
-	ev_io_init(&job->io, on_connected, fd, EV_WRITE); /* also when it is connected already */
-	job->io.data = job;
-	ev_io_start(job->checker->host->loop, &job->io);
+	ev_io_init(io, on_connected, fd, EV_WRITE); /* also when it is connected already */
+	io->data = job;
+	ev_io_start(job->checker->host->loop, io);
 	return 0;
 }
 
@@ -49,6 +67,18 @@ static void say_of(struct kith_job *job, const struct kith_addr *a, const char *
 	kith_job_say(job, kith_addr_print(a, text, sizeof text), why);
 }
 
+/* Shortens the delay so that every address starts within the time-out. */
+static void stagger(struct kith_job *job)
+{
+	struct ev_loop *loop = job->checker->host->loop;
+	const double share_s = ev_timer_remaining(loop, &job->timeout) / (job->addr_count - job->at + 1);
+
+	ev_timer_stop(loop, &job->stagger);
+	ev_timer_set(&job->stagger, share_s < stagger_max_s ? share_s : stagger_max_s, 0.);
+	if (job->at < job->addr_count)
+		ev_timer_start(loop, &job->stagger);
+}
+
 /* The next address that takes the question; what the last one said is the result. */
 static void dial_next(struct kith_job *job)
 {
@@ -56,15 +86,25 @@ static void dial_next(struct kith_job *job)
 		const struct kith_addr *a = &job->addrs[job->at++];
 		const int error = dial(job, a);
 
-		if (error == 0)
+		if (error == 0) {
+			stagger(job);
 			return;
+		}
 		if (kith_is_shortage(error)) {
 			kith_job_skip(job, strerror(error));
 			return;
 		}
 		say_of(job, a, strerror(error));
 	}
-	kith_job_done(job, KITH_SERVICE_CRITICAL);
+	if (!is_dialing(job))
+		kith_job_done(job, KITH_SERVICE_CRITICAL);
+}
+
+static void on_silence(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	dial_next(timer->data);
 }
 
 /* Of a port that nobody listens on the system may choose just that one for our end, and connect it with
@@ -82,7 +122,7 @@ static bool is_itself(int fd)
 static void on_connected(struct ev_loop *loop, ev_io *io, int events)
 {
 	struct kith_job *job = io->data;
-	const struct kith_addr *a = &job->addrs[job->at - 1];
+	const struct kith_addr *a = &job->addrs[io - job->dials];
 	socklen_t len = sizeof(int);
 	int error = 0;
 
@@ -92,7 +132,7 @@ static void on_connected(struct ev_loop *loop, ev_io *io, int events)
 		error = errno;
 	if (error == 0 && is_itself(io->fd))
 		error = ECONNREFUSED;
-	stop(job);
+	hang_up(job, io);
 	if (error == 0) {
 		say_of(job, a, "connected");
 		kith_job_done(job, KITH_SERVICE_PASSING);
@@ -124,6 +164,8 @@ static void start(struct kith_job *job)
 	char host[KITH_CHECK_TARGET_MAX + 1];
 	const char *target = job->check.target, *colon = strrchr(target, ':');
 
+	ev_init(&job->stagger, on_silence);
+	job->stagger.data = job;
 	if (kith_addr_scan(target, 0, &job->addrs[0]) == 0) {
 		job->addr_count = 1;
 		dial_next(job);

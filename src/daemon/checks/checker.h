@@ -44,9 +44,11 @@ struct kith_job {
 	uint64_t token;
 	struct kith_check check;
 	ev_timer timeout;
-	ev_io io;                              /* TCP: the connection; EXEC: the output; fd -1: none */
+	ev_io io;                              /* EXEC: the output; fd -1: none */
 	struct kith_addr addrs[KITH_JOB_ADDRS]; /* TCP: left to be tried, from `at` on */
 	uint32_t addr_count, at;
+	ev_io dials[KITH_JOB_ADDRS];           /* TCP: active while connecting to that address */
+	ev_timer stagger;                      /* TCP: starts the next address */
 	pid_t pid;                             /* EXEC; 0: none */
 	bool is_supervised;                    /* EXEC: pid is a supervisor, not the shell */
 	bool is_sent;                          /* HTTP: kith-check knows of it */
