@@ -39,6 +39,9 @@ def unique(pairs):
 
 
 class Daemon:
+    options = ["network.listen=127.0.0.1:0", "dns.listen=127.0.0.1:0", "http.listen=127.0.0.1:0",
+               "http.local-changes=yes"]
+
     def __init__(self, home):
         self.home = pathlib.Path(home)
         self.conf = self.home / "kith.conf"
@@ -48,12 +51,10 @@ class Daemon:
         self.start()
 
     def start(self, **environment):
-        options = ["network.listen=127.0.0.1:0", "dns.listen=127.0.0.1:0", "http.listen=127.0.0.1:0",
-                   "http.local-changes=yes"]
         with open(self.home / "log", "w") as log:
             self.process = subprocess.Popen(
                 [f"{BUILD}/kithd", "-c", self.conf, "--state", self.home / "state", "--log", "text",
-                 "--socket", self.home / "kithd.sock", *(f"-o{option}" for option in options)],
+                 "--socket", self.home / "kithd.sock", *(f"-o{option}" for option in self.options)],
                 stdout=log, stderr=log, env={**os.environ, **environment})
         until(lambda: " daemon.start " in self.log() and " http.listen " in self.log())
         self.kith("wait", "members>=1")

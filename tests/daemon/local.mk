@@ -26,6 +26,7 @@ daemon_tests = \
 	%D%/notify.py \
 	%D%/nss.sh \
 	%D%/private.sh \
+	%D%/resolving.py \
 	%D%/revoke.sh \
 	%D%/saved_files.sh \
 	%D%/serf.sh \

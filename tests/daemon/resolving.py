@@ -1,0 +1,297 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Name resolution in private namespaces: programs ask kithd through glibc, and kithd asks dnsmasq.
+
+With --long, it adds the cases that outlast a time-out of kithd.
+"""
+
+import contextlib
+import ctypes
+import http.server
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import traceback
+from socket import AF_INET, AF_INET6, AF_UNSPEC
+
+from dns_hosts import UNSHARE
+from interop import BUILD, PATIENCE_S, Daemon, until
+
+CLONE_NEWNS = 0x20000
+HAS_NSS = os.path.exists(f"{BUILD}/.libs/libnss_kith.so.2") and not os.environ.get("SANITIZER")
+MANUAL = pathlib.Path(os.environ["top_srcdir"], "man/kith-dns.7").read_text()
+# Each way is a line of nsswitch.conf and a name server.
+DIRECT = ("hosts: dns", "10.9.0.1")
+NSS = (re.search("^hosts:.*", MANUAL, re.M)[0], "127.0.0.1")
+WAYS = [DIRECT, NSS] if HAS_NSS else [DIRECT]
+NETWORK = """link set lo up
+link add lan up type bridge
+addr add 10.9.0.1/24 dev lan
+addr add fd09::1/64 dev lan nodad
+neighbour add 10.9.0.66 lladdr 02:00:00:00:00:66 dev lan
+"""
+
+
+class Kithd(Daemon):
+    options = [*Daemon.options, "dns.listen=10.9.0.1:53"]
+
+
+class World:
+    def __init__(self, home, stack):
+        self.home = pathlib.Path(home)
+        subprocess.run(["ip", "-batch", "-"], input=NETWORK, text=True, check=True)
+        self.hosts = self.etc("hosts", "")
+        self.etc("nsswitch.conf", "hosts: files dns")
+        self.etc("resolv.conf", "nameserver 127.0.0.1\nsearch svc.test\noptions ndots:5")
+        with open(self.home / "queries", "w") as log:
+            self.dnsmasq = subprocess.Popen(
+                ["dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts",
+                 "--log-queries", "--log-facility=-", "--bind-interfaces", "--listen-address=127.0.0.1",
+                 "--local=/#/", "--local-ttl=600", "--address=/kith.internal/198.51.100.1",
+                 "--host-record=db.test,slow.test,192.0.2.1,2001:db8::1",
+                 "--host-record=pool.test,192.0.2.2", "--host-record=pool.test,192.0.2.3",
+                 "--host-record=seed.test,127.0.0.7", "--host-record=seed.test.svc.test,127.0.0.8",
+                 "--srv-host=_kith._udp.seeds.svc.test,seed.test,1"], stderr=log)
+        stack.callback(self.dnsmasq.kill)
+        until(lambda: self.queries("started"))
+        self.kithd = Kithd(home)
+        stack.callback(self.kithd.kill)
+        self.kith = self.kithd.kith
+        self.kith("renew", "a", "--service", "*", "--external", "--authority", "test.authority")
+        os.environ["KITH_DNS_SOCKET"] = f"{home}/dns.sock"
+        # From here on, changes to /etc apply to this process and not to kithd.
+        assert ctypes.CDLL(None).unshare(CLONE_NEWNS) == 0
+        subprocess.run(["umount", "/etc/nsswitch.conf", "/etc/resolv.conf"], check=True)
+        self.nsswitch, self.resolv = self.etc("nsswitch.conf", ""), self.etc("resolv.conf", "")
+
+    def etc(self, name, text):
+        path = pathlib.Path(tempfile.mkdtemp(dir=self.home), name)
+        path.write_text(text + "\n")
+        subprocess.run(["mount", "--bind", path, f"/etc/{name}"], check=True)
+        return path
+
+    def use(self, way):
+        self.nsswitch.write_text(f"{way[0]}\n")
+        self.resolv.write_text(f"nameserver {way[1]}\n")
+
+    def queries(self, pattern):
+        return len(re.findall(pattern, (self.home / "queries").read_text()))
+
+    def configure(self, text):
+        self.kithd.conf.write_text(text)
+        self.kith("reload")
+
+    def register(self, name, *addrs, **fields):
+        self.kithd.register(name, addrs=addrs, **fields)
+
+    def counter(self, name):
+        return json.loads(self.kith("stats", "--json"))["stats"]["dns"][name]
+
+    def health(self, name):
+        return self.kithd.json(f"/kith/v1/services?all&name={name}")["services"][0]["health"]
+
+
+@contextlib.contextmanager
+def paused(process):
+    process.send_signal(signal.SIGSTOP)
+    try:
+        os.waitid(os.P_PID, process.pid, os.WSTOPPED)
+        yield
+    finally:
+        process.send_signal(signal.SIGCONT)
+
+
+def look_up(service, family=AF_UNSPEC):
+    """Returns the addresses in glibc's order, or its error code."""
+    try:
+        found = socket.getaddrinfo(f"{service}.service.kith.internal", 80, family, socket.SOCK_STREAM)
+        return [each[4][0] for each in found]
+    except socket.gaierror as error:
+        return error.errno
+
+
+def send_query(client, service):
+    labels = b"".join(bytes([len(s)]) + s.encode() for s in (service, "service", "kith", "internal", ""))
+    client.sendall(bytes([0, 16 + len(labels), 0, 0, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0]) + labels + b"\0\1\0\1")
+    return client
+
+
+def has_address(client):
+    answer = client.recv(512)
+    return answer[5:10] == b"\0\0\1\0\1"
+
+
+def every_family_resolves_at_addresses_and_host_names(w):
+    w.register("both", "192.0.2.1", "2001:db8::1")
+    w.register("four", "192.0.2.1")
+    w.register("six", "2001:db8::1")
+    w.register("named", "db.test")
+    w.register("alias", "db.test", port=0)
+    w.register("chain", "alias.service.kith.internal", port=0)
+    v4, v6 = {"192.0.2.1"}, {"2001:db8::1"}
+    for way in WAYS:
+        w.use(way)
+        for name in "both", "named", "alias", "chain":
+            for family, wanted in (AF_INET, v4), (AF_INET6, v6), (AF_UNSPEC, v4 | v6):
+                found = look_up(name, family)
+                assert isinstance(found, list) and set(found) == wanted, (way, name, family, found)
+        assert (look_up("four"), look_up("six")) == ([*v4], [*v6]), way
+        assert look_up("four", AF_INET6) == look_up("six", AF_INET) == socket.EAI_NODATA, way
+        assert {look_up("none", f) for f in (AF_INET, AF_INET6, AF_UNSPEC)} == {socket.EAI_NONAME}, way
+
+
+def above_the_rate_glibc_moves_to_tcp(w):
+    w.use(DIRECT)
+    w.configure("[dns]\nrate = 1\n")
+    for family in [AF_INET, AF_INET6, AF_UNSPEC] * 5:
+        assert isinstance(look_up("both", family), list), family
+    assert w.counter("limited") > 0
+
+
+def one_address_an_answer_spreads_the_load(w):
+    v4, v6 = ([f"{net}{host}" for host in (5, 20, 70, 200)] for net in ("10.9.0.", "fd09::"))
+    for i, addrs in enumerate(zip(v4, v6)):
+        w.kith("register", "web:80", "--id", f"web{i}", "--addr", addrs[0], "--addr", addrs[1])
+    w.kith("wait", "service web>=4")
+    w.register("pool", "pool.test")
+    w.register("pooled", "pool.test", port=0)
+    pool = ["192.0.2.2", "192.0.2.3"]
+    w.configure("[dns]\nrate = 65536\n")
+    assert len({look_up("web", AF_INET6)[0] for _ in range(20)}) == 1, "glibc no longer sorts"
+    w.configure("[dns]\nrate = 65536\nmax-addresses = 1\n")
+    for way in WAYS:
+        w.use(way)
+        for name, family, wanted in [("web", AF_INET, v4), ("web", AF_INET6, v6), ("web", AF_UNSPEC, None),
+                                     ("pool", AF_INET, pool), ("pooled", AF_INET, pool)]:
+            firsts = {look_up(name, family)[0] for _ in range(100)}
+            assert firsts in map(set, [wanted] if wanted else [v4, v6]), (way, name, firsts)
+        assert len(look_up("pooled")) == 1
+    assert len(json.loads(w.kith("dns", "web.service", "SRV", "--json"))["answers"]) == 4
+    w.configure("")
+
+
+def a_burst_over_the_connection_limit_is_answered(w):
+    with paused(w.kithd.process):
+        clients = [send_query(w.kithd.connect("dns"), "four") for _ in range(100)]
+    assert all(map(has_address, clients))
+
+
+def connections_that_wait_for_a_host_name_stay(w):
+    w.register("slow", "slow.test")
+    with paused(w.dnsmasq):
+        with paused(w.kithd.process):
+            clients = [send_query(w.kithd.connect("dns"), "slow") for _ in range(100)]
+        until(lambda: w.counter("connections") >= 64)
+    assert all(map(has_address, clients))
+
+
+def an_unread_query_survives_the_idle_time(w):
+    clients = [send_query(w.kithd.connect("dns"), "four") for _ in range(2)]
+    assert all(map(has_address, clients))
+    idle_at = time.monotonic() + 10
+    with paused(w.kithd.process):
+        send_query(clients[0], "four")
+        until(lambda: time.monotonic() > idle_at)
+    assert has_address(clients[0])
+    assert clients[1].recv(1) == b""
+
+
+def an_srv_seed_follows_the_search_list_and_its_target_does_not(w):
+    said = w.kith("join", "_kith._udp.seeds", code=6)
+    assert "127.0.0.7" in said and "127.0.0.8" not in said, said
+
+
+def seed_names_are_never_cached(w):
+    for name, pattern in ("seed.test:1", r"query\[A\] seed.test "), ("_kith._udp.seeds", r"query\[SRV\]"):
+        for _ in range(2):
+            before = w.queries(pattern)
+            w.kith("join", name, code=6)
+            until(lambda: w.queries(pattern) > before)
+
+
+class Healthy(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response(204)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+def checks_follow_a_name_past_a_silent_address(w):
+    def wait_for(health):
+        until(lambda: w.health("byhttp") == w.health("bytcp") == health)
+
+    w.hosts.write_text("127.0.0.2 app.test\n")
+    with http.server.HTTPServer(("127.0.0.2", 8080), Healthy) as server:
+        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
+        for kind, target in ("http", "http://app.test:8080/"), ("tcp", "app.test:8080"):
+            w.kith("register", f"by{kind}:8080", f"--check-{kind}", target, "--check-interval", "1s",
+                   "--check-timeout", "1s")
+        wait_for("passing")
+        w.hosts.write_text("10.9.0.66 app.test\n")
+        wait_for("critical")
+        w.hosts.write_text("10.9.0.66 app.test\n127.0.0.3 app.test\n127.0.0.2 app.test\n")
+        until(lambda: w.health("bytcp") == "passing")
+        server.shutdown()
+
+
+def a_slow_or_stopped_kithd_keeps_its_names_from_the_name_server(w):
+    w.use(NSS)
+    with paused(w.kithd.process):
+        assert look_up("four") == socket.EAI_AGAIN
+    w.kithd.kill()
+    assert {look_up("four", f) for f in (AF_INET, AF_INET6, AF_UNSPEC)} == {socket.EAI_AGAIN}
+    assert socket.gethostbyname("db.test") == "192.0.2.1"
+    assert w.queries(r"query.*kith\.internal") == 0
+
+
+def run(cases):
+    failed = False
+    with tempfile.TemporaryDirectory() as home, contextlib.ExitStack() as stack:
+        w = World(home, stack)
+        for number, case in enumerate(cases, 1):
+            try:
+                case(w)
+                print(f"ok {number} - {case.__name__}", flush=True)
+            except (AssertionError, OSError, TypeError):
+                traceback.print_exc()
+                print(f"not ok {number} - {case.__name__}", flush=True)
+                failed = True
+    if not HAS_NSS:
+        print(f"ok {len(cases) + 1} - libnss_kith # SKIP python cannot load this build's module")
+    print(f"1..{len(cases) + (not HAS_NSS)}")
+    sys.exit(failed)
+
+
+def main():
+    if "--inside" in sys.argv:
+        socket.setdefaulttimeout(PATIENCE_S)
+        run([every_family_resolves_at_addresses_and_host_names, above_the_rate_glibc_moves_to_tcp,
+             one_address_an_answer_spreads_the_load, a_burst_over_the_connection_limit_is_answered,
+             connections_that_wait_for_a_host_name_stay,
+             *[an_unread_query_survives_the_idle_time] * ("--long" in sys.argv),
+             an_srv_seed_follows_the_search_list_and_its_target_does_not, seed_names_are_never_cached,
+             checks_follow_a_name_past_a_silent_address,
+             *[a_slow_or_stopped_kithd_keeps_its_names_from_the_name_server] * HAS_NSS])
+    elif re.search(b"no (DNS|HTTP|resolver)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
+        print("1..0 # SKIP kithd is built without DNS, HTTP or c-ares")
+    elif not all(map(shutil.which, ["dnsmasq", "ip", "unshare"])) or subprocess.call([*UNSHARE, "true"]):
+        print("1..0 # SKIP needs dnsmasq, ip and namespaces")
+    else:
+        paths = filter(None, [f"{BUILD}/.libs", os.environ.get("LD_LIBRARY_PATH")])
+        os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv, "--inside"],
+                   {**os.environ, "LD_LIBRARY_PATH": ":".join(paths)})
+
+
+if __name__ == "__main__":
+    main()
