@@ -63,6 +63,7 @@ class World:
                  "--srv-host=_kith._udp.seeds.svc.test,seed.test,1"], stderr=log)
         stack.callback(self.dnsmasq.kill)
         until(lambda: self.queries("started"))
+        os.environ["KITH_CHECK"] = f"{BUILD}/kith-check"
         self.kithd = Kithd(home)
         stack.callback(self.kithd.kill)
         self.kith = self.kithd.kith
@@ -94,7 +95,7 @@ class World:
         self.kithd.register(name, addrs=addrs, **fields)
 
     def counter(self, name):
-        return json.loads(self.kith("stats", "--json"))["stats"]["dns"][name]
+        return self.kithd.json("/kith/v1/stats")["stats"]["dns"][name]
 
     def health(self, name):
         return self.kithd.json(f"/kith/v1/services?all&name={name}")["services"][0]["health"]
@@ -285,6 +286,8 @@ def main():
              *[a_slow_or_stopped_kithd_keeps_its_names_from_the_name_server] * HAS_NSS])
     elif re.search(b"no (DNS|HTTP|resolver)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
         print("1..0 # SKIP kithd is built without DNS, HTTP or c-ares")
+    elif not os.path.exists(f"{BUILD}/kith-check"):
+        print("1..0 # SKIP kith-check is not built")
     elif not all(map(shutil.which, ["dnsmasq", "ip", "unshare"])) or subprocess.call([*UNSHARE, "true"]):
         print("1..0 # SKIP needs dnsmasq, ip and namespaces")
     else:
