@@ -375,7 +375,7 @@ KITH_API KITH_MUST_USE int kith_node_ping(struct kith_node *n, kith_us now,
 
 /* Marks a member as one that the host directs traffic to, or removes the mark. The node probes a marked
  * member at the first report of its silence, and throughout an announced restart; the result shows in
- * kith_member.silent. These probes change no status. KITH_ENOTFOUND. */
+ * kith_member.silent. Their failure is no evidence. KITH_ENOTFOUND. */
 KITH_API KITH_MUST_USE int kith_node_rely(struct kith_node *n, kith_us now, const struct kith_mid *mid,
 					  bool on);
 

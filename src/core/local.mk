@@ -42,8 +42,12 @@ libkith_core_la_SOURCES = \
 	%D%/detector/ping.h \
 	%D%/detector/probe.c \
 	%D%/detector/probe.h \
+	%D%/detector/reach.c \
+	%D%/detector/reach.h \
 	%D%/detector/relay.c \
 	%D%/detector/relay.h \
+	%D%/detector/rounds.c \
+	%D%/detector/rounds.h \
 	%D%/detector/rules.c \
 	%D%/detector/rules.h \
 	%D%/detector/schedule.c \
@@ -101,6 +105,8 @@ libkith_core_la_SOURCES = \
 	%D%/members/root.h \
 	%D%/members/rtt.c \
 	%D%/members/rtt.h \
+	%D%/members/silence.c \
+	%D%/members/silence.h \
 	%D%/members/talk.c \
 	%D%/members/talk.h \
 	%D%/members/tomb.c \

@@ -39,6 +39,7 @@ static void describe(const struct kith_node *n, const struct kith_peer *p, struc
 		m->coordinate = *coord;
 	m->indirect = p->ledger != NULL && p->ledger->helper != 0;
 	m->disputed = kith_is_disputed(n, p);
+	m->silent = kith_peer_is_silent(p);
 	m->quarantined = kith_flap_is_quarantined(p);
 	m->released = kith_flap_released_at(p);
 }

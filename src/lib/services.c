@@ -14,6 +14,7 @@ static void describe(const struct kith_peer *p, const struct kith_service_entry 
 		.status = p->status,
 		.self = p->is_self,
 		.quarantined = kith_flap_is_quarantined(p),
+		.silent = kith_peer_is_silent(p),
 		.epoch = o->record->epoch,
 		.seq = o->record->seq,
 		.name = b->name, .id = b->id, .note = b->note,

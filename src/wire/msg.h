@@ -53,7 +53,8 @@
 	X(FETCH, fetch, 31, "B", "send the records with these ids") \
 	X(VERDICTS, verdicts, 32, "k", "digest of my failed members, for the ack that follows; else 0") \
 	X(FAILED, failed, 33, "eqB", "my failed members with keys from e to q: key u32 ..., sorted") \
-	X(DIFFER, differ, 34, "fB", "members of that range that are failed only there, or only here")
+	X(DIFFER, differ, 34, "fB", "members of that range that are failed only there, or only here") \
+	X(STALLED, stalled, 38, "Me", "this member accepts connections but does not answer")
 /* Kind 11 stays unassigned: the test vectors use it as an unknown kind. */
 enum kith_msg_kind {
 #define X(upper, lower, number, fields, help) KITH_MSG_##upper = number,

@@ -26,6 +26,7 @@ unit_tests += \
 	%D%/core/detector/test_core_idle \
 	%D%/core/detector/test_core_obituary \
 	%D%/core/detector/test_core_timeout \
+	%D%/core/detector/test_core_reach \
 	%D%/core/detector/test_core_verdicts \
 	%D%/core/detector/test_core_ping \
 	%D%/core/detector/test_core_probe \
@@ -75,6 +76,7 @@ tests_unit_core_detector_test_core_accuse_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_dispute_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_idle_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_timeout_LDADD = $(core_ldadd)
+tests_unit_core_detector_test_core_reach_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_verdicts_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_obituary_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_ping_LDADD = $(core_ldadd)

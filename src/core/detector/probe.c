@@ -2,10 +2,11 @@
 #include "core/detector/probe.h"
 
 #include "base/check.h"
-#include "base/mem.h"
 #include "core/detector/helper.h"
 #include "core/detector/obituary.h"
 #include "core/detector/period.h"
+#include "core/detector/reach.h"
+#include "core/detector/rounds.h"
 #include "core/detector/rules.h"
 #include "core/detector/suspect.h"
 #include "core/detector/timeout.h"
@@ -43,6 +44,10 @@ static const struct kith_round_step steps[KITH_ROUND_CUSTOM][5] = {
 			       {6, 0, KITH_DO_CONNECT},
 			       {8, 0, KITH_DO_VERDICT}},
 	[KITH_ROUND_PING] = {{0, 0, KITH_DO_PING}, {8, 0, KITH_DO_VERDICT}},
+	[KITH_ROUND_REACH] = {{0, 0, KITH_DO_PING},
+			      {1, 0, KITH_DO_PING | KITH_DO_SECOND | KITH_DO_CONNECT},
+			      {4, 0, KITH_DO_PING | KITH_DO_INTRO | KITH_DO_CONNECT},
+			      {8, 0, KITH_DO_VERDICT}},
 };
 enum { EXPRESS_REFUSED_QUARTERS = 6 }; /* an express round's verdict when TCP was refused */
 
@@ -60,40 +65,6 @@ static kith_us step_at(const struct kith_node *n, const struct kith_round *r,
 	return kith_us_add(r->begun + r->slip_us,
 			   quarters(r, is_hurried ? EXPRESS_REFUSED_QUARTERS : s->quarters_td) +
 				   s->halves_trel * n->timing.relay_timeout / 2 * r->factor);
-}
-
-/* Returns a round that is not in use, or NULL. */
-static struct kith_round *spare_round(struct kith_node *n)
-{
-	struct kith_probes *ps = n->probes;
-	struct kith_round *r;
-
-	for (uint32_t i = 0; i < ps->round_count; i++)
-		if (!ps->rounds[i]->in_use)
-			return ps->rounds[i];
-	r = ps->round_count < KITH_ROUNDS_MAX ? kith_mem_new(&n->alloc, 1, sizeof(*r)) : NULL;
-	if (r == NULL || !kith_timer_init(n, &r->timer, KITH_TIMER_ROUND, r)) {
-		kith_mem_free(&n->alloc, r);
-		return NULL;
-	}
-	return ps->rounds[ps->round_count++] = r;
-}
-
-bool kith_probes_init(struct kith_node *n)
-{
-	n->probes->answered = KITH_NEVER;
-	n->probes->next_seq = 16;
-	return spare_round(n) != NULL;
-}
-
-void kith_probes_fini(struct kith_node *n)
-{
-	while (n->probes->round_count > 0) {
-		struct kith_round *r = n->probes->rounds[--n->probes->round_count];
-
-		kith_timer_fini(n, &r->timer);
-		kith_mem_free(&n->alloc, r);
-	}
 }
 
 /* --- a round's steps ------------------------------------------------------------------------ */
@@ -134,6 +105,11 @@ static void connect_tcp(struct kith_node *n, struct kith_round *r)
 	const struct kith_peer *p = r->target;
 	const struct kith_member_body *body = &p->record->body;
 
+	/* The kernel would repeat a lost SYN only after the round. */
+	if (r->kind == KITH_ROUND_REACH && r->stream != 0 && !kith_stream_is_accepted(n, r->stream)) {
+		kith_stream_abandon(n, r->stream);
+		r->stream = 0;
+	}
 	if (r->stream != 0 || body->addr_count == 0)
 		return; /* the former connect is still silent */
 	r->stream = kith_stream_dial(n,
@@ -226,6 +202,15 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 		kith_period_reported(n);
 }
 
+static void end_reach(struct kith_node *n, struct kith_round *r, bool is_reached)
+{
+	round_end(n, r);
+	if (is_reached)
+		kith_silence_end(n, r->target);
+	else
+		kith_silence_missed(n, r->target);
+}
+
 /* Two members were refused and have tried relays, and this node never needed one for the target. */
 static bool is_confirming(struct kith_node *n, const struct kith_round *r)
 {
@@ -239,7 +224,8 @@ static bool is_confirming(struct kith_node *n, const struct kith_round *r)
  * overloaded cluster cannot afford them in the final probes of all members. */
 static unsigned useful_actions(struct kith_node *n, const struct kith_round *r, unsigned actions)
 {
-	if (r->kind == KITH_ROUND_PERIOD && is_stalled(n, r))
+	if ((r->kind == KITH_ROUND_PERIOD && is_stalled(n, r)) ||
+	    (r->kind == KITH_ROUND_REACH && !kith_reach_may_connect(n, r->target)))
 		return actions & KITH_DO_PING;
 	if (r->kind == KITH_ROUND_TRIPLE && is_confirming(n, r))
 		return actions & (KITH_DO_PING | KITH_DO_CONNECT);
@@ -275,6 +261,8 @@ static void run_steps(struct kith_node *n, struct kith_round *r)
 				n->rules->custom_failed(n, r);
 			} else if (r->kind == KITH_ROUND_PING) {
 				round_end(n, r);
+			} else if (r->kind == KITH_ROUND_REACH) {
+				end_reach(n, r, !kith_peer_is_up(r->target) && is_stalled(n, r));
 			} else {
 				verdict(n, r);
 			}
@@ -309,7 +297,7 @@ uint32_t kith_probe_numbers(struct kith_node *n)
 bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_kind kind)
 {
 	struct kith_timer timer;
-	struct kith_round *r = spare_round(n);
+	struct kith_round *r = kith_rounds_spare(n);
 	uint8_t evidence, need;
 
 	if (r == NULL)
@@ -346,25 +334,10 @@ bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_
 	return true;
 }
 
-/* The express or triple round of p under way, or NULL. */
-static struct kith_round *express_of(struct kith_node *n, const struct kith_peer *p)
-{
-	uint32_t i;
-
-	for (i = 0; i < n->probes->round_count; i++) {
-		struct kith_round *r = n->probes->rounds[i];
-
-		if (r->in_use && r->target == p && r->kind != KITH_ROUND_PERIOD &&
-		    r->kind != KITH_ROUND_PING)
-			return r;
-	}
-	return NULL;
-}
-
 bool kith_probe_express(struct kith_node *n, struct kith_peer *p, enum kith_round_kind kind,
 			bool is_last_look)
 {
-	struct kith_round *r = express_of(n, p);
+	struct kith_round *r = kith_rounds_express(n, p);
 
 	KITH_ASSERT(kind != KITH_ROUND_PERIOD);
 	if (r != NULL && (r->kind == KITH_ROUND_TRIPLE || kind == KITH_ROUND_EXPRESS))
@@ -379,38 +352,7 @@ bool kith_probe_express(struct kith_node *n, struct kith_peer *p, enum kith_roun
 	return kith_probe_begin(n, p, kind);
 }
 
-bool kith_probe_is_busy(const struct kith_node *n)
-{
-	return n->probes->running == KITH_ROUNDS_MAX;
-}
-
-bool kith_probe_is_probed(const struct kith_node *n, const struct kith_peer *p)
-{
-	uint32_t i;
-
-	for (i = 0; i < n->probes->round_count; i++)
-		if (n->probes->rounds[i]->in_use && n->probes->rounds[i]->target == p &&
-		    n->probes->rounds[i]->kind != KITH_ROUND_PING)
-			return true;
-	return false;
-}
-
 /* --- answers -------------------------------------------------------------------------------- */
-
-static struct kith_round *round_of(struct kith_node *n, const struct kith_peer *target,
-				   uint32_t seq)
-{
-	uint32_t i;
-
-	for (i = 0; i < n->probes->round_count; i++) {
-		struct kith_round *r = n->probes->rounds[i];
-
-		if (r->in_use && r->seq == (seq & ~UINT32_C(15)) &&
-		    (target == NULL || r->target == target))
-			return r;
-	}
-	return NULL;
-}
 
 static void succeed(struct kith_node *n, struct kith_round *r, bool first_ping_lost)
 {
@@ -444,7 +386,7 @@ static void on_late_ack(struct kith_node *n, struct kith_peer *from, uint32_t se
 bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m,
 		       bool is_relayed)
 {
-	struct kith_round *r = round_of(n, from, m->n);
+	struct kith_round *r = kith_rounds_find(n, from, m->n);
 	const uint32_t which = m->n & 15;
 
 	if (r == NULL) {
@@ -468,7 +410,7 @@ bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct
 
 void kith_probe_on_nack(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m)
 {
-	struct kith_round *r = round_of(n, NULL, m->n);
+	struct kith_round *r = kith_rounds_find(n, NULL, m->n);
 	uint32_t i;
 
 	for (i = 0; r != NULL && i < r->helper_count; i++)
@@ -511,7 +453,9 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 	if (result != KITH_PROBE_TCP_REFUSED || !KITH_USES(n, REFUSAL))
 		return;
 	r->refusals++;
-	if (r->kind == KITH_ROUND_TRIPLE && r->refusals >= 3)
+	if (r->kind == KITH_ROUND_REACH && r->target->status == KITH_STATUS_RESTARTING)
+		end_reach(n, r, true);
+	else if (r->kind == KITH_ROUND_TRIPLE && r->refusals >= 3)
 		verdict(n, r);
 	else if (r->kind == KITH_ROUND_PERIOD && !r->is_new && kith_peer_is_up(r->target) &&
 		 r->lag_us == 0)
@@ -522,7 +466,7 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 						   step_at(n, r, &steps[r->kind][r->step])));
 }
 
-void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to)
+void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to, enum kith_unreachable why)
 {
 	uint32_t i;
 
@@ -530,6 +474,9 @@ void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to)
 	for (i = 0; i < n->probes->round_count; i++) {
 		struct kith_round *r = n->probes->rounds[i];
 
+		if (r->in_use && r->kind == KITH_ROUND_REACH && why == KITH_UNREACHABLE_PORT &&
+		    r->target->status == KITH_STATUS_RESTARTING && kith_peer_lists(r->target, to) >= 0)
+			end_reach(n, r, true);
 		/* What is overdue is the tick's business: perhaps we were stopped. */
 		if (!r->in_use || r->kind != KITH_ROUND_PERIOD || r->relay_begun || r->step > 2 ||
 		    r->timer.heap.at <= n->now || kith_peer_lists(r->target, to) < 0)

@@ -21,7 +21,8 @@ enum kith_round_kind {
 	KITH_ROUND_PERIOD,  /* the period's round, or an own suspect's again */
 	KITH_ROUND_EXPRESS, /* all at once */
 	KITH_ROUND_TRIPLE,  /* express, with three TCP connects: tells refusal for certain */
-	KITH_ROUND_PING,    /* one ping of a failed member, and no verdict */
+	KITH_ROUND_PING,    /* one ping of a failed or silent member, and no verdict */
+	KITH_ROUND_REACH,   /* direct paths only, and no evidence (core/detector/reach.h) */
 	KITH_ROUND_CUSTOM   /* steps and verdict come from core/detector/rules.h */
 };
 
@@ -72,6 +73,7 @@ struct kith_probes {
 	uint32_t helper;      /* slot + 1 of who helped last; 0: nobody yet */
 	struct kith_bucket express; /* corroborations */
 	struct kith_bucket looks;   /* last looks */
+	struct kith_bucket stalls;  /* stall reports */
 	kith_us answered;
 	kith_us nacked_at; /* a relay last reported a silent target; 0: never */
 };
@@ -86,6 +88,8 @@ bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_
 bool kith_probe_is_busy(const struct kith_node *n);
 /* Whether a round of p is under way that ends with a verdict. */
 bool kith_probe_is_probed(const struct kith_node *n, const struct kith_peer *p);
+/* Returns whether any round of p is under way. */
+bool kith_probe_has_round(const struct kith_node *n, const struct kith_peer *p);
 /* An express or triple round of p, unless one is under way (a triple takes the place of an
  * express one). False: over the rate, or as above. */
 bool kith_probe_express(struct kith_node *n, struct kith_peer *p, enum kith_round_kind kind,
@@ -97,7 +101,7 @@ void kith_probe_on_nack(struct kith_node *n, struct kith_peer *from, const struc
 enum kith_probe_tcp { KITH_PROBE_TCP_PROVEN, KITH_PROBE_TCP_REFUSED, KITH_PROBE_TCP_NONE };
 void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp result);
 /* The network says that it could not deliver to `to`. */
-void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to);
+void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to, enum kith_unreachable why);
 /* All rounds end without a verdict: we were stopped. */
 void kith_probe_abort_all(struct kith_node *n);
 /* Ends the rounds whose timeouts did not allow for a local pause of this length. */

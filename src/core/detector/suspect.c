@@ -7,6 +7,7 @@
 #include "core/detector/hints.h"
 #include "core/detector/period.h"
 #include "core/detector/probe.h"
+#include "core/detector/reach.h"
 #include "core/detector/timeout.h"
 #include "core/local/health.h"
 #include "core/local/own.h"
@@ -295,6 +296,10 @@ void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 	}
 	if (c->stalled_at == KITH_NEVER && (v->path & KITH_PATH_TCP_ACCEPTED) != 0)
 		c->stalled_at = v->begun;
+	if ((v->path & KITH_PATH_TCP_ACCEPTED) != 0 && !v->is_alone)
+		kith_reach_report_stall(n, p);
+	if (!kith_load_is_severe(n))
+		kith_silence_missed(n, p);
 	remember(n, p, KITH_WHY_ROUND, NULL, (uint8_t)v->kind, v->path);
 	if (!v->is_unconfirmed || c->own_rounds >= KITH_DISPUTE_ROUNDS)
 		kith_accuse(n, c, (uint8_t)v->kind, v->path);
@@ -317,6 +322,7 @@ void kith_suspect_answered(struct kith_node *n, struct kith_peer *p, kith_us beg
 	/* Who has left concludes nothing more, nothing good either. */
 	if (n->own->is_over)
 		return;
+	kith_silence_end(n, p);
 	if (kith_peer_has_verdict(p) && may_return(n, p, begun)) {
 		kith_evidence_close(n, p);
 		remember(n, p, KITH_WHY_ANSWER, NULL, 0, 0);
@@ -372,6 +378,7 @@ void kith_suspect_heard(struct kith_node *n, struct kith_peer *p)
 	const bool is_datagram = talk != NULL && talk->heard == n->now;
 	uint8_t evidence, need;
 
+	kith_reach_heard(n, p);
 	if (kith_peer_has_verdict(p) && !n->own->is_over && !kith_probe_is_probed(n, p) &&
 	    kith_charge(n, p, KITH_CHARGE_RETURN))
 		(void)kith_probe_begin(n, p, is_datagram && !kith_evidence_is_unreported(p)
@@ -453,6 +460,7 @@ bool kith_suspect_received(struct kith_node *n, struct kith_peer *by, struct kit
 	if (KITH_USES(n, CORROBORATION) && c->held_count == 1 && !kith_is_noisy(n, target) &&
 	    (s->path & KITH_PATH_TCP_ACCEPTED) == 0)
 		kith_period_reported(n);
+	kith_reach_reported(n, target);
 	judge(n, target);
 	return true;
 }

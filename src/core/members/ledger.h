@@ -11,6 +11,7 @@
 
 #include "base/list.h"
 #include "core/members/flap.h"
+#include "core/members/silence.h"
 #include "core/runtime/bucket.h"
 #include "core/runtime/limits.h"
 #include "core/runtime/timer.h"
@@ -38,6 +39,7 @@ struct kith_case;
 	X(RELAY, 20, 40, "a packet that we carry for it") \
 	X(RETURN, 1, 1, "a probe after it was heard while failed") \
 	X(VERDICTS, 2 * KITH_VERDICT_PAGES, 2 * KITH_VERDICT_PAGES, "an answer to its list of failed members") \
+	X(STALL, KITH_STALL_RATE, KITH_STALL_BURST, "a stall that it reported") \
 	X(OBITUARY, 1, 1, "suspicions of a failure that it missed") \
 	X(REFLECTED, 1, 1, "its newer record, returned to an older life of it")
 enum kith_charge {
@@ -72,6 +74,7 @@ struct kith_ledger {
 	struct kith_why_ring why;
 	struct kith_flap flap;
 	struct kith_dispute dispute;
+	struct kith_silence silence;
 	kith_us hinted_at; /* start of the last round because a peer lists it as alive */
 	uint32_t helper; /* slot + 1 of through whom it answered last; 0: it answers itself */
 	struct kith_timer reprobe, back; /* own suspect probed again; announced absence over */

@@ -294,6 +294,7 @@ static struct kith_peer *admit(struct kith_node *n, struct kith_cert_fact *certi
 	kith_tomb_open(n, &record->mid);
 	note_record(n, p);
 	start_absence(n, p);
+	kith_silence_on_record(n, p, true);
 	note_due(n, p);
 	return p;
 }
@@ -379,6 +380,7 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 	else if (visible && !p->is_self && !kith_flap_is_quarantined(p))
 		announce(n, p, KITH_EVENT_UPDATED, p->status, NULL);
 	start_absence(n, p);
+	kith_silence_on_record(n, p, false);
 	n->peer_hooks->record_changed(n, p, was_up);
 	return true;
 }

@@ -158,6 +158,11 @@ static void on_differ(struct kith_node *n, const struct context *c, const struct
 	kith_verdicts_on_differ(n, c->from, m);
 }
 
+static void on_stalled(struct kith_node *n, const struct context *c, const struct kith_msg *m)
+{
+	kith_reach_on_stalled(n, c->from, m);
+}
+
 static void on_quarantined(struct kith_node *n, const struct context *c, const struct kith_msg *m)
 {
 	(void)m;
@@ -311,6 +316,7 @@ static const struct {
 	{KITH_MSG_FETCH, on_fetch},
 	{KITH_MSG_FAILED, on_failed},
 	{KITH_MSG_DIFFER, on_differ},
+	{KITH_MSG_STALLED, on_stalled},
 };
 
 /* Messages that are answered whatever they say: a datagram full of them would be answered by

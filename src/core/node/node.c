@@ -201,13 +201,12 @@ void kith_node_unreachable(struct kith_node *n, kith_us now, const struct kith_a
 			   enum kith_unreachable why, const uint8_t *quoted, size_t len)
 {
 	/* What is quoted could tell a genuine error from a forged one; as long as an error only
-	 * hurries a round, both do the same. */
-	(void)why;
+	 * hurries a round or keeps a restarting member in the answers, both do the same. */
 	(void)quoted;
 	(void)len;
 	KITH_ASSERT(to != NULL);
 	enter(n, now);
-	kith_probe_unreachable(n, to);
+	kith_probe_unreachable(n, to, why);
 }
 
 void kith_node_stream(struct kith_node *n, kith_us now, uint64_t id, enum kith_stream_what what,
@@ -501,7 +500,7 @@ int kith_node_rely(struct kith_node *n, kith_us now, const struct kith_mid *mid,
 	p = kith_peer_find(n, mid);
 	if (p == NULL)
 		return KITH_ENOTFOUND;
-	p->is_relied_on = on;
+	kith_reach_rely(n, p, on);
 	return 0;
 }
 

@@ -24,6 +24,7 @@
 #include "core/detector/period.h"
 #include "core/detector/ping.h"
 #include "core/detector/probe.h"
+#include "core/detector/reach.h"
 #include "core/detector/relay.h"
 #include "core/detector/rules.h"
 #include "core/detector/suspect.h"

@@ -146,6 +146,19 @@ enum {
 	KITH_OBSERVERS = 4,
 	/* A stalled member is not reported for this long: the most that keeps its failure below 15 s. */
 	KITH_GRACE_PERIODS = 12,
+	/* A report of silence calls for a probe this long: beyond the failure of a stalled member. */
+	KITH_REPORT_PERIODS = 16,
+	/* Peers that a node relays a stall report to. It relays one for each member in so many periods;
+	 * and in all, so many a second and at once. */
+	KITH_STALL_FANOUT = 6,
+	KITH_STALL_REPEAT_PERIODS = 3,
+	KITH_STALL_RATE = 2,
+	KITH_STALL_BURST = 16,
+	/* Failed rounds in a row that make a restarting member silent. At 5 % loss, six connections get
+	 * no refusal once in a million times. */
+	KITH_RESTART_MISSES = 3,
+	/* Members that may connect to one that is reported stalled. Its accept queue may hold only 128. */
+	KITH_STALL_CONNECTORS = 32,
 	/* Idle connections that a node accepts: one is usual, more while views differ. */
 	KITH_IDLE_ACCEPTED = 3,
 	/* The first observer must stay the same for this long before it is dialled. Each further dial

@@ -19,6 +19,7 @@ struct kith_node;
 	X(ROUND, kith_probe_on_round) \
 	X(CASE, kith_rules_on_case) \
 	X(REPROBE, kith_period_on_reprobe) \
+	X(REACH, kith_reach_on_timer) \
 	X(HINTS, kith_verdicts_on_hints) \
 	X(IDLE, kith_idle_on_timer) \
 	X(BACK, kith_suspect_on_back) \

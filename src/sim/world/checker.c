@@ -525,20 +525,21 @@ void checker_verdict(struct checker *k, uint32_t host, uint32_t who, const struc
 {
 	struct checker_truth *first = &k->hosts[host].pairs[who].wrong_since;
 	const bool is_up = m->status == KITH_STATUS_ALIVE || m->status == KITH_STATUS_SUSPECT;
-	const bool is_wrong = is_up ? truth->reach == CHECKER_DOWN
-				    : truth->reach == CHECKER_REACHABLE && m->status == KITH_STATUS_FAILED;
+	const bool is_shunned = m->status == KITH_STATUS_FAILED || m->silent;
+	const bool is_wrong = (truth->reach == CHECKER_DOWN && is_up) ||
+			      (truth->reach == CHECKER_REACHABLE && is_shunned);
 
 	if (!is_wrong || truth->reach != first->reach)
 		*first = *truth;
 	first->bound_us = kith_us_max(first->bound_us, truth->bound_us);
 	if (!is_wrong || truth->now - first->now < first->bound_us)
 		return;
-	if (is_up)
+	if (truth->reach == CHECKER_DOWN)
 		broken(k, host, CHECKER_DETECTED, "member %u is %s after %.1f s down", who,
 		       kith_status_name(m->status), (double)first->bound_us / 1e6);
 	else
-		broken(k, host, CHECKER_REVIVED, "member %u is failed after %.1f s within reach", who,
-		       (double)first->bound_us / 1e6);
+		broken(k, host, CHECKER_REVIVED, "member %u is %s after %.1f s within reach", who,
+		       m->silent ? "silent" : "failed", (double)first->bound_us / 1e6);
 }
 
 /* --- bounds ----------------------------------------------------------------------------------- */

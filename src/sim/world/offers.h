@@ -12,10 +12,13 @@ enum { CLUSTER_WORDS_MAX = KITH_SERVICE_WORDS_MAX - 4 };
 /* Host i offers it on that port, or on another one, and says so many bytes of it; port 0: it withdraws
  * it. */
 int cluster_offer(struct cluster *c, uint32_t i, const char *name, uint16_t port, uint16_t words);
-/* The port on which the observer lists the service of `who` as usable; 0: it does not. */
+/* The port on which the observer lists the service of `who` as usable, and `who` not as silent;
+ * else 0. */
 uint16_t cluster_offered(struct cluster *c, uint32_t observer, uint32_t who, const char *name);
 /* The process of host i is new: it offers what its host does. */
 void cluster_offer_again(struct cluster *c, uint32_t i);
+/* Makes the node rely on each member whose services it learns of, or has restored. */
+void cluster_rely(struct cluster_node *n, const struct kith_event *e);
 /* From now on the observer (or CLUSTER_ANY: every other host that runs) may never miss it. */
 void cluster_steady(struct cluster *c, uint32_t observer, uint32_t who, const char *name);
 void cluster_check_steady(struct cluster *c);

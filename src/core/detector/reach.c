@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: ISC */
+#include "core/detector/reach.h"
+
+#include "core/detector/probe.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
+#include "core/services/catalogue.h"
+#include "core/transport/packet.h"
+#include "core/trust/self.h"
+#include <string.h>
+
+static bool needs_probe(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_silence *s = &p->ledger->silence;
+
+	return kith_peer_is_present(p) && !n->own->is_over &&
+	       (s->is_silent || (p->is_relied_on && (p->status == KITH_STATUS_RESTARTING ||
+						     n->now < s->reported_until)));
+}
+
+/* Each connection to a stalled member stays in its accept queue, and a full queue would end the
+ * tolerance for its pause. So one ping a period has to do while that lasts. */
+static enum kith_round_kind kind_for(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_silence *s = &p->ledger->silence;
+	const kith_us tolerance_us = KITH_REPORT_PERIODS * n->timing.period;
+
+	return s->is_silent && kith_peer_is_up(p) &&
+			       kith_us_elapsed(s->silent_at, n->now) < tolerance_us
+		       ? KITH_ROUND_PING
+		       : KITH_ROUND_REACH;
+}
+
+bool kith_reach_may_connect(const struct kith_node *n, const struct kith_peer *p)
+{
+	return p->ledger == NULL || n->now >= p->ledger->silence.relayed_until ||
+	       kith_ring_distance(n, p) <= KITH_STALL_CONNECTORS;
+}
+
+void kith_reach_on_timer(struct kith_node *n, void *owner)
+{
+	struct kith_peer *p = owner;
+
+	if (!needs_probe(n, p))
+		return;
+	kith_timer_set(n, &p->ledger->silence.timer, kith_us_add(n->now, n->timing.period));
+	/* The detector's rounds come first. */
+	if (n->own->peer != NULL && n->probes->running < KITH_ROUNDS_MAX / 2 &&
+	    !kith_load_is_severe(n) && !kith_probe_has_round(n, p))
+		(void)kith_probe_begin(n, p, kind_for(n, p));
+}
+
+/* A running timer spaces the rounds by a period, however many reports arrive. */
+static void probe_soon(struct kith_node *n, struct kith_peer *p)
+{
+	if (p->ledger != NULL && !kith_timer_is_set(&p->ledger->silence.timer) && needs_probe(n, p))
+		kith_timer_set(n, &p->ledger->silence.timer, n->now);
+}
+
+void kith_reach_rely(struct kith_node *n, struct kith_peer *p, bool on)
+{
+	p->is_relied_on = on && !p->is_self;
+	probe_soon(n, p);
+}
+
+void kith_reach_reported(struct kith_node *n, struct kith_peer *p)
+{
+	if (kith_ledger(n, p) == NULL)
+		return;
+	p->ledger->silence.reported_until =
+		kith_us_add(n->now, KITH_REPORT_PERIODS * n->timing.period);
+	if (p->is_relied_on)
+		probe_soon(n, p);
+}
+
+void kith_reach_heard(struct kith_node *n, struct kith_peer *p)
+{
+	if (p->is_relied_on && kith_peer_is_silent(p) && kith_charge(n, p, KITH_CHARGE_RETURN))
+		kith_timer_set(n, &p->ledger->silence.timer, n->now);
+}
+
+static bool is_worth_a_report(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_service_entries *services = kith_catalogue_of(n, p);
+
+	return !p->is_self && kith_peer_is_up(p) && services != NULL &&
+	       services->count > services->deleted &&
+	       (p->ledger == NULL || n->now >= p->ledger->silence.relayed_until);
+}
+
+void kith_reach_report_stall(struct kith_node *n, struct kith_peer *p)
+{
+	const struct kith_msg m = {
+		.kind = KITH_MSG_STALLED, .mid = p->record->mid.b, .e = p->record->epoch};
+	struct kith_peer *some[KITH_STALL_FANOUT];
+	uint32_t count;
+
+	if (!is_worth_a_report(n, p) || kith_ledger(n, p) == NULL)
+		return;
+	p->ledger->silence.relayed_until =
+		kith_us_add(n->now, KITH_STALL_REPEAT_PERIODS * n->timing.period);
+	/* An overloaded cluster is full of stalls. */
+	if (kith_load_lag_us(n) > 0 ||
+	    !kith_bucket_take(&n->probes->stalls, n->now, KITH_STALL_RATE, KITH_STALL_BURST))
+		return;
+	/* Random peers alone would miss one member in 400. */
+	some[0] = kith_ring_successor(n);
+	if (some[0] == p)
+		some[0] = kith_ring_successor_of(n, p);
+	count = kith_ring_pick(n, some, some[0] != NULL, KITH_STALL_FANOUT, p, KITH_ANYWHERE);
+	for (uint32_t i = 0; i < count; i++) {
+		struct kith_packet pk;
+
+		if (kith_packet_begin(n, &pk, some[i]) && kith_packet_add(&pk, &m))
+			kith_packet_send(n, &pk);
+	}
+}
+
+void kith_reach_on_stalled(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m)
+{
+	struct kith_peer *p;
+	struct kith_mid mid;
+
+	memcpy(mid.b, m->mid, sizeof(mid.b));
+	p = kith_peer_find(n, &mid);
+	if (p == NULL || p->record->epoch != m->e || n->own->is_over || !is_worth_a_report(n, p) ||
+	    !kith_charge(n, from, KITH_CHARGE_STALL))
+		return;
+	kith_reach_reported(n, p);
+	kith_reach_report_stall(n, p);
+}

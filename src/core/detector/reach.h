@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/detector/reach.h: probes the members that the host relies on (kith-protocol(7), Silence).
+ *
+ * Such a member gets a round of KITH_ROUND_REACH at the first report of its silence, and in every
+ * period of an announced restart. A failed round makes it silent (core/members/silence.h) but is
+ * no evidence. A stall has no suspicion to report it, so the message `stalled` does.
+ */
+#ifndef KITH_CORE_REACH_H
+#define KITH_CORE_REACH_H
+
+#include <stdbool.h>
+
+struct kith_msg;
+struct kith_node;
+struct kith_peer;
+
+void kith_reach_rely(struct kith_node *n, struct kith_peer *p, bool on);
+/* Returns false if p is reported stalled, and its accept queue must be left to other members. */
+bool kith_reach_may_connect(const struct kith_node *n, const struct kith_peer *p);
+/* Another member reports that p does not answer. */
+void kith_reach_reported(struct kith_node *n, struct kith_peer *p);
+/* A packet of p arrived. That ends no silence, because links may be one-way, but a probe may. */
+void kith_reach_heard(struct kith_node *n, struct kith_peer *p);
+/* A local round found p stalled: reports that to all members, if p has services. */
+void kith_reach_report_stall(struct kith_node *n, struct kith_peer *p);
+void kith_reach_on_stalled(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m);
+
+#endif

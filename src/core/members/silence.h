@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/members/silence.h: whether this node's last probe of a member failed.
+ *
+ * Answers cannot wait for a verdict, and they may err, because the next probe corrects them. So
+ * silence needs no evidence from others, and changes no status. core/detector/reach.h probes.
+ */
+#ifndef KITH_CORE_SILENCE_H
+#define KITH_CORE_SILENCE_H
+
+#include "core/runtime/timer.h"
+#include <kith/types.h>
+
+struct kith_peer;
+
+struct kith_silence {
+	bool is_silent;
+	uint8_t misses;		/* failed rounds since the last answer, saturating */
+	kith_us silent_at;	/* start of the silence */
+	kith_us reported_until; /* a report waits for a probe; 0: none */
+	kith_us relayed_until;	/* a stall was reported; more reports are not relayed */
+	struct kith_timer timer;
+};
+
+/* Returns whether p is up or restarting, and silent. */
+bool kith_peer_is_silent(const struct kith_peer *p);
+/* Records a failed round. Without memory it does nothing. */
+void kith_silence_missed(struct kith_node *n, struct kith_peer *p);
+/* Records an answer of p, or of its host during a restart. */
+void kith_silence_end(struct kith_node *n, struct kith_peer *p);
+/* p has a newer record, or its first. A restarting p must have a ledger. */
+void kith_silence_on_record(struct kith_node *n, struct kith_peer *p, bool is_first);
+/* Returns whether the state is worth no memory. */
+bool kith_silence_is_idle(const struct kith_node *n, const struct kith_silence *s);
+
+#endif
