@@ -112,7 +112,7 @@ KITH_API KITH_MUST_USE int kith_client_services(struct kith_client *c, const cha
 						const struct kith_client_answer **answer);
 /* Which instances a key belongs to, of those of this very name: the first one has it, the next ones would
  * have it without that, `count` in all (1 to 16). By weight, and the same on every host that sees the same
- * instances: advice, no lock. KITH_EINVAL: count; else as above. */
+ * instances: advice, no lock. A failed probe alone moves no key. KITH_EINVAL: count; else as above. */
 KITH_API KITH_MUST_USE int kith_client_pick(struct kith_client *c, const char *name, const char *key,
 					    unsigned count, int timeout_ms,
 					    const struct kith_client_answer **answer);

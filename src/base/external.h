@@ -10,20 +10,8 @@
 #define KITH_EXTERNAL_VALUE "true"
 
 /* Returns a stand-in for the owner's id that is the same for every checker: the port and an
- * FNV-1a hash of the address in lower case. */
-static inline struct kith_mid kith_external_owner(struct kith_bytes address, uint16_t port)
-{
-	struct kith_mid owner = {{(uint8_t)(port >> 8), (uint8_t)port}};
-	uint64_t hash = 0xcbf29ce484222325;
-
-	for (size_t i = 0; i < address.len; i++) {
-		const uint8_t c = address.p[i];
-
-		hash = (hash ^ (uint8_t)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c)) * 0x100000001b3;
-	}
-	for (size_t i = 0; i < sizeof(hash); i++)
-		owner.b[2 + i] = (uint8_t)(hash >> 8 * i);
-	return owner;
-}
+ * FNV-1a hash of the address. An IP address counts in its canonical form, and a host name in lower
+ * case and without a final dot. */
+struct kith_mid kith_external_owner(struct kith_bytes address, uint16_t port);
 
 #endif

@@ -18,6 +18,7 @@ libkith_base_la_SOURCES = \
 	%D%/encoding.h \
 	%D%/err.c \
 	%D%/err.h \
+	%D%/external.c \
 	%D%/external.h \
 	%D%/glob.c \
 	%D%/glob.h \

@@ -24,6 +24,7 @@ void kith_told_free(struct kith_client_told *t)
 		free(b);
 	}
 	free(t->items);
+	free(t->steady);
 	*t = (struct kith_client_told){.kind = t->kind};
 }
 
@@ -199,6 +200,22 @@ static void read_member(struct kith_client_told *t, struct kith_value from, stru
 	m->is_quarantined = kith_reply_uint(from, "quarantined_ms", UINT64_MAX) != UINT64_MAX;
 }
 
+static bool add_steady(struct kith_client_told *t, struct kith_value list)
+{
+	struct kith_value_walk walk = kith_value_walk(list);
+	struct kith_value item;
+	void *steady = t->steady;
+
+	if (!kith_mem_grow(&kith_alloc_libc, &steady, &t->steady_room,
+			   t->steady_count + kith_value_count(list), sizeof(*t->steady)))
+		return false;
+	t->steady = steady;
+	while (kith_value_next(&walk, &item))
+		if (kith_reply_bool(item, "steady", true))
+			read_service(t, item, &t->steady[t->steady_count++]);
+	return true;
+}
+
 int kith_told_add(struct kith_client_told *t, struct kith_value reply)
 {
 	const bool is_services = t->kind != KITH_ANSWER_MEMBERS;
@@ -211,6 +228,9 @@ int kith_told_add(struct kith_client_told *t, struct kith_value reply)
 	if (!kith_mem_grow(&kith_alloc_libc, &t->items, &t->room,
 			   (uint32_t)t->answer.count + kith_value_count(list),
 			   is_services ? sizeof(*services) : sizeof(*members)))
+		return KITH_ENOMEM;
+	if (!add_steady(t, kith_value_get(reply, "silent")) ||
+	    (t->steady_count > 0 && !add_steady(t, list)))
 		return KITH_ENOMEM;
 	if (t->kind == KITH_ANSWER_FAILOVER)
 		t->entry = text_of(t, kith_value_get(reply, "failover"), "entry");

@@ -23,6 +23,9 @@ struct kith_client_told {
 	struct kith_answer_block *blocks; /* owned: texts and lists */
 	void *items;                      /* owned: the services or members */
 	uint32_t room;
+	/* Owned: the services for a pick, if silence makes them differ from the answer. */
+	struct kith_client_service *steady;
+	uint32_t steady_count, steady_room;
 	const char *entry; /* the failover entry that answered, or ""; lies in the blocks */
 	bool has_no_memory;
 };

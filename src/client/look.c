@@ -231,13 +231,28 @@ static uint32_t choose(const struct kith_client_answer *all, const char *key, un
 	return found;
 }
 
+/* Returns a cached answer as it would be if no member were silent, so that a pick moves no key. */
+static struct kith_client_answer steady_of(const struct kith_client *c,
+					   const struct kith_client_answer *answer)
+{
+	struct kith_client_answer steady = *answer;
+
+	for (const struct kith_client_kept *k = c->kept; k < c->kept + c->kept_count; k++) {
+		if (answer == &k->told.answer && k->told.steady_count > 0) {
+			steady.services = k->told.steady;
+			steady.count = k->told.steady_count;
+		}
+	}
+	return steady;
+}
+
 /* Chosen here and not by kithd: so it goes on while kithd restarts, too. */
 int kith_client_pick(struct kith_client *c, const char *name, const char *key, unsigned count,
 		     int timeout_ms, const struct kith_client_answer **answer)
 {
 	struct kith_rendezvous best[KITH_PICKED_MAX];
 	const struct kith_client_answer *all;
-	uint32_t found;
+	uint32_t found = 0;
 	char *copy;
 	int rc;
 
@@ -247,13 +262,16 @@ int kith_client_pick(struct kith_client *c, const char *name, const char *key, u
 	if (copy == NULL)
 		return KITH_ENOMEM;
 	rc = kith_client_services(c, name, timeout_ms, &all);
-	found = rc == 0 ? choose(all, copy, count, best) : 0;
+	if (rc == 0) {
+		c->picked_answer = steady_of(c, all);
+		all = &c->picked_answer;
+		found = choose(all, copy, count, best);
+	}
 	free(copy);
 	if (rc != 0)
 		return rc;
 	for (uint32_t i = 0; i < found; i++)
 		c->picked[i] = all->services[best[i].place];
-	c->picked_answer = *all;
 	c->picked_answer.services = c->picked;
 	c->picked_answer.count = found;
 	*answer = &c->picked_answer;

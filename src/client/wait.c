@@ -31,6 +31,8 @@ static void take_news(struct kith_client *c)
 	if (kith_reply_bool(c->news.root, "lost", false))
 		kith_client_age(c, NULL, UINT64_MAX);
 	c->seen = kith_reply_uint(c->news.root, "index", 0);
+	if (kith_reply_bool(c->news.root, "unlisted", false))
+		kith_client_age(c, NULL, c->seen);
 	/* A list depends on several services, and on reloads, which only move the index. */
 	for (struct kith_client_kept *k = c->kept; k < c->kept + c->kept_count; k++)
 		k->is_old |= k->told.kind == KITH_ANSWER_FAILOVER && c->seen > k->index;

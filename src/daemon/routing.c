@@ -8,6 +8,8 @@ void kith_routing_configure(struct kith_daemon *d)
 	const struct kith_failover *lists = kith_conf_failovers(d->conf, &count);
 
 	kith_rpc_failovers(d->rpc, lists, count);
+	kith_routing_set_classic(&d->directory,
+				 kith_conf_number(d->conf, KITH_OPTION_ANSWERS_SELECTION) == 1);
 }
 
 void kith_routing_breaker_changed(void *ctx, const struct kith_breaker *b, bool is_held)

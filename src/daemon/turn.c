@@ -96,6 +96,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	kith_node_tick(d->host.node, kith_clock_now());
 	kith_netwatch_tick(d->host.netwatch);
 	kith_checker_turn(d->checker);
+	drain_node(d); /* the history gets an event before its consequences */
 	kith_rpc_tick(d->rpc, kith_control_time());
 	drain_node(d);
 	kith_control_flush(d->control);

@@ -51,6 +51,8 @@ libkith_query_la_SOURCES = \
 	%D%/front/rpc/chaos.h \
 	%D%/front/rpc/conn.c \
 	%D%/front/rpc/conn.h \
+	%D%/front/rpc/decisions.c \
+	%D%/front/rpc/decisions.h \
 	%D%/front/rpc/dispatch.c \
 	%D%/front/rpc/dispatch.h \
 	%D%/front/rpc/filter.c \
@@ -139,8 +141,12 @@ libkith_query_la_SOURCES = \
 	%D%/services/external.h \
 	%D%/services/failover.c \
 	%D%/services/failover.h \
+	%D%/services/review.c \
+	%D%/services/review.h \
 	%D%/services/routing.c \
 	%D%/services/routing.h \
+	%D%/services/grade.c \
+	%D%/services/grade.h \
 	%D%/services/near.c \
 	%D%/services/near.h \
 	%D%/services/offers.c \

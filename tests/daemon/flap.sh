@@ -47,8 +47,13 @@ check "and what to do" grep -q 'kith release' "$tmp/why.out"
 
 listed() { ask a members state=quarantined b --json | grep -q "\"state\": \?\"$1\""; }
 lines=$(grep -c 'node=b' "$tmp/a.log")
+compiles c "${CC:-cc}" "$top_srcdir/tests/api/living.c" "$client" "$tmp/living"
+KITH_SOCKET=$tmp/a.sock "$tmp/living" >"$tmp/living.log" 2>&1 &
+echo $! >"$tmp/living.pid"
+until_true logged living '^a b c $'
 stop b QUIT
 check "it may fail" until_true listed failed
+check "which wakes a client that waits for the members" until_true logged living '^a c $'
 check "and nothing is logged of it" test "$(grep -c ' node=b' "$tmp/a.log")" -eq "$lines"
 start b -o "network.listen=$listen_b"
 check "it is back" until_true listed alive

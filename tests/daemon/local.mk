@@ -3,6 +3,7 @@
 # Real processes on loopback, in shell or Python, speaking TAP.
 
 daemon_tests = \
+	%D%/answers.sh \
 	%D%/authority.sh \
 	%D%/check_resources.sh \
 	%D%/checks.sh \

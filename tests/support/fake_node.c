@@ -104,6 +104,15 @@ int kith_node_tags(struct kith_node *n, kith_us now, struct kith_bytes tags)
 	return 0;
 }
 
+int kith_node_rely(struct kith_node *n, kith_us now, const struct kith_mid *mid, bool on)
+{
+	(void)now;
+	for (uint32_t i = 0; i < n->count && i < FAKE_RELIED; i++)
+		if (memcmp(&n->members[i].mid, mid, sizeof(*mid)) == 0)
+			n->is_relied_on[i] = on;
+	return 0;
+}
+
 int kith_node_release(struct kith_node *n, kith_us now, const struct kith_mid *mid)
 {
 	(void)now;

@@ -102,4 +102,9 @@ unit_tests += \
 dns_ldadd = libkith_dnsclient.la $(dns_libs) $(query_ldadd)
 tests_unit_query_front_dns_test_query_dns_LDADD = $(dns_ldadd)
 tests_unit_query_front_dns_test_query_dns_message_LDADD = $(dns_ldadd)
+
+if HAVE_HTTP
+unit_tests += %D%/query/services/test_query_grade
+tests_unit_query_services_test_query_grade_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
+endif
 endif

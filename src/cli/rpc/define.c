@@ -176,6 +176,8 @@ enum kith_exit kith_define_write(struct kith_cli *c, const struct kith_args *a, 
 	kith_write_key_u64(w, "port", port);
 	if (weight != NULL)
 		kith_write_key_u64(w, "weight", number);
+	if (kith_args_has(a, "fail-open"))
+		kith_write_key_bool(w, "fail_open", true);
 	write_list(w, "addrs", a, "addr");
 	write_list(w, "tags", a, "tag");
 	got = write_meta(c, a, w);

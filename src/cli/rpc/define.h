@@ -16,6 +16,7 @@
 	{"tag", 0, "TAG", "tag to select it by; repeatable"}, \
 	{"meta", 0, "KEY=VALUE", "metadata; repeatable"}, \
 	{"weight", 0, "N", "relative share of the traffic (default 1)"}, \
+	{"fail-open", 0, NULL, "stay in the answers while all instances are critical"}, \
 	{"check-tcp", 0, "[HOST:]PORT", "check that the port accepts a connection"}, \
 	{"check-http", 0, "URL", "check that the URL answers with 2xx"}, \
 	{"check-ttl", 0, "DUR", "require a report by kith check at least this often"}, \

@@ -31,12 +31,22 @@ static enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args 
 	got = kith_change_ask(c, "kith.maintenance", &q, &r);
 	kith_clean(id != NULL ? id : "", clean, sizeof(clean));
 	if (got == KITH_EXIT_YES && !c->json) {
-		char word[KITH_SHELL_WORD_MAX];
+		char word[KITH_SHELL_WORD_MAX], others[TEXT_MAX_LEN], shown[TEXT_MAX_LEN];
 
-		kith_cli_say(c, "%s %s drained (omitted from answers) but stay%s listed%s",
-			     id != NULL ? clean : "all services of this host",
-			     id != NULL ? "is" : "are", id != NULL ? "s" : "",
-			     id != NULL ? "" : "; this includes services registered later");
+		kith_ask_texts(&r, r.root, "maintenance.checked_elsewhere", ", ", others,
+			       sizeof(others));
+		if (id == NULL || others[0] == '\0')
+			kith_cli_say(c, "%s %s drained (omitted from answers) but stay%s listed%s",
+				     id != NULL ? clean : "all services of this host",
+				     id != NULL ? "is" : "are", id != NULL ? "s" : "",
+				     id != NULL ? "" : "; this includes services registered later");
+		if (others[0] != '\0')
+			kith_cli_say(c,
+				     "%s: external; this host no longer votes, and other checkers "
+				     "decide. "
+				     "To omit it from answers, drain it on each of: kith services "
+				     "--checkers",
+				     kith_clean(others, shown, sizeof(shown)));
 		kith_cli_say(c, "To undo: kith undrain%s",
 			     kith_shell_operand(id != NULL ? clean : NULL, word));
 		kith_change_warn(c, &r);

@@ -30,11 +30,14 @@ static void write_arguments(struct kith_writer *w, const struct kith_args *a)
 
 static const struct kith_listing listing = {"kith.services", "services", write_arguments};
 
-/* The first reason why it is not to be used, or its health. */
+/* The reason why answers omit it, or its health. An older kithd gives no reason. */
 static const char *state_of(struct kith_reply *r, struct kith_value s)
 {
 	const char *state = kith_reply_text(r, s, "state", "?");
+	const char *reason = kith_reply_text(r, s, "reason", NULL);
 
+	if (reason != NULL)
+		return kith_reply_bool(s, "usable", false) ? kith_reply_text(r, s, "health", "?") : reason;
 	if (strcmp(state, "failed") == 0 || strcmp(state, "left") == 0)
 		return state;
 	if (kith_reply_bool(s, "quarantined", false))
@@ -64,17 +67,21 @@ static const char *round_trip(struct kith_value s, char out[KITH_AGE_TEXT_MAX])
 	return out;
 }
 
-/* Returns the instance's note, after the state of its breaker or the vote of its checkers. */
+/* Returns the instance's note, after its breaker, the reason why it is held, or its checkers' vote. */
 static const char *note_of(struct kith_reply *r, struct kith_value s, char out[CELL_MAX])
 {
 	const char *breaker = kith_reply_text(r, s, "breaker.state", NULL);
 	const char *note = kith_reply_text(r, s, "note", ""), *between = *note != '\0' ? "; " : "";
+	const char *grade = kith_reply_text(r, s, "grade", "preferred");
 	char left[KITH_AGE_TEXT_MAX];
 
 	if (breaker != NULL)
 		snprintf(out, CELL_MAX, "breaker %s, %s left: %s%s%s", breaker,
 			 kith_ask_age(s, "breaker.left_ms", left),
 			 kith_reply_text(r, s, "breaker.reason", "?"), between, note);
+	else if (kith_reply_bool(s, "usable", false) && strcmp(grade, "preferred") != 0)
+		snprintf(out, CELL_MAX, "%s, but %s%s%s", kith_reply_text(r, s, "reason", "?"),
+			 strcmp(grade, "out") == 0 ? "failing open" : "too few others remain", between, note);
 	else if (kith_value_is(kith_reply_get(s, "external"), KITH_TREE_MAP))
 		snprintf(out, CELL_MAX, "external, healthy for %u of %u checkers%s%s",
 			 (unsigned)kith_reply_uint(s, "external.healthy", 0),
@@ -171,7 +178,7 @@ const struct kith_verb kith_verb_services = {
 	.args = "[FILTER...]",
 	.synopsis = "list the services and their addresses",
 	.help = "Lists the usable instances by name and host. --all adds those that are drained,\n"
-		"critical, ejected, or on a failed or left host. A FILTER is a name or a test:\n"
+		"critical, doubtful, or on a failed or left host. A FILTER is a name or a test:\n"
 		"  web  tag=v2  zone=a  'meta.env == prod'\n"
 		"-v adds all addresses, ids, ports, metadata and the origin of local services.\n"
 		"Exits with 1 if nothing matches.",

@@ -221,6 +221,7 @@ static enum kith_exit look(struct kith_caller *k, const struct condition *cond, 
 	if (got == KITH_EXIT_YES) {
 		f->index = kith_reply_uint(r.root, "index", 0);
 		f->count = kith_reply_uint(r.root, "total", kith_reply_uint(r.root, "members.alive", 0));
+		f->count = kith_reply_uint(r.root, "steady_total", f->count);
 		if (cond->kind != MEMBER)
 			f->is_reached = holds(cond, f->count);
 		else

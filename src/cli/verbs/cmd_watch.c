@@ -85,6 +85,7 @@ static void print_service(struct kith_cli *c, struct kith_reply *r, struct kith_
 	const char *at = kith_reply_text(r, change, "at", "?");
 	const char *what = kith_reply_text(r, change, "change", "?");
 	const char *state = strcmp(what, "removed") == 0 ? ""
+			    : !kith_reply_bool(change, "usable", true) ? kith_reply_text(r, change, "reason", "?")
 			    : strcmp(kith_reply_text(r, change, "breaker", ""), "open") == 0 ? "ejected"
 			    : kith_reply_bool(change, "maintenance", false)
 				    ? "drained" : kith_reply_text(r, change, "health", "?");

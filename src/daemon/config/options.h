@@ -76,6 +76,8 @@ enum kith_option_type {
 	  "TCP listener for clients of Serf's RPC; unset: none") \
 	X(RPC_AUTH_KEY_FILE, "rpc", "auth-key-file", PATH, 1, "", 0, 0, "", false, \
 	  "file with the key that TCP clients must send; required unless on loopback") \
+	X(ANSWERS_SELECTION, "answers", "selection", WORD, 1, "graded", 0, 0, "graded classic", true, \
+	  "classic: answers follow member states alone, and quarantine removes every instance") \
 	X(DNS_LISTEN, "dns", "listen", LISTEN, KITH_LISTENS_MAX, "127.0.0.1:5486", 0, KITH_PORT_DNS, "", \
 	  false, "address to listen on for DNS, UDP and TCP; the default is skipped if in use; empty: off") \
 	X(DNS_DOMAIN, "dns", "domain", DOMAIN, KITH_DNS_DOMAINS_MAX, "kith.internal", 0, 0, "", true, \
@@ -137,6 +139,8 @@ enum kith_option_type {
 	  "share of traffic among the instances of the service") \
 	X(EXTERNAL, "service", "external", WORD, 1, "", 0, 0, "no yes", true, \
 	  "yes: it runs no kithd; the hosts that check it vote on its health") \
+	X(FAIL_OPEN, "service", "fail-open", WORD, 1, "", 0, 0, "no yes", true, \
+	  "yes: answers hold this instance while all instances are critical") \
 	X(CHECK_TCP, "service", "check.tcp", TEXT, 1, "", 1, KITH_CHECK_TARGET_MAX, "", true, \
 	  "passes if HOST:PORT, or a local port, accepts a connection") \
 	X(CHECK_HTTP, "service", "check.http", TEXT, 1, "", 1, KITH_CHECK_TARGET_MAX, "", true, \

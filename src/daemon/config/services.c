@@ -109,6 +109,9 @@ static bool write_map(struct kith_buf *buf, const struct kith_conf_service *s)
 	if (values_of(s, KITH_SERVICE_OPTION_EXTERNAL) > 0)
 		kith_write_key_bool(&w, "external",
 				    kith_conf_service_number(s, KITH_SERVICE_OPTION_EXTERNAL, 0) == 1);
+	if (values_of(s, KITH_SERVICE_OPTION_FAIL_OPEN) > 0)
+		kith_write_key_bool(&w, "fail_open",
+				    kith_conf_service_number(s, KITH_SERVICE_OPTION_FAIL_OPEN, 0) == 1);
 	kith_write_end(&w);
 	return kith_write_done(&w);
 }

@@ -109,6 +109,8 @@
  *		else),"by":{"name","id"}|null: this host, or the member itself,"evidence","need"},
  *		{"index","at","kind":"service","service": name,"id","node": name,"node_id",
  *		"change":"added"|"changed"|"removed"}]
+ *		A doubtful or unconfirmed instance adds "reason" and "usable".
+ *	"unlisted":true, only if the local or a quarantined member changed, which has no entry
  *	"lost": some between are not kept any more; kith.members tells how things are
  *
  * kith.services     {"name": glob, "filter":[text] (as for kith.members), "all":bool, "near":bool,
@@ -119,13 +121,16 @@
  *		ones, nearest first, in one page
  *	"total": how many match in all
  *	"next": what to give as `after` for the next page, or null
+ *	On the first page, while only silence keeps instances out: "silent": [SERVICE], at most limit of
+ *	them; "steady_total": the total without silence
  *	SERVICE: {"name","id" (one of its host),"node": name,"node_id","state" (of the member),
  *		"quarantined":bool,"self":bool,"origin" (KITH_OFFER_ORIGINS)|null (another host's),"zone",
  *		"addrs":[text] (its own, else the member's; without port),"port"|null,"ports":{text:number},
  *		"tags":[text],"meta":{text:text},"weight","health" (kith_service_health_name),
  *		"health_since"|null,"note","maintenance":bool (drained),"usable":bool,
- *		"rtt_us" (estimated, to its member)|null}
- *		Only where they apply: "external":{"checkers" (live ones),"healthy"},
+ *		"grade","reason" (query/services/grade.h),"rtt_us" (estimated, to its member)|null}
+ *		Only where they apply: "steady":false (it is in only because others are silent),
+ *		"external":{"checkers" (live ones),"healthy"},
  *		"breaker":{"state":"open"|"held"|"trial","reason","since","left_ms"}
  *	With "checkers":true it lists only external services, once for each checker.
  *
@@ -151,7 +156,7 @@
  * kith.register     {"name","id" (default: the name),"port","addrs":[text],"ports":{text:number},
  *		"tags":[text],"meta":{text:text},"weight" (default 1),"health" (default passing),"note",
  *		"checks":[CHECK], "deregister_after_ms" (critical for so long, it is withdrawn; default:
- *		never), "session":bool, "external":bool (needs addrs and checks)}
+ *		never), "session":bool, "external":bool (needs addrs and checks), "fail_open":bool}
  *	This host offers it, or what is said of it changes. With `session` it is withdrawn when this
  *	connection ends; else it is kept over restarts, and answered once it is on disk, or after
  *	five seconds.

@@ -136,15 +136,6 @@ const struct kith_breaker *kith_breakers_find(const struct kith_breakers *t,
 	return t->count > 0 ? search(t, s, &at) : NULL;
 }
 
-void kith_breakers_show_held(struct kith_breakers *t, const struct kith_service *s, bool is_held)
-{
-	uint32_t at;
-	struct kith_breaker *b = search(t, s, &at);
-
-	if (b != NULL)
-		b->is_shown_held = is_held;
-}
-
 static void remove_at(struct kith_breakers *t, const struct kith_alloc *alloc, uint32_t at)
 {
 	kith_mem_free(alloc, t->all[at]);

@@ -16,7 +16,7 @@ enum {
 	KITH_BREAKER_WINDOW_S = 10
 };
 
-/* Columns: name, word. Only routing.h uses HELD: open, but the instance stays in the answers. */
+/* Columns: name, word. Only grade.h uses HELD: open, but the instance stays in the answers. */
 #define KITH_BREAKER_STATES(X)                                                                     \
 	X(CLOSED, "closed")                                                                        \
 	X(OPEN, "open")                                                                            \
@@ -35,7 +35,6 @@ struct kith_breaker {
 	struct kith_mid owner;	      /* from kith_instance_owner() */
 	char node[KITH_NAME_MAX + 1]; /* "" for an external service */
 	enum kith_breaker_state state;
-	bool is_shown_held;   /* as last passed to the watchers and the history */
 	const char *reason;   /* for the last change of state; static */
 	kith_us since, until; /* of the state; a closed breaker is forgotten at `until` */
 	uint32_t open_s;      /* the length of the last opening */
@@ -59,8 +58,6 @@ const char *kith_breaker_word(enum kith_breaker_state state);
 /* Returns NULL if the instance has no breaker. */
 const struct kith_breaker *kith_breakers_find(const struct kith_breakers *t,
 					      const struct kith_service *s);
-/* Sets is_shown_held, if the instance has a breaker. */
-void kith_breakers_show_held(struct kith_breakers *t, const struct kith_service *s, bool is_held);
 /* Records an outcome. Returns 1 if the state changed, 0 if not, KITH_ENOMEM, or KITH_EFULL if the
  * table is full and no breaker is closed. */
 KITH_MUST_USE int kith_breakers_report(struct kith_breakers *t, const struct kith_alloc *alloc,

@@ -15,6 +15,7 @@ struct entry {
 	uint64_t token;            /* of the run; 0: none */
 	bool is_better;            /* what the last results in a row say, and */
 	uint16_t row;              /* how many they are */
+	bool is_known;             /* results, before a restart or since, support its health */
 };
 
 struct group {
@@ -23,7 +24,8 @@ struct group {
 	uint32_t count;
 	struct kith_verdict verdict;
 	uint64_t revision; /* of the verdict's last change */
-	bool is_guess; /* nothing was checked yet */
+	bool lacks_reason; /* no result since the start supports the verdict */
+	bool is_damped; /* the note says that it is held down */
 	kith_us free_at[KITH_CHECKS_BETTER]; /* when it may be told to be better again; a ring */
 	uint32_t next_free;
 	kith_us held_until; /* it is better, but that is not told yet; else KITH_NEVER */
@@ -181,7 +183,8 @@ static const struct entry *worst_of(const struct group *g)
 	const struct entry *worst = &g->entries[0];
 
 	for (uint32_t i = 1; i < g->count; i++)
-		if (g->entries[i].shown.health > worst->shown.health)
+		if (g->entries[i].shown.health > worst->shown.health ||
+		    (g->entries[i].shown.health == worst->shown.health && !worst->is_known))
 			worst = &g->entries[i];
 	return worst;
 }
@@ -201,14 +204,41 @@ static void set_note(char note[KITH_SERVICE_NOTE_MAX + 1], const char *output)
 	note[len] = '\0';
 }
 
+static bool has_reason(const struct entry *e)
+{
+	return e->is_known && e->output != NULL;
+}
+
 static void tell(struct kith_checks *c, struct group *g, kith_us now, const struct entry *worst)
 {
+	const char *why = worst->is_known ? worst->shown.output : KITH_CHECKS_UNCHECKED;
+
 	g->held_until = KITH_NEVER;
 	if (g->verdict.health != worst->shown.health || g->verdict.since == 0)
 		g->verdict.since = now;
 	g->verdict.health = worst->shown.health;
-	g->is_guess = worst->output == NULL;
-	set_note(g->verdict.note, worst->shown.health != KITH_SERVICE_PASSING ? worst->shown.output : "");
+	g->verdict.is_guess = !worst->is_known;
+	g->lacks_reason = !has_reason(worst);
+	g->is_damped = false;
+	set_note(g->verdict.note, worst->shown.health != KITH_SERVICE_PASSING ? why : "");
+	g->revision = ++c->revision;
+}
+
+/* The note changes once for the whole wait, so that damping still saves records. */
+static void hold_down(struct kith_checks *c, struct group *g, kith_us until)
+{
+	char note[2 * KITH_SERVICE_NOTE_MAX];
+	struct kith_text t;
+
+	g->held_until = until;
+	if (g->is_damped)
+		return;
+	g->is_damped = true;
+	kith_text_init(&t, note, sizeof(note));
+	kith_text_str(&t, "held down for flapping");
+	kith_text_str(&t, g->verdict.note[0] != '\0' ? ": " : "");
+	kith_text_str(&t, g->verdict.note);
+	set_note(g->verdict.note, note);
 	g->revision = ++c->revision;
 }
 
@@ -219,13 +249,15 @@ static void judge(struct kith_checks *c, struct group *g, kith_us now)
 
 	g->held_until = KITH_NEVER;
 	if (worst->shown.health == g->verdict.health) {
-		if (g->is_guess && worst->output != NULL)
+		if (g->is_damped && now < *free_at)
+			g->held_until = *free_at;
+		else if (g->is_damped || (g->lacks_reason && has_reason(worst)))
 			tell(c, g, now, worst); /* the reason, at least */
 		return;
 	}
 	if (worst->shown.health < g->verdict.health) {
 		if (now < *free_at) {
-			g->held_until = *free_at;
+			hold_down(c, g, *free_at);
 			return;
 		}
 		*free_at = kith_us_add(now, KITH_CHECKS_BETTER_IN);
@@ -259,7 +291,7 @@ static kith_us some_of(struct kith_checks *c, kith_us span)
 static void begin_entry(struct kith_checks *c, struct entry *e, kith_us now, const struct kith_check *check)
 {
 	*e = (struct entry){.shown = {.check = *check, .health = check->initial, .since = now,
-				      .output = "not checked yet", .believed = now}};
+				      .output = KITH_CHECKS_UNCHECKED, .believed = now}};
 	e->due = check->kind == KITH_CHECK_TTL
 			 ? kith_us_add(now, interval_of(e))
 			 : kith_us_add(now, some_of(c, kith_us_min(interval_of(e), KITH_CHECKS_FIRST)));
@@ -383,6 +415,7 @@ static void set_output(struct kith_checks *c, struct entry *e, struct kith_bytes
 static void set_health(struct entry *e, kith_us now, enum kith_service_health health)
 {
 	e->row = 0;
+	e->is_known = true;
 	if (e->shown.health == health)
 		return;
 	e->shown.health = health;
@@ -397,6 +430,7 @@ static void weigh(struct entry *e, kith_us now, enum kith_service_health health)
 	if (health == e->shown.health || is_better != e->is_better)
 		e->row = 0;
 	e->is_better = is_better;
+	e->is_known = e->is_known || health == e->shown.health;
 	if (health != e->shown.health &&
 	    ++e->row >= (is_better ? e->shown.check.passes : e->shown.check.failures))
 		set_health(e, now, health);
@@ -489,6 +523,8 @@ void kith_checks_resume(struct kith_checks *c, kith_us now, const char *id,
 		return;
 	set_health(e, now, health);
 	e->shown.believed = believed;
+	if (e->output == NULL)
+		e->shown.output = "not checked since kithd restarted";
 	if (e->shown.check.kind == KITH_CHECK_TTL)
 		e->due = believed;
 	tell(c, of, now, worst_of(of));

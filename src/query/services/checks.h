@@ -20,6 +20,9 @@
 
 #include "query/services/check.h"
 
+/* The note of a service whose health is still the initial one of its check. */
+#define KITH_CHECKS_UNCHECKED "not checked yet"
+
 /* How a check is. */
 struct kith_checked {
 	struct kith_check check;
@@ -35,6 +38,7 @@ struct kith_verdict {
 	enum kith_service_health health;
 	char note[KITH_SERVICE_NOTE_MAX + 1]; /* why it is not passing, or "" */
 	kith_us since;                        /* of the health */
+	bool is_guess;                        /* no result has confirmed or changed the initial health */
 };
 
 /* A check to be made now. */

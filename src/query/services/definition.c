@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/definition.h"
+#include "base/external.h"
 #include "base/addr.h"
 #include "base/mem.h"
 #include "base/text.h"
@@ -333,7 +334,15 @@ static int read_external(struct reading *g, struct kith_value map)
 	problem = kith_external_problem(map);
 	if (problem != NULL)
 		return object(g, "external", problem);
-	return kith_external_mark(g->d, PAIRS_MAX) ? 0 : too_big(g);
+	return kith_definition_mark(g->d, KITH_EXTERNAL_KEY, PAIRS_MAX) ? 0 : too_big(g);
+}
+
+static int read_fail_open(struct reading *g, struct kith_value map)
+{
+	bool is_on = false;
+
+	(void)kith_value_bool(kith_value_get(map, "fail_open"), &is_on);
+	return !is_on || kith_definition_mark(g->d, KITH_FAIL_OPEN_KEY, PAIRS_MAX) ? 0 : too_big(g);
 }
 
 /* --- the whole ------------------------------------------------------------------------------- */
@@ -403,6 +412,8 @@ static int read_all(struct kith_value map, struct kith_definition *out, bool is_
 		rc = read_deregister_after(&g, map);
 	if (rc == 0)
 		rc = read_external(&g, map);
+	if (rc == 0)
+		rc = read_fail_open(&g, map);
 	if (rc == 0)
 		*out = d;
 	return rc;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/directory.h"
+#include "base/mem.h"
 #include "base/time.h"
 #include "query/services/directory_in.h"
 #include "query/services/offers.h"
@@ -174,6 +175,7 @@ void kith_directory_init(struct kith_directory *d, const struct kith_node *node,
 
 	*d = (struct kith_directory){.node = node, .alloc = alloc, .index = index};
 	kith_list_init(&d->routing.queue);
+	kith_list_init(&d->to_review);
 	d->cursor = KITH_DELTAS_START;
 	d->last.members = d->last.services = d->last.names = index;
 	d->last.members_removed = d->last.services_removed = index;
@@ -183,8 +185,10 @@ void kith_directory_fini(struct kith_directory *d)
 {
 	d->scans++; /* a scan that finds nothing */
 	kith_listed_members_sweep(d);
-	if (d->alloc != NULL)
+	if (d->alloc != NULL) {
 		kith_breakers_fini(&d->routing.breakers, d->alloc);
+		kith_mem_free(d->alloc, d->routing.doubts);
+	}
 	*d = (struct kith_directory){.node = NULL};
 }
 

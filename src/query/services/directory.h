@@ -31,6 +31,7 @@ struct kith_offer {
 	const struct kith_member *member; /* its owner */
 	uint64_t index;                   /* of its last change, or of its owner's */
 	struct kith_decision route;
+	uint8_t reviewed;                 /* its state at the last review (review.h) */
 };
 
 /* All offers of one name, in whatever letter case it is written; those of one spelling are together. */
@@ -39,6 +40,8 @@ struct kith_offer_range {
 	uint32_t rank; /* of the first; read them with kith_range_offer() */
 	uint32_t count;
 	uint64_t index; /* of the last change of any of them, removals included */
+	struct kith_name_group *group; /* NULL if there are none */
+	bool is_routed;                /* not all of them are ordinary (routing.h) */
 };
 
 /* Indexes of a member. */
@@ -60,6 +63,8 @@ struct kith_directory {
 		struct kith_ranked *service_names, *member_names, *zones;
 	} sets;
 	struct kith_routing routing;
+	struct kith_link to_review; /* members whose instances changed (review.h) */
+	kith_us aged_at;
 	uint64_t cursor; /* of kith_node_deltas() */
 	uint64_t scans;  /* full scans so far */
 	const struct kith_member *self;
@@ -112,6 +117,8 @@ struct kith_member_index kith_directory_index(const struct kith_directory *d, co
 const struct kith_member *kith_directory_member(const struct kith_directory *d, struct kith_bytes name);
 /* The member that lists this address, whatever its port; of several the one that is best off. NULL. */
 const struct kith_member *kith_directory_member_at(const struct kith_directory *d, struct kith_addr addr);
+/* Returns whether the answers hold an instance of this member of the directory. */
+bool kith_directory_is_serving(const struct kith_directory *d, const struct kith_member *m);
 /* Whether a member is in this zone, written in any letter case. */
 bool kith_directory_has_zone(const struct kith_directory *d, struct kith_bytes zone);
 

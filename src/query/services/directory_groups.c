@@ -39,6 +39,11 @@ struct kith_name_group *kith_name_group_find(struct kith_ranked *set, struct kit
 	return item != NULL ? group_of(item) : NULL;
 }
 
+struct kith_name_group *kith_name_group_at(struct kith_ranked *set, uint32_t rank)
+{
+	return group_of(kith_ranked_at(set, rank));
+}
+
 struct kith_name_group *kith_name_group_join(struct kith_directory *d, struct kith_ranked **set,
 					     struct kith_bytes name)
 {

@@ -22,7 +22,8 @@ struct kith_name_group {
 	uint32_t users, len;
 	uint64_t member_index, offer_index; /* of the last change under this name */
 	struct kith_link in_queue;	    /* of kith_routing */
-	bool is_routed;			    /* it has external services or tripped breakers */
+	bool is_routed;			    /* not all of its instances are ordinary */
+	uint8_t asked_ages;		    /* reviews of age until a query for it is forgotten */
 	char name[];
 };
 
@@ -30,6 +31,7 @@ struct kith_listed_member {
 	struct kith_member member; /* first, so that a member's address is its entry's */
 	struct kith_ranked by_id, by_name;
 	struct kith_ranked *offers; /* owned, by key */
+	struct kith_link in_review;
 	struct kith_name_group *name, *zone;
 	struct kith_listed_address *addresses; /* owned; the member's texts follow in this block */
 	uint64_t scan;			       /* the last full scan that found it */
@@ -63,6 +65,7 @@ static inline struct kith_bytes kith_listed_copy(uint8_t **at, struct kith_bytes
 }
 
 struct kith_name_group *kith_name_group_find(struct kith_ranked *set, struct kith_bytes name);
+struct kith_name_group *kith_name_group_at(struct kith_ranked *set, uint32_t rank);
 /* Adds a user to the name's group, which it creates if needed. Returns NULL without memory. */
 struct kith_name_group *kith_name_group_join(struct kith_directory *d, struct kith_ranked **set,
 					     struct kith_bytes name);
@@ -77,6 +80,8 @@ struct kith_listed_member *kith_listed_member_find(const struct kith_directory *
 KITH_MUST_USE int kith_listed_member_put(struct kith_directory *d, const struct kith_member *m);
 void kith_listed_member_drop(struct kith_directory *d, const struct kith_mid *mid);
 void kith_listed_members_sweep(struct kith_directory *d);
+/* Queues a member of the directory for review.h. */
+void kith_listed_member_enqueue(struct kith_directory *d, const struct kith_mid *mid);
 
 KITH_MUST_USE int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *owner,
 					const struct kith_service *s);
@@ -84,7 +89,10 @@ void kith_listed_offer_drop(struct kith_directory *d, struct kith_listed_member 
 			    const uint8_t *key);
 void kith_listed_offers_sweep(struct kith_directory *d, struct kith_listed_member *owner);
 void kith_listed_offers_clear(struct kith_directory *d, struct kith_listed_member *owner);
-/* Stores a changed decision of routing.c. */
+/* Returns the i-th instance of a member, and the group of its name. */
+struct kith_offer *kith_listed_offer_at(const struct kith_listed_member *owner, uint32_t i,
+					const struct kith_name_group **name);
+/* Stores a decision of routing.c. */
 void kith_listed_offer_route(struct kith_directory *d, uint32_t rank, struct kith_decision route);
 /* Copies the owner's new state into its offers. Its previous texts must still be allocated. */
 void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_member *owner);

@@ -80,6 +80,7 @@ static bool is_same_host(const struct kith_member *x, const struct kith_member *
 		if (!kith_addr_eq(&x->addrs[i], &y->addrs[i]))
 			return false;
 	return x->status == y->status && x->quarantined == y->quarantined &&
+	       x->silent == y->silent && x->unconfirmed == y->unconfirmed &&
 	       strcmp(x->name, y->name) == 0 && strcmp(x->zone, y->zone) == 0 &&
 	       kith_listed_equal(x->tags, y->tags);
 }
@@ -230,6 +231,7 @@ void kith_listed_member_drop(struct kith_directory *d, const struct kith_mid *mi
 	if (d->self == &e->member)
 		d->self = NULL;
 	kith_listed_offers_clear(d, e);
+	kith_list_remove(&e->in_review);
 	vacate_name(d, e);
 	unlink_entry(d, e);
 	kith_ranked_remove(&d->sets.by_id, order_by_id, mid);
@@ -247,6 +249,14 @@ void kith_listed_members_sweep(struct kith_directory *d)
 		else
 			kith_listed_member_drop(d, &e->member.mid);
 	}
+}
+
+void kith_listed_member_enqueue(struct kith_directory *d, const struct kith_mid *mid)
+{
+	struct kith_listed_member *e = kith_listed_member_find(d, mid);
+
+	if (!kith_list_has(&e->in_review))
+		kith_list_append(&d->to_review, &e->in_review);
 }
 
 /* --- finding --- */

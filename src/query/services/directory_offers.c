@@ -2,6 +2,7 @@
 #include "query/services/directory_in.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "query/services/grade.h"
 
 struct entry {
 	struct kith_ranked in_directory, in_owner;
@@ -87,6 +88,7 @@ static void touch(struct kith_directory *d, struct kith_listed_member *owner, st
 	d->last.services = kith_directory_pending(d);
 	e->offer.index = e->name->offer_index = owner->name->offer_index = d->last.services;
 	kith_routing_note(d, e->name, &e->offer.service);
+	kith_listed_member_enqueue(d, &owner->member.mid);
 }
 
 /* Copies the service into an entry that has space for its texts. */
@@ -214,6 +216,8 @@ void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_memb
 		s->zone = owner->member.zone;
 		s->status = owner->member.status;
 		s->quarantined = owner->member.quarantined;
+		s->silent = owner->member.silent;
+		s->unconfirmed = owner->member.unconfirmed;
 		touch(d, owner, e);
 	}
 }
@@ -221,14 +225,37 @@ void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_memb
 void kith_listed_offer_route(struct kith_directory *d, uint32_t rank, struct kith_decision route)
 {
 	struct entry *e = listed(kith_ranked_at(d->sets.offers, rank));
+	const struct kith_decision old = e->offer.route;
 
-	if (e->offer.route.is_duplicate != route.is_duplicate)
+	if (old.is_duplicate != route.is_duplicate)
 		d->last.names = kith_directory_pending(d); /* checkers may differ in their tags */
 	e->offer.route = route;
-	touch(d, kith_listed_member_find(d, &e->offer.service.owner), e);
+	if (old.checkers != route.checkers || old.healthy != route.healthy ||
+	    old.breaker != route.breaker || old.is_duplicate != route.is_duplicate ||
+	    old.is_held != route.is_held || old.is_classic != route.is_classic)
+		touch(d, kith_listed_member_find(d, &e->offer.service.owner), e);
 }
 
 /* --- finding --- */
+
+struct kith_offer *kith_listed_offer_at(const struct kith_listed_member *owner, uint32_t i,
+					const struct kith_name_group **name)
+{
+	struct entry *e = owned(kith_ranked_at(owner->offers, i));
+
+	*name = e->name;
+	return &e->offer;
+}
+
+bool kith_directory_is_serving(const struct kith_directory *d, const struct kith_member *m)
+{
+	struct kith_ranked *offers = kith_listed_member_find(d, &m->mid)->offers;
+
+	for (uint32_t i = 0; i < kith_ranked_count(offers); i++)
+		if (kith_offer_is_usable(&owned(kith_ranked_at(offers, i))->offer))
+			return true;
+	return false;
+}
 
 const struct kith_offer *kith_directory_offer(const struct kith_directory *d, uint32_t rank)
 {
@@ -238,12 +265,14 @@ const struct kith_offer *kith_directory_offer(const struct kith_directory *d, ui
 struct kith_offer_range kith_directory_offers(const struct kith_directory *d,
 					      struct kith_bytes name)
 {
-	const struct kith_name_group *g = kith_name_group_find(d->sets.service_names, name);
+	struct kith_name_group *g = kith_name_group_find(d->sets.service_names, name);
 
 	if (g == NULL)
-		return (struct kith_offer_range){d, 0, 0, d->last.services_removed};
-	return (struct kith_offer_range){d, kith_ranked_below(d->sets.offers, match_name, &name),
-					 g->users, g->offer_index};
+		return (struct kith_offer_range){.directory = d, .index = d->last.services_removed};
+	return (struct kith_offer_range){
+		d,	  kith_ranked_below(d->sets.offers, match_name, &name),
+		g->users, g->offer_index,
+		g,	  g->is_routed};
 }
 
 const struct kith_offer *kith_range_offer(const struct kith_offer_range *range, uint32_t i)

@@ -6,17 +6,24 @@
 
 #include <string.h>
 
-bool kith_is_external(const struct kith_service *s)
+bool kith_meta_has_mark(struct kith_bytes meta, const char *mark)
 {
 	struct kith_bytes key, value;
 	size_t at = 0;
 
-	if (s->meta.len == 0 || !kith_text_next(s->addrs, &at, &value))
-		return false;
-	for (at = 0; kith_tag_next(s->meta, &at, &key, &value);)
-		if (kith_bytes_are(key, KITH_EXTERNAL_KEY))
+	while (meta.len > 0 && kith_tag_next(meta, &at, &key, &value))
+		if (kith_bytes_are(key, mark))
 			return kith_bytes_are(value, KITH_EXTERNAL_VALUE);
 	return false;
+}
+
+bool kith_is_external(const struct kith_service *s)
+{
+	struct kith_bytes address;
+	size_t at = 0;
+
+	return kith_meta_has_mark(s->meta, KITH_EXTERNAL_KEY) &&
+	       kith_text_next(s->addrs, &at, &address);
 }
 
 struct kith_mid kith_instance_owner(const struct kith_service *s)
@@ -56,16 +63,17 @@ const char *kith_external_problem(struct kith_value map)
 }
 
 /* Copies the pairs whose keys sort before the mark, or after it. Returns their number. */
-static uint32_t copy_pairs(struct kith_writer *w, struct kith_bytes meta, bool wants_later)
+static uint32_t copy_pairs(struct kith_writer *w, struct kith_bytes meta, const char *mark,
+			   bool wants_later)
 {
 	struct kith_bytes key, value;
 	uint32_t count = 0;
 	size_t at = 0;
 
 	while (meta.len > 0 && kith_tag_next(meta, &at, &key, &value)) {
-		const bool is_later = strncmp((const char *)key.p, KITH_EXTERNAL_KEY, key.len) > 0;
+		const bool is_later = strncmp((const char *)key.p, mark, key.len) > 0;
 
-		if (is_later != wants_later || kith_bytes_are(key, KITH_EXTERNAL_KEY))
+		if (is_later != wants_later || kith_bytes_are(key, mark))
 			continue;
 		kith_write_keyn(w, (const char *)key.p, key.len);
 		kith_write_textn(w, (const char *)value.p, value.len);
@@ -75,7 +83,7 @@ static uint32_t copy_pairs(struct kith_writer *w, struct kith_bytes meta, bool w
 }
 
 /* The keys stay sorted, so that the definition compares equal after a restart. */
-bool kith_external_mark(struct kith_definition *d, uint32_t keys_max)
+bool kith_definition_mark(struct kith_definition *d, const char *mark, uint32_t keys_max)
 {
 	const size_t start = (size_t)d->addrs_len + d->ports_len + d->tags_len;
 	const struct kith_bytes meta = {d->values + start, d->meta_len};
@@ -87,9 +95,9 @@ bool kith_external_mark(struct kith_definition *d, uint32_t keys_max)
 	kith_buf_init(&buf, &kith_alloc_libc, sizeof(d->values) - start);
 	kith_write_init(&w, &kith_form_msgpack, &buf);
 	kith_write_map(&w);
-	keys = copy_pairs(&w, meta, false);
-	kith_write_key_text(&w, KITH_EXTERNAL_KEY, KITH_EXTERNAL_VALUE);
-	keys += 1 + copy_pairs(&w, meta, true);
+	keys = copy_pairs(&w, meta, mark, false);
+	kith_write_key_text(&w, mark, KITH_EXTERNAL_VALUE);
+	keys += 1 + copy_pairs(&w, meta, mark, true);
 	kith_write_end(&w);
 	fits = kith_write_done(&w) && keys <= keys_max;
 	if (fits) {

@@ -117,14 +117,23 @@ static bool has_tag(const struct kith_service *s, const char *wanted)
 	return false;
 }
 
-bool kith_failover_includes(const struct kith_directory *d, const struct kith_failover_entry *e,
-			    const struct kith_offer *o)
+static bool matches(const void *ctx, const struct kith_offer *o)
 {
-	const char *zone = kith_failover_zone(d, e);
+	const struct kith_failover_selection *f = ctx;
 
-	return kith_offer_is_usable(o) &&
-	       (zone[0] == '\0' || is_word(bytes_of(o->member->zone), zone)) &&
-	       (e->tag[0] == '\0' || has_tag(&o->service, e->tag));
+	return (f->zone[0] == '\0' || is_word(bytes_of(o->member->zone), f->zone)) &&
+	       (f->tag[0] == '\0' || has_tag(&o->service, f->tag));
+}
+
+void kith_failover_select(struct kith_directory *d, const struct kith_failover_entry *e,
+			  bool only_passing, struct kith_failover_selection *f)
+{
+	*f = (struct kith_failover_selection){
+		.selection = {kith_failover_offers(d, e), matches, f, .only_passing = only_passing},
+		.zone = e != NULL ? kith_failover_zone(d, e) : "",
+		.tag = e != NULL ? e->tag : "",
+	};
+	kith_select(d, &f->selection);
 }
 
 /* --- lists --- */
@@ -153,27 +162,36 @@ uint64_t kith_failover_index(const struct kith_directory *d, struct kith_bytes n
 	return index;
 }
 
-const struct kith_failover_entry *kith_failover_choose(const struct kith_directory *d,
-						       const struct kith_failover *list,
-						       bool only_passing)
+/* Returns the best grade in the entry's answer, or -1 if that is empty. */
+static int grade_of(struct kith_directory *d, const struct kith_failover_entry *e,
+		    bool only_passing)
 {
-	const struct kith_failover_entry *last_resort = NULL;
+	struct kith_failover_selection f;
+	int best = -1;
 
-	for (uint32_t k = 0; k < list->count; k++) {
-		const struct kith_failover_entry *e = &list->entries[k];
-		const struct kith_offer_range range = kith_failover_offers(d, e);
+	kith_failover_select(d, e, only_passing, &f);
+	for (uint32_t i = 0; i < f.selection.range.count && best < KITH_GRADE_PREFERRED; i++) {
+		const struct kith_offer *o = kith_range_offer(&f.selection.range, i);
 
-		for (uint32_t i = 0; i < range.count; i++) {
-			const struct kith_offer *o = kith_range_offer(&range, i);
+		if ((int)kith_offer_grade(o) > best && kith_selects(&f.selection, o))
+			best = (int)kith_offer_grade(o);
+	}
+	return best;
+}
 
-			if (!kith_failover_includes(d, e, o) ||
-			    (only_passing && o->service.health != KITH_SERVICE_PASSING))
-				continue;
-			if (o->route.breaker != KITH_BREAKER_HELD)
-				return e;
-			if (last_resort == NULL)
-				last_resort = e;
+const struct kith_failover_entry *
+kith_failover_choose(struct kith_directory *d, const struct kith_failover *list, bool only_passing)
+{
+	const struct kith_failover_entry *chosen = NULL;
+	int best = -1;
+
+	for (uint32_t k = 0; k < list->count && best < KITH_GRADE_PREFERRED; k++) {
+		const int grade = grade_of(d, &list->entries[k], only_passing);
+
+		if (grade > best) {
+			best = grade;
+			chosen = &list->entries[k];
 		}
 	}
-	return last_resort;
+	return chosen;
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * query/services/failover.h: failover lists. A list answers with its first entry that has a usable
- * instance. An entry reads: SERVICE [same-zone | zone=ZONE] [tag=TAG].
+ * query/services/failover.h: failover lists. A list answers with its first entry that has a
+ * preferred instance. An entry reads: SERVICE [same-zone | zone=ZONE] [tag=TAG].
  */
 #ifndef KITH_QUERY_FAILOVER_H
 #define KITH_QUERY_FAILOVER_H
 
-#include "query/services/directory.h"
+#include "query/services/grade.h"
 
 enum {
 	KITH_FAILOVERS_MAX = 256,
@@ -39,19 +39,23 @@ const struct kith_failover *kith_failover_find(const struct kith_directory *d,
 /* Returns the index of the last change to the list of this name, or to one of its services.
  * Returns UINT64_MAX for an unknown name, so that no request waits for it. */
 uint64_t kith_failover_index(const struct kith_directory *d, struct kith_bytes name);
-/* Returns the entry that answers, or NULL. An entry whose instances all have a held breaker
- * answers only if no other entry can. */
-const struct kith_failover_entry *kith_failover_choose(const struct kith_directory *d,
-						       const struct kith_failover *list,
-						       bool only_passing);
+/* Returns the first entry among those whose answer has the best grade, or NULL. */
+const struct kith_failover_entry *
+kith_failover_choose(struct kith_directory *d, const struct kith_failover *list, bool only_passing);
 
 /* Returns all instances of the entry's service; none if `e` is NULL. */
 struct kith_offer_range kith_failover_offers(const struct kith_directory *d,
 					     const struct kith_failover_entry *e);
 /* Returns the zone that the entry selects; "" for any. */
 const char *kith_failover_zone(const struct kith_directory *d, const struct kith_failover_entry *e);
-/* Returns true if one of kith_failover_offers() is usable and has the entry's zone and tag. */
-bool kith_failover_includes(const struct kith_directory *d, const struct kith_failover_entry *e,
-			    const struct kith_offer *o);
+
+/* The selection points into this struct, so do not copy it. */
+struct kith_failover_selection {
+	struct kith_selection selection;
+	const char *zone, *tag;
+};
+/* Selects the instances that have the entry's zone and tag; none if `e` is NULL. */
+void kith_failover_select(struct kith_directory *d, const struct kith_failover_entry *e,
+			  bool only_passing, struct kith_failover_selection *f);
 
 #endif

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/offers_in.h"
 #include "base/check.h"
+#include "base/external.h"
 #include "base/time.h"
+#include "query/services/external.h"
 
 #include <string.h>
 
@@ -18,9 +20,12 @@ void kith_offers_judge(const struct kith_offers *o, const struct kith_definition
 	struct kith_verdict of_host;
 
 	if (!kith_checks_verdict(o->checks, offer->id, v))
-		v->health = KITH_SERVICE_PASSING;
+		*v = (struct kith_verdict){.health = KITH_SERVICE_PASSING};
 	if (kith_checks_verdict(o->checks, "", &of_host) && of_host.health > v->health)
 		*v = of_host;
+	/* This note makes the checker abstain, also if its initial health is passing. */
+	if (v->is_guess && v->health == def->health && kith_meta_has_mark(def->meta, KITH_EXTERNAL_KEY))
+		def->note = KITH_CHECKS_UNCHECKED;
 	if (v->health <= def->health)
 		return;
 	def->health = v->health;

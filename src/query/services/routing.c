@@ -1,41 +1,46 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/routing.h"
 #include "base/mem.h"
+#include "query/services/checks.h"
 #include "query/services/directory_in.h"
 #include "query/services/external.h"
+#include "query/services/grade.h"
 
 #include <stdlib.h>
 
 /* One record of the name under decision. */
 struct candidate {
 	const struct kith_service *service;
-	uint32_t rank;	       /* in the directory */
+	uint32_t place;	       /* among the instances of the name */
 	struct kith_mid owner; /* from kith_instance_owner() */
-	kith_us opened_at;     /* KITH_NEVER unless it is usable and its breaker is open */
+	kith_us opened_at;     /* KITH_NEVER unless its breaker is open */
+	int vote, preference;  /* of a checker */
 	struct kith_decision route;
-	bool is_shown_held;
 };
-
-bool kith_offer_is_usable(const struct kith_offer *o)
-{
-	return kith_service_is_usable(&o->service) && !o->route.is_duplicate &&
-	       o->route.breaker != KITH_BREAKER_OPEN;
-}
 
 /* --- external services --- */
 
-/* A checker's vote is its health. The others abstain, and follow in the order of their use. */
-enum { DRAINED = KITH_SERVICE_HEALTH_COUNT, ABSENT, LEFT };
+/* A checker's vote is its health. The others abstain, and follow in the order of their use. A
+ * quarantined checker adds QUARANTINED to its health, and so votes only if no other does. */
+enum {
+	QUARANTINED = KITH_SERVICE_HEALTH_COUNT,
+	UNCHECKED = 2 * QUARANTINED,
+	DRAINED = 3 * QUARANTINED,
+	ABSENT,
+	LEFT
+};
 
-static int vote_of(const struct candidate *c)
+static int vote_of(const struct kith_service *s, bool is_classic)
 {
-	const struct kith_service *s = c->service;
-
 	if (s->status == KITH_STATUS_LEFT)
 		return LEFT;
-	if (s->status == KITH_STATUS_FAILED || s->quarantined)
+	if (s->status == KITH_STATUS_FAILED || (is_classic ? s->quarantined : s->unconfirmed))
 		return ABSENT;
-	return s->maintenance ? DRAINED : (int)s->health;
+	if (s->maintenance)
+		return DRAINED;
+	if (kith_bytes_are(s->note, KITH_CHECKS_UNCHECKED))
+		return UNCHECKED + (int)s->health;
+	return (s->quarantined ? QUARANTINED : 0) + (int)s->health;
 }
 
 static int compare_bytes(struct kith_bytes a, struct kith_bytes b)
@@ -61,90 +66,41 @@ static int by_instance_and_vote(const void *a, const void *b)
 	int order = compare_instances(x, y);
 
 	if (order == 0)
-		order = vote_of(x) - vote_of(y);
-	return order != 0 ? order : (x->rank > y->rank) - (x->rank < y->rank);
-}
-
-static int preference(const struct candidate *c, const char *own_zone)
-{
-	return 2 * (strcmp(c->service->zone, own_zone) == 0) +
-	       (c->service->status != KITH_STATUS_SUSPECT);
+		order = x->vote != y->vote ? x->vote - y->vote : y->preference - x->preference;
+	return order != 0 ? order : (x->place > y->place) - (x->place < y->place);
 }
 
 /* Lists one of the checkers, which are sorted by vote. The median wins; in a tie, the better. */
-static void elect(struct candidate *all, uint32_t count, const char *own_zone)
+static void elect(struct candidate *all, uint32_t count)
 {
-	struct kith_decision route = {.is_duplicate = true};
-	uint32_t listed = 0;
+	const int voters_below = all[0].vote < QUARANTINED ? QUARANTINED : UNCHECKED;
+	uint32_t checkers = 0, healthy = 0, rival = 0;
 	int result;
 
-	for (uint32_t i = 0; i < count; i++) {
-		route.checkers += vote_of(&all[i]) < DRAINED;
-		route.healthy += vote_of(&all[i]) < KITH_SERVICE_CRITICAL;
+	for (; checkers < count && all[checkers].vote < voters_below; checkers++)
+		healthy += all[checkers].service->health != KITH_SERVICE_CRITICAL;
+	result = all[checkers > 0 ? (checkers - 1) / 2 : 0].vote;
+	for (struct candidate *c = all; c < all + count; c++) {
+		c->route.checkers = checkers;
+		c->route.healthy = healthy;
+		c->route.is_duplicate = c->vote != result || rival != 0;
+		if (c->vote == result) {
+			c->route.rival = rival;
+			rival = c->place + 1;
+		}
 	}
-	result = vote_of(&all[route.checkers > 0 ? (route.checkers - 1) / 2 : 0]);
-	for (uint32_t i = 0; i < count; i++) {
-		all[i].route = route;
-		if (vote_of(&all[i]) == result &&
-		    (vote_of(&all[listed]) != result ||
-		     preference(&all[i], own_zone) > preference(&all[listed], own_zone)))
-			listed = i;
-	}
-	all[listed].route.is_duplicate = false;
 }
 
-static void merge_checkers(const struct kith_directory *d, struct candidate *all, uint32_t count)
+static void merge_checkers(struct candidate *all, uint32_t count)
 {
-	struct kith_member self;
 	uint32_t end = 0;
 
-	kith_node_self(d->node, &self);
 	qsort(all, count, sizeof(*all), by_instance_and_vote);
 	for (uint32_t i = 0; i < count; i = end) {
 		while (end < count && compare_instances(&all[i], &all[end]) == 0)
 			end++;
-		if (kith_is_external(all[i].service))
-			elect(all + i, end - i, self.zone);
-	}
-}
-
-/* --- breakers --- */
-
-static int by_opening(const void *a, const void *b)
-{
-	const struct candidate *x = a, *y = b;
-
-	if (x->opened_at != y->opened_at)
-		return x->opened_at < y->opened_at ? -1 : 1;
-	return (x->rank > y->rank) - (x->rank < y->rank);
-}
-
-static void apply_breakers(struct kith_directory *d, struct candidate *all, uint32_t count)
-{
-	uint32_t usable = 0;
-
-	for (struct candidate *c = all; c < all + count; c++) {
-		const struct kith_breaker *b;
-
-		if (c->route.is_duplicate)
-			continue;
-		usable += kith_service_is_usable(c->service);
-		b = kith_breakers_find(&d->routing.breakers, c->service);
-		if (b == NULL)
-			continue;
-		c->route.breaker = b->state;
-		c->is_shown_held = b->is_shown_held;
-		if (b->state == KITH_BREAKER_OPEN && kith_service_is_usable(c->service))
-			c->opened_at = b->since;
-	}
-	qsort(all, count, sizeof(*all), by_opening);
-	for (uint32_t i = 0; i < count && all[i].opened_at != KITH_NEVER; i++) {
-		const bool is_held = i >= usable / 2;
-
-		if (is_held)
-			all[i].route.breaker = KITH_BREAKER_HELD;
-		if (is_held != all[i].is_shown_held)
-			d->routing.has_hold_change = true;
+		if (all[i].route.is_external)
+			elect(all + i, end - i);
 	}
 }
 
@@ -154,18 +110,17 @@ static bool needs_routing(const struct kith_directory *d, const struct kith_serv
 {
 	const struct kith_breaker *b = kith_breakers_find(&d->routing.breakers, s);
 
-	return kith_is_external(s) || (b != NULL && b->state != KITH_BREAKER_CLOSED);
+	return s->silent || s->quarantined || s->unconfirmed || kith_is_external(s) ||
+	       (b != NULL && b->state != KITH_BREAKER_CLOSED) ||
+	       (s->health == KITH_SERVICE_CRITICAL && kith_fails_open(s));
 }
 
-const struct kith_offer *kith_routing_listed(struct kith_directory *d, const struct kith_service *s)
+static const struct kith_offer *find_listed(const struct kith_directory *d,
+					    const struct kith_service *s)
 {
-	struct candidate wanted = {.service = s};
-	struct kith_offer_range range;
+	const struct candidate wanted = {.service = s, .owner = kith_instance_owner(s)};
+	const struct kith_offer_range range = kith_directory_offers(d, s->name);
 
-	if (!needs_routing(d, s) || kith_directory_update(d) != 0)
-		return NULL;
-	wanted.owner = kith_instance_owner(s);
-	range = kith_directory_offers(d, s->name);
 	for (uint32_t i = 0; i < range.count; i++) {
 		const struct kith_offer *o = kith_range_offer(&range, i);
 		const struct candidate each = {.service = &o->service,
@@ -175,6 +130,20 @@ const struct kith_offer *kith_routing_listed(struct kith_directory *d, const str
 			return o;
 	}
 	return NULL;
+}
+
+const struct kith_offer *kith_routing_listed(struct kith_directory *d, const struct kith_service *s)
+{
+	return needs_routing(d, s) && kith_directory_update(d) == 0 ? find_listed(d, s) : NULL;
+}
+
+const struct kith_offer *kith_routing_instance(const struct kith_directory *d,
+					       const struct kith_offer *o)
+{
+	const struct kith_offer *listed =
+		o->route.is_duplicate ? find_listed(d, &o->service) : NULL;
+
+	return listed != NULL ? listed : o;
 }
 
 const struct kith_offer *kith_routing_external(struct kith_directory *d, struct kith_bytes name,
@@ -196,35 +165,76 @@ const struct kith_offer *kith_routing_external(struct kith_directory *d, struct 
 	return NULL;
 }
 
-static bool is_same_route(const struct kith_decision *a, const struct kith_decision *b)
+static int by_opening(const void *a, const void *b)
 {
-	return a->checkers == b->checkers && a->healthy == b->healthy && a->breaker == b->breaker &&
-	       a->is_duplicate == b->is_duplicate;
+	const struct candidate *x = a, *y = b;
+
+	if (x->opened_at != y->opened_at)
+		return x->opened_at < y->opened_at ? -1 : 1;
+	return (x->place > y->place) - (x->place < y->place);
+}
+
+static struct candidate candidate_of(const struct kith_directory *d, const struct kith_offer *o,
+				     uint32_t place)
+{
+	const struct kith_service *s = &o->service;
+	const struct kith_breaker *b = kith_breakers_find(&d->routing.breakers, s);
+	const bool is_near = d->self != NULL && strcmp(s->zone, d->self->zone) == 0;
+
+	return (struct candidate){
+		.service = s,
+		.place = place,
+		.owner = kith_instance_owner(s),
+		.opened_at = b != NULL && b->state == KITH_BREAKER_OPEN ? b->since : KITH_NEVER,
+		.vote = vote_of(s, d->routing.is_classic),
+		.preference = 2 * is_near + (s->status != KITH_STATUS_SUSPECT),
+		.route = {.breaker = b != NULL ? b->state : KITH_BREAKER_CLOSED,
+			  .is_external = kith_is_external(s),
+			  .is_held = o->route.is_held,
+			  .is_classic = d->routing.is_classic},
+	};
+}
+
+static void store_holds(struct kith_directory *d, struct kith_offer_range range)
+{
+	struct kith_selection whole = {.range = range};
+
+	kith_select_quietly(&whole);
+	for (uint32_t i = 0; i < range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&range, i);
+		struct kith_decision route = o->route;
+
+		route.is_held = !route.is_duplicate && kith_selected(&whole, o).route.is_held;
+		kith_listed_offer_route(d, range.rank + i, route);
+	}
 }
 
 static int decide(struct kith_directory *d, struct kith_name_group *g)
 {
-	const struct kith_offer_range range = kith_directory_offers(d, kith_listed_text(g->name));
+	struct kith_offer_range range = kith_directory_offers(d, kith_listed_text(g->name));
 	struct candidate *all = kith_mem_new(d->alloc, range.count, sizeof(*all));
+	void *doubts = d->routing.doubts;
 
-	if (all == NULL)
+	if (all == NULL || !kith_mem_grow(d->alloc, &doubts, &d->routing.doubts_room, range.count,
+					  sizeof(*d->routing.doubts))) {
+		kith_mem_free(d->alloc, all);
 		return KITH_ENOMEM;
-	g->is_routed = false;
-	for (uint32_t i = 0; i < range.count; i++) {
-		const struct kith_service *s = &kith_range_offer(&range, i)->service;
-
-		all[i] = (struct candidate){.service = s,
-					    .rank = range.rank + i,
-					    .owner = kith_instance_owner(s),
-					    .opened_at = KITH_NEVER};
-		g->is_routed = g->is_routed || needs_routing(d, s);
 	}
-	merge_checkers(d, all, range.count);
-	apply_breakers(d, all, range.count);
-	for (uint32_t i = 0; i < range.count; i++)
-		if (!is_same_route(&kith_directory_offer(d, all[i].rank)->route, &all[i].route))
-			kith_listed_offer_route(d, all[i].rank, all[i].route);
+	d->routing.doubts = doubts;
+	range.is_routed = false;
+	for (uint32_t i = 0; i < range.count; i++) {
+		all[i] = candidate_of(d, kith_range_offer(&range, i), i);
+		range.is_routed = range.is_routed || needs_routing(d, all[i].service);
+	}
+	merge_checkers(all, range.count);
+	qsort(all, range.count, sizeof(*all), by_opening);
+	for (uint32_t i = 0; i < range.count; i++) {
+		all[i].route.order = range.count - i;
+		kith_listed_offer_route(d, range.rank + all[i].place, all[i].route);
+	}
 	kith_mem_free(d->alloc, all);
+	store_holds(d, range);
+	g->is_routed = range.is_routed;
 	return 0;
 }
 
@@ -247,6 +257,15 @@ void kith_directory_reroute(struct kith_directory *d, struct kith_bytes name)
 
 	if (g != NULL)
 		enqueue(d, g);
+}
+
+void kith_routing_set_classic(struct kith_directory *d, bool is_classic)
+{
+	if (d->routing.is_classic == is_classic)
+		return;
+	d->routing.is_classic = is_classic;
+	for (uint32_t i = 0; i < d->name_count; i++)
+		enqueue(d, kith_name_group_at(d->sets.service_names, i));
 }
 
 int kith_routing_update(struct kith_directory *d)

@@ -207,9 +207,8 @@ static bool is_meant(const struct kith_consul_ask *a, const struct kith_member *
 {
 	const struct kith_http_request *r = &a->c->request;
 
-	if (m->status == KITH_STATUS_LEFT || (o != NULL && o->route.is_duplicate) ||
-	    (a->zone.len > 0 && kith_fold_compare(a->zone, text_of(m->zone)) != 0) ||
-	    (o != NULL && a->only_passing && kith_consul_health(o) != KITH_SERVICE_PASSING))
+	if (m->status == KITH_STATUS_LEFT ||
+	    (a->zone.len > 0 && kith_fold_compare(a->zone, text_of(m->zone)) != 0))
 		return false;
 	for (uint32_t i = 0; i < r->arg_count; i++) {
 		const struct kith_http_arg *each = &r->args[i];
@@ -240,19 +239,91 @@ static kith_us rtt_of(const struct kith_consul_ask *a, const struct kith_member 
 	return kith_coordinate_rtt(&from.coordinate, &to.coordinate);
 }
 
-void kith_consul_ask_add(struct kith_consul_ask *a, const struct kith_member *m, const struct kith_offer *o,
-			 uint32_t check)
+static void append(struct kith_consul_ask *a, struct kith_consul_item item)
 {
 	void *items = a->items;
 
-	if (!a->has_memory || !is_meant(a, m, o))
-		return;
-	a->has_memory = kith_mem_grow(a->d->alloc, &items, &a->room, a->count + 1, sizeof(*a->items));
+	a->has_memory = a->has_memory &&
+			kith_mem_grow(a->d->alloc, &items, &a->room, a->count + 1, sizeof(*a->items));
 	a->items = items;
-	if (a->has_memory) {
-		a->items[a->count] = (struct kith_consul_item){m, o, check, rtt_of(a, m), a->count};
-		a->count++;
+	item.rtt = rtt_of(a, item.member);
+	item.place = a->count;
+	if (a->has_memory)
+		a->items[a->count++] = item;
+}
+
+void kith_consul_ask_add_decided(struct kith_consul_ask *a, const struct kith_offer *o,
+				 const struct kith_offer *decided, uint32_t check)
+{
+	const bool passes = kith_offer_passes(decided) && o->service.health != KITH_SERVICE_WARNING;
+
+	if (!decided->route.is_duplicate && (passes || !a->only_passing) && is_meant(a, o->member, o))
+		append(a, (struct kith_consul_item){o->member, o, decided->route, check, 0, 0});
+}
+
+void kith_consul_ask_add(struct kith_consul_ask *a, const struct kith_member *m, const struct kith_offer *o,
+			 uint32_t check)
+{
+	if (o != NULL)
+		kith_consul_ask_add_decided(a, o, o, check);
+	else if (is_meant(a, m, NULL))
+		append(a, (struct kith_consul_item){.member = m});
+}
+
+struct kith_offer kith_consul_item_offer(const struct kith_consul_item *item)
+{
+	struct kith_offer o = *item->offer;
+
+	o.route = item->route;
+	return o;
+}
+
+struct question {
+	const struct kith_consul_ask *ask;
+	const struct kith_selection *within;
+	struct kith_consul_filter *filter; /* NULL: none */
+};
+
+/* The filter sees a doubtful instance as if the answer held it. */
+static bool is_asked_for(const void *ctx, const struct kith_offer *o)
+{
+	const struct question *q = ctx;
+	struct kith_consul_item item = {.member = o->member, .offer = o, .route = o->route};
+
+	if (!is_meant(q->ask, o->member, o) ||
+	    (q->within != NULL && !q->within->matches(q->within->ctx, o)))
+		return false;
+	if (q->filter == NULL)
+		return true;
+	item.route.is_held = item.route.is_held || kith_offer_grade(o) == KITH_GRADE_DOUBTFUL;
+	q->ask->row->write(kith_consul_filter_begin(q->filter), q->ask, &item);
+	return kith_consul_filter_matches(q->filter);
+}
+
+bool kith_consul_ask_decide(struct kith_consul_ask *a, struct kith_offer_range range,
+			    const struct kith_selection *within, kith_consul_add_f *add)
+{
+	struct kith_consul_filter filter;
+	struct question q = {a, within, NULL};
+	struct kith_selection s = {range, is_asked_for, &q, .only_passing = a->only_passing};
+
+	if (range.is_routed && arg(a->c, "filter").len > 0 && a->row->fields != &kith_consul_check_fields) {
+		if (!kith_consul_ask_filter(a->c, a->row->fields, &filter))
+			return false;
+		q.filter = &filter;
 	}
+	kith_select(a->d, &s);
+	for (uint32_t i = 0; i < range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&range, i);
+		const struct kith_offer decided = kith_selected(&s, o);
+
+		/* The filter is applied again later, and may then ask for what is omitted. */
+		if ((!o->route.is_external && within == NULL) || kith_selection_lists(&s, o))
+			add(a, o, &decided);
+	}
+	if (q.filter != NULL)
+		kith_consul_filter_fini(&filter);
+	return true;
 }
 
 static int nearest_first(const void *a, const void *b)

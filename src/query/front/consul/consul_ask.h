@@ -25,6 +25,7 @@
 struct kith_consul_item {
 	const struct kith_member *member;
 	const struct kith_offer *offer; /* NULL: the member alone */
+	struct kith_decision route;     /* of the offer, in this answer */
 	uint32_t check;                 /* which of its checks, where they are listed */
 	kith_us rtt;                    /* to where `near` says; KITH_NEVER: not known, or not asked */
 	uint32_t place;                 /* as it was added */
@@ -52,15 +53,28 @@ struct kith_consul_row {
 	const struct kith_expr_fields *fields;
 };
 
+/* Adds the items of a record of the directory; `decided` is its copy with the answer's decision. */
+typedef void kith_consul_add_f(struct kith_consul_ask *a, const struct kith_offer *o,
+			       const struct kith_offer *decided);
+
 /* false: it is answered that the question is wrong. */
 KITH_MUST_USE bool kith_consul_ask_read(struct kith_consul_ask *a, struct kith_http_call *c,
 					const struct kith_consul_row *row);
 /* `index`: of the last change of what is asked for. false: the client has it and waits for the next, or its
  * filter is wrong; true: the answer is begun, with the headers that clients look at. */
 KITH_MUST_USE bool kith_consul_ask_is_due(struct kith_consul_ask *a, uint64_t index);
+/* Decides about the instances of one service for this question, whose datacenter, tags, node-meta and
+ * filter add to `within`. That may be NULL. False: the request is answered. */
+KITH_MUST_USE bool kith_consul_ask_decide(struct kith_consul_ask *a, struct kith_offer_range range,
+					  const struct kith_selection *within, kith_consul_add_f *add);
+/* Returns the item's offer with the decision for this answer. */
+struct kith_offer kith_consul_item_offer(const struct kith_consul_item *item);
 /* Puts it in the list if it is meant: its datacenter, tags, node-meta, and whether it passes. */
 void kith_consul_ask_add(struct kith_consul_ask *a, const struct kith_member *m, const struct kith_offer *o,
 			 uint32_t check);
+/* The same with another decision than the directory's. */
+void kith_consul_ask_add_decided(struct kith_consul_ask *a, const struct kith_offer *o,
+				 const struct kith_offer *decided, uint32_t check);
 /* Leaves in the list what `filter` means, the nearest first if that is asked for. false: it is answered
  * that it could not be done, and the list is gone. */
 KITH_MUST_USE bool kith_consul_ask_select(struct kith_consul_ask *a);

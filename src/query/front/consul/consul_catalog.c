@@ -40,16 +40,27 @@ static void write_service(struct kith_writer *w, const struct kith_consul_ask *a
 static void write_health(struct kith_writer *w, const struct kith_consul_ask *a,
 			 const struct kith_consul_item *item)
 {
-	kith_consul_write_health(w, datacenter_of(a), item->offer);
+	const struct kith_offer o = kith_consul_item_offer(item);
+
+	kith_consul_write_health(w, datacenter_of(a), &o);
+}
+
+static struct kith_consul_check member_check(const struct kith_directory *d, const struct kith_member *m)
+{
+	return kith_consul_member_check(m, (m->quarantined || m->unconfirmed) &&
+						   kith_directory_is_serving(d, m));
 }
 
 static void write_check(struct kith_writer *w, const struct kith_consul_ask *a,
 			const struct kith_consul_item *item)
 {
-	struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX] = {kith_consul_member_check(item->member)};
+	struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX] = {member_check(a->d, item->member)};
 
-	if (item->offer != NULL)
-		(void)kith_consul_offer_checks(item->offer, checks);
+	if (item->offer != NULL) {
+		const struct kith_offer o = kith_consul_item_offer(item);
+
+		(void)kith_consul_offer_checks(&o, checks);
+	}
 	kith_consul_write_check(w, item->member, item->offer, &checks[item->check],
 				item->offer != NULL ? item->offer->index
 						    : kith_directory_index(a->d, item->member).self);
@@ -95,14 +106,30 @@ static const struct kith_consul_row check_row = {write_check, &kith_consul_check
 /* --- by the name of a service ---------------------------------------------------------------- */
 
 static void add_checks(struct kith_consul_ask *a, const struct kith_offer *o,
-		       const enum kith_service_health *only)
+		       const struct kith_offer *decided, const enum kith_service_health *only)
 {
 	struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX];
-	const uint32_t count = kith_consul_offer_checks(o, checks);
+	const uint32_t count = kith_consul_offer_checks(decided, checks);
 
 	for (uint32_t i = 0; i < count; i++)
 		if (only == NULL || checks[i].status == *only)
-			kith_consul_ask_add(a, o->member, o, i);
+			kith_consul_ask_add_decided(a, o, decided, i);
+}
+
+static void add_instance(struct kith_consul_ask *a, const struct kith_offer *o,
+			 const struct kith_offer *decided)
+{
+	if (a->row == &check_row)
+		add_checks(a, o, decided, NULL);
+	else
+		kith_consul_ask_add_decided(a, o, decided, 0);
+}
+
+static void add_usable(struct kith_consul_ask *a, const struct kith_offer *o,
+		       const struct kith_offer *decided)
+{
+	if (kith_offer_is_usable(decided))
+		add_instance(a, o, decided);
 }
 
 /* A script that lost the name is told so: no checks would look like no trouble. */
@@ -121,13 +148,8 @@ static void answer_offers(struct kith_http_call *c, const struct kith_consul_row
 	if (!is_named(c, "Missing service name") || !kith_consul_ask_read(&ask, c, row) ||
 	    !kith_consul_ask_is_due(&ask, range.index))
 		return;
-	for (uint32_t i = 0; i < range.count; i++)
-		if (row == &check_row)
-			add_checks(&ask, kith_range_offer(&range, i), NULL);
-		else
-			kith_consul_ask_add(&ask, kith_range_offer(&range, i)->member,
-					    kith_range_offer(&range, i), 0);
-	kith_consul_ask_answer(&ask);
+	if (kith_consul_ask_decide(&ask, range, NULL, add_instance))
+		kith_consul_ask_answer(&ask);
 }
 
 static void catalog_service(struct kith_http_call *c)
@@ -180,10 +202,10 @@ static void write_query(const struct kith_consul_ask *a, const struct kith_failo
 
 static void execute_query(struct kith_http_call *c)
 {
-	const struct kith_directory *d = c->host->directory;
+	struct kith_directory *d = c->host->directory;
 	const struct kith_failover *list = kith_failover_find(d, c->params[0]);
 	const struct kith_failover_entry *used;
-	struct kith_offer_range range;
+	struct kith_failover_selection f;
 	struct kith_consul_ask ask;
 
 	if (list == NULL) {
@@ -194,14 +216,9 @@ static void execute_query(struct kith_http_call *c)
 	    !kith_consul_ask_is_due(&ask, kith_failover_index(d, c->params[0])))
 		return;
 	used = kith_failover_choose(d, list, ask.only_passing);
-	range = kith_failover_offers(d, used);
-	for (uint32_t i = 0; i < range.count; i++) {
-		const struct kith_offer *o = kith_range_offer(&range, i);
-
-		if (kith_failover_includes(d, used, o))
-			kith_consul_ask_add(&ask, o->member, o, 0);
-	}
-	if (!kith_consul_ask_select(&ask))
+	kith_failover_select(d, used, ask.only_passing, &f);
+	if (!kith_consul_ask_decide(&ask, f.selection.range, &f.selection, add_usable) ||
+	    !kith_consul_ask_select(&ask))
 		return;
 	write_query(&ask, list, used);
 	kith_consul_ask_free(&ask);
@@ -228,7 +245,7 @@ static void add_offers_of(struct kith_consul_ask *a, const struct kith_member *m
 		const struct kith_offer *o = kith_directory_offer(a->d, i);
 
 		if (o->member == m && are_checks)
-			add_checks(a, o, NULL);
+			add_checks(a, o, o, NULL);
 		else if (o->member == m)
 			kith_consul_ask_add(a, m, o, 0);
 	}
@@ -349,10 +366,10 @@ static void health_state(struct kith_http_call *c)
 	    !kith_consul_ask_is_due(&ask, index))
 		return;
 	for (uint32_t i = 0; is_state && i < d->member_count; i++)
-		if (only == NULL || kith_consul_member_check(kith_directory_by_name(d, i)).status == *only)
+		if (only == NULL || member_check(d, kith_directory_by_name(d, i)).status == *only)
 			kith_consul_ask_add(&ask, kith_directory_by_name(d, i), NULL, 0);
 	for (uint32_t i = 0; is_state && i < d->offer_count; i++)
-		add_checks(&ask, kith_directory_offer(d, i), only);
+		add_checks(&ask, kith_directory_offer(d, i), kith_directory_offer(d, i), only);
 	kith_consul_ask_answer(&ask);
 }
 

@@ -237,14 +237,10 @@ void kith_consul_write_member(struct kith_writer *w, const char *datacenter,
 
 /* --- checks ---------------------------------------------------------------------------------- */
 
-static bool is_there(const struct kith_member *m)
+struct kith_consul_check kith_consul_member_check(const struct kith_member *m, bool is_serving)
 {
-	return m->status != KITH_STATUS_FAILED && m->status != KITH_STATUS_LEFT && !m->quarantined;
-}
-
-struct kith_consul_check kith_consul_member_check(const struct kith_member *m)
-{
-	const bool is_up = is_there(m);
+	const bool is_up = is_serving || (m->status != KITH_STATUS_FAILED && !m->unconfirmed &&
+					  m->status != KITH_STATUS_LEFT && !m->quarantined);
 
 	return (struct kith_consul_check){
 		.prefix = "serfHealth", .name = "Serf Health Status", .type = "", .notes = text_of(""),
@@ -258,13 +254,26 @@ struct kith_consul_check kith_consul_member_check(const struct kith_member *m)
 uint32_t kith_consul_offer_checks(const struct kith_offer *o,
 				  struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX])
 {
+	static const char *const doubts[KITH_REASON_COUNT] = {
+		[KITH_REASON_SILENT] = "Its host did not answer this agent's last probe",
+		[KITH_REASON_EJECTED] = "Its circuit breaker is open",
+		[KITH_REASON_QUARANTINED] = "Its host is quarantined for flapping",
+	};
+	const enum kith_reason reason = kith_offer_reason(o);
 	const struct kith_service *s = &o->service;
 
 	checks[0] = (struct kith_consul_check){
 		.prefix = "service:", .id = s->id, .type = "", .status = s->health, .notes = text_of(""),
 		.output = s->maintenance ? text_of("") : s->note,
 	};
-	if (!s->maintenance && o->route.breaker == KITH_BREAKER_OPEN) {
+	/* Some clients ask only for one passing check, and others for none that is critical. */
+	if (doubts[reason] != NULL && !kith_offer_passes(o)) {
+		checks[0].status = KITH_SERVICE_CRITICAL;
+		checks[0].output = text_of(doubts[reason]);
+	} else if (reason == KITH_REASON_CRITICAL && kith_offer_passes(o)) {
+		checks[0].status = KITH_SERVICE_WARNING;
+	}
+	if (!s->maintenance && kith_offer_breaker(o) == KITH_BREAKER_OPEN) {
 		checks[1] = (struct kith_consul_check){
 			.prefix = "_circuit_breaker:", .id = s->id, .name = "Circuit Breaker", .type = "",
 			.status = KITH_SERVICE_CRITICAL, .notes = text_of(""),
@@ -284,9 +293,9 @@ uint32_t kith_consul_offer_checks(const struct kith_offer *o,
 
 enum kith_service_health kith_consul_health(const struct kith_offer *o)
 {
-	if (!is_there(o->member) || o->service.maintenance || o->route.breaker == KITH_BREAKER_OPEN)
+	if (!kith_offer_passes(o))
 		return KITH_SERVICE_CRITICAL;
-	return o->service.health;
+	return o->service.health == KITH_SERVICE_PASSING ? KITH_SERVICE_PASSING : KITH_SERVICE_WARNING;
 }
 
 /* Of a member's check all of this is empty. */
@@ -446,7 +455,7 @@ void kith_consul_write_catalog(struct kith_writer *w, const char *datacenter, co
 
 void kith_consul_write_health(struct kith_writer *w, const char *datacenter, const struct kith_offer *o)
 {
-	const struct kith_consul_check alive = kith_consul_member_check(o->member);
+	const struct kith_consul_check alive = kith_consul_member_check(o->member, kith_offer_passes(o));
 	struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX];
 	const uint32_t count = kith_consul_offer_checks(o, checks);
 

@@ -16,7 +16,7 @@
 #ifndef KITH_QUERY_CONSUL_SHAPE_H
 #define KITH_QUERY_CONSUL_SHAPE_H
 
-#include "query/services/directory.h"
+#include "query/services/grade.h"
 #include "query/codec/out.h"
 
 /* One check in the order in which Consul's clients weigh them: the worst is that of the whole. */
@@ -31,8 +31,8 @@ struct kith_consul_check {
 };
 enum { KITH_CONSUL_CHECKS_MAX = 2 };
 
-/* serfHealth. */
-struct kith_consul_check kith_consul_member_check(const struct kith_member *m);
+/* serfHealth. It passes for any member that has an instance in the answer. */
+struct kith_consul_check kith_consul_member_check(const struct kith_member *m, bool is_serving);
 /* Those of an offer alone, without its member's; returns how many. */
 uint32_t kith_consul_offer_checks(const struct kith_offer *o,
 				  struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX]);

@@ -44,19 +44,18 @@ bool kith_dns_has_tag(const struct kith_directory *d, struct kith_bytes tag, str
 	return false;
 }
 
-static bool is_wanted(struct kith_dns_picked *p, const struct kith_offer *o,
-		      const struct kith_dns_wanted *w)
+static bool is_wanted(const void *ctx, const struct kith_offer *o)
 {
-	enum match match = SAME;
+	const struct kith_dns_wanted *w = ctx;
 
-	if (!kith_offer_is_usable(o) ||
-	    (w->only_passing && o->service.health != KITH_SERVICE_PASSING) ||
-	    (w->zone.len > 0 && !is_in(o, w->zone)))
-		return false;
-	if (w->has_tag)
-		match = match_tag(&o->service, w->tag);
-	p->is_above |= match == ABOVE;
-	return match == SAME;
+	return (w->zone.len == 0 || is_in(o, w->zone)) &&
+	       (!w->has_tag || match_tag(&o->service, w->tag) == SAME);
+}
+
+static bool is_below(const struct kith_dns_wanted *w, const struct kith_offer *o)
+{
+	return w->has_tag && kith_offer_grade(o) != KITH_GRADE_OUT &&
+	       (w->zone.len == 0 || is_in(o, w->zone)) && match_tag(&o->service, w->tag) == ABOVE;
 }
 
 /* --- those nearby ---------------------------------------------------------------------------- */
@@ -78,8 +77,8 @@ static bool has_weight(const struct kith_offer *o, const struct sight *s)
 
 static bool is_sound(const struct kith_offer *o, const struct sight *s)
 {
-	(void)s;
-	return o->service.status != KITH_STATUS_SUSPECT;
+	return o->service.status != KITH_STATUS_SUSPECT &&
+	       (s->directory->routing.is_classic || kith_offer_grade(o) != KITH_GRADE_DOUBTFUL);
 }
 
 static bool is_near(const struct kith_offer *o, const struct sight *s)
@@ -168,7 +167,7 @@ void kith_dns_picked_fini(struct kith_dns_picked *p, const struct kith_alloc *al
 	kith_mem_free(alloc, p->offers);
 }
 
-int kith_dns_pick(struct kith_dns_picked *p, const struct kith_directory *d,
+int kith_dns_pick(struct kith_dns_picked *p, struct kith_directory *d,
 		  const struct kith_dns_wanted *w, struct kith_rng *rng, const struct kith_alloc *alloc)
 {
 	struct sight s = {.wanted = w, .directory = d};
@@ -179,9 +178,15 @@ int kith_dns_pick(struct kith_dns_picked *p, const struct kith_directory *d,
 	p->is_above = false;
 	if (!load_range(p, alloc))
 		return KITH_ENOMEM;
+	p->wanted = *w;
+	p->selection = (struct kith_selection){p->range, is_wanted, &p->wanted,
+					       .only_passing = w->only_passing};
+	kith_select(d, &p->selection);
 	for (uint32_t i = 0; i < p->range.count; i++)
-		if (is_wanted(p, p->offers[i], w))
+		if (kith_selects(&p->selection, p->offers[i]))
 			p->places[p->count++] = i;
+		else
+			p->is_above = p->is_above || is_below(w, p->offers[i]);
 	if (p->count == 0)
 		return 0;
 	if (w->no_idle && (kept = sift(p, 0, p->count, has_weight, &s)) > 0)
@@ -189,8 +194,9 @@ int kith_dns_pick(struct kith_dns_picked *p, const struct kith_directory *d,
 	if (w->prefer == KITH_DNS_PREFER_NEAREST)
 		look_around(p, &s);
 	kept = sift(p, 0, p->count, is_near_and_sound, &s);
+	/* A suspicion may rest on other members alone, so it removes no near instance. */
 	if (kept > 0 && kept >= w->zone_min)
-		p->count = kept;
+		p->count = d->routing.is_classic ? kept : sift(p, 0, p->count, is_near, &s);
 	sound = sift(p, 0, p->count, is_sound, &s);
 	order(p, &s, 0, sound, rng);
 	order(p, &s, sound, p->count, rng);

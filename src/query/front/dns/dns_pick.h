@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * query/front/dns/dns_pick.h: which instances of a service an answer names, and in which order:
- * shuffled, those nearby first where that is wanted, and those that are suspected last.
+ * shuffled, those nearby first where that is wanted, and those that are suspected or doubtful last.
  *
  * Whoever asks may order the addresses anew (getaddrinfo(3) does): so those nearby are named alone, while
  * there are enough of them.
@@ -11,6 +11,7 @@
 
 #include "base/rng.h"
 #include "query/front/dns/dns.h"
+#include "query/services/grade.h"
 #include "query/services/near.h"
 
 /* What is asked for. */
@@ -31,11 +32,13 @@ struct kith_dns_picked {
 	const struct kith_offer **offers; /* owned array: all of `range`, for repeated access */
 	uint32_t count, room, offers_room;
 	struct kith_offer_range range;
+	struct kith_dns_wanted wanted;
+	struct kith_selection selection; /* points to `wanted` */
 	bool is_above;        /* the name is there, since tags end in it: "b", and there is a tag "a.b" */
 };
 
 /* KITH_ENOMEM. */
-KITH_MUST_USE int kith_dns_pick(struct kith_dns_picked *p, const struct kith_directory *d,
+KITH_MUST_USE int kith_dns_pick(struct kith_dns_picked *p, struct kith_directory *d,
 				const struct kith_dns_wanted *wanted, struct kith_rng *rng,
 				const struct kith_alloc *alloc);
 void kith_dns_picked_fini(struct kith_dns_picked *p, const struct kith_alloc *alloc);

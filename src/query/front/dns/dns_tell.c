@@ -132,20 +132,21 @@ static bool has_tag(const struct kith_service *s, struct kith_bytes tag)
 
 static enum why why_of(const struct kith_dns_answer *a, uint32_t place, bool is_answered)
 {
-	const struct kith_offer *o = kith_range_offer(&a->picked.range, place);
+	static const enum why by_reason[KITH_REASON_COUNT] = {
+		[KITH_REASON_LEFT] = WHY_GONE,         [KITH_REASON_FAILED] = WHY_GONE,
+		[KITH_REASON_UNCONFIRMED] = WHY_GONE,  [KITH_REASON_DRAINED] = WHY_DRAINED,
+		[KITH_REASON_CRITICAL] = WHY_CRITICAL, [KITH_REASON_SILENT] = WHY_SILENT,
+		[KITH_REASON_EJECTED] = WHY_EJECTED,   [KITH_REASON_QUARANTINED] = WHY_GONE,
+	};
+	const struct kith_offer *record = kith_range_offer(&a->picked.range, place);
+	const struct kith_offer selected = kith_selected(&a->picked.selection, record), *o = &selected;
 	const struct kith_service *s = &o->service;
 
 	if (is_picked(&a->picked, place))
 		return is_answered ? WHY_NAMED : WHY_TYPE;
-	if (s->maintenance)
-		return WHY_DRAINED;
-	if (s->health == KITH_SERVICE_CRITICAL)
-		return WHY_CRITICAL;
-	if (!kith_service_is_usable(s))
-		return WHY_GONE;
-	if (o->route.breaker == KITH_BREAKER_OPEN)
-		return WHY_EJECTED;
-	if (a->set.only_passing && s->health != KITH_SERVICE_PASSING)
+	if (!kith_offer_passes(o))
+		return by_reason[kith_offer_reason(o)];
+	if (a->set.only_passing && s->health == KITH_SERVICE_WARNING)
 		return WHY_WARNING;
 	if (a->meaning.zone.len > 0 &&
 	    kith_fold_compare(kith_dns_text(o->member->zone), a->meaning.zone) != 0)
@@ -155,6 +156,18 @@ static enum why why_of(const struct kith_dns_answer *a, uint32_t place, bool is_
 	return s->weight == 0 ? WHY_IDLE : WHY_FAR;
 }
 
+/* Of an external service: the record that matches the query, or else the usual one. */
+static bool is_shown(const struct kith_dns_picked *p, const struct kith_offer *o)
+{
+	if (o->route.is_duplicate)
+		return kith_selection_lists(&p->selection, o);
+	for (uint32_t i = 0; o->route.is_external && i < p->range.count; i++)
+		if (p->offers[i] != o && kith_selection_lists(&p->selection, p->offers[i]) &&
+		    kith_routing_instance(p->range.directory, p->offers[i]) == o)
+			return false;
+	return true;
+}
+
 static void write_instances(struct kith_writer *w, const struct kith_dns_answer *a, bool is_of_service,
 			    bool is_answered)
 {
@@ -162,7 +175,7 @@ static void write_instances(struct kith_writer *w, const struct kith_dns_answer 
 	for (uint32_t i = 0; is_of_service && i < a->picked.range.count; i++) {
 		const struct kith_offer *o = kith_range_offer(&a->picked.range, i);
 
-		if (o->route.is_duplicate)
+		if (!is_shown(&a->picked, o))
 			continue;
 		kith_write_map(w);
 		kith_write_key_text(w, "node", o->member->name);

@@ -223,7 +223,8 @@ static void services(struct kith_http_call *c)
 		label(&w, "__meta_kith_service_id", s->id);
 		kith_write_key_text(&w, "__meta_kith_node", s->node);
 		kith_write_key_text(&w, "__meta_kith_zone", s->zone);
-		kith_write_key_text(&w, "__meta_kith_state", kith_metrics_service_state(s));
+		kith_write_key_text(&w, "__meta_kith_state",
+				    kith_metrics_service_state(kith_directory_offer(d, i)));
 		label_tags(&w, s->tags);
 		label_pairs(&w, "meta_", s->meta);
 		end_target(&w);

@@ -3,8 +3,7 @@
 #include "base/addr.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "query/front/rpc/changes.h"
-#include "query/front/rpc/history.h"
+#include "query/front/rpc/decisions.h"
 #include "query/front/rpc/reply.h"
 #include "query/front/rpc/services.h"
 #include "query/services/failover.h"
@@ -36,44 +35,6 @@ static const struct kith_offer *offer_of(const struct kith_directory *d,
 	return NULL;
 }
 
-static void add_to_history(struct kith_rpc *s, const struct kith_breaker *b,
-			   const struct kith_offer *o)
-{
-	const bool is_usable = o != NULL && kith_offer_is_usable(o);
-	char reason[MESSAGE_SIZE];
-	struct kith_text t;
-
-	kith_text_init(&t, reason, sizeof(reason));
-	kith_text_str(&t, is_usable ? "in the answers: breaker " : "out of the answers: breaker ");
-	kith_text_str(&t, kith_breaker_word(o != NULL ? o->route.breaker : b->state));
-	kith_text_str(&t, ": ");
-	kith_text_str(&t, b->reason);
-	kith_history_add(s, (struct kith_history_entry){.kind = "service",
-							.event = "changed",
-							.node = b->node,
-							.service = b->name,
-							.id = b->id,
-							.reason = reason});
-}
-
-/* Passes a breaker's state to the watchers and the history. */
-static void show(struct kith_rpc *s, const struct kith_breaker *b, const struct kith_offer *o)
-{
-	struct kith_event e = {.kind = KITH_EVENT_SERVICE, .change = KITH_SERVICE_CHANGED};
-
-	if (o != NULL) {
-		kith_breakers_show_held(&s->host.directory->routing.breakers, &o->service,
-					o->route.breaker == KITH_BREAKER_HELD);
-		e.mid = o->service.owner;
-		e.health = o->service.health;
-		e.maintenance = o->service.maintenance;
-		memcpy(e.service, b->name, sizeof(e.service));
-		memcpy(e.service_id, b->id, sizeof(e.service_id));
-		kith_changes_breaker(s, &e, kith_breaker_word(o->route.breaker));
-	}
-	add_to_history(s, b, o);
-}
-
 /* Passes a change of state to the answers, the watchers and the daemon. Returns offer_of(). */
 static const struct kith_offer *publish(struct kith_rpc *s, const struct kith_breaker *b)
 {
@@ -83,52 +44,11 @@ static const struct kith_offer *publish(struct kith_rpc *s, const struct kith_br
 	kith_directory_reroute(d, bytes_of(b->name));
 	(void)!kith_directory_update(d); /* without memory, the next query tries again */
 	o = offer_of(d, b);
-	show(s, b, o);
+	kith_decisions_breaker(s, b, o);
 	if (s->host.breaker != NULL)
-		s->host.breaker(s->host.ctx, b, o != NULL && o->route.breaker == KITH_BREAKER_HELD);
+		s->host.breaker(s->host.ctx, b,
+				o != NULL && kith_offer_breaker(o) == KITH_BREAKER_HELD);
 	return o;
-}
-
-void kith_changes_service(struct kith_rpc *s, const struct kith_event *e)
-{
-	const struct kith_offer *o = NULL;
-	struct kith_event routed = *e;
-	const char *breaker = NULL;
-	struct kith_service record;
-
-	if (e->change != KITH_SERVICE_REMOVED &&
-	    kith_node_service(s->host.node, &e->mid, bytes_of(e->service_id), &record) == 0)
-		o = kith_routing_listed(s->host.directory, &record);
-	if (o != NULL) {
-		routed.health = o->service.health;
-		routed.maintenance = o->service.maintenance;
-		if (o->route.breaker != KITH_BREAKER_CLOSED)
-			breaker = kith_breaker_word(o->route.breaker);
-	}
-	kith_changes_breaker(s, &routed, breaker);
-}
-
-/* The limit of half ejects or restores an instance when other instances change. */
-static void show_hold_changes(struct kith_rpc *s)
-{
-	struct kith_directory *d = s->host.directory;
-	const struct kith_breakers *t = &d->routing.breakers;
-
-	if (t->count == 0 || kith_directory_follow(d, s->t.now) != 0 ||
-	    !kith_directory_is_current(d) || !d->routing.has_hold_change)
-		return;
-	d->routing.has_hold_change = false;
-	for (uint32_t i = 0; i < d->offer_count; i++) {
-		const struct kith_offer *o = kith_directory_offer(d, i);
-		const bool is_held = o->route.breaker == KITH_BREAKER_HELD;
-		const struct kith_breaker *b;
-
-		if (o->route.breaker == KITH_BREAKER_CLOSED || !kith_service_is_usable(&o->service))
-			continue;
-		b = kith_breakers_find(t, &o->service);
-		if (b != NULL && b->is_shown_held != is_held)
-			show(s, b, o);
-	}
 }
 
 void kith_breakers_tick(struct kith_rpc *s)
@@ -138,7 +58,6 @@ void kith_breakers_tick(struct kith_rpc *s)
 
 	while ((b = kith_breakers_expire(&d->routing.breakers, d->alloc, s->t.now)) != NULL)
 		(void)publish(s, b);
-	show_hold_changes(s);
 }
 
 /* --- finding the instance --- */
@@ -221,8 +140,8 @@ static void search_range(struct search *q, struct kith_offer_range range)
 		if (o == q->found || !matches(q, o))
 			continue;
 		if (q->found != NULL)
-			order = kith_service_is_usable(&o->service) -
-				kith_service_is_usable(&q->found->service);
+			order = (kith_offer_grade(o) != KITH_GRADE_OUT) -
+				(kith_offer_grade(q->found) != KITH_GRADE_OUT);
 		if (order >= 0)
 			q->is_ambiguous = order == 0;
 		if (order > 0)
@@ -342,7 +261,7 @@ void kith_write_breaker(struct kith_request *r, const struct kith_offer *o)
 	if (b == NULL || o->route.breaker == KITH_BREAKER_CLOSED)
 		return;
 	kith_write_key_map(&r->w, "breaker");
-	kith_write_key_text(&r->w, "state", kith_breaker_word(o->route.breaker));
+	kith_write_key_text(&r->w, "state", kith_breaker_word(kith_offer_breaker(o)));
 	kith_write_key_text(&r->w, "reason", b->reason);
 	kith_write_key_when(r, "since", b->since);
 	kith_write_key_u64(&r->w, "left_ms",

@@ -6,8 +6,6 @@
 #include "query/front/rpc/problems.h"
 
 void kith_native_report(struct kith_request *r);
-/* Stores a service event for watchers, with the checkers' vote and the breaker applied. */
-void kith_changes_service(struct kith_rpc *s, const struct kith_event *e);
 /* Starts and ends the trials that are due. */
 void kith_breakers_tick(struct kith_rpc *s);
 /* Writes the key "breaker" of an instance, unless its breaker is closed. */

@@ -9,6 +9,7 @@
 #include "query/front/rpc/reply.h"
 #include "query/front/rpc/stream.h"
 #include "query/codec/when.h"
+#include "query/services/grade.h"
 
 #include <string.h>
 
@@ -81,11 +82,21 @@ void kith_changes_event(struct kith_rpc *s, const struct kith_event *e, enum kit
 	copy_name(s, &e->by, c->by_name);
 }
 
-void kith_changes_breaker(struct kith_rpc *s, const struct kith_event *e, const char *state)
+void kith_changes_decided(struct kith_rpc *s, const struct kith_event *e, const struct kith_offer *o,
+			  const char *breaker)
 {
+	struct kith_changed *c;
+
 	kith_changes_event(s, e, KITH_CHANGED_SERVICE);
-	if (s->changed_lost != s->changed_of[KITH_CHANGED_SERVICE]) /* the event was stored */
-		at(s, s->changed_count - 1)->breaker = state;
+	if (o == NULL || s->changed_lost == s->changed_of[KITH_CHANGED_SERVICE]) /* not stored */
+		return;
+	c = at(s, s->changed_count - 1);
+	c->event.health = o->service.health;
+	c->event.maintenance = o->service.maintenance;
+	c->breaker = breaker;
+	c->is_usable = kith_offer_passes(o);
+	if (o->route.is_held || o->service.silent || o->service.quarantined || o->service.unconfirmed)
+		c->reason = kith_reason_word(kith_offer_reason(o));
 }
 
 void kith_changes_tick(struct kith_rpc *s)
@@ -97,7 +108,7 @@ void kith_changes_tick(struct kith_rpc *s)
 	kith_node_self(s->host.node, &self);
 	if (s->seen.own_seq != 0 && s->seen.changes != view.changes + view.service_changes &&
 	    (view.quarantined > 0 || self.seq != s->seen.own_seq))
-		(void)kith_changes_news(s, KITH_CHANGED_MEMBER);
+		s->changed_unlisted = kith_changes_news(s, KITH_CHANGED_MEMBER);
 	s->seen.changes = view.changes + view.service_changes;
 	s->seen.own_seq = self.seq;
 }
@@ -174,6 +185,10 @@ static void write_service_change(struct kith_writer *w, const struct kith_change
 	kith_write_key_bool(w, "maintenance", c->event.maintenance);
 	if (c->breaker != NULL)
 		kith_write_key_text(w, "breaker", c->breaker);
+	if (c->reason != NULL) {
+		kith_write_key_text(w, "reason", c->reason);
+		kith_write_key_bool(w, "usable", c->is_usable);
+	}
 }
 
 static void write_change(struct kith_writer *w, const struct kith_changed *c)
@@ -236,6 +251,8 @@ static void answer(struct kith_request *r, uint64_t from, unsigned wanted, const
 			write_change(&r->w, at(s, i));
 	kith_write_end(&r->w);
 	kith_write_key_bool(&r->w, "lost", from < s->changed_lost || from > s->host.directory->index);
+	if (from < s->changed_unlisted)
+		kith_write_key_bool(&r->w, "unlisted", true);
 	kith_reply_end(r);
 }
 

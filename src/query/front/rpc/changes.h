@@ -19,8 +19,10 @@ const char *kith_changed_word(enum kith_service_change change);
 uint64_t kith_changes_news(struct kith_rpc *s, enum kith_changed_kind kind);
 /* The same, and keeps the event. */
 void kith_changes_event(struct kith_rpc *s, const struct kith_event *e, enum kith_changed_kind kind);
-/* The same for a service with the state of its circuit breaker: a static text, or NULL. */
-void kith_changes_breaker(struct kith_rpc *s, const struct kith_event *e, const char *state);
+/* The same for a service, with the decision about it unless `o` is NULL. `breaker` is the state of its
+ * circuit breaker: a static text, or NULL. */
+void kith_changes_decided(struct kith_rpc *s, const struct kith_event *e, const struct kith_offer *o,
+			  const char *breaker);
 /* Answers a pending request when there is news or its time is over. */
 void kith_changes_step(struct kith_rpc_conn *c, struct kith_rpc_time t);
 /* The bit of a kind in a set of them; 0: the word is none. */

@@ -7,20 +7,14 @@
 #include "query/codec/history_line.h"
 #include "query/front/rpc/rpc.h"
 
+struct kith_offer;
 struct kith_request;
-
-/* Members that have entered or left the answers. One walk of the catalogue records their services.
- */
-struct kith_history_owners {
-	struct kith_mid mids[64];
-	uint32_t count;
-};
 
 /* Records an entry with the current time; never blocks. A NULL node means this host. */
 void kith_history_add(struct kith_rpc *s, struct kith_history_entry e);
 void kith_history_event(struct kith_rpc *s, const struct kith_event *e);
-/* Records the services of the collected owners. */
-void kith_history_tick(struct kith_rpc *s);
+/* Records why the answers now hold or omit an instance of the directory. */
+void kith_history_decision(struct kith_rpc *s, const struct kith_offer *o);
 
 /* The handler of kith.history, and its time-out. */
 void kith_history_start(struct kith_request *r);

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "query/front/rpc/native.h"
 #include "query/front/rpc/stream.h"
+#include "query/services/grade.h"
 
 #include <stdio.h>
 
@@ -36,22 +37,25 @@ static const char *name_of(const struct kith_rpc *s, const struct kith_mid *mid)
 							    : kith_stream_departed_name(s, mid);
 }
 
-static bool is_absent(enum kith_status status)
-{
-	return status == KITH_STATUS_FAILED || status == KITH_STATUS_LEFT;
-}
-
-static void explain_record(const struct kith_rpc *s, const struct kith_service *v,
+static void explain_record(const struct kith_rpc *s, const struct kith_offer *o,
 			   struct kith_text *t)
 {
+	static const char *const doubts[KITH_REASON_COUNT] = {
+		[KITH_REASON_UNCONFIRMED] = "member unconfirmed: a peer has declared it failed",
+		[KITH_REASON_SILENT] = "member silent: this host's last probe failed",
+	};
+	const enum kith_reason reason = kith_offer_reason(o);
+	const struct kith_service *v = &o->service;
 	struct kith_member owner;
 
-	if (v->quarantined) {
+	if (v->quarantined && (reason == KITH_REASON_QUARANTINED || reason <= KITH_REASON_FAILED)) {
 		kith_text_str(t, "member quarantined");
-	} else if (is_absent(v->status) && kith_node_member(s->host.node, &v->owner, &owner) == 0) {
-		kith_text_str(t,
-			      v->status == KITH_STATUS_LEFT ? "member left: " : "member failed: ");
+	} else if (reason <= KITH_REASON_FAILED &&
+		   kith_node_member(s->host.node, &v->owner, &owner) == 0) {
+		kith_text_str(t, reason == KITH_REASON_LEFT ? "member left: " : "member failed: ");
 		kith_text_str(t, kith_native_diagnosis(s->host.node, &owner));
+	} else if (doubts[reason] != NULL) {
+		kith_text_str(t, doubts[reason]);
 	} else {
 		kith_text_str(t, v->maintenance ? "drained" : kith_service_health_name(v->health));
 		if (v->note.len > 0) {
@@ -65,26 +69,32 @@ static void explain_record(const struct kith_rpc *s, const struct kith_service *
 static void explain_service(const struct kith_rpc *s, const struct kith_service *v,
 			    const struct kith_offer *listed, char out[TEXT_BYTES])
 {
-	const bool is_usable = listed != NULL ? kith_offer_is_usable(listed)
-					      : v != NULL && kith_service_is_usable(v);
+	struct kith_offer own = {.service.status = KITH_STATUS_LEFT};
+	const struct kith_offer *decided = listed != NULL ? listed : &own;
 	struct kith_text t;
 
+	if (v != NULL)
+		own.service = *v;
+	own.route = decided->route;
 	kith_text_init(&t, out, TEXT_BYTES);
-	kith_text_str(&t, is_usable ? "in the answers: " : "out of the answers: ");
-	if (listed != NULL && listed->route.breaker != KITH_BREAKER_CLOSED) {
+	kith_text_str(&t, kith_offer_passes(decided) ? "in the answers: " : "out of the answers: ");
+	if (own.route.breaker != KITH_BREAKER_CLOSED) {
 		kith_text_str(&t, "breaker ");
-		kith_text_str(&t, kith_breaker_word(listed->route.breaker));
+		kith_text_str(&t, kith_breaker_word(kith_offer_breaker(decided)));
 		kith_text_str(&t, "; ");
+	} else if (own.route.is_held) {
+		kith_text_str(&t, kith_offer_grade(decided) == KITH_GRADE_OUT ? "failing open; "
+									      : "too few others; ");
 	}
-	if (listed != NULL && listed->route.checkers > 0) {
+	if (own.route.checkers > 0) {
 		kith_text_str(&t, "healthy for ");
-		kith_text_u64(&t, listed->route.healthy);
+		kith_text_u64(&t, own.route.healthy);
 		kith_text_str(&t, " of ");
-		kith_text_u64(&t, listed->route.checkers);
+		kith_text_u64(&t, own.route.checkers);
 		kith_text_str(&t, " checkers; this one: ");
 	}
 	if (v != NULL)
-		explain_record(s, v, &t);
+		explain_record(s, &own, &t);
 	else
 		kith_text_str(&t, "withdrawn");
 }
@@ -126,42 +136,22 @@ static void record_service(struct kith_rpc *s, const struct kith_event *e)
 							.reason = reason});
 }
 
-static bool has_owner(const struct kith_history_owners *owners, const struct kith_mid *mid)
+void kith_history_decision(struct kith_rpc *s, const struct kith_offer *o)
 {
-	for (uint32_t i = 0; i < owners->count; i++)
-		if (memcmp(&owners->mids[i], mid, sizeof(*mid)) == 0)
-			return true;
-	return false;
-}
-
-void kith_history_tick(struct kith_rpc *s)
-{
+	const struct kith_service *v = &o->service;
 	char name[TEXT_BYTES], id[TEXT_BYTES], reason[TEXT_BYTES];
-	struct kith_service v;
-	uint64_t cursor = 0;
 
-	while (s->owners.count > 0 && kith_node_services(s->host.node, &cursor, &v) == 1) {
-		if (!has_owner(&s->owners, &v.owner))
-			continue;
-		snprintf(name, sizeof(name), "%.*s", (int)v.name.len, (const char *)v.name.p);
-		snprintf(id, sizeof(id), "%.*s", (int)v.id.len, (const char *)v.id.p);
-		explain_service(s, &v, kith_routing_listed(s->host.directory, &v), reason);
-		kith_history_add(s, (struct kith_history_entry){.kind = "service",
-								.event = "changed",
-								.node = v.node,
-								.service = name,
-								.id = id,
-								.reason = reason});
-	}
-	s->owners.count = 0;
-}
-
-static bool affects_answers(const struct kith_event *e)
-{
-	if (e->kind == KITH_EVENT_JOINED || e->kind == KITH_EVENT_REAPED)
-		return false;
-	return e->kind == KITH_EVENT_QUARANTINED || e->kind == KITH_EVENT_RELEASED ||
-	       is_absent(e->from) != is_absent(e->to);
+	if (s->host.record == NULL)
+		return;
+	snprintf(name, sizeof(name), "%.*s", (int)v->name.len, (const char *)v->name.p);
+	snprintf(id, sizeof(id), "%.*s", (int)v->id.len, (const char *)v->id.p);
+	explain_service(s, v, kith_routing_instance(s->host.directory, o), reason);
+	kith_history_add(s, (struct kith_history_entry){.kind = "service",
+							.event = "changed",
+							.node = v->node,
+							.service = name,
+							.id = id,
+							.reason = reason});
 }
 
 static void record_member(struct kith_rpc *s, const struct kith_event *e)
@@ -179,12 +169,6 @@ static void record_member(struct kith_rpc *s, const struct kith_event *e)
 	    kith_node_member(s->host.node, &e->mid, &m) == 0 && m.status == e->to)
 		entry.reason = kith_native_diagnosis(s->host.node, &m);
 	kith_history_add(s, entry);
-	if (!affects_answers(e))
-		return;
-	s->owners.mids[s->owners.count++] = e->mid;
-	s->has_work = true;
-	if (s->owners.count == sizeof(s->owners.mids) / sizeof(*s->owners.mids))
-		kith_history_tick(s);
 }
 
 void kith_history_event(struct kith_rpc *s, const struct kith_event *e)

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "query/front/rpc/server.h"
 #include "query/codec/when.h"
+#include "query/services/grade.h"
 
 #include <string.h>
 
@@ -29,14 +30,15 @@
 	X(members, "members by state, this host included") \
 	X(services, "services of the whole cluster by state, as seen from here") \
 	X(breakers_open, "open circuit breakers of each service that applications report on") \
-	X(service_up, "1 if the local service is usable, 0 if it is drained or critical")
+	X(service_up, "1 if the local service is usable, 0 if it is drained, critical or ejected")
 
-/* Of a service the first that holds is told: its host does not take part, it is in maintenance, or its
- * health. */
+/* Of a service the first that holds is told: its host does not take part, it is in maintenance or
+ * critical, answers omit it as doubtful, or its health. */
 #define SERVICE_STATES(X) \
 	X(ABSENT, "absent") \
 	X(DRAINED, "drained") \
 	X(CRITICAL, "critical") \
+	X(DOUBTFUL, "doubtful") \
 	X(WARNING, "warning") \
 	X(PASSING, "passing")
 
@@ -333,18 +335,22 @@ enum service_state {
 	SERVICE_STATE_COUNT
 };
 
-static enum service_state state_of(const struct kith_service *s)
+static enum service_state state_of(const struct kith_offer *o)
 {
 	static const enum service_state by_health[] = {[KITH_SERVICE_PASSING] = SERVICE_PASSING,
 						       [KITH_SERVICE_WARNING] = SERVICE_WARNING,
 						       [KITH_SERVICE_CRITICAL] = SERVICE_CRITICAL};
+	static const enum service_state by_reason[KITH_REASON_COUNT] = {
+		[KITH_REASON_LEFT] = SERVICE_ABSENT,        [KITH_REASON_FAILED] = SERVICE_ABSENT,
+		[KITH_REASON_UNCONFIRMED] = SERVICE_ABSENT, [KITH_REASON_QUARANTINED] = SERVICE_ABSENT,
+		[KITH_REASON_DRAINED] = SERVICE_DRAINED,    [KITH_REASON_CRITICAL] = SERVICE_CRITICAL,
+		[KITH_REASON_SILENT] = SERVICE_DOUBTFUL,    [KITH_REASON_EJECTED] = SERVICE_DOUBTFUL,
+	};
 
-	if (s->quarantined || s->status == KITH_STATUS_FAILED || s->status == KITH_STATUS_LEFT)
-		return SERVICE_ABSENT;
-	return s->maintenance ? SERVICE_DRAINED : by_health[s->health];
+	return kith_offer_passes(o) ? by_health[o->service.health] : by_reason[kith_offer_reason(o)];
 }
 
-const char *kith_metrics_service_state(const struct kith_service *s)
+const char *kith_metrics_service_state(const struct kith_offer *o)
 {
 	static const char *const words[] = {
 #define X(upper, word) [SERVICE_##upper] = word,
@@ -352,16 +358,19 @@ const char *kith_metrics_service_state(const struct kith_service *s)
 #undef X
 	};
 
-	return words[state_of(s)];
+	return words[state_of(o)];
 }
 
 static void services(struct scrape *m, const char *name)
 {
-	uint64_t counts[SERVICE_STATE_COUNT] = {0}, cursor = 0;
-	struct kith_service s;
+	struct kith_directory *d = m->s->host.directory;
+	uint64_t counts[SERVICE_STATE_COUNT] = {0};
 
-	while (kith_node_services(m->s->host.node, &cursor, &s))
-		counts[state_of(&s)]++;
+	if (kith_directory_update(d) != 0)
+		return;
+	for (uint32_t i = 0; i < d->offer_count; i++)
+		if (!kith_directory_offer(d, i)->route.is_duplicate)
+			counts[state_of(kith_directory_offer(d, i))]++;
 #define X(upper, word) of_state(m, name, word, counts[SERVICE_##upper]);
 	SERVICE_STATES(X)
 #undef X
@@ -376,10 +385,15 @@ static void service_up(struct scrape *m, const char *name)
 	if (host->offers == NULL)
 		return;
 	for (uint32_t i = 0; (offer = kith_offers_at(host->offers, i)) != NULL; i++) {
+		struct kith_offer own = {.member = NULL};
+		const struct kith_offer *listed;
+
 		if (kith_node_service(host->node, &m->self.mid, text(offer->id), &s) != 0)
 			continue;
+		own.service = s;
+		listed = kith_routing_listed(host->directory, &s);
 		sample(m, name, (const struct label[]){{"service", s.name}, {"id", s.id}}, 2,
-		       kith_service_is_usable(&s));
+		       state_of(listed != NULL ? listed : &own) >= SERVICE_WARNING);
 	}
 }
 

@@ -22,10 +22,12 @@
 #include "query/codec/buf.h"
 #include "query/front/rpc/rpc.h"
 
+struct kith_offer;
+
 enum kith_metrics_form { KITH_METRICS_TEXT, KITH_METRICS_OPEN };
 
 /* How a service does, in a word, as the metrics count it. */
-const char *kith_metrics_service_state(const struct kith_service *s);
+const char *kith_metrics_service_state(const struct kith_offer *o);
 /* The Content-Type of a form. */
 const char *kith_metrics_type(enum kith_metrics_form form);
 /* Adds all of them to `out`, which is bad afterwards if they did not fit. */

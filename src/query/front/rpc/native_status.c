@@ -5,6 +5,7 @@
 #include "base/time.h"
 #include "query/front/rpc/members.h"
 #include "query/front/rpc/native.h"
+#include "query/services/grade.h"
 #include "query/front/rpc/problems.h"
 #include "query/front/rpc/reply.h"
 #include "query/codec/when.h"

@@ -5,6 +5,7 @@
 #include "base/time.h"
 #include "query/front/rpc/breakers.h"
 #include "query/front/rpc/changes.h"
+#include "query/front/rpc/decisions.h"
 #include "query/front/rpc/dispatch.h"
 #include "query/front/rpc/follow.h"
 #include "query/front/rpc/forced.h"
@@ -254,10 +255,10 @@ void kith_rpc_tick(struct kith_rpc *s, struct kith_rpc_time t)
 
 	s->t = t;
 	kith_breakers_tick(s);
+	kith_decisions_tick(s);
 	kith_changes_tick(s);
 	s->has_work = false;
 	kith_stream_tick(s);
-	kith_history_tick(s);
 	kith_user_events_tick(s);
 	kith_respond_tick(s);
 	kith_queries_tick(s);
@@ -291,6 +292,7 @@ kith_us kith_rpc_deadline(const struct kith_rpc *s)
 
 	if (s->has_work || must_save_retries(s))
 		return s->t.now;
+	deadline = kith_us_min(deadline, kith_decisions_deadline(s));
 	deadline = kith_us_min(deadline, kith_us_min(kith_follow_deadline(s), kith_queries_deadline(s)));
 	EACH_CONN(s, link, c) {
 		deadline = kith_us_min(deadline, c->pending_until);

@@ -95,6 +95,8 @@ struct kith_changed {
 	struct kith_event event;
 	char name[KITH_NAME_MAX + 1], by_name[KITH_NAME_MAX + 1];
 	const char *breaker; /* the new state of the service's breaker, or NULL; static */
+	const char *reason;  /* static; NULL unless the instance is doubtful or unconfirmed */
+	bool is_usable;      /* with a reason */
 };
 
 /* Whose packets were dropped last for one reason. */
@@ -134,7 +136,6 @@ struct kith_rpc {
 	bool has_work;             /* a tick at once is wanted */
 	struct kith_rpc_counters counters;
 	struct kith_retries retries;
-	struct kith_history_owners owners;
 
 	struct kith_change *changes; /* owned; in no order */
 	uint32_t change_count, change_room;
@@ -155,6 +156,7 @@ struct kith_rpc {
 	uint32_t changed_at, changed_count, changed_room;
 	uint64_t changed_lost;           /* changes up to this index are not known here */
 	uint64_t changed_of[KITH_CHANGED_KIND_COUNT]; /* index of the last one of each kind */
+	uint64_t changed_unlisted;                    /* index of the last one without an event */
 	struct {                                      /* at the last kith_changes_tick() */
 		uint64_t changes;
 		uint32_t own_seq;

@@ -23,6 +23,38 @@ static void write_kept(struct kith_request *r, bool is_on_disk)
 		kith_write_key_bool(&r->w, "kept", is_on_disk);
 }
 
+/* A drained checker only stops voting. Lists the external services that have other voters. */
+static void write_checked_elsewhere(struct kith_request *r)
+{
+	const struct kith_rpc_host *host = &r->s->host;
+	const char *id = r->c->service.id;
+	const struct kith_definition *own;
+	bool has_any = false;
+
+	for (uint32_t i = 0; (own = kith_offers_at(host->offers, i)) != NULL; i++) {
+		struct kith_service s = {.name = {(const uint8_t *)own->name, strlen(own->name)},
+					 .id = {(const uint8_t *)own->id, strlen(own->id)}};
+		const struct kith_offer *listed;
+		struct kith_service_def def;
+
+		if (id[0] != '\0' && strcmp(id, own->id) != 0)
+			continue;
+		kith_definition_def(own, &def);
+		s.port = def.port;
+		s.addrs = def.addrs;
+		s.meta = def.meta;
+		listed = kith_routing_listed(host->directory, &s);
+		if (listed == NULL || listed->route.checkers <= (listed->service.self ? 1 : 0))
+			continue;
+		if (!has_any)
+			kith_write_key_array(&r->w, "checked_elsewhere");
+		has_any = true;
+		kith_write_text(&r->w, own->id);
+	}
+	if (has_any)
+		kith_write_end(&r->w);
+}
+
 static void write_drain(struct kith_request *r)
 {
 	const struct kith_service_wait *wait = &r->c->service;
@@ -34,6 +66,8 @@ static void write_drain(struct kith_request *r)
 		kith_write_key_null(&r->w, "id");
 	kith_write_key_bool(&r->w, "on", wait->is_drained);
 	kith_write_key_text(&r->w, "reason", wait->reason);
+	if (wait->is_drained)
+		write_checked_elsewhere(r);
 	kith_write_end(&r->w);
 }
 

@@ -20,15 +20,16 @@ void kith_rpc_failovers(struct kith_rpc *s, const struct kith_failover *lists, u
 static uint32_t write_instances(struct kith_request *r, const struct kith_failover_entry *e,
 				uint32_t most)
 {
-	const struct kith_directory *d = r->s->host.directory;
-	const struct kith_offer_range range = kith_failover_offers(d, e);
+	struct kith_failover_selection f;
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < range.count; i++) {
-		const struct kith_offer *o = kith_range_offer(&range, i);
+	kith_failover_select(r->s->host.directory, e, false, &f);
+	for (uint32_t i = 0; i < f.selection.range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&f.selection.range, i);
+		const struct kith_offer selected = kith_selected(&f.selection, o);
 
-		if (kith_failover_includes(d, e, o) && count++ < most)
-			kith_write_service(r, o);
+		if (kith_selects(&f.selection, o) && count++ < most)
+			kith_write_service(r, &selected);
 	}
 	return count;
 }

@@ -5,8 +5,8 @@
 #include "base/glob.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "query/services/directory.h"
 #include "query/services/external.h"
+#include "query/services/grade.h"
 #include "query/front/rpc/breakers.h"
 #include "query/front/rpc/filter.h"
 #include "query/front/rpc/members.h"
@@ -43,15 +43,71 @@ static int read_wanted(struct kith_request *r, struct wanted *w, char why[KITH_E
 	return rc;
 }
 
-static bool is_wanted(const struct wanted *w, const struct kith_offer *offer)
+static bool has_name(const struct wanted *w, const struct kith_offer *offer)
 {
+	return w->name.len == 0 || kith_glob_matches(w->name, offer->service.name);
+}
+
+static bool matches(const void *ctx, const struct kith_offer *offer)
+{
+	const struct wanted *w = ctx;
 	const struct kith_filter_offer object = {w->node, offer};
 
-	if (w->wants_checkers ? !kith_is_external(&offer->service) : offer->route.is_duplicate)
-		return false;
-	return (w->has_unusable_too || w->wants_checkers || kith_offer_is_usable(offer)) &&
-	       (w->name.len == 0 || kith_glob_matches(w->name, offer->service.name)) &&
-	       kith_expr_matches(&w->filter, &object);
+	return has_name(w, offer) && kith_expr_matches(&w->filter, &object);
+}
+
+/* A walk over the directory, which decides about each name when it gets there. */
+struct walk {
+	struct kith_directory *d;
+	const struct wanted *wanted;
+	bool wants_silent; /* lists those that only silence keeps out of the answer */
+	struct kith_selection answer, steady;
+	uint32_t next; /* rank */
+	uint64_t silent, unsteady;
+};
+
+/* Returns whether the listing has this record. One that includes the unusable instances shows the
+ * decision for the whole service. */
+static bool is_listed(struct walk *k, const struct kith_offer *offer, struct kith_offer *shown)
+{
+	bool is_in, is_steady;
+
+	*shown = *offer;
+	if (k->wanted->wants_checkers)
+		return kith_is_external(&offer->service) && matches(k->wanted, offer);
+	if (k->wanted->has_unusable_too) {
+		shown->route = kith_routing_instance(k->d, offer)->route;
+		return kith_selection_lists(&k->answer, offer);
+	}
+	is_in = kith_selects(&k->answer, offer);
+	is_steady = k->answer.range.is_routed ? kith_selects(&k->steady, offer) : is_in;
+	*shown = kith_selected(&k->answer, offer);
+	shown->route.is_unsteady = is_in && !is_steady;
+	k->silent += is_steady && !is_in;
+	k->unsteady += shown->route.is_unsteady;
+	return k->wants_silent ? is_steady && !is_in : is_in;
+}
+
+/* Returns false at the end. */
+static bool next_listed(struct walk *k, struct kith_offer *shown)
+{
+	while (k->next < k->d->offer_count) {
+		const struct kith_offer *offer = kith_directory_offer(k->d, k->next++);
+
+		if (!has_name(k->wanted, offer))
+			continue;
+		if (k->next > k->answer.range.rank + k->answer.range.count) {
+			k->answer = (struct kith_selection){.matches = matches, .ctx = k->wanted};
+			k->answer.range = kith_directory_offers(k->d, offer->service.name);
+			k->steady = k->answer;
+			k->steady.is_steady = true;
+			kith_select(k->d, &k->answer);
+			kith_select(k->d, &k->steady);
+		}
+		if (is_listed(k, offer, shown))
+			return true;
+	}
+	return false;
 }
 
 /* --- where a page begins --------------------------------------------------------------------- */
@@ -212,41 +268,59 @@ void kith_write_service(struct kith_request *r, const struct kith_offer *offer)
 	write_key_bytes(w, "note", s->note);
 	kith_write_key_bool(w, "maintenance", s->maintenance);
 	kith_write_key_bool(w, "usable", kith_offer_is_usable(offer));
+	kith_write_key_text(w, "grade", kith_grade_word(kith_offer_grade(offer)));
+	kith_write_key_text(w, "reason", kith_reason_word(kith_offer_reason(offer)));
+	if (offer->route.is_unsteady)
+		kith_write_key_bool(w, "steady", false);
 	write_rtt(r, offer);
 	write_external(w, offer);
 	kith_write_breaker(r, offer);
 	kith_write_end(w);
 }
 
+/* For callers that must not follow a mere failed probe. */
+static void write_steady(struct kith_request *r, const struct walk *done, uint64_t total, uint64_t limit)
+{
+	struct walk k = {done->d, done->wanted, .wants_silent = true};
+	struct kith_offer offer;
+
+	if (done->silent == 0)
+		return;
+	kith_write_key_u64(&r->w, "steady_total", total + done->silent - done->unsteady);
+	kith_write_key_array(&r->w, "silent");
+	for (; limit > 0 && next_listed(&k, &offer); limit--)
+		kith_write_service(r, &offer);
+	kith_write_end(&r->w);
+}
+
 static void write_page(struct kith_request *r, const struct wanted *wanted, const struct cursor *after,
 		       uint64_t limit)
 {
-	const struct kith_directory *d = r->s->host.directory;
-	const struct kith_service *last = NULL;
+	struct walk k = {.d = r->s->host.directory, .wanted = wanted};
+	struct kith_service last = {.node = ""};
 	uint64_t told = 0, total = 0;
+	struct kith_offer offer;
 	bool has_more = false;
 
 	kith_reply_ok(r);
 	kith_write_key_array(&r->w, "services");
-	for (uint32_t i = 0; i < d->offer_count; i++) {
-		const struct kith_service *s = &kith_directory_offer(d, i)->service;
-
-		if (!is_wanted(wanted, kith_directory_offer(d, i)))
-			continue;
+	while (next_listed(&k, &offer)) {
 		total++;
-		if (after != NULL && kith_directory_order(s, &after->last) <= 0)
+		if (after != NULL && kith_directory_order(&offer.service, &after->last) <= 0)
 			continue;
 		if (told == limit) {
 			has_more = true;
 			continue;
 		}
-		kith_write_service(r, kith_directory_offer(d, i));
-		last = s;
+		kith_write_service(r, &offer);
+		last = offer.service;
 		told++;
 	}
 	kith_write_end(&r->w);
 	kith_write_key_u64(&r->w, "total", total);
-	write_next(r, has_more ? last : NULL);
+	if (after == NULL)
+		write_steady(r, &k, total, limit);
+	write_next(r, has_more ? &last : NULL);
 	kith_reply_end(r);
 }
 
@@ -254,6 +328,7 @@ static void write_page(struct kith_request *r, const struct wanted *wanted, cons
 
 struct distance {
 	uint32_t rtt_us, place;
+	struct kith_decision route;
 };
 
 static int order_of_distances(const void *a, const void *b)
@@ -267,7 +342,9 @@ static int order_of_distances(const void *a, const void *b)
 
 static void write_nearest(struct kith_request *r, const struct wanted *wanted, uint64_t limit)
 {
-	const struct kith_directory *d = r->s->host.directory;
+	struct kith_directory *d = r->s->host.directory;
+	struct walk k = {.d = d, .wanted = wanted};
+	struct kith_offer offer;
 	struct distance *all = kith_mem_new(&r->s->host.alloc, d->offer_count + 1u, sizeof(*all));
 	uint32_t total = 0;
 
@@ -275,17 +352,17 @@ static void write_nearest(struct kith_request *r, const struct wanted *wanted, u
 		kith_reply_refuse(r, KITH_CALL_NO_MEMORY, "kithd is out of memory", "");
 		return;
 	}
-	for (uint32_t i = 0; i < d->offer_count; i++) {
-		const uint32_t rtt_us = kith_near_rtt(&r->s->near, d, kith_directory_offer(d, i)->member);
-
-		if (is_wanted(wanted, kith_directory_offer(d, i)))
-			all[total++] = (struct distance){rtt_us, i};
-	}
+	while (next_listed(&k, &offer))
+		all[total++] = (struct distance){kith_near_rtt(&r->s->near, d, offer.member), k.next - 1,
+						 offer.route};
 	qsort(all, total, sizeof(*all), order_of_distances);
 	kith_reply_ok(r);
 	kith_write_key_array(&r->w, "services");
-	for (uint32_t i = 0; i < total && i < limit; i++)
-		kith_write_service(r, kith_directory_offer(d, all[i].place));
+	for (uint32_t i = 0; i < total && i < limit; i++) {
+		offer = *kith_directory_offer(d, all[i].place);
+		offer.route = all[i].route;
+		kith_write_service(r, &offer);
+	}
 	kith_write_end(&r->w);
 	kith_write_key_u64(&r->w, "total", total);
 	write_next(r, NULL);

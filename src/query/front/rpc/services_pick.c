@@ -2,40 +2,51 @@
 /* The row kith.pick: which instances of a service a key belongs to (base/rendezvous.h). */
 #include "query/front/rpc/services.h"
 #include "base/rendezvous.h"
-#include "query/services/directory.h"
 #include "query/services/external.h"
+#include "query/services/grade.h"
 #include "query/front/rpc/reply.h"
 
 #include <string.h>
 
-static void answer(struct kith_request *r, const struct kith_offer_range *range,
+static void answer(struct kith_request *r, const struct kith_selection *selection,
 		   const struct kith_rendezvous *best, uint32_t count)
 {
 	kith_reply_ok(r);
 	kith_write_key_array(&r->w, "picked");
-	for (uint32_t i = 0; i < count; i++)
-		kith_write_service(r, kith_range_offer(range, best[i].place));
+	for (uint32_t i = 0; i < count; i++) {
+		const struct kith_offer o =
+			kith_selected(selection, kith_range_offer(&selection->range, best[i].place));
+
+		kith_write_service(r, &o);
+	}
 	kith_write_end(&r->w);
 	kith_reply_end(r);
 }
 
-/* Among those of the directory, which disregards letter case, and names do not. */
+/* The directory disregards letter case, and names do not. */
+static bool has_name(const void *name, const struct kith_offer *o)
+{
+	return memcmp(o->service.name.p, ((const struct kith_bytes *)name)->p, o->service.name.len) == 0;
+}
+
 static void pick(struct kith_request *r, struct kith_bytes key, struct kith_bytes name, uint32_t most)
 {
 	const struct kith_offer_range range = kith_directory_offers(r->s->host.directory, name);
+	struct kith_selection selection = {range, has_name, &name, .is_steady = true};
 	struct kith_rendezvous best[KITH_PICKED_MAX];
 	uint32_t count = 0;
 
+	kith_select(r->s->host.directory, &selection);
 	for (uint32_t i = 0; i < range.count; i++) {
 		const struct kith_offer *o = kith_range_offer(&range, i);
 		const struct kith_service *s = &o->service;
 		const struct kith_mid owner = kith_instance_owner(s);
 
-		if (kith_offer_is_usable(o) && memcmp(s->name.p, name.p, name.len) == 0)
+		if (kith_selects(&selection, o))
 			kith_rendezvous_add(best, &count, most,
 					    kith_rendezvous_cost(key, &owner, s->id, s->weight), i);
 	}
-	answer(r, &range, best, count);
+	answer(r, &selection, best, count);
 }
 
 void kith_services_pick(struct kith_request *r)

@@ -124,7 +124,7 @@ static const struct kith_call rows[] = {
 			    MAY("addrs", TEXTS), MAY("ports", UINT_MAP), MAY("tags", TEXTS),
 			    MAY("meta", TEXT_MAP), MAY("weight", UINT), MAY("health", TEXT),
 			    MAY("note", TEXT), MAY("checks", MAPS), MAY("external", BOOL),
-			    MAY("deregister_after_ms", UINT), MAY("session", BOOL))),
+			    MAY("fail_open", BOOL), MAY("deregister_after_ms", UINT), MAY("session", BOOL))),
 	NATIVE("kith.deregister", CHANGE, .run = kith_services_deregister,
 	       .args = ARGS(NEED("id", TEXT))),
 	NATIVE("kith.checks", LOOK, .run = kith_services_checks,

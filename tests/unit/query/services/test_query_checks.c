@@ -252,6 +252,7 @@ static void a_flapping_service_is_told_seldom(void **state)
 {
 	struct kith_check c = check("a", KITH_CHECK_TTL);
 	const uint64_t before = kith_checks_revision(checks);
+	struct kith_verdict v;
 	uint64_t told;
 
 	(void)state;
@@ -264,7 +265,9 @@ static void a_flapping_service_is_told_seldom(void **state)
 		assert_int_equal(health("web"), KITH_SERVICE_CRITICAL);
 	}
 	told = kith_checks_revision(checks) - before;
-	assert_int_equal(told, 1 + 2 * 3); /* the guess, and the three times */
+	assert_int_equal(told, 1 + 2 * 3 + 1); /* the guess, the three times, and the reason */
+	assert_true(kith_checks_verdict(checks, "web", &v));
+	assert_string_equal(v.note, "held down for flapping");
 	/* It stays well: that is told when the first of the three is a minute ago. */
 	now = start + 55 * KITH_SECOND;
 	report("a", KITH_SERVICE_PASSING, "");
@@ -273,6 +276,26 @@ static void a_flapping_service_is_told_seldom(void **state)
 	assert_int_equal(health("web"), KITH_SERVICE_CRITICAL);
 	kith_checks_tick(checks, start + 60 * KITH_SECOND);
 	assert_int_equal(health("web"), KITH_SERVICE_PASSING);
+}
+
+static void a_hold_that_ends_in_failure_gives_that_reason(void **state)
+{
+	struct kith_check c = check("a", KITH_CHECK_TTL);
+	struct kith_verdict v;
+
+	(void)state;
+	set("web", &c);
+	for (int i = 0; i < 4; i++) {
+		report("a", KITH_SERVICE_PASSING, "");
+		report("a", KITH_SERVICE_CRITICAL, "no disk");
+	}
+	assert_true(kith_checks_verdict(checks, "web", &v));
+	assert_string_equal(v.note, "held down for flapping: no disk");
+	now = start + 59 * KITH_SECOND;
+	report("a", KITH_SERVICE_CRITICAL, "no disk");
+	kith_checks_tick(checks, start + 60 * KITH_SECOND);
+	assert_true(kith_checks_verdict(checks, "web", &v));
+	assert_string_equal(v.note, "no disk");
 }
 
 static void what_stays_keeps_its_state(void **state)
@@ -400,6 +423,7 @@ int main(void)
 		T(the_worst_decides),
 		T(a_note_fits_a_record),
 		T(a_flapping_service_is_told_seldom),
+		T(a_hold_that_ends_in_failure_gives_that_reason),
 		T(what_stays_keeps_its_state),
 		T(what_runs_is_not_taken_for_another),
 		T(those_of_one_service_are_together),

@@ -74,7 +74,7 @@ static struct kith_addr ten(uint8_t last)
 
 static const char *all(void)
 {
-	return told((struct kith_offer_range){&d, 0, d.offer_count, 0});
+	return told((struct kith_offer_range){.directory = &d, .count = d.offer_count});
 }
 
 static void nobody_offers_nothing(void **state)

@@ -199,14 +199,17 @@ static void a_full_table_evicts_only_closed_breakers(void **state)
 	assert_int_equal(t->count, KITH_BREAKERS_MAX);
 }
 
-/* Makes web external. A letter for each checker: passing, warning, critical, drained or failed. */
+/* Makes web external. A letter for each checker: passing, warning, critical, drained, failed,
+ * quarantined, unchecked, or unchecked and initially passing. */
 static const char *vote(const char *votes)
 {
 	for (int i = 0; i < HOSTS; i++) {
-		web[i].addrs = bytes(i == 1 ? "\x91\xa6X.Test" : "\x91\xa6x.test");
+		web[i].addrs = bytes(i == 1 ? "\x91\xa7X.Test." : "\x91\xa6x.test");
 		web[i].meta = bytes("\x81\xadkith-external\xa4true");
 		web[i].health = votes[i] == 'w' ? KITH_SERVICE_WARNING : KITH_SERVICE_PASSING;
-		if (votes[i] == 'c')
+		web[i].note = bytes(strchr("ui", votes[i]) != NULL ? "not checked yet" : "");
+		web[i].quarantined = node->members[i].quarantined = votes[i] == 'q';
+		if (votes[i] == 'c' || votes[i] == 'u')
 			web[i].health = KITH_SERVICE_CRITICAL;
 		web[i].maintenance = votes[i] == 'd';
 		node->members[i].status = votes[i] == 'f' ? KITH_STATUS_FAILED : KITH_STATUS_ALIVE;
@@ -228,6 +231,11 @@ static void live_checkers_vote(void **state)
 	assert_string_equal(vote("dddfff"), "");
 	web[1].zone = node->members[1].zone = "b";
 	assert_string_equal(vote("cppppp"), "c");
+	assert_string_equal(vote("uupfff"), "c");
+	assert_string_equal(vote("uuffff"), "");
+	assert_string_equal(vote("iicfff"), "");
+	assert_string_equal(vote("qqcfff"), "");
+	assert_string_equal(vote("qqffff"), "a");
 }
 
 static void a_breaker_outlives_the_listed_checker(void **state)
@@ -272,7 +280,7 @@ static void a_list_uses_its_first_working_entry(void **state)
 	assert_ptr_equal(kith_failover_choose(&d, &list, false), &list.entries[3]);
 	report(2, "xxxxx");
 	assert_string_equal(answer(), "bc");
-	assert_ptr_equal(kith_failover_choose(&d, &list, false), &list.entries[2]);
+	assert_ptr_equal(kith_failover_choose(&d, &list, false), &list.entries[1]);
 	node->service_count = 0;
 	assert_string_equal(answer(), "");
 	assert_null(kith_failover_choose(&d, &list, false));

@@ -9,7 +9,8 @@ const LIMIT = 500, CHANGES = 50, WAIT_MS = 5000, STALE_S = 12;
 const LOOKS = {
 	healthy: "ok", alive: "ok", passing: "ok", joining: "wait", starting: "wait", restarting: "wait",
 	alone: "wait", leaving: "wait", degraded: "warn", suspect: "warn", warning: "warn", isolated: "bad",
-	failed: "bad", quarantined: "bad", critical: "bad", ejected: "bad", left: "off", drained: "off", absent: "off",
+	failed: "bad", quarantined: "bad", critical: "bad", ejected: "bad", silent: "bad",
+	left: "off", drained: "off", absent: "off",
 };
 const by = id => document.getElementById(id);
 let chosen = null; /* name of the member that is looked at, and from; null: this host */
@@ -81,8 +82,8 @@ const trip = us => us < 995 ? (us / 1000).toFixed(2) + " ms" : us < 9950 ? (us /
 const clock = at => new Date(at).toLocaleTimeString([], {hour12: false});
 const count = (n, one) => `${n.toLocaleString("en")} ${one}${n === 1 ? "" : "s"}`;
 const state = m => m.quarantined_ms ? "quarantined" : m.state;
-const stateOf = s => s.quarantined || s.state === "failed" || s.state === "left" ? "absent"
-	: s.maintenance ? "drained" : s.breaker?.state === "open" ? "ejected" : s.health;
+const stateOf = s => s.usable ? s.health
+	: ["failed", "left", "unconfirmed", "quarantined"].includes(s.reason) ? "absent" : s.reason;
 
 /* --- the map --------------------------------------------------------------------------------- */
 /*

@@ -181,7 +181,7 @@ static void a_node_is_told_with_its_services(void **state)
 static void who_left_is_gone_and_who_failed_is_critical(void **state)
 {
 	(void)state;
-	other->status = KITH_STATUS_FAILED;
+	other->status = w.rpc.node->services[1].status = KITH_STATUS_FAILED;
 	http_is(&w, "GET /v1/health/state/critical", 200);
 	assert_int_equal(count("\"CheckID\""), 2);
 	http_holds(&w, "\"CheckID\":\"serfHealth\"");

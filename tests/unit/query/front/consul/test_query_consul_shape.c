@@ -190,10 +190,10 @@ static void the_worst_check_is_the_health(void **state)
 	offer.service.maintenance = true;
 	assert_int_equal(kith_consul_health(&offer), KITH_SERVICE_CRITICAL);
 	offer.service.maintenance = false;
-	member->quarantined = true;
+	member->quarantined = offer.service.quarantined = true;
 	assert_int_equal(kith_consul_health(&offer), KITH_SERVICE_CRITICAL);
-	member->quarantined = false;
-	member->status = KITH_STATUS_FAILED;
+	member->quarantined = offer.service.quarantined = false;
+	member->status = offer.service.status = KITH_STATUS_FAILED;
 	assert_int_equal(kith_consul_health(&offer), KITH_SERVICE_CRITICAL);
 	kith_consul_write_health(&w, "prod", &offer);
 	rpc_holds(written(), "'CheckID':'serfHealth','Name':'Serf Health Status','Status':'critical',"

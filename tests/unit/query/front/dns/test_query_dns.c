@@ -400,7 +400,9 @@ static void the_nearest_are_preferred(void **state)
 	dns_world_set(&w);
 	/* This host is at no distance, and without an estimate all others are equally far. */
 	assert_string_equal(dns_world_told(&w, name, DNS_A), "NOERROR aa: A 10.0.0.1");
-	w.n1->status = KITH_STATUS_SUSPECT;
+	w.n1->status = KITH_STATUS_SUSPECT; /* adds the next ones, and removes nothing */
+	assert_string_equal(dns_world_told(&w, name, DNS_A), "NOERROR aa: A 10.0.0.1, A 10.0.0.2, A 10.0.0.3");
+	kith_routing_set_classic(&w.directory, true);
 	assert_string_equal(dns_world_told(&w, name, DNS_A), "NOERROR aa: A 10.0.0.2, A 10.0.0.3");
 	w.n1->status = KITH_STATUS_ALIVE;
 	lie_at(w.n1, 1000);

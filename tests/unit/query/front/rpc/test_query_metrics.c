@@ -317,8 +317,8 @@ static void services_are_told_by_state(void **state)
 	fake_node_offer(w.node, db, "db", 5432);
 	text = parsed(KITH_METRICS_TEXT);
 	holds(text, "\nkith_services{state=\"absent\"} 1\nkith_services{state=\"drained\"} 1\n"
-		    "kith_services{state=\"critical\"} 1\nkith_services{state=\"warning\"} 0\n"
-		    "kith_services{state=\"passing\"} 1\n");
+		    "kith_services{state=\"critical\"} 1\nkith_services{state=\"doubtful\"} 0\n"
+		    "kith_services{state=\"warning\"} 0\nkith_services{state=\"passing\"} 1\n");
 	holds(text, "\nkith_service_up{service=\"web\",id=\"w\\\"1\\\\\"} 1\n");
 	holds(text, "\nkith_service_up{service=\"cache\",id=\"cache\"} 0\n");
 	holds(text, "\nkith_service_up{service=\"old\",id=\"old\"} 0\n");

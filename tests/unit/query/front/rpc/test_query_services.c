@@ -261,6 +261,7 @@ static void a_service_has_all_its_keys(void **state)
 		  "'state':'alive','quarantined':false,'self':false,'origin':null,'zone':'a',"
 		  "'addrs':['10.0.0.2'],'port':5432,'ports':{},'tags':[],'meta':{},'weight':1,"
 		  "'health':'passing','health_since':null,'note':'','maintenance':false,'usable':true,"
+		  "'grade':'preferred','reason':'passing',"
 		  "'rtt_us':null}],"
 		  "'total':1,'next':null}");
 	s->id = (struct kith_bytes){(const uint8_t *)"db-x", 4};

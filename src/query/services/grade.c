@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/services/grade.h"
+#include "query/services/external.h"
+#include "query/services/review.h"
+
+#include <stdlib.h>
+
+/* The high bits of an instance's doubt, least first. The rest is kith_decision.order. */
+enum { QUARANTINED = 1 << 28, EJECTED = 1 << 29, SILENT = 1 << 30 };
+
+static const struct {
+	const char *word;
+	enum kith_grade grade;
+} reasons[] = {
+#define X(upper, word, grade) {word, KITH_GRADE_##grade},
+	KITH_REASONS(X)
+#undef X
+};
+
+/* --- one instance --- */
+
+/* Returns 0 for none. The silence of a checker says nothing about an external service. */
+static uint32_t doubt_of(const struct kith_offer *o, bool is_steady)
+{
+	const bool is_silent =
+		o->service.silent && !is_steady && !o->route.is_classic && !o->route.is_external;
+	const uint32_t bits = (is_silent ? SILENT : 0) |
+			      (o->route.breaker == KITH_BREAKER_OPEN ? EJECTED : 0) |
+			      (o->service.quarantined ? QUARANTINED : 0);
+
+	return bits != 0 ? bits | o->route.order : 0;
+}
+
+enum kith_reason kith_offer_reason(const struct kith_offer *o)
+{
+	const struct kith_service *s = &o->service;
+	const uint32_t doubt = doubt_of(o, false);
+
+	if (s->status == KITH_STATUS_LEFT)
+		return KITH_REASON_LEFT;
+	if (s->status == KITH_STATUS_FAILED)
+		return KITH_REASON_FAILED;
+	if (s->unconfirmed && !o->route.is_classic)
+		return KITH_REASON_UNCONFIRMED;
+	if (s->quarantined && o->route.is_classic)
+		return KITH_REASON_QUARANTINED;
+	if (s->maintenance)
+		return KITH_REASON_DRAINED;
+	if (s->health == KITH_SERVICE_CRITICAL)
+		return KITH_REASON_CRITICAL;
+	if (doubt >= EJECTED)
+		return doubt >= SILENT ? KITH_REASON_SILENT : KITH_REASON_EJECTED;
+	if (doubt >= QUARANTINED)
+		return KITH_REASON_QUARANTINED;
+	return s->health == KITH_SERVICE_WARNING ? KITH_REASON_WARNING : KITH_REASON_PASSING;
+}
+
+enum kith_grade kith_offer_grade(const struct kith_offer *o)
+{
+	if (o->service.quarantined && o->route.is_classic)
+		return KITH_GRADE_OUT;
+	return reasons[kith_offer_reason(o)].grade;
+}
+
+const char *kith_reason_word(enum kith_reason reason)
+{
+	return reasons[reason].word;
+}
+
+const char *kith_grade_word(enum kith_grade grade)
+{
+	static const char *const words[] = {[KITH_GRADE_OUT] = "out",
+					    [KITH_GRADE_DOUBTFUL] = "doubtful",
+					    [KITH_GRADE_PREFERRED] = "preferred"};
+
+	return words[grade];
+}
+
+bool kith_offer_passes(const struct kith_offer *o)
+{
+	return o->route.is_held || kith_offer_grade(o) == KITH_GRADE_PREFERRED;
+}
+
+bool kith_offer_is_usable(const struct kith_offer *o)
+{
+	return !o->route.is_duplicate && kith_offer_passes(o);
+}
+
+enum kith_breaker_state kith_offer_breaker(const struct kith_offer *o)
+{
+	return o->route.breaker == KITH_BREAKER_OPEN && o->route.is_held ? KITH_BREAKER_HELD
+									 : o->route.breaker;
+}
+
+bool kith_fails_open(const struct kith_service *s)
+{
+	return kith_meta_has_mark(s->meta, KITH_FAIL_OPEN_KEY);
+}
+
+/* --- one query --- */
+
+static bool matches(const struct kith_selection *s, const struct kith_offer *o)
+{
+	return s->matches == NULL || s->matches(s->ctx, o);
+}
+
+bool kith_selection_lists(const struct kith_selection *s, const struct kith_offer *o)
+{
+	if ((o->route.is_duplicate && o->route.rival == 0) || !matches(s, o))
+		return false;
+	while (o->route.rival != 0 && o->route.rival <= s->range.count) {
+		o = kith_range_offer(&s->range, o->route.rival - 1);
+		if (matches(s, o))
+			return false;
+	}
+	return true;
+}
+
+static bool is_eligible(const struct kith_selection *s, const struct kith_offer *o)
+{
+	if (s->is_fail_open)
+		return kith_offer_reason(o) == KITH_REASON_CRITICAL && kith_fails_open(&o->service);
+	return kith_offer_grade(o) != KITH_GRADE_OUT &&
+	       (!s->only_passing || o->service.health == KITH_SERVICE_PASSING);
+}
+
+static int most_doubt_first(const void *a, const void *b)
+{
+	const uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+
+	return (x < y) - (x > y);
+}
+
+/* Returns whether any instance is live, eligible or not. */
+static bool find_floor(struct kith_selection *s)
+{
+	uint32_t *doubts = s->range.directory->routing.doubts;
+	uint32_t eligible = 0, doubtful = 0, only_quarantined = 0, omitted;
+	bool has_live = false;
+
+	for (uint32_t i = 0; i < s->range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&s->range, i);
+		const uint32_t doubt = doubt_of(o, s->is_steady);
+
+		if (!kith_selection_lists(s, o))
+			continue;
+		has_live = has_live || kith_offer_grade(o) != KITH_GRADE_OUT;
+		if (!is_eligible(s, o))
+			continue;
+		eligible++;
+		if (doubt == 0 || doubtful == s->range.directory->routing.doubts_room)
+			continue;
+		doubts[doubtful++] = doubt;
+		only_quarantined += doubt < EJECTED;
+	}
+	omitted = doubtful == eligible ? doubtful - only_quarantined : doubtful;
+	if (omitted > eligible / 2)
+		omitted = eligible / 2;
+	if (omitted > 0) {
+		qsort(doubts, doubtful, sizeof(*doubts), most_doubt_first);
+		s->omitted_from = doubts[omitted - 1];
+	}
+	return has_live;
+}
+
+void kith_select_quietly(struct kith_selection *s)
+{
+	s->is_fail_open = false;
+	s->omitted_from = UINT32_MAX;
+	if (!s->range.is_routed || find_floor(s) || s->range.directory->routing.is_classic)
+		return;
+	s->is_fail_open = true;
+	(void)find_floor(s);
+}
+
+void kith_select(struct kith_directory *d, struct kith_selection *s)
+{
+	struct kith_selection whole = {.range = s->range};
+
+	kith_review_asked(d, &s->range);
+	kith_select_quietly(d->routing.is_classic ? &whole : s);
+	if (d->routing.is_classic) { /* one floor for all queries */
+		s->is_fail_open = false;
+		s->omitted_from = whole.omitted_from;
+	}
+}
+
+static bool passes(const struct kith_selection *s, const struct kith_offer *o)
+{
+	return is_eligible(s, o) && doubt_of(o, s->is_steady) < s->omitted_from;
+}
+
+bool kith_selects(const struct kith_selection *s, const struct kith_offer *o)
+{
+	return passes(s, o) && kith_selection_lists(s, o);
+}
+
+struct kith_offer kith_selected(const struct kith_selection *s, const struct kith_offer *o)
+{
+	struct kith_offer copy = *o;
+
+	copy.route.is_duplicate = false;
+	copy.route.is_held = kith_offer_grade(o) != KITH_GRADE_PREFERRED && passes(s, o);
+	return copy;
+}

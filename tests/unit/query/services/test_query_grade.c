@@ -1,0 +1,457 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The selection of instances, through every interface. One service has an instance on each host,
+ * on port 8000 + the host's number. A set of instances is a bit mask.
+ */
+#include "base/rng.h"
+#include "query/front/dns/dns.h"
+#include "query/front/rpc/server.h"
+#include "query/services/failover.h"
+#include "support/dns_client.h"
+#include "support/http_world.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { HOSTS = 7, ALL = (1 << HOSTS) - 1, ZONE_B = 0x70, TAGGED = 0x2b, PORT = 8000 };
+
+static struct http_world w;
+static struct kith_dns *dns;
+static struct kith_failover lists[2];
+static struct kith_service *web;
+static unsigned open_breakers, in_history;
+static char last_reason[256];
+
+static struct kith_bytes bytes(const char *s)
+{
+	return (struct kith_bytes){(const uint8_t *)s, strlen(s)};
+}
+
+static unsigned count(unsigned set)
+{
+	return (unsigned)__builtin_popcount(set);
+}
+
+static void record(void *ctx, const struct kith_history_entry *e)
+{
+	(void)ctx;
+	if (strcmp(e->kind, "service") != 0)
+		return;
+	in_history &= ~(1u << (e->node[1] - '0'));
+	in_history |= (strncmp(e->reason, "in the", 6) == 0 ? 1u : 0) << (e->node[1] - '0');
+	(void)snprintf(last_reason, sizeof(last_reason), "%s", e->reason);
+}
+
+static void set_only_passing(bool only_passing)
+{
+	static const char *const domains[] = {"kith."};
+	static const uint8_t seed[16] = {1};
+	const struct kith_dns_config config = {.domains = domains,
+					       .domain_count = 1,
+					       .udp_limit = 1232,
+					       .only_passing = only_passing};
+
+	kith_dns_free(&dns);
+	assert_int_equal(kith_dns_new(&dns, &config, &w.rpc.directory, seed), 0);
+}
+
+/* Copies the members' states into their records, and lets the daemon notice. */
+static void settle(void)
+{
+	for (int i = 0; i < HOSTS; i++) {
+		const struct kith_member *m = &w.rpc.node->members[i];
+
+		web[i].status = m->status;
+		web[i].silent = m->silent;
+		web[i].quarantined = m->quarantined;
+		web[i].unconfirmed = m->unconfirmed;
+	}
+	http_run(&w, 10 * KITH_MS);
+}
+
+static int set_up(void **state)
+{
+	struct kith_node *n;
+
+	(void)state;
+	http_world_init(&w);
+	n = w.rpc.node;
+	for (int i = 0; i < HOSTS; i++) {
+		const char name[] = {'n', (char)('0' + i), '\0'};
+
+		if (i > 0)
+			fake_node_add(n, name, KITH_STATUS_ALIVE, w.rpc.t.now);
+		memcpy(n->names[i], name, sizeof(name));
+		n->members[i].zone = (ZONE_B >> i & 1) != 0 ? "b" : "a";
+		fake_node_offer(n, &n->members[i], "web", (uint16_t)(PORT + i));
+		n->services[i].tags = bytes((TAGGED >> i & 1) != 0 ? "\x91\xa2v2" : "");
+	}
+	web = n->services;
+	lists[0] = (struct kith_failover){"all", 1, {{.service = "web"}}};
+	lists[1] = (struct kith_failover){"far", 1, {{.service = "web", .zone = "b"}}};
+	kith_rpc_failovers(w.rpc.server, lists, 2);
+	w.rpc.server->host.record = record;
+	open_breakers = 0;
+	in_history = ALL;
+	set_only_passing(false);
+	settle();
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	kith_dns_free(&dns);
+	http_world_fini(&w);
+	return 0;
+}
+
+/* --- the interfaces --- */
+
+/* Returns the instances whose port follows `before` in the text. */
+static unsigned ports_in(const char *text, const char *before)
+{
+	unsigned set = 0;
+
+	for (const char *p = text; (p = strstr(p, before)) != NULL;) {
+		const long port = strtol(p += strlen(before), NULL, 10);
+
+		if (port >= PORT)
+			set |= 1u << (port - PORT);
+	}
+	return set;
+}
+
+static unsigned by_dns(const char *name)
+{
+	const struct dns_query q = dns_query(name, DNS_SRV);
+
+	return ports_in(dns_told(&q, kith_dns_answer(dns, KITH_DNS_TCP, w.rpc.t,
+						     (struct kith_bytes){q.p, q.len})),
+			"SRV 1 1 ");
+}
+
+static unsigned by_api(const char *request)
+{
+	char *silent;
+
+	http_is(&w, request, 200);
+	silent = strstr(w.text, "\"silent\":[");
+	if (silent != NULL)
+		*silent = '\0';
+	return ports_in(w.text, "\"port\":");
+}
+
+static unsigned by_consul(const char *request)
+{
+	http_is(&w, request, 200);
+	return ports_in(w.text, "\"Port\":");
+}
+
+/* Returns the instances of the reply's items, which start with `item`, that have or lack a text. */
+static unsigned items_with(const char *item, const char *port, const char *text, bool has)
+{
+	unsigned set = 0;
+
+	for (char *p = strstr(w.text, item), *next; p != NULL; p = next) {
+		next = strstr(p + 1, item);
+		if (next != NULL)
+			*next = '\0';
+		if ((strstr(p + 1, text) != NULL) == has)
+			set |= ports_in(p + 1, port);
+	}
+	return set;
+}
+
+/* As a proxy does: it reads all instances, and drops those with a critical check. */
+static unsigned by_checks(const char *request)
+{
+	http_is(&w, request, 200);
+	return items_with("{\"Node\":{", "\"Port\":", "\"Status\":\"critical\"", false);
+}
+
+static unsigned by_usable_key(void)
+{
+	http_is(&w, "GET /kith/v1/services?all=true", 200);
+	return items_with("{\"name\":\"web\"", "\"port\":", "\"usable\":true", true);
+}
+
+static unsigned by_pick(void)
+{
+	return by_api("GET /kith/v1/pick/web?key=k&count=16");
+}
+
+static void report(int host, bool has_failed)
+{
+	char body[64];
+
+	(void)snprintf(body, sizeof(body), "{\"instance\":\"n%d\",\"outcome\":\"%s\"}", host,
+		       has_failed ? "fail" : "reset");
+	w.body = body;
+	for (int i = 0; i < 5; i++)
+		http_is(&w, "POST /kith/v1/report/web", 200);
+	w.body = NULL;
+	open_breakers = (open_breakers & ~(1u << host)) | (has_failed ? 1u : 0) << host;
+}
+
+/* --- the model --- */
+
+static unsigned doubt_of(int i)
+{
+	return 4 * web[i].silent + 2 * (open_breakers >> i & 1) + web[i].quarantined;
+}
+
+static unsigned eligible_of(unsigned matching, bool only_passing)
+{
+	unsigned live = 0, passing = 0, failing_open = 0;
+
+	for (int i = 0; i < HOSTS; i++) {
+		if (web[i].status >= KITH_STATUS_FAILED || web[i].unconfirmed || web[i].maintenance)
+			continue;
+		live |= (web[i].health != KITH_SERVICE_CRITICAL ? 1u : 0) << i;
+		passing |= (web[i].health == KITH_SERVICE_PASSING ? 1u : 0) << i;
+		failing_open |= (web[i].meta.len > 0 ? 1u : 0) << i;
+	}
+	return matching & ((live & matching) == 0 ? failing_open : only_passing ? passing : live);
+}
+
+static void expect_floor(unsigned answer, unsigned matching, bool only_passing)
+{
+	const unsigned eligible = eligible_of(matching, only_passing), omitted = eligible & ~answer;
+	unsigned doubtful = 0, only_quarantined = 0, removable;
+
+	for (int i = 0; i < HOSTS; i++) {
+		doubtful |= (doubt_of(i) > 0 ? eligible : 0) & 1u << i;
+		only_quarantined |= (doubt_of(i) == 1 ? eligible : 0) & 1u << i;
+		for (int k = 0; k < HOSTS; k++)
+			if ((omitted >> i & 1) != 0 && (answer >> k & 1) != 0)
+				assert_true(doubt_of(i) >= doubt_of(k));
+	}
+	removable = doubtful == eligible ? doubtful & ~only_quarantined : doubtful;
+	assert_int_equal(answer & ~eligible, 0);
+	assert_int_equal(omitted & ~removable, 0);
+	assert_int_equal(count(omitted), count(removable) < count(eligible) / 2
+						 ? count(removable)
+						 : count(eligible) / 2);
+}
+
+static void change_record(int i, uint32_t choice)
+{
+	struct kith_event e = {.kind = KITH_EVENT_SERVICE,
+			       .change = KITH_SERVICE_CHANGED,
+			       .mid = web[i].owner,
+			       .service = "web",
+			       .service_id = "web"};
+
+	web[i].health = choice < 2   ? KITH_SERVICE_PASSING
+			: choice < 3 ? KITH_SERVICE_WARNING
+				     : KITH_SERVICE_CRITICAL;
+	web[i].maintenance = choice == 3;
+	web[i].meta = bytes(choice >= 5 ? "\x81\xaekith-fail-open\xa4true" : "");
+	e.health = web[i].health;
+	e.maintenance = web[i].maintenance;
+	w.rpc.node->view.service_changes++;
+	kith_rpc_event(w.rpc.server, w.rpc.t, &e);
+}
+
+static void change_something(struct kith_rng *rng, uint32_t sickness)
+{
+	const int i = (int)kith_rng_below(rng, HOSTS);
+	const bool is_bad = kith_rng_below(rng, 10) < sickness;
+	struct kith_member *m = &w.rpc.node->members[i];
+
+	switch (kith_rng_below(rng, 6)) {
+	case 0:
+		m->status = kith_rng_below(rng, is_bad ? KITH_STATUS_COUNT : KITH_STATUS_FAILED);
+		break;
+	case 1:
+		m->quarantined = is_bad;
+		break;
+	case 2:
+		m->unconfirmed = is_bad && kith_rng_below(rng, 4) == 0;
+		break;
+	case 3:
+		report(i, is_bad);
+		break;
+	default:
+		change_record(i, is_bad ? kith_rng_below(rng, 7) : 0);
+	}
+	settle();
+}
+
+static void expect_agreement(void)
+{
+	const unsigned all = by_dns("web.service.kith"), far = by_dns("web.service.b.kith");
+	const unsigned tagged = by_dns("v2.web.service.kith");
+	char unusable[32];
+
+	expect_floor(all, ALL, false);
+	assert_int_equal(by_api("GET /kith/v1/services?name=web"), all);
+	assert_int_equal(by_api("GET /kith/v1/services?near=true"), all);
+	assert_int_equal(by_api("GET /kith/v1/failover/all"), all);
+	assert_int_equal(by_dns("all.query.kith"), all);
+	assert_int_equal(by_consul("GET /v1/query/all/execute"), all);
+	assert_int_equal(by_checks("GET /v1/health/service/web"), all);
+	assert_int_equal(by_usable_key(), all);
+	assert_int_equal(in_history, all);
+	(void)snprintf(unusable, sizeof(unusable), "\"unusable\":%u}", HOSTS - count(all));
+	http_is(&w, "GET /kith/v1/status", 200);
+	http_holds(&w, unusable);
+
+	expect_floor(far, ZONE_B, false);
+	assert_int_equal(by_api("GET /kith/v1/services?filter=zone%3Db"), far);
+	assert_int_equal(by_api("GET /kith/v1/failover/far"), far);
+	assert_int_equal(by_consul("GET /v1/query/far/execute"), far);
+	assert_int_equal(by_checks("GET /v1/health/service/web?dc=b"), far);
+
+	expect_floor(tagged, TAGGED, false);
+	assert_int_equal(by_api("GET /kith/v1/services?filter=tag%3Dv2"), tagged);
+	assert_int_equal(by_checks("GET /v1/health/service/web?tag=v2"), tagged);
+	assert_int_equal(by_checks("GET /v1/health/service/web?filter=v2+in+Service.Tags"), tagged);
+
+	set_only_passing(true);
+	expect_floor(by_dns("web.service.kith"), ALL, true);
+	assert_int_equal(by_consul("GET /v1/health/service/web?passing"),
+			 by_dns("web.service.kith"));
+	set_only_passing(false);
+}
+
+/* --- tests --- */
+
+static void all_interfaces_agree_and_keep_the_floor(void **state)
+{
+	static const uint8_t seed[16] = {41};
+	struct kith_rng rng;
+
+	(void)state;
+	kith_rng_init(&rng, seed);
+	for (uint32_t step = 0; step < 600; step++) {
+		const uint32_t sickness = 1 + step / 60;
+		struct kith_member *m = &w.rpc.node->members[kith_rng_below(&rng, HOSTS)];
+		unsigned picked;
+
+		change_something(&rng, sickness);
+		picked = by_pick();
+		m->silent = kith_rng_below(&rng, 15) < sickness;
+		settle();
+		assert_int_equal(by_pick(), picked);
+		expect_agreement();
+	}
+}
+
+static void silence_omits_wakes_and_keeps_the_steady_count(void **state)
+{
+	char request[96];
+
+	(void)state;
+	(void)snprintf(
+		request, sizeof(request), "GET /v1/health/service/web?passing&index=%llu",
+		(unsigned long long)kith_directory_offers(&w.rpc.directory, bytes("web")).index);
+	assert_non_null(http_ask(&w, request));
+	w.rpc.node->members[2].silent = true;
+	settle();
+	assert_int_equal(ports_in(w.text, "\"Port\":"), ALL & ~4);
+	assert_string_equal(last_reason,
+			    "out of the answers: member silent: this host's last probe failed");
+	http_is(&w, "GET /kith/v1/services", 200);
+	http_holds(&w, "\"total\":6,\"steady_total\":7,\"silent\":[");
+	http_holds(&w, "\"usable\":false,\"grade\":\"doubtful\",\"reason\":\"silent\"");
+	http_is(&w, "GET /kith/v1/changes?from=1", 200);
+	http_holds(&w, "\"reason\":\"silent\",\"usable\":false");
+	http_is(&w, "GET /metrics", 200);
+	http_holds(&w, "kith_services{state=\"doubtful\"} 1\n");
+	http_is(&w, "GET /kith/v1/prometheus/services", 200);
+	assert_int_equal(items_with("{\"targets\"", "10.0.0.3:", "_state\":\"doubtful\"", true), 4);
+}
+
+static void an_omitted_instance_has_no_passing_check(void **state)
+{
+	(void)state;
+	report(1, true);
+	http_is(&w, "GET /v1/health/checks/web?filter=Node==n1", 200);
+	http_holds(&w, "\"_circuit_breaker:web\"");
+	assert_null(strstr(w.text, "passing"));
+}
+
+static void the_classic_selection_follows_member_states(void **state)
+{
+	(void)state;
+	kith_routing_set_classic(&w.rpc.directory, true);
+	w.rpc.node->members[1].silent = w.rpc.node->members[2].unconfirmed = true;
+	settle();
+	assert_int_equal(by_dns("web.service.kith"), ALL);
+	for (int i = 4; i < HOSTS; i++)
+		report(i, true);
+	assert_int_equal(by_dns("web.service.b.kith"), 0); /* the floor is the whole service's */
+	for (int i = 0; i < HOSTS; i++)
+		w.rpc.node->members[i].quarantined = true;
+	settle();
+	assert_int_equal(by_dns("web.service.kith"), 0);
+	assert_false(w.rpc.node->is_relied_on[1]);
+	kith_routing_set_classic(&w.rpc.directory, false);
+	settle();
+	assert_int_equal(by_dns("web.service.kith"), 0x49);
+	assert_int_equal(in_history, 0x49);
+}
+
+static void a_host_relies_on_what_it_answered_with_for_an_hour_or_two(void **state)
+{
+	(void)state;
+	assert_false(w.rpc.node->is_relied_on[1]);
+	assert_int_equal(by_dns("web.service.kith"), ALL);
+	for (int hour = 0; hour < 2; hour++) {
+		settle();
+		assert_true(w.rpc.node->is_relied_on[1]);
+		http_run(&w, 3600 * KITH_SECOND);
+	}
+	assert_false(w.rpc.node->is_relied_on[1]);
+}
+
+static void an_external_service_is_in_every_zone_of_its_majority(void **state)
+{
+	static const char *const spellings[] = {"\x91\xab"
+						"2001:db8::7",
+						"\x91\xaf"
+						"2001:DB8:0::007"};
+
+	(void)state;
+	for (int i = 0; i < HOSTS; i++) {
+		web[i].port = PORT;
+		web[i].addrs = bytes(spellings[i % 2]);
+		web[i].meta = bytes("\x81\xadkith-external\xa4true");
+	}
+	w.rpc.node->members[0].silent = true;
+	settle();
+	assert_int_equal(by_dns("web.service.a.kith"), 1);
+	assert_int_equal(by_dns("web.service.b.kith"), 1);
+	assert_int_equal(by_consul("GET /v1/health/service/web?passing&dc=b"), 1);
+	http_is(&w, "GET /kith/v1/services?filter=zone%3Db", 200);
+	http_holds(&w, "\"total\":1,");
+	http_is(&w, "GET /kith/v1/services", 200);
+	http_holds(&w, "\"total\":1,");
+	http_holds(&w, "\"grade\":\"preferred\"");
+	http_is(&w, "GET /metrics", 200);
+	http_holds(&w, "kith_services{state=\"passing\"} 1\n");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(all_interfaces_agree_and_keep_the_floor),
+		TEST(silence_omits_wakes_and_keeps_the_steady_count),
+		TEST(an_omitted_instance_has_no_passing_check),
+		TEST(the_classic_selection_follows_member_states),
+		TEST(a_host_relies_on_what_it_answered_with_for_an_hour_or_two),
+		TEST(an_external_service_is_in_every_zone_of_its_majority),
+	};
+
+	return cmocka_run_group_tests_name("query/grade", tests, NULL, NULL);
+}
