@@ -42,6 +42,7 @@ const struct sim_flag sim_experiment_flags[] = {
 	{"progress", NULL, "report progress on standard error (default on a terminal)"},
 	SIM_CLEAR_FLAG,
 	{"day", "T", "availability: simulated time (24h)"},
+	{"classic", NULL, "availability: answers follow member states alone"},
 	{"down", "T", "availability: time without a daemon in each host's upgrade (500ms)"},
 	{"crashed", "N", "crash: hosts that fail at once (10)"},
 	{"silent", NULL, "crash: power the hosts off, so that probes time out"},

@@ -59,17 +59,24 @@ check "a storm that leaves no cluster is refused" exits 2
 
 # ---- availability
 
-run availability --clear --hosts 15 --day 30m --down 2s --json
+run availability --clear --hosts 15 --day 50m --down 2s --json
 check "availability" exits 0
 check "every host looks up once a second" holds 'rows[1]["phase"] == "quiet" and rows[1]["lookups"] == 15 * 300'
 check "a restarting daemon's own look-ups count as lost" holds '30 <= rows[0]["no_daemon"] <= 33'
-check "the upgrade and quiet times cost no other answer" holds \
-	'all(r["empty"] == r["unreachable"] == 0 for r in rows if r["phase"] in ("upgrade", "quiet"))'
-check "a partition misleads callers only until it is detected" holds '0 < rows[3]["unreachable"] < 15 * 10'
-check "a third of the hosts is new" holds 'rows[3]["members"] == 15 and rows[4]["members"] > 18'
+check "the upgrade, loss, flaps and quiet times cost no other answer" holds \
+	'all(r["empty"] == r["unreachable"] == 0 for r in rows if r["phase"] in ("upgrade", "loss", "flaps", "quiet"))'
+check "at 5 % loss, under 0.1 % of the answers lack an instance" holds \
+	'rows[2]["phase"] == "loss" and rows[2]["incomplete_percent"] < 0.1'
+check "a reboot and three pauses mislead callers for seconds" holds \
+	'0 < rows[4]["unreachable"] + rows[5]["unreachable"] < 30'
+check "a partition misleads callers only until it is detected" holds '0 < rows[6]["unreachable"] < 15 * 10'
+check "a third of the hosts is new" holds 'rows[7]["members"] == 15 and rows[8]["members"] > 18'
 check "the last row sums the phases" holds \
-	'all(rows[6][k] == sum(r[k] for r in rows[:6]) for k in ("lookups", "no_daemon", "empty", "unreachable"))'
-check "the heap does not grow at rest" holds 'rows[5]["heap_KB_per_host"] < 1.1 * rows[4]["heap_KB_per_host"]'
+	'all(rows[10][k] == sum(r[k] for r in rows[:10]) for k in ("lookups", "no_daemon", "empty", "unreachable"))'
+check "the heap does not grow at rest" holds 'rows[9]["heap_KB_per_host"] < 1.1 * rows[8]["heap_KB_per_host"]'
+run availability --clear --hosts 15 --day 50m --classic --json
+check "classic answers wait for the verdict, and flaps empty them" holds \
+	'rows[4]["unreachable"] + rows[5]["unreachable"] > 50 and rows[7]["empty"] > 0'
 run availability --day 1m
 check "a day too short for the faults is refused" tells "'1m' is too short"
 run availability --hosts 10

@@ -4,14 +4,17 @@
  *
  * Every host that is powered on looks the service up once a second, in a query directory of its
  * own. That includes hosts whose daemon is restarting or has not joined yet. An instance is
- * reachable if its host is powered on and on the caller's side of any partition.
+ * reachable if its host is powered on, not paused, and on the caller's side of any partition. An
+ * answer is incomplete if it lacks a reachable instance whose daemon runs.
  */
 #include "base/time.h"
-#include "query/services/directory.h"
+#include "query/services/grade.h"
+#include "query/services/review.h"
 #include "sim/experiments/experiment.h"
 #include "sim/world/claims.h"
 #include "sim/world/faults.h"
 #include "sim/world/offers.h"
+#include "sim/world/process.h"
 #include "sim/world/report.h"
 
 #include <assert.h>
@@ -23,18 +26,20 @@
 #define PARTITION_US (60 * KITH_SECOND)
 #define REBOOT_US (300 * KITH_SECOND)
 #define STOP_PATIENCE_US (3500 * KITH_MS) /* as in kithd */
-#define DAY_MIN_US (720 * KITH_SECOND)
+#define PAUSE_US (10 * KITH_SECOND)
+#define DAY_MIN_US (1200 * KITH_SECOND)
 
-enum { INSTANCES = 10, CRASHES = 10, LOSS_PPM = 10000, PORT = 80, RESTART_GRACE_S = 30 };
+enum { INSTANCES = 10, CRASHES = 10, PORT = 80, RESTART_GRACE_S = 30, FLAPS = 5 };
+enum { LOSS_PPM = 10000, HEAVY_LOSS_PPM = 50000 };
 enum { HOSTS_MIN = INSTANCES + 2, HOSTS_MAX = CLUSTER_NODES_MAX / 4 * 3 };
 enum { STEPS_PER_S = KITH_SECOND / STEP_US };
 
 static const struct sim_table tables[] = SIM_ONE_TABLE(
 	"phases", {"hosts", "", 0}, {"phase", "", -1}, {"until", "h", 2}, {"lookups", "", 0},
 	{"no_daemon", "", 0}, {"empty", "", 0}, {"unreachable", "", 0}, {"answered", "%", 5},
-	{"reachable", "%", 5}, {"members", "", 0}, {"heap", "KB/host", 0});
+	{"reachable", "%", 5}, {"members", "", 0}, {"heap", "KB/host", 0}, {"incomplete", "%", 4});
 
-enum outcome { REACHABLE, UNREACHABLE, EMPTY, NO_DAEMON, OUTCOMES };
+enum outcome { REACHABLE, UNREACHABLE, EMPTY, NO_DAEMON, INCOMPLETE, OUTCOMES };
 
 struct host {
 	struct kith_directory directory;
@@ -48,48 +53,77 @@ struct day {
 	struct cluster *cluster;
 	struct host *hosts; /* the first `size`, then their replacements */
 	uint32_t size;
+	uint32_t instances[INSTANCES]; /* their hosts */
+	bool is_classic;
 	kith_us began_us, phase_began_us, phase_us, down_us;
 	uint64_t steps, outcomes[OUTCOMES]; /* outcomes: of this phase */
 };
 
 /* --- look-ups --- */
 
-/* Chooses as a DNS answer does: any usable instance, but a suspected one only if all are. */
-static const struct kith_service *first_instance(struct cluster *c,
-						 const struct kith_directory *dir)
+static bool is_reachable(const struct day *d, uint32_t caller, uint32_t target)
+{
+	const struct net_host *hosts = d->cluster->net.hosts;
+
+	return d->hosts[target].is_on && !hosts[target].stopped &&
+	       hosts[target].group == hosts[caller].group;
+}
+
+static uint32_t count_healthy(const struct day *d, uint32_t caller)
+{
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; k < INSTANCES; k++)
+		count += is_reachable(d, caller, d->instances[k]) &&
+			 cluster_is_running(d->cluster, d->instances[k]);
+	return count;
+}
+
+/* Chooses as a DNS answer does: any instance of the answer, but a suspected or doubtful one only if
+ * all are. Returns CLUSTER_ANY if the answer is empty. */
+static uint32_t first_instance(struct day *d, uint32_t caller)
 {
 	const struct kith_bytes name = {(const uint8_t *)SERVICE, sizeof(SERVICE) - 1};
-	const struct kith_offer_range range = kith_directory_offers(dir, name);
-	const struct kith_service *chosen[2] = {NULL, NULL};
-	uint32_t seen[2] = {0, 0};
+	struct kith_directory *directory = &d->hosts[caller].directory;
+	struct kith_selection s = {.range = kith_directory_offers(directory, name)};
+	uint32_t chosen[2] = {CLUSTER_ANY, CLUSTER_ANY}, seen[2] = {0, 0}, healthy = 0;
+	struct cluster *c = d->cluster;
 
-	for (uint32_t i = 0; i < range.count; i++) {
-		const struct kith_service *s = &kith_range_offer(&range, i)->service;
-		const bool is_suspect = s->status == KITH_STATUS_SUSPECT;
+	kith_select(directory, &s);
+	for (uint32_t i = 0; i < s.range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&s.range, i);
+		const uint32_t host = cluster_index(c, &o->service.owner);
+		const bool is_last = o->service.status == KITH_STATUS_SUSPECT ||
+				     kith_offer_grade(o) == KITH_GRADE_DOUBTFUL;
 
-		if (kith_service_is_usable(s) && world_below(&c->world, ++seen[is_suspect]) == 0)
-			chosen[is_suspect] = s;
+		if (!kith_selects(&s, o))
+			continue;
+		healthy += is_reachable(d, caller, host) && cluster_is_running(c, host);
+		if (world_below(&c->world, ++seen[is_last]) == 0)
+			chosen[is_last] = host;
 	}
-	return chosen[0] != NULL ? chosen[0] : chosen[1];
+	d->outcomes[INCOMPLETE] += healthy < count_healthy(d, caller);
+	return chosen[0] != CLUSTER_ANY ? chosen[0] : chosen[1];
 }
 
 static enum outcome look_up(struct day *d, uint32_t caller)
 {
 	struct cluster *c = d->cluster;
 	struct kith_directory *directory = &d->hosts[caller].directory;
-	const struct kith_service *first;
 	uint32_t target;
 
 	if (!cluster_is_running(c, caller) || !c->nodes[caller].started ||
 	    kith_directory_follow(directory, cluster_clock(c, caller)) != 0)
 		return NO_DAEMON;
-	first = first_instance(c, directory);
-	if (first == NULL)
+	target = first_instance(d, caller);
+	if (kith_review_is_due(directory)) {
+		kith_review(directory, &(struct kith_review){.node = cluster_node(c, caller),
+							     .now = cluster_clock(c, caller)});
+		process_tick(&c->nodes[caller]);
+	}
+	if (target == CLUSTER_ANY)
 		return EMPTY;
-	target = cluster_index(c, &first->owner);
-	if (!d->hosts[target].is_on || c->net.hosts[target].group != c->net.hosts[caller].group)
-		return UNREACHABLE;
-	return REACHABLE;
+	return is_reachable(d, caller, target) ? REACHABLE : UNREACHABLE;
 }
 
 /* Lets time pass. The hosts' look-ups are spread evenly over each second. */
@@ -102,7 +136,7 @@ static void pass(struct day *d, kith_us duration_us)
 
 		cluster_run(c, STEP_US);
 		for (uint32_t i = first; i < c->count; i += STEPS_PER_S)
-			if (d->hosts[i].is_on)
+			if (d->hosts[i].is_on && !c->net.hosts[i].stopped)
 				d->outcomes[look_up(d, i)]++;
 		if (first == 0)
 			sim_progress(d->trial, "%u hosts: hour %.1f", d->size,
@@ -157,6 +191,7 @@ static void open_directory(struct day *d, uint32_t i)
 	alloc_fail_init(&h->heap);
 	h->alloc = alloc_fail_hook(&h->heap);
 	kith_directory_init(&h->directory, cluster_node(d->cluster, i), &h->alloc, CLUSTER_UNIX_MS);
+	kith_routing_set_classic(&h->directory, d->is_classic);
 	h->is_on = true;
 	h->may_stop = false;
 }
@@ -176,8 +211,9 @@ static void expect_success(struct day *d, int rc)
 	CLUSTER_CHECK(d->cluster, rc == 0, "a node refused a command: %s", kith_strerror(rc));
 }
 
-static void add_instance(struct day *d, uint32_t i)
+static void add_instance(struct day *d, uint32_t k, uint32_t i)
 {
+	d->instances[k] = i;
 	expect_success(d, cluster_offer(d->cluster, i, SERVICE, PORT, 0));
 	d->hosts[i].is_instance = true;
 }
@@ -197,15 +233,25 @@ static void power_off(struct day *d, uint32_t i)
 
 /* --- phases --- */
 
+static void stop_for_restart(struct day *d, uint32_t i)
+{
+	expect_success(d, cluster_announce_restart(d->cluster, i, RESTART_GRACE_S));
+	await_farewell(d, i);
+	cluster_keep(d->cluster, i);
+}
+
+static void kill_daemon(struct day *d, uint32_t i)
+{
+	kith_directory_fini(&d->hosts[i].directory);
+	cluster_crash(d->cluster, i);
+}
+
 static void upgrade(struct day *d)
 {
 	for (uint32_t i = 0; i < d->size; i++) {
 		await_turn(d, i, d->size);
-		expect_success(d, cluster_announce_restart(d->cluster, i, RESTART_GRACE_S));
-		await_farewell(d, i);
-		cluster_keep(d->cluster, i);
-		kith_directory_fini(&d->hosts[i].directory);
-		cluster_crash(d->cluster, i);
+		stop_for_restart(d, i);
+		kill_daemon(d, i);
 		pass(d, d->down_us);
 		start(d, i);
 	}
@@ -223,6 +269,53 @@ static void crashes(struct day *d)
 		pass(d, kith_us_min(REBOOT_US, d->phase_us / CRASHES * 3 / 4));
 		start(d, i);
 	}
+}
+
+/* The daemon has no sign of the shutdown, and announces a restart. */
+static void reboots(struct day *d)
+{
+	const uint32_t i = any_with_role(d, true);
+
+	await_turn(d, 0, 1);
+	stop_for_restart(d, i);
+	power_off(d, i);
+	pass(d, kith_us_min(REBOOT_US, d->phase_us / 2));
+	start(d, i);
+}
+
+static void pauses(struct day *d)
+{
+	for (uint32_t k = 0; k < 3; k++) {
+		const uint32_t i = any_with_role(d, true);
+
+		await_turn(d, k, 3);
+		cluster_pause(d->cluster, i);
+		pass(d, PAUSE_US);
+		cluster_resume(d->cluster, i);
+	}
+}
+
+/* The daemons of all instances crash in turn, until each is quarantined. */
+static void flaps(struct day *d)
+{
+	for (uint32_t k = 0; k < FLAPS; k++) {
+		for (uint32_t i = 0; i < d->size; i++) {
+			if (!d->hosts[i].is_instance)
+				continue;
+			cluster_keep(d->cluster, i);
+			kill_daemon(d, i);
+			pass(d, 3 * KITH_SECOND / 2);
+			start(d, i);
+			pass(d, KITH_SECOND / 2);
+		}
+	}
+}
+
+static void loss(struct day *d)
+{
+	d->cluster->net.weather.loss_ppm = HEAVY_LOSS_PPM;
+	pass(d, d->phase_us);
+	d->cluster->net.weather.loss_ppm = LOSS_PPM;
 }
 
 static void partition(struct day *d)
@@ -245,8 +338,9 @@ static void replacement(struct day *d)
 		await_farewell(d, old);
 		power_off(d, old);
 		start(d, d->size + k);
-		if (d->hosts[old].is_instance)
-			add_instance(d, d->size + k);
+		for (uint32_t slot = 0; slot < INSTANCES; slot++)
+			if (d->instances[slot] == old)
+				add_instance(d, slot, d->size + k);
 	}
 }
 
@@ -255,9 +349,10 @@ static const struct {
 	const char *name;
 	void (*faults)(struct day *d);
 } phases[] = {
-	{"upgrade", upgrade},	      {"quiet", NULL},
-	{"crashes", crashes},	      {"partition", partition},
-	{"replacement", replacement}, {"quiet", NULL},
+	{"upgrade", upgrade},	  {"quiet", NULL},	{"loss", loss},
+	{"crashes", crashes},	  {"reboots", reboots}, {"pauses", pauses},
+	{"partition", partition}, {"flaps", flaps},	{"replacement", replacement},
+	{"quiet", NULL},
 };
 enum { PHASES = sizeof(phases) / sizeof(phases[0]) };
 
@@ -282,7 +377,8 @@ static void add_row(struct day *d, const char *name, const uint64_t outcomes[OUT
 			       SIM_NUMBER(100 * answered / all),
 			       SIM_NUMBER(100 * (double)outcomes[REACHABLE] / all),
 			       SIM_NUMBER(members / d->size),
-			       SIM_NUMBER(heap_bytes / 1000 / d->size)});
+			       SIM_NUMBER(heap_bytes / 1000 / d->size),
+			       SIM_NUMBER(100 * (double)outcomes[INCOMPLETE] / all)});
 }
 
 static void run_phases(struct day *d)
@@ -292,7 +388,7 @@ static void run_phases(struct day *d)
 	for (uint32_t i = 0; i < d->size; i++)
 		open_directory(d, i);
 	for (uint32_t k = 0; k < INSTANCES; k++)
-		add_instance(d, any_with_role(d, false));
+		add_instance(d, k, any_with_role(d, false));
 	cluster_run(d->cluster, 10 * KITH_SECOND); /* the service exists before the day begins */
 	d->cluster->net.weather.loss_ppm = LOSS_PPM;
 	d->began_us = cluster_now(d->cluster);
@@ -341,11 +437,12 @@ static enum sim_exit run(struct sim_trial *t)
 		return SIM_USAGE;
 	if (day_us < DAY_MIN_US) {
 		fprintf(stderr,
-			"kith-sim: --day: '%s' is too short for the faults: use 12m or more\n",
+			"kith-sim: --day: '%s' is too short for the faults: use 20m or more\n",
 			sim_args_get(t->args, "day"));
 		return SIM_USAGE;
 	}
 	d.phase_us = day_us / PHASES;
+	d.is_classic = sim_args_has(t->args, "classic");
 	for (uint32_t i = 0; i < t->hosts.count; i++) {
 		d.size = (uint32_t)t->hosts.values[i];
 		for (uint32_t k = 0; k < t->runs; k++)
@@ -358,7 +455,7 @@ static enum sim_exit run(struct sim_trial *t)
 const struct sim_experiment sim_availability = {
 	.name = "availability",
 	.synopsis = "a day of routine faults: look-ups answered, and with a reachable instance",
-	.takes = " day down ",
+	.takes = " day down classic ",
 	.hosts = "300",
 	.runs = 1,
 	.tables = tables,
