@@ -37,7 +37,7 @@ check "the fourth time it is quarantined" dies 1 quarantined
 check "that is logged" logged a 'member\.quarantined node=b'
 check "libkith-client reports it" until_true logged peers '^b quarantined: alive, 1 live'
 ask a members b --json >"$tmp/members.out"
-check "its member says for how long: less than 20 minutes" grep -qE '"quarantined_ms": ?1[01][0-9]{5},' \
+check "its member says for how long: less than 5 minutes" grep -qE '"quarantined_ms": ?2[0-9]{5},' \
 	"$tmp/members.out"
 ask a status >"$tmp/status.out" 2>&1
 check "the status names it" grep -q 'b: the member is quarantined for flapping' "$tmp/status.out"

@@ -16,15 +16,10 @@ static uint32_t penalty(const struct kith_flap *f, kith_us now)
 	return left - (uint32_t)(left * (passed % KITH_FLAP_HALF_LIFE) / (2 * KITH_FLAP_HALF_LIFE));
 }
 
-/* Until so much is left. */
-static kith_us time_to(uint32_t from, uint32_t left)
+/* Returns the length of the last quarantine, or 0 if that no longer counts. */
+static kith_us last_length(const struct kith_flap *f, kith_us now)
 {
-	kith_us time = 0;
-
-	for (; from / 2 >= left; from /= 2)
-		time += KITH_FLAP_HALF_LIFE;
-	return from <= left ? time
-			    : time + (2 * KITH_FLAP_HALF_LIFE * (from - left) + from - 1) / from;
+	return kith_us_elapsed(f->quarantined_at, now) < KITH_QUARANTINE_MEMORY ? f->length_us : 0;
 }
 
 void kith_flap_returned(struct kith_node *n, struct kith_peer *p)
@@ -35,19 +30,19 @@ void kith_flap_returned(struct kith_node *n, struct kith_peer *p)
 	if (l == NULL || kith_isolation_is_recent(n)) /* the network was at fault */
 		return;
 	f = &l->flap;
-	f->penalty = penalty(f, n->now) + KITH_FLAP_RETURN;
-	if (f->penalty > KITH_FLAP_MAX)
-		f->penalty = KITH_FLAP_MAX;
-	f->at = n->now;
-	if (f->penalty <= KITH_FLAP_QUARANTINE && !kith_timer_is_set(&f->release))
-		return;
 	if (!kith_timer_is_set(&f->release)) {
+		f->penalty = penalty(f, n->now) + KITH_FLAP_RETURN;
+		f->at = n->now;
+		if (f->penalty <= KITH_FLAP_QUARANTINE)
+			return;
+		f->length_us = kith_us_min(kith_us_max(2 * last_length(f, n->now), KITH_QUARANTINE_FIRST),
+					   KITH_QUARANTINE_MAX);
 		KITH_COUNT(n, quarantines);
 		n->ledgers->quarantined++;
 		kith_trace(n, "quarantine", p, NULL);
 	}
-	kith_timer_set(n, &f->release,
-		       kith_us_add(n->now, time_to(f->penalty, KITH_FLAP_RELEASE)));
+	f->quarantined_at = n->now;
+	kith_timer_set(n, &f->release, kith_us_add(n->now, f->length_us));
 }
 
 bool kith_flap_is_quarantined(const struct kith_peer *p)
@@ -62,11 +57,7 @@ kith_us kith_flap_released_at(const struct kith_peer *p)
 
 void kith_flap_on_release(struct kith_node *n, void *owner)
 {
-	kith_flap_release(n, owner);
-}
-
-void kith_flap_release(struct kith_node *n, struct kith_peer *p)
-{
+	struct kith_peer *p = owner;
 	struct kith_flap *f = &p->ledger->flap;
 
 	f->penalty = 0;
@@ -77,7 +68,14 @@ void kith_flap_release(struct kith_node *n, struct kith_peer *p)
 	kith_peer_released(n, p);
 }
 
+void kith_flap_release(struct kith_node *n, struct kith_peer *p)
+{
+	p->ledger->flap.length_us = 0;
+	kith_flap_on_release(n, p);
+}
+
 bool kith_flap_is_calm(const struct kith_node *n, const struct kith_flap *f)
 {
-	return !kith_timer_is_set(&f->release) && penalty(f, n->now) < KITH_FLAP_RETURN / 8;
+	return !kith_timer_is_set(&f->release) && penalty(f, n->now) < KITH_FLAP_RETURN / 8 &&
+	       last_length(f, n->now) == 0;
 }

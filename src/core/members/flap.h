@@ -3,8 +3,8 @@
  * core/members/flap.h: a member that fails and comes back, again and again, does harm with each of its
  * turns: whoever follows them moves its load to and fro. As BGP damps routes (RFC 2439), each return from
  * failed costs a penalty, which halves in KITH_FLAP_HALF_LIFE. Above KITH_FLAP_QUARANTINE the member
- * is quarantined: here its status goes on to change, and is told to nobody until the penalty has
- * sunk to KITH_FLAP_RELEASE, or an operator releases it.
+ * is quarantined: here its status goes on to change, and is told to nobody until it has not
+ * returned for KITH_QUARANTINE_FIRST, or an operator releases it. Each repeat doubles that time.
  *
  * An announced absence costs nothing. Nor does a return while we are isolated, or soon after: then
  * many came back at once, and it was the network that failed.
@@ -22,6 +22,8 @@ struct kith_peer;
 struct kith_flap {
 	uint32_t penalty; /* in thousandths of a return, at `at` */
 	kith_us at;
+	kith_us length_us;      /* of the last quarantine, from its last return; 0: none */
+	kith_us quarantined_at; /* that return */
 	struct kith_timer release; /* set: it is quarantined */
 };
 

@@ -51,12 +51,9 @@ enum {
 	KITH_KEYS_KEPT = 512,
 	/* Evidence entries kept per member for `kith why`. */
 	KITH_WHY_KEPT = 32,
-	/* Flaps, in thousandths of a return: what one costs; above which a member is quarantined; down to
-	 * which it stays so; and the most, so that it ends half an hour after the last return. */
+	/* Flaps, in thousandths of a return: what one costs, and above which a member is quarantined. */
 	KITH_FLAP_RETURN = 1000,
 	KITH_FLAP_QUARANTINE = 3000,
-	KITH_FLAP_RELEASE = 1000,
-	KITH_FLAP_MAX = 8000,
 	/* A report that the local node is quarantined lasts this many periods, unless it is repeated. */
 	KITH_FEEDBACK_PERIODS = 30,
 	/* Refutations in a row that make a member a disputed one; and how many S it is then left alone. */
@@ -274,6 +271,10 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_UNDER_WAY (500 * KITH_MS)       /* roots that differ for longer mean more than news */
 #define KITH_CONVICTED (600 * KITH_SECOND)   /* gossip of a deliverer of forgeries is ignored */
 #define KITH_FLAP_HALF_LIFE (600 * KITH_SECOND)
+/* A quarantine ends after this long without a return. It doubles if the last one is remembered. */
+#define KITH_QUARANTINE_FIRST (300 * KITH_SECOND)
+#define KITH_QUARANTINE_MAX (1800 * KITH_SECOND)
+#define KITH_QUARANTINE_MEMORY (3600 * KITH_SECOND)
 #define KITH_FLAP_REJOINED (60 * KITH_SECOND) /* who is back so soon after a cut was cut off */
 /* What a member offered in its life before counts so long, or until it says otherwise in this one; what it
  * deleted is remembered so long: everybody alive and not cut off has heard by then, and from the others

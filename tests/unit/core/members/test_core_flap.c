@@ -88,7 +88,7 @@ static void three_returns_are_told(void **state)
 	assert_int_equal(fix_events(&s.f, KITH_EVENT_ALIVE), 3);
 	assert_int_equal(fix_events(&s.f, KITH_EVENT_QUARANTINED), 1);
 	assert_true(shown(&s).quarantined);
-	assert_in_range(shown(&s).released, s.f.now + 1200 * KITH_SECOND, s.f.now + 1201 * KITH_SECOND);
+	assert_int_equal(shown(&s).released, s.f.now + 300 * KITH_SECOND);
 	assert_int_equal(quarantined(&s), 1);
 	assert_int_equal(s.f.n->stats.quarantines, 1);
 	fix_check(&s.f);
@@ -124,7 +124,7 @@ static void of_the_quarantined_nothing_is_told(void **state)
 	fix_end(&s.f);
 }
 
-/* However often it did: half an hour after the last time at most. */
+/* A first quarantine ends five minutes after the last return, however many came before. */
 static void it_ends_when_it_keeps_still(void **state)
 {
 	struct scene s;
@@ -135,7 +135,7 @@ static void it_ends_when_it_keeps_still(void **state)
 	assert_int_equal(s.f.n->stats.quarantines, 1);
 	says(&s, KITH_MEMBER_LEFT);
 	fix_forget(&s.f);
-	fix_run(&s.f, 1799 * KITH_SECOND);
+	fix_run(&s.f, 299 * KITH_SECOND);
 	assert_int_equal(fix_events(&s.f, KITH_EVENT_RELEASED), 0);
 	fix_run(&s.f, 2 * KITH_SECOND);
 	assert_int_equal(fix_events(&s.f, KITH_EVENT_RELEASED), 1);
@@ -143,6 +143,52 @@ static void it_ends_when_it_keeps_still(void **state)
 	assert_int_equal(fix_last(&s.f, KITH_OUT_EVENT)->event.to, KITH_STATUS_LEFT);
 	assert_int_equal(fix_last(&s.f, KITH_OUT_EVENT)->event.from, KITH_STATUS_FAILED);
 	assert_false(shown(&s).quarantined);
+	fix_end(&s.f);
+}
+
+/* Quarantines the member, and returns for how long. It has then left, and is released. */
+static kith_us sits_out(struct scene *s)
+{
+	kith_us length_us;
+
+	s->p.epoch++;
+	s->p.seq = 0;
+	says(s, KITH_MEMBER_ALIVE);
+	flaps(s, 4);
+	length_us = shown(s).released - s->f.now;
+	says(s, KITH_MEMBER_LEFT);
+	fix_run(&s->f, length_us + 1);
+	assert_false(shown(s).quarantined);
+	return length_us;
+}
+
+static void repeats_last_longer_until_an_hour_is_quiet(void **state)
+{
+	static const kith_us minutes[] = {5, 10, 20, 30, 30};
+	struct scene s;
+
+	(void)state;
+	setup(&s);
+	for (size_t i = 0; i < 3; i++)
+		person_leaves(&s.f, &s.others[i]);
+	for (size_t i = 0; i < sizeof(minutes) / sizeof(minutes[0]); i++)
+		assert_int_equal(sits_out(&s), minutes[i] * 60 * KITH_SECOND);
+	fix_run(&s.f, 1800 * KITH_SECOND);
+	assert_int_equal(sits_out(&s), 300 * KITH_SECOND);
+	fix_end(&s.f);
+}
+
+static void a_return_restarts_the_quiet_time(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	setup(&s);
+	flaps(&s, 4);
+	s.f.now += 200 * KITH_SECOND;
+	kith_node_clock(s.f.n, s.f.now, (FIX_UNIX_S + 200) * INT64_C(1000), true);
+	flaps(&s, 1);
+	assert_int_equal(shown(&s).released, s.f.now + 300 * KITH_SECOND);
 	fix_end(&s.f);
 }
 
@@ -165,6 +211,8 @@ static void it_ends_by_command(void **state)
 	flaps(&s, 3);
 	assert_int_equal(fix_events(&s.f, KITH_EVENT_ALIVE), 3);
 	assert_false(shown(&s).quarantined);
+	flaps(&s, 1);
+	assert_int_equal(shown(&s).released, s.f.now + 300 * KITH_SECOND);
 	fix_end(&s.f);
 }
 
@@ -239,6 +287,8 @@ int main(void)
 		cmocka_unit_test(three_returns_are_told),
 		cmocka_unit_test(of_the_quarantined_nothing_is_told),
 		cmocka_unit_test(it_ends_when_it_keeps_still),
+		cmocka_unit_test(repeats_last_longer_until_an_hour_is_quiet),
+		cmocka_unit_test(a_return_restarts_the_quiet_time),
 		cmocka_unit_test(it_ends_by_command),
 		cmocka_unit_test(what_was_announced_costs_nothing),
 		cmocka_unit_test(a_cut_costs_nothing),
