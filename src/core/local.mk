@@ -107,6 +107,7 @@ libkith_core_la_SOURCES = \
 	%D%/members/rtt.h \
 	%D%/members/silence.c \
 	%D%/members/silence.h \
+	%D%/members/sweep.c \
 	%D%/members/talk.c \
 	%D%/members/talk.h \
 	%D%/members/tomb.c \

@@ -19,7 +19,6 @@
 #include "core/trust/rumor.h"
 #include "core/trust/self.h"
 #include "core/trust/trust.h"
-#include "core/trust/words.h"
 #include <string.h>
 
 /* Which conclusions may follow which (row: from, column: to). FAILED leads back through an
@@ -176,35 +175,6 @@ void kith_peers_expect(struct kith_node *n, uint64_t count)
 		return; /* it grows when it has to */
 }
 
-/* A ticket's hosts come and go under new names: nobody asks for those of yesterday. */
-kith_us kith_peer_lingers(const struct kith_node *n, const struct kith_peer *p)
-{
-	return (p->record->body.flags & KITH_MEMBER_EPHEMERAL) != 0
-		       ? kith_us_min(n->reap_after, KITH_EPHEMERAL_LISTED)
-		       : n->reap_after;
-}
-
-bool kith_peer_is_over(const struct kith_node *n, const struct kith_peer *p)
-{
-	return (int64_t)p->record->expires + KITH_RECORD_SLACK_S < (int64_t)kith_now_unix_s(n) ||
-	       kith_trust_is_over(n, &p->certificate->c);
-}
-
-/* When the sweep has to look for this one at the latest. */
-static void note_due(struct kith_node *n, const struct kith_peer *p)
-{
-	struct kith_peers *ps = n->peers;
-
-	if (p->is_self)
-		return;
-	if (p->status == KITH_STATUS_FAILED || p->status == KITH_STATUS_LEFT)
-		ps->gone_due = kith_us_min(ps->gone_due, kith_us_add(p->since, kith_peer_lingers(n, p)));
-	if (p->record->expires < ps->expiry_due_s)
-		ps->expiry_due_s = p->record->expires;
-	if (p->certificate->c.not_after < ps->expiry_due_s)
-		ps->expiry_due_s = p->certificate->c.not_after;
-}
-
 static bool is_push_only(const struct kith_peer *p)
 {
 	return kith_peer_is_up(p) && (p->record->body.flags & KITH_MEMBER_FETCHES) == 0;
@@ -295,7 +265,7 @@ static struct kith_peer *admit(struct kith_node *n, struct kith_cert_fact *certi
 	note_record(n, p);
 	start_absence(n, p);
 	kith_silence_on_record(n, p, true);
-	note_due(n, p);
+	kith_peer_note_due(n, p);
 	return p;
 }
 
@@ -330,7 +300,7 @@ struct kith_peer *kith_peer_restore(struct kith_node *n, struct kith_cert_fact *
 		return NULL;
 	p->since = since;
 	p->is_kept = true;
-	note_due(n, p);
+	kith_peer_note_due(n, p);
 	if (status != KITH_STATUS_ALIVE)
 		kith_peer_why(n, p, &w);
 	return p;
@@ -374,7 +344,7 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 	count_in(n, p);
 	kith_evidence_close(n, p);
 	note_record(n, p);
-	note_due(n, p);
+	kith_peer_note_due(n, p);
 	if (status != p->status)
 		kith_peer_set_status(n, p, status, &p->record->mid);
 	else if (visible && !p->is_self && !kith_flap_is_quarantined(p))
@@ -392,7 +362,7 @@ void kith_peer_certify(struct kith_node *n, struct kith_peer *p, struct kith_cer
 	kith_fact_unref(n, &p->certificate->fact);
 	p->certificate = certificate;
 	p->is_renewed = true;
-	note_due(n, p);
+	kith_peer_note_due(n, p);
 	count_in(n, p);
 	p->is_kept = false;
 	kith_peer_changed(n, p);
@@ -458,7 +428,7 @@ void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_st
 	count_in(n, p);
 	p->since = n->now;
 	p->is_kept = false;
-	note_due(n, p);
+	kith_peer_note_due(n, p);
 	if (to == KITH_STATUS_FAILED)
 		KITH_COUNT(n, members_failed);
 	if (by != NULL)
@@ -528,71 +498,4 @@ void kith_peer_reap(struct kith_node *n, struct kith_peer *p)
 	kith_out_event(n, &e);
 	kith_isolation_judge(n);
 	n->peer_hooks->lost(n);
-}
-
-/* Failed and left members go after some time; any other when its record or its certificate has expired. */
-static bool is_due(const struct kith_node *n, const struct kith_peer *p)
-{
-	if ((p->status == KITH_STATUS_FAILED || p->status == KITH_STATUS_LEFT) &&
-	    kith_us_elapsed(p->since, n->now) >= kith_peer_lingers(n, p))
-		return true;
-	return kith_peer_is_over(n, p);
-}
-
-/* All are looked at only when one of them may be due; what is noted of them is made anew then. */
-static void reap_due(struct kith_node *n)
-{
-	struct kith_peers *ps = n->peers;
-	uint32_t slot;
-
-	if (n->now < ps->gone_due &&
-	    (int64_t)ps->expiry_due_s + KITH_RECORD_SLACK_S >= (int64_t)kith_now_unix_s(n))
-		return;
-	ps->gone_due = KITH_NEVER;
-	ps->expiry_due_s = UINT32_MAX;
-	for (slot = 0; slot < kith_slab_end(&ps->table); slot++) {
-		struct kith_peer *p = kith_peer_at(n, slot);
-
-		if (p == NULL || p->is_self)
-			continue;
-		if (is_due(n, p))
-			kith_peer_reap(n, p);
-		else
-			note_due(n, p);
-	}
-}
-
-static void forget_future(struct kith_node *n)
-{
-	const int64_t latest_s = (int64_t)kith_now_unix_s(n) + KITH_RECORD_FUTURE_S + KITH_RECORD_SLACK_S;
-	uint32_t slot;
-
-	for (slot = 0; slot < kith_slab_end(&n->peers->table); slot++) {
-		struct kith_peer *p = kith_peer_at(n, slot);
-		struct kith_mid mid;
-
-		if (p == NULL || p->is_self || (int64_t)p->record->expires < latest_s)
-			continue;
-		mid = p->record->mid;
-		kith_peer_reap(n, p);
-		kith_tomb_open(n, &mid);
-	}
-}
-
-void kith_peers_forget_future(struct kith_node *n)
-{
-	n->peers->forgets_future = true;
-	kith_timer_set_earlier(n, &n->peers->sweep, n->now);
-}
-
-void kith_peers_sweep(struct kith_node *n)
-{
-	reap_due(n);
-	if (n->peers->forgets_future)
-		forget_future(n);
-	n->peers->forgets_future = false;
-	kith_tombs_sweep(n);
-	kith_words_sweep(n);
-	if (n->peers->count > 1 || n->tombs->count > 0 || n->words->count > 0)
-		kith_timer_set(n, &n->peers->sweep, kith_us_add(n->now, KITH_SWEEP));
 }

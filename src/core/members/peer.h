@@ -179,6 +179,8 @@ void kith_peer_expelled(struct kith_node *n, struct kith_peer *p, const struct k
 bool kith_peer_is_over(const struct kith_node *n, const struct kith_peer *p);
 /* How long it is listed after it failed or left. */
 kith_us kith_peer_lingers(const struct kith_node *n, const struct kith_peer *p);
+/* Lowers the sweep's deadlines to those of this member. */
+void kith_peer_note_due(struct kith_node *n, const struct kith_peer *p);
 /* Forgets a peer that is not self, and buries it. */
 void kith_peer_reap(struct kith_node *n, struct kith_peer *p);
 /* Our clock is right again: whose record lies too far in the future goes as soon as this input is over,
