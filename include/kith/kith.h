@@ -422,8 +422,8 @@ struct kith_member {
 	kith_us released;          /* if so: when that ends, if it keeps still; else KITH_NEVER */
 	uint16_t back_s;           /* RESTARTING: announced absence, seconds */
 	bool silent;               /* it is up or restarting, and this node's last probe of it failed */
-	bool unconfirmed;          /* a peer has declared it failed, and this node has not reached it
-	                            * since its own start */
+	bool unconfirmed;          /* a peer or the snapshot reports it as failed, and this node has not
+	                            * reached it since its own start */
 };
 
 /* Walks all members in the order of their ids: start with *cursor = 0; returns 1 and *m, or 0 at

@@ -90,8 +90,8 @@ struct kith_delta {
 KITH_API KITH_MUST_USE int kith_node_deltas(const struct kith_node *n, uint64_t *cursor,
 					    struct kith_delta *delta);
 
-/* Whether an answer may name it: its owner is alive, suspect or restarting and not quarantined, and it is
- * neither in maintenance nor critical. */
+/* Whether an answer may name it: its owner is alive, suspect or restarting, neither quarantined nor
+ * unconfirmed, and it is neither in maintenance nor critical. */
 KITH_API bool kith_service_is_usable(const struct kith_service *s);
 /* The next text of addrs or tags: *at = 0 to start; 1 and *text, or 0 at the end. meta is walked with
  * kith_tag_next(). */

@@ -28,6 +28,8 @@ libkith_core_la_SOURCES = \
 	%D%/detector/confidence.c \
 	%D%/detector/dispute.c \
 	%D%/detector/dispute.h \
+	%D%/detector/gone.c \
+	%D%/detector/gone.h \
 	%D%/detector/helper.c \
 	%D%/detector/helper.h \
 	%D%/detector/hints.c \

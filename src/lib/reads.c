@@ -42,6 +42,7 @@ static void describe(const struct kith_node *n, const struct kith_peer *p, struc
 	m->silent = kith_peer_is_silent(p);
 	m->quarantined = kith_flap_is_quarantined(p);
 	m->released = kith_flap_released_at(p);
+	m->unconfirmed = p->is_unconfirmed;
 }
 
 int kith_node_members(const struct kith_node *n, uint32_t *cursor, struct kith_member *m)

@@ -15,6 +15,7 @@ static void describe(const struct kith_peer *p, const struct kith_service_entry 
 		.self = p->is_self,
 		.quarantined = kith_flap_is_quarantined(p),
 		.silent = kith_peer_is_silent(p),
+		.unconfirmed = p->is_unconfirmed,
 		.epoch = o->record->epoch,
 		.seq = o->record->seq,
 		.name = b->name, .id = b->id, .note = b->note,
@@ -101,7 +102,8 @@ bool kith_service_is_usable(const struct kith_service *s)
 {
 	return (s->status == KITH_STATUS_ALIVE || s->status == KITH_STATUS_SUSPECT ||
 		s->status == KITH_STATUS_RESTARTING) &&
-	       !s->quarantined && !s->maintenance && s->health != KITH_SERVICE_CRITICAL;
+	       !s->quarantined && !s->unconfirmed && !s->maintenance &&
+	       s->health != KITH_SERVICE_CRITICAL;
 }
 
 int kith_text_next(struct kith_bytes texts, size_t *at, struct kith_bytes *text)

@@ -54,6 +54,7 @@
 	X(VERDICTS, verdicts, 32, "k", "digest of my failed members, for the ack that follows; else 0") \
 	X(FAILED, failed, 33, "eqB", "my failed members with keys from e to q: key u32 ..., sorted") \
 	X(DIFFER, differ, 34, "fB", "members of that range that are failed only there, or only here") \
+	X(GONE, gone, 35, "Meqtf", "the member with this record failed or left so many milliseconds ago") \
 	X(STALLED, stalled, 38, "Me", "this member accepts connections but does not answer")
 /* Kind 11 stays unassigned: the test vectors use it as an unknown kind. */
 enum kith_msg_kind {
@@ -67,6 +68,8 @@ enum { KITH_MSG_ITEMS_MAX = 64, KITH_HELLO_JOIN = 1 << 0 };
 enum { KITH_IDLE_CLOSING = 1 << 0 };
 /* Flag of `differ`: the sender has declared these failed; else they are alive there. */
 enum { KITH_DIFFER_FAILED = 1 << 0 };
+/* Flag of `gone`: the sender's own detector has declared the member failed. */
+enum { KITH_GONE_VERDICT = 1 << 0 };
 /* Flag of `services`: send me these, whatever number you have of them; else it is all that I have. */
 enum { KITH_SERVICES_WANTED = 1 << 0 };
 

@@ -3,6 +3,8 @@
  * The messages of verdict repair, from the member that a node has just asked. Input: a mask of the
  * failed members; the request's range, or the reply's flags; then a byte for each key. A small one
  * names a member, and any other is copied, so that lists also get odd lengths and orders.
+ * With bit 6 of the flags it is a `gone` report instead, on the member that the first key byte
+ * names.
  */
 #include "base/check.h"
 #include "base/cur.h"
@@ -43,6 +45,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 		} else {
 			keys[m.blob.len++] = buf[i];
 		}
+	}
+	if ((buf[1] & 0x40) != 0 && len > HEAD) {
+		const struct person *p = &company[buf[HEAD] % COMPANY];
+
+		m.kind = KITH_MSG_GONE;
+		m.mid = p->id.mid.b;
+		m.t = m.q;
+		m.e += p->epoch;
+		m.q = p->seq;
 	}
 	person_say(&f, &company[0], &m);
 	KITH_ASSERT(f.n->stats.drops.bad_tag == 0); /* it reached the parser */

@@ -23,6 +23,7 @@ core_ldadd = libkith_corefix.la $(LDADD)
 unit_tests += \
 	%D%/core/detector/test_core_accuse \
 	%D%/core/detector/test_core_dispute \
+	%D%/core/detector/test_core_gone \
 	%D%/core/detector/test_core_idle \
 	%D%/core/detector/test_core_obituary \
 	%D%/core/detector/test_core_timeout \
@@ -74,6 +75,7 @@ unit_tests += \
 
 tests_unit_core_detector_test_core_accuse_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_dispute_LDADD = $(core_ldadd)
+tests_unit_core_detector_test_core_gone_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_idle_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_timeout_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_reach_LDADD = $(core_ldadd)

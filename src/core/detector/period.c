@@ -197,10 +197,15 @@ void kith_period_reported(struct kith_node *n)
 void kith_period_on_reprobe(struct kith_node *n, void *owner)
 {
 	struct kith_peer *p = owner;
+	const bool is_urgent = p->is_unconfirmed && p->ledger->awaits_round;
 
-	if (kith_peer_case(p) != NULL && kith_peer_is_up(p) && !kith_probe_is_probed(n, p) &&
-	    !n->own->is_over && !kith_probe_begin(n, p, KITH_ROUND_PERIOD)) /* all rounds are in use */
-		kith_timer_set(n, &p->ledger->reprobe, kith_us_add(n->now, n->timing.period));
+	if (n->own->is_over || !(is_urgent || (kith_peer_case(p) != NULL && kith_peer_is_up(p))))
+		return;
+	if (kith_probe_is_probed(n, p) || kith_probe_begin(n, p, KITH_ROUND_PERIOD))
+		p->ledger->awaits_round = false;
+	else /* all rounds are in use */
+		kith_timer_set(n, &p->ledger->reprobe,
+			       n->now + (is_urgent ? n->timing.probe_timeout / 2 : n->timing.period));
 }
 
 /* A far member is silent: is it alone, or is its zone cut off? Far ones have one turn in eight, so some

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "core/detector/accuse.h"
 #include "core/detector/dispute.h"
+#include "core/detector/gone.h"
 #include "core/detector/hints.h"
 #include "core/detector/period.h"
 #include "core/detector/probe.h"
@@ -226,6 +227,7 @@ void kith_suspect_look_again(struct kith_node *n, struct kith_peer *p)
 {
 	struct kith_case *c = kith_peer_case(p);
 
+	kith_gone_probe(n, p);
 	if (c == NULL || !kith_peer_is_up(p))
 		return;
 	kith_timer_set_earlier(n, &c->timer, n->now);
@@ -323,6 +325,7 @@ void kith_suspect_answered(struct kith_node *n, struct kith_peer *p, kith_us beg
 	if (n->own->is_over)
 		return;
 	kith_silence_end(n, p);
+	kith_gone_reached(n, p);
 	if (kith_peer_has_verdict(p) && may_return(n, p, begun)) {
 		kith_evidence_close(n, p);
 		remember(n, p, KITH_WHY_ANSWER, NULL, 0, 0);

@@ -51,7 +51,9 @@ static enum kith_store_result take_service(struct kith_node *n, struct kith_entr
 	if (o == NULL)
 		return KITH_STORE_BAD;
 	is_fresh = e->way == KITH_STORE_BY_DATAGRAM && (o->is_allowed || is_deleted);
-	kith_gossip_put(n, &o->rumor, &s->fact, is_fresh ? KITH_LANE_SERVICE : KITH_LANE_LAZY);
+	/* Gossip would bring a newcomer the service of a dead owner without the report of its failure. */
+	if (is_fresh || (kith_peer_is_present(e->owner) && !e->owner->is_unconfirmed))
+		kith_gossip_put(n, &o->rumor, &s->fact, is_fresh ? KITH_LANE_SERVICE : KITH_LANE_LAZY);
 	KITH_COUNT(n, records_accepted);
 	if (!o->is_allowed && !is_deleted) {
 		KITH_DROP(n, record_right);

@@ -75,7 +75,7 @@ static bool says_nothing(const struct kith_node *n, const struct kith_ledger *l,
 		if (l->charges[i].full_at > n->now)
 			return false;
 	return l->kase == NULL && l->helper == 0 && l->why.total == 0 && l->numbered_epoch == 0 &&
-	       l->numbered.last == 0 && !kith_timer_is_set(&l->reprobe) &&
+	       !l->peer->is_unconfirmed && l->numbered.last == 0 && !kith_timer_is_set(&l->reprobe) &&
 	       !kith_timer_is_set(&l->back) && kith_flap_is_calm(n, &l->flap) &&
 	       kith_silence_is_idle(n, &l->silence) &&
 	       (l->dispute.times == 0 ||

@@ -66,6 +66,8 @@ struct kith_ledger {
 	struct kith_link link;  /* of all ledgers, that looked at least lately first */
 	struct kith_peer *peer; /* borrowed: whose it is */
 	struct kith_bucket charges[KITH_CHARGE_COUNT];
+	kith_us gone_at;   /* of an unconfirmed member: when it failed, as reported */
+	bool awaits_round; /* no round has checked that report yet */
 	uint8_t bad_signatures;  /* delivered since bad_since */
 	kith_us bad_since;
 	uint32_t numbered_epoch; /* window of its records of kinds 5 to 7 */

@@ -156,7 +156,7 @@ void kith_peer_changed(struct kith_node *n, const struct kith_peer *p)
 static void note_record(struct kith_node *n, struct kith_peer *p)
 {
 	p->addr_index = 0;
-	p->is_kept = false;
+	p->is_kept = p->is_unconfirmed = false;
 	kith_peer_changed(n, p);
 	remember_recent(n, p);
 }
@@ -426,11 +426,14 @@ void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_st
 	kith_peer_changed(n, p);
 	p->status = to;
 	count_in(n, p);
-	p->since = n->now;
+	p->since = p->is_unconfirmed && to == KITH_STATUS_FAILED ? p->ledger->gone_at : n->now;
+	p->is_unconfirmed = p->is_unconfirmed && kith_peer_is_present(p);
 	p->is_kept = false;
 	kith_peer_note_due(n, p);
-	if (to == KITH_STATUS_FAILED)
+	if (to == KITH_STATUS_FAILED) {
 		KITH_COUNT(n, members_failed);
+		n->peer_hooks->failed(n, p);
+	}
 	if (by != NULL)
 		w.by = *by;
 	kith_evidence_weigh(n, p, &w.evidence, &w.need);
@@ -446,6 +449,20 @@ void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_st
 	kith_isolation_judge(n);
 	if (to == KITH_STATUS_FAILED || to == KITH_STATUS_LEFT)
 		n->peer_hooks->lost(n);
+}
+
+bool kith_peer_unconfirm(struct kith_node *n, struct kith_peer *p, kith_us at)
+{
+	if (kith_ledger(n, p) == NULL)
+		return false;
+	if (p->is_unconfirmed && p->ledger->gone_at <= at)
+		return true;
+	if (!p->is_unconfirmed)
+		kith_peer_changed(n, p);
+	p->ledger->gone_at = at;
+	p->is_unconfirmed = true;
+	p->is_kept = false;
+	return true;
 }
 
 void kith_peer_expelled(struct kith_node *n, struct kith_peer *p, const struct kith_mid *by)

@@ -38,6 +38,8 @@ struct kith_peer {
 	uint8_t suspicions_live; /* of its suspicions of members that are up, held here */
 	uint8_t addr_index : 2;  /* the address that last answered */
 	bool is_relied_on : 1;   /* see kith_node_rely() */
+	bool is_reached : 1;     /* it has answered this process */
+	bool is_unconfirmed : 1; /* present, but reported as failed (core/detector/gone.h) */
 	uint8_t zone;            /* its place among them (core/members/zone.h) */
 	enum kith_status status : 3;
 	bool is_self : 1;
@@ -60,6 +62,7 @@ struct kith_peer_hooks {
 	void (*probes_obsolete)(struct kith_node *n, const struct kith_peer *p);
 	void (*record_changed)(struct kith_node *n, struct kith_peer *p, bool was_up);
 	void (*certificate_changed)(struct kith_node *n, struct kith_peer *p);
+	void (*failed)(struct kith_node *n, const struct kith_peer *p);
 	/* p is about to be freed. */
 	void (*removed)(struct kith_node *n, struct kith_peer *p);
 	/* A member failed, left or was removed. */
@@ -129,6 +132,9 @@ void kith_peer_certify(struct kith_node *n, struct kith_peer *p, struct kith_cer
  * remembers why, emits the event. `by`: whose word decided, NULL = ours. */
 void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_status to,
 			  const struct kith_mid *by);
+/* Marks a present member as reported failed since `at`, or keeps an earlier time. A newer record
+ * removes the mark; a failure removes it and takes over the time. Returns false without memory. */
+KITH_MUST_USE bool kith_peer_unconfirm(struct kith_node *n, struct kith_peer *p, kith_us at);
 /* It is quarantined no longer (core/members/flap.h): its status is told. */
 void kith_peer_released(struct kith_node *n, const struct kith_peer *p);
 /* A packet of it was opened, from that address. */

@@ -24,6 +24,8 @@ void kith_node_check(const struct kith_node *n)
 		KITH_ASSERT(kith_peer_case(p) == NULL || kith_peer_case(p)->peer == p);
 		KITH_ASSERT(p->status != KITH_STATUS_SUSPECT || kith_peer_case(p) != NULL);
 		KITH_ASSERT(!p->is_self || p->status == KITH_STATUS_ALIVE || n->own->is_over);
+		KITH_ASSERT(!p->is_unconfirmed ||
+			    (kith_peer_is_present(p) && !p->is_reached && p->ledger != NULL));
 		by_status[p->status]++;
 		quarantined += kith_flap_is_quarantined(p) ? 1 : 0;
 		stopped += kith_peer_is_stopped(p);

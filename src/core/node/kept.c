@@ -8,14 +8,14 @@
 #include "seal/certificate.h"
 #include <string.h>
 
-enum { VERSION = 1 };
+enum { VERSION = 1, FLAG_UNCONFIRMED = 1 << 0 };
 enum kind { MEMBER = 1, TOMB = 2, MARK = 3, WORD = 4, SERVICE = 5 };
 _Static_assert(KITH_STATUS_ALIVE == 0 && KITH_STATUS_RESTARTING == 1 && KITH_STATUS_SUSPECT == 2 &&
 		       KITH_STATUS_FAILED == 3 && KITH_STATUS_LEFT == 4,
 	       "statuses are kept by their numbers");
 
 struct head {
-	uint8_t kind, status;
+	uint8_t kind, status, flags;
 	uint32_t written, answered, since;
 	struct kith_mid mid;
 };
@@ -44,14 +44,14 @@ static uint32_t unix_s(const struct kith_node *n, kith_us at)
 }
 
 static void write_head(struct kith_node *n, struct kith_wr *w, enum kind kind,
-		       const struct kith_mid *mid, enum kith_status status, kith_us since)
+		       const struct kith_mid *mid, enum kith_status status, uint8_t flags, kith_us since)
 {
 	n->kept->marked = kith_now_unix_s(n);
 	kith_wr_init(w, n->kept->entry, sizeof(n->kept->entry));
 	kith_wr_u8(w, VERSION);
 	kith_wr_u8(w, (uint8_t)kind);
 	kith_wr_u8(w, (uint8_t)status);
-	kith_wr_u8(w, 0);
+	kith_wr_u8(w, flags);
 	kith_wr_u32(w, n->kept->marked);
 	kith_wr_u32(w, unix_s(n, n->probes->answered));
 	kith_wr_u32(w, unix_s(n, since));
@@ -73,12 +73,14 @@ static int member_entry(struct kith_node *n, struct kith_peer *p, struct kith_by
 {
 	const struct kith_bytes certificate = p->certificate->fact.raw;
 	const struct kith_bytes record = p->record->fact.raw;
+	const bool is_unreported = kith_evidence_is_unreported(p);
 	struct kith_wr w;
 
 	p->is_kept = true;
 	/* What we concluded alone is no more than a suspicion to our next life. */
-	write_head(n, &w, MEMBER, &p->record->mid,
-		   kith_evidence_is_unreported(p) ? KITH_STATUS_SUSPECT : p->status, p->since);
+	write_head(n, &w, MEMBER, &p->record->mid, is_unreported ? KITH_STATUS_SUSPECT : p->status,
+		   is_unreported || p->is_unconfirmed ? FLAG_UNCONFIRMED : 0,
+		   p->is_unconfirmed ? p->ledger->gone_at : p->since);
 	kith_wr_u16(&w, (uint16_t)certificate.len);
 	kith_wr_bytes(&w, certificate.p, certificate.len);
 	kith_wr_bytes(&w, record.p, record.len);
@@ -90,7 +92,7 @@ static int tomb_entry(struct kith_node *n, struct kith_tomb *t, struct kith_byte
 	struct kith_wr w;
 
 	t->is_kept = true;
-	write_head(n, &w, TOMB, &t->mid, KITH_STATUS_LEFT, KITH_NEVER);
+	write_head(n, &w, TOMB, &t->mid, KITH_STATUS_LEFT, 0, KITH_NEVER);
 	kith_wr_u32(&w, t->epoch);
 	kith_wr_u32(&w, t->seq);
 	kith_wr_u32(&w, t->until);
@@ -105,7 +107,7 @@ static int service_entry(struct kith_node *n, struct kith_service_entry *o, stru
 	struct kith_wr w;
 
 	o->is_kept = true;
-	write_head(n, &w, SERVICE, &o->record->mid, KITH_STATUS_ALIVE, KITH_NEVER);
+	write_head(n, &w, SERVICE, &o->record->mid, KITH_STATUS_ALIVE, 0, KITH_NEVER);
 	kith_wr_bytes(&w, record.p, record.len);
 	return finish(n, &w, entry);
 }
@@ -116,7 +118,7 @@ static int word_entry(struct kith_node *n, struct kith_authority_record *word, s
 	struct kith_wr w;
 
 	word->is_kept = true;
-	write_head(n, &w, WORD, &word->key.target, KITH_STATUS_LEFT, KITH_NEVER);
+	write_head(n, &w, WORD, &word->key.target, KITH_STATUS_LEFT, 0, KITH_NEVER);
 	kith_wr_bytes(&w, record.p, record.len);
 	return finish(n, &w, entry);
 }
@@ -125,7 +127,7 @@ static int mark_entry(struct kith_node *n, struct kith_bytes *entry)
 {
 	struct kith_wr w;
 
-	write_head(n, &w, MARK, &n->own->secrets->identity.mid, KITH_STATUS_ALIVE, KITH_NEVER);
+	write_head(n, &w, MARK, &n->own->secrets->identity.mid, KITH_STATUS_ALIVE, 0, KITH_NEVER);
 	return finish(n, &w, entry);
 }
 
@@ -260,7 +262,11 @@ static int enter(struct kith_node *n, const struct head *h, struct kith_bytes ce
 		kith_fact_unref(n, r);
 	}
 	kith_fact_unref(n, &c->fact);
-	return p != NULL ? 0 : KITH_ENOMEM;
+	if (p == NULL || ((h->flags & FLAG_UNCONFIRMED) != 0 && kith_peer_is_present(p) &&
+			  !kith_peer_unconfirm(n, p, p->since)))
+		return KITH_ENOMEM;
+	p->is_kept = true;
+	return 0;
 }
 
 static int restore_member(struct kith_node *n, const struct head *h, struct kith_rd *r)
@@ -291,8 +297,14 @@ static int restore_member(struct kith_node *n, const struct head *h, struct kith
 	kith_floor_keep(n, head.expires, n->kept->newest);
 	if (body.addr_count > 0 && h->status != KITH_STATUS_LEFT)
 		kith_join_hint(n, &body.addrs[0]);
-	if (kith_trust_is_over(n, &cert) || is_past(n, head.expires) || is_history(n, h))
+	if (kith_trust_is_over(n, &cert) || is_past(n, head.expires) || is_history(n, h)) {
+		/* An older entry may show it alive. This tombstone hides that entry, and covers no record. */
+		if (h->status == KITH_STATUS_FAILED || h->status == KITH_STATUS_LEFT) {
+			kith_tomb_bury(n, &mid, 0, 0, head.expires);
+			kith_tomb_kept(n, &mid);
+		}
 		return KITH_EEXPIRED;
+	}
 	/* One place is ours. */
 	if (n->peers->count + 1 >= n->max_members)
 		return KITH_EFULL;
@@ -391,7 +403,7 @@ static int read_head(const struct kith_node *n, struct kith_bytes entry, struct 
 	(void)kith_rd_u8(r);
 	h->kind = kith_rd_u8(r);
 	h->status = kith_rd_u8(r);
-	(void)kith_rd_u8(r);
+	h->flags = kith_rd_u8(r);
 	h->written = kith_rd_u32(r);
 	h->answered = kith_rd_u32(r);
 	h->since = kith_rd_u32(r);

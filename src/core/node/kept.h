@@ -6,8 +6,9 @@
  * entry, and ends each walk with a mark, which tells when we last had an answer. Way back, newest first:
  * kith_kept_restore() trusts the MAC in place of all signatures, and enters the member.
  *
- *	0 ver=1 | 1 kind | 2 status | 3 zero | 4 written u32 | 8 answered u32 | 12 since u32 |
+ *	0 ver=1 | 1 kind | 2 status | 3 flags | 4 written u32 | 8 answered u32 | 12 since u32 |
  *	16 mid[16] | 32 body ... | len-16 mac[16]        times in unix seconds, 0 = never
+ *	flag 0: the member is unconfirmed, and `since` is the time of its reported failure
  *	body of a member: certificate length u16, certificate, record; of a mark: nothing; of a tomb:
  *	epoch, seq, until u32 | leaf u64 | counts until u32, 0 = it does not count; a restored one counts
  *	for as long as it had left when it was written; of such a word, its record: the mid is its target;

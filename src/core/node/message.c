@@ -219,20 +219,27 @@ static void on_want(struct kith_node *n, const struct context *c, const struct k
 	struct kith_mid mid;
 	const struct kith_peer *p;
 	struct kith_packet pk;
-	struct kith_msg intro = {.kind = KITH_MSG_INTRO};
+	struct kith_msg intro = {.kind = KITH_MSG_INTRO}, gone;
 
 	memcpy(mid.b, m->mid, sizeof(mid.b));
 	p = kith_peer_find(n, &mid);
 	if (p == NULL || kith_incarnation_cmp(p->record->epoch, p->record->seq, m->e, m->q) <= 0 ||
-	    !kith_charge(n, c->from, KITH_CHARGE_RETURNED) ||
+	    kith_gone_is_stale(n, p) || !kith_charge(n, c->from, KITH_CHARGE_RETURNED) ||
 	    !kith_packet_begin(n, &pk, c->from))
 		return;
 	intro.certificate = p->certificate->fact.raw;
 	intro.blob = p->record->fact.raw;
 	if (!kith_packet_add(&pk, &intro))
 		return;
+	if (kith_gone_report(n, p, &gone))
+		kith_packet_add(&pk, &gone);
 	kith_packet_send(n, &pk);
 	kith_obituary_tell(n, c->from, p);
+}
+
+static void on_gone(struct kith_node *n, const struct context *c, const struct kith_msg *m)
+{
+	kith_gone_on_report(n, &c->from->record->mid, m);
 }
 
 static void on_have(struct kith_node *n, const struct context *c, const struct kith_msg *m)
@@ -316,6 +323,7 @@ static const struct {
 	{KITH_MSG_FETCH, on_fetch},
 	{KITH_MSG_FAILED, on_failed},
 	{KITH_MSG_DIFFER, on_differ},
+	{KITH_MSG_GONE, on_gone},
 	{KITH_MSG_STALLED, on_stalled},
 };
 

@@ -18,6 +18,7 @@
 
 #include "core/broadcast/broadcast.h"
 #include "core/detector/dispute.h"
+#include "core/detector/gone.h"
 #include "core/detector/hints.h"
 #include "core/detector/idle.h"
 #include "core/detector/obituary.h"

@@ -14,6 +14,7 @@ static const struct kith_peer_hooks peer_hooks = {
 	.probes_obsolete = kith_probe_forget,
 	.record_changed = kith_catalogue_follow,
 	.certificate_changed = kith_catalogue_judge,
+	.failed = kith_gone_stop_gossip,
 	.removed = kith_catalogue_forget,
 	.lost = kith_join_wake,
 	.digest = kith_catalogue_leaf,
@@ -54,6 +55,8 @@ static void stream_writable(struct kith_node *n, struct kith_stream *s)
 		struct kith_peer *p = kith_peer_find(n, &s->peer);
 
 		kith_partner_synced(n, &s->peer, s->sync->news, s->sync->is_initiator);
+		if (p != NULL && s->sync->is_initiator)
+			kith_gone_reached(n, p);
 		if (p != NULL && p->status == KITH_STATUS_FAILED) /* perhaps only TCP passes */
 			n->rules->heard(n, p);
 	}

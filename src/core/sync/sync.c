@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/mem.h"
+#include "core/detector/gone.h"
 #include "core/detector/hints.h"
 #include "core/ingest/store.h"
 #include "core/local/clocks.h"
@@ -116,6 +117,7 @@ static bool on_hello(struct kith_node *n, struct kith_stream *s, const struct ki
 		y->tells_words = y->has_asked = true; /* so that a turn of ours follows */
 	if (!y->is_initiator && y->refusal == KITH_SEED_JOINED)
 		refuse_surplus(n, s);
+	y->is_peer_joining = (m->f & KITH_HELLO_JOIN) != 0;
 	kith_peers_expect(n, m->o);
 	return m->p >= KITH_PROTOCOL_MIN;
 }
@@ -222,6 +224,13 @@ static bool on_record(struct kith_node *n, struct kith_stream *s, const struct k
 	return s->sync->forged < KITH_BAD_SIGNATURES;
 }
 
+static bool on_gone(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
+{
+	if (!s->is_revoked)
+		kith_gone_on_report(n, &s->peer, m);
+	return true;
+}
+
 static bool on_busy(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
 {
 	int i;
@@ -259,6 +268,7 @@ static const struct {
 	{KITH_MSG_NEED, on_need},   {KITH_MSG_OWNER, on_owner}, {KITH_MSG_BUSY, on_busy},
 	{KITH_MSG_FULL, on_full},   {KITH_MSG_SERVICES, kith_stock_compare},
 	{KITH_MSG_END, on_end},     {KITH_MSG_SEEN, kith_feedback_on_seen},
+	{KITH_MSG_GONE, on_gone},
 };
 
 static bool handle(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)

@@ -83,6 +83,8 @@ struct kith_sync {
 	/* The other has heard other words of authorities than we have: it is told all of ours. */
 	bool tells_words;
 	uint32_t word_at;
+	bool is_peer_joining; /* it gets a report on each failed or left member, */
+	uint32_t gone_at;     /* from this slot on */
 	struct kith_asked asked;             /* about ranges */
 	struct kith_asked asked_services[2]; /* told of, and wanted */
 	uint64_t bytes_in;

@@ -3,6 +3,7 @@
 #include "core/sync/sync.h"
 
 #include "base/mem.h"
+#include "core/detector/gone.h"
 #include "core/detector/hints.h"
 #include "core/local/partner.h"
 #include "core/members/evidence.h"
@@ -95,10 +96,31 @@ static bool add_need(struct kith_owners *need, struct frame *f)
 	return true;
 }
 
-/* All of one owner: certificate, unless it is compared alone, record, suspicions of that. */
-static bool add_owner(struct kith_sync *y, const struct kith_peer *p, bool compares,
-		      struct frame *f)
+static bool add_gone(const struct kith_node *n, const struct kith_peer *p, struct frame *f)
 {
+	struct kith_msg m;
+
+	return !kith_gone_report(n, p, &m) || add(f, &m);
+}
+
+/* A joining peer may have these members from its snapshot or from gossip, with equal digests. */
+static bool add_all_gone(const struct kith_node *n, struct kith_sync *y, struct frame *f)
+{
+	for (; y->is_peer_joining && y->gone_at < kith_slab_end(&n->peers->table); y->gone_at++) {
+		const struct kith_peer *p = kith_peer_at(n, y->gone_at);
+
+		if (p != NULL && !add_gone(n, p, f))
+			return false;
+	}
+	return true;
+}
+
+/* All of one owner: certificate, unless it is compared alone, record, suspicions of that. A report
+ * that it is gone shares their frame. */
+static bool add_owner(const struct kith_node *n, struct kith_sync *y, const struct kith_peer *p,
+		      bool compares, struct frame *f)
+{
+	const struct frame before = *f;
 	struct kith_msg m = {.kind = KITH_MSG_OWNER};
 	const struct kith_case *c;
 	int i;
@@ -110,8 +132,10 @@ static bool add_owner(struct kith_sync *y, const struct kith_peer *p, bool compa
 	for (i = 0; c != NULL && i < c->held_count; i++)
 		if (!c->held[i].is_cleared)
 			m.items[m.item_count++] = c->held[i].record->raw;
-	if (!add(f, &m))
+	if (!add(f, &m) || !add_gone(n, p, f)) {
+		*f = before;
 		return false;
+	}
 	y->has_asked |= compares;
 	return true;
 }
@@ -140,7 +164,9 @@ static bool add_services(struct kith_node *n, struct kith_sync *y, const struct 
 static bool add_whole(struct kith_node *n, struct kith_sync *y, const struct kith_peer *p,
 		      struct frame *f)
 {
-	if (!y->is_owner_told && !add_owner(y, p, false, f))
+	if (!y->is_owner_told && kith_gone_is_stale(n, p))
+		return true;
+	if (!y->is_owner_told && !add_owner(n, y, p, false, f))
 		return false;
 	y->is_owner_told = true;
 	if (!add_services(n, y, p, f))
@@ -159,7 +185,7 @@ static bool add_compared(struct kith_node *n, struct kith_sync *y, const struct 
 	const struct frame before = *f;
 	struct kith_stock_msg stock;
 
-	if (!add_owner(y, p, true, f))
+	if (!add_owner(n, y, p, true, f))
 		return false;
 	kith_stock_list(n, p, &stock);
 	if (add(f, &stock.m))
@@ -242,7 +268,7 @@ static bool fill(struct kith_node *n, struct kith_stream *s, struct frame *f)
 		else if (y->refusal == KITH_SEED_FULL)
 			add(f, &full);
 	}
-	if (!add_words(n, s, f))
+	if (!add_words(n, s, f) || (y->refusal == KITH_SEED_JOINED && !add_all_gone(n, y, f)))
 		return false;
 	while (y->question_at < y->question_count) {
 		kith_compare_question(n, &y->questions[y->question_at], &question);

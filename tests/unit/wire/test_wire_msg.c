@@ -231,7 +231,7 @@ static void check_vector(const struct vector *v)
 static void golden_bytes_stay(void **state)
 {
 	(void)state;
-	assert_int_equal(vectors_each("messages.txt", check_vector), 41);
+	assert_int_equal(vectors_each("messages.txt", check_vector), 43);
 }
 
 static uint64_t kinds_seen;
@@ -567,7 +567,8 @@ static void names_and_numbers(void **state)
 	assert_null(kith_msg_name(0));
 	assert_null(kith_msg_name(11));
 	assert_string_equal(kith_msg_name(17), "idle");
-	assert_null(kith_msg_name(35));
+	assert_string_equal(kith_msg_name(35), "gone");
+	assert_null(kith_msg_name(63));
 	assert_null(kith_msg_name(UINT32_MAX));
 	for (int i = 0; i < ROWS; i++)
 		for (int j = 0; j < i; j++)
