@@ -99,6 +99,8 @@ libkith_core_la_SOURCES = \
 	%D%/members/ledger.c \
 	%D%/members/ledger.h \
 	%D%/members/lookup.c \
+	%D%/members/lost.c \
+	%D%/members/lost.h \
 	%D%/members/peer.c \
 	%D%/members/peer.h \
 	%D%/members/ring.c \

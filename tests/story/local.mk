@@ -24,6 +24,7 @@ story_tests += %D%/story_session
 story_tests += %D%/story_memory
 story_tests += %D%/story_forget
 story_tests += %D%/story_gone
+story_tests += %D%/story_lost
 story_tests += %D%/story_ping
 story_tests += %D%/story_queries
 story_tests += %D%/story_ticket

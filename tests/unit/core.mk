@@ -45,6 +45,7 @@ unit_tests += \
 	%D%/core/members/test_core_coord \
 	%D%/core/members/test_core_flap \
 	%D%/core/members/test_core_ledger \
+	%D%/core/members/test_core_lost \
 	%D%/core/members/test_core_peer \
 	%D%/core/members/test_core_ring \
 	%D%/core/members/test_core_rtt \
@@ -97,6 +98,7 @@ tests_unit_core_local_test_core_seed_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_coord_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_flap_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_ledger_LDADD = $(core_ldadd)
+tests_unit_core_members_test_core_lost_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_peer_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_ring_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_rtt_LDADD = $(core_ldadd)

@@ -3,6 +3,7 @@
 
 #include "base/addr.h"
 #include "core/local/partner.h"
+#include "core/members/lost.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/runtime/state.h"
@@ -217,6 +218,18 @@ void kith_join_on_sweep(struct kith_node *n, void *owner)
 		d->is_swept = true;
 		kith_join_on_seed(n, d);
 	}
+}
+
+void kith_join_dial_lost(struct kith_node *n)
+{
+	const struct kith_addr *a;
+
+	if (n->lost->count == 0 || !is_running(n) ||
+	    kith_rng_below(&n->rng, kith_peers_up(n)) >= KITH_RESEEDERS)
+		return;
+	a = kith_lost_next(n);
+	if (a != NULL)
+		(void)kith_stream_dial(n, a, KITH_STREAM_FOR_LOST, NULL, 0);
 }
 
 static struct kith_dial *dial_of(struct kith_node *n, const struct kith_addr *a)

@@ -50,6 +50,8 @@ void kith_join_stop(struct kith_node *n);
 void kith_join_wake(struct kith_node *n);
 /* The local address changed: seeds that were unreachable are dialled again at once. */
 void kith_join_retry(struct kith_node *n);
+/* Dials the next lost address. In a large cluster most members skip their turn, as with seeds. */
+void kith_join_dial_lost(struct kith_node *n);
 /* The stream of this dial ended. */
 void kith_join_on_end(struct kith_node *n, uint32_t seed, enum kith_seed_result result);
 

@@ -277,6 +277,12 @@ struct kith_fact *kith_own_service(struct kith_node *n, uint32_t seq, struct kit
 	return sign(n, &h, body);
 }
 
+void kith_own_missed(struct kith_node *n)
+{
+	if (kith_us_elapsed(n->own->signed_at, n->now) >= kith_peer_lingers(n, n->own->peer))
+		kith_own_sign(n, KITH_OWN_FORGOTTEN);
+}
+
 void kith_own_refute_at(struct kith_node *n, kith_us at)
 {
 	if (n->own->peer == NULL || n->own->is_over)

@@ -21,6 +21,7 @@ enum kith_own_cause {
 	KITH_OWN_TAGS,
 	KITH_OWN_ADDRESS,
 	KITH_OWN_REFUTE,
+	KITH_OWN_FORGOTTEN,
 	KITH_OWN_LEAVE,
 	KITH_OWN_RESTART
 };
@@ -40,6 +41,8 @@ void kith_own_sign(struct kith_node *n, enum kith_own_cause cause);
 void kith_own_refute(struct kith_node *n);
 /* The same later, unless a newer record answers before. */
 void kith_own_refute_at(struct kith_node *n, kith_us at);
+/* A joined peer lacks the local record. Signs a newer one if tombstones may cover the present one. */
+void kith_own_missed(struct kith_node *n);
 /* A record of ours that we did not sign in this life came back, newer than ours or as new: another
  * life of this identity. We go on above it; again only after a back-off. */
 void kith_own_reflected(struct kith_node *n, uint32_t epoch);

@@ -2,6 +2,8 @@
 /* Decides when a member is forgotten, and runs the periodic sweep of the table. */
 #include "core/members/peer.h"
 
+#include "core/members/isolation.h"
+#include "core/members/lost.h"
 #include "core/members/tomb.h"
 #include "core/runtime/state.h"
 #include "core/trust/trust.h"
@@ -45,6 +47,16 @@ static bool is_due(const struct kith_node *n, const struct kith_peer *p)
 	return kith_peer_is_over(n, p);
 }
 
+static void forget(struct kith_node *n, struct kith_peer *p)
+{
+	if (p->status != KITH_STATUS_LEFT && p->record->body.addr_count > 0)
+		kith_lost_add(n,
+			      &(struct kith_lost_addr){.addr = p->record->body.addrs[p->addr_index],
+						       .has_stopped = kith_peer_is_stopped(p),
+						       .since = n->now});
+	kith_peer_reap(n, p);
+}
+
 /* Walks the table only if a member may be due, and then recomputes the next deadlines. */
 static void reap_due(struct kith_node *n)
 {
@@ -62,7 +74,7 @@ static void reap_due(struct kith_node *n)
 		if (p == NULL || p->is_self)
 			continue;
 		if (is_due(n, p))
-			kith_peer_reap(n, p);
+			forget(n, p);
 		else
 			kith_peer_note_due(n, p);
 	}
@@ -100,6 +112,6 @@ void kith_peers_sweep(struct kith_node *n)
 	n->peers->forgets_future = false;
 	kith_tombs_sweep(n);
 	kith_words_sweep(n);
-	if (n->peers->count > 1 || n->tombs->count > 0 || n->words->count > 0)
+	if (n->peers->count > 1 || n->tombs->count > 0 || n->words->count > 0 || n->lost->count > 0)
 		kith_timer_set(n, &n->peers->sweep, kith_us_add(n->now, KITH_SWEEP));
 }

@@ -14,6 +14,8 @@ _Static_assert(KITH_STATUS_ALIVE == 0 && KITH_STATUS_RESTARTING == 1 && KITH_STA
 		       KITH_STATUS_FAILED == 3 && KITH_STATUS_LEFT == 4,
 	       "statuses are kept by their numbers");
 
+_Static_assert(KITH_KEPT_HEAD + KITH_LOST_MAX * 24 + KITH_KEPT_MAC <= KITH_KEPT_MAX, "a mark fits");
+
 struct head {
 	uint8_t kind, status, flags;
 	uint32_t written, answered, since;
@@ -128,6 +130,16 @@ static int mark_entry(struct kith_node *n, struct kith_bytes *entry)
 	struct kith_wr w;
 
 	write_head(n, &w, MARK, &n->own->secrets->identity.mid, KITH_STATUS_ALIVE, 0, KITH_NEVER);
+	for (uint32_t i = 0; i < n->lost->count; i++) {
+		const struct kith_lost_addr *lost = &n->lost->table[i];
+
+		kith_wr_u8(&w, lost->addr.family);
+		kith_wr_bytes(&w, lost->addr.ip, sizeof(lost->addr.ip));
+		kith_wr_u16(&w, lost->addr.port);
+		kith_wr_u8(&w, lost->has_stopped);
+		kith_wr_u32(&w, (uint32_t)(kith_us_elapsed(lost->since, n->now) / KITH_SECOND));
+	}
+	n->lost->is_changed = false;
 	return finish(n, &w, entry);
 }
 
@@ -169,7 +181,7 @@ int kith_kept_next(struct kith_node *n, struct kith_bytes *entry)
 		if (!n->words->table[k->at - tombs].is_kept)
 			return word_entry(n, &n->words->table[k->at - tombs], entry);
 	k->at = 0;
-	return k->marked != kith_now_unix_s(n) ? mark_entry(n, entry) : 0;
+	return k->marked != kith_now_unix_s(n) || n->lost->is_changed ? mark_entry(n, entry) : 0;
 }
 
 void kith_kept_reset(struct kith_node *n)
@@ -177,6 +189,7 @@ void kith_kept_reset(struct kith_node *n)
 	uint32_t i, k;
 
 	n->kept->at = n->kept->marked = 0;
+	n->lost->is_changed = n->lost->count > 0;
 	for (i = 0; i < n->peers->count; i++) {
 		struct kith_peer *p = kith_ring_at(n, i);
 		const struct kith_service_entries *os = kith_catalogue_of(n, p);
@@ -242,6 +255,24 @@ static int restore_tomb(struct kith_node *n, const struct head *h, struct kith_r
 	return 0;
 }
 
+/* Only the newest mark has the current list. */
+static int restore_mark(struct kith_node *n, const struct head *h, struct kith_rd *r)
+{
+	while (!n->kept->has_mark && kith_rd_left(r) > 0) {
+		struct kith_lost_addr lost = {.addr.family = kith_rd_u8(r)};
+
+		kith_rd_copy(r, lost.addr.ip, sizeof(lost.addr.ip));
+		lost.addr.port = kith_rd_u16(r);
+		lost.has_stopped = kith_rd_u8(r) != 0;
+		lost.since = monotonic(n, h->written) - kith_rd_u32(r) * KITH_SECOND;
+		if (r->bad)
+			return KITH_EMALFORMED;
+		kith_lost_add(n, &lost);
+	}
+	n->kept->has_mark = true;
+	return 0;
+}
+
 static int enter(struct kith_node *n, const struct head *h, struct kith_bytes certificate,
 		 const struct kith_certificate *cert, struct kith_bytes record,
 		 const struct kith_record_head *head)
@@ -267,6 +298,22 @@ static int enter(struct kith_node *n, const struct head *h, struct kith_bytes ce
 		return KITH_ENOMEM;
 	p->is_kept = true;
 	return 0;
+}
+
+/* The entry is too old to load. */
+static int skip_member(struct kith_node *n, const struct head *h, const struct kith_member_body *body,
+		       uint32_t expires)
+{
+	if (body->addr_count > 0 && h->status != KITH_STATUS_LEFT)
+		kith_lost_add(n, &(struct kith_lost_addr){.addr = body->addrs[0],
+							  .has_stopped = body->state != KITH_MEMBER_ALIVE,
+							  .since = monotonic(n, h->written)});
+	/* An older entry may show it alive. This tombstone hides that entry, and covers no record. */
+	if (h->status == KITH_STATUS_FAILED || h->status == KITH_STATUS_LEFT) {
+		kith_tomb_bury(n, &h->mid, 0, 0, expires);
+		kith_tomb_kept(n, &h->mid);
+	}
+	return KITH_EEXPIRED;
 }
 
 static int restore_member(struct kith_node *n, const struct head *h, struct kith_rd *r)
@@ -297,14 +344,8 @@ static int restore_member(struct kith_node *n, const struct head *h, struct kith
 	kith_floor_keep(n, head.expires, n->kept->newest);
 	if (body.addr_count > 0 && h->status != KITH_STATUS_LEFT)
 		kith_join_hint(n, &body.addrs[0]);
-	if (kith_trust_is_over(n, &cert) || is_past(n, head.expires) || is_history(n, h)) {
-		/* An older entry may show it alive. This tombstone hides that entry, and covers no record. */
-		if (h->status == KITH_STATUS_FAILED || h->status == KITH_STATUS_LEFT) {
-			kith_tomb_bury(n, &mid, 0, 0, head.expires);
-			kith_tomb_kept(n, &mid);
-		}
-		return KITH_EEXPIRED;
-	}
+	if (kith_trust_is_over(n, &cert) || is_past(n, head.expires) || is_history(n, h))
+		return skip_member(n, h, &body, head.expires);
 	/* One place is ours. */
 	if (n->peers->count + 1 >= n->max_members)
 		return KITH_EFULL;
@@ -425,7 +466,7 @@ int kith_kept_restore(struct kith_node *n, struct kith_bytes entry)
 			n->probes->answered = monotonic(n, h.answered);
 	}
 	if (h.kind == MARK)
-		return 0;
+		return restore_mark(n, &h, &r);
 	if (h.kind == WORD)
 		return restore_word(n, &r);
 	if (h.kind == SERVICE)

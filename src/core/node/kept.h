@@ -9,7 +9,8 @@
  *	0 ver=1 | 1 kind | 2 status | 3 flags | 4 written u32 | 8 answered u32 | 12 since u32 |
  *	16 mid[16] | 32 body ... | len-16 mac[16]        times in unix seconds, 0 = never
  *	flag 0: the member is unconfirmed, and `since` is the time of its reported failure
- *	body of a member: certificate length u16, certificate, record; of a mark: nothing; of a tomb:
+ *	body of a member: certificate length u16, certificate, record; of a mark: the lost addresses,
+ *	each family u8 | ip[16] | port u16 | stopped u8 | age in seconds u32; of a tomb:
  *	epoch, seq, until u32 | leaf u64 | counts until u32, 0 = it does not count; a restored one counts
  *	for as long as it had left when it was written; of such a word, its record: the mid is its target;
  *	of a service, its record
@@ -34,6 +35,7 @@ struct kith_kept {
 	uint32_t at;     /* of the walk: slots, tombs, words */
 	uint32_t marked; /* unix seconds of the last entry handed out */
 	uint32_t newest; /* `written` of the newest entry restored; 0: none */
+	bool has_mark;   /* a mark was restored */
 	uint8_t entry[KITH_KEPT_MAX]; /* lent */
 };
 

@@ -41,6 +41,7 @@
 #include "core/members/coord.h"
 #include "core/members/evidence.h"
 #include "core/members/ledger.h"
+#include "core/members/lost.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/members/rtt.h"
@@ -75,6 +76,7 @@ struct kith_node_block {
 	struct kith_talks talks;
 	struct kith_ledgers ledgers;
 	struct kith_tombs tombs;
+	struct kith_lost lost;
 	struct kith_coordinate coord;
 	struct kith_suspects suspects;
 	struct kith_catalogue catalogue;

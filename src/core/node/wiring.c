@@ -78,6 +78,8 @@ static void stream_closed(struct kith_node *n, uint64_t id, enum kith_stream_pur
 		kith_idle_on_close(n, id);
 	else if (purpose == KITH_STREAM_FOR_SEED)
 		kith_join_on_end(n, seed, result);
+	else if (purpose == KITH_STREAM_FOR_LOST)
+		kith_lost_on_result(n, result);
 	else if (purpose == KITH_STREAM_FOR_SYNC)
 		kith_partner_on_end(n, id, result);
 }
@@ -109,6 +111,7 @@ void kith_wiring_connect(struct kith_node_block *b)
 	n->talks = &b->talks;
 	n->ledgers = &b->ledgers;
 	n->tombs = &b->tombs;
+	n->lost = &b->lost;
 	n->coord = &b->coord;
 	n->suspects = &b->suspects;
 	n->catalogue = &b->catalogue;

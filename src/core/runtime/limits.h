@@ -95,6 +95,10 @@ enum {
 	/* Seeds told by the host, and some of the addresses where others were before a restart. */
 	KITH_SEEDS_MAX = 64,
 	KITH_HINTS_MAX = 16,
+	/* Lost addresses: a round of them takes about half an hour. One is dropped after so many
+	 * consecutive answers from a stranger. */
+	KITH_LOST_MAX = 32,
+	KITH_LOST_REBUFFS = 3,
 	/* Members that take part in one sweep of the seeds, on average: about one dial a second for each
 	 * seed that is not a member, at any cluster size. An alias is dialled in one sweep of four. */
 	KITH_RESEEDERS = 8,
@@ -257,6 +261,7 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_DIAL_MAX (20 * KITH_SECOND)     /* with KITH_HANDSHAKE_TIME, below 30 s */
 #define KITH_DIAL_STAGGER (100 * KITH_MS)    /* between groups of new seeds */
 #define KITH_RESEED_GAP (10 * KITH_SECOND)   /* between two sweeps of the seeds, at most */
+#define KITH_LOST_TIME (30 * 86400 * KITH_SECOND) /* a lost address is dialled for this long */
 #define KITH_DIAL_BUSY (4 * KITH_SECOND)     /* the most for one that is there */
 #define KITH_DIAL_CROWD (1 * KITH_SECOND)    /* and until we have joined, KITH_DIAL_CROWD_TRIES times */
 #define KITH_PARTNER_FIRST (100 * KITH_MS)   /* back-off of partners, who name others when busy */

@@ -67,6 +67,7 @@ struct kith_node {
 	struct kith_talks *talks;
 	struct kith_ledgers *ledgers;
 	struct kith_tombs *tombs;
+	struct kith_lost *lost;
 	struct kith_coordinate *coord;
 	struct kith_suspects *suspects;
 

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "core/detector/gone.h"
 #include "core/detector/hints.h"
+#include "core/local/own.h"
 #include "core/local/partner.h"
 #include "core/members/evidence.h"
 #include "core/members/peer.h"
@@ -166,6 +167,8 @@ static bool add_whole(struct kith_node *n, struct kith_sync *y, const struct kit
 {
 	if (!y->is_owner_told && kith_gone_is_stale(n, p))
 		return true;
+	if (!y->is_owner_told && p->is_self && !y->is_peer_joining)
+		kith_own_missed(n);
 	if (!y->is_owner_told && !add_owner(n, y, p, false, f))
 		return false;
 	y->is_owner_told = true;

@@ -20,6 +20,7 @@ struct kith_sync;
 
 enum kith_stream_purpose {
 	KITH_STREAM_FOR_SEED,  /* join through a configured address: anybody valid but ourselves */
+	KITH_STREAM_FOR_LOST,  /* the same, at a lost address (core/members/lost.h) */
 	KITH_STREAM_FOR_SYNC,  /* with a known member */
 	KITH_STREAM_FOR_PROBE, /* of a known member, by a round or a ping; over after m2 */
 	KITH_STREAM_FOR_IDLE,  /* dialled or accepted; no deadline once open (core/detector/idle.h) */
