@@ -525,7 +525,7 @@ void checker_verdict(struct checker *k, uint32_t host, uint32_t who, const struc
 {
 	struct checker_truth *first = &k->hosts[host].pairs[who].wrong_since;
 	const bool is_up = m->status == KITH_STATUS_ALIVE || m->status == KITH_STATUS_SUSPECT;
-	const bool is_shunned = m->status == KITH_STATUS_FAILED || m->silent;
+	const bool is_shunned = m->status == KITH_STATUS_FAILED || m->silent || m->unconfirmed;
 	const bool is_wrong = (truth->reach == CHECKER_DOWN && is_up) ||
 			      (truth->reach == CHECKER_REACHABLE && is_shunned);
 
@@ -539,7 +539,8 @@ void checker_verdict(struct checker *k, uint32_t host, uint32_t who, const struc
 		       kith_status_name(m->status), (double)first->bound_us / 1e6);
 	else
 		broken(k, host, CHECKER_REVIVED, "member %u is %s after %.1f s within reach", who,
-		       m->silent ? "silent" : "failed", (double)first->bound_us / 1e6);
+		       m->unconfirmed ? "unconfirmed" : m->silent ? "silent" : "failed",
+		       (double)first->bound_us / 1e6);
 }
 
 /* --- bounds ----------------------------------------------------------------------------------- */

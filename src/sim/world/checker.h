@@ -42,7 +42,7 @@ enum { CHECKER_HOSTS_MAX = 1024 };
 	X(QUARANTINE, "quarantine-is-silent", "a quarantined member causes no events but the start and end of its quarantine") \
 	X(EVIDENCE, "two-pieces-convict", "failed needs two pieces of evidence, or an overdue announced restart") \
 	X(DETECTED, "failure-is-detected", "a connected host lists no member as alive or suspect that has been down for the bound B") \
-	X(REVIVED, "return-is-detected", "a host lists no member as failed or silent that it could reach for the bound B") \
+	X(REVIVED, "return-is-detected", "a host lists no member as failed, silent or unconfirmed that it could reach for the bound B") \
 	X(OWN_STATUS, "own-status", "a node considers itself alive until it announces its departure") \
 	X(ONE_CLUSTER, "common-seed-one-cluster", "after 30 s without faults, a host and the running host at its seed address know each other") \
 	X(DELIVERY, "user-events-in-order", "a host delivers an origin's events in order, once, unchanged and not expired early, and reports each gap") \

@@ -60,6 +60,16 @@ static void failed_for_too_long(struct fix *f)
 	judges(f, KITH_STATUS_FAILED, CHECKER_REACHABLE, 10);
 }
 
+static void unconfirmed_for_too_long(struct fix *f)
+{
+	const struct kith_member m = {.status = KITH_STATUS_ALIVE, .unconfirmed = true};
+	struct checker_truth truth = {CHECKER_REACHABLE, 0, 10 * KITH_SECOND};
+
+	checker_verdict(f->k, 0, 1, &m, &truth);
+	truth.now = truth.bound_us;
+	checker_verdict(f->k, 0, 1, &m, &truth);
+}
+
 static void the_bound_counts_from_the_last_change(void **state)
 {
 	struct fix f;
@@ -156,11 +166,12 @@ static const struct {
 	enum checker_invariant broken;
 	void (*wrong)(struct fix *f);
 } wrongs[] = {
-	{CHECKER_DETECTED, suspect_for_too_long},     {CHECKER_REVIVED, failed_for_too_long},
-	{CHECKER_DELIVERY, user_event_twice},	      {CHECKER_DELIVERY, user_event_out_of_order},
-	{CHECKER_DELIVERY, user_event_changed},	      {CHECKER_DELIVERY, user_event_never_sent},
-	{CHECKER_DELIVERY, user_event_expired_early}, {CHECKER_DELIVERY, gap_not_reported},
-	{CHECKER_DELIVERY, first_gap_not_reported},   {CHECKER_CAUGHT_UP, user_events_never_arrive},
+	{CHECKER_DETECTED, suspect_for_too_long},      {CHECKER_REVIVED, failed_for_too_long},
+	{CHECKER_REVIVED, unconfirmed_for_too_long},   {CHECKER_DELIVERY, user_event_twice},
+	{CHECKER_DELIVERY, user_event_out_of_order},   {CHECKER_DELIVERY, user_event_changed},
+	{CHECKER_DELIVERY, user_event_never_sent},     {CHECKER_DELIVERY, user_event_expired_early},
+	{CHECKER_DELIVERY, gap_not_reported},	       {CHECKER_DELIVERY, first_gap_not_reported},
+	{CHECKER_CAUGHT_UP, user_events_never_arrive},
 };
 
 static void each_violation_is_reported(void **state)
