@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 static const struct sim_experiment *const experiments[] = {
+	&sim_autoscale,
 	&sim_availability,
 	&sim_bootstrap,
 	&sim_change,
@@ -41,6 +42,8 @@ const struct sim_flag sim_experiment_flags[] = {
 	{"plot", "FILE", "draw the rows with gnuplot into an SVG file"},
 	{"progress", NULL, "report progress on standard error (default on a terminal)"},
 	SIM_CLEAR_FLAG,
+	{"hours", "N", "autoscale: simulated hours (24)"},
+	{"listed", "N", "autoscale: timing.forget-after, in hours (1)"},
 	{"day", "T", "availability: simulated time (24h)"},
 	{"classic", NULL, "availability: answers follow member states alone"},
 	{"down", "T", "availability: time without a daemon in each host's upgrade (500ms)"},

@@ -18,6 +18,7 @@ libkith_sim_la_SOURCES = \
 	%D%/common/hash.h \
 	%D%/common/room.c \
 	%D%/common/room.h \
+	%D%/experiments/exp_autoscale.c \
 	%D%/experiments/exp_availability.c \
 	%D%/experiments/exp_bootstrap.c \
 	%D%/experiments/exp_change.c \

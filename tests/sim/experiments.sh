@@ -57,6 +57,16 @@ check "all blocked are refused" exits 2
 run storm --hosts 20
 check "a storm that leaves no cluster is refused" exits 2
 
+# ---- autoscale
+
+run autoscale --clear --hosts 3 --json
+check "autoscale" exits 0
+check "the tables level off" holds \
+	'rows[-1]["hour"] == 24 and all(r[k] <= rows[1][k] for r in rows for k in ("members", "services", "seed_members"))'
+check "so does a worker's heap" holds 'rows[-1]["heap_KB"] < 1.05 * rows[1]["heap_KB"]'
+run autoscale --hosts 1000 --hours 100
+check "more identities than addresses are refused" exits 2
+
 # ---- availability
 
 run availability --clear --hosts 15 --day 50m --down 2s --json
