@@ -40,6 +40,7 @@
 
 enum kith_stage {
 	KITH_STAGE_RUNNING,
+	KITH_STAGE_CHECKING, /* until the last checks have ended and their failures are signed */
 	KITH_STAGE_LEAVING, /* until LEAVE_DONE */
 	KITH_STAGE_DRAINING /* until what was written is out */
 };
@@ -108,6 +109,10 @@ struct kith_daemon {
 	ev_timer quiet_again;                 /* ends SIGUSR2's five minutes */
 	ev_timer patience;                    /* a stop takes no longer than this */
 	enum kith_stage stage;
+	uint16_t back_s;                      /* the restart to announce; 0: a leave */
+	kith_us stop_began;
+	uint64_t checked_revision;            /* of the checks, when the stop last looked */
+	kith_us spread_until;                 /* a withdrawal needs this host's gossip until then */
 	int exit_code;                        /* of the run */
 };
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
+#include "base/time.h"
 #include "daemon/net/handover.h"
 #include "daemon/runtime/notify.h"
 #include "host/clock.h"
@@ -7,18 +8,57 @@
 
 /* The node says LEAVE_DONE within 3 s; what is written then has a second more to get out. */
 static const double leave_patience_s = 3.5, drain_patience_s = 1., verbose_s = 300.;
+static const double checking_poll_s = .005;
+/* A service record that exceeds its rate is signed a second later. */
+static const kith_us checks_wait_us = 500 * KITH_MS, signing_wait_us = 1600 * KITH_MS;
+/* Members confirm the announcement, but no service record. */
+static const kith_us spread_us = 500 * KITH_MS;
 
 static void end(struct kith_daemon *d)
 {
 	ev_break(d->host.loop, EVBREAK_ALL);
 }
 
+static void enter(struct kith_daemon *d, enum kith_stage stage, double patience_s)
+{
+	d->stage = stage;
+	ev_timer_stop(d->host.loop, &d->patience);
+	ev_timer_set(&d->patience, patience_s, 0.);
+	ev_timer_start(d->host.loop, &d->patience);
+}
+
 static void drain(struct kith_daemon *d)
 {
-	d->stage = KITH_STAGE_DRAINING;
-	ev_timer_stop(d->host.loop, &d->patience);
-	ev_timer_set(&d->patience, drain_patience_s, 0.);
-	ev_timer_start(d->host.loop, &d->patience);
+	enter(d, KITH_STAGE_DRAINING, drain_patience_s);
+}
+
+/* The node signs nothing after this. */
+static void announce(struct kith_daemon *d)
+{
+	const kith_us now = kith_clock_now();
+
+	if ((d->back_s > 0 && kith_node_restart(d->host.node, now, d->back_s) == 0) ||
+	    kith_node_leave(d->host.node, now) == 0)
+		enter(d, KITH_STAGE_LEAVING, leave_patience_s);
+	else
+		drain(d);
+}
+
+static void announce_once_checked(struct kith_daemon *d)
+{
+	struct kith_offers *offers = d->offering.offers;
+	const kith_us now = kith_clock_now(), waited = now - d->stop_began;
+	const bool is_owed = kith_offers_owe_withdrawal(offers);
+	const uint64_t revision = kith_checks_revision(kith_offers_checks(offers));
+
+	if (is_owed || revision != d->checked_revision)
+		d->spread_until = now + spread_us;
+	d->checked_revision = revision;
+	if ((is_owed && waited < signing_wait_us) ||
+	    (kith_checks_await_last(kith_offers_checks(offers)) && waited < checks_wait_us))
+		enter(d, KITH_STAGE_CHECKING, checking_poll_s);
+	else
+		announce(d);
 }
 
 static void on_patience_over(struct ev_loop *loop, ev_timer *timer, int events)
@@ -27,7 +67,9 @@ static void on_patience_over(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
-	if (d->stage == KITH_STAGE_LEAVING)
+	if (d->stage == KITH_STAGE_CHECKING)
+		announce_once_checked(d);
+	else if (d->stage == KITH_STAGE_LEAVING)
 		drain(d);
 	else
 		end(d);
@@ -35,9 +77,6 @@ static void on_patience_over(struct ev_loop *loop, ev_timer *timer, int events)
 
 int kith_stop_begin(struct kith_daemon *d, uint16_t back_s, const char *why)
 {
-	kith_us now = kith_clock_now();
-	int error = KITH_ESTATE;
-
 	if (d->stage != KITH_STAGE_RUNNING)
 		return KITH_ESTATE;
 	kith_log(d->host.log, STOP, kith_f_text("why", why),
@@ -45,17 +84,17 @@ int kith_stop_begin(struct kith_daemon *d, uint16_t back_s, const char *why)
 			    : kith_f_text("as", "leaving"));
 	kith_journal_note(d, "stopping", why);
 	kith_notify("STOPPING=1");
-	if (back_s > 0)
-		error = kith_node_restart(d->host.node, now, back_s);
-	if (error != 0)
-		error = kith_node_leave(d->host.node, now);
-	if (error != 0) {
-		drain(d);
+	kith_checker_stopping(d->checker);
+	d->back_s = back_s;
+	if (back_s == 0) {
+		announce(d);
 		return 0;
 	}
-	d->stage = KITH_STAGE_LEAVING;
-	ev_timer_set(&d->patience, leave_patience_s, 0.);
-	ev_timer_start(d->host.loop, &d->patience);
+	/* Peers keep the services in their answers during a restart, so check them once more. */
+	d->stop_began = kith_clock_now();
+	d->checked_revision = kith_checks_revision(kith_offers_checks(d->offering.offers));
+	kith_offers_check_last(d->offering.offers, d->stop_began);
+	announce_once_checked(d);
 	return 0;
 }
 
@@ -76,7 +115,13 @@ void kith_stop_revoked(struct kith_daemon *d)
 
 void kith_stop_left(struct kith_daemon *d)
 {
-	if (d->stage == KITH_STAGE_LEAVING)
+	const kith_us left_us = kith_us_elapsed(kith_clock_now(), d->spread_until);
+
+	if (d->stage != KITH_STAGE_LEAVING)
+		return;
+	if (left_us > 0)
+		enter(d, KITH_STAGE_LEAVING, (double)left_us / KITH_SECOND);
+	else
 		drain(d);
 }
 
@@ -97,6 +142,11 @@ static void on_end_signal(struct ev_loop *loop, ev_signal *signal, int events)
 
 	(void)loop;
 	(void)events;
+	if (d->stage == KITH_STAGE_CHECKING) { /* the second one: announce, and wait for nobody */
+		announce(d);
+		drain(d);
+		return;
+	}
 	/* Half a second is no wish to leave. */
 	if (kith_stop_begin(d, (uint16_t)((grace + KITH_SECOND - 1) / KITH_SECOND),
 			    signal->signum == SIGINT ? "SIGINT" : "SIGTERM") != 0)
@@ -160,6 +210,7 @@ void kith_signals_start(struct kith_daemon *d)
 	for (int i = 0; i < KITH_SIGNALS; i++) {
 		ev_signal_init(&d->signals[i], all[i].on, all[i].number);
 		d->signals[i].data = d;
+		ev_set_priority(&d->signals[i], 1); /* before the SIGCHLD of a check killed with kithd */
 		ev_signal_start(d->host.loop, &d->signals[i]);
 	}
 	ev_init(&d->patience, on_patience_over);

@@ -69,6 +69,12 @@ static void start(struct kith_job *job)
 	kith_job_fail(job, "cannot run /bin/sh", error);
 }
 
+static bool was_killed(const struct kith_job *job, int code, int status)
+{
+	return code != CLD_EXITED ||
+	       (job->is_supervised ? status == KITH_COMMAND_KILLED : kith_shell_reports_kill(status));
+}
+
 void kith_check_exec_ended(struct kith_checker *c, pid_t pid, int code, int status)
 {
 	for (struct kith_link *l = c->jobs.next; l != &c->jobs; l = l->next) {
@@ -76,7 +82,8 @@ void kith_check_exec_ended(struct kith_checker *c, pid_t pid, int code, int stat
 
 		if (job->pid != pid)
 			continue;
-		if (job->is_supervised && code == CLD_EXITED && status == KITH_COMMAND_NOT_RUN) {
+		if ((job->is_supervised && code == CLD_EXITED && status == KITH_COMMAND_NOT_RUN) ||
+		    (c->is_stopping && was_killed(job, code, status))) {
 			kith_job_skip(job, "the command could not start, or was interrupted");
 			return;
 		}

@@ -62,7 +62,7 @@ void kith_job_skip(struct kith_job *job, const char *why)
 
 void kith_job_fail(struct kith_job *job, const char *what, int error)
 {
-	if (kith_is_shortage(error)) {
+	if (kith_is_shortage(error) || job->checker->is_stopping) {
 		kith_job_skip(job, strerror(error));
 		return;
 	}
@@ -179,6 +179,11 @@ void kith_checker_free(struct kith_checker **checker)
 	ev_signal_stop(c->host->loop, &c->child);
 	free(c);
 	*checker = NULL;
+}
+
+void kith_checker_stopping(struct kith_checker *checker)
+{
+	checker->is_stopping = true;
 }
 
 uint64_t kith_checker_starts(const struct kith_checker *checker)

@@ -30,6 +30,9 @@ struct kith_checker *kith_checker_new(struct kith_host *host, struct kith_checks
 void kith_checker_free(struct kith_checker **checker);
 /* Begins what is due; the results come later, or at once. */
 void kith_checker_turn(struct kith_checker *checker);
+/* kithd is stopping, and a service manager may kill its children too. From now on, a check that is
+ * killed or cannot start has no result. */
+void kith_checker_stopping(struct kith_checker *checker);
 /* How often kith-check was started. */
 uint64_t kith_checker_starts(const struct kith_checker *checker);
 
@@ -73,13 +76,14 @@ struct kith_checker {
 	struct kith_link jobs;
 	ev_signal child;
 	struct kith_http_checker *http; /* NULL: not needed yet */
+	bool is_stopping;
 };
 
 /* Ends the job with what is in its output. */
 void kith_job_done(struct kith_job *job, enum kith_service_health health);
 /* Ends a job that kithd could not run. The check keeps its state. */
 void kith_job_skip(struct kith_job *job, const char *why);
-/* Ends a job after a failed system call: skipped on a shortage, and critical otherwise. */
+/* Ends a job after a failed system call: skipped on a shortage or in a stop, and critical otherwise. */
 void kith_job_fail(struct kith_job *job, const char *what, int error);
 /* In place of the output; what does not fit is cut. */
 void kith_job_say(struct kith_job *job, const char *what, const char *why);

@@ -55,9 +55,9 @@ static int wait_for_shell(pid_t shell)
 		if (waitid(P_PID, (id_t)shell, &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
 		    info.si_pid == 0)
 			continue;
-		if (info.si_code == CLD_EXITED && info.si_status < KITH_COMMAND_FAILED)
-			return info.si_status;
-		return KITH_COMMAND_FAILED;
+		if (info.si_code != CLD_EXITED || kith_shell_reports_kill(info.si_status))
+			return KITH_COMMAND_KILLED;
+		return info.si_status < KITH_COMMAND_FAILED ? info.si_status : KITH_COMMAND_FAILED;
 	}
 	return KITH_COMMAND_NOT_RUN;
 }

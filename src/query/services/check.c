@@ -292,3 +292,17 @@ bool kith_check_is_same(const struct kith_check *a, const struct kith_check *b)
 	       a->interval_ms == b->interval_ms && a->timeout_ms == b->timeout_ms &&
 	       a->passes == b->passes && a->failures == b->failures && a->is_insecure == b->is_insecure;
 }
+
+void kith_check_note(char note[KITH_SERVICE_NOTE_MAX + 1], const char *output)
+{
+	size_t len = 0;
+
+	while (len < KITH_SERVICE_NOTE_MAX && (unsigned char)output[len] >= ' ' && output[len] != 0x7f)
+		len++;
+	while (len > 0 && ((unsigned char)output[len] & 0xC0) == 0x80)
+		len--;
+	if (!kith_text_is_line(output, len))
+		len = 0;
+	memcpy(note, output, len);
+	note[len] = '\0';
+}

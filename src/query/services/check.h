@@ -53,5 +53,7 @@ void kith_check_write(struct kith_writer *w, const struct kith_check *check);
 /* Its keys and values into a map that is open. */
 void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check);
 bool kith_check_is_same(const struct kith_check *a, const struct kith_check *b);
+/* Copies the whole characters of the output's first line that fit into a service's note. */
+void kith_check_note(char note[KITH_SERVICE_NOTE_MAX + 1], const char *output);
 
 #endif

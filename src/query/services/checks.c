@@ -16,6 +16,7 @@ struct entry {
 	bool is_better;            /* what the last results in a row say, and */
 	uint16_t row;              /* how many they are */
 	bool is_known;             /* results, before a restart or since, support its health */
+	bool is_last;              /* kith_checks_run_last() awaits its result */
 };
 
 struct group {
@@ -189,21 +190,6 @@ static const struct entry *worst_of(const struct group *g)
 	return worst;
 }
 
-/* What fits the record of the first line: whole characters. */
-static void set_note(char note[KITH_SERVICE_NOTE_MAX + 1], const char *output)
-{
-	size_t len = 0;
-
-	while (len < KITH_SERVICE_NOTE_MAX && (unsigned char)output[len] >= ' ' && output[len] != 0x7f)
-		len++;
-	while (len > 0 && ((unsigned char)output[len] & 0xC0) == 0x80)
-		len--;
-	if (!kith_text_is_line(output, len))
-		len = 0;
-	memcpy(note, output, len);
-	note[len] = '\0';
-}
-
 static bool has_reason(const struct entry *e)
 {
 	return e->is_known && e->output != NULL;
@@ -220,7 +206,7 @@ static void tell(struct kith_checks *c, struct group *g, kith_us now, const stru
 	g->verdict.is_guess = !worst->is_known;
 	g->lacks_reason = !has_reason(worst);
 	g->is_damped = false;
-	set_note(g->verdict.note, worst->shown.health != KITH_SERVICE_PASSING ? why : "");
+	kith_check_note(g->verdict.note, worst->shown.health != KITH_SERVICE_PASSING ? why : "");
 	g->revision = ++c->revision;
 }
 
@@ -238,7 +224,7 @@ static void hold_down(struct kith_checks *c, struct group *g, kith_us until)
 	kith_text_str(&t, "held down for flapping");
 	kith_text_str(&t, g->verdict.note[0] != '\0' ? ": " : "");
 	kith_text_str(&t, g->verdict.note);
-	set_note(g->verdict.note, note);
+	kith_check_note(g->verdict.note, note);
 	g->revision = ++c->revision;
 }
 
@@ -491,7 +477,11 @@ void kith_checks_result(struct kith_checks *c, kith_us now, uint64_t token,
 	e->token = 0;
 	c->counted[e->shown.check.kind][health]++;
 	set_output(c, e, output);
-	weigh(e, now, health);
+	if (e->is_last && health == KITH_SERVICE_CRITICAL)
+		set_health(e, now, health);
+	else
+		weigh(e, now, health);
+	e->is_last = false;
 	e->due = next_due(c, e, now);
 	e->shown.believed = kith_us_add(e->due, KITH_CHECKS_BELIEVED);
 	judge(c, of, now);
@@ -507,8 +497,34 @@ void kith_checks_skip(struct kith_checks *c, kith_us now, uint64_t token)
 	if (e == NULL)
 		return;
 	e->token = 0;
+	e->is_last = false;
 	e->due = next_due(c, e, now);
 	set_deadline(c);
+}
+
+void kith_checks_run_last(struct kith_checks *c, kith_us now, const char *service)
+{
+	bool is_there;
+	const uint32_t place = place_of(c, service, &is_there);
+
+	for (uint32_t i = 0; is_there && i < c->all[place]->count; i++) {
+		struct entry *e = &c->all[place]->entries[i];
+
+		e->is_last = e->shown.check.kind != KITH_CHECK_TTL &&
+			     e->shown.health != KITH_SERVICE_CRITICAL;
+		if (e->is_last && e->token == 0)
+			e->due = now;
+	}
+	set_deadline(c);
+}
+
+bool kith_checks_await_last(const struct kith_checks *c)
+{
+	for (uint32_t g = 0; g < c->count; g++)
+		for (uint32_t i = 0; i < c->all[g]->count; i++)
+			if (c->all[g]->entries[i].is_last)
+				return true;
+	return false;
 }
 
 void kith_checks_resume(struct kith_checks *c, kith_us now, const char *id,

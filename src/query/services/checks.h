@@ -86,6 +86,11 @@ void kith_checks_result(struct kith_checks *c, kith_us now, uint64_t token,
 			enum kith_service_health health, struct kith_bytes output);
 /* Ends a run without a result: the check keeps its state and is due after its interval. */
 void kith_checks_skip(struct kith_checks *c, kith_us now, uint64_t token);
+/* Makes the checks of a service due for a last run, in which one critical result counts. A run that is
+ * under way is the last one. TTL checks and critical checks are left alone. */
+void kith_checks_run_last(struct kith_checks *c, kith_us now, const char *service);
+/* Returns true until every last run has ended. */
+bool kith_checks_await_last(const struct kith_checks *c);
 /* Time passed: a service said nothing for too long, or may be told to be better. */
 void kith_checks_tick(struct kith_checks *c, kith_us now);
 /* When to call kith_checks_next() and kith_checks_tick() at the latest. */

@@ -106,6 +106,45 @@ kith_us kith_offers_deadline(const struct kith_offers *o)
 	return kith_us_min(o->look_at, kith_checks_deadline(o->checks));
 }
 
+/* --- before a stop --------------------------------------------------------------------------- */
+
+/* Returns true if the node's signed record of the offer puts it into answers, and stores it in *s. */
+static bool is_served(const struct kith_offers *o, const struct kith_definition *offer,
+		      struct kith_service *s)
+{
+	const struct kith_bytes id = {(const uint8_t *)offer->id, strlen(offer->id)};
+	struct kith_member self;
+
+	kith_node_self(o->node, &self);
+	return kith_node_service(o->node, &self.mid, id, s) == 0 && !s->maintenance &&
+	       s->health != KITH_SERVICE_CRITICAL;
+}
+
+/* An external service does not stop with this host: its check would fail for a local reason. */
+void kith_offers_check_last(struct kith_offers *o, kith_us now)
+{
+	struct kith_service s;
+
+	kith_checks_run_last(o->checks, now, "");
+	for (uint32_t i = 0; i < o->count; i++)
+		if (is_served(o, o->all[i], &s) && !kith_is_external(&s))
+			kith_checks_run_last(o->checks, now, o->all[i]->id);
+}
+
+bool kith_offers_owe_withdrawal(const struct kith_offers *o)
+{
+	for (uint32_t i = 0; i < o->count; i++) {
+		struct kith_service_def def;
+		struct kith_service s;
+		struct kith_verdict v;
+
+		kith_offers_def(o, o->all[i], &v, &def);
+		if ((def.maintenance || def.health == KITH_SERVICE_CRITICAL) && is_served(o, o->all[i], &s))
+			return true;
+	}
+	return false;
+}
+
 /* --- one by one ------------------------------------------------------------------------------ */
 
 static int set(struct kith_offers *o, kith_us now, const struct kith_definition *offer,
