@@ -45,7 +45,7 @@ enum kith_stage {
 	KITH_STAGE_DRAINING /* until what was written is out */
 };
 
-enum { KITH_SIGNALS = 6 };
+enum { KITH_SIGNALS = 7 };
 
 struct kith_daemon {
 	struct kith_host host;

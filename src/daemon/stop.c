@@ -5,6 +5,7 @@
 #include "daemon/runtime/notify.h"
 #include "host/clock.h"
 #include <signal.h>
+#include <unistd.h>
 
 /* The node says LEAVE_DONE within 3 s; what is written then has a second more to get out. */
 static const double leave_patience_s = 3.5, drain_patience_s = 1., verbose_s = 300.;
@@ -149,8 +150,25 @@ static void on_end_signal(struct ev_loop *loop, ev_signal *signal, int events)
 	}
 	/* Half a second is no wish to leave. */
 	if (kith_stop_begin(d, (uint16_t)((grace + KITH_SECOND - 1) / KITH_SECOND),
-			    signal->signum == SIGINT ? "SIGINT" : "SIGTERM") != 0)
+			    signal->signum == SIGINT   ? "SIGINT"
+			    : signal->signum == SIGPWR ? "SIGPWR"
+						       : "SIGTERM") != 0)
 		end(d); /* the second one: at once */
+}
+
+/* kithd goes on, because applications may need its answers while they stop. */
+static void on_shutdown(struct ev_loop *loop, ev_signal *signal, int events)
+{
+	struct kith_daemon *d = signal->data;
+	const kith_us now = kith_clock_now();
+
+	kith_log(d->host.log, SHUTDOWN, kith_f_text("why", "SIGPWR"));
+	kith_journal_note(d, "shutdown", "SIGPWR");
+	kith_offers_shut_down(d->offering.offers, now);
+	d->spread_until = now + spread_us;
+	/* Process 1 of a container gets only one signal. */
+	if (getpid() == 1 && d->stage == KITH_STAGE_RUNNING)
+		on_end_signal(loop, signal, events);
 }
 
 static void on_quit(struct ev_loop *loop, ev_signal *signal, int events)
@@ -205,12 +223,14 @@ void kith_signals_start(struct kith_daemon *d)
 	} all[KITH_SIGNALS] = {
 		{SIGTERM, on_end_signal}, {SIGINT, on_end_signal}, {SIGQUIT, on_quit},
 		{SIGHUP, on_reload},	  {SIGUSR1, on_state},	   {SIGUSR2, on_verbose},
+		{SIGPWR, on_shutdown},
 	};
 
 	for (int i = 0; i < KITH_SIGNALS; i++) {
 		ev_signal_init(&d->signals[i], all[i].on, all[i].number);
 		d->signals[i].data = d;
-		ev_set_priority(&d->signals[i], 1); /* before the SIGCHLD of a check killed with kithd */
+		/* Of signals that arrive together, SIGPWR comes first, and a check's SIGCHLD last. */
+		ev_set_priority(&d->signals[i], all[i].number == SIGPWR ? 2 : 1);
 		ev_signal_start(d->host.loop, &d->signals[i]);
 	}
 	ev_init(&d->patience, on_patience_over);

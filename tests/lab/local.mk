@@ -26,6 +26,7 @@ lab_tests = \
 	%D%/case_network.py \
 	%D%/case_replacement.py \
 	%D%/case_seeds.py \
+	%D%/case_stop.py \
 	%D%/case_strangers.py \
 	%D%/case_wrong_turns.py \
 	%D%/case_zones.py

@@ -10,6 +10,7 @@
 #define KITH_LOGS(X) \
 	X(START, "daemon.start", INFO, "kithd started") \
 	X(STOP, "daemon.stop", INFO, "kithd is stopping") \
+	X(SHUTDOWN, "daemon.shutdown", INFO, "the host is shutting down; its services are withdrawn") \
 	X(RELOAD, "daemon.reload", INFO, "the configuration was reloaded") \
 	X(RELOAD_FAILED, "daemon.reload-failed", ERROR, \
 	  "the new configuration is invalid; the previous one stays in use") \

@@ -94,7 +94,9 @@ void kith_offers_def(const struct kith_offers *o, const struct kith_definition *
 
 	kith_definition_def(offer, def);
 	kith_offers_judge(o, offer, v, def);
-	def->maintenance = offer->is_drained || o->is_drained;
+	if (o->is_shutting_down && reason[0] == '\0')
+		reason = "the host is shutting down";
+	def->maintenance = offer->is_drained || kith_offers_is_drained(o);
 	if (def->maintenance && reason[0] != '\0')
 		def->note = reason;
 }
@@ -353,7 +355,7 @@ static int drain_one(struct kith_offers *o, kith_us now, const char *id, bool is
 
 	if (offer == NULL)
 		return KITH_ENOTFOUND;
-	if (o->is_drained && !is_drained)
+	if (kith_offers_is_drained(o) && !is_drained)
 		return KITH_ESTATE;
 	before = *offer;
 	offer->is_drained = is_drained;
@@ -372,6 +374,7 @@ static int drain_all(struct kith_offers *o, kith_us now, bool is_drained, const 
 
 	o->revision++;
 	o->is_drained = is_drained;
+	o->is_shutting_down &= is_drained;
 	set_reason(o->reason, is_drained ? reason : "");
 	for (uint32_t i = 0; i < o->count; i++) {
 		if (!is_drained) {
@@ -391,7 +394,14 @@ int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool i
 			  : drain_all(o, now, is_drained, reason);
 }
 
+void kith_offers_shut_down(struct kith_offers *o, kith_us now)
+{
+	o->is_shutting_down = true;
+	for (uint32_t i = 0; i < o->count; i++)
+		(void)!kith_offers_tell(o, now, o->all[i]);
+}
+
 bool kith_offers_is_drained(const struct kith_offers *o)
 {
-	return o->is_drained;
+	return o->is_drained || o->is_shutting_down;
 }

@@ -83,6 +83,9 @@ KITH_MUST_USE int kith_offers_check_drop(struct kith_offers *o, kith_us now, con
  * kith_node_service_put(): then some may have changed. */
 KITH_MUST_USE int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
 				    const char *reason);
+/* Drains the whole host until this process ends, or until the host is undrained. The next process
+ * restores neither this drain nor the results of the checks. */
+void kith_offers_shut_down(struct kith_offers *o, kith_us now);
 bool kith_offers_is_drained(const struct kith_offers *o);
 
 /* The host's persistent tags, stored with its registrations: a msgpack map of at most KITH_TAGS_MAX bytes,

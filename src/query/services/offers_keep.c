@@ -58,7 +58,7 @@ static void write_entry(const struct kith_offers *o, const struct kith_definitio
 	}
 	kith_write_key_bool(w, "drained", offer != NULL ? offer->is_drained : o->is_drained);
 	kith_write_key_text(w, "reason", offer != NULL ? offer->reason : o->reason);
-	if (d->check_count > 0)
+	if (d->check_count > 0 && !o->is_shutting_down)
 		write_found(o, d->id, w);
 	kith_write_end(w);
 }
