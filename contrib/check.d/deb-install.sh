@@ -133,6 +133,29 @@ check "a stop closes every port, and an upgrade leaves the daemon stopped" on a 
 	systemctl stop kithd; $install ./newer/*.deb
 	not systemctl is-active kithd; not grep : /proc/net/udp; test ! -e /run/kith"
 
+# ---- shutdown
+
+# app.service stands for any application. While it stops, it records what its own host answers.
+need "an application registers a service" on a '
+	printf "[Service]\nExecStart=/bin/sleep infinity\nExecStop=/bin/sh -c \"%s\"\n" \
+		"kith services app --all --plain >/root/at-stop" >/etc/systemd/system/app.service
+	printf "[Unit]\nAfter=kithd.service\n[Install]\nWantedBy=multi-user.target\n" >>/etc/systemd/system/app.service
+	systemctl enable --now app kithd; kith register app:81; kith wait "service app>=1"'
+check "stopping the units by hand is not a shutdown" on a '
+	systemctl is-active kith-shutdown; systemctl restart kith-shutdown; systemctl stop kith-shutdown
+	systemctl try-restart kithd; systemctl is-active kith-shutdown; kith wait "service app>=1"
+	journalctl -u kithd >journal; grep daemon.stop journal; not grep daemon.shutdown journal'
+need "b lists the service" on b 'kith wait "service app>=1"'
+need "systemd knows that it runs in a container" on a 'systemd-detect-virt --container'
+on a 'systemctl --no-block poweroff'
+check "a poweroff withdraws it" until_true on b 'kith services app --all | grep "shutting down"'
+wait "$(cat "$work/a.pid")"
+check "before the application stops, and while kithd still answers" grep ^drained "$work/a/root/at-stop"
+boot a 1 /lib/systemd/systemd
+check "it returns after the boot" on b 'kith wait "service app>=1" --for 2m'
+need "the boot completes" until_true on a 'systemctl is-active kith-shutdown'
+on a 'kith deregister app; systemctl disable --now app; rm /etc/systemd/system/app.service; systemctl stop kithd'
+
 # ---- units
 
 check "kithd.socket starts the daemon for a query on port 53" on a '

@@ -18,7 +18,8 @@ check_DATA += kithd.service kithd@.service kith-handle.service
 CLEANFILES += kithd.service kithd@.service kith-handle.service
 
 if SYSTEMD
-systemdsystemunit_DATA = kithd.service kithd@.service kith-handle.service %D%/kithd.socket
+systemdsystemunit_DATA = kithd.service kithd@.service kith-handle.service %D%/kithd.socket \
+	%D%/kith-shutdown.service
 pkgdata_DATA = %D%/command-checks.conf
 sysusersdir = $(prefix)/lib/sysusers.d
 sysusers_DATA = %D%/sysusers.d/kith.conf

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 #
 # enter.sh ROOT COMMAND...: runs the command as process 1, with ROOT as its root and host name.
-# The command cannot change the kernel's settings, modules or clock.
+# The command cannot change the kernel's settings, modules or clock, and cannot reboot.
 # READ_ONLY=DIRECTORY makes everything read-only except that directory.
 
 set -eu
@@ -31,4 +31,4 @@ if [ -n "${READ_ONLY-}" ]; then
 	mount -o remount,bind,ro /
 fi
 exec /usr/bin/env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin HOME=/root container=other \
-	DEBIAN_FRONTEND=noninteractive setpriv --bounding-set -sys_time,-sys_module,-sys_rawio,-syslog "$@"
+	DEBIAN_FRONTEND=noninteractive setpriv --bounding-set -sys_boot,-sys_time,-sys_module,-sys_rawio,-syslog "$@"

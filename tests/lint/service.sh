@@ -27,10 +27,11 @@ understood() {
 }
 check "systemd understands the service" understood "$tmp/kithd.service"
 mkdir "$tmp/kithd@.service.d"
-cp "$top_srcdir/contrib/systemd/kithd.socket" "$tmp"
+cp "$top_srcdir/contrib/systemd/kithd.socket" "$top_srcdir/contrib/systemd/kith-shutdown.service" "$tmp"
 cp "$top_srcdir/contrib/systemd/command-checks.conf" "$tmp/kithd@.service.d"
 sed 's|^ExecStart=[^ ]*|ExecStart=/bin/true|' "$top_builddir/kithd@.service" >"$tmp/kithd@.service"
 check "and the socket" understood "$tmp/kithd.socket"
+check "and the unit for shutdowns" understood "$tmp/kith-shutdown.service"
 check "and the template with the drop-in for command checks" understood "$tmp/kithd@.service"
 mkdir "$tmp/mutant"
 sed 's/^ProtectHome=yes/ProtectHomes=yes/' "$tmp/kithd.service" >"$tmp/mutant/kithd.service"
