@@ -93,6 +93,7 @@ SKIP = {
         "contrib/check.d/deb-install.sh and from-git.sh run these on fresh hosts",
     ".*docker ": "needs a container engine",
     "sh contrib/check|make check": "runs this test",
+    "sh contrib/compare-consul": "needs Consul and about 7 minutes",
     "sh contrib/compare-serf": "needs Serf and about 24 minutes",
     "contrib/serf2kith|cp -r kith-config": "needs Serf's files; tests/daemon/serf2kith.sh runs it",
     "make ": "builds or installs programs",

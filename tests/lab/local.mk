@@ -41,7 +41,8 @@ TESTS += $(lab_tests)
 EXTRA_DIST += %D%/agents.py %D%/compare_events.py %D%/long_events.py %D%/long_mixed_events.py \
 	%D%/long_migration.py
 
-EXTRA_DIST += %D%/compare_serf.py %D%/compare_cluster.py %D%/compare_programs.py %D%/compare_scenes.py
+EXTRA_DIST += %D%/compare_serf.py %D%/compare_cluster.py %D%/compare_programs.py %D%/compare_scenes.py \
+	%D%/compare_answers.py %D%/compare_consul.py
 
 EXTRA_DIST += %D%/clients.py %D%/delays.py %D%/insider.py %D%/lab.py %D%/long_figures.py %D%/theft.py \
 	%D%/datacenter.py %D%/examples.py %D%/long_upgrade.py %D%/terminal.py
