@@ -13,7 +13,7 @@ static const double checking_poll_s = .005;
 /* A service record that exceeds its rate is signed a second later. */
 static const kith_us checks_wait_us = 500 * KITH_MS, signing_wait_us = 1600 * KITH_MS;
 /* Members confirm the announcement, but no service record. */
-static const kith_us spread_us = 500 * KITH_MS;
+static const kith_us spread_us = 500 * KITH_MS, spread_each_us = 25 * KITH_MS, spread_max_us = 3 * KITH_SECOND;
 
 static void end(struct kith_daemon *d)
 {
@@ -31,6 +31,16 @@ static void enter(struct kith_daemon *d, enum kith_stage stage, double patience_
 static void drain(struct kith_daemon *d)
 {
 	enter(d, KITH_STAGE_DRAINING, drain_patience_s);
+}
+
+/* A datagram carries only a few service records, so more services need more gossip. */
+static void spread_withdrawals(struct kith_daemon *d, kith_us now)
+{
+	kith_us span_us = spread_us;
+
+	for (uint32_t i = 1; span_us < spread_max_us && kith_offers_at(d->offering.offers, i) != NULL; i++)
+		span_us += spread_each_us;
+	d->spread_until = now + span_us;
 }
 
 /* The node signs nothing after this. */
@@ -53,7 +63,7 @@ static void announce_once_checked(struct kith_daemon *d)
 	const uint64_t revision = kith_checks_revision(kith_offers_checks(offers));
 
 	if (is_owed || revision != d->checked_revision)
-		d->spread_until = now + spread_us;
+		spread_withdrawals(d, now);
 	d->checked_revision = revision;
 	if ((is_owed && waited < signing_wait_us) ||
 	    (kith_checks_await_last(kith_offers_checks(offers)) && waited < checks_wait_us))
@@ -165,7 +175,7 @@ static void on_shutdown(struct ev_loop *loop, ev_signal *signal, int events)
 	kith_log(d->host.log, SHUTDOWN, kith_f_text("why", "SIGPWR"));
 	kith_journal_note(d, "shutdown", "SIGPWR");
 	kith_offers_shut_down(d->offering.offers, now);
-	d->spread_until = now + spread_us;
+	spread_withdrawals(d, now);
 	/* Process 1 of a container gets only one signal. */
 	if (getpid() == 1 && d->stage == KITH_STAGE_RUNNING)
 		on_end_signal(loop, signal, events);
