@@ -32,6 +32,10 @@ def removed_service(lab):
     wait_for(lambda: not resolves(viewer, "old"), 20, "it is withdrawn at a start without it")
 
 
+def hosts_of(host, service):
+    return [each["node"] for each in host.kith("services", service)["services"]]
+
+
 def quarantine(lab):
     viewer, other, flapper = lab.hosts
 
@@ -45,11 +49,13 @@ def quarantine(lab):
         start(flapper)
         wait_for(lambda: logged(state), BOUND_S, f"the log ends on {state}")
     wait_for(lambda: "self_quarantined" in problems(flapper), BOUND_S, "the host knows of its quarantine")
-    check("its service is out of DNS", not resolves(viewer, "web"))
+    wait_for(lambda: resolves(viewer, "web"), BOUND_S, "the only instance of its service stays in DNS")
+    other.kith("register", "web:80")
+    wait_for(lambda: hosts_of(viewer, "web") == ["h2"], BOUND_S, "until there is a preferred one")
     command = problems(flapper)["self_quarantined"]["hint"].split(": kith ")[1].split()
     for host in (viewer, other):
         host.kith(*command)
-    wait_for(lambda: resolves(viewer, "web"), BOUND_S, "the suggested command brings the service back")
+    wait_for(lambda: len(hosts_of(viewer, "web")) == 2, BOUND_S, "the suggested command brings it back")
     wait_for(lambda: not problems(flapper), BOUND_S, "and clears the host's status")
 
 

@@ -95,18 +95,6 @@ uint16_t cluster_offered(struct cluster *c, uint32_t observer, uint32_t who, con
 	return s.port;
 }
 
-void cluster_rely(struct cluster_node *n, const struct kith_event *e)
-{
-	const kith_us now = cluster_clock(n->cluster, n->index);
-	struct kith_service s;
-	uint64_t cursor = 0;
-
-	if (e->kind == KITH_EVENT_SERVICE)
-		(void)!kith_node_rely(n->node, now, &e->mid, true); /* it may be forgotten by now */
-	while (e->kind == KITH_EVENT_STARTED && kith_node_services(n->node, &cursor, &s))
-		(void)!kith_node_rely(n->node, now, &s.owner, true);
-}
-
 /* --- claims ------------------------------------------------------------------------------------ */
 
 void cluster_steady(struct cluster *c, uint32_t observer, uint32_t who, const char *name)

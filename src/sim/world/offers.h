@@ -17,8 +17,6 @@ int cluster_offer(struct cluster *c, uint32_t i, const char *name, uint16_t port
 uint16_t cluster_offered(struct cluster *c, uint32_t observer, uint32_t who, const char *name);
 /* The process of host i is new: it offers what its host does. */
 void cluster_offer_again(struct cluster *c, uint32_t i);
-/* Makes the node rely on each member whose services it learns of, or has restored. */
-void cluster_rely(struct cluster_node *n, const struct kith_event *e);
 /* From now on the observer (or CLUSTER_ANY: every other host that runs) may never miss it. */
 void cluster_steady(struct cluster *c, uint32_t observer, uint32_t who, const char *name);
 void cluster_check_steady(struct cluster *c);

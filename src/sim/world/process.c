@@ -4,7 +4,6 @@
 #include "sim/common/hash.h"
 #include "sim/world/cpu.h"
 #include "sim/world/insider.h"
-#include "sim/world/offers.h"
 #include "sim/world/report.h"
 #include "sim/world/watch.h"
 
@@ -324,8 +323,6 @@ static void on_event(struct cluster_node *n, const struct kith_event *e)
 	if (c->opts.check && kith_node_member(n->node, &e->mid, &m) == 0)
 		list_member(n, &m);
 	watch_event(n, e);
-	if (c->opts.watch)
-		cluster_rely(n, e);
 	if (e->kind == KITH_EVENT_REVOKED)
 		CLUSTER_CHECK(c, c->nodes[cluster_index(c, &e->mid)].is_revoked,
 			      "%s is reported as revoked, but was never revoked",
