@@ -13,7 +13,8 @@ static const double checking_poll_s = .005;
 /* A service record that exceeds its rate is signed a second later. */
 static const kith_us checks_wait_us = 500 * KITH_MS, signing_wait_us = 1600 * KITH_MS;
 /* Members confirm the announcement, but no service record. */
-static const kith_us spread_us = 500 * KITH_MS, spread_each_us = 25 * KITH_MS, spread_max_us = 3 * KITH_SECOND;
+static const kith_us spread_us = 500 * KITH_MS, spread_each_us = 25 * KITH_MS;
+static const kith_us spread_max_us = 3 * KITH_SECOND;
 
 static void end(struct kith_daemon *d)
 {
