@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: ISC
 """A restart of kithd changes no answer; a shutdown or a failed last check does."""
 
-import os
 import pathlib
 import signal
 
@@ -49,10 +48,6 @@ def last_checks(lab):
     passing = dict.fromkeys([*at_stop, "far"], "passing")
     start(owner)
     expect(viewer, "all checks pass", **passing)
-    owner.process.send_signal(signal.SIGPWR)
-    expect(viewer, "after SIGPWR an external checker abstains too", **dict.fromkeys(passing, "drained"))
-    owner.kith("undrain")
-    expect(viewer, "kith undrain cancels the shutdown", **passing)
     stopping.touch()
     check("kithd stops although a check hangs", owner.stop() == 0)
     lab.wait_seen(owner, "restarting", BOUND_S, "it announces a restart")
@@ -82,18 +77,6 @@ def shutdown(lab):
     usual["beat"] = "critical"
     expect(viewer, "they return with the operator's drain, and without old check results", **usual)
 
-    for _ in range(3):  # exceeds the rate of one service's records
-        owner.kith("drain", "api")
-        owner.kith("undrain", "api")
-    expect(viewer, "a service has just changed six times", **usual)
-    owner.process.send_signal(signal.SIGPWR)
-    owner.stop()
-    expect(viewer, "SIGTERM right after SIGPWR loses no withdrawal", **dict.fromkeys(usual, "drained"))
 
-    owner.wrapper = ["unshare", "--pid", "--kill-child"]
-    start(owner)
-    os.kill(int(owner.run("pgrep", "-P", str(owner.process.pid))), signal.SIGPWR)
-    check("as process 1, kithd stops on SIGPWR", owner.end() == 0)
-
-
-run(scene([last_checks, shutdown], hosts=2, families="4", cluster=False))
+if __name__ == "__main__":
+    run(scene([last_checks, shutdown], hosts=2, families="4", cluster=False))

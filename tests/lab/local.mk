@@ -39,7 +39,7 @@ EXTRA_DIST += %D%/incidents.py %D%/long_incidents.py
 dist_check_SCRIPTS += $(lab_tests)
 TESTS += $(lab_tests)
 EXTRA_DIST += %D%/agents.py %D%/compare_events.py %D%/long_events.py %D%/long_mixed_events.py \
-	%D%/long_migration.py
+	%D%/long_migration.py %D%/long_stop.py
 
 EXTRA_DIST += %D%/compare_serf.py %D%/compare_cluster.py %D%/compare_programs.py %D%/compare_scenes.py \
 	%D%/compare_answers.py %D%/compare_consul.py
