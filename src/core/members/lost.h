@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * core/members/lost.h: addresses of members that were forgotten without having left. They may be
- *alive behind a partition (kith-protocol(7), Lost addresses).
+ * alive behind a partition (kith-protocol(7), Lost addresses).
  *
  *	sweep or snapshot -> kith_lost_add() -> kith_lost_next() -> core/local/join.h dials it
  */

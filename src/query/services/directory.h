@@ -32,6 +32,7 @@ struct kith_offer {
 	uint64_t index;                   /* of its last change, or of its owner's */
 	struct kith_decision route;
 	uint8_t reviewed;                 /* its state at the last review (review.h) */
+	uint8_t counted_grade; /* of routing.c */
 };
 
 /* All offers of one name, in whatever letter case it is written; those of one spelling are together. */

@@ -22,7 +22,9 @@ struct kith_name_group {
 	uint32_t users, len;
 	uint64_t member_index, offer_index; /* of the last change under this name */
 	struct kith_link in_queue;	    /* of kith_routing */
+	uint32_t graded[3];		    /* its instances by enum kith_grade, except those out */
 	bool is_routed;			    /* not all of its instances are ordinary */
+	bool is_decided;		    /* some have a decision stored, or need one */
 	uint8_t asked_ages;		    /* reviews of age until a query for it is forgotten */
 	char name[];
 };

@@ -87,7 +87,7 @@ static void touch(struct kith_directory *d, struct kith_listed_member *owner, st
 {
 	d->last.services = kith_directory_pending(d);
 	e->offer.index = e->name->offer_index = owner->name->offer_index = d->last.services;
-	kith_routing_note(d, e->name, &e->offer.service);
+	kith_routing_note(d, e->name, &e->offer);
 	kith_listed_member_enqueue(d, &owner->member.mid);
 }
 
@@ -131,6 +131,7 @@ static void discard(struct kith_directory *d, struct kith_listed_member *owner, 
 {
 	kith_ranked_remove(&d->sets.offers, order_in_directory, &e->offer.service);
 	kith_ranked_remove(&owner->offers, order_in_owner, e->offer.service.key);
+	kith_routing_drop(e->name, &e->offer);
 	kith_name_group_leave(d, &d->sets.service_names, e->name);
 	kith_mem_free(d->alloc, e);
 }

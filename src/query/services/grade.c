@@ -4,9 +4,10 @@
 #include "query/services/review.h"
 
 #include <stdlib.h>
+#include <string.h>
 
-/* The high bits of an instance's doubt, least first. The rest is kith_decision.order. */
-enum { QUARANTINED = 1 << 28, EJECTED = 1 << 29, SILENT = 1 << 30 };
+/* The bits of an instance's doubt, least first. */
+enum { QUARANTINED = 1, EJECTED = 2, SILENT = 4 };
 
 static const struct {
 	const char *word;
@@ -24,11 +25,9 @@ static uint32_t doubt_of(const struct kith_offer *o, bool is_steady)
 {
 	const bool is_silent =
 		o->service.silent && !is_steady && !o->route.is_classic && !o->route.is_external;
-	const uint32_t bits = (is_silent ? SILENT : 0) |
-			      (o->route.breaker == KITH_BREAKER_OPEN ? EJECTED : 0) |
-			      (o->service.quarantined ? QUARANTINED : 0);
 
-	return bits != 0 ? bits | o->route.order : 0;
+	return (is_silent ? SILENT : 0) | (o->route.breaker == KITH_BREAKER_OPEN ? EJECTED : 0) |
+	       (o->service.quarantined ? QUARANTINED : 0);
 }
 
 enum kith_reason kith_offer_reason(const struct kith_offer *o)
@@ -124,17 +123,35 @@ static bool is_eligible(const struct kith_selection *s, const struct kith_offer 
 	       (!s->only_passing || o->service.health == KITH_SERVICE_PASSING);
 }
 
+/* A total order, most doubtful first. */
+static int compare_doubts(const struct kith_offer *x, const struct kith_offer *y, bool is_steady)
+{
+	int order = (int)doubt_of(y, is_steady) - (int)doubt_of(x, is_steady);
+
+	if (order == 0)
+		order = (x->route.opened_at > y->route.opened_at) -
+			(x->route.opened_at < y->route.opened_at);
+	if (order == 0)
+		order = kith_directory_order(&x->service, &y->service);
+	return order != 0 ? order : memcmp(x->service.key, y->service.key, sizeof(x->service.key));
+}
+
 static int most_doubt_first(const void *a, const void *b)
 {
-	const uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+	return compare_doubts(*(const struct kith_offer *const *)a,
+			      *(const struct kith_offer *const *)b, false);
+}
 
-	return (x < y) - (x > y);
+static int most_steady_doubt_first(const void *a, const void *b)
+{
+	return compare_doubts(*(const struct kith_offer *const *)a,
+			      *(const struct kith_offer *const *)b, true);
 }
 
 /* Returns whether any instance is live, eligible or not. */
 static bool find_floor(struct kith_selection *s)
 {
-	uint32_t *doubts = s->range.directory->routing.doubts;
+	const struct kith_offer **doubts = s->range.directory->routing.doubts;
 	uint32_t eligible = 0, doubtful = 0, only_quarantined = 0, omitted;
 	bool has_live = false;
 
@@ -150,15 +167,16 @@ static bool find_floor(struct kith_selection *s)
 		eligible++;
 		if (doubt == 0 || doubtful == s->range.directory->routing.doubts_room)
 			continue;
-		doubts[doubtful++] = doubt;
+		doubts[doubtful++] = o;
 		only_quarantined += doubt < EJECTED;
 	}
 	omitted = doubtful == eligible ? doubtful - only_quarantined : doubtful;
 	if (omitted > eligible / 2)
 		omitted = eligible / 2;
 	if (omitted > 0) {
-		qsort(doubts, doubtful, sizeof(*doubts), most_doubt_first);
-		s->omitted_from = doubts[omitted - 1];
+		qsort(doubts, doubtful, sizeof(const struct kith_offer *),
+		      s->is_steady ? most_steady_doubt_first : most_doubt_first);
+		s->last_omitted = doubts[omitted - 1];
 	}
 	return has_live;
 }
@@ -166,7 +184,7 @@ static bool find_floor(struct kith_selection *s)
 void kith_select_quietly(struct kith_selection *s)
 {
 	s->is_fail_open = false;
-	s->omitted_from = UINT32_MAX;
+	s->last_omitted = NULL;
 	if (!s->range.is_routed || find_floor(s) || s->range.directory->routing.is_classic)
 		return;
 	s->is_fail_open = true;
@@ -181,13 +199,14 @@ void kith_select(struct kith_directory *d, struct kith_selection *s)
 	kith_select_quietly(d->routing.is_classic ? &whole : s);
 	if (d->routing.is_classic) { /* one floor for all queries */
 		s->is_fail_open = false;
-		s->omitted_from = whole.omitted_from;
+		s->last_omitted = whole.last_omitted;
 	}
 }
 
 static bool passes(const struct kith_selection *s, const struct kith_offer *o)
 {
-	return is_eligible(s, o) && doubt_of(o, s->is_steady) < s->omitted_from;
+	return is_eligible(s, o) &&
+	       (s->last_omitted == NULL || compare_doubts(o, s->last_omitted, s->is_steady) > 0);
 }
 
 bool kith_selects(const struct kith_selection *s, const struct kith_offer *o)

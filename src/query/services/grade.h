@@ -57,8 +57,8 @@ struct kith_selection {
 	bool is_steady; /* disregards silence, for callers that are costly to move */
 
 	/* Set by kith_select(). */
-	bool is_fail_open;     /* all matching instances are critical */
-	uint32_t omitted_from; /* the least doubt that removes an instance */
+	bool is_fail_open;		       /* all matching instances are critical */
+	const struct kith_offer *last_omitted; /* the least doubtful one that goes, or NULL */
 };
 
 /* Computes the floor, and makes this host rely on the owners of all instances of the name. */

@@ -8,6 +8,7 @@ enum { AGE_S = 3600, ASKED_AGES = 2 };
 
 /* kith_offer.reviewed: these bits, and the reason. 0: its record is new, and has its own event. */
 enum { REASON_MASK = 15, PASSES = 16, REVIEWED = 32 };
+enum { DOUBT_TOLD = 64 }; /* of an absent one: its watchers last heard of a doubt */
 
 /* An omitted instance of a quarantined member keeps one state, however the member flaps. */
 static uint8_t state_of(const struct kith_offer *o)
@@ -24,6 +25,14 @@ static bool is_absent(uint8_t state)
 	return (state & REASON_MASK) <= KITH_REASON_FAILED;
 }
 
+static bool is_doubt_told(uint8_t state)
+{
+	const unsigned reason = state & REASON_MASK;
+
+	return (state & DOUBT_TOLD) != 0 || reason == KITH_REASON_SILENT ||
+	       reason == KITH_REASON_UNCONFIRMED;
+}
+
 static void review_member(struct kith_directory *d, const struct kith_review *r,
 			  const struct kith_listed_member *m)
 {
@@ -33,13 +42,14 @@ static void review_member(struct kith_directory *d, const struct kith_review *r,
 		const struct kith_name_group *name;
 		struct kith_offer *o = kith_listed_offer_at(m, i, &name);
 		const uint8_t before = o->reviewed, after = state_of(o);
+		const bool is_told = is_doubt_told(before);
 
 		is_relied_on = is_relied_on || (name->asked_ages > 0 && !o->route.is_external);
-		o->reviewed = after;
-		if (before != 0 && before != after && r->changed != NULL)
+		o->reviewed = after | (is_told && is_absent(after) ? DOUBT_TOLD : 0);
+		if (before != 0 && (before & ~DOUBT_TOLD) != after && r->changed != NULL)
 			r->changed(r->ctx, o,
 				   !o->service.quarantined &&
-					   (is_absent(before) || is_absent(after)));
+					   (is_absent(after) || (is_absent(before) && !is_told)));
 	}
 	/* The node may have forgotten the member by now. */
 	(void)!kith_node_rely(r->node, r->now, &m->member.mid,
@@ -59,7 +69,9 @@ static void age(struct kith_directory *d)
 
 void kith_review(struct kith_directory *d, const struct kith_review *r)
 {
-	if (!r->is_watched && kith_us_elapsed(d->aged_at, r->now) >= AGE_S * KITH_SECOND) {
+	if (r->is_watched)
+		d->aged_at = r->now;
+	if (kith_us_elapsed(d->aged_at, r->now) >= AGE_S * KITH_SECOND) {
 		d->aged_at = r->now;
 		age(d);
 	}

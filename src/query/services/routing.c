@@ -13,7 +13,6 @@ struct candidate {
 	const struct kith_service *service;
 	uint32_t place;	       /* among the instances of the name */
 	struct kith_mid owner; /* from kith_instance_owner() */
-	kith_us opened_at;     /* KITH_NEVER unless its breaker is open */
 	int vote, preference;  /* of a checker */
 	struct kith_decision route;
 };
@@ -74,13 +73,16 @@ static int by_instance_and_vote(const void *a, const void *b)
 static void elect(struct candidate *all, uint32_t count)
 {
 	const int voters_below = all[0].vote < QUARANTINED ? QUARANTINED : UNCHECKED;
-	uint32_t checkers = 0, healthy = 0, rival = 0;
+	uint32_t checkers = 0, healthy = 0, rival = 0, elected = 0;
 	int result;
 
 	for (; checkers < count && all[checkers].vote < voters_below; checkers++)
 		healthy += all[checkers].service->health != KITH_SERVICE_CRITICAL;
 	result = all[checkers > 0 ? (checkers - 1) / 2 : 0].vote;
+	while (all[elected].vote != result)
+		elected++;
 	for (struct candidate *c = all; c < all + count; c++) {
+		c->route.elected = all[elected].place;
 		c->route.checkers = checkers;
 		c->route.healthy = healthy;
 		c->route.is_duplicate = c->vote != result || rival != 0;
@@ -106,13 +108,19 @@ static void merge_checkers(struct candidate *all, uint32_t count)
 
 /* --- the queue of names --- */
 
-static bool needs_routing(const struct kith_directory *d, const struct kith_service *s)
+static bool is_doubted(const struct kith_service *s)
+{
+	return s->silent || s->quarantined || s->unconfirmed;
+}
+
+/* Returns whether the record's decision needs more than the counts of its name. */
+static bool needs_decision(const struct kith_directory *d, const struct kith_service *s)
 {
 	const struct kith_breaker *b = kith_breakers_find(&d->routing.breakers, s);
 
-	return s->silent || s->quarantined || s->unconfirmed || kith_is_external(s) ||
-	       (b != NULL && b->state != KITH_BREAKER_CLOSED) ||
-	       (s->health == KITH_SERVICE_CRITICAL && kith_fails_open(s));
+	return kith_is_external(s) || (b != NULL && b->state != KITH_BREAKER_CLOSED) ||
+	       (s->health == KITH_SERVICE_CRITICAL && kith_fails_open(s)) ||
+	       (d->routing.is_classic && is_doubted(s));
 }
 
 static const struct kith_offer *find_listed(const struct kith_directory *d,
@@ -134,16 +142,20 @@ static const struct kith_offer *find_listed(const struct kith_directory *d,
 
 const struct kith_offer *kith_routing_listed(struct kith_directory *d, const struct kith_service *s)
 {
-	return needs_routing(d, s) && kith_directory_update(d) == 0 ? find_listed(d, s) : NULL;
+	return (is_doubted(s) || needs_decision(d, s)) && kith_directory_update(d) == 0
+		       ? find_listed(d, s)
+		       : NULL;
 }
 
 const struct kith_offer *kith_routing_instance(const struct kith_directory *d,
 					       const struct kith_offer *o)
 {
-	const struct kith_offer *listed =
-		o->route.is_duplicate ? find_listed(d, &o->service) : NULL;
+	struct kith_offer_range range;
 
-	return listed != NULL ? listed : o;
+	if (!o->route.is_duplicate)
+		return o;
+	range = kith_directory_offers(d, o->service.name);
+	return o->route.elected < range.count ? kith_range_offer(&range, o->route.elected) : o;
 }
 
 const struct kith_offer *kith_routing_external(struct kith_directory *d, struct kith_bytes name,
@@ -165,15 +177,6 @@ const struct kith_offer *kith_routing_external(struct kith_directory *d, struct 
 	return NULL;
 }
 
-static int by_opening(const void *a, const void *b)
-{
-	const struct candidate *x = a, *y = b;
-
-	if (x->opened_at != y->opened_at)
-		return x->opened_at < y->opened_at ? -1 : 1;
-	return (x->place > y->place) - (x->place < y->place);
-}
-
 static struct candidate candidate_of(const struct kith_directory *d, const struct kith_offer *o,
 				     uint32_t place)
 {
@@ -185,10 +188,10 @@ static struct candidate candidate_of(const struct kith_directory *d, const struc
 		.service = s,
 		.place = place,
 		.owner = kith_instance_owner(s),
-		.opened_at = b != NULL && b->state == KITH_BREAKER_OPEN ? b->since : KITH_NEVER,
 		.vote = vote_of(s, d->routing.is_classic),
 		.preference = 2 * is_near + (s->status != KITH_STATUS_SUSPECT),
 		.route = {.breaker = b != NULL ? b->state : KITH_BREAKER_CLOSED,
+			  .opened_at = b != NULL && b->state == KITH_BREAKER_OPEN ? b->since : 0,
 			  .is_external = kith_is_external(s),
 			  .is_held = o->route.is_held,
 			  .is_classic = d->routing.is_classic},
@@ -209,32 +212,45 @@ static void store_holds(struct kith_directory *d, struct kith_offer_range range)
 	}
 }
 
+/* Returns whether the floor keeps a doubtful instance in the answer for the whole service. */
+static bool has_floor(const struct kith_name_group *g)
+{
+	return g->graded[KITH_GRADE_DOUBTFUL] > g->graded[KITH_GRADE_PREFERRED];
+}
+
 static int decide(struct kith_directory *d, struct kith_name_group *g)
 {
 	struct kith_offer_range range = kith_directory_offers(d, kith_listed_text(g->name));
 	struct candidate *all = kith_mem_new(d->alloc, range.count, sizeof(*all));
-	void *doubts = d->routing.doubts;
+	bool is_decided = false;
 
-	if (all == NULL || !kith_mem_grow(d->alloc, &doubts, &d->routing.doubts_room, range.count,
-					  sizeof(*d->routing.doubts))) {
-		kith_mem_free(d->alloc, all);
+	if (all == NULL)
 		return KITH_ENOMEM;
-	}
-	d->routing.doubts = doubts;
-	range.is_routed = false;
 	for (uint32_t i = 0; i < range.count; i++) {
 		all[i] = candidate_of(d, kith_range_offer(&range, i), i);
-		range.is_routed = range.is_routed || needs_routing(d, all[i].service);
+		is_decided = is_decided || needs_decision(d, all[i].service);
 	}
 	merge_checkers(all, range.count);
-	qsort(all, range.count, sizeof(*all), by_opening);
-	for (uint32_t i = 0; i < range.count; i++) {
-		all[i].route.order = range.count - i;
+	for (uint32_t i = 0; i < range.count; i++)
 		kith_listed_offer_route(d, range.rank + all[i].place, all[i].route);
-	}
 	kith_mem_free(d->alloc, all);
+	range.is_routed = true;
 	store_holds(d, range);
-	g->is_routed = range.is_routed;
+	g->is_decided = is_decided || has_floor(g);
+	return 0;
+}
+
+static int route(struct kith_directory *d, struct kith_name_group *g)
+{
+	void *doubts = d->routing.doubts;
+
+	if (!kith_mem_grow(d->alloc, &doubts, &d->routing.doubts_room, g->users,
+			   sizeof(const struct kith_offer *)))
+		return KITH_ENOMEM;
+	d->routing.doubts = doubts;
+	if ((g->is_decided || has_floor(g)) && decide(d, g) != 0)
+		return KITH_ENOMEM;
+	g->is_routed = g->is_decided || g->graded[KITH_GRADE_DOUBTFUL] > 0;
 	return 0;
 }
 
@@ -244,10 +260,25 @@ static void enqueue(struct kith_directory *d, struct kith_name_group *g)
 		kith_list_append(&d->routing.queue, &g->in_queue);
 }
 
-void kith_routing_note(struct kith_directory *d, struct kith_name_group *g,
-		       const struct kith_service *s)
+static void enqueue_decision(struct kith_directory *d, struct kith_name_group *g)
 {
-	if (g->is_routed || needs_routing(d, s))
+	g->is_decided = true;
+	enqueue(d, g);
+}
+
+void kith_routing_drop(struct kith_name_group *g, const struct kith_offer *o)
+{
+	g->graded[o->counted_grade] -= o->counted_grade != KITH_GRADE_OUT;
+}
+
+void kith_routing_note(struct kith_directory *d, struct kith_name_group *g, struct kith_offer *o)
+{
+	kith_routing_drop(g, o);
+	o->counted_grade = (uint8_t)kith_offer_grade(o);
+	g->graded[o->counted_grade] += o->counted_grade != KITH_GRADE_OUT;
+	if (needs_decision(d, &o->service))
+		enqueue_decision(d, g);
+	else if (g->is_routed || is_doubted(&o->service))
 		enqueue(d, g);
 }
 
@@ -256,7 +287,7 @@ void kith_directory_reroute(struct kith_directory *d, struct kith_bytes name)
 	struct kith_name_group *g = kith_name_group_find(d->sets.service_names, name);
 
 	if (g != NULL)
-		enqueue(d, g);
+		enqueue_decision(d, g);
 }
 
 void kith_routing_set_classic(struct kith_directory *d, bool is_classic)
@@ -265,7 +296,7 @@ void kith_routing_set_classic(struct kith_directory *d, bool is_classic)
 		return;
 	d->routing.is_classic = is_classic;
 	for (uint32_t i = 0; i < d->name_count; i++)
-		enqueue(d, kith_name_group_at(d->sets.service_names, i));
+		enqueue_decision(d, kith_name_group_at(d->sets.service_names, i));
 }
 
 int kith_routing_update(struct kith_directory *d)
@@ -274,7 +305,7 @@ int kith_routing_update(struct kith_directory *d)
 		struct kith_name_group *g =
 			KITH_CONTAINER(d->routing.queue.next, struct kith_name_group, in_queue);
 
-		if (decide(d, g) != 0)
+		if (route(d, g) != 0)
 			return KITH_ENOMEM;
 		kith_list_remove(&g->in_queue);
 	}

@@ -7,7 +7,8 @@
  * - Whether the answer for the whole service holds it although it is doubtful or critical.
  *
  * These depend on all instances of a name, so a change under such a name costs O(k log k) for its k
- * instances. Other names cost nothing. The records themselves stay as their owners signed them.
+ * instances. Other names cost nothing, nor do silent or quarantined members while they own at most
+ * half of the instances. The records themselves stay as their owners signed them.
  */
 #ifndef KITH_QUERY_ROUTING_H
 #define KITH_QUERY_ROUTING_H
@@ -26,7 +27,9 @@ struct kith_decision {
 	/* External: 1 + the place, among the instances of the name, of the next better record that
 	 * voted alike; 0: there is none, or this record was outvoted. */
 	uint32_t rival;
-	uint32_t order; /* among equally doubtful instances, the highest is omitted first */
+	uint32_t elected;  /* external: the place of the record that stands for the instance */
+	kith_us opened_at; /* of an open breaker; of equally doubtful instances, the earliest goes
+			    */
 	enum kith_breaker_state breaker; /* never held: see kith_offer_breaker() */
 	bool is_external;
 	bool is_duplicate; /* another checker's record stands for this external service */
@@ -40,8 +43,8 @@ struct kith_routing {
 	struct kith_link queue;		   /* names to decide again */
 	const struct kith_failover *lists; /* borrowed from the configuration */
 	uint32_t list_count;
-	uint64_t lists_index; /* of their last reload */
-	uint32_t *doubts;     /* owned; space for kith_select() */
+	uint64_t lists_index;		  /* of their last reload */
+	const struct kith_offer **doubts; /* owned; space for kith_select() */
 	uint32_t doubts_room;
 	bool is_classic; /* answers.selection */
 };
@@ -61,10 +64,10 @@ void kith_directory_reroute(struct kith_directory *d, struct kith_bytes name);
 /* Chooses between the graded and the classic selection, from the next update on. */
 void kith_routing_set_classic(struct kith_directory *d, bool is_classic);
 
-/* For the directory: it calls the first for each changed record, and the second to end an update.
- * KITH_ENOMEM leaves the remaining names queued. */
-void kith_routing_note(struct kith_directory *d, struct kith_name_group *g,
-		       const struct kith_service *s);
+/* For the directory: it calls the first for each changed record, the second before it frees one,
+ * and the third to end an update. KITH_ENOMEM leaves the remaining names queued. */
+void kith_routing_note(struct kith_directory *d, struct kith_name_group *g, struct kith_offer *o);
+void kith_routing_drop(struct kith_name_group *g, const struct kith_offer *o);
 KITH_MUST_USE int kith_routing_update(struct kith_directory *d);
 
 #endif

@@ -49,7 +49,8 @@ static bool is_wanted(const void *ctx, const struct kith_offer *o)
 	const struct kith_dns_wanted *w = ctx;
 
 	return (w->zone.len == 0 || is_in(o, w->zone)) &&
-	       (!w->has_tag || match_tag(&o->service, w->tag) == SAME);
+	       (!w->has_tag || match_tag(&o->service, w->tag) == SAME) &&
+	       (w->has_type == NULL || w->has_type(w->ctx, o));
 }
 
 static bool is_below(const struct kith_dns_wanted *w, const struct kith_offer *o)
@@ -167,6 +168,18 @@ void kith_dns_picked_fini(struct kith_dns_picked *p, const struct kith_alloc *al
 	kith_mem_free(alloc, p->offers);
 }
 
+static void select_wanted(struct kith_dns_picked *p, struct kith_directory *d)
+{
+	p->selection = (struct kith_selection){p->range, is_wanted, &p->wanted,
+					       .only_passing = p->wanted.only_passing};
+	kith_select(d, &p->selection);
+	for (uint32_t i = 0; i < p->range.count; i++)
+		if (kith_selects(&p->selection, p->offers[i]))
+			p->places[p->count++] = i;
+		else
+			p->is_above = p->is_above || is_below(&p->wanted, p->offers[i]);
+}
+
 int kith_dns_pick(struct kith_dns_picked *p, struct kith_directory *d,
 		  const struct kith_dns_wanted *w, struct kith_rng *rng, const struct kith_alloc *alloc)
 {
@@ -179,14 +192,12 @@ int kith_dns_pick(struct kith_dns_picked *p, struct kith_directory *d,
 	if (!load_range(p, alloc))
 		return KITH_ENOMEM;
 	p->wanted = *w;
-	p->selection = (struct kith_selection){p->range, is_wanted, &p->wanted,
-					       .only_passing = w->only_passing};
-	kith_select(d, &p->selection);
-	for (uint32_t i = 0; i < p->range.count; i++)
-		if (kith_selects(&p->selection, p->offers[i]))
-			p->places[p->count++] = i;
-		else
-			p->is_above = p->is_above || is_below(w, p->offers[i]);
+	if (w->has_type != NULL && p->range.is_routed && !d->routing.is_classic)
+		select_wanted(p, d);
+	if (p->count == 0) { /* instances of another type tell an empty answer from an unknown name */
+		p->wanted.has_type = NULL;
+		select_wanted(p, d);
+	}
 	if (p->count == 0)
 		return 0;
 	if (w->no_idle && (kept = sift(p, 0, p->count, has_weight, &s)) > 0)

@@ -24,6 +24,9 @@ struct kith_dns_wanted {
 	uint32_t zone_min;
 	struct kith_bytes own_zone;  /* PREFER_ZONE */
 	const struct kith_near *near; /* PREFER_NEAREST; borrowed */
+	/* Whether the instance has a record of the query's type, or NULL. The floor counts only those. */
+	bool (*has_type)(const void *ctx, const struct kith_offer *o);
+	const void *ctx;
 };
 
 /* Kept from one answer to the next. */

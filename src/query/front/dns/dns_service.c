@@ -345,6 +345,17 @@ static void follow_list(const struct kith_dns_answer *a, struct kith_dns_meaning
 	m->has_tag = m->tag.len > 0;
 }
 
+/* An instance at a host name may have either family. */
+static bool has_family(const void *ctx, const struct kith_offer *o)
+{
+	const struct kith_dns_answer *a = ctx;
+	const bool is_v4 = a->q->type == KITH_DNS_TYPE_A;
+	struct kith_addr addr;
+
+	return addr_of(a, o, is_v4 ? KITH_DNS_TYPE_A : KITH_DNS_TYPE_AAAA, &addr) ||
+	       !addr_of(a, o, is_v4 ? KITH_DNS_TYPE_AAAA : KITH_DNS_TYPE_A, &addr);
+}
+
 /* Selects the instances of a service into a->picked. Returns false without memory. */
 static bool pick(struct kith_dns_answer *a, const struct kith_dns_meaning *meaning, bool wants_srv)
 {
@@ -360,6 +371,8 @@ static bool pick(struct kith_dns_answer *a, const struct kith_dns_meaning *meani
 		.zone_min = a->set.zone_min,
 		.own_zone = self != NULL ? kith_dns_text(self->zone) : (struct kith_bytes){0},
 		.near = &a->near,
+		.has_type = a->q->type == KITH_DNS_TYPE_A || a->q->type == KITH_DNS_TYPE_AAAA ? has_family : NULL,
+		.ctx = a,
 	};
 
 	if ((wanted.prefer == KITH_DNS_PREFER_NEAREST &&

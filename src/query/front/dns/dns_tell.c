@@ -153,6 +153,8 @@ static enum why why_of(const struct kith_dns_answer *a, uint32_t place, bool is_
 		return WHY_ZONE;
 	if (a->meaning.has_tag && !has_tag(s, a->meaning.tag))
 		return WHY_TAG;
+	if (a->picked.wanted.has_type != NULL && !a->picked.wanted.has_type(a, o))
+		return WHY_TYPE;
 	return s->weight == 0 ? WHY_IDLE : WHY_FAR;
 }
 

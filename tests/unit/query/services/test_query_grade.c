@@ -6,6 +6,7 @@
 #include "base/rng.h"
 #include "query/front/dns/dns.h"
 #include "query/front/rpc/server.h"
+#include "query/services/directory_in.h"
 #include "query/services/failover.h"
 #include "support/dns_client.h"
 #include "support/http_world.h"
@@ -440,6 +441,56 @@ static void an_external_service_is_in_every_zone_of_its_majority(void **state)
 	http_holds(&w, "kith_services{state=\"passing\"} 1\n");
 }
 
+static void doubt_leaves_each_address_family_an_instance(void **state)
+{
+	const struct dns_query q = dns_query("web.service.kith", DNS_A);
+
+	(void)state;
+	for (int i = 0; i < HOSTS; i++)
+		web[i].addrs = bytes(i == 1 ? "\x91\xa9"
+					      "192.0.2.1"
+					    : "\x91\xa3::1");
+	w.rpc.node->members[1].silent = true;
+	settle();
+	assert_int_equal(by_dns("web.service.kith") & 2, 0);
+	assert_non_null(strstr(dns_told(&q, kith_dns_answer(dns, KITH_DNS_TCP, w.rpc.t,
+							    (struct kith_bytes){q.p, q.len})),
+			       "192.0.2.1"));
+}
+
+static void a_watcher_that_heard_of_silence_hears_of_the_return(void **state)
+{
+	struct kith_member *m = &w.rpc.node->members[2];
+	char request[96];
+
+	(void)state;
+	m->silent = true;
+	settle();
+	m->silent = false;
+	m->status = KITH_STATUS_FAILED;
+	settle();
+	(void)snprintf(request, sizeof(request), "GET /kith/v1/changes?kinds=service&from=%llu",
+		       (unsigned long long)w.rpc.directory.index);
+	m->status = KITH_STATUS_ALIVE;
+	settle();
+	http_is(&w, request, 200);
+	http_holds(&w, "\"node\":\"n2\"");
+	assert_null(strstr(w.text, "silent"));
+}
+
+static void a_silent_minority_needs_no_decision(void **state)
+{
+	const struct kith_name_group *g =
+		kith_directory_offers(&w.rpc.directory, bytes("web")).group;
+
+	(void)state;
+	for (int i = 0; i < HOSTS; i++) {
+		w.rpc.node->members[i].silent = true;
+		settle();
+		assert_int_equal(g->is_decided, i >= HOSTS / 2);
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -448,6 +499,9 @@ int main(void)
 		TEST(all_interfaces_agree_and_keep_the_floor),
 		TEST(silence_omits_wakes_and_keeps_the_steady_count),
 		TEST(an_omitted_instance_has_no_passing_check),
+		TEST(doubt_leaves_each_address_family_an_instance),
+		TEST(a_watcher_that_heard_of_silence_hears_of_the_return),
+		TEST(a_silent_minority_needs_no_decision),
 		TEST(the_classic_selection_follows_member_states),
 		TEST(a_host_relies_on_what_it_answered_with_for_an_hour_or_two),
 		TEST(an_external_service_is_in_every_zone_of_its_majority),
