@@ -360,6 +360,7 @@ static bool has_family(const void *ctx, const struct kith_offer *o)
 static bool pick(struct kith_dns_answer *a, const struct kith_dns_meaning *meaning, bool wants_srv)
 {
 	const struct kith_member *self = a->directory->self;
+	const bool wants_family = a->q->type == KITH_DNS_TYPE_A || a->q->type == KITH_DNS_TYPE_AAAA;
 	const struct kith_dns_wanted wanted = {
 		.name = meaning->name,
 		.tag = meaning->tag,
@@ -371,7 +372,7 @@ static bool pick(struct kith_dns_answer *a, const struct kith_dns_meaning *meani
 		.zone_min = a->set.zone_min,
 		.own_zone = self != NULL ? kith_dns_text(self->zone) : (struct kith_bytes){0},
 		.near = &a->near,
-		.has_type = a->q->type == KITH_DNS_TYPE_A || a->q->type == KITH_DNS_TYPE_AAAA ? has_family : NULL,
+		.has_type = wants_family ? has_family : NULL,
 		.ctx = a,
 	};
 
