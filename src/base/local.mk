@@ -10,11 +10,14 @@ noinst_LTLIBRARIES += libkith_base.la
 libkith_base_la_SOURCES = \
 	%D%/addr.c \
 	%D%/addr.h \
+	%D%/bytes.h \
 	%D%/check.h \
 	%D%/crc.c \
 	%D%/crc.h \
 	%D%/cur.c \
 	%D%/cur.h \
+	%D%/duration.c \
+	%D%/duration.h \
 	%D%/encoding.h \
 	%D%/err.c \
 	%D%/err.h \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "client/client.h"
 
+#include "base/bytes.h"
 #include "base/external.h"
 #include "base/glob.h"
 #include "base/text.h"
@@ -32,18 +33,13 @@ struct kith_client_kept *kith_client_find(struct kith_client *c, enum kith_answe
 	return NULL;
 }
 
-static struct kith_bytes bytes_of(const char *text)
-{
-	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
-}
-
 void kith_client_age(struct kith_client *c, const char *name, uint64_t index)
 {
 	for (uint32_t i = 0; i < c->kept_count; i++) {
 		struct kith_client_kept *k = &c->kept[i];
 		const bool is_meant = name == NULL ||
 				      (k->told.kind == KITH_ANSWER_SERVICES &&
-				       kith_glob_matches(bytes_of(k->name), bytes_of(name)));
+				       kith_glob_matches(kith_bytes_of(k->name), kith_bytes_of(name)));
 
 		k->is_old |= is_meant && index > k->index;
 	}
@@ -224,8 +220,8 @@ static uint32_t choose(const struct kith_client_answer *all, const char *key, un
 		if (kith_hex_read(s->node_id, owner.b, sizeof(owner.b)) != 0)
 			continue;
 		if (kith_client_is_external(s))
-			owner = kith_external_owner(bytes_of(s->addrs[0]), s->port);
-		cost = kith_rendezvous_cost(bytes_of(key), &owner, bytes_of(s->id), s->weight);
+			owner = kith_external_owner(kith_bytes_of(s->addrs[0]), s->port);
+		cost = kith_rendezvous_cost(kith_bytes_of(key), &owner, kith_bytes_of(s->id), s->weight);
 		kith_rendezvous_add(best, &found, count, cost, (uint32_t)i);
 	}
 	return found;

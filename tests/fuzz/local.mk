@@ -79,6 +79,10 @@ fuzz_programs += %D%/fuzz_expr
 tests_fuzz_fuzz_expr_LDADD = libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_expr.in
 
+fuzz_programs += %D%/fuzz_duration
+tests_fuzz_fuzz_duration_LDADD = $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_duration.in
+
 fuzz_programs += %D%/fuzz_failover
 tests_fuzz_fuzz_failover_LDADD = libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_failover.in

@@ -238,33 +238,6 @@ const char *kith_args_next(const struct kith_args *a, const char *name, unsigned
 	return NULL;
 }
 
-bool kith_duration_parse(const char *text, int64_t *ms)
-{
-	static const struct {
-		const char *name;
-		int64_t ms;
-	} units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
-	const int64_t max = INT64_C(3650) * 86400000;
-	unsigned long long n;
-	char *end;
-
-	if (*text < '0' || *text > '9')
-		return false;
-	errno = 0;
-	n = strtoull(text, &end, 10);
-	if (errno != 0 || n > (unsigned long long)max)
-		return false;
-	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
-		if (strcmp(end, units[i].name) != 0)
-			continue;
-		if ((int64_t)n > max / units[i].ms)
-			return false;
-		*ms = (int64_t)n * units[i].ms;
-		return true;
-	}
-	return false;
-}
-
 bool kith_number_parse(const char *text, unsigned long min, unsigned long max, unsigned long *out)
 {
 	unsigned long n;

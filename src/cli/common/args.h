@@ -7,6 +7,7 @@
 #ifndef KITH_CLI_ARGS_H
 #define KITH_CLI_ARGS_H
 
+#include "base/duration.h"
 #include "cli/common/cli.h"
 
 struct kith_flag {
@@ -44,8 +45,6 @@ bool kith_args_has(const struct kith_args *a, const char *name);
 /* Walks all values of a flag: *at = 0 to start; NULL at the end. */
 const char *kith_args_next(const struct kith_args *a, const char *name, unsigned *at);
 
-/* "5s", "2m", "1h", "1d", "500ms" to milliseconds; 0 to 10 years. False: not a duration. */
-bool kith_duration_parse(const char *text, int64_t *ms);
 /* A whole number in decimal, min to max. */
 bool kith_number_parse(const char *text, unsigned long min, unsigned long max,
 		       unsigned long *out);

@@ -2,6 +2,7 @@
 #include "core/node/node.h"
 
 #include "base/addr.h"
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/mem.h"
@@ -397,11 +398,6 @@ int kith_node_tags(struct kith_node *n, kith_us now, struct kith_bytes tags)
 	return 0;
 }
 
-static struct kith_bytes text_of(const char *text)
-{
-	return (struct kith_bytes){(const uint8_t *)text, text != NULL ? strlen(text) : 0};
-}
-
 /* What the body's length fields could not say. */
 static bool is_within(const struct kith_service_body *b)
 {
@@ -416,9 +412,9 @@ int kith_node_service_put(struct kith_node *n, kith_us now, const struct kith_se
 		.health = (uint8_t)def->health,
 		.port = def->port,
 		.weight = def->weight,
-		.name = text_of(def->name),
-		.id = text_of(def->id != NULL ? def->id : def->name),
-		.note = text_of(def->note),
+		.name = kith_bytes_of(def->name),
+		.id = kith_bytes_of(def->id != NULL ? def->id : def->name),
+		.note = kith_bytes_of(def->note),
 		.addrs = def->addrs, .ports = def->ports, .tags = def->tags, .meta = def->meta,
 	};
 
@@ -433,7 +429,8 @@ int kith_node_service_drop(struct kith_node *n, kith_us now, const char *id)
 	if (id == NULL)
 		return KITH_EINVAL;
 	enter(n, now);
-	return n->own->is_over || n->leave->is_leaving ? KITH_ESTATE : kith_own_offer_drop(n, text_of(id));
+	return n->own->is_over || n->leave->is_leaving ? KITH_ESTATE
+						       : kith_own_offer_drop(n, kith_bytes_of(id));
 }
 
 int kith_node_service_retract(struct kith_node *n, kith_us now, const char *id)
@@ -445,7 +442,7 @@ int kith_node_service_retract(struct kith_node *n, kith_us now, const char *id)
 	enter(n, now);
 	if (n->own->is_over)
 		return KITH_ESTATE;
-	kith_service_key(key, text_of(id));
+	kith_service_key(key, kith_bytes_of(id));
 	kith_own_offer_reflected(n, key);
 	return 0;
 }

@@ -3,6 +3,7 @@
 #include "base/addr.h"
 #include "base/check.h"
 #include "base/crc.h"
+#include "base/duration.h"
 #include "base/text.h"
 #include "files/seed.h"
 #include "files/state.h"
@@ -85,22 +86,10 @@ static size_t scan_digits(const char *s, int64_t *v)
 
 static bool scan_duration(const char *text, int64_t *us)
 {
-	int64_t v;
-	size_t len = scan_digits(text, &v);
-
-	if (len == 0)
+	if (!kith_duration_parse(text, us))
 		return false;
-	if (text[len] == '\0' && v == 0) {
-		*us = 0;
-		return true;
-	}
-	for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
-		if (strcmp(text + len, units[i].name) == 0) {
-			*us = v * units[i].us;
-			return true;
-		}
-	}
-	return false;
+	*us *= KITH_MS;
+	return true;
 }
 
 static void print_duration(int64_t us, char *out, size_t size)

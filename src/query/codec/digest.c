@@ -20,7 +20,7 @@ uint64_t kith_digest_bytes(uint64_t digest, struct kith_bytes bytes)
 
 uint64_t kith_digest_text(uint64_t digest, const char *text)
 {
-	return kith_digest_bytes(digest, (struct kith_bytes){(const uint8_t *)text, strlen(text)});
+	return kith_digest_bytes(digest, kith_bytes_of(text));
 }
 
 uint64_t kith_digest_value(uint64_t digest, struct kith_value value, const char *except)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/codec/expr.h"
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/glob.h"
 
@@ -8,11 +9,6 @@
 static struct kith_bytes text_at(const struct kith_expr *e, uint16_t at, uint16_t len)
 {
 	return (struct kith_bytes){(const uint8_t *)e->text + at, len};
-}
-
-static bool is_same(struct kith_bytes a, struct kith_bytes b)
-{
-	return a.len == b.len && (a.len == 0 || memcmp(a.p, b.p, a.len) == 0);
 }
 
 static bool is_in(struct kith_bytes part, struct kith_bytes text)
@@ -85,7 +81,7 @@ static bool next_value(const struct kith_expr *e, const struct kith_expr_node *n
 			v->text = v->key;
 			return true;
 		}
-		if (is_same(v->key, text_at(e, n->key_at, n->key_len)))
+		if (kith_bytes_equal(v->key, text_at(e, n->key_at, n->key_len)))
 			return true;
 	}
 	return false;
@@ -112,7 +108,7 @@ static bool judge(const struct kith_expr *e, const struct kith_expr_node *n,
 		return !(is_text(n) || (n->field->is_each && n->field->kind == KITH_EXPR_LIST)) ||
 		       v->text.len > 0;
 	case KITH_EXPR_CONTAINS:
-		return is_text(n) ? is_in(value, v->text) : is_same(value, v->text);
+		return is_text(n) ? is_in(value, v->text) : kith_bytes_equal(value, v->text);
 	case KITH_EXPR_MATCHES:
 		return kith_pattern_matches(&e->patterns, &n->pattern, v->text);
 	case KITH_EXPR_GLOB:
@@ -120,7 +116,7 @@ static bool judge(const struct kith_expr *e, const struct kith_expr_node *n,
 			return kith_glob_matches(value, v->text);
 		return v->number == n->number;
 	case KITH_EXPR_EQUAL:
-		return is_number(n->field) ? v->number == n->number : is_same(value, v->text);
+		return is_number(n->field) ? v->number == n->number : kith_bytes_equal(value, v->text);
 	default:
 		break;
 	}

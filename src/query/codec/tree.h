@@ -14,6 +14,7 @@
 #ifndef KITH_QUERY_TREE_H
 #define KITH_QUERY_TREE_H
 
+#include "base/bytes.h"
 #include <kith/types.h>
 #include <stdbool.h>
 

@@ -29,8 +29,8 @@ static int scan_unsigned(struct kith_directory *d)
 		kith_offers_def(d->local, offer, &verdict, &def);
 		s = (struct kith_service){
 			.owner = self.mid, .self = true, .status = self.status,
-			.name = kith_listed_text(def.name), .id = kith_listed_text(def.id),
-			.note = kith_listed_text(def.note != NULL ? def.note : ""),
+			.name = kith_bytes_of(def.name), .id = kith_bytes_of(def.id),
+			.note = kith_bytes_of(def.note != NULL ? def.note : ""),
 			.port = def.port, .weight = def.weight,
 			.maintenance = def.maintenance, .health = def.health,
 			.addrs = def.addrs, .ports = def.ports, .tags = def.tags, .meta = def.meta,

@@ -10,6 +10,7 @@
 #ifndef KITH_QUERY_DIRECTORY_IN_H
 #define KITH_QUERY_DIRECTORY_IN_H
 
+#include "base/bytes.h"
 #include "base/list.h"
 #include "query/services/directory.h"
 #include "query/services/ranked.h"
@@ -43,16 +44,6 @@ struct kith_listed_member {
 static inline uint64_t kith_directory_pending(const struct kith_directory *d)
 {
 	return d->index + 1;
-}
-
-static inline struct kith_bytes kith_listed_text(const char *s)
-{
-	return (struct kith_bytes){(const uint8_t *)s, strlen(s)};
-}
-
-static inline bool kith_listed_equal(struct kith_bytes a, struct kith_bytes b)
-{
-	return a.len == b.len && (a.len == 0 || memcmp(a.p, b.p, a.len) == 0);
 }
 
 /* Copies the bytes to *at, advances it, and returns the copy. */

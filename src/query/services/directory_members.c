@@ -42,13 +42,13 @@ static int compare_health(const struct kith_member *x, const struct kith_member 
 static int match_name(const void *name, struct kith_ranked *item)
 {
 	return kith_fold_compare(*(const struct kith_bytes *)name,
-				 kith_listed_text(member_of(item)->name));
+				 kith_bytes_of(member_of(item)->name));
 }
 
 static int order_by_name(const void *key, struct kith_ranked *item)
 {
 	const struct kith_member *m = key;
-	const struct kith_bytes name = kith_listed_text(m->name);
+	const struct kith_bytes name = kith_bytes_of(m->name);
 	const int order = match_name(&name, item);
 
 	return order != 0 ? order : compare_health(m, member_of(item));
@@ -82,7 +82,7 @@ static bool is_same_host(const struct kith_member *x, const struct kith_member *
 	return x->status == y->status && x->quarantined == y->quarantined &&
 	       x->silent == y->silent && x->unconfirmed == y->unconfirmed &&
 	       strcmp(x->name, y->name) == 0 && strcmp(x->zone, y->zone) == 0 &&
-	       kith_listed_equal(x->tags, y->tags);
+	       kith_bytes_equal(x->tags, y->tags);
 }
 
 /* Compares the other visible fields. A routine renewal of the record changes none of them. */
@@ -138,7 +138,7 @@ static void release(struct kith_directory *d, const struct kith_listed_member *e
 static bool acquire(struct kith_directory *d, struct kith_listed_member *e,
 		    const struct kith_member *m)
 {
-	struct kith_bytes name = kith_listed_text(m->name), zone = kith_listed_text(m->zone);
+	struct kith_bytes name = kith_bytes_of(m->name), zone = kith_bytes_of(m->zone);
 	uint8_t *at;
 
 	e->name = kith_name_group_join(d, &d->sets.member_names, name);
@@ -308,5 +308,5 @@ struct kith_member_index kith_directory_index(const struct kith_directory *d,
 	g = ((const struct kith_listed_member *)m)->name;
 	return (struct kith_member_index){
 		g->member_index, g->offer_index,
-		g->users > 1 && kith_directory_member(d, kith_listed_text(m->name)) != m};
+		g->users > 1 && kith_directory_member(d, kith_bytes_of(m->name)) != m};
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/directory_in.h"
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "query/services/grade.h"
@@ -24,25 +25,17 @@ static struct entry *owned(struct kith_ranked *item)
 	return KITH_CONTAINER(item, struct entry, in_owner);
 }
 
-static int compare_bytes(struct kith_bytes a, struct kith_bytes b)
-{
-	const size_t len = a.len < b.len ? a.len : b.len;
-	const int order = len > 0 ? memcmp(a.p, b.p, len) : 0;
-
-	return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
-}
-
 int kith_directory_order(const struct kith_service *x, const struct kith_service *y)
 {
 	int order = kith_fold_compare(x->name, y->name);
 
 	if (order == 0)
-		order = compare_bytes(x->name, y->name);
+		order = kith_bytes_compare(x->name, y->name);
 	if (order == 0)
 		order = strcmp(x->node, y->node);
 	if (order == 0)
 		order = memcmp(&x->owner, &y->owner, sizeof(x->owner));
-	return order != 0 ? order : compare_bytes(x->id, y->id);
+	return order != 0 ? order : kith_bytes_compare(x->id, y->id);
 }
 
 /* The key breaks ties, so that the order is total whatever ids a peer signs. */
@@ -71,16 +64,16 @@ static int match_name(const void *name, struct kith_ranked *item)
 
 static bool is_same_instance(const struct kith_service *a, const struct kith_service *b)
 {
-	return kith_listed_equal(a->name, b->name) && kith_listed_equal(a->id, b->id);
+	return kith_bytes_equal(a->name, b->name) && kith_bytes_equal(a->id, b->id);
 }
 
 static bool has_same_content(const struct kith_service *a, const struct kith_service *b)
 {
 	return a->port == b->port && a->weight == b->weight && a->maintenance == b->maintenance &&
 	       a->health == b->health && a->health_since == b->health_since &&
-	       kith_listed_equal(a->note, b->note) && kith_listed_equal(a->addrs, b->addrs) &&
-	       kith_listed_equal(a->ports, b->ports) && kith_listed_equal(a->tags, b->tags) &&
-	       kith_listed_equal(a->meta, b->meta);
+	       kith_bytes_equal(a->note, b->note) && kith_bytes_equal(a->addrs, b->addrs) &&
+	       kith_bytes_equal(a->ports, b->ports) && kith_bytes_equal(a->tags, b->tags) &&
+	       kith_bytes_equal(a->meta, b->meta);
 }
 
 static void touch(struct kith_directory *d, struct kith_listed_member *owner, struct entry *e)
@@ -163,7 +156,7 @@ int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *o
 	e = allocate(d, s);
 	if (e == NULL)
 		return KITH_ENOMEM;
-	if (!is_update || !kith_listed_equal(old->offer.service.tags, s->tags))
+	if (!is_update || !kith_bytes_equal(old->offer.service.tags, s->tags))
 		d->last.names = kith_directory_pending(d);
 	if (is_update)
 		discard(d, owner, old);

@@ -1,19 +1,15 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/failover.h"
+#include "base/bytes.h"
 #include "base/text.h"
 
 #include <string.h>
 
 static const char blanks[] = " \t";
 
-static struct kith_bytes bytes_of(const char *text)
-{
-	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
-}
-
 static bool is_word(struct kith_bytes text, const char *word)
 {
-	return kith_fold_compare(text, bytes_of(word)) == 0;
+	return kith_fold_compare(text, kith_bytes_of(word)) == 0;
 }
 
 /* --- syntax --- */
@@ -98,7 +94,7 @@ const char *kith_failover_text(const struct kith_failover_entry *e,
 struct kith_offer_range kith_failover_offers(const struct kith_directory *d,
 					     const struct kith_failover_entry *e)
 {
-	return kith_directory_offers(d, bytes_of(e != NULL ? e->service : ""));
+	return kith_directory_offers(d, kith_bytes_of(e != NULL ? e->service : ""));
 }
 
 const char *kith_failover_zone(const struct kith_directory *d, const struct kith_failover_entry *e)
@@ -121,7 +117,7 @@ static bool matches(const void *ctx, const struct kith_offer *o)
 {
 	const struct kith_failover_selection *f = ctx;
 
-	return (f->zone[0] == '\0' || is_word(bytes_of(o->member->zone), f->zone)) &&
+	return (f->zone[0] == '\0' || is_word(kith_bytes_of(o->member->zone), f->zone)) &&
 	       (f->tag[0] == '\0' || has_tag(&o->service, f->tag));
 }
 

@@ -112,7 +112,7 @@ kith_us kith_offers_deadline(const struct kith_offers *o)
 static bool is_served(const struct kith_offers *o, const struct kith_definition *offer,
 		      struct kith_service *s)
 {
-	const struct kith_bytes id = {(const uint8_t *)offer->id, strlen(offer->id)};
+	const struct kith_bytes id = kith_bytes_of(offer->id);
 	struct kith_member self;
 
 	kith_node_self(o->node, &self);

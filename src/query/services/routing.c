@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/routing.h"
+#include "base/bytes.h"
 #include "base/mem.h"
 #include "query/services/checks.h"
 #include "query/services/directory_in.h"
@@ -42,21 +43,14 @@ static int vote_of(const struct kith_service *s, bool is_classic)
 	return (s->quarantined ? QUARANTINED : 0) + (int)s->health;
 }
 
-static int compare_bytes(struct kith_bytes a, struct kith_bytes b)
-{
-	if (a.len != b.len)
-		return a.len < b.len ? -1 : 1;
-	return memcmp(a.p, b.p, a.len);
-}
-
 /* The spelling of the name counts, as it does for the rights in a certificate. */
 static int compare_instances(const struct candidate *x, const struct candidate *y)
 {
 	int order = memcmp(x->owner.b, y->owner.b, sizeof(x->owner.b));
 
 	if (order == 0)
-		order = compare_bytes(x->service->name, y->service->name);
-	return order != 0 ? order : compare_bytes(x->service->id, y->service->id);
+		order = kith_bytes_compare(x->service->name, y->service->name);
+	return order != 0 ? order : kith_bytes_compare(x->service->id, y->service->id);
 }
 
 static int by_instance_and_vote(const void *a, const void *b)
@@ -171,7 +165,7 @@ const struct kith_offer *kith_routing_external(struct kith_directory *d, struct 
 		const struct kith_offer *o = kith_range_offer(&range, i);
 
 		if (o->route.checkers > 0 && !o->route.is_duplicate &&
-		    compare_bytes(o->service.id, id) == 0)
+		    kith_bytes_compare(o->service.id, id) == 0)
 			return o;
 	}
 	return NULL;
@@ -220,7 +214,7 @@ static bool has_floor(const struct kith_name_group *g)
 
 static int decide(struct kith_directory *d, struct kith_name_group *g)
 {
-	struct kith_offer_range range = kith_directory_offers(d, kith_listed_text(g->name));
+	struct kith_offer_range range = kith_directory_offers(d, kith_bytes_of(g->name));
 	struct candidate *all = kith_mem_new(d->alloc, range.count, sizeof(*all));
 	bool is_decided = false;
 

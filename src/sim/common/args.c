@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/common/args.h"
+#include "base/duration.h"
 
 #include <assert.h>
 #include <getopt.h>
@@ -117,27 +118,7 @@ static bool millionths(const char *text, uint64_t *out, const char **rest)
 
 bool sim_duration_parse(const char *text, kith_us *us)
 {
-	static const struct {
-		const char *name;
-		uint64_t us;
-	} units[] = {{"us", 1}, {"ms", 1000}, {"s", 1000000}, {"m", 60000000},
-		     {"h", 3600000000u}, {"d", 86400000000u}};
-	const uint64_t longest = 3650 * (uint64_t)86400 * 1000000;
-	const char *unit;
-	uint64_t n;
-	size_t i;
-
-	if (!millionths(text, &n, &unit))
-		return false;
-	for (i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
-		if (strcmp(unit, units[i].name) != 0)
-			continue;
-		if (n / 1000000 > longest / units[i].us)
-			return false;
-		*us = (kith_us)(n / 1000000 * units[i].us + n % 1000000 * units[i].us / 1000000);
-		return true;
-	}
-	return false;
+	return kith_duration_scan(kith_bytes_of(text), us) == 0;
 }
 
 bool sim_share_parse(const char *text, uint32_t *ppm)

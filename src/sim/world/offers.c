@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/world/offers.h"
 
+#include "base/bytes.h"
 #include "sim/world/claims.h"
 #include "sim/world/process.h"
 #include "sim/world/report.h"
@@ -9,11 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-static struct kith_bytes bytes_of(const char *text)
-{
-	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
-}
 
 /* One tag of that length, which says another thing on another port. */
 static int put(struct cluster *c, uint32_t i, const struct cluster_offer *o)
@@ -89,7 +85,7 @@ uint16_t cluster_offered(struct cluster *c, uint32_t observer, uint32_t who, con
 {
 	struct kith_service s;
 
-	if (kith_node_service(c->nodes[observer].node, &c->nodes[who].mid, bytes_of(name), &s) != 0 ||
+	if (kith_node_service(c->nodes[observer].node, &c->nodes[who].mid, kith_bytes_of(name), &s) != 0 ||
 	    !kith_service_is_usable(&s) || s.silent)
 		return 0;
 	return s.port;

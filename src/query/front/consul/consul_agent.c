@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* This host, as Consul's agent tells of itself: what it offers, and each check as it is. */
 #include "query/front/consul/consul.h"
+#include "base/bytes.h"
 #include "base/crc.h"
 #include "base/mem.h"
 #include "base/text.h"
@@ -12,11 +13,6 @@
 #include "query/services/offers.h"
 
 #include <string.h>
-
-static struct kith_bytes text_of(const char *text)
-{
-	return (struct kith_bytes){(const uint8_t *)text, text != NULL ? strlen(text) : 0};
-}
 
 static void begin(struct kith_http_call *c, struct kith_writer *w)
 {
@@ -46,8 +42,8 @@ static void own_read(struct own *own, const struct kith_http_host *host,
 		.service = {
 			.owner = own->self.mid, .node = own->self.name, .zone = own->self.zone,
 			.self = true, .status = own->self.status,
-			.name = text_of(def.name), .id = text_of(def.id),
-			.note = text_of(def.note), .port = def.port, .weight = def.weight,
+			.name = kith_bytes_of(def.name), .id = kith_bytes_of(def.id),
+			.note = kith_bytes_of(def.note), .port = def.port, .weight = def.weight,
 			.maintenance = def.maintenance, .health = def.health, .addrs = def.addrs,
 			.ports = def.ports, .tags = def.tags, .meta = def.meta,
 		},
@@ -148,9 +144,9 @@ static void list_made(struct listing *l, const struct kith_checked *made)
 {
 	const struct kith_definition *offer = kith_offers_find(l->c->host->offers, made->service);
 	const struct kith_consul_check check = {
-		.prefix = "", .id = text_of(made->check.id), .name = made->check.name,
+		.prefix = "", .id = kith_bytes_of(made->check.id), .name = made->check.name,
 		.type = kith_check_kind_name(made->check.kind), .status = made->health,
-		.notes = text_of(""), .output = text_of(made->output),
+		.notes = kith_bytes_of(""), .output = kith_bytes_of(made->output),
 		.interval_ms = made->check.kind == KITH_CHECK_TTL ? 0 : made->check.interval_ms,
 		.timeout_ms = made->check.kind == KITH_CHECK_TTL ? 0 : made->check.timeout_ms,
 	};

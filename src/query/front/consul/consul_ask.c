@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/consul/consul_ask.h"
+#include "base/bytes.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/time.h"
@@ -8,11 +9,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-
-static struct kith_bytes text_of(const char *text)
-{
-	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
-}
 
 static bool refuse(struct kith_consul_ask *a, unsigned status, const char *text)
 {
@@ -39,12 +35,12 @@ static struct kith_bytes arg(const struct kith_http_call *c, const char *name)
 {
 	const struct kith_http_arg *found = kith_http_arg(c, name);
 
-	return found != NULL ? found->value : text_of("");
+	return found != NULL ? found->value : kith_bytes_of("");
 }
 
 static bool has_datacenter(const struct kith_http_call *c, struct kith_bytes name)
 {
-	return name.len == 0 || kith_fold_compare(name, text_of(c->host->cluster)) == 0 ||
+	return name.len == 0 || kith_fold_compare(name, kith_bytes_of(c->host->cluster)) == 0 ||
 	       kith_directory_has_zone(c->host->directory, name);
 }
 
@@ -58,7 +54,7 @@ static bool read_place(struct kith_consul_ask *a)
 				      "Consul Enterprise feature");
 	if (!has_datacenter(a->c, dc))
 		return refuse(a, 500, "No path to datacenter");
-	if (dc.len > 0 && kith_fold_compare(dc, text_of(a->c->host->cluster)) != 0)
+	if (dc.len > 0 && kith_fold_compare(dc, kith_bytes_of(a->c->host->cluster)) != 0)
 		a->zone = dc;
 	return true;
 }
@@ -208,7 +204,7 @@ static bool is_meant(const struct kith_consul_ask *a, const struct kith_member *
 	const struct kith_http_request *r = &a->c->request;
 
 	if (m->status == KITH_STATUS_LEFT ||
-	    (a->zone.len > 0 && kith_fold_compare(a->zone, text_of(m->zone)) != 0))
+	    (a->zone.len > 0 && kith_fold_compare(a->zone, kith_bytes_of(m->zone)) != 0))
 		return false;
 	for (uint32_t i = 0; i < r->arg_count; i++) {
 		const struct kith_http_arg *each = &r->args[i];

@@ -2,6 +2,7 @@
 /* What programs of this host register the way Consul takes it, and how they say that they are. All of it is
  * kept over restarts, as what `kith register` says. */
 #include "query/front/consul/consul.h"
+#include "base/bytes.h"
 #include "base/text.h"
 #include "query/front/consul/consul_ask.h"
 #include "query/front/consul/consul_audit.h"
@@ -26,11 +27,6 @@ static void done(struct kith_http_call *c)
 	kith_http_answer(c, 200, NULL);
 }
 
-static struct kith_bytes text_of(const char *text)
-{
-	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
-}
-
 static void refuse(struct kith_http_call *c, int rc, const char *id)
 {
 	static const struct {
@@ -47,7 +43,7 @@ static void refuse(struct kith_http_call *c, int rc, const char *id)
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		if (rows[i].rc == rc) {
-			kith_consul_refuse_id(c, rows[i].status, "", text_of(id), rows[i].behind);
+			kith_consul_refuse_id(c, rows[i].status, "", kith_bytes_of(id), rows[i].behind);
 			return;
 		}
 	}
@@ -88,7 +84,7 @@ static bool read_body(struct kith_http_call *c, struct kith_value *body)
 		return true;
 	if (rc == 0 && c->request.body.len > 0)
 		(void)snprintf(why, sizeof(why), "the body is not a JSON object");
-	kith_consul_refuse_id(c, rc == KITH_ENOMEM ? 500 : 400, "Request decode failed: ", text_of(""),
+	kith_consul_refuse_id(c, rc == KITH_ENOMEM ? 500 : 400, "Request decode failed: ", kith_bytes_of(""),
 			      why);
 	return false;
 }
@@ -110,7 +106,7 @@ static bool is_elses(struct kith_http_call *c, const struct kith_definition *kno
 {
 	if (known == NULL || known->origin == KITH_OFFER_REGISTERED)
 		return false;
-	kith_consul_refuse_id(c, 400, "", text_of(known->id),
+	kith_consul_refuse_id(c, 400, "", kith_bytes_of(known->id),
 			      known->origin == KITH_OFFER_CONFIGURED
 				      ? " is defined in kith.conf; change it there, or use another ID"
 				      : " is registered by a running program; use another ID");
@@ -197,21 +193,21 @@ static bool take_word(struct kith_http_call *c, struct kith_value body, const ch
 
 	if (kith_value_is(v, KITH_TREE_NIL) || kith_value_text(v, out))
 		return true;
-	kith_consul_refuse_id(c, 400, "Request decode failed: ", text_of(key), " is not a string");
+	kith_consul_refuse_id(c, 400, "Request decode failed: ", kith_bytes_of(key), " is not a string");
 	return false;
 }
 
 /* false: it is answered that the body is meant for others than this host. */
 static bool is_meant_here(struct kith_http_call *c, struct kith_value body)
 {
-	struct kith_bytes name = text_of("");
+	struct kith_bytes name = kith_bytes_of("");
 	struct kith_member self;
 
 	if (!take_word(c, body, "Datacenter", &name))
 		return false;
 	kith_node_self(c->host->node, &self);
-	if (name.len == 0 || kith_fold_compare(name, text_of(c->host->cluster)) == 0 ||
-	    kith_fold_compare(name, text_of(self.zone)) == 0)
+	if (name.len == 0 || kith_fold_compare(name, kith_bytes_of(c->host->cluster)) == 0 ||
+	    kith_fold_compare(name, kith_bytes_of(self.zone)) == 0)
 		return true;
 	kith_http_say(c, 500, "No path to datacenter");
 	return false;
@@ -253,7 +249,7 @@ static bool is_of_node(const char *id, struct kith_bytes node, struct kith_bytes
 /* What is not there is withdrawn already. */
 static void deregister_external(struct kith_http_call *c)
 {
-	struct kith_bytes node = text_of(""), service = text_of(""), check = text_of("");
+	struct kith_bytes node = kith_bytes_of(""), service = kith_bytes_of(""), check = kith_bytes_of("");
 	const struct kith_definition *offer;
 	struct kith_value body;
 	uint32_t i = 0;
@@ -364,7 +360,7 @@ static void register_check(struct kith_http_call *c)
 	if (known != NULL)
 		finish(c, put_check(c, known, &check, deregister_after_ms), service);
 	else if (service[0] != '\0')
-		kith_consul_refuse_id(c, 404, "ServiceID \"", text_of(service), "\" does not exist");
+		kith_consul_refuse_id(c, 404, "ServiceID \"", kith_bytes_of(service), "\" does not exist");
 	else
 		finish(c, kith_offers_check_put(c->host->offers, c->t.now, "", &check), "this host");
 }
@@ -400,7 +396,7 @@ static void report_note(struct kith_http_call *c, enum kith_service_health healt
 {
 	const struct kith_http_arg *note = kith_http_arg(c, "note");
 
-	report(c, health, note != NULL ? note->value : text_of(""));
+	report(c, health, note != NULL ? note->value : kith_bytes_of(""));
 }
 
 static void pass(struct kith_http_call *c)
@@ -420,7 +416,7 @@ static void fail(struct kith_http_call *c)
 
 static void update(struct kith_http_call *c)
 {
-	struct kith_bytes output = text_of(""), status = text_of("");
+	struct kith_bytes output = kith_bytes_of(""), status = kith_bytes_of("");
 	enum kith_service_health health;
 	struct kith_value body;
 

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/consul/consul_shape.h"
 #include "base/addr.h"
+#include "base/bytes.h"
 #include "base/text.h"
 #include "query/front/rpc/members.h"
 
 #include <string.h>
-
-static struct kith_bytes text_of(const char *text)
-{
-	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
-}
 
 static void write_bytes(struct kith_writer *w, const char *key, struct kith_bytes text)
 {
@@ -78,7 +74,7 @@ static void write_address(struct kith_writer *w, const struct kith_member *m)
 /* The preferred own address of an offer; none: clients take that of its node. */
 static struct kith_bytes address_of(const struct kith_offer *o)
 {
-	struct kith_bytes text = text_of("");
+	struct kith_bytes text = kith_bytes_of("");
 	size_t at = 0;
 
 	(void)!kith_text_next(o->service.addrs, &at, &text);
@@ -125,7 +121,7 @@ bool kith_consul_meta(const struct kith_member *m, struct kith_bytes key, struct
 {
 	if (find_tag(m, key, value))
 		return true;
-	*value = text_of(m->zone);
+	*value = kith_bytes_of(m->zone);
 	return value->len > 0 && kith_bytes_are(key, "zone");
 }
 
@@ -139,7 +135,7 @@ static void write_meta(struct kith_writer *w, const char *key, const struct kith
 		kith_write_keyn(w, (const char *)name.p, name.len);
 		kith_write_textn(w, (const char *)value.p, value.len);
 	}
-	if (m->zone[0] != '\0' && !find_tag(m, text_of("zone"), &value))
+	if (m->zone[0] != '\0' && !find_tag(m, kith_bytes_of("zone"), &value))
 		kith_write_key_text(w, "zone", m->zone);
 	kith_write_end(w);
 }
@@ -243,10 +239,11 @@ struct kith_consul_check kith_consul_member_check(const struct kith_member *m, b
 					  m->status != KITH_STATUS_LEFT && !m->quarantined);
 
 	return (struct kith_consul_check){
-		.prefix = "serfHealth", .name = "Serf Health Status", .type = "", .notes = text_of(""),
-		.id = text_of(""),
+		.prefix = "serfHealth", .name = "Serf Health Status", .type = "", .notes = kith_bytes_of(""),
+		.id = kith_bytes_of(""),
 		.status = is_up ? KITH_SERVICE_PASSING : KITH_SERVICE_CRITICAL,
-		.output = text_of(is_up ? "Agent alive and reachable" : "Agent not live or unreachable"),
+		.output = kith_bytes_of(is_up ? "Agent alive and reachable"
+					      : "Agent not live or unreachable"),
 	};
 }
 
@@ -263,21 +260,22 @@ uint32_t kith_consul_offer_checks(const struct kith_offer *o,
 	const struct kith_service *s = &o->service;
 
 	checks[0] = (struct kith_consul_check){
-		.prefix = "service:", .id = s->id, .type = "", .status = s->health, .notes = text_of(""),
-		.output = s->maintenance ? text_of("") : s->note,
+		.prefix = "service:", .id = s->id, .type = "", .status = s->health,
+		.notes = kith_bytes_of(""),
+		.output = s->maintenance ? kith_bytes_of("") : s->note,
 	};
 	/* Some clients ask only for one passing check, and others for none that is critical. */
 	if (doubts[reason] != NULL && !kith_offer_passes(o)) {
 		checks[0].status = KITH_SERVICE_CRITICAL;
-		checks[0].output = text_of(doubts[reason]);
+		checks[0].output = kith_bytes_of(doubts[reason]);
 	} else if (reason == KITH_REASON_CRITICAL && kith_offer_passes(o)) {
 		checks[0].status = KITH_SERVICE_WARNING;
 	}
 	if (!s->maintenance && kith_offer_breaker(o) == KITH_BREAKER_OPEN) {
 		checks[1] = (struct kith_consul_check){
 			.prefix = "_circuit_breaker:", .id = s->id, .name = "Circuit Breaker", .type = "",
-			.status = KITH_SERVICE_CRITICAL, .notes = text_of(""),
-			.output = text_of("Applications on this agent's host report failed calls"),
+			.status = KITH_SERVICE_CRITICAL, .notes = kith_bytes_of(""),
+			.output = kith_bytes_of("Applications on this agent's host report failed calls"),
 		};
 		return 2;
 	}
@@ -286,7 +284,7 @@ uint32_t kith_consul_offer_checks(const struct kith_offer *o,
 	checks[1] = (struct kith_consul_check){
 		.prefix = "_service_maintenance:", .id = s->id, .name = "Service Maintenance Mode",
 		.type = "maintenance", .status = KITH_SERVICE_CRITICAL, .notes = s->note,
-		.output = text_of(""),
+		.output = kith_bytes_of(""),
 	};
 	return 2;
 }
@@ -301,10 +299,10 @@ enum kith_service_health kith_consul_health(const struct kith_offer *o)
 /* Of a member's check all of this is empty. */
 static void write_subject(struct kith_writer *w, const struct kith_offer *o)
 {
-	write_bytes(w, "ServiceID", o != NULL ? o->service.id : text_of(""));
-	write_bytes(w, "ServiceName", o != NULL ? o->service.name : text_of(""));
+	write_bytes(w, "ServiceID", o != NULL ? o->service.id : kith_bytes_of(""));
+	write_bytes(w, "ServiceName", o != NULL ? o->service.name : kith_bytes_of(""));
 	kith_write_key(w, "ServiceTags");
-	kith_write_texts(w, o != NULL ? o->service.tags : text_of(""));
+	kith_write_texts(w, o != NULL ? o->service.tags : kith_bytes_of(""));
 }
 
 static void write_name(struct kith_writer *w, const struct kith_offer *o)

@@ -10,7 +10,7 @@
 static bool is_in_zone(const struct kith_dns_answer *a, const struct kith_member *m)
 {
 	return a->meaning.zone.len == 0 ||
-	       kith_fold_compare(kith_dns_text(m->zone), a->meaning.zone) == 0;
+	       kith_fold_compare(kith_bytes_of(m->zone), a->meaning.zone) == 0;
 }
 
 /* One that left has no name any more; one that failed keeps it, for whoever wants to see to it. */
@@ -25,7 +25,7 @@ static bool is_above_nodes(const struct kith_dns_answer *a)
 
 	for (uint32_t i = 0; i < d->member_count; i++)
 		if (is_listed(a, kith_directory_by_id(d, i)) &&
-		    kith_dns_is_above(a->meaning.name, kith_dns_text(kith_directory_by_id(d, i)->name)))
+		    kith_dns_is_above(a->meaning.name, kith_bytes_of(kith_directory_by_id(d, i)->name)))
 			return true;
 	return false;
 }
@@ -109,7 +109,7 @@ static bool answer_server(struct kith_dns_answer *a)
 
 static bool answer_tag(const struct kith_dns_answer *a)
 {
-	return kith_fold_compare(a->meaning.name, kith_dns_text("tcp")) == 0 ||
+	return kith_fold_compare(a->meaning.name, kith_bytes_of("tcp")) == 0 ||
 	       kith_dns_has_tag(a->directory, a->meaning.name, a->meaning.zone);
 }
 
@@ -120,9 +120,9 @@ static bool is_above_zones(const struct kith_dns_answer *a)
 	const struct kith_directory *d = a->directory;
 
 	for (uint32_t i = 0; i < d->zone_count; i++)
-		if (kith_dns_is_above(a->meaning.zone, kith_dns_text(kith_directory_zone(d, i))))
+		if (kith_dns_is_above(a->meaning.zone, kith_bytes_of(kith_directory_zone(d, i))))
 			return true;
-	return kith_dns_is_above(a->meaning.zone, kith_dns_text(a->set.cluster));
+	return kith_dns_is_above(a->meaning.zone, kith_bytes_of(a->set.cluster));
 }
 
 /* The cluster's own name, which is the data centre over HTTP, stands for all zones. */
@@ -130,7 +130,7 @@ static bool is_zone(const struct kith_dns_answer *a, struct kith_bytes *zone)
 {
 	if (kith_directory_has_zone(a->directory, *zone))
 		return true;
-	if (kith_fold_compare(*zone, kith_dns_text(a->set.cluster)) != 0)
+	if (kith_fold_compare(*zone, kith_bytes_of(a->set.cluster)) != 0)
 		return false;
 	zone->len = 0;
 	return true;
@@ -139,7 +139,7 @@ static bool is_zone(const struct kith_dns_answer *a, struct kith_bytes *zone)
 /* The zone that is named, which may be written "ZONE.dc", too; and whether there is such a one. */
 bool kith_dns_find_zone(const struct kith_dns_answer *a, struct kith_bytes *zone)
 {
-	const struct kith_bytes suffix = kith_dns_text("dc");
+	const struct kith_bytes suffix = kith_bytes_of("dc");
 
 	if (zone->len == 0 || is_zone(a, zone))
 		return true;
@@ -156,14 +156,14 @@ const struct kith_member *kith_dns_member(const struct kith_dns_answer *a, struc
 
 	if (m == NULL || m->status == KITH_STATUS_LEFT || !kith_dns_find_zone(a, &zone))
 		return NULL;
-	return zone.len == 0 || kith_fold_compare(kith_dns_text(m->zone), zone) == 0 ? m : NULL;
+	return zone.len == 0 || kith_fold_compare(kith_bytes_of(m->zone), zone) == 0 ? m : NULL;
 }
 
 /* Nothing is at a name that is only a part of others; but it is there (RFC 8020). */
 static bool answer_missing_zone(const struct kith_dns_answer *a)
 {
 	return a->meaning.kind == KITH_DNS_ZONE &&
-	       (is_above_zones(a) || kith_fold_compare(a->meaning.zone, kith_dns_text("dc")) == 0);
+	       (is_above_zones(a) || kith_fold_compare(a->meaning.zone, kith_bytes_of("dc")) == 0);
 }
 
 /* --- all ------------------------------------------------------------------------------------- */

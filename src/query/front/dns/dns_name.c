@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/dns/dns_name.h"
 #include "base/addr.h"
+#include "base/bytes.h"
 #include "base/check.h"
 #include "query/services/directory.h"
 
@@ -61,7 +62,7 @@ static bool is_plain(uint8_t c)
 
 bool kith_dns_domain_read(struct kith_dns_name *n, const char *text)
 {
-	const struct kith_bytes bytes = {(const uint8_t *)text, strlen(text)};
+	const struct kith_bytes bytes = kith_bytes_of(text);
 
 	for (size_t i = 0; i < bytes.len; i++)
 		if (!is_plain(bytes.p[i]))
@@ -92,7 +93,7 @@ static void split(struct labels *l, const uint8_t *name, size_t len)
 
 static bool is_word(struct kith_bytes label, const char *word)
 {
-	return kith_fold_compare(label, (struct kith_bytes){(const uint8_t *)word, strlen(word)}) == 0;
+	return kith_fold_compare(label, kith_bytes_of(word)) == 0;
 }
 
 /* Where the domain begins in the name; 0 with another length: it is not in it. */
@@ -242,7 +243,7 @@ bool kith_dns_network_read(struct kith_dns_network *n, const char *text)
 	memcpy(host, text, len);
 	text += len + 1;
 	if (kith_addr_scan(host, 0, &n->addr) != 0 || n->addr.port != 0 ||
-	    !read_octet((struct kith_bytes){(const uint8_t *)text, strlen(text)}, &n->bits))
+	    !read_octet(kith_bytes_of(text), &n->bits))
 		return false;
 	width = n->addr.family == 4 ? 32 : 128;
 	for (size_t i = n->bits; i < width; i++)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/dns/dns_pick.h"
+#include "base/bytes.h"
 #include "base/mem.h"
 #include "query/front/dns/dns_name.h"
 
@@ -7,14 +8,9 @@
 
 enum { ABOUT_US = 1000 }; /* nearer than an estimate tells apart */
 
-static struct kith_bytes text_of(const char *s)
-{
-	return (struct kith_bytes){(const uint8_t *)s, strlen(s)};
-}
-
 static bool is_in(const struct kith_offer *o, struct kith_bytes zone)
 {
-	return kith_fold_compare(text_of(o->member->zone), zone) == 0;
+	return kith_fold_compare(kith_bytes_of(o->member->zone), zone) == 0;
 }
 
 enum match { NONE, ABOVE, SAME };

@@ -139,6 +139,6 @@ bool kith_dns_node_name(struct kith_dns_name *n, const struct kith_member *m,
 			const struct kith_dns_name *domain)
 {
 	n->len = 0;
-	return kith_dns_name_labels(n, kith_dns_text(m->name)) &&
-	       kith_dns_name_label(n, kith_dns_text("node")) && kith_dns_name_end(n, domain);
+	return kith_dns_name_labels(n, kith_bytes_of(m->name)) &&
+	       kith_dns_name_label(n, kith_bytes_of("node")) && kith_dns_name_end(n, domain);
 }

@@ -6,6 +6,7 @@
 #ifndef KITH_QUERY_DNS_RECORD_H
 #define KITH_QUERY_DNS_RECORD_H
 
+#include "base/bytes.h"
 #include "query/front/dns/dns_answer.h"
 
 #include <string.h>
@@ -22,11 +23,6 @@ enum kith_dns_type {
 	KITH_DNS_TYPE_ANY = 255
 };
 enum { KITH_DNS_QUESTION = KITH_DNS_HEADER }; /* where its name lies in the message */
-
-static inline struct kith_bytes kith_dns_text(const char *s)
-{
-	return (struct kith_bytes){(const uint8_t *)s, strlen(s)};
-}
 
 static inline bool kith_dns_asks(const struct kith_dns_answer *a, enum kith_dns_type type)
 {

@@ -241,8 +241,8 @@ static bool addr_name(struct kith_dns_name *n, const struct kith_addr *addr,
 
 	kith_hex_write(addr->ip, addr->family == 4 ? 4 : 16, hex);
 	n->len = 0;
-	return kith_dns_name_label(n, kith_dns_text(hex)) &&
-	       kith_dns_name_label(n, kith_dns_text("addr")) && kith_dns_name_end(n, domain);
+	return kith_dns_name_label(n, kith_bytes_of(hex)) &&
+	       kith_dns_name_label(n, kith_bytes_of("addr")) && kith_dns_name_end(n, domain);
 }
 
 /* false: it is nowhere. */
@@ -337,11 +337,11 @@ static void follow_list(const struct kith_dns_answer *a, struct kith_dns_meaning
 	list = kith_failover_find(a->directory, m->name);
 	if (list != NULL && !m->has_tag && m->zone.len == 0)
 		e = kith_failover_choose(a->directory, list, a->set.only_passing);
-	m->name = kith_dns_text(e != NULL ? e->service : "");
+	m->name = kith_bytes_of(e != NULL ? e->service : "");
 	if (e == NULL)
 		return;
-	m->zone = kith_dns_text(kith_failover_zone(a->directory, e));
-	m->tag = kith_dns_text(e->tag);
+	m->zone = kith_bytes_of(kith_failover_zone(a->directory, e));
+	m->tag = kith_bytes_of(e->tag);
 	m->has_tag = m->tag.len > 0;
 }
 
@@ -370,7 +370,7 @@ static bool pick(struct kith_dns_answer *a, const struct kith_dns_meaning *meani
 		.no_idle = !wants_srv,
 		.prefer = meaning->zone.len == 0 && self != NULL ? a->set.prefer : KITH_DNS_PREFER_ANY,
 		.zone_min = a->set.zone_min,
-		.own_zone = self != NULL ? kith_dns_text(self->zone) : (struct kith_bytes){0},
+		.own_zone = self != NULL ? kith_bytes_of(self->zone) : (struct kith_bytes){0},
 		.near = &a->near,
 		.has_type = wants_family ? has_family : NULL,
 		.ctx = a,

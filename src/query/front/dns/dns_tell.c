@@ -149,7 +149,7 @@ static enum why why_of(const struct kith_dns_answer *a, uint32_t place, bool is_
 	if (a->set.only_passing && s->health == KITH_SERVICE_WARNING)
 		return WHY_WARNING;
 	if (a->meaning.zone.len > 0 &&
-	    kith_fold_compare(kith_dns_text(o->member->zone), a->meaning.zone) != 0)
+	    kith_fold_compare(kith_bytes_of(o->member->zone), a->meaning.zone) != 0)
 		return WHY_ZONE;
 	if (a->meaning.has_tag && !has_tag(s, a->meaning.tag))
 		return WHY_TAG;

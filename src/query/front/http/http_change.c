@@ -43,7 +43,7 @@ bool kith_http_change_read_key(struct kith_http_call *c, const char *value)
 
 	if (value == NULL)
 		return true;
-	key = (struct kith_bytes){(const uint8_t *)value, strlen(value)};
+	key = kith_bytes_of(value);
 	while (key.len > 0 && (value[key.len - 1] == ' ' || value[key.len - 1] == '\t'))
 		key.len--;
 	if (key.len >= 2 && value[0] == '"' && value[key.len - 1] == '"')

@@ -20,7 +20,7 @@ static bool is_token(const char *shown, const char *wanted)
 static bool equals_folded(const char *text, size_t len, const char *wanted)
 {
 	return kith_fold_compare((struct kith_bytes){(const uint8_t *)text, len},
-				 (struct kith_bytes){(const uint8_t *)wanted, strlen(wanted)}) == 0;
+				 kith_bytes_of(wanted)) == 0;
 }
 
 /* An address, or localhost, with or without a port: no name that a resolver was asked for. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/http/http_native.h"
+#include "base/bytes.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "query/front/rpc/changes.h"
@@ -150,15 +151,10 @@ const struct kith_call *kith_http_native_call(const struct kith_http_route *rout
 		return NULL;
 	m = meaning_of(route);
 	*is_waited_for = m->index != NULL;
-	return kith_call_find((struct kith_bytes){(const uint8_t *)m->call, strlen(m->call)});
+	return kith_call_find(kith_bytes_of(m->call));
 }
 
 /* --- arguments ------------------------------------------------------------------------------- */
-
-static bool is_same(struct kith_bytes a, struct kith_bytes b)
-{
-	return a.len == b.len && memcmp(a.p, b.p, a.len) == 0;
-}
 
 /* The argument that says what is known, of a list and of changes. */
 static const char *known_arg(const struct meaning *m)
@@ -209,7 +205,7 @@ static void write_arg(struct kith_writer *w, const struct kith_call *call,
 	const struct kith_arg *arg = kith_call_arg(call, name);
 
 	for (uint32_t j = 0; j < i; j++)
-		if (is_same(r->args[j].name, name))
+		if (kith_bytes_equal(r->args[j].name, name))
 			return;
 	kith_write_keyn(w, (const char *)name.p, name.len);
 	if (arg == NULL || arg->type != KITH_ARG_TEXTS) {
@@ -218,7 +214,7 @@ static void write_arg(struct kith_writer *w, const struct kith_call *call,
 	}
 	kith_write_array(w);
 	for (; i < r->arg_count; i++)
-		if (is_same(r->args[i].name, name))
+		if (kith_bytes_equal(r->args[i].name, name))
 			write_value(w, KITH_ARG_TEXT, r->args[i].value);
 	kith_write_end(w);
 }

@@ -198,7 +198,7 @@ static struct kith_bytes host_of(const struct kith_service *s, const struct kith
 		a = m->addrs[0];
 	a.port = 0;
 	kith_addr_print(&a, room, KITH_ADDR_TEXT_MAX);
-	return (struct kith_bytes){(const uint8_t *)room, strlen(room)};
+	return kith_bytes_of(room);
 }
 
 static void services(struct kith_http_call *c)

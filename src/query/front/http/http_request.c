@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/http/http_request.h"
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/text.h"
@@ -125,21 +126,16 @@ int kith_http_target_read(const char *asked, const struct kith_alloc *alloc, str
 	return 0;
 }
 
-static bool is_same(struct kith_bytes a, struct kith_bytes b)
-{
-	return a.len == b.len && memcmp(a.p, b.p, a.len) == 0;
-}
-
 bool kith_http_is_same(const struct kith_http_request *a, const struct kith_http_request *b)
 {
 	if (a->segment_count != b->segment_count || a->arg_count != b->arg_count)
 		return false;
 	for (uint32_t i = 0; i < a->segment_count; i++)
-		if (!is_same(a->segments[i], b->segments[i]))
+		if (!kith_bytes_equal(a->segments[i], b->segments[i]))
 			return false;
 	for (uint32_t i = 0; i < a->arg_count; i++)
-		if (!is_same(a->args[i].name, b->args[i].name) ||
-		    !is_same(a->args[i].value, b->args[i].value))
+		if (!kith_bytes_equal(a->args[i].name, b->args[i].name) ||
+		    !kith_bytes_equal(a->args[i].value, b->args[i].value))
 			return false;
 	return true;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/rpc/breakers.h"
 #include "base/addr.h"
+#include "base/bytes.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "query/front/rpc/decisions.h"
@@ -12,18 +13,13 @@
 
 enum { ADDRESS_SIZE = 264, MESSAGE_SIZE = 512 }; /* a host name with its port */
 
-static struct kith_bytes bytes_of(const char *text)
-{
-	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
-}
-
 /* --- changes of state --- */
 
 /* Returns the listed instance of a breaker, or NULL if it is gone. */
 static const struct kith_offer *offer_of(const struct kith_directory *d,
 					 const struct kith_breaker *b)
 {
-	const struct kith_offer_range range = kith_directory_offers(d, bytes_of(b->name));
+	const struct kith_offer_range range = kith_directory_offers(d, kith_bytes_of(b->name));
 
 	for (uint32_t i = 0; i < range.count; i++) {
 		const struct kith_offer *o = kith_range_offer(&range, i);
@@ -41,7 +37,7 @@ static const struct kith_offer *publish(struct kith_rpc *s, const struct kith_br
 	struct kith_directory *d = s->host.directory;
 	const struct kith_offer *o;
 
-	kith_directory_reroute(d, bytes_of(b->name));
+	kith_directory_reroute(d, kith_bytes_of(b->name));
 	(void)!kith_directory_update(d); /* without memory, the next query tries again */
 	o = offer_of(d, b);
 	kith_decisions_breaker(s, b, o);
@@ -95,7 +91,7 @@ static bool is_host(const struct search *q, struct kith_bytes host, uint16_t por
 	kith_text_str(&t, ":");
 	kith_text_u64(&t, port);
 	return kith_fold_compare(q->instance, host) == 0 ||
-	       kith_fold_compare(q->instance, bytes_of(with_port)) == 0;
+	       kith_fold_compare(q->instance, kith_bytes_of(with_port)) == 0;
 }
 
 static bool has_address(const struct search *q, const struct kith_offer *o)
@@ -127,7 +123,7 @@ static bool matches(const struct search *q, const struct kith_offer *o)
 		return false;
 	kith_hex_write(s->owner.b, sizeof(s->owner.b), node_id);
 	return has_id(s, q->instance) || kith_bytes_are(q->instance, node_id) ||
-	       is_host(q, bytes_of(s->node), s->port) || has_address(q, o);
+	       is_host(q, kith_bytes_of(s->node), s->port) || has_address(q, o);
 }
 
 /* A live instance wins over others, such as the failed host that had its address before. */
@@ -164,7 +160,7 @@ static const struct kith_offer *find_instance(struct kith_request *r)
 {
 	const struct kith_directory *d = r->s->host.directory;
 	const struct kith_failover *list;
-	struct kith_bytes name = bytes_of("");
+	struct kith_bytes name = kith_bytes_of("");
 	struct search q = {.instance = name};
 	char message[MESSAGE_SIZE];
 	struct kith_text t;
@@ -202,7 +198,7 @@ static bool read_outcome(struct kith_request *r, enum kith_reported *outcome)
 	static const char *const words[] = {[KITH_REPORTED_OK] = "ok",
 					    [KITH_REPORTED_FAIL] = "fail",
 					    [KITH_REPORTED_RESET] = "reset"};
-	struct kith_bytes word = bytes_of("");
+	struct kith_bytes word = kith_bytes_of("");
 	char message[MESSAGE_SIZE];
 	struct kith_text t;
 

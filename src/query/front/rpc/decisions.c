@@ -16,7 +16,7 @@ static const char *tripped_word(const struct kith_offer *o)
 
 void kith_changes_service(struct kith_rpc *s, const struct kith_event *e)
 {
-	const struct kith_bytes id = {(const uint8_t *)e->service_id, strlen(e->service_id)};
+	const struct kith_bytes id = kith_bytes_of(e->service_id);
 	const struct kith_offer *o = NULL;
 	struct kith_service record;
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/rpc/filter.h"
 #include "base/addr.h"
+#include "base/bytes.h"
 #include "base/text.h"
 #include "query/front/rpc/changes.h"
 #include "query/front/rpc/server.h"
@@ -11,11 +12,6 @@ enum { NAME, ID, HOST, HOST_ID, STATE, ZONE, ADDR, TAGS, META, HEALTH, DRAINED, 
        VERSION, EPOCH, KIND, CHANGE };
 
 static const char states[] = "alive restarting suspect failed left quarantined";
-
-static struct kith_bytes bytes_of(const char *text)
-{
-	return (struct kith_bytes){.p = (const uint8_t *)text, .len = strlen(text)};
-}
 
 /* --- members --------------------------------------------------------------------------------- */
 
@@ -35,7 +31,7 @@ static bool next_addr(const struct kith_member *m, size_t *at, struct kith_expr_
 		return false;
 	addr = m->addrs[i];
 	addr.port = *at % 2 == 0 ? addr.port : 0;
-	v->text = bytes_of(kith_addr_print(&addr, v->room, sizeof(v->room)));
+	v->text = kith_bytes_of(kith_addr_print(&addr, v->room, sizeof(v->room)));
 	++*at;
 	return true;
 }
@@ -49,7 +45,7 @@ static struct kith_bytes version_of(const struct kith_member *m, char *room, siz
 		kith_text_str(&t, i > 0 ? "." : "");
 		kith_text_u64(&t, m->version[i]);
 	}
-	return bytes_of(room);
+	return kith_bytes_of(room);
 }
 
 static bool member_next(const struct kith_expr_field *row, const void *object, size_t *at,
@@ -61,13 +57,13 @@ static bool member_next(const struct kith_expr_field *row, const void *object, s
 	case ID:
 	case HOST_ID:
 		kith_hex_write(m->mid.b, sizeof(m->mid.b), v->room);
-		v->text = bytes_of(v->room);
+		v->text = kith_bytes_of(v->room);
 		return true;
 	case STATE:
-		v->text = bytes_of(state_of(m));
+		v->text = kith_bytes_of(state_of(m));
 		return true;
 	case ZONE:
-		v->text = bytes_of(m->zone);
+		v->text = kith_bytes_of(m->zone);
 		return true;
 	case ADDR:
 		return next_addr(m, at, v);
@@ -83,7 +79,7 @@ static bool member_next(const struct kith_expr_field *row, const void *object, s
 		v->number = m->epoch;
 		return true;
 	default:
-		v->text = bytes_of(m->name);
+		v->text = kith_bytes_of(m->name);
 		return true;
 	}
 }
@@ -148,7 +144,7 @@ static bool offer_next(const struct kith_expr_field *row, const void *object, si
 	case META:
 		return kith_tag_next(s->meta, at, &v->key, &v->text) != 0;
 	case HEALTH:
-		v->text = bytes_of(kith_service_health_name(s->health));
+		v->text = kith_bytes_of(kith_service_health_name(s->health));
 		return true;
 	case DRAINED:
 		v->number = s->maintenance;
@@ -206,21 +202,22 @@ static bool change_next(const struct kith_expr_field *row, const void *object, s
 
 	switch (row->id) {
 	case NAME:
-		v->text = bytes_of(is_service ? e->service : o->change->name);
+		v->text = kith_bytes_of(is_service ? e->service : o->change->name);
 		return true;
 	case HOST:
-		v->text = bytes_of(o->change->name);
+		v->text = kith_bytes_of(o->change->name);
 		return true;
 	case KIND:
-		v->text = bytes_of(is_service ? "service" : "member");
+		v->text = kith_bytes_of(is_service ? "service" : "member");
 		return true;
 	case CHANGE:
-		v->text = bytes_of(is_service ? kith_changed_word(e->change) : kith_event_name(e->kind));
+		v->text = kith_bytes_of(is_service ? kith_changed_word(e->change)
+						   : kith_event_name(e->kind));
 		return true;
 	case STATE:
 		if (is_service)
 			return host_next(row, o->node, &e->mid, at, v);
-		v->text = bytes_of(kith_status_name(e->to));
+		v->text = kith_bytes_of(kith_status_name(e->to));
 		return e->kind != KITH_EVENT_REAPED;
 	default:
 		return host_next(row, o->node, &e->mid, at, v);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/rpc/follow.h"
 
+#include "base/bytes.h"
 #include "base/glob.h"
 #include "base/mem.h"
 #include "base/text.h"
@@ -30,11 +31,6 @@ bool kith_follow_next(const struct kith_rpc *s, struct kith_follower *f)
 		}
 	}
 	return false;
-}
-
-static bool are_equal(struct kith_bytes a, struct kith_bytes b)
-{
-	return a.len == b.len && memcmp(a.p, b.p, a.len) == 0;
 }
 
 /* Removes the prefix from *text, if it is there. */
@@ -124,7 +120,7 @@ static bool is_sender(struct kith_bytes word, const struct kith_broadcast *b)
 		return is_id(word, b->origin.b);
 	if (cut_prefix(&word, "issuer="))
 		return is_id(word, b->certificate->issuer);
-	return kith_glob_matches(word, (struct kith_bytes){(const uint8_t *)name, strlen(name)});
+	return kith_glob_matches(word, kith_bytes_of(name));
 }
 
 static bool listens_to(const char *from, const struct kith_broadcast *b)
@@ -150,7 +146,7 @@ uint32_t kith_follow_matches(const struct kith_follow *f, const char *type,
 		if (!cut_prefix(&item, "*") && !cut_prefix(&item, type))
 			continue;
 		cut_prefix(&item, ":");
-		count += item.len == 0 || (b != NULL && are_equal(item, b->content.name));
+		count += item.len == 0 || (b != NULL && kith_bytes_equal(item, b->content.name));
 	}
 	return count;
 }
@@ -282,8 +278,9 @@ static bool is_superseded(const struct kith_rpc *s, const struct kith_follow *f,
 		other.index = e->index - COALESCE_REACH;
 	while (kith_node_user_event_next(s->host.node, other.index, &other) &&
 	       other.index <= f->window_last && other.index <= e->index + COALESCE_REACH)
-		if (other.content.coalesce && are_equal(other.content.name, e->content.name) &&
-		    is_newer(&other, e) && event_matches(s, f, &other) > 0)
+		if (other.content.coalesce &&
+		    kith_bytes_equal(other.content.name, e->content.name) && is_newer(&other, e) &&
+		    event_matches(s, f, &other) > 0)
 			return true;
 	return false;
 }

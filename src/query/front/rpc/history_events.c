@@ -106,12 +106,12 @@ static void record_service(struct kith_rpc *s, const struct kith_event *e)
 		[KITH_SERVICE_CHANGED] = "changed",
 		[KITH_SERVICE_REMOVED] = "removed",
 	};
-	const struct kith_bytes id = {(const uint8_t *)e->service_id, strlen(e->service_id)};
+	const struct kith_bytes id = kith_bytes_of(e->service_id);
 	char reason[TEXT_BYTES];
 	struct kith_service v;
 
 	if (e->change == KITH_SERVICE_REMOVED) {
-		const struct kith_bytes name = {(const uint8_t *)e->service, strlen(e->service)};
+		const struct kith_bytes name = kith_bytes_of(e->service);
 
 		/* An external instance stays while it has other checkers. */
 		explain_service(s, NULL, kith_routing_external(s->host.directory, name, id),

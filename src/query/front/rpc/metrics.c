@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/rpc/metrics.h"
+#include "base/bytes.h"
 #include "base/histogram.h"
 #include "base/text.h"
 #include "query/front/rpc/server.h"
@@ -89,11 +90,6 @@ struct label {
 	const char *name;
 	struct kith_bytes value;
 };
-
-static struct kith_bytes text(const char *s)
-{
-	return (struct kith_bytes){(const uint8_t *)s, strlen(s)};
-}
 
 static void put_label(struct scrape *m, const struct label *label)
 {
@@ -197,7 +193,7 @@ static void counter(struct scrape *m, const struct kith_rpc_counter *c)
 
 static void drop(struct scrape *m, const char *reason, uint64_t value)
 {
-	sample(m, "kith_drops_total", &(struct label){"reason", text(reason)}, 1, value);
+	sample(m, "kith_drops_total", &(struct label){"reason", kith_bytes_of(reason)}, 1, value);
 }
 
 static void counters(struct scrape *m)
@@ -301,24 +297,24 @@ static void single(struct scrape *m, const char *name, const char *help, uint64_
 
 static void build_info(struct scrape *m, const char *name)
 {
-	const struct label labels[] = {{"version", text(m->s->host.version)},
-				       {"libkith", text(kith_version())}};
+	const struct label labels[] = {{"version", kith_bytes_of(m->s->host.version)},
+				       {"libkith", kith_bytes_of(kith_version())}};
 
 	sample(m, name, labels, 2, 1);
 }
 
 static void node_info(struct scrape *m, const char *name)
 {
-	const struct label labels[] = {{"node", text(m->self.name)},
-				       {"zone", text(m->self.zone)},
-				       {"cluster", text(m->s->host.cluster)}};
+	const struct label labels[] = {{"node", kith_bytes_of(m->self.name)},
+				       {"zone", kith_bytes_of(m->self.zone)},
+				       {"cluster", kith_bytes_of(m->s->host.cluster)}};
 
 	sample(m, name, labels, 3, 1);
 }
 
 static void of_state(struct scrape *m, const char *name, const char *state, uint64_t value)
 {
-	sample(m, name, &(struct label){"state", text(state)}, 1, value);
+	sample(m, name, &(struct label){"state", kith_bytes_of(state)}, 1, value);
 }
 
 static void members(struct scrape *m, const char *name)
@@ -388,7 +384,7 @@ static void service_up(struct scrape *m, const char *name)
 		struct kith_offer own = {.member = NULL};
 		const struct kith_offer *listed;
 
-		if (kith_node_service(host->node, &m->self.mid, text(offer->id), &s) != 0)
+		if (kith_node_service(host->node, &m->self.mid, kith_bytes_of(offer->id), &s) != 0)
 			continue;
 		own.service = s;
 		listed = kith_routing_listed(host->directory, &s);
@@ -402,10 +398,11 @@ static void breakers_open(struct scrape *m, const char *name)
 	const struct kith_breakers *t = &m->s->host.directory->routing.breakers;
 
 	for (uint32_t i = 0; i < t->count;) {
-		const struct label service = {"service", text(t->all[i]->name)};
+		const struct label service = {"service", kith_bytes_of(t->all[i]->name)};
 		uint64_t open = 0;
 
-		for (; i < t->count && kith_fold_compare(text(t->all[i]->name), service.value) == 0; i++)
+		for (; i < t->count &&
+		       kith_fold_compare(kith_bytes_of(t->all[i]->name), service.value) == 0; i++)
 			open += t->all[i]->state == KITH_BREAKER_OPEN;
 		sample(m, name, &service, 1, open);
 	}

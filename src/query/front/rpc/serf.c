@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/rpc/serf.h"
+#include "base/bytes.h"
 #include "base/text.h"
 #include "query/front/rpc/conn.h"
 #include "query/front/rpc/follow.h"
@@ -207,11 +208,6 @@ static bool fits(const struct serf_filter *f, const struct serf_pattern *p, stru
 	return !p->is_set || kith_pattern_matches(&f->patterns, &p->pattern, text);
 }
 
-static struct kith_bytes text_of(const char *text)
-{
-	return (struct kith_bytes){.p = (const uint8_t *)text, .len = strlen(text)};
-}
-
 static bool has_tag(const struct serf_filter *f, const struct kith_member *m,
 		    const struct tag_filter *filter)
 {
@@ -229,7 +225,8 @@ static bool filter_matches(const void *ctx, const struct kith_member *m)
 {
 	const struct serf_filter *f = ctx;
 
-	if (!fits(f, &f->name, text_of(m->name)) || !fits(f, &f->status, text_of(kith_serf_status(m))))
+	if (!fits(f, &f->name, kith_bytes_of(m->name)) ||
+	    !fits(f, &f->status, kith_bytes_of(kith_serf_status(m))))
 		return false;
 	for (uint32_t i = 0; i < f->tag_count; i++)
 		if (!has_tag(f, m, &f->tags[i]))

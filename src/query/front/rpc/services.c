@@ -32,8 +32,8 @@ static void write_checked_elsewhere(struct kith_request *r)
 	bool has_any = false;
 
 	for (uint32_t i = 0; (own = kith_offers_at(host->offers, i)) != NULL; i++) {
-		struct kith_service s = {.name = {(const uint8_t *)own->name, strlen(own->name)},
-					 .id = {(const uint8_t *)own->id, strlen(own->id)}};
+		struct kith_service s = {.name = kith_bytes_of(own->name),
+					 .id = kith_bytes_of(own->id)};
 		const struct kith_offer *listed;
 		struct kith_service_def def;
 

@@ -323,8 +323,7 @@ int kith_call_check(const struct kith_call *call, struct kith_value args, char *
 	for (const struct kith_arg *arg = call->args; arg != NULL && arg->name != NULL; arg++)
 		if (arg->is_required && kith_value_is(kith_value_get(args, arg->name), KITH_TREE_NIL))
 			return objection(call, ": missing argument '",
-					 (struct kith_bytes){(const uint8_t *)arg->name,
-							     strlen(arg->name)},
+					 kith_bytes_of(arg->name),
 					 "'", "", why, size);
 	return 0;
 }

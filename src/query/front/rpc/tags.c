@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/rpc/tags.h"
+#include "base/bytes.h"
 #include "base/mem.h"
 #include "query/services/offers.h"
 
@@ -15,17 +16,9 @@ struct pairs {
 	uint32_t count;
 };
 
-static int compare(struct kith_bytes a, struct kith_bytes b)
-{
-	size_t len = a.len < b.len ? a.len : b.len;
-	int order = len > 0 ? memcmp(a.p, b.p, len) : 0;
-
-	return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
-}
-
 static int by_key(const void *a, const void *b)
 {
-	return compare(((const struct pair *)a)->key, ((const struct pair *)b)->key);
+	return kith_bytes_compare(((const struct pair *)a)->key, ((const struct pair *)b)->key);
 }
 
 static void unset_one(struct pairs *p, struct kith_bytes key)
@@ -33,7 +26,7 @@ static void unset_one(struct pairs *p, struct kith_bytes key)
 	uint32_t kept = 0;
 
 	for (uint32_t i = 0; i < p->count; i++)
-		if (compare(p->pairs[i].key, key) != 0)
+		if (kith_bytes_compare(p->pairs[i].key, key) != 0)
 			p->pairs[kept++] = p->pairs[i];
 	p->count = kept;
 }

@@ -37,7 +37,7 @@ static void durations(void **state)
 {
 	const enum kith_option_id id = KITH_OPTION_TIMING_RESTART_GRACE;
 	const char *not = " is not a duration (use 500ms, 5s, 2m, 1h, 1d)";
-	static const char *const words[] = {"5x", "5", "", "s", "-1s", "1.5s", "5 s", "1h1m",
+	static const char *const words[] = {"5x", "5", "", "s", "-1s", "1.5ms", "5 s", "1h1",
 					    "9999999999s"};
 	char sentence[128];
 
@@ -46,6 +46,7 @@ static void durations(void **state)
 	good(id, "0s", 0);
 	good(id, "1500ms", 1500000);
 	good(id, "5s", 5 * KITH_SECOND);
+	good(id, "1m30s", 90 * KITH_SECOND);
 	good(id, "5m", 300 * KITH_SECOND);
 	bad(id, "6m", "must be 0 to 5m");
 	bad(id, "301s", "must be 0 to 5m");
