@@ -282,7 +282,7 @@ static int start_http(struct kith_daemon *d)
 		.node = d->host.node,
 		.directory = &d->directory,
 		.offers = d->offering.offers,
-		.rpc = d->rpc,
+		.app = &d->app,
 		.cluster = d->id.cluster,
 		.version = kith_version(),
 		.token = d->http_token,
@@ -309,7 +309,8 @@ static int make_parts(struct kith_daemon *d, const struct kith_setup *setup, str
 	if (d->offering.offers == NULL)
 		return no_memory(r);
 	kith_rpchost_fill(d, &rpc_host);
-	if (kith_rpc_new(&d->rpc, &rpc_host, kith_control_time()) != 0)
+	if (kith_app_init(&d->app, &rpc_host, kith_control_time()) != 0 ||
+	    kith_rpc_new(&d->rpc, &d->app) != 0)
 		return no_memory(r);
 	kith_routing_configure(d);
 	d->udp = kith_udp_new(&d->host, &d->listens);
@@ -422,6 +423,7 @@ void kith_daemon_end(struct kith_daemon *d)
 	kith_udp_free(&d->udp);
 	kith_dns_stop(&d->dns);
 	kith_rpc_free(&d->rpc);
+	kith_app_fini(&d->app);
 	kith_offers_free(&d->offering.offers);
 	kith_directory_fini(&d->directory);
 	kith_node_free(&d->host.node);

@@ -34,6 +34,8 @@
 #include "host/identity.h"
 #include "host/netwatch.h"
 #include "host/snapshot.h"
+#include "query/calls/app.h"
+#include "query/request/wait.h"
 #include "query/services/directory.h"
 #include "query/services/offers.h"
 #include <ev.h>
@@ -66,6 +68,7 @@ struct kith_daemon {
 	struct kith_streams *streams;
 	struct kith_drill drill;
 	struct kith_dns_host *dns;            /* NULL: none */
+	struct kith_app app;
 	struct kith_rpc *rpc;
 	struct kith_control *control;
 	struct kith_http_sockets http_sockets;
@@ -153,7 +156,7 @@ void kith_keep_epoch(struct kith_daemon *d, uint32_t epoch, uint64_t token);
 void kith_keep_changed(struct kith_daemon *d);
 /* The newer certificate of this host goes into its identity file. */
 void kith_keep_certificate(struct kith_daemon *d);
-/* It is saved now. A ticket, for kith_rpc_kept(); 0: nothing changed, or there is no memory. */
+/* It is saved now. A ticket, for kith_wait_kept(); 0: nothing changed, or there is no memory. */
 uint64_t kith_keep_now(struct kith_daemon *d);
 /* Saves what changed and waits for it. */
 void kith_keep_stop(struct kith_daemon *d);
@@ -169,7 +172,7 @@ KITH_MUST_USE int kith_offering_configure(struct kith_daemon *d, const struct ki
 /* Whether a node would take them. 0 or an exit code. */
 KITH_MUST_USE int kith_offering_check(struct kith_node *node, const struct kith_conf *conf,
 				      struct kith_report *r);
-/* They are saved now. A ticket, for kith_rpc_kept(); 0: that is so already. */
+/* They are saved now. A ticket, for kith_wait_kept(); 0: that is so already. */
 uint64_t kith_offering_keep(struct kith_daemon *d);
 /* Advertises the configured tags, overridden by the persistent ones. */
 void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured);
@@ -208,7 +211,7 @@ void kith_reload_seeds(struct kith_seeds_list *list, const struct kith_idfile *i
 bool kith_events_is_own(const struct kith_host *host, const struct kith_event *e);
 void kith_events_log(const struct kith_host *host, const struct kith_event *e);
 
-/* rpchost.c: what the RPC server asks of the daemon. */
+/* rpchost.c: what the application asks of the daemon. */
 void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out);
 
 /* state.c: the state in some lines of log. */

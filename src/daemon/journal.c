@@ -4,7 +4,6 @@
 #include "base/mem.h"
 #include "daemon/daemon.h"
 #include "host/clock.h"
-#include "query/front/rpc/history.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -68,7 +67,7 @@ static void start_task(struct kith_daemon *d)
 	hand_over(j);
 	if (max_bytes(d) > 0)
 		j->max_bytes = max_bytes(d);
-	j->has_search = kith_history_next_query(d->rpc, &j->search.query);
+	j->has_search = kith_history_next_query(&d->app, &j->search.query);
 	j->is_urgent = false;
 	j->busy_since = kith_clock_now();
 	kith_saver_run(d->saver, &j->task);
@@ -123,7 +122,7 @@ static void answer(struct kith_daemon *d)
 	char message[128];
 
 	snprintf(message, sizeof(message), "cannot read the history: %s", strerror(error));
-	kith_history_found(d->rpc, kith_control_time(), s->query.ticket,
+	kith_history_found(&d->app, kith_control_time(), s->query.ticket,
 			   (struct kith_bytes){s->lines.p, s->lines.len}, s->total,
 			   error != 0 ? message : NULL);
 	reset(&s->lines, KITH_RPC_OUT_MAX);
@@ -143,7 +142,7 @@ static void done(void *daemon)
 	if (j->has_search)
 		answer(d);
 	j->busy_since = KITH_NEVER;
-	if (kith_history_next_query(d->rpc, &j->search.query))
+	if (kith_history_next_query(&d->app, &j->search.query))
 		start_task(d);
 	else
 		schedule(d);
@@ -173,8 +172,8 @@ bool kith_journal_request_search(void *daemon)
 
 void kith_journal_note(struct kith_daemon *d, const char *event, const char *reason)
 {
-	kith_history_add(d->rpc, (struct kith_history_entry){
-					 .kind = "daemon", .event = event, .reason = reason});
+	kith_history_add(&d->app, (struct kith_history_entry){
+					  .kind = "daemon", .event = event, .reason = reason});
 }
 
 bool kith_journal_is_behind(const struct kith_journal *j)

@@ -116,7 +116,7 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 		} else {
 			d->snapshot.is_lost = true;
 			kith_keep_changed(d);
-			kith_rpc_kept(d->rpc, kith_control_time(), KITH_RPC_KEEP_MEMBERS, token, false);
+			kith_wait_kept(&d->app, kith_control_time(), KITH_RPC_KEEP_MEMBERS, token, false);
 		}
 		return;
 	}
@@ -128,7 +128,7 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 	else if (what == KITH_SAVE_SERVICES)
 		kith_offering_saved(d, token, true);
 	else
-		kith_rpc_kept(d->rpc, kith_control_time(), KITH_RPC_KEEP_MEMBERS, token, true);
+		kith_wait_kept(&d->app, kith_control_time(), KITH_RPC_KEEP_MEMBERS, token, true);
 }
 
 static void on_saver_done(struct ev_loop *loop, ev_io *io, int events)

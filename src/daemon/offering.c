@@ -2,7 +2,7 @@
 #include "daemon/daemon.h"
 #include "base/mem.h"
 #include "host/clock.h"
-#include "query/front/rpc/tags.h"
+#include "query/state/tags.h"
 
 static const double retry_s = 5.; /* a disk that failed is tried again */
 
@@ -124,7 +124,7 @@ void kith_offering_saved(struct kith_daemon *d, uint64_t ticket, bool is_on_disk
 	} else if (ticket == d->offering.ticket) {
 		d->offering.saved = d->offering.asked;
 	}
-	kith_rpc_kept(d->rpc, kith_control_time(), KITH_RPC_KEEP_SERVICES, ticket, is_on_disk);
+	kith_wait_kept(&d->app, kith_control_time(), KITH_RPC_KEEP_SERVICES, ticket, is_on_disk);
 }
 
 static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)

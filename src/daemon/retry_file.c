@@ -2,7 +2,7 @@
 #include "daemon/retry_file.h"
 
 #include "daemon/daemon.h"
-#include "query/front/rpc/retries.h"
+#include "query/state/retries.h"
 
 static const char first_line[] = "kith-retries 1\n";
 
@@ -23,7 +23,7 @@ static void done(void *daemon)
 {
 	struct kith_daemon *d = daemon;
 
-	kith_retries_written(kith_rpc_retries(d->rpc), d->retry_file.is_on_disk);
+	kith_retries_written(&d->app.retries, d->retry_file.is_on_disk);
 }
 
 static bool add(void *batch, struct kith_bytes entry)
@@ -36,9 +36,9 @@ void kith_retry_file_save(void *daemon)
 	struct kith_daemon *d = daemon;
 	struct kith_retry_file *f = &d->retry_file;
 
-	if (!kith_retries_write(kith_rpc_retries(d->rpc), add, &f->batch)) {
+	if (!kith_retries_write(&d->app.retries, add, &f->batch)) {
 		kith_kept_batch_free(&f->batch);
-		kith_retries_written(kith_rpc_retries(d->rpc), false);
+		kith_retries_written(&d->app.retries, false);
 		return;
 	}
 	f->task = (struct kith_saver_task){.work = work, .done = done, .ctx = d};
@@ -55,7 +55,7 @@ void kith_retry_file_restore(struct kith_daemon *d)
 	if (kith_kept_read(path, first_line, &log, &r) == KITH_FILE_ABSENT)
 		return;
 	for (size_t i = 0; i < log.count; i++)
-		if (!kith_retries_restore(kith_rpc_retries(d->rpc), log.entries[i]))
+		if (!kith_retries_restore(&d->app.retries, log.entries[i]))
 			kith_report_add(&r, path, 0, "cannot restore entry %zu", i + 1);
 	if (r.count > 0)
 		kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", kith_report_text(&r)));

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /* Connects the circuit breakers and failover lists to the log, the counters and kith.conf. */
 #include "daemon/daemon.h"
+#include "query/state/changes.h"
 
 void kith_routing_configure(struct kith_daemon *d)
 {
 	uint32_t count;
 	const struct kith_failover *lists = kith_conf_failovers(d->conf, &count);
 
-	kith_rpc_failovers(d->rpc, lists, count);
+	kith_changes_failovers(&d->app, lists, count);
 	kith_routing_set_classic(&d->directory,
 				 kith_conf_number(d->conf, KITH_OPTION_ANSWERS_SELECTION) == 1);
 }

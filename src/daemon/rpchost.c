@@ -8,7 +8,7 @@ static void on_resolved(void *ctx, uint64_t ticket, const struct kith_addr *addr
 {
 	struct kith_daemon *d = ctx;
 
-	kith_rpc_resolved(d->rpc, kith_control_time(), ticket, addrs, count, why);
+	kith_join_resolved(&d->app, ticket, addrs, count, why);
 }
 
 static void resolve(void *ctx, struct kith_rpc_time t, uint64_t ticket, const char *text)
@@ -16,13 +16,14 @@ static void resolve(void *ctx, struct kith_rpc_time t, uint64_t ticket, const ch
 	struct kith_daemon *d = ctx;
 	struct kith_seed_text seed;
 
+	(void)t;
 	if (kith_seed_scan(text, &seed) != 0)
-		kith_rpc_resolved(d->rpc, t, ticket, NULL, 0, "not an address or host name");
+		kith_join_resolved(&d->app, ticket, NULL, 0, "not an address or host name");
 	else if (*seed.host == '\0')
-		kith_rpc_resolved(d->rpc, t, ticket, &seed.addr, 1, "");
+		kith_join_resolved(&d->app, ticket, &seed.addr, 1, "");
 	else if (d->resolver == NULL)
-		kith_rpc_resolved(d->rpc, t, ticket, NULL, 0,
-				  "this kithd cannot resolve names; use an IP address");
+		kith_join_resolved(&d->app, ticket, NULL, 0,
+				   "this kithd cannot resolve names; use an IP address");
 	else {
 		kith_seeder_follow(d->seeder, text);
 		kith_resolver_ask(d->resolver, seed.host, seed.port, on_resolved, d, ticket);

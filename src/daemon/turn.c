@@ -22,6 +22,7 @@ static void on_node_event(struct kith_daemon *d, const struct kith_event *e)
 {
 	kith_events_log(&d->host, e);
 	kith_rpc_event(d->rpc, kith_control_time(), e);
+	kith_app_event(&d->app, kith_control_time(), e);
 	if (kith_events_is_own(&d->host, e))
 		kith_directory_expire(&d->directory);
 	if (e->kind <= KITH_EVENT_REAPED || e->kind == KITH_EVENT_SEED)
@@ -75,6 +76,7 @@ static void set_deadline(struct kith_daemon *d)
 {
 	kith_us at = kith_us_min(kith_node_deadline(d->host.node), kith_rpc_deadline(d->rpc));
 
+	at = kith_us_min(at, kith_app_deadline(&d->app));
 	at = kith_us_min(at, kith_httpd_deadline(d->http));
 	at = kith_us_min(at, kith_netwatch_deadline(d->host.netwatch));
 	ev_timer_stop(d->host.loop, &d->deadline);
@@ -97,6 +99,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	kith_netwatch_tick(d->host.netwatch);
 	kith_checker_turn(d->checker);
 	drain_node(d); /* the history gets an event before its consequences */
+	kith_app_tick(&d->app, kith_control_time());
 	kith_rpc_tick(d->rpc, kith_control_time());
 	drain_node(d);
 	kith_control_flush(d->control);

@@ -21,6 +21,41 @@ libkith_json_la_SOURCES = \
 
 noinst_LTLIBRARIES += libkith_query.la
 libkith_query_la_SOURCES = \
+	%D%/broadcast/follow.c \
+	%D%/broadcast/follow.h \
+	%D%/broadcast/queries.c \
+	%D%/broadcast/queries.h \
+	%D%/broadcast/query_report.c \
+	%D%/broadcast/respond.c \
+	%D%/broadcast/respond.h \
+	%D%/broadcast/sending.c \
+	%D%/broadcast/sending.h \
+	%D%/broadcast/user_events.c \
+	%D%/broadcast/user_events.h \
+	%D%/calls/app.c \
+	%D%/calls/app.h \
+	%D%/calls/breakers.c \
+	%D%/calls/changes.c \
+	%D%/calls/chaos.c \
+	%D%/calls/history.c \
+	%D%/calls/join.c \
+	%D%/calls/join.h \
+	%D%/calls/members_write.c \
+	%D%/calls/native.c \
+	%D%/calls/native.h \
+	%D%/calls/native_renew.c \
+	%D%/calls/native_stats.c \
+	%D%/calls/native_status.c \
+	%D%/calls/native_trust.c \
+	%D%/calls/native_why.c \
+	%D%/calls/ping.c \
+	%D%/calls/services.c \
+	%D%/calls/services.h \
+	%D%/calls/services_check.c \
+	%D%/calls/services_failover.c \
+	%D%/calls/services_list.c \
+	%D%/calls/services_pick.c \
+	%D%/calls/table.c \
 	%D%/codec/apart.c \
 	%D%/codec/apart.h \
 	%D%/codec/digest.c \
@@ -39,90 +74,61 @@ libkith_query_la_SOURCES = \
 	%D%/codec/when.h \
 	%D%/front/dns/dns_name.c \
 	%D%/front/dns/dns_name.h \
-	%D%/front/rpc/breakers.c \
-	%D%/front/rpc/breakers.h \
-	%D%/front/rpc/audit.c \
-	%D%/front/rpc/audit.h \
-	%D%/front/rpc/change.c \
-	%D%/front/rpc/change.h \
-	%D%/front/rpc/changes.c \
-	%D%/front/rpc/changes.h \
-	%D%/front/rpc/chaos.c \
-	%D%/front/rpc/chaos.h \
-	%D%/front/rpc/conn.c \
-	%D%/front/rpc/conn.h \
-	%D%/front/rpc/decisions.c \
-	%D%/front/rpc/decisions.h \
 	%D%/front/rpc/dispatch.c \
 	%D%/front/rpc/dispatch.h \
-	%D%/front/rpc/filter.c \
-	%D%/front/rpc/filter.h \
-	%D%/front/rpc/history.c \
-	%D%/front/rpc/history.h \
-	%D%/front/rpc/history_add.c \
-	%D%/front/rpc/history_events.c \
-	%D%/front/rpc/follow.c \
-	%D%/front/rpc/follow.h \
-	%D%/front/rpc/forced.c \
-	%D%/front/rpc/forced.h \
-	%D%/front/rpc/forced_list.c \
-	%D%/front/rpc/forced_list.h \
-	%D%/front/rpc/join.c \
-	%D%/front/rpc/join.h \
-	%D%/front/rpc/members.c \
-	%D%/front/rpc/members.h \
-	%D%/front/rpc/metrics.c \
-	%D%/front/rpc/metrics.h \
-	%D%/front/rpc/monitor.c \
-	%D%/front/rpc/monitor.h \
-	%D%/front/rpc/native.c \
-	%D%/front/rpc/native.h \
-	%D%/front/rpc/native_renew.c \
-	%D%/front/rpc/native_stats.c \
-	%D%/front/rpc/native_status.c \
-	%D%/front/rpc/native_trust.c \
-	%D%/front/rpc/native_why.c \
-	%D%/front/rpc/ping.c \
-	%D%/front/rpc/ping.h \
-	%D%/front/rpc/problems.c \
-	%D%/front/rpc/problems.h \
-	%D%/front/rpc/queries.c \
-	%D%/front/rpc/queries.h \
-	%D%/front/rpc/query_report.c \
-	%D%/front/rpc/query_report.h \
-	%D%/front/rpc/query_targets.c \
-	%D%/front/rpc/query_targets.h \
-	%D%/front/rpc/reply.c \
-	%D%/front/rpc/reply.h \
-	%D%/front/rpc/retries.c \
-	%D%/front/rpc/retries.h \
-	%D%/front/rpc/respond.c \
-	%D%/front/rpc/respond.h \
-	%D%/front/rpc/revoked.c \
-	%D%/front/rpc/revoked.h \
 	%D%/front/rpc/rpc.c \
 	%D%/front/rpc/rpc.h \
-	%D%/front/rpc/sending.c \
-	%D%/front/rpc/sending.h \
-	%D%/front/rpc/serf.c \
-	%D%/front/rpc/serf.h \
-	%D%/front/rpc/server.h \
-	%D%/front/rpc/services.c \
-	%D%/front/rpc/services.h \
-	%D%/front/rpc/services_check.c \
-	%D%/front/rpc/services_failover.c \
-	%D%/front/rpc/services_list.c \
-	%D%/front/rpc/services_pick.c \
-	%D%/front/rpc/stream.c \
-	%D%/front/rpc/stream.h \
-	%D%/front/rpc/table.c \
-	%D%/front/rpc/table.h \
-	%D%/front/rpc/tags.c \
-	%D%/front/rpc/tags.h \
+	%D%/front/serf/forced.c \
+	%D%/front/serf/forced_list.c \
+	%D%/front/serf/forced_list.h \
+	%D%/front/serf/monitor.c \
+	%D%/front/serf/serf.c \
+	%D%/front/serf/serf.h \
+	%D%/front/serf/serf_join.c \
+	%D%/front/serf/serf_query.c \
+	%D%/front/serf/stream.c \
+	%D%/front/serf/stream.h \
+	%D%/front/serf/table.c \
+	%D%/request/audit.c \
+	%D%/request/audit.h \
+	%D%/request/call.c \
+	%D%/request/call.h \
+	%D%/request/change.c \
+	%D%/request/change.h \
+	%D%/request/conn.c \
+	%D%/request/conn.h \
+	%D%/request/reply.c \
+	%D%/request/reply.h \
+	%D%/request/request.h \
+	%D%/request/wait.c \
+	%D%/request/wait.h \
+	%D%/state/changes.c \
+	%D%/state/changes.h \
+	%D%/state/decisions.c \
+	%D%/state/decisions.h \
+	%D%/state/diagnosis.c \
+	%D%/state/diagnosis.h \
+	%D%/state/filter.c \
+	%D%/state/filter.h \
+	%D%/state/history.c \
+	%D%/state/history.h \
+	%D%/state/host.h \
+	%D%/state/members.c \
+	%D%/state/members.h \
+	%D%/state/metrics.c \
+	%D%/state/metrics.h \
+	%D%/state/problems.c \
+	%D%/state/problems.h \
+	%D%/state/retries.c \
+	%D%/state/retries.h \
+	%D%/state/revoked.c \
+	%D%/state/revoked.h \
+	%D%/state/state.h \
+	%D%/state/status.c \
+	%D%/state/tags.c \
+	%D%/state/tags.h \
 	%D%/services/breaker.c \
 	%D%/services/breaker.h \
-	%D%/front/rpc/user_events.c \
-	%D%/front/rpc/user_events.h \
 	%D%/services/check.c \
 	%D%/services/check.h \
 	%D%/services/checks.c \
@@ -168,7 +174,6 @@ libkith_http_la_SOURCES = \
 	%D%/front/consul/consul_ask.c \
 	%D%/front/consul/consul_ask.h \
 	%D%/front/consul/consul_audit.c \
-	%D%/front/consul/consul_audit.h \
 	%D%/front/consul/consul_body.c \
 	%D%/front/consul/consul_body.h \
 	%D%/front/consul/consul_catalog.c \
@@ -185,7 +190,6 @@ libkith_http_la_SOURCES = \
 	%D%/front/http/http_accept.h \
 	%D%/front/http/http_body.c \
 	%D%/front/http/http_change.c \
-	%D%/front/http/http_change.h \
 	%D%/front/http/http_gate.c \
 	%D%/front/http/http_gate.h \
 	%D%/front/http/http_native.c \
@@ -247,5 +251,4 @@ EXTRA_DIST += \
 	%D%/front/consul/README.md \
 	%D%/front/dns/README.md \
 	%D%/front/http/README.md \
-	%D%/front/rpc/README.md \
 	%D%/services/README.md

@@ -3,7 +3,7 @@
  * A filter, a NUL, and the name of what it judges: a member and a service. What is taken is inside its
  * bounds and says the same twice; what is refused is explained.
  */
-#include "query/front/rpc/filter.h"
+#include "query/state/filter.h"
 
 #include "base/check.h"
 #include "support/fake_node.h"

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "query/codec/history_line.h"
-#include "query/front/rpc/retries.h"
+#include "query/state/retries.h"
 
 #include <string.h>
 

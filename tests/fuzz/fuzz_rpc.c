@@ -111,7 +111,7 @@ static void event(struct rpc_world *w, uint8_t kind, uint8_t about)
 	w->node->members[member].status = e.to;
 	if (w->node->joined_count > 0)
 		e.addr = w->node->joined[about % w->node->joined_count];
-	kith_rpc_event(w->server, w->t, &e);
+	rpc_world_event(w, &e);
 }
 
 /* One act: what, two parameters, and for bytes as many as the second says. Returns its length. */
@@ -126,8 +126,8 @@ static size_t act(struct rpc_world *w, struct kith_rpc_conn **c, const uint8_t *
 		return 2 + n;
 	case 2:
 		w->t.now += (kith_us)p[1] * p[1] * KITH_MS;
-		kith_rpc_tick(w->server, w->t);
-		KITH_ASSERT(kith_rpc_deadline(w->server) >= 0);
+		rpc_world_run(w, 0);
+		KITH_ASSERT(rpc_world_deadline(w) >= 0);
 		break;
 	case 3:
 		event(w, p[0] / 16, p[1]);
@@ -140,7 +140,7 @@ static size_t act(struct rpc_world *w, struct kith_rpc_conn **c, const uint8_t *
 		read_some(w, *c, p[1]);
 		break;
 	case 6:
-		kith_rpc_resolved(w->server, w->t, p[1], w->node->joined, p[0] / 16 % 4, "gone");
+		kith_join_resolved(&w->app, p[1], w->node->joined, p[0] / 16 % 4, "gone");
 		break;
 	case 7:
 		if (p[1] % 16 == 0) {

@@ -93,13 +93,13 @@ counters() {
 }
 counters include/kith/stats.h KITH_STATS_BY_KIND "counter"
 counters include/kith/stats.h KITH_DROPS "reason to drop"
-counters src/query/front/rpc/server.h KITH_RPC_COUNTERS_BY_KIND "counter of the RPC"
+counters src/query/state/state.h KITH_RPC_COUNTERS_BY_KIND "counter of the RPC"
 counters src/query/front/dns/dns.h KITH_DNS_COUNTERS_BY_KIND "counter of the DNS"
 counters src/query/front/http/http.h KITH_HTTP_COUNTERS_BY_KIND "counter of HTTP"
 counters src/daemon/runtime/counters.h KITH_HOST_COUNTERS "counter of the host"
 counters src/daemon/runtime/counters.h KITH_PROCESS_COUNTERS "counter of the process"
-counters src/query/front/rpc/metrics.c METRICS "metric"
-counters src/query/front/rpc/metrics.c METRICS_LABELLED "metric with labels"
+counters src/query/state/metrics.c METRICS "metric"
+counters src/query/state/metrics.c METRICS_LABELLED "metric with labels"
 sed -n 's/^ *- alert: //p' "$top_srcdir/contrib/prometheus/kith.rules.yml" >"$tmp/names"
 covers "alert" contrib/prometheus/kith.rules.yml kith-metrics.7
 for kind in $(x_rows "$top_srcdir/src/query/services/check.h" KITH_CHECK_KINDS | tr '[:upper:]' '[:lower:]'); do
@@ -110,9 +110,8 @@ sed -nE 's/^\tX\([A-Z_]+, "([a-z]+)", "([a-z.-]+)", .*/\1.\2/p' \
 	"$top_srcdir/src/daemon/config/options.h" >"$tmp/names"
 covers "setting" src/daemon/config/options.h kith.conf.5
 # Each route of HTTP, method and path.
-sed -nE 's|^\tX\(([A-Z]+), "(/[^"]*)", "kith\..*|\1 /kith/v1\2|p' \
-	"$top_srcdir/src/query/front/http/http_native.c" \
-	>"$tmp/routes"
+grep -oE 'HTTP\([A-Z]+, "[^"]+"' "$top_srcdir/src/query/calls/table.c" |
+	sed -E 's|HTTP\(([A-Z]+), "(.*)"|\1 /kith/v1\2|' >"$tmp/routes"
 sed -nE 's|^\t\{KITH_HTTP_([A-Z]+), "(/[^".]*)", .*|\1 \2|p' \
 	"$top_srcdir"/src/query/front/http/http_p*.c >>"$tmp/routes"
 routes_have_entries() {
@@ -142,16 +141,16 @@ covers "statement of a scenario" src/sim/scenario/verbs.c kith-scenario.5
 sed -nE 's/^\t\{"([a-z]+)", ".*/\1/p' "$top_srcdir/src/sim/command.c" >"$tmp/names"
 covers "command of kith-sim" src/sim/command.c kith-sim.1
 sed -nE 's/^\t\{"([a-z_]+)", KITH_EXPR_.*/\1/p' \
-	"$top_srcdir/src/query/front/rpc/filter.c" | sort -u >"$tmp/names"
-covers "field of a filter" src/query/front/rpc/filter.c kith-filter.7
+	"$top_srcdir/src/query/state/filter.c" | sort -u >"$tmp/names"
+covers "field of a filter" src/query/state/filter.c kith-filter.7
 x_rows "$top_srcdir/include/kith/types.h" KITH_STATUSES | tr '[:upper:]' '[:lower:]' >"$tmp/names"
 covers "status" include/kith/types.h kith-intro.7
 {
-	sed -nE 's/.*\.code = ([^,;]*).*/\1/p' "$top_srcdir/src/query/front/rpc/problems.c"
+	sed -nE 's/.*\.code = ([^,;]*).*/\1/p' "$top_srcdir/src/query/state/problems.c"
 	sed -n '/^static bool problem(/,/^}/p' "$top_srcdir/src/daemon/rpchost.c"
 	sed -n '/^#define KITH_CALL_DROPPED/,/^$/p' "$top_srcdir/src/query/codec/calls.h"
 } | grep -oE '"[a-z_]+"' | tr -d '"' >"$tmp/names"
-covers "problem code" src/query/front/rpc/problems.c kith-troubleshooting.7
+covers "problem code" src/query/state/problems.c kith-troubleshooting.7
 # The protocol's page has a row for each message, with its number.
 sed -nE 's/^[[:space:]]*X\([A-Z]+, ([a-z]+), ([0-9]+),.*/\1 \2/p' "$top_srcdir/src/wire/msg.h" \
 	>"$tmp/messages"

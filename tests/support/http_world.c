@@ -19,7 +19,7 @@ void http_world_init(struct http_world *w)
 		.node = w->rpc.node,
 		.directory = &w->rpc.directory,
 		.offers = w->rpc.offers,
-		.rpc = w->rpc.server,
+		.app = &w->rpc.app,
 		.cluster = "prod",
 		.version = "0.1.0",
 		.token = "secret",

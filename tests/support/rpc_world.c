@@ -2,6 +2,7 @@
 #include "support/rpc_world.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/time.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -107,22 +108,45 @@ void rpc_world_init_small(struct rpc_world *w, const char *auth_key,
 	host.auth_key = auth_key;
 	if (alloc != NULL)
 		host.alloc = *alloc;
-	rc = kith_rpc_new(&w->server, &host, w->t);
+	rc = rpc_world_restart(w, &host);
 	KITH_ASSERT(alloc != NULL || rc == 0);
 }
 
 void rpc_world_fini(struct rpc_world *w)
 {
 	kith_rpc_free(&w->server);
+	kith_app_fini(&w->app);
 	kith_offers_free(&w->offers);
 	kith_directory_fini(&w->directory);
 	fake_node_free(w->node);
 	w->node = NULL;
 }
 
+int rpc_world_restart(struct rpc_world *w, const struct kith_rpc_host *host)
+{
+	int rc;
+
+	kith_rpc_free(&w->server);
+	kith_app_fini(&w->app);
+	rc = kith_app_init(&w->app, host, w->t);
+	return rc != 0 ? rc : kith_rpc_new(&w->server, &w->app);
+}
+
+void rpc_world_event(struct rpc_world *w, const struct kith_event *e)
+{
+	kith_rpc_event(w->server, w->t, e);
+	kith_app_event(&w->app, w->t, e);
+}
+
+kith_us rpc_world_deadline(const struct rpc_world *w)
+{
+	return kith_us_min(kith_app_deadline(&w->app), kith_rpc_deadline(w->server));
+}
+
 void rpc_world_run(struct rpc_world *w, kith_us by)
 {
 	w->t.now += by;
 	w->t.unix_ms += by / KITH_MS;
+	kith_app_tick(&w->app, w->t);
 	kith_rpc_tick(w->server, w->t);
 }

@@ -8,7 +8,9 @@
 
 #include "query/services/directory.h"
 #include "query/services/offers.h"
+#include "query/calls/app.h"
 #include "query/front/rpc/rpc.h"
+#include "query/request/wait.h"
 #include "support/fake_node.h"
 
 enum { RPC_JOIN_TEXTS = 8, RPC_LOG_MAX = 4096 };
@@ -16,6 +18,7 @@ enum { RPC_JOIN_TEXTS = 8, RPC_LOG_MAX = 4096 };
 /* A server over a fake node, and what its host was asked. */
 struct rpc_world {
 	struct kith_node *node; /* owned */
+	struct kith_app app;
 	struct kith_rpc *server; /* owned */
 	struct kith_offers *offers; /* owned */
 	struct kith_directory directory;
@@ -40,6 +43,11 @@ void rpc_world_init_small(struct rpc_world *w, const char *auth_key,
 void rpc_world_fini(struct rpc_world *w);
 /* The callbacks, to be altered: the host that rpc_world_init() starts with. */
 struct kith_rpc_host rpc_world_host(struct rpc_world *w);
+/* Replaces the application and the server. Returns their first error. */
+int rpc_world_restart(struct rpc_world *w, const struct kith_rpc_host *host);
+/* As the daemon does, these pass an event to both and ask both for their deadline. */
+void rpc_world_event(struct rpc_world *w, const struct kith_event *e);
+kith_us rpc_world_deadline(const struct rpc_world *w);
 /* Both clocks go on, then a tick. */
 void rpc_world_run(struct rpc_world *w, kith_us by);
 

@@ -15,22 +15,22 @@ unit_tests += \
 	%D%/query/codec/test_query_tree \
 	%D%/query/codec/test_query_utf8 \
 	%D%/query/codec/test_query_when \
-	%D%/query/front/rpc/test_query_changes \
-	%D%/query/front/rpc/test_query_conn \
-	%D%/query/front/rpc/test_query_filter \
-	%D%/query/front/rpc/test_query_join \
-	%D%/query/front/rpc/test_query_metrics \
-	%D%/query/front/rpc/test_query_monitor \
-	%D%/query/front/rpc/test_query_native \
-	%D%/query/front/rpc/test_query_native_status \
-	%D%/query/front/rpc/test_query_ping \
-	%D%/query/front/rpc/test_query_retries \
-	%D%/query/front/rpc/test_query_revoked \
+	%D%/query/calls/test_query_changes \
+	%D%/query/request/test_query_conn \
+	%D%/query/state/test_query_filter \
+	%D%/query/calls/test_query_join \
+	%D%/query/state/test_query_metrics \
+	%D%/query/front/serf/test_query_monitor \
+	%D%/query/calls/test_query_native \
+	%D%/query/calls/test_query_native_status \
+	%D%/query/calls/test_query_ping \
+	%D%/query/state/test_query_retries \
+	%D%/query/state/test_query_revoked \
 	%D%/query/front/rpc/test_query_rpc \
-	%D%/query/front/rpc/test_query_serf \
-	%D%/query/front/rpc/test_query_services \
-	%D%/query/front/rpc/test_query_stream \
-	%D%/query/front/rpc/test_query_table \
+	%D%/query/front/serf/test_query_serf \
+	%D%/query/calls/test_query_services \
+	%D%/query/front/serf/test_query_stream \
+	%D%/query/calls/test_query_table \
 	%D%/query/services/test_query_checks \
 	%D%/query/services/test_query_routing \
 	%D%/query/services/test_query_definition \
@@ -41,9 +41,9 @@ unit_tests += \
 
 tests_unit_query_codec_test_query_apart_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_buf_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_changes_LDADD = $(query_ldadd)
+tests_unit_query_calls_test_query_changes_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_checks_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_conn_LDADD = $(query_ldadd)
+tests_unit_query_request_test_query_conn_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_routing_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_definition_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_directory_LDADD = $(query_ldadd)
@@ -51,24 +51,24 @@ tests_unit_query_services_test_query_directory_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_incremental_LDADD = libkith_query.la libkith_json.la $(core_ldadd)
 tests_unit_query_services_test_query_ranked_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_expr_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_filter_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_join_LDADD = $(query_ldadd)
+tests_unit_query_state_test_query_filter_LDADD = $(query_ldadd)
+tests_unit_query_calls_test_query_join_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_json_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_metrics_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_monitor_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_native_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_native_status_LDADD = $(query_ldadd)
+tests_unit_query_state_test_query_metrics_LDADD = $(query_ldadd)
+tests_unit_query_front_serf_test_query_monitor_LDADD = $(query_ldadd)
+tests_unit_query_calls_test_query_native_LDADD = $(query_ldadd)
+tests_unit_query_calls_test_query_native_status_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_out_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_pattern_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_ping_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_retries_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_revoked_LDADD = $(query_ldadd)
+tests_unit_query_calls_test_query_ping_LDADD = $(query_ldadd)
+tests_unit_query_state_test_query_retries_LDADD = $(query_ldadd)
+tests_unit_query_state_test_query_revoked_LDADD = $(query_ldadd)
 tests_unit_query_front_rpc_test_query_rpc_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_serf_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_services_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_stream_LDADD = $(query_ldadd)
-tests_unit_query_front_rpc_test_query_table_LDADD = $(query_ldadd)
+tests_unit_query_front_serf_test_query_serf_LDADD = $(query_ldadd)
+tests_unit_query_calls_test_query_services_LDADD = $(query_ldadd)
+tests_unit_query_front_serf_test_query_stream_LDADD = $(query_ldadd)
+tests_unit_query_calls_test_query_table_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_tree_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_utf8_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_when_LDADD = $(query_ldadd)

@@ -15,7 +15,7 @@
 #include "base/rng.h"
 #include "daemon/net/listen.h"
 #include "daemon/runtime/host.h"
-#include "query/front/rpc/chaos.h"
+#include "query/state/host.h"
 
 #include <ev.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * query/codec/calls.h: what kith's own calls take and answer: the contract between kithd and everything
- * that prints it. Words and constants only; the table that runs the calls is query/front/rpc/table.h.
+ * that prints it. Words and constants only; the table that runs the calls is query/calls/table.c.
  *
  * A call goes over Serf's framing (header {Command, Seq}, then one body) to the unix socket, after
  * `handshake`. Each native call has a body both ways; the request's is a map of arguments (or nil),
@@ -43,7 +43,7 @@
  *
  * kith.members      {"filter":[text], "all":bool, "after":text, "limit":1..1000}
  *	A filter is what query/codec/expr.h reads, in one text or in several that are read as one; its
- *	fields are in query/front/rpc/filter.h. Left members are listed with `all`; without a word on
+ *	fields are in query/state/filter.h. Left members are listed with `all`; without a word on
  *	that, when the filter speaks of state.
  *	"members": [MEMBER], by name; at most limit (default 1000)
  *	"total": how many match in all

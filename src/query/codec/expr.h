@@ -5,7 +5,7 @@
  *	text --kith_expr_parse(fields)--> a program --kith_expr_matches(object)--> yes or no
  *
  * What there is to ask about is a table of fields for each kind of object, with a function that reads
- * their values off it. query/front/rpc/filter.h has the tables of members and services, and the words
+ * their values off it. query/state/filter.h has the tables of members and services, and the words
  * of the command.
  *
  *	any     = all { "or" all }

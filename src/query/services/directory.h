@@ -99,7 +99,7 @@ void kith_directory_expire(struct kith_directory *d);
 void kith_directory_list_unsigned(struct kith_directory *d, const struct kith_offers *local);
 /* Whether an update would do nothing. */
 bool kith_directory_is_current(const struct kith_directory *d);
-/* The next index, for something that happened now and is told elsewhere (query/front/rpc/changes.h). */
+/* The next index, for something that happened now and is told elsewhere (query/state/changes.h). */
 uint64_t kith_directory_next(struct kith_directory *d, int64_t unix_ms);
 
 /* Access by rank, which must be below the matching count. Offers are in kith_directory_order(). Among

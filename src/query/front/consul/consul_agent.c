@@ -9,7 +9,7 @@
 #include "query/front/http/http_accept.h"
 #include "query/codec/json.h"
 #include "query/codec/limits.h"
-#include "query/front/rpc/members.h"
+#include "query/state/members.h"
 #include "query/services/offers.h"
 
 #include <string.h>
@@ -354,7 +354,7 @@ static void self(struct kith_http_call *c)
 	kith_write_end(&w);
 }
 
-#define GET(path, run, help) {KITH_HTTP_GET, path, false, run, help}
+#define GET(path, run, help) {KITH_HTTP_GET, path, false, run, help, NULL}
 const struct kith_http_route kith_consul_agent_routes[] = {
 	GET("/v1/agent/self", self, "this member, and the name of the cluster as its datacenter"),
 	GET("/v1/agent/members", members, "all members, with Serf's states"),

@@ -82,6 +82,8 @@ KITH_MUST_USE bool kith_consul_ask_select(struct kith_consul_ask *a);
 void kith_consul_ask_answer(struct kith_consul_ask *a);
 void kith_consul_ask_free(struct kith_consul_ask *a);
 
+/* Begins the history entry of a change; consul_audit.c. */
+void kith_consul_audit(struct kith_http_call *c, const char *event);
 /* A refusal that names an id: before, the id, behind. */
 void kith_consul_refuse_id(struct kith_http_call *c, unsigned status, const char *before,
 			   struct kith_bytes id, const char *behind);

@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/front/consul/consul_audit.h"
-
+/* Describes a change for the history. */
+#include "query/front/consul/consul_ask.h"
 #include "query/front/consul/consul_word.h"
-#include "query/front/rpc/audit.h"
+#include "query/request/audit.h"
 
 #include <stdio.h>
 
-enum { TEXT_BYTES = KITH_HISTORY_FIELD_BYTES + 1 };
-
-static const char *copy(struct kith_bytes text, char out[TEXT_BYTES])
+static const char *copy(struct kith_bytes text, char out[KITH_AUDIT_TEXT_BYTES])
 {
-	if (text.len == 0)
-		return "";
-	snprintf(out, TEXT_BYTES, "%.*s", (int)text.len, (const char *)text.p);
+	snprintf(out, KITH_AUDIT_TEXT_BYTES, "%.*s", (int)text.len,
+		 text.len > 0 ? (const char *)text.p : "");
 	return out;
 }
 
@@ -26,30 +23,24 @@ static struct kith_bytes field(struct kith_value map, const char *key, const cha
 	return text;
 }
 
-void kith_consul_audit(struct kith_http_call *c)
+void kith_consul_audit(struct kith_http_call *c, const char *event)
 {
 	const struct kith_http_arg *enable = kith_http_arg(c, "enable");
+	struct kith_audit *a = kith_audit_begin(&c->r, event);
 	const char *path = c->route->path;
-	char service[TEXT_BYTES], id[TEXT_BYTES], reason[TEXT_BYTES], text[TEXT_BYTES];
-	struct kith_history_entry e = {.interface = "consul", .reason = reason};
+	char text[KITH_AUDIT_TEXT_BYTES];
 	struct kith_value body;
 
-	if (strstr(path, "/register") != NULL)
-		e.event = "register";
-	else if (strstr(path, "/deregister") != NULL)
-		e.event = "deregister";
-	else if (strstr(path, "/maintenance") != NULL)
-		e.event = "maintenance";
-	else
+	if (a == NULL)
 		return;
+	a->interface = "consul";
 	if (kith_http_body(c, &body, text, sizeof(text)) != 0 ||
 	    !kith_value_is(body, KITH_TREE_MAP))
 		body = (struct kith_value){.tree = NULL};
 	else if (kith_value_is(kith_consul_get(body, "Service"), KITH_TREE_MAP))
 		body = kith_consul_get(body, "Service");
-	e.service = copy(field(body, "Name", "Service"), service);
-	e.id = copy(strchr(path, ':') != NULL ? c->params[0] : field(body, "ServiceID", "ID"), id);
-	snprintf(reason, sizeof(reason), "%s%s%.8s", path, enable != NULL ? " enable=" : "",
-		 enable != NULL ? copy(enable->value, text) : "");
-	kith_audit_record(c->host->rpc, e, &c->caller, c->status);
+	copy(field(body, "Name", "Service"), a->service);
+	copy(strchr(path, ':') != NULL ? c->params[0] : field(body, "ServiceID", "ID"), a->id);
+	snprintf(a->arguments, sizeof(a->arguments), "%s%s%.8s", path,
+		 enable != NULL ? " enable=" : "", enable != NULL ? copy(enable->value, text) : "");
 }

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "query/front/consul/consul_word.h"
 #include "query/codec/json.h"
-#include "query/front/rpc/table.h"
+#include "query/calls/native.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -541,9 +541,7 @@ typedef bool (*write_fn)(struct reading *g, struct kith_value body, const struct
 static bool read_with(write_fn write, struct kith_value body, const struct kith_member *self,
 		      struct kith_definition *d, struct kith_consul_refusal *no)
 {
-	static const char name[] = "kith.register";
-	const struct kith_call *call =
-		kith_call_find((struct kith_bytes){(const uint8_t *)name, sizeof(name) - 1});
+	const struct kith_call *call = kith_call_find(kith_calls, kith_bytes_of("kith.register"));
 	struct judged j;
 	char why[160];
 	bool is_good;

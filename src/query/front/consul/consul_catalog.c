@@ -536,7 +536,7 @@ static void no_key(struct kith_http_call *c)
 	c->type = NULL;
 }
 
-#define GET(path, run, help) {KITH_HTTP_GET, path, false, run, help}
+#define GET(path, run, help) {KITH_HTTP_GET, path, false, run, help, NULL}
 const struct kith_http_route kith_consul_catalog_routes[] = {
 	GET("/v1/catalog/datacenters", datacenters, "the cluster's name, in a list"),
 	GET("/v1/catalog/nodes", catalog_nodes, "members"),

@@ -5,26 +5,34 @@
 #include "base/bytes.h"
 #include "base/text.h"
 #include "query/front/consul/consul_ask.h"
-#include "query/front/consul/consul_audit.h"
 #include "query/front/consul/consul_body.h"
 #include "query/front/consul/consul_word.h"
 #include "query/codec/json.h"
-#include "query/front/rpc/server.h"
+#include "query/request/wait.h"
 
 #include <stdio.h>
 #include <string.h>
 
 /* --- answers --------------------------------------------------------------------------------- */
 
-/* What is to outlive a restart is written behind the answer: who registers a service looks after it. */
-static void done(struct kith_http_call *c)
+static void done(struct kith_request *r)
 {
-	const struct kith_rpc_host *host = &c->host->rpc->host;
+	struct kith_http_call *c = kith_http_call_of(r);
 
-	kith_offers_tick(c->host->offers, c->t.now);
-	if (host->keep != NULL)
-		(void)host->keep(host->ctx, KITH_RPC_KEEP_SERVICES);
 	kith_http_answer(c, 200, NULL);
+	if (!r->wait.is_on_disk)
+		kith_http_header(c, "X-Kith-Kept", "false");
+	kith_wait_end(r);
+}
+
+static void done_true(struct kith_request *r)
+{
+	struct kith_http_call *c = kith_http_call_of(r);
+
+	done(r);
+	c->type = KITH_HTTP_JSON;
+	kith_write_init(&r->w, &kith_form_json, &c->body);
+	kith_write_bool(&r->w, true);
 }
 
 static void refuse(struct kith_http_call *c, int rc, const char *id)
@@ -50,13 +58,18 @@ static void refuse(struct kith_http_call *c, int rc, const char *id)
 	kith_http_say(c, 500, kith_strerror(rc));
 }
 
-static void finish(struct kith_http_call *c, int rc, const char *id)
+/* `event` names the change in the history; NULL: a heartbeat, which would flood it. */
+static void finish(struct kith_http_call *c, const char *event, int rc, const char *id,
+		   void (*answer)(struct kith_request *r))
 {
-	if (rc == 0)
-		done(c);
-	else
+	if (event != NULL)
+		kith_consul_audit(c, event);
+	if (rc != 0) {
 		refuse(c, rc, id);
-	kith_consul_audit(c);
+		return;
+	}
+	kith_offers_tick(c->host->offers, c->t.now);
+	kith_wait_for_disk(&c->r, KITH_RPC_KEEP_SERVICES, answer);
 }
 
 /* --- what is asked --------------------------------------------------------------------------- */
@@ -102,12 +115,15 @@ static void unknown_check(struct kith_http_call *c)
 }
 
 /* Whether somebody else looks after the offer of this id; then that is answered. */
-static bool is_elses(struct kith_http_call *c, const struct kith_definition *known)
+static bool is_elses(struct kith_http_call *c, const struct kith_definition *known, enum kith_claim claim)
 {
-	if (known == NULL || known->origin == KITH_OFFER_REGISTERED)
+	const enum kith_conflict conflict = kith_change_conflict(&c->r, known, claim);
+
+	if (conflict == KITH_CONFLICT_NONE)
 		return false;
+	kith_consul_audit(c, claim == KITH_CLAIM_REMOVAL ? "deregister" : "register");
 	kith_consul_refuse_id(c, 400, "", kith_bytes_of(known->id),
-			      known->origin == KITH_OFFER_CONFIGURED
+			      conflict == KITH_CONFLICT_CONFIGURED
 				      ? " is defined in kith.conf; change it there, or use another ID"
 				      : " is registered by a running program; use another ID");
 	return true;
@@ -155,12 +171,12 @@ static void register_service(struct kith_http_call *c)
 		return;
 	}
 	known = kith_offers_find(c->host->offers, d.id);
-	if (is_elses(c, known))
+	if (is_elses(c, known, KITH_CLAIM_PERSISTENT))
 		return;
 	rc = keep_checks(c, known, &d);
 	if (rc == 0)
 		rc = kith_offers_put(c->host->offers, c->t.now, &d, KITH_OFFER_REGISTERED, NULL);
-	finish(c, rc, d.id);
+	finish(c, "register", rc, d.id, done);
 }
 
 static void deregister_service(struct kith_http_call *c)
@@ -170,20 +186,11 @@ static void deregister_service(struct kith_http_call *c)
 
 	if (known == NULL)
 		unknown_service(c);
-	else if (known->origin == KITH_OFFER_SESSION || !is_elses(c, known))
-		finish(c, kith_offers_drop(c->host->offers, c->t.now, id), id);
+	else if (!is_elses(c, known, KITH_CLAIM_REMOVAL))
+		finish(c, "deregister", kith_offers_drop(c->host->offers, c->t.now, id), id, done);
 }
 
 /* --- hosts without kithd ---------------------------------------------------------------------- */
-
-static void say_true(struct kith_http_call *c)
-{
-	struct kith_writer w;
-
-	kith_http_answer(c, 200, KITH_HTTP_JSON);
-	kith_write_init(&w, &kith_form_json, &c->body);
-	kith_write_bool(&w, true);
-}
 
 /* false: it is answered that it is another type; without it more than was meant would go. */
 static bool take_word(struct kith_http_call *c, struct kith_value body, const char *key,
@@ -227,11 +234,10 @@ static void register_external(struct kith_http_call *c)
 		kith_http_say(c, no.status, no.text);
 		return;
 	}
-	if (is_elses(c, kith_offers_find(c->host->offers, d.id)))
+	if (is_elses(c, kith_offers_find(c->host->offers, d.id), KITH_CLAIM_PERSISTENT))
 		return;
-	finish(c, kith_offers_put(c->host->offers, c->t.now, &d, KITH_OFFER_REGISTERED, NULL), d.id);
-	if (c->status == 200)
-		say_true(c);
+	finish(c, "register", kith_offers_put(c->host->offers, c->t.now, &d, KITH_OFFER_REGISTERED, NULL),
+	       d.id, done_true);
 }
 
 /* Whether the id, "@NODE:ID", is that of this service of the node; without a service, of any. */
@@ -269,9 +275,7 @@ static void deregister_external(struct kith_http_call *c)
 		else
 			rc = kith_offers_drop(c->host->offers, c->t.now, offer->id);
 	}
-	finish(c, rc, "this host");
-	if (rc == 0)
-		say_true(c);
+	finish(c, "deregister", rc, "this host", done_true);
 }
 
 /* --- maintenance ----------------------------------------------------------------------------- */
@@ -307,8 +311,9 @@ static void maintain(struct kith_http_call *c, const char *id)
 		return;
 	}
 	read_reason(c, reason);
-	finish(c, kith_offers_drain(c->host->offers, c->t.now, id, is_on, is_on ? reason : ""),
-	       id != NULL ? id : "this host");
+	finish(c, "maintenance",
+	       kith_offers_drain(c->host->offers, c->t.now, id, is_on, is_on ? reason : ""),
+	       id != NULL ? id : "this host", done);
 }
 
 static void maintain_service(struct kith_http_call *c)
@@ -358,11 +363,12 @@ static void register_check(struct kith_http_call *c)
 	}
 	known = kith_offers_find(c->host->offers, service);
 	if (known != NULL)
-		finish(c, put_check(c, known, &check, deregister_after_ms), service);
+		finish(c, "register", put_check(c, known, &check, deregister_after_ms), service, done);
 	else if (service[0] != '\0')
 		kith_consul_refuse_id(c, 404, "ServiceID \"", kith_bytes_of(service), "\" does not exist");
 	else
-		finish(c, kith_offers_check_put(c->host->offers, c->t.now, "", &check), "this host");
+		finish(c, "register", kith_offers_check_put(c->host->offers, c->t.now, "", &check),
+		       "this host", done);
 }
 
 static void deregister_check(struct kith_http_call *c)
@@ -373,7 +379,7 @@ static void deregister_check(struct kith_http_call *c)
 	if (rc == KITH_ENOTFOUND)
 		unknown_check(c);
 	else
-		finish(c, rc, id);
+		finish(c, "deregister", rc, id, done);
 }
 
 /* Clients that hear anything but 200 register again, which is right when kithd has lost the service. */
@@ -389,7 +395,7 @@ static void report(struct kith_http_call *c, enum kith_service_health health, st
 		kith_consul_refuse_id(c, 500, "CheckID \"", c->params[0],
 				      "\" does not have associated TTL");
 	else
-		finish(c, rc, id);
+		finish(c, NULL, rc, id, done);
 }
 
 static void report_note(struct kith_http_call *c, enum kith_service_health health)
@@ -430,7 +436,7 @@ static void update(struct kith_http_call *c)
 		kith_consul_refuse_id(c, 400, "Invalid check status: '", status, "'");
 }
 
-#define PUT(path, run, help) {KITH_HTTP_PUT, path, true, run, help}
+#define PUT(path, run, help) {KITH_HTTP_PUT, path, true, run, help, NULL}
 const struct kith_http_route kith_consul_change_routes[] = {
 	PUT("/v1/agent/service/register", register_service, "registers a persistent service"),
 	PUT("/v1/agent/service/deregister/:id", deregister_service, "deregisters a service"),

@@ -3,7 +3,7 @@
 #include "base/addr.h"
 #include "base/bytes.h"
 #include "base/text.h"
-#include "query/front/rpc/members.h"
+#include "query/state/members.h"
 
 #include <string.h>
 

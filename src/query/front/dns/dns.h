@@ -14,7 +14,7 @@
 
 #include "query/services/directory.h"
 #include "query/front/dns/dns_name.h"
-#include "query/front/rpc/rpc.h"
+#include "query/state/host.h"
 
 /* Columns and kinds as in kith/stats.h. */
 #define KITH_DNS_COUNTERS_BY_KIND(X, NOW) \

@@ -4,10 +4,10 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "query/front/rpc/conn.h"
-#include "query/front/http/http_change.h"
+#include "query/calls/native.h"
 #include "query/front/http/http_gate.h"
 #include "query/front/http/http_native.h"
+#include "query/front/http/http_openapi.h"
 #include "query/front/http/http_page.h"
 #include "query/front/http/http_prometheus.h"
 #include "query/front/http/http_request.h"
@@ -18,9 +18,8 @@
 
 static const char no_memory[] = "kithd is out of memory";
 
-/* The built-in routes. */
+/* The built-in routes, after those of the calls. */
 static const struct kith_http_route *const tables[] = {
-	kith_http_native_routes,
 	kith_http_prometheus_routes,
 	kith_http_page_routes,
 };
@@ -30,7 +29,7 @@ struct kith_http {
 	const struct kith_http_route *const *extra_tables;
 	struct kith_link waiting; /* for a change, or until their time is over */
 	struct kith_link due;     /* to be run again */
-	struct kith_link calling; /* for an answer of the RPC, or for an idempotency key */
+	struct kith_link calling; /* in a wait of query/request/wait.h */
 	struct kith_link ready;
 	struct kith_http_counters counters;
 	uint64_t index;           /* of the directory, when those that wait were last run */
@@ -39,6 +38,7 @@ struct kith_http {
 	kith_us now;
 	uint32_t runs;            /* of handlers in this turn, and */
 	size_t written;           /* the bytes of their answers */
+	struct kith_http_route of_calls[];
 };
 
 /* --- answering ------------------------------------------------------------------------------- */
@@ -113,6 +113,8 @@ static const struct kith_http_route *table_at(const struct kith_http *s, size_t 
 {
 	const size_t built_in = sizeof(tables) / sizeof(tables[0]);
 
+	if (i-- == 0)
+		return s->of_calls;
 	return i < built_in ? tables[i] : s->extra_tables[i - built_in];
 }
 
@@ -208,6 +210,10 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 	const enum kith_http_right right = right_of(c, asked);
 	unsigned allowed = 0;
 
+	if (right != KITH_HTTP_CHANGE && !c->host->is_loopback_trusted) {
+		c->r.denial = "a change over TCP needs the token in http.token-file";
+		c->r.denial_hint = "send Authorization: Bearer TOKEN, or use the unix socket";
+	}
 	if (right == KITH_HTTP_FOREIGN)
 		fail(c, 403, "not_allowed", "the Origin or Host header does not match this host",
 		     "use 127.0.0.1 or localhost, or send the token");
@@ -218,9 +224,6 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 		fail(c, 404, "unknown_call", "unknown path", "GET /kith/v1/openapi.json lists all routes");
 	else if (c->route == NULL)
 		refuse_method(c, asked->method, allowed);
-	else if (c->route->is_change && right != KITH_HTTP_CHANGE && !c->host->is_loopback_trusted)
-		fail(c, 403, "not_allowed", "a change over TCP needs the token in http.token-file",
-		     "send Authorization: Bearer TOKEN, or use the unix socket");
 	else
 		return !c->route->is_change || kith_http_change_read_key(c, asked->idempotency_key);
 	return false;
@@ -246,46 +249,47 @@ static void begin_turn(struct kith_http *s)
 	s->written = 0;
 }
 
-/* The calls of the RPC look for themselves, if they have to: a ping must not wait for that. Nor does who
+/* kith's own calls look for themselves, if they have to: a ping must not wait for that. Nor does who
  * waits, for whom it was done. */
 static bool has_directory(const struct kith_http_call *c, kith_us now)
 {
-	bool is_waited_for;
-
-	return c->until != KITH_NEVER || kith_http_native_call(c->route, &is_waited_for) != NULL ||
+	return c->until != KITH_NEVER || c->route->call != NULL ||
 	       kith_directory_follow(c->host->directory, now) == 0;
+}
+
+/* It has its answer, which may still wait for the disk. */
+static void conclude(struct kith_http_call *c)
+{
+	const bool is_lost = c->body.bad || c->headers.bad;
+
+	kith_request_end(&c->r, is_lost ? 0 : (uint16_t)c->status,
+			 (struct kith_bytes){c->body.p, c->body.len});
+	if (is_lost)
+		kith_http_say(c, 503, no_memory);
+	move(c, c->r.wait.kind != NULL ? &c->server->calling : &c->server->ready);
 }
 
 static void run(struct kith_http_call *c, struct kith_rpc_time t)
 {
 	struct kith_http *s = c->server;
 
-	c->t = t;
+	c->t = c->r.t = c->r.s->t = t;
 	c->is_over = t.now >= c->until;
 	kith_http_answer(c, 0, NULL);
-	if (!has_directory(c, t.now)) {
-		kith_retry_end(&s->host.rpc->retries, &c->retry);
+	if (!has_directory(c, t.now))
 		kith_http_say(c, 503, no_memory);
-	} else if (c->route->is_change) {
-		kith_http_change_run(c);
-	} else {
+	else if (!c->route->is_change || kith_http_change_admit(c))
 		c->route->run(c);
-	}
-	if (c->body.bad || c->headers.bad)
-		kith_http_say(c, 503, no_memory);
 	s->runs++;
 	s->written += c->body.len;
-	if (kith_retry_is_waiting(&c->retry)) {
+	if (c->status != 0 || c->body.bad || c->headers.bad) {
+		conclude(c);
+	} else if (c->r.wait.kind != NULL) {
 		move(c, &s->calling);
-		return;
-	}
-	if (c->status != 0) {
-		move(c, &s->ready);
-		return;
-	}
-	move(c, c->conn != NULL ? &s->calling : &s->waiting);
-	if (c->conn == NULL)
+	} else {
+		move(c, &s->waiting);
 		s->until = kith_us_min(s->until, c->until);
+	}
 }
 
 struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t,
@@ -302,7 +306,9 @@ struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t
 	c->host = &s->host;
 	c->server = s;
 	c->user = user;
-	c->caller = asked->caller;
+	c->r.s = s->host.app;
+	c->r.front = &kith_http_front;
+	c->r.caller = asked->caller;
 	c->until = KITH_NEVER;
 	kith_buf_init(&c->headers, alloc, KITH_HTTP_HEADERS_MAX);
 	kith_buf_init(&c->body, alloc, KITH_RPC_OUT_MAX);
@@ -344,13 +350,13 @@ void kith_http_close(struct kith_http_call **call)
 
 	if (c == NULL)
 		return;
-	if (c->retry.stage == KITH_RETRY_RUNNING && c->conn != NULL && !c->is_abandoned) {
+	if (c->r.retry.stage == KITH_RETRY_RUNNING && !c->is_abandoned) {
 		c->is_abandoned = true;
 		c->request.body = (struct kith_bytes){0};
 		*call = NULL;
 		return;
 	}
-	kith_retry_end(&c->host->rpc->retries, &c->retry);
+	kith_request_end(&c->r, 0, (struct kith_bytes){0});
 	alloc = c->host->directory->alloc;
 	count(&c->server->counters, c->status);
 	kith_list_remove(&c->link);
@@ -359,7 +365,6 @@ void kith_http_close(struct kith_http_call **call)
 	if (c->tree != NULL)
 		kith_tree_free(&c->tree);
 	kith_buf_fini(&c->packed);
-	kith_rpc_close(&c->conn);
 	kith_mem_free(alloc, c->memory);
 	kith_mem_free(alloc, c);
 	*call = NULL;
@@ -409,12 +414,7 @@ static void call_up(struct kith_http *s, kith_us now, bool is_everybody)
 	}
 }
 
-static kith_us retry_deadline(const struct kith_http_call *c)
-{
-	return kith_retry_deadline(&c->host->rpc->retries, &c->retry, c->server->now);
-}
-
-/* Those that the RPC has answered meanwhile. */
+/* Those whose wait has ended: with an answer, or with their idempotency key. */
 static void collect(struct kith_http *s)
 {
 	struct kith_link *link = s->calling.next, *next;
@@ -423,8 +423,10 @@ static void collect(struct kith_http *s)
 		struct kith_http_call *c = KITH_CONTAINER(link, struct kith_http_call, link);
 
 		next = link->next;
-		if (c->conn != NULL ? kith_conn_is_answered(c->conn) : s->now >= retry_deadline(c))
-			move(c, c->retry.stage == KITH_RETRY_STORING_RESULT ? &s->ready : &s->due);
+		if (c->r.wait.kind == NULL && c->status != 0)
+			conclude(c);
+		else if (c->r.wait.kind == NULL)
+			move(c, &s->due);
 	}
 }
 
@@ -432,7 +434,7 @@ static void collect(struct kith_http *s)
  * types that a client takes make no difference to anything that is waited for. */
 static bool is_answered_by(const struct kith_http_call *c, const struct kith_http_call *last, kith_us now)
 {
-	return last != NULL && last->status == 200 && c->conn == NULL && c->until != KITH_NEVER &&
+	return last != NULL && last->status == 200 && c->until != KITH_NEVER &&
 	       last->until != KITH_NEVER && c->route == last->route &&
 	       kith_http_is_same(&c->request, &last->request) && (now >= c->until) == last->is_over;
 }
@@ -480,17 +482,13 @@ void kith_http_tick(struct kith_http *s, struct kith_rpc_time t)
 
 kith_us kith_http_deadline(const struct kith_http *s)
 {
-	kith_us until = s->until;
-
 	/* A request that came since the last tick may have brought the directory up to date. */
 	if (!kith_list_is_empty(&s->due) ||
 	    (!kith_list_is_empty(&s->waiting) && s->host.directory->index != s->index))
 		return s->now;
 	if (!kith_list_is_empty(&s->waiting) && !kith_directory_is_current(s->host.directory))
 		return kith_us_add(s->looked, KITH_HTTP_LOOK_GAP);
-	for (struct kith_link *l = s->calling.next; l != &s->calling; l = l->next)
-		until = kith_us_min(until, retry_deadline(KITH_CONTAINER(l, struct kith_http_call, link)));
-	return until;
+	return s->until;
 }
 
 /* --- life ------------------------------------------------------------------------------------ */
@@ -498,10 +496,23 @@ kith_us kith_http_deadline(const struct kith_http *s)
 int kith_http_new(struct kith_http **out, const struct kith_http_host *host,
 		  const struct kith_http_route *const *extra_tables)
 {
-	struct kith_http *s = kith_mem_new(host->directory->alloc, 1, sizeof(*s));
+	struct kith_http_route *route;
+	struct kith_http *s;
+	size_t count = 0;
 
+	while (kith_calls[count].name != NULL)
+		count++;
+	s = kith_mem_new(host->directory->alloc, 1, sizeof(*s) + (count + 2) * sizeof(*route));
 	if (s == NULL)
 		return KITH_ENOMEM;
+	route = s->of_calls;
+	for (const struct kith_call *call = kith_calls; call->name != NULL; call++)
+		if (call->path != NULL)
+			*route++ = (struct kith_http_route){method_of(call->method), call->path,
+							    call->right == KITH_CALL_CHANGE,
+							    kith_http_native, call->help, call};
+	*route = (struct kith_http_route){KITH_HTTP_GET, "/kith/v1/openapi.json", false, kith_http_openapi,
+					  "this API as an OpenAPI document", NULL};
 	s->host = *host;
 	s->extra_tables = extra_tables;
 	s->index = host->directory->index;

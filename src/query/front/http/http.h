@@ -6,8 +6,8 @@
  *	request --http_request--> path, arguments --http_gate--> who may --http.c--> the route
  *	--its handler--> status, headers, body
  *
- * A route is a row of a table, and a table belongs to who answers its rows: http_native.c has kith's own,
- * which are made from the table of calls. http.c lists the tables; the daemon adds Consul's.
+ * A route is a row of a table, and a table belongs to who answers its rows: http_native.c makes kith's own
+ * from the table of calls. http.c lists the tables; the daemon adds Consul's.
  * To add a route: a row and a handler,
  *
  *	static void services(struct kith_http_call *c)
@@ -43,8 +43,7 @@
 #include "query/codec/buf.h"
 #include "query/services/directory.h"
 #include "query/codec/out.h"
-#include "query/front/rpc/retries.h"
-#include "query/front/rpc/rpc.h"
+#include "query/request/change.h"
 #include "query/codec/tree.h"
 
 #define KITH_HTTP_JSON "application/json"
@@ -115,7 +114,7 @@ struct kith_http_host {
 	struct kith_node *node;
 	struct kith_directory *directory;
 	struct kith_offers *offers;
-	struct kith_rpc *rpc;
+	struct kith_app *app;
 	const char *cluster; /* name */
 	const char *version; /* of the daemon */
 	const char *token;   /* that allows changes over TCP, and all from the network; "": none does */
@@ -131,13 +130,14 @@ struct kith_http_route {
 	bool is_change;
 	void (*run)(struct kith_http_call *c);
 	const char *help; /* a line */
+	const struct kith_call *call; /* of one of kith's own routes; else NULL */
 };
 
 /* One request, from its arrival until its answer is sent. */
 struct kith_http_call {
 	const struct kith_http_host *host;
 	struct kith_http_request request;
-	struct kith_rpc_caller caller;
+	struct kith_request r; /* its part in the write path; a handler may wait through it, too */
 	struct kith_bytes params[KITH_HTTP_PARAMS_MAX]; /* what stands for ":..." in the path, in order */
 	struct kith_rpc_time t;
 	bool is_over; /* the time that was waited for is over: it has to be answered */
@@ -154,12 +154,10 @@ struct kith_http_call {
 	void *user;              /* the host's */
 	struct kith_link link;   /* in the list of those that wait, or that are ready */
 	kith_us until;
-	struct kith_retry retry;
 	bool is_abandoned;       /* the client has gone, but its retry will need the result */
 	void *memory;            /* owned: path and arguments */
 	struct kith_buf packed;  /* the body as msgpack, and */
 	struct kith_tree *tree;  /* owned: as values; both made when it is asked for */
-	struct kith_rpc_conn *conn; /* owned: of a call of the RPC that is answered later (http_native.c) */
 	uint64_t known;          /* the index that the client has */
 };
 
@@ -180,6 +178,11 @@ const struct kith_http_arg *kith_http_arg(const struct kith_http_call *c, const 
  * KITH_EMALFORMED: it is no JSON; KITH_ETOOBIG, KITH_ENOMEM; `why` (of 128 bytes or more) says where and
  * what. */
 KITH_MUST_USE int kith_http_body(struct kith_http_call *c, struct kith_value *out, char *why, size_t size);
+
+static inline struct kith_http_call *kith_http_call_of(struct kith_request *r)
+{
+	return KITH_CONTAINER(r, struct kith_http_call, r);
+}
 
 /* All routes of all tables; NULL after the last. */
 const struct kith_http_route *kith_http_route_at(const struct kith_http *s, size_t i);

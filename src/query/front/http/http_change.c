@@ -1,20 +1,11 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/front/http/http_change.h"
-
+/* Puts a changing route on the write path (query/request/change.h). */
 #include "query/codec/digest.h"
 #include "query/front/http/http_native.h"
-#include "query/front/rpc/server.h"
 
 #include <stdio.h>
 
 enum { STATUS_OK = 200 };
-
-static bool is_native(const struct kith_http_call *c)
-{
-	bool is_waited_for;
-
-	return kith_http_native_call(c->route, &is_waited_for) != NULL;
-}
 
 static void refuse(struct kith_http_call *c, enum kith_call_error error, const char *message,
 		   const char *hint)
@@ -30,10 +21,10 @@ static void refuse(struct kith_http_call *c, enum kith_call_error error, const c
 	char text[320];
 
 	snprintf(text, sizeof(text), "%s%s%s", message, *hint != '\0' ? "; " : "", hint);
-	if (is_native(c))
+	if (c->route->call != NULL)
 		kith_http_native_refuse(c, errors[error].status, errors[error].code, message, hint);
 	else
-		kith_http_say(c, errors[error].status, text);
+		kith_http_say(c, errors[error].status, c->r.denial != NULL ? message : text);
 }
 
 bool kith_http_change_read_key(struct kith_http_call *c, const char *value)
@@ -41,22 +32,23 @@ bool kith_http_change_read_key(struct kith_http_call *c, const char *value)
 	struct kith_bytes key;
 	char why[160];
 
-	if (value == NULL)
+	if (value == NULL || c->r.denial != NULL)
 		return true;
 	key = kith_bytes_of(value);
 	while (key.len > 0 && (value[key.len - 1] == ' ' || value[key.len - 1] == '\t'))
 		key.len--;
 	if (key.len >= 2 && value[0] == '"' && value[key.len - 1] == '"')
 		key = (struct kith_bytes){key.p + 1, key.len - 2};
-	if (kith_retry_set_key(&c->retry, key, why, sizeof(why)))
+	if (kith_retry_set_key(&c->r.retry, key, why, sizeof(why)))
 		return true;
 	refuse(c, KITH_CALL_USAGE, why, "");
 	return false;
 }
 
 /* A retry may have another token, wait longer, or format its JSON differently. */
-static uint64_t request_digest(struct kith_http_call *c)
+static uint64_t request_digest(struct kith_request *request)
 {
+	struct kith_http_call *c = kith_http_call_of(request);
 	const struct kith_http_request *r = &c->request;
 	uint64_t digest = r->method;
 	struct kith_value body;
@@ -74,35 +66,20 @@ static uint64_t request_digest(struct kith_http_call *c)
 	return kith_digest_value(digest, body, "wait_ms");
 }
 
-/* Returns true if the handler may run. */
-static bool apply_key(struct kith_http_call *c)
+bool kith_http_change_admit(struct kith_http_call *c)
 {
-	const struct kith_retry_step step =
-		kith_retry_begin(&c->host->rpc->retries, &c->retry, request_digest(c), c->t);
+	const struct kith_retry_step step = kith_change_admit(&c->r, request_digest);
 
 	if (step.action == KITH_RETRY_REFUSE) {
 		refuse(c, step.error, step.message, step.hint);
 	} else if (step.action == KITH_RETRY_REPLAY) {
-		const char *type =
-			is_native(c) || step.status == STATUS_OK ? KITH_HTTP_JSON : KITH_HTTP_TEXT;
+		const char *type = c->route->call != NULL || step.status == STATUS_OK
+					   ? KITH_HTTP_JSON
+					   : KITH_HTTP_TEXT;
 
 		kith_http_answer(c, step.status, step.result.len > 0 ? type : NULL);
 		kith_buf_add(&c->body, step.result.p, step.result.len);
 		kith_http_header(c, "Idempotent-Replayed", "true");
 	}
 	return step.action == KITH_RETRY_RUN;
-}
-
-void kith_http_change_run(struct kith_http_call *c)
-{
-	struct kith_retries *retries = &c->host->rpc->retries;
-
-	if (c->retry.stage != KITH_RETRY_NO_KEY && c->retry.stage != KITH_RETRY_RUNNING &&
-	    !apply_key(c))
-		return;
-	c->route->run(c);
-	if (c->status == 0 || c->retry.stage != KITH_RETRY_RUNNING || c->body.bad || c->headers.bad)
-		return;
-	kith_retry_finish(retries, &c->retry, (uint16_t)c->status,
-			  (struct kith_bytes){c->body.p, c->body.len}, c->t.now);
 }

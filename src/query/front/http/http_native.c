@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/http/http_native.h"
-#include "base/bytes.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "query/front/rpc/changes.h"
-#include "query/front/rpc/dispatch.h"
-#include "query/front/rpc/filter.h"
-#include "query/front/http/http_openapi.h"
 #include "query/codec/json.h"
+#include "query/request/reply.h"
 #include "query/services/failover.h"
+#include "query/state/changes.h"
+#include "query/state/filter.h"
 
 #include <string.h>
 
@@ -75,98 +73,30 @@ static uint64_t index_of_changes(const struct kith_http_call *c)
 			kinds |= kith_changes_kind(c->request.args[i].value);
 	if (read_filter(c, &kith_filter_changes, &filter) != 0)
 		return UINT64_MAX; /* which is told at once */
-	return kith_changes_since(c->host->rpc, c->known, kinds != 0 ? kinds : ~0u,
+	return kith_changes_since(c->host->app, c->known, kinds != 0 ? kinds : ~0u,
 				  filter.count > 0 ? &filter : NULL);
 }
 
-/* --- the rows -------------------------------------------------------------------------------- */
-
-/* Columns: method, path below /kith/v1, call, whether it changes anything, what is waited for, help. */
-#define ROWS(X) \
-	X(GET, "/version", "kith.version", false, NULL, "the versions of kithd, libkith and the protocol") \
-	X(GET, "/status", "kith.status", false, NULL, "health of this host and its cluster, with problems and hints") \
-	X(GET, "/members", "kith.members", false, index_of_members, "members, by name") \
-	X(GET, "/members/:name", "kith.member", false, index_of_member, "one member") \
-	X(GET, "/why/:name", "kith.why", false, NULL, "the evidence for a member's state") \
-	X(GET, "/ping/:name", "kith.ping", false, NULL, "probes a member now, over four paths") \
-	X(GET, "/rtt/:name", "kith.rtt", false, NULL, "estimated round-trip time between two members; sends no probe") \
-	X(GET, "/dns/:name", "kith.dns", false, NULL, "explains this host's answer to a DNS query") \
-	X(GET, "/changes", "kith.changes", false, index_of_changes, "changes since an index") \
-	X(GET, "/history", "kith.history", false, NULL, "past state changes, with reasons and callers") \
-	X(GET, "/services", "kith.services", false, index_of_services, "instances of services") \
-	X(GET, "/pick/:name", "kith.pick", false, NULL, "the instances of a service that a key maps to") \
-	X(GET, "/failover", "kith.failovers", false, NULL, "the failover lists of this host") \
-	X(GET, "/failover/:name", "kith.failover", false, index_of_failover, "the first entry of a list that has usable instances") \
-	X(GET, "/checks", "kith.checks", false, NULL, "the checks of this host, with their output") \
-	X(GET, "/authorities", "kith.authorities", false, NULL, "authorities and tickets that may admit hosts") \
-	X(GET, "/stats", "kith.stats", false, NULL, "counters") \
-	X(PUT, "/services/:id", "kith.register", true, NULL, "registers a local service") \
-	X(DELETE, "/services/:id", "kith.deregister", true, NULL, "deregisters a local service") \
-	X(POST, "/checks/:id", "kith.check", true, NULL, "reports the result of a TTL check") \
-	X(POST, "/report/:name", "kith.report", true, NULL, "reports a call to an instance's circuit breaker") \
-	X(POST, "/maintenance", "kith.maintenance", true, NULL, "drains or undrains a service or this host") \
-	X(POST, "/join", "kith.join", true, NULL, "joins the cluster through these addresses") \
-	X(POST, "/leave", "kith.leave", true, NULL, "leaves the cluster, and stops kithd") \
-	X(POST, "/members/:name/release", "kith.release", true, NULL, "ends the quarantine of a member") \
-	X(DELETE, "/members/:name", "kith.forget", true, NULL, "removes a failed or left member from the list") \
-	X(POST, "/renew", "kith.renew", true, NULL, "delivers a renewed certificate to its host") \
-	X(POST, "/revoke", "kith.revoke", true, NULL, "publishes a revocation signed by an authority") \
-	X(POST, "/vouch", "kith.vouch", true, NULL, "publishes a delegation that lets another key admit hosts") \
-	X(POST, "/tags", "kith.tags", true, NULL, "changes the tags of this host") \
-	X(POST, "/chaos", "kith.chaos", true, NULL, "injects a temporary fault into this host's gossip") \
-	X(POST, "/reload", "kith.reload", true, NULL, "reloads the configuration") \
-	X(POST, "/stop", "kith.stop", true, NULL, "stops kithd without leaving")
-
-static void run(struct kith_http_call *c);
-
-const struct kith_http_route kith_http_native_routes[] = {
-#define X(method, path, call, is_change, index, help) \
-	{KITH_HTTP_##method, "/kith/v1" path, is_change, run, help},
-	ROWS(X)
-#undef X
-	{KITH_HTTP_GET, "/kith/v1/openapi.json", false, kith_http_openapi, "this API as an OpenAPI document"},
-	{.path = NULL},
+static uint64_t (*const indexes[])(const struct kith_http_call *c) = {
+	[KITH_WATCH_MEMBERS] = index_of_members,   [KITH_WATCH_MEMBER] = index_of_member,
+	[KITH_WATCH_SERVICES] = index_of_services, [KITH_WATCH_FAILOVER] = index_of_failover,
+	[KITH_WATCH_CHANGES] = index_of_changes,
 };
-
-/* What a route means, at the same place. */
-static const struct meaning {
-	const char *call;
-	uint64_t (*index)(const struct kith_http_call *c); /* NULL: it is not waited for */
-} meanings[] = {
-#define X(method, path, call, is_change, index, help) {call, index},
-	ROWS(X)
-#undef X
-};
-
-static const struct meaning *meaning_of(const struct kith_http_route *route)
-{
-	return &meanings[route - kith_http_native_routes];
-}
-
-const struct kith_call *kith_http_native_call(const struct kith_http_route *route, bool *is_waited_for)
-{
-	const struct meaning *m;
-
-	if (route->run != run)
-		return NULL;
-	m = meaning_of(route);
-	*is_waited_for = m->index != NULL;
-	return kith_call_find(kith_bytes_of(m->call));
-}
 
 /* --- arguments ------------------------------------------------------------------------------- */
 
 /* The argument that says what is known, of a list and of changes. */
-static const char *known_arg(const struct meaning *m)
+static const char *known_arg(const struct kith_call *m)
 {
-	return m->index == index_of_changes ? "from" : "index";
+	return m->watch == KITH_WATCH_CHANGES ? "from" : "index";
 }
 
 /* What is said of the wait, and of who asks, is not the call's. */
-static bool is_ours(const struct meaning *m, struct kith_bytes name)
+static bool is_ours(const struct kith_call *m, struct kith_bytes name)
 {
-	return kith_bytes_are(name, "token") || (m->index != NULL && (kith_bytes_are(name, known_arg(m)) ||
-								      kith_bytes_are(name, "wait_ms")));
+	return kith_bytes_are(name, "token") ||
+	       (m->watch != KITH_WATCH_NONE &&
+		(kith_bytes_are(name, known_arg(m)) || kith_bytes_are(name, "wait_ms")));
 }
 
 static bool read_number(struct kith_bytes text, uint64_t *out)
@@ -234,14 +164,12 @@ static void write_params(struct kith_writer *w, const struct kith_http_call *c)
 /* The map of arguments. False: it is answered that the body is none. */
 static bool read_args(struct kith_http_call *c, struct kith_buf *out)
 {
-	bool is_waited_for;
-	const struct kith_call *call = kith_http_native_call(c->route, &is_waited_for);
 	struct kith_value body, value;
 	struct kith_value_walk walk;
 	struct kith_bytes key;
 	struct kith_writer w;
 	char why[160];
-	const struct meaning *m = meaning_of(c->route);
+	const struct kith_call *m = c->route->call;
 	const int rc = kith_http_body(c, &body, why, sizeof(why));
 
 	if (rc != 0 || !(kith_value_is(body, KITH_TREE_MAP) || kith_value_is(body, KITH_TREE_NIL))) {
@@ -257,9 +185,9 @@ static bool read_args(struct kith_http_call *c, struct kith_buf *out)
 	}
 	for (uint32_t i = 0; i < c->request.arg_count; i++)
 		if (!is_ours(m, c->request.args[i].name))
-			write_arg(&w, call, &c->request, i);
+			write_arg(&w, m, &c->request, i);
 	write_params(&w, c);
-	if (m->index == index_of_changes)
+	if (m->watch == KITH_WATCH_CHANGES)
 		kith_write_key_u64(&w, "from", c->known);
 	kith_write_end(&w);
 	return kith_write_done(&w);
@@ -301,23 +229,25 @@ static void write_headers(struct kith_http_call *c, uint64_t index)
 	kith_http_header(c, "Cache-Control", "no-store");
 }
 
-/* Takes the answer of the call over as it is. */
-static void take(struct kith_http_call *c)
+static void begin_reply(struct kith_request *r, const char *error)
 {
-	struct kith_rpc_conn *conn = c->conn;
-	const struct kith_buf none = {.max = c->body.max, .alloc = c->body.alloc};
-
-	if (conn->out.len == 0) {
-		kith_http_native_refuse(c, 503, "no_memory", "kithd is out of memory", "");
-	} else {
-		kith_http_answer(c, conn->status, KITH_HTTP_JSON);
-		kith_buf_fini(&c->body);
-		c->body = conn->out;
-		conn->out = none;
-		write_headers(c, conn->index);
-	}
-	kith_rpc_close(&c->conn);
+	(void)error;
+	kith_http_answer(kith_http_call_of(r), 0, KITH_HTTP_JSON);
+	kith_write_init(&r->w, &kith_form_json, &kith_http_call_of(r)->body);
 }
+
+static void end_reply(struct kith_request *r)
+{
+	struct kith_http_call *c = kith_http_call_of(r);
+
+	c->t = r->t;
+	c->status = r->status;
+	write_headers(c, r->index);
+	if (c->body.bad)
+		kith_http_native_refuse(c, 503, "no_memory", "kithd is out of memory", "");
+}
+
+const struct kith_front kith_http_front = {"http", begin_reply, end_reply, NULL};
 
 /* --- the handler ----------------------------------------------------------------------------- */
 
@@ -339,19 +269,17 @@ static bool take_number(struct kith_http_call *c, const char *name, uint64_t mos
 }
 
 /* Whether the call is going to refuse an argument or the filter: who waits is told of that at once. */
-static bool is_mistaken(const struct kith_http_call *c, const struct meaning *m)
+static bool is_mistaken(const struct kith_http_call *c, const struct kith_call *m)
 {
-	bool is_waited_for;
-	const struct kith_call *call = kith_http_native_call(c->route, &is_waited_for);
-	const struct kith_expr_fields *fields = m->index == index_of_members ? &kith_filter_members
-					      : m->index == index_of_changes ? &kith_filter_changes
-									     : &kith_filter_services;
+	const struct kith_expr_fields *fields = m->watch == KITH_WATCH_MEMBERS ? &kith_filter_members
+					      : m->watch == KITH_WATCH_CHANGES ? &kith_filter_changes
+									       : &kith_filter_services;
 	struct kith_expr filter;
 
 	for (uint32_t i = 0; i < c->request.arg_count; i++) {
 		const struct kith_bytes name = c->request.args[i].name;
 
-		if (!is_ours(m, name) && kith_call_arg(call, name) == NULL)
+		if (!is_ours(m, name) && kith_call_arg(m, name) == NULL)
 			return true;
 	}
 	return read_filter(c, fields, &filter) != 0;
@@ -359,7 +287,7 @@ static bool is_mistaken(const struct kith_http_call *c, const struct meaning *m)
 
 /* True: it waits, since nothing has changed since, or it is refused. A wait takes up to a sixteenth more
  * than was asked for, so that many who began together do not come back together. */
-static bool waits(struct kith_http_call *c, const struct meaning *m)
+static bool waits(struct kith_http_call *c, const struct kith_call *m)
 {
 	const uint64_t last = c->host->directory->index;
 	const bool is_first = c->until == KITH_NEVER;
@@ -367,54 +295,57 @@ static bool waits(struct kith_http_call *c, const struct meaning *m)
 	kith_us wait;
 
 	if (is_first) /* of changes the present one is meant when none is given */
-		c->known = m->index == index_of_changes ? last : 0;
+		c->known = m->watch == KITH_WATCH_CHANGES ? last : 0;
 	if (!take_number(c, known_arg(m), UINT64_MAX, &c->known) ||
 	    !take_number(c, "wait_ms", KITH_RPC_CHANGES_WAIT_MS, &wait_ms))
 		return true;
 	if (wait_ms == 0 || c->known > last || c->is_over || (is_first && is_mistaken(c, m)) ||
-	    m->index(c) > c->known)
+	    indexes[m->watch](c) > c->known)
 		return false;
 	wait = (kith_us)wait_ms * KITH_MS;
 	kith_http_wait(c, is_first ? kith_us_add(c->t.now, wait + c->t.now % (wait / 16 + 1)) : c->until);
 	return true;
 }
 
-static void call(struct kith_http_call *c, uint64_t index, struct kith_bytes args)
+static void run_call(struct kith_http_call *c, const struct kith_buf *args)
 {
-	bool is_waited_for;
+	const struct kith_tree_limits limits = {
+		.len = KITH_RPC_BODY_MAX, .tokens = KITH_RPC_BODY_TOKENS, .depth = KITH_RPC_DEPTH_MAX};
+	struct kith_request *r = &c->r;
+	char why[160];
 
-	c->conn = kith_rpc_open(c->host->rpc, c->t, KITH_RPC_ONCE, c);
-	if (c->conn == NULL) {
-		kith_http_native_refuse(c, 503, "refused", "too many calls are in progress", "try again");
+	if (c->tree == NULL && (c->tree = kith_tree_new(c->body.alloc)) == NULL) {
+		kith_reply_no_memory(r);
 		return;
 	}
-	c->conn->index = index;
-	kith_rpc_set_caller(c->conn, c->caller);
-	kith_conn_call(c->conn, c->t, kith_http_native_call(c->route, &is_waited_for), args);
-	if (kith_conn_is_answered(c->conn))
-		take(c);
+	kith_tree_start(c->tree, &limits);
+	if (kith_tree_feed(c->tree, args->p, args->len) != 1) {
+		kith_reply_refuse(r, KITH_CALL_TOO_BIG, "there are too many arguments", "");
+		return;
+	}
+	r->call = c->route->call;
+	r->args = kith_tree_root(c->tree);
+	if (kith_call_check(r->call, r->args, why, sizeof(why)) != 0)
+		kith_reply_refuse(r, KITH_CALL_USAGE, why, "");
+	else
+		kith_request_run(r);
 }
 
-static void run(struct kith_http_call *c)
+void kith_http_native(struct kith_http_call *c)
 {
-	const struct meaning *m = meaning_of(c->route);
+	const struct kith_call *m = c->route->call;
 	struct kith_buf args;
-	uint64_t index = 0;
 
-	if (c->conn != NULL) {
-		take(c);
-		return;
-	}
-	if (m->index != NULL) {
+	if (m->watch != KITH_WATCH_NONE) {
 		(void)!kith_directory_follow(c->host->directory, c->t.now);
 		if (waits(c, m))
 			return;
 		/* The row answers with what is so now, and an older index would wake for that once more. */
 		(void)!kith_directory_update(c->host->directory);
-		index = m->index(c);
+		c->r.index = m->watch != KITH_WATCH_CHANGES ? indexes[m->watch](c) : 0;
 	}
 	kith_buf_init(&args, c->body.alloc, KITH_RPC_BODY_MAX);
 	if (read_args(c, &args))
-		call(c, m->index != index_of_changes ? index : 0, (struct kith_bytes){args.p, args.len});
+		run_call(c, &args);
 	kith_buf_fini(&args);
 }

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/http/http_openapi.h"
 #include "query/codec/calls.h"
-#include "query/front/http/http_native.h"
 #include "query/codec/json.h"
-#include "query/front/rpc/table.h"
 
 #include <string.h>
 
@@ -73,7 +71,7 @@ static bool is_in_path(const char *path, const char *name)
 
 /* What a look takes in its target, a change takes in its body. */
 static void write_parameters(struct kith_writer *w, const struct kith_http_route *route,
-			     const struct kith_call *call, bool is_waited_for)
+			     const struct kith_call *call)
 {
 	const char *p = route->path;
 
@@ -94,7 +92,7 @@ static void write_parameters(struct kith_writer *w, const struct kith_http_route
 		for (const struct kith_arg *arg = call->args; arg != NULL && arg->name != NULL; arg++)
 			if (!is_in_path(route->path, arg->name))
 				write_parameter(w, arg->name, strlen(arg->name), false, arg->type);
-	if (is_waited_for && kith_call_arg(call, (struct kith_bytes){(const uint8_t *)"from", 4}) == NULL) {
+	if (call != NULL && call->watch != KITH_WATCH_NONE && call->watch != KITH_WATCH_CHANGES) {
 		write_parameter(w, "index", strlen("index"), false, KITH_ARG_UINT);
 		write_parameter(w, "wait_ms", strlen("wait_ms"), false, KITH_ARG_UINT);
 	}
@@ -179,14 +177,13 @@ static void write_responses(struct kith_writer *w, bool is_native)
 static void write_operation(struct kith_writer *w, const struct kith_http_route *route)
 {
 	static const char *const methods[] = {"get", "put", "post", "delete"};
-	bool is_waited_for = false;
-	const struct kith_call *call = kith_http_native_call(route, &is_waited_for);
+	const struct kith_call *call = route->call;
 
 	kith_write_key_map(w, methods[route->method]);
 	if (call != NULL)
 		kith_write_key_text(w, "operationId", call->name);
 	kith_write_key_text(w, "summary", route->help);
-	write_parameters(w, route, call, is_waited_for);
+	write_parameters(w, route, call);
 	if (call != NULL && route->is_change && call->args != NULL)
 		write_body(w, route, call);
 	write_responses(w, call != NULL);

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "query/front/http/http_accept.h"
 #include "query/codec/json.h"
-#include "query/front/rpc/metrics.h"
+#include "query/state/metrics.h"
 
 #include <string.h>
 
@@ -17,7 +17,7 @@ static void metrics(struct kith_http_call *c)
 	const enum kith_metrics_form form = is_open ? KITH_METRICS_OPEN : KITH_METRICS_TEXT;
 
 	kith_http_answer(c, 200, kith_metrics_type(form));
-	kith_metrics_write(c->host->rpc, c->t, form, &c->body);
+	kith_metrics_write(c->host->app, c->t, form, &c->body);
 }
 
 /* --- targets --------------------------------------------------------------------------------- */
@@ -280,10 +280,10 @@ static void members(struct kith_http_call *c)
 }
 
 const struct kith_http_route kith_http_prometheus_routes[] = {
-	{KITH_HTTP_GET, "/metrics", false, metrics, "the metrics of this host"},
+	{KITH_HTTP_GET, "/metrics", false, metrics, "the metrics of this host", NULL},
 	{KITH_HTTP_GET, "/kith/v1/prometheus/services", false, services,
-	 "services as Prometheus targets: ?service=NAME; ?port=NAME selects a named port"},
+	 "services as Prometheus targets: ?service=NAME; ?port=NAME selects a named port", NULL},
 	{KITH_HTTP_GET, "/kith/v1/prometheus/members", false, members,
-	 "members as Prometheus targets: ?port=NUMBER"},
+	 "members as Prometheus targets: ?port=NUMBER", NULL},
 	{.path = NULL},
 };

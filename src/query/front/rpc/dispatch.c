@@ -1,10 +1,171 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/rpc/dispatch.h"
-#include "base/check.h"
-#include "query/front/rpc/change.h"
-#include "query/front/rpc/reply.h"
+#include "query/calls/native.h"
+#include "query/codec/digest.h"
+#include "query/codec/json.h"
+#include "query/front/serf/serf.h"
 
-static void start_value(struct kith_rpc_conn *c, bool is_body)
+#include <stdio.h>
+
+enum { IPC_VERSION = 1 };
+
+static struct kith_rpc_conn *conn_of(struct kith_request *r)
+{
+	return KITH_CONTAINER(r, struct kith_rpc_conn, conn.request);
+}
+
+/* --- the session --- */
+
+static void handshake(struct kith_request *r)
+{
+	int64_t version = 0;
+
+	(void)kith_value_i64(kith_value_get(r->args, "Version"), &version);
+	if (version != IPC_VERSION) {
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "Unsupported IPC version", "");
+	} else if (conn_of(r)->has_handshake) {
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "Handshake already performed", "");
+	} else {
+		conn_of(r)->has_handshake = true;
+		kith_serf_done(r);
+	}
+}
+
+/* Takes the same time wherever the texts differ. */
+static bool is_key(const char *key, struct kith_bytes shown)
+{
+	size_t len = strlen(key);
+	volatile uint8_t difference = len != shown.len;
+
+	for (size_t i = 0; i < shown.len; i++)
+		difference |= (uint8_t)(shown.p[i] ^ (uint8_t)key[len > 0 ? i % len : 0]);
+	return difference == 0;
+}
+
+static void auth(struct kith_request *r)
+{
+	const char *key = r->s->host.auth_key ? r->s->host.auth_key : "";
+	struct kith_bytes shown = {0};
+
+	(void)kith_value_text(kith_value_get(r->args, "AuthKey"), &shown);
+	if (is_key(key, shown)) {
+		conn_of(r)->has_key = true;
+		kith_serf_done(r);
+		return;
+	}
+	r->s->counters.keys_wrong++;
+	kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, "Invalid authentication token", "");
+	kith_app_log(r->s, KITH_RPC_WARN, "rpc: a client sent a wrong key");
+}
+
+static const struct kith_call session_calls[] = {
+	{.name = "handshake",
+	 .right = KITH_CALL_HELLO,
+	 .has_body = true,
+	 .run = handshake,
+	 .args = KITH_ARGS({.name = "Version", .type = KITH_ARG_INT})},
+	{.name = "auth",
+	 .right = KITH_CALL_HELLO,
+	 .has_body = true,
+	 .run = auth,
+	 .args = KITH_ARGS({.name = "AuthKey", .type = KITH_ARG_TEXT})},
+	{.name = NULL},
+};
+
+const struct kith_call *kith_rpc_call(struct kith_bytes name)
+{
+	const struct kith_call *call = kith_call_find(kith_calls, name);
+
+	if (call == NULL)
+		call = kith_call_find(kith_serf_calls, name);
+	return call != NULL ? call : kith_call_find(session_calls, name);
+}
+
+/* --- replies --- */
+
+static void begin_reply(struct kith_request *r, const char *error)
+{
+	kith_conn_begin(r->c, &r->w, r->seq, error);
+}
+
+static void end_reply(struct kith_request *r)
+{
+	struct kith_conn *c = r->c;
+
+	kith_conn_end(c, NULL);
+	if (!c->is_closed)
+		kith_request_end(r, r->status,
+				 (struct kith_bytes){c->out.p + c->start, c->out.len - c->start});
+}
+
+static const struct kith_front fronts[] = {
+	[KITH_CALL_SERF] = {"serf", begin_reply, end_reply, kith_serf_refuse},
+	[KITH_CALL_NATIVE] = {"rpc", begin_reply, end_reply, NULL},
+};
+
+/* Sends an error header without a body. Closes the connection if `is_end` is set. */
+static void refuse_bare(struct kith_request *r, const char *error, bool is_end)
+{
+	r->front = &fronts[KITH_CALL_SERF];
+	kith_reply_head(r, error);
+	kith_reply_end(r);
+	if (is_end)
+		kith_conn_shut(r->c);
+}
+
+static void malformed(struct kith_rpc_conn *c)
+{
+	c->conn.request.s->counters.malformed++;
+	kith_conn_shut(&c->conn);
+	kith_app_log(c->conn.request.s, KITH_RPC_WARN,
+		     "rpc: a client sent malformed data; connection closed");
+}
+
+/* Removes the first value from `rest`. Returns nil if there is none. */
+static struct kith_value take_stored(struct kith_tree *tree, struct kith_bytes *rest)
+{
+	const struct kith_tree_limits limits = {.len = KITH_RPC_BODY_MAX,
+						.tokens = KITH_RPC_BODY_TOKENS,
+						.depth = KITH_RPC_DEPTH_MAX};
+
+	kith_tree_start(tree, &limits);
+	if (rest->len == 0 || kith_tree_feed(tree, rest->p, rest->len) != 1)
+		return (struct kith_value){.tree = NULL};
+	rest->p += kith_tree_used(tree);
+	rest->len -= kith_tree_used(tree);
+	return kith_tree_root(tree);
+}
+
+/* Sends a stored reply under the new sequence number. Reuses the request's tree. */
+static void replay(struct kith_request *r, struct kith_bytes reply)
+{
+	struct kith_bytes key, text = {(const uint8_t *)"", 0};
+	struct kith_value_walk walk;
+	struct kith_value value;
+	char error[1024];
+
+	(void)kith_value_text(kith_value_get(take_stored(conn_of(r)->tree, &reply), "Error"),
+			      &text);
+	snprintf(error, sizeof(error), "%.*s", (int)text.len, (const char *)text.p);
+	kith_reply_head(r, error);
+	if (r->call->kind == KITH_CALL_SERF) {
+		kith_buf_add(&r->c->out, reply.p, reply.len);
+	} else {
+		walk = kith_value_walk(take_stored(conn_of(r)->tree, &reply));
+		kith_write_map(&r->w);
+		while (kith_value_pair(&walk, &key, &value)) {
+			kith_write_keyn(&r->w, (const char *)key.p, key.len);
+			kith_write_value(&r->w, value);
+		}
+		kith_write_key_bool(&r->w, "replayed", true);
+		kith_write_end(&r->w);
+	}
+	kith_reply_end(r);
+}
+
+/* --- requests --- */
+
+void kith_rpc_expect(struct kith_rpc_conn *c, bool is_body)
 {
 	struct kith_tree_limits limits = {.len = KITH_RPC_HEADER_MAX,
 					  .tokens = KITH_RPC_HEADER_TOKENS,
@@ -18,56 +179,39 @@ static void start_value(struct kith_rpc_conn *c, bool is_body)
 	kith_tree_start(c->tree, &limits);
 }
 
-/* Sends an error header without a body. Closes the connection if `is_end` is set. */
-static void refuse_bare(struct kith_rpc_conn *c, struct kith_rpc_time t, const char *error,
-			bool is_end)
+/* A retry may wait longer than the first attempt. */
+static uint64_t digest(struct kith_request *r)
 {
-	struct kith_request r = kith_conn_request(c, t);
-
-	kith_reply_head(&r, error);
-	(void)kith_write_done(&r.w);
-	kith_conn_end(c, r.start, NULL);
-	if (is_end)
-		kith_conn_shut(c);
+	return kith_digest_value(kith_digest_text(0, r->call->name), r->args, "wait_ms");
 }
 
-static void run(struct kith_rpc_conn *c, struct kith_rpc_time t, struct kith_value args)
+static void run(struct kith_rpc_conn *c, struct kith_value args)
 {
-	struct kith_request r = kith_conn_request(c, t);
+	struct kith_request *r = &c->conn.request;
+	struct kith_retry_step step = {.action = KITH_RETRY_RUN};
 	char why[160];
 
-	r.args = args;
-	if (!c->has_key && c->call->right != KITH_CALL_HELLO) {
-		refuse_bare(c, t, "Authentication required", false);
-	} else if (kith_call_check(c->call, args, why, sizeof(why)) != 0) {
-		if (c->call->kind == KITH_CALL_SERF)
-			kith_conn_malformed(c);
-		else
-			kith_reply_refuse(&r, KITH_CALL_USAGE, why, "");
-	} else if (c->kind == KITH_RPC_UNIX_LOOKING && c->call->right == KITH_CALL_CHANGE) {
-		kith_reply_refuse(&r, KITH_CALL_NOT_ALLOWED, "this user has read-only access",
-				  "run as root or as a member of the control group");
-	} else if (c->call->right == KITH_CALL_CHANGE) {
-		kith_change_run(&r);
-	} else {
-		c->call->run(&r);
-	}
-}
-
-void kith_conn_call(struct kith_rpc_conn *c, struct kith_rpc_time t, const struct kith_call *call,
-		    struct kith_bytes args)
-{
-	struct kith_request r;
-
-	KITH_ASSERT(c->kind == KITH_RPC_ONCE);
-	c->call = call;
-	start_value(c, true);
-	if (kith_tree_feed(c->tree, args.p, args.len) == 1) {
-		run(c, t, kith_tree_root(c->tree));
+	r->args = args;
+	r->front = &fronts[r->call->kind];
+	if (!c->has_key && r->call->right != KITH_CALL_HELLO) {
+		refuse_bare(r, "Authentication required", false);
 		return;
 	}
-	r = kith_conn_request(c, t);
-	kith_reply_refuse(&r, KITH_CALL_TOO_BIG, "there are too many arguments", "");
+	if (kith_call_check(r->call, args, why, sizeof(why)) != 0) {
+		if (r->call->kind == KITH_CALL_SERF)
+			malformed(c);
+		else
+			kith_reply_refuse(r, KITH_CALL_USAGE, why, "");
+		return;
+	}
+	if (r->call->right == KITH_CALL_CHANGE)
+		step = kith_change_admit(r, digest);
+	if (step.action == KITH_RETRY_RUN)
+		kith_request_run(r);
+	else if (step.action == KITH_RETRY_REPLAY)
+		replay(r, step.result);
+	else if (step.action == KITH_RETRY_REFUSE)
+		kith_reply_refuse(r, step.error, step.message, step.hint);
 }
 
 /* Returns false if the header is malformed. */
@@ -78,49 +222,52 @@ static bool read_header(struct kith_rpc_conn *c, struct kith_bytes *name)
 	struct kith_value seq = kith_value_get(root, "Seq");
 
 	*name = (struct kith_bytes){0};
-	c->seq = 0;
+	c->conn.request.seq = 0;
 	return kith_value_is(root, KITH_TREE_MAP) &&
 	       (kith_value_is(command, KITH_TREE_NIL) || kith_value_text(command, name)) &&
-	       (kith_value_is(seq, KITH_TREE_NIL) || kith_value_u64(seq, &c->seq));
+	       (kith_value_is(seq, KITH_TREE_NIL) || kith_value_u64(seq, &c->conn.request.seq));
 }
 
 /* Some Serf clients send {} or nil after a command that takes no body. */
 static bool is_spare_body(const struct kith_rpc_conn *c)
 {
+	const struct kith_request *r = &c->conn.request;
 	const struct kith_value v = kith_tree_root(c->tree);
 
-	return c->call != NULL && !c->call->has_body && kith_value_count(v) == 0 &&
+	return r->call != NULL && !r->call->has_body && kith_value_count(v) == 0 &&
 	       (kith_value_is(v, KITH_TREE_MAP) || kith_value_is(v, KITH_TREE_NIL));
 }
 
-static void take_header(struct kith_rpc_conn *c, struct kith_rpc_time t)
+static void take_header(struct kith_rpc_conn *c)
 {
+	struct kith_request *r = &c->conn.request;
 	struct kith_bytes name;
 
 	if (is_spare_body(c)) {
-		start_value(c, false);
+		kith_rpc_expect(c, false);
 		return;
 	}
 	if (!read_header(c, &name)) {
-		kith_conn_malformed(c);
+		malformed(c);
 		return;
 	}
-	c->call = kith_call_find(name);
+	r->call = kith_rpc_call(name);
 	if (!c->has_handshake && !kith_bytes_are(name, "handshake")) {
-		refuse_bare(c, t, "Handshake required", true);
-	} else if (c->call == NULL) {
-		refuse_bare(c, t, "Unsupported command", true);
-	} else if (c->call->has_body) {
-		start_value(c, true);
+		refuse_bare(r, "Handshake required", true);
+	} else if (r->call == NULL) {
+		refuse_bare(r, "Unsupported command", true);
+	} else if (r->call->has_body) {
+		kith_rpc_expect(c, true);
 	} else {
-		run(c, t, (struct kith_value){.tree = NULL});
-		start_value(c, false);
+		run(c, (struct kith_value){.tree = NULL});
+		kith_rpc_expect(c, false);
 	}
 }
 
 /* Handles one header or body. Returns false if it is incomplete or has to wait. */
-static bool take_value(struct kith_rpc_conn *c, struct kith_rpc_time t)
+static bool take_value(struct kith_rpc_conn *c)
 {
+	const struct kith_request *r = &c->conn.request;
 	const bool is_body = c->is_in_body;
 	size_t used;
 	int rc;
@@ -129,19 +276,19 @@ static bool take_value(struct kith_rpc_conn *c, struct kith_rpc_time t)
 	if (rc == 0)
 		return false;
 	if (rc < 0) {
-		kith_conn_malformed(c);
+		malformed(c);
 		return false;
 	}
 	used = kith_tree_used(c->tree);
 	if (is_body) {
-		run(c, t, kith_tree_root(c->tree));
-		start_value(c, false);
+		run(c, kith_tree_root(c->tree));
+		kith_rpc_expect(c, false);
 	} else {
-		take_header(c, t);
+		take_header(c);
 	}
 	/* A request that waits for its idempotency key stays in the input, and is parsed again. */
-	if (c->retry.stage == KITH_RETRY_QUEUED || c->retry.stage == KITH_RETRY_STORING_KEY) {
-		start_value(c, is_body);
+	if (r->retry.stage == KITH_RETRY_QUEUED || r->retry.stage == KITH_RETRY_STORING_KEY) {
+		kith_rpc_expect(c, is_body);
 		return false;
 	}
 	c->in_head += used;
@@ -150,59 +297,66 @@ static bool take_value(struct kith_rpc_conn *c, struct kith_rpc_time t)
 
 static bool is_free(const struct kith_rpc_conn *c)
 {
-	return !c->is_closed && !c->is_choked && c->pending == KITH_PENDING_NONE &&
-	       !kith_retry_is_waiting(&c->retry);
+	return !c->conn.is_closed && !c->conn.is_choked && c->conn.request.wait.kind == NULL;
 }
 
-void kith_conn_work(struct kith_rpc_conn *c, struct kith_rpc_time t)
+static void work(struct kith_rpc_conn *c, struct kith_rpc_time t)
 {
-	bool was_wanted = kith_rpc_wants_input(c);
+	const bool was_wanted = kith_rpc_wants_input(c);
 
-	c->has_work = false;
-	while (is_free(c) && c->in_head < c->in.len && take_value(c, t))
+	c->conn.request.t = t;
+	while (is_free(c) && c->in_head < c->in.len && take_value(c))
 		;
 	kith_buf_skip(&c->in, c->in_head);
 	c->in_head = 0;
 	kith_buf_trim(&c->in, KITH_CONN_BUFFER_KEPT);
 	/* The client has stopped sending, and all its requests are answered. */
 	if (c->has_eof && is_free(c))
-		kith_conn_shut(c);
+		kith_conn_shut(&c->conn);
+	c->is_stalled = !is_free(c);
 	if (kith_rpc_wants_input(c) != was_wanted)
-		kith_conn_is_ready(c);
+		kith_conn_is_ready(&c->conn);
 }
 
-void kith_conn_resume(struct kith_rpc_conn *c, struct kith_rpc_time t)
+void kith_rpc_resume(struct kith_rpc_conn *c, struct kith_rpc_time t)
 {
-	if (c->retry.stage == KITH_RETRY_STORING_RESULT)
-		kith_retry_end(&c->server->retries, &c->retry);
-	else
-		(void)take_value(c, t);
-	c->has_work = true;
-	kith_conn_is_ready(c);
+	if (!c->is_stalled || !is_free(c))
+		return;
+	kith_conn_is_ready(&c->conn);
+	work(c, t);
+}
+
+bool kith_rpc_wants_input(const struct kith_rpc_conn *c)
+{
+	const struct kith_wait_kind *wait = c->conn.request.wait.kind;
+
+	/* A long wait reads on, to notice a client that is gone; but no second request ahead. */
+	return !c->conn.is_closed && !c->has_eof && !c->conn.is_choked &&
+	       (wait == NULL || (wait->is_poll && c->in.len == 0));
 }
 
 void kith_rpc_input(struct kith_rpc_conn *c, struct kith_rpc_time t, const uint8_t *buf, size_t len)
 {
-	c->server->t = t;
-	if (c->is_closed || c->has_eof)
+	c->conn.request.s->t = t;
+	if (c->conn.is_closed || c->has_eof)
 		return;
 	kith_buf_add(&c->in, buf, len);
 	if (c->in.bad)
-		kith_conn_malformed(c);
+		malformed(c);
 	else
-		kith_conn_work(c, t);
+		work(c, t);
 }
 
 void kith_rpc_eof(struct kith_rpc_conn *c, struct kith_rpc_time t)
 {
-	c->server->t = t;
-	if (c->has_eof || c->is_closed)
+	struct kith_wait *wait = &c->conn.request.wait;
+
+	c->conn.request.s->t = t;
+	if (c->has_eof || c->conn.is_closed)
 		return;
-	kith_conn_end_session(c);
+	kith_conn_end_session(&c->conn);
 	c->has_eof = true;
-	if (c->pending == KITH_PENDING_CHANGES) { /* end the long poll */
-		c->pending_until = t.now;
-		c->server->has_work = true;
-	}
-	kith_conn_work(c, t);
+	if (wait->kind != NULL && wait->kind->is_poll)
+		wait->until = t.now;
+	work(c, t);
 }

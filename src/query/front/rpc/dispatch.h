@@ -1,16 +1,27 @@
 /* SPDX-License-Identifier: ISC */
-/* Parses a connection's requests, checks rights and arguments, and runs the handlers. */
-#ifndef KITH_QUERY_DISPATCH_H
-#define KITH_QUERY_DISPATCH_H
+/* Parses a connection's requests, checks their arguments, and frames the replies. */
+#ifndef KITH_QUERY_RPC_DISPATCH_H
+#define KITH_QUERY_RPC_DISPATCH_H
 
-#include "query/front/rpc/conn.h"
+#include "query/front/rpc/rpc.h"
+#include "query/request/conn.h"
 
-/* Runs the complete requests in the input, until one has to wait. */
-void kith_conn_work(struct kith_rpc_conn *c, struct kith_rpc_time t);
-/* Continues a change at its kith_retry_deadline(). */
-void kith_conn_resume(struct kith_rpc_conn *c, struct kith_rpc_time t);
-/* Runs the single call of a KITH_RPC_ONCE connection. Borrows `args` (msgpack) until it returns. */
-void kith_conn_call(struct kith_rpc_conn *c, struct kith_rpc_time t, const struct kith_call *call,
-		    struct kith_bytes args);
+struct kith_rpc_conn {
+	struct kith_conn conn;
+	void *user; /* the host's */
+	struct kith_buf in;
+	size_t in_head;		/* the present value begins here */
+	struct kith_tree *tree; /* owned */
+	bool is_in_body;	/* the present value is the body of conn.request */
+	bool has_handshake, has_key, has_eof;
+	bool is_stalled; /* requests may be in `in`, behind a wait or unread output */
+};
+
+/* Looks in all tables. Returns NULL for an unknown name. */
+const struct kith_call *kith_rpc_call(struct kith_bytes name);
+/* Expects the next header or body. */
+void kith_rpc_expect(struct kith_rpc_conn *c, bool is_body);
+/* Runs the requests of a stalled connection, if it can take them now. */
+void kith_rpc_resume(struct kith_rpc_conn *c, struct kith_rpc_time t);
 
 #endif

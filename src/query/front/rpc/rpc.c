@@ -3,55 +3,41 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/time.h"
-#include "query/front/rpc/breakers.h"
-#include "query/front/rpc/changes.h"
-#include "query/front/rpc/decisions.h"
+#include "query/broadcast/queries.h"
+#include "query/broadcast/respond.h"
+#include "query/broadcast/user_events.h"
+#include "query/calls/app.h"
 #include "query/front/rpc/dispatch.h"
-#include "query/front/rpc/follow.h"
-#include "query/front/rpc/forced.h"
-#include "query/front/rpc/forced_list.h"
-#include "query/front/rpc/join.h"
-#include "query/front/rpc/monitor.h"
-#include "query/front/rpc/native.h"
-#include "query/front/rpc/ping.h"
-#include "query/front/rpc/queries.h"
-#include "query/front/rpc/respond.h"
-#include "query/front/rpc/revoked.h"
-#include "query/front/rpc/services.h"
-#include "query/front/rpc/stream.h"
-#include "query/front/rpc/user_events.h"
+#include "query/front/serf/stream.h"
 
-/* A callback of the host may close no connection, so a walk need not fear for its next one. */
-#define EACH_CONN(s, link, c) \
-	for ((link) = (s)->conns.next; \
-	     (link) != &(s)->conns && \
-	     ((c) = KITH_CONTAINER((link), struct kith_rpc_conn, in_conns), true); \
-	     (link) = (link)->next)
+enum { IN_SLACK = 64 << 10 }; /* what a host may read in one go past the end of a body */
+
+struct kith_rpc {
+	struct kith_app *app; /* borrowed */
+	struct kith_conns conns;
+	struct kith_broadcaster broadcasts;
+	struct kith_serf serf;
+};
+
+static struct kith_rpc_conn *whole(struct kith_conn *c)
+{
+	return KITH_CONTAINER(c, struct kith_rpc_conn, conn);
+}
 
 /* --- life ------------------------------------------------------------------------------------ */
 
-int kith_rpc_new(struct kith_rpc **out, const struct kith_rpc_host *host, struct kith_rpc_time t)
+int kith_rpc_new(struct kith_rpc **out, struct kith_app *app)
 {
-	const struct kith_alloc *alloc =
-		host->alloc.realloc != NULL ? &host->alloc : &kith_alloc_libc;
-	struct kith_rpc *s;
+	struct kith_rpc *s = kith_mem_new(&app->host.alloc, 1, sizeof(*s));
 
-	if (host->node == NULL || host->directory == NULL || host->leave == NULL ||
-	    host->cluster == NULL || host->version == NULL)
-		return KITH_EINVAL;
-	s = kith_mem_new(alloc, 1, sizeof(*s));
 	if (s == NULL)
 		return KITH_ENOMEM;
-	s->host = *host;
-	s->host.alloc = *alloc;
-	s->t = t;
-	s->born = t.now;
-	s->changed_lost = s->host.directory->index;
-	for (int i = 0; i < KITH_CHANGED_KIND_COUNT; i++)
-		s->changed_of[i] = s->changed_lost;
-	kith_list_init(&s->conns);
-	kith_list_init(&s->ready);
-	kith_retries_init(&s->retries, &s->host.alloc);
+	s->app = s->broadcasts.app = s->serf.app = app;
+	s->broadcasts.conns = s->serf.conns = &s->conns;
+	s->conns.broadcasts = &s->broadcasts;
+	s->conns.serf = &s->serf;
+	kith_list_init(&s->conns.all);
+	kith_list_init(&s->conns.ready);
 	*out = s;
 	return 0;
 }
@@ -59,246 +45,164 @@ int kith_rpc_new(struct kith_rpc **out, const struct kith_rpc_host *host, struct
 void kith_rpc_free(struct kith_rpc **out)
 {
 	struct kith_rpc *s = *out;
-	struct kith_alloc alloc;
 
 	if (s == NULL)
 		return;
-	while (!kith_list_is_empty(&s->conns)) {
-		struct kith_rpc_conn *c =
-			KITH_CONTAINER(s->conns.next, struct kith_rpc_conn, in_conns);
-
-		kith_rpc_close(&c);
-	}
-	kith_stream_fini(s);
-	kith_queries_fini(s);
-	kith_respond_fini(s);
-	kith_forced_fini(s);
-	kith_changes_fini(s);
-	kith_revoked_fini(s);
-	kith_retries_fini(&s->retries);
-	kith_monitor_fini(s);
-	kith_near_fini(&s->near, &s->host.alloc);
-	alloc = s->host.alloc;
-	kith_mem_free(&alloc, s);
+	while (!kith_list_is_empty(&s->conns.all))
+		kith_rpc_close(&(struct kith_rpc_conn *){whole(kith_conn_next(&s->conns, NULL))});
+	kith_queries_fini(&s->broadcasts);
+	kith_respond_fini(&s->broadcasts);
+	kith_serf_fini(&s->serf);
+	kith_mem_free(&s->app->host.alloc, s);
 	*out = NULL;
-}
-
-struct kith_retries *kith_rpc_retries(struct kith_rpc *s)
-{
-	return &s->retries;
 }
 
 struct kith_rpc_conn *kith_rpc_open(struct kith_rpc *s, struct kith_rpc_time t,
 				    enum kith_rpc_kind kind, void *user)
 {
+	const struct kith_rpc_host *host = &s->app->host;
+	const bool is_keyed = host->auth_key != NULL && host->auth_key[0] != '\0';
 	struct kith_rpc_conn *c = NULL;
 
-	s->t = t;
-	if (s->counters.connections < KITH_RPC_CONNS_MAX)
-		c = kith_conn_new(s, kind, user);
-	if (c == NULL) {
-		s->counters.connections_refused++;
+	s->app->t = t;
+	if (s->app->counters.connections < KITH_RPC_CONNS_MAX)
+		c = kith_mem_new(&host->alloc, 1, sizeof(*c));
+	if (c == NULL || (c->tree = kith_tree_new(&host->alloc)) == NULL) {
+		kith_mem_free(&host->alloc, c);
+		s->app->counters.connections_refused++;
 		return NULL;
 	}
-	kith_list_append(&s->conns, &c->in_conns);
-	s->counters.connections++;
-	s->counters.connections_opened += kind != KITH_RPC_ONCE;
+	c->conn.conns = &s->conns;
+	c->conn.request = (struct kith_request){
+		.s = s->app, .c = &c->conn,
+		.denial = kind == KITH_RPC_UNIX_LOOKING ? "this user has read-only access" : NULL,
+		.denial_hint = "run as root or as a member of the control group",
+		.may_broadcast = kind != KITH_RPC_TCP || host->is_loopback_trusted || is_keyed};
+	c->user = user;
+	c->has_key = kind != KITH_RPC_TCP || !is_keyed;
+	kith_buf_init(&c->in, &host->alloc, KITH_RPC_HEADER_MAX + KITH_RPC_BODY_MAX + IN_SLACK);
+	kith_buf_init(&c->conn.out, &host->alloc, KITH_RPC_OUT_MAX);
+	kith_rpc_expect(c, false);
+	kith_list_append(&s->conns.all, &c->conn.in_conns);
+	s->app->counters.connections++;
+	s->app->counters.connections_opened++;
 	return c;
 }
 
-void kith_rpc_close(struct kith_rpc_conn **c)
+void kith_rpc_close(struct kith_rpc_conn **out)
 {
-	if (*c == NULL)
+	struct kith_rpc_conn *c = *out;
+
+	if (c == NULL)
 		return;
-	kith_list_remove(&(*c)->in_conns);
-	kith_list_remove(&(*c)->in_ready);
-	(*c)->server->counters.connections--;
-	kith_queries_detach(*c);
-	kith_conn_free(*c);
-	*c = NULL;
+	c->conn.request.s->counters.connections--;
+	kith_queries_detach(&c->conn);
+	kith_conn_fini(&c->conn);
+	kith_tree_free(&c->tree);
+	kith_buf_fini(&c->in);
+	kith_mem_free(&c->conn.request.s->host.alloc, c);
+	*out = NULL;
+}
+
+void kith_rpc_set_caller(struct kith_rpc_conn *c, struct kith_rpc_caller caller)
+{
+	c->conn.request.caller = caller;
+}
+
+void *kith_rpc_user(const struct kith_rpc_conn *c)
+{
+	return c->user;
 }
 
 /* --- output ---------------------------------------------------------------------------------- */
 
 struct kith_rpc_conn *kith_rpc_ready(struct kith_rpc *s)
 {
-	struct kith_link *first = s->ready.next;
+	struct kith_link *first = s->conns.ready.next;
 
-	if (kith_list_is_empty(&s->ready))
+	if (kith_list_is_empty(&s->conns.ready))
 		return NULL;
 	kith_list_remove(first);
-	return KITH_CONTAINER(first, struct kith_rpc_conn, in_ready);
+	return KITH_CONTAINER(first, struct kith_rpc_conn, conn.in_ready);
+}
+
+size_t kith_rpc_output(const struct kith_rpc_conn *c, const uint8_t **p)
+{
+	const bool is_held = c->conn.request.retry.stage == KITH_RETRY_STORING_RESULT;
+	const size_t len = is_held ? 0 : c->conn.out.len - c->conn.out_head;
+
+	*p = len > 0 ? c->conn.out.p + c->conn.out_head : NULL;
+	return len;
+}
+
+void kith_rpc_consume(struct kith_rpc_conn *c, struct kith_rpc_time t, size_t len)
+{
+	c->conn.request.s->t = t;
+	kith_conn_consume(&c->conn, len);
+}
+
+bool kith_rpc_is_closed(const struct kith_rpc_conn *c)
+{
+	return c->conn.is_closed;
 }
 
 bool kith_rpc_is_idle(const struct kith_rpc *s)
 {
-	struct kith_link *link;
-	struct kith_rpc_conn *c;
-	const uint8_t *p;
-
-	EACH_CONN(s, link, c)
+	for (struct kith_conn *c = NULL; (c = kith_conn_next(&s->conns, c)) != NULL;)
 		/* Serf's client calls a leave failed when the end comes with the answer. */
-		if (kith_rpc_output(c, &p) > 0 || c->pending == KITH_PENDING_KEPT ||
-		    (c->has_asked_to_leave && !c->has_eof && !c->is_closed))
+		if (c->out.len > c->out_head ||
+		    (c->has_asked_to_leave && !whole(c)->has_eof && !c->is_closed))
 			return false;
-	return s->retries.ended == s->retries.revision;
+	return kith_app_is_idle(s->app);
 }
 
 /* --- news ------------------------------------------------------------------------------------ */
 
-void kith_rpc_resolved(struct kith_rpc *s, struct kith_rpc_time t, uint64_t ticket,
-		       const struct kith_addr *addrs, size_t count, const char *why)
-{
-	struct kith_link *link;
-	struct kith_rpc_conn *c;
-
-	s->t = t;
-	EACH_CONN(s, link, c)
-		if (kith_join_resolved(c, ticket, addrs, count, why)) {
-			s->has_work = true;
-			return;
-		}
-}
-
-void kith_rpc_kept(struct kith_rpc *s, struct kith_rpc_time t, enum kith_rpc_keep what, uint64_t ticket,
-		   bool is_on_disk)
-{
-	struct kith_link *link;
-	struct kith_rpc_conn *c;
-
-	s->t = t;
-	EACH_CONN(s, link, c) {
-		if (c->pending_ticket > ticket)
-			continue;
-		if (what == KITH_RPC_KEEP_MEMBERS && c->pending == KITH_PENDING_KEPT)
-			kith_conn_settled(c);
-		else if (what == KITH_RPC_KEEP_SERVICES && c->pending == KITH_PENDING_SERVICE)
-			kith_services_kept(c, t, is_on_disk);
-	}
-}
-
-static void left(struct kith_rpc *s)
-{
-	struct kith_link *link;
-	struct kith_rpc_conn *c;
-
-	s->has_left = true;
-	EACH_CONN(s, link, c)
-		if (c->pending == KITH_PENDING_LEAVE)
-			kith_native_leave_done(c, s->t);
-}
-
-static void dropped(struct kith_rpc *s, const struct kith_event *e)
-{
-	struct kith_dropped_last *d = &s->dropped[e->dropped];
-
-	if (d->addr.family == 0 ||
-	    kith_us_elapsed(d->last, s->t.now) > KITH_DROPPED_SHOWN_S * KITH_SECOND)
-		d->first = s->t.now;
-	d->last = s->t.now;
-	d->addr = e->addr;
-	d->mid = e->mid;
-}
-
 void kith_rpc_event(struct kith_rpc *s, struct kith_rpc_time t, const struct kith_event *e)
 {
-	struct kith_link *link;
-	struct kith_rpc_conn *c;
-
-	s->t = t;
-	kith_history_event(s, e);
-	if (e->kind <= KITH_EVENT_REAPED) {
-		kith_changes_event(s, e, KITH_CHANGED_MEMBER);
-		if (kith_forced_hides(s, e))
-			kith_stream_forget(s, &e->mid);
-		else
-			kith_stream_event(s, e);
-		kith_revoked_event(s, e);
-	} else if (e->kind == KITH_EVENT_SERVICE) {
-		kith_changes_service(s, e);
-	} else if (e->kind == KITH_EVENT_STARTED) {
-		(void)kith_changes_news(s, KITH_CHANGED_MEMBER); /* the node itself is alive from here on */
-	} else if (e->kind == KITH_EVENT_SEED) {
-		EACH_CONN(s, link, c)
-			kith_join_seed(c, &e->addr, e->result);
-		s->has_work = true;
-	} else if (e->kind == KITH_EVENT_PING) {
-		EACH_CONN(s, link, c)
-			kith_ping_event(c, e);
-		s->has_work = true;
-	} else if (e->kind == KITH_EVENT_DROPPED) {
-		dropped(s, e);
-	} else if (e->kind == KITH_EVENT_LEAVE_DONE) {
-		left(s);
-	}
+	s->app->t = t;
+	if (e->kind <= KITH_EVENT_REAPED && !kith_forced_hides(&s->serf, e))
+		kith_stream_event(&s->serf, e);
 }
 
 void kith_rpc_log(struct kith_rpc *s, struct kith_rpc_time t, enum kith_rpc_level level,
 		  const char *text)
 {
 	KITH_ASSERT(level < KITH_RPC_LEVEL_COUNT);
-	s->t = t;
-	kith_monitor_log(s, level, t.unix_ms, text);
+	s->app->t = t;
+	kith_monitor_log(&s->serf, level, t.unix_ms, text);
+}
+
+bool kith_rpc_wants_debug(const struct kith_rpc *s)
+{
+	for (const struct kith_conn *c = NULL; (c = kith_conn_next(&s->conns, c)) != NULL;)
+		for (uint32_t i = 0; i < c->sub_count; i++)
+			if (c->subs[i].is_monitor && c->subs[i].mask <= KITH_RPC_DEBUG)
+				return true;
+	return false;
 }
 
 /* --- time ------------------------------------------------------------------------------------ */
 
-static bool must_save_retries(const struct kith_rpc *s)
-{
-	return s->host.save_retries != NULL && kith_retries_need_write(&s->retries);
-}
-
 void kith_rpc_tick(struct kith_rpc *s, struct kith_rpc_time t)
 {
-	struct kith_link *link;
-	struct kith_rpc_conn *c;
+	struct kith_broadcast e;
 
-	s->t = t;
-	kith_breakers_tick(s);
-	kith_decisions_tick(s);
-	kith_changes_tick(s);
-	s->has_work = false;
-	kith_stream_tick(s);
-	kith_user_events_tick(s);
-	kith_respond_tick(s);
-	kith_queries_tick(s);
-	if (s->host.offers != NULL)
-		kith_offers_tick(s->host.offers, t.now);
-	EACH_CONN(s, link, c) {
-		kith_join_step(c, t);
-		kith_changes_step(c, t);
-		kith_history_step(c, t);
-		kith_ping_step(c, t);
-		if (c->pending == KITH_PENDING_LEAVE && t.now >= c->pending_until)
-			kith_native_leave_late(c, t);
-		if (c->pending == KITH_PENDING_KEPT && t.now >= c->pending_until)
-			kith_conn_settled(c);
-		if (c->pending == KITH_PENDING_SERVICE && t.now >= c->pending_until)
-			kith_services_kept(c, t, false);
-		if (t.now >= kith_retry_deadline(&s->retries, &c->retry, t.now))
-			kith_conn_resume(c, t);
-		if (c->has_work)
-			kith_conn_work(c, t);
-	}
-	if (must_save_retries(s))
-		s->host.save_retries(s->host.ctx);
+	s->app->t = t;
+	kith_stream_tick(&s->serf);
+	while (kith_user_events_next(&s->broadcasts, &e))
+		kith_forced_event_in(&s->serf, &e);
+	kith_follow_tick(&s->broadcasts);
+	kith_respond_tick(&s->broadcasts);
+	kith_queries_tick(&s->broadcasts);
+	/* A callback of the host may close no connection, so the walk need not fear for its next one. */
+	for (struct kith_conn *c = NULL; (c = kith_conn_next(&s->conns, c)) != NULL;)
+		kith_rpc_resume(whole(c), t);
 }
 
 kith_us kith_rpc_deadline(const struct kith_rpc *s)
 {
-	kith_us deadline = kith_stream_deadline(s);
-	struct kith_link *link;
-	struct kith_rpc_conn *c;
+	kith_us at = kith_us_min(kith_stream_deadline(&s->serf), kith_follow_deadline(&s->broadcasts));
 
-	if (s->has_work || must_save_retries(s))
-		return s->t.now;
-	deadline = kith_us_min(deadline, kith_decisions_deadline(s));
-	deadline = kith_us_min(deadline, kith_us_min(kith_follow_deadline(s), kith_queries_deadline(s)));
-	EACH_CONN(s, link, c) {
-		deadline = kith_us_min(deadline, c->pending_until);
-		deadline = kith_us_min(deadline, kith_retry_deadline(&s->retries, &c->retry, s->t.now));
-	}
-	if (s->host.offers != NULL)
-		deadline = kith_us_min(deadline, kith_offers_deadline(s->host.offers));
-	return kith_us_min(deadline, kith_breakers_deadline(&s->host.directory->routing.breakers));
+	return kith_us_min(at, kith_queries_deadline(&s->broadcasts));
 }

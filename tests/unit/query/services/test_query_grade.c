@@ -5,9 +5,9 @@
  */
 #include "base/rng.h"
 #include "query/front/dns/dns.h"
-#include "query/front/rpc/server.h"
 #include "query/services/directory_in.h"
 #include "query/services/failover.h"
+#include "query/state/changes.h"
 #include "support/dns_client.h"
 #include "support/http_world.h"
 #include <setjmp.h>
@@ -96,8 +96,8 @@ static int set_up(void **state)
 	web = n->services;
 	lists[0] = (struct kith_failover){"all", 1, {{.service = "web"}}};
 	lists[1] = (struct kith_failover){"far", 1, {{.service = "web", .zone = "b"}}};
-	kith_rpc_failovers(w.rpc.server, lists, 2);
-	w.rpc.server->host.record = record;
+	kith_changes_failovers(&w.rpc.app, lists, 2);
+	w.rpc.app.host.record = record;
 	open_breakers = 0;
 	in_history = ALL;
 	set_only_passing(false);
@@ -258,7 +258,7 @@ static void change_record(int i, uint32_t choice)
 	e.health = web[i].health;
 	e.maintenance = web[i].maintenance;
 	w.rpc.node->view.service_changes++;
-	kith_rpc_event(w.rpc.server, w.rpc.t, &e);
+	rpc_world_event(&w.rpc, &e);
 }
 
 static void change_something(struct kith_rng *rng, uint32_t sickness)

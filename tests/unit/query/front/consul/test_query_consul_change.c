@@ -370,6 +370,22 @@ static void a_service_is_watched_by_its_hash(void **state)
 
 /* --- words ----------------------------------------------------------------------------------- */
 
+static void a_change_is_answered_after_its_write(void **state)
+{
+	(void)state;
+	for (uint64_t ticket = 1; ticket <= 2; ticket++) {
+		w.rpc.keep_ticket = ticket;
+		w.body = "{\"Name\":\"db\"}";
+		assert_non_null(http_ask(&w, "PUT /v1/agent/service/register"));
+		http_run(&w, KITH_SECOND);
+		assert_int_equal(w.status, 0);
+		kith_wait_kept(&w.rpc.app, w.rpc.t, KITH_RPC_KEEP_SERVICES, ticket, ticket == 1);
+		http_run(&w, 0);
+		assert_int_equal(w.status, 200);
+		assert_string_equal(http_header(&w, "X-Kith-Kept"), ticket == 1 ? "" : "false");
+	}
+}
+
 static void durations_are_gos(void **state)
 {
 	static const struct {
@@ -397,6 +413,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
 		TEST(a_service_is_registered_as_clients_write_it),
+		TEST(a_change_is_answered_after_its_write),
 		TEST(what_is_wrong_is_refused_in_consuls_words),
 		TEST(what_others_look_after_is_not_taken),
 		TEST(a_program_says_how_it_is),

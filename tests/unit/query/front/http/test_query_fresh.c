@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "base/text.h"
+#include "query/calls/app.h"
 #include "query/front/consul/consul.h"
 #include "query/services/directory.h"
 #include "query/front/http/http.h"
@@ -42,7 +43,7 @@ struct observer {
 	struct cluster *cluster;
 	struct kith_directory directory;
 	struct kith_offers *offers;
-	struct kith_rpc *rpc;
+	struct kith_app app;
 	struct kith_http *http;
 	struct kith_http_call *calls[POLLS];
 	char believed[POLLS][TEXT_MAX]; /* the state when the poll was last answered */
@@ -101,7 +102,7 @@ static void on_event(void *ctx, struct cluster_node *n, const struct kith_event 
 	if (n->index != 0)
 		return;
 	o->releases += e->kind == KITH_EVENT_RELEASED;
-	kith_rpc_event(o->rpc, now_of(o), e);
+	kith_app_event(&o->app, now_of(o), e);
 }
 
 static void start_poll(struct observer *o, size_t i, uint64_t index)
@@ -128,7 +129,7 @@ static void serve(struct observer *o)
 {
 	struct kith_http_call *call;
 
-	kith_rpc_tick(o->rpc, now_of(o));
+	kith_app_tick(&o->app, now_of(o));
 	kith_http_tick(o->http, now_of(o));
 	while ((call = kith_http_ready(o->http)) != NULL) {
 		const uint64_t index = index_of(call);
@@ -233,8 +234,8 @@ static void open_front_ends(struct observer *o)
 				      .token = ""};
 
 	kith_directory_init(&o->directory, node, &kith_alloc_libc, now_of(o).unix_ms);
-	assert_int_equal(kith_rpc_new(&o->rpc, &rpc, now_of(o)), 0);
-	http.rpc = o->rpc;
+	assert_int_equal(kith_app_init(&o->app, &rpc, now_of(o)), 0);
+	http.app = &o->app;
 	http.offers = o->offers = kith_offers_new(node, &kith_alloc_libc);
 	assert_int_equal(kith_http_new(&o->http, &http, kith_consul_tables), 0);
 	o->cluster->on_event = on_event;
@@ -260,7 +261,7 @@ static void every_view_agrees_with_a_fresh_read(void **state)
 		run_checked(&o, 1810 * S); /* the remaining quarantines end by themselves */
 		assert_true(o.releases > 0);
 		kith_http_free(&o.http);
-		kith_rpc_free(&o.rpc);
+		kith_app_fini(&o.app);
 		kith_offers_free(&o.offers);
 		kith_directory_fini(&o.directory);
 		cluster_free(&o.cluster);

@@ -2,7 +2,7 @@
 #include "query/front/http/http.h"
 #include "query/front/http/http_native.h"
 #include "query/codec/limits.h"
-#include "query/front/rpc/table.h"
+#include "query/calls/native.h"
 #include "support/http_world.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -135,14 +135,14 @@ static void every_call_has_a_route(void **state)
 	const struct kith_call *call;
 
 	(void)state;
-	for (size_t i = 0; (call = kith_call_row(i)) != NULL; i++) {
+	for (call = kith_calls; call->name != NULL; call++) {
 		const struct kith_http_route *route;
-		bool is_waited_for, is_found = call->kind == KITH_CALL_SERF;
+		bool is_found = false;
 
 		if (strcmp(call->name, "kith.idempotency") == 0)
 			continue; /* HTTP has a header for it */
 		for (size_t j = 0; (route = kith_http_route_at(w.http, j)) != NULL && !is_found; j++)
-			if (kith_http_native_call(route, &is_waited_for) == call) {
+			if (route->call == call) {
 				is_found = true;
 				assert_int_equal(route->is_change, call->right == KITH_CALL_CHANGE);
 			}
@@ -226,14 +226,14 @@ static void an_answer_may_come_later(void **state)
 	assert_non_null(http_ask(&w, "PUT /kith/v1/services/web"));
 	http_run(&w, KITH_MS);
 	assert_int_equal(w.status, 0);
-	kith_rpc_kept(w.rpc.server, w.rpc.t, KITH_RPC_KEEP_SERVICES, 7, true);
+	kith_wait_kept(&w.rpc.app, w.rpc.t, KITH_RPC_KEEP_SERVICES, 7, true);
 	http_run(&w, KITH_MS);
 	assert_int_equal(w.status, 200);
 	http_holds(&w, "\"kept\":true");
 	w.rpc.keep_ticket = 8;
 	c = http_ask(&w, "DELETE /kith/v1/services/web"); /* and a client may be gone before */
 	kith_http_close(&c);
-	kith_rpc_kept(w.rpc.server, w.rpc.t, KITH_RPC_KEEP_SERVICES, 8, true);
+	kith_wait_kept(&w.rpc.app, w.rpc.t, KITH_RPC_KEEP_SERVICES, 8, true);
 	http_run(&w, KITH_MS);
 	assert_int_equal(w.status, 0);
 }
@@ -307,10 +307,10 @@ static void changes_are_waited_for_by_kind(void **state)
 
 	(void)state;
 	assert_non_null(http_ask(&w, "GET /kith/v1/changes?kinds=service&wait_ms=60000"));
-	kith_rpc_event(w.rpc.server, w.rpc.t, &joined);
+	rpc_world_event(&w.rpc, &joined);
 	http_run(&w, KITH_SECOND);
 	assert_int_equal(w.status, 0);
-	kith_rpc_event(w.rpc.server, w.rpc.t, &added);
+	rpc_world_event(&w.rpc, &added);
 	http_run(&w, KITH_SECOND);
 	assert_int_equal(w.status, 200);
 	http_holds(&w, "\"service\":\"web\"");
@@ -319,11 +319,11 @@ static void changes_are_waited_for_by_kind(void **state)
 	http_run(&w, 2 * KITH_SECOND);
 	http_holds(&w, "\"changes\":[],\"lost\":false");
 	assert_non_null(http_ask(&w, "GET /kith/v1/changes?filter=db&kinds=service&wait_ms=60000"));
-	kith_rpc_event(w.rpc.server, w.rpc.t, &added);
+	rpc_world_event(&w.rpc, &added);
 	http_run(&w, KITH_SECOND);
 	assert_int_equal(w.status, 0);
 	memcpy(added.service, "db", 3);
-	kith_rpc_event(w.rpc.server, w.rpc.t, &added);
+	rpc_world_event(&w.rpc, &added);
 	http_run(&w, KITH_SECOND);
 	assert_int_equal(w.status, 200);
 	http_holds(&w, "\"service\":\"db\"");
@@ -343,7 +343,7 @@ static void who_waits_follows_the_directory(void **state)
 	w.rpc.directory.followed_until = w.rpc.t.now + 2 * KITH_SECOND;
 	fake_node_add(w.rpc.node, "db-1", KITH_STATUS_ALIVE, w.rpc.t.now);
 	w.rpc.node->view.changes++;
-	kith_rpc_event(w.rpc.server, w.rpc.t, &joined);
+	rpc_world_event(&w.rpc, &joined);
 	http_run(&w, KITH_SECOND);
 	assert_int_equal(w.status, 0);
 	assert_int_equal(w.rpc.directory.changes, changes);

@@ -14,24 +14,22 @@ static void a_server_wants_its_host(void **state)
 {
 	struct rpc_world w;
 	struct kith_rpc_host host;
-	struct kith_rpc *s = NULL;
 
 	(void)state;
 	rpc_world_init(&w, NULL, NULL);
 	host = rpc_world_host(&w);
 	host.node = NULL;
-	assert_int_equal(kith_rpc_new(&s, &host, w.t), KITH_EINVAL);
+	assert_int_equal(rpc_world_restart(&w, &host), KITH_EINVAL);
 	host = rpc_world_host(&w);
 	host.leave = NULL;
-	assert_int_equal(kith_rpc_new(&s, &host, w.t), KITH_EINVAL);
+	assert_int_equal(rpc_world_restart(&w, &host), KITH_EINVAL);
 	host = rpc_world_host(&w);
 	host.cluster = NULL;
-	assert_int_equal(kith_rpc_new(&s, &host, w.t), KITH_EINVAL);
+	assert_int_equal(rpc_world_restart(&w, &host), KITH_EINVAL);
 	host = rpc_world_host(&w);
 	host.version = NULL;
-	assert_int_equal(kith_rpc_new(&s, &host, w.t), KITH_EINVAL);
-	assert_null(s);
-	kith_rpc_free(&s);
+	assert_int_equal(rpc_world_restart(&w, &host), KITH_EINVAL);
+	assert_null(w.server);
 	rpc_world_fini(&w);
 }
 
@@ -47,8 +45,7 @@ static void a_plain_host_suffices(void **state)
 	host = (struct kith_rpc_host){.node = w.node, .directory = &w.directory, .cluster = "c",
 				      .version = "0", .ctx = &w,
 				      .leave = rpc_world_host(&w).leave};
-	kith_rpc_free(&w.server);
-	assert_int_equal(kith_rpc_new(&w.server, &host, w.t), 0);
+	assert_int_equal(rpc_world_restart(&w, &host), 0);
 	c = rpc_connect(&w, KITH_RPC_TCP);
 	rpc_ask(&w, c, "kith.status", 1, "{}");
 	(void)rpc_take(&w, c);
@@ -81,7 +78,7 @@ static void freeing_takes_everything_along(void **state)
 		kith_rpc_log(w.server, w.t, KITH_RPC_INFO, "line");
 		rpc_ask(&w, c, "join", 3, "{'Existing':['10.0.0.9']}");
 	}
-	kith_rpc_event(w.server, w.t, &(struct kith_event){.kind = KITH_EVENT_FAILED});
+	rpc_world_event(&w, &(struct kith_event){.kind = KITH_EVENT_FAILED});
 	assert_true(heap.blocks > 20);
 	rpc_world_fini(&w);
 	assert_int_equal(heap.blocks, 0);
@@ -122,11 +119,11 @@ static void nothing_comes_unasked(void **state)
 	rpc_world_init(&w, NULL, NULL);
 	c = rpc_connect(&w, KITH_RPC_TCP);
 	for (int kind = 0; kind < KITH_EVENT_COUNT; kind++)
-		kith_rpc_event(w.server, w.t, &(struct kith_event){.kind = (enum kith_event_kind)kind});
+		rpc_world_event(&w, &(struct kith_event){.kind = (enum kith_event_kind)kind});
 	kith_rpc_log(w.server, w.t, KITH_RPC_ERR, "line");
 	rpc_world_run(&w, 100 * KITH_SECOND);
 	rpc_expect(&w, c, "");
-	assert_true(kith_rpc_deadline(w.server) == KITH_NEVER);
+	assert_true(rpc_world_deadline(&w) == KITH_NEVER);
 	rpc_world_fini(&w);
 }
 

@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/broadcast/follow.h"
+#include "base/glob.h"
+#include "base/mem.h"
+#include "base/time.h"
+#include "query/state/members.h"
+
+enum {
+	TEXTS_MAX = 16384,
+	EVENTS_QUEUED = 64, /* leaves the rest of the queue to member events and queries */
+	EVENTS_PER_TURN = 128,
+	COALESCE_REACH = 128 /* events compared in each direction */
+};
+
+bool kith_follow_next(const struct kith_conns *conns, struct kith_follower *f)
+{
+	if (f->c == NULL && conns->stream_count > 0)
+		f->c = kith_conn_next(conns, NULL);
+	for (; f->c != NULL; f->c = kith_conn_next(conns, f->c), f->next = 0) {
+		while (f->next < f->c->sub_count) {
+			f->sub = &f->c->subs[f->next++];
+			if (f->sub->follow != NULL)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Removes the prefix from *text, if it is there. */
+static bool cut_prefix(struct kith_bytes *text, const char *prefix)
+{
+	const size_t len = strlen(prefix);
+
+	if (text->len < len || memcmp(text->p, prefix, len) != 0)
+		return false;
+	*text = (struct kith_bytes){text->p + len, text->len - len};
+	return true;
+}
+
+static bool next_item(const char **list, const char *separators, struct kith_bytes *item)
+{
+	*list += strspn(*list, separators);
+	*item = (struct kith_bytes){(const uint8_t *)*list, strcspn(*list, separators)};
+	*list += item->len;
+	return item->len > 0;
+}
+
+static const char *store_text(char **at, struct kith_bytes text)
+{
+	char *start = *at;
+
+	if (text.len > 0)
+		memcpy(start, text.p, text.len);
+	*at += text.len + 1;
+	return start;
+}
+
+struct kith_sub *kith_follow_subscribe(struct kith_request *r, uint32_t mask,
+				       struct kith_bytes types, struct kith_bytes from,
+				       struct kith_bytes handler)
+{
+	struct kith_follow *f;
+	struct kith_sub *sub;
+	size_t len;
+	char *at;
+
+	len = types.len + from.len + handler.len + 3;
+	if (len > TEXTS_MAX) {
+		kith_reply_refuse(r, KITH_CALL_TOO_BIG, "the event filter exceeds 16 KiB", "");
+		return NULL;
+	}
+	f = kith_mem_new(&r->s->host.alloc, 1, sizeof(*f) + len);
+	sub = f != NULL ? kith_conn_subscribe(r->c, r->seq, false, mask) : NULL;
+	if (sub == NULL) {
+		kith_reply_refuse(
+			r, KITH_CALL_REFUSED,
+			f == NULL ? "out of memory" : "too many streams on this connection", "");
+		kith_mem_free(&r->s->host.alloc, f);
+		return NULL;
+	}
+	at = f->texts;
+	f->types = types.len > 0 ? store_text(&at, types) : "*";
+	f->from = store_text(&at, from);
+	f->handler = store_text(&at, handler);
+	f->since = r->t.now;
+	f->index = handler.len > 0 ? 0 : r->c->conns->broadcasts->event_index;
+	sub->follow = f;
+	return sub;
+}
+
+static bool is_id(struct kith_bytes text, const uint8_t id[16])
+{
+	char hex[33];
+
+	kith_hex_write(id, 16, hex);
+	return kith_bytes_are(text, hex);
+}
+
+static bool is_sender(struct kith_bytes word, const struct kith_broadcast *b)
+{
+	const char *name = b->certificate->name;
+
+	if (cut_prefix(&word, "id="))
+		return is_id(word, b->origin.b);
+	if (cut_prefix(&word, "issuer="))
+		return is_id(word, b->certificate->issuer);
+	return kith_glob_matches(word, kith_bytes_of(name));
+}
+
+static bool listens_to(const char *from, const struct kith_broadcast *b)
+{
+	bool found = *from == '\0';
+	struct kith_bytes word;
+
+	while (!found && next_item(&from, " \t", &word))
+		found = is_sender(word, b);
+	return found;
+}
+
+uint32_t kith_follow_matches(const struct kith_follow *f, const char *type,
+			     const struct kith_broadcast *b)
+{
+	const char *types = f->types;
+	struct kith_bytes item;
+	uint32_t count = 0;
+
+	if (b != NULL && (kith_name_is_internal(b->content.name) || !listens_to(f->from, b)))
+		return 0;
+	while (next_item(&types, ",", &item)) {
+		if (!cut_prefix(&item, "*") && !cut_prefix(&item, type))
+			continue;
+		cut_prefix(&item, ":");
+		count += item.len == 0 || (b != NULL && kith_bytes_equal(item, b->content.name));
+	}
+	return count;
+}
+
+void kith_follow_write_handlers(struct kith_request *r)
+{
+	for (struct kith_follower f = {0}; kith_follow_next(r->c->conns, &f);) {
+		const char *types = f.sub->follow->types, *handler = f.sub->follow->handler;
+		char key[KITH_BROADCAST_NAME_MAX + sizeof("query:")];
+		struct kith_bytes item;
+		struct kith_text t;
+
+		while (*handler != '\0' && next_item(&types, ",", &item)) {
+			kith_text_init(&t, key, sizeof(key));
+			kith_text_mem(&t, (const char *)item.p, item.len);
+			kith_text_str(&t, strchr(key, ':') == NULL ? ":" : "");
+			kith_write_key_text(&r->w, key, handler);
+		}
+	}
+}
+
+void kith_write_key_broadcast_id(struct kith_writer *w, const char *key, enum kith_tell_kind kind,
+				 const struct kith_broadcast *b)
+{
+	struct kith_text t;
+	char id[64];
+
+	kith_text_init(&t, id, sizeof(id));
+	kith_text_hex(&t, &b->origin, sizeof(b->origin));
+	kith_text_str(&t, "-");
+	kith_text_u64(&t, b->epoch);
+	kith_text_str(&t, kind == KITH_TELL_QUERY ? "-q" : "-");
+	kith_text_u64(&t, b->seq);
+	kith_write_key_text(w, key, id);
+}
+
+/* Returns whether a recent join with Replay asked for this event. */
+static bool is_replayed(const struct kith_broadcaster *s, const struct kith_broadcast *b)
+{
+	return s->app->t.now < s->replay_until && b->index > s->replay_after;
+}
+
+static void write_handler_keys(struct kith_writer *w, const struct kith_broadcaster *s,
+			       enum kith_tell_kind kind, const struct kith_broadcast *b)
+{
+	const bool is_query = kind == KITH_TELL_QUERY;
+
+	kith_write_key_broadcast_id(w, "id", kind, b);
+	kith_write_key(w, "from");
+	kith_write_name_and_id(w, b->certificate->name, &b->origin);
+	kith_write_key(w, is_query ? "deadline_unix_ms" : "sent_unix_ms");
+	kith_write_i64(w, s->app->t.unix_ms +
+				  ((is_query ? b->deadline : b->sent) - s->app->t.now) / KITH_MS);
+	if (is_query)
+		return;
+	kith_write_key_u64(w, "epoch", b->epoch);
+	kith_write_key_u64(w, "seq", b->seq);
+	kith_write_key_bool(w, "expired", b->expired);
+	kith_write_key_bool(w, "replay", is_replayed(s, b));
+}
+
+void kith_follow_write(const struct kith_follower *f, enum kith_tell_kind kind,
+		       const struct kith_broadcast *b, uint32_t matches)
+{
+	struct kith_writer w;
+
+	kith_conn_begin(f->c, &w, f->sub->seq, "");
+	kith_write_map(&w);
+	kith_write_key_text(&w, "Event", kind == KITH_TELL_QUERY ? "query" : "user");
+	if (kind == KITH_TELL_QUERY)
+		kith_write_key_u64(&w, "ID", b->index);
+	else
+		kith_write_key_bool(&w, "Coalesce", b->content.coalesce);
+	kith_write_key_u64(&w, "LTime", b->ltime);
+	kith_write_key(&w, "Name");
+	kith_write_textn(&w, (const char *)b->content.name.p, b->content.name.len);
+	kith_write_key(&w, "Payload");
+	if (matches > 0 && b->content.payload.len > 0)
+		kith_write_bytes(&w, b->content.payload.p, b->content.payload.len);
+	else
+		kith_write_null(&w);
+	if (*f->sub->follow->handler != '\0') {
+		kith_write_key_u64(&w, "matches", matches);
+		write_handler_keys(&w, f->c->conns->broadcasts, kind, b);
+	}
+	kith_write_end(&w);
+	(void)kith_write_done(&w);
+	kith_conn_end(f->c, f->sub);
+}
+
+/* A filter that this version cannot parse selects nothing. */
+static bool selects_self(const struct kith_broadcaster *s, struct kith_bytes filter)
+{
+	char why[KITH_EXPR_WHY_MAX];
+	struct kith_member self;
+	struct kith_expr expr;
+
+	if (filter.len == 0)
+		return true;
+	kith_node_self(s->app->host.node, &self);
+	return kith_expr_parse(&expr, &kith_filter_members, filter, why) == 0 &&
+	       kith_expr_matches(&expr, &self);
+}
+
+static uint32_t event_matches(const struct kith_broadcaster *s, const struct kith_follow *f,
+			      const struct kith_broadcast *e)
+{
+	const uint32_t matches = kith_follow_matches(f, "user", e);
+	const bool is_history = *f->handler == '\0' && e->sent < f->since && !is_replayed(s, e);
+
+	return matches > 0 && !e->expired && !is_history && selects_self(s, e->content.filter)
+		       ? matches
+		       : 0;
+}
+
+static bool is_newer(const struct kith_broadcast *a, const struct kith_broadcast *b)
+{
+	return a->ltime != b->ltime ? a->ltime > b->ltime
+				    : memcmp(&a->origin, &b->origin, sizeof(a->origin)) > 0;
+}
+
+static bool is_superseded(const struct kith_broadcaster *s, const struct kith_follow *f,
+			  const struct kith_broadcast *e)
+{
+	struct kith_broadcast other = {.index = f->window_first - 1};
+
+	if (other.index + COALESCE_REACH < e->index)
+		other.index = e->index - COALESCE_REACH;
+	while (kith_node_user_event_next(s->app->host.node, other.index, &other) &&
+	       other.index <= f->window_last && other.index <= e->index + COALESCE_REACH)
+		if (other.content.coalesce &&
+		    kith_bytes_equal(other.content.name, e->content.name) && is_newer(&other, e) &&
+		    event_matches(s, f, &other) > 0)
+			return true;
+	return false;
+}
+
+/* Returns when the stream can take its next event. */
+static kith_us due(const struct kith_broadcaster *s, const struct kith_follower *f)
+{
+	if (!(f->sub->mask >> KITH_TELL_USER & 1) || f->sub->queued >= EVENTS_QUEUED ||
+	    f->sub->follow->index >= s->event_index)
+		return KITH_NEVER;
+	return kith_us_max(s->app->t.now, f->sub->follow->hold_until);
+}
+
+static void report_overrun(struct kith_broadcaster *s, struct kith_sub *sub, uint64_t count)
+{
+	s->app->counters.records_lost += count;
+	if (sub->lost++ == 0)
+		kith_app_log(s->app, KITH_RPC_WARN,
+			     "rpc: a client reads its stream too slowly; user events are dropped");
+}
+
+static void pass_event(struct kith_broadcaster *s, const struct kith_follower *follower)
+{
+	struct kith_follow *f = follower->sub->follow;
+	const bool is_handler = *f->handler != '\0';
+	struct kith_broadcast e;
+	uint32_t matches;
+
+	if (f->hold_until != 0)
+		f->window_last = s->event_index;
+	f->hold_until = 0;
+	if (!kith_node_user_event_next(s->app->host.node, f->index, &e)) {
+		f->index = s->event_index;
+		return;
+	}
+	matches = event_matches(s, f, &e);
+	if (matches > 0 && e.content.coalesce) {
+		if (e.index > f->window_last) {
+			f->window_first = e.index;
+			f->hold_until = s->app->t.now + KITH_RPC_QUIET;
+			return;
+		}
+		if (is_superseded(s, f, &e))
+			matches = 0;
+	}
+	if (!is_handler && e.index > f->index + 1)
+		report_overrun(s, follower->sub, e.index - f->index - 1);
+	f->index = e.index;
+	if (matches > 0 || is_handler)
+		kith_follow_write(follower, KITH_TELL_USER, &e, matches);
+}
+
+void kith_follow_tick(struct kith_broadcaster *s)
+{
+	for (struct kith_follower f = {0}; kith_follow_next(s->conns, &f);)
+		for (int i = 0; i < EVENTS_PER_TURN && due(s, &f) <= s->app->t.now; i++)
+			pass_event(s, &f);
+}
+
+kith_us kith_follow_deadline(const struct kith_broadcaster *s)
+{
+	kith_us deadline = KITH_NEVER;
+
+	for (struct kith_follower f = {0}; kith_follow_next(s->conns, &f);)
+		deadline = kith_us_min(deadline, due(s, &f));
+	return deadline;
+}

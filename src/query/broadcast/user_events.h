@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: ISC */
+/* query/broadcast/user_events.h: sends user events, and accounts for those that arrive. */
+#ifndef KITH_QUERY_USER_EVENTS_H
+#define KITH_QUERY_USER_EVENTS_H
+
+#include "query/broadcast/follow.h"
+
+/* Sends an event that kith_sending_admit() passed. Otherwise refuses and returns false. */
+bool kith_user_event_send(struct kith_request *r, const struct kith_content *content,
+			  struct kith_broadcast *sent);
+void kith_native_event(struct kith_request *r);
+/* Takes the next event that has arrived and not expired. Returns false if there is none. */
+bool kith_user_events_next(struct kith_broadcaster *s, struct kith_broadcast *e);
+
+#endif

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/calls/app.h"
+
+#include "base/mem.h"
+#include "base/time.h"
+#include "query/request/wait.h"
+#include "query/state/changes.h"
+#include "query/state/decisions.h"
+#include "query/state/members.h"
+#include "query/state/revoked.h"
+
+int kith_app_init(struct kith_app *s, const struct kith_rpc_host *host, struct kith_rpc_time t)
+{
+	if (host->node == NULL || host->directory == NULL || host->leave == NULL ||
+	    host->cluster == NULL || host->version == NULL)
+		return KITH_EINVAL;
+	*s = (struct kith_app){
+		.host = *host, .t = t, .born = t.now, .changed_lost = host->directory->index};
+	if (host->alloc.realloc == NULL)
+		s->host.alloc = kith_alloc_libc;
+	for (int i = 0; i < KITH_CHANGED_KIND_COUNT; i++)
+		s->changed_of[i] = s->changed_lost;
+	kith_list_init(&s->waits);
+	kith_retries_init(&s->retries, &s->host.alloc);
+	return 0;
+}
+
+void kith_app_fini(struct kith_app *s)
+{
+	if (s->host.node == NULL)
+		return;
+	kith_mem_free(&s->host.alloc, s->departed);
+	kith_mem_free(&s->host.alloc, s->revoked);
+	kith_mem_free(&s->host.alloc, s->changed);
+	kith_retries_fini(&s->retries);
+	kith_near_fini(&s->near, &s->host.alloc);
+	s->host.node = NULL;
+}
+
+static void note_dropped(struct kith_app *s, const struct kith_event *e)
+{
+	struct kith_dropped_last *d = &s->dropped[e->dropped];
+
+	if (d->addr.family == 0 ||
+	    kith_us_elapsed(d->last, s->t.now) > KITH_DROPPED_SHOWN_S * KITH_SECOND)
+		d->first = s->t.now;
+	d->last = s->t.now;
+	d->addr = e->addr;
+	d->mid = e->mid;
+}
+
+void kith_app_event(struct kith_app *s, struct kith_rpc_time t, const struct kith_event *e)
+{
+	s->t = t;
+	kith_history_event(s, e);
+	if (e->kind <= KITH_EVENT_REAPED) {
+		kith_changes_event(s, e, KITH_CHANGED_MEMBER);
+		kith_departed_event(s, e);
+		kith_revoked_event(s, e);
+	} else if (e->kind == KITH_EVENT_SERVICE) {
+		kith_changes_service(s, e);
+	} else if (e->kind == KITH_EVENT_STARTED) { /* the node itself is alive from here on */
+		(void)kith_changes_news(s, KITH_CHANGED_MEMBER);
+	} else if (e->kind == KITH_EVENT_DROPPED) {
+		note_dropped(s, e);
+	}
+	s->has_left |= e->kind == KITH_EVENT_LEAVE_DONE;
+	kith_waits_run(s, e);
+}
+
+static bool must_save_retries(const struct kith_app *s)
+{
+	return s->host.save_retries != NULL && kith_retries_need_write(&s->retries);
+}
+
+void kith_app_tick(struct kith_app *s, struct kith_rpc_time t)
+{
+	s->t = t;
+	kith_decisions_tick(s);
+	kith_changes_tick(s);
+	s->has_work = false;
+	if (s->host.offers != NULL)
+		kith_offers_tick(s->host.offers, t.now);
+	kith_waits_run(s, NULL);
+	if (must_save_retries(s))
+		s->host.save_retries(s->host.ctx);
+}
+
+kith_us kith_app_deadline(const struct kith_app *s)
+{
+	kith_us deadline = kith_us_min(kith_decisions_deadline(s), kith_waits_deadline(s));
+
+	if (s->has_work || must_save_retries(s))
+		return s->t.now;
+	if (s->host.offers != NULL)
+		deadline = kith_us_min(deadline, kith_offers_deadline(s->host.offers));
+	return kith_us_min(deadline, kith_breakers_deadline(&s->host.directory->routing.breakers));
+}
+
+bool kith_app_is_idle(const struct kith_app *s)
+{
+	for (const struct kith_request *r = NULL; (r = kith_wait_next(s, r, NULL)) != NULL;)
+		if (r->wait.kind->holds_exit)
+			return false;
+	return s->retries.ended == s->retries.revision;
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: ISC */
+/* MEMBER of query/codec/calls.h. */
+#include "base/time.h"
+#include "query/calls/native.h"
+
+static void write_rights(struct kith_writer *w, uint8_t rights)
+{
+	static const struct {
+		uint8_t bit;
+		const char *name;
+	} names[] = {
+		{KITH_RIGHT_EVENT, "event"},	   {KITH_RIGHT_QUERY, "query"},
+		{KITH_RIGHT_SERVICE, "service"},   {KITH_RIGHT_EXTERNAL, "external"},
+		{KITH_RIGHT_OPERATOR, "operator"},
+	};
+
+	kith_write_array(w);
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (rights & names[i].bit)
+			kith_write_text(w, names[i].name);
+	kith_write_end(w);
+}
+
+static void write_rest(struct kith_writer *w, const struct kith_member *m)
+{
+	char hex[2 * KITH_CERTIFICATE_MAX + 1];
+	struct kith_mid issuer;
+	struct kith_text t;
+
+	kith_write_key_u64(w, "protocol_min", m->proto_min);
+	kith_write_key_u64(w, "protocol_max", m->proto_max);
+	kith_write_key(w, "rights");
+	write_rights(w, m->rights);
+	kith_write_key_unix(w, "certificate_not_after", m->certificate_not_after);
+	memcpy(issuer.b, m->issuer, sizeof(issuer.b));
+	kith_write_key_id(w, "issuer", &issuer);
+	kith_text_init(&t, hex, sizeof(hex));
+	kith_text_hex(&t, m->certificate.p, m->certificate.len);
+	kith_write_key_text(w, "certificate", hex);
+	kith_write_key_u64(w, "evidence", m->evidence);
+	kith_write_key_u64(w, "need", m->need);
+	if (m->status == KITH_STATUS_RESTARTING)
+		kith_write_key_u64(w, "back_s", m->back_s);
+	else
+		kith_write_key_null(w, "back_s");
+}
+
+static void write_key_coordinate(struct kith_writer *w, const struct kith_member *m)
+{
+	if (!m->has_coordinate) {
+		kith_write_key_null(w, "coordinate");
+		return;
+	}
+	kith_write_key_map(w, "coordinate");
+	kith_write_key_array(w, "at_us");
+	for (int i = 0; i < KITH_COORDINATE_DIMENSIONS; i++)
+		kith_write_i64(w, m->coordinate.at_us[i]);
+	kith_write_end(w);
+	kith_write_key_u64(w, "height_us", (uint64_t)m->coordinate.height_us);
+	kith_write_end(w);
+}
+
+void kith_write_member(struct kith_request *r, const struct kith_member *m, bool is_whole)
+{
+	struct kith_writer *w = &r->w;
+
+	kith_write_map(w);
+	kith_write_key_text(w, "name", m->name);
+	kith_write_key_id(w, "id", &m->mid);
+	kith_write_key_text(w, "state", kith_status_name(m->status));
+	kith_write_key_bool(w, "self", m->self);
+	kith_write_key_text(w, "zone", m->zone);
+	kith_write_key(w, "addrs");
+	kith_write_addrs(w, m->addrs, m->addr_count);
+	if (m->rtt >= 0)
+		kith_write_key_u64(w, "rtt_us", (uint64_t)m->rtt);
+	else
+		kith_write_key_null(w, "rtt_us");
+	write_key_coordinate(w, m);
+	kith_write_key_age_ms(r, "seen_age_ms", m->self ? KITH_NEVER : m->heard);
+	kith_write_key_when(r, "since", m->since);
+	kith_write_key_age_ms(r, "state_age_ms", m->since);
+	if (m->quarantined)
+		kith_write_key_u64(w, "quarantined_ms",
+				   (uint64_t)kith_us_elapsed(r->t.now, m->released) / 1000);
+	else
+		kith_write_key_null(w, "quarantined_ms");
+	kith_write_key_u64(w, "epoch", m->epoch);
+	kith_write_key_u64(w, "seq", m->seq);
+	kith_write_key_version(w, "version", m->version);
+	kith_write_key(w, "tags");
+	kith_write_tags(w, m->tags);
+	if (is_whole)
+		write_rest(w, m);
+	kith_write_end(w);
+}
+
+void kith_write_key_namesakes(struct kith_request *r, const struct kith_member *m)
+{
+	struct kith_member other;
+	uint32_t cursor = 0;
+
+	if (!kith_member_namesakes(r->s->host.node, m, &cursor, &other))
+		return;
+	kith_write_key_array(&r->w, "namesakes");
+	do {
+		kith_write_map(&r->w);
+		kith_write_key_id(&r->w, "id", &other.mid);
+		kith_write_key_text(&r->w, "state", kith_status_name(other.status));
+		kith_write_end(&r->w);
+	} while (kith_member_namesakes(r->s->host.node, m, &cursor, &other));
+	kith_write_end(&r->w);
+}

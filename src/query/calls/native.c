@@ -1,0 +1,490 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/calls/native.h"
+#include "base/shell.h"
+#include "query/request/conn.h"
+#include "query/state/tags.h"
+
+#include <string.h>
+
+void kith_native_version(struct kith_request *r)
+{
+	kith_reply_ok(r);
+	kith_write_key_map(&r->w, "version");
+	kith_write_key_text(&r->w, "kithd", r->s->host.version);
+	kith_write_key_text(&r->w, "libkith", kith_version());
+	kith_write_key_u64(&r->w, "protocol_min", KITH_PROTOCOL_MIN);
+	kith_write_key_u64(&r->w, "protocol_max", KITH_PROTOCOL_MAX);
+	kith_write_end(&r->w);
+	kith_reply_end(r);
+}
+
+/* --- kith.members ---------------------------------------------------------------------------- */
+
+struct wanted {
+	struct kith_expr filter;
+	bool has_left_too;
+};
+
+static bool is_wanted(const void *ctx, const struct kith_member *m)
+{
+	const struct wanted *wanted = ctx;
+
+	return (wanted->has_left_too || m->status != KITH_STATUS_LEFT) &&
+	       kith_expr_matches(&wanted->filter, m);
+}
+
+static int read_filter(struct kith_request *r, struct wanted *wanted, char why[KITH_EXPR_WHY_MAX])
+{
+	const int rc = kith_filter_read(&wanted->filter, &kith_filter_members,
+					kith_value_get(r->args, "filter"), why);
+
+	wanted->has_left_too = rc == 0 && kith_expr_asks(&wanted->filter, "state");
+	(void)kith_value_bool(kith_value_get(r->args, "all"), &wanted->has_left_too);
+	return rc;
+}
+
+/* A page begins after "name id", as told in `next`, or after all members of a name. */
+struct cursor {
+	char name[KITH_NAME_MAX + 1];
+	struct kith_mid mid;
+};
+
+static bool read_cursor(struct kith_bytes text, struct cursor *c)
+{
+	const uint8_t *blank = text.len ? memchr(text.p, ' ', text.len) : NULL;
+	size_t len = blank ? (size_t)(blank - text.p) : text.len;
+	char hex[2 * sizeof(c->mid.b) + 1] = "";
+
+	*c = (struct cursor){.name = ""};
+	memset(c->mid.b, 0xFF, sizeof(c->mid.b));
+	if (len > KITH_NAME_MAX)
+		return false;
+	memcpy(c->name, text.p, len);
+	if (blank == NULL)
+		return true;
+	if (text.len - len - 1 != sizeof(hex) - 1)
+		return false;
+	memcpy(hex, blank + 1, sizeof(hex) - 1);
+	return kith_hex_read(hex, c->mid.b, sizeof(c->mid.b)) == 0;
+}
+
+static bool is_after(const struct kith_member_ref *ref, const struct cursor *c)
+{
+	int order = strcmp(ref->name, c->name);
+
+	return order > 0 || (order == 0 && memcmp(&ref->mid, &c->mid, sizeof(ref->mid)) > 0);
+}
+
+static void write_next(struct kith_request *r, const struct kith_member_ref *last)
+{
+	char hex[2 * sizeof(last->mid.b) + 1], text[KITH_NAME_MAX + sizeof(hex) + 2];
+	struct kith_text t;
+
+	if (last == NULL) {
+		kith_write_key_null(&r->w, "next");
+		return;
+	}
+	kith_hex_write(last->mid.b, sizeof(last->mid.b), hex);
+	kith_text_init(&t, text, sizeof(text));
+	kith_text_str(&t, last->name);
+	kith_text_str(&t, " ");
+	kith_text_str(&t, hex);
+	kith_write_key_text(&r->w, "next", text);
+}
+
+static void write_page(struct kith_request *r, const struct kith_member_list *list,
+		       const struct cursor *after, uint64_t limit)
+{
+	const struct kith_member_ref *last = NULL;
+	uint32_t i = 0, told = 0;
+	struct kith_member m;
+
+	while (after != NULL && i < list->count && !is_after(&list->refs[i], after))
+		i++;
+	kith_reply_ok(r);
+	kith_write_key_array(&r->w, "members");
+	for (; i < list->count && told < limit; i++, told++) {
+		last = &list->refs[i];
+		if (kith_node_member(r->s->host.node, &last->mid, &m) == 0)
+			kith_write_member(r, &m, false);
+	}
+	kith_write_end(&r->w);
+	kith_write_key_u64(&r->w, "total", list->count);
+	write_next(r, i < list->count ? last : NULL);
+	kith_reply_end(r);
+}
+
+void kith_native_members(struct kith_request *r)
+{
+	struct kith_bytes after_text = {0};
+	struct kith_member_list list;
+	uint64_t limit = KITH_PAGE_MAX;
+	struct wanted wanted;
+	struct cursor after;
+	char why[KITH_EXPR_WHY_MAX];
+	bool has_after;
+
+	(void)kith_value_u64(kith_value_get(r->args, "limit"), &limit);
+	has_after = kith_value_text(kith_value_get(r->args, "after"), &after_text);
+	if (limit < 1 || limit > KITH_PAGE_MAX) {
+		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.members: 'limit' must be 1 to 1000", "");
+	} else if (has_after && !read_cursor(after_text, &after)) {
+		kith_reply_refuse(r, KITH_CALL_USAGE,
+				  "kith.members: 'after' must be the 'next' of the previous page", "");
+	} else if (read_filter(r, &wanted, why) != 0) {
+		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see kith-filter(7)");
+	} else if (kith_member_list_init(&list, r->s, is_wanted, &wanted) != 0) {
+		kith_reply_no_memory(r);
+		kith_member_list_fini(&list);
+	} else {
+		write_page(r, &list, has_after ? &after : NULL, limit);
+		kith_member_list_fini(&list);
+	}
+}
+
+/* --- kith.member ---------------------------------------------------------------------------- */
+
+static bool find(struct kith_request *r, struct kith_bytes name, bool prefers_absent, struct kith_member *m)
+{
+	struct kith_revoked revocation;
+	uint32_t cursor = 0;
+	char message[160];
+	struct kith_text t;
+	int rc;
+
+	rc = prefers_absent ? kith_member_find_absent(r->s->host.node, name, m)
+			    : kith_member_find(r->s->host.node, name, m);
+	if (rc == 0)
+		return true;
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_str(&t, rc == KITH_EFULL ? "several members are called '" : "no member is called '");
+	kith_text_mem(&t, (const char *)name.p, name.len < 64 ? name.len : 64);
+	kith_text_str(&t, "'");
+	if (rc == KITH_EFULL)
+		kith_reply_refuse(r, KITH_CALL_AMBIGUOUS, message,
+				  "give its id: kith members --all -v");
+	else if (kith_node_revocations(r->s->host.node, &cursor, &revocation))
+		kith_reply_refuse(r, KITH_CALL_NOT_FOUND, message,
+				  "kith members --all lists them; for revoked ones, on the host with the "
+				  "authority file: kith issued");
+	else
+		kith_reply_refuse(r, KITH_CALL_NOT_FOUND, message, "kith members --all lists them");
+	return false;
+}
+
+bool kith_native_find(struct kith_request *r, const char *argument, struct kith_member *m)
+{
+	return find(r, kith_arg_text(r, argument), false, m);
+}
+
+void kith_native_member(struct kith_request *r)
+{
+	struct kith_member m;
+
+	if (!kith_native_find(r, "name", &m))
+		return;
+	kith_reply_ok(r);
+	kith_write_key(&r->w, "member");
+	kith_write_member(r, &m, true);
+	kith_write_key_namesakes(r, &m);
+	kith_reply_end(r);
+}
+
+/* --- kith.rtt -------------------------------------------------------------------------------- */
+
+static bool has_coordinate(struct kith_request *r, const struct kith_member *m)
+{
+	char message[160];
+	struct kith_text t;
+
+	if (m->has_coordinate)
+		return true;
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_str(&t, "the coordinate of ");
+	kith_text_str(&t, m->name);
+	kith_text_str(&t, " is not known yet");
+	kith_reply_refuse(r, KITH_CALL_REFUSED, message,
+			  "try again later: each answered probe, one a second, brings one coordinate");
+	return false;
+}
+
+static void write_end(struct kith_writer *w, const char *key, const struct kith_member *m)
+{
+	kith_write_key_map(w, key);
+	kith_write_key_text(w, "name", m->name);
+	kith_write_key_id(w, "id", &m->mid);
+	kith_write_end(w);
+}
+
+void kith_native_rtt(struct kith_request *r)
+{
+	struct kith_value nobody = kith_value_get(r->args, "from");
+	struct kith_member from, to;
+	kith_us rtt = 0; /* to itself */
+	int32_t error = 0;
+
+	if (!kith_value_is(nobody, KITH_TREE_TEXT))
+		kith_node_self(r->s->host.node, &from);
+	else if (!kith_native_find(r, "from", &from))
+		return;
+	if (!kith_native_find(r, "name", &to) || !has_coordinate(r, &from) || !has_coordinate(r, &to))
+		return;
+	if (memcmp(&from.mid, &to.mid, sizeof(from.mid)) != 0) {
+		rtt = kith_coordinate_rtt(&from.coordinate, &to.coordinate);
+		error = from.coordinate.error > to.coordinate.error ? from.coordinate.error
+								    : to.coordinate.error;
+	}
+	kith_reply_ok(r);
+	kith_write_key_map(&r->w, "rtt");
+	write_end(&r->w, "from", &from);
+	write_end(&r->w, "to", &to);
+	kith_write_key_u64(&r->w, "rtt_us", (uint64_t)rtt);
+	kith_write_key_u64(&r->w, "error_percent", (uint64_t)error * 100 / KITH_COORDINATE_ERROR_ONE);
+	kith_write_end(&r->w);
+	kith_reply_end(r);
+}
+
+/* --- kith.dns -------------------------------------------------------------------------------- */
+
+void kith_native_dns(struct kith_request *r)
+{
+	const struct kith_rpc_host *host = &r->s->host;
+	struct kith_bytes name = {0}, type = {0};
+	struct kith_rpc_said said = {.text = ""};
+	int rc = KITH_ENOTFOUND;
+
+	(void)kith_value_text(kith_value_get(r->args, "name"), &name);
+	(void)kith_value_text(kith_value_get(r->args, "type"), &type);
+	if (host->dns != NULL)
+		rc = host->dns(host->ctx, name, type, NULL, &said);
+	if (rc == KITH_ENOTFOUND) {
+		kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "DNS is off in this kithd",
+				  "set dns.listen; if it is set, kith status shows the cause");
+	} else if (rc != 0) {
+		kith_reply_refuse(r, KITH_CALL_USAGE, said.text, "");
+	} else {
+		kith_reply_ok(r);
+		kith_write_key_map(&r->w, "dns");
+		(void)host->dns(host->ctx, name, type, &r->w, &said);
+		kith_write_end(&r->w);
+		kith_reply_end(r);
+	}
+}
+
+/* --- kith.release ---------------------------------------------------------------------------- */
+
+void kith_native_release(struct kith_request *r)
+{
+	struct kith_member m;
+	int rc;
+
+	if (!kith_native_find(r, "name", &m))
+		return;
+	rc = kith_node_release(r->s->host.node, r->t.now, &m.mid);
+	if (rc == KITH_ESTATE) {
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "that member is not quarantined here",
+				  "quarantine is local: run this on the host that shows it");
+	} else if (rc != 0) {
+		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc), "");
+	} else {
+		kith_reply_ok(r);
+		kith_write_key_map(&r->w, "released");
+		kith_write_key_text(&r->w, "name", m.name);
+		kith_write_key_id(&r->w, "id", &m.mid);
+		kith_write_key_text(&r->w, "state", kith_status_name(m.status));
+		kith_write_end(&r->w);
+		kith_reply_end(r);
+	}
+}
+
+/* --- kith.forget ----------------------------------------------------------------------------- */
+
+static void refuse_to_forget(struct kith_request *r, const struct kith_member *m)
+{
+	char message[KITH_NAME_MAX + 80];
+	struct kith_text t;
+
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_str(&t, m->name);
+	kith_text_str(&t, m->self ? " is this host" : " is ");
+	kith_text_str(&t, m->self ? "" : kith_status_name(m->status));
+	kith_text_str(&t, "; only members that failed or left can be forgotten");
+	kith_reply_refuse(r, KITH_CALL_REFUSED, message,
+			  m->self ? "kith leave takes this host out of the cluster"
+				  : "on that host: kith leave; if it is gone for good, wait until it has "
+				    "failed");
+}
+
+struct forgotten {
+	char name[KITH_NAME_MAX + 1];
+	struct kith_member m; /* its texts are gone */
+};
+
+void kith_forget(struct kith_request *r, struct kith_bytes name, void (*answer)(struct kith_request *r))
+{
+	struct forgotten *f = kith_wait_data(r, sizeof(*f));
+	int rc;
+
+	if (f == NULL || !find(r, name, true, &f->m))
+		return;
+	memcpy(f->name, f->m.name, strlen(f->m.name) + 1);
+	rc = kith_node_forget(r->s->host.node, r->t.now, &f->m.mid);
+	if (rc == KITH_ESTATE)
+		refuse_to_forget(r, &f->m);
+	else if (rc != 0)
+		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc), "");
+	else
+		kith_wait_for_disk(r, KITH_RPC_KEEP_MEMBERS, answer);
+}
+
+static void answer_forgotten(struct kith_request *r)
+{
+	const struct forgotten *f = r->wait.data;
+
+	kith_reply_ok(r);
+	kith_write_key_map(&r->w, "forgotten");
+	kith_write_key_text(&r->w, "name", f->name);
+	kith_write_key_id(&r->w, "id", &f->m.mid);
+	kith_write_key_text(&r->w, "state", kith_status_name(f->m.status));
+	kith_write_end(&r->w);
+	kith_reply_end(r);
+}
+
+void kith_native_forget(struct kith_request *r)
+{
+	kith_forget(r, kith_arg_text(r, "name"), answer_forgotten);
+}
+
+/* --- kith.tags ------------------------------------------------------------------------------- */
+
+static void answer_tags(struct kith_request *r)
+{
+	struct kith_member self;
+
+	kith_node_self(r->s->host.node, &self);
+	kith_reply_ok(r);
+	kith_write_key(&r->w, "tags");
+	kith_write_tags(&r->w, self.tags);
+	if (r->wait.answer != NULL) /* they are persistent */
+		kith_write_key_bool(&r->w, "kept", r->wait.is_on_disk);
+	kith_reply_end(r);
+}
+
+void kith_native_tags(struct kith_request *r)
+{
+	struct kith_value set = kith_value_get(r->args, "set");
+	struct kith_value unset = kith_value_get(r->args, "unset");
+	const bool persist = kith_arg_flag(r, "persist");
+	int rc = 0;
+
+	if (persist)
+		rc = kith_tags_persist(r->s, set, unset);
+	else if (kith_value_count(set) > 0 || kith_value_count(unset) > 0)
+		rc = kith_tags_change(r->s, set, unset);
+	if (rc == KITH_ETOOBIG || rc == KITH_EFULL)
+		kith_reply_refuse(r, KITH_CALL_TOO_BIG, "the tags exceed 512 bytes in total",
+				  "shorten or unset some");
+	else if (rc == KITH_ENOMEM)
+		kith_reply_no_memory(r);
+	else if (rc != 0)
+		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc), "");
+	else if (persist)
+		kith_wait_for_disk(r, KITH_RPC_KEEP_SERVICES, answer_tags);
+	else
+		answer_tags(r);
+}
+
+/* --- leave, reload, stop --------------------------------------------------------------------- */
+
+static void step_leave(struct kith_request *r)
+{
+	if (r->s->has_left && r->c != NULL)
+		r->c->has_asked_to_leave = true;
+	if (r->s->has_left)
+		r->wait.answer(r);
+	else if (kith_wait_is_over(r))
+		kith_reply_refuse(r, KITH_CALL_TIMEOUT, "timeout while waiting for graceful leave",
+				  "kith status shows the progress");
+}
+
+static void hear_leave(struct kith_request *r, const struct kith_event *e)
+{
+	if (e->kind == KITH_EVENT_LEAVE_DONE)
+		step_leave(r);
+}
+
+void kith_leave(struct kith_request *r, void (*answer)(struct kith_request *r))
+{
+	static const struct kith_wait_kind kind = {.step = step_leave, .hear = hear_leave};
+	int rc = r->s->has_left ? 0 : r->s->host.leave(r->s->host.ctx, r->t);
+
+	if (rc != 0 && rc != KITH_ESTATE) {
+		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc), "");
+		return;
+	}
+	r->s->is_leaving = true;
+	r->wait.answer = answer;
+	kith_wait(r, &kind, KITH_RPC_LEAVE_WAIT);
+	step_leave(r);
+}
+
+static void answer_left(struct kith_request *r)
+{
+	kith_reply_ok(r);
+	kith_write_key_bool(&r->w, "left", true);
+	kith_reply_end(r);
+}
+
+void kith_native_leave(struct kith_request *r)
+{
+	kith_leave(r, answer_left);
+}
+
+void kith_native_reload(struct kith_request *r)
+{
+	struct kith_rpc_said said = {.text = ""};
+	int rc;
+
+	if (r->s->host.reload == NULL) {
+		kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "this kithd does not support reloading",
+				  "restart it: systemctl restart kithd");
+		return;
+	}
+	rc = r->s->host.reload(r->s->host.ctx, r->t, &said);
+	said.text[sizeof(said.text) - 1] = '\0';
+	if (rc != 0) {
+		const char *path = r->s->host.config_path;
+		char hint[KITH_SHELL_WORD_MAX];
+		struct kith_text t;
+
+		kith_text_init(&t, hint, sizeof(hint));
+		kith_text_str(&t, "nothing has changed; kith config check");
+		if (path != NULL && *path != '\0') {
+			kith_text_str(&t, " --config ");
+			kith_text_shell(&t, path);
+		}
+		kith_text_str(&t, " lists all errors");
+		kith_reply_refuse(r, KITH_CALL_CONFIG,
+				  said.text[0] != '\0' ? said.text : kith_strerror(rc), hint);
+		return;
+	}
+	kith_reply_ok(r);
+	kith_write_key_text(&r->w, "message", said.text);
+	kith_reply_end(r);
+}
+
+void kith_native_stop(struct kith_request *r)
+{
+	int rc = r->s->host.stop == NULL ? KITH_ESTATE : r->s->host.stop(r->s->host.ctx, r->t);
+
+	if (r->s->host.stop == NULL) {
+		kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "this kithd does not support the stop call",
+				  "systemctl stop kithd");
+	} else if (rc != 0) {
+		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc), "");
+	} else {
+		kith_reply_ok(r);
+		kith_write_key_bool(&r->w, "stopping", true);
+		kith_reply_end(r);
+	}
+}

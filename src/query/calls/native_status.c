@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: ISC */
+/* The row kith.status: one screen, with the verdict in its first word. */
+#include "base/addr.h"
+#include "base/text.h"
+#include "base/time.h"
+#include "query/calls/native.h"
+#include "query/services/grade.h"
+#include "query/state/problems.h"
+#include "query/codec/when.h"
+
+#include <string.h>
+
+static void write_problem(struct kith_condition *s, const struct kith_problem *p, void *ctx)
+{
+	struct kith_request *r = ctx;
+	struct kith_writer *w = &r->w;
+
+	(void)s;
+	kith_write_map(w);
+	kith_write_key_text(w, "code", p->code);
+	kith_write_key(w, "member");
+	if (p->member != NULL)
+		kith_write_text(w, p->member);
+	else
+		kith_write_null(w);
+	kith_write_key_when(r, "since", p->since);
+	kith_write_key_text(w, "message", p->message);
+	kith_write_key_text(w, "hint", p->hint);
+	kith_write_key_bool(w, "note", p->is_note);
+	kith_write_end(w);
+}
+
+static void write_self(struct kith_request *r, const struct kith_condition *s)
+{
+	struct kith_writer *w = &r->w;
+
+	kith_write_key_map(w, "self");
+	kith_write_key_text(w, "name", s->self.name);
+	kith_write_key_id(w, "id", &s->self.mid);
+	kith_write_key_text(w, "state", kith_status_name(s->self.status));
+	kith_write_key_text(w, "zone", s->self.zone);
+	kith_write_key(w, "addrs");
+	kith_write_addrs(w, s->self.addrs, s->self.addr_count);
+	kith_write_key_text(w, "version", r->s->host.version);
+	kith_write_key_u64(w, "uptime_s",
+			   (uint64_t)(kith_us_elapsed(r->s->born, r->t.now) / KITH_SECOND));
+	kith_write_key_u64(w, "self_health", s->view.health);
+	kith_write_key_u64(w, "epoch", s->self.epoch);
+	kith_write_key_u64(w, "seq", s->self.seq);
+	kith_write_key_unix(w, "certificate_not_after", s->self.certificate_not_after);
+	kith_write_key(w, "certificate_left_s");
+	kith_write_i64(w, kith_certificate_left_s(s));
+	kith_write_end(w);
+}
+
+static void write_counts(struct kith_request *r, const struct kith_condition *s)
+{
+	struct kith_writer *w = &r->w;
+
+	kith_write_key_map(w, "members");
+	kith_write_key_u64(w, "alive", s->view.alive);
+	kith_write_key_u64(w, "restarting", s->view.restarting);
+	kith_write_key_u64(w, "suspect", s->view.suspect);
+	kith_write_key_u64(w, "failed", s->view.failed);
+	kith_write_key_u64(w, "left", s->view.left);
+	kith_write_end(w);
+}
+
+static void write_services(struct kith_request *r)
+{
+	struct kith_directory *d = r->s->host.directory;
+	struct kith_writer *w = &r->w;
+	uint64_t instances = 0, usable = 0;
+
+	if (kith_directory_update(d) != 0) {
+		kith_write_key_null(w, "services");
+		return;
+	}
+	for (uint32_t i = 0; i < d->offer_count; i++) {
+		const struct kith_offer *o = kith_directory_offer(d, i);
+
+		instances += !o->route.is_duplicate;
+		usable += kith_offer_is_usable(o);
+	}
+	kith_write_key_map(w, "services");
+	kith_write_key_u64(w, "names", d->name_count);
+	kith_write_key_u64(w, "instances", instances);
+	kith_write_key_u64(w, "unusable", instances - usable);
+	kith_write_end(w);
+}
+
+static void write_sync(struct kith_request *r, const struct kith_condition *s)
+{
+	struct kith_writer *w = &r->w;
+	char root[2 * sizeof(s->view.root) + 1];
+
+	kith_write_key_map(w, "sync");
+	kith_write_key_bool(w, "joined", s->view.joined);
+	kith_write_key_age_ms(r, "answered_age_ms", s->view.answered);
+	kith_write_key_age_ms(r, "synced_age_ms", s->view.synced);
+	kith_hex_write(s->view.root, sizeof(s->view.root), root);
+	kith_write_key_text(w, "root", root);
+	kith_write_end(w);
+}
+
+static void write_seeds(struct kith_request *r)
+{
+	static const char *const words[] = {
+#define X(upper, word, text) [KITH_CALL_SEED_##upper] = word,
+		KITH_CALL_SEEDS(X)
+#undef X
+	};
+	static const char *const sentences[] = {
+#define X(upper, word, text) [KITH_CALL_SEED_##upper] = text,
+		KITH_CALL_SEEDS(X)
+#undef X
+	};
+	struct kith_writer *w = &r->w;
+	char addr[KITH_ADDR_TEXT_MAX];
+	struct kith_seed seed;
+	uint32_t cursor = 0;
+
+	kith_write_key_array(w, "seeds");
+	while (kith_node_seeds(r->s->host.node, &cursor, &seed)) {
+		kith_write_map(w);
+		kith_write_key_text(w, "addr", kith_addr_print(&seed.addr, addr, sizeof(addr)));
+		kith_write_key(w, "result");
+		if (seed.tried)
+			kith_write_text(w, words[seed.result]);
+		else
+			kith_write_null(w);
+		kith_write_key_text(w, "message",
+				    seed.tried ? sentences[seed.result] : "not tried yet");
+		kith_write_key_age_ms(r, "age_ms", seed.tried ? seed.last : KITH_NEVER);
+		kith_write_key_u64(w, "attempts", seed.attempts);
+		kith_write_end(w);
+	}
+	kith_write_end(w);
+}
+
+static void write_daemon(struct kith_request *r)
+{
+	struct kith_writer *w = &r->w;
+	const struct kith_rpc_host *host = &r->s->host;
+	char when[KITH_WHEN_TEXT];
+
+	kith_write_key_map(w, "cluster");
+	kith_write_key_text(w, "name", host->cluster);
+	kith_write_end(w);
+	kith_write_key_map(w, "daemon");
+	kith_write_key_text(w, "config_path", host->config_path ? host->config_path : "");
+	kith_write_key_text(w, "state_dir", host->state_dir ? host->state_dir : "");
+	kith_write_key_text(w, "started", kith_when_rfc3339(host->started_unix_ms, when));
+	kith_write_end(w);
+}
+
+void kith_native_status(struct kith_request *r)
+{
+	static const char *const words[] = {
+#define X(upper, word, help) [KITH_CALL_STATE_##upper] = word,
+		KITH_CALL_STATES(X)
+#undef X
+	};
+	struct kith_condition s;
+	enum kith_call_state state;
+	char text[256];
+	struct kith_text t;
+
+	kith_condition_look(&s, r->s);
+	kith_text_init(&t, text, sizeof(text));
+	state = kith_status_verdict(&s, &t);
+
+	kith_reply_ok(r);
+	kith_write_key_text(&r->w, "state", words[state]);
+	kith_write_key_text(&r->w, "message", text);
+	write_counts(r, &s);
+	write_services(r);
+	write_self(r, &s);
+	write_sync(r, &s);
+	write_seeds(r);
+	write_daemon(r);
+	kith_write_key_array(&r->w, "problems");
+	kith_problems(&s, write_problem, r);
+	kith_write_end(&r->w);
+	kith_reply_end(r);
+}

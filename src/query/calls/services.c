@@ -1,0 +1,370 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/calls/services.h"
+#include "base/shell.h"
+#include "query/request/conn.h"
+
+#include <string.h>
+
+/* --- answering ------------------------------------------------------------------------------- */
+
+/* A change that is made, and not answered yet. */
+struct done {
+	char name[KITH_SERVICE_NAME_MAX + 1], id[KITH_SERVICE_ID_MAX + 1]; /* "": the whole host */
+	const char *noun, *change; /* static: "registered", "added" */
+	bool is_session;           /* and so nothing is kept of it */
+	bool is_drained;
+	char reason[KITH_SERVICE_NOTE_MAX + 1];
+};
+
+/* "kept" is null of what is not to be kept. */
+static void end_answer(struct kith_request *r, const struct done *done)
+{
+	kith_write_end(&r->w);
+	if (done->is_session)
+		kith_write_key_null(&r->w, "kept");
+	else
+		kith_write_key_bool(&r->w, "kept", r->wait.is_on_disk);
+	kith_reply_end(r);
+}
+
+/* A drained checker only stops voting. Lists the external services that have other voters. */
+static void write_checked_elsewhere(struct kith_request *r, const char *id)
+{
+	const struct kith_rpc_host *host = &r->s->host;
+	const struct kith_definition *own;
+	bool has_any = false;
+
+	for (uint32_t i = 0; (own = kith_offers_at(host->offers, i)) != NULL; i++) {
+		struct kith_service s = {.name = kith_bytes_of(own->name),
+					 .id = kith_bytes_of(own->id)};
+		const struct kith_offer *listed;
+		struct kith_service_def def;
+
+		if (id[0] != '\0' && strcmp(id, own->id) != 0)
+			continue;
+		kith_definition_def(own, &def);
+		s.port = def.port;
+		s.addrs = def.addrs;
+		s.meta = def.meta;
+		listed = kith_routing_listed(host->directory, &s);
+		if (listed == NULL || listed->route.checkers <= (listed->service.self ? 1 : 0))
+			continue;
+		if (!has_any)
+			kith_write_key_array(&r->w, "checked_elsewhere");
+		has_any = true;
+		kith_write_text(&r->w, own->id);
+	}
+	if (has_any)
+		kith_write_end(&r->w);
+}
+
+static void answer_drain(struct kith_request *r)
+{
+	const struct done *done = r->wait.data;
+
+	kith_reply_ok(r);
+	kith_write_key_map(&r->w, "maintenance");
+	if (done->id[0] != '\0')
+		kith_write_key_text(&r->w, "id", done->id);
+	else
+		kith_write_key_null(&r->w, "id");
+	kith_write_key_bool(&r->w, "on", done->is_drained);
+	kith_write_key_text(&r->w, "reason", done->reason);
+	if (done->is_drained)
+		write_checked_elsewhere(r, done->id);
+	end_answer(r, done);
+}
+
+static void answer_service(struct kith_request *r)
+{
+	const struct done *done = r->wait.data;
+
+	kith_reply_ok(r);
+	kith_write_key_map(&r->w, done->noun);
+	kith_write_key_text(&r->w, "name", done->name);
+	kith_write_key_text(&r->w, "id", done->id);
+	kith_write_key_text(&r->w, "change", done->change);
+	end_answer(r, done);
+}
+
+static void answer_when_kept(struct kith_request *r, void (*answer)(struct kith_request *r))
+{
+	const struct done *done = r->wait.data;
+
+	if (done->is_session)
+		answer(r);
+	else
+		kith_wait_for_disk(r, KITH_RPC_KEEP_SERVICES, answer);
+}
+
+/* --- refusing -------------------------------------------------------------------------------- */
+
+/* NULL: it is refused. */
+static struct done *begin(struct kith_request *r)
+{
+	if (r->s->host.offers != NULL)
+		return kith_wait_data(r, sizeof(struct done));
+	kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "this kithd does not support local services", "");
+	return NULL;
+}
+
+/* The message "NAME TEXT". */
+static void refuse_about(struct kith_request *r, enum kith_call_error code, const char *name,
+			 const char *text, const char *hint)
+{
+	char message[KITH_SERVICE_ID_MAX + 160];
+	struct kith_text t;
+
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_str(&t, name);
+	kith_text_str(&t, text);
+	kith_reply_refuse(r, code, message, hint);
+}
+
+/* Refuses with a hint that ends in a command; the service's id becomes its operand. */
+static void refuse_with_command(struct kith_request *r, const char *id, const char *text,
+				const char *command)
+{
+	char hint[4 * KITH_SERVICE_ID_MAX + 128];
+	struct kith_text t;
+
+	kith_text_init(&t, hint, sizeof(hint));
+	kith_text_str(&t, command);
+	kith_text_str(&t, *id == '-' ? "-- " : "");
+	kith_text_shell(&t, id);
+	refuse_about(r, KITH_CALL_REFUSED, id, text, hint);
+}
+
+/* The right is the certificate's: its cure is where the authority's file is. */
+static void refuse_right(struct kith_request *r, const struct kith_definition *d)
+{
+	char hint[2 * KITH_SERVICE_NAME_MAX + 256], message[KITH_SERVICE_NAME_MAX + 128];
+	struct kith_member self;
+	struct kith_text t, m;
+
+	kith_node_self(r->s->host.node, &self);
+	kith_text_init(&t, hint, sizeof(hint));
+	kith_text_str(&t, "on the host with the authority file: kith renew ");
+	kith_text_member(&t, r->s->host.node, &self);
+	kith_text_str(&t, " --service '");
+	kith_text_str(&t, d->name);
+	kith_text_str(&t, d->addrs_len > 0 ? "' --external" : "'");
+	if (kith_member_is_of_ticket(r->s->host.node, &self))
+		kith_text_str(&t, "; that frees this host from its ticket's expiry and revocation, "
+				  "which a new ticket would not");
+	kith_text_init(&m, message, sizeof(message));
+	kith_text_str(&m, "the certificate of this host does not allow the service ");
+	kith_text_str(&m, d->name);
+	kith_text_str(&m, d->addrs_len > 0 ? " or an external address" : "");
+	kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, message, hint);
+}
+
+/* d: what was to be offered; NULL: it is about what is offered already. */
+static void refuse_offer(struct kith_request *r, const struct kith_definition *d, int rc)
+{
+	switch (rc) {
+	case KITH_ERIGHT:
+		if (d != NULL)
+			refuse_right(r, d);
+		else
+			kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, kith_strerror(rc), "");
+		break;
+	case KITH_ETOOBIG:
+		kith_reply_refuse(r, KITH_CALL_TOO_BIG,
+				  "tags and meta must fit 8 KiB, and the other fields about 800 bytes",
+				  "shorten its tags or its meta");
+		break;
+	case KITH_EFULL:
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host has reached its limit of services",
+				  "remove one: kith deregister ID");
+		break;
+	case KITH_ESTATE:
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host is leaving the cluster",
+				  "start kithd again: systemctl restart kithd");
+		break;
+	case KITH_ENOMEM:
+		kith_reply_no_memory(r);
+		break;
+	default:
+		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc), "");
+	}
+}
+
+/* Of one id there is one offer, and two who ask for it do not know of each other. */
+static bool is_taken(struct kith_request *r, const struct kith_definition *known, bool is_session)
+{
+	const enum kith_conflict conflict =
+		kith_change_conflict(r, known, is_session ? KITH_CLAIM_SESSION : KITH_CLAIM_PERSISTENT);
+
+	if (conflict == KITH_CONFLICT_CONFIGURED)
+		refuse_about(r, KITH_CALL_REFUSED, known->id, " is defined in kith.conf",
+			     "change it there, then: kith reload; or give another --id");
+	else if (conflict == KITH_CONFLICT_PERSISTENT)
+		refuse_with_command(r, known->id, " is already registered persistently",
+				    "give another --id, or remove it: kith deregister ");
+	else if (conflict == KITH_CONFLICT_OTHER_SESSION)
+		refuse_about(r, KITH_CALL_REFUSED, known->id,
+			     " is registered by another running program",
+			     "stop that program, or give another --id");
+	else if (conflict == KITH_CONFLICT_OWN_SESSION)
+		refuse_with_command(r, known->id, " is already registered for this session",
+				    "give another --id, or remove it: kith deregister ");
+	return conflict != KITH_CONFLICT_NONE;
+}
+
+/* --- the rows -------------------------------------------------------------------------------- */
+
+static void copy(char *out, size_t size, const char *text)
+{
+	struct kith_text t;
+
+	kith_text_init(&t, out, size);
+	kith_text_str(&t, text);
+}
+
+static void remember(struct done *done, const struct kith_definition *d, bool is_session)
+{
+	done->is_session = is_session;
+	copy(done->name, sizeof(done->name), d->name);
+	copy(done->id, sizeof(done->id), d->id);
+}
+
+static const char *change_of(const struct kith_definition *known, const struct kith_definition *d)
+{
+	if (known == NULL)
+		return "added";
+	return kith_definition_is_same(known, d) ? "none" : "changed";
+}
+
+void kith_services_register(struct kith_request *r)
+{
+	const struct kith_definition *known;
+	struct kith_definition d;
+	const bool is_session = kith_arg_flag(r, "session");
+	struct done *done = begin(r);
+	char why[160];
+	int rc;
+
+	if (done == NULL)
+		return;
+	if (is_session && r->c == NULL) {
+		kith_reply_refuse(r, KITH_CALL_USAGE, "a session registration needs an RPC connection",
+				  "use kith run --service NAME:PORT -- COMMAND, or a TTL check");
+		return;
+	}
+	rc = kith_definition_read(r->args, &d, why, sizeof(why));
+	if (rc != 0) {
+		kith_reply_refuse(r, rc == KITH_ETOOBIG ? KITH_CALL_TOO_BIG : KITH_CALL_USAGE, why, "");
+		return;
+	}
+	known = kith_offers_find(r->s->host.offers, d.id);
+	if (is_taken(r, known, is_session))
+		return;
+	done->noun = "registered";
+	done->change = change_of(known, &d);
+	rc = kith_offers_put(r->s->host.offers, r->t.now, &d,
+			     is_session ? KITH_OFFER_SESSION : KITH_OFFER_REGISTERED,
+			     is_session ? r->c : NULL);
+	if (rc != 0) {
+		refuse_offer(r, &d, rc);
+		return;
+	}
+	if (is_session)
+		r->c->has_session = true;
+	remember(done, &d, is_session);
+	answer_when_kept(r, answer_service);
+}
+
+/* An id of this host that an argument names. NULL: it is answered that there is none. */
+static const struct kith_definition *find(struct kith_request *r, const char *hint)
+{
+	const struct kith_definition *known = NULL;
+	char id[KITH_SERVICE_ID_MAX + 1] = "";
+	struct kith_bytes text = {0};
+
+	(void)kith_value_text(kith_value_get(r->args, "id"), &text);
+	if (text.len < sizeof(id) && memchr(text.p, '\0', text.len) == NULL) {
+		memcpy(id, text.p, text.len);
+		known = kith_offers_find(r->s->host.offers, id);
+	}
+	if (known == NULL)
+		refuse_about(r, KITH_CALL_NOT_FOUND, "this host has no service with the id ",
+			     id[0] != '\0' ? id : "that was given", hint);
+	return known;
+}
+
+static const char list_hint[] = "kith services --all -v lists the ids";
+
+void kith_services_deregister(struct kith_request *r)
+{
+	struct done *done = begin(r);
+	const struct kith_definition *known = done != NULL ? find(r, list_hint) : NULL;
+	int rc;
+
+	if (known == NULL)
+		return;
+	if (kith_change_conflict(r, known, KITH_CLAIM_REMOVAL) != KITH_CONFLICT_NONE) {
+		refuse_with_command(r, known->id, " is defined in kith.conf",
+				    "remove it there, then: kith reload; or take it out of the answers: kith drain ");
+		return;
+	}
+	*done = (struct done){.noun = "deregistered", .change = "removed"};
+	remember(done, known, known->origin == KITH_OFFER_SESSION);
+	rc = kith_offers_drop(r->s->host.offers, r->t.now, done->id);
+	if (rc != 0)
+		refuse_offer(r, NULL, rc);
+	else
+		answer_when_kept(r, answer_service);
+}
+
+/* False: it is answered that this is no reason. */
+static bool read_reason(struct kith_request *r, char out[KITH_SERVICE_NOTE_MAX + 1])
+{
+	struct kith_bytes text = {0};
+
+	out[0] = '\0';
+	if (!kith_value_text(kith_value_get(r->args, "reason"), &text) || text.len == 0)
+		return true;
+	if (text.len > KITH_SERVICE_NOTE_MAX || !kith_text_is_line(text.p, text.len)) {
+		kith_reply_refuse(r, KITH_CALL_USAGE,
+				  "'reason' must be a string of at most 80 bytes, without control characters", "");
+		return false;
+	}
+	memcpy(out, text.p, text.len);
+	out[text.len] = '\0';
+	return true;
+}
+
+void kith_services_drain(struct kith_request *r)
+{
+	struct kith_offers *offers = r->s->host.offers;
+	const struct kith_definition *known = NULL;
+	char reason[KITH_SERVICE_NOTE_MAX + 1];
+	struct kith_bytes id;
+	const bool is_on = kith_arg_flag(r, "on");
+	struct done *done = begin(r);
+	int rc;
+
+	if (done == NULL || !read_reason(r, reason))
+		return;
+	if (kith_value_text(kith_value_get(r->args, "id"), &id)) {
+		known = find(r, list_hint);
+		if (known == NULL)
+			return;
+	}
+	if (known != NULL && !is_on && kith_offers_is_drained(offers)) {
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host is drained, with all its services",
+				  "undrain the whole host: kith undrain");
+		return;
+	}
+	rc = kith_offers_drain(offers, r->t.now, known != NULL ? known->id : NULL, is_on, reason);
+	if (rc != 0) {
+		refuse_offer(r, known, rc);
+		return;
+	}
+	if (known != NULL)
+		remember(done, known, known->origin == KITH_OFFER_SESSION);
+	done->is_drained = is_on;
+	copy(done->reason, sizeof(done->reason), is_on ? reason : "");
+	answer_when_kept(r, answer_drain);
+}

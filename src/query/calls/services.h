@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/calls/services.h: the rows kith.services, kith.pick, kith.register, kith.deregister,
+ * kith.maintenance, kith.checks and kith.check.
+ *
+ * A change goes to the node at once (query/services/offers.h). Its answer waits until the host has it
+ * on disk, and says so; what lives for a session alone is answered at once.
+ */
+#ifndef KITH_QUERY_SERVICES_H
+#define KITH_QUERY_SERVICES_H
+
+#include "query/calls/native.h"
+
+void kith_services_list(struct kith_request *r); /* services_list.c */
+void kith_services_pick(struct kith_request *r); /* services_pick.c */
+void kith_services_failover(struct kith_request *r); /* services_failover.c */
+void kith_services_failovers(struct kith_request *r);
+void kith_services_register(struct kith_request *r);
+void kith_services_deregister(struct kith_request *r);
+void kith_services_drain(struct kith_request *r);
+void kith_services_checks(struct kith_request *r); /* services_check.c */
+void kith_services_check(struct kith_request *r);
+/* Brings the directory and the distances up to date; false: no memory. */
+bool kith_services_are_known(struct kith_request *r);
+/* SERVICE of query/codec/calls.h. */
+void kith_write_service(struct kith_request *r, const struct kith_offer *offer);
+
+#endif

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: ISC */
+/* The rows kith.checks and kith.check: how the checks of this host are, and what a service says itself. */
+#include "query/calls/services.h"
+#include "query/codec/when.h"
+
+#include <string.h>
+
+/* Whether an argument names the check, or its service. */
+static bool is_named(struct kith_bytes id, const struct kith_checked *c)
+{
+	return kith_bytes_are(id, c->check.id) || kith_bytes_are(id, c->service);
+}
+
+static void refuse_unknown(struct kith_request *r)
+{
+	kith_reply_refuse(r, KITH_CALL_NOT_FOUND, "no local check, or service with a check, has this id",
+			  "kith check lists the ids");
+}
+
+/* --- kith.checks ----------------------------------------------------------------------------- */
+
+static void write_checked(struct kith_request *r, const struct kith_checked *c)
+{
+	char since[KITH_WHEN_TEXT];
+
+	kith_write_map(&r->w);
+	kith_check_write_keys(&r->w, &c->check);
+	kith_write_key_text(&r->w, "service", c->service);
+	kith_write_key_text(&r->w, "health", kith_service_health_name(c->health));
+	kith_write_key_text(&r->w, "since",
+			    kith_when_rfc3339(kith_when_of(c->since, r->t.now, r->t.unix_ms), since));
+	kith_write_key_text(&r->w, "output", c->output);
+	kith_write_end(&r->w);
+}
+
+void kith_services_checks(struct kith_request *r)
+{
+	const struct kith_offers *offers = r->s->host.offers;
+	const struct kith_checked *c;
+	struct kith_bytes id = {0};
+	const bool has_id = kith_value_text(kith_value_get(r->args, "id"), &id);
+	bool is_found = !has_id;
+
+	for (uint32_t i = 0; !is_found && offers != NULL &&
+			     (c = kith_checks_at(kith_offers_checks(offers), i)) != NULL; i++)
+		is_found = is_named(id, c);
+	if (!is_found) {
+		refuse_unknown(r);
+		return;
+	}
+	kith_reply_ok(r);
+	kith_write_key_array(&r->w, "checks");
+	for (uint32_t i = 0;
+	     offers != NULL && (c = kith_checks_at(kith_offers_checks(offers), i)) != NULL; i++)
+		if (!has_id || is_named(id, c))
+			write_checked(r, c);
+	kith_write_end(&r->w);
+	kith_reply_end(r);
+}
+
+/* --- kith.check ------------------------------------------------------------------------------ */
+
+/* The check of this id, else the one of kind ttl of the service; NULL: there is none. */
+static const struct kith_checked *find(const struct kith_checks *checks, struct kith_bytes id)
+{
+	const struct kith_checked *c, *best = NULL;
+
+	for (uint32_t i = 0; (c = kith_checks_at(checks, i)) != NULL; i++) {
+		if (kith_bytes_are(id, c->check.id))
+			return c;
+		if (is_named(id, c) && (best == NULL || best->check.kind != KITH_CHECK_TTL))
+			best = c;
+	}
+	return best;
+}
+
+static void answer(struct kith_request *r, const struct kith_checked *c)
+{
+	kith_reply_ok(r);
+	kith_write_key_map(&r->w, "checked");
+	kith_write_key_text(&r->w, "id", c->check.id);
+	kith_write_key_text(&r->w, "service", c->service);
+	kith_write_key_text(&r->w, "health", kith_service_health_name(c->health));
+	kith_write_end(&r->w);
+	kith_reply_end(r);
+}
+
+void kith_services_check(struct kith_request *r)
+{
+	struct kith_offers *offers = r->s->host.offers;
+	struct kith_checks *checks = offers != NULL ? kith_offers_checks(offers) : NULL;
+	enum kith_service_health health;
+	const struct kith_checked *c = NULL;
+	struct kith_bytes id = {0}, note = {0};
+
+	(void)kith_value_text(kith_value_get(r->args, "id"), &id);
+	(void)kith_value_text(kith_value_get(r->args, "note"), &note);
+	if (checks != NULL)
+		c = find(checks, id);
+	if (!kith_value_health(kith_value_get(r->args, "health"), &health)) {
+		kith_reply_refuse(r, KITH_CALL_USAGE, "'health' must be passing, warning or critical", "");
+	} else if (c == NULL) {
+		refuse_unknown(r);
+	} else if (kith_checks_report(checks, r->t.now, c->check.id, health, note) != 0) {
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "kithd runs this check itself",
+				  "only a TTL check accepts reports: kith register NAME:PORT --check-ttl "
+				  "30s");
+	} else {
+		answer(r, c);
+		kith_offers_tick(offers, r->t.now); /* the others hear of it now */
+	}
+}

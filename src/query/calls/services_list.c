@@ -1,0 +1,425 @@
+/* SPDX-License-Identifier: ISC */
+/* The row kith.services: who offers what, as this node sees it, in pages. */
+#include "query/calls/services.h"
+#include "base/addr.h"
+#include "base/glob.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "query/services/external.h"
+#include "query/services/grade.h"
+#include "base/time.h"
+#include "query/state/filter.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* --- which ----------------------------------------------------------------------------------- */
+
+struct wanted {
+	const struct kith_node *node;
+	struct kith_bytes name; /* a glob; without bytes: any */
+	struct kith_expr filter;
+	bool has_unusable_too;
+	bool wants_checkers; /* every checker's record of the external services, and no others */
+};
+
+/* Who asks about what makes a service unusable means those, too. */
+static int read_wanted(struct kith_request *r, struct wanted *w, char why[KITH_EXPR_WHY_MAX])
+{
+	const int rc = kith_filter_read(&w->filter, &kith_filter_services,
+					kith_value_get(r->args, "filter"), why);
+
+	w->node = r->s->host.node;
+	w->name = (struct kith_bytes){0};
+	w->has_unusable_too = rc == 0 && (kith_expr_asks(&w->filter, "state") ||
+					  kith_expr_asks(&w->filter, "health") ||
+					  kith_expr_asks(&w->filter, "drained"));
+	w->wants_checkers = false;
+	(void)kith_value_bool(kith_value_get(r->args, "checkers"), &w->wants_checkers);
+	(void)kith_value_bool(kith_value_get(r->args, "all"), &w->has_unusable_too);
+	(void)kith_value_text(kith_value_get(r->args, "name"), &w->name);
+	return rc;
+}
+
+static bool has_name(const struct wanted *w, const struct kith_offer *offer)
+{
+	return w->name.len == 0 || kith_glob_matches(w->name, offer->service.name);
+}
+
+static bool matches(const void *ctx, const struct kith_offer *offer)
+{
+	const struct wanted *w = ctx;
+	const struct kith_filter_offer object = {w->node, offer};
+
+	return has_name(w, offer) && kith_expr_matches(&w->filter, &object);
+}
+
+/* A walk over the directory, which decides about each name when it gets there. */
+struct walk {
+	struct kith_directory *d;
+	const struct wanted *wanted;
+	bool wants_silent; /* lists those that only silence keeps out of the answer */
+	struct kith_selection answer, steady;
+	uint32_t next; /* rank */
+	uint64_t silent, unsteady;
+};
+
+/* Returns whether the listing has this record. One that includes the unusable instances shows the
+ * decision for the whole service. */
+static bool is_listed(struct walk *k, const struct kith_offer *offer, struct kith_offer *shown)
+{
+	bool is_in, is_steady;
+
+	*shown = *offer;
+	if (k->wanted->wants_checkers)
+		return kith_is_external(&offer->service) && matches(k->wanted, offer);
+	if (k->wanted->has_unusable_too) {
+		shown->route = kith_routing_instance(k->d, offer)->route;
+		return kith_selection_lists(&k->answer, offer);
+	}
+	is_in = kith_selects(&k->answer, offer);
+	is_steady = k->answer.range.is_routed ? kith_selects(&k->steady, offer) : is_in;
+	*shown = kith_selected(&k->answer, offer);
+	shown->route.is_unsteady = is_in && !is_steady;
+	k->silent += is_steady && !is_in;
+	k->unsteady += shown->route.is_unsteady;
+	return k->wants_silent ? is_steady && !is_in : is_in;
+}
+
+/* Returns false at the end. */
+static bool next_listed(struct walk *k, struct kith_offer *shown)
+{
+	while (k->next < k->d->offer_count) {
+		const struct kith_offer *offer = kith_directory_offer(k->d, k->next++);
+
+		if (!has_name(k->wanted, offer))
+			continue;
+		if (k->next > k->answer.range.rank + k->answer.range.count) {
+			k->answer = (struct kith_selection){.matches = matches, .ctx = k->wanted};
+			k->answer.range = kith_directory_offers(k->d, offer->service.name);
+			k->steady = k->answer;
+			k->steady.is_steady = true;
+			kith_select(k->d, &k->answer);
+			kith_select(k->d, &k->steady);
+		}
+		if (is_listed(k, offer, shown))
+			return true;
+	}
+	return false;
+}
+
+/* --- where a page begins --------------------------------------------------------------------- */
+
+enum { CURSOR_MAX = KITH_SERVICE_NAME_MAX + KITH_NAME_MAX + 2 * 16 + KITH_SERVICE_ID_MAX + 4 };
+
+/* Behind this one. A cursor is "name TAB node TAB owner TAB id": no control character is in them. */
+struct cursor {
+	struct kith_service last;
+	char node[KITH_NAME_MAX + 1];
+};
+
+static bool take_word(struct kith_bytes *rest, struct kith_bytes *word)
+{
+	const uint8_t *tab = rest->len > 0 ? memchr(rest->p, '\t', rest->len) : NULL;
+
+	if (tab == NULL)
+		return false;
+	*word = (struct kith_bytes){rest->p, (size_t)(tab - rest->p)};
+	rest->len -= word->len + 1;
+	rest->p = tab + 1;
+	return true;
+}
+
+static bool read_cursor(struct kith_bytes text, struct cursor *c)
+{
+	char hex[2 * sizeof(c->last.owner.b) + 1] = "";
+	struct kith_bytes node, owner;
+
+	*c = (struct cursor){.node = ""};
+	if (!take_word(&text, &c->last.name) || !take_word(&text, &node) || !take_word(&text, &owner) ||
+	    node.len >= sizeof(c->node) || owner.len != sizeof(hex) - 1)
+		return false;
+	memcpy(c->node, node.p, node.len);
+	memcpy(hex, owner.p, owner.len);
+	c->last.node = c->node;
+	c->last.id = text;
+	return kith_hex_read(hex, c->last.owner.b, sizeof(c->last.owner.b)) == 0;
+}
+
+static void write_next(struct kith_request *r, const struct kith_service *last)
+{
+	char text[CURSOR_MAX];
+	struct kith_text t;
+
+	if (last == NULL) {
+		kith_write_key_null(&r->w, "next");
+		return;
+	}
+	kith_text_init(&t, text, sizeof(text));
+	kith_text_mem(&t, (const char *)last->name.p, last->name.len);
+	kith_text_str(&t, "\t");
+	kith_text_str(&t, last->node);
+	kith_text_str(&t, "\t");
+	kith_text_hex(&t, last->owner.b, sizeof(last->owner.b));
+	kith_text_str(&t, "\t");
+	kith_text_mem(&t, (const char *)last->id.p, last->id.len);
+	kith_write_key(&r->w, "next");
+	kith_write_textn(&r->w, text, t.len);
+}
+
+/* --- writing --------------------------------------------------------------------------------- */
+
+static void write_key_bytes(struct kith_writer *w, const char *key, struct kith_bytes text)
+{
+	kith_write_key(w, key);
+	kith_write_textn(w, (const char *)text.p, text.len);
+}
+
+/* Its own, else those of its host, without the port of gossip. */
+static void write_addrs(struct kith_writer *w, const struct kith_offer *offer)
+{
+	char text[KITH_ADDR_TEXT_MAX];
+
+	kith_write_key(w, "addrs");
+	if (offer->service.addrs.len > 0) {
+		kith_write_texts(w, offer->service.addrs);
+		return;
+	}
+	kith_write_array(w);
+	for (uint8_t i = 0; offer->member != NULL && i < offer->member->addr_count; i++) {
+		struct kith_addr a = offer->member->addrs[i];
+
+		a.port = 0;
+		kith_write_text(w, kith_addr_print(&a, text, sizeof(text)));
+	}
+	kith_write_end(w);
+}
+
+/* Which of the ways of query/services/offers.h, of those of this host; null of others'. */
+static void write_origin(struct kith_request *r, const struct kith_service *s)
+{
+	const struct kith_definition *own = NULL;
+	char id[KITH_SERVICE_ID_MAX + 1] = "";
+
+	if (s->self && r->s->host.offers != NULL && s->id.len < sizeof(id)) {
+		memcpy(id, s->id.p, s->id.len);
+		own = kith_offers_find(r->s->host.offers, id);
+	}
+	if (own != NULL)
+		kith_write_key_text(&r->w, "origin", kith_offer_origin_name(own->origin));
+	else
+		kith_write_key_null(&r->w, "origin");
+}
+
+static void write_rtt(struct kith_request *r, const struct kith_offer *offer)
+{
+	const uint32_t rtt_us = kith_near_rtt(&r->s->near, r->s->host.directory, offer->member);
+
+	if (rtt_us != KITH_FAR_US)
+		kith_write_key_u64(&r->w, "rtt_us", rtt_us);
+	else
+		kith_write_key_null(&r->w, "rtt_us");
+}
+
+static void write_external(struct kith_writer *w, const struct kith_offer *offer)
+{
+	if (!kith_is_external(&offer->service))
+		return;
+	kith_write_key_map(w, "external");
+	kith_write_key_u64(w, "checkers", offer->route.checkers);
+	kith_write_key_u64(w, "healthy", offer->route.healthy);
+	kith_write_end(w);
+}
+
+static void write_breaker(struct kith_request *r, const struct kith_offer *o)
+{
+	const struct kith_breaker *b =
+		kith_breakers_find(&r->s->host.directory->routing.breakers, &o->service);
+
+	if (b == NULL || o->route.breaker == KITH_BREAKER_CLOSED)
+		return;
+	kith_write_key_map(&r->w, "breaker");
+	kith_write_key_text(&r->w, "state", kith_breaker_word(kith_offer_breaker(o)));
+	kith_write_key_text(&r->w, "reason", b->reason);
+	kith_write_key_when(r, "since", b->since);
+	kith_write_key_u64(&r->w, "left_ms",
+			   (uint64_t)(kith_us_elapsed(r->t.now, b->until) / KITH_MS));
+	kith_write_end(&r->w);
+}
+
+void kith_write_service(struct kith_request *r, const struct kith_offer *offer)
+{
+	const struct kith_service *s = &offer->service;
+	struct kith_writer *w = &r->w;
+
+	kith_write_map(w);
+	write_key_bytes(w, "name", s->name);
+	write_key_bytes(w, "id", s->id);
+	kith_write_key_text(w, "node", s->node);
+	kith_write_key_id(w, "node_id", &s->owner);
+	kith_write_key_text(w, "state", kith_status_name(s->status));
+	kith_write_key_bool(w, "quarantined", s->quarantined);
+	kith_write_key_bool(w, "self", s->self);
+	write_origin(r, s);
+	kith_write_key_text(w, "zone", s->zone);
+	write_addrs(w, offer);
+	if (s->port != 0)
+		kith_write_key_u64(w, "port", s->port);
+	else
+		kith_write_key_null(w, "port");
+	kith_write_key(w, "ports");
+	kith_write_ports(w, s->ports);
+	kith_write_key(w, "tags");
+	kith_write_texts(w, s->tags);
+	kith_write_key(w, "meta");
+	kith_write_tags(w, s->meta);
+	kith_write_key_u64(w, "weight", s->weight);
+	kith_write_key_text(w, "health", kith_service_health_name(s->health));
+	if (s->health_since != 0)
+		kith_write_key_unix(w, "health_since", s->health_since);
+	else
+		kith_write_key_null(w, "health_since");
+	write_key_bytes(w, "note", s->note);
+	kith_write_key_bool(w, "maintenance", s->maintenance);
+	kith_write_key_bool(w, "usable", kith_offer_is_usable(offer));
+	kith_write_key_text(w, "grade", kith_grade_word(kith_offer_grade(offer)));
+	kith_write_key_text(w, "reason", kith_reason_word(kith_offer_reason(offer)));
+	if (offer->route.is_unsteady)
+		kith_write_key_bool(w, "steady", false);
+	write_rtt(r, offer);
+	write_external(w, offer);
+	write_breaker(r, offer);
+	kith_write_end(w);
+}
+
+/* For callers that must not follow a mere failed probe. */
+static void write_steady(struct kith_request *r, const struct walk *done, uint64_t total, uint64_t limit)
+{
+	struct walk k = {done->d, done->wanted, .wants_silent = true};
+	struct kith_offer offer;
+
+	if (done->silent == 0)
+		return;
+	kith_write_key_u64(&r->w, "steady_total", total + done->silent - done->unsteady);
+	kith_write_key_array(&r->w, "silent");
+	for (; limit > 0 && next_listed(&k, &offer); limit--)
+		kith_write_service(r, &offer);
+	kith_write_end(&r->w);
+}
+
+static void write_page(struct kith_request *r, const struct wanted *wanted, const struct cursor *after,
+		       uint64_t limit)
+{
+	struct walk k = {.d = r->s->host.directory, .wanted = wanted};
+	struct kith_service last = {.node = ""};
+	uint64_t told = 0, total = 0;
+	struct kith_offer offer;
+	bool has_more = false;
+
+	kith_reply_ok(r);
+	kith_write_key_array(&r->w, "services");
+	while (next_listed(&k, &offer)) {
+		total++;
+		if (after != NULL && kith_directory_order(&offer.service, &after->last) <= 0)
+			continue;
+		if (told == limit) {
+			has_more = true;
+			continue;
+		}
+		kith_write_service(r, &offer);
+		last = offer.service;
+		told++;
+	}
+	kith_write_end(&r->w);
+	kith_write_key_u64(&r->w, "total", total);
+	if (after == NULL)
+		write_steady(r, &k, total, limit);
+	write_next(r, has_more ? &last : NULL);
+	kith_reply_end(r);
+}
+
+/* --- the nearest ones ------------------------------------------------------------------------ */
+
+struct distance {
+	uint32_t rtt_us, place;
+	struct kith_decision route;
+};
+
+static int order_of_distances(const void *a, const void *b)
+{
+	const struct distance *x = a, *y = b;
+
+	if (x->rtt_us != y->rtt_us)
+		return x->rtt_us < y->rtt_us ? -1 : 1;
+	return x->place < y->place ? -1 : 1;
+}
+
+static void write_nearest(struct kith_request *r, const struct wanted *wanted, uint64_t limit)
+{
+	struct kith_directory *d = r->s->host.directory;
+	struct walk k = {.d = d, .wanted = wanted};
+	struct kith_offer offer;
+	struct distance *all = kith_mem_new(&r->s->host.alloc, d->offer_count + 1u, sizeof(*all));
+	uint32_t total = 0;
+
+	if (all == NULL) {
+		kith_reply_no_memory(r);
+		return;
+	}
+	while (next_listed(&k, &offer))
+		all[total++] = (struct distance){kith_near_rtt(&r->s->near, d, offer.member), k.next - 1,
+						 offer.route};
+	qsort(all, total, sizeof(*all), order_of_distances);
+	kith_reply_ok(r);
+	kith_write_key_array(&r->w, "services");
+	for (uint32_t i = 0; i < total && i < limit; i++) {
+		offer = *kith_directory_offer(d, all[i].place);
+		offer.route = all[i].route;
+		kith_write_service(r, &offer);
+	}
+	kith_write_end(&r->w);
+	kith_write_key_u64(&r->w, "total", total);
+	write_next(r, NULL);
+	kith_reply_end(r);
+	kith_mem_free(&r->s->host.alloc, all);
+}
+
+/* --- the row --------------------------------------------------------------------------------- */
+
+bool kith_services_are_known(struct kith_request *r)
+{
+	const uint32_t unix_s = (uint32_t)(r->t.unix_ms / 1000);
+
+	return kith_directory_update(r->s->host.directory) == 0 &&
+	       kith_near_update(&r->s->near, r->s->host.directory, unix_s) == 0;
+}
+
+void kith_services_list(struct kith_request *r)
+{
+	bool is_near = false;
+	struct kith_bytes after_text = {0};
+	uint64_t limit = KITH_PAGE_MAX;
+	char why[KITH_EXPR_WHY_MAX];
+	struct wanted wanted;
+	struct cursor after;
+	bool has_after;
+
+	(void)kith_value_u64(kith_value_get(r->args, "limit"), &limit);
+	(void)kith_value_bool(kith_value_get(r->args, "near"), &is_near);
+	has_after = kith_value_text(kith_value_get(r->args, "after"), &after_text);
+	if (limit < 1 || limit > KITH_PAGE_MAX)
+		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.services: 'limit' must be 1 to 1000", "");
+	else if (has_after && !read_cursor(after_text, &after))
+		kith_reply_refuse(r, KITH_CALL_USAGE,
+				  "kith.services: 'after' must be the 'next' of the previous page", "");
+	else if (has_after && is_near)
+		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.services: 'near' returns one page; omit 'after'", "");
+	else if (read_wanted(r, &wanted, why) != 0)
+		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see kith-filter(7)");
+	else if (!kith_services_are_known(r))
+		kith_reply_no_memory(r);
+	else if (is_near)
+		write_nearest(r, &wanted, limit);
+	else
+		write_page(r, &wanted, has_after ? &after : NULL, limit);
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: ISC */
+/* kith's own calls, one row each; query/codec/calls.h documents their bodies. The routes are in the order
+ * of the OpenAPI document. */
+#include "query/broadcast/queries.h"
+#include "query/broadcast/respond.h"
+#include "query/broadcast/user_events.h"
+#include "query/calls/join.h"
+#include "query/calls/native.h"
+#include "query/calls/services.h"
+#include "query/request/change.h"
+
+#define ARGS(...) .args = KITH_ARGS(__VA_ARGS__)
+#define MAY(n, t) KITH_ARG(n, t, .is_required = false)
+#define NEED(n, t) KITH_ARG(n, t, .is_required = true)
+#define MAY_SHOWN(n, t) KITH_ARG(n, t, .is_public = true)
+#define NEED_SHOWN(n, t) KITH_ARG(n, t, .is_required = true, .is_public = true)
+#define ROW(n, r, ...) \
+	{.name = "kith." n, .kind = KITH_CALL_NATIVE, .right = KITH_CALL_##r, .has_body = true, \
+	 .shape = KITH_REPLY_ENVELOPE, .run = __VA_ARGS__}
+#define HTTP(m, p, h) .method = #m, .path = "/kith/v1" p, .help = h
+#define WATCH(w) .watch = KITH_WATCH_##w
+
+const struct kith_call kith_calls[] = {
+	ROW("version", LOOK, kith_native_version,
+	    HTTP(GET, "/version", "the versions of kithd, libkith and the protocol")),
+	ROW("status", LOOK, kith_native_status,
+	    HTTP(GET, "/status", "health of this host and its cluster, with problems and hints")),
+	ROW("members", LOOK, kith_native_members, WATCH(MEMBERS), HTTP(GET, "/members", "members, by name"),
+	    ARGS(MAY("filter", TEXTS), MAY("all", BOOL), MAY("after", TEXT), MAY("limit", UINT))),
+	ROW("member", LOOK, kith_native_member, WATCH(MEMBER), ARGS(NEED("name", TEXT)),
+	    HTTP(GET, "/members/:name", "one member")),
+	ROW("why", LOOK, kith_native_why, ARGS(NEED("name", TEXT)),
+	    HTTP(GET, "/why/:name", "the evidence for a member's state")),
+	ROW("ping", LOOK, kith_ping_start, ARGS(NEED("name", TEXT)),
+	    HTTP(GET, "/ping/:name", "probes a member now, over four paths")),
+	ROW("rtt", LOOK, kith_native_rtt, ARGS(NEED("name", TEXT), MAY("from", TEXT)),
+	    HTTP(GET, "/rtt/:name", "estimated round-trip time between two members; sends no probe")),
+	ROW("dns", LOOK, kith_native_dns, ARGS(NEED("name", TEXT), MAY("type", TEXT)),
+	    HTTP(GET, "/dns/:name", "explains this host's answer to a DNS query")),
+	ROW("changes", LOOK, kith_native_changes, WATCH(CHANGES),
+	    HTTP(GET, "/changes", "changes since an index"),
+	    ARGS(MAY("from", UINT), MAY("wait_ms", UINT), MAY("kinds", TEXTS), MAY("filter", TEXTS))),
+	ROW("history", LOOK, kith_history_start,
+	    HTTP(GET, "/history", "past state changes, with reasons and callers"),
+	    ARGS(MAY("name", TEXT), MAY("since_ms", UINT), MAY("until_ms", UINT), MAY("limit", UINT))),
+	ROW("services", LOOK, kith_services_list, WATCH(SERVICES),
+	    HTTP(GET, "/services", "instances of services"),
+	    ARGS(MAY("name", TEXT), MAY("filter", TEXTS), MAY("all", BOOL), MAY("near", BOOL),
+		 MAY("after", TEXT), MAY("limit", UINT), MAY("checkers", BOOL))),
+	ROW("pick", LOOK, kith_services_pick,
+	    HTTP(GET, "/pick/:name", "the instances of a service that a key maps to"),
+	    ARGS(NEED("key", TEXT), NEED("name", TEXT), MAY("count", UINT))),
+	ROW("failovers", LOOK, kith_services_failovers,
+	    HTTP(GET, "/failover", "the failover lists of this host")),
+	ROW("failover", LOOK, kith_services_failover, WATCH(FAILOVER), ARGS(NEED("name", TEXT)),
+	    HTTP(GET, "/failover/:name", "the first entry of a list that has usable instances")),
+	ROW("checks", LOOK, kith_services_checks, ARGS(MAY("id", TEXT)),
+	    HTTP(GET, "/checks", "the checks of this host, with their output")),
+	ROW("authorities", LOOK, kith_native_authorities, ARGS(MAY("by", TEXT)),
+	    HTTP(GET, "/authorities", "authorities and tickets that may admit hosts")),
+	ROW("stats", LOOK, kith_native_stats, ARGS(MAY("prefix", TEXT)), HTTP(GET, "/stats", "counters")),
+
+	ROW("register", CHANGE, kith_services_register,
+	    HTTP(PUT, "/services/:id", "registers a local service"),
+	    ARGS(NEED("name", TEXT), MAY("id", TEXT), MAY("port", UINT), MAY_SHOWN("addrs", TEXTS),
+		 MAY("ports", UINT_MAP), MAY("tags", TEXTS), MAY("meta", TEXT_MAP), MAY("weight", UINT),
+		 MAY_SHOWN("health", TEXT), MAY("note", TEXT), MAY("checks", MAPS), MAY("external", BOOL),
+		 MAY("fail_open", BOOL), MAY("deregister_after_ms", UINT), MAY("session", BOOL))),
+	ROW("deregister", CHANGE, kith_services_deregister, ARGS(NEED("id", TEXT)),
+	    HTTP(DELETE, "/services/:id", "deregisters a local service")),
+	ROW("check", CHANGE, kith_services_check, .is_frequent = true,
+	    HTTP(POST, "/checks/:id", "reports the result of a TTL check"),
+	    ARGS(NEED("id", TEXT), NEED("health", TEXT), MAY("note", TEXT))),
+	ROW("report", CHANGE, kith_native_report, .is_frequent = true,
+	    HTTP(POST, "/report/:name", "reports a call to an instance's circuit breaker"),
+	    ARGS(NEED("name", TEXT), NEED("instance", TEXT), MAY("id", TEXT), NEED("outcome", TEXT))),
+	ROW("maintenance", CHANGE, kith_services_drain,
+	    HTTP(POST, "/maintenance", "drains or undrains a service or this host"),
+	    ARGS(MAY("id", TEXT), NEED("on", BOOL), MAY_SHOWN("reason", TEXT))),
+	ROW("join", CHANGE, kith_native_join, ARGS(NEED_SHOWN("addrs", TEXTS), MAY("wait_ms", UINT)),
+	    HTTP(POST, "/join", "joins the cluster through these addresses")),
+	ROW("leave", CHANGE, kith_native_leave, HTTP(POST, "/leave", "leaves the cluster, and stops kithd")),
+	ROW("release", CHANGE, kith_native_release, ARGS(NEED("name", TEXT)),
+	    HTTP(POST, "/members/:name/release", "ends the quarantine of a member")),
+	ROW("forget", CHANGE, kith_native_forget, ARGS(NEED("name", TEXT)),
+	    HTTP(DELETE, "/members/:name", "removes a failed or left member from the list")),
+	ROW("renew", CHANGE, kith_native_renew, ARGS(NEED("certificate", TEXT)),
+	    HTTP(POST, "/renew", "delivers a renewed certificate to its host")),
+	ROW("revoke", CHANGE, kith_native_revoke, ARGS(NEED("revocation", TEXT)),
+	    HTTP(POST, "/revoke", "publishes a revocation signed by an authority")),
+	ROW("vouch", CHANGE, kith_native_vouch, ARGS(NEED("vouching", TEXT)),
+	    HTTP(POST, "/vouch", "publishes a delegation that lets another key admit hosts")),
+	ROW("tags", CHANGE, kith_native_tags, .lists_if_bare = true,
+	    HTTP(POST, "/tags", "changes the tags of this host"),
+	    ARGS(MAY_SHOWN("set", TEXT_MAP), MAY_SHOWN("unset", TEXTS), MAY("persist", BOOL))),
+	ROW("chaos", CHANGE, kith_chaos_call,
+	    HTTP(POST, "/chaos", "injects a temporary fault into this host's gossip"),
+	    ARGS(NEED_SHOWN("fault", TEXT), MAY("percent", UINT), MAY("delay_ms", UINT),
+		 MAY("for_ms", UINT))),
+	ROW("reload", CHANGE, kith_native_reload, HTTP(POST, "/reload", "reloads the configuration")),
+	ROW("stop", CHANGE, kith_native_stop, HTTP(POST, "/stop", "stops kithd without leaving")),
+
+	/* These need a connection. */
+	ROW("idempotency", LOOK, kith_change_set_key, ARGS(NEED("key", TEXT))),
+	ROW("event", CHANGE, kith_native_event, .is_frequent = true,
+	    ARGS(NEED("name", TEXT), MAY("payload", BYTES), MAY("filter", TEXT), MAY("coalesce", BOOL))),
+	ROW("query", CHANGE, kith_native_query, .is_frequent = true, .is_query = true,
+	    ARGS(NEED("name", TEXT), MAY("payload", BYTES), MAY("filter", TEXT), MAY("timeout_ms", INT),
+		 MAY("relays", UINT))),
+	ROW("respond", CHANGE, kith_native_respond, .is_frequent = true,
+	    ARGS(NEED("id", UINT), MAY("payload", BYTES), MAY("exit", UINT))),
+	{.name = NULL},
+};

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/request/change.h"
+#include "query/request/audit.h"
+#include "query/request/reply.h"
+
+void kith_change_set_key(struct kith_request *r)
+{
+	char why[160];
+
+	if (!kith_retry_set_key(&r->retry, kith_arg_text(r, "key"), why, sizeof(why))) {
+		kith_reply_refuse(r, KITH_CALL_USAGE, why, "");
+		return;
+	}
+	kith_reply_ok(r);
+	kith_reply_end(r);
+}
+
+static void step_key(struct kith_request *r)
+{
+	if (r->t.now < kith_retry_deadline(&r->s->retries, &r->retry, r->t.now))
+		return;
+	if (r->retry.stage == KITH_RETRY_STORING_RESULT)
+		kith_retry_end(&r->s->retries, &r->retry);
+	kith_wait_end(r);
+}
+
+static const struct kith_wait_kind key_wait = {.step = step_key};
+
+static struct kith_retry_step refusal(struct kith_request *r, enum kith_call_error error,
+				      const char *message, const char *hint)
+{
+	kith_retry_end(&r->s->retries, &r->retry);
+	return (struct kith_retry_step){
+		.action = KITH_RETRY_REFUSE, .error = error, .message = message, .hint = hint};
+}
+
+static bool only_lists(const struct kith_request *r)
+{
+	return r->call != NULL && r->call->lists_if_bare && kith_value_count(r->args) == 0;
+}
+
+struct kith_retry_step kith_change_admit(struct kith_request *r,
+					 uint64_t (*digest)(struct kith_request *r))
+{
+	struct kith_retry_step step = {.action = KITH_RETRY_RUN};
+
+	if (r->denial != NULL)
+		return refusal(r, KITH_CALL_NOT_ALLOWED, r->denial, r->denial_hint);
+	if (r->retry.stage == KITH_RETRY_NO_KEY || only_lists(r))
+		return step;
+	if (kith_arg_flag(r, "session"))
+		return refusal(r, KITH_CALL_USAGE,
+			       "a session registration takes no idempotency key",
+			       "it ends with its connection, so it is safe to repeat");
+	if (r->call != NULL && r->call->is_query)
+		return refusal(r, KITH_CALL_USAGE,
+			       "a query takes no idempotency key: its answers are not stored",
+			       "omit the key, or send an event instead");
+	step = kith_retry_begin(&r->s->retries, &r->retry, digest(r), r->t);
+	if (step.action == KITH_RETRY_WAIT)
+		kith_wait(r, &key_wait, KITH_NEVER);
+	return step;
+}
+
+void kith_request_run(struct kith_request *r)
+{
+	if (r->call->right == KITH_CALL_CHANGE && !r->call->is_frequent && !only_lists(r))
+		kith_audit_call(r);
+	r->call->run(r);
+}
+
+enum kith_conflict kith_change_conflict(const struct kith_request *r,
+					const struct kith_definition *known, enum kith_claim claim)
+{
+	if (known != NULL && known->origin == KITH_OFFER_CONFIGURED)
+		return KITH_CONFLICT_CONFIGURED;
+	if (known == NULL || claim == KITH_CLAIM_REMOVAL)
+		return KITH_CONFLICT_NONE;
+	if (known->origin == KITH_OFFER_REGISTERED)
+		return claim == KITH_CLAIM_SESSION ? KITH_CONFLICT_PERSISTENT : KITH_CONFLICT_NONE;
+	if (known->session != r->c)
+		return KITH_CONFLICT_OTHER_SESSION;
+	return claim == KITH_CLAIM_SESSION ? KITH_CONFLICT_NONE : KITH_CONFLICT_OWN_SESSION;
+}
+
+void kith_request_end(struct kith_request *r, uint16_t status, struct kith_bytes reply)
+{
+	kith_wait_end(r);
+	kith_audit_end(r, status);
+	if (status == 0) {
+		kith_retry_end(&r->s->retries, &r->retry);
+	} else if (r->retry.stage == KITH_RETRY_RUNNING) {
+		kith_retry_finish(&r->s->retries, &r->retry, status, reply, r->t.now);
+		kith_wait(r, &key_wait, KITH_NEVER);
+	}
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/request/change.h: the write path of every front end.
+ *
+ *	kith_change_admit()     rights, then the idempotency key
+ *	kith_request_run()      begins the history entry, and runs the handler
+ *	kith_change_conflict()  who owns a service's id
+ *	kith_wait_for_disk()    the answer follows the write
+ *	kith_request_end()      records the entry, and stores the reply under the key
+ */
+#ifndef KITH_QUERY_REQUEST_CHANGE_H
+#define KITH_QUERY_REQUEST_CHANGE_H
+
+#include "query/request/request.h"
+
+enum kith_claim { KITH_CLAIM_PERSISTENT, KITH_CLAIM_SESSION, KITH_CLAIM_REMOVAL };
+
+/* The owner that stands against a claim. */
+enum kith_conflict {
+	KITH_CONFLICT_NONE,
+	KITH_CONFLICT_CONFIGURED,
+	KITH_CONFLICT_PERSISTENT,
+	KITH_CONFLICT_OTHER_SESSION,
+	KITH_CONFLICT_OWN_SESSION
+};
+
+/* The handler of kith.idempotency. */
+void kith_change_set_key(struct kith_request *r);
+/* After WAIT, call it again when the request waits no more. `digest` identifies the request;
+ * r->call may still be NULL. */
+struct kith_retry_step kith_change_admit(struct kith_request *r,
+					 uint64_t (*digest)(struct kith_request *r));
+void kith_request_run(struct kith_request *r);
+/* `known` is the offer that has the id, or NULL. */
+enum kith_conflict kith_change_conflict(const struct kith_request *r,
+					const struct kith_definition *known, enum kith_claim claim);
+/* If the request waits afterwards, hold the reply until that ends. Status 0 abandons the request.
+ */
+void kith_request_end(struct kith_request *r, uint16_t status, struct kith_bytes reply);
+
+#endif

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/request/reply.h"
+#include "base/time.h"
+#include "query/codec/when.h"
+
+enum { STATUS_OK = 200 };
+
+static const struct {
+	const char *code;
+	enum kith_exit exit;
+	uint16_t status;
+} errors[] = {
+#define X(upper, code, exit, status) [KITH_CALL_##upper] = {code, exit, status},
+	KITH_CALL_ERRORS(X)
+#undef X
+};
+
+void kith_reply_head(struct kith_request *r, const char *error)
+{
+	r->s->counters.requests++;
+	r->s->counters.requests_failed += error[0] != '\0';
+	r->status = error[0] == '\0' ? STATUS_OK : errors[KITH_CALL_REFUSED].status;
+	r->has_envelope = false;
+	r->front->begin(r, error);
+}
+
+static void envelope(struct kith_request *r, bool is_ok)
+{
+	struct kith_view view;
+
+	kith_node_view(r->s->host.node, &view);
+	r->has_envelope = true;
+	kith_write_map(&r->w);
+	kith_write_key_u64(&r->w, "v", KITH_CALLS_VERSION);
+	kith_write_key_bool(&r->w, "ok", is_ok);
+	if (!is_ok)
+		return;
+	kith_write_key_u64(&r->w, "index", r->index != 0 ? r->index : r->s->host.directory->index);
+	kith_write_key_age_ms(r, "age_ms", view.answered);
+	kith_write_key_bool(&r->w, "isolated", view.isolated);
+}
+
+void kith_reply_ok(struct kith_request *r)
+{
+	kith_reply_head(r, "");
+	envelope(r, true);
+}
+
+void kith_reply_error(struct kith_request *r, enum kith_call_error code, const char *message,
+		      const char *hint)
+{
+	kith_reply_head(r, message);
+	r->status = errors[code].status;
+	envelope(r, false);
+	kith_write_key_map(&r->w, "error");
+	kith_write_key_text(&r->w, "code", errors[code].code);
+	kith_write_key_text(&r->w, "message", message);
+	kith_write_key_text(&r->w, "hint", hint);
+	kith_write_key_u64(&r->w, "exit", errors[code].exit);
+	kith_write_end(&r->w);
+}
+
+void kith_reply_end(struct kith_request *r)
+{
+	if (r->has_envelope)
+		kith_write_end(&r->w);
+	(void)kith_write_done(&r->w);
+	kith_wait_end(r);
+	r->front->end(r);
+}
+
+void kith_reply_refuse(struct kith_request *r, enum kith_call_error code, const char *message,
+		       const char *hint)
+{
+	if (r->front->refuse != NULL) {
+		r->front->refuse(r, message);
+		return;
+	}
+	kith_reply_error(r, code, message, hint);
+	kith_reply_end(r);
+}
+
+void kith_reply_no_memory(struct kith_request *r)
+{
+	kith_reply_refuse(r, KITH_CALL_NO_MEMORY, "kithd is out of memory", "");
+}
+
+void kith_write_key_when(struct kith_request *r, const char *key, kith_us then)
+{
+	char text[KITH_WHEN_TEXT];
+
+	if (then == KITH_NEVER)
+		kith_write_key_null(&r->w, key);
+	else
+		kith_write_key_text(&r->w, key,
+				    kith_when_rfc3339(kith_when_of(then, r->t.now, r->t.unix_ms),
+						      text));
+}
+
+void kith_write_key_age_ms(struct kith_request *r, const char *key, kith_us then)
+{
+	kith_us age = kith_us_elapsed(then, r->t.now);
+
+	if (age == KITH_NEVER)
+		kith_write_key_null(&r->w, key);
+	else
+		kith_write_key_u64(&r->w, key, (uint64_t)(age / KITH_MS));
+}

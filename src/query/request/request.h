@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: ISC */
+/* query/request/request.h: one call in progress, whichever front end received it. */
+#ifndef KITH_QUERY_REQUEST_REQUEST_H
+#define KITH_QUERY_REQUEST_REQUEST_H
+
+#include "query/request/call.h"
+#include "query/state/state.h"
+
+/* How a front end frames a reply. */
+struct kith_front {
+	const char *interface; /* its name in the history */
+	/* Opens r->w. `error` is "" for a success. */
+	void (*begin)(struct kith_request *r, const char *error);
+	void (*end)(struct kith_request *r);
+	/* Sends a whole refusal. NULL: it has the envelope of query/codec/calls.h. */
+	void (*refuse)(struct kith_request *r, const char *message);
+};
+
+struct kith_wait {
+	const struct kith_wait_kind *kind; /* NULL: the request does not wait */
+	struct kith_link link;
+	kith_us until;
+	void *data;				/* owned; see kith_wait_data() */
+	void (*answer)(struct kith_request *r); /* for a call with several forms of answer */
+	uint64_t ticket;			/* of the daemon's work that it waits for */
+	bool is_on_disk;			/* the result of kith_wait_for_disk() */
+};
+
+/* A front end embeds it, zeroed, and sets the first group of fields. */
+struct kith_request {
+	struct kith_app *s;
+	const struct kith_front *front;
+	struct kith_conn *c; /* NULL: the client has no lasting connection */
+	struct kith_rpc_caller caller;
+	const char *denial, *denial_hint; /* why the client may change nothing, or NULL */
+	bool may_broadcast;		  /* it may start programs on other hosts */
+	struct kith_rpc_time t;
+	const struct kith_call *call;
+	uint64_t seq;		/* of the connection */
+	uint64_t index;		/* of what is asked for; 0: the daemon's last one */
+	struct kith_value args; /* a map, or nil; borrowed until the handler returns */
+
+	struct kith_writer w; /* open between the begin and the end of the reply */
+	bool has_envelope;
+	uint16_t status; /* of the reply, as HTTP has it */
+	struct kith_retry retry;
+	struct kith_audit *audit; /* owned; the change in progress, or NULL */
+	struct kith_wait wait;
+};
+
+/* Returns a text or binary argument. Its pointer is NULL if it is absent. */
+static inline struct kith_bytes kith_arg_text(const struct kith_request *r, const char *name)
+{
+	struct kith_bytes text = {0};
+
+	(void)kith_value_bytes(kith_value_get(r->args, name), &text);
+	return text;
+}
+
+static inline uint64_t kith_arg_u64(const struct kith_request *r, const char *name, uint64_t absent)
+{
+	(void)kith_value_u64(kith_value_get(r->args, name), &absent);
+	return absent;
+}
+
+static inline bool kith_arg_flag(const struct kith_request *r, const char *name)
+{
+	bool is_set = false;
+
+	return kith_value_bool(kith_value_get(r->args, name), &is_set) && is_set;
+}
+
+#endif

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/request/wait.h"
+
+#include "base/mem.h"
+#include "base/time.h"
+#include "query/request/reply.h"
+
+void *kith_wait_data(struct kith_request *r, size_t size)
+{
+	r->wait.data = kith_mem_new(&r->s->host.alloc, 1, size);
+	if (r->wait.data == NULL)
+		kith_reply_no_memory(r);
+	return r->wait.data;
+}
+
+void kith_wait(struct kith_request *r, const struct kith_wait_kind *kind, kith_us timeout_us)
+{
+	r->wait.kind = kind;
+	r->wait.until = kith_us_add(r->t.now, timeout_us);
+	kith_list_append(&r->s->waits, &r->wait.link);
+}
+
+void kith_wait_end(struct kith_request *r)
+{
+	r->s->has_work |= r->wait.kind != NULL;
+	kith_list_remove(&r->wait.link);
+	kith_mem_free(&r->s->host.alloc, r->wait.data);
+	r->wait = (struct kith_wait){.kind = NULL};
+}
+
+struct kith_request *kith_wait_next(const struct kith_app *s, const struct kith_request *r,
+				    const struct kith_wait_kind *kind)
+{
+	for (struct kith_link *l = r != NULL ? r->wait.link.next : s->waits.next; l != &s->waits;
+	     l = l->next) {
+		struct kith_request *next = KITH_CONTAINER(l, struct kith_request, wait.link);
+
+		if (kind == NULL || next->wait.kind == kind)
+			return next;
+	}
+	return NULL;
+}
+
+static void step_disk(struct kith_request *r)
+{
+	if (kith_wait_is_over(r))
+		r->wait.answer(r);
+}
+
+static const struct kith_wait_kind disk_waits[] = {
+	[KITH_RPC_KEEP_MEMBERS] = {.step = step_disk, .holds_exit = true},
+	[KITH_RPC_KEEP_SERVICES] = {.step = step_disk, .holds_exit = true},
+};
+
+void kith_wait_for_disk(struct kith_request *r, enum kith_rpc_keep what,
+			void (*answer)(struct kith_request *r))
+{
+	const struct kith_rpc_host *host = &r->s->host;
+
+	r->wait.ticket = host->keep != NULL ? host->keep(host->ctx, what) : 0;
+	r->wait.is_on_disk = r->wait.ticket == 0;
+	r->wait.answer = answer;
+	if (r->wait.is_on_disk)
+		answer(r);
+	else
+		kith_wait(r, &disk_waits[what], KITH_RPC_KEPT_WAIT);
+}
+
+void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_keep what,
+		    uint64_t ticket, bool is_on_disk)
+{
+	s->t = t;
+	for (struct kith_request *r = kith_wait_next(s, NULL, &disk_waits[what]), *next; r != NULL;
+	     r = next) {
+		next = kith_wait_next(s, r, &disk_waits[what]);
+		if (r->wait.ticket > ticket)
+			continue;
+		r->t = t;
+		r->wait.is_on_disk = is_on_disk;
+		r->wait.answer(r);
+	}
+}
+
+void kith_waits_run(struct kith_app *s, const struct kith_event *e)
+{
+	for (struct kith_request *r = kith_wait_next(s, NULL, NULL), *next; r != NULL; r = next) {
+		next = kith_wait_next(s, r, NULL);
+		r->t = s->t;
+		if (e == NULL && r->wait.kind->step != NULL)
+			r->wait.kind->step(r);
+		else if (e != NULL && r->wait.kind->hear != NULL)
+			r->wait.kind->hear(r, e);
+	}
+}
+
+kith_us kith_waits_deadline(const struct kith_app *s)
+{
+	kith_us deadline = KITH_NEVER;
+
+	for (const struct kith_request *r = NULL; (r = kith_wait_next(s, r, NULL)) != NULL;) {
+		deadline = kith_us_min(deadline, r->wait.until);
+		deadline = kith_us_min(deadline,
+				       kith_retry_deadline(&s->retries, &r->retry, s->t.now));
+	}
+	return deadline;
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/request/wait.h: calls that answer later. A handler stores what it needs in
+ * kith_wait_data(), and calls kith_wait(). The wait ends, and its data is freed, with the reply or
+ * when the client has gone.
+ */
+#ifndef KITH_QUERY_REQUEST_WAIT_H
+#define KITH_QUERY_REQUEST_WAIT_H
+
+#include "query/request/request.h"
+
+/* Both functions are optional, and either may answer. */
+struct kith_wait_kind {
+	/* Runs at each tick. It must answer once kith_wait_is_over(). */
+	void (*step)(struct kith_request *r);
+	void (*hear)(struct kith_request *r, const struct kith_event *e);
+	bool is_poll;	 /* it ends early when the client stops sending */
+	bool holds_exit; /* the daemon does not stop before the answer */
+};
+
+/* Allocates r->wait.data, zeroed. Without memory it refuses the request and returns NULL. */
+void *kith_wait_data(struct kith_request *r, size_t size);
+void kith_wait(struct kith_request *r, const struct kith_wait_kind *kind, kith_us timeout_us);
+void kith_wait_end(struct kith_request *r);
+/* Returns the oldest request that waits after `r`, or NULL. Start with NULL; a NULL kind means any.
+ */
+struct kith_request *kith_wait_next(const struct kith_app *s, const struct kith_request *r,
+				    const struct kith_wait_kind *kind);
+
+/* Calls `answer` when the daemon has written its changes, or has failed to: at once, or within
+ * KITH_RPC_KEPT_WAIT. A crash right after an answer must not undo what it says. */
+void kith_wait_for_disk(struct kith_request *r, enum kith_rpc_keep what,
+			void (*answer)(struct kith_request *r));
+/* For the daemon: everything of this kind up to this ticket of host.keep is on disk, or has failed.
+ */
+void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_keep what,
+		    uint64_t ticket, bool is_on_disk);
+
+/* Passes a tick, or an event unless `e` is NULL, to all requests that wait. */
+void kith_waits_run(struct kith_app *s, const struct kith_event *e);
+kith_us kith_waits_deadline(const struct kith_app *s);
+
+static inline bool kith_wait_is_over(const struct kith_request *r)
+{
+	return r->t.now >= r->wait.until;
+}
+
+#endif

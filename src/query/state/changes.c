@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/state/changes.h"
+
+#include "base/mem.h"
+#include "query/services/failover.h"
+#include "query/services/grade.h"
+#include "query/state/filter.h"
+#include "query/state/members.h"
+
+struct kith_changed *kith_changed_at(const struct kith_app *s, uint32_t i)
+{
+	return &s->changed[(s->changed_at + i) % KITH_RPC_CHANGED_KEPT];
+}
+
+/* The slot of the next one; the oldest makes room. NULL: no memory. */
+static struct kith_changed *next_slot(struct kith_app *s)
+{
+	void *all = s->changed;
+
+	if (s->changed_count == KITH_RPC_CHANGED_KEPT) {
+		s->changed_lost = kith_changed_at(s, 0)->index;
+		s->changed_at = (s->changed_at + 1) % KITH_RPC_CHANGED_KEPT;
+		return kith_changed_at(s, KITH_RPC_CHANGED_KEPT - 1);
+	}
+	if (!kith_mem_grow(&s->host.alloc, &all, &s->changed_room, s->changed_count + 1,
+			   sizeof(*s->changed)))
+		return NULL;
+	s->changed = all;
+	return kith_changed_at(s, s->changed_count++);
+}
+
+static void copy_name(const struct kith_app *s, const struct kith_mid *mid,
+		      char out[KITH_NAME_MAX + 1])
+{
+	struct kith_text t;
+
+	kith_text_init(&t, out, KITH_NAME_MAX + 1);
+	kith_text_str(&t, kith_member_name(s, mid));
+}
+
+uint64_t kith_changes_news(struct kith_app *s, enum kith_changed_kind kind)
+{
+	const uint64_t index = kith_directory_next(s->host.directory, s->t.unix_ms);
+
+	s->changed_of[kind] = index;
+	s->has_work |= (s->changed_awaited & 1u << kind) != 0;
+	return index;
+}
+
+void kith_changes_event(struct kith_app *s, const struct kith_event *e, enum kith_changed_kind kind)
+{
+	const uint64_t index = kith_changes_news(s, kind);
+	struct kith_changed *c = next_slot(s);
+
+	if (c == NULL) {
+		s->changed_lost = index;
+		return;
+	}
+	*c = (struct kith_changed){
+		.index = index, .unix_ms = s->t.unix_ms, .kind = kind, .event = *e};
+	copy_name(s, &e->mid, c->name);
+	copy_name(s, &e->by, c->by_name);
+}
+
+void kith_changes_decided(struct kith_app *s, const struct kith_event *e,
+			  const struct kith_offer *o, const char *breaker)
+{
+	struct kith_changed *c;
+
+	kith_changes_event(s, e, KITH_CHANGED_SERVICE);
+	if (o == NULL || s->changed_lost == s->changed_of[KITH_CHANGED_SERVICE]) /* not stored */
+		return;
+	c = kith_changed_at(s, s->changed_count - 1);
+	c->event.health = o->service.health;
+	c->event.maintenance = o->service.maintenance;
+	c->breaker = breaker;
+	c->is_usable = kith_offer_passes(o);
+	if (o->route.is_held || o->service.silent || o->service.quarantined ||
+	    o->service.unconfirmed)
+		c->reason = kith_reason_word(kith_offer_reason(o));
+}
+
+void kith_changes_tick(struct kith_app *s)
+{
+	struct kith_member self;
+	struct kith_view view;
+
+	kith_node_view(s->host.node, &view);
+	kith_node_self(s->host.node, &self);
+	if (s->seen.own_seq != 0 && s->seen.changes != view.changes + view.service_changes &&
+	    (view.quarantined > 0 || self.seq != s->seen.own_seq))
+		s->changed_unlisted = kith_changes_news(s, KITH_CHANGED_MEMBER);
+	s->seen.changes = view.changes + view.service_changes;
+	s->seen.own_seq = self.seq;
+	s->changed_awaited = 0; /* those who still wait set it again */
+}
+
+static const char *const kinds[] = {
+#define X(upper, lower) [KITH_CHANGED_##upper] = #lower,
+	KITH_CHANGED_KINDS(X)
+#undef X
+};
+
+unsigned kith_changes_kind(struct kith_bytes word)
+{
+	for (int i = 0; i < KITH_CHANGED_KIND_COUNT; i++)
+		if (kith_bytes_are(word, kinds[i]))
+			return 1u << i;
+	return 0;
+}
+
+const char *kith_changes_kind_word(enum kith_changed_kind kind)
+{
+	return kinds[kind];
+}
+
+const char *kith_changed_word(enum kith_service_change change)
+{
+	static const char *const words[] = {
+		[KITH_SERVICE_ADDED] = "added",
+		[KITH_SERVICE_CHANGED] = "changed",
+		[KITH_SERVICE_REMOVED] = "removed",
+	};
+
+	return words[change];
+}
+
+bool kith_changed_is_wanted(const struct kith_app *s, const struct kith_changed *c, uint64_t from,
+			    unsigned wanted, const struct kith_expr *filter)
+{
+	const struct kith_filter_change object = {s->host.node, c};
+
+	return c->index > from && (wanted & 1u << c->kind) != 0 &&
+	       (filter == NULL || kith_expr_matches(filter, &object));
+}
+
+uint64_t kith_changes_since(const struct kith_app *s, uint64_t from, unsigned wanted,
+			    const struct kith_expr *filter)
+{
+	uint64_t last = 0;
+	uint32_t i = s->changed_count;
+
+	for (int kind = 0; kind < KITH_CHANGED_KIND_COUNT; kind++)
+		if ((wanted & 1u << kind) != 0 && s->changed_of[kind] > last)
+			last = s->changed_of[kind];
+	if (last <= from || filter == NULL || from < s->changed_lost || i == 0 ||
+	    kith_changed_at(s, i - 1)->index <= from)
+		return last;
+	while (i-- > 0 && kith_changed_at(s, i)->index > from)
+		if (kith_changed_is_wanted(s, kith_changed_at(s, i), from, wanted, filter))
+			return kith_changed_at(s, i)->index;
+	return 0;
+}
+
+void kith_changes_failovers(struct kith_app *s, const struct kith_failover *lists, uint32_t count)
+{
+	struct kith_routing *routing = &s->host.directory->routing;
+
+	if (count > 0 || routing->list_count > 0)
+		routing->lists_index = kith_changes_news(s, KITH_CHANGED_SERVICE);
+	routing->lists = lists;
+	routing->list_count = count;
+}

@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/state/filter.h"
+#include "base/addr.h"
+#include "base/bytes.h"
+#include "base/text.h"
+#include "query/state/changes.h"
+#include "query/state/state.h"
+
+#include <string.h>
+
+enum { NAME, ID, HOST, HOST_ID, STATE, ZONE, ADDR, TAGS, META, HEALTH, DRAINED, NOTE, PORT, WEIGHT, RTT,
+       VERSION, EPOCH, KIND, CHANGE };
+
+static const char states[] = "alive restarting suspect failed left quarantined";
+
+/* --- members --------------------------------------------------------------------------------- */
+
+/* Who is quarantined is nothing else: it may be alive, and nobody should count on it. */
+static const char *state_of(const struct kith_member *m)
+{
+	return m->quarantined ? "quarantined" : kith_status_name(m->status);
+}
+
+/* Each with its port, then without. */
+static bool next_addr(const struct kith_member *m, size_t *at, struct kith_expr_value *v)
+{
+	const size_t i = *at / 2;
+	struct kith_addr addr;
+
+	if (i >= m->addr_count)
+		return false;
+	addr = m->addrs[i];
+	addr.port = *at % 2 == 0 ? addr.port : 0;
+	v->text = kith_bytes_of(kith_addr_print(&addr, v->room, sizeof(v->room)));
+	++*at;
+	return true;
+}
+
+static struct kith_bytes version_of(const struct kith_member *m, char *room, size_t size)
+{
+	struct kith_text t;
+
+	kith_text_init(&t, room, size);
+	for (int i = 0; i < 3; i++) {
+		kith_text_str(&t, i > 0 ? "." : "");
+		kith_text_u64(&t, m->version[i]);
+	}
+	return kith_bytes_of(room);
+}
+
+static bool member_next(const struct kith_expr_field *row, const void *object, size_t *at,
+			struct kith_expr_value *v)
+{
+	const struct kith_member *m = object;
+
+	switch (row->id) {
+	case ID:
+	case HOST_ID:
+		kith_hex_write(m->mid.b, sizeof(m->mid.b), v->room);
+		v->text = kith_bytes_of(v->room);
+		return true;
+	case STATE:
+		v->text = kith_bytes_of(state_of(m));
+		return true;
+	case ZONE:
+		v->text = kith_bytes_of(m->zone);
+		return true;
+	case ADDR:
+		return next_addr(m, at, v);
+	case TAGS:
+		return kith_tag_next(m->tags, at, &v->key, &v->text) != 0;
+	case RTT:
+		v->number = m->self ? 0 : m->rtt;
+		return m->self || m->rtt >= 0;
+	case VERSION:
+		v->text = version_of(m, v->room, sizeof(v->room));
+		return true;
+	case EPOCH:
+		v->number = m->epoch;
+		return true;
+	default:
+		v->text = kith_bytes_of(m->name);
+		return true;
+	}
+}
+
+static const struct kith_expr_field member_rows[] = {
+	{"name", KITH_EXPR_TEXT, .id = NAME},
+	{"node", KITH_EXPR_TEXT, .id = NAME},
+	{"id", KITH_EXPR_TEXT, .id = ID},
+	{"state", KITH_EXPR_TEXT, .id = STATE, .words = states},
+	{"zone", KITH_EXPR_TEXT, .id = ZONE},
+	{"addr", KITH_EXPR_LIST, .id = ADDR},
+	{"tag", KITH_EXPR_MAP, .id = TAGS},
+	{"tags", KITH_EXPR_MAP, .id = TAGS},
+	{"rtt", KITH_EXPR_TIME, .id = RTT},
+	{"version", KITH_EXPR_TEXT, .id = VERSION},
+	{"epoch", KITH_EXPR_NUMBER, .id = EPOCH},
+};
+
+const struct kith_expr_fields kith_filter_members = {
+	.rows = member_rows,
+	.count = sizeof(member_rows) / sizeof(member_rows[0]),
+	.word = &member_rows[0],
+	.next = member_next,
+};
+
+/* --- services -------------------------------------------------------------------------------- */
+
+/* Its own addresses, else those of its host. */
+static bool next_offer_addr(const struct kith_offer *offer, size_t *at, struct kith_expr_value *v)
+{
+	if (offer->service.addrs.len > 0)
+		return kith_text_next(offer->service.addrs, at, &v->text) != 0;
+	return offer->member != NULL && next_addr(offer->member, at, v);
+}
+
+/* What is not said of the object itself is that of its host, as it is now. */
+static bool host_next(const struct kith_expr_field *row, const struct kith_node *node,
+		      const struct kith_mid *mid, size_t *at, struct kith_expr_value *v)
+{
+	struct kith_member host;
+
+	return kith_node_member(node, mid, &host) == 0 && member_next(row, &host, at, v);
+}
+
+static bool offer_next(const struct kith_expr_field *row, const void *object, size_t *at,
+		       struct kith_expr_value *v)
+{
+	const struct kith_filter_offer *o = object;
+	const struct kith_service *s = &o->offer->service;
+
+	switch (row->id) {
+	case NAME:
+		v->text = s->name;
+		return true;
+	case ID:
+		v->text = s->id;
+		return true;
+	case ADDR:
+		return next_offer_addr(o->offer, at, v);
+	case TAGS:
+		return kith_text_next(s->tags, at, &v->text) != 0;
+	case META:
+		return kith_tag_next(s->meta, at, &v->key, &v->text) != 0;
+	case HEALTH:
+		v->text = kith_bytes_of(kith_service_health_name(s->health));
+		return true;
+	case DRAINED:
+		v->number = s->maintenance;
+		return true;
+	case NOTE:
+		v->text = s->note;
+		return true;
+	case PORT:
+		v->number = s->port;
+		return s->port != 0;
+	case WEIGHT:
+		v->number = s->weight;
+		return true;
+	default:
+		return host_next(row, o->node, &s->owner, at, v);
+	}
+}
+
+static const struct kith_expr_field offer_rows[] = {
+	{"name", KITH_EXPR_TEXT, .id = NAME},
+	{"id", KITH_EXPR_TEXT, .id = ID},
+	{"node", KITH_EXPR_TEXT, .id = HOST},
+	{"node_id", KITH_EXPR_TEXT, .id = HOST_ID},
+	{"zone", KITH_EXPR_TEXT, .id = ZONE},
+	{"state", KITH_EXPR_TEXT, .id = STATE, .words = states},
+	{"health", KITH_EXPR_TEXT, .id = HEALTH, .words = "passing warning critical"},
+	{"drained", KITH_EXPR_BOOL, .id = DRAINED},
+	{"note", KITH_EXPR_TEXT, .id = NOTE},
+	{"tag", KITH_EXPR_LIST, .id = TAGS},
+	{"tags", KITH_EXPR_LIST, .id = TAGS},
+	{"meta", KITH_EXPR_MAP, .id = META},
+	{"addr", KITH_EXPR_LIST, .id = ADDR},
+	{"port", KITH_EXPR_NUMBER, .id = PORT},
+	{"weight", KITH_EXPR_NUMBER, .id = WEIGHT},
+	{"rtt", KITH_EXPR_TIME, .id = RTT},
+	{"version", KITH_EXPR_TEXT, .id = VERSION},
+	{"epoch", KITH_EXPR_NUMBER, .id = EPOCH},
+};
+
+const struct kith_expr_fields kith_filter_services = {
+	.rows = offer_rows,
+	.count = sizeof(offer_rows) / sizeof(offer_rows[0]),
+	.word = &offer_rows[0],
+	.next = offer_next,
+};
+
+/* --- changes --------------------------------------------------------------------------------- */
+
+static bool change_next(const struct kith_expr_field *row, const void *object, size_t *at,
+			struct kith_expr_value *v)
+{
+	const struct kith_filter_change *o = object;
+	const struct kith_event *e = &o->change->event;
+	const bool is_service = o->change->kind == KITH_CHANGED_SERVICE;
+
+	switch (row->id) {
+	case NAME:
+		v->text = kith_bytes_of(is_service ? e->service : o->change->name);
+		return true;
+	case HOST:
+		v->text = kith_bytes_of(o->change->name);
+		return true;
+	case KIND:
+		v->text = kith_bytes_of(is_service ? "service" : "member");
+		return true;
+	case CHANGE:
+		v->text = kith_bytes_of(is_service ? kith_changed_word(e->change)
+						   : kith_event_name(e->kind));
+		return true;
+	case STATE:
+		if (is_service)
+			return host_next(row, o->node, &e->mid, at, v);
+		v->text = kith_bytes_of(kith_status_name(e->to));
+		return e->kind != KITH_EVENT_REAPED;
+	default:
+		return host_next(row, o->node, &e->mid, at, v);
+	}
+}
+
+static const struct kith_expr_field change_rows[] = {
+	{"name", KITH_EXPR_TEXT, .id = NAME},
+	{"node", KITH_EXPR_TEXT, .id = HOST},
+	{"node_id", KITH_EXPR_TEXT, .id = HOST_ID},
+	{"kind", KITH_EXPR_TEXT, .id = KIND, .words = "member service"},
+	{"change", KITH_EXPR_TEXT, .id = CHANGE},
+	{"state", KITH_EXPR_TEXT, .id = STATE, .words = states},
+	{"zone", KITH_EXPR_TEXT, .id = ZONE},
+	{"addr", KITH_EXPR_LIST, .id = ADDR},
+	{"tag", KITH_EXPR_MAP, .id = TAGS},
+	{"tags", KITH_EXPR_MAP, .id = TAGS},
+	{"rtt", KITH_EXPR_TIME, .id = RTT},
+	{"version", KITH_EXPR_TEXT, .id = VERSION},
+	{"epoch", KITH_EXPR_NUMBER, .id = EPOCH},
+};
+
+const struct kith_expr_fields kith_filter_changes = {
+	.rows = change_rows,
+	.count = sizeof(change_rows) / sizeof(change_rows[0]),
+	.word = &change_rows[0],
+	.next = change_next,
+};
+
+/* --- from a call ----------------------------------------------------------------------------- */
+
+int kith_filter_read(struct kith_expr *e, const struct kith_expr_fields *fields, struct kith_value texts,
+		     char why[KITH_EXPR_WHY_MAX])
+{
+	struct kith_value_walk walk = kith_value_walk(texts);
+	char whole[KITH_EXPR_TEXT_MAX + 2]; /* one more than fits, so that it is told what is too long */
+	struct kith_bytes text = {0};
+	struct kith_value item;
+	struct kith_text t;
+
+	kith_text_init(&t, whole, sizeof(whole));
+	while (kith_value_next(&walk, &item)) {
+		(void)kith_value_text(item, &text);
+		kith_text_str(&t, t.len > 0 ? "\n" : "");
+		kith_text_mem(&t, (const char *)text.p, text.len);
+	}
+	return kith_expr_parse(e, fields, (struct kith_bytes){(const uint8_t *)whole, t.len}, why);
+}

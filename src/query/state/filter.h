@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/state/filter.h: what there is to ask about members, services and changes, in the language of
+ * query/codec/expr.h.
+ *
+ *	{"filter": [text]} --kith_filter_read(fields)--> a program --kith_expr_matches(object)
+ *
+ * The texts of a call are parts of one filter, as the words of a command line are: `web-*`, `zone=b`.
+ */
+#ifndef KITH_QUERY_FILTER_H
+#define KITH_QUERY_FILTER_H
+
+#include "query/services/directory.h"
+#include "query/codec/expr.h"
+#include "query/codec/tree.h"
+
+/* Objects are struct kith_member. */
+extern const struct kith_expr_fields kith_filter_members;
+
+/* Objects are these. The node tells what is younger than the directory. */
+struct kith_filter_offer {
+	const struct kith_node *node;
+	const struct kith_offer *offer;
+};
+extern const struct kith_expr_fields kith_filter_services;
+
+/* Objects are these: what happened to a member or a service. */
+struct kith_changed;
+struct kith_filter_change {
+	const struct kith_node *node;
+	const struct kith_changed *change;
+};
+extern const struct kith_expr_fields kith_filter_changes;
+
+/* As kith_expr_parse(), from an array of texts; without any everything matches. */
+KITH_MUST_USE int kith_filter_read(struct kith_expr *e, const struct kith_expr_fields *fields,
+				   struct kith_value texts, char why[KITH_EXPR_WHY_MAX]);
+
+#endif

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: ISC */
+/* Makes the entries of the history. The daemon has the files, and query/calls/history.c reads them.
+ */
+#ifndef KITH_QUERY_HISTORY_H
+#define KITH_QUERY_HISTORY_H
+
+#include "query/codec/history_line.h"
+#include "query/state/host.h"
+
+struct kith_app;
+struct kith_offer;
+
+/* Records an entry with the current time; never blocks. A NULL node means this host. */
+void kith_history_add(struct kith_app *s, struct kith_history_entry e);
+void kith_history_event(struct kith_app *s, const struct kith_event *e);
+/* Records why the answers now hold or omit an instance of the directory. */
+void kith_history_decision(struct kith_app *s, const struct kith_offer *o);
+
+#endif

@@ -1,0 +1,435 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/state/metrics.h"
+#include "base/bytes.h"
+#include "base/histogram.h"
+#include "base/text.h"
+#include "query/codec/when.h"
+#include "query/services/grade.h"
+
+#include <string.h>
+
+/* One value each. Columns: name without "kith_", meaning, where it comes from. */
+#define METRICS(X) \
+	X(members_quarantined, "members in quarantine", m->view.quarantined) \
+	X(members_max, "capacity of the member table", m->view.max_members) \
+	X(isolated, "1 while more than a third of the members failed: this host may be cut off", \
+	  m->view.isolated) \
+	X(joined, "1 once this host has synchronised with the cluster", m->view.joined) \
+	X(view_digest, "digest of all members and services; equal on hosts with the same view", \
+	  view_digest(m)) \
+	X(answered_timestamp_seconds, "when another member last answered", unix_s(m, m->view.answered)) \
+	X(synced_timestamp_seconds, "when a synchronisation last completed", unix_s(m, m->view.synced)) \
+	X(certificate_expiry_timestamp_seconds, "when the certificate of this host expires", \
+	  m->self.certificate_not_after) \
+	X(drained, "1 while this host is drained: answers omit its services", is_drained(m))
+
+/* One value for each of some labels, written by the function of its name. Columns: name, meaning. */
+#define METRICS_LABELLED(X) \
+	X(build_info, "versions; always 1") \
+	X(node_info, "name, zone and cluster of this host; always 1") \
+	X(members, "members by state, this host included") \
+	X(services, "services of the whole cluster by state, as seen from here") \
+	X(breakers_open, "open circuit breakers of each service that applications report on") \
+	X(service_up, "1 if the local service is usable, 0 if it is drained, critical or ejected")
+
+/* Of a service the first that holds is told: its host does not take part, it is in maintenance or
+ * critical, answers omit it as doubtful, or its health. */
+#define SERVICE_STATES(X) \
+	X(ABSENT, "absent") \
+	X(DRAINED, "drained") \
+	X(CRITICAL, "critical") \
+	X(DOUBTFUL, "doubtful") \
+	X(WARNING, "warning") \
+	X(PASSING, "passing")
+
+#define UNKNOWN UINT64_MAX /* a value that is left out */
+
+enum { NAME_ROOM = 128 };
+
+struct scrape {
+	const struct kith_app *s;
+	struct kith_rpc_time t;
+	enum kith_metrics_form form;
+	struct kith_buf *out;
+	struct kith_view view;
+	struct kith_member self;
+};
+
+/* --- the format ------------------------------------------------------------------------------ */
+
+static void put(struct scrape *m, const char *text)
+{
+	kith_buf_add(m->out, text, strlen(text));
+}
+
+/* 1500000 with 6 digits behind the point is "1.5", and 1000000 "1.0", as OpenMetrics wants it. */
+static void put_number(struct scrape *m, uint64_t v, unsigned digits)
+{
+	char text[48];
+	struct kith_text t;
+	uint64_t one = 1;
+
+	for (unsigned i = 0; i < digits; i++)
+		one *= 10;
+	kith_text_init(&t, text, sizeof(text));
+	kith_text_u64(&t, v / one);
+	kith_text_str(&t, digits > 0 ? "." : "");
+	for (v %= one; digits > 0; digits--) {
+		one /= 10;
+		kith_text_u64(&t, v / one);
+		v %= one;
+		if (v == 0)
+			break;
+	}
+	put(m, text);
+}
+
+/* Borrowed; texts from elsewhere were judged to be one line of UTF-8 when they came. */
+struct label {
+	const char *name;
+	struct kith_bytes value;
+};
+
+static void put_label(struct scrape *m, const struct label *label)
+{
+	put(m, label->name);
+	put(m, "=\"");
+	for (size_t i = 0; i < label->value.len; i++) {
+		if (label->value.p[i] == '"' || label->value.p[i] == '\\')
+			put(m, "\\");
+		kith_buf_add(m->out, label->value.p + i, 1);
+	}
+	put(m, "\"");
+}
+
+static void sample(struct scrape *m, const char *name, const struct label *labels, size_t count,
+		   uint64_t value)
+{
+	put(m, name);
+	for (size_t i = 0; i < count; i++) {
+		put(m, i == 0 ? "{" : ",");
+		put_label(m, &labels[i]);
+	}
+	put(m, count > 0 ? "} " : " ");
+	put_number(m, value, 0);
+	put(m, "\n");
+}
+
+static bool ends_in(const char *name, const char *end)
+{
+	size_t len = strlen(name), end_len = strlen(end);
+
+	return len > end_len && strcmp(name + len - end_len, end) == 0;
+}
+
+static void head_line(struct scrape *m, const char *what, const char *name, const char *end,
+		      const char *value)
+{
+	put(m, what);
+	put(m, name);
+	put(m, end);
+	put(m, " ");
+	put(m, value);
+	put(m, "\n");
+}
+
+/* What stands above the samples of one metric. OpenMetrics calls a counter by its name without "_total",
+ * and knows units. */
+static void head(struct scrape *m, const char *name, const char *type, const char *help)
+{
+	const bool is_open = m->form == KITH_METRICS_OPEN;
+	const char *end = strcmp(type, "counter") == 0 && !is_open ? "_total" : "";
+
+	head_line(m, "# HELP ", name, end, help);
+	head_line(m, "# TYPE ", name, end, type);
+	if (is_open && ends_in(name, "_seconds"))
+		head_line(m, "# UNIT ", name, "", "seconds");
+	else if (is_open && ends_in(name, "_bytes"))
+		head_line(m, "# UNIT ", name, "", "bytes");
+}
+
+/* --- counters -------------------------------------------------------------------------------- */
+
+/* Prometheus wants seconds, whatever the counter has: how many digits are behind the point. */
+static unsigned name_metric(struct kith_text *t, const struct kith_rpc_counter *c)
+{
+	static const struct {
+		const char *end;
+		unsigned digits;
+	} units[] = {{"_us", 6}, {"_ms", 3}, {"_s", 0}};
+
+	if (strcmp(c->group, "process") != 0)
+		kith_text_str(t, "kith_");
+	if (strcmp(c->group, "node") != 0) {
+		kith_text_str(t, c->group);
+		kith_text_str(t, "_");
+	}
+	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
+		if (!ends_in(c->name, units[i].end))
+			continue;
+		kith_text_mem(t, c->name, strlen(c->name) - strlen(units[i].end));
+		kith_text_str(t, "_seconds");
+		return units[i].digits;
+	}
+	kith_text_str(t, c->name);
+	return 0;
+}
+
+static void counter(struct scrape *m, const struct kith_rpc_counter *c)
+{
+	char name[NAME_ROOM];
+	struct kith_text t;
+	unsigned digits;
+
+	kith_text_init(&t, name, sizeof(name));
+	digits = name_metric(&t, c);
+	head(m, name, c->is_now ? "gauge" : "counter", c->help);
+	put(m, name);
+	put(m, c->is_now ? " " : "_total ");
+	put_number(m, c->value, digits);
+	put(m, "\n");
+}
+
+static void drop(struct scrape *m, const char *reason, uint64_t value)
+{
+	sample(m, "kith_drops_total", &(struct label){"reason", kith_bytes_of(reason)}, 1, value);
+}
+
+static void counters(struct scrape *m)
+{
+	const struct kith_rpc_host *host = &m->s->host;
+	struct kith_rpc_counter c;
+	struct kith_stats stats;
+
+	kith_node_stats(host->node, &stats);
+#define TOTAL(name, help) counter(m, &(struct kith_rpc_counter){"node", #name, stats.name, help, false});
+#define NOW(name, help) counter(m, &(struct kith_rpc_counter){"node", #name, stats.name, help, true});
+	KITH_STATS_BY_KIND(TOTAL, NOW)
+#undef TOTAL
+#undef NOW
+	head(m, "kith_drops", "counter", "packets and records dropped, by reason");
+#define X(name, help) drop(m, #name, stats.drops.name);
+	KITH_DROPS(X)
+#undef X
+#define TOTAL(name, help) \
+	counter(m, &(struct kith_rpc_counter){"rpc", #name, m->s->counters.name, help, false});
+#define NOW(name, help) \
+	counter(m, &(struct kith_rpc_counter){"rpc", #name, m->s->counters.name, help, true});
+	KITH_RPC_COUNTERS_BY_KIND(TOTAL, NOW)
+#undef TOTAL
+#undef NOW
+	for (size_t i = 0; host->counter != NULL && host->counter(host->ctx, i, &c); i++)
+		counter(m, &c);
+}
+
+/* Each bucket counts what is in those below it, too. */
+static void histogram(struct scrape *m, const struct kith_rpc_histogram *h)
+{
+	char name[NAME_ROOM];
+	struct kith_text t;
+	uint64_t count = 0;
+
+	kith_text_init(&t, name, sizeof(name));
+	kith_text_str(&t, "kith_");
+	kith_text_str(&t, h->name);
+	head(m, name, "histogram", h->help);
+	for (size_t i = 0; i <= KITH_HISTOGRAM_BOUNDS; i++) {
+		count += h->times.counts[i];
+		put(m, name);
+		put(m, "_bucket{le=\"");
+		if (i < KITH_HISTOGRAM_BOUNDS)
+			put_number(m, (uint64_t)kith_histogram_bounds[i], 6);
+		else
+			put(m, "+Inf");
+		put(m, "\"} ");
+		put_number(m, count, 0);
+		put(m, "\n");
+	}
+	put(m, name);
+	put(m, "_sum ");
+	put_number(m, h->times.sum_us, 6);
+	put(m, "\n");
+	kith_text_str(&t, "_count");
+	sample(m, name, NULL, 0, count);
+}
+
+static void histograms(struct scrape *m)
+{
+	const struct kith_rpc_host *host = &m->s->host;
+	struct kith_rpc_histogram h;
+
+	for (size_t i = 0; host->histogram != NULL && host->histogram(host->ctx, i, &h); i++)
+		histogram(m, &h);
+}
+
+/* --- what is no counter ---------------------------------------------------------------------- */
+
+static uint64_t unix_s(const struct scrape *m, kith_us then)
+{
+	int64_t unix_ms = kith_when_of(then, m->t.now, m->t.unix_ms);
+
+	return then == KITH_NEVER || unix_ms < 0 ? UNKNOWN : (uint64_t)unix_ms / 1000;
+}
+
+/* Six bytes: a double, which Prometheus has, holds no more digits. */
+static uint64_t view_digest(const struct scrape *m)
+{
+	uint64_t v = 0;
+
+	for (size_t i = 0; i < 6; i++)
+		v = v << 8 | m->view.root[i];
+	return v;
+}
+
+static bool is_drained(const struct scrape *m)
+{
+	return m->s->host.offers != NULL && kith_offers_is_drained(m->s->host.offers);
+}
+
+static void single(struct scrape *m, const char *name, const char *help, uint64_t value)
+{
+	if (value == UNKNOWN)
+		return;
+	head(m, name, "gauge", help);
+	sample(m, name, NULL, 0, value);
+}
+
+static void build_info(struct scrape *m, const char *name)
+{
+	const struct label labels[] = {{"version", kith_bytes_of(m->s->host.version)},
+				       {"libkith", kith_bytes_of(kith_version())}};
+
+	sample(m, name, labels, 2, 1);
+}
+
+static void node_info(struct scrape *m, const char *name)
+{
+	const struct label labels[] = {{"node", kith_bytes_of(m->self.name)},
+				       {"zone", kith_bytes_of(m->self.zone)},
+				       {"cluster", kith_bytes_of(m->s->host.cluster)}};
+
+	sample(m, name, labels, 3, 1);
+}
+
+static void of_state(struct scrape *m, const char *name, const char *state, uint64_t value)
+{
+	sample(m, name, &(struct label){"state", kith_bytes_of(state)}, 1, value);
+}
+
+static void members(struct scrape *m, const char *name)
+{
+#define X(upper, lower, help) of_state(m, name, #lower, m->view.lower);
+	KITH_STATUSES(X)
+#undef X
+}
+
+enum service_state {
+#define X(upper, word) SERVICE_##upper,
+	SERVICE_STATES(X)
+#undef X
+	SERVICE_STATE_COUNT
+};
+
+static enum service_state state_of(const struct kith_offer *o)
+{
+	static const enum service_state by_health[] = {[KITH_SERVICE_PASSING] = SERVICE_PASSING,
+						       [KITH_SERVICE_WARNING] = SERVICE_WARNING,
+						       [KITH_SERVICE_CRITICAL] = SERVICE_CRITICAL};
+	static const enum service_state by_reason[KITH_REASON_COUNT] = {
+		[KITH_REASON_LEFT] = SERVICE_ABSENT,        [KITH_REASON_FAILED] = SERVICE_ABSENT,
+		[KITH_REASON_UNCONFIRMED] = SERVICE_ABSENT, [KITH_REASON_QUARANTINED] = SERVICE_ABSENT,
+		[KITH_REASON_DRAINED] = SERVICE_DRAINED,    [KITH_REASON_CRITICAL] = SERVICE_CRITICAL,
+		[KITH_REASON_SILENT] = SERVICE_DOUBTFUL,    [KITH_REASON_EJECTED] = SERVICE_DOUBTFUL,
+	};
+
+	return kith_offer_passes(o) ? by_health[o->service.health] : by_reason[kith_offer_reason(o)];
+}
+
+const char *kith_metrics_service_state(const struct kith_offer *o)
+{
+	static const char *const words[] = {
+#define X(upper, word) [SERVICE_##upper] = word,
+		SERVICE_STATES(X)
+#undef X
+	};
+
+	return words[state_of(o)];
+}
+
+static void services(struct scrape *m, const char *name)
+{
+	struct kith_directory *d = m->s->host.directory;
+	uint64_t counts[SERVICE_STATE_COUNT] = {0};
+
+	if (kith_directory_update(d) != 0)
+		return;
+	for (uint32_t i = 0; i < d->offer_count; i++)
+		if (!kith_directory_offer(d, i)->route.is_duplicate)
+			counts[state_of(kith_directory_offer(d, i))]++;
+#define X(upper, word) of_state(m, name, word, counts[SERVICE_##upper]);
+	SERVICE_STATES(X)
+#undef X
+}
+
+static void service_up(struct scrape *m, const char *name)
+{
+	const struct kith_rpc_host *host = &m->s->host;
+	const struct kith_definition *offer;
+	struct kith_service s;
+
+	if (host->offers == NULL)
+		return;
+	for (uint32_t i = 0; (offer = kith_offers_at(host->offers, i)) != NULL; i++) {
+		struct kith_offer own = {.member = NULL};
+		const struct kith_offer *listed;
+
+		if (kith_node_service(host->node, &m->self.mid, kith_bytes_of(offer->id), &s) != 0)
+			continue;
+		own.service = s;
+		listed = kith_routing_listed(host->directory, &s);
+		sample(m, name, (const struct label[]){{"service", s.name}, {"id", s.id}}, 2,
+		       state_of(listed != NULL ? listed : &own) >= SERVICE_WARNING);
+	}
+}
+
+static void breakers_open(struct scrape *m, const char *name)
+{
+	const struct kith_breakers *t = &m->s->host.directory->routing.breakers;
+
+	for (uint32_t i = 0; i < t->count;) {
+		const struct label service = {"service", kith_bytes_of(t->all[i]->name)};
+		uint64_t open = 0;
+
+		for (; i < t->count &&
+		       kith_fold_compare(kith_bytes_of(t->all[i]->name), service.value) == 0; i++)
+			open += t->all[i]->state == KITH_BREAKER_OPEN;
+		sample(m, name, &service, 1, open);
+	}
+}
+
+const char *kith_metrics_type(enum kith_metrics_form form)
+{
+	return form == KITH_METRICS_OPEN ? "application/openmetrics-text; version=1.0.0; charset=utf-8"
+					 : "text/plain; version=0.0.4; charset=utf-8";
+}
+
+void kith_metrics_write(const struct kith_app *s, struct kith_rpc_time t, enum kith_metrics_form form,
+			struct kith_buf *out)
+{
+	struct scrape scrape = {.s = s, .t = t, .form = form, .out = out}, *m = &scrape;
+
+	kith_node_view(s->host.node, &m->view);
+	kith_node_self(s->host.node, &m->self);
+#define X(name, help) \
+	head(m, "kith_" #name, "gauge", help); \
+	name(m, "kith_" #name);
+	METRICS_LABELLED(X)
+#undef X
+#define X(name, help, value) single(m, "kith_" #name, help, value);
+	METRICS(X)
+#undef X
+	counters(m);
+	histograms(m);
+	if (form == KITH_METRICS_OPEN)
+		put(m, "# EOF\n");
+}

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: ISC */
+/* query/state/state.h: what the daemon's application remembers. query/calls/app.h drives it. */
+#ifndef KITH_QUERY_STATE_H
+#define KITH_QUERY_STATE_H
+
+#include "base/list.h"
+#include "query/codec/limits.h"
+#include "query/codec/out.h"
+#include "query/codec/tree.h"
+#include "query/services/directory.h"
+#include "query/services/near.h"
+#include "query/services/offers.h"
+#include "query/state/history.h"
+#include "query/state/retries.h"
+
+/* Counters of the server. Columns and kinds as in kith/stats.h. */
+#define KITH_RPC_COUNTERS_BY_KIND(X, NOW) \
+	NOW(connections, "connections now") \
+	X(connections_opened, "connections accepted") \
+	X(connections_refused, "connections over the limit") \
+	X(requests, "requests answered") \
+	X(requests_failed, "requests answered with an error") \
+	X(malformed, "connections closed for malformed data") \
+	X(keys_wrong, "attempts with a wrong RPC key") \
+	X(events, "user events received, including local ones") \
+	X(events_lost, "user events that no member could supply any more") \
+	X(queries, "queries received, including local ones") \
+	X(records, "stream and log records queued") \
+	X(records_lost, "records lost because a client did not read")
+#define KITH_RPC_COUNTERS(X) KITH_RPC_COUNTERS_BY_KIND(X, X)
+struct kith_rpc_counters {
+#define X(name, help) uint64_t name;
+	KITH_RPC_COUNTERS(X)
+#undef X
+};
+
+/* A member that failed or left: its name is still wanted when it is reaped. */
+struct kith_departed {
+	struct kith_mid mid;
+	char name[KITH_NAME_MAX + 1];
+	struct kith_addr addr;
+};
+
+/* What kith.changes tells of. Columns: name, word. */
+#define KITH_CHANGED_KINDS(X) \
+	X(MEMBER, member) \
+	X(SERVICE, service)
+enum kith_changed_kind {
+#define X(upper, lower) KITH_CHANGED_##upper,
+	KITH_CHANGED_KINDS(X)
+#undef X
+	KITH_CHANGED_KIND_COUNT
+};
+
+/* One event of a member or a service, as kith.changes tells it. */
+struct kith_changed {
+	uint64_t index;
+	int64_t unix_ms;
+	enum kith_changed_kind kind;
+	struct kith_event event;
+	char name[KITH_NAME_MAX + 1], by_name[KITH_NAME_MAX + 1];
+	const char *breaker; /* the new state of the service's breaker, or NULL; static */
+	const char *reason;  /* static; NULL unless the instance is doubtful or unconfirmed */
+	bool is_usable;      /* with a reason */
+};
+
+/* Whose packets were dropped last for one reason. */
+struct kith_dropped_last {
+	struct kith_addr addr; /* family 0: never */
+	struct kith_mid mid;   /* zero: of no member */
+	kith_us first, last;   /* without a pause of KITH_DROPPED_SHOWN_S between */
+};
+
+struct kith_app {
+	struct kith_rpc_host host; /* its texts are borrowed from the host */
+	struct kith_rpc_time t;    /* of the last call */
+	kith_us born;
+	uint64_t next_ticket;
+	bool is_leaving, has_left;
+	bool has_work;          /* a tick at once is wanted */
+	struct kith_link waits; /* of query/request/wait.h */
+	struct kith_rpc_counters counters;
+	struct kith_retries retries;
+
+	struct kith_departed *departed; /* owned; in no order */
+	uint32_t departed_count, departed_room;
+	struct kith_revoked_member *revoked; /* owned; oldest first */
+	uint32_t revoked_count, revoked_room;
+
+	struct kith_changed *changed;    /* owned; a ring once it is full */
+	uint32_t changed_at, changed_count, changed_room;
+	uint64_t changed_lost;           /* changes up to this index are not known here */
+	uint64_t changed_of[KITH_CHANGED_KIND_COUNT]; /* index of the last one of each kind */
+	uint64_t changed_unlisted;                    /* index of the last one without an event */
+	unsigned changed_awaited;                     /* kinds that clients wait for, a bit each */
+	struct {                                      /* at the last kith_changes_tick() */
+		uint64_t changes;
+		uint32_t own_seq;
+	} seen;
+
+	struct kith_dropped_last dropped[KITH_DROPPED_COUNT];
+	struct kith_near near; /* how far the directory's members are */
+};
+
+/* Passes a line to the daemon's log, and so to the clients that monitor it. */
+static inline void kith_app_log(const struct kith_app *s, enum kith_rpc_level level, const char *text)
+{
+	if (s->host.log != NULL)
+		s->host.log(s->host.ctx, level, text);
+}
+
+#endif

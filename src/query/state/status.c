@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: ISC */
+/* The verdict of kith status. */
+#include "base/text.h"
+#include "query/state/problems.h"
+
+struct tally {
+	uint32_t count;
+	char first[200]; /* the first problem's sentence */
+};
+
+static void tally_one(struct kith_condition *s, const struct kith_problem *p, void *ctx)
+{
+	struct tally *tally = ctx;
+	struct kith_text t;
+
+	(void)s;
+	if (p->is_note || tally->count++ > 0)
+		return;
+	kith_text_init(&t, tally->first, sizeof(tally->first));
+	kith_text_str(&t, p->message);
+}
+
+static enum kith_call_state verdict(const struct kith_condition *s, const struct tally *tally)
+{
+	if (!s->view.started)
+		return KITH_CALL_STATE_STARTING;
+	if (s->app->is_leaving || s->self.status == KITH_STATUS_LEFT)
+		return KITH_CALL_STATE_LEAVING;
+	if (s->view.isolated)
+		return KITH_CALL_STATE_ISOLATED;
+	if (tally->count > 0)
+		return KITH_CALL_STATE_DEGRADED;
+	if (s->others == 0)
+		return s->is_seed_open ? KITH_CALL_STATE_JOINING : KITH_CALL_STATE_ALONE;
+	return s->view.joined ? KITH_CALL_STATE_HEALTHY : KITH_CALL_STATE_JOINING;
+}
+
+/* What stands behind the first word: "degraded - 1 member failed". */
+static void message(struct kith_text *t, const struct kith_condition *s, const struct tally *tally,
+		    enum kith_call_state state)
+{
+	static const char *const sentences[] = {
+		[KITH_CALL_STATE_STARTING] = "waiting for the epoch to be stored",
+		[KITH_CALL_STATE_LEAVING] = "leaving, or has left",
+		[KITH_CALL_STATE_ISOLATED] =
+			"more than a third of the members failed: probably cut off",
+		[KITH_CALL_STATE_DEGRADED] = "",
+		[KITH_CALL_STATE_JOINING] = "waiting for the first answers",
+		[KITH_CALL_STATE_ALONE] = "no other member is known",
+		[KITH_CALL_STATE_HEALTHY] = "",
+	};
+
+	if (state != KITH_CALL_STATE_DEGRADED) {
+		kith_text_str(t, sentences[state]);
+	} else if (s->view.failed > 0) {
+		kith_text_u64(t, s->view.failed);
+		kith_text_str(t, s->view.failed == 1 ? " member failed" : " members failed");
+	} else {
+		kith_text_str(t, tally->first);
+	}
+}
+
+enum kith_call_state kith_status_verdict(struct kith_condition *s, struct kith_text *text)
+{
+	struct tally tally = {.count = 0};
+	enum kith_call_state state;
+
+	kith_problems(s, tally_one, &tally);
+	state = verdict(s, &tally);
+	message(text, s, &tally, state);
+	return state;
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: ISC */
+/* query/state/tags.h: the own tags, changed: first some unset, then some set; the rest stays. */
+#ifndef KITH_QUERY_TAGS_H
+#define KITH_QUERY_TAGS_H
+
+#include "query/state/state.h"
+
+/* `set` is a map of text to text or nil, `unset` an array of texts or nil. Gives the node its new
+ * tags, sorted by key. KITH_ETOOBIG (KITH_TAGS_MAX), KITH_EFULL (too many), KITH_ENOMEM,
+ * KITH_EINVAL, KITH_ESTATE. */
+KITH_MUST_USE int kith_tags_change(struct kith_app *s, struct kith_value set,
+				   struct kith_value unset);
+/* Makes the same change to the persistent tags, too. After an error, neither has changed. */
+KITH_MUST_USE int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_value unset);
+/* Gives the node the union of two msgpack maps. Errors are those of kith_tags_change(). */
+KITH_MUST_USE int kith_tags_merge(struct kith_node *node, kith_us now, struct kith_bytes base,
+				  struct kith_bytes overrides);
+
+#endif
