@@ -101,6 +101,8 @@ void kith_gone_probe(struct kith_node *n, struct kith_peer *p)
 
 void kith_gone_reached(struct kith_node *n, struct kith_peer *p)
 {
+	if (kith_peer_is_displaced(n, p))
+		return;
 	p->is_reached = true;
 	if (!p->is_unconfirmed)
 		return;

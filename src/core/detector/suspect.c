@@ -322,7 +322,7 @@ void kith_suspect_answered(struct kith_node *n, struct kith_peer *p, kith_us beg
 	int i;
 
 	/* Who has left concludes nothing more, nothing good either. */
-	if (n->own->is_over)
+	if (n->own->is_over || kith_peer_is_displaced(n, p))
 		return;
 	kith_silence_end(n, p);
 	kith_gone_reached(n, p);

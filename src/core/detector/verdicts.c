@@ -172,7 +172,8 @@ static bool is_in_state(const struct kith_node *n, uint32_t at, bool is_failed, 
 		const struct kith_peer *p = kith_ring_at(n, at);
 
 		*key = key_of(p);
-		return is_failed ? kith_peer_has_verdict(p) : p->status == KITH_STATUS_ALIVE;
+		return is_failed ? kith_peer_has_verdict(p)
+				 : p->status == KITH_STATUS_ALIVE && !kith_peer_is_displaced(n, p);
 	}
 	t = &n->tombs->table[at - n->peers->count];
 	*key = kith_ring_key(&t->mid);

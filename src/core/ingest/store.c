@@ -215,9 +215,9 @@ static bool exceeds_ticket(const struct kith_node *n, const struct kith_entry *e
 {
 	const struct kith_peer *by = e->deliverer;
 	const bool has_witness = e->way != KITH_STORE_BY_OWNER &&
-				 (by != NULL ? kith_peer_is_present(by) : e->way == KITH_STORE_BY_SYNC);
+				 (by != NULL ? kith_peer_is_admitted(by) : e->way == KITH_STORE_BY_SYNC);
 
-	return !kith_peer_is_present(e->owner) && !has_witness && !kith_peers_issuer_has_room(n, c);
+	return !kith_peer_is_admitted(e->owner) && !has_witness && !kith_peers_issuer_has_room(n, c);
 }
 
 /* A member that stops cannot repeat its last record, so that record has a reserve beyond the usual

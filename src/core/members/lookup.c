@@ -61,6 +61,18 @@ uint32_t kith_peer_failed_digest(const struct kith_peer *p)
 bool kith_peers_issuer_has_room(const struct kith_node *n, const struct kith_certificate *c)
 {
 	const uint32_t limit = kith_trust_member_limit(n, c);
+	uint32_t count = 0;
 
-	return limit == 0 || kith_peers_of_issuer(n, c->issuer) < limit;
+	for (uint32_t i = 0; limit > 0 && i < n->peers->count; i++) {
+		const struct kith_peer *p = kith_ring_at(n, i);
+
+		count += kith_peer_is_admitted(p) &&
+			 memcmp(p->certificate->c.issuer, c->issuer, sizeof(c->issuer)) == 0;
+	}
+	return limit == 0 || count < limit;
+}
+
+bool kith_peer_is_displaced(const struct kith_node *n, const struct kith_peer *p)
+{
+	return p->is_unconfirmed && !kith_peers_issuer_has_room(n, &p->certificate->c);
 }

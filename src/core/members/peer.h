@@ -150,6 +150,8 @@ uint32_t kith_peers_up(const struct kith_node *n);
 uint32_t kith_peers_of_issuer(const struct kith_node *n, const uint8_t id[16]);
 /* Whether its authority may have one more member, who is new here. */
 bool kith_peers_issuer_has_room(const struct kith_node *n, const struct kith_certificate *c);
+/* Returns whether it is reported failed, and another host has taken the last place of its ticket. */
+bool kith_peer_is_displaced(const struct kith_node *n, const struct kith_peer *p);
 /* Whether it takes part: ALIVE or SUSPECT. */
 static inline bool kith_peer_is_up(const struct kith_peer *p)
 {
@@ -170,6 +172,12 @@ uint32_t kith_peer_failed_digest(const struct kith_peer *p);
 static inline bool kith_peer_is_present(const struct kith_peer *p)
 {
 	return p != NULL && p->status != KITH_STATUS_FAILED && p->status != KITH_STATUS_LEFT;
+}
+/* Returns whether it counts against its ticket's limit. A member that is reported failed does not,
+ * and has to be admitted again. p may be NULL. */
+static inline bool kith_peer_is_admitted(const struct kith_peer *p)
+{
+	return kith_peer_is_present(p) && !p->is_unconfirmed;
 }
 /* The evidence against its incarnation, NULL: none. */
 static inline struct kith_case *kith_peer_case(const struct kith_peer *p)

@@ -91,7 +91,7 @@ static void refuse_surplus(struct kith_node *n, struct kith_stream *s)
 
 	if (p == NULL && kith_peers_are_full(n))
 		KITH_DROP_FROM(n, FULL, table_full, &s->addr);
-	else if (!kith_peer_is_present(p) && !kith_peers_issuer_has_room(n, &s->certificate->c))
+	else if (!kith_peer_is_admitted(p) && !kith_peers_issuer_has_room(n, &s->certificate->c))
 		KITH_DROP_FROM(n, TICKET, ticket_full, &s->addr);
 	else
 		return;
