@@ -358,6 +358,12 @@ KITH_API KITH_MUST_USE int kith_node_release(struct kith_node *n, kith_us now,
  * KITH_EEXPIRED; KITH_EREVOKED; KITH_EFULL: with the member's tags it fills more than a packet, so install
  * it there; KITH_ENOMEM. */
 KITH_API KITH_MUST_USE int kith_node_renew(struct kith_node *n, kith_us now, struct kith_bytes certificate);
+/* Reports that the node's current certificate will survive a restart. Call it after kith_node_new(), and
+ * after each KITH_EVENT_RENEWED once the certificate is on disk. The member record then confirms it. */
+KITH_API void kith_node_certificate_stored(struct kith_node *n, kith_us now);
+/* Returns whether the member has yet to confirm the certificate that this node lists for it. If its host
+ * never calls kith_node_certificate_stored(), using the certificate confirms it. */
+KITH_API bool kith_node_renewal_pending(const struct kith_node *n, const struct kith_mid *mid);
 /* Takes a revocation, as kith_revocation_sign() or kith_retirement_sign() made it, and tells everybody:
  * KITH_EVENT_REVOKED follows here and there, for each member that it expels. 0 also when it is known
  * already. KITH_EMALFORMED; KITH_ECERT: its authority is not trusted here; KITH_EAUTH: not signed by it;

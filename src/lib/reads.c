@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* The calls that read a node; none changes anything, so what they lend stays valid. */
+#include "core/ingest/renew.h"
 #include "core/node/node.h"
 #include "wire/record.h"
 #include <string.h>
@@ -172,4 +173,11 @@ void kith_node_view(const struct kith_node *n, struct kith_view *v)
 	v->clock_ahead_s = n->clocks->ahead_s;
 	v->clock_others = n->clocks->others;
 	v->clock_differs = n->clocks->differs;
+}
+
+bool kith_node_renewal_pending(const struct kith_node *n, const struct kith_mid *mid)
+{
+	const struct kith_peer *p = n != NULL && mid != NULL ? kith_peer_find(n, mid) : NULL;
+
+	return p != NULL && kith_renew_is_pending(p);
 }

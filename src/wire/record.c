@@ -14,7 +14,7 @@ enum {
 };
 
 /* The largest member record still fits: everything before the addresses, four addresses, tags. */
-_Static_assert(KITH_RECORD_HEAD + 43 + KITH_ADDRS_MAX * 20 + 2 + KITH_TAGS_MAX + KITH_RECORD_SIG <=
+_Static_assert(KITH_RECORD_HEAD + 43 + KITH_ADDRS_MAX * 20 + 2 + KITH_TAGS_MAX + 8 + KITH_RECORD_SIG <=
 		       KITH_RECORD_MAX,
 	       "a member record with all addresses and tags");
 
@@ -141,6 +141,8 @@ int kith_member_body_read(struct kith_bytes body, struct kith_member_body *m)
 			return KITH_EMALFORMED;
 	got.tags.len = kith_rd_u16(&r);
 	got.tags.p = kith_rd_bytes(&r, got.tags.len);
+	if (!r.bad && kith_rd_left(&r) >= sizeof(got.stored_serial))
+		got.stored_serial = kith_rd_u64(&r);
 	if (r.bad || !member_is_valid(&got))
 		return KITH_EMALFORMED;
 	*m = got;
@@ -177,6 +179,8 @@ int kith_member_body_write(const struct kith_member_body *m, uint8_t *out, size_
 	}
 	kith_wr_u16(&w, (uint16_t)m->tags.len);
 	kith_wr_bytes(&w, m->tags.p, m->tags.len);
+	if (m->stored_serial != 0)
+		kith_wr_u64(&w, m->stored_serial);
 	if (w.bad)
 		return KITH_ETOOBIG;
 	*len = kith_wr_len(&w);

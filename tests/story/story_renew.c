@@ -106,24 +106,82 @@ static void what_its_authority_did_not_sign_is_refused(void **state)
 	cluster_free(&c);
 }
 
-/* Nothing comes of a packet that is lost, but that it is sent again when it is handed over again.
- */
-static void a_lost_one_is_sent_again(void **state)
+static bool is_pending(struct cluster *c, uint32_t i, uint32_t who)
+{
+	return kith_node_renewal_pending(cluster_node(c, i), &c->nodes[who].mid);
+}
+
+static void store(struct cluster *c, uint32_t i)
+{
+	kith_node_certificate_stored(cluster_node(c, i), cluster_clock(c, i));
+	process_tick(&c->nodes[i]);
+}
+
+/* This host never reports a stored certificate, like an older release. */
+static void an_absent_member_gets_it_on_its_return(void **state)
 {
 	struct cluster *c = story_joined(3, 2620);
-	struct kith_bytes cert;
 
 	(void)state;
 	cluster_power_off(c, 2);
-	cert = renewed(c, 2, c->authority_seed, A_YEAR_S);
-	assert_int_equal(hand_over(c, 0, cert), 0);
+	assert_int_equal(hand_over(c, 0, renewed(c, 2, c->authority_seed, A_YEAR_S)), 0);
 	cluster_run(c, 30 * S);
+	assert_true(is_pending(c, 0, 2));
 	cluster_reconnect(c, 2);
 	cluster_start(c, 2);
 	cluster_join(c, 2, 0);
-	cluster_wait_all_see_all(c, 60 * S);
-	assert_int_equal(hand_over(c, 0, cert), 0);
+	cluster_wait_event(c, 2, KITH_EVENT_RENEWED, CLUSTER_ANY, 60 * S);
+	cluster_run(c, 5 * S);
+	assert_false(is_pending(c, 0, 2));
+	cluster_free(&c);
+}
+
+static void it_is_pending_until_the_owner_has_stored_it(void **state)
+{
+	struct cluster *c = story_joined(3, 2625);
+
+	(void)state;
+	store(c, 2);
+	assert_int_equal(hand_over(c, 0, renewed(c, 2, c->authority_seed, A_YEAR_S)), 0);
 	cluster_wait_event(c, 2, KITH_EVENT_RENEWED, CLUSTER_ANY, 5 * S);
+	cluster_run(c, 10 * S);
+	for (uint32_t i = 0; i < 3; i++)
+		assert_true(is_pending(c, i, 2));
+	store(c, 2);
+	cluster_run(c, 5 * S);
+	for (uint32_t i = 0; i < 3; i++)
+		assert_false(is_pending(c, i, 2));
+	cluster_free(&c);
+}
+
+/* Each is handed over once. */
+static void renewals_spread_under_heavy_loss(void **state)
+{
+	enum { MANY = 16 };
+	struct cluster *c = story_joined(MANY, 2627);
+	const uint32_t was = ends(c, 0, 0);
+	bool is_stored[MANY] = {false};
+
+	(void)state;
+	for (uint32_t who = 0; who < MANY; who++)
+		store(c, who);
+	cluster_run(c, 5 * S);
+	c->net.weather.loss_ppm = 400000;
+	for (uint32_t who = 1; who < MANY; who++)
+		assert_int_equal(hand_over(c, 0, renewed(c, who, c->authority_seed, A_YEAR_S)), 0);
+	for (int seconds = 0; seconds < 300; seconds++) {
+		cluster_run(c, S);
+		for (uint32_t who = 1; who < MANY; who++)
+			if (!is_stored[who] && ends(c, who, who) > was) {
+				is_stored[who] = true;
+				store(c, who);
+			}
+	}
+	for (uint32_t i = 0; i < MANY; i++)
+		for (uint32_t who = 1; who < MANY; who++) {
+			assert_int_equal(ends(c, i, who), was + A_YEAR_S);
+			assert_false(is_pending(c, i, who));
+		}
 	cluster_free(&c);
 }
 
@@ -158,7 +216,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_finds_its_member_and_then_all),
 		cmocka_unit_test(what_its_authority_did_not_sign_is_refused),
-		cmocka_unit_test(a_lost_one_is_sent_again),
+		cmocka_unit_test(an_absent_member_gets_it_on_its_return),
+		cmocka_unit_test(it_is_pending_until_the_owner_has_stored_it),
+		cmocka_unit_test(renewals_spread_under_heavy_loss),
 		cmocka_unit_test(a_renewal_spreads_with_the_next_record),
 	};
 

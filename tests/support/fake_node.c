@@ -164,6 +164,13 @@ int kith_node_renew(struct kith_node *n, kith_us now, struct kith_bytes certific
 	return n->revoke_rc;
 }
 
+bool kith_node_renewal_pending(const struct kith_node *n, const struct kith_mid *mid)
+{
+	(void)n;
+	(void)mid;
+	return false;
+}
+
 int kith_node_revoke(struct kith_node *n, kith_us now, struct kith_bytes revocation)
 {
 	(void)now;

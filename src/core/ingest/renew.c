@@ -67,25 +67,79 @@ int kith_renew(struct kith_node *n, struct kith_bytes certificate)
 	r = kith_trust_judge(n, certificate, p->certificate, &cert);
 	if (r != 0)
 		return r;
-	if (cert != p->certificate && p->is_self)
+	if (cert != p->certificate && p->is_self) {
 		adopt(n, cert);
-	else if (cert != p->certificate)
+	} else if (cert != p->certificate) {
 		kith_peer_certify(n, p, cert);
+		p->lacks_renewal = true;
+	}
 	kith_fact_unref(n, &cert->fact);
 	return p->is_self ? 0 : tell(n, p);
 }
 
-void kith_renew_ask(struct kith_node *n, struct kith_peer *p)
+void kith_renew_stored(struct kith_node *n)
+{
+	if (n->own->body.stored_serial == n->own->certificate->c.serial)
+		return;
+	n->own->body.stored_serial = n->own->certificate->c.serial;
+	if (kith_own_is_started(n))
+		kith_own_sign(n, KITH_OWN_START);
+}
+
+bool kith_renew_is_pending(const struct kith_peer *p)
+{
+	const uint64_t stored = p->record->body.stored_serial;
+
+	return stored != 0 ? stored < p->certificate->c.serial : p->lacks_renewal;
+}
+
+static bool has_stored_newer(const struct kith_peer *p)
+{
+	return p->record->body.stored_serial > p->certificate->c.serial;
+}
+
+static void request_certificate(struct kith_node *n, struct kith_peer *p)
 {
 	const struct kith_msg want = {.kind = KITH_MSG_WANT, .mid = p->record->mid.b};
-	const int64_t left_s = (int64_t)p->certificate->c.not_after - (int64_t)kith_now_unix_s(n);
 	struct kith_packet pk;
 
-	if (left_s > KITH_RENEW_ASK_S || p->is_self || p->status == KITH_STATUS_LEFT ||
-	    !kith_charge(n, p, KITH_CHARGE_CERTIFICATE) || !kith_packet_begin(n, &pk, p))
+	if (!kith_packet_begin(n, &pk, p))
 		return;
 	kith_packet_add(&pk, &want);
 	kith_packet_send(n, &pk);
+}
+
+void kith_renew_ask(struct kith_node *n, struct kith_peer *p)
+{
+	const int64_t left_s = (int64_t)p->certificate->c.not_after - (int64_t)kith_now_unix_s(n);
+	const bool may_have_newer =
+		p->record->body.stored_serial != 0 ? has_stored_newer(p) : left_s <= KITH_RENEW_ASK_S;
+
+	if (may_have_newer && !p->is_self && p->status != KITH_STATUS_LEFT &&
+	    kith_charge(n, p, KITH_CHARGE_CERTIFICATE))
+		request_certificate(n, p);
+}
+
+void kith_renew_repair(struct kith_node *n, struct kith_peer *p)
+{
+	const bool is_pending = kith_renew_is_pending(p);
+
+	if ((!is_pending && !has_stored_newer(p)) || !kith_charge(n, p, KITH_CHARGE_CERTIFICATE))
+		return;
+	if (is_pending)
+		(void)tell(n, p); /* the next ack tries again */
+	request_certificate(n, p); /* the answer also confirms, if p reports no serial */
+}
+
+void kith_renew_note_shown(const struct kith_entry *e)
+{
+	const bool is_intro_datagram = e->way == KITH_STORE_BY_DATAGRAM && e->deliverer == NULL;
+	struct kith_certificate c;
+
+	if (e->owner != NULL && e->certificate.len > 0 &&
+	    (is_intro_datagram || e->deliverer == e->owner) &&
+	    kith_cert_read(e->certificate.p, e->certificate.len, &c) == 0)
+		e->owner->lacks_renewal = c.serial < e->owner->certificate->c.serial;
 }
 
 void kith_renew_own(struct kith_node *n, struct kith_entry *e)

@@ -444,8 +444,12 @@ enum kith_store_result kith_store_record(struct kith_node *n, struct kith_peer *
 		return KITH_STORE_OLD;
 	}
 	e.owner = kith_peer_find(n, &e.head.owner);
-	if (e.head.kind == KITH_RECORD_MEMBER)
-		return member_record(n, &e);
+	if (e.head.kind == KITH_RECORD_MEMBER) {
+		const enum kith_store_result result = member_record(n, &e);
+
+		kith_renew_note_shown(&e);
+		return result;
+	}
 	if (e.owner == NULL) {
 		KITH_DROP(n, record_unknown_owner);
 		/* What a synchronisation says of an owner comes behind its record: that was refused. */

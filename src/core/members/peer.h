@@ -38,6 +38,7 @@ struct kith_peer {
 	uint8_t suspicions_live; /* of its suspicions of members that are up, held here */
 	uint8_t addr_index : 2;  /* the address that last answered */
 	bool is_relied_on : 1;   /* see kith_node_rely() */
+	bool lacks_renewal : 1;  /* it last showed an older certificate (core/ingest/renew.h) */
 	bool is_reached : 1;     /* it has answered this process */
 	bool is_unconfirmed : 1; /* present, but reported as failed (core/detector/gone.h) */
 	uint8_t zone;            /* its place among them (core/members/zone.h) */

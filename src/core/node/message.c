@@ -3,6 +3,7 @@
 
 #include "base/cur.h"
 #include "core/ingest/fetch.h"
+#include "core/ingest/renew.h"
 #include "core/ingest/store.h"
 #include "core/node/node.h"
 #include <stddef.h>
@@ -146,6 +147,7 @@ static void on_ack(struct kith_node *n, const struct context *c, const struct ki
 		kith_partner_root(n, c->from, !is_same);
 	if (is_of_round)
 		kith_verdicts_on_digest(n, c->from, c->failed_digest);
+	kith_renew_repair(n, c->from);
 }
 
 static void on_failed(struct kith_node *n, const struct context *c, const struct kith_msg *m)

@@ -527,6 +527,14 @@ int kith_node_renew(struct kith_node *n, kith_us now, struct kith_bytes certific
 	return kith_renew(n, certificate);
 }
 
+void kith_node_certificate_stored(struct kith_node *n, kith_us now)
+{
+	if (n == NULL)
+		return;
+	enter(n, now);
+	kith_renew_stored(n);
+}
+
 int kith_node_ping(struct kith_node *n, kith_us now, const struct kith_mid *mid, uint64_t *token)
 {
 	struct kith_peer *p;
