@@ -175,7 +175,7 @@ static void store_certificate(struct kith_agent *a)
 {
 	struct kith_report r = {0};
 
-	if (kith_identity_store_certificate(a->node, a->join_path, &r) != KITH_FILE_OK)
+	if (kith_identity_store_certificate(a->node, a->join_path, &a->state, &r) != KITH_FILE_OK)
 		kith_agent_warn(&a->events, "cannot store the renewed certificate in %s: %s",
 				a->join_path, r.count > 0 ? kith_report_text(&r) : "no such file");
 	kith_report_clear(&r);
@@ -240,6 +240,8 @@ static void report_clock(struct kith_agent *a, kith_us now)
 	a->clock_due = now + clock_period_us;
 	kith_clock_report(a->node, kith_clock_is_trusted());
 	kith_node_self(a->node, &self);
+	if (kith_node_renewal_pending(a->node, &self.mid))
+		store_certificate(a);
 	left_s = self.certificate_not_after - kith_clock_unix_ms() / 1000;
 	if (left_s >= EXPIRY_WARNING_S || now < a->expiry_warning_due)
 		return;

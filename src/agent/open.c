@@ -127,6 +127,7 @@ static int make_node(struct kith_agent *a, struct opening *o, enum kith_profile 
 		return error;
 	}
 	kith_clock_report(a->node, kith_clock_is_trusted());
+	kith_node_certificate_stored(a->node, kith_clock_now());
 	return kith_agent_loop_start(a, &o->mid, &inputs) ? 0 : refused(o, "start the agent");
 }
 

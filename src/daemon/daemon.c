@@ -108,6 +108,7 @@ static int make_node(struct kith_node **node, const struct kith_setup *s, const 
 		return kith_setup_blame(error, s, r);
 	/* Before anything is given back or offered, which has times in it. */
 	kith_node_clock(*node, kith_clock_now(), kith_clock_unix_ms(), kith_clock_is_trusted());
+	kith_node_certificate_stored(*node, kith_clock_now());
 	return 0;
 }
 
@@ -362,6 +363,8 @@ static int start_with(struct kith_daemon *d, struct kith_setup *setup, struct ki
 	kith_daemon_conf_loaded(d);
 	code = kith_setup_read(setup, d->conf, &d->state, r, &hints);
 	log_hints(d, &hints);
+	if (code == 0)
+		code = kith_expired_wait(d, setup, r);
 	if (code == 0)
 		code = open_all(d, setup, r);
 	if (code == 0)

@@ -140,6 +140,10 @@ KITH_MUST_USE int kith_daemon_print_config(const struct kith_args *args, FILE *o
 
 /* --- parts, each in the file of its name --- */
 
+/* expired.c: while the certificate has expired and the clock is not synchronised, unlocks the state
+ * directory and reads *s again every second. 0 or an exit code. */
+KITH_MUST_USE int kith_expired_wait(struct kith_daemon *d, struct kith_setup *s, struct kith_report *r);
+
 /* turn.c */
 void kith_turn_start(struct kith_daemon *d);
 void kith_turn_stop(struct kith_daemon *d);
@@ -154,7 +158,7 @@ KITH_MUST_USE bool kith_keep_start(struct kith_daemon *d, const struct kith_mid 
 void kith_keep_epoch(struct kith_daemon *d, uint32_t epoch, uint64_t token);
 /* The membership changed: it is saved within a second, or up to a minute after the last time. */
 void kith_keep_changed(struct kith_daemon *d);
-/* The newer certificate of this host goes into its identity file. */
+/* The newer certificate of this host goes into the state directory and its identity file. */
 void kith_keep_certificate(struct kith_daemon *d);
 /* It is saved now. A ticket, for kith_wait_kept(); 0: nothing changed, or there is no memory. */
 uint64_t kith_keep_now(struct kith_daemon *d);

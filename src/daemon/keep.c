@@ -179,7 +179,7 @@ void kith_keep_certificate(struct kith_daemon *d)
 	struct kith_report r = {0};
 	struct kith_member self;
 	int64_t left_s;
-	enum kith_file_result result = kith_identity_store_certificate(d->host.node, path, &r);
+	enum kith_file_result result = kith_identity_store_certificate(d->host.node, path, &d->state, &r);
 
 	kith_node_self(d->host.node, &self);
 	left_s = (int64_t)self.certificate_not_after - kith_clock_unix_ms() / 1000;

@@ -43,6 +43,7 @@ libkith_daemon_la_SOURCES = \
 	%D%/drill.c \
 	%D%/drill.h \
 	%D%/events.c \
+	%D%/expired.c \
 	%D%/harden.c \
 	%D%/harden.h \
 	%D%/journal.c \

@@ -19,8 +19,7 @@ static void write_cure(const struct kith_daemon *d, const struct kith_member *se
 	if (kith_certificate_read(self->certificate.p, self->certificate.len, &cert) == 0 &&
 	    kith_identity_issuer(d->host.node, cert.issuer, &a) &&
 	    (a.scope.flags & KITH_VOUCH_TICKET) != 0)
-		snprintf(cure, size, "stop kithd; with a new ticket: kith join --ticket FILE --name %s; then start kithd",
-			 self->name);
+		snprintf(cure, size, "with a new ticket: kith join --ticket FILE");
 	else
 		snprintf(cure, size, "on the host with the authority file: kith renew %s", self->name);
 }
@@ -64,9 +63,15 @@ static void tell(struct kith_daemon *d)
 
 static void on_minute(struct ev_loop *loop, ev_timer *timer, int events)
 {
+	struct kith_daemon *d = timer->data;
+	struct kith_member self;
+
 	(void)loop;
 	(void)events;
-	tell(timer->data);
+	kith_node_self(d->host.node, &self);
+	if (kith_node_renewal_pending(d->host.node, &self.mid))
+		kith_keep_certificate(d);
+	tell(d);
 }
 
 static void on_jump(struct ev_loop *loop, ev_io *io, int events)

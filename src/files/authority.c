@@ -53,19 +53,13 @@ static enum kith_file_result check_seed(const char *file, const struct parse *p,
 	return KITH_FILE_BAD;
 }
 
-enum kith_file_result kith_authority_read(const char *path, struct kith_authority_file *f,
-					  struct kith_report *r)
+enum kith_file_result kith_authority_parse(const char *path, const char *text, size_t len,
+					   struct kith_authority_file *f, struct kith_report *r)
 {
 	struct parse p = {0};
-	enum kith_file_result result;
-	char *text;
-	size_t len;
+	enum kith_file_result result =
+		kith_fields_parse(path, text, len, fields, sizeof fields / sizeof *fields, &p, r);
 
-	result = kith_file_read(path, KITH_FILE_SECRET, &text, &len, r);
-	if (result != KITH_FILE_OK)
-		return result;
-	result = kith_fields_parse(path, text, len, fields, sizeof fields / sizeof *fields, &p, r);
-	kith_file_free(&text, len);
 	p.f.is_sealed = p.sealed_count > 0;
 	if (check_seed(path, &p, r) != KITH_FILE_OK)
 		result = KITH_FILE_BAD;
@@ -75,20 +69,32 @@ enum kith_file_result kith_authority_read(const char *path, struct kith_authorit
 	return result;
 }
 
-enum kith_file_result kith_authority_write(const char *path, unsigned flags,
-					   const struct kith_authority_file *f,
-					   struct kith_report *r)
+enum kith_file_result kith_authority_read(const char *path, struct kith_authority_file *f,
+					  struct kith_report *r)
 {
-	char text[KITH_IDFILE_TEXT_MAX], sealed[4 * KITH_AUTHORITY_SEALED_LEN / 3 + 1];
-	/* Where a link leads to it, the file itself is replaced, and not the link. */
-	char *place = (flags & KITH_FILE_NEW) == 0 ? realpath(path, NULL) : NULL;
-	enum kith_file_result result;
+	char *text;
+	size_t len;
+	enum kith_file_result result = kith_file_read(path, KITH_FILE_SECRET, &text, &len, r);
+
+	if (result != KITH_FILE_OK)
+		return result;
+	result = kith_authority_parse(path, text, len, f, r);
+	kith_file_free(&text, len);
+	return result;
+}
+
+size_t kith_authority_print(const struct kith_authority_file *f, char text[KITH_IDFILE_TEXT_MAX])
+{
+	char sealed[4 * KITH_AUTHORITY_SEALED_LEN / 3 + 1];
 	struct kith_text t;
 
-	kith_text_init(&t, text, sizeof text);
+	kith_text_init(&t, text, KITH_IDFILE_TEXT_MAX);
 	kith_text_str(&t, "# SECRET: anyone who has this file can admit members to ");
 	kith_text_str(&t, f->cluster);
-	kith_text_str(&t, ". Keep it off the cluster's hosts.\nversion = 1\n");
+	/* A renewer has no cluster key, and belongs on a host. */
+	kith_text_str(&t, f->cluster_key_count == 0 && f->vouching_count > 0 ? ".\n"
+									     : ". Keep it off the cluster's hosts.\n");
+	kith_text_str(&t, "version = 1\n");
 	kith_field_print(&t, "cluster", f->cluster);
 	if (f->is_sealed) {
 		kith_base64_write(f->sealed, sizeof f->sealed, sealed);
@@ -105,7 +111,20 @@ enum kith_file_result kith_authority_write(const char *path, unsigned flags,
 		kith_field_print_key(&t, "anchor", f->anchors[i]);
 	kith_vouching_print(&t, f->vouchings, f->vouching_count);
 	KITH_ASSERT(!t.cut);
-	result = kith_file_write(place != NULL ? place : path, flags, text, t.len, r);
+	return t.len;
+}
+
+enum kith_file_result kith_authority_write(const char *path, unsigned flags,
+					   const struct kith_authority_file *f,
+					   struct kith_report *r)
+{
+	char text[KITH_IDFILE_TEXT_MAX];
+	/* Where a link leads to it, the file itself is replaced, and not the link. */
+	char *place = (flags & KITH_FILE_NEW) == 0 ? realpath(path, NULL) : NULL;
+	const size_t len = kith_authority_print(f, text);
+	const enum kith_file_result result =
+		kith_file_write(place != NULL ? place : path, flags, text, len, r);
+
 	free(place);
 	explicit_bzero(text, sizeof text);
 	return result;

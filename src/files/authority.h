@@ -46,6 +46,12 @@ struct kith_authority_file {
 KITH_MUST_USE enum kith_file_result kith_authority_read(const char *path,
 							struct kith_authority_file *f,
 							struct kith_report *r);
+/* The same from text; `path` names it in the report. */
+KITH_MUST_USE enum kith_file_result kith_authority_parse(const char *path, const char *text, size_t len,
+							 struct kith_authority_file *f,
+							 struct kith_report *r);
+/* Writes the file's text, and returns the length. */
+size_t kith_authority_print(const struct kith_authority_file *f, char text[KITH_IDFILE_TEXT_MAX]);
 /* flags as of kith_file_write(): KITH_FILE_NEW when a new authority is made. */
 KITH_MUST_USE enum kith_file_result kith_authority_write(const char *path, unsigned flags,
 							 const struct kith_authority_file *f,

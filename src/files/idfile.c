@@ -36,13 +36,13 @@ static const struct kith_field fields[] = {
 	{"cluster", 1, 1, false, kith_field_name, ONE(f.cluster)},
 	{"authority", 1, KITH_AUTHORITIES_MAX, false, kith_field_key, EACH(authorities, f.authority_count)},
 	{"vouching", 0, KITH_VOUCHINGS_MAX, true, kith_vouching_take, EACH(vouchings, f.vouching_count)},
-	{"cluster-key", 1, KITH_CLUSTER_KEYS_MAX, false, kith_field_key,
-	 EACH(cluster_keys, f.cluster_key_count)},
 	{"seed", 0, KITH_SEEDS_MAX, false, kith_field_seed, EACH(seeds, f.seed_count)},
 	{"name", 0, 1, false, kith_field_name, ONE(f.name)},
 	{"certificate", 0, 1, true, take_certificate, ONE(certificate)},
 	{"identity", 0, 1, false, kith_field_key, EACH(identity, identity_count)},
 	{"ticket", 0, 1, false, kith_field_key, EACH(ticket, ticket_count)},
+	{"cluster-key", 1, KITH_CLUSTER_KEYS_MAX, false, kith_field_key,
+	 EACH(cluster_keys, f.cluster_key_count)}, /* last: a renewal has none */
 };
 
 /* It is of a host, or a ticket. */
@@ -72,8 +72,8 @@ static enum kith_file_result decode_certificate(const char *file, struct parse *
 	return KITH_FILE_BAD;
 }
 
-enum kith_file_result kith_idfile_parse(const char *file, const char *text, size_t len,
-					struct kith_idfile *f, struct kith_report *r)
+static enum kith_file_result parse(const char *file, const char *text, size_t len, bool is_renewal,
+				   struct kith_idfile *f, struct kith_report *r)
 {
 	enum kith_file_result result;
 	struct parse *p = calloc(1, sizeof *p);
@@ -82,7 +82,8 @@ enum kith_file_result kith_idfile_parse(const char *file, const char *text, size
 		kith_report_add(r, file, 0, "%s", "out of memory");
 		return KITH_FILE_OS;
 	}
-	result = kith_fields_parse(file, text, len, fields, sizeof fields / sizeof *fields, p, r);
+	result = kith_fields_parse(file, text, len, fields,
+				   sizeof fields / sizeof *fields - is_renewal, p, r);
 	p->f.has_identity = p->identity_count > 0;
 	p->f.has_ticket = p->ticket_count > 0;
 	if (p->certificate[0] != '\0' && decode_certificate(file, p, r) != KITH_FILE_OK)
@@ -96,8 +97,14 @@ enum kith_file_result kith_idfile_parse(const char *file, const char *text, size
 	return result;
 }
 
-enum kith_file_result kith_idfile_read(const char *path, struct kith_idfile *f,
-				       struct kith_report *r)
+enum kith_file_result kith_idfile_parse(const char *file, const char *text, size_t len,
+					struct kith_idfile *f, struct kith_report *r)
+{
+	return parse(file, text, len, false, f, r);
+}
+
+static enum kith_file_result load(const char *path, bool is_renewal, struct kith_idfile *f,
+				  struct kith_report *r)
 {
 	enum kith_file_result result;
 	char *text;
@@ -106,9 +113,21 @@ enum kith_file_result kith_idfile_read(const char *path, struct kith_idfile *f,
 	result = kith_file_read(path, KITH_FILE_SECRET, &text, &len, r);
 	if (result != KITH_FILE_OK)
 		return result;
-	result = kith_idfile_parse(path, text, len, f, r);
+	result = parse(path, text, len, is_renewal, f, r);
 	kith_file_free(&text, len);
 	return result;
+}
+
+enum kith_file_result kith_idfile_read(const char *path, struct kith_idfile *f,
+				       struct kith_report *r)
+{
+	return load(path, false, f, r);
+}
+
+enum kith_file_result kith_idfile_read_renewal(const char *path, struct kith_idfile *f,
+					       struct kith_report *r)
+{
+	return load(path, true, f, r);
 }
 
 static void print_certificate(struct kith_text *t, const struct kith_idfile *f)

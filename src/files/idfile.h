@@ -57,6 +57,9 @@ KITH_MUST_USE enum kith_file_result kith_idfile_parse(const char *file, const ch
 /* The same from a file that nobody else may read. */
 KITH_MUST_USE enum kith_file_result kith_idfile_read(const char *path, struct kith_idfile *f,
 						     struct kith_report *r);
+/* Reads a stored renewal: an identity file that needs no cluster key. */
+KITH_MUST_USE enum kith_file_result kith_idfile_read_renewal(const char *path, struct kith_idfile *f,
+							     struct kith_report *r);
 /* The text into out, which has KITH_IDFILE_TEXT_MAX bytes; returns its length. */
 size_t kith_idfile_print(const struct kith_idfile *f, char *out);
 /* Writes it durably, 0600; flags as of kith_file_write(). */

@@ -184,5 +184,7 @@ enum kith_file_result kith_state_install(const struct kith_state *s, const struc
 	without.has_identity = false;
 	result = kith_idfile_write(kith_state_path(s, KITH_STATE_JOIN, path), 0, &without, r);
 	kith_idfile_wipe(&without);
+	if (result == KITH_FILE_OK)
+		(void)unlink(kith_state_path(s, KITH_STATE_CERTIFICATE, path));
 	return result;
 }

@@ -6,6 +6,7 @@
  *	identity       the Ed25519 seed; who has it is this member
  *	epoch          the last epoch promised to disk (files/epoch.h), and epoch.old the same again
  *	cluster.join   the identity file without its identity
+ *	certificate    the last renewal, in case the identity file is read-only (files/idfile.h)
  *	kept           what outlives a restart: members and tombs (files/kept.h)
  *	services       what this host offers for good, and its drains (files/kept.h)
  *	retries        idempotency keys and their results (files/kept.h)
@@ -23,6 +24,7 @@
 #define KITH_STATE_EPOCH "epoch"
 #define KITH_STATE_EPOCH_OLD "epoch.old"
 #define KITH_STATE_JOIN "cluster.join"
+#define KITH_STATE_CERTIFICATE "certificate"
 #define KITH_STATE_KEPT "kept"
 #define KITH_STATE_SERVICES "services"
 #define KITH_STATE_RETRIES "retries"

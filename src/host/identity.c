@@ -2,6 +2,7 @@
 #include "host/identity.h"
 #include "files/epoch.h"
 #include "host/clock.h"
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -40,6 +41,38 @@ static enum kith_file_result find_identity(struct kith_idfile *id, const struct 
 	return verdict;
 }
 
+/* The operator may have replaced the identity file since, even with one of another authority. */
+static bool supersedes(const struct kith_idfile *renewal, const struct kith_idfile *id)
+{
+	struct kith_certificate old, new;
+
+	return strcmp(renewal->cluster, id->cluster) == 0 &&
+	       memcmp(renewal->authorities[0], id->authorities[0], KITH_KEY_LEN) == 0 &&
+	       kith_certificate_read(id->certificate, id->certificate_len, &old) == 0 &&
+	       kith_certificate_read(renewal->certificate, renewal->certificate_len, &new) == 0 &&
+	       memcmp(old.identity, new.identity, sizeof old.identity) == 0 &&
+	       new.serial > old.serial;
+}
+
+/* An unusable file is ignored: the cluster delivers the renewal again. */
+static void apply_renewal(struct kith_idfile *id, const struct kith_state *state)
+{
+	struct kith_report ignored = {0};
+	struct kith_idfile renewal;
+	char path[KITH_PATH_MAX];
+
+	kith_state_path(state, KITH_STATE_CERTIFICATE, path);
+	if (kith_idfile_read_renewal(path, &renewal, &ignored) == KITH_FILE_OK &&
+	    supersedes(&renewal, id)) {
+		memcpy(id->name, renewal.name, sizeof id->name);
+		memcpy(id->certificate, renewal.certificate, sizeof id->certificate);
+		id->certificate_len = renewal.certificate_len;
+		memcpy(id->vouchings, renewal.vouchings, sizeof id->vouchings);
+		id->vouching_count = renewal.vouching_count;
+	}
+	kith_report_clear(&ignored);
+}
+
 enum kith_file_result kith_identity_read(struct kith_idfile *id, const char *path,
 					 const struct kith_state *state, bool *is_installed,
 					 struct kith_report *r)
@@ -59,6 +92,7 @@ enum kith_file_result kith_identity_read(struct kith_idfile *id, const char *pat
 			"this is a ticket, not an identity file; install it with kith join FILE");
 		return KITH_FILE_BAD;
 	}
+	apply_renewal(id, state);
 	return find_identity(id, state, path, is_installed, r);
 }
 
@@ -153,20 +187,59 @@ static void copy_delegations(const struct kith_node *node, const struct kith_mem
 	}
 }
 
-enum kith_file_result kith_identity_store_certificate(const struct kith_node *node,
-						      const char *path, struct kith_report *r)
+/* Writes no secret: the identity file may be mounted so that none reaches this disk. */
+static enum kith_file_result write_renewal(const struct kith_idfile *id,
+					   const struct kith_state *state, struct kith_report *r)
+{
+	struct kith_idfile renewal = *id;
+	enum kith_file_result result;
+	char path[KITH_PATH_MAX];
+
+	renewal.cluster_key_count = renewal.seed_count = 0;
+	renewal.has_identity = false;
+	result = kith_idfile_write(kith_state_path(state, KITH_STATE_CERTIFICATE, path), 0,
+				   &renewal, r);
+	kith_idfile_wipe(&renewal);
+	return result;
+}
+
+static bool is_of_member(const struct kith_idfile *id, const struct kith_member *self)
+{
+	struct kith_certificate in_file, in_use;
+
+	return kith_certificate_read(id->certificate, id->certificate_len, &in_file) == 0 &&
+	       kith_certificate_read(self->certificate.p, self->certificate.len, &in_use) == 0 &&
+	       memcmp(in_file.identity, in_use.identity, sizeof in_use.identity) == 0;
+}
+
+enum kith_file_result kith_identity_store_certificate(struct kith_node *node, const char *path,
+						      const struct kith_state *state,
+						      struct kith_report *r)
 {
 	struct kith_member self;
 	struct kith_idfile id;
 	enum kith_file_result result = kith_idfile_read(path, &id, r);
 
+	if (result == KITH_FILE_ABSENT)
+		kith_report_add(r, path, 0, "the identity file is gone; restore it");
 	if (result != KITH_FILE_OK)
 		return result;
 	kith_node_self(node, &self);
+	if (!is_of_member(&id, &self)) {
+		kith_report_add(r, path, 0,
+				"it now belongs to another identity; restart to use it");
+		kith_idfile_wipe(&id);
+		return KITH_FILE_BAD;
+	}
+	snprintf(id.name, sizeof id.name, "%s", self.name);
 	memcpy(id.certificate, self.certificate.p, self.certificate.len);
 	id.certificate_len = self.certificate.len;
 	copy_delegations(node, &self, &id);
-	result = kith_idfile_write(path, 0, &id, r);
+	result = write_renewal(&id, state, r);
+	if (kith_idfile_write(path, 0, &id, r) == KITH_FILE_OK)
+		result = KITH_FILE_OK;
 	kith_idfile_wipe(&id);
+	if (result == KITH_FILE_OK)
+		kith_node_certificate_stored(node, kith_clock_now());
 	return result;
 }

@@ -7,6 +7,7 @@
 #include <kith/kith.h>
 
 /* Reads an identity file, and takes the key from the state directory if it is installed there.
+ * A newer certificate in the state directory replaces the file's.
  * Reports every failure in r. Wipe *id in any case. */
 enum kith_file_result kith_identity_read(struct kith_idfile *id, const char *path,
 					 const struct kith_state *state, bool *is_installed,
@@ -22,8 +23,10 @@ void kith_identity_configure(struct kith_config *out, const struct kith_idfile *
 /* Finds an authority, by a valid delegation if it has one. Returns false if it is unknown. */
 bool kith_identity_issuer(const struct kith_node *node, const uint8_t id[16],
 			  struct kith_authority *a);
-/* Writes the node's current certificate into its identity file. */
-enum kith_file_result kith_identity_store_certificate(const struct kith_node *node,
-						      const char *path, struct kith_report *r);
+/* Writes the node's current certificate into the state directory and into the identity file at
+ * `path`. One of the two suffices, and the node then confirms the renewal. */
+enum kith_file_result kith_identity_store_certificate(struct kith_node *node, const char *path,
+						      const struct kith_state *state,
+						      struct kith_report *r);
 
 #endif

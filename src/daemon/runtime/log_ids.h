@@ -67,6 +67,8 @@
 	X(CLOCK_AGREES, "clock.agrees", INFO, "this host's clock agrees with the cluster again") \
 	X(CERTIFICATE_ENDS, "certificate.ends", WARN, \
 	  "this host's certificate expires soon or has expired") \
+	X(CERTIFICATE_WAITING, "certificate.waiting", ERROR, \
+	  "the certificate has expired, or the unsynchronised clock is wrong; kithd waits") \
 	X(CERTIFICATE_RENEWED, "certificate.renewed", INFO, "this host's certificate was renewed") \
 	X(CERTIFICATE_UNKEPT, "certificate.unkept", ERROR, \
 	  "cannot save the renewed certificate; the next start will use the old one") \
