@@ -128,6 +128,37 @@ tests:
             exp_annotations: {summary: "the certificate of a expires in 13d 23h 55m 0s"}
   - interval: 1m
     input_series:
+      - series: 'kith_node_info{instance="a",cluster="prod"}'
+        values: '1x200'
+      - series: 'kith_next_expiry_timestamp_seconds{instance="a",kind="delegation"}'
+        values: '1209900x200'
+      - series: 'kith_next_expiry_timestamp_seconds{instance="a",kind="ticket"}'
+        values: '600000x200'
+      - series: 'kith_renewals_overdue{instance="a"}'
+        values: '0 2x199'
+      - series: 'kith_members_expired{instance="a"}'
+        values: '0x9 1x190'
+    alert_rule_test:
+      - {alertname: KithExpiryNear, eval_time: 5m}
+      - alertname: KithExpiryNear
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {cluster: prod, kind: delegation}
+            exp_annotations: {summary: "a delegation in prod expires in 13d 23h 55m 0s: kith status names it"}
+      - {alertname: KithRenewalOverdue, eval_time: 2h}
+      - alertname: KithRenewalOverdue
+        eval_time: 185m
+        exp_alerts:
+          - exp_labels: {cluster: prod}
+            exp_annotations: {summary: "2 renewals in prod are overdue: check the renewers"}
+      - {alertname: KithMemberExpired, eval_time: 5m}
+      - alertname: KithMemberExpired
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {cluster: prod}
+            exp_annotations: {summary: "1 members of prod were dropped because their certificates expired"}
+  - interval: 1m
+    input_series:
       - series: 'kith_clock_apart_seconds{instance="a"}'
         values: '60 61x59'
       - series: 'kith_clock_apart_seconds{instance="b"}'

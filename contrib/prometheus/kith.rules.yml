@@ -53,6 +53,26 @@ groups:
         annotations:
           summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
 
+      - alert: KithExpiryNear
+        expr: >
+          min by (cluster, kind) (
+            (kith_next_expiry_timestamp_seconds{kind!="ticket"} - time() < 14 * 86400
+             or kith_next_expiry_timestamp_seconds{kind="ticket"} - time() < 86400)
+            * on (instance) group_left (cluster) kith_node_info)
+        annotations:
+          summary: "a {{ $labels.kind }} in {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}: kith status names it"
+
+      - alert: KithRenewalOverdue
+        expr: max by (cluster) (kith_renewals_overdue * on (instance) group_left (cluster) kith_node_info) > 0
+        for: 3h
+        annotations:
+          summary: "{{ $value }} renewals in {{ $labels.cluster }} are overdue: check the renewers"
+
+      - alert: KithMemberExpired
+        expr: max by (cluster) (kith_members_expired * on (instance) group_left (cluster) kith_node_info) > 0
+        annotations:
+          summary: "{{ $value }} members of {{ $labels.cluster }} were dropped because their certificates expired"
+
       - alert: KithClockWrong
         expr: kith_clock_apart_seconds > 60
         for: 5m

@@ -108,6 +108,8 @@ libkith_query_la_SOURCES = \
 	%D%/state/decisions.h \
 	%D%/state/diagnosis.c \
 	%D%/state/diagnosis.h \
+	%D%/state/expiry.c \
+	%D%/state/expiry.h \
 	%D%/state/filter.c \
 	%D%/state/filter.h \
 	%D%/state/history.c \

@@ -77,6 +77,11 @@ static void print_self(struct kith_cli *c, struct kith_reply *r)
 		(unsigned)kith_reply_uint(self, "self_health", 0));
 	fprintf(c->out, "  keys      certificate expires in %s\n",
 		kith_age_text(kith_reply_real(self, "certificate_left_s", -1), left));
+	if (kith_reply_real(r->root, "expiry.left_s", -1) >= 0)
+		fprintf(c->out, "  expiry    next in %s: %s %s\n",
+			kith_age_text(kith_reply_real(r->root, "expiry.left_s", -1), left),
+			kith_reply_text(r, r->root, "expiry.kind", "?"),
+			kith_reply_text(r, r->root, "expiry.name", "?"));
 }
 
 static void print_sync(struct kith_cli *c, struct kith_reply *r)

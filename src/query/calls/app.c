@@ -6,6 +6,7 @@
 #include "query/request/wait.h"
 #include "query/state/changes.h"
 #include "query/state/decisions.h"
+#include "query/state/expiry.h"
 #include "query/state/members.h"
 #include "query/state/revoked.h"
 
@@ -31,6 +32,7 @@ void kith_app_fini(struct kith_app *s)
 		return;
 	kith_mem_free(&s->host.alloc, s->departed);
 	kith_mem_free(&s->host.alloc, s->revoked);
+	kith_mem_free(&s->host.alloc, s->expired);
 	kith_mem_free(&s->host.alloc, s->changed);
 	kith_retries_fini(&s->retries);
 	kith_near_fini(&s->near, &s->host.alloc);
@@ -52,6 +54,8 @@ static void note_dropped(struct kith_app *s, const struct kith_event *e)
 void kith_app_event(struct kith_app *s, struct kith_rpc_time t, const struct kith_event *e)
 {
 	s->t = t;
+	if (e->kind <= KITH_EVENT_REAPED)
+		kith_expiry_event(s, e);
 	kith_history_event(s, e);
 	if (e->kind <= KITH_EVENT_REAPED) {
 		kith_changes_event(s, e, KITH_CHANGED_MEMBER);
@@ -78,6 +82,7 @@ void kith_app_tick(struct kith_app *s, struct kith_rpc_time t)
 	s->t = t;
 	kith_decisions_tick(s);
 	kith_changes_tick(s);
+	kith_expiry_tick(s);
 	s->has_work = false;
 	if (s->host.offers != NULL)
 		kith_offers_tick(s->host.offers, t.now);

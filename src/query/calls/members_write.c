@@ -21,7 +21,7 @@ static void write_rights(struct kith_writer *w, uint8_t rights)
 	kith_write_end(w);
 }
 
-static void write_rest(struct kith_writer *w, const struct kith_member *m)
+static void write_rest(struct kith_writer *w, const struct kith_member *m, bool is_pending)
 {
 	char hex[2 * KITH_CERTIFICATE_MAX + 1];
 	struct kith_mid issuer;
@@ -37,6 +37,7 @@ static void write_rest(struct kith_writer *w, const struct kith_member *m)
 	kith_text_init(&t, hex, sizeof(hex));
 	kith_text_hex(&t, m->certificate.p, m->certificate.len);
 	kith_write_key_text(w, "certificate", hex);
+	kith_write_key_bool(w, "renewal_pending", is_pending);
 	kith_write_key_u64(w, "evidence", m->evidence);
 	kith_write_key_u64(w, "need", m->need);
 	if (m->status == KITH_STATUS_RESTARTING)
@@ -91,7 +92,7 @@ void kith_write_member(struct kith_request *r, const struct kith_member *m, bool
 	kith_write_key(w, "tags");
 	kith_write_tags(w, m->tags);
 	if (is_whole)
-		write_rest(w, m);
+		write_rest(w, m, kith_node_renewal_pending(r->s->host.node, &m->mid));
 	kith_write_end(w);
 }
 

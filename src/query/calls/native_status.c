@@ -89,6 +89,28 @@ static void write_services(struct kith_request *r)
 	kith_write_end(w);
 }
 
+static void write_expiry(struct kith_request *r, const struct kith_expiries *x)
+{
+	enum kith_expiry_kind first = KITH_EXPIRY_CERTIFICATE;
+
+	for (enum kith_expiry_kind kind = 0; kind < KITH_EXPIRY_KINDS; kind++)
+		if (x->next[kind].unix_s != 0 &&
+		    (x->next[first].unix_s == 0 || x->next[kind].unix_s <= x->next[first].unix_s))
+			first = kind;
+	if (x->next[first].unix_s == 0) {
+		kith_write_key_null(&r->w, "expiry");
+		return;
+	}
+	kith_write_key_map(&r->w, "expiry");
+	kith_write_key_text(&r->w, "kind", kith_expiry_kind_name(first));
+	kith_write_key_text(&r->w, "name", x->next[first].name);
+	kith_write_key_unix(&r->w, "not_after", x->next[first].unix_s);
+	kith_write_key(&r->w, "left_s");
+	kith_write_i64(&r->w, x->next[first].unix_s - r->s->t.unix_ms / 1000);
+	kith_write_key_u64(&r->w, "overdue", x->overdue);
+	kith_write_end(&r->w);
+}
+
 static void write_sync(struct kith_request *r, const struct kith_condition *s)
 {
 	struct kith_writer *w = &r->w;
@@ -179,6 +201,7 @@ void kith_native_status(struct kith_request *r)
 	write_sync(r, &s);
 	write_seeds(r);
 	write_daemon(r);
+	write_expiry(r, &s.expiries);
 	kith_write_key_array(&r->w, "problems");
 	kith_problems(&s, write_problem, r);
 	kith_write_end(&r->w);

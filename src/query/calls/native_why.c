@@ -3,6 +3,7 @@
 #include "query/calls/native.h"
 
 #include "query/state/diagnosis.h"
+#include "query/state/expiry.h"
 #include "query/state/revoked.h"
 #include "query/codec/when.h"
 
@@ -143,6 +144,38 @@ static void answer_revoked(struct kith_request *r, const struct kith_revoked_mem
 	kith_reply_end(r);
 }
 
+/* Returns false unless the name is that of a member that was dropped for its expired certificate. */
+static bool answer_expired(struct kith_request *r)
+{
+	const struct kith_expired_member *x = kith_expired_by_name(r->s, kith_arg_text(r, "name"));
+	const struct kith_diagnosis *d = kith_diagnose_expired();
+	char hint[KITH_NAME_MAX + 128];
+	struct kith_member m;
+	struct kith_text t;
+
+	if (x == NULL || kith_member_find(r->s->host.node, kith_arg_text(r, "name"), &m) != KITH_ENOTFOUND)
+		return false;
+	kith_text_init(&t, hint, sizeof(hint));
+	kith_text_str(&t, "on the host with the authority file: kith renew ");
+	kith_text_str(&t, x->name);
+	kith_text_str(&t, " --file; a ticket's host needs a new ticket");
+	kith_reply_ok(r);
+	kith_write_key_map(&r->w, "member");
+	kith_write_key_text(&r->w, "name", x->name);
+	kith_write_key_id(&r->w, "id", &x->mid);
+	kith_write_key_text(&r->w, "state", kith_status_name(KITH_STATUS_FAILED));
+	kith_write_key_when(r, "since", x->dropped);
+	kith_write_key_age_ms(r, "state_age_ms", x->dropped);
+	kith_write_end(&r->w);
+	kith_write_key_text(&r->w, "verdict", d->word);
+	kith_write_key_text(&r->w, "message", d->text);
+	kith_write_key_text(&r->w, "hint", hint);
+	kith_write_key_array(&r->w, "why");
+	kith_write_end(&r->w);
+	kith_reply_end(r);
+	return true;
+}
+
 void kith_native_why(struct kith_request *r)
 {
 	struct kith_revoked_member revoked;
@@ -158,9 +191,9 @@ void kith_native_why(struct kith_request *r)
 		kith_reply_refuse(r, KITH_CALL_AMBIGUOUS,
 				  "the ids of several revoked members begin with these digits",
 				  "give the whole id");
-	if (revoked_count > 0 || !kith_native_find(r, "name", &m))
+	if (revoked_count > 0 || answer_expired(r) || !kith_native_find(r, "name", &m))
 		return;
-	d = kith_diagnose(r->s->host.node, &m);
+	d = kith_diagnose(r->s, &m);
 	kith_reply_ok(r);
 	kith_write_key(&r->w, "member");
 	kith_write_member(r, &m, true);

@@ -226,7 +226,7 @@
  *
  * kith.authorities  {"by": id}
  *	Who vouches for one comes before it; a key for which two do comes twice.
- *	"authorities": [{"id","key","by"|null (configured),"kind" configured|authority|ticket,
+ *	"authorities": [{"id","key","by"|null (configured),"kind" configured|authority|renewer|ticket,
  *	"vouches","revokes","retired","heir"|null,"members"; unless configured also "names","zone",
  *	"services","live_max"|null,"until","vouching": as it was signed, in hex}]
  *	"revocations": [{"id","until_s": unix seconds}] that the authority `by` has signed; none without it
@@ -426,6 +426,10 @@ enum kith_call_seed {
 	X(UNKNOWN, "unknown", "it failed before this host restarted, and has not been probed since", "") \
 	X(SILENT, "silent", "it does not answer: host down, cut off, or a firewall", \
 	  "check that the host is up, its UDP and TCP ports are open, and its network.advertise is correct") \
+	X(EXPIRED, "expired", "its certificate has expired", \
+	  "on the host with the authority file: kith renew NODE --file; a ticket's host needs a new ticket") \
+	X(SELF_EXPIRED, "self_expired", "this host's certificate has expired, so the member refuses it", \
+	  "see kith status") \
 	X(RESTARTING, "restarting", "it announced a restart", "") \
 	X(LEFT, "left", "it left the cluster gracefully", "")
 enum kith_call_verdict {

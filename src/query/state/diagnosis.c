@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/state/diagnosis.h"
 
+#include "query/state/expiry.h"
+
 #include "query/codec/calls.h"
 
 #include <string.h>
@@ -120,14 +122,27 @@ static enum kith_call_verdict verdict(const struct kith_node *node, const struct
 	}
 }
 
-const struct kith_diagnosis *kith_diagnose(const struct kith_node *node,
-					   const struct kith_member *m)
-{
-	static const struct kith_diagnosis all[] = {
+static const struct kith_diagnosis all[] = {
 #define X(upper, word, text, hint) [KITH_CALL_VERDICT_##upper] = {word, text, hint},
-		KITH_CALL_VERDICTS(X)
+	KITH_CALL_VERDICTS(X)
 #undef X
-	};
+};
 
-	return &all[verdict(node, m)];
+const struct kith_diagnosis *kith_diagnose_expired(void)
+{
+	return &all[KITH_CALL_VERDICT_EXPIRED];
+}
+
+const struct kith_diagnosis *kith_diagnose(const struct kith_app *s, const struct kith_member *m)
+{
+	struct kith_member self;
+
+	if (m->self || m->status == KITH_STATUS_LEFT)
+		return &all[verdict(s->host.node, m)];
+	kith_node_self(s->host.node, &self);
+	if (kith_expiry_is_refused(s, m->certificate_not_after))
+		return kith_diagnose_expired();
+	if (kith_expiry_is_refused(s, self.certificate_not_after))
+		return &all[KITH_CALL_VERDICT_SELF_EXPIRED];
+	return &all[verdict(s->host.node, m)];
 }

@@ -5,6 +5,7 @@
 #include "query/services/grade.h"
 #include "query/state/changes.h"
 #include "query/state/diagnosis.h"
+#include "query/state/expiry.h"
 #include "query/state/members.h"
 
 #include <stdio.h>
@@ -58,7 +59,7 @@ static void explain_record(const struct kith_app *s, const struct kith_offer *o,
 	} else if (reason <= KITH_REASON_FAILED &&
 		   kith_node_member(s->host.node, &v->owner, &owner) == 0) {
 		kith_text_str(t, reason == KITH_REASON_LEFT ? "member left: " : "member failed: ");
-		kith_text_str(t, kith_diagnose(s->host.node, &owner)->text);
+		kith_text_str(t, kith_diagnose(s, &owner)->text);
 	} else if (doubts[reason] != NULL) {
 		kith_text_str(t, doubts[reason]);
 	} else {
@@ -162,12 +163,17 @@ static void record_member(struct kith_app *s, const struct kith_event *e)
 					   .node = kith_member_name(s, &e->mid),
 					   .id = id,
 					   .reason = reasons[e->kind]};
+	const struct kith_expired_member *expired = kith_expired_by_id(s, &e->mid);
 	struct kith_member m;
 
 	kith_hex_write(e->mid.b, sizeof(e->mid.b), id);
+	if (expired != NULL) {
+		entry.node = expired->name;
+		entry.reason = kith_diagnose_expired()->text;
+	}
 	if ((e->kind == KITH_EVENT_SUSPECT || e->kind == KITH_EVENT_FAILED) &&
 	    kith_node_member(s->host.node, &e->mid, &m) == 0 && m.status == e->to)
-		entry.reason = kith_diagnose(s->host.node, &m)->text;
+		entry.reason = kith_diagnose(s, &m)->text;
 	kith_history_add(s, entry);
 }
 

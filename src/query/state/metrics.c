@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "query/codec/when.h"
 #include "query/services/grade.h"
+#include "query/state/expiry.h"
 
 #include <string.h>
 
@@ -21,6 +22,9 @@
 	X(synced_timestamp_seconds, "when a synchronisation last completed", unix_s(m, m->view.synced)) \
 	X(certificate_expiry_timestamp_seconds, "when the certificate of this host expires", \
 	  m->self.certificate_not_after) \
+	X(renewals_overdue, "live members whose renewal is late or not stored", m->expiries.overdue) \
+	X(members_expired, "running members dropped in the last hour for an expired certificate", \
+	  m->expiries.dropped) \
 	X(drained, "1 while this host is drained: answers omit its services", is_drained(m))
 
 /* One value for each of some labels, written by the function of its name. Columns: name, meaning. */
@@ -29,6 +33,7 @@
 	X(node_info, "name, zone and cluster of this host; always 1") \
 	X(members, "members by state, this host included") \
 	X(services, "services of the whole cluster by state, as seen from here") \
+	X(next_expiry_timestamp_seconds, "the earliest expiry in the cluster, by kind") \
 	X(breakers_open, "open circuit breakers of each service that applications report on") \
 	X(service_up, "1 if the local service is usable, 0 if it is drained, critical or ejected")
 
@@ -53,6 +58,7 @@ struct scrape {
 	struct kith_buf *out;
 	struct kith_view view;
 	struct kith_member self;
+	struct kith_expiries expiries;
 };
 
 /* --- the format ------------------------------------------------------------------------------ */
@@ -392,6 +398,17 @@ static void service_up(struct scrape *m, const char *name)
 	}
 }
 
+static void next_expiry_timestamp_seconds(struct scrape *m, const char *name)
+{
+	for (enum kith_expiry_kind kind = 0; kind < KITH_EXPIRY_KINDS; kind++) {
+		const char *word = kith_expiry_kind_name(kind);
+
+		if (m->expiries.next[kind].unix_s != 0)
+			sample(m, name, &(struct label){"kind", {(const uint8_t *)word, strlen(word)}}, 1,
+			       m->expiries.next[kind].unix_s);
+	}
+}
+
 static void breakers_open(struct scrape *m, const char *name)
 {
 	const struct kith_breakers *t = &m->s->host.directory->routing.breakers;
@@ -420,6 +437,7 @@ void kith_metrics_write(const struct kith_app *s, struct kith_rpc_time t, enum k
 
 	kith_node_view(s->host.node, &m->view);
 	kith_node_self(s->host.node, &m->self);
+	kith_expiries_read(s, t, &m->expiries);
 #define X(name, help) \
 	head(m, "kith_" #name, "gauge", help); \
 	name(m, "kith_" #name);

@@ -56,6 +56,7 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app)
 	kith_node_self(node, &s->self);
 	kith_node_stats(node, &s->stats);
 	kith_node_feedback(node, &s->feedback);
+	kith_expiries_read(app, app->t, &s->expiries);
 	s->others = s->view.alive + s->view.restarting + s->view.suspect + s->view.failed;
 	if (s->others > 0 && s->self.status != KITH_STATUS_LEFT)
 		s->others--;
@@ -269,12 +270,11 @@ static void ending_certificate(struct kith_condition *s, kith_problem_f fn, void
 	}
 	kith_text_init(&h, hint, sizeof(hint));
 	if (kith_member_is_of_ticket(s->app->host.node, &s->self)) {
-		kith_text_str(&h, "stop kithd; with a new ticket: kith join --ticket FILE --name ");
-		kith_text_str(&h, s->self.name);
-		kith_text_str(&h, "; then start kithd");
+		kith_text_str(&h, "with a new ticket: kith join --ticket FILE");
 	} else {
 		kith_text_str(&h, "on the host with the authority file: kith renew ");
 		kith_text_member(&h, s->app->host.node, &s->self);
+		kith_text_str(&h, own_s < 0 ? " --file" : "");
 	}
 	fn(s, &(struct kith_problem){.code = own_s < 0 ? "certificate_expired" : "certificate_expires",
 				.message = message, .hint = hint, .since = KITH_NEVER,
@@ -296,6 +296,79 @@ static void ending_certificates(struct kith_condition *s, kith_problem_f fn, voi
 	fn(s, &(struct kith_problem){.code = "certificates_end", .message = message,
 				.hint = "on the host with the authority file: kith renew --all --within "
 					"30; hosts that joined by ticket need a new ticket",
+				.since = KITH_NEVER, .is_note = true}, ctx);
+}
+
+static void expired_members(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	char message[KITH_NAME_MAX + 64], hint[KITH_NAME_MAX + 128];
+	struct kith_text t;
+
+	for (uint32_t i = s->app->expired_count, shown = 0; i-- > 0 && shown < KITH_PROBLEMS_MEMBERS;) {
+		const struct kith_expired_member *x = &s->app->expired[i];
+
+		if (!x->was_running || kith_expired_by_id(s->app, &x->mid) == NULL)
+			continue;
+		shown++;
+		kith_text_init(&t, message, sizeof(message));
+		kith_text_str(&t, x->name);
+		kith_text_str(&t, " was dropped: its certificate has expired");
+		kith_text_init(&t, hint, sizeof(hint));
+		kith_text_str(&t, "kith why ");
+		kith_text_str(&t, x->name);
+		fn(s,
+		   &(struct kith_problem){.code = "member_expired",
+					  .member = x->name,
+					  .message = message,
+					  .hint = hint,
+					  .since = x->dropped,
+					  .is_note =
+						  s->app->t.now - x->dropped >= 3600 * KITH_SECOND},
+		   ctx);
+	}
+}
+
+static void overdue_renewals(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	const struct kith_expiry *first = &s->expiries.first_overdue;
+	char message[KITH_NAME_MAX + 80];
+	struct kith_text t;
+
+	if (kith_node_renewal_pending(s->app->host.node, &s->self.mid))
+		fn(s, &(struct kith_problem){.code = "certificate_unstored",
+					.message = "this host cannot store its renewed certificate",
+					.hint = "df; journalctl -u kithd", .since = KITH_NEVER}, ctx);
+	if (s->expiries.overdue == 0)
+		return;
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_u64(&t, s->expiries.overdue);
+	kith_text_str(&t, s->expiries.overdue == 1 ? " renewal is overdue: " : " renewals are overdue, first: ");
+	kith_text_str(&t, first->name);
+	fn(s,
+	   &(struct kith_problem){.code = "renewal_overdue",
+				  .message = message,
+				  .hint = "on a renewer's host: kith renew --auto",
+				  .since = KITH_NEVER,
+				  .is_note = first->unix_s - s->app->t.unix_ms / 1000 >=
+					     CERTIFICATE_WARN_DAYS * DAY_S},
+	   ctx);
+}
+
+/* A ticket's end shows in the certificates of its hosts. */
+static void ending_authorities(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	const struct kith_expiry *next = &s->expiries.next[KITH_EXPIRY_DELEGATION];
+	char message[KITH_NAME_MAX + 80];
+	struct kith_text t;
+
+	if (next->unix_s == 0 || next->unix_s - s->app->t.unix_ms / 1000 >= CERTIFICATE_NOTE_DAYS * DAY_S)
+		return;
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_str(&t, "the delegation to ");
+	kith_text_str(&t, next->name);
+	kith_text_str(&t, " ends within 30 days");
+	fn(s, &(struct kith_problem){.code = "authority_expires", .message = message,
+				.hint = "delegate again, or install a new renewer; see kith authority list",
 				.since = KITH_NEVER, .is_note = true}, ctx);
 }
 
@@ -447,12 +520,18 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	struct kith_rpc_problem p;
 
 	wrong_clock(s, fn, ctx);
+	if (kith_certificate_left_s(s) < 0) /* the cause of most that follows */
+		ending_certificate(s, fn, ctx);
 	wrong_address(s, fn, ctx);
 	refused_key(s, fn, ctx);
 	own_quarantine(s, fn, ctx);
 	own_problems(s, fn, ctx);
-	ending_certificate(s, fn, ctx);
+	if (kith_certificate_left_s(s) >= 0)
+		ending_certificate(s, fn, ctx);
+	expired_members(s, fn, ctx);
 	ending_certificates(s, fn, ctx);
+	overdue_renewals(s, fn, ctx);
+	ending_authorities(s, fn, ctx);
 	full_table(s, fn, ctx);
 	for (size_t i = 0; host->problem != NULL && host->problem(host->ctx, i, &p); i++)
 		fn(s, &(struct kith_problem){.code = p.code, .message = p.text, .hint = p.hint,

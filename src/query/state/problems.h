@@ -13,7 +13,7 @@
 #define KITH_QUERY_PROBLEMS_H
 
 #include "base/text.h"
-#include "query/state/state.h"
+#include "query/state/expiry.h"
 
 /* What the node says of itself and of all others. */
 struct kith_condition {
@@ -26,6 +26,7 @@ struct kith_condition {
 	uint32_t seeds;
 	bool is_seed_open; /* a seed that has not been tried */
 	kith_us heard;     /* the last datagram of any member; KITH_NEVER */
+	struct kith_expiries expiries;
 	uint32_t ending;   /* others whose certificate ends soon */
 };
 

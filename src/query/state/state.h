@@ -86,6 +86,9 @@ struct kith_app {
 	uint32_t departed_count, departed_room;
 	struct kith_revoked_member *revoked; /* owned; oldest first */
 	uint32_t revoked_count, revoked_room;
+	struct kith_expired_member *expired; /* owned; oldest first */
+	uint32_t expired_count, expired_room;
+	uint32_t expiry_scan_s; /* no other certificate expires before this unix time */
 
 	struct kith_changed *changed;    /* owned; a ring once it is full */
 	uint32_t changed_at, changed_count, changed_room;

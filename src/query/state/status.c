@@ -50,7 +50,11 @@ static void message(struct kith_text *t, const struct kith_condition *s, const s
 		[KITH_CALL_STATE_HEALTHY] = "",
 	};
 
-	if (state != KITH_CALL_STATE_DEGRADED) {
+	if (kith_expiry_is_refused(s->app, s->self.certificate_not_after) &&
+	    !s->view.clock_differs &&
+	    (state == KITH_CALL_STATE_DEGRADED || state == KITH_CALL_STATE_ISOLATED)) {
+		kith_text_str(t, "this host's certificate has expired");
+	} else if (state != KITH_CALL_STATE_DEGRADED) {
 		kith_text_str(t, sentences[state]);
 	} else if (s->view.failed > 0) {
 		kith_text_u64(t, s->view.failed);

@@ -105,7 +105,7 @@ static void a_member_has_all_its_keys(void **state)
 			    "'protocol_min':1,'protocol_max':1,'rights':['service','operator'],"
 			    "'certificate_not_after':'2033-05-18T03:33:20.000Z',"
 			    "'issuer':'00000000000000000000000000000000','certificate':'01fe',"
-			    "'evidence':1,'need':3,'back_s':30}}");
+			    "'renewal_pending':false,'evidence':1,'need':3,'back_s':30}}");
 	m->heard = KITH_NEVER;
 	m->rtt = -1;
 	m->status = KITH_STATUS_ALIVE;

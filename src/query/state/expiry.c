@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/state/expiry.h"
+
+#include "base/bytes.h"
+#include "base/glob.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "base/time.h"
+#include "query/state/members.h"
+
+#include <string.h>
+
+enum { HOUR_S = 3600, DAY_S = 86400, RENEWERS_MAX = 32 };
+
+/* --- the next expiries ----------------------------------------------------------------------- */
+
+struct renewers {
+	struct kith_authority all[RENEWERS_MAX];
+	uint32_t count;
+};
+
+const char *kith_expiry_kind_name(enum kith_expiry_kind kind)
+{
+	static const char *const names[KITH_EXPIRY_KINDS] = {"certificate", "ticket", "delegation"};
+
+	return names[kind];
+}
+
+static void lower(struct kith_expiry *next, uint32_t unix_s, const char *name)
+{
+	struct kith_text t;
+
+	if (next->unix_s != 0 && next->unix_s <= unix_s)
+		return;
+	next->unix_s = unix_s;
+	kith_text_init(&t, next->name, sizeof(next->name));
+	kith_text_str(&t, name);
+}
+
+static void note_authority(struct kith_expiries *x, const struct kith_authority *a)
+{
+	const bool is_ticket = (a->scope.flags & KITH_VOUCH_TICKET) != 0;
+	char id[2 * sizeof(a->id) + 1];
+
+	kith_hex_write(a->id, sizeof(a->id), id);
+	lower(&x->next[is_ticket ? KITH_EXPIRY_TICKET : KITH_EXPIRY_DELEGATION], a->scope.until,
+	      id);
+}
+
+static bool is_outlasted(const struct renewers *r, const struct kith_authority *a)
+{
+	for (uint32_t i = 0; i < r->count; i++)
+		if (memcmp(r->all[i].voucher, a->voucher, sizeof(a->voucher)) == 0 &&
+		    r->all[i].scope.until > a->scope.until)
+			return true;
+	return false;
+}
+
+static void read_authorities(const struct kith_node *node, struct kith_expiries *x,
+			     struct renewers *r)
+{
+	struct kith_authority a;
+
+	r->count = 0;
+	for (uint32_t cursor = 0; kith_node_authorities(node, &cursor, &a);) {
+		if (a.is_configured || a.is_retired)
+			continue;
+		if (a.scope.flags == 0 && r->count < RENEWERS_MAX)
+			r->all[r->count++] = a;
+		if (a.members > 0)
+			note_authority(x, &a);
+	}
+	for (uint32_t i = 0; i < r->count; i++)
+		if (!is_outlasted(r, &r->all[i]))
+			note_authority(x, &r->all[i]);
+}
+
+static bool has_renewer(const struct renewers *r, const struct kith_member *m)
+{
+	for (uint32_t i = 0; i < r->count; i++) {
+		const struct kith_authority *a = &r->all[i];
+
+		if (memcmp(a->id, m->issuer, sizeof(a->id)) == 0 ||
+		    (memcmp(a->voucher, m->issuer, sizeof(a->voucher)) == 0 &&
+		     kith_globs_match(a->scope.name, (struct kith_bytes){(const uint8_t *)m->name,
+									 strlen(m->name)}) &&
+		     (a->scope.zone[0] == '\0' || strcmp(a->scope.zone, m->zone) == 0)))
+			return true;
+	}
+	return false;
+}
+
+/* A renewer acts when a third of the lifetime is left. */
+static bool is_in_last_quarter(const struct kith_member *m, int64_t now_s)
+{
+	struct kith_certificate c;
+
+	return kith_certificate_read(m->certificate.p, m->certificate.len, &c) == 0 &&
+	       c.not_after - now_s < ((int64_t)c.not_after - (int64_t)(c.serial / 1000)) / 4;
+}
+
+void kith_expiries_read(const struct kith_app *s, struct kith_rpc_time t, struct kith_expiries *x)
+{
+	const struct kith_node *node = s->host.node;
+	struct renewers renewers;
+	struct kith_member m;
+
+	memset(x, 0, sizeof(*x));
+	read_authorities(node, x, &renewers);
+	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);) {
+		if (m.status == KITH_STATUS_LEFT)
+			continue;
+		/* A ticket's hosts expire with it, and are reported as that ticket. */
+		if (!kith_member_is_of_ticket(node, &m))
+			lower(&x->next[KITH_EXPIRY_CERTIFICATE], m.certificate_not_after, m.name);
+		if (m.status != KITH_STATUS_ALIVE ||
+		    (!kith_node_renewal_pending(node, &m.mid) &&
+		     !(has_renewer(&renewers, &m) && is_in_last_quarter(&m, t.unix_ms / 1000))))
+			continue;
+		x->overdue++;
+		lower(&x->first_overdue, m.certificate_not_after, m.name);
+	}
+	for (uint32_t i = 0; i < s->expired_count; i++)
+		x->dropped += s->expired[i].was_running && s->expired[i].dropped != KITH_NEVER &&
+			      t.now - s->expired[i].dropped < HOUR_S * KITH_SECOND;
+}
+
+/* --- expired members ------------------------------------------------------------------------- */
+
+bool kith_expiry_is_refused(const struct kith_app *s, uint32_t not_after)
+{
+	return not_after != 0 && s->t.unix_ms / 1000 >= (int64_t)not_after + KITH_EXPIRY_REFUSED_S;
+}
+
+static struct kith_expired_member *entry_of(const struct kith_app *s, const struct kith_mid *mid)
+{
+	for (uint32_t i = 0; i < s->expired_count; i++)
+		if (memcmp(&s->expired[i].mid, mid, sizeof(*mid)) == 0)
+			return &s->expired[i];
+	return NULL;
+}
+
+static void drop(struct kith_app *s, struct kith_expired_member *entry)
+{
+	if (entry == NULL)
+		return;
+	s->expired_count--;
+	memmove(entry, entry + 1, (size_t)(s->expired + s->expired_count - entry) * sizeof(*entry));
+}
+
+static void note_member(struct kith_app *s, const struct kith_member *m)
+{
+	struct kith_expired_member *entry = entry_of(s, &m->mid);
+	const bool is_running = m->status != KITH_STATUS_FAILED && m->status != KITH_STATUS_LEFT;
+	void *all = s->expired;
+
+	if (m->self || m->certificate_not_after > s->t.unix_ms / 1000) {
+		drop(s, entry);
+		if (!m->self && m->certificate_not_after < s->expiry_scan_s)
+			s->expiry_scan_s = m->certificate_not_after;
+		return;
+	}
+	if (entry == NULL) {
+		if (s->expired_count == KITH_EXPIRED_KEPT)
+			drop(s, s->expired);
+		if (!kith_mem_grow(&s->host.alloc, &all, &s->expired_room, s->expired_count + 1,
+				   sizeof(*entry)))
+			return;
+		s->expired = all;
+		entry = &s->expired[s->expired_count++];
+		*entry = (struct kith_expired_member){.mid = m->mid, .was_running = is_running};
+		memcpy(entry->name, m->name, strnlen(m->name, KITH_NAME_MAX));
+	}
+	entry->not_after = m->certificate_not_after;
+	entry->dropped = KITH_NEVER;
+	if (!kith_expiry_is_refused(s, m->certificate_not_after))
+		entry->was_running = is_running;
+}
+
+void kith_expiry_tick(struct kith_app *s)
+{
+	struct kith_member m;
+
+	if (s->t.unix_ms / 1000 < s->expiry_scan_s)
+		return;
+	s->expiry_scan_s = UINT32_MAX;
+	for (uint32_t cursor = 0; kith_node_members(s->host.node, &cursor, &m);)
+		note_member(s, &m);
+}
+
+void kith_expiry_event(struct kith_app *s, const struct kith_event *e)
+{
+	struct kith_expired_member *entry = entry_of(s, &e->mid);
+	struct kith_member m;
+
+	if (e->kind != KITH_EVENT_REVOKED && kith_node_member(s->host.node, &e->mid, &m) == 0)
+		note_member(s, &m);
+	else if (e->kind != KITH_EVENT_REVOKED && entry != NULL &&
+		 kith_expiry_is_refused(s, entry->not_after))
+		entry->dropped = s->t.now;
+	else
+		drop(s, entry);
+}
+
+static bool is_recent(const struct kith_app *s, const struct kith_expired_member *entry)
+{
+	return entry->dropped != KITH_NEVER && s->t.now - entry->dropped < DAY_S * KITH_SECOND;
+}
+
+const struct kith_expired_member *kith_expired_by_id(const struct kith_app *s,
+						     const struct kith_mid *mid)
+{
+	const struct kith_expired_member *entry = entry_of(s, mid);
+
+	return entry != NULL && is_recent(s, entry) ? entry : NULL;
+}
+
+const struct kith_expired_member *kith_expired_by_name(const struct kith_app *s,
+						       struct kith_bytes text)
+{
+	for (uint32_t i = s->expired_count; i-- > 0;)
+		if (is_recent(s, &s->expired[i]) &&
+		    (kith_bytes_are(text, s->expired[i].name) ||
+		     kith_member_id_matches(&s->expired[i].mid, text)))
+			return &s->expired[i];
+	return NULL;
+}
