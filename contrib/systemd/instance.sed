@@ -6,3 +6,4 @@
 /^ExecStart=/s|$| -c @sysconfdir@/kith@%i/kith.conf --state %S/kith@%i --socket %t/kith@%i/kithd.sock|
 /^# .*XDG/d
 /^Environment=XDG_/s|=.*|=KITH_SOCKET=%t/kith@%i/kithd.sock|
+/^Wants=kith-renew/d

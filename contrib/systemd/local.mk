@@ -11,15 +11,18 @@ kith-handle.service: %D%/kith-handle.service.in Makefile
 	$(AM_V_GEN)$(SED) -e 's|[@]bindir[@]|$(bindir)|g' -e 's|[@]sysconfdir[@]|$(sysconfdir)|g' \
 		$(srcdir)/%D%/kith-handle.service.in >$@
 
+kith-renew.service: %D%/kith-renew.service.in Makefile
+	$(AM_V_GEN)$(SED) -e 's|[@]bindir[@]|$(bindir)|g' $(srcdir)/%D%/kith-renew.service.in >$@
+
 kithd@.service: %D%/kithd.service.in %D%/instance.sed Makefile
 	$(AM_V_GEN)$(SED) -f $(srcdir)/%D%/instance.sed $(unit_paths) $(srcdir)/%D%/kithd.service.in >$@
 
-check_DATA += kithd.service kithd@.service kith-handle.service
-CLEANFILES += kithd.service kithd@.service kith-handle.service
+check_DATA += kithd.service kithd@.service kith-handle.service kith-renew.service
+CLEANFILES += kithd.service kithd@.service kith-handle.service kith-renew.service
 
 if SYSTEMD
 systemdsystemunit_DATA = kithd.service kithd@.service kith-handle.service %D%/kithd.socket \
-	%D%/kith-shutdown.service
+	%D%/kith-shutdown.service kith-renew.service %D%/kith-renew.timer
 pkgdata_DATA = %D%/command-checks.conf
 sysusersdir = $(prefix)/lib/sysusers.d
 sysusers_DATA = %D%/sysusers.d/kith.conf

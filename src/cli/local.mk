@@ -12,12 +12,16 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/admit.h \
 	%D%/admission/admit_io.c \
 	%D%/admission/admit_io.h \
+	%D%/admission/delivery.c \
+	%D%/admission/delivery.h \
 	%D%/admission/install.c \
 	%D%/admission/install.h \
 	%D%/admission/issued.c \
 	%D%/admission/issued.h \
 	%D%/admission/passphrase.c \
 	%D%/admission/passphrase.h \
+	%D%/admission/renewer.c \
+	%D%/admission/renewer.h \
 	%D%/admission/ticket.c \
 	%D%/admission/ticket.h \
 	%D%/admission/vouch.c \

@@ -29,6 +29,12 @@ MENTIONS = re.compile(
     r"|kith (alone|cluster|compared|does|nor|is built|is wrong|or the|stand|that|understands)\b")
 # Suggestions whose situation is slow to reach: the test that runs each, and a line of that test.
 ELSEWHERE = {
+    **dict.fromkeys(("kith renew --auto", "kith renew --auto --quiet"),
+                    ("tests/daemon/long_renewal.py", '"renew", "--auto"')),
+    **dict.fromkeys(("kith renew --install FILE", "kith renew --install -"),
+                    ("tests/daemon/renewal.py", '"renew", "--install", "-"')),
+    **dict.fromkeys(("kith authority renewer", "kith authority renewer%s", "kith authority renewer >FILE"),
+                    ("tests/daemon/renewal.py", '"authority", "renewer"')),
     "kith release NODE": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith release %s": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith --socket %s why": ("tests/cli/demo.sh", "why b"),
@@ -267,8 +273,8 @@ def tickets(first):
     last = jobs[2]
     check("renew --file warns", warning in first.run("kith renew job-3 --file --service 'db' >job-3.join"))
     status = last.run("kith status", (0, 1))
+    check("the next ticket keeps the name", "job-3 has taken" in last.follow(status, "kith join", FILE="job.join"))
     last.kill()
-    check("the next ticket keeps the name", "is job-3" in last.follow(status, "kith join", FILE="job.join"))
     out = first.follow(last.run("kith init --identity"), "kith admit", " >job-3.join", NAME="job-3")
     check("admit --key mentions tickets", "ticket's expiry" in out)
     check("join warns", warning in last.follow(out, "kith join", FILE="job-3.join"))

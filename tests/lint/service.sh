@@ -33,6 +33,10 @@ sed 's|^ExecStart=[^ ]*|ExecStart=/bin/true|' "$top_builddir/kithd@.service" >"$
 check "and the socket" understood "$tmp/kithd.socket"
 check "and the unit for shutdowns" understood "$tmp/kith-shutdown.service"
 check "and the template with the drop-in for command checks" understood "$tmp/kithd@.service"
+sed 's|^ExecStart=[^ ]*|ExecStart=/bin/true|' "$top_builddir/kith-renew.service" >"$tmp/kith-renew.service"
+cp "$top_srcdir/contrib/systemd/kith-renew.timer" "$tmp"
+check "and the renewer" understood "$tmp/kith-renew.service"
+check "and its timer" understood "$tmp/kith-renew.timer"
 mkdir "$tmp/mutant"
 sed 's/^ProtectHome=yes/ProtectHomes=yes/' "$tmp/kithd.service" >"$tmp/mutant/kithd.service"
 check "and an unknown setting is caught" sh -c \

@@ -127,7 +127,7 @@ static void fill(struct kith_certificate *cert, const struct kith_admit *m)
 	const struct timespec now = wall_clock();
 
 	memset(cert, 0, sizeof(*cert));
-	cert->rights = KITH_RIGHT_EVENT | KITH_RIGHT_QUERY;
+	cert->rights = (uint8_t)(((KITH_RIGHT_EVENT | KITH_RIGHT_QUERY) & ~m->withheld) | m->other_rights);
 	if (*m->services != '\0')
 		cert->rights |= KITH_RIGHT_SERVICE;
 	if (m->external)
@@ -135,6 +135,10 @@ static void fill(struct kith_certificate *cert, const struct kith_admit *m)
 	memcpy(cert->identity, m->identity, KITH_KEY_LEN);
 	cert->serial = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 	cert->not_after = (uint32_t)((uint64_t)now.tv_sec + life_s(m));
+	if (m->serial != 0)
+		cert->serial = m->serial;
+	if (m->not_after != 0)
+		cert->not_after = m->not_after;
 	memcpy(cert->name, m->name, strlen(m->name) + 1);
 	memcpy(cert->zone, m->zone, strlen(m->zone) + 1);
 	memcpy(cert->roles, m->services, strlen(m->services) + 1);
@@ -156,7 +160,8 @@ static enum kith_exit note(struct kith_cli *c, const struct kith_authority_file 
 			   const struct kith_certificate *cert, bool is_renewal)
 {
 	struct kith_issued what = {.what = is_renewal ? "renewed" : "admitted", .name = cert->name,
-				   .zone = cert->zone, .services = cert->roles, .until = cert->not_after};
+				   .zone = cert->zone, .services = cert->roles, .until = cert->not_after,
+				   .certificate = cert};
 
 	kith_mid_make(&what.id, cert->identity);
 	return kith_issued_add(c, authority, &what);
@@ -384,6 +389,12 @@ enum kith_exit kith_admit_find_authority(struct kith_cli *c, const struct kith_a
 {
 	const enum kith_exit got = kith_admit_find_sealed(c, a, f);
 
+	if (got == KITH_EXIT_YES && kith_vouch_is_renewer_file(f)) {
+		kith_authority_wipe(f);
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope",
+				     "use the file of its parent authority; a renewer runs kith renew --auto",
+				     "this authority is a renewer: it only extends certificates");
+	}
 	return got == KITH_EXIT_YES ? kith_passphrase_open(c, f->path, f) : got;
 }
 

@@ -26,6 +26,10 @@ struct kith_admit {
 	unsigned long days;    /* ..._ANY: 370 to 400, so that not all end at once */
 	uint8_t identity[KITH_KEY_LEN]; /* public key */
 	bool external;         /* services also at addresses that are not its own */
+	uint8_t withheld;      /* of KITH_RIGHT_EVENT and KITH_RIGHT_QUERY, which are granted by default */
+	uint8_t other_rights;  /* that no flag grants, and that a renewal keeps */
+	uint64_t serial;       /* 0: the time of signing */
+	uint32_t not_after;    /* 0: by `days` */
 	bool is_renewal;       /* as it is told of in the list of what was issued */
 };
 

@@ -2,10 +2,12 @@
 #include "cli/admission/admit_io.h"
 
 #include "base/text.h"
+#include "cli/admission/vouch.h"
 #include "cli/common/answer.h"
 #include "files/seed.h"
 #include "seal/hash.h"
 
+#include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -37,6 +39,7 @@ enum kith_exit kith_admit_words(struct kith_cli *c, const struct kith_args *a, c
 	}
 	m->services = kith_args_has(a, "service") ? services : "*";
 	m->external = kith_args_has(a, "external");
+	m->withheld = kith_vouch_withheld(a);
 	return kith_admit_check(c, m);
 }
 
@@ -58,6 +61,32 @@ enum kith_exit kith_admit_seeds(struct kith_cli *c, const struct kith_args *a,
 		memcpy(f->seeds[f->seed_count++], seed, strlen(seed) + 1);
 	}
 	return KITH_EXIT_YES;
+}
+
+enum kith_exit kith_admit_read_input(struct kith_cli *c, char *text, size_t room, size_t *len)
+{
+	*len = 0;
+	while (*len < room) {
+		ssize_t got = read(STDIN_FILENO, text + *len, room - *len);
+
+		if (got < 0 && errno != EINTR)
+			return kith_cli_fail_errno(c, errno, NULL, "cannot read standard input");
+		if (got == 0)
+			return KITH_EXIT_YES;
+		*len += got > 0 ? (size_t)got : 0;
+	}
+	return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", NULL,
+			     "standard input is too long for an identity file");
+}
+
+const char *kith_admit_date(uint32_t unix_s, char date[KITH_DATE_TEXT])
+{
+	const time_t at = (time_t)unix_s;
+	struct tm tm;
+
+	gmtime_r(&at, &tm);
+	strftime(date, KITH_DATE_TEXT, "%Y-%m-%d", &tm);
+	return date;
 }
 
 void kith_admit_protect_output(void)
@@ -101,16 +130,12 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_admit *m,
 enum kith_exit kith_admit_print(struct kith_cli *c, const struct kith_admit *m, const struct kith_idfile *f,
 				uint32_t not_after)
 {
-	time_t end = (time_t)not_after;
+	char date[KITH_DATE_TEXT];
 	enum kith_exit got;
-	struct tm tm;
-	char date[16];
 
 	kith_admit_protect_output();
 	got = print(c, m, f, not_after);
-	gmtime_r(&end, &tm);
-	strftime(date, sizeof(date), "%Y-%m-%d", &tm);
-	kith_cli_say(c, "%s is admitted to %s until %s", f->name, f->cluster, date);
+	kith_cli_say(c, "%s is admitted to %s until %s", f->name, f->cluster, kith_admit_date(not_after, date));
 	if (strcmp(m->services, "*") == 0)
 		kith_cli_say(c, "  it may register any service; restrict that with --service GLOB");
 	return got;

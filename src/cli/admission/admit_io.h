@@ -13,6 +13,11 @@ enum kith_exit kith_admit_words(struct kith_cli *c, const struct kith_args *a, c
  * when and for whom it is good. Shared with renew. */
 enum kith_exit kith_admit_print(struct kith_cli *c, const struct kith_admit *m, const struct kith_idfile *f,
 				uint32_t not_after);
+/* Reads all of standard input; CONFIG if it has `room` bytes or more. */
+enum kith_exit kith_admit_read_input(struct kith_cli *c, char *text, size_t room, size_t *len);
+enum { KITH_DATE_TEXT = 16 };
+/* Returns `date`, which holds the day in UTC. */
+const char *kith_admit_date(uint32_t unix_s, char date[KITH_DATE_TEXT]);
 /* What lands in a file is a secret; the shell made that file with its umask. */
 void kith_admit_protect_output(void);
 /* Adds what --seed said; each must be an address literal or a host name. Shared with init. */

@@ -154,14 +154,6 @@ static enum kith_exit write_config(struct kith_install *in, struct kith_cli *c, 
 	return kith_cli_fail_errno(c, error, NULL, "cannot write %s", in->config_path);
 }
 
-static bool is_of_ticket(const struct kith_idfile *f)
-{
-	struct kith_vouching v;
-
-	return f->vouching_count > 0 && kith_vouch_read(&f->vouchings[f->vouching_count - 1], &v) &&
-	       (v.flags & KITH_VOUCH_TICKET) != 0;
-}
-
 /* Reads the installed certificate. Returns false unless a ticket signed it. */
 static bool read_ticket_certificate(const struct kith_install *in, struct kith_certificate *cert)
 {
@@ -169,7 +161,8 @@ static bool read_ticket_certificate(const struct kith_install *in, struct kith_c
 	char path[KITH_PATH_MAX];
 	struct kith_idfile f;
 	const char *join = kith_state_path(&in->state, KITH_STATE_JOIN, path);
-	const bool found = kith_idfile_read(join, &f, &report) == KITH_FILE_OK && is_of_ticket(&f) &&
+	const bool found = kith_idfile_read(join, &f, &report) == KITH_FILE_OK &&
+			   kith_vouch_is_of_ticket(&f) &&
 			   kith_cert_read(f.certificate, f.certificate_len, cert) == 0;
 
 	kith_report_clear(&report);
@@ -182,7 +175,7 @@ enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,
 {
 	struct kith_report report = {.text = NULL};
 	struct kith_certificate old;
-	const bool leaves_ticket = !is_of_ticket(f) && read_ticket_certificate(in, &old);
+	const bool leaves_ticket = !kith_vouch_is_of_ticket(f) && read_ticket_certificate(in, &old);
 	/* First: cluster.join makes the host a member, so all else is to be done by then. */
 	enum kith_exit got = write_config(in, c, f);
 

@@ -2,6 +2,7 @@
 #include "cli/admission/issued.h"
 
 #include "base/check.h"
+#include "base/crc.h"
 #include "base/text.h"
 
 #include <ctype.h>
@@ -187,7 +188,7 @@ enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_
 			if (!restarts)
 				break;
 		}
-		e.line[e.len] = '\0';
+		e.line[e.len - SIG_TEXT - 1] = '\0';
 		for (size_t i = 0; i < KITH_ISSUED_WORDS; i++) {
 			words[i] = e.line;
 			e.line += strcspn(e.line, "\t");
@@ -199,6 +200,65 @@ enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_
 	}
 	free(e.text);
 	return got;
+}
+
+/* --- finding a host -------------------------------------------------------------------------- */
+
+struct search {
+	const char *name;
+	struct kith_certificate cert;
+	char id[2 * 16 + 1], key[KITH_KEY_TEXT_LEN + 1];
+	bool is_revoked;
+};
+
+static void match_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
+{
+	enum { WHAT = 2, NAME, ID, ZONE = 6, SERVICES, KEY, RIGHTS };
+	const bool is_certificate = strcmp(words[WHAT], "admitted") == 0 || strcmp(words[WHAT], "renewed") == 0;
+	struct search *s = ctx;
+	const bool is_same_host = strcmp(words[ID], s->id) == 0;
+
+	s->is_revoked |= is_same_host && strcmp(words[WHAT], "revoked") == 0;
+	if (!is_certificate ||
+	    (!is_same_host && strcmp(words[NAME], s->name) != 0 && strcmp(words[ID], s->name) != 0))
+		return;
+	s->is_revoked &= is_same_host;
+	snprintf(s->id, sizeof(s->id), "%s", words[ID]);
+	snprintf(s->key, sizeof(s->key), "%s", words[KEY]);
+	snprintf(s->cert.name, sizeof(s->cert.name), "%s", words[NAME]);
+	snprintf(s->cert.zone, sizeof(s->cert.zone), "%s", words[ZONE]);
+	snprintf(s->cert.roles, sizeof(s->cert.roles), "%s", words[SERVICES]);
+	if (kith_hex_read(words[RIGHTS], &s->cert.rights, 1) != 0)
+		s->cert.rights = KITH_RIGHT_EVENT | KITH_RIGHT_QUERY | KITH_RIGHT_SERVICE;
+}
+
+enum kith_exit kith_issued_find(struct kith_cli *c, const struct kith_authority_file *authority,
+				const char *name, const char *key, struct kith_certificate *cert)
+{
+	struct search s = {.name = name};
+	const enum kith_exit got = kith_issued_read(c, authority, match_entry, &s);
+	char id[sizeof(s.id)] = "";
+	struct kith_mid mid;
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	if (s.id[0] == '\0' || s.is_revoked)
+		return kith_cli_fail(c, KITH_EXIT_NO, "not_found",
+				     s.is_revoked ? "empty its state directory, and admit it as a new host"
+						  : "on that host: kith init --identity; then here: kith admit NAME --key KEY",
+				     s.is_revoked ? "%s is revoked" : "unknown member %s", name);
+	if (kith_key_read(key != NULL ? key : s.key, s.cert.identity) == 0) {
+		kith_mid_make(&mid, s.cert.identity);
+		kith_hex_write(mid.b, sizeof(mid.b), id);
+	}
+	if (strcmp(id, s.id) != 0)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				     "on that host: kith init --identity; then repeat this command with --key KEY",
+				     key != NULL ? "--key: this is not the key of %s"
+						 : "the signing log lacks the key of %s, which an older release admitted",
+				     name);
+	*cert = s.cert;
+	return KITH_EXIT_YES;
 }
 
 /* --- adding ---------------------------------------------------------------------------------- */
@@ -227,6 +287,12 @@ static size_t compose(const struct kith_authority_file *authority, const struct 
 	len = snprintf(out, KITH_RECORD_MAX, "%llu\t%s\t%s\t%s\t%s\t%s\t%s\t%s",
 		       (unsigned long long)chain->count + 1, now, w->what, w->name, mid, until,
 		       w->zone, w->services);
+	if (w->certificate != NULL) {
+		char key[KITH_KEY_TEXT_LEN + 1];
+
+		kith_key_write(w->certificate->identity, key);
+		len += snprintf(out + len, sizeof(key) + sizeof("\t\t00"), "\t%s\t%02x", key, w->certificate->rights);
+	}
 	KITH_ASSERT(len > 0 && len <= LINE_MAX_LEN); /* a certificate's words are far shorter */
 	kith_cid_make(&cid, authority->cluster);
 	kith_sign(id, KITH_LABEL_ISSUED, &cid, bytes, join(chain, out, (size_t)len, bytes), sig);

@@ -3,7 +3,10 @@
 
 #include "base/glob.h"
 #include "base/text.h"
+#include "cli/admission/admit_io.h"
+#include "cli/admission/delivery.h"
 #include "cli/admission/vouch.h"
+#include "cli/common/answer.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -110,6 +113,7 @@ enum kith_exit kith_ticket_use(struct kith_cli *c, const char *name, const uint8
 		m.zone = v.zone;
 		m.services = v.services;
 		m.external = (v.rights & KITH_RIGHT_EXTERNAL) != 0;
+		m.withheld = (uint8_t)~v.rights;
 		as_authority(f, &ticket);
 		got = kith_admit_member(c, &ticket, &m, f, &not_after);
 		kith_authority_wipe(&ticket);
@@ -119,5 +123,128 @@ enum kith_exit kith_ticket_use(struct kith_cli *c, const char *name, const uint8
 		memcpy(f->identity, seed, sizeof(seed));
 	}
 	kith_wipe(seed, sizeof(seed));
+	return got;
+}
+
+/* --- a running member ------------------------------------------------------------------------ */
+
+static bool has_cluster_key(const struct kith_idfile *f, const uint8_t key[KITH_KEY_LEN])
+{
+	for (unsigned i = 0; i < f->cluster_key_count; i++)
+		if (memcmp(f->cluster_keys[i], key, KITH_KEY_LEN) == 0)
+			return true;
+	return false;
+}
+
+/* Only the certificate changes while the member runs. */
+static enum kith_exit check_change(struct kith_cli *c, const struct kith_idfile *installed,
+				   const struct kith_idfile *f)
+{
+	struct kith_certificate old, new;
+	const char *other = NULL;
+
+	if (strcmp(installed->cluster, f->cluster) != 0 || !has_cluster_key(installed, f->cluster_keys[0]))
+		other = "cluster key";
+	else if (kith_cert_read(installed->certificate, installed->certificate_len, &old) != 0 ||
+		 kith_cert_read(f->certificate, f->certificate_len, &new) != 0 ||
+		 strcmp(old.name, new.name) != 0 || strcmp(old.zone, new.zone) != 0)
+		other = "name or zone";
+	if (other == NULL)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "busy", "stop kithd first: systemctl stop kithd",
+			     "the ticket gives this host another %s, which needs a restart", other);
+}
+
+static enum kith_exit deliver(struct kith_cli *c, const struct kith_idfile *f, struct kith_delivery *d)
+{
+	enum kith_exit got = KITH_EXIT_YES;
+	char id[KITH_ID_TEXT];
+	struct kith_mid mid;
+
+	kith_delivery_set(d, f);
+	kith_mid_make(&mid, d->member.cert.identity);
+	kith_hex_write(mid.b, sizeof(mid.b), id);
+	got = kith_delivery_find(c, id, &d->member);
+	kith_delivery_set(d, f);
+	for (unsigned i = 0; got == KITH_EXIT_YES && i < f->vouching_count; i++)
+		got = kith_vouch_tell(c, &f->vouchings[i]);
+	if (got == KITH_EXIT_YES)
+		got = kith_delivery_send(c, d);
+	if (got == KITH_EXIT_YES)
+		got = kith_delivery_await(c, d, 1);
+	if (got == KITH_EXIT_YES && !d->has_arrived)
+		return kith_cli_fail(c, KITH_EXIT_TIMEOUT, "timeout", "see kith status",
+				     "%s has not stored its new certificate", f->name);
+	return got;
+}
+
+/* kithd has stored the certificate. The next start also needs the new ticket's seeds. */
+static void store_seeds(const struct kith_install *in, const char *path, const struct kith_idfile *f)
+{
+	struct kith_report report = {0};
+	struct kith_idfile installed;
+
+	if (f->seed_count > 0 && kith_idfile_read(path, &installed, &report) == KITH_FILE_OK &&
+	    kith_place_become_owner(in->state_dir) == 0) {
+		memcpy(installed.seeds, f->seeds, sizeof(installed.seeds));
+		installed.seed_count = f->seed_count;
+		(void)!kith_idfile_write(path, 0, &installed, &report); /* the old seeds stay otherwise */
+		kith_place_return();
+	}
+	kith_idfile_wipe(&installed);
+	kith_report_clear(&report);
+}
+
+static enum kith_exit report_rollover(struct kith_cli *c, const struct kith_install *in,
+				      const struct kith_idfile *f, const struct kith_certificate *cert)
+{
+	char date[KITH_DATE_TEXT];
+	struct kith_answer an;
+
+	kith_cli_say(c, "%s has taken the ticket, and is a member until %s", f->name,
+		     kith_admit_date(cert->not_after, date));
+	if (!c->json)
+		return KITH_EXIT_YES;
+	kith_answer_init(&an, true);
+	kith_answer_text(&an, "cluster", f->cluster);
+	kith_answer_text(&an, "name", f->name);
+	kith_answer_text(&an, "zone", cert->zone);
+	kith_answer_time(&an, "not_after", cert->not_after);
+	kith_answer_text(&an, "state_dir", in->state_dir);
+	kith_answer_text(&an, "config_file", NULL);
+	kith_answer_text(&an, "next", NULL);
+	return kith_answer_print(&an, c);
+}
+
+enum kith_exit kith_ticket_roll_over(struct kith_cli *c, struct kith_install *in, const char *name,
+				     struct kith_idfile *f)
+{
+	const struct kith_failure busy = c->failure;
+	struct kith_delivery d = {.has_arrived = false};
+	struct kith_idfile installed = {.seed_count = 0};
+	struct kith_report report = {0};
+	enum kith_exit got = busy.exit;
+	uint8_t seed[KITH_KEY_LEN];
+	char path[KITH_PATH_MAX];
+	bool has_identity = false;
+
+	kith_state_path(&in->state, KITH_STATE_JOIN, path);
+	if (kith_idfile_read(path, &installed, &report) == KITH_FILE_OK &&
+	    kith_vouch_is_of_ticket(&installed) &&
+	    kith_install_identity(in, c, seed, &has_identity) == KITH_EXIT_YES && has_identity) {
+		memset(&c->failure, 0, sizeof(c->failure));
+		got = kith_ticket_use(c, name != NULL ? name : installed.name, seed, f);
+	}
+	if (got == KITH_EXIT_YES)
+		got = check_change(c, &installed, f);
+	if (got == KITH_EXIT_YES)
+		got = deliver(c, f, &d);
+	if (got == KITH_EXIT_YES) {
+		store_seeds(in, path, f);
+		got = report_rollover(c, in, f, &d.member.cert);
+	}
+	kith_wipe(seed, sizeof(seed));
+	kith_idfile_wipe(&installed);
+	kith_report_clear(&report);
 	return got;
 }

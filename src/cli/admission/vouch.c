@@ -49,18 +49,19 @@ static enum kith_exit read_patterns(struct kith_cli *c, const struct kith_args *
 }
 
 /* A sentence's end: "names web-*, zone b, services *". */
-enum { SCOPE_TEXT_MAX = KITH_SCOPE_NAME_MAX + KITH_ZONE_MAX + KITH_SCOPE_SERVICES_MAX + 64 };
+enum { SCOPE_TEXT_MAX = KITH_SCOPE_NAME_MAX + KITH_ZONE_MAX + KITH_SCOPE_SERVICES_MAX + 96 };
 
 static const char *tell_scope(const struct kith_vouching *v, char text[SCOPE_TEXT_MAX])
 {
-	snprintf(text, SCOPE_TEXT_MAX, "its scope: names %s%s%s, services %s%s", v->name,
+	snprintf(text, SCOPE_TEXT_MAX, "its scope: names %s%s%s, services %s%s%s%s", v->name,
 		 *v->zone != '\0' ? ", zone " : "", v->zone, *v->services != '\0' ? v->services : "none",
-		 (v->rights & KITH_RIGHT_EXTERNAL) != 0 ? "" : " at the host's own addresses");
+		 (v->rights & KITH_RIGHT_EXTERNAL) != 0 ? "" : " at the host's own addresses",
+		 (v->rights & KITH_RIGHT_EVENT) != 0 ? "" : ", no events",
+		 (v->rights & KITH_RIGHT_QUERY) != 0 ? "" : ", no queries");
 	return text;
 }
 
-/* What the authority may give away itself. */
-static struct kith_vouching own_scope(const struct kith_authority_file *authority)
+struct kith_vouching kith_vouch_own_scope(const struct kith_authority_file *authority)
 {
 	struct kith_vouching all = {.rights = KITH_RIGHT_EVENT | KITH_RIGHT_QUERY | KITH_RIGHT_SERVICE |
 					      KITH_RIGHT_EXTERNAL,
@@ -69,6 +70,25 @@ static struct kith_vouching own_scope(const struct kith_authority_file *authorit
 	if (authority->vouching_count > 0)
 		(void)kith_vouch_read(&authority->vouchings[authority->vouching_count - 1], &all);
 	return all;
+}
+
+uint8_t kith_vouch_withheld(const struct kith_args *a)
+{
+	return (kith_args_has(a, "no-events") ? KITH_RIGHT_EVENT : 0) |
+	       (kith_args_has(a, "no-queries") ? KITH_RIGHT_QUERY : 0);
+}
+
+bool kith_vouch_is_renewer_file(const struct kith_authority_file *authority)
+{
+	return kith_vouch_own_scope(authority).flags == 0;
+}
+
+bool kith_vouch_is_of_ticket(const struct kith_idfile *f)
+{
+	struct kith_vouching v;
+
+	return f->vouching_count > 0 && kith_vouch_read(&f->vouchings[f->vouching_count - 1], &v) &&
+	       (v.flags & KITH_VOUCH_TICKET) != 0;
 }
 
 const char *kith_vouch_excess(const struct kith_vouching *own, const struct kith_vouching *v)
@@ -98,7 +118,7 @@ enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
 				const struct kith_authority_file *authority, int64_t seconds,
 				struct kith_vouching *v)
 {
-	const struct kith_vouching own = own_scope(authority);
+	const struct kith_vouching own = kith_vouch_own_scope(authority);
 	const char *zone = kith_args_get(a, "zone");
 	const int64_t until = (int64_t)time(NULL) + seconds;
 	enum kith_exit got = KITH_EXIT_YES;
@@ -109,7 +129,7 @@ enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
 				     "its parent authority can allow it (repeat the scope flags): kith "
 				     "authority vouch NAME --vouches",
 				     "this authority may admit hosts, but may not delegate or create tickets");
-	v->rights = own.rights & ~KITH_RIGHT_EXTERNAL;
+	v->rights = own.rights & ~KITH_RIGHT_EXTERNAL & ~kith_vouch_withheld(a);
 	if (kith_args_has(a, "external"))
 		v->rights |= KITH_RIGHT_EXTERNAL;
 	v->until = until < own.until ? (uint32_t)until : own.until;
@@ -361,6 +381,16 @@ bool kith_vouch_of(struct kith_reply *r, struct kith_value authority, struct kit
 
 	return line.len > 0 && line.len <= sizeof(line.bytes) &&
 	       kith_hex_read(hex, line.bytes, line.len) == 0 && kith_vouch_read(&line, v);
+}
+
+const char *kith_vouch_principal(struct kith_reply *r, const char *id)
+{
+	const struct kith_value authority = kith_vouch_find(r, id);
+	struct kith_vouching v;
+
+	return kith_vouch_of(r, authority, &v) && v.flags == 0
+		       ? kith_reply_text(r, authority, "by", id)
+		       : id;
 }
 
 bool kith_vouch_is_above(struct kith_reply *r, const char *above, const char *id)

@@ -15,6 +15,16 @@
 enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
 				const struct kith_authority_file *authority, int64_t seconds,
 				struct kith_vouching *v);
+/* Returns the rights that --no-events and --no-queries withhold. */
+uint8_t kith_vouch_withheld(const struct kith_args *a);
+/* Returns the authority's own scope; that of a root authority allows everything. */
+struct kith_vouching kith_vouch_own_scope(const struct kith_authority_file *authority);
+/* A renewer is a delegate without any flag: it may neither delegate nor revoke, and is no ticket. */
+bool kith_vouch_is_renewer_file(const struct kith_authority_file *authority);
+/* Returns the id of a renewer's parent, and any other id unchanged. */
+const char *kith_vouch_principal(struct kith_reply *r, const char *id);
+/* Returns whether a ticket signed the file's certificate, or the file is a ticket. */
+bool kith_vouch_is_of_ticket(const struct kith_idfile *f);
 /* The flag by which `v` says more than one with the scope `own` may; NULL: by none. */
 const char *kith_vouch_excess(const struct kith_vouching *own, const struct kith_vouching *v);
 /* REFUSED: the kithd here, if there is one, knows that the authority with that key is retired. */

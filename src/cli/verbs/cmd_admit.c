@@ -7,6 +7,7 @@
 
 #include "base/crc.h"
 #include "cli/admission/admit_io.h"
+#include "cli/admission/vouch.h"
 #include "seal/hash.h"
 
 #include <string.h>
@@ -15,6 +16,8 @@ static const struct kith_flag kith_admit_flags[] = {
 	{"zone", 'z', "ZONE", "the host's zone, such as a rack, site or region"},
 	{"service", 'S', "GLOB", "services it may register; repeatable (default '*')"},
 	{"external", 0, NULL, "allow services at addresses other than the host's"},
+	{"no-events", 0, NULL, "withhold the right to send events"},
+	{"no-queries", 0, NULL, "withhold the right to send queries"},
 	{"days", 'd', "N", "certificate lifetime in days (default 370 to 400)"},
 	{"key", 'k', "PK", "the host's public key, from kith init --identity"},
 	{"seed", 0, "ADDR", "additional seed address; repeatable"},
@@ -40,6 +43,17 @@ static enum kith_exit find_identity(struct kith_cli *c, const struct kith_args *
 			     "--key: '%s' is not a valid key", key);
 }
 
+/* A delegated authority's scope supplies the values that no flag gives. *m borrows from *scope. */
+static void apply_defaults(const struct kith_args *a, const struct kith_vouching *scope,
+			   struct kith_admit *m)
+{
+	if (!kith_args_has(a, "zone"))
+		m->zone = scope->zone;
+	if (!kith_args_has(a, "service"))
+		m->services = scope->services;
+	m->withheld |= (uint8_t)~scope->rights;
+}
+
 static void tell(struct kith_cli *c, const struct kith_idfile *f)
 {
 	if (!f->has_identity)
@@ -61,6 +75,7 @@ static enum kith_exit kith_cmd_admit(struct kith_cli *c, const struct kith_args 
 	struct kith_authority_file authority;
 	uint8_t seed[KITH_KEY_LEN] = {0};
 	char services[KITH_ROLES_MAX + 2];
+	struct kith_vouching scope;
 	struct kith_idfile file;
 	struct kith_admit m;
 	uint32_t not_after = 0;
@@ -75,6 +90,8 @@ static enum kith_exit kith_cmd_admit(struct kith_cli *c, const struct kith_args 
 	got = kith_admit_find_authority(c, a, &authority);
 	if (got != KITH_EXIT_YES)
 		return got;
+	scope = kith_vouch_own_scope(&authority);
+	apply_defaults(a, &scope, &m);
 	got = kith_admit_seeds(c, a, &authority);
 	if (got == KITH_EXIT_YES)
 		got = find_identity(c, a, &m, seed);
@@ -100,6 +117,7 @@ const struct kith_verb kith_verb_admit = {
 	.help = "Signs a certificate for NAME with the authority file and prints the new host's\n"
 		"identity file. Keep it secret: write it to a file that only you can read.\n"
 		"Install it on the new host with kith join FILE.\n"
+		"A delegated authority's scope supplies the default zone, services and rights.\n"
 		"With --key, the private key never leaves the new host. Needs no daemon.",
 	.flags = kith_admit_flags,
 	.operands_min = 1,

@@ -6,6 +6,7 @@
 #include "cli/rpc/ask.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/passphrase.h"
+#include "cli/admission/renewer.h"
 #include "cli/admission/vouch.h"
 
 #include <stdlib.h>
@@ -20,6 +21,8 @@ static const struct kith_flag kith_authority_flags[] = {
 	{"zone", 'z', "ZONE", "vouch: allowed zone (default: any)"},
 	{"service", 'S', "GLOB", "vouch: allowed services; repeatable (default: any)"},
 	{"external", 0, NULL, "vouch: allow services at addresses other than the host's"},
+	{"no-events", 0, NULL, "vouch: withhold the right to send events"},
+	{"no-queries", 0, NULL, "vouch: withhold the right to send queries"},
 	{"days", 'd', "N", "vouch: lifetime of the delegation and all it signs (default 3650)"},
 	{"certificate-days", 0, "N", "vouch: maximum lifetime of one certificate"},
 	{"vouches", 0, NULL, "vouch: allow it to delegate and create tickets within its scope"},
@@ -204,6 +207,20 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 				   kith_vouch_try_to_tell(c, &given.vouchings[given.vouching_count - 1]));
 	kith_authority_wipe(&f);
 	return got;
+}
+
+static enum kith_exit add_renewer(struct kith_cli *c, const struct kith_args *a,
+				  const struct kith_authority_file *authority)
+{
+	struct kith_vouching v;
+	enum kith_exit got;
+
+	if (a->operand_count > 1 || kith_args_has(a, "vouches") || kith_args_has(a, "new") ||
+	    kith_args_has(a, "certificate-days"))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help authority",
+				     "a renewer takes no name, --vouches, --new or --certificate-days");
+	got = read_scope(c, a, authority, &v);
+	return got == KITH_EXIT_YES ? kith_renewer_create(c, authority, &v) : got;
 }
 
 /* --- retire ---------------------------------------------------------------------------------- */
@@ -502,13 +519,15 @@ static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_a
 					     : kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
 							     "see kith authority list",
 							     "unexpected argument '%s'", a->operands[1]);
-	if (!vouches && !retires)
+	if (!vouches && !retires && strcmp(a->operands[0], "renewer") != 0)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help authority",
-				     "unknown subcommand '%s': use vouch, retire or list", a->operands[0]);
+				     "unknown subcommand '%s': use vouch, renewer, retire or list", a->operands[0]);
 	got = kith_admit_find_authority(c, a, &authority);
 	if (got != KITH_EXIT_YES)
 		return got;
-	got = vouches ? vouch(c, a, &authority) : retire(c, a, &authority);
+	got = vouches	? vouch(c, a, &authority)
+	      : retires ? retire(c, a, &authority)
+			: add_renewer(c, a, &authority);
 	kith_authority_wipe(&authority);
 	return got;
 }
@@ -516,11 +535,14 @@ static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_a
 const struct kith_verb kith_verb_authority = {
 	.group = "manage",
 	.name = "authority",
-	.args = "vouch NAME|retire [ID]|list",
+	.args = "vouch NAME|renewer|retire [ID]|list",
 	.synopsis = "delegate, retire or list admission authorities",
 	.help = "vouch delegates: it creates NAME.authority, which lets another administrator\n"
 		"admit, renew and revoke hosts within the scope that the flags set. If the file\n"
 		"exists, vouch changes its scope.\n"
+		"renewer prints the file of a delegate that keeps this authority's certificates\n"
+		"from expiring; it takes the same scope flags. Install it on a member:\n"
+		"  kith authority renewer | ssh root@web-1 kith renew --install -\n"
 		"retire ends an authority permanently (default: the signing one); --heir names\n"
 		"its successor.\n"
 		"list shows the authorities and tickets that kithd knows.\n"
@@ -532,6 +554,6 @@ const struct kith_verb kith_verb_authority = {
 	.operands_min = 1,
 	.operands_max = 2,
 	.operands = KITH_OPERANDS_WORDS,
-	.words = "vouch retire list",
+	.words = "vouch renewer retire list",
 	.run = kith_cmd_authority,
 };

@@ -196,6 +196,9 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 	kith_cli_say(c, "then for each other host: kith admit NAME%s > NAME.join, copy it there, and "
 		     "kith join NAME.join",
 		     kith_shell_word(" --authority ", kith_admit_is_default(path) ? NULL : path, word));
+	kith_cli_say(c, "Certificates expire after a year. To renew them automatically, once kithd runs:\n"
+		     "  kith authority renewer%s | kith renew --install -",
+		     kith_shell_word(" --authority ", kith_admit_is_default(path) ? NULL : path, word));
 	return KITH_EXIT_YES;
 }
 

@@ -7,12 +7,12 @@
 #include "cli/verbs/verb.h"
 
 #include "cli/rpc/ask.h"
+#include "cli/admission/admit_io.h"
 #include "cli/admission/install.h"
 #include "cli/admission/ticket.h"
 #include "cli/admission/vouch.h"
 #include "seal/hash.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -33,22 +33,6 @@ static const struct kith_flag kith_join_flags[] = {
 };
 
 /* --- join FILE ------------------------------------------------------------------------------- */
-
-static enum kith_exit read_input(struct kith_cli *c, char *text, size_t room, size_t *len)
-{
-	*len = 0;
-	while (*len < room) {
-		ssize_t got = read(STDIN_FILENO, text + *len, room - *len);
-
-		if (got < 0 && errno != EINTR)
-			return kith_cli_fail_errno(c, errno, NULL, "cannot read standard input");
-		if (got == 0)
-			return KITH_EXIT_YES;
-		*len += got > 0 ? (size_t)got : 0;
-	}
-	return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", NULL,
-			     "standard input is too long for an identity file");
-}
 
 static enum kith_exit parse(struct kith_cli *c, const char *name, const char *text, size_t len,
 			    struct kith_idfile *f)
@@ -74,7 +58,7 @@ static enum kith_exit read_file(struct kith_cli *c, const char *path, struct kit
 	size_t len = 0;
 
 	if (strcmp(path, "-") == 0) {
-		got = read_input(c, buf, sizeof(buf) - 1, &len);
+		got = kith_admit_read_input(c, buf, sizeof(buf) - 1, &len);
 		buf[len] = '\0';
 		if (got == KITH_EXIT_YES)
 			got = parse(c, "-", buf, len, f);
@@ -213,8 +197,14 @@ static enum kith_exit join_file(struct kith_cli *c, const struct request *q, con
 	if (got != KITH_EXIT_YES)
 		return got;
 	got = check_kind(c, q, &file);
-	if (got == KITH_EXIT_YES)
+	if (got == KITH_EXIT_YES) {
 		got = kith_install_open(&in, c, q->state, q->config);
+		if (got == KITH_EXIT_REFUSED && file.has_ticket) { /* the member is running */
+			got = kith_ticket_roll_over(c, &in, q->name, &file);
+			kith_idfile_wipe(&file);
+			return got;
+		}
+	}
 	if (got != KITH_EXIT_YES) {
 		kith_idfile_wipe(&file);
 		return got;
@@ -333,7 +323,8 @@ const struct kith_verb kith_verb_join = {
 	.args = "FILE|-|ADDR...",
 	.synopsis = "install an identity file, or contact seeds",
 	.help = "With FILE (- for standard input), verifies an identity file or ticket and\n"
-		"installs it in the state directory. kithd must be stopped.\n"
+		"installs it in the state directory. kithd must be stopped, unless a host that\n"
+		"joined with a ticket takes another ticket.\n"
 		"With ADDR, an address or host name with an optional :port, the running kithd\n"
 		"contacts that seed. Exits with 6 if no seed answers.\n"
 		"An argument is a FILE if it contains a slash, ends in .join or exists as a file.",

@@ -1,115 +1,56 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * `kith renew NODE`: a new certificate for a member under the identity that it has, as an
- * identity file on standard output. The member's key, name, zone and rights are in the certificate that its
- * cluster knows, so kithd is asked for that; the authority's file signs the new one.
+ * `kith renew`: signs new certificates for existing members. The old certificate supplies the key,
+ * name, zone and rights. It comes from kithd or, for --file, from the authority's signing log.
  */
 #include "cli/verbs/verb.h"
 
 #include "base/glob.h"
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
-#include "cli/common/answer.h"
-#include "cli/rpc/ask.h"
-#include "cli/rpc/pages.h"
+#include "cli/admission/delivery.h"
+#include "cli/admission/issued.h"
+#include "cli/admission/renewer.h"
 #include "cli/admission/vouch.h"
+#include "cli/common/answer.h"
+#include "cli/rpc/pages.h"
+#include "seal/scope.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-enum { LOOK_MS = 100, AGAIN_LOOKS = 10, SECONDS_A_DAY = 86400 };
+enum { DAY_S = 86400, HOUR_S = 3600 };
 
 static const struct kith_flag kith_renew_flags[] = {
 	{"all", 0, NULL, "renew every member that this authority admitted"},
 	{"within", 'w', "N", "renew only certificates that expire within N days"},
+	{"auto", 0, NULL, "extend the certificates with a third of their lifetime left"},
+	{"install", 0, "FILE", "install a renewer (- for standard input), then act as --auto"},
 	{"file", 'f', NULL, "print an identity file instead, for an unreachable host"},
+	{"key", 'k', "PK", "with --file: the host's public key, if the signing log lacks it"},
 	{"service", 'S', "GLOB", "additional services it may register; repeatable"},
 	{"external", 0, NULL, "allow services at addresses other than the host's"},
+	{"no-events", 0, NULL, "withhold the right to send events"},
+	{"no-queries", 0, NULL, "withhold the right to send queries"},
 	{"days", 'd', "N", "certificate lifetime in days (default 370 to 400)"},
 	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{NULL, 0, NULL, NULL},
 };
 
-/* One member whose certificate is on its way. */
-struct renewal {
-	char who[KITH_NAME_MAX + 1],
-		name[KITH_NAME_MAX + 1]; /* as it was asked for, and as it is called */
-	char incarnation[KITH_AGE_TEXT_MAX];
-	char hex[2 * KITH_CERTIFICATE_MAX + 1];
-	char ticket[2 * 16 + 1]; /* id of the ticket that it leaves, or "" */
-	uint32_t not_after;
-	bool has_arrived;
+struct run {
+	struct kith_cli *c;
+	const struct kith_args *a;
+	struct kith_authority_file authority;
+	struct kith_mid id;
+	char id_text[KITH_ID_TEXT];
+	struct kith_reply authorities; /* kithd's list; empty if the signing log is the source */
+	unsigned long within_days;
+	bool is_auto, is_all;
+	struct kith_delivery *sent; /* owned */
+	size_t count, stuck; /* stuck: due, but the delegation allows no later date */
 };
-
-struct renewals {
-	struct renewal *all; /* owned */
-	size_t count, waiting;
-};
-
-/* The certificate that the cluster knows of a member, and its incarnation, which moves when it has
- * a new one. */
-static enum kith_exit find(struct kith_cli *c, const char *name, struct kith_certificate *cert,
-			   char incarnation[KITH_AGE_TEXT_MAX])
-{
-	uint8_t bytes[KITH_CERTIFICATE_MAX];
-	struct kith_reply r;
-	struct kith_ask q;
-	enum kith_exit got;
-	const char *hex;
-	size_t len;
-
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "name", name);
-	got = kith_ask(&q, c, "kith.member", &r);
-	hex = got == KITH_EXIT_YES ? kith_reply_text(&r, r.root, "member.certificate", "") : "";
-	len = strlen(hex) / 2;
-	if (got == KITH_EXIT_YES && (len > sizeof(bytes) || kith_hex_read(hex, bytes, len) != 0 ||
-				     kith_cert_read(bytes, len, cert) != 0))
-		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "old_daemon",
-				    "upgrade kithd on this host",
-				    "kithd does not report the certificate of %s", name);
-	if (got == KITH_EXIT_YES)
-		(void)kith_ask_incarnation(kith_reply_get(r.root, "member"), incarnation);
-	if (got ==
-	    KITH_EXIT_NO) /* an ended certificate makes a host fail, and then it is forgotten */
-		got = kith_cli_fail(
-			c, KITH_EXIT_NO, "not_found",
-			"on that host: kith init --identity; then here: kith admit NAME --key KEY",
-			"unknown member %s", name);
-	kith_reply_fini(&r);
-	return got;
-}
-
-/* What the old certificate allows, and what the flags add to it: saying it again adds nothing. */
-static enum kith_exit merge(struct kith_cli *c, const struct kith_args *a,
-			    const struct kith_certificate *cert, char services[KITH_ROLES_MAX + 2],
-			    struct kith_admit *m)
-{
-	enum kith_exit got = kith_admit_words(c, a, cert->name, services, m);
-	const char *pattern;
-	struct kith_text t;
-	unsigned at = 0;
-
-	if (got != KITH_EXIT_YES)
-		return got;
-	kith_text_init(&t, services, KITH_ROLES_MAX + 2);
-	kith_text_str(&t, (cert->rights & KITH_RIGHT_SERVICE) != 0 ? cert->roles : "");
-	while ((pattern = kith_args_next(a, "service", &at)) != NULL) {
-		if (t.len > 0 && kith_globs_cover(services, pattern))
-			continue;
-		kith_text_str(&t, t.len > 0 ? " " : "");
-		kith_text_str(&t, pattern);
-	}
-	m->is_renewal = true;
-	m->services = services;
-	m->zone = cert->zone;
-	m->external |= (cert->rights & KITH_RIGHT_EXTERNAL) != 0;
-	memcpy(m->identity, cert->identity, sizeof(m->identity));
-	return kith_admit_check(c, m);
-}
 
 /* A new certificate, in the file that installs it; to be wiped. */
 struct signed_one {
@@ -120,56 +61,117 @@ struct signed_one {
 	bool leaves_ticket;
 };
 
-static enum kith_exit ask_is_ticket(struct kith_cli *c, const char *issuer, bool *is_ticket)
+static uint64_t now_ms(void)
 {
-	struct kith_reply r;
-	enum kith_exit got;
+	struct timespec now;
 
-	kith_reply_init(&r);
-	got = kith_vouch_ask(c, NULL, &r);
-	*is_ticket = got == KITH_EXIT_YES &&
-		     strcmp(kith_reply_text(&r, kith_vouch_find(&r, issuer), "kind", ""), "ticket") == 0;
-	kith_reply_fini(&r);
-	return got;
+	clock_gettime(CLOCK_REALTIME, &now);
+	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-static enum kith_exit sign(struct kith_cli *c, const struct kith_args *a,
-			   const struct kith_authority_file *authority,
-			   const struct kith_certificate *cert, struct signed_one *s)
-{
-	char issuer[2 * 16 + 1];
-	enum kith_exit got;
+/* --- signing --------------------------------------------------------------------------------- */
 
-	kith_hex_write(cert->issuer, sizeof(cert->issuer), issuer);
-	got = kith_vouch_check(c, authority, cert->name, issuer, false);
+/* Combines the old certificate with the flags. */
+static enum kith_exit merge(const struct run *r, const struct kith_certificate *old, struct signed_one *s)
+{
+	const uint8_t by_flags =
+		KITH_RIGHT_EVENT | KITH_RIGHT_QUERY | KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL;
+	struct kith_admit *m = &s->what;
+	const enum kith_exit got = kith_admit_words(r->c, r->a, old->name, s->services, m);
+	const char *pattern;
+	struct kith_text t;
+	unsigned at = 0;
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	kith_text_init(&t, s->services, sizeof(s->services));
+	kith_text_str(&t, (old->rights & KITH_RIGHT_SERVICE) != 0 ? old->roles : "");
+	while ((pattern = kith_args_next(r->a, "service", &at)) != NULL) {
+		if (t.len > 0 && kith_globs_cover(s->services, pattern))
+			continue;
+		kith_text_str(&t, t.len > 0 ? " " : "");
+		kith_text_str(&t, pattern);
+	}
+	m->is_renewal = true;
+	m->services = s->services;
+	m->zone = old->zone;
+	m->external |= (old->rights & KITH_RIGHT_EXTERNAL) != 0;
+	m->withheld |= (uint8_t)~old->rights;
+	m->other_rights = old->rights & (uint8_t)~by_flags;
+	memcpy(m->identity, old->identity, sizeof(m->identity));
+	if (r->is_auto)
+		kith_renewer_set_dates(old, &r->id, m);
+	else if (old->serial >= now_ms()) /* signed by a clock that was ahead */
+		m->serial = old->serial + 1;
+	return kith_admit_check(r->c, m);
+}
+
+static void explain_date(const struct run *r, const struct kith_certificate *old,
+			 const struct signed_one *s)
+{
+	const struct kith_vouching scope = kith_vouch_own_scope(&r->authority);
+	char date[KITH_DATE_TEXT];
+
+	if (s->not_after == scope.until)
+		kith_cli_say(r->c,
+			     "%s cannot be renewed beyond %s: this authority's delegation ends then; its "
+			     "parent must delegate again",
+			     old->name, kith_admit_date(scope.until, date));
+	else if (s->not_after / DAY_S <= old->not_after / DAY_S && scope.hours > 0 &&
+		 s->not_after + HOUR_S >= now_ms() / 1000 + (uint64_t)scope.hours * HOUR_S)
+		kith_cli_say(r->c, "%s gets no later date: this authority may sign for %d days at most",
+			     old->name, scope.hours / 24);
+	else if (s->not_after < old->not_after)
+		kith_cli_say(r->c, "%s gets an earlier date: its certificate lasted until %s; raise --days",
+			     old->name, kith_admit_date(old->not_after, date));
+}
+
+static enum kith_exit sign(struct run *r, const struct kith_listed *old, struct signed_one *s)
+{
+	const struct kith_value issuer = kith_vouch_find(&r->authorities, old->issuer);
+	enum kith_exit got = kith_vouch_check(r->c, &r->authority, old->cert.name, old->issuer, false);
+
+	s->leaves_ticket = strcmp(kith_reply_text(&r->authorities, issuer, "kind", ""), "ticket") == 0;
 	if (got == KITH_EXIT_YES)
-		got = merge(c, a, cert, s->services, &s->what);
-	s->leaves_ticket = false;
-	if (got == KITH_EXIT_YES && !kith_args_has(a, "all")) /* --all skips the hosts of tickets */
-		got = ask_is_ticket(c, issuer, &s->leaves_ticket);
+		got = merge(r, &old->cert, s);
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_member(c, authority, &s->what, &s->file, &s->not_after);
-	if (got == KITH_EXIT_YES && s->leaves_ticket)
-		kith_vouch_warn_leaves_ticket(c, cert->name, cert->identity, issuer);
+		got = kith_admit_member(r->c, &r->authority, &s->what, &s->file, &s->not_after);
+	if (got != KITH_EXIT_YES)
+		return got;
+	explain_date(r, &old->cert, s);
+	if (s->leaves_ticket)
+		kith_vouch_warn_leaves_ticket(r->c, old->cert.name, old->cert.identity, old->issuer);
 	return got;
 }
 
 /* --- as a file ------------------------------------------------------------------------------- */
 
-static enum kith_exit to_file(struct kith_cli *c, const struct kith_args *a,
-			      const struct kith_authority_file *authority)
+static enum kith_exit find_anywhere(struct run *r, const char *name, struct kith_listed *old)
 {
-	char incarnation[KITH_AGE_TEXT_MAX];
-	struct kith_certificate cert;
-	struct signed_one s;
-	enum kith_exit got = find(c, a->operands[0], &cert, incarnation);
+	const enum kith_exit got = kith_delivery_find(r->c, name, old);
 
 	if (got == KITH_EXIT_YES)
-		got = sign(c, a, authority, &cert, &s);
+		return kith_vouch_ask(r->c, NULL, &r->authorities);
+	if (got != KITH_EXIT_NO && got != KITH_EXIT_UNREACHABLE)
+		return got;
+	memset(&r->c->failure, 0, sizeof(r->c->failure));
+	*old = (struct kith_listed){.len = 0};
+	kith_cli_say(r->c, "no reachable kithd lists %s: using the authority's signing log", name);
+	return kith_issued_find(r->c, &r->authority, name, kith_args_get(r->a, "key"), &old->cert);
+}
+
+static enum kith_exit to_file(struct run *r)
+{
+	struct kith_listed old;
+	struct signed_one s;
+	enum kith_exit got = find_anywhere(r, r->a->operands[0], &old);
+
+	if (got == KITH_EXIT_YES)
+		got = sign(r, &old, &s);
 	if (got != KITH_EXIT_YES)
 		return got;
-	got = kith_admit_print(c, &s.what, &s.file, s.not_after);
-	kith_cli_say(c,
+	got = kith_admit_print(r->c, &s.what, &s.file, s.not_after);
+	kith_cli_say(r->c,
 		     "The file holds the cluster key and no identity. On %s:\n"
 		     "  systemctl stop kithd && kith join FILE && systemctl start kithd",
 		     s.file.name);
@@ -179,56 +181,103 @@ static enum kith_exit to_file(struct kith_cli *c, const struct kith_args *a,
 
 /* --- by the cluster -------------------------------------------------------------------------- */
 
-static enum kith_exit send(struct kith_cli *c, const struct renewal *r)
+/* An authority and its renewers share their hosts. Taking over any other host would free it from its
+ * ticket, or from revocation by the authority that admitted it. */
+static bool is_own(struct run *r, const struct kith_listed *m)
 {
-	struct kith_reply reply;
-	struct kith_ask q;
-	enum kith_exit got;
-
-	kith_reply_init(&reply);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "certificate", r->hex);
-	got = kith_ask(&q, c, "kith.renew", &reply);
-	kith_reply_fini(&reply);
-	return got;
+	return strcmp(kith_vouch_principal(&r->authorities, m->issuer),
+		      kith_vouch_principal(&r->authorities, r->id_text)) == 0;
 }
 
-/* Signs and sends one. With --all, those of other authorities and those that have time are passed
- * over. */
-static enum kith_exit begin(struct kith_cli *c, const struct kith_args *a,
-			    const struct kith_authority_file *authority,
-			    const struct kith_mid *authority_id, unsigned long within_days,
-			    const char *name, struct renewals *l)
+/* An absent member may return with a newer certificate than the listed one, so it has to wait. */
+static bool is_auto_due(struct run *r, const struct kith_listed *m)
 {
-	struct renewal *r = &l->all[l->count];
-	struct kith_certificate cert;
-	struct signed_one s;
-	enum kith_exit got = find(c, name, &cert, r->incarnation);
+	const struct kith_vouching scope = kith_vouch_own_scope(&r->authority);
+	struct kith_certificate undated = m->cert;
 
+	if (!kith_renewer_is_due(&m->cert, time(NULL)))
+		return false;
+	undated.not_after = 0;
+	if (r->authority.vouching_count > 0 && kith_scope_judge(&scope, &undated) != KITH_SCOPE_NONE) {
+		kith_cli_say(r->c, "%s is outside this authority's scope: skipped", m->cert.name);
+		return false;
+	}
+	if (!m->is_alive) {
+		kith_cli_say(r->c, "%s is away: it is renewed after its return", m->cert.name);
+		return false;
+	}
+	if (scope.until > m->cert.not_after)
+		return true;
+	r->stuck++;
+	return false;
+}
+
+static bool is_due(struct run *r, const struct kith_listed *m)
+{
+	if (r->is_auto)
+		return is_auto_due(r, m);
+	return r->within_days == 0 ||
+	       (int64_t)m->cert.not_after - time(NULL) <= (int64_t)r->within_days * DAY_S;
+}
+
+/* Sends the member a new certificate if one is due, or else an earlier one that it has not stored. */
+static enum kith_exit renew_member(struct run *r, const char *name)
+{
+	struct kith_delivery *d = &r->sent[r->count];
+	struct signed_one s;
+	enum kith_exit got = kith_delivery_find(r->c, name, &d->member);
+
+	if (got == KITH_EXIT_NO) {
+		memset(&r->c->failure, 0, sizeof(r->c->failure));
+		return r->is_all ? KITH_EXIT_YES
+				 : kith_cli_fail(r->c, KITH_EXIT_NO, "not_found",
+						 "if the cluster has forgotten it: kith renew NAME --file",
+						 "unknown member %s", name);
+	}
 	if (got != KITH_EXIT_YES)
 		return got;
-	if (within_days > 0 &&
-	    (int64_t)cert.not_after - time(NULL) > (int64_t)within_days * SECONDS_A_DAY)
-		return KITH_EXIT_YES;
-	if (kith_args_has(a, "all") &&
-	    memcmp(cert.issuer, authority_id->b, sizeof(cert.issuer)) != 0) {
-		kith_cli_say(c, "%s was admitted by another authority, or by a ticket: skipped", cert.name);
+	if (r->is_all && !is_own(r, &d->member)) {
+		if (!r->is_auto && is_due(r, &d->member))
+			kith_cli_say(r->c, "%s was admitted by another authority, or by a ticket: skipped",
+				     d->member.cert.name);
 		return KITH_EXIT_YES;
 	}
-	got = sign(c, a, authority, &cert, &s);
-	if (got != KITH_EXIT_YES)
-		return got;
-	snprintf(r->who, sizeof(r->who), "%s", name);
-	snprintf(r->name, sizeof(r->name), "%s", s.file.name);
-	kith_hex_write(s.file.certificate, s.file.certificate_len, r->hex);
-	if (s.leaves_ticket)
-		kith_hex_write(cert.issuer, sizeof(cert.issuer), r->ticket);
-	r->not_after = s.not_after;
-	kith_idfile_wipe(&s.file);
-	r->has_arrived = false;
-	l->count++;
-	l->waiting++;
-	return send(c, r);
+	if (is_due(r, &d->member)) {
+		got = sign(r, &d->member, &s);
+		if (got != KITH_EXIT_YES)
+			return got;
+		kith_delivery_set(d, &s.file);
+		kith_idfile_wipe(&s.file);
+		if (s.leaves_ticket)
+			memcpy(d->former_ticket, d->member.issuer, sizeof(d->former_ticket));
+	} else if (!d->member.is_pending || (r->is_auto && !d->member.is_alive)) {
+		return KITH_EXIT_YES;
+	}
+	r->count++;
+	return kith_delivery_send(r->c, d);
+}
+
+/* With --all, one member's refusal must not keep the others from their renewal. The first is reported. */
+static enum kith_exit renew_listed(struct run *r, const struct kith_pages *p,
+				   const struct kith_listing *what)
+{
+	struct kith_failure first = {.exit = KITH_EXIT_YES};
+	enum kith_exit got = KITH_EXIT_YES;
+	struct kith_value member;
+
+	for (size_t i = 0; i < p->count; i++) {
+		struct kith_value_walk walk = kith_pages_walk(p, i, what);
+
+		while (got != KITH_EXIT_UNREACHABLE && got != KITH_EXIT_TIMEOUT &&
+		       kith_value_next(&walk, &member)) {
+			got = renew_member(r, kith_reply_text(&p->all[i], member, "id", ""));
+			if (first.exit == KITH_EXIT_YES)
+				first = r->c->failure;
+			memset(&r->c->failure, 0, sizeof(r->c->failure));
+		}
+	}
+	r->c->failure = first;
+	return first.exit;
 }
 
 static void no_arguments(struct kith_writer *w, const struct kith_args *a)
@@ -237,158 +286,153 @@ static void no_arguments(struct kith_writer *w, const struct kith_args *a)
 	(void)a;
 }
 
-static enum kith_exit begin_all(struct kith_cli *c, const struct kith_args *a,
-				const struct kith_authority_file *authority,
-				unsigned long within_days, struct renewals *l)
+static enum kith_exit renew_members(struct run *r)
 {
 	static const struct kith_listing members = {"kith.members", "members", no_arguments};
-	const bool is_all = kith_args_has(a, "all");
 	struct kith_pages p = {.all = NULL};
-	size_t room = (size_t)a->operand_count;
-	struct kith_value member;
-	struct kith_mid id;
-	enum kith_exit got = kith_admit_authority_id(c, authority, &id);
+	size_t room = (size_t)r->a->operand_count;
+	enum kith_exit got = kith_vouch_ask(r->c, NULL, &r->authorities);
 
-	if (got == KITH_EXIT_YES && is_all)
-		got = kith_pages_fetch(c, a, &members, &p);
+	if (got == KITH_EXIT_YES && r->is_all)
+		got = kith_pages_fetch(r->c, r->a, &members, &p);
 	for (size_t i = 0; got == KITH_EXIT_YES && i < p.count; i++)
 		room += kith_value_count(kith_reply_get(p.all[i].root, members.noun));
-	l->all = got == KITH_EXIT_YES ? calloc(room + 1, sizeof(*l->all)) : NULL;
-	if (got == KITH_EXIT_YES && l->all == NULL)
-		got = kith_cli_fail_errno(c, ENOMEM, NULL, "cannot renew %zu certificates", room);
-	for (int i = 0; got == KITH_EXIT_YES && i < a->operand_count; i++)
-		got = begin(c, a, authority, &id, within_days, a->operands[i], l);
-	for (size_t i = 0; i < p.count; i++) {
-		struct kith_value_walk walk = kith_pages_walk(&p, i, &members);
-
-		while (got == KITH_EXIT_YES && kith_value_next(&walk, &member))
-			got = begin(c, a, authority, &id, within_days,
-				    kith_reply_text(&p.all[i], member, "id", ""), l);
-	}
+	r->sent = got == KITH_EXIT_YES ? calloc(room + 1, sizeof(*r->sent)) : NULL;
+	if (got == KITH_EXIT_YES && r->sent == NULL)
+		got = kith_cli_fail_errno(r->c, ENOMEM, NULL, "cannot renew %zu certificates", room);
+	for (int i = 0; got == KITH_EXIT_YES && i < r->a->operand_count; i++)
+		got = renew_member(r, r->a->operands[i]);
+	if (got == KITH_EXIT_YES)
+		got = renew_listed(r, &p, &members);
 	kith_pages_fini(&p);
 	return got;
 }
 
-/* Until each has said something newer of itself. A packet that was lost is sent again. */
-static enum kith_exit await(struct kith_cli *c, struct renewals *l)
+static enum kith_exit judge_result(const struct run *r)
 {
-	const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
-	char incarnation[KITH_AGE_TEXT_MAX];
-	struct kith_certificate cert;
-	enum kith_exit got = KITH_EXIT_YES;
+	char date[KITH_DATE_TEXT];
+	size_t waiting = 0;
 
-	for (int64_t looks = 1; l->waiting > 0 && looks * LOOK_MS <= c->timeout_ms; looks++) {
-		nanosleep(&pause, NULL);
-		for (size_t i = 0; i < l->count && got == KITH_EXIT_YES; i++) {
-			struct renewal *r = &l->all[i];
-
-			if (r->has_arrived)
-				continue;
-			got = find(c, r->who, &cert, incarnation);
-			r->has_arrived =
-				got == KITH_EXIT_YES && strcmp(incarnation, r->incarnation) != 0;
-			l->waiting -= r->has_arrived;
-			if (got == KITH_EXIT_YES && !r->has_arrived && looks % AGAIN_LOOKS == 0)
-				got = send(c, r);
-		}
-		if (got != KITH_EXIT_YES)
-			return got;
-	}
-	return KITH_EXIT_YES;
+	for (size_t i = 0; i < r->count; i++)
+		waiting += !r->sent[i].has_arrived;
+	if (r->stuck > 0)
+		return kith_cli_fail(
+			r->c, KITH_EXIT_CONFIG, "outside_scope",
+			"replace it with a new renewer; see kith-key(1)",
+			"%zu certificates cannot be extended: this authority's delegation ends on "
+			"%s",
+			r->stuck, kith_admit_date(kith_vouch_own_scope(&r->authority).until, date));
+	if (waiting > 0)
+		return kith_cli_fail(r->c, KITH_EXIT_TIMEOUT, "timeout",
+				     "retry when they are reachable, or copy a file to each: kith renew NODE --file",
+				     "%zu of %zu members did not confirm their new certificate", waiting, r->count);
+	return r->c->failure.exit;
 }
 
-static enum kith_exit tell(struct kith_cli *c, const struct renewals *l)
+static enum kith_exit report(const struct run *r)
 {
+	const enum kith_exit got = judge_result(r);
+	char date[KITH_DATE_TEXT];
 	struct kith_answer an;
-	char date[16];
-	struct tm tm;
 
-	kith_answer_init(&an, l->waiting == 0);
+	kith_answer_init(&an, true);
 	kith_write_key_array(&an.w, "renewed");
-	for (size_t i = 0; i < l->count; i++) {
-		const struct renewal *r = &l->all[i];
-		const time_t end = (time_t)r->not_after;
+	for (size_t i = 0; i < r->count; i++) {
+		const struct kith_delivery *d = &r->sent[i];
 
-		gmtime_r(&end, &tm);
-		strftime(date, sizeof(date), "%Y-%m-%d", &tm);
 		kith_write_map(&an.w);
-		kith_write_key_text(&an.w, "name", r->name);
-		kith_write_key_text(&an.w, "until", date);
-		kith_write_key_bool(&an.w, "arrived", r->has_arrived);
-		kith_answer_text(&an, "former_ticket", *r->ticket != '\0' ? r->ticket : NULL);
+		kith_write_key_text(&an.w, "name", d->member.cert.name);
+		kith_write_key_text(&an.w, "until", kith_admit_date(d->member.cert.not_after, date));
+		kith_write_key_bool(&an.w, "arrived", d->has_arrived);
+		kith_answer_text(&an, "former_ticket", *d->former_ticket != '\0' ? d->former_ticket : NULL);
 		kith_write_end(&an.w);
-		kith_cli_say(c,
-			     r->has_arrived ? "%s has a new certificate until %s"
-					    : "%s did not answer; its new certificate would be valid "
-					      "until %s",
-			     r->name, date);
+		kith_cli_say(r->c,
+			     d->has_arrived	 ? "%s has a new certificate until %s"
+			     : d->member.is_alive ? "%s has not stored its new certificate, valid until %s; see its status"
+						 : "%s did not answer; its new certificate would be valid until %s",
+			     d->member.cert.name, date);
 	}
 	kith_write_end(&an.w);
-	if (l->count == 0)
-		kith_cli_say(c, "no certificate needs renewal");
-	if (l->waiting == 0 && c->json && c->failure.exit == KITH_EXIT_YES)
-		return kith_answer_print(&an, c);
+	if (r->count == 0 && got == KITH_EXIT_YES)
+		kith_cli_say(r->c, r->is_auto ? "no live member needs renewal" : "no certificate needs renewal");
+	if (got == KITH_EXIT_YES && r->c->json)
+		return kith_answer_print(&an, r->c);
 	kith_buf_fini(&an.buf);
-	if (l->waiting == 0)
-		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_TIMEOUT, "timeout",
-			     "retry when they are reachable, or copy a file to each: kith renew NODE "
-			     "--file",
-			     "%zu of %zu members did not confirm their new certificate",
-			     l->waiting, l->count);
+	return got;
 }
 
-/* When one can not be renewed, what became of those before it is told all the same. */
-static enum kith_exit by_cluster(struct kith_cli *c, const struct kith_args *a,
-				 const struct kith_authority_file *authority, unsigned long within_days)
+/* The renewals that were sent are awaited and reported even after a failure. */
+static enum kith_exit by_cluster(struct run *r)
 {
-	struct renewals l = {.all = NULL};
-	const enum kith_exit begun = begin_all(c, a, authority, within_days, &l);
-	enum kith_exit got = begun;
+	const enum kith_exit sent = renew_members(r);
+	enum kith_exit got = sent;
 
-	if (begun == KITH_EXIT_YES || l.count > 0) {
-		got = await(c, &l);
+	if (sent == KITH_EXIT_YES || r->count > 0) {
+		got = kith_delivery_await(r->c, r->sent, r->count);
 		if (got == KITH_EXIT_YES)
-			got = tell(c, &l);
+			got = report(r);
 	}
-	free(l.all);
-	return begun == KITH_EXIT_YES ? got : begun;
+	return sent == KITH_EXIT_YES ? got : sent;
+}
+
+static enum kith_exit read_flags(struct run *r)
+{
+	static const char *const manual[] = {"all",      "within",    "file",       "key", "service",
+					     "external", "no-events", "no-queries", "days"};
+	const struct kith_args *a = r->a;
+	const char *within = kith_args_get(a, "within");
+
+	r->is_auto = kith_args_has(a, "auto") || kith_args_has(a, "install");
+	r->is_all = r->is_auto || kith_args_has(a, "all");
+	for (size_t i = 0; r->is_auto && i < sizeof(manual) / sizeof(*manual); i++)
+		if (kith_args_has(a, manual[i]))
+			return kith_cli_fail(r->c, KITH_EXIT_USAGE, "usage", "omit the flag",
+					     "--%s: automatic renewal changes only the dates", manual[i]);
+	if (r->is_all != (a->operand_count == 0) || (kith_args_has(a, "file") && a->operand_count != 1))
+		return kith_cli_fail(r->c, KITH_EXIT_USAGE, "usage", "see kith help renew",
+				     "renew: give member names, --all or --auto; --file takes exactly one member");
+	if (kith_args_has(a, "key") && !kith_args_has(a, "file"))
+		return kith_cli_fail(r->c, KITH_EXIT_USAGE, "usage", "see kith help renew", "--key needs --file");
+	if (within != NULL && !kith_number_parse(within, 1, KITH_ADMIT_DAYS_MAX, &r->within_days))
+		return kith_cli_fail(r->c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--within: '%s' is not a number of days", within);
+	return KITH_EXIT_YES;
 }
 
 static enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args *a)
 {
-	const char *within = kith_args_get(a, "within");
-	struct kith_authority_file authority;
-	unsigned long within_days = 0;
-	enum kith_exit got;
+	struct run r = {.c = c, .a = a};
+	enum kith_exit got = read_flags(&r);
 
-	if (kith_args_has(a, "all") != (a->operand_count == 0) ||
-	    (kith_args_has(a, "file") && a->operand_count != 1))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help renew",
-				     "renew: give member names or --all; --file takes exactly one member");
-	if (within != NULL && !kith_number_parse(within, 1, KITH_ADMIT_DAYS_MAX, &within_days))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--within: '%s' is not a number of days", within);
-	got = kith_admit_find_authority(c, a, &authority);
-	if (got != KITH_EXIT_YES)
-		return got;
-	got = kith_args_has(a, "file") ? to_file(c, a, &authority)
-				       : by_cluster(c, a, &authority, within_days);
-	kith_authority_wipe(&authority);
+	kith_reply_init(&r.authorities);
+	if (got == KITH_EXIT_YES)
+		got = r.is_auto ? kith_renewer_open(c, a, &r.authority)
+				: kith_admit_find_authority(c, a, &r.authority);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_authority_id(c, &r.authority, &r.id);
+	kith_hex_write(r.id.b, sizeof(r.id.b), r.id_text);
+	if (got == KITH_EXIT_YES)
+		got = kith_args_has(a, "file") ? to_file(&r) : by_cluster(&r);
+	kith_authority_wipe(&r.authority);
+	kith_reply_fini(&r.authorities);
+	free(r.sent);
 	return got;
 }
 
 const struct kith_verb kith_verb_renew = {
 	.group = "change",
 	.name = "renew",
-	.args = "NODE...|--all",
+	.args = "NODE...|--all|--auto",
 	.synopsis = "issue and deliver new certificates",
 	.help = "Signs new certificates with the authority file. Each member keeps its identity,\n"
-		"name, zone and rights; flags add rights. The local kithd delivers the\n"
-		"certificates, and no daemon restarts.\n"
+		"name, zone and rights; flags change rights. The local kithd delivers the\n"
+		"certificates, and no daemon restarts. Succeeds once each member has stored its\n"
+		"certificate; a repeat finishes what is missing.\n"
 		"Renewing a ticket's host frees it from the ticket's expiry and revocation, with\n"
-		"a warning; --all skips such hosts.\n"
-		"For an unreachable member, copy a file instead:\n"
+		"a warning; --all and --auto skip such hosts.\n"
+		"To have a member renew the others from a timer, with --auto:\n"
+		"  kith authority renewer | ssh root@web-1 kith renew --install -\n"
+		"For an unreachable or expired member, copy a file instead:\n"
 		"  kith renew db-1 --file | ssh root@db-1 'systemctl stop kithd\n"
 		"    kith join - && systemctl start kithd'",
 	.flags = kith_renew_flags,

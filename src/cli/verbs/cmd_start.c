@@ -8,11 +8,14 @@
 #include "files/seed.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 enum { SEEDS_MAX = 16, SETTING_SIZE = KITH_SEED_TEXT_MAX + 32, FIXED_WORDS_MAX = 6 };
+enum { WATCH_S = 2, INHERITED_FDS_MAX = 256 };
 
 static const struct kith_flag start_flags[] = {
 	{"seed", 0, "ADDR", "address or host name of a seed; repeatable"},
@@ -106,10 +109,9 @@ static const char *first_name(const struct kith_args *a)
 	return name;
 }
 
-static enum kith_exit join_if_necessary(struct kith_cli *c, const struct kith_args *a,
+static enum kith_exit take_later_ticket(struct kith_cli *c, const struct kith_args *a,
 					const struct kith_install *in)
 {
-	const char *file = a->operands[0];
 	struct kith_report report = {0};
 	struct kith_idfile installed = {0};
 	char path[KITH_PATH_MAX];
@@ -117,15 +119,76 @@ static enum kith_exit join_if_necessary(struct kith_cli *c, const struct kith_ar
 		kith_state_path(&in->state, KITH_STATE_JOIN, path), &installed, &report);
 	enum kith_exit got = KITH_EXIT_YES;
 
-	if (result == KITH_FILE_ABSENT)
-		got = kith_join_quietly(c, file, in->state_dir, first_name(a));
-	else if (result != KITH_FILE_OK)
+	if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, &report, path, NULL);
-	else if (is_later_ticket(c, file, &installed))
-		got = kith_join_quietly(c, file, in->state_dir, installed.name);
+	else if (is_later_ticket(c, a->operands[0], &installed))
+		got = kith_join_quietly(c, a->operands[0], in->state_dir, installed.name);
 	kith_idfile_wipe(&installed);
 	kith_report_clear(&report);
 	return got;
+}
+
+static enum kith_exit join_if_necessary(struct kith_cli *c, const struct kith_args *a,
+					const struct kith_install *in)
+{
+	char path[KITH_PATH_MAX];
+
+	if (access(kith_state_path(&in->state, KITH_STATE_JOIN, path), F_OK) != 0 &&
+	    errno == ENOENT)
+		return kith_join_quietly(c, a->operands[0], in->state_dir, first_name(a));
+	return take_later_ticket(c, a, in);
+}
+
+/* Hands each later ticket to the running daemon. A failure is reported once, and tried again. */
+static void watch_ticket(struct kith_cli *c, const struct kith_args *a,
+			 const struct kith_install *in, pid_t daemon)
+{
+	const char *socket = getenv("KITHD_CONTROL_SOCKET");
+	char reported[sizeof(c->failure.message)] = "";
+
+	if (socket != NULL && *socket != '\0' && !kith_args_has(a, "socket"))
+		c->socket = socket;
+	c->quiet = true;
+	c->json = false;
+	while (sleep(WATCH_S) == 0 && getppid() == daemon) {
+		(void)take_later_ticket(c, a, in);
+		if (strcmp(c->failure.message, reported) != 0 && c->failure.exit != KITH_EXIT_YES)
+			fprintf(c->err, "kith: %s is not in use yet: %s\n", a->operands[0],
+				c->failure.message);
+		memcpy(reported, c->failure.message, sizeof(reported));
+		memset(&c->failure, 0, sizeof(c->failure));
+	}
+}
+
+/* A ticket signs certificates, so a process of its own reads it, and the daemon never does. */
+static enum kith_exit start_watcher(struct kith_cli *c, const struct kith_args *a,
+				    const struct kith_install *in)
+{
+	const pid_t daemon = getpid();
+	struct kith_report report = {0};
+	struct kith_idfile installed = {0};
+	char path[KITH_PATH_MAX];
+	const bool has_ticket = kith_idfile_read(kith_state_path(&in->state, KITH_STATE_JOIN, path),
+						 &installed, &report) == KITH_FILE_OK &&
+				ticket_expiry_s(&installed) != 0;
+	pid_t child;
+
+	kith_idfile_wipe(&installed);
+	kith_report_clear(&report);
+	if (!has_ticket || strcmp(a->operands[0], "-") == 0)
+		return KITH_EXIT_YES;
+	child = fork();
+	if (child < 0)
+		return kith_cli_fail_errno(c, errno, NULL,
+					   "cannot start a process to watch the ticket");
+	if (child > 0)
+		return KITH_EXIT_YES;
+	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+	(void)signal(SIGHUP, SIG_IGN);
+	for (int fd = STDERR_FILENO + 1; fd < INHERITED_FDS_MAX; fd++)
+		close(fd);
+	watch_ticket(c, a, in, daemon);
+	_exit(0);
 }
 
 static enum kith_exit run_start(struct kith_cli *c, const struct kith_args *a)
@@ -138,9 +201,11 @@ static enum kith_exit run_start(struct kith_cli *c, const struct kith_args *a)
 		got = make_command(c, a, in.state_dir, &command);
 	if (got == KITH_EXIT_YES)
 		got = join_if_necessary(c, a, &in);
+	fflush(NULL);
+	if (got == KITH_EXIT_YES)
+		got = start_watcher(c, a, &in);
 	if (got != KITH_EXIT_YES)
 		return got;
-	fflush(NULL);
 	execv(command.program, (char *const *)(void *)command.argv);
 	return kith_cli_fail_errno(c, errno, "set KITHD to the path of kithd", "cannot run %s",
 				   command.program);
@@ -153,8 +218,9 @@ const struct kith_verb kith_verb_start = {
 	.synopsis = "join if necessary, then run the daemon in the foreground",
 	.help = "For containers and images. At the first start, installs the ticket or identity\n"
 		"file FILE, which may be read-only. Later starts keep the identity, and use FILE\n"
-		"only if it is a ticket that expires later. The daemon then replaces this\n"
-		"process. It takes settings from variables such as KITHD_NODE_TAG.",
+		"only if it is a ticket that expires later; the running member takes such a\n"
+		"ticket too. The daemon replaces this process. It takes settings from variables\n"
+		"such as KITHD_NODE_TAG.",
 	.flags = start_flags,
 	.operands_min = 1,
 	.operands_max = 1,

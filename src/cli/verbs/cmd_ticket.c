@@ -20,6 +20,8 @@ static const struct kith_flag kith_ticket_flags[] = {
 	{"zone", 'z', "ZONE", "allowed zone (default: any)"},
 	{"service", 'S', "GLOB", "allowed services; repeatable (default: any)"},
 	{"external", 0, NULL, "allow services at addresses other than the host's"},
+	{"no-events", 0, NULL, "withhold the right to send events"},
+	{"no-queries", 0, NULL, "withhold the right to send queries"},
 	{"max", 'm', "N", "maximum number of live hosts (default: no limit)"},
 	{"seed", 0, "ADDR", "additional seed address; repeatable"},
 	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/admission/delivery.h"
+
+#include "base/check.h"
+#include "base/text.h"
+#include "cli/rpc/ask.h"
+
+#include <string.h>
+#include <time.h>
+
+enum { POLL_MS = 100, POLLS_PER_RESEND = 10 };
+
+/* The caller may recover from a refusal, so that must not print a JSON document. */
+static enum kith_exit call(struct kith_cli *c, const char *command, const char *key,
+			   const char *value, struct kith_reply *r)
+{
+	const bool is_json = c->json;
+	struct kith_ask q;
+	enum kith_exit got;
+
+	kith_reply_init(r);
+	kith_ask_init(&q);
+	kith_write_key_text(&q.w, key, value);
+	c->json = false;
+	got = kith_ask(&q, c, command, r);
+	c->json = is_json;
+	return got;
+}
+
+static bool read_member(struct kith_reply *r, struct kith_listed *m)
+{
+	const struct kith_value member = kith_reply_get(r->root, "member");
+	const char *hex = kith_reply_text(r, member, "certificate", "");
+	struct kith_mid mid;
+
+	*m = (struct kith_listed){.len = strlen(hex) / 2};
+	if (m->len > sizeof(m->bytes) || kith_hex_read(hex, m->bytes, m->len) != 0 ||
+	    kith_cert_read(m->bytes, m->len, &m->cert) != 0)
+		return false;
+	kith_mid_make(&mid, m->cert.identity);
+	kith_hex_write(mid.b, sizeof(mid.b), m->id);
+	kith_hex_write(m->cert.issuer, sizeof(m->cert.issuer), m->issuer);
+	m->is_alive = strcmp(kith_reply_text(r, member, "state", ""), "alive") == 0;
+	m->is_pending = kith_reply_bool(member, "renewal_pending", false);
+	if (kith_reply_get(member, "renewal_pending").tree == NULL)
+		(void)kith_ask_incarnation(member, m->incarnation);
+	return true;
+}
+
+enum kith_exit kith_delivery_find(struct kith_cli *c, const char *name, struct kith_listed *m)
+{
+	struct kith_reply r;
+	enum kith_exit got = call(c, "kith.member", "name", name, &r);
+
+	if (got == KITH_EXIT_YES && !read_member(&r, m))
+		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "old_daemon",
+				    "upgrade kithd on this host",
+				    "kithd does not report the certificate of %s", name);
+	kith_reply_fini(&r);
+	return got;
+}
+
+void kith_delivery_set(struct kith_delivery *d, const struct kith_idfile *f)
+{
+	const int error = kith_cert_read(f->certificate, f->certificate_len, &d->member.cert);
+
+	KITH_ASSERT(error == 0); /* this program has signed it */
+	memcpy(d->member.bytes, f->certificate, f->certificate_len);
+	d->member.len = f->certificate_len;
+}
+
+enum kith_exit kith_delivery_send(struct kith_cli *c, const struct kith_delivery *d)
+{
+	const struct kith_failure before = c->failure;
+	char hex[2 * KITH_CERTIFICATE_MAX + 1];
+	struct kith_listed now;
+	struct kith_reply r;
+	enum kith_exit got;
+
+	kith_hex_write(d->member.bytes, d->member.len, hex);
+	got = call(c, "kith.renew", "certificate", hex, &r);
+	kith_reply_fini(&r);
+	if (got == KITH_EXIT_REFUSED &&
+	    kith_delivery_find(c, d->member.id, &now) == KITH_EXIT_YES &&
+	    now.cert.serial > d->member.cert.serial) {
+		c->failure = before; /* another renewal has won, and is awaited instead */
+		return KITH_EXIT_YES;
+	}
+	return got;
+}
+
+/* An older kithd reports only that the member has signed a new record. */
+static bool has_stored(const struct kith_delivery *d, const struct kith_listed *now)
+{
+	if (now->incarnation[0] != '\0')
+		return strcmp(now->incarnation, d->member.incarnation) != 0;
+	return !now->is_pending && now->cert.serial >= d->member.cert.serial;
+}
+
+static enum kith_exit poll_member(struct kith_cli *c, struct kith_delivery *d, bool resends)
+{
+	const struct kith_failure before = c->failure;
+	struct kith_listed now;
+	const enum kith_exit got = kith_delivery_find(c, d->member.id, &now);
+
+	if (got == KITH_EXIT_NO) { /* forgotten or revoked meanwhile */
+		c->failure = before;
+		return KITH_EXIT_YES;
+	}
+	if (got != KITH_EXIT_YES)
+		return got;
+	d->has_arrived = has_stored(d, &now);
+	if (d->has_arrived)
+		d->member.cert = now.cert;
+	return !d->has_arrived && resends ? kith_delivery_send(c, d) : KITH_EXIT_YES;
+}
+
+enum kith_exit kith_delivery_await(struct kith_cli *c, struct kith_delivery *all, size_t count)
+{
+	const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
+	enum kith_exit got = KITH_EXIT_YES;
+	bool is_waiting = count > 0;
+
+	for (int64_t polls = 1; is_waiting && polls * POLL_MS <= c->timeout_ms; polls++) {
+		nanosleep(&pause, NULL);
+		is_waiting = false;
+		for (size_t i = 0; i < count && got == KITH_EXIT_YES; i++) {
+			if (!all[i].has_arrived)
+				got = poll_member(c, &all[i], polls % POLLS_PER_RESEND == 0);
+			is_waiting |= got == KITH_EXIT_YES && !all[i].has_arrived;
+		}
+		if (got != KITH_EXIT_YES)
+			break;
+	}
+	return got;
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * cli/admission/delivery.h: hands new certificates to kithd, and waits until their owners have
+ * stored them.
+ */
+#ifndef KITH_CLI_DELIVERY_H
+#define KITH_CLI_DELIVERY_H
+
+#include "cli/admission/admit.h"
+#include "cli/common/text.h"
+
+enum { KITH_ID_TEXT = 2 * 16 + 1 };
+
+/* A member as kithd lists it. */
+struct kith_listed {
+	struct kith_certificate cert;
+	uint8_t bytes[KITH_CERTIFICATE_MAX];
+	size_t len;
+	char id[KITH_ID_TEXT], issuer[KITH_ID_TEXT];
+	char incarnation[KITH_AGE_TEXT_MAX]; /* "" if kithd reports is_pending */
+	bool is_alive;
+	bool is_pending; /* the member has not confirmed this certificate */
+};
+
+struct kith_delivery {
+	struct kith_listed member;
+	char former_ticket[KITH_ID_TEXT]; /* id of the ticket that it leaves, or "" */
+	bool has_arrived;
+};
+
+/* NO: kithd does not list the member. */
+enum kith_exit kith_delivery_find(struct kith_cli *c, const char *name, struct kith_listed *m);
+/* Replaces the certificate that is to be delivered. */
+void kith_delivery_set(struct kith_delivery *d, const struct kith_idfile *f);
+enum kith_exit kith_delivery_send(struct kith_cli *c, const struct kith_delivery *d);
+/* Sets has_arrived for each, within --timeout. Fails only if kithd does. */
+enum kith_exit kith_delivery_await(struct kith_cli *c, struct kith_delivery *all, size_t count);
+
+#endif

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * cli/admission/renewer.h: a renewer is a delegated authority that `kith renew --auto` uses from a
+ * timer. Its file is on a member's host, outside the daemon's state directory.
+ */
+#ifndef KITH_CLI_RENEWER_H
+#define KITH_CLI_RENEWER_H
+
+#include "cli/admission/admit.h"
+
+/* Delegates to a new renewer within `scope`, and prints its file. */
+enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authority_file *parent,
+				   struct kith_vouching *scope);
+/* Opens the file that --authority names, or else the installed renewer. With --install, it first
+ * stores that flag's file there. Also makes sure that kithd accepts the authority. */
+enum kith_exit kith_renewer_open(struct kith_cli *c, const struct kith_args *a,
+				 struct kith_authority_file *f);
+/* Returns whether at most a third of the certificate's lifetime is left. */
+bool kith_renewer_is_due(const struct kith_certificate *cert, int64_t now_s);
+/* Sets the serial and expiry of the certificate that follows `old`. */
+void kith_renewer_set_dates(const struct kith_certificate *old, const struct kith_mid *renewer,
+			    struct kith_admit *m);
+
+#endif
