@@ -80,6 +80,7 @@ QUOTED_SETUP = {
     "kith join FILE --state": AGENT,
     "kith key add FILE --state": AGENT + [("web-1", "kith join FILE --state DIR && kith key new >FILE")],
     "kith services": CLUSTER + WEB,
+    "kith renew --auto": CLUSTER + [("web-1", "kith authority renewer | kith renew --install -")],
 }
 # Events in the middle of a page.
 BEFORE = {
