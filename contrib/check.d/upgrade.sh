@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: ISC
 #
 # Builds each release from git, then upgrades a cluster of it host by host and goes back
-# (tests/lab/long_upgrade.py). Then tries the newer features beside members of the first release.
+# (tests/lab/long_upgrade.py), and runs one of its daemons through three certificate lifetimes.
+# Then tries the newer features beside members of the first release.
 
 : "${top_srcdir:?}" "${top_builddir:?}" "${jobs:?}"
 lab=$top_srcdir/tests/lab
@@ -20,6 +21,7 @@ for release in 30756b4 d834cd7; do
 		exit 99
 	export OLD_KITH="$old/kith" OLD_KITHD="$old/kithd" KITHD_OLD="$old/kithd"
 	python3 -B "$lab/long_upgrade.py" || status=1
+	python3 -B "$top_srcdir/tests/daemon/long_renewal.py" || status=1
 done
 python3 -B "$lab/case_failover.py" || status=1
 python3 -B "$lab/long_incidents.py" old_member rehearsal || status=1

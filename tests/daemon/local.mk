@@ -27,6 +27,7 @@ daemon_tests = \
 	%D%/notify.py \
 	%D%/nss.sh \
 	%D%/private.sh \
+	%D%/renewal.py \
 	%D%/resolving.py \
 	%D%/revoke.sh \
 	%D%/saved_files.sh \
@@ -39,5 +40,6 @@ daemon_tests = \
 	%D%/watch.sh
 
 dist_check_SCRIPTS += $(daemon_tests)
-EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py
+EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py \
+	%D%/long_renewal.py %D%/shifted.py %D%/shifted_clock.c
 TESTS += $(daemon_tests)

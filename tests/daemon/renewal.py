@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Renewers, withheld rights, read-only identity files, and the cures for an expiry."""
+
+import os
+import shutil
+from pathlib import Path
+
+from shifted import Clock, Host, check, found, run, until
+
+ROOT = ("--authority", "prod.authority")
+SAME = ("name", "zone", "rights")
+
+
+def admitted(first, clock, name, *words):
+    host = Host(name, clock)
+    host.install(first.kith("admit", name, *words).stdout)
+    return host
+
+
+def renewer():
+    clock = Clock("all")
+    first = found(clock, "a", "--days", "100")
+    first.kith("authority", "vouch", "site", "--zone", "z", "--service", "db", "--no-queries", *ROOT)
+    own = admitted(first, clock, "own", "--days", "30", "--no-events", "--external", "--service", "web",
+                   *ROOT)
+    other = admitted(first, clock, "other", "--days", "30", "-a", "site.authority")
+    guest = Host("guest", clock)
+    guest.install(first.kith("ticket", "--ttl", "30d", "--no-events", "--no-queries", *ROOT).stdout, "-n",
+                  "guest")
+    keys = [first.kith("authority", "renewer", *ROOT).stdout for _ in range(2)]
+    check("a renewer has no cluster key", "cluster-key" not in keys[0])
+    clock.set(24)
+    first.start()
+    for host in own, other, guest:
+        host.start(first)
+    until(lambda: all(first.sees(host) for host in (own, other, guest)))
+    before = {host: first.member(host.name) for host in (first, own, other, guest)}
+    check("a scope supplies the defaults", (before[other]["zone"], before[other]["rights"])
+          == ("z", ["event", "service"]), before[other])
+    check("a ticket withholds rights", before[guest]["rights"] == ["service"], before[guest])
+    sent = guest.kith("event", "x", code=None)
+    check("its host cannot send an event", sent.returncode != 0 and "certificate" in sent.stderr, sent)
+
+    answer = first.kith("renew", "--install", "-", "-a", "one", "--json", stdin=keys[0]).stdout
+    after = {host: first.member(host.name) for host in before}
+    check("only the parent's host that is due is renewed",
+          [h.name
+           for h in before if after[h]["certificate"] != before[h]["certificate"]] == ["own"], answer)
+    check("with the same rights", all(after[own][key] == before[own][key] for key in SAME), after[own])
+    check("a second renewer finds nothing to do",
+          "no live member" in first.kith("renew", "--install", "-", "-a", "two", stdin=keys[1]).stderr)
+    check("a renewer admits nobody",
+          "only extends" in first.kith("admit", "x", "-a", "one", code=78).stderr)
+    check("and adds no right", first.kith("renew", "--auto", "--external", "-a", "one", code=2))
+    check("it replaces no other authority", first.kith("renew", "--install", "one", *ROOT, code=6))
+    expiry = first.ask("status")["expiry"]
+    check("status shows the next expiry",
+          expiry["name"] in ("other", "guest") or expiry["kind"] == "ticket", expiry)
+
+    guest.install(first.kith("ticket", "--ttl", "40d", *ROOT).stdout, "--ticket")
+    check("a running member takes another ticket",
+          guest.ask("status")["self"]["certificate_left_s"] > 39 * 86400)
+    first.kith("revoke", "own", *ROOT)
+    check("the first issuer revokes a renewed host", own.process.wait(30) == 78)
+    check("which gets no file", "is revoked" in first.kith("renew", "own", "--file", *ROOT, code=1).stderr)
+
+
+def storing():
+    clock = Clock("all")
+    first = found(clock, "a")
+    host = admitted(first, clock, "b", "--days", "2", "--no-queries")
+    shutil.copy("b/cluster.join", "original")
+    first.start()
+    host.start(first)
+    until(lambda: first.sees(host))
+    first.kith("renew", "b")
+    check("a renewal keeps a right withheld", first.member("b")["rights"] == ["event", "service"])
+    check("the stored copy has no secret", "key =" not in Path("b/certificate").read_text())
+    host.stop()
+    shutil.copy("original", "b/cluster.join")
+    host.start(first)
+    check("it outlives the identity file", host.ask("status")["self"]["certificate_left_s"] > 300 * 86400)
+
+    until(lambda: first.member("b")["epoch"] == 2)
+    os.rename("b/cluster.join", "away")
+    said = first.kith("renew", "b", "--days", "20", "--timeout", "300ms", code=5).stderr
+    check("an unstored renewal fails", "has not stored" in said, said)
+    check("an earlier date is explained", "raise --days" in said, said)
+    check("its host reports it", until(lambda: "certificate_unstored" in host.problems()))
+    check("a repeat does not call it done", first.kith("renew", "--all", "-w", "1", "-t", "200ms", code=5))
+
+
+def expired():
+    clock = Clock("all")
+    first = found(clock, "a", "--days", "2")
+    host = admitted(first, clock, "b", "--days", "2", "--zone", "z", "--external", "--no-events")
+    clock.set(5)
+    first.launch()
+    check("an expired daemon exits if its clock is synchronised", first.process.wait(30) == 78)
+    for each in first, host:
+        del each.env["SHIFT_SYNCED"]
+        each.launch()
+    check("otherwise it waits",
+          until(lambda: all("certificate.waiting" in h.log.read_text() for h in (first, host))))
+    host.install(first.kith("renew", "b", "--file").stdout)
+    host.await_start()
+    member = host.member("b")
+    check("the signing log restores zone and rights",
+          (member["zone"], member["rights"]) == ("z", ["query", "service", "external"]), member)
+    clock.set(0)
+    first.await_start()
+    check("the daemon starts once the clock is right", first.ask("status")["self"]["name"] == "a")
+
+
+run(renewer, storing, expired)

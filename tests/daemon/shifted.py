@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: ISC
+"""Real daemons on loopback whose wall clock the test sets; see shifted_clock.c."""
+
+import json
+import os
+import shutil
+import signal
+import struct
+import subprocess
+import sys
+import tempfile
+import time
+import traceback
+from pathlib import Path
+
+BUILD = Path(os.environ["top_builddir"]).resolve()
+DAY_S = 86400
+PATIENCE_S = 30
+results = []
+processes = []
+
+
+def check(claim, holds, why=""):
+    results.append(bool(holds))
+    print(f"{'ok' if holds else 'not ok'} {len(results)} - {claim}", flush=True)
+    if not holds:
+        print("\n".join("# " + line for line in str(why).splitlines()), flush=True)
+
+
+def until(condition, within_s=PATIENCE_S):
+    deadline = time.monotonic() + within_s
+    while not condition():
+        assert time.monotonic() < deadline, "the state was not reached"
+        time.sleep(0.03)
+    return True
+
+
+class Clock:
+    def __init__(self, name):
+        self.path = Path(name + ".clock").resolve()
+        self.path.write_bytes(bytes(8))
+        self.days = 0
+
+    def set(self, days):
+        self.days = days
+        with self.path.open("r+b") as file:
+            file.write(struct.pack("q", int(days * DAY_S)))
+
+
+class Host:
+    """A state directory, a socket, and a home for its renewer."""
+
+    def __init__(self, name, clock, kithd=BUILD / "kithd"):
+        self.name, self.kithd, self.process, self.listen = name, kithd, None, "127.0.0.1:0"
+        self.log = Path(name + ".log")
+        self.renewer = f"{name}.renewer"
+        self.env = dict(os.environ, KITH_SOCKET=os.path.abspath(name + ".sock"), SHIFT_FILE=str(clock.path),
+                        SHIFT_SYNCED="1", LD_PRELOAD=os.path.abspath("shifted_clock.so"),
+                        ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+
+    def kith(self, *words, stdin="", code=0):
+        done = subprocess.run([BUILD / "kith", *words], env=self.env, input=stdin, text=True,
+                              capture_output=True, timeout=2 * PATIENCE_S)
+        assert code is None or done.returncode == code, f"{words}: exit {done.returncode}\n{done.stderr}"
+        return done
+
+    def ask(self, *words):
+        return json.loads(self.kith("--json", *words, code=None).stdout)
+
+    def member(self, name):
+        return self.ask("why", name).get("member", {})
+
+    def problems(self):
+        return {p["code"]: p for p in self.ask("status")["problems"]}
+
+    def install(self, text, *words):
+        return self.kith("join", "-", "--state", self.name, *words, stdin=text)
+
+    def spawn(self, command, **settings):
+        settings = {"NETWORK_LISTEN": self.listen, "DNS_LISTEN": "", "LOG_FORMAT": "text", **settings}
+        env = dict(self.env, **{"KITHD_" + key: value for key, value in settings.items()})
+        with self.log.open("w") as log:
+            self.process = subprocess.Popen(command, env=env, stdin=subprocess.DEVNULL, stdout=log,
+                                            stderr=log)
+        processes.append(self.process)
+
+    def launch(self, *words):
+        self.spawn([self.kithd, "-c", "none.conf", "--state", self.name, "--socket",
+                    self.env["KITH_SOCKET"],
+                    "-o", "network.listen=" + self.listen, "-o", "dns.listen=", *words])
+
+    def await_start(self):
+        until(lambda: "node.started" in self.log.read_text() or self.process.poll() is not None)
+        assert self.process.poll() is None, self.log.read_text()
+        self.listen = self.ask("status")["self"]["addrs"][0]
+
+    def start(self, *seeds, options=()):
+        self.launch(*(word for seed in seeds for word in ("-o", "cluster.seed=" + seed.listen)), *options)
+        self.await_start()
+
+    def stop(self, how=signal.SIGKILL):
+        self.process.send_signal(how)
+        self.process.wait()
+        self.process = None
+
+    def sees(self, host, state="alive"):
+        return self.member(host.name).get("state") == state
+
+
+def found(clock, name, *words):
+    """Returns the first host of a new cluster, whose authority is prod.authority."""
+    host = Host(name, clock)
+    host.kith("init", "prod", "--name", name, "--state", name, "--seed", "127.0.0.1:1", *words)
+    return host
+
+
+def run(*scenes):
+    """Runs each scene in a directory of its own, and exits."""
+    source = Path(__file__).resolve().with_name("shifted_clock.c")
+    os.environ.pop("NOTIFY_SOCKET", None)
+    with tempfile.TemporaryDirectory(prefix="kith-test.") as top:
+        subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", top + "/clock.so", source, "-ldl"],
+                       check=True)
+        for scene in scenes:
+            if sys.argv[1:] and scene.__name__ not in sys.argv[1:]:
+                continue
+            os.chdir(tempfile.mkdtemp(dir=top))
+            shutil.copy(top + "/clock.so", "shifted_clock.so")
+            Path("none.conf").touch()
+            try:
+                scene()
+            except (AssertionError, KeyError, subprocess.TimeoutExpired):
+                logs = "".join(f"{log}:\n{log.read_text()[-1500:]}" for log in sorted(Path().glob("*.log")))
+                check(scene.__name__, False, traceback.format_exc() + logs)
+            finally:
+                while processes:
+                    processes[-1].kill()
+                    processes.pop().wait()
+    print(f"1..{len(results)}")
+    sys.exit(0 if all(results) else 1)
