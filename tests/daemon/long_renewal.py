@@ -57,14 +57,17 @@ class Lookups(threading.Thread):
 
 
 def next_day(clock, running):
-    """Waits until each daemon has signed a record on the new day, and the others have it."""
-    def incarnations(host):
-        return {m["name"]: (m["epoch"], m["seq"]) for m in host.ask("members")["members"]}
-
-    before = {host: incarnations(host)[host.name] for host in running}
+    """A new tag stands in for the daily refresh of each record, whose timer is not on the wall clock."""
     clock.set(clock.days + 1)
+    for host in running:
+        host.kith("tag", "set", f"day={clock.days}")
+
+    def has_all(viewer):
+        days = {m["name"]: m["tags"].get("day") for m in viewer.ask("members")["members"]}
+        return all(days.get(host.name) == str(clock.days) for host in running)
+
     for viewer in running:
-        until(lambda: all(incarnations(viewer).get(h.name, (0, 0)) > before[h] for h in running), 60)
+        until(lambda: has_all(viewer), 60)
 
 
 def days_left(host):
@@ -78,12 +81,14 @@ def three_lifetimes():
     old = Host("old", clock, os.environ["OLD_KITHD"])
     for host in doomed, away, thief, old:
         host.install(first.kith("admit", host.name, *DAYS).stdout)
+    quick = ("-o", "timing.probe-interval=250ms", "-o", "timing.probe-timeout=100ms",
+             "-o", "timing.relay-timeout=100ms", "-o", "timing.gossip-interval=50ms")
     ports = {host: free_port() for host in (first, old)}
     dns = {host: ("-o", f"dns.listen=127.0.0.1:{port}") for host, port in ports.items()}
-    first.start(options=dns[first])
+    first.start(options=dns[first] + quick)
     running, renewers = [first, doomed, away, thief, old], [doomed, first]
     for host in running[1:]:
-        host.start(first, options=dns.get(host, ()))
+        host.start(first, options=dns.get(host, ()) + quick)
     for host in renewers:
         host.kith("renew", "--install", "-", "-a", host.renewer,
                   stdin=first.kith("authority", "renewer").stdout)
@@ -103,7 +108,7 @@ def three_lifetimes():
             running.remove(away)
         next_day(clock, running)
         if clock.days == back_on:
-            away.start(first)
+            away.start(first, options=quick)
             running.append(away)
             until(lambda: all(host.sees(away) for host in running))
         if clock.days == LIFETIME_DAYS:
