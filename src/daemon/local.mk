@@ -85,6 +85,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/runtime/log.c \
 	%D%/runtime/log.h \
 	%D%/runtime/log_ids.h \
+	%D%/runtime/log_queue.c \
+	%D%/runtime/log_queue.h \
 	%D%/runtime/notify.c \
 	%D%/runtime/notify.h \
 	%D%/state.c \

@@ -143,7 +143,7 @@ if [ -x "$KITH_CHECK" ]; then
 	helper=$(helper_of a)
 	kill -9 "$helper"
 	check "kith-check is killed, and started again" until_true helper_is_new "$helper"
-	check "which the log tells" logged a 'checker\.failed'
+	check "which the log tells" until_true logged a 'checker\.failed'
 	answer 500
 	check "and it works" comes b critical web '500'
 	helper=$(helper_of a)

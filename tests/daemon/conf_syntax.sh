@@ -101,7 +101,7 @@ ln -s moved "$dir/conf.d/gone.conf"
 
 write '[service.db. ]\n tag = a\n port = 5'
 start a -c "$conf"
-check "the start logs a dangling link" logged a "config\.warning.*gone.conf.*'moved'"
+check "the start logs a dangling link" until_true logged a "config\.warning.*gone.conf.*'moved'"
 check "both instances are registered" ask a wait 'service web>=2' --for 20s
 check "a configured name is trimmed" ask a wait 'service db>=1' --for 20s
 ask a -q register 'api. ' --port 1
@@ -109,10 +109,10 @@ check "a registered name is trimmed" ask a wait 'service api>=1' --for 20s
 check "and deregistered as it was spelled" ask a deregister 'api. '
 write '[service.db]\n tag = a\n port = x'
 ask a reload >/dev/null 2>&1
-check "a reload does not switch to the literal reading" logged a 'reload-failed.*kith.conf:3'
+check "a reload does not switch to the literal reading" until_true logged a 'reload-failed.*kith.conf:3'
 write '[service.db]\ntag = a # b'
 ask a -q reload
-check "a reload logs warnings" logged a 'config\.warning.*kith.conf:2'
+check "a reload logs warnings" until_true logged a 'config\.warning.*kith.conf:2'
 stop a QUIT
 
 done_testing

@@ -34,7 +34,7 @@ check "three times it is back" dies 3 alive
 check "and is told so" test "$(grep -c 'member\.alive node=b' "$tmp/a.log")" -ge 3
 check "no more than that is held against it" sh -c "! grep -q 'member\.quarantined' '$tmp/a.log'"
 check "the fourth time it is quarantined" dies 1 quarantined
-check "that is logged" logged a 'member\.quarantined node=b'
+check "that is logged" until_true logged a 'member\.quarantined node=b'
 check "libkith-client reports it" until_true logged peers '^b quarantined: alive, 1 live'
 ask a members b --json >"$tmp/members.out"
 check "its member says for how long: less than 5 minutes" grep -qE '"quarantined_ms": ?2[0-9]{5},' \
@@ -60,7 +60,7 @@ check "it is back" until_true listed alive
 
 suggested=$(sed -n 's/.*kith release \([^ ]*\).*/\1/p' "$tmp/why.out")
 check "it is released" ask a release "$suggested"
-check "and that is logged" logged a 'member\.released node=b .*is=alive'
+check "and that is logged" until_true logged a 'member\.released node=b .*is=alive'
 check "it is as anybody" until_true sees a alive b
 check "also to libkith-client" until_true logged peers '^b released: alive, 2 live'
 ask a release b 2>"$tmp/again.out"

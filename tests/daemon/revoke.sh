@@ -42,15 +42,15 @@ check "and it is said" grep -q '^b (.*) is expelled permanently' "$tmp/out"
 id=$(sed -n 's/^b (\([0-9a-f]*\)).*/\1/p' "$tmp/out")
 end_of b
 check "the host stops" test "$ended" -eq 78
-check "and says why" logged b 'node\.revoked.*node=b'
-check "and what to do" logged b 'node\.revoked.*cure=".*empty state directory"'
+check "and says why" until_true logged b 'node\.revoked.*node=b'
+check "and what to do" until_true logged b 'node\.revoked.*cure=".*empty state directory"'
 check "here it is gone" until_true sees_nobody a b
 check "and there" until_true sees_nobody c b
 explains() { ask "$1" why "$2" | grep -q 'verdict  *it was revoked by authority [0-9a-f]'; }
 check "why knows the revoked member by name" explains c b
 check "and by the start of its id" explains c "$(echo "$id" | cut -c 1-6)"
 check "a watcher is told" until_true grep -q "	b	revoked	alive" "$tmp/watch.txt"
-check "so is the log" logged c 'member\.revoked.*node=b'
+check "so is the log" until_true logged c 'member\.revoked.*node=b'
 ask a revoke b --authority "$tmp/test.authority" 2>"$tmp/out"
 check "a name that is gone is unknown" test $? -ne 0
 check "its id is known all the same, and twice is no error" ask a revoke "$id" \

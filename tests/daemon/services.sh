@@ -54,7 +54,7 @@ watch_pid=$!
 check "what is configured is offered" counts b 'service http>=1'
 check "as it is said" shows b '^passing http a - 127.0.0.1:80 1 v1 - [^ ]* http .* admin=81 path=/x y - ' -v
 check "here it is told who asked for it" shows a ' configured ' -v
-check "the log tells of own ones" logged a 'info  *service\.added service=http id=http$'
+check "the log tells of own ones" until_true logged a 'info  *service\.added service=http id=http$'
 check "it is not taken back by a command" says 'kith.conf' deregister http
 check "which is a refusal" exited 6
 check "nor said again by one" says 'kith.conf' register http --port 1
@@ -251,7 +251,7 @@ start d -c "$tmp/d.conf" -o "cluster.seed=$(addr b)"
 check "the cure is one" counts b 'service db>=1'
 check "under the same identity" sh -c "[ -s '$tmp/d.id' ] && '$kith' --socket '$tmp/a.sock' members d --plain -v | cut -f 11 |
 	cmp - '$tmp/d.id'"
-check "one that ends soon is told in the log" logged d 'certificate\.ends.*hours=1[12][09].*kith renew d'
+check "one that ends soon is told in the log" until_true logged d 'certificate\.ends.*hours=1[12][09].*kith renew d'
 check "and by the status" sh -c "'$kith' --socket '$tmp/d.sock' status | grep -q 'expires within 5 days .*kith renew d'"
 check "which counts services, too" sh -c "'$kith' --socket '$tmp/a.sock' status | grep -q '^  services  [0-9]*, [0-9]* instance'"
 check "for addresses, too" ask d register web-y --addr 192.0.2.1
@@ -264,7 +264,7 @@ stop d KILL
 check "the services of a host that fails are named no more" counts b 'service web-x==0'
 printf 'kith-services 2\n' >"$tmp/d/services"
 start d -o "cluster.seed=$(addr b)"
-check "a kept file of another version is not used" logged d 'file\.ignored.*kith-services 1'
+check "a kept file of another version is not used" until_true logged d 'file\.ignored.*kith-services 1'
 check "and the host has no services" until_true lacks d ' web-x ' --all
 check "until they are registered anew" ask d register web-z
 check "which replaces the file" grep -q '^kith-services 1' "$tmp/d/services"

@@ -12,6 +12,7 @@
 /* Of this host. Columns and kinds as in kith/stats.h. */
 #define KITH_HOST_COUNTERS(X, NOW) \
 	X(datagrams_unsent, "datagrams that the kernel refused to send") \
+	X(log_lines_dropped, "log lines lost to a stalled reader or a failed write") \
 	NOW(reload_failed, "1 if the last reload failed and the previous configuration is in use")
 
 /* Of the process, in the names that every exporter of Prometheus has. */

@@ -2,7 +2,7 @@
 #include "daemon/runtime/log.h"
 #include "base/addr.h"
 #include "base/text.h"
-#include <errno.h>
+#include "daemon/runtime/log_queue.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +29,9 @@ static const int priorities[] = {3, 4, 6, 7}; /* syslog(3), as the journal reads
 
 struct kith_log {
 	int fd;
+	struct kith_log_queue *queue; /* owned */
+	uint64_t overflows;           /* lines that did not fit into it */
+	uint64_t reported;            /* those that a line log.dropped has counted */
 	enum kith_log_level level;
 	enum kith_log_format format; /* never AUTO */
 	bool verbose, sink_debug;
@@ -69,14 +72,31 @@ struct kith_log *kith_log_new(int fd, enum kith_log_level level, enum kith_log_f
 	if (log == NULL)
 		return NULL;
 	log->fd = fd;
+	log->queue = kith_log_queue_new(fd);
+	if (log->queue == NULL) {
+		free(log);
+		return NULL;
+	}
 	kith_log_set(log, level, format);
 	return log;
 }
 
 void kith_log_free(struct kith_log **log)
 {
+	if (*log != NULL)
+		kith_log_queue_free((*log)->queue);
 	free(*log);
 	*log = NULL;
+}
+
+bool kith_log_flush(struct kith_log *log)
+{
+	return kith_log_queue_flush(log->queue);
+}
+
+uint64_t kith_log_dropped(const struct kith_log *log)
+{
+	return log->overflows + kith_log_queue_failures(log->queue);
 }
 
 void kith_log_sink(struct kith_log *log, kith_log_sink_f sink, void *ctx)
@@ -297,24 +317,46 @@ static void unfold_subject(struct kith_log *log, enum kith_log_id id)
 			log->folds[other].written_unix_ms = 0;
 }
 
-static void write_all(int fd, const char *p, size_t len)
+/* Returns the length with the newline. `line` has LINE_ROOM bytes. */
+static size_t make_line(const struct kith_log *log, enum kith_log_id id, int64_t unix_ms,
+			const struct kith_log_field *fields, uint32_t suppressed, char *line)
 {
-	while (len > 0) {
-		ssize_t n = write(fd, p, len);
+	struct kith_text t;
 
-		if (n < 0 && errno != EINTR)
-			return; /* there is nowhere left to say so */
-		if (n > 0) {
-			p += n;
-			len -= (size_t)n;
-		}
+	kith_text_init(&t, line, LINE_ROOM);
+	if (log->format == KITH_LOG_JSON) {
+		make_json(&t, id, unix_ms, fields, suppressed);
+	} else {
+		begin_plain(&t, log, id, unix_ms);
+		kith_text_str(&t, events[id].id);
+		append_fields(&t, fields, suppressed, false);
 	}
+	line[t.len] = '\n';
+	return t.len + 1;
+}
+
+/* The first line after an overflow is preceded by the number of dropped lines. */
+static void enqueue(struct kith_log *log, enum kith_log_id id, int64_t unix_ms,
+		    const struct kith_log_field *fields, uint32_t suppressed)
+{
+	const struct kith_log_field gap[] = {
+		kith_f_number("count", (int64_t)(log->overflows - log->reported)), {.key = NULL}};
+	char lines[2 * LINE_ROOM];
+	size_t len = 0;
+
+	if (log->overflows > log->reported)
+		len = make_line(log, KITH_LOG_ID_LOG_DROPPED, unix_ms, gap, 0, lines);
+	len += make_line(log, id, unix_ms, fields, suppressed, lines + len);
+	if (kith_log_queue_add(log->queue, lines, len))
+		log->reported = log->overflows;
+	else
+		log->overflows++;
 }
 
 void kith_log_write(struct kith_log *log, enum kith_log_id id, const struct kith_log_field *fields)
 {
-	char plain[LINE_ROOM], line[LINE_ROOM + 8];
-	struct kith_text p, t;
+	char plain[LINE_ROOM];
+	struct kith_text p;
 	uint32_t suppressed;
 	int64_t unix_ms;
 
@@ -328,17 +370,8 @@ void kith_log_write(struct kith_log *log, enum kith_log_id id, const struct kith
 	append_fields(&p, fields, 0, false);
 	if (is_folded(log, id, &p, unix_ms, &suppressed))
 		return;
-	kith_text_init(&t, line, LINE_ROOM);
-	if (log->format == KITH_LOG_JSON) {
-		make_json(&t, id, unix_ms, fields, suppressed);
-	} else {
-		begin_plain(&t, log, id, unix_ms);
-		kith_text_str(&t, events[id].id);
-		append_fields(&t, fields, suppressed, false);
-	}
-	line[t.len] = '\n'; /* there is room beyond what the builder knows */
 	if (log->verbose || events[id].level <= log->level)
-		write_all(log->fd, line, t.len + 1);
+		enqueue(log, id, unix_ms, fields, suppressed);
 	if (log->sink != NULL)
 		log->sink(log->sink_ctx, events[id].level, plain);
 }

@@ -60,7 +60,12 @@ typedef void (*kith_log_sink_f)(void *ctx, enum kith_log_level level, const char
 
 /* Writes to fd. NULL: out of memory. `format` AUTO decides by fd and the environment. */
 struct kith_log *kith_log_new(int fd, enum kith_log_level level, enum kith_log_format format);
+/* Waits up to a second for the lines that are not written yet. */
 void kith_log_free(struct kith_log **log);
+/* Waits likewise, and returns whether all are written. Never call it in the event loop. */
+bool kith_log_flush(struct kith_log *log);
+/* Returns the number of lines that were lost because the reader stalled or a write failed. */
+uint64_t kith_log_dropped(const struct kith_log *log);
 void kith_log_sink(struct kith_log *log, kith_log_sink_f sink, void *ctx);
 /* While on, the sink also gets the lines below the configured level. */
 void kith_log_sink_debug(struct kith_log *log, bool on);

@@ -15,6 +15,7 @@
 	X(RELOAD_FAILED, "daemon.reload-failed", ERROR, \
 	  "the new configuration is invalid; the previous one stays in use") \
 	X(CONFIG_WARNING, "config.warning", WARN, "a setting is valid but probably not meant as written") \
+	X(LOG_DROPPED, "log.dropped", WARN, "lines were dropped because the log's reader stalled") \
 	X(STATE, "daemon.state", INFO, "state dump requested with SIGUSR1") \
 	X(ADVERTISE_CHOICE, "advertise.choice", INFO, \
 	  "this host has several addresses; set network.advertise if kithd chose the wrong one") \

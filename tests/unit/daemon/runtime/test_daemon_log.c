@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,8 +41,10 @@ static int teardown(void **state)
 static const char *written(void)
 {
 	static char out[8192];
-	ssize_t n = read(pipe_fds[0], out, sizeof out - 1);
+	ssize_t n;
 
+	assert_true(kith_log_flush(log_));
+	n = read(pipe_fds[0], out, sizeof out - 1);
 	out[n > 0 ? n : 0] = '\0';
 	return out;
 }
@@ -92,6 +95,41 @@ static void values_cannot_forge_lines(void **state)
 	suspect("\x1b[2J", "");
 	assert_non_null(strstr(written(), "\"node\":\"\\u001b[2J\",\"addr\":\"10.0.0.5:5484\","
 					  "\"by\":\"\",\"count\""));
+}
+
+/* Each line is either read or counted, and the count stands at the gap. */
+static void a_stalled_reader_costs_counted_lines(void **state)
+{
+	uint64_t lines = 0, arrived = 0;
+	char name[200], block[4096];
+
+	(void)state;
+	/* The pipe is full from the start, and holds no newline. */
+	memset(block, ' ', sizeof block);
+	assert_int_equal(fcntl(pipe_fds[1], F_SETFL, O_NONBLOCK), 0);
+	while (write(pipe_fds[1], block, sizeof block) > 0)
+		continue;
+	suspect("first", "x");
+	lines++;
+	assert_false(kith_log_flush(log_));
+	while (kith_log_dropped(log_) < 100) {
+		snprintf(name, sizeof name, "%0190llu", (unsigned long long)lines++);
+		suspect(name, "x");
+	}
+	while (arrived + kith_log_dropped(log_) < lines) {
+		ssize_t n;
+
+		assert_int_equal(poll(&(struct pollfd){pipe_fds[0], POLLIN, 0}, 1, 20000), 1);
+		n = read(pipe_fds[0], block, sizeof block - 1);
+		assert_true(n > 0);
+		for (ssize_t i = 0; i < n; i++)
+			arrived += block[i] == '\n';
+	}
+	assert_string_equal(written(), "");
+	suspect("next", "x");
+	assert_non_null(strstr(written(), "warn  log.dropped count=100\n"));
+	suspect("last", "x");
+	assert_null(strstr(written(), "log.dropped"));
 }
 
 /* A line that does not fit keeps its form. */
@@ -178,6 +216,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(three_formats, setup, teardown),
 		cmocka_unit_test_setup_teardown(values_cannot_forge_lines, setup, teardown),
 		cmocka_unit_test_setup_teardown(long_values, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_stalled_reader_costs_counted_lines, setup, teardown),
 		cmocka_unit_test_setup_teardown(levels, setup, teardown),
 		cmocka_unit_test_setup_teardown(repeats_are_folded, setup, teardown),
 		cmocka_unit_test_setup_teardown(followers_get_what_is_written, setup, teardown),
