@@ -106,6 +106,7 @@ struct kith_daemon {
 	ev_io jump;                           /* fd -1: not supported */
 	int certificate_steps;                /* warnings of its end that were given (tick.c) */
 	bool is_clock_trusted;
+	bool owes_ready;                      /* the service manager missed the end of a reload */
 
 	/* Signals (stop.c, reload.c, state.c). */
 	ev_signal signals[KITH_SIGNALS];

@@ -135,9 +135,9 @@ int kith_reload(struct kith_daemon *d, char *said, size_t size)
 {
 	int code;
 
-	kith_notify_reloading();
+	d->owes_ready |= kith_notify_reloading();
 	code = reload(d, said, size);
 	d->counters.reload_failed = code != 0;
-	kith_notify_reloaded();
+	d->owes_ready = d->owes_ready && !kith_notify_try("READY=1");
 	return code;
 }

@@ -95,7 +95,7 @@ int kith_stop_begin(struct kith_daemon *d, uint16_t back_s, const char *why)
 		 back_s > 0 ? kith_f_number("back_within_s", back_s)
 			    : kith_f_text("as", "leaving"));
 	kith_journal_note(d, "stopping", why);
-	kith_notify("STOPPING=1");
+	(void)kith_notify_try("STOPPING=1");
 	kith_checker_stopping(d->checker);
 	d->back_s = back_s;
 	if (back_s == 0) {
@@ -114,7 +114,7 @@ void kith_stop_now(struct kith_daemon *d, const char *why)
 {
 	kith_log(d->host.log, STOP, kith_f_text("why", why), kith_f_text("as", "silent"));
 	kith_journal_note(d, "stopping", why);
-	kith_notify("STOPPING=1");
+	(void)kith_notify_try("STOPPING=1");
 	drain(d);
 }
 

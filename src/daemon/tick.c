@@ -87,10 +87,13 @@ static void on_jump(struct ev_loop *loop, ev_io *io, int events)
 
 static void on_watchdog(struct ev_loop *loop, ev_timer *timer, int events)
 {
+	struct kith_daemon *d = timer->data;
+
 	(void)loop;
-	(void)timer;
 	(void)events;
-	kith_notify("WATCHDOG=1");
+	if (d->owes_ready && d->stage == KITH_STAGE_RUNNING)
+		d->owes_ready = !kith_notify_try("READY=1");
+	(void)kith_notify_try("WATCHDOG=1");
 }
 
 void kith_tick_start(struct kith_daemon *d)
@@ -103,6 +106,7 @@ void kith_tick_start(struct kith_daemon *d)
 	d->minute.data = d;
 	ev_timer_start(d->host.loop, &d->minute);
 	ev_init(&d->watchdog, on_watchdog);
+	d->watchdog.data = d;
 	if (watchdog_s > 0) {
 		ev_timer_set(&d->watchdog, watchdog_s, watchdog_s);
 		ev_timer_start(d->host.loop, &d->watchdog);

@@ -53,8 +53,22 @@ class Manager:
         print(f"# heard only {self.said}")
         return False
 
+    def fill(self):
+        """Fills the socket's queue. Each sender's own buffer holds only a part of it."""
+        senders = []
+        try:
+            while True:
+                senders.append(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK))
+                senders[-1].sendto(b"STATUS=", self.socket.getsockname())
+        except BlockingIOError:
+            for sender in senders:
+                sender.close()
+
     def end(self):
-        code = self.kithd.wait(PATIENCE_S)
+        try:
+            code = self.kithd.wait(PATIENCE_S)
+        finally:
+            self.kithd.kill()
         self.socket.close()
         self.log.close()
         return code
@@ -89,6 +103,14 @@ def main():
         check("a stop without a word to others is told", m.hears("STOPPING=1"))
         check("another process's watchdog is not fed", "WATCHDOG=1" not in m.said)
         m.end()
+
+    with tempfile.TemporaryDirectory() as tmp:
+        m = Manager(tmp, os.path.join(tmp, "notify"), WATCHDOG_USEC="2000")
+        m.hears("READY=1")
+        m.fill()
+        m.kithd.send_signal(signal.SIGHUP)
+        m.kithd.send_signal(signal.SIGQUIT)
+        check("a manager that reads nothing does not block kithd", m.end() == 0)
     print(f"1..{count}")
 
 

@@ -32,7 +32,7 @@ static bool send_state(int to, const char *state, int passed)
 	return sendmsg(to, &m, MSG_NOSIGNAL) >= 0;
 }
 
-bool kith_notify_fd(const char *state, int passed)
+static bool notify(const char *state, int passed, int socket_flags)
 {
 	const char *path = getenv("NOTIFY_SOCKET");
 	struct sockaddr_un a = {.sun_family = AF_UNIX};
@@ -45,13 +45,23 @@ bool kith_notify_fd(const char *state, int passed)
 	memcpy(a.sun_path, path, len);
 	if (*path == '@')
 		a.sun_path[0] = '\0'; /* an abstract name has no final NUL either */
-	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | socket_flags, 0);
 	if (fd < 0)
 		return false;
 	len += offsetof(struct sockaddr_un, sun_path) + (*path == '/');
 	is_sent = connect(fd, (struct sockaddr *)&a, (socklen_t)len) == 0 && send_state(fd, state, passed);
 	close(fd);
 	return is_sent;
+}
+
+bool kith_notify_fd(const char *state, int passed)
+{
+	return notify(state, passed, 0);
+}
+
+bool kith_notify_try(const char *state)
+{
+	return notify(state, -1, SOCK_NONBLOCK);
 }
 
 void kith_notify(const char *state)
@@ -71,7 +81,7 @@ void kith_notify_barrier(void)
 	close(ends[0]);
 }
 
-void kith_notify_reloading(void)
+bool kith_notify_reloading(void)
 {
 	char state[64];
 	struct timespec t;
@@ -79,12 +89,7 @@ void kith_notify_reloading(void)
 	clock_gettime(CLOCK_MONOTONIC, &t);
 	snprintf(state, sizeof state, "RELOADING=1\nMONOTONIC_USEC=%lld",
 		 (long long)t.tv_sec * 1000000 + t.tv_nsec / 1000);
-	kith_notify(state);
-}
-
-void kith_notify_reloaded(void)
-{
-	kith_notify("READY=1");
+	return kith_notify_try(state);
 }
 
 double kith_notify_watchdog_s(void)

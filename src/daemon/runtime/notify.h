@@ -14,9 +14,11 @@ void kith_notify(const char *state);
 bool kith_notify_fd(const char *state, int passed);
 /* Waits up to five seconds until the manager has processed all earlier states. */
 void kith_notify_barrier(void);
-/* A reload begins, and ends, with success or without. */
-void kith_notify_reloading(void);
-void kith_notify_reloaded(void);
+/* For the event loop, since the calls above wait for a manager whose queue is full. Returns false if
+ * the state was not sent. */
+bool kith_notify_try(const char *state);
+/* Likewise reports the start of a reload; "READY=1" ends it. */
+bool kith_notify_reloading(void);
 /* Seconds between two "WATCHDOG=1" that the manager wants, half of its limit; 0 = none. */
 double kith_notify_watchdog_s(void);
 
