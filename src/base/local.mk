@@ -21,6 +21,8 @@ libkith_base_la_SOURCES = \
 	%D%/encoding.h \
 	%D%/err.c \
 	%D%/err.h \
+	%D%/escape.c \
+	%D%/escape.h \
 	%D%/external.c \
 	%D%/external.h \
 	%D%/glob.c \

@@ -36,6 +36,8 @@ KITH_MUST_USE int kith_base64_read(const char *text, uint8_t *out, size_t *len);
 
 /* A member or cluster name: 1 to max of [a-z0-9.-], not starting with '-' or '.'. */
 bool kith_name_is_valid(const char *name, size_t max);
+/* Decodes the first of `left` > 0 bytes of UTF-8. Returns its length, or 0 if it is invalid or NUL. */
+size_t kith_text_character(const void *text, size_t left, uint32_t *out);
 /* Whether the bytes are UTF-8 in its shortest forms, without surrogates and without a NUL. */
 bool kith_text_is_valid(const void *p, size_t len);
 /* Whether they are, and without control characters, so that they fit on a line; none at all do. */

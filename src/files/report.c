@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "files/report.h"
+#include "base/escape.h"
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -27,22 +28,13 @@ static bool reserve(struct kith_report *r, size_t more)
 
 static void append(struct kith_report *r, const char *line)
 {
-	static const char digits[] = "0123456789abcdef";
+	struct kith_text t;
 
 	if (!reserve(r, 4 * strlen(line) + 2))
 		return;
-	for (const char *p = line; *p != '\0'; p++) {
-		unsigned char c = (unsigned char)*p;
-
-		if (c >= 0x20 && c != 0x7f) {
-			r->text[r->len++] = *p;
-			continue;
-		}
-		r->text[r->len++] = '\\';
-		r->text[r->len++] = 'x';
-		r->text[r->len++] = digits[c >> 4];
-		r->text[r->len++] = digits[c & 15];
-	}
+	kith_text_init(&t, r->text + r->len, r->room - r->len);
+	kith_text_escaped(&t, line, strlen(line));
+	r->len += t.len;
 	r->text[r->len++] = '\n';
 	r->text[r->len] = '\0';
 }

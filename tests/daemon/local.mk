@@ -5,6 +5,7 @@
 daemon_tests = \
 	%D%/answers.sh \
 	%D%/authority.sh \
+	%D%/bytes.sh \
 	%D%/check_resources.sh \
 	%D%/checks.sh \
 	%D%/client.sh \

@@ -8,6 +8,8 @@
 #include <stdarg.h>
 #include <string.h>
 
+enum { SAY_MAX = 16384 };
+
 static void record(struct kith_cli *c, enum kith_exit exit, const char *code, const char *hint,
 		   const char *message)
 {
@@ -76,16 +78,21 @@ static void report_json(struct kith_cli *c)
 	(void)kith_answer_print(&an, c);
 }
 
+static void print_line(FILE *f, const char *prefix, const char *text, size_t len)
+{
+	char clean[4 * SAY_MAX];
+
+	fprintf(f, "%s%s\n", prefix,
+		kith_clean_bytes((struct kith_bytes){(const uint8_t *)text, len}, clean, sizeof(clean)));
+}
+
 /* Words that may come from elsewhere, line by line and indented after the first. */
 static void print_lines(FILE *f, const char *first, const char *next, const char *text)
 {
-	char line[1024], clean[1024];
-
 	while (*text != '\0') {
 		size_t len = strcspn(text, "\n");
 
-		snprintf(line, sizeof(line), "%.*s", (int)len, text);
-		fprintf(f, "%s%s\n", first, kith_clean(line, clean, sizeof(clean)));
+		print_line(f, first, text, len);
 		text += len + (text[len] == '\n');
 		first = next;
 	}
@@ -109,12 +116,14 @@ void kith_cli_report(struct kith_cli *c)
 
 void kith_cli_say(struct kith_cli *c, const char *format, ...)
 {
+	char text[SAY_MAX + 1];
 	va_list args;
 
 	if (c->quiet || c->json)
 		return;
 	va_start(args, format);
-	vfprintf(c->err, format, args);
+	vsnprintf(text, SAY_MAX, format, args);
 	va_end(args);
-	fputc('\n', c->err);
+	memcpy(text + strlen(text), "\n", 2);
+	print_lines(c->err, "", "", text);
 }

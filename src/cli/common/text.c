@@ -2,64 +2,23 @@
 #include "cli/common/text.h"
 
 #include "base/check.h"
+#include "base/escape.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* Length of the well-formed, printable UTF-8 sequence at p, or 0. */
-static size_t printable(const unsigned char *p)
+const char *kith_clean_bytes(struct kith_bytes bytes, char *out, size_t size)
 {
-	size_t len;
-	unsigned long code;
+	struct kith_text t;
 
-	if (*p < 0x80)
-		return *p >= 0x20 && *p != 0x7f;
-	if (*p >= 0xc2 && *p <= 0xdf)
-		len = 2, code = *p & 0x1fU;
-	else if (*p >= 0xe0 && *p <= 0xef)
-		len = 3, code = *p & 0x0fU;
-	else if (*p >= 0xf0 && *p <= 0xf4)
-		len = 4, code = *p & 0x07U;
-	else
-		return 0;
-	for (size_t i = 1; i < len; i++) {
-		if ((p[i] & 0xc0) != 0x80)
-			return 0;
-		code = code << 6 | (p[i] & 0x3fU);
-	}
-	if ((len == 3 && code < 0x800) || (len == 4 && (code < 0x10000 || code > 0x10ffff)))
-		return 0;
-	if (code < 0xa0 || (code >= 0xd800 && code <= 0xdfff))
-		return 0;
-	/* Marks that turn the direction of writing, or break lines. */
-	if ((code >= 0x200e && code <= 0x200f) || (code >= 0x2028 && code <= 0x202e) ||
-	    (code >= 0x2066 && code <= 0x2069))
-		return 0;
-	return len;
+	kith_text_init(&t, out, size);
+	kith_text_escaped(&t, (const char *)bytes.p, bytes.len);
+	return out;
 }
 
 const char *kith_clean(const char *text, char *out, size_t size)
 {
-	const unsigned char *p = (const unsigned char *)text;
-	size_t at = 0;
-
-	KITH_ASSERT(size > 0);
-	while (*p != '\0') {
-		size_t len = printable(p);
-
-		if (at + (len > 0 ? len : 4) >= size)
-			break;
-		if (len == 0) {
-			snprintf(out + at, 5, "\\x%02x", *p++);
-			at += 4;
-			continue;
-		}
-		memcpy(out + at, p, len);
-		at += len;
-		p += len;
-	}
-	out[at] = '\0';
-	return out;
+	return kith_clean_bytes((struct kith_bytes){(const uint8_t *)text, strlen(text)}, out, size);
 }
 
 size_t kith_text_width(const char *text)
@@ -168,7 +127,7 @@ static bool table_grow(struct kith_table *t)
 
 void kith_table_row(struct kith_table *t, enum kith_color color, const char *const *cells)
 {
-	char clean[1024];
+	char clean[4 * KITH_CELL_MAX];
 	char **row;
 
 	if (!table_grow(t)) {

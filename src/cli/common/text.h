@@ -8,8 +8,12 @@
 
 #include "cli/common/cli.h"
 
+#include <kith/types.h>
+
 /* Control bytes and bytes that are no UTF-8 as \xNN, into out; cut at its size. Returns out. */
 const char *kith_clean(const char *text, char *out, size_t size);
+/* Likewise for bytes that may include NUL. */
+const char *kith_clean_bytes(struct kith_bytes bytes, char *out, size_t size);
 /* How many columns a text takes; code points, since names and tags are hardly ever wide. */
 size_t kith_text_width(const char *text);
 
@@ -25,6 +29,7 @@ const char *kith_color(const struct kith_cli *c, enum kith_color color);
 enum kith_color kith_status_color(const char *status);
 
 enum { KITH_COLUMNS_MAX = 16 };
+enum { KITH_CELL_MAX = 4096 }; /* the tags or the metadata of a record, with every byte escaped */
 
 /* Rows of texts; printed when all are known. Memory runs out: the row is left out and the table
  * remembers it. */

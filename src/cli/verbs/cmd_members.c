@@ -7,7 +7,7 @@
 #include <errno.h>
 #include <string.h>
 
-enum { CELL_MAX = 512 };
+enum { CELL_MAX = KITH_CELL_MAX };
 
 static const struct kith_flag kith_members_flags[] = {
 	{"all", 'a', NULL, "include members that left"},

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* kith query: asks members and prints their answers as they arrive. */
+#include "base/text.h"
 #include "cli/common/answer.h"
 #include "cli/rpc/content.h"
 #include "cli/verbs/verb.h"
@@ -28,21 +29,35 @@ struct tally {
 	struct kith_answer json;
 };
 
+/* "output" has U+FFFD for the bytes that are not UTF-8. */
+static struct kith_bytes output_of(struct kith_reply *r, uint8_t raw[KITH_BROADCAST_BYTES_MAX])
+{
+	const char *base64 = kith_reply_text(r, r->root, "output_base64", NULL);
+	struct kith_bytes output = {raw, KITH_BROADCAST_BYTES_MAX};
+
+	if ((base64 == NULL || kith_base64_read(base64, raw, &output.len) != 0) &&
+	    !kith_value_text(kith_reply_get(r->root, "output"), &output))
+		output.len = 0;
+	return output;
+}
+
 /* Prints one row for each line of the output, so that grep finds the member's name. */
 static void print_result(struct kith_cli *c, struct kith_reply *r, enum result result)
 {
-	char line[3 * KITH_BROADCAST_BYTES_MAX + 1], clean[4 * KITH_BROADCAST_BYTES_MAX + 1],
-		word[16];
+	char clean[4 * KITH_BROADCAST_BYTES_MAX + 1], word[16];
+	uint8_t raw[KITH_BROADCAST_BYTES_MAX];
 	const char *node = kith_reply_text(r, r->root, "node", "?");
-	const char *output = kith_reply_text(r, r->root, "output", "");
+	const struct kith_bytes output = output_of(r, raw);
 	const unsigned status = (uint8_t)kith_reply_uint(r->root, "exit", 0);
+	size_t at = 0;
 
 	snprintf(word, sizeof(word), "exit %u", status);
 	do {
-		const size_t len = strcspn(output, "\n");
+		size_t len = 0;
 
-		snprintf(line, sizeof(line), "%.*s", (int)len, output);
-		kith_clean(line, clean, sizeof(clean));
+		while (at + len < output.len && output.p[at + len] != '\n')
+			len++;
+		kith_clean_bytes((struct kith_bytes){output.p + at, len}, clean, sizeof(clean));
 		if (c->plain)
 			fprintf(c->out, "%s\t%s\t%u\t%s\n", node, results[result].word, status,
 				clean);
@@ -51,8 +66,8 @@ static void print_result(struct kith_cli *c, struct kith_reply *r, enum result r
 				kith_color(c, results[result].color), len > 0 ? 11 : 0,
 				result == FAILED ? word : results[result].word,
 				kith_color(c, KITH_COLOR_NONE), clean);
-		output += len + (output[len] != '\0');
-	} while (*output != '\0');
+		at += len + 1;
+	} while (at < output.len);
 	fflush(c->out);
 }
 

@@ -8,7 +8,7 @@
 #include <errno.h>
 #include <string.h>
 
-enum { CELL_MAX = 512 };
+enum { CELL_MAX = KITH_CELL_MAX };
 
 static const struct kith_flag kith_services_flags[] = {
 	{"near", 'N', NULL, "sort by estimated round-trip time, and show it"},

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/runtime/log.h"
 #include "base/addr.h"
-#include "base/text.h"
+#include "base/escape.h"
 #include "daemon/runtime/log_queue.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -148,31 +148,40 @@ static int64_t now_of(const struct kith_log *log)
 
 /* --- values ---------------------------------------------------------------------------------- */
 
-/* Both forms escape quotes, backslashes and control bytes; JSON knows no \x. Bytes above 0x7e go
- * through: what comes here is from certificates and files, and is text. */
+/* JSON has no \x: it gets the code point, or U+FFFD for a byte that is not UTF-8. Returns the number
+ * of bytes that it used. */
+static size_t escape_json(struct kith_text *t, const char *s, size_t left)
+{
+	uint32_t code = 0xfffd;
+	const size_t len = kith_text_character(s, left, &code);
+
+	kith_text_str(t, "\\u");
+	kith_text_hex(t, (const uint8_t[]){(uint8_t)(code >> 8), (uint8_t)code}, 2);
+	return len > 0 ? len : 1;
+}
+
+/* Both forms escape quotes, backslashes and all that is not printable. */
 static void escape(struct kith_text *t, const char *s, bool json)
 {
-	for (; *s != '\0'; s++) {
-		unsigned char c = (unsigned char)*s;
-
-		if (c == '"' || c == '\\') {
-			kith_text_mem(t, "\\", 1);
-			kith_text_mem(t, s, 1);
-		} else if (c < 0x20 || c == 0x7f) {
-			kith_text_str(t, json ? "\\u00" : "\\x");
-			kith_text_hex(t, s, 1);
-		} else {
-			kith_text_mem(t, s, 1);
+	for (size_t left = strlen(s), len; left > 0; s += len, left -= len) {
+		len = kith_printable_len(s, left);
+		if (len == 0 && json) {
+			len = escape_json(t, s, left);
+			continue;
 		}
+		if (*s == '"' || *s == '\\')
+			kith_text_mem(t, "\\", 1);
+		len += len == 0;
+		kith_text_escaped(t, s, len);
 	}
 }
 
 static bool is_plain(const char *s)
 {
-	if (*s == '\0')
+	if (*s == '\0' || strpbrk(s, " \"\\=") != NULL)
 		return false;
-	for (; *s != '\0'; s++)
-		if ((unsigned char)*s <= 0x20 || *s == '"' || *s == '\\' || *s == '=' || *s == 0x7f)
+	for (size_t left = strlen(s), len; left > 0; s += len, left -= len)
+		if ((len = kith_printable_len(s, left)) == 0)
 			return false;
 	return true;
 }
@@ -180,7 +189,7 @@ static bool is_plain(const char *s)
 static void quote(struct kith_text *t, const char *s, bool json)
 {
 	if (!json && is_plain(s)) {
-		kith_text_str(t, s);
+		escape(t, s, false);
 		return;
 	}
 	kith_text_mem(t, "\"", 1);

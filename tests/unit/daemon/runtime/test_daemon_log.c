@@ -95,6 +95,11 @@ static void values_cannot_forge_lines(void **state)
 	suspect("\x1b[2J", "");
 	assert_non_null(strstr(written(), "\"node\":\"\\u001b[2J\",\"addr\":\"10.0.0.5:5484\","
 					  "\"by\":\"\",\"count\""));
+	suspect("\xc2\x9b-\xe2\x80\xae-\xff", "\xc3\xa4");
+	assert_non_null(strstr(written(), "\"\\u009b-\\u202e-\\ufffd\""));
+	kith_log_set(log_, KITH_LOG_INFO, KITH_LOG_TEXT);
+	suspect("\xc2\x9b-\xff", "\xc3\xa4");
+	assert_non_null(strstr(written(), " node=\"\\xc2\\x9b-\\xff\" addr=10.0.0.5:5484 by=\xc3\xa4 "));
 }
 
 /* Each line is either read or counted, and the count stands at the gap. */
