@@ -135,6 +135,7 @@ libkith_query_la_SOURCES = \
 	%D%/services/check.h \
 	%D%/services/checks.c \
 	%D%/services/checks.h \
+	%D%/services/checks_in.h \
 	%D%/services/definition.c \
 	%D%/services/definition.h \
 	%D%/services/directory.c \

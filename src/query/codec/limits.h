@@ -90,6 +90,7 @@ enum {
 #define KITH_RPC_PING_WAIT (3 * KITH_SECOND) /* the node takes 2; in case it has no memory to tell */
 
 #define KITH_CHECKS_BETTER_IN (60 * KITH_SECOND)
+#define KITH_CHECKS_NOTE_GAP (30 * KITH_SECOND) /* between changes of a note alone */
 /* The first result of a check comes this soon, so that a service is in the answers; all at once would be a
  * load when kithd starts. */
 #define KITH_CHECKS_FIRST (1 * KITH_SECOND)

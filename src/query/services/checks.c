@@ -1,47 +1,11 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/services/checks.h"
+#include "query/services/checks_in.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "base/rng.h"
 #include "base/text.h"
 #include "base/time.h"
 
 #include <string.h>
-
-struct entry {
-	struct kith_checked shown; /* its output is owned, or "" */
-	char *output;              /* owned; NULL: "" */
-	kith_us started, due;      /* due: KITH_NEVER while it runs; TTL: when it is over */
-	uint64_t token;            /* of the run; 0: none */
-	bool is_better;            /* what the last results in a row say, and */
-	uint16_t row;              /* how many they are */
-	bool is_known;             /* results, before a restart or since, support its health */
-	bool is_last;              /* kith_checks_run_last() awaits its result */
-};
-
-struct group {
-	char service[KITH_SERVICE_ID_MAX + 1];
-	struct entry *entries; /* owned */
-	uint32_t count;
-	struct kith_verdict verdict;
-	uint64_t revision; /* of the verdict's last change */
-	bool lacks_reason; /* no result since the start supports the verdict */
-	bool is_damped; /* the note says that it is held down */
-	kith_us free_at[KITH_CHECKS_BETTER]; /* when it may be told to be better again; a ring */
-	uint32_t next_free;
-	kith_us held_until; /* it is better, but that is not told yet; else KITH_NEVER */
-};
-
-struct kith_checks {
-	struct kith_alloc alloc;
-	struct kith_rng rng;
-	struct group **all; /* owned, each of them too; by the id of the service */
-	uint32_t count, room;
-	uint64_t last_token, revision;
-	uint64_t dropped; /* revision at which a service, or the host, last lost all its checks */
-	kith_us deadline;
-	uint64_t counted[KITH_CHECK_KIND_COUNT][KITH_SERVICE_HEALTH_COUNT];
-};
 
 struct kith_checks *kith_checks_new(const struct kith_alloc *alloc, const uint8_t seed[16])
 {
@@ -228,6 +192,25 @@ static void hold_down(struct kith_checks *c, struct group *g, kith_us until)
 	g->revision = ++c->revision;
 }
 
+/* An output may differ in every run, so the note follows it at a limited rate. The output of a result
+ * that has not changed the health yet does not explain that health. */
+static void follow_note(struct kith_checks *c, struct group *g, kith_us now, const struct entry *worst)
+{
+	char note[KITH_SERVICE_NOTE_MAX + 1];
+
+	if (g->verdict.health == KITH_SERVICE_PASSING || !has_reason(worst) || worst->row > 0)
+		return;
+	kith_check_note(note, worst->output);
+	if (strcmp(note, g->verdict.note) == 0)
+		return;
+	if (now < g->note_free_at) {
+		g->held_until = g->note_free_at;
+		return;
+	}
+	g->note_free_at = kith_us_add(now, KITH_CHECKS_NOTE_GAP);
+	tell(c, g, now, worst);
+}
+
 static void judge(struct kith_checks *c, struct group *g, kith_us now)
 {
 	const struct entry *worst = worst_of(g);
@@ -239,6 +222,8 @@ static void judge(struct kith_checks *c, struct group *g, kith_us now)
 			g->held_until = *free_at;
 		else if (g->is_damped || (g->lacks_reason && has_reason(worst)))
 			tell(c, g, now, worst); /* the reason, at least */
+		else
+			follow_note(c, g, now, worst);
 		return;
 	}
 	if (worst->shown.health < g->verdict.health) {
@@ -377,11 +362,10 @@ int kith_checks_set(struct kith_checks *c, kith_us now, const char *service,
 
 /* --- results --------------------------------------------------------------------------------- */
 
-/* Without memory the former one stays. */
+/* A NUL becomes a blank. Without memory the former one stays. */
 static void set_output(struct kith_checks *c, struct entry *e, struct kith_bytes output)
 {
-	const uint8_t *nul = output.len > 0 ? memchr(output.p, '\0', output.len) : NULL;
-	size_t len = nul != NULL ? (size_t)(nul - output.p) : output.len;
+	size_t len = output.len;
 	char *copy;
 
 	if (len > KITH_CHECK_OUTPUT_MAX)
@@ -390,8 +374,8 @@ static void set_output(struct kith_checks *c, struct entry *e, struct kith_bytes
 	copy = kith_mem_bytes(&c->alloc, len + 1);
 	if (copy == NULL)
 		return;
-	if (len > 0)
-		memcpy(copy, output.p, len);
+	for (size_t i = 0; i < len; i++)
+		copy[i] = (char)(output.p[i] != '\0' ? output.p[i] : ' ');
 	copy[len] = '\0';
 	kith_mem_free(&c->alloc, e->output);
 	e->output = copy;

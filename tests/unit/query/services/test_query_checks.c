@@ -409,6 +409,41 @@ static void without_memory_nothing_changes(void **state)
 	assert_int_equal(f.blocks, 0);
 }
 
+static void assert_note(const char *note)
+{
+	struct kith_verdict v;
+
+	assert_true(kith_checks_verdict(checks, "web", &v));
+	assert_string_equal(v.note, note);
+}
+
+static void the_note_follows_the_output(void **state)
+{
+	struct kith_check c = check("a", KITH_CHECK_TTL);
+
+	(void)state;
+	c.interval_ms = 3600000;
+	set("web", &c);
+	report("a", KITH_SERVICE_CRITICAL, "disk full");
+	report("a", KITH_SERVICE_CRITICAL, "refused");
+	assert_note("refused");
+	assert_int_equal(kith_checks_report(checks, now, "a", KITH_SERVICE_CRITICAL,
+					    (struct kith_bytes){(const uint8_t *)"a\0b", 3}), 0);
+	assert_note("refused");
+	assert_int_equal(kith_checks_deadline(checks), now + KITH_CHECKS_NOTE_GAP);
+	now += KITH_CHECKS_NOTE_GAP;
+	kith_checks_tick(checks, now);
+	assert_note("a b");
+	/* A pass that does not count yet is no reason for the failure. */
+	now += KITH_CHECKS_NOTE_GAP;
+	c = check("b", KITH_CHECK_TCP);
+	c.passes = 2;
+	set("web", &c);
+	result(KITH_SERVICE_CRITICAL, "closed");
+	result(KITH_SERVICE_PASSING, "open");
+	assert_note("closed");
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -422,6 +457,7 @@ int main(void)
 		T(only_ttl_is_reported),
 		T(the_worst_decides),
 		T(a_note_fits_a_record),
+		T(the_note_follows_the_output),
 		T(a_flapping_service_is_told_seldom),
 		T(a_hold_that_ends_in_failure_gives_that_reason),
 		T(what_stays_keeps_its_state),
