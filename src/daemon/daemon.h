@@ -90,6 +90,7 @@ struct kith_daemon {
 		struct kith_offers *offers;
 		uint64_t saved, asked;        /* their revision on disk, and on its way there */
 		uint64_t ticket;              /* of that */
+		uint64_t seen;                /* their revision at the end of the last turn */
 		ev_timer timer;
 	} offering;
 	ev_timer epoch_timer;
@@ -179,6 +180,8 @@ KITH_MUST_USE int kith_offering_check(struct kith_node *node, const struct kith_
 				      struct kith_report *r);
 /* They are saved now. A ticket, for kith_wait_kept(); 0: that is so already. */
 uint64_t kith_offering_keep(struct kith_daemon *d);
+/* Saves the changes that no client asked for: a TTL check expired, a critical service was removed. */
+void kith_offering_turn(struct kith_daemon *d);
 /* Advertises the configured tags, overridden by the persistent ones. */
 void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured);
 /* A job of the saver ended. */

@@ -116,6 +116,15 @@ uint64_t kith_offering_keep(struct kith_daemon *d)
 	return d->offering.ticket;
 }
 
+void kith_offering_turn(struct kith_daemon *d)
+{
+	const uint64_t revision = kith_offers_revision(d->offering.offers);
+
+	if (revision != d->offering.seen)
+		(void)kith_offering_keep(d);
+	d->offering.seen = revision;
+}
+
 void kith_offering_saved(struct kith_daemon *d, uint64_t ticket, bool is_on_disk)
 {
 	if (!is_on_disk) {
@@ -201,6 +210,7 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 	has_configured = kith_offers_revision(d->offering.offers) > 0;
 	restore(d);
 	restore_tags(d);
+	d->offering.seen = kith_offers_revision(d->offering.offers);
 	d->offering.timer.data = d; /* before this nothing may be written over what is there */
 	/* The next start needs the configured ids, to withdraw those that are gone by then. */
 	if (has_configured) {
@@ -218,6 +228,7 @@ void kith_offering_stop(struct kith_daemon *d)
 	/* How the checks are is no change, but is believed after a restart that is short. */
 	if (kith_checks_at(kith_offers_checks(d->offering.offers), 0) != NULL)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
+	kith_checks_lease(kith_offers_checks(d->offering.offers), 0);
 	(void)kith_offering_keep(d);
 	d->offering.timer.data = NULL;
 }

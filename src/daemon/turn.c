@@ -106,6 +106,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	kith_httpd_flush(d->http);
 	drain_node(d); /* an answer that is out lets the next request in */
 	kith_udp_flush(d->udp);
+	kith_offering_turn(d);
 	kith_stop_look(d);
 	/* Deadlines are counted from now, not from when the loop woke up. */
 	ev_now_update(loop);

@@ -136,6 +136,7 @@ libkith_query_la_SOURCES = \
 	%D%/services/checks.c \
 	%D%/services/checks.h \
 	%D%/services/checks_in.h \
+	%D%/services/checks_keep.c \
 	%D%/services/definition.c \
 	%D%/services/definition.h \
 	%D%/services/directory.c \

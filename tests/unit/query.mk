@@ -37,7 +37,10 @@ unit_tests += \
 	%D%/query/services/test_query_directory \
 	%D%/query/services/test_query_incremental \
 	%D%/query/services/test_query_ranked \
-	%D%/query/services/test_query_offers
+	%D%/query/services/test_query_offers \
+	%D%/query/services/test_query_offers_keep
+
+EXTRA_DIST += %D%/query/services/offers_fixture.h
 
 tests_unit_query_codec_test_query_apart_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_buf_LDADD = $(query_ldadd)
@@ -59,6 +62,7 @@ tests_unit_query_front_serf_test_query_monitor_LDADD = $(query_ldadd)
 tests_unit_query_calls_test_query_native_LDADD = $(query_ldadd)
 tests_unit_query_calls_test_query_native_status_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_LDADD = $(query_ldadd)
+tests_unit_query_services_test_query_offers_keep_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_out_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_pattern_LDADD = $(query_ldadd)
 tests_unit_query_calls_test_query_ping_LDADD = $(query_ldadd)

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/services/checks_in.h"
+#include "query/services/checks.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "query/services/checks_in.h"
 
 #include <string.h>
 
@@ -209,6 +210,7 @@ static void follow_note(struct kith_checks *c, struct group *g, kith_us now, con
 	}
 	g->note_free_at = kith_us_add(now, KITH_CHECKS_NOTE_GAP);
 	tell(c, g, now, worst);
+	kith_checks_touch(c, g);
 }
 
 static void judge(struct kith_checks *c, struct group *g, kith_us now)
@@ -248,11 +250,6 @@ static void set_deadline(struct kith_checks *c)
 }
 
 /* --- which there are ------------------------------------------------------------------------- */
-
-static kith_us interval_of(const struct entry *e)
-{
-	return (kith_us)e->shown.check.interval_ms * KITH_MS;
-}
 
 static kith_us some_of(struct kith_checks *c, kith_us span)
 {
@@ -406,13 +403,18 @@ static void weigh(struct entry *e, kith_us now, enum kith_service_health health)
 		set_health(e, now, health);
 }
 
-static void take_report(struct kith_checks *c, struct entry *e, kith_us now,
+/* A failure lasts until the next report, so only the other states need their deadline on disk. */
+static void take_report(struct kith_checks *c, struct group *g, struct entry *e, kith_us now,
 			enum kith_service_health health, struct kith_bytes output)
 {
 	c->counted[KITH_CHECK_TTL][health]++;
+	e->due = kith_us_add(now, interval_of(e));
+	if (!e->has_report || health != e->shown.health ||
+	    (health != KITH_SERVICE_CRITICAL && e->due > e->shown.believed))
+		kith_checks_touch(c, g);
+	e->has_report = true;
 	set_output(c, e, output);
 	set_health(e, now, health);
-	e->due = e->shown.believed = kith_us_add(now, interval_of(e));
 }
 
 int kith_checks_report(struct kith_checks *c, kith_us now, const char *id,
@@ -427,7 +429,7 @@ int kith_checks_report(struct kith_checks *c, kith_us now, const char *id,
 			if (strcmp(e->shown.check.id, id) != 0)
 				continue;
 			if (e->shown.check.kind == KITH_CHECK_TTL) {
-				take_report(c, e, now, health, output);
+				take_report(c, c->all[g], e, now, health, output);
 				judge(c, c->all[g], now);
 				rc = 0;
 			} else if (rc != 0) {
@@ -511,23 +513,34 @@ bool kith_checks_await_last(const struct kith_checks *c)
 	return false;
 }
 
-void kith_checks_resume(struct kith_checks *c, kith_us now, const char *id,
-			enum kith_service_health health, kith_us believed)
+void kith_checks_resume(struct kith_checks *c, kith_us now, const char *service,
+			const struct kith_check_stored *s)
 {
-	struct group *of;
-	struct entry *e = find(c, id, 0, &of);
+	bool is_there, is_believed, is_ttl;
+	const uint32_t place = place_of(c, service, &is_there);
+	struct entry *e = NULL;
 
-	/* What is believed for longer than it ever is was said before the machine booted. */
-	if (e == NULL || believed <= now ||
-	    believed - now > kith_us_add(interval_of(e), KITH_CHECKS_BELIEVED))
+	for (uint32_t i = 0; is_there && i < c->all[place]->count; i++)
+		if (strcmp(c->all[place]->entries[i].shown.check.id, s->id) == 0)
+			e = &c->all[place]->entries[i];
+	if (e == NULL)
 		return;
-	set_health(e, now, health);
-	e->shown.believed = believed;
+	is_ttl = e->shown.check.kind == KITH_CHECK_TTL;
+	/* What is believed for longer than it ever is was said before the machine booted. */
+	is_believed = s->believed > now &&
+		      s->believed - now <= kith_us_add(interval_of(e), KITH_CHECKS_BELIEVED);
+	if (!is_believed && !(is_ttl && s->note != NULL && s->health >= e->shown.health))
+		return;
+	set_health(e, now, s->health);
+	if (s->note != NULL)
+		set_output(c, e, (struct kith_bytes){(const uint8_t *)s->note, strlen(s->note)});
 	if (e->output == NULL)
 		e->shown.output = "not checked since kithd restarted";
-	if (e->shown.check.kind == KITH_CHECK_TTL)
-		e->due = believed;
-	tell(c, of, now, worst_of(of));
+	if (is_believed)
+		e->shown.believed = s->believed;
+	if (is_believed && is_ttl)
+		e->due = kith_us_min(e->due, s->believed);
+	tell(c, c->all[place], now, worst_of(c->all[place]));
 	set_deadline(c);
 }
 
@@ -554,7 +567,7 @@ bool kith_checks_next(struct kith_checks *c, kith_us now, struct kith_check_run 
 	return false;
 }
 
-static void expire(struct kith_checks *c, struct entry *e, kith_us now)
+static void expire(struct kith_checks *c, struct group *g, struct entry *e, kith_us now)
 {
 	static const char said[] = "TTL expired"; /* as Consul says it: its clients look for this */
 
@@ -564,6 +577,7 @@ static void expire(struct kith_checks *c, struct entry *e, kith_us now)
 	set_output(c, e, (struct kith_bytes){(const uint8_t *)said, sizeof(said) - 1});
 	set_health(e, now, KITH_SERVICE_CRITICAL);
 	e->due = KITH_NEVER; /* until it is reported again */
+	kith_checks_touch(c, g);
 }
 
 void kith_checks_tick(struct kith_checks *c, kith_us now)
@@ -572,7 +586,7 @@ void kith_checks_tick(struct kith_checks *c, kith_us now)
 		return;
 	for (uint32_t g = 0; g < c->count; g++) {
 		for (uint32_t i = 0; i < c->all[g]->count; i++)
-			expire(c, &c->all[g]->entries[i], now);
+			expire(c, c->all[g], &c->all[g]->entries[i], now);
 		judge(c, c->all[g], now);
 	}
 	set_deadline(c);

@@ -100,9 +100,22 @@ kith_us kith_checks_deadline(const struct kith_checks *c);
 uint64_t kith_checks_counted(const struct kith_checks *c, enum kith_check_kind kind,
 			     enum kith_service_health health);
 
-/* How a check was before the host's program restarted, if that is still believed. `now` is of the same
- * clock, which a boot of the machine sets back. */
-void kith_checks_resume(struct kith_checks *c, kith_us now, const char *id,
-			enum kith_service_health health, kith_us believed);
+/* Walks the ids of the services whose TTL checks must be stored, and clears that mark: *at = 0 to start,
+ * NULL at the end. A heartbeat sets the mark only if it outlasts the stored deadline. */
+const char *kith_checks_take_unsaved(struct kith_checks *c, uint32_t *at);
+/* Sets `believed` of each TTL check that has reported to its deadline plus this slack. */
+void kith_checks_lease(struct kith_checks *c, kith_us slack);
+
+/* A check before the host's program restarted. */
+struct kith_check_stored {
+	const char *id;
+	enum kith_service_health health;
+	kith_us believed; /* on the clock of `now`, which a boot of the machine sets back */
+	const char *note; /* of a TTL check that reported a problem or expired; else NULL */
+};
+/* Restores a state that is still believed. A TTL check's problem is restored at any time, unless the
+ * initial health is worse. */
+void kith_checks_resume(struct kith_checks *c, kith_us now, const char *service,
+			const struct kith_check_stored *s);
 
 #endif

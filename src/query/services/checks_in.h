@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * query/services/checks_in.h: the state of the health checks.
+ * query/services/checks_in.h: the state of the health checks, shared by two files.
+ *
+ *	checks.c        schedules the checks and derives the verdicts
+ *	checks_keep.c   decides when the state of the TTL checks must be stored
  */
 #ifndef KITH_QUERY_CHECKS_IN_H
 #define KITH_QUERY_CHECKS_IN_H
@@ -10,13 +13,14 @@
 
 struct entry {
 	struct kith_checked shown; /* its output is owned, or "" */
-	char *output;              /* owned; NULL: "" */
-	kith_us started, due;      /* due: KITH_NEVER while it runs; TTL: when it is over */
-	uint64_t token;            /* of the run; 0: none */
-	bool is_better;            /* what the last results in a row say, and */
-	uint16_t row;              /* how many they are */
-	bool is_known;             /* results, before a restart or since, support its health */
-	bool is_last;              /* kith_checks_run_last() awaits its result */
+	char *output;		   /* owned; NULL: "" */
+	kith_us started, due;	   /* due: KITH_NEVER while it runs; TTL: when it is over */
+	uint64_t token;		   /* of the run; 0: none */
+	bool is_better;		   /* what the last results in a row say, and */
+	uint16_t row;		   /* how many they are */
+	bool is_known;		   /* results, before a restart or since, support its health */
+	bool has_report;	   /* TTL: since this process started */
+	bool is_last;		   /* kith_checks_run_last() awaits its result */
 };
 
 struct group {
@@ -24,13 +28,14 @@ struct group {
 	struct entry *entries; /* owned */
 	uint32_t count;
 	struct kith_verdict verdict;
-	uint64_t revision; /* of the verdict's last change */
-	bool lacks_reason; /* no result since the start supports the verdict */
+	uint64_t revision;    /* of the verdict's last change */
+	bool lacks_reason;    /* no result since the start supports the verdict */
 	kith_us note_free_at; /* the earliest time for another change of the note alone */
-	bool is_damped; /* the note says that it is held down */
+	bool is_unsaved;      /* a crash now would lose a report or an expiry */
+	bool is_damped;	      /* the note says that it is held down */
 	kith_us free_at[KITH_CHECKS_BETTER]; /* when it may be told to be better again; a ring */
 	uint32_t next_free;
-	kith_us held_until; /* it is better or has a new note, but that is not told yet; else KITH_NEVER */
+	kith_us held_until; /* a better health or a new note waits until then; else KITH_NEVER */
 };
 
 struct kith_checks {
@@ -41,7 +46,16 @@ struct kith_checks {
 	uint64_t last_token, revision;
 	uint64_t dropped; /* revision at which a service, or the host, last lost all its checks */
 	kith_us deadline;
+	bool has_unsaved; /* a group may be */
 	uint64_t counted[KITH_CHECK_KIND_COUNT][KITH_SERVICE_HEALTH_COUNT];
 };
+
+static inline kith_us interval_of(const struct entry *e)
+{
+	return (kith_us)e->shown.check.interval_ms * KITH_MS;
+}
+
+/* Marks the group as unsaved, if it has a TTL check. */
+void kith_checks_touch(struct kith_checks *c, struct group *g);
 
 #endif

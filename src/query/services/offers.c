@@ -279,6 +279,7 @@ void kith_offers_tick(struct kith_offers *o, kith_us now)
 		kith_offers_session_over(o, now, NULL);
 	}
 	kith_offers_look(o, now);
+	kith_offers_keep_checks(o);
 }
 
 /* --- what is configured ---------------------------------------------------------------------- */

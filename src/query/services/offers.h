@@ -84,7 +84,7 @@ KITH_MUST_USE int kith_offers_check_drop(struct kith_offers *o, kith_us now, con
 KITH_MUST_USE int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
 				    const char *reason);
 /* Drains the whole host until this process ends, or until the host is undrained. The next process
- * restores neither this drain nor the results of the checks. */
+ * restores neither this drain nor the results of the checks, except the problems of TTL checks. */
 void kith_offers_shut_down(struct kith_offers *o, kith_us now);
 bool kith_offers_is_drained(const struct kith_offers *o);
 

@@ -49,4 +49,9 @@ void kith_offers_judge(const struct kith_offers *o, const struct kith_definition
 /* What its checks found meanwhile is told. */
 void kith_offers_look(struct kith_offers *o, kith_us now);
 
+/* offers_keep.c */
+/* Raises the revision if a TTL check must be stored. The stored deadlines are a minute late, so that the
+ * heartbeats of that minute need no write. */
+void kith_offers_keep_checks(struct kith_offers *o);
+
 #endif

@@ -22,9 +22,33 @@ void kith_offers_set_tags(struct kith_offers *o, struct kith_bytes tags)
 	o->revision++;
 }
 
-/* How the checks of a service, or of the host, were: it is believed for a while after a restart. */
+void kith_offers_keep_checks(struct kith_offers *o)
+{
+	bool is_unsaved = false;
+	const char *id;
+
+	for (uint32_t at = 0; (id = kith_checks_take_unsaved(o->checks, &at)) != NULL;) {
+		const struct kith_definition *offer = kith_offers_get(o, id);
+
+		is_unsaved |= offer == NULL || kith_offers_is_kept(offer);
+	}
+	if (!is_unsaved)
+		return;
+	kith_checks_lease(o->checks, KITH_CHECKS_BELIEVED);
+	o->revision++;
+}
+
+static bool has_ttl_problem(const struct kith_checked *c)
+{
+	return c->check.kind == KITH_CHECK_TTL && c->health != KITH_SERVICE_PASSING &&
+	       strcmp(c->output, KITH_CHECKS_UNCHECKED) != 0;
+}
+
+/* How the checks of a service, or of the host, were: it is believed for a while after a restart, but not
+ * after a shutdown. */
 static void write_found(const struct kith_offers *o, const char *service, struct kith_writer *w)
 {
+	char note[KITH_SERVICE_NOTE_MAX + 1];
 	const struct kith_checked *known;
 
 	kith_write_key_array(w, "found");
@@ -32,7 +56,11 @@ static void write_found(const struct kith_offers *o, const char *service, struct
 		kith_write_map(w);
 		kith_write_key_text(w, "id", known->check.id);
 		kith_write_key_text(w, "health", kith_service_health_name(known->health));
-		kith_write_key_u64(w, "believed_us", (uint64_t)known->believed);
+		kith_write_key_u64(w, "believed_us", o->is_shutting_down ? 0 : (uint64_t)known->believed);
+		if (has_ttl_problem(known)) {
+			kith_check_note(note, known->output);
+			kith_write_key_text(w, "note", note);
+		}
 		kith_write_end(w);
 	}
 	kith_write_end(w);
@@ -58,7 +86,7 @@ static void write_entry(const struct kith_offers *o, const struct kith_definitio
 	}
 	kith_write_key_bool(w, "drained", offer != NULL ? offer->is_drained : o->is_drained);
 	kith_write_key_text(w, "reason", offer != NULL ? offer->reason : o->reason);
-	if (d->check_count > 0 && !o->is_shutting_down)
+	if (d->check_count > 0)
 		write_found(o, d->id, w);
 	kith_write_end(w);
 }
@@ -142,19 +170,26 @@ static int restore_host(struct kith_offers *o, kith_us now, struct kith_value ma
 	return rc;
 }
 
-static void restore_found(struct kith_offers *o, kith_us now, struct kith_value map)
+static void restore_found(struct kith_offers *o, kith_us now, const char *service, struct kith_value map)
 {
 	struct kith_value_walk walk = kith_value_walk(kith_value_get(map, "found"));
-	char id[KITH_CHECK_ID_MAX + 1];
-	enum kith_service_health health;
+	char id[KITH_CHECK_ID_MAX + 1], note[KITH_SERVICE_NOTE_MAX + 1];
 	struct kith_value item;
-	uint64_t believed = 0;
 
-	while (kith_value_next(&walk, &item))
-		if (copy_text(item, "id", id, KITH_CHECK_ID_MAX) &&
-		    kith_value_health(kith_value_get(item, "health"), &health) &&
-		    kith_value_u64(kith_value_get(item, "believed_us"), &believed) && believed <= INT64_MAX)
-			kith_checks_resume(o->checks, now, id, health, (kith_us)believed);
+	while (kith_value_next(&walk, &item)) {
+		struct kith_check_stored s = {.id = id};
+		uint64_t believed = 0;
+
+		if (!copy_text(item, "id", id, KITH_CHECK_ID_MAX) ||
+		    !kith_value_health(kith_value_get(item, "health"), &s.health) ||
+		    !kith_value_u64(kith_value_get(item, "believed_us"), &believed) || believed > INT64_MAX)
+			continue;
+		s.believed = (kith_us)believed;
+		if (kith_value_is(kith_value_get(item, "note"), KITH_TREE_TEXT) &&
+		    copy_text(item, "note", note, KITH_SERVICE_NOTE_MAX))
+			s.note = note;
+		kith_checks_resume(o->checks, now, service, &s);
+	}
 }
 
 static int restore_map(struct kith_offers *o, kith_us now, struct kith_value map,
@@ -177,7 +212,7 @@ static int restore_map(struct kith_offers *o, kith_us now, struct kith_value map
 		(void)!kith_node_service_retract(o->node, now, about);
 	if (rc != 0)
 		return rc;
-	restore_found(o, now, map);
+	restore_found(o, now, about, map);
 	if (!is_drained)
 		return 0;
 	rc = kith_offers_drain(o, now, about[0] != '\0' ? about : NULL, true, reason);

@@ -349,17 +349,23 @@ static void those_of_one_service_are_together(void **state)
 	assert_string_equal(kith_checks_at(checks, 0)->service, "b");
 }
 
+static void resume_passing(kith_us believed)
+{
+	kith_checks_resume(checks, now, "web",
+			   &(struct kith_check_stored){"a", KITH_SERVICE_PASSING, believed, NULL});
+}
+
 static void a_restart_is_no_reason(void **state)
 {
 	struct kith_check c = check("a", KITH_CHECK_TTL);
 
 	(void)state;
 	set("web", &c);
-	kith_checks_resume(checks, now, "a", KITH_SERVICE_PASSING, now); /* over */
+	resume_passing(now); /* over */
 	assert_int_equal(health("web"), KITH_SERVICE_CRITICAL);
-	kith_checks_resume(checks, now, "a", KITH_SERVICE_PASSING, now + 71 * KITH_SECOND); /* a boot */
+	resume_passing(now + 71 * KITH_SECOND); /* a boot */
 	assert_int_equal(health("web"), KITH_SERVICE_CRITICAL);
-	kith_checks_resume(checks, now, "a", KITH_SERVICE_PASSING, now + 4 * KITH_SECOND);
+	resume_passing(now + 4 * KITH_SECOND);
 	assert_int_equal(health("web"), KITH_SERVICE_PASSING);
 	assert_int_equal(kith_checks_deadline(checks), now + 4 * KITH_SECOND);
 	kith_checks_tick(checks, now + 4 * KITH_SECOND);

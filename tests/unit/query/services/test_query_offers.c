@@ -1,46 +1,9 @@
 /* SPDX-License-Identifier: ISC */
-#include "query/services/offers.h"
-#include "base/mem.h"
+#include "offers_fixture.h"
 #include "base/text.h"
 #include "sim/common/alloc_fail.h"
-#include "support/fake_node.h"
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <string.h>
 
-#include <cmocka.h>
-
-static struct kith_node *node;
-static struct kith_offers *offers;
 static const int client_a, client_b; /* whose addresses stand for connections */
-static const kith_us now = 10000 * KITH_SECOND;
-
-static int set_up(void **state)
-{
-	(void)state;
-	node = fake_node_new(4);
-	fake_node_add(node, "web-1", KITH_STATUS_ALIVE, now);
-	offers = kith_offers_new(node, &kith_alloc_libc);
-	return offers != NULL ? 0 : -1;
-}
-
-static int tear_down(void **state)
-{
-	(void)state;
-	kith_offers_free(&offers);
-	fake_node_free(node);
-	return 0;
-}
-
-static struct kith_definition definition(const char *id, uint16_t port)
-{
-	struct kith_definition d = {.port = port, .weight = 1, .name = "web"};
-
-	memcpy(d.id, id, strlen(id) + 1);
-	return d;
-}
 
 static int put(const char *id, uint16_t port, enum kith_offer_origin origin, const void *session)
 {
@@ -253,43 +216,6 @@ static void what_was_refused_changed_nothing(void **state)
 	assert_string_equal(node->dropped[1], "x");
 }
 
-static struct kith_buf entries[8];
-static uint32_t entry_count;
-
-static void keep(void)
-{
-	uint32_t at = 0;
-	int got;
-
-	entry_count = 0;
-	do {
-		assert_true(entry_count < sizeof(entries) / sizeof(entries[0]));
-		kith_buf_init(&entries[entry_count], &kith_alloc_libc, 4096);
-		got = kith_offers_entry(offers, &at, &entries[entry_count]);
-		assert_true(got >= 0);
-		if (got == 1)
-			entry_count++;
-		else
-			kith_buf_fini(&entries[entry_count]);
-	} while (got == 1);
-}
-
-static int restore(uint32_t i, char about[KITH_SERVICE_ID_MAX + 1])
-{
-	const struct kith_bytes entry = {entries[i].p, entries[i].len};
-	const int rc = kith_offers_restore(offers, now, entry, about);
-
-	kith_buf_fini(&entries[i]);
-	return rc;
-}
-
-static void restart(void)
-{
-	kith_offers_free(&offers);
-	offers = kith_offers_new(node, &kith_alloc_libc);
-	assert_non_null(offers);
-}
-
 static void only_a_new_entry_is_appended(void **state)
 {
 	struct kith_buf buf;
@@ -397,25 +323,6 @@ static void what_is_no_entry_is_refused(void **state)
 }
 
 /* --- checks ---------------------------------------------------------------------------------- */
-
-static struct kith_definition checked(const char *id, const char *check_id)
-{
-	struct kith_definition d = definition(id, 1);
-
-	d.check_count = 1;
-	d.checks[0] = (struct kith_check){.kind = KITH_CHECK_TTL, .initial = KITH_SERVICE_CRITICAL,
-					  .interval_ms = 86400000, .timeout_ms = 1000,
-					  .passes = 1, .failures = 1};
-	memcpy(d.checks[0].id, check_id, strlen(check_id) + 1);
-	return d;
-}
-
-static void say(kith_us when, const char *check, enum kith_service_health health)
-{
-	assert_int_equal(kith_checks_report(kith_offers_checks(offers), when, check, health,
-					    (struct kith_bytes){0}), 0);
-	kith_offers_tick(offers, when);
-}
 
 static void the_worst_check_is_told(void **state)
 {
@@ -568,8 +475,6 @@ static void without_memory_nothing_changes(void **state)
 	kith_offers_free(&o);
 	assert_int_equal(f.blocks, 0);
 }
-
-#define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int main(void)
 {
