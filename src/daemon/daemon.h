@@ -92,6 +92,7 @@ struct kith_daemon {
 		uint64_t ticket;              /* of that */
 		uint64_t seen;                /* their revision at the end of the last turn */
 		ev_timer timer;
+		bool has_dropped_tags;        /* the persistent ones did not fit beside node.tag */
 	} offering;
 	ev_timer epoch_timer;
 	uint32_t epoch;                       /* that the node waits for to be durable, and */
@@ -184,6 +185,9 @@ uint64_t kith_offering_keep(struct kith_daemon *d);
 void kith_offering_turn(struct kith_daemon *d);
 /* Advertises the configured tags, overridden by the persistent ones. */
 void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured);
+/* Returns true while persistent tags that did not fit are missing; the text explains it. */
+bool kith_offering_lacks_tags(const struct kith_daemon *d);
+extern const char kith_offering_tags_dropped[];
 /* A job of the saver ended. */
 void kith_offering_saved(struct kith_daemon *d, uint64_t ticket, bool is_on_disk);
 

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "host/clock.h"
 #include "query/state/tags.h"
+#include <string.h>
 
 static const double retry_s = 5.; /* a disk that failed is tried again */
 
@@ -173,16 +174,43 @@ static void restore(struct kith_daemon *d)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
 }
 
+const char kith_offering_tags_dropped[] =
+	"the persistent tags are not advertised: they and node.tag exceed 512 bytes together "
+	"(shorten node.tag, or use kith tag unset --persist KEY)";
+
+static bool has_tag(struct kith_bytes tags, struct kith_bytes key, struct kith_bytes value)
+{
+	struct kith_bytes k, v;
+
+	for (size_t at = 0; kith_tag_next(tags, &at, &k, &v);)
+		if (k.len == key.len && v.len == value.len && memcmp(k.p, key.p, k.len) == 0 &&
+		    memcmp(v.p, value.p, v.len) == 0)
+			return true;
+	return false;
+}
+
+bool kith_offering_lacks_tags(const struct kith_daemon *d)
+{
+	const struct kith_bytes stored = kith_offers_tags(d->offering.offers);
+	struct kith_bytes key, value;
+	struct kith_member self;
+
+	kith_node_self(d->host.node, &self);
+	for (size_t at = 0; d->offering.has_dropped_tags && kith_tag_next(stored, &at, &key, &value);)
+		if (!has_tag(self.tags, key, value))
+			return true;
+	return false;
+}
+
 void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured)
 {
 	const struct kith_bytes stored = kith_offers_tags(d->offering.offers);
 	const int error = kith_tags_merge(d->host.node, kith_clock_now(), configured, stored);
 
-	if (error != KITH_ETOOBIG && error != KITH_EFULL)
+	d->offering.has_dropped_tags = error == KITH_ETOOBIG || error == KITH_EFULL;
+	if (!d->offering.has_dropped_tags)
 		return;
-	kith_log(d->host.log, FILE_IGNORED,
-		 kith_f_text("what", "the persistent tags and node.tag exceed 512 bytes together: "
-				     "shorten node.tag, or use kith tag unset --persist KEY"));
+	kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", kith_offering_tags_dropped));
 	(void)!kith_node_tags(d->host.node, kith_clock_now(), configured);
 }
 

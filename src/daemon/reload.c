@@ -33,23 +33,24 @@ static int refuse(struct kith_daemon *d, const struct kith_report *r, char *said
 	return -1;
 }
 
-/* "reloaded; needs restart: network.listen node.name" */
-static void say(const struct kith_conf *old, const struct kith_conf *new, char *said, size_t size)
+/* Gives the settings that need a restart their values in use, so that d->conf never has others. Lists
+ * those that differed: "; needs restart: network.listen node.name". 0 or an exit code. */
+static int defer_settings(const struct kith_conf *old, struct kith_conf *new, struct kith_text *t,
+			  struct kith_report *r)
 {
-	bool any = false;
-	struct kith_text t;
-
-	kith_text_init(&t, said, size);
-	kith_text_str(&t, "reloaded");
 	for (int i = 0; i < KITH_OPTION_COUNT; i++) {
 		if (kith_options[i].reload || kith_conf_same(old, new, (enum kith_option_id)i))
 			continue;
-		kith_text_str(&t, any ? " " : "; needs restart: ");
-		kith_text_str(&t, kith_options[i].section);
-		kith_text_str(&t, ".");
-		kith_text_str(&t, kith_options[i].key);
-		any = true;
+		kith_text_str(t, t->len > 0 ? " " : "; needs restart: ");
+		kith_text_str(t, kith_options[i].section);
+		kith_text_str(t, ".");
+		kith_text_str(t, kith_options[i].key);
+		if (!kith_conf_inherit(new, old, (enum kith_option_id)i)) {
+			kith_report_add(r, NULL, 0, "out of memory");
+			return 71;
+		}
 	}
+	return 0;
 }
 
 /* The identity file may have other cluster keys and seeds now; the rest of it is for the next start. */
@@ -97,15 +98,20 @@ static int reload(struct kith_daemon *d, char *said, size_t size)
 	struct kith_report r = {0};
 	struct kith_conf *new = NULL, *old = d->conf;
 	struct kith_idfile id = {.seed_count = 0};
+	char deferred[400];
 	struct kith_tags tags;
+	struct kith_text t;
 	int code;
 
+	kith_text_init(&t, deferred, sizeof deferred);
 	code = kith_conf_load(&new, &d->source, &r);
 	if (code == 0) {
 		kith_conf_preset(new, KITH_OPTION_CONTROL_SOCKET, d->socket_path);
 		kith_conf_preset(new, KITH_OPTION_CLUSTER_JOIN_FILE, d->join_path);
 		code = kith_tags_pack(&tags, new, &r);
 	}
+	if (code == 0)
+		code = defer_settings(old, new, &t, &r);
 	if (code == 0)
 		code = read_idfile(new, &id, &r);
 	if (code == 0)
@@ -122,11 +128,12 @@ static int reload(struct kith_daemon *d, char *said, size_t size)
 		kith_conf_free(&new);
 		return code;
 	}
-	say(old, new, said, size);
 	d->conf = new;
 	apply(d, old, &tags);
 	kith_daemon_conf_loaded(d);
 	kith_conf_free(&old);
+	snprintf(said, size, "reloaded%s%s%s", kith_offering_lacks_tags(d) ? "; " : "",
+		 kith_offering_lacks_tags(d) ? kith_offering_tags_dropped : "", deferred);
 	kith_log(d->host.log, RELOAD, kith_f_text("result", said));
 	return 0;
 }

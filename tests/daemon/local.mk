@@ -28,6 +28,7 @@ daemon_tests = \
 	%D%/notify.py \
 	%D%/nss.sh \
 	%D%/private.sh \
+	%D%/reload.sh \
 	%D%/renewal.py \
 	%D%/resolving.py \
 	%D%/revoke.sh \

@@ -476,6 +476,18 @@ bool kith_conf_same(const struct kith_conf *a, const struct kith_conf *b, enum k
 	return true;
 }
 
+bool kith_conf_inherit(struct kith_conf *c, const struct kith_conf *from, enum kith_option_id id)
+{
+	kith_setting_clear(&c->all[id]);
+	for (uint16_t i = 0; i < from->all[id].count; i++) {
+		const struct kith_conf_value *v = &from->all[id].values[i];
+
+		kith_setting_add(c, &c->all[id], v->text, v->number,
+				 v->file != NULL ? kith_conf_intern(c, v->file) : NULL, v->line);
+	}
+	return !c->no_memory;
+}
+
 /* Returns the quote that a value needs to be read back unchanged, or "". */
 static const char *quote_for(const char *key, const char *text)
 {

@@ -62,6 +62,8 @@ __attribute__((format(printf, 5, 6))) void kith_conf_blame(const struct kith_con
 							   const char *format, ...);
 /* Whether both have the same values for it. */
 bool kith_conf_same(const struct kith_conf *a, const struct kith_conf *b, enum kith_option_id id);
+/* Replaces a setting with that of another configuration. Returns false without memory. */
+bool kith_conf_inherit(struct kith_conf *c, const struct kith_conf *from, enum kith_option_id id);
 /* Returns the [failover.NAME] lists, which live as long as c. */
 struct kith_failover;
 const struct kith_failover *kith_conf_failovers(const struct kith_conf *c, uint32_t *count);
