@@ -33,6 +33,32 @@ claim_exit "and so does the next" 0 "persistent tags are not advertised"
 ask a -q tag unset --persist kept
 reload
 check "until they are unset" test "$out" = reloaded
+
+handlers=$tmp/handlers.conf
+printf '[deploy]\nrun = user:deploy=echo deployed; false\n' >"$handlers"
+mkfifo "$tmp/handle.pipe"
+cat "$tmp/handle.pipe" >"$tmp/handle.log" &
+(
+	trap '' XFSZ # a limit on the file size stands for a full disk
+	exec "$kith" --socket "$tmp/a.sock" handle --state "$tmp/cursors" --file "$handlers"
+) >"$tmp/handle.pipe" 2>&1 &
+echo $! >"$tmp/handle.pid"
+until_true logged handle 'deploy: listening'
+echo damaged >"$tmp/cursors/broken.cursors"
+printf '[broken]\nrun = user:broken=true\n' >>"$handlers"
+kill -HUP "$(pid handle)"
+check "a new handler that cannot start is reported" until_true logged handle 'handler broken did not start'
+if command -v prlimit >/dev/null; then
+	prlimit --pid "$(pid handle)" --fsize=0:
+	printf '[space]\nrun = query:space=true\n' >>"$handlers"
+	kill -HUP "$(pid handle)"
+	check "a new handler starts on a full disk" until_true logged handle 'space: listening'
+else
+	skip "a new handler starts on a full disk" "prlimit(1) is missing"
+fi
+ask a -q event deploy
+check "the old handler still runs" until_true logged handle deployed
+stop handle
 stop a QUIT
 
 done_testing

@@ -12,6 +12,7 @@ struct kith_supervised {
 	struct kith_supervised *next;
 	pid_t pid;
 	bool is_retired;
+	bool is_added; /* by a reload */
 	struct kith_handler handler;
 };
 
@@ -38,6 +39,7 @@ static enum kith_exit start(struct kith_supervisor *s, const struct kith_handler
 		return kith_cli_fail_errno(s->c, error, NULL, "cannot start handler %s", h->name);
 	}
 	*w = (struct kith_supervised){.next = s->workers, .pid = pid, .handler = *h};
+	w->is_added = s->is_reloading;
 	s->workers = w;
 	if (pid == 0)
 		become_worker(s, h);
@@ -80,6 +82,9 @@ static enum kith_exit on_exit_of(struct kith_supervisor *s, pid_t pid, int statu
 	*at = w->next;
 	if (!w->is_retired && status == 0) /* a signal was sent to the worker itself */
 		got = start(s, &w->handler);
+	else if (!w->is_retired && w->is_added && WIFEXITED(status))
+		fprintf(s->c->err, "kith: handler %s did not start; correct that, then reload\n",
+			w->handler.name);
 	else if (!w->is_retired)
 		got = kith_cli_fail(s->c,
 				    WIFEXITED(status) ? (enum kith_exit)WEXITSTATUS(status)

@@ -10,6 +10,7 @@ struct kith_supervisor {
 	struct kith_cli *c;
 	struct kith_worker_options options;
 	struct kith_supervised *workers; /* owned list */
+	bool is_reloading; /* from the first reload on, a new handler's failure stops no other */
 };
 
 /* Runs exactly these handlers. Unchanged ones go on undisturbed; others finish their script. */

@@ -328,6 +328,15 @@ static enum kith_exit open_cursors(struct worker *w, const struct kith_worker_op
 			kith_wait_input(-1, kith_now_ms() + RETRY_MS);
 	}
 	error = kith_cursors_load(&w->cursors, w->cursors.fd, options->replay ? 0 : unix_ms());
+	if (error == ENOSPC || error == EDQUOT || error == EFBIG) {
+		log_line(
+			w,
+			"cannot write %s: %s; until its next start, the position is only in memory",
+			path, strerror(error));
+		close(w->cursors.fd);
+		w->cursors.fd = -1;
+		return KITH_EXIT_YES;
+	}
 	if (error == EILSEQ)
 		return kith_cli_fail(w->c, KITH_EXIT_CONFIG, "config",
 				     "remove it; the handler then starts with the next event",

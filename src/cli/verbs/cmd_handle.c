@@ -113,21 +113,23 @@ static enum kith_exit lock_state(struct kith_cli *c, const char *given, char dir
 	return KITH_EXIT_YES;
 }
 
-static enum kith_exit reload(struct kith_supervisor *s, const struct kith_args *a)
+static void reload(struct kith_supervisor *s, const struct kith_args *a)
 {
 	struct kith_handlers *all = load(s->c, a);
-	enum kith_exit got;
 
 	if (all == NULL) {
 		fprintf(s->c->err, "kith: reload failed, nothing changed: %s\n",
 			s->c->failure.message);
 		s->c->failure = (struct kith_failure){0};
-		return KITH_EXIT_YES;
+		return;
 	}
-	got = kith_supervisor_set(s, all);
-	kith_cli_say(s->c, "reloaded; handlers: %u", all->count);
+	s->is_reloading = true;
+	if (kith_supervisor_set(s, all) == KITH_EXIT_YES)
+		kith_cli_say(s->c, "reloaded; handlers: %u", all->count);
+	else
+		fprintf(s->c->err, "kith: reload incomplete: %s\n", s->c->failure.message);
+	s->c->failure = (struct kith_failure){0};
 	free(all);
-	return got;
 }
 
 static enum kith_exit serve(struct kith_cli *c, const struct kith_args *a,
@@ -155,7 +157,7 @@ static enum kith_exit serve(struct kith_cli *c, const struct kith_args *a,
 		got = kith_supervisor_wait(&s);
 		if (got != KITH_EXIT_YES || kith_got_stop || !reloads)
 			break;
-		got = reload(&s, a);
+		reload(&s, a);
 	}
 	kith_supervisor_stop(&s);
 	if (lock >= 0)
