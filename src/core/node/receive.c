@@ -212,6 +212,17 @@ static bool is_other_life(const struct kith_peer *p, const struct kith_record_he
 				    memcmp(record.p, ours->fact.raw.p, record.len) != 0));
 }
 
+/* An introduction carries no delegation, and the first host of a ticket may send it before the
+ * stream that does. */
+static bool awaits_delegation(struct kith_node *n, struct kith_bytes certificate)
+{
+	struct kith_certificate c;
+
+	return kith_cert_read(certificate.p, certificate.len, &c) == 0 &&
+	       kith_trust_stands(n, &c, NULL) == KITH_ECERT &&
+	       !kith_stranger_is_overdue(n, c.issuer);
+}
+
 /* The store counts a rejected record. This function reports the source address. */
 static void take_record(struct kith_node *n, const struct kith_addr *from,
 			const struct kith_intro *in)
@@ -223,7 +234,8 @@ static void take_record(struct kith_node *n, const struct kith_addr *from,
 
 	(void)kith_store_record(n, NULL, in->certificate, in->record, KITH_STORE_BY_DATAGRAM);
 	/* A node that is still joining may not know all delegations yet. */
-	if (n->stats.drops.record_certificate != untrusted && n->partners->is_joined)
+	if (n->stats.drops.record_certificate != untrusted && n->partners->is_joined &&
+	    !awaits_delegation(n, in->certificate))
 		kith_stranger_tell(n, KITH_DROPPED_CERTIFICATE, from);
 	if (n->stats.drops.record_scope != outside)
 		kith_stranger_tell(n, KITH_DROPPED_SCOPE, from);

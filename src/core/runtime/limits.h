@@ -227,6 +227,7 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 
 /* Strangers can send as much as they like: of each reason to drop it one a minute is told. */
 #define KITH_STRANGER_GAP (60 * KITH_SECOND)
+#define KITH_DELEGATION_WAIT (10 * KITH_SECOND) /* until an unknown authority is reported */
 #define KITH_REFUSED_WAIT (500 * KITH_MS)    /* `need` refusals and this long: failed */
 #define KITH_REPROBE_SILENT (2 * KITH_SECOND)
 #define KITH_REPROBE_REFUSED (500 * KITH_MS)

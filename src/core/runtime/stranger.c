@@ -3,6 +3,7 @@
 
 #include "base/time.h"
 #include "core/runtime/state.h"
+#include <string.h>
 
 void kith_stranger_report(struct kith_node *n, struct kith_event *e)
 {
@@ -22,4 +23,17 @@ void kith_stranger_tell(struct kith_node *n, enum kith_dropped why, const struct
 		return;
 	e.addr = *from;
 	kith_stranger_report(n, &e);
+}
+
+bool kith_stranger_is_overdue(struct kith_node *n, const uint8_t issuer[16])
+{
+	struct kith_strangers *s = &n->strangers;
+
+	if (s->issuer_overdue != 0 && memcmp(s->issuer, issuer, sizeof(s->issuer)) == 0)
+		return n->now >= s->issuer_overdue;
+	if (s->issuer_overdue == 0 || n->now >= kith_us_add(s->issuer_overdue, KITH_STRANGER_GAP)) {
+		memcpy(s->issuer, issuer, sizeof(s->issuer));
+		s->issuer_overdue = kith_us_add(n->now, KITH_DELEGATION_WAIT);
+	}
+	return false;
 }

@@ -15,6 +15,8 @@ struct kith_node;
 
 struct kith_strangers {
 	kith_us next[KITH_DROPPED_COUNT]; /* none of this reason is told before */
+	uint8_t issuer[16];     /* an unknown authority of an introduction, */
+	kith_us issuer_overdue;           /* and when its delegation should have arrived */
 };
 
 /* `from` may be NULL: it came by a relay, and nothing is known of its sender. */
@@ -22,6 +24,10 @@ void kith_stranger_tell(struct kith_node *n, enum kith_dropped why, const struct
 
 /* Emits e as KITH_EVENT_DROPPED, unless its reason was reported within KITH_STRANGER_GAP. */
 void kith_stranger_report(struct kith_node *n, struct kith_event *e);
+
+/* Returns true if introductions have named this unknown authority for longer than its delegation
+ * needs to spread. It tracks one authority at a time. */
+bool kith_stranger_is_overdue(struct kith_node *n, const uint8_t issuer[16]);
 
 /* Counts a drop and tells it. */
 #define KITH_DROP_FROM(n, why, reason, from) \

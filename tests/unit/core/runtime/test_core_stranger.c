@@ -163,12 +163,39 @@ static void what_came_by_a_relay_names_nobody(void **state)
 	fix_end(&f);
 }
 
+static void a_delegation_gets_time_to_arrive(void **state)
+{
+	uint8_t intro[KITH_DATAGRAM_MAX];
+	struct person a, authority;
+	struct fix f;
+
+	(void)state;
+	fix_setup(&f);
+	person_init(&f, &a, 1);
+	person_init(&f, &authority, 2);
+	a.cert_len = sizeof(a.cert);
+	assert_int_equal(kith_cert_sign(&a.c, &authority.id, &f.cid, a.cert, &a.cert_len), 0);
+	fix_forget(&f);
+	person_intro(&f, &a, 0, NULL, intro);
+	f.n->partners->is_joined = true;
+	send(&f, &a, intro, sizeof(intro));
+	fix_run(&f, KITH_DELEGATION_WAIT - 1);
+	send(&f, &a, intro, sizeof(intro));
+	assert_int_equal(f.n->stats.drops.record_certificate, 2);
+	assert_told(&f, 0, KITH_DROPPED_CERTIFICATE, &a);
+	fix_run(&f, 1);
+	send(&f, &a, intro, sizeof(intro));
+	assert_told(&f, 1, KITH_DROPPED_CERTIFICATE, &a);
+	fix_end(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(another_cluster_key_once_a_minute),
 		cmocka_unit_test(another_cluster_key_with_the_tag_of_ours),
 		cmocka_unit_test(each_reason_on_its_own),
+		cmocka_unit_test(a_delegation_gets_time_to_arrive),
 		cmocka_unit_test(a_member_that_sends_garbage_is_named),
 		cmocka_unit_test(what_came_by_a_relay_names_nobody),
 	};
