@@ -10,6 +10,12 @@ unit=$top_builddir/kithd.service
 check "a late address cannot exhaust the start limit" grep -qx StartLimitIntervalSec=0 "$unit"
 check "exit 78 comes from the main process, where it prevents a restart" \
 	test "$(grep -c '^ExecStartPre=' "$unit")" -eq 0
+check "name lookups are ordered after kithd" test "$(grep -cx '\(Wants\|Before\)=nss-lookup.target' "$unit")" -eq 2
+checks_its_start() { # the reload validates the files that the start reads
+	[ "$(sed -n 's/^ExecReload=\(.*\) --check/\1/p' "$1")" = "$(sed -n 's/^ExecStart=//p' "$1")" ]
+}
+check "a reload fails with a broken configuration" checks_its_start "$unit"
+check "also in the template" checks_its_start "$top_builddir/kithd@.service"
 
 if ! command -v systemd-analyze >/dev/null; then
 	skip "systemd understands the service" "systemd-analyze is missing"
@@ -29,7 +35,7 @@ check "systemd understands the service" understood "$tmp/kithd.service"
 mkdir "$tmp/kithd@.service.d"
 cp "$top_srcdir/contrib/systemd/kithd.socket" "$top_srcdir/contrib/systemd/kith-shutdown.service" "$tmp"
 cp "$top_srcdir/contrib/systemd/command-checks.conf" "$tmp/kithd@.service.d"
-sed 's|^ExecStart=[^ ]*|ExecStart=/bin/true|' "$top_builddir/kithd@.service" >"$tmp/kithd@.service"
+sed "s|^\(Exec[A-Za-z]*=\)[^ ]*/kithd|\1/bin/true|" "$top_builddir/kithd@.service" >"$tmp/kithd@.service"
 check "and the socket" understood "$tmp/kithd.socket"
 check "and the unit for shutdowns" understood "$tmp/kith-shutdown.service"
 check "and the template with the drop-in for command checks" understood "$tmp/kithd@.service"
