@@ -37,7 +37,22 @@ printf '{"node_name": "zo\303\253"}' >"$tmp/accent.json"
 check "it reports any name in an ASCII locale" env PYTHONIOENCODING=ascii \
 	python3 "$top_srcdir/contrib/serf2kith" "$tmp/accent.json" -o "$tmp/accent"
 
-for bad in '{' '{"tags": {"a": 1}}' '{"event_handlers": ["usr=x"]}' '{"start_join": ["a\n[b]"]}' \
+mkdir "$tmp/resolver"
+cat >"$tmp/resolver/sitecustomize.py" <<'PYTHON'
+import socket
+def resolve(host, _):
+    if host != "web-1.test":
+        raise socket.gaierror()
+    return [(0, 0, 0, "", ("fd00::5", 0)), (0, 0, 0, "", ("10.0.0.5", 0))]
+socket.getaddrinfo = resolve
+PYTHON
+echo '{"bind": "Web-1.test:7946", "advertise": "gone.test"}' >"$tmp/named.json"
+export PYTHONPATH="$tmp/resolver"
+convert "$tmp/named.json" -o "$tmp/named"
+claim_exit "it takes host names" 0 "changed bind to 10.0.0.5" "gone.test does not resolve"
+check "and writes the address" grep -qx 'listen = 10.0.0.5:5484' "$tmp/named/conf.d/serf.conf"
+
+for bad in '{' '{"bind": "10.0.0.256"}' '{"tags": {"a": 1}}' '{"event_handlers": ["usr=x"]}' '{"start_join": ["a\n[b]"]}' \
 	'{"event_handlers": ["user:a = x"]}'; do
 	printf '%s' "$bad" >"$tmp/bad.json"
 	convert "$tmp/bad.json" -o "$tmp/none"
