@@ -30,6 +30,9 @@ refuses() { # NAME TEXT MESSAGE
 	check "  in one line" test "$(printf '%s\n' "$out" | wc -l)" -eq 1
 }
 
+reads "keys in capitals" '[service.a]\nPORT = 1\nMeta.Env = x\n[failover.f]\n  TRY = a\n  Try = b' \
+	'port = 1|meta.Env = x|try = a|try = b'
+
 web='[service.web]\n'
 exec="[checks]\nexec = yes\n${web}check.exec ="
 reads "' ;' ends a command" "$exec cd / ; false" 'exec = yes|check.exec = cd /'

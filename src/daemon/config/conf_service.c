@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 static const char prefix[] = "service";
 enum { PREFIX = sizeof prefix - 1, TEXT_MAX = 2 * KITH_OPTION_TEXT_MAX + 2 };
@@ -70,9 +71,9 @@ static struct instance read_instance(const struct kith_conf_load *l, struct kith
 
 	ahead.report = NULL;
 	do {
-		if (strcmp(item.key, "id") == 0)
+		if (strcasecmp(item.key, "id") == 0)
 			snprintf(found.id, sizeof found.id, "%s", item.value);
-		if (strcmp(item.key, "port") == 0 || strcmp(item.key, "address") == 0)
+		if (strcasecmp(item.key, "port") == 0 || strcasecmp(item.key, "address") == 0)
 			found.has_endpoint = true;
 	} while (kith_ini_next(&ahead, &item) && item.section_line == header);
 	return found;

@@ -2,6 +2,7 @@
 /* Reads the text of one configuration file: indentation, quotes, and warnings about comments. */
 #include "daemon/config/conf_in.h"
 #include "query/services/definition.h"
+#include <ctype.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -41,17 +42,36 @@ static const struct kith_option *find_option(const char *section, const char *ke
 	return id != KITH_OPTION_COUNT ? &kith_options[id] : NULL;
 }
 
+/* Returns a known key in lower case. The NAME of meta.NAME and port.NAME keeps its case. */
+static const char *fold_key(const char *section, const char *key, char out[KEY_SIZE])
+{
+	const struct kith_option *o;
+
+	if (strlen(key) >= KEY_SIZE)
+		return key;
+	for (size_t i = 0; i <= strlen(key); i++)
+		out[i] = (char)tolower((unsigned char)key[i]);
+	o = find_option(section, out);
+	if (o == NULL)
+		return key;
+	snprintf(out, KEY_SIZE, "%s%s", o->key, key + strlen(o->key));
+	return out;
+}
+
 /* Returns the setting that a line of the form KEY = VALUE names, or NULL. */
 static const struct kith_option *named_option(const char *section, const char *text)
 {
 	const size_t len = strcspn(text, "=:");
-	char key[KEY_SIZE];
+	char key[KEY_SIZE], folded[KEY_SIZE];
+	const struct kith_option *o;
 
 	if (text[len] == '\0' || len >= sizeof key)
 		return NULL;
 	memcpy(key, text, len);
 	key[len] = '\0';
-	return find_option(section, kith_ini_trim(key));
+	o = find_option(section, fold_key(section, kith_ini_trim(key), folded));
+	/* Below a list of tags, "ZONE = eu" has always been a tag. */
+	return o == &kith_failover_option ? o : find_option(section, kith_ini_trim(key));
 }
 
 static bool is_known_header(const char *text)
@@ -79,10 +99,10 @@ static bool is_setting(const struct kith_ini_indented *line)
 {
 	const char separator = line->text[strcspn(line->text, "=:")];
 	const struct kith_option *list, *named;
-	char section[SECTION_SIZE];
+	char section[SECTION_SIZE], key[KEY_SIZE];
 
 	clean_section(line->section, section);
-	list = find_option(section, line->previous_key);
+	list = find_option(section, fold_key(section, line->previous_key, key));
 	named = named_option(section, line->text);
 	if (list == NULL || list->most == 1 || list->key[strlen(list->key) - 1] == '.')
 		return named != NULL || separator == '=';
@@ -161,7 +181,7 @@ static const char *doubt_about(const struct kith_ini_item *item, const struct ki
 
 static void take_line(struct kith_conf_load *l, const struct kith_ini_item *written)
 {
-	char section[SECTION_SIZE], copy[KITH_INI_LINE_MAX + 1];
+	char section[SECTION_SIZE], key[KEY_SIZE], copy[KITH_INI_LINE_MAX + 1];
 	struct kith_ini_item item = *written;
 	const struct kith_option *o;
 	const char *unquoted, *doubt = NULL;
@@ -171,6 +191,7 @@ static void take_line(struct kith_conf_load *l, const struct kith_ini_item *writ
 		item.section = section;
 	snprintf(copy, sizeof copy, "%s", item.value);
 	unquoted = kith_ini_unquote(copy);
+	item.key = fold_key(item.section, item.key, key);
 	o = find_option(item.section, item.key);
 	if (o == command)
 		warn_of_command(&l->c->warnings, &item, unquoted); /* quotes and '#' belong to sh */
