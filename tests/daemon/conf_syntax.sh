@@ -32,6 +32,12 @@ refuses() { # NAME TEXT MESSAGE
 
 reads "keys in capitals" '[service.a]\nPORT = 1\nMeta.Env = x\n[failover.f]\n  TRY = a\n  Try = b' \
 	'port = 1|meta.Env = x|try = a|try = b'
+reads "a failover entry loses its last dot" '[failover.f]\ntry = pay. zone=EU' 'try = pay zone=EU'
+is_quiet
+for entry in pay:443 pay.service.kith.internal 'pay-*' 'pay zone=eu_1'; do
+	reads "the entry $entry is kept" "[failover.f]\ntry = $entry" "try = $entry"
+	warns 'kith.conf:2: warning: failover.f.try'
+done
 
 web='[service.web]\n'
 exec="[checks]\nexec = yes\n${web}check.exec ="

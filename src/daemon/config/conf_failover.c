@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /* Reads the [failover.NAME] sections. A later file replaces a list, because its order matters. */
 #include "daemon/config/conf_in.h"
+#include "base/text.h"
 #include "query/services/failover.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -83,6 +85,27 @@ static bool open_list(struct kith_conf_load *l, const struct kith_ini_item *item
 	return false;
 }
 
+/* Returns why an entry cannot match, or NULL. A service may have almost any name, so this is no
+ * error. */
+static const char *doubt_about(const struct kith_failover_entry *e)
+{
+	const char *dns = strstr(e->service, ".service");
+	char zone[sizeof e->zone];
+
+	for (size_t i = 0; i < sizeof zone; i++)
+		zone[i] = (char)tolower((unsigned char)e->zone[i]);
+	if (strpbrk(e->service, ":/") != NULL)
+		return "has a port or a URL where a service name belongs; write the name alone";
+	if (dns != NULL && (dns[strlen(".service")] == '\0' || dns[strlen(".service")] == '.'))
+		return "has a DNS name where a service name belongs; remove .service and the "
+		       "domain";
+	if (strpbrk(e->service, "*?\"'") != NULL || strpbrk(e->tag, "*?\"'") != NULL)
+		return "is compared literally; remove the wildcards and quotes";
+	if (zone[0] != '\0' && !kith_name_is_valid(zone, KITH_ZONE_MAX))
+		return "has an invalid zone; kith members shows the zones";
+	return NULL;
+}
+
 void kith_conf_take_failover(struct kith_conf_load *l, const struct kith_ini_item *item)
 {
 	const char *problem = "is one entry too many; use at most 16";
@@ -107,12 +130,17 @@ void kith_conf_take_failover(struct kith_conf_load *l, const struct kith_ini_ite
 		return;
 	if (list->count < KITH_FAILOVER_ENTRIES_MAX)
 		problem = kith_failover_parse(&list->entries[list->count], item->value);
-	if (problem != NULL)
+	if (problem != NULL) {
 		kith_report_add(l->report, item->file, item->line, "%s.try: '%.80s' %s%s",
 				item->section, item->value, problem,
 				kith_conf_comment_hint(item->value));
-	else
-		origin->lines[list->count++] = item->line;
+		return;
+	}
+	problem = doubt_about(&list->entries[list->count]);
+	if (problem != NULL)
+		kith_report_add(&l->c->warnings, item->file, item->line,
+				"warning: %s.try: '%.80s' %s", item->section, item->value, problem);
+	origin->lines[list->count++] = item->line;
 }
 
 const struct kith_failover *kith_conf_failovers(const struct kith_conf *c, uint32_t *count)

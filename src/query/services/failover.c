@@ -2,6 +2,7 @@
 #include "query/services/failover.h"
 #include "base/bytes.h"
 #include "base/text.h"
+#include "query/services/definition.h"
 
 #include <string.h>
 
@@ -59,6 +60,7 @@ const char *kith_failover_parse(struct kith_failover_entry *e, const char *text)
 	if (memchr(word.p, '=', word.len) != NULL || is_word(word, "same-zone"))
 		return "names no service; start the entry with one";
 	problem = store(e->service, word);
+	kith_definition_trim_name(e->service);
 	for (word = next_word(&text); problem == NULL && word.len > 0; word = next_word(&text)) {
 		if (is_word(word, "same-zone"))
 			e->is_same_zone = true;
