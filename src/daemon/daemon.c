@@ -428,6 +428,7 @@ void kith_daemon_end(struct kith_daemon *d)
 	kith_rpc_free(&d->rpc);
 	kith_app_fini(&d->app);
 	kith_offers_free(&d->offering.offers);
+	kith_switches_fini(&d->switches);
 	kith_directory_fini(&d->directory);
 	kith_node_free(&d->host.node);
 	kith_control_close(&d->sockets);

@@ -21,6 +21,7 @@
 #include "daemon/drill.h"
 #include "daemon/journal.h"
 #include "daemon/retry_file.h"
+#include "daemon/switches.h"
 #include "daemon/net/control.h"
 #include "daemon/runtime/counters.h"
 #include "daemon/net/dns.h"
@@ -67,6 +68,7 @@ struct kith_daemon {
 	struct kith_udp *udp;
 	struct kith_streams *streams;
 	struct kith_drill drill;
+	struct kith_switches switches;
 	struct kith_dns_host *dns;            /* NULL: none */
 	struct kith_app app;
 	struct kith_rpc *rpc;

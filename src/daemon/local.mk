@@ -91,6 +91,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/runtime/notify.h \
 	%D%/state.c \
 	%D%/stop.c \
+	%D%/switches.c \
+	%D%/switches.h \
 	%D%/tick.c \
 	%D%/turn.c
 if HAVE_DNS

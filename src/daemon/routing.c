@@ -9,6 +9,7 @@ void kith_routing_configure(struct kith_daemon *d)
 	const struct kith_failover *lists = kith_conf_failovers(d->conf, &count);
 
 	kith_changes_failovers(&d->app, lists, count);
+	kith_switches_configure(d);
 	kith_routing_set_classic(&d->directory,
 				 kith_conf_number(d->conf, KITH_OPTION_ANSWERS_SELECTION) == 1);
 }

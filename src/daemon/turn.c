@@ -102,6 +102,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	kith_app_tick(&d->app, kith_control_time());
 	kith_rpc_tick(d->rpc, kith_control_time());
 	drain_node(d);
+	kith_switches_turn(d);
 	kith_control_flush(d->control);
 	kith_httpd_flush(d->http);
 	drain_node(d); /* an answer that is out lets the next request in */

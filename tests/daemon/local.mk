@@ -38,6 +38,7 @@ daemon_tests = \
 	%D%/services.sh \
 	%D%/signals.sh \
 	%D%/start.sh \
+	%D%/states.sh \
 	%D%/suggestions.py \
 	%D%/watch.sh
 

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 
 #define KITH_HISTORY_FIELDS(X)                                                                     \
-	X(kind)	 /* "member", "service", "change", "daemon" */                                     \
+	X(kind)	 /* "member", "service", "failover", "change", "daemon" */                         \
 	X(event) /* "failed", "removed", the name of a call */                                     \
 	X(node)                                                                                    \
 	X(service)                                                                                 \
