@@ -20,6 +20,17 @@ check "also one by a breaker" until_true last_switch_is "to backup, from pay"
 ask a -q deregister pay
 ask a -q deregister backup
 check "and the end of the last entry" until_true last_switch_is "to no entry, from backup"
+
+state_of() { ask a services --all --plain "$1" | cut -f 1,8; }
+ask a -q register good:80 --check-ttl 2h
+ask a -q register bad:80 --check-ttl 2h
+ask a -q check bad pass
+ask a -q check good pass
+check "a reported failure is on disk" sh -c "'$kith' --socket '$tmp/a.sock' -j check bad fail -m full | grep -q '\"kept\":true'"
+stop a KILL
+start a
+check "a pass survives a crash" until_true ask a wait 'service good>=1' --for 0s
+check "and so does a failure, with its note" test "$(state_of bad)" = "$(printf 'critical\tfull')"
 stop a QUIT
 
 done_testing

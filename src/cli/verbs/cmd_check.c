@@ -2,7 +2,7 @@
 /* `kith check`: how the checks of this host are, and a service that says how it is. */
 #include "cli/verbs/verb.h"
 
-#include "cli/rpc/ask.h"
+#include "cli/rpc/change.h"
 
 #include <errno.h>
 #include <string.h>
@@ -111,6 +111,7 @@ static enum kith_exit report(struct kith_cli *c, const char *id, const char *hea
 		kith_cli_say(c, "%s is %s",
 			     kith_clean(kith_reply_text(&r, r.root, "checked.service", id), service,
 					sizeof(service)), health);
+	kith_change_warn(c, &r);
 	kith_reply_fini(&r);
 	return got;
 }

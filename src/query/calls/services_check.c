@@ -74,15 +74,56 @@ static const struct kith_checked *find(const struct kith_checks *checks, struct 
 	return best;
 }
 
-static void answer(struct kith_request *r, const struct kith_checked *c)
+/* A report that is taken, and not answered yet. */
+struct reported {
+	char check[KITH_CHECK_ID_MAX + 1], service[KITH_SERVICE_ID_MAX + 1];
+	enum kith_service_health health;
+	bool needs_disk;
+};
+
+static void answer(struct kith_request *r)
 {
+	const struct reported *done = r->wait.data;
+
 	kith_reply_ok(r);
 	kith_write_key_map(&r->w, "checked");
-	kith_write_key_text(&r->w, "id", c->check.id);
-	kith_write_key_text(&r->w, "service", c->service);
-	kith_write_key_text(&r->w, "health", kith_service_health_name(c->health));
+	kith_write_key_text(&r->w, "id", done->check);
+	kith_write_key_text(&r->w, "service", done->service);
+	kith_write_key_text(&r->w, "health", kith_service_health_name(done->health));
 	kith_write_end(&r->w);
+	if (done->needs_disk)
+		kith_write_key_bool(&r->w, "kept", r->wait.is_on_disk);
+	else
+		kith_write_key_null(&r->w, "kept");
 	kith_reply_end(r);
+}
+
+/* Only a new health waits for the disk: a stalled disk must not delay the heartbeats. */
+static void report(struct kith_request *r, const struct kith_checked *c, enum kith_service_health health,
+		   struct kith_bytes note)
+{
+	struct kith_offers *offers = r->s->host.offers;
+	const struct kith_definition *offer = kith_offers_find(offers, c->service);
+	struct reported *done = kith_wait_data(r, sizeof(*done));
+
+	if (done == NULL)
+		return;
+	memcpy(done->check, c->check.id, sizeof(done->check));
+	memcpy(done->service, c->service, strlen(c->service) + 1);
+	done->health = health;
+	done->needs_disk = (c->health != health || strcmp(c->output, KITH_CHECKS_UNCHECKED) == 0) &&
+			   (offer == NULL || offer->origin != KITH_OFFER_SESSION);
+	if (kith_checks_report(kith_offers_checks(offers), r->t.now, done->check, health, note) != 0) {
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "kithd runs this check itself",
+				  "only a TTL check accepts reports: kith register NAME:PORT --check-ttl "
+				  "30s");
+		return;
+	}
+	kith_offers_tick(offers, r->t.now); /* the others hear of it now */
+	if (done->needs_disk)
+		kith_wait_for_disk(r, KITH_RPC_KEEP_SERVICES, answer);
+	else
+		answer(r);
 }
 
 void kith_services_check(struct kith_request *r)
@@ -101,12 +142,7 @@ void kith_services_check(struct kith_request *r)
 		kith_reply_refuse(r, KITH_CALL_USAGE, "'health' must be passing, warning or critical", "");
 	} else if (c == NULL) {
 		refuse_unknown(r);
-	} else if (kith_checks_report(checks, r->t.now, c->check.id, health, note) != 0) {
-		kith_reply_refuse(r, KITH_CALL_REFUSED, "kithd runs this check itself",
-				  "only a TTL check accepts reports: kith register NAME:PORT --check-ttl "
-				  "30s");
 	} else {
-		answer(r, c);
-		kith_offers_tick(offers, r->t.now); /* the others hear of it now */
+		report(r, c, health, note);
 	}
 }

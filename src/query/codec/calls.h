@@ -183,7 +183,7 @@
  *
  * kith.check        {"id": of a check, or of a service that has one of kind ttl,"health","note"}
  *	A service says how it is. The note becomes the output of the check.
- *	"checked": {"id" (of the check),"service","health"}
+ *	"checked": {"id" (of the check),"service","health"}, "kept" as above; null if the health stays
  *	error not_found; refused: it is not of the kind ttl
  *
  * kith.maintenance  {"id" (default: the whole host, also what is registered later), "on":bool,

@@ -88,7 +88,8 @@ static void a_service_says_how_it_is(void **state)
 	rpc_holds(ask("kith.checks", "{'id':'service:web'}"),
 		  "'service':'web','health':'critical','since':'");
 	rpc_holds(ask("kith.check", "{'id':'web','health':'passing','note':'good'}"),
-		  ",'checked':{'id':'service:web:2','service':'web','health':'passing'}}");
+		  ",'checked':{'id':'service:web:2','service':'web','health':'passing'},'kept':true}");
+	rpc_holds(ask("kith.check", "{'id':'web','health':'passing','note':'good'}"), "'kept':null}");
 	rpc_holds(ask("kith.checks", "{'id':'web'}"), "'output':'good'}]}");
 	rpc_holds(refused("kith.check", "{'id':'service:web','health':'passing'}",
 			  "kithd runs this check itself"), "'code':'refused'");
