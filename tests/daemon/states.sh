@@ -31,6 +31,24 @@ stop a KILL
 start a
 check "a pass survives a crash" until_true ask a wait 'service good>=1' --for 0s
 check "and so does a failure, with its note" test "$(state_of bad)" = "$(printf 'critical\tfull')"
+
+for id in 1 2 3 4 5; do ask a -q register web:80 --id web$id --check-ttl 2h && ask a -q check web$id pass; done
+ask a -q check web1 warn
+ask a -q check web2 fail
+ask a -q drain web3
+for _ in 1 2 3 4 5 6; do ask a -q report web web4 fail; done
+ids() { ask a services -v --plain web "$@" | cut -f 10 | paste -sd ' '; }
+has_ids() { [ "$(ids "$1")" = "$2" ]; }
+for pair in warning:web1 critical:web2 drained:web3 ejected:web4 passing:web5; do
+	check "state=${pair%:*} selects a service" until_true has_ids "state=${pair%:*}" "${pair#*:}"
+done
+check "the state of the host still does" has_ids state=alive "web1 web2 web3 web4 web5"
+check "and != excludes both" has_ids 'state != ejected and state != failed' "web1 web2 web3 web5"
+"$kith" --socket "$tmp/a.sock" watch --plain --from 0 services state=ejected >"$tmp/watch.log" 2>&1 &
+echo $! >"$tmp/watch.pid"
+check "a watch takes the state too" until_true logged watch 'web4.ejected'
+check "and omits the others" test "$(grep -c 'web[1235]' "$tmp/watch.log")" -eq 0
+stop watch
 stop a QUIT
 
 done_testing

@@ -70,7 +70,8 @@ static bool next_value(const struct kith_expr *e, const struct kith_expr_node *n
 		       size_t *at, struct kith_expr_value *v)
 {
 	const struct kith_expr_field *f = n->field;
-	const bool is_one = !f->is_each && f->kind != KITH_EXPR_LIST && f->kind != KITH_EXPR_MAP;
+	const bool is_one = !f->is_each && !f->has_several && f->kind != KITH_EXPR_LIST &&
+			    f->kind != KITH_EXPR_MAP;
 
 	if (is_one && (*at)++ > 0)
 		return false;

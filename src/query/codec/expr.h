@@ -62,6 +62,7 @@ struct kith_expr_field {
 	const char *words; /* the only values there are, with a blank between; NULL: any */
 	bool is_each;      /* there are several: a test holds if it does for one of them */
 	const char *member; /* in a map of objects, ".Port" for NAME.KEY.Port; else NULL */
+	bool has_several;   /* several texts: a test needs one to match, its negation none */
 };
 
 struct kith_expr_fields {

@@ -3,6 +3,7 @@
 #include "base/addr.h"
 #include "base/bytes.h"
 #include "base/text.h"
+#include "query/services/grade.h"
 #include "query/state/changes.h"
 #include "query/state/state.h"
 
@@ -12,6 +13,9 @@ enum { NAME, ID, HOST, HOST_ID, STATE, ZONE, ADDR, TAGS, META, HEALTH, DRAINED, 
        VERSION, EPOCH, KIND, CHANGE };
 
 static const char states[] = "alive restarting suspect failed left quarantined";
+/* Those of the host, and the other words of KITH_REASONS. */
+static const char service_states[] = "alive restarting suspect failed left quarantined "
+				     "unconfirmed drained critical silent ejected warning passing";
 
 /* --- members --------------------------------------------------------------------------------- */
 
@@ -124,6 +128,23 @@ static bool host_next(const struct kith_expr_field *row, const struct kith_node 
 	return kith_node_member(node, mid, &host) == 0 && member_next(row, &host, at, v);
 }
 
+/* An instance has two states: the one that listings print, and that of its host. */
+static bool next_state(const struct kith_expr_field *row, const struct kith_node *node,
+		       const struct kith_mid *host, const char *printed, size_t *at,
+		       struct kith_expr_value *v)
+{
+	if (++*at > 1)
+		return *at == 2 && host_next(row, node, host, at, v);
+	v->text = kith_bytes_of(printed);
+	return true;
+}
+
+static const char *offer_state(const struct kith_offer *o)
+{
+	return o->route.is_held ? kith_service_health_name(o->service.health)
+				: kith_reason_word(kith_offer_reason(o));
+}
+
 static bool offer_next(const struct kith_expr_field *row, const void *object, size_t *at,
 		       struct kith_expr_value *v)
 {
@@ -143,6 +164,8 @@ static bool offer_next(const struct kith_expr_field *row, const void *object, si
 		return kith_text_next(s->tags, at, &v->text) != 0;
 	case META:
 		return kith_tag_next(s->meta, at, &v->key, &v->text) != 0;
+	case STATE:
+		return next_state(row, o->node, &s->owner, offer_state(o->offer), at, v);
 	case HEALTH:
 		v->text = kith_bytes_of(kith_service_health_name(s->health));
 		return true;
@@ -169,7 +192,7 @@ static const struct kith_expr_field offer_rows[] = {
 	{"node", KITH_EXPR_TEXT, .id = HOST},
 	{"node_id", KITH_EXPR_TEXT, .id = HOST_ID},
 	{"zone", KITH_EXPR_TEXT, .id = ZONE},
-	{"state", KITH_EXPR_TEXT, .id = STATE, .words = states},
+	{"state", KITH_EXPR_TEXT, .id = STATE, .words = service_states, .has_several = true},
 	{"health", KITH_EXPR_TEXT, .id = HEALTH, .words = "passing warning critical"},
 	{"drained", KITH_EXPR_BOOL, .id = DRAINED},
 	{"note", KITH_EXPR_TEXT, .id = NOTE},
@@ -193,6 +216,17 @@ const struct kith_expr_fields kith_filter_services = {
 
 /* --- changes --------------------------------------------------------------------------------- */
 
+/* As kith watch prints it. */
+static const char *change_state(const struct kith_changed *c)
+{
+	if (c->reason != NULL && !c->is_usable)
+		return c->reason;
+	if (c->breaker != NULL && strcmp(c->breaker, kith_breaker_word(KITH_BREAKER_OPEN)) == 0)
+		return kith_reason_word(KITH_REASON_EJECTED);
+	return c->event.maintenance ? kith_reason_word(KITH_REASON_DRAINED)
+				    : kith_service_health_name(c->event.health);
+}
+
 static bool change_next(const struct kith_expr_field *row, const void *object, size_t *at,
 			struct kith_expr_value *v)
 {
@@ -215,10 +249,13 @@ static bool change_next(const struct kith_expr_field *row, const void *object, s
 						   : kith_event_name(e->kind));
 		return true;
 	case STATE:
+		if (is_service && e->change == KITH_SERVICE_REMOVED)
+			return (*at)++ == 0 && host_next(row, o->node, &e->mid, at, v);
 		if (is_service)
-			return host_next(row, o->node, &e->mid, at, v);
-		v->text = kith_bytes_of(kith_status_name(e->to));
-		return e->kind != KITH_EVENT_REAPED;
+			return next_state(row, o->node, &e->mid, change_state(o->change), at, v);
+		v->text = kith_bytes_of(*at == 0 ? kith_status_name(e->to) : "quarantined");
+		return e->kind != KITH_EVENT_REAPED &&
+		       (*at)++ < (e->kind == KITH_EVENT_QUARANTINED ? 2 : 1);
 	default:
 		return host_next(row, o->node, &e->mid, at, v);
 	}
@@ -230,7 +267,7 @@ static const struct kith_expr_field change_rows[] = {
 	{"node_id", KITH_EXPR_TEXT, .id = HOST_ID},
 	{"kind", KITH_EXPR_TEXT, .id = KIND, .words = "member service"},
 	{"change", KITH_EXPR_TEXT, .id = CHANGE},
-	{"state", KITH_EXPR_TEXT, .id = STATE, .words = states},
+	{"state", KITH_EXPR_TEXT, .id = STATE, .words = service_states, .has_several = true},
 	{"zone", KITH_EXPR_TEXT, .id = ZONE},
 	{"addr", KITH_EXPR_LIST, .id = ADDR},
 	{"tag", KITH_EXPR_MAP, .id = TAGS},
