@@ -49,6 +49,19 @@ echo $! >"$tmp/watch.pid"
 check "a watch takes the state too" until_true logged watch 'web4.ejected'
 check "and omits the others" test "$(grep -c 'web[1235]' "$tmp/watch.log")" -eq 0
 stop watch
+
+entry=$(ask a history --plain -n 1 web)
+stamp=$(printf '%s\n' "$entry" | cut -f 1)
+has_entry() { ask a history --plain "$@" | grep -qxF "$entry"; }
+check "the history takes its own timestamps" has_entry --since "$stamp" --until "$stamp"
+check "and dates" has_entry --since "${stamp%T*}" --until '2999-01-01 10:00 UTC'
+check "and an offset" has_entry --since "${stamp%Z}+01:00" --until "${stamp%Z}-01:00"
+ask a -q history --until "${stamp%Z}+01:00"
+check "which moves the time" test $? -eq 1
+for bad in 2026-02-30 26-11-23 2026-11-23T25:00 '2026-11-23 x' ''; do
+	ask a history --since "$bad" 2>/dev/null
+	check "'$bad' is no date" test $? -eq 2
+done
 stop a QUIT
 
 done_testing

@@ -2,6 +2,7 @@
 /* kith history: lists past state changes and their reasons. */
 #include "cli/verbs/verb.h"
 
+#include "cli/common/date.h"
 #include "cli/rpc/ask.h"
 
 #include <errno.h>
@@ -11,8 +12,8 @@
 enum { LIMIT_MAX = 10000, TEXT_BYTES = 640 };
 
 static const struct kith_flag flags[] = {
-	{"since", 0, "DUR", "only entries of the last DUR, such as 2h"},
-	{"until", 0, "DUR", "only entries older than DUR"},
+	{"since", 0, "WHEN", "only entries from an age or a UTC date on: 2h, 2026-11-23"},
+	{"until", 0, "WHEN", "only entries up to an age or a UTC date"},
 	{"limit", 'n', "N", "only the newest N entries (default 1000)"},
 	{NULL, 0, NULL, NULL},
 };
@@ -96,6 +97,30 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 	return got;
 }
 
+/* Writes the flag "since" or "until" as an age or as a Unix time. */
+static enum kith_exit write_bound(struct kith_ask *q, struct kith_cli *c, const struct kith_args *a,
+				  const char *flag)
+{
+	const char *text = kith_args_get(a, flag);
+	char key[32];
+	int64_t ms;
+
+	if (text == NULL)
+		return KITH_EXIT_YES;
+	if (kith_duration_parse(text, &ms))
+		snprintf(key, sizeof(key), "%s_ms", flag);
+	else if (kith_date_parse(text, &ms))
+		snprintf(key, sizeof(key), "%s_unix_ms", flag);
+	else
+		return kith_cli_fail(
+			c, KITH_EXIT_USAGE, "usage", NULL,
+			"--%s: '%s' is not a duration or a date: use 1h30m, 2026-11-23 or "
+			"'2026-11-23 05:12'",
+			flag, text);
+	kith_write_key_u64(&q->w, key, (uint64_t)ms);
+	return KITH_EXIT_YES;
+}
+
 static enum kith_exit run(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *limit = kith_args_get(a, "limit");
@@ -113,10 +138,9 @@ static enum kith_exit run(struct kith_cli *c, const struct kith_args *a)
 		kith_write_key_u64(&q.w, "limit", count);
 	if (a->operand_count > 0)
 		kith_write_key_text(&q.w, "name", a->operands[0]);
-	got = kith_ask_write_duration(&q, c, "since_ms", "--since", kith_args_get(a, "since"));
+	got = write_bound(&q, c, a, "since");
 	if (got == KITH_EXIT_YES)
-		got = kith_ask_write_duration(&q, c, "until_ms", "--until",
-					      kith_args_get(a, "until"));
+		got = write_bound(&q, c, a, "until");
 	if (got != KITH_EXIT_YES) {
 		kith_buf_fini(&q.buf);
 		return got;

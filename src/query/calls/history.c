@@ -12,11 +12,14 @@ enum { LIMIT_DEFAULT = 1000, LIMIT_MAX = 10000 };
 
 static const char disk_hint[] = "check the disk of the state directory";
 
-/* Converts an age to a Unix time. */
-static int64_t read_unix_ms(const struct kith_request *r, const char *name, int64_t absent)
+/* Reads a Unix time, or else an age. */
+static int64_t read_unix_ms(const struct kith_request *r, const char *unix_name, const char *name,
+			    int64_t absent)
 {
-	uint64_t age_ms;
+	uint64_t unix_ms, age_ms;
 
+	if (kith_value_u64(kith_value_get(r->args, unix_name), &unix_ms))
+		return unix_ms < INT64_MAX ? (int64_t)unix_ms : INT64_MAX;
 	if (!kith_value_u64(kith_value_get(r->args, name), &age_ms))
 		return absent;
 	return age_ms < (uint64_t)r->t.unix_ms ? r->t.unix_ms - (int64_t)age_ms : 0;
@@ -31,8 +34,8 @@ static bool read_query(const struct kith_request *r, struct kith_history_query *
 	(void)kith_value_text(kith_value_get(r->args, "name"), &name);
 	(void)kith_value_u64(kith_value_get(r->args, "limit"), &limit);
 	snprintf(q->name, sizeof(q->name), "%.*s", (int)name.len, (const char *)name.p);
-	q->from_unix_ms = read_unix_ms(r, "since_ms", INT64_MIN);
-	q->to_unix_ms = read_unix_ms(r, "until_ms", INT64_MAX);
+	q->from_unix_ms = read_unix_ms(r, "since_unix_ms", "since_ms", INT64_MIN);
+	q->to_unix_ms = read_unix_ms(r, "until_unix_ms", "until_ms", INT64_MAX);
 	q->limit = (uint32_t)limit;
 	if (name.len == 0 || name.len >= sizeof(q->name) || !kith_text_is_line(name.p, name.len))
 		snprintf(why, size, "'%.40s' is not a name: use 1 to %d bytes of text", q->name,
@@ -42,7 +45,7 @@ static bool read_query(const struct kith_request *r, struct kith_history_query *
 			 LIMIT_MAX);
 	else if (q->from_unix_ms > q->to_unix_ms)
 		snprintf(why, size,
-			 "the period ends before it starts: 'since' must be the greater age");
+			 "the period ends before it starts: 'since' must be the earlier time");
 	else
 		return true;
 	return false;

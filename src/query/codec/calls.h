@@ -263,7 +263,8 @@
  *	"stats": {group:{name:number}}; groups "node" (KITH_STATS), "drops" (KITH_DROPS), "rpc", and the
  *	daemon's own. `prefix` is compared with "group.name".
  *
- * kith.history      {"name": glob, "since_ms", "until_ms": ages, "limit":1..10000 (default 1000)}
+ * kith.history      {"name": glob, "since_ms", "until_ms": ages, or instead "since_unix_ms",
+ *		"until_unix_ms": times, inclusive, "limit":1..10000 (default 1000)}
  *	"history": [{"at", and KITH_HISTORY_FIELDS, each may be null}], the newest matches, oldest first
  *	"total": the number of matches
  *	error not_offered: the history is off; disk, timeout: it cannot be read
