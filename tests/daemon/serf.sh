@@ -50,6 +50,9 @@ monitors() {
 	grep -q 'daemon\.state' "$tmp/monitor.out"
 }
 check "serf monitor follows the log" until_true monitors
+# The timer 02 of an established connection is the keepalive.
+check "an idle client is probed" until_true grep -Eq \
+	"^ *[0-9]+: [0-9A-F]+:$(printf %04X "$port") [^ ]+ 01 [^ ]+ 02:" /proc/net/tcp
 kill "$(pid monitor)" 2>/dev/null
 stop b QUIT
 until_true sees a failed b

@@ -9,6 +9,8 @@
 #include "host/clock.h"
 #include "host/sockaddr.h"
 #include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -160,8 +162,15 @@ static void on_local(void *ctx, int fd)
 	add(control, fd, KITH_RPC_UNIX);
 }
 
+/* An idle client whose host has vanished would keep its slot for ever. */
 static void on_tcp(void *ctx, int fd)
 {
+	static const int on = 1, idle_s = 30, interval_s = 10, probes = 3;
+
+	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
 	add(ctx, fd, KITH_RPC_TCP);
 }
 

@@ -6,6 +6,7 @@
 enum {
 	/* --- one connection --- */
 	KITH_RPC_CONNS_MAX = 256,       /* clients are programs of one host */
+	KITH_RPC_CONNS_CONTROL = 64,    /* further ones that only the control socket gets */
 	KITH_RPC_HEADER_MAX = 4096,     /* a header is two short keys; Serf's own has no bound */
 	KITH_RPC_HEADER_TOKENS = 64,
 	KITH_RPC_BODY_MAX = 1 << 20,    /* the largest honest body is a join list, some KiB */

@@ -65,7 +65,8 @@ struct kith_rpc_conn *kith_rpc_open(struct kith_rpc *s, struct kith_rpc_time t,
 	struct kith_rpc_conn *c = NULL;
 
 	s->app->t = t;
-	if (s->app->counters.connections < KITH_RPC_CONNS_MAX)
+	if (s->app->counters.connections <
+	    KITH_RPC_CONNS_MAX + (kind == KITH_RPC_UNIX ? KITH_RPC_CONNS_CONTROL : 0u))
 		c = kith_mem_new(&host->alloc, 1, sizeof(*c));
 	if (c == NULL || (c->tree = kith_tree_new(&host->alloc)) == NULL) {
 		kith_mem_free(&host->alloc, c);

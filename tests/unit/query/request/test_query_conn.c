@@ -466,6 +466,9 @@ static void connections_are_bounded(void **state)
 	kith_rpc_close(&first);
 	kith_rpc_close(&first);
 	assert_non_null(kith_rpc_open(w.server, w.t, KITH_RPC_TCP, NULL));
+	for (int i = 0; i < KITH_RPC_CONNS_CONTROL; i++)
+		assert_non_null(kith_rpc_open(w.server, w.t, KITH_RPC_UNIX, NULL));
+	assert_null(kith_rpc_open(w.server, w.t, KITH_RPC_UNIX, NULL));
 	rpc_world_fini(&w);
 }
 
