@@ -72,6 +72,10 @@ KITH_API KITH_MUST_USE int kith_node_user_event_next(const struct kith_node *n, 
 /* Returns the number of events that wait to be forwarded. */
 KITH_API uint64_t kith_node_user_events_queued(const struct kith_node *n);
 
+/* Returns how many of this node's last events no other member has confirmed. A leave or restart
+ * hands them over before KITH_EVENT_LEAVE_DONE; any that remain then may be lost. */
+KITH_API uint32_t kith_node_user_events_unconfirmed(const struct kith_node *n);
+
 struct kith_query {
 	struct kith_content content;
 	const struct kith_mid *targets; /* distinct; may include this node */

@@ -8,6 +8,7 @@
 #include "host/identity.h"
 #include "host/sockaddr.h"
 #include <errno.h>
+#include <kith/broadcast.h>
 #include <string.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -322,6 +323,9 @@ int kith_agent_leave(struct kith_agent *a, unsigned back_s)
 			break;
 	if (a->end == 0)
 		a->end = KITH_ESTATE;
+	if (kith_node_user_events_unconfirmed(a->node) > 0)
+		kith_agent_warn(&a->events, "no member confirmed the last %u user events",
+				kith_node_user_events_unconfirmed(a->node));
 	kith_poller_wake_at(&a->poller, 0);
 	return 0;
 }

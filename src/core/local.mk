@@ -12,6 +12,8 @@ libkith_core_la_SOURCES = \
 	%D%/broadcast/broadcast.h \
 	%D%/broadcast/courier.c \
 	%D%/broadcast/courier.h \
+	%D%/broadcast/handoff.c \
+	%D%/broadcast/handoff.h \
 	%D%/broadcast/inbox.c \
 	%D%/broadcast/inbox.h \
 	%D%/broadcast/journal.c \

@@ -45,7 +45,8 @@ enum kith_stage {
 	KITH_STAGE_RUNNING,
 	KITH_STAGE_CHECKING, /* until the last checks have ended and their failures are signed */
 	KITH_STAGE_LEAVING, /* until LEAVE_DONE */
-	KITH_STAGE_DRAINING /* until what was written is out */
+	KITH_STAGE_DRAINING, /* until what was written is out */
+	KITH_STAGE_ENDED /* the loop finishes its last turn */
 };
 
 enum { KITH_SIGNALS = 7 };

@@ -4,6 +4,7 @@
 #include "daemon/net/handover.h"
 #include "daemon/runtime/notify.h"
 #include "host/clock.h"
+#include <kith/broadcast.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -18,6 +19,11 @@ static const kith_us spread_max_us = 3 * KITH_SECOND;
 
 static void end(struct kith_daemon *d)
 {
+	const uint32_t unconfirmed = kith_node_user_events_unconfirmed(d->host.node);
+
+	if (unconfirmed > 0 && d->stage != KITH_STAGE_ENDED)
+		kith_log(d->host.log, EVENTS_UNCONFIRMED, kith_f_number("count", unconfirmed));
+	d->stage = KITH_STAGE_ENDED;
 	ev_break(d->host.loop, EVBREAK_ALL);
 }
 

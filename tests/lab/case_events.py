@@ -144,6 +144,19 @@ def newcomer(a, b, twin):
     check("prune removes it", until(lambda: not a.members("left") and not b.members("left")))
 
 
+def stopping_sender(a, b):
+    for stop in b.processes["daemon"].terminate, lambda: b.kith("leave"):
+        burst = [f"{i:0400}" for i in range(100)]
+        stream = a.client()
+        stream.call("stream", Type="user:last")
+        send(b, "last", burst)
+        stop()
+        b.processes["daemon"].wait()
+        b.start_daemon()
+        same("a stop or leave hands over its events", [stream.record()["Payload"] for _ in burst], burst)
+        until(lambda: len(a.members("alive")) == len(b.members("alive")) == 2)
+
+
 def revoked_sender(a, rogue):
     stream = a.client()
     stream.call("stream", Type="user:gate,query:gate")
@@ -188,10 +201,11 @@ with Cluster(Kith) as cluster:
     events(*pair)
     keys_and_history(*pair)
     debug_lines(pair[0])
+    stopping_sender(*pair)
     restarts(*pair)
     newcomer(*pair, *cluster.add("b", HANDLERS[:2]))
     revoked_sender(*pair)
     mistakes(pair[0])
     logs = "".join(agent.read("daemon.log") + agent.read("handle.log") for agent in cluster)
-    check("no crash and no gap", not any(word in logs for word in (*CRIES, "missed")), logs)
+    check("no crash and no gap", not any(word in logs for word in (*CRIES, "missed", "unconfirmed")), logs)
 finish()

@@ -34,6 +34,19 @@ static void wait_events(struct cluster *c, uint32_t origin, uint32_t count, kith
 	}
 }
 
+/* Ends a leaving host as its process does. Returns its unconfirmed events. */
+static uint32_t stop_when_done(struct cluster *c, uint32_t host, const struct kith_node *n)
+{
+	const kith_us until = cluster_now(c) + KITH_LEAVE_TIME + 100 * MS;
+	uint32_t unconfirmed;
+
+	while (!n->leave->is_done)
+		assert_true(cluster_step(c, until));
+	unconfirmed = kith_node_user_events_unconfirmed(n);
+	cluster_crash(c, host);
+	return unconfirmed;
+}
+
 static void one_event_is_fast_and_outside_the_view(void **state)
 {
 	struct cluster *c = story_joined(16, 1);
@@ -110,6 +123,55 @@ static void restarted_members_fetch_each_epoch_in_order(void **state)
 	wait_events(c, 1, 120, 10 * S);
 	assert_int_equal(cluster_revoke(c, 0, 1), 0);
 	assert_int_equal(read_events(c, 0, 1).count, 0);
+	cluster_free(&c);
+}
+
+static void an_orderly_stop_hands_over_its_events(void **state)
+{
+	(void)state;
+	for (uint32_t way = 0; way < 4; way++) {
+		struct cluster *c = story_joined(2 + way / 2, 10 + way);
+		const struct kith_node *n = cluster_node(c, 1);
+
+		c->net.weather.loss_ppm = 100000;
+		send_events(c, 1, 100, 400);
+		assert_int_equal(way % 2 ? cluster_leave(c, 1) : cluster_announce_restart(c, 1, 30),
+				 0);
+		assert_int_equal(stop_when_done(c, 1, n), 0);
+		wait_events(c, 1, 100, 10 * S);
+		cluster_free(&c);
+	}
+}
+
+static void a_stop_reports_the_events_that_it_cannot_hand_over(void **state)
+{
+	struct cluster *c = story_joined(2, 14);
+	const struct kith_node *n = cluster_node(c, 1);
+	struct user_events seen;
+	uint32_t unconfirmed;
+
+	(void)state;
+	send_events(c, 1, 1, 10);
+	cluster_run(c, 1 * S);
+	assert_int_equal(kith_node_user_events_unconfirmed(n), 0);
+	send_events(c, 1, KITH_USER_EVENTS_BURST, 1000);
+	assert_int_equal(cluster_leave(c, 1), 0);
+	unconfirmed = stop_when_done(c, 1, n);
+	cluster_run(c, 70 * S);
+	seen = read_events(c, 0, 1);
+	assert_in_range(seen.lost, 1, unconfirmed);
+	assert_int_equal(seen.count + seen.lost, 1 + KITH_USER_EVENTS_BURST);
+	cluster_free(&c);
+}
+
+static void a_short_burst_leaves_before_a_crash(void **state)
+{
+	struct cluster *c = story_joined(2, 15);
+
+	(void)state;
+	send_events(c, 1, 5, 10);
+	cluster_crash(c, 1);
+	wait_events(c, 1, 5, 1 * S);
 	cluster_free(&c);
 }
 
@@ -245,6 +307,9 @@ int main(void)
 		cmocka_unit_test(a_burst_survives_loss_and_reordering),
 		cmocka_unit_test(a_healed_partition_gets_the_tail_without_the_origin),
 		cmocka_unit_test(restarted_members_fetch_each_epoch_in_order),
+		cmocka_unit_test(an_orderly_stop_hands_over_its_events),
+		cmocka_unit_test(a_stop_reports_the_events_that_it_cannot_hand_over),
+		cmocka_unit_test(a_short_burst_leaves_before_a_crash),
 		cmocka_unit_test(expired_events_are_a_reported_gap),
 		cmocka_unit_test(a_flood_is_refused_and_does_not_delay_detection),
 		cmocka_unit_test(forgeries_and_false_heads_change_nothing),

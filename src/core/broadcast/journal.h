@@ -19,6 +19,7 @@ struct kith_event_log {
 	struct kith_pointers events;	    /* owns struct kith_stored_event; by seq */
 	uint32_t delivered;		    /* the highest delivered seq */
 	uint32_t waiting;		    /* events above it */
+	uint32_t confirmed;		    /* local events: another member has them up to here */
 	uint32_t digest;		    /* 0: the log is not advertised */
 	struct kith_bucket event_rate, query_rate;
 	struct kith_window queries; /* against replay */

@@ -68,6 +68,10 @@ struct kith_broadcasts {
 	uint32_t announcements;
 	struct kith_timer fetch, announce;
 
+	/* handoff.c */
+	uint64_t handoff_index;
+	kith_us next_offer;
+
 	/* inbox.c and outbox.c */
 	struct kith_link inbox, outbox;
 	uint64_t inbox_index;

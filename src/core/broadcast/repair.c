@@ -2,7 +2,9 @@
 #include "core/broadcast/repair.h"
 
 #include "base/cur.h"
+#include "core/broadcast/handoff.h"
 #include "core/members/zone.h"
+#include "core/trust/self.h"
 #include <string.h>
 
 enum {
@@ -120,8 +122,13 @@ void kith_repair_digest_in(struct kith_node *n, struct kith_peer *from, const st
 
 	if (m->blob.len == sizeof(ranges) && take_reply(n))
 		send_heads(n, from, m->blob.p);
-	if (m->blob.len != SUM_LEN || kith_get_u32(m->blob.p) == digest_sum(b) ||
-	    !kith_bucket_take(&b->surveys, n->now, SURVEYS_PER_S, SURVEYS_PER_S))
+	if (m->blob.len != SUM_LEN)
+		return;
+	if (kith_get_u32(m->blob.p) == digest_sum(b)) {
+		kith_handoff_confirm(n, from, UINT32_MAX);
+		return;
+	}
+	if (!kith_bucket_take(&b->surveys, n->now, SURVEYS_PER_S, SURVEYS_PER_S))
 		return;
 	for (int i = 0; i < KITH_EVENT_RANGES; i++)
 		kith_put_u32(ranges + SUM_LEN * i, b->digests[i]);
@@ -194,6 +201,9 @@ void kith_repair_fetch_in(struct kith_node *n, struct kith_peer *from, const str
 	log = kith_journal_find(n, &mid, m->e);
 	if (log == NULL)
 		return;
+	if (seq > 0 && log->epoch == n->own->epoch &&
+	    memcmp(&mid, &n->own->peer->record->mid, sizeof(mid)) == 0)
+		kith_handoff_confirm(n, from, seq - 1);
 	while ((e = kith_journal_from(log, seq)) != NULL && e->index != 0) {
 		kith_journal_message(n, e, seq, &reply);
 		if (kith_batch_add(n, &batch, &reply))
@@ -225,6 +235,15 @@ bool kith_repair_denied(struct kith_event_log *log, const struct kith_peer *from
 		sender->epoch == log->epoch);
 }
 
+/* A member that has announced its stop still hands over its events. */
+static bool can_answer(const struct kith_node *n, const struct kith_peer *p)
+{
+	if (p == NULL || p->is_self)
+		return false;
+	return kith_peer_is_up(p) ||
+	       (p->status != KITH_STATUS_FAILED && n->now - p->since < KITH_LEAVE_TIME);
+}
+
 /* Asks in turn the member that reported the events, their origin and a random member. */
 static void fetch(struct kith_node *n, struct kith_event_log *log)
 {
@@ -232,7 +251,7 @@ static void fetch(struct kith_node *n, struct kith_event_log *log)
 	struct kith_peer *to = kith_peer_find(n, turn == 0 ? &log->fetch.source : &log->origin);
 
 	log->fetch.retry_at = n->now + FETCH_RETRY * log->fetch.tries;
-	if ((turn == 2 || to == NULL || to->is_self || !kith_peer_is_up(to)) &&
+	if ((turn == 2 || !can_answer(n, to)) &&
 	    kith_ring_pick(n, &to, 0, 1, NULL, KITH_ANYWHERE) == 0)
 		return;
 	log->fetch.asked = to->record->mid;

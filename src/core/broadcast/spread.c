@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/broadcast/spread.h"
 
+#include "core/broadcast/handoff.h"
 #include "core/broadcast/repair.h"
 #include "core/local/clocks.h"
 #include "core/local/own.h"
@@ -11,6 +12,7 @@
 
 enum {
 	PUSH_BYTES = 3500,  /* for one member in one turn: about four datagrams */
+	PUSH_BURST = 8,	    /* turns without a pause, so that a crash rarely finds a queue */
 	PEER_CLOCKS_MIN = 2 /* so that no single member can move the time of another */
 };
 
@@ -115,8 +117,9 @@ static void own_event_in(struct kith_node *n, struct kith_peer *from, const stru
 {
 	const struct kith_event_log *log = kith_journal_find(n, &e->origin, e->epoch);
 
-	if ((log == NULL || e->seq > log->delivered) && n->now >= n->own->jump_next &&
-	    kith_courier_verify(n, from, n->own->peer, m->blob))
+	if (log != NULL && e->seq <= log->delivered)
+		kith_handoff_confirm(n, from, e->seq);
+	else if (n->now >= n->own->jump_next && kith_courier_verify(n, from, n->own->peer, m->blob))
 		kith_own_reflected(n, e->epoch);
 }
 
@@ -193,9 +196,10 @@ void kith_spread_on_push(struct kith_node *n, void *owner)
 			push(n, to, after, b->pushed_index);
 	}
 	kith_repair_announce(n);
-	b->next_push = n->now + KITH_BROADCAST_PACE;
+	b->next_push = kith_us_max(b->next_push, n->now - (PUSH_BURST - 1) * KITH_BROADCAST_PACE) +
+		       KITH_BROADCAST_PACE;
 	if (e != NULL)
-		kith_timer_set(n, &b->push, b->next_push);
+		kith_timer_set(n, &b->push, kith_us_max(n->now + 1, b->next_push));
 	else
 		b->pushed_index = b->last_index;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* The functions of kith/broadcast.h: they check their arguments and call core/broadcast. */
+#include "core/broadcast/handoff.h"
 #include "core/broadcast/inbox.h"
 #include "core/broadcast/outbox.h"
 #include "core/broadcast/spread.h"
@@ -47,6 +48,11 @@ int kith_node_user_event_next(const struct kith_node *n, uint64_t after,
 uint64_t kith_node_user_events_queued(const struct kith_node *n)
 {
 	return n->broadcasts != NULL ? n->broadcasts->last_index - n->broadcasts->pushed_index : 0;
+}
+
+uint32_t kith_node_user_events_unconfirmed(const struct kith_node *n)
+{
+	return kith_handoff_unconfirmed(n);
 }
 
 int kith_node_query(struct kith_node *n, kith_us now, const struct kith_query *query,

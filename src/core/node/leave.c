@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/node/leave.h"
 
+#include "core/broadcast/handoff.h"
 #include "core/node/node.h"
 #include <string.h>
 
@@ -49,6 +50,25 @@ static uint32_t confirms_needed(struct kith_node *n)
 	return kith_ring_pick(n, to, 0, KITH_LEAVE_CONFIRMS, NULL, KITH_ANYWHERE);
 }
 
+/* Repeats the record until it is confirmed, and hands over the user events. */
+static void step(struct kith_node *n)
+{
+	struct kith_leave *l = n->leave;
+	kith_us next;
+
+	if (n->now >= l->until || (l->is_confirmed && kith_handoff_is_done(n))) {
+		done(n);
+		return;
+	}
+	if (!l->is_confirmed && n->now >= l->next_put) {
+		put(n);
+		l->next_put = kith_us_add(n->now, PUT_AGAIN);
+	}
+	kith_handoff_step(n);
+	next = kith_handoff_is_done(n) ? l->next_put : kith_us_add(n->now, KITH_BROADCAST_PACE);
+	kith_timer_set(n, &l->timer, kith_us_min(l->until, next));
+}
+
 void kith_leave_begin(struct kith_node *n)
 {
 	struct kith_leave *l = n->leave;
@@ -62,20 +82,14 @@ void kith_leave_begin(struct kith_node *n)
 		done(n);
 		return;
 	}
-	put(n);
-	kith_timer_set(n, &l->timer, kith_us_add(n->now, PUT_AGAIN));
+	kith_handoff_begin(n);
+	step(n);
 }
 
 void kith_leave_on_timer(struct kith_node *n, void *owner)
 {
 	(void)owner;
-	if (n->now >= n->leave->until) {
-		done(n);
-		return;
-	}
-	put(n);
-	kith_timer_set(n, &n->leave->timer,
-		       kith_us_min(n->leave->until, kith_us_add(n->now, PUT_AGAIN)));
+	step(n);
 }
 
 void kith_leave_on_got(struct kith_node *n, const struct kith_peer *from, uint32_t id)
@@ -83,12 +97,13 @@ void kith_leave_on_got(struct kith_node *n, const struct kith_peer *from, uint32
 	struct kith_leave *l = n->leave;
 	uint32_t i;
 
-	if (!l->is_leaving || l->is_done || id != l->id)
+	if (!l->is_leaving || l->is_done || l->is_confirmed || id != l->id)
 		return;
 	for (i = 0; i < l->got_count; i++)
 		if (memcmp(l->got[i].b, from->record->mid.b, sizeof(l->got[i].b)) == 0)
 			return;
 	l->got[l->got_count++] = from->record->mid;
-	if (l->got_count >= confirms_needed(n))
-		done(n);
+	l->is_confirmed = l->got_count >= confirms_needed(n);
+	if (l->is_confirmed)
+		step(n);
 }

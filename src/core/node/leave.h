@@ -2,6 +2,7 @@
 /*
  * core/node/leave.h: going away politely: the last record of an epoch says "left", or "restarting" and
  * for how long. It goes into gossip and is put to members until three have said that they got it.
+ * The node is done when it has also handed over its user events (core/broadcast/handoff.h).
  */
 #ifndef KITH_CORE_LEAVE_H
 #define KITH_CORE_LEAVE_H
@@ -12,11 +13,11 @@
 struct kith_peer;
 
 struct kith_leave {
-	bool is_leaving, is_done;
+	bool is_leaving, is_confirmed, is_done;
 	uint32_t id; /* of the put */
 	struct kith_mid got[KITH_LEAVE_CONFIRMS];
 	uint32_t got_count;
-	kith_us until;
+	kith_us next_put, until;
 	struct kith_timer timer;
 };
 

@@ -11,6 +11,8 @@
 	X(START, "daemon.start", INFO, "kithd started") \
 	X(STOP, "daemon.stop", INFO, "kithd is stopping") \
 	X(SHUTDOWN, "daemon.shutdown", INFO, "the host is shutting down; its services are withdrawn") \
+	X(EVENTS_UNCONFIRMED, "event.unconfirmed", WARN, \
+	  "kithd stops, and no other member has confirmed its last user events; they may be lost") \
 	X(RELOAD, "daemon.reload", INFO, "the configuration was reloaded") \
 	X(RELOAD_FAILED, "daemon.reload-failed", ERROR, \
 	  "the new configuration is invalid; the previous one stays in use") \
