@@ -175,6 +175,49 @@ static void a_short_burst_leaves_before_a_crash(void **state)
 	cluster_free(&c);
 }
 
+/* Host 1 is down while host 2 joins, sends three events, dies and is forgotten. */
+static struct cluster *miss_a_short_lived_sender(uint64_t seed)
+{
+	struct cluster *c = story_joined(3, seed);
+
+	cluster_crash(c, 1);
+	send_events(c, 2, 3, KITH_BROADCAST_BYTES_MAX - 1);
+	wait_events(c, 2, 3, 1 * S);
+	cluster_crash(c, 2);
+	cluster_wait_status_everywhere(c, 2, KITH_STATUS_FAILED, 60 * S);
+	assert_int_equal(cluster_forget(c, 0, 2), 0);
+	return c;
+}
+
+static struct user_events come_back(struct cluster *c)
+{
+	cluster_restart(c, 1);
+	cluster_join(c, 1, 0);
+	cluster_run(c, 10 * S);
+	assert_int_equal(cluster_status(c, 1, 2), CLUSTER_UNKNOWN);
+	return read_events(c, 1, 2);
+}
+
+static void events_outlive_their_forgotten_sender(void **state)
+{
+	struct cluster *c = miss_a_short_lived_sender(16);
+	struct user_events seen;
+
+	(void)state;
+	cluster_run(c, 2 * KITH_SWEEP);
+	seen = come_back(c);
+	assert_int_equal(seen.count, 3);
+	assert_int_equal(seen.expired, 0);
+
+	/* Later the last event still shows the size of the gap. */
+	cluster_crash(c, 1);
+	cluster_run(c, 2 * KITH_USER_EVENTS_KEPT_S * S);
+	seen = come_back(c);
+	assert_int_equal(seen.last_seq, 3);
+	assert_int_equal(seen.expired, seen.count);
+	cluster_free(&c);
+}
+
 static void expired_events_are_a_reported_gap(void **state)
 {
 	struct cluster *c = story_joined(2, 5);
@@ -252,7 +295,7 @@ static void fill_log(struct kith_node *n, uint32_t epoch, uint32_t first_seq, ui
 {
 	struct kith_envelope e = {.type = KITH_ENVELOPE_EVENT,
 				  .content.name = {(const uint8_t *)"x", 1}};
-	struct kith_event_log *log = kith_journal_open(n, n->own->peer, epoch);
+	struct kith_event_log *log = kith_journal_open(n, n->own->certificate, epoch);
 	uint8_t raw[KITH_ENVELOPE_MAX];
 
 	for (e.seq = first_seq; count > 0 && kith_journal_wants(n, log, e.seq); e.seq++, count--) {
@@ -280,8 +323,8 @@ static void the_journal_is_bounded(void **state)
 	assert_int_equal(n->broadcasts->logs.count, KITH_EVENT_LOGS_PER_ORIGIN);
 	assert_int_equal(n->broadcasts->journal.count,
 			 KITH_JOURNAL_MAX + KITH_EVENT_LOGS_PER_ORIGIN);
-	assert_null(kith_journal_open(n, n->own->peer, 2));
-	assert_null(kith_journal_open(n, n->own->peer, n->own->epoch + 1));
+	assert_null(kith_journal_open(n, n->own->certificate, 2));
+	assert_null(kith_journal_open(n, n->own->certificate, n->own->epoch + 1));
 	cluster_free(&c);
 }
 
@@ -310,6 +353,7 @@ int main(void)
 		cmocka_unit_test(an_orderly_stop_hands_over_its_events),
 		cmocka_unit_test(a_stop_reports_the_events_that_it_cannot_hand_over),
 		cmocka_unit_test(a_short_burst_leaves_before_a_crash),
+		cmocka_unit_test(events_outlive_their_forgotten_sender),
 		cmocka_unit_test(expired_events_are_a_reported_gap),
 		cmocka_unit_test(a_flood_is_refused_and_does_not_delay_detection),
 		cmocka_unit_test(forgeries_and_false_heads_change_nothing),

@@ -71,7 +71,7 @@ static void relay(struct kith_node *n, struct kith_peer *origin, struct kith_pee
 {
 	if (kith_bucket_take(&n->broadcasts->query_replies, n->now, KITH_BROADCAST_REPLIES_PER_S,
 			     KITH_BROADCAST_REPLIES_BURST / 2) &&
-	    kith_courier_verify(n, origin, origin, m->blob))
+	    kith_courier_verify(n, origin, origin->certificate, m->blob))
 		kith_courier_send(n, target, m);
 }
 
@@ -100,7 +100,7 @@ static void envelope_in(struct kith_node *n, struct kith_peer *from, const struc
 		return;
 	}
 	/* The session authenticates an envelope that comes straight from its origin. */
-	if (from != origin && !kith_courier_verify(n, from, origin, m->blob))
+	if (from != origin && !kith_courier_verify(n, from, origin->certificate, m->blob))
 		return;
 	if (e.type == KITH_ENVELOPE_QUERY)
 		kith_inbox_query_in(n, origin, &e);
@@ -117,9 +117,11 @@ void kith_broadcast_in(struct kith_node *n, struct kith_peer *from, const struct
 		[KITH_MSG_DIGEST] = kith_repair_digest_in,
 		[KITH_MSG_HEADS] = kith_repair_heads_in,
 		[KITH_MSG_ENVELOPE] = envelope_in,
+		[KITH_MSG_SENDER] = kith_repair_sender_in,
 	};
 
-	if (m->kind >= KITH_MSG_RESEND && m->kind <= KITH_MSG_ENVELOPE && KITH_USES(n, BROADCAST) &&
-	    !kith_entry_is_from_convict(n, from) && kith_broadcast_init(n))
+	if (m->kind < sizeof(handlers) / sizeof(handlers[0]) && handlers[m->kind] != NULL &&
+	    KITH_USES(n, BROADCAST) && !kith_entry_is_from_convict(n, from) &&
+	    kith_broadcast_init(n))
 		handlers[m->kind](n, from, m);
 }

@@ -44,7 +44,7 @@ struct kith_bytes kith_courier_sign(struct kith_node *n, struct kith_envelope *e
 }
 
 bool kith_courier_verify(struct kith_node *n, struct kith_peer *from,
-			 const struct kith_peer *origin, struct kith_bytes raw)
+			 const struct kith_cert_fact *origin, struct kith_bytes raw)
 {
 	uint8_t hash[HASH_LEN];
 
@@ -53,8 +53,8 @@ bool kith_courier_verify(struct kith_node *n, struct kith_peer *from,
 		return false;
 	KITH_COUNT(n, signatures_checked);
 	hash_envelope(raw, hash);
-	if (kith_verify(origin->certificate->c.identity, KITH_LABEL_ENVELOPE, &n->cid, hash,
-			sizeof(hash), raw.p + raw.len - KITH_ENVELOPE_SIG_LEN) == 0)
+	if (kith_verify(origin->c.identity, KITH_LABEL_ENVELOPE, &n->cid, hash, sizeof(hash),
+			raw.p + raw.len - KITH_ENVELOPE_SIG_LEN) == 0)
 		return true;
 	(void)kith_entry_convict(n, &(struct kith_entry){.deliverer = from});
 	return false;

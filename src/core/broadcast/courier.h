@@ -15,7 +15,7 @@ struct kith_bytes kith_courier_sign(struct kith_node *n, struct kith_envelope *e
 				    uint8_t out[KITH_ENVELOPE_MAX]);
 /* Returns false if the signature is bad, which counts against `from`, or the budget is spent. */
 bool kith_courier_verify(struct kith_node *n, struct kith_peer *from,
-			 const struct kith_peer *origin, struct kith_bytes raw);
+			 const struct kith_cert_fact *origin, struct kith_bytes raw);
 
 /* Messages for one peer, packed into datagrams. Set the first two fields and zero the rest. */
 struct kith_batch {

@@ -99,7 +99,8 @@ static void answer_built_in(const struct kith_node *n, struct incoming *q)
 static struct incoming *admit(struct kith_node *n, const struct kith_peer *origin,
 			      const struct kith_envelope *e)
 {
-	struct kith_event_log *log = kith_journal_open(n, origin, origin->record->epoch);
+	struct kith_event_log *log =
+		kith_journal_open(n, origin->certificate, origin->record->epoch);
 	struct incoming *q;
 
 	if (log == NULL || !kith_window_check(&log->queries, e->seq))

@@ -5,6 +5,7 @@
 #include "base/cur.h"
 #include "base/mem.h"
 #include "core/trust/self.h"
+#include "core/trust/trust.h"
 #include <string.h>
 
 /* A member that was away for up to this long learns how many events it missed. */
@@ -137,39 +138,75 @@ struct kith_event_log *kith_journal_find(const struct kith_node *n, const struct
 	return find_span(n, origin, epoch).match;
 }
 
-bool kith_journal_admits(const struct kith_node *n, const struct kith_peer *origin, uint32_t epoch)
+struct kith_cert_fact *kith_journal_certificate(const struct kith_node *n,
+						const struct kith_mid *origin)
 {
-	const struct span s = find_span(n, &origin->record->mid, epoch);
+	const struct kith_peer *member = kith_peer_find(n, origin);
+	struct kith_cert_fact *latest;
+	struct span s;
 
-	if (epoch > origin->record->epoch)
+	if (member != NULL || n->broadcasts == NULL)
+		return member != NULL ? member->certificate : NULL;
+	latest = n->broadcasts->sender;
+	if (latest != NULL && memcmp(&latest->mid, origin, sizeof(*origin)) != 0)
+		latest = NULL;
+	s = find_span(n, origin, 0);
+	for (uint32_t i = s.first; i < s.first + s.count; i++) {
+		const struct kith_event_log *log = n->broadcasts->logs.at[i];
+
+		if (latest == NULL || log->certificate->c.serial > latest->c.serial)
+			latest = log->certificate;
+	}
+	return latest;
+}
+
+bool kith_journal_is_shared(const struct kith_node *n, const struct kith_cert_fact *origin)
+{
+	return kith_peer_find(n, &origin->mid) != NULL ||
+	       (kith_trust_stands(n, &origin->c, NULL) == 0 && !kith_trust_is_over(n, &origin->c));
+}
+
+static bool has_spare_logs(const struct kith_node *n)
+{
+	return n->broadcasts->logs.count < KITH_EVENT_LOGS_MAX - KITH_EVENT_LOGS_RESERVED;
+}
+
+bool kith_journal_admits(const struct kith_node *n, const struct kith_mid *origin, uint32_t epoch)
+{
+	const struct kith_peer *member = kith_peer_find(n, origin);
+	const struct span s = find_span(n, origin, epoch);
+
+	if (member != NULL ? epoch > member->record->epoch : !has_spare_logs(n))
 		return false;
 	if (s.count == KITH_EVENT_LOGS_PER_ORIGIN)
 		return s.older > 0;
 	return n->broadcasts->logs.count < KITH_EVENT_LOGS_MAX;
 }
 
-struct kith_event_log *kith_journal_open(struct kith_node *n, const struct kith_peer *origin,
+struct kith_event_log *kith_journal_open(struct kith_node *n, struct kith_cert_fact *origin,
 					 uint32_t epoch)
 {
-	const struct span s = find_span(n, &origin->record->mid, epoch);
+	const struct span s = find_span(n, &origin->mid, epoch);
 	struct kith_event_log *log = s.match;
 
-	if (log == NULL) {
-		if (!kith_journal_admits(n, origin, epoch) || !reserve(n, &n->broadcasts->logs, 1))
-			return NULL;
-		log = kith_mem_new(&n->alloc, 1, sizeof(*log));
-		if (log == NULL)
-			return NULL;
-		log->origin = origin->record->mid;
-		log->epoch = epoch;
-		insert(&n->broadcasts->logs, s.first + s.older, log);
-		if (s.count == KITH_EVENT_LOGS_PER_ORIGIN)
-			drop_log(n, s.first);
-	} else {
-		kith_fact_unref(n, &log->certificate->fact); /* it may have been renewed */
+	if (log != NULL) {
+		kith_fact_ref(&origin->fact); /* it may have been renewed */
+		kith_fact_unref(n, &log->certificate->fact);
+		log->certificate = origin;
+		return log;
 	}
-	log->certificate = origin->certificate;
-	kith_fact_ref(&log->certificate->fact);
+	if (!kith_journal_admits(n, &origin->mid, epoch) || !reserve(n, &n->broadcasts->logs, 1))
+		return NULL;
+	log = kith_mem_new(&n->alloc, 1, sizeof(*log));
+	if (log == NULL)
+		return NULL;
+	log->origin = origin->mid;
+	log->epoch = epoch;
+	log->certificate = origin;
+	kith_fact_ref(&origin->fact);
+	insert(&n->broadcasts->logs, s.first + s.older, log);
+	if (s.count == KITH_EVENT_LOGS_PER_ORIGIN)
+		drop_log(n, s.first);
 	return log;
 }
 
@@ -239,7 +276,7 @@ static void update_digest(struct kith_node *n, struct kith_event_log *log)
 
 	*sum -= log->digest;
 	log->digest = 0;
-	if (idle_time(n, log) < ADVERTISED_FOR && kith_peer_find(n, &log->origin) != NULL)
+	if (idle_time(n, log) < ADVERTISED_FOR && kith_journal_is_shared(n, log->certificate))
 		log->digest = (uint32_t)kith_rng_mix(kith_get_u64(log->origin.b) ^ head) | 1;
 	*sum += log->digest;
 }
@@ -319,7 +356,8 @@ static bool is_obsolete(const struct kith_node *n, const struct kith_event_log *
 	if (log->waiting > 0)
 		return false;
 	if (origin == NULL)
-		return idle_time(n, log) >= KITH_USER_EVENTS_KEPT_S * KITH_SECOND;
+		return (log->digest == 0 || !has_spare_logs(n)) &&
+		       idle_time(n, log) >= KITH_USER_EVENTS_KEPT_S * KITH_SECOND;
 	return origin->record->epoch != log->epoch && log->digest == 0;
 }
 
@@ -350,6 +388,8 @@ void kith_journal_fini(struct kith_node *n)
 
 	for (uint32_t i = b->logs.count; i-- > 0;)
 		drop_log(n, i);
+	if (b->sender != NULL)
+		kith_fact_unref(n, &b->sender->fact);
 	kith_mem_free(&n->alloc, b->logs.at);
 	kith_mem_free(&n->alloc, b->journal.at);
 }

@@ -4,7 +4,8 @@
  *
  * A log holds the events of one origin and epoch. An event waits there until its predecessors have
  * arrived or are given up. It is then delivered: it gets an index in the journal, which the host
- * reads. A log always keeps its last delivered event, as signed proof of its length.
+ * reads. A log always keeps its last delivered event, as signed proof of its length. It also
+ * keeps the origin's certificate, so it can outlive the origin's membership.
  */
 #ifndef KITH_CORE_BROADCAST_JOURNAL_H
 #define KITH_CORE_BROADCAST_JOURNAL_H
@@ -54,10 +55,16 @@ static inline uint32_t kith_event_range(const struct kith_mid *origin)
 
 struct kith_event_log *kith_journal_find(const struct kith_node *n, const struct kith_mid *origin,
 					 uint32_t epoch);
+/* Returns the certificate of a member, or the latest stored one of another origin; or NULL. */
+struct kith_cert_fact *kith_journal_certificate(const struct kith_node *n,
+						const struct kith_mid *origin);
+/* Returns whether members exchange this origin's events: it is listed, or its certificate is valid.
+ */
+bool kith_journal_is_shared(const struct kith_node *n, const struct kith_cert_fact *origin);
 /* Returns whether the bounds allow a new log. */
-bool kith_journal_admits(const struct kith_node *n, const struct kith_peer *origin, uint32_t epoch);
+bool kith_journal_admits(const struct kith_node *n, const struct kith_mid *origin, uint32_t epoch);
 /* Finds or creates a log. Returns NULL if the bounds or the memory do not allow it. */
-struct kith_event_log *kith_journal_open(struct kith_node *n, const struct kith_peer *origin,
+struct kith_event_log *kith_journal_open(struct kith_node *n, struct kith_cert_fact *origin,
 					 uint32_t epoch);
 /* Return the first event of the log from `seq` on, and of the journal above `index`; or NULL. */
 struct kith_stored_event *kith_journal_from(const struct kith_event_log *log, uint32_t seq);

@@ -21,6 +21,7 @@ enum {
 	/* Logs: one for each origin and epoch. */
 	KITH_EVENT_LOGS_MAX = 16384,
 	KITH_EVENT_LOGS_PER_ORIGIN = 8,
+	KITH_EVENT_LOGS_RESERVED = 4096, /* for origins that are members */
 	/* Incoming queries, 1.4 KB each. Answered ones make room for new ones. */
 	KITH_INBOX_MAX = 512,
 	/* Signature checks: a tenth of a core, and no probe waits longer than about 15 ms. */
@@ -47,8 +48,9 @@ struct kith_broadcasts {
 	struct kith_bucket checks;
 
 	/* journal.c */
-	struct kith_pointers logs;    /* owns struct kith_event_log; by origin and epoch */
-	struct kith_pointers journal; /* delivered struct kith_stored_event; by index */
+	struct kith_pointers logs;     /* owns struct kith_event_log; by origin and epoch */
+	struct kith_pointers journal;  /* delivered struct kith_stored_event; by index */
+	struct kith_cert_fact *sender; /* owned reference, or NULL; of the last sender message */
 	uint64_t last_index;
 	uint32_t waiting;
 	uint32_t digests[KITH_EVENT_RANGES];

@@ -5,6 +5,8 @@
 #include "core/broadcast/handoff.h"
 #include "core/members/zone.h"
 #include "core/trust/self.h"
+#include "core/trust/trust.h"
+#include "seal/certificate.h"
 #include <string.h>
 
 enum {
@@ -161,23 +163,21 @@ void kith_repair_expect(struct kith_node *n, struct kith_event_log *log,
 /* Heads are unsigned, so they create no log. An origin's older epoch is fetched first. */
 void kith_repair_heads_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m)
 {
-	const struct kith_peer *busy = NULL;
+	const uint8_t *busy = NULL;
 
 	for (size_t at = 0; at + HEAD_LEN <= m->blob.len; at += HEAD_LEN) {
 		const uint32_t epoch = kith_get_u32(m->blob.p + at + 16);
 		const uint32_t seq = kith_get_u32(m->blob.p + at + 20);
-		const struct kith_peer *origin;
 		struct kith_event_log *log;
 		struct kith_mid mid;
 
 		memcpy(&mid, m->blob.p + at, sizeof(mid));
-		origin = kith_peer_find(n, &mid);
-		if (origin == NULL || origin == busy)
+		if (busy != NULL && memcmp(busy, &mid, sizeof(mid)) == 0)
 			continue;
 		log = kith_journal_find(n, &mid, epoch);
-		if (log != NULL ? seq <= log->delivered : !kith_journal_admits(n, origin, epoch))
+		if (log != NULL ? seq <= log->delivered : !kith_journal_admits(n, &mid, epoch))
 			continue;
-		busy = origin;
+		busy = m->blob.p + at;
 		if (log != NULL)
 			kith_repair_expect(n, log, from, seq);
 		else if (kith_bucket_take(&n->broadcasts->first_fetches, n->now,
@@ -186,7 +186,33 @@ void kith_repair_heads_in(struct kith_node *n, struct kith_peer *from, const str
 	}
 }
 
-/* Replies with events, then with the log's head if there are more. */
+void kith_repair_sender_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m)
+{
+	struct kith_broadcasts *b = n->broadcasts;
+	const struct kith_cert_fact *known;
+	struct kith_cert_fact *verified;
+	struct kith_certificate c;
+	struct kith_mid mid;
+
+	(void)from;
+	if (kith_cert_read(m->blob.p, m->blob.len, &c) != 0) {
+		KITH_DROP(n, record_malformed);
+		return;
+	}
+	kith_mid_make(&mid, c.identity);
+	known = kith_journal_certificate(n, &mid);
+	if (kith_peer_find(n, &mid) != NULL || (known != NULL && known->c.serial >= c.serial) ||
+	    !kith_bucket_take(&b->checks, n->now, KITH_BROADCAST_CHECKS_PER_S,
+			      KITH_BROADCAST_CHECKS_BURST) ||
+	    kith_trust_judge(n, m->blob, NULL, &verified) != 0)
+		return;
+	if (b->sender != NULL)
+		kith_fact_unref(n, &b->sender->fact);
+	b->sender = verified;
+}
+
+/* Replies with events, then with the log's head if there are more. A first request also gets the
+ * origin's certificate. */
 void kith_repair_fetch_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m)
 {
 	struct kith_batch batch = {.to = from};
@@ -199,11 +225,17 @@ void kith_repair_fetch_in(struct kith_node *n, struct kith_peer *from, const str
 
 	memcpy(&mid, m->mid, sizeof(mid));
 	log = kith_journal_find(n, &mid, m->e);
-	if (log == NULL)
+	if (log == NULL || !kith_journal_is_shared(n, log->certificate))
 		return;
 	if (seq > 0 && log->epoch == n->own->epoch &&
 	    memcmp(&mid, &n->own->peer->record->mid, sizeof(mid)) == 0)
 		kith_handoff_confirm(n, from, seq - 1);
+	if (seq == 1 && log->delivered > 0 && take_reply(n)) {
+		batch.datagrams_left = 1;
+		reply = (struct kith_msg){.kind = KITH_MSG_SENDER,
+					  .blob = log->certificate->fact.raw};
+		kith_batch_add(n, &batch, &reply);
+	}
 	while ((e = kith_journal_from(log, seq)) != NULL && e->index != 0) {
 		kith_journal_message(n, e, seq, &reply);
 		if (kith_batch_add(n, &batch, &reply))

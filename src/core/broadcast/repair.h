@@ -24,5 +24,7 @@ bool kith_repair_denied(struct kith_event_log *log, const struct kith_peer *from
 void kith_repair_digest_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m);
 void kith_repair_heads_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m);
 void kith_repair_fetch_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m);
+/* Keeps the certificate of an origin that is not a member here, for the events that follow. */
+void kith_repair_sender_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m);
 
 #endif

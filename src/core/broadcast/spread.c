@@ -45,7 +45,7 @@ int kith_spread_send(struct kith_node *n, const struct kith_content *content,
 		     struct kith_broadcast *sent)
 {
 	const struct kith_peer *self = n->own->peer;
-	struct kith_event_log *log = kith_journal_open(n, self, self->record->epoch);
+	struct kith_event_log *log = kith_journal_open(n, self->certificate, self->record->epoch);
 	struct kith_envelope envelope = {.type = KITH_ENVELOPE_EVENT, .content = *content};
 	uint8_t raw[KITH_ENVELOPE_MAX];
 	struct kith_stored_event *e;
@@ -79,7 +79,7 @@ static kith_us checked_age(const struct kith_node *n, const struct kith_envelope
 
 /* Stores the event if it is new, within the bounds and signed. Returns its log, if there is one. */
 static struct kith_event_log *store(struct kith_node *n, struct kith_peer *from,
-				    const struct kith_peer *origin,
+				    struct kith_cert_fact *origin,
 				    const struct kith_envelope *envelope, const struct kith_msg *m)
 {
 	/* Twice the sender's limit, so that a member can catch up. */
@@ -89,7 +89,7 @@ static struct kith_event_log *store(struct kith_node *n, struct kith_peer *from,
 	struct kith_stored_event *e;
 
 	if (log != NULL ? !kith_journal_wants(n, log, envelope->seq)
-			: !kith_journal_admits(n, origin, envelope->epoch))
+			: !kith_journal_admits(n, &origin->mid, envelope->epoch))
 		return log;
 	if (log != NULL && !kith_bucket_has(&log->event_rate, n->now, RATE, BURST)) {
 		KITH_DROP(n, record_quota);
@@ -119,7 +119,8 @@ static void own_event_in(struct kith_node *n, struct kith_peer *from, const stru
 
 	if (log != NULL && e->seq <= log->delivered)
 		kith_handoff_confirm(n, from, e->seq);
-	else if (n->now >= n->own->jump_next && kith_courier_verify(n, from, n->own->peer, m->blob))
+	else if (n->now >= n->own->jump_next &&
+		 kith_courier_verify(n, from, n->own->certificate, m->blob))
 		kith_own_reflected(n, e->epoch);
 }
 
@@ -127,12 +128,14 @@ void kith_spread_event_in(struct kith_node *n, struct kith_peer *from, const str
 			  const struct kith_envelope *e)
 {
 	const struct kith_stored_event *next;
-	const struct kith_peer *origin = kith_peer_find(n, &e->origin);
+	const struct kith_peer *member = kith_peer_find(n, &e->origin);
+	struct kith_cert_fact *origin = kith_journal_certificate(n, &e->origin);
 	struct kith_event_log *log;
 
-	if (origin == NULL || !(origin->certificate->c.rights & KITH_RIGHT_EVENT))
+	if (origin == NULL || !(origin->c.rights & KITH_RIGHT_EVENT) ||
+	    !kith_journal_is_shared(n, origin))
 		return;
-	if (origin->is_self && e->epoch == origin->record->epoch) {
+	if (member != NULL && member->is_self && e->epoch == member->record->epoch) {
 		own_event_in(n, from, m, e);
 		return;
 	}
