@@ -132,6 +132,18 @@ static void set_version(uint8_t version[3])
 	}
 }
 
+/* An identity can be installed twice, and peers would drop the events of a reused epoch as copies.
+ * So an installation's first epoch comes from the clock. It stays far below the highest epoch. */
+static uint32_t last_epoch(uint32_t stored)
+{
+	enum { YEAR_2026_UNIX_S = 1767225600 };
+	const int64_t unix_s = kith_clock_unix_ms() / 1000;
+
+	if (stored > 0 || unix_s < YEAR_2026_UNIX_S || unix_s > UINT32_MAX)
+		return stored;
+	return (uint32_t)(unix_s - YEAR_2026_UNIX_S);
+}
+
 void kith_identity_configure(struct kith_config *out, const struct kith_idfile *id, uint32_t epoch)
 {
 	set_version(out->version);
@@ -146,7 +158,7 @@ void kith_identity_configure(struct kith_config *out, const struct kith_idfile *
 	out->vouching_count = id->vouching_count;
 	memcpy(out->cluster_keys, id->cluster_keys, sizeof out->cluster_keys);
 	out->cluster_key_count = id->cluster_key_count;
-	out->epoch = epoch;
+	out->epoch = last_epoch(epoch);
 	kith_clock_entropy(out->secret_seed, sizeof out->secret_seed);
 	kith_clock_entropy(out->choice_seed, sizeof out->choice_seed);
 }

@@ -49,7 +49,7 @@ if command -v prlimit >/dev/null; then
 	check "and the member joins" until_true sees b alive a
 	check "with its service" until_true ask b wait 'service web>=1' --for 0s
 	check "which is kept now" until_true grep -q '^kith-services 1' "$tmp/a/services"
-	check "under a new epoch" grep -q '^epoch = 1$' "$tmp/a/epoch"
+	check "under a new epoch" grep -q '^epoch = [1-9]' "$tmp/a/epoch"
 else
 	skip "space is noticed" "prlimit(1) is missing"
 fi

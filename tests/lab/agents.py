@@ -147,6 +147,7 @@ class Kith(Agent):
             f"[rpc]\nlisten = 127.0.0.1:{self.rpc_port}\n[http]\nlocal-changes = yes\n")
         (self.directory / "handlers.conf").write_text(
             "".join(f"[h{i}]\nrun = {handler}\n" for i, handler in enumerate(handlers)))
+        self.installed_epochs = {path: path.read_text() for path in self.directory.glob("epoch*")}
         self.start_daemon()
         self.start_handlers()
 

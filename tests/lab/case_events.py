@@ -5,10 +5,12 @@
 import json
 import re
 import signal
+import time
 
 from agents import Cluster, Kith, kith, until
 from lab import CRIES, check, finish
 
+YEAR_2026_UNIX_S = 1767225600
 HANDLERS = [
     'user:note=read -r line ; echo "$line" >>notes',
     'query:env=echo "$SERF_SELF_NAME $SERF_TAG_ROLE $KITH_FROM $SERF_QUERY_NAME $(cat)"',
@@ -157,6 +159,23 @@ def stopping_sender(a, b):
         until(lambda: len(a.members("alive")) == len(b.members("alive")) == 2)
 
 
+def reinstalled_sender(a, b):
+    (a.directory / "notes").unlink(missing_ok=True)
+    for payload in "second", "third":
+        b.kith("leave")
+        b.processes["daemon"].wait()
+        until(lambda: a.members("left"))
+        a.kith("forget", "b", check=True)
+        epoch = int(re.search(r"^epoch = (\d+)", b.read("epoch"), re.M)[1])
+        until(lambda epoch=epoch: time.time() - YEAR_2026_UNIX_S > epoch)  # this test restarts fast
+        for path, text in b.installed_epochs.items():
+            path.write_text(text)
+        b.start_daemon()
+        until(lambda: len(a.members("alive")) == len(b.members("alive")) == 2)
+        b.kith("event", "-fa", "note", payload)
+        notes_become(f"a forgotten host's {payload} installation is handled", a, [payload])
+
+
 def revoked_sender(a, rogue):
     stream = a.client()
     stream.call("stream", Type="user:gate,query:gate")
@@ -201,9 +220,10 @@ with Cluster(Kith) as cluster:
     events(*pair)
     keys_and_history(*pair)
     debug_lines(pair[0])
-    stopping_sender(*pair)
     restarts(*pair)
     newcomer(*pair, *cluster.add("b", HANDLERS[:2]))
+    stopping_sender(*pair)
+    reinstalled_sender(*pair)
     revoked_sender(*pair)
     mistakes(pair[0])
     logs = "".join(agent.read("daemon.log") + agent.read("handle.log") for agent in cluster)
