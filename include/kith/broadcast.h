@@ -109,7 +109,8 @@ KITH_API KITH_MUST_USE int kith_node_query(struct kith_node *n, kith_us now,
 KITH_API KITH_MUST_USE int kith_node_query_result_next(struct kith_node *n, uint32_t token,
 						       struct kith_query_result *result);
 
-/* Returns 1 and the first unanswered incoming query with an index above `after`, or 0. */
+/* Returns 1 and the first unanswered incoming query with an index above `after`, or 0.
+ * Until the first call, the node itself answers each query as empty after 0.1 s. */
 KITH_API KITH_MUST_USE int kith_node_query_next(const struct kith_node *n, uint64_t after,
 						struct kith_broadcast *query);
 

@@ -85,6 +85,24 @@ static void expect_answers(struct outcome o, uint32_t count)
 		assert_int_equal(o.runs[i], i < count);
 }
 
+static void a_host_that_reads_no_queries_answers_empty(void **state)
+{
+	struct cluster *c = story_joined(HOSTS, 20);
+	struct kith_query_result r = {0};
+	uint32_t token, empty = 0;
+
+	(void)state;
+	assert_int_equal(ask(c, 3, 60000, &token), 0);
+	cluster_run(c, 20 * MS);
+	assert_int_equal(answer_all(c, 2), 1); /* its first read is in time */
+	cluster_run(c, 200 * MS);
+	while (kith_node_query_result_next(cluster_node(c, 0), token, &r))
+		empty += r.outcome == KITH_OUTCOME_EMPTY;
+	assert_int_equal(r.outcome, KITH_OUTCOME_END);
+	assert_int_equal(empty, 2);
+	cluster_free(&c);
+}
+
 static void it_ends_early_or_at_its_timeout(void **state)
 {
 	struct cluster *c = story_joined(HOSTS, 1);
@@ -152,6 +170,7 @@ static void open_queries_are_bounded(void **state)
 	uint32_t token;
 
 	(void)state;
+	assert_int_equal(answer_all(c, 1), 0); /* from now on the host answers, not the node */
 	assert_int_equal(ask(c, 2, 0, &token), KITH_EINVAL);
 	for (int i = 0; i < KITH_QUERIES_OPEN_MAX; i++)
 		assert_int_equal(ask(c, 2, 5000, &token), 0);
@@ -180,6 +199,7 @@ static void tracing_can_be_switched_at_run_time(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_host_that_reads_no_queries_answers_empty),
 		cmocka_unit_test(it_ends_early_or_at_its_timeout),
 		cmocka_unit_test(it_runs_once_despite_loss_and_a_cut_link),
 		cmocka_unit_test(a_relay_cannot_replay_or_redirect_it),

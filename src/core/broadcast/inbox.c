@@ -5,12 +5,16 @@
 #include "core/broadcast/courier.h"
 #include "core/broadcast/journal.h"
 #include "core/broadcast/outbox.h"
+#include "core/trust/self.h"
 #include <string.h>
+
+#define FIRST_READ_TIME (100 * KITH_MS) /* below the origin's first repeat */
 
 struct incoming {
 	struct kith_link link;
 	struct kith_broadcast query;
 	struct kith_envelope reply;
+	kith_us arrived;
 	uint8_t bytes[KITH_BROADCAST_BYTES_MAX]; /* name and payload; later the answer */
 };
 
@@ -127,6 +131,7 @@ static struct incoming *admit(struct kith_node *n, const struct kith_peer *origi
 		.deadline = n->now + e->timeout_ms * KITH_MS,
 	};
 	q->reply = (struct kith_envelope){.type = KITH_ENVELOPE_ANSWER, .seq = e->seq};
+	q->arrived = n->now;
 	answer_built_in(n, q);
 	kith_list_append(&n->broadcasts->inbox, &q->link);
 	return q;
@@ -147,6 +152,8 @@ void kith_inbox_query_in(struct kith_node *n, struct kith_peer *origin,
 		q = admit(n, origin, e);
 	if (q == NULL)
 		return;
+	if (!n->own->reads_queries && is_open(n, q) && n->now - q->arrived >= FIRST_READ_TIME)
+		q->reply.outcome = KITH_OUTCOME_EMPTY;
 	q->reply.relays = e->relays;
 	reply(n, q);
 }

@@ -3,6 +3,7 @@
  * core/broadcast/inbox.h: incoming queries.
  *
  * The host sees each query once. A repeated request gets the acknowledgement or the stored answer.
+ * If the host has never read a query, the node answers the repeat as empty.
  */
 #ifndef KITH_CORE_BROADCAST_INBOX_H
 #define KITH_CORE_BROADCAST_INBOX_H

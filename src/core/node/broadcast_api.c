@@ -75,6 +75,7 @@ int kith_node_query_result_next(struct kith_node *n, uint32_t token,
 
 int kith_node_query_next(const struct kith_node *n, uint64_t after, struct kith_broadcast *query)
 {
+	n->own->reads_queries = true;
 	return n->broadcasts != NULL && kith_inbox_next(n, after, query);
 }
 

@@ -39,6 +39,7 @@ struct kith_own {
 	kith_us jump_next, jump_wait; /* back-off of epochs jumped to, against a second process */
 	bool refute_due;	      /* a refutation waits for the timer */
 	bool is_over;		      /* left, restarting or revoked: signs nothing more */
+	bool reads_queries;	      /* the host has called kith_node_query_next() */
 	struct kith_timer timer;      /* refresh with a new session, or a postponed refutation */
 };
 
