@@ -5,9 +5,10 @@
 
 #include "agent/events.h"
 #include "agent/poller.h"
-#include "base/list.h"
 #include "host/netwatch.h"
 #include "host/snapshot.h"
+#include "host/tcp.h"
+#include "host/udp.h"
 
 enum { KITH_AGENT_SOCKETS_MAX = 2 }; /* one listen address, in both families */
 
@@ -18,11 +19,11 @@ struct kith_agent {
 	int end; /* 0 while it is a member; then KITH_ESTATE or KITH_EREVOKED */
 
 	struct kith_listens listens;
-	struct kith_poll_source udp[KITH_AGENT_SOCKETS_MAX], tcp[KITH_AGENT_SOCKETS_MAX];
+	struct kith_udp *udp;
+	struct kith_tcp *tcp;
+	struct kith_poll_source datagrams[KITH_AGENT_SOCKETS_MAX],
+		listeners[KITH_AGENT_SOCKETS_MAX];
 	kith_us accept_due; /* the end of a pause for lack of descriptors */
-	struct kith_link streams;
-	size_t stream_count;
-	uint64_t last_stream_id; /* even */
 
 	struct kith_seeder *seeder;
 	struct kith_netwatch *netwatch;
@@ -49,13 +50,9 @@ KITH_MUST_USE bool kith_agent_loop_start(struct kith_agent *a, const struct kith
 /* Carries out one output of the node. */
 void kith_agent_output(struct kith_agent *a, const struct kith_out *out);
 
-/* streams.c */
-void kith_agent_stream_accept(struct kith_poll_source *listener, uint32_t events);
-/* Handles KITH_OUT_CONNECT, _STREAM_DATA and _STREAM_CLOSE. */
-void kith_agent_stream_output(struct kith_agent *a, const struct kith_out *out);
-/* Runs the timers of the streams, and returns the next deadline. */
-kith_us kith_agent_streams_tick(struct kith_agent *a);
-bool kith_agent_streams_are_flushed(struct kith_agent *a);
-void kith_agent_streams_free(struct kith_agent *a);
+/* transport.c. Returns false with errno. */
+KITH_MUST_USE bool kith_agent_transport_start(struct kith_agent *a);
+/* Sends the waiting datagrams, runs the timers of the streams, and returns the next deadline. */
+kith_us kith_agent_transport_tick(struct kith_agent *a);
 
 #endif

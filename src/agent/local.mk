@@ -16,7 +16,7 @@ libkith_agent_la_SOURCES = \
 	%D%/poller.h \
 	%D%/settings.c \
 	%D%/settings.h \
-	%D%/streams.c
+	%D%/transport.c
 
 agent_libs = libkith_agent.la libkith_host.la libkith_files.la
 

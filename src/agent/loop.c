@@ -4,46 +4,19 @@
 #include "agent/lookup.h"
 #include "base/time.h"
 #include "host/clock.h"
-#include "host/icmp.h"
 #include "host/identity.h"
-#include "host/sockaddr.h"
 #include <errno.h>
 #include <kith/broadcast.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-enum {
-	DATAGRAMS_MAX = 8192, /* in one turn, so that a flood does not stop the timers */
-	RESTART_MAX_S = 300,
-	DAY_S = 86400,
-	EXPIRY_WARNING_S = 30 * DAY_S
-};
+enum { RESTART_MAX_S = 300, DAY_S = 86400, EXPIRY_WARNING_S = 30 * DAY_S };
 static const kith_us clock_period_us = 60 * KITH_SECOND, epoch_retry_us = 5 * KITH_SECOND,
 		     leave_max_us = 4 * KITH_SECOND;
 
 /* --- inputs ---------------------------------------------------------------------------------- */
-
-static void on_datagrams(struct kith_poll_source *source, uint32_t events)
-{
-	struct kith_agent *a = source->ctx;
-
-	if ((events & EPOLLERR) != 0)
-		kith_icmp_drain(source->fd, a->node);
-	for (int i = 0; i < DATAGRAMS_MAX; i++) {
-		uint8_t buf[KITH_DATAGRAM_MAX + 1]; /* the node rejects an oversized one */
-		struct sockaddr_storage peer = {0};
-		socklen_t len = sizeof peer;
-		const ssize_t n =
-			recvfrom(source->fd, buf, sizeof buf, 0, (struct sockaddr *)&peer, &len);
-		const struct kith_addr from = kith_sockaddr_read(&peer);
-
-		if (n >= 0)
-			kith_node_datagram(a->node, kith_clock_now(), &from, buf, (size_t)n);
-		else if (errno == EAGAIN)
-			return;
-	}
-}
 
 static void end_lookup(struct kith_agent *a, uint64_t ticket, const struct kith_addr *addrs,
 		       size_t count, const char *why)
@@ -146,10 +119,8 @@ bool kith_agent_loop_start(struct kith_agent *a, const struct kith_mid *mid,
 	if (a->clock_fd < 0 || a->seeder == NULL || a->netwatch == NULL || a->saver == NULL)
 		return false;
 	kith_clock_watch(a->clock_fd);
-	for (size_t i = 0; i < a->listens.count; i++)
-		if (!watch(a, &a->udp[i], a->listens.all[i].udp, on_datagrams) ||
-		    !watch(a, &a->tcp[i], a->listens.all[i].tcp, kith_agent_stream_accept))
-			return false;
+	if (!kith_agent_transport_start(a))
+		return false;
 	kith_poller_wake_at(&a->poller, 0);
 	netlink_fd = kith_netwatch_fd(a->netwatch);
 	return watch(a, &a->lookups, a->lookup_fds[0], on_lookup) &&
@@ -159,18 +130,6 @@ bool kith_agent_loop_start(struct kith_agent *a, const struct kith_mid *mid,
 }
 
 /* --- outputs --------------------------------------------------------------------------------- */
-
-static void send_datagram(struct kith_agent *a, const struct kith_out *out)
-{
-	const size_t i = kith_listens_source(&a->listens, &out->addr);
-	struct sockaddr_storage to;
-	const socklen_t len = kith_sockaddr_write(&out->addr, &to);
-
-	/* The first attempt may fail with the ICMP error of an earlier datagram. */
-	for (int attempt = 0; attempt < 2 && i < a->listens.count; attempt++)
-		if (sendto(a->udp[i].fd, out->data, out->len, 0, (struct sockaddr *)&to, len) >= 0)
-			return;
-}
 
 static void store_certificate(struct kith_agent *a)
 {
@@ -211,12 +170,12 @@ void kith_agent_output(struct kith_agent *a, const struct kith_out *out)
 {
 	switch (out->kind) {
 	case KITH_OUT_DATAGRAM:
-		send_datagram(a, out);
+		kith_udp_send(a->udp, &out->addr, out->data, out->len);
 		break;
 	case KITH_OUT_CONNECT:
 	case KITH_OUT_STREAM_DATA:
 	case KITH_OUT_STREAM_CLOSE:
-		kith_agent_stream_output(a, out);
+		kith_tcp_output(a->tcp, out);
 		break;
 	case KITH_OUT_PERSIST:
 		a->epoch = out->epoch;
@@ -270,7 +229,8 @@ static kith_us tick(struct kith_agent *a)
 	}
 	if (a->snapshot.due <= now)
 		kith_snapshot_step(&a->snapshot);
-	at = kith_us_min(kith_agent_streams_tick(a), kith_node_deadline(a->node));
+	at = kith_agent_transport_tick(a); /* it can give the node input */
+	at = kith_us_min(at, kith_node_deadline(a->node));
 	at = kith_us_min(at, kith_us_min(a->epoch_due, a->snapshot.due));
 	return kith_us_min(at, kith_us_min(a->clock_due, kith_netwatch_deadline(a->netwatch)));
 }
@@ -318,7 +278,7 @@ int kith_agent_leave(struct kith_agent *a, unsigned back_s)
 	if (error != 0)
 		return error;
 	kith_poller_wake_at(&a->poller, 0);
-	while ((a->end == 0 || !kith_agent_streams_are_flushed(a)) && kith_clock_now() < until)
+	while ((a->end == 0 || !kith_tcp_is_flushed(a->tcp)) && kith_clock_now() < until)
 		if (!turn(a, until) && errno != EINTR)
 			break;
 	if (a->end == 0)

@@ -171,7 +171,8 @@ static void destroy(struct kith_agent *a)
 	const int fds[] = {a->lookup_fds[0], a->lookup_fds[1], a->clock_fd};
 
 	kith_saver_free(&a->saver);
-	kith_agent_streams_free(a);
+	kith_tcp_free(&a->tcp);
+	kith_udp_free(&a->udp);
 	kith_poller_close(&a->poller);
 	for (size_t i = 0; i < sizeof fds / sizeof *fds; i++)
 		if (fds[i] >= 0)
@@ -194,14 +195,13 @@ static int create(struct kith_agent **out, struct opening *o, const struct kith_
 	if (a == NULL)
 		return KITH_ENOMEM;
 	*a = (struct kith_agent){
-		.poller = {-1, -1},
+		.poller = {.fd = -1, .timer_fd = -1},
 		.lookup_fds = {-1, -1},
 		.state.lock_fd = -1,
 		.clock_fd = -1,
 		.accept_due = KITH_NEVER,
 		.epoch_due = KITH_NEVER,
 	};
-	kith_list_init(&a->streams);
 	error = kith_agent_settings_read(&o->settings, c, &o->errors);
 	if (error == 0)
 		error = read_files(a, o, c);

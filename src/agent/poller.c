@@ -52,11 +52,17 @@ bool kith_poller_run(struct kith_poller *p, int timeout_ms)
 	struct epoll_event ready[READY_MAX];
 	const int count = epoll_wait(p->fd, ready, READY_MAX, timeout_ms);
 
-	for (int i = 0; i < count; i++) {
-		struct kith_poll_source *source = ready[i].data.ptr;
+	if (count < 0)
+		return false;
+	p->turn = (struct kith_loop_turn){.number = p->turn.number + 1, .began = kith_clock_now()};
+	for (int i = 0; i < 2 * count; i++) {
+		struct epoll_event *e = &ready[i < count ? i : i - count];
+		struct kith_poll_source *source = e->data.ptr;
 
-		if (source != NULL)
-			source->on_ready(source, ready[i].events);
+		if (source != NULL && (source->is_urgent || i >= count)) {
+			e->data.ptr = NULL;
+			source->on_ready(source, e->events);
+		}
 	}
-	return count >= 0;
+	return true;
 }

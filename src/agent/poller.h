@@ -3,12 +3,12 @@
 #ifndef KITH_AGENT_POLLER_H
 #define KITH_AGENT_POLLER_H
 
-#include <kith/types.h>
-#include <stdbool.h>
+#include "host/turn.h"
 #include <sys/epoll.h>
 
 struct kith_poller {
 	int fd, timer_fd; /* -1: not open */
+	struct kith_loop_turn turn;
 };
 
 /* A callback may remove its own source, but no other. */
@@ -17,6 +17,7 @@ struct kith_poll_source {
 	uint32_t events; /* EPOLLIN, EPOLLOUT; 0: not watched */
 	void (*on_ready)(struct kith_poll_source *source, uint32_t events);
 	void *ctx;
+	bool is_urgent; /* called before the other sources that are ready */
 };
 
 /* The functions that return bool return false with errno. */

@@ -314,14 +314,13 @@ static int make_parts(struct kith_daemon *d, const struct kith_setup *setup, str
 	    kith_rpc_new(&d->rpc, &d->app) != 0)
 		return no_memory(r);
 	kith_routing_configure(d);
-	d->udp = kith_udp_new(&d->host, &d->listens);
-	d->streams = kith_streams_new(&d->host, &d->listens);
 	d->dns = kith_dns_start(&d->host, &d->dns_listens, d->conf);
 	d->control = kith_control_new(&d->host, d->rpc, &d->sockets);
 	d->resolver = kith_resolver_new(d->host.loop);
 	kith_addresses_start(d);
 	d->checker = kith_checker_new(&d->host, kith_offers_checks(d->offering.offers), d->resolver);
-	if (d->udp == NULL || d->streams == NULL || d->control == NULL || d->seeder == NULL ||
+	if (!kith_transport_start(&d->transport, &d->host, &d->listens) ||
+	    d->control == NULL || d->seeder == NULL ||
 	    d->checker == NULL || (d->dns == NULL && d->dns_listens.count > 0) || start_http(d) != 0 ||
 	    d->host.netwatch == NULL || !kith_keep_start(d, &setup->mid))
 		return no_memory(r);
@@ -422,8 +421,7 @@ void kith_daemon_end(struct kith_daemon *d)
 	kith_addresses_stop(d);
 	kith_httpd_stop(&d->http);
 	kith_control_free(&d->control);
-	kith_streams_free(&d->streams);
-	kith_udp_free(&d->udp);
+	kith_transport_stop(&d->transport);
 	kith_dns_stop(&d->dns);
 	kith_rpc_free(&d->rpc);
 	kith_app_fini(&d->app);

@@ -30,8 +30,7 @@
 #include "daemon/net/resolve.h"
 #include "daemon/config/services.h"
 #include "daemon/config/setup.h"
-#include "daemon/net/stream.h"
-#include "daemon/net/udp.h"
+#include "daemon/net/transport.h"
 #include "host/identity.h"
 #include "host/netwatch.h"
 #include "host/snapshot.h"
@@ -66,8 +65,7 @@ struct kith_daemon {
 
 	struct kith_listens listens, dns_listens;
 	struct kith_control_sockets sockets;
-	struct kith_udp *udp;
-	struct kith_streams *streams;
+	struct kith_transport transport;
 	struct kith_drill drill;
 	struct kith_switches switches;
 	struct kith_dns_host *dns;            /* NULL: none */

@@ -51,7 +51,7 @@ bool kith_drill_set(void *daemon, const struct kith_gossip_fault *fault)
 	d->drill.chaos = (struct kith_chaos){.fault = *fault,
 					     .host = &d->host,
 					     .listens = &d->listens,
-					     .udp = d->udp,
+					     .udp = d->transport.udp,
 					     .send = kith_udp_send};
 	kith_chaos_start(&d->drill.chaos);
 	ev_timer_init(&d->drill.end, on_end, fault->for_ms / 1000., 0.);

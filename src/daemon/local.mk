@@ -66,17 +66,14 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/local.c \
 	%D%/net/local.h \
 	%D%/net/resolve.h \
-	%D%/net/stream.c \
-	%D%/net/stream.h \
-	%D%/net/udp.c \
-	%D%/net/udp.h \
+	%D%/net/transport.c \
+	%D%/net/transport.h \
 	%D%/offering.c \
 	%D%/reload.c \
 	%D%/routing.c \
 	%D%/retry_file.c \
 	%D%/retry_file.h \
 	%D%/rpchost.c \
-	%D%/runtime/budget.h \
 	%D%/runtime/counters.c \
 	%D%/runtime/counters.h \
 	%D%/runtime/host.h \

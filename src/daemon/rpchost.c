@@ -157,7 +157,7 @@ static bool counter(void *ctx, size_t i, struct kith_rpc_counter *c)
 
 	if (i == 0) {
 		kith_counters_look(&d->counters);
-		d->counters.datagrams_unsent = kith_udp_dropped(d->udp);
+		d->counters.datagrams_unsent = kith_udp_dropped(d->transport.udp);
 		d->counters.log_lines_dropped = kith_log_dropped(d->host.log);
 		d->counters.start_time_ms = (uint64_t)d->started_unix_ms;
 	}

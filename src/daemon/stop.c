@@ -147,7 +147,7 @@ void kith_stop_look(struct kith_daemon *d)
 {
 	if (d->stage == KITH_STAGE_DRAINING && kith_control_is_flushed(d->control) &&
 	    kith_httpd_is_flushed(d->http) &&
-	    kith_streams_are_flushed(d->streams) && kith_handover_finish(d->host.loop))
+	    kith_tcp_is_flushed(d->transport.tcp) && kith_handover_finish(d->host.loop))
 		end(d);
 }
 

@@ -48,16 +48,10 @@ static void drain_node(struct kith_daemon *d)
 	while (kith_node_next(d->host.node, &out)) {
 		switch (out.kind) {
 		case KITH_OUT_DATAGRAM:
-			kith_udp_send(d->udp, &out.addr, out.data, out.len);
-			break;
 		case KITH_OUT_CONNECT:
-			kith_streams_connect(d->streams, out.stream, &out.addr);
-			break;
 		case KITH_OUT_STREAM_DATA:
-			kith_streams_write(d->streams, out.stream, out.data, out.len);
-			break;
 		case KITH_OUT_STREAM_CLOSE:
-			kith_streams_finish(d->streams, out.stream);
+			kith_transport_output(&d->transport, &out);
 			break;
 		case KITH_OUT_PERSIST:
 			kith_keep_epoch(d, out.epoch, out.token);
@@ -72,13 +66,14 @@ static void drain_node(struct kith_daemon *d)
 	}
 }
 
-static void set_deadline(struct kith_daemon *d)
+static void set_deadline(struct kith_daemon *d, kith_us streams_due)
 {
 	kith_us at = kith_us_min(kith_node_deadline(d->host.node), kith_rpc_deadline(d->rpc));
 
 	at = kith_us_min(at, kith_app_deadline(&d->app));
 	at = kith_us_min(at, kith_httpd_deadline(d->http));
 	at = kith_us_min(at, kith_netwatch_deadline(d->host.netwatch));
+	at = kith_us_min(at, streams_due);
 	ev_timer_stop(d->host.loop, &d->deadline);
 	if (at == KITH_NEVER)
 		return;
@@ -91,6 +86,7 @@ static void set_deadline(struct kith_daemon *d)
 static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 {
 	struct kith_daemon *d = prepare->data;
+	kith_us streams_due;
 
 	(void)events;
 	kith_log_sink_debug(d->host.log, kith_rpc_wants_debug(d->rpc));
@@ -106,12 +102,13 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	kith_control_flush(d->control);
 	kith_httpd_flush(d->http);
 	drain_node(d); /* an answer that is out lets the next request in */
-	kith_udp_flush(d->udp);
+	kith_udp_flush(d->transport.udp);
 	kith_offering_turn(d);
+	streams_due = kith_tcp_tick(d->transport.tcp);
 	kith_stop_look(d);
 	/* Deadlines are counted from now, not from when the loop woke up. */
 	ev_now_update(loop);
-	set_deadline(d);
+	set_deadline(d, streams_due);
 }
 
 /* Datagrams come first, and this comes between them and all others who are ready: the answer to a probe
@@ -123,7 +120,7 @@ static void on_check(struct ev_loop *loop, ev_check *check, int events)
 	(void)loop;
 	(void)events;
 	drain_node(d);
-	kith_udp_flush(d->udp);
+	kith_udp_flush(d->transport.udp);
 }
 
 /* Waking up is what it is for; the rest comes before the loop sleeps again. */

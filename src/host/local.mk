@@ -29,6 +29,9 @@ libkith_host_la_SOURCES = \
 	%D%/tcp.c \
 	%D%/tcp.h \
 	%D%/thread.c \
-	%D%/thread.h
+	%D%/thread.h \
+	%D%/turn.h \
+	%D%/udp.c \
+	%D%/udp.h
 
 EXTRA_DIST += %D%/README.md

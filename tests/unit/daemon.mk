@@ -16,7 +16,6 @@ unit_tests += \
 	%D%/daemon/config/test_daemon_services \
 	%D%/daemon/config/test_daemon_tags \
 	%D%/daemon/net/test_daemon_listen \
-	%D%/daemon/net/test_daemon_stream \
 	%D%/daemon/runtime/test_daemon_clock \
 	%D%/daemon/runtime/test_daemon_log
 
@@ -27,7 +26,4 @@ tests_unit_daemon_net_test_daemon_listen_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_runtime_test_daemon_log_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_config_test_daemon_options_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_config_test_daemon_services_LDADD = $(daemon_test_ldadd)
-tests_unit_daemon_net_test_daemon_stream_LDADD = $(daemon_test_ldadd)
-tests_unit_daemon_net_test_daemon_stream_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=kith_node_stream -Wl,--wrap=kith_node_stream_data
 tests_unit_daemon_config_test_daemon_tags_LDADD = $(daemon_test_ldadd)

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/accept.h"
 #include "daemon/net/handover.h"
+#include "host/tcp.h"
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
-enum { ACCEPTS_A_TURN = 64, RESERVE_MAX = 256 };
-static const double pause_s = 0.2;
+enum { ACCEPTS_A_TURN = 64 };
 
 static void on_pause_over(struct ev_loop *loop, ev_timer *timer, int events)
 {
@@ -16,22 +13,6 @@ static void on_pause_over(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)events;
 	ev_io_start(loop, &a->io);
-}
-
-/* The kernel hands out the lowest free descriptor, so a duplicate shows which one is next. */
-static int accept_below_reserve(const struct kith_accept *a)
-{
-	const int limit = getdtablesize();
-	const int reserve = limit / 4 < RESERVE_MAX ? limit / 4 : RESERVE_MAX;
-	const int next = fcntl(a->io.fd, F_DUPFD_CLOEXEC, 0);
-
-	if (next >= 0)
-		close(next);
-	if (next < 0 || next >= limit - (a->is_control ? reserve / 2 : reserve)) {
-		errno = EMFILE;
-		return -1;
-	}
-	return accept4(a->io.fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 }
 
 static void on_readable(struct ev_loop *loop, ev_io *io, int events)
@@ -42,7 +23,7 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 	if (kith_handover_defers(loop, io))
 		return;
 	for (int i = 0; i < ACCEPTS_A_TURN && (a->is_ready == NULL || a->is_ready(a->ctx)); i++) {
-		int fd = accept_below_reserve(a);
+		int fd = kith_tcp_accept(io->fd, a->is_control);
 
 		if (fd >= 0) {
 			kith_handover_accepted(io->fd, fd);
@@ -52,11 +33,11 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 		/* EINTR, ECONNABORTED and the network's own errors (accept(2)): the next one may do. */
 		if (errno == EAGAIN)
 			return;
-		if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
+		if (kith_tcp_is_exhausted(errno)) {
 			kith_log(a->host->log, SOCKET_FAILED, kith_f_text("call", "accept"),
 				 kith_f_text("why", strerror(errno)));
 			ev_io_stop(loop, io);
-			ev_timer_set(&a->pause, pause_s, 0.);
+			ev_timer_set(&a->pause, (double)KITH_TCP_ACCEPT_PAUSE_US / KITH_SECOND, 0.);
 			ev_timer_start(loop, &a->pause);
 			return;
 		}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: ISC */
+/* Runs host/udp.h and host/tcp.h on the agent's poller. */
+#include "agent/agent.h"
+#include "base/time.h"
+#include <errno.h>
+
+static void on_datagrams(struct kith_poll_source *source, uint32_t events)
+{
+	struct kith_agent *a = source->ctx;
+
+	(void)events;
+	kith_udp_read(a->udp, source->fd, &a->poller.turn);
+}
+
+static void on_stream(struct kith_poll_source *source, uint32_t events)
+{
+	const uint32_t failed = EPOLLERR | EPOLLHUP;
+
+	kith_tcp_ready(source, ((events & (EPOLLIN | failed)) != 0 ? KITH_TCP_READ : 0) |
+				       ((events & (EPOLLOUT | failed)) != 0 ? KITH_TCP_WRITE : 0));
+}
+
+static bool watch_stream(void *ctx, void *watcher, int fd, unsigned events)
+{
+	struct kith_agent *a = ctx;
+	struct kith_poll_source *source = watcher;
+
+	source->fd = fd;
+	source->on_ready = on_stream;
+	return kith_poller_watch(&a->poller, source,
+				 ((events & KITH_TCP_READ) != 0 ? EPOLLIN : 0) |
+					 ((events & KITH_TCP_WRITE) != 0 ? EPOLLOUT : 0));
+}
+
+static void on_connection(struct kith_poll_source *listener, uint32_t events)
+{
+	struct kith_agent *a = listener->ctx;
+	int fd;
+
+	(void)events;
+	if (!kith_tcp_may_accept(a->tcp))
+		return;
+	fd = kith_tcp_accept(listener->fd, false);
+	if (fd >= 0) {
+		kith_tcp_adopt(a->tcp, fd);
+	} else if (kith_tcp_is_exhausted(errno)) {
+		kith_poller_watch(&a->poller, listener, 0);
+		a->accept_due = kith_clock_now() + KITH_TCP_ACCEPT_PAUSE_US;
+	}
+}
+
+bool kith_agent_transport_start(struct kith_agent *a)
+{
+	a->udp = kith_udp_new(a->node, &a->listens, NULL, NULL);
+	a->tcp = kith_tcp_new(&(struct kith_tcp_loop){
+		.node = a->node,
+		.netwatch = a->netwatch,
+		.turn = &a->poller.turn,
+		.watcher_size = sizeof(struct kith_poll_source),
+		.watch = watch_stream,
+		.ctx = a,
+	});
+	if (a->udp == NULL || a->tcp == NULL)
+		return false;
+	for (size_t i = 0; i < a->listens.count; i++) {
+		a->datagrams[i] = (struct kith_poll_source){.fd = a->listens.all[i].udp,
+							    .on_ready = on_datagrams,
+							    .ctx = a,
+							    .is_urgent = true};
+		a->listeners[i] = (struct kith_poll_source){
+			.fd = a->listens.all[i].tcp, .on_ready = on_connection, .ctx = a};
+		if (!kith_poller_watch(&a->poller, &a->datagrams[i], EPOLLIN) ||
+		    !kith_poller_watch(&a->poller, &a->listeners[i], EPOLLIN))
+			return false;
+	}
+	return true;
+}
+
+kith_us kith_agent_transport_tick(struct kith_agent *a)
+{
+	const kith_us now = kith_clock_now();
+
+	kith_udp_flush(a->udp);
+	if (a->accept_due <= now) {
+		a->accept_due = KITH_NEVER;
+		for (size_t i = 0; i < a->listens.count; i++)
+			if (!kith_poller_watch(&a->poller, &a->listeners[i], EPOLLIN))
+				a->accept_due = now + KITH_TCP_ACCEPT_PAUSE_US;
+	}
+	return kith_us_min(a->accept_due, kith_tcp_tick(a->tcp));
+}

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/net/transport.h"
+#include "daemon/net/chaos.h"
+
+struct watcher {
+	ev_io io; /* first */
+	struct kith_chaos_pause pause;
+};
+
+/* libev counts the turns, and notes when each one began. */
+static const struct kith_loop_turn *current_turn(struct kith_transport *t)
+{
+	struct ev_loop *loop = t->host->loop;
+
+	if (t->turn.number != ev_iteration(loop))
+		t->turn = (struct kith_loop_turn){
+			.number = ev_iteration(loop),
+			.began = kith_clock_now() -
+				 (kith_us)((ev_time() - ev_now(loop)) * KITH_SECOND),
+		};
+	return &t->turn;
+}
+
+static void on_datagrams(struct ev_loop *loop, ev_io *io, int events)
+{
+	struct kith_transport *t = io->data;
+
+	(void)loop;
+	(void)events;
+	kith_udp_read(t->udp, io->fd, current_turn(t));
+}
+
+static bool inject_fault(void *ctx, bool is_outgoing, const struct kith_addr *peer,
+			 const uint8_t *p, size_t len)
+{
+	const struct kith_host *host = ctx;
+
+	return kith_chaos_takes(host->chaos, is_outgoing ? KITH_CHAOS_OUT : KITH_CHAOS_IN, peer, p,
+				len);
+}
+
+static void on_stream(struct ev_loop *loop, ev_io *io, int events)
+{
+	struct watcher *w = KITH_CONTAINER(io, struct watcher, io);
+	struct kith_transport *t = io->data;
+
+	(void)loop;
+	current_turn(t);
+	events = kith_chaos_admit(t->host->chaos, &w->pause, io, events);
+	if (events != 0)
+		kith_tcp_ready(w, ((events & EV_READ) != 0 ? KITH_TCP_READ : 0) |
+					  ((events & EV_WRITE) != 0 ? KITH_TCP_WRITE : 0));
+}
+
+static bool watch_stream(void *ctx, void *watcher, int fd, unsigned events)
+{
+	struct kith_transport *t = ctx;
+	struct watcher *w = watcher;
+
+	ev_io_stop(t->host->loop, &w->io);
+	ev_timer_stop(t->host->loop, &w->pause.timer);
+	if (events == 0)
+		return true;
+	ev_io_init(&w->io, on_stream, fd,
+		   ((events & KITH_TCP_READ) != 0 ? EV_READ : 0) |
+			   ((events & KITH_TCP_WRITE) != 0 ? EV_WRITE : 0));
+	ev_set_priority(&w->io, -1); /* after datagrams and local queries */
+	w->io.data = t;
+	ev_io_start(t->host->loop, &w->io);
+	return true;
+}
+
+static bool may_accept(void *ctx)
+{
+	struct kith_transport *t = ctx;
+
+	current_turn(t);
+	return kith_tcp_may_accept(t->tcp);
+}
+
+static void on_accepted(void *ctx, int fd)
+{
+	const struct kith_transport *t = ctx;
+
+	kith_tcp_adopt(t->tcp, fd);
+}
+
+void kith_transport_output(struct kith_transport *t, const struct kith_out *out)
+{
+	if (out->kind == KITH_OUT_DATAGRAM)
+		kith_udp_send(t->udp, &out->addr, out->data, out->len);
+	else if (out->kind != KITH_OUT_CONNECT || !kith_chaos_is_cut(t->host->chaos))
+		kith_tcp_output(t->tcp, out); /* during a cut, the node's dial times out */
+}
+
+bool kith_transport_start(struct kith_transport *t, struct kith_host *host,
+			  const struct kith_listens *listens)
+{
+	t->host = host;
+	t->udp = kith_udp_new(host->node, listens, inject_fault, host);
+	t->tcp = kith_tcp_new(&(struct kith_tcp_loop){
+		.node = host->node,
+		.netwatch = host->netwatch,
+		.turn = &t->turn,
+		.watcher_size = sizeof(struct watcher),
+		.watch = watch_stream,
+		.ctx = t,
+	});
+	if (t->udp == NULL || t->tcp == NULL)
+		return false;
+	t->socket_count = listens->count;
+	for (size_t i = 0; i < listens->count; i++) {
+		ev_io_init(&t->datagrams[i], on_datagrams, listens->all[i].udp, EV_READ);
+		ev_set_priority(&t->datagrams[i], KITH_UDP_PRIORITY);
+		t->datagrams[i].data = t;
+		ev_io_start(host->loop, &t->datagrams[i]);
+		kith_accept_start(&t->listeners[i], host, listens->all[i].tcp, on_accepted, t);
+		t->listeners[i].is_ready = may_accept;
+	}
+	return true;
+}
+
+void kith_transport_stop(struct kith_transport *t)
+{
+	for (size_t i = 0; i < t->socket_count; i++) {
+		ev_io_stop(t->host->loop, &t->datagrams[i]);
+		kith_accept_stop(&t->listeners[i]);
+	}
+	kith_tcp_free(&t->tcp);
+	kith_udp_free(&t->udp);
+}

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: ISC */
+#include <config.h>
+#include "host/udp.h"
+#include "host/icmp.h"
+#include "host/sockaddr.h"
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+	BATCH = 8,
+	ROOM_BYTES = 1536,  /* longer than any valid datagram, so that a longer one shows */
+	READ_BATCHES = 1024 /* in one turn, so that a flood does not stop the timers */
+};
+
+struct batch {
+	struct mmsghdr headers[BATCH];
+	struct iovec pieces[BATCH];
+	struct sockaddr_storage addrs[BATCH];
+	uint8_t data[BATCH][ROOM_BYTES];
+	unsigned count;
+};
+
+struct kith_udp {
+	struct kith_node *node;
+	const struct kith_listens *listens;
+	kith_udp_filter_f filter;
+	void *ctx;
+	uint64_t dropped;
+	struct batch in;    /* used within one read */
+	struct batch out[]; /* one for each socket */
+};
+
+static void deliver(struct kith_udp *u, unsigned count)
+{
+	const kith_us now = kith_clock_now();
+
+	for (unsigned i = 0; i < count; i++) {
+		const struct kith_addr from = kith_sockaddr_read(&u->in.addrs[i]);
+		const size_t len = u->in.headers[i].msg_len;
+
+		if (u->filter == NULL || !u->filter(u->ctx, false, &from, u->in.data[i], len))
+			kith_node_datagram(u->node, now, &from, u->in.data[i], len);
+	}
+}
+
+void kith_udp_read(struct kith_udp *u, int fd, const struct kith_loop_turn *turn)
+{
+	for (int i = 0; i < READ_BATCHES; i++) {
+		int n;
+
+		for (int j = 0; j < BATCH; j++)
+			u->in.headers[j].msg_hdr.msg_namelen = sizeof u->in.addrs[j];
+		n = recvmmsg(fd, u->in.headers, BATCH, MSG_DONTWAIT, NULL);
+		if (n > 0) {
+			deliver(u, (unsigned)n);
+			if (n < BATCH || kith_loop_turn_is_spent(turn))
+				return;
+			continue;
+		}
+		/* An error of an earlier send, or a queue that only looks readable for its errors.
+		 */
+		if (errno == EAGAIN) {
+			if (i == 0)
+				(void)kith_icmp_drain(fd, u->node);
+			return;
+		}
+		if (errno != EINTR && !kith_icmp_drain(fd, u->node) && i > BATCH)
+			return;
+	}
+}
+
+static void flush(struct kith_udp *u, size_t socket)
+{
+	const int fd = u->listens->all[socket].udp;
+	struct batch *b = &u->out[socket];
+	unsigned at = 0, failures = 0;
+
+	while (at < b->count) {
+		const int n = sendmmsg(fd, b->headers + at, b->count - at, MSG_DONTWAIT);
+
+		if (n > 0) {
+			at += (unsigned)n;
+			failures = 0;
+			continue;
+		}
+		/* The error may be an earlier datagram's: then the second try of this one works. */
+		if (errno != EINTR && (++failures == 2 || errno == EAGAIN)) {
+			u->dropped++;
+			at++;
+			failures = 0;
+		} else {
+			(void)kith_icmp_drain(fd, u->node);
+		}
+	}
+	b->count = 0;
+}
+
+void kith_udp_send(struct kith_udp *u, const struct kith_addr *to, const uint8_t *p, size_t len)
+{
+	const size_t socket = kith_listens_source(u->listens, to);
+	struct batch *b;
+	unsigned i;
+
+	if (socket == u->listens->count || len > ROOM_BYTES) {
+		u->dropped++;
+		return;
+	}
+	if (u->filter != NULL && u->filter(u->ctx, true, to, p, len))
+		return;
+	b = &u->out[socket];
+	i = b->count++;
+	memcpy(b->data[i], p, len);
+	b->pieces[i].iov_len = len;
+	b->headers[i].msg_hdr.msg_namelen = kith_sockaddr_write(to, &b->addrs[i]);
+	if (b->count == BATCH)
+		flush(u, socket);
+}
+
+void kith_udp_flush(struct kith_udp *u)
+{
+	for (size_t i = 0; i < u->listens->count; i++)
+		flush(u, i);
+}
+
+uint64_t kith_udp_dropped(const struct kith_udp *u)
+{
+	return u->dropped;
+}
+
+static void init_batch(struct batch *b)
+{
+	for (int i = 0; i < BATCH; i++) {
+		b->pieces[i] = (struct iovec){b->data[i], ROOM_BYTES};
+		b->headers[i].msg_hdr = (struct msghdr){
+			.msg_name = &b->addrs[i],
+			.msg_namelen = sizeof b->addrs[i],
+			.msg_iov = &b->pieces[i],
+			.msg_iovlen = 1,
+		};
+	}
+}
+
+struct kith_udp *kith_udp_new(struct kith_node *node, const struct kith_listens *listens,
+			      kith_udp_filter_f filter, void *ctx)
+{
+	struct kith_udp *u = calloc(1, sizeof *u + listens->count * sizeof u->out[0]);
+
+	if (u == NULL)
+		return NULL;
+	u->node = node;
+	u->listens = listens;
+	u->filter = filter;
+	u->ctx = ctx;
+	init_batch(&u->in);
+	for (size_t i = 0; i < listens->count; i++)
+		init_batch(&u->out[i]);
+	return u;
+}
+
+void kith_udp_free(struct kith_udp **u)
+{
+	free(*u);
+	*u = NULL;
+}

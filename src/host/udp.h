@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * host/udp.h: the datagrams between members, eight in a system call.
+ *
+ * Input and ICMP errors go straight to the node. Output waits in a batch until kith_udp_flush().
+ */
+#ifndef KITH_HOST_UDP_H
+#define KITH_HOST_UDP_H
+
+#include "host/sockets.h"
+#include "host/turn.h"
+
+struct kith_udp;
+
+/* Returns true if it has taken a datagram, which then goes no further. */
+typedef bool (*kith_udp_filter_f)(void *ctx, bool is_outgoing, const struct kith_addr *peer,
+				  const uint8_t *p, size_t len);
+
+/* Borrows its arguments; the filter may be NULL. Returns NULL without memory. */
+struct kith_udp *kith_udp_new(struct kith_node *node, const struct kith_listens *listens,
+			      kith_udp_filter_f filter, void *ctx);
+void kith_udp_free(struct kith_udp **u);
+/* Reads one of the sockets until it is empty or the turn is spent. */
+void kith_udp_read(struct kith_udp *u, int fd, const struct kith_loop_turn *turn);
+/* Copies a datagram into the batch of the socket that fits `to`. */
+void kith_udp_send(struct kith_udp *u, const struct kith_addr *to, const uint8_t *p, size_t len);
+void kith_udp_flush(struct kith_udp *u);
+/* Counts the datagrams that had no socket, or that the kernel did not take. */
+uint64_t kith_udp_dropped(const struct kith_udp *u);
+
+#endif
