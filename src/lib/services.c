@@ -3,6 +3,15 @@
 #include "core/node/node.h"
 #include <string.h>
 
+/* A record can hold an array without items. Readers get no bytes for it, as for an absent one. */
+static struct kith_bytes addrs_of(const struct kith_service_body *b)
+{
+	struct kith_bytes first;
+	size_t at = 0;
+
+	return kith_texts_next(b->addrs, &at, &first) ? b->addrs : (struct kith_bytes){b->addrs.p, 0};
+}
+
 static void describe(const struct kith_peer *p, const struct kith_service_entry *o, struct kith_service *s)
 {
 	const struct kith_service_body *b = &kith_offer_listed(o)->body;
@@ -24,7 +33,7 @@ static void describe(const struct kith_peer *p, const struct kith_service_entry 
 		.maintenance = (b->flags & KITH_SERVICE_MAINTENANCE) != 0,
 		.health = (enum kith_service_health)b->health,
 		.health_since = b->since,
-		.addrs = b->addrs, .ports = b->ports, .tags = b->tags, .meta = b->meta,
+		.addrs = addrs_of(b), .ports = b->ports, .tags = b->tags, .meta = b->meta,
 		.changed = o->changed,
 	};
 	memcpy(s->key, b->key, sizeof(s->key));

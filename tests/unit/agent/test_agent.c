@@ -229,6 +229,27 @@ static void tags_and_services_reach_the_peer(void **state)
 	assert_null(await(0, "b", "reaped")->member);
 }
 
+static void a_service_without_addresses_has_its_members(void **state)
+{
+	static const uint8_t empty_array[] = {0x90}; /* as older agents send it */
+	const struct kith_service_def old = {.name = "web", .id = "old", .addrs = {empty_array, 1}};
+	struct kith_service s;
+	int count = 0;
+
+	(void)state;
+	start_both();
+	assert_int_equal(
+		kith_agent_register(agents[1], &(struct kith_agent_service){.name = "web"}), 0);
+	assert_int_equal(kith_node_service_put(kith_agent_node(agents[1]), kith_agent_now(), &old),
+			 0);
+	await(0, "b", "added");
+	await(0, "b", "added");
+	for (uint64_t cursor = 0; kith_node_services(kith_agent_node(agents[0]), &cursor, &s);
+	     count++)
+		assert_int_equal(s.addrs.len, 0);
+	assert_int_equal(count, 2);
+}
+
 static void a_restart_restores_members_and_raises_the_epoch(void **state)
 {
 	uint32_t epoch;
@@ -284,6 +305,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(conflicts_and_disk_errors_fail_the_open, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(tags_and_services_reach_the_peer, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_service_without_addresses_has_its_members, setup,
+						teardown),
 		cmocka_unit_test_setup_teardown(a_restart_restores_members_and_raises_the_epoch,
 						setup, teardown),
 		cmocka_unit_test_setup_teardown(a_wrong_key_warns_until_it_is_reloaded, setup,
