@@ -47,6 +47,8 @@ struct kith_agent {
 /* loop.c. Starts all sources of a new node. Returns false with errno. */
 KITH_MUST_USE bool kith_agent_loop_start(struct kith_agent *a, const struct kith_mid *mid,
 					 const struct kith_advertise_inputs *inputs);
+/* Gives the node the wall clock and fresh entropy. */
+void kith_agent_report_clock(struct kith_agent *a);
 /* Carries out one output of the node. */
 void kith_agent_output(struct kith_agent *a, const struct kith_out *out);
 

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <kith/broadcast.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -192,13 +193,22 @@ void kith_agent_output(struct kith_agent *a, const struct kith_out *out)
 
 /* --- the loop -------------------------------------------------------------------------------- */
 
+/* A usual system call filter kills the process for adjtimex(2). The clock then counts as
+ * unsynchronised, so the node also uses its peers' time. */
+void kith_agent_report_clock(struct kith_agent *a)
+{
+	const bool is_filtered = prctl(PR_GET_SECCOMP, 0, 0, 0, 0) > 0;
+
+	kith_clock_report(a->node, !is_filtered && kith_clock_is_trusted());
+}
+
 static void report_clock(struct kith_agent *a, kith_us now)
 {
 	struct kith_member self;
 	long long left_s;
 
 	a->clock_due = now + clock_period_us;
-	kith_clock_report(a->node, kith_clock_is_trusted());
+	kith_agent_report_clock(a);
 	kith_node_self(a->node, &self);
 	if (kith_node_renewal_pending(a->node, &self.mid))
 		store_certificate(a);

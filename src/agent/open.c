@@ -126,7 +126,7 @@ static int make_node(struct kith_agent *a, struct opening *o, enum kith_profile 
 		kith_report_add(&o->errors, a->join_path, 0, "%s", kith_strerror(error));
 		return error;
 	}
-	kith_clock_report(a->node, kith_clock_is_trusted());
+	kith_agent_report_clock(a);
 	kith_node_certificate_stored(a->node, kith_clock_now());
 	return kith_agent_loop_start(a, &o->mid, &inputs) ? 0 : refused(o, "start the agent");
 }

@@ -2,9 +2,14 @@
 #include "agent/agent.h"
 #include "support/tmpdir.h"
 #include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 #include <setjmp.h>
@@ -268,6 +273,39 @@ static void a_restart_restores_members_and_raises_the_epoch(void **state)
 	assert_true(self_of(1).epoch > epoch);
 }
 
+static int run_without_clock_calls(void)
+{
+	struct sock_filter rules[] = {
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
+		BPF_JUMP(BPF_JMP | BPF_JEQ, SYS_adjtimex, 2, 0),
+		BPF_JUMP(BPF_JMP | BPF_JEQ, SYS_clock_adjtime, 1, 0),
+		BPF_STMT(BPF_RET, SECCOMP_RET_ALLOW),
+		BPF_STMT(BPF_RET, SECCOMP_RET_KILL_PROCESS),
+	};
+	const struct sock_fprog filter = {sizeof rules / sizeof *rules, rules};
+	const struct kith_agent_event *e;
+
+	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
+	    prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) != 0 ||
+	    kith_agent_open(&agents[0], &configs[0], why, sizeof why) != 0 ||
+	    kith_agent_next(agents[0], 0, &e) < 0)
+		return 1;
+	kith_agent_close(&agents[0]);
+	return 0;
+}
+
+static void a_system_call_filter_does_not_kill_it(void **state)
+{
+	const pid_t child = fork();
+	int status;
+
+	(void)state;
+	if (child == 0)
+		_exit(run_without_clock_calls());
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(status, 0);
+}
+
 static void a_wrong_key_warns_until_it_is_reloaded(void **state)
 {
 	(void)state;
@@ -309,6 +347,8 @@ int main(void)
 						teardown),
 		cmocka_unit_test_setup_teardown(a_restart_restores_members_and_raises_the_epoch,
 						setup, teardown),
+		cmocka_unit_test_setup_teardown(a_system_call_filter_does_not_kill_it, setup,
+						teardown),
 		cmocka_unit_test_setup_teardown(a_wrong_key_warns_until_it_is_reloaded, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(a_full_queue_reports_the_loss_after_its_last_event,
