@@ -16,7 +16,8 @@ struct kith_agent {
 	struct kith_node *node;
 	struct kith_poller poller;
 	struct kith_agent_events events;
-	int end; /* 0 while it is a member; then KITH_ESTATE or KITH_EREVOKED */
+	pid_t pid; /* that opened it */
+	int end;   /* 0 while it is a member; then KITH_ESTATE or KITH_EREVOKED */
 
 	struct kith_listens listens;
 	struct kith_udp *udp;

@@ -8,6 +8,8 @@ libkith_agent_la_SOURCES = \
 	%D%/commands.c \
 	%D%/events.c \
 	%D%/events.h \
+	%D%/fork.c \
+	%D%/fork.h \
 	%D%/lookup.c \
 	%D%/lookup.h \
 	%D%/loop.c \

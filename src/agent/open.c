@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Opens and closes an agent, and reads its files. */
 #include "agent/agent.h"
+#include "agent/fork.h"
 #include "agent/settings.h"
 #include "base/addr.h"
 #include "files/epoch.h"
@@ -101,6 +102,16 @@ static int open_sockets(struct kith_agent *a, struct opening *o)
 	return KITH_ESYSTEM;
 }
 
+static int guard_against_fork(const struct kith_agent *a, struct opening *o)
+{
+	bool is_guarded = kith_fork_guard(a->state.lock_fd);
+
+	for (size_t i = 0; i < a->listens.count && is_guarded; i++)
+		is_guarded = kith_fork_guard(a->listens.all[i].udp) &&
+			     kith_fork_guard(a->listens.all[i].tcp);
+	return is_guarded ? 0 : refused(o, "start the agent");
+}
+
 static int make_node(struct kith_agent *a, struct opening *o, enum kith_profile profile)
 {
 	struct kith_addr seeds[KITH_SEEDS_MAX];
@@ -179,9 +190,14 @@ static void destroy(struct kith_agent *a)
 			close(fds[i]);
 	kith_netwatch_free(&a->netwatch);
 	kith_seeder_free(&a->seeder);
+	for (size_t i = 0; i < a->listens.count; i++) {
+		kith_fork_release(a->listens.all[i].udp);
+		kith_fork_release(a->listens.all[i].tcp);
+	}
 	kith_listens_close(&a->listens);
 	kith_agent_events_free(&a->events);
 	kith_node_free(&a->node);
+	kith_fork_release(a->state.lock_fd);
 	if (a->state.lock_fd >= 0)
 		kith_state_close(&a->state);
 	free(a);
@@ -195,6 +211,7 @@ static int create(struct kith_agent **out, struct opening *o, const struct kith_
 	if (a == NULL)
 		return KITH_ENOMEM;
 	*a = (struct kith_agent){
+		.pid = getpid(),
 		.poller = {.fd = -1, .timer_fd = -1},
 		.lookup_fds = {-1, -1},
 		.state.lock_fd = -1,
@@ -207,6 +224,8 @@ static int create(struct kith_agent **out, struct opening *o, const struct kith_
 		error = read_files(a, o, c);
 	if (error == 0)
 		error = open_sockets(a, o);
+	if (error == 0)
+		error = guard_against_fork(a, o);
 	if (error == 0)
 		error = make_node(a, o, c->profile);
 	if (error == 0)
@@ -239,8 +258,10 @@ int kith_agent_open(struct kith_agent **a, const struct kith_agent_config *confi
 
 void kith_agent_close(struct kith_agent **a)
 {
-	if (*a == NULL)
+	if (*a == NULL || (*a)->pid != getpid()) { /* the member belongs to the parent */
+		*a = NULL;
 		return;
+	}
 	(void)!kith_agent_leave(*a, 0); /* fails if it has left already */
 	kith_snapshot_save(&(*a)->snapshot);
 	destroy(*a);

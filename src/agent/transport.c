@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Runs host/udp.h and host/tcp.h on the agent's poller. */
 #include "agent/agent.h"
+#include "agent/fork.h"
 #include "base/time.h"
 #include <errno.h>
 
@@ -24,12 +25,19 @@ static bool watch_stream(void *ctx, void *watcher, int fd, unsigned events)
 {
 	struct kith_agent *a = ctx;
 	struct kith_poll_source *source = watcher;
+	const uint32_t wanted = ((events & KITH_TCP_READ) != 0 ? EPOLLIN : 0) |
+				((events & KITH_TCP_WRITE) != 0 ? EPOLLOUT : 0);
 
-	source->fd = fd;
-	source->on_ready = on_stream;
-	return kith_poller_watch(&a->poller, source,
-				 ((events & KITH_TCP_READ) != 0 ? EPOLLIN : 0) |
-					 ((events & KITH_TCP_WRITE) != 0 ? EPOLLOUT : 0));
+	if (source->events == 0) {
+		*source = (struct kith_poll_source){.fd = fd, .on_ready = on_stream};
+		if (kith_fork_guard(fd) && kith_poller_watch(&a->poller, source, wanted))
+			return true;
+		kith_fork_release(fd);
+		return false;
+	}
+	if (wanted == 0)
+		kith_fork_release(fd);
+	return kith_poller_watch(&a->poller, source, wanted);
 }
 
 static void on_connection(struct kith_poll_source *listener, uint32_t events)

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -306,6 +307,32 @@ static void a_system_call_filter_does_not_kill_it(void **state)
 	assert_int_equal(status, 0);
 }
 
+static void a_forked_worker_holds_neither_lock_nor_ports(void **state)
+{
+	struct kith_member self;
+	char listen[56], byte;
+	int pair[2];
+	pid_t worker;
+
+	(void)state;
+	start_both();
+	await(0, "b", "joined");
+	self = self_of(0);
+	configs[0].listen = kith_addr_text(self.addrs, listen, sizeof listen);
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
+	worker = fork();
+	if (worker == 0) {
+		close(pair[0]);
+		_exit(write(pair[1], "x", 1) != 1 || read(pair[1], &byte, 1) != 0);
+	}
+	close(pair[1]);
+	assert_int_equal(read(pair[0], &byte, 1), 1);
+	vanish(0);
+	start(0);
+	close(pair[0]);
+	assert_int_equal(waitpid(worker, NULL, 0), worker);
+}
+
 static void a_wrong_key_warns_until_it_is_reloaded(void **state)
 {
 	(void)state;
@@ -348,6 +375,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_restart_restores_members_and_raises_the_epoch,
 						setup, teardown),
 		cmocka_unit_test_setup_teardown(a_system_call_filter_does_not_kill_it, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(a_forked_worker_holds_neither_lock_nor_ports, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(a_wrong_key_warns_until_it_is_reloaded, setup,
 						teardown),
