@@ -152,12 +152,9 @@ static bool is_self(const struct kith_agent *a, const struct kith_mid *mid)
 
 static void on_event(struct kith_agent *a, const struct kith_event *e)
 {
-	const bool is_member_event = e->kind <= KITH_EVENT_REAPED;
-
 	kith_agent_events_add(&a->events, a->node, e);
-	if (is_member_event || e->kind == KITH_EVENT_SEED)
-		kith_netwatch_touch(a->netwatch);
-	if (is_member_event || (e->kind == KITH_EVENT_SERVICE && !is_self(a, &e->mid)))
+	kith_netwatch_event(a->netwatch, e);
+	if (kith_snapshot_is_affected(&a->snapshot, e))
 		kith_snapshot_changed(&a->snapshot);
 	if (e->kind == KITH_EVENT_RENEWED)
 		store_certificate(a);

@@ -25,8 +25,7 @@ static void on_node_event(struct kith_daemon *d, const struct kith_event *e)
 	kith_app_event(&d->app, kith_control_time(), e);
 	if (kith_events_is_own(&d->host, e))
 		kith_directory_expire(&d->directory);
-	if (e->kind <= KITH_EVENT_REAPED || e->kind == KITH_EVENT_SEED)
-		kith_netwatch_touch(d->host.netwatch);
+	kith_netwatch_event(d->host.netwatch, e);
 	if (e->kind == KITH_EVENT_LEAVE_DONE)
 		kith_stop_left(d);
 	else if (e->kind == KITH_EVENT_REVOKED && kith_events_is_own(&d->host, e))
@@ -35,8 +34,7 @@ static void on_node_event(struct kith_daemon *d, const struct kith_event *e)
 		kith_handover_serve(d->host.loop);
 	else if (e->kind == KITH_EVENT_RENEWED)
 		kith_keep_certificate(d);
-	else if (e->kind <= KITH_EVENT_REAPED || /* of a member; a stranger writes no file of ours */
-		 (e->kind == KITH_EVENT_SERVICE && !kith_events_is_own(&d->host, e)))
+	else if (kith_snapshot_is_affected(&d->snapshot, e))
 		kith_keep_changed(d);
 }
 

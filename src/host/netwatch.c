@@ -87,6 +87,12 @@ void kith_netwatch_touch(struct kith_netwatch *w)
 	schedule(w, delay_us);
 }
 
+void kith_netwatch_event(struct kith_netwatch *w, const struct kith_event *e)
+{
+	if (e->kind <= KITH_EVENT_REAPED || e->kind == KITH_EVENT_SEED)
+		kith_netwatch_touch(w);
+}
+
 void kith_netwatch_connected(struct kith_netwatch *w, const struct kith_addr *peer)
 {
 	struct kith_addr source;

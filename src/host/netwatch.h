@@ -31,6 +31,8 @@ kith_us kith_netwatch_deadline(const struct kith_netwatch *w);
 void kith_netwatch_choose(struct kith_netwatch *w);
 /* The seeds or the members changed. */
 void kith_netwatch_touch(struct kith_netwatch *w);
+/* Calls kith_netwatch_touch() if the event concerns them. */
+void kith_netwatch_event(struct kith_netwatch *w, const struct kith_event *e);
 /* A connection with `peer` is about to carry the member record. A host that knows no live member
  * chooses at once, so that the cluster never learns a provisional address. w may be NULL. */
 void kith_netwatch_connected(struct kith_netwatch *w, const struct kith_addr *peer);

@@ -87,6 +87,17 @@ void kith_snapshot_changed(struct kith_snapshot *s)
 	s->due = kith_us_min(s->due, kith_us_max(s->saved + s->gap, kith_clock_now() + delay_us));
 }
 
+/* No event of a stranger counts, so that none can cause writes. */
+bool kith_snapshot_is_affected(const struct kith_snapshot *s, const struct kith_event *e)
+{
+	struct kith_member self;
+
+	if (e->kind != KITH_EVENT_SERVICE)
+		return e->kind <= KITH_EVENT_REAPED;
+	kith_node_self(s->node, &self);
+	return memcmp(&self.mid, &e->mid, sizeof self.mid) != 0;
+}
+
 struct restored {
 	uint32_t refused, untrusted;
 	size_t live;

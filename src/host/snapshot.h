@@ -32,6 +32,8 @@ uint32_t kith_snapshot_restore(struct kith_snapshot *s, struct kith_node *node,
 			       struct kith_report *r);
 /* Schedules a save: in a second, or up to a minute after the last one. */
 void kith_snapshot_changed(struct kith_snapshot *s);
+/* Returns whether an event changes what the snapshot holds. */
+bool kith_snapshot_is_affected(const struct kith_snapshot *s, const struct kith_event *e);
 /* Does about a millisecond of the save that is due. */
 void kith_snapshot_step(struct kith_snapshot *s);
 /* Passes all changes to the saver. Returns the job's token; 0 without changes or memory. */
