@@ -106,11 +106,14 @@ def restarts(a, b):
     event_id = a.kith("event", "-p", "slow", "-fb").stdout
     until(lambda: b.read("slow"))
     b.kill("daemon", "handle")
-    send(a, "note", "678")
+    send(a, "note", "6", coalesce=True)
+    until(lambda: "6" in a.read("notes"))
+    send(a, "note", "07", coalesce=True)
+    send(a, "note", "8")
     (b.directory / "go").touch()
     b.start_handlers()
     b.start_daemon("-o", "http.local-changes=no")
-    notes_become("a killed host gets exactly the missed events", b, list("678"))
+    notes_become("a killed host gets exactly the missed events, coalesced as sent", b, list("678"))
     check("an interrupted handler reruns with the same id", until(lambda: b.read("slow") == 2 * event_id))
     for command in ("event", "query"):
         check(f"{command} over TCP needs a key", "need an RPC key" in b.client().call(command, Name="x"))

@@ -252,6 +252,12 @@ static bool is_newer(const struct kith_broadcast *a, const struct kith_broadcast
 				    : memcmp(&a->origin, &b->origin, sizeof(a->origin)) > 0;
 }
 
+static bool is_in_window(const struct kith_follow *f, const struct kith_broadcast *e)
+{
+	return e->index <= f->window_last && e->sent >= f->window_sent - KITH_RPC_QUIET &&
+	       e->sent <= f->window_sent + KITH_RPC_QUIET;
+}
+
 static bool is_superseded(const struct kith_broadcaster *s, const struct kith_follow *f,
 			  const struct kith_broadcast *e)
 {
@@ -263,7 +269,7 @@ static bool is_superseded(const struct kith_broadcaster *s, const struct kith_fo
 	       other.index <= f->window_last && other.index <= e->index + COALESCE_REACH)
 		if (other.content.coalesce &&
 		    kith_bytes_equal(other.content.name, e->content.name) && is_newer(&other, e) &&
-		    event_matches(s, f, &other) > 0)
+		    is_in_window(f, &other) && event_matches(s, f, &other) > 0)
 			return true;
 	return false;
 }
@@ -301,9 +307,10 @@ static void pass_event(struct kith_broadcaster *s, const struct kith_follower *f
 	}
 	matches = event_matches(s, f, &e);
 	if (matches > 0 && e.content.coalesce) {
-		if (e.index > f->window_last) {
+		if (!is_in_window(f, &e)) {
 			f->window_first = e.index;
-			f->hold_until = s->app->t.now + KITH_RPC_QUIET;
+			f->window_sent = e.sent;
+			f->hold_until = kith_us_max(s->app->t.now, e.sent + KITH_RPC_QUIET);
 			return;
 		}
 		if (is_superseded(s, f, &e))

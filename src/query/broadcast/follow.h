@@ -30,8 +30,10 @@ enum kith_tell_kind {
 struct kith_follow {
 	uint64_t index; /* of the last event that was passed */
 	kith_us since;
-	/* Coalescing: the stream waits, then picks the newest of each name in this window. */
-	kith_us hold_until; /* 0: it does not wait */
+	/* Coalescing: the stream waits, then picks the newest of each name in this window. The
+	 * window follows the times of sending, so events that arrive late stay apart. */
+	kith_us hold_until;  /* 0: it does not wait */
+	kith_us window_sent; /* of its first event */
 	uint64_t window_first, window_last;
 	const char *types, *from, *handler; /* point into texts; handler is "" for Serf's streams */
 	char texts[];
