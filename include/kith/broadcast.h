@@ -76,6 +76,12 @@ KITH_API uint64_t kith_node_user_events_queued(const struct kith_node *n);
  * hands them over before KITH_EVENT_LEAVE_DONE; any that remain then may be lost. */
 KITH_API uint32_t kith_node_user_events_unconfirmed(const struct kith_node *n);
 
+/* Checks the origin of an event or query that has waited since it was read. Returns 0, or
+ * KITH_EREVOKED if no authority backs its certificate any more, or KITH_ENOTFOUND if the node
+ * has neither the member nor its events. */
+KITH_API KITH_MUST_USE int kith_node_sender_check(const struct kith_node *n,
+						  const struct kith_mid *origin);
+
 struct kith_query {
 	struct kith_content content;
 	const struct kith_mid *targets; /* distinct; may include this node */

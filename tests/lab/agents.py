@@ -135,11 +135,13 @@ class Serf(Agent):
 class Kith(Agent):
     program = KITHD
 
-    def setup(self, seed, handlers):
+    def setup(self, seed, handlers, ticket=None):
         authority = ("--authority", seed.directory / "t.authority")
         places = ("--state", self.directory, "--config", self.directory)
         if self is seed:
             kith("init", "t", "--name", self.name, "--seed", self.address, *places, *authority, check=True)
+        elif ticket:
+            kith("join", "--ticket", "-", "--name", self.name, *places, input=ticket, check=True)
         else:
             kith("join", "-", *places, input=kith("admit", self.name, *authority).stdout, check=True)
         (self.directory / "kith.conf").write_text(
@@ -182,11 +184,11 @@ class Cluster(list):
             agent.kill()
         self.top.cleanup()
 
-    def add(self, names, handlers):
+    def add(self, names, handlers, **options):
         """Starts agents, waits until all see all, and returns the new ones."""
         for name in names:
             self.append(self.kind(name, Path(self.top.name, str(len(self)))))
-            self[-1].setup(self[0], handlers)
+            self[-1].setup(self[0], handlers, **options)
         for agent in self:
             if not until(lambda: agent.is_ready() and len(agent.members("alive")) == len(self)):
                 raise RuntimeError(agent.read("daemon.log") + agent.read("handle.log"))

@@ -197,6 +197,32 @@ def revoked_sender(a, rogue):
     same("with a log line each", a.read("handle.log").count("its sender is revoked"), 2)
 
 
+def hidden_revocations(cluster):
+    """One sender's id is another member's name. The other is forgotten before its ticket is revoked."""
+    a, named = cluster.add("ab", HANDLERS[-1:])
+    named_id = json.loads(a.kith("why", "-j", "b").stdout)["member"]["id"]
+    cluster.add([named_id], HANDLERS[-1:])
+    authority = ("--authority", a.directory / "t.authority")
+    ticket = a.kith("ticket", "--name", "job", "--seed", a.address, *authority, check=True)
+    job, = cluster.add(["job"], HANDLERS[-1:], ticket=ticket.stdout)
+    stream = a.client()
+    stream.call("stream", Type="user:gate")
+    for sender in a, named, job:
+        sender.kith("event", "-fa", "gate", sender.name)
+        stream.record()
+    job.kith("leave")
+    until(lambda: "job" not in a.members("alive"))
+    a.kith("forget", "job")
+    ticket_id = re.search(r"revoke --ticket (\w+)", ticket.stderr)[1]
+    a.kith("revoke", "--ticket", ticket_id, *authority, check=True)
+    a.kith("revoke", "b", *authority, check=True)
+    until(lambda: "b" not in a.members("alive") + a.members("left"))
+    (a.directory / "open").touch()
+    a.kith("event", "-fa", "gate", "end")
+    until(lambda: "end" in a.read("gated"))
+    same("no namesake or forgotten member hides a revocation", a.read("gated").split(), ["a", "end"])
+
+
 def mistakes(a):
     for status, text, *words in (
             (6, "exceeds limit of 1024", "event", "x", "y" * 1024),
@@ -231,4 +257,6 @@ with Cluster(Kith) as cluster:
     mistakes(pair[0])
     logs = "".join(agent.read("daemon.log") + agent.read("handle.log") for agent in cluster)
     check("no crash and no gap", not any(word in logs for word in (*CRIES, "missed", "unconfirmed")), logs)
+with Cluster(Kith) as cluster:
+    hidden_revocations(cluster)
 finish()

@@ -218,6 +218,20 @@ static void events_outlive_their_forgotten_sender(void **state)
 	cluster_free(&c);
 }
 
+static void a_forgotten_sender_can_still_be_revoked(void **state)
+{
+	struct cluster *c = miss_a_short_lived_sender(17);
+	const struct kith_mid *sender = &c->nodes[2].mid;
+
+	(void)state;
+	assert_int_equal(kith_node_sender_check(cluster_node(c, 0), sender), 0);
+	assert_int_equal(cluster_revoke(c, 0, 2), 0);
+	assert_int_equal(kith_node_sender_check(cluster_node(c, 0), sender), KITH_EREVOKED);
+	assert_int_equal(come_back(c).count, 0);
+	assert_int_equal(kith_node_sender_check(cluster_node(c, 1), sender), KITH_ENOTFOUND);
+	cluster_free(&c);
+}
+
 static void expired_events_are_a_reported_gap(void **state)
 {
 	struct cluster *c = story_joined(2, 5);
@@ -354,6 +368,7 @@ int main(void)
 		cmocka_unit_test(a_stop_reports_the_events_that_it_cannot_hand_over),
 		cmocka_unit_test(a_short_burst_leaves_before_a_crash),
 		cmocka_unit_test(events_outlive_their_forgotten_sender),
+		cmocka_unit_test(a_forgotten_sender_can_still_be_revoked),
 		cmocka_unit_test(expired_events_are_a_reported_gap),
 		cmocka_unit_test(a_flood_is_refused_and_does_not_delay_detection),
 		cmocka_unit_test(forgeries_and_false_heads_change_nothing),

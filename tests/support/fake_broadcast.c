@@ -23,6 +23,12 @@ uint64_t kith_node_user_events_queued(const struct kith_node *n)
 	return 0;
 }
 
+int kith_node_sender_check(const struct kith_node *n, const struct kith_mid *origin)
+{
+	(void)n, (void)origin;
+	return KITH_ENOTFOUND;
+}
+
 int kith_node_query(struct kith_node *n, kith_us now, const struct kith_query *query,
 		    uint32_t *token)
 {

@@ -129,31 +129,37 @@ static enum kith_exit run_once(struct worker *w, struct kith_reply *record, bool
 	return KITH_EXIT_YES;
 }
 
-/* A record can wait behind a slow script, so kithd may have revoked its sender since. */
-static enum kith_exit check_sender(struct worker *w, struct kith_reply *record, bool *is_revoked)
+/* A record can wait behind a slow script, so kithd may have revoked its sender since. Sets
+ * *objection to the reason for skipping it, or NULL. An older kithd can only look up members. */
+static enum kith_exit check_sender(struct worker *w, struct kith_reply *record,
+				   const char **objection)
 {
-	const char *id = kith_reply_text(record, record->root, "from.id", NULL);
-	struct kith_reply why;
+	const char *id = kith_reply_text(record, record->root, "from.id", NULL), *verdict;
+	const bool is_exact = kith_reply_bool(record->root, "check_sender", false);
+	struct kith_reply reply;
 	struct kith_ask q;
 	enum kith_exit got;
 
-	*is_revoked = false;
+	*objection = NULL;
 	if (id == NULL) /* a member event */
 		return KITH_EXIT_YES;
-	kith_reply_init(&why);
+	kith_reply_init(&reply);
 	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "name", id);
+	kith_write_key_text(&q.w, is_exact ? "id" : "name", id);
 	kith_write_end(&q.w);
-	got = kith_caller_call(&w->calls, "kith.why", &q.buf, &why);
+	got = kith_caller_call(&w->calls, is_exact ? "kith.sender" : "kith.why", &q.buf, &reply);
 	if (got == KITH_EXIT_YES) {
-		*is_revoked =
-			strcmp(kith_reply_text(&why, why.root, "verdict", ""), "revoked") == 0;
-	} else if (got == KITH_EXIT_NO || got == KITH_EXIT_USAGE) { /* forgotten, or ambiguous */
-		w->c->failure = (struct kith_failure){0};
+		verdict = kith_reply_text(&reply, reply.root, "verdict", "");
+		if (strcmp(verdict, "revoked") == 0)
+			*objection = "its sender is revoked";
+		else if (is_exact && strcmp(verdict, "trusted") != 0)
+			*objection = "its sender can no longer be verified";
+	} else if (!is_exact && (got == KITH_EXIT_NO || got == KITH_EXIT_USAGE)) {
+		w->c->failure = (struct kith_failure){0}; /* forgotten, or ambiguous */
 		got = KITH_EXIT_YES;
 	}
 	kith_buf_fini(&q.buf);
-	kith_reply_fini(&why);
+	kith_reply_fini(&reply);
 	return got;
 }
 
@@ -164,14 +170,14 @@ static enum kith_exit run_matches(struct worker *w, struct kith_reply *record, b
 
 	for (uint64_t n = kith_reply_uint(record->root, "matches", 0);
 	     n > 0 && got == KITH_EXIT_YES; n--) {
-		bool is_revoked;
+		const char *objection;
 
-		got = check_sender(w, record, &is_revoked);
-		if (is_revoked)
-			log_line(w, "skipped %s:%s from %s: its sender is revoked",
-				 is_query ? "query" : "user",
+		got = check_sender(w, record, &objection);
+		if (objection != NULL)
+			log_line(w, "skipped %s:%s from %s: %s", is_query ? "query" : "user",
 				 kith_reply_text(record, record->root, "Name", "?"),
-				 kith_reply_text(record, record->root, "from.name", "?"));
+				 kith_reply_text(record, record->root, "from.name", "?"),
+				 objection);
 		else if (got == KITH_EXIT_YES)
 			got = run_once(w, record, is_query);
 	}

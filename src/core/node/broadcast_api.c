@@ -55,6 +55,18 @@ uint32_t kith_node_user_events_unconfirmed(const struct kith_node *n)
 	return kith_handoff_unconfirmed(n);
 }
 
+int kith_node_sender_check(const struct kith_node *n, const struct kith_mid *origin)
+{
+	const struct kith_cert_fact *certificate = kith_journal_certificate(n, origin);
+	struct kith_cause cause;
+
+	if (certificate == NULL)
+		return KITH_ENOTFOUND;
+	if (kith_peer_is_present(kith_peer_find(n, origin)))
+		return kith_expel_is_out(n, &certificate->c, &cause) ? KITH_EREVOKED : 0;
+	return kith_trust_stands(n, &certificate->c, NULL) != 0 ? KITH_EREVOKED : 0;
+}
+
 int kith_node_query(struct kith_node *n, kith_us now, const struct kith_query *query,
 		    uint32_t *token)
 {

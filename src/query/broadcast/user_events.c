@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/broadcast/user_events.h"
+#include "base/text.h"
 #include "query/state/filter.h"
 #include <stdio.h>
 
@@ -50,6 +51,29 @@ void kith_native_event(struct kith_request *r)
 	kith_reply_ok(r);
 	kith_write_key_broadcast_id(&r->w, "id", KITH_TELL_USER, &sent);
 	kith_write_key_u64(&r->w, "ltime", sent.ltime);
+	kith_reply_end(r);
+}
+
+void kith_native_sender(struct kith_request *r)
+{
+	struct kith_bytes id = {0};
+	struct kith_mid origin;
+	char hex[2 * sizeof(origin.b) + 1] = "";
+	int rc;
+
+	if (kith_value_text(kith_value_get(r->args, "id"), &id) && id.len == sizeof(hex) - 1)
+		memcpy(hex, id.p, id.len);
+	if (kith_hex_read(hex, origin.b, sizeof(origin.b)) != 0) {
+		kith_reply_refuse(r, KITH_CALL_USAGE, "'id' is not a member id",
+				  "give its 32 hexadecimal digits");
+		return;
+	}
+	rc = kith_node_sender_check(r->s->host.node, &origin);
+	kith_reply_ok(r);
+	kith_write_key_text(&r->w, "verdict",
+			    rc == 0		  ? "trusted"
+			    : rc == KITH_EREVOKED ? "revoked"
+						  : "unknown");
 	kith_reply_end(r);
 }
 

@@ -108,6 +108,7 @@ const struct kith_call kith_calls[] = {
 	ROW("query", CHANGE, kith_native_query, .is_frequent = true, .is_query = true,
 	    ARGS(NEED("name", TEXT), MAY("payload", BYTES), MAY("filter", TEXT), MAY("timeout_ms", INT),
 		 MAY("relays", UINT))),
+	ROW("sender", LOOK, kith_native_sender, ARGS(NEED("id", TEXT))),
 	ROW("respond", CHANGE, kith_native_respond, .is_frequent = true,
 	    ARGS(NEED("id", UINT), MAY("payload", BYTES), MAY("exit", UINT))),
 	{.name = NULL},

@@ -244,6 +244,9 @@
  *	Events and queries add "id" and "from": {"name","id"}; queries "deadline_unix_ms"; events
  *	"epoch", "seq", "sent_unix_ms", "expired" and "replay". It starts at the oldest stored event.
  *
+ * kith.sender       {"id": from.id of a record that has "check_sender"}
+ *	"verdict": trusted, revoked, or unknown (neither a member nor the origin of a stored event)
+ *
  * kith.respond      {"id": ID of the query's record, "payload": bytes, "exit": 0 to 255}
  *	Reports one run of a handler. error not_found (already answered, or too late)
  *

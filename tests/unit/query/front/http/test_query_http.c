@@ -126,7 +126,8 @@ static void who_may_what(void **state)
 static bool is_rpc_only(const char *name)
 {
 	return strcmp(name, "kith.event") == 0 || strcmp(name, "kith.query") == 0 ||
-	       strcmp(name, "kith.follow") == 0 || strcmp(name, "kith.respond") == 0;
+	       strcmp(name, "kith.follow") == 0 || strcmp(name, "kith.respond") == 0 ||
+	       strcmp(name, "kith.sender") == 0;
 }
 
 /* And changes are what the RPC takes for changes. */
