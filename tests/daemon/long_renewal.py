@@ -164,12 +164,13 @@ def mounted_ticket():
                  "--socket", guest.env["KITH_SOCKET"]])
     guest.await_start()
     until(lambda: first.sees(guest))
+    epoch = first.member("guest")["epoch"]
     mount("9d")
     check("the running member takes a later ticket", until(lambda: days_left(guest) > 8))
     for _ in range(4):
         next_day(clock, [first, guest])
     check("and outlives the first, without a restart", first.sees(guest)
-          and first.member("guest")["epoch"] == 1)
+          and first.member("guest")["epoch"] == epoch)
     watcher = Path(f"/proc/{guest.process.pid}/task/{guest.process.pid}/children").read_text().split()[0]
     guest.stop()
     state = Path(f"/proc/{watcher}/stat")

@@ -77,12 +77,13 @@ def storing():
     first.kith("renew", "b")
     check("a renewal keeps a right withheld", first.member("b")["rights"] == ["event", "service"])
     check("the stored copy has no secret", "key =" not in Path("b/certificate").read_text())
+    epoch = first.member("b")["epoch"]
     host.stop()
     shutil.copy("original", "b/cluster.join")
     host.start(first)
     check("it outlives the identity file", host.ask("status")["self"]["certificate_left_s"] > 300 * 86400)
 
-    until(lambda: first.member("b")["epoch"] == 2)
+    until(lambda: first.member("b")["epoch"] == epoch + 1)
     os.rename("b/cluster.join", "away")
     said = first.kith("renew", "b", "--days", "20", "--timeout", "300ms", code=5).stderr
     check("an unstored renewal fails", "has not stored" in said, said)
