@@ -201,6 +201,8 @@ void kith_routing_breaker_changed(void *ctx, const struct kith_breaker *b, bool 
 bool kith_routing_counter(const struct kith_daemon *d, size_t *i, struct kith_rpc_counter *c);
 
 /* stop.c */
+/* Until kith_signals_start(), keeps pending the signals that must not end kithd. */
+void kith_signals_hold(void);
 void kith_signals_start(struct kith_daemon *d);
 void kith_signals_stop(struct kith_daemon *d);
 /* Leaves (back_s 0) or announces a restart, then stops. KITH_ESTATE: it stops already. */

@@ -88,6 +88,7 @@ int main(int argc, char **argv)
 	int code;
 
 	kith_supervise_if_asked(argc, argv);
+	kith_signals_hold();
 	kith_harden();
 	code = kith_args_read(&args, argc, argv, &r);
 	if (code == 0 && args.mode == KITH_MODE_RUN)

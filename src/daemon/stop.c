@@ -232,6 +232,22 @@ static void on_verbose(struct ev_loop *loop, ev_signal *signal, int events)
 	ev_timer_start(loop, &d->quiet_again);
 }
 
+static void mask_requests(int how)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGHUP);
+	sigaddset(&set, SIGUSR1);
+	sigaddset(&set, SIGUSR2);
+	(void)pthread_sigmask(how, &set, NULL);
+}
+
+void kith_signals_hold(void)
+{
+	mask_requests(SIG_BLOCK);
+}
+
 void kith_signals_start(struct kith_daemon *d)
 {
 	static const struct {
@@ -253,10 +269,12 @@ void kith_signals_start(struct kith_daemon *d)
 	ev_init(&d->patience, on_patience_over);
 	ev_init(&d->quiet_again, on_quiet_again);
 	d->patience.data = d->quiet_again.data = d;
+	mask_requests(SIG_UNBLOCK);
 }
 
 void kith_signals_stop(struct kith_daemon *d)
 {
+	kith_signals_hold(); /* the last writes are still to come */
 	for (int i = 0; i < KITH_SIGNALS; i++)
 		ev_signal_stop(d->host.loop, &d->signals[i]);
 	ev_timer_stop(d->host.loop, &d->patience);
