@@ -98,7 +98,7 @@ struct kith_daemon {
 	ev_timer epoch_timer;
 	uint32_t epoch;                       /* that the node waits for to be durable, and */
 	uint64_t epoch_token;
-	bool is_disk_failing;
+	unsigned failing_files; /* a bit for each enum kith_save whose last write failed */
 
 	/* Clocks (tick.c). */
 	ev_prepare prepare;

@@ -107,7 +107,7 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 	if (result != KITH_FILE_OK) {
 		kith_log(d->host.log, FILE_FAILED, kith_f_text("file", names[what]),
 			 kith_f_text("why", text));
-		d->is_disk_failing = true;
+		d->failing_files |= 1U << what;
 		if (what == KITH_SAVE_EPOCH) {
 			kith_directory_list_unsigned(&d->directory, d->offering.offers);
 			retry_epoch(d);
@@ -120,9 +120,9 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 		}
 		return;
 	}
-	if (d->is_disk_failing)
+	if ((d->failing_files & 1U << what) != 0)
 		kith_log(d->host.log, FILE_WRITTEN, kith_f_text("file", names[what]));
-	d->is_disk_failing = false;
+	d->failing_files &= ~(1U << what);
 	if (what == KITH_SAVE_EPOCH)
 		kith_node_persisted(d->host.node, kith_clock_now(), token);
 	else if (what == KITH_SAVE_SERVICES)

@@ -199,7 +199,7 @@ static bool problem(void *ctx, size_t i, struct kith_rpc_problem *p)
 		struct kith_rpc_problem problem;
 	} all[] = {
 		{fault != NULL, {"chaos", fault, "kith chaos off", false}},
-		{d->is_disk_failing,
+		{d->failing_files != 0,
 		 {"disk_failing", "the state directory cannot be written", "df; journalctl -u kithd", false}},
 		{kith_journal_is_behind(&d->journal),
 		 {"history_behind", "the history is not reaching the disk", "df; journalctl -u kithd", true}},

@@ -56,4 +56,11 @@ fi
 stop a QUIT
 check "it ends as usual" test "$ended" -eq 0
 
+mkdir "$tmp/b/services"
+ask b register db --port 1 >/dev/null 2>&1
+until_true logged b 'file\.failed file=services'
+check "a member is forgotten, which is a write" until_true ask b -q forget a
+check "a write of one file does not hide the failure of another" \
+	sh -c "'$kith' --socket '$tmp/b.sock' status | grep -q 'cannot be written'"
+
 done_testing
