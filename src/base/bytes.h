@@ -7,10 +7,10 @@
 #include <stdbool.h>
 #include <string.h>
 
-/* Borrows a string, without its NUL. */
+/* Borrows a string, without its NUL. NULL gives no bytes. */
 static inline struct kith_bytes kith_bytes_of(const char *text)
 {
-	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
+	return (struct kith_bytes){(const uint8_t *)text, text != NULL ? strlen(text) : 0};
 }
 
 static inline bool kith_bytes_equal(struct kith_bytes a, struct kith_bytes b)

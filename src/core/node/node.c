@@ -407,15 +407,14 @@ static bool is_within(const struct kith_service_body *b)
 
 int kith_node_service_put(struct kith_node *n, kith_us now, const struct kith_service_def *def)
 {
-	const char *name = def->name != NULL ? def->name : "";
 	struct kith_service_body body = {
 		.flags = def->maintenance ? KITH_SERVICE_MAINTENANCE : 0,
 		.health = (uint8_t)def->health,
 		.port = def->port,
 		.weight = def->weight,
-		.name = kith_bytes_of(name),
-		.id = kith_bytes_of(def->id != NULL ? def->id : name),
-		.note = kith_bytes_of(def->note != NULL ? def->note : ""),
+		.name = kith_bytes_of(def->name),
+		.id = kith_bytes_of(def->id != NULL ? def->id : def->name),
+		.note = kith_bytes_of(def->note),
 		.addrs = def->addrs, .ports = def->ports, .tags = def->tags, .meta = def->meta,
 	};
 

@@ -96,7 +96,8 @@ static void record(struct kith_breaker *b, kith_us now, enum kith_reported outco
 static int compare(const struct kith_breaker *b, const struct kith_service *s,
 		   const struct kith_mid *owner)
 {
-	int order = kith_fold_compare(kith_bytes_of(b->name), s->name);
+	const struct kith_bytes name = {(const uint8_t *)b->name, strlen(b->name)};
+	int order = kith_fold_compare(name, s->name);
 
 	if (order == 0)
 		order = memcmp(b->owner.b, owner->b, sizeof(owner->b));
