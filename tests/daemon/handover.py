@@ -102,8 +102,8 @@ def scenes(m):
     check("its sockets are not stored", [name for name, _ in m.held] == ["kithd.socket"] * 5)
     m.stop()
     m.start("dns.listen=")
-    check("an unused socket is reported", f"127.0.0.1:{port} is not served" in Path("log").read_text())
     m.stop()
+    check("an unused socket is reported", f"127.0.0.1:{port} is not served" in Path("log").read_text())
 
     m.held = [("kithd.socket", socket.socket())]
     for count, message in ("1", "descriptor 3 is not a listening"), ("x", "'x' is not"), ("65", "0 to 64"):
