@@ -4,7 +4,7 @@
 # A reload reports what is not in effect, and a failed part keeps what works.
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
-: "${tmp:?}" "${kith:?}" "${kithd:?}" "${ended=}" "${out=}"
+: "${tmp:?}" "${kith:?}" "${kithd:?}" "${ended=}" "${out=}" "${code=}"
 
 cluster a
 conf=$tmp/kith.conf
