@@ -22,6 +22,8 @@ def pack(value):
         return struct.pack(">Bq", 0xD3, value)
     if isinstance(value, str):
         return struct.pack(">BH", 0xDA, len(value.encode())) + value.encode()
+    if isinstance(value, bytes):
+        return struct.pack(">BH", 0xC5, len(value)) + value
     if isinstance(value, list):
         return bytes([0x90 + len(value)]) + b"".join(map(pack, value))
     return bytes([0x80 + len(value)]) + b"".join(pack(key) + pack(item) for key, item in value.items())
@@ -35,6 +37,8 @@ def unpack(file):
     head = number("B")
     if head < 0x80 or head in CONSTANTS:
         return CONSTANTS.get(head, head)
+    if head >= 0xE0:
+        return head - 0x100
     if head in NUMBERS:
         return number(NUMBERS[head])
     count = number(LENGTHS[head]) if head in LENGTHS else head & (15 if head < 0xA0 else 31)

@@ -34,6 +34,10 @@ lab_tests = \
 if HAVE_HTTP
 lab_tests += %D%/case_chaos.py %D%/case_history.py %D%/case_retries.py
 endif
+EXTRA_DIST += %D%/run_torture.py
+EXTRA_DIST += %D%/torture/README.md %D%/torture/calls.py %D%/torture/checks.py %D%/torture/cluster.py \
+	%D%/torture/disk.c %D%/torture/faults.py %D%/torture/hosts.py %D%/torture/member.c \
+	%D%/torture/model.py %D%/torture/operations.py %D%/torture/runner.py %D%/torture/watchers.py
 EXTRA_DIST += %D%/incidents.py %D%/long_incidents.py
 
 dist_check_SCRIPTS += $(lab_tests)

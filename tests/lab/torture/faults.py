@@ -1,0 +1,255 @@
+# SPDX-License-Identifier: ISC
+"""What happens to hosts, disks and the network. A fault lasts until a step or the next settling ends it."""
+
+import contextlib
+import signal
+import threading
+import time
+
+from lab import becomes_true
+
+from . import calls, operations
+from .hosts import FULL, READ_ONLY, SOUND, STALLED
+from .model import COALESCE_S, KEPT, UNKNOWN, VOLATILE, require
+from .operations import IDS, INITIAL, native, step
+
+# A fault tends to follow, or to interrupt, one of these on the same host.
+CHANGES = [operations.register, operations.report_health, operations.report_health, operations.tag,
+           operations.drain, operations.deregister, operations.event, operations.event_burst]
+START_S = 1  # how long a step waits for a start; later steps may hit the start-up
+
+
+def end(c, d, number, heirs=()):
+    if d.process is not None:
+        was_ready = d.is_ready
+        d.signal(number)
+        status = c.reap(d, heirs)
+        require(status == 0 or number == signal.SIGKILL or not was_ready, "2 runs: exit status",
+                f"{d.name} exited with {status} after {number.name}")
+
+
+@step(4)
+def start(c, _, rng):
+    for d in c.daemons:
+        if d.process is None:
+            d.start()
+            if rng.random() < .7:
+                becomes_true(d.look_ready, START_S if d.mode == SOUND else 0)
+
+
+def usually_start(c, d, rng):
+    if rng.random() < .7:
+        start(c, d, rng)
+
+
+# ---- processes
+
+
+@step(3)
+def kill(c, d, rng):
+    rng.choice(CHANGES)(c, d, rng)
+    end(c, d, signal.SIGKILL)
+    usually_start(c, d, rng)
+
+
+@step(2)
+def signal_during_change(c, d, rng):
+    if d.process is not None and d.look_ready():
+        def fire():
+            d.is_ready = False
+            d.process.send_signal(number)
+
+        number = rng.choice([signal.SIGKILL, signal.SIGKILL, signal.SIGTERM])
+        timer = threading.Timer(rng.random() * .003, fire)
+        timer.start()
+        try:
+            rng.choice(CHANGES)(c, d, rng)
+        finally:
+            timer.join()
+        c.reap(d)
+        usually_start(c, d, rng)
+
+
+@step(2)
+def signal_during_start(c, d, rng):
+    end(c, d, signal.SIGKILL)
+    d.start()
+    time.sleep(rng.choice([0, rng.random() * .03]))
+    number = rng.choice([signal.SIGKILL, signal.SIGTERM, signal.SIGHUP])
+    if number == signal.SIGHUP:
+        operations.hang_up(d)
+    else:
+        end(c, d, number)
+        usually_start(c, d, rng)
+
+
+@step(2)
+def terminate(c, d, rng):
+    rng.choice([*CHANGES, *[operations.event_burst] * 4])(c, d, rng)
+    end(c, d, signal.SIGTERM, c.heirs(d))
+    usually_start(c, d, rng)
+
+
+@step(2, "kith.leave", "leave", "kith.stop")
+def leave_or_stop(c, d, rng):
+    if not d.look_ready():
+        return
+    rng.choice(CHANGES)(c, d, rng)
+    call = rng.choice(["kith.leave", "leave", "kith.stop"])
+    heirs = c.heirs(d) if call != "kith.stop" else ()
+    request = calls.Request("rpc", call, None, None) if call == "leave" else native(c, rng, call, {})
+    reply = c.send(d, request._replace(key=None), lambda _: None, ["timeout"])
+    if reply.outcome not in (KEPT, VOLATILE):
+        d.process.kill()
+        heirs = ()
+    c.reap(d, heirs)
+    usually_start(c, d, rng)
+
+
+@step(2)
+def sighup(_, d, rng):
+    d.configure(port=rng.randrange(1, 65536))
+    operations.hang_up(d)
+
+
+@step(1)
+def reboot(c, d, rng):
+    """After a shutdown or a power cut, the monotonic clocks start again."""
+    rng.choice(CHANGES)(c, d, rng)
+    if d.look_ready() and rng.random() < .5:
+        d.facts.apply({("check", sid): lambda old: old and INITIAL for sid in IDS}, UNKNOWN)
+        d.signal(signal.SIGPWR)
+        end(c, d, signal.SIGTERM)
+    end(c, d, signal.SIGKILL)
+    d.kill_clients()
+    d.mend()
+    d.excuses |= {"repeats", "booting"}
+    d.clock = ["unshare", "--time", f"--monotonic={1 - int(time.monotonic())}",
+               f"--boottime={1 - int(time.clock_gettime(time.CLOCK_BOOTTIME))}"]
+    d.start_clients()
+    usually_start(c, d, rng)
+
+
+@step(1)
+def restart_embedded(c, _, rng):
+    if rng.random() < .5:
+        c.embedded.command("f")
+    c.embedded.restart()
+
+
+@step(1)
+def miss_events(c, d, rng):
+    """The host is down while another one sends events, which may then leave and be forgotten."""
+    end(c, d, signal.SIGKILL)
+    sender = rng.choice([other for other in c.daemons if other is not d])
+    operations.send_event(c, sender, rng, coalesces=True)
+    if rng.random() < .5:
+        time.sleep(COALESCE_S)
+        operations.send_event(c, sender, rng, coalesces=True)
+    else:
+        end(c, sender, signal.SIGTERM if rng.random() < .5 else signal.SIGKILL)
+        forget_everywhere(c, sender)
+    d.start()
+
+
+def forget_everywhere(c, d):
+    def is_forgotten_by(other):
+        return calls.send(other, calls.Request("rpc", "kith.forget", {"name": d.name}, None),
+                          .3).code != "refused"
+
+    becomes_true(lambda: all(is_forgotten_by(other) for other in c.daemons if other.is_ready), 3)
+
+
+# ---- the state directory
+
+
+@step(1)
+def reinstall(c, d, rng):
+    if d.identity_file is not None:
+        end(c, d, signal.SIGKILL)
+        if rng.random() < .5:
+            forget_everywhere(c, d)
+        c.lose_state(d)
+        d.saved_facts = None
+        d.excuses |= {"rewound"}
+        c.offline("join", "-", "--state", d.state, stdin=d.identity_file)
+        start(c, d, rng)
+        operations.event(c, d, rng)
+
+
+@step(1)
+def restore_backup(c, d, rng):
+    """Settling makes the backups."""
+    if d.saved_facts is not None:
+        end(c, d, signal.SIGKILL)
+        c.lose_state(d)
+        d.copy_state(d.backup, d.state)
+        d.facts = d.saved_facts.copy()
+        d.facts.restart()
+        d.excuses |= {"rewound", "history"}
+        usually_start(c, d, rng)
+
+
+@step(1, "kith.revoke")
+def replace_host(c, d, rng):
+    """Revokes a member, and admits a new one at its address by an identity file or a ticket."""
+    if d.id is None:
+        return
+    d.is_ready, d.may_exit = False, True
+    operations.revoke(c, rng.choice([other for other in c.daemons if other is not d]), d.id)
+    end(c, d, signal.SIGKILL)
+    for event in c.events:
+        if event.sender is d:
+            event.keepers = set()
+    c.admit(d, f"{d.host.name}-{next(c.numbers)}", rng.choice(["file", "ticket"]))
+    start(c, d, rng)
+
+
+@step(3)
+def break_disk(c, d, rng):
+    d.look_ready()
+    d.set_disk(rng.choice([FULL, READ_ONLY, STALLED]))
+    d.excuses |= {"disk"}
+    c.note(f"  {d.name} has disk mode {d.mode}")
+    rng.choice([*CHANGES, operations.edit_handlers, operations.edit_handlers, operations.renew])(c, d, rng)
+
+
+# ---- readers and the network
+
+
+@step(1)
+def stall_log(c, d, rng):
+    d.stall_log()
+    operations.register(c, d, rng)
+
+
+@step(1)
+def stall_client(_, d, __):
+    """A client asks for the log and many lists, and reads nothing."""
+    with contextlib.suppress(*calls.GONE):
+        rpc = calls.Rpc(d, .1)
+        d.clients.append(rpc)
+        rpc.send("monitor", {"LogLevel": "DEBUG"})
+        for _ in range(300):
+            rpc.send("kith.stats", {})
+
+
+@step(1)
+def partition(c, d, rng):
+    c.is_network_sound = False
+    others = [host for host in c.lab.hosts if host is not d.host]
+    rng.choice([c.lab.net.split, c.lab.net.cut_one_way])(d.host,
+                                                         rng.sample(others, rng.randint(2, len(others))))
+    time.sleep(rng.random() * 2)
+
+
+@step(3)
+def mend(c, _, __):
+    c.lab.net.heal()
+    for d in c.daemons:
+        d.mend()
+
+
+@step(3)
+def pause(_, __, rng):
+    time.sleep(rng.random() * .5)
