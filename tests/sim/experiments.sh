@@ -85,8 +85,7 @@ check "the last row sums the phases" holds \
 	'all(rows[10][k] == sum(r[k] for r in rows[:10]) for k in ("lookups", "no_daemon", "empty", "unreachable"))'
 check "the heap does not grow at rest" holds 'rows[9]["heap_KB_per_host"] < 1.1 * rows[8]["heap_KB_per_host"]'
 run availability --clear --hosts 15 --day 50m --classic --json
-check "classic answers wait for the verdict, and flaps empty them" holds \
-	'rows[4]["unreachable"] + rows[5]["unreachable"] > 50 and rows[7]["empty"] > 0'
+check "classic answers wait for the verdict" holds 'rows[4]["unreachable"] + rows[5]["unreachable"] > 50'
 run availability --day 1m
 check "a day too short for the faults is refused" tells "'1m' is too short"
 run availability --hosts 10

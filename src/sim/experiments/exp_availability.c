@@ -295,7 +295,8 @@ static void pauses(struct day *d)
 	}
 }
 
-/* The daemons of all instances crash in turn, until each is quarantined. */
+/* The daemons of all instances crash in turn. One that is back before its failure escapes
+ * quarantine. */
 static void flaps(struct day *d)
 {
 	for (uint32_t k = 0; k < FLAPS; k++) {
