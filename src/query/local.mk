@@ -182,6 +182,7 @@ libkith_http_la_SOURCES = \
 	%D%/front/consul/consul_body.h \
 	%D%/front/consul/consul_catalog.c \
 	%D%/front/consul/consul_change.c \
+	%D%/front/consul/consul_cluster.c \
 	%D%/front/consul/consul_filter.c \
 	%D%/front/consul/consul_filter.h \
 	%D%/front/consul/consul_shape.c \

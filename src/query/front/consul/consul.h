@@ -5,6 +5,7 @@
  *	consul_catalog.c  who is there and what they offer: catalog, health, status, coordinate
  *	consul_agent.c    this host: its services and checks, as they are
  *	consul_change.c   this host: what is registered, and how it says that it is
+ *	consul_cluster.c  reload, join, leave and force-leave
  *
  * Questions go through query/front/consul/consul_ask.h, answers through
  * query/front/consul/consul_shape.h, what is registered through query/front/consul/consul_body.h. Texts
@@ -18,7 +19,8 @@
 extern const struct kith_http_route kith_consul_catalog_routes[];
 extern const struct kith_http_route kith_consul_agent_routes[];
 extern const struct kith_http_route kith_consul_change_routes[];
-/* The three tables above, for kith_http_new(). */
+extern const struct kith_http_route kith_consul_cluster_routes[];
+/* The tables above, for kith_http_new(). */
 extern const struct kith_http_route *const kith_consul_tables[];
 
 #endif

@@ -307,7 +307,8 @@ static bool waits(struct kith_http_call *c, const struct kith_call *m)
 	return true;
 }
 
-static void run_call(struct kith_http_call *c, const struct kith_buf *args)
+void kith_http_run_call(struct kith_http_call *c, const struct kith_call *call,
+			const struct kith_buf *args)
 {
 	const struct kith_tree_limits limits = {
 		.len = KITH_RPC_BODY_MAX, .tokens = KITH_RPC_BODY_TOKENS, .depth = KITH_RPC_DEPTH_MAX};
@@ -323,7 +324,7 @@ static void run_call(struct kith_http_call *c, const struct kith_buf *args)
 		kith_reply_refuse(r, KITH_CALL_TOO_BIG, "there are too many arguments", "");
 		return;
 	}
-	r->call = c->route->call;
+	r->call = call;
 	r->args = kith_tree_root(c->tree);
 	if (kith_call_check(r->call, r->args, why, sizeof(why)) != 0)
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "");
@@ -346,6 +347,6 @@ void kith_http_native(struct kith_http_call *c)
 	}
 	kith_buf_init(&args, c->body.alloc, KITH_RPC_BODY_MAX);
 	if (read_args(c, &args))
-		run_call(c, &args);
+		kith_http_run_call(c, m, &args);
 	kith_buf_fini(&args);
 }

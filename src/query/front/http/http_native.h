@@ -21,6 +21,9 @@ extern const struct kith_front kith_http_front;
 
 /* The handler of every call's route. */
 void kith_http_native(struct kith_http_call *c);
+/* Runs a call with a msgpack map of arguments. c->r.front frames the reply. */
+void kith_http_run_call(struct kith_http_call *c, const struct kith_call *call,
+			const struct kith_buf *args);
 /* http_change.c. Both return false if the request is answered, or waits for its idempotency key. */
 bool kith_http_change_read_key(struct kith_http_call *c, const char *value);
 bool kith_http_change_admit(struct kith_http_call *c);
