@@ -130,7 +130,8 @@ fi
 sed -nE 's/^\t(GET|PUT)\("([^"]+)".*/\1 \2/p' "$top_srcdir/src/query/front/consul/consul_catalog.c" \
 	"$top_srcdir/src/query/front/consul/consul_agent.c" >"$tmp/routes"
 sed -nE 's/^\tPUT\("([^"]+)".*/PUT \1/p' \
-	"$top_srcdir/src/query/front/consul/consul_change.c" >>"$tmp/routes"
+	"$top_srcdir/src/query/front/consul/consul_change.c" \
+	"$top_srcdir/src/query/front/consul/consul_cluster.c" >>"$tmp/routes"
 check "and each that is Consul's" routes_have_entries "$top_srcdir/man/kith-consul.7"
 sed -nE 's/^\tX\([A-Z_]+, "([a-z_]+)", KITH_EXIT.*/\1/p' "$top_srcdir/src/query/codec/calls.h" >"$tmp/names"
 covers "error of a call" src/query/codec/calls.h kith-api.7

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+static const char shutting_down[] = "the host is shutting down";
+
 struct kith_offers *kith_offers_new(struct kith_node *node, const struct kith_alloc *alloc)
 {
 	struct kith_offers *o = kith_mem_new(alloc, 1, sizeof(*o));
@@ -95,7 +97,7 @@ void kith_offers_def(const struct kith_offers *o, const struct kith_definition *
 	kith_definition_def(offer, def);
 	kith_offers_judge(o, offer, v, def);
 	if (o->is_shutting_down && reason[0] == '\0')
-		reason = "the host is shutting down";
+		reason = shutting_down;
 	def->maintenance = offer->is_drained || kith_offers_is_drained(o);
 	if (def->maintenance && reason[0] != '\0')
 		def->note = reason;
@@ -356,8 +358,6 @@ static int drain_one(struct kith_offers *o, kith_us now, const char *id, bool is
 
 	if (offer == NULL)
 		return KITH_ENOTFOUND;
-	if (kith_offers_is_drained(o) && !is_drained)
-		return KITH_ESTATE;
 	before = *offer;
 	offer->is_drained = is_drained;
 	set_reason(offer->reason, is_drained ? reason : "");
@@ -374,30 +374,41 @@ static int drain_all(struct kith_offers *o, kith_us now, bool is_drained, const 
 	int rc = 0, first = 0;
 
 	o->revision++;
+	o->drain_revision += kith_offers_is_drained(o) != is_drained ||
+			     (is_drained && strcmp(o->reason, reason) != 0);
 	o->is_drained = is_drained;
 	o->is_shutting_down &= is_drained;
 	set_reason(o->reason, is_drained ? reason : "");
 	for (uint32_t i = 0; i < o->count; i++) {
-		if (!is_drained) {
-			o->all[i]->is_drained = false;
-			set_reason(o->all[i]->reason, "");
-		}
 		rc = kith_offers_tell(o, now, o->all[i]);
 		first = first != 0 ? first : rc;
 	}
 	return first;
 }
 
-int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
-		      const char *reason)
+int kith_offers_maintain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
+			 const char *reason)
 {
 	return id != NULL ? drain_one(o, now, id, is_drained, reason)
 			  : drain_all(o, now, is_drained, reason);
 }
 
+int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
+		      const char *reason)
+{
+	if (!is_drained && id != NULL && kith_offers_is_drained(o) && kith_offers_get(o, id) != NULL)
+		return KITH_ESTATE;
+	for (uint32_t i = 0; !is_drained && id == NULL && i < o->count; i++) {
+		o->all[i]->is_drained = false;
+		set_reason(o->all[i]->reason, "");
+	}
+	return kith_offers_maintain(o, now, id, is_drained, reason);
+}
+
 void kith_offers_shut_down(struct kith_offers *o, kith_us now)
 {
 	o->is_shutting_down = true;
+	o->drain_revision++;
 	for (uint32_t i = 0; i < o->count; i++)
 		(void)!kith_offers_tell(o, now, o->all[i]);
 }
@@ -405,4 +416,16 @@ void kith_offers_shut_down(struct kith_offers *o, kith_us now)
 bool kith_offers_is_drained(const struct kith_offers *o)
 {
 	return o->is_drained || o->is_shutting_down;
+}
+
+const char *kith_offers_drain_reason(const struct kith_offers *o)
+{
+	if (o->is_shutting_down && o->reason[0] == '\0')
+		return shutting_down;
+	return kith_offers_is_drained(o) ? o->reason : NULL;
+}
+
+uint64_t kith_offers_drain_revision(const struct kith_offers *o)
+{
+	return o->drain_revision;
 }

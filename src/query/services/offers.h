@@ -83,10 +83,17 @@ KITH_MUST_USE int kith_offers_check_drop(struct kith_offers *o, kith_us now, con
  * kith_node_service_put(): then some may have changed. */
 KITH_MUST_USE int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
 				    const char *reason);
+/* The same with Consul's rules: the host's drain and a service's drain begin and end independently. */
+KITH_MUST_USE int kith_offers_maintain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
+				       const char *reason);
 /* Drains the whole host until this process ends, or until the host is undrained. The next process
  * restores neither this drain nor the results of the checks, except the problems of TTL checks. */
 void kith_offers_shut_down(struct kith_offers *o, kith_us now);
 bool kith_offers_is_drained(const struct kith_offers *o);
+/* Returns the reason of the host's drain, which may be "", or NULL if the host is not drained. */
+const char *kith_offers_drain_reason(const struct kith_offers *o);
+/* Rises whenever that result changes. */
+uint64_t kith_offers_drain_revision(const struct kith_offers *o);
 
 /* The host's persistent tags, stored with its registrations: a msgpack map of at most KITH_TAGS_MAX bytes,
  * or no bytes. */

@@ -19,6 +19,7 @@ struct kith_offers {
 	bool is_drained; /* the whole host */
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
 	bool is_shutting_down; /* a drain of the whole host that is never stored */
+	uint64_t drain_revision;
 	bool has_over;   /* some of a session that ended are still offered */
 	uint64_t revision;
 	uint64_t added_revision; /* the last revision that added an entry, and that entry's id */

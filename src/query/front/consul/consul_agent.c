@@ -125,18 +125,32 @@ static void service(struct kith_http_call *c)
 /* Where checks are listed, and what is asked of them. */
 struct listing {
 	struct kith_http_call *c;
-	struct kith_writer w;
-	struct kith_consul_filter filter;
+	struct kith_writer *w;
+	struct kith_consul_filter *filter; /* NULL: an array of all; else a map of the matching ones */
 };
 
-static void list_check(struct listing *l, const struct own *own, const struct kith_offer *o, const char *id,
+/* `offer` is NULL for a check of the host. */
+static void list_check(struct listing *l, const struct kith_definition *offer,
 		       const struct kith_consul_check *check)
 {
-	kith_consul_write_check(kith_consul_filter_begin(&l->filter), &own->self, o, check, 0);
-	if (!kith_consul_filter_matches(&l->filter))
-		return;
-	kith_write_key(&l->w, id);
-	kith_consul_write_check(&l->w, &own->self, o, check, 0);
+	char id[KITH_CHECK_ID_MAX + 32];
+	struct kith_text t;
+	struct own own;
+	const struct kith_offer *o = offer != NULL ? &own.offer : NULL;
+
+	kith_node_self(l->c->host->node, &own.self);
+	if (offer != NULL)
+		own_read(&own, l->c->host, offer);
+	if (l->filter != NULL) {
+		kith_consul_write_check(kith_consul_filter_begin(l->filter), &own.self, o, check, 0);
+		if (!kith_consul_filter_matches(l->filter))
+			return;
+		kith_text_init(&t, id, sizeof(id));
+		kith_text_str(&t, check->prefix);
+		kith_text_mem(&t, (const char *)check->id.p, check->id.len);
+		kith_write_key(l->w, id);
+	}
+	kith_consul_write_check(l->w, &own.self, o, check, 0);
 }
 
 /* One that is made, or that a program reports. */
@@ -150,47 +164,46 @@ static void list_made(struct listing *l, const struct kith_checked *made)
 		.interval_ms = made->check.kind == KITH_CHECK_TTL ? 0 : made->check.interval_ms,
 		.timeout_ms = made->check.kind == KITH_CHECK_TTL ? 0 : made->check.timeout_ms,
 	};
-	struct own own;
 
-	kith_node_self(l->c->host->node, &own.self);
-	if (offer != NULL)
-		own_read(&own, l->c->host, offer);
-	list_check(l, &own, offer != NULL ? &own.offer : NULL, made->check.id, &check);
+	list_check(l, offer, &check);
 }
 
-/* That an offer is drained is a check, too. */
-static void list_drain(struct listing *l, const struct kith_definition *offer)
+/* Lists the checks of a service, or of the host if `offer` is NULL. A drain is a check, too. */
+static void list_checks_of(struct listing *l, const struct kith_definition *offer)
 {
-	struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX];
-	char id[KITH_SERVICE_ID_MAX + 32];
-	struct kith_text t;
-	struct own own;
+	const struct kith_offers *offers = l->c->host->offers;
+	const char *id = offer != NULL ? offer->id : "";
+	const char *reason = kith_offers_drain_reason(offers);
+	const struct kith_checked *made;
 
-	own_read(&own, l->c->host, offer);
-	if (kith_consul_offer_checks(&own.offer, checks) < 2)
-		return;
-	kith_text_init(&t, id, sizeof(id));
-	kith_text_str(&t, checks[1].prefix);
-	kith_text_str(&t, offer->id);
-	list_check(l, &own, &own.offer, id, &checks[1]);
+	for (uint32_t i = 0; (made = kith_checks_of(kith_offers_checks(offers), id, i)) != NULL; i++)
+		list_made(l, made);
+	if (offer != NULL)
+		reason = offer->is_drained ? offer->reason : NULL;
+	if (reason != NULL) {
+		const struct kith_consul_check drain =
+			kith_consul_maintenance_check(kith_bytes_of(id), kith_bytes_of(reason));
+
+		list_check(l, offer, &drain);
+	}
 }
 
 static void checks(struct kith_http_call *c)
 {
 	const struct kith_definition *offer;
-	const struct kith_checked *made;
-	struct listing l = {.c = c};
+	struct kith_consul_filter filter;
+	struct kith_writer w;
+	struct listing l = {c, &w, &filter};
 
-	if (!kith_consul_ask_filter(c, &kith_consul_check_fields, &l.filter))
+	if (!kith_consul_ask_filter(c, &kith_consul_check_fields, &filter))
 		return;
-	begin(c, &l.w);
-	kith_write_map(&l.w);
-	for (uint32_t i = 0; (made = kith_checks_at(kith_offers_checks(c->host->offers), i)) != NULL; i++)
-		list_made(&l, made);
+	begin(c, &w);
+	kith_write_map(&w);
+	list_checks_of(&l, NULL);
 	for (uint32_t i = 0; (offer = kith_offers_at(c->host->offers, i)) != NULL; i++)
-		list_drain(&l, offer);
-	kith_write_end(&l.w);
-	kith_consul_filter_fini(&l.filter);
+		list_checks_of(&l, offer);
+	kith_write_end(&w);
+	kith_consul_filter_fini(&filter);
 }
 
 /* --- health by status code ------------------------------------------------------------------- */
@@ -221,18 +234,21 @@ static void answer_health(struct kith_http_call *c, enum kith_service_health hea
 	kith_http_header(c, "X-Consul-Reason", word);
 }
 
-static void write_health(struct kith_writer *w, const struct kith_http_call *c, const struct own *own)
+static void write_health(struct kith_writer *w, struct kith_http_call *c,
+			 const struct kith_definition *offer, const struct own *own)
 {
-	struct kith_consul_check all[KITH_CONSUL_CHECKS_MAX];
-	const uint32_t count = kith_consul_offer_checks(&own->offer, all);
+	struct kith_consul_check overall[KITH_CONSUL_CHECKS_MAX];
+	struct listing l = {c, w, NULL};
 
 	kith_write_map(w);
 	kith_write_key_text(w, "AggregatedStatus", word_of(own));
 	kith_write_key(w, "Service");
 	kith_consul_write_service(w, c->host->cluster, &own->offer);
 	kith_write_key_array(w, "Checks");
-	for (uint32_t i = 0; i < count; i++)
-		kith_consul_write_check(w, &own->self, &own->offer, &all[i], 0);
+	list_checks_of(&l, NULL);
+	if (offer->check_count == 0 && kith_consul_offer_checks(&own->offer, overall) > 0)
+		list_check(&l, offer, &overall[0]);
+	list_checks_of(&l, offer);
 	kith_write_end(w);
 	kith_write_end(w);
 }
@@ -261,7 +277,7 @@ static void health_by_id(struct kith_http_call *c)
 	answer_health(c, kith_consul_health(&own.offer), word_of(&own));
 	kith_write_init(&w, &kith_form_json, &c->body);
 	if (c->body.len == 0)
-		write_health(&w, c, &own);
+		write_health(&w, c, offer, &own);
 }
 
 /* The worst of all instances here. */
@@ -297,7 +313,7 @@ static void health_by_name(struct kith_http_call *c)
 		if (!kith_bytes_are(c->params[0], offer->name))
 			continue;
 		own_read(&own, c->host, offer);
-		write_health(&w, c, &own);
+		write_health(&w, c, offer, &own);
 	}
 	kith_write_end(&w);
 }
@@ -316,9 +332,6 @@ static void members(struct kith_http_call *c)
 	kith_write_end(&w);
 }
 
-/* The version of Consul whose answers these are: by it clients judge what an agent can. */
-#define API_VERSION "1.12.0"
-
 /* Prometheus, fabio and consul-template take the name of the datacenter and of the node from here. */
 static void write_config(struct kith_writer *w, const struct kith_http_host *host,
 			 const struct kith_member *m)
@@ -330,7 +343,7 @@ static void write_config(struct kith_writer *w, const struct kith_http_host *hos
 	kith_consul_write_key_id(w, "NodeID", &m->mid);
 	kith_write_key_text(w, "Revision", host->version);
 	kith_write_key_bool(w, "Server", false);
-	kith_write_key_text(w, "Version", API_VERSION);
+	kith_write_key_text(w, "Version", KITH_CONSUL_VERSION);
 	kith_write_end(w);
 }
 

@@ -164,6 +164,11 @@ static bool has_filter(struct kith_consul_ask *a)
  * begins anew. */
 bool kith_consul_ask_is_due(struct kith_consul_ask *a, uint64_t index)
 {
+	const bool has_checks = a->row != NULL && (a->row->fields == &kith_consul_check_fields ||
+						   a->row->fields == &kith_consul_health_fields);
+
+	if (has_checks && index < kith_http_drain_index(a->c))
+		index = kith_http_drain_index(a->c);
 	if (index == a->index && !a->c->is_over) {
 		if (a->c->until != KITH_NEVER || has_filter(a))
 			kith_http_wait(a->c, until(a));
@@ -263,7 +268,7 @@ void kith_consul_ask_add(struct kith_consul_ask *a, const struct kith_member *m,
 	if (o != NULL)
 		kith_consul_ask_add_decided(a, o, o, check);
 	else if (is_meant(a, m, NULL))
-		append(a, (struct kith_consul_item){.member = m});
+		append(a, (struct kith_consul_item){.member = m, .check = check});
 }
 
 struct kith_offer kith_consul_item_offer(const struct kith_consul_item *item)

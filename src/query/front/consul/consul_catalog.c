@@ -17,6 +17,12 @@ static const char *datacenter_of(const struct kith_consul_ask *a)
 	return a->c->host->cluster;
 }
 
+/* Other hosts publish only the drains of their instances. */
+static const char *drain_of(const struct kith_consul_ask *a, const struct kith_member *m)
+{
+	return m->self ? kith_offers_drain_reason(a->c->host->offers) : NULL;
+}
+
 static void write_node(struct kith_writer *w, const struct kith_consul_ask *a,
 		       const struct kith_consul_item *item)
 {
@@ -42,7 +48,7 @@ static void write_health(struct kith_writer *w, const struct kith_consul_ask *a,
 {
 	const struct kith_offer o = kith_consul_item_offer(item);
 
-	kith_consul_write_health(w, datacenter_of(a), &o);
+	kith_consul_write_health(w, datacenter_of(a), &o, drain_of(a, o.member));
 }
 
 static struct kith_consul_check member_check(const struct kith_directory *d, const struct kith_member *m)
@@ -60,6 +66,9 @@ static void write_check(struct kith_writer *w, const struct kith_consul_ask *a,
 		const struct kith_offer o = kith_consul_item_offer(item);
 
 		(void)kith_consul_offer_checks(&o, checks);
+	} else if (item->check > 0) {
+		checks[1] = kith_consul_maintenance_check(kith_bytes_of(""),
+							  kith_bytes_of(drain_of(a, item->member)));
 	}
 	kith_consul_write_check(w, item->member, item->offer, &checks[item->check],
 				item->offer != NULL ? item->offer->index
@@ -114,6 +123,15 @@ static void add_checks(struct kith_consul_ask *a, const struct kith_offer *o,
 	for (uint32_t i = 0; i < count; i++)
 		if (only == NULL || checks[i].status == *only)
 			kith_consul_ask_add_decided(a, o, decided, i);
+}
+
+static void add_member_checks(struct kith_consul_ask *a, const struct kith_member *m,
+			      const enum kith_service_health *only)
+{
+	if (only == NULL || member_check(a->d, m).status == *only)
+		kith_consul_ask_add(a, m, NULL, 0);
+	if (drain_of(a, m) != NULL && (only == NULL || *only == KITH_SERVICE_CRITICAL))
+		kith_consul_ask_add(a, m, NULL, 1);
 }
 
 static void add_instance(struct kith_consul_ask *a, const struct kith_offer *o,
@@ -259,7 +277,7 @@ static void health_node(struct kith_http_call *c)
 	if (!find_node(&ask, c, &check_row, &m))
 		return;
 	if (m != NULL) {
-		kith_consul_ask_add(&ask, m, NULL, 0);
+		add_member_checks(&ask, m, NULL);
 		add_offers_of(&ask, m, true);
 	}
 	kith_consul_ask_answer(&ask);
@@ -366,8 +384,7 @@ static void health_state(struct kith_http_call *c)
 	    !kith_consul_ask_is_due(&ask, index))
 		return;
 	for (uint32_t i = 0; is_state && i < d->member_count; i++)
-		if (only == NULL || member_check(d, kith_directory_by_name(d, i)).status == *only)
-			kith_consul_ask_add(&ask, kith_directory_by_name(d, i), NULL, 0);
+		add_member_checks(&ask, kith_directory_by_name(d, i), only);
 	for (uint32_t i = 0; is_state && i < d->offer_count; i++)
 		add_checks(&ask, kith_directory_offer(d, i), kith_directory_offer(d, i), only);
 	kith_consul_ask_answer(&ask);

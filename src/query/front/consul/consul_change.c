@@ -46,7 +46,7 @@ static void refuse(struct kith_http_call *c, int rc, const char *id)
 				   "external address; see kith-services(5)"},
 		{KITH_ETOOBIG, 400, ": the definition is too large; shorten its tags or its meta"},
 		{KITH_EFULL, 400, ": limit reached (512 services, 4 checks each); deregister one"},
-		{KITH_ESTATE, 500, ": this host is drained or leaving"},
+		{KITH_ESTATE, 500, ": this host is leaving the cluster"},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -312,7 +312,7 @@ static void maintain(struct kith_http_call *c, const char *id)
 	}
 	read_reason(c, reason);
 	finish(c, "maintenance",
-	       kith_offers_drain(c->host->offers, c->t.now, id, is_on, is_on ? reason : ""),
+	       kith_offers_maintain(c->host->offers, c->t.now, id, is_on, is_on ? reason : ""),
 	       id != NULL ? id : "this host", done);
 }
 

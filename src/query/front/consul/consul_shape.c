@@ -181,6 +181,21 @@ static unsigned serf_status(const struct kith_member *m)
 	return m->status == KITH_STATUS_FAILED ? FAILED : ALIVE;
 }
 
+/* "VERSION:REVISION", as Nomad parses it. The revision is the member's version of kith. */
+static void write_build(struct kith_writer *w, const struct kith_member *m)
+{
+	char text[sizeof(KITH_CONSUL_VERSION) + 16];
+	struct kith_text t;
+
+	kith_text_init(&t, text, sizeof(text));
+	kith_text_str(&t, KITH_CONSUL_VERSION);
+	for (size_t i = 0; i < sizeof(m->version); i++) {
+		kith_text_str(&t, i == 0 ? ":" : ".");
+		kith_text_u64(&t, m->version[i]);
+	}
+	kith_write_key_text(w, "build", text);
+}
+
 /* What `consul members` makes its columns of, and then the member's own tags. */
 static void write_serf_tags(struct kith_writer *w, const char *datacenter, const struct kith_member *m)
 {
@@ -192,7 +207,7 @@ static void write_serf_tags(struct kith_writer *w, const char *datacenter, const
 	kith_write_key_text(w, taken[0], "node");
 	kith_write_key_text(w, taken[1], datacenter);
 	kith_consul_write_key_id(w, taken[2], &m->mid);
-	kith_write_key_version(w, taken[3], m->version);
+	write_build(w, m);
 	kith_write_key_text(w, taken[4], "2");
 	while (kith_tag_next(m->tags, &at, &name, &value)) {
 		bool is_taken = false;
@@ -247,6 +262,23 @@ struct kith_consul_check kith_consul_member_check(const struct kith_member *m, b
 	};
 }
 
+#define NO_REASON(noun) \
+	"Maintenance mode is enabled for this " noun ", but no reason was provided. This is a default message."
+
+struct kith_consul_check kith_consul_maintenance_check(struct kith_bytes id, struct kith_bytes reason)
+{
+	const bool is_node = id.len == 0;
+
+	if (reason.len == 0)
+		reason = kith_bytes_of(is_node ? NO_REASON("node") : NO_REASON("service"));
+	return (struct kith_consul_check){
+		.prefix = is_node ? "_node_maintenance" : "_service_maintenance:", .id = id,
+		.name = is_node ? "Node Maintenance Mode" : "Service Maintenance Mode",
+		.type = "maintenance", .status = KITH_SERVICE_CRITICAL, .notes = reason,
+		.output = kith_bytes_of(""),
+	};
+}
+
 /* The note of an offer is of its health, or says why it is in maintenance. */
 uint32_t kith_consul_offer_checks(const struct kith_offer *o,
 				  struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX])
@@ -281,11 +313,7 @@ uint32_t kith_consul_offer_checks(const struct kith_offer *o,
 	}
 	if (!s->maintenance)
 		return 1;
-	checks[1] = (struct kith_consul_check){
-		.prefix = "_service_maintenance:", .id = s->id, .name = "Service Maintenance Mode",
-		.type = "maintenance", .status = KITH_SERVICE_CRITICAL, .notes = s->note,
-		.output = kith_bytes_of(""),
-	};
+	checks[1] = kith_consul_maintenance_check(s->id, s->note);
 	return 2;
 }
 
@@ -451,7 +479,8 @@ void kith_consul_write_catalog(struct kith_writer *w, const char *datacenter, co
 	kith_write_end(w);
 }
 
-void kith_consul_write_health(struct kith_writer *w, const char *datacenter, const struct kith_offer *o)
+void kith_consul_write_health(struct kith_writer *w, const char *datacenter, const struct kith_offer *o,
+			      const char *drain_reason)
 {
 	const struct kith_consul_check alive = kith_consul_member_check(o->member, kith_offer_passes(o));
 	struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX];
@@ -465,6 +494,12 @@ void kith_consul_write_health(struct kith_writer *w, const char *datacenter, con
 	kith_consul_write_service(w, NULL, o);
 	kith_write_key_array(w, "Checks");
 	kith_consul_write_check(w, o->member, NULL, &alive, o->index);
+	if (drain_reason != NULL) {
+		const struct kith_consul_check drain =
+			kith_consul_maintenance_check(kith_bytes_of(""), kith_bytes_of(drain_reason));
+
+		kith_consul_write_check(w, o->member, NULL, &drain, o->index);
+	}
 	for (uint32_t i = 0; i < count; i++)
 		kith_consul_write_check(w, o->member, o, &checks[i], o->index);
 	kith_write_end(w);

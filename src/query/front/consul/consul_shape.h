@@ -31,8 +31,13 @@ struct kith_consul_check {
 };
 enum { KITH_CONSUL_CHECKS_MAX = 2 };
 
+/* The Consul release that kithd follows. Clients enable features by it. */
+#define KITH_CONSUL_VERSION "1.12.0"
+
 /* serfHealth. It passes for any member that has an instance in the answer. */
 struct kith_consul_check kith_consul_member_check(const struct kith_member *m, bool is_serving);
+/* _service_maintenance:ID, or _node_maintenance if `id` is empty. */
+struct kith_consul_check kith_consul_maintenance_check(struct kith_bytes id, struct kith_bytes reason);
 /* Those of an offer alone, without its member's; returns how many. */
 uint32_t kith_consul_offer_checks(const struct kith_offer *o,
 				  struct kith_consul_check checks[KITH_CONSUL_CHECKS_MAX]);
@@ -60,6 +65,8 @@ void kith_consul_write_catalog(struct kith_writer *w, const char *datacenter, co
 void kith_consul_write_check(struct kith_writer *w, const struct kith_member *m,
 			     const struct kith_offer *o, const struct kith_consul_check *check,
 			     uint64_t index);
-void kith_consul_write_health(struct kith_writer *w, const char *datacenter, const struct kith_offer *o);
+/* `drain_reason` is NULL unless the member is known to be drained as a whole. */
+void kith_consul_write_health(struct kith_writer *w, const char *datacenter, const struct kith_offer *o,
+			      const char *drain_reason);
 
 #endif

@@ -13,6 +13,7 @@
 #include "query/front/http/http_request.h"
 #include "query/codec/limits.h"
 #include "query/codec/tree.h"
+#include "query/codec/utf8.h"
 
 #include <string.h>
 
@@ -33,6 +34,7 @@ struct kith_http {
 	struct kith_link ready;
 	struct kith_http_counters counters;
 	uint64_t index;           /* of the directory, when those that wait were last run */
+	uint64_t drain_revision, drain_index;
 	kith_us looked;           /* when that was */
 	kith_us until;            /* no wait ends before; KITH_NEVER: there is none */
 	kith_us now;
@@ -54,7 +56,16 @@ void kith_http_answer(struct kith_http_call *c, unsigned status, const char *typ
 void kith_http_say(struct kith_http_call *c, unsigned status, const char *text)
 {
 	kith_http_answer(c, status, KITH_HTTP_TEXT);
-	kith_buf_add(&c->body, text, strlen(text));
+	for (size_t left = strlen(text); left > 0;) {
+		const size_t len = kith_utf8_next((const uint8_t *)text, left);
+
+		if (len > 0)
+			kith_buf_add(&c->body, text, len);
+		else
+			kith_buf_add(&c->body, KITH_UTF8_REPLACEMENT, strlen(KITH_UTF8_REPLACEMENT));
+		text += len > 0 ? len : 1;
+		left -= len > 0 ? len : 1;
+	}
 }
 
 void kith_http_header(struct kith_http_call *c, const char *name, const char *value)
@@ -86,6 +97,20 @@ const struct kith_http_arg *kith_http_arg(const struct kith_http_call *c, const 
 		if (kith_bytes_are(c->request.args[i].name, name))
 			return &c->request.args[i];
 	return NULL;
+}
+
+uint64_t kith_http_drain_index(const struct kith_http_call *c)
+{
+	return c->server->drain_index;
+}
+
+static void index_drain(struct kith_http *s, struct kith_rpc_time t)
+{
+	const uint64_t revision = kith_offers_drain_revision(s->host.offers);
+
+	if (revision != s->drain_revision)
+		s->drain_index = kith_directory_next(s->host.directory, t.unix_ms);
+	s->drain_revision = revision;
 }
 
 /* --- routes ---------------------------------------------------------------------------------- */
@@ -276,6 +301,7 @@ static void run(struct kith_http_call *c, struct kith_rpc_time t)
 	c->t = c->r.t = c->r.s->t = t;
 	c->is_over = t.now >= c->until;
 	kith_http_answer(c, 0, NULL);
+	index_drain(s, t);
 	if (!has_directory(c, t.now))
 		kith_http_say(c, 503, no_memory);
 	else if (!c->route->is_change || kith_http_change_admit(c))
@@ -458,6 +484,7 @@ void kith_http_tick(struct kith_http *s, struct kith_rpc_time t)
 	struct kith_http_call *c;
 
 	s->now = t.now;
+	index_drain(s, t);
 	if (!kith_list_is_empty(&s->waiting) && t.now >= kith_us_add(s->looked, KITH_HTTP_LOOK_GAP) &&
 	    !kith_directory_is_current(d)) {
 		s->looked = t.now;

@@ -165,7 +165,7 @@ struct kith_http_call {
 
 /* Begins an answer: what was written before is gone. */
 void kith_http_answer(struct kith_http_call *c, unsigned status, const char *type);
-/* A whole answer of plain text. */
+/* A whole answer of plain text. Bytes that are not UTF-8 become U+FFFD. */
 void kith_http_say(struct kith_http_call *c, unsigned status, const char *text);
 void kith_http_header(struct kith_http_call *c, const char *name, const char *value);
 void kith_http_header_u64(struct kith_http_call *c, const char *name, uint64_t value);
@@ -183,6 +183,9 @@ static inline struct kith_http_call *kith_http_call_of(struct kith_request *r)
 {
 	return KITH_CONTAINER(r, struct kith_http_call, r);
 }
+
+/* Returns the index of the last change of this host's drain, which the directory does not hold. */
+uint64_t kith_http_drain_index(const struct kith_http_call *c);
 
 /* All routes of all tables; NULL after the last. */
 const struct kith_http_route *kith_http_route_at(const struct kith_http *s, size_t i);

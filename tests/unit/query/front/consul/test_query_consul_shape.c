@@ -95,7 +95,7 @@ static void a_node_may_have_addresses_of_both_families(void **state)
 static void a_health_entry_has_the_checks_of_its_node_too(void **state)
 {
 	(void)state;
-	kith_consul_write_health(&w, "prod", &offer);
+	kith_consul_write_health(&w, "prod", &offer, NULL);
 	assert_string_equal(written(),
 			    "{'Node':" NODE ",'Service':{'ID':'web','Service':'web','Tags':[],'Address':'',"
 			    "'Meta':{},'Port':8080,'Weights':{'Passing':1,'Warning':1},"
@@ -155,7 +155,8 @@ static void a_member_has_serfs_state(void **state)
 	}
 	rpc_holds((const char *)buf.p,
 		  "{'Name':'web-1','Addr':'10.0.0.1','Port':5484,'Tags':{'role':'node','dc':'prod',"
-		  "'id':" NODE_ID ",'build':'0.1.0','vsn':'2','x':'y'},'Status':4,'ProtocolMin':1,"
+		  "'id':" NODE_ID ",'build':'1.12.0:0.1.0','vsn':'2','x':'y'},"
+		  "'Status':4,'ProtocolMin':1,"
 		  "'ProtocolMax':5,'ProtocolCur':2,'DelegateMin':2,'DelegateMax':5,'DelegateCur':4}");
 }
 
@@ -195,7 +196,7 @@ static void the_worst_check_is_the_health(void **state)
 	member->quarantined = offer.service.quarantined = false;
 	member->status = offer.service.status = KITH_STATUS_FAILED;
 	assert_int_equal(kith_consul_health(&offer), KITH_SERVICE_CRITICAL);
-	kith_consul_write_health(&w, "prod", &offer);
+	kith_consul_write_health(&w, "prod", &offer, NULL);
 	rpc_holds(written(), "'CheckID':'serfHealth','Name':'Serf Health Status','Status':'critical',"
 			     "'Notes':'','Output':'Agent not live or unreachable'");
 }
