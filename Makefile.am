@@ -41,9 +41,6 @@ install-exec-hook:
 		/sbin/ldconfig; \
 	fi
 
-dist-hook:
-	printf '%s\n' '$(VERSION)' >$(distdir)/.tarball-version
-
 # For contrib/lint.
 list-cppflags:
 	@echo $(DEFS) -I$(abs_top_builddir) -I$(abs_top_srcdir)/include -I$(abs_top_srcdir)/src \

@@ -12,9 +12,10 @@ build_elsewhere() {
 }
 
 check "the packages build" sh "$top_srcdir/contrib/dist/deb" "$out/packages"
-check "lintian reports no error or warning" lintian --fail-on error,warning "$out"/packages/*.deb
+check "lintian reports no error or warning" lintian --fail-on error,warning "$out"/packages/*.deb \
+	"$out"/packages/optional/*.deb
 check "they build with another directory, time zone, locale and umask" build_elsewhere
-for file in "$out"/packages/*.deb "$out"/packages/debug/*.deb; do
+for file in "$out"/packages/*.deb "$out"/packages/*/*.deb; do
 	check "${file##*/} has the same bytes" cmp "$file" "$out/again/${file#"$out/packages/"}"
 done
 done_testing

@@ -19,7 +19,7 @@ containerfile=$top_srcdir/contrib/container/Containerfile
 # Repacks the packages with a higher version.
 make_newer() {
 	mkdir "$1" && cd "$1" || return
-	for file in "$cache"/packages/*.deb; do
+	for file in "$cache"/packages/*.deb "$cache"/packages/optional/*.deb; do
 		version=$(dpkg-deb -f "$file" Version)
 		dpkg-deb -R "$file" tree && sed -i "s/$version/&+1/g" tree/DEBIAN/control &&
 			dpkg-deb -Znone -b tree . && rm -r tree || return
@@ -53,7 +53,7 @@ unnoticed() {
 
 [ -d "$cache/packages" ] || need "the packages build" sh "$top_srcdir/contrib/dist/deb" "$cache/packages"
 new_host b
-cp "$cache"/packages/*.deb "$top_srcdir/tests/daemon/lookups.py" "$work/b/root"
+cp "$cache"/packages/*.deb "$cache"/packages/optional/*.deb "$top_srcdir/tests/daemon/lookups.py" "$work/b/root"
 new_host a b
 new_host c b
 need "newer packages" make_newer "$work/a/root/newer"
@@ -186,6 +186,13 @@ on a 'mkdir /run/systemd/system/kith-handle.service.d
 	printf "[who]\nrun = query:who=id -un\n" >>/etc/kith/handlers.conf
 	systemctl daemon-reload; systemctl restart kith-handle'
 check "a drop-in gives the handlers another user" until_true on b 'kith query -fa who | grep nobody'
+check "the renewal timer runs with kithd, and its service waits for a renewer" on a '
+	systemctl is-active kith-renew.timer; systemctl start kith-renew
+	test "$(systemctl show -P ConditionResult kith-renew)" = no'
+check "with one, it succeeds in its sandbox, and kithd cannot read the key" on a '
+	kith authority renewer | kith renew --install -; systemctl start kith-renew
+	test "$(systemctl show -P ConditionResult -P Result kith-renew | sort | xargs)" = "success yes"
+	not runuser -u kith cat /var/lib/kith-renew/renewer.authority'
 check "a second cluster waits for its address" on a '
 	kith init lab --state /var/lib/kith@lab --config /etc/kith@lab --seed 192.0.2.9:5494
 	printf "[network]\nlisten = 192.0.2.9:5494\n[dns]\nlisten = 127.0.0.1:5496\n" >>/etc/kith@lab/kith.conf
@@ -201,7 +208,7 @@ check "an upgrade restarts it too" on a "
 # ---- remove and purge
 
 check "removing stops all units, restores nsswitch.conf and keeps the state" on a '
-	apt-get remove -y kithd libnss-kith; not systemctl is-active kith-handle
+	apt-get remove -y kithd libnss-kith; not systemctl is-active kith-handle kith-renew.timer
 	not grep : /proc/net/udp; cmp nsswitch.conf /etc/nsswitch.conf; test -s /var/lib/kith/identity'
 check "purging leaves no file and no user" on a '
 	rm -r /run/systemd/system/kithd.*; apt-get purge -y "^kith" "^libkith" libnss-kith
