@@ -41,6 +41,8 @@ libkith_query_la_SOURCES = \
 	%D%/calls/join.c \
 	%D%/calls/join.h \
 	%D%/calls/members_write.c \
+	%D%/calls/forget_event.c \
+	%D%/calls/forget_event.h \
 	%D%/calls/native.c \
 	%D%/calls/native.h \
 	%D%/calls/native_renew.c \

@@ -110,5 +110,31 @@ def ticket_limit(lab):
     lab.wait_seen(old, "alive", BOUND_S, "it is admitted when there is room", by=[seed])
 
 
+def forgotten_everywhere(lab):
+    """The slow host gets the request while it still lists the dead one as alive."""
+    dead, asked, prompt, slow = lab.hosts
+    check("a live member is not forgotten", not asked.kith("forget", dead.name, "--everywhere")["ok"])
+    kith("-s", asked.socket, "renew", prompt.name, "--no-events", "-a", lab.authority)
+    slow.pause()
+    lab.net.cut(dead)
+    dead.kill()
+    lab.wait_seen(dead, "failed", BOUND_S, by=[asked, prompt])
+    check("a host without the right to send events refuses, and keeps it listed",
+          "may not send events" in prompt.kith("forget", dead.name, "--everywhere")["error"]["message"]
+          and dead.name in lab.views([prompt])[prompt])
+    answer = asked.run("curl", "-sX", "DELETE", "--unix-socket", asked.socket + ".http",
+                       f"http://kith/kith/v1/members/{dead.name}?everywhere=true")
+    check("a dead one is, over HTTP", '"forgotten"' in answer, answer)
+    slow.resume()
+    wait_for(lambda: all(view and dead.name not in view for view in lab.views().values()), BOUND_S,
+             "every host forgets it, also one that had not declared it failed")
+    wait_for(lambda: all(host.kith("status")["state"] == "healthy" for host in lab.running()), BOUND_S,
+             "and is healthy")
+    lab.net.heal()
+    start(dead)
+    lab.wait_all(BOUND_S, "it rejoins if it lives")
+
+
 run(scene([removed_service, quarantine, missed_key, announced_stops], hosts=3, conf=QUICK),
+    scene([forgotten_everywhere], hosts=4, conf=QUICK),
     scene([ticket_limit], hosts=3, cluster=False, conf=QUICK))

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/calls/native.h"
 #include "base/shell.h"
+#include "query/broadcast/sending.h"
+#include "query/calls/forget_event.h"
 #include "query/request/conn.h"
 #include "query/state/tags.h"
 
@@ -350,9 +352,36 @@ static void answer_forgotten(struct kith_request *r)
 	kith_reply_end(r);
 }
 
+/* Sends the event that makes the other hosts forget the member. Otherwise refuses and returns false. */
+static bool forget_elsewhere(struct kith_request *r, struct kith_bytes name)
+{
+	struct kith_member m;
+	int rc;
+
+	if (!find(r, name, true, &m))
+		return false;
+	if (!kith_can_forget(&m)) {
+		refuse_to_forget(r, &m);
+		return false;
+	}
+	if (!kith_sending_admit(r, false, kith_bytes_of("forget")))
+		return false;
+	rc = kith_forget_event_send(r, &m, true);
+	if (rc == KITH_ERIGHT)
+		kith_reply_refuse(r, KITH_CALL_REFUSED,
+				  "this host may not send events, so it cannot reach the other hosts",
+				  "run this command on a host that was admitted without --no-events");
+	else if (rc != 0)
+		kith_sending_refuse(r, false, rc);
+	return rc == 0;
+}
+
 void kith_native_forget(struct kith_request *r)
 {
-	kith_forget(r, kith_arg_text(r, "name"), answer_forgotten);
+	const struct kith_bytes name = kith_arg_text(r, "name");
+
+	if (!kith_arg_flag(r, "everywhere") || forget_elsewhere(r, name))
+		kith_forget(r, name, answer_forgotten);
 }
 
 /* --- kith.tags ------------------------------------------------------------------------------- */

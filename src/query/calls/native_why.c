@@ -91,7 +91,8 @@ static void write_hint(struct kith_request *r, const struct kith_member *m, cons
 	struct kith_text t;
 
 	if (is_replaced(r->s->host.node, m))
-		hint = "a live member has the same name; if the host was reinstalled: kith forget NODE";
+		hint = "a live member has the same name; if the host was reinstalled: "
+		       "kith forget NODE --everywhere";
 	kith_text_init(&t, text, sizeof(text));
 	place = strstr(hint, "NODE");
 	if (place != NULL) {

@@ -83,7 +83,7 @@ const struct kith_call kith_calls[] = {
 	ROW("leave", CHANGE, kith_native_leave, HTTP(POST, "/leave", "leaves the cluster, and stops kithd")),
 	ROW("release", CHANGE, kith_native_release, ARGS(NEED("name", TEXT)),
 	    HTTP(POST, "/members/:name/release", "ends the quarantine of a member")),
-	ROW("forget", CHANGE, kith_native_forget, ARGS(NEED("name", TEXT)),
+	ROW("forget", CHANGE, kith_native_forget, ARGS(NEED("name", TEXT), MAY("everywhere", BOOL)),
 	    HTTP(DELETE, "/members/:name", "removes a failed or left member from the list")),
 	ROW("renew", CHANGE, kith_native_renew, ARGS(NEED("certificate", TEXT)),
 	    HTTP(POST, "/renew", "delivers a renewed certificate to its host")),

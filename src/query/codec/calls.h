@@ -250,9 +250,9 @@
  * kith.respond      {"id": ID of the query's record, "payload": bytes, "exit": 0 to 255}
  *	Reports one run of a handler. error not_found (already answered, or too late)
  *
- * kith.forget       {"name": as for kith.member}
- *	A failed or left member is listed here no longer. Nobody else is told; if it lives, it comes
- *	back. Serf's force-leave builds on it (front/rpc/forced.h). It is answered once that is on
+ * kith.forget       {"name": as for kith.member, "everywhere": bool}
+ *	A failed or left member is listed here no longer; if it lives, it comes back. "everywhere"
+ *	also sends the event of calls/forget_event.h. It is answered once the local change is on
  *	disk, or after five seconds (a failing disk is told by kith.status).
  *	"forgotten": {"name","id","state"}, as it was
  *	error not_found, ambiguous; refused when it is neither failed nor left

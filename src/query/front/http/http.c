@@ -239,6 +239,7 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 		c->r.denial = "a change over TCP needs the token in http.token-file";
 		c->r.denial_hint = "send Authorization: Bearer TOKEN, or use the unix socket";
 	}
+	c->r.may_broadcast = c->r.denial == NULL;
 	if (right == KITH_HTTP_FOREIGN)
 		fail(c, 403, "not_allowed", "the Origin or Host header does not match this host",
 		     "use 127.0.0.1 or localhost, or send the token");

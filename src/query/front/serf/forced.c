@@ -5,16 +5,12 @@
  * Only a member can sign its own leave. The node therefore forgets the member, and the server keeps
  * a copy that Serf's clients see as left. An internal event makes the other hosts do the same.
  */
-#include "base/cur.h"
+#include "query/calls/forget_event.h"
 #include "query/calls/native.h"
 #include "query/front/serf/forced_list.h"
 #include "query/front/serf/stream.h"
 
-/* The event's payload: mid[16], epoch u32, seq u32, prune u8. */
-enum { EPOCH_AT = 16, SEQ_AT = 20, PRUNE_AT = 24, PAYLOAD_LEN = 25 };
 enum { FORCED_MAX = 1024 }; /* 1 KB each; the oldest makes room */
-
-#define EVENT_NAME "_serf_force-leave"
 
 static void prune(struct kith_serf *s, uint32_t i)
 {
@@ -32,25 +28,9 @@ static void list_as_left(struct kith_serf *s, const struct kith_member *m)
 		kith_stream_send_member(s, KITH_TELL_LEAVE, m);
 }
 
-static bool is_down(const struct kith_member *m)
-{
-	return !m->self && (m->status == KITH_STATUS_FAILED || m->status == KITH_STATUS_LEFT);
-}
-
 static void announce(struct kith_request *r, const struct kith_member *m, bool is_prune)
 {
-	uint8_t payload[PAYLOAD_LEN];
-	const struct kith_content content = {
-		.name = {(const uint8_t *)EVENT_NAME, sizeof(EVENT_NAME) - 1},
-		.payload = {payload, sizeof(payload)}};
-	const struct kith_rpc_host *host = &r->s->host;
-	struct kith_broadcast sent;
-
-	memcpy(payload, &m->mid, sizeof(m->mid));
-	kith_put_u32(payload + EPOCH_AT, m->epoch);
-	kith_put_u32(payload + SEQ_AT, m->seq);
-	payload[PRUNE_AT] = is_prune;
-	if (r->may_broadcast && kith_node_user_event(host->node, r->t.now, &content, &sent) == 0)
+	if (r->may_broadcast && kith_forget_event_send(r, m, is_prune) == 0)
 		return;
 	kith_app_log(r->s, KITH_RPC_WARN,
 		     "rpc: force-leave applies to this host only; see kith-serf(7)");
@@ -78,7 +58,7 @@ void kith_serf_force_leave(struct kith_request *r)
 		kith_serf_done(r);
 		return;
 	}
-	if (rc == 0 && is_down(&m)) {
+	if (rc == 0 && kith_can_forget(&m)) {
 		if (!is_prune)
 			list_as_left(s, &m);
 		announce(r, &m, is_prune);
@@ -88,25 +68,44 @@ void kith_serf_force_leave(struct kith_request *r)
 
 void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e)
 {
-	const uint8_t *payload = e->content.payload.p;
+	struct kith_forget_event f;
 	struct kith_member m;
-	struct kith_mid mid;
 	uint32_t i;
 
-	if (!kith_bytes_are(e->content.name, EVENT_NAME) || e->content.payload.len < PAYLOAD_LEN)
+	if (!kith_forget_event_read(e, &f))
 		return;
-	memcpy(&mid, payload, sizeof(mid));
-	if (payload[PRUNE_AT] && kith_forced_find(s, &mid, &i))
+	if (f.is_prune && kith_forced_find(s, &f.mid, &i))
 		prune(s, i);
-	if (kith_node_member(s->app->host.node, &mid, &m) != 0 || !is_down(&m) ||
-	    m.epoch != kith_get_u32(payload + EPOCH_AT) || m.seq > kith_get_u32(payload + SEQ_AT))
+	if (kith_node_member(s->app->host.node, &f.mid, &m) != 0 || m.epoch != f.epoch ||
+	    m.seq > f.seq)
 		return;
-	if (!payload[PRUNE_AT])
+	if (!kith_can_forget(&m)) {
+		if (s->early_index == 0)
+			s->early_index = e->index;
+		return;
+	}
+	if (!f.is_prune)
 		list_as_left(s, &m);
 	kith_sending_log(s->app, KITH_RPC_INFO, "applying", e);
-	if (kith_node_forget(s->app->host.node, s->app->t.now, &mid) != 0 &&
-	    kith_forced_find(s, &mid, &i))
+	if (kith_node_forget(s->app->host.node, s->app->t.now, &f.mid) != 0 &&
+	    kith_forced_find(s, &f.mid, &i))
 		kith_forced_remove(s, i);
+}
+
+/* Each host declares a failure at its own time, so an event can arrive before that. The node
+ * stores events for an hour; applying one again changes nothing. */
+void kith_forced_retry(struct kith_serf *s)
+{
+	const uint64_t first = s->has_new_failure ? s->early_index : 0;
+	struct kith_broadcast e;
+
+	s->has_new_failure = false;
+	if (first == 0)
+		return;
+	s->early_index = 0;
+	for (e.index = first - 1; kith_node_user_event_next(s->app->host.node, e.index, &e);)
+		if (!e.expired)
+			kith_forced_event_in(s, &e);
 }
 
 bool kith_forced_hides(struct kith_serf *s, const struct kith_event *e)
