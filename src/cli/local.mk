@@ -22,6 +22,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/passphrase.h \
 	%D%/admission/renewer.c \
 	%D%/admission/renewer.h \
+	%D%/admission/seeds.c \
+	%D%/admission/seeds.h \
 	%D%/admission/ticket.c \
 	%D%/admission/ticket.h \
 	%D%/admission/vouch.c \

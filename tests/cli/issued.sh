@@ -30,6 +30,18 @@ check "as any authority does" says 'name = b'
 run key add --authority prod.authority --first word
 check "a passphrase is no cluster key" tells 'not a valid cluster key'
 
+run authority seeds 10.0.0.2 seeds.example.org:5494
+check "the seeds change without it" exits 0
+run authority seeds 10.0.0.3 10.0.0.4:x
+check "a wrong address is refused" tells "seeds: '10.0.0.4:x' is not an address"
+run authority seeds --json
+check "and changes nothing" json 'd["seeds"] == ["10.0.0.2", "seeds.example.org:5494"]'
+cp prod.authority copy
+run admit c --authority copy --passphrase word --json
+check "a new host gets only the new seeds" json 'd["seeds"] == ["10.0.0.2", "seeds.example.org:5494"]'
+run authority retire one two
+check "only seeds takes a list" tells "unexpected argument 'two'"
+
 # On a terminal it is asked for, and not shown.
 typed() { # WORDS COMMAND...: what the terminal shows
 	"$python" - "$@" <<'PYTHON'

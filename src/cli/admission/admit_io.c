@@ -43,24 +43,32 @@ enum kith_exit kith_admit_words(struct kith_cli *c, const struct kith_args *a, c
 	return kith_admit_check(c, m);
 }
 
+enum kith_exit kith_admit_add_seed(struct kith_cli *c, const char *source, const char *seed,
+				   struct kith_authority_file *f)
+{
+	struct kith_seed_text scanned;
+
+	if (strlen(seed) > KITH_SEED_TEXT_MAX || kith_seed_scan(seed, &scanned) != 0)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				     "use 10.0.0.1, 10.0.0.1:5484, [fd00::1]:5484 or host:5484",
+				     "%s: '%s' is not an address", source, seed);
+	if (f->seed_count == KITH_SEEDS_MAX)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "%s: more than %d seeds",
+				     source, KITH_SEEDS_MAX);
+	memcpy(f->seeds[f->seed_count++], seed, strlen(seed) + 1);
+	return KITH_EXIT_YES;
+}
+
 enum kith_exit kith_admit_seeds(struct kith_cli *c, const struct kith_args *a,
 				struct kith_authority_file *f)
 {
-	struct kith_seed_text scanned;
+	enum kith_exit got = KITH_EXIT_YES;
 	const char *seed;
 	unsigned at = 0;
 
-	while ((seed = kith_args_next(a, "seed", &at)) != NULL) {
-		if (strlen(seed) > KITH_SEED_TEXT_MAX || kith_seed_scan(seed, &scanned) != 0)
-			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-					     "use 10.0.0.1, 10.0.0.1:5484, [fd00::1]:5484 or host:5484",
-					     "--seed: '%s' is not an address", seed);
-		if (f->seed_count == KITH_SEEDS_MAX)
-			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-					     "--seed: more than %d seeds", KITH_SEEDS_MAX);
-		memcpy(f->seeds[f->seed_count++], seed, strlen(seed) + 1);
-	}
-	return KITH_EXIT_YES;
+	while (got == KITH_EXIT_YES && (seed = kith_args_next(a, "seed", &at)) != NULL)
+		got = kith_admit_add_seed(c, "--seed", seed, f);
+	return got;
 }
 
 enum kith_exit kith_admit_read_input(struct kith_cli *c, char *text, size_t room, size_t *len)

@@ -7,6 +7,7 @@
 #include "cli/admission/issued.h"
 #include "cli/admission/passphrase.h"
 #include "cli/admission/renewer.h"
+#include "cli/admission/seeds.h"
 #include "cli/admission/vouch.h"
 
 #include <stdlib.h>
@@ -511,17 +512,22 @@ static enum kith_exit list(struct kith_cli *c)
 static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_args *a)
 {
 	const bool vouches = strcmp(a->operands[0], "vouch") == 0, retires = strcmp(a->operands[0], "retire") == 0;
+	const bool lists = strcmp(a->operands[0], "list") == 0;
+	const int operands_max = lists ? 1 : 2;
 	struct kith_authority_file authority;
 	enum kith_exit got;
 
-	if (strcmp(a->operands[0], "list") == 0)
-		return a->operand_count == 1 ? list(c)
-					     : kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-							     "see kith authority list",
-							     "unexpected argument '%s'", a->operands[1]);
+	if (strcmp(a->operands[0], "seeds") == 0)
+		return kith_seeds_run(c, a);
+	if (a->operand_count > operands_max)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help authority",
+				     "unexpected argument '%s'", a->operands[operands_max]);
+	if (lists)
+		return list(c);
 	if (!vouches && !retires && strcmp(a->operands[0], "renewer") != 0)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help authority",
-				     "unknown subcommand '%s': use vouch, renewer, retire or list", a->operands[0]);
+				     "unknown subcommand '%s': use vouch, renewer, retire, seeds or list",
+				     a->operands[0]);
 	got = kith_admit_find_authority(c, a, &authority);
 	if (got != KITH_EXIT_YES)
 		return got;
@@ -535,7 +541,7 @@ static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_a
 const struct kith_verb kith_verb_authority = {
 	.group = "manage",
 	.name = "authority",
-	.args = "vouch NAME|renewer|retire [ID]|list",
+	.args = "vouch NAME|renewer|retire [ID]|seeds [ADDR...]|list",
 	.synopsis = "delegate, retire or list admission authorities",
 	.help = "vouch delegates: it creates NAME.authority, which lets another administrator\n"
 		"admit, renew and revoke hosts within the scope that the flags set. If the file\n"
@@ -545,6 +551,7 @@ const struct kith_verb kith_verb_authority = {
 		"  kith authority renewer | ssh root@web-1 kith renew --install -\n"
 		"retire ends an authority permanently (default: the signing one); --heir names\n"
 		"its successor.\n"
+		"seeds prints or replaces the seeds that the authority file gives to new hosts.\n"
 		"list shows the authorities and tickets that kithd knows.\n"
 		"To replace an authority:\n"
 		"  1. vouch new --vouches\n"
@@ -552,8 +559,8 @@ const struct kith_verb kith_verb_authority = {
 		"  3. retire --heir new.authority",
 	.flags = kith_authority_flags,
 	.operands_min = 1,
-	.operands_max = 2,
+	.operands_max = -1,
 	.operands = KITH_OPERANDS_WORDS,
-	.words = "vouch renewer retire list",
+	.words = "vouch renewer retire seeds list",
 	.run = kith_cmd_authority,
 };
