@@ -20,6 +20,7 @@ dist_man_MANS += \
 	%D%/kith-intro.7 \
 	%D%/kith-key.1 \
 	%D%/kith-metrics.7 \
+	%D%/kith-operations.7 \
 	%D%/kith-protocol.7 \
 	%D%/kith-quickstart.7 \
 	%D%/kith-scenario.5 \

@@ -24,7 +24,8 @@ import terminal
 from lab import BOUND_S, CRIES, KITHD, becomes_true, check, run, scene, skip
 
 SOURCE = Path(os.environ.get("top_srcdir", Path(__file__).resolve().parents[2]))
-PAGES = [SOURCE / "README.md", *sorted(SOURCE.glob("man/*.[1-8]"))]
+# contrib/check.d/deb-operate.sh runs kith-operations(7), on hosts with packages and systemd.
+PAGES = [SOURCE / "README.md", *sorted(set(SOURCE.glob("man/*.[1-8]")) - {SOURCE / "man/kith-operations.7"})]
 DEFAULT_HOST = "web-1"
 PAGES_AT_ONCE = 6  # a page mostly waits for timers
 
@@ -70,7 +71,7 @@ SETUP = {
     "kith-scenario.5": [],
     "kith-serf.7": [],
     "kith-sim.1": [],
-    "kith.1": CLUSTER + member("db-3", "b") + ADMIN + FORWARD + WEBD + WEB_2,
+    "kith.1": CLUSTER + member("db-1", "b") + member("db-3", "b") + WEBD + WEB_2,
     "kithd.8": [],
 }
 # The state for a command that is quoted in a sentence; the default is CLUSTER.
@@ -91,12 +92,12 @@ BEFORE = {
 SKIP = {
     "sh contrib/quickstart": "installs packages",
     "sh contrib/dist/|apt |autoreconf |.*(kithd?@|kithd.socket|command-checks)":
-        "contrib/check.d/deb-install.sh and from-git.sh run these on fresh hosts",
+        "contrib/check.d/deb-*.sh and from-git.sh run these on fresh hosts",
     ".*docker ": "needs a container engine",
     "sh contrib/check|make check": "runs this test",
     "sh contrib/compare-consul": "needs Consul and about 7 minutes",
     "sh contrib/compare-serf": "needs Serf and about 24 minutes",
-    "contrib/serf2kith|cp -r kith-config": "needs Serf's files; tests/daemon/serf2kith.sh runs it",
+    ".*/serf2kith |cp -r kith-config": "needs Serf's files; tests/daemon/serf2kith.sh runs it",
     "make ": "builds or installs programs",
     "cc (pair|follow).c": "tests/api/pair.sh and tests/daemon/client.sh compile and run these programs",
     "cc -o member ": "tests/api/examples.sh compiles and runs this program",

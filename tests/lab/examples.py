@@ -3,9 +3,14 @@
 
 A command is a line of a display that starts with a prompt ("$ ", "# ", "db-1# ") or with a known
 program. It includes its continuation lines and its here-document.
+
+`examples.py PAGE [SECTION]` prints them as calls of a shell function: example HOST COMMAND.
 """
 
 import re
+import shlex
+import sys
+from pathlib import Path
 
 PROGRAM = (r"(?:kith|kithd|kith-sim|cc|consul-template|curl|dig|getent|make|resolvectl|serf|sh|ss|ssh"
            r"|systemctl) |tests/")
@@ -18,9 +23,11 @@ def _unescape(text):
     return re.sub(r"\\(\(..|.)", lambda match: escapes.get(match[0], match[0]), text)
 
 
-def displayed(page):
+def displayed(page, section=None):
     """Returns (host, command) pairs in page order; host is empty if the prompt names none."""
     text = page.read_text(encoding="utf-8")
+    if section is not None:
+        text = text.split(f"\n.Sh {section}\n")[1].split("\n.Sh ")[0]
     if page.suffix == ".md":
         displays = re.findall(r"^```.*\n((?:.*\n)*?)```|^    (.*)", text, re.M)
     else:
@@ -36,3 +43,8 @@ def quoted(page):
     else:
         quotes = map(_unescape, re.findall(r'^\.Ql "?(.*?)"?(?: [.,:;)])*$', text, re.M))
     return [quote for quote in quotes if re.match(PROGRAM, quote)]
+
+
+if __name__ == "__main__":
+    for pair in displayed(Path(sys.argv[1]), *sys.argv[2:]):
+        print("example", shlex.join(pair))

@@ -1,0 +1,146 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# Runs a cluster by the manual, on fresh hosts with packages, systemd and ssh. Each operator's step
+# is read from its page: three hosts of commit 30756b4 are upgraded under lookups, a second zone
+# joins, and the first host is lost, replaced and removed.
+#
+# It takes the packages of deb-build.sh if that has run.
+
+. "${top_srcdir:?}/tests/install/lib.sh"
+: "${cache:?}" "${work:?}" "${tap_failed:?}"
+
+release=30756b4
+version=$(sed -n 's/^AC_INIT(.kith., .\(.*\).)$/\1/p' "$top_srcdir/configure.ac")
+addresses='web-1:1 web-2:2 web-3:3 web-4:4 db-1:11 admin:99'
+first='web-1 web-2 web-3'
+
+build_release() {
+	git clone -qn "$top_srcdir" "$work/release" && git -C "$work/release" checkout -q $release &&
+		DEB_BUILD_OPTIONS=noopt sh "$work/release/contrib/dist/deb" "$work/old" && mv "$work/old" "$cache/$release"
+}
+
+# example HOST COMMAND: runs one command of a page; an empty HOST means $here.
+example() { need "${1:-$here}: $(echo "$2" | tr -d '\\\n' | tr -s ' ')" on "${1:-$here}" "$2"; }
+examples() { python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/$1" "$2"; }
+
+# follow PAGE SECTION [PATTERN]: runs the section's commands, or those that match.
+follow() {
+	steps=$(examples "$1" "$2" | grep -e "${3-}")
+	need "$1 has commands under $2" test -n "$steps"
+	eval "$steps"
+}
+
+install_on() { here=$1 && follow kith-install.7 'DEBIAN PACKAGES' 'apt install'; }
+packages_of() { on "$1" 'dpkg-query -Wf "\${Package}=\${Version}\n" "*kith*"' 2>/dev/null | grep -v '=$' | xargs; }
+
+# watch_lookups HOST ADDRESS: looks the service up in every local way until the file done appears.
+watch_lookups() {
+	on "$1" "python3 lookups.py $2 sh -c 'touch watching; until test -e done; do sleep 0.1; done'" \
+		>"$work/$1.lookups" 2>&1 &
+	echo $! >"$work/$1.watcher"
+	need "lookups run on $1" until_true test -e "$work/$1/root/watching"
+}
+
+# ---- fresh hosts
+
+[ -d "$cache/packages" ] || need "the packages build" sh "$top_srcdir/contrib/dist/deb" "$cache/packages"
+[ -d "$cache/$release" ] || need "those of $release build" build_release
+new_host fresh
+cp -R "$cache/packages" "$work/fresh/root/build-deb"
+mkdir "$work/fresh/root/old"
+cp "$cache/$release"/*.deb "$work/fresh/root/old"
+cp "$top_srcdir/tests/daemon/lookups.py" "$work/fresh/root"
+for pair in $addresses; do
+	echo "192.0.2.${pair#*:} ${pair%:*}"
+done >>"$work/fresh/etc/hosts"
+# The booted hosts cannot reach a mirror, so apt downloads now. policy-rc.d keeps sshd from starting here.
+need "a host gets systemd and ssh" prepare fresh '
+	cd /root; echo "APT::Get::Assume-Yes true;" >/etc/apt/apt.conf.d/yes
+	printf "#!/bin/sh\nexit 101\n" >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
+	apt-get install --no-install-recommends systemd openssh-server python3-minimal
+	rm /usr/sbin/policy-rc.d
+	apt-get install -d ./old/*.deb; apt-get install -d ./build-deb/*.deb
+	ssh-keygen -qt ed25519 -N "" -f .ssh/id_ed25519; cp .ssh/id_ed25519.pub .ssh/authorized_keys
+	echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >.ssh/known_hosts'
+for pair in $addresses; do
+	new_host "${pair%:*}" fresh
+	boot "${pair%:*}" "${pair#*:}" /lib/systemd/systemd
+done
+for pair in $addresses; do
+	need "${pair%:*} runs sshd" until_true on "${pair%:*}" 'systemctl is-active ssh'
+done
+need "admin installs the command alone" on admin 'apt install ./build-deb/kith_*.deb'
+
+# ---- three hosts of the earlier release
+
+need "web-1 installs every package of $release" on web-1 'apt install ./old/*.deb'
+for host in web-2 web-3; do
+	need "$host installs four" on "$host" 'cd old; apt install ./kith_* ./kithd_* ./libkith0_* ./libnss-*'
+done
+follow kith-operations.7 'THE FIRST HOSTS'
+follow kith-operations.7 SEEDS
+for host in $first; do
+	on "$host" 'kith register web --port 80' 2>/dev/null
+done
+for host in $first; do
+	need "$host lists three instances" on "$host" 'kith wait "service web>=3"'
+done
+
+# ---- rolling upgrade
+
+watch_lookups web-1 192.0.2.2
+watch_lookups web-2 192.0.2.3
+watch_lookups web-3 192.0.2.1
+upgraded=0
+for here in $first; do
+	before=$(packages_of "$here")
+	follow kith-install.7 UPGRADES
+	check "$here has the same packages, at $version" \
+		test "$(packages_of "$here")" = "$(echo "$before" | sed "s/=[^ ]*/=$version/g")"
+	upgraded=$((upgraded + 1))
+	check "kith members shows $upgraded upgraded" on web-3 "kith wait 'members==$upgraded where version=$version'"
+done
+for host in $first; do
+	touch "$work/$host/root/done"
+	if wait "$(cat "$work/$host.watcher")"; then
+		ok "no lookup failed on $host"
+	else
+		not_ok "no lookup failed on $host"
+	fi
+	diag "$(tail -n 1 "$work/$host.lookups")"
+	check "no member failed there" on "$host" 'journalctl -u kithd >journal; not grep member.failed journal'
+done
+check "the upgrade starts the renewal timer" on web-2 'systemctl is-active kith-renew.timer'
+
+# ---- a second zone
+
+install_on db-1
+check "the install line brings only what a host runs" \
+	test "$(packages_of db-1)" = "kith=$version kithd=$version libkith0=$version"
+check "and no headers" on db-1 'not dpkg -s libmsgpack-dev; not grep kith /etc/nsswitch.conf'
+follow kith-operations.7 'A SECOND DATA CENTRE'
+check "DNS answers there with the local zone" on db-1 '
+	kith register web --port 80; kith wait "service web>=4"; kith dns web.service A >answer
+	grep 192.0.2.11 answer; test "$(grep -c 192.0.2 answer)" = 1'
+
+# ---- the first host is lost
+
+ip_in web-1 'link set eth0 down'
+halt web-1 KILL
+install_on web-4
+follow kith-operations.7 'REPLACING THE FIRST HOST'
+check "its successor has only live seeds" on web-4 '
+	grep "^seed = 192.0.2.2$" /var/lib/kith/cluster.join; not grep "^seed = 192.0.2.1\>" /var/lib/kith/cluster.join'
+check "a member without a snapshot rejoins through the new seeds" on web-3 '
+	systemctl stop kithd; rm /var/lib/kith/kept; systemctl start kithd; kith wait "member db-1 alive"'
+check "the dead host degrades the cluster" on db-1 'kith wait "member web-1 failed"; not kith status'
+follow kith-operations.7 'REMOVING A DEAD HOST'
+for host in web-2 web-3 web-4 db-1; do
+	check "$host is healthy, with four members" until_true on "$host" '
+		kith status; test "$(kith members --all --plain | wc -l)" = 4'
+done
+follow kith-operations.7 BACKUPS
+
+[ "$tap_failed" -eq 0 ] || diag "$(on web-2 'kith status; journalctl -u kithd -n 40' 2>&1)"
+done_testing
