@@ -4,9 +4,9 @@
 
 if HAVE_CURL
 pkglibexec_PROGRAMS = kith-check
-kith_check_SOURCES = %D%/main.c %D%/words.h
+kith_check_SOURCES = %D%/grpc.c %D%/grpc.h %D%/main.c %D%/request.c %D%/request.h \
+	%D%/transfer.c %D%/transfer.h %D%/words.h
 kith_check_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE $(CURL_CFLAGS)
 kith_check_LDADD = $(CURL_LIBS)
-else
-EXTRA_DIST += %D%/README.md %D%/main.c %D%/words.h
 endif
+EXTRA_DIST += %D%/README.md

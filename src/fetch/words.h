@@ -3,11 +3,20 @@
  * fetch/words.h: what kithd and kith-check say to each other, a packet each, over a socket of the kind
  * SOCK_SEQPACKET that is kith-check's standard input:
  *
- *	kithd       "TOKEN TIMEOUT_MS INSECURE METHOD URL\n"   INSECURE: 1: whatever certificate, else 0
+ *	kithd       "TOKEN TIMEOUT_MS INSECURE METHOD URL"     INSECURE: 1: whatever certificate, else 0
+ *	            " WORD" ... "\n"                           see below
  *	            "NAME: VALUE\n" ...                        headers, if any
+ *	            "\nBODY"                                   if there is one
  *	kith-check  "TOKEN STATUS TEXT"                        of the HTTP answer, with its first line and
  *	                                                       some of its body; STATUS 0: there was none,
  *	                                                       TEXT says why
+ *
+ * Each WORD is optional, and an unknown one is skipped:
+ *
+ *	grpc           call gRPC's health check for the service BODY; STATUS is 200 for SERVING
+ *	handshake      only connect with TLS; STATUS is 200 on success
+ *	no-redirects   a redirect is the answer
+ *	name=HOST      the server name that TLS sends and verifies
  *
  * TOKEN is kithd's, in decimal digits. When the socket closes, kith-check ends.
  */
@@ -20,6 +29,7 @@
 
 enum {
 	KITH_FETCH_SKIPPED = 1, /* STATUS: kith-check lacked the resources to ask */
+	KITH_FETCH_REQUEST_MAX = 16384,
 	KITH_FETCH_TEXT_MAX = 4096,
 	KITH_FETCH_PACKET_MAX = KITH_FETCH_TEXT_MAX + 64
 };

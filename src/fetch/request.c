@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: ISC */
+#include "fetch/request.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Returns the text before the separator, and moves *rest behind it, or to the end. */
+static char *cut_at(char **rest, const char *separator)
+{
+	char *start = *rest, *end = strstr(start, separator);
+
+	*rest = end != NULL ? end + strlen(separator) : start + strlen(start);
+	if (end != NULL)
+		*end = '\0';
+	return start;
+}
+
+static void read_word(const char *word, struct kith_fetch_request *r)
+{
+	static const char name[] = "name=";
+
+	if (strcmp(word, "grpc") == 0)
+		r->kind = KITH_FETCH_GRPC;
+	else if (strcmp(word, "handshake") == 0)
+		r->kind = KITH_FETCH_HANDSHAKE;
+	else if (strcmp(word, "no-redirects") == 0)
+		r->ignores_redirects = true;
+	else if (strncmp(word, name, sizeof name - 1) == 0)
+		r->tls_name = word + sizeof name - 1;
+}
+
+bool kith_fetch_request_parse(char *packet, struct kith_fetch_request *r)
+{
+	char *head = cut_at(&packet, "\n\n");
+	char *line = cut_at(&head, "\n");
+
+	*r = (struct kith_fetch_request){.tls_name = "", .headers = head, .body = packet};
+	r->token = strtoull(cut_at(&line, " "), NULL, 10);
+	r->timeout_ms = strtol(cut_at(&line, " "), NULL, 10);
+	r->is_insecure = strcmp(cut_at(&line, " "), "1") == 0;
+	r->method = cut_at(&line, " ");
+	r->url = cut_at(&line, " ");
+	while (*line != '\0')
+		read_word(cut_at(&line, " "), r);
+	return r->timeout_ms > 0 && *r->url != '\0';
+}
