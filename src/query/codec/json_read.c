@@ -132,7 +132,8 @@ int kith_json_read(struct kith_bytes text, struct kith_writer *w, char *why, siz
 	}
 	if (starts_with(text, bom))
 		text = (struct kith_bytes){text.p + strlen(bom), text.len - strlen(bom)};
-	v = json_loadb((const char *)text.p, text.len, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
+	v = json_loadb((const char *)text.p, text.len,
+		       JSON_REJECT_DUPLICATES | JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
 	if (v == NULL)
 		return objection(&error, text, why, size);
 	if (!is_shallow(v, KITH_RPC_DEPTH_MAX)) {

@@ -11,8 +11,11 @@
 
 /* --- decoding -------------------------------------------------------------------------------- */
 
-/* Decodes `len` characters to *at. False: a % without its two digits, or a zero byte. */
-static bool decode(const char *p, size_t len, bool is_arg, uint8_t **at, struct kith_bytes *out)
+/* A note is a program's output, which must not cost its report. */
+enum part { PART_PATH, PART_ARG, PART_NOTE };
+
+/* Decodes `len` characters to *at. False: a % without its two digits, or a zero byte outside a note. */
+static bool decode(const char *p, size_t len, enum part part, uint8_t **at, struct kith_bytes *out)
 {
 	out->p = *at;
 	for (size_t i = 0; i < len; i++) {
@@ -25,9 +28,11 @@ static bool decode(const char *p, size_t len, bool is_arg, uint8_t **at, struct 
 			if (kith_hex_read(digits, &byte, 1) != 0)
 				return false;
 			i += 2;
-		} else if (p[i] == '+' && is_arg) {
+		} else if (p[i] == '+' && part != PART_PATH) {
 			byte = ' ';
 		}
+		if (byte == 0 && part == PART_NOTE)
+			byte = ' ';
 		if (byte == 0)
 			return false;
 		*(*at)++ = byte;
@@ -55,7 +60,7 @@ static bool read_path(const char *p, size_t len, struct kith_bytes *segments, ui
 		end = memchr(p, '/', len);
 		if (end == NULL)
 			end = p + len;
-		if (!decode(p, (size_t)(end - p), false, at, &segments[i]))
+		if (!decode(p, (size_t)(end - p), PART_PATH, at, &segments[i]))
 			return false;
 		if (i + 1 < n)
 			*(*at)++ = '/'; /* for kith_http_path_join() */
@@ -72,9 +77,10 @@ static bool read_args(const char *p, struct kith_http_arg *args, uint32_t *n, ui
 		struct kith_http_arg *arg = &args[*n];
 
 		if (len > 0) {
-			if (!decode(p, name_len, true, at, &arg->name) ||
+			if (!decode(p, name_len, PART_ARG, at, &arg->name) ||
 			    !decode(p + name_len + (name_len < len), len - name_len - (name_len < len),
-				    true, at, &arg->value))
+				    kith_bytes_are(arg->name, "note") ? PART_NOTE : PART_ARG, at,
+				    &arg->value))
 				return false;
 			++*n;
 		}
