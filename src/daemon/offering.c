@@ -146,6 +146,13 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 
 /* --- and given back -------------------------------------------------------------------------- */
 
+static void log_ignored(void *ctx, const char *id, const char *fields)
+{
+	const struct kith_daemon *d = ctx;
+
+	kith_log(d->host.log, SERVICE_IGNORED, kith_f_text("id", id), kith_f_text("fields", fields));
+}
+
 /* What is refused is not offered, and with the next change no longer kept. */
 static void restore(struct kith_daemon *d)
 {
@@ -154,6 +161,7 @@ static void restore(struct kith_daemon *d)
 	struct kith_report r = {0};
 	enum kith_file_result result;
 
+	kith_offers_on_ignored(d->offering.offers, log_ignored, d);
 	kith_state_path(&d->state, KITH_STATE_SERVICES, path);
 	result = kith_kept_read(path, KITH_KEPT_SERVICES, &log, &r);
 	if (r.count > 0)

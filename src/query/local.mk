@@ -9,6 +9,8 @@ libkith_json_la_SOURCES = \
 	%D%/codec/buf.c \
 	%D%/codec/buf.h \
 	%D%/codec/calls.h \
+	%D%/codec/fields.c \
+	%D%/codec/fields.h \
 	%D%/codec/json.c \
 	%D%/codec/json.h \
 	%D%/codec/out.c \
@@ -135,6 +137,12 @@ libkith_query_la_SOURCES = \
 	%D%/services/breaker.h \
 	%D%/services/check.c \
 	%D%/services/check.h \
+	%D%/services/check_target.c \
+	%D%/services/check_target.h \
+	%D%/services/ignored.c \
+	%D%/services/ignored.h \
+	%D%/services/weights.c \
+	%D%/services/weights.h \
 	%D%/services/checks.c \
 	%D%/services/checks.h \
 	%D%/services/checks_in.h \
@@ -182,9 +190,12 @@ libkith_http_la_SOURCES = \
 	%D%/front/consul/consul_audit.c \
 	%D%/front/consul/consul_body.c \
 	%D%/front/consul/consul_body.h \
+	%D%/front/consul/consul_body_in.h \
 	%D%/front/consul/consul_catalog.c \
 	%D%/front/consul/consul_change.c \
+	%D%/front/consul/consul_check.c \
 	%D%/front/consul/consul_cluster.c \
+	%D%/front/consul/consul_fields.c \
 	%D%/front/consul/consul_filter.c \
 	%D%/front/consul/consul_filter.h \
 	%D%/front/consul/consul_shape.c \

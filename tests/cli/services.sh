@@ -118,8 +118,7 @@ check "with all that is said of it" asked 'r["body"] == {"name": "web", "id": "w
 check "the undo is told" tells 'To undo: kith deregister web-1'
 check "on standard error" silent out
 run register web
-check "a name is enough" asked 'r["body"] == {"name": "web", "id": "web", "port": 0, "ports": {},
-	"addrs": [], "tags": [], "meta": {}}'
+check "a name is enough" asked 'r["body"] == {"name": "web", "id": "web", "port": 0}'
 check "no change is told as none" tells 'already registered'
 run register web --json
 check "a disk that failed shows in JSON" json 'd["kept"] is False and d["registered"]["change"] == "changed"'
@@ -272,7 +271,7 @@ run run --service 'web:8080' --tag x -- sh -c 'until grep -q kith.register "$0";
 check "it exits as the command does" exits 3
 check "standard output is the command's" says 'out -q'
 check "a session is asked for" asked 'r["body"] == {"session": True, "name": "web", "id": "web", "port": 8080,
-	"addrs": [], "tags": ["x"], "meta": {}}'
+	"tags": ["x"]}'
 run run --service web -- sh -c 'kill -9 $$'
 check "a command that is killed" exits 137
 run run --service web sh -c 'echo "$@"' sh -v --tag -j

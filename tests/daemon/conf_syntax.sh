@@ -86,7 +86,7 @@ refuses "UTF-16" '\0377\0376[\0a\0]\0\n\0b\0' UTF-16
 refuses "too many services" "$(seq -f '[service.s%g]|port = 1' 1000 | tr '|' '\n')" 'more than 512'
 refuses "too many tags" "$web$(seq -f 'tag = t%g' 100)" 'use at most 64'
 refuses "too many meta keys" "$web$(seq -f 'meta.k%g = v' 100)" 'use at most 64'
-refuses "a long URL" "${web}check.http = http://localhost/$(printf '%0900d' 0)" 'at most 255 bytes'
+refuses "a long URL" "${web}check.http = http://localhost/$(printf '%02040d' 0)" 'at most 2048 bytes'
 refuses "a large file" "$(seq -f '# %g' 12000)" '64 KiB'
 
 reads "an older file with a bad indented value starts" "$web tag = a\n port = x" 'tag = a|tag = port = x'

@@ -11,6 +11,7 @@ daemon_tests = \
 	%D%/client.sh \
 	%D%/conf_syntax.sh \
 	%D%/consul.sh \
+	%D%/definitions.py \
 	%D%/dev.sh \
 	%D%/disk.sh \
 	%D%/disk_restart.sh \
@@ -43,6 +44,7 @@ daemon_tests = \
 	%D%/watch.sh
 
 dist_check_SCRIPTS += $(daemon_tests)
-EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py \
+EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/grpc_server.py \
+	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py \
 	%D%/long_renewal.py %D%/shifted.py %D%/shifted_clock.c
 TESTS += $(daemon_tests)

@@ -59,7 +59,7 @@ doors_of() {
 	client) echo kith/client.h query/codec/buf.h query/codec/out.h query/codec/tree.h ;;
 	cli)
 		echo kith/trust.h 'query/codec/json*.h' query/codec/buf.h query/codec/calls.h \
-			query/codec/out.h query/codec/tree.h
+			query/codec/fields.h query/codec/out.h query/codec/tree.h
 		;;
 	esac
 }

@@ -109,6 +109,18 @@ covers "counter of checks" src/query/services/check.h kith-metrics.7
 sed -nE 's/^\tX\([A-Z_]+, "([a-z]+)", "([a-z.-]+)", .*/\1.\2/p' \
 	"$top_srcdir/src/daemon/config/options.h" >"$tmp/names"
 covers "setting" src/daemon/config/options.h kith.conf.5
+tr -d '\\\n' <"$top_srcdir/src/query/codec/fields.h" | grep -oE '"[a-z.-]+", (1|KITH_[A-Z_]+), "[a-z0-9]*",' |
+	sed -E 's/^"([^"]+)".*/service.\1/' >"$tmp/names"
+covers "setting of a service" src/query/codec/fields.h kith.conf.5
+sed -nE 's/^\tFIELD\("([A-Za-z0-9]+)", ([A-Z]+),.*/\2 \1/p' \
+	"$top_srcdir/src/query/front/consul/consul_fields.c" | sed 's/^SCRIPT/REFUSED/' | sort -u >"$tmp/fields"
+fields_match() {
+	sed -n '/^\.Sh DEFINITION FIELDS/,/^\.Sh [^D]/p' "$top_srcdir/man/kith-consul.7" | awk '
+		/^\.It Sy / { support = toupper($3) }
+		/^\.Va / && support != "" { for (i = 2; i <= NF; i++) if ($i ~ /^[A-Z]/ && $i !~ /^(No|Va)$/) print support, $i }
+		/^\.El/ { support = "" }' | sort -u | diff "$tmp/fields" -
+}
+check "the manual has every field of Consul, with its support" fields_match
 # Each route of HTTP, method and path.
 grep -oE 'HTTP\([A-Z]+, "[^"]+"' "$top_srcdir/src/query/calls/table.c" |
 	sed -E 's|HTTP\(([A-Z]+), "(.*)"|\1 /kith/v1\2|' >"$tmp/routes"

@@ -24,164 +24,127 @@ enum kith_exit kith_define_read(struct kith_cli *c, const char *what, const char
 	return KITH_EXIT_YES;
 }
 
-static void write_list(struct kith_writer *w, const char *key, const struct kith_args *a, const char *flag)
-{
-	unsigned at = 0;
-	const char *value;
+/* --- flags as fields ------------------------------------------------------------------------- */
 
-	kith_write_key_array(w, key);
-	while ((value = kith_args_next(a, flag, &at)) != NULL)
-		kith_write_text(w, value);
-	kith_write_end(w);
-}
-
-/* "KEY=VALUE", as often as it is given. */
-static enum kith_exit write_meta(struct kith_cli *c, const struct kith_args *a, struct kith_writer *w)
-{
-	enum kith_exit got = KITH_EXIT_YES;
-	unsigned at = 0;
-	const char *value;
-
-	kith_write_key_map(w, "meta");
-	while (got == KITH_EXIT_YES && (value = kith_args_next(a, "meta", &at)) != NULL) {
-		const char *equals = strchr(value, '=');
-
-		if (equals == NULL || equals == value) {
-			got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-					    "--meta: '%s' is not KEY=VALUE", value);
-			break;
-		}
-		kith_write_keyn(w, value, (size_t)(equals - value));
-		kith_write_text(w, equals + 1);
-	}
-	kith_write_end(w);
-	return got;
-}
-
-/* --- checks ---------------------------------------------------------------------------------- */
-
-/* A duration that a flag may have, as milliseconds under `key`. */
-static enum kith_exit write_ms(struct kith_cli *c, const struct kith_args *a, const char *flag,
-			       const char *key, struct kith_writer *w)
-{
-	const char *text = kith_args_get(a, flag);
-	int64_t ms;
-
-	if (text == NULL)
-		return KITH_EXIT_YES;
-	if (!kith_duration_parse(text, &ms))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--%s: '%s' is not a duration: use 5s, 1m or 2h",
-				     flag, text);
-	kith_write_key_u64(w, key, (uint64_t)ms);
-	return KITH_EXIT_YES;
-}
-
-static enum kith_exit write_row(struct kith_cli *c, const struct kith_args *a, const char *flag,
-				const char *key, struct kith_writer *w)
-{
-	const char *text = kith_args_get(a, flag);
-	unsigned long number;
-
-	if (text == NULL)
-		return KITH_EXIT_YES;
-	if (!kith_number_parse(text, 1, 1000, &number))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--%s: '%s' is not a number from 1 to 1000",
-				     flag, text);
-	kith_write_key_u64(w, key, number);
-	return KITH_EXIT_YES;
-}
-
-static const struct {
-	const char *flag, *kind, *interval; /* the flag that has the interval */
-} kinds[] = {
-	{"check-tcp", "tcp", "check-interval"},
-	{"check-http", "http", "check-interval"},
-	{"check-ttl", "ttl", "check-ttl"},
+struct given {
+	const struct kith_args *args;
+	const char *name;
+	unsigned long port; /* the unnamed one; 0: none */
 };
 
-static bool has_check(const struct kith_args *a)
+static bool is_repeatable(const struct kith_field *f)
 {
-	bool has = false;
-
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
-		has |= kith_args_has(a, kinds[i].flag);
-	return has;
+	return f->type == KITH_VALUE_TEXTS || f->type == KITH_VALUE_HOSTS || f->type == KITH_VALUE_PAIRS ||
+	       f->type == KITH_VALUE_PORTS;
 }
 
-/* Says how there is something to be done, but not what. */
-static enum kith_exit refuse_vain(struct kith_cli *c, const struct kith_args *a)
+/* Returns the i-th text of a field, or NULL. A single value is the last one given. */
+static const char *text_of(const struct kith_args *a, const struct kith_field *f, size_t i)
 {
-	static const char *const vain[] = {"check-interval", "check-timeout",  "check-passes",
-					   "check-failures", "check-insecure", "check-method",
-					   "check-header",   "deregister-after"};
+	unsigned at = 0;
+	const char *text;
 
-	for (size_t i = 0; i < sizeof(vain) / sizeof(vain[0]); i++)
-		if (kith_args_has(a, vain[i]))
-			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-					     "add --check-tcp, --check-http or --check-ttl",
-					     "--%s needs a health check", vain[i]);
+	if (f->flag == NULL)
+		return NULL;
+	if (!is_repeatable(f))
+		return i == 0 ? kith_args_get(a, f->flag) : NULL;
+	while ((text = kith_args_next(a, f->flag, &at)) != NULL)
+		if ((f->type != KITH_VALUE_PORTS || strchr(text, '=') != NULL) && i-- == 0)
+			break;
+	return text;
+}
+
+static bool parse(const struct kith_field *f, const char *text, int64_t *number)
+{
+	unsigned long whole = 1;
+	bool is_valid = true;
+
+	if (f->type == KITH_VALUE_DURATION) {
+		if (!kith_duration_parse(text, number))
+			return false;
+		*number *= KITH_MS;
+		return true;
+	}
+	if (f->type == KITH_VALUE_PAIRS)
+		is_valid = *text != '=' && strchr(text, '=') != NULL;
+	else if (f->type == KITH_VALUE_NUMBER || f->type == KITH_VALUE_PORTS)
+		is_valid = kith_number_parse(f->type == KITH_VALUE_PORTS ? strrchr(text, '=') + 1 : text,
+					     (unsigned long)f->least, (unsigned long)f->greatest, &whole);
+	*number = (int64_t)whole;
+	return is_valid;
+}
+
+static bool get_value(const void *ctx, enum kith_field_id id, size_t i, struct kith_field_value *out)
+{
+	const struct given *g = ctx;
+
+	*out = (struct kith_field_value){.text = "", .number = (int64_t)g->port};
+	if (id == KITH_FIELD_PORT)
+		return i == 0;
+	out->text = id == KITH_FIELD_ID && i == 0 ? kith_define_id(g->args, g->name)
+						  : text_of(g->args, &kith_fields[id], i);
+	return out->text != NULL && parse(&kith_fields[id], out->text, &out->number);
+}
+
+static enum kith_exit refuse_value(struct kith_cli *c, const struct kith_field *f, const char *text)
+{
+	if (f->type == KITH_VALUE_PAIRS)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--%s: '%s' is not KEY=VALUE",
+				     f->flag, text);
+	if (f->type == KITH_VALUE_DURATION)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--%s: '%s' is not a duration: use 5s, 1m or 2h", f->flag, text);
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--%s: '%s' is not a number from %d to %d",
+			     f->flag, text, (int)f->least, (int)f->greatest);
+}
+
+static enum kith_exit validate(struct kith_cli *c, const struct kith_args *a, enum kith_field_id id)
+{
+	const struct kith_field *f = &kith_fields[id];
+	const char *text;
+	int64_t number;
+
+	for (size_t i = 0; id != KITH_FIELD_PORT && (text = text_of(a, f, i)) != NULL; i++)
+		if (!parse(f, text, &number))
+			return refuse_value(c, f, text);
 	return KITH_EXIT_YES;
 }
 
-static enum kith_exit write_checks(struct kith_cli *c, const struct kith_args *a, struct kith_writer *w)
+static enum kith_exit refuse_unused(struct kith_cli *c, const struct kith_args *a,
+				    struct kith_field_source source)
 {
-	enum kith_exit got = KITH_EXIT_YES;
+	const struct kith_field *f = kith_fields_unused(source);
 
-	if (!has_check(a))
-		return refuse_vain(c, a);
-	kith_write_key_array(w, "checks");
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]) && got == KITH_EXIT_YES; i++) {
-		const char *target = kith_args_get(a, kinds[i].flag);
-
-		if (target == NULL)
-			continue;
-		kith_write_map(w);
-		kith_write_key_text(w, "kind", kinds[i].kind);
-		if (strcmp(kinds[i].interval, kinds[i].flag) != 0)
-			kith_write_key_text(w, "target", target);
-		kith_write_key_bool(w, "insecure", kith_args_has(a, "check-insecure"));
-		if (kith_args_has(a, "check-method"))
-			kith_write_key_text(w, "method", kith_args_get(a, "check-method"));
-		if (kith_args_has(a, "check-header"))
-			write_list(w, "headers", a, "check-header");
-		got = write_ms(c, a, kinds[i].interval, "interval_ms", w);
-		if (got == KITH_EXIT_YES)
-			got = write_ms(c, a, "check-timeout", "timeout_ms", w);
-		if (got == KITH_EXIT_YES)
-			got = write_row(c, a, "check-passes", "passes", w);
-		if (got == KITH_EXIT_YES)
-			got = write_row(c, a, "check-failures", "failures", w);
-		kith_write_end(w);
+	if (f != NULL)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "add one, or remove the flag",
+				     "--%s needs a check of the kind %s", f->flag, f->kinds);
+	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT && !kith_fields_have_check(source); id++) {
+		f = &kith_fields[id];
+		if ((f->place == KITH_PLACE_CHECK || id == KITH_FIELD_DEREGISTER_AFTER) &&
+		    kith_args_has(a, f->flag))
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+					     "add --check-tcp, --check-http, --check-grpc or --check-ttl",
+					     "--%s needs a health check", f->flag);
 	}
-	kith_write_end(w);
-	return got == KITH_EXIT_YES ? write_ms(c, a, "deregister-after", "deregister_after_ms", w) : got;
+	return KITH_EXIT_YES;
 }
-
-/* --- the whole ------------------------------------------------------------------------------- */
 
 enum kith_exit kith_define_write(struct kith_cli *c, const struct kith_args *a, const char *name,
 				 unsigned long port, struct kith_writer *w)
 {
-	const char *weight = kith_args_get(a, "weight");
-	unsigned long number = 0;
-	enum kith_exit got;
+	const struct given given = {a, name, port};
+	const struct kith_field_source source = {get_value, &given};
+	enum kith_exit got = KITH_EXIT_YES;
 
-	if (weight != NULL && !kith_number_parse(weight, 0, 65535, &number))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--weight: '%s' is not a number from 0 to 65535", weight);
-	kith_write_key_text(w, "name", name);
-	kith_write_key_text(w, "id", kith_define_id(a, name));
-	kith_write_key_u64(w, "port", port);
-	if (weight != NULL)
-		kith_write_key_u64(w, "weight", number);
-	if (kith_args_has(a, "fail-open"))
-		kith_write_key_bool(w, "fail_open", true);
-	write_list(w, "addrs", a, "addr");
-	write_list(w, "tags", a, "tag");
-	got = write_meta(c, a, w);
-	return got == KITH_EXIT_YES ? write_checks(c, a, w) : got;
+	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT && got == KITH_EXIT_YES; id++)
+		got = validate(c, a, id);
+	if (got == KITH_EXIT_YES)
+		got = refuse_unused(c, a, source);
+	if (got == KITH_EXIT_YES) {
+		kith_write_key_text(w, "name", name);
+		kith_fields_write(w, source);
+	}
+	return got;
 }
 
 const char *kith_define_id(const struct kith_args *a, const char *name)

@@ -7,27 +7,16 @@
 #define KITH_CLI_DEFINE_H
 
 #include "cli/common/args.h"
-#include "query/codec/out.h"
+#include "query/codec/fields.h"
 
-/* Rows of a verb's flags. */
-#define KITH_DEFINE_FLAGS \
-	{"id", 0, "ID", "instance id, unique on this host (default: the name)"}, \
-	{"addr", 0, "ADDR", "service address; repeatable (default: the host's)"}, \
-	{"tag", 0, "TAG", "tag to select it by; repeatable"}, \
-	{"meta", 0, "KEY=VALUE", "metadata; repeatable"}, \
-	{"weight", 0, "N", "relative share of the traffic (default 1)"}, \
-	{"fail-open", 0, NULL, "stay in the answers while all instances are critical"}, \
-	{"check-tcp", 0, "[HOST:]PORT", "check that the port accepts a connection"}, \
-	{"check-http", 0, "URL", "check that the URL answers with 2xx"}, \
-	{"check-ttl", 0, "DUR", "require a report by kith check at least this often"}, \
-	{"check-interval", 0, "DUR", "time between checks (default 10s)"}, \
-	{"check-timeout", 0, "DUR", "time limit of one check (default 10s)"}, \
-	{"check-passes", 0, "N", "consecutive successes needed to pass (default 1)"}, \
-	{"check-failures", 0, "N", "consecutive failures needed to fail (default 1)"}, \
-	{"check-insecure", 0, NULL, "do not verify the https certificate"}, \
-	{"check-method", 0, "WORD", "HTTP method (default GET)"}, \
-	{"check-header", 0, "'NAME: VALUE'", "additional HTTP header; repeatable"}, \
-	{"deregister-after", 0, "DUR", "deregister after being critical this long (1m or more)"}
+/* Rows of a verb's flags, each followed by a comma. */
+#define KITH_DEFINE_FLAGS KITH_FIELDS(KITH_DEFINE_FLAG)
+#define KITH_DEFINE_FLAG(id, arg, type, least, greatest, setting, most, preset, use, flag, value, \
+			 kinds, help) \
+	KITH_DEFINE_##use(flag, value, help)
+#define KITH_DEFINE_SHARED(flag, value, help) {flag, 0, value, help},
+#define KITH_DEFINE_OWN(flag, value, help)
+#define KITH_DEFINE_NONE(flag, value, help)
 
 enum { KITH_DEFINE_NAME_MAX = 256 };
 

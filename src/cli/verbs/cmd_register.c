@@ -13,7 +13,7 @@ enum { TEXT_MAX_LEN = 512 };
 static const struct kith_flag kith_register_flags[] = {
 	{"port", 'P', "N|NAME=N", "the service's port, or an additional named port; repeatable"},
 	{"external", 0, NULL, "it runs no kithd; the hosts that check it vote on its health"},
-	KITH_DEFINE_FLAGS,
+	KITH_DEFINE_FLAGS
 	{NULL, 0, NULL, NULL},
 };
 
@@ -23,15 +23,13 @@ static enum kith_exit no_port(struct kith_cli *c, const char *text)
 			     "--port: '%s' is not a port from 1 to 65535 or NAME=N", text);
 }
 
-/* The one port without a name, unless it is known, and the others into the map. */
-static enum kith_exit write_ports(struct kith_cli *c, const struct kith_args *a, unsigned long *port,
-				  struct kith_writer *w)
+/* Validates each --port, and stores the unnamed one. */
+static enum kith_exit read_ports(struct kith_cli *c, const struct kith_args *a, unsigned long *port)
 {
 	enum kith_exit got = KITH_EXIT_YES;
 	unsigned at = 0;
 	const char *value;
 
-	kith_write_key_map(w, "ports");
 	while (got == KITH_EXIT_YES && (value = kith_args_next(a, "port", &at)) != NULL) {
 		const char *equals = strrchr(value, '=');
 		unsigned long number;
@@ -39,17 +37,13 @@ static enum kith_exit write_ports(struct kith_cli *c, const struct kith_args *a,
 		if (equals == value ||
 		    !kith_number_parse(equals != NULL ? equals + 1 : value, 1, 65535, &number)) {
 			got = no_port(c, value);
-		} else if (equals != NULL) {
-			kith_write_keyn(w, value, (size_t)(equals - value));
-			kith_write_u64(w, number);
-		} else if (*port != 0) {
+		} else if (equals == NULL && *port != 0) {
 			got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use --port NAME=N for the others",
 					    "--port: only one port can be unnamed");
-		} else {
+		} else if (equals == NULL) {
 			*port = number;
 		}
 	}
-	kith_write_end(w);
 	return got;
 }
 
@@ -81,11 +75,9 @@ static enum kith_exit kith_cmd_register(struct kith_cli *c, const struct kith_ar
 
 	kith_reply_init(&r);
 	kith_ask_init(&q);
-	if (kith_args_has(a, "external"))
-		kith_write_key_bool(&q.w, "external", true);
 	got = kith_define_read(c, "register", a->operands[0], name, &port);
 	if (got == KITH_EXIT_YES)
-		got = write_ports(c, a, &port, &q.w);
+		got = read_ports(c, a, &port);
 	if (got == KITH_EXIT_YES)
 		got = kith_define_write(c, a, name, port, &q.w);
 	if (got == KITH_EXIT_YES)

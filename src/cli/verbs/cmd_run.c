@@ -30,7 +30,7 @@ enum {
 
 static const struct kith_flag kith_run_flags[] = {
 	{"service", 'S', "NAME[:PORT]", "the service's name and port (required)"},
-	KITH_DEFINE_FLAGS,
+	KITH_DEFINE_FLAGS
 	{"ready-tcp", 0, NULL, "register once the port accepts a connection"},
 	{"grace", 'g', "DUR", "delay between the drain and the signal (default 0s)"},
 	{NULL, 0, NULL, NULL},

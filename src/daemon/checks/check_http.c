@@ -5,14 +5,13 @@
  * critical because of our own trouble, until its time-out.
  */
 #include "daemon/checks/checker.h"
+#include "base/text.h"
 #include "daemon/checks/spawn.h"
 #include "fetch/words.h"
 #include "host/clock.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -37,17 +36,54 @@ static struct kith_job *job_at(struct kith_link *link)
 	return KITH_CONTAINER(link, struct kith_job, in_jobs);
 }
 
+static void write_url(struct kith_text *t, const struct kith_check *check)
+{
+	if (check->kind != KITH_CHECK_HTTP)
+		kith_text_str(t, check->uses_tls ? "https://" : "http://");
+	kith_text_mem(t, check->target, strcspn(check->target, check->kind == KITH_CHECK_GRPC ? "/" : ""));
+}
+
+/* The body of a gRPC check is the name of the service. */
+static const char *body_of(const struct kith_check *check)
+{
+	const char *slash = strchr(check->target, '/');
+
+	return check->kind == KITH_CHECK_GRPC && slash != NULL ? slash + 1 : check->body;
+}
+
+static void write_request(struct kith_text *t, uint64_t token, const struct kith_check *check)
+{
+	kith_text_u64(t, token);
+	kith_text_str(t, " ");
+	kith_text_u64(t, check->timeout_ms);
+	kith_text_str(t, check->is_insecure ? " 1 " : " 0 ");
+	kith_text_str(t, check->method[0] != '\0' ? check->method : "GET");
+	kith_text_str(t, " ");
+	write_url(t, check);
+	if (check->kind != KITH_CHECK_HTTP)
+		kith_text_str(t, check->kind == KITH_CHECK_GRPC ? " grpc" : " handshake");
+	if (check->ignores_redirects)
+		kith_text_str(t, " no-redirects");
+	if (check->tls_name[0] != '\0')
+		kith_text_str(t, " name=");
+	kith_text_str(t, check->tls_name);
+	kith_text_str(t, "\n");
+	kith_text_str(t, check->headers);
+	if (*body_of(check) != '\0')
+		kith_text_str(t, "\n");
+	kith_text_str(t, body_of(check));
+}
+
 /* false: the socket is full, or broken. */
 static bool send_job(const struct kith_http_checker *h, struct kith_job *job)
 {
-	char packet[KITH_FETCH_PACKET_MAX];
-	const struct kith_check *check = &job->check;
-	const int len = snprintf(packet, sizeof packet, "%" PRIu64 " %" PRIu32 " %d %s %.*s\n%s", job->token,
-				 check->timeout_ms, check->is_insecure,
-				 check->method[0] != '\0' ? check->method : "GET", KITH_CHECK_TARGET_MAX,
-				 check->target, check->headers);
+	char packet[KITH_FETCH_REQUEST_MAX];
+	struct kith_text t;
 
-	job->is_sent = send(h->io.fd, packet, (size_t)len, MSG_NOSIGNAL) == len;
+	_Static_assert(sizeof job->check < sizeof packet, "a request holds a whole check");
+	kith_text_init(&t, packet, sizeof packet);
+	write_request(&t, job->token, &job->check);
+	job->is_sent = send(h->io.fd, packet, t.len, MSG_NOSIGNAL) == (ssize_t)t.len;
 	return job->is_sent;
 }
 

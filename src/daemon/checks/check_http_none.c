@@ -4,7 +4,7 @@
 
 static void start(struct kith_job *job)
 {
-	kith_job_say(job, "this kithd was built without HTTP checks", "");
+	kith_job_say(job, "this kithd was built without HTTP checks, which gRPC and TLS need too", "");
 	kith_job_done(job, KITH_SERVICE_CRITICAL);
 }
 

@@ -3,16 +3,20 @@
 #include "base/text.h"
 #include "fetch/words.h"
 #include "host/clock.h"
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <netdb.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 
-static const struct kith_check_way *way_of(enum kith_check_kind kind)
+static const struct kith_check_way *way_of(const struct kith_check *check)
 {
-	return kind == KITH_CHECK_TCP	 ? &kith_check_way_tcp
-	       : kind == KITH_CHECK_EXEC ? &kith_check_way_exec
-					 : &kith_check_way_http;
+	if (check->kind == KITH_CHECK_TCP && !check->uses_tls)
+		return &kith_check_way_tcp;
+	return check->kind == KITH_CHECK_EXEC ? &kith_check_way_exec : &kith_check_way_http;
 }
 
 /* --- jobs ------------------------------------------------------------------------------------ */
@@ -97,6 +101,34 @@ struct kith_job *kith_job_find(const struct kith_checker *checker, uint64_t toke
 	return NULL;
 }
 
+/* Replaces a port's name by its number. Returns false, and ends the job, if it has none. */
+static bool resolve_port(struct kith_job *job)
+{
+	char *target = job->check.target, rest[KITH_CHECK_TARGET_MAX + 1];
+	const size_t len = strcspn(target, "/");
+	const struct servent *known;
+	char *port;
+
+	if (job->check.kind != KITH_CHECK_TCP && job->check.kind != KITH_CHECK_GRPC)
+		return true;
+	port = (char *)memrchr(target, ':', len) + 1;
+	if (isdigit((unsigned char)*port))
+		return true;
+	snprintf(rest, sizeof rest, "%s", target + len);
+	target[len] = '\0';
+	known = getservbyname(port, "tcp");
+	if (known != NULL) {
+		snprintf(port, sizeof job->check.target - (size_t)(port - target), "%u%s",
+			 ntohs((uint16_t)known->s_port), rest);
+	} else if (kith_lacks_descriptors()) {
+		kith_job_skip(job, strerror(EMFILE));
+	} else {
+		kith_job_say(job, target, "the port is not in /etc/services; use its number");
+		kith_job_done(job, KITH_SERVICE_CRITICAL);
+	}
+	return known != NULL;
+}
+
 static void start(struct kith_checker *c, const struct kith_check_run *run)
 {
 	struct kith_job *job = calloc(1, sizeof *job);
@@ -108,13 +140,14 @@ static void start(struct kith_checker *c, const struct kith_check_run *run)
 	job->checker = c;
 	job->token = run->token;
 	job->check = *run->check;
-	job->way = way_of(job->check.kind);
+	job->way = way_of(&job->check);
 	job->io.fd = -1;
 	kith_list_append(&c->jobs, &job->in_jobs);
 	ev_timer_init(&job->timeout, on_timeout, job->check.timeout_ms / 1e3 + job->way->grace_s, 0.);
 	job->timeout.data = job;
 	ev_timer_start(c->host->loop, &job->timeout);
-	job->way->start(job);
+	if (resolve_port(job))
+		job->way->start(job);
 }
 
 void kith_checker_turn(struct kith_checker *c)

@@ -5,7 +5,7 @@
  *
  *	check_tcp.c    a connection, in the loop
  *	check_exec.c   a process of its own, with its group
- *	check_http.c   asked of kith-check, one process for all, since kithd is to link no libcurl
+ *	check_http.c   HTTP, gRPC and TLS: asked of kith-check, since kithd is to link no libcurl
  *
  *	kith_checks_next() -> a job, with its time-out -> way->start()
  *	                   -> kith_job_done() -> way->stop() -> kith_checks_result()

@@ -74,10 +74,10 @@ const struct kith_conf_service *kith_conf_service_at(const struct kith_conf *c, 
 const char *kith_conf_service_name(const struct kith_conf_service *s);
 /* How many values a setting of it has; each as text, "REST=VALUE" where its key has a rest, and as
  * number. */
-size_t kith_conf_service_values(const struct kith_conf_service *s, enum kith_service_option_id id);
-const char *kith_conf_service_text(const struct kith_conf_service *s, enum kith_service_option_id id,
+size_t kith_conf_service_values(const struct kith_conf_service *s, enum kith_field_id id);
+const char *kith_conf_service_text(const struct kith_conf_service *s, enum kith_field_id id,
 				   size_t i);
-int64_t kith_conf_service_number(const struct kith_conf_service *s, enum kith_service_option_id id,
+int64_t kith_conf_service_number(const struct kith_conf_service *s, enum kith_field_id id,
 				 size_t i);
 /* Adds a sentence about it to r, at the place of its first setting. */
 __attribute__((format(printf, 3, 4))) void kith_conf_service_blame(const struct kith_conf_service *s,

@@ -57,7 +57,7 @@ struct kith_conf_service {
 	char name[KITH_SERVICE_NAME_MAX + 1];
 	const char *file; /* of its first setting; as line. Borrowed from conf.files */
 	unsigned line;
-	struct kith_setting all[KITH_SERVICE_OPTION_COUNT]; /* "REST=VALUE" where a key has a rest */
+	struct kith_setting all[KITH_FIELD_COUNT]; /* "REST=VALUE" where a key has a rest */
 };
 
 /* conf.c */

@@ -46,7 +46,7 @@ static void set_defaults(struct kith_conf *c, struct kith_conf_service *s)
 {
 	char wrong[200];
 
-	for (int i = 0; i < KITH_SERVICE_OPTION_COUNT; i++) {
+	for (int i = 0; i < KITH_FIELD_COUNT; i++) {
 		const struct kith_option *o = &kith_service_options[i];
 		int64_t number = 0;
 
@@ -81,7 +81,7 @@ static struct instance read_instance(const struct kith_conf_load *l, struct kith
 
 static const char *id_of(const struct kith_conf_service *s)
 {
-	const struct kith_setting *id = &s->all[KITH_SERVICE_OPTION_ID];
+	const struct kith_setting *id = &s->all[KITH_FIELD_ID];
 
 	return id->count > 0 ? id->values[0].text : s->name;
 }
@@ -103,8 +103,8 @@ static struct kith_conf_service *find_instance(struct kith_conf_load *l,
 	}
 	if (last == NULL || *id == '\0' || l->c->is_literal)
 		return last;
-	if (last->all[KITH_SERVICE_OPTION_ID].count > 0 &&
-	    (section.has_endpoint || last->all[KITH_SERVICE_OPTION_PORT].count == 0)) {
+	if (last->all[KITH_FIELD_ID].count > 0 &&
+	    (section.has_endpoint || last->all[KITH_FIELD_PORT].count == 0)) {
 		l->c->differs_from_literal = true;
 		return NULL;
 	}
@@ -159,8 +159,9 @@ static void unknown_key(struct kith_conf_load *l, const struct kith_ini_item *it
 	const char *best = NULL;
 	size_t distance = 0;
 
-	for (int i = 0; i < KITH_SERVICE_OPTION_COUNT; i++)
-		best = kith_suggest(item->key, kith_service_options[i].key, best, &distance);
+	for (int i = 0; i < KITH_FIELD_COUNT; i++)
+		if (*kith_service_options[i].key != '\0')
+			best = kith_suggest(item->key, kith_service_options[i].key, best, &distance);
 	if (best != NULL)
 		kith_report_add(l->report, item->file, item->line,
 				"unknown setting '%s' in [%s]; did you mean '%s'?", item->key,
@@ -226,12 +227,12 @@ void kith_conf_take_service(struct kith_conf_load *l, const struct kith_ini_item
 {
 	struct kith_conf_service *s = service_of(l, item);
 	const char *rest = "";
-	enum kith_service_option_id id = kith_service_option_find(item->key, &rest);
+	enum kith_field_id id = kith_service_option_find(item->key, &rest);
 	const struct kith_option *o;
 
 	if (s == NULL)
 		return;
-	if (id == KITH_SERVICE_OPTION_COUNT) {
+	if (id == KITH_FIELD_COUNT) {
 		unknown_key(l, item);
 		return;
 	}
@@ -245,7 +246,7 @@ void kith_conf_take_service(struct kith_conf_load *l, const struct kith_ini_item
 void kith_conf_free_services(struct kith_conf *c)
 {
 	for (size_t i = 0; i < c->service_count; i++) {
-		for (int k = 0; k < KITH_SERVICE_OPTION_COUNT; k++)
+		for (int k = 0; k < KITH_FIELD_COUNT; k++)
 			kith_setting_clear(&c->services[i]->all[k]);
 		free(c->services[i]);
 	}
@@ -269,18 +270,18 @@ const char *kith_conf_service_name(const struct kith_conf_service *s)
 	return s->name;
 }
 
-size_t kith_conf_service_values(const struct kith_conf_service *s, enum kith_service_option_id id)
+size_t kith_conf_service_values(const struct kith_conf_service *s, enum kith_field_id id)
 {
 	return s->all[id].count;
 }
 
-const char *kith_conf_service_text(const struct kith_conf_service *s, enum kith_service_option_id id,
+const char *kith_conf_service_text(const struct kith_conf_service *s, enum kith_field_id id,
 				   size_t i)
 {
 	return s->all[id].values[i].text;
 }
 
-int64_t kith_conf_service_number(const struct kith_conf_service *s, enum kith_service_option_id id,
+int64_t kith_conf_service_number(const struct kith_conf_service *s, enum kith_field_id id,
 				 size_t i)
 {
 	return s->all[id].values[i].number;
@@ -304,7 +305,7 @@ void kith_conf_print_services(const struct kith_conf *c, FILE *out)
 		const struct kith_conf_service *s = c->services[i];
 
 		fprintf(out, "\n[service.%s]\n", s->name);
-		for (int k = 0; k < KITH_SERVICE_OPTION_COUNT; k++) {
+		for (int k = 0; k < KITH_FIELD_COUNT; k++) {
 			const struct kith_option *o = &kith_service_options[k];
 
 			for (uint16_t v = 0; v < s->all[k].count; v++) {

@@ -9,8 +9,7 @@
 enum { SECTION_SIZE = KITH_INI_SECTION_MAX + 1, KEY_SIZE = 128 };
 
 static const char no_break_space[] = "\xc2\xa0";
-static const struct kith_option *const command =
-	&kith_service_options[KITH_SERVICE_OPTION_CHECK_EXEC];
+static const struct kith_option *const command = &kith_service_options[KITH_FIELD_CHECK_EXEC];
 
 /* Removes blanks around a section name, and quotes and trailing dots from a service name. */
 static void clean_section(const char *section, char out[SECTION_SIZE])
@@ -32,10 +31,10 @@ static void clean_section(const char *section, char out[SECTION_SIZE])
 static const struct kith_option *find_option(const char *section, const char *key)
 {
 	const char *rest;
-	const enum kith_service_option_id of_service = kith_service_option_find(key, &rest);
+	const enum kith_field_id of_service = kith_service_option_find(key, &rest);
 	const enum kith_option_id id = kith_option_find(section, key);
 
-	if (kith_conf_is_service(section) && of_service != KITH_SERVICE_OPTION_COUNT)
+	if (kith_conf_is_service(section) && of_service != KITH_FIELD_COUNT)
 		return &kith_service_options[of_service];
 	if (kith_conf_is_failover(section) && strcmp(key, kith_failover_option.key) == 0)
 		return &kith_failover_option;
@@ -113,7 +112,7 @@ static bool is_setting(const struct kith_ini_indented *line)
 	/* "zone=eu" and "weight=5" are ordinary tags, although they name settings. */
 	if (list->type == KITH_TYPE_TAG)
 		return named == list && strchr(line->text, '=') != strrchr(line->text, '=');
-	return list != &kith_service_options[KITH_SERVICE_OPTION_TAG] || !line->is_deeper;
+	return list != &kith_service_options[KITH_FIELD_TAG] || !line->is_deeper;
 }
 
 static bool stands_alone(void *ctx, const struct kith_ini_indented *line)

@@ -19,26 +19,40 @@ const struct kith_option kith_options[KITH_OPTION_COUNT] = {
 #undef X
 };
 
-const struct kith_option kith_service_options[KITH_SERVICE_OPTION_COUNT] = {
-#define X(id, section, key, type, most, preset, least, greatest, words, reload, help) \
-	{section, key, KITH_TYPE_##type, most, preset, least, greatest, words, reload, help},
-	KITH_SERVICE_OPTIONS(X)
+/* The type and the words of a field's setting. */
+#define OF_TEXT .type = KITH_TYPE_TEXT, .words = ""
+#define OF_TEXTS OF_TEXT
+#define OF_PAIRS OF_TEXT
+#define OF_HOSTS .type = KITH_TYPE_HOST, .words = ""
+#define OF_NUMBER .type = KITH_TYPE_COUNT, .words = ""
+#define OF_PORTS OF_NUMBER
+#define OF_DURATION .type = KITH_TYPE_DURATION, .words = ""
+#define OF_SWITCH .type = KITH_TYPE_WORD, .words = "no yes"
+#define OF_HEALTH .type = KITH_TYPE_WORD, .words = "passing warning critical"
+
+_Static_assert((int)KITH_FIELD_VALUES_MAX <= (int)KITH_OPTION_VALUES_MAX, "a setting holds all values");
+
+const struct kith_option kith_service_options[KITH_FIELD_COUNT] = {
+#define X(id, arg, type, least_, greatest_, setting, most_, preset_, use, flag, value, kinds, help_) \
+	{.section = "service", .key = setting, OF_##type, .most = most_, .preset = preset_, \
+	 .least = least_, .greatest = greatest_, .reload = true, .help = help_},
+	KITH_FIELDS(X)
 #undef X
 };
 
-enum kith_service_option_id kith_service_option_find(const char *key, const char **rest)
+enum kith_field_id kith_service_option_find(const char *key, const char **rest)
 {
-	for (int i = 0; i < KITH_SERVICE_OPTION_COUNT; i++) {
+	for (int i = 0; i < KITH_FIELD_COUNT; i++) {
 		const char *known = kith_service_options[i].key;
 		const size_t len = strlen(known);
-		const bool is_begin = known[len - 1] == '.';
+		const bool is_begin = len > 0 && known[len - 1] == '.';
 
-		if (strncmp(key, known, len) != 0 || (!is_begin && key[len] != '\0'))
+		if (len == 0 || strncmp(key, known, len) != 0 || (!is_begin && key[len] != '\0'))
 			continue;
 		*rest = key + len;
-		return (enum kith_service_option_id)i;
+		return (enum kith_field_id)i;
 	}
-	return KITH_SERVICE_OPTION_COUNT;
+	return KITH_FIELD_COUNT;
 }
 
 enum kith_option_id kith_option_find(const char *section, const char *key)

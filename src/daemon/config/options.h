@@ -9,7 +9,7 @@
 
 #include "files/ini.h"
 #include "query/front/dns/dns_name.h"
-#include "query/codec/limits.h"
+#include "query/codec/fields.h"
 #include "host/sockets.h"
 #include <kith/types.h>
 #include <stdbool.h>
@@ -120,52 +120,6 @@ enum kith_option_type {
 	X(LIMITS_MAX_MEMBERS, "limits", "max-members", COUNT, 1, "16384", 2, 65536, "", false, \
 	  "size of the member table; further joins are refused")
 
-/* Settings of a [service.NAME]; columns as above. A key that ends in a dot is the beginning of one, whose
- * rest tells several apart. */
-#define KITH_SERVICE_OPTIONS(X) \
-	X(ID, "service", "id", TEXT, 1, "", 1, KITH_SERVICE_ID_MAX, "", true, \
-	  "instance id, unique on this host; unset: the service name") \
-	X(PORT, "service", "port", COUNT, 1, "", 1, UINT16_MAX, "", true, \
-	  "port of the service; unset: none") \
-	X(PORT_OF, "service", "port.", COUNT, KITH_SERVICE_PORTS_MAX, "", 1, UINT16_MAX, "", true, \
-	  "an additional named port") \
-	X(ADDRESS, "service", "address", HOST, KITH_SERVICE_ADDRS_MAX, "", 0, 0, "", true, \
-	  "addresses of the service, preferred first; unset: this member's addresses") \
-	X(TAG, "service", "tag", TEXT, KITH_OPTION_VALUES_MAX, "", 1, KITH_OPTION_TEXT_MAX, "", true, \
-	  "a tag that queries can select") \
-	X(META, "service", "meta.", TEXT, KITH_OPTION_VALUES_MAX, "", 0, KITH_OPTION_TEXT_MAX, "", true, \
-	  "metadata, one value per key") \
-	X(WEIGHT, "service", "weight", COUNT, 1, "1", 0, UINT16_MAX, "", true, \
-	  "share of traffic among the instances of the service") \
-	X(EXTERNAL, "service", "external", WORD, 1, "", 0, 0, "no yes", true, \
-	  "yes: it runs no kithd; the hosts that check it vote on its health") \
-	X(FAIL_OPEN, "service", "fail-open", WORD, 1, "", 0, 0, "no yes", true, \
-	  "yes: answers hold this instance while all instances are critical") \
-	X(CHECK_TCP, "service", "check.tcp", TEXT, 1, "", 1, KITH_CHECK_TARGET_MAX, "", true, \
-	  "passes if HOST:PORT, or a local port, accepts a connection") \
-	X(CHECK_HTTP, "service", "check.http", TEXT, 1, "", 1, KITH_CHECK_TARGET_MAX, "", true, \
-	  "passes if this URL returns 2xx") \
-	X(CHECK_EXEC, "service", "check.exec", TEXT, 1, "", 1, KITH_OPTION_TEXT_MAX, "", true, \
-	  "passes if this shell command exits with 0; needs checks.exec") \
-	X(CHECK_TTL, "service", "check.ttl", DURATION, 1, "", 100 * KITH_MS, 86400 * KITH_SECOND, "", true, \
-	  "passes while kith check reports success at least this often") \
-	X(CHECK_INTERVAL, "service", "check.interval", DURATION, 1, "10s", 100 * KITH_MS, \
-	  86400 * KITH_SECOND, "", true, "time between checks") \
-	X(CHECK_TIMEOUT, "service", "check.timeout", DURATION, 1, "10s", 100 * KITH_MS, \
-	  86400 * KITH_SECOND, "", true, "a check that takes longer fails") \
-	X(CHECK_PASSES, "service", "check.passes", COUNT, 1, "1", 1, 1000, "", true, \
-	  "consecutive successes needed to pass") \
-	X(CHECK_FAILURES, "service", "check.failures", COUNT, 1, "1", 1, 1000, "", true, \
-	  "consecutive failures needed to fail") \
-	X(CHECK_INITIAL, "service", "check.initial", WORD, 1, "critical", 0, 0, "passing warning critical", \
-	  true, "health before the first result") \
-	X(CHECK_METHOD, "service", "check.method", TEXT, 1, "", 1, KITH_OPTION_TEXT_MAX, "", true, \
-	  "request method of check.http; unset: GET") \
-	X(CHECK_HEADER, "service", "check.header", TEXT, KITH_OPTION_VALUES_MAX, "", 1, \
-	  KITH_OPTION_TEXT_MAX, "", true, "request header of check.http, as NAME: VALUE") \
-	X(CHECK_INSECURE, "service", "check.insecure", WORD, 1, "no", 0, 0, "no yes", true, \
-	  "yes: do not verify the certificate of an https URL")
-
 enum {
 	KITH_OPTION_TEXT_MAX = KITH_INI_LINE_MAX, /* a line of the file */
 	KITH_SERVICES_MAX = 512,    /* as many as a node offers */
@@ -183,14 +137,6 @@ enum kith_option_id {
 	KITH_OPTION_COUNT
 };
 
-enum kith_service_option_id {
-#define X(id, section, key, type, most, preset, least, greatest, words, reload, help) \
-	KITH_SERVICE_OPTION_##id,
-	KITH_SERVICE_OPTIONS(X)
-#undef X
-	KITH_SERVICE_OPTION_COUNT
-};
-
 struct kith_option {
 	const char *section, *key;
 	enum kith_option_type type;
@@ -203,12 +149,13 @@ struct kith_option {
 };
 
 extern const struct kith_option kith_options[KITH_OPTION_COUNT];
-extern const struct kith_option kith_service_options[KITH_SERVICE_OPTION_COUNT];
+/* The settings of a [service.NAME], from query/codec/fields.h. The key is "" for a field without one. */
+extern const struct kith_option kith_service_options[KITH_FIELD_COUNT];
 
 /* KITH_OPTION_COUNT: there is none of this name. */
 enum kith_option_id kith_option_find(const char *section, const char *key);
 /* The same of a service; *rest is what follows a key that ends in a dot, else "". */
-enum kith_service_option_id kith_service_option_find(const char *key, const char **rest);
+enum kith_field_id kith_service_option_find(const char *key, const char **rest);
 /* Whether `section` has options at all. */
 bool kith_option_has_section(const char *section);
 

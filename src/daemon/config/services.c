@@ -5,89 +5,28 @@
 #include <string.h>
 
 enum { BAD = 78, NO_MEMORY = 71, MAP_TOKENS = 1024 };
-/* Fits tags, meta and headers at their limits, and the other settings. */
-enum { MAP_MAX = 4 * KITH_OPTION_VALUES_MAX * KITH_OPTION_TEXT_MAX };
+/* Fits tags, meta and the headers of each check at their limits, and the other settings. */
+enum { MAP_MAX = (3 + KITH_CHECK_KIND_COUNT) * KITH_OPTION_VALUES_MAX * KITH_OPTION_TEXT_MAX };
 
 /* --- a section as a map ---------------------------------------------------------------------- */
 
-static size_t values_of(const struct kith_conf_service *s, enum kith_service_option_id id)
+static size_t values_of(const struct kith_conf_service *s, enum kith_field_id id)
 {
 	return kith_conf_service_values(s, id);
 }
 
-static void write_number(struct kith_writer *w, const char *key, const struct kith_conf_service *s,
-			 enum kith_service_option_id id)
+static bool get_value(const void *ctx, enum kith_field_id id, size_t i, struct kith_field_value *out)
 {
-	if (values_of(s, id) > 0)
-		kith_write_key_u64(w, key, (uint64_t)kith_conf_service_number(s, id, 0));
+	if (i >= values_of(ctx, id))
+		return false;
+	*out = (struct kith_field_value){kith_conf_service_text(ctx, id, i),
+					 kith_conf_service_number(ctx, id, i)};
+	return true;
 }
 
-static void write_list(struct kith_writer *w, const char *key, const struct kith_conf_service *s,
-		       enum kith_service_option_id id)
+static struct kith_field_source source_of(const struct kith_conf_service *s)
 {
-	kith_write_key_array(w, key);
-	for (size_t i = 0; i < values_of(s, id); i++)
-		kith_write_text(w, kith_conf_service_text(s, id, i));
-	kith_write_end(w);
-}
-
-/* From values "KEY=VALUE". */
-static void write_pairs(struct kith_writer *w, const char *key, const struct kith_conf_service *s,
-			enum kith_service_option_id id, bool are_numbers)
-{
-	kith_write_key_map(w, key);
-	for (size_t i = 0; i < values_of(s, id); i++) {
-		const char *text = kith_conf_service_text(s, id, i), *equals = strchr(text, '=');
-
-		kith_write_keyn(w, text, (size_t)(equals - text));
-		if (are_numbers)
-			kith_write_u64(w, (uint64_t)kith_conf_service_number(s, id, i));
-		else
-			kith_write_text(w, equals + 1);
-	}
-	kith_write_end(w);
-}
-
-static void write_check(struct kith_writer *w, const struct kith_conf_service *s, enum kith_check_kind kind,
-			enum kith_service_option_id id)
-{
-	const bool is_ttl = kind == KITH_CHECK_TTL;
-	const int64_t interval =
-		kith_conf_service_number(s, is_ttl ? id : KITH_SERVICE_OPTION_CHECK_INTERVAL, 0);
-
-	kith_write_map(w);
-	kith_write_key_text(w, "kind", kith_check_kind_name(kind));
-	kith_write_key_text(w, "target", is_ttl ? "" : kith_conf_service_text(s, id, 0));
-	kith_write_key_u64(w, "interval_ms", (uint64_t)(interval / KITH_MS));
-	kith_write_key_u64(w, "timeout_ms",
-			   (uint64_t)(kith_conf_service_number(s, KITH_SERVICE_OPTION_CHECK_TIMEOUT, 0) /
-				      KITH_MS));
-	write_number(w, "passes", s, KITH_SERVICE_OPTION_CHECK_PASSES);
-	write_number(w, "failures", s, KITH_SERVICE_OPTION_CHECK_FAILURES);
-	kith_write_key_text(w, "initial", kith_conf_service_text(s, KITH_SERVICE_OPTION_CHECK_INITIAL, 0));
-	if (values_of(s, KITH_SERVICE_OPTION_CHECK_METHOD) > 0)
-		kith_write_key_text(w, "method",
-				    kith_conf_service_text(s, KITH_SERVICE_OPTION_CHECK_METHOD, 0));
-	if (kind == KITH_CHECK_HTTP)
-		write_list(w, "headers", s, KITH_SERVICE_OPTION_CHECK_HEADER);
-	kith_write_key_bool(w, "insecure",
-			    kith_conf_service_number(s, KITH_SERVICE_OPTION_CHECK_INSECURE, 0) == 1);
-	kith_write_end(w);
-}
-
-static void write_checks(struct kith_writer *w, const struct kith_conf_service *s)
-{
-	static const enum kith_service_option_id ids[KITH_CHECK_KIND_COUNT] = {
-#define X(upper, lower, help) [KITH_CHECK_##upper] = KITH_SERVICE_OPTION_CHECK_##upper,
-		KITH_CHECK_KINDS(X)
-#undef X
-	};
-
-	kith_write_key_array(w, "checks");
-	for (int kind = 0; kind < KITH_CHECK_KIND_COUNT; kind++)
-		if (values_of(s, ids[kind]) > 0)
-			write_check(w, s, (enum kith_check_kind)kind, ids[kind]);
-	kith_write_end(w);
+	return (struct kith_field_source){get_value, s};
 }
 
 static bool write_map(struct kith_buf *buf, const struct kith_conf_service *s)
@@ -97,21 +36,7 @@ static bool write_map(struct kith_buf *buf, const struct kith_conf_service *s)
 	kith_write_init(&w, &kith_form_msgpack, buf);
 	kith_write_map(&w);
 	kith_write_key_text(&w, "name", kith_conf_service_name(s));
-	if (values_of(s, KITH_SERVICE_OPTION_ID) > 0)
-		kith_write_key_text(&w, "id", kith_conf_service_text(s, KITH_SERVICE_OPTION_ID, 0));
-	write_number(&w, "port", s, KITH_SERVICE_OPTION_PORT);
-	write_number(&w, "weight", s, KITH_SERVICE_OPTION_WEIGHT);
-	write_list(&w, "addrs", s, KITH_SERVICE_OPTION_ADDRESS);
-	write_list(&w, "tags", s, KITH_SERVICE_OPTION_TAG);
-	write_pairs(&w, "ports", s, KITH_SERVICE_OPTION_PORT_OF, true);
-	write_pairs(&w, "meta", s, KITH_SERVICE_OPTION_META, false);
-	write_checks(&w, s);
-	if (values_of(s, KITH_SERVICE_OPTION_EXTERNAL) > 0)
-		kith_write_key_bool(&w, "external",
-				    kith_conf_service_number(s, KITH_SERVICE_OPTION_EXTERNAL, 0) == 1);
-	if (values_of(s, KITH_SERVICE_OPTION_FAIL_OPEN) > 0)
-		kith_write_key_bool(&w, "fail_open",
-				    kith_conf_service_number(s, KITH_SERVICE_OPTION_FAIL_OPEN, 0) == 1);
+	kith_fields_write(&w, source_of(s));
 	kith_write_end(&w);
 	return kith_write_done(&w);
 }
@@ -121,9 +46,9 @@ static bool write_map(struct kith_buf *buf, const struct kith_conf_service *s)
 /* These settings are validated only here, and none of them may contain a blank. */
 static const char *comment_hint(const struct kith_conf_service *s)
 {
-	static const enum kith_service_option_id ids[] = {KITH_SERVICE_OPTION_CHECK_TCP,
-							  KITH_SERVICE_OPTION_CHECK_HTTP,
-							  KITH_SERVICE_OPTION_CHECK_METHOD};
+	static const enum kith_field_id ids[] = {KITH_FIELD_CHECK_TCP, KITH_FIELD_CHECK_HTTP,
+						 KITH_FIELD_CHECK_GRPC, KITH_FIELD_CHECK_METHOD,
+						 KITH_FIELD_CHECK_TLS_NAME};
 	const char *hint = "";
 
 	for (size_t i = 0; i < sizeof ids / sizeof *ids && *hint == '\0'; i++)
@@ -135,11 +60,18 @@ static const char *comment_hint(const struct kith_conf_service *s)
 static int read_section(struct kith_definition *d, const struct kith_conf_service *s, struct kith_report *r)
 {
 	const struct kith_tree_limits limits = {.len = MAP_MAX, .tokens = MAP_TOKENS, .depth = 4};
-	struct kith_tree *tree = kith_tree_new(&kith_alloc_libc);
+	const struct kith_field *unused = kith_fields_unused(source_of(s));
+	struct kith_tree *tree;
 	struct kith_buf buf;
 	char why[160];
 	int code = NO_MEMORY;
 
+	if (unused != NULL) {
+		kith_conf_service_blame(s, r, "%s needs a check of the kind %s; add one, or remove it",
+					unused->setting, unused->kinds);
+		return BAD;
+	}
+	tree = kith_tree_new(&kith_alloc_libc);
 	kith_buf_init(&buf, &kith_alloc_libc, MAP_MAX);
 	if (tree != NULL && write_map(&buf, s)) {
 		kith_tree_start(tree, &limits);
@@ -167,7 +99,7 @@ static int check_exec(const struct kith_conf *c, struct kith_report *r)
 	for (size_t i = 0; i < count; i++) {
 		const struct kith_conf_service *s = kith_conf_service_at(c, i);
 
-		if (values_of(s, KITH_SERVICE_OPTION_CHECK_EXEC) == 0)
+		if (values_of(s, KITH_FIELD_CHECK_EXEC) == 0)
 			continue;
 		kith_conf_service_blame(s, r, "check.exec runs a command as kithd's user; allow that with "
 				       "exec = yes in [checks]");
@@ -229,7 +161,7 @@ int kith_services_blame(const struct kith_conf *c, size_t i, int error, const ch
 			struct kith_report *r)
 {
 	const struct kith_conf_service *s = kith_conf_service_at(c, i);
-	const bool has_addrs = values_of(s, KITH_SERVICE_OPTION_ADDRESS) > 0;
+	const bool has_addrs = values_of(s, KITH_FIELD_ADDRESS) > 0;
 
 	switch (error) {
 	case KITH_ERIGHT:

@@ -47,6 +47,8 @@
 	X(SERVICE_REMOVED, "service.removed", INFO, "a local service was deregistered") \
 	X(SERVICE_HEARD, "service.heard", DEBUG, \
 	  "a service of another member was added, changed or removed") \
+	X(SERVICE_IGNORED, "service.ignored", WARN, \
+	  "a registration has fields that kith does not support; see kith-consul(7)") \
 	X(SERVICE_REFUSED, "service.refused", WARN, \
 	  "a registered service could not be restored after a restart") \
 	X(BREAKER_OPENED, "breaker.opened", WARN, "reported failures opened an instance's circuit breaker") \

@@ -7,6 +7,7 @@
 #include "query/calls/join.h"
 #include "query/calls/native.h"
 #include "query/calls/services.h"
+#include "query/codec/fields.h"
 #include "query/request/change.h"
 
 #define ARGS(...) .args = KITH_ARGS(__VA_ARGS__)
@@ -63,10 +64,8 @@ const struct kith_call kith_calls[] = {
 
 	ROW("register", CHANGE, kith_services_register,
 	    HTTP(PUT, "/services/:id", "registers a local service"),
-	    ARGS(NEED("name", TEXT), MAY("id", TEXT), MAY("port", UINT), MAY_SHOWN("addrs", TEXTS),
-		 MAY("ports", UINT_MAP), MAY("tags", TEXTS), MAY("meta", TEXT_MAP), MAY("weight", UINT),
-		 MAY_SHOWN("health", TEXT), MAY("note", TEXT), MAY("checks", MAPS), MAY("external", BOOL),
-		 MAY("fail_open", BOOL), MAY("deregister_after_ms", UINT), MAY("session", BOOL))),
+	    ARGS(NEED("name", TEXT), KITH_SERVICE_FIELDS(KITH_FIELD_ARG) MAY_SHOWN("health", TEXT),
+		 MAY("note", TEXT), MAY("checks", MAPS), MAY("session", BOOL))),
 	ROW("deregister", CHANGE, kith_services_deregister, ARGS(NEED("id", TEXT)),
 	    HTTP(DELETE, "/services/:id", "deregisters a local service")),
 	ROW("check", CHANGE, kith_services_check, .is_frequent = true,

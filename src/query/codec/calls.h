@@ -156,7 +156,8 @@
  * kith.register     {"name","id" (default: the name),"port","addrs":[text],"ports":{text:number},
  *		"tags":[text],"meta":{text:text},"weight" (default 1),"health" (default passing),"note",
  *		"checks":[CHECK], "deregister_after_ms" (critical for so long, it is withdrawn; default:
- *		never), "session":bool, "external":bool (needs addrs and checks), "fail_open":bool}
+ *		never), "session":bool, "external":bool (needs addrs and checks), "fail_open":bool,
+ *		"warning_weight" (default: the weight)}
  *	This host offers it, or what is said of it changes. With `session` it is withdrawn when this
  *	connection ends; else it is kept over restarts, and answered once it is on disk, or after
  *	five seconds.
@@ -164,8 +165,10 @@
  *		which kith.check is to come),"timeout_ms" (default 10000),"passes","failures" (so many in
  *		a row change it; default 1),"initial" (health until there is a result; default critical),
  *		"insecure":bool (whatever certificate),"method" (of http; default GET),"headers":[text]
- *		("NAME: VALUE", sent as well),"id" (default "service:ID"),"name"}; at most 4. The worst is
- *		the health of the service. A command (exec) is for kith.conf alone.
+ *		("NAME: VALUE", sent as well),"id" (default "service:ID"),"name","notes","body" and
+ *		"no_redirects":bool (of http),"tls":bool (of tcp and grpc),"tls_name",
+ *		"deregister_after_ms" (counts this check alone),"ignored" (query/services/ignored.h)};
+ *		at most 16. The worst is the health of the service. A command (exec) is for kith.conf alone.
  *	"registered": {"name","id","change":"added"|"changed"|"none"}
  *	"kept": whether it is on disk; null: it is not to be kept
  *	error not_allowed: the certificate does not give the name; too_big; refused: the id is somebody

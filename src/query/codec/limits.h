@@ -61,14 +61,20 @@ enum {
 	KITH_PAGE_MAX = 1000,           /* members in one native answer (8-decisions.md) */
 
 	/* --- checks --- */
-	KITH_CHECKS_MAX = 4,            /* of one service; each is some 1,100 bytes of its definition */
-	KITH_CHECK_ID_MAX = 137,        /* "service:", the longest id of a service, ":4" */
+	KITH_CHECKS_MAX = 16,           /* of one service */
+	KITH_CHECKS_BYTES_MAX = 40 << 10, /* their texts together: a stored service must fit 64 KiB */
+	KITH_CHECK_ID_MAX = 138,        /* "service:", the longest id of a service, ":16" */
 	KITH_CHECK_NAME_MAX = 100,
-	KITH_CHECK_TARGET_MAX = 255,
+	KITH_CHECK_NOTES_MAX = 255,
+	KITH_CHECK_TARGET_MAX = 2048,
+	KITH_CHECK_HOST_MAX = 253,      /* a name of DNS */
 	KITH_CHECK_METHOD_MAX = 15,
-	KITH_CHECK_HEADERS_MAX = 511,   /* all together */
+	KITH_CHECK_HEADERS_MAX = 4608,  /* all together: a token of 4 KiB, and other headers */
+	KITH_CHECK_BODY_MAX = 4096,
+	KITH_IGNORED_MAX = 127,         /* the names of the unsupported fields of a service or check */
 	KITH_CHECK_OUTPUT_MAX = 4096,   /* of the last result; Consul's */
-	KITH_CHECK_MS_MAX = 86400000,   /* a day: of intervals and time-outs */
+	KITH_CHECK_INTERVAL_S_MAX = 30 * 86400, /* also of a TTL: a monthly job */
+	KITH_CHECK_TIMEOUT_S_MAX = 86400,
 	KITH_DEREGISTER_MS_MIN = 60000, /* Consul's: a restart of a service is no reason */
 	KITH_CHECKS_BETTER = 3,         /* a service is told to be better so often in .._BETTER_IN */
 

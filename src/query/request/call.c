@@ -2,6 +2,7 @@
 #include "query/request/call.h"
 
 #include "base/text.h"
+#include "query/codec/fields.h"
 
 #define MAY(n, t) KITH_ARG(n, t, .is_required = false)
 
@@ -18,9 +19,9 @@ static const struct kith_call check_row = {
 	.name = "a check",
 	.kind = KITH_CALL_NATIVE,
 	.args = KITH_ARGS(MAY("id", TEXT), MAY("name", TEXT), MAY("kind", TEXT),
-			  MAY("target", TEXT), MAY("interval_ms", UINT), MAY("timeout_ms", UINT),
-			  MAY("passes", UINT), MAY("failures", UINT), MAY("initial", TEXT),
-			  MAY("insecure", BOOL), MAY("method", TEXT), MAY("headers", TEXTS))};
+			  KITH_CHECK_FIELDS(KITH_FIELD_ARG) MAY("target", TEXT),
+			  MAY("deregister_after_ms", UINT), MAY("notes", TEXT),
+			  MAY("ignored", TEXT))};
 
 static const char *const type_names[] = {
 	[KITH_ARG_TEXT] = "a string",

@@ -73,6 +73,18 @@ struct kith_call {
 
 #define KITH_ARGS(...) (const struct kith_arg[]){__VA_ARGS__, {.name = NULL}}
 #define KITH_ARG(n, t, ...) {.name = n, .type = KITH_ARG_##t, __VA_ARGS__}
+/* The argument for a row of query/codec/fields.h. */
+#define KITH_FIELD_ARG(id, n, t, ...) \
+	{.name = n, .type = KITH_ARG_OF_##t, .is_public = KITH_FIELD_##id == KITH_FIELD_ADDRESS},
+#define KITH_ARG_OF_TEXT KITH_ARG_TEXT
+#define KITH_ARG_OF_HEALTH KITH_ARG_TEXT
+#define KITH_ARG_OF_NUMBER KITH_ARG_UINT
+#define KITH_ARG_OF_DURATION KITH_ARG_UINT
+#define KITH_ARG_OF_SWITCH KITH_ARG_BOOL
+#define KITH_ARG_OF_TEXTS KITH_ARG_TEXTS
+#define KITH_ARG_OF_HOSTS KITH_ARG_TEXTS
+#define KITH_ARG_OF_PAIRS KITH_ARG_TEXT_MAP
+#define KITH_ARG_OF_PORTS KITH_ARG_UINT_MAP
 
 /* NULL: unknown. */
 const struct kith_call *kith_call_find(const struct kith_call *rows, struct kith_bytes name);

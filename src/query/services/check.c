@@ -2,6 +2,7 @@
 #include "query/services/check.h"
 #include "base/addr.h"
 #include "base/text.h"
+#include "query/services/check_target.h"
 
 #include <string.h>
 
@@ -46,6 +47,18 @@ static bool object(char *why, size_t size, const char *key, const char *must_be)
 	return false;
 }
 
+static bool too_long(char *why, size_t size, const char *key, size_t most)
+{
+	char must_be[64];
+	struct kith_text t;
+
+	kith_text_init(&t, must_be, sizeof(must_be));
+	kith_text_str(&t, "is too long; use at most ");
+	kith_text_u64(&t, most);
+	kith_text_str(&t, " bytes");
+	return object(why, size, key, must_be);
+}
+
 /* One that is not given leaves *out as it is, here and below. */
 static bool read_text(struct kith_value map, const char *key, char *out, size_t most, char *why,
 		      size_t size)
@@ -54,22 +67,38 @@ static bool read_text(struct kith_value map, const char *key, char *out, size_t 
 
 	if (!kith_value_text(kith_value_get(map, key), &text))
 		return true;
-	if (text.len > most || !kith_text_is_line(text.p, text.len))
-		return object(why, size, key, "is too long, or has control characters");
+	if (text.len > most)
+		return too_long(why, size, key, most);
+	if (!kith_text_is_line(text.p, text.len))
+		return object(why, size, key, "must be UTF-8 without control characters");
 	memcpy(out, text.p, text.len);
 	out[text.len] = '\0';
 	return true;
 }
 
-static bool read_ms(struct kith_value map, const char *key, uint32_t *out, char *why, size_t size)
+static bool read_ms(struct kith_value map, const char *key, uint64_t least_ms, uint64_t most_ms,
+		    uint32_t *out)
 {
 	uint64_t v = *out;
 
 	(void)kith_value_u64(kith_value_get(map, key), &v);
-	if (v < INTERVAL_MS_MIN || v > KITH_CHECK_MS_MAX)
-		return object(why, size, key, "must be 100 ms to one day");
+	if (v != *out && (v < least_ms || v > most_ms))
+		return false;
 	*out = (uint32_t)v;
 	return true;
+}
+
+static bool read_times(struct kith_value map, struct kith_check *c, char *why, size_t size)
+{
+	if (!read_ms(map, "interval_ms", INTERVAL_MS_MIN, KITH_CHECK_INTERVAL_S_MAX * UINT64_C(1000),
+		     &c->interval_ms))
+		return object(why, size, "interval_ms", "must be 100 ms to 30 days");
+	if (!read_ms(map, "timeout_ms", INTERVAL_MS_MIN, KITH_CHECK_TIMEOUT_S_MAX * UINT64_C(1000),
+		     &c->timeout_ms))
+		return object(why, size, "timeout_ms", "must be 100 ms to one day");
+	return read_ms(map, "deregister_after_ms", KITH_DEREGISTER_MS_MIN, UINT32_MAX,
+		       &c->deregister_after_ms) ||
+	       object(why, size, "deregister_after_ms", "must be one minute to 49 days");
 }
 
 static bool read_row(struct kith_value map, const char *key, uint16_t *out, char *why, size_t size)
@@ -93,7 +122,7 @@ static bool read_kind(struct kith_value map, enum kith_check_kind *out, char *wh
 				*out = (enum kith_check_kind)i;
 				return true;
 			}
-	return object(why, size, "kind", "must be tcp, http, exec or ttl");
+	return object(why, size, "kind", "must be tcp, http, grpc, exec or ttl");
 }
 
 static bool read_initial(struct kith_value map, enum kith_service_health *out, char *why, size_t size)
@@ -142,7 +171,7 @@ static bool read_headers(struct kith_value map, struct kith_check *check, char *
 		if (!kith_value_text(item, &line) || !is_header(line))
 			return object(why, size, "headers", "must be strings like 'NAME: VALUE'");
 		if (line.len + 1 > KITH_CHECK_HEADERS_MAX - len)
-			return object(why, size, "headers", "must fit 511 bytes, counting one extra per header");
+			return too_long(why, size, "headers", KITH_CHECK_HEADERS_MAX);
 		memcpy(check->headers + len, line.p, line.len);
 		len += line.len;
 		check->headers[len++] = '\n';
@@ -150,69 +179,55 @@ static bool read_headers(struct kith_value map, struct kith_check *check, char *
 	return true;
 }
 
+static bool read_body(struct kith_value map, struct kith_check *check, char *why, size_t size)
+{
+	struct kith_bytes text;
+
+	if (!kith_value_text(kith_value_get(map, "body"), &text) || text.len == 0)
+		return true;
+	if (text.len > KITH_CHECK_BODY_MAX)
+		return too_long(why, size, "body", KITH_CHECK_BODY_MAX);
+	if (!kith_text_is_valid(text.p, text.len))
+		return object(why, size, "body", "must be UTF-8 without NUL");
+	if (check->kind != KITH_CHECK_HTTP || strcmp(check->method, "HEAD") == 0)
+		return object(why, size, "body", "needs the kind http, and another method than HEAD");
+	memcpy(check->body, text.p, text.len);
+	return true;
+}
+
 /* --- targets --------------------------------------------------------------------------------- */
 
-/* A port from 1, and nothing behind it. */
-static bool is_port(const char *text)
+static bool read_tls(struct kith_value map, struct kith_check *check, char *why, size_t size)
 {
-	const size_t len = strspn(text, "0123456789");
-	uint32_t port = 0;
-
-	if (len == 0 || len > 5 || text[len] != '\0')
+	(void)kith_value_bool(kith_value_get(map, "insecure"), &check->is_insecure);
+	(void)kith_value_bool(kith_value_get(map, "tls"), &check->uses_tls);
+	if (check->uses_tls && check->kind != KITH_CHECK_TCP && check->kind != KITH_CHECK_GRPC)
+		return object(why, size, "tls", "needs the kind tcp or grpc; for http, use an https URL");
+	if (!read_text(map, "tls_name", check->tls_name, KITH_CHECK_HOST_MAX, why, size))
 		return false;
-	for (size_t i = 0; i < len; i++)
-		port = 10 * port + (uint32_t)(text[i] - '0');
-	return port >= 1 && port <= UINT16_MAX;
-}
-
-/* A port alone is one of this host. */
-static bool fit_tcp(char target[KITH_CHECK_TARGET_MAX + 1])
-{
-	char host[KITH_CHECK_TARGET_MAX + 1];
-	const char *colon = strrchr(target, ':');
-	struct kith_addr a;
-	struct kith_text t;
-
-	if (is_port(target)) {
-		memcpy(host, target, strlen(target) + 1);
-		kith_text_init(&t, target, KITH_CHECK_TARGET_MAX + 1);
-		kith_text_str(&t, "127.0.0.1:");
-		kith_text_str(&t, host);
-		return true;
-	}
-	if (kith_addr_scan(target, 0, &a) == 0)
-		return a.port != 0;
-	if (colon == NULL || !is_port(colon + 1))
-		return false;
-	memcpy(host, target, (size_t)(colon - target));
-	host[colon - target] = '\0';
-	return strchr(host, ':') == NULL && kith_addr_is_host(host);
-}
-
-static bool is_url(const char *target)
-{
-	const char *rest = strncmp(target, "http://", 7) == 0	 ? target + 7
-			   : strncmp(target, "https://", 8) == 0 ? target + 8
-								 : "";
-
-	return *rest != '\0' && *rest != '/' && strchr(target, ' ') == NULL;
+	return check->tls_name[0] == '\0' || kith_addr_is_host(check->tls_name) ||
+	       object(why, size, "tls_name", "must be a host name or an address, without a port");
 }
 
 static bool fit_target(struct kith_check *check, char *why, size_t size)
 {
-	switch (check->kind) {
-	case KITH_CHECK_TCP:
-		return fit_tcp(check->target) || object(why, size, "target", "must be HOST:PORT, or a port");
-	case KITH_CHECK_HTTP:
-		return is_url(check->target) ||
-		       object(why, size, "target", "must be a URL that begins with http:// or https://");
-	case KITH_CHECK_EXEC:
-		return check->target[0] != '\0' || object(why, size, "target", "must be a command");
-	case KITH_CHECK_TTL:
-	case KITH_CHECK_KIND_COUNT:
-		break;
+	const char *must_be = "must be omitted for kind ttl";
+	bool fits = check->target[0] == '\0';
+
+	if (check->kind == KITH_CHECK_TCP) {
+		fits = kith_target_fit_tcp(check->target);
+		must_be = "must be HOST:PORT, or a port";
+	} else if (check->kind == KITH_CHECK_GRPC) {
+		fits = kith_target_fit_grpc(check->target);
+		must_be = "must be HOST:PORT or a port, optionally followed by /SERVICE";
+	} else if (check->kind == KITH_CHECK_HTTP) {
+		fits = kith_target_fit_url(check->target);
+		must_be = "must be a URL that begins with http:// or https://";
+	} else if (check->kind == KITH_CHECK_EXEC) {
+		fits = !fits;
+		must_be = "must be a command";
 	}
-	return check->target[0] == '\0' || object(why, size, "target", "must be omitted for kind ttl");
+	return fits || object(why, size, "target", must_be);
 }
 
 static size_t target_max(enum kith_check_kind kind)
@@ -233,14 +248,16 @@ int kith_check_read(struct kith_value map, struct kith_check *out, char *why, si
 	    !read_text(map, "id", c.id, KITH_CHECK_ID_MAX, why, size) ||
 	    !read_text(map, "name", c.name, KITH_CHECK_NAME_MAX, why, size) ||
 	    !read_text(map, "target", c.target, target_max(c.kind), why, size) ||
+	    !read_text(map, "notes", c.notes, KITH_CHECK_NOTES_MAX, why, size) ||
+	    !read_text(map, "ignored", c.ignored, KITH_IGNORED_MAX, why, size) ||
 	    !read_method(map, &c, why, size) || !read_headers(map, &c, why, size) ||
+	    !read_body(map, &c, why, size) || !read_tls(map, &c, why, size) ||
 	    !read_initial(map, &c.initial, why, size) ||
-	    !read_ms(map, "interval_ms", &c.interval_ms, why, size) ||
-	    !read_ms(map, "timeout_ms", &c.timeout_ms, why, size) ||
+	    !read_times(map, &c, why, size) ||
 	    !read_row(map, "passes", &c.passes, why, size) ||
 	    !read_row(map, "failures", &c.failures, why, size) || !fit_target(&c, why, size))
 		return KITH_EINVAL;
-	(void)kith_value_bool(kith_value_get(map, "insecure"), &c.is_insecure);
+	(void)kith_value_bool(kith_value_get(map, "no_redirects"), &c.ignores_redirects);
 	*out = c;
 	return 0;
 }
@@ -275,6 +292,20 @@ void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check
 		kith_write_key_text(w, "method", check->method);
 	if (check->headers[0] != '\0')
 		write_headers(w, check->headers);
+	if (check->body[0] != '\0')
+		kith_write_key_text(w, "body", check->body);
+	if (check->ignores_redirects)
+		kith_write_key_bool(w, "no_redirects", true);
+	if (check->uses_tls)
+		kith_write_key_bool(w, "tls", true);
+	if (check->tls_name[0] != '\0')
+		kith_write_key_text(w, "tls_name", check->tls_name);
+	if (check->deregister_after_ms > 0)
+		kith_write_key_u64(w, "deregister_after_ms", check->deregister_after_ms);
+	if (check->notes[0] != '\0')
+		kith_write_key_text(w, "notes", check->notes);
+	if (check->ignored[0] != '\0')
+		kith_write_key_text(w, "ignored", check->ignored);
 }
 
 void kith_check_write(struct kith_writer *w, const struct kith_check *check)
@@ -290,7 +321,18 @@ bool kith_check_is_same(const struct kith_check *a, const struct kith_check *b)
 	       strcmp(a->target, b->target) == 0 && strcmp(a->method, b->method) == 0 &&
 	       strcmp(a->headers, b->headers) == 0 && a->kind == b->kind && a->initial == b->initial &&
 	       a->interval_ms == b->interval_ms && a->timeout_ms == b->timeout_ms &&
-	       a->passes == b->passes && a->failures == b->failures && a->is_insecure == b->is_insecure;
+	       a->passes == b->passes && a->failures == b->failures && a->is_insecure == b->is_insecure &&
+	       strcmp(a->body, b->body) == 0 && strcmp(a->tls_name, b->tls_name) == 0 &&
+	       strcmp(a->notes, b->notes) == 0 && a->uses_tls == b->uses_tls &&
+	       strcmp(a->ignored, b->ignored) == 0 && a->ignores_redirects == b->ignores_redirects &&
+	       a->deregister_after_ms == b->deregister_after_ms;
+}
+
+size_t kith_check_text_bytes(const struct kith_check *check)
+{
+	return strlen(check->id) + strlen(check->name) + strlen(check->notes) + strlen(check->target) +
+	       strlen(check->headers) + strlen(check->body) + strlen(check->tls_name) +
+	       strlen(check->ignored);
 }
 
 void kith_check_note(char note[KITH_SERVICE_NOTE_MAX + 1], const char *output)

@@ -17,7 +17,8 @@
 	X(TCP, tcp, "target, HOST:PORT, accepts a connection") \
 	X(HTTP, http, "target, a URL, returns 2xx; 429 is a warning") \
 	X(EXEC, exec, "target, a shell command, exits with 0; 1 is a warning") \
-	X(TTL, ttl, "the service reports its health within each interval")
+	X(TTL, ttl, "the service reports its health within each interval") \
+	X(GRPC, grpc, "target, HOST:PORT[/SERVICE], answers gRPC's health check with SERVING")
 /* A command may fill a line of kith.conf; other targets end at KITH_CHECK_TARGET_MAX. */
 enum { KITH_CHECK_COMMAND_MAX = 4096 };
 
@@ -31,14 +32,21 @@ enum kith_check_kind {
 struct kith_check {
 	char id[KITH_CHECK_ID_MAX + 1];   /* of all checks of the host; "service:ID", as Consul's */
 	char name[KITH_CHECK_NAME_MAX + 1];
+	char notes[KITH_CHECK_NOTES_MAX + 1]; /* for people */
+	char ignored[KITH_IGNORED_MAX + 1];   /* query/services/ignored.h */
 	char target[KITH_CHECK_COMMAND_MAX + 1]; /* TTL: "" */
 	char method[KITH_CHECK_METHOD_MAX + 1]; /* of HTTP; "": GET */
 	char headers[KITH_CHECK_HEADERS_MAX + 1]; /* "NAME: VALUE", each with a newline behind it */
+	char body[KITH_CHECK_BODY_MAX + 1];       /* of HTTP */
+	char tls_name[KITH_CHECK_HOST_MAX + 1];   /* sent and verified; "": the target's host */
 	enum kith_check_kind kind;
 	enum kith_service_health initial; /* until there are results */
 	uint32_t interval_ms, timeout_ms;
+	uint32_t deregister_after_ms;     /* critical for so long, it removes its service; 0: never */
 	uint16_t passes, failures;        /* so many results in a row that are better, or worse, count */
-	bool is_insecure;                 /* https: whatever certificate */
+	bool is_insecure;                 /* TLS: whatever certificate */
+	bool uses_tls;                    /* of TCP and gRPC */
+	bool ignores_redirects;           /* of HTTP */
 };
 
 const char *kith_check_kind_name(enum kith_check_kind kind);
@@ -53,6 +61,8 @@ void kith_check_write(struct kith_writer *w, const struct kith_check *check);
 /* Its keys and values into a map that is open. */
 void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check);
 bool kith_check_is_same(const struct kith_check *a, const struct kith_check *b);
+/* Returns the bytes that count against KITH_CHECKS_BYTES_MAX. */
+size_t kith_check_text_bytes(const struct kith_check *check);
 /* Copies the whole characters of the output's first line that fit into a service's note. */
 void kith_check_note(char note[KITH_SERVICE_NOTE_MAX + 1], const char *output);
 

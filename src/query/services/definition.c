@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "query/services/external.h"
+#include "query/services/weights.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -39,6 +40,26 @@ static int too_big(struct reading *g)
 	kith_text_init(&t, g->why, g->size);
 	kith_text_str(&t, "tags and meta must fit 8 KiB, and the other fields about 800 bytes");
 	return KITH_ETOOBIG;
+}
+
+static size_t size_of(const struct kith_definition *d)
+{
+	return offsetof(struct kith_definition, checks) + d->check_count * sizeof(struct kith_check);
+}
+
+void kith_definition_copy(struct kith_definition *to, const struct kith_definition *from)
+{
+	memcpy(to, from, size_of(from));
+}
+
+struct kith_definition *kith_definition_clone(const struct kith_alloc *alloc,
+					      const struct kith_definition *d)
+{
+	struct kith_definition *clone = kith_mem_bytes(alloc, size_of(d));
+
+	if (clone != NULL)
+		kith_definition_copy(clone, d);
+	return clone;
 }
 
 /* --- texts ----------------------------------------------------------------------------------- */
@@ -281,11 +302,15 @@ int kith_definition_add_check(struct kith_definition *d, const struct kith_check
 {
 	struct kith_check named = *check;
 	uint32_t place = 0;
+	size_t bytes;
 
 	name_check(d, &named, d->check_count);
 	while (place < d->check_count && strcmp(d->checks[place].id, named.id) != 0)
 		place++;
-	if (place == KITH_CHECKS_MAX)
+	bytes = kith_check_text_bytes(&named);
+	for (uint32_t i = 0; i < d->check_count; i++)
+		bytes += i != place ? kith_check_text_bytes(&d->checks[i]) : 0;
+	if (place == KITH_CHECKS_MAX || bytes > KITH_CHECKS_BYTES_MAX)
 		return KITH_EFULL;
 	d->checks[place] = named;
 	d->check_count += place == d->check_count;
@@ -299,7 +324,7 @@ static int read_checks(struct reading *g, struct kith_value map)
 	struct kith_check check;
 
 	if (kith_value_count(list) > KITH_CHECKS_MAX)
-		return object(g, "checks", "must have at most 4 checks");
+		return object(g, "checks", "must have at most 16 checks");
 	while (kith_value_next(&walk, &item)) {
 		const uint32_t before = g->d->check_count;
 
@@ -307,7 +332,9 @@ static int read_checks(struct reading *g, struct kith_value map)
 			return KITH_EINVAL;
 		if (check.kind == KITH_CHECK_EXEC && !g->is_configured)
 			return object(g, "checks", "cannot run a command: use check.exec in kith.conf");
-		if (kith_definition_add_check(g->d, &check) != 0 || g->d->check_count == before)
+		if (kith_definition_add_check(g->d, &check) != 0)
+			return object(g, "checks", "must fit 40 KiB together; shorten their headers");
+		if (g->d->check_count == before)
 			return object(g, "checks", "must have unique ids");
 	}
 	return 0;
@@ -324,6 +351,11 @@ static int read_deregister_after(struct reading *g, struct kith_value map)
 	return 0;
 }
 
+static int mark(struct reading *g, const char *key, const char *value)
+{
+	return kith_definition_mark(g->d, key, value, PAIRS_MAX) ? 0 : too_big(g);
+}
+
 static int read_external(struct reading *g, struct kith_value map)
 {
 	bool is_external = false;
@@ -334,7 +366,7 @@ static int read_external(struct reading *g, struct kith_value map)
 	problem = kith_external_problem(map);
 	if (problem != NULL)
 		return object(g, "external", problem);
-	return kith_definition_mark(g->d, KITH_EXTERNAL_KEY, PAIRS_MAX) ? 0 : too_big(g);
+	return mark(g, KITH_EXTERNAL_KEY, KITH_EXTERNAL_VALUE);
 }
 
 static int read_fail_open(struct reading *g, struct kith_value map)
@@ -342,7 +374,21 @@ static int read_fail_open(struct reading *g, struct kith_value map)
 	bool is_on = false;
 
 	(void)kith_value_bool(kith_value_get(map, "fail_open"), &is_on);
-	return !is_on || kith_definition_mark(g->d, KITH_FAIL_OPEN_KEY, PAIRS_MAX) ? 0 : too_big(g);
+	return is_on ? mark(g, KITH_FAIL_OPEN_KEY, KITH_EXTERNAL_VALUE) : 0;
+}
+
+static int read_warning_weight(struct reading *g, struct kith_value map)
+{
+	struct kith_weights weights = {g->d->weight, g->d->weight};
+	const int rc = read_number(g, map, "warning_weight", &weights.warning);
+	char text[KITH_WEIGHTS_TEXT_SIZE];
+
+	/* Consul's clients send 1 and 1 by default, and read that back without a pair. */
+	if (rc != 0 || kith_value_is(kith_value_get(map, "warning_weight"), KITH_TREE_NIL) ||
+	    (weights.passing == 1 && weights.warning == 1))
+		return rc;
+	kith_weights_print(weights, text);
+	return mark(g, KITH_WEIGHTS_KEY, text);
 }
 
 /* --- the whole ------------------------------------------------------------------------------- */
@@ -383,10 +429,13 @@ void kith_definition_trim_name(char *name)
 static int read_all(struct kith_value map, struct kith_definition *out, bool is_configured, char *why,
 		    size_t size)
 {
-	struct kith_definition d = {.weight = 1};
+	struct kith_definition d;
 	struct reading g = {.d = &d, .is_configured = is_configured, .why = why, .size = size};
-	int rc = read_text(&g, map, "name", 1, KITH_SERVICE_NAME_MAX, d.name);
+	int rc;
 
+	memset(&d, 0, offsetof(struct kith_definition, checks));
+	d.weight = 1;
+	rc = read_text(&g, map, "name", 1, KITH_SERVICE_NAME_MAX, d.name);
 	if (rc == 0 && d.name[0] == '\0')
 		rc = object(&g, "name", "is missing");
 	if (rc == 0)
@@ -415,7 +464,11 @@ static int read_all(struct kith_value map, struct kith_definition *out, bool is_
 	if (rc == 0)
 		rc = read_fail_open(&g, map);
 	if (rc == 0)
-		*out = d;
+		rc = read_warning_weight(&g, map);
+	if (rc == 0)
+		rc = read_text(&g, map, "ignored", 0, KITH_IGNORED_MAX, d.ignored);
+	if (rc == 0)
+		kith_definition_copy(out, &d);
 	return rc;
 }
 
@@ -510,6 +563,8 @@ void kith_definition_write(struct kith_writer *w, const struct kith_definition *
 	kith_definition_write_checks(w, d);
 	if (d->deregister_after_ms > 0)
 		kith_write_key_u64(w, "deregister_after_ms", d->deregister_after_ms);
+	if (d->ignored[0] != '\0')
+		kith_write_key_text(w, "ignored", d->ignored);
 }
 
 static bool are_checks_same(const struct kith_definition *a, const struct kith_definition *b)
@@ -527,7 +582,7 @@ bool kith_definition_is_same(const struct kith_definition *a, const struct kith_
 
 	return strcmp(a->name, b->name) == 0 && strcmp(a->id, b->id) == 0 &&
 	       strcmp(a->note, b->note) == 0 && a->port == b->port && a->weight == b->weight &&
-	       a->health == b->health &&
+	       a->health == b->health && strcmp(a->ignored, b->ignored) == 0 &&
 	       a->addrs_len == b->addrs_len && a->ports_len == b->ports_len && a->tags_len == b->tags_len &&
 	       a->meta_len == b->meta_len && memcmp(a->values, b->values, used) == 0 &&
 	       are_checks_same(a, b);

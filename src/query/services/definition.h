@@ -34,9 +34,9 @@ struct kith_definition {
 	uint16_t addrs_len, ports_len, tags_len, meta_len;
 	uint8_t values[KITH_SERVICE_WORDS_MAX + KITH_RECORD_MAX];
 	/* Of this host alone: others see what comes of them. */
+	char ignored[KITH_IGNORED_MAX + 1]; /* query/services/ignored.h */
 	uint32_t check_count;
 	uint32_t deregister_after_ms; /* critical for so long, it is withdrawn; 0: never */
-	struct kith_check checks[KITH_CHECKS_MAX];
 
 	/* Registration state. kith_offers_put() sets it in its own copy; the functions below neither
 	 * parse, serialise nor compare it. */
@@ -44,7 +44,17 @@ struct kith_definition {
 	const void *session; /* identifies the client of a SESSION service; NULL once it is gone */
 	bool is_drained;     /* by its id, regardless of the host's drain */
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
+
+	/* Last, because a clone ends after the checks in use. So never assign a definition: use
+	 * kith_definition_copy(). */
+	struct kith_check checks[KITH_CHECKS_MAX];
 };
+
+/* `to` must have room for the checks of `from`. */
+void kith_definition_copy(struct kith_definition *to, const struct kith_definition *from);
+/* Allocates a copy that has no room for more checks. Returns NULL when out of memory. */
+struct kith_definition *kith_definition_clone(const struct kith_alloc *alloc,
+					      const struct kith_definition *d);
 
 /* From a map with the keys of kith.register (query/codec/calls.h); others are skipped. KITH_EINVAL, or
  * KITH_ETOOBIG, with a sentence (size >= 160); *d is written on success only. A check that runs a command
@@ -55,7 +65,7 @@ KITH_MUST_USE int kith_definition_read(struct kith_value map, struct kith_defini
 KITH_MUST_USE int kith_definition_read_configured(struct kith_value map, struct kith_definition *d,
 						  char *why, size_t size);
 /* A check to be put to the others of the same id, or behind them; without an id or a name it gets those
- * that Consul would give it. KITH_EFULL; then nothing changed. */
+ * that Consul would give it. KITH_EFULL: too many, or too large together; then nothing changed. */
 KITH_MUST_USE int kith_definition_add_check(struct kith_definition *d, const struct kith_check *check);
 /* The same keys and values into a map that is open. */
 void kith_definition_write(struct kith_writer *w, const struct kith_definition *d);

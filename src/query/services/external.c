@@ -36,12 +36,15 @@ struct kith_mid kith_instance_owner(const struct kith_service *s)
 	return s->owner;
 }
 
-static bool is_number(struct kith_bytes text)
+static bool lacks_host(struct kith_bytes target)
 {
-	for (size_t i = 0; i < text.len; i++)
-		if (text.p[i] < '0' || text.p[i] > '9')
-			return false;
-	return text.len > 0;
+	size_t digits = 0;
+
+	while (digits < target.len && target.p[digits] >= '0' && target.p[digits] <= '9')
+		digits++;
+	if (digits == 0)
+		return target.len > 0 && target.p[0] == ':';
+	return digits == target.len || target.p[digits] == '/';
 }
 
 const char *kith_external_problem(struct kith_value map)
@@ -57,7 +60,7 @@ const char *kith_external_problem(struct kith_value map)
 		return "needs a health check: add --check-tcp or --check-http, or check.tcp or "
 		       "check.http in kith.conf";
 	while (kith_value_next(&walk, &check))
-		if (kith_value_text(kith_value_get(check, "target"), &target) && is_number(target))
+		if (kith_value_text(kith_value_get(check, "target"), &target) && lacks_host(target))
 			return "needs HOST:PORT in its TCP check: a port alone checks this host";
 	return NULL;
 }
@@ -83,7 +86,8 @@ static uint32_t copy_pairs(struct kith_writer *w, struct kith_bytes meta, const 
 }
 
 /* The keys stay sorted, so that the definition compares equal after a restart. */
-bool kith_definition_mark(struct kith_definition *d, const char *mark, uint32_t keys_max)
+bool kith_definition_mark(struct kith_definition *d, const char *mark, const char *value,
+			  uint32_t keys_max)
 {
 	const size_t start = (size_t)d->addrs_len + d->ports_len + d->tags_len;
 	const struct kith_bytes meta = {d->values + start, d->meta_len};
@@ -96,7 +100,7 @@ bool kith_definition_mark(struct kith_definition *d, const char *mark, uint32_t 
 	kith_write_init(&w, &kith_form_msgpack, &buf);
 	kith_write_map(&w);
 	keys = copy_pairs(&w, meta, mark, false);
-	kith_write_key_text(&w, mark, KITH_EXTERNAL_VALUE);
+	kith_write_key_text(&w, mark, value);
 	keys += 1 + copy_pairs(&w, meta, mark, true);
 	kith_write_end(&w);
 	fits = kith_write_done(&w) && keys <= keys_max;

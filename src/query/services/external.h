@@ -25,6 +25,6 @@ struct kith_mid kith_instance_owner(const struct kith_service *s);
 const char *kith_external_problem(struct kith_value map);
 /* Adds a mark to the meta. Returns false if that would exceed its size or `keys_max`. */
 KITH_MUST_USE bool kith_definition_mark(struct kith_definition *d, const char *mark,
-					uint32_t keys_max);
+					const char *value, uint32_t keys_max);
 
 #endif

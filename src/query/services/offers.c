@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "query/services/offers_in.h"
+#include "query/services/weights.h"
 
 #include <string.h>
 
@@ -20,7 +21,8 @@ struct kith_offers *kith_offers_new(struct kith_node *node, const struct kith_al
 	o->look_at = KITH_NEVER;
 	kith_node_self(node, &self);
 	o->checks = kith_checks_new(alloc, self.mid.b); /* no two hosts begin at the same time */
-	if (o->checks == NULL)
+	o->host = kith_mem_new(alloc, 1, offsetof(struct kith_definition, checks));
+	if (o->checks == NULL || o->host == NULL)
 		kith_offers_free(&o);
 	return o;
 }
@@ -36,6 +38,7 @@ void kith_offers_free(struct kith_offers **out)
 	for (uint32_t i = 0; i < o->count; i++)
 		kith_mem_free(&alloc, o->all[i]);
 	kith_checks_free(&o->checks);
+	kith_mem_free(&alloc, o->host);
 	kith_mem_free(&alloc, o->all);
 	kith_mem_free(&alloc, o);
 	*out = NULL;
@@ -96,6 +99,8 @@ void kith_offers_def(const struct kith_offers *o, const struct kith_definition *
 
 	kith_definition_def(offer, def);
 	kith_offers_judge(o, offer, v, def);
+	if (def->health == KITH_SERVICE_WARNING)
+		def->weight = kith_weights_of(def->meta, (struct kith_weights){0, def->weight}).warning;
 	if (o->is_shutting_down && reason[0] == '\0')
 		reason = shutting_down;
 	def->maintenance = offer->is_drained || kith_offers_is_drained(o);
@@ -182,9 +187,9 @@ static int tell_anew(struct kith_offers *o, kith_us now, const struct kith_defin
 	return rc;
 }
 
-static int put(struct kith_offers *o, kith_us now, const struct kith_definition *wanted)
+/* Takes over the clone, also after an error. */
+static int put(struct kith_offers *o, kith_us now, struct kith_definition *offer)
 {
-	struct kith_definition *offer = kith_mem_new(&o->alloc, 1, sizeof(*offer));
 	bool is_there;
 	uint32_t place;
 	int rc;
@@ -193,14 +198,13 @@ static int put(struct kith_offers *o, kith_us now, const struct kith_definition 
 		kith_mem_free(&o->alloc, offer);
 		return KITH_ENOMEM;
 	}
-	*offer = *wanted;
 	place = place_of(o, offer->id, &is_there);
 	rc = is_there ? tell_anew(o, now, offer, o->all[place]) : tell_new(o, now, offer);
 	if (rc != 0) {
 		kith_mem_free(&o->alloc, offer);
 		return rc;
 	}
-	if (offer->deregister_after_ms > 0)
+	if (kith_offers_over_at(o, now, offer) != KITH_NEVER)
 		o->look_at = now; /* and reckons when */
 	if (is_there) {
 		kith_mem_free(&o->alloc, o->all[place]);
@@ -220,24 +224,28 @@ static void set_reason(char out[KITH_SERVICE_NOTE_MAX + 1], const char *reason)
 int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_definition *d,
 		    enum kith_offer_origin origin, const void *session)
 {
-	struct kith_definition wanted = *d;
+	struct kith_definition *wanted = kith_definition_clone(&o->alloc, d);
 	const struct kith_definition *old = kith_offers_get(o, d->id);
 	bool was_kept, is_same;
 	int rc;
 
 	KITH_ASSERT((origin == KITH_OFFER_SESSION) == (session != NULL));
-	wanted.origin = origin;
-	wanted.session = session;
-	wanted.is_drained = old != NULL && old->is_drained;
-	set_reason(wanted.reason, old != NULL ? old->reason : "");
+	if (wanted == NULL)
+		return KITH_ENOMEM;
+	wanted->origin = origin;
+	wanted->session = session;
+	wanted->is_drained = old != NULL && old->is_drained;
+	set_reason(wanted->reason, old != NULL ? old->reason : "");
 	was_kept = old != NULL && kith_offers_is_kept(old);
 	is_same = was_kept && old->origin == origin && kith_definition_is_same(old, d);
-	rc = put(o, now, &wanted);
-	if (rc == 0 && !is_same && (was_kept || kith_offers_is_kept(&wanted)))
+	rc = put(o, now, wanted);
+	if (rc == 0 && !is_same && (was_kept || kith_offers_is_kept(wanted)))
 		o->revision++;
-	if (rc == 0 && !was_kept && kith_offers_is_kept(&wanted)) {
+	if (rc == 0 && !is_same)
+		kith_offers_report_ignored(o, wanted);
+	if (rc == 0 && !was_kept && kith_offers_is_kept(wanted)) {
 		o->added_revision = o->revision;
-		memcpy(o->added_id, wanted.id, sizeof(o->added_id));
+		memcpy(o->added_id, wanted->id, sizeof(o->added_id));
 	}
 	return rc;
 }
@@ -313,36 +321,43 @@ static int apply(struct kith_offers *o, kith_us now, const struct kith_definitio
 
 /* What was offered before is offered again; that it was accepted once, it is again, but for a leave
  * meanwhile or memory that ran out: then there is less. */
-static void roll_back(struct kith_offers *o, kith_us now, const struct kith_definition *before,
+static void roll_back(struct kith_offers *o, kith_us now, struct kith_definition *const *before,
 		      uint32_t count)
 {
 	for (uint32_t i = o->count; i-- > 0;) {
 		bool was_there = false;
 
 		for (uint32_t k = 0; k < count; k++)
-			was_there |= strcmp(before[k].id, o->all[i]->id) == 0;
+			was_there |= strcmp(before[k]->id, o->all[i]->id) == 0;
 		if (!was_there)
 			(void)!kith_offers_drop_at(o, now, i);
 	}
 	for (uint32_t k = 0; k < count; k++)
-		(void)!put(o, now, &before[k]);
+		(void)!put(o, now, kith_definition_clone(&o->alloc, before[k]));
 }
 
 int kith_offers_configure(struct kith_offers *o, kith_us now, const struct kith_definition *all,
 			  uint32_t count, uint32_t *failed)
 {
 	const uint32_t before_count = o->count;
-	struct kith_definition *before = kith_mem_new(&o->alloc, before_count + 1, sizeof(*before));
-	int rc;
+	struct kith_definition **before =
+		kith_mem_new(&o->alloc, before_count + 1, sizeof(struct kith_definition *));
+	int rc = 0;
 
 	*failed = 0;
 	if (before == NULL)
 		return KITH_ENOMEM;
+	for (uint32_t i = 0; i < before_count && rc == 0; i++) {
+		before[i] = kith_definition_clone(&o->alloc, o->all[i]);
+		rc = before[i] != NULL ? 0 : KITH_ENOMEM;
+	}
+	if (rc == 0) {
+		rc = apply(o, now, all, count, failed);
+		if (rc != 0)
+			roll_back(o, now, before, before_count);
+	}
 	for (uint32_t i = 0; i < before_count; i++)
-		before[i] = *o->all[i];
-	rc = apply(o, now, all, count, failed);
-	if (rc != 0)
-		roll_back(o, now, before, before_count);
+		kith_mem_free(&o->alloc, before[i]);
 	kith_mem_free(&o->alloc, before);
 	return rc;
 }
@@ -358,12 +373,12 @@ static int drain_one(struct kith_offers *o, kith_us now, const char *id, bool is
 
 	if (offer == NULL)
 		return KITH_ENOTFOUND;
-	before = *offer;
+	kith_definition_copy(&before, offer);
 	offer->is_drained = is_drained;
 	set_reason(offer->reason, is_drained ? reason : "");
 	rc = kith_offers_tell(o, now, offer);
 	if (rc != 0)
-		*offer = before;
+		kith_definition_copy(offer, &before);
 	else if (before.is_drained != is_drained || strcmp(before.reason, offer->reason) != 0)
 		o->revision += kith_offers_is_kept(&before) || kith_offers_is_kept(offer);
 	return rc;

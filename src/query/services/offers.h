@@ -24,7 +24,7 @@
 #include "query/services/checks.h"
 #include "query/services/definition.h"
 
-enum { KITH_OFFERS_ENTRY_MAX = 16 * 1024 }; /* to keep: a definition with its checks, and its drain */
+enum { KITH_OFFERS_ENTRY_MAX = UINT16_MAX }; /* to keep: a definition with its checks, and its drain */
 
 struct kith_offers;
 
@@ -32,6 +32,13 @@ struct kith_offers;
 struct kith_offers *kith_offers_new(struct kith_node *node, const struct kith_alloc *alloc);
 /* Withdraws nothing. */
 void kith_offers_free(struct kith_offers **o);
+
+/* Sets the function to call when a registration with unsupported fields (query/services/ignored.h) is
+ * new or has changed. The id is "" for the checks of the host. */
+typedef void (*kith_offers_ignored_f)(void *ctx, const char *id, const char *fields);
+void kith_offers_on_ignored(struct kith_offers *o, kith_offers_ignored_f fn, void *ctx);
+/* Writes a sentence about all such registrations. Returns false if there is none. */
+bool kith_offers_describe_ignored(const struct kith_offers *o, char *out, size_t size);
 
 const char *kith_offer_origin_name(enum kith_offer_origin origin);
 /* NULL: there is none of this id. */

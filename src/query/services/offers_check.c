@@ -2,14 +2,58 @@
 #include "query/services/offers_in.h"
 #include "base/check.h"
 #include "base/external.h"
+#include "base/mem.h"
+#include "base/text.h"
 #include "base/time.h"
 #include "query/services/external.h"
+#include "query/services/ignored.h"
 
 #include <string.h>
 
 struct kith_checks *kith_offers_checks(const struct kith_offers *o)
 {
 	return o->checks;
+}
+
+/* --- unsupported fields ---------------------------------------------------------------------- */
+
+void kith_offers_on_ignored(struct kith_offers *o, kith_offers_ignored_f fn, void *ctx)
+{
+	o->on_ignored = fn;
+	o->ignored_ctx = ctx;
+}
+
+void kith_offers_report_ignored(const struct kith_offers *o, const struct kith_definition *d)
+{
+	char fields[KITH_IGNORED_MAX + 1];
+
+	if (o->on_ignored != NULL && kith_ignored_of(d, fields))
+		o->on_ignored(o->ignored_ctx, d->id, fields);
+}
+
+bool kith_offers_describe_ignored(const struct kith_offers *o, char *out, size_t size)
+{
+	char fields[KITH_IGNORED_MAX + 1];
+	uint32_t count = 0;
+	struct kith_text t;
+
+	kith_text_init(&t, out, size);
+	for (uint32_t i = 0; i <= o->count; i++) {
+		const struct kith_definition *d = i < o->count ? o->all[i] : o->host;
+
+		if (!kith_ignored_of(d, fields) || count++ > 0)
+			continue;
+		kith_text_str(&t, "kith ignores unsupported fields of ");
+		kith_text_str(&t, d != o->host ? d->id : "this host's checks");
+		kith_text_str(&t, ": ");
+		kith_text_str(&t, fields);
+	}
+	if (count > 1) {
+		kith_text_str(&t, "; the log names ");
+		kith_text_u64(&t, count - 1);
+		kith_text_str(&t, " more as service.ignored");
+	}
+	return count > 0;
 }
 
 /* --- what follows from them ------------------------------------------------------------------ */
@@ -34,21 +78,33 @@ void kith_offers_judge(const struct kith_offers *o, const struct kith_definition
 
 /* When it is withdrawn if it goes on like this. A configured one never is: the configuration would bring
  * it back with the next reload. */
-static kith_us over_at(const struct kith_offers *o, const struct kith_definition *offer)
+kith_us kith_offers_over_at(const struct kith_offers *o, kith_us now, const struct kith_definition *offer)
 {
+	const struct kith_checked *c;
+	kith_us at = KITH_NEVER;
 	struct kith_verdict v;
 
-	if (offer->deregister_after_ms == 0 || offer->origin == KITH_OFFER_CONFIGURED ||
-	    !kith_checks_verdict(o->checks, offer->id, &v) || v.health != KITH_SERVICE_CRITICAL)
+	if (offer->origin == KITH_OFFER_CONFIGURED || !kith_checks_verdict(o->checks, offer->id, &v) ||
+	    v.health != KITH_SERVICE_CRITICAL)
 		return KITH_NEVER;
-	return kith_us_add(v.since, (kith_us)offer->deregister_after_ms * KITH_MS);
+	if (offer->deregister_after_ms > 0)
+		at = kith_us_add(v.since, (kith_us)offer->deregister_after_ms * KITH_MS);
+	/* A second critical check changes no verdict, so assume that each fails at once. */
+	for (uint32_t i = 0; (c = kith_checks_of(o->checks, offer->id, i)) != NULL; i++) {
+		const kith_us since = c->health == KITH_SERVICE_CRITICAL ? c->since : now;
+		const kith_us span = (kith_us)c->check.deregister_after_ms * KITH_MS;
+
+		if (span > 0)
+			at = kith_us_min(at, kith_us_add(since, span));
+	}
+	return at;
 }
 
 static void withdraw_dead(struct kith_offers *o, kith_us now)
 {
 	o->look_at = KITH_NEVER;
 	for (uint32_t i = o->count; i-- > 0;) {
-		const kith_us at = over_at(o, o->all[i]);
+		const kith_us at = kith_offers_over_at(o, now, o->all[i]);
 
 		/* After a leave nothing is offered any more; without memory it is tried again. */
 		if (at > now)
@@ -150,16 +206,21 @@ bool kith_offers_owe_withdrawal(const struct kith_offers *o)
 static int set(struct kith_offers *o, kith_us now, const struct kith_definition *offer,
 	       const struct kith_definition *d)
 {
-	int rc;
+	struct kith_definition *host;
 
 	if (offer != NULL)
 		return kith_offers_put(o, now, d, offer->origin, offer->session);
-	rc = kith_checks_set(o->checks, now, "", d->checks, d->check_count);
-	if (rc == 0) {
-		o->host = *d;
-		o->revision++;
+	host = kith_definition_clone(&o->alloc, d);
+	if (host == NULL || kith_checks_set(o->checks, now, "", d->checks, d->check_count) != 0) {
+		kith_mem_free(&o->alloc, host);
+		return KITH_ENOMEM;
 	}
-	return rc;
+	if (!kith_definition_is_same(host, o->host))
+		kith_offers_report_ignored(o, host);
+	kith_mem_free(&o->alloc, o->host);
+	o->host = host;
+	o->revision++;
+	return 0;
 }
 
 int kith_offers_check_put(struct kith_offers *o, kith_us now, const char *service,
@@ -171,7 +232,7 @@ int kith_offers_check_put(struct kith_offers *o, kith_us now, const char *servic
 
 	if (offer == NULL && service[0] != '\0')
 		return KITH_ENOTFOUND;
-	d = offer != NULL ? *offer : o->host;
+	kith_definition_copy(&d, offer != NULL ? offer : o->host);
 	rc = kith_definition_add_check(&d, check);
 	return rc != 0 ? rc : set(o, now, offer, &d);
 }
@@ -186,7 +247,7 @@ int kith_offers_check_drop(struct kith_offers *o, kith_us now, const char *id)
 	if (known == NULL)
 		return KITH_ENOTFOUND;
 	offer = kith_offers_get(o, known->service);
-	d = offer != NULL ? *offer : o->host;
+	kith_definition_copy(&d, offer != NULL ? offer : o->host);
 	KITH_ASSERT(d.check_count <= KITH_CHECKS_MAX);
 	for (uint32_t i = 0; i < d.check_count; i++)
 		if (strcmp(d.checks[i].id, id) != 0)

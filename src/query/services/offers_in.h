@@ -28,9 +28,11 @@ struct kith_offers {
 	size_t tags_len;
 
 	struct kith_checks *checks; /* owned; of the offers, and of the host: the id "" */
-	struct kith_definition host; /* of the checks of the host alone */
+	struct kith_definition *host; /* owned; of the checks of the host alone */
 	uint64_t told;              /* revision of the checks that the node knows of */
 	kith_us look_at;            /* when one was critical for so long that it is withdrawn */
+	kith_offers_ignored_f on_ignored; /* or NULL */
+	void *ignored_ctx;
 };
 
 /* offers.c */
@@ -43,10 +45,13 @@ KITH_MUST_USE int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32
 bool kith_offers_is_kept(const struct kith_definition *offer);
 
 /* offers_check.c */
+void kith_offers_report_ignored(const struct kith_offers *o, const struct kith_definition *d);
 /* The worst of what is said of it, of its checks, and of those of the host. The note of def borrows from
  * v. */
 void kith_offers_judge(const struct kith_offers *o, const struct kith_definition *offer,
 		       struct kith_verdict *v, struct kith_service_def *def);
+/* Returns the earliest time at which the service may have been critical for too long, or KITH_NEVER. */
+kith_us kith_offers_over_at(const struct kith_offers *o, kith_us now, const struct kith_definition *offer);
 /* What its checks found meanwhile is told. */
 void kith_offers_look(struct kith_offers *o, kith_us now);
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-enum { ENTRY_TOKENS = 1024 };
+enum { ENTRY_TOKENS = 16384 };
 
 uint64_t kith_offers_revision(const struct kith_offers *o)
 {
@@ -71,7 +71,7 @@ static void write_found(const struct kith_offers *o, const char *service, struct
 static void write_entry(const struct kith_offers *o, const struct kith_definition *offer,
 			struct kith_writer *w)
 {
-	const struct kith_definition *d = offer != NULL ? offer : &o->host;
+	const struct kith_definition *d = offer != NULL ? offer : o->host;
 
 	kith_write_map(w);
 	if (offer != NULL && offer->origin == KITH_OFFER_REGISTERED)
@@ -79,7 +79,7 @@ static void write_entry(const struct kith_offers *o, const struct kith_definitio
 	else if (offer != NULL)
 		kith_write_key_text(w, "id", offer->id);
 	else
-		kith_definition_write_checks(w, &o->host);
+		kith_definition_write_checks(w, o->host);
 	if (offer == NULL && o->tags_len > 0) {
 		kith_write_key(w, "node_tags");
 		kith_write_bytes(w, o->tags, o->tags_len);
@@ -99,7 +99,7 @@ int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf
 		struct kith_writer w;
 
 		if (offer != NULL ? !kith_offers_is_kept(offer)
-				  : !o->is_drained && o->host.check_count == 0 && o->tags_len == 0)
+				  : !o->is_drained && o->host->check_count == 0 && o->tags_len == 0)
 			continue;
 		kith_buf_cut(buf, 0);
 		kith_write_init(&w, &kith_form_msgpack, buf);

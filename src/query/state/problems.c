@@ -481,6 +481,18 @@ static void drained_host(struct kith_condition *s, kith_problem_f fn, void *ctx)
 					.hint = "kith undrain", .since = KITH_NEVER, .is_note = true}, ctx);
 }
 
+/* A note, because the service works, only without these fields. */
+static void ignored_fields(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	const struct kith_offers *offers = s->app->host.offers;
+	char message[512];
+
+	if (offers != NULL && kith_offers_describe_ignored(offers, message, sizeof(message)))
+		fn(s, &(struct kith_problem){.code = "fields_ignored", .message = message,
+					     .hint = "remove them from the definition; see kith-consul(7)",
+					     .since = KITH_NEVER, .is_note = true}, ctx);
+}
+
 /* A note, because the fault lies with the instance and not with this host or the cluster. */
 static void open_breakers(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
@@ -541,5 +553,6 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	open_breakers(s, fn, ctx);
 	shared_names(s, fn, ctx);
 	drained_host(s, fn, ctx);
+	ignored_fields(s, fn, ctx);
 	dropped_packets(s, fn, ctx);
 }

@@ -160,7 +160,7 @@ static void list_made(struct listing *l, const struct kith_checked *made)
 	const struct kith_consul_check check = {
 		.prefix = "", .id = kith_bytes_of(made->check.id), .name = made->check.name,
 		.type = kith_check_kind_name(made->check.kind), .status = made->health,
-		.notes = kith_bytes_of(""), .output = kith_bytes_of(made->output),
+		.notes = kith_bytes_of(made->check.notes), .output = kith_bytes_of(made->output),
 		.interval_ms = made->check.kind == KITH_CHECK_TTL ? 0 : made->check.interval_ms,
 		.timeout_ms = made->check.kind == KITH_CHECK_TTL ? 0 : made->check.timeout_ms,
 	};

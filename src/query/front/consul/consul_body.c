@@ -3,298 +3,13 @@
 #include "base/addr.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "query/front/consul/consul_word.h"
+#include "query/front/consul/consul_body_in.h"
 #include "query/codec/json.h"
 #include "query/calls/native.h"
 
-#include <stdio.h>
 #include <string.h>
 
-enum { STATUS_BAD = 400, STATUS_ERROR = 500 };
-enum { MAP_MAX = 64 << 10, MAP_TOKENS = 4096, MAP_DEPTH = 4 }; /* of a definition, four checks included */
-
-/* What is turned into a map of kith's. */
-struct reading {
-	struct kith_writer w;
-	uint32_t deregister_after_ms; /* the least that a check asks for; 0: none does */
-	struct kith_consul_refusal *no;
-};
-
-static bool refuse(struct reading *g, unsigned status, const char *a, const char *b, const char *c)
-{
-	struct kith_text t;
-
-	g->no->status = status;
-	kith_text_init(&t, g->no->text, sizeof(g->no->text));
-	kith_text_str(&t, a);
-	kith_text_str(&t, b);
-	kith_text_str(&t, c);
-	return false;
-}
-
-/* --- values ---------------------------------------------------------------------------------- */
-
-/* "", 0, false, {} and [] are what Go's clients send of a field that nobody set. */
-static bool is_set(struct kith_value map, const char *key)
-{
-	const struct kith_value v = kith_consul_get(map, key);
-	struct kith_bytes text = {0};
-	uint64_t number = 1;
-	bool word = false;
-
-	switch (kith_value_type(v)) {
-	case KITH_TREE_NIL:
-		return false;
-	case KITH_TREE_TEXT:
-		return kith_value_text(v, &text) && text.len > 0;
-	case KITH_TREE_BOOL:
-		return kith_value_bool(v, &word) && word;
-	case KITH_TREE_ARRAY:
-	case KITH_TREE_MAP:
-		return kith_value_count(v) > 0;
-	default:
-		return !kith_value_u64(v, &number) || number != 0;
-	}
-}
-
-/* false: it is given, and of another type. */
-static bool take_text(struct reading *g, struct kith_value map, const char *key, struct kith_bytes *out)
-{
-	const struct kith_value v = kith_consul_get(map, key);
-
-	*out = (struct kith_bytes){(const uint8_t *)"", 0};
-	return kith_value_is(v, KITH_TREE_NIL) || kith_value_text(v, out) ||
-	       refuse(g, STATUS_BAD, "Request decode failed: ", key, " is not a string");
-}
-
-static bool take_number(struct reading *g, struct kith_value map, const char *key, uint64_t *out)
-{
-	const struct kith_value v = kith_consul_get(map, key);
-	char problem[128] = " is not a number from 0 to 65535";
-	struct kith_bytes text;
-
-	if (kith_value_is(v, KITH_TREE_NIL) || kith_value_u64(v, out))
-		return true;
-	if (kith_value_text(v, &text))
-		(void)snprintf(problem, sizeof(problem),
-			       " is not a number but the string \"%.*s\": write it without quotes",
-			       text.len < 32 ? (int)text.len : 32, (const char *)text.p);
-	return refuse(g, STATUS_BAD, "Request decode failed: ", key, problem);
-}
-
-/* Refuses a value that is set but is not the expected object or list. Skipping it could lose a check. */
-static bool check_type(struct reading *g, struct kith_value map, const char *key, enum kith_tree_type type)
-{
-	return !is_set(map, key) || kith_value_is(kith_consul_get(map, key), type) ||
-	       refuse(g, STATUS_BAD, "Request decode failed: ", key,
-		      type == KITH_TREE_MAP ? " is not an object: write it as {...}"
-					    : " is not a list: write it as [...]");
-}
-
-/* "10s", or a number of nanoseconds; 0 when it is not given. */
-static bool take_ms(struct reading *g, struct kith_value map, const char *key, uint64_t *out)
-{
-	const struct kith_value v = kith_consul_get(map, key);
-	struct kith_bytes text;
-	uint64_t ns = 0;
-	kith_us us = 0;
-
-	*out = 0;
-	if (kith_value_text(v, &text) && text.len > 0 && !kith_consul_duration(text, &us))
-		return refuse(g, STATUS_BAD, "Request decode failed: time: invalid duration in ", key, "");
-	if (kith_value_u64(v, &ns))
-		us = (kith_us)(ns / 1000);
-	*out = (uint64_t)us / 1000 + (us % 1000 != 0);
-	return true;
-}
-
-/* What kith's reader judges, as it is; nothing if it is not set. */
-static void pass(struct reading *g, struct kith_value map, const char *from, const char *to)
-{
-	if (!is_set(map, from))
-		return;
-	kith_write_key(&g->w, to);
-	kith_write_value(&g->w, kith_consul_get(map, from));
-}
-
-/* --- checks ---------------------------------------------------------------------------------- */
-
-/* The kinds that Consul has, told apart by the field that says what to try. */
-static const struct {
-	const char *field, *kind;
-} kinds[] = {{"HTTP", "http"}, {"TCP", "tcp"}};
-static const char *const scripts[] = {"Args", "ScriptArgs", "Script", "DockerContainerID"};
-/* A check that is tried otherwise, or with more than this, would tell something else. */
-static const char *const others[] = {"GRPC",	"UDP",	  "H2PING", "AliasNode", "AliasService",
-				     "OSService", "Body", "TCPUseTLS", "TLSServerName"};
-
-static bool judge_kind(struct reading *g, struct kith_value check)
-{
-	for (size_t i = 0; i < sizeof(scripts) / sizeof(scripts[0]); i++)
-		if (is_set(check, scripts[i]))
-			return refuse(g, STATUS_ERROR, "Scripts are disabled on this agent ",
-				      "from remote calls; configure check.exec in kith.conf", "");
-	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-		if (is_set(check, others[i]))
-			return refuse(g, STATUS_BAD, "Invalid check: ", others[i],
-				      " is not supported; use TTL, TCP, or HTTP without a body");
-	return true;
-}
-
-/* {NAME: [VALUE]} as lines. */
-static bool write_headers(struct reading *g, struct kith_value check)
-{
-	struct kith_value_walk names = kith_value_walk(kith_consul_get(check, "Header"));
-	struct kith_bytes name, text;
-	struct kith_value values, value;
-
-	if (!check_type(g, check, "Header", KITH_TREE_MAP))
-		return false;
-	kith_write_key_array(&g->w, "headers");
-	while (kith_value_pair(&names, &name, &values)) {
-		struct kith_value_walk walk = kith_value_walk(values);
-
-		if (kith_value_is(values, KITH_TREE_TEXT))
-			return refuse(g, STATUS_BAD, "a value in Header is not a list: use [...]", "", "");
-		while (kith_value_next(&walk, &value)) {
-			char line[KITH_CHECK_HEADERS_MAX + 1];
-			struct kith_text t;
-
-			if (!kith_value_text(value, &text))
-				return refuse(g, STATUS_BAD, "Request decode failed: Header",
-					      " is not a map of lists of strings", "");
-			kith_text_init(&t, line, sizeof(line));
-			kith_text_mem(&t, (const char *)name.p, name.len);
-			kith_text_str(&t, ": ");
-			kith_text_mem(&t, (const char *)text.p, text.len);
-			kith_write_text(&g->w, line);
-		}
-	}
-	kith_write_end(&g->w);
-	return true;
-}
-
-static bool write_kind(struct reading *g, struct kith_value check)
-{
-	uint64_t ttl_ms, interval_ms;
-	const char *kind = NULL;
-
-	if (!judge_kind(g, check) || !take_ms(g, check, "TTL", &ttl_ms) ||
-	    !take_ms(g, check, "Interval", &interval_ms))
-		return false;
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-		if (kind == NULL && is_set(check, kinds[i].field)) {
-			kind = kinds[i].kind;
-			pass(g, check, kinds[i].field, "target");
-		}
-	}
-	if (kind != NULL && ttl_ms > 0)
-		return refuse(g, STATUS_BAD, "Invalid check: ",
-			      "Interval and TTL cannot both be specified", "");
-	if (kind != NULL && interval_ms == 0)
-		return refuse(g, STATUS_BAD, "Invalid check: ",
-			      "Interval must be > 0 for Script, HTTP, H2PING, or TCP checks", "");
-	if (kind == NULL && ttl_ms == 0)
-		return refuse(g, STATUS_BAD, "Invalid check: TTL must be > 0 for TTL checks", "", "");
-	kith_write_key_text(&g->w, "kind", kind != NULL ? kind : "ttl");
-	kith_write_key_u64(&g->w, "interval_ms", kind != NULL ? interval_ms : ttl_ms);
-	return true;
-}
-
-static const char told_states[] = "Status for checks must 'passing', 'warning', 'critical'";
-
-static bool write_state(struct reading *g, struct kith_value check)
-{
-	struct kith_bytes status;
-
-	if (!take_text(g, check, "Status", &status))
-		return false;
-	if (status.len > 0 && !kith_bytes_are(status, "passing") && !kith_bytes_are(status, "warning") &&
-	    !kith_bytes_are(status, "critical"))
-		return refuse(g, STATUS_BAD, told_states, "", "");
-	pass(g, check, "Status", "initial");
-	return true;
-}
-
-/* Consul's least is a minute, too. */
-static bool take_deregister(struct reading *g, struct kith_value check)
-{
-	uint64_t ms;
-
-	if (!take_ms(g, check, "DeregisterCriticalServiceAfter", &ms))
-		return false;
-	if (ms > 0 && ms < KITH_DEREGISTER_MS_MIN)
-		ms = KITH_DEREGISTER_MS_MIN;
-	if (ms > UINT32_MAX)
-		ms = UINT32_MAX;
-	if (ms > 0 && (g->deregister_after_ms == 0 || ms < g->deregister_after_ms))
-		g->deregister_after_ms = (uint32_t)ms;
-	return true;
-}
-
-/* As a map. fallback: its id if it says none. */
-static bool write_check(struct reading *g, struct kith_value check, const char *fallback)
-{
-	uint64_t timeout_ms;
-
-	kith_write_map(&g->w);
-	if (!write_kind(g, check) || !write_state(g, check) || !take_deregister(g, check) ||
-	    !take_ms(g, check, "Timeout", &timeout_ms))
-		return false;
-	if (is_set(check, "CheckID") || is_set(check, "ID"))
-		pass(g, check, is_set(check, "CheckID") ? "CheckID" : "ID", "id");
-	else
-		kith_write_key_text(&g->w, "id", fallback);
-	pass(g, check, "Name", "name");
-	if (timeout_ms > 0)
-		kith_write_key_u64(&g->w, "timeout_ms", timeout_ms);
-	pass(g, check, "SuccessBeforePassing", "passes");
-	pass(g, check, "FailuresBeforeCritical", "failures");
-	pass(g, check, "TLSSkipVerify", "insecure");
-	pass(g, check, "Method", "method");
-	if (!write_headers(g, check))
-		return false;
-	kith_write_end(&g->w);
-	return true;
-}
-
-/* "service:ID", and of several ":1", ":2" behind it: clients tell a TTL by that without having asked. */
-static void name_check(char *out, size_t size, struct kith_bytes service, uint32_t place, uint32_t count)
-{
-	struct kith_text t;
-
-	kith_text_init(&t, out, size);
-	kith_text_str(&t, "service:");
-	kith_text_mem(&t, (const char *)service.p, service.len);
-	if (count > 1) {
-		kith_text_str(&t, ":");
-		kith_text_u64(&t, place);
-	}
-}
-
-static bool write_checks(struct reading *g, struct kith_value body, struct kith_bytes id)
-{
-	const struct kith_value one = kith_consul_get(body, "Check");
-	const struct kith_value more = kith_consul_get(body, "Checks");
-	const bool has_one = kith_value_count(one) > 0;
-	const uint32_t count = kith_value_count(more) + has_one;
-	struct kith_value_walk walk = kith_value_walk(more);
-	char name[KITH_CHECK_ID_MAX + 1];
-	struct kith_value check = one;
-	uint32_t place = 0;
-
-	if (!check_type(g, body, "Check", KITH_TREE_MAP) || !check_type(g, body, "Checks", KITH_TREE_ARRAY))
-		return false;
-	kith_write_key_array(&g->w, "checks");
-	while ((place == 0 && has_one) || kith_value_next(&walk, &check)) {
-		place++;
-		name_check(name, sizeof(name), id, place, count);
-		if (!write_check(g, check, name))
-			return false;
-	}
-	kith_write_end(&g->w);
-	return true;
-}
+enum { MAP_MAX = 128 << 10, MAP_TOKENS = 16384, MAP_DEPTH = 4 }; /* of a definition with its checks */
 
 /* --- services -------------------------------------------------------------------------------- */
 
@@ -388,14 +103,39 @@ static bool write_ports(struct reading *g, struct kith_value body, struct kith_b
 static bool write_weight(struct reading *g, struct kith_value body)
 {
 	const struct kith_value weights = kith_consul_get(body, "Weights");
-	uint64_t passing = 1;
+	uint64_t passing = 1, warning = 0;
 
-	if (!take_number(g, weights, "Passing", &passing))
+	if (!take_number(g, weights, "Passing", &passing) ||
+	    !take_number(g, weights, "Warning", &warning))
 		return false;
 	if (passing == 0)
 		return refuse(g, STATUS_BAD, "Invalid Weights: Passing must be greater than 0", "", "");
 	kith_write_key_u64(&g->w, "weight", passing);
-	return true;
+	if (kith_consul_is_set(weights))
+		kith_write_key_u64(&g->w, "warning_weight", warning);
+	return kith_consul_review(g, KITH_CONSUL_WEIGHTS, weights, g->ignored);
+}
+
+/* Go reads null as an empty string. */
+static void write_meta(struct reading *g, struct kith_value service)
+{
+	struct kith_value value = kith_consul_get(service, "Meta");
+	struct kith_value_walk walk = kith_value_walk(value);
+	struct kith_bytes key;
+
+	if (!kith_value_is(value, KITH_TREE_MAP)) {
+		pass(g, service, "Meta", "meta");
+		return;
+	}
+	kith_write_key_map(&g->w, "meta");
+	while (kith_value_pair(&walk, &key, &value)) {
+		kith_write_keyn(&g->w, (const char *)key.p, key.len);
+		if (kith_value_is(value, KITH_TREE_NIL))
+			kith_write_text(&g->w, "");
+		else
+			kith_write_value(&g->w, value);
+	}
+	kith_write_end(&g->w);
 }
 
 /* What a service says of itself in both ways of registering it; `place` has its address. */
@@ -411,9 +151,9 @@ static bool write_said(struct reading *g, struct kith_value service, struct kith
 		return false;
 	kith_write_key_u64(&g->w, "port", port);
 	pass(g, service, "Tags", "tags");
-	pass(g, service, "Meta", "meta");
+	write_meta(g, service);
 	return write_address(g, address, self) && write_ports(g, service, address, self) &&
-	       write_weight(g, service);
+	       write_weight(g, service) && kith_consul_review(g, KITH_CONSUL_SERVICE, service, g->ignored);
 }
 
 static bool write_service(struct reading *g, struct kith_value body, const struct kith_member *self)
@@ -431,35 +171,14 @@ static bool write_service(struct reading *g, struct kith_value body, const struc
 	kith_write_map(&g->w);
 	pass(g, body, "Name", "name");
 	pass(g, body, "ID", "id");
-	if (!write_said(g, body, body, self) || !write_checks(g, body, id.len > 0 ? id : name))
+	if (!write_said(g, body, body, self) ||
+	    !kith_consul_translate_checks(g, body, id.len > 0 ? id : name))
 		return false;
-	if (g->deregister_after_ms > 0)
-		kith_write_key_u64(&g->w, "deregister_after_ms", g->deregister_after_ms);
 	kith_write_end(&g->w);
 	return true;
 }
 
 /* --- hosts without kithd --------------------------------------------------------------------- */
-
-/* The worst that is said of it; nobody here tries anything. */
-static bool write_told_health(struct reading *g, struct kith_value body)
-{
-	enum kith_service_health worst = KITH_SERVICE_PASSING, health;
-	struct kith_value_walk walk = kith_value_walk(kith_consul_get(body, "Checks"));
-	struct kith_value check = kith_consul_get(body, "Check");
-
-	if (!check_type(g, body, "Check", KITH_TREE_MAP) || !check_type(g, body, "Checks", KITH_TREE_ARRAY))
-		return false;
-	do {
-		if (!is_set(check, "Status"))
-			continue;
-		if (!kith_value_health(kith_consul_get(check, "Status"), &health))
-			return refuse(g, STATUS_BAD, told_states, "", "");
-		worst = health > worst ? health : worst;
-	} while (kith_value_next(&walk, &check));
-	kith_write_key_text(&g->w, "health", kith_service_health_name(worst));
-	return true;
-}
 
 static void write_external_id(struct reading *g, struct kith_bytes node, struct kith_bytes id)
 {
@@ -496,7 +215,8 @@ static bool write_external(struct reading *g, struct kith_value body, const stru
 	kith_write_map(&g->w);
 	pass(g, service, "Service", "name");
 	write_external_id(g, node, id.len > 0 ? id : name);
-	if (!write_said(g, service, is_local(own) ? body : service, self) || !write_told_health(g, body))
+	if (!write_said(g, service, is_local(own) ? body : service, self) ||
+	    !kith_consul_translate_health(g, body))
 		return false;
 	kith_write_end(&g->w);
 	return true;
@@ -551,6 +271,8 @@ static bool read_with(write_fn write, struct kith_value body, const struct kith_
 	if (is_good && (kith_call_check(call, kith_tree_root(j.tree), why, sizeof(why)) != 0 ||
 			kith_definition_read(kith_tree_root(j.tree), d, why, sizeof(why)) != 0))
 		is_good = refuse(&j.g, STATUS_BAD, "Invalid service: ", why, "");
+	if (is_good)
+		memcpy(d->ignored, j.g.ignored, sizeof(d->ignored));
 	judged_fini(&j);
 	return is_good;
 }
@@ -568,8 +290,7 @@ bool kith_consul_read_external(struct kith_value body, const struct kith_member 
 }
 
 bool kith_consul_read_check(struct kith_value body, struct kith_check *check,
-			    char service[KITH_SERVICE_ID_MAX + 1], uint32_t *deregister_after_ms,
-			    struct kith_consul_refusal *no)
+			    char service[KITH_SERVICE_ID_MAX + 1], struct kith_consul_refusal *no)
 {
 	struct kith_bytes name, id;
 	struct judged j;
@@ -583,7 +304,7 @@ bool kith_consul_read_check(struct kith_value body, struct kith_check *check,
 	if (is_good && (id.len > KITH_SERVICE_ID_MAX || !kith_text_is_line(id.p, id.len)))
 		is_good = refuse(&j.g, STATUS_BAD, "Invalid check: ", "ServiceID is not a valid id", "");
 	/* Its name is its id, if it says none. */
-	is_good = is_good && write_check(&j.g, body, "") && parse(&j);
+	is_good = is_good && kith_consul_translate_check(&j.g, body, "") && parse(&j);
 	if (is_good && kith_check_read(kith_tree_root(j.tree), check, why, sizeof(why)) != 0)
 		is_good = refuse(&j.g, STATUS_BAD, "Invalid check: ", why, "");
 	if (is_good) {
@@ -591,7 +312,6 @@ bool kith_consul_read_check(struct kith_value body, struct kith_check *check,
 			memcpy(check->id, check->name, sizeof(check->name));
 		memcpy(service, id.p, id.len);
 		service[id.len] = '\0';
-		*deregister_after_ms = j.g.deregister_after_ms;
 	}
 	judged_fini(&j);
 	return is_good;

@@ -6,8 +6,8 @@
  *	JSON of agent/service/register -> the arguments of kith.register (query/codec/calls.h), judged by
  *	kith_definition_read(); JSON of agent/check/register -> likewise, by kith_check_read()
  *
- * Keys are read in any letter case. What has no place here (Connect, Proxy, EnableTagOverride, Notes, ...)
- * is skipped, as is what nobody knows; but what would make a check mean something else is refused.
+ * Keys are read in any letter case, with or without underscores. consul_fields.c lists them all. The result
+ * names the unsupported and unknown ones in `ignored`.
  */
 #ifndef KITH_QUERY_CONSUL_BODY_H
 #define KITH_QUERY_CONSUL_BODY_H
@@ -27,9 +27,9 @@ KITH_MUST_USE bool kith_consul_read_service(struct kith_value body, const struct
 /* What catalog/register says of a host without kithd, offered by this one: its id is "@NODE:ID". */
 KITH_MUST_USE bool kith_consul_read_external(struct kith_value body, const struct kith_member *self,
 					     struct kith_definition *d, struct kith_consul_refusal *no);
-/* A check by itself; *service: the id that it is for, "" for the host. *deregister_after_ms: 0, never. */
+/* A check by itself; *service: the id that it is for, "" for the host. */
 KITH_MUST_USE bool kith_consul_read_check(struct kith_value body, struct kith_check *check,
 					  char service[KITH_SERVICE_ID_MAX + 1],
-					  uint32_t *deregister_after_ms, struct kith_consul_refusal *no);
+					  struct kith_consul_refusal *no);
 
 #endif

@@ -45,7 +45,8 @@ static void refuse(struct kith_http_call *c, int rc, const char *id)
 		{KITH_ERIGHT, 403, ": the certificate of this host does not allow this service name or an "
 				   "external address; see kith-services(5)"},
 		{KITH_ETOOBIG, 400, ": the definition is too large; shorten its tags or its meta"},
-		{KITH_EFULL, 400, ": limit reached (512 services, 4 checks each); deregister one"},
+		{KITH_EFULL, 400, ": a host has at most 512 services, each with 16 checks of 40 KiB together; "
+				  "deregister one"},
 		{KITH_ESTATE, 500, ": this host is leaving the cluster"},
 	};
 
@@ -333,42 +334,26 @@ static void maintain_node(struct kith_http_call *c)
 
 /* --- checks ---------------------------------------------------------------------------------- */
 
-/* deregister_after_ms is the service's here, and its least counts. */
-static int put_check(struct kith_http_call *c, const struct kith_definition *known,
-		     const struct kith_check *check, uint32_t deregister_after_ms)
-{
-	struct kith_definition d = *known;
-	const int rc = kith_definition_add_check(&d, check);
-
-	if (deregister_after_ms > 0 &&
-	    (d.deregister_after_ms == 0 || deregister_after_ms < d.deregister_after_ms))
-		d.deregister_after_ms = deregister_after_ms;
-	return rc != 0 ? rc : kith_offers_put(c->host->offers, c->t.now, &d, known->origin, known->session);
-}
-
 static void register_check(struct kith_http_call *c)
 {
 	char service[KITH_SERVICE_ID_MAX + 1];
 	const struct kith_definition *known;
 	struct kith_consul_refusal no;
-	uint32_t deregister_after_ms;
 	struct kith_check check;
 	struct kith_value body;
 
 	if (!read_body(c, &body))
 		return;
-	if (!kith_consul_read_check(body, &check, service, &deregister_after_ms, &no)) {
+	if (!kith_consul_read_check(body, &check, service, &no)) {
 		kith_http_say(c, no.status, no.text);
 		return;
 	}
 	known = kith_offers_find(c->host->offers, service);
-	if (known != NULL)
-		finish(c, "register", put_check(c, known, &check, deregister_after_ms), service, done);
-	else if (service[0] != '\0')
+	if (known == NULL && service[0] != '\0')
 		kith_consul_refuse_id(c, 404, "ServiceID \"", kith_bytes_of(service), "\" does not exist");
 	else
-		finish(c, "register", kith_offers_check_put(c->host->offers, c->t.now, "", &check),
-		       "this host", done);
+		finish(c, "register", kith_offers_check_put(c->host->offers, c->t.now, service, &check),
+		       known != NULL ? service : "this host", done);
 }
 
 static void deregister_check(struct kith_http_call *c)

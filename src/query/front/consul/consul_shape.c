@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/text.h"
 #include "query/state/members.h"
+#include "query/services/weights.h"
 
 #include <string.h>
 
@@ -394,9 +395,28 @@ void kith_consul_write_check(struct kith_writer *w, const struct kith_member *m,
 
 static void write_weights(struct kith_writer *w, const char *key, const struct kith_offer *o)
 {
+	const struct kith_weights weights =
+		kith_weights_of(o->service.meta, (struct kith_weights){o->service.weight, 1});
+
 	kith_write_key_map(w, key);
-	kith_write_key_u64(w, "Passing", o->service.weight);
-	kith_write_key_u64(w, "Warning", 1);
+	kith_write_key_u64(w, "Passing", weights.passing);
+	kith_write_key_u64(w, "Warning", weights.warning);
+	kith_write_end(w);
+}
+
+/* Omits the pair that Weights shows, so that a client reads back the meta that it registered. */
+static void write_service_meta(struct kith_writer *w, struct kith_bytes meta)
+{
+	struct kith_bytes key, value;
+	size_t at = 0;
+
+	kith_write_map(w);
+	while (meta.len > 0 && kith_tag_next(meta, &at, &key, &value)) {
+		if (kith_bytes_are(key, KITH_WEIGHTS_KEY))
+			continue;
+		kith_write_keyn(w, (const char *)key.p, key.len);
+		kith_write_textn(w, (const char *)value.p, value.len);
+	}
 	kith_write_end(w);
 }
 
@@ -422,7 +442,7 @@ static void write_service(struct kith_writer *w, const struct kith_offer *o)
 	write_bytes(w, "Address", address_of(o));
 	write_tagged_ports(w, "TaggedAddresses", o);
 	kith_write_key(w, "Meta");
-	kith_write_tags(w, s->meta);
+	write_service_meta(w, s->meta);
 	kith_write_key_u64(w, "Port", s->port);
 	write_weights(w, "Weights", o);
 	kith_write_key_bool(w, "EnableTagOverride", false);
@@ -470,7 +490,7 @@ void kith_consul_write_catalog(struct kith_writer *w, const char *datacenter, co
 	write_tagged_ports(w, "ServiceTaggedAddresses", o);
 	write_weights(w, "ServiceWeights", o);
 	kith_write_key(w, "ServiceMeta");
-	kith_write_tags(w, s->meta);
+	write_service_meta(w, s->meta);
 	kith_write_key_u64(w, "ServicePort", s->port);
 	kith_write_key_text(w, "ServiceSocketPath", "");
 	kith_write_key_bool(w, "ServiceEnableTagOverride", false);

@@ -11,7 +11,7 @@ static char fold(char c)
 	return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
 }
 
-static bool is_key(struct kith_bytes text, const char *key)
+bool kith_consul_is_key(struct kith_bytes text, const char *key)
 {
 	for (size_t i = 0; i < text.len; i++) {
 		const char c = (char)text.p[i];
@@ -34,9 +34,46 @@ struct kith_value kith_consul_get(struct kith_value map, const char *key)
 	if (!kith_value_is(map, KITH_TREE_MAP))
 		return found;
 	while (kith_value_pair(&walk, &name, &value))
-		if (is_key(name, key))
+		if (kith_consul_is_key(name, key))
 			found = value;
 	return found;
+}
+
+bool kith_consul_is_set(struct kith_value v)
+{
+	struct kith_bytes text = {0};
+	uint64_t number = 1;
+	bool word = false;
+
+	switch (kith_value_type(v)) {
+	case KITH_TREE_NIL:
+		return false;
+	case KITH_TREE_TEXT:
+		return kith_value_text(v, &text) && text.len > 0;
+	case KITH_TREE_BOOL:
+		return kith_value_bool(v, &word) && word;
+	case KITH_TREE_ARRAY:
+	case KITH_TREE_MAP:
+		return kith_value_count(v) > 0;
+	default:
+		return !kith_value_u64(v, &number) || number != 0;
+	}
+}
+
+/* An empty SidecarService asks for a sidecar with the default settings. */
+bool kith_consul_has_content(struct kith_value v)
+{
+	struct kith_value_walk walk = kith_value_walk(v);
+	struct kith_bytes key;
+	struct kith_value item;
+
+	if (!kith_value_is(v, KITH_TREE_MAP))
+		return kith_consul_is_set(v);
+	while (kith_value_pair(&walk, &key, &item))
+		if (kith_consul_has_content(item) ||
+		    (kith_consul_is_key(key, "SidecarService") && kith_value_is(item, KITH_TREE_MAP)))
+			return true;
+	return false;
 }
 
 /* --- booleans -------------------------------------------------------------------------------- */

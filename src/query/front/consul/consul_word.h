@@ -16,4 +16,11 @@ KITH_MUST_USE bool kith_consul_bool(struct kith_bytes text, bool *out);
 /* "10s", "1m30s", "1.5h", "0"; units ns us ms s m h. Above a year it is a year. */
 KITH_MUST_USE bool kith_consul_duration(struct kith_bytes text, kith_us *out);
 
+/* Compares a key as kith_consul_get() does. */
+bool kith_consul_is_key(struct kith_bytes text, const char *key);
+/* Returns false for null, "", 0, false, {} and [], which Go's clients send for a field that nobody set. */
+bool kith_consul_is_set(struct kith_value v);
+/* The same, and false for an object that holds only such values. */
+bool kith_consul_has_content(struct kith_value v);
+
 #endif

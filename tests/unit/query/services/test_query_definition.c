@@ -218,13 +218,12 @@ static void a_check_has_a_target_of_its_kind(void **state)
 	good(CHECK("'kind':'tcp','target':'web.example.org:80'"), &d);
 	good(CHECK("'kind':'tcp','target':'[fd00::5]:65535'"), &d);
 	good(CHECK("'kind':'http','target':'https://[::1]:8443/x?y=z'"), &d);
-	bad(CHECK("'target':'80'"), KITH_EINVAL, "'kind' of a check must be tcp, http, exec or ttl");
+	bad(CHECK("'target':'80'"), KITH_EINVAL, "'kind' of a check must be tcp, http, grpc, exec or ttl");
 	bad(CHECK("'kind':'tcp'"), KITH_EINVAL, no_port);
 	bad(CHECK("'kind':'tcp','target':'0'"), KITH_EINVAL, no_port);
 	bad(CHECK("'kind':'tcp','target':'65536'"), KITH_EINVAL, no_port);
 	bad(CHECK("'kind':'tcp','target':'10.0.0.5'"), KITH_EINVAL, no_port);
 	bad(CHECK("'kind':'tcp','target':'fd00::5'"), KITH_EINVAL, no_port);
-	bad(CHECK("'kind':'tcp','target':':80'"), KITH_EINVAL, no_port);
 	bad(CHECK("'kind':'tcp','target':'a:b:80'"), KITH_EINVAL, no_port);
 	bad(CHECK("'kind':'http','target':'file:///etc/passwd'"), KITH_EINVAL, no_url);
 	bad(CHECK("'kind':'http','target':'http:///x'"), KITH_EINVAL, no_url);
@@ -234,6 +233,30 @@ static void a_check_has_a_target_of_its_kind(void **state)
 	    "'checks' cannot run a command: use check.exec in kith.conf");
 	assert_int_equal(kith_definition_read_configured(kith_tree_root(tree), &d, why, sizeof(why)), 0);
 	assert_string_equal(d.checks[0].target, "true");
+}
+
+static void a_target_has_one_stored_spelling(void **state)
+{
+	static const char *const rows[][3] = {
+		{"tcp", ":80", "127.0.0.1:80"},
+		{"tcp", "[10.0.0.5]:080", "10.0.0.5:80"},
+		{"tcp", "[db]:postgresql", "db:postgresql"},
+		{"grpc", "9000/a.B/c", "127.0.0.1:9000/a.B/c"},
+		{"grpc", "[fd00::5]:9000", "[fd00::5]:9000"},
+		{"http", "HTTPS://u:p@[10.0.0.5]:8/[x]", "https://u:p@10.0.0.5:8/[x]"},
+		{"http", "http://:80?a=b:c", "http://127.0.0.1:80?a=b:c"},
+		{"http", "http://[::1]", "http://[::1]"},
+	};
+	struct kith_definition d;
+	char text[160];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		(void)snprintf(text, sizeof(text), CHECK("'kind':'%s','target':'%s'"), rows[i][0],
+			       rows[i][1]);
+		good(text, &d);
+		assert_string_equal(d.checks[0].target, rows[i][2]);
+	}
 }
 
 static void http_has_a_method_and_headers(void **state)
@@ -257,27 +280,31 @@ static void http_has_a_method_and_headers(void **state)
 	    "'headers' of a check must be strings like 'NAME: VALUE'");
 }
 
+#define FOUR "{'kind':'ttl'},{'kind':'ttl'},{'kind':'ttl'},{'kind':'ttl'}"
+#define SIXTEEN FOUR "," FOUR "," FOUR "," FOUR
+
 static void checks_have_their_bounds(void **state)
 {
-	static const char four[] = "{'name':'a','checks':[{'kind':'ttl'},{'kind':'ttl'},{'kind':'ttl'},"
-				   "{'kind':'ttl'}]}";
 	struct kith_check more = {.kind = KITH_CHECK_TTL, .id = "more"};
 	struct kith_definition d;
 
 	(void)state;
-	good(four, &d);
+	good("{'name':'a','checks':[" SIXTEEN "]}", &d);
 	assert_string_equal(d.checks[0].id, "service:a");
-	assert_string_equal(d.checks[3].id, "service:a:4");
+	assert_string_equal(d.checks[15].id, "service:a:16");
 	assert_int_equal(kith_definition_add_check(&d, &more), KITH_EFULL);
 	memcpy(more.id, "service:a", sizeof("service:a"));
 	more.passes = 7;
 	assert_int_equal(kith_definition_add_check(&d, &more), 0);
 	assert_int_equal(d.checks[0].passes, 7);
-	bad("{'name':'a','checks':[{},{},{},{},{}]}", KITH_EINVAL, "'checks' must have at most 4 checks");
+	bad("{'name':'a','checks':[" SIXTEEN ",{}]}", KITH_EINVAL, "'checks' must have at most 16 checks");
 	bad("{'name':'a','checks':[{'kind':'ttl','id':'x'},{'kind':'ttl','id':'x'}]}", KITH_EINVAL,
 	    "'checks' must have unique ids");
 	good(CHECK("'kind':'ttl','interval_ms':100,'timeout_ms':86400000,'passes':1000"), &d);
-	bad(CHECK("'kind':'ttl','interval_ms':99"), KITH_EINVAL, "'interval_ms' of a check must be 100 ms to one day");
+	bad(CHECK("'kind':'ttl','interval_ms':99"), KITH_EINVAL, "'interval_ms' of a check must be 100 ms to 30 days");
+	good(CHECK("'kind':'ttl','interval_ms':2592000000"), &d);
+	bad(CHECK("'kind':'ttl','interval_ms':2592000001"), KITH_EINVAL,
+	    "'interval_ms' of a check must be 100 ms to 30 days");
 	bad(CHECK("'kind':'ttl','timeout_ms':86400001"), KITH_EINVAL,
 	    "'timeout_ms' of a check must be 100 ms to one day");
 	bad(CHECK("'kind':'ttl','passes':1001"), KITH_EINVAL,
@@ -287,7 +314,7 @@ static void checks_have_their_bounds(void **state)
 	bad(CHECK("'kind':'ttl','initial':'good'"), KITH_EINVAL,
 	    "'initial' of a check must be passing, warning or critical");
 	bad(CHECK("'kind':'ttl','name':'a\n'"), KITH_EINVAL,
-	    "'name' of a check is too long, or has control characters");
+	    "'name' of a check must be UTF-8 without control characters");
 	bad("{'name':'a','deregister_after_ms':59999}", KITH_EINVAL,
 	    "'deregister_after_ms' must be one minute to 49 days");
 }
@@ -339,6 +366,7 @@ int main(void)
 		TEST(mistakes_are_told),
 		TEST(checks_are_a_part_of_it),
 		TEST(a_check_has_a_target_of_its_kind),
+		TEST(a_target_has_one_stored_spelling),
 		TEST(http_has_a_method_and_headers),
 		TEST(checks_have_their_bounds),
 		TEST(what_is_no_text_is_refused),

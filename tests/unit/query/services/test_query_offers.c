@@ -392,6 +392,27 @@ static void the_dead_are_withdrawn(void **state)
 	assert_ids("b"); /* what is configured stays */
 }
 
+static void only_the_asking_check_withdraws_its_service(void **state)
+{
+	struct kith_definition d = checked("a", "x");
+	struct kith_check other = checked("a", "y").checks[0];
+
+	(void)state;
+	d.checks[0].interval_ms = 3600000;
+	d.checks[0].deregister_after_ms = 60000;
+	assert_int_equal(kith_definition_add_check(&d, &other), 0);
+	assert_int_equal(kith_offers_put(offers, now, &d, KITH_OFFER_REGISTERED, NULL), 0);
+	say(now, "x", KITH_SERVICE_PASSING);
+	kith_offers_tick(offers, now + 100 * KITH_SECOND);
+	assert_ids("a");
+	say(now + 130 * KITH_SECOND, "x", KITH_SERVICE_CRITICAL); /* the verdict stays the same */
+	assert_true(kith_offers_deadline(offers) <= now + 190 * KITH_SECOND);
+	kith_offers_tick(offers, now + 190 * KITH_SECOND - 1);
+	assert_ids("a");
+	kith_offers_tick(offers, now + 190 * KITH_SECOND);
+	assert_null(kith_offers_at(offers, 0));
+}
+
 static void checks_are_put_one_by_one(void **state)
 {
 	struct kith_definition d = definition("a", 1);
@@ -495,6 +516,7 @@ int main(void)
 		TEST(what_has_no_memory_is_told_later),
 		TEST(who_is_refused_has_its_old_checks),
 		TEST(the_dead_are_withdrawn),
+		TEST(only_the_asking_check_withdraws_its_service),
 		TEST(checks_are_put_one_by_one),
 		TEST(what_was_found_outlives_a_restart),
 		TEST(without_memory_nothing_changes),

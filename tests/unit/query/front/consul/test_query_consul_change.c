@@ -125,11 +125,11 @@ static void what_is_wrong_is_refused_in_consuls_words(void **state)
 		 "Status for checks must 'passing', 'warning', 'critical'", 400},
 		{"{'Name':'a','Check':{'Args':['true'],'Interval':'1s'}}",
 		 "Scripts are disabled on this agent from remote calls", 500},
-		{"{'Name':'a','Check':{'GRPC':'h:1','Interval':'1s'}}", "GRPC is not supported", 400},
+		{"{'Name':'a','Check':{'UDP':'h:1','Interval':'1s'}}", "UDP is not supported", 400},
 		{"{'Name':'a','Check':{'HTTP':'http://h/','Method':'post','Interval':'1s'}}",
 		 "'method' of a check must be in capital letters, such as GET", 400},
-		{"{'Name':'a','Check':{'HTTP':'http://h/','Body':'x','Interval':'1s'}}", "Body is not supported",
-		 400},
+		{"{'Name':'a','Check':{'HTTP':'http://h/','Body':{'a':1},'Interval':'1s'}}",
+		 "Body is not a string", 400},
 		{"{'Name':'a','Check':{'HTTP':'http://h/','Header':{'a b':['x']},'Interval':'1s'}}",
 		 "'headers' of a check must be strings like 'NAME: VALUE'", 400},
 	};
@@ -167,7 +167,7 @@ static void a_program_says_how_it_is(void **state)
 {
 	(void)state;
 	put(REGISTER, "{'Name':'web','Check':{'TTL':'30s','DeregisterCriticalServiceAfter':'10s'}}", 200);
-	assert_int_equal(offered("web")->deregister_after_ms, KITH_DEREGISTER_MS_MIN);
+	assert_int_equal(offered("web")->checks[0].deregister_after_ms, KITH_DEREGISTER_MS_MIN);
 	http_is(&w, "GET /v1/agent/health/service/id/web", 503);
 	put("/v1/agent/check/pass/service%3Aweb?note=all+well", "", 200);
 	http_is(&w, "GET /v1/agent/health/service/id/web", 200);
@@ -224,7 +224,7 @@ static void a_check_is_registered_by_itself(void **state)
 	put("/v1/agent/check/register",
 	    "{'Name':'mem','service_id':'web','TTL':'15s','deregister_critical_service_after':'2m'}", 200);
 	assert_string_equal(offered("web")->checks[0].id, "mem");
-	assert_int_equal(offered("web")->deregister_after_ms, 120000);
+	assert_int_equal(offered("web")->checks[0].deregister_after_ms, 120000);
 	put("/v1/agent/check/register", "{'ID':'host','Name':'disk','TTL':'15s','Status':'passing'}", 200);
 	http_is(&w, "GET /v1/agent/checks", 200);
 	http_holds(&w, "\"host\":{\"Node\":\"web-1\",\"CheckID\":\"host\","

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/codec/fields.h"
+
+/* clang-format off */
+#define ROW(place, name, arg, type, least, greatest, setting, most, preset, use, flag, value, kinds, help) \
+	[KITH_FIELD_##name] = {place, KITH_VALUE_##type, least, greatest, arg, setting, flag, kinds},
+#define SERVICE_ROW(...) ROW(KITH_PLACE_SERVICE, __VA_ARGS__)
+#define KIND_ROW(...) ROW(KITH_PLACE_KIND, __VA_ARGS__)
+#define CHECK_ROW(...) ROW(KITH_PLACE_CHECK, __VA_ARGS__)
+
+const struct kith_field kith_fields[KITH_FIELD_COUNT] = {
+	KITH_SERVICE_FIELDS(SERVICE_ROW)
+	KITH_KIND_FIELDS(KIND_ROW)
+	KITH_CHECK_FIELDS(CHECK_ROW)
+};
+/* clang-format on */
+
+static bool is_given(struct kith_field_source source, enum kith_field_id id)
+{
+	struct kith_field_value v;
+
+	return source.get(source.ctx, id, 0, &v);
+}
+
+static bool is_given_kind(struct kith_field_source source, enum kith_field_id id)
+{
+	return kith_fields[id].place == KITH_PLACE_KIND && is_given(source, id);
+}
+
+static bool applies_to(const struct kith_field *f, const struct kith_field *kind)
+{
+	return f->kinds[0] == '\0' || strstr(f->kinds, kind->arg) != NULL;
+}
+
+static void write_value(struct kith_writer *w, enum kith_field_type type, struct kith_field_value v)
+{
+	if (type == KITH_VALUE_PAIRS) {
+		kith_write_keyn(w, v.text, strcspn(v.text, "="));
+		kith_write_text(w, strchr(v.text, '=') + 1);
+	} else if (type == KITH_VALUE_PORTS) {
+		kith_write_keyn(w, v.text, (size_t)(strrchr(v.text, '=') - v.text));
+		kith_write_u64(w, (uint64_t)v.number);
+	} else if (type == KITH_VALUE_NUMBER || type == KITH_VALUE_DURATION) {
+		kith_write_u64(
+			w, (uint64_t)(type == KITH_VALUE_NUMBER ? v.number : v.number / KITH_MS));
+	} else if (type == KITH_VALUE_SWITCH) {
+		kith_write_bool(w, v.number == 1);
+	} else {
+		kith_write_text(w, v.text);
+	}
+}
+
+static void write_field(struct kith_writer *w, struct kith_field_source source,
+			enum kith_field_id id, const char *key)
+{
+	const enum kith_field_type type = kith_fields[id].type;
+	const bool is_list = type == KITH_VALUE_TEXTS || type == KITH_VALUE_HOSTS;
+	const bool is_map = type == KITH_VALUE_PAIRS || type == KITH_VALUE_PORTS;
+	struct kith_field_value v;
+
+	if (!source.get(source.ctx, id, 0, &v))
+		return;
+	kith_write_key(w, key);
+	if (!is_list && !is_map) {
+		write_value(w, type, v);
+		return;
+	}
+	if (is_map)
+		kith_write_map(w);
+	else
+		kith_write_array(w);
+	for (size_t i = 0; source.get(source.ctx, id, i, &v); i++)
+		write_value(w, type, v);
+	kith_write_end(w);
+}
+
+static void write_check(struct kith_writer *w, struct kith_field_source source,
+			enum kith_field_id kind)
+{
+	const bool is_ttl = kind == KITH_FIELD_CHECK_TTL;
+
+	kith_write_map(w);
+	kith_write_key_text(w, "kind", kith_fields[kind].arg);
+	write_field(w, source, kind, is_ttl ? "interval_ms" : "target");
+	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++) {
+		const struct kith_field *f = &kith_fields[id];
+
+		if (f->place == KITH_PLACE_CHECK && applies_to(f, &kith_fields[kind]) &&
+		    !(is_ttl && id == KITH_FIELD_CHECK_INTERVAL))
+			write_field(w, source, id, f->arg);
+	}
+	kith_write_end(w);
+}
+
+void kith_fields_write(struct kith_writer *w, struct kith_field_source source)
+{
+	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++)
+		if (kith_fields[id].place == KITH_PLACE_SERVICE)
+			write_field(w, source, id, kith_fields[id].arg);
+	if (!kith_fields_have_check(source))
+		return;
+	kith_write_key_array(w, "checks");
+	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++)
+		if (is_given_kind(source, id))
+			write_check(w, source, id);
+	kith_write_end(w);
+}
+
+static bool is_used(struct kith_field_source source, const struct kith_field *f)
+{
+	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++)
+		if (is_given_kind(source, id) && applies_to(f, &kith_fields[id]))
+			return true;
+	return false;
+}
+
+bool kith_fields_have_check(struct kith_field_source source)
+{
+	return is_used(source, &kith_fields[KITH_FIELD_CHECK_TIMEOUT]);
+}
+
+const struct kith_field *kith_fields_unused(struct kith_field_source source)
+{
+	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++)
+		if (kith_fields[id].kinds[0] != '\0' && is_given(source, id) &&
+		    !is_used(source, &kith_fields[id]))
+			return &kith_fields[id];
+	return NULL;
+}

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: ISC */
+/* Every documented field of Consul's services and checks, and how kith treats it. kith-consul(7)
+ * prints this table, and tests/lint/man.sh compares the two. */
+#include "query/front/consul/consul_body_in.h"
+#include "query/services/ignored.h"
+
+enum support {
+	HONOURED,
+	HARMLESS,    /* it has no effect, and none is missed */
+	UNSUPPORTED, /* the registration goes on without it, with a warning */
+	REFUSED,     /* unsupported, and the check would test something else without it */
+	SCRIPT,	     /* refused too: only the configuration may run commands */
+};
+
+/* ANY: the translation checks the type, or the value is not used. */
+enum type { ANY, TEXT, NUMBER, SWITCH };
+
+struct field {
+	const char *name; /* NULL ends a table */
+	enum support support;
+	enum type type;
+	const char *preset; /* a text that is the same as none */
+};
+
+#define FIELD(name_, support_, ...)                                                                \
+	{                                                                                          \
+		.name = name_, .support = support_, .type = __VA_ARGS__                            \
+	}
+
+static const struct field service_fields[] = {
+	FIELD("ID", HONOURED, TEXT),
+	FIELD("Name", HONOURED, TEXT),
+	FIELD("Service", HONOURED, ANY),
+	FIELD("Tags", HONOURED, ANY),
+	FIELD("Meta", HONOURED, ANY),
+	FIELD("Port", HONOURED, ANY),
+	FIELD("Address", HONOURED, TEXT),
+	FIELD("TaggedAddresses", HONOURED, ANY),
+	FIELD("Weights", HONOURED, ANY),
+	FIELD("Check", HONOURED, ANY),
+	FIELD("Checks", HONOURED, ANY),
+	FIELD("EnableTagOverride", HARMLESS, ANY),
+	FIELD("Token", HARMLESS, ANY),
+	FIELD("Datacenter", HARMLESS, ANY),
+	FIELD("ContentHash", HARMLESS, ANY),
+	FIELD("CreateIndex", HARMLESS, ANY),
+	FIELD("ModifyIndex", HARMLESS, ANY),
+	FIELD("Kind", UNSUPPORTED, ANY, .preset = "typical"),
+	FIELD("Connect", UNSUPPORTED, ANY),
+	FIELD("Proxy", UNSUPPORTED, ANY),
+	FIELD("ProxyDestination", UNSUPPORTED, ANY),
+	FIELD("SocketPath", UNSUPPORTED, ANY),
+	FIELD("Ports", UNSUPPORTED, ANY),
+	FIELD("Locality", UNSUPPORTED, ANY),
+	FIELD("Namespace", UNSUPPORTED, ANY, .preset = "default"),
+	FIELD("Partition", UNSUPPORTED, ANY, .preset = "default"),
+	{.name = NULL},
+};
+
+static const struct field weights_fields[] = {
+	FIELD("Passing", HONOURED, NUMBER),
+	FIELD("Warning", HONOURED, NUMBER),
+	{.name = NULL},
+};
+
+static const struct field check_fields[] = {
+	FIELD("ID", HONOURED, TEXT),
+	FIELD("CheckID", HONOURED, TEXT),
+	FIELD("Name", HONOURED, TEXT),
+	FIELD("Notes", HONOURED, ANY),
+	FIELD("ServiceID", HONOURED, TEXT),
+	FIELD("Status", HONOURED, TEXT),
+	FIELD("Interval", HONOURED, ANY),
+	FIELD("Timeout", HONOURED, ANY),
+	FIELD("TTL", HONOURED, ANY),
+	FIELD("HTTP", HONOURED, TEXT),
+	FIELD("Method", HONOURED, TEXT),
+	FIELD("Header", HONOURED, ANY),
+	FIELD("Body", HONOURED, TEXT),
+	FIELD("DisableRedirects", HONOURED, SWITCH),
+	FIELD("TCP", HONOURED, TEXT),
+	FIELD("TCPUseTLS", HONOURED, SWITCH),
+	FIELD("GRPC", HONOURED, TEXT),
+	FIELD("GRPCUseTLS", HONOURED, SWITCH),
+	FIELD("TLSServerName", HONOURED, TEXT),
+	FIELD("TLSSkipVerify", HONOURED, SWITCH),
+	FIELD("SuccessBeforePassing", HONOURED, NUMBER),
+	FIELD("FailuresBeforeCritical", HONOURED, NUMBER),
+	FIELD("DeregisterCriticalServiceAfter", HONOURED, ANY),
+	FIELD("OutputMaxSize", HARMLESS, ANY),
+	FIELD("Shell", HARMLESS, ANY),
+	FIELD("H2PingUseTLS", HARMLESS, ANY),
+	FIELD("Token", HARMLESS, ANY),
+	FIELD("FailuresBeforeWarning", UNSUPPORTED, ANY),
+	FIELD("Namespace", UNSUPPORTED, ANY, .preset = "default"),
+	FIELD("Partition", UNSUPPORTED, ANY, .preset = "default"),
+	FIELD("UDP", REFUSED, ANY),
+	FIELD("H2PING", REFUSED, ANY),
+	FIELD("AliasNode", REFUSED, ANY),
+	FIELD("AliasService", REFUSED, ANY),
+	FIELD("OSService", REFUSED, ANY),
+	FIELD("Args", SCRIPT, ANY),
+	FIELD("ScriptArgs", SCRIPT, ANY),
+	FIELD("Script", SCRIPT, ANY),
+	FIELD("DockerContainerID", SCRIPT, ANY),
+	{.name = NULL},
+};
+
+static const struct field catalog_fields[] = {
+	FIELD("Node", HONOURED, TEXT),
+	FIELD("Address", HONOURED, TEXT),
+	FIELD("Datacenter", HONOURED, TEXT),
+	FIELD("SkipNodeUpdate", HONOURED, ANY),
+	FIELD("Service", HONOURED, ANY),
+	FIELD("Check", HONOURED, ANY),
+	FIELD("Checks", HONOURED, ANY),
+	FIELD("ID", HARMLESS, ANY),
+	FIELD("WriteRequest", HARMLESS, ANY),
+	FIELD("NodeMeta", UNSUPPORTED, ANY),
+	FIELD("TaggedAddresses", UNSUPPORTED, ANY),
+	FIELD("Locality", UNSUPPORTED, ANY),
+	FIELD("Namespace", UNSUPPORTED, ANY, .preset = "default"),
+	FIELD("Partition", UNSUPPORTED, ANY, .preset = "default"),
+	{.name = NULL},
+};
+
+static const struct field catalog_check_fields[] = {
+	FIELD("Status", HONOURED, TEXT),
+	FIELD("Node", HARMLESS, ANY),
+	FIELD("CheckID", HARMLESS, ANY),
+	FIELD("Name", HARMLESS, ANY),
+	FIELD("Notes", HARMLESS, ANY),
+	FIELD("Output", HARMLESS, ANY),
+	FIELD("Type", HARMLESS, ANY),
+	FIELD("ServiceID", HARMLESS, ANY),
+	FIELD("ServiceName", HARMLESS, ANY),
+	FIELD("Definition", UNSUPPORTED, ANY),
+	FIELD("Namespace", UNSUPPORTED, ANY, .preset = "default"),
+	FIELD("Partition", UNSUPPORTED, ANY, .preset = "default"),
+	{.name = NULL},
+};
+
+static const struct field *find(enum kith_consul_object object, struct kith_bytes key)
+{
+	static const struct field *const tables[] = {
+		[KITH_CONSUL_SERVICE] = service_fields,
+		[KITH_CONSUL_WEIGHTS] = weights_fields,
+		[KITH_CONSUL_CHECK] = check_fields,
+		[KITH_CONSUL_CATALOG] = catalog_fields,
+		[KITH_CONSUL_CATALOG_CHECK] = catalog_check_fields,
+	};
+
+	for (const struct field *f = tables[object]; f->name != NULL; f++)
+		if (kith_consul_is_key(key, f->name))
+			return f;
+	return NULL;
+}
+
+static bool has_type(struct reading *g, const struct field *f, struct kith_value map)
+{
+	struct kith_bytes text;
+	uint64_t number;
+	bool is_on;
+
+	if (f->type == TEXT)
+		return take_text(g, map, f->name, &text);
+	if (f->type == NUMBER)
+		return take_number(g, map, f->name, &number);
+	return f->type != SWITCH || kith_value_bool(kith_consul_get(map, f->name), &is_on) ||
+	       refuse(g, STATUS_BAD, "Request decode failed: ", f->name, " is not true or false");
+}
+
+static bool is_preset(const struct field *f, struct kith_value value)
+{
+	struct kith_bytes text;
+
+	return f->preset != NULL && kith_value_text(value, &text) &&
+	       kith_bytes_are(text, f->preset);
+}
+
+bool kith_consul_review(struct reading *g, enum kith_consul_object object, struct kith_value map,
+			char ignored[KITH_IGNORED_MAX + 1])
+{
+	struct kith_value_walk walk = kith_value_walk(map);
+	struct kith_value value;
+	struct kith_bytes key;
+
+	while (kith_value_is(map, KITH_TREE_MAP) && kith_value_pair(&walk, &key, &value)) {
+		const struct field *f = find(object, key);
+
+		if (!kith_consul_has_content(value) || (f != NULL && is_preset(f, value)))
+			continue;
+		if (f == NULL || f->support == UNSUPPORTED)
+			kith_ignored_add(ignored, f != NULL ? kith_bytes_of(f->name) : key);
+		else if (f->support == SCRIPT)
+			return refuse(
+				g, STATUS_ERROR,
+				"Scripts are disabled on this agent from remote calls; ",
+				"configure check.exec in the [service.NAME] section of kith.conf, ",
+				"with exec = yes in [checks]");
+		else if (f->support == REFUSED)
+			return refuse(g, STATUS_BAD, "Invalid check: ", f->name,
+				      " is not supported; use TTL, TCP, HTTP or GRPC");
+		else if (!has_type(g, f, map))
+			return false;
+	}
+	return true;
+}

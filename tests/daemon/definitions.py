@@ -1,0 +1,295 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Service definitions against real servers: the kinds of checks, unsupported fields, and limits."""
+
+import contextlib
+import http.server
+import json
+import os
+import pathlib
+import re
+import ssl
+import subprocess
+import sys
+import tempfile
+import threading
+import traceback
+import urllib.parse
+
+from interop import BUILD, REGISTER, Daemon, until
+
+HERE = pathlib.Path(__file__).parent
+NAME = "app.test"  # the only name in the servers' certificate
+
+
+class Skip(Exception):
+    pass
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    """/CODE?to=URL redirects, /hops/N redirects N times, and all else describes the request."""
+
+    def answer(self):
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
+        path, _, query = self.path.partition("?to=")
+        hops = int(path[6:]) if path.startswith("/hops/") else 0
+        self.send_response(int(path[1:]) if query else 302 if hops else 200)
+        self.send_header("Location", urllib.parse.unquote(query) or str(hops - 1))
+        seen = json.dumps({"method": self.command, "path": path[:40], "body": body[:40], **{
+            name: self.headers.get(name, "")[-40:] for name in ("Host", "Authorization", "Content-Type")}})
+        self.send_header("Content-Length", str(len(seen)))
+        self.end_headers()
+        self.wfile.write(seen.encode())
+
+    do_GET = do_POST = do_PUT = answer
+
+    def log_message(self, *args):
+        pass
+
+
+class World:
+    def __init__(self, home, stack):
+        self.home, self.stack = pathlib.Path(home), stack
+        self.pair = [str(self.home / name) for name in ("key.pem", "cert.pem")]
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+                        "-nodes", "-subj", f"/CN={NAME}", "-addext", f"subjectAltName=DNS:{NAME}",
+                        "-keyout", self.pair[0], "-out", self.pair[1]], check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(self.pair[1], self.pair[0])
+        self.server_names = set()
+        tls.sni_callback = lambda _, name, __: self.server_names.add(name)
+        self.plain, self.secure = self.serve(None), self.serve(tls)
+        os.environ.update(KITH_CHECK=f"{BUILD}/kith-check", SSL_CERT_FILE=self.pair[1])
+        self.kithd = Daemon(home)
+        stack.callback(self.kithd.kill)
+        self.kith = self.kithd.kith
+
+    def serve(self, tls):
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        server.handle_error = lambda *args: None
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        return f"127.0.0.1:{server.server_port}"
+
+    def serve_grpc(self):
+        for python in sys.executable, "/usr/bin/python3":
+            server = subprocess.Popen([python, HERE / "grpc_server.py", *self.pair], text=True, bufsize=1,
+                                      stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+            self.stack.callback(server.kill)
+            if ports := server.stdout.readline().split():
+                return server, *(f"127.0.0.1:{port}" for port in ports)
+            assert "ModuleNotFoundError" in (error := server.stderr.read()), error
+        raise Skip("gRPC is missing (Debian: python3-grpcio, python3-protobuf)")
+
+    def put(self, path, body, status=200):
+        return self.kithd.ask(path, method="PUT", body=json.dumps(body).encode(), status=status)
+
+    def checks(self, service):
+        return self.kithd.json(f"/kith/v1/checks?id={service}")["checks"]
+
+    def results(self, *checks):
+        """Registers Consul's checks, and returns the health and output of each after its first run."""
+        if not os.path.exists(os.environ["KITH_CHECK"]):
+            raise Skip("kith is built without libcurl")
+        self.put(REGISTER, {"Name": "probe", "Checks": [{"Interval": "1h", **check} for check in checks]})
+        try:
+            until(lambda: all(check["output"] != "not checked yet" for check in self.checks("probe")))
+            return [(check["health"], check["output"]) for check in self.checks("probe")]
+        finally:
+            self.put("/v1/agent/service/deregister/probe", None)
+
+    def expect(self, *rows):
+        """Each row is a check, its health, and a pattern for its output."""
+        for row, (health, output) in zip(rows, self.results(*(row[0] for row in rows)), strict=True):
+            assert health == row[1] and re.search(row[2], output), (row, health, output)
+
+    def notes(self):
+        return [problem["message"] for problem in self.kithd.json("/kith/v1/status")["problems"]
+                if problem["code"] == "fields_ignored"]
+
+
+def grpc_checks_ask_a_real_server(w):
+    server, plain, secure = w.serve_grpc()
+    tls = {"GRPC": secure, "GRPCUseTLS": True}
+    w.expect(({"GRPC": plain}, "passing", "^gRPC health: SERVING"),
+             ({"GRPC": f"{plain}/shop.Cart"}, "passing", "SERVING"),
+             ({"GRPC": f"{plain}/{'x' * 300}"}, "passing", "SERVING"),
+             ({"GRPC": plain[9:]}, "passing", "SERVING"),
+             ({"GRPC": f"{plain}/down"}, "critical", "NOT_SERVING"),
+             ({"GRPC": f"{plain}/unset"}, "critical", "UNKNOWN"),
+             ({"GRPC": f"{plain}/none"}, "critical", "gRPC error 5: unknown service"),
+             ({"GRPC": w.plain}, "critical", ""),
+             ({"GRPC": secure}, "critical", ""),
+             (tls, "critical", "127.0.0.1"),
+             ({**tls, "TLSServerName": "other.test"}, "critical", "other.test"),
+             ({**tls, "TLSServerName": NAME}, "passing", "SERVING"),
+             ({**tls, "TLSSkipVerify": True}, "passing", "SERVING"),
+             ({**tls, "GRPC": w.secure, "TLSSkipVerify": True}, "critical", ""))
+    w.put(REGISTER, {"Name": "rpc", "Check": {"GRPC": plain, "Interval": "100ms"}})
+    until(lambda: w.checks("rpc")[0]["health"] == "passing")
+    server.stdin.write("\n")
+    until(lambda: w.checks("rpc")[0]["health"] == "critical")
+    w.kith("deregister", "rpc")
+
+
+def tls_verifies_the_server_name(w):
+    tcp, url = {"TCP": w.secure, "TCPUseTLS": True}, f"https://{w.secure}"
+    w.expect((tcp, "critical", "127.0.0.1"),
+             ({**tcp, "TLSServerName": NAME}, "passing", "TLS"),
+             ({**tcp, "TLSSkipVerify": True}, "passing", "TLS"),
+             ({**tcp, "TCP": w.plain, "TLSSkipVerify": True}, "critical", ""),
+             ({"HTTP": url}, "critical", "127.0.0.1"),
+             ({"HTTP": url, "TLSServerName": "other.test"}, "critical", "other.test"),
+             ({"HTTP": url, "TLSServerName": NAME}, "passing", f'"Host": "{w.secure}"'),
+             ({"HTTP": url, "TLSServerName": NAME, "Header": {"host": ["x"]}}, "passing", '"Host": "x"'),
+             ({"HTTP": f"http://{w.plain}/302?to={url}/end", "TLSServerName": NAME}, "passing", "/end"))
+    assert w.server_names == {None, NAME, "other.test"}, w.server_names
+
+
+def http_sends_a_body_and_follows_redirects(w):
+    url = f"http://{w.plain}"
+    post, secret = {"Method": "POST", "Body": '{\n\n"a"}'}, {"Header": {"Authorization": ["key"]}}
+    sent = re.escape(json.dumps(post["Body"]))
+    w.expect(({**post, "HTTP": url}, "passing", f'"POST".*{sent}.*"Content-Type": ""'),
+             ({**post, "HTTP": url, "Header": {"Content-Type": ["a/b"]}}, "passing", f'{sent}.*"a/b"'),
+             ({"Body": "x", "HTTP": url}, "passing", '"GET".*"body": "x"'),
+             ({**post, "HTTP": f"{url}/303?to=/end"}, "passing", '"GET", "path": "/end", "body": ""'),
+             ({"Method": "PUT", "HTTP": f"{url}/303?to=/end"}, "passing", '"GET", "path": "/end"'),
+             ({**post, "HTTP": f"{url}/307?to=/end"}, "passing", f'"POST", "path": "/end".*{sent}'),
+             ({"HTTP": f"{url}/hops/10"}, "passing", "/hops/0"),
+             ({"HTTP": f"{url}/hops/11"}, "critical", "more than 10 redirects"),
+             ({"HTTP": f"{url}/hops/1", "DisableRedirects": True}, "critical", "302"),
+             ({"HTTP": f"{url}/302?to=/a%2520b%20c"}, "passing", '"/a%20b%20c"'),
+             ({"HTTP": f"{url}/302?to=ftp://{w.plain}/"}, "critical", "ftp"),
+             ({"HTTP": f"http://u:p@{w.plain}/hops/1"}, "passing", "Basic dTpw"),
+             ({**secret, "HTTP": f"{url}/hops/1"}, "passing", '"Authorization": "key"'),
+             ({**secret, "HTTP": f"{url}/302?to=http://localhost{w.plain[9:]}/"}, "passing",
+              '"Authorization": ""'))
+
+
+def targets_have_the_spellings_of_go(w):
+    port = w.plain[10:]
+    urls = [f"http://[127.0.0.1]:{port}/", f"HTTP://[localhost]:{port}", f"http://:{port}/a b",
+            f"http://{w.plain}?a=b"]
+    w.expect(*(({"HTTP": url}, "passing", "200") for url in urls),
+             *(({"TCP": f"{host}:{port}"}, "passing", "connected") for host in ("", "[127.0.0.1]")),
+             ({"TCP": "127.0.0.1:no-such-port"}, "critical", "not in /etc/services"))
+
+
+def flags_and_settings_define_the_same(w):
+    fields = {"warning-weight": "3", "check.tcp": "1", "check.http": "https://127.0.0.1:1/",
+              "check.ttl": "30d", "check.grpc": "1/a.B", "check.body": "{}", "check.no-redirects": "",
+              "check.tls": "", "check.tls-name": NAME, "check.initial": "warning", "check.failures": "9"}
+
+    def read():
+        until(lambda: w.kithd.json("/kith/v1/services?name=both")["services"])
+        return (w.kithd.json("/kith/v1/services?name=both")["services"][0]["weight"],
+                [{key: value for key, value in check.items() if key not in ("since", "output")}
+                 for check in w.checks("both")])
+
+    w.kith("register", "both", *(f"--{key.replace('.', '-')}={value}".rstrip("=")
+                                 for key, value in fields.items()))
+    weight, checks = by_flags = read()
+    assert weight == 3 and [(c["kind"], c.get("tls"), c.get("body"), c.get("tls_name")) for c in checks] == [
+        ("tcp", True, None, NAME), ("http", None, "{}", NAME), ("ttl", None, None, None),
+        ("grpc", True, None, NAME)], by_flags
+    w.kith("deregister", "both")
+    lines = (f"{key} = {value or 'yes'}\n" for key, value in fields.items())
+    w.kithd.conf.write_text("[service.both]\n" + "".join(lines))
+    w.kith("reload")
+    assert read() == by_flags
+    w.kithd.conf.write_text("[service.both]\ncheck.tcp = 1\ncheck.body = x\n")
+    assert "check.body needs a check of the kind http" in w.kith("reload", code=78)
+    assert "kind tcp or grpc" in w.kith("register", "x", "--check-ttl=1m", "--check-tls", code=2)
+    w.kithd.conf.write_text("")
+    w.kith("reload")
+
+
+def the_limits_survive_a_restart(w):
+    big = {"HTTP": f"http://{w.plain}/".ljust(2048, "x"), "Method": "POST", "Body": "b" * 4096,
+           "Header": {"Authorization": ["t" * 4093 + "end"]}}
+    w.expect((big, "passing", 'tend"'))
+    checks = [{**big, "Interval": "1h"}] * 3 + [{"TTL": "720h"}] * 13
+    w.put(REGISTER, {"Name": "big", "ID": "i" * 127, "Checks": checks, "Meta": {"m": "m" * 8000}})
+    before = w.checks("i" * 127)
+    w.kithd.restart()
+    keys = ("id", "target", "headers", "body", "interval_ms")
+    assert [[c.get(k) for k in keys] for c in w.checks("i" * 127)] == [[c.get(k) for k in keys] for c in before]
+    assert len(before) == 16 and before[15]["id"].endswith("i:16"), before
+    w.kith("deregister", "i" * 127)
+    assert "at most 16 checks" in w.put(REGISTER, {"Name": "big", "Checks": checks + checks[-1:]}, 400)
+    assert "40 KiB" in w.put(REGISTER, {"Name": "big", "Checks": checks[:1] * 4}, 400)
+
+
+def a_nul_in_an_output_keeps_the_report(w):
+    w.put(REGISTER, {"Name": "job", "Check": {"TTL": "1h"}})
+    w.put("/v1/agent/check/update/service:job", {"Status": "passing", "Output": "a\0b"})
+    assert [(c["health"], c["output"]) for c in w.checks("job")] == [("passing", "a b")]
+    w.put("/v1/agent/check/warn/service:job?note=c%00d", None)
+    assert [(c["health"], c["output"]) for c in w.checks("job")] == [("warning", "c d")]
+    w.kithd.json("/kith/v1/checks/job", {"health": "critical", "note": "e\0f"}, "POST")
+    assert [(c["health"], c["output"]) for c in w.checks("job")] == [("critical", "e f")]
+    w.kith("deregister", "job")
+
+
+def a_warning_has_its_own_weight(w):
+    weights = {"Passing": 10, "Warning": 2}
+    w.put(REGISTER, {"Name": "web", "Port": 80, "Weights": weights, "Check": {"TTL": "1h"}})
+    for word, weight in ("pass", 10), ("warn", 2):
+        w.kith("check", "web", word)
+        until(lambda: f" {weight} 80 " in " ".join(w.kith("dns", "web.service", "SRV").split()))
+        service = w.kithd.json("/v1/health/service/web")[0]["Service"]
+        assert (service["Weights"], service["Meta"]) == (weights, {}), service
+    w.kith("deregister", "web")
+
+
+def unsupported_fields_are_reported(w):
+    quiet = {"Name": "mesh", "Kind": "", "Connect": {"Native": False}, "Namespace": "default",
+             "enable_tag_override": True, "Meta": {"a": None}, "Check": {"TLSSkipVerify": False}}
+    w.put(REGISTER, quiet)
+    assert w.notes() == []
+    loud = {**quiet, "Connect": {"sidecar_service": {}}, "Prot": 80,
+            "Check": {"TTL": "1h", "FailuresBeforeWarning": 1}}
+    w.put(REGISTER, loud)
+    fields = "Connect, Prot, FailuresBeforeWarning"
+    until(lambda: f'service.ignored id=mesh fields="{fields}"' in w.kithd.log())
+    w.kithd.restart()
+    assert w.notes() == [f"kith ignores unsupported fields of mesh: {fields}"]
+    assert fields in subprocess.run([f"{BUILD}/kith", "-s", w.home / "kithd.sock", "status"],
+                                    capture_output=True, text=True).stdout
+    w.put(f"{REGISTER}?replace-existing-checks", quiet)
+    assert w.notes() == []
+    w.put("/v1/agent/check/register", {"Name": "disk", "TTL": "1h", "Partition": "p"})
+    assert w.notes() == ["kith ignores unsupported fields of this host's checks: Partition"]
+    w.put("/v1/agent/check/deregister/disk", None)
+    w.kith("deregister", "mesh")
+
+
+CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
+         http_sends_a_body_and_follows_redirects, targets_have_the_spellings_of_go,
+         flags_and_settings_define_the_same, the_limits_survive_a_restart,
+         a_nul_in_an_output_keeps_the_report, a_warning_has_its_own_weight, unsupported_fields_are_reported]
+
+
+def main():
+    if re.search("^no (HTTP|DNS)", subprocess.check_output([f"{BUILD}/kithd", "-VV"], text=True), re.M):
+        print("1..0 # SKIP this kithd is built without HTTP or DNS")
+        return
+    print(f"1..{len(CASES)}")
+    with tempfile.TemporaryDirectory(prefix="kith-test.") as home, contextlib.ExitStack() as stack:
+        world = World(home, stack)
+        for number, case in enumerate(CASES, 1):
+            result, note = "ok", ""
+            try:
+                case(world)
+            except Skip as reason:
+                note = f" # SKIP {reason}"
+            except Exception:
+                traceback.print_exc()
+                result = "not ok"
+            print(f"{result} {number} - {case.__name__.replace('_', ' ')}{note}", flush=True)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: ISC */
+/* The small parsers around a health check: its target, kith-check's request, gRPC's response, and
+ * the weights in a peer's meta. */
+#include "base/check.h"
+#include "fetch/grpc.h"
+#include "fetch/request.h"
+#include "query/codec/limits.h"
+#include "query/services/check_target.h"
+#include "query/services/weights.h"
+
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+/* A stored target is read again after each restart, and must stay the same. */
+static void fit_twice(bool (*fit)(char *target), const char *text)
+{
+	char once[KITH_CHECK_TARGET_MAX + 1], twice[sizeof(once)];
+
+	memcpy(once, text, sizeof(once));
+	if (!fit(once))
+		return;
+	memcpy(twice, once, sizeof(once));
+	KITH_ASSERT(fit(twice) && strcmp(once, twice) == 0);
+}
+
+static void read_weights(const uint8_t *data, size_t size)
+{
+	uint8_t meta[64] = "\x81\xAC" KITH_WEIGHTS_KEY;
+	const size_t head = strlen((const char *)meta), len = size < 31 ? size : 31;
+
+	meta[head] = (uint8_t)(0xA0 | len);
+	memcpy(meta + head + 1, data, len);
+	(void)kith_weights_of((struct kith_bytes){meta, head + 1 + len},
+			      (struct kith_weights){1, 1});
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	char text[KITH_CHECK_TARGET_MAX + 1] = "";
+	uint8_t message[sizeof(text) + KITH_GRPC_OVERHEAD];
+	struct kith_fetch_request request;
+
+	memcpy(text, data, size < sizeof(text) ? size : sizeof(text) - 1);
+	fit_twice(kith_target_fit_tcp, text);
+	fit_twice(kith_target_fit_grpc, text);
+	fit_twice(kith_target_fit_url, text);
+	read_weights(data, size);
+	(void)kith_grpc_health_name(kith_grpc_read_response(data, size));
+	/* A request is a well-formed message without a status. */
+	KITH_ASSERT(kith_grpc_read_response(message, kith_grpc_write_request(text, message)) ==
+		    KITH_GRPC_UNKNOWN);
+	(void)kith_fetch_request_parse(text, &request);
+	return 0;
+}
