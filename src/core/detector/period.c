@@ -90,41 +90,48 @@ static struct kith_peer *next_of_list(struct kith_node *n, enum kith_where where
 	}
 }
 
+/* Returns the failed members in turn, or NULL if there is none. */
+static struct kith_peer *next_failed(struct kith_node *n)
+{
+	const uint32_t count = n->peers->count, from = n->period->dead_at % count;
+	uint32_t at;
+
+	if (n->peers->by_status[KITH_STATUS_FAILED] == 0)
+		return NULL;
+	at = kith_ring_seek_failed(n, from);
+	if (at == count)
+		at += kith_ring_seek_failed(n, 0);
+	n->period->dead_at += at - from + 1;
+	return kith_ring_at(n, at % count);
+}
+
 /* Keeps asking a few of the dead: that is how two halves find each other again. It introduces
  * itself: whoever was restarted meanwhile has another session, and may never have heard of us. */
 static void ping_a_dead(struct kith_node *n)
 {
-	const uint32_t count = n->peers->count;
-	uint32_t i;
+	struct kith_peer *p = next_failed(n);
+	uint8_t root[8];
+	struct kith_msg m;
+	struct kith_packet pk;
 
-	if (n->peers->by_status[KITH_STATUS_FAILED] == 0)
+	if (p == NULL)
 		return;
-	for (i = 0; i < count; i++) {
-		struct kith_peer *p = kith_ring_at(n, n->period->dead_at++ % count);
-		uint8_t root[8];
-		struct kith_msg m;
-		struct kith_packet pk;
-
-		if (p->status != KITH_STATUS_FAILED)
-			continue;
-		/* Who hears nobody may be expelled: that is told over a stream alone. */
-		if (kith_us_elapsed(n->peers->heard_datagram, n->now) > 4 * n->timing.period)
-			kith_partner_behind(n, p);
-		/* Datagrams may not pass between us, and streams do. */
-		if (kith_rng_below(&n->rng, KITH_DEAD_DIAL / 2) == 0 && p->record->body.addr_count > 0)
-			(void)kith_stream_dial(n, &p->record->body.addrs[p->addr_index],
-					       KITH_STREAM_FOR_SYNC, &p->record->mid, 0);
-		/* The local link was at fault, and may still lose a single ping. */
-		if (kith_evidence_is_unreported(p) && !kith_probe_is_probed(n, p) &&
-		    kith_probe_begin(n, p, KITH_ROUND_PERIOD))
-			return;
-		kith_packet_ping(n, KITH_MSG_PING, 0, root, &m);
-		if (kith_packet_begin_as(n, &pk, p, KITH_PACKET_INTRO_WANT) &&
-		    kith_packet_add(&pk, &m)) {
-			kith_obituary_carry(n, &pk);
-			kith_packet_send_to(n, &pk, (uint8_t)n->period->turn);
-		}
+	/* Who hears nobody may be expelled: that is told over a stream alone. */
+	if (kith_us_elapsed(n->peers->heard_datagram, n->now) > 4 * n->timing.period)
+		kith_partner_behind(n, p);
+	/* Datagrams may not pass between us, and streams do. */
+	if (kith_rng_below(&n->rng, KITH_DEAD_DIAL / 2) == 0 && p->record->body.addr_count > 0)
+		(void)kith_stream_dial(n, &p->record->body.addrs[p->addr_index],
+				       KITH_STREAM_FOR_SYNC, &p->record->mid, 0);
+	/* The local link was at fault, and may still lose a single ping. */
+	if (kith_evidence_is_unreported(p) && !kith_probe_is_probed(n, p) &&
+	    kith_probe_begin(n, p, KITH_ROUND_PERIOD))
 		return;
+	kith_packet_ping(n, KITH_MSG_PING, 0, root, &m);
+	if (kith_packet_begin_as(n, &pk, p, KITH_PACKET_INTRO_WANT) &&
+	    kith_packet_add(&pk, &m)) {
+		kith_obituary_carry(n, &pk);
+		kith_packet_send_to(n, &pk, (uint8_t)n->period->turn);
 	}
 }
 

@@ -75,7 +75,8 @@ static void send_request(struct kith_node *n, struct page *g, uint32_t *next_key
 {
 	struct kith_msg m = {.kind = KITH_MSG_FAILED, .e = *next_key, .q = UINT32_MAX};
 
-	for (uint32_t at = kith_ring_seek_key(n, *next_key); at < n->peers->count; at++) {
+	for (uint32_t at = kith_ring_seek_failed(n, kith_ring_seek_key(n, *next_key));
+	     at < n->peers->count; at = kith_ring_seek_failed(n, at + 1)) {
 		const struct kith_peer *p = kith_ring_at(n, at);
 
 		if (kith_peer_has_verdict(p) && !page_add(g, key_of(p))) {
@@ -144,22 +145,38 @@ static bool is_well_formed(struct kith_node *n, struct kith_peer *from, const st
 	return false;
 }
 
-static bool lists(struct kith_bytes sorted, uint32_t key)
+/* Returns the first listed key that is at least `key`, or 2^32. */
+static uint64_t next_listed(struct kith_bytes sorted, uint32_t key)
 {
 	size_t low = 0, high = sorted.len / KEY_LEN;
+	uint64_t next = (uint64_t)UINT32_MAX + 1;
 
-	while (low < high) {
+	while (low < high && next != key) {
 		const size_t middle = (low + high) / 2;
 		const uint32_t found = kith_get_u32(sorted.p + middle * KEY_LEN);
 
-		if (found == key)
-			return true;
-		if (found < key)
+		if (found < key) {
 			low = middle + 1;
-		else
+		} else {
 			high = middle;
+			next = found;
+		}
 	}
-	return false;
+	return next;
+}
+
+/* Returns how many members from this index on cannot be in the reply: they are not failed here, or
+ * else not in the request. */
+static uint32_t count_skipped(const struct kith_node *n, uint32_t at, struct kith_bytes listed,
+			      bool is_failed)
+{
+	uint32_t next;
+
+	if (at >= n->peers->count)
+		return 0;
+	next = is_failed ? kith_ring_seek_failed(n, at)
+			 : kith_ring_seek_key(n, next_listed(listed, key_of(kith_ring_at(n, at))));
+	return next > at ? next - at : 0;
 }
 
 /* Returns whether the ring's member at this index, or the tombstone behind the ring, is in that
@@ -190,13 +207,18 @@ static void send_reply(struct kith_node *n, struct page *g, const struct kith_ms
 	const uint32_t start = kith_rng_below(&n->rng, count);
 	uint32_t key, pages = 0;
 
-	for (uint32_t i = 0; i < count && pages < KITH_VERDICT_PAGES; i++)
-		if (is_in_state(n, (start + i) % count, is_failed, &key) && key >= request->e &&
-		    key <= request->q && lists(request->blob, key) != is_failed &&
+	for (uint32_t i = 0, skipped; i < count && pages < KITH_VERDICT_PAGES;
+	     i += skipped + (skipped == 0)) {
+		const uint32_t at = (start + i) % count;
+
+		skipped = count_skipped(n, at, request->blob, is_failed);
+		if (skipped == 0 && is_in_state(n, at, is_failed, &key) && key >= request->e &&
+		    key <= request->q && (next_listed(request->blob, key) == key) != is_failed &&
 		    !page_add(g, key)) {
 			page_send(n, g, &m);
 			pages++;
 		}
+	}
 	if (g->len > 0)
 		page_send(n, g, &m);
 }

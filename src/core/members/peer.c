@@ -188,6 +188,7 @@ static void count_in(struct kith_node *n, struct kith_peer *p)
 	n->peers->push_only += is_push_only(p);
 	n->peers->unrepaired += p->status != KITH_STATUS_LEFT && !kith_peer_repairs_verdicts(p);
 	n->peers->failed_digest += kith_peer_failed_digest(p);
+	n->peers->ring.failed[p->record->mid.b[0]] += p->status == KITH_STATUS_FAILED;
 }
 
 static void count_out(struct kith_node *n, struct kith_peer *p)
@@ -197,6 +198,7 @@ static void count_out(struct kith_node *n, struct kith_peer *p)
 	n->peers->push_only -= is_push_only(p);
 	n->peers->unrepaired -= p->status != KITH_STATUS_LEFT && !kith_peer_repairs_verdicts(p);
 	n->peers->failed_digest -= kith_peer_failed_digest(p);
+	n->peers->ring.failed[p->record->mid.b[0]] -= p->status == KITH_STATUS_FAILED;
 }
 
 /* Puts the peer into the ring and counts it; nothing here can fail. */

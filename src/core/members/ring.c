@@ -48,6 +48,22 @@ uint32_t kith_ring_seek_key(const struct kith_node *n, uint64_t key)
 	return key > UINT32_MAX ? n->peers->count : kith_ring_seek(n, &mid);
 }
 
+uint32_t kith_ring_seek_failed(const struct kith_node *n, uint32_t from)
+{
+	const uint32_t *before = n->peers->leaves.before;
+
+	if (from >= n->peers->count)
+		return n->peers->count;
+	for (uint32_t group = place_at(n, from)->key >> 24; group < KITH_LEAF_GROUPS; group++) {
+		uint32_t at = from > before[group] ? from : before[group];
+
+		for (; n->peers->ring.failed[group] > 0 && at < before[group + 1]; at++)
+			if (kith_ring_at(n, at)->status == KITH_STATUS_FAILED)
+				return at;
+	}
+	return n->peers->count;
+}
+
 int kith_ring_compare(const struct kith_node *n, uint32_t at, const struct kith_mid *mid)
 {
 	KITH_ASSERT(at < n->peers->count);
@@ -171,7 +187,7 @@ uint64_t kith_ring_renew(struct kith_node *n, const struct kith_peer *p, uint64_
 
 void kith_ring_check(const struct kith_node *n)
 {
-	uint32_t i;
+	uint32_t failed[KITH_LEAF_GROUPS] = {0}, i;
 
 	KITH_ASSERT(n->peers->count <= n->peers->ring.room && n->peers->ring.gap <= n->peers->count);
 	for (i = 0; i < n->peers->count; i++) {
@@ -182,7 +198,9 @@ void kith_ring_check(const struct kith_node *n)
 		KITH_ASSERT(kith_leaf_of(n, p) == place_at(n, i)->leaf);
 		KITH_ASSERT(i == 0 || memcmp(kith_ring_at(n, i - 1)->record->mid.b,
 					     p->record->mid.b, sizeof(p->record->mid.b)) < 0);
+		failed[p->record->mid.b[0]] += p->status == KITH_STATUS_FAILED;
 	}
+	KITH_ASSERT(memcmp(failed, n->peers->ring.failed, sizeof(failed)) == 0);
 }
 
 /* --- choosing ------------------------------------------------------------------------------------- */

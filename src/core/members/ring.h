@@ -10,6 +10,7 @@
 #ifndef KITH_CORE_RING_H
 #define KITH_CORE_RING_H
 
+#include "core/members/root.h"
 #include "core/members/zone.h"
 #include "core/runtime/limits.h"
 #include <kith/types.h>
@@ -30,6 +31,7 @@ struct kith_ring {
 	struct kith_place *places; /* owned */
 	uint32_t room;
 	uint32_t gap; /* the index of whoever lies behind it */
+	uint32_t failed[KITH_LEAF_GROUPS]; /* members with that status, by the first byte of the mid */
 };
 
 void kith_ring_fini(struct kith_node *n);
@@ -51,6 +53,8 @@ uint32_t kith_ring_seek(const struct kith_node *n, const struct kith_mid *mid);
 uint32_t kith_ring_key(const struct kith_mid *mid);
 /* Returns the index of the first member whose key is at least `key`; count if there is none. */
 uint32_t kith_ring_seek_key(const struct kith_node *n, uint64_t key);
+/* Returns the index of the first failed member at `from` or after it; count if there is none. */
+uint32_t kith_ring_seek_failed(const struct kith_node *n, uint32_t from);
 /* Whose mid is lower, that of who is at this index (< 0) or this one (> 0); as memcmp. */
 int kith_ring_compare(const struct kith_node *n, uint32_t ring_index, const struct kith_mid *mid);
 /* Whether the member of that mid is at this index. */
