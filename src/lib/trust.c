@@ -218,8 +218,8 @@ int kith_node_authorities(const struct kith_node *n, uint32_t *cursor, struct ki
 {
 	if (*cursor >= n->trust->count)
 		return 0;
-	*a = n->trust->table[(*cursor)++].is;
-	a->members = kith_peers_of_issuer(n, a->id);
+	*a = n->trust->table[*cursor].is;
+	a->members = kith_peers_of_issuer(n, &n->trust->table[(*cursor)++]);
 	return 1;
 }
 

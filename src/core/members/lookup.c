@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Finds and counts members without changing the table. core/members/peer.h declares these
  * functions. */
-#include "base/cur.h"
+#include "base/check.h"
 #include "base/cur.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
@@ -40,7 +40,7 @@ uint32_t kith_peers_up(const struct kith_node *n)
 	return n->peers->by_status[KITH_STATUS_ALIVE] + n->peers->by_status[KITH_STATUS_SUSPECT];
 }
 
-uint32_t kith_peers_of_issuer(const struct kith_node *n, const uint8_t id[16])
+static uint32_t count_of_issuer(const struct kith_node *n, const uint8_t id[16])
 {
 	uint32_t i, count = 0;
 
@@ -51,6 +51,18 @@ uint32_t kith_peers_of_issuer(const struct kith_node *n, const uint8_t id[16])
 							   sizeof(p->certificate->c.issuer)) == 0;
 	}
 	return count;
+}
+
+uint32_t kith_peers_of_issuer(const struct kith_node *n, const struct kith_trusted *t)
+{
+	return n->trust->has_member_counts ? t->members : count_of_issuer(n, t->is.id);
+}
+
+void kith_peers_check_issuers(const struct kith_node *n)
+{
+	for (uint32_t i = 0; i < n->trust->count; i++)
+		KITH_ASSERT(kith_peers_of_issuer(n, &n->trust->table[i]) ==
+			    count_of_issuer(n, n->trust->table[i].is.id));
 }
 
 uint32_t kith_peer_failed_digest(const struct kith_peer *p)

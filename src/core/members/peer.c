@@ -180,10 +180,32 @@ static bool is_push_only(const struct kith_peer *p)
 	return kith_peer_is_up(p) && (p->record->body.flags & KITH_MEMBER_FETCHES) == 0;
 }
 
+static void count_issuer(struct kith_node *n, const struct kith_peer *p, uint32_t by)
+{
+	for (uint32_t i = 0; kith_peer_is_present(p) && i < n->trust->count; i++) {
+		struct kith_trusted *t = &n->trust->table[i];
+
+		if (memcmp(t->is.id, p->certificate->c.issuer, sizeof(t->is.id)) == 0)
+			t->members += by;
+	}
+}
+
+void kith_peers_count_issuers(struct kith_node *n)
+{
+	if (n->trust->has_member_counts)
+		return;
+	for (uint32_t i = 0; i < n->trust->count; i++)
+		n->trust->table[i].members = 0;
+	for (uint32_t at = 0; at < n->peers->count; at++)
+		count_issuer(n, kith_ring_at(n, at), 1);
+	n->trust->has_member_counts = true;
+}
+
 /* These two enclose every change of a peer's status, record or certificate. */
 static void count_in(struct kith_node *n, struct kith_peer *p)
 {
 	kith_zone_enter(n, p);
+	count_issuer(n, p, 1);
 	n->peers->stopped += kith_peer_is_stopped(p);
 	n->peers->push_only += is_push_only(p);
 	n->peers->unrepaired += p->status != KITH_STATUS_LEFT && !kith_peer_repairs_verdicts(p);
@@ -194,6 +216,7 @@ static void count_in(struct kith_node *n, struct kith_peer *p)
 static void count_out(struct kith_node *n, struct kith_peer *p)
 {
 	kith_zone_leave(n, p);
+	count_issuer(n, p, (uint32_t)-1);
 	n->peers->stopped -= kith_peer_is_stopped(p);
 	n->peers->push_only -= is_push_only(p);
 	n->peers->unrepaired -= p->status != KITH_STATUS_LEFT && !kith_peer_repairs_verdicts(p);

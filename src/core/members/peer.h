@@ -24,6 +24,8 @@
 #include "core/trust/fact.h"
 #include <kith/kith.h>
 
+struct kith_trusted;
+
 /* Ten thousand nodes that know each other have a hundred million of these: what each needs is here,
  * what it says of itself is shared, and what few need is elsewhere (core/members/talk.h,
  * core/members/ledger.h). */
@@ -148,7 +150,10 @@ uint32_t kith_peers_present(const struct kith_node *n);
 /* Members that take part, this node included. */
 uint32_t kith_peers_up(const struct kith_node *n);
 /* Members listed with a certificate of this authority, and neither failed nor left. */
-uint32_t kith_peers_of_issuer(const struct kith_node *n, const uint8_t id[16]);
+uint32_t kith_peers_of_issuer(const struct kith_node *n, const struct kith_trusted *t);
+/* Counts them again if the authorities have changed, so that the function above need not. */
+void kith_peers_count_issuers(struct kith_node *n);
+void kith_peers_check_issuers(const struct kith_node *n);
 /* Whether its authority may have one more member, who is new here. */
 bool kith_peers_issuer_has_room(const struct kith_node *n, const struct kith_certificate *c);
 /* Returns whether it is reported failed, and another host has taken the last place of its ticket. */

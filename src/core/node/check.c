@@ -14,6 +14,7 @@ void kith_node_check(const struct kith_node *n)
 
 	kith_ring_check(n);
 	kith_zone_check(n);
+	kith_peers_check_issuers(n);
 	kith_catalogue_check(n);
 	for (i = 0; i < ps->count; i++) {
 		const struct kith_peer *p = kith_ring_at(n, i);

@@ -202,6 +202,7 @@ void kith_trust_renew(struct kith_node *n)
 	uint32_t at;
 
 	ts->count = ts->anchors;
+	ts->has_member_counts = false;
 	for (at = 0; at < ts->count; at++) {
 		struct kith_trusted *t = &ts->table[at];
 

@@ -34,11 +34,13 @@ struct kith_trusted {
 	bool is_free;     /* it lets in as many as there is room for: it is configured, or may do as much */
 	uint8_t depth;
 	struct kith_cause cause;        /* is_retired */
+	uint32_t members;               /* see kith_peers_of_issuer() */
 };
 
 struct kith_trust {
 	struct kith_trusted *table; /* owned; those who count come first */
 	uint32_t count, room, anchors;
+	bool has_member_counts; /* false from a change of the table until the next tick */
 };
 
 /* The configured authorities. False: no memory. */
