@@ -14,7 +14,7 @@ static struct kith_bytes addrs_of(const struct kith_service_body *b)
 
 static void describe(const struct kith_peer *p, const struct kith_service_entry *o, struct kith_service *s)
 {
-	const struct kith_service_body *b = &kith_offer_listed(o)->body;
+	const struct kith_service_body body = kith_service_body_of(kith_offer_listed(o)), *b = &body;
 
 	*s = (struct kith_service){
 		.owner = p->record->mid,

@@ -116,25 +116,31 @@ static void read_all(struct kith_rd *r, struct kith_service_body *s)
 	}
 }
 
-int kith_service_body_read(struct kith_bytes body, struct kith_service_body *s)
+bool kith_service_body_split(struct kith_bytes body, struct kith_service_body *s)
 {
-	struct kith_service_body got = {.flags = 0};
 	struct kith_rd r;
 
+	*s = (struct kith_service_body){.flags = 0};
 	kith_rd_init(&r, body.p, body.len);
-	kith_rd_copy(&r, got.key, sizeof(got.key));
-	got.flags = kith_rd_u8(&r);
-	if (!r.bad && (got.flags & KITH_SERVICE_DELETED) != 0) {
-		*s = got;
-		return 0;
-	}
-	if ((got.flags & KITH_SERVICE_PART) != 0) {
-		got.index = kith_rd_u8(&r);
-		got.piece = read_bytes(&r, kith_rd_left(&r));
+	kith_rd_copy(&r, s->key, sizeof(s->key));
+	s->flags = kith_rd_u8(&r);
+	if ((s->flags & KITH_SERVICE_DELETED) != 0)
+		return !r.bad;
+	if ((s->flags & KITH_SERVICE_PART) != 0) {
+		s->index = kith_rd_u8(&r);
+		s->piece = read_bytes(&r, kith_rd_left(&r));
 	} else {
-		read_all(&r, &got);
+		read_all(&r, s);
 	}
-	if (r.bad || !is_valid(&got))
+	return !r.bad;
+}
+
+int kith_service_body_read(struct kith_bytes body, struct kith_service_body *s)
+{
+	struct kith_service_body got;
+
+	if (!kith_service_body_split(body, &got) ||
+	    ((got.flags & KITH_SERVICE_DELETED) == 0 && !is_valid(&got)))
 		return KITH_EMALFORMED;
 	*s = got;
 	return 0;

@@ -48,6 +48,8 @@ struct kith_service_body {
 
 /* KITH_EMALFORMED: a text or a value is out of its bounds or its form, or the health is unknown. */
 KITH_MUST_USE int kith_service_body_read(struct kith_bytes body, struct kith_service_body *s);
+/* Only finds the fields, for a body that has been read before. Returns false if it is truncated. */
+KITH_MUST_USE bool kith_service_body_split(struct kith_bytes body, struct kith_service_body *s);
 /* *len is room in, length out. KITH_EINVAL: as above; KITH_ETOOBIG: no room. */
 KITH_MUST_USE int kith_service_body_write(const struct kith_service_body *s, uint8_t *out, size_t *len);
 

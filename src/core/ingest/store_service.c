@@ -44,7 +44,7 @@ static enum kith_store_result own_service(struct kith_node *n, struct kith_entry
 static enum kith_store_result take_service(struct kith_node *n, struct kith_entry *e,
 					   struct kith_service_record *s)
 {
-	const bool is_deleted = (s->body.flags & KITH_SERVICE_DELETED) != 0;
+	const bool is_deleted = (s->flags & KITH_SERVICE_DELETED) != 0;
 	struct kith_service_entry *o = kith_catalogue_add(n, e->owner, s);
 	bool is_fresh;
 

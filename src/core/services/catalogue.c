@@ -42,7 +42,7 @@ static uint32_t seek(const struct kith_service_entries *os, const uint8_t key[KI
 	*is_there = false;
 	while (lo < hi && !*is_there) {
 		const uint32_t middle = lo + (hi - lo) / 2;
-		const int c = memcmp(os->table[middle].record->body.key, key, KITH_SERVICE_KEY);
+		const int c = memcmp(os->table[middle].record->key, key, KITH_SERVICE_KEY);
 
 		*is_there = c == 0;
 		if (c < 0)
@@ -113,17 +113,29 @@ static void copy_text(char *to, struct kith_bytes text)
 static void tell(struct kith_node *n, const struct kith_peer *owner, const struct kith_service_record *s,
 		 enum kith_service_change change)
 {
+	const struct kith_service_body body = kith_service_body_of(s);
 	struct kith_event e = {.kind = KITH_EVENT_SERVICE, .mid = s->mid, .from = owner->status,
-			       .to = owner->status, .change = change, .health = s->body.health,
-			       .maintenance = (s->body.flags & KITH_SERVICE_MAINTENANCE) != 0};
+			       .to = owner->status, .change = change, .health = body.health,
+			       .maintenance = (s->flags & KITH_SERVICE_MAINTENANCE) != 0};
 
 	n->catalogue->changes++;
 	if (owner->status == KITH_STATUS_FAILED || owner->status == KITH_STATUS_LEFT ||
 	    kith_flap_is_quarantined(owner) || !kith_own_is_started(n))
 		return;
-	copy_text(e.service, s->body.name);
-	copy_text(e.service_id, s->body.id);
+	copy_text(e.service, body.name);
+	copy_text(e.service_id, body.id);
 	kith_out_event(n, &e);
+}
+
+static void tell_update(struct kith_node *n, const struct kith_peer *owner,
+			const struct kith_service_record *was, const struct kith_service_record *is)
+{
+	const struct kith_service_body old = kith_service_body_of(was), now = kith_service_body_of(is);
+
+	if (differs(&old, &now))
+		tell(n, owner, is, KITH_SERVICE_CHANGED);
+	else if (old.since != now.since)
+		n->catalogue->changes++; /* no event, but cached views show it */
 }
 
 /* What was listed of a key (NULL: nothing was), and what is now. */
@@ -135,10 +147,8 @@ static void tell_change(struct kith_node *n, const struct kith_peer *owner,
 		tell(n, owner, is, KITH_SERVICE_ADDED);
 	else if (is == NULL && was != NULL)
 		tell(n, owner, was, KITH_SERVICE_REMOVED);
-	else if (is != NULL && differs(&was->body, &is->body))
-		tell(n, owner, is, KITH_SERVICE_CHANGED);
-	else if (is != NULL && was->body.since != is->body.since)
-		n->catalogue->changes++; /* no event, but cached views show it */
+	else if (is != NULL)
+		tell_update(n, owner, was, is);
 }
 
 /* --- room ------------------------------------------------------------------------------------- */
@@ -152,7 +162,7 @@ static uint32_t live_of(const struct kith_service_entries *os)
  * their keys. */
 static bool is_below(const struct kith_service_record *a, uint32_t seq, const uint8_t key[KITH_SERVICE_KEY])
 {
-	return a->seq != seq ? a->seq < seq : memcmp(a->body.key, key, KITH_SERVICE_KEY) < 0;
+	return a->seq != seq ? a->seq < seq : memcmp(a->key, key, KITH_SERVICE_KEY) < 0;
 }
 
 /* Of the deleted, or of the live ones, that which goes first; NULL: there is none. */
@@ -165,7 +175,7 @@ static struct kith_service_entry *lowest(const struct kith_service_entries *os, 
 		struct kith_service_entry *o = &os->table[i];
 
 		if (!o->is_former && kith_offer_is_deleted(o) == is_deleted &&
-		    (low == NULL || is_below(o->record, low->record->seq, low->record->body.key)))
+		    (low == NULL || is_below(o->record, low->record->seq, low->record->key)))
 			low = o;
 	}
 	return low;
@@ -212,7 +222,7 @@ static void wake_at(struct kith_node *n, kith_us at)
 static void add_delta(struct kith_node *n, const struct kith_service_entry *o)
 {
 	kith_deltas_add(&n->peers->deltas, &n->alloc, n->peers->count + n->catalogue->count,
-			&o->record->mid, o->record->body.key);
+			&o->record->mid, o->record->key);
 }
 
 /* Counts the entry, by 1 or -1, as what it is. */
@@ -290,18 +300,19 @@ static struct kith_service_entry *insert(struct kith_node *n, struct kith_servic
 /* A hostile owner may say that it is deleted or a part, too: then there is nothing to be whole. */
 static bool is_cut(const struct kith_service_record *s)
 {
-	return (s->body.flags & (KITH_SERVICE_CUT | KITH_SERVICE_DELETED | KITH_SERVICE_PART)) ==
+	return (s->flags & (KITH_SERVICE_CUT | KITH_SERVICE_DELETED | KITH_SERVICE_PART)) ==
 	       KITH_SERVICE_CUT;
 }
 
 static bool is_allowed(const struct kith_peer *owner, const struct kith_service_record *s)
 {
 	const struct kith_member_body *b = &owner->record->body;
+	const struct kith_service_body body = kith_service_body_of(s);
 
-	if ((s->body.flags & KITH_SERVICE_PART) != 0)
+	if ((s->flags & KITH_SERVICE_PART) != 0)
 		return true; /* it is its service that may be listed */
-	return (s->body.flags & KITH_SERVICE_DELETED) == 0 &&
-	       kith_trust_allows_service(&owner->certificate->c, &s->body, b->addrs, b->addr_count);
+	return (s->flags & KITH_SERVICE_DELETED) == 0 &&
+	       kith_trust_allows_service(&owner->certificate->c, &body, b->addrs, b->addr_count);
 }
 
 /* What is listed of one that was cut may still be what its owner said before, of another name, or at other
@@ -355,7 +366,7 @@ static void put(struct kith_node *n, struct kith_peer *owner, struct kith_servic
 
 /* A part has come: its service may be whole now. */
 static void complete(struct kith_node *n, struct kith_peer *owner, struct kith_service_entries *os,
-		     const struct kith_service_body *part)
+		     const struct kith_service_record *part)
 {
 	struct kith_service_record *was, *whole, *before;
 	uint8_t key[KITH_SERVICE_KEY];
@@ -363,7 +374,7 @@ static void complete(struct kith_node *n, struct kith_peer *owner, struct kith_s
 	bool is_there;
 	uint32_t at;
 
-	kith_part_key(part->key, part->index, key);
+	kith_part_key(part->key, kith_service_body_of(part).index, key);
 	at = seek(os, key, &is_there);
 	o = is_there ? &os->table[at] : NULL;
 	if (o == NULL || !is_cut(o->record))
@@ -385,7 +396,7 @@ static void complete(struct kith_node *n, struct kith_peer *owner, struct kith_s
 struct kith_service_entry *kith_catalogue_add(struct kith_node *n, struct kith_peer *owner,
 					      struct kith_service_record *record)
 {
-	const bool is_deleted = (record->body.flags & KITH_SERVICE_DELETED) != 0;
+	const bool is_deleted = (record->flags & KITH_SERVICE_DELETED) != 0;
 	struct kith_service_entries *os = reach(n, owner);
 	struct kith_service_entry *o;
 	bool is_there;
@@ -394,17 +405,17 @@ struct kith_service_entry *kith_catalogue_add(struct kith_node *n, struct kith_p
 	KITH_ASSERT(record->epoch == owner->record->epoch);
 	if (os == NULL)
 		return NULL;
-	(void)seek(os, record->body.key, &is_there);
+	(void)seek(os, record->key, &is_there);
 	if (!is_there && !reserve(n, os))
 		return NULL;
-	if (is_one_more(kith_catalogue_find(n, owner, record->body.key), is_deleted) &&
+	if (is_one_more(kith_catalogue_find(n, owner, record->key), is_deleted) &&
 	    is_full(os, is_deleted))
 		expire(n, owner, os, lowest(os, is_deleted));
-	at = seek(os, record->body.key, &is_there); /* who went may have lain before it */
+	at = seek(os, record->key, &is_there); /* who went may have lain before it */
 	o = is_there ? &os->table[at] : insert(n, os, at);
 	put(n, owner, os, o, record);
-	if ((record->body.flags & KITH_SERVICE_PART) != 0)
-		complete(n, owner, os, &record->body);
+	if ((record->flags & KITH_SERVICE_PART) != 0)
+		complete(n, owner, os, record);
 	kith_leaf_renew(n, owner);
 	return o;
 }
@@ -549,7 +560,7 @@ static void check_offers(const struct kith_peer *p, const struct kith_service_en
 	for (i = 0; i < os->count; i++) {
 		const struct kith_service_entry *o = &os->table[i];
 
-		KITH_ASSERT(i == 0 || memcmp(o[-1].record->body.key, o->record->body.key,
+		KITH_ASSERT(i == 0 || memcmp(o[-1].record->key, o->record->key,
 					     KITH_SERVICE_KEY) < 0);
 		KITH_ASSERT(memcmp(&o->record->mid, &p->record->mid, sizeof(o->record->mid)) == 0);
 		KITH_ASSERT(o->is_former == (o->record->epoch != p->record->epoch));

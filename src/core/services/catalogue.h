@@ -72,12 +72,12 @@ const struct kith_service_entry *kith_catalogue_find(const struct kith_node *n,
 						     const uint8_t key[KITH_SERVICE_KEY]);
 static inline bool kith_offer_is_deleted(const struct kith_service_entry *o)
 {
-	return (o->record->body.flags & KITH_SERVICE_DELETED) != 0;
+	return (o->record->flags & KITH_SERVICE_DELETED) != 0;
 }
 /* What is listed of it; NULL: nothing. Borrowed as the entry is. */
 static inline struct kith_service_record *kith_offer_listed(const struct kith_service_entry *o)
 {
-	const uint8_t flags = o->record->body.flags;
+	const uint8_t flags = o->record->flags;
 
 	if (!o->is_allowed || (flags & (KITH_SERVICE_DELETED | KITH_SERVICE_PART)) != 0)
 		return NULL;

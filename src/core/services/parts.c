@@ -76,24 +76,26 @@ int kith_parts_cut(const struct kith_service_body *whole, struct kith_fragments 
 }
 
 /* What the parts hold, one behind the other; 0: one is missing, or they are too long. */
-static size_t gather(const struct kith_service_entries *all, const struct kith_service_record *cut,
+static size_t gather(const struct kith_service_entries *all, const struct kith_service_body *cut,
 		     uint8_t rest[KITH_PARTS_REST])
 {
 	uint8_t key[KITH_SERVICE_KEY];
 	size_t len = 0;
 	unsigned i;
 
-	for (i = 1; i <= cut->body.parts; i++) {
+	for (i = 1; i <= cut->parts; i++) {
 		const struct kith_service_entry *o;
-		const struct kith_service_body *part;
+		struct kith_service_body part;
 
-		kith_part_key(cut->body.key, (uint8_t)i, key);
+		kith_part_key(cut->key, (uint8_t)i, key);
 		o = kith_catalogue_seek(all, key);
-		part = o != NULL ? &o->record->body : NULL;
-		if (part == NULL || part->index != i || part->piece.len > KITH_PARTS_REST - len)
+		if (o == NULL)
 			return 0;
-		memcpy(rest + len, part->piece.p, part->piece.len);
-		len += part->piece.len;
+		part = kith_service_body_of(o->record);
+		if (part.index != i || part.piece.len > KITH_PARTS_REST - len)
+			return 0;
+		memcpy(rest + len, part.piece.p, part.piece.len);
+		len += part.piece.len;
 	}
 	return len;
 }
@@ -110,13 +112,13 @@ struct kith_service_record *kith_parts_join(struct kith_node *n,
 					    const struct kith_service_entries *all,
 					    const struct kith_service_record *cut)
 {
-	struct kith_service_body whole = cut->body;
+	struct kith_service_body whole = kith_service_body_of(cut);
 	uint8_t rest[KITH_PARTS_REST], digest[KITH_SERVICE_DIGEST];
-	const size_t len = gather(all, cut, rest);
+	const size_t len = gather(all, &whole, rest);
 	struct kith_rd r;
 
 	digest_of(digest, rest, len);
-	if (len == 0 || memcmp(digest, cut->body.digest, sizeof(digest)) != 0)
+	if (len == 0 || memcmp(digest, whole.digest, sizeof(digest)) != 0)
 		return NULL;
 	whole.flags &= (uint8_t)~KITH_SERVICE_CUT;
 	kith_rd_init(&r, rest, len);

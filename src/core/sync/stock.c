@@ -46,7 +46,7 @@ void kith_stock_list(const struct kith_node *n, const struct kith_peer *p, struc
 		const struct kith_service_record *s = os->table[i].record;
 
 		if (!os->table[i].is_former)
-			add(out, s->body.key, s->seq, s->leaf);
+			add(out, s->key, s->seq, s->leaf);
 	}
 }
 
@@ -149,11 +149,11 @@ static bool merge(struct kith_node *n, struct kith_sync *y, const struct kith_pe
 			return true;
 		seq = has ? kith_get_u32(blob.p + i + KITH_SERVICE_KEY) : 0;
 		leaf = has ? kith_get_u64(blob.p + i + KITH_SERVICE_KEY + 4) : 0;
-		c = o == NULL ? 1 : !has ? -1 : memcmp(o->record->body.key, blob.p + i, KITH_SERVICE_KEY);
+		c = o == NULL ? 1 : !has ? -1 : memcmp(o->record->key, blob.p + i, KITH_SERVICE_KEY);
 		/* Signed twice with one number: both go over, and all keep the same. */
 		differs = c == 0 && o->record->seq == seq && o->record->leaf != leaf;
 		if ((c < 0 || differs || (c == 0 && o->record->seq > seq)) &&
-		    !pick(n, &y->bring, &p->record->mid, o->record->body.key))
+		    !pick(n, &y->bring, &p->record->mid, o->record->key))
 			return false;
 		if ((c > 0 || differs || (c == 0 && o->record->seq < seq)) &&
 		    y->want.count < KITH_SERVICES_MAX &&

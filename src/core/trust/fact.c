@@ -162,20 +162,44 @@ static bool read_service(struct kith_bytes raw, const struct kith_record_head *h
 	return memcmp(key, body->key, sizeof(key)) == 0;
 }
 
+struct kith_service_body kith_service_body_of(const struct kith_service_record *s)
+{
+	struct kith_service_body body;
+	const bool is_split = kith_service_body_split(
+		(struct kith_bytes){s->fact.raw.p + s->body_at, s->body_len}, &body);
+
+	KITH_ASSERT(is_split);
+	return body;
+}
+
+/* Copies `raw`, in which `bytes` are the valid body. */
+static struct kith_service_record *service_copy(struct kith_node *n, struct kith_bytes raw,
+						struct kith_bytes bytes,
+						const struct kith_service_body *body)
+{
+	struct kith_service_record *s = fact_new(n, sizeof(*s), raw);
+
+	_Static_assert(KITH_PARTS_WHOLE <= UINT16_MAX, "body_len has room");
+	if (s == NULL)
+		return NULL;
+	memcpy(s->key, body->key, sizeof(s->key));
+	s->flags = body->flags;
+	s->body_at = (uint16_t)(bytes.p - raw.p);
+	s->body_len = (uint16_t)bytes.len;
+	return s;
+}
+
 static int service_new(struct kith_node *n, struct kith_bytes raw, const struct kith_record_head *h,
 		       struct kith_fact **f)
 {
 	struct kith_service_body body;
 	struct kith_service_record *s;
-	bool is_read;
 
 	if (!read_service(raw, h, &body))
 		return KITH_EMALFORMED;
-	s = fact_new(n, sizeof(*s), raw);
+	s = service_copy(n, raw, kith_record_body(raw.p, h), &body);
 	if (s == NULL)
 		return KITH_ENOMEM;
-	is_read = read_service(s->fact.raw, h, &s->body); /* from the bytes that stay */
-	KITH_ASSERT(is_read);
 	s->mid = h->owner;
 	s->epoch = h->epoch;
 	s->seq = h->seq;
@@ -191,15 +215,12 @@ struct kith_service_record *kith_fact_whole(struct kith_node *n,
 	uint8_t bytes[KITH_PARTS_WHOLE];
 	struct kith_service_record *s;
 	size_t len = sizeof(bytes);
-	int r;
 
 	if (kith_service_body_write(whole, bytes, &len) != 0)
 		return NULL;
-	s = fact_new(n, sizeof(*s), (struct kith_bytes){bytes, len});
+	s = service_copy(n, (struct kith_bytes){bytes, len}, (struct kith_bytes){bytes, len}, whole);
 	if (s == NULL)
 		return NULL;
-	r = kith_service_body_read(s->fact.raw, &s->body);
-	KITH_ASSERT(r == 0);
 	s->mid = cut->mid;
 	s->epoch = cut->epoch;
 	s->seq = cut->seq;

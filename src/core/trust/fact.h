@@ -51,7 +51,10 @@ struct kith_service_record {
 	struct kith_mid mid;   /* of the owner */
 	uint32_t epoch, seq;
 	uint64_t leaf; /* its part of the owner's; one that is deleted has none */
-	struct kith_service_body body; /* points into the bytes */
+	/* A parsed body would be larger than the usual record, so kith_service_body_of() parses it. */
+	uint8_t key[KITH_SERVICE_KEY];
+	uint16_t body_at, body_len; /* in the bytes */
+	uint8_t flags;
 };
 
 /* Sizes of a service that is sent in fragments (core/services/parts.h). */
@@ -107,6 +110,9 @@ static inline struct kith_service_record *kith_service_record_of(struct kith_fac
 KITH_MUST_USE struct kith_service_record *kith_fact_whole(struct kith_node *n,
 							  const struct kith_service_record *cut,
 							  const struct kith_service_body *whole);
+
+/* The result points into the record. */
+struct kith_service_body kith_service_body_of(const struct kith_service_record *s);
 
 /* The key of a service with this id. */
 void kith_service_key(uint8_t key[KITH_SERVICE_KEY], struct kith_bytes id);
