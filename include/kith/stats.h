@@ -32,7 +32,7 @@
 	X(record_authority, "delegation or revocation from an untrusted or unauthorised authority") \
 	X(record_signature, "record with a bad signature; counted against its sender") \
 	X(record_right, "a service that its owner's certificate does not allow") \
-	X(services_full, "service record over the limit: 512 per member, 65,536 in all") \
+	X(services_full, "service record over the limit: 512 per member, 131,072 in all") \
 	X(revocations_full, "revocation or delegation over its authority's quota; replace the authority") \
 	X(ticket_full, "new host with a ticket that is at its member limit") \
 	X(table_full, "a table is full") \

@@ -19,7 +19,7 @@
 #define KITH_KEPT_SERVICES "kith-services 1\n"
 
 enum {
-	KITH_KEPT_FILE_MAX = 256 * 1024 * 1024, /* all members and services that fit, twice */
+	KITH_KEPT_FILE_MAX = 512 * 1024 * 1024, /* all members and services that fit, twice */
 	KITH_KEPT_FRAME = 6 /* what an entry takes besides its bytes */
 };
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * crowd AUTHORITY STATE MEMBERS SERVICES [PORT]
+ * crowd AUTHORITY STATE MEMBERS SERVICES [PORT [passive]]
  *
  * Writes into the state directory of a kithd that is not running what it would have kept of a cluster with
  * so many members, m1, m2, ..., who offer so many services, s1 to s1000 in turn. Each is a node of its own
@@ -10,7 +10,7 @@
  *
  * With a port they do not end but live on in this process, at 127.1.X.Y:PORT each, and it says "ready":
  * they probe and answer as any others do, but seldom, and by UDP alone, so that a thousand find room on a
- * part of one core.
+ * part of one core. Passive ones only answer, and do not know each other, so that ten thousand fit.
  */
 #include "core/node/share.h"
 #include "files/authority.h"
@@ -27,6 +27,7 @@
 #include <unistd.h>
 
 enum { NAMES = 1000, USUAL_PORT = 5484, TICK_MS = 2, SLOWER = 20, LIFE_S = 90 * 86400 };
+enum { MEMBERS_MAX = 1 << 18 };
 
 struct member {
 	struct kith_node *node;
@@ -38,6 +39,7 @@ static struct {
 	struct kith_idfile id; /* of the state directory */
 	struct kith_pool *pool;
 	uint16_t port;
+	bool is_passive;
 } crowd;
 
 static void need(bool is_true, const char *what)
@@ -159,7 +161,7 @@ static void begin_host(struct member *host, const char *directory)
 	memcpy(c.identity_seed, crowd.id.identity, sizeof c.identity_seed);
 	c.certificate = (struct kith_bytes){crowd.id.certificate, crowd.id.certificate_len};
 	c.addrs[0] = addr_of(0);
-	c.max_members = KITH_KEPT_FILE_MAX / 1024;
+	c.max_members = MEMBERS_MAX;
 	begin(host, &c);
 	drain(host);
 	kith_state_close(&state);
@@ -189,11 +191,15 @@ static void listen_at(struct member *m, uint32_t i, int all)
 	const struct sockaddr_in at = sockaddr_of(&addr);
 
 	/* Nobody reads what comes by TCP, but a refusal would say that nobody is there. */
-	const int silent = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (!crowd.is_passive) {
+		const int silent = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
+		need(silent >= 0 && bind(silent, (const void *)&at, sizeof at) == 0 &&
+			     listen(silent, 1) == 0,
+		     "no socket for each; is the port in use?");
+	}
 	m->fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	need(silent >= 0 && bind(silent, (const void *)&at, sizeof at) == 0 && listen(silent, 1) == 0 &&
-		     m->fd >= 0 && bind(m->fd, (const void *)&at, sizeof at) == 0 &&
+	need(m->fd >= 0 && bind(m->fd, (const void *)&at, sizeof at) == 0 &&
 		     epoll_ctl(all, EPOLL_CTL_ADD, m->fd, &e) == 0,
 	     "no socket for each; is the port in use?");
 }
@@ -216,7 +222,8 @@ static void read_all(struct member *m)
 
 static void live(struct member *all, uint32_t count)
 {
-	const struct rlimit files = {2 * count + 64, 2 * count + 64};
+	const rlim_t needed = (crowd.is_passive ? count : 2 * count) + 64;
+	const struct rlimit files = {needed, needed};
 	const int sockets = epoll_create1(EPOLL_CLOEXEC);
 	struct epoll_event ready[256];
 	uint32_t k;
@@ -230,12 +237,13 @@ static void live(struct member *all, uint32_t count)
 	for (;;) {
 		const kith_us now = kith_clock_now();
 
-		for (k = 0; k < count; k++)
+		for (k = 0; k < count && !crowd.is_passive; k++)
 			if (kith_node_deadline(all[k].node) <= now) {
 				kith_node_tick(all[k].node, now);
 				drain(&all[k]);
 			}
-		n = epoll_wait(sockets, ready, sizeof ready / sizeof *ready, TICK_MS);
+		n = epoll_wait(sockets, ready, sizeof ready / sizeof *ready,
+			       crowd.is_passive ? -1 : TICK_MS);
 		for (i = 0; i < n; i++)
 			read_all(ready[i].data.ptr);
 	}
@@ -254,11 +262,11 @@ static void gather(struct member *host, struct member *all, uint32_t members, ui
 		meet(host, m);
 		if (all == NULL)
 			kith_node_free(&m->node);
-		else if (i > 0)
+		else if (i > 0 && !crowd.is_passive)
 			meet(&all[0], m);
 	}
 	for (i = 0; all != NULL && i < members; i++) {
-		if (i > 0)
+		if (i > 0 && !crowd.is_passive)
 			meet(&all[i], &all[0]);
 		crowd_silence(all[i].node);
 	}
@@ -271,13 +279,15 @@ int main(int argc, char **argv)
 	struct member host, *all = NULL;
 	uint32_t members, services;
 
-	need(argc == 5 || argc == 6, "usage: crowd AUTHORITY STATE MEMBERS SERVICES [PORT]");
+	crowd.is_passive = argc == 7 && strcmp(argv[6], "passive") == 0;
+	need(argc == 5 || argc == 6 || crowd.is_passive,
+	     "usage: crowd AUTHORITY STATE MEMBERS SERVICES [PORT [passive]]");
 	members = (uint32_t)strtoul(argv[3], NULL, 10);
 	services = (uint32_t)strtoul(argv[4], NULL, 10);
-	crowd.port = argc == 6 ? (uint16_t)strtoul(argv[5], NULL, 10) : USUAL_PORT;
+	crowd.port = argc >= 6 ? (uint16_t)strtoul(argv[5], NULL, 10) : USUAL_PORT;
 	need(kith_authority_read(argv[1], &crowd.authority, &r) == KITH_FILE_OK, kith_report_text(&r));
 	need(kith_pool_new(&crowd.pool, key) == 0, "out of memory");
-	if (argc == 6)
+	if (argc >= 6)
 		need((all = calloc(members, sizeof *all)) != NULL, "out of memory");
 	begin_host(&host, argv[2]);
 	gather(&host, all, members, services);

@@ -30,11 +30,11 @@ enum {
 	KITH_TRUSTED_DEPTH = KITH_VOUCHINGS_MAX,
 	/* Records of services that a member may have at once, each a service or a part of one, and those
 	 * that it had before and that are kept as deleted, so that an older word of them counts for
-	 * nothing; and of all members, 64 MiB, besides what each has deleted, or offered before it started
+	 * nothing; and of all members, 128 MiB, besides what each has deleted, or offered before it started
 	 * anew. Those told in parts are held whole as well, so many of others, 9 KiB at most each. */
 	KITH_SERVICES_PER_OWNER = 512,
 	KITH_SERVICES_DELETED = 512,
-	KITH_SERVICES_MAX = 65536,
+	KITH_SERVICES_MAX = 131072,
 	KITH_SERVICES_WHOLE = 8192,
 	/* Records of services that a member signs: in a second, and at once; and of one of them, so that
 	 * one that flips does not keep all others busy. */
