@@ -207,6 +207,8 @@ libkith_http_la_SOURCES = \
 	%D%/front/http/http_accept.c \
 	%D%/front/http/http_accept.h \
 	%D%/front/http/http_body.c \
+	%D%/front/http/http_cache.c \
+	%D%/front/http/http_cache.h \
 	%D%/front/http/http_change.c \
 	%D%/front/http/http_gate.c \
 	%D%/front/http/http_gate.h \

@@ -85,6 +85,7 @@ unit_tests += \
 	%D%/query/front/consul/test_query_consul_shape \
 	%D%/query/front/http/test_query_fresh \
 	%D%/query/front/http/test_query_http \
+	%D%/query/front/http/test_query_http_cache \
 	%D%/query/front/http/test_query_http_page \
 	%D%/query/front/http/test_query_http_prometheus
 
@@ -96,6 +97,7 @@ tests_unit_query_front_consul_test_query_consul_shape_LDADD = $(http_ldadd)
 # This one reads real nodes in the simulator.
 tests_unit_query_front_http_test_query_fresh_LDADD = $(http_libs) libkith_query.la libkith_json.la $(LDADD)
 tests_unit_query_front_http_test_query_http_LDADD = $(http_ldadd)
+tests_unit_query_front_http_test_query_http_cache_LDADD = $(http_ldadd)
 tests_unit_query_front_http_test_query_http_page_LDADD = $(http_ldadd)
 tests_unit_query_front_http_test_query_http_prometheus_LDADD = $(http_ldadd)
 endif

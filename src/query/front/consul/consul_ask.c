@@ -140,6 +140,7 @@ static void begin(struct kith_consul_ask *a, uint64_t index)
 {
 	const bool is_consistent = kith_http_arg(a->c, "consistent") != NULL;
 
+	a->answer_index = index;
 	kith_http_answer(a->c, 200, KITH_HTTP_JSON);
 	kith_http_header_u64(a->c, "X-Consul-Index", index);
 	kith_http_header(a->c, "X-Consul-Knownleader", "true");
@@ -390,16 +391,65 @@ bool kith_consul_ask_select(struct kith_consul_ask *a)
 	return is_good;
 }
 
-void kith_consul_ask_answer(struct kith_consul_ask *a)
+static void write_list(struct kith_consul_ask *a)
 {
 	struct kith_writer w;
 
-	if (!kith_consul_ask_select(a))
-		return;
 	kith_write_init(&w, &kith_form_json, &a->c->body);
 	kith_write_array(&w);
 	for (uint32_t i = 0; i < a->count; i++)
 		a->row->write(&w, a, &a->items[i]);
 	kith_write_end(&w);
+}
+
+void kith_consul_ask_answer(struct kith_consul_ask *a)
+{
+	if (kith_consul_ask_select(a))
+		write_list(a);
+	kith_consul_ask_free(a);
+}
+
+/* An instance changes or goes only with a new index, so its address identifies it. */
+static void write_cache_key(const struct kith_consul_ask *a, struct kith_buf *key)
+{
+	const uint64_t head[] = {(uintptr_t)a->row, a->answer_index};
+
+	kith_buf_add(key, head, sizeof(head));
+	for (const struct kith_consul_item *item = a->items; item < a->items + a->count; item++) {
+		const uint64_t words[] = {(uintptr_t)item->offer,
+					  (uint64_t)item->check << 1 | item->route.is_held};
+
+		kith_buf_add(key, words, sizeof(words));
+	}
+}
+
+static void write_list_cached(struct kith_consul_ask *a, struct kith_bytes key)
+{
+	struct kith_http_call *c = a->c;
+	const struct kith_bytes cached = kith_http_cache_get(c->cache, c->t.now, key);
+
+	if (cached.len > 0) {
+		kith_buf_add(&c->body, cached.p, cached.len);
+		return;
+	}
+	write_list(a);
+	if (!c->body.bad)
+		kith_http_cache_put(c->cache, c->t.now, key, (struct kith_bytes){c->body.p, c->body.len});
+}
+
+void kith_consul_ask_answer_cached(struct kith_consul_ask *a)
+{
+	struct kith_buf key;
+
+	if (!kith_consul_ask_select(a))
+		return;
+	kith_buf_init(&key, a->d->alloc, KITH_HTTP_CACHE_ENTRY_BYTES);
+	if (a->count > 0)
+		write_cache_key(a, &key);
+	if (key.len == 0 || key.bad)
+		write_list(a);
+	else
+		write_list_cached(a, (struct kith_bytes){key.p, key.len});
+	kith_buf_fini(&key);
 	kith_consul_ask_free(a);
 }

@@ -37,6 +37,7 @@ struct kith_consul_ask {
 	const struct kith_consul_row *row; /* of the list that is asked for; NULL: the answer is none */
 	struct kith_bytes zone; /* asked for as the datacenter; without bytes: the whole cluster */
 	uint64_t index;         /* that the client has; 0: none */
+	uint64_t answer_index;
 	kith_us wait;
 	bool only_passing;
 	const struct kith_member *near; /* NULL: in no such order */
@@ -80,6 +81,9 @@ void kith_consul_ask_add_decided(struct kith_consul_ask *a, const struct kith_of
 KITH_MUST_USE bool kith_consul_ask_select(struct kith_consul_ask *a);
 /* Answers with the list as an array, and frees it. */
 void kith_consul_ask_answer(struct kith_consul_ask *a);
+/* The same through the cache, for the instances of one service. The row must write nothing that can
+ * change while the answer's index stays. */
+void kith_consul_ask_answer_cached(struct kith_consul_ask *a);
 void kith_consul_ask_free(struct kith_consul_ask *a);
 
 /* Begins the history entry of a change; consul_audit.c. */

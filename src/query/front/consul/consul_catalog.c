@@ -167,7 +167,7 @@ static void answer_offers(struct kith_http_call *c, const struct kith_consul_row
 	    !kith_consul_ask_is_due(&ask, range.index))
 		return;
 	if (kith_consul_ask_decide(&ask, range, NULL, add_instance))
-		kith_consul_ask_answer(&ask);
+		kith_consul_ask_answer_cached(&ask);
 }
 
 static void catalog_service(struct kith_http_call *c)

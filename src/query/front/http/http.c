@@ -33,6 +33,7 @@ struct kith_http {
 	struct kith_link calling; /* in a wait of query/request/wait.h */
 	struct kith_link ready;
 	struct kith_http_counters counters;
+	struct kith_http_cache cache;
 	uint64_t index;           /* of the directory, when those that wait were last run */
 	uint64_t drain_revision, drain_index;
 	kith_us looked;           /* when that was */
@@ -331,6 +332,7 @@ struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t
 		return NULL;
 	s->now = t.now;
 	c->host = &s->host;
+	c->cache = &s->cache;
 	c->server = s;
 	c->user = user;
 	c->r.s = s->host.app;
@@ -495,6 +497,7 @@ void kith_http_tick(struct kith_http *s, struct kith_rpc_time t)
 	if (d->index != s->index || t.now >= s->until)
 		call_up(s, t.now, d->index != s->index);
 	s->index = d->index;
+	kith_http_cache_expire(&s->cache, t.now);
 	collect(s);
 	begin_turn(s); /* whoever asks all the time does not stop those that wait */
 	while (has_turn(s) && (c = first_of(&s->due)) != NULL) {
@@ -545,6 +548,7 @@ int kith_http_new(struct kith_http **out, const struct kith_http_host *host,
 	s->extra_tables = extra_tables;
 	s->index = host->directory->index;
 	s->until = KITH_NEVER;
+	kith_http_cache_init(&s->cache, host->directory->alloc);
 	kith_list_init(&s->waiting);
 	kith_list_init(&s->due);
 	kith_list_init(&s->calling);
@@ -566,6 +570,7 @@ void kith_http_free(struct kith_http **http)
 
 			kith_http_close(&c);
 		}
+	kith_http_cache_expire(&s->cache, KITH_NEVER);
 	kith_mem_free(s->host.directory->alloc, s);
 	*http = NULL;
 }

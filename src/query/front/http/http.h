@@ -45,6 +45,7 @@
 #include "query/codec/out.h"
 #include "query/request/change.h"
 #include "query/codec/tree.h"
+#include "query/front/http/http_cache.h"
 
 #define KITH_HTTP_JSON "application/json"
 #define KITH_HTTP_TEXT "text/plain; charset=utf-8"
@@ -136,6 +137,7 @@ struct kith_http_route {
 /* One request, from its arrival until its answer is sent. */
 struct kith_http_call {
 	const struct kith_http_host *host;
+	struct kith_http_cache *cache; /* the server's */
 	struct kith_http_request request;
 	struct kith_request r; /* its part in the write path; a handler may wait through it, too */
 	struct kith_bytes params[KITH_HTTP_PARAMS_MAX]; /* what stands for ":..." in the path, in order */
