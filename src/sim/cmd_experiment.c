@@ -28,6 +28,7 @@ static const struct sim_experiment *const experiments[] = {
 	&sim_overload,
 	&sim_partial,
 	&sim_regions,
+	&sim_scale,
 	&sim_storm,
 	&sim_worst,
 };
@@ -50,7 +51,7 @@ const struct sim_flag sim_experiment_flags[] = {
 	{"crashed", "N", "crash: hosts that fail at once (10)"},
 	{"silent", NULL, "crash: power the hosts off, so that probes time out"},
 	{"loss", "P,...", "change (0%,30%), insiders (30%), join (10%,20%,30%): packet loss"},
-	{"met", NULL, "churn, crash, flipflop, insiders, lossy, storm, worst: start with a formed cluster"},
+	{"met", NULL, "churn, crash, flipflop, insiders, lossy, scale, storm, worst: start with a formed cluster"},
 	{"insiders", "N,...", "change (0), insiders (2): number of malicious members"},
 	{"way", "WORD", "insiders: run only this attack"},
 	{"faulty", "N", "flipflop, lossy: number of faulty hosts (1 %)"},
@@ -64,7 +65,7 @@ const struct sim_flag sim_experiment_flags[] = {
 	{"blocked", "N,...", "lifeguard: hosts that block at once (4,16,32)"},
 	{"during", "T,...", "lifeguard: how long they block (32768ms)"},
 	{"pause", "T,...", "lifeguard: time between blocks (4ms,1024ms)"},
-	{"length", "T", "run time: flipflop, lossy (20m), churn, insiders, partial, regions (10m), lifeguard (2m)"},
+	{"length", "T", "run time: flipflop, lossy (20m), churn, insiders, partial, regions (10m), lifeguard (2m), scale (1m)"},
 	{"stop", NULL, "lifeguard: stop the processes and their timers, like SIGSTOP"},
 	{NULL, NULL, NULL},
 };

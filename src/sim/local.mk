@@ -23,6 +23,7 @@ libkith_sim_la_SOURCES = \
 	%D%/experiments/exp_bootstrap.c \
 	%D%/experiments/exp_change.c \
 	%D%/experiments/exp_churn.c \
+	%D%/experiments/exp_churn.h \
 	%D%/experiments/exp_crash.c \
 	%D%/experiments/exp_crowd.c \
 	%D%/experiments/exp_gray.c \
@@ -33,6 +34,7 @@ libkith_sim_la_SOURCES = \
 	%D%/experiments/exp_overload.c \
 	%D%/experiments/exp_partial.c \
 	%D%/experiments/exp_regions.c \
+	%D%/experiments/exp_scale.c \
 	%D%/experiments/exp_storm.c \
 	%D%/experiments/exp_worst.c \
 	%D%/experiments/experiment.c \

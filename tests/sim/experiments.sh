@@ -37,7 +37,7 @@ PY
 
 run
 check "without a name it lists them" exits 0
-for name in bootstrap change churn crash crowd flipflop heal insiders join lifeguard lossy partial regions storm worst; do
+for name in bootstrap change churn crash crowd flipflop heal insiders join lifeguard lossy partial regions scale storm worst; do
 	check "$name is in the list" says "^  $name  +[a-z]"
 done
 run botstrap
@@ -111,6 +111,17 @@ check "with units in their names" holds 'all(r["sent_B_per_host"] > 1000 for r i
 check "all came in within ten seconds" holds \
 	'all(0 < r["median_s"] <= r["max_s"] < 10 and r["missed"] == 0 for r in rows)'
 check "several sizes were shown on the way" holds '1 <= rows[1]["sizes"] <= 16'
+
+# ---- scale
+
+run scale --clear --hosts 30 --runs 2 --json
+check "scale" exits 0
+check "each step has its row" holds '[r["step"] for r in rows] == """start idle killed killed-return dead rack rack-return
+	killed-outage churn-failed churn-left churn-return""".split()'
+check "an idle host sends a probe and an ack a second" holds '1.9 < rows[1]["datagrams_per_s_per_host"] < 2.1'
+check "a killed daemon is found sooner than a dead host" holds '0 < rows[2]["worst_s"] < 1 < rows[4]["median_s"] < 5'
+run scale --hosts 9
+check "a cluster without a rack is refused" tells "9 hosts are too few"
 
 # ---- crash
 

@@ -6,9 +6,10 @@
  * that one was back; who was held failed in a life; and, when all that are up stay so, how long they
  * take to agree.
  */
+#include "sim/experiments/exp_churn.h"
+
 #include "base/time.h"
 #include "sim/world/claims.h"
-#include "sim/experiments/experiment.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -41,14 +42,9 @@ struct life {
 	kith_us since;
 };
 
-struct sums {
-	struct sim_samples back, left, failed, same, datagrams, sent;
-	uint32_t lives, wrong, missed;
-};
-
 struct watch {
-	struct sums *sums;
-	struct life *lives; /* by host; NULL: nothing happens */
+	struct sim_churn_sums *sums;
+	struct life *lives; /* by host */
 };
 
 /* Whether the member as it is shown there is the host's present life; else the news of that are still
@@ -66,7 +62,7 @@ static void on_event(void *ctx, struct cluster_node *n, const struct kith_event 
 	struct watch *w = ctx;
 	struct cluster *c = n->cluster;
 	const uint32_t who = cluster_index(c, &e->mid);
-	const struct life *l = who < c->count && w->lives != NULL ? &w->lives[who] : NULL;
+	const struct life *l = who < c->count ? &w->lives[who] : NULL;
 	kith_us took;
 
 	/* Who came in itself meanwhile heard of it late for that reason. */
@@ -141,40 +137,43 @@ static void go_on(struct sim_trial *t, struct cluster *c, struct watch *w, kith_
 			cluster_crash(c, i);
 }
 
-static bool run_once(struct sim_trial *t, uint32_t hosts, kith_us session, kith_us length, uint32_t run,
-		     struct sums *s)
+void sim_churn_cluster(struct sim_trial *t, struct cluster *c, kith_us session, kith_us length,
+		       uint32_t run, struct sim_churn_sums *s)
 {
-	struct watch w = {.sums = s};
-	struct sim_traffic before;
-	struct cluster *c;
-	struct life *lives;
+	struct watch w = {.sums = s, .lives = calloc(c->count, sizeof(*w.lives))};
+	const struct sim_traffic before = sim_traffic_of(c);
 	kith_us began;
-	bool has_joined;
 
-	c = sim_large_cluster(hosts, t->seed + run, on_event, &w);
-	lives = calloc(hosts, sizeof(*lives));
-	assert(lives != NULL);
-	has_joined = sim_join_all(t, c, run);
-	if (has_joined) {
-		w.lives = lives;
-		before = sim_traffic_of(c);
-		go_on(t, c, &w, session, length, run);
-		sim_traffic_note(c, before, (double)length / 1e6 * hosts, &s->datagrams, &s->sent);
-		began = cluster_now(c);
-		if (cluster_try_wait(c, WITHIN, sim_all_agree, NULL))
-			sim_samples_add_us(&s->same, cluster_now(c) - began);
-		else
-			s->missed++;
-		w.lives = NULL;
-	}
+	assert(w.lives != NULL);
+	c->on_event = on_event;
+	c->on_event_ctx = &w;
+	go_on(t, c, &w, session, length, run);
+	sim_traffic_note(c, before, (double)length / 1e6 * c->count, &s->datagrams, &s->sent);
+	began = cluster_now(c);
+	if (cluster_try_wait(c, WITHIN, sim_all_agree, NULL))
+		sim_samples_add_us(&s->same, cluster_now(c) - began);
+	else
+		s->missed++;
+	c->on_event = NULL;
+	c->on_event_ctx = NULL;
+	free(w.lives);
+}
+
+static bool run_once(struct sim_trial *t, uint32_t hosts, kith_us session, kith_us length, uint32_t run,
+		     struct sim_churn_sums *s)
+{
+	struct cluster *c = sim_large_cluster(hosts, t->seed + run, NULL, NULL);
+	const bool has_joined = sim_join_all(t, c, run);
+
+	if (has_joined)
+		sim_churn_cluster(t, c, session, length, run, s);
 	cluster_free(&c);
-	free(lives);
 	return has_joined;
 }
 
 static bool run_row(struct sim_trial *t, uint32_t hosts, kith_us session, kith_us length)
 {
-	struct sums s = {.lives = 0};
+	struct sim_churn_sums s = {.lives = 0};
 	bool is_fine = true;
 	uint32_t k;
 

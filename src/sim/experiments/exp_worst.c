@@ -228,14 +228,8 @@ static enum sim_exit run(struct sim_trial *t)
 	const struct fault *only = name != NULL ? find_fault(name) : NULL;
 	enum sim_exit result = SIM_HELD;
 
-	if (name != NULL && only == NULL)
+	if ((name != NULL && only == NULL) || !sim_has_hosts(t, HOSTS_MIN))
 		return SIM_USAGE;
-	for (uint32_t i = 0; i < t->hosts.count; i++)
-		if (t->hosts.values[i] < HOSTS_MIN) {
-			fprintf(stderr, "kith-sim: %u hosts are too few: use %d or more\n",
-				(unsigned)t->hosts.values[i], HOSTS_MIN);
-			return SIM_USAGE;
-		}
 	for (uint32_t i = 0; i < t->hosts.count; i++)
 		for (const struct fault *f = faults; f < faults + FAULT_COUNT; f++)
 			if ((only == NULL || f == only) &&

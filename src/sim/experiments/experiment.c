@@ -82,6 +82,17 @@ bool sim_list_shares(const struct sim_args *a, const char *flag, const char *oth
 	return list_of(a, flag, otherwise, "percentages up to 90%", parse_share, 0, 900000, out);
 }
 
+bool sim_has_hosts(const struct sim_trial *t, uint32_t min)
+{
+	for (uint32_t i = 0; i < t->hosts.count; i++)
+		if (t->hosts.values[i] < min) {
+			fprintf(stderr, "kith-sim: %u hosts are too few: use %u or more\n",
+				(unsigned)t->hosts.values[i], min);
+			return false;
+		}
+	return true;
+}
+
 /* --- progress --------------------------------------------------------------------------------- */
 
 static int64_t host_ms(void)
@@ -203,7 +214,7 @@ bool sim_join_all(struct sim_trial *t, struct cluster *c, uint32_t run)
 	return sim_join_some(t, c, c->count, run);
 }
 
-static void start_some(const struct sim_trial *t, struct cluster *c, uint32_t count)
+void sim_start_some(const struct sim_trial *t, struct cluster *c, uint32_t count)
 {
 	uint32_t i;
 
@@ -219,11 +230,16 @@ static void start_some(const struct sim_trial *t, struct cluster *c, uint32_t co
 
 bool sim_join_some(struct sim_trial *t, struct cluster *c, uint32_t count, uint32_t run)
 {
+	sim_start_some(t, c, count);
+	return sim_settle(t, c, count, run);
+}
+
+bool sim_settle(struct sim_trial *t, struct cluster *c, uint32_t count, uint32_t run)
+{
 	enum { MIN_S = 20, MAX_S = 900 };
 	uint64_t told = 0, before;
 	uint32_t i;
 
-	start_some(t, c, count);
 	for (i = 0; i < MAX_S; i++) {
 		sim_progress(t, "%u hosts, run %u of %u: joining, %u s", count, run + 1, t->runs, i);
 		cluster_run(c, KITH_SECOND);

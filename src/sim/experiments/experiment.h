@@ -51,7 +51,7 @@ struct sim_experiment {
 extern const struct sim_experiment sim_autoscale, sim_availability;
 extern const struct sim_experiment sim_bootstrap, sim_change, sim_churn, sim_crash, sim_crowd,
 	sim_flipflop, sim_heal, sim_insiders, sim_join, sim_lifeguard, sim_lossy, sim_partial, sim_regions,
-	sim_overload, sim_storm, sim_worst;
+	sim_overload, sim_scale, sim_storm, sim_worst;
 
 /* Of the flag, or of `otherwise`. False, said on stderr: it is no such list. */
 bool sim_list_numbers(const struct sim_args *a, const char *flag, uint64_t min, uint64_t max,
@@ -61,6 +61,9 @@ bool sim_list_us(const struct sim_args *a, const char *flag, const char *otherwi
 /* Shares like 30%, in parts in a million. */
 bool sim_list_shares(const struct sim_args *a, const char *flag, const char *otherwise,
 		     struct sim_list *out);
+
+/* Returns false, with a message on stderr, if a cluster size is below `min`. */
+bool sim_has_hosts(const struct sim_trial *t, uint32_t min);
 
 /* One line, at most once a second and only if it is shown; "experiment: what, 12 s". */
 void sim_progress(struct sim_trial *t, const char *format, ...)
@@ -97,6 +100,9 @@ struct cluster *sim_large_cluster(uint32_t hosts, uint64_t seed, cluster_event_f
 bool sim_join_all(struct sim_trial *t, struct cluster *c, uint32_t run);
 /* The first so many of them alone. */
 bool sim_join_some(struct sim_trial *t, struct cluster *c, uint32_t count, uint32_t run);
+/* Its two halves: starts the hosts, and waits until they are at rest. */
+void sim_start_some(const struct sim_trial *t, struct cluster *c, uint32_t count);
+bool sim_settle(struct sim_trial *t, struct cluster *c, uint32_t count, uint32_t run);
 /* So many random ones of those not picked yet are. */
 void sim_pick(struct cluster *c, bool *picked, uint32_t count);
 /* As a wait asks: all running hosts hold each other for alive; and the records of all are the same. */
