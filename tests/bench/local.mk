@@ -6,7 +6,8 @@
 #			how soon after its start, on this machine; needs dnsperf and wrk, and root or user
 #			namespaces
 
-EXTRA_DIST += %D%/boot.py %D%/discovery.py %D%/join.py %D%/register.py
+EXTRA_DIST += %D%/boot.py %D%/discovery.py %D%/join.py %D%/measure.py %D%/rates.py %D%/register.py \
+	%D%/sizing.py
 .PHONY: bench
 bench: all tests/support/crowd tests/bench/bench_echo
 	top_builddir='$(abs_top_builddir)' python3 -B '$(srcdir)'/%D%/join.py

@@ -1,0 +1,118 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Measures a kithd that joins a cluster: the time until it knows everything, and its idle cost.
+
+In a small cluster every member is a kithd. In a large one, only the seed and the newcomers are;
+the others are passive nodes of one process (tests/support/crowd.c), which answer probes and send
+none. Everything runs on loopback in a network namespace.
+"""
+
+import argparse
+import contextlib
+import pathlib
+import statistics
+import tempfile
+import time
+
+from measure import BUILD, Kithd, Process, await_true, cpu_s, enter_namespace, init_cluster, memory_mb
+
+SIZES = "10:0,10:1000,100:0,100:1000,1000:0,1000:10000,5000:0,10000:0,10000:10000,10000:100000"
+REAL_MAX = 100  # members
+NAMES = 1000
+SETTLE_S = 20
+SETTINGS = "[dns]\nlisten =\n"  # the daemons would share its default address
+COLUMNS = {"ready s": 2, "join CPU s": 2, "private MB": 1, "idle ms/s": 2, "sends B/s": 0}  # and decimals
+Results = dict[str, list[float]]
+
+
+def sizes(text: str) -> list[tuple[int, int]]:
+    pairs = (size.split(":") for size in text.split(","))
+    return [(int(members), int(instances)) for members, instances in pairs]
+
+
+def start_real(stack: contextlib.ExitStack, hosts: list[Kithd], instances: int) -> None:
+    for index, host in enumerate(hosts):
+        stack.enter_context(host.start(SETTINGS + "".join(
+            f"[service.s{i % NAMES + 1}]\nport = 8080\n" for i in range(index, instances, len(hosts)))))
+
+
+def start_crowd(stack: contextlib.ExitStack, authority: pathlib.Path, seed: Kithd, members: int,
+                instances: int) -> None:
+    log = authority.with_name("crowd.log")
+    stack.enter_context(Process([str(BUILD / "tests/support/crowd"), str(authority), str(seed.state),
+                                 str(members), str(instances), "5484", "passive"], log))
+    await_true(lambda: log.read_text() != "", "the crowd", 0.2)
+    if log.read_text() != "ready\n":
+        raise SystemExit(log.read_text())
+    stack.enter_context(seed.start(SETTINGS))
+
+
+def sent_bytes(host: Kithd) -> int:
+    counters = host.counters()
+    return counters["bytes_sent"] + counters["stream_bytes_sent"]
+
+
+def measure_idle(daemons: dict[Kithd, Process], idle_s: int) -> Results:
+    time.sleep(SETTLE_S)
+    before_bytes, before_s = list(map(sent_bytes, daemons)), list(map(cpu_s, daemons.values()))
+    time.sleep(idle_s)
+    return {"idle ms/s": [(cpu_s(process) - used_s) * 1000 / idle_s
+                          for process, used_s in zip(daemons.values(), before_s)],
+            "sends B/s": [(sent_bytes(host) - sent) / idle_s for host, sent in zip(daemons, before_bytes)]}
+
+
+def measure(directory: pathlib.Path, members: int, instances: int, options: argparse.Namespace) -> Results:
+    is_real, others = members <= REAL_MAX, members - options.runs
+    hosts = [Kithd(directory, f"h{i}", f"127.0.0.{i + 1}")
+             for i in range(members if is_real else 1 + options.runs)]
+    authority = init_cluster(directory, hosts)
+    results: Results = {column: [] for column in COLUMNS}
+    newcomers = {}
+    with contextlib.ExitStack() as stack:
+        if is_real:
+            start_real(stack, hosts[:others], instances)
+        else:
+            start_crowd(stack, authority, hosts[0], others - 1, instances)
+        for host in hosts[:-options.runs]:
+            await_true(lambda: host.knows(others, instances), "the cluster", 0.2)
+        for known, host in enumerate(hosts[-options.runs:], others + 1):
+            began, signatures = time.monotonic(), 2 * (known - 1) + instances
+            newcomers[host] = stack.enter_context(host.start(SETTINGS))
+            await_true(lambda: host.counters().get("signatures_checked", 0) >= signatures
+                       and host.knows(known, instances), "a newcomer", 0.01)
+            results["ready s"].append(time.monotonic() - began)
+            results["join CPU s"].append(cpu_s(newcomers[host]))
+        if options.idle > 0:
+            results |= measure_idle(newcomers, options.idle)
+        results["private MB"] = [memory_mb(process, "RssAnon") for process in newcomers.values()]
+    return results if is_real else results | {"sends B/s": []}
+
+
+def print_row(*cells: str) -> None:
+    print("".join(f"{cell:>11}" for cell in cells), flush=True)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("sizes", nargs="?", type=sizes, default=SIZES, metavar="MEMBERS:INSTANCES,...",
+                        help=f"the rows ({SIZES})")
+    parser.add_argument("--runs", type=int, default=3, choices=range(1, 9), metavar="N",
+                        help="newcomers of each row, in turn (3)")
+    parser.add_argument("--idle", type=int, default=60, choices=range(3601), metavar="SECONDS",
+                        help="length of the idle measurement; 0 omits it (60)")
+    options = parser.parse_args()
+    if any(members < options.runs + 2 for members, _ in options.sizes):
+        parser.error(f"too few members for {options.runs} newcomers: use {options.runs + 2} or more")
+    enter_namespace()
+    print_row("members", "instances", "others", *(cell for name in COLUMNS for cell in (name, "worst")))
+    for members, instances in options.sizes:
+        with tempfile.TemporaryDirectory(prefix="kith-sizing.") as directory:
+            results = measure(pathlib.Path(directory), members, instances, options)
+        print_row(f"{members:,}", f"{instances:,}", "kithd" if members <= REAL_MAX else "passive",
+                  *(f"{pick(results[name]):.{decimals}f}" if results[name] else "-"
+                    for name, decimals in COLUMNS.items() for pick in (statistics.median, max)))
+
+
+if __name__ == "__main__":
+    main()
