@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Today's programs read every kind of file that d834cd7 wrote, lose nothing, and write the same formats.
+# The programs read every kind of file that a release wrote, lose nothing, and write the same formats.
+# files_30756b4.sh sets another release.
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 . "$top_srcdir/tests/compat/clock.sh"
@@ -10,7 +11,7 @@ if [ ! -f "${faketime:?}" ] || [ -n "$SANITIZER" ]; then
 	echo "1..0 # SKIP needs libfaketime, and a build without sanitizers"
 	exit
 fi
-old=$top_srcdir/tests/compat/releases/d834cd7/files
+old=$top_srcdir/tests/compat/releases/${release:-d834cd7}/files
 pin_clock 2
 umask 077
 cp -R "$old/." "$tmp" && chmod -R u+w,go= "$tmp" && cd "$tmp" || exit 99
@@ -28,6 +29,14 @@ until_true remembers
 check "members, services, drains and revocations are restored" remembers
 check "without a complaint" is_quiet
 check "the epoch continues" test "$(epoch a)" -eq $(($(epoch "$old/a") + 1))
+
+in_history() { ask a history "$1" --since 2020-01-01 --plain | grep -q "$2"; }
+if [ -e "$old/a/retries" ]; then
+	check "the history is restored" in_history revoked revoke
+	ask a undrain -q cache
+	check "a stored idempotency key is answered" ask a drain cache --reason upgrade --idempotency-key fixture
+	check "and changes nothing" ask a services cache
+fi
 
 check "the log of certificates is intact" "$kith" issued -a test.authority
 "$kith" admit -q plain -a test.authority >plain.join

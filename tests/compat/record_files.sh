@@ -56,7 +56,7 @@ cp test.authority sealed/
 "$kith" key passphrase sealed/test.authority --new passphrase
 ask a register web:80 --tag v1 --meta path=/ --port admin=81 --weight 3
 ask a register cache:11211
-ask a drain cache --reason upgrade
+ask a drain cache --reason upgrade --idempotency-key fixture
 ask b register web:8080 --tag v2
 until_true ask a services web node=b
 ask left leave
