@@ -91,7 +91,7 @@ static void print_entry(struct kith_cli *c, struct kith_reply *r, struct kith_va
 		clock_text(c, kith_reply_text(r, entry, "at", "?"), when), clean);
 	if (need > 0)
 		fprintf(c->out, "%*s  %llu of %llu",
-			(int)(kith_text_width(clean) < 48 ? 48 - kith_text_width(clean) : 0), "",
+			(int)(kith_text_width(clean) < 50 ? 50 - kith_text_width(clean) : 0), "",
 			(unsigned long long)kith_reply_uint(entry, "evidence", 0),
 			(unsigned long long)need);
 	if (c->verbose)
