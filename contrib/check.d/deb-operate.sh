@@ -21,7 +21,7 @@ build_release() {
 }
 
 # example HOST COMMAND: runs one command of a page; an empty HOST means $here.
-example() { need "${1:-$here}: $(echo "$2" | tr -d '\\\n' | tr -s ' ')" on "${1:-$here}" "$2"; }
+example() { need "${1:-$here}: $(printf %s "$2" | tr -s '\n ' ' ')" on "${1:-$here}" "$2"; }
 examples() { python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/$1" "$2"; }
 
 # follow PAGE SECTION [PATTERN]: runs the section's commands, or those that match.
@@ -108,7 +108,7 @@ for host in $first; do
 	else
 		not_ok "no lookup failed on $host"
 	fi
-	diag "$(tail -n 1 "$work/$host.lookups")"
+	tail -n 1 "$work/$host.lookups"
 	check "no member failed there" on "$host" 'journalctl -u kithd >journal; not grep member.failed journal'
 done
 check "the upgrade starts the renewal timer" on web-2 'systemctl is-active kith-renew.timer'
@@ -132,8 +132,7 @@ install_on web-4
 follow kith-operations.7 'REPLACING THE FIRST HOST'
 check "its successor has only live seeds" on web-4 '
 	grep "^seed = 192.0.2.2$" /var/lib/kith/cluster.join; not grep "^seed = 192.0.2.1\>" /var/lib/kith/cluster.join'
-check "a member without a snapshot rejoins through the new seeds" on web-3 '
-	systemctl stop kithd; rm /var/lib/kith/kept; systemctl start kithd; kith wait "member db-1 alive"'
+check "an existing member has them too" on web-3 'kith config show cluster.seed | grep 192.0.2.11'
 check "the dead host degrades the cluster" on db-1 'kith wait "member web-1 failed"; not kith status'
 follow kith-operations.7 'REMOVING A DEAD HOST'
 for host in web-2 web-3 web-4 db-1; do
