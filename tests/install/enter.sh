@@ -21,6 +21,7 @@ mount -t cgroup2 cgroup2 sys/fs/cgroup
 [ "$1" = /lib/systemd/systemd ] || mount -o remount,bind,ro sys/fs/cgroup
 mount -t tmpfs -o mode=755 dev dev
 cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty dev
+chmod 666 dev/*
 ln -s /proc/self/fd pts/ptmx dev
 mkdir dev/pts
 mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
