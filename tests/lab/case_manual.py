@@ -25,7 +25,8 @@ from lab import BOUND_S, CRIES, KITHD, becomes_true, check, run, scene, skip
 
 SOURCE = Path(os.environ.get("top_srcdir", Path(__file__).resolve().parents[2]))
 # contrib/check.d/deb-operate.sh runs kith-operations(7), on hosts with packages and systemd.
-PAGES = [SOURCE / "README.md", *sorted(set(SOURCE.glob("man/*.[1-8]")) - {SOURCE / "man/kith-operations.7"})]
+PAGES = [SOURCE / "README.md",
+         *(page for page in sorted(SOURCE.glob("man/*.[1-8]")) if page.name != "kith-operations.7")]
 DEFAULT_HOST = "web-1"
 PAGES_AT_ONCE = 6  # a page mostly waits for timers
 
