@@ -40,6 +40,10 @@ struct kith_service_def {
  * KITH_ENOMEM: others may have heard of it, or not, until it is put again. */
 KITH_API KITH_MUST_USE int kith_node_service_put(struct kith_node *n, kith_us now,
 						 const struct kith_service_def *def);
+/* Returns what kith_node_service_put() would, but changes nothing. To test several services with different
+ * ids together, start with *records = 0 and pass it on: each call adds the records that it would need. */
+KITH_API KITH_MUST_USE int kith_node_service_check(const struct kith_node *n,
+						   const struct kith_service_def *def, uint32_t *records);
 /* Withdraws it. KITH_ENOTFOUND; KITH_ESTATE after leave; KITH_ENOMEM: it is still offered. */
 KITH_API KITH_MUST_USE int kith_node_service_drop(struct kith_node *n, kith_us now, const char *id);
 /* Withdraws a service that this node offered before its restart; otherwise peers list it for 30 s more.

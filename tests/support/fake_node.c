@@ -235,6 +235,13 @@ int kith_node_service_put(struct kith_node *n, kith_us now, const struct kith_se
 	return 0;
 }
 
+int kith_node_service_check(const struct kith_node *n, const struct kith_service_def *def,
+			    uint32_t *records)
+{
+	++*records;
+	return n->put_rc_id == NULL || strcmp(def->id, n->put_rc_id) == 0 ? n->put_rc : 0;
+}
+
 int kith_node_service_retract(struct kith_node *n, kith_us now, const char *id)
 {
 	return kith_node_service_drop(n, now, id);

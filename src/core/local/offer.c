@@ -224,18 +224,18 @@ static bool is_said(const struct kith_service_pending *o, const struct kith_frag
 }
 
 /* Whether its records find room beside the others, also when as many wait to be withdrawn as others
- * remember. */
-static bool has_room(const struct kith_node *n, const struct kith_fragments *parts)
+ * remember. Adds the new ones to *more. */
+static bool has_room(const struct kith_node *n, const struct kith_fragments *parts, uint32_t *more)
 {
-	uint32_t i, more = 0;
+	uint32_t i;
 
 	for (i = 0; i < parts->count; i++) {
 		const struct kith_service_pending *o = find(n, parts->all[i].key);
 
-		more += o == NULL || o->is_withdrawn ? 1 : 0;
+		*more += o == NULL || o->is_withdrawn ? 1 : 0;
 	}
-	return more == 0 ||
-	       (n->offers->count - n->offers->withdrawn + more <= KITH_SERVICES_PER_OWNER &&
+	return *more == 0 ||
+	       (n->offers->count - n->offers->withdrawn + *more <= KITH_SERVICES_PER_OWNER &&
 		n->offers->withdrawn < KITH_SERVICES_DELETED);
 }
 
@@ -296,22 +296,37 @@ static int say_all(struct kith_node *n, const struct kith_fragments *parts)
 	return r != 0 ? r : drop_parts(n, parts->all[0].key, parts->count);
 }
 
-int kith_own_offer_put(struct kith_node *n, const struct kith_service_body *given)
+/* Cuts the service into records, if it may be offered. */
+static int prepare(const struct kith_node *n, const struct kith_service_body *given,
+		   struct kith_fragments *parts, uint32_t *records)
 {
 	struct kith_service_body body = *given;
-	struct kith_fragments parts;
 	int r;
 
 	kith_service_key(body.key, body.id);
 	body.since = since_of(n, find(n, body.key), &body);
-	r = kith_parts_cut(&body, &parts);
+	r = kith_parts_cut(&body, parts);
 	if (r != 0)
 		return r;
 	if (!is_allowed(n, &body))
 		return KITH_ERIGHT;
-	if (!has_room(n, &parts))
-		return KITH_EFULL;
-	return say_all(n, &parts);
+	return has_room(n, parts, records) ? 0 : KITH_EFULL;
+}
+
+int kith_own_offer_check(const struct kith_node *n, const struct kith_service_body *body, uint32_t *records)
+{
+	struct kith_fragments parts;
+
+	return prepare(n, body, &parts, records);
+}
+
+int kith_own_offer_put(struct kith_node *n, const struct kith_service_body *body)
+{
+	struct kith_fragments parts;
+	uint32_t records = 0;
+	const int r = prepare(n, body, &parts, &records);
+
+	return r != 0 ? r : say_all(n, &parts);
 }
 
 int kith_own_offer_drop(struct kith_node *n, struct kith_bytes id)

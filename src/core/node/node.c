@@ -406,9 +406,10 @@ static bool is_within(const struct kith_service_body *b)
 	       b->note.len <= KITH_SERVICE_NOTE_MAX;
 }
 
-int kith_node_service_put(struct kith_node *n, kith_us now, const struct kith_service_def *def)
+/* Returns false if a field is out of its range. */
+static bool read_def(const struct kith_service_def *def, struct kith_service_body *body)
 {
-	struct kith_service_body body = {
+	*body = (struct kith_service_body){
 		.flags = def->maintenance ? KITH_SERVICE_MAINTENANCE : 0,
 		.health = (uint8_t)def->health,
 		.port = def->port,
@@ -418,8 +419,25 @@ int kith_node_service_put(struct kith_node *n, kith_us now, const struct kith_se
 		.note = kith_bytes_of(def->note),
 		.addrs = def->addrs, .ports = def->ports, .tags = def->tags, .meta = def->meta,
 	};
+	return (unsigned)def->health < KITH_SERVICE_HEALTH_COUNT && is_within(body);
+}
 
-	if ((unsigned)def->health >= KITH_SERVICE_HEALTH_COUNT || !is_within(&body))
+int kith_node_service_check(const struct kith_node *n, const struct kith_service_def *def,
+			    uint32_t *records)
+{
+	struct kith_service_body body;
+
+	if (!read_def(def, &body))
+		return KITH_EINVAL;
+	return n->own->is_over || n->leave->is_leaving ? KITH_ESTATE
+						       : kith_own_offer_check(n, &body, records);
+}
+
+int kith_node_service_put(struct kith_node *n, kith_us now, const struct kith_service_def *def)
+{
+	struct kith_service_body body;
+
+	if (!read_def(def, &body))
 		return KITH_EINVAL;
 	enter(n, now);
 	return n->own->is_over || n->leave->is_leaving ? KITH_ESTATE : kith_own_offer_put(n, &body);

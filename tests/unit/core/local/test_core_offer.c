@@ -230,6 +230,32 @@ static void what_is_out_of_range_is_refused(void **state)
 	fix_end(&f);
 }
 
+static void a_check_predicts_the_put_and_changes_nothing(void **state)
+{
+	struct kith_service_def def = {.name = "far", .addrs = {(const uint8_t *)"\x91\xa7""8.8.8.8", 9}};
+	uint32_t records = 0;
+	struct fix f;
+
+	(void)state;
+	fix_setup(&f);
+	assert_int_equal(fix_offer(&f, "web", 80), 0);
+	assert_int_equal(kith_node_service_check(f.n, &def, &records), KITH_ERIGHT);
+	def = (struct kith_service_def){.name = ""};
+	assert_int_equal(kith_node_service_check(f.n, &def, &records), KITH_EINVAL);
+	def.name = "web";
+	assert_int_equal(kith_node_service_check(f.n, &def, &records), 0);
+	assert_int_equal(records, 0); /* an update needs no room */
+	def.name = "db";
+	records = KITH_SERVICES_PER_OWNER - 2;
+	assert_int_equal(kith_node_service_check(f.n, &def, &records), 0);
+	assert_int_equal(kith_node_service_check(f.n, &def, &records), KITH_EFULL);
+	assert_int_equal(f.n->offers->count, 1);
+	assert_int_equal(f.n->offers->seq, 1);
+	assert_int_equal(kith_node_leave(f.n, f.now), 0);
+	assert_int_equal(kith_node_service_check(f.n, &def, &records), KITH_ESTATE);
+	fix_end(&f);
+}
+
 /* `since` is when health or note changed, whatever else is said. */
 static void its_health_has_a_beginning(void **state)
 {
@@ -441,6 +467,7 @@ int main(void)
 		cmocka_unit_test(a_new_one_waits_for_a_withdrawn_one),
 		cmocka_unit_test(what_waits_to_be_withdrawn_has_a_bound),
 		cmocka_unit_test(what_is_out_of_range_is_refused),
+		cmocka_unit_test(a_check_predicts_the_put_and_changes_nothing),
 		cmocka_unit_test(its_health_has_a_beginning),
 		cmocka_unit_test(a_new_epoch_signs_all_anew),
 		cmocka_unit_test(what_we_forgot_is_deleted_again),
