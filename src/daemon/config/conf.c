@@ -220,6 +220,19 @@ static void warn_of_dangling_link(struct kith_conf_load *l, const char *missing)
 				"remove the link", (int)len, target);
 }
 
+static const char import_cure[] = "run kith register --file on its JSON form, or write a [service.NAME] "
+				  "section in a .conf file";
+
+static bool is_consul_text(const char *text, size_t len)
+{
+	static const char block[] = "service {";
+
+	for (; len > 0 && strchr(" \t\r\n", *text) != NULL; len--)
+		text++;
+	return (len > 0 && *text == '{') ||
+	       (len >= strlen(block) && memcmp(text, block, strlen(block)) == 0);
+}
+
 static enum kith_file_result load_file(struct kith_conf_load *l, const char *path)
 {
 	enum kith_file_result result;
@@ -233,14 +246,22 @@ static enum kith_file_result load_file(struct kith_conf_load *l, const char *pat
 		return result;
 	l->file = kith_conf_intern(l->c, path);
 	l->has_unknown = false;
-	kith_conf_read_text(l, text, len);
+	if (is_consul_text(text, len))
+		kith_report_add(l->report, path, 0, "this is in Consul's format, not kith's; %s", import_cure);
+	else
+		kith_conf_read_text(l, text, len);
 	kith_file_free(&text, len);
 	return KITH_FILE_OK;
 }
 
+static bool is_consul_name(const char *name)
+{
+	return fnmatch("*.json", name, FNM_PERIOD) == 0 || fnmatch("*.hcl", name, FNM_PERIOD) == 0;
+}
+
 static int is_drop_in(const struct dirent *entry)
 {
-	return fnmatch("*.conf", entry->d_name, FNM_PERIOD) == 0;
+	return fnmatch("*.conf", entry->d_name, FNM_PERIOD) == 0 || is_consul_name(entry->d_name);
 }
 
 /* The worst exit code of the files in conf.d beside `path`. */
@@ -264,6 +285,11 @@ static int load_drop_ins(struct kith_conf_load *l, const char *path)
 
 		snprintf(file, sizeof file, "%s/%s", dir, found[i]->d_name);
 		free(found[i]);
+		if (is_consul_name(strrchr(file, '/') + 1)) {
+			kith_report_add(&l->c->warnings, file, 0,
+					"warning: skipped: conf.d takes no Consul definitions; %s", import_cure);
+			continue;
+		}
 		result = load_file(l, file);
 		if (result != KITH_FILE_OK && result != KITH_FILE_ABSENT)
 			code = kith_file_exit_code(result);
