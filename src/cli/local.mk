@@ -70,6 +70,8 @@ libkith_cli_la_SOURCES = \
 	%D%/rpc/content.h \
 	%D%/rpc/define.c \
 	%D%/rpc/define.h \
+	%D%/rpc/import.c \
+	%D%/rpc/import.h \
 	%D%/rpc/pages.c \
 	%D%/rpc/pages.h \
 	%D%/rpc/why.c \

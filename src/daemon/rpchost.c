@@ -256,6 +256,7 @@ void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out)
 		.save_retries = kith_retry_file_save,
 		.chaos = kith_drill_set,
 		.dns = dns,
+		.import = kith_httpd_import,
 		.breaker = kith_routing_breaker_changed,
 		.stop = stop,
 		.counter = counter,

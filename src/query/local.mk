@@ -133,6 +133,8 @@ libkith_query_la_SOURCES = \
 	%D%/state/status.c \
 	%D%/state/tags.c \
 	%D%/state/tags.h \
+	%D%/services/batch.c \
+	%D%/services/batch.h \
 	%D%/services/breaker.c \
 	%D%/services/breaker.h \
 	%D%/services/check.c \
@@ -198,6 +200,7 @@ libkith_http_la_SOURCES = \
 	%D%/front/consul/consul_fields.c \
 	%D%/front/consul/consul_filter.c \
 	%D%/front/consul/consul_filter.h \
+	%D%/front/consul/consul_import.c \
 	%D%/front/consul/consul_shape.c \
 	%D%/front/consul/consul_shape.h \
 	%D%/front/consul/consul_word.c \

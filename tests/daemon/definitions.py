@@ -266,10 +266,79 @@ def unsupported_fields_are_reported(w):
     w.kith("deregister", "mesh")
 
 
+def write_files(w, folder, files):
+    (w.home / folder).mkdir(exist_ok=True)
+    for name, content in files.items():
+        (w.home / folder / name).write_text(content if isinstance(content, str) else json.dumps(content))
+
+
+def files_are_registered_in_each_style(w):
+    ttl = {"ttl": "1h"}
+    write_files(w, "consul.d", {
+        "0.json": {"checks": [{"name": "early", "service_id": "b", **ttl}, {"name": "disk", **ttl}]},
+        "a.json": {"service": {"name": "a", "port": 1, "enable_tag_override": True, "check": ttl}},
+        "b.json": {"Services": [{"Name": "b", "Connect": {"SidecarService": {}}}, {"ID": "b2", "Name": "b"}]},
+        "c.json": {"service": [{"name": "c", "meta": [{"k": "v"}], "check": [ttl, ttl]},
+                               {"name": "d", "weights": [{"passing": 3}], "check": [ttl]}]},
+        "e.json": {"Name": "e", "Check": {"TTL": "1h"}},
+        "agent.json": {"data_dir": "/x"}, "consul.hcl": 'data_dir = "/x"\n', "notes.txt": "service {"})
+    said = w.kith("register", "--file", "consul.d")
+    for text in "b2: registered", "are ignored: Connect", "no check: data_dir", "skipped consul.d/consul.hcl":
+        assert text in said, said
+    w.kithd.restart()
+    services = w.kithd.json("/v1/agent/services")
+    assert list(services) == ["a", "b", "b2", "c", "d", "e"], services
+    assert (services["c"]["Meta"], services["d"]["Weights"]["Passing"]) == ({"k": "v"}, 3)
+    assert {key: check["ServiceID"] for key, check in w.kithd.json("/v1/agent/checks").items()} == {
+        "disk": "", "early": "b", "service:a": "a", "service:c:1": "c", "service:c:2": "c",
+        "service:d": "d", "service:e": "e"}
+    again = json.loads(w.kith("register", "--json", "--file", "consul.d"))
+    assert {row["change"] for row in again["imported"]} == {"none"}, again
+    w.put("/v1/agent/check/deregister/disk", None)
+    for name in services:
+        w.put(f"/v1/agent/service/deregister/{name}", None)
+
+
+def one_bad_file_changes_nothing(w):
+    w.kithd.conf.write_text("[service.fixed]\nport = 1\n")
+    w.kith("reload")
+    until(lambda: "service.added service=fixed" in w.kithd.log())
+    rows = [('{"service": {"name": "z",}}', 2, "bad/z.json: line 1"),
+            ("[]", 2, "not a JSON object"),
+            ({"service": {"name": "z", "port": "1"}}, 2, "z.json: z: Request decode failed: Port"),
+            ({"service": {"name": "good"}}, 2, "defined twice"),
+            ({"service": {"name": "z", "check": {"args": ["true"], "interval": "1s"}}}, 2, "check.exec"),
+            ({"check": {"name": "c", "ttl": "1s", "service_id": "none"}}, 2, "no service does"),
+            ('service {\n  name = "z"\n}\n', 2, "hcl2json"),
+            ({"service": {"name": "fixed"}}, 6, "defined in kith.conf"),
+            ({"service": {"name": "z", "address": "192.0.2.1"}}, 4, "--external"),
+            ({"service": {"name": "z", "tags": ["t" * 8300]}}, 6, "z: tags and meta must fit"),
+            ({"services": [{"name": f"s{i}"} for i in range(511)]}, 6, "limit of services")]
+    for content, code, text in rows:
+        write_files(w, "bad", {"a.json": {"service": {"name": "good"}}, "z.json": content})
+        assert text in (said := w.kith("register", "--file", "bad", code=code)), said
+    assert list(w.kithd.json("/v1/agent/services")) == ["fixed"]
+    assert "service=good" not in w.kithd.log()
+    assert "cannot be used with --file" in w.kith("register", "--file", "bad", "--tag", "x", code=2)
+
+
+def a_misplaced_file_is_pointed_to_the_flag(w):
+    write_files(w, "conf.d", {"web.json": "{}"})
+    for words in ["conf.d/web.json"], ["conf.d"], ["a.json", "b.json"], ["web.hcl"]:
+        assert "kith register --file" in w.kith("register", *words, code=2)
+    assert "api.json is registered" in w.kith("register", "api.json:80")
+    w.kith("reload")
+    until(lambda: re.search("web.json.*kith register --file", w.kithd.log()))
+    write_files(w, "conf.d", {"web.conf": '{"service": {}}'})
+    assert "kith register --file" in w.kith("reload", code=78)
+
+
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          http_sends_a_body_and_follows_redirects, targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
-         a_nul_in_an_output_keeps_the_report, a_warning_has_its_own_weight, unsupported_fields_are_reported]
+         a_nul_in_an_output_keeps_the_report, a_warning_has_its_own_weight, unsupported_fields_are_reported,
+         files_are_registered_in_each_style, one_bad_file_changes_nothing,
+         a_misplaced_file_is_pointed_to_the_flag]
 
 
 def main():

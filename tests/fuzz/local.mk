@@ -107,11 +107,12 @@ EXTRA_DIST += %D%/fuzz_envelope.in %D%/fuzz_handlers.in
 
 # HTTP over the RPC server over such a node.
 if HAVE_HTTP
-fuzz_programs += %D%/fuzz_http
+fuzz_programs += %D%/fuzz_http %D%/fuzz_import
 endif
 tests_fuzz_fuzz_http_LDADD = libkith_httpclient.la libkith_rpcclient.la $(http_libs) libkith_query.la \
 	libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
-EXTRA_DIST += %D%/fuzz_http.in
+tests_fuzz_fuzz_import_LDADD = $(tests_fuzz_fuzz_http_LDADD)
+EXTRA_DIST += %D%/fuzz_http.in %D%/fuzz_import.in
 
 fuzz_programs += %D%/fuzz_environment
 tests_fuzz_fuzz_environment_LDADD = libkith_daemon.la libkith_files.la libkith_query.la libkith_json.la \

@@ -5,12 +5,14 @@
 #include "base/shell.h"
 #include "cli/rpc/change.h"
 #include "cli/rpc/define.h"
+#include "cli/rpc/import.h"
 
 #include <string.h>
 
 enum { TEXT_MAX_LEN = 512 };
 
 static const struct kith_flag kith_register_flags[] = {
+	{"file", 0, "PATH", "a Consul JSON file, or a directory of them; repeatable"},
 	{"port", 'P', "N|NAME=N", "the service's port, or an additional named port; repeatable"},
 	{"external", 0, NULL, "it runs no kithd; the hosts that check it vote on its health"},
 	KITH_DEFINE_FLAGS
@@ -65,7 +67,7 @@ static void say_registered(struct kith_cli *c, struct kith_reply *r)
 		kith_cli_say(c, "To undo: kith deregister%s", kith_shell_operand(id, word));
 }
 
-static enum kith_exit kith_cmd_register(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit register_one(struct kith_cli *c, const struct kith_args *a)
 {
 	char name[KITH_DEFINE_NAME_MAX];
 	unsigned long port;
@@ -78,6 +80,8 @@ static enum kith_exit kith_cmd_register(struct kith_cli *c, const struct kith_ar
 	got = kith_define_read(c, "register", a->operands[0], name, &port);
 	if (got == KITH_EXIT_YES)
 		got = read_ports(c, a, &port);
+	if (got == KITH_EXIT_YES && port == 0 && !kith_args_has(a, "id"))
+		got = kith_import_refuse_path(c, name);
 	if (got == KITH_EXIT_YES)
 		got = kith_define_write(c, a, name, port, &q.w);
 	if (got == KITH_EXIT_YES)
@@ -92,6 +96,21 @@ static enum kith_exit kith_cmd_register(struct kith_cli *c, const struct kith_ar
 	return got;
 }
 
+static enum kith_exit kith_cmd_register(struct kith_cli *c, const struct kith_args *a)
+{
+	static const char hint[] = "see kith help register", usage[] = "usage: kith register NAME[:PORT]";
+
+	if (kith_args_has(a, "file"))
+		return kith_import(c, a);
+	if (a->operand_count == 0)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint, "missing argument; %s", usage);
+	if (a->operand_count == 1)
+		return register_one(c, a);
+	(void)kith_import_refuse_path(c, a->operands[0]); /* the first failure counts */
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint, "unexpected argument '%s'; %s",
+			     a->operands[1], usage);
+}
+
 const struct kith_verb kith_verb_register = {
 	.group = "change",
 	.name = "register",
@@ -99,10 +118,10 @@ const struct kith_verb kith_verb_register = {
 	.synopsis = "register a service on this host",
 	.help = "Registers a service, or updates it. All hosts see it within a second. It\n"
 		"survives restarts of kithd, until kith deregister ID.\n"
+		"With --file it takes no name, and registers the definitions in Consul's files.\n"
 		"You can also define a service in kith.conf, or tie it to a running program:\n"
 		"see kith help run.",
 	.flags = kith_register_flags,
-	.operands_min = 1,
-	.operands_max = 1,
+	.operands_max = -1,
 	.run = kith_cmd_register,
 };

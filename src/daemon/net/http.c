@@ -584,6 +584,8 @@ struct kith_http_counters kith_httpd_counted(const struct kith_httpd *h)
 	return h != NULL ? kith_http_counted(h->http) : (struct kith_http_counters){0};
 }
 
+void (*const kith_httpd_import)(struct kith_request *r) = kith_consul_import;
+
 bool kith_httpd_is_built(void)
 {
 	return true;

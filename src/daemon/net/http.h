@@ -46,5 +46,7 @@ struct kith_http_counters kith_httpd_counted(const struct kith_httpd *h);
 /* Whether this kithd was built with it; the library's name and version. */
 bool kith_httpd_is_built(void);
 const char *kith_httpd_version(void);
+/* The handler of kith.import; NULL without HTTP. */
+extern void (*const kith_httpd_import)(struct kith_request *r);
 
 #endif

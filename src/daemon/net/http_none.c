@@ -58,6 +58,8 @@ struct kith_http_counters kith_httpd_counted(const struct kith_httpd *h)
 	return (struct kith_http_counters){0};
 }
 
+void (*const kith_httpd_import)(struct kith_request *r) = NULL;
+
 bool kith_httpd_is_built(void)
 {
 	return false;

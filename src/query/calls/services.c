@@ -159,8 +159,7 @@ static void refuse_right(struct kith_request *r, const struct kith_definition *d
 	kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, message, hint);
 }
 
-/* d: what was to be offered; NULL: it is about what is offered already. */
-static void refuse_offer(struct kith_request *r, const struct kith_definition *d, int rc)
+void kith_services_refuse(struct kith_request *r, const struct kith_definition *d, int rc)
 {
 	switch (rc) {
 	case KITH_ERIGHT:
@@ -191,7 +190,7 @@ static void refuse_offer(struct kith_request *r, const struct kith_definition *d
 }
 
 /* Of one id there is one offer, and two who ask for it do not know of each other. */
-static bool is_taken(struct kith_request *r, const struct kith_definition *known, bool is_session)
+bool kith_services_is_taken(struct kith_request *r, const struct kith_definition *known, bool is_session)
 {
 	const enum kith_conflict conflict =
 		kith_change_conflict(r, known, is_session ? KITH_CLAIM_SESSION : KITH_CLAIM_PERSISTENT);
@@ -229,11 +228,14 @@ static void remember(struct done *done, const struct kith_definition *d, bool is
 	copy(done->id, sizeof(done->id), d->id);
 }
 
-static const char *change_of(const struct kith_definition *known, const struct kith_definition *d)
+void kith_services_import(struct kith_request *r)
 {
-	if (known == NULL)
-		return "added";
-	return kith_definition_is_same(known, d) ? "none" : "changed";
+	if (r->s->host.import != NULL && r->s->host.offers != NULL)
+		r->s->host.import(r);
+	else
+		kith_reply_refuse(r, KITH_CALL_NOT_OFFERED,
+				  "this kithd was built without HTTP, and so cannot read JSON",
+				  "use the flags of kith register");
 }
 
 void kith_services_register(struct kith_request *r)
@@ -258,15 +260,15 @@ void kith_services_register(struct kith_request *r)
 		return;
 	}
 	known = kith_offers_find(r->s->host.offers, d.id);
-	if (is_taken(r, known, is_session))
+	if (kith_services_is_taken(r, known, is_session))
 		return;
 	done->noun = "registered";
-	done->change = change_of(known, &d);
+	done->change = kith_definition_change(known, &d);
 	rc = kith_offers_put(r->s->host.offers, r->t.now, &d,
 			     is_session ? KITH_OFFER_SESSION : KITH_OFFER_REGISTERED,
 			     is_session ? r->c : NULL);
 	if (rc != 0) {
-		refuse_offer(r, &d, rc);
+		kith_services_refuse(r, &d, rc);
 		return;
 	}
 	if (is_session)
@@ -312,7 +314,7 @@ void kith_services_deregister(struct kith_request *r)
 	remember(done, known, known->origin == KITH_OFFER_SESSION);
 	rc = kith_offers_drop(r->s->host.offers, r->t.now, done->id);
 	if (rc != 0)
-		refuse_offer(r, NULL, rc);
+		kith_services_refuse(r, NULL, rc);
 	else
 		answer_when_kept(r, answer_service);
 }
@@ -359,7 +361,7 @@ void kith_services_drain(struct kith_request *r)
 	}
 	rc = kith_offers_drain(offers, r->t.now, known != NULL ? known->id : NULL, is_on, reason);
 	if (rc != 0) {
-		refuse_offer(r, known, rc);
+		kith_services_refuse(r, known, rc);
 		return;
 	}
 	if (known != NULL)

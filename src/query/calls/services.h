@@ -16,6 +16,11 @@ void kith_services_pick(struct kith_request *r); /* services_pick.c */
 void kith_services_failover(struct kith_request *r); /* services_failover.c */
 void kith_services_failovers(struct kith_request *r);
 void kith_services_register(struct kith_request *r);
+void kith_services_import(struct kith_request *r);
+/* Answers with an error of kith_offers_put(). `d` is the refused definition, or NULL. */
+void kith_services_refuse(struct kith_request *r, const struct kith_definition *d, int rc);
+/* Refuses the request and returns true if `known`, which may be NULL, has another owner. */
+bool kith_services_is_taken(struct kith_request *r, const struct kith_definition *known, bool is_session);
 void kith_services_deregister(struct kith_request *r);
 void kith_services_drain(struct kith_request *r);
 void kith_services_checks(struct kith_request *r); /* services_check.c */

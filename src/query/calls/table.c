@@ -66,6 +66,8 @@ const struct kith_call kith_calls[] = {
 	    HTTP(PUT, "/services/:id", "registers a local service"),
 	    ARGS(NEED("name", TEXT), KITH_SERVICE_FIELDS(KITH_FIELD_ARG) MAY_SHOWN("health", TEXT),
 		 MAY("note", TEXT), MAY("checks", MAPS), MAY("session", BOOL))),
+	ROW("import", CHANGE, kith_services_import, ARGS(NEED_SHOWN("files", TEXT_MAP)),
+	    HTTP(POST, "/import", "registers the services and checks of Consul's JSON files")),
 	ROW("deregister", CHANGE, kith_services_deregister, ARGS(NEED("id", TEXT)),
 	    HTTP(DELETE, "/services/:id", "deregisters a local service")),
 	ROW("check", CHANGE, kith_services_check, .is_frequent = true,

@@ -174,6 +174,12 @@
  *	error not_allowed: the certificate does not give the name; too_big; refused: the id is somebody
  *	else's, there are 512, or this host is leaving
  *
+ * kith.import       {"files":{name: its text}}
+ *	Registers the services and checks of Consul's JSON definition files: all, or after an error none.
+ *	"imported": [{"name","id" ("" for the checks of the host),"change","ignored": field names}]
+ *	"skipped": names of top-level keys that define neither; "kept" as above
+ *	error usage: a file is invalid; and those of kith.register
+ *
  * kith.deregister   {"id"}
  *	Withdraws what was registered by any client of this host.
  *	"deregistered": {"name","id","change":"removed"}, "kept" as above

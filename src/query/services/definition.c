@@ -587,3 +587,10 @@ bool kith_definition_is_same(const struct kith_definition *a, const struct kith_
 	       a->meta_len == b->meta_len && memcmp(a->values, b->values, used) == 0 &&
 	       are_checks_same(a, b);
 }
+
+const char *kith_definition_change(const struct kith_definition *old, const struct kith_definition *d)
+{
+	if (old == NULL)
+		return "added";
+	return kith_definition_is_same(old, d) ? "none" : "changed";
+}

@@ -74,6 +74,8 @@ void kith_definition_write_checks(struct kith_writer *w, const struct kith_defin
 /* As the node wants it: not in maintenance. It borrows from d. */
 void kith_definition_def(const struct kith_definition *d, struct kith_service_def *def);
 bool kith_definition_is_same(const struct kith_definition *a, const struct kith_definition *b);
+/* Returns "added" if `old` is NULL, else "changed" or "none". */
+const char *kith_definition_change(const struct kith_definition *old, const struct kith_definition *d);
 
 /* {text: number} of named ports, [text] of addresses or tags, as the node has them. */
 void kith_write_ports(struct kith_writer *w, struct kith_bytes ports);

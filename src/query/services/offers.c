@@ -124,6 +124,16 @@ int kith_offers_tell(const struct kith_offers *o, kith_us now, const struct kith
 	return rc;
 }
 
+int kith_offers_verify(const struct kith_offers *o, const struct kith_definition *d, uint32_t *records)
+{
+	struct kith_service_def def;
+	struct kith_verdict v;
+
+	kith_offers_def(o, d, &v, &def);
+	def.note = d->note; /* kith_offers_tell() drops any other note that does not fit */
+	return kith_node_service_check(o->node, &def, records);
+}
+
 bool kith_offers_is_kept(const struct kith_definition *offer)
 {
 	return offer->origin == KITH_OFFER_REGISTERED || offer->origin == KITH_OFFER_CONFIGURED;

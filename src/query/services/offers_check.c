@@ -203,14 +203,10 @@ bool kith_offers_owe_withdrawal(const struct kith_offers *o)
 
 /* --- one by one ------------------------------------------------------------------------------ */
 
-static int set(struct kith_offers *o, kith_us now, const struct kith_definition *offer,
-	       const struct kith_definition *d)
+int kith_offers_put_host(struct kith_offers *o, kith_us now, const struct kith_definition *d)
 {
-	struct kith_definition *host;
+	struct kith_definition *host = kith_definition_clone(&o->alloc, d);
 
-	if (offer != NULL)
-		return kith_offers_put(o, now, d, offer->origin, offer->session);
-	host = kith_definition_clone(&o->alloc, d);
 	if (host == NULL || kith_checks_set(o->checks, now, "", d->checks, d->check_count) != 0) {
 		kith_mem_free(&o->alloc, host);
 		return KITH_ENOMEM;
@@ -221,6 +217,13 @@ static int set(struct kith_offers *o, kith_us now, const struct kith_definition 
 	o->host = host;
 	o->revision++;
 	return 0;
+}
+
+static int set(struct kith_offers *o, kith_us now, const struct kith_definition *offer,
+	       const struct kith_definition *d)
+{
+	return offer != NULL ? kith_offers_put(o, now, d, offer->origin, offer->session)
+			     : kith_offers_put_host(o, now, d);
 }
 
 int kith_offers_check_put(struct kith_offers *o, kith_us now, const char *service,

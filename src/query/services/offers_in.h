@@ -40,11 +40,16 @@ struct kith_definition *kith_offers_get(const struct kith_offers *o, const char 
 /* The node learns how it is now. */
 KITH_MUST_USE int kith_offers_tell(const struct kith_offers *o, kith_us now,
 				   const struct kith_definition *offer);
+/* Returns what kith_offers_put() would; see kith_node_service_check() for `records`. */
+KITH_MUST_USE int kith_offers_verify(const struct kith_offers *o, const struct kith_definition *d,
+				     uint32_t *records);
 KITH_MUST_USE int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32_t place);
 /* Whether a restart has to remember it: a registration, or the id and drain of a configured service. */
 bool kith_offers_is_kept(const struct kith_definition *offer);
 
 /* offers_check.c */
+/* Replaces the checks of the host by those of `d`. */
+KITH_MUST_USE int kith_offers_put_host(struct kith_offers *o, kith_us now, const struct kith_definition *d);
 void kith_offers_report_ignored(const struct kith_offers *o, const struct kith_definition *d);
 /* The worst of what is said of it, of its checks, and of those of the host. The note of def borrows from
  * v. */

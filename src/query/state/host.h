@@ -9,6 +9,7 @@ struct kith_breaker;
 struct kith_directory;
 struct kith_history_entry;
 struct kith_offers;
+struct kith_request;
 struct kith_writer;
 
 /* A cut is a loss of 100 percent. All zero: no fault. */
@@ -114,6 +115,8 @@ struct kith_rpc_host {
 	 * asked that. KITH_EINVAL and what is wrong; KITH_ENOTFOUND: no DNS is served. */
 	int (*dns)(void *ctx, struct kith_bytes name, struct kith_bytes type, struct kith_writer *w,
 		   struct kith_rpc_said *said);
+	/* Optional. Answers kith.import, which needs the JSON parser of the HTTP front end. */
+	void (*import)(struct kith_request *r);
 	/* Optional. A circuit breaker changed its state. is_held: the instance stays in the
 	 * answers. */
 	void (*breaker)(void *ctx, const struct kith_breaker *b, bool is_held);

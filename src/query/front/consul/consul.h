@@ -23,4 +23,7 @@ extern const struct kith_http_route kith_consul_cluster_routes[];
 /* The tables above, for kith_http_new(). */
 extern const struct kith_http_route *const kith_consul_tables[];
 
+/* The handler of kith.import, for kith_rpc_host.import. */
+void kith_consul_import(struct kith_request *r);
+
 #endif

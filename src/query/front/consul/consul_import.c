@@ -1,0 +1,339 @@
+/* SPDX-License-Identifier: ISC */
+/* The call kith.import: registers the services and checks of Consul's JSON configuration files. */
+#include "base/mem.h"
+#include "base/text.h"
+#include "query/calls/services.h"
+#include "query/codec/json.h"
+#include "query/codec/json_read.h"
+#include "query/front/consul/consul.h"
+#include "query/front/consul/consul_body.h"
+#include "query/front/consul/consul_word.h"
+#include "query/services/batch.h"
+#include "query/services/ignored.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { FILE_NAME_SHOWN = 160, MESSAGE_SIZE = 512 };
+
+/* Services come first, so that a check can name a service of any file. */
+enum pass { PASS_SERVICES, PASS_CHECKS };
+
+struct import {
+	struct kith_request *r;
+	struct kith_offer_batch batch;
+	struct kith_bytes file; /* the name of the one being read */
+	struct kith_buf packed, flat;
+	struct kith_tree *tree;		    /* owned */
+	char skipped[KITH_IGNORED_MAX + 1]; /* top-level keys that configure Consul's agent */
+};
+
+/* The reply, which waits for the disk. */
+struct imported {
+	char skipped[KITH_IGNORED_MAX + 1];
+	uint32_t count;
+	struct outcome {
+		char name[KITH_SERVICE_NAME_MAX + 1], id[KITH_SERVICE_ID_MAX + 1];
+		char ignored[KITH_IGNORED_MAX + 1];
+		const char *change;
+	} all[];
+};
+
+/* Answers "FILE: SUBJECT: PROBLEM". Returns false. */
+static bool refuse(struct import *m, struct kith_bytes subject, const char *problem)
+{
+	const size_t cut = m->file.len > FILE_NAME_SHOWN ? m->file.len - FILE_NAME_SHOWN : 0;
+	char message[MESSAGE_SIZE];
+	struct kith_text t;
+
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_mem(&t, (const char *)m->file.p + cut, m->file.len - cut);
+	kith_text_str(&t, ": ");
+	if (subject.len > 0 && subject.len <= KITH_SERVICE_ID_MAX) {
+		kith_text_mem(&t, (const char *)subject.p, subject.len);
+		kith_text_str(&t, ": ");
+	}
+	kith_text_str(&t, problem);
+	kith_reply_refuse(m->r, KITH_CALL_USAGE, message, "nothing was changed");
+	return false;
+}
+
+static bool refuse_memory(struct import *m)
+{
+	kith_reply_no_memory(m->r);
+	return false;
+}
+
+/* --- parsing --------------------------------------------------------------------------------- */
+
+static bool is_either(struct kith_bytes key, const char *a, const char *b)
+{
+	return kith_consul_is_key(key, a) || kith_consul_is_key(key, b);
+}
+
+static bool is_block_list(struct kith_value v, struct kith_value *first)
+{
+	struct kith_value_walk walk = kith_value_walk(v);
+
+	return kith_value_is(v, KITH_TREE_ARRAY) && kith_value_next(&walk, first) &&
+	       kith_value_is(*first, KITH_TREE_MAP);
+}
+
+/* JSON that was converted from HCL wraps each block in a list. This unwraps a single block, and
+ * turns several `check` blocks into `checks`. The parser has bounded the depth. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static void flatten(struct kith_writer *w, struct kith_value v)
+{
+	struct kith_value_walk walk = kith_value_walk(v);
+	struct kith_value item, first;
+	struct kith_bytes key;
+
+	if (kith_value_is(v, KITH_TREE_ARRAY)) {
+		kith_write_array(w);
+		while (kith_value_next(&walk, &item))
+			flatten(w, item);
+		kith_write_end(w);
+	} else if (kith_value_is(v, KITH_TREE_MAP)) {
+		kith_write_map(w);
+		while (kith_value_pair(&walk, &key, &item)) {
+			const bool has_blocks = is_block_list(item, &first) &&
+						!is_either(key, "services", "checks");
+
+			if (has_blocks && kith_value_count(item) == 1)
+				item = first;
+			else if (has_blocks && kith_consul_is_key(key, "check") &&
+				 kith_value_is(kith_consul_get(v, "checks"), KITH_TREE_NIL))
+				key = kith_bytes_of("checks");
+			kith_write_keyn(w, (const char *)key.p, key.len);
+			flatten(w, item);
+		}
+		kith_write_end(w);
+	} else {
+		kith_write_value(w, v);
+	}
+}
+
+static bool feed(struct import *m, const struct kith_writer *w)
+{
+	const struct kith_tree_limits limits = {.len = KITH_RPC_BODY_MAX,
+						.tokens = 4 * KITH_RPC_BODY_TOKENS,
+						.depth = KITH_RPC_DEPTH_MAX};
+
+	kith_tree_start(m->tree, &limits);
+	return (kith_write_done(w) && kith_tree_feed(m->tree, w->buf->p, w->buf->len) == 1) ||
+	       refuse(m, kith_bytes_of(""), "the file is too large; split it");
+}
+
+/* Leaves the flattened file in m->tree. */
+static bool parse(struct import *m, struct kith_bytes text)
+{
+	struct kith_writer w;
+	char why[256];
+
+	kith_buf_cut(&m->packed, 0);
+	kith_write_init(&w, &kith_form_msgpack, &m->packed);
+	if (kith_json_read(text, &w, why, sizeof(why)) != 0)
+		return refuse(m, kith_bytes_of(""), why);
+	if (!feed(m, &w))
+		return false;
+	if (!kith_value_is(kith_tree_root(m->tree), KITH_TREE_MAP))
+		return refuse(m, kith_bytes_of(""),
+			      "it is not a JSON object; write {\"service\": {...}} or "
+			      "{\"services\": [...]}");
+	kith_buf_cut(&m->flat, 0);
+	kith_write_init(&w, &kith_form_msgpack, &m->flat);
+	flatten(&w, kith_tree_root(m->tree));
+	return feed(m, &w);
+}
+
+/* --- definitions ----------------------------------------------------------------------------- */
+
+static struct kith_bytes name_of(struct kith_value definition)
+{
+	struct kith_bytes name = kith_bytes_of("");
+
+	if (!kith_value_text(kith_consul_get(definition, "ID"), &name) || name.len == 0)
+		(void)kith_value_text(kith_consul_get(definition, "Name"), &name);
+	return name;
+}
+
+static bool add_service(struct import *m, struct kith_value service)
+{
+	struct kith_consul_refusal no;
+	struct kith_definition d;
+	struct kith_member self;
+	int rc;
+
+	kith_node_self(m->r->s->host.node, &self);
+	if (!kith_consul_read_service(service, &self, &d, &no))
+		return refuse(m, name_of(service), no.text);
+	if (kith_services_is_taken(m->r, kith_offers_find(m->batch.offers, d.id), false))
+		return false;
+	rc = kith_batch_add_service(&m->batch, &d);
+	if (rc == KITH_EINVAL)
+		return refuse(m, name_of(service),
+			      "this id is defined twice; give each its own id");
+	if (rc == KITH_EFULL)
+		return refuse(m, name_of(service), "a host has at most 512 services; remove some");
+	return rc == 0 || refuse_memory(m);
+}
+
+static bool add_check(struct import *m, struct kith_value definition)
+{
+	char service[KITH_SERVICE_ID_MAX + 1];
+	struct kith_consul_refusal no;
+	struct kith_check check;
+	int rc;
+
+	if (!kith_consul_read_check(definition, &check, service, &no))
+		return refuse(m, name_of(definition), no.text);
+	rc = kith_batch_add_check(&m->batch, service, &check);
+	if (rc == KITH_ENOTFOUND)
+		return refuse(m, kith_bytes_of(service),
+			      "a check has this service_id, but no service does; add its file");
+	if (rc == KITH_EFULL)
+		return refuse(m, name_of(definition),
+			      "a service or host has at most 16 checks, of 40 KiB together");
+	return rc == 0 || refuse_memory(m);
+}
+
+/* The value is one definition or a list of them. */
+static bool add_each(struct import *m, struct kith_value v,
+		     bool (*add)(struct import *m, struct kith_value definition))
+{
+	struct kith_value_walk walk = kith_value_walk(v);
+	struct kith_value item;
+
+	if (!kith_value_is(v, KITH_TREE_ARRAY))
+		return kith_value_is(v, KITH_TREE_NIL) || add(m, v);
+	while (kith_value_next(&walk, &item))
+		if (!add(m, item))
+			return false;
+	return true;
+}
+
+static bool read_file(struct import *m, enum pass pass)
+{
+	const struct kith_value root = kith_tree_root(m->tree);
+	struct kith_value_walk walk = kith_value_walk(root);
+	struct kith_value value;
+	struct kith_bytes key;
+	bool is_good = true;
+
+	/* The body of agent/service/register. No configuration file has this key. */
+	if (!kith_value_is(kith_consul_get(root, "Name"), KITH_TREE_NIL))
+		return pass == PASS_CHECKS || add_service(m, root);
+	while (is_good && kith_value_pair(&walk, &key, &value)) {
+		if (is_either(key, "service", "services"))
+			is_good = pass != PASS_SERVICES || add_each(m, value, add_service);
+		else if (is_either(key, "check", "checks"))
+			is_good = pass != PASS_CHECKS || add_each(m, value, add_check);
+		else
+			kith_ignored_add(m->skipped, key);
+	}
+	return is_good;
+}
+
+static bool read_files(struct import *m, enum pass pass)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_value_get(m->r->args, "files"));
+	struct kith_value content;
+	struct kith_bytes text;
+
+	while (kith_value_pair(&walk, &m->file, &content))
+		if (kith_value_text(content, &text) && !(parse(m, text) && read_file(m, pass)))
+			return false;
+	return true;
+}
+
+/* --- the call -------------------------------------------------------------------------------- */
+
+static void refuse_size(struct kith_request *r, const char *id)
+{
+	char message[MESSAGE_SIZE];
+
+	(void)snprintf(message, sizeof(message),
+		       "%s: tags and meta must fit 8 KiB, and the other fields about 800 bytes",
+		       id);
+	kith_reply_refuse(r, KITH_CALL_TOO_BIG, message, "shorten its tags or its meta");
+}
+
+static bool verify(struct import *m)
+{
+	uint32_t failed = 0;
+	const int rc = kith_batch_verify(&m->batch, &failed);
+
+	if (m->batch.count == 0)
+		kith_reply_refuse(m->r, KITH_CALL_USAGE, "the files define no service and no check",
+				  "a definition looks like {\"service\": {\"name\": \"web\"}}");
+	else if (rc == KITH_ETOOBIG)
+		refuse_size(m->r, m->batch.all[failed]->id);
+	else if (rc != 0)
+		kith_services_refuse(m->r, m->batch.all[failed], rc);
+	return m->batch.count > 0 && rc == 0;
+}
+
+static void answer(struct kith_request *r)
+{
+	const struct imported *done = r->wait.data;
+
+	kith_reply_ok(r);
+	kith_write_key_array(&r->w, "imported");
+	for (uint32_t i = 0; i < done->count; i++) {
+		kith_write_map(&r->w);
+		kith_write_key_text(&r->w, "name", done->all[i].name);
+		kith_write_key_text(&r->w, "id", done->all[i].id);
+		kith_write_key_text(&r->w, "change", done->all[i].change);
+		kith_write_key_text(&r->w, "ignored", done->all[i].ignored);
+		kith_write_end(&r->w);
+	}
+	kith_write_end(&r->w);
+	kith_write_key_text(&r->w, "skipped", done->skipped);
+	kith_write_key_bool(&r->w, "kept", r->wait.is_on_disk);
+	kith_reply_end(r);
+}
+
+static void apply(struct import *m)
+{
+	const struct kith_offer_batch *b = &m->batch;
+	struct imported *done =
+		kith_wait_data(m->r, sizeof(*done) + b->count * sizeof(done->all[0]));
+	int rc;
+
+	if (done == NULL)
+		return;
+	memcpy(done->skipped, m->skipped, sizeof(done->skipped));
+	for (; done->count < b->count; done->count++) {
+		const struct kith_definition *d = b->all[done->count];
+		struct outcome *outcome = &done->all[done->count];
+
+		memcpy(outcome->name, d->name, sizeof(d->name));
+		memcpy(outcome->id, d->id, sizeof(d->id));
+		(void)kith_ignored_of(d, outcome->ignored);
+		outcome->change = kith_batch_change(b, done->count);
+	}
+	rc = kith_batch_apply(b, m->r->t.now);
+	kith_offers_tick(b->offers, m->r->t.now);
+	if (rc != 0)
+		kith_services_refuse(m->r, NULL, rc);
+	else
+		kith_wait_for_disk(m->r, KITH_RPC_KEEP_SERVICES, answer);
+}
+
+void kith_consul_import(struct kith_request *r)
+{
+	struct import m = {.r = r,
+			   .batch = {.alloc = &kith_alloc_libc, .offers = r->s->host.offers}};
+
+	kith_buf_init(&m.packed, &kith_alloc_libc, KITH_RPC_BODY_MAX);
+	kith_buf_init(&m.flat, &kith_alloc_libc, KITH_RPC_BODY_MAX);
+	m.tree = kith_tree_new(&kith_alloc_libc);
+	if (m.tree == NULL)
+		kith_reply_no_memory(r);
+	else if (read_files(&m, PASS_SERVICES) && read_files(&m, PASS_CHECKS) && verify(&m))
+		apply(&m);
+	kith_batch_fini(&m.batch);
+	kith_tree_free(&m.tree);
+	kith_buf_fini(&m.flat);
+	kith_buf_fini(&m.packed);
+}
