@@ -191,7 +191,8 @@ def flags_and_settings_define_the_same(w):
     w.kith("register", "both", *(f"--{key.replace('.', '-')}={value}".rstrip("=")
                                  for key, value in fields.items()))
     weight, checks = by_flags = read()
-    assert weight == 3 and [(c["kind"], c.get("tls"), c.get("body"), c.get("tls_name")) for c in checks] == [
+    assert weight == 3
+    assert [(c["kind"], c.get("tls"), c.get("body"), c.get("tls_name")) for c in checks] == [
         ("tcp", True, None, NAME), ("http", None, "{}", NAME), ("ttl", None, None, None),
         ("grpc", True, None, NAME)], by_flags
     w.kith("deregister", "both")
@@ -215,7 +216,8 @@ def the_limits_survive_a_restart(w):
     before = w.checks("i" * 127)
     w.kithd.restart()
     keys = ("id", "target", "headers", "body", "interval_ms")
-    assert [[c.get(k) for k in keys] for c in w.checks("i" * 127)] == [[c.get(k) for k in keys] for c in before]
+    for old, new in zip(before, w.checks("i" * 127), strict=True):
+        assert [old.get(key) for key in keys] == [new.get(key) for key in keys]
     assert len(before) == 16 and before[15]["id"].endswith("i:16"), before
     w.kith("deregister", "i" * 127)
     assert "at most 16 checks" in w.put(REGISTER, {"Name": "big", "Checks": checks + checks[-1:]}, 400)
@@ -277,13 +279,14 @@ def files_are_registered_in_each_style(w):
     write_files(w, "consul.d", {
         "0.json": {"checks": [{"name": "early", "service_id": "b", **ttl}, {"name": "disk", **ttl}]},
         "a.json": {"service": {"name": "a", "port": 1, "enable_tag_override": True, "check": ttl}},
-        "b.json": {"Services": [{"Name": "b", "Connect": {"SidecarService": {}}}, {"ID": "b2", "Name": "b"}]},
+        "b.json": {"Services": [{"Name": "b", "Connect": {"SidecarService": {}}},
+                                {"ID": "b2", "Name": "b"}]},
         "c.json": {"service": [{"name": "c", "meta": [{"k": "v"}], "check": [ttl, ttl]},
                                {"name": "d", "weights": [{"passing": 3}], "check": [ttl]}]},
         "e.json": {"Name": "e", "Check": {"TTL": "1h"}},
         "agent.json": {"data_dir": "/x"}, "consul.hcl": 'data_dir = "/x"\n', "notes.txt": "service {"})
     said = w.kith("register", "--file", "consul.d")
-    for text in "b2: registered", "are ignored: Connect", "no check: data_dir", "skipped consul.d/consul.hcl":
+    for text in "b2: registered", "ignored: Connect", "no check: data_dir", "skipped consul.d/consul.hcl":
         assert text in said, said
     w.kithd.restart()
     services = w.kithd.json("/v1/agent/services")

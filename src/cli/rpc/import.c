@@ -147,7 +147,7 @@ static enum kith_exit add_path(struct reader *r, const char *path)
 static enum kith_exit write_files(struct kith_cli *c, const struct kith_args *a,
 				  struct kith_writer *w)
 {
-	struct reader r = {.c = c, .w = w, .text = malloc(CONTENT_MAX + 2)};
+	struct reader r = {.c = c, .w = w, .text = calloc(1, CONTENT_MAX + 2)};
 	enum kith_exit got = KITH_EXIT_YES;
 	const char *path;
 	unsigned at = 0;

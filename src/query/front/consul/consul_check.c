@@ -20,6 +20,8 @@ static bool take_ms(struct reading *g, struct kith_value map, const char *key, u
 	kith_us us = 0;
 
 	*out = 0;
+	if (kith_value_is(v, KITH_TREE_INT)) /* negative, which Consul takes for none */
+		return true;
 	if (kith_value_u64(v, &ns))
 		us = (kith_us)(ns / 1000);
 	else if (kith_consul_is_set(v) &&
