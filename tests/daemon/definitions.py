@@ -257,13 +257,13 @@ def unsupported_fields_are_reported(w):
     fields = "Connect, Prot, FailuresBeforeWarning"
     until(lambda: f'service.ignored id=mesh fields="{fields}"' in w.kithd.log())
     w.kithd.restart()
-    assert w.notes() == [f"kith ignores unsupported fields of mesh: {fields}"]
+    assert w.notes() == [f"unsupported fields of mesh are ignored: {fields}"]
     assert fields in subprocess.run([f"{BUILD}/kith", "-s", w.home / "kithd.sock", "status"],
                                     capture_output=True, text=True).stdout
     w.put(f"{REGISTER}?replace-existing-checks", quiet)
     assert w.notes() == []
     w.put("/v1/agent/check/register", {"Name": "disk", "TTL": "1h", "Partition": "p"})
-    assert w.notes() == ["kith ignores unsupported fields of this host's checks: Partition"]
+    assert w.notes() == ["unsupported fields of this host's checks are ignored: Partition"]
     w.put("/v1/agent/check/deregister/disk", None)
     w.kith("deregister", "mesh")
 

@@ -53,8 +53,8 @@ static enum kith_exit refuse_hcl(struct kith_cli *c, const char *path)
 {
 	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
 			     "write it as JSON with the same keys, or convert it with hcl2json; "
-			     "then: kith register --file FILE.json",
-			     "%s is in HCL, and kith reads only JSON", path);
+			     "then: kith register --file FILE",
+			     "%s is in HCL, and only JSON can be read", path);
 }
 
 static enum kith_exit refuse_unreadable(struct kith_cli *c, const char *path, int error)

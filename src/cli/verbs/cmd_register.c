@@ -98,17 +98,20 @@ static enum kith_exit register_one(struct kith_cli *c, const struct kith_args *a
 
 static enum kith_exit kith_cmd_register(struct kith_cli *c, const struct kith_args *a)
 {
-	static const char hint[] = "see kith help register", usage[] = "usage: kith register NAME[:PORT]";
+	static const char hint[] = "see kith help register";
+	const struct kith_verb *verb = &kith_verb_register;
 
 	if (kith_args_has(a, "file"))
 		return kith_import(c, a);
 	if (a->operand_count == 0)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint, "missing argument; %s", usage);
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint,
+				     "missing argument; usage: kith %s %s", verb->name, verb->args);
 	if (a->operand_count == 1)
 		return register_one(c, a);
 	(void)kith_import_refuse_path(c, a->operands[0]); /* the first failure counts */
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint, "unexpected argument '%s'; %s",
-			     a->operands[1], usage);
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint,
+			     "unexpected argument '%s'; usage: kith %s %s", a->operands[1], verb->name,
+			     verb->args);
 }
 
 const struct kith_verb kith_verb_register = {

@@ -220,8 +220,8 @@ static void warn_of_dangling_link(struct kith_conf_load *l, const char *missing)
 				"remove the link", (int)len, target);
 }
 
-static const char import_cure[] = "run kith register --file on its JSON form, or write a [service.NAME] "
-				  "section in a .conf file";
+static const char import_cure[] = "write a [service.NAME] section in a .conf file, or register it as "
+				  "JSON: kith register --file FILE";
 
 static bool is_consul_text(const char *text, size_t len)
 {

@@ -235,7 +235,7 @@ void kith_services_import(struct kith_request *r)
 	else
 		kith_reply_refuse(r, KITH_CALL_NOT_OFFERED,
 				  "this kithd was built without HTTP, and so cannot read JSON",
-				  "use the flags of kith register");
+				  "use the flags that kith help register lists");
 }
 
 void kith_services_register(struct kith_request *r)

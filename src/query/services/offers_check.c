@@ -43,9 +43,9 @@ bool kith_offers_describe_ignored(const struct kith_offers *o, char *out, size_t
 
 		if (!kith_ignored_of(d, fields) || count++ > 0)
 			continue;
-		kith_text_str(&t, "kith ignores unsupported fields of ");
+		kith_text_str(&t, "unsupported fields of ");
 		kith_text_str(&t, d != o->host ? d->id : "this host's checks");
-		kith_text_str(&t, ": ");
+		kith_text_str(&t, " are ignored: ");
 		kith_text_str(&t, fields);
 	}
 	if (count > 1) {
