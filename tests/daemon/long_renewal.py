@@ -3,7 +3,7 @@
 """Three certificate lifetimes without an operator, a ticket that rolls over, and an expiry.
 
 Needs OLD_KITHD, the daemon of an earlier release. The wall clock moves a day at a time, and the
-test then stands in for the timer on each renewer's host. LIFETIME_DAYS sets the lifetime.
+test then stands in for the timers of all renewers at once. LIFETIME_DAYS sets the lifetime.
 """
 
 import os
@@ -13,6 +13,7 @@ import socket
 import struct
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from shifted import BUILD, DAY_S, Clock, Host, check, found, run, until
@@ -74,6 +75,16 @@ def days_left(host):
     return host.ask("status")["self"]["certificate_left_s"] / DAY_S
 
 
+def renew(host):
+    return len(host.ask("renew", "--auto", "-a", host.renewer)["renewed"])
+
+
+def signings(renewer, name):
+    """A renewer that has signed nothing has no log."""
+    rows = renewer.kith("issued", "-a", renewer.renewer, code=None).stdout.splitlines()
+    return [row.split() for row in rows if name in row.split()]
+
+
 def three_lifetimes():
     clock = Clock("all")
     first = found(clock, "first", *DAYS)
@@ -99,7 +110,7 @@ def three_lifetimes():
     until(lambda: not lookups.round() and all(first.sees(host) for host in running))
     lookups.start()
 
-    renewals, absences, back_on = 0, 0, None
+    renewals, absences, back_on, before_revocation = 0, 0, None, None
     while clock.days < 3 * LIFETIME_DAYS + 1:
         if away.process and days_left(away) <= LIFETIME_DAYS / 3 + 1.01:
             absences += 1  # by turns for less and for more time than its record lasts
@@ -112,8 +123,8 @@ def three_lifetimes():
             running.append(away)
             until(lambda: all(host.sees(away) for host in running))
         if clock.days == LIFETIME_DAYS:
-            check("the first renewer signed the certificates",
-                  "renewed" in doomed.kith("issued", "-a", doomed.renewer).stdout)
+            before_revocation = signings(first, "thief")
+            check("a renewer signed the certificate", before_revocation + signings(doomed, "thief"))
             first.kith("revoke", "thief", "-a", "offline")
             check("the first authority revokes a renewed host", thief.process.wait(30) == 78)
             doomed.stop()
@@ -126,8 +137,8 @@ def three_lifetimes():
             assert thief.process.wait(30) == 78 and not first.sees(thief)
         if not away.process:
             until(lambda: not any(host.sees(away) for host in renewers))
-        for host in renewers:
-            renewals += len(host.ask("renew", "--auto", "-a", host.renewer)["renewed"])
+        with ThreadPoolExecutor() as timers:
+            renewals += sum(timers.map(renew, renewers))
     lookups.is_over = True
     lookups.join()
     print(f"# {clock.days} days, {renewals} renewals, {absences} absences, {lookups.count} look-ups")
@@ -135,8 +146,7 @@ def three_lifetimes():
     check("a host was away at each renewal", absences == 4, absences)
     check("all three hosts are members", len(running) == 3
           and all(a.sees(b) for a in running for b in running))
-    check("the revoked host was renewed no more",
-          "thief" not in first.kith("issued", "-a", first.renewer).stdout)
+    check("the revoked host was renewed no more", signings(first, "thief") == before_revocation)
     check("no renewal is overdue", "renewal_overdue" not in first.problems(), first.problems())
     old.stop()
     old.start(first)
