@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "daemon/daemon.h"
+#include "daemon/runtime/journal_latest.h"
 #include "host/clock.h"
 
 #include <inttypes.h>
@@ -68,6 +69,7 @@ static void start_task(struct kith_daemon *d)
 	if (max_bytes(d) > 0)
 		j->max_bytes = max_bytes(d);
 	j->has_search = kith_history_next_query(&d->app, &j->search.query);
+	j->has_comparison = j->comparison == KITH_COMPARISON_DUE;
 	j->is_urgent = false;
 	j->busy_since = kith_clock_now();
 	kith_saver_run(d->saver, &j->task);
@@ -107,12 +109,15 @@ static void work(void *daemon)
 {
 	struct kith_daemon *d = daemon;
 	struct kith_journal *j = &d->journal;
+	struct kith_bytes unwritten;
 
 	j->write_error = kith_journal_append(d->state.path, j->max_bytes, &j->writing);
+	unwritten = (struct kith_bytes){j->writing.p, j->writing.len};
 	if (j->has_search)
-		j->search_error = kith_journal_search(
-			d->state.path, (struct kith_bytes){j->writing.p, j->writing.len},
-			&j->search);
+		j->search_error = kith_journal_search(d->state.path, unwritten, &j->search);
+	/* Entries that cannot be read need no correction. */
+	if (j->has_comparison && kith_journal_latest(d->state.path, unwritten, &j->latest) != 0)
+		reset(&j->latest, KITH_RPC_OUT_MAX);
 }
 
 static void answer(struct kith_daemon *d)
@@ -141,6 +146,11 @@ static void done(void *daemon)
 		reset(&j->writing, BACKLOG_BYTES);
 	if (j->has_search)
 		answer(d);
+	if (j->has_comparison) {
+		kith_history_compare(&d->app, (struct kith_bytes){j->latest.p, j->latest.len});
+		reset(&j->latest, KITH_RPC_OUT_MAX);
+		j->comparison = KITH_COMPARISON_DONE;
+	}
 	j->busy_since = KITH_NEVER;
 	if (kith_history_next_query(&d->app, &j->search.query))
 		start_task(d);
@@ -159,6 +169,21 @@ void kith_journal_record(void *daemon, const struct kith_history_entry *e)
 	if (strcmp(e->event, "started") != 0 && strcmp(e->event, "joined") != 0 &&
 	    strcmp(e->event, "added") != 0)
 		d->journal.is_urgent = true;
+	schedule(d);
+}
+
+void kith_journal_turn(struct kith_daemon *d)
+{
+	struct kith_journal *j = &d->journal;
+	struct kith_view view;
+
+	if (j->comparison != KITH_COMPARISON_WAITS || d->saver == NULL || max_bytes(d) == 0)
+		return;
+	kith_node_view(d->host.node, &view);
+	if (!view.started || !view.joined)
+		return;
+	j->comparison = KITH_COMPARISON_DUE;
+	j->is_urgent = true;
 	schedule(d);
 }
 
@@ -189,6 +214,7 @@ void kith_journal_start(struct kith_daemon *d)
 	reset(&j->lines, BACKLOG_BYTES);
 	reset(&j->writing, BACKLOG_BYTES);
 	reset(&j->search.lines, KITH_RPC_OUT_MAX);
+	reset(&j->latest, KITH_RPC_OUT_MAX);
 	j->max_bytes = SIZE_MAX;
 	j->busy_since = KITH_NEVER;
 	j->task = (struct kith_saver_task){.work = work, .done = done, .ctx = d};
@@ -207,4 +233,5 @@ void kith_journal_stop(struct kith_daemon *d)
 	kith_buf_fini(&j->lines);
 	kith_buf_fini(&j->writing);
 	kith_buf_fini(&j->search.lines);
+	kith_buf_fini(&j->latest);
 }

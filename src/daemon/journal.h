@@ -11,23 +11,30 @@
 
 struct kith_daemon;
 
+/* Instances change while kithd is down, and a crash loses the newest entries. Once it has joined,
+ * kithd therefore compares each instance's last entry with its present state. */
+enum kith_comparison { KITH_COMPARISON_WAITS, KITH_COMPARISON_DUE, KITH_COMPARISON_DONE };
+
 struct kith_journal {
 	struct kith_buf lines; /* wait for the next task */
 	uint64_t lost;	       /* entries that did not fit there */
 	ev_timer timer;	       /* starts the next task */
 	kith_us busy_since;    /* KITH_NEVER: no task is in progress */
 	bool is_failing, is_urgent;
+	enum kith_comparison comparison;
 
 	/* The saver's thread owns the rest during a task. */
 	struct kith_saver_task task;
 	struct kith_buf writing; /* keeps the lines of a failed write */
 	size_t max_bytes;
-	bool has_search;
+	bool has_search, has_comparison;
+	struct kith_buf latest; /* the entries to compare */
 	struct kith_journal_search search;
 	int write_error, search_error;
 };
 
 void kith_journal_start(struct kith_daemon *d);
+void kith_journal_turn(struct kith_daemon *d);
 /* Writes the remaining entries. Call it after the saver has ended. */
 void kith_journal_stop(struct kith_daemon *d);
 /* Records an event of kithd itself. */

@@ -79,6 +79,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/runtime/host.h \
 	%D%/runtime/journal_file.c \
 	%D%/runtime/journal_file.h \
+	%D%/runtime/journal_latest.c \
+	%D%/runtime/journal_latest.h \
 	%D%/runtime/log.c \
 	%D%/runtime/log.h \
 	%D%/runtime/log_ids.h \

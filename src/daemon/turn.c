@@ -102,6 +102,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	drain_node(d); /* an answer that is out lets the next request in */
 	kith_udp_flush(d->transport.udp);
 	kith_offering_turn(d);
+	kith_journal_turn(d);
 	streams_due = kith_tcp_tick(d->transport.tcp);
 	kith_stop_look(d);
 	/* Deadlines are counted from now, not from when the loop woke up. */

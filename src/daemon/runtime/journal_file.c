@@ -139,7 +139,20 @@ static bool is_relevant(struct kith_journal_search *s, const struct kith_history
 	return is_match;
 }
 
-static void search_lines(struct kith_bytes lines, struct kith_journal_search *s)
+static void collect_match(void *search, struct kith_bytes line, const struct kith_history_entry *e)
+{
+	struct kith_journal_search *s = search;
+
+	if (!is_relevant(s, e) || e->unix_ms < s->query.from_unix_ms ||
+	    e->unix_ms > s->query.to_unix_ms)
+		return;
+	kith_buf_add(&s->lines, line.p, line.len);
+	s->total++;
+	if (++s->count > s->query.limit + s->query.limit / 4)
+		keep_newest(s);
+}
+
+static void scan_lines(struct kith_bytes lines, kith_journal_visit_f *visit, void *ctx)
 {
 	char texts[KITH_HISTORY_LINE_BYTES];
 	struct kith_history_entry e;
@@ -147,17 +160,12 @@ static void search_lines(struct kith_bytes lines, struct kith_journal_search *s)
 	while (lines.len > 0) {
 		const struct kith_bytes line = kith_history_take_line(&lines);
 
-		if (!kith_history_parse(line, texts, &e) || !is_relevant(s, &e) ||
-		    e.unix_ms < s->query.from_unix_ms || e.unix_ms > s->query.to_unix_ms)
-			continue;
-		kith_buf_add(&s->lines, line.p, line.len);
-		s->total++;
-		if (++s->count > s->query.limit + s->query.limit / 4)
-			keep_newest(s);
+		if (kith_history_parse(line, texts, &e))
+			visit(ctx, line, &e);
 	}
 }
 
-static int search_file(const char *dir, const char *name, struct kith_journal_search *s)
+static int scan_file(const char *dir, const char *name, kith_journal_visit_f *visit, void *ctx)
 {
 	uint8_t block[KITH_HISTORY_LINE_BYTES];
 	char path[KITH_PATH_MAX];
@@ -172,11 +180,22 @@ static int search_file(const char *dir, const char *name, struct kith_journal_se
 	while ((n = pread(fd, block, sizeof(block), at)) > 0) {
 		const size_t len = whole_lines(block, (size_t)n);
 
-		search_lines((struct kith_bytes){block, len}, s);
+		scan_lines((struct kith_bytes){block, len}, visit, ctx);
 		at += len > 0 ? (off_t)len : n;
 	}
 	error = n < 0 ? errno : 0;
 	close(fd);
+	return error;
+}
+
+int kith_journal_scan(const char *dir, struct kith_bytes unwritten, kith_journal_visit_f *visit,
+		      void *ctx)
+{
+	int error = scan_file(dir, KITH_STATE_HISTORY_OLD, visit, ctx);
+
+	if (error == 0)
+		error = scan_file(dir, KITH_STATE_HISTORY, visit, ctx);
+	scan_lines(unwritten, visit, ctx);
 	return error;
 }
 
@@ -185,10 +204,7 @@ int kith_journal_search(const char *dir, struct kith_bytes unwritten, struct kit
 	int error;
 
 	kith_buf_init(&s->instances, &kith_alloc_libc, INSTANCES_MAX * sizeof(struct instance));
-	error = search_file(dir, KITH_STATE_HISTORY_OLD, s);
-	if (error == 0)
-		error = search_file(dir, KITH_STATE_HISTORY, s);
-	search_lines(unwritten, s);
+	error = kith_journal_scan(dir, unwritten, collect_match, s);
 	keep_newest(s);
 	kith_buf_fini(&s->instances);
 	return s->lines.bad ? ENOMEM : error;

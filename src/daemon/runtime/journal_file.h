@@ -13,10 +13,16 @@ struct kith_journal_search {
 	struct kith_buf instances; /* used during the search */
 };
 
+typedef void kith_journal_visit_f(void *ctx, struct kith_bytes line,
+				  const struct kith_history_entry *e);
+
 /* Appends without fsync, and removes the written lines from `lines`. A file that reaches half of
  * `max_bytes` replaces the older one. Returns 0 or errno. */
 int kith_journal_append(const char *dir, size_t max_bytes, struct kith_buf *lines);
-/* Searches both files and then `unwritten`. Skips damaged lines. Returns 0 or errno. */
+/* Visits each intact entry of both files and then of `unwritten`. Returns 0 or errno. */
+int kith_journal_scan(const char *dir, struct kith_bytes unwritten, kith_journal_visit_f *visit,
+		      void *ctx);
+/* Searches the same entries. Returns 0 or errno. */
 int kith_journal_search(const char *dir, struct kith_bytes unwritten,
 			struct kith_journal_search *s);
 

@@ -9,6 +9,7 @@
 #include "query/state/members.h"
 
 #include <stdio.h>
+#include <string.h>
 
 enum { TEXT_BYTES = KITH_HISTORY_FIELD_BYTES + 1 };
 
@@ -153,6 +154,42 @@ void kith_history_decision(struct kith_app *s, const struct kith_offer *o)
 							.service = name,
 							.id = id,
 							.reason = reason});
+}
+
+static void compare_instance(struct kith_app *s, struct kith_history_entry e)
+{
+	struct kith_directory *d = s->host.directory;
+	const struct kith_bytes id = kith_bytes_of(e.id);
+	const struct kith_member *owner = kith_directory_member(d, kith_bytes_of(e.node));
+	char reason[TEXT_BYTES] = "out of the answers: not known after the restart";
+	const struct kith_offer *listed;
+	struct kith_service v;
+
+	if (owner != NULL && kith_node_service(s->host.node, &owner->mid, id, &v) == 0) {
+		explain_service(s, &v, kith_routing_listed(d, &v), reason);
+		e.event = "changed";
+	} else if (strcmp(e.event, "removed") != 0) {
+		listed = kith_routing_external(d, kith_bytes_of(e.service), id);
+		if (listed != NULL)
+			explain_service(s, NULL, listed, reason);
+		e.event = "removed";
+	} else {
+		return;
+	}
+	if (strcmp(reason, e.reason) == 0)
+		return;
+	e.reason = reason;
+	kith_history_add(s, e);
+}
+
+void kith_history_compare(struct kith_app *s, struct kith_bytes latest)
+{
+	char texts[KITH_HISTORY_LINE_BYTES];
+	struct kith_history_entry e;
+
+	while (latest.len > 0 && kith_directory_update(s->host.directory) == 0)
+		if (kith_history_parse(kith_history_take_line(&latest), texts, &e))
+			compare_instance(s, e);
 }
 
 static void record_member(struct kith_app *s, const struct kith_event *e)
