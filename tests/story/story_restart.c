@@ -161,6 +161,25 @@ static void new_address_after_restart(void **state)
 	cluster_free(&c);
 }
 
+/* One record brings both the return and the change, and each has its event. */
+static void a_change_during_a_restart_is_reported(void **state)
+{
+	struct cluster *c = story_joined(4, 615);
+	const kith_us start = cluster_now(c);
+
+	(void)state;
+	assert_int_equal(cluster_announce_restart(c, 1, 20), 0);
+	cluster_wait_status(c, 0, 1, KITH_STATUS_RESTARTING, 2 * S);
+	cluster_crash(c, 1);
+	cluster_move(c, 1);
+	cluster_restart(c, 1);
+	cluster_join(c, 1, 0);
+	cluster_wait_all_see_all(c, 10 * S);
+	assert_int_equal(cluster_events(c, 0, KITH_EVENT_ALIVE, 1, start), 1);
+	assert_int_equal(cluster_events(c, 0, KITH_EVENT_UPDATED, 1, start), 1);
+	cluster_free(&c);
+}
+
 /* It said for how long, and is back in time. */
 static void announced_and_back(void **state)
 {
@@ -281,6 +300,7 @@ int main(void)
 		cmocka_unit_test(twenty_restarts),
 		cmocka_unit_test(lost_epoch_is_found_again),
 		cmocka_unit_test(new_address_after_restart),
+		cmocka_unit_test(a_change_during_a_restart_is_reported),
 		cmocka_unit_test(announced_and_back),
 		cmocka_unit_test(announced_and_gone),
 		cmocka_unit_test(announced_once_in_five_minutes),

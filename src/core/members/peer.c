@@ -355,6 +355,7 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 			     certificate != p->certificate;
 	const enum kith_status status = status_of(record);
 	const bool was_up = kith_peer_is_up(p) || p->status == KITH_STATUS_RESTARTING;
+	const bool stays = status != KITH_STATUS_LEFT && p->status != KITH_STATUS_LEFT;
 
 	if (!kith_map_reserve(&n->peers->by_sid, 1) ||
 	    (status == KITH_STATUS_RESTARTING && kith_ledger(n, p) == NULL))
@@ -372,7 +373,7 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 	kith_peer_note_due(n, p);
 	if (status != p->status)
 		kith_peer_set_status(n, p, status, &p->record->mid);
-	else if (visible && !p->is_self && !kith_flap_is_quarantined(p))
+	if (visible && stays && !p->is_self && !kith_flap_is_quarantined(p))
 		announce(n, p, KITH_EVENT_UPDATED, p->status, NULL);
 	start_absence(n, p);
 	kith_silence_on_record(n, p, false);
