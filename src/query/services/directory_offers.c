@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "query/services/grade.h"
+#include "query/services/review.h"
 
 struct entry {
 	struct kith_ranked in_directory, in_owner;
@@ -158,10 +159,12 @@ int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *o
 		return KITH_ENOMEM;
 	if (!is_update || !kith_bytes_equal(old->offer.service.tags, s->tags))
 		d->last.names = kith_directory_pending(d);
-	if (is_update)
+	if (is_update) {
+		kith_review_inherit(&e->offer, &old->offer);
 		discard(d, owner, old);
-	else if (old != NULL)
+	} else if (old != NULL) {
 		withdraw(d, owner, old);
+	}
 	fill(d, owner, e, s);
 	kith_ranked_add(&d->sets.offers, order_in_directory, &e->offer.service, &e->in_directory);
 	kith_ranked_add(&owner->offers, order_in_owner, s->key, &e->in_owner);

@@ -6,9 +6,10 @@
 
 enum { AGE_S = 3600, ASKED_AGES = 2 };
 
-/* kith_offer.reviewed: these bits, and the reason. 0: its record is new, and has its own event. */
+/* kith_offer.reviewed: these bits, and the reason. 0: the instance is new, and has its own event. */
 enum { REASON_MASK = 15, PASSES = 16, REVIEWED = 32 };
 enum { DOUBT_TOLD = 64 }; /* of an absent one: its watchers last heard of a doubt */
+enum { REPLACED = 128 };  /* its record has changed since */
 
 /* An omitted instance of a quarantined member keeps one state, however the member flaps. */
 static uint8_t state_of(const struct kith_offer *o)
@@ -33,6 +34,22 @@ static bool is_doubt_told(uint8_t state)
 	       reason == KITH_REASON_UNCONFIRMED;
 }
 
+static bool is_due_to_member(uint8_t state)
+{
+	const unsigned reason = state & REASON_MASK;
+
+	return reason <= KITH_REASON_UNCONFIRMED || reason == KITH_REASON_SILENT ||
+	       reason == KITH_REASON_QUARANTINED;
+}
+
+/* A changed record has its own event, which does not cover what happened to its member. */
+static bool is_news(uint8_t before, uint8_t after)
+{
+	if (before == 0 || (before & ~(DOUBT_TOLD | REPLACED)) == after)
+		return false;
+	return (before & REPLACED) == 0 || is_due_to_member(before) || is_due_to_member(after);
+}
+
 static void review_member(struct kith_directory *d, const struct kith_review *r,
 			  const struct kith_listed_member *m)
 {
@@ -46,7 +63,7 @@ static void review_member(struct kith_directory *d, const struct kith_review *r,
 
 		is_relied_on = is_relied_on || (name->asked_ages > 0 && !o->route.is_external);
 		o->reviewed = after | (is_told && is_absent(after) ? DOUBT_TOLD : 0);
-		if (before != 0 && (before & ~DOUBT_TOLD) != after && r->changed != NULL)
+		if (is_news(before, after) && r->changed != NULL)
 			r->changed(r->ctx, o,
 				   !o->service.quarantined &&
 					   (is_absent(after) || (is_absent(before) && !is_told)));
@@ -96,6 +113,11 @@ void kith_review_asked(struct kith_directory *d, const struct kith_offer_range *
 	for (uint32_t i = 0; range->group->asked_ages == 0 && i < range->count; i++)
 		kith_listed_member_enqueue(d, &kith_range_offer(range, i)->service.owner);
 	range->group->asked_ages = ASKED_AGES;
+}
+
+void kith_review_inherit(struct kith_offer *o, const struct kith_offer *replaced)
+{
+	o->reviewed = replaced->reviewed != 0 ? replaced->reviewed | REPLACED : 0;
 }
 
 void kith_review_skip(struct kith_directory *d, const struct kith_offer *o)

@@ -4,7 +4,7 @@
  *
  * - It makes the node rely on the owners of the services that this host was asked for in the last
  *   one to two hours (kith_node_rely()).
- * - It finds the instances that entered or left the answers although their records are the same.
+ * - It finds the instances that entered or left the answers for a reason outside their records.
  */
 #ifndef KITH_QUERY_REVIEW_H
 #define KITH_QUERY_REVIEW_H
@@ -28,6 +28,8 @@ void kith_review(struct kith_directory *d, const struct kith_review *r);
 bool kith_review_is_due(const struct kith_directory *d);
 /* Records that an answer was made from these instances. */
 void kith_review_asked(struct kith_directory *d, const struct kith_offer_range *range);
+/* For the directory: `o` holds a later record of the same instance. */
+void kith_review_inherit(struct kith_offer *o, const struct kith_offer *replaced);
 /* The caller has reported the present state of this instance, so the next review does not. */
 void kith_review_skip(struct kith_directory *d, const struct kith_offer *o);
 
