@@ -6,6 +6,7 @@
 #include "agent/events.h"
 #include "agent/poller.h"
 #include "host/netwatch.h"
+#include "host/renewal.h"
 #include "host/snapshot.h"
 #include "host/tcp.h"
 #include "host/udp.h"
@@ -35,6 +36,7 @@ struct kith_agent {
 	char join_path[KITH_PATH_MAX];
 	struct kith_saver *saver;
 	struct kith_poll_source saver_done;
+	struct kith_renewal_store renewal;
 	struct kith_snapshot snapshot;
 	uint32_t epoch; /* the last one that the node asked to store */
 	uint64_t epoch_token;

@@ -78,6 +78,15 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 	}
 }
 
+static void on_certificate_stored(void *agent, const char *why)
+{
+	struct kith_agent *a = agent;
+
+	if (why != NULL)
+		kith_agent_warn(&a->events, "cannot store the renewed certificate in %s: %s",
+				a->join_path, why);
+}
+
 static void on_saver_done(struct kith_poll_source *source, uint32_t events)
 {
 	struct kith_agent *a = source->ctx;
@@ -119,6 +128,8 @@ bool kith_agent_loop_start(struct kith_agent *a, const struct kith_mid *mid,
 	a->saver = kith_saver_new(a->state.path, mid, on_saved, a);
 	if (a->clock_fd < 0 || a->seeder == NULL || a->netwatch == NULL || a->saver == NULL)
 		return false;
+	a->renewal = (struct kith_renewal_store){
+		a->node, a->saver, &a->state, on_certificate_stored, a, NULL};
 	kith_clock_watch(a->clock_fd);
 	if (!kith_agent_transport_start(a))
 		return false;
@@ -131,16 +142,6 @@ bool kith_agent_loop_start(struct kith_agent *a, const struct kith_mid *mid,
 }
 
 /* --- outputs --------------------------------------------------------------------------------- */
-
-static void store_certificate(struct kith_agent *a)
-{
-	struct kith_report r = {0};
-
-	if (kith_identity_store_certificate(a->node, a->join_path, &a->state, &r) != KITH_FILE_OK)
-		kith_agent_warn(&a->events, "cannot store the renewed certificate in %s: %s",
-				a->join_path, r.count > 0 ? kith_report_text(&r) : "no such file");
-	kith_report_clear(&r);
-}
 
 static bool is_self(const struct kith_agent *a, const struct kith_mid *mid)
 {
@@ -157,7 +158,7 @@ static void on_event(struct kith_agent *a, const struct kith_event *e)
 	if (kith_snapshot_is_affected(&a->snapshot, e))
 		kith_snapshot_changed(&a->snapshot);
 	if (e->kind == KITH_EVENT_RENEWED)
-		store_certificate(a);
+		kith_renewal_store(&a->renewal, a->join_path);
 	else if (e->kind == KITH_EVENT_REVOKED && is_self(a, &e->mid))
 		a->end = KITH_EREVOKED;
 	else if (e->kind == KITH_EVENT_LEAVE_DONE && a->end == 0)
@@ -208,7 +209,7 @@ static void report_clock(struct kith_agent *a, kith_us now)
 	kith_agent_report_clock(a);
 	kith_node_self(a->node, &self);
 	if (kith_node_renewal_pending(a->node, &self.mid))
-		store_certificate(a);
+		kith_renewal_store(&a->renewal, a->join_path);
 	left_s = self.certificate_not_after - kith_clock_unix_ms() / 1000;
 	if (left_s >= EXPIRY_WARNING_S || now < a->expiry_warning_due)
 		return;

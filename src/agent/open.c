@@ -182,6 +182,7 @@ static void destroy(struct kith_agent *a)
 	const int fds[] = {a->lookup_fds[0], a->lookup_fds[1], a->clock_fd};
 
 	kith_saver_free(&a->saver);
+	kith_renewal_store_fini(&a->renewal);
 	kith_tcp_free(&a->tcp);
 	kith_udp_free(&a->udp);
 	kith_poller_close(&a->poller);

@@ -20,6 +20,7 @@
 #include "daemon/checks/checker.h"
 #include "daemon/drill.h"
 #include "daemon/journal.h"
+#include "host/renewal.h"
 #include "daemon/retry_file.h"
 #include "daemon/switches.h"
 #include "daemon/net/control.h"
@@ -83,6 +84,7 @@ struct kith_daemon {
 	/* Files (keep.c). */
 	struct kith_saver *saver;
 	ev_io saver_done;
+	struct kith_renewal_store renewal;
 	struct kith_snapshot snapshot;
 	ev_timer snapshot_timer;
 	struct kith_journal journal;

@@ -138,6 +138,30 @@ static void on_saver_done(struct ev_loop *loop, ev_io *io, int events)
 	kith_saver_collect(io->data);
 }
 
+/* --- the own certificate --------------------------------------------------------------------- */
+
+static void on_certificate_stored(void *daemon, const char *why)
+{
+	struct kith_daemon *d = daemon;
+	const char *path = kith_conf_text(d->conf, KITH_OPTION_CLUSTER_JOIN_FILE);
+	struct kith_member self;
+	int64_t left_s;
+
+	kith_node_self(d->host.node, &self);
+	left_s = (int64_t)self.certificate_not_after - kith_clock_unix_ms() / 1000;
+	d->certificate_steps = 0;
+	if (why == NULL)
+		kith_log(d->host.log, CERTIFICATE_RENEWED, kith_f_number("days", left_s / 86400));
+	else
+		kith_log(d->host.log, CERTIFICATE_UNKEPT, kith_f_text("file", path),
+			 kith_f_text("why", why));
+}
+
+void kith_keep_certificate(struct kith_daemon *d)
+{
+	kith_renewal_store(&d->renewal, kith_conf_text(d->conf, KITH_OPTION_CLUSTER_JOIN_FILE));
+}
+
 /* --- life ------------------------------------------------------------------------------------ */
 
 bool kith_keep_start(struct kith_daemon *d, const struct kith_mid *mid)
@@ -148,6 +172,8 @@ bool kith_keep_start(struct kith_daemon *d, const struct kith_mid *mid)
 	d->saver = kith_saver_new(d->state.path, mid, on_saved, d);
 	if (d->saver == NULL)
 		return false;
+	d->renewal = (struct kith_renewal_store){
+		d->host.node, d->saver, &d->state, on_certificate_stored, d, NULL};
 	ev_io_init(&d->saver_done, on_saver_done, kith_saver_fd(d->saver), EV_READ);
 	d->saver_done.data = d->saver;
 	ev_io_start(d->host.loop, &d->saver_done);
@@ -168,26 +194,6 @@ void kith_keep_stop(struct kith_daemon *d)
 	(void)kith_keep_now(d);
 	ev_io_stop(d->host.loop, &d->saver_done);
 	kith_saver_free(&d->saver);
+	kith_renewal_store_fini(&d->renewal);
 	kith_journal_stop(d);
-}
-
-/* --- the own certificate --------------------------------------------------------------------- */
-
-void kith_keep_certificate(struct kith_daemon *d)
-{
-	const char *path = kith_conf_text(d->conf, KITH_OPTION_CLUSTER_JOIN_FILE);
-	struct kith_report r = {0};
-	struct kith_member self;
-	int64_t left_s;
-	enum kith_file_result result = kith_identity_store_certificate(d->host.node, path, &d->state, &r);
-
-	kith_node_self(d->host.node, &self);
-	left_s = (int64_t)self.certificate_not_after - kith_clock_unix_ms() / 1000;
-	d->certificate_steps = 0;
-	if (result == KITH_FILE_OK)
-		kith_log(d->host.log, CERTIFICATE_RENEWED, kith_f_number("days", left_s / 86400));
-	else
-		kith_log(d->host.log, CERTIFICATE_UNKEPT, kith_f_text("file", path),
-			 kith_f_text("why", kith_report_text(&r)));
-	kith_report_clear(&r);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* host/identity.h: reads a member's identity and epoch, and stores its renewed certificate. */
+/* host/identity.h: reads a member's identity and epoch. */
 #ifndef KITH_HOST_IDENTITY_H
 #define KITH_HOST_IDENTITY_H
 
@@ -23,10 +23,5 @@ void kith_identity_configure(struct kith_config *out, const struct kith_idfile *
 /* Finds an authority, by a valid delegation if it has one. Returns false if it is unknown. */
 bool kith_identity_issuer(const struct kith_node *node, const uint8_t id[16],
 			  struct kith_authority *a);
-/* Writes the node's current certificate into the state directory and into the identity file at
- * `path`. One of the two suffices, and the node then confirms the renewal. */
-enum kith_file_result kith_identity_store_certificate(struct kith_node *node, const char *path,
-						      const struct kith_state *state,
-						      struct kith_report *r);
 
 #endif

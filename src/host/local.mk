@@ -12,6 +12,8 @@ libkith_host_la_SOURCES = \
 	%D%/icmp.h \
 	%D%/identity.c \
 	%D%/identity.h \
+	%D%/renewal.c \
+	%D%/renewal.h \
 	%D%/netwatch.c \
 	%D%/netwatch.h \
 	%D%/route.c \

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: ISC */
+#include "host/renewal.h"
+
+#include "host/clock.h"
+#include "host/identity.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct kith_renewal_write {
+	struct kith_saver_task task;
+	char path[KITH_PATH_MAX];
+	struct kith_idfile renewed; /* only the name, the certificate and its delegations */
+	enum kith_file_result result;
+	struct kith_report report;
+};
+
+/* The next start needs the delegations that lead to the certificate's issuer. */
+static void copy_delegations(const struct kith_node *node, const struct kith_member *self,
+			     struct kith_idfile *id)
+{
+	struct kith_certificate cert;
+	struct kith_authority a;
+
+	if (kith_certificate_read(self->certificate.p, self->certificate.len, &cert) != 0)
+		return;
+	id->vouching_count = 0;
+	while (id->vouching_count < KITH_VOUCHINGS_MAX &&
+	       kith_identity_issuer(node, cert.issuer, &a) && !a.is_configured) {
+		memmove(&id->vouchings[1], &id->vouchings[0],
+			id->vouching_count * sizeof id->vouchings[0]);
+		memcpy(id->vouchings[0].bytes, a.vouching.p, a.vouching.len);
+		id->vouchings[0].len = a.vouching.len;
+		id->vouching_count++;
+		memcpy(cert.issuer, a.voucher, sizeof(cert.issuer));
+	}
+}
+
+/* Writes no secret: the identity file may be mounted so that none reaches this disk. */
+static enum kith_file_result write_renewal(const struct kith_idfile *id,
+					   const struct kith_state *state, struct kith_report *r)
+{
+	struct kith_idfile renewal = *id;
+	enum kith_file_result result;
+	char path[KITH_PATH_MAX];
+
+	renewal.cluster_key_count = renewal.seed_count = 0;
+	renewal.has_identity = false;
+	result = kith_idfile_write(kith_state_path(state, KITH_STATE_CERTIFICATE, path), 0,
+				   &renewal, r);
+	kith_idfile_wipe(&renewal);
+	return result;
+}
+
+static bool is_of_same_member(const struct kith_idfile *a, const struct kith_idfile *b)
+{
+	struct kith_certificate of_a, of_b;
+
+	return kith_certificate_read(a->certificate, a->certificate_len, &of_a) == 0 &&
+	       kith_certificate_read(b->certificate, b->certificate_len, &of_b) == 0 &&
+	       memcmp(of_a.identity, of_b.identity, sizeof(of_a.identity)) == 0;
+}
+
+static void write_files(void *store)
+{
+	const struct kith_renewal_store *s = store;
+	struct kith_renewal_write *w = s->write;
+	const struct kith_idfile *renewed = &w->renewed;
+	struct kith_idfile id;
+
+	w->result = kith_idfile_read(w->path, &id, &w->report);
+	if (w->result == KITH_FILE_ABSENT)
+		kith_report_add(&w->report, w->path, 0, "the identity file is gone; restore it");
+	if (w->result != KITH_FILE_OK)
+		return;
+	if (is_of_same_member(&id, renewed)) {
+		memcpy(id.name, renewed->name, sizeof(id.name));
+		memcpy(id.certificate, renewed->certificate, sizeof(id.certificate));
+		id.certificate_len = renewed->certificate_len;
+		memcpy(id.vouchings, renewed->vouchings, sizeof(id.vouchings));
+		id.vouching_count = renewed->vouching_count;
+		w->result = write_renewal(&id, s->state, &w->report);
+		if (kith_idfile_write(w->path, 0, &id, &w->report) == KITH_FILE_OK)
+			w->result = KITH_FILE_OK;
+	} else {
+		kith_report_add(&w->report, w->path, 0,
+				"it now belongs to another identity; restart to use it");
+		w->result = KITH_FILE_BAD;
+	}
+	kith_idfile_wipe(&id);
+}
+
+static void start(struct kith_renewal_store *s)
+{
+	struct kith_idfile *renewed = &s->write->renewed;
+	struct kith_member self;
+
+	kith_node_self(s->node, &self);
+	snprintf(renewed->name, sizeof(renewed->name), "%s", self.name);
+	memcpy(renewed->certificate, self.certificate.p, self.certificate.len);
+	renewed->certificate_len = self.certificate.len;
+	copy_delegations(s->node, &self, renewed);
+	kith_saver_run(s->saver, &s->write->task);
+}
+
+static void finish(void *store)
+{
+	struct kith_renewal_store *s = store;
+	struct kith_renewal_write *w = s->write;
+	struct kith_member self;
+
+	kith_node_self(s->node, &self);
+	if (self.certificate.len != w->renewed.certificate_len ||
+	    memcmp(self.certificate.p, w->renewed.certificate, self.certificate.len) != 0) {
+		kith_report_clear(&w->report);
+		start(s); /* a later one arrived during the write */
+		return;
+	}
+	if (w->result == KITH_FILE_OK)
+		kith_node_certificate_stored(s->node, kith_clock_now());
+	s->on_done(s->ctx, w->result == KITH_FILE_OK ? NULL : kith_report_text(&w->report));
+	kith_renewal_store_fini(s);
+}
+
+void kith_renewal_store(struct kith_renewal_store *s, const char *path)
+{
+	if (s->write != NULL)
+		return;
+	s->write = calloc(1, sizeof(*s->write));
+	if (s->write == NULL) {
+		s->on_done(s->ctx, "out of memory");
+		return;
+	}
+	s->write->task = (struct kith_saver_task){.work = write_files, .done = finish, .ctx = s};
+	snprintf(s->write->path, sizeof(s->write->path), "%s", path);
+	start(s);
+}
+
+void kith_renewal_store_fini(struct kith_renewal_store *s)
+{
+	if (s->write != NULL)
+		kith_report_clear(&s->write->report);
+	free(s->write);
+	s->write = NULL;
+}
