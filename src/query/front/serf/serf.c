@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "query/codec/pattern.h"
 #include "query/front/serf/forced_list.h"
+#include "query/front/serf/stream.h"
 
 #include <string.h>
 
@@ -290,6 +291,7 @@ void kith_serf_members(struct kith_request *r)
 		kith_serf_refuse(r, "out of memory");
 		kith_member_list_fini(&list);
 	} else {
+		kith_stream_listed(r->c->conns->serf);
 		write_members(r, &list, &filter);
 		kith_member_list_fini(&list);
 	}

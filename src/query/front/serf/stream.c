@@ -28,6 +28,7 @@ struct kith_change {
 	struct kith_mid mid;
 	uint8_t was, is; /* enum kith_look, before the first and after the last event */
 	bool is_updated;
+	bool is_listed; /* a client may have read `is`, so it must be sent before it changes again */
 	struct kith_departed reaped; /* its last name and address; zero until then */
 };
 
@@ -118,14 +119,21 @@ static enum kith_look look(enum kith_status status)
 	}
 }
 
+static struct kith_change *find_change(const struct kith_serf *s, const struct kith_mid *mid)
+{
+	for (uint32_t i = 0; i < s->change_count; i++)
+		if (memcmp(&s->changes[i].mid, mid, sizeof(*mid)) == 0)
+			return &s->changes[i];
+	return NULL;
+}
+
 static struct kith_change *change_of(struct kith_serf *s, const struct kith_event *e)
 {
+	struct kith_change *c = find_change(s, &e->mid);
 	void *all = s->changes;
-	struct kith_change *c;
 
-	for (uint32_t i = 0; i < s->change_count; i++)
-		if (memcmp(&s->changes[i].mid, &e->mid, sizeof(e->mid)) == 0)
-			return &s->changes[i];
+	if (c != NULL)
+		return c;
 	if (!kith_mem_grow(&s->app->host.alloc, &all, &s->change_room, s->change_count + 1, sizeof(*c)))
 		return NULL;
 	s->changes = all;
@@ -142,9 +150,10 @@ static struct kith_change *change_of(struct kith_serf *s, const struct kith_even
 static void draw_together(struct kith_serf *s, const struct kith_event *e)
 {
 	const struct kith_departed *d = kith_departed_find(s->app, &e->mid);
-	struct kith_change *c;
+	struct kith_change *c = find_change(s, &e->mid);
 
-	if (s->change_count == KITH_RPC_CHANGES_MAX)
+	if (s->change_count == KITH_RPC_CHANGES_MAX ||
+	    (c != NULL && c->is_listed && e->kind != KITH_EVENT_UPDATED))
 		flush(s);
 	if (s->change_count == 0)
 		s->changed_first = s->app->t.now;
@@ -160,6 +169,7 @@ static void draw_together(struct kith_serf *s, const struct kith_event *e)
 		c->is_updated = true;
 	else
 		c->is = (uint8_t)look(e->to);
+	c->is_updated |= e->kind == KITH_EVENT_JOINED; /* it may have come back with other tags */
 	if (e->kind == KITH_EVENT_REVOKED)
 		flush(s); /* it is forgotten with the next tick, and who follows shall hear that it left */
 }
@@ -181,6 +191,12 @@ void kith_stream_event(struct kith_serf *s, const struct kith_event *e)
 		draw_together(s, e);
 }
 
+void kith_stream_listed(struct kith_serf *s)
+{
+	for (uint32_t i = 0; i < s->change_count; i++)
+		s->changes[i].is_listed = s->changes[i].is != s->changes[i].was;
+}
+
 /* --- telling --------------------------------------------------------------------------------- */
 
 /* One member of a record. */
@@ -194,7 +210,7 @@ struct told {
 static enum kith_tell_kind net_kind(const struct kith_change *c)
 {
 	if (c->is == c->was)
-		return c->is_updated ? KITH_TELL_UPDATE : KITH_TELL_KIND_COUNT;
+		return c->is_updated && c->is == KITH_LOOK_ALIVE ? KITH_TELL_UPDATE : KITH_TELL_KIND_COUNT;
 	switch (c->is) {
 	case KITH_LOOK_ALIVE:
 		return KITH_TELL_JOIN;
@@ -320,6 +336,7 @@ void kith_native_follow(struct kith_request *r)
 	kith_reply_end(r);
 	if (r->c->is_closed || !(sub->mask >> KITH_TELL_JOIN & 1))
 		return;
+	kith_stream_listed(r->c->conns->serf);
 	while (kith_node_members(r->s->host.node, &cursor, &m)) {
 		if (strcmp(kith_serf_status(&m), "alive") == 0)
 			batch[count++] = (struct told){KITH_TELL_JOIN, "alive", m};

@@ -15,6 +15,8 @@
 bool kith_stream_read_mask(struct kith_bytes text, uint32_t *mask);
 /* A member event, before the application has it. */
 void kith_stream_event(struct kith_serf *s, const struct kith_event *e);
+/* A client reads the member list, so later events must not cancel the changes that wait. */
+void kith_stream_listed(struct kith_serf *s);
 void kith_serf_stream(struct kith_request *r);
 /* kith.follow: opens a handler's stream, which begins with a member-join of all live members. */
 void kith_native_follow(struct kith_request *r);

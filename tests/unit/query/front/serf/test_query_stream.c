@@ -194,6 +194,31 @@ static void only_the_net_change_is_told(void **state)
 	assert_string_equal(records(), "");
 }
 
+static void a_quick_return_may_bring_other_tags(void **state)
+{
+	(void)state;
+	fake_node_add(w.node, "a", KITH_STATUS_ALIVE, w.t.now);
+	subscribe("*");
+	EVENT(LEFT, 1, ALIVE, LEFT);
+	EVENT(JOINED, 1, LEFT, ALIVE);
+	rpc_world_run(&w, KITH_SECOND);
+	assert_string_equal(records(), "member-update a:alive");
+}
+
+static void a_state_that_a_client_has_read_is_not_cancelled(void **state)
+{
+	(void)state;
+	fake_node_add(w.node, "a", KITH_STATUS_ALIVE, w.t.now);
+	subscribe("*");
+	EVENT(FAILED, 1, SUSPECT, FAILED);
+	rpc_ask(&w, c, "members", 8, NULL);
+	rpc_expect(&w, c, "{'Error':'','Seq':8}");
+	assert_non_null(strstr(rpc_take(&w, c), "'Status':'failed'"));
+	EVENT(ALIVE, 1, FAILED, ALIVE);
+	rpc_world_run(&w, KITH_SECOND);
+	assert_string_equal(records(), "member-failed a:failed\nmember-join a:alive");
+}
+
 static void a_filter_is_held(void **state)
 {
 	(void)state;
@@ -451,6 +476,8 @@ int main(void)
 		TEST(a_change_is_told_after_a_second_of_quiet),
 		TEST(unrest_is_told_after_three_seconds),
 		TEST(only_the_net_change_is_told),
+		TEST(a_quick_return_may_bring_other_tags),
+		TEST(a_state_that_a_client_has_read_is_not_cancelled),
 		TEST(a_filter_is_held),
 		TEST(who_is_quarantined_has_failed),
 		TEST(only_what_comes_after_the_subscription_is_told),
