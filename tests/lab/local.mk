@@ -10,7 +10,12 @@ check_DATA += %D%/switch$(EXEEXT)
 CLEANFILES += %D%/switch$(EXEEXT)
 tests_lab_switch_LDADD = libkith_base.la
 
+# The torture test takes longest, so it starts first.
+if HAVE_HTTP
+torture_test = %D%/case_torture.py
+endif
 lab_tests = \
+	$(torture_test) \
 	%D%/case_addresses.py \
 	%D%/case_agent.py \
 	%D%/case_crash.py \
@@ -34,7 +39,6 @@ lab_tests = \
 if HAVE_HTTP
 lab_tests += %D%/case_chaos.py %D%/case_history.py %D%/case_retries.py
 endif
-EXTRA_DIST += %D%/run_torture.py
 EXTRA_DIST += %D%/torture/README.md %D%/torture/calls.py %D%/torture/checks.py %D%/torture/cluster.py \
 	%D%/torture/disk.c %D%/torture/faults.py %D%/torture/hosts.py %D%/torture/member.c \
 	%D%/torture/model.py %D%/torture/operations.py %D%/torture/runner.py %D%/torture/watchers.py

@@ -84,7 +84,7 @@ class Cluster(contextlib.AbstractContextManager):
         self.note(f"  {daemon.name} {tuple(request)}: {reply.outcome} {reply.code or ''}")
         if reply.outcome == KEPT and daemon.mode != SOUND and "kept" not in reply.body:
             reply = reply._replace(outcome=VOLATILE)  # the reply has no field for it; kith status has
-        if is_sound and daemon.is_ready:
+        if is_sound and not daemon.is_doomed:
             require(reply.outcome in (KEPT, VOLATILE) or reply.code in refusals,
                     "3 true: a valid change fails", f"{request} at {daemon.name}: {reply}")
         record(reply.outcome)

@@ -56,7 +56,7 @@ def kill(c, d, rng):
 def signal_during_change(c, d, rng):
     if d.process is not None and d.look_ready():
         def fire():
-            d.is_ready = False
+            d.is_doomed = True
             d.process.send_signal(number)
 
         number = rng.choice([signal.SIGKILL, signal.SIGKILL, signal.SIGTERM])
@@ -90,7 +90,7 @@ def terminate(c, d, rng):
     usually_start(c, d, rng)
 
 
-@step(2, "kith.leave", "leave", "kith.stop")
+@step(2, "kith.leave", "leave", "kith.stop", "/v1/agent/leave")
 def leave_or_stop(c, d, rng):
     if not d.look_ready():
         return
@@ -98,7 +98,9 @@ def leave_or_stop(c, d, rng):
     call = rng.choice(["kith.leave", "leave", "kith.stop"])
     heirs = c.heirs(d) if call != "kith.stop" else ()
     request = calls.Request("rpc", call, None, None) if call == "leave" else native(c, rng, call, {})
-    reply = c.send(d, request._replace(key=None), lambda _: None, ["timeout"])
+    if call == "leave" and rng.random() < .5:
+        request = operations.consul(c, rng, "agent/leave")
+    reply = c.send(d, request._replace(key=None), lambda _: None, ["timeout", "504"])
     if reply.outcome not in (KEPT, VOLATILE):
         d.process.kill()
         heirs = ()
@@ -112,12 +114,17 @@ def sighup(_, d, rng):
     operations.hang_up(d)
 
 
+def without_pass(state):
+    """A reboot restarts the application, so only its failure still counts."""
+    return INITIAL if state and state[0] != "critical" else state
+
+
 @step(1)
 def reboot(c, d, rng):
     """After a shutdown or a power cut, the monotonic clocks start again."""
     rng.choice(CHANGES)(c, d, rng)
+    d.facts.apply({("check", sid): without_pass for sid in IDS}, UNKNOWN)
     if d.look_ready() and rng.random() < .5:
-        d.facts.apply({("check", sid): lambda old: old and INITIAL for sid in IDS}, UNKNOWN)
         d.signal(signal.SIGPWR)
         end(c, d, signal.SIGTERM)
     end(c, d, signal.SIGKILL)

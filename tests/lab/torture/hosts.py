@@ -51,7 +51,8 @@ class Daemon:
                             "TORTURE_DISK_MODE": str(self.top / "mode")}
         self.name = self.id = self.identity_file = self.handlers = self.watch = None
         self.mode, self.clock, self.clients = SOUND, [], []
-        self.is_ready = False  # it has answered since its start, and nothing has stopped it
+        self.is_ready = False  # it has answered since its start, and no step has stopped it
+        self.is_doomed = False  # another thread signals it during a request
         self.may_exit = False  # its disk failed during its start
         self.settings = self.started_with = {"max_members": 100, "tag": "0", "port": 1}
         self.facts, self.saved_facts = Facts(), None
@@ -84,6 +85,7 @@ class Daemon:
 
     def start(self):
         self.started_with, self.may_exit = self.settings, self.mode != SOUND
+        self.is_doomed = False
         self.host.process = self.spawn(KITHD, "-c", self.top / "kith.conf", "--state", self.state,
                                        "--socket", self.socket, "--log", "text",
                                        stdout=self.log_pipe, stderr=self.log_pipe)

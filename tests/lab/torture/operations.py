@@ -122,7 +122,8 @@ def drain_host(c, d, rng):
     request = rng.choice([native(c, rng, "kith.maintenance", {"on": is_on},
                                  ["drain" if is_on else "undrain"]),
                           consul(c, rng, f"agent/maintenance?enable={str(is_on).lower()}")])
-    ended = {} if is_on else {("drain", sid): lambda old: old and "" for sid in IDS}
+    ends_all = not is_on and "/v1/agent/" not in request.target  # only kith undrain ends them
+    ended = {("drain", sid): lambda old: old and "" for sid in IDS if ends_all}
     change(c, d, request, {("drain", "host"): is_on or None, **ended})
 
 
@@ -188,6 +189,12 @@ def tag(c, d, rng):
 def reload(c, d, rng, refusals=()):
     d.facts.apply({("tag", key): None for key in ("t0", "t1")}, UNKNOWN)
     return change(c, d, native(c, rng, "kith.reload", {})._replace(key=None), {}, refusals=refusals)
+
+
+@step(1, "/v1/agent/reload")
+def reload_as_consul(c, d, rng):
+    d.facts.apply({("tag", key): None for key in ("t0", "t1")}, UNKNOWN)
+    change(c, d, consul(c, rng, "agent/reload")._replace(key=None), {})
 
 
 def hang_up(d):
@@ -314,24 +321,27 @@ def repeat_with_key(c, d, rng):
 # ---- membership and trust
 
 
-@step(2, "kith.join", "join")
+@step(2, "kith.join", "join", "/v1/agent/join/{address}")
 def join(c, d, rng):
     peer = rng.choice([other for other in c.daemons if other is not d])
     request = native(c, rng, "kith.join", {"addrs": [peer.host.seed()], "wait_ms": 300})
     if c.is_network_sound and peer.is_ready and rng.random() < .5:
-        request = Request("rpc", "join", {"Existing": [peer.host.seed()]}, None)
-    change(c, d, request, {}, refusals=["refused", "timeout", "serf"])
+        request = rng.choice([Request("rpc", "join", {"Existing": [peer.host.seed()]}, None),
+                              Request("http", f"PUT /v1/agent/join/{peer.host.seed()}", None, None)])
+    change(c, d, request, {}, refusals=["refused", "timeout", "serf", "500", "504"])
 
 
-@step(3, "kith.forget", "force-leave", "kith.release")
+@step(3, "kith.forget", "force-leave", "kith.release", "/v1/agent/force-leave/{name}")
 def forget_or_release(c, d, rng):
     """Prefers a member that is down. Either call is refused unless the member is in the right state."""
     name = min(rng.sample(c.daemons, len(c.daemons)), key=lambda other: other.process is not None).name
     request = rng.choice([native(c, rng, "kith.forget", {"name": name}, ["forget", name]),
+                          native(c, rng, "kith.forget", {"name": name, "everywhere": True}),
+                          consul(c, rng, f"agent/force-leave/{name}"),
                           native(c, rng, "kith.release", {"name": name}, ["release", name]),
                           Request("rpc", "force-leave", {"Node": name, "Prune": rng.random() < .5}, None)])
     if request.target != "force-leave" or name != d.name:
-        change(c, d, request, {}, refusals=["refused", "not_found", "serf"])
+        change(c, d, request, {}, refusals=["refused", "not_found", "serf", "500"])
 
 
 @step(1, "install-key", "use-key", "remove-key")
@@ -347,10 +357,10 @@ def renew(c, d, rng):
     target, days = rng.choice(c.daemons), rng.randrange(500, 3000)
     if target.identity_file is None or not target.is_ready or not c.is_network_sound:
         target = d
-    if target.identity_file is None or STALLED in (d.mode, target.mode):
+    if target.identity_file is None:
         return
     request = Request("cli", ["renew", target.name, "--days", str(days), *c.authority], None, None)
-    reply = calls.send(d, request, 2)
+    reply = calls.send(d, request, 2 if STALLED not in (d.mode, target.mode) else .5)
     c.note(f"  {d.name} renews {target.name} for {days} days: {reply.outcome} {reply.code or ''}")
     outcome = UNKNOWN if reply.outcome != KEPT else KEPT if target.mode == SOUND else VOLATILE
     target.facts.apply({("certificate", "days"): days}, outcome)
@@ -362,7 +372,7 @@ def delegate(c, d, _):
     done = calls.kith("-s", d.socket, "-j", "-t", "1s", "authority", "vouch", name, *c.authority, cwd=c.top)
     reply = calls.classify(calls.parse(done.stdout))
     d.facts.apply({("delegation", name): True},
-                  KEPT if reply.outcome == KEPT and d.mode == SOUND else UNKNOWN)
+                  KEPT if reply.body.get("told") and d.mode == SOUND else UNKNOWN)
 
 
 def revoke(c, d, mid):

@@ -111,4 +111,4 @@ def run_seed(programs, seed, steps, shrink_s):
     violation, steps = failure
     shortest = shrink(steps, fails, time.monotonic() + shrink_s)
     return (f"rule {violation}\nshrunk from {len(steps)} steps to {len(shortest)}:\n"
-            f"tests/lab/run_torture.py --seed {seed} --steps {' '.join(shortest)}")
+            f"tests/lab/case_torture.py --seed {seed} --steps {' '.join(shortest)}")

@@ -16,7 +16,7 @@ from torture import runner
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seed", type=int, default=3, help="the first seed")
+    parser.add_argument("--seed", type=int, default=6, help="the first seed")
     parser.add_argument("--seconds", type=float, default=0, help="start further seeds for this long")
     parser.add_argument("--shrink-seconds", type=float, default=60, help="time to shrink a failure")
     parser.add_argument("--steps", nargs="*", help="run these steps instead of those of the seed")
