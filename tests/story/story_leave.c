@@ -26,6 +26,27 @@ static void shown_as_left_never_failed(void **state)
 	cluster_free(&c);
 }
 
+/* The seed may know the newcomer before the newcomer knows the seed. */
+static void leaving_while_joining(void **state)
+{
+	(void)state;
+	for (kith_us after_us = 0; after_us < 12 * MS; after_us += MS / 4) {
+		struct cluster *c = story_new(2, 709);
+
+		cluster_start_all(c);
+		cluster_run(c, 1 * S);
+		cluster_forbid(c, 0, 1, KITH_STATUS_FAILED);
+		cluster_join(c, 1, 0);
+		cluster_run(c, after_us);
+		assert_int_equal(cluster_leave(c, 1), 0);
+		if (cluster_events(c, 1, KITH_EVENT_LEAVE_DONE, CLUSTER_ANY, 0) == 0)
+			cluster_wait_event(c, 1, KITH_EVENT_LEAVE_DONE, CLUSTER_ANY, 1 * S);
+		cluster_crash(c, 1);
+		cluster_run(c, 30 * S);
+		cluster_free(&c);
+	}
+}
+
 /* Half of all packets are lost: left all the same. */
 static void left_under_loss(void **state)
 {
@@ -140,6 +161,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(shown_as_left_never_failed),
+		cmocka_unit_test(leaving_while_joining),
 		cmocka_unit_test(left_under_loss),
 		cmocka_unit_test(leaving_alone),
 		cmocka_unit_test(the_only_member_leaves_at_once),

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #define PUT_AGAIN (500 * KITH_MS) /* to others each time: some may be dead */
+#define JOIN_POLL (10 * KITH_MS)
+#define JOIN_WAIT KITH_SECOND
 
 bool kith_leave_init(struct kith_node *n)
 {
@@ -69,6 +71,28 @@ static void step(struct kith_node *n)
 	kith_timer_set(n, &l->timer, kith_us_min(l->until, next));
 }
 
+/* A seed learns of this node before this node learns of the seed. So a node that knows nobody lets
+ * a running join continue for a moment; otherwise the seed would declare it failed. */
+static void start(struct kith_node *n)
+{
+	struct kith_leave *l = n->leave;
+	const bool is_alone = n->own->peer == NULL || confirms_needed(n) == 0;
+
+	if (is_alone && n->own->peer != NULL && n->streams->count > 0 &&
+	    n->now < l->until - (KITH_LEAVE_TIME - JOIN_WAIT)) {
+		kith_timer_set(n, &l->timer, kith_us_add(n->now, JOIN_POLL));
+		return;
+	}
+	l->has_started = true;
+	kith_join_stop(n);
+	if (is_alone) {
+		done(n);
+		return;
+	}
+	kith_handoff_begin(n);
+	step(n);
+}
+
 void kith_leave_begin(struct kith_node *n)
 {
 	struct kith_leave *l = n->leave;
@@ -77,19 +101,16 @@ void kith_leave_begin(struct kith_node *n)
 	l->id = (uint32_t)kith_rng_next(&n->rng);
 	l->until = kith_us_add(n->now, KITH_LEAVE_TIME);
 	kith_period_stop(n);
-	kith_join_stop(n);
-	if (n->own->peer == NULL || confirms_needed(n) == 0) {
-		done(n);
-		return;
-	}
-	kith_handoff_begin(n);
-	step(n);
+	start(n);
 }
 
 void kith_leave_on_timer(struct kith_node *n, void *owner)
 {
 	(void)owner;
-	step(n);
+	if (n->leave->has_started)
+		step(n);
+	else
+		start(n);
 }
 
 void kith_leave_on_got(struct kith_node *n, const struct kith_peer *from, uint32_t id)
@@ -97,7 +118,7 @@ void kith_leave_on_got(struct kith_node *n, const struct kith_peer *from, uint32
 	struct kith_leave *l = n->leave;
 	uint32_t i;
 
-	if (!l->is_leaving || l->is_done || l->is_confirmed || id != l->id)
+	if (!l->has_started || l->is_done || l->is_confirmed || id != l->id)
 		return;
 	for (i = 0; i < l->got_count; i++)
 		if (memcmp(l->got[i].b, from->record->mid.b, sizeof(l->got[i].b)) == 0)

@@ -13,7 +13,7 @@
 struct kith_peer;
 
 struct kith_leave {
-	bool is_leaving, is_confirmed, is_done;
+	bool is_leaving, has_started, is_confirmed, is_done;
 	uint32_t id; /* of the put */
 	struct kith_mid got[KITH_LEAVE_CONFIRMS];
 	uint32_t got_count;
