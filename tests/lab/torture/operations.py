@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """What operators and programs do. An operation works in every state, so any subsequence can run."""
 
+import json
 import signal
 import time
 
@@ -63,16 +64,17 @@ def some_id(d, rng):
 # ---- services
 
 
-@step(12, "kith.register", "/v1/agent/service/register")
+@step(12, "kith.register", "kith.import", "/v1/agent/service/register")
 def register(c, d, rng):
     sid, port, text = rng.choice(IDS), rng.randrange(1, 65536), rng.choice(TEXTS)
     check = {"kind": "ttl", "interval_ms": 3600000}
+    definition = {"Name": "web", "ID": sid, "Port": port, "Meta": {"m": text}, "Check": {"TTL": "1h"}}
     request = rng.choice([
         native(c, rng, "kith.register",
                {"name": "web", "id": sid, "port": port, "meta": {"m": text}, "checks": [check]},
                ["register", f"web:{port}", "--id", sid, "--meta", f"m={text}", "--check-ttl", "1h"]),
-    ] * 3 + [consul(c, rng, "agent/service/register?replace-existing-checks=true",
-                    {"Name": "web", "ID": sid, "Port": port, "Meta": {"m": text}, "Check": {"TTL": "1h"}})])
+    ] * 3 + [consul(c, rng, "agent/service/register?replace-existing-checks=true", definition),
+             native(c, rng, "kith.import", {"files": {"web.json": json.dumps({"service": definition})}})])
     change(c, d, request, {("service", sid): (port, text), ("drain", sid): lambda old: old or "",
                            ("check", sid): lambda old: old or INITIAL})
 
