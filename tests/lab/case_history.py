@@ -43,6 +43,28 @@ def reasons(lab):
     check("a wrong limit is refused", request(host, "GET", "/kith/v1/history?limit=0")[0] == 400)
 
 
+def while_down(lab):
+    host, peer = lab.hosts
+
+    def last(name):
+        return [(e["event"], e["reason"]) for e in entries(host, name, kind="service")][-1:]
+
+    for name in "gone", "drained", "same":
+        peer.kith("register", name + ":80")
+    until(lambda: last("gone") and last("drained") and last("same"))
+    host.kill()
+    Path(host.state, "kept").unlink(missing_ok=True)  # so the node has no event for the removal
+    peer.kith("deregister", "gone")
+    peer.kith("drain", "drained", "--reason", "later")
+    start(host, "-o", "cluster.seed=" + peer.seed())
+    wait_for(lambda: last("gone") == [("removed", "out of the answers: not known after the restart")], 60,
+             "an instance that went while kithd was down gets its entry")
+    wait_for(lambda: last("drained")[0][1] == "out of the answers: drained: later", 60,
+             "so does a changed one")
+    check("an unchanged one is still in the answers", last("same")[0][1] == "in the answers: passing",
+          last("same"))
+
+
 def bad_disks(lab):
     host, peer = lab.hosts
     path = Path(host.state, "history")
@@ -69,4 +91,4 @@ def bound(lab):
     check("within the bound", sum(f.stat().st_size for f in Path(host.state).glob("history*")) <= 4096)
 
 
-run(scene([reasons, bad_disks, bound], hosts=2, families="4", conf=CONF))
+run(scene([reasons, while_down, bad_disks, bound], hosts=2, families="4", conf=CONF))
