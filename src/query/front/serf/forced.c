@@ -74,7 +74,7 @@ void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e)
 
 	if (!kith_forget_event_read(e, &f))
 		return;
-	if (f.is_prune && kith_forced_find(s, &f.mid, &i))
+	if (f.is_prune && kith_forced_find(s, &f.mid, &i) && kith_forced_at(s, i)->epoch <= f.epoch)
 		prune(s, i);
 	if (kith_node_member(s->app->host.node, &f.mid, &m) != 0 || m.epoch != f.epoch ||
 	    m.seq > f.seq)

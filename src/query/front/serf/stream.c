@@ -147,13 +147,20 @@ static struct kith_change *change_of(struct kith_serf *s, const struct kith_even
 	return c;
 }
 
+/* Handlers act on a failure or a leave, so a reap must not absorb it. */
+static bool must_precede(const struct kith_change *c, const struct kith_event *e)
+{
+	if (e->kind == KITH_EVENT_REAPED && c->was == KITH_LOOK_ALIVE)
+		return c->is != c->was;
+	return c->is_listed && e->kind != KITH_EVENT_UPDATED;
+}
+
 static void draw_together(struct kith_serf *s, const struct kith_event *e)
 {
 	const struct kith_departed *d = kith_departed_find(s->app, &e->mid);
 	struct kith_change *c = find_change(s, &e->mid);
 
-	if (s->change_count == KITH_RPC_CHANGES_MAX ||
-	    (c != NULL && c->is_listed && e->kind != KITH_EVENT_UPDATED))
+	if (s->change_count == KITH_RPC_CHANGES_MAX || (c != NULL && must_precede(c, e)))
 		flush(s);
 	if (s->change_count == 0)
 		s->changed_first = s->app->t.now;

@@ -219,6 +219,17 @@ static void a_state_that_a_client_has_read_is_not_cancelled(void **state)
 	assert_string_equal(records(), "member-failed a:failed\nmember-join a:alive");
 }
 
+static void a_reap_does_not_absorb_the_failure(void **state)
+{
+	(void)state;
+	fake_node_add(w.node, "a", KITH_STATUS_ALIVE, w.t.now);
+	subscribe("*");
+	EVENT(FAILED, 1, SUSPECT, FAILED);
+	EVENT(REAPED, 1, FAILED, FAILED);
+	rpc_world_run(&w, KITH_SECOND);
+	assert_string_equal(records(), "member-failed a:failed\nmember-reap a:failed");
+}
+
 static void a_filter_is_held(void **state)
 {
 	(void)state;
@@ -478,6 +489,7 @@ int main(void)
 		TEST(only_the_net_change_is_told),
 		TEST(a_quick_return_may_bring_other_tags),
 		TEST(a_state_that_a_client_has_read_is_not_cancelled),
+		TEST(a_reap_does_not_absorb_the_failure),
 		TEST(a_filter_is_held),
 		TEST(who_is_quarantined_has_failed),
 		TEST(only_what_comes_after_the_subscription_is_told),
