@@ -134,6 +134,20 @@ static void answer(struct kith_daemon *d)
 	s->count = s->total = 0;
 }
 
+/* Stops while the backlog is half full. The next write makes room, and then it continues. */
+static void compare_some(struct kith_daemon *d)
+{
+	struct kith_journal *j = &d->journal;
+	struct kith_bytes rest = {j->latest.p, j->latest.len};
+
+	while (rest.len > 0 && j->lines.len < BACKLOG_BYTES / 2)
+		kith_history_compare(&d->app, kith_history_take_line(&rest));
+	if (rest.len > 0)
+		kith_buf_skip(&j->latest, j->latest.len - rest.len);
+	else
+		reset(&j->latest, KITH_RPC_OUT_MAX);
+}
+
 static void done(void *daemon)
 {
 	struct kith_daemon *d = daemon;
@@ -146,11 +160,9 @@ static void done(void *daemon)
 		reset(&j->writing, BACKLOG_BYTES);
 	if (j->has_search)
 		answer(d);
-	if (j->has_comparison) {
-		kith_history_compare(&d->app, (struct kith_bytes){j->latest.p, j->latest.len});
-		reset(&j->latest, KITH_RPC_OUT_MAX);
-		j->comparison = KITH_COMPARISON_DONE;
-	}
+	if (j->has_comparison)
+		j->comparison = KITH_COMPARISON_READ;
+	compare_some(d);
 	j->busy_since = KITH_NEVER;
 	if (kith_history_next_query(&d->app, &j->search.query))
 		start_task(d);

@@ -13,7 +13,7 @@ struct kith_daemon;
 
 /* Instances change while kithd is down, and a crash loses the newest entries. Once it has joined,
  * kithd therefore compares each instance's last entry with its present state. */
-enum kith_comparison { KITH_COMPARISON_WAITS, KITH_COMPARISON_DUE, KITH_COMPARISON_DONE };
+enum kith_comparison { KITH_COMPARISON_WAITS, KITH_COMPARISON_DUE, KITH_COMPARISON_READ };
 
 struct kith_journal {
 	struct kith_buf lines; /* wait for the next task */
@@ -28,7 +28,7 @@ struct kith_journal {
 	struct kith_buf writing; /* keeps the lines of a failed write */
 	size_t max_bytes;
 	bool has_search, has_comparison;
-	struct kith_buf latest; /* the entries to compare */
+	struct kith_buf latest; /* the entries still to compare */
 	struct kith_journal_search search;
 	int write_error, search_error;
 };

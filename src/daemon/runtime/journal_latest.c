@@ -30,15 +30,15 @@ static uint64_t key_of_slot(const void *latest, uint32_t slot)
 	return ((const struct latest *)latest)->subjects[slot].key;
 }
 
-/* A departure has the id "". */
-static uint64_t key_of(const char *node, const char *id)
+/* A departure has neither service nor id. */
+static uint64_t key_of(const char *node, const char *service, const char *id)
 {
-	return kith_digest_text(kith_digest_text(0, node), id);
+	return kith_digest_text(kith_digest_text(kith_digest_text(0, node), service), id);
 }
 
-static uint32_t last_of(const struct latest *l, const char *node, const char *id)
+static uint32_t last_of(const struct latest *l, uint64_t key)
 {
-	const uint32_t slot = kith_map_get(&l->index, key_of(node, id));
+	const uint32_t slot = kith_map_get(&l->index, key);
 
 	return slot != KITH_MAP_NONE ? l->subjects[slot].last : 0;
 }
@@ -64,17 +64,26 @@ static void note(void *latest, struct kith_bytes line, const struct kith_history
 	(void)line;
 	l->number++;
 	if (strcmp(e->kind, "service") == 0)
-		l->lacks_memory |= !set_last(l, key_of(e->node, e->id));
+		l->lacks_memory |= !set_last(l, key_of(e->node, e->service, e->id));
 	else if (strcmp(e->event, "left") == 0 || strcmp(e->event, "revoked") == 0)
-		l->lacks_memory |= !set_last(l, key_of(e->node, ""));
+		l->lacks_memory |= !set_last(l, key_of(e->node, "", ""));
 }
 
 static void copy(void *latest, struct kith_bytes line, const struct kith_history_entry *e)
 {
 	struct latest *l = latest;
+	struct kith_history_entry last = *e;
+	char text[KITH_HISTORY_LINE_BYTES];
 
-	if (++l->number == last_of(l, e->node, e->id) && l->number > last_of(l, e->node, ""))
-		kith_buf_add(l->lines, line.p, line.len);
+	(void)line;
+	if (++l->number != last_of(l, key_of(e->node, e->service, e->id)) ||
+	    strcmp(e->kind, "service") != 0)
+		return;
+	if (l->number < last_of(l, key_of(e->node, "", ""))) {
+		last.event = "removed";
+		last.reason = "";
+	}
+	kith_buf_add(l->lines, text, kith_history_format(&last, text));
 }
 
 int kith_journal_latest(const char *dir, struct kith_bytes unwritten, struct kith_buf *lines)

@@ -5,7 +5,7 @@
 
 #include "query/codec/buf.h"
 
-/* Adds those entries to `lines`, except for instances whose member has left or was revoked since.
+/* Adds those entries to `lines`; as removals, if their member has left or was revoked since.
  * Nothing may write the files meanwhile. Returns 0 or errno. */
 int kith_journal_latest(const char *dir, struct kith_bytes unwritten, struct kith_buf *lines);
 

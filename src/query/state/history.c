@@ -165,7 +165,8 @@ static void compare_instance(struct kith_app *s, struct kith_history_entry e)
 	const struct kith_offer *listed;
 	struct kith_service v;
 
-	if (owner != NULL && kith_node_service(s->host.node, &owner->mid, id, &v) == 0) {
+	if (owner != NULL && kith_node_service(s->host.node, &owner->mid, id, &v) == 0 &&
+	    kith_bytes_are(v.name, e.service)) {
 		explain_service(s, &v, kith_routing_listed(d, &v), reason);
 		e.event = "changed";
 	} else if (strcmp(e.event, "removed") != 0) {
@@ -182,14 +183,13 @@ static void compare_instance(struct kith_app *s, struct kith_history_entry e)
 	kith_history_add(s, e);
 }
 
-void kith_history_compare(struct kith_app *s, struct kith_bytes latest)
+void kith_history_compare(struct kith_app *s, struct kith_bytes line)
 {
 	char texts[KITH_HISTORY_LINE_BYTES];
 	struct kith_history_entry e;
 
-	while (latest.len > 0 && kith_directory_update(s->host.directory) == 0)
-		if (kith_history_parse(kith_history_take_line(&latest), texts, &e))
-			compare_instance(s, e);
+	if (kith_history_parse(line, texts, &e) && kith_directory_update(s->host.directory) == 0)
+		compare_instance(s, e);
 }
 
 static void record_member(struct kith_app *s, const struct kith_event *e)

@@ -15,7 +15,7 @@ void kith_history_add(struct kith_app *s, struct kith_history_entry e);
 void kith_history_event(struct kith_app *s, const struct kith_event *e);
 /* Records why the answers now hold or omit an instance of the directory. */
 void kith_history_decision(struct kith_app *s, const struct kith_offer *o);
-/* `latest` has the last entry of some instances. Records the present state where it differs. */
-void kith_history_compare(struct kith_app *s, struct kith_bytes latest);
+/* `line` is the last entry of an instance. Records the present state if it differs. */
+void kith_history_compare(struct kith_app *s, struct kith_bytes line);
 
 #endif
