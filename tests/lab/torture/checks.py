@@ -183,8 +183,12 @@ def watchers_agree(c, d, tags, services):
 
 
 def history_agrees(d, services):
-    last = {(entry["node"], entry["id"]): entry["reason"]
-            for entry in get(d, "history?limit=10000")["history"] if entry["kind"] == "service"}
+    last = {}
+    for entry in get(d, "history?limit=10000")["history"]:
+        if entry["kind"] == "service":
+            last[entry["node"], entry["id"]] = entry["reason"]
+        elif entry["event"] in ("left", "revoked"):  # it stands for each instance of the member
+            last.update({key: entry["reason"] for key in last if key[0] == entry["node"]})
     for key, reason in last.items():
         is_usable = key in services and services[key][5]
         require(reason.startswith("in the answers") == is_usable or "history" in d.excuses,

@@ -123,7 +123,8 @@ def without_pass(state):
 def reboot(c, d, rng):
     """After a shutdown or a power cut, the monotonic clocks start again."""
     rng.choice(CHANGES)(c, d, rng)
-    d.facts.apply({("check", sid): without_pass for sid in IDS}, UNKNOWN)
+    for facts in filter(None, (d.facts, d.saved_facts)):
+        facts.apply({("check", sid): without_pass for sid in IDS}, UNKNOWN)
     if d.look_ready() and rng.random() < .5:
         d.signal(signal.SIGPWR)
         end(c, d, signal.SIGTERM)

@@ -102,7 +102,14 @@ def report_health(c, d, rng):
                f"agent/check/{verb}/service:{sid}?note=" + "".join(f"%{b:02x}" for b in note.encode())),
         consul(c, rng, f"agent/check/update/service:{sid}", {"Status": health, "Output": note})])
     state = health, None if verb == "pass" else note  # kithd stores and publishes no note of a pass
-    change(c, d, request, {("check", sid): lambda old: old and state}, ("service", sid))
+    is_repeat = any(old and old != INITIAL and old[0] == health for old in d.facts["check", sid].live)
+
+    def record(outcome):
+        """Only a new health waits for the disk."""
+        d.facts.apply({("check", sid): lambda old: old and state},
+                      VOLATILE if is_repeat and outcome == KEPT else outcome)
+
+    c.send(d, request, record, ["not_found"] * (None in d.facts["service", sid].live))
 
 
 @step(4, "kith.maintenance", "/v1/agent/service/maintenance/{id}")
