@@ -77,7 +77,7 @@ struct kith_directory {
 	uint64_t index; /* the last one that was given, to whatever it was */
 	struct {        /* of the last change of */
 		uint64_t members, services;                 /* any */
-		uint64_t names;                             /* which services there are, and their tags */
+		uint64_t names;                             /* any definition; not health or drains */
 		uint64_t members_removed, services_removed; /* any that is gone */
 	} last;
 };

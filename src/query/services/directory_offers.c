@@ -68,13 +68,18 @@ static bool is_same_instance(const struct kith_service *a, const struct kith_ser
 	return kith_bytes_equal(a->name, b->name) && kith_bytes_equal(a->id, b->id);
 }
 
+static bool has_same_definition(const struct kith_service *a, const struct kith_service *b)
+{
+	return a->port == b->port && a->weight == b->weight &&
+	       kith_bytes_equal(a->addrs, b->addrs) && kith_bytes_equal(a->ports, b->ports) &&
+	       kith_bytes_equal(a->tags, b->tags) && kith_bytes_equal(a->meta, b->meta);
+}
+
 static bool has_same_content(const struct kith_service *a, const struct kith_service *b)
 {
-	return a->port == b->port && a->weight == b->weight && a->maintenance == b->maintenance &&
-	       a->health == b->health && a->health_since == b->health_since &&
-	       kith_bytes_equal(a->note, b->note) && kith_bytes_equal(a->addrs, b->addrs) &&
-	       kith_bytes_equal(a->ports, b->ports) && kith_bytes_equal(a->tags, b->tags) &&
-	       kith_bytes_equal(a->meta, b->meta);
+	return a->maintenance == b->maintenance && a->health == b->health &&
+	       a->health_since == b->health_since && kith_bytes_equal(a->note, b->note) &&
+	       has_same_definition(a, b);
 }
 
 static void touch(struct kith_directory *d, struct kith_listed_member *owner, struct entry *e)
@@ -157,7 +162,7 @@ int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *o
 	e = allocate(d, s);
 	if (e == NULL)
 		return KITH_ENOMEM;
-	if (!is_update || !kith_bytes_equal(old->offer.service.tags, s->tags))
+	if (!is_update || !has_same_definition(&old->offer.service, s))
 		d->last.names = kith_directory_pending(d);
 	if (is_update) {
 		kith_review_inherit(&e->offer, &old->offer);
