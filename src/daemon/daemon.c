@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "daemon/addresses.h"
 #include "daemon/net/held.h"
+#include "daemon/net/own_names.h"
 #include "daemon/harden.h"
 #include "daemon/runtime/notify.h"
 #include "daemon/config/paths.h"
@@ -151,7 +152,7 @@ static int verify(struct kith_conf *conf, const char *state_path, struct kith_re
 	if (code == 0)
 		code = make_node(&node, &setup, conf, &listens, NULL, r);
 	if (code == 0)
-		code = kith_offering_check(node, conf, r);
+		code = kith_offering_check(node, setup.id.cluster, conf, r);
 	kith_node_free(&node);
 	kith_setup_wipe(&setup);
 	kith_report_clear(&hints);
@@ -170,7 +171,7 @@ int kith_daemon_rehearse(const struct kith_daemon *d, const struct kith_conf *co
 	if (kith_setup_read(&setup, conf, &d->state, &aside, &aside) == 0 &&
 	    make_node(&node, &setup, conf, &d->listens, NULL, &aside) == 0 &&
 	    kith_node_advertise(node, kith_clock_now(), self.addrs, self.addr_count) == 0)
-		code = kith_offering_check(node, conf, r);
+		code = kith_offering_check(node, setup.id.cluster, conf, r);
 	kith_node_free(&node);
 	kith_setup_wipe(&setup);
 	kith_report_clear(&aside);
@@ -201,7 +202,7 @@ int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
 	if (code == 0)
 		code = make_node(&node, &setup, p.conf, &listens, NULL, r);
 	if (code == 0)
-		code = kith_offering_check(node, p.conf, r);
+		code = kith_offering_check(node, setup.id.cluster, p.conf, r);
 	if (code == 0)
 		fputs(kith_conf_warnings(p.conf), stderr);
 	kith_node_free(&node);
@@ -277,6 +278,21 @@ static int open_all(struct kith_daemon *d, struct kith_setup *setup, struct kith
 	return code;
 }
 
+static bool is_own_name(void *ctx, const char *name)
+{
+	const struct kith_daemon *d = ctx;
+	struct kith_own_names names = {d->host.node, d->id.cluster, d->conf};
+
+	return kith_is_own_name(&names, name);
+}
+
+static bool is_listed_name(void *ctx, const char *name)
+{
+	const struct kith_daemon *d = ctx;
+
+	return kith_is_listed_name(d->conf, name);
+}
+
 static int start_http(struct kith_daemon *d)
 {
 	const struct kith_http_host lent = {
@@ -288,6 +304,8 @@ static int start_http(struct kith_daemon *d)
 		.version = kith_version(),
 		.token = d->http_token,
 		.is_loopback_trusted = kith_conf_number(d->conf, KITH_OPTION_HTTP_LOCAL_CHANGES) != 0,
+		.is_listed_name = is_listed_name,
+		.ctx = d,
 	};
 
 	return kith_httpd_start(&d->http, &d->host, &d->http_sockets, &lent);
@@ -309,6 +327,7 @@ static int make_parts(struct kith_daemon *d, const struct kith_setup *setup, str
 	d->offering.offers = kith_offers_new(d->host.node, &kith_alloc_libc);
 	if (d->offering.offers == NULL)
 		return no_memory(r);
+	kith_offers_set_own_test(d->offering.offers, is_own_name, d);
 	kith_rpchost_fill(d, &rpc_host);
 	if (kith_app_init(&d->app, &rpc_host, kith_control_time()) != 0 ||
 	    kith_rpc_new(&d->rpc, &d->app) != 0)

@@ -180,8 +180,8 @@ void kith_offering_stop(struct kith_daemon *d);
 KITH_MUST_USE int kith_offering_configure(struct kith_daemon *d, const struct kith_conf *conf,
 					  struct kith_report *r);
 /* Whether a node would take them. 0 or an exit code. */
-KITH_MUST_USE int kith_offering_check(struct kith_node *node, const struct kith_conf *conf,
-				      struct kith_report *r);
+KITH_MUST_USE int kith_offering_check(struct kith_node *node, const char *cluster,
+				      const struct kith_conf *conf, struct kith_report *r);
 /* They are saved now. A ticket, for kith_wait_kept(); 0: that is so already. */
 uint64_t kith_offering_keep(struct kith_daemon *d);
 /* Saves the changes that no client asked for: a TTL check expired, a critical service was removed. */

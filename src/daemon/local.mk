@@ -65,6 +65,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/listen.h \
 	%D%/net/local.c \
 	%D%/net/local.h \
+	%D%/net/own_names.c \
+	%D%/net/own_names.h \
 	%D%/net/resolve.h \
 	%D%/net/transport.c \
 	%D%/net/transport.h \

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
+#include "daemon/net/own_names.h"
 #include "base/mem.h"
 #include "host/clock.h"
 #include "query/state/tags.h"
@@ -41,15 +42,18 @@ int kith_offering_configure(struct kith_daemon *d, const struct kith_conf *conf,
 	return code;
 }
 
-int kith_offering_check(struct kith_node *node, const struct kith_conf *conf, struct kith_report *r)
+int kith_offering_check(struct kith_node *node, const char *cluster, const struct kith_conf *conf,
+			struct kith_report *r)
 {
 	struct kith_offers *offers = kith_offers_new(node, &kith_alloc_libc);
+	struct kith_own_names names = {node, cluster, conf};
 	int code;
 
 	if (offers == NULL) {
 		kith_report_add(r, NULL, 0, "out of memory");
 		return 71;
 	}
+	kith_offers_set_own_test(offers, kith_is_own_name, &names);
 	code = configure(offers, node, conf, r);
 	kith_offers_free(&offers);
 	return code;

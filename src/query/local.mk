@@ -135,6 +135,8 @@ libkith_query_la_SOURCES = \
 	%D%/state/tags.h \
 	%D%/services/batch.c \
 	%D%/services/batch.h \
+	%D%/services/address.c \
+	%D%/services/address.h \
 	%D%/services/breaker.c \
 	%D%/services/breaker.h \
 	%D%/services/check.c \
@@ -173,6 +175,7 @@ libkith_query_la_SOURCES = \
 	%D%/services/near.h \
 	%D%/services/offers.c \
 	%D%/services/offers.h \
+	%D%/services/offers_address.c \
 	%D%/services/offers_check.c \
 	%D%/services/offers_in.h \
 	%D%/services/offers_keep.c
@@ -186,6 +189,8 @@ libkith_http_la_SOURCES = \
 	%D%/codec/json_read.h \
 	%D%/front/consul/consul.c \
 	%D%/front/consul/consul.h \
+	%D%/front/consul/consul_address.c \
+	%D%/front/consul/consul_address.h \
 	%D%/front/consul/consul_agent.c \
 	%D%/front/consul/consul_ask.c \
 	%D%/front/consul/consul_ask.h \

@@ -138,6 +138,28 @@ def request_heads_follow_rfc_9112(d):
         assert d.send([f"GET /kith/v1/version HTTP/{version}", *headers])[0] == status, headers
 
 
+def own_and_listed_names_are_accepted(d):
+    def status(host):
+        return d.send(["GET /v1/agent/self HTTP/1.1", f"Host: {host}:8500"])[0]
+
+    for name in "A", "a.node.kith.internal", "a.node.test.kith.internal.", socket.gethostname().upper():
+        assert status(name) == 200, name
+        d.ask(REGISTER, method="PUT", body=json.dumps({"Name": "own", "Address": name}).encode())
+        assert d.json("/v1/agent/service/own")["Address"] == name
+        until(lambda: [s["ServiceAddress"] for s in d.json("/v1/catalog/service/own")] == ["127.0.0.1"])
+    for name in "consul", "b.node.kith.internal", "a.example.org", socket.gethostname() + ".invalid":
+        assert status(name) == 403, name
+        body = json.dumps({"Name": "own", "Address": name}).encode()
+        refusal = d.ask(REGISTER, method="PUT", body=body, status=403)
+        assert "kith renew a --service 'own' --external" in refusal
+    d.conf.write_text("[http]\nhost-name = consul\n[service.named]\naddress = A.node.kith.internal\n")
+    d.ask("/v1/agent/reload", method="PUT")
+    assert [status(name) for name in ("Consul", "consul.", "consul.example.org")] == [200, 200, 403]
+    until(lambda: d.json("/v1/catalog/service/named"))
+    (d.home / "own.json").write_text('{"service": {"name": "filed", "address": "a.node.kith.internal"}}')
+    d.kith("register", "--file", "own.json")
+
+
 def accept_selects_the_format(d):
     for is_open, accept in [
         (True, "{0};version=1.0.0,{0};version=0.0.1;q=0.75,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"),
@@ -301,6 +323,7 @@ CASES = [
     connections_leave_descriptors_free,
     large_headers_and_cookies_fit,
     request_heads_follow_rfc_9112,
+    own_and_listed_names_are_accepted,
     accept_selects_the_format,
     documented_selectors_filter,
     keys_and_tags_stay_distinct,

@@ -84,6 +84,10 @@ fuzz_programs += %D%/fuzz_expr
 tests_fuzz_fuzz_expr_LDADD = libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_expr.in
 
+fuzz_programs += %D%/fuzz_tagged
+tests_fuzz_fuzz_tagged_LDADD = libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_tagged.in
+
 fuzz_programs += %D%/fuzz_duration
 tests_fuzz_fuzz_duration_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_duration.in

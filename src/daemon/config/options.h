@@ -109,6 +109,8 @@ enum kith_option_type {
 	  "yes: check.exec of a service runs a command as kithd's user") \
 	X(HTTP_LOCAL_CHANGES, "http", "local-changes", WORD, 1, "no", 0, 0, "no yes", false, \
 	  "yes: allow changes over loopback without the token, as Consul does") \
+	X(HTTP_HOST_NAME, "http", "host-name", HOST, KITH_OPTION_VALUES_MAX, "", 0, 0, "", true, \
+	  "a further name that requests without the token may have in their Host header") \
 	X(HISTORY_MAX_KIB, "history", "max-kib", COUNT, 1, "8192", 0, 65536, "", true, \
 	  "disk space for the history, in KiB; 0: off") \
 	X(CHAOS_ALLOW, "chaos", "allow", WORD, 1, "no", 0, 0, "no yes", true, \

@@ -135,28 +135,37 @@ static void refuse_with_command(struct kith_request *r, const char *id, const ch
 	refuse_about(r, KITH_CALL_REFUSED, id, text, hint);
 }
 
-/* The right is the certificate's: its cure is where the authority's file is. */
-static void refuse_right(struct kith_request *r, const struct kith_definition *d)
+void kith_explain_right(const struct kith_app *s, const struct kith_definition *d,
+			struct kith_right_refusal *out)
 {
-	char hint[2 * KITH_SERVICE_NAME_MAX + 256], message[KITH_SERVICE_NAME_MAX + 128];
+	const bool is_external =
+		!d->is_at_host && kith_offers_address_right(s->host.offers, d) == KITH_ADDRESSES_EXTERNAL;
 	struct kith_member self;
 	struct kith_text t, m;
 
-	kith_node_self(r->s->host.node, &self);
-	kith_text_init(&t, hint, sizeof(hint));
+	kith_node_self(s->host.node, &self);
+	kith_text_init(&t, out->hint, sizeof(out->hint));
 	kith_text_str(&t, "on the host with the authority file: kith renew ");
-	kith_text_member(&t, r->s->host.node, &self);
+	kith_text_member(&t, s->host.node, &self);
 	kith_text_str(&t, " --service '");
-	kith_text_str(&t, d->name);
-	kith_text_str(&t, d->addrs_len > 0 ? "' --external" : "'");
-	if (kith_member_is_of_ticket(r->s->host.node, &self))
+	for (const char *p = d->name; *p != '\0'; p++)
+		kith_text_str(&t, *p == '\'' ? "'\\''" : (const char[]){*p, '\0'});
+	kith_text_str(&t, is_external ? "' --external" : "'");
+	if (kith_member_is_of_ticket(s->host.node, &self))
 		kith_text_str(&t, "; that frees this host from its ticket's expiry and revocation, "
 				  "which a new ticket would not");
-	kith_text_init(&m, message, sizeof(message));
+	kith_text_init(&m, out->message, sizeof(out->message));
 	kith_text_str(&m, "the certificate of this host does not allow the service ");
 	kith_text_str(&m, d->name);
-	kith_text_str(&m, d->addrs_len > 0 ? " or an external address" : "");
-	kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, message, hint);
+	kith_text_str(&m, is_external ? " or an external address" : "");
+}
+
+static void refuse_right(struct kith_request *r, const struct kith_definition *d)
+{
+	struct kith_right_refusal no;
+
+	kith_explain_right(r->s, d, &no);
+	kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, no.message, no.hint);
 }
 
 void kith_services_refuse(struct kith_request *r, const struct kith_definition *d, int rc)

@@ -25,6 +25,15 @@ void kith_services_deregister(struct kith_request *r);
 void kith_services_drain(struct kith_request *r);
 void kith_services_checks(struct kith_request *r); /* services_check.c */
 void kith_services_check(struct kith_request *r);
+
+/* Why the certificate does not allow a definition, and the command that cures it. */
+struct kith_right_refusal {
+	char message[KITH_SERVICE_NAME_MAX + 128];
+	char hint[4 * KITH_SERVICE_NAME_MAX + 256];
+};
+void kith_explain_right(const struct kith_app *s, const struct kith_definition *d,
+			struct kith_right_refusal *out);
+
 /* Brings the directory and the distances up to date; false: no memory. */
 bool kith_services_are_known(struct kith_request *r);
 /* SERVICE of query/codec/calls.h. */

@@ -4,13 +4,14 @@
 #include "base/addr.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "query/services/address.h"
 #include "query/services/external.h"
 #include "query/services/weights.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { PAIRS_MAX = 128, HOST_MAX = 253 }; /* twice what Consul's clients may say; a name of DNS */
+enum { PAIRS_MAX = KITH_META_KEYS_MAX, HOST_MAX = 253 }; /* twice Consul's limit; a name of DNS */
 
 /* What is being read, and what is wrong with it. */
 struct reading {
@@ -396,10 +397,12 @@ static int read_warning_weight(struct reading *g, struct kith_value map)
 static int read_values(struct reading *g, struct kith_value map)
 {
 	struct kith_definition *d = g->d;
-	int rc = read_texts(g, map, "addrs", KITH_SERVICE_ADDRS_MAX, is_host,
-			    "must have at most 4 addresses or host names, without a port, and not 0.0.0.0",
-			    &d->addrs_len);
+	int rc;
 
+	d->is_at_host = kith_value_count(kith_value_get(map, "own_addrs")) > 0;
+	rc = read_texts(g, map, d->is_at_host ? "own_addrs" : "addrs", KITH_SERVICE_ADDRS_MAX, is_host,
+			"must have at most 4 addresses or host names, without a port, and not 0.0.0.0",
+			&d->addrs_len);
 	if (rc == 0)
 		rc = read_map(g, map, "ports", KITH_SERVICE_PORTS_MAX, write_port,
 			      "must have at most 16 names, each with a port from 1 to 65535", &d->ports_len);
@@ -545,7 +548,7 @@ void kith_definition_write(struct kith_writer *w, const struct kith_definition *
 	kith_write_key_text(w, "name", d->name);
 	kith_write_key_text(w, "id", d->id);
 	kith_write_key_u64(w, "port", d->port);
-	kith_write_key(w, "addrs");
+	kith_write_key(w, d->is_at_host ? "own_addrs" : "addrs"); /* older releases skip the first */
 	kith_write_texts(w, def.addrs);
 	kith_write_key(w, "ports");
 	kith_write_ports(w, def.ports);

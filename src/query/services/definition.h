@@ -37,6 +37,8 @@ struct kith_definition {
 	char ignored[KITH_IGNORED_MAX + 1]; /* query/services/ignored.h */
 	uint32_t check_count;
 	uint32_t deregister_after_ms; /* critical for so long, it is withdrawn; 0: never */
+	/* Its addresses all mean this host; see offers_address.c. Stored, but not compared. */
+	bool is_at_host;
 
 	/* Registration state. kith_offers_put() sets it in its own copy; the functions below neither
 	 * parse, serialise nor compare it. */

@@ -81,6 +81,7 @@ static bool is_same_host(const struct kith_member *x, const struct kith_member *
 			return false;
 	return x->status == y->status && x->quarantined == y->quarantined &&
 	       x->silent == y->silent && x->unconfirmed == y->unconfirmed &&
+	       x->rights == y->rights && /* they decide about tagged addresses */
 	       strcmp(x->name, y->name) == 0 && strcmp(x->zone, y->zone) == 0 &&
 	       kith_bytes_equal(x->tags, y->tags);
 }
@@ -89,7 +90,7 @@ static bool is_same_host(const struct kith_member *x, const struct kith_member *
 static bool has_same_details(const struct kith_member *x, const struct kith_member *y)
 {
 	return x->epoch == y->epoch && x->since == y->since && x->proto_min == y->proto_min &&
-	       x->proto_max == y->proto_max && x->rights == y->rights &&
+	       x->proto_max == y->proto_max &&
 	       memcmp(x->version, y->version, sizeof(x->version)) == 0 &&
 	       x->certificate_not_after == y->certificate_not_after &&
 	       memcmp(x->issuer, y->issuer, sizeof(x->issuer)) == 0;

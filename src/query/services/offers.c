@@ -98,6 +98,7 @@ void kith_offers_def(const struct kith_offers *o, const struct kith_definition *
 	const char *reason = offer->is_drained ? offer->reason : o->reason;
 
 	kith_definition_def(offer, def);
+	def->addrs = kith_offers_addrs(o, offer);
 	kith_offers_judge(o, offer, v, def);
 	if (def->health == KITH_SERVICE_WARNING)
 		def->weight = kith_weights_of(def->meta, (struct kith_weights){0, def->weight}).warning;
@@ -130,6 +131,8 @@ int kith_offers_verify(const struct kith_offers *o, const struct kith_definition
 	struct kith_verdict v;
 
 	kith_offers_def(o, d, &v, &def);
+	if (kith_offers_address_right(o, d) == KITH_ADDRESSES_OWN)
+		def.addrs = (struct kith_bytes){o->advertised.addrs, o->advertised.len};
 	def.note = d->note; /* kith_offers_tell() drops any other note that does not fit */
 	return kith_node_service_check(o->node, &def, records);
 }
@@ -246,8 +249,12 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 	wanted->session = session;
 	wanted->is_drained = old != NULL && old->is_drained;
 	set_reason(wanted->reason, old != NULL ? old->reason : "");
+	wanted->is_at_host = d->is_at_host || kith_offers_address_right(o, d) == KITH_ADDRESSES_OWN;
+	if (wanted->is_at_host)
+		kith_offers_follow_addresses(o, now);
 	was_kept = old != NULL && kith_offers_is_kept(old);
-	is_same = was_kept && old->origin == origin && kith_definition_is_same(old, d);
+	is_same = was_kept && old->origin == origin && old->is_at_host == wanted->is_at_host &&
+		  kith_definition_is_same(old, d);
 	rc = put(o, now, wanted);
 	if (rc == 0 && !is_same && (was_kept || kith_offers_is_kept(wanted)))
 		o->revision++;
@@ -298,6 +305,7 @@ void kith_offers_tick(struct kith_offers *o, kith_us now)
 		o->has_over = false;
 		kith_offers_session_over(o, now, NULL);
 	}
+	kith_offers_follow_addresses(o, now);
 	kith_offers_look(o, now);
 	kith_offers_keep_checks(o);
 }

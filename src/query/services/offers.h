@@ -50,6 +50,22 @@ const struct kith_definition *kith_offers_at(const struct kith_offers *o, uint32
 void kith_offers_def(const struct kith_offers *o, const struct kith_definition *offer,
 		     struct kith_verdict *v, struct kith_service_def *def);
 
+/* Returns true if the name or IP address is this host's. */
+typedef bool kith_own_test_f(void *ctx, const char *host);
+/* Without a test, only loopback, the member's name and its advertised addresses are this host's. */
+void kith_offers_set_own_test(struct kith_offers *o, kith_own_test_f *is_own, void *ctx);
+bool kith_offers_is_own(const struct kith_offers *o, struct kith_bytes host);
+void kith_offers_self(const struct kith_offers *o, struct kith_member *self);
+enum kith_address_right {
+	KITH_ADDRESSES_ALLOWED,	/* peers accept them as they are */
+	KITH_ADDRESSES_OWN,	/* the record carries the advertised addresses instead */
+	KITH_ADDRESSES_EXTERNAL /* they need a right that the certificate lacks */
+};
+enum kith_address_right kith_offers_address_right(const struct kith_offers *o,
+						  const struct kith_definition *d);
+/* Names a service at an interface that peers cannot verify. Returns false if there is none. */
+bool kith_offers_describe_unadvertised(const struct kith_offers *o, char *out, size_t size);
+
 /* Offers it, or changes what is said of it; a drain of its id stays. The errors of
  * kith_node_service_put(): then nothing changed. */
 KITH_MUST_USE int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_definition *d,

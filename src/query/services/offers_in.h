@@ -3,13 +3,25 @@
  * query/services/offers_in.h: the insides of what this host offers, shared by the files that make it up.
  *
  *	offers.c         which there are, and telling the node
+ *	offers_address.c the addresses that they publish
  *	offers_check.c   their checks, and what follows from them
  *	offers_keep.c    what outlives a restart
  */
 #ifndef KITH_QUERY_OFFERS_IN_H
 #define KITH_QUERY_OFFERS_IN_H
 
+#include "base/addr.h"
 #include "query/services/offers.h"
+
+/* The member's addresses, as the services that are registered at this host's names publish them. */
+struct kith_advertised {
+	struct kith_addr hosts[KITH_ADDRS_MAX];
+	uint8_t host_count;
+	uint8_t rights;
+	uint8_t addrs[8 + KITH_ADDRS_MAX * KITH_ADDR_TEXT_MAX]; /* a msgpack array */
+	size_t len;
+	bool is_published;
+};
 
 struct kith_offers {
 	struct kith_alloc alloc;
@@ -26,6 +38,9 @@ struct kith_offers {
 	char added_id[KITH_SERVICE_ID_MAX + 1];
 	uint8_t tags[KITH_TAGS_MAX]; /* the host's persistent tags */
 	size_t tags_len;
+	kith_own_test_f *is_own;
+	void *own_ctx;
+	struct kith_advertised advertised;
 
 	struct kith_checks *checks; /* owned; of the offers, and of the host: the id "" */
 	struct kith_definition *host; /* owned; of the checks of the host alone */
@@ -46,6 +61,12 @@ KITH_MUST_USE int kith_offers_verify(const struct kith_offers *o, const struct k
 KITH_MUST_USE int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32_t place);
 /* Whether a restart has to remember it: a registration, or the id and drain of a configured service. */
 bool kith_offers_is_kept(const struct kith_definition *offer);
+
+/* offers_address.c */
+/* Returns the addresses to publish; borrowed from `o` or from the offer. */
+struct kith_bytes kith_offers_addrs(const struct kith_offers *o, const struct kith_definition *offer);
+/* Publishes these services again if the member's addresses or rights have changed. */
+void kith_offers_follow_addresses(struct kith_offers *o, kith_us now);
 
 /* offers_check.c */
 /* Replaces the checks of the host by those of `d`. */

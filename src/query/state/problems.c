@@ -493,6 +493,18 @@ static void ignored_fields(struct kith_condition *s, kith_problem_f fn, void *ct
 					     .since = KITH_NEVER, .is_note = true}, ctx);
 }
 
+/* A note, because a service that listens on all interfaces works. */
+static void unadvertised_service(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	const struct kith_offers *offers = s->app->host.offers;
+	char message[512];
+
+	if (offers != NULL && kith_offers_describe_unadvertised(offers, message, sizeof(message)))
+		fn(s, &(struct kith_problem){.code = "address_not_advertised", .message = message,
+					     .hint = "if it listens only there, add that to network.advertise",
+					     .since = KITH_NEVER, .is_note = true}, ctx);
+}
+
 /* A note, because the fault lies with the instance and not with this host or the cluster. */
 static void open_breakers(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
@@ -554,5 +566,6 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	shared_names(s, fn, ctx);
 	drained_host(s, fn, ctx);
 	ignored_fields(s, fn, ctx);
+	unadvertised_service(s, fn, ctx);
 	dropped_packets(s, fn, ctx);
 }

@@ -33,10 +33,11 @@ struct own {
 static void own_read(struct own *own, const struct kith_http_host *host,
 		     const struct kith_definition *offer)
 {
-	struct kith_service_def def;
+	struct kith_service_def def, given;
 
 	kith_node_self(host->node, &own->self);
 	kith_offers_def(host->offers, offer, &own->verdict, &def);
+	kith_definition_def(offer, &given);
 	own->offer = (struct kith_offer){
 		.member = &own->self,
 		.service = {
@@ -44,7 +45,7 @@ static void own_read(struct own *own, const struct kith_http_host *host,
 			.self = true, .status = own->self.status,
 			.name = kith_bytes_of(def.name), .id = kith_bytes_of(def.id),
 			.note = kith_bytes_of(def.note), .port = def.port, .weight = def.weight,
-			.maintenance = def.maintenance, .health = def.health, .addrs = def.addrs,
+			.maintenance = def.maintenance, .health = def.health, .addrs = given.addrs,
 			.ports = def.ports, .tags = def.tags, .meta = def.meta,
 		},
 	};
@@ -347,6 +348,20 @@ static void write_config(struct kith_writer *w, const struct kith_http_host *hos
 	kith_write_end(w);
 }
 
+/* Nomad warns unless it finds these. They describe the mesh, which is off. */
+static void write_debug_config(struct kith_writer *w)
+{
+	kith_write_key_map(w, "DebugConfig");
+	kith_write_key_bool(w, "ConnectEnabled", false);
+	kith_write_key(w, "GRPCPort");
+	kith_write_i64(w, -1);
+	kith_write_key(w, "DNSPort");
+	kith_write_i64(w, -1);
+	kith_write_key_array(w, "DNSAddrs");
+	kith_write_end(w);
+	kith_write_end(w);
+}
+
 static void self(struct kith_http_call *c)
 {
 	struct kith_member m;
@@ -356,8 +371,7 @@ static void self(struct kith_http_call *c)
 	begin(c, &w);
 	kith_write_map(&w);
 	write_config(&w, c->host, &m);
-	kith_write_key_map(&w, "DebugConfig");
-	kith_write_end(&w);
+	write_debug_config(&w);
 	kith_write_key(&w, "Member");
 	kith_consul_write_member(&w, c->host->cluster, &m);
 	kith_write_key_map(&w, "Stats");

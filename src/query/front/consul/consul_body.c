@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/consul/consul_body.h"
-#include "base/addr.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "query/front/consul/consul_body_in.h"
 #include "query/codec/json.h"
 #include "query/calls/native.h"
+#include "query/services/address.h"
 
 #include <string.h>
 
@@ -13,91 +13,10 @@ enum { MAP_MAX = 128 << 10, MAP_TOKENS = 16384, MAP_DEPTH = 4 }; /* of a definit
 
 /* --- services -------------------------------------------------------------------------------- */
 
-static bool read_address(struct kith_bytes address, struct kith_addr *out)
-{
-	char text[KITH_ADDR_TEXT_MAX] = "";
-
-	if (address.len >= sizeof(text))
-		return false;
-	memcpy(text, address.p, address.len);
-	return kith_addr_scan(text, 0, out) == 0;
-}
-
 /* The host that says so, or nothing. */
 static bool is_local(struct kith_bytes address)
 {
-	struct kith_addr addr;
-
-	return address.len == 0 || kith_bytes_are(address, "localhost") ||
-	       (read_address(address, &addr) && kith_addr_is_loopback(&addr));
-}
-
-/* Whether others reach it where they reach this host: one that is said in another way would need the
- * certificate's leave for addresses that are not the host's. */
-static bool is_self(struct kith_bytes address, const struct kith_member *self)
-{
-	return is_local(address) || kith_bytes_are(address, self->name);
-}
-
-static bool is_at(const struct kith_member *m, struct kith_bytes address)
-{
-	struct kith_addr addr;
-
-	for (uint8_t i = 0; i < m->addr_count && read_address(address, &addr); i++)
-		if (kith_addr_same_host(&addr, &m->addrs[i]))
-			return true;
-	return false;
-}
-
-/* One that the host itself has is kept: Nomad registers anew when it is not told what it said. */
-static bool write_address(struct reading *g, struct kith_bytes address, const struct kith_member *self)
-{
-	if (kith_bytes_are(address, "0.0.0.0") || kith_bytes_are(address, "::") ||
-	    kith_bytes_are(address, "[::]"))
-		return refuse(g, STATUS_BAD, "Invalid service address", "", "");
-	if (is_self(address, self) && !is_at(self, address))
-		return true;
-	kith_write_key_array(&g->w, "addrs");
-	kith_write_textn(&g->w, (const char *)address.p, address.len);
-	kith_write_end(&g->w);
-	return true;
-}
-
-/* Those that Consul itself makes are of networks, and not of ports: "lan", "wan_ipv4", and so on. */
-static bool is_of_network(struct kith_bytes name)
-{
-	return name.len >= 3 && (memcmp(name.p, "lan", 3) == 0 || memcmp(name.p, "wan", 3) == 0) &&
-	       (name.len == 3 || name.p[3] == '_');
-}
-
-/* A named port is where the service is: one that is elsewhere would be told at a wrong address. */
-static bool is_beside(struct kith_bytes tagged, struct kith_bytes address, const struct kith_member *self)
-{
-	if (tagged.len == 0 || (tagged.len == address.len && memcmp(tagged.p, address.p, address.len) == 0))
-		return true;
-	return is_self(address, self) && (is_self(tagged, self) || is_at(self, tagged));
-}
-
-static bool write_ports(struct reading *g, struct kith_value body, struct kith_bytes address,
-			const struct kith_member *self)
-{
-	struct kith_value_walk walk = kith_value_walk(kith_consul_get(body, "TaggedAddresses"));
-	struct kith_bytes name, at;
-	struct kith_value tagged;
-
-	kith_write_key_map(&g->w, "ports");
-	while (kith_value_pair(&walk, &name, &tagged)) {
-		uint64_t port = 0;
-
-		if (!take_number(g, tagged, "Port", &port) || !take_text(g, tagged, "Address", &at))
-			return false;
-		if (is_of_network(name) || port == 0 || !is_beside(at, address, self))
-			continue;
-		kith_write_keyn(&g->w, (const char *)name.p, name.len);
-		kith_write_u64(&g->w, port);
-	}
-	kith_write_end(&g->w);
-	return true;
+	return address.len == 0 || kith_address_is_loopback(address);
 }
 
 static bool write_weight(struct reading *g, struct kith_value body)
@@ -139,24 +58,27 @@ static void write_meta(struct reading *g, struct kith_value service)
 }
 
 /* What a service says of itself in both ways of registering it; `place` has its address. */
-static bool write_said(struct reading *g, struct kith_value service, struct kith_value place,
-		       const struct kith_member *self)
+static bool write_said(struct reading *g, struct kith_value service, struct kith_value place)
 {
-	struct kith_bytes address;
+	const char *problem;
 	uint64_t port = 0;
 
-	if (!take_number(g, service, "Port", &port) || !take_text(g, place, "Address", &address) ||
+	if (!take_number(g, service, "Port", &port) || !take_text(g, place, "Address", &g->place.address) ||
 	    !check_type(g, service, "Weights", KITH_TREE_MAP) ||
 	    !check_type(g, service, "TaggedAddresses", KITH_TREE_MAP))
 		return false;
 	kith_write_key_u64(&g->w, "port", port);
 	pass(g, service, "Tags", "tags");
 	write_meta(g, service);
-	return write_address(g, address, self) && write_ports(g, service, address, self) &&
-	       write_weight(g, service) && kith_consul_review(g, KITH_CONSUL_SERVICE, service, g->ignored);
+	g->place.has_tag_override = is_set(service, "EnableTagOverride");
+	g->place.tagged = kith_consul_get(service, "TaggedAddresses");
+	problem = kith_consul_place_write(&g->w, g->offers, &g->place);
+	if (problem != NULL)
+		return refuse(g, STATUS_BAD, problem, "", "");
+	return write_weight(g, service) && kith_consul_review(g, KITH_CONSUL_SERVICE, service, g->ignored);
 }
 
-static bool write_service(struct reading *g, struct kith_value body, const struct kith_member *self)
+static bool write_service(struct reading *g, struct kith_value body)
 {
 	struct kith_bytes name, id;
 
@@ -171,8 +93,7 @@ static bool write_service(struct reading *g, struct kith_value body, const struc
 	kith_write_map(&g->w);
 	pass(g, body, "Name", "name");
 	pass(g, body, "ID", "id");
-	if (!write_said(g, body, body, self) ||
-	    !kith_consul_translate_checks(g, body, id.len > 0 ? id : name))
+	if (!write_said(g, body, body) || !kith_consul_translate_checks(g, body, id.len > 0 ? id : name))
 		return false;
 	kith_write_end(&g->w);
 	return true;
@@ -193,7 +114,7 @@ static void write_external_id(struct reading *g, struct kith_bytes node, struct 
 	kith_write_key_text(&g->w, "id", text);
 }
 
-static bool write_external(struct reading *g, struct kith_value body, const struct kith_member *self)
+static bool write_external(struct reading *g, struct kith_value body)
 {
 	const struct kith_value service = kith_consul_get(body, "Service");
 	struct kith_bytes node, address, name, id, own;
@@ -215,7 +136,7 @@ static bool write_external(struct reading *g, struct kith_value body, const stru
 	kith_write_map(&g->w);
 	pass(g, service, "Service", "name");
 	write_external_id(g, node, id.len > 0 ? id : name);
-	if (!write_said(g, service, is_local(own) ? body : service, self) ||
+	if (!write_said(g, service, is_local(own) ? body : service) ||
 	    !kith_consul_translate_health(g, body))
 		return false;
 	kith_write_end(&g->w);
@@ -256,9 +177,9 @@ static bool parse(struct judged *j)
 	       refuse(&j->g, STATUS_BAD, "Request decode failed: the definition is too large", "", "");
 }
 
-typedef bool (*write_fn)(struct reading *g, struct kith_value body, const struct kith_member *self);
+typedef bool (*write_fn)(struct reading *g, struct kith_value body);
 
-static bool read_with(write_fn write, struct kith_value body, const struct kith_member *self,
+static bool read_with(write_fn write, struct kith_value body, const struct kith_offers *offers,
 		      struct kith_definition *d, struct kith_consul_refusal *no)
 {
 	const struct kith_call *call = kith_call_find(kith_calls, kith_bytes_of("kith.register"));
@@ -267,26 +188,30 @@ static bool read_with(write_fn write, struct kith_value body, const struct kith_
 	bool is_good;
 
 	judged_init(&j, no);
-	is_good = write(&j.g, body, self) && parse(&j);
+	j.g.offers = offers;
+	is_good = write(&j.g, body) && parse(&j);
 	if (is_good && (kith_call_check(call, kith_tree_root(j.tree), why, sizeof(why)) != 0 ||
 			kith_definition_read(kith_tree_root(j.tree), d, why, sizeof(why)) != 0))
 		is_good = refuse(&j.g, STATUS_BAD, "Invalid service: ", why, "");
 	if (is_good)
 		memcpy(d->ignored, j.g.ignored, sizeof(d->ignored));
+	if (is_good && !kith_consul_place_apply(d, offers, &j.g.place))
+		is_good = refuse(&j.g, STATUS_BAD, "Invalid service: the meta and the tagged addresses ",
+				 "are too large together; shorten them", "");
 	judged_fini(&j);
 	return is_good;
 }
 
-bool kith_consul_read_service(struct kith_value body, const struct kith_member *self,
+bool kith_consul_read_service(struct kith_value body, const struct kith_offers *offers,
 			      struct kith_definition *d, struct kith_consul_refusal *no)
 {
-	return read_with(write_service, body, self, d, no);
+	return read_with(write_service, body, offers, d, no);
 }
 
-bool kith_consul_read_external(struct kith_value body, const struct kith_member *self,
+bool kith_consul_read_external(struct kith_value body, const struct kith_offers *offers,
 			       struct kith_definition *d, struct kith_consul_refusal *no)
 {
-	return read_with(write_external, body, self, d, no);
+	return read_with(write_external, body, offers, d, no);
 }
 
 bool kith_consul_read_check(struct kith_value body, struct kith_check *check,

@@ -12,7 +12,7 @@
 #ifndef KITH_QUERY_CONSUL_BODY_H
 #define KITH_QUERY_CONSUL_BODY_H
 
-#include "query/services/definition.h"
+#include "query/services/offers.h"
 
 /* Why a request is refused: the body of the answer, and its status. */
 struct kith_consul_refusal {
@@ -20,12 +20,11 @@ struct kith_consul_refusal {
 	char text[320];
 };
 
-/* `self` is this host: an address that is one of its names, or loopback, is as good as none. false: it is
- * refused, and *d is as it was. */
-KITH_MUST_USE bool kith_consul_read_service(struct kith_value body, const struct kith_member *self,
+/* `offers` recognises this host's addresses. Returns false if the body is refused. */
+KITH_MUST_USE bool kith_consul_read_service(struct kith_value body, const struct kith_offers *offers,
 					    struct kith_definition *d, struct kith_consul_refusal *no);
 /* What catalog/register says of a host without kithd, offered by this one: its id is "@NODE:ID". */
-KITH_MUST_USE bool kith_consul_read_external(struct kith_value body, const struct kith_member *self,
+KITH_MUST_USE bool kith_consul_read_external(struct kith_value body, const struct kith_offers *offers,
 					     struct kith_definition *d, struct kith_consul_refusal *no);
 /* A check by itself; *service: the id that it is for, "" for the host. */
 KITH_MUST_USE bool kith_consul_read_check(struct kith_value body, struct kith_check *check,

@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "query/codec/json.h"
+#include "query/front/consul/consul_address.h"
 #include "query/front/consul/consul_body.h"
 #include "query/front/consul/consul_word.h"
 
@@ -23,6 +24,8 @@ enum { STATUS_BAD = 400, STATUS_ERROR = 500 };
 struct reading {
 	struct kith_writer w;
 	char ignored[KITH_IGNORED_MAX + 1]; /* the service's unsupported fields */
+	const struct kith_offers *offers;
+	struct kith_consul_place place;
 	struct kith_consul_refusal *no;
 };
 

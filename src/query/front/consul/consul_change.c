@@ -4,6 +4,7 @@
 #include "query/front/consul/consul.h"
 #include "base/bytes.h"
 #include "base/text.h"
+#include "query/calls/services.h"
 #include "query/front/consul/consul_ask.h"
 #include "query/front/consul/consul_body.h"
 #include "query/front/consul/consul_word.h"
@@ -71,6 +72,20 @@ static void finish(struct kith_http_call *c, const char *event, int rc, const ch
 	}
 	kith_offers_tick(c->host->offers, c->t.now);
 	kith_wait_for_disk(&c->r, KITH_RPC_KEEP_SERVICES, answer);
+}
+
+static void finish_register(struct kith_http_call *c, int rc, const struct kith_definition *d,
+			    void (*answer)(struct kith_request *r))
+{
+	struct kith_right_refusal no;
+	char text[sizeof(no) + 2];
+
+	finish(c, "register", rc, d->id, answer);
+	if (rc != KITH_ERIGHT)
+		return;
+	kith_explain_right(c->host->app, d, &no);
+	(void)snprintf(text, sizeof(text), "%s; %s", no.message, no.hint);
+	kith_http_say(c, 403, text);
 }
 
 /* --- what is asked --------------------------------------------------------------------------- */
@@ -160,14 +175,12 @@ static void register_service(struct kith_http_call *c)
 	const struct kith_definition *known;
 	struct kith_consul_refusal no;
 	struct kith_definition d;
-	struct kith_member self;
 	struct kith_value body;
 	int rc;
 
 	if (!read_body(c, &body))
 		return;
-	kith_node_self(c->host->node, &self);
-	if (!kith_consul_read_service(body, &self, &d, &no)) {
+	if (!kith_consul_read_service(body, c->host->offers, &d, &no)) {
 		kith_http_say(c, no.status, no.text);
 		return;
 	}
@@ -177,7 +190,7 @@ static void register_service(struct kith_http_call *c)
 	rc = keep_checks(c, known, &d);
 	if (rc == 0)
 		rc = kith_offers_put(c->host->offers, c->t.now, &d, KITH_OFFER_REGISTERED, NULL);
-	finish(c, "register", rc, d.id, done);
+	finish_register(c, rc, &d, done);
 }
 
 static void deregister_service(struct kith_http_call *c)
@@ -225,20 +238,18 @@ static void register_external(struct kith_http_call *c)
 {
 	struct kith_consul_refusal no;
 	struct kith_definition d;
-	struct kith_member self;
 	struct kith_value body;
 
 	if (!read_body(c, &body) || !is_meant_here(c, body))
 		return;
-	kith_node_self(c->host->node, &self);
-	if (!kith_consul_read_external(body, &self, &d, &no)) {
+	if (!kith_consul_read_external(body, c->host->offers, &d, &no)) {
 		kith_http_say(c, no.status, no.text);
 		return;
 	}
 	if (is_elses(c, kith_offers_find(c->host->offers, d.id), KITH_CLAIM_PERSISTENT))
 		return;
-	finish(c, "register", kith_offers_put(c->host->offers, c->t.now, &d, KITH_OFFER_REGISTERED, NULL),
-	       d.id, done_true);
+	finish_register(c, kith_offers_put(c->host->offers, c->t.now, &d, KITH_OFFER_REGISTERED, NULL), &d,
+			done_true);
 }
 
 /* Whether the id, "@NODE:ID", is that of this service of the node; without a service, of any. */

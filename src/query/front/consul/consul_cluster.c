@@ -71,8 +71,8 @@ static void end_reply(struct kith_request *r)
 
 static const struct kith_front front = {"consul", begin_reply, end_reply, NULL};
 
-/* The end of the path becomes the argument `key`, unless that is NULL. */
-static void run(struct kith_http_call *c, const char *name, const char *key)
+/* The end of the path becomes the argument `key`, and `flag` is set. Either may be NULL. */
+static void run(struct kith_http_call *c, const char *name, const char *key, const char *flag)
 {
 	const struct kith_call *call = kith_call_find(kith_calls, kith_bytes_of(name));
 	const bool is_list =
@@ -91,6 +91,8 @@ static void run(struct kith_http_call *c, const char *name, const char *key)
 		if (is_list)
 			kith_write_end(&w);
 	}
+	if (flag != NULL)
+		kith_write_key_bool(&w, flag, true);
 	kith_write_end(&w);
 	c->r.front = &front;
 	if (kith_write_done(&w))
@@ -102,22 +104,22 @@ static void run(struct kith_http_call *c, const char *name, const char *key)
 
 static void reload(struct kith_http_call *c)
 {
-	run(c, "kith.reload", NULL);
+	run(c, "kith.reload", NULL, NULL);
 }
 
 static void join(struct kith_http_call *c)
 {
-	run(c, "kith.join", "addrs");
+	run(c, "kith.join", "addrs", NULL);
 }
 
 static void leave(struct kith_http_call *c)
 {
-	run(c, "kith.leave", NULL);
+	run(c, "kith.leave", NULL, NULL);
 }
 
 static void force_leave(struct kith_http_call *c)
 {
-	run(c, "kith.forget", "name");
+	run(c, "kith.forget", "name", "everywhere");
 }
 
 #define PUT(path, run, help)                                                                       \
@@ -128,6 +130,6 @@ const struct kith_http_route kith_consul_cluster_routes[] = {
 	PUT("/v1/agent/reload", reload, "reloads the configuration"),
 	PUT("/v1/agent/join/:address", join, "joins the cluster through this address"),
 	PUT("/v1/agent/leave", leave, "leaves the cluster, and stops kithd"),
-	PUT("/v1/agent/force-leave/:name", force_leave, "forgets a failed or left member"),
+	PUT("/v1/agent/force-leave/:name", force_leave, "makes all hosts forget a member"),
 	{.path = NULL},
 };

@@ -161,11 +161,9 @@ static bool add_service(struct import *m, struct kith_value service)
 {
 	struct kith_consul_refusal no;
 	struct kith_definition d;
-	struct kith_member self;
 	int rc;
 
-	kith_node_self(m->r->s->host.node, &self);
-	if (!kith_consul_read_service(service, &self, &d, &no))
+	if (!kith_consul_read_service(service, m->r->s->host.offers, &d, &no))
 		return refuse(m, name_of(service), no.text);
 	if (kith_services_is_taken(m->r, kith_offers_find(m->batch.offers, d.id), false))
 		return false;

@@ -3,6 +3,9 @@
 #include "base/addr.h"
 #include "base/bytes.h"
 #include "base/text.h"
+#include "query/front/consul/consul_address.h"
+#include "query/services/address.h"
+#include "query/services/external.h"
 #include "query/state/members.h"
 #include "query/services/weights.h"
 
@@ -80,29 +83,6 @@ static struct kith_bytes address_of(const struct kith_offer *o)
 
 	(void)!kith_text_next(o->service.addrs, &at, &text);
 	return text;
-}
-
-/* Named ports, at the address of the offer. */
-static void write_tagged_ports(struct kith_writer *w, const char *key, const struct kith_offer *o)
-{
-	struct kith_bytes name;
-	uint16_t port;
-	size_t at = 0;
-
-	if (o->service.ports.len == 0)
-		return;
-	kith_write_key_map(w, key);
-	while (kith_port_next(o->service.ports, &at, &name, &port)) {
-		kith_write_keyn(w, (const char *)name.p, name.len);
-		kith_write_map(w);
-		if (o->service.addrs.len > 0)
-			write_bytes(w, "Address", address_of(o));
-		else
-			write_address(w, o->member);
-		kith_write_key_u64(w, "Port", port);
-		kith_write_end(w);
-	}
-	kith_write_end(w);
 }
 
 /* --- members --------------------------------------------------------------------------------- */
@@ -210,6 +190,8 @@ static void write_serf_tags(struct kith_writer *w, const char *datacenter, const
 	kith_consul_write_key_id(w, taken[2], &m->mid);
 	write_build(w, m);
 	kith_write_key_text(w, taken[4], "2");
+	if (!find_tag(m, kith_bytes_of("segment"), &value))
+		kith_write_key_text(w, "segment", ""); /* Nomad warns without it */
 	while (kith_tag_next(m->tags, &at, &name, &value)) {
 		bool is_taken = false;
 
@@ -404,15 +386,17 @@ static void write_weights(struct kith_writer *w, const char *key, const struct k
 	kith_write_end(w);
 }
 
-/* Omits the pair that Weights shows, so that a client reads back the meta that it registered. */
+/* Omits the pairs that other fields show: a client reads back its own meta. */
 static void write_service_meta(struct kith_writer *w, struct kith_bytes meta)
 {
 	struct kith_bytes key, value;
+	struct kith_tagged tagged;
 	size_t at = 0;
 
 	kith_write_map(w);
 	while (meta.len > 0 && kith_tag_next(meta, &at, &key, &value)) {
-		if (kith_bytes_are(key, KITH_WEIGHTS_KEY))
+		if (kith_bytes_are(key, KITH_WEIGHTS_KEY) || kith_bytes_are(key, KITH_TAG_OVERRIDE_KEY) ||
+		    kith_tagged_read(key, value, &tagged))
 			continue;
 		kith_write_keyn(w, (const char *)key.p, key.len);
 		kith_write_textn(w, (const char *)value.p, value.len);
@@ -431,7 +415,7 @@ static void write_proxy(struct kith_writer *w, const char *proxy, const char *co
 	write_empty_map(w, connect);
 }
 
-static void write_service(struct kith_writer *w, const struct kith_offer *o)
+static void write_service(struct kith_writer *w, const struct kith_offer *o, bool is_of_agent)
 {
 	const struct kith_service *s = &o->service;
 
@@ -440,19 +424,19 @@ static void write_service(struct kith_writer *w, const struct kith_offer *o)
 	kith_write_key(w, "Tags");
 	kith_write_texts(w, s->tags);
 	write_bytes(w, "Address", address_of(o));
-	write_tagged_ports(w, "TaggedAddresses", o);
+	kith_consul_write_tagged(w, "TaggedAddresses", o, is_of_agent);
 	kith_write_key(w, "Meta");
 	write_service_meta(w, s->meta);
 	kith_write_key_u64(w, "Port", s->port);
 	write_weights(w, "Weights", o);
-	kith_write_key_bool(w, "EnableTagOverride", false);
+	kith_write_key_bool(w, "EnableTagOverride", kith_meta_has_mark(s->meta, KITH_TAG_OVERRIDE_KEY));
 	write_proxy(w, "Proxy", "Connect");
 }
 
 void kith_consul_write_service(struct kith_writer *w, const char *datacenter, const struct kith_offer *o)
 {
 	kith_write_map(w);
-	write_service(w, o);
+	write_service(w, o, datacenter != NULL);
 	if (datacenter != NULL)
 		kith_write_key_text(w, "Datacenter", datacenter);
 	else
@@ -464,7 +448,7 @@ void kith_consul_write_hashed(struct kith_writer *w, const char *datacenter, con
 			      const char *hash)
 {
 	kith_write_map(w);
-	write_service(w, o);
+	write_service(w, o, true);
 	kith_write_key_text(w, "Datacenter", datacenter);
 	kith_write_key_text(w, "ContentHash", hash);
 	kith_write_end(w);
@@ -487,13 +471,14 @@ void kith_consul_write_catalog(struct kith_writer *w, const char *datacenter, co
 	kith_write_key(w, "ServiceTags");
 	kith_write_texts(w, s->tags);
 	write_bytes(w, "ServiceAddress", address_of(o));
-	write_tagged_ports(w, "ServiceTaggedAddresses", o);
+	kith_consul_write_tagged(w, "ServiceTaggedAddresses", o, false);
 	write_weights(w, "ServiceWeights", o);
 	kith_write_key(w, "ServiceMeta");
 	write_service_meta(w, s->meta);
 	kith_write_key_u64(w, "ServicePort", s->port);
 	kith_write_key_text(w, "ServiceSocketPath", "");
-	kith_write_key_bool(w, "ServiceEnableTagOverride", false);
+	kith_write_key_bool(w, "ServiceEnableTagOverride",
+			    kith_meta_has_mark(s->meta, KITH_TAG_OVERRIDE_KEY));
 	write_proxy(w, "ServiceProxy", "ServiceConnect");
 	write_indexes(w, o->index);
 	kith_write_end(w);

@@ -227,7 +227,7 @@ static enum kith_http_right right_of(const struct kith_http_call *c, const struc
 		text[token->value.len] = '\0';
 		shown.token = text;
 	}
-	return kith_http_right_of(&shown, c->host->token);
+	return kith_http_right_of(&shown, c->host);
 }
 
 /* True: it has a route and may go it. */
@@ -242,7 +242,8 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 	}
 	c->r.may_broadcast = c->r.denial == NULL;
 	if (right == KITH_HTTP_FOREIGN)
-		fail(c, 403, "not_allowed", "the Origin or Host header does not match this host",
+		fail(c, 403, "not_allowed",
+		     "the Origin or Host header does not match this host or http.host-name",
 		     "use 127.0.0.1 or localhost, or send the token");
 	else if (right == KITH_HTTP_NOTHING)
 		fail(c, 401, "not_allowed", "a request from another host needs the token in http.token-file",

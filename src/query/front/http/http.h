@@ -120,6 +120,8 @@ struct kith_http_host {
 	const char *version; /* of the daemon */
 	const char *token;   /* that allows changes over TCP, and all from the network; "": none does */
 	bool is_loopback_trusted; /* changes over TCP, too, need no token if they come from this host */
+	kith_own_test_f *is_listed_name; /* optional; accepts further names in the Host header */
+	void *ctx;
 };
 
 struct kith_http;

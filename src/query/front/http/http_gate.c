@@ -23,8 +23,19 @@ static bool equals_folded(const char *text, size_t len, const char *wanted)
 				 kith_bytes_of(wanted)) == 0;
 }
 
-/* An address, or localhost, with or without a port: no name that a resolver was asked for. */
-static bool is_own_host(const char *host)
+static bool is_listed(const struct kith_http_host *own, const char *host, size_t len)
+{
+	char name[256] = "";
+
+	len -= len > 0 && host[len - 1] == '.';
+	if (own->is_listed_name == NULL || len >= sizeof(name))
+		return false;
+	memcpy(name, host, len);
+	return own->is_listed_name(own->ctx, name);
+}
+
+/* An address, or a name that no stranger controls, with or without a port. */
+static bool is_own_host(const struct kith_http_host *own, const char *host)
 {
 	const size_t len = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":");
 	bool is_number = true;
@@ -33,7 +44,8 @@ static bool is_own_host(const char *host)
 		return true;
 	for (size_t i = 0; i < len; i++)
 		is_number = is_number && (isdigit((unsigned char)host[i]) || host[i] == '.');
-	return is_number || equals_folded(host, len, "localhost");
+	return is_number || equals_folded(host, len, "localhost") || is_listed(own, host, len) ||
+	       kith_offers_is_own(own->offers, (struct kith_bytes){(const uint8_t *)host, len});
 }
 
 static bool is_own_origin(const char *origin, const char *host)
@@ -45,13 +57,13 @@ static bool is_own_origin(const char *origin, const char *host)
 	       equals_folded(origin + len, strlen(origin + len), host);
 }
 
-enum kith_http_right kith_http_right_of(const struct kith_http_asked *a, const char *wanted)
+enum kith_http_right kith_http_right_of(const struct kith_http_asked *a, const struct kith_http_host *own)
 {
-	if (a->from == KITH_HTTP_UNIX || (a->token != NULL && is_token(a->token, wanted)))
+	if (a->from == KITH_HTTP_UNIX || (a->token != NULL && is_token(a->token, own->token)))
 		return KITH_HTTP_CHANGE;
 	if (a->from == KITH_HTTP_NETWORK)
 		return KITH_HTTP_NOTHING;
-	if (a->host != NULL && !is_own_host(a->host))
+	if (a->host != NULL && !is_own_host(own, a->host))
 		return KITH_HTTP_FOREIGN;
 	if (a->origin != NULL && (a->host == NULL || !is_own_origin(a->origin, a->host)))
 		return KITH_HTTP_FOREIGN;

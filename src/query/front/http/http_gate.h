@@ -8,8 +8,9 @@
  *	the network, without  nothing
  *
  * A browser on this host reaches loopback, too, for whoever wrote the page that it shows. So a request
- * without the token must be for this host by its address, or for localhost: a name that somebody else's
- * DNS turns to 127.0.0.1 is refused (DNS rebinding). And a page of another origin is refused.
+ * without the token must be for an address, one of this host's names, or a name in http.host-name: a name
+ * that somebody else's DNS turns to 127.0.0.1 is refused (DNS rebinding). And a page of another origin
+ * is refused.
  */
 #ifndef KITH_QUERY_HTTP_GATE_H
 #define KITH_QUERY_HTTP_GATE_H
@@ -23,7 +24,7 @@ enum kith_http_right {
 	KITH_HTTP_CHANGE
 };
 
-/* `wanted` is the token of the configuration, "" if there is none. */
-enum kith_http_right kith_http_right_of(const struct kith_http_asked *asked, const char *wanted);
+enum kith_http_right kith_http_right_of(const struct kith_http_asked *asked,
+					const struct kith_http_host *own);
 
 #endif

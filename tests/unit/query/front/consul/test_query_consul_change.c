@@ -81,13 +81,14 @@ static void a_service_is_registered_as_clients_write_it(void **state)
 	http_holds(&w, "{\"web-a\":{\"ID\":\"web-a\",\"Service\":\"web\",\"Tags\":[\"v1\"],"
 		       "\"Address\":\"10.0.0.1\","
 		       "\"TaggedAddresses\":{\"admin\":{\"Address\":\"10.0.0.1\",\"Port\":9},"
-		       "\"language\":{\"Address\":\"10.0.0.1\",\"Port\":7}},"
+		       "\"language\":{\"Address\":\"10.0.0.1\",\"Port\":7},"
+		       "\"lan_ipv4\":{\"Address\":\"10.0.0.1\",\"Port\":8080}},"
 		       "\"Meta\":{\"env\":\"prod\"},\"Port\":8080,\"Weights\":{\"Passing\":5,");
 	http_holds(&w, "\"Datacenter\":\"prod\"}}");
 	/* python's writes small letters. */
 	put(REGISTER, "{'name':'db','id':null,'port':5432,'tags':null,'address':'127.0.0.1',"
 		      "'enabletagoverride':false,'check':{'ttl':'10s'}}", 200);
-	assert_int_equal(offered("db")->addrs_len, 0);
+	assert_true(offered("db")->is_at_host);
 	assert_string_equal(offered("db")->checks[0].id, "service:db");
 	http_is(&w, "GET /v1/agent/services?filter=Service+%3D%3D+db", 200);
 	http_holds(&w, "{\"db\":{");
@@ -142,7 +143,7 @@ static void what_is_wrong_is_refused_in_consuls_words(void **state)
 	assert_null(kith_offers_at(w.rpc.offers, 0));
 	w.rpc.node->put_rc = KITH_ERIGHT;
 	put(REGISTER, "{'Name':'a'}", 403);
-	http_holds(&w, "a: the certificate of this host does not allow this service name");
+	http_holds(&w, "the certificate of this host does not allow the service a;");
 }
 
 static void what_others_look_after_is_not_taken(void **state)
@@ -332,11 +333,13 @@ static void a_named_port_is_where_the_service_is(void **state)
 		      "'virtual':{'Address':'240.0.0.1','Port':3}}}", 200);
 	http_is(&w, "GET /v1/agent/service/web", 200);
 	http_holds(&w, "\"TaggedAddresses\":{\"a\":{\"Address\":\"10.0.0.1\",\"Port\":1},"
-		       "\"b\":{\"Address\":\"10.0.0.1\",\"Port\":2}}");
+		       "\"b\":{\"Address\":\"127.0.0.1\",\"Port\":2},");
+	http_is(&w, "GET /kith/v1/status", 200);
+	http_holds(&w, "TaggedAddresses");
 	put(CATALOG, "{'Node':'printer','Address':'10.0.0.1','Service':{'Service':'lpd','TaggedAddresses':"
 		     "{'a':{'Address':'10.0.0.1','Port':1},'b':{'Address':'10.0.0.2','Port':2}}}}", 200);
 	http_is(&w, "GET /v1/agent/service/@printer:lpd", 200);
-	http_holds(&w, "\"TaggedAddresses\":{\"a\":{\"Address\":\"10.0.0.1\",\"Port\":1}}");
+	http_holds(&w, "\"TaggedAddresses\":{\"a\":{\"Address\":\"10.0.0.1\",\"Port\":1},");
 }
 
 static void the_agent_names_itself_and_its_datacenter(void **state)

@@ -155,7 +155,7 @@ static void a_member_has_serfs_state(void **state)
 	}
 	rpc_holds((const char *)buf.p,
 		  "{'Name':'web-1','Addr':'10.0.0.1','Port':5484,'Tags':{'role':'node','dc':'prod',"
-		  "'id':" NODE_ID ",'build':'1.12.0:0.1.0','vsn':'2','x':'y'},"
+		  "'id':" NODE_ID ",'build':'1.12.0:0.1.0','vsn':'2','segment':'','x':'y'},"
 		  "'Status':4,'ProtocolMin':1,"
 		  "'ProtocolMax':5,'ProtocolCur':2,'DelegateMin':2,'DelegateMax':5,'DelegateCur':4}");
 }

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: ISC */
+/* daemon/net/own_names.h: recognises the names and addresses of this host, without a resolver. */
+#ifndef KITH_DAEMON_OWN_NAMES_H
+#define KITH_DAEMON_OWN_NAMES_H
+
+#include "daemon/config/conf.h"
+#include <kith/kith.h>
+
+/* All borrowed. */
+struct kith_own_names {
+	const struct kith_node *node;
+	const char *cluster;
+	const struct kith_conf *conf;
+};
+
+/* Returns true for the address of an interface, the system's short or full host name, and the
+ * member's name in kith's DNS. `names` is a struct kith_own_names; `text` has no trailing dot. */
+bool kith_is_own_name(void *names, const char *text);
+/* Returns true if http.host-name lists the name. */
+bool kith_is_listed_name(const struct kith_conf *conf, const char *text);
+
+#endif

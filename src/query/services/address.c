@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/services/address.h"
+#include "base/addr.h"
+#include "base/bytes.h"
+#include "base/text.h"
+#include "query/services/directory.h"
+#include "query/services/external.h"
+
+#include <string.h>
+
+enum { KEY_BYTES_MAX = 128, VALUE_BYTES_MAX = 1024 };
+
+#define DIGITS "0123456789"
+#define ALPHANUMERIC DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+bool kith_address_scan(struct kith_bytes host, struct kith_addr *out)
+{
+	char text[KITH_ADDR_TEXT_MAX] = "";
+
+	if (host.len == 0 || host.len >= sizeof(text) || memchr(host.p, '\0', host.len) != NULL)
+		return false;
+	memcpy(text, host.p, host.len);
+	return kith_addr_scan(text, 0, out) == 0;
+}
+
+bool kith_address_is_advertised(const struct kith_member *m, struct kith_bytes host)
+{
+	struct kith_addr addr;
+
+	if (!kith_address_scan(host, &addr))
+		return false;
+	for (uint8_t i = 0; i < m->addr_count; i++)
+		if (kith_addr_same_host(&addr, &m->addrs[i]))
+			return true;
+	return false;
+}
+
+bool kith_address_is_loopback(struct kith_bytes host)
+{
+	struct kith_addr addr;
+
+	return kith_fold_compare(host, kith_bytes_of("localhost")) == 0 ||
+	       (kith_address_scan(host, &addr) && kith_addr_is_loopback(&addr));
+}
+
+bool kith_address_is_local(const struct kith_member *m, struct kith_bytes host)
+{
+	return (kith_address_is_loopback(host) || kith_bytes_are(host, m->name)) &&
+	       !kith_address_is_advertised(m, host);
+}
+
+bool kith_address_is_allowed(const struct kith_member *m, struct kith_bytes host)
+{
+	return (m->rights & KITH_RIGHT_EXTERNAL) != 0 || kith_address_is_advertised(m, host);
+}
+
+/* Removes the leading bytes that are in `set`, and returns their number. */
+static size_t take_span(struct kith_bytes *rest, const char *set)
+{
+	size_t len = 0;
+
+	while (len < rest->len && rest->p[len] != '\0' && strchr(set, rest->p[len]) != NULL)
+		len++;
+	*rest = (struct kith_bytes){rest->p + len, rest->len - len};
+	return len;
+}
+
+static bool take_prefix(struct kith_bytes *rest, const char *prefix)
+{
+	const size_t len = strlen(prefix);
+
+	if (rest->len < len || memcmp(rest->p, prefix, len) != 0)
+		return false;
+	*rest = (struct kith_bytes){rest->p + len, rest->len - len};
+	return true;
+}
+
+/* URL parsers disagree about user names and backslashes, so such a text has no host here. */
+struct kith_bytes kith_address_host(struct kith_bytes text)
+{
+	struct kith_bytes rest = text, host;
+
+	if (text.len == 0)
+		return text;
+	if (take_span(&rest, ALPHANUMERIC "+-.") == 0 || !take_prefix(&rest, "://"))
+		rest = text;
+	host = rest;
+	if (!take_prefix(&rest, "["))
+		(void)take_span(&rest, ALPHANUMERIC "-._");
+	else if (take_span(&rest, DIGITS "abcdefABCDEF:.") == 0 || !take_prefix(&rest, "]"))
+		return text;
+	host.len -= rest.len;
+	if (take_prefix(&rest, ":"))
+		(void)take_span(&rest, DIGITS);
+	return host.len > 0 && (rest.len == 0 || take_span(&rest, "/?#") > 0) ? host : text;
+}
+
+bool kith_tagged_read(struct kith_bytes key, struct kith_bytes value, struct kith_tagged *out)
+{
+	const uint8_t *digits = value.p;
+	uint32_t port = 0;
+	size_t digit_count;
+
+	if (!take_prefix(&key, KITH_TAGGED_PREFIX) || value.len == 0)
+		return false;
+	digit_count = take_span(&value, DIGITS);
+	for (size_t i = 0; i < digit_count && port <= UINT16_MAX; i++)
+		port = port * 10 + (uint32_t)(digits[i] - '0');
+	out->is_own = take_prefix(&value, " own ");
+	if (digit_count == 0 || port > UINT16_MAX ||
+	    (!out->is_own && !take_prefix(&value, " external ")))
+		return false;
+	out->name = key;
+	out->address = value;
+	out->port = (uint16_t)port;
+	return true;
+}
+
+bool kith_tagged_next(struct kith_bytes meta, size_t *at, struct kith_tagged *out)
+{
+	struct kith_bytes key, value;
+
+	while (meta.len > 0 && kith_tag_next(meta, at, &key, &value))
+		if (kith_tagged_read(key, value, out))
+			return true;
+	return false;
+}
+
+bool kith_tagged_add(struct kith_definition *d, const struct kith_tagged *tagged)
+{
+	char key[KEY_BYTES_MAX + 1], value[VALUE_BYTES_MAX + 1];
+	struct kith_text k, v;
+
+	kith_text_init(&k, key, sizeof(key));
+	kith_text_str(&k, KITH_TAGGED_PREFIX);
+	kith_text_mem(&k, (const char *)tagged->name.p, tagged->name.len);
+	kith_text_init(&v, value, sizeof(value));
+	kith_text_u64(&v, tagged->port);
+	kith_text_str(&v, tagged->is_own ? " own " : " external ");
+	kith_text_mem(&v, (const char *)tagged->address.p, tagged->address.len);
+	return !k.cut && !v.cut && kith_definition_mark(d, key, value, KITH_META_KEYS_MAX);
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/services/address.h: the addresses of a service that other hosts can trust.
+ *
+ * Peers accept an address that its member advertises, and any other only with the certificate's
+ * right `external`. A tagged address of Consul travels in the meta, which peers do not check, so
+ * each reader applies that rule itself:
+ *
+ *	kith-tagged-NAME = "PORT own ADDRESS"        it is on the service's host
+ *	kith-tagged-NAME = "PORT external ADDRESS"   it is elsewhere
+ */
+#ifndef KITH_QUERY_ADDRESS_H
+#define KITH_QUERY_ADDRESS_H
+
+#include <kith/kith.h>
+
+#define KITH_TAGGED_PREFIX "kith-tagged-"
+
+enum { KITH_META_KEYS_MAX = 128 };
+
+struct kith_tagged {
+	struct kith_bytes name, address;
+	uint16_t port;
+	bool is_own;
+};
+
+/* Parses an IP literal. */
+bool kith_address_scan(struct kith_bytes host, struct kith_addr *out);
+bool kith_address_is_advertised(const struct kith_member *m, struct kith_bytes host);
+/* Returns true for localhost and loopback addresses. */
+bool kith_address_is_loopback(struct kith_bytes host);
+/* Returns true if other hosts could not use it: loopback, or the member's bare name. */
+bool kith_address_is_local(const struct kith_member *m, struct kith_bytes host);
+/* Returns true if the member may send clients to this host. */
+bool kith_address_is_allowed(const struct kith_member *m, struct kith_bytes host);
+/* Returns the host of SCHEME://HOST[:PORT][/...] or HOST:PORT, or else the whole text. An IPv6
+ * address keeps its brackets. */
+struct kith_bytes kith_address_host(struct kith_bytes text);
+
+/* Parses a pair of the meta. Returns false if it is no tagged address. */
+bool kith_tagged_read(struct kith_bytes key, struct kith_bytes value, struct kith_tagged *out);
+/* Returns false at the end. Start with *at = 0. */
+bool kith_tagged_next(struct kith_bytes meta, size_t *at, struct kith_tagged *out);
+
+struct kith_definition;
+/* Adds it to the meta. Returns false if it does not fit. */
+KITH_MUST_USE bool kith_tagged_add(struct kith_definition *d, const struct kith_tagged *tagged);
+
+#endif
