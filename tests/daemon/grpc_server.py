@@ -22,11 +22,15 @@ def check(request, context):
     return Int32Value(value=STATES[request.value])
 
 
-def main():
+def health_server():
     handler = grpc.unary_unary_rpc_method_handler(check, StringValue.FromString,
                                                   Int32Value.SerializeToString)
-    server = grpc.server(concurrent.futures.ThreadPoolExecutor(2), [
+    return grpc.server(concurrent.futures.ThreadPoolExecutor(2), [
         grpc.method_handlers_generic_handler("grpc.health.v1.Health", {"Check": handler})])
+
+
+def main():
+    server = health_server()
     pair = tuple(pathlib.Path(name).read_bytes() for name in sys.argv[1:])
     ports = (server.add_insecure_port("127.0.0.1:0"),
              server.add_secure_port("127.0.0.1:0", grpc.ssl_server_credentials([pair])))

@@ -42,6 +42,8 @@ endif
 EXTRA_DIST += %D%/torture/README.md %D%/torture/calls.py %D%/torture/checks.py %D%/torture/cluster.py \
 	%D%/torture/disk.c %D%/torture/faults.py %D%/torture/hosts.py %D%/torture/member.c \
 	%D%/torture/model.py %D%/torture/operations.py %D%/torture/runner.py %D%/torture/watchers.py
+EXTRA_DIST += %D%/consul_differences.py %D%/consul_pair.py %D%/consul_steps.py %D%/long_consul.py \
+	%D%/long_consul_clients.py
 EXTRA_DIST += %D%/incidents.py %D%/long_incidents.py
 
 dist_check_SCRIPTS += $(lab_tests)

@@ -1,0 +1,8 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# The same generated requests to Consul and to kithd. Takes consul from the PATH; conda-forge has it.
+
+: "${top_srcdir:?}" "${top_builddir:?}"
+make -C "$top_builddir" tests/lab/switch || exit 99
+exec python3 -B "$top_srcdir/tests/lab/long_consul.py"
