@@ -44,6 +44,7 @@ struct kith_ledger *kith_ledger(struct kith_node *n, struct kith_peer *p)
 	l->peer = p;
 	kith_list_append(&n->ledgers->list, &l->link);
 	n->ledgers->count++;
+	n->ledgers->added++;
 	p->ledger = l;
 	return l;
 }
@@ -84,11 +85,9 @@ static bool says_nothing(const struct kith_node *n, const struct kith_ledger *l,
 		kith_us_elapsed(l->bad_since, n->now) >= KITH_CONVICTED);
 }
 
-void kith_ledgers_tidy(struct kith_node *n, kith_us dispute_memory)
+static void tidy(struct kith_node *n, uint32_t most, kith_us dispute_memory)
 {
-	uint32_t steps = n->ledgers->count < TIDY_STEPS ? n->ledgers->count : TIDY_STEPS;
-
-	for (; steps > 0; steps--) {
+	for (uint32_t steps = n->ledgers->count < most ? n->ledgers->count : most; steps > 0; steps--) {
 		struct kith_ledger *l =
 			KITH_CONTAINER(n->ledgers->list.next, struct kith_ledger, link);
 
@@ -99,6 +98,18 @@ void kith_ledgers_tidy(struct kith_node *n, kith_us dispute_memory)
 		kith_list_remove(&l->link);
 		kith_list_append(&n->ledgers->list, &l->link);
 	}
+}
+
+void kith_ledgers_tidy(struct kith_node *n, kith_us dispute_memory)
+{
+	tidy(n, TIDY_STEPS, dispute_memory);
+}
+
+void kith_ledgers_keep_pace(struct kith_node *n, kith_us dispute_memory)
+{
+	if (n->ledgers->count > TIDY_STEPS)
+		tidy(n, 2 * n->ledgers->added, dispute_memory);
+	n->ledgers->added = 0;
 }
 
 bool kith_charge(struct kith_node *n, struct kith_peer *p, enum kith_charge what)

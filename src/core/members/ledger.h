@@ -86,6 +86,7 @@ struct kith_ledgers {
 	struct kith_link list;
 	uint32_t count;
 	uint32_t quarantined; /* of them (core/members/flap.h) */
+	uint32_t added; /* since kith_ledgers_keep_pace() */
 };
 
 void kith_ledgers_init(struct kith_node *n);
@@ -95,6 +96,8 @@ struct kith_ledger *kith_ledger(struct kith_node *n, struct kith_peer *p);
 void kith_ledger_free(struct kith_node *n, struct kith_peer *p);
 /* Some steps of a walk over all: those that say nothing go. Refutations count for dispute_memory. */
 void kith_ledgers_tidy(struct kith_node *n, kith_us dispute_memory);
+/* The same for two ledgers per new one, so that a burst from many senders does not pile them up. */
+void kith_ledgers_keep_pace(struct kith_node *n, kith_us dispute_memory);
 
 /* Takes a token. False: it has none left, or there is no memory to note it. */
 bool kith_charge(struct kith_node *n, struct kith_peer *p, enum kith_charge what);

@@ -189,6 +189,7 @@ void kith_node_tick(struct kith_node *n, kith_us now)
 	enter(n, now);
 	kith_timers_run(n, kith_wiring_timers);
 	kith_peers_count_issuers(n);
+	kith_ledgers_keep_pace(n, KITH_DISPUTE_MEMORY(n));
 }
 
 void kith_node_datagram(struct kith_node *n, kith_us now, const struct kith_addr *from,
