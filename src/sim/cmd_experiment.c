@@ -60,6 +60,7 @@ const struct sim_flag sim_experiment_flags[] = {
 	{"churn", "P,...", "heal: share of hosts that restart during the partition (1%)"},
 	{"session", "T,...", "churn: mean uptime of a host (1h,10m)"},
 	{"fault", "NAME", "worst: run only this fault"},
+	{"steps", "NAME,...", "scale: run only these steps after the start"},
 	{"rate", "N,...", "storm: changes per second in the whole cluster (10,100)"},
 	{"millicores", "N", "overload: processor time that all hosts share (2000, two cores)"},
 	{"blocked", "N,...", "lifeguard: hosts that block at once (4,16,32)"},

@@ -120,6 +120,10 @@ check "each step has its row" holds '[r["step"] for r in rows] == """start idle 
 	killed-outage churn-failed churn-left churn-return""".split()'
 check "an idle host sends a probe and an ack a second" holds '1.9 < rows[1]["datagrams_per_s_per_host"] < 2.1'
 check "a killed daemon is found sooner than a dead host" holds '0 < rows[2]["worst_s"] < 1 < rows[4]["median_s"] < 5'
+run scale --clear --met --hosts 10 --runs 1 --steps dead,idle --json
+check "--steps chooses among them" holds '[r["step"] for r in rows] == ["idle", "dead"]'
+run scale --steps idle,rac
+check "an unknown step is refused" tells "'rac' is not a step"
 run scale --hosts 9
 check "a cluster without a rack is refused" tells "9 hosts are too few"
 

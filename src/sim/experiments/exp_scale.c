@@ -10,6 +10,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define WITHIN_US (600 * KITH_SECOND)
 #define AFTER_US (5 * KITH_SECOND) /* false failures may come late */
@@ -22,16 +23,22 @@ static const struct sim_table tables[] = SIM_ONE_TABLE(
 	"steps", {"hosts", "", 0}, {"step", "", -1}, {"samples", "", 0}, {"median", "s", 2},
 	{"worst", "s", 2}, {"missed", "", 0}, {"false", "", 0}, SIM_TRAFFIC_RATE_COLUMNS);
 
-static const struct fault {
+enum step_kind { IDLE, FAULT, CHURN };
+
+static const struct step {
 	const char *name, *return_name;
+	enum step_kind kind;
 	bool is_silent, has_outage, is_rack;
-} faults[] = {
-	{"killed", "killed-return", false, false, false},
-	{"dead", NULL, true, false, false},
-	{"rack", "rack-return", true, false, true},
-	/* Last, because the host with the outage then detects slowly for a while. */
-	{"killed-outage", NULL, false, true, false},
+} steps[] = {
+	{"idle", NULL, IDLE, false, false, false},
+	{"killed", "killed-return", FAULT, false, false, false},
+	{"dead", NULL, FAULT, true, false, false},
+	{"rack", "rack-return", FAULT, true, false, true},
+	/* After the others, because the host with the outage then detects slowly for a while. */
+	{"killed-outage", NULL, FAULT, false, true, false},
+	{"churn", NULL, CHURN, false, false, false},
 };
+enum { STEP_COUNT = sizeof(steps) / sizeof(steps[0]) };
 
 /* The results of one step. */
 struct row {
@@ -144,7 +151,6 @@ static void idle(struct scale *s, kith_us length_us)
 {
 	struct row r = {.missed = 0};
 
-	s->step = "idle";
 	measure(s, NULL, NULL, length_us, &r);
 	print_row(s, s->step, &r);
 }
@@ -160,7 +166,7 @@ static uint32_t pick_host(struct scale *s)
 	return host;
 }
 
-static void strike(struct scale *s, const struct fault *f)
+static void strike(struct scale *s, const struct step *f)
 {
 	struct cluster *c = s->cluster;
 	const uint32_t rack = c->count / 10 < RACK_HOSTS ? c->count / 10 : RACK_HOSTS;
@@ -197,11 +203,10 @@ static void revive(struct scale *s)
 	}
 }
 
-static void fail_and_return(struct scale *s, const struct fault *f)
+static void fail_and_return(struct scale *s, const struct step *f)
 {
 	struct row failure = {.missed = 0}, back = {.missed = 0};
 
-	s->step = f->name;
 	for (uint32_t i = 0; i < (f->is_rack ? 1 : s->trial->runs); i++) {
 		strike(s, f);
 		measure(s, all_know, &s->failed_at, AFTER_US, &failure);
@@ -226,7 +231,7 @@ static void churn(struct scale *s, kith_us length_us)
 	sim_samples_free(&sums.same);
 }
 
-static bool run_size(struct sim_trial *t, uint32_t hosts, kith_us length_us)
+static bool run_size(struct sim_trial *t, uint32_t hosts, const bool *is_chosen, kith_us length_us)
 {
 	struct scale s = {.trial = t, .absent = CLUSTER_ANY};
 	bool has_started;
@@ -235,27 +240,61 @@ static bool run_size(struct sim_trial *t, uint32_t hosts, kith_us length_us)
 	assert(s.is_struck != NULL);
 	s.cluster = sim_large_cluster(hosts, t->seed, on_event, &s);
 	has_started = start(&s);
-	if (has_started) {
-		idle(&s, length_us);
-		for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++)
-			fail_and_return(&s, &faults[i]);
-		churn(&s, length_us);
+	for (size_t i = 0; has_started && i < STEP_COUNT; i++) {
+		if (!is_chosen[i])
+			continue;
+		s.step = steps[i].name;
+		if (steps[i].kind == IDLE)
+			idle(&s, length_us);
+		else if (steps[i].kind == FAULT)
+			fail_and_return(&s, &steps[i]);
+		else
+			churn(&s, length_us);
 	}
 	cluster_free(&s.cluster);
 	free(s.is_struck);
 	return has_started && !s.is_broken;
 }
 
+static bool choose_step(const char *name, size_t len, bool *is_chosen)
+{
+	for (size_t i = 0; i < STEP_COUNT; i++)
+		if (strlen(steps[i].name) == len && memcmp(steps[i].name, name, len) == 0)
+			return is_chosen[i] = true;
+	fprintf(stderr, "kith-sim: '%.*s' is not a step: use one of", (int)len, name);
+	for (size_t i = 0; i < STEP_COUNT; i++)
+		fprintf(stderr, " %s", steps[i].name);
+	fputc('\n', stderr);
+	return false;
+}
+
+/* NULL chooses all. */
+static bool choose_steps(const char *list, bool *is_chosen)
+{
+	for (size_t i = 0; i < STEP_COUNT; i++)
+		is_chosen[i] = list == NULL;
+	while (list != NULL) {
+		const size_t len = strcspn(list, ",");
+
+		if (!choose_step(list, len, is_chosen))
+			return false;
+		list = list[len] != '\0' ? list + len + 1 : NULL;
+	}
+	return true;
+}
+
 static enum sim_exit run(struct sim_trial *t)
 {
 	enum sim_exit result = SIM_HELD;
+	bool is_chosen[STEP_COUNT];
 	kith_us length_us;
 
 	if (!sim_args_us(t->args, "length", 60 * KITH_SECOND, &length_us) ||
+	    !choose_steps(sim_args_get(t->args, "steps"), is_chosen) ||
 	    !sim_has_hosts(t, HOSTS_MIN))
 		return SIM_USAGE;
 	for (uint32_t i = 0; i < t->hosts.count; i++)
-		if (!run_size(t, (uint32_t)t->hosts.values[i], length_us))
+		if (!run_size(t, (uint32_t)t->hosts.values[i], is_chosen, length_us))
 			result = SIM_BROKEN;
 	return result;
 }
@@ -263,7 +302,7 @@ static enum sim_exit run(struct sim_trial *t)
 const struct sim_experiment sim_scale = {
 	.name = "scale",
 	.synopsis = "start, idle traffic, failures and churn, all in one cluster",
-	.takes = " length met ",
+	.takes = " length met steps ",
 	.hosts = "100",
 	.runs = 5,
 	.tables = tables,
