@@ -16,7 +16,7 @@ import time
 
 from measure import BUILD, Kithd, Process, await_true, cpu_s, enter_namespace, init_cluster, memory_mb
 
-SIZES = "10:0,10:1000,100:0,100:1000,1000:0,1000:10000,5000:0,10000:0,10000:10000,10000:100000"
+SIZES = "10:0,100:0,100:1000,1000:0,1000:10000,5000:0,10000:0,10000:100000"
 REAL_MAX = 100  # members
 NAMES = 1000
 SETTLE_S = 20
@@ -99,8 +99,8 @@ def main() -> None:
                         help=f"the rows ({SIZES})")
     parser.add_argument("--runs", type=int, default=3, choices=range(1, 9), metavar="N",
                         help="newcomers of each row, in turn (3)")
-    parser.add_argument("--idle", type=int, default=60, choices=range(3601), metavar="SECONDS",
-                        help="length of the idle measurement; 0 omits it (60)")
+    parser.add_argument("--idle", type=int, default=30, choices=range(3601), metavar="SECONDS",
+                        help="length of the idle measurement; 0 omits it (30)")
     options = parser.parse_args()
     if any(members < options.runs + 2 for members, _ in options.sizes):
         parser.error(f"too few members for {options.runs} newcomers: use {options.runs + 2} or more")
