@@ -135,7 +135,9 @@ def load(row: str, processes: list[Process], server: tuple[str, int], request: s
          directory: pathlib.Path, options: argparse.Namespace) -> Results:
     tool = wrk if row == "HTTP" else dnsperf
     rates, costs_us = [], []
-    tool(directory, server, request, 1)  # fills Consul's caches
+    warm_up_s = 1
+    while tool(directory, server, request, warm_up_s) < 2 * NAMES:  # until Consul has cached every name
+        warm_up_s *= 2
     for _ in range(options.runs):
         before_s = sum(map(cpu_s, processes))
         answers = tool(directory, server, request, options.seconds)
