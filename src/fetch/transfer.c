@@ -51,6 +51,19 @@ static bool read_header(const char *line, size_t len, const char *name, char *ou
 	return true;
 }
 
+/* Returns NULL unless the response is a redirect to follow. */
+static const char *location_of(const struct kith_transfer *t)
+{
+	struct curl_header *location = NULL;
+	long status = 0;
+
+	(void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+	if (t->request.kind != KITH_FETCH_HTTP || t->request.ignores_redirects || status / 100 != 3 ||
+	    curl_easy_header(t->easy, "Location", 0, CURLH_HEADER, -1, &location) != CURLHE_OK)
+		return NULL;
+	return location->value[strspn(location->value, " \t\r\n")] != '\0' ? location->value : NULL;
+}
+
 /* Keeps HTTP's status line, or gRPC's status. libcurl passes trailers here too. */
 static size_t on_header(char *p, size_t size, size_t count, void *ctx)
 {
@@ -68,6 +81,8 @@ static size_t on_header(char *p, size_t size, size_t count, void *ctx)
 		t->len = 0;
 		add(t, p, len);
 		add(t, "\n", 1);
+	} else if (len == 0 && location_of(t) != NULL) {
+		return 0; /* the body of a redirect may be slow or broken, and does not matter */
 	}
 	return size * count;
 }
@@ -293,24 +308,41 @@ static bool differ(CURLU *a, CURLU *b, CURLUPart part)
 			  part_of(b, part, CURLU_DEFAULT_PORT, of_b)) != 0;
 }
 
+static CURLUcode copy_part(CURLU *to, CURLU *from, CURLUPart part)
+{
+	char *text = NULL;
+	CURLUcode code = curl_url_get(from, part, &text, 0);
+
+	if (code != CURLUE_OUT_OF_MEMORY)
+		code = curl_url_set(to, part, text, 0);
+	curl_free(text);
+	return code;
+}
+
+/* An absolute location lacks the user and password of the first URL. It may bring its own. */
+static CURLUcode restore_credentials(struct kith_transfer *t)
+{
+	char user[LINE_SIZE];
+	CURLUcode code;
+
+	if (t->has_left_origin || *part_of(t->url, CURLUPART_USER, 0, user) != '\0')
+		return CURLUE_OK;
+	code = copy_part(t->url, t->first_url, CURLUPART_USER);
+	return code != CURLUE_OK ? code : copy_part(t->url, t->first_url, CURLUPART_PASSWORD);
+}
+
 /* Resolves the location against the current URL. */
 static CURLUcode move_to(struct kith_transfer *t, const char *location)
 {
-	CURLU *next = curl_url_dup(t->url);
-	const CURLUcode code = next == NULL ? CURLUE_OUT_OF_MEMORY
-					    : curl_url_set(next, CURLUPART_URL, location,
-							   CURLU_URLENCODE | CURLU_ALLOW_SPACE);
+	const CURLUcode code =
+		curl_url_set(t->url, CURLUPART_URL, location, CURLU_URLENCODE | CURLU_ALLOW_SPACE);
 
-	if (code != CURLUE_OK) {
-		curl_url_cleanup(next);
+	if (code != CURLUE_OK)
 		return code;
-	}
-	t->has_left_host |= differ(t->url, next, CURLUPART_HOST);
-	t->has_left_origin |= t->has_left_host || differ(t->url, next, CURLUPART_PORT) ||
-			      differ(t->url, next, CURLUPART_SCHEME);
-	curl_url_cleanup(t->url);
-	t->url = next;
-	return CURLUE_OK;
+	t->has_left_host = differ(t->first_url, t->url, CURLUPART_HOST);
+	t->has_left_origin = t->has_left_host || differ(t->first_url, t->url, CURLUPART_PORT) ||
+			     differ(t->first_url, t->url, CURLUPART_SCHEME);
+	return restore_credentials(t);
 }
 
 static bool follow(struct kith_transfer *t, CURLM *multi, const char *location)
@@ -347,6 +379,7 @@ void kith_transfer_free(struct kith_transfer *t)
 {
 	forget_request(t);
 	curl_url_cleanup(t->url);
+	curl_url_cleanup(t->first_url);
 	free(t);
 }
 
@@ -358,8 +391,11 @@ bool kith_transfer_start(struct kith_transfer *t, CURLM *multi)
 		return conclude(t, 0, "kith-check got a malformed request", "");
 	t->grpc_status = -1;
 	t->url = curl_url();
-	if (t->url != NULL)
+	t->first_url = curl_url();
+	if (t->url != NULL && t->first_url != NULL)
 		code = curl_url_set(t->url, CURLUPART_URL, t->request.url, 0);
+	if (code == CURLUE_OK)
+		code = curl_url_set(t->first_url, CURLUPART_URL, t->request.url, 0);
 	if (code != CURLUE_OK)
 		return conclude(t, 0, "invalid URL: ", curl_url_strerror(code));
 	return send_request(t, multi);
@@ -367,10 +403,12 @@ bool kith_transfer_start(struct kith_transfer *t, CURLM *multi)
 
 bool kith_transfer_end(struct kith_transfer *t, CURLM *multi, CURLcode code)
 {
-	struct curl_header *location = NULL;
+	const char *location = location_of(t);
 
 	(void)curl_multi_remove_handle(multi, t->easy);
 	(void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &t->status);
+	if (location != NULL && (code == CURLE_OK || code == CURLE_WRITE_ERROR))
+		return follow(t, multi, location);
 	if (code != CURLE_OK && !(code == CURLE_WRITE_ERROR && t->is_full)) {
 		if (t->lacked_socket ||
 		    (code == CURLE_COULDNT_RESOLVE_HOST && kith_lacks_descriptors()))
@@ -383,9 +421,6 @@ bool kith_transfer_end(struct kith_transfer *t, CURLM *multi, CURLcode code)
 		return conclude(t, HTTP_OK, "connected with TLS", "");
 	if (t->request.kind == KITH_FETCH_GRPC)
 		return conclude_grpc(t, t->status);
-	if (t->status / 100 == 3 && !t->request.ignores_redirects &&
-	    curl_easy_header(t->easy, "Location", 0, CURLH_HEADER, -1, &location) == CURLHE_OK)
-		return follow(t, multi, location->value);
 	if (t->status == KITH_FETCH_SKIPPED)
 		t->status = 0;
 	return false;

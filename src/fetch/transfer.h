@@ -22,10 +22,11 @@ struct kith_transfer {
 
 	CURL *easy;				 /* owned; its private pointer is this transfer */
 	CURLU *url;				 /* owned; of the current request */
+	CURLU *first_url;			 /* owned */
 	struct curl_slist *headers, *connect_to; /* owned */
 	long elapsed_ms;
 	unsigned redirects;
-	bool has_left_host, has_left_origin; /* since the first request */
+	bool has_left_host, has_left_origin; /* the current URL, compared with the first */
 	bool is_full, lacked_socket;
 	long grpc_status;	     /* -1 until it arrives */
 	char error[CURL_ERROR_SIZE]; /* from libcurl, or gRPC's message */

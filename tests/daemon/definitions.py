@@ -27,7 +27,8 @@ class Skip(Exception):
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
-    """/CODE?to=URL redirects, /hops/N redirects N times, and all else describes the request."""
+    """/CODE?to=URL redirects, /hops/N redirects N times, and all else describes the request.
+    The header Cut truncates the body of a redirect."""
 
     def answer(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
@@ -37,7 +38,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_header("Location", urllib.parse.unquote(query) or str(hops - 1))
         seen = json.dumps({"method": self.command, "path": path[:40], "body": body[:40], **{
             name: self.headers.get(name, "")[-40:] for name in ("Host", "Authorization", "Content-Type")}})
-        self.send_header("Content-Length", str(len(seen)))
+        self.send_header("Content-Length", str(len(seen) + ("Cut" in self.headers and bool(query))))
         self.end_headers()
         self.wfile.write(seen.encode())
 
@@ -334,6 +335,22 @@ def a_misplaced_file_is_pointed_to_the_flag(w):
     until(lambda: re.search("web.json.*kith register --file", w.kithd.log()))
     write_files(w, "conf.d", {"web.conf": '{"service": {}}'})
     assert "kith register --file" in w.kith("reload", code=78)
+    (w.home / "conf.d/web.conf").unlink()
+
+
+def credentials_stay_with_their_origin(w):
+    url, other, login = f"http://{w.plain}", f"http://localhost{w.plain[9:]}", f"http://u:p@{w.plain}"
+    back, none = f"/302?to={other}/302?to={url}/end", '"Authorization": ""'
+    w.expect(({"HTTP": f"{login}/302?to={url}/end"}, "passing", "Basic dTpw"),
+             ({"HTTP": f"{login}/302?to=//{w.plain}/end"}, "passing", "Basic dTpw"),
+             ({"HTTP": f"http://u:%40@{w.plain}/302?to={url}/end"}, "passing", "Basic dTpA"),
+             ({"HTTP": f"{login}/302?to=http://v:q@{w.plain}/end"}, "passing", "Basic djpx"),
+             ({"HTTP": f"{login}/302?to={other}/hops/1"}, "passing", none),
+             ({"HTTP": f"{login}/302?to=https://{w.secure}/", "TLSSkipVerify": True}, "passing", none),
+             ({"HTTP": login + back}, "passing", "Basic dTpw"),
+             ({"HTTP": url + back, "Header": {"Authorization": ["key"], "Host": ["x"]}}, "passing",
+              '"Host": "x", "Authorization": "key"'),
+             ({"HTTP": f"{url}/302?to=/end", "Header": {"Cut": ["1"]}}, "passing", "/end"))
 
 
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
@@ -341,7 +358,8 @@ CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
          a_nul_in_an_output_keeps_the_report, a_warning_has_its_own_weight, unsupported_fields_are_reported,
          files_are_registered_in_each_style, one_bad_file_changes_nothing,
-         a_misplaced_file_is_pointed_to_the_flag]
+         a_misplaced_file_is_pointed_to_the_flag,
+         credentials_stay_with_their_origin]
 
 
 def main():
