@@ -358,6 +358,8 @@ static bool follow(struct kith_transfer *t, CURLM *multi, const char *location)
 		t->request.method = "GET";
 		t->request.body = "";
 	}
+	if (t->has_left_origin)
+		t->request.body = "";
 	(void)curl_easy_getinfo(t->easy, CURLINFO_TOTAL_TIME_T, &elapsed_us);
 	t->elapsed_ms += (long)(elapsed_us / 1000);
 	return send_request(t, multi);

@@ -353,13 +353,22 @@ def credentials_stay_with_their_origin(w):
              ({"HTTP": f"{url}/302?to=/end", "Header": {"Cut": ["1"]}}, "passing", "/end"))
 
 
+def a_body_stays_with_its_origin(w):
+    post = {"Method": "POST", "Body": "secret"}
+    w.expect(*(({**post, "HTTP": f"http://{w.plain}/{code}?to=http://{host}{w.plain[9:]}/end"}, "passing",
+                f'"POST", "path": "/end", "body": "{body}"')
+               for code in (301, 302, 307, 308)
+               for host, body in (("127.0.0.1", "secret"), ("localhost", ""))))
+
+
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          http_sends_a_body_and_follows_redirects, targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
          a_nul_in_an_output_keeps_the_report, a_warning_has_its_own_weight, unsupported_fields_are_reported,
          files_are_registered_in_each_style, one_bad_file_changes_nothing,
          a_misplaced_file_is_pointed_to_the_flag,
-         credentials_stay_with_their_origin]
+         credentials_stay_with_their_origin,
+         a_body_stays_with_its_origin]
 
 
 def main():
