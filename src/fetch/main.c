@@ -13,6 +13,8 @@
 
 enum { SOCKET = STDIN_FILENO, IDLE_MS = 60000 };
 
+static struct kith_transfer *transfers; /* owned; all that are under way */
+
 static void answer(uint64_t token, long status, const char *text, size_t len)
 {
 	char packet[KITH_FETCH_PACKET_MAX];
@@ -20,12 +22,24 @@ static void answer(uint64_t token, long status, const char *text, size_t len)
 
 	memcpy(packet + head, text, len);
 	if (send(SOCKET, packet, (size_t)head + len, MSG_NOSIGNAL) < 0)
-		exit(EXIT_SUCCESS); /* kithd is gone */
+		(void)shutdown(SOCKET, SHUT_RDWR); /* kithd is gone; this ends the main loop */
+}
+
+static void keep(struct kith_transfer *t)
+{
+	t->next = transfers;
+	t->link = &transfers;
+	if (t->next != NULL)
+		t->next->link = &t->next;
+	transfers = t;
 }
 
 static void finish(struct kith_transfer *t)
 {
 	answer(t->request.token, t->status, t->text, t->len);
+	*t->link = t->next;
+	if (t->next != NULL)
+		t->next->link = t->link;
 	kith_transfer_free(t);
 }
 
@@ -34,9 +48,12 @@ static void begin(CURLM *multi, const char *packet)
 	static const char said[] = "kith-check is out of memory";
 	struct kith_transfer *t = kith_transfer_new(packet);
 
-	if (t == NULL)
+	if (t == NULL) {
 		answer(strtoull(packet, NULL, 10), KITH_FETCH_SKIPPED, said, sizeof said - 1);
-	else if (!kith_transfer_start(t, multi))
+		return;
+	}
+	keep(t);
+	if (!kith_transfer_start(t, multi))
 		finish(t);
 }
 
@@ -82,5 +99,12 @@ int main(void)
 		if (curl_multi_poll(multi, &kithd, 1, IDLE_MS, NULL) != CURLM_OK)
 			break;
 	}
+	for (struct kith_transfer *t = transfers, *next; t != NULL; t = next) {
+		next = t->next;
+		(void)curl_multi_remove_handle(multi, t->easy);
+		kith_transfer_free(t);
+	}
+	(void)curl_multi_cleanup(multi);
+	curl_global_cleanup();
 	return EXIT_SUCCESS;
 }

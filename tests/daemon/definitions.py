@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import socket
 import ssl
 import subprocess
 import sys
@@ -16,7 +17,7 @@ import threading
 import traceback
 import urllib.parse
 
-from interop import BUILD, REGISTER, Daemon, until
+from interop import BUILD, PATIENCE_S, REGISTER, Daemon, until
 
 HERE = pathlib.Path(__file__).parent
 NAME = "app.test"  # the only name in the servers' certificate
@@ -361,6 +362,20 @@ def a_body_stays_with_its_origin(w):
                for host, body in (("127.0.0.1", "secret"), ("localhost", ""))))
 
 
+def the_checker_frees_a_request_at_its_exit(w):
+    """In a build with sanitizers, a leak changes the exit status."""
+    if not os.path.exists(os.environ["KITH_CHECK"]):
+        raise Skip("kith is built without libcurl")
+    ours, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
+    with ours, theirs, socket.create_server(("127.0.0.1", 0)) as silent:
+        checker = subprocess.Popen([os.environ["KITH_CHECK"]], stdin=theirs)
+        ours.send(f"1 60000 0 GET http://127.0.0.1:{silent.getsockname()[1]}/\n".encode())
+        silent.settimeout(PATIENCE_S)
+        with silent.accept()[0]:
+            ours.close()
+            assert checker.wait(PATIENCE_S) == 0
+
+
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          http_sends_a_body_and_follows_redirects, targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
@@ -368,7 +383,8 @@ CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          files_are_registered_in_each_style, one_bad_file_changes_nothing,
          a_misplaced_file_is_pointed_to_the_flag,
          credentials_stay_with_their_origin,
-         a_body_stays_with_its_origin]
+         a_body_stays_with_its_origin,
+         the_checker_frees_a_request_at_its_exit]
 
 
 def main():
