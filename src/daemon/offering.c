@@ -27,7 +27,9 @@ static int configure(struct kith_offers *offers, const struct kith_node *node, c
 
 	if (code != 0)
 		return code;
-	error = kith_offers_configure(offers, kith_clock_now(), services.all, services.count, &failed);
+	error = kith_offers_configure(offers, kith_clock_now(),
+				      (const struct kith_definition *const *)services.all, services.count,
+				      &failed);
 	if (error != 0 && services.count > 0)
 		code = kith_services_blame(conf, failed, error, own_name(node, &self), r);
 	kith_services_free(&services);

@@ -57,10 +57,13 @@ static const char *comment_hint(const struct kith_conf_service *s)
 	return hint;
 }
 
-static int read_section(struct kith_definition *d, const struct kith_conf_service *s, struct kith_report *r)
+/* Stores a clone, which is far smaller than a definition with room for all checks. */
+static int read_section(struct kith_definition **out, const struct kith_conf_service *s,
+			struct kith_report *r)
 {
 	const struct kith_tree_limits limits = {.len = MAP_MAX, .tokens = MAP_TOKENS, .depth = 4};
 	const struct kith_field *unused = kith_fields_unused(source_of(s));
+	struct kith_definition d;
 	struct kith_tree *tree;
 	struct kith_buf buf;
 	char why[160];
@@ -76,11 +79,13 @@ static int read_section(struct kith_definition *d, const struct kith_conf_servic
 	if (tree != NULL && write_map(&buf, s)) {
 		kith_tree_start(tree, &limits);
 		if (kith_tree_feed(tree, buf.p, buf.len) == 1) {
-			code = 0;
-			if (kith_definition_read_configured(kith_tree_root(tree), d, why,
+			if (kith_definition_read_configured(kith_tree_root(tree), &d, why,
 							    sizeof why) != 0) {
 				kith_conf_service_blame(s, r, "%s%s", why, comment_hint(s));
 				code = BAD;
+			} else {
+				*out = kith_definition_clone(&kith_alloc_libc, &d);
+				code = *out != NULL ? 0 : NO_MEMORY;
 			}
 		}
 	}
@@ -114,11 +119,11 @@ static int check_ids(const struct kith_services *s, const struct kith_conf *c, s
 
 	for (uint32_t i = 0; i < s->count; i++) {
 		for (uint32_t k = 0; k < i; k++) {
-			if (strcmp(s->all[i].id, s->all[k].id) != 0)
+			if (strcmp(s->all[i]->id, s->all[k]->id) != 0)
 				continue;
 			kith_conf_service_blame(kith_conf_service_at(c, i), r,
 						"id '%s' is already used by [service.%s]; set another id",
-						s->all[i].id, s->all[k].name);
+						s->all[i]->id, s->all[k]->name);
 			code = BAD;
 			break;
 		}
@@ -131,7 +136,8 @@ int kith_services_read(struct kith_services *out, const struct kith_conf *c, str
 	const size_t count = kith_conf_service_count(c);
 	int code = 0;
 
-	*out = (struct kith_services){.all = calloc(count + 1, sizeof *out->all)};
+	*out = (struct kith_services){.all = NULL};
+	out->all = (struct kith_definition **)calloc(count + 1, sizeof(struct kith_definition *));
 	if (out->all == NULL)
 		code = NO_MEMORY;
 	for (size_t i = 0; i < count && code != NO_MEMORY; i++) {
@@ -153,7 +159,9 @@ int kith_services_read(struct kith_services *out, const struct kith_conf *c, str
 
 void kith_services_free(struct kith_services *s)
 {
-	free(s->all);
+	for (uint32_t i = 0; i < s->count; i++)
+		kith_mem_free(&kith_alloc_libc, s->all[i]);
+	free((void *)s->all);
 	*s = (struct kith_services){.all = NULL};
 }
 

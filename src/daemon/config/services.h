@@ -11,7 +11,7 @@
 
 /* Zero it to start. */
 struct kith_services {
-	struct kith_definition *all; /* owned; in the order of the sections */
+	struct kith_definition **all; /* owned, each clone too; in the order of the sections */
 	uint32_t count;
 };
 

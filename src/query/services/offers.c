@@ -312,17 +312,17 @@ void kith_offers_tick(struct kith_offers *o, kith_us now)
 
 /* --- what is configured ---------------------------------------------------------------------- */
 
-static bool is_among(const struct kith_definition *all, uint32_t count, const char *id)
+static bool is_among(const struct kith_definition *const *all, uint32_t count, const char *id)
 {
 	for (uint32_t i = 0; i < count; i++)
-		if (strcmp(all[i].id, id) == 0)
+		if (strcmp(all[i]->id, id) == 0)
 			return true;
 	return false;
 }
 
 /* First what goes, which makes room for what comes. */
-static int apply(struct kith_offers *o, kith_us now, const struct kith_definition *all, uint32_t count,
-		 uint32_t *failed)
+static int apply(struct kith_offers *o, kith_us now, const struct kith_definition *const *all,
+		 uint32_t count, uint32_t *failed)
 {
 	int rc = 0;
 
@@ -332,7 +332,7 @@ static int apply(struct kith_offers *o, kith_us now, const struct kith_definitio
 			rc = kith_offers_drop_at(o, now, i);
 	for (uint32_t i = 0; i < count && rc == 0; i++) {
 		*failed = i;
-		rc = kith_offers_put(o, now, &all[i], KITH_OFFER_CONFIGURED, NULL);
+		rc = kith_offers_put(o, now, all[i], KITH_OFFER_CONFIGURED, NULL);
 	}
 	return rc;
 }
@@ -354,7 +354,7 @@ static void roll_back(struct kith_offers *o, kith_us now, struct kith_definition
 		(void)!put(o, now, kith_definition_clone(&o->alloc, before[k]));
 }
 
-int kith_offers_configure(struct kith_offers *o, kith_us now, const struct kith_definition *all,
+int kith_offers_configure(struct kith_offers *o, kith_us now, const struct kith_definition *const *all,
 			  uint32_t count, uint32_t *failed)
 {
 	const uint32_t before_count = o->count;

@@ -82,7 +82,7 @@ kith_us kith_offers_deadline(const struct kith_offers *o);
 /* These are all that is configured; all or nothing: on an error *failed is the place of the one that
  * was refused, and all is as before. */
 KITH_MUST_USE int kith_offers_configure(struct kith_offers *o, kith_us now,
-					const struct kith_definition *all, uint32_t count,
+					const struct kith_definition *const *all, uint32_t count,
 					uint32_t *failed);
 
 /* Of all that is offered, and of the host. Which there are is said by the definitions alone; what they find

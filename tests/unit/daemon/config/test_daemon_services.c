@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/config/services.h"
 #include "support/tmpdir.h"
+#include <malloc.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -78,7 +79,7 @@ static void sections_become_definitions(void **state)
 	assert_int_equal(load(NULL), 0);
 	assert_int_equal(kith_services_read(&services, conf, &report), 0);
 	assert_int_equal(services.count, 2);
-	kith_definition_def(&services.all[0], &def);
+	kith_definition_def(services.all[0], &def);
 	assert_string_equal(def.name, "web");
 	assert_string_equal(def.id, "web-1");
 	assert_int_equal(def.port, 8080);
@@ -88,7 +89,7 @@ static void sections_become_definitions(void **state)
 	assert_memory_equal(def.ports.p, "\x81\xA5" "admin\xCD\x23\x82", def.ports.len);
 	assert_memory_equal(def.meta.p, "\x83\xA3" "a.b\xA1" "1\xA5" "empty\xA0\xA4path\xA6/x = y",
 			    def.meta.len);
-	kith_definition_def(&services.all[1], &def);
+	kith_definition_def(services.all[1], &def);
 	assert_string_equal(def.id, "db");
 	assert_int_equal(def.weight, 1);
 	assert_int_equal(def.addrs.len + def.tags.len + def.ports.len + def.meta.len, 0);
@@ -106,7 +107,8 @@ static void a_section_has_its_checks(void **state)
 		     "[checks]\nexec = yes\n");
 	assert_int_equal(load(NULL), 0);
 	assert_int_equal(kith_services_read(&services, conf, &report), 0);
-	d = &services.all[0];
+	d = services.all[0];
+	assert_true(malloc_usable_size(services.all[0]) < sizeof *d / 2); /* no room for more checks */
 	assert_int_equal(d->check_count, 4);
 	for (uint32_t i = 0; i < 4; i++) {
 		const uint32_t interval_ms = d->checks[i].kind == KITH_CHECK_TTL ? 30000 : 2000;
@@ -149,7 +151,7 @@ static void a_later_file_says_more(void **state)
 	assert_int_equal(load(NULL), 0);
 	assert_int_equal(kith_services_read(&services, conf, &report), 0);
 	assert_int_equal(services.count, 1);
-	kith_definition_def(&services.all[0], &def);
+	kith_definition_def(services.all[0], &def);
 	assert_int_equal(def.port, 2);
 	assert_memory_equal(def.tags.p, "\x92\xA1" "a\xA1" "b", def.tags.len);
 	assert_memory_equal(def.meta.p, "\x82\xA1x\xA1" "3\xA1y\xA1" "2", def.meta.len);
@@ -263,7 +265,7 @@ static void printed_and_read_again(void **state)
 	assert_int_equal(load(NULL), 0);
 	assert_int_equal(kith_services_read(&again, conf, &report), 0);
 	assert_int_equal(again.count, 1);
-	assert_true(kith_definition_is_same(&again.all[0], &services.all[0]));
+	assert_true(kith_definition_is_same(again.all[0], services.all[0]));
 	kith_services_free(&again);
 	free(text);
 }

@@ -201,7 +201,8 @@ static void somebody_elses_id_is_not_taken(void **state)
 	uint32_t failed;
 
 	(void)state;
-	assert_int_equal(kith_offers_configure(w.offers, w.t.now, &d, 1, &failed), 0);
+	assert_int_equal(kith_offers_configure(w.offers, w.t.now,
+			(const struct kith_definition *[]){&d}, 1, &failed), 0);
 	rpc_holds(refused("kith.register", "{'name':'web'}", "web is defined in kith.conf"), "kith reload");
 	rpc_holds(refused("kith.register", "{'name':'web','session':true}", "web is defined in kith.conf"),
 		  "'refused'");

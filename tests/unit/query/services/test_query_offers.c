@@ -151,7 +151,9 @@ static void configure(const char *const *ids, uint32_t count, int rc)
 
 	for (uint32_t i = 0; i < count; i++)
 		all[i] = definition(ids[i], 7);
-	assert_int_equal(kith_offers_configure(offers, now, all, count, &failed), rc);
+	assert_int_equal(kith_offers_configure(offers, now,
+			(const struct kith_definition *[]){&all[0], &all[1], &all[2], &all[3]},
+			count, &failed), rc);
 	if (rc != 0)
 		assert_int_equal(failed, 0);
 }
@@ -205,7 +207,9 @@ static void what_was_refused_changed_nothing(void **state)
 	assert_int_equal(kith_offers_drain(offers, now, "a", true, "why"), 0);
 	node->put_rc = KITH_ETOOBIG;
 	node->put_rc_id = "y";
-	assert_int_equal(kith_offers_configure(offers, now, next, 3, &failed), KITH_ETOOBIG);
+	assert_int_equal(kith_offers_configure(offers, now,
+			(const struct kith_definition *[]){&next[0], &next[1], &next[2]},
+			3, &failed), KITH_ETOOBIG);
 	assert_int_equal(failed, 2);
 	assert_ids("a b");
 	assert_int_equal(kith_offers_find(offers, "b")->port, 7);
@@ -378,7 +382,8 @@ static void the_dead_are_withdrawn(void **state)
 
 	(void)state;
 	d.deregister_after_ms = fixed.deregister_after_ms = 60000;
-	assert_int_equal(kith_offers_configure(offers, now, &fixed, 1, &failed), 0);
+	assert_int_equal(kith_offers_configure(offers, now,
+			(const struct kith_definition *[]){&fixed}, 1, &failed), 0);
 	assert_int_equal(kith_offers_put(offers, now, &d, KITH_OFFER_REGISTERED, NULL), 0);
 	say(now + 50 * KITH_SECOND, "x", KITH_SERVICE_PASSING);
 	kith_offers_tick(offers, now + 100 * KITH_SECOND);
@@ -443,7 +448,8 @@ static void what_was_found_outlives_a_restart(void **state)
 	uint32_t failed;
 
 	(void)state;
-	assert_int_equal(kith_offers_configure(offers, now, &fixed, 1, &failed), 0);
+	assert_int_equal(kith_offers_configure(offers, now,
+			(const struct kith_definition *[]){&fixed}, 1, &failed), 0);
 	assert_int_equal(kith_offers_put(offers, now, &a, KITH_OFFER_REGISTERED, NULL), 0);
 	assert_int_equal(kith_offers_check_put(offers, now, "", &host), 0);
 	say(now, "x", KITH_SERVICE_PASSING);
@@ -452,7 +458,8 @@ static void what_was_found_outlives_a_restart(void **state)
 	keep();
 	assert_int_equal(entry_count, 3);
 	restart();
-	assert_int_equal(kith_offers_configure(offers, now, &fixed, 1, &failed), 0);
+	assert_int_equal(kith_offers_configure(offers, now,
+			(const struct kith_definition *[]){&fixed}, 1, &failed), 0);
 	for (uint32_t i = 0; i < entry_count; i++)
 		assert_int_equal(restore(i, about), 0);
 	assert_int_equal(kith_checks_find(kith_offers_checks(offers), "x")->health, KITH_SERVICE_PASSING);
@@ -488,7 +495,9 @@ static void without_memory_nothing_changes(void **state)
 	do {
 		node->put_count = 0;
 		alloc_fail_next(&f, ++at, false);
-		rc = kith_offers_configure(o, now, more, 2, &failed);
+		rc = kith_offers_configure(o, now,
+				(const struct kith_definition *[]){&more[0], &more[1]},
+				2, &failed);
 		alloc_fail_next(&f, 0, false);
 		assert_non_null(kith_offers_find(o, "a"));
 		assert_int_equal(kith_offers_find(o, "b") != NULL, rc == 0);

@@ -152,7 +152,8 @@ static void what_others_look_after_is_not_taken(void **state)
 	uint32_t failed;
 
 	(void)state;
-	assert_int_equal(kith_offers_configure(w.rpc.offers, w.rpc.t.now, &d, 1, &failed), 0);
+	assert_int_equal(kith_offers_configure(w.rpc.offers, w.rpc.t.now,
+			(const struct kith_definition *[]){&d}, 1, &failed), 0);
 	put(REGISTER, "{'Name':'web'}", 400);
 	http_holds(&w, "web is defined in kith.conf");
 	put("/v1/agent/service/deregister/web", "", 400);
