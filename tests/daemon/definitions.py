@@ -376,6 +376,14 @@ def the_checker_frees_a_request_at_its_exit(w):
             assert checker.wait(PATIENCE_S) == 0
 
 
+def json_is_not_taken_for_hcl(w):
+    tags = ["service=web", "checks {"]
+    write_files(w, "pretty", {"a.json": json.dumps({"service": {"name": "a", "tags": tags}}, indent=2)})
+    w.kith("register", "--file", "pretty")
+    assert sorted(w.kithd.json("/v1/agent/service/a")["Tags"]) == sorted(tags)
+    w.kith("deregister", "a")
+
+
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          http_sends_a_body_and_follows_redirects, targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
@@ -384,7 +392,8 @@ CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          a_misplaced_file_is_pointed_to_the_flag,
          credentials_stay_with_their_origin,
          a_body_stays_with_its_origin,
-         the_checker_frees_a_request_at_its_exit]
+         the_checker_frees_a_request_at_its_exit,
+         json_is_not_taken_for_hcl]
 
 
 def main():

@@ -49,6 +49,14 @@ static bool has_hcl_definition(const char *text)
 	return false;
 }
 
+/* No HCL file starts with a bracket. */
+static bool starts_as_json(const char *text)
+{
+	const char first = text[strspn(text, " \t\r\n\xef\xbb\xbf")]; /* with a byte order mark */
+
+	return first == '{' || first == '[';
+}
+
 static enum kith_exit refuse_hcl(struct kith_cli *c, const char *path)
 {
 	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
@@ -85,7 +93,8 @@ static enum kith_exit add_file(struct reader *r, const char *path, bool is_in_di
 
 	if (got != KITH_EXIT_YES)
 		return got;
-	if (has_hcl_definition(r->text) || (has_suffix(path, ".hcl") && !is_in_directory))
+	if (has_suffix(path, ".hcl") ? !is_in_directory || has_hcl_definition(r->text)
+				     : !starts_as_json(r->text) && has_hcl_definition(r->text))
 		return refuse_hcl(r->c, path);
 	if (has_suffix(path, ".hcl")) {
 		kith_cli_say(r->c, "skipped %s: it defines no service and no check",
