@@ -58,7 +58,8 @@ static const char *location_of(const struct kith_transfer *t)
 	long status = 0;
 
 	(void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
-	if (t->request.kind != KITH_FETCH_HTTP || t->request.ignores_redirects || status / 100 != 3 ||
+	if (t->request.kind != KITH_FETCH_HTTP || t->request.ignores_redirects ||
+	    status / 100 != 3 ||
 	    curl_easy_header(t->easy, "Location", 0, CURLH_HEADER, -1, &location) != CURLHE_OK)
 		return NULL;
 	return location->value[strspn(location->value, " \t\r\n")] != '\0' ? location->value : NULL;

@@ -14,7 +14,8 @@
 #include <curl/curl.h>
 
 struct kith_transfer {
-	struct kith_transfer *next, **link; /* in the caller's list; `link` points to this transfer */
+	struct kith_transfer *next,
+		**link; /* in the caller's list; `link` points to this transfer */
 	struct kith_fetch_request request;
 	/* The result: STATUS and TEXT of fetch/words.h. */
 	long status;

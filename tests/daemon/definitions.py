@@ -384,6 +384,18 @@ def json_is_not_taken_for_hcl(w):
     w.kith("deregister", "a")
 
 
+def an_import_refuses_a_repeated_check_id(w):
+    check = {"id": "same", "name": "c", "ttl": "1h"}
+    a, b = ({"service": {"name": name, "check": check}} for name in "ab")
+    for first, second, owners in [(a, b, ("b", "a")), (a, {"check": check}, ("same", "a")),
+                                  (a, {"check": {**check, "service_id": "a"}}, ("same", "a")),
+                                  ({"check": check}, {"check": check}, ("same", "a top-level check"))]:
+        write_files(w, "twice", {"1.json": first, "2.json": second})
+        text = "twice/2.json: %s: check id 'same' is also used by %s in twice/1.json" % owners
+        assert text in (said := w.kith("register", "--file", "twice", code=2)), said
+    assert "same" not in w.kithd.json("/v1/agent/checks")
+
+
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          http_sends_a_body_and_follows_redirects, targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
@@ -393,7 +405,8 @@ CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          credentials_stay_with_their_origin,
          a_body_stays_with_its_origin,
          the_checker_frees_a_request_at_its_exit,
-         json_is_not_taken_for_hcl]
+         json_is_not_taken_for_hcl,
+         an_import_refuses_a_repeated_check_id]
 
 
 def main():

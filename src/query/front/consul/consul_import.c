@@ -14,16 +14,25 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { FILE_NAME_SHOWN = 160, MESSAGE_SIZE = 512 };
+enum { FILE_NAME_SHOWN = 160, PROBLEM_SIZE = 512, MESSAGE_SIZE = 896 };
 
 /* Services come first, so that a check can name a service of any file. */
 enum pass { PASS_SERVICES, PASS_CHECKS };
+
+/* A check id that the files define. */
+struct claim {
+	char id[KITH_CHECK_ID_MAX + 1];
+	char service[KITH_SERVICE_ID_MAX + 1]; /* "": a top-level check */
+	struct kith_bytes file;
+};
 
 struct import {
 	struct kith_request *r;
 	struct kith_offer_batch batch;
 	struct kith_bytes file; /* the name of the one being read */
 	struct kith_buf packed, flat;
+	struct claim *claims; /* owned */
+	uint32_t claim_count, claim_room;
 	struct kith_tree *tree;		    /* owned */
 	char skipped[KITH_IGNORED_MAX + 1]; /* top-level keys that configure Consul's agent */
 };
@@ -39,15 +48,22 @@ struct imported {
 	} all[];
 };
 
+/* Keeps the end of a long name. */
+static void write_file_name(struct kith_text *t, struct kith_bytes file)
+{
+	const size_t cut = file.len > FILE_NAME_SHOWN ? file.len - FILE_NAME_SHOWN : 0;
+
+	kith_text_mem(t, (const char *)file.p + cut, file.len - cut);
+}
+
 /* Answers "FILE: SUBJECT: PROBLEM". Returns false. */
 static bool refuse(struct import *m, struct kith_bytes subject, const char *problem)
 {
-	const size_t cut = m->file.len > FILE_NAME_SHOWN ? m->file.len - FILE_NAME_SHOWN : 0;
 	char message[MESSAGE_SIZE];
 	struct kith_text t;
 
 	kith_text_init(&t, message, sizeof(message));
-	kith_text_mem(&t, (const char *)m->file.p + cut, m->file.len - cut);
+	write_file_name(&t, m->file);
 	kith_text_str(&t, ": ");
 	if (subject.len > 0 && subject.len <= KITH_SERVICE_ID_MAX) {
 		kith_text_mem(&t, (const char *)subject.p, subject.len);
@@ -157,6 +173,44 @@ static struct kith_bytes name_of(struct kith_value definition)
 	return name;
 }
 
+static bool refuse_claimed(struct import *m, struct kith_bytes subject, const struct claim *first)
+{
+	char problem[PROBLEM_SIZE];
+	struct kith_text t;
+
+	kith_text_init(&t, problem, sizeof(problem));
+	kith_text_str(&t, "check id '");
+	kith_text_str(&t, first->id);
+	kith_text_str(&t, "' is also used by ");
+	kith_text_str(&t, first->service[0] != '\0' ? first->service : "a top-level check");
+	kith_text_str(&t, " in ");
+	write_file_name(&t, first->file);
+	kith_text_str(&t, "; give each check its own id");
+	return refuse(m, subject, problem);
+}
+
+/* Refuses an id that the files have defined before. `service` is "" for a top-level check. */
+static bool claim_id(struct import *m, const struct kith_check *check, const char *service)
+{
+	void *claims = m->claims;
+	struct claim *claim;
+
+	for (uint32_t i = 0; i < m->claim_count; i++)
+		if (strcmp(m->claims[i].id, check->id) == 0)
+			return refuse_claimed(m,
+					      kith_bytes_of(*service != '\0' ? service : check->id),
+					      &m->claims[i]);
+	if (!kith_mem_grow(&kith_alloc_libc, &claims, &m->claim_room, m->claim_count + 1,
+			   sizeof(*claim)))
+		return refuse_memory(m);
+	m->claims = claims;
+	claim = &m->claims[m->claim_count++];
+	memcpy(claim->id, check->id, sizeof(claim->id));
+	memcpy(claim->service, service, strlen(service) + 1);
+	claim->file = m->file;
+	return true;
+}
+
 static bool add_service(struct import *m, struct kith_value service)
 {
 	struct kith_consul_refusal no;
@@ -173,6 +227,9 @@ static bool add_service(struct import *m, struct kith_value service)
 			      "this id is defined twice; give each its own id");
 	if (rc == KITH_EFULL)
 		return refuse(m, name_of(service), "a host has at most 512 services; remove some");
+	for (uint32_t i = 0; rc == 0 && i < d.check_count; i++)
+		if (!claim_id(m, &d.checks[i], d.id))
+			return false;
 	return rc == 0 || refuse_memory(m);
 }
 
@@ -185,6 +242,8 @@ static bool add_check(struct import *m, struct kith_value definition)
 
 	if (!kith_consul_read_check(definition, &check, service, &no))
 		return refuse(m, name_of(definition), no.text);
+	if (!claim_id(m, &check, ""))
+		return false;
 	rc = kith_batch_add_check(&m->batch, service, &check);
 	if (rc == KITH_ENOTFOUND)
 		return refuse(m, kith_bytes_of(service),
@@ -331,6 +390,7 @@ void kith_consul_import(struct kith_request *r)
 	else if (read_files(&m, PASS_SERVICES) && read_files(&m, PASS_CHECKS) && verify(&m))
 		apply(&m);
 	kith_batch_fini(&m.batch);
+	kith_mem_free(&kith_alloc_libc, m.claims);
 	kith_tree_free(&m.tree);
 	kith_buf_fini(&m.flat);
 	kith_buf_fini(&m.packed);

@@ -71,7 +71,8 @@ static void results_of_older_releases_are_restored(void **state)
 
 	(void)state;
 	assert_int_equal(kith_offers_configure(offers, KITH_SECOND,
-			(const struct kith_definition *[]){&a}, 1, &failed), 0);
+					       (const struct kith_definition *[]){&a}, 1, &failed),
+			 0);
 	assert_int_equal(kith_offers_restore(
 				 offers, KITH_SECOND,
 				 (struct kith_bytes){(const uint8_t *)old, sizeof(old) - 1}, about),
