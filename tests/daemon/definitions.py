@@ -396,6 +396,31 @@ def an_import_refuses_a_repeated_check_id(w):
     assert "same" not in w.kithd.json("/v1/agent/checks")
 
 
+def a_field_without_effect_is_named(w):
+    for kind, field, value in [("grpc", "header", "A: b"), ("grpc", "method", "PUT"),
+                               ("tcp", "tls-name", NAME), ("grpc", "tls-name", NAME)]:
+        said = w.kith("register", "x", f"--check-{kind}=1", f"--check-{field}={value}", code=2)
+        assert f"--check-{field} needs a check of the kind http" in said, said
+        w.kithd.conf.write_text(f"[service.x]\ncheck.{kind} = 1\ncheck.{field} = {value}\n")
+        assert f"check.{field} needs a check of the kind http" in w.kith("reload", code=78)
+    w.kithd.conf.write_text("")
+    for key, value in ("headers", ["A: b"]), ("method", "PUT"), ("tls_name", NAME):
+        body = {"name": "x", "checks": [{"kind": "grpc", "target": "1", key: value}]}
+        assert key in w.put("/kith/v1/services/x", body, 400)
+    w.kith("register", "x", "--check-tcp=1", "--check-header=A: b", "--check-method=PUT")  # as released
+    w.kith("register", "x", "--check-grpc=1", "--check-http=http://127.0.0.1:1/", "--check-header=A: b",
+           f"--check-tls-name={NAME}")
+    assert [("headers" in c, "tls_name" in c) for c in w.checks("x")] == [(True, True), (False, False)]
+    extra = {"Method": "PUT", "Header": {"A": ["b"]}, "Body": "b", "TLSServerName": NAME, "Interval": "1h"}
+    for check, fields in [({"GRPC": ":1"}, "Method, Header, Body, TLSServerName"),
+                          ({"TCP": ":1", "GRPCUseTLS": True},
+                           "Method, Header, Body, GRPCUseTLS, TLSServerName"),
+                          ({"TCP": ":1", "TCPUseTLS": True, "Method": "GET"}, "Header, Body")]:
+        w.put(f"{REGISTER}?replace-existing-checks", {"Name": "x", "Check": {**extra, **check}})
+        assert w.notes() == [f"unsupported fields of x are ignored: {fields}"], w.notes()
+    w.kith("deregister", "x")
+
+
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          http_sends_a_body_and_follows_redirects, targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
@@ -406,7 +431,8 @@ CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          a_body_stays_with_its_origin,
          the_checker_frees_a_request_at_its_exit,
          json_is_not_taken_for_hcl,
-         an_import_refuses_a_repeated_check_id]
+         an_import_refuses_a_repeated_check_id,
+         a_field_without_effect_is_named]
 
 
 def main():

@@ -27,9 +27,24 @@ static bool is_given_kind(struct kith_field_source source, enum kith_field_id id
 	return kith_fields[id].place == KITH_PLACE_KIND && is_given(source, id);
 }
 
-static bool applies_to(const struct kith_field *f, const struct kith_field *kind)
+/* Releases without gRPC accepted a method and headers with every kind, and that stays valid. */
+static bool suits_all_kinds(struct kith_field_source source, enum kith_field_id id)
 {
-	return f->kinds[0] == '\0' || strstr(f->kinds, kind->arg) != NULL;
+	if (id == KITH_FIELD_CHECK_METHOD || id == KITH_FIELD_CHECK_HEADER)
+		return !is_given(source, KITH_FIELD_CHECK_GRPC);
+	return kith_fields[id].kinds[0] == '\0';
+}
+
+static bool applies_to(struct kith_field_source source, enum kith_field_id id,
+		       enum kith_field_id kind)
+{
+	struct kith_field_value tls;
+
+	if (id == KITH_FIELD_CHECK_TLS_NAME && kind != KITH_FIELD_CHECK_HTTP &&
+	    !(source.get(source.ctx, KITH_FIELD_CHECK_TLS, 0, &tls) && tls.number == 1))
+		return false;
+	return suits_all_kinds(source, id) ||
+	       strstr(kith_fields[id].kinds, kith_fields[kind].arg) != NULL;
 }
 
 static void write_value(struct kith_writer *w, enum kith_field_type type, struct kith_field_value v)
@@ -85,7 +100,7 @@ static void write_check(struct kith_writer *w, struct kith_field_source source,
 	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++) {
 		const struct kith_field *f = &kith_fields[id];
 
-		if (f->place == KITH_PLACE_CHECK && applies_to(f, &kith_fields[kind]) &&
+		if (f->place == KITH_PLACE_CHECK && applies_to(source, id, kind) &&
 		    !(is_ttl && id == KITH_FIELD_CHECK_INTERVAL))
 			write_field(w, source, id, f->arg);
 	}
@@ -106,24 +121,23 @@ void kith_fields_write(struct kith_writer *w, struct kith_field_source source)
 	kith_write_end(w);
 }
 
-static bool is_used(struct kith_field_source source, const struct kith_field *f)
+static bool is_used(struct kith_field_source source, enum kith_field_id id)
 {
-	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++)
-		if (is_given_kind(source, id) && applies_to(f, &kith_fields[id]))
+	for (enum kith_field_id kind = 0; kind < KITH_FIELD_COUNT; kind++)
+		if (is_given_kind(source, kind) && applies_to(source, id, kind))
 			return true;
 	return false;
 }
 
 bool kith_fields_have_check(struct kith_field_source source)
 {
-	return is_used(source, &kith_fields[KITH_FIELD_CHECK_TIMEOUT]);
+	return is_used(source, KITH_FIELD_CHECK_TIMEOUT);
 }
 
 const struct kith_field *kith_fields_unused(struct kith_field_source source)
 {
 	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++)
-		if (kith_fields[id].kinds[0] != '\0' && is_given(source, id) &&
-		    !is_used(source, &kith_fields[id]))
+		if (!suits_all_kinds(source, id) && is_given(source, id) && !is_used(source, id))
 			return &kith_fields[id];
 	return NULL;
 }

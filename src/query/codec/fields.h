@@ -79,9 +79,9 @@ enum { KITH_FIELD_TEXT_MAX = 4096, KITH_FIELD_VALUES_MAX = 64 }; /* in kith.conf
 	X(CHECK_INITIAL, "initial", HEALTH, 0, 0, "check.initial", 1, "critical", \
 	  SHARED, "check-initial", "HEALTH", "", "health before the first result (default critical)") \
 	X(CHECK_METHOD, "method", TEXT, 1, KITH_FIELD_TEXT_MAX, "check.method", 1, "", \
-	  SHARED, "check-method", "WORD", "", "HTTP method (default GET)") \
+	  SHARED, "check-method", "WORD", "http", "HTTP method (default GET)") \
 	X(CHECK_HEADER, "headers", TEXTS, 1, KITH_FIELD_TEXT_MAX, "check.header", KITH_FIELD_VALUES_MAX, "", \
-	  SHARED, "check-header", "'NAME: VALUE'", "", "additional HTTP header; repeatable") \
+	  SHARED, "check-header", "'NAME: VALUE'", "http", "additional HTTP header; repeatable") \
 	X(CHECK_BODY, "body", TEXT, 1, KITH_CHECK_BODY_MAX, "check.body", 1, "", \
 	  SHARED, "check-body", "TEXT", "http", "body of the HTTP request") \
 	X(CHECK_NO_REDIRECTS, "no_redirects", SWITCH, 0, 0, "check.no-redirects", 1, "", \
@@ -89,7 +89,8 @@ enum { KITH_FIELD_TEXT_MAX = 4096, KITH_FIELD_VALUES_MAX = 64 }; /* in kith.conf
 	X(CHECK_TLS, "tls", SWITCH, 0, 0, "check.tls", 1, "", \
 	  SHARED, "check-tls", NULL, "tcp or grpc", "use TLS for the TCP or gRPC check") \
 	X(CHECK_TLS_NAME, "tls_name", TEXT, 1, KITH_CHECK_HOST_MAX, "check.tls-name", 1, "", \
-	  SHARED, "check-tls-name", "NAME", "tcp, http or grpc", "server name to send and verify with TLS") \
+	  SHARED, "check-tls-name", "NAME", "http, or tcp or grpc with TLS", \
+	  "server name to send and verify with TLS") \
 	X(CHECK_INSECURE, "insecure", SWITCH, 0, 0, "check.insecure", 1, "no", \
 	  SHARED, "check-insecure", NULL, "", "do not verify the TLS certificate")
 /* clang-format on */

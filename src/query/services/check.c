@@ -145,7 +145,8 @@ static bool read_method(struct kith_value map, struct kith_check *check, char *w
 		return object(why, size, "method", "must be in capital letters, such as GET");
 	if (strcmp(m, "GET") == 0)
 		m[0] = '\0';
-	return true;
+	return m[0] == '\0' || check->kind != KITH_CHECK_GRPC ||
+	       object(why, size, "method", "needs the kind http");
 }
 
 /* RFC 9110, section 5: a token, a colon, and a line of text. */
@@ -176,7 +177,8 @@ static bool read_headers(struct kith_value map, struct kith_check *check, char *
 		len += line.len;
 		check->headers[len++] = '\n';
 	}
-	return true;
+	return len == 0 || check->kind != KITH_CHECK_GRPC ||
+	       object(why, size, "headers", "needs the kind http");
 }
 
 static bool read_body(struct kith_value map, struct kith_check *check, char *why, size_t size)
@@ -205,6 +207,8 @@ static bool read_tls(struct kith_value map, struct kith_check *check, char *why,
 		return object(why, size, "tls", "needs the kind tcp or grpc; for http, use an https URL");
 	if (!read_text(map, "tls_name", check->tls_name, KITH_CHECK_HOST_MAX, why, size))
 		return false;
+	if (check->tls_name[0] != '\0' && check->kind != KITH_CHECK_HTTP && !check->uses_tls)
+		return object(why, size, "tls_name", "needs the kind http, or tcp or grpc with tls");
 	return check->tls_name[0] == '\0' || kith_addr_is_host(check->tls_name) ||
 	       object(why, size, "tls_name", "must be a host name or an address, without a port");
 }

@@ -104,14 +104,48 @@ static const struct kind *kind_of(struct kith_value check, char ignored[KITH_IGN
 	return kind;
 }
 
-/* As in Consul, a field of another kind has no effect. */
+static bool is_kind(const struct kind *kind, const char *field)
+{
+	return kind != NULL && strcmp(kind->field, field) == 0;
+}
+
+static bool can_use_tls(struct kith_value check, const struct kind *kind)
+{
+	return kind != NULL && (kind->tls_field == NULL || is_set(check, kind->tls_field));
+}
+
+/* As in Consul, a field of another kind has no effect. Clients send the method GET with any kind.
+ */
+static void ignore_foreign(struct kith_value check, const struct kind *kind,
+			   char ignored[KITH_IGNORED_MAX + 1])
+{
+	static const struct {
+		const char *field, *kind;
+	} owners[] = {{"Header", "HTTP"},
+		      {"Body", "HTTP"},
+		      {"DisableRedirects", "HTTP"},
+		      {"TCPUseTLS", "TCP"},
+		      {"GRPCUseTLS", "GRPC"}};
+	struct kith_bytes method;
+
+	if (!is_kind(kind, "HTTP") && kith_value_text(kith_consul_get(check, "Method"), &method) &&
+	    method.len > 0 && !kith_bytes_are(method, "GET"))
+		kith_ignored_add(ignored, kith_bytes_of("Method"));
+	for (size_t i = 0; i < sizeof(owners) / sizeof(owners[0]); i++)
+		if (!is_kind(kind, owners[i].kind) && is_set(check, owners[i].field))
+			kith_ignored_add(ignored, kith_bytes_of(owners[i].field));
+	if (!can_use_tls(check, kind) && is_set(check, "TLSServerName"))
+		kith_ignored_add(ignored, kith_bytes_of("TLSServerName"));
+}
+
 static bool write_target(struct reading *g, struct kith_value check, const struct kind *kind)
 {
 	struct kith_bytes target;
 
 	if (!take_text(g, check, kind->field, &target))
 		return false;
-	pass(g, check, "TLSServerName", "tls_name");
+	if (can_use_tls(check, kind))
+		pass(g, check, "TLSServerName", "tls_name");
 	if (kind->tls_field != NULL) {
 		pass(g, check, kind->field, "target");
 		pass(g, check, kind->tls_field, "tls");
@@ -197,12 +231,14 @@ bool kith_consul_translate_check(struct reading *g, struct kith_value check, con
 {
 	enum kith_service_health initial = KITH_SERVICE_CRITICAL;
 	char ignored[KITH_IGNORED_MAX + 1] = "";
+	const struct kind *kind = kind_of(check, ignored);
 
 	kith_write_map(&g->w);
 	if (!kith_consul_review(g, KITH_CONSUL_CHECK, check, ignored) ||
-	    !write_kind(g, check, kind_of(check, ignored)) || !take_status(g, check, &initial) ||
-	    !write_times(g, check) || !write_headers(g, check))
+	    !write_kind(g, check, kind) || !take_status(g, check, &initial) ||
+	    !write_times(g, check) || (!is_kind(kind, "GRPC") && !write_headers(g, check)))
 		return false;
+	ignore_foreign(check, kind, ignored);
 	if (is_set(check, "CheckID") || is_set(check, "ID"))
 		pass(g, check, is_set(check, "CheckID") ? "CheckID" : "ID", "id");
 	else
@@ -212,7 +248,8 @@ bool kith_consul_translate_check(struct reading *g, struct kith_value check, con
 	pass(g, check, "SuccessBeforePassing", "passes");
 	pass(g, check, "FailuresBeforeCritical", "failures");
 	pass(g, check, "TLSSkipVerify", "insecure");
-	pass(g, check, "Method", "method");
+	if (!is_kind(kind, "GRPC"))
+		pass(g, check, "Method", "method");
 	kith_write_key_text(&g->w, "initial", kith_service_health_name(initial));
 	kith_write_key_text(&g->w, "ignored", ignored);
 	kith_write_end(&g->w);
