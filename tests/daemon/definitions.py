@@ -421,6 +421,18 @@ def a_field_without_effect_is_named(w):
     w.kith("deregister", "x")
 
 
+def several_blocks_of_one_map_are_refused(w):
+    """Consul 1.7.3 refuses them too, and accepts an empty list."""
+    check = {"http": "http://127.0.0.1:1/", "interval": "1h", "header": [{"A": ["1"]}, {"B": ["2"]}]}
+    for key, fields in ("Meta", {"meta": [{"a": "1"}, {"b": "2"}]}), ("Header", {"check": check}):
+        write_files(w, "blocks", {"a.json": {"service": {"name": "a", **fields}}})
+        said = w.kith("register", "--file", "blocks", code=2)
+        assert f"{key} is not an object: write it as {{...}}" in said, said
+    write_files(w, "blocks", {"a.json": {"service": {"name": "a", "meta": [], "weights": []}}})
+    w.kith("register", "--file", "blocks")
+    w.kith("deregister", "a")
+
+
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          http_sends_a_body_and_follows_redirects, targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
@@ -432,7 +444,8 @@ CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          the_checker_frees_a_request_at_its_exit,
          json_is_not_taken_for_hcl,
          an_import_refuses_a_repeated_check_id,
-         a_field_without_effect_is_named]
+         a_field_without_effect_is_named,
+         several_blocks_of_one_map_are_refused]
 
 
 def main():

@@ -65,6 +65,7 @@ static bool write_said(struct reading *g, struct kith_value service, struct kith
 
 	if (!take_number(g, service, "Port", &port) || !take_text(g, place, "Address", &g->place.address) ||
 	    !check_type(g, service, "Weights", KITH_TREE_MAP) ||
+	    !check_type(g, service, "Meta", KITH_TREE_MAP) ||
 	    !check_type(g, service, "TaggedAddresses", KITH_TREE_MAP))
 		return false;
 	kith_write_key_u64(&g->w, "port", port);
