@@ -433,6 +433,19 @@ def several_blocks_of_one_map_are_refused(w):
     w.kith("deregister", "a")
 
 
+def only_a_writer_reads_a_body(w):
+    w.kith("register", "x", f"--check-http=http://{w.plain}/", "--check-body=b", "--check-header=A: b")
+    w.kithd.options = [option for option in Daemon.options if "local-changes" not in option]
+    w.kithd.restart()
+    seen = w.checks("x")[0]
+    del w.kithd.options
+    w.kithd.restart()
+    assert "body" not in seen, seen
+    assert (seen["headers"], seen["target"]) == (["A: b"], f"http://{w.plain}/"), seen
+    assert w.checks("x")[0]["body"] == "b"
+    w.kith("deregister", "x")
+
+
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          http_sends_a_body_and_follows_redirects, targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
@@ -445,7 +458,8 @@ CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          json_is_not_taken_for_hcl,
          an_import_refuses_a_repeated_check_id,
          a_field_without_effect_is_named,
-         several_blocks_of_one_map_are_refused]
+         several_blocks_of_one_map_are_refused,
+         only_a_writer_reads_a_body]
 
 
 def main():

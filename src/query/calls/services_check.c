@@ -24,7 +24,7 @@ static void write_checked(struct kith_request *r, const struct kith_checked *c)
 	char since[KITH_WHEN_TEXT];
 
 	kith_write_map(&r->w);
-	kith_check_write_keys(&r->w, &c->check);
+	kith_check_write_keys(&r->w, &c->check, r->denial == NULL);
 	kith_write_key_text(&r->w, "service", c->service);
 	kith_write_key_text(&r->w, "health", kith_service_health_name(c->health));
 	kith_write_key_text(&r->w, "since",

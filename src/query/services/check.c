@@ -280,7 +280,7 @@ static void write_headers(struct kith_writer *w, const char *headers)
 	kith_write_end(w);
 }
 
-void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check)
+void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check, bool shows_body)
 {
 	kith_write_key_text(w, "id", check->id);
 	kith_write_key_text(w, "name", check->name);
@@ -296,7 +296,7 @@ void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check
 		kith_write_key_text(w, "method", check->method);
 	if (check->headers[0] != '\0')
 		write_headers(w, check->headers);
-	if (check->body[0] != '\0')
+	if (shows_body && check->body[0] != '\0')
 		kith_write_key_text(w, "body", check->body);
 	if (check->ignores_redirects)
 		kith_write_key_bool(w, "no_redirects", true);
@@ -315,7 +315,7 @@ void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check
 void kith_check_write(struct kith_writer *w, const struct kith_check *check)
 {
 	kith_write_map(w);
-	kith_check_write_keys(w, check);
+	kith_check_write_keys(w, check, true);
 	kith_write_end(w);
 }
 

@@ -59,7 +59,7 @@ KITH_MUST_USE int kith_check_read(struct kith_value map, struct kith_check *out,
 /* As a map. */
 void kith_check_write(struct kith_writer *w, const struct kith_check *check);
 /* Its keys and values into a map that is open. */
-void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check);
+void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check, bool shows_body);
 bool kith_check_is_same(const struct kith_check *a, const struct kith_check *b);
 /* Returns the bytes that count against KITH_CHECKS_BYTES_MAX. */
 size_t kith_check_text_bytes(const struct kith_check *check);
