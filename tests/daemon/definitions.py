@@ -446,6 +446,22 @@ def only_a_writer_reads_a_body(w):
     w.kith("deregister", "x")
 
 
+def a_large_import_replays_as_done(w):
+    files = {"a.json": json.dumps({"services": [{"name": f"s{i}".ljust(63, "x")} for i in range(400)]})}
+    write_files(w, "large", files)
+    words = "register", "--file", "large", "--idempotency-key", "one"
+    body = json.dumps({"files": files}).encode()
+
+    def post():
+        return json.loads(w.kithd.ask("/kith/v1/import", "Idempotency-Key: two", method="POST", body=body))
+
+    assert w.kith(*words).count("registered") == len(post()["imported"]) == 400
+    w.kithd.restart()
+    assert "the files were registered" in w.kith(*words)
+    for again in post(), json.loads(w.kith(*words, "--json")):
+        assert again["ok"] and again["abridged"], again
+
+
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          http_sends_a_body_and_follows_redirects, targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
@@ -459,7 +475,8 @@ CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          an_import_refuses_a_repeated_check_id,
          a_field_without_effect_is_named,
          several_blocks_of_one_map_are_refused,
-         only_a_writer_reads_a_body]
+         only_a_writer_reads_a_body,
+         a_large_import_replays_as_done]
 
 
 def main():

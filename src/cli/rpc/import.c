@@ -183,6 +183,10 @@ static void say_imported(struct kith_cli *c, struct kith_reply *r)
 	char id[SHOWN_SIZE], fields[SHOWN_SIZE];
 	struct kith_value one;
 
+	if (kith_reply_bool(r->root, "abridged", false))
+		kith_cli_say(
+			c,
+			"the files were registered; kithd did not store the long list of outcomes");
 	while (kith_value_next(&walk, &one)) {
 		const char *change = kith_reply_text(r, one, "change", "");
 		const char *subject = kith_clean(kith_reply_text(r, one, "id", ""), id, sizeof(id));

@@ -3,6 +3,8 @@
 #include "query/request/audit.h"
 #include "query/request/reply.h"
 
+enum { STATUS_OK = 200 };
+
 void kith_change_set_key(struct kith_request *r)
 {
 	char why[160];
@@ -83,6 +85,14 @@ enum kith_conflict kith_change_conflict(const struct kith_request *r,
 	return claim == KITH_CLAIM_SESSION ? KITH_CONFLICT_NONE : KITH_CONFLICT_OWN_SESSION;
 }
 
+void kith_change_reply_abridged(struct kith_request *r)
+{
+	kith_reply_ok(r);
+	kith_write_key_bool(&r->w, "abridged", true);
+	kith_write_key_bool(&r->w, "replayed", true);
+	kith_reply_end(r);
+}
+
 void kith_request_end(struct kith_request *r, uint16_t status, struct kith_bytes reply)
 {
 	kith_wait_end(r);
@@ -90,6 +100,8 @@ void kith_request_end(struct kith_request *r, uint16_t status, struct kith_bytes
 	if (status == 0) {
 		kith_retry_end(&r->s->retries, &r->retry);
 	} else if (r->retry.stage == KITH_RETRY_RUNNING) {
+		if (r->has_envelope && status == STATUS_OK && reply.len > KITH_RETRY_RESULT_BYTES)
+			reply.len = 0; /* see kith_change_reply_abridged() */
 		kith_retry_finish(&r->s->retries, &r->retry, status, reply, r->t.now);
 		kith_wait(r, &key_wait, KITH_NEVER);
 	}

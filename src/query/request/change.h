@@ -37,5 +37,7 @@ enum kith_conflict kith_change_conflict(const struct kith_request *r,
 /* If the request waits afterwards, hold the reply until that ends. Status 0 abandons the request.
  */
 void kith_request_end(struct kith_request *r, uint16_t status, struct kith_bytes reply);
+/* Replays a native call's success that was too large to store. Its stored result is empty. */
+void kith_change_reply_abridged(struct kith_request *r);
 
 #endif

@@ -77,8 +77,12 @@ bool kith_http_change_admit(struct kith_http_call *c)
 					   ? KITH_HTTP_JSON
 					   : KITH_HTTP_TEXT;
 
-		kith_http_answer(c, step.status, step.result.len > 0 ? type : NULL);
-		kith_buf_add(&c->body, step.result.p, step.result.len);
+		if (c->route->call != NULL && step.status == STATUS_OK && step.result.len == 0) {
+			kith_change_reply_abridged(&c->r);
+		} else {
+			kith_http_answer(c, step.status, step.result.len > 0 ? type : NULL);
+			kith_buf_add(&c->body, step.result.p, step.result.len);
+		}
 		kith_http_header(c, "Idempotent-Replayed", "true");
 	}
 	return step.action == KITH_RETRY_RUN;

@@ -208,6 +208,9 @@ static void run(struct kith_rpc_conn *c, struct kith_value args)
 		step = kith_change_admit(r, digest);
 	if (step.action == KITH_RETRY_RUN)
 		kith_request_run(r);
+	else if (step.action == KITH_RETRY_REPLAY && step.result.len == 0 &&
+		 r->call->kind == KITH_CALL_NATIVE)
+		kith_change_reply_abridged(r);
 	else if (step.action == KITH_RETRY_REPLAY)
 		replay(r, step.result);
 	else if (step.action == KITH_RETRY_REFUSE)
