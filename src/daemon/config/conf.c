@@ -20,6 +20,8 @@ void kith_setting_clear(struct kith_setting *s)
 {
 	for (uint16_t i = 0; i < s->count; i++)
 		free(s->values[i].text);
+	free(s->values);
+	s->values = NULL;
 	s->count = 0;
 }
 
@@ -42,9 +44,15 @@ const char *kith_conf_intern(struct kith_conf *c, const char *name)
 void kith_setting_add(struct kith_conf *c, struct kith_setting *s, const char *text, int64_t number,
 		      const char *file, unsigned line)
 {
-	struct kith_conf_value *v = &s->values[s->count];
+	struct kith_conf_value *v = realloc(s->values, (s->count + 1u) * sizeof *v);
 
 	KITH_ASSERT(s->count < KITH_OPTION_VALUES_MAX);
+	if (v == NULL) {
+		c->no_memory = true;
+		return;
+	}
+	s->values = v;
+	v += s->count;
 	*v = (struct kith_conf_value){.text = strdup(text), .number = number, .file = file, .line = line};
 	if (v->text == NULL)
 		c->no_memory = true;

@@ -17,7 +17,7 @@ struct kith_conf_value {
 };
 
 struct kith_setting {
-	struct kith_conf_value values[KITH_OPTION_VALUES_MAX];
+	struct kith_conf_value *values; /* owned; at most KITH_OPTION_VALUES_MAX */
 	uint16_t count;
 	bool has_overflowed; /* too many values were reported */
 	const char *file; /* whose values were taken last: a single one twice in it is a mistake */

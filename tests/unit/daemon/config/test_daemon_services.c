@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: ISC */
+#include "daemon/config/conf_in.h"
 #include "daemon/config/services.h"
 #include "support/tmpdir.h"
 #include <malloc.h>
@@ -109,6 +110,7 @@ static void a_section_has_its_checks(void **state)
 	assert_int_equal(kith_services_read(&services, conf, &report), 0);
 	d = services.all[0];
 	assert_true(malloc_usable_size(services.all[0]) < sizeof *d / 2); /* no room for more checks */
+	assert_true(sizeof(struct kith_conf_service) < 4096); /* nor for values */
 	assert_int_equal(d->check_count, 4);
 	for (uint32_t i = 0; i < 4; i++) {
 		const uint32_t interval_ms = d->checks[i].kind == KITH_CHECK_TTL ? 30000 : 2000;
