@@ -172,6 +172,7 @@ stop a
 helper_is_over() { ! kill -0 "$helper" 2>/dev/null; }
 [ -z "$helper" ] || check "kith-check ends with kithd" until_true helper_is_over
 start a -c "$tmp/a.conf" -o "cluster.seed=$(addr b)"
+until_true logged a ' node\.started ' # it lists its own services once its epoch is on disk
 check "kithd restarts, and what a service said still counts" is a passing steady
 check "its checks are kept" output steady ttl
 
