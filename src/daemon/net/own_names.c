@@ -128,6 +128,11 @@ bool kith_is_own_name(void *names, const char *text)
 
 bool kith_is_listed_name(const struct kith_conf *conf, const char *text)
 {
+	struct utsname system;
+
+	/* Not its other names: whoever runs the search domain's DNS could rebind them. */
+	if (uname(&system) == 0 && strcasecmp(text, system.nodename) == 0)
+		return true;
 	for (size_t i = 0; i < kith_conf_count(conf, KITH_OPTION_HTTP_HOST_NAME); i++) {
 		const char *listed = kith_conf_item(conf, KITH_OPTION_HTTP_HOST_NAME, i);
 		const char *rest = after(listed, text);

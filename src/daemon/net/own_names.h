@@ -16,7 +16,7 @@ struct kith_own_names {
 /* Returns true for the address of an interface, the system's short or full host name, and the
  * member's name in kith's DNS. `names` is a struct kith_own_names; `text` has no trailing dot. */
 bool kith_is_own_name(void *names, const char *text);
-/* Returns true if http.host-name lists the name. */
+/* Returns true for the name that uname(2) gives, and for those of http.host-name. */
 bool kith_is_listed_name(const struct kith_conf *conf, const char *text);
 
 #endif

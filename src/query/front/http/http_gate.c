@@ -44,8 +44,7 @@ static bool is_own_host(const struct kith_http_host *own, const char *host)
 		return true;
 	for (size_t i = 0; i < len; i++)
 		is_number = is_number && (isdigit((unsigned char)host[i]) || host[i] == '.');
-	return is_number || equals_folded(host, len, "localhost") || is_listed(own, host, len) ||
-	       kith_offers_is_own(own->offers, (struct kith_bytes){(const uint8_t *)host, len});
+	return is_number || equals_folded(host, len, "localhost") || is_listed(own, host, len);
 }
 
 static bool is_own_origin(const char *origin, const char *host)
