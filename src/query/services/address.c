@@ -45,7 +45,9 @@ bool kith_address_is_loopback(struct kith_bytes host)
 
 bool kith_address_is_local(const struct kith_member *m, struct kith_bytes host)
 {
-	return (kith_address_is_loopback(host) || kith_bytes_are(host, m->name)) &&
+	host.len -= host.len > 0 && host.p[host.len - 1] == '.';
+	return (kith_address_is_loopback(host) ||
+		kith_fold_compare(host, kith_bytes_of(m->name)) == 0) &&
 	       !kith_address_is_advertised(m, host);
 }
 
@@ -75,23 +77,26 @@ static bool take_prefix(struct kith_bytes *rest, const char *prefix)
 	return true;
 }
 
-/* URL parsers disagree about user names and backslashes, so such a text has no host here. */
+/* URL parsers disagree about user names and backslashes, so such a text has no host here. Neither
+ * has one with another scheme: dns://A/B leads a gRPC client to B. */
 struct kith_bytes kith_address_host(struct kith_bytes text)
 {
+	static const char *const schemes[] = {"http://", "https://", "grpc://", "grpcs://",
+					      "h2c://",	 "ws://",    "wss://",	"tcp://"};
 	struct kith_bytes rest = text, host;
 
 	if (text.len == 0)
 		return text;
-	if (take_span(&rest, ALPHANUMERIC "+-.") == 0 || !take_prefix(&rest, "://"))
-		rest = text;
+	for (size_t i = 0; i < sizeof(schemes) / sizeof(*schemes) && rest.len == text.len; i++)
+		(void)take_prefix(&rest, schemes[i]);
 	host = rest;
 	if (!take_prefix(&rest, "["))
 		(void)take_span(&rest, ALPHANUMERIC "-._");
 	else if (take_span(&rest, DIGITS "abcdefABCDEF:.") == 0 || !take_prefix(&rest, "]"))
 		return text;
 	host.len -= rest.len;
-	if (take_prefix(&rest, ":"))
-		(void)take_span(&rest, DIGITS);
+	if (take_prefix(&rest, ":") && take_span(&rest, DIGITS) == 0)
+		return text;
 	return host.len > 0 && (rest.len == 0 || take_span(&rest, "/?#") > 0) ? host : text;
 }
 

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "query/services/grade.h"
 #include "query/services/review.h"
+#include "query/services/weights.h"
 
 struct entry {
 	struct kith_ranked in_directory, in_owner;
@@ -68,9 +69,15 @@ static bool is_same_instance(const struct kith_service *a, const struct kith_ser
 	return kith_bytes_equal(a->name, b->name) && kith_bytes_equal(a->id, b->id);
 }
 
+/* The record's own weight follows its health. */
+static uint16_t passing_weight(const struct kith_service *s)
+{
+	return kith_weights_of(s->meta, (struct kith_weights){s->weight, 1}).passing;
+}
+
 static bool has_same_definition(const struct kith_service *a, const struct kith_service *b)
 {
-	return a->port == b->port && a->weight == b->weight &&
+	return a->port == b->port && passing_weight(a) == passing_weight(b) &&
 	       kith_bytes_equal(a->addrs, b->addrs) && kith_bytes_equal(a->ports, b->ports) &&
 	       kith_bytes_equal(a->tags, b->tags) && kith_bytes_equal(a->meta, b->meta);
 }
@@ -78,8 +85,8 @@ static bool has_same_definition(const struct kith_service *a, const struct kith_
 static bool has_same_content(const struct kith_service *a, const struct kith_service *b)
 {
 	return a->maintenance == b->maintenance && a->health == b->health &&
-	       a->health_since == b->health_since && kith_bytes_equal(a->note, b->note) &&
-	       has_same_definition(a, b);
+	       a->weight == b->weight && a->health_since == b->health_since &&
+	       kith_bytes_equal(a->note, b->note) && has_same_definition(a, b);
 }
 
 static void touch(struct kith_directory *d, struct kith_listed_member *owner, struct entry *e)

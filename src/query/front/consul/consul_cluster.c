@@ -117,9 +117,13 @@ static void leave(struct kith_http_call *c)
 	run(c, "kith.leave", NULL, NULL);
 }
 
+/* As with Serf's call, a host that may not send events forgets the member by itself. */
 static void force_leave(struct kith_http_call *c)
 {
-	run(c, "kith.forget", "name", "everywhere");
+	struct kith_member self;
+
+	kith_node_self(c->host->node, &self);
+	run(c, "kith.forget", "name", (self.rights & KITH_RIGHT_EVENT) != 0 ? "everywhere" : NULL);
 }
 
 #define PUT(path, run, help)                                                                       \

@@ -333,6 +333,9 @@ static void an_ambiguous_url_has_no_host(void **state)
 		{"http://10.0.0.1:1\\@b", NULL},
 		{"//b/x://10.0.0.1", NULL},
 		{"unix:///run/a", NULL},
+		{"dns://10.0.0.1/b:443", NULL},
+		{"b.example://10.0.0.1", NULL},
+		{"10.0.0.1://b", NULL},
 		{"http://[", NULL},
 	};
 
