@@ -45,9 +45,7 @@ bool kith_address_is_loopback(struct kith_bytes host)
 
 bool kith_address_is_local(const struct kith_member *m, struct kith_bytes host)
 {
-	host.len -= host.len > 0 && host.p[host.len - 1] == '.';
-	return (kith_address_is_loopback(host) ||
-		kith_fold_compare(host, kith_bytes_of(m->name)) == 0) &&
+	return (kith_address_is_loopback(host) || kith_bytes_are(host, m->name)) &&
 	       !kith_address_is_advertised(m, host);
 }
 
