@@ -67,7 +67,6 @@ SETUP = {
     "kith-incidents.7": CLUSTER + WEB,
     "kith-intro.7": CLUSTER + WEBD + [("web-1", "./webd &")] + until(": </dev/tcp/127.0.0.1/8080"),
     "kith-key.1": CLUSTER + member("db-1", "b") + ADMIN + FORWARD,
-    "kith-protocol.7": [],
     "kith-quickstart.7": [],
     "kith-scenario.5": [],
     "kith-serf.7": [],
