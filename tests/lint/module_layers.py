@@ -55,13 +55,15 @@ def optional_sources(source):
 def references(objects):
     """Yields (file, defining file, description) for each symbol that one object takes from another."""
     home, undefined = {}, []
-    for file, path in objects.items():
-        for line in subprocess.check_output([*NM, "-g", path], text=True).splitlines():
-            kind, symbol = line.split()[-2:]
-            if kind in "Uvw":
-                undefined.append((file, symbol))
-            else:
-                home[symbol] = file
+    sources = {str(path): file for file, path in objects.items()}
+    listing = subprocess.check_output([*NM, "-gA", *sources], text=True) if sources else ""
+    for line in filter(None, listing.splitlines()):
+        path, _, rest = line.rpartition(":")
+        kind, symbol = rest.split()[-2:]
+        if kind in "Uvw":
+            undefined.append((sources[path], symbol))
+        else:
+            home[symbol] = sources[path]
     for file, symbol in undefined:
         if symbol in home:
             yield file, home[symbol], f"uses {symbol} of {home[symbol]}"
@@ -69,14 +71,14 @@ def references(objects):
 
 def largest_cycle(files, edges):
     """Returns the largest set of files in which each reaches every other."""
-    reach = {file: {file} for file in files}
+    reach = {str(file): {str(file)} for file in files}
     for user, used, _ in edges:
-        reach[user].add(used)
-    for via in files:
+        reach[str(user)].add(str(used))
+    for via in reach:
         for reached in reach.values():
             if via in reached:
                 reached |= reach[via]
-    return max((sorted(str(b) for b in reach[a] if a in reach[b]) for a in files), key=len)
+    return max((sorted(b for b in reach[a] if a in reach[b]) for a in reach), key=len)
 
 
 def examine(source, build, layers):
