@@ -1,8 +1,9 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Every scenario of tests/scenario holds. Every eighth runs twice, with the same result byte for byte,
-# except under sanitizers. contrib/check.d/same.sh repeats them all.
+# Every scenario of tests/scenario holds. Every eighth runs twice under the real seal, with the same
+# result byte for byte; the others use the clear-text seal, which is three times as fast. Under
+# sanitizers each runs once, under the real seal. contrib/check.d/same.sh repeats all under both.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
 sim=${top_builddir:?}/kith-sim
@@ -10,10 +11,11 @@ count=0
 
 set -- "$top_srcdir"/tests/scenario/*.scn
 for file; do
-	count=$((count + 1)) twice=--twice
-	[ -z "${SANITIZER-}" ] && [ $((count % 8)) -eq 0 ] || twice=
+	count=$((count + 1)) way=--clear
+	[ $((count % 8)) -ne 0 ] || way=--twice
+	[ -z "${SANITIZER-}" ] || way=
 	# shellcheck disable=SC2086 # none or one
-	check "$(basename "$file" .scn)" "$sim" run $twice "$file"
+	check "$(basename "$file" .scn)" "$sim" run $way "$file"
 done
 check "there are scenarios" test $# -ge 10
 done_testing

@@ -21,7 +21,7 @@ hash_of() {
 	"$sim" swarm --seed "$1" --log | sed -n 's/.* hash \([0-9a-f]*\)$/\1/p'
 }
 
-check "fifty seeds hold" "$sim" swarm --seed 1 --count 50
+check "fifty seeds hold" "$sim" swarm --clear --seed 1 --count 50
 "$sim" swarm --seed 7 --count 2 --log --marks >"$tmp/out" 2>&1
 check "the plan is told" has 'seed 7: ' "$tmp/out"
 check "the next seed follows" has 'seed 8: passed' "$tmp/out"
