@@ -7,10 +7,9 @@
  *	loopback, without     may look
  *	the network, without  nothing
  *
- * A browser on this host reaches loopback, too, for whoever wrote the page that it shows. So a request
- * without the token must be for an address, one of this host's names, or a name in http.host-name: a name
- * that somebody else's DNS turns to 127.0.0.1 is refused (DNS rebinding). And a page of another origin
- * is refused.
+ * Any web page can make a local browser reach loopback, also under a name that its author's DNS points
+ * there (DNS rebinding). So without the token, the Host must be an address, localhost, the name that
+ * uname(2) gives, or one in http.host-name. A request from another origin is refused.
  */
 #ifndef KITH_QUERY_HTTP_GATE_H
 #define KITH_QUERY_HTTP_GATE_H
