@@ -28,7 +28,7 @@ static void stop(struct kith_job *job)
 		hang_up(job, &job->dials[i]);
 }
 
-static bool is_dialing(const struct kith_job *job)
+static bool is_dialing(struct kith_job *job)
 {
 	for (uint32_t i = 0; i < job->at; i++)
 		if (ev_is_active(&job->dials[i]))
