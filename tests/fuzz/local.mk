@@ -123,6 +123,10 @@ tests_fuzz_fuzz_environment_LDADD = libkith_daemon.la libkith_files.la libkith_q
 	$(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_environment.in
 
+fuzz_programs += %D%/fuzz_hosts
+tests_fuzz_fuzz_hosts_LDADD = libkith_daemon.la libkith_host.la $(tests_fuzz_fuzz_environment_LDADD)
+EXTRA_DIST += %D%/fuzz_hosts.in
+
 fuzz_programs += %D%/fuzz_ini
 tests_fuzz_fuzz_ini_LDADD = libkith_files.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_ini.in

@@ -46,17 +46,12 @@ static const char *after(const char *name, const char *labels)
 		       : NULL;
 }
 
-/* Returns true if a line of the file has both words; with `are_adjacent`, one right after the
- * other. */
-static bool file_has(const char *path, const char *first, const char *second, bool are_adjacent)
+bool kith_line_has_words(FILE *file, const char *first, const char *second, bool are_adjacent)
 {
-	FILE *file = fopen(path, "re");
 	bool has_first = false, has_second = false;
 	char *line = NULL, *rest;
 	size_t size = 0;
 
-	if (file == NULL)
-		return false;
 	while (!(has_first && has_second) && getline(&line, &size, file) > 0) {
 		const char *previous = "";
 
@@ -70,8 +65,19 @@ static bool file_has(const char *path, const char *first, const char *second, bo
 		}
 	}
 	free(line);
-	(void)fclose(file);
 	return has_first && has_second;
+}
+
+static bool file_has(const char *path, const char *first, const char *second, bool are_adjacent)
+{
+	FILE *file = fopen(path, "re");
+	bool has;
+
+	if (file == NULL)
+		return false;
+	has = kith_line_has_words(file, first, second, are_adjacent);
+	(void)fclose(file);
+	return has;
 }
 
 /* The same short name in another domain is another host. */

@@ -5,6 +5,7 @@
 
 #include "daemon/config/conf.h"
 #include <kith/kith.h>
+#include <stdio.h>
 
 /* All borrowed. */
 struct kith_own_names {
@@ -18,5 +19,8 @@ struct kith_own_names {
 bool kith_is_own_name(void *names, const char *text);
 /* Returns true for the name that uname(2) gives, and for those of http.host-name. */
 bool kith_is_listed_name(const struct kith_conf *conf, const char *text);
+/* Reads a file in the format of hosts(5) or resolv.conf(5). Returns true if one line has both
+ * words, in any case; with `are_adjacent`, one right after the other. */
+bool kith_line_has_words(FILE *file, const char *first, const char *second, bool are_adjacent);
 
 #endif
