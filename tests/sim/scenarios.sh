@@ -1,18 +1,17 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Every scenario of tests/scenario holds. Every eighth runs twice under the real seal, with the same
-# result byte for byte; the others use the clear-text seal, which is three times as fast. Under
+# Every scenario of tests/scenario holds. Those of up to 8 hosts run twice under the real seal, with the
+# same result byte for byte; the others use the clear-text seal, which is three times as fast. Under
 # sanitizers each runs once, under the real seal. contrib/check.d/same.sh repeats all under both.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
 sim=${top_builddir:?}/kith-sim
-count=0
 
 set -- "$top_srcdir"/tests/scenario/*.scn
 for file; do
-	count=$((count + 1)) way=--clear
-	[ $((count % 8)) -ne 0 ] || way=--twice
+	way=--clear
+	! grep -qx 'hosts [1-8]' "$file" || way=--twice
 	[ -z "${SANITIZER-}" ] || way=
 	# shellcheck disable=SC2086 # none or one
 	check "$(basename "$file" .scn)" "$sim" run $way "$file"
