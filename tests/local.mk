@@ -44,16 +44,20 @@ include %D%/lint/local.mk
 dist_check_SCRIPTS += $(slow_tests)
 TESTS += $(slow_tests)
 
-# All but the stories of many runs, a name a line. (Automake writes programs into TESTS one by one, so that
-# no variable takes them out again.)
-list-short:
-	@printf '%s\n' $(TESTS) | grep -vxF "`printf '%s\n' $(story_long)`"
-.PHONY: list-short
+# The words of standard input, without the slow tests and the stories of many runs. (Automake writes programs
+# into TESTS one by one, so that no variable takes them out again.)
+not_short = $(slow_tests) $(story_long) $(story_longest)
+only_short = tr -s ' ' '\n' | grep -vxF "$$(printf '%s\n' $(not_short))" | tr '\n' ' '
+
+check-short:
+	@$(MAKE) $(AM_MAKEFLAGS) check TESTS="$$(echo $(TESTS) | $(only_short))" \
+		check_PROGRAMS="$$(echo $(check_PROGRAMS) | $(only_short))"
+.PHONY: check-short
 
 # The same programs under valgrind; scripts are left out, they start programs of their own, and so are
 # the stories that take minutes there: the sanitizers see them.
-check-valgrind: $(check_LTLIBRARIES) $(check_PROGRAMS)
+check-valgrind:
 	@test -n '$(VALGRIND)' || { echo 'valgrind was not found; on Debian: apt-get install valgrind.'; exit 1; }
-	short=`printf '%s\n' $(check_PROGRAMS) | grep -vxF "\`printf '%s\n' $(story_long)\`"`; \
-	$(MAKE) $(AM_MAKEFLAGS) check TESTS="`echo $$short`" \
+	@short=$$(echo $(check_PROGRAMS) | $(only_short)); \
+	$(MAKE) $(AM_MAKEFLAGS) check TESTS="$$short" check_PROGRAMS="$$short" \
 		LOG_COMPILER='$(LIBTOOL) --mode=execute $(VALGRIND) -q --leak-check=full --errors-for-leak-kinds=definite,indirect --error-exitcode=99'

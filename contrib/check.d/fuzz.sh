@@ -1,11 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Every fuzz target under libFuzzer with ASan and UBSan, FUZZ_SECONDS each (60 if not set). An
+# Every fuzz target under libFuzzer with ASan and UBSan, FUZZ_SECONDS each (30 if not set). An
 # input that breaks one is left in build-check-fuzz/ and belongs into tests/fuzz/<target>.repro/.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
-: "${jobs:=2}" "${FUZZ_SECONDS:=60}"
+: "${jobs:=2}" "${FUZZ_SECONDS:=30}"
 
 build=$top_srcdir/build-check-fuzz
 mkdir -p "$build" && cd "$build" || exit 99

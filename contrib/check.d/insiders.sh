@@ -3,6 +3,7 @@
 #
 # Two, three and five of a hundred lie, while a third of all packets is lost: no honest host holds a live one
 # failed, and all learn of one that is gone. INSIDERS_FOR=24h makes it a day, which takes hours.
+# Runs in the background.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
 

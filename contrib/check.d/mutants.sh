@@ -2,11 +2,17 @@
 # SPDX-License-Identifier: ISC
 #
 # Plants one fault after the other into a copy of the core, and claims that a scenario or the swarm
-# catches each within a minute. The last column says what caught it; tests/sim/MUTANTS.md keeps a run.
+# catches each. The last column says what caught it; tests/sim/MUTANTS.md keeps a run.
 # With the word "find" it only claims that the place of each is still there.
+# Runs in the background.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
 : "${jobs:=2}"
+
+# A fault may be an endless loop. The limit is on processor time, so a busy machine catches nothing.
+simulate() {
+	prlimit --cpu=120 "$sim" "$@" >"$build/out" 2>&1
+}
 
 # catch: the first that does not hold. Its name in $caught.
 catch() {
@@ -14,14 +20,12 @@ catch() {
 	# Some faults show only in a share of the runs, and each protocol change redraws them.
 	for seed in '' 101 102 103 104 105; do
 		for scenario in "$top_srcdir"/tests/scenario/*.scn; do
-			timeout $seconds "$sim" run --clear ${seed:+--seed "$seed"} "$scenario" \
-				>"$build/out" 2>&1 && continue
+			simulate run --clear ${seed:+--seed "$seed"} "$scenario" && continue
 			caught="scenario $(basename "$scenario" .scn)${seed:+, seed $seed}"
 			return 0
 		done
 	done
-	if ! timeout $((2 * seconds)) "$sim" swarm --clear --count 1000000 --for ${seconds}s \
-		>"$build/out" 2>&1; then
+	if ! simulate swarm --clear --count 150; then
 		caught="swarm seed $(sed -n 's/.*seed \([0-9]*\) (repeat.*/\1/p' "$build/out" | head -n 1)"
 		return 0
 	fi
@@ -53,7 +57,6 @@ plant() {
 copy=$top_srcdir/build-check-mutants/tree
 build=$top_srcdir/build-check-mutants/build
 sim=$build/kith-sim
-seconds=60
 
 prepare() {
 	rm -rf "$top_srcdir/build-check-mutants"

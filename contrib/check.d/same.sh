@@ -4,6 +4,7 @@
 # The same seed gives the same run, byte for byte, whoever compiled it and however: gcc and clang, with
 # and without optimisation, tell the same hashes of all scenarios and of some seeds of the swarm, and the same
 # figures of insiders, who reach what nobody else does, under both seals.
+# Runs in the background.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
 : "${jobs:=2}"

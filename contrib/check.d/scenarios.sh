@@ -3,6 +3,7 @@
 #
 # Every scenario with its own seed and ten others, those of some hundred hosts included, under the
 # clear-text seal.
+# Runs in the background.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
 

@@ -13,10 +13,10 @@ builds() { # NAME ARGUMENT...
 	shift
 	mkdir -p "$build" && cd "$build" || return 1
 	"$top_srcdir/configure" -q --enable-werror "$@" || return 1
-	make -j"$jobs" && make -j"$jobs" check lab_tests= lint_tests=
+	make -j"$jobs" && make -j"$jobs" check-short lab_tests= lint_tests=
 }
 
-check "without c-ares, DNS and curl" builds no-cares --without-c-ares --without-dns --without-curl
+check "without c-ares, DNS and curl" builds no-cares --without-c-ares --without-dns --without-curl CFLAGS=-O2
 check "without optimisation and hardening" builds plain --disable-hardening CFLAGS='-O0 -g'
 check "with static libraries, optimised for size" builds static --enable-static CFLAGS=-Os
 done_testing

@@ -8,7 +8,6 @@ EXTRA_DIST += %D%/story.h
 
 story_tests =
 story_tests += %D%/story_network
-story_tests += %D%/story_join
 story_tests += %D%/story_links
 story_tests += %D%/story_idle
 story_tests += %D%/story_keys
@@ -30,7 +29,6 @@ story_tests += %D%/story_ticket
 # Those of many runs, for a median or for luck's sake: contrib/check runs them optimised, full both ways.
 story_long =
 story_long += %D%/story_change
-story_long += %D%/story_clock
 story_long += %D%/story_crash
 story_long += %D%/story_events
 story_long += %D%/story_join
@@ -38,10 +36,11 @@ story_long += %D%/story_partition
 story_long += %D%/story_pause
 story_long += %D%/story_renew
 story_long += %D%/story_session
-story_long += %D%/story_silence
-story_long += %D%/story_suspicion
+
+# Those that take as long as all the others together: only contrib/check full runs them.
+story_longest = %D%/story_clock %D%/story_silence %D%/story_suspicion
 
 if HAVE_CMOCKA
-check_PROGRAMS += $(story_tests) $(story_long)
-TESTS += $(story_tests) $(story_long)
+check_PROGRAMS += $(story_tests) $(story_long) $(story_longest)
+TESTS += $(story_tests) $(story_long) $(story_longest)
 endif
