@@ -76,8 +76,8 @@ static void enter_interface(struct kith_routes *r, const struct ifaddrs *i)
  * where IFA_ADDRESS is the other end. */
 static void mark_address(struct kith_routes *r, const struct nlmsghdr *h)
 {
-	const struct ifaddrmsg *m = NLMSG_DATA(h);
 	const uint8_t *p = (const uint8_t *)h;
+	const struct ifaddrmsg *m = (const void *)(p + NLMSG_HDRLEN);
 	struct kith_addr a = {0};
 	struct kith_route *route;
 	struct rtattr attr;
