@@ -44,6 +44,6 @@ install-exec-hook:
 # For contrib/lint.
 list-cppflags:
 	@echo $(DEFS) -I$(abs_top_builddir) -I$(abs_top_srcdir)/include -I$(abs_top_srcdir)/src \
-		-I$(abs_top_srcdir)/tests $(CPPFLAGS) $(STD_CFLAGS)
+		-I$(abs_top_srcdir)/tests $(CPPFLAGS) $(STD_CFLAGS) $(WARN_CFLAGS)
 
 .PHONY: list-cppflags fuzz fuzz-run clean-fuzz check-valgrind
