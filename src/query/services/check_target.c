@@ -28,7 +28,7 @@ static bool is_port_name(const char *p, size_t len)
 /* Brackets stay only around an IPv6 address. */
 static void write_host(struct kith_text *t, const char *p, size_t len)
 {
-	if (len >= 2 && p[0] == '[' && p[len - 1] == ']' && memchr(p, ':', len) == NULL) {
+	if (len >= 2 && p[0] == '[' && p[len - 1] == ']' && strcspn(p + 1, "[]:") == len - 2) {
 		p++;
 		len -= 2;
 	}
