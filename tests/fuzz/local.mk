@@ -74,7 +74,7 @@ EXTRA_DIST += %D%/fuzz_rpc.in %D%/fuzz_rpc.repro
 fuzz_programs += %D%/fuzz_check
 tests_fuzz_fuzz_check_SOURCES = %D%/fuzz_check.c src/fetch/grpc.c src/fetch/request.c
 tests_fuzz_fuzz_check_LDADD = libkith_query.la libkith_json.la $(fuzz_ldadd)
-EXTRA_DIST += %D%/fuzz_check.in
+EXTRA_DIST += %D%/fuzz_check.in %D%/fuzz_check.repro
 
 fuzz_programs += %D%/fuzz_history
 tests_fuzz_fuzz_history_LDADD = libkith_query.la libkith_json.la $(fuzz_ldadd)
@@ -94,7 +94,7 @@ EXTRA_DIST += %D%/fuzz_duration.in
 
 fuzz_programs += %D%/fuzz_failover
 tests_fuzz_fuzz_failover_LDADD = libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
-EXTRA_DIST += %D%/fuzz_failover.in
+EXTRA_DIST += %D%/fuzz_failover.in %D%/fuzz_failover.repro
 
 # The DNS over such a node.
 if HAVE_DNS

@@ -426,7 +426,7 @@ void kith_definition_trim_name(char *name)
 	if (len == 0)
 		return;
 	memmove(name, start, len);
-	name[len] = '\0';
+	memset(name + len, 0, strlen(name + len));
 }
 
 static int read_all(struct kith_value map, struct kith_definition *out, bool is_configured, char *why,

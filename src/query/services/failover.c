@@ -57,10 +57,11 @@ const char *kith_failover_parse(struct kith_failover_entry *e, const char *text)
 	const char *problem;
 
 	memset(e, 0, sizeof(*e));
-	if (memchr(word.p, '=', word.len) != NULL || is_word(word, "same-zone"))
-		return "names no service; start the entry with one";
 	problem = store(e->service, word);
 	kith_definition_trim_name(e->service);
+	if (memchr(word.p, '=', word.len) != NULL ||
+	    is_word(kith_bytes_of(e->service), "same-zone"))
+		return "names no service; start the entry with one";
 	for (word = next_word(&text); problem == NULL && word.len > 0; word = next_word(&text)) {
 		if (is_word(word, "same-zone"))
 			e->is_same_zone = true;
