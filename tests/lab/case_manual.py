@@ -201,7 +201,9 @@ class Replay:
         elif small := look_up(SMALL, command):
             self.report(skip, summary(command), "too slow at full size; a small run follows")
             # The small run overrides values unread, so start the printed command briefly too.
-            self.prepare([(host, f"timeout 0.05 {command} || test $? = 124")])
+            # It has read them too if it finds the machine too small.
+            self.prepare([(host, f"said=$(timeout 0.05 {command} 2>&1) || test $? = 124 || "
+                                 '{ echo "$said"; echo "$said" | grep -q "GB of memory"; }')])
             self.execute(host, f"{command} {small}")
         elif re.match(ENDLESS, command):
             self.follow(host, command)
