@@ -9,7 +9,7 @@
 . "${top_srcdir:?}/tests/support/tap.sh"
 : "${jobs:=2}"
 
-# A fault may be an endless loop. The limit is on processor time, so a busy machine catches nothing.
+# A fault may be an endless loop. The limit is on processor time, so load cannot fake a catch.
 simulate() {
 	prlimit --cpu=120 "$sim" "$@" >"$build/out" 2>&1
 }

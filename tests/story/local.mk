@@ -37,7 +37,7 @@ story_long += %D%/story_pause
 story_long += %D%/story_renew
 story_long += %D%/story_session
 
-# Those that take as long as all the others together: only contrib/check full runs them.
+# The three slowest: only contrib/check full runs them.
 story_longest = %D%/story_clock %D%/story_silence %D%/story_suspicion
 
 if HAVE_CMOCKA
