@@ -29,7 +29,7 @@
 struct kith_offer {
 	struct kith_service service;
 	const struct kith_member *member; /* its owner */
-	uint64_t index;                   /* of its last change, or of its owner's */
+	uint64_t index;                   /* of its last change, or its owner's `modified` */
 	struct kith_decision route;
 	uint8_t reviewed;                 /* its state at the last review (review.h) */
 	uint8_t counted_grade; /* of routing.c */
@@ -50,6 +50,8 @@ struct kith_member_index {
 	uint64_t self;   /* what it says of itself, and what is held of it; or of another one of its name */
 	uint64_t offers; /* any of its offers, removals included */
 	bool is_hidden;  /* its name leads to another member, which is better off */
+	/* Its last change that can alter an answer about services. A suspicion or a restart is none. */
+	uint64_t modified;
 };
 
 struct kith_offers;

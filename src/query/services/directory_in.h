@@ -38,6 +38,7 @@ struct kith_listed_member {
 	struct kith_name_group *name, *zone;
 	struct kith_listed_address *addresses; /* owned; the member's texts follow in this block */
 	uint64_t scan;			       /* the last full scan that found it */
+	uint64_t modified;		       /* see kith_member_index */
 };
 
 /* All changes of one update get this index. */

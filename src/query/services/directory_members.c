@@ -71,7 +71,12 @@ static int order_by_address(const void *key, struct kith_ranked *item)
 
 /* --- storing --- */
 
-/* Compares the fields that answers about a member's services show. */
+static bool is_gone(enum kith_status status)
+{
+	return status == KITH_STATUS_FAILED || status == KITH_STATUS_LEFT;
+}
+
+/* Compares what answers about a member's services show; all live statuses count as one. */
 static bool is_same_host(const struct kith_member *x, const struct kith_member *y)
 {
 	if (x->addr_count != y->addr_count)
@@ -79,8 +84,10 @@ static bool is_same_host(const struct kith_member *x, const struct kith_member *
 	for (uint8_t i = 0; i < x->addr_count; i++)
 		if (!kith_addr_eq(&x->addrs[i], &y->addrs[i]))
 			return false;
-	return x->status == y->status && x->quarantined == y->quarantined &&
-	       x->silent == y->silent && x->unconfirmed == y->unconfirmed &&
+	if (x->status != y->status && (is_gone(x->status) || is_gone(y->status)))
+		return false;
+	return x->quarantined == y->quarantined && x->silent == y->silent &&
+	       x->unconfirmed == y->unconfirmed &&
 	       x->rights == y->rights && /* they decide about tagged addresses */
 	       strcmp(x->name, y->name) == 0 && strcmp(x->zone, y->zone) == 0 &&
 	       kith_bytes_equal(x->tags, y->tags);
@@ -171,6 +178,7 @@ static struct kith_listed_member *add(struct kith_directory *d, const struct kit
 	kith_ranked_add(&d->sets.by_id, order_by_id, &m->mid, &e->by_id);
 	link_entry(d, e);
 	touch(d, e);
+	e->modified = kith_directory_pending(d);
 	return e;
 }
 
@@ -182,6 +190,8 @@ static bool replace(struct kith_directory *d, struct kith_listed_member *e,
 
 	if (!acquire(d, &next, m))
 		return false;
+	if (!is_same_host(&old.member, m))
+		next.modified = kith_directory_pending(d);
 	if (next.name != old.name)
 		vacate_name(d, e);
 	unlink_entry(d, e);
@@ -210,7 +220,7 @@ int kith_listed_member_put(struct kith_directory *d, const struct kith_member *m
 
 	if (e == NULL)
 		e = add(d, m);
-	else if (is_same_host(&e->member, m))
+	else if (e->member.status == m->status && is_same_host(&e->member, m))
 		refresh(d, e, *m);
 	else if (!replace(d, e, m))
 		return KITH_ENOMEM;
@@ -301,13 +311,13 @@ const struct kith_member *kith_directory_member_at(const struct kith_directory *
 struct kith_member_index kith_directory_index(const struct kith_directory *d,
 					      const struct kith_member *m)
 {
-	const struct kith_name_group *g;
+	const struct kith_listed_member *e = (const struct kith_listed_member *)m;
 
 	if (m == NULL)
 		return (struct kith_member_index){d->last.members_removed, d->last.services_removed,
-						  false};
-	g = ((const struct kith_listed_member *)m)->name;
+						  false, d->last.members_removed};
 	return (struct kith_member_index){
-		g->member_index, g->offer_index,
-		g->users > 1 && kith_directory_member(d, kith_bytes_of(m->name)) != m};
+		e->name->member_index, e->name->offer_index,
+		e->name->users > 1 && kith_directory_member(d, kith_bytes_of(m->name)) != m,
+		e->modified};
 }

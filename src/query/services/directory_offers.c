@@ -214,6 +214,7 @@ void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_memb
 	for (uint32_t i = 0; i < kith_ranked_count(owner->offers); i++) {
 		struct entry *e = owned(kith_ranked_at(owner->offers, i));
 		struct kith_service *s = &e->offer.service;
+		const uint64_t index = e->offer.index;
 
 		if (strcmp(s->node, owner->member.name) != 0) {
 			kith_ranked_remove(&d->sets.offers, order_in_directory, s);
@@ -228,6 +229,7 @@ void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_memb
 		s->silent = owner->member.silent;
 		s->unconfirmed = owner->member.unconfirmed;
 		touch(d, owner, e);
+		e->offer.index = index > owner->modified ? index : owner->modified;
 	}
 }
 

@@ -27,7 +27,7 @@ static void write_node(struct kith_writer *w, const struct kith_consul_ask *a,
 		       const struct kith_consul_item *item)
 {
 	kith_consul_write_node(w, datacenter_of(a), item->member,
-			       kith_directory_index(a->d, item->member).self);
+			       kith_directory_index(a->d, item->member).modified);
 }
 
 static void write_catalog(struct kith_writer *w, const struct kith_consul_ask *a,
@@ -72,7 +72,7 @@ static void write_check(struct kith_writer *w, const struct kith_consul_ask *a,
 	}
 	kith_consul_write_check(w, item->member, item->offer, &checks[item->check],
 				item->offer != NULL ? item->offer->index
-						    : kith_directory_index(a->d, item->member).self);
+						    : kith_directory_index(a->d, item->member).modified);
 }
 
 static void write_key_real(struct kith_writer *w, const char *key, double v)

@@ -260,6 +260,52 @@ static void who_has_the_index_waits_for_a_change_of_his_own(void **state)
 	assert_non_null(ask_again("/v1/health/service/web", ""));
 }
 
+static void set_status(struct kith_member *m, enum kith_status status)
+{
+	m->status = status;
+	m->since++;
+	w.rpc.node->view.changes++;
+}
+
+/* Clients reload when a body differs, and Traefik then ignores the next change for two seconds. */
+static void a_suspicion_or_a_restart_changes_no_body(void **state)
+{
+	static const char *const requests[] = {
+		"GET /v1/health/state/any",    "GET /v1/health/service/web",
+		"GET /v1/health/checks/web",   "GET /v1/health/node/web-2",
+		"GET /v1/catalog/service/web", "GET /v1/catalog/node/web-2",
+		"GET /v1/catalog/nodes",
+	};
+	static const enum kith_status statuses[] = {KITH_STATUS_SUSPECT, KITH_STATUS_ALIVE,
+						    KITH_STATUS_RESTARTING, KITH_STATUS_ALIVE};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(requests) / sizeof(*requests); i++) {
+		char *before;
+
+		http_is(&w, requests[i], 200);
+		before = strdup(w.text);
+		assert_non_null(before);
+		for (size_t j = 0; j < sizeof(statuses) / sizeof(*statuses); j++) {
+			set_status(other, statuses[j]);
+			http_is(&w, requests[i], 200);
+			assert_string_equal(w.text, before);
+		}
+		other->epoch++;
+		set_status(other, KITH_STATUS_ALIVE);
+		http_is(&w, requests[i], 200);
+		assert_string_equal(w.text, before);
+
+		/* Only the indexes can tell of a failure that is over. */
+		set_status(other, KITH_STATUS_FAILED);
+		http_is(&w, requests[i], 200);
+		set_status(other, KITH_STATUS_ALIVE);
+		http_is(&w, requests[i], 200);
+		assert_string_not_equal(w.text, before);
+		free(before);
+	}
+}
+
 /* Of some instances the names change with these. */
 static void names_of_some_are_waited_for(void **state)
 {
@@ -351,6 +397,7 @@ int main(void)
 		TEST(who_left_is_gone_and_who_failed_is_critical),
 		TEST(the_nearest_comes_first),
 		TEST(who_has_the_index_waits_for_a_change_of_his_own),
+		TEST(a_suspicion_or_a_restart_changes_no_body),
 		TEST(a_wrong_filter_is_refused_before_the_wait),
 		TEST(names_of_some_are_waited_for),
 		TEST(a_wait_ends_in_time),
