@@ -61,6 +61,8 @@ libkith_sim_la_SOURCES = \
 	%D%/swarm/swarm_plan.h \
 	%D%/swarm/swarm_strike.c \
 	%D%/swarm/swarm_strike.h \
+	%D%/world/answers.c \
+	%D%/world/answers.h \
 	%D%/world/authorities.c \
 	%D%/world/authorities.h \
 	%D%/world/baseline.c \
@@ -83,6 +85,8 @@ libkith_sim_la_SOURCES = \
 	%D%/world/insider_act.h \
 	%D%/world/ledger.c \
 	%D%/world/ledger.h \
+	%D%/world/link.c \
+	%D%/world/link.h \
 	%D%/world/look.c \
 	%D%/world/look.h \
 	%D%/world/lookup.c \

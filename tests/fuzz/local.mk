@@ -61,7 +61,8 @@ fuzz_ldadd = libkith_fuzzmain.la
 check_LTLIBRARIES += libkith_fuzzmain.la
 TESTS += $(fuzz_programs)
 endif
-fuzz_ldadd += libkith_support.la libkith_sim.la $(room_libs) $(SODIUM_LIBS) $(MSGPACK_LIBS)
+fuzz_ldadd += libkith_support.la libkith_sim.la libkith_query.la libkith_json.la $(room_libs) \
+	$(SODIUM_LIBS) $(MSGPACK_LIBS)
 
 libkith_fuzzmain_la_SOURCES = %D%/main.c
 

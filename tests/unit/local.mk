@@ -9,7 +9,8 @@
 # (LDADD below). Only a test that needs more sets tests_unit_<folder>_test_<room>_<file>_LDADD, starting
 # with $(LDADD). One cmocka group a program: TAP takes one plan.
 
-LDADD = libkith_support.la libkith_sim.la $(room_libs) $(CMOCKA_LIBS) $(SODIUM_LIBS) $(MSGPACK_LIBS)
+LDADD = libkith_support.la libkith_sim.la libkith_query.la libkith_json.la $(room_libs) \
+	$(CMOCKA_LIBS) $(SODIUM_LIBS) $(MSGPACK_LIBS)
 
 unit_tests =
 

@@ -54,6 +54,7 @@ struct scenario {
 	struct cluster_opts opts;
 	char zones[NET_ZONES_MAX][40];
 	uint8_t zone_count;
+	uint8_t link_count; /* made so far in the run */
 	struct scenario_statement *statements; /* owned */
 	uint32_t count;
 	unsigned errors; /* said on `complaints` */

@@ -175,6 +175,33 @@ static void run_path_weather(scn *s, value *v)
 	net_path_weather(net, from, to, &w);
 }
 
+/* Changes the link of the first host, or makes a new one if that host has none. */
+static void run_link(scn *s, value *v)
+{
+	struct net *net = &s->cluster->net;
+	uint8_t index = net->hosts[v[0].hosts[0]].link;
+	struct link_shape *shape;
+
+	CLUSTER_CHECK(s->cluster, index != 0 || s->link_count + 1 < LINKS_MAX,
+		      "too many links; the limit is %d", LINKS_MAX - 1);
+	CLUSTER_CHECK(s->cluster, v[1].number <= UINT32_MAX,
+		      "a rate of %llu is too high: use 0 for no limit", (unsigned long long)v[1].number);
+	if (index == 0) {
+		index = ++s->link_count;
+		net->links[index].shape.queue_us = NET_EGRESS_QUEUE;
+	}
+	EACH(s, &v[0], c->net.hosts[h].link = index);
+	shape = &net->links[index].shape;
+	if (v[1].given)
+		shape->bytes_per_s = (uint32_t)v[1].number;
+	if (v[2].given)
+		shape->queue_us = v[2].us;
+	if (v[3].given)
+		shape->delay_us = v[3].us;
+	if (v[4].given)
+		shape->loss_ppm = v[4].ppm;
+}
+
 /* --- processes and commands -------------------------------------------------------------------- */
 
 static void need_process(scn *s, uint32_t h, bool runs)
@@ -472,6 +499,9 @@ const struct scenario_verb scenario_verbs[] = {
 	 {POS(SCN_ZONE), POS(SCN_ZONE), WEATHER_PARAMS}},
 	{"path-weather", "HOST HOST " WEATHER_USAGE, NULL, run_path_weather,
 	 {POS(SCN_HOST), POS(SCN_HOST), WEATHER_PARAMS}},
+	{"link", "HOSTS [rate BYTES] [queue TIME] [delay TIME] [loss SHARE]", NULL, run_link,
+	 {POS(SCN_HOSTS), {"rate", SCN_NUMBER, true, NULL}, {"queue", SCN_TIME, true, NULL},
+	  {"delay", SCN_TIME, true, NULL}, {"loss", SCN_SHARE, true, NULL}}},
 
 	{"boot", "", NULL, run_boot, {{0}}},
 	{"start", "HOSTS", NULL, run_start, {POS(SCN_HOSTS)}},
@@ -562,6 +592,11 @@ const struct scenario_verb scenario_verbs[] = {
 	 {POS(SCN_HOSTS), POS(SCN_WORD), AT, {"within", SCN_TIME, false, NULL}}},
 	{"steady", "HOSTS NAME [at HOSTS]", NULL, scenario_run_steady,
 	 {POS(SCN_HOSTS), POS(SCN_WORD), AT}},
+	{"changes", "HOSTS NAME [at HOSTS] max NUMBER", NULL, scenario_run_changes,
+	 {POS(SCN_HOSTS), POS(SCN_WORD), AT, {"max", SCN_NUMBER, false, NULL}}},
+	{"traffic", "[across HOST] max BYTES over TIME", NULL, scenario_run_traffic,
+	 {{"across", SCN_HOST, true, NULL}, {"max", SCN_NUMBER, false, NULL},
+	  {"over", SCN_TIME, false, NULL}}},
 	{"tagged", "HOSTS KEY VALUE [at HOSTS] within TIME", NULL, scenario_run_tagged,
 	 {POS(SCN_HOSTS), POS(SCN_WORD), POS(SCN_WORD), AT, {"within", SCN_TIME, false, NULL}}},
 	{"delivered", "HOSTS NAME [count NUMBER] [lost NUMBER] [at HOSTS] within TIME", NULL,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/scenario/verbs_claim.h"
 
+#include "sim/world/answers.h"
 #include "sim/world/offers.h"
 
 #include "sim/world/claims.h"
@@ -122,6 +123,7 @@ void scenario_run_mark(struct scenario *s, const struct scenario_value *v)
 {
 	(void)v;
 	s->mark = s->cluster->world.now;
+	answers_mark(s->cluster);
 }
 
 void scenario_run_never(struct scenario *s, const struct scenario_value *v)
@@ -215,6 +217,52 @@ void scenario_run_steady(struct scenario *s, const struct scenario_value *v)
 		for (k = 0; k < v[2].host_count; k++)
 			cluster_steady(s->cluster, v[2].hosts[k], v[0].hosts[i], v[1].word);
 	}
+}
+
+void scenario_run_changes(struct scenario *s, const struct scenario_value *v)
+{
+	struct cluster *c = s->cluster;
+
+	for (uint32_t o = 0; o < c->count; o++)
+		for (uint32_t w = 0; is_observer(s, &v[2], &v[0], o) && w < v[0].host_count; w++) {
+			uint32_t changes;
+
+			CLUSTER_CHECK(c, c->nodes[o].node != NULL, "%s is not running", c->nodes[o].name);
+			changes = answers_find(&c->nodes[o], v[0].hosts[w], v[1].word).changes;
+			CLUSTER_CHECK(c, changes <= v[3].number, "%s of %s entered or left the answers of %s %u times",
+				      v[1].word, c->nodes[v[0].hosts[w]].name, c->nodes[o].name, changes);
+		}
+}
+
+/* --- traffic ----------------------------------------------------------------------------------- */
+
+/* Returns the bytes offered to a link, or for link 0 the mean payload that a host has sent. */
+static uint64_t bytes_so_far(const struct cluster *c, uint8_t link)
+{
+	uint64_t sum = 0;
+
+	if (link != 0)
+		return c->net.links[link].offered_bytes;
+	for (uint32_t i = 0; i < c->count; i++)
+		sum += c->net.hosts[i].udp_bytes_sent + c->net.hosts[i].tcp_bytes_sent;
+	return sum / c->count;
+}
+
+void scenario_run_traffic(struct scenario *s, const struct scenario_value *v)
+{
+	struct cluster *c = s->cluster;
+	const uint8_t link = v[0].given ? c->net.hosts[v[0].hosts[0]].link : 0;
+	const uint64_t before = bytes_so_far(c, link);
+	uint64_t bytes_per_s;
+
+	CLUSTER_CHECK(c, !v[0].given || link != 0, "the host is behind no link: add a link statement");
+	CLUSTER_CHECK(c, v[2].us > 0, "the time is 0: use 10s, for example");
+	cluster_run(c, v[2].us);
+	bytes_per_s = (bytes_so_far(c, link) - before) * KITH_SECOND / (uint64_t)v[2].us;
+	if (c->opts.events)
+		printf("%11.6f traffic was %" PRIu64 " B/s\n", (double)(c->world.now - WORLD_START) / 1e6,
+		       bytes_per_s);
+	CLUSTER_CHECK(c, bytes_per_s <= v[1].number, "the traffic is %" PRIu64 " B/s", bytes_per_s);
 }
 
 /* --- user events ------------------------------------------------------------------------------- */

@@ -19,6 +19,8 @@ void scenario_run_allow(struct scenario *s, const struct scenario_value *v);
 void scenario_run_offered(struct scenario *s, const struct scenario_value *v);
 void scenario_run_missing(struct scenario *s, const struct scenario_value *v);
 void scenario_run_steady(struct scenario *s, const struct scenario_value *v);
+void scenario_run_changes(struct scenario *s, const struct scenario_value *v);
+void scenario_run_traffic(struct scenario *s, const struct scenario_value *v);
 void scenario_run_tagged(struct scenario *s, const struct scenario_value *v);
 void scenario_run_delivered(struct scenario *s, const struct scenario_value *v);
 void scenario_run_stat(struct scenario *s, const struct scenario_value *v);

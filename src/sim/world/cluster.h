@@ -121,6 +121,7 @@ struct cluster_node {
 		uint16_t port, words;
 	} offers[CLUSTER_OFFERS_MAX]; /* what the host offers (sim/world/offers.h) */
 	uint32_t offer_count;
+	struct answers *answers; /* owned; NULL until they are read (sim/world/answers.h) */
 	struct insider *insider; /* owned; it was one once (sim/world/insider.h) */
 	uint32_t insider_ways;   /* 0: it is honest */
 	bool insider_acts;       /* its next act is put down */

@@ -185,6 +185,7 @@ void net_stop(struct net *net, uint32_t host)
 {
 	assert(net->hosts[host].listening);
 	net->hosts[host].stopped = true;
+	net->changes++;
 }
 
 bool net_read(struct net *net, uint32_t host, uint32_t max)
@@ -285,6 +286,7 @@ static struct net_path *path_get(struct net *net, uint32_t from, uint32_t to)
 
 void net_cut(struct net *net, uint32_t from, uint32_t to, uint8_t cut)
 {
+	net->changes++;
 	if (cut != 0 || path_find(net, from, to) != NULL)
 		path_get(net, from, to)->cut = cut;
 }
@@ -303,6 +305,7 @@ void net_mend_all(struct net *net)
 {
 	struct net_path *path;
 
+	net->changes++;
 	for (path = net->paths; path != NULL; path = path->hh.next)
 		path->cut = 0;
 }
@@ -312,6 +315,7 @@ void net_zone_weather(struct net *net, uint8_t a, uint8_t b, const struct net_we
 	struct net_weather **at[2] = {&net->zones[a][b], &net->zones[b][a]};
 	int i;
 
+	net->changes++;
 	for (i = 0; i < 2; i++) {
 		if (*at[i] == NULL)
 			*at[i] = malloc(sizeof(*w));
@@ -324,6 +328,7 @@ void net_path_weather(struct net *net, uint32_t from, uint32_t to, const struct 
 {
 	struct net_path *path = path_get(net, from, to);
 
+	net->changes++;
 	path->has_weather = true;
 	path->weather = *w;
 }
@@ -351,10 +356,53 @@ bool net_path_is_open(const struct net *net, uint32_t from, uint32_t to, uint8_t
 	return path == NULL || (path->cut & cut) == 0;
 }
 
-bool net_is_choked(const struct net *net, uint32_t from, uint32_t to)
+/* Returns the link that a packet from one host to the other crosses this way, or 0. */
+static uint8_t link_of(const struct net *net, uint32_t from, uint32_t to, enum link_way way)
 {
-	return net_weather_of(net, from, to)->bytes_per_s != 0 &&
-	       net->hosts[from].egress_free - net->world->now > NET_EGRESS_QUEUE;
+	const uint8_t up = net->hosts[from].link, down = net->hosts[to].link;
+
+	return up == down ? 0 : way == LINK_UP ? up : down;
+}
+
+uint32_t net_loss_ppm(const struct net *net, uint32_t from, uint32_t to)
+{
+	uint64_t passes_ppm = NET_EVERY - net_weather_of(net, from, to)->loss_ppm;
+
+	for (enum link_way way = LINK_UP; way <= LINK_DOWN; way++)
+		passes_ppm = passes_ppm *
+			     (NET_EVERY - net->links[link_of(net, from, to, way)].shape.loss_ppm) / NET_EVERY;
+	return NET_EVERY - (uint32_t)passes_ppm;
+}
+
+static kith_us longest_delay_us(const struct net_weather *w)
+{
+	return w->delay_us + w->jitter_us + (w->bytes_per_s != 0 ? NET_EGRESS_QUEUE : 0);
+}
+
+kith_us net_round_trip_us(const struct net *net, uint32_t a, uint32_t b)
+{
+	return longest_delay_us(net_weather_of(net, a, b)) + longest_delay_us(net_weather_of(net, b, a)) +
+	       link_round_trip_us(&net->links[link_of(net, a, b, LINK_UP)]) +
+	       link_round_trip_us(&net->links[link_of(net, a, b, LINK_DOWN)]);
+}
+
+bool net_overflows(struct net *net, uint32_t from, uint32_t to, size_t len)
+{
+	kith_us at = net->world->now;
+
+	if (net_weather_of(net, from, to)->bytes_per_s != 0 &&
+	    net->hosts[from].egress_free - at > NET_EGRESS_QUEUE)
+		return true;
+	for (enum link_way way = LINK_UP; way <= LINK_DOWN; way++) {
+		struct link *l = &net->links[link_of(net, from, to, way)];
+
+		if (link_is_full(l, way, at)) {
+			l->offered_bytes += len;
+			return true;
+		}
+		at = (l->free_at[way] > at ? l->free_at[way] : at) + l->shape.delay_us;
+	}
+	return false;
 }
 
 static kith_us latest(kith_us a, kith_us b)
@@ -372,6 +420,8 @@ kith_us net_arrival(struct net *net, uint32_t from, uint32_t to, size_t len)
 		at = latest(at, a->egress_free) + (kith_us)(len * 1000000u / w->bytes_per_s);
 		a->egress_free = at;
 	}
+	for (enum link_way way = LINK_UP; way <= LINK_DOWN; way++)
+		at = link_cross(&net->links[link_of(net, from, to, way)], way, at, len);
 	at = latest(at, latest(a->clogged_until, net->hosts[to].clogged_until));
 	return at + w->delay_us + (kith_us)world_below(net->world, (uint64_t)w->jitter_us + 1);
 }
@@ -460,8 +510,11 @@ static void send_one(struct net *net, const struct packet *model, const struct n
 	struct packet *p;
 	kith_us at;
 
-	if (world_chance(net->world, w->loss_ppm) || net_is_choked(net, model->from, model->to))
+	if (world_chance(net->world, net_loss_ppm(net, model->from, model->to)) ||
+	    net_overflows(net, model->from, model->to, model->len + NET_UDP_HEADERS)) {
+		net->hosts[model->from].udp_dropped++;
 		return;
+	}
 	p = packet_new(model->from, model->to, model->plane, model->bytes, model->len);
 	p->source = model->source;
 	p->destination = model->destination;
@@ -470,6 +523,9 @@ static void send_one(struct net *net, const struct packet *model, const struct n
 	at = net_arrival(net, p->from, p->to, p->len + NET_UDP_HEADERS);
 	if (world_chance(net->world, w->reorder_ppm))
 		at += (kith_us)world_below(net->world, (uint64_t)w->reorder_us);
+	if (at - net->world->now >= NET_SLOW ||
+	    !net_path_is_open(net, p->from, p->to, p->plane, NET_CUT_UDP))
+		net->hosts[p->from].udp_delayed++;
 	world_at(net->world, at, datagram_arrives, net, p);
 }
 

@@ -5,7 +5,7 @@
  *
  * Life of a datagram: net_udp() shows it to the tap (which may change or swallow it) and sends it
  * through what its path does, stage by stage: MTU, loss, duplication, corruption, the sender's
- * bandwidth, a clog, delay and jitter, reordering. At its arrival the cuts that hold at that moment
+ * bandwidth, shared links (sim/world/link.h), a clog, delay and jitter, reordering. At its arrival the cuts that hold at that moment
  * are obeyed; a running process gets it as an input, a stopped one finds it in its socket's buffer
  * when it goes on, a dead one makes its kernel answer with an ICMP error.
  *
@@ -17,6 +17,7 @@
 #ifndef KITH_SIM_NET_H
 #define KITH_SIM_NET_H
 
+#include "sim/world/link.h"
 #include "sim/world/world.h"
 
 #include <kith/kith.h>
@@ -30,6 +31,7 @@ enum {
 };
 /* What a sender's queue holds when the path is narrow: later packets are lost (UDP). */
 #define NET_EGRESS_QUEUE (500 * KITH_MS)
+#define NET_SLOW (250 * KITH_MS) /* one way */
 
 /* What every path does to its packets. */
 struct net_weather {
@@ -100,6 +102,7 @@ struct net_host {
 	bool offline;   /* nothing in, nothing out */
 	uint8_t group;  /* of a partition */
 	uint8_t zone;
+	uint8_t link;   /* index of the link that it is behind; 0: none */
 	enum net_proxy proxy;
 	kith_us clogged_until; /* what it sends or gets before arrives then */
 	kith_us egress_free;   /* when its last packet has left */
@@ -108,6 +111,8 @@ struct net_host {
 	uint64_t next_accept; /* even */
 	kith_us last_icmp;
 	uint64_t udp_sent, udp_bytes_sent, tcp_bytes_sent;
+	uint64_t udp_dropped; /* of udp_sent: by loss or a full queue */
+	uint64_t udp_delayed; /* by NET_SLOW or more, or for ever by a cut */
 	uint64_t zone_bytes_sent; /* of those, the ones to another zone */
 };
 
@@ -121,6 +126,8 @@ struct net {
 	struct net_place *places; /* owned hash */
 	struct net_path *paths;   /* owned hash */
 	bool plane_down[NET_PLANES_MAX];
+	struct link links[LINKS_MAX]; /* the first has no effect */
+	uint64_t changes;             /* counts stops, cuts and weather of paths or zones */
 	struct net_connection *connections; /* owned hash, by serial */
 	struct net_connection *over;        /* owned list: nobody is left */
 	struct net_end *ends;               /* hash, by host and id; borrowed from connections */
@@ -158,6 +165,11 @@ void net_path_weather(struct net *net, uint32_t from, uint32_t to, const struct 
 /* What this path does; borrowed until weather is set again. */
 const struct net_weather *net_weather_of(const struct net *net, uint32_t from, uint32_t to);
 
+/* Returns the loss between two hosts, by weather and links together. */
+uint32_t net_loss_ppm(const struct net *net, uint32_t from, uint32_t to);
+/* Returns their longest round trip, with full queues. */
+kith_us net_round_trip_us(const struct net *net, uint32_t a, uint32_t b);
+
 /* Sends a datagram of a host. */
 void net_udp(struct net *net, uint32_t host, const struct kith_addr *to, const uint8_t *buf,
 	     size_t len);
@@ -171,8 +183,8 @@ bool net_path_is_open(const struct net *net, uint32_t from, uint32_t to, uint8_t
 		      enum net_cut cut);
 /* When what is sent now arrives; `len` bytes with headers wait for those before them. */
 kith_us net_arrival(struct net *net, uint32_t from, uint32_t to, size_t len);
-/* Whether the sender's queue is full. */
-bool net_is_choked(const struct net *net, uint32_t from, uint32_t to);
+/* Returns whether a full queue drops a packet of `len` bytes, and counts it as offered if so. */
+bool net_overflows(struct net *net, uint32_t from, uint32_t to, size_t len);
 void net_deliver(struct net *net, uint32_t host, const struct net_input *in);
 
 #endif

@@ -91,7 +91,7 @@ static kith_us arrival(struct net *net, struct net_end *e, size_t len)
 {
 	const struct net_connection *c = e->connection;
 	const uint32_t to = c->end[e == &c->end[0]].host;
-	const uint32_t loss_ppm = net_weather_of(net, e->host, to)->loss_ppm;
+	const uint32_t loss_ppm = net_loss_ppm(net, e->host, to);
 	kith_us at = net_arrival(net, e->host, to, len + NETTCP_HEADERS);
 	kith_us wait = NETTCP_RETRANSMIT;
 
@@ -222,6 +222,12 @@ static void pump(struct net *net, struct net_connection *c, int side)
 
 		if (len > net->segment)
 			len = net->segment;
+		/* The sender fills the queue until it drops a segment, and then backs off. */
+		if (net_overflows(net, e->host, c->end[!side].host, len + NETTCP_HEADERS)) {
+			ask_pump(net, c, side, net->world->now + NETTCP_RETRANSMIT +
+						       net_round_trip_us(net, e->host, c->end[!side].host));
+			break;
+		}
 		/* Cut anywhere: nobody may count on a frame arriving whole. */
 		if (world_chance(net->world, 200000))
 			len = 1 + (size_t)world_below(net->world, len);
@@ -246,14 +252,19 @@ static void pump(struct net *net, struct net_connection *c, int side)
 	}
 }
 
+static bool loses_header(struct net *net, uint32_t from, uint32_t to)
+{
+	return world_chance(net->world, net_loss_ppm(net, from, to)) ||
+	       net_overflows(net, from, to, NETTCP_HEADERS);
+}
+
 static void send_syn(struct net *net, struct net_connection *c)
 {
 	uint8_t plane;
 	const int found = net_find(net, &c->to, &plane);
 	const uint32_t from = c->end[0].host;
 
-	if (found >= 0 &&
-	    !world_chance(net->world, net_weather_of(net, from, (uint32_t)found)->loss_ppm))
+	if (found >= 0 && !loses_header(net, from, (uint32_t)found))
 		later(net, c, 1, SYN, net_arrival(net, from, (uint32_t)found, NETTCP_HEADERS),
 		      NULL, 0);
 }
@@ -261,6 +272,9 @@ static void send_syn(struct net *net, struct net_connection *c)
 void nettcp_connect(struct net *net, uint32_t host, uint64_t id, const struct kith_addr *to)
 {
 	struct net_connection *c = calloc(1, sizeof(*c));
+	uint8_t plane;
+	const int found = net_find(net, to, &plane);
+	const kith_us trip_s = found >= 0 ? net_round_trip_us(net, host, (uint32_t)found) / KITH_SECOND : 0;
 
 	assert(c != NULL);
 	sweep(net);
@@ -274,7 +288,7 @@ void nettcp_connect(struct net *net, uint32_t host, uint64_t id, const struct ki
 	c->end[0].stuck_since = c->end[1].stuck_since = KITH_NEVER;
 	send_syn(net, c);
 	later(net, c, 0, SYN_AGAIN, net->world->now + NETTCP_SYN_AGAIN, NULL, 0);
-	later(net, c, 0, SYN_TIMEOUT, net->world->now + NETTCP_SYN_TIMEOUT, NULL, 0);
+	later(net, c, 0, SYN_TIMEOUT, net->world->now + NETTCP_SYN_TIMEOUT + trip_s * KITH_SECOND, NULL, 0);
 }
 
 static struct kith_addr source_of(const struct net *net, const struct net_connection *c)
@@ -409,8 +423,7 @@ static void on_syn(struct net *net, struct net_connection *c)
 	if (accepts && h->stopped && h->queued_accepts++ >= NETTCP_BACKLOG)
 		return;
 	c->end[1].host = to;
-	if (net_path_is_open(net, to, from, c->plane, NET_CUT_TCP) &&
-	    !world_chance(net->world, net_weather_of(net, to, from)->loss_ppm))
+	if (net_path_is_open(net, to, from, c->plane, NET_CUT_TCP) && !loses_header(net, to, from))
 		later(net, c, 0, accepts ? SYN_ACK : SYN_RESET,
 		      net_arrival(net, to, from, NETTCP_HEADERS), NULL, 0);
 }

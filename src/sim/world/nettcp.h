@@ -7,7 +7,7 @@
  *	to a stopped process             the same: its kernel accepts (at most NETTCP_BACKLOG)
  *	to a host without the process    REFUSED after one round trip
  *	to the proxy of a dead process   CONNECTED; then FAILED, or nothing (enum net_proxy)
- *	to nobody, or through a cut      FAILED after 3 s (the SYN is sent twice)
+ *	to nobody, or through a cut      FAILED after 3 s, plus a round trip's whole seconds (two SYNs)
  *	an open stream through a cut     FAILED 5 s after the first unsendable byte
  *	the process at the other end     CLOSED, or FAILED (reset), whichever the seed says
  *	  is killed

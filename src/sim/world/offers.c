@@ -2,6 +2,7 @@
 #include "sim/world/offers.h"
 
 #include "base/bytes.h"
+#include "sim/world/answers.h"
 #include "sim/world/claims.h"
 #include "sim/world/process.h"
 #include "sim/world/report.h"
@@ -83,12 +84,7 @@ void cluster_offer_again(struct cluster *c, uint32_t i)
 
 uint16_t cluster_offered(struct cluster *c, uint32_t observer, uint32_t who, const char *name)
 {
-	struct kith_service s;
-
-	if (kith_node_service(c->nodes[observer].node, &c->nodes[who].mid, kith_bytes_of(name), &s) != 0 ||
-	    !kith_service_is_usable(&s) || s.silent)
-		return 0;
-	return s.port;
+	return answers_find(&c->nodes[observer], who, name).port;
 }
 
 /* --- claims ------------------------------------------------------------------------------------ */

@@ -12,8 +12,7 @@ enum { CLUSTER_WORDS_MAX = KITH_SERVICE_WORDS_MAX - 4 };
 /* Host i offers it on that port, or on another one, and says so many bytes of it; port 0: it withdraws
  * it. */
 int cluster_offer(struct cluster *c, uint32_t i, const char *name, uint16_t port, uint16_t words);
-/* The port on which the observer lists the service of `who` as usable, and `who` not as silent;
- * else 0. */
+/* The port on which the observer's answer holds the service of `who`; else 0. */
 uint16_t cluster_offered(struct cluster *c, uint32_t observer, uint32_t who, const char *name);
 /* The process of host i is new: it offers what its host does. */
 void cluster_offer_again(struct cluster *c, uint32_t i);

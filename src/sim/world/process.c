@@ -2,6 +2,7 @@
 #include "sim/world/process.h"
 
 #include "sim/common/hash.h"
+#include "sim/world/answers.h"
 #include "sim/world/cpu.h"
 #include "sim/world/insider.h"
 #include "sim/world/report.h"
@@ -576,6 +577,7 @@ void process_end(struct cluster_node *n)
 	struct cluster *c = n->cluster;
 
 	watch_end(n);
+	answers_close(n);
 	while (n->streams != NULL)
 		stream_drop(n, n->streams->id);
 	if (c->on_end != NULL)

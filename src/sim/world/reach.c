@@ -65,16 +65,18 @@ static struct terms terms_of(const struct cluster *c, uint32_t host)
 
 	while (kith_node_members(c->nodes[host].node, &cursor, &m)) {
 		const enum checker_reach reach = reach_of(c, host, &m);
-		const struct net_weather *w;
+		const uint32_t who = cluster_index(c, &m.mid);
+		uint32_t loss_ppm;
 
 		t.members++;
 		t.down += reach == CHECKER_DOWN;
 		if (reach != CHECKER_REACHABLE)
 			continue;
 		t.is_connected = true;
-		w = net_weather_of(&c->net, host, cluster_index(c, &m.mid));
-		if (w->loss_ppm + w->corrupt_ppm > t.loss_ppm)
-			t.loss_ppm = w->loss_ppm + w->corrupt_ppm;
+		loss_ppm = net_loss_ppm(&c->net, host, who) +
+			   net_weather_of(&c->net, host, who)->corrupt_ppm;
+		if (loss_ppm > t.loss_ppm)
+			t.loss_ppm = loss_ppm;
 	}
 	t.is_connected = t.is_connected && t.loss_ppm < NET_EVERY;
 	return t;

@@ -2,6 +2,7 @@
 #include "sim/world/watch.h"
 
 #include "base/time.h"
+#include "sim/world/answers.h"
 #include "sim/world/checker.h"
 #include "sim/world/deliveries.h"
 #include "sim/world/reach.h"
@@ -190,6 +191,8 @@ void watch_step(struct cluster_node *n, const struct kith_view *v, bool changed)
 	if (w == NULL || n->insider != NULL)
 		return;
 	read_user_events(n);
+	if (v->services > 0 || n->answers != NULL)
+		answers_update(n);
 	h = &w->hosts[n->index];
 	h->is_behind |= changed;
 	if (n->wall_skew_ms > WATCH_CLOCK_OFF_MS || n->wall_skew_ms < -WATCH_CLOCK_OFF_MS)
