@@ -3,8 +3,11 @@
 #
 # The lab's long cases (tests/lab/): 32 daemons offer services that come and go; they crash, are cut off,
 # parted and healed, and lose 20 % of all packets for five minutes, and one is stolen; five daemons are killed
-# 200 times. Prints figures.
+# 200 times; two sites recover from an outage of the thin link between them. Prints figures.
 
 : "${top_srcdir:?}" "${top_builddir:?}"
 make -C "$top_builddir" tests/lab/switch || exit 99
-exec python3 -B "$top_srcdir/tests/lab/long_figures.py"
+status=0
+python3 -B "$top_srcdir/tests/lab/long_figures.py" || status=1
+python3 -B "$top_srcdir/tests/lab/long_link.py" || status=1
+exit $status

@@ -2,8 +2,12 @@
 # SPDX-License-Identifier: ISC
 """Puts Consul and kithd through the same events, and prints how long their answers are wrong.
 
-Each run has a fresh cluster of six daemons, with three instances of one service. Another host asks
-DNS, and sends 10 requests a second through Traefik. kith-experiments(7) describes the method.
+Each run has a fresh cluster. The rows are in three groups:
+  answers  Six daemons have three instances of one service. Another host asks DNS, and sends
+           10 requests a second through Traefik.
+  link     24 daemons in two sites share 1 Mbit/s with a queue of 500 ms. Needs tc and nft.
+  slow     kith chaos delays the gossip, so Consul is not measured. Runs only if --rows names it.
+kith-experiments(7) describes the method.
 consul and traefik come from the PATH; without one of them, its columns are left out.
 """
 
@@ -22,13 +26,17 @@ import subprocess
 import sys
 import time
 
-from compare_answers import PROGRAMS, Service, Watch
+import compare_link
+from compare_answers import Service, Watch
 from compare_serf import list_of, number
 from lab import Lab, Unavailable, _die_with_parent, _ready
+from sites import PROGRAMS
 
 WARM_UP_S = 5
 CRASHES = 5
 LATE_MAX_S = 0.1
+LENGTH_MAX_S = 3000  # kith chaos ends a fault after an hour
+USUAL = ("consul", "kith")
 STARTING = multiprocessing.Lock()  # a burst of starts would delay the clusters that are being measured
 
 # ---- events: each returns the watch that it started
@@ -105,17 +113,25 @@ def flap(service, watch):
 
 ROWS = {"shutdown": shutdown, "sigterm": sigterm, "pause": pause, "power": power, "join": join,
         "join-sigterm": join_sigterm, "flap": flap}
+GROUPS = {"answers": ROWS, "link": compare_link.THIN, "slow": compare_link.SLOW}
+TITLES = {**{name: event.__doc__ for name, event in ROWS.items()},
+          **{name: row.title for name, row in compare_link.ROWS.items()}}
+TABLES = (("wrong_s", "seconds until the answer is right", 2),
+          ("dead_s", "seconds that a new host names the dead one", 2),
+          ("failed", "failed requests, at 10 a second", 0), *compare_link.TABLES)
 
 # ---- running
 
 
 def measure(job):
     """Runs in a process of its own. Returns the job, and its results or the reason for none."""
-    row, program, has_proxy, bound_s = job
-    has_proxy = has_proxy and not row.startswith("join")
+    row, program, options = job
+    has_proxy = options.has_proxy and not row.startswith("join")
     _die_with_parent()
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent terminates it
     try:
+        if row in compare_link.ROWS:
+            return job, compare_link.measure(row, program, options)
         with contextlib.ExitStack() as stack:
             with STARTING:
                 lab = stack.enter_context(Lab(hosts=7, families="4", cluster=False))
@@ -127,9 +143,22 @@ def measure(job):
             watch = Watch(service, service.observer, has_proxy)
             watch.await_steady()
             time.sleep(WARM_UP_S + random.SystemRandom().random())  # at any phase of the probes
-            return job, ROWS[row](service, watch).results(bound_s)
+            return job, ROWS[row](service, watch).results(options.bound)
     except (OSError, RuntimeError, subprocess.SubprocessError, Unavailable) as error:
         return job, str(error)
+
+
+def batches(options):
+    """Yields lists of jobs, each with the number of its clusters that may run at a time."""
+    def jobs(rows, programs, runs):
+        return [(row, name, options) for row in rows if row in options.rows
+                for _ in range(options.runs or runs) for name in options.programs if name in programs]
+
+    yield jobs(reversed(ROWS), USUAL, 5), options.jobs or 8  # the slow rows first
+    for group, programs in ((compare_link.THIN, PROGRAMS), (compare_link.SLOW, set(PROGRAMS) - {"consul"})):
+        small = [name for name, row in group.items() if row.hosts < 60]
+        yield jobs(small, programs, 1), options.jobs or os.cpu_count()
+        yield jobs([name for name in group if name not in small], programs, 1), 1
 
 
 def cells(values, decimals, bound_s):
@@ -141,20 +170,18 @@ def cells(values, decimals, bound_s):
 
 
 def show(results, options):
-    for key, title, decimals in (("wrong_s", "seconds until the answer is right", 2),
-                                 ("dead_s", "seconds that a new host names the dead one", 2),
-                                 ("failed", "failed requests, at 10 a second", 0)):
+    for key, title, decimals in TABLES:
         lines = [[title, *(word for name in options.programs for word in (name, "worst", "runs"))]]
         for row in options.rows:
             columns = [[run[key] for run in results[row, name] if key in run] for name in options.programs]
             if any(columns):
-                lines.append([ROWS[row].__doc__, *(cell for values in columns for cell in
-                                                   (*cells(values, decimals, options.bound), len(values)))])
+                lines.append([TITLES[row], *(cell for values in columns for cell in
+                                             (*cells(values, decimals, options.bound), len(values)))])
         if len(lines) > 1:
             print()
             for label, *rest in lines:
-                print(f"{label:44}" + "".join(f"{cell:>8}" for cell in rest))
-    late_s = max((run["late_s"] for runs in results.values() for run in runs), default=0)
+                print(f"{label:46}" + "".join(f"{cell:>9}" for cell in rest))
+    late_s = max((run.get("late_s", 0) for runs in results.values() for run in runs), default=0)
     if late_s > LATE_MAX_S:
         print(f"\nThe machine was overloaded: a query was sent {late_s:.2f} s late. Use fewer --jobs.")
 
@@ -162,17 +189,32 @@ def show(results, options):
 def parse_options():
     parser = argparse.ArgumentParser(
         prog="sh contrib/compare-consul", description=__doc__,
-        epilog="rows:\n" + "\n".join(f"  {name:14}{event.__doc__}" for name, event in ROWS.items()),
+        epilog="\n".join(f"rows of {group}:\n" + "".join(f"  {name:14}{TITLES[name]}\n" for name in rows)
+                         for group, rows in GROUPS.items()),
         formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
-    add("--rows", type=list_of(ROWS), default=list(ROWS), metavar="ROW,...", help="only these")
-    add("--programs", type=list_of(PROGRAMS), default=list(PROGRAMS), metavar="NAME,...",
-        help="consul, kith (the default is both)")
-    add("--runs", type=number(1), default=5, metavar="N", help="runs of each row (5)")
-    add("--jobs", type=number(1), default=8, metavar="N", help="clusters at a time (8)")
+    add("--rows", type=list_of([*GROUPS, *TITLES]), default=["answers", "link"], metavar="ROW,...",
+        help="these rows or groups (answers,link)")
+    add("--programs", type=list_of(PROGRAMS), default=list(USUAL), metavar="NAME,...",
+        help="consul, kith (the default is both); for link and slow also old, the kithd that $KITHD_OLD "
+        "names, and mixed, where every third host is old and the figures are those of the new hosts")
+    add("--runs", type=number(1), metavar="N", help="runs of each row (5 of answers, 1 of the others)")
+    add("--jobs", type=number(1), metavar="N",
+        help="clusters at a time (8 of answers, one a core of the others); 60 hosts always run alone")
+    add("--no-zones", action="store_true", help="link: give kith's hosts no zones")
+    add("--length", type=number(5), default=60, metavar="SECONDS",
+        help="slow: time in which changes of the answers are counted (60)")
     add("--bound", type=number(5), default=60, metavar="SECONDS", help="limit of each measurement (60)")
     add("--check", action="store_true", help="only validate the options")
-    return parser.parse_args()
+    options = parser.parse_args()
+    options.rows = list(dict.fromkeys(row for word in options.rows for row in GROUPS.get(word, [word])))
+    if set(options.programs) - set(USUAL) and shutil.which(os.environ.get("KITHD_OLD", "")) is None:
+        parser.error("KITHD_OLD names no program: set it to the kithd of an earlier release")
+    if options.length > LENGTH_MAX_S:
+        parser.error(f"--length: {options.length} is too long: use at most {LENGTH_MAX_S}")
+    if not any(jobs for jobs, _ in batches(options)):
+        parser.error("none of these rows measures these programs: see --help")
+    return options
 
 
 def main():
@@ -188,25 +230,24 @@ def main():
         options.programs = [name for name in options.programs if name != "consul"]
     if not options.programs:
         return 1
-    has_proxy = shutil.which("traefik") is not None
-    if not has_proxy:
+    options.has_proxy = shutil.which("traefik") is not None
+    if not options.has_proxy and set(options.rows) & set(ROWS):
         print("traefik is not in the PATH, so failed requests are not counted; conda-forge has it")
     print(f"{datetime.date.today()}, {os.cpu_count()} cores;",
           "; ".join(PROGRAMS[name].version() for name in options.programs), flush=True)
     for signal_number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(signal_number, lambda *_: sys.exit(1))
-    jobs = [(row, name, has_proxy, options.bound) for row in reversed(ROWS) if row in options.rows
-            for _ in range(options.runs) for name in options.programs]  # the slow rows first
     results, problems, began = collections.defaultdict(list), [], time.monotonic()
-    with multiprocessing.get_context("fork").Pool(options.jobs, maxtasksperchild=1) as pool:
-        for (row, name, *_), result in pool.imap_unordered(measure, jobs):
-            print(f"{time.monotonic() - began:5.0f} s  {name}, {row}: {result}", file=sys.stderr)
-            if isinstance(result, str):
-                problems.append(f"a run of {name}, {row} failed: {result}")
-            else:
-                results[row, name].append(result)
-        pool.close()
-        pool.join()
+    for jobs, at_a_time in batches(options):
+        with multiprocessing.get_context("fork").Pool(at_a_time, maxtasksperchild=1) as pool:
+            for (row, name, _), result in pool.imap_unordered(measure, jobs):
+                print(f"{time.monotonic() - began:5.0f} s  {name}, {row}: {result}", file=sys.stderr)
+                if isinstance(result, str):
+                    problems.append(f"a run of {name}, {row} failed: {result}")
+                else:
+                    results[row, name].append(result)
+            pool.close()
+            pool.join()
     show(results, options)
     return "\n".join(problems) or 0
 

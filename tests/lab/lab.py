@@ -303,7 +303,7 @@ class Host:
 
 
 class Lab:
-    def __init__(self, hosts=5, families="46", seed=1, cluster=True, conf=""):
+    def __init__(self, hosts=5, families="46", seed=1, cluster=True, conf="", network=Net):
         """`conf` is the configuration of all kithd; empty: the defaults have to do."""
         self.directory = tempfile.TemporaryDirectory(prefix="kith-lab.")
         self.net, self.hosts, self.members, self.seed = None, [], [], seed
@@ -311,7 +311,7 @@ class Lab:
         with open(os.path.join(self.directory.name, "kith.conf"), "w", encoding="utf-8") as file:
             file.write(conf)
         try:
-            self.net = Net(hosts, seed)
+            self.net = network(hosts, seed)
             self.hosts = [Host(i + 1, namespace, self.directory.name, families)
                           for i, namespace in enumerate(self.net.namespaces)]
             if cluster:
