@@ -427,7 +427,8 @@ struct kith_member {
 	bool quarantined;          /* it came back from failed too often: its changes are no events */
 	kith_us released;          /* if so: when that ends, if it keeps still; else KITH_NEVER */
 	uint16_t back_s;           /* RESTARTING: announced absence, seconds */
-	bool silent;               /* it is up or restarting, and this node's last probe of it failed */
+	bool silent;               /* it is up or restarting, and this node's last probe of it failed;
+	                            * false after two silences that it ended within ten minutes */
 	bool unconfirmed;          /* a peer or the snapshot reports it as failed, and this node has not
 	                            * reached it since its own start */
 };
@@ -510,6 +511,22 @@ KITH_API void kith_node_feedback(const struct kith_node *n, struct kith_feedback
 KITH_API void kith_node_stats(const struct kith_node *n, struct kith_stats *s);
 /* How long direct answers to our probes took. */
 KITH_API void kith_node_probe_rtt(const struct kith_node *n, struct kith_histogram *h);
+
+/* Counts that have a label. kith-metrics(7) lists the labels. */
+enum kith_tally_kind {
+	KITH_TALLY_ROUNDS,   /* probe rounds started; the label is their cause */
+	KITH_TALLY_BYTES,    /* bytes sent, with IP headers; the label is the account, or "vital" */
+	KITH_TALLY_DEFERRED, /* times that the budget held something back; the label is the account */
+	KITH_TALLY_BUDGET    /* bytes a second that may be sent now; the label is the zone, perhaps "" */
+};
+struct kith_tally {
+	enum kith_tally_kind kind;
+	const char *label; /* NUL-terminated; valid until the next call that changes the node */
+	uint64_t value;
+};
+/* Walks all tallies, kind by kind: start with *cursor = 0; returns 1 and *t, or 0 at the end. */
+KITH_API KITH_MUST_USE int kith_node_tallies(const struct kith_node *n, uint32_t *cursor,
+					     struct kith_tally *t);
 
 struct kith_view {
 	uint32_t alive, restarting, suspect, failed, left; /* members by status, self included */

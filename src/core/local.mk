@@ -27,7 +27,6 @@ libkith_core_la_SOURCES = \
 	%D%/broadcast/spread.h \
 	%D%/detector/accuse.c \
 	%D%/detector/accuse.h \
-	%D%/detector/confidence.c \
 	%D%/detector/dispute.c \
 	%D%/detector/dispute.h \
 	%D%/detector/gone.c \
@@ -46,6 +45,8 @@ libkith_core_la_SOURCES = \
 	%D%/detector/ping.h \
 	%D%/detector/probe.c \
 	%D%/detector/probe.h \
+	%D%/detector/queue.c \
+	%D%/detector/queue.h \
 	%D%/detector/reach.c \
 	%D%/detector/reach.h \
 	%D%/detector/relay.c \
@@ -88,6 +89,8 @@ libkith_core_la_SOURCES = \
 	%D%/local/partner.h \
 	%D%/local/rotate.c \
 	%D%/local/rotate.h \
+	%D%/members/budget.c \
+	%D%/members/budget.h \
 	%D%/members/coord.c \
 	%D%/members/coord.h \
 	%D%/members/deltas.c \

@@ -148,6 +148,41 @@ void kith_node_probe_rtt(const struct kith_node *n, struct kith_histogram *h)
 	*h = n->probe_rtt;
 }
 
+/* Returns false for a place of the zone table that is not in use. */
+static bool read_tally(const struct kith_node *n, uint32_t at, struct kith_tally *t)
+{
+	static const char *const accounts[] = {
+#define X(name, label, rate, doublings) label,
+		KITH_ACCOUNTS(X)
+#undef X
+		"vital"};
+
+	if (at < KITH_CAUSE_COUNT) {
+		*t = (struct kith_tally){KITH_TALLY_ROUNDS, kith_round_rules[at].label,
+					 n->round_queue->started[at]};
+	} else if ((at -= KITH_CAUSE_COUNT) <= KITH_ACCOUNT_COUNT) {
+		*t = (struct kith_tally){KITH_TALLY_BYTES, accounts[at], n->budgets->sent_bytes[at]};
+	} else if ((at -= KITH_ACCOUNT_COUNT + 1) < KITH_ACCOUNT_COUNT) {
+		*t = (struct kith_tally){KITH_TALLY_DEFERRED, accounts[at], n->budgets->deferred[at]};
+	} else {
+		const struct kith_zone *z = &n->zones->list[at - KITH_ACCOUNT_COUNT];
+
+		*t = (struct kith_tally){KITH_TALLY_BUDGET, z->name, kith_budget_rate(&z->budget)};
+		return z->members > 0;
+	}
+	return true;
+}
+
+int kith_node_tallies(const struct kith_node *n, uint32_t *cursor, struct kith_tally *t)
+{
+	enum { PLACES = KITH_CAUSE_COUNT + 2 * KITH_ACCOUNT_COUNT + 1 + KITH_ZONES_MAX };
+
+	while (*cursor < PLACES)
+		if (read_tally(n, (*cursor)++, t))
+			return 1;
+	return 0;
+}
+
 void kith_node_view(const struct kith_node *n, struct kith_view *v)
 {
 	const uint32_t *by = n->peers->by_status;

@@ -73,6 +73,8 @@ libkith_sim_la_SOURCES = \
 	%D%/world/claims.h \
 	%D%/world/cluster.c \
 	%D%/world/cluster.h \
+	%D%/world/conditions.c \
+	%D%/world/conditions.h \
 	%D%/world/cpu.c \
 	%D%/world/cpu.h \
 	%D%/world/deliveries.c \
@@ -105,6 +107,8 @@ libkith_sim_la_SOURCES = \
 	%D%/world/reach.h \
 	%D%/world/report.c \
 	%D%/world/report.h \
+	%D%/world/stability.c \
+	%D%/world/stability.h \
 	%D%/world/user_events.c \
 	%D%/world/user_events.h \
 	%D%/world/watch.c \

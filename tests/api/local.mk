@@ -5,8 +5,9 @@
 #	api_tests += %D%/test_x
 #	tests_api_test_x_LDADD = $(api_ldadd)
 
-api_tests = %D%/test_words
+api_tests = %D%/test_tallies %D%/test_words
 api_ldadd = libkith.la $(CMOCKA_LIBS)
+tests_api_test_tallies_LDADD = $(api_ldadd)
 tests_api_test_words_LDADD = $(api_ldadd)
 
 if HAVE_CMOCKA

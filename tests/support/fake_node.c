@@ -385,6 +385,14 @@ void kith_node_stats(const struct kith_node *n, struct kith_stats *s)
 	*s = n->stats;
 }
 
+int kith_node_tallies(const struct kith_node *n, uint32_t *cursor, struct kith_tally *t)
+{
+	if (*cursor >= n->tally_count)
+		return 0;
+	*t = n->tallies[(*cursor)++];
+	return 1;
+}
+
 void kith_node_feedback(const struct kith_node *n, struct kith_feedback *f)
 {
 	*f = n->feedback;

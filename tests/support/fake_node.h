@@ -22,6 +22,8 @@ struct kith_node {
 	struct kith_seed seeds[FAKE_SEEDS];
 	uint32_t seed_count;
 	struct kith_stats stats;
+	const struct kith_tally *tallies; /* borrowed */
+	uint32_t tally_count;
 	struct kith_feedback feedback;
 	struct kith_view view; /* the counts are made from the members at each read */
 	uint8_t tags[KITH_TAGS_MAX]; /* of the node itself, once set by command */

@@ -27,6 +27,7 @@ unit_tests += \
 	%D%/core/detector/test_core_idle \
 	%D%/core/detector/test_core_obituary \
 	%D%/core/detector/test_core_timeout \
+	%D%/core/detector/test_core_queue \
 	%D%/core/detector/test_core_reach \
 	%D%/core/detector/test_core_verdicts \
 	%D%/core/detector/test_core_ping \
@@ -48,6 +49,7 @@ unit_tests += \
 	%D%/core/members/test_core_lost \
 	%D%/core/members/test_core_peer \
 	%D%/core/members/test_core_ring \
+	%D%/core/members/test_core_budget \
 	%D%/core/members/test_core_rtt \
 	%D%/core/members/test_core_talk \
 	%D%/core/members/test_core_tomb \
@@ -79,6 +81,7 @@ tests_unit_core_detector_test_core_dispute_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_gone_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_idle_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_timeout_LDADD = $(core_ldadd)
+tests_unit_core_detector_test_core_queue_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_reach_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_verdicts_LDADD = $(core_ldadd)
 tests_unit_core_detector_test_core_obituary_LDADD = $(core_ldadd)
@@ -101,6 +104,7 @@ tests_unit_core_members_test_core_ledger_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_lost_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_peer_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_ring_LDADD = $(core_ldadd)
+tests_unit_core_members_test_core_budget_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_rtt_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_talk_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_tomb_LDADD = $(core_ldadd)

@@ -286,6 +286,11 @@ static void fetch(struct kith_node *n, struct kith_event_log *log)
 	if ((turn == 2 || !can_answer(n, to)) &&
 	    kith_ring_pick(n, &to, 0, 1, NULL, KITH_ANYWHERE) == 0)
 		return;
+	if (turn == 2 && !kith_budget_allows(n, to, KITH_TRAFFIC_DATA)) {
+		log->fetch.tries -= 3; /* a gap is not given up for want of budget */
+		return;
+	}
+	log->fetch.retry_at += kith_rtt_expected_us(n, to);
 	log->fetch.asked = to->record->mid;
 	send_fetch(n, to, &log->origin, log->epoch, log->fetch.from_seq);
 }

@@ -2,9 +2,8 @@
 #include "core/detector/accuse.h"
 
 #include "core/detector/dispute.h"
-#include "core/detector/probe.h"
-#include "core/detector/suspect.h"
 #include "core/detector/timeout.h"
+#include "core/local/health.h"
 #include "core/local/own.h"
 #include "core/members/evidence.h"
 #include "core/members/peer.h"
@@ -25,7 +24,8 @@ static void tell_observers(struct kith_node *n, const struct kith_peer *p, struc
 	for (i = 0; i < count; i++) {
 		struct kith_packet pk;
 
-		if (!observers[i]->is_self && kith_packet_begin(n, &pk, observers[i]) &&
+		if (!observers[i]->is_self &&
+		    kith_packet_begin_for(n, &pk, observers[i], KITH_TRAFFIC_NEWS) &&
 		    kith_packet_add_record(&pk, record))
 			kith_packet_fill_send(n, &pk);
 	}
@@ -43,8 +43,7 @@ static int words(const struct kith_case *c)
 
 bool kith_accuse_is_mute(const struct kith_node *n)
 {
-	return kith_is_disputed(n, n->own->peer) &&
-	       kith_probe_count(n->probes->verdicts) >= KITH_MUTE_ROUNDS;
+	return kith_is_disputed(n, n->own->peer) && kith_health_is_poor(n);
 }
 
 static void sign(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t path)
@@ -62,7 +61,7 @@ static void sign(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t
 		return;
 	if (kind != KITH_SUSPICION_REFUSAL && !kith_dispute_may_say(n, c))
 		return;
-	if (kith_probe_is_doubtful(n) && !kith_bucket_take(&n->suspects->signing, n->now, 1, 1))
+	if (kith_health_is_poor(n) && !kith_bucket_take(&n->suspects->signing, n->now, 1, 1))
 		return;
 	kith_suspicion_write(&s, body);
 	record = kith_own_numbered(n, KITH_RECORD_SUSPICION, KITH_SUSPICION_LIFE_S, bytes);

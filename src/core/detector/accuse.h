@@ -2,7 +2,7 @@
 /*
  * core/detector/accuse.h: our own word against a member: when we sign a suspicion, and whom we tell it.
  * Each makes the suspect refute it before all, so a host whose own link is bad must not say much: while
- * half of its rounds fail it signs one a second (3-membership.md, Self-preservation), and of rounds in
+ * its local health is poor it signs one a second (3-membership.md, Self-preservation), and of rounds in
  * which it heard nobody at all nothing. What it concludes for itself does not depend on it.
  *
  * Who is disputed (core/detector/dispute.h), and whose rounds fail, is the one who hears badly: nobody

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/detector/dispute.h"
 
-#include "core/detector/suspect.h"
 #include "core/members/evidence.h"
 #include "core/members/flap.h"
 #include "core/members/ledger.h"
@@ -73,22 +72,12 @@ static bool may_add(const struct kith_node *n, const struct kith_case *c, kith_u
 		return true;
 	return kith_ring_observes(n, c->peer) &&
 	       (!kith_is_disputed(n, c->peer) ||
-		kith_us_elapsed(first_came, n->now) >= kith_suspect_patience(n));
-}
-
-kith_us kith_dispute_hearsay(struct kith_node *n, const struct kith_peer *p)
-{
-	const kith_us patience = kith_suspect_patience(n);
-
-	/* Late enough for a last look, if enough others say so soon: two would be one too many. */
-	if (!kith_is_disputed(n, p))
-		return patience + patience / 4;
-	return 2 * patience + (kith_us)kith_rng_below(&n->rng, (uint32_t)(2 * patience));
+		kith_us_elapsed(first_came, n->now) >= kith_timeout_base_us(n));
 }
 
 bool kith_dispute_may_say(struct kith_node *n, const struct kith_case *c)
 {
-	const kith_us patience = kith_suspect_patience(n);
+	const kith_us patience = kith_timeout_base_us(n);
 	const struct kith_held *first = kith_evidence_first(c);
 
 	if (first != NULL && kith_is_noisy(n, c->peer))

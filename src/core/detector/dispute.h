@@ -19,7 +19,7 @@
 #ifndef KITH_CORE_DISPUTE_H
 #define KITH_CORE_DISPUTE_H
 
-#include "core/detector/suspect.h"
+#include "core/detector/timeout.h"
 #include "core/transport/gossip.h"
 #include <kith/types.h>
 #include <stdbool.h>
@@ -38,12 +38,10 @@ bool kith_is_disputed(const struct kith_node *n, const struct kith_peer *p);
 bool kith_is_noisy(const struct kith_node *n, const struct kith_peer *p);
 /* How a suspicion of p of that kind (enum kith_suspicion_kind) is told. */
 enum kith_lane kith_dispute_lane(const struct kith_node *n, const struct kith_peer *p, uint8_t kind);
-/* Whether a suspicion of c's target may be signed now. S: kith_suspect_patience(). */
+/* Whether a suspicion of c's target may be signed now. S: kith_timeout_base_us(). */
 bool kith_dispute_may_say(struct kith_node *n, const struct kith_case *c);
-/* Returns how long a node with too few suspicions of a noisy or stalled member waits to probe it. */
-kith_us kith_dispute_hearsay(struct kith_node *n, const struct kith_peer *p);
 
 /* Who refutes in it again refutes again and again: longer than a turn of the slowest dispute. */
-#define KITH_DISPUTE_MEMORY(n) (24 * kith_suspect_patience(n))
+#define KITH_DISPUTE_MEMORY(n) (24 * kith_timeout_base_us(n))
 
 #endif

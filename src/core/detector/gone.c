@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/detector/gone.h"
 
+#include "core/detector/queue.h"
 #include "core/detector/suspect.h"
 #include "core/local/partner.h"
 #include "core/members/peer.h"
@@ -93,10 +94,7 @@ void kith_gone_on_report(struct kith_node *n, const struct kith_mid *from, const
 
 void kith_gone_probe(struct kith_node *n, struct kith_peer *p)
 {
-	if (!p->is_unconfirmed)
-		return;
-	p->ledger->awaits_round = true;
-	kith_timer_set_earlier(n, &p->ledger->reprobe, n->now);
+	(void)kith_queue_round(n, p, KITH_CAUSE_GONE); /* an unconfirmed member has a ledger */
 }
 
 void kith_gone_reached(struct kith_node *n, struct kith_peer *p)

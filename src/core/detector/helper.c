@@ -11,17 +11,14 @@
 
 enum { FIRST_SEQ = 3, SEQS = 13 }; /* of a round's 16 numbers, behind those of its pings */
 
-/* More helpers while the network loses much: 5 above 15 % of first pings lost, 8 above 40 %. */
-static uint32_t wave_size(const struct kith_node *n)
+/* More helpers while the path loses much: 5 from 15 % of slow answers, 8 from 40 %. */
+static uint32_t wave_size(const struct kith_node *n, const struct kith_peer *target)
 {
-	const uint32_t count = n->probes->first_ping_count;
-	const uint32_t lost = kith_probe_count(n->probes->first_pings);
+	const uint32_t slow_percent = kith_rtt_slow_percent(n, target);
 
-	if (count < 8)
+	if (n->zones->list[target->zone].rtts.answer_count < 8)
 		return KITH_HELPERS;
-	return lost * 100 > count * 40	 ? KITH_HELPERS_MAX
-	       : lost * 100 > count * 15 ? KITH_HELPERS_LOSSY
-					 : KITH_HELPERS;
+	return slow_percent >= 40 ? KITH_HELPERS_MAX : slow_percent >= 15 ? KITH_HELPERS_LOSSY : KITH_HELPERS;
 }
 
 static bool was_asked(const struct kith_round *r, const struct kith_peer *p)
@@ -53,6 +50,11 @@ static void ask(struct kith_node *n, struct kith_round *r, struct kith_peer *hel
 
 	if (helper == NULL || r->helper_count == KITH_HELPERS_ROUND || was_asked(r, helper))
 		return;
+	/* The round has asked the budget of the target's path only. */
+	if (helper->zone != n->zones->own &&
+	    (kith_budget_is_cut(n, helper) ||
+	     (helper->zone != r->target->zone && !kith_budget_allows(n, helper, KITH_TRAFFIC_STEP))))
+		return;
 	r->helpers[r->helper_count++] = helper->slot;
 	(void)kith_relay_ask(n, helper, r->target, seq, 0);
 }
@@ -66,10 +68,10 @@ static void ask_known(struct kith_node *n, struct kith_round *r)
 		ask(n, r, usual);
 }
 
-void kith_helpers_ask(struct kith_node *n, struct kith_round *r)
+void kith_helpers_ask(struct kith_node *n, struct kith_round *r, bool has_room)
 {
 	struct kith_peer *some[KITH_HELPERS_ROUND];
-	const uint32_t wave = wave_size(n);
+	const uint32_t wave = has_room ? wave_size(n, r->target) : KITH_HELPERS;
 	/* Near ones first: if they hear us and not a far target, it is not our link that is broken. Then
 	 * anybody, whose way to it may be another one. */
 	const bool is_first = !r->relay_begun;

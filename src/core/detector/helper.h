@@ -18,8 +18,8 @@ struct kith_node;
 struct kith_peer;
 struct kith_round;
 
-/* Asks one wave of a round. */
-void kith_helpers_ask(struct kith_node *n, struct kith_round *r);
+/* Asks one wave of a round. has_room: the budget allows a larger wave. */
+void kith_helpers_ask(struct kith_node *n, struct kith_round *r, bool has_room);
 /* The round's target answered through a helper, whom the number of the answer tells; or by itself. */
 void kith_helpers_helped(struct kith_node *n, const struct kith_round *r, uint32_t seq);
 void kith_helpers_not_needed(const struct kith_round *r);

@@ -2,7 +2,7 @@
 #include "core/detector/idle.h"
 
 #include "base/check.h"
-#include "core/detector/probe.h"
+#include "core/detector/queue.h"
 #include "core/detector/schedule.h"
 #include "core/local/health.h"
 #include "core/local/partner.h"
@@ -15,16 +15,6 @@
 #include <string.h>
 
 enum { DIALLED, FIRST_ACCEPTED, LINKS = FIRST_ACCEPTED + KITH_IDLE_ACCEPTED };
-
-bool kith_idle_init(struct kith_node *n)
-{
-	return kith_timer_init(n, &n->idle->timer, KITH_TIMER_IDLE, NULL);
-}
-
-void kith_idle_fini(struct kith_node *n)
-{
-	kith_timer_fini(n, &n->idle->timer);
-}
 
 /* Returns NULL if the member is down or has restarted. */
 static struct kith_peer *running(const struct kith_node *n, const struct kith_idle_peer *peer)
@@ -109,7 +99,8 @@ static void follow_ring(struct kith_node *n)
 		idle->backoff_periods = KITH_IDLE_SETTLE_PERIODS;
 		return;
 	}
-	if (p == linked || n->health->score > 0 || ++idle->waited_periods < idle->backoff_periods)
+	if (p == linked || n->health->score > 0 || !kith_budget_has(n, p, KITH_TRAFFIC_DATA) ||
+	    ++idle->waited_periods < idle->backoff_periods)
 		return;
 	idle->waited_periods = 0;
 	if (idle->backoff_periods < KITH_IDLE_BACKOFF_PERIODS)
@@ -190,29 +181,16 @@ bool kith_idle_on_frame(struct kith_node *n, struct kith_stream *s, struct kith_
 	return true;
 }
 
-/* The timer starts the probe, because the caller may be walking the list of streams. */
 void kith_idle_on_close(struct kith_node *n, uint64_t id)
 {
 	struct kith_idle_link *link = link_of(n, id);
+	struct kith_peer *p =
+		link->open != NULL && !link->is_announced ? running(n, &link->peer) : NULL;
 
-	link->is_lost = link->open != NULL && !link->is_announced;
 	link->open = NULL;
 	link->in_use = false;
-	if (link->is_lost)
-		kith_timer_set(n, &n->idle->timer, n->now);
-}
-
-void kith_idle_on_timer(struct kith_node *n, void *owner)
-{
-	(void)owner;
-	for (int i = 0; i < LINKS; i++) {
-		struct kith_idle_link *link = &n->idle->links[i];
-		struct kith_peer *p = link->is_lost ? running(n, &link->peer) : NULL;
-
-		link->is_lost = false;
-		if (p == NULL || n->own->is_over || !kith_charge(n, p, KITH_CHARGE_IDLE))
-			continue;
-		kith_trace(n, "idle.lost", p, NULL);
-		(void)kith_probe_express(n, p, KITH_ROUND_TRIPLE, false);
-	}
+	if (p == NULL || n->own->is_over || !kith_charge(n, p, KITH_CHARGE_IDLE))
+		return;
+	kith_trace(n, "idle.lost", p, NULL);
+	(void)kith_queue_round(n, p, KITH_CAUSE_CLOSED);
 }

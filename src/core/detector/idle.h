@@ -10,9 +10,10 @@
 #define KITH_CORE_IDLE_H
 
 #include "core/runtime/limits.h"
-#include "core/runtime/timer.h"
 #include <kith/types.h>
+#include <stdbool.h>
 
+struct kith_node;
 struct kith_stream;
 
 /* One process of a member. */
@@ -27,18 +28,14 @@ struct kith_idle_link {
 	struct kith_stream *open; /* borrowed; NULL until the handshake is complete */
 	bool in_use;
 	bool is_announced; /* the peer is about to close it */
-	bool is_lost;	   /* it closed unannounced, and the probe is still to start */
 };
 
 struct kith_idle {
 	struct kith_idle_link links[1 + KITH_IDLE_ACCEPTED]; /* the dialled one first */
 	struct kith_idle_peer wanted;
 	uint32_t waited_periods, backoff_periods; /* before the next dial of `wanted` */
-	struct kith_timer timer;
 };
 
-KITH_MUST_USE bool kith_idle_init(struct kith_node *n);
-void kith_idle_fini(struct kith_node *n);
 /* Closes obsolete connections, and dials the observer once the ring is stable. */
 void kith_idle_on_period(struct kith_node *n);
 /* Announces the close of all connections, and closes them. */

@@ -22,7 +22,8 @@ static void add_suspicions(struct kith_packet *pk, const struct kith_peer *about
  * Older releases need that record. */
 void kith_obituary_carry(const struct kith_node *n, struct kith_packet *pk)
 {
-	if (kith_peer_is_up(pk->to) || !kith_isolation_is_recent(n) || n->peers->unrepaired > 0)
+	if (kith_peer_is_up(pk->to) || n->peers->unrepaired > 0 ||
+	    !(kith_isolation_is_recent(n) || pk->to->is_long_failed))
 		add_suspicions(pk, pk->to);
 }
 

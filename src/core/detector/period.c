@@ -6,6 +6,7 @@
 #include "core/detector/idle.h"
 #include "core/detector/obituary.h"
 #include "core/detector/probe.h"
+#include "core/detector/rounds.h"
 #include "core/detector/rules.h"
 #include "core/detector/schedule.h"
 #include "core/local/partner.h"
@@ -22,7 +23,7 @@
 bool kith_period_init(struct kith_node *n)
 {
 	n->period->reported_at = KITH_NEVER;
-	return kith_timer_init(n, &n->period->timer, KITH_TIMER_PERIOD, NULL) && kith_idle_init(n);
+	return kith_timer_init(n, &n->period->timer, KITH_TIMER_PERIOD, NULL);
 }
 
 void kith_period_fini(struct kith_node *n)
@@ -30,7 +31,6 @@ void kith_period_fini(struct kith_node *n)
 	struct kith_period *t = n->period;
 
 	kith_timer_fini(n, &t->timer);
-	kith_idle_fini(n);
 	kith_mem_free(&n->alloc, t->near.slots);
 	kith_mem_free(&n->alloc, t->far.slots);
 	t->near.slots = t->far.slots = NULL;
@@ -105,34 +105,45 @@ static struct kith_peer *next_failed(struct kith_node *n)
 	return kith_ring_at(n, at % count);
 }
 
-/* Keeps asking a few of the dead: that is how two halves find each other again. It introduces
- * itself: whoever was restarted meanwhile has another session, and may never have heard of us. */
+/* Keeps asking a few of the dead: that is how two halves find each other again. A member that has
+ * restarted meanwhile needs an introduction. That is large, so most turns omit it if the member
+ * failed long ago or the budget is short. */
 static void ping_a_dead(struct kith_node *n)
 {
 	struct kith_peer *p = next_failed(n);
 	uint8_t root[8];
 	struct kith_msg m;
 	struct kith_packet pk;
+	bool is_thorough, has_room;
 
-	if (p == NULL)
+	if (p == NULL || !kith_budget_allows(n, p, KITH_TRAFFIC_STEP))
 		return;
-	/* Who hears nobody may be expelled: that is told over a stream alone. */
+	is_thorough = kith_rng_below(&n->rng, KITH_DEAD_DIAL / 2) == 0;
+	has_room = !p->is_long_failed && kith_budget_has(n, p, KITH_TRAFFIC_EXTRA);
+	/* A node that receives nothing may be revoked, and only a stream would report that. */
 	if (kith_us_elapsed(n->peers->heard_datagram, n->now) > 4 * n->timing.period)
 		kith_partner_behind(n, p);
 	/* Datagrams may not pass between us, and streams do. */
-	if (kith_rng_below(&n->rng, KITH_DEAD_DIAL / 2) == 0 && p->record->body.addr_count > 0)
+	if (is_thorough && p->record->body.addr_count > 0 && kith_budget_allows(n, p, KITH_TRAFFIC_SYNC))
 		(void)kith_stream_dial(n, &p->record->body.addrs[p->addr_index],
 				       KITH_STREAM_FOR_SYNC, &p->record->mid, 0);
 	/* The local link was at fault, and may still lose a single ping. */
-	if (kith_evidence_is_unreported(p) && !kith_probe_is_probed(n, p) &&
-	    kith_probe_begin(n, p, KITH_ROUND_PERIOD))
+	if (kith_evidence_is_unreported(p) && has_room && !kith_queue_covers(n, p, KITH_ROUND_PERIOD) &&
+	    kith_queue_round(n, p, KITH_CAUSE_UNREPORTED))
 		return;
 	kith_packet_ping(n, KITH_MSG_PING, 0, root, &m);
-	if (kith_packet_begin_as(n, &pk, p, KITH_PACKET_INTRO_WANT) &&
+	if (kith_packet_begin_as(n, &pk, p, is_thorough || has_room ? KITH_PACKET_INTRO_WANT : KITH_PACKET_DATA,
+				 KITH_TRAFFIC_STEP) &&
 	    kith_packet_add(&pk, &m)) {
-		kith_obituary_carry(n, &pk);
+		if (pk.is_intro)
+			kith_obituary_carry(n, &pk);
 		kith_packet_send_to(n, &pk, (uint8_t)n->period->turn);
 	}
+}
+
+static bool is_probed(const struct kith_node *n, const struct kith_peer *p)
+{
+	return kith_queue_covers(n, p, KITH_ROUND_PERIOD);
 }
 
 /* Far ones have every eighth turn, near ones the others, of which every second is the ring successor's:
@@ -148,11 +159,11 @@ static struct kith_peer *next_target(struct kith_node *n)
 		p = kith_schedule_target(n, n->period->slot);
 	else if (turn % 2 == 0 && KITH_USES(n, RING_PROBE))
 		p = kith_ring_successor(n);
-	if (p == NULL || kith_probe_is_probed(n, p))
+	if (p == NULL || is_probed(n, p))
 		p = next_of_list(n, where);
 	if (p == NULL && n->zones->far > 0) /* nobody of those is up: rather others than none */
 		p = next_of_list(n, where == KITH_FAR ? KITH_NEAR : KITH_FAR);
-	return p != NULL && !kith_probe_is_probed(n, p) ? p : NULL;
+	return p != NULL && kith_rounds_of(n, p, KITH_ROUND_PERIOD) == NULL ? p : NULL;
 }
 
 void kith_period_on_timer(struct kith_node *n, void *owner)
@@ -166,7 +177,7 @@ void kith_period_on_timer(struct kith_node *n, void *owner)
 	n->period->slot++;
 	p = next_target(n);
 	if (p != NULL)
-		kith_probe_begin(n, p, n->rules->period_round);
+		kith_probe_begin(n, p, KITH_CAUSE_PERIOD);
 	if (n->period->turn % 2 == 1)
 		ping_a_dead(n);
 	kith_idle_on_period(n);
@@ -183,8 +194,8 @@ static void probe_successors(struct kith_node *n, int count)
 	if (!kith_timer_is_set(&n->period->timer))
 		return; /* the node has stopped probing */
 	while (count > 0 && (p = kith_ring_successor_of(n, p)) != NULL)
-		if (!kith_probe_is_probed(n, p))
-			count = kith_probe_begin(n, p, KITH_ROUND_PERIOD) ? count - 1 : 0;
+		if (!is_probed(n, p))
+			count = kith_queue_round(n, p, KITH_CAUSE_SUCCESSOR) ? count - 1 : 0;
 }
 
 void kith_period_sweep(struct kith_node *n)
@@ -192,27 +203,13 @@ void kith_period_sweep(struct kith_node *n)
 	probe_successors(n, 2);
 }
 
-void kith_period_reported(struct kith_node *n)
+void kith_period_reported(struct kith_node *n, const struct kith_peer *suspect)
 {
 	if (kith_us_elapsed(n->period->reported_at, n->now) < n->timing.period ||
-	    !kith_probe_is_prompt(n) || kith_load_is_severe(n))
+	    !kith_rtt_is_prompt(n, suspect) || kith_load_is_severe(n))
 		return;
 	n->period->reported_at = n->now;
 	probe_successors(n, 1);
-}
-
-void kith_period_on_reprobe(struct kith_node *n, void *owner)
-{
-	struct kith_peer *p = owner;
-	const bool is_urgent = p->is_unconfirmed && p->ledger->awaits_round;
-
-	if (n->own->is_over || !(is_urgent || (kith_peer_case(p) != NULL && kith_peer_is_up(p))))
-		return;
-	if (kith_probe_is_probed(n, p) || kith_probe_begin(n, p, KITH_ROUND_PERIOD))
-		p->ledger->awaits_round = false;
-	else /* all rounds are in use */
-		kith_timer_set(n, &p->ledger->reprobe,
-			       n->now + (is_urgent ? n->timing.probe_timeout / 2 : n->timing.period));
 }
 
 /* A far member is silent: is it alone, or is its zone cut off? Far ones have one turn in eight, so some
@@ -221,19 +218,14 @@ void kith_period_on_reprobe(struct kith_node *n, void *owner)
 void kith_period_confirm(struct kith_node *n, const struct kith_peer *p)
 {
 	const uint32_t count = n->peers->count, at = kith_rng_below(&n->rng, count);
-	uint32_t begun = 0, i;
+	uint32_t left = kith_budget_is_cut(n, p) ? 1 : KITH_ZONE_CONFIRMS, i;
 
-	for (i = 0; i < count && begun < KITH_ZONE_CONFIRMS; i++) {
+	for (i = 0; i < count && left > 0; i++) {
 		struct kith_peer *q = kith_ring_at(n, (at + i) % count);
 
 		if (q == p || q->is_self || !kith_zone_is_same(n, q, p) ||
-		    !kith_ring_is_unsuspected(q) || kith_probe_is_probed(n, q))
+		    !kith_ring_is_unsuspected(q) || is_probed(n, q))
 			continue;
-		if (!kith_bucket_take(&n->period->zones, n->now, KITH_ZONE_CONFIRM_RATE,
-				      KITH_ZONE_CONFIRM_BURST) ||
-		    !kith_probe_begin(n, q, KITH_ROUND_PERIOD))
-			return;
-		KITH_COUNT(n, rounds_zone);
-		begun++;
+		left = kith_queue_round(n, q, KITH_CAUSE_ZONE) ? left - 1 : 0;
 	}
 }

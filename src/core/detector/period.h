@@ -3,14 +3,13 @@
  * core/detector/period.h: whom to probe, and when (SWIM §3.1, §4.3; 3-membership.md, The detector, Whom):
  *
  *	the period's timer -> the next of the ring, of the near list, or of the far one -> probe.c
- *	a suspect's timer -> that one again; a far one's silence -> others of its zone
+ *	a member's silence -> the successors, or others of its zone -> queue.c
  *
  * A few of the dead are pinged as well: that is how two halves find each other again.
  */
 #ifndef KITH_CORE_PERIOD_H
 #define KITH_CORE_PERIOD_H
 
-#include "core/runtime/bucket.h"
 #include "core/runtime/timer.h"
 #include <stdbool.h>
 
@@ -28,7 +27,6 @@ struct kith_period {
 	struct kith_period_list near, far;
 	uint32_t turn;            /* counts periods: whose turn it is */
 	uint32_t slot;            /* the same, by the wall clock (core/detector/schedule.h) */
-	struct kith_bucket zones; /* rounds that confirm what happened to a zone */
 	uint32_t dead_at;         /* ring position after the failed member that was pinged last */
 	kith_us reported_at;      /* a suspicion last started a probe of the successor; KITH_NEVER */
 };
@@ -42,7 +40,7 @@ void kith_period_stop(struct kith_node *n);
 void kith_period_confirm(struct kith_node *n, const struct kith_peer *p);
 /* The first suspicion of an unreachable member arrived. Failures come together, so this probes the
  * successor, at most once a period. */
-void kith_period_reported(struct kith_node *n);
+void kith_period_reported(struct kith_node *n, const struct kith_peer *suspect);
 /* The successor has missed a round, and may have been the prober of other dead members. Probes the
  * next two, so that a run of k takes log2 k rounds. */
 void kith_period_sweep(struct kith_node *n);

@@ -77,7 +77,7 @@ static void ask_directly(struct kith_node *n, struct kith_ping *g, struct kith_p
 		struct kith_packet pk;
 
 		kith_packet_ping(n, KITH_MSG_PING, g->seq + i, root, &m);
-		if (!kith_packet_begin_as(n, &pk, p, form) || !kith_packet_add(&pk, &m))
+		if (!kith_packet_begin_as(n, &pk, p, form, KITH_TRAFFIC_VITAL) || !kith_packet_add(&pk, &m))
 			continue;
 		kith_packet_send_to(n, &pk, (uint8_t)(p->addr_index + i));
 		is_sent = true;

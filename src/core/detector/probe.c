@@ -27,74 +27,61 @@
 #include "core/transport/packet.h"
 #include "core/transport/stream.h"
 #include "core/trust/self.h"
-#include <string.h>
-
-static const struct kith_round_step steps[KITH_ROUND_CUSTOM][5] = {
-	[KITH_ROUND_PERIOD] = {{0, 0, KITH_DO_PING},
-			       {2, 0, KITH_DO_PING | KITH_DO_SECOND},
-			       {4, 0, KITH_DO_HELPERS | KITH_DO_CONNECT},
-			       {4, 1, KITH_DO_PING | KITH_DO_INTRO | KITH_DO_HELPERS},
-			       {4, 2, KITH_DO_VERDICT}},
-	[KITH_ROUND_EXPRESS] = {{0, 0, KITH_DO_PING | KITH_DO_HELPERS | KITH_DO_CONNECT},
-				{4, 0, KITH_DO_PING | KITH_DO_INTRO | KITH_DO_HELPERS},
-				{8, 0, KITH_DO_VERDICT}},
-	[KITH_ROUND_TRIPLE] = {{0, 0, KITH_DO_PING | KITH_DO_HELPERS | KITH_DO_CONNECT},
-			       {3, 0, KITH_DO_CONNECT},
-			       {4, 0, KITH_DO_PING | KITH_DO_INTRO | KITH_DO_HELPERS},
-			       {6, 0, KITH_DO_CONNECT},
-			       {8, 0, KITH_DO_VERDICT}},
-	[KITH_ROUND_PING] = {{0, 0, KITH_DO_PING}, {8, 0, KITH_DO_VERDICT}},
-	[KITH_ROUND_REACH] = {{0, 0, KITH_DO_PING},
-			      {1, 0, KITH_DO_PING | KITH_DO_SECOND | KITH_DO_CONNECT},
-			      {4, 0, KITH_DO_PING | KITH_DO_INTRO | KITH_DO_CONNECT},
-			      {8, 0, KITH_DO_VERDICT}},
-};
-enum { EXPRESS_REFUSED_QUARTERS = 6 }; /* an express round's verdict when TCP was refused */
-
-static kith_us quarters(const struct kith_round *r, int count)
-{
-	return count * r->timeout / 4 * r->factor;
-}
-
-static kith_us step_at(const struct kith_node *n, const struct kith_round *r,
-		       const struct kith_round_step *s)
-{
-	const bool is_hurried = r->kind == KITH_ROUND_EXPRESS && r->refusals > 0 &&
-				(s->actions & KITH_DO_VERDICT);
-
-	return kith_us_add(r->begun + r->slip_us,
-			   quarters(r, is_hurried ? EXPRESS_REFUSED_QUARTERS : s->quarters_td) +
-				   s->halves_trel * n->timing.relay_timeout / 2 * r->factor);
-}
 
 /* --- a round's steps ------------------------------------------------------------------------ */
 
-static void round_end(struct kith_node *n, struct kith_round *r)
+static void round_end(struct kith_node *n, struct kith_round *r, bool is_overdue)
 {
 	kith_timer_stop(n, &r->timer);
 	if (r->stream != 0)
 		kith_stream_abandon(n, r->stream);
 	r->stream = 0;
 	r->in_use = false;
-	n->probes->running--;
+	r->is_overdue = is_overdue;
+	if (n->probes->running-- == KITH_ROUNDS_MAX)
+		kith_queue_wake(n);
 }
 
-static void send_ping(struct kith_node *n, struct kith_round *r, unsigned actions)
+/* Many suspects have a common cause, which no extra can get around. */
+static bool has_few_suspects(const struct kith_node *n)
 {
-	enum kith_packet_form form = KITH_PACKET_ANY;
+	return n->suspects->cases <= KITH_EXTRA_SUSPECTS + n->peers->by_status[KITH_STATUS_FAILED] ||
+	       !KITH_USES(n, BUDGET);
+}
+
+/* An introduction is as large as fourteen pings, so it needs room for extras. Only the first round
+ * of a member introduces a young session in any case. */
+static enum kith_packet_form ping_form(const struct kith_round *r, unsigned actions, bool has_room)
+{
+	if (!has_room)
+		return r->is_new && r->pings == 0 ? KITH_PACKET_ANY : KITH_PACKET_DATA;
+	if ((actions & KITH_DO_INTRO) || ((actions & KITH_DO_SECOND) && !r->target->heard_session))
+		return KITH_PACKET_INTRO_WANT;
+	return KITH_PACKET_ANY;
+}
+
+static void send_ping(struct kith_node *n, struct kith_round *r, unsigned actions, bool has_room)
+{
+	const bool is_vital = r->cause == KITH_CAUSE_PERIOD && r->pings == 0;
 	uint8_t root[8];
 	struct kith_msg m;
 	struct kith_packet pk;
 
-	if ((actions & KITH_DO_INTRO) || ((actions & KITH_DO_SECOND) && !r->target->heard_session))
-		form = KITH_PACKET_INTRO_WANT;
 	KITH_ASSERT(r->pings < 3);
 	r->ping_at[r->pings] = n->now;
 	kith_packet_ping(n, KITH_MSG_PING, r->seq + r->pings, root, &m);
-	if (kith_packet_begin_as(n, &pk, r->target, form) && kith_packet_add(&pk, &m)) {
-		if (KITH_USES(n, BUDDY))
+	if (kith_packet_begin_as(n, &pk, r->target, ping_form(r, actions, has_room),
+				 is_vital ? KITH_TRAFFIC_VITAL : KITH_TRAFFIC_STEP) &&
+	    kith_packet_add(&pk, &m)) {
+		if (KITH_USES(n, BUDDY) && has_few_suspects(n))
 			kith_obituary_carry(n, &pk);
-		kith_gossip_fill(n, &pk);
+		/* A lossy link may have swallowed every copy of the last refutation. */
+		if (kith_health_is_poor(n) && !pk.is_intro && KITH_USES(n, DIRECT_REFUTE) &&
+		    n->own->seq > 1 && n->now - n->own->signed_at < kith_timeout_base_us(n))
+			kith_packet_add_record(&pk, n->own->peer->record->fact.raw);
+		/* Gossip for a suspect is likely to be lost. */
+		if (kith_peer_case(r->target) == NULL || r->kind == KITH_ROUND_CUSTOM)
+			kith_gossip_fill(n, &pk);
 		kith_packet_send_to(n, &pk, (uint8_t)(r->target->addr_index + r->pings));
 	}
 	r->pings++;
@@ -119,10 +106,10 @@ static void connect_tcp(struct kith_node *n, struct kith_round *r)
 	r->connects++;
 }
 
-/* It ends without a word against anybody. */
-static void abort_round(struct kith_node *n, struct kith_round *r)
+/* Ends the round without suspecting its target. */
+static void abort_round(struct kith_node *n, struct kith_round *r, bool is_overdue)
 {
-	round_end(n, r);
+	round_end(n, r, is_overdue);
 	if (!n->own->is_over)
 		kith_suspect_look_again(n, r->target);
 }
@@ -142,72 +129,92 @@ static bool is_stalled(struct kith_node *n, const struct kith_round *r)
 	return r->is_light || (r->stream != 0 && kith_stream_is_accepted(n, r->stream));
 }
 
+static uint8_t path_of(const struct kith_round *r, bool stalled)
+{
+	const int tcp = r->refusals > 0 ? KITH_PATH_TCP_REFUSED
+			: stalled	? KITH_PATH_TCP_ACCEPTED
+					: KITH_PATH_TCP_TIMEOUT;
+
+	return (uint8_t)(KITH_PATH_DIRECT | (r->nacks > 3 ? 3 : r->nacks) << KITH_PATH_NACK_SHIFT | tcp);
+}
+
+/* No relay has sent a nack for a near member, so the local link may be at fault. A suspect is asked
+ * again and again, which says no more about that link each time. */
+static bool blames_local_link(const struct kith_node *n, const struct kith_round *r)
+{
+	return r->is_new && r->refusals == 0 && r->nacks == 0 &&
+	       (r->first_wave > 0 || r->is_blind) &&
+	       kith_zone_is_near(n, r->target) &&
+	       !(kith_rtt_is_prompt(n, r->target) && n->probes->nacked_at >= r->begun);
+}
+
+/* Returns whether the node received nothing at all. A round without relays causes no nacks, so the
+ * period before it counts too. */
+static bool is_alone(const struct kith_node *n, const struct kith_round *r)
+{
+	return n->peers->heard < r->begun - (r->helper_count > 0 ? 0 : n->timing.period);
+}
+
+static bool is_first_miss(const struct kith_peer *p)
+{
+	return kith_peer_is_up(p) && (p->ledger == NULL || p->ledger->silence.misses == 0) &&
+	       (kith_peer_case(p) == NULL || kith_peer_case(p)->own_rounds == 0);
+}
+
 static void verdict(struct kith_node *n, struct kith_round *r)
 {
 	struct kith_peer *p = r->target;
-	const bool refused = r->refusals > 0;
-	const bool is_express = r->kind != KITH_ROUND_PERIOD;
-	const bool triple = r->kind == KITH_ROUND_TRIPLE && r->refusals >= 3;
-	const bool is_alone = !refused && n->peers->heard < r->begun;
-	const bool stalled = !refused && is_stalled(n, r);
-	const bool link_works = refused || (kith_probe_is_prompt(n) && n->probes->nacked_at >= r->begun);
-	const bool is_lost = !stalled && !is_alone && kith_probe_is_prompt(n);
-	const bool is_successor = p == kith_ring_successor(n), is_new = r->is_new;
-	/* In a mass failure the relays and the observers may be down too. */
-	const bool repeats = is_lost && r->is_new;
-	uint8_t path = KITH_PATH_DIRECT;
-	struct kith_round_verdict v;
+	const bool refused = r->refusals > 0, stalled = !refused && is_stalled(n, r);
+	const bool is_successor = p == kith_ring_successor(n);
+	const struct kith_round_verdict v = {
+		.begun = r->begun,
+		.kind = refused ? KITH_SUSPICION_REFUSAL : KITH_SUSPICION_SILENCE,
+		.path = path_of(r, stalled),
+		.is_express = r->kind != KITH_ROUND_PERIOD,
+		.is_triple_refused = r->kind == KITH_ROUND_TRIPLE && r->refusals >= 3,
+		.is_alone = !refused && is_alone(n, r),
+		.is_unconfirmed = !refused && is_unconfirmed(n, r),
+	};
+	const bool is_lost = !stalled && !v.is_alone && kith_rtt_is_prompt(n, p);
 
-	/* We heard nobody when it began, and do now: it was our ears. */
-	if (!refused && !is_alone && r->is_deaf) {
-		abort_round(n, r);
+	/* The path has come back, perhaps after the last ping. */
+	if (!refused && r->is_blind && !kith_budget_is_silent(n, p)) {
+		abort_round(n, r, true);
 		return;
 	}
-	path |= (uint8_t)((r->nacks > 3 ? 3 : r->nacks) << KITH_PATH_NACK_SHIFT);
-	path |= refused ? KITH_PATH_TCP_REFUSED : stalled ? KITH_PATH_TCP_ACCEPTED : KITH_PATH_TCP_TIMEOUT;
-	/* A suspect is asked again and again, which says no more about the local link each time. */
-	if (r->is_new) {
-		if (!link_works && r->nacks == 0 && r->first_wave > 0)
-			kith_health_adjust(n, 1);
-		kith_probe_note_verdict(n, p, !link_works);
-	}
-	if (!refused && !stalled)
-		kith_probe_note_first_ping(n, r, true);
+	if (blames_local_link(n, r))
+		kith_health_adjust(n, 1);
+	if (refused)
+		kith_budget_refund(n, p, r->cost_bytes);
+	else if (!stalled)
+		kith_budget_missed(n, p, r->begun, is_first_miss(p));
 	KITH_COUNT(n, rounds_failed);
 	kith_trace(n, "round.failed", p, refused ? "refused" : "silent");
-	round_end(n, r);
+	round_end(n, r, !refused);
 	/* Without memory for it the period comes back to it. */
 	if (kith_ledger(n, p) != NULL)
 		kith_timer_set_earlier(n, &p->ledger->reprobe,
-				       kith_us_add(n->now, refused	 ? KITH_REPROBE_REFUSED
-							   : repeats ? 0
-									 : KITH_REPROBE_SILENT));
-	/* The next round may reuse r. */
-	v = (struct kith_round_verdict){
-		.begun = r->begun,
-		.seq = r->seq,
-		.kind = refused ? KITH_SUSPICION_REFUSAL : KITH_SUSPICION_SILENCE,
-		.path = path,
-		.is_express = is_express,
-		.is_triple_refused = triple,
-		.is_alone = is_alone,
-		.is_unconfirmed = !refused && is_unconfirmed(n, r),
-	};
+				       n->now + kith_timeout_reprobe_us(refused, is_lost && r->is_new));
 	if (r->is_new && !refused && !stalled && !kith_zone_is_near(n, p))
 		kith_period_confirm(n, p);
 	kith_suspect_round_failed(n, p, &v);
 	if (is_lost && is_successor)
 		kith_period_sweep(n);
-	else if (is_lost && is_new)
-		kith_period_reported(n);
+	else if (is_lost && r->is_new)
+		kith_period_reported(n, p);
 }
 
 static void end_reach(struct kith_node *n, struct kith_round *r, bool is_reached)
 {
-	round_end(n, r);
-	if (is_reached)
+	round_end(n, r, !is_reached);
+	if (is_reached) {
+		kith_budget_refund(n, r->target, r->cost_bytes);
 		kith_silence_end(n, r->target);
-	else
+		return;
+	}
+	if (!kith_reach_is_stalled(n, r->target))
+		kith_budget_missed(n, r->target, r->begun, is_first_miss(r->target));
+	if (!is_alone(n, r))
 		kith_silence_missed(n, r->target);
 }
 
@@ -220,61 +227,94 @@ static bool is_confirming(struct kith_node *n, const struct kith_round *r)
 	       (r->connects == 0 || r->refusals > 0);
 }
 
-/* Relays and introductions are of no use once the target's host has answered for the process. An
- * overloaded cluster cannot afford them in the final probes of all members. */
-static unsigned useful_actions(struct kith_node *n, const struct kith_round *r, unsigned actions)
+/* Returns whether the round must try relays: it may lead to one of the first suspicions, or only a
+ * relay has reached the target. */
+static bool needs_relays(const struct kith_node *n, const struct kith_round *r)
 {
+	return r->kind >= KITH_ROUND_PERIOD &&
+	       (r->is_new || r->cause == KITH_CAUSE_OBSERVER || kith_helper_known(n, r->target) != NULL);
+}
+
+/* Relays and introductions are of no use once the target's host has answered for the process. */
+static unsigned useful_actions(struct kith_node *n, const struct kith_round *r, unsigned actions,
+			       bool has_room)
+{
+	/* Only the answer to a second ping shows that a queue has dropped the first. */
+	if (r->kind == KITH_ROUND_PING)
+		return r->pings == 0 || r->cause == KITH_CAUSE_PATH ? actions : 0;
 	if ((r->kind == KITH_ROUND_PERIOD && is_stalled(n, r)) ||
-	    (r->kind == KITH_ROUND_REACH && !kith_reach_may_connect(n, r->target)))
+	    (r->kind == KITH_ROUND_REACH && kith_reach_is_stalled(n, r->target)))
 		return actions & KITH_DO_PING;
-	if (r->kind == KITH_ROUND_TRIPLE && is_confirming(n, r))
-		return actions & (KITH_DO_PING | KITH_DO_CONNECT);
-	if ((r->refusals >= 2 && kith_probe_is_reliable(n)) ||
+	if (kith_budget_is_cut(n, r->target) && r->kind != KITH_ROUND_TRIPLE) {
+		if (!needs_relays(n, r))
+			return r->pings == 0 ? KITH_DO_PING : 0;
+		if (kith_budget_is_cut(n, NULL) && kith_helper_known(n, r->target) == NULL)
+			return actions & (KITH_DO_PING | KITH_DO_CONNECT); /* no relay answers either */
+	}
+	if ((r->kind == KITH_ROUND_TRIPLE && is_confirming(n, r)) ||
+	    (r->refusals >= 2 && kith_timeout_is_reliable(n, r->target)) ||
+	    (!needs_relays(n, r) && !has_room) ||
 	    (r->kind == KITH_ROUND_EXPRESS && kith_load_is_severe(n) &&
 	     kith_helper_known(n, r->target) == NULL))
 		return actions & (KITH_DO_PING | KITH_DO_CONNECT);
 	return actions;
 }
 
+static void act(struct kith_node *n, struct kith_round *r, unsigned actions)
+{
+	const uint64_t *sent_bytes = &n->budgets->sent_bytes[KITH_ACCOUNT_PROBE];
+	const uint64_t before = *sent_bytes;
+	const bool has_room = has_few_suspects(n) && kith_budget_has(n, r->target, KITH_TRAFFIC_EXTRA);
+
+	actions = useful_actions(n, r, actions, has_room);
+	if (actions & KITH_DO_PING)
+		send_ping(n, r, actions, has_room);
+	if (actions & KITH_DO_HELPERS)
+		kith_helpers_ask(n, r, has_room);
+	if (actions & KITH_DO_CONNECT)
+		connect_tcp(n, r);
+	r->cost_bytes += (uint32_t)(*sent_bytes - before);
+}
+
+static void end_unanswered(struct kith_node *n, struct kith_round *r)
+{
+	if (r->kind == KITH_ROUND_CUSTOM) {
+		round_end(n, r, false);
+		n->rules->custom_failed(n, r);
+	} else if (r->kind == KITH_ROUND_PING) {
+		round_end(n, r, true);
+	} else if (r->kind == KITH_ROUND_REACH) {
+		end_reach(n, r, !kith_peer_is_up(r->target) && is_stalled(n, r));
+	} else {
+		verdict(n, r);
+	}
+}
+
 /* Does all that is due and sets the timer for the next row. */
 static void run_steps(struct kith_node *n, struct kith_round *r)
 {
-	const struct kith_round_step *table =
-		r->kind == KITH_ROUND_CUSTOM ? n->rules->custom_steps : steps[r->kind];
-
 	for (;;) {
-		const struct kith_round_step *s = &table[r->step];
-		const kith_us at = step_at(n, r, s);
-		unsigned actions;
+		const struct kith_round_step *s = kith_timeout_step(n, r);
+		const kith_us at = kith_timeout_step_at(n, r);
 
 		if (at > n->now) {
 			kith_timer_set(n, &r->timer, at);
+			return;
+		}
+		if (s->actions & KITH_DO_VERDICT) {
+			end_unanswered(n, r);
+			return;
+		}
+		/* A verdict must rest on all steps, so a round waits for the budget. */
+		if (r->step > 0 && r->kind != KITH_ROUND_PING && !kith_budget_allows(n, r->target, KITH_TRAFFIC_STEP)) {
+			kith_timer_set(n, &r->timer, kith_budget_ready_at(n, r->target, KITH_TRAFFIC_STEP));
 			return;
 		}
 		/* A late step delays the next ones, or it would have no time for its answer. */
 		if (n->now - at >= KITH_LAG_MIN && KITH_USES(n, SHEDDING))
 			r->slip_us += n->now - at;
 		r->step++;
-		if (s->actions & KITH_DO_VERDICT) {
-			if (r->kind == KITH_ROUND_CUSTOM) {
-				round_end(n, r);
-				n->rules->custom_failed(n, r);
-			} else if (r->kind == KITH_ROUND_PING) {
-				round_end(n, r);
-			} else if (r->kind == KITH_ROUND_REACH) {
-				end_reach(n, r, !kith_peer_is_up(r->target) && is_stalled(n, r));
-			} else {
-				verdict(n, r);
-			}
-			return;
-		}
-		actions = useful_actions(n, r, s->actions);
-		if (actions & KITH_DO_PING)
-			send_ping(n, r, actions);
-		if (actions & KITH_DO_HELPERS)
-			kith_helpers_ask(n, r);
-		if (actions & KITH_DO_CONNECT)
-			connect_tcp(n, r);
+		act(n, r, s->actions);
 	}
 }
 
@@ -283,6 +323,7 @@ void kith_probe_on_round(struct kith_node *n, void *owner)
 	struct kith_round *r = owner;
 
 	KITH_ASSERT(r->in_use);
+	kith_timeout_follow_path(n, r);
 	run_steps(n, r);
 }
 
@@ -294,93 +335,111 @@ uint32_t kith_probe_numbers(struct kith_node *n)
 	return seq;
 }
 
-bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_kind kind)
+static void count_start(struct kith_node *n, const struct kith_round *r)
 {
-	struct kith_timer timer;
-	struct kith_round *r = kith_rounds_spare(n);
+	const bool is_express = r->kind == KITH_ROUND_EXPRESS || r->kind == KITH_ROUND_TRIPLE;
+
+	KITH_COUNT(n, rounds);
+	n->stats.rounds_express += is_express;
+	n->stats.rounds_zone += r->cause == KITH_CAUSE_ZONE;
+	n->round_queue->started[r->cause]++;
+	kith_trace(n, is_express ? "round.express" : "round.begin", r->target,
+		   kith_round_rules[r->cause].label);
+}
+
+bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_cause cause)
+{
+	const enum kith_round_kind kind =
+		cause == KITH_CAUSE_PERIOD ? n->rules->period_round : kith_round_rules[cause].kind;
+	struct kith_round *r = kind == KITH_ROUND_TRIPLE ? kith_rounds_of(n, p, KITH_ROUND_EXPRESS) : NULL;
+	const struct kith_case *c = kith_peer_case(p);
 	uint8_t evidence, need;
 
+	if (r != NULL)
+		round_end(n, r, false);
+	r = kith_rounds_spare(n);
 	if (r == NULL)
 		return false;
-	timer = r->timer;
-	memset(r, 0, sizeof(*r));
-	r->timer = timer;
-	r->in_use = true;
-	n->probes->running++;
-	r->kind = kind;
-	r->target = p;
-	r->seq = kith_probe_numbers(n);
-	r->begun = n->now;
-	r->lag_us = kith_load_lag_us(n);
-	r->is_deaf = kith_us_elapsed(n->peers->heard, n->now) > 2 * n->timing.period;
-	r->timeout = kith_rtt_timeout(n, p);
-	/* What convicts takes its time: the member may be slower than its round trips so far. */
-	if (kind != KITH_ROUND_PERIOD)
-		r->timeout = kith_us_max(r->timeout, n->timing.probe_timeout);
-	r->factor = n->health->score + 1;
-	if (kind != KITH_ROUND_TRIPLE) /* a kernel refuses at once, however busy the host is */
-		r->timeout += (kind == KITH_ROUND_EXPRESS ? 2 : 4) * r->lag_us / r->factor;
 	kith_evidence_weigh(n, p, &evidence, &need);
-	r->is_new = evidence == 0 && kith_peer_is_up(p) &&
-		    !(kith_peer_case(p) != NULL && kith_peer_case(p)->has_witness);
-	r->is_light = kind == KITH_ROUND_PERIOD && kith_timeout_in_grace(n, kith_peer_case(p)) &&
-		      kith_peer_case(p)->stalled_at != KITH_NEVER && p->heard_session &&
-		      kith_helper_known(n, p) == NULL;
-	KITH_COUNT(n, rounds);
-	kith_trace(n, kind == KITH_ROUND_EXPRESS || kind == KITH_ROUND_TRIPLE ? "round.express"
-									      : "round.begin",
-		   p, NULL);
+	*r = (struct kith_round){
+		.in_use = true,
+		.cause = cause,
+		.kind = kind,
+		.target = p,
+		.seq = kith_probe_numbers(n),
+		.begun = n->now,
+		.lag_us = kith_load_lag_us(n),
+		.is_light = kind == KITH_ROUND_PERIOD && kith_timeout_in_grace(n, c) &&
+			    c->stalled_at != KITH_NEVER && p->heard_session &&
+			    kith_helper_known(n, p) == NULL,
+		.is_blind = kith_budget_is_silent(n, p),
+		.is_new = evidence == 0 && kith_peer_is_up(p) && !(c != NULL && c->has_witness),
+		.timer = r->timer,
+	};
+	n->probes->running++;
+	if (cause == KITH_CAUSE_HINT && !kith_peer_is_up(p))
+		p->ledger->hinted_at = n->now;
+	kith_timeout_begin_round(n, r);
+	count_start(n, r);
 	run_steps(n, r);
 	return true;
 }
 
-bool kith_probe_express(struct kith_node *n, struct kith_peer *p, enum kith_round_kind kind,
-			bool is_last_look)
+void kith_probe_on_queue(struct kith_node *n, void *owner)
 {
-	struct kith_round *r = kith_rounds_express(n, p);
+	enum kith_round_cause cause;
+	struct kith_peer *p;
 
-	KITH_ASSERT(kind != KITH_ROUND_PERIOD);
-	if (r != NULL && (r->kind == KITH_ROUND_TRIPLE || kind == KITH_ROUND_EXPRESS))
-		return true;
-	if (is_last_look ? !kith_bucket_take(&n->probes->looks, n->now, KITH_FINAL_PROBE_RATE,
-					     KITH_FINAL_PROBE_RATE)
-			 : !kith_bucket_take(&n->probes->express, n->now, 10, 10))
-		return false;
-	if (r != NULL)
-		round_end(n, r);
-	KITH_COUNT(n, rounds_express);
-	return kith_probe_begin(n, p, kind);
+	(void)owner;
+	while (n->probes->running < KITH_ROUNDS_MAX && (p = kith_queue_next(n, &cause)) != NULL) {
+		if (kith_probe_begin(n, p, cause))
+			continue;
+		(void)kith_queue_round(n, p, cause); /* no memory */
+		kith_timer_set(n, &n->round_queue->timer, n->now + n->timing.probe_timeout / 2);
+		return;
+	}
 }
 
 /* --- answers -------------------------------------------------------------------------------- */
 
-static void succeed(struct kith_node *n, struct kith_round *r, bool first_ping_lost)
+/* p has answered. Its other rounds may have lost their pings long ago, and must not accuse it now. */
+static void end_others(struct kith_node *n, const struct kith_peer *p)
 {
-	struct kith_probes *ps = n->probes;
-	struct kith_peer *p = r->target;
-	const kith_us begun = r->begun;
+	kith_queue_cancel(n, p);
+	for (uint32_t i = 0; i < n->probes->round_count; i++) {
+		struct kith_round *r = n->probes->rounds[i];
 
-	kith_probe_note_verdict(n, p, false);
-	kith_probe_note_first_ping(n, r, first_ping_lost);
-	if (r->kind == KITH_ROUND_PERIOD)
-		kith_gossip_note_probe(n, first_ping_lost);
-	kith_probe_note_answer(n, first_ping_lost || n->now - begun > r->timeout);
-	ps->answered = n->now;
-	kith_health_adjust(n, -1);
-	round_end(n, r);
-	n->rules->answered(n, p, begun);
+		if (r->in_use && r->target == p && r->refusals == 0 && r->kind != KITH_ROUND_CUSTOM)
+			round_end(n, r, true);
+	}
 }
 
-/* A stalled or overloaded member answers its queued pings late. That needs no further round. */
-static void on_late_ack(struct kith_node *n, struct kith_peer *from, uint32_t seq)
+/* Ends a running or overdue round. is_slow: the answer was late, or not to the first ping. */
+static void succeed(struct kith_node *n, struct kith_round *r, bool is_slow)
 {
-	const struct kith_case *c = kith_peer_case(from);
+	struct kith_peer *p = r->target;
+	const struct kith_case *c = kith_peer_case(p);
 
-	if (c == NULL || c->own_rounds == 0 || c->own_refused || !kith_peer_is_up(from) ||
-	    seq - c->silent_seq >= n->probes->next_seq - c->silent_seq)
-		return;
-	kith_probe_note_answer(n, true);
-	kith_suspect_answered(n, from, c->silent_at);
+	kith_rtt_note_answer(n, p, is_slow);
+	if (!r->in_use) {
+		r->is_overdue = false;
+		/* The process may have died since it sent this. */
+		if (kith_peer_is_up(p) ? c != NULL && c->own_refused : n->now - r->begun > KITH_RTT_MAX)
+			return;
+	} else {
+		if (r->kind == KITH_ROUND_PERIOD)
+			kith_gossip_note_probe(n, is_slow);
+		kith_health_adjust(n, -1);
+		round_end(n, r, false);
+	}
+	if (!is_slow) {
+		kith_budget_refund(n, p, r->cost_bytes);
+		kith_queue_wake(n);
+	}
+	n->probes->answered = n->now;
+	if (kith_peer_is_up(p))
+		end_others(n, p);
+	n->rules->answered(n, p, r->begun);
 }
 
 bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m,
@@ -388,24 +447,37 @@ bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct
 {
 	struct kith_round *r = kith_rounds_find(n, from, m->n);
 	const uint32_t which = m->n & 15;
+	const bool is_in_time = r != NULL && r->in_use;
+	bool is_late = false;
 
-	if (r == NULL) {
-		on_late_ack(n, from, m->n);
+	if (r == NULL)
 		return false;
+	if (is_in_time) { /* a late ack shows an old clock */
+		kith_clocks_ack(n, &from->record->mid, m->t);
+		kith_rotate_answered(n);
 	}
-	/* One that was kept back somewhere answers no round. */
-	kith_clocks_ack(n, &from->record->mid, m->t);
-	kith_rotate_answered(n);
 	if (is_relayed) {
 		KITH_COUNT(n, rounds_relayed);
+		/* A member that always needs a relay shows no congestion. */
+		kith_budget_answered(n, from, kith_helper_known(n, from) == NULL ? KITH_ANSWER_RETRIED
+										 : KITH_ANSWER_PROMPT);
 		kith_helpers_helped(n, r, m->n);
 	} else if (which < r->pings) {
 		kith_helpers_not_needed(r);
-		kith_rtt_sample(n, from, n->now - r->ping_at[which]);
-		kith_coord_sample(n, from, n->now - r->ping_at[which], m->coord, m->coord_count);
+		is_late = kith_rtt_sample(n, from, n->now - r->ping_at[which]);
+		kith_budget_answered(n, from,
+				     is_late	  ? KITH_ANSWER_LATE
+				     : which != 0 ? KITH_ANSWER_RETRIED
+						  : KITH_ANSWER_PROMPT);
+		if (is_in_time)
+			kith_coord_sample(n, from, n->now - r->ping_at[which], m->coord, m->coord_count);
 	}
-	succeed(n, r, is_relayed || which != 0);
-	return true;
+	succeed(n, r, is_relayed || is_late || which != 0);
+	/* The member may only have paused. Its next regular probe could be many minutes away. */
+	if ((is_late || (!is_in_time && !is_relayed && r->cause != KITH_CAUSE_PATH)) &&
+	    kith_peer_is_up(from))
+		(void)kith_queue_round(n, from, KITH_CAUSE_PATH);
+	return is_in_time;
 }
 
 void kith_probe_on_nack(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m)
@@ -413,7 +485,7 @@ void kith_probe_on_nack(struct kith_node *n, struct kith_peer *from, const struc
 	struct kith_round *r = kith_rounds_find(n, NULL, m->n);
 	uint32_t i;
 
-	for (i = 0; r != NULL && i < r->helper_count; i++)
+	for (i = 0; r != NULL && r->in_use && i < r->helper_count; i++)
 		if (r->helpers[i] == from->slot) {
 			r->nacks++;
 			n->probes->nacked_at = n->now;
@@ -424,8 +496,10 @@ void kith_probe_on_nack(struct kith_node *n, struct kith_peer *from, const struc
 /* Only three refusals can decide, so a round with three connections takes over. */
 static void confirm_refusal(struct kith_node *n, struct kith_round *r)
 {
-	if (kith_probe_express(n, r->target, KITH_ROUND_TRIPLE, true))
-		round_end(n, r);
+	if (!kith_queue_round(n, r->target, KITH_CAUSE_REFUSAL))
+		return;
+	kith_budget_refund(n, r->target, r->cost_bytes);
+	round_end(n, r, false);
 }
 
 void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp result)
@@ -446,6 +520,7 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 		r->target->heard_session = false;
 		/* Perhaps no news passes between us either, nor that we are expelled. */
 		kith_partner_behind(n, r->target);
+		kith_budget_heard(n, r->target); /* a blocked port is no congestion */
 		succeed(n, r, true);
 		kith_rotate_deaf(n);
 		return;
@@ -461,9 +536,7 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 		 r->lag_us == 0)
 		confirm_refusal(n, r);
 	else if (r->kind == KITH_ROUND_EXPRESS)
-		kith_timer_set_earlier(n, &r->timer,
-				       kith_us_max(n->now,
-						   step_at(n, r, &steps[r->kind][r->step])));
+		kith_timer_set_earlier(n, &r->timer, kith_us_max(n->now, kith_timeout_step_at(n, r)));
 }
 
 void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to, enum kith_unreachable why)
@@ -483,7 +556,7 @@ void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to, enu
 			continue;
 		r->step = 2;
 		r->is_light = false;
-		r->begun = kith_us_min(r->begun, n->now - quarters(r, 4));
+		r->begun = kith_us_min(r->begun, n->now - r->direct_us);
 		run_steps(n, r);
 	}
 }
@@ -494,7 +567,7 @@ void kith_probe_abort_all(struct kith_node *n)
 
 	for (i = 0; i < n->probes->round_count; i++)
 		if (n->probes->rounds[i]->in_use)
-			abort_round(n, n->probes->rounds[i]);
+			abort_round(n, n->probes->rounds[i], false);
 }
 
 /* An overloaded node pauses all the time. Restarting its rounds each time would keep it overloaded.
@@ -504,8 +577,9 @@ void kith_probe_on_pause(struct kith_node *n, kith_us pause_us)
 	for (uint32_t i = 0; i < n->probes->round_count; i++) {
 		struct kith_round *r = n->probes->rounds[i];
 
+		r->is_overdue = false; /* its ack may have waited here */
 		if (r->in_use && pause_us > 2 * r->lag_us)
-			abort_round(n, r);
+			abort_round(n, r, false);
 		else if (r->in_use && r->kind != KITH_ROUND_TRIPLE && r->connects > 0 && !is_stalled(n, r))
 			kith_timer_set(n, &r->timer, kith_us_max(n->now, r->timer.heap.at - pause_us));
 	}
@@ -513,9 +587,14 @@ void kith_probe_on_pause(struct kith_node *n, kith_us pause_us)
 
 void kith_probe_forget(struct kith_node *n, const struct kith_peer *p)
 {
-	uint32_t i;
+	kith_queue_cancel(n, p);
+	for (uint32_t i = 0; i < n->probes->round_count; i++) {
+		struct kith_round *r = n->probes->rounds[i];
 
-	for (i = 0; i < n->probes->round_count; i++)
-		if (n->probes->rounds[i]->in_use && n->probes->rounds[i]->target == p)
-			round_end(n, n->probes->rounds[i]);
+		if (r->target != p)
+			continue;
+		if (r->in_use)
+			round_end(n, r, false);
+		r->is_overdue = false;
+	}
 }

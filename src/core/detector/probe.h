@@ -9,6 +9,7 @@
 #ifndef KITH_CORE_PROBE_H
 #define KITH_CORE_PROBE_H
 
+#include "core/detector/queue.h"
 #include "core/runtime/bucket.h"
 #include "core/runtime/limits.h"
 #include "core/runtime/timer.h"
@@ -17,17 +18,8 @@
 struct kith_peer;
 struct kith_msg;
 
-enum kith_round_kind {
-	KITH_ROUND_PERIOD,  /* the period's round, or an own suspect's again */
-	KITH_ROUND_EXPRESS, /* all at once */
-	KITH_ROUND_TRIPLE,  /* express, with three TCP connects: tells refusal for certain */
-	KITH_ROUND_PING,    /* one ping of a failed or silent member, and no verdict */
-	KITH_ROUND_REACH,   /* direct paths only, and no evidence (core/detector/reach.h) */
-	KITH_ROUND_CUSTOM   /* steps and verdict come from core/detector/rules.h */
-};
-
-/* What is done when. Times are in quarters of Td and halves of Trel after the begin, all times the
- * round's factor; with Td = 200 ms an express round is 0, 200, 400 ms. */
+/* What is done when. Times are in quarters of Td and halves of Trel after the begin
+ * (core/detector/timeout.h); with Td = 200 ms an express round is 0, 200, 400 ms. */
 enum kith_round_action {
 	KITH_DO_PING = 1 << 0,
 	KITH_DO_SECOND = 1 << 1, /* another address; an INTRO if nothing came on our session yet */
@@ -42,6 +34,8 @@ struct kith_round_step {
 
 struct kith_round {
 	bool in_use;
+	bool is_overdue; /* it has ended without an answer */
+	enum kith_round_cause cause;
 	enum kith_round_kind kind;
 	struct kith_peer *target; /* borrowed; rounds end when their target goes */
 	uint32_t seq;             /* 16 numbers from here are this round's: 0-2 pings, 3- relays */
@@ -49,14 +43,15 @@ struct kith_round {
 	uint8_t pings, connects, refusals;
 	uint8_t helper_count, first_wave, nacks;
 	uint32_t helpers[KITH_HELPERS_ROUND]; /* slots of those asked */
-	kith_us begun, timeout, factor; /* timeout: Td; factor: local health + 1 */
-	kith_us slip_us; /* how much late timers have delayed its steps */
+	uint32_t cost_bytes; /* charged to the budget */
+	kith_us begun, direct_us, relay_us; /* Td and Trel */
+	kith_us slip_us; /* how much late timers and the budget have delayed its steps */
 	kith_us lag_us; /* of the node, when the round began */
 	kith_us ping_at[3];
 	uint64_t stream; /* the TCP probe under way, 0 = none */
 	bool relay_begun;
 	bool is_light; /* pings only: the target is known to be stalled */
-	bool is_deaf; /* nobody had been heard for a while when it began */
+	bool is_blind; /* the path was silent when it began */
 	bool is_new; /* nothing was held against the target when it began */
 	struct kith_timer timer;
 };
@@ -65,14 +60,7 @@ struct kith_probes {
 	struct kith_round *rounds[KITH_ROUNDS_MAX]; /* owned; the first round_count, made on demand */
 	uint32_t round_count, running;
 	uint32_t next_seq;
-	uint32_t verdicts;    /* bit i: the i-th last round failed (32 kept) */
-	uint32_t first_pings; /* bit i: the i-th last first ping failed (32 kept) */
-	uint8_t first_ping_count;
-	uint32_t slow_answers; /* bit i: the i-th last answer was late or needed a retry (32 kept) */
-	uint8_t answer_count;
 	uint32_t helper;      /* slot + 1 of who helped last; 0: nobody yet */
-	struct kith_bucket express; /* corroborations */
-	struct kith_bucket looks;   /* last looks */
 	struct kith_bucket stalls;  /* stall reports */
 	kith_us answered;
 	kith_us nacked_at; /* a relay last reported a silent target; 0: never */
@@ -82,18 +70,9 @@ KITH_MUST_USE bool kith_probes_init(struct kith_node *n);
 void kith_probes_fini(struct kith_node *n);
 /* The first of 16 numbers for pings, multiples of 16 apart: no two askers have the same. */
 uint32_t kith_probe_numbers(struct kith_node *n);
-/* Begins a round of p. False: there is no room or memory for one more. */
-bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_kind kind);
-/* Returns whether KITH_ROUNDS_MAX rounds are under way. */
-bool kith_probe_is_busy(const struct kith_node *n);
-/* Whether a round of p is under way that ends with a verdict. */
-bool kith_probe_is_probed(const struct kith_node *n, const struct kith_peer *p);
-/* Returns whether any round of p is under way. */
-bool kith_probe_has_round(const struct kith_node *n, const struct kith_peer *p);
-/* An express or triple round of p, unless one is under way (a triple takes the place of an
- * express one). False: over the rate, or as above. */
-bool kith_probe_express(struct kith_node *n, struct kith_peer *p, enum kith_round_kind kind,
-			bool is_last_look);
+/* Starts a round of p, unless there is no room or memory for it. The regular probe calls this; all
+ * other rounds come through core/detector/queue.h. */
+bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_cause cause);
 bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m,
 		       bool is_relayed);
 void kith_probe_on_nack(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m);
@@ -106,20 +85,7 @@ void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to, enu
 void kith_probe_abort_all(struct kith_node *n);
 /* Ends the rounds whose timeouts did not allow for a local pause of this length. */
 void kith_probe_on_pause(struct kith_node *n, kith_us pause_us);
-/* Rounds of a peer that goes. */
+/* Ends and forgets the rounds of p, waiting ones too. */
 void kith_probe_forget(struct kith_node *n, const struct kith_peer *p);
-/* These add to the histories in struct kith_probes. */
-void kith_probe_note_answer(struct kith_node *n, bool is_slow);
-void kith_probe_note_first_ping(struct kith_node *n, const struct kith_round *r, bool lost);
-void kith_probe_note_verdict(struct kith_node *n, const struct kith_peer *p, bool failed);
-/* While half of the last 16 rounds failed, we are more likely the broken one. */
-bool kith_probe_is_doubtful(const struct kith_node *n);
-/* Returns whether at least 7 of 8 recent answers came promptly. Loss spoils that; a mass failure
- * does not. */
-bool kith_probe_is_prompt(const struct kith_node *n);
-/* Returns whether silence is strong evidence here: the node is healthy, and has had prompt answers. */
-bool kith_probe_is_reliable(const struct kith_node *n);
-/* How many of those in a history failed: the bits that are set. */
-uint32_t kith_probe_count(uint32_t history);
 
 #endif

@@ -2,6 +2,7 @@
 #include "core/detector/reach.h"
 
 #include "core/detector/probe.h"
+#include "core/detector/timeout.h"
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
@@ -19,22 +20,21 @@ static bool needs_probe(const struct kith_node *n, const struct kith_peer *p)
 }
 
 /* Each connection to a stalled member stays in its accept queue, and a full queue would end the
- * tolerance for its pause. So one ping a period has to do while that lasts. */
-static enum kith_round_kind kind_for(const struct kith_node *n, const struct kith_peer *p)
+ * tolerance for its pause. So pings have to do while that lasts. */
+static enum kith_round_cause cause_for(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_silence *s = &p->ledger->silence;
 	const kith_us tolerance_us = KITH_REPORT_PERIODS * n->timing.period;
 
 	return s->is_silent && kith_peer_is_up(p) &&
 			       kith_us_elapsed(s->silent_at, n->now) < tolerance_us
-		       ? KITH_ROUND_PING
-		       : KITH_ROUND_REACH;
+		       ? KITH_CAUSE_SILENT
+		       : KITH_CAUSE_RELIED;
 }
 
-bool kith_reach_may_connect(const struct kith_node *n, const struct kith_peer *p)
+bool kith_reach_is_stalled(const struct kith_node *n, const struct kith_peer *p)
 {
-	return p->ledger == NULL || n->now >= p->ledger->silence.relayed_until ||
-	       kith_ring_distance(n, p) <= KITH_STALL_CONNECTORS;
+	return p->ledger != NULL && n->now < p->ledger->silence.relayed_until;
 }
 
 void kith_reach_on_timer(struct kith_node *n, void *owner)
@@ -43,11 +43,9 @@ void kith_reach_on_timer(struct kith_node *n, void *owner)
 
 	if (!needs_probe(n, p))
 		return;
-	kith_timer_set(n, &p->ledger->silence.timer, kith_us_add(n->now, n->timing.period));
-	/* The detector's rounds come first. */
-	if (n->own->peer != NULL && n->probes->running < KITH_ROUNDS_MAX / 2 &&
-	    !kith_load_is_severe(n) && !kith_probe_has_round(n, p))
-		(void)kith_probe_begin(n, p, kind_for(n, p));
+	kith_timer_set(n, &p->ledger->silence.timer, n->now + kith_timeout_reach_us(n, p));
+	if (n->own->peer != NULL && !kith_load_is_severe(n))
+		(void)kith_queue_round(n, p, cause_for(n, p));
 }
 
 /* A running timer spaces the rounds by a period, however many reports arrive. */
@@ -75,7 +73,8 @@ void kith_reach_reported(struct kith_node *n, struct kith_peer *p)
 
 void kith_reach_heard(struct kith_node *n, struct kith_peer *p)
 {
-	if (p->is_relied_on && kith_peer_is_silent(p) && kith_charge(n, p, KITH_CHARGE_RETURN))
+	if (p->is_relied_on && kith_peer_is_present(p) && p->ledger != NULL &&
+	    p->ledger->silence.is_silent && kith_charge(n, p, KITH_CHARGE_RETURN))
 		kith_timer_set(n, &p->ledger->silence.timer, n->now);
 }
 
@@ -111,7 +110,8 @@ void kith_reach_report_stall(struct kith_node *n, struct kith_peer *p)
 	for (uint32_t i = 0; i < count; i++) {
 		struct kith_packet pk;
 
-		if (kith_packet_begin(n, &pk, some[i]) && kith_packet_add(&pk, &m))
+		if (kith_packet_begin_for(n, &pk, some[i], KITH_TRAFFIC_NEWS) &&
+		    kith_packet_add(&pk, &m))
 			kith_packet_send(n, &pk);
 	}
 }

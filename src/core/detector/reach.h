@@ -16,8 +16,8 @@ struct kith_node;
 struct kith_peer;
 
 void kith_reach_rely(struct kith_node *n, struct kith_peer *p, bool on);
-/* Returns false if p is reported stalled, and its accept queue must be left to other members. */
-bool kith_reach_may_connect(const struct kith_node *n, const struct kith_peer *p);
+/* Returns whether p is reported stalled. A connection would then only add to its load. */
+bool kith_reach_is_stalled(const struct kith_node *n, const struct kith_peer *p);
 /* Another member reports that p does not answer. */
 void kith_reach_reported(struct kith_node *n, struct kith_peer *p);
 /* A packet of p arrived. That ends no silence, because links may be one-way, but a probe may. */

@@ -27,6 +27,13 @@ void kith_relays_fini(struct kith_node *n)
 		kith_timer_fini(n, &n->relays->table[i].timer);
 }
 
+/* An introduction is as large as seven relayed pings. */
+static enum kith_packet_form form_for(const struct kith_node *n, const struct kith_peer *to,
+				      enum kith_traffic extra)
+{
+	return kith_budget_has(n, to, extra) ? KITH_PACKET_ANY : KITH_PACKET_DATA;
+}
+
 bool kith_relay_ask(struct kith_node *n, struct kith_peer *helper, struct kith_peer *target,
 		    uint32_t seq, uint32_t back)
 {
@@ -37,14 +44,19 @@ bool kith_relay_ask(struct kith_node *n, struct kith_peer *helper, struct kith_p
 
 	kith_packet_ping(n, KITH_MSG_PING, seq, root, &ping);
 	kith_packet_ping(n, KITH_MSG_BACK, back, root, &straight);
-	if (!kith_packet_begin(n, &inner, target) || !kith_packet_add(&inner, &ping) ||
+	if (!kith_packet_begin_as(n, &inner, target, KITH_PACKET_DATA, KITH_TRAFFIC_STEP) ||
+	    !kith_packet_add(&inner, &ping) ||
 	    (back != 0 && !kith_packet_add(&inner, &straight)))
 		return false;
 	relay.blob.p = blob;
 	relay.blob.len = kith_packet_seal(n, &inner, blob);
-	if (relay.blob.len == 0 || !kith_packet_begin(n, &outer, helper) ||
+	if (relay.blob.len == 0 ||
+	    !kith_packet_begin_as(n, &outer, helper, form_for(n, helper, KITH_TRAFFIC_EXTRA),
+				  KITH_TRAFFIC_STEP) ||
 	    !kith_packet_add(&outer, &relay))
 		return false;
+	if (helper->zone == n->zones->own)
+		outer.charged = target; /* the helper will use that path */
 	kith_packet_send(n, &outer);
 	return true;
 }
@@ -61,7 +73,8 @@ static void carry(struct kith_node *n, struct kith_peer *to, const struct kith_m
 				   .blob = m->blob};
 	struct kith_packet pk;
 
-	if (!kith_packet_begin(n, &pk, to) || !kith_packet_add(&pk, &relayed))
+	if (!kith_packet_begin_as(n, &pk, to, form_for(n, to, KITH_TRAFFIC_INTRO), KITH_TRAFFIC_RELAY) ||
+	    !kith_packet_add(&pk, &relayed))
 		return;
 	KITH_COUNT(n, relays);
 	kith_packet_send(n, &pk);
@@ -97,6 +110,8 @@ void kith_relay_in(struct kith_node *n, struct kith_peer *from, const struct kit
 		if (!e->in_use && r == NULL)
 			r = e;
 	}
+	if (!kith_budget_allows(n, to, KITH_TRAFFIC_RELAY))
+		return;
 	if (r == NULL || !kith_charge(n, from, KITH_CHARGE_RELAY)) {
 		KITH_DROP(n, rate);
 		return;
@@ -106,7 +121,7 @@ void kith_relay_in(struct kith_node *n, struct kith_peer *from, const struct kit
 	r->from = from->record->mid;
 	r->to = to->record->mid;
 	r->seq = m->n;
-	r->until = kith_us_add(n->now, KITH_RELAY_KEPT);
+	r->until = kith_us_add(n->now, kith_us_max(KITH_RELAY_KEPT, kith_rtt_timeout(n, to)));
 	kith_timer_set(n, &r->timer, kith_us_add(n->now, n->timing.relay_timeout * 4 / 5));
 	carry(n, to, &from->record->mid, m);
 }
@@ -125,6 +140,7 @@ void kith_relay_on_timer(struct kith_node *n, void *owner)
 	}
 	r->nacked = true;
 	kith_timer_set(n, &r->timer, kith_us_max(r->until, n->now));
-	if (kith_packet_begin(n, &pk, from) && kith_packet_add(&pk, &nack))
+	if (kith_packet_begin_as(n, &pk, from, KITH_PACKET_DATA, KITH_TRAFFIC_RELAY) &&
+	    kith_packet_add(&pk, &nack))
 		kith_packet_send(n, &pk);
 }

@@ -4,18 +4,28 @@
 #include "base/mem.h"
 #include "core/runtime/state.h"
 
+static bool awaits_ack(const struct kith_node *n, const struct kith_round *r)
+{
+	return r->in_use ||
+	       (r->is_overdue && n->now - r->begun < KITH_LATE_ACK_PERIODS * n->timing.period);
+}
+
 struct kith_round *kith_rounds_spare(struct kith_node *n)
 {
 	struct kith_probes *ps = n->probes;
-	struct kith_round *r;
+	struct kith_round *r, *oldest = NULL;
 
-	for (uint32_t i = 0; i < ps->round_count; i++)
-		if (!ps->rounds[i]->in_use)
-			return ps->rounds[i];
+	for (uint32_t i = 0; i < ps->round_count; i++) {
+		r = ps->rounds[i];
+		if (!awaits_ack(n, r))
+			return r;
+		if (!r->in_use && (oldest == NULL || r->begun < oldest->begun))
+			oldest = r;
+	}
 	r = ps->round_count < KITH_ROUNDS_MAX ? kith_mem_new(&n->alloc, 1, sizeof(*r)) : NULL;
 	if (r == NULL || !kith_timer_init(n, &r->timer, KITH_TIMER_ROUND, r)) {
 		kith_mem_free(&n->alloc, r);
-		return NULL;
+		return oldest;
 	}
 	return ps->rounds[ps->round_count++] = r;
 }
@@ -37,46 +47,16 @@ void kith_probes_fini(struct kith_node *n)
 	}
 }
 
-static bool has_verdict(const struct kith_round *r)
+struct kith_round *kith_rounds_of(const struct kith_node *n, const struct kith_peer *p,
+				  enum kith_round_kind kind)
 {
-	return r->kind != KITH_ROUND_PING && r->kind != KITH_ROUND_REACH;
-}
-
-struct kith_round *kith_rounds_express(struct kith_node *n, const struct kith_peer *p)
-{
-	uint32_t i;
-
-	for (i = 0; i < n->probes->round_count; i++) {
+	for (uint32_t i = 0; n->probes->running > 0 && i < n->probes->round_count; i++) {
 		struct kith_round *r = n->probes->rounds[i];
 
-		if (r->in_use && r->target == p && r->kind != KITH_ROUND_PERIOD && has_verdict(r))
+		if (r->in_use && r->target == p && r->kind >= kind)
 			return r;
 	}
 	return NULL;
-}
-
-bool kith_probe_is_busy(const struct kith_node *n)
-{
-	return n->probes->running == KITH_ROUNDS_MAX;
-}
-
-bool kith_probe_is_probed(const struct kith_node *n, const struct kith_peer *p)
-{
-	uint32_t i;
-
-	for (i = 0; i < n->probes->round_count; i++)
-		if (n->probes->rounds[i]->in_use && n->probes->rounds[i]->target == p &&
-		    has_verdict(n->probes->rounds[i]))
-			return true;
-	return false;
-}
-
-bool kith_probe_has_round(const struct kith_node *n, const struct kith_peer *p)
-{
-	for (uint32_t i = 0; i < n->probes->round_count; i++)
-		if (n->probes->rounds[i]->in_use && n->probes->rounds[i]->target == p)
-			return true;
-	return false;
 }
 
 struct kith_round *kith_rounds_find(struct kith_node *n, const struct kith_peer *target,
@@ -87,7 +67,7 @@ struct kith_round *kith_rounds_find(struct kith_node *n, const struct kith_peer 
 	for (i = 0; i < n->probes->round_count; i++) {
 		struct kith_round *r = n->probes->rounds[i];
 
-		if (r->in_use && r->seq == (seq & ~UINT32_C(15)) &&
+		if (r->seq == (seq & ~UINT32_C(15)) && awaits_ack(n, r) &&
 		    (target == NULL || r->target == target))
 			return r;
 	}

@@ -9,6 +9,7 @@
 #include "core/detector/period.h"
 #include "core/detector/probe.h"
 #include "core/detector/reach.h"
+#include "core/detector/rounds.h"
 #include "core/detector/timeout.h"
 #include "core/local/health.h"
 #include "core/local/own.h"
@@ -65,21 +66,6 @@ static kith_us next_purge(const struct kith_case *c)
 	return at;
 }
 
-/* When rules (a) and (b) come true, given the evidence of now. */
-static kith_us failure_due(const struct kith_node *n, const struct kith_case *c, uint8_t evidence,
-			   uint8_t need)
-{
-	kith_us due = KITH_NEVER;
-
-	if (evidence >= need && c->suspect_at != KITH_NEVER)
-		due = kith_timeout_due(n, c);
-	/* A process that is gone refuses us as well: the word of others does not turn our silence into a
-	 * refusal, or three of them could convict whoever does not answer one look of ours. */
-	if (c->refused_at != KITH_NEVER && c->own_refused)
-		due = kith_us_min(due, kith_us_add(c->refused_at, KITH_REFUSED_WAIT));
-	return due;
-}
-
 static void set_suspect(struct kith_node *n, struct kith_case *c, uint8_t evidence, uint8_t need)
 {
 	struct kith_peer *p = c->peer;
@@ -116,11 +102,12 @@ static bool judge_refusal(struct kith_node *n, struct kith_case *c)
 	if ((!c->own_triple || is_small) &&
 	    (others + (c->own_refused ? 1 : 0) >= 2 || (c->own_refused && is_small)) &&
 	    kith_us_elapsed(c->tripled_at, n->now) >= KITH_SECOND &&
-	    kith_probe_express(n, c->peer, KITH_ROUND_TRIPLE, true))
+	    kith_queue_round(n, c->peer, KITH_CAUSE_REFUSAL))
 		c->tripled_at = c->expressed_at = n->now;
-	else if (others >= 2 && !kith_probe_is_probed(n, c->peer)) /* a local pause ended the last round */
+	else if (others >= 2 && !kith_queue_covers(n, c->peer, KITH_ROUND_PERIOD))
+		/* A local pause ended the last round. */
 		kith_timer_set_earlier(n, &c->peer->ledger->reprobe,
-				       kith_us_add(n->now, KITH_REPROBE_REFUSED));
+				       n->now + kith_timeout_reprobe_us(true, false));
 	return false;
 }
 
@@ -129,7 +116,7 @@ static void look_at(struct kith_node *n, struct kith_case *c, kith_us at)
 {
 	if (n->now < at) {
 		kith_timer_set(n, &c->timer, at);
-	} else if (kith_probe_express(n, c->peer, KITH_ROUND_EXPRESS, true)) {
+	} else if (kith_queue_round(n, c->peer, KITH_CAUSE_FINAL)) {
 		c->expressed_at = n->now;
 		kith_timer_stop(n, &c->timer);
 	} else {
@@ -137,29 +124,14 @@ static void look_at(struct kith_node *n, struct kith_case *c, kith_us at)
 	}
 }
 
-/* Returns when a node with too few suspicions probes their target itself. The observers may be down
- * too, so each step brings in four times as many members. A refusal brings in all at once, late
- * enough for the observers to sign first. */
-static kith_us turn_at(const struct kith_node *n, const struct kith_case *c)
-{
-	const kith_us step_us = 5 * n->timing.probe_timeout / 2 + 8 * kith_load_lag_us(n);
-	kith_us at = kith_evidence_first(c)->came + step_us;
-
-	if (kith_evidence_refusals(c) > 0 && kith_load_lag_us(n) == 0)
-		return kith_evidence_first(c)->came + n->timing.probe_timeout / 2;
-	for (uint32_t left = kith_ring_distance(n, c->peer) / 4; left > KITH_OBSERVERS; left /= 4)
-		at += step_us;
-	return at;
-}
-
 static void await_turn(struct kith_node *n, struct kith_case *c)
 {
 	struct kith_timer *reprobe = &c->peer->ledger->reprobe;
 
 	if (!KITH_USES(n, CORROBORATION) || kith_is_noisy(n, c->peer) || kith_timeout_in_grace(n, c))
-		kith_timer_set_earlier(n, reprobe, n->now + kith_dispute_hearsay(n, c->peer));
-	else if (n->now < turn_at(n, c))
-		kith_timer_set_earlier(n, &c->timer, turn_at(n, c));
+		kith_timer_set_earlier(n, reprobe, n->now + kith_timeout_hearsay_us(n, c->peer));
+	else if (n->now < kith_timeout_turn_at(n, c))
+		kith_timer_set_earlier(n, &c->timer, kith_timeout_turn_at(n, c));
 	else
 		kith_timer_set_earlier(n, reprobe, n->now);
 }
@@ -167,11 +139,8 @@ static void await_turn(struct kith_node *n, struct kith_case *c)
 static void judge(struct kith_node *n, struct kith_peer *p)
 {
 	struct kith_case *c = kith_peer_case(p);
-	const kith_us slack_us = 4 * kith_load_lag_us(n);
-	kith_us look = 2 * n->timing.probe_timeout * (n->health->score + 1) + slack_us;
 	uint8_t evidence, need;
-	bool is_fresh;
-	kith_us due;
+	kith_us due, final_at;
 
 	if (c == NULL || p->is_self || !kith_peer_is_up(p) || n->own->is_over)
 		return;
@@ -180,28 +149,19 @@ static void judge(struct kith_node *n, struct kith_peer *p)
 	if (judge_refusal(n, c))
 		return;
 	if (c->stalled_at != KITH_NEVER && kith_timeout_in_grace(n, c)) {
-		look_at(n, c, kith_timeout_grace_end(n, c) - look);
+		look_at(n, c, kith_timeout_express_at(n, kith_timeout_grace_end(n, c)));
 		return;
 	}
-	due = failure_due(n, c, evidence, need);
+	due = kith_timeout_due(n, c);
 	if (due == KITH_NEVER) {
 		kith_timer_set(n, &c->timer, next_purge(c));
 		if (evidence > 0 && c->own_rounds == 0)
 			await_turn(n, c);
 		return;
 	}
-	/* Our failed look must still be fresh when the time has come; nobody heard then, and somebody
-	 * now, says that it was our ears. */
-	is_fresh = kith_us_elapsed(c->looked_at, kith_us_max(due, n->now)) <=
-			   KITH_LOOK_FRESH(n) + slack_us &&
-		   !(c->looked_alone && n->peers->heard > c->looked_at);
-	/* A short timeout has no slack: an earlier round could fall wholly into a tolerated pause. */
-	if (!c->own_refused && kith_timeout_is_short(n, c)) {
-		look = 2 * n->timing.probe_timeout;
-		is_fresh = is_fresh && c->look_began >= due - look;
-	}
-	if (!is_fresh)
-		look_at(n, c, due - look);
+	final_at = kith_timeout_final_at(n, c, due);
+	if (final_at != KITH_NEVER)
+		look_at(n, c, final_at);
 	else if (n->now < due)
 		kith_timer_set(n, &c->timer, due);
 	else
@@ -223,6 +183,13 @@ void kith_suspect_on_case(struct kith_node *n, struct kith_peer *p)
 	judge(n, p);
 }
 
+void kith_suspect_on_reprobe(struct kith_node *n, void *owner)
+{
+	struct kith_peer *p = owner;
+
+	(void)kith_queue_round(n, p, KITH_CAUSE_SUSPECT); /* it has a ledger */
+}
+
 void kith_suspect_look_again(struct kith_node *n, struct kith_peer *p)
 {
 	struct kith_case *c = kith_peer_case(p);
@@ -232,7 +199,7 @@ void kith_suspect_look_again(struct kith_node *n, struct kith_peer *p)
 		return;
 	kith_timer_set_earlier(n, &c->timer, n->now);
 	if (c->own_rounds > 0)
-		kith_timer_set_earlier(n, &p->ledger->reprobe, kith_us_add(n->now, KITH_REPROBE_SILENT));
+		kith_timer_set_earlier(n, &p->ledger->reprobe, n->now + kith_timeout_reprobe_us(false, false));
 }
 
 void kith_suspect_disown(struct kith_node *n, const struct kith_mid *by)
@@ -279,8 +246,6 @@ void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 	if (c == NULL)
 		return;
 	if (c->own_rounds == 0) {
-		c->silent_at = v->begun;
-		c->silent_seq = v->seq;
 		if (!v->is_alone)
 			kith_hints_earn(n, KITH_HINT_DOWN);
 		if (c->has_witness)
@@ -300,7 +265,9 @@ void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 		c->stalled_at = v->begun;
 	if ((v->path & KITH_PATH_TCP_ACCEPTED) != 0 && !v->is_alone)
 		kith_reach_report_stall(n, p);
-	if (!kith_load_is_severe(n))
+	/* Without a nack or any other packet, the round does not show which end is at fault. */
+	if (!kith_load_is_severe(n) &&
+	    (!(v->is_alone || v->is_unconfirmed) || (v->path & KITH_PATH_TCP_ACCEPTED) != 0))
 		kith_silence_missed(n, p);
 	remember(n, p, KITH_WHY_ROUND, NULL, (uint8_t)v->kind, v->path);
 	if (!v->is_unconfirmed || c->own_rounds >= KITH_DISPUTE_ROUNDS)
@@ -366,12 +333,10 @@ void kith_suspect_witnessed(struct kith_node *n, struct kith_peer *p, const stru
 	judge(n, p);
 }
 
-static void corroborate(struct kith_node *n, struct kith_case *c, enum kith_round_kind kind,
-			bool is_last_look)
+/* Other members can cause these rounds, so each suspect gets one a second at most. */
+static void corroborate(struct kith_node *n, struct kith_case *c, enum kith_round_cause cause)
 {
-	if (kith_us_elapsed(c->expressed_at, n->now) < KITH_SECOND)
-		return;
-	if (kith_probe_express(n, c->peer, kind, is_last_look))
+	if (kith_us_elapsed(c->expressed_at, n->now) >= KITH_SECOND && kith_queue_round(n, c->peer, cause))
 		c->expressed_at = n->now;
 }
 
@@ -382,17 +347,17 @@ void kith_suspect_heard(struct kith_node *n, struct kith_peer *p)
 	uint8_t evidence, need;
 
 	kith_reach_heard(n, p);
-	if (kith_peer_has_verdict(p) && !n->own->is_over && !kith_probe_is_probed(n, p) &&
+	if (kith_peer_has_verdict(p) && kith_rounds_of(n, p, KITH_ROUND_PERIOD) == NULL &&
 	    kith_charge(n, p, KITH_CHARGE_RETURN))
-		(void)kith_probe_begin(n, p, is_datagram && !kith_evidence_is_unreported(p)
-						     ? KITH_ROUND_PING
-						     : KITH_ROUND_PERIOD);
+		(void)kith_queue_round(n, p, is_datagram && !kith_evidence_is_unreported(p)
+						     ? KITH_CAUSE_RETURN
+						     : KITH_CAUSE_HEARD);
 	if (kith_peer_case(p) == NULL || !kith_peer_is_up(p))
 		return;
 	kith_evidence_weigh(n, p, &evidence, &need);
 	/* It is heard, but that does not clear it: links may be one-way. Ask it at once. */
 	if (evidence > 0 && !kith_timeout_in_grace(n, kith_peer_case(p)) && !kith_load_is_severe(n))
-		corroborate(n, kith_peer_case(p), KITH_ROUND_EXPRESS, false);
+		corroborate(n, kith_peer_case(p), KITH_CAUSE_HEARD);
 }
 
 bool kith_suspect_wants(const struct kith_node *n, const struct kith_peer *by,
@@ -458,11 +423,11 @@ bool kith_suspect_received(struct kith_node *n, struct kith_peer *by, struct kit
 	if (!kith_peer_is_up(target))
 		return true;
 	if (KITH_USES(n, CORROBORATION) && !c->own_triple && kith_ring_observes(n, target))
-		corroborate(n, c, s->kind == KITH_SUSPICION_REFUSAL ? KITH_ROUND_TRIPLE
-								    : KITH_ROUND_EXPRESS, false);
+		corroborate(n, c, s->kind == KITH_SUSPICION_REFUSAL ? KITH_CAUSE_REFUSAL
+								    : KITH_CAUSE_OBSERVER);
 	if (KITH_USES(n, CORROBORATION) && c->held_count == 1 && !kith_is_noisy(n, target) &&
 	    (s->path & KITH_PATH_TCP_ACCEPTED) == 0)
-		kith_period_reported(n);
+		kith_period_reported(n, target);
 	kith_reach_reported(n, target);
 	judge(n, target);
 	return true;

@@ -26,7 +26,6 @@ struct kith_round_verdict {
 	enum kith_suspicion_kind kind;
 	uint8_t path; /* KITH_PATH_... */
 	kith_us begun;
-	uint32_t seq; /* of its first ping */
 	bool is_express;
 	bool is_triple_refused;
 	bool is_alone; /* nobody at all was heard meanwhile: it is we who are deaf */
@@ -55,12 +54,5 @@ bool kith_suspect_wants(const struct kith_node *n, const struct kith_peer *by,
 			const struct kith_peer *target);
 /* The timer of p's case fired. */
 void kith_suspect_on_case(struct kith_node *n, struct kith_peer *p);
-/* S: the suspicion timeout, unless core/detector/timeout.h finds a reason for another. */
-kith_us kith_suspect_patience(const struct kith_node *n);
-/* 1000 log10 v, 0 for v = 0, by repeated squaring: no floating point decides anything. */
-uint32_t kith_suspect_log10_milli(uint32_t v);
-
-/* A failed look counts this long after its end, so it began within the last second. */
-#define KITH_LOOK_FRESH(n) (3 * (n)->timing.probe_timeout)
 
 #endif

@@ -2,12 +2,172 @@
 #include "core/detector/timeout.h"
 
 #include "core/detector/dispute.h"
-#include "core/detector/probe.h"
-#include "core/detector/suspect.h"
+#include "core/detector/rules.h"
+#include "core/local/health.h"
 #include "core/members/evidence.h"
 #include "core/members/peer.h"
+#include "core/members/rtt.h"
 #include "core/members/talk.h"
 #include "core/runtime/state.h"
+
+/* --- rounds --------------------------------------------------------------------------------- */
+
+enum {
+	EXPRESS_QUARTERS = 8,	      /* of Td: the length of an express round */
+	EXPRESS_REFUSED_QUARTERS = 6, /* the same once its connection was refused */
+	FRESH_QUARTERS = 12	      /* a failed express round counts this long after its end */
+};
+
+static const kith_us refused_wait_us = 500 * KITH_MS, reprobe_silent_us = 2 * KITH_SECOND;
+
+static const struct kith_round_step steps[KITH_ROUND_CUSTOM][5] = {
+	[KITH_ROUND_PING] = {{0, 0, KITH_DO_PING}, {3, 0, KITH_DO_PING}, {8, 0, KITH_DO_VERDICT}},
+	[KITH_ROUND_REACH] = {{0, 0, KITH_DO_PING},
+			      {1, 0, KITH_DO_PING | KITH_DO_SECOND | KITH_DO_CONNECT},
+			      {4, 0, KITH_DO_PING | KITH_DO_CONNECT},
+			      {8, 0, KITH_DO_VERDICT}},
+	[KITH_ROUND_PERIOD] = {{0, 0, KITH_DO_PING},
+			       {2, 0, KITH_DO_PING | KITH_DO_SECOND},
+			       {4, 0, KITH_DO_HELPERS | KITH_DO_CONNECT},
+			       {4, 1, KITH_DO_PING | KITH_DO_INTRO | KITH_DO_HELPERS},
+			       {4, 2, KITH_DO_VERDICT}},
+	[KITH_ROUND_EXPRESS] = {{0, 0, KITH_DO_PING | KITH_DO_HELPERS | KITH_DO_CONNECT},
+				{4, 0, KITH_DO_PING | KITH_DO_INTRO | KITH_DO_HELPERS},
+				{EXPRESS_QUARTERS, 0, KITH_DO_VERDICT}},
+	[KITH_ROUND_TRIPLE] = {{0, 0, KITH_DO_PING | KITH_DO_HELPERS | KITH_DO_CONNECT},
+			       {3, 0, KITH_DO_CONNECT},
+			       {4, 0, KITH_DO_PING | KITH_DO_INTRO | KITH_DO_HELPERS},
+			       {6, 0, KITH_DO_CONNECT},
+			       {EXPRESS_QUARTERS, 0, KITH_DO_VERDICT}},
+};
+
+/* SWIM and Lifeguard keep a round within its period. */
+void kith_timeout_follow_path(const struct kith_node *n, struct kith_round *r)
+{
+	const kith_us path_us = kith_rtt_timeout(n, r->target);
+
+	if (r->kind == KITH_ROUND_CUSTOM)
+		return;
+	r->direct_us = kith_us_max(r->direct_us, path_us);
+	r->relay_us = kith_us_max(r->relay_us, 3 * path_us / 4);
+}
+
+/* Local health and the path's estimate may both reflect one delay, so they do not multiply. */
+void kith_timeout_begin_round(const struct kith_node *n, struct kith_round *r)
+{
+	const kith_us usual_us = n->timing.probe_timeout, factor = n->health->score + 1;
+	kith_us base_us = kith_us_min(kith_rtt_timeout(n, r->target), 5 * usual_us / 2);
+
+	/* What convicts takes its time: the member may be slower than its round trips so far. */
+	if (r->kind != KITH_ROUND_PERIOD)
+		base_us = kith_us_max(base_us, usual_us);
+	r->direct_us = base_us * factor;
+	r->relay_us = n->timing.relay_timeout * factor;
+	if (r->kind != KITH_ROUND_TRIPLE) /* a kernel refuses at once, however busy the host is */
+		r->direct_us += (r->kind == KITH_ROUND_EXPRESS ? 2 : 4) * r->lag_us;
+	kith_timeout_follow_path(n, r);
+}
+
+const struct kith_round_step *kith_timeout_step(const struct kith_node *n,
+						const struct kith_round *r)
+{
+	return &(r->kind == KITH_ROUND_CUSTOM ? n->rules->custom_steps : steps[r->kind])[r->step];
+}
+
+kith_us kith_timeout_step_at(const struct kith_node *n, const struct kith_round *r)
+{
+	const struct kith_round_step *s = kith_timeout_step(n, r);
+	const bool is_hurried =
+		r->kind == KITH_ROUND_EXPRESS && r->refusals > 0 && (s->actions & KITH_DO_VERDICT);
+
+	return r->begun + r->slip_us +
+	       (is_hurried ? EXPRESS_REFUSED_QUARTERS : s->quarters_td) * r->direct_us / 4 +
+	       s->halves_trel * r->relay_us / 2;
+}
+
+/* --- between rounds ------------------------------------------------------------------------- */
+
+/* In a mass failure the relays and the observers may be down too, so a first round is repeated at
+ * once. */
+kith_us kith_timeout_reprobe_us(bool is_refused, bool is_first)
+{
+	return is_refused ? refused_wait_us : is_first ? 0 : reprobe_silent_us;
+}
+
+/* The wait doubles, so that the users of an overloaded member do not keep it overloaded. A member
+ * that has only paused answers the earlier pings when it continues. */
+kith_us kith_timeout_reach_us(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_silence *s = &p->ledger->silence;
+	const kith_us silent_us = s->is_silent ? n->now - s->silent_at : 0;
+
+	return kith_us_min(kith_us_max(n->timing.period, silent_us),
+			   KITH_REPORT_PERIODS / 2 * n->timing.period);
+}
+
+/* The observers may be down too, so each step brings in four times as many members. A refusal
+ * brings in all at once, late enough for the observers to sign first. */
+kith_us kith_timeout_turn_at(const struct kith_node *n, const struct kith_case *c)
+{
+	const kith_us trip_us = kith_rtt_expected_us(n, c->peer);
+	const kith_us step_us =
+		kith_us_max(5 * n->timing.probe_timeout / 2, 4 * trip_us) + 8 * kith_load_lag_us(n);
+	kith_us at = kith_evidence_first(c)->came + step_us;
+
+	if (kith_evidence_refusals(c) > 0 && kith_load_lag_us(n) == 0)
+		return kith_evidence_first(c)->came + n->timing.probe_timeout / 2;
+	for (uint32_t left = kith_ring_distance(n, c->peer) / 4; left > KITH_OBSERVERS; left /= 4)
+		at += step_us;
+	return at;
+}
+
+kith_us kith_timeout_hearsay_us(struct kith_node *n, const struct kith_peer *p)
+{
+	const kith_us base_us = kith_timeout_base_us(n);
+
+	/* Late enough for a final probe to come first, if enough others agree soon. */
+	if (!kith_is_disputed(n, p))
+		return base_us + base_us / 4;
+	return 2 * base_us + (kith_us)kith_rng_below(&n->rng, (uint32_t)(2 * base_us));
+}
+
+/* --- suspects ------------------------------------------------------------------------------- */
+
+uint32_t kith_timeout_log10_milli(uint32_t v)
+{
+	const uint32_t whole = v > 0 ? 31u - (uint32_t)__builtin_clz(v) : 0;
+	uint64_t x = (uint64_t)v << (31 - whole);
+	uint32_t log2_q10 = whole << 10;
+
+	for (int bit = 9; bit >= 0; bit--) {
+		x = x * x >> 31;
+		if (x >> 32) {
+			x >>= 1;
+			log2_q10 |= 1u << bit;
+		}
+	}
+	return (uint32_t)((uint64_t)log2_q10 * 30103 / (UINT64_C(1024) * 100));
+}
+
+kith_us kith_timeout_base_us(const struct kith_node *n)
+{
+	/* A severe overload has its own allowance. */
+	const bool is_doubled = kith_health_is_poor(n) && !kith_load_is_severe(n);
+	const kith_us milli = kith_us_max(1000, kith_timeout_log10_milli(kith_peers_present(n)));
+
+	return n->timing.period * (1000 + 2 * milli) / 1000 * (is_doubled ? 2 : 1);
+}
+
+bool kith_timeout_is_reliable(const struct kith_node *n, const struct kith_peer *p)
+{
+	enum { ANSWERS_MIN = 4 };
+	const struct kith_zone *zones = n->zones->list;
+
+	return zones[p->zone].rtts.answer_count + (p->zone != n->zones->own) *
+							  zones[n->zones->own].rtts.answer_count >=
+		       ANSWERS_MIN &&
+	       kith_rtt_is_prompt(n, p) && !kith_health_is_poor(n);
+}
 
 /* An older release reports a stalled member at once, a newer one after the grace period. */
 static bool has_waited(const struct kith_node *n, const struct kith_held *h)
@@ -66,30 +226,75 @@ static bool has_refuted_lately(const struct kith_node *n, const struct kith_peer
 	return d->times > 0 && kith_us_elapsed(d->refuted, n->now) < KITH_DISPUTE_MEMORY(n);
 }
 
-bool kith_timeout_is_short(const struct kith_node *n, const struct kith_case *c)
+/* Returns whether the evidence is clear enough for a timeout below S. */
+static bool is_short(const struct kith_node *n, const struct kith_case *c)
 {
-	return !kith_load_is_severe(n) && kith_probe_is_reliable(n) &&
+	return !kith_load_is_severe(n) && kith_timeout_is_reliable(n, c->peer) &&
 	       !has_refuted_lately(n, c->peer) &&
 	       (kith_timeout_grace_end(n, c) != KITH_NEVER || is_unreachable(n, c));
 }
 
-kith_us kith_timeout_due(const struct kith_node *n, const struct kith_case *c)
+static kith_us silence_due(const struct kith_node *n, const struct kith_case *c)
 {
 	const kith_us grace_end = kith_timeout_grace_end(n, c);
 	const bool is_stalled = grace_end != KITH_NEVER;
 	const kith_us from = is_stalled ? kith_us_max(c->suspect_at, grace_end) : c->suspect_at;
 	/* The answers of a sound member may wait in the backlog of an overloaded node. */
-	const kith_us usual = kith_suspect_patience(n) +
+	const kith_us usual = kith_timeout_base_us(n) +
 			      (is_stalled || !others_agree(n, c) ? kith_load_allowance_us(n) : 0);
 
 	if (kith_is_disputed(n, c->peer))
 		return kith_us_add(from, 2 * usual);
 	/* A node that receives nothing is probably the faulty one. */
-	if (c->own_quiet && kith_probe_is_doubtful(n))
+	if (c->own_quiet && kith_health_is_poor(n))
 		return kith_us_add(from, 3 * usual / 2);
-	if (!kith_timeout_is_short(n, c))
+	if (!is_short(n, c))
 		return kith_us_add(from, usual);
 	if (is_stalled)
 		return kith_us_add(from, 3 * n->timing.period / 2);
 	return kith_us_add(from, kith_us_max(2 * n->timing.period, usual / 3));
+}
+
+kith_us kith_timeout_due(const struct kith_node *n, const struct kith_case *c)
+{
+	/* A suspicion must reach its target, and the refutation must come back through other
+	 * members. */
+	const kith_us refutation_us = 4 * kith_rtt_expected_us(n, c->peer);
+	kith_us due = KITH_NEVER;
+	uint8_t evidence, need;
+
+	kith_evidence_weigh(n, c->peer, &evidence, &need);
+	if (evidence >= need && c->suspect_at != KITH_NEVER)
+		due = kith_us_max(silence_due(n, c), c->suspect_at + refutation_us);
+	/* A dead process refuses this node too. Without that condition, three members could convict
+	 * any member that misses one round. */
+	if (c->refused_at != KITH_NEVER && c->own_refused)
+		due = kith_us_min(due, c->refused_at + refused_wait_us);
+	return due;
+}
+
+static kith_us quarters_us(const struct kith_node *n, int quarters)
+{
+	return quarters * n->timing.probe_timeout / 4;
+}
+
+kith_us kith_timeout_express_at(const struct kith_node *n, kith_us due)
+{
+	return due - quarters_us(n, EXPRESS_QUARTERS) * (n->health->score + 1) -
+	       4 * kith_load_lag_us(n);
+}
+
+kith_us kith_timeout_final_at(const struct kith_node *n, const struct kith_case *c, kith_us due)
+{
+	const kith_us latest_at = due - quarters_us(n, EXPRESS_QUARTERS);
+	/* If packets came only after that round, the local link was at fault. */
+	const bool is_fresh = kith_us_elapsed(c->looked_at, kith_us_max(due, n->now)) <=
+				      quarters_us(n, FRESH_QUARTERS) + 4 * kith_load_lag_us(n) &&
+			      !(c->looked_alone && n->peers->heard > c->looked_at);
+
+	/* A short timeout has no slack: an earlier round could fall wholly into a tolerated pause.
+	 */
+	if (!c->own_refused && is_short(n, c))
+		return is_fresh && c->look_began >= latest_at ? KITH_NEVER : latest_at;
+	return is_fresh ? KITH_NEVER : kith_timeout_express_at(n, due);
 }

@@ -3,7 +3,7 @@
 
 #include "base/cur.h"
 #include "core/detector/hints.h"
-#include "core/detector/probe.h"
+#include "core/detector/queue.h"
 #include "core/detector/suspect.h"
 #include "core/members/evidence.h"
 #include "core/members/peer.h"
@@ -31,7 +31,8 @@ static uint32_t key_of(const struct kith_peer *p)
 static bool page_begin(struct kith_node *n, struct page *g, struct kith_peer *to)
 {
 	g->len = 0;
-	return kith_packet_begin(n, &g->pk, to) && g->pk.room >= MESSAGE_HEAD + KEY_LEN;
+	return kith_packet_begin_for(n, &g->pk, to, KITH_TRAFFIC_REPAIR) &&
+	       g->pk.room >= MESSAGE_HEAD + KEY_LEN;
 }
 
 /* Returns whether the page has room for another key after this one. */
@@ -243,7 +244,8 @@ void kith_verdicts_on_differ(struct kith_node *n, struct kith_peer *from, const 
 
 	if (!is_well_formed(n, from, m) ||
 	    memcmp(&from->record->mid, &v->peer, sizeof(v->peer)) != 0 ||
-	    kith_us_elapsed(v->asked_at, n->now) > n->timing.period + 4 * kith_load_lag_us(n))
+	    kith_us_elapsed(v->asked_at, n->now) >
+		    n->timing.period + kith_rtt_timeout(n, from) + 4 * kith_load_lag_us(n))
 		return;
 	for (size_t i = 0; i < m->blob.len; i += KEY_LEN) {
 		const uint32_t key = kith_get_u32(m->blob.p + i);
@@ -271,11 +273,9 @@ static bool follow(struct kith_node *n, enum kith_hint_kind kind, const struct k
 		return false;
 	if (hint->has_witness)
 		kith_suspect_witnessed(n, p, &hint->witness);
-	if (is_known || kith_probe_is_probed(n, p))
+	if (is_known || kith_queue_covers(n, p, KITH_ROUND_PERIOD))
 		return false;
-	if (kind == KITH_HINT_UP && kith_ledger(n, p) != NULL)
-		p->ledger->hinted_at = n->now;
-	if (!kith_probe_begin(n, p, KITH_ROUND_PERIOD))
+	if (!kith_queue_round(n, p, KITH_CAUSE_HINT))
 		kith_suspect_look_again(n, p); /* closes a case that has only the witness */
 	return true;
 }
@@ -289,9 +289,8 @@ static void poll_digest(struct kith_node *n)
 
 	if (n->now - v->polled_at >= gap_us) {
 		v->polled_at = n->now;
-		if (kith_ring_pick(n, &p, 0, 1, NULL, KITH_ANYWHERE) == 1 &&
-		    !kith_probe_is_probed(n, p))
-			(void)kith_probe_begin(n, p, KITH_ROUND_PERIOD);
+		if (kith_ring_pick(n, &p, 0, 1, NULL, KITH_ANYWHERE) == 1)
+			(void)kith_queue_round(n, p, KITH_CAUSE_DIGEST);
 	}
 	kith_timer_set_earlier(n, &n->hints->timer, v->polled_at + gap_us);
 }
@@ -304,10 +303,8 @@ void kith_verdicts_on_hints(struct kith_node *n, void *owner)
 	if (n->own->is_over)
 		return;
 	for (enum kith_hint_kind kind = 0; kind < KITH_HINT_KINDS; kind++)
-		while (!kith_probe_is_busy(n) && kith_hints_take(n, kind, &hint))
+		while (kith_hints_take(n, kind, &hint))
 			n->hints->queues[kind].credit -= follow(n, kind, &hint);
-	if (kith_probe_is_busy(n))
-		kith_timer_set(n, &n->hints->timer, n->now + n->timing.probe_timeout / 2);
 	if (hurries(n))
 		poll_digest(n);
 }

@@ -84,7 +84,7 @@ void kith_entry_want(struct kith_node *n, const struct kith_entry *e, const stru
 	if (kith_load_lag_us(n) > 0 || kith_load_is_mass_join(n))
 		return; /* the next sync fetches it, with all others */
 	if (e->deliverer == NULL || !kith_charge(n, e->deliverer, KITH_CHARGE_WANT) ||
-	    !kith_packet_begin(n, &pk, e->deliverer))
+	    !kith_packet_begin_for(n, &pk, e->deliverer, KITH_TRAFFIC_REPAIR))
 		return;
 	kith_packet_add(&pk, &m);
 	kith_packet_send(n, &pk);

@@ -105,7 +105,7 @@ void kith_fetch_on_have(struct kith_node *n, struct kith_peer *from, const struc
 	size_t at = 0;
 
 	if (!is_well_formed(n, from, m->blob) || kith_entry_is_from_convict(n, from) ||
-	    !kith_packet_begin(n, &pk, from))
+	    !kith_packet_begin_for(n, &pk, from, KITH_TRAFFIC_REPAIR))
 		return;
 	while (kith_record_id_next(m->blob, &at, &id) == 1) {
 		const struct stored s = look_up(n, &id);
@@ -147,7 +147,8 @@ void kith_fetch_on_request(struct kith_node *n, struct kith_peer *from, const st
 	struct kith_packet pk;
 	size_t at = 0;
 
-	if (!is_well_formed(n, from, m->blob) || !kith_packet_begin(n, &pk, from))
+	if (!is_well_formed(n, from, m->blob) ||
+	    !kith_packet_begin_for(n, &pk, from, KITH_TRAFFIC_REPAIR))
 		return;
 	while (kith_record_id_next(m->blob, &at, &id) == 1) {
 		const struct stored s = look_up(n, &id);

@@ -40,7 +40,7 @@ static int tell(struct kith_node *n, struct kith_peer *p)
 				       .blob = p->record->fact.raw};
 	struct kith_packet pk;
 
-	if (!kith_packet_begin(n, &pk, p))
+	if (!kith_packet_begin_as(n, &pk, p, KITH_PACKET_ANY, KITH_TRAFFIC_DATA))
 		return KITH_ENOMEM;
 	if (!kith_packet_add(&pk, &intro))
 		return KITH_EFULL;
@@ -103,7 +103,7 @@ static void request_certificate(struct kith_node *n, struct kith_peer *p)
 	const struct kith_msg want = {.kind = KITH_MSG_WANT, .mid = p->record->mid.b};
 	struct kith_packet pk;
 
-	if (!kith_packet_begin(n, &pk, p))
+	if (!kith_packet_begin_for(n, &pk, p, KITH_TRAFFIC_REPAIR))
 		return;
 	kith_packet_add(&pk, &want);
 	kith_packet_send(n, &pk);

@@ -12,3 +12,8 @@ void kith_health_adjust(struct kith_node *n, int by)
 								: health);
 	n->stats.health = n->health->score;
 }
+
+bool kith_health_is_poor(const struct kith_node *n)
+{
+	return n->health->score > KITH_HEALTH_GOOD;
+}

@@ -6,6 +6,7 @@
 #ifndef KITH_CORE_HEALTH_H
 #define KITH_CORE_HEALTH_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct kith_node;
@@ -16,5 +17,7 @@ struct kith_local_health {
 
 /* Adds `by` to the score, within its range. */
 void kith_health_adjust(struct kith_node *n, int by);
+/* Returns whether the local node is more likely at fault than a member that does not answer it. */
+bool kith_health_is_poor(const struct kith_node *n);
 
 #endif

@@ -310,7 +310,7 @@ static void answer_suspectors(struct kith_node *n, const struct kith_mid *suspec
 		struct kith_peer *p = kith_peer_find(n, &suspectors[i]);
 		struct kith_packet pk;
 
-		if (p != NULL && !p->is_self && kith_packet_begin(n, &pk, p) &&
+		if (p != NULL && !p->is_self && kith_packet_begin_for(n, &pk, p, KITH_TRAFFIC_VITAL) &&
 		    kith_packet_add_record(&pk, n->own->peer->record->fact.raw))
 			kith_packet_send(n, &pk);
 	}

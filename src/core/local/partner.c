@@ -138,7 +138,9 @@ void kith_partner_on_timer(struct kith_node *n, void *owner)
 		s->is_joined = s->is_joined || s->count > 0;
 		return;
 	}
-	if (!backs_off(n) && !sync_with(n, p))
+	if (!kith_budget_allows(n, p, KITH_TRAFFIC_SYNC))
+		kith_timer_set(n, &s->timer, kith_budget_ready_at(n, p, KITH_TRAFFIC_SYNC));
+	else if (!backs_off(n) && !sync_with(n, p))
 		kith_timer_set(n, &s->timer, kith_us_add(n->now, s->wait));
 }
 
@@ -226,7 +228,8 @@ void kith_partner_behind(struct kith_node *n, const struct kith_peer *p)
 
 	if (!s->is_joined || s->stream != 0 || n->own->is_over)
 		return;
-	if (kith_us_elapsed(s->began, n->now) >= s->gap && kith_load_lag_us(n) == 0) {
+	if (kith_us_elapsed(s->began, n->now) >= s->gap && kith_load_lag_us(n) == 0 &&
+	    kith_budget_allows(n, p, KITH_TRAFFIC_SYNC)) {
 		(void)sync_with(n, p);
 		return;
 	}
@@ -238,19 +241,27 @@ void kith_partner_behind(struct kith_node *n, const struct kith_peer *p)
 void kith_partner_root(struct kith_node *n, const struct kith_peer *p, bool differs)
 {
 	struct kith_partners *s = n->partners;
+	/* Far members are probed seldom, so one differing ack has to do while the view is settled. */
+	const bool is_zone_apart = !kith_zone_is_near(n, p) && s->agreed >= KITH_AGREED / 2 &&
+				   s->agreed_sum == n->peers->leaf_sum;
 
 	count_agreement(n, differs);
 	if (!differs) {
-		s->differs_since = KITH_NEVER;
+		/* With an unchanged view, no news has settled the difference: gossip may have missed a
+		 * whole site, whose members agree among themselves. */
+		if (s->differs_sum != n->peers->leaf_sum)
+			s->differs_since = KITH_NEVER;
 		s->is_behind = false;
 		s->gap = kith_us_min(s->gap, KITH_SYNC_GAP_USUAL); /* what differed is settled */
 		return;
 	}
-	if (s->differs_since == KITH_NEVER)
+	if (s->differs_since == KITH_NEVER) {
 		s->differs_since = n->now;
+		s->differs_sum = n->peers->leaf_sum;
+	}
 	/* News under way is here or there by the next ack; but where much was missing a moment ago,
 	 * this is no mere news. */
-	if (s->gap < KITH_SYNC_GAP_USUAL ||
-	    kith_us_elapsed(s->differs_since, n->now) >= KITH_UNDER_WAY)
+	if (s->gap < KITH_SYNC_GAP_USUAL || is_zone_apart ||
+	    kith_us_elapsed(s->differs_since, n->now) >= KITH_UNDER_WAY + 2 * kith_rtt_expected_us(n, p))
 		kith_partner_behind(n, p);
 }

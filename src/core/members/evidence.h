@@ -44,15 +44,13 @@ struct kith_case {
 	kith_us looked_at;	 /* end of our last failed express round; KITH_NEVER */
 	kith_us look_began;	 /* start of that round */
 	kith_us stalled_at; /* start of the first round whose connection was accepted; KITH_NEVER */
-	kith_us silent_at;  /* start of the first of own_rounds */
-	uint32_t silent_seq;		  /* first ping number of that round */
-	kith_us expressed_at, tripled_at; /* start of the last such rounds; KITH_NEVER */
+	kith_us expressed_at, tripled_at; /* the last requests for such rounds; KITH_NEVER */
 	struct kith_timer timer;
 };
 
 struct kith_suspects {
-	struct kith_bucket signing; /* limits suspicions while many local rounds fail */
-	uint32_t cases;		    /* open now */
+	struct kith_bucket signing; /* limits suspicions while local health is poor */
+	uint32_t cases;		    /* open now, those of failed members too */
 };
 
 static inline bool kith_evidence_counts(const struct kith_held *h)

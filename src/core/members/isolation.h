@@ -3,7 +3,9 @@
  * core/members/isolation.h: decides whether the local node may be cut off.
  *
  * It is isolated while more than a third of the members are failed, and at least two. Members that
- * left or announced their stop do not count, because their silence has a known cause.
+ * left or announced their stop do not count, because their silence has a known cause. Nor do
+ * members that failed long ago, unless no other member is left: a cluster of spot instances
+ * collects many of those.
  */
 #ifndef KITH_CORE_ISOLATION_H
 #define KITH_CORE_ISOLATION_H
@@ -14,6 +16,11 @@
 bool kith_peer_is_stopped(const struct kith_peer *p);
 /* Returns whether the node is isolated, or was within KITH_FLAP_REJOINED. */
 bool kith_isolation_is_recent(const struct kith_node *n);
+/* These two enclose every change of a member's status or record. */
+void kith_isolation_count_out(struct kith_node *n, const struct kith_peer *p);
+void kith_isolation_count_in(struct kith_node *n, struct kith_peer *p);
+/* Stops counting the failures that are no longer recent. */
+void kith_isolation_sweep(struct kith_node *n);
 /* Call it after the member counts changed. Emits KITH_EVENT_ISOLATED or KITH_EVENT_REJOINED. */
 void kith_isolation_judge(struct kith_node *n);
 

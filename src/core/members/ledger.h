@@ -67,7 +67,8 @@ struct kith_ledger {
 	struct kith_peer *peer; /* borrowed: whose it is */
 	struct kith_bucket charges[KITH_CHARGE_COUNT];
 	kith_us gone_at;   /* of an unconfirmed member: when it failed, as reported */
-	bool awaits_round; /* no round has checked that report yet */
+	struct kith_link queued; /* while a round of it waits (core/detector/queue.h) */
+	uint8_t queued_cause;
 	uint8_t bad_signatures;  /* delivered since bad_since */
 	kith_us bad_since;
 	uint32_t numbered_epoch; /* window of its records of kinds 5 to 7 */

@@ -206,7 +206,7 @@ static void count_in(struct kith_node *n, struct kith_peer *p)
 {
 	kith_zone_enter(n, p);
 	count_issuer(n, p, 1);
-	n->peers->stopped += kith_peer_is_stopped(p);
+	kith_isolation_count_in(n, p);
 	n->peers->push_only += is_push_only(p);
 	n->peers->unrepaired += p->status != KITH_STATUS_LEFT && !kith_peer_repairs_verdicts(p);
 	n->peers->failed_digest += kith_peer_failed_digest(p);
@@ -217,7 +217,7 @@ static void count_out(struct kith_node *n, struct kith_peer *p)
 {
 	kith_zone_leave(n, p);
 	count_issuer(n, p, (uint32_t)-1);
-	n->peers->stopped -= kith_peer_is_stopped(p);
+	kith_isolation_count_out(n, p);
 	n->peers->push_only -= is_push_only(p);
 	n->peers->unrepaired -= p->status != KITH_STATUS_LEFT && !kith_peer_repairs_verdicts(p);
 	n->peers->failed_digest -= kith_peer_failed_digest(p);
@@ -235,7 +235,7 @@ static void enter(struct kith_node *n, struct kith_peer *p)
 	ps->by_status[p->status]++;
 	ps->changes++;
 	if (!kith_timer_is_set(&ps->sweep))
-		kith_timer_set(n, &ps->sweep, kith_us_add(n->now, KITH_SWEEP));
+		kith_timer_set(n, &ps->sweep, kith_peers_next_sweep(n));
 }
 
 static void announce(struct kith_node *n, const struct kith_peer *p, enum kith_event_kind kind,
@@ -289,7 +289,7 @@ static struct kith_peer *admit(struct kith_node *n, struct kith_cert_fact *certi
 	kith_tomb_open(n, &record->mid);
 	note_record(n, p);
 	start_absence(n, p);
-	kith_silence_on_record(n, p, true);
+	kith_silence_on_record(n, p, true, false);
 	kith_peer_note_due(n, p);
 	return p;
 }
@@ -323,7 +323,9 @@ struct kith_peer *kith_peer_restore(struct kith_node *n, struct kith_cert_fact *
 
 	if (p == NULL)
 		return NULL;
+	kith_isolation_count_out(n, p);
 	p->since = since;
+	kith_isolation_count_in(n, p);
 	p->is_kept = true;
 	kith_peer_note_due(n, p);
 	if (status != KITH_STATUS_ALIVE)
@@ -355,12 +357,13 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 			     certificate != p->certificate;
 	const enum kith_status status = status_of(record);
 	const bool was_up = kith_peer_is_up(p) || p->status == KITH_STATUS_RESTARTING;
+	const bool refutes = is_refutation(p, record);
 	const bool stays = status != KITH_STATUS_LEFT && p->status != KITH_STATUS_LEFT;
 
 	if (!kith_map_reserve(&n->peers->by_sid, 1) ||
 	    (status == KITH_STATUS_RESTARTING && kith_ledger(n, p) == NULL))
 		return false;
-	if (is_refutation(p, record))
+	if (refutes)
 		n->peer_hooks->refuted(n, p);
 	if (record->epoch != p->record->epoch)
 		n->peer_hooks->probes_obsolete(n, p); /* what they find out is of the life before */
@@ -376,7 +379,7 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 	if (visible && stays && !p->is_self && !kith_flap_is_quarantined(p))
 		announce(n, p, KITH_EVENT_UPDATED, p->status, NULL);
 	start_absence(n, p);
-	kith_silence_on_record(n, p, false);
+	kith_silence_on_record(n, p, false, refutes);
 	n->peer_hooks->record_changed(n, p, was_up);
 	return true;
 }
@@ -451,8 +454,8 @@ void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_st
 	n->peers->by_status[to]++;
 	kith_peer_changed(n, p);
 	p->status = to;
-	count_in(n, p);
 	p->since = p->is_unconfirmed && to == KITH_STATUS_FAILED ? p->ledger->gone_at : n->now;
+	count_in(n, p);
 	p->is_unconfirmed = p->is_unconfirmed && kith_peer_is_present(p);
 	p->is_kept = false;
 	kith_peer_note_due(n, p);
@@ -507,6 +510,7 @@ void kith_peer_heard(struct kith_node *n, struct kith_peer *p, const struct kith
 	if (t != NULL)
 		t->heard = n->now;
 	p->heard_session = true;
+	kith_budget_heard(n, p);
 	n->peers->heard = n->peers->heard_datagram = n->now;
 	if (index >= 0)
 		p->addr_index = (unsigned)index & 3;

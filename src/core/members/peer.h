@@ -43,6 +43,7 @@ struct kith_peer {
 	bool lacks_renewal : 1;  /* it last showed an older certificate (core/ingest/renew.h) */
 	bool is_reached : 1;     /* it has answered this process */
 	bool is_unconfirmed : 1; /* present, but reported as failed (core/detector/gone.h) */
+	bool is_long_failed : 1; /* for KITH_FAILURE_RECENT (core/members/isolation.h) */
 	uint8_t zone;            /* its place among them (core/members/zone.h) */
 	enum kith_status status : 3;
 	bool is_self : 1;
@@ -81,6 +82,7 @@ struct kith_peers {
 	struct kith_map by_sid;
 	uint32_t by_status[KITH_STATUS_COUNT];
 	uint32_t stopped; /* of the failed: they announced their stop (core/members/isolation.h) */
+	uint32_t long_failed; /* of the other failed ones */
 	uint32_t push_only; /* members that are up and lack KITH_MEMBER_FETCHES */
 	uint32_t unrepaired; /* members that have not left and lack KITH_MEMBER_VERDICTS */
 	uint32_t failed_digest; /* over the members for which kith_peer_has_verdict() holds */
@@ -206,6 +208,10 @@ void kith_peer_reap(struct kith_node *n, struct kith_peer *p);
 /* Our clock is right again: whose record lies too far in the future goes as soon as this input is over,
  * since nobody else takes it. It is not buried, for what the others hold is an older one. */
 void kith_peers_forget_future(struct kith_node *n);
+/* A sync peer has forgotten p, whose time is over here too. Forgets it after this input. */
+void kith_peer_forget_soon(struct kith_node *n, struct kith_peer *p);
+/* Returns the next full minute of the wall clock, at which all members sweep. */
+kith_us kith_peers_next_sweep(const struct kith_node *n);
 /* Removes expired members, tombstones and authority records. */
 void kith_peers_sweep(struct kith_node *n);
 

@@ -8,34 +8,93 @@
 #include "core/members/zone.h"
 #include "core/runtime/state.h"
 
-void kith_rtt_sample(struct kith_node *n, struct kith_peer *p, kith_us rtt)
+static kith_us distance(kith_us a, kith_us b)
 {
-	struct kith_rtts *all = &n->zones->list[p->zone].rtts;
-	struct kith_talk *t = kith_talk(n, p);
-	const kith_us former = t != NULL && t->rtt_us >= 0 ? t->rtt_us : KITH_NEVER;
-	const kith_us expected = former != KITH_NEVER ? former : all->samples > 0 ? all->mean : rtt;
-	const kith_us off = rtt > expected ? rtt - expected : expected - rtt;
+	return a > b ? a - b : b - a;
+}
 
-	kith_histogram_add(&n->probe_rtt, rtt);
+/* Each of the two pings gets 9/8 of a round trip, as in RFC 9002 §6.1.2. */
+static kith_us timeout_for(const struct kith_node *n, const struct kith_rtts *path,
+			   kith_us expected_us)
+{
+	const kith_us least_us = n->timing.probe_timeout / (path->samples < KITH_RTT_SAMPLES ? 1 : 2);
+	const kith_us needed_us = 9 * expected_us / 4 + 4 * path->deviation;
+
+	return kith_us_max(least_us, kith_us_min(needed_us, 9 * KITH_RTT_MAX / 4));
+}
+
+/* One slow or stopped member says little about its path, so its sample is cut to half the timeout.
+ * Late answers of different members multiply the timeout by about five each. */
+static void sample_path(struct kith_node *n, const struct kith_peer *p, kith_us rtt_us,
+			kith_us former_us)
+{
+	struct kith_rtts *path = &n->zones->list[p->zone].rtts;
+	const kith_us timeout_us = timeout_for(n, path, path->mean);
+	kith_us off_us;
+
+	if (path->samples > 0 && 2 * rtt_us > timeout_us) {
+		const bool is_lone = n->now >= path->late_until || path->late_slot == p->slot;
+
+		rtt_us = kith_us_min(rtt_us, is_lone ? timeout_us / 2 : 4 * timeout_us);
+		path->late_slot = p->slot;
+		path->late_until = n->now + KITH_LATE_PERIODS * n->timing.period;
+	}
+	off_us = kith_us_min(distance(rtt_us, path->mean), distance(rtt_us, former_us));
+	path->mean = path->samples == 0 ? rtt_us : (7 * path->mean + rtt_us) / 8;
+	path->deviation = path->samples == 0 ? rtt_us / 2 : (3 * path->deviation + off_us) / 4;
+	if (path->samples < KITH_RTT_SAMPLES)
+		path->samples++;
+}
+
+bool kith_rtt_sample(struct kith_node *n, struct kith_peer *p, kith_us rtt_us)
+{
+	const kith_us timeout_us = kith_rtt_timeout(n, p);
+	struct kith_talk *t = kith_talk(n, p);
+	const kith_us former_us = t != NULL && t->rtt_us >= 0 ? t->rtt_us : KITH_NEVER;
+	bool has_jumped;
+
+	kith_histogram_add(&n->probe_rtt, rtt_us);
+	rtt_us = kith_us_min(rtt_us, KITH_RTT_MAX);
+	has_jumped = former_us == KITH_NEVER || 2 * rtt_us > timeout_us ||
+		     distance(rtt_us, former_us) >
+			     kith_us_max(kith_us_min(rtt_us, former_us), n->timing.probe_timeout / 2);
 	if (t != NULL)
-		t->rtt_us = (int32_t)kith_us_min(former == KITH_NEVER ? rtt : (7 * former + rtt) / 8,
-						 INT32_MAX);
-	all->mean = all->samples == 0 ? rtt : (7 * all->mean + rtt) / 8;
-	all->deviation = all->samples == 0 ? rtt / 2 : (3 * all->deviation + off) / 4;
-	if (all->samples < KITH_RTT_SAMPLES)
-		all->samples++;
+		t->rtt_us = (int32_t)(has_jumped ? rtt_us : (7 * former_us + rtt_us) / 8);
+	sample_path(n, p, rtt_us, former_us);
+	/* Members of one path may lie at very different distances. */
+	return (former_us == KITH_NEVER ? 1 : 2) * rtt_us > timeout_us;
+}
+
+void kith_rtt_note_answer(struct kith_node *n, const struct kith_peer *p, bool is_slow)
+{
+	struct kith_rtts *path = &n->zones->list[p->zone].rtts;
+
+	path->slow_answers = path->slow_answers << 1 | is_slow;
+	path->answer_count += path->answer_count < 32;
+}
+
+/* A member's own value may date from before the whole path became slow. */
+kith_us kith_rtt_expected_us(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_talk *t = kith_talk_of(n, p);
+
+	return kith_us_max(t != NULL ? t->rtt_us : 0, n->zones->list[p->zone].rtts.mean);
 }
 
 kith_us kith_rtt_timeout(const struct kith_node *n, const struct kith_peer *p)
 {
-	const struct kith_rtts *all = &n->zones->list[p->zone].rtts;
-	const kith_us usual = n->timing.probe_timeout;
-	const kith_us most = kith_us_min(5 * usual / 2, n->timing.period - n->timing.relay_timeout);
-	const struct kith_talk *t = kith_talk_of(n, p);
-	const kith_us expected = t != NULL && t->rtt_us >= 0 ? t->rtt_us : all->mean;
-	const kith_us least = all->samples < KITH_RTT_SAMPLES ? usual : usual / 2;
+	return timeout_for(n, &n->zones->list[p->zone].rtts, kith_rtt_expected_us(n, p));
+}
 
-	if (all->samples == 0)
-		return usual;
-	return kith_us_max(least, kith_us_min(2 * expected + 4 * all->deviation, most));
+uint32_t kith_rtt_slow_percent(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_rtts *path = &n->zones->list[p->zone].rtts;
+	const uint32_t slow = (uint32_t)__builtin_popcount(path->slow_answers);
+
+	return slow > 0 ? 100 * slow / path->answer_count : 0;
+}
+
+bool kith_rtt_is_prompt(const struct kith_node *n, const struct kith_peer *p)
+{
+	return kith_rtt_slow_percent(n, p) <= 100 / 8;
 }

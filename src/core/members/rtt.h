@@ -1,26 +1,41 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * core/members/rtt.h: round trips and the time-out that follows from them (3-membership.md, Time-outs). A
- * direct answer is a sample: of the histogram that the metrics show, of its member's smoothed round trip,
- * and of the mean and mean deviation of its zone (RFC 6298 §2, with the zone's deviation in place of the
- * peer's: few samples come from each). The next round awaits twice what is expected and four deviations
- * more.
+ * core/members/rtt.h: estimates of round trips (kith-protocol(7), Paths).
+ *
+ * A path leads to the members of one zone. It has a mean and a mean deviation, as in RFC 6298 §2.
+ * Each member also has a smoothed round trip of its own. A large cluster measures that rarely, so
+ * it follows a large change at once.
  */
 #ifndef KITH_CORE_RTT_H
 #define KITH_CORE_RTT_H
 
 #include <kith/types.h>
+#include <stdbool.h>
 
 struct kith_node;
 struct kith_peer;
 
 struct kith_rtts {
-	uint32_t samples; /* up to KITH_RTT_SAMPLES: before, the time-out is no shorter than configured */
+	uint32_t samples; /* up to KITH_RTT_SAMPLES */
 	kith_us mean, deviation;
+	uint32_t late_slot;   /* of the member that last answered late */
+	kith_us late_until;   /* until then, a late answer of another member is blamed on the path */
+	uint32_t slow_answers; /* bit i: the i-th last answer was late or needed a retry */
+	uint8_t answer_count;  /* up to 32 */
 };
 
-void kith_rtt_sample(struct kith_node *n, struct kith_peer *p, kith_us rtt);
-/* Td: how long a direct answer of p is awaited, between half and 2.5 times the configured one. */
+/* Records the round trip of a direct answer. Returns whether it was late: over half the timeout, or
+ * over all of it for a member's first. */
+bool kith_rtt_sample(struct kith_node *n, struct kith_peer *p, kith_us rtt_us);
+/* Records whether an answer of p was late or needed a retry. */
+void kith_rtt_note_answer(struct kith_node *n, const struct kith_peer *p, bool is_slow);
+/* Returns the expected round trip to p, or 0 if its path has no sample. */
+kith_us kith_rtt_expected_us(const struct kith_node *n, const struct kith_peer *p);
+/* Returns Td, the time in which two pings of p should be answered. */
 kith_us kith_rtt_timeout(const struct kith_node *n, const struct kith_peer *p);
+/* Returns the share of slow answers among the last 32 on p's path. */
+uint32_t kith_rtt_slow_percent(const struct kith_node *n, const struct kith_peer *p);
+/* Returns whether at most an eighth were slow. Loss spoils that; a mass failure does not. */
+bool kith_rtt_is_prompt(const struct kith_node *n, const struct kith_peer *p);
 
 #endif

@@ -4,6 +4,9 @@
  *
  * Answers cannot wait for a verdict, and they may err, because the next probe corrects them. So
  * silence needs no evidence from others, and changes no status. core/detector/reach.h probes.
+ *
+ * A member whose silences keep ending by themselves is damped: it stays in the answers until it is
+ * declared failed, so that they do not change with each pause.
  */
 #ifndef KITH_CORE_SILENCE_H
 #define KITH_CORE_SILENCE_H
@@ -15,6 +18,9 @@ struct kith_peer;
 
 struct kith_silence {
 	bool is_silent;
+	bool is_damped;		/* this silence is not shown */
+	uint8_t alarms;		/* silences that ended with the member up, saturating */
+	kith_us alarms_until;	/* they are forgotten then */
 	uint8_t misses;		/* failed rounds since the last answer, saturating */
 	kith_us silent_at;	/* start of the silence */
 	kith_us reported_until; /* a report waits for a probe; 0: none */
@@ -22,14 +28,15 @@ struct kith_silence {
 	struct kith_timer timer;
 };
 
-/* Returns whether p is up or restarting, and silent. */
+/* Returns whether p is up or restarting, silent, and not damped. */
 bool kith_peer_is_silent(const struct kith_peer *p);
 /* Records a failed round. Without memory it does nothing. */
 void kith_silence_missed(struct kith_node *n, struct kith_peer *p);
 /* Records an answer of p, or of its host during a restart. */
 void kith_silence_end(struct kith_node *n, struct kith_peer *p);
 /* p has a newer record, or its first. A restarting p must have a ledger. */
-void kith_silence_on_record(struct kith_node *n, struct kith_peer *p, bool is_first);
+void kith_silence_on_record(struct kith_node *n, struct kith_peer *p, bool is_first,
+			    bool is_refutation);
 /* Returns whether the state is worth no memory. */
 bool kith_silence_is_idle(const struct kith_node *n, const struct kith_silence *s);
 

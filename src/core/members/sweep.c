@@ -38,11 +38,17 @@ void kith_peer_note_due(struct kith_node *n, const struct kith_peer *p)
 		ps->expiry_due_s = p->certificate->c.not_after;
 }
 
-/* Failed and left members are due after some time, and any member when it has expired. */
+kith_us kith_peers_next_sweep(const struct kith_node *n)
+{
+	return n->now + KITH_SWEEP - kith_wall_unix_ms(n) * KITH_MS % KITH_SWEEP;
+}
+
+/* Failed and left members are due after some time, and any member when it has expired. All members
+ * forget at the same full minute, so that their digests stay equal in between. */
 static bool is_due(const struct kith_node *n, const struct kith_peer *p)
 {
 	if ((p->status == KITH_STATUS_FAILED || p->status == KITH_STATUS_LEFT) &&
-	    kith_us_elapsed(p->since, n->now) >= kith_peer_lingers(n, p))
+	    kith_peers_next_sweep(n) - KITH_SWEEP - p->since >= kith_peer_lingers(n, p))
 		return true;
 	return kith_peer_is_over(n, p);
 }
@@ -104,14 +110,22 @@ void kith_peers_forget_future(struct kith_node *n)
 	kith_timer_set_earlier(n, &n->peers->sweep, n->now);
 }
 
+void kith_peer_forget_soon(struct kith_node *n, struct kith_peer *p)
+{
+	p->since = kith_us_min(p->since, n->now - kith_peer_lingers(n, p) - KITH_SWEEP);
+	kith_peer_note_due(n, p);
+	kith_timer_set_earlier(n, &n->peers->sweep, n->now);
+}
+
 void kith_peers_sweep(struct kith_node *n)
 {
 	reap_due(n);
 	if (n->peers->forgets_future)
 		forget_future(n);
 	n->peers->forgets_future = false;
+	kith_isolation_sweep(n);
 	kith_tombs_sweep(n);
 	kith_words_sweep(n);
 	if (n->peers->count > 1 || n->tombs->count > 0 || n->words->count > 0 || n->lost->count > 0)
-		kith_timer_set(n, &n->peers->sweep, kith_us_add(n->now, KITH_SWEEP));
+		kith_timer_set(n, &n->peers->sweep, kith_peers_next_sweep(n));
 }

@@ -104,6 +104,7 @@ void kith_zone_enter(struct kith_node *n, struct kith_peer *p)
 	if (z->members == 0 && p->zone != SMALL && strcmp(z->name, name) != 0) {
 		memcpy(z->name, name, strlen(name) + 1);
 		memset(&z->rtts, 0, sizeof(z->rtts));
+		memset(&z->budget, 0, sizeof(z->budget));
 	}
 	if (p->is_self) {
 		n->zones->own = p->zone;

@@ -15,6 +15,7 @@
 #ifndef KITH_CORE_ZONE_H
 #define KITH_CORE_ZONE_H
 
+#include "core/members/budget.h"
 #include "core/members/rtt.h"
 #include "core/runtime/limits.h"
 #include <kith/types.h>
@@ -28,6 +29,7 @@ struct kith_zone {
 	uint32_t members; /* of the table; 0: the place is free */
 	uint32_t present; /* of those, neither failed nor left */
 	struct kith_rtts rtts;
+	struct kith_budget budget;
 	uint8_t group;    /* the place of its group's zone; KITH_ZONES_MAX: the small ones' */
 };
 

@@ -9,7 +9,7 @@ void kith_node_check(const struct kith_node *n)
 {
 	const struct kith_peers *ps = n->peers;
 	uint32_t by_status[KITH_STATUS_COUNT] = {0}, quarantined = 0, stopped = 0, i;
-	uint32_t failed_digest = 0;
+	uint32_t failed_digest = 0, long_failed = 0;
 	uint64_t leaf_sum = 0;
 
 	kith_ring_check(n);
@@ -30,12 +30,14 @@ void kith_node_check(const struct kith_node *n)
 		by_status[p->status]++;
 		quarantined += kith_flap_is_quarantined(p) ? 1 : 0;
 		stopped += kith_peer_is_stopped(p);
+		long_failed += p->is_long_failed;
 		failed_digest += kith_peer_failed_digest(p);
 		leaf_sum += kith_leaf_of(n, p);
 	}
 	KITH_ASSERT(ps->count <= n->max_members);
 	KITH_ASSERT(memcmp(by_status, ps->by_status, sizeof(by_status)) == 0);
 	KITH_ASSERT(quarantined == n->ledgers->quarantined && stopped == ps->stopped);
+	KITH_ASSERT(long_failed == ps->long_failed);
 	KITH_ASSERT(leaf_sum == ps->leaf_sum && failed_digest == ps->failed_digest);
 	KITH_ASSERT(leaf_sum == kith_leaves_of(n, 0, KITH_LEAF_GROUPS - 1, &i) && i == ps->count);
 	KITH_ASSERT(n->gossip->lazy_count <= KITH_GOSSIP_LAZY_MAX);

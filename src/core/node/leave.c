@@ -39,7 +39,7 @@ static void put(struct kith_node *n)
 	for (i = 0; i < count; i++) {
 		struct kith_packet pk;
 
-		if (kith_packet_begin(n, &pk, to[i]) && kith_packet_add(&pk, &m))
+		if (kith_packet_begin_for(n, &pk, to[i], KITH_TRAFFIC_VITAL) && kith_packet_add(&pk, &m))
 			kith_packet_send(n, &pk);
 	}
 }

@@ -56,7 +56,7 @@ static bool make_ack(struct kith_node *n, const struct kith_msg *ping, uint8_t r
 static bool begin_ack(struct kith_node *n, struct kith_packet *pk, struct kith_peer *to,
 		      const struct kith_msg *ack)
 {
-	if (!kith_packet_begin(n, pk, to))
+	if (!kith_packet_begin_for(n, pk, to, KITH_TRAFFIC_VITAL))
 		return false;
 	kith_verdicts_add_digest(n, pk);
 	if (!kith_packet_add(pk, ack))
@@ -102,7 +102,8 @@ static void answer_ping_through(struct kith_node *n, const struct context *c,
 	relay.blob.p = blob;
 	relay.blob.len = kith_packet_seal(n, &inner, blob);
 	if (relay.blob.len == 0 || relay.blob.len > KITH_RELAY_BLOB_MAX ||
-	    !kith_packet_begin(n, &outer, c->helper) || !kith_packet_add(&outer, &relay))
+	    !kith_packet_begin_for(n, &outer, c->helper, KITH_TRAFFIC_VITAL) ||
+	    !kith_packet_add(&outer, &relay))
 		return;
 	kith_packet_send(n, &outer);
 }
@@ -125,7 +126,8 @@ static void on_ping(struct kith_node *n, const struct context *c, const struct k
 		return;
 	kith_repair_add_digest(n, &pk);
 	talk = kith_talk_of(n, c->from);
-	if (!is_same && talk != NULL && kith_us_elapsed(talk->named, n->now) >= KITH_NAMES_GAP) {
+	if (!is_same && talk != NULL && kith_us_elapsed(talk->named, n->now) >= KITH_NAMES_GAP &&
+	    kith_budget_allows(n, c->from, KITH_TRAFFIC_DATA)) {
 		talk->named = n->now;
 		add_names(n, &pk);
 	}
@@ -227,7 +229,7 @@ static void on_want(struct kith_node *n, const struct context *c, const struct k
 	p = kith_peer_find(n, &mid);
 	if (p == NULL || kith_incarnation_cmp(p->record->epoch, p->record->seq, m->e, m->q) <= 0 ||
 	    kith_gone_is_stale(n, p) || !kith_charge(n, c->from, KITH_CHARGE_RETURNED) ||
-	    !kith_packet_begin(n, &pk, c->from))
+	    !kith_packet_begin_for(n, &pk, c->from, KITH_TRAFFIC_REPAIR))
 		return;
 	intro.certificate = p->certificate->fact.raw;
 	intro.blob = p->record->fact.raw;
@@ -263,7 +265,7 @@ static void on_put(struct kith_node *n, const struct context *c, const struct ki
 	for (i = 0; i < m->item_count; i++)
 		(void)kith_store_record(n, c->from, (struct kith_bytes){NULL, 0}, m->items[i],
 					KITH_STORE_BY_DATAGRAM);
-	if (kith_packet_begin(n, &pk, c->from) && kith_packet_add(&pk, &got))
+	if (kith_packet_begin_for(n, &pk, c->from, KITH_TRAFFIC_VITAL) && kith_packet_add(&pk, &got))
 		kith_packet_send(n, &pk);
 }
 
@@ -284,7 +286,7 @@ static void on_names(struct kith_node *n, const struct context *c, const struct 
 		kith_trace_dropped(n, KITH_DROPPED_MALFORMED, c->from);
 		return;
 	}
-	if (!kith_charge(n, c->from, KITH_CHARGE_NAMES) || !kith_packet_begin(n, &pk, c->from))
+	if (!kith_charge(n, c->from, KITH_CHARGE_NAMES) || !kith_packet_begin_for(n, &pk, c->from, KITH_TRAFFIC_REPAIR))
 		return;
 	for (i = 0; i < m->blob.len; i += 24) {
 		const uint32_t epoch = kith_get_u32(m->blob.p + i + 16);

@@ -25,10 +25,12 @@
 #include "core/detector/period.h"
 #include "core/detector/ping.h"
 #include "core/detector/probe.h"
+#include "core/detector/queue.h"
 #include "core/detector/reach.h"
 #include "core/detector/relay.h"
 #include "core/detector/rules.h"
 #include "core/detector/suspect.h"
+#include "core/detector/timeout.h"
 #include "core/detector/verdicts.h"
 #include "core/ingest/expel.h"
 #include "core/local/clocks.h"
@@ -73,6 +75,7 @@ struct kith_node_block {
 	struct kith_gossip gossip;
 	struct kith_peers peers;
 	struct kith_zones zones;
+	struct kith_budgets budgets;
 	struct kith_talks talks;
 	struct kith_ledgers ledgers;
 	struct kith_tombs tombs;
@@ -88,6 +91,7 @@ struct kith_node_block {
 	struct kith_join_state join;
 	struct kith_partners partners;
 	struct kith_probes probes;
+	struct kith_round_queue round_queue;
 	struct kith_period period;
 	struct kith_idle idle;
 	struct kith_hints hints;

@@ -144,9 +144,11 @@ static void add_referrals(struct kith_node *n, struct kith_packet *pk)
 static void answer_intro(struct kith_node *n, struct kith_peer *p, bool is_joining)
 {
 	struct kith_packet pk;
+	/* The answer to a newcomer is part of its join, and a seed may have thousands to give. */
+	const enum kith_traffic traffic = is_joining ? KITH_TRAFFIC_SYNC : KITH_TRAFFIC_INTRO;
 
-	if (!kith_charge(n, p, KITH_CHARGE_INTRO) ||
-	    !kith_packet_begin_as(n, &pk, p, KITH_PACKET_INTRO))
+	if (!kith_budget_allows(n, p, traffic) || !kith_charge(n, p, KITH_CHARGE_INTRO) ||
+	    !kith_packet_begin_as(n, &pk, p, KITH_PACKET_INTRO, traffic))
 		return;
 	if (is_joining && kith_load_is_mass_join(n))
 		add_referrals(n, &pk);
@@ -190,7 +192,8 @@ static void reflect(struct kith_node *n, struct kith_peer *p, const struct kith_
 		return;
 	for (i = 0; i < body.addr_count; i++)
 		listed = listed || kith_addr_eq(&body.addrs[i], from);
-	if (!listed || !kith_charge(n, p, KITH_CHARGE_REFLECTED) ||
+	if (!listed || !kith_budget_allows(n, p, KITH_TRAFFIC_RELAY) ||
+	    !kith_charge(n, p, KITH_CHARGE_REFLECTED) ||
 	    kith_verify(p->certificate->c.identity, KITH_LABEL_RECORD, &n->cid, what.p, what.len,
 			kith_record_sig(in->record.p, head)) != 0 ||
 	    !kith_packet_add_record(&pk, p->record->fact.raw))
@@ -200,6 +203,7 @@ static void reflect(struct kith_node *n, struct kith_peer *p, const struct kith_
 		return;
 	kith_trace(n, "reflect", p, NULL);
 	kith_packet_send_intro(n, from, (struct kith_bytes){data, len}, false);
+	kith_budget_spend(n, p, KITH_TRAFFIC_RELAY, KITH_DATAGRAM_MAX + KITH_UDP_HEADER_BYTES);
 }
 
 static bool is_other_life(const struct kith_peer *p, const struct kith_record_head *head,

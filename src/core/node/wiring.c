@@ -108,6 +108,7 @@ void kith_wiring_connect(struct kith_node_block *b)
 	n->gossip = &b->gossip;
 	n->peers = &b->peers;
 	n->zones = &b->zones;
+	n->budgets = &b->budgets;
 	n->talks = &b->talks;
 	n->ledgers = &b->ledgers;
 	n->tombs = &b->tombs;
@@ -123,6 +124,7 @@ void kith_wiring_connect(struct kith_node_block *b)
 	n->join = &b->join;
 	n->partners = &b->partners;
 	n->probes = &b->probes;
+	n->round_queue = &b->round_queue;
 	n->period = &b->period;
 	n->idle = &b->idle;
 	n->hints = &b->hints;

@@ -62,13 +62,12 @@ enum {
 	/* Own rounds that failed, after which it is said in any case: also by who is no observer, and if no
 	 * helper confirms it. */
 	KITH_DISPUTE_ROUNDS = 3,
-	/* Once in so many periods, on average, one of the dead is called by TCP, too. */
+	/* Once in so many periods, one of the dead is called by TCP, and gets an introduction even if
+	 * the budget has no room for extras. */
 	KITH_DEAD_DIAL = 8,
 	/* Rounds under way, each with one TCP connection at most. One is usual; a mass failure needs
 	 * one or two of half a second for each member. */
 	KITH_ROUNDS_MAX = 256,
-	/* Final probes a second, and at once. */
-	KITH_FINAL_PROBE_RATE = 500,
 	/* Datagrams in a request of verdict repair, and in each half of a reply; 280 members each. */
 	KITH_VERDICT_PAGES = 4,
 	/* The longest gap between two exchanges that compare the same two verdict digests. */
@@ -81,15 +80,12 @@ enum {
 	KITH_HURRY_CHANGES = 8,
 	KITH_HURRY_PERIODS = 3,
 	KITH_HURRY_PROBES = 5,
-	/* Relays under way that we carry for others; each lasts one second at most. */
+	/* Relays under way that we carry for others; each lasts a second, or the target's Td. */
 	KITH_RELAYS_MAX = 256,
 	/* Pings of the host under way, and begun in a second: each takes a token of what its helper
 	 * carries for us (20 a second), which rounds need as well. */
 	KITH_PINGS_MAX = 8,
 	KITH_PINGS_RATE = 5,
-	/* Of the last 32 rounds so many fail at one who loses most packets; where everybody loses a third
-	 * of all, hardly ever. */
-	KITH_MUTE_ROUNDS = 3,
 	/* Blob of a relayed packet (4-security.md §5.11). */
 	KITH_RELAY_BLOB_MAX = 256,
 	/* Seeds told by the host, and some of the addresses where others were before a restart. */
@@ -158,8 +154,9 @@ enum {
 	/* Failed rounds in a row that make a restarting member silent. At 5 % loss, six connections get
 	 * no refusal once in a million times. */
 	KITH_RESTART_MISSES = 3,
-	/* Members that may connect to one that is reported stalled. Its accept queue may hold only 128. */
-	KITH_STALL_CONNECTORS = 32,
+	/* Silences that a member may end by answering, each within KITH_SILENCE_MEMORY of the last,
+	 * before its silence stops changing the answers. */
+	KITH_SILENCE_ALARMS = 2,
 	/* Idle connections that a node accepts: one is usual, more while views differ. */
 	KITH_IDLE_ACCEPTED = 3,
 	/* The first observer must stay the same for this long before it is dialled. Each further dial
@@ -185,11 +182,8 @@ enum {
 	KITH_ZONE_GOSSIP_FAR_PERMILLE = 100,
 	KITH_ZONE_SYNC_FAR_PERMILLE = 250,
 	KITH_ZONE_CROSSERS = 2,
-	/* Further members of a zone that are probed where one failed to answer from there; how many in a
-	 * second, and at once: twice what the period asks, and a zone is found out in some seconds. */
+	/* Further members of a zone that are probed when one there does not answer. */
 	KITH_ZONE_CONFIRMS = 2,
-	KITH_ZONE_CONFIRM_RATE = 2,
-	KITH_ZONE_CONFIRM_BURST = 8,
 	/* Names of newest records in an ack whose root differs. */
 	KITH_NAMES_MAX = 8,
 	/* Bytes of the output queue that the host has not collected; datagrams above are dropped. */
@@ -203,6 +197,21 @@ enum {
 	KITH_SOURCES = 4096,
 	/* Round trips measured before they rule the time-outs. */
 	KITH_RTT_SAMPLES = 16,
+	/* A late answer holds the budget down for this long. Answers that are late together, from
+	 * different members, are blamed on the path. */
+	KITH_LATE_PERIODS = 4,
+	/* An ack counts for this long after its round began: beyond the failure of a stalled member. */
+	KITH_LATE_ACK_PERIODS = 16,
+	/* The highest level of a path, which doubles its lowest rates so often; the seconds that a burst may
+	 * take at the lowest rate; and the data after which a path is probed (core/members/budget.h). */
+	KITH_BUDGET_LEVELS = 11,
+	KITH_BUDGET_BURST_S = 8,
+	KITH_BUDGET_SAMPLE_BYTES = 4096,
+	/* With more suspects than this, rounds do without extras. */
+	KITH_EXTRA_SUSPECTS = 3,
+	/* IP and UDP or TCP headers, as the budget counts them. */
+	KITH_UDP_HEADER_BYTES = 28,
+	KITH_TCP_HEADER_BYTES = 60,
 	/* Members whose clocks are kept, those heard last: a sample of any cluster. */
 	KITH_CLOCKS_KEPT = 32,
 	/* Of how many the median judges ours: two wrong ones do not move it. */
@@ -217,7 +226,9 @@ enum {
 	/* Rounds in a row, answered by TCP alone, after which our session is replaced. */
 	KITH_ROTATE_DEAF = 3,
 	/* Local health at its worst (Lifeguard §IV-A). */
-	KITH_HEALTH_MAX = 8
+	KITH_HEALTH_MAX = 8,
+	/* Above this score, the node's own link or process is the likely fault. */
+	KITH_HEALTH_GOOD = 2
 };
 
 /* Relays per wave of helpers: more while the network loses much (3-membership.md, Round). */
@@ -228,9 +239,9 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 /* Strangers can send as much as they like: of each reason to drop it one a minute is told. */
 #define KITH_STRANGER_GAP (60 * KITH_SECOND)
 #define KITH_DELEGATION_WAIT (10 * KITH_SECOND) /* until an unknown authority is reported */
-#define KITH_REFUSED_WAIT (500 * KITH_MS)    /* `need` refusals and this long: failed */
-#define KITH_REPROBE_SILENT (2 * KITH_SECOND)
-#define KITH_REPROBE_REFUSED (500 * KITH_MS)
+#define KITH_RTT_MAX (5 * KITH_SECOND) /* a longer round trip counts as this: the handshake's limit */
+#define KITH_SILENCE_MEMORY (600 * KITH_SECOND)
+#define KITH_FAILURE_RECENT (600 * KITH_SECOND) /* an older failure is no sign of isolation */
 #define KITH_OBITUARY_ALIVE (300 * KITH_SECOND) /* a suspicion's life while its target is alive */
 #define KITH_PAUSE (500 * KITH_MS)           /* an input this late means that we were stopped */
 #define KITH_INTRO_TIME (60 * KITH_SECOND)   /* introductions instead of data in a young session */

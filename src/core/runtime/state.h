@@ -64,6 +64,7 @@ struct kith_node {
 	const struct kith_peer_hooks *peer_hooks;
 	struct kith_peers *peers;
 	struct kith_zones *zones;
+	struct kith_budgets *budgets;
 	struct kith_talks *talks;
 	struct kith_ledgers *ledgers;
 	struct kith_tombs *tombs;
@@ -89,6 +90,7 @@ struct kith_node {
 	/* detector/ */
 	const struct kith_rules *rules;
 	struct kith_probes *probes;
+	struct kith_round_queue *round_queue;
 	struct kith_period *period;
 	struct kith_idle *idle;
 	struct kith_hints *hints;

@@ -17,11 +17,12 @@ struct kith_node;
 #define KITH_TIMERS(X) \
 	X(PERIOD, kith_period_on_timer) \
 	X(ROUND, kith_probe_on_round) \
+	X(QUEUE, kith_probe_on_queue) \
+	X(SAMPLE, kith_queue_on_sample) \
 	X(CASE, kith_rules_on_case) \
-	X(REPROBE, kith_period_on_reprobe) \
+	X(REPROBE, kith_suspect_on_reprobe) \
 	X(REACH, kith_reach_on_timer) \
 	X(HINTS, kith_verdicts_on_hints) \
-	X(IDLE, kith_idle_on_timer) \
 	X(BACK, kith_suspect_on_back) \
 	X(GOSSIP, kith_gossip_on_tick) \
 	X(NEWS, kith_gossip_on_news) \

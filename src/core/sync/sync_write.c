@@ -165,8 +165,11 @@ static bool add_services(struct kith_node *n, struct kith_sync *y, const struct 
 static bool add_whole(struct kith_node *n, struct kith_sync *y, const struct kith_peer *p,
 		      struct frame *f)
 {
-	if (!y->is_owner_told && kith_gone_is_stale(n, p))
+	if (!y->is_owner_told && kith_gone_is_stale(n, p)) {
+		if (!y->is_peer_joining && !kith_peer_is_present(p))
+			kith_peer_forget_soon(n, kith_peer_at(n, p->slot));
 		return true;
+	}
 	if (!y->is_owner_told && p->is_self && !y->is_peer_joining)
 		kith_own_missed(n);
 	if (!y->is_owner_told && !add_owner(n, y, p, false, f))

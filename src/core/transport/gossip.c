@@ -28,6 +28,7 @@ enum {
 	ANNOUNCEMENTS = 6,    /* of an id by each member: two ticks */
 	FIRST_TICK_PARTS = 4, /* the first of them comes within a quarter of the interval */
 	LOSSY_RETRIES = 4,    /* of the last 16 answered probes; half as many of the recent ones */
+	FLOODED_MAX = 8,      /* queued records */
 	RECENT_PROBES = 0xf   /* mask of the last 4 */
 };
 
@@ -96,13 +97,20 @@ static int count_bits(unsigned bits)
 	return count;
 }
 
-/* A fetch needs three datagrams in a row to arrive, and a flooded record needs one. */
+/* A fetch needs three datagrams in a row to arrive, and a flooded record needs one. But a backlog may
+ * be the cause of the loss, and flooding it would cost several times as much. */
 static bool floods(const struct kith_node *n)
 {
 	const unsigned retried = n->gossip->retried;
 
-	return !uses_tree(n) || count_bits(retried) >= LOSSY_RETRIES ||
-	       count_bits(retried & RECENT_PROBES) >= LOSSY_RETRIES / 2;
+	return !uses_tree(n) || ((count_bits(retried) >= LOSSY_RETRIES ||
+				  count_bits(retried & RECENT_PROBES) >= LOSSY_RETRIES / 2) &&
+				 n->gossip->count <= FLOODED_MAX);
+}
+
+enum kith_traffic kith_gossip_traffic(const struct kith_node *n)
+{
+	return n->gossip->busy[KITH_LANE_URGENT] != 0 ? KITH_TRAFFIC_NEWS : KITH_TRAFFIC_DATA;
 }
 
 void kith_gossip_note_probe(struct kith_node *n, bool was_retried)
@@ -235,9 +243,10 @@ static uint32_t choose(const struct kith_node *n, const struct filling *f, int l
 
 void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk)
 {
+	const size_t len_before = pk->len;
 	struct filling f;
 
-	if (n->gossip->count == 0)
+	if (n->gossip->count == 0 || !kith_budget_has(n, pk->to, kith_gossip_traffic(n)))
 		return;
 	f.pk = pk;
 	f.floods = floods(n) || (pk->to->record->body.flags & KITH_MEMBER_FETCHES) == 0;
@@ -256,6 +265,8 @@ void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk)
 			break;
 	}
 	kith_packet_add_ids(pk, KITH_MSG_HAVE, &f.ids);
+	pk->paid_len = pk->len - len_before;
+	kith_budget_spend(n, pk->to, KITH_TRAFFIC_DATA, pk->paid_len);
 }
 
 /* Probes and acks take some of it along all the same. */
@@ -293,7 +304,21 @@ static void prefer_observers(struct kith_node *n, struct kith_peer **to, uint32_
 	}
 }
 
-/* Whether there was anything to tell anybody. */
+/* The local record does not wait for the budget while it is urgent, because it may be a refutation. */
+static void refute_to(struct kith_node *n, struct kith_peer *to)
+{
+	const struct kith_peer *self = n->own->peer;
+	const struct kith_rumor *r = self != NULL ? kith_rumor_of(n, self->rumor, &self->record->fact) : NULL;
+	struct kith_packet pk;
+	struct filling f = {.pk = &pk, .floods = true};
+
+	if (r != NULL && r->lane == KITH_LANE_URGENT &&
+	    kith_packet_begin_as(n, &pk, to, KITH_PACKET_DATA, KITH_TRAFFIC_VITAL) &&
+	    tell(n, &f, self->rumor))
+		kith_packet_send(n, &pk);
+}
+
+/* Whether there was anything to tell anybody, or may be once the budget has room. */
 static bool tell_peers(struct kith_node *n, const struct kith_peer *except)
 {
 	struct kith_peer *to[KITH_GOSSIP_FANOUT];
@@ -307,8 +332,11 @@ static bool tell_peers(struct kith_node *n, const struct kith_peer *except)
 	for (i = 0; i < count; i++) {
 		struct kith_packet pk;
 
-		if (!kith_packet_begin(n, &pk, to[i]))
+		if (!kith_packet_begin_for(n, &pk, to[i], kith_gossip_traffic(n))) {
+			told = told || !kith_budget_has(n, to[i], kith_gossip_traffic(n));
+			refute_to(n, to[i]);
 			continue;
+		}
 		kith_packet_fill_send(n, &pk);
 		told = told || pk.len > 0;
 	}

@@ -20,6 +20,7 @@
 #ifndef KITH_CORE_GOSSIP_H
 #define KITH_CORE_GOSSIP_H
 
+#include "core/members/budget.h"
 #include "core/trust/rumor.h"
 
 struct kith_node;
@@ -40,7 +41,9 @@ void kith_gossip_route(struct kith_node *n, uint32_t number, const struct kith_f
 void kith_gossip_note_probe(struct kith_node *n, bool was_retried);
 /* Others know what we know: the news of joins, changes and services goes on lazily. */
 void kith_gossip_known(struct kith_node *n);
-/* Fills the rest of a packet with rumors. */
+/* Returns the priority of the queued records in the budget. */
+enum kith_traffic kith_gossip_traffic(const struct kith_node *n);
+/* Fills the rest of a packet with rumors, if the budget has room. */
 void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk);
 /* News: tells it to three peers now, if the budget allows, besides the queue. */
 void kith_gossip_relay(struct kith_node *n, const struct kith_peer *except);

@@ -176,6 +176,7 @@ bool kith_handshake_m2(struct kith_node *n, struct kith_stream *s, size_t len)
 	}
 	kith_hs_m3(s->hs, &n->own->secrets->identity,
 		   (struct kith_bytes){own, kith_trust_credential(n, own)}, m3, &m3_len);
+	kith_timer_set(n, &s->timer, kith_us_add(n->now, KITH_HANDSHAKE_TIME)); /* one more round trip */
 	kith_stream_write(n, s, m3, m3_len);
 	return open_channel(n, s, true);
 }

@@ -15,7 +15,7 @@
 enum { ID_LIST_HEAD = 6 }; /* array, kind, depth and length */
 
 bool kith_packet_begin_as(struct kith_node *n, struct kith_packet *pk, struct kith_peer *to,
-			  enum kith_packet_form form)
+			  enum kith_packet_form form, enum kith_traffic traffic)
 {
 	const struct kith_own *own = n->own;
 
@@ -23,12 +23,14 @@ bool kith_packet_begin_as(struct kith_node *n, struct kith_packet *pk, struct ki
 	if (!kith_own_is_started(n) || kith_talk_keys(n, to) == NULL ||
 	    to->record->body.addr_count == 0)
 		return false;
-	pk->to = to;
-	pk->len = 0;
+	pk->charged = pk->to = to;
+	pk->traffic = traffic;
+	pk->len = pk->paid_len = 0;
 	pk->room = KITH_DATA_PLAIN_MAX;
 	pk->wants_intro = form == KITH_PACKET_INTRO_WANT;
-	pk->is_intro = form != KITH_PACKET_ANY ||
-		       (!to->heard_session && own->agreed_at <= own->session_since &&
+	pk->is_intro = form >= KITH_PACKET_INTRO ||
+		       (form == KITH_PACKET_ANY && !to->heard_session &&
+			own->agreed_at <= own->session_since &&
 			kith_us_elapsed(n->own->session_since, n->now) < KITH_INTRO_TIME);
 	if (pk->is_intro) {
 		const size_t room = kith_intro_room(own->certificate->fact.raw.len,
@@ -41,9 +43,16 @@ bool kith_packet_begin_as(struct kith_node *n, struct kith_packet *pk, struct ki
 	return true;
 }
 
+bool kith_packet_begin_for(struct kith_node *n, struct kith_packet *pk, struct kith_peer *to,
+			   enum kith_traffic traffic)
+{
+	return kith_budget_allows(n, to, traffic) &&
+	       kith_packet_begin_as(n, pk, to, KITH_PACKET_ANY, traffic);
+}
+
 bool kith_packet_begin(struct kith_node *n, struct kith_packet *pk, struct kith_peer *to)
 {
-	return kith_packet_begin_as(n, pk, to, KITH_PACKET_ANY);
+	return kith_packet_begin_for(n, pk, to, KITH_TRAFFIC_DATA);
 }
 
 bool kith_packet_add(struct kith_packet *pk, const struct kith_msg *m)
@@ -109,6 +118,7 @@ void kith_packet_send_intro(struct kith_node *n, const struct kith_addr *to, str
 void kith_packet_hello(struct kith_node *n, const struct kith_addr *to)
 {
 	kith_packet_send_intro(n, to, (struct kith_bytes){NULL, 0}, true);
+	kith_budget_spend(n, NULL, KITH_TRAFFIC_SYNC, KITH_DATAGRAM_MAX + KITH_UDP_HEADER_BYTES);
 }
 
 void kith_packet_send_to(struct kith_node *n, struct kith_packet *pk, uint8_t addr_index)
@@ -124,7 +134,11 @@ void kith_packet_send_to(struct kith_node *n, struct kith_packet *pk, uint8_t ad
 		kith_packet_send_intro(n, to, (struct kith_bytes){data, len}, pk->wants_intro);
 	else if (len > 0)
 		kith_out_datagram(n, to, data, len);
-	kith_zone_bytes(n, pk->to, &n->stats.zone_bytes_sent, pk->is_intro ? KITH_DATAGRAM_MAX : len);
+	len = pk->is_intro ? KITH_DATAGRAM_MAX : len;
+	kith_zone_bytes(n, pk->to, &n->stats.zone_bytes_sent, len);
+	if (len > 0)
+		kith_budget_spend(n, pk->charged, pk->traffic, len + KITH_UDP_HEADER_BYTES - pk->paid_len);
+	pk->paid_len = 0;
 }
 
 void kith_packet_send(struct kith_node *n, struct kith_packet *pk)

@@ -9,6 +9,7 @@
 #ifndef KITH_CORE_PACKET_H
 #define KITH_CORE_PACKET_H
 
+#include "core/members/budget.h"
 #include "core/runtime/limits.h"
 #include "seal/datagram.h"
 #include "wire/msg.h"
@@ -19,8 +20,11 @@ struct kith_peer;
 
 struct kith_packet {
 	struct kith_peer *to; /* borrowed */
+	const struct kith_peer *charged; /* borrowed; the budget of its path pays for the packet */
+	enum kith_traffic traffic;
 	bool is_intro, wants_intro;
 	size_t room, len;
+	size_t paid_len; /* gossip that was charged as data */
 	uint8_t plain[KITH_DATA_PLAIN_MAX];
 };
 
@@ -30,17 +34,23 @@ struct kith_id_list {
 	uint8_t bytes[KITH_DATA_PLAIN_MAX];
 };
 
-/* False: the peer cannot be sent to (no own record yet, no keys); nothing is to be done then. */
+/* Begins a packet of KITH_TRAFFIC_DATA. False: the budget has no room for it, or the peer cannot be
+ * sent to (no own record yet, no keys); nothing is to be done then. */
 KITH_MUST_USE bool kith_packet_begin(struct kith_node *n, struct kith_packet *pk,
 				     struct kith_peer *to);
-/* As begin, with the form chosen by the caller. */
+/* As begin, with the form and the traffic chosen by the caller, who has asked the budget. */
 enum kith_packet_form {
 	KITH_PACKET_ANY,       /* DATA; INTRO while our session is young and the peer not heard on it */
+	KITH_PACKET_DATA,      /* DATA, which is far smaller, even if the peer may lack our session */
 	KITH_PACKET_INTRO,     /* INTRO */
 	KITH_PACKET_INTRO_WANT /* INTRO that asks for the other's: perhaps it restarted */
 };
 KITH_MUST_USE bool kith_packet_begin_as(struct kith_node *n, struct kith_packet *pk,
-					struct kith_peer *to, enum kith_packet_form form);
+					struct kith_peer *to, enum kith_packet_form form,
+					enum kith_traffic traffic);
+/* As begin, for any traffic. */
+KITH_MUST_USE bool kith_packet_begin_for(struct kith_node *n, struct kith_packet *pk,
+					 struct kith_peer *to, enum kith_traffic traffic);
 /* False: it does not fit; nothing was added. */
 bool kith_packet_add(struct kith_packet *pk, const struct kith_msg *m);
 bool kith_packet_add_record(struct kith_packet *pk, struct kith_bytes record);

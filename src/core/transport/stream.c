@@ -133,6 +133,16 @@ void kith_stream_abandon(struct kith_node *n, uint64_t id)
 	stream_free(n, s);
 }
 
+/* An accepted stream is charged once its caller is known, so that strangers cannot drain the budget. */
+static void spend(struct kith_node *n, const struct kith_stream *s, size_t len)
+{
+	kith_budget_spend(n, kith_peer_find(n, s->is_proven ? &s->peer : &s->want),
+			  s->purpose == KITH_STREAM_FOR_PROBE ? KITH_TRAFFIC_STEP
+			  : is_unproven(s)		      ? KITH_TRAFFIC_VITAL
+							      : KITH_TRAFFIC_SYNC,
+			  len + KITH_TCP_HEADER_BYTES);
+}
+
 uint64_t kith_stream_dial(struct kith_node *n, const struct kith_addr *to,
 			  enum kith_stream_purpose purpose, const struct kith_mid *want,
 			  uint32_t seed)
@@ -154,6 +164,7 @@ uint64_t kith_stream_dial(struct kith_node *n, const struct kith_addr *to,
 	if (purpose != KITH_STREAM_FOR_PROBE) /* the caller ends a probe, which may last longer */
 		kith_timer_set(n, &s->timer, kith_us_add(n->now, KITH_HANDSHAKE_TIME));
 	KITH_COUNT(n, streams_opened);
+	spend(n, s, 0);
 	o.stream = s->id;
 	kith_out_put(n, &o);
 	return s->id;
@@ -226,6 +237,7 @@ static void count_zone(struct kith_node *n, const struct kith_stream *s, uint64_
 void kith_stream_write(struct kith_node *n, struct kith_stream *s, const uint8_t *p, size_t len)
 {
 	s->ahead += (uint32_t)len;
+	spend(n, s, len);
 	count_zone(n, s, &n->stats.zone_bytes_sent, len);
 	kith_out_stream(n, s->id, p, len);
 }

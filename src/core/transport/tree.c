@@ -14,6 +14,7 @@ enum { DIGIT_BITS = 2, PARTS = 1 << DIGIT_BITS };
 struct batch {
 	const struct kith_rumor *rumors[KITH_TREE_PENDING];
 	uint32_t count;
+	bool is_urgent; /* one of them is */
 };
 
 /* Ring indices; `to` is exclusive. */
@@ -70,7 +71,8 @@ static void hand_over(struct kith_node *n, const struct batch *b, struct kith_pe
 
 	while (i < b->count &&
 	       kith_bucket_take(&n->gossip->routed, n->now, KITH_TREE_RATE, KITH_TREE_RATE) &&
-	       kith_packet_begin(n, &pk, to)) {
+	       kith_packet_begin_for(n, &pk, to,
+				     b->is_urgent ? KITH_TRAFFIC_NEWS : KITH_TRAFFIC_DATA)) {
 		while (i < b->count && add_routed(n, &pk, b->rumors[i], depth))
 			i++;
 		if (pk.len > 0)
@@ -150,6 +152,7 @@ static void serve_far(struct kith_node *n, const struct batch *b)
 static void collect(struct kith_gossip *g, uint8_t depth, struct batch *b)
 {
 	b->count = 0;
+	b->is_urgent = false;
 	for (uint32_t i = 0; i < g->pending_count; i++) {
 		struct kith_rumor *r;
 
@@ -159,6 +162,7 @@ static void collect(struct kith_gossip *g, uint8_t depth, struct batch *b)
 		if (r->is_pending && r->depth == depth) {
 			r->is_pending = false;
 			b->rumors[b->count++] = r;
+			b->is_urgent = b->is_urgent || r->lane == KITH_LANE_URGENT;
 		}
 	}
 }

@@ -13,7 +13,7 @@
 #define METRICS(X) \
 	X(members_quarantined, "members in quarantine", m->view.quarantined) \
 	X(members_max, "capacity of the member table", m->view.max_members) \
-	X(isolated, "1 while more than a third of the members failed: this host may be cut off", \
+	X(isolated, "1 while more than a third of the members failed recently: this host may be cut off", \
 	  m->view.isolated) \
 	X(joined, "1 once this host has synchronised with the cluster", m->view.joined) \
 	X(view_digest, "digest of all members and services; equal on hosts with the same view", \
@@ -201,6 +201,31 @@ static void drop(struct scrape *m, const char *reason, uint64_t value)
 	sample(m, "kith_drops_total", &(struct label){"reason", kith_bytes_of(reason)}, 1, value);
 }
 
+static void tallies(struct scrape *m)
+{
+	static const struct {
+		const char *name, *sample, *type, *label, *help;
+	} kinds[] = {
+		[KITH_TALLY_ROUNDS] = {"kith_rounds_by_cause", "kith_rounds_by_cause_total", "counter",
+				       "cause", "probe rounds started, by cause"},
+		[KITH_TALLY_BYTES] = {"kith_budget_spent_bytes", "kith_budget_spent_bytes_total", "counter",
+				      "account", "bytes sent, with IP headers, by account of the budget"},
+		[KITH_TALLY_DEFERRED] = {"kith_budget_deferred", "kith_budget_deferred_total", "counter",
+					 "account", "times that the budget held something back, by account"},
+		[KITH_TALLY_BUDGET] = {"kith_budget_bytes_per_second", "kith_budget_bytes_per_second",
+				       "gauge", "zone", "the rate that may be sent to each zone now"},
+	};
+	struct kith_tally t;
+	int kind = -1;
+
+	for (uint32_t cursor = 0; kith_node_tallies(m->s->host.node, &cursor, &t); kind = (int)t.kind) {
+		if ((int)t.kind != kind)
+			head(m, kinds[t.kind].name, kinds[t.kind].type, kinds[t.kind].help);
+		sample(m, kinds[t.kind].sample, &(struct label){kinds[t.kind].label, kith_bytes_of(t.label)},
+		       1, t.value);
+	}
+}
+
 static void counters(struct scrape *m)
 {
 	const struct kith_rpc_host *host = &m->s->host;
@@ -217,6 +242,7 @@ static void counters(struct scrape *m)
 #define X(name, help) drop(m, #name, stats.drops.name);
 	KITH_DROPS(X)
 #undef X
+	tallies(m);
 #define TOTAL(name, help) \
 	counter(m, &(struct kith_rpc_counter){"rpc", #name, m->s->counters.name, help, false});
 #define NOW(name, help) \

@@ -338,6 +338,7 @@ struct cluster *scenario_run(struct scenario *s, const uint64_t *seed, const str
 	if (seed != NULL)
 		s->opts.seed = *seed;
 	look_opts(look, &s->opts);
+	s->opts.stability = true;
 	s->remains = calloc(s->hosts, sizeof(*s->remains));
 	assert(s->remains != NULL);
 	c = s->cluster = cluster_new(s->hosts, &s->opts);

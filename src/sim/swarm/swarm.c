@@ -3,9 +3,11 @@
 
 #include "sim/world/checker.h"
 #include "sim/world/claims.h"
+#include "sim/world/conditions.h"
 #include "sim/swarm/marks.h"
 #include "sim/world/offers.h"
 #include "sim/world/report.h"
+#include "sim/world/stability.h"
 #include "sim/swarm/swarm_fault.h"
 #include "sim/world/watch.h"
 
@@ -253,6 +255,26 @@ static void merge(struct run *run)
 			watch_seed(c, i, 0, CHECKER_MERGE);
 }
 
+static bool is_sound(struct cluster *c, void *arg)
+{
+	(void)arg;
+	return conditions_recovery_us(c) != KITH_NEVER;
+}
+
+/* The link keeps its limits until the checker has judged the recovery on it. A revoked host must
+ * have stopped before that time counts. */
+static void recover(struct run *run)
+{
+	struct cluster *c = run->swarm.cluster;
+
+	if (run->swarm.plan->behind_link == 0)
+		return;
+	if (cluster_try_wait(c, SWARM_QUIET, is_sound, NULL))
+		cluster_run(c, conditions_recovery_us(c) + 2 * STABILITY_WINDOW * KITH_SECOND);
+	swarm_say(&run->swarm, "the link loses its limits");
+	c->net.links[SWARM_LINK].shape = (struct link_shape){0};
+}
+
 /* Until all agree and go on to do so; how long it took. */
 static kith_us heal(struct run *run)
 {
@@ -388,10 +410,14 @@ static void open_cluster(struct run *run, const struct swarm_plan *p, const stru
 	o.check = p->check;
 	o.ask_us = 100 * KITH_MS;
 	o.diary = false;
+	o.stability = true;
 	look_opts(look, &o);
 	c = cluster_new(p->hosts, &o);
 	run->swarm.cluster = c;
 	set_zones(&run->swarm);
+	c->net.links[SWARM_LINK].shape = p->link;
+	for (uint32_t i = 0; i < p->hosts; i++)
+		c->net.hosts[i].link = (p->behind_link >> i & 1) != 0 ? SWARM_LINK : 0;
 	c->on_event = on_event;
 	c->on_end = on_end;
 	c->on_event_ctx = run;
@@ -440,6 +466,7 @@ void swarm_run(const struct swarm_plan *plan, bool tells, const struct look *loo
 		swarm_faults_run(&run->swarm);
 	}
 	swarm_faults_stop(&run->swarm);
+	recover(run);
 	result->healed_us = heal(run);
 	stay_quiet(run);
 	catch_up(run);

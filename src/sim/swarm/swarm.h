@@ -8,6 +8,8 @@
  * plan.faults_for the kinds of faults of sim/swarm/swarm_fault.c strike, each at its own times; the checker
  * (sim/world/checker.h) looks at every step. Then all faults stop: what is paused goes on, what is cut is
  * mended, the weather is clean, the clocks are right; who is down comes back or stays down for good.
+ * A shared link keeps its rate, queue and delay until the time for recovery has passed
+ * (sim/world/stability.h).
  *
  * From there on it is claimed that
  *	- within SWARM_BOUND all live hosts have joined, hold each other for alive, agree on everybody

@@ -148,6 +148,8 @@ void swarm_faults_stop(struct swarm *s)
 	for (i = 0; i < SWARM_FAULT_COUNT; i++)
 		s->kinds[i].next = KITH_NEVER;
 	cluster_heal(c);
+	swarm_link_up(s, 0, 0);
+	swarm_feed(s, 0, 0);
 	net_weather_init(&w);
 	swarm_set_weather(s, &w);
 	swarm_knob(&r, s->plan->seed, "who stays down");

@@ -9,7 +9,7 @@
 #include "sim/world/cluster.h"
 #include "sim/swarm/swarm_plan.h"
 
-enum { SWARM_REPLAYS = 32, SWARM_STRANGERS = 4 };
+enum { SWARM_REPLAYS = 32, SWARM_STRANGERS = 4, SWARM_LINK = 1 /* its index in the network */ };
 
 struct swarm;
 typedef void swarm_repair_fn(struct swarm *s, uint32_t a, uint32_t b);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/swarm/swarm_plan.h"
 
+#include "sim/world/conditions.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -96,6 +98,8 @@ static void draw_faults(struct swarm_plan *p)
 	}
 	if (p->planes < 2)
 		p->gaps[SWARM_PLANE] = 0;
+	if (p->behind_link == 0)
+		p->gaps[SWARM_OUTAGE] = 0;
 }
 
 /* Zones of any size: some have less members than a zone needs. */
@@ -112,6 +116,24 @@ static void draw_zones(struct swarm_plan *p)
 	p->zone_delay_us = swarm_up_to(&r, most_us);
 	for (i = 0; i < p->hosts; i++)
 		p->zone_of[i] = (uint8_t)(1 + swarm_up_to(&r, p->zones - 1));
+}
+
+/* Behind the link is one zone, or any share of the hosts. */
+static void draw_link(struct swarm_plan *p)
+{
+	struct kith_rng r;
+	uint32_t percent;
+
+	swarm_knob(&r, p->seed, "link");
+	if (swarm_chance(&r, 60))
+		return;
+	percent = p->zones > 1 && swarm_chance(&r, 70) ? 0 : (uint32_t)swarm_between(&r, 1, 60);
+	for (uint32_t i = 0; i < p->hosts; i++)
+		if (percent != 0 ? swarm_chance(&r, percent) : p->zone_of[i] == 1)
+			p->behind_link |= UINT64_C(1) << i;
+	p->link.bytes_per_s = p->hosts * (CONDITIONS_BYTES_PER_HOST_S + (uint32_t)swarm_up_to(&r, 40000));
+	p->link.queue_us = swarm_between(&r, 20 * KITH_MS, swarm_chance(&r, 50) ? 100 * KITH_MS : KITH_SECOND);
+	p->link.delay_us = swarm_up_to(&r, 1500 * KITH_MS - p->link.queue_us);
 }
 
 void swarm_plan(struct swarm_plan *p, uint64_t seed, uint32_t hosts, kith_us faults_for)
@@ -142,6 +164,7 @@ void swarm_plan(struct swarm_plan *p, uint64_t seed, uint32_t hosts, kith_us fau
 	swarm_knob(&r, seed, "weather");
 	swarm_weather(&r, &p->weather);
 	draw_zones(p);
+	draw_link(p);
 	swarm_knob(&r, seed, "stay down");
 	p->stay_down_percent = swarm_chance(&r, 50) ? 0 : (uint32_t)swarm_between(&r, 10, 100);
 	draw_faults(p);
@@ -165,6 +188,11 @@ void swarm_plan_text(const struct swarm_plan *p, char text[SWARM_PLAN_TEXT])
 	if (p->zones > 0 && len > 0 && len < SWARM_PLAN_TEXT)
 		len += snprintf(text + len, (size_t)(SWARM_PLAN_TEXT - len), " %u zones, %.1f ms apart;",
 				p->zones, (double)p->zone_delay_us / 1e3);
+	if (p->behind_link != 0 && len > 0 && len < SWARM_PLAN_TEXT)
+		len += snprintf(text + len, (size_t)(SWARM_PLAN_TEXT - len),
+				" %d hosts behind %u B/s, %.0f+%.0f ms;", __builtin_popcountll(p->behind_link),
+				p->link.bytes_per_s, (double)p->link.delay_us / 1e3,
+				(double)p->link.queue_us / 1e3);
 	for (f = 0; f < SWARM_FAULT_COUNT && len > 0 && len < SWARM_PLAN_TEXT; f++)
 		if (p->gaps[f] != 0)
 			len += snprintf(text + len, (size_t)(SWARM_PLAN_TEXT - len), " %s/%.0fs",

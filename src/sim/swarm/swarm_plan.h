@@ -9,7 +9,7 @@
 #include "base/rng.h"
 #include "sim/world/net.h"
 
-enum { SWARM_HOSTS_MIN = 2, SWARM_HOSTS_MAX = 64, SWARM_ZONES_MAX = 6, SWARM_PLAN_TEXT = 704 };
+enum { SWARM_HOSTS_MIN = 2, SWARM_HOSTS_MAX = 64, SWARM_ZONES_MAX = 6, SWARM_PLAN_TEXT = 832 };
 
 /* What can strike. Columns: name, text, most times that one plan has it, meaning. */
 #define SWARM_FAULTS(X) \
@@ -44,7 +44,9 @@ enum { SWARM_HOSTS_MIN = 2, SWARM_HOSTS_MAX = 64, SWARM_ZONES_MAX = 6, SWARM_PLA
 	X(INSIDER, insider, 3, "a member lies for some seconds, in one way or in all; it is expelled when the faults stop") \
 	X(STRANGER, stranger, 10, "an attacker without keys connects and sends nothing or garbage, or connects very often") \
 	X(EVENT, event, 40, "a host sends up to 40 user events") \
-	X(GAP, gap, 3, "a host sends a user event that reaches nobody, then another, and is killed")
+	X(GAP, gap, 3, "a host sends a user event that reaches nobody, then another, and is killed") \
+	X(OUTAGE, outage, 3, "the shared link drops most or all packets for up to 10 s") \
+	X(STARVE, starve, 2, "some hosts share too little processor time for up to 60 s")
 enum swarm_fault {
 #define X(upper, lower, most, help) SWARM_##upper,
 	SWARM_FAULTS(X)
@@ -66,6 +68,8 @@ struct swarm_plan {
 	uint8_t zones;         /* that certificates name; 0: none */
 	kith_us zone_delay_us; /* of what crosses them, on top */
 	uint8_t zone_of[SWARM_HOSTS_MAX]; /* 1 to zones */
+	uint64_t behind_link;  /* bit i: host i is behind the shared link; 0: there is none */
+	struct link_shape link;
 	kith_us gaps[SWARM_FAULT_COUNT]; /* mean time between two; 0: never */
 	uint32_t stay_down_percent;      /* of those who are down at the end of the faults */
 };

@@ -45,8 +45,7 @@ static struct entry *find(const struct answers *a, const struct key *key)
 
 static void note_selected(struct cluster_node *n, const struct kith_service *s)
 {
-	const struct key key =
-		key_of(cluster_index(n->cluster, &s->owner), s->name.p, s->name.len);
+	const struct key key = key_of(cluster_index(n->cluster, &s->owner), s->name.p, s->name.len);
 	struct entry *e = find(n->answers, &key);
 
 	if (e == NULL) {
@@ -63,9 +62,8 @@ static void select_all(struct cluster_node *n)
 	const struct kith_directory *d = &n->answers->directory;
 
 	for (uint32_t rank = 0; rank < d->offer_count;) {
-		struct kith_selection s = {
-			.range = kith_directory_offers(
-				d, kith_directory_offer(d, rank)->service.name)};
+		struct kith_selection s = {.range = kith_directory_offers(
+						   d, kith_directory_offer(d, rank)->service.name)};
 
 		kith_select_quietly(&s);
 		for (uint32_t i = 0; i < s.range.count; i++)

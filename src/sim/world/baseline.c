@@ -21,7 +21,7 @@ static int confirmers(const struct kith_node *n)
 
 static kith_us time_out(const struct kith_node *n, const struct kith_case *c)
 {
-	const uint32_t milli = kith_suspect_log10_milli(kith_peers_present(n));
+	const uint32_t milli = kith_timeout_log10_milli(kith_peers_present(n));
 	const kith_us least = ALPHA * n->timing.period * (milli > 1000 ? milli : 1000) / 1000;
 	const int others = c->held_count > 0 ? c->held_count - 1 : 0;
 
@@ -186,7 +186,7 @@ void kith_plain_set(struct kith_node *n, const struct kith_plain *how)
 		return;
 	n->rules = how->has_suspicion ? &lifeguard_rules : &swim_rules;
 	n->own->body.flags &= (uint8_t)~KITH_MEMBER_VERDICTS;
-	n->disabled |= KITH_FEATURE_SHEDDING;
+	n->disabled |= KITH_FEATURE_SHEDDING | KITH_FEATURE_BUDGET;
 	n->disabled |= KITH_FEATURE_EAGER_GOSSIP | KITH_FEATURE_RING_PROBE | KITH_FEATURE_KNOWN_RELAYS |
 		       KITH_FEATURE_PAUSE | KITH_FEATURE_DIRECT_REFUTE | KITH_FEATURE_QUOTA |
 		       (how->has_health ? 0 : KITH_FEATURE_LOCAL_HEALTH) |

@@ -47,6 +47,10 @@ enum { CHECKER_HOSTS_MAX = 1024 };
 	X(ONE_CLUSTER, "common-seed-one-cluster", "after 30 s without faults, a host and the running host at its seed address know each other") \
 	X(DELIVERY, "user-events-in-order", "a host delivers an origin's events in order, once, unchanged and not expired early, and reports each gap") \
 	X(CAUGHT_UP, "user-events-arrive", "after 60 s without faults, a host has come as far in an origin's events as any other") \
+	X(CEILING, "detection-has-a-ceiling", "while its datagrams are late or lost, a host sends at most 64 KB/s for failure detection, " \
+	  "and 8 KB/s under lasting loss") \
+	X(RECOVERY, "traffic-returns-to-rest", "after the last fault and the time for recovery, a host sends at most 2 KB/s and its answers are complete") \
+	X(CALM, "answers-are-calm", "while conditions stay the same, an instance enters or leaves a host's answers at most 8 times in ten minutes") \
 	X(COUNTS, "counts-agree", "the counts of a view match its member list") \
 	X(REBROADCASTS, "rebroadcasts-bounded", "records gossiped: 4 ln(n + 1), and 1.5 ln(n + 1) + 9, for each one accepted or signed") \
 	X(QUEUES, "queues-in-bounds", "gossip queue, streams and members stay inside their bounds") \

@@ -65,6 +65,7 @@ struct cluster_opts {
 	bool diary;                /* keep every event of every node */
 	bool share;                /* verified facts are shared (core/trust/pool.h); nothing shows it */
 	bool watch;                /* the checker looks at every step */
+	bool stability;            /* and at sim/world/stability.h, if no test hook adds faults */
 };
 
 /* What kith_node_keep() gave out once. */
@@ -192,6 +193,7 @@ struct cluster {
 	struct cluster_steady *steady; /* owned */
 	uint32_t steady_count;
 	uint64_t user_event_count; /* makes each payload different (sim/world/user_events.h) */
+	uint64_t user_event_bytes; /* of all their payloads */
 	/* Called for every event of every node, before a diary takes it. */
 	cluster_event_fn *on_event;
 	/* Called when a process is about to end, for its last figures. */

@@ -182,8 +182,16 @@ void cpu_assign(struct cpu_budget *b, uint32_t host)
 			.turn_at = KITH_NEVER,
 		};
 	}
+	if (n->task->budget != NULL)
+		n->task->budget->hosts--;
+	b->hosts++;
 	n->task->budget = b;
 	n->task->share_ns = 0;
+}
+
+uint32_t cpu_millicores(const struct cluster_node *n)
+{
+	return n->task != NULL ? n->task->budget->millicores / n->task->budget->hosts : UINT32_MAX;
 }
 
 void cpu_fini(struct cluster *c)

@@ -20,7 +20,7 @@ struct cpu_budget {
 	struct cluster *cluster;
 	uint32_t millicores; /* at least 1; may change at any time */
 	struct cpu_task *first, *last;
-	uint32_t waiting;
+	uint32_t hosts, waiting;
 	uint64_t share_ns; /* the fair share so far of a task that never sleeps */
 	bool is_busy;
 	uint64_t used_ns;
@@ -31,6 +31,8 @@ struct cpu_budget {
 struct cpu_budget *cpu_budget_new(struct cluster *c, uint32_t millicores);
 /* Moves the host to the budget, from its next time slice on. */
 void cpu_assign(struct cpu_budget *b, uint32_t host);
+/* Returns the host's even share of its budget, or UINT32_MAX without one. */
+uint32_t cpu_millicores(const struct cluster_node *n);
 /* Schedules a turn. Returns false if the host has no budget. */
 bool cpu_wake(struct cluster *c, uint32_t host);
 void cpu_fini(struct cluster *c);

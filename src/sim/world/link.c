@@ -16,7 +16,7 @@ kith_us link_cross(struct link *l, enum link_way way, kith_us at, size_t len)
 		     (kith_us)len * KITH_SECOND / l->shape.bytes_per_s;
 		l->free_at[way] = at;
 	}
-	return at + l->shape.delay_us;
+	return at;
 }
 
 kith_us link_round_trip_us(const struct link *l)

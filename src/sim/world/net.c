@@ -388,7 +388,7 @@ kith_us net_round_trip_us(const struct net *net, uint32_t a, uint32_t b)
 
 bool net_overflows(struct net *net, uint32_t from, uint32_t to, size_t len)
 {
-	kith_us at = net->world->now;
+	const kith_us at = net->world->now;
 
 	if (net_weather_of(net, from, to)->bytes_per_s != 0 &&
 	    net->hosts[from].egress_free - at > NET_EGRESS_QUEUE)
@@ -400,7 +400,6 @@ bool net_overflows(struct net *net, uint32_t from, uint32_t to, size_t len)
 			l->offered_bytes += len;
 			return true;
 		}
-		at = (l->free_at[way] > at ? l->free_at[way] : at) + l->shape.delay_us;
 	}
 	return false;
 }
@@ -420,8 +419,12 @@ kith_us net_arrival(struct net *net, uint32_t from, uint32_t to, size_t len)
 		at = latest(at, a->egress_free) + (kith_us)(len * 1000000u / w->bytes_per_s);
 		a->egress_free = at;
 	}
-	for (enum link_way way = LINK_UP; way <= LINK_DOWN; way++)
-		at = link_cross(&net->links[link_of(net, from, to, way)], way, at, len);
+	/* Each queue is entered now. A place booked for later would delay packets that come first. */
+	for (enum link_way way = LINK_UP; way <= LINK_DOWN; way++) {
+		struct link *l = &net->links[link_of(net, from, to, way)];
+
+		at += link_cross(l, way, net->world->now, len) - net->world->now + l->shape.delay_us;
+	}
 	at = latest(at, latest(a->clogged_until, net->hosts[to].clogged_until));
 	return at + w->delay_us + (kith_us)world_below(net->world, (uint64_t)w->jitter_us + 1);
 }

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/world/reach.h"
 
+#include "base/time.h"
 #include "sim/world/watch.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* Returns whether the host runs an honest node that can take part in the protocol. */
-static bool is_sound(const struct cluster *c, uint32_t host)
+bool reach_is_sound(const struct cluster *c, uint32_t host)
 {
 	const struct cluster_node *n = &c->nodes[host];
 	const struct net_host *h = &c->net.hosts[host];
@@ -44,7 +44,7 @@ static enum checker_reach reach_of(const struct cluster *c, uint32_t host,
 	if (c->nodes[who].node == NULL || h->stopped || h->offline ||
 	    h->group != c->net.hosts[host].group)
 		return CHECKER_DOWN;
-	return is_sound(c, who) && is_open(c, host, who) &&
+	return reach_is_sound(c, who) && is_open(c, host, who) &&
 			       memcmp(&m->addrs[0], &h->addrs[0], sizeof(h->addrs[0])) == 0
 		       ? CHECKER_REACHABLE
 		       : CHECKER_UNSURE;
@@ -54,6 +54,7 @@ static enum checker_reach reach_of(const struct cluster *c, uint32_t host,
 struct terms {
 	uint32_t members, down;
 	uint32_t loss_ppm; /* on its worst path to a reachable member */
+	kith_us trip_us;   /* the longest round trip to any member */
 	bool is_connected;
 };
 
@@ -69,6 +70,8 @@ static struct terms terms_of(const struct cluster *c, uint32_t host)
 		uint32_t loss_ppm;
 
 		t.members++;
+		if (who != CLUSTER_ANY)
+			t.trip_us = kith_us_max(t.trip_us, net_round_trip_us(&c->net, host, who));
 		t.down += reach == CHECKER_DOWN;
 		if (reach != CHECKER_REACHABLE)
 			continue;
@@ -82,7 +85,7 @@ static struct terms terms_of(const struct cluster *c, uint32_t host)
 	return t;
 }
 
-static kith_us period_us(const struct cluster *c)
+kith_us reach_period_us(const struct cluster *c)
 {
 	if (c->opts.timing.period != 0)
 		return c->opts.timing.period;
@@ -107,13 +110,15 @@ static kith_us bound_us(const struct cluster *c, uint32_t host, const struct ter
 	const double periods = 20 + (m->disputed ? 10 : 3) * s + per_down * t->down;
 	const kith_us overload_us = c->nodes[host].task != NULL ? 60 * KITH_SECOND : 0;
 
-	return (kith_us)(periods / (delivered * delivered) * (double)period_us(c)) + overload_us;
+	return (kith_us)((periods * (double)reach_period_us(c) + 30 * (double)t->trip_us) /
+			 (delivered * delivered)) +
+	       overload_us;
 }
 
 static void check_host(const struct cluster *c, struct checker *k, uint32_t host)
 {
 	const struct terms t = terms_of(c, host);
-	const bool is_judged = t.is_connected && is_sound(c, host);
+	const bool is_judged = t.is_connected && reach_is_sound(c, host);
 	struct kith_member m;
 	uint32_t cursor = 0;
 

@@ -9,6 +9,9 @@
 #include "sim/world/checker.h"
 #include "sim/world/cluster.h"
 
+/* Returns whether the host runs an honest node that can take part in the protocol. */
+bool reach_is_sound(const struct cluster *c, uint32_t host);
+kith_us reach_period_us(const struct cluster *c);
 /* Shows every member of every host to checker_verdict(). */
 void reach_check(const struct cluster *c, struct checker *k);
 

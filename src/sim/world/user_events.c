@@ -17,6 +17,7 @@ int user_events_send(struct cluster *c, uint32_t origin, const char *name, size_
 	int rc;
 
 	assert(payload_bytes <= sizeof(payload));
+	c->user_event_bytes += payload_bytes;
 	c->user_event_count++;
 	for (size_t i = 0; i < payload_bytes; i++)
 		payload[i] = (uint8_t)kith_rng_mix(c->user_event_count * sizeof(payload) + i);

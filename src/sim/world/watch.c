@@ -4,18 +4,25 @@
 #include "base/time.h"
 #include "sim/world/answers.h"
 #include "sim/world/checker.h"
+#include "sim/world/conditions.h"
 #include "sim/world/deliveries.h"
 #include "sim/world/reach.h"
 #include "sim/world/report.h"
+#include "sim/world/stability.h"
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 struct watch {
 	struct checker *checker; /* owned */
 	struct deliveries *deliveries; /* owned */
 	kith_us reach_due;       /* of the next reach_check() */
+	uint64_t conditions;     /* their hash (sim/world/conditions.h) */
+	kith_us recovered_at;    /* under these conditions; KITH_NEVER while a fault lasts */
+	kith_us calm_until;      /* the changes of answers are counted anew then */
 	struct watch_host {
+		struct stability stability;
 		uint32_t walks;
 		uint64_t event_index; /* of the last user event that was checked */
 		kith_us walked_at; /* virtual time */
@@ -179,6 +186,73 @@ static void walk(struct cluster_node *n, const struct kith_stats *s, const struc
 	checker_walked(w->checker, n->index, v);
 }
 
+/* Returns a member with an instance that the host's answers lack without reason, or CLUSTER_ANY. */
+static uint32_t missing_owner(struct cluster_node *n)
+{
+	const struct cluster *c = n->cluster;
+	struct kith_member m;
+
+	for (uint32_t who = 0; who < c->count; who++) {
+		const struct cluster_node *owner = &c->nodes[who];
+
+		if (owner->node == NULL || owner->offer_count == 0 ||
+		    kith_node_member(n->node, &owner->mid, &m) != 0 || m.quarantined)
+			continue;
+		for (uint32_t i = 0; i < owner->offer_count; i++)
+			if (answers_find(n, who, owner->offers[i].name).port != owner->offers[i].port)
+				return who;
+	}
+	return CLUSTER_ANY;
+}
+
+static uint64_t detection_bytes(const struct kith_node *node)
+{
+	struct kith_tally t;
+	uint64_t sum = 0;
+
+	for (uint32_t cursor = 0; kith_node_tallies(node, &cursor, &t) && t.kind <= KITH_TALLY_BYTES;)
+		if (t.kind == KITH_TALLY_BYTES &&
+		    (strcmp(t.label, "probe") == 0 || strcmp(t.label, "relay") == 0))
+			sum += t.value;
+	return sum;
+}
+
+static void sample_host(struct cluster_node *n)
+{
+	struct cluster *c = n->cluster;
+	const struct net_host *h = &c->net.hosts[n->index];
+	struct stability_sample s = {
+		.now = c->world.now,
+		.detection_bytes = detection_bytes(n->node),
+		.payload_bytes = h->udp_bytes_sent + h->tcp_bytes_sent,
+		.datagrams = h->udp_sent,
+		.dropped = h->udp_dropped,
+		.delayed = h->udp_delayed,
+		.is_recovered = c->world.now >= c->watch->recovered_at,
+	};
+
+	s.missing = s.is_recovered ? missing_owner(n) : CLUSTER_ANY;
+	s.changes = answers_longest_run(n, &s.changing);
+	stability_add(&c->watch->hosts[n->index].stability, n->index, &s, on_broken, c);
+}
+
+static void check_stability(struct cluster *c)
+{
+	struct watch *w = c->watch;
+	const uint64_t conditions = conditions_hash(c);
+
+	if (conditions != w->conditions || c->world.now >= w->calm_until) {
+		w->calm_until = c->world.now + STABILITY_CALM_US;
+		answers_end_runs(c);
+	}
+	if (conditions != w->conditions)
+		w->recovered_at = kith_us_add(c->world.now, conditions_recovery_us(c));
+	w->conditions = conditions;
+	for (uint32_t i = 0; i < c->count; i++)
+		if (c->nodes[i].node != NULL && c->nodes[i].insider == NULL)
+			sample_host(&c->nodes[i]);
+}
+
 void watch_step(struct cluster_node *n, const struct kith_view *v, bool changed)
 {
 	struct cluster *c = n->cluster;
@@ -205,6 +279,8 @@ void watch_step(struct cluster_node *n, const struct kith_view *v, bool changed)
 	if (c->world.now >= w->reach_due) {
 		w->reach_due = c->world.now + KITH_SECOND;
 		reach_check(c, w->checker);
+		if (c->opts.stability)
+			check_stability(c);
 	}
 }
 

@@ -58,7 +58,7 @@ static void what_no_helper_confirms_is_not_said_at_once(void **state)
 	fix_end(&s.f);
 }
 
-/* While half of our own rounds fail, we are more likely the broken one. */
+/* While local health is poor, we are more likely the broken one. */
 static void in_doubt_one_suspicion_a_second_is_signed(void **state)
 {
 	struct scene s;
@@ -66,7 +66,7 @@ static void in_doubt_one_suspicion_a_second_is_signed(void **state)
 
 	(void)state;
 	scene_setup(&s, 5);
-	s.f.n->probes->verdicts = 0xff;
+	kith_health_adjust(s.f.n, KITH_HEALTH_GOOD + 1);
 	for (i = 0; i < 5; i++) {
 		kith_suspect_round_failed(
 			s.f.n, person_peer(&s.f, &s.more[i]),
@@ -146,9 +146,9 @@ static void who_hears_again_looks_again(void **state)
 	convicts_unless_it(true);
 }
 
-/* Two others suspect us, and we refute, so often that they take their time; that many of our own last
- * rounds failed. */
-static void we_are_disputed(struct scene *s, uint32_t failed)
+/* Two others suspect us, and we refute, so often that they take their time; local health then has that
+ * score. */
+static void we_are_disputed(struct scene *s, uint32_t score)
 {
 	uint8_t record[KITH_RECORD_MAX];
 	int i, who;
@@ -161,7 +161,7 @@ static void we_are_disputed(struct scene *s, uint32_t failed)
 							    record));
 	}
 	assert_true(kith_is_disputed(s->f.n, s->f.n->own->peer));
-	s->f.n->probes->verdicts = (1u << failed) - 1;
+	s->f.n->health->score = score;
 	fix_collect(&s->f);
 }
 
@@ -172,9 +172,9 @@ static void who_is_disputed_and_hears_badly_is_mute(void **state)
 
 	(void)state;
 	scene_setup(&s, 4);
-	s.f.n->probes->verdicts = (1u << KITH_MUTE_ROUNDS) - 1;
+	kith_health_adjust(s.f.n, KITH_HEALTH_GOOD + 1);
 	assert_false(kith_accuse_is_mute(s.f.n)); /* others may be silent, and nobody says that it is we */
-	we_are_disputed(&s, KITH_MUTE_ROUNDS);
+	we_are_disputed(&s, KITH_HEALTH_GOOD + 1);
 	own_failure(&s, SILENT, false);
 	assert_int_equal(s.f.n->stats.suspicions_sent, 0);
 	assert_int_equal(evidence(&s), 1);
@@ -189,7 +189,7 @@ static void nobody_is_silenced_by_what_others_say(void **state)
 
 	(void)state;
 	scene_setup(&s, 4);
-	we_are_disputed(&s, KITH_MUTE_ROUNDS - 1);
+	we_are_disputed(&s, KITH_HEALTH_GOOD);
 	own_failure(&s, SILENT, false);
 	assert_int_equal(s.f.n->stats.suspicions_sent, 1);
 	fix_end(&s.f);
@@ -200,7 +200,7 @@ static void gives_up_silently(struct scene *s)
 {
 	int i;
 
-	we_are_disputed(s, KITH_MUTE_ROUNDS);
+	we_are_disputed(s, KITH_HEALTH_GOOD + 1);
 	for (i = 0; i < 4; i++) {
 		s->f.n->now = s->f.now += 8 * KITH_SECOND;
 		own_failure(s, SILENT, true);
@@ -234,13 +234,14 @@ static void whom_the_mute_gave_up_it_asks_in_full(void **state)
 	s.f.n->now = s.f.now += KITH_SECOND;
 	kith_suspect_heard(s.f.n, s.t); /* when it is heard: the link may be one-way */
 	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
-	assert_true(kith_probe_is_probed(s.f.n, s.t));
+	fix_run(&s.f, 0);
+	assert_true(kith_queue_covers(s.f.n, s.t, KITH_ROUND_PERIOD));
 	end_all_rounds(&s);
 	fix_run(&s.f, 1);
 	kith_period_start(s.f.n); /* and every other period */
-	for (i = 0; i < 20 && !kith_probe_is_probed(s.f.n, s.t); i++)
+	for (i = 0; i < 20 && !kith_queue_covers(s.f.n, s.t, KITH_ROUND_PERIOD); i++)
 		fix_run(&s.f, s.f.n->timing.period / 10);
-	assert_true(kith_probe_is_probed(s.f.n, s.t));
+	assert_true(kith_queue_covers(s.f.n, s.t, KITH_ROUND_PERIOD));
 	fix_end(&s.f);
 }
 

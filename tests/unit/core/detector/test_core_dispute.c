@@ -7,7 +7,7 @@
 /* S of this scene: five members or so. */
 static kith_us patience(const struct scene *s)
 {
-	return kith_suspect_patience(s->f.n);
+	return kith_timeout_base_us(s->f.n);
 }
 
 static void passes(struct scene *s, kith_us time)

@@ -168,11 +168,12 @@ static void the_age_is_passed_on_until_it_is_due(void **state)
 static void more_reports_than_rounds_wait_their_turn(void **state)
 {
 	(void)state;
+	f.n->disabled = KITH_FEATURE_BUDGET; /* it would stop before the table is full */
 	for (uint32_t i = 1; i < PEOPLE; i++)
 		meet(&people[i], i + 1);
 	for (uint32_t i = 0; i < PEOPLE; i++)
 		report(&reporter, &people[i], 0);
-	assert_true(kith_probe_is_busy(f.n));
+	assert_int_equal(f.n->probes->running, KITH_ROUNDS_MAX);
 	for (uint32_t i = 0; i < KITH_ROUNDS_MAX; i++)
 		kith_probe_forget(f.n, person_peer(&f, &people[i]));
 	fix_forget(&f);

@@ -191,8 +191,6 @@ static void the_detector_is_left_alone(void **state)
 	assert_int_equal(kith_talk_of(s.f.n, s.t)->rtt_us, -1);
 	assert_memory_equal(&s.f.n->zones->list[0].rtts, &rtts, sizeof(rtts));
 	assert_int_equal(s.f.n->health->score, health);
-	assert_int_equal(s.f.n->probes->verdicts, before.verdicts);
-	assert_int_equal(s.f.n->probes->first_ping_count, before.first_ping_count);
 	assert_int_equal(s.f.n->probes->answered, before.answered);
 	assert_int_equal(s.f.n->stats.rounds, 0);
 	fix_end(&s.f);
@@ -267,7 +265,7 @@ static void a_round_and_a_ping_are_told_apart(void **state)
 
 	(void)state;
 	scene_setup(&s);
-	assert_true(kith_probe_express(s.f.n, s.t, KITH_ROUND_EXPRESS, true));
+	assert_true(kith_probe_begin(s.f.n, s.t, KITH_CAUSE_FINAL));
 	fix_collect(&s.f);
 	round = asked(&s);
 	ping(&s);

@@ -46,13 +46,13 @@ static struct kith_round *begin(struct scene *s, enum kith_round_kind kind)
 {
 	s->begun = s->f.now;
 	if (kind == KITH_ROUND_PERIOD) {
-		/* Its reprobe needs a case. */
 		kith_suspect_round_failed(s->f.n, s->t,
 					  &(struct kith_round_verdict){.kind = KITH_SUSPICION_SILENCE});
 		fix_forget(&s->f);
-		kith_period_on_reprobe(s->f.n, s->t);
+		assert_true(kith_probe_begin(s->f.n, s->t, KITH_CAUSE_SUSPECT));
 	} else {
-		assert_true(kith_probe_express(s->f.n, s->t, kind, true));
+		assert_true(kith_probe_begin(
+			s->f.n, s->t, kind == KITH_ROUND_TRIPLE ? KITH_CAUSE_REFUSAL : KITH_CAUSE_FINAL));
 	}
 	fix_collect(&s->f);
 	assert_non_null(round_of(s));
@@ -264,7 +264,7 @@ static void helpers_are_distinct_and_never_the_target(void **state)
 	}
 }
 
-/* Five above 15 % of first pings lost, eight above 40 %. */
+/* Five above 15 % of slow answers, eight above 40 %. */
 static void a_wave_grows_with_the_loss(void **state)
 {
 	static const struct {
@@ -276,8 +276,8 @@ static void a_wave_grows_with_the_loss(void **state)
 	(void)state;
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		scene_setup(&s, 20);
-		s.f.n->probes->first_pings = (uint32_t)((UINT64_C(1) << cases[i].lost) - 1);
-		s.f.n->probes->first_ping_count = (uint8_t)cases[i].of;
+		s.f.n->zones->list[0].rtts.slow_answers = (uint32_t)((UINT64_C(1) << cases[i].lost) - 1);
+		s.f.n->zones->list[0].rtts.answer_count = (uint8_t)cases[i].of;
 		begin(&s, KITH_ROUND_EXPRESS);
 		assert_int_equal(relays_by(&s), cases[i].helpers);
 		fix_run(&s.f, 200 * KITH_MS);
@@ -320,6 +320,7 @@ static void who_helped_is_asked_again(void **state)
 	begin(&s, KITH_ROUND_EXPRESS);
 	slot = is_helped(&s, 1);
 	for (i = 0; i < 10; i++) {
+		s.f.n->zones->list[0].rtts.slow_answers = 0; /* or the wave grows */
 		r = begin(&s, KITH_ROUND_EXPRESS);
 		assert_int_equal(r->helpers[0], slot);
 		assert_int_equal(r->helper_count, 4);
@@ -397,12 +398,10 @@ static void only_the_first_silence_is_held_against_us(void **state)
 	fix_run(&s.f, 400 * KITH_MS);
 	assert_int_equal(s.f.n->stats.rounds_failed, 1);
 	assert_int_equal(s.f.n->health->score, 1);
-	assert_int_equal(s.f.n->probes->verdicts, 1);
 	begin(&s, KITH_ROUND_EXPRESS);
 	fix_run(&s.f, 800 * KITH_MS); /* all times are twice as long */
 	assert_int_equal(s.f.n->stats.rounds_failed, 2);
 	assert_int_equal(s.f.n->health->score, 1);
-	assert_int_equal(s.f.n->probes->verdicts, 1);
 	fix_end(&s.f);
 }
 
@@ -481,11 +480,11 @@ static void each_ping_measures_its_own_round_trip(void **state)
 	seq = begin(&s, KITH_ROUND_PERIOD)->seq;
 	fix_run(&s.f, 110 * KITH_MS);
 	ack(&s, seq);
-	assert_int_equal(kith_talk_of(s.f.n, s.t)->rtt_us, (7 * 30 + 110) * KITH_MS / 8);
+	assert_int_equal(kith_talk_of(s.f.n, s.t)->rtt_us, 110 * KITH_MS);
 	/* An ack of a ping that was not sent yet ends the round, but measures nothing. */
 	seq = begin(&s, KITH_ROUND_PERIOD)->seq;
 	ack(&s, seq + 2);
-	assert_int_equal(kith_talk_of(s.f.n, s.t)->rtt_us, (7 * 30 + 110) * KITH_MS / 8);
+	assert_int_equal(kith_talk_of(s.f.n, s.t)->rtt_us, 110 * KITH_MS);
 	assert_null(round_of(&s));
 	fix_end(&s.f);
 }

@@ -311,35 +311,6 @@ static void nobody_is_asked_after_the_leave(void **state)
 
 /* --- limits ----------------------------------------------------------------------------------- */
 
-static void looks_have_their_rates(void **state)
-{
-	enum { PEOPLE = 60 };
-	struct person p;
-	struct kith_peer *peers[PEOPLE];
-	struct fix f;
-	uint32_t i, begun = 0;
-
-	(void)state;
-	fix_setup(&f);
-	for (i = 0; i < PEOPLE; i++)
-		peers[i] = person_joins(&f, &p, 1 + i);
-	kith_timer_stop(f.n, &f.n->period->timer);
-	for (i = 0; i < 20; i++)
-		begun += kith_probe_express(f.n, peers[i], KITH_ROUND_EXPRESS, false);
-	assert_int_equal(begun, 10);
-	/* One under way is enough, whatever the rate. */
-	assert_true(kith_probe_express(f.n, peers[0], KITH_ROUND_EXPRESS, false));
-	assert_int_equal(f.n->stats.rounds_express, 10);
-	for (i = 20; i < PEOPLE; i++)
-		begun += kith_probe_express(f.n, peers[i], KITH_ROUND_EXPRESS, true);
-	assert_int_equal(begun, 50);
-	/* A triple look takes the place of an express one. */
-	assert_true(kith_probe_express(f.n, peers[0], KITH_ROUND_TRIPLE, true));
-	assert_int_equal(rounds_in_use(&f), 50);
-	fix_collect(&f);
-	fix_end(&f);
-}
-
 static void health_stays_within_its_bounds(void **state)
 {
 	struct fix f;
@@ -372,7 +343,6 @@ int main(void)
 		cmocka_unit_test(an_error_only_hurries),
 		cmocka_unit_test(a_last_look_that_a_pause_ended_is_taken_again),
 		cmocka_unit_test(nobody_is_asked_after_the_leave),
-		cmocka_unit_test(looks_have_their_rates),
 		cmocka_unit_test(health_stays_within_its_bounds),
 	};
 

@@ -120,6 +120,43 @@ static void a_liar_causes_few_reports_and_no_silence(void **state)
 		assert_false(shown(&people[i]).silent);
 }
 
+/* Returns whether a silence of the target is shown. The target then ends it by an answer. */
+static bool shows_a_pause(void)
+{
+	struct kith_peer *p = person_peer(&f, target);
+	bool is_shown;
+
+	kith_silence_missed(f.n, p);
+	is_shown = shown(target).silent;
+	kith_suspect_answered(f.n, p, f.now);
+	assert_false(shown(target).silent);
+	return is_shown;
+}
+
+static void two_false_alarms_damp_silence_for_ten_minutes(void **state)
+{
+	(void)state;
+	assert_true(shows_a_pause());
+	assert_true(shows_a_pause());
+	assert_false(shows_a_pause());
+	fix_run(&f, KITH_SILENCE_MEMORY - KITH_SECOND);
+	assert_false(shows_a_pause());
+	fix_run(&f, KITH_SILENCE_MEMORY);
+	assert_true(shows_a_pause());
+}
+
+static void a_round_that_may_be_a_local_fault_is_no_silence(void **state)
+{
+	struct kith_peer *p = person_peer(&f, target);
+
+	(void)state;
+	kith_suspect_round_failed(f.n, p, &(struct kith_round_verdict){.is_alone = true});
+	kith_suspect_round_failed(f.n, p, &(struct kith_round_verdict){.is_unconfirmed = true});
+	assert_false(shown(target).silent);
+	kith_suspect_round_failed(f.n, p, &(struct kith_round_verdict){0});
+	assert_true(shown(target).silent);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -129,6 +166,8 @@ int main(void)
 		TEST(a_report_waits_for_the_host_to_rely),
 		TEST(repeats_and_idle_reports_are_not_relayed),
 		TEST(a_liar_causes_few_reports_and_no_silence),
+		TEST(two_false_alarms_damp_silence_for_ten_minutes),
+		TEST(a_round_that_may_be_a_local_fault_is_no_silence),
 	};
 
 	return cmocka_run_group_tests_name("core/reach", tests, NULL, NULL);

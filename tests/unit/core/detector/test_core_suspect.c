@@ -219,8 +219,10 @@ static void the_failed_who_speak_are_told_why(void **state)
 	kith_rumor_drop(s.f.n, &h->rumor, h->record); /* or it would ride along */
 	fix_forget(&s.f);
 	for (uint32_t second = 1; second <= 2; second++) {
-		for (int i = 0; i < 5; i++)
+		for (int i = 0; i < 5; i++) {
 			person_say(&s.f, &s.target, &ping);
+			fix_run(&s.f, 0);
+		}
 		assert_int_equal(person_heard(&s.f, &s.target, KITH_MSG_PING, NULL), second);
 		assert_int_equal(person_heard(&s.f, &s.target, KITH_MSG_RECORD, NULL), second);
 		fix_run(&s.f, KITH_SECOND);
@@ -334,7 +336,7 @@ static void enough_refusals_and_half_a_second(void **state)
 	fix_run(&s.f, 300 * KITH_MS);
 	assert_int_equal(s.t->status, KITH_STATUS_SUSPECT);
 	other_says(&s, 1, REFUSED);
-	fix_run(&s.f, KITH_REFUSED_WAIT - KITH_MS);
+	fix_run(&s.f, 499 * KITH_MS);
 	assert_int_equal(s.t->status, KITH_STATUS_SUSPECT);
 	fix_run(&s.f, 200 * KITH_MS);
 	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
@@ -400,9 +402,11 @@ static void an_observer_looks_for_itself_once_a_second(void **state)
 	(void)state;
 	scene_setup(&s, 4);
 	other_says(&s, 0, SILENT);
+	fix_run(&s.f, 0);
 	assert_int_equal(s.f.n->stats.rounds_express, 1);
 	for (i = 1; i < 4; i++)
 		other_says(&s, i, SILENT);
+	fix_run(&s.f, 0);
 	assert_int_equal(s.f.n->stats.rounds_express, 1);
 	fix_end(&s.f);
 }

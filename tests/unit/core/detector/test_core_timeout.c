@@ -6,7 +6,7 @@
 static struct kith_case *suspected(struct scene *s)
 {
 	scene_setup(s, 4);
-	s->f.n->probes->answer_count = 32;
+	s->f.n->zones->list[0].rtts.answer_count = 32;
 	for (uint32_t i = 0; i < 3; i++)
 		other_says(s, i, SILENT);
 	return kith_peer_case(s->t);
@@ -23,13 +23,13 @@ static void any_doubt_restores_the_long_timeout(void **state)
 
 	(void)state;
 	suspected(&s);
-	s.f.n->probes->slow_answers = 0xf;
+	s.f.n->zones->list[0].rtts.slow_answers = 0xf;
 	assert_int_equal(timeout_ms(&s), 2000);
-	s.f.n->probes->slow_answers = 0x1f;
+	s.f.n->zones->list[0].rtts.slow_answers = 0x1f;
 	assert_int_equal(timeout_ms(&s), 3000);
-	s.f.n->probes->slow_answers = 0;
+	s.f.n->zones->list[0].rtts.slow_answers = 0;
 	kith_health_adjust(s.f.n, 3);
-	assert_int_equal(timeout_ms(&s), 3000);
+	assert_int_equal(timeout_ms(&s), 6000); /* poor health also doubles S */
 	kith_health_adjust(s.f.n, -1);
 	assert_int_equal(timeout_ms(&s), 2000);
 	kith_dispute_refuted(s.f.n, s.t);
@@ -54,25 +54,63 @@ static void only_a_signer_that_waited_ends_the_grace_period(void **state)
 	fix_end(&s.f);
 }
 
+static void ack(struct scene *s, uint32_t seq)
+{
+	person_say(&s->f, &s->target,
+		   &(struct kith_msg){.kind = KITH_MSG_ACK, .n = seq, .root = fix_root});
+}
+
+/* Runs a round that gets no ack in 400 ms, and returns the number of its first ping. */
+static uint32_t miss_round(struct scene *s)
+{
+	uint32_t seq;
+
+	assert_true(kith_probe_begin(s->f.n, s->t, KITH_CAUSE_FINAL));
+	seq = s->f.n->probes->rounds[0]->seq;
+	fix_collect(&s->f);
+	kith_node_stream(s->f.n, s->f.now, fix_last(&s->f, KITH_OUT_CONNECT)->stream,
+			 KITH_STREAM_CONNECTED, NULL);
+	fix_run(&s->f, 400 * KITH_MS);
+	assert_int_equal(s->f.n->stats.rounds_failed, 1);
+	assert_int_equal(evidence(s), 1);
+	return seq;
+}
+
 static void a_late_ack_clears_a_stall_and_an_older_one_does_not(void **state)
 {
-	struct kith_msg ack = {.kind = KITH_MSG_ACK, .root = fix_root};
-	struct kith_round_verdict v = {.kind = SILENT, .path = KITH_PATH_TCP_ACCEPTED};
 	struct scene s;
+	uint32_t older, seq;
 
 	(void)state;
 	scene_setup(&s, 4);
-	ack.n = kith_probe_numbers(s.f.n);
-	v.seq = kith_probe_numbers(s.f.n);
-	v.begun = s.f.now;
-	kith_suspect_round_failed(s.f.n, s.t, &v);
-	person_say(&s.f, &s.target, &ack);
+	older = kith_probe_numbers(s.f.n);
+	seq = miss_round(&s);
+	ack(&s, older);
 	assert_int_equal(evidence(&s), 1);
-	ack.n = v.seq;
-	person_say(&s.f, &s.target, &ack);
+	assert_int_equal(s.f.n->zones->list[0].rtts.samples, 0);
+	ack(&s, seq);
 	assert_null(kith_peer_case(s.t));
 	assert_int_equal(s.f.n->stats.suspicions_sent, 0);
-	assert_int_equal(s.f.n->stats.rounds, 0);
+	assert_int_equal(s.f.n->stats.rounds, 1);
+	assert_int_equal(kith_talk_of(s.f.n, s.t)->rtt_us, 400 * KITH_MS);
+	ack(&s, seq); /* it counts once */
+	assert_int_equal(s.f.n->zones->list[0].rtts.samples, 1);
+	fix_end(&s.f);
+}
+
+/* The process may have died after it sent the ack. */
+static void a_late_ack_does_not_clear_a_refusal(void **state)
+{
+	struct scene s;
+	uint32_t seq;
+
+	(void)state;
+	scene_setup(&s, 4);
+	seq = miss_round(&s);
+	own_failure(&s, REFUSED, false);
+	ack(&s, seq);
+	assert_int_equal(evidence(&s), 2);
+	assert_true(kith_peer_case(s.t)->own_refused);
 	fix_end(&s.f);
 }
 
@@ -82,6 +120,7 @@ int main(void)
 		cmocka_unit_test(any_doubt_restores_the_long_timeout),
 		cmocka_unit_test(only_a_signer_that_waited_ends_the_grace_period),
 		cmocka_unit_test(a_late_ack_clears_a_stall_and_an_older_one_does_not),
+		cmocka_unit_test(a_late_ack_does_not_clear_a_refusal),
 	};
 
 	return cmocka_run_group_tests_name("core/timeout", tests, NULL, NULL);

@@ -371,7 +371,7 @@ static void acks_and_hellos_are_heard(void **state)
 	ack.n = 7777;
 	person_say(&f, &people[0], &ack);
 	assert_view(0, 0, false);
-	assert_true(kith_probe_express(f.n, person_peer(&f, &people[0]), KITH_ROUND_EXPRESS, true));
+	assert_true(kith_probe_begin(f.n, person_peer(&f, &people[0]), KITH_CAUSE_FINAL));
 	fix_collect(&f);
 	assert_true(person_heard(&f, &people[0], KITH_MSG_PING, &ping) > 0);
 	ack.n = ping.n;

@@ -34,6 +34,32 @@ static void isolation_is_judged_when_a_member_is_added(void **state)
 	fix_end(&f);
 }
 
+static void old_failures_count_only_for_a_node_that_is_alone(void **state)
+{
+	struct kith_peer *peers[4];
+	struct person p;
+	struct fix f;
+
+	(void)state;
+	fix_setup(&f);
+	kith_period_stop(f.n);
+	for (uint32_t i = 0; i < 4; i++)
+		peers[i] = person_joins(&f, &p, i + 1);
+	fails(&f, peers[0]);
+	fails(&f, peers[1]);
+	fix_run(&f, KITH_FAILURE_RECENT - KITH_SECOND);
+	assert_true(f.n->peers->isolated);
+	fix_run(&f, KITH_SWEEP);
+	assert_int_equal(fix_events(&f, KITH_EVENT_REJOINED), 1);
+	fails(&f, peers[2]);
+	assert_false(f.n->peers->isolated);
+	fails(&f, peers[3]);
+	fix_run(&f, KITH_FAILURE_RECENT + KITH_SWEEP);
+	assert_int_equal(f.n->peers->long_failed, 4);
+	assert_true(f.n->peers->isolated);
+	fix_end(&f);
+}
+
 static bool is_known(struct fix *f, const struct person *p)
 {
 	return person_peer(f, p) != NULL;
@@ -101,6 +127,27 @@ static void the_gone_are_forgotten_in_their_time(void **state)
 	fix_end(&f);
 }
 
+static void members_are_forgotten_at_the_full_minute(void **state)
+{
+	struct person p, q;
+	struct fix f;
+
+	(void)state;
+	fix_setup(&f); /* at a full minute */
+	kith_period_stop(f.n);
+	f.n->reap_after = 3600 * KITH_SECOND;
+	fix_run(&f, 10 * KITH_SECOND);
+	fails(&f, person_joins(&f, &p, 1));
+	fix_run(&f, 40 * KITH_SECOND);
+	fails(&f, person_joins(&f, &q, 2));
+	fix_run(&f, 3610 * KITH_SECOND - KITH_MS);
+	kith_peers_sweep(f.n); /* a sweep for another reason */
+	assert_true(is_known(&f, &p) && is_known(&f, &q));
+	fix_run(&f, KITH_MS);
+	assert_false(is_known(&f, &p) || is_known(&f, &q));
+	fix_end(&f);
+}
+
 /* Who came by a ticket says so, and goes soon. */
 static void a_tickets_host_is_forgotten_after_ten_minutes(void **state)
 {
@@ -154,6 +201,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(isolation_is_judged_when_a_member_is_added),
+		cmocka_unit_test(old_failures_count_only_for_a_node_that_is_alone),
+		cmocka_unit_test(members_are_forgotten_at_the_full_minute),
 		cmocka_unit_test(the_root_is_that_of_now),
 		cmocka_unit_test(who_expires_is_forgotten),
 		cmocka_unit_test(the_gone_are_forgotten_in_their_time),

@@ -3,7 +3,7 @@
 
 #include "core/members/rtt.h"
 
-/* Configured: 200 ms, so between 100 and 500. */
+/* Configured: 200 ms, so at least 100. */
 static void setup(struct fix *f, struct person *a, struct person *b)
 {
 	fix_setup(f);
@@ -46,12 +46,12 @@ static void who_is_far_gets_time(void **state)
 	(void)state;
 	setup(&f, &a, &b);
 	samples(&f, &a, 40, 170 * KITH_MS);
-	assert_in_range(timeout(&f, &a), 340 * KITH_MS, 341 * KITH_MS);
+	assert_in_range(timeout(&f, &a), 382 * KITH_MS, 383 * KITH_MS);
 	samples(&f, &b, 60, KITH_MS);
-	assert_in_range(timeout(&f, &a), 340 * KITH_MS, 341 * KITH_MS);
+	assert_in_range(timeout(&f, &a), 382 * KITH_MS, 383 * KITH_MS);
 	assert_int_equal(timeout(&f, &b), 100 * KITH_MS);
 	samples(&f, &a, 40, 900 * KITH_MS);
-	assert_int_equal(timeout(&f, &a), 500 * KITH_MS);
+	assert_in_range(timeout(&f, &a), 2025 * KITH_MS, 2075 * KITH_MS);
 	fix_end(&f);
 }
 
@@ -89,20 +89,15 @@ static void unsteady_answers_lengthen_it(void **state)
 	fix_end(&f);
 }
 
-/* The periods leave no more: a verdict comes before the next round. */
-static void it_ends_before_the_period(void **state)
+static void the_longest_round_trip_bounds_it(void **state)
 {
 	struct person a, b;
 	struct fix f;
 
 	(void)state;
-	fix_init(&f);
-	f.config.timing.probe_timeout = 600 * KITH_MS;
-	fix_start(&f);
-	person_joins(&f, &a, 1);
-	person_joins(&f, &b, 2);
-	samples(&f, &a, 40, 900 * KITH_MS);
-	assert_int_equal(timeout(&f, &a), 700 * KITH_MS);
+	setup(&f, &a, &b);
+	samples(&f, &a, 40, 900 * KITH_SECOND);
+	assert_int_equal(timeout(&f, &a), 9 * KITH_RTT_MAX / 4);
 	fix_end(&f);
 }
 
@@ -113,7 +108,7 @@ int main(void)
 		cmocka_unit_test(who_is_far_gets_time),
 		cmocka_unit_test(all_are_counted_by_how_long_they_took),
 		cmocka_unit_test(unsteady_answers_lengthen_it),
-		cmocka_unit_test(it_ends_before_the_period),
+		cmocka_unit_test(the_longest_round_trip_bounds_it),
 	};
 
 	return cmocka_run_group_tests_name("core_rtt", tests, NULL, NULL);

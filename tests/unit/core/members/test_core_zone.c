@@ -341,9 +341,10 @@ static void others_are_asked_not_it(void **state)
 			(void)kith_rng_below(&s.f.n->rng, 2);
 		silent = person_peer(&s.f, &s.people[8]);
 		kith_period_confirm(s.f.n, silent);
-		assert_false(kith_probe_is_probed(s.f.n, silent));
+		assert_false(kith_queue_covers(s.f.n, silent, KITH_ROUND_PERIOD));
 		for (i = 9; i < 12; i++)
-			asked += kith_probe_is_probed(s.f.n, person_peer(&s.f, &s.people[i]));
+			asked += kith_queue_covers(s.f.n, person_peer(&s.f, &s.people[i]),
+						   KITH_ROUND_PERIOD);
 		assert_int_equal(asked, KITH_ZONE_CONFIRMS);
 		fix_end(&s.f);
 	}
@@ -360,6 +361,7 @@ static void who_is_suspected_by_others_alone_is_asked_too(void **state)
 	for (i = 9; i < 12; i++)
 		assert_non_null(kith_evidence_open(s.f.n, person_peer(&s.f, &s.people[i])));
 	kith_period_confirm(s.f.n, person_peer(&s.f, &s.people[8]));
+	fix_run(&s.f, 0);
 	assert_int_equal(s.f.n->stats.rounds_zone, KITH_ZONE_CONFIRMS);
 	fix_end(&s.f);
 }
@@ -390,8 +392,8 @@ static void each_zone_has_its_round_trips(void **state)
 		kith_rtt_sample(s.f.n, person_peer(&s.f, &s.people[4]), 150 * KITH_MS);
 	}
 	assert_int_equal(kith_rtt_timeout(s.f.n, person_peer(&s.f, &s.people[1])), 100 * KITH_MS);
-	assert_in_range(kith_rtt_timeout(s.f.n, person_peer(&s.f, &s.people[5])), 300 * KITH_MS,
-			302 * KITH_MS);
+	assert_in_range(kith_rtt_timeout(s.f.n, person_peer(&s.f, &s.people[5])), 337 * KITH_MS,
+			339 * KITH_MS);
 	fix_end(&s.f);
 }
 
@@ -443,16 +445,16 @@ static void helpers_are_near_first(void **state)
 
 	(void)state;
 	setup(&s, 5, 40, 0, 0);
-	assert_true(kith_probe_begin(s.f.n, person_peer(&s.f, &s.people[20]), KITH_ROUND_PERIOD));
+	assert_true(kith_probe_begin(s.f.n, person_peer(&s.f, &s.people[20]), KITH_CAUSE_PERIOD));
 	for (i = 0; i < s.f.n->probes->round_count && r == NULL; i++)
 		if (s.f.n->probes->rounds[i]->in_use)
 			r = s.f.n->probes->rounds[i];
 	assert_non_null(r);
-	kith_helpers_ask(s.f.n, r);
+	kith_helpers_ask(s.f.n, r, true);
 	assert_int_equal(r->helper_count, KITH_HELPERS);
 	for (i = 0; i < r->helper_count; i++)
 		assert_true(kith_zone_is_near(s.f.n, kith_peer_at(s.f.n, r->helpers[i])));
-	kith_helpers_ask(s.f.n, r);
+	kith_helpers_ask(s.f.n, r, true);
 	assert_int_equal(r->helper_count, 2 * KITH_HELPERS);
 	fix_end(&s.f);
 }

@@ -49,6 +49,7 @@ static void relays_above_the_table_are_not_carried(void **state)
 
 	(void)state;
 	fix_setup(&f);
+	f.n->disabled = KITH_FEATURE_BUDGET; /* it would stop before the table is full */
 	for (i = 0; i <= MEMBERS; i++) {
 		person_joins(&f, &people[i], i + 1);
 		person_pair(&f, &people[i]);
@@ -65,6 +66,11 @@ static void relays_above_the_table_are_not_carried(void **state)
 	assert_int_equal(f.n->stats.drops.rate, 1);
 	fix_run(&f, 2 * KITH_RELAY_KEPT);
 	person_say(&f, &people[0], &ask);
+	assert_int_equal(f.n->stats.relays, KITH_RELAYS_MAX + 1);
+	f.n->disabled = 0;
+	kith_budget_spend(f.n, NULL, KITH_TRAFFIC_RELAY, 20000);
+	ask.n++;
+	person_say(&f, &people[0], &ask); /* the table has room, and the budget has none */
 	assert_int_equal(f.n->stats.relays, KITH_RELAYS_MAX + 1);
 	fix_check(&f);
 	fix_end(&f);

@@ -86,6 +86,7 @@ static bool serves(const struct kith_mid *node, uint32_t depth, const struct kit
 static void branches_cover_each_served_member_once(void **state)
 {
 	(void)state;
+	f.n->zones->list[0].budget.sample_at = KITH_NEVER; /* its pings would carry ids */
 	for (uint32_t depth = 1; depth <= KITH_TREE_LEAF; depth++) {
 		uint32_t covered[PEOPLE] = {0};
 		const size_t len = deliver(next_record(&people[depth]));

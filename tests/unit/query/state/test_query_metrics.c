@@ -243,6 +243,29 @@ static void counters_have_the_names_of_their_form(void **state)
 		    "process_cpu_seconds_total 1.5\n");
 }
 
+static void tallies_have_one_family_for_each_kind(void **state)
+{
+	static const struct kith_tally tallies[] = {
+		{KITH_TALLY_ROUNDS, "final", 1},  {KITH_TALLY_ROUNDS, "period", 2},
+		{KITH_TALLY_BYTES, "vital", 3},	  {KITH_TALLY_DEFERRED, "data", 4},
+		{KITH_TALLY_BUDGET, "", 2096000}, {KITH_TALLY_BUDGET, "b", 2500}};
+	const char *text;
+
+	(void)state;
+	w.node->tallies = tallies;
+	w.node->tally_count = sizeof(tallies) / sizeof(tallies[0]);
+	text = parsed(KITH_METRICS_TEXT);
+	holds(text, "\n# TYPE kith_rounds_by_cause_total counter\n"
+		    "kith_rounds_by_cause_total{cause=\"final\"} 1\n"
+		    "kith_rounds_by_cause_total{cause=\"period\"} 2\n");
+	holds(text, "\nkith_budget_spent_bytes_total{account=\"vital\"} 3\n");
+	holds(text, "\nkith_budget_deferred_total{account=\"data\"} 4\n");
+	holds(text, "\n# TYPE kith_budget_bytes_per_second gauge\n"
+		    "kith_budget_bytes_per_second{zone=\"\"} 2096000\n"
+		    "kith_budget_bytes_per_second{zone=\"b\"} 2500\n");
+	parsed(KITH_METRICS_OPEN);
+}
+
 static void a_histogram_adds_up(void **state)
 {
 	const char *text = parsed(KITH_METRICS_TEXT);
@@ -337,6 +360,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(counters_have_the_names_of_their_form, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(tallies_have_one_family_for_each_kind, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_histogram_adds_up, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(what_is_not_known_is_left_out, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(members_and_views_are_told, set_up, tear_down),

@@ -221,7 +221,8 @@ static void silent_helpers_make_it_slower(void **state)
 	fix_run(&s.f, KITH_SECOND);
 	assert_int_equal(s.f.n->stats.health, 3); /* one for each */
 	kith_period_on_timer(s.f.n, NULL);
-	assert_int_equal(s.f.n->probes->rounds[0]->factor, 4);
+	assert_int_equal(s.f.n->probes->rounds[0]->direct_us, 4 * s.f.n->timing.probe_timeout);
+	assert_int_equal(s.f.n->probes->rounds[0]->relay_us, 4 * s.f.n->timing.relay_timeout);
 	assert_int_equal(s.f.n->period->timer.heap.at, s.f.n->now + 4 * KITH_SECOND);
 	fix_end(&s.f);
 }

@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: ISC */
+#include "core/members/budget.h"
+
+#include "core/members/peer.h"
+#include "core/members/trace.h"
+#include "core/members/zone.h"
+#include "core/runtime/state.h"
+
+static const struct {
+	uint32_t least_bytes_per_s;
+	uint8_t doublings;
+} accounts[] = {
+#define X(name, label, rate, doublings) {rate, doublings},
+	KITH_ACCOUNTS(X)
+#undef X
+};
+
+static const struct {
+	enum kith_account account;
+	uint8_t quarters;
+} traffics[] = {
+#define X(name, account, quarters) {KITH_ACCOUNT_##account, quarters},
+	KITH_TRAFFICS(X)
+#undef X
+};
+
+static struct kith_zone *zone_of(const struct kith_node *n, const struct kith_peer *p)
+{
+	return &n->zones->list[p != NULL ? p->zone : n->zones->own];
+}
+
+/* --- rates ---------------------------------------------------------------------------------- */
+
+static int level_of(const struct kith_budget *b)
+{
+	return KITH_BUDGET_LEVELS - b->halvings;
+}
+
+static int64_t bytes_per_s(const struct kith_budget *b, enum kith_account a)
+{
+	return (int64_t)accounts[a].least_bytes_per_s
+	       << (level_of(b) < accounts[a].doublings ? level_of(b) : accounts[a].doublings);
+}
+
+/* Returns the time that pays for a full burst. A low rate needs a longer one to afford a round. */
+static kith_us burst_us(const struct kith_budget *b)
+{
+	return kith_us_max(KITH_SECOND, KITH_BUDGET_BURST_S * KITH_SECOND >> level_of(b));
+}
+
+uint64_t kith_budget_rate(const struct kith_budget *b)
+{
+	int64_t sum = 0;
+
+	for (enum kith_account a = 0; a < KITH_ACCOUNT_COUNT; a++)
+		sum += bytes_per_s(b, a);
+	return (uint64_t)sum;
+}
+
+/* Each debt keeps its bytes, up to a full burst at the new rate. */
+static void set_level(struct kith_node *n, const struct kith_peer *p, int level, const char *why)
+{
+	struct kith_budget *b = &zone_of(n, p)->budget;
+	const struct kith_budget before = *b;
+
+	if (level < level_of(b))
+		kith_trace(n, "budget.lower", p, why);
+	b->halvings = (uint8_t)(KITH_BUDGET_LEVELS - level);
+	for (enum kith_account a = 0; a < KITH_ACCOUNT_COUNT; a++)
+		if (b->paid_at[a] > n->now)
+			b->paid_at[a] = n->now + kith_us_min((b->paid_at[a] - n->now) *
+								     bytes_per_s(&before, a) /
+								     bytes_per_s(b, a),
+							     burst_us(b));
+}
+
+static bool has_one_member(const struct kith_node *n, const struct kith_peer *p)
+{
+	return zone_of(n, p)->present <= 1u + (zone_of(n, p) == zone_of(n, NULL));
+}
+
+/* Records trouble with p, and returns whether another member of its path has had some lately. One
+ * bad member must not slow the traffic to all others. */
+static bool blames_path(struct kith_node *n, const struct kith_peer *p)
+{
+	struct kith_budget *b = &zone_of(n, p)->budget;
+	const kith_us until = n->now + n->timing.period * 2 * KITH_LATE_PERIODS;
+
+	if (b->troubled_slot != p->slot)
+		b->shared_until = b->troubled_until;
+	b->troubled_slot = p->slot;
+	b->troubled_until = until;
+	return n->now < b->shared_until || has_one_member(n, p);
+}
+
+void kith_budget_answered(struct kith_node *n, const struct kith_peer *p,
+			  enum kith_answer_speed speed)
+{
+	struct kith_budget *b = &zone_of(n, p)->budget;
+	/* Occasional loss is common on long paths, and must not slow their probes. */
+	const bool is_tolerated = speed == KITH_ANSWER_RETRIED && kith_rtt_is_prompt(n, p) &&
+				  level_of(b) / 2 < accounts[KITH_ACCOUNT_PROBE].doublings;
+
+	b->unsampled_bytes = 0;
+	kith_budget_heard(n, p);
+	if (speed == KITH_ANSWER_PROMPT) {
+		if (b->halvings == 0 || n->now < b->raise_at)
+			return;
+		set_level(n, p, level_of(b) + 1, NULL);
+		b->raise_at = n->now + n->timing.period / 2;
+	} else if (blames_path(n, p) && !is_tolerated) {
+		set_level(n, p, level_of(b) / 2, speed == KITH_ANSWER_LATE ? "late" : "retried");
+		b->raise_at = n->now + KITH_LATE_PERIODS * n->timing.period;
+	}
+}
+
+/* --- silence -------------------------------------------------------------------------------- */
+
+void kith_budget_heard(struct kith_node *n, const struct kith_peer *p)
+{
+	struct kith_budget *b = &zone_of(n, p)->budget;
+
+	b->heard_at = n->now;
+	b->missed = 0;
+}
+
+bool kith_budget_is_silent(const struct kith_node *n, const struct kith_peer *p)
+{
+	const uint8_t missed = zone_of(n, p)->budget.missed;
+
+	return missed >= 2 || (missed == 1 && has_one_member(n, p));
+}
+
+bool kith_budget_is_cut(const struct kith_node *n, const struct kith_peer *p)
+{
+	return zone_of(n, p)->members >= KITH_ZONE_LEAST && kith_budget_is_silent(n, p) &&
+	       KITH_USES(n, BUDGET);
+}
+
+/* While other members of the path answer promptly, an unanswered round is no sign of congestion. */
+void kith_budget_missed(struct kith_node *n, const struct kith_peer *p, kith_us begun,
+			bool is_first)
+{
+	struct kith_budget *b = &zone_of(n, p)->budget;
+	const int most = accounts[KITH_ACCOUNT_PROBE].doublings;
+
+	b->missed += is_first && b->heard_at < begun && b->missed < 2;
+	if ((!kith_budget_is_silent(n, p) && (kith_rtt_is_prompt(n, p) || !blames_path(n, p))) ||
+	    n->now < b->lower_at || level_of(b) == 0)
+		return;
+	set_level(n, p, level_of(b) > most ? most : level_of(b) - 1, "lost");
+	b->lower_at = n->now + n->timing.period;
+}
+
+/* --- spending ------------------------------------------------------------------------------- */
+
+static kith_us ready_at(const struct kith_budget *b, enum kith_traffic traffic)
+{
+	const enum kith_account a = traffics[traffic].account;
+
+	return b->paid_at[a] - burst_us(b) * traffics[traffic].quarters / 4;
+}
+
+kith_us kith_budget_ready_at(const struct kith_node *n, const struct kith_peer *p,
+			     enum kith_traffic traffic)
+{
+	if (traffic == KITH_TRAFFIC_VITAL || !KITH_USES(n, BUDGET))
+		return n->now;
+	return kith_us_max(n->now, kith_us_max(ready_at(&zone_of(n, p)->budget, traffic),
+					       ready_at(&n->budgets->node, traffic)));
+}
+
+bool kith_budget_has(const struct kith_node *n, const struct kith_peer *p,
+		     enum kith_traffic traffic)
+{
+	const bool can_wait = traffic == KITH_TRAFFIC_EXTRA || traffic > KITH_TRAFFIC_SYNC;
+
+	return kith_budget_ready_at(n, p, traffic) == n->now &&
+	       !(can_wait && zone_of(n, p) != zone_of(n, NULL) && kith_budget_is_cut(n, p));
+}
+
+bool kith_budget_allows(struct kith_node *n, const struct kith_peer *p, enum kith_traffic traffic)
+{
+	if (kith_budget_has(n, p, traffic))
+		return true;
+	n->budgets->deferred[traffics[traffic].account]++;
+	return false;
+}
+
+/* The debt is limited, that for data most: TCP paces a large sync by itself. */
+static void charge(const struct kith_node *n, struct kith_budget *b, enum kith_account a,
+		   int64_t bytes)
+{
+	b->paid_at[a] =
+		kith_us_max(b->paid_at[a], n->now) + bytes * KITH_SECOND / bytes_per_s(b, a);
+	b->paid_at[a] = kith_us_min(b->paid_at[a],
+				    n->now + (a == KITH_ACCOUNT_DATA ? 5 : 8) * burst_us(b) / 4);
+}
+
+/* The regular probe may not visit a path for many seconds, and data can fill it much sooner. */
+static void sample_soon(struct kith_node *n, const struct kith_peer *p, size_t bytes)
+{
+	struct kith_budget *b = &zone_of(n, p)->budget;
+
+	if (b->unsampled_bytes < KITH_BUDGET_SAMPLE_BYTES)
+		b->unsampled_bytes += (uint32_t)bytes;
+	if (b->unsampled_bytes < KITH_BUDGET_SAMPLE_BYTES || n->now < b->sample_at || p == NULL ||
+	    !kith_peer_is_up(p) || kith_peer_case(p) != NULL || !KITH_USES(n, BUDGET) ||
+	    kith_timer_is_set(&n->budgets->sample))
+		return;
+	b->unsampled_bytes = 0;
+	b->sample_at = n->now + n->timing.probe_timeout;
+	n->budgets->sampled = p->record->mid;
+	kith_timer_set(n, &n->budgets->sample, n->now);
+}
+
+void kith_budget_spend(struct kith_node *n, const struct kith_peer *p, enum kith_traffic traffic,
+		       size_t bytes)
+{
+	const enum kith_account a = traffics[traffic].account;
+
+	n->budgets->sent_bytes[a] += bytes;
+	if (a == KITH_ACCOUNT_NONE)
+		return;
+	charge(n, &zone_of(n, p)->budget, a, (int64_t)bytes);
+	charge(n, &n->budgets->node, a, (int64_t)bytes);
+	if (a == KITH_ACCOUNT_DATA && traffic != KITH_TRAFFIC_SYNC)
+		sample_soon(n, p, bytes);
+}
+
+void kith_budget_refund(struct kith_node *n, const struct kith_peer *p, size_t bytes)
+{
+	charge(n, &zone_of(n, p)->budget, KITH_ACCOUNT_PROBE, -(int64_t)bytes);
+	charge(n, &n->budgets->node, KITH_ACCOUNT_PROBE, -(int64_t)bytes);
+}
