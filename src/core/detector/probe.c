@@ -522,6 +522,7 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 		kith_partner_behind(n, r->target);
 		kith_budget_heard(n, r->target); /* a blocked port is no congestion */
 		succeed(n, r, true);
+		r->is_overdue = true; /* datagrams may only be slow, and the estimate must learn that */
 		kith_rotate_deaf(n);
 		return;
 	}

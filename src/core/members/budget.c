@@ -120,6 +120,10 @@ void kith_budget_heard(struct kith_node *n, const struct kith_peer *p)
 {
 	struct kith_budget *b = &zone_of(n, p)->budget;
 
+	/* Probes now clear the suspicions of the outage, which would each cost a refutation over
+	 * there. */
+	if (b->missed > 0 && kith_budget_is_cut(n, p))
+		b->muted_until = n->now + n->timing.period;
 	b->heard_at = n->now;
 	b->missed = 0;
 }
@@ -173,10 +177,12 @@ kith_us kith_budget_ready_at(const struct kith_node *n, const struct kith_peer *
 bool kith_budget_has(const struct kith_node *n, const struct kith_peer *p,
 		     enum kith_traffic traffic)
 {
-	const bool can_wait = traffic == KITH_TRAFFIC_EXTRA || traffic > KITH_TRAFFIC_SYNC;
+	const bool is_gossip = traffic == KITH_TRAFFIC_NEWS || traffic == KITH_TRAFFIC_DATA;
 
-	return kith_budget_ready_at(n, p, traffic) == n->now &&
-	       !(can_wait && zone_of(n, p) != zone_of(n, NULL) && kith_budget_is_cut(n, p));
+	if ((is_gossip || traffic == KITH_TRAFFIC_EXTRA) && zone_of(n, p) != zone_of(n, NULL) &&
+	    (kith_budget_is_cut(n, p) || n->now < zone_of(n, p)->budget.muted_until))
+		return false;
+	return kith_budget_ready_at(n, p, traffic) == n->now;
 }
 
 bool kith_budget_allows(struct kith_node *n, const struct kith_peer *p, enum kith_traffic traffic)

@@ -67,6 +67,7 @@ struct kith_budget {
 	kith_us sample_at;		     /* no further probe for its data before then */
 	kith_us troubled_until; /* a slow or missing answer of troubled_slot counts until then */
 	kith_us shared_until;	/* the same for the member before it */
+	kith_us muted_until;	/* the path was cut until a period before then */
 	uint32_t troubled_slot;
 	uint32_t unsampled_bytes; /* of data since the last answer */
 	uint8_t halvings;	  /* of the rate, up to KITH_BUDGET_LEVELS */
@@ -85,7 +86,8 @@ struct kith_budgets {
 /* Returns when traffic of this kind may be sent: now or later. */
 kith_us kith_budget_ready_at(const struct kith_node *n, const struct kith_peer *p,
 			     enum kith_traffic traffic);
-/* Returns whether it may be sent now. A cut path to another zone takes no data and no extras. */
+/* Returns whether it may be sent now. A path to another zone takes no gossip and no extras while it
+ * is cut, and for a period after. */
 bool kith_budget_has(const struct kith_node *n, const struct kith_peer *p,
 		     enum kith_traffic traffic);
 /* The same, and counts a refusal. */

@@ -49,6 +49,34 @@ static bool asks_within(struct fix *f, kith_us time)
 }
 
 /* A root that differs is news under way, mostly: the next ack tells whether that was all. */
+/* News arrives, and the next ack has an equal digest. */
+static void settle_by_news(struct fix *f, struct person *a)
+{
+	uint8_t record[KITH_RECORD_MAX];
+
+	a->seq++;
+	assert_int_equal(person_tells(f, a, record, person_record(f, a, record)), KITH_STORE_NEWS);
+	kith_partner_root(f->n, person_peer(f, a), false);
+}
+
+/* The equal acks of the own site must not hide that another site differs. */
+static void an_equal_ack_alone_settles_no_difference(void **state)
+{
+	struct person a;
+	struct fix f;
+
+	(void)state;
+	fix_setup(&f);
+	person_joins(&f, &a, 1);
+	come_to_rest(&f, &a);
+	settle_by_news(&f, &a);
+	assert_false(asks_at_once(&f, &a));
+	kith_partner_root(f.n, person_peer(&f, &a), false);
+	fix_run(&f, KITH_UNDER_WAY);
+	assert_true(asks_at_once(&f, &a));
+	fix_end(&f);
+}
+
 static void who_is_settled_gives_it_time(void **state)
 {
 	struct person a;
@@ -58,7 +86,7 @@ static void who_is_settled_gives_it_time(void **state)
 	fix_setup(&f);
 	person_joins(&f, &a, 1);
 	come_to_rest(&f, &a);
-	kith_partner_root(f.n, person_peer(&f, &a), false);
+	settle_by_news(&f, &a);
 	assert_false(asks_at_once(&f, &a));
 	assert_false(asks_within(&f, KITH_UNDER_WAY - 1));
 	assert_false(asks_at_once(&f, &a));
@@ -67,10 +95,10 @@ static void who_is_settled_gives_it_time(void **state)
 	kith_partner_on_end(f.n, f.n->partners->stream, KITH_SEED_JOINED);
 
 	/* One ack alone tells of news under way, however long ago it came. */
-	kith_partner_root(f.n, person_peer(&f, &a), false);
+	settle_by_news(&f, &a);
 	assert_false(asks_at_once(&f, &a));
 	assert_false(asks_within(&f, KITH_SYNC_GAP));
-	kith_partner_root(f.n, person_peer(&f, &a), false);
+	settle_by_news(&f, &a);
 	assert_false(asks_at_once(&f, &a));
 	assert_false(asks_within(&f, KITH_UNDER_WAY - 1));
 	assert_false(asks_at_once(&f, &a));
@@ -221,6 +249,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_newcomer_asks_at_once),
 		cmocka_unit_test(who_is_settled_gives_it_time),
+		cmocka_unit_test(an_equal_ack_alone_settles_no_difference),
 		cmocka_unit_test(much_news_leads_to_the_next),
 		cmocka_unit_test(only_what_is_in_vain_waits_for_long),
 		cmocka_unit_test(what_is_told_too_early_is_not_forgotten),

@@ -161,6 +161,8 @@ static void two_silent_members_cut_a_path(void **state)
 	kith_budget_missed(f.n, far, f.now, false);
 	assert_int_equal(rate(far), LEAST_BYTES_PER_S << 4);
 	kith_peer_heard(f.n, far, NULL);
+	assert_false(kith_budget_has(f.n, far, KITH_TRAFFIC_NEWS)); /* probes come first */
+	pass(f.n->timing.period);
 	assert_true(kith_budget_has(f.n, far, KITH_TRAFFIC_NEWS));
 	for (int i = 0; i < 2; i++) /* these rounds began before that packet */
 		kith_budget_missed(f.n, far, f.now - 1, true);
