@@ -122,7 +122,7 @@ plant "a suspect does not refute" src/core/local/own.c \
 	's/^\tkith_own_sign(n, KITH_OWN_REFUTE);/\t(void)0;/'
 plant "one piece of evidence is enough" "src/core/members/evidence.c src/core/detector/suspect.c" \
 	's/\*need = others >= 3 ? 3 : 2;.*/*need = 1; (void)others;/; s/is_suspect = evidence >= 2 /is_suspect = evidence >= 1 /'
-plant "reported refusals count without a local refusal" src/core/detector/suspect.c \
+plant "reported refusals count without a local refusal" src/core/detector/timeout.c \
 	's/ \&\& c->own_refused)$/)/'
 plant "verdict digests are not compared" src/core/detector/verdicts.c \
 	's/if (digest == local || /if (digest == local || local == 0 || /'

@@ -47,6 +47,8 @@ libkith_sim_la_SOURCES = \
 	%D%/scenario/verbs.h \
 	%D%/scenario/verbs_claim.c \
 	%D%/scenario/verbs_claim.h \
+	%D%/scenario/verbs_net.c \
+	%D%/scenario/verbs_net.h \
 	%D%/scenario/verbs_trust.c \
 	%D%/scenario/verbs_trust.h \
 	%D%/swarm/marks.c \
@@ -59,6 +61,8 @@ libkith_sim_la_SOURCES = \
 	%D%/swarm/swarm_outsider.h \
 	%D%/swarm/swarm_plan.c \
 	%D%/swarm/swarm_plan.h \
+	%D%/swarm/swarm_scarcity.c \
+	%D%/swarm/swarm_scarcity.h \
 	%D%/swarm/swarm_strike.c \
 	%D%/swarm/swarm_strike.h \
 	%D%/world/answers.c \

@@ -18,7 +18,8 @@ static uint32_t wave_size(const struct kith_node *n, const struct kith_peer *tar
 
 	if (n->zones->list[target->zone].rtts.answer_count < 8)
 		return KITH_HELPERS;
-	return slow_percent >= 40 ? KITH_HELPERS_MAX : slow_percent >= 15 ? KITH_HELPERS_LOSSY : KITH_HELPERS;
+	return slow_percent >= 40 ? KITH_HELPERS_MAX
+	       : slow_percent >= 15 ? KITH_HELPERS_LOSSY : KITH_HELPERS;
 }
 
 static bool was_asked(const struct kith_round *r, const struct kith_peer *p)

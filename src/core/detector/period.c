@@ -132,7 +132,8 @@ static void ping_a_dead(struct kith_node *n)
 	    kith_queue_round(n, p, KITH_CAUSE_UNREPORTED))
 		return;
 	kith_packet_ping(n, KITH_MSG_PING, 0, root, &m);
-	if (kith_packet_begin_as(n, &pk, p, is_thorough || has_room ? KITH_PACKET_INTRO_WANT : KITH_PACKET_DATA,
+	if (kith_packet_begin_as(n, &pk, p,
+				 is_thorough || has_room ? KITH_PACKET_INTRO_WANT : KITH_PACKET_DATA,
 				 KITH_TRAFFIC_STEP) &&
 	    kith_packet_add(&pk, &m)) {
 		if (pk.is_intro)

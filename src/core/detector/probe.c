@@ -3,11 +3,11 @@
 
 #include "base/check.h"
 #include "core/detector/helper.h"
-#include "core/detector/obituary.h"
 #include "core/detector/period.h"
 #include "core/detector/reach.h"
 #include "core/detector/rounds.h"
 #include "core/detector/rules.h"
+#include "core/detector/step.h"
 #include "core/detector/suspect.h"
 #include "core/detector/timeout.h"
 #include "core/local/clocks.h"
@@ -24,7 +24,6 @@
 #include "core/members/zone.h"
 #include "core/runtime/state.h"
 #include "core/transport/gossip.h"
-#include "core/transport/packet.h"
 #include "core/transport/stream.h"
 #include "core/trust/self.h"
 
@@ -40,70 +39,6 @@ static void round_end(struct kith_node *n, struct kith_round *r, bool is_overdue
 	r->is_overdue = is_overdue;
 	if (n->probes->running-- == KITH_ROUNDS_MAX)
 		kith_queue_wake(n);
-}
-
-/* Many suspects have a common cause, which no extra can get around. */
-static bool has_few_suspects(const struct kith_node *n)
-{
-	return n->suspects->cases <= KITH_EXTRA_SUSPECTS + n->peers->by_status[KITH_STATUS_FAILED] ||
-	       !KITH_USES(n, BUDGET);
-}
-
-/* An introduction is as large as fourteen pings, so it needs room for extras. Only the first round
- * of a member introduces a young session in any case. */
-static enum kith_packet_form ping_form(const struct kith_round *r, unsigned actions, bool has_room)
-{
-	if (!has_room)
-		return r->is_new && r->pings == 0 ? KITH_PACKET_ANY : KITH_PACKET_DATA;
-	if ((actions & KITH_DO_INTRO) || ((actions & KITH_DO_SECOND) && !r->target->heard_session))
-		return KITH_PACKET_INTRO_WANT;
-	return KITH_PACKET_ANY;
-}
-
-static void send_ping(struct kith_node *n, struct kith_round *r, unsigned actions, bool has_room)
-{
-	const bool is_vital = r->cause == KITH_CAUSE_PERIOD && r->pings == 0;
-	uint8_t root[8];
-	struct kith_msg m;
-	struct kith_packet pk;
-
-	KITH_ASSERT(r->pings < 3);
-	r->ping_at[r->pings] = n->now;
-	kith_packet_ping(n, KITH_MSG_PING, r->seq + r->pings, root, &m);
-	if (kith_packet_begin_as(n, &pk, r->target, ping_form(r, actions, has_room),
-				 is_vital ? KITH_TRAFFIC_VITAL : KITH_TRAFFIC_STEP) &&
-	    kith_packet_add(&pk, &m)) {
-		if (KITH_USES(n, BUDDY) && has_few_suspects(n))
-			kith_obituary_carry(n, &pk);
-		/* A lossy link may have swallowed every copy of the last refutation. */
-		if (kith_health_is_poor(n) && !pk.is_intro && KITH_USES(n, DIRECT_REFUTE) &&
-		    n->own->seq > 1 && n->now - n->own->signed_at < kith_timeout_base_us(n))
-			kith_packet_add_record(&pk, n->own->peer->record->fact.raw);
-		/* Gossip for a suspect is likely to be lost. */
-		if (kith_peer_case(r->target) == NULL || r->kind == KITH_ROUND_CUSTOM)
-			kith_gossip_fill(n, &pk);
-		kith_packet_send_to(n, &pk, (uint8_t)(r->target->addr_index + r->pings));
-	}
-	r->pings++;
-}
-
-static void connect_tcp(struct kith_node *n, struct kith_round *r)
-{
-	const struct kith_peer *p = r->target;
-	const struct kith_member_body *body = &p->record->body;
-
-	/* The kernel would repeat a lost SYN only after the round. */
-	if (r->kind == KITH_ROUND_REACH && r->stream != 0 && !kith_stream_is_accepted(n, r->stream)) {
-		kith_stream_abandon(n, r->stream);
-		r->stream = 0;
-	}
-	if (r->stream != 0 || body->addr_count == 0)
-		return; /* the former connect is still silent */
-	r->stream = kith_stream_dial(n,
-				     &body->addrs[(p->addr_index + r->connects) %
-						  body->addr_count],
-				     KITH_STREAM_FOR_PROBE, &p->record->mid, 0);
-	r->connects++;
 }
 
 /* Ends the round without suspecting its target. */
@@ -122,11 +57,6 @@ static bool is_unconfirmed(const struct kith_node *n, const struct kith_round *r
 
 	return r->helper_count > 0 && r->nacks == 0 && near->samples > 0 &&
 	       near->mean + near->deviation < n->timing.relay_timeout / 5;
-}
-
-static bool is_stalled(struct kith_node *n, const struct kith_round *r)
-{
-	return r->is_light || (r->stream != 0 && kith_stream_is_accepted(n, r->stream));
 }
 
 static uint8_t path_of(const struct kith_round *r, bool stalled)
@@ -164,7 +94,7 @@ static bool is_first_miss(const struct kith_peer *p)
 static void verdict(struct kith_node *n, struct kith_round *r)
 {
 	struct kith_peer *p = r->target;
-	const bool refused = r->refusals > 0, stalled = !refused && is_stalled(n, r);
+	const bool refused = r->refusals > 0, stalled = !refused && kith_step_is_stalled(n, r);
 	const bool is_successor = p == kith_ring_successor(n);
 	const struct kith_round_verdict v = {
 		.begun = r->begun,
@@ -218,64 +148,6 @@ static void end_reach(struct kith_node *n, struct kith_round *r, bool is_reached
 		kith_silence_missed(n, r->target);
 }
 
-/* Two members were refused and have tried relays, and this node never needed one for the target. */
-static bool is_confirming(struct kith_node *n, const struct kith_round *r)
-{
-	const struct kith_case *c = kith_peer_case(r->target);
-
-	return c != NULL && kith_evidence_refusals(c) >= 2 && kith_helper_known(n, r->target) == NULL &&
-	       (r->connects == 0 || r->refusals > 0);
-}
-
-/* Returns whether the round must try relays: it may lead to one of the first suspicions, or only a
- * relay has reached the target. */
-static bool needs_relays(const struct kith_node *n, const struct kith_round *r)
-{
-	return r->kind >= KITH_ROUND_PERIOD &&
-	       (r->is_new || r->cause == KITH_CAUSE_OBSERVER || kith_helper_known(n, r->target) != NULL);
-}
-
-/* Relays and introductions are of no use once the target's host has answered for the process. */
-static unsigned useful_actions(struct kith_node *n, const struct kith_round *r, unsigned actions,
-			       bool has_room)
-{
-	/* Only the answer to a second ping shows that a queue has dropped the first. */
-	if (r->kind == KITH_ROUND_PING)
-		return r->pings == 0 || r->cause == KITH_CAUSE_PATH ? actions : 0;
-	if ((r->kind == KITH_ROUND_PERIOD && is_stalled(n, r)) ||
-	    (r->kind == KITH_ROUND_REACH && kith_reach_is_stalled(n, r->target)))
-		return actions & KITH_DO_PING;
-	if (kith_budget_is_cut(n, r->target) && r->kind != KITH_ROUND_TRIPLE) {
-		if (!needs_relays(n, r))
-			return r->pings == 0 ? KITH_DO_PING : 0;
-		if (kith_budget_is_cut(n, NULL) && kith_helper_known(n, r->target) == NULL)
-			return actions & (KITH_DO_PING | KITH_DO_CONNECT); /* no relay answers either */
-	}
-	if ((r->kind == KITH_ROUND_TRIPLE && is_confirming(n, r)) ||
-	    (r->refusals >= 2 && kith_timeout_is_reliable(n, r->target)) ||
-	    (!needs_relays(n, r) && !has_room) ||
-	    (r->kind == KITH_ROUND_EXPRESS && kith_load_is_severe(n) &&
-	     kith_helper_known(n, r->target) == NULL))
-		return actions & (KITH_DO_PING | KITH_DO_CONNECT);
-	return actions;
-}
-
-static void act(struct kith_node *n, struct kith_round *r, unsigned actions)
-{
-	const uint64_t *sent_bytes = &n->budgets->sent_bytes[KITH_ACCOUNT_PROBE];
-	const uint64_t before = *sent_bytes;
-	const bool has_room = has_few_suspects(n) && kith_budget_has(n, r->target, KITH_TRAFFIC_EXTRA);
-
-	actions = useful_actions(n, r, actions, has_room);
-	if (actions & KITH_DO_PING)
-		send_ping(n, r, actions, has_room);
-	if (actions & KITH_DO_HELPERS)
-		kith_helpers_ask(n, r, has_room);
-	if (actions & KITH_DO_CONNECT)
-		connect_tcp(n, r);
-	r->cost_bytes += (uint32_t)(*sent_bytes - before);
-}
-
 static void end_unanswered(struct kith_node *n, struct kith_round *r)
 {
 	if (r->kind == KITH_ROUND_CUSTOM) {
@@ -284,7 +156,7 @@ static void end_unanswered(struct kith_node *n, struct kith_round *r)
 	} else if (r->kind == KITH_ROUND_PING) {
 		round_end(n, r, true);
 	} else if (r->kind == KITH_ROUND_REACH) {
-		end_reach(n, r, !kith_peer_is_up(r->target) && is_stalled(n, r));
+		end_reach(n, r, !kith_peer_is_up(r->target) && kith_step_is_stalled(n, r));
 	} else {
 		verdict(n, r);
 	}
@@ -306,7 +178,8 @@ static void run_steps(struct kith_node *n, struct kith_round *r)
 			return;
 		}
 		/* A verdict must rest on all steps, so a round waits for the budget. */
-		if (r->step > 0 && r->kind != KITH_ROUND_PING && !kith_budget_allows(n, r->target, KITH_TRAFFIC_STEP)) {
+		if (r->step > 0 && r->kind != KITH_ROUND_PING &&
+		    !kith_budget_allows(n, r->target, KITH_TRAFFIC_STEP)) {
 			kith_timer_set(n, &r->timer, kith_budget_ready_at(n, r->target, KITH_TRAFFIC_STEP));
 			return;
 		}
@@ -314,7 +187,7 @@ static void run_steps(struct kith_node *n, struct kith_round *r)
 		if (n->now - at >= KITH_LAG_MIN && KITH_USES(n, SHEDDING))
 			r->slip_us += n->now - at;
 		r->step++;
-		act(n, r, s->actions);
+		kith_step_send(n, r, s->actions);
 	}
 }
 
@@ -581,7 +454,8 @@ void kith_probe_on_pause(struct kith_node *n, kith_us pause_us)
 		r->is_overdue = false; /* its ack may have waited here */
 		if (r->in_use && pause_us > 2 * r->lag_us)
 			abort_round(n, r, false);
-		else if (r->in_use && r->kind != KITH_ROUND_TRIPLE && r->connects > 0 && !is_stalled(n, r))
+		else if (r->in_use && r->kind != KITH_ROUND_TRIPLE && r->connects > 0 &&
+			 !kith_step_is_stalled(n, r))
 			kith_timer_set(n, &r->timer, kith_us_max(n->now, r->timer.heap.at - pause_us));
 	}
 }

@@ -199,7 +199,8 @@ void kith_suspect_look_again(struct kith_node *n, struct kith_peer *p)
 		return;
 	kith_timer_set_earlier(n, &c->timer, n->now);
 	if (c->own_rounds > 0)
-		kith_timer_set_earlier(n, &p->ledger->reprobe, n->now + kith_timeout_reprobe_us(false, false));
+		kith_timer_set_earlier(n, &p->ledger->reprobe,
+				       n->now + kith_timeout_reprobe_us(false, false));
 }
 
 void kith_suspect_disown(struct kith_node *n, const struct kith_mid *by)

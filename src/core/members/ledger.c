@@ -77,7 +77,8 @@ static bool says_nothing(const struct kith_node *n, const struct kith_ledger *l,
 			return false;
 	return l->kase == NULL && l->helper == 0 && l->why.total == 0 && l->numbered_epoch == 0 &&
 	       !l->peer->is_unconfirmed && l->numbered.last == 0 && !kith_timer_is_set(&l->reprobe) &&
-	       !kith_list_has(&l->queued) && !kith_timer_is_set(&l->back) && kith_flap_is_calm(n, &l->flap) &&
+	       !kith_list_has(&l->queued) && !kith_timer_is_set(&l->back) &&
+	       kith_flap_is_calm(n, &l->flap) &&
 	       kith_silence_is_idle(n, &l->silence) &&
 	       (l->dispute.times == 0 ||
 		kith_us_elapsed(l->dispute.refuted, n->now) >= dispute_memory) &&

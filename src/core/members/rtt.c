@@ -89,8 +89,10 @@ kith_us kith_rtt_timeout(const struct kith_node *n, const struct kith_peer *p)
 uint32_t kith_rtt_slow_percent(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_rtts *path = &n->zones->list[p->zone].rtts;
-	const uint32_t slow = (uint32_t)__builtin_popcount(path->slow_answers);
+	uint32_t slow = 0;
 
+	for (uint32_t bits = path->slow_answers; bits != 0; bits &= bits - 1)
+		slow++;
 	return slow > 0 ? 100 * slow / path->answer_count : 0;
 }
 

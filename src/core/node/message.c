@@ -286,7 +286,8 @@ static void on_names(struct kith_node *n, const struct context *c, const struct 
 		kith_trace_dropped(n, KITH_DROPPED_MALFORMED, c->from);
 		return;
 	}
-	if (!kith_charge(n, c->from, KITH_CHARGE_NAMES) || !kith_packet_begin_for(n, &pk, c->from, KITH_TRAFFIC_REPAIR))
+	if (!kith_charge(n, c->from, KITH_CHARGE_NAMES) ||
+	    !kith_packet_begin_for(n, &pk, c->from, KITH_TRAFFIC_REPAIR))
 		return;
 	for (i = 0; i < m->blob.len; i += 24) {
 		const uint32_t epoch = kith_get_u32(m->blob.p + i + 16);

@@ -202,7 +202,7 @@ enum {
 	KITH_LATE_PERIODS = 4,
 	/* An ack counts for this long after its round began: beyond the failure of a stalled member. */
 	KITH_LATE_ACK_PERIODS = 16,
-	/* The highest level of a path, which doubles its lowest rates so often; the seconds that a burst may
+	/* The highest level of a path, at which its rates are highest; the seconds that a burst may
 	 * take at the lowest rate; and the data after which a path is probed (core/members/budget.h). */
 	KITH_BUDGET_LEVELS = 11,
 	KITH_BUDGET_BURST_S = 8,

@@ -308,7 +308,8 @@ static void prefer_observers(struct kith_node *n, struct kith_peer **to, uint32_
 static void refute_to(struct kith_node *n, struct kith_peer *to)
 {
 	const struct kith_peer *self = n->own->peer;
-	const struct kith_rumor *r = self != NULL ? kith_rumor_of(n, self->rumor, &self->record->fact) : NULL;
+	const struct kith_rumor *r =
+		self != NULL ? kith_rumor_of(n, self->rumor, &self->record->fact) : NULL;
 	struct kith_packet pk;
 	struct filling f = {.pk = &pk, .floods = true};
 

@@ -221,8 +221,8 @@ static void tallies(struct scrape *m)
 	for (uint32_t cursor = 0; kith_node_tallies(m->s->host.node, &cursor, &t); kind = (int)t.kind) {
 		if ((int)t.kind != kind)
 			head(m, kinds[t.kind].name, kinds[t.kind].type, kinds[t.kind].help);
-		sample(m, kinds[t.kind].sample, &(struct label){kinds[t.kind].label, kith_bytes_of(t.label)},
-		       1, t.value);
+		sample(m, kinds[t.kind].sample,
+		       &(struct label){kinds[t.kind].label, kith_bytes_of(t.label)}, 1, t.value);
 	}
 }
 

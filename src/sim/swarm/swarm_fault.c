@@ -3,6 +3,7 @@
 
 #include "sim/world/faults.h"
 #include "sim/world/insider.h"
+#include "sim/swarm/swarm_scarcity.h"
 #include "sim/swarm/swarm_strike.h"
 
 #include <assert.h>

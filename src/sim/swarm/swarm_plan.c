@@ -132,7 +132,8 @@ static void draw_link(struct swarm_plan *p)
 		if (percent != 0 ? swarm_chance(&r, percent) : p->zone_of[i] == 1)
 			p->behind_link |= UINT64_C(1) << i;
 	p->link.bytes_per_s = p->hosts * (CONDITIONS_BYTES_PER_HOST_S + (uint32_t)swarm_up_to(&r, 40000));
-	p->link.queue_us = swarm_between(&r, 20 * KITH_MS, swarm_chance(&r, 50) ? 100 * KITH_MS : KITH_SECOND);
+	p->link.queue_us =
+		swarm_between(&r, 20 * KITH_MS, swarm_chance(&r, 50) ? 100 * KITH_MS : KITH_SECOND);
 	p->link.delay_us = swarm_up_to(&r, 1500 * KITH_MS - p->link.queue_us);
 }
 

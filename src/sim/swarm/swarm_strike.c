@@ -2,7 +2,7 @@
 #include "sim/swarm/swarm_strike.h"
 
 #include "sim/swarm/swarm_outsider.h"
-#include "sim/world/cpu.h"
+#include "sim/swarm/swarm_scarcity.h"
 #include "sim/world/faults.h"
 #include "sim/world/insider.h"
 #include "sim/world/offers.h"
@@ -19,7 +19,6 @@
 #define LONGEST_PAUSE (60 * KITH_SECOND)
 #define LONGEST_CLOG (5 * KITH_SECOND)
 #define LONGEST_CUT (60 * KITH_SECOND)
-#define LONGEST_OUTAGE (10 * KITH_SECOND)
 #define LEAVING (4 * KITH_SECOND) /* LEAVE_DONE comes within 3 s */
 
 enum { NOBODY = UINT32_MAX };
@@ -384,49 +383,6 @@ static void weather(struct swarm *s, struct kith_rng *r)
 	swarm_say(s, "weather: lost %.1f %%", w.loss_ppm / 1e4);
 }
 
-void swarm_link_up(struct swarm *s, uint32_t unused, uint32_t unused2)
-{
-	(void)unused;
-	(void)unused2;
-	s->cluster->net.links[SWARM_LINK].shape.loss_ppm = 0;
-}
-
-static void outage(struct swarm *s, struct kith_rng *r)
-{
-	const uint32_t percent = swarm_chance(r, 50) ? 100 : (uint32_t)swarm_between(r, 30, 100);
-	const kith_us during = swarm_between(r, 0, LONGEST_OUTAGE);
-
-	swarm_say(s, "the link drops %u %% for %.3f s", percent, (double)during / 1e6);
-	s->cluster->net.links[SWARM_LINK].shape.loss_ppm = percent * (NET_EVERY / 100);
-	later(s, during, swarm_link_up, 0, 0);
-}
-
-/* --- processors ------------------------------------------------------------------------------- */
-
-void swarm_feed(struct swarm *s, uint32_t unused, uint32_t unused2)
-{
-	(void)unused;
-	(void)unused2;
-	for (struct cpu_budget *b = s->cluster->budgets; b != NULL; b = b->next)
-		b->millicores = 1000 * SWARM_HOSTS_MAX;
-}
-
-/* At rest a host needs a twentieth of a millicore. */
-static void starve(struct swarm *s, struct kith_rng *r)
-{
-	const uint32_t count = 1 + (uint32_t)swarm_up_to(r, s->plan->hosts - 1);
-	const uint32_t first = kith_rng_below(r, s->plan->hosts);
-	const uint32_t millicores = count * (1 + (uint32_t)swarm_up_to(r, 49));
-	const kith_us during = swarm_between(r, 0, LONGEST_PAUSE);
-	struct cpu_budget *b = cpu_budget_new(s->cluster, millicores);
-
-	swarm_say(s, "%u hosts from n%02u share %u millicores for %.3f s", count, first, millicores,
-		  (double)during / 1e6);
-	for (uint32_t i = 0; i < count; i++)
-		cpu_assign(b, (first + i) % s->plan->hosts);
-	later(s, during, swarm_feed, 0, 0);
-}
-
 /* --- load ------------------------------------------------------------------------------------- */
 
 static void keep(struct swarm *s, struct kith_rng *r)
@@ -597,7 +553,8 @@ static const struct {
 	[SWARM_GARBAGE] = {swarm_garbage}, [SWARM_REPLAY] = {swarm_replay},
 	[SWARM_INSIDER] = {insider},
 	[SWARM_STRANGER] = {swarm_stranger}, [SWARM_READDRESS] = {readdress}, [SWARM_RESEED] = {reseed},
-	[SWARM_EVENT] = {event}, [SWARM_GAP] = {gap}, [SWARM_OUTAGE] = {outage}, [SWARM_STARVE] = {starve},
+	[SWARM_EVENT] = {event}, [SWARM_GAP] = {gap}, [SWARM_OUTAGE] = {swarm_outage},
+	[SWARM_STARVE] = {swarm_starve},
 };
 
 void swarm_strike(struct swarm *s, enum swarm_fault f, struct kith_rng *r)

@@ -13,8 +13,6 @@ void swarm_strike(struct swarm *s, enum swarm_fault f, struct kith_rng *r);
 
 /* Repairs: a leaving process ends; a stopped one goes on; a host whose disk hung is reset. */
 void swarm_end_process(struct swarm *s, uint32_t i, uint32_t unused);
-void swarm_link_up(struct swarm *s, uint32_t unused, uint32_t unused2);
-void swarm_feed(struct swarm *s, uint32_t unused, uint32_t unused2);
 void swarm_resume(struct swarm *s, uint32_t i, uint32_t unused);
 void swarm_reset(struct swarm *s, uint32_t i, uint32_t unused);
 

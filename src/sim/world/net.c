@@ -370,7 +370,8 @@ uint32_t net_loss_ppm(const struct net *net, uint32_t from, uint32_t to)
 
 	for (enum link_way way = LINK_UP; way <= LINK_DOWN; way++)
 		passes_ppm = passes_ppm *
-			     (NET_EVERY - net->links[link_of(net, from, to, way)].shape.loss_ppm) / NET_EVERY;
+			     (NET_EVERY - net->links[link_of(net, from, to, way)].shape.loss_ppm) /
+			     NET_EVERY;
 	return NET_EVERY - (uint32_t)passes_ppm;
 }
 

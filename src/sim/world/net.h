@@ -5,7 +5,8 @@
  *
  * Life of a datagram: net_udp() shows it to the tap (which may change or swallow it) and sends it
  * through what its path does, stage by stage: MTU, loss, duplication, corruption, the sender's
- * bandwidth, shared links (sim/world/link.h), a clog, delay and jitter, reordering. At its arrival the cuts that hold at that moment
+ * bandwidth, shared links (sim/world/link.h), a clog, delay and jitter, reordering.
+ * At its arrival the cuts that hold at that moment
  * are obeyed; a running process gets it as an input, a stopped one finds it in its socket's buffer
  * when it goes on, a dead one makes its kernel answer with an ICMP error.
  *

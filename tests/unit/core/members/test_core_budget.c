@@ -165,7 +165,7 @@ static void two_silent_members_cut_a_path(void **state)
 	pass(f.n->timing.period);
 	assert_true(kith_budget_has(f.n, far, KITH_TRAFFIC_NEWS));
 	for (int i = 0; i < 2; i++) /* these rounds began before that packet */
-		kith_budget_missed(f.n, far, f.now - 1, true);
+		kith_budget_missed(f.n, far, f.now - f.n->timing.period - 1, true);
 	assert_false(kith_budget_is_silent(f.n, far));
 }
 

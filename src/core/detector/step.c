@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: ISC */
+#include "core/detector/step.h"
+
+#include "base/check.h"
+#include "core/detector/helper.h"
+#include "core/detector/obituary.h"
+#include "core/detector/reach.h"
+#include "core/detector/timeout.h"
+#include "core/local/health.h"
+#include "core/members/evidence.h"
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
+#include "core/transport/gossip.h"
+#include "core/transport/packet.h"
+#include "core/transport/stream.h"
+#include "core/trust/self.h"
+
+/* Many suspects have a common cause, which no extra can get around. */
+static bool has_few_suspects(const struct kith_node *n)
+{
+	return n->suspects->cases <=
+		       KITH_EXTRA_SUSPECTS + n->peers->by_status[KITH_STATUS_FAILED] ||
+	       !KITH_USES(n, BUDGET);
+}
+
+/* An introduction is as large as fourteen pings, so it needs room for extras. Only the first round
+ * of a member introduces a young session in any case. */
+static enum kith_packet_form ping_form(const struct kith_round *r, unsigned actions, bool has_room)
+{
+	if (!has_room)
+		return r->is_new && r->pings == 0 ? KITH_PACKET_ANY : KITH_PACKET_DATA;
+	if ((actions & KITH_DO_INTRO) || ((actions & KITH_DO_SECOND) && !r->target->heard_session))
+		return KITH_PACKET_INTRO_WANT;
+	return KITH_PACKET_ANY;
+}
+
+static void send_ping(struct kith_node *n, struct kith_round *r, unsigned actions, bool has_room)
+{
+	const bool is_vital = r->cause == KITH_CAUSE_PERIOD && r->pings == 0;
+	uint8_t root[8];
+	struct kith_msg m;
+	struct kith_packet pk;
+
+	KITH_ASSERT(r->pings < 3);
+	r->ping_at[r->pings] = n->now;
+	kith_packet_ping(n, KITH_MSG_PING, r->seq + r->pings, root, &m);
+	if (kith_packet_begin_as(n, &pk, r->target, ping_form(r, actions, has_room),
+				 is_vital ? KITH_TRAFFIC_VITAL : KITH_TRAFFIC_STEP) &&
+	    kith_packet_add(&pk, &m)) {
+		if (KITH_USES(n, BUDDY) && has_few_suspects(n))
+			kith_obituary_carry(n, &pk);
+		/* A lossy link may have swallowed every copy of the last refutation. */
+		if (kith_health_is_poor(n) && !pk.is_intro && KITH_USES(n, DIRECT_REFUTE) &&
+		    n->own->seq > 1 && n->now - n->own->signed_at < kith_timeout_base_us(n))
+			kith_packet_add_record(&pk, n->own->peer->record->fact.raw);
+		/* Gossip for a suspect is likely to be lost. */
+		if (kith_peer_case(r->target) == NULL || r->kind == KITH_ROUND_CUSTOM)
+			kith_gossip_fill(n, &pk);
+		kith_packet_send_to(n, &pk, (uint8_t)(r->target->addr_index + r->pings));
+	}
+	r->pings++;
+}
+
+static void connect_tcp(struct kith_node *n, struct kith_round *r)
+{
+	const struct kith_peer *p = r->target;
+	const struct kith_member_body *body = &p->record->body;
+
+	/* The kernel would repeat a lost SYN only after the round. */
+	if (r->kind == KITH_ROUND_REACH && r->stream != 0 &&
+	    !kith_stream_is_accepted(n, r->stream)) {
+		kith_stream_abandon(n, r->stream);
+		r->stream = 0;
+	}
+	if (r->stream != 0 || body->addr_count == 0)
+		return; /* the former connect is still silent */
+	r->stream =
+		kith_stream_dial(n, &body->addrs[(p->addr_index + r->connects) % body->addr_count],
+				 KITH_STREAM_FOR_PROBE, &p->record->mid, 0);
+	r->connects++;
+}
+
+bool kith_step_is_stalled(struct kith_node *n, const struct kith_round *r)
+{
+	return r->is_light || (r->stream != 0 && kith_stream_is_accepted(n, r->stream));
+}
+
+/* Two members were refused and have tried relays, and this node never needed one for the target. */
+static bool is_confirming(struct kith_node *n, const struct kith_round *r)
+{
+	const struct kith_case *c = kith_peer_case(r->target);
+
+	return c != NULL && kith_evidence_refusals(c) >= 2 &&
+	       kith_helper_known(n, r->target) == NULL && (r->connects == 0 || r->refusals > 0);
+}
+
+/* Returns whether the round must try relays: it may lead to one of the first suspicions, or only a
+ * relay has reached the target. */
+static bool needs_relays(const struct kith_node *n, const struct kith_round *r)
+{
+	return r->kind >= KITH_ROUND_PERIOD && (r->is_new || r->cause == KITH_CAUSE_OBSERVER ||
+						kith_helper_known(n, r->target) != NULL);
+}
+
+/* Relays and introductions are of no use once the target's host has answered for the process. */
+static unsigned useful_actions(struct kith_node *n, const struct kith_round *r, unsigned actions,
+			       bool has_room)
+{
+	/* Only the answer to a second ping shows that a queue has dropped the first. */
+	if (r->kind == KITH_ROUND_PING)
+		return r->pings == 0 || r->cause == KITH_CAUSE_PATH ? actions : 0;
+	if ((r->kind == KITH_ROUND_PERIOD && kith_step_is_stalled(n, r)) ||
+	    (r->kind == KITH_ROUND_REACH && kith_reach_is_stalled(n, r->target)))
+		return actions & KITH_DO_PING;
+	if (kith_budget_is_cut(n, r->target) && r->kind != KITH_ROUND_TRIPLE) {
+		if (!needs_relays(n, r))
+			return r->pings == 0 ? KITH_DO_PING : 0;
+		if (kith_budget_is_cut(n, NULL) && kith_helper_known(n, r->target) == NULL)
+			return actions &
+			       (KITH_DO_PING | KITH_DO_CONNECT); /* no relay answers either */
+	}
+	if ((r->kind == KITH_ROUND_TRIPLE && is_confirming(n, r)) ||
+	    (r->refusals >= 2 && kith_timeout_is_reliable(n, r->target)) ||
+	    (!needs_relays(n, r) && !has_room) ||
+	    (r->kind == KITH_ROUND_EXPRESS && kith_load_is_severe(n) &&
+	     kith_helper_known(n, r->target) == NULL))
+		return actions & (KITH_DO_PING | KITH_DO_CONNECT);
+	return actions;
+}
+
+void kith_step_send(struct kith_node *n, struct kith_round *r, unsigned actions)
+{
+	const uint64_t *sent_bytes = &n->budgets->sent_bytes[KITH_ACCOUNT_PROBE];
+	const uint64_t before = *sent_bytes;
+	const bool has_room =
+		has_few_suspects(n) && kith_budget_has(n, r->target, KITH_TRAFFIC_EXTRA);
+
+	actions = useful_actions(n, r, actions, has_room);
+	if (actions & KITH_DO_PING)
+		send_ping(n, r, actions, has_room);
+	if (actions & KITH_DO_HELPERS)
+		kith_helpers_ask(n, r, has_room);
+	if (actions & KITH_DO_CONNECT)
+		connect_tcp(n, r);
+	r->cost_bytes += (uint32_t)(*sent_bytes - before);
+}
