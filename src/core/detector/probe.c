@@ -409,7 +409,7 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 	else if (r->kind == KITH_ROUND_PERIOD && !r->is_new && kith_peer_is_up(r->target) &&
 		 r->lag_us == 0)
 		confirm_refusal(n, r);
-	else if (r->kind == KITH_ROUND_EXPRESS)
+	else if (r->kind == KITH_ROUND_EXPRESS || r->kind == KITH_ROUND_TRIPLE)
 		kith_timer_set_earlier(n, &r->timer, kith_us_max(n->now, kith_timeout_step_at(n, r)));
 }
 

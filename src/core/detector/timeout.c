@@ -41,12 +41,13 @@ static const struct kith_round_step steps[KITH_ROUND_CUSTOM][5] = {
 			       {EXPRESS_QUARTERS, 0, KITH_DO_VERDICT}},
 };
 
-/* SWIM and Lifeguard keep a round within its period. */
+/* SWIM and Lifeguard keep a round within its period. A severely overloaded node measures mostly its
+ * own lag, which the round already includes. */
 void kith_timeout_follow_path(const struct kith_node *n, struct kith_round *r)
 {
 	const kith_us path_us = kith_rtt_timeout(n, r->target);
 
-	if (r->kind == KITH_ROUND_CUSTOM)
+	if (r->kind == KITH_ROUND_CUSTOM || kith_load_is_severe(n))
 		return;
 	r->direct_us = kith_us_max(r->direct_us, path_us);
 	r->relay_us = kith_us_max(r->relay_us, 3 * path_us / 4);
@@ -79,9 +80,13 @@ kith_us kith_timeout_step_at(const struct kith_node *n, const struct kith_round 
 	const struct kith_round_step *s = kith_timeout_step(n, r);
 	const bool is_hurried =
 		r->kind == KITH_ROUND_EXPRESS && r->refusals > 0 && (s->actions & KITH_DO_VERDICT);
+	/* Once a refusal is back, the next connection need not wait for a slow path or process. */
+	const bool is_refused = r->kind == KITH_ROUND_TRIPLE && r->refusals > 0 && r->stream == 0 &&
+				!(s->actions & KITH_DO_VERDICT);
+	const kith_us direct_us = is_refused ? n->timing.probe_timeout : r->direct_us;
 
 	return r->begun + r->slip_us +
-	       (is_hurried ? EXPRESS_REFUSED_QUARTERS : s->quarters_td) * r->direct_us / 4 +
+	       (is_hurried ? EXPRESS_REFUSED_QUARTERS : s->quarters_td) * direct_us / 4 +
 	       s->halves_trel * r->relay_us / 2;
 }
 
