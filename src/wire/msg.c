@@ -20,7 +20,7 @@ static const struct slot {
 } slots[] = {
 #define UINT(name) {#name[0], 0, offsetof(struct kith_msg, name)}
 	UINT(n), UINT(e), UINT(q), UINT(k), UINT(u), UINT(d), UINT(o), UINT(p), UINT(f), UINT(h),
-	UINT(t),
+	UINT(t), UINT(r),
 #undef UINT
 	{'M', 16, offsetof(struct kith_msg, mid)},
 	{'R', 8, offsetof(struct kith_msg, root)},
@@ -94,7 +94,7 @@ static void read_fields(struct kith_mp_in *in, const char *fields, uint32_t coun
 			return;
 		}
 		if (count-- == 0) {
-			in->bad = true;
+			in->bad = in->bad || *fields != 'r';
 			return;
 		}
 		if (*fields == 'B')
@@ -189,6 +189,12 @@ static void write_field(struct kith_mp_out *out, char letter, const struct kith_
 	}
 }
 
+/* Returns how many elements a field takes. */
+static uint32_t elements_of(char letter, const struct kith_msg *m)
+{
+	return letter == '*' ? m->item_count : letter != 'r' || m->r != 0;
+}
+
 static void write_message(struct kith_mp_out *out, const struct kith_msg *m)
 {
 	const struct row *row = find_row(m->kind);
@@ -197,11 +203,12 @@ static void write_message(struct kith_mp_out *out, const struct kith_msg *m)
 	KITH_ASSERT(row != NULL);
 	KITH_ASSERT(m->item_count <= KITH_MSG_ITEMS_MAX);
 	for (const char *letter = row->fields; *letter; letter++)
-		count += *letter == '*' ? m->item_count : 1;
+		count += elements_of(*letter, m);
 	kith_mp_put_array(out, count);
 	kith_mp_put_uint(out, m->kind);
 	for (const char *letter = row->fields; *letter; letter++)
-		write_field(out, *letter, m);
+		if (elements_of(*letter, m) > 0)
+			write_field(out, *letter, m);
 }
 
 size_t kith_msg_len(const struct kith_msg *m)

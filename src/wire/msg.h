@@ -8,6 +8,7 @@
  * Field letters, in order of the array:
  *	n seq, e epoch, q seq of a record, k id, u unix_s, d depth, o owners, p proto, f flags,
  *	h health, t clock   unsigned integers into the field of that name
+ *	r relays            the same, but only as the last field: absent means 0
  *	M mid (16 bytes)    R root (8 bytes)    T trust (16)   L lo (16)   H hi (16)
  *	B blob (binary, any length)   C certificate (binary or nil)
  *	Z coord (nil, or at most 8 integers: core/members/coord.h)
@@ -55,7 +56,7 @@
 	X(FAILED, failed, 33, "eqB", "my failed members with keys from e to q: key u32 ..., sorted") \
 	X(DIFFER, differ, 34, "fB", "members of that range that are failed only there, or only here") \
 	X(GONE, gone, 35, "Meqtf", "the member with this record failed or left so many milliseconds ago") \
-	X(STALLED, stalled, 38, "Me", "this member accepts connections but does not answer") \
+	X(STALLED, stalled, 38, "Mer", "this member accepts connections but does not answer") \
 	X(SENDER, sender, 41, "B", "the certificate of the origin of the user events that follow")
 /* Kind 11 stays unassigned: the test vectors use it as an unknown kind. */
 enum kith_msg_kind {
@@ -76,7 +77,7 @@ enum { KITH_SERVICES_WANTED = 1 << 0 };
 
 struct kith_msg {
 	enum kith_msg_kind kind;
-	uint32_t n, e, q, k, u, d, o, p, f, h, t; /* letters as above */
+	uint32_t n, e, q, k, u, d, o, p, f, h, t, r; /* letters as above */
 	const uint8_t *mid, *root, *trust, *lo, *hi; /* borrowed, of their fixed length */
 	struct kith_bytes blob, certificate; /* borrowed */
 	int32_t coord[KITH_MP_INTS];

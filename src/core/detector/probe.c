@@ -321,6 +321,8 @@ bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct
 	struct kith_round *r = kith_rounds_find(n, from, m->n);
 	const uint32_t which = m->n & 15;
 	const bool is_in_time = r != NULL && r->in_use;
+	/* A round also ends early, when another one of the member is answered. */
+	const bool is_timed_out = r != NULL && !r->in_use && n->now - r->begun > r->direct_us;
 	bool is_late = false;
 
 	if (r == NULL)
@@ -347,7 +349,7 @@ bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct
 	}
 	succeed(n, r, is_relayed || is_late || which != 0);
 	/* The member may only have paused. Its next regular probe could be many minutes away. */
-	if ((is_late || (!is_in_time && !is_relayed && r->cause != KITH_CAUSE_PATH)) &&
+	if ((is_late || (is_timed_out && !is_relayed && r->cause != KITH_CAUSE_PATH)) &&
 	    kith_peer_is_up(from))
 		(void)kith_queue_round(n, from, KITH_CAUSE_PATH);
 	return is_in_time;

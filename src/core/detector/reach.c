@@ -87,10 +87,12 @@ static bool is_worth_a_report(const struct kith_node *n, const struct kith_peer 
 	       (p->ledger == NULL || n->now >= p->ledger->silence.relayed_until);
 }
 
-void kith_reach_report_stall(struct kith_node *n, struct kith_peer *p)
+void kith_reach_report_stall(struct kith_node *n, struct kith_peer *p, uint32_t relays)
 {
-	const struct kith_msg m = {
-		.kind = KITH_MSG_STALLED, .mid = p->record->mid.b, .e = p->record->epoch};
+	const struct kith_msg m = {.kind = KITH_MSG_STALLED,
+				   .mid = p->record->mid.b,
+				   .e = p->record->epoch,
+				   .r = relays};
 	struct kith_peer *some[KITH_STALL_FANOUT];
 	uint32_t count;
 
@@ -127,5 +129,8 @@ void kith_reach_on_stalled(struct kith_node *n, struct kith_peer *from, const st
 	    !kith_charge(n, from, KITH_CHARGE_STALL))
 		return;
 	kith_reach_reported(n, p);
-	kith_reach_report_stall(n, p);
+	/* On a slow network a report returns after its receivers have forgotten it, and would
+	 * circle for ever. */
+	if (m->r < KITH_STALL_RELAYS)
+		kith_reach_report_stall(n, p, m->r + 1);
 }

@@ -10,6 +10,7 @@
 #define KITH_CORE_REACH_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct kith_msg;
 struct kith_node;
@@ -22,8 +23,8 @@ bool kith_reach_is_stalled(const struct kith_node *n, const struct kith_peer *p)
 void kith_reach_reported(struct kith_node *n, struct kith_peer *p);
 /* A packet of p arrived. That ends no silence, because links may be one-way, but a probe may. */
 void kith_reach_heard(struct kith_node *n, struct kith_peer *p);
-/* A local round found p stalled: reports that to all members, if p has services. */
-void kith_reach_report_stall(struct kith_node *n, struct kith_peer *p);
+/* Reports to all members that p is stalled, if it has services. relays is 0 after a local round. */
+void kith_reach_report_stall(struct kith_node *n, struct kith_peer *p, uint32_t relays);
 void kith_reach_on_stalled(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m);
 
 #endif

@@ -265,7 +265,7 @@ void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 	if (c->stalled_at == KITH_NEVER && (v->path & KITH_PATH_TCP_ACCEPTED) != 0)
 		c->stalled_at = v->begun;
 	if ((v->path & KITH_PATH_TCP_ACCEPTED) != 0 && !v->is_alone)
-		kith_reach_report_stall(n, p);
+		kith_reach_report_stall(n, p, 0);
 	/* Without a nack or any other packet, the round does not show which end is at fault. */
 	if (!kith_load_is_severe(n) &&
 	    (!(v->is_alone || v->is_unconfirmed) || (v->path & KITH_PATH_TCP_ACCEPTED) != 0))

@@ -151,6 +151,7 @@ enum {
 	KITH_STALL_REPEAT_PERIODS = 3,
 	KITH_STALL_RATE = 2,
 	KITH_STALL_BURST = 16,
+	KITH_STALL_RELAYS = 10, /* of one report, in a row */
 	/* Failed rounds in a row that make a restarting member silent. At 5 % loss, six connections get
 	 * no refusal once in a million times. */
 	KITH_RESTART_MISSES = 3,
@@ -207,6 +208,11 @@ enum {
 	KITH_BUDGET_LEVELS = 11,
 	KITH_BUDGET_BURST_S = 8,
 	KITH_BUDGET_SAMPLE_BYTES = 4096,
+	/* Loss counts as random up to this share of retried answers, which 45 % loss causes, if round
+	 * trips have grown by less than KITH_QUEUE_MIN. It then leaves a path this level. */
+	KITH_RANDOM_LOSS_PERCENT = 70,
+	KITH_RANDOM_LOSS_LEVEL = 3,
+	KITH_QUEUE_MIN = 2 * KITH_MS,
 	/* With more suspects than this, rounds do without extras. */
 	KITH_EXTRA_SUSPECTS = 3,
 	/* IP and UDP or TCP headers, as the budget counts them. */

@@ -115,7 +115,7 @@ static void say_field(struct kith_text *t, char letter, const struct kith_msg *m
 		{'C', " certificate=", m->certificate.len ? m->certificate.p : NULL,
 		 m->certificate.len},
 	};
-	int said = letter == '*' || letter == 'Z';
+	int said = letter == '*' || letter == 'Z' || letter == 'r';
 
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
 		if (numbers[i].letter == letter)
@@ -127,6 +127,8 @@ static void say_field(struct kith_text *t, char letter, const struct kith_msg *m
 		say_items(t, m);
 	if (letter == 'Z')
 		say_coord(t, m);
+	if (letter == 'r' && m->r != 0)
+		say_uint(t, " relays=", m->r);
 	assert_int_equal(said, 1);
 }
 
@@ -231,7 +233,7 @@ static void check_vector(const struct vector *v)
 static void golden_bytes_stay(void **state)
 {
 	(void)state;
-	assert_int_equal(vectors_each("messages.txt", check_vector), 44);
+	assert_int_equal(vectors_each("messages.txt", check_vector), 45);
 }
 
 static uint64_t kinds_seen;
@@ -439,8 +441,8 @@ static void every_message_with_an_element_less_is_refused(void **state)
 	for (int i = 0; i < ROWS; i++) {
 		size_t full = strlen(rows[i].fields), needed = full;
 
-		if (full && rows[i].fields[full - 1] == '*')
-			needed--; /* items may be none at all */
+		if (full && strchr("*r", rows[i].fields[full - 1]) != NULL)
+			needed--; /* items and relays may be absent */
 		for (size_t count = 0; count <= full; count++) {
 			uint8_t bytes[ROOM];
 			size_t len = 0;

@@ -103,6 +103,24 @@ static void repeats_and_idle_reports_are_not_relayed(void **state)
 	assert_int_equal(reports_sent(), KITH_STALL_FANOUT);
 }
 
+static void a_report_ends_after_ten_relays(void **state)
+{
+	struct kith_msg m = {.kind = KITH_MSG_STALLED,
+			     .mid = target->id.mid.b,
+			     .e = target->epoch,
+			     .r = KITH_STALL_RELAYS};
+
+	(void)state;
+	assert_int_equal(kith_node_rely(f.n, f.now, &target->id.mid, true), 0);
+	person_say(&f, reporter, &m);
+	fix_run(&f, KITH_MS);
+	assert_int_equal(person_heard(&f, target, KITH_MSG_PING, NULL), 1);
+	assert_int_equal(reports_sent(), 0);
+	m.r--;
+	person_say(&f, reporter, &m);
+	assert_int_equal(reports_sent(), KITH_STALL_FANOUT);
+}
+
 static void a_liar_causes_few_reports_and_no_silence(void **state)
 {
 	uint32_t relayed = 0;
@@ -165,6 +183,7 @@ int main(void)
 		TEST(a_failed_round_is_silence_and_no_evidence),
 		TEST(a_report_waits_for_the_host_to_rely),
 		TEST(repeats_and_idle_reports_are_not_relayed),
+		TEST(a_report_ends_after_ten_relays),
 		TEST(a_liar_causes_few_reports_and_no_silence),
 		TEST(two_false_alarms_damp_silence_for_ten_minutes),
 		TEST(a_round_that_may_be_a_local_fault_is_no_silence),
