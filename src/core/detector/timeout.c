@@ -111,12 +111,15 @@ kith_us kith_timeout_reach_us(const struct kith_node *n, const struct kith_peer 
 }
 
 /* The observers may be down too, so each step brings in four times as many members. A refusal
- * brings in all at once, late enough for the observers to sign first. */
+ * brings in all at once, late enough for the observers to sign first. Under loss a refutation is
+ * slower, and the rounds of a thousand members would fail often enough to cause the next suspicion.
+ */
 kith_us kith_timeout_turn_at(const struct kith_node *n, const struct kith_case *c)
 {
 	const kith_us trip_us = kith_rtt_expected_us(n, c->peer);
-	const kith_us step_us =
-		kith_us_max(5 * n->timing.probe_timeout / 2, 4 * trip_us) + 8 * kith_load_lag_us(n);
+	const kith_us least_us =
+		(kith_rtt_is_prompt(n, c->peer) ? 5 : 20) * n->timing.probe_timeout / 2;
+	const kith_us step_us = kith_us_max(least_us, 4 * trip_us) + 8 * kith_load_lag_us(n);
 	kith_us at = kith_evidence_first(c)->came + step_us;
 
 	if (kith_evidence_refusals(c) > 0 && kith_load_lag_us(n) == 0)

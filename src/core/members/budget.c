@@ -93,13 +93,24 @@ static bool blames_path(struct kith_node *n, const struct kith_peer *p)
 	return n->now < b->shared_until || has_one_member(n, p);
 }
 
+/* Returns the level below which retries alone do not halve the rate. Occasional loss is common on
+ * long paths. Heavy loss without a queue is a bad link rather than a full one: sending less does
+ * not end it, and fewer relays would only cause more suspicions. */
+static int least_level_for_loss(const struct kith_node *n, const struct kith_peer *p)
+{
+	if (kith_rtt_is_prompt(n, p))
+		return accounts[KITH_ACCOUNT_PROBE].doublings;
+	if (!kith_rtt_is_queued(n, p) && kith_rtt_slow_percent(n, p) <= KITH_RANDOM_LOSS_PERCENT)
+		return KITH_RANDOM_LOSS_LEVEL;
+	return 0;
+}
+
 void kith_budget_answered(struct kith_node *n, const struct kith_peer *p,
 			  enum kith_answer_speed speed)
 {
 	struct kith_budget *b = &zone_of(n, p)->budget;
-	/* Occasional loss is common on long paths, and must not slow their probes. */
-	const bool is_tolerated = speed == KITH_ANSWER_RETRIED && kith_rtt_is_prompt(n, p) &&
-				  level_of(b) / 2 < accounts[KITH_ACCOUNT_PROBE].doublings;
+	const bool is_tolerated =
+		speed == KITH_ANSWER_RETRIED && level_of(b) / 2 < least_level_for_loss(n, p);
 
 	b->unsampled_bytes = 0;
 	kith_budget_heard(n, p);

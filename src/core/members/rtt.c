@@ -39,6 +39,9 @@ static void sample_path(struct kith_node *n, const struct kith_peer *p, kith_us 
 		path->late_slot = p->slot;
 		path->late_until = n->now + KITH_LATE_PERIODS * n->timing.period;
 	}
+	/* The minimum rises slowly, so that a longer route does not count as a queue for ever. */
+	path->least = path->samples == 0 ? rtt_us
+					 : kith_us_min(rtt_us, path->least + (rtt_us - path->least) / 64);
 	off_us = kith_us_min(distance(rtt_us, path->mean), distance(rtt_us, former_us));
 	path->mean = path->samples == 0 ? rtt_us : (7 * path->mean + rtt_us) / 8;
 	path->deviation = path->samples == 0 ? rtt_us / 2 : (3 * path->deviation + off_us) / 4;
@@ -99,4 +102,11 @@ uint32_t kith_rtt_slow_percent(const struct kith_node *n, const struct kith_peer
 bool kith_rtt_is_prompt(const struct kith_node *n, const struct kith_peer *p)
 {
 	return kith_rtt_slow_percent(n, p) <= 100 / 8;
+}
+
+bool kith_rtt_is_queued(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_rtts *path = &n->zones->list[p->zone].rtts;
+
+	return path->mean > 5 * path->least / 4 + KITH_QUEUE_MIN;
 }

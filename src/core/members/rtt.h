@@ -18,6 +18,7 @@ struct kith_peer;
 struct kith_rtts {
 	uint32_t samples; /* up to KITH_RTT_SAMPLES */
 	kith_us mean, deviation;
+	kith_us least;	      /* the shortest recent round trip: that of empty queues */
 	uint32_t late_slot;   /* of the member that last answered late */
 	kith_us late_until;   /* until then, a late answer of another member is blamed on the path */
 	uint32_t slow_answers; /* bit i: the i-th last answer was late or needed a retry */
@@ -37,5 +38,7 @@ kith_us kith_rtt_timeout(const struct kith_node *n, const struct kith_peer *p);
 uint32_t kith_rtt_slow_percent(const struct kith_node *n, const struct kith_peer *p);
 /* Returns whether at most an eighth were slow. Loss spoils that; a mass failure does not. */
 bool kith_rtt_is_prompt(const struct kith_node *n, const struct kith_peer *p);
+/* Returns whether the round trips on p's path have grown, as they do behind a full queue. */
+bool kith_rtt_is_queued(const struct kith_node *n, const struct kith_peer *p);
 
 #endif

@@ -130,6 +130,46 @@ static void the_rate_falls_fast_and_rises_slowly(void **state)
 	assert_int_equal(rate(near), MOST_BYTES_PER_S);
 }
 
+/* Returns the rate after 32 answers, of which `retried` needed a second ping. */
+static uint64_t rate_under_loss(struct kith_peer *p, int retried, kith_us rtt_us)
+{
+	(void)kith_rtt_sample(f.n, p, KITH_MS);
+	for (int i = 0; i < 32; i++) {
+		(void)kith_rtt_sample(f.n, p, rtt_us);
+		kith_rtt_note_answer(f.n, p, i < retried);
+	}
+	for (int i = 0; i < 8; i++)
+		kith_budget_answered(f.n, i % 2 ? p : neighbour_of(p), KITH_ANSWER_RETRIED);
+	return rate(p);
+}
+
+static void random_loss_leaves_a_usable_rate(void **state)
+{
+	(void)state;
+	assert_int_equal(rate_under_loss(near, 16, KITH_MS), LEAST_BYTES_PER_S << 5);
+	assert_int_equal(rate_under_loss(near, 24, KITH_MS), LEAST_BYTES_PER_S);
+	assert_int_equal(rate_under_loss(far, 16, 20 * KITH_MS), LEAST_BYTES_PER_S); /* a queue */
+}
+
+static void much_data_causes_one_probe_of_its_path(void **state)
+{
+	const uint64_t *started = &f.n->round_queue->started[KITH_CAUSE_PATH];
+	uint64_t before;
+
+	(void)state;
+	fix_run(&f, 5 * KITH_SECOND);
+	kith_budget_answered(f.n, lone, KITH_ANSWER_PROMPT);
+	before = *started;
+	kith_budget_spend(f.n, lone, KITH_TRAFFIC_DATA, KITH_BUDGET_SAMPLE_BYTES - 1);
+	fix_run(&f, KITH_MS);
+	assert_int_equal(*started, before);
+	for (int i = 0; i < 2; i++) {
+		kith_budget_spend(f.n, lone, KITH_TRAFFIC_DATA, KITH_BUDGET_SAMPLE_BYTES);
+		fix_run(&f, KITH_MS);
+		assert_int_equal(*started, before + 1);
+	}
+}
+
 static void a_refund_cancels_the_debt_and_saves_nothing(void **state)
 {
 	(void)state;
@@ -212,6 +252,8 @@ int main(void)
 		TEST(lower_priorities_stop_first),
 		TEST(accounts_are_separate),
 		TEST(the_rate_falls_fast_and_rises_slowly),
+		TEST(random_loss_leaves_a_usable_rate),
+		TEST(much_data_causes_one_probe_of_its_path),
 		TEST(a_refund_cancels_the_debt_and_saves_nothing),
 		TEST(two_silent_members_cut_a_path),
 		TEST(a_small_zone_and_the_local_one_still_get_data),
