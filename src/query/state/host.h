@@ -92,7 +92,7 @@ struct kith_rpc_host {
 	const char *config_path;	  /* or "" */
 	const char *state_dir;		  /* or "" */
 	const char *auth_key;	  /* what TCP clients must show; NULL or "" = none is needed */
-	bool is_loopback_trusted; /* TCP clients may send events and queries without a key */
+	bool is_loopback_trusted; /* TCP clients may change anything without a key */
 	uint32_t cpu_count;
 	int64_t started_unix_ms;
 	uint16_t gossip_port; /* default port of addresses given to join */

@@ -197,6 +197,12 @@ static void run(struct kith_rpc_conn *c, struct kith_value args)
 		refuse_bare(r, "Authentication required", false);
 		return;
 	}
+	if (c->is_anonymous) {
+		r->denial = r->call->kind == KITH_CALL_NATIVE
+				    ? "kith's own changes over TCP need an RPC key"
+				    : NULL;
+		r->denial_hint = "use the control socket, or set rpc.auth-key-file";
+	}
 	if (kith_call_check(r->call, args, why, sizeof(why)) != 0) {
 		if (r->call->kind == KITH_CALL_SERF)
 			malformed(c);

@@ -80,6 +80,7 @@ struct kith_rpc_conn *kith_rpc_open(struct kith_rpc *s, struct kith_rpc_time t,
 		.denial_hint = "run as root or as a member of the control group",
 		.may_broadcast = kind != KITH_RPC_TCP || host->is_loopback_trusted || is_keyed};
 	c->user = user;
+	c->is_anonymous = kind == KITH_RPC_TCP && !is_keyed && !host->is_loopback_trusted;
 	c->has_key = kind != KITH_RPC_TCP || !is_keyed;
 	kith_buf_init(&c->in, &host->alloc, KITH_RPC_HEADER_MAX + KITH_RPC_BODY_MAX + IN_SLACK);
 	kith_buf_init(&c->conn.out, &host->alloc, KITH_RPC_OUT_MAX);

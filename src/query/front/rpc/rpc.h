@@ -43,7 +43,7 @@ struct kith_rpc_conn;
 enum kith_rpc_kind {
 	KITH_RPC_UNIX,         /* the daemon's own socket: everything, no key */
 	KITH_RPC_UNIX_LOOKING, /* the same, but only rows that change nothing */
-	KITH_RPC_TCP           /* Serf's listener: everything, after the key if one is configured */
+	KITH_RPC_TCP           /* Serf's listener: everything after the key; without one, see dispatch.h */
 };
 
 /* Borrows the application. KITH_ENOMEM. */

@@ -18,7 +18,7 @@ static int set_up(void **state)
 {
 	(void)state;
 	rpc_world_init(&w, NULL, NULL);
-	c = rpc_connect(&w, KITH_RPC_TCP);
+	c = rpc_connect(&w, KITH_RPC_UNIX);
 	return 0;
 }
 
@@ -275,7 +275,7 @@ static void a_daemon_without_resolver_says_so(void **state)
 	(void)state;
 	host.resolve = NULL;
 	assert_int_equal(rpc_world_restart(&w, &host), 0);
-	c = rpc_connect(&w, KITH_RPC_TCP);
+	c = rpc_connect(&w, KITH_RPC_UNIX);
 	rpc_ask(&w, c, "kith.join", 1, "{'addrs':['seed.example.org']}");
 	(void)rpc_take(&w, c);
 	rpc_holds(rpc_take(&w, c), "this kithd cannot resolve names; use an IP address");

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/rpc/rpc.h"
+#include "query/calls/native.h"
 #include "sim/common/alloc_fail.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>
@@ -127,6 +128,81 @@ static void nothing_comes_unasked(void **state)
 	rpc_world_fini(&w);
 }
 
+/* Returns the body of the reply. Required arguments get a value of their type. */
+static const char *call(struct rpc_world *w, struct kith_rpc_conn *c, const struct kith_call *row)
+{
+	static const char *const values[] = {[KITH_ARG_TEXT] = "'x'",
+					     [KITH_ARG_TEXTS] = "['x']",
+					     [KITH_ARG_TEXT_MAP] = "{'x':'x'}",
+					     [KITH_ARG_BOOL] = "true",
+					     [KITH_ARG_UINT] = "1"};
+	char body[200];
+	struct kith_text t;
+
+	kith_text_init(&t, body, sizeof(body));
+	kith_text_str(&t, "{");
+	for (const struct kith_arg *a = row->args; a != NULL && a->name != NULL; a++) {
+		if (!a->is_required)
+			continue;
+		kith_text_str(&t, t.len > 1 ? ",'" : "'");
+		kith_text_str(&t, a->name);
+		kith_text_str(&t, "':");
+		kith_text_str(&t, values[a->type]);
+	}
+	kith_text_str(&t, "}");
+	rpc_ask(w, c, row->name, 1, body);
+	(void)rpc_take(w, c);
+	return rpc_take(w, c);
+}
+
+static void tcp_without_a_key_takes_only_serfs_changes(void **state)
+{
+	struct rpc_world w;
+	struct kith_rpc_conn *c;
+	unsigned refused = 0;
+
+	(void)state;
+	rpc_world_init(&w, NULL, NULL);
+	c = rpc_connect(&w, KITH_RPC_TCP);
+	for (const struct kith_call *row = kith_calls; row->name != NULL; row++) {
+		if (row->right != KITH_CALL_CHANGE)
+			continue;
+		rpc_holds(call(&w, c, row), "'code':'not_allowed'");
+		refused++;
+	}
+	assert_true(refused >= 20);
+	assert_int_equal(w.left + w.reloads + w.stops + w.node->put_count, 0);
+	rpc_holds(call(&w, c, kith_call_find(kith_calls, kith_bytes_of("kith.members"))),
+		  "'ok':true");
+	rpc_ask(&w, c, "tags", 2, "{'Tags':{'a':'b'}}");
+	rpc_expect(&w, c, "{'Error':'','Seq':2}");
+	rpc_world_fini(&w);
+}
+
+static void a_key_or_local_changes_allow_kiths_changes(void **state)
+{
+	const struct kith_call *reload = kith_call_find(kith_calls, kith_bytes_of("kith.reload"));
+	struct kith_rpc_host host;
+	struct kith_rpc_conn *c;
+	struct rpc_world w;
+
+	(void)state;
+	rpc_world_init(&w, "key", NULL);
+	c = rpc_connect(&w, KITH_RPC_TCP);
+	rpc_ask(&w, c, "auth", 1, "{'AuthKey':'key'}");
+	rpc_expect(&w, c, "{'Error':'','Seq':1}");
+	(void)call(&w, c, reload);
+	assert_int_equal(w.reloads, 1);
+
+	host = rpc_world_host(&w);
+	host.auth_key = NULL;
+	host.is_loopback_trusted = true;
+	assert_int_equal(rpc_world_restart(&w, &host), 0);
+	(void)call(&w, rpc_connect(&w, KITH_RPC_TCP), reload);
+	assert_int_equal(w.reloads, 2);
+	rpc_world_fini(&w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -135,6 +211,8 @@ int main(void)
 		cmocka_unit_test(freeing_takes_everything_along),
 		cmocka_unit_test(connections_that_idle_take_little),
 		cmocka_unit_test(nothing_comes_unasked),
+		cmocka_unit_test(tcp_without_a_key_takes_only_serfs_changes),
+		cmocka_unit_test(a_key_or_local_changes_allow_kiths_changes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
