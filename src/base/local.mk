@@ -10,6 +10,8 @@ noinst_LTLIBRARIES += libkith_base.la
 libkith_base_la_SOURCES = \
 	%D%/addr.c \
 	%D%/addr.h \
+	%D%/beside.c \
+	%D%/beside.h \
 	%D%/bytes.h \
 	%D%/check.h \
 	%D%/crc.c \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "client/exchange.h"
 
+#include "base/beside.h"
 #include "base/mem.h"
 
 #include <errno.h>
@@ -100,6 +101,20 @@ static int dial(struct kith_exchange *x, const struct sockaddr_un *to)
 	return 0;
 }
 
+/* A user without access to the control socket may have a lesser access on the application socket.
+ * If kithd has none, the first refusal stands. */
+static int dial_app_socket(struct kith_exchange *x, const char *control)
+{
+	struct sockaddr_un to = {.sun_family = AF_UNIX};
+	int rc;
+
+	if (!kith_socket_beside(control, KITH_APP_SOCKET, to.sun_path, sizeof(to.sun_path)))
+		return KITH_EUNREACHABLE;
+	x->system = 0;
+	rc = dial(x, &to);
+	return rc == KITH_EUNREACHABLE && x->system == ENOENT ? unreachable(x, EACCES) : rc;
+}
+
 /* A kithd that is there has answered in GREETING_MS: who never gives any time would never reach it. */
 static int shake_hands(struct kith_exchange *x)
 {
@@ -131,6 +146,8 @@ int kith_exchange_open(struct kith_exchange *x, const char *path, int64_t deadli
 	if (x->fd < 0)
 		return unreachable(x, errno);
 	rc = dial(x, &to);
+	if (rc == KITH_EUNREACHABLE && x->system == EACCES)
+		rc = dial_app_socket(x, path);
 	return rc == 0 ? shake_hands(x) : rc;
 }
 

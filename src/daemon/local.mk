@@ -55,6 +55,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/chaos.h \
 	%D%/net/control.c \
 	%D%/net/control.h \
+	%D%/net/grants.c \
+	%D%/net/grants.h \
 	%D%/net/dns.h \
 	%D%/net/handover.c \
 	%D%/net/handover.h \

@@ -93,6 +93,8 @@ libkith_query_la_SOURCES = \
 	%D%/front/serf/stream.c \
 	%D%/front/serf/stream.h \
 	%D%/front/serf/table.c \
+	%D%/request/access.c \
+	%D%/request/access.h \
 	%D%/request/audit.c \
 	%D%/request/audit.h \
 	%D%/request/call.c \
@@ -178,7 +180,9 @@ libkith_query_la_SOURCES = \
 	%D%/services/offers_address.c \
 	%D%/services/offers_check.c \
 	%D%/services/offers_in.h \
-	%D%/services/offers_keep.c
+	%D%/services/offers_keep.c \
+	%D%/services/owner.c \
+	%D%/services/owner.h
 
 # HTTP, which needs jansson: an archive as well. Who answers routes of his own lists his files here.
 if HAVE_HTTP

@@ -92,6 +92,15 @@ def scenes(m):
     check("no lookup fails during restarts with the store", m.restarts_unnoticed(port))
     check("the store does not grow", len(m.held) == 5)
 
+    for _ in range(2):
+        m.stop()
+        m.start(dns, "control.read-group=*")
+    modes = [os.stat(name).st_mode & 0o777 for name in ("app.sock", "kithd.sock")]
+    check("the application socket is stored too", len(m.held) == 6 and modes == [0o666, 0o660])
+    m.stop()
+    m.start(dns)
+    check("and goes with its setting", len(m.held) == 5 and not os.path.exists("app.sock"))
+
     m.stop(signal.SIGKILL)
     os.unlink("kithd.sock")
     m.start(dns)

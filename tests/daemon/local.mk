@@ -4,6 +4,7 @@
 
 daemon_tests = \
 	%D%/answers.sh \
+	%D%/apps.sh \
 	%D%/authority.sh \
 	%D%/bytes.sh \
 	%D%/check_resources.sh \

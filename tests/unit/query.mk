@@ -16,6 +16,7 @@ unit_tests += \
 	%D%/query/codec/test_query_utf8 \
 	%D%/query/codec/test_query_when \
 	%D%/query/calls/test_query_changes \
+	%D%/query/request/test_query_access \
 	%D%/query/request/test_query_conn \
 	%D%/query/state/test_query_filter \
 	%D%/query/calls/test_query_join \
@@ -66,6 +67,7 @@ tests_unit_query_services_test_query_offers_keep_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_out_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_pattern_LDADD = $(query_ldadd)
 tests_unit_query_calls_test_query_ping_LDADD = $(query_ldadd)
+tests_unit_query_request_test_query_access_LDADD = $(query_ldadd)
 tests_unit_query_state_test_query_retries_LDADD = $(query_ldadd)
 tests_unit_query_state_test_query_revoked_LDADD = $(query_ldadd)
 tests_unit_query_front_rpc_test_query_rpc_LDADD = $(query_ldadd)

@@ -39,7 +39,8 @@ static enum kith_exit unreachable(struct kith_caller *k)
 				     "kithd closed the connection before it answered");
 	if (error == EACCES || error == EPERM)
 		return kith_cli_fail(k->cli, KITH_EXIT_FORBIDDEN, "denied",
-				     "join the socket's group (ls -l shows it), or use sudo",
+				     "join the socket's group (ls -l shows it), use sudo, "
+				     "or see control.app-group in kith.conf(5)",
 				     "not allowed to connect to kithd at %s: %s", socket,
 				     strerror(error));
 	if (error == ENOENT && lacks_identity(socket))

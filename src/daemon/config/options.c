@@ -270,7 +270,7 @@ static const char *judge_text(const struct kith_option *o, const char *text, int
 	case KITH_TYPE_PATH:
 		return *text != '\0' && strlen(text) < KITH_PATH_MAX ? NULL : "not a path";
 	case KITH_TYPE_GROUP:
-		return judge_group(text, number);
+		return *o->words != '\0' && strcmp(text, o->words) == 0 ? NULL : judge_group(text, number);
 	case KITH_TYPE_SEED:
 		return kith_seed_scan(text, &seed) == 0
 			       ? NULL : "not an address or host name that can be dialled "

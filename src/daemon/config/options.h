@@ -14,10 +14,12 @@
 #include <kith/types.h>
 #include <stdbool.h>
 
+enum { KITH_GROUPS_MAX = 64 };
+
 enum kith_option_type {
 	KITH_TYPE_NAME,      /* [a-z0-9.-] */
 	KITH_TYPE_PATH,
-	KITH_TYPE_GROUP,     /* a group of this host; its number */
+	KITH_TYPE_GROUP,     /* a group of this host, or the text in `words`; its number */
 	KITH_TYPE_SEED,      /* address literal or host name, :port */
 	KITH_TYPE_TAG,       /* KEY=VALUE */
 	KITH_TYPE_TEXT,      /* without control characters; least to greatest bytes */
@@ -72,6 +74,10 @@ enum kith_option_type {
 	  "unix socket for kith; unset: kithd.sock in the run-time directory") \
 	X(CONTROL_GROUP, "control", "group", GROUP, 1, "", 0, 0, "", false, \
 	  "group that may use the socket; unset: kithd's group") \
+	X(CONTROL_APP_GROUP, "control", "app-group", GROUP, KITH_GROUPS_MAX, "", 0, 0, "*", false, \
+	  "groups whose users may read, and manage their own services; *: all users") \
+	X(CONTROL_READ_GROUP, "control", "read-group", GROUP, KITH_GROUPS_MAX, "", 0, 0, "*", false, \
+	  "groups whose users may read; *: all users") \
 	X(RPC_LISTEN, "rpc", "listen", LISTEN, 1, "", 0, KITH_PORT_SERF, "", false, \
 	  "TCP listener for clients of Serf's RPC; unset: none") \
 	X(RPC_AUTH_KEY_FILE, "rpc", "auth-key-file", PATH, 1, "", 0, 0, "", false, \

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { READ_ROOM = 16 * 1024 };
@@ -30,7 +31,8 @@ struct kith_control {
 	struct kith_host *host; /* borrowed, as is rpc */
 	struct kith_rpc *rpc;
 	struct kith_link clients;
-	struct kith_accept local, tcp;
+	const struct kith_grants *grants; /* borrowed; NULL: there is no application socket */
+	struct kith_accept local, tcp, app;
 	bool has_local, has_tcp;
 };
 
@@ -128,8 +130,9 @@ static void on_event(struct ev_loop *loop, ev_io *io, int events)
 		read_some(c);
 }
 
-static void add(struct kith_control *control, int fd, enum kith_rpc_kind kind)
+static void add(struct kith_control *control, int fd, enum kith_rpc_kind kind, enum kith_access access)
 {
+	const struct kith_rpc_caller caller = kith_control_caller(fd);
 	struct client *c = calloc(1, sizeof *c);
 
 	if (c == NULL) {
@@ -137,13 +140,15 @@ static void add(struct kith_control *control, int fd, enum kith_rpc_kind kind)
 		return;
 	}
 	c->control = control;
-	c->conn = kith_rpc_open(control->rpc, kith_control_time(), kind, c);
+	c->conn = access == KITH_ACCESS_FULL
+			  ? kith_rpc_open(control->rpc, kith_control_time(), kind, c)
+			  : kith_rpc_open_limited(control->rpc, kith_control_time(), access, caller.uid, c);
 	if (c->conn == NULL) {
 		close(fd);
 		free(c);
 		return;
 	}
-	kith_rpc_set_caller(c->conn, kith_control_caller(fd));
+	kith_rpc_set_caller(c->conn, caller);
 	ev_io_init(&c->io, on_event, fd, EV_READ);
 	c->io.data = c;
 	kith_list_append(&control->clients, &c->link);
@@ -159,7 +164,14 @@ static void on_local(void *ctx, int fd)
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &len) == 0)
 		kith_log(control->host->log, CONTROL_CONNECT, kith_f_number("pid", who.pid),
 			 kith_f_number("uid", who.uid), kith_f_number("gid", who.gid));
-	add(control, fd, KITH_RPC_UNIX);
+	add(control, fd, KITH_RPC_UNIX, KITH_ACCESS_FULL);
+}
+
+static void on_app(void *ctx, int fd)
+{
+	struct kith_control *control = ctx;
+
+	add(control, fd, KITH_RPC_UNIX, kith_grants_access(control->grants, fd));
 }
 
 /* An idle client whose host has vanished would keep its slot for ever. */
@@ -171,7 +183,7 @@ static void on_tcp(void *ctx, int fd)
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
-	add(ctx, fd, KITH_RPC_TCP);
+	add(ctx, fd, KITH_RPC_TCP, KITH_ACCESS_FULL);
 }
 
 void kith_control_flush(struct kith_control *control)
@@ -204,6 +216,9 @@ struct kith_control *kith_control_new(struct kith_host *host, struct kith_rpc *r
 	c->local.is_control = true;
 	if (c->has_tcp)
 		kith_accept_start(&c->tcp, host, s->tcp, on_tcp, c);
+	c->grants = s->app_path[0] != '\0' ? &s->grants : NULL;
+	if (c->grants != NULL)
+		kith_accept_start(&c->app, host, s->app, on_app, c);
 	return c;
 }
 
@@ -217,6 +232,8 @@ void kith_control_free(struct kith_control **control)
 		kith_accept_stop(&c->local);
 	if (c->has_tcp)
 		kith_accept_stop(&c->tcp);
+	if (c->grants != NULL)
+		kith_accept_stop(&c->app);
 	while (!kith_list_is_empty(&c->clients))
 		destroy(KITH_CONTAINER(c->clients.next, struct client, link));
 	free(c);
@@ -240,14 +257,49 @@ static int open_tcp(struct kith_control_sockets *s, const struct kith_conf *c, s
 	return errno == EACCES ? 77 : 71;
 }
 
+/* This is a socket of its own, so that the control socket keeps its mode and its backlog. */
+static int open_app(struct kith_control_sockets *s, const struct kith_conf *c, struct kith_report *r)
+{
+	char path[sizeof s->app_path];
+	int code;
+
+	if (!kith_grants_read(&s->grants, c) ||
+	    !kith_socket_beside(kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), KITH_APP_SOCKET, path,
+				sizeof path))
+		return 0; /* such a long path is refused for the control socket */
+	code = kith_local_open(&s->app, path, c, r);
+	if (code != 0)
+		return code;
+	memcpy(s->app_path, path, sizeof path);
+	if (kith_held_is_activated(s->app) || chmod(path, 0666) == 0)
+		return 0;
+	kith_report_add(r, path, 0, "cannot open the socket to all users: %s; remove it", strerror(errno));
+	return 77;
+}
+
+/* Clients would take the socket of an earlier configuration for that of a kithd that is down. */
+static void remove_unused_app(const struct kith_control_sockets *s)
+{
+	char path[sizeof s->app_path];
+	struct stat st;
+
+	if (s->app_path[0] == '\0' && kith_socket_beside(s->path, KITH_APP_SOCKET, path, sizeof path) &&
+	    lstat(path, &st) == 0 && S_ISSOCK(st.st_mode))
+		(void)unlink(path);
+}
+
 int kith_control_open(struct kith_control_sockets *s, const struct kith_conf *c, struct kith_report *r)
 {
 	int code;
 
 	*s = (struct kith_control_sockets){.local = -1, .tcp = -1};
-	code = kith_local_open(&s->local, kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), c, r);
+	/* An application that finds only the control socket concludes that it has no access. */
+	code = open_app(s, c, r);
+	if (code == 0)
+		code = kith_local_open(&s->local, kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), c, r);
 	if (code == 0) {
 		snprintf(s->path, sizeof s->path, "%s", kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET));
+		remove_unused_app(s);
 		code = open_tcp(s, c, r);
 	}
 	if (code != 0)
@@ -258,6 +310,8 @@ int kith_control_open(struct kith_control_sockets *s, const struct kith_conf *c,
 void kith_control_close(struct kith_control_sockets *s)
 {
 	kith_local_close(&s->local, s->path);
+	if (s->app_path[0] != '\0')
+		kith_local_close(&s->app, s->app_path);
 	if (s->tcp >= 0)
 		close(s->tcp);
 	*s = (struct kith_control_sockets){.local = -1, .tcp = -1};

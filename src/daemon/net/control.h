@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * daemon/net/control.h: the sockets of the RPC: the unix socket for kith, and, if configured, Serf's
- * TCP listener. Bytes go to query/front/rpc/rpc.h's server and back; nothing is understood here.
+ * daemon/net/control.h: the sockets of the RPC: the unix socket for kith, and, if configured, the
+ * application socket and Serf's TCP listener. Bytes go to query/front/rpc/rpc.h's server and back; nothing
+ * is understood here.
  */
 #ifndef KITH_DAEMON_CONTROL_H
 #define KITH_DAEMON_CONTROL_H
 
 #include "daemon/config/conf.h"
+#include "daemon/net/grants.h"
 #include "daemon/runtime/host.h"
 #include "query/front/rpc/rpc.h"
 
@@ -17,6 +19,9 @@ struct kith_control_sockets {
 	int local, tcp;        /* -1 = none */
 	char path[256];        /* of the unix socket */
 	struct kith_addr addr; /* of the TCP listener */
+	int app;               /* the application socket; open only if it has a path */
+	char app_path[256];
+	struct kith_grants grants;
 };
 
 /* 0, or an exit code with sentences in r. */

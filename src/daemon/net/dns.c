@@ -304,7 +304,7 @@ static void open_local(struct kith_dns_host *h, const struct kith_conf *c)
 	struct kith_report why = {0};
 	char text[256];
 
-	if (!kith_local_beside(kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), "dns", h->path,
+	if (!kith_socket_beside(kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), "dns", h->path,
 			       sizeof h->path))
 		return;
 	if (kith_local_open(&h->local, h->path, c, &why) != 0 ||

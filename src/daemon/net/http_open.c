@@ -9,8 +9,8 @@ static void open_local(struct kith_http_sockets *s, const struct kith_conf *c, s
 {
 	struct kith_report why = {0};
 
-	if (!kith_local_beside(kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), "http", s->path,
-			       sizeof s->path))
+	if (!kith_socket_beside(kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), "http", s->path,
+				sizeof s->path))
 		return; /* the control socket's path is too long, and refused for that */
 	if (kith_local_open(&s->local, s->path, c, &why) != 0 && log != NULL) {
 		char text[512];

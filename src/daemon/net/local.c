@@ -13,18 +13,6 @@
 
 enum { BACKLOG = 1024, SOCKET_MODE = 0660 }; /* the backlog holds the clients during a restart */
 
-bool kith_local_beside(const char *control, const char *name, char *out, size_t size)
-{
-	static const char usual[] = "kithd.sock";
-	const size_t len = strlen(control), usual_len = strlen(usual);
-	const bool is_usual = len > usual_len && strcmp(control + len - usual_len, usual) == 0 &&
-			      control[len - usual_len - 1] == '/';
-	const int n = is_usual ? snprintf(out, size, "%.*s%s.sock", (int)(len - usual_len), control, name)
-			       : snprintf(out, size, "%s.%s", control, name);
-
-	return n > 0 && (size_t)n < size;
-}
-
 static int blame_path(const char *path, const char *cure, struct kith_report *r)
 {
 	int error = errno;

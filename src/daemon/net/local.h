@@ -7,12 +7,10 @@
 #ifndef KITH_DAEMON_LOCAL_H
 #define KITH_DAEMON_LOCAL_H
 
+#include "base/beside.h"
 #include "daemon/config/conf.h"
 #include <sys/types.h>
 
-/* /run/kith/kithd.sock has /run/kith/http.sock beside it; several in one directory keep their names apart.
- * false: it is too long. */
-KITH_MUST_USE bool kith_local_beside(const char *control, const char *name, char *out, size_t size);
 /* Makes the directory that a socket lies in, and those above it, where they are missing: a user's run-time
  * directory starts empty, and below /usr/local there is none. A new one belongs to `owner`. */
 void kith_local_make_directory(const char *socket, uid_t owner);

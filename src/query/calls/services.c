@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/calls/services.h"
 #include "base/shell.h"
+#include "query/request/access.h"
 #include "query/request/conn.h"
+#include "query/services/owner.h"
 
 #include <string.h>
 
@@ -250,6 +252,7 @@ void kith_services_import(struct kith_request *r)
 void kith_services_register(struct kith_request *r)
 {
 	const struct kith_definition *known;
+	struct kith_owner_refusal no;
 	struct kith_definition d;
 	const bool is_session = kith_arg_flag(r, "session");
 	struct done *done = begin(r);
@@ -268,9 +271,15 @@ void kith_services_register(struct kith_request *r)
 		kith_reply_refuse(r, rc == KITH_ETOOBIG ? KITH_CALL_TOO_BIG : KITH_CALL_USAGE, why, "");
 		return;
 	}
+	d.owner = kith_access_owner(r);
+	if (!kith_owner_confine(r->s->host.offers, &d, &no)) {
+		kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, no.message, no.hint);
+		return;
+	}
 	known = kith_offers_find(r->s->host.offers, d.id);
 	if (kith_services_is_taken(r, known, is_session))
 		return;
+	kith_access_charge(r, 2 * (kith_owner_records(&d) - 1)); /* its parts, and their withdrawal */
 	done->noun = "registered";
 	done->change = kith_definition_change(known, &d);
 	rc = kith_offers_put(r->s->host.offers, r->t.now, &d,
@@ -286,7 +295,17 @@ void kith_services_register(struct kith_request *r)
 	answer_when_kept(r, answer_service);
 }
 
-/* An id of this host that an argument names. NULL: it is answered that there is none. */
+bool kith_services_may_change(struct kith_request *r, const struct kith_definition *d)
+{
+	if (kith_access_manages(r, d))
+		return true;
+	refuse_about(r, KITH_CALL_NOT_ALLOWED, d != NULL ? d->id : "the host as a whole",
+		     " does not belong to this user",
+		     "give the id of a service that this user registered, or use sudo");
+	return false;
+}
+
+/* Returns the service that the argument "id" names, or NULL after a refusal. */
 static const struct kith_definition *find(struct kith_request *r, const char *hint)
 {
 	const struct kith_definition *known = NULL;
@@ -301,7 +320,7 @@ static const struct kith_definition *find(struct kith_request *r, const char *hi
 	if (known == NULL)
 		refuse_about(r, KITH_CALL_NOT_FOUND, "this host has no service with the id ",
 			     id[0] != '\0' ? id : "that was given", hint);
-	return known;
+	return known != NULL && kith_services_may_change(r, known) ? known : NULL;
 }
 
 static const char list_hint[] = "kith services --all -v lists the ids";
@@ -362,6 +381,8 @@ void kith_services_drain(struct kith_request *r)
 		known = find(r, list_hint);
 		if (known == NULL)
 			return;
+	} else if (!kith_services_may_change(r, NULL)) {
+		return;
 	}
 	if (known != NULL && !is_on && kith_offers_is_drained(offers)) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host is drained, with all its services",

@@ -21,6 +21,8 @@ void kith_services_import(struct kith_request *r);
 void kith_services_refuse(struct kith_request *r, const struct kith_definition *d, int rc);
 /* Refuses the request and returns true if `known`, which may be NULL, has another owner. */
 bool kith_services_is_taken(struct kith_request *r, const struct kith_definition *known, bool is_session);
+/* Refuses the request and returns false unless the client manages the service. NULL means the host. */
+bool kith_services_may_change(struct kith_request *r, const struct kith_definition *d);
 void kith_services_deregister(struct kith_request *r);
 void kith_services_drain(struct kith_request *r);
 void kith_services_checks(struct kith_request *r); /* services_check.c */

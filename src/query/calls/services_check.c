@@ -2,6 +2,7 @@
 /* The rows kith.checks and kith.check: how the checks of this host are, and what a service says itself. */
 #include "query/calls/services.h"
 #include "query/codec/when.h"
+#include "query/request/access.h"
 
 #include <string.h>
 
@@ -19,17 +20,31 @@ static void refuse_unknown(struct kith_request *r)
 
 /* --- kith.checks ----------------------------------------------------------------------------- */
 
+/* Leaves out every text that may hold a secret. */
+static void write_outline(struct kith_writer *w, const struct kith_check *check)
+{
+	kith_write_key_text(w, "id", check->id);
+	kith_write_key_text(w, "name", check->name);
+	kith_write_key_text(w, "kind", kith_check_kind_name(check->kind));
+}
+
 static void write_checked(struct kith_request *r, const struct kith_checked *c)
 {
-	char since[KITH_WHEN_TEXT];
+	const bool is_own = kith_access_manages(r, kith_offers_find(r->s->host.offers, c->service));
+	char since[KITH_WHEN_TEXT], note[KITH_SERVICE_NOTE_MAX + 1];
 
+	/* An application gets no more than the note, or its check would be a proxy with kithd's user. */
+	kith_check_note(note, is_own ? c->output : "");
 	kith_write_map(&r->w);
-	kith_check_write_keys(&r->w, &c->check, r->denial == NULL);
+	if (is_own)
+		kith_check_write_keys(&r->w, &c->check, r->denial == NULL);
+	else
+		write_outline(&r->w, &c->check);
 	kith_write_key_text(&r->w, "service", c->service);
 	kith_write_key_text(&r->w, "health", kith_service_health_name(c->health));
 	kith_write_key_text(&r->w, "since",
 			    kith_when_rfc3339(kith_when_of(c->since, r->t.now, r->t.unix_ms), since));
-	kith_write_key_text(&r->w, "output", c->output);
+	kith_write_key_text(&r->w, "output", r->access == KITH_ACCESS_FULL ? c->output : note);
 	kith_write_end(&r->w);
 }
 
@@ -108,6 +123,12 @@ static void report(struct kith_request *r, const struct kith_checked *c, enum ki
 
 	if (done == NULL)
 		return;
+	/* Each change of health is written and gossiped. Only a recovery may be put off. */
+	if (health < c->health && !kith_access_pay(r)) {
+		kith_reply_refuse(r, KITH_CALL_REFUSED, KITH_ACCESS_TOO_FAST, KITH_ACCESS_TOO_FAST_HINT);
+		return;
+	}
+	kith_access_charge(r, health > c->health);
 	memcpy(done->check, c->check.id, sizeof(done->check));
 	memcpy(done->service, c->service, strlen(c->service) + 1);
 	done->health = health;
@@ -142,7 +163,7 @@ void kith_services_check(struct kith_request *r)
 		kith_reply_refuse(r, KITH_CALL_USAGE, "'health' must be passing, warning or critical", "");
 	} else if (c == NULL) {
 		refuse_unknown(r);
-	} else {
+	} else if (kith_services_may_change(r, kith_offers_find(offers, c->service))) {
 		report(r, c, health, note);
 	}
 }

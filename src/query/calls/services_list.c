@@ -209,6 +209,8 @@ static void write_origin(struct kith_request *r, const struct kith_service *s)
 		kith_write_key_text(&r->w, "origin", kith_offer_origin_name(own->origin));
 	else
 		kith_write_key_null(&r->w, "origin");
+	if (own != NULL && own->owner.is_app)
+		kith_write_key_u64(&r->w, "owner_uid", own->owner.uid);
 }
 
 static void write_rtt(struct kith_request *r, const struct kith_offer *offer)

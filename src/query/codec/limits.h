@@ -20,6 +20,20 @@ enum {
 	KITH_RPC_OUT_MAX = 64 << 20,    /* a reply above it is a bug of ours: close */
 	KITH_RPC_RECORDS_BYTES = 4 << 20, /* stream and log records waiting, all together */
 
+	/* --- the application socket: its clients leave most of each resource to the operator --- */
+	KITH_APP_CONNS_MAX = 256,       /* for each kind of access, beside KITH_RPC_CONNS_MAX */
+	KITH_APP_USER_CONNS_MAX = 64,
+	KITH_APP_RECORDS_MAX = 128,     /* of the host's 512 service records */
+	KITH_APP_USER_RECORDS_MAX = 32,
+	KITH_APP_CHECKS_MAX = 4,        /* of one service: one of each kind */
+	KITH_APP_INTERVAL_MS_MIN = 1000,
+	KITH_APP_TIMEOUT_MS_MAX = 30000, /* a replaced check holds its descriptor until then */
+	KITH_APP_CHANGES_RATE = 5,      /* a second: half of the host's rate, and of its burst */
+	KITH_APP_CHANGES_BURST = 256,
+	KITH_APP_USER_CHANGES_RATE = 1,
+	KITH_APP_USER_CHANGES_BURST = 128,
+	KITH_APP_USER_SLOTS = 251,      /* users share a rate if their ids are equal modulo this prime */
+
 	/* --- stream and monitor --- */
 	KITH_RPC_STREAMS_MAX = 16,      /* per connection; the stock client opens one */
 	KITH_RPC_STREAM_QUEUE = 512,    /* Serf's: records waiting per stream, then they are lost */

@@ -4,6 +4,7 @@
 #define KITH_QUERY_CALL_H
 
 #include "query/codec/tree.h"
+#include "query/state/host.h"
 
 enum kith_arg_type {
 	KITH_ARG_TEXT,
@@ -59,6 +60,7 @@ struct kith_call {
 	const char *name; /* NULL ends a table */
 	enum kith_call_kind kind;
 	enum kith_call_right right;
+	enum kith_access access; /* the narrowest that may call it; by default only the full one */
 	bool is_frequent;  /* a change such as a heartbeat, which would flood the history */
 	bool is_query;     /* its answers are not stored, so it takes no idempotency key */
 	bool lists_if_bare; /* without arguments it changes nothing */

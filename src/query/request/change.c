@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/request/change.h"
+#include "query/request/access.h"
 #include "query/request/audit.h"
 #include "query/request/reply.h"
 
@@ -13,6 +14,8 @@ void kith_change_set_key(struct kith_request *r)
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "");
 		return;
 	}
+	if (r->access != KITH_ACCESS_FULL)
+		kith_retry_confine(&r->retry, r->caller.uid);
 	kith_reply_ok(r);
 	kith_reply_end(r);
 }
@@ -41,6 +44,13 @@ static bool only_lists(const struct kith_request *r)
 	return r->call != NULL && r->call->lists_if_bare && kith_value_count(r->args) == 0;
 }
 
+/* A heartbeat without a key is free, and a request that has waited for its key has paid before. */
+static bool is_free(const struct kith_request *r)
+{
+	return r->access == KITH_ACCESS_FULL || kith_retry_is_waiting(&r->retry) ||
+	       (r->call->is_frequent && r->retry.stage == KITH_RETRY_NO_KEY);
+}
+
 struct kith_retry_step kith_change_admit(struct kith_request *r,
 					 uint64_t (*digest)(struct kith_request *r))
 {
@@ -48,6 +58,8 @@ struct kith_retry_step kith_change_admit(struct kith_request *r,
 
 	if (r->denial != NULL)
 		return refusal(r, KITH_CALL_NOT_ALLOWED, r->denial, r->denial_hint);
+	if (!is_free(r) && !kith_access_pay(r))
+		return refusal(r, KITH_CALL_REFUSED, KITH_ACCESS_TOO_FAST, KITH_ACCESS_TOO_FAST_HINT);
 	if (r->retry.stage == KITH_RETRY_NO_KEY || only_lists(r))
 		return step;
 	if (kith_arg_flag(r, "session"))
@@ -77,6 +89,9 @@ enum kith_conflict kith_change_conflict(const struct kith_request *r,
 	if (known != NULL && known->origin == KITH_OFFER_CONFIGURED)
 		return KITH_CONFLICT_CONFIGURED;
 	if (known == NULL || claim == KITH_CLAIM_REMOVAL)
+		return KITH_CONFLICT_NONE;
+	/* An application cannot keep an id from the operator. */
+	if (known->owner.is_app && r->access == KITH_ACCESS_FULL)
 		return KITH_CONFLICT_NONE;
 	if (known->origin == KITH_OFFER_REGISTERED)
 		return claim == KITH_CLAIM_SESSION ? KITH_CONFLICT_PERSISTENT : KITH_CONFLICT_NONE;

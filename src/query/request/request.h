@@ -32,6 +32,7 @@ struct kith_request {
 	const struct kith_front *front;
 	struct kith_conn *c; /* NULL: the client has no lasting connection */
 	struct kith_rpc_caller caller;
+	enum kith_access access;
 	const char *denial, *denial_hint; /* why the client may change nothing, or NULL */
 	bool may_broadcast;		  /* it may start programs on other hosts */
 	struct kith_rpc_time t;

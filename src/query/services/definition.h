@@ -24,6 +24,12 @@ enum kith_offer_origin {
 #undef X
 };
 
+/* See query/services/owner.h. All zero: the operator. */
+struct kith_owner {
+	bool is_app;
+	uint32_t uid;
+};
+
 struct kith_definition {
 	char name[KITH_SERVICE_NAME_MAX + 1];
 	char id[KITH_SERVICE_ID_MAX + 1];
@@ -39,6 +45,7 @@ struct kith_definition {
 	uint32_t deregister_after_ms; /* critical for so long, it is withdrawn; 0: never */
 	/* Its addresses all mean this host; see offers_address.c. Stored, but not compared. */
 	bool is_at_host;
+	struct kith_owner owner; /* set by the caller of kith_offers_put() */
 
 	/* Registration state. kith_offers_put() sets it in its own copy; the functions below neither
 	 * parse, serialise nor compare it. */

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "query/services/offers_in.h"
+#include "query/services/owner.h"
 #include "query/services/weights.h"
 
 #include <string.h>
@@ -239,6 +240,8 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 {
 	struct kith_definition *wanted = kith_definition_clone(&o->alloc, d);
 	const struct kith_definition *old = kith_offers_get(o, d->id);
+	const bool is_takeover = old != NULL && !kith_owner_eq(old->owner, d->owner);
+	uint32_t records = 0;
 	bool was_kept, is_same;
 	int rc;
 
@@ -247,14 +250,17 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 		return KITH_ENOMEM;
 	wanted->origin = origin;
 	wanted->session = session;
-	wanted->is_drained = old != NULL && old->is_drained;
-	set_reason(wanted->reason, old != NULL ? old->reason : "");
+	/* A new owner inherits neither the drain nor the results of the checks. */
+	wanted->is_drained = old != NULL && !is_takeover && old->is_drained;
+	set_reason(wanted->reason, wanted->is_drained ? old->reason : "");
+	if (is_takeover && kith_offers_verify(o, d, &records) == 0)
+		(void)!kith_checks_set(o->checks, now, d->id, NULL, 0);
 	wanted->is_at_host = d->is_at_host || kith_offers_address_right(o, d) == KITH_ADDRESSES_OWN;
 	if (wanted->is_at_host)
 		kith_offers_follow_addresses(o, now);
 	was_kept = old != NULL && kith_offers_is_kept(old);
 	is_same = was_kept && old->origin == origin && old->is_at_host == wanted->is_at_host &&
-		  kith_definition_is_same(old, d);
+		  !is_takeover && kith_definition_is_same(old, d);
 	rc = put(o, now, wanted);
 	if (rc == 0 && !is_same && (was_kept || kith_offers_is_kept(wanted)))
 		o->revision++;

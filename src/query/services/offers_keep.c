@@ -4,6 +4,7 @@
 #include <string.h>
 
 enum { ENTRY_TOKENS = 16384 };
+enum { SUPERSEDED = 1 }; /* an application's entry whose id is configured now: none of it applies */
 
 uint64_t kith_offers_revision(const struct kith_offers *o)
 {
@@ -66,8 +67,8 @@ static void write_found(const struct kith_offers *o, const char *service, struct
 	kith_write_end(w);
 }
 
-/* An entry is the arguments of kith.register, and "drained", "reason", "found"; without a name it is of an
- * id that is configured, and without an id of the host, whose checks have no other place. */
+/* An entry is the arguments of kith.register, and "owner", "drained", "reason", "found"; without a name it
+ * is of an id that is configured, and without an id of the host, whose checks have no other place. */
 static void write_entry(const struct kith_offers *o, const struct kith_definition *offer,
 			struct kith_writer *w)
 {
@@ -80,6 +81,8 @@ static void write_entry(const struct kith_offers *o, const struct kith_definitio
 		kith_write_key_text(w, "id", offer->id);
 	else
 		kith_definition_write_checks(w, o->host);
+	if (d->owner.is_app)
+		kith_write_key_u64(w, "owner", d->owner.uid);
 	if (offer == NULL && o->tags_len > 0) {
 		kith_write_key(w, "node_tags");
 		kith_write_bytes(w, o->tags, o->tags_len);
@@ -142,13 +145,16 @@ static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value m
 {
 	const struct kith_definition *known;
 	struct kith_definition d;
+	uint64_t uid = 0;
 	char why[160];
 
 	if (kith_definition_read(map, &d, why, sizeof(why)) != 0)
 		return KITH_EMALFORMED;
+	d.owner.is_app = kith_value_u64(kith_value_get(map, "owner"), &uid);
+	d.owner.uid = (uint32_t)uid;
 	known = kith_offers_get(o, d.id);
 	if (known != NULL && known->origin == KITH_OFFER_CONFIGURED)
-		return 0;
+		return d.owner.is_app ? SUPERSEDED : 0;
 	return kith_offers_put(o, now, &d, KITH_OFFER_REGISTERED, NULL);
 }
 
@@ -211,7 +217,7 @@ static int restore_map(struct kith_offers *o, kith_us now, struct kith_value map
 	if (about[0] != '\0' && kith_offers_get(o, about) == NULL)
 		(void)!kith_node_service_retract(o->node, now, about);
 	if (rc != 0)
-		return rc;
+		return rc == SUPERSEDED ? 0 : rc;
 	restore_found(o, now, about, map);
 	if (!is_drained)
 		return 0;

@@ -37,6 +37,9 @@ enum kith_rpc_level {
 		KITH_RPC_LEVEL_COUNT
 };
 
+/* A client's access, from the widest to the narrowest; see query/request/access.h. */
+enum kith_access { KITH_ACCESS_FULL, KITH_ACCESS_APP, KITH_ACCESS_READ, KITH_ACCESS_NONE };
+
 /* A client's identity: its user on a unix socket, or its address over TCP. */
 struct kith_rpc_caller {
 	bool has_uid;

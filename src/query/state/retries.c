@@ -17,6 +17,7 @@ enum { STATUS_INVALID = 400, STATUS_MAX = 599, KEY_SHOWN_BYTES = 40 };
 struct kith_retry_entry {
 	struct kith_link link;
 	bool is_active; /* a request of this process will supply the result */
+	bool is_confined; /* an application's; not stored, so it ends with a restart */
 	size_t len;
 	uint8_t bytes[];
 };
@@ -45,6 +46,20 @@ static void prune(struct kith_retries *all, int64_t oldest_unix_ms)
 		if (!e->is_active &&
 		    (all->count > KITH_RETRIES_MAX || all->bytes > KITH_RETRIES_BYTES ||
 		     (int64_t)kith_get_u64(e->bytes + AT_UNIX_MS) < oldest_unix_ms))
+			drop(all, e);
+	}
+}
+
+/* Leaves room for one more confined entry, so that applications displace only their own. */
+static void prune_confined(struct kith_retries *all)
+{
+	size_t count = 0;
+
+	for (struct kith_link *link = all->entries.prev, *prev; link != &all->entries; link = prev) {
+		struct kith_retry_entry *e = entry_of(link);
+
+		prev = link->prev;
+		if (e->is_confined && ++count >= KITH_RETRIES_CONFINED_MAX && !e->is_active)
 			drop(all, e);
 	}
 }
@@ -133,6 +148,13 @@ bool kith_retry_set_key(struct kith_retry *r, struct kith_bytes key, char *why, 
 	return is_valid;
 }
 
+/* The digest resists no attacker, so the client must have no influence on its upper half. */
+void kith_retry_confine(struct kith_retry *r, uint32_t uid)
+{
+	r->key_digest = (uint64_t)uid << 32 | (r->key_digest & UINT32_MAX);
+	r->is_confined = true;
+}
+
 static struct kith_retry_step refusal(enum kith_call_error error, const char *message,
 				      const char *hint)
 {
@@ -156,10 +178,13 @@ static struct kith_retry_step claim(struct kith_retries *all, struct kith_retry 
 	kith_put_u64(head + AT_KEY, r->key_digest);
 	kith_put_u64(head + AT_REQUEST, request_digest);
 	kith_put_u64(head + AT_UNIX_MS, (uint64_t)t.unix_ms);
+	if (r->is_confined)
+		prune_confined(all);
 	r->entry = append(all, head, (struct kith_bytes){0});
 	if (r->entry == NULL)
 		return refusal(KITH_CALL_NO_MEMORY, "kithd is out of memory", "");
 	r->entry->is_active = true;
+	r->entry->is_confined = r->is_confined;
 	await_write(all, r, KITH_RETRY_STORING_KEY, t.now);
 	return (struct kith_retry_step){.action = KITH_RETRY_WAIT};
 }
@@ -215,14 +240,18 @@ struct kith_retry_step kith_retry_begin(struct kith_retries *all, struct kith_re
 void kith_retry_finish(struct kith_retries *all, struct kith_retry *r, uint16_t status,
 		       struct kith_bytes result, kith_us now)
 {
+	struct kith_retry_entry *done = NULL;
 	uint8_t head[AT_RESULT];
 
 	memcpy(head, r->entry->bytes, sizeof(head));
 	kith_put_u16(head + AT_STATUS, status);
 	r->entry->is_active = false;
 	/* An invalid request changes nothing, so its corrected form may use the same key. */
-	if (status == STATUS_INVALID ||
-	    (result.len <= KITH_RETRY_RESULT_BYTES && append(all, head, result) != NULL))
+	if (status != STATUS_INVALID && result.len <= KITH_RETRY_RESULT_BYTES)
+		done = append(all, head, result);
+	if (done != NULL)
+		done->is_confined = r->is_confined;
+	if (status == STATUS_INVALID || done != NULL)
 		drop(all, r->entry);
 	r->entry = NULL;
 	await_write(all, r, KITH_RETRY_STORING_RESULT, now);

@@ -22,6 +22,7 @@ enum {
 	KITH_RETRY_KEY_BYTES = 255,
 	KITH_RETRY_RESULT_BYTES = 60000, /* fits an entry of files/kept.h */
 	KITH_RETRIES_MAX = 1000,
+	KITH_RETRIES_CONFINED_MAX = 250, /* the share of the applications */
 	KITH_RETRIES_BYTES = 512 << 10,
 	KITH_RETRIES_AGE_MS = 24 * 3600 * 1000
 };
@@ -48,6 +49,7 @@ enum kith_retry_stage {
 struct kith_retry {
 	enum kith_retry_stage stage;
 	uint64_t key_digest;
+	bool is_confined;
 	uint64_t revision; /* waits for the write of this revision */
 	kith_us until;
 	struct kith_retry_entry *entry; /* while it stores its key or runs */
@@ -75,6 +77,8 @@ bool kith_retries_restore(struct kith_retries *all, struct kith_bytes entry);
 
 /* Returns false and a message if the key is invalid. */
 bool kith_retry_set_key(struct kith_retry *r, struct kith_bytes key, char *why, size_t size);
+/* Moves the key among those of one application's user, where it matches no other client's key. */
+void kith_retry_confine(struct kith_retry *r, uint32_t uid);
 /* Call it before the handler. After WAIT, call it again at kith_retry_deadline(). */
 struct kith_retry_step kith_retry_begin(struct kith_retries *all, struct kith_retry *r,
 					uint64_t request_digest, struct kith_rpc_time t);

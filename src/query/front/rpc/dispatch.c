@@ -4,6 +4,7 @@
 #include "query/codec/digest.h"
 #include "query/codec/json.h"
 #include "query/front/serf/serf.h"
+#include "query/request/access.h"
 
 #include <stdio.h>
 
@@ -61,6 +62,7 @@ static void auth(struct kith_request *r)
 static const struct kith_call session_calls[] = {
 	{.name = "handshake",
 	 .right = KITH_CALL_HELLO,
+	 .access = KITH_ACCESS_NONE,
 	 .has_body = true,
 	 .run = handshake,
 	 .args = KITH_ARGS({.name = "Version", .type = KITH_ARG_INT})},
@@ -117,7 +119,9 @@ static void malformed(struct kith_rpc_conn *c)
 {
 	c->conn.request.s->counters.malformed++;
 	kith_conn_shut(&c->conn);
-	kith_app_log(c->conn.request.s, KITH_RPC_WARN,
+	/* Any user can reach the application socket, and must not fill the log. */
+	kith_app_log(c->conn.request.s,
+		     c->conn.request.access == KITH_ACCESS_FULL ? KITH_RPC_WARN : KITH_RPC_DEBUG,
 		     "rpc: a client sent malformed data; connection closed");
 }
 
@@ -172,7 +176,9 @@ void kith_rpc_expect(struct kith_rpc_conn *c, bool is_body)
 					  .depth = KITH_RPC_DEPTH_MAX};
 
 	if (is_body) {
-		limits.len = c->has_key ? KITH_RPC_BODY_MAX : KITH_RPC_UNKNOWN_MAX;
+		const bool is_operator = c->has_key && c->conn.request.access == KITH_ACCESS_FULL;
+
+		limits.len = is_operator ? KITH_RPC_BODY_MAX : KITH_RPC_UNKNOWN_MAX;
 		limits.tokens = KITH_RPC_BODY_TOKENS;
 	}
 	c->is_in_body = is_body;
@@ -203,6 +209,8 @@ static void run(struct kith_rpc_conn *c, struct kith_value args)
 				    : NULL;
 		r->denial_hint = "use the control socket, or set rpc.auth-key-file";
 	}
+	if (!kith_access_admit(r))
+		return;
 	if (kith_call_check(r->call, args, why, sizeof(why)) != 0) {
 		if (r->call->kind == KITH_CALL_SERF)
 			malformed(c);

@@ -57,16 +57,29 @@ void kith_rpc_free(struct kith_rpc **out)
 	*out = NULL;
 }
 
-struct kith_rpc_conn *kith_rpc_open(struct kith_rpc *s, struct kith_rpc_time t,
-				    enum kith_rpc_kind kind, void *user)
+static bool has_room(const struct kith_rpc *s, enum kith_rpc_kind kind, enum kith_access access,
+		     uint32_t uid)
+{
+	uint32_t all = 0, own = 0;
+
+	for (const struct kith_conn *c = NULL; (c = kith_conn_next(&s->conns, c)) != NULL;) {
+		all += c->request.access == access;
+		own += c->request.access == access && c->request.caller.uid == uid;
+	}
+	if (access != KITH_ACCESS_FULL)
+		return all < KITH_APP_CONNS_MAX && own < KITH_APP_USER_CONNS_MAX;
+	return all < KITH_RPC_CONNS_MAX + (kind == KITH_RPC_UNIX ? KITH_RPC_CONNS_CONTROL : 0u);
+}
+
+static struct kith_rpc_conn *open_conn(struct kith_rpc *s, struct kith_rpc_time t,
+				       enum kith_rpc_kind kind, bool is_admitted, void *user)
 {
 	const struct kith_rpc_host *host = &s->app->host;
 	const bool is_keyed = host->auth_key != NULL && host->auth_key[0] != '\0';
 	struct kith_rpc_conn *c = NULL;
 
 	s->app->t = t;
-	if (s->app->counters.connections <
-	    KITH_RPC_CONNS_MAX + (kind == KITH_RPC_UNIX ? KITH_RPC_CONNS_CONTROL : 0u))
+	if (is_admitted)
 		c = kith_mem_new(&host->alloc, 1, sizeof(*c));
 	if (c == NULL || (c->tree = kith_tree_new(&host->alloc)) == NULL) {
 		kith_mem_free(&host->alloc, c);
@@ -88,6 +101,26 @@ struct kith_rpc_conn *kith_rpc_open(struct kith_rpc *s, struct kith_rpc_time t,
 	kith_list_append(&s->conns.all, &c->conn.in_conns);
 	s->app->counters.connections++;
 	s->app->counters.connections_opened++;
+	return c;
+}
+
+struct kith_rpc_conn *kith_rpc_open(struct kith_rpc *s, struct kith_rpc_time t,
+				    enum kith_rpc_kind kind, void *user)
+{
+	return open_conn(s, t, kind, has_room(s, kind, KITH_ACCESS_FULL, 0), user);
+}
+
+struct kith_rpc_conn *kith_rpc_open_limited(struct kith_rpc *s, struct kith_rpc_time t,
+					    enum kith_access access, uint32_t uid, void *user)
+{
+	struct kith_rpc_conn *c =
+		open_conn(s, t, KITH_RPC_UNIX, has_room(s, KITH_RPC_UNIX, access, uid), user);
+
+	KITH_ASSERT(access != KITH_ACCESS_FULL);
+	if (c != NULL) {
+		c->conn.request.access = access;
+		c->conn.request.caller = (struct kith_rpc_caller){.has_uid = true, .uid = uid};
+	}
 	return c;
 }
 

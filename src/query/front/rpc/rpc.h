@@ -54,6 +54,10 @@ void kith_rpc_free(struct kith_rpc **s);
 /* A client connected. NULL: out of memory, or 256 are open (query/codec/limits.h): close the socket. */
 struct kith_rpc_conn *kith_rpc_open(struct kith_rpc *s, struct kith_rpc_time t,
 				    enum kith_rpc_kind kind, void *user);
+/* The same for a client of the application socket. These have their own limits, for each access and
+ * for each user, and do not count against the operator's. */
+struct kith_rpc_conn *kith_rpc_open_limited(struct kith_rpc *s, struct kith_rpc_time t,
+					    enum kith_access access, uint32_t uid, void *user);
 void *kith_rpc_user(const struct kith_rpc_conn *c);
 void kith_rpc_set_caller(struct kith_rpc_conn *c, struct kith_rpc_caller caller);
 /* Forgets the connection, whatever it still holds. Sets *c to NULL. */

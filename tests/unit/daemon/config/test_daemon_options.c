@@ -144,6 +144,9 @@ static void texts(void **state)
 	good(KITH_OPTION_NODE_ZONE, "eu-1", 0);
 	bad(KITH_OPTION_NODE_ZONE, "EU", "'EU' is not a name (a-z, 0-9, '.' and '-')");
 	good(KITH_OPTION_CONTROL_GROUP, "root", 0);
+	good(KITH_OPTION_CONTROL_APP_GROUP, "root", 0);
+	good(KITH_OPTION_CONTROL_READ_GROUP, "*", 0);
+	bad(KITH_OPTION_CONTROL_GROUP, "*", "'*' is not a group on this host (create it with groupadd)");
 	bad(KITH_OPTION_CONTROL_GROUP, "no-such-group-here",
 	    "'no-such-group-here' is not a group on this host (create it with groupadd)");
 	bad(KITH_OPTION_CLUSTER_SEED, "10.0.0.300",

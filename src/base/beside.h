@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: ISC */
+/* base/beside.h: names kithd's other unix sockets after its control socket. */
+#ifndef KITH_BASE_BESIDE_H
+#define KITH_BASE_BESIDE_H
+
+#include <kith/types.h>
+#include <stdbool.h>
+
+#define KITH_APP_SOCKET "app"
+
+/* For the name "http", /run/kith/kithd.sock gives /run/kith/http.sock, and any other PATH gives
+ * PATH.http. Returns false if the result is too long. */
+KITH_MUST_USE bool kith_socket_beside(const char *control, const char *name, char *out,
+				      size_t size);
+
+#endif

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/request/access.h: limits the clients of the application socket.
+ *
+ *	FULL   the operator, on any other listener
+ *	APP    may read, and manage the services of its own user
+ *	READ   may read
+ *	NONE   may only learn that it has no access
+ *
+ * A call needs FULL unless its row names a narrower access. query/services/owner.h has the rules
+ *for the services themselves.
+ */
+#ifndef KITH_QUERY_REQUEST_ACCESS_H
+#define KITH_QUERY_REQUEST_ACCESS_H
+
+#include "query/request/request.h"
+
+#define KITH_ACCESS_TOO_FAST "applications have made too many changes; nothing changed"
+#define KITH_ACCESS_TOO_FAST_HINT "retry in a few seconds; kith history shows the changes by user"
+
+/* Returns false after it has refused the request. */
+bool kith_access_admit(struct kith_request *r);
+/* Returns the owner of the services that this client registers. */
+struct kith_owner kith_access_owner(const struct kith_request *r);
+/* Returns true if the client may change the service and read its checks. NULL means the host. */
+bool kith_access_manages(const struct kith_request *r, const struct kith_definition *d);
+/* Counts one change of an application. Returns false, and counts nothing, if it is over its rate.
+ */
+bool kith_access_pay(struct kith_request *r);
+/* Counts changes whatever the rate. */
+void kith_access_charge(struct kith_request *r, uint32_t changes);
+
+#endif
