@@ -29,13 +29,14 @@ void kith_hints_fini(struct kith_node *n)
 /* Credit lasts only while probes keep earning it. */
 static void expire_credit(const struct kith_node *n, struct kith_hint_queue *q)
 {
-	if (kith_us_elapsed(q->earned_at, n->now) > n->timing.period)
+	if (kith_us_elapsed(q->earned_at, n->now) > n->timing.period + n->hints->trip_us)
 		q->credit = 0;
 }
 
+/* The hints take a round trip to arrive, and the rounds that earn credit several more. */
 static kith_us stale_at(const struct kith_node *n)
 {
-	return n->now + 2 * n->timing.period + 8 * kith_load_lag_us(n);
+	return n->now + 2 * n->timing.period + 8 * kith_load_lag_us(n) + 4 * n->hints->trip_us;
 }
 
 bool kith_hints_are_waiting(const struct kith_node *n)
@@ -46,8 +47,9 @@ bool kith_hints_are_waiting(const struct kith_node *n)
 	return false;
 }
 
-void kith_hints_begin(struct kith_node *n)
+void kith_hints_begin(struct kith_node *n, kith_us trip_us)
 {
+	n->hints->trip_us = trip_us;
 	for (int kind = 0; kind < KITH_HINT_KINDS; kind++) {
 		struct kith_hint_queue *q = &n->hints->queues[kind];
 

@@ -35,13 +35,14 @@ struct kith_hints {
 		kith_us stale_at; /* the hints are discarded then, unless probes confirm some */
 	} queues[KITH_HINT_KINDS];
 	kith_us hurry_until; /* many verdicts are changing */
+	kith_us trip_us; /* the round trip to the member that was asked last */
 	struct kith_timer timer;
 };
 
 KITH_MUST_USE bool kith_hints_init(struct kith_node *n);
 void kith_hints_fini(struct kith_node *n);
 /* Starts a batch, and discards the rest of the last one. */
-void kith_hints_begin(struct kith_node *n);
+void kith_hints_begin(struct kith_node *n, kith_us trip_us);
 /* Returns whether hints of the last batch still wait. */
 bool kith_hints_are_waiting(const struct kith_node *n);
 /* Queues a probe of p, which is up or failed. `witness` has declared it failed, or is NULL. Drops

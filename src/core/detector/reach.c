@@ -4,6 +4,7 @@
 #include "core/detector/probe.h"
 #include "core/detector/timeout.h"
 #include "core/members/peer.h"
+#include "core/members/rtt.h"
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
 #include "core/transport/packet.h"
@@ -98,8 +99,10 @@ void kith_reach_report_stall(struct kith_node *n, struct kith_peer *p, uint32_t 
 
 	if (!is_worth_a_report(n, p) || kith_ledger(n, p) == NULL)
 		return;
+	/* The wait must outlast the report's spread, because older releases do not count its relays. */
 	p->ledger->silence.relayed_until =
-		kith_us_add(n->now, KITH_STALL_REPEAT_PERIODS * n->timing.period);
+		n->now + kith_us_max(KITH_STALL_REPEAT_PERIODS * n->timing.period,
+				     KITH_STALL_RELAYS * kith_rtt_expected_us(n, p) / 2);
 	/* An overloaded cluster is full of stalls. */
 	if (kith_load_lag_us(n) > 0 ||
 	    !kith_bucket_take(&n->probes->stalls, n->now, KITH_STALL_RATE, KITH_STALL_BURST))

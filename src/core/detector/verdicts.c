@@ -110,7 +110,9 @@ void kith_verdicts_on_digest(struct kith_node *n, struct kith_peer *from, uint32
 	struct kith_verdicts *v = n->verdicts;
 	const uint32_t local = local_digest(n);
 	const bool is_repeat = local == v->local_digest && digest == v->peer_digest;
-	const kith_us gap_us = n->timing.period / 2 / (hurries(n) ? KITH_HURRY_PROBES : 1);
+	/* A new request would discard the answer that is still under way. */
+	const kith_us gap_us = kith_us_max(n->timing.period / 2 / (hurries(n) ? KITH_HURRY_PROBES : 1),
+					   2 * n->hints->trip_us);
 	struct page g;
 
 	if (digest == local || !kith_peer_repairs_verdicts(from) || n->own->is_over ||
@@ -126,7 +128,7 @@ void kith_verdicts_on_digest(struct kith_node *n, struct kith_peer *from, uint32
 	v->peer_digest = digest;
 	v->asked_at = n->now;
 	kith_trace(n, "verdicts.ask", from, NULL);
-	kith_hints_begin(n);
+	kith_hints_begin(n, kith_rtt_expected_us(n, from));
 	for (int pages = 0; pages < KITH_VERDICT_PAGES; pages++) {
 		send_request(n, &g, &v->next_key);
 		if (v->next_key == 0)

@@ -40,7 +40,7 @@ bool kith_sync_begin(struct kith_node *n, struct kith_stream *s)
 	s->sync->has_doubts = s->sync->is_initiator && n->partners->gap >= KITH_SYNC_GAP_USUAL &&
 			      !kith_hints_are_waiting(n);
 	if (s->sync->has_doubts)
-		kith_hints_begin(n);
+		kith_hints_begin(n, n->hints->trip_us);
 	if (s->sync->is_initiator)
 		return kith_compare_all(n, s->sync);
 	s->sync->tells_words = s->is_revoked;
