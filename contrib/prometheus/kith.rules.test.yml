@@ -196,6 +196,20 @@ tests:
             exp_annotations: {summary: "two processes run under the identity of a"}
   - interval: 1m
     input_series:
+      - series: 'kith_members_name_conflicts{instance="a"}'
+        values: '1x5 0x4 1x49'
+      - series: 'kith_node_info{instance="a",cluster="prod"}'
+        values: '1x60'
+    alert_rule_test:
+      - {alertname: KithNameConflict, eval_time: 5m}
+      - {alertname: KithNameConflict, eval_time: 20m}
+      - alertname: KithNameConflict
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {cluster: prod}
+            exp_annotations: {summary: "1 members of prod have another member's name: run kith status"}
+  - interval: 1m
+    input_series:
       - series: 'kith_host_reload_failed{instance="a"}'
         values: '0 0 1x58'
     alert_rule_test:

@@ -90,6 +90,12 @@ groups:
         annotations:
           summary: "two processes run under the identity of {{ $labels.instance }}"
 
+      - alert: KithNameConflict
+        expr: max by (cluster) (kith_members_name_conflicts * on (instance) group_left (cluster) kith_node_info) > 0
+        for: 10m
+        annotations:
+          summary: "{{ $value }} members of {{ $labels.cluster }} have another member's name: run kith status"
+
       - alert: KithReloadFailed
         expr: kith_host_reload_failed == 1
         annotations:

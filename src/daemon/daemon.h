@@ -21,6 +21,7 @@
 #include "daemon/drill.h"
 #include "daemon/journal.h"
 #include "host/renewal.h"
+#include "daemon/name_file.h"
 #include "daemon/retry_file.h"
 #include "daemon/switches.h"
 #include "daemon/net/control.h"
@@ -69,6 +70,7 @@ struct kith_daemon {
 	struct kith_transport transport;
 	struct kith_drill drill;
 	struct kith_switches switches;
+	struct kith_name_file name_file;
 	struct kith_dns_host *dns;            /* NULL: none */
 	struct kith_app app;
 	struct kith_rpc *rpc;

@@ -180,6 +180,7 @@ bool kith_keep_start(struct kith_daemon *d, const struct kith_mid *mid)
 	kith_journal_start(d);
 	kith_retry_file_restore(d);
 	restore(d);
+	kith_name_file_restore(d);
 	set_kept_timer(d);
 	return true;
 }

@@ -72,6 +72,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/resolve.h \
 	%D%/net/transport.c \
 	%D%/net/transport.h \
+	%D%/name_file.c \
+	%D%/name_file.h \
 	%D%/offering.c \
 	%D%/reload.c \
 	%D%/routing.c \

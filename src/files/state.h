@@ -10,6 +10,7 @@
  *	kept           what outlives a restart: members and tombs (files/kept.h)
  *	services       what this host offers for good, and its drains (files/kept.h)
  *	retries        idempotency keys and their results (files/kept.h)
+ *	names          members that arrived under a name in use (files/kept.h)
  *	history        the history (query/codec/history_line.h); history.old is its older half
  *	lock           flock()ed; tells the pid of its holder
  *
@@ -28,6 +29,7 @@
 #define KITH_STATE_KEPT "kept"
 #define KITH_STATE_SERVICES "services"
 #define KITH_STATE_RETRIES "retries"
+#define KITH_STATE_NAMES "names"
 #define KITH_STATE_HISTORY "history"
 #define KITH_STATE_HISTORY_OLD "history.old"
 #define KITH_STATE_LOCK "lock"

@@ -160,6 +160,7 @@ libkith_query_la_SOURCES = \
 	%D%/services/directory_groups.c \
 	%D%/services/directory_in.h \
 	%D%/services/directory_members.c \
+	%D%/services/directory_names.c \
 	%D%/services/directory_offers.c \
 	%D%/services/ranked.c \
 	%D%/services/ranked.h \

@@ -37,7 +37,7 @@ lab_tests = \
 	%D%/case_zones.py
 
 if HAVE_HTTP
-lab_tests += %D%/case_chaos.py %D%/case_history.py %D%/case_proxy.py %D%/case_retries.py
+lab_tests += %D%/case_chaos.py %D%/case_history.py %D%/case_names.py %D%/case_proxy.py %D%/case_retries.py
 endif
 EXTRA_DIST += %D%/torture/README.md %D%/torture/calls.py %D%/torture/checks.py %D%/torture/cluster.py \
 	%D%/torture/disk.c %D%/torture/faults.py %D%/torture/hosts.py %D%/torture/member.c \

@@ -37,6 +37,7 @@ unit_tests += \
 	%D%/query/services/test_query_definition \
 	%D%/query/services/test_query_directory \
 	%D%/query/services/test_query_incremental \
+	%D%/query/services/test_query_names \
 	%D%/query/services/test_query_ranked \
 	%D%/query/services/test_query_offers \
 	%D%/query/services/test_query_offers_keep
@@ -51,6 +52,7 @@ tests_unit_query_request_test_query_conn_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_routing_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_definition_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_directory_LDADD = $(query_ldadd)
+tests_unit_query_services_test_query_names_LDADD = $(query_ldadd)
 # This one reads a real node.
 tests_unit_query_services_test_query_incremental_LDADD = libkith_query.la libkith_json.la $(core_ldadd)
 tests_unit_query_services_test_query_ranked_LDADD = $(query_ldadd)

@@ -133,6 +133,8 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 			kith_clean(hint, clean, sizeof(clean)));
 	walk = kith_value_walk(kith_reply_get(r->root, "namesakes"));
 	while (kith_value_next(&walk, &entry))
-		fprintf(c->out, "%s  same name     another member, %s: kith why %s\n", indent,
-			kith_reply_text(r, entry, "state", "?"), kith_reply_text(r, entry, "id", "?"));
+		fprintf(c->out, "%s  same name     another member, %s%s: kith why %s\n", indent,
+			kith_reply_text(r, entry, "state", "?"),
+			kith_reply_bool(entry, "holds_name", false) ? ", holds the name" : "",
+			kith_reply_text(r, entry, "id", "?"));
 }

@@ -161,7 +161,27 @@ static bool holds(const struct condition *cond, uint64_t n)
 	}
 }
 
-/* Of several members with the name, one in the wanted state will do. */
+/* Returns false if kithd reports no holder of the name, as when all its members have failed. */
+static bool judge_holder(struct kith_caller *k, const struct condition *cond, struct found *f)
+{
+	struct kith_reply r;
+	struct kith_ask q;
+	bool is_held;
+
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	kith_write_key_text(&q.w, "name", cond->name);
+	kith_write_end(&q.w);
+	is_held = kith_caller_call(k, "kith.why", &q.buf, &r) == KITH_EXIT_YES;
+	k->cli->failure = (struct kith_failure){0};
+	snprintf(f->state, sizeof(f->state), "%s", kith_reply_text(&r, r.root, "member.state", ""));
+	f->is_reached = strcmp(f->state, cond->state) == 0;
+	kith_buf_fini(&q.buf);
+	kith_reply_fini(&r);
+	return is_held;
+}
+
+/* Of several members with a name that none holds, one in the wanted state will do. */
 static void judge_member(const struct condition *cond, struct kith_reply *r, struct found *f)
 {
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "members"));
@@ -188,7 +208,10 @@ static void write_filter(struct kith_writer *w, const char *before, const char *
 static const char *write_question(struct kith_writer *w, const struct condition *cond)
 {
 	if (cond->kind == MEMBER) {
-		write_filter(w, "name ==", cond->name, "");
+		struct kith_mid id;
+		const bool is_id = kith_hex_read(cond->name, id.b, sizeof(id.b)) == 0;
+
+		write_filter(w, is_id ? "id ==" : "name ==", cond->name, "");
 		kith_write_key_bool(w, "all", true);
 		return "kith.members";
 	}
@@ -224,7 +247,7 @@ static enum kith_exit look(struct kith_caller *k, const struct condition *cond, 
 		f->count = kith_reply_uint(r.root, "steady_total", f->count);
 		if (cond->kind != MEMBER)
 			f->is_reached = holds(cond, f->count);
-		else
+		else if (f->count < 2 || !judge_holder(k, cond, f))
 			judge_member(cond, &r, f);
 	}
 	kith_reply_fini(&r);

@@ -5,6 +5,7 @@
 #include "query/services/failover.h"
 #include "query/services/grade.h"
 #include "query/state/decisions.h"
+#include "query/state/members.h"
 
 #include <string.h>
 
@@ -15,6 +16,8 @@ enum { ADDRESS_SIZE = 264, MESSAGE_SIZE = 512 }; /* a host name with its port */
 struct search {
 	struct kith_bytes instance, id; /* as given; the id may be empty */
 	struct kith_addr addr;		/* the instance as an address; family 0 if it is none */
+	const struct kith_directory *directory;
+	bool is_member_id; /* the instance is the full id of a listed member */
 	const struct kith_offer *found;
 	bool is_ambiguous;
 };
@@ -76,8 +79,11 @@ static bool matches(const struct search *q, const struct kith_offer *o)
 	if (o->route.is_duplicate || (q->id.len > 0 && !has_id(s, q->id)))
 		return false;
 	kith_hex_write(s->owner.b, sizeof(s->owner.b), node_id);
-	return has_id(s, q->instance) || kith_bytes_are(q->instance, node_id) ||
-	       is_host(q, kith_bytes_of(s->node), s->port) || has_address(q, o);
+	if (q->is_member_id)
+		return kith_bytes_are(q->instance, node_id);
+	return has_id(s, q->instance) || has_address(q, o) ||
+	       (is_host(q, kith_bytes_of(s->node), s->port) && !kith_member_is_id(q->instance) &&
+		!kith_directory_index(q->directory, o->member).is_hidden);
 }
 
 /* A live instance wins over others, such as the failed host that had its address before. */
@@ -115,7 +121,8 @@ static const struct kith_offer *find_instance(struct kith_request *r)
 	const struct kith_directory *d = r->s->host.directory;
 	const struct kith_failover *list;
 	struct kith_bytes name = kith_bytes_of("");
-	struct search q = {.instance = name};
+	struct search q = {.instance = name, .directory = d};
+	struct kith_member member;
 	char message[MESSAGE_SIZE];
 	struct kith_text t;
 
@@ -123,6 +130,8 @@ static const struct kith_offer *find_instance(struct kith_request *r)
 	(void)kith_value_text(kith_value_get(r->args, "instance"), &q.instance);
 	(void)kith_value_text(kith_value_get(r->args, "id"), &q.id);
 	q.addr = scan_addr(q.instance);
+	q.is_member_id =
+		kith_member_is_id(q.instance) && kith_member_find(r->s, q.instance, &member) == 0;
 	search_range(&q, kith_directory_offers(d, name));
 	list = q.found == NULL ? kith_failover_find(d, name) : NULL;
 	for (uint32_t i = 0; list != NULL && i < list->count; i++)

@@ -98,16 +98,21 @@ void kith_write_member(struct kith_request *r, const struct kith_member *m, bool
 
 void kith_write_key_namesakes(struct kith_request *r, const struct kith_member *m)
 {
-	struct kith_member other;
+	struct kith_member other, holder;
+	bool is_held;
 	uint32_t cursor = 0;
 
 	if (!kith_member_namesakes(r->s->host.node, m, &cursor, &other))
 		return;
+	is_held = kith_member_find(r->s, kith_bytes_of(m->name), &holder) == 0;
 	kith_write_key_array(&r->w, "namesakes");
 	do {
 		kith_write_map(&r->w);
 		kith_write_key_id(&r->w, "id", &other.mid);
 		kith_write_key_text(&r->w, "state", kith_status_name(other.status));
+		kith_write_key_bool(&r->w, "holds_name",
+				    is_held && memcmp(&holder.mid, &other.mid, sizeof(other.mid)) ==
+						       0);
 		kith_write_end(&r->w);
 	} while (kith_member_namesakes(r->s->host.node, m, &cursor, &other));
 	kith_write_end(&r->w);

@@ -6,6 +6,7 @@
 #include "query/request/conn.h"
 #include "query/state/tags.h"
 
+#include <stdio.h>
 #include <string.h>
 
 void kith_native_version(struct kith_request *r)
@@ -155,11 +156,13 @@ static bool find(struct kith_request *r, struct kith_bytes name, bool prefers_ab
 	int rc;
 
 	rc = prefers_absent ? kith_member_find_absent(r->s->host.node, name, m)
-			    : kith_member_find(r->s->host.node, name, m);
+			    : kith_member_find(r->s, name, m);
 	if (rc == 0)
 		return true;
 	kith_text_init(&t, message, sizeof(message));
-	kith_text_str(&t, rc == KITH_EFULL ? "several members are called '" : "no member is called '");
+	kith_text_str(&t, rc == KITH_EFULL	    ? "several members are called '"
+			  : kith_member_is_id(name) ? "no member has the id '"
+						    : "no member is called '");
 	kith_text_mem(&t, (const char *)name.p, name.len < 64 ? name.len : 64);
 	kith_text_str(&t, "'");
 	if (rc == KITH_EFULL)
@@ -179,12 +182,34 @@ bool kith_native_find(struct kith_request *r, const char *argument, struct kith_
 	return find(r, kith_arg_text(r, argument), false, m);
 }
 
+static bool is_contested(const struct kith_node *node, const struct kith_member *m)
+{
+	struct kith_member other;
+	uint32_t cursor = 0;
+
+	while (kith_member_namesakes(node, m, &cursor, &other))
+		if (other.status != KITH_STATUS_FAILED && other.status != KITH_STATUS_LEFT)
+			return true;
+	return false;
+}
+
 void kith_native_member(struct kith_request *r)
 {
 	struct kith_member m;
 
 	if (!kith_native_find(r, "name", &m))
 		return;
+	/* Over RPC the caller is about to sign. "kith revoke NAME" must not expel the holder when the
+	 * operator meant the newcomer. */
+	if (r->c != NULL && kith_member_name_matches(m.name, kith_arg_text(r, "name")) &&
+	    is_contested(r->s->host.node, &m)) {
+		char message[KITH_NAME_MAX + 40];
+
+		snprintf(message, sizeof(message), "several members are called '%s'", m.name);
+		kith_reply_refuse(r, KITH_CALL_AMBIGUOUS, message,
+				  "give the id of one: kith members -v");
+		return;
+	}
 	kith_reply_ok(r);
 	kith_write_key(&r->w, "member");
 	kith_write_member(r, &m, true);

@@ -154,7 +154,7 @@ static bool answer_expired(struct kith_request *r)
 	struct kith_member m;
 	struct kith_text t;
 
-	if (x == NULL || kith_member_find(r->s->host.node, kith_arg_text(r, "name"), &m) != KITH_ENOTFOUND)
+	if (x == NULL || kith_member_find(r->s, kith_arg_text(r, "name"), &m) != KITH_ENOTFOUND)
 		return false;
 	kith_text_init(&t, hint, sizeof(hint));
 	kith_text_str(&t, "on the host with the authority file: kith renew ");

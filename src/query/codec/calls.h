@@ -60,7 +60,7 @@
  *		"issuer" (id of the authority that signed it),"certificate" (its bytes in
  *	hex),"evidence","need",
  *		"back_s"|null (restarting: announced absence)}
- *	"namesakes": [{"id","state"}], only if other members have the same name
+ *	"namesakes": [{"id","state","holds_name"}], only if other members have the same name
  *	error not_found, ambiguous
  *
  * kith.why          {"name": as for kith.member}

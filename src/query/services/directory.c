@@ -102,23 +102,34 @@ static bool needs_scan(const struct kith_directory *d)
 	return kith_node_deltas(d->node, &cursor, &delta) < 0;
 }
 
+static bool has_just_joined(const struct kith_directory *d, const struct kith_view *v)
+{
+	return d->names.joined == KITH_NEVER && v->joined &&
+	       v->alive + v->suspect + v->restarting > 1;
+}
+
 bool kith_directory_is_current(const struct kith_directory *d)
 {
 	struct kith_view v;
 
 	kith_node_view(d->node, &v);
 	return d->is_made && d->changes == v.changes && d->service_changes == v.service_changes &&
-	       kith_list_is_empty(&d->routing.queue);
+	       kith_list_is_empty(&d->routing.queue) && !has_just_joined(d, &v);
 }
 
 int kith_directory_update(struct kith_directory *d)
 {
+	struct kith_member self;
 	struct kith_view v;
 	int rc;
 
 	if (kith_directory_is_current(d))
 		return 0;
 	kith_node_view(d->node, &v);
+	kith_node_self(d->node, &self);
+	d->names.now = self.heard; /* a node always hears itself */
+	if (has_just_joined(d, &v))
+		d->names.joined = d->names.now;
 	if (v.started)
 		d->local = NULL;
 	rc = read_changes(d);
@@ -156,6 +167,19 @@ int kith_directory_follow(struct kith_directory *d, kith_us now)
 	return rc;
 }
 
+int kith_directory_restore(struct kith_directory *d)
+{
+	const int rc = kith_directory_update(d);
+
+	for (uint32_t i = 0; i < d->member_count; i++) {
+		const struct kith_member *m = kith_directory_by_id(d, i);
+
+		kith_listed_member_find(d, &m->mid)->tenure.is_restored = !m->self;
+		d->names.is_restored |= !m->self;
+	}
+	return rc;
+}
+
 void kith_directory_list_unsigned(struct kith_directory *d, const struct kith_offers *local)
 {
 	d->local = local;
@@ -177,6 +201,7 @@ void kith_directory_init(struct kith_directory *d, const struct kith_node *node,
 	kith_list_init(&d->routing.queue);
 	kith_list_init(&d->to_review);
 	d->cursor = KITH_DELTAS_START;
+	d->names.joined = KITH_NEVER;
 	d->last.members = d->last.services = d->last.names = index;
 	d->last.members_removed = d->last.services_removed = index;
 }

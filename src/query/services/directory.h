@@ -49,7 +49,7 @@ struct kith_offer_range {
 struct kith_member_index {
 	uint64_t self;   /* what it says of itself, and what is held of it; or of another one of its name */
 	uint64_t offers; /* any of its offers, removals included */
-	bool is_hidden;  /* its name leads to another member, which is better off */
+	bool is_hidden;  /* another member holds its name */
 	/* Its last change that can alter an answer about services. A suspicion or a restart is none. */
 	uint64_t modified;
 };
@@ -65,6 +65,12 @@ struct kith_directory {
 		struct kith_ranked *offers, *by_id, *by_name, *by_address;
 		struct kith_ranked *service_names, *member_names, *zones;
 	} sets;
+	struct {                     /* see directory_names.c */
+		kith_us now, joined; /* on the node's clock; KITH_NEVER: it has not joined */
+		uint64_t changes;    /* rises when a member's place changes */
+		uint32_t own_place;  /* as restored */
+		bool is_restored;    /* the snapshot had other members */
+	} names;
 	struct kith_routing routing;
 	struct kith_link to_review; /* members whose instances changed (review.h) */
 	kith_us aged_at;
@@ -105,7 +111,7 @@ bool kith_directory_is_current(const struct kith_directory *d);
 uint64_t kith_directory_next(struct kith_directory *d, int64_t unix_ms);
 
 /* Access by rank, which must be below the matching count. Offers are in kith_directory_order(). Among
- * members of one name the healthiest comes first. Members carry no certificate. */
+ * members of one name its holder comes first. Members carry no certificate. */
 const struct kith_offer *kith_directory_offer(const struct kith_directory *d, uint32_t rank);
 const struct kith_offer *kith_range_offer(const struct kith_offer_range *range, uint32_t i);
 const struct kith_member *kith_directory_by_id(const struct kith_directory *d, uint32_t rank);
@@ -116,7 +122,7 @@ const char *kith_directory_zone(const struct kith_directory *d, uint32_t rank);
 struct kith_offer_range kith_directory_offers(const struct kith_directory *d, struct kith_bytes name);
 /* Of a member of the snapshot; NULL: of one that is not there. */
 struct kith_member_index kith_directory_index(const struct kith_directory *d, const struct kith_member *m);
-/* The member of a name, in any letter case; of several the one that is best off. NULL: there is none. */
+/* The member that holds a name, in any letter case. NULL: there is none. */
 const struct kith_member *kith_directory_member(const struct kith_directory *d, struct kith_bytes name);
 /* The member that lists this address, whatever its port; of several the one that is best off. NULL. */
 const struct kith_member *kith_directory_member_at(const struct kith_directory *d, struct kith_addr addr);
@@ -124,6 +130,15 @@ const struct kith_member *kith_directory_member_at(const struct kith_directory *
 bool kith_directory_is_serving(const struct kith_directory *d, const struct kith_member *m);
 /* Whether a member is in this zone, written in any letter case. */
 bool kith_directory_has_zone(const struct kith_directory *d, struct kith_bytes zone);
+
+/* Counts the live members whose name another member holds. `first` may be NULL. */
+uint32_t kith_directory_displaced(const struct kith_directory *d, const struct kith_member **first);
+/* Returns a listed member's place in the queue for its name, which the host keeps over a restart. */
+uint32_t kith_directory_place(const struct kith_member *m);
+/* Lists the members that the node has restored: they come before all later arrivals. Then give back
+ * each place that was above 0. KITH_ENOMEM. */
+KITH_MUST_USE int kith_directory_restore(struct kith_directory *d);
+void kith_directory_restore_place(struct kith_directory *d, const struct kith_mid *mid, uint32_t place);
 
 /* The order of offers; of a service its name, node, owner and id are looked at. */
 int kith_directory_order(const struct kith_service *x, const struct kith_service *y);

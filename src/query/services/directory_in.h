@@ -4,6 +4,7 @@
  *
  *	directory.c           reads the node's changes
  *	directory_members.c   stores and finds members
+ *	directory_names.c     decides which member holds a shared name
  *	directory_offers.c    stores and finds service instances
  *	directory_groups.c    counts the entries that share a name
  */
@@ -30,11 +31,20 @@ struct kith_name_group {
 	char name[];
 };
 
+/* A member's claim to its name. */
+struct kith_tenure {
+	uint64_t serial; /* of its certificate */
+	kith_us named;	 /* when this host first listed it under this name */
+	uint32_t place;	 /* 0, or behind the members that this host knew by this name before */
+	bool is_of_ticket, is_restored;
+};
+
 struct kith_listed_member {
 	struct kith_member member; /* first, so that a member's address is its entry's */
 	struct kith_ranked by_id, by_name;
 	struct kith_ranked *offers; /* owned, by key */
 	struct kith_link in_review;
+	struct kith_tenure tenure;
 	struct kith_name_group *name, *zone;
 	struct kith_listed_address *addresses; /* owned; the member's texts follow in this block */
 	uint64_t scan;			       /* the last full scan that found it */
@@ -76,6 +86,15 @@ void kith_listed_member_drop(struct kith_directory *d, const struct kith_mid *mi
 void kith_listed_members_sweep(struct kith_directory *d);
 /* Queues a member of the directory for review.h. */
 void kith_listed_member_enqueue(struct kith_directory *d, const struct kith_mid *mid);
+
+/* Returns the rank of the first member of this name. */
+uint32_t kith_listed_name_rank(const struct kith_directory *d, const char *name);
+/* Orders the members of one name; the first holds it. */
+int kith_tenure_compare(const struct kith_listed_member *x, const struct kith_listed_member *y);
+/* Call it before the entry is linked. `old` is its previous content, or NULL if it is new. */
+void kith_tenure_update(struct kith_directory *d, struct kith_listed_member *e,
+			const struct kith_listed_member *old);
+uint64_t kith_tenure_serial(const struct kith_member *m);
 
 KITH_MUST_USE int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *owner,
 					const struct kith_service *s);

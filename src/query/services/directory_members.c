@@ -31,7 +31,7 @@ static int order_by_id(const void *mid, struct kith_ranked *item)
 	return memcmp(mid, &entry_of(item)->member.mid, sizeof(struct kith_mid));
 }
 
-/* Among members that share a name or an address, the healthiest comes first. */
+/* Among members that share an address, the healthiest comes first. */
 static int compare_health(const struct kith_member *x, const struct kith_member *y)
 {
 	if (x->status != y->status)
@@ -51,7 +51,9 @@ static int order_by_name(const void *key, struct kith_ranked *item)
 	const struct kith_bytes name = kith_bytes_of(m->name);
 	const int order = match_name(&name, item);
 
-	return order != 0 ? order : compare_health(m, member_of(item));
+	return order != 0 ? order
+			  : kith_tenure_compare(
+				    key, KITH_CONTAINER(item, struct kith_listed_member, by_name));
 }
 
 static int match_address(const void *addr, struct kith_ranked *item)
@@ -99,8 +101,13 @@ static bool has_same_details(const struct kith_member *x, const struct kith_memb
 	return x->epoch == y->epoch && x->since == y->since && x->proto_min == y->proto_min &&
 	       x->proto_max == y->proto_max &&
 	       memcmp(x->version, y->version, sizeof(x->version)) == 0 &&
-	       x->certificate_not_after == y->certificate_not_after &&
-	       memcmp(x->issuer, y->issuer, sizeof(x->issuer)) == 0;
+	       x->certificate_not_after == y->certificate_not_after;
+}
+
+static bool has_same_certificate(const struct kith_listed_member *e, const struct kith_member *m)
+{
+	return e->tenure.serial == kith_tenure_serial(m) &&
+	       memcmp(e->member.issuer, m->issuer, sizeof(m->issuer)) == 0;
 }
 
 static void touch(struct kith_directory *d, struct kith_listed_member *e)
@@ -176,6 +183,7 @@ static struct kith_listed_member *add(struct kith_directory *d, const struct kit
 		return NULL;
 	}
 	kith_ranked_add(&d->sets.by_id, order_by_id, &m->mid, &e->by_id);
+	kith_tenure_update(d, e, NULL);
 	link_entry(d, e);
 	touch(d, e);
 	e->modified = kith_directory_pending(d);
@@ -196,6 +204,7 @@ static bool replace(struct kith_directory *d, struct kith_listed_member *e,
 		vacate_name(d, e);
 	unlink_entry(d, e);
 	*e = next;
+	kith_tenure_update(d, e, &old);
 	link_entry(d, e);
 	touch(d, e);
 	kith_listed_offers_follow(d, e);
@@ -203,15 +212,24 @@ static bool replace(struct kith_directory *d, struct kith_listed_member *e,
 	return true;
 }
 
-/* Updates the fields that no order and no offer depends on. */
+/* Updates the fields that no offer depends on. */
 static void refresh(struct kith_directory *d, struct kith_listed_member *e, struct kith_member m)
 {
-	if (!has_same_details(&e->member, &m))
+	const struct kith_listed_member old = *e;
+	const bool is_renewed = !has_same_certificate(e, &m);
+
+	if (is_renewed || !has_same_details(&e->member, &m))
 		touch(d, e);
+	if (is_renewed)
+		unlink_entry(d, e);
 	m.name = e->member.name;
 	m.zone = e->member.zone;
 	m.tags = e->member.tags;
 	e->member = m;
+	if (is_renewed) {
+		kith_tenure_update(d, e, &old);
+		link_entry(d, e);
+	}
 }
 
 int kith_listed_member_put(struct kith_directory *d, const struct kith_member *m)
@@ -241,6 +259,7 @@ void kith_listed_member_drop(struct kith_directory *d, const struct kith_mid *mi
 		return;
 	if (d->self == &e->member)
 		d->self = NULL;
+	d->names.changes += e->tenure.place > 0;
 	kith_listed_offers_clear(d, e);
 	kith_list_remove(&e->in_review);
 	vacate_name(d, e);
@@ -270,7 +289,30 @@ void kith_listed_member_enqueue(struct kith_directory *d, const struct kith_mid 
 		kith_list_append(&d->to_review, &e->in_review);
 }
 
+void kith_directory_restore_place(struct kith_directory *d, const struct kith_mid *mid,
+				  uint32_t place)
+{
+	struct kith_listed_member *e = kith_listed_member_find(d, mid);
+	struct kith_member self;
+
+	kith_node_self(d->node, &self);
+	if (memcmp(mid, &self.mid, sizeof(*mid)) == 0)
+		d->names.own_place = place;
+	if (e == NULL)
+		return;
+	unlink_entry(d, e);
+	e->tenure.place = place;
+	link_entry(d, e);
+}
+
 /* --- finding --- */
+
+uint32_t kith_listed_name_rank(const struct kith_directory *d, const char *name)
+{
+	const struct kith_bytes key = kith_bytes_of(name);
+
+	return kith_ranked_below(d->sets.by_name, match_name, &key);
+}
 
 struct kith_listed_member *kith_listed_member_find(const struct kith_directory *d,
 						   const struct kith_mid *mid)

@@ -110,7 +110,7 @@ static void on_changed(void *ctx, const struct kith_offer *o, bool follows_statu
 	kith_history_decision(s, o);
 }
 
-/* A cluster without services needs no directory until somebody asks. */
+/* Without services, the directory can wait for the next turn of the loop. */
 static bool is_behind(const struct kith_app *s)
 {
 	struct kith_view view;
@@ -126,7 +126,8 @@ void kith_decisions_tick(struct kith_app *s)
 
 	while ((b = kith_breakers_expire(&d->routing.breakers, d->alloc, s->t.now)) != NULL)
 		(void)kith_decisions_breaker(s, b);
-	if (is_behind(s) && kith_directory_follow(d, s->t.now) != 0)
+	/* Follow the node even if nobody asks, to see which member had a name first. */
+	if (kith_directory_follow(d, s->t.now) != 0)
 		d->followed_until = s->t.now + KITH_SECOND; /* without memory, try again later */
 	if (kith_list_is_empty(&d->routing.queue))
 		kith_review(d, &(struct kith_review){s->host.node, s->t.now,

@@ -220,7 +220,7 @@ const struct kith_expired_member *kith_expired_by_name(const struct kith_app *s,
 {
 	for (uint32_t i = s->expired_count; i-- > 0;)
 		if (is_recent(s, &s->expired[i]) &&
-		    (kith_bytes_are(text, s->expired[i].name) ||
+		    (kith_member_name_matches(s->expired[i].name, text) ||
 		     kith_member_id_matches(&s->expired[i].mid, text)))
 			return &s->expired[i];
 	return NULL;

@@ -51,6 +51,19 @@ void kith_member_list_fini(struct kith_member_list *list)
 
 /* --- find ------------------------------------------------------------------------------------ */
 
+bool kith_member_is_id(struct kith_bytes text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (text.p[i] == '\0' || strchr("0123456789abcdef", text.p[i]) == NULL)
+			return false;
+	return text.len == 2 * sizeof(struct kith_mid);
+}
+
+bool kith_member_name_matches(const char *name, struct kith_bytes text)
+{
+	return kith_bytes_are(text, name) && !kith_member_is_id(text);
+}
+
 /* Of two with the same name: how much rather we mean it. */
 static int preference(enum kith_status status, bool prefers_absent)
 {
@@ -70,7 +83,7 @@ static int find_by_name(const struct kith_node *node, struct kith_bytes text, bo
 	while (kith_node_members(node, &cursor, &each)) {
 		int order = 1;
 
-		if (!kith_bytes_are(text, each.name))
+		if (!kith_member_name_matches(each.name, text))
 			continue;
 		if (found)
 			order = preference(each.status, prefers_absent) -
@@ -107,11 +120,17 @@ static int find_by_id(const struct kith_node *node, struct kith_bytes text, stru
 	return found == 0 ? KITH_ENOTFOUND : found == 1 ? 0 : KITH_EFULL;
 }
 
-int kith_member_find(const struct kith_node *node, struct kith_bytes text, struct kith_member *m)
+int kith_member_find(const struct kith_app *s, struct kith_bytes text, struct kith_member *m)
 {
-	int rc = find_by_name(node, text, false, m);
+	const int rc = find_by_name(s->host.node, text, false, m);
+	const struct kith_member *holder = NULL;
 
-	return rc == KITH_ENOTFOUND ? find_by_id(node, text, m) : rc;
+	if (rc == KITH_EFULL && m->status != KITH_STATUS_FAILED && m->status != KITH_STATUS_LEFT &&
+	    kith_directory_update(s->host.directory) == 0)
+		holder = kith_directory_member(s->host.directory, text);
+	if (holder != NULL)
+		return kith_node_member(s->host.node, &holder->mid, m);
+	return rc == KITH_ENOTFOUND ? find_by_id(s->host.node, text, m) : rc;
 }
 
 int kith_member_find_absent(const struct kith_node *node, struct kith_bytes text, struct kith_member *m)
@@ -135,7 +154,7 @@ void kith_text_member(struct kith_text *t, const struct kith_node *node, const s
 	struct kith_member other;
 	uint32_t cursor = 0;
 
-	if (kith_member_namesakes(node, m, &cursor, &other))
+	if (kith_member_is_id(kith_bytes_of(m->name)) || kith_member_namesakes(node, m, &cursor, &other))
 		kith_text_hex(t, m->mid.b, sizeof(m->mid.b));
 	else
 		kith_text_str(t, m->name);

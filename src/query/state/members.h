@@ -30,9 +30,10 @@ KITH_MUST_USE int kith_member_list_init(struct kith_member_list *list,
 					const void *ctx);
 void kith_member_list_fini(struct kith_member_list *list);
 
-/* By name, by id, or by the first 4 or more digits of an id. Of several with one name the one
- * that has not left, then the one that has not failed. KITH_ENOTFOUND, KITH_EFULL: several. */
-KITH_MUST_USE int kith_member_find(const struct kith_node *node, struct kith_bytes text,
+/* By id, by name, or by the first 4 or more digits of an id. A shared name means its live holder, or
+ * else the one member that has not left. It may update the directory. KITH_ENOTFOUND, KITH_EFULL:
+ * several. */
+KITH_MUST_USE int kith_member_find(const struct kith_app *s, struct kith_bytes text,
 				   struct kith_member *m);
 /* The same, but a shared name means the failed member first, then the one that left. */
 KITH_MUST_USE int kith_member_find_absent(const struct kith_node *node, struct kith_bytes text,
@@ -42,6 +43,10 @@ bool kith_member_namesakes(const struct kith_node *node, const struct kith_membe
 			   struct kith_member *other);
 /* Appends the operand for `m` in a suggested command: its name, or its id if the name is shared. */
 void kith_text_member(struct kith_text *t, const struct kith_node *node, const struct kith_member *m);
+/* Returns whether `text` has the form of a full id. */
+bool kith_member_is_id(struct kith_bytes text);
+/* Returns whether `text` is this name. A full id is never a name, even if its member is unknown. */
+bool kith_member_name_matches(const char *name, struct kith_bytes text);
 /* Returns true if `text` is the id, or its first 4 or more digits. */
 bool kith_member_id_matches(const struct kith_mid *mid, struct kith_bytes text);
 

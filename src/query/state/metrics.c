@@ -12,6 +12,8 @@
 /* One value each. Columns: name without "kith_", meaning, where it comes from. */
 #define METRICS(X) \
 	X(members_quarantined, "members in quarantine", m->view.quarantined) \
+	X(members_name_conflicts, "live members whose name another member holds", \
+	  kith_directory_displaced(m->s->host.directory, NULL)) \
 	X(members_max, "capacity of the member table", m->view.max_members) \
 	X(isolated, "1 while more than a third of the members failed recently: this host may be cut off", \
 	  m->view.isolated) \

@@ -207,7 +207,7 @@ static void own_quarantine(struct kith_condition *s, kith_problem_f fn, void *ct
 	kith_text_str(&t, " after repeated failures; answers there omit its services");
 	kith_text_init(&t, hint, sizeof(hint));
 	kith_text_str(&t, "wait up to 30 minutes, or run on each other host: kith release ");
-	kith_text_hex(&t, s->self.mid.b, 4);
+	kith_text_hex(&t, s->self.mid.b, sizeof(s->self.mid.b));
 	fn(s, &(struct kith_problem){.code = "self_quarantined", .message = message, .hint = hint,
 				.since = KITH_NEVER}, ctx);
 }
@@ -437,37 +437,25 @@ static void dropped_packets(struct kith_condition *s, kith_problem_f fn, void *c
 	}
 }
 
-static bool is_up(const struct kith_member *m)
-{
-	return m->status != KITH_STATUS_FAILED && m->status != KITH_STATUS_LEFT;
-}
-
-/* Each answers for itself, but who asks for the name gets one of them. */
 static void shared_names(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
-	const struct kith_directory *d = s->app->host.directory;
-	const char *name = NULL;
-	char message[KITH_NAME_MAX + 80];
-	uint32_t hidden = 0;
+	const struct kith_member *m = NULL;
+	const uint32_t count = kith_directory_displaced(s->app->host.directory, &m);
+	char message[KITH_NAME_MAX + 80], hint[160];
 	struct kith_text t;
 
-	for (uint32_t i = 0; i < d->member_count; i++)
-		if (kith_directory_index(d, kith_directory_by_id(d, i)).is_hidden &&
-		    is_up(kith_directory_by_id(d, i))) {
-			name = kith_directory_by_id(d, i)->name;
-			hidden++;
-		}
-	if (hidden == 0)
+	if (count == 0)
 		return;
 	kith_text_init(&t, message, sizeof(message));
-	if (hidden == 1)
-		kith_text_str(&t, "two members are called ");
-	else
-		kith_text_u64(&t, hidden);
-	kith_text_str(&t, hidden == 1 ? name : " members have duplicate names");
-	fn(s, &(struct kith_problem){.code = "names_shared", .message = message,
-				.hint = "kith members shows their addresses; to rename one: kith admit NAME",
-				.since = KITH_NEVER, .is_note = true}, ctx);
+	if (count > 1)
+		kith_text_u64(&t, count);
+	kith_text_str(&t, count > 1 ? " members have duplicate names, first: " : "two members are called ");
+	kith_text_str(&t, m->name);
+	kith_text_init(&t, hint, sizeof(hint));
+	kith_text_str(&t, "rename or revoke the member that does not hold the name: kith why ");
+	kith_text_hex(&t, m->mid.b, sizeof(m->mid.b));
+	fn(s, &(struct kith_problem){.code = "names_shared", .message = message, .hint = hint,
+				.since = KITH_NEVER}, ctx);
 }
 
 /* Somebody did that on purpose, and may have forgotten. */

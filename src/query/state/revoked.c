@@ -90,7 +90,7 @@ static uint32_t search(const struct kith_app *s, struct kith_bytes text,
 	struct kith_authority a;
 
 	for (uint32_t i = s->revoked_count; i-- > 0;) {
-		if (kith_bytes_are(text, s->revoked[i].name)) {
+		if (kith_member_name_matches(s->revoked[i].name, text)) {
 			*found = s->revoked[i];
 			return 1;
 		}
@@ -117,7 +117,7 @@ uint32_t kith_revoked_find(const struct kith_app *s, struct kith_bytes text,
 			   struct kith_revoked_member *found)
 {
 	struct kith_member m;
-	const int rc = kith_member_find(s->host.node, text, &m);
+	const int rc = kith_member_find(s, text, &m);
 	const struct kith_revoked_member *entry = rc == 0 ? entry_of(s, &m.mid) : NULL;
 
 	if (entry == NULL)

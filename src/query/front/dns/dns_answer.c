@@ -75,7 +75,8 @@ static bool answer_reverse(struct kith_dns_answer *a)
 	const struct kith_member *m = kith_directory_member_at(a->directory, a->meaning.addr);
 	struct kith_dns_name name;
 
-	if (m == NULL || m->status == KITH_STATUS_LEFT || !kith_dns_node_name(&name, m, &a->set.domains[0]))
+	if (m == NULL || m->status == KITH_STATUS_LEFT || kith_directory_index(a->directory, m).is_hidden ||
+	    !kith_dns_node_name(&name, m, &a->set.domains[0]))
 		return false;
 	if (!kith_dns_asks(a, KITH_DNS_TYPE_PTR))
 		return a->meaning.is_in_network; /* an empty answer needs a zone for its SOA */

@@ -7,6 +7,7 @@
 #include "query/services/failover.h"
 #include "query/state/changes.h"
 #include "query/state/filter.h"
+#include "query/state/members.h"
 
 #include <string.h>
 
@@ -22,7 +23,9 @@ static uint64_t index_of_member(const struct kith_http_call *c)
 {
 	const struct kith_member *m = kith_directory_member(c->host->directory, c->params[0]);
 
-	return m != NULL ? kith_directory_index(c->host->directory, m).self : index_of_members(c);
+	if (m == NULL || kith_member_is_id(c->params[0]))
+		return index_of_members(c);
+	return kith_directory_index(c->host->directory, m).self;
 }
 
 static uint64_t index_of_services(const struct kith_http_call *c)

@@ -47,7 +47,7 @@ void kith_serf_force_leave(struct kith_request *r)
 	int rc;
 
 	for (uint32_t i = s->forced_count; is_prune && i-- > 0;) {
-		if (!kith_bytes_are(name, kith_forced_at(s, i)->name))
+		if (!kith_member_name_matches(kith_forced_at(s, i)->name, name))
 			continue;
 		announce(r, kith_forced_at(s, i), true);
 		prune(s, i);

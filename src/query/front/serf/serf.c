@@ -109,7 +109,7 @@ void kith_serf_coordinate(struct kith_request *r)
 	bool is_known;
 
 	(void)kith_value_text(kith_value_get(r->args, "Node"), &name);
-	is_known = kith_member_find(r->s->host.node, name, &m) == 0 && m.has_coordinate;
+	is_known = kith_member_find(r->s, name, &m) == 0 && m.has_coordinate;
 	kith_reply_head(r, "");
 	write_coordinate(&r->w, is_known ? &m.coordinate : NULL);
 	kith_reply_end(r);

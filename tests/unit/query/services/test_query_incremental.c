@@ -185,6 +185,11 @@ static void run_seed(uint64_t seed)
 		kith_directory_fini(&fresh);
 		kith_directory_init(&fresh, f.n, &kith_alloc_libc, 1);
 		assert_int_equal(kith_directory_update(&fresh), 0);
+		for (uint32_t i = 0; i < d.member_count; i++) { /* as kithd does after a restart */
+			const struct kith_member *m = kith_directory_by_id(&d, i);
+
+			kith_directory_restore_place(&fresh, &m->mid, kith_directory_place(m));
+		}
 		expect_equal(&d, &fresh);
 	}
 	assert_true(heap.failed > 0);
