@@ -28,6 +28,7 @@ fi
 check "step 4" grep -q '^ 4 b killed with SIGKILL  *a and c agree: it failed, and web is gone  *([0-9.]*s)$' "$tmp/out"
 check "step 5" grep -q '^ 5 why?' "$tmp/out"
 check "why b" says "b is failed since"
+check "the rights" says "rights        event, query, service (*)"
 check "the verdict" says "verdict       its host is up, but kithd is not"
 check "it ends by itself where no terminal is" says "Stopped the daemons and removed their directory."
 check "the directory is removed" empty

@@ -99,6 +99,35 @@ static void print_entry(struct kith_cli *c, struct kith_reply *r, struct kith_va
 	fputc('\n', c->out);
 }
 
+/* "event, query, service (web db-*)". An older kithd sends no patterns. */
+static void print_rights(struct kith_cli *c, struct kith_reply *r, struct kith_value member,
+			 const char *indent)
+{
+	const struct kith_value rights = kith_reply_get(member, "rights");
+	const char *patterns = kith_reply_text(r, member, "service_patterns", "");
+	struct kith_value_walk walk = kith_value_walk(rights);
+	char line[LINE_MAX_LEN], clean[LINE_MAX_LEN];
+	struct kith_value item;
+	struct kith_text t;
+
+	if (!kith_value_is(rights, KITH_TREE_ARRAY))
+		return;
+	kith_text_init(&t, line, sizeof(line));
+	while (kith_value_next(&walk, &item)) {
+		const char *word = kith_reply_word(r, item, "?");
+
+		kith_text_str(&t, t.len > 0 ? ", " : "");
+		kith_text_str(&t, word);
+		if (strcmp(word, "service") == 0 && *patterns != '\0') {
+			kith_text_str(&t, " (");
+			kith_text_str(&t, patterns);
+			kith_text_str(&t, ")");
+		}
+	}
+	fprintf(c->out, "%s  rights        %s\n", indent,
+		t.len > 0 ? kith_clean(line, clean, sizeof(clean)) : "none");
+}
+
 void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent)
 {
 	struct kith_value member = kith_reply_get(r->root, "member"), entry;
@@ -126,6 +155,7 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 	if (!is_revoked && !kith_reply_bool(member, "self", false))
 		fprintf(c->out, "%s  last seen     %s%s\n", indent, strcmp(age, "-") != 0 ? age : "never",
 			strcmp(age, "-") != 0 ? " ago" : "");
+	print_rights(c, r, member, indent);
 	fprintf(c->out, "%s  verdict       %s\n", indent,
 		kith_clean(kith_reply_text(r, r->root, "message", "?"), clean, sizeof(clean)));
 	if (*hint != '\0')

@@ -24,6 +24,7 @@ static void write_rights(struct kith_writer *w, uint8_t rights)
 static void write_rest(struct kith_writer *w, const struct kith_member *m, bool is_pending)
 {
 	char hex[2 * KITH_CERTIFICATE_MAX + 1];
+	struct kith_certificate c;
 	struct kith_mid issuer;
 	struct kith_text t;
 
@@ -31,6 +32,10 @@ static void write_rest(struct kith_writer *w, const struct kith_member *m, bool 
 	kith_write_key_u64(w, "protocol_max", m->proto_max);
 	kith_write_key(w, "rights");
 	write_rights(w, m->rights);
+	if ((m->rights & KITH_RIGHT_SERVICE) == 0 ||
+	    kith_certificate_read(m->certificate.p, m->certificate.len, &c) != 0)
+		c.roles[0] = '\0';
+	kith_write_key_text(w, "service_patterns", c.roles);
 	kith_write_key_unix(w, "certificate_not_after", m->certificate_not_after);
 	memcpy(issuer.b, m->issuer, sizeof(issuer.b));
 	kith_write_key_id(w, "issuer", &issuer);

@@ -57,6 +57,7 @@
  *
  * kith.member       {"name": name, id, or the first 4 or more digits of an id}
  *	"member": MEMBER and {"protocol_min","protocol_max","rights":[text],"certificate_not_after",
+ *		"service_patterns" (separated by blanks),
  *		"issuer" (id of the authority that signed it),"certificate" (its bytes in
  *	hex),"evidence","need",
  *		"back_s"|null (restarting: announced absence)}

@@ -103,6 +103,7 @@ static void a_member_has_all_its_keys(void **state)
 			    "'quarantined_ms':null,'epoch':1,'seq':2,'version':'1.1.255',"
 			    "'tags':{'role':'db'},"
 			    "'protocol_min':1,'protocol_max':1,'rights':['service','operator'],"
+			    "'service_patterns':'',"
 			    "'certificate_not_after':'2033-05-18T03:33:20.000Z',"
 			    "'issuer':'00000000000000000000000000000000','certificate':'01fe',"
 			    "'renewal_pending':false,'evidence':1,'need':3,'back_s':30}}");
