@@ -33,6 +33,7 @@ libkith_base_la_SOURCES = \
 	%D%/heap.h \
 	%D%/histogram.c \
 	%D%/histogram.h \
+	%D%/lifetime.h \
 	%D%/list.h \
 	%D%/map.c \
 	%D%/map.h \

@@ -12,8 +12,12 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/admit.h \
 	%D%/admission/admit_io.c \
 	%D%/admission/admit_io.h \
+	%D%/admission/chain.c \
+	%D%/admission/chain.h \
 	%D%/admission/delivery.c \
 	%D%/admission/delivery.h \
+	%D%/admission/impact.c \
+	%D%/admission/impact.h \
 	%D%/admission/install.c \
 	%D%/admission/install.h \
 	%D%/admission/issued.c \
@@ -22,8 +26,12 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/passphrase.h \
 	%D%/admission/renewer.c \
 	%D%/admission/renewer.h \
+	%D%/admission/retire.c \
+	%D%/admission/retire.h \
 	%D%/admission/seeds.c \
 	%D%/admission/seeds.h \
+	%D%/admission/signed.c \
+	%D%/admission/signed.h \
 	%D%/admission/ticket.c \
 	%D%/admission/ticket.h \
 	%D%/admission/vouch.c \

@@ -10,10 +10,21 @@
 #include <errno.h>
 #include <glob.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 #include <time.h>
 
 enum { SECONDS_A_DAY = 86400 };
+
+/* The limit alone does not stop a dump that is piped to a program. */
+void kith_admit_forbid_dumps(void)
+{
+	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
+#ifndef __SANITIZE_ADDRESS__ /* its leak checker is a debugger */
+	(void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
+#endif
+}
 
 enum kith_exit kith_admit_start(struct kith_cli *c)
 {
@@ -27,6 +38,7 @@ enum kith_exit kith_admit_key(struct kith_cli *c, uint8_t key[KITH_KEY_LEN])
 {
 	size_t have = 0;
 
+	kith_admit_forbid_dumps();
 	while (have < KITH_KEY_LEN) {
 		ssize_t got = getrandom(key + have, KITH_KEY_LEN - have, 0);
 
@@ -345,9 +357,11 @@ enum kith_exit kith_admit_read_authority(struct kith_cli *c, const char *path, c
 					 struct kith_authority_file *f)
 {
 	struct kith_report report = {.text = NULL};
-	const enum kith_file_result result = kith_authority_read(path, f, &report);
 	enum kith_exit got = KITH_EXIT_YES;
+	enum kith_file_result result;
 
+	kith_admit_forbid_dumps();
+	result = kith_authority_read(path, f, &report);
 	if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, &report, path, hint);
 	else if (strlen(path) >= sizeof(f->path))

@@ -33,6 +33,8 @@ struct kith_admit {
 	bool is_renewal;       /* as it is told of in the list of what was issued */
 };
 
+/* Keeps keys out of core dumps and from debuggers. Call it before a key is read or created. */
+void kith_admit_forbid_dumps(void);
 /* Readies libsodium. */
 enum kith_exit kith_admit_start(struct kith_cli *c);
 /* 32 fresh bytes. */

@@ -37,10 +37,10 @@ enum kith_exit kith_admit_words(struct kith_cli *c, const struct kith_args *a, c
 		kith_text_str(&t, t.len > 0 ? " " : "");
 		kith_text_str(&t, pattern);
 	}
-	m->services = kith_args_has(a, "service") ? services : "*";
+	m->services = kith_args_has(a, "service") || kith_args_has(a, "no-services") ? services : "*";
 	m->external = kith_args_has(a, "external");
 	m->withheld = kith_vouch_withheld(a);
-	return kith_admit_check(c, m);
+	return kith_vouch_check_flags(c, a) == KITH_EXIT_YES ? kith_admit_check(c, m) : KITH_EXIT_USAGE;
 }
 
 enum kith_exit kith_admit_add_seed(struct kith_cli *c, const char *source, const char *seed,
@@ -73,6 +73,7 @@ enum kith_exit kith_admit_seeds(struct kith_cli *c, const struct kith_args *a,
 
 enum kith_exit kith_admit_read_input(struct kith_cli *c, char *text, size_t room, size_t *len)
 {
+	kith_admit_forbid_dumps();
 	*len = 0;
 	while (*len < room) {
 		ssize_t got = read(STDIN_FILENO, text + *len, room - *len);
@@ -144,7 +145,7 @@ enum kith_exit kith_admit_print(struct kith_cli *c, const struct kith_admit *m, 
 	kith_admit_protect_output();
 	got = print(c, m, f, not_after);
 	kith_cli_say(c, "%s is admitted to %s until %s", f->name, f->cluster, kith_admit_date(not_after, date));
-	if (strcmp(m->services, "*") == 0)
-		kith_cli_say(c, "  it may register any service; restrict that with --service GLOB");
+	if (strcmp(m->services, "*") == 0 && !m->is_renewal)
+		kith_cli_say(c, "  it may register any service; restrict that with --service GLOB or --no-services");
 	return got;
 }

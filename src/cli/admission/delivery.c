@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { POLL_MS = 100, POLLS_PER_RESEND = 10 };
+enum { POLL_MS = 100, POLLS_PER_RESEND = 10, ID_PREFIX_MIN = 4 };
 
 /* The caller may recover from a refusal, so that must not print a JSON document. */
 static enum kith_exit call(struct kith_cli *c, const char *command, const char *key,
@@ -31,20 +31,43 @@ static bool read_member(struct kith_reply *r, struct kith_listed *m)
 {
 	const struct kith_value member = kith_reply_get(r->root, "member");
 	const char *hex = kith_reply_text(r, member, "certificate", "");
-	struct kith_mid mid;
 
 	*m = (struct kith_listed){.len = strlen(hex) / 2};
 	if (m->len > sizeof(m->bytes) || kith_hex_read(hex, m->bytes, m->len) != 0 ||
 	    kith_cert_read(m->bytes, m->len, &m->cert) != 0)
 		return false;
-	kith_mid_make(&mid, m->cert.identity);
-	kith_hex_write(mid.b, sizeof(mid.b), m->id);
+	kith_mid_make(&m->mid, m->cert.identity);
+	kith_hex_write(m->mid.b, sizeof(m->mid.b), m->id);
 	kith_hex_write(m->cert.issuer, sizeof(m->cert.issuer), m->issuer);
-	m->is_alive = strcmp(kith_reply_text(r, member, "state", ""), "alive") == 0;
+	snprintf(m->state, sizeof(m->state), "%s", kith_reply_text(r, member, "state", ""));
+	m->is_alive = strcmp(m->state, "alive") == 0;
 	m->is_pending = kith_reply_bool(member, "renewal_pending", false);
 	if (kith_reply_get(member, "renewal_pending").tree == NULL)
 		(void)kith_ask_incarnation(member, m->incarnation);
 	return true;
+}
+
+enum kith_exit kith_delivery_read(struct kith_cli *c, struct kith_reply *r, const char *name,
+				  struct kith_listed *m)
+{
+	struct kith_mid id;
+
+	if (!read_member(r, m))
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "old_daemon",
+				     "upgrade kithd on this host",
+				     "kithd does not report the certificate of %s", name);
+	if (strncasecmp(m->id, name, strlen(name)) == 0 && strlen(name) >= ID_PREFIX_MIN)
+		return KITH_EXIT_YES;
+	/* An older kithd takes a full id for a name, if a member is called so. */
+	if (kith_hex_read(name, id.b, sizeof(id.b)) == 0)
+		return kith_cli_fail(c, KITH_EXIT_NO, "not_found", "see kith members --all",
+				     "unknown member %s", name);
+	if (strcasecmp(m->cert.name, name) == 0)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "unverified",
+			     "distrust the host behind this socket, and use another member's",
+			     "asked for %s, kithd answered with a certificate for %s", name,
+			     m->cert.name);
 }
 
 enum kith_exit kith_delivery_find(struct kith_cli *c, const char *name, struct kith_listed *m)
@@ -52,10 +75,8 @@ enum kith_exit kith_delivery_find(struct kith_cli *c, const char *name, struct k
 	struct kith_reply r;
 	enum kith_exit got = call(c, "kith.member", "name", name, &r);
 
-	if (got == KITH_EXIT_YES && !read_member(&r, m))
-		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "old_daemon",
-				    "upgrade kithd on this host",
-				    "kithd does not report the certificate of %s", name);
+	if (got == KITH_EXIT_YES)
+		got = kith_delivery_read(c, &r, name, m);
 	kith_reply_fini(&r);
 	return got;
 }

@@ -8,15 +8,17 @@
 
 #include "cli/admission/admit.h"
 #include "cli/common/text.h"
+#include "client/reply.h"
 
-enum { KITH_ID_TEXT = 2 * 16 + 1 };
+enum { KITH_ID_TEXT = 2 * 16 + 1, KITH_STATE_TEXT = 16 };
 
 /* A member as kithd lists it. */
 struct kith_listed {
 	struct kith_certificate cert;
 	uint8_t bytes[KITH_CERTIFICATE_MAX];
 	size_t len;
-	char id[KITH_ID_TEXT], issuer[KITH_ID_TEXT];
+	struct kith_mid mid;
+	char id[KITH_ID_TEXT], issuer[KITH_ID_TEXT], state[KITH_STATE_TEXT];
 	char incarnation[KITH_AGE_TEXT_MAX]; /* "" if kithd reports is_pending */
 	bool is_alive;
 	bool is_pending; /* the member has not confirmed this certificate */
@@ -28,8 +30,12 @@ struct kith_delivery {
 	bool has_arrived;
 };
 
-/* NO: kithd does not list the member. */
+/* NO: kithd does not list the member. REFUSED: it answered with the certificate of another one.
+ * The signature is not checked; see kith_chain_verify(). */
 enum kith_exit kith_delivery_find(struct kith_cli *c, const char *name, struct kith_listed *m);
+/* The same for an answer to kith.member that the caller has. */
+enum kith_exit kith_delivery_read(struct kith_cli *c, struct kith_reply *r, const char *name,
+				  struct kith_listed *m);
 /* Replaces the certificate that is to be delivered. */
 void kith_delivery_set(struct kith_delivery *d, const struct kith_idfile *f);
 enum kith_exit kith_delivery_send(struct kith_cli *c, const struct kith_delivery *d);

@@ -2,6 +2,8 @@
 #include "cli/admission/renewer.h"
 
 #include "base/cur.h"
+#include "base/lifetime.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
 #include "cli/admission/delivery.h"
@@ -12,43 +14,49 @@
 #include "cli/host/place.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { LIFETIME_MIN_S = 86400 };
 
+static const char timer_path[] = "/var/lib/kith-renew/renewer.authority";
 static const char setup_hint[] = "on the host with the authority file: kith authority renewer "
 				 ">FILE; then here: kith renew --install FILE";
 
 /* --- dates ----------------------------------------------------------------------------------- */
 
-static int64_t lifetime_s(const struct kith_certificate *cert)
+static int64_t due_s(const struct kith_certificate *cert, int64_t now_s)
 {
-	return (int64_t)cert->not_after - (int64_t)(cert->serial / 1000);
-}
-
-static int64_t due_s(const struct kith_certificate *cert)
-{
-	return (int64_t)cert->not_after - lifetime_s(cert) / 3;
+	return (int64_t)cert->not_after - kith_lifetime_s(cert->serial, cert->not_after, now_s) / 3;
 }
 
 bool kith_renewer_is_due(const struct kith_certificate *cert, int64_t now_s)
 {
-	return now_s >= due_s(cert);
+	return now_s >= due_s(cert, now_s);
 }
 
-/* The serial dates from the moment at which the renewal fell due. Any certificate that an operator
- * has signed since then wins, so a renewer cannot restore a right that was just removed. Up to a
- * minute by the renewer's id keeps the serials of two renewers apart. */
+/*
+ * The new lifetime starts at the serial:
+ * - That is the moment at which the renewal fell due. Any certificate that an operator has signed
+ *   since then wins, so a renewer cannot restore a right that was just removed.
+ * - It is earlier if the delegation ends first, so that the next renewer reads the full lifetime.
+ * - Up to a minute by the renewer's id keeps the serials of two renewers apart.
+ */
 void kith_renewer_set_dates(const struct kith_certificate *old, const struct kith_mid *renewer,
-			    struct kith_admit *m)
+			    uint32_t until, struct kith_admit *m)
 {
-	const int64_t life_s = lifetime_s(old) > LIFETIME_MIN_S ? lifetime_s(old) : LIFETIME_MIN_S;
-	const uint64_t serial = (uint64_t)due_s(old) * 1000 - kith_get_u16(renewer->b);
-	const int64_t end_s = (int64_t)(serial / 1000) + life_s;
+	const int64_t now_s = time(NULL),
+		      old_life_s = kith_lifetime_s(old->serial, old->not_after, now_s);
+	const int64_t life_s = old_life_s > LIFETIME_MIN_S ? old_life_s : LIFETIME_MIN_S;
+	const uint16_t offset_ms = kith_get_u16(renewer->b);
+	const int64_t full_s = due_s(old, now_s) - (offset_ms + 999) / 1000 + life_s;
+	const int64_t end_s = full_s < until ? full_s : until;
+	const uint64_t serial = (uint64_t)(end_s - life_s) * 1000 + offset_ms % 1000;
 
-	m->serial = serial > old->serial ? serial : old->serial + 1;
-	m->not_after = end_s < UINT32_MAX ? (uint32_t)end_s : UINT32_MAX;
+	m->serial = serial > old->serial ? serial : old->serial + 1 + offset_ms;
+	m->not_after = (uint32_t)end_s;
 }
 
 /* --- creating -------------------------------------------------------------------------------- */
@@ -84,18 +92,19 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_authority_file
 
 /* The file gets no cluster key, so it needs no update when that key is replaced. */
 enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authority_file *parent,
-				   struct kith_vouching *scope)
+				   const char *name, struct kith_vouching *scope)
 {
 	struct kith_authority_file f = {.seed_count = 0};
 	struct kith_idfile path;
 	enum kith_exit got = kith_admit_key(c, f.seed);
 
 	scope->flags = 0;
-	scope->rights |= kith_vouch_own_scope(parent).rights & KITH_RIGHT_EXTERNAL;
+	if ((scope->rights & KITH_RIGHT_SERVICE) != 0)
+		scope->rights |= kith_vouch_own_scope(parent).rights & KITH_RIGHT_EXTERNAL;
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_identity(c, f.seed, scope->key, NULL);
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_sign(c, parent, scope, NULL, &path);
+		got = kith_vouch_sign(c, parent, scope, NULL, name, &path);
 	if (got == KITH_EXIT_YES) {
 		memcpy(f.cluster, path.cluster, sizeof(f.cluster));
 		memcpy(f.anchors, path.authorities, sizeof(f.anchors));
@@ -111,11 +120,36 @@ enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authori
 
 /* --- opening --------------------------------------------------------------------------------- */
 
-/* Sends kithd the authority's delegations if it lacks them. */
+/* Another delegate may have signed a delegation for the same key, so the id alone proves nothing.
+ */
+static bool lists_delegation(struct kith_reply *r, const struct kith_authority_file *f,
+			     const char *id)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "authorities"));
+	const struct kith_vouching_line *line;
+	struct kith_record_head h;
+	char parent[KITH_ID_TEXT];
+	struct kith_value a;
+
+	if (f->vouching_count == 0)
+		return true;
+	line = &f->vouchings[f->vouching_count - 1];
+	if (kith_record_read(line->bytes, line->len, &h) != 0)
+		return false;
+	kith_hex_write(h.owner.b, sizeof(h.owner.b), parent);
+	while (kith_value_next(&walk, &a))
+		if (strcmp(kith_reply_text(r, a, "id", ""), id) == 0 &&
+		    strcmp(kith_reply_text(r, a, "by", ""), parent) == 0)
+			return true;
+	return false;
+}
+
+/* Sends kithd the authority's delegations if it lacks them. It may refuse those of a parent that an
+ * heir has replaced, which is no failure while it accepts the authority. */
 static enum kith_exit introduce(struct kith_cli *c, const struct kith_authority_file *f)
 {
 	char id_text[KITH_ID_TEXT];
-	struct kith_value known;
+	bool is_listed, is_accepted;
 	struct kith_reply r;
 	struct kith_mid id;
 	enum kith_exit got = kith_admit_authority_id(c, f, &id);
@@ -125,13 +159,18 @@ static enum kith_exit introduce(struct kith_cli *c, const struct kith_authority_
 	kith_hex_write(id.b, sizeof(id.b), id_text);
 	kith_reply_init(&r);
 	got = kith_vouch_ask(c, NULL, &r);
-	known = kith_vouch_find(&r, id_text);
-	if (got == KITH_EXIT_YES && kith_reply_bool(known, "retired", false))
+	is_listed = lists_delegation(&r, f, id_text);
+	is_accepted = !kith_reply_bool(kith_vouch_find(&r, id_text), "retired", true);
+	if (got == KITH_EXIT_YES && is_listed &&
+	    kith_reply_bool(kith_vouch_find(&r, id_text), "retired", false))
 		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "retired", setup_hint,
 				    "authority %s is retired", id_text);
-	for (unsigned i = 0; got == KITH_EXIT_YES && known.tree == NULL && i < f->vouching_count;
-	     i++)
-		got = kith_vouch_tell(c, &f->vouchings[i]);
+	for (unsigned i = 0; got == KITH_EXIT_YES && !is_listed && i < f->vouching_count; i++) {
+		if (is_accepted)
+			(void)kith_vouch_try_to_tell(c, &f->vouchings[i]);
+		else
+			got = kith_vouch_tell(c, &f->vouchings[i]);
+	}
 	kith_reply_fini(&r);
 	return got;
 }
@@ -184,6 +223,22 @@ static enum kith_exit clear_place(struct kith_cli *c, const struct kith_authorit
 	return got;
 }
 
+/* The timer reads one path only. A renewer elsewhere does nothing until a job names it. */
+static void explain_schedule(struct kith_cli *c, const char *path)
+{
+	char word[KITH_SHELL_WORD_MAX], *real = realpath(path, NULL);
+
+	kith_cli_say(c, "%s written", path);
+	kith_cli_say(c, strcmp(path, timer_path) == 0
+				? "With systemd, kith-renew.timer uses it every hour. Otherwise add"
+				: "kith-renew.timer does not use a file in this place, so add");
+	kith_cli_say(c,
+		     "this to the crontab of root, or of a user in the group of kithd's socket:\n"
+		     "  0 * * * * kith renew --auto --quiet --authority %s",
+		     kith_shell_word("", real != NULL ? real : path, word));
+	free(real);
+}
+
 static enum kith_exit install(struct kith_cli *c, const char *source, const char *path,
 			      struct kith_authority_file *f)
 {
@@ -201,14 +256,9 @@ static enum kith_exit install(struct kith_cli *c, const char *source, const char
 	result = kith_authority_write(path, 0, f, &report);
 	if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, &report, path, NULL);
+	else
+		explain_schedule(c, path);
 	kith_report_clear(&report);
-	if (got == KITH_EXIT_YES)
-		kith_cli_say(c,
-			     "%s written\n"
-			     "With systemd, kith-renew.timer uses it every hour. Otherwise add to "
-			     "the crontab:\n"
-			     "  0 * * * * kith renew --auto --quiet",
-			     path);
 	return got;
 }
 

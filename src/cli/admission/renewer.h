@@ -8,17 +8,17 @@
 
 #include "cli/admission/admit.h"
 
-/* Delegates to a new renewer within `scope`, and prints its file. */
+/* Delegates to a new renewer within `scope`, and prints its file. `name` may be NULL. */
 enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authority_file *parent,
-				   struct kith_vouching *scope);
+				   const char *name, struct kith_vouching *scope);
 /* Opens the file that --authority names, or else the installed renewer. With --install, it first
  * stores that flag's file there. Also makes sure that kithd accepts the authority. */
 enum kith_exit kith_renewer_open(struct kith_cli *c, const struct kith_args *a,
 				 struct kith_authority_file *f);
 /* Returns whether at most a third of the certificate's lifetime is left. */
 bool kith_renewer_is_due(const struct kith_certificate *cert, int64_t now_s);
-/* Sets the serial and expiry of the certificate that follows `old`. */
+/* Sets the serial and expiry of the certificate that follows `old`, and ends by `until`. */
 void kith_renewer_set_dates(const struct kith_certificate *old, const struct kith_mid *renewer,
-			    struct kith_admit *m);
+			    uint32_t until, struct kith_admit *m);
 
 #endif

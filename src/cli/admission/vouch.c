@@ -75,7 +75,23 @@ struct kith_vouching kith_vouch_own_scope(const struct kith_authority_file *auth
 uint8_t kith_vouch_withheld(const struct kith_args *a)
 {
 	return (kith_args_has(a, "no-events") ? KITH_RIGHT_EVENT : 0) |
-	       (kith_args_has(a, "no-queries") ? KITH_RIGHT_QUERY : 0);
+	       (kith_args_has(a, "no-queries") ? KITH_RIGHT_QUERY : 0) |
+	       (kith_args_has(a, "no-services") ? KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL : 0);
+}
+
+enum kith_exit kith_vouch_check_flags(struct kith_cli *c, const struct kith_args *a)
+{
+	static const char *const pairs[][2] = {{"no-services", "service"},
+					       {"no-services", "only-service"},
+					       {"no-services", "external"},
+					       {"only-service", "service"},
+					       {"no-external", "external"}};
+
+	for (size_t i = 0; i < sizeof(pairs) / sizeof(*pairs); i++)
+		if (kith_args_has(a, pairs[i][0]) && kith_args_has(a, pairs[i][1]))
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "omit one of them",
+					     "--%s contradicts --%s", pairs[i][0], pairs[i][1]);
+	return KITH_EXIT_YES;
 }
 
 bool kith_vouch_is_renewer_file(const struct kith_authority_file *authority)
@@ -99,7 +115,9 @@ const char *kith_vouch_excess(const struct kith_vouching *own, const struct kith
 		return "--zone";
 	if (!kith_globs_cover(own->services, v->services))
 		return "--service";
-	return (v->rights & ~own->rights) != 0 ? "--external" : NULL;
+	if ((v->rights & ~own->rights & KITH_RIGHT_EXTERNAL) != 0)
+		return "--external";
+	return (v->rights & ~own->rights) != 0 ? "a withheld right" : NULL;
 }
 
 static enum kith_exit judge_scope(struct kith_cli *c, const struct kith_vouching *own,
@@ -121,9 +139,11 @@ enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
 	const struct kith_vouching own = kith_vouch_own_scope(authority);
 	const char *zone = kith_args_get(a, "zone");
 	const int64_t until = (int64_t)time(NULL) + seconds;
-	enum kith_exit got = KITH_EXIT_YES;
+	enum kith_exit got = kith_vouch_check_flags(c, a);
 
 	memset(v, 0, sizeof(*v));
+	if (got != KITH_EXIT_YES)
+		return got;
 	if ((own.flags & KITH_VOUCH_VOUCHES) == 0)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope",
 				     "its parent authority can allow it (repeat the scope flags): kith "
@@ -135,7 +155,8 @@ enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
 	v->until = until < own.until ? (uint32_t)until : own.until;
 	memcpy(v->name, own.name, sizeof(v->name));
 	memcpy(v->zone, own.zone, sizeof(v->zone));
-	memcpy(v->services, own.services, sizeof(v->services));
+	if (!kith_args_has(a, "no-services"))
+		memcpy(v->services, own.services, sizeof(v->services));
 	if (zone != NULL && !kith_name_is_valid(zone, KITH_ZONE_MAX))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
 				     "'%s' is not a valid zone name: use up to %d of a-z, 0-9, '.' and '-'",
@@ -168,7 +189,8 @@ enum kith_exit kith_vouch_sign_record(struct kith_cli *c, const struct kith_auth
 }
 
 static enum kith_exit sign(struct kith_cli *c, const struct kith_authority_file *authority,
-			   const struct kith_vouching *v, uint32_t above, struct kith_vouching_line *line)
+			   const struct kith_vouching *v, uint32_t above, const char *renewer,
+			   struct kith_vouching_line *line)
 {
 	const uint32_t now = (uint32_t)time(NULL);
 	struct kith_record_head h = {.kind = KITH_RECORD_VOUCH, .seq = now > above ? now : above + 1,
@@ -189,23 +211,29 @@ static enum kith_exit sign(struct kith_cli *c, const struct kith_authority_file 
 	memcpy(line->bytes, record, h.len);
 	line->len = h.len;
 	kith_authority_id(what.id.b, v->key);
+	if (renewer != NULL) {
+		what.what = "renewer";
+		what.name = renewer;
+	}
 	return got == KITH_EXIT_YES ? kith_issued_add(c, authority, &what) : got;
 }
 
 /* Of two words by one authority for one key that which lasts longer counts (core/trust/words.h). */
-static enum kith_exit check_end(struct kith_cli *c, const char *path, const uint8_t key[KITH_KEY_LEN],
-				const struct kith_vouching *v, const struct kith_record_head *former)
+enum kith_exit kith_vouch_check_end(struct kith_cli *c, const struct kith_authority_file *authority,
+				    const struct kith_vouching *v, const struct kith_vouching_line *former)
 {
 	char target[2 * 16 + 1], word[KITH_SHELL_WORD_MAX], hint[KITH_SHELL_WORD_MAX + 80];
+	struct kith_record_head h;
 	struct kith_mid id;
+	const enum kith_exit got = kith_admit_authority_id(c, authority, &id);
 
-	kith_authority_id(id.b, key);
-	if (v->until >= former->expires || memcmp(former->owner.b, id.b, sizeof(id.b)) != 0)
-		return KITH_EXIT_YES;
+	if (got != KITH_EXIT_YES || former == NULL || kith_record_read(former->bytes, former->len, &h) != 0 ||
+	    v->until >= h.expires || memcmp(h.owner.b, id.b, sizeof(id.b)) != 0)
+		return got;
 	kith_authority_id(id.b, v->key);
 	kith_hex_write(id.b, sizeof(id.b), target);
 	snprintf(hint, sizeof(hint), "kith authority retire %s --authority %s", target,
-		 kith_shell_word("", path, word));
+		 kith_shell_word("", authority->path, word));
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_short", hint,
 			     "the existing delegation lasts longer and cannot be shortened: raise --days, "
 			     "or retire it and delegate to a new authority");
@@ -248,7 +276,7 @@ enum kith_exit kith_vouch_check_retired(struct kith_cli *c, const uint8_t key[KI
 
 enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_file *authority,
 			       const struct kith_vouching *v, const struct kith_vouching_line *former,
-			       struct kith_idfile *f)
+			       const char *renewer, struct kith_idfile *f)
 {
 	struct kith_record_head h = {.seq = 0};
 	struct kith_identity key;
@@ -261,8 +289,6 @@ enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_f
 	got = kith_vouch_check_retired(c, key.pk);
 	if (former != NULL && kith_record_read(former->bytes, former->len, &h) != 0)
 		memset(&h, 0, sizeof(h));
-	if (got == KITH_EXIT_YES)
-		got = check_end(c, authority->path, key.pk, v, &h);
 	kith_wipe(&key, sizeof(key));
 	if (got != KITH_EXIT_YES)
 		return got;
@@ -275,7 +301,7 @@ enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_f
 	f->cluster_key_count = authority->cluster_key_count;
 	memcpy(f->seeds, authority->seeds, sizeof(f->seeds));
 	f->seed_count = authority->seed_count;
-	return sign(c, authority, v, h.seq, &f->vouchings[f->vouching_count++]);
+	return sign(c, authority, v, h.seq, renewer, &f->vouchings[f->vouching_count++]);
 }
 
 /* --- judging --------------------------------------------------------------------------------- */
@@ -293,6 +319,9 @@ bool kith_vouch_read(const struct kith_vouching_line *line, struct kith_vouching
 enum kith_exit kith_vouch_narrow(struct kith_cli *c, const struct kith_authority_file *authority,
 				 struct kith_certificate *cert)
 {
+	const uint64_t now_s = (uint64_t)time(NULL);
+	const uint64_t from_s = cert->serial / 1000 < now_s ? cert->serial / 1000 : now_s;
+
 	for (unsigned i = 0; i < authority->vouching_count; i++) {
 		char scope[SCOPE_TEXT_MAX];
 		enum kith_scope_fault fault;
@@ -302,7 +331,7 @@ enum kith_exit kith_vouch_narrow(struct kith_cli *c, const struct kith_authority
 		if (!kith_vouch_read(&authority->vouchings[i], &v))
 			return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "copy the file again",
 					     "a delegation in the authority file is malformed");
-		longest = v.hours > 0 ? cert->serial / 1000 + v.hours * UINT64_C(3600) : v.until;
+		longest = v.hours > 0 ? from_s + v.hours * UINT64_C(3600) : v.until;
 		longest = longest < v.until ? longest : v.until;
 		cert->not_after = cert->not_after < longest ? cert->not_after : (uint32_t)longest;
 		fault = kith_scope_judge(&v, cert);
@@ -374,37 +403,8 @@ struct kith_value kith_vouch_find(struct kith_reply *r, const char *id)
 	return found;
 }
 
-bool kith_vouch_of(struct kith_reply *r, struct kith_value authority, struct kith_vouching *v)
-{
-	const char *hex = kith_reply_text(r, authority, "vouching", "");
-	struct kith_vouching_line line = {.len = strlen(hex) / 2};
-
-	return line.len > 0 && line.len <= sizeof(line.bytes) &&
-	       kith_hex_read(hex, line.bytes, line.len) == 0 && kith_vouch_read(&line, v);
-}
-
-const char *kith_vouch_principal(struct kith_reply *r, const char *id)
-{
-	const struct kith_value authority = kith_vouch_find(r, id);
-	struct kith_vouching v;
-
-	return kith_vouch_of(r, authority, &v) && v.flags == 0
-		       ? kith_reply_text(r, authority, "by", id)
-		       : id;
-}
-
-bool kith_vouch_is_above(struct kith_reply *r, const char *above, const char *id)
-{
-	for (int depth = 0; depth <= KITH_VOUCHINGS_MAX && *id != '\0'; depth++) {
-		if (strcmp(id, above) == 0)
-			return true;
-		id = kith_reply_text(r, kith_vouch_find(r, id), "by", "");
-	}
-	return false;
-}
-
 enum kith_exit kith_vouch_check(struct kith_cli *c, const struct kith_authority_file *authority,
-				const char *name, const char *issuer, bool expels)
+				const char *name, const char *issuer)
 {
 	char own[2 * 16 + 1];
 	struct kith_reply r;
@@ -419,9 +419,7 @@ enum kith_exit kith_vouch_check(struct kith_cli *c, const struct kith_authority_
 		return KITH_EXIT_YES;
 	kith_reply_init(&r);
 	got = kith_vouch_ask(c, NULL, &r);
-	if (got == KITH_EXIT_YES && expels)
-		may = kith_vouch_is_above(&r, own, issuer);
-	else if (got == KITH_EXIT_YES)
+	if (got == KITH_EXIT_YES)
 		may = !kith_reply_bool(kith_vouch_find(&r, own), "retired", true);
 	kith_reply_fini(&r);
 	if (got != KITH_EXIT_YES || may)

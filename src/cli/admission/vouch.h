@@ -15,26 +15,29 @@
 enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
 				const struct kith_authority_file *authority, int64_t seconds,
 				struct kith_vouching *v);
-/* Returns the rights that --no-events and --no-queries withhold. */
+/* Returns the rights that --no-events, --no-queries and --no-services withhold. */
 uint8_t kith_vouch_withheld(const struct kith_args *a);
+/* USAGE: --no-services is given with a flag that allows services. */
+enum kith_exit kith_vouch_check_flags(struct kith_cli *c, const struct kith_args *a);
 /* Returns the authority's own scope; that of a root authority allows everything. */
 struct kith_vouching kith_vouch_own_scope(const struct kith_authority_file *authority);
 /* A renewer is a delegate without any flag: it may neither delegate nor revoke, and is no ticket. */
 bool kith_vouch_is_renewer_file(const struct kith_authority_file *authority);
-/* Returns the id of a renewer's parent, and any other id unchanged. */
-const char *kith_vouch_principal(struct kith_reply *r, const char *id);
 /* Returns whether a ticket signed the file's certificate, or the file is a ticket. */
 bool kith_vouch_is_of_ticket(const struct kith_idfile *f);
 /* The flag by which `v` says more than one with the scope `own` may; NULL: by none. */
 const char *kith_vouch_excess(const struct kith_vouching *own, const struct kith_vouching *v);
 /* REFUSED: the kithd here, if there is one, knows that the authority with that key is retired. */
 enum kith_exit kith_vouch_check_retired(struct kith_cli *c, const uint8_t key[KITH_KEY_LEN]);
+/* REFUSED: `former` (may be NULL) is this authority's delegation to the same key, and lasts longer. */
+enum kith_exit kith_vouch_check_end(struct kith_cli *c, const struct kith_authority_file *authority,
+				    const struct kith_vouching *v, const struct kith_vouching_line *former);
 /* Signs it, unless the signer is retired. `f` gets whom hosts are configured with, and the authority's own
  * path with this at its end. `former` (may be NULL) is what it said of that key before: this one counts as
- * the later, also within a second. */
+ * the later, also within a second. `renewer` (may be NULL) names a renewer in the signing log. */
 enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_file *authority,
 			       const struct kith_vouching *v, const struct kith_vouching_line *former,
-			       struct kith_idfile *f);
+			       const char *renewer, struct kith_idfile *f);
 /* Signs a record of this authority, all but whose owner and signature are there. */
 enum kith_exit kith_vouch_sign_record(struct kith_cli *c, const struct kith_authority_file *authority,
 				      uint8_t *record, size_t len);
@@ -57,14 +60,9 @@ enum kith_exit kith_vouch_ask(struct kith_cli *c, const char *by, struct kith_re
 /* The one with this id in hex; no value if there is none. Where several vouch for it, or did, it is as the
  * one says who counts. */
 struct kith_value kith_vouch_find(struct kith_reply *r, const char *id);
-/* How it is vouched for; false: it is configured, or none. */
-bool kith_vouch_of(struct kith_reply *r, struct kith_value authority, struct kith_vouching *v);
-/* Whether the one with the id `above` vouches for this one, or for who does, or is it. */
-bool kith_vouch_is_above(struct kith_reply *r, const char *above, const char *id);
-/* Whether what this authority signs for a member of that issuer (in hex, "" if not known) counts: as its
- * issuer, or as one that kithd knows: above it to expel, any that counts to admit it anew. */
+/* Checks that kithd accepts this authority, unless it is the member's issuer (in hex, "" if unknown). */
 enum kith_exit kith_vouch_check(struct kith_cli *c, const struct kith_authority_file *authority,
-				const char *name, const char *issuer, bool expels);
+				const char *name, const char *issuer);
 /* Warns on standard error, even with --quiet or --json, that a certificate of an authority takes
  * a host out of its ticket. `ticket` is the ticket's id in hex. */
 void kith_vouch_warn_leaves_ticket(struct kith_cli *c, const char *name,

@@ -15,6 +15,7 @@
 static const struct kith_flag kith_admit_flags[] = {
 	{"zone", 'z', "ZONE", "the host's zone, such as a rack, site or region"},
 	{"service", 'S', "GLOB", "services it may register; repeatable (default '*')"},
+	{"no-services", 0, NULL, "withhold the right to register services"},
 	{"external", 0, NULL, "allow services at addresses other than the host's"},
 	{"no-events", 0, NULL, "withhold the right to send events"},
 	{"no-queries", 0, NULL, "withhold the right to send queries"},
@@ -49,7 +50,7 @@ static void apply_defaults(const struct kith_args *a, const struct kith_vouching
 {
 	if (!kith_args_has(a, "zone"))
 		m->zone = scope->zone;
-	if (!kith_args_has(a, "service"))
+	if (!kith_args_has(a, "service") && !kith_args_has(a, "no-services"))
 		m->services = scope->services;
 	m->withheld |= (uint8_t)~scope->rights;
 }

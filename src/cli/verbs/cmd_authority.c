@@ -4,15 +4,14 @@
 
 #include "base/text.h"
 #include "cli/rpc/ask.h"
-#include "cli/admission/issued.h"
+#include "cli/admission/impact.h"
 #include "cli/admission/passphrase.h"
 #include "cli/admission/renewer.h"
+#include "cli/admission/retire.h"
 #include "cli/admission/seeds.h"
 #include "cli/admission/vouch.h"
 
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 enum { DAY_S = 24 * 3600, CERTIFICATE_DAYS_MAX = UINT16_MAX / 24 };
 
@@ -21,6 +20,7 @@ static const struct kith_flag kith_authority_flags[] = {
 	{"name", 'n', "GLOB", "vouch: allowed host names; repeatable (default: any)"},
 	{"zone", 'z', "ZONE", "vouch: allowed zone (default: any)"},
 	{"service", 'S', "GLOB", "vouch: allowed services; repeatable (default: any)"},
+	{"no-services", 0, NULL, "vouch: withhold the right to register services"},
 	{"external", 0, NULL, "vouch: allow services at addresses other than the host's"},
 	{"no-events", 0, NULL, "vouch: withhold the right to send events"},
 	{"no-queries", 0, NULL, "vouch: withhold the right to send queries"},
@@ -29,7 +29,7 @@ static const struct kith_flag kith_authority_flags[] = {
 	{"vouches", 0, NULL, "vouch: allow it to delegate and create tickets within its scope"},
 	{"new", 0, "FILE", "read the other authority's passphrase from FILE (default: prompt)"},
 	{"heir", 0, "FILE", "retire: the successor's authority file"},
-	{"expel", 0, NULL, "retire: expel the hosts that still use its certificates"},
+	{"expel", 0, NULL, "retire, vouch: expel the hosts whose certificates become invalid"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -142,8 +142,45 @@ static enum kith_exit write_file(struct kith_cli *c, const char *path, bool is_n
 	return got;
 }
 
+/* A new scope expels the hosts outside it. Without a daemon, only the delegate's signing log shows them. */
+static enum kith_exit check_hosts(struct kith_cli *c, const struct kith_args *a,
+				  const struct kith_authority_file *authority,
+				  const struct kith_authority_file *f, const struct kith_vouching *v,
+				  struct kith_impact **x)
+{
+	const bool is_json = c->json;
+	struct kith_signed log = {.all = NULL};
+	struct kith_vouching former = kith_vouch_own_scope(f);
+	struct kith_mid id;
+	enum kith_exit got;
+
+	c->json = false; /* there need not be a kithd here */
+	got = kith_impact_open(c, authority, NULL, x);
+	c->json = is_json;
+	if (got == KITH_EXIT_UNREACHABLE || got == KITH_EXIT_FORBIDDEN) {
+		memset(&c->failure, 0, sizeof(c->failure));
+		kith_cli_say(c, "warning: no kithd is reachable to list the hosts that the new scope would expel");
+	} else if (got != KITH_EXIT_YES) {
+		return got;
+	}
+	kith_authority_id(id.b, v->key);
+	if (kith_chain_find(&(*x)->before, &(*x)->before.own, &id) == NULL)
+		kith_chain_delegate(&(*x)->before, &(*x)->before.own, &former);
+	kith_chain_delegate(&(*x)->after, &(*x)->before.own, v);
+	got = kith_signed_read(c, f, &log);
+	if (got == KITH_EXIT_YES)
+		got = kith_impact_find(c, *x, &log, &id);
+	kith_signed_fini(&log);
+	if (got != KITH_EXIT_YES)
+		return got;
+	return kith_impact_check(c, *x, kith_args_has(a, "expel"),
+				 "repeat every scope flag that they need, or first renew each with a file that "
+				 "keeps it: kith renew NODE --authority FILE\nor use --expel to expel them");
+}
+
 static enum kith_exit tell_vouched(struct kith_cli *c, const char *path, const struct kith_mid *id,
-				   const struct kith_vouching *v, bool is_told)
+				   const struct kith_vouching *v, const struct kith_impact *impact,
+				   bool is_told)
 {
 	char text[2 * 16 + 1];
 	struct kith_answer an;
@@ -155,6 +192,7 @@ static enum kith_exit tell_vouched(struct kith_cli *c, const char *path, const s
 		kith_answer_text(&an, "authority_file", path);
 		kith_answer_time(&an, "until", v->until);
 		kith_write_key_bool(&an.w, "told", is_told);
+		kith_impact_write(impact, &an);
 		return kith_answer_print(&an, c);
 	}
 	kith_cli_say(c, "%s may now admit hosts named %s%s%s", path, v->name, *v->zone != '\0' ? " in zone " : "",
@@ -171,6 +209,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 			    const struct kith_authority_file *authority)
 {
 	struct kith_authority_file f = {.seed_count = 0};
+	struct kith_impact *impact = NULL;
 	struct kith_authority_lock lock;
 	char path[KITH_NAME_MAX + 16];
 	struct kith_vouching v;
@@ -192,8 +231,13 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 		got = open_file(c, path, &f, v.key, &is_new);
 	if (got == KITH_EXIT_YES && !is_new)
 		got = judge_file(c, path, &f, v.key, authority);
+	snprintf(f.path, sizeof(f.path), "%s", path);
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_sign(c, authority, &v, last_of(&f), &given);
+		got = kith_vouch_check_end(c, authority, &v, last_of(&f));
+	if (got == KITH_EXIT_YES && !is_new)
+		got = check_hosts(c, a, authority, &f, &v, &impact);
+	if (got == KITH_EXIT_YES)
+		got = kith_vouch_sign(c, authority, &v, last_of(&f), NULL, &given);
 	if (got == KITH_EXIT_YES) {
 		endow(&f, &given);
 		if (is_new)
@@ -204,8 +248,9 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	kith_authority_unlock(&lock);
 	kith_authority_id(id.b, v.key);
 	if (got == KITH_EXIT_YES)
-		got = tell_vouched(c, path, &id, &v,
+		got = tell_vouched(c, path, &id, &v, impact,
 				   kith_vouch_try_to_tell(c, &given.vouchings[given.vouching_count - 1]));
+	kith_impact_close(impact);
 	kith_authority_wipe(&f);
 	return got;
 }
@@ -213,260 +258,18 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 static enum kith_exit add_renewer(struct kith_cli *c, const struct kith_args *a,
 				  const struct kith_authority_file *authority)
 {
+	const char *name = a->operand_count > 1 ? a->operands[1] : NULL;
 	struct kith_vouching v;
 	enum kith_exit got;
 
-	if (a->operand_count > 1 || kith_args_has(a, "vouches") || kith_args_has(a, "new") ||
-	    kith_args_has(a, "certificate-days"))
+	if (kith_args_has(a, "vouches") || kith_args_has(a, "new") || kith_args_has(a, "certificate-days"))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help authority",
-				     "a renewer takes no name, --vouches, --new or --certificate-days");
+				     "a renewer takes no --vouches, --new or --certificate-days");
+	if (name != NULL && !kith_name_is_valid(name, KITH_NAME_MAX))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use the name of the renewer's host",
+				     "'%s' is not a valid name for a renewer", name);
 	got = read_scope(c, a, authority, &v);
-	return got == KITH_EXIT_YES ? kith_renewer_create(c, authority, &v) : got;
-}
-
-/* --- retire ---------------------------------------------------------------------------------- */
-
-/* Who goes, who goes on (no heir: ""), and what kithd knows of them. */
-struct retirement {
-	struct kith_mid target, heir;
-	char target_text[2 * 16 + 1], heir_text[2 * 16 + 1];
-	struct kith_authority_file heir_file;
-	struct kith_reply known;
-};
-
-static enum kith_exit read_heir(struct kith_cli *c, const struct kith_args *a, const char *path,
-				struct retirement *t)
-{
-	const char *const passphrase = c->passphrase, *const other = kith_args_get(a, "new");
-	enum kith_exit got = kith_admit_read_authority(c, path, NULL, &t->heir_file);
-
-	c->passphrase = other != NULL ? other : passphrase;
-	if (got == KITH_EXIT_YES)
-		got = kith_passphrase_open(c, path, &t->heir_file);
-	c->passphrase = passphrase;
-	if (got == KITH_EXIT_YES)
-		got = kith_admit_authority_id(c, &t->heir_file, &t->heir);
-	if (got == KITH_EXIT_YES)
-		kith_hex_write(t->heir.b, sizeof(t->heir.b), t->heir_text);
-	return got;
-}
-
-static enum kith_exit read_target(struct kith_cli *c, const struct kith_args *a,
-				  const struct kith_authority_file *authority, struct retirement *t)
-{
-	enum kith_exit got = KITH_EXIT_YES;
-
-	if (a->operand_count < 2)
-		got = kith_admit_authority_id(c, authority, &t->target);
-	else if (kith_hex_read(a->operands[1], t->target.b, sizeof(t->target.b)) != 0)
-		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith authority list",
-				    "'%s' is not an authority id", a->operands[1]);
-	if (got == KITH_EXIT_YES)
-		kith_hex_write(t->target.b, sizeof(t->target.b), t->target_text);
-	return got;
-}
-
-/* Members whose certificates would be void: all below it; with an heir, who vouches for the same ones, only
- * its own. */
-static uint64_t count_lost(struct retirement *t)
-{
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(t->known.root, "authorities"));
-	struct kith_value a;
-	uint64_t lost = 0;
-
-	while (kith_value_next(&walk, &a)) {
-		const char *id = kith_reply_text(&t->known, a, "id", "");
-
-		if (kith_reply_bool(a, "retired", false))
-			continue;
-		if (t->heir_text[0] == '\0' ? kith_vouch_is_above(&t->known, t->target_text, id)
-					    : strcmp(t->target_text, id) == 0)
-			lost += kith_reply_uint(a, "members", 0);
-	}
-	return lost;
-}
-
-/* The next one for which the one that goes vouches, but for its heir. */
-static bool next_vouched(struct retirement *t, struct kith_value_walk *walk, struct kith_value *a,
-			 struct kith_vouching *v)
-{
-	while (kith_value_next(walk, a))
-		if (strcmp(kith_reply_text(&t->known, *a, "by", ""), t->target_text) == 0 &&
-		    strcmp(kith_reply_text(&t->known, *a, "id", ""), t->heir_text) != 0 &&
-		    !kith_reply_bool(*a, "retired", false) && kith_vouch_of(&t->known, *a, v))
-			return true;
-	return false;
-}
-
-/* Whether the heir can go on with that one. */
-static bool heir_may_vouch(struct retirement *t, const struct kith_vouching *v)
-{
-	struct kith_vouching own;
-
-	return kith_vouch_of(&t->known, kith_vouch_find(&t->known, t->heir_text), &own) &&
-	       (own.flags & KITH_VOUCH_VOUCHES) != 0 && kith_vouch_excess(&own, v) == NULL;
-}
-
-/* Those for whom the heir may not vouch would go, with all that they admitted. */
-static enum kith_exit check_heir(struct kith_cli *c, struct retirement *t)
-{
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(t->known.root, "authorities"));
-	struct kith_vouching v;
-	struct kith_value a;
-
-	while (next_vouched(t, &walk, &a, &v))
-		if (!heir_may_vouch(t, &v))
-			return kith_cli_fail(c, KITH_EXIT_REFUSED, "outside_scope",
-					     "first give the successor a scope that covers both: kith "
-					     "authority vouch NAME --vouches;\n"
-					     "or use --expel to expel that authority's hosts",
-					     "the successor may not take over the delegation to %s",
-					     kith_reply_text(&t->known, a, "id", "?"));
-	return KITH_EXIT_YES;
-}
-
-static enum kith_exit check(struct kith_cli *c, const struct kith_args *a,
-			    const struct kith_authority_file *authority, struct retirement *t)
-{
-	const uint64_t lost = count_lost(t);
-	char signer[2 * 16 + 1];
-	struct kith_mid id;
-	const enum kith_exit got = kith_admit_authority_id(c, authority, &id);
-
-	if (got != KITH_EXIT_YES)
-		return got;
-	kith_hex_write(id.b, sizeof(id.b), signer);
-	if (kith_vouch_find(&t->known, t->target_text).tree == NULL)
-		return kith_cli_fail(c, KITH_EXIT_NO, "not_found", "see kith authority list",
-				     "unknown authority %s", t->target_text);
-	if (!kith_vouch_is_above(&t->known, signer, t->target_text))
-		return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope",
-				     "use its own file, or that of an authority that delegates to it",
-				     "this authority may not retire authority %s", t->target_text);
-	if (t->heir_text[0] != '\0' &&
-	    strcmp(kith_reply_text(&t->known, kith_vouch_find(&t->known, t->heir_text), "by", ""),
-		   t->target_text) != 0)
-		return kith_cli_fail(c, KITH_EXIT_REFUSED, "not_vouched",
-				     "first run: kith authority vouch NAME --vouches",
-				     "authority %s has not delegated to its successor", t->target_text);
-	if (kith_args_has(a, "expel"))
-		return KITH_EXIT_YES;
-	if (lost == 0)
-		return t->heir_text[0] != '\0' ? check_heir(c, t) : KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_REFUSED, "in_use",
-			     "renew each with the successor's file: kith renew NODE --authority FILE; or "
-			     "use --expel to expel them",
-			     "%llu hosts have certificates that would become invalid",
-			     (unsigned long long)lost);
-}
-
-static enum kith_exit tell_revocation(struct kith_cli *c, const uint8_t *record, size_t len)
-{
-	char hex[2 * KITH_REVOCATION_HEIR_LEN + 1];
-	struct kith_reply r;
-	struct kith_ask q;
-	enum kith_exit got;
-
-	kith_hex_write(record, len, hex);
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "revocation", hex);
-	got = kith_ask(&q, c, "kith.revoke", &r);
-	kith_reply_fini(&r);
-	return got;
-}
-
-/* Signs that this one is expelled, and tells the cluster; `word` is for the list of what was signed. */
-static enum kith_exit revoke(struct kith_cli *c, const struct kith_authority_file *by, const char *word,
-			     const struct kith_revocation *what, uint32_t until)
-{
-	const struct kith_issued issued = {.what = word, .name = "", .zone = "", .services = "",
-					   .id = what->target, .until = until};
-	const struct kith_mid nobody = {{0}};
-	uint8_t record[KITH_REVOCATION_HEIR_LEN];
-	const size_t len = kith_revocation_write(&nobody, what, (uint32_t)time(NULL), until, record);
-	enum kith_exit got = kith_vouch_sign_record(c, by, record, len);
-
-	if (got == KITH_EXIT_YES)
-		got = kith_issued_add(c, by, &issued);
-	return got == KITH_EXIT_YES ? tell_revocation(c, record, len) : got;
-}
-
-/* What the retired one said counts no more: its heir says it again. */
-static enum kith_exit inherit_revocations(struct kith_cli *c, struct retirement *t)
-{
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(t->known.root, "revocations"));
-	enum kith_exit got = KITH_EXIT_YES;
-	struct kith_value item;
-
-	while (got == KITH_EXIT_YES && kith_value_next(&walk, &item)) {
-		struct kith_revocation r = {.heir = {{0}}};
-
-		if (kith_hex_read(kith_reply_text(&t->known, item, "id", ""), r.target.b, sizeof(r.target.b)) == 0)
-			got = revoke(c, &t->heir_file, "revoked", &r,
-				     (uint32_t)kith_reply_uint(item, "until_s", 0));
-	}
-	return got;
-}
-
-static enum kith_exit inherit_vouchings(struct kith_cli *c, struct retirement *t)
-{
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(t->known.root, "authorities"));
-	enum kith_exit got = KITH_EXIT_YES;
-	struct kith_vouching v;
-	struct kith_value a;
-
-	while (got == KITH_EXIT_YES && next_vouched(t, &walk, &a, &v)) {
-		struct kith_idfile path;
-
-		if (!heir_may_vouch(t, &v))
-			continue;
-		got = kith_vouch_sign(c, &t->heir_file, &v, NULL, &path);
-		if (got == KITH_EXIT_YES)
-			got = kith_vouch_tell(c, &path.vouchings[path.vouching_count - 1]);
-	}
-	return got;
-}
-
-static enum kith_exit retire(struct kith_cli *c, const struct kith_args *a,
-			     const struct kith_authority_file *authority)
-{
-	const char *heir = kith_args_get(a, "heir");
-	struct retirement *t = calloc(1, sizeof(*t));
-	enum kith_exit got;
-
-	if (t == NULL)
-		return kith_cli_fail(c, KITH_EXIT_BUG, "system", NULL, "out of memory");
-	kith_reply_init(&t->known);
-	got = read_target(c, a, authority, t);
-	if (got == KITH_EXIT_YES && heir != NULL)
-		got = read_heir(c, a, heir, t);
-	if (got == KITH_EXIT_YES)
-		got = kith_vouch_ask(c, t->target_text, &t->known);
-	if (got == KITH_EXIT_YES)
-		got = check(c, a, authority, t);
-	if (got == KITH_EXIT_YES && heir != NULL)
-		got = inherit_vouchings(c, t);
-	if (got == KITH_EXIT_YES && heir != NULL)
-		got = inherit_revocations(c, t);
-	if (got == KITH_EXIT_YES)
-		got = revoke(c, authority, "retired", &(struct kith_revocation){t->target, t->heir},
-			     UINT32_MAX);
-	if (got == KITH_EXIT_YES && c->json) {
-		struct kith_answer an;
-
-		kith_answer_init(&an, true);
-		kith_answer_text(&an, "id", t->target_text);
-		kith_answer_text(&an, "heir", heir != NULL ? t->heir_text : NULL);
-		got = kith_answer_print(&an, c);
-	} else if (got == KITH_EXIT_YES) {
-		kith_cli_say(c, "authority %s is retired permanently; its signatures are no longer valid",
-			     t->target_text);
-	}
-	kith_reply_fini(&t->known);
-	kith_authority_wipe(&t->heir_file);
-	free(t);
-	return got;
+	return got == KITH_EXIT_YES ? kith_renewer_create(c, authority, name, &v) : got;
 }
 
 /* --- list ------------------------------------------------------------------------------------ */
@@ -532,7 +335,7 @@ static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_a
 	if (got != KITH_EXIT_YES)
 		return got;
 	got = vouches	? vouch(c, a, &authority)
-	      : retires ? retire(c, a, &authority)
+	      : retires ? kith_retire_run(c, a, &authority)
 			: add_renewer(c, a, &authority);
 	kith_authority_wipe(&authority);
 	return got;
@@ -541,20 +344,21 @@ static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_a
 const struct kith_verb kith_verb_authority = {
 	.group = "manage",
 	.name = "authority",
-	.args = "vouch NAME|renewer|retire [ID]|seeds [ADDR...]|list",
+	.args = "vouch NAME|renewer [NAME]|retire [ID]|seeds [ADDR...]|list",
 	.synopsis = "delegate, retire or list admission authorities",
 	.help = "vouch delegates: it creates NAME.authority, which lets another administrator\n"
 		"admit, renew and revoke hosts within the scope that the flags set. If the file\n"
-		"exists, vouch changes its scope.\n"
+		"exists, vouch replaces its scope.\n"
 		"renewer prints the file of a delegate that keeps this authority's certificates\n"
 		"from expiring; it takes the same scope flags. Install it on a member:\n"
-		"  kith authority renewer | ssh root@web-1 kith renew --install -\n"
+		"  kith authority renewer web-1 | ssh root@web-1 kith renew --install -\n"
 		"retire ends an authority permanently (default: the signing one); --heir names\n"
-		"its successor.\n"
+		"its successor. ID may be the NAME of a renewer.\n"
+		"vouch and retire name the hosts that they would expel, and then need --expel.\n"
 		"seeds prints or replaces the seeds that the authority file gives to new hosts.\n"
 		"list shows the authorities and tickets that kithd knows.\n"
 		"To replace an authority:\n"
-		"  1. vouch new --vouches\n"
+		"  1. vouch new --vouches --external\n"
 		"  2. for each host: kith renew NAME --authority new.authority\n"
 		"  3. retire --heir new.authority",
 	.flags = kith_authority_flags,

@@ -25,6 +25,7 @@ static const struct kith_flag kith_init_flags[] = {
 	{"name", 'n', "NAME", "this host's member name (default: its short host name)"},
 	{"zone", 'z', "ZONE", "the host's zone, such as a rack, site or region"},
 	{"service", 'S', "GLOB", "services it may register; repeatable (default '*')"},
+	{"no-services", 0, NULL, "withhold the right to register services"},
 	{"external", 0, NULL, "allow services at addresses other than the host's"},
 	{"days", 'd', "N", "certificate lifetime in days (default 370 to 400)"},
 	{"seed", 0, "ADDR", "this host's seed address; repeatable (default: from the default route)"},

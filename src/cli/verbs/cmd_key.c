@@ -76,6 +76,7 @@ static enum kith_exit ring_read(struct kith_cli *c, const struct kith_args *a, s
 
 	if (got != KITH_EXIT_YES)
 		return got;
+	kith_admit_forbid_dumps();
 	if (k->dir[0] == '\0') {
 		result = kith_authority_read(k->path, &k->authority, &report);
 		k->keys = k->authority.cluster_keys;

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * `kith renew`: signs new certificates for existing members. The old certificate supplies the key,
- * name, zone and rights. It comes from kithd or, for --file, from the authority's signing log.
+ * name, zone and rights. It comes from kithd and is verified, or for --file from the signing log.
  */
 #include "cli/verbs/verb.h"
 
 #include "base/glob.h"
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
-#include "cli/admission/delivery.h"
+#include "cli/admission/chain.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/renewer.h"
 #include "cli/admission/vouch.h"
@@ -31,7 +31,10 @@ static const struct kith_flag kith_renew_flags[] = {
 	{"file", 'f', NULL, "print an identity file instead, for an unreachable host"},
 	{"key", 'k', "PK", "with --file: the host's public key, if the signing log lacks it"},
 	{"service", 'S', "GLOB", "additional services it may register; repeatable"},
+	{"only-service", 0, "GLOB", "replace the services it may register; repeatable"},
+	{"no-services", 0, NULL, "withhold the right to register services"},
 	{"external", 0, NULL, "allow services at addresses other than the host's"},
+	{"no-external", 0, NULL, "withdraw --external"},
 	{"no-events", 0, NULL, "withhold the right to send events"},
 	{"no-queries", 0, NULL, "withhold the right to send queries"},
 	{"days", 'd', "N", "certificate lifetime in days (default 370 to 400)"},
@@ -43,8 +46,8 @@ struct run {
 	struct kith_cli *c;
 	const struct kith_args *a;
 	struct kith_authority_file authority;
-	struct kith_mid id;
-	char id_text[KITH_ID_TEXT];
+	struct kith_chain *chain; /* owned */
+	struct kith_signed log;
 	struct kith_reply authorities; /* kithd's list; empty if the signing log is the source */
 	unsigned long within_days;
 	bool is_auto, is_all;
@@ -55,6 +58,7 @@ struct run {
 /* A new certificate, in the file that installs it; to be wiped. */
 struct signed_one {
 	char services[KITH_ROLES_MAX + 2];
+	struct kith_certificate old;
 	struct kith_admit what;
 	struct kith_idfile file;
 	uint32_t not_after;
@@ -71,6 +75,31 @@ static uint64_t now_ms(void)
 
 /* --- signing --------------------------------------------------------------------------------- */
 
+/* Appends the patterns of a flag, unless they are allowed already. */
+static void add_services(const struct run *r, const char *flag, struct kith_text *t)
+{
+	const char *pattern;
+	unsigned at = 0;
+
+	while ((pattern = kith_args_next(r->a, flag, &at)) != NULL) {
+		if (t->len > 0 && kith_globs_cover(t->buf, pattern))
+			continue;
+		kith_text_str(t, t->len > 0 ? " " : "");
+		kith_text_str(t, pattern);
+	}
+}
+
+/* Whoever gives --service to a host that has all those services most likely meant to restrict it. */
+static void warn_not_narrowed(const struct run *r, const struct kith_certificate *old,
+			      const char *asked)
+{
+	if (*asked != '\0' && kith_globs_cover(old->roles, asked) && !kith_globs_cover(asked, old->roles))
+		fprintf(r->c->err,
+			"kith: warning: --service only adds, so %s may still register '%s'\n"
+			"      To restrict it, use --only-service.\n",
+			old->name, old->roles);
+}
+
 /* Combines the old certificate with the flags. */
 static enum kith_exit merge(const struct run *r, const struct kith_certificate *old, struct signed_one *s)
 {
@@ -78,29 +107,25 @@ static enum kith_exit merge(const struct run *r, const struct kith_certificate *
 		KITH_RIGHT_EVENT | KITH_RIGHT_QUERY | KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL;
 	struct kith_admit *m = &s->what;
 	const enum kith_exit got = kith_admit_words(r->c, r->a, old->name, s->services, m);
-	const char *pattern;
+	const bool replaces = kith_args_has(r->a, "only-service") || kith_args_has(r->a, "no-services");
 	struct kith_text t;
-	unsigned at = 0;
 
 	if (got != KITH_EXIT_YES)
 		return got;
+	warn_not_narrowed(r, old, s->services);
 	kith_text_init(&t, s->services, sizeof(s->services));
-	kith_text_str(&t, (old->rights & KITH_RIGHT_SERVICE) != 0 ? old->roles : "");
-	while ((pattern = kith_args_next(r->a, "service", &at)) != NULL) {
-		if (t.len > 0 && kith_globs_cover(s->services, pattern))
-			continue;
-		kith_text_str(&t, t.len > 0 ? " " : "");
-		kith_text_str(&t, pattern);
-	}
+	kith_text_str(&t, (old->rights & KITH_RIGHT_SERVICE) != 0 && !replaces ? old->roles : "");
+	add_services(r, replaces ? "only-service" : "service", &t);
 	m->is_renewal = true;
 	m->services = s->services;
 	m->zone = old->zone;
-	m->external |= (old->rights & KITH_RIGHT_EXTERNAL) != 0;
+	m->external |= (old->rights & ~m->withheld & KITH_RIGHT_EXTERNAL) != 0 &&
+		       !kith_args_has(r->a, "no-external");
 	m->withheld |= (uint8_t)~old->rights;
 	m->other_rights = old->rights & (uint8_t)~by_flags;
 	memcpy(m->identity, old->identity, sizeof(m->identity));
 	if (r->is_auto)
-		kith_renewer_set_dates(old, &r->id, m);
+		kith_renewer_set_dates(old, &r->chain->own, kith_vouch_own_scope(&r->authority).until, m);
 	else if (old->serial >= now_ms()) /* signed by a clock that was ahead */
 		m->serial = old->serial + 1;
 	return kith_admit_check(r->c, m);
@@ -126,14 +151,48 @@ static void explain_date(const struct run *r, const struct kith_certificate *old
 			     old->name, kith_admit_date(old->not_after, date));
 }
 
+/* kithd could replay a genuine certificate from before a revocation, or from before rights were
+ * withdrawn. The signing log knows better, except that of a renewer, which never decides rights. */
+static enum kith_exit verify(struct run *r, const struct kith_listed *m, struct kith_certificate *cert)
+{
+	const struct kith_signed_entry *last = kith_signed_find(&r->log, &m->mid);
+	const enum kith_exit got = kith_chain_verify(r->c, r->chain, m);
+
+	if (got != KITH_EXIT_YES || last == NULL)
+		return got;
+	if (last->kind == KITH_SIGNED_ENDED)
+		return kith_cli_fail(r->c, KITH_EXIT_REFUSED, "revoked",
+				     "send the revocation again: kith revoke NODE",
+				     "the signing log says that %s is revoked", cert->name);
+	if (r->is_auto || last->cert.serial / 1000 <= cert->serial / 1000)
+		return KITH_EXIT_YES;
+	if (last->has_rights)
+		cert->rights &= last->cert.rights;
+	if (!kith_globs_cover(last->cert.roles, cert->roles))
+		memcpy(cert->roles, last->cert.roles, sizeof(cert->roles));
+	if (cert->rights != m->cert.rights || strcmp(cert->roles, m->cert.roles) != 0)
+		kith_cli_say(r->c, "kithd lists an outdated certificate of %s: the rights withdrawn since stay so",
+			     cert->name);
+	return KITH_EXIT_YES;
+}
+
+/* `old` has no bytes if it comes from the signing log. */
 static enum kith_exit sign(struct run *r, const struct kith_listed *old, struct signed_one *s)
 {
-	const struct kith_value issuer = kith_vouch_find(&r->authorities, old->issuer);
-	enum kith_exit got = kith_vouch_check(r->c, &r->authority, old->cert.name, old->issuer, false);
+	enum kith_exit got = kith_vouch_check(r->c, &r->authority, old->cert.name, old->issuer);
 
-	s->leaves_ticket = strcmp(kith_reply_text(&r->authorities, issuer, "kind", ""), "ticket") == 0;
+	s->old = old->cert;
+	s->leaves_ticket = kith_chain_is_of_ticket(r->chain, &old->cert);
+	if (got == KITH_EXIT_YES && old->len > 0)
+		got = verify(r, old, &s->old);
+	if (got == KITH_EXIT_YES && old->cert.serial > UINT64_MAX - UINT32_MAX)
+		got = kith_cli_fail(r->c, KITH_EXIT_REFUSED, "refused",
+				    "retire its issuer with --expel, then admit the host again: kith admit "
+				    "NAME --key KEY",
+				    "the certificate of %s has a serial that no other can outrank",
+				    old->cert.name);
 	if (got == KITH_EXIT_YES)
-		got = merge(r, &old->cert, s);
+		got = merge(r, &s->old, s);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_member(r->c, &r->authority, &s->what, &s->file, &s->not_after);
 	if (got != KITH_EXIT_YES)
@@ -144,20 +203,34 @@ static enum kith_exit sign(struct run *r, const struct kith_listed *old, struct 
 	return got;
 }
 
+/* Reads the delegations, from the file alone unless `asks`. */
+static enum kith_exit read_chain(struct run *r, bool asks)
+{
+	enum kith_exit got = asks ? kith_vouch_ask(r->c, NULL, &r->authorities) : KITH_EXIT_YES;
+
+	if (got == KITH_EXIT_YES && asks)
+		got = kith_signed_read(r->c, &r->authority, &r->log);
+	if (got == KITH_EXIT_YES)
+		got = kith_chain_read(r->c, &r->authority, &r->authorities, r->chain);
+	kith_chain_apply_log(r->chain, &r->log, NULL);
+	return got;
+}
+
 /* --- as a file ------------------------------------------------------------------------------- */
 
 static enum kith_exit find_anywhere(struct run *r, const char *name, struct kith_listed *old)
 {
-	const enum kith_exit got = kith_delivery_find(r->c, name, old);
+	enum kith_exit got = kith_delivery_find(r->c, name, old);
 
 	if (got == KITH_EXIT_YES)
-		return kith_vouch_ask(r->c, NULL, &r->authorities);
+		return read_chain(r, true);
 	if (got != KITH_EXIT_NO && got != KITH_EXIT_UNREACHABLE)
 		return got;
 	memset(&r->c->failure, 0, sizeof(r->c->failure));
 	*old = (struct kith_listed){.len = 0};
 	kith_cli_say(r->c, "no reachable kithd lists %s: using the authority's signing log", name);
-	return kith_issued_find(r->c, &r->authority, name, kith_args_get(r->a, "key"), &old->cert);
+	got = kith_issued_find(r->c, &r->authority, name, kith_args_get(r->a, "key"), &old->cert);
+	return got == KITH_EXIT_YES ? read_chain(r, false) : got;
 }
 
 static enum kith_exit to_file(struct run *r)
@@ -183,10 +256,13 @@ static enum kith_exit to_file(struct run *r)
 
 /* An authority and its renewers share their hosts. Taking over any other host would free it from its
  * ticket, or from revocation by the authority that admitted it. */
-static bool is_own(struct run *r, const struct kith_listed *m)
+static void explain_skipped(const struct run *r, const struct kith_listed *m)
 {
-	return strcmp(kith_vouch_principal(&r->authorities, m->issuer),
-		      kith_vouch_principal(&r->authorities, r->id_text)) == 0;
+	if (!r->is_auto)
+		kith_cli_say(r->c, "%s was admitted by another authority, or by a ticket: skipped", m->cert.name);
+	else if (kith_renewer_is_due(&m->cert, time(NULL)) && !kith_chain_is_of_ticket(r->chain, &m->cert))
+		kith_cli_say(r->c, "%s is due, but needs a renewer of its own authority, %s: skipped",
+			     m->cert.name, m->issuer);
 }
 
 /* An absent member may return with a newer certificate than the listed one, so it has to wait. */
@@ -236,10 +312,13 @@ static enum kith_exit renew_member(struct run *r, const char *name)
 	}
 	if (got != KITH_EXIT_YES)
 		return got;
-	if (r->is_all && !is_own(r, &d->member)) {
-		if (!r->is_auto && is_due(r, &d->member))
-			kith_cli_say(r->c, "%s was admitted by another authority, or by a ticket: skipped",
-				     d->member.cert.name);
+	if (r->is_all && !kith_chain_is_own(r->chain, &d->member.cert)) {
+		if (r->is_auto || is_due(r, &d->member))
+			explain_skipped(r, &d->member);
+		return KITH_EXIT_YES;
+	}
+	if (r->is_all && (int64_t)d->member.cert.not_after + DAY_S < time(NULL)) {
+		kith_cli_say(r->c, "%s expired long ago: skipped; renew it by name", d->member.cert.name);
 		return KITH_EXIT_YES;
 	}
 	if (is_due(r, &d->member)) {
@@ -291,7 +370,7 @@ static enum kith_exit renew_members(struct run *r)
 	static const struct kith_listing members = {"kith.members", "members", no_arguments};
 	struct kith_pages p = {.all = NULL};
 	size_t room = (size_t)r->a->operand_count;
-	enum kith_exit got = kith_vouch_ask(r->c, NULL, &r->authorities);
+	enum kith_exit got = read_chain(r, true);
 
 	if (got == KITH_EXIT_YES && r->is_all)
 		got = kith_pages_fetch(r->c, r->a, &members, &p);
@@ -308,13 +387,18 @@ static enum kith_exit renew_members(struct run *r)
 	return got;
 }
 
-static enum kith_exit judge_result(const struct run *r)
+static enum kith_exit judge_result(struct run *r)
 {
-	char date[KITH_DATE_TEXT];
+	char date[KITH_DATE_TEXT], parent[KITH_ID_TEXT];
 	size_t waiting = 0;
 
 	for (size_t i = 0; i < r->count; i++)
 		waiting += !r->sent[i].has_arrived;
+	kith_hex_write(r->chain->principal.b, sizeof(r->chain->principal.b), parent);
+	if (r->is_auto && kith_reply_bool(kith_vouch_find(&r->authorities, parent), "retired", true))
+		return kith_cli_fail(r->c, KITH_EXIT_CONFIG, "outside_scope",
+				     "replace it with a new renewer; see kith-key(1)",
+				     "kithd no longer trusts this renewer's parent, authority %s", parent);
 	if (r->stuck > 0)
 		return kith_cli_fail(
 			r->c, KITH_EXIT_CONFIG, "outside_scope",
@@ -329,13 +413,17 @@ static enum kith_exit judge_result(const struct run *r)
 	return r->c->failure.exit;
 }
 
-static enum kith_exit report(const struct run *r)
+static enum kith_exit report(struct run *r)
 {
 	const enum kith_exit got = judge_result(r);
-	char date[KITH_DATE_TEXT];
+	char date[KITH_DATE_TEXT], own[KITH_ID_TEXT];
 	struct kith_answer an;
 
 	kith_answer_init(&an, true);
+	kith_hex_write(r->chain->own.b, sizeof(r->chain->own.b), own);
+	kith_write_key_text(&an.w, "authority", own);
+	if (r->is_auto)
+		kith_cli_say(r->c, "renewing as authority %s", own);
 	kith_write_key_array(&an.w, "renewed");
 	for (size_t i = 0; i < r->count; i++) {
 		const struct kith_delivery *d = &r->sent[i];
@@ -343,6 +431,7 @@ static enum kith_exit report(const struct run *r)
 		kith_write_map(&an.w);
 		kith_write_key_text(&an.w, "name", d->member.cert.name);
 		kith_write_key_text(&an.w, "until", kith_admit_date(d->member.cert.not_after, date));
+		kith_write_key_text(&an.w, "services", d->member.cert.roles);
 		kith_write_key_bool(&an.w, "arrived", d->has_arrived);
 		kith_answer_text(&an, "former_ticket", *d->former_ticket != '\0' ? d->former_ticket : NULL);
 		kith_write_end(&an.w);
@@ -378,9 +467,11 @@ static enum kith_exit by_cluster(struct run *r)
 static enum kith_exit read_flags(struct run *r)
 {
 	static const char *const manual[] = {"all",      "within",    "file",       "key", "service",
-					     "external", "no-events", "no-queries", "days"};
+					     "external", "no-events", "no-queries", "days",
+					     "only-service", "no-services", "no-external"};
 	const struct kith_args *a = r->a;
-	const char *within = kith_args_get(a, "within");
+	const char *within = kith_args_get(a, "within"), *pattern;
+	unsigned at = 0;
 
 	r->is_auto = kith_args_has(a, "auto") || kith_args_has(a, "install");
 	r->is_all = r->is_auto || kith_args_has(a, "all");
@@ -393,6 +484,10 @@ static enum kith_exit read_flags(struct run *r)
 				     "renew: give member names, --all or --auto; --file takes exactly one member");
 	if (kith_args_has(a, "key") && !kith_args_has(a, "file"))
 		return kith_cli_fail(r->c, KITH_EXIT_USAGE, "usage", "see kith help renew", "--key needs --file");
+	while ((pattern = kith_args_next(a, "only-service", &at)) != NULL)
+		if (*pattern == '\0' || strchr(pattern, ' ') != NULL)
+			return kith_cli_fail(r->c, KITH_EXIT_USAGE, "usage", "repeat the flag for each pattern",
+					     "--only-service: '%s' is not a valid name pattern", pattern);
 	if (within != NULL && !kith_number_parse(within, 1, KITH_ADMIT_DAYS_MAX, &r->within_days))
 		return kith_cli_fail(r->c, KITH_EXIT_USAGE, "usage", NULL,
 				     "--within: '%s' is not a number of days", within);
@@ -401,20 +496,22 @@ static enum kith_exit read_flags(struct run *r)
 
 static enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args *a)
 {
-	struct run r = {.c = c, .a = a};
-	enum kith_exit got = read_flags(&r);
+	struct run r = {.c = c, .a = a, .chain = calloc(1, sizeof(*r.chain))};
+	enum kith_exit got;
 
+	if (r.chain == NULL)
+		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the authorities");
+	got = read_flags(&r);
 	kith_reply_init(&r.authorities);
 	if (got == KITH_EXIT_YES)
 		got = r.is_auto ? kith_renewer_open(c, a, &r.authority)
 				: kith_admit_find_authority(c, a, &r.authority);
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_authority_id(c, &r.authority, &r.id);
-	kith_hex_write(r.id.b, sizeof(r.id.b), r.id_text);
-	if (got == KITH_EXIT_YES)
 		got = kith_args_has(a, "file") ? to_file(&r) : by_cluster(&r);
 	kith_authority_wipe(&r.authority);
 	kith_reply_fini(&r.authorities);
+	kith_signed_fini(&r.log);
+	free(r.chain);
 	free(r.sent);
 	return got;
 }
@@ -431,7 +528,7 @@ const struct kith_verb kith_verb_renew = {
 		"Renewing a ticket's host frees it from the ticket's expiry and revocation, with\n"
 		"a warning; --all and --auto skip such hosts.\n"
 		"To have a member renew the others from a timer, with --auto:\n"
-		"  kith authority renewer | ssh root@web-1 kith renew --install -\n"
+		"  kith authority renewer web-1 | ssh root@web-1 kith renew --install -\n"
 		"For an unreachable or expired member, copy a file instead:\n"
 		"  kith renew db-1 --file | ssh root@db-1 'systemctl stop kithd\n"
 		"    kith join - && systemctl start kithd'",

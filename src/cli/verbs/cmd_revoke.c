@@ -3,7 +3,7 @@
 #include "cli/verbs/verb.h"
 
 #include "base/text.h"
-#include "cli/admission/admit.h"
+#include "cli/admission/impact.h"
 #include "cli/rpc/ask.h"
 #include "cli/admission/vouch.h"
 
@@ -15,15 +15,16 @@ enum { DAY_S = 24 * 3600 };
 static const struct kith_flag kith_revoke_flags[] = {
 	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{"ticket", 0, NULL, "NODE is a ticket id: revoke the ticket and expel its hosts"},
+	{"expel", 0, NULL, "with --ticket: also expel hosts that this authority once admitted"},
 	{NULL, 0, NULL, NULL},
 };
 
 /* Whom to expel. */
 struct target {
 	struct kith_mid mid;
-	char issuer[2 * 16 + 1]; /* "": not listed, so not known */
-	uint32_t until;          /* unix seconds; no certificate that counts against lasts longer */
-	bool is_heard_of;        /* kithd knows it */
+	uint32_t until;             /* unix seconds; no certificate that counts against lasts longer */
+	bool is_heard_of;           /* kithd knows it */
+	struct kith_impact *impact; /* owned */
 };
 
 /* No certificate of the authority lasts longer; there may be a newer one than the cluster has seen. */
@@ -34,53 +35,50 @@ static uint32_t longest(void)
 
 /* An id that is no member's is not taken for one that has gone where it is an authority's: all that this
  * one has admitted, maybe the whole cluster, would go with it. */
-static enum kith_exit judge_kind(struct kith_cli *c, struct kith_reply *r, struct kith_value known,
-				 const char *id, bool is_ticket)
+static enum kith_exit judge_kind(struct kith_cli *c, struct target *t, bool is_ticket)
 {
-	const bool is_known_ticket = strcmp(kith_reply_text(r, known, "kind", "ticket"), "ticket") == 0;
-
-	if (known.tree == NULL || (is_ticket && is_known_ticket))
-		return KITH_EXIT_YES;
-	if (is_known_ticket)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith revoke --ticket ID",
-				     "%s is a ticket, not a host", id);
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith authority retire ID",
-			     "%s is an authority, not a %s", id, is_ticket ? "ticket" : "host");
-}
-
-/* Whose word a ticket is, and when it ends: a day later, for clocks that differ, nobody has to remember it.
- * Where it was never used and no kithd was told, nobody knows of it. */
-static enum kith_exit look_up(struct kith_cli *c, bool is_ticket, struct target *t)
-{
-	char id[2 * 16 + 1];
-	struct kith_vouching v;
-	struct kith_value known;
-	struct kith_reply r;
-	enum kith_exit got;
+	struct kith_reply *r = &t->impact->known;
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "authorities"));
+	char id[KITH_ID_TEXT];
+	struct kith_value a;
 
 	kith_hex_write(t->mid.b, sizeof(t->mid.b), id);
-	kith_reply_init(&r);
-	got = kith_vouch_ask(c, NULL, &r);
-	if (got == KITH_EXIT_YES) {
-		known = kith_vouch_find(&r, id);
-		got = judge_kind(c, &r, known, id, is_ticket);
-	}
-	if (got == KITH_EXIT_YES && known.tree != NULL) {
-		const char *by = kith_reply_text(&r, known, "by", "");
-
+	while (kith_value_next(&walk, &a)) {
+		if (strcmp(kith_reply_text(r, a, "id", ""), id) != 0)
+			continue;
 		t->is_heard_of = true;
-		memcpy(t->issuer, by, strnlen(by, sizeof(t->issuer) - 1));
-		if (kith_vouch_of(&r, known, &v))
-			t->until = v.until + DAY_S;
+		if (strcmp(kith_reply_text(r, a, "kind", ""), "ticket") != 0)
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith authority retire ID",
+					     "%s is an authority, not a %s", id,
+					     is_ticket ? "ticket" : "host");
 	}
-	kith_reply_fini(&r);
-	return got;
+	if (is_ticket || !t->is_heard_of)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith revoke --ticket ID",
+			     "%s is a ticket, not a host", id);
+}
+
+/* The id comes from a verified certificate, so that kithd cannot choose what is revoked. */
+static enum kith_exit take_member(struct kith_cli *c, const struct kith_authority_file *authority,
+				  const struct kith_listed *m, struct target *t)
+{
+	const struct kith_chain *chain = &t->impact->before;
+	struct kith_mid issuer;
+
+	t->mid = m->mid;
+	t->is_heard_of = true;
+	memcpy(issuer.b, m->cert.issuer, sizeof(issuer.b));
+	if (!kith_chain_is_above(chain, &chain->own, &issuer) && !kith_same_id(&chain->own, &issuer))
+		return kith_admit_check_issuer(c, authority, m->cert.name, m->issuer);
+	return kith_chain_verify(c, chain, m);
 }
 
 /* A whole id needs no member: it may be gone, or not have come yet. */
-static enum kith_exit find(struct kith_cli *c, const char *name, struct target *t)
+static enum kith_exit find(struct kith_cli *c, const struct kith_authority_file *authority,
+			   const char *name, struct target *t)
 {
 	const bool is_json = c->json;
+	struct kith_listed m;
 	struct kith_reply r;
 	struct kith_ask q;
 	enum kith_exit got;
@@ -91,11 +89,9 @@ static enum kith_exit find(struct kith_cli *c, const char *name, struct target *
 	c->json = false; /* that there is no such member may be no failure, and then no document */
 	got = kith_ask(&q, c, "kith.member", &r);
 	c->json = is_json;
-	t->is_heard_of = got == KITH_EXIT_YES &&
-			 kith_hex_read(kith_reply_text(&r, r.root, "member.id", ""), t->mid.b,
-				       sizeof(t->mid.b)) == 0;
-	if (t->is_heard_of) {
-		const char *issuer = kith_reply_text(&r, r.root, "member.issuer", "");
+	if (got == KITH_EXIT_YES)
+		got = kith_delivery_read(c, &r, name, &m);
+	if (got == KITH_EXIT_YES) {
 		struct kith_value_walk walk = kith_value_walk(kith_reply_get(r.root, "namesakes"));
 		struct kith_value other;
 
@@ -103,22 +99,69 @@ static enum kith_exit find(struct kith_cli *c, const char *name, struct target *
 			kith_cli_say(c, "Another member of this name (%s) is not revoked: kith why %s",
 				     kith_reply_text(&r, other, "state", "?"),
 				     kith_reply_text(&r, other, "id", "?"));
-		memcpy(t->issuer, issuer, strnlen(issuer, sizeof(t->issuer) - 1));
+		got = take_member(c, authority, &m, t);
 	} else if (got == KITH_EXIT_NO &&
 		   kith_hex_read(name, t->mid.b, sizeof(t->mid.b)) == 0) {
 		memset(&c->failure, 0, sizeof(c->failure));
-		got = look_up(c, false, t);
+		got = judge_kind(c, t, false);
 	}
 	kith_reply_fini(&r);
 	return got;
 }
 
-static enum kith_exit find_ticket(struct kith_cli *c, const char *id, struct target *t)
+/* An older release let a ticket replace the certificate of a host that this authority had admitted. */
+static enum kith_exit check_hosts(struct kith_cli *c, bool may_expel, struct target *t)
 {
-	if (kith_hex_read(id, t->mid.b, sizeof(t->mid.b)) == 0)
-		return look_up(c, true, t);
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith authority list",
-			     "'%s' is not a ticket id", id);
+	struct kith_impact *x = t->impact;
+	bool is_expected = true;
+	enum kith_exit got;
+
+	kith_chain_retire(&x->after, &(struct kith_revocation){.target = t->mid});
+	got = kith_impact_find(c, x, &x->log, &x->before.own);
+	for (size_t i = 0; i < x->count; i++) {
+		const struct kith_signed_entry *e = kith_signed_find(&x->log, &x->hits[i].id);
+
+		if (e == NULL || e->cert.serial / 1000 >= x->hits[i].serial / 1000)
+			continue;
+		is_expected = false;
+		kith_cli_say(c, "%s has a certificate of the ticket, but this authority admitted it",
+			     x->hits[i].name);
+	}
+	if (got != KITH_EXIT_YES)
+		return got;
+	return kith_impact_check(c, x, may_expel || is_expected,
+				 "first admit each again that kith issued lists: kith admit NAME --key KEY\n"
+				 "or use --expel to expel them too");
+}
+
+/* The revocation lasts a day longer than the ticket, for clocks that differ. Nobody knows of a ticket
+ * that was never used and never sent to a kithd. */
+static enum kith_exit find_ticket(struct kith_cli *c, const struct kith_args *a, struct target *t)
+{
+	const struct kith_chain *chain = &t->impact->before;
+	const char *id = a->operands[0];
+	uint32_t until = 0;
+	enum kith_exit got;
+
+	if (kith_hex_read(id, t->mid.b, sizeof(t->mid.b)) != 0)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith authority list",
+				     "'%s' is not a ticket id", id);
+	got = judge_kind(c, t, true);
+	if (got != KITH_EXIT_YES || !t->is_heard_of)
+		return got;
+	for (size_t i = 0; i < chain->count; i++) {
+		const struct kith_delegation *d = &chain->all[i];
+
+		if (kith_same_id(&d->id, &t->mid) && d->scope.until > until &&
+		    kith_chain_is_above(chain, &chain->own, &d->by))
+			until = d->scope.until;
+	}
+	if (until == 0)
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "authority",
+				     "use the file of the authority that created it; see kith authority list",
+				     "this authority did not create ticket %s", id);
+	t->until = until < UINT32_MAX - DAY_S ? until + DAY_S : UINT32_MAX;
+	return check_hosts(c, kith_args_has(a, "expel"), t);
 }
 
 static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket, const struct target *t,
@@ -164,11 +207,12 @@ static enum kith_exit kith_cmd_revoke(struct kith_cli *c, const struct kith_args
 
 	if (got != KITH_EXIT_YES)
 		return got;
-	got = is_ticket ? find_ticket(c, a->operands[0], &t) : find(c, a->operands[0], &t);
+	got = kith_impact_open(c, &authority, NULL, &t.impact);
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_check(c, &authority, a->operands[0], t.issuer, true);
+		got = is_ticket ? find_ticket(c, a, &t) : find(c, &authority, a->operands[0], &t);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_revoke(c, &authority, &t.mid, t.until, revocation);
+	kith_impact_close(t.impact);
 	kith_authority_wipe(&authority);
 	return got == KITH_EXIT_YES ? send(c, a->operands[0], is_ticket, &t, revocation) : got;
 }

@@ -19,6 +19,7 @@ static const struct kith_flag kith_ticket_flags[] = {
 	{"name", 'n', "GLOB", "allowed host names; repeatable (default: any)"},
 	{"zone", 'z', "ZONE", "allowed zone (default: any)"},
 	{"service", 'S', "GLOB", "allowed services; repeatable (default: any)"},
+	{"no-services", 0, NULL, "withhold the right to register services"},
 	{"external", 0, NULL, "allow services at addresses other than the host's"},
 	{"no-events", 0, NULL, "withhold the right to send events"},
 	{"no-queries", 0, NULL, "withhold the right to send queries"},
@@ -118,7 +119,7 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_identity(c, seed, v.key, NULL);
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_sign(c, &authority, &v, NULL, &f);
+		got = kith_vouch_sign(c, &authority, &v, NULL, NULL, &f);
 	if (got == KITH_EXIT_YES) {
 		memcpy(f.ticket, seed, sizeof(seed));
 		f.has_ticket = true;

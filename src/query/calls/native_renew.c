@@ -18,6 +18,14 @@ void kith_native_renew(struct kith_request *r)
 	len = strlen(hex) / 2;
 	if (len > 0 && kith_hex_read(hex, bytes, len) == 0)
 		rc = kith_node_renew(r->s->host.node, r->t.now, (struct kith_bytes){bytes, len});
+	if (rc == KITH_ESCOPE) {
+		kith_reply_refuse(r, KITH_CALL_REFUSED,
+				  "the signing authority may not replace this certificate through the "
+				  "cluster, or the new one is outside its scope",
+				  "use the authority that admitted the member; to move the host to this one, "
+				  "run kith renew NODE --file, and kith join FILE on the host");
+		return;
+	}
 	if (rc != 0) {
 		kith_reply_refuse(r, rc == KITH_ENOTFOUND ? KITH_CALL_NOT_FOUND : KITH_CALL_REFUSED,
 				  kith_strerror(rc), "run kith renew NODE with the file of the authority "

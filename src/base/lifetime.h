@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: ISC */
+/* base/lifetime.h: the lifetime of a certificate, on which renewers and the status must agree. */
+#ifndef KITH_BASE_LIFETIME_H
+#define KITH_BASE_LIFETIME_H
+
+#include <stdint.h>
+
+/* The serial is the time of signing, unless the certificate had to outrank one with a serial in the
+ * future. The lifetime is then unknown, and the shortest default one applies. */
+static inline int64_t kith_lifetime_s(uint64_t serial, uint32_t not_after, int64_t now_s)
+{
+	const int64_t day_s = 86400, signed_s = (int64_t)(serial / 1000);
+
+	return signed_s > now_s + day_s || signed_s >= not_after ? 370 * day_s
+								 : not_after - signed_s;
+}
+
+#endif

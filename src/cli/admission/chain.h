@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * cli/admission/chain.h: the cluster's delegations, verified against the anchors of an authority
+ * file.
+ *
+ * The host behind the socket is not trusted, so a command signs nothing on the strength of kithd's
+ * answer alone. Any delegate that may delegate can also sign a delegation for a key that is not its
+ * own. A key can therefore have several parents, and each question here considers all of them.
+ */
+#ifndef KITH_CLI_CHAIN_H
+#define KITH_CLI_CHAIN_H
+
+#include "cli/admission/delivery.h"
+#include "cli/admission/signed.h"
+#include "client/reply.h"
+
+#include <string.h>
+
+/* A delegation, or an anchor of the file. */
+struct kith_delegation {
+	struct kith_mid id, by;
+	struct kith_mid heir; /* of a retired authority; zero for none */
+	struct kith_vouching scope;
+	bool is_anchor, is_retired;
+};
+
+/* kithd lists at most 272, and an heir repeats at most 128. */
+enum { KITH_CHAIN_MAX = 448 };
+
+struct kith_chain {
+	struct kith_cid cid;
+	struct kith_mid own;	   /* the file's authority */
+	struct kith_mid principal; /* the same, or for a renewer its parent or that parent's heir */
+	size_t count;
+	struct kith_delegation all[KITH_CHAIN_MAX];
+};
+
+static inline bool kith_same_id(const struct kith_mid *a, const struct kith_mid *b)
+{
+	return memcmp(a->b, b->b, sizeof(a->b)) == 0;
+}
+
+/* Reads an answer to kith.authorities, which may be empty, and drops what does not verify. */
+enum kith_exit kith_chain_read(struct kith_cli *c, const struct kith_authority_file *file,
+			       struct kith_reply *r, struct kith_chain *chain);
+/* Retires the authorities that the signing log has retired or revoked, in case kithd conceals that.
+ * `except` may be NULL. */
+void kith_chain_apply_log(struct kith_chain *chain, const struct kith_signed *log,
+			  const struct kith_mid *except);
+/* Adds a delegation that is about to be signed, or replaces the scope of the existing one. */
+void kith_chain_delegate(struct kith_chain *chain, const struct kith_mid *by,
+			 const struct kith_vouching *scope);
+/* Applies a retirement that the file's authority is about to sign. */
+void kith_chain_retire(struct kith_chain *chain, const struct kith_revocation *what);
+
+/* Returns the delegation from `by` to `id`, or NULL. */
+const struct kith_delegation *kith_chain_find(const struct kith_chain *chain,
+					      const struct kith_mid *by, const struct kith_mid *id);
+/* Returns whether `above` is `id` or on one of its valid paths. NULL stands for any anchor. */
+bool kith_chain_is_above(const struct kith_chain *chain, const struct kith_mid *above,
+			 const struct kith_mid *id);
+/* Returns whether a valid path allows the certificate. Checks no signature. */
+bool kith_chain_allows(const struct kith_chain *chain, const struct kith_certificate *cert);
+/* Returns whether the principal or one of its renewers issued the certificate. */
+bool kith_chain_is_own(const struct kith_chain *chain, const struct kith_certificate *cert);
+bool kith_chain_is_of_ticket(const struct kith_chain *chain, const struct kith_certificate *cert);
+/* Checks the signature and the path of a listed certificate. REFUSED: it does not verify. */
+enum kith_exit kith_chain_verify(struct kith_cli *c, const struct kith_chain *chain,
+				 const struct kith_listed *m);
+
+#endif

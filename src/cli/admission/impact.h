@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * cli/admission/impact.h: finds the hosts that a change of the delegations would expel.
+ *
+ *	kith_impact_open() -> change `after` -> kith_impact_find() -> kith_impact_check() -> sign
+ */
+#ifndef KITH_CLI_IMPACT_H
+#define KITH_CLI_IMPACT_H
+
+#include "cli/admission/chain.h"
+#include "cli/common/answer.h"
+
+struct kith_hit {
+	struct kith_mid id;
+	char name[KITH_NAME_MAX + 1], state[KITH_STATE_TEXT];
+	uint64_t serial; /* of the listed certificate that is hit, or 0 */
+	bool is_pending; /* only its former certificate, which kithd no longer lists, may be hit */
+};
+
+struct kith_impact {
+	struct kith_reply known; /* kith.authorities; empty without a daemon */
+	struct kith_signed log;	 /* the signer's */
+	struct kith_chain before, after;
+	struct kith_hit *hits; /* owned */
+	size_t count;
+};
+
+/* Sets *out, which is to be closed even after a failure. `by` is as for kith_vouch_ask().
+ * UNREACHABLE leaves *out usable, with the file's own delegations. */
+enum kith_exit kith_impact_open(struct kith_cli *c, const struct kith_authority_file *signer,
+				const char *by, struct kith_impact **out);
+void kith_impact_close(struct kith_impact *x);
+/* Examines every listed member, and the unlisted hosts in the signing log of `issuer`. */
+enum kith_exit kith_impact_find(struct kith_cli *c, struct kith_impact *x,
+				const struct kith_signed *log, const struct kith_mid *issuer);
+/* Names the hosts on standard error. REFUSED: there are some, and `may_expel` is false. */
+enum kith_exit kith_impact_check(struct kith_cli *c, const struct kith_impact *x, bool may_expel,
+				 const char *hint);
+/* Adds the key "expelled". */
+void kith_impact_write(const struct kith_impact *x, struct kith_answer *an);
+
+#endif

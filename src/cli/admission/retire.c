@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/admission/retire.h"
+
+#include "base/text.h"
+#include "cli/admission/impact.h"
+#include "cli/admission/issued.h"
+#include "cli/admission/passphrase.h"
+#include "cli/admission/vouch.h"
+#include "cli/rpc/ask.h"
+
+#include <time.h>
+
+struct retirement {
+	struct kith_cli *c;
+	const struct kith_args *a;
+	const struct kith_authority_file *signer;
+	struct kith_revocation what;
+	char target_text[KITH_ID_TEXT], heir_text[KITH_ID_TEXT];
+	struct kith_authority_file heir_file;
+	const struct kith_delegation *heir; /* from the target to its heir; NULL without --heir */
+	struct kith_impact *impact;	    /* owned */
+};
+
+/* --- the target and its heir ----------------------------------------------------------------- */
+
+static enum kith_exit find_renewer(struct retirement *t, const char *name)
+{
+	struct kith_signed log;
+	size_t count = 0;
+	const enum kith_exit got = kith_signed_read(t->c, t->signer, &log);
+
+	for (size_t i = 0; got == KITH_EXIT_YES && i < log.count; i++) {
+		const struct kith_signed_entry *e = &log.all[i];
+
+		if (e->kind == KITH_SIGNED_RENEWER && strcmp(e->cert.name, name) == 0 &&
+		    e->cert.not_after > time(NULL)) {
+			t->what.target = e->id;
+			count++;
+		}
+	}
+	kith_signed_fini(&log);
+	if (got != KITH_EXIT_YES || count == 1)
+		return got;
+	if (count > 1)
+		return kith_cli_fail(t->c, KITH_EXIT_USAGE, "ambiguous",
+				     "give an id; kith issued shows each with its date",
+				     "%zu renewers are called %s", count, name);
+	return kith_cli_fail(t->c, KITH_EXIT_USAGE, "usage", "see kith authority list",
+			     "'%s' is not an authority id, nor the name of a renewer", name);
+}
+
+static enum kith_exit read_target(struct retirement *t)
+{
+	struct kith_mid *id = &t->what.target;
+	enum kith_exit got = KITH_EXIT_YES;
+
+	if (t->a->operand_count < 2)
+		got = kith_admit_authority_id(t->c, t->signer, id);
+	else if (kith_hex_read(t->a->operands[1], id->b, sizeof(id->b)) != 0)
+		got = find_renewer(t, t->a->operands[1]);
+	kith_hex_write(id->b, sizeof(id->b), t->target_text);
+	return got;
+}
+
+static enum kith_exit read_heir(struct retirement *t, const char *path)
+{
+	struct kith_cli *c = t->c;
+	const char *const passphrase = c->passphrase, *const other = kith_args_get(t->a, "new");
+	enum kith_exit got = kith_admit_read_authority(c, path, NULL, &t->heir_file);
+
+	c->passphrase = other != NULL ? other : passphrase;
+	if (got == KITH_EXIT_YES)
+		got = kith_passphrase_open(c, path, &t->heir_file);
+	c->passphrase = passphrase;
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_authority_id(c, &t->heir_file, &t->what.heir);
+	kith_hex_write(t->what.heir.b, sizeof(t->what.heir.b), t->heir_text);
+	return got;
+}
+
+static enum kith_exit check_rights(struct retirement *t)
+{
+	struct kith_impact *x = t->impact;
+	const struct kith_value listed = kith_vouch_find(&x->known, t->target_text);
+
+	if (listed.tree == NULL)
+		return kith_cli_fail(t->c, KITH_EXIT_NO, "not_found", "see kith authority list",
+				     "unknown authority %s", t->target_text);
+	if (!kith_reply_bool(listed, "retired", false) &&
+	    !kith_chain_is_above(&x->before, &x->before.own, &t->what.target))
+		return kith_cli_fail(
+			t->c, KITH_EXIT_CONFIG, "outside_scope",
+			"use its own file, or that of an authority that delegates to it",
+			"this authority may not retire authority %s", t->target_text);
+	if (!kith_args_has(t->a, "heir"))
+		return KITH_EXIT_YES;
+	t->heir = kith_chain_find(&x->before, &t->what.target, &t->what.heir);
+	if (t->heir != NULL && !t->heir->is_retired)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(t->c, KITH_EXIT_REFUSED, "not_vouched",
+			     "first run: kith authority vouch NAME --vouches",
+			     "authority %s has not delegated to its successor", t->target_text);
+}
+
+/* --- what the heir signs again --------------------------------------------------------------- */
+
+/* Sets *scope to the next delegation of the target. A renewer only extends existing certificates,
+ * so it need not keep a right that the heir lacks. */
+static bool next_delegation(const struct retirement *t, size_t *at, struct kith_vouching *scope)
+{
+	const struct kith_chain *chain = &t->impact->before;
+
+	while (t->heir != NULL && *at < chain->count) {
+		const struct kith_delegation *d = &chain->all[(*at)++];
+
+		if (!kith_same_id(&d->by, &t->what.target) || d == t->heir || d->is_retired)
+			continue;
+		*scope = d->scope;
+		if (scope->flags == 0)
+			scope->rights &= t->heir->scope.rights;
+		return true;
+	}
+	return false;
+}
+
+/* Returns the flag that the heir lacks for taking over the delegation, or NULL. */
+static const char *missing_flag(const struct retirement *t, const struct kith_vouching *scope)
+{
+	if ((t->heir->scope.flags & KITH_VOUCH_VOUCHES) == 0)
+		return "--vouches";
+	return kith_vouch_excess(&t->heir->scope, scope);
+}
+
+static enum kith_exit check_delegations(struct retirement *t)
+{
+	char id_text[KITH_ID_TEXT], hint[200];
+	struct kith_vouching scope;
+	uint8_t id[16];
+
+	for (size_t at = 0; next_delegation(t, &at, &scope);) {
+		const char *flag = missing_flag(t, &scope);
+
+		if (flag == NULL)
+			kith_chain_delegate(&t->impact->after, &t->what.heir, &scope);
+		if (flag == NULL || kith_args_has(t->a, "expel"))
+			continue;
+		kith_authority_id(id, scope.key);
+		kith_hex_write(id, sizeof(id), id_text);
+		snprintf(hint, sizeof(hint),
+			 "its scope falls short in %s; give it one that covers both: kith "
+			 "authority vouch "
+			 "NAME --vouches --external",
+			 flag);
+		return kith_cli_fail(t->c, KITH_EXIT_REFUSED, "outside_scope", hint,
+				     "the successor may not take over the delegation to %s",
+				     id_text);
+	}
+	return KITH_EXIT_YES;
+}
+
+static bool next_revocation(const struct retirement *t, struct kith_value_walk *walk,
+			    struct kith_mid *id, uint32_t *until)
+{
+	struct kith_value item;
+
+	while (t->heir != NULL && kith_value_next(walk, &item)) {
+		*until = (uint32_t)kith_reply_uint(item, "until_s", 0);
+		if (kith_hex_read(kith_reply_text(&t->impact->known, item, "id", ""), id->b,
+				  sizeof(id->b)) == 0 &&
+		    !kith_same_id(id, &t->what.heir) && !kith_same_id(id, &t->what.target))
+			return true;
+	}
+	return false;
+}
+
+static struct kith_value_walk revocations(const struct retirement *t)
+{
+	return kith_value_walk(kith_reply_get(t->impact->known.root, "revocations"));
+}
+
+/* kithd reports revocations without their signatures, so only the target's signing log proves them.
+ */
+static enum kith_exit check_revocations(struct retirement *t)
+{
+	const bool has_log = kith_same_id(&t->what.target, &t->impact->before.own);
+	struct kith_value_walk walk = revocations(t);
+	char id_text[KITH_ID_TEXT];
+	size_t unproven = 0;
+	struct kith_mid id;
+	uint32_t until;
+
+	while (next_revocation(t, &walk, &id, &until)) {
+		const struct kith_signed_entry *e = kith_signed_find(&t->impact->log, &id);
+
+		if (e != NULL && e->kind == KITH_SIGNED_ENDED)
+			continue;
+		unproven++;
+		kith_hex_write(id.b, sizeof(id.b), id_text);
+		fprintf(t->c->err, "kithd reports that %s is revoked; the signing log does not\n",
+			id_text);
+	}
+	if (unproven == 0 || !has_log || kith_args_has(t->a, "expel"))
+		return KITH_EXIT_YES;
+	return kith_cli_fail(
+		t->c, KITH_EXIT_REFUSED, "unverified",
+		"if you signed them with another copy of the file, repeat with --expel",
+		"the successor would sign %zu revocations that are not in the signing log",
+		unproven);
+}
+
+/* --- signing --------------------------------------------------------------------------------- */
+
+/* Signs a revocation, logs it as `word`, and sends it to kithd. */
+static enum kith_exit revoke(struct kith_cli *c, const struct kith_authority_file *by,
+			     const char *word, const struct kith_revocation *what, uint32_t until)
+{
+	const struct kith_issued issued = {.what = word,
+					   .name = "",
+					   .zone = "",
+					   .services = "",
+					   .id = what->target,
+					   .until = until};
+	const struct kith_mid nobody = {{0}};
+	uint8_t record[KITH_REVOCATION_HEIR_LEN];
+	char hex[2 * sizeof(record) + 1];
+	const size_t len =
+		kith_revocation_write(&nobody, what, (uint32_t)time(NULL), until, record);
+	enum kith_exit got = kith_vouch_sign_record(c, by, record, len);
+	struct kith_reply r;
+	struct kith_ask q;
+
+	if (got == KITH_EXIT_YES)
+		got = kith_issued_add(c, by, &issued);
+	if (got != KITH_EXIT_YES)
+		return got;
+	kith_hex_write(record, len, hex);
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	kith_write_key_text(&q.w, "revocation", hex);
+	got = kith_ask(&q, c, "kith.revoke", &r);
+	kith_reply_fini(&r);
+	return got;
+}
+
+static enum kith_exit inherit(struct retirement *t)
+{
+	struct kith_value_walk walk = revocations(t);
+	struct kith_revocation r = {.heir = {{0}}};
+	enum kith_exit got = KITH_EXIT_YES;
+	struct kith_vouching scope;
+	struct kith_idfile path;
+	uint32_t until;
+
+	for (size_t at = 0; got == KITH_EXIT_YES && next_delegation(t, &at, &scope);) {
+		const struct kith_signed_entry *e;
+		struct kith_mid id;
+
+		if (missing_flag(t, &scope) != NULL)
+			continue;
+		kith_authority_id(id.b, scope.key);
+		e = kith_signed_find(&t->impact->log, &id);
+		got = kith_vouch_sign(
+			t->c, &t->heir_file, &scope, NULL,
+			e != NULL && e->kind == KITH_SIGNED_RENEWER ? e->cert.name : NULL, &path);
+		if (got == KITH_EXIT_YES)
+			got = kith_vouch_tell(t->c, &path.vouchings[path.vouching_count - 1]);
+	}
+	while (got == KITH_EXIT_YES && next_revocation(t, &walk, &r.target, &until))
+		got = revoke(t->c, &t->heir_file, "revoked", &r, until);
+	return got;
+}
+
+static enum kith_exit check(struct retirement *t)
+{
+	struct kith_impact *x = t->impact;
+	enum kith_exit got;
+
+	kith_chain_apply_log(&x->before, &x->log, &t->what.target);
+	x->after = x->before;
+	kith_chain_retire(&x->after, &t->what);
+	got = check_delegations(t);
+	if (got == KITH_EXIT_YES)
+		got = check_revocations(t);
+	if (got == KITH_EXIT_YES)
+		got = kith_impact_find(t->c, x, &x->log, &x->before.own);
+	if (got != KITH_EXIT_YES)
+		return got;
+	return kith_impact_check(
+		t->c, x, kith_args_has(t->a, "expel"),
+		"renew each with the successor's file: kith renew NODE --authority FILE\n"
+		"a host that is off must run again for that; or use --expel to expel them");
+}
+
+static enum kith_exit report(const struct retirement *t)
+{
+	struct kith_answer an;
+
+	kith_cli_say(t->c,
+		     "authority %s is retired permanently; its signatures are no longer valid",
+		     t->target_text);
+	if (!t->c->json)
+		return KITH_EXIT_YES;
+	kith_answer_init(&an, true);
+	kith_answer_text(&an, "id", t->target_text);
+	kith_answer_text(&an, "heir", t->heir != NULL ? t->heir_text : NULL);
+	kith_impact_write(t->impact, &an);
+	return kith_answer_print(&an, t->c);
+}
+
+enum kith_exit kith_retire_run(struct kith_cli *c, const struct kith_args *a,
+			       const struct kith_authority_file *authority)
+{
+	struct retirement t = {.c = c, .a = a, .signer = authority};
+	const char *heir = kith_args_get(a, "heir");
+	enum kith_exit got = read_target(&t);
+
+	if (got == KITH_EXIT_YES && heir != NULL)
+		got = read_heir(&t, heir);
+	if (got == KITH_EXIT_YES)
+		got = kith_impact_open(c, authority, t.target_text, &t.impact);
+	if (got == KITH_EXIT_YES)
+		got = check_rights(&t);
+	if (got == KITH_EXIT_YES)
+		got = check(&t);
+	if (got == KITH_EXIT_YES)
+		got = inherit(&t);
+	if (got == KITH_EXIT_YES)
+		got = revoke(c, authority, "retired", &t.what, UINT32_MAX);
+	if (got == KITH_EXIT_YES)
+		got = report(&t);
+	kith_impact_close(t.impact);
+	kith_authority_wipe(&t.heir_file);
+	return got;
+}

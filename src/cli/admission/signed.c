@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/admission/signed.h"
+
+#include "base/text.h"
+#include "cli/admission/issued.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+static uint32_t read_time(const char *text)
+{
+	struct tm tm = {0};
+
+	return strptime(text, "%Y-%m-%dT%H:%M:%SZ", &tm) != NULL ? (uint32_t)timegm(&tm) : 0;
+}
+
+static enum kith_signed_kind read_kind(const char *word)
+{
+	if (strcmp(word, "admitted") == 0 || strcmp(word, "renewed") == 0)
+		return KITH_SIGNED_HOST;
+	if (strcmp(word, "revoked") == 0 || strcmp(word, "retired") == 0)
+		return KITH_SIGNED_ENDED;
+	return strcmp(word, "renewer") == 0 ? KITH_SIGNED_RENEWER : KITH_SIGNED_DELEGATION;
+}
+
+static void add_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
+{
+	enum { TIME = 1, WHAT, NAME, ID, UNTIL, ZONE, SERVICES, KEY, RIGHTS };
+	struct kith_signed *log = ctx;
+	struct kith_signed_entry e = {.kind = read_kind(words[WHAT]), .number = log->count};
+
+	if (log->count == log->room) {
+		struct kith_signed_entry *more =
+			reallocarray(log->all, 2 * log->room + 16, sizeof(e));
+
+		log->is_short_of_memory |= more == NULL;
+		if (more == NULL)
+			return;
+		log->all = more;
+		log->room = 2 * log->room + 16;
+	}
+	e.cert.serial = (uint64_t)read_time(words[TIME]) * 1000;
+	e.cert.not_after = read_time(words[UNTIL]);
+	snprintf(e.cert.name, sizeof(e.cert.name), "%s", words[NAME]);
+	snprintf(e.cert.zone, sizeof(e.cert.zone), "%s", words[ZONE]);
+	snprintf(e.cert.roles, sizeof(e.cert.roles), "%s", words[SERVICES]);
+	e.has_rights = kith_hex_read(words[RIGHTS], &e.cert.rights, 1) == 0;
+	if (!e.has_rights)
+		e.cert.rights = KITH_RIGHT_EVENT | KITH_RIGHT_QUERY | KITH_RIGHT_SERVICE;
+	if (kith_hex_read(words[ID], e.id.b, sizeof(e.id.b)) == 0)
+		log->all[log->count++] = e;
+}
+
+static int by_id(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct kith_mid));
+}
+
+static int by_id_and_number(const void *a, const void *b)
+{
+	const struct kith_signed_entry *x = a, *y = b;
+
+	return by_id(a, b) != 0 ? by_id(a, b) : (x->number > y->number) - (x->number < y->number);
+}
+
+enum kith_exit kith_signed_read(struct kith_cli *c, const struct kith_authority_file *file,
+				struct kith_signed *log)
+{
+	const struct kith_failure before = c->failure;
+	size_t kept = 0;
+
+	*log = (struct kith_signed){.all = NULL};
+	if (kith_issued_read(c, file, add_entry, log) != KITH_EXIT_YES &&
+	    strcmp(c->failure.code, "no_file") != 0)
+		kith_cli_say(c, "warning: %s", c->failure.message);
+	c->failure = before;
+	if (log->is_short_of_memory)
+		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot read the signing log");
+	if (log->count > 0)
+		qsort(log->all, log->count, sizeof(*log->all), by_id_and_number);
+	for (size_t i = 0; i < log->count; i++) {
+		if (kept == 0 || by_id(&log->all[kept - 1], &log->all[i]) != 0)
+			log->all[kept++] = log->all[i];
+		else if (log->all[kept - 1].kind != KITH_SIGNED_ENDED)
+			log->all[kept - 1] = log->all[i];
+	}
+	log->count = kept;
+	return KITH_EXIT_YES;
+}
+
+void kith_signed_fini(struct kith_signed *log)
+{
+	free(log->all);
+}
+
+const struct kith_signed_entry *kith_signed_find(const struct kith_signed *log,
+						 const struct kith_mid *id)
+{
+	return log->count > 0 ? bsearch(id, log->all, log->count, sizeof(*log->all), by_id) : NULL;
+}
