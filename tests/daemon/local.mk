@@ -30,6 +30,7 @@ daemon_tests = \
 	%D%/notify.py \
 	%D%/nss.sh \
 	%D%/private.sh \
+	%D%/procedures.py \
 	%D%/reload.sh \
 	%D%/renewal.py \
 	%D%/resolving.py \
@@ -39,6 +40,7 @@ daemon_tests = \
 	%D%/serf2kith.sh \
 	%D%/services.sh \
 	%D%/signals.sh \
+	%D%/signing.py \
 	%D%/start.sh \
 	%D%/states.sh \
 	%D%/suggestions.py \

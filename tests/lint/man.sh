@@ -159,7 +159,7 @@ covers "field of a filter" src/query/state/filter.c kith-filter.7
 x_rows "$top_srcdir/include/kith/types.h" KITH_STATUSES | tr '[:upper:]' '[:lower:]' >"$tmp/names"
 covers "status" include/kith/types.h kith-intro.7
 {
-	sed -nE 's/.*\.code = ([^,;]*).*/\1/p' "$top_srcdir/src/query/state/problems.c"
+	sed -nE 's/.*\.code = ([^,;]*).*/\1/p' "$top_srcdir"/src/query/state/problems*.c
 	sed -n '/^static bool problem(/,/^}/p' "$top_srcdir/src/daemon/rpchost.c"
 	sed -n '/^#define KITH_CALL_DROPPED/,/^$/p' "$top_srcdir/src/query/codec/calls.h"
 } | grep -oE '"[a-z_]+"' | tr -d '"' >"$tmp/names"

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/glob.h"
+#include "base/lifetime.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/time.h"
@@ -10,13 +11,14 @@
 
 #include <string.h>
 
-enum { HOUR_S = 3600, DAY_S = 86400, RENEWERS_MAX = 32 };
+enum { HOUR_S = 3600, DAY_S = 86400, RENEWERS_MAX = 128 };
 
 /* --- the next expiries ----------------------------------------------------------------------- */
 
 struct renewers {
 	struct kith_authority all[RENEWERS_MAX];
 	uint32_t count;
+	bool is_in_use; /* the cluster has a renewer, or a retired one */
 };
 
 const char *kith_expiry_kind_name(enum kith_expiry_kind kind)
@@ -62,7 +64,9 @@ static void read_authorities(const struct kith_node *node, struct kith_expiries 
 	struct kith_authority a;
 
 	r->count = 0;
+	r->is_in_use = false;
 	for (uint32_t cursor = 0; kith_node_authorities(node, &cursor, &a);) {
+		r->is_in_use |= a.scope.flags == 0;
 		if (a.is_configured || a.is_retired)
 			continue;
 		if (a.scope.flags == 0 && r->count < RENEWERS_MAX)
@@ -75,28 +79,62 @@ static void read_authorities(const struct kith_node *node, struct kith_expiries 
 			note_authority(x, &r->all[i]);
 }
 
-static bool has_renewer(const struct renewers *r, const struct kith_member *m)
+static bool may_extend(const struct kith_vouching *scope, const struct kith_certificate *c)
 {
-	for (uint32_t i = 0; i < r->count; i++) {
-		const struct kith_authority *a = &r->all[i];
+	return kith_globs_match(scope->name,
+				(struct kith_bytes){(const uint8_t *)c->name, strlen(c->name)}) &&
+	       (scope->zone[0] == '\0' || strcmp(scope->zone, c->zone) == 0) &&
+	       (c->rights & ~scope->rights) == 0 && kith_globs_cover(scope->services, c->roles) &&
+	       scope->until > c->not_after;
+}
 
-		if (memcmp(a->id, m->issuer, sizeof(a->id)) == 0 ||
-		    (memcmp(a->voucher, m->issuer, sizeof(a->voucher)) == 0 &&
-		     kith_globs_match(a->scope.name, (struct kith_bytes){(const uint8_t *)m->name,
-									 strlen(m->name)}) &&
-		     (a->scope.zone[0] == '\0' || strcmp(a->scope.zone, m->zone) == 0)))
+/* Returns whether a renewer of this authority may extend the certificate. */
+static bool renews(const struct renewers *r, const uint8_t parent[16],
+		   const struct kith_certificate *c)
+{
+	for (uint32_t i = 0; i < r->count; i++)
+		if (memcmp(r->all[i].voucher, parent, sizeof(r->all[i].voucher)) == 0 &&
+		    may_extend(&r->all[i].scope, c))
 			return true;
-	}
 	return false;
 }
 
-/* A renewer acts when a third of the lifetime is left. */
-static bool is_in_last_quarter(const struct kith_member *m, int64_t now_s)
+static bool has_renewer(const struct renewers *r, const struct kith_certificate *c)
 {
-	struct kith_certificate c;
+	for (uint32_t i = 0; i < r->count; i++)
+		if (memcmp(r->all[i].id, c->issuer, sizeof(c->issuer)) == 0 &&
+		    renews(r, r->all[i].voucher, c))
+			return true;
+	return renews(r, c->issuer, c);
+}
 
-	return kith_certificate_read(m->certificate.p, m->certificate.len, &c) == 0 &&
-	       c.not_after - now_s < ((int64_t)c.not_after - (int64_t)(c.serial / 1000)) / 4;
+/* A renewer acts when a third of the lifetime is left, so it is late at a quarter. A cluster that
+ * never had a renewer is renewed by hand, and nothing is late there. */
+static void note_renewal(const struct kith_node *node, const struct renewers *r,
+			 const struct kith_member *m, int64_t now_s, struct kith_expiries *x)
+{
+	const int64_t left_s = m->certificate_not_after - now_s;
+	struct kith_certificate c;
+	bool is_late = false;
+
+	/* A ticket's hosts expire with it, and are reported as that ticket. */
+	if (!kith_member_is_of_ticket(node, m) &&
+	    kith_certificate_read(m->certificate.p, m->certificate.len, &c) == 0) {
+		lower(&x->next[KITH_EXPIRY_CERTIFICATE], c.not_after, m->name);
+		is_late =
+			r->is_in_use && left_s < kith_lifetime_s(c.serial, c.not_after, now_s) / 4;
+		if ((r->is_in_use || left_s < kith_lifetime_s(c.serial, c.not_after, now_s) / 3) &&
+		    !has_renewer(r, &c)) {
+			x->uncovered++;
+			lower(&x->first_uncovered, c.not_after, m->name);
+		}
+	}
+	if (m->status != KITH_STATUS_ALIVE ||
+	    (!is_late && !kith_node_renewal_pending(node, &m->mid)))
+		return;
+	x->overdue++;
+	x->is_renewal_late |= is_late;
+	lower(&x->first_overdue, m->certificate_not_after, m->name);
 }
 
 void kith_expiries_read(const struct kith_app *s, struct kith_rpc_time t, struct kith_expiries *x)
@@ -107,19 +145,9 @@ void kith_expiries_read(const struct kith_app *s, struct kith_rpc_time t, struct
 
 	memset(x, 0, sizeof(*x));
 	read_authorities(node, x, &renewers);
-	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);) {
-		if (m.status == KITH_STATUS_LEFT)
-			continue;
-		/* A ticket's hosts expire with it, and are reported as that ticket. */
-		if (!kith_member_is_of_ticket(node, &m))
-			lower(&x->next[KITH_EXPIRY_CERTIFICATE], m.certificate_not_after, m.name);
-		if (m.status != KITH_STATUS_ALIVE ||
-		    (!kith_node_renewal_pending(node, &m.mid) &&
-		     !(has_renewer(&renewers, &m) && is_in_last_quarter(&m, t.unix_ms / 1000))))
-			continue;
-		x->overdue++;
-		lower(&x->first_overdue, m.certificate_not_after, m.name);
-	}
+	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);)
+		if (m.status != KITH_STATUS_LEFT)
+			note_renewal(node, &renewers, &m, t.unix_ms / 1000, x);
 	for (uint32_t i = 0; i < s->expired_count; i++)
 		x->dropped += s->expired[i].was_running && s->expired[i].dropped != KITH_NEVER &&
 			      t.now - s->expired[i].dropped < HOUR_S * KITH_SECOND;

@@ -29,6 +29,9 @@ struct kith_expiries {
 	struct kith_expiry next[KITH_EXPIRY_KINDS];
 	uint32_t overdue; /* live members */
 	struct kith_expiry first_overdue;
+	bool is_renewal_late; /* one of them is in its last quarter, and not merely unconfirmed */
+	uint32_t uncovered;   /* members that no renewer will renew */
+	struct kith_expiry first_uncovered;
 	uint32_t dropped; /* running members that expired in the last hour */
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/state/problems.h"
 #include "base/addr.h"
+#include "base/lifetime.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "query/codec/apart.h"
@@ -11,9 +12,7 @@
 
 enum {
 	DAY_S = 86400,
-	CERTIFICATE_NOTE_DAYS = 30, /* told from here on, */
-	CERTIFICATE_WARN_DAYS = 7,  /* and a problem from here, */
-	SHORT_LIFE_PART = 4,        /* but not before this part of its life is left */
+	SHORT_LIFE_PART = 4,        /* an expiry is no problem before this part of the lifetime is left */
 	HEALTH_WARN = 4, /* of 8: as the alert that we ship */
 	HANGUPS = 2,     /* in a row: one may be a peer that was stopping */
 	DEAF_ROUNDS = 3, /* answered by TCP alone: fewer may be chance */
@@ -39,7 +38,7 @@ static bool ends_within(const struct kith_condition *s, const struct kith_member
 	if (left < 0 || left >= days * DAY_S ||
 	    kith_certificate_read(m->certificate.p, m->certificate.len, &c) != 0)
 		return left < days * DAY_S;
-	return left < ((int64_t)c.not_after - (int64_t)(c.serial / 1000)) / SHORT_LIFE_PART;
+	return left < kith_lifetime_s(c.serial, c.not_after, s->app->t.unix_ms / 1000) / SHORT_LIFE_PART;
 }
 
 void kith_condition_look(struct kith_condition *s, struct kith_app *app)
@@ -328,50 +327,6 @@ static void expired_members(struct kith_condition *s, kith_problem_f fn, void *c
 	}
 }
 
-static void overdue_renewals(struct kith_condition *s, kith_problem_f fn, void *ctx)
-{
-	const struct kith_expiry *first = &s->expiries.first_overdue;
-	char message[KITH_NAME_MAX + 80];
-	struct kith_text t;
-
-	if (kith_node_renewal_pending(s->app->host.node, &s->self.mid))
-		fn(s, &(struct kith_problem){.code = "certificate_unstored",
-					.message = "this host cannot store its renewed certificate",
-					.hint = "df; journalctl -u kithd", .since = KITH_NEVER}, ctx);
-	if (s->expiries.overdue == 0)
-		return;
-	kith_text_init(&t, message, sizeof(message));
-	kith_text_u64(&t, s->expiries.overdue);
-	kith_text_str(&t, s->expiries.overdue == 1 ? " renewal is overdue: " : " renewals are overdue, first: ");
-	kith_text_str(&t, first->name);
-	fn(s,
-	   &(struct kith_problem){.code = "renewal_overdue",
-				  .message = message,
-				  .hint = "on a renewer's host: kith renew --auto",
-				  .since = KITH_NEVER,
-				  .is_note = first->unix_s - s->app->t.unix_ms / 1000 >=
-					     CERTIFICATE_WARN_DAYS * DAY_S},
-	   ctx);
-}
-
-/* A ticket's end shows in the certificates of its hosts. */
-static void ending_authorities(struct kith_condition *s, kith_problem_f fn, void *ctx)
-{
-	const struct kith_expiry *next = &s->expiries.next[KITH_EXPIRY_DELEGATION];
-	char message[KITH_NAME_MAX + 80];
-	struct kith_text t;
-
-	if (next->unix_s == 0 || next->unix_s - s->app->t.unix_ms / 1000 >= CERTIFICATE_NOTE_DAYS * DAY_S)
-		return;
-	kith_text_init(&t, message, sizeof(message));
-	kith_text_str(&t, "the delegation to ");
-	kith_text_str(&t, next->name);
-	kith_text_str(&t, " ends within 30 days");
-	fn(s, &(struct kith_problem){.code = "authority_expires", .message = message,
-				.hint = "delegate again, or install a new renewer; see kith authority list",
-				.since = KITH_NEVER, .is_note = true}, ctx);
-}
-
 static void own_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
 	struct kith_problem p = {.since = KITH_NEVER};
@@ -542,8 +497,7 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 		ending_certificate(s, fn, ctx);
 	expired_members(s, fn, ctx);
 	ending_certificates(s, fn, ctx);
-	overdue_renewals(s, fn, ctx);
-	ending_authorities(s, fn, ctx);
+	kith_problems_of_renewal(s, fn, ctx);
 	full_table(s, fn, ctx);
 	for (size_t i = 0; host->problem != NULL && host->problem(host->ctx, i, &p); i++)
 		fn(s, &(struct kith_problem){.code = p.code, .message = p.text, .hint = p.hint,

@@ -15,6 +15,9 @@
 #include "base/text.h"
 #include "query/state/expiry.h"
 
+/* An expiry is a note, and then a problem, so many days ahead. */
+enum { CERTIFICATE_NOTE_DAYS = 30, CERTIFICATE_WARN_DAYS = 7 };
+
 /* What the node says of itself and of all others. */
 struct kith_condition {
 	struct kith_app *app; /* borrowed */
@@ -41,6 +44,8 @@ typedef void (*kith_problem_f)(struct kith_condition *s, const struct kith_probl
 
 void kith_condition_look(struct kith_condition *s, struct kith_app *app);
 void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx);
+/* The part of them that concerns renewers and delegations; problems_renewal.c. */
+void kith_problems_of_renewal(struct kith_condition *s, kith_problem_f fn, void *ctx);
 /* Returns the first word of kith status, and appends what follows it; status.c. */
 enum kith_call_state kith_status_verdict(struct kith_condition *s, struct kith_text *text);
 /* How long our certificate lasts; negative: it is over. */

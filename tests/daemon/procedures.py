@@ -1,0 +1,257 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""The procedures of kith-admit(1), kith-key(1) and kith-authority(7), each in a cluster that has a
+renewer, a delegate, a ticket and a host that is off. No procedure may cost a host that it did not name."""
+
+import os
+import re
+from pathlib import Path
+
+from shifted import Clock, Host, check, found, run, until
+
+ROOT = ("-a", "prod.authority")
+NEW = ("-a", "new.authority")
+SITE = ("-a", "site.authority")
+
+
+class Cluster:
+    """web has the renewer, which last signed for db and off. The delegate admitted b, and a ticket job."""
+
+    def __init__(self):
+        self.clock = Clock("all")
+        self.web = found(self.clock, "web")
+        self.kith = self.web.kith
+        self.kith("authority", "vouch", "site", "--name", "b*", *ROOT)
+        self.db, self.off = (self.admit(name, "--days", "90", *ROOT) for name in ("db", "off"))
+        self.b = self.admit("b", *SITE)
+        self.clock.set(61)
+        self.web.start()
+        ticket = self.web.ask("ticket", "--ttl", "300d", "--name", "job*", *ROOT)
+        self.ticket, self.job = ticket["ticket"], Host("job", self.clock)
+        self.job.install(ticket["join_file"], "-n", "job")
+        self.hosts = [self.web, self.db, self.b, self.job, self.off]
+        self.start(*self.hosts[1:])
+        self.renewer = self.install_renewer(self.web, *ROOT)
+        assert self.web.member("off")["issuer"] == self.renewer
+        self.switch_off(self.off)
+
+    def admit(self, name, *words):
+        host = Host(name, self.clock)
+        host.install(self.kith("admit", name, *words).stdout)
+        return host
+
+    def install_renewer(self, host, *words):
+        made = self.web.ask("authority", "renewer", host.name, *words)
+        host.kith("renew", "--install", "-", "-a", host.renewer, stdin=made["renewer_file"])
+        return made["id"]
+
+    def start(self, *hosts):
+        for host in hosts:
+            host.start(self.web)
+        until(lambda: all(self.web.sees(host) and host.sees(self.web) for host in hosts))
+
+    def switch_off(self, host):
+        host.stop()
+        until(lambda: self.web.sees(host, "failed"))
+
+    def running(self):
+        return [host for host in self.hosts if host.process]
+
+    def refuses(self, *words):
+        """Returns the names of the hosts that the command would expel."""
+        return sorted(re.findall(r"^would expel (\S+)", self.kith(*words, "-q", code=6).stderr, re.M))
+
+    def is_whole(self, after):
+        self.start(*(host for host in self.hosts if not host.process))
+        for host in self.hosts:
+            until(lambda: host.kith("ping", "web" if host != self.web else "db", code=None).returncode == 0)
+        check(f"every host is a member after {after}", all(self.web.sees(host) for host in self.hosts))
+
+
+def changing_hosts():
+    c = Cluster()
+    key = c.kith("init", "--identity", "--state", "new").stdout.strip()
+    new = c.admit("new", "--key", key, "--no-services", *ROOT)
+    c.start(new)
+    check("--no-services forbids a registration", new.kith("register", "db:80", code=None).returncode != 0)
+    c.kith("renew", "new", "--service", "cache", *ROOT)
+    check("a renewal adds a service", new.kith("register", "cache:80"))
+
+    for name in "db", "cache":
+        c.db.kith("register", f"{name}:80")
+    said = c.kith("renew", "db", "--service", "db", "-q", *ROOT).stderr
+    check("--service warns that '*' stays", "may still register '*'" in said, said)
+
+    def offered():
+        return sorted(s["name"] for s in c.web.ask("services", "--all", "node=db")["services"])
+
+    until(lambda: offered() == ["cache", "db"])
+    c.kith("renew", "db", "--only-service", "db", "--external", *ROOT)
+    check("--only-service withdraws the other service", until(lambda: offered() == ["db"]))
+    c.kith("renew", "db", "--no-external", *ROOT)
+    check("--no-external keeps the rest", c.web.member("db")["rights"] == ["event", "query", "service"])
+    c.kith("renew", "db", "--no-services", *ROOT)
+    check("--no-services withdraws all", until(lambda: offered() == []))
+    check("contradicting flags are refused", c.kith("admit", "x", "--no-services", "-S", "a", *ROOT, code=2))
+    mute = Host("mute", c.clock)
+    mute.install(c.kith("ticket", "--no-services", *ROOT).stdout, "-n", "mute")
+    c.start(mute)
+    check("a ticket withholds services too", c.web.member("mute")["rights"] == ["event", "query"])
+
+    key = c.kith("init", "--identity", "--state", "db").stdout.strip()
+    c.db.stop()
+    c.db.install(c.kith("admit", "db", "--key", key, "--zone", "c", *ROOT).stdout)
+    c.start(c.db)
+    check("a host changes its zone", until(lambda: c.web.member("db")["zone"] == "c"))
+    c.switch_off(new)
+    former = c.web.member("new")["id"]
+    os.rename("new", "lost")
+    c.start(c.admit("new", *ROOT))
+    c.kith("revoke", former, *ROOT)
+    check("a reinstalled host outlives the revocation of its former id", until(lambda: c.web.sees(new)))
+    c.kith("revoke", "mute", *ROOT)
+    check("a lost host is revoked", mute.process.wait(30) == 78)
+    c.kith("forget", "off", "--everywhere")
+    c.is_whole("the procedures of kith-admit(1)")
+
+
+def keys():
+    c = Cluster()
+    old = c.kith("key", "list", "-p", "--state", "web").stdout.split()[0]
+    Path("new.key").write_text(c.kith("key", "new").stdout)
+    os.chmod("new.key", 0o600)
+    rounds = [("add", "new.key"), ("add", "--first", "new.key"), ("drop", old)]
+    for words in rounds:
+        for host in c.running():
+            host.kith("key", *words, "--state", host.name)
+    for words in rounds:
+        for place in ROOT, SITE, ("--state", "off"):
+            c.off.kith("key", *words, *place)
+    c.hosts.append(c.admit("b2", *SITE))
+    c.is_whole("a change of the cluster key")
+    Path("word").write_text("correct horse\n")
+    c.kith("key", "passphrase", "prod.authority", "--new", "word")
+    check("renewing by hand takes the authority's own hosts",
+          [h["name"] for h in c.web.ask("renew", "--all", "--within", "60", "--passphrase", "word",
+                                        *ROOT)["renewed"]] == [])
+    check("and those of its renewer",
+          [h["name"] for h in c.web.ask("renew", "--all", "--within", "100", "--passphrase", "word",
+                                        *ROOT)["renewed"]] == ["db", "off"])
+    check("the signing log verifies", c.kith("issued", *ROOT))
+
+
+def stolen_renewer():
+    c = Cluster()
+    second = c.install_renewer(c.db, *ROOT)
+    check("retiring a renewer names its hosts, absent or not",
+          c.refuses("authority", "retire", "web", *ROOT) == ["db", "off"])
+    c.kith("renew", "--all", "-t", "2s", *ROOT, code=5)
+    until(lambda: not any(c.web.member(name)["renewal_pending"] for name in ("web", "db")))
+    check("a pending renewal does not free the absent one",
+          c.refuses("authority", "retire", "web", *ROOT) == ["off"])
+    c.start(c.off)
+    c.kith("renew", "off", *ROOT)
+    check("then the named renewer is retired", c.web.ask("authority", "retire", "web", *ROOT)
+          == {"v": 1, "ok": True, "id": c.renewer, "heir": None, "expelled": []})
+    check("and the other one works", c.db.ask("renew", "--auto", "-a", c.db.renewer)["authority"] == second)
+    c.is_whole("the cure for a stolen renewer")
+
+
+def delegate_and_ticket():
+    c = Cluster()
+    c.admit("b-unseen", *SITE)
+    c.switch_off(c.b)
+    before = Path("site.authority").read_text()
+    check("a narrower scope names the absent hosts outside it",
+          c.refuses("authority", "vouch", "site", "--name", "c*", *ROOT) == ["b", "b-unseen"])
+    check("so does one with fewer rights",
+          c.refuses("authority", "vouch", "site", "--name", "b*", "--no-events", *ROOT) == ["b", "b-unseen"])
+    check("and the file stays", Path("site.authority").read_text() == before)
+    check("a wider scope needs no flag", c.kith("authority", "vouch", "site", "-n", "b*", "-n", "c*", *ROOT))
+    check("retiring the delegate names its absent host",
+          c.refuses("authority", "retire", c.web.member("b")["issuer"], *ROOT) == ["b"])
+
+    later = c.web.ask("ticket", "--ttl", "400d", "--name", "job*", *ROOT)
+    c.job.install(later["join_file"], "--ticket")
+    until(lambda: c.web.member("job")["issuer"] == later["ticket"])
+    check("a host that took a later ticket is not hit by the first",
+          "expelling" not in c.kith("revoke", "--ticket", c.ticket, *ROOT).stderr)
+    guest = Host("job-2", c.clock)
+    guest.install(later["join_file"], "-n", "job-2")
+    c.start(guest)
+    c.kith("renew", "job", *ROOT)
+    said = c.kith("revoke", "--ticket", later["ticket"], *ROOT).stderr
+    check("revoking a ticket names its hosts", re.findall(r"expelling (\S+)", said) == ["job-2"], said)
+    check("and expels them", guest.process.wait(30) == 78)
+    c.is_whole("changes of a scope and a ticket")
+
+
+def replacing_the_authority():
+    c = Cluster()
+    late = c.admit("late", *ROOT)
+    c.hosts.append(late)
+    retire = ("authority", "retire", "--heir", "new.authority", *ROOT)
+    c.kith("authority", "vouch", "new", "--vouches", *ROOT)
+    check("without an heir, every host would be expelled", c.refuses("authority", "retire", *ROOT)
+          == sorted(host.name for host in c.hosts))
+    check("with one, only the old authority's, listed or not", c.refuses(*retire) == ["late", "web"])
+    c.start(late)
+    c.kith("renew", "web", "db", "late", *NEW)
+    check("the heir takes over a default renewer", c.web.ask(*retire)["expelled"] == [])
+    check("a second retirement would expel everybody", "web" in c.refuses("authority", "retire", *ROOT))
+    c.is_whole("replacing the authority")
+    c.kith("renew", "db", "--days", "3", *NEW)
+    c.clock.set(63.1)
+    check("the renewer serves the heir",
+          [h["name"] for h in c.web.ask("renew", "--auto", "-a", c.web.renewer)["renewed"]] == ["db"])
+    check("and the heir knows its name", c.refuses("authority", "retire", "web", *NEW) == ["db", "off"])
+
+
+def expiry_and_loss():
+    c = Cluster()
+    for host in c.running():
+        host.stop()
+    c.clock.set(200)
+    for host in c.db, c.off:
+        host.install(c.kith("renew", host.name, "--file", *ROOT).stdout)
+    c.web.start()
+    c.is_whole("an expiry")
+
+    for host in c.running():
+        host.stop()
+    for name in "prod.authority", "prod.issued", "web/cluster.join":
+        os.rename(name, name + ".old")
+    c.kith("init", "prod", "--name", "web", "--state", "web", "--seed", "127.0.0.1:1")
+    for host in c.hosts[1:]:
+        key = c.kith("init", "--identity", "--state", host.name).stdout.strip()
+        host.install(c.kith("admit", host.name, "--key", key, *ROOT).stdout)
+    c.web.start()
+    c.is_whole("losing the authority")
+    check("the former renewer fails", c.kith("renew", "--auto", "-a", c.web.renewer, code=6))
+
+
+def silent_ends():
+    c = Cluster()
+    note = c.web.problems()["renewer_missing"]
+    check("a delegate's host without a renewer is named at once",
+          note["note"] and note["message"].endswith("renew b"), note)
+    c.kith("authority", "vouch", "far", "--name", "far", "--vouches", *ROOT)
+    far, earlier = Host("far", c.clock), Host("admin", Clock("earlier"))
+    far.install(earlier.kith("admit", "far", "--days", "70", "-a", "far.authority").stdout)
+    c.start(far)
+    check("in its last quarter it is a problem", not c.web.problems()["renewal_overdue"]["note"])
+    said = c.kith("renew", "--auto", "-a", c.web.renewer).stderr
+    check("the other authority's renewer names it", "far is due" in said, said)
+    c.install_renewer(far, "--days", "20", "-a", "far.authority")
+    check("a renewer whose delegation ends soon cuts the certificate short", round(days_left(far)) == 20)
+    c.install_renewer(c.web, "-a", "far.authority")
+    check("the next one restores the lifetime", round(days_left(far)) == round(20 + 70 * 2 / 3))
+    check("and nothing is overdue", until(lambda: "renewal_overdue" not in c.web.problems()))
+
+
+def days_left(host):
+    return host.ask("status")["self"]["certificate_left_s"] / 86400
+
+
+run(changing_hosts, keys, stolen_renewer, delegate_and_ticket, replacing_the_authority, expiry_and_loss,
+    silent_ends)

@@ -1,0 +1,201 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""A command that holds an authority's key does not trust kithd's answers, and leaves no core dump."""
+
+import json
+import os
+import re
+import resource
+import select
+import signal
+import socket
+import subprocess
+import threading
+from pathlib import Path
+
+from shifted import BUILD, DAY_S, Clock, Host, check, found, processes, run, until
+
+ROOT = ("-a", "prod.authority")
+RELAY = ("-s", "relay.sock")
+
+
+class Relay(threading.Thread):
+    """Forwards relay.sock to a daemon of the test, and replaces texts in both directions."""
+
+    def __init__(self, host):
+        super().__init__(daemon=True)
+        self.target, self.requests, self.replies = host.env["KITH_SOCKET"], [], []
+        self.server = socket.socket(socket.AF_UNIX)
+        self.server.bind("relay.sock")
+        self.server.listen()
+        self.start()
+
+    def run(self):
+        while True:
+            with self.server.accept()[0] as client, socket.socket(socket.AF_UNIX) as daemon:
+                daemon.connect(self.target)
+                while data := (ready := select.select([client, daemon], [], [])[0][0]).recv(1 << 20):
+                    for old, new in self.requests if ready is client else self.replies:
+                        data = data.replace(old.encode(), new.encode())
+                    (daemon if ready is client else client).sendall(data)
+
+
+def cluster(*names):
+    clock = Clock("all")
+    first = found(clock, "a")
+    first.start()
+    for name in names:
+        join(first, clock, name, "--service", "web", *ROOT)
+    return clock, first
+
+
+def join(first, clock, name, *words):
+    host = Host(name, clock)
+    host.install(first.kith("admit", name, *words).stdout)
+    host.start(first)
+    until(lambda: first.sees(host))
+    return host
+
+
+def authorities(host):
+    return host.ask("authority", "list")["authorities"]
+
+
+def certificates():
+    clock, first = cluster("web-1", "web-2")
+    relay, log = Relay(first), Path("prod.issued")
+    first.kith("renew", "--install", "-", "-a", "renewer", stdin=first.kith("authority", "renewer").stdout)
+    before = log.read_text()
+    relay.replies = [(b"\x03web".hex(), b"\x03***".hex())]
+    for words in ("renew", "web-1"), ("renew", "web-1", "--file"), ("revoke", "web-1"):
+        said = first.kith(*RELAY, *words, *ROOT, code=6).stderr
+        check(f"{' '.join(words)} refuses a changed certificate", "false signature" in said, said)
+    relay.replies, relay.requests = [], [("web-1", "web-2")]
+    for verb in "renew", "revoke":
+        said = first.kith(*RELAY, verb, "web-1", *ROOT, code=6).stderr
+        check(f"{verb} refuses the certificate of another member", "certificate for web-2" in said, said)
+    check("nothing was signed", log.read_text() == before)
+
+    old = first.member("web-1")["certificate"]
+    clock.set(0.001)
+    first.kith("renew", "web-1", "--only-service", "www", *ROOT)
+    relay.requests, relay.replies = [], [(first.member("web-1")["certificate"], old)]
+    signed = json.loads(first.kith(*RELAY, "renew", "web-1", "--file", "-j", *ROOT).stdout)
+    check("a replayed certificate restores no withdrawn right", signed["services"] == "www", signed)
+
+    first.kith("renew", "web-2", "--days", "1", *ROOT)
+    clock.set(0.8)
+    relay.replies = [(b"\x03web".hex(), b"\x03***".hex())]
+    said = first.kith(*RELAY, "renew", "--auto", "-a", "renewer", code=6).stderr
+    check("a renewer verifies too", "false signature" in said and not Path("renewer.issued").exists(), said)
+
+
+def inheritance():
+    clock, first = cluster()
+    relay, gone = Relay(first), "ab" * 16
+    first.kith("authority", "vouch", "site", "--name", "site-*", *ROOT)
+    first.kith("authority", "vouch", "new", "--vouches", *ROOT)
+    first.kith("renew", "a", "-a", "new.authority")
+    first.kith("revoke", gone, *ROOT)
+    retire = (*RELAY, "authority", "retire", "--heir", "new.authority", *ROOT)
+    relay.replies = [(gone, first.member("a")["id"])]
+    check("an heir signs no invented revocation",
+          "not in the signing log" in first.kith(*retire, code=6).stderr)
+    relay.replies = [(b"site-*".hex(), b"******".hex())]
+    first.kith(*retire)
+    log = Path("new.issued").read_text()
+    check("nor a changed delegation", "vouched" not in log and gone in log, log)
+
+
+def second_parent():
+    """A delegate signs a delegation for the key of another authority's renewer."""
+    clock, first = cluster()
+    first.kith("authority", "vouch", "site", "--vouches", "--external", *ROOT)
+    first.kith("authority", "vouch", "rogue", "--vouches", "--name", "rogue", *ROOT)
+    host = join(first, clock, "b", "--days", "3", "-a", "site.authority")
+    rogue = join(first, clock, "rogue", "--days", "3", "-a", "rogue.authority")
+    made = first.ask("authority", "renewer", "-a", "site.authority")
+    Path("copy.authority").write_text(made["renewer_file"])
+    os.chmod("copy.authority", 0o600)
+    first.kith("authority", "vouch", "copy", "-a", "rogue.authority")
+    clock.set(2.1)
+    answer = first.kith("renew", "--install", "-", "-a", "renewer", "-j", stdin=made["renewer_file"])
+    check("the renewer serves the parent in its file",
+          [h["name"] for h in json.loads(answer.stdout)["renewed"]] == ["b"], answer.stdout)
+    issuer = first.member("rogue")["issuer"]
+    expelled = first.ask("authority", "retire", issuer, "--expel", *ROOT)["expelled"]
+    check("retiring the delegate counts only its own hosts", [h["name"] for h in expelled] == ["rogue"])
+    check("and the other stays", rogue.process.wait(30) == 78 and first.sees(host))
+
+
+def serial_ahead():
+    clock, first = cluster()
+    host = join(first, clock, "b", *ROOT)
+    made = first.ask("authority", "vouch", "thief", "--vouches", *ROOT)
+    ahead = Clock("ahead")
+    ahead.set(3000)
+    thief = Host("a", ahead)
+    thief.kith("renew", "b", "-a", "thief.authority")
+
+    def days_left():
+        return host.ask("status")["self"]["certificate_left_s"] / DAY_S
+
+    first.kith("renew", "b", *ROOT)
+    check("a serial far ahead is outranked, with a normal lifetime", 369 < days_left() < 401, days_left())
+    first.kith("authority", "retire", made["id"], *ROOT)
+    first.kith("renew", "b", "--days", "100", *ROOT)
+    renewer = first.kith("authority", "renewer", *ROOT).stdout
+    first.kith("renew", "--install", "-", "-a", "renewer", stdin=renewer)
+    check("a renewer still extends that certificate", 300 < days_left() < 401, days_left())
+
+
+def taken_by_ticket():
+    """The authority admitted a host, which then signed a later certificate with a ticket."""
+    clock, first = cluster()
+    host = Host("b", clock)
+    key = first.kith("init", "--identity", "--state", "b").stdout.strip()
+    first.kith("admit", "b", "--key", key)
+    clock.set(0.001)
+    ticket = first.ask("ticket")
+    host.install(ticket["join_file"], "-n", "b")
+    host.start(first)
+    until(lambda: first.sees(host))
+    revoke = ("revoke", "--ticket", ticket["ticket"])
+    check("revoking the ticket names that host", "would expel b " in first.kith(*revoke, code=6).stderr)
+    first.kith(*revoke, "--expel")
+    check("and expels it when told", host.process.wait(30) == 78)
+
+
+def timer():
+    """The socket has another owner and group, as with control.group."""
+    if os.geteuid() != 0:
+        return check("the timer reaches the socket # SKIP needs root", True)
+    clock, first = cluster()
+    first.kith("renew", "--install", "-", "-a", "renewer", stdin=first.kith("authority", "renewer").stdout)
+    os.chown("a.sock", 5484, 5485)
+    unit = Path(__file__).resolve().parents[2] / "contrib/systemd/kith-renew.service.in"
+    granted = "".join(",+" + name.lower() for name in re.findall(r"CAP_(\w+)", unit.read_text()))
+    for capabilities, code in ("", 4), (granted, 0):
+        done = subprocess.run(["setpriv", "--bounding-set=-all" + capabilities, "--inh-caps=-all",
+                               "--groups=5484", BUILD / "kith", "renew", "--auto", "-a", "renewer"],
+                              env=first.env, capture_output=True)
+        check(f"the timer's command exits with {code} given '{capabilities}'", done.returncode == code, done)
+
+
+def core_dumps():
+    clock, first = cluster()
+    os.mkfifo("word")
+    hard = resource.getrlimit(resource.RLIMIT_CORE)[1]
+    for words in ("key", "passphrase", "prod.authority"), ("authority", "vouch", "x"):
+        process = subprocess.Popen([BUILD / "kith", *words, "--new", "word"], env=first.env,
+                                   preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_CORE, (hard, hard)))
+        processes.append(process)
+        with open("word", "w"):  # the command has its key, and waits for the passphrase
+            limits = Path(f"/proc/{process.pid}/limits").read_text().splitlines()
+            process.send_signal(signal.SIGQUIT)
+            ended = os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
+        check(f"{words[0]} leaves no core dump", ended.si_code == os.CLD_KILLED
+              and next(line for line in limits if "core" in line).split()[4:6] == ["0", "0"], ended)
+
+
+run(certificates, inheritance, second_parent, serial_ahead, taken_by_ticket, timer, core_dumps)
