@@ -182,6 +182,14 @@ def timer():
         check(f"the timer's command exits with {code} given '{capabilities}'", done.returncode == code, done)
 
 
+def crontab():
+    clock, first = cluster()
+    renewer = first.kith("authority", "renewer").stdout
+    said = first.kith("renew", "--install", "-", "-a", "renewer", stdin=renewer).stderr
+    check("the timer is not promised for another path", "does not use" in said, said)
+    check("the crontab line works", first.kith(*said.split("* kith ")[1].splitlines()[0].split()))
+
+
 def core_dumps():
     clock, first = cluster()
     os.mkfifo("word")
@@ -198,4 +206,4 @@ def core_dumps():
               and next(line for line in limits if "core" in line).split()[4:6] == ["0", "0"], ended)
 
 
-run(certificates, inheritance, second_parent, serial_ahead, taken_by_ticket, timer, core_dumps)
+run(certificates, inheritance, second_parent, serial_ahead, taken_by_ticket, timer, crontab, core_dumps)

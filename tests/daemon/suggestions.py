@@ -29,8 +29,9 @@ MENTIONS = re.compile(
     r"|kith (alone|cluster|compared|does|nor|is built|is wrong|or the|stand|that|understands)\b")
 # Suggestions whose situation is slow to reach: the test that runs each, and a line of that test.
 ELSEWHERE = {
-    **dict.fromkeys(("kith renew --auto", "kith renew --auto --quiet"),
-                    ("tests/daemon/long_renewal.py", '"renew", "--auto"')),
+    "kith renew --auto": ("tests/daemon/long_renewal.py", '"renew", "--auto"'),
+    "kith renew --auto --quiet --authority %s": ("tests/daemon/signing.py", "the crontab line"),
+    "kith authority renewer web-1": ("tests/daemon/procedures.py", '"authority", "renewer", host.name'),
     **dict.fromkeys(("kith renew --install FILE", "kith renew --install -"),
                     ("tests/daemon/renewal.py", '"renew", "--install", "-"')),
     **dict.fromkeys(("kith authority renewer", "kith authority renewer%s", "kith authority renewer >FILE"),
@@ -330,6 +331,10 @@ def authorities(first):
     first.follow(out, "kith authority vouch", NAME="new")
     out = first.refused("kith authority retire --heir new.authority -a prod.authority")
     first.follow(out, "kith renew", NODE="db-1", FILE="new.authority")
+    first.run("kith ticket --external -a prod.authority >external.join")
+    out = first.refused("kith authority retire --heir new.authority -a prod.authority")
+    check("the hint names what the heir lacks", "falls short in --external" in out)
+    first.follow(out, "kith authority vouch", NAME="new", FILE="prod.authority")
     out = first.refused("kith authority vouch new --name nobody -a prod.authority")
     check("a narrower scope names the host that it would expel", "would expel db-1" in out)
     first.run("kith authority vouch new --name nobody -a prod.authority --expel")

@@ -149,7 +149,7 @@ static enum kith_exit check_delegations(struct retirement *t)
 		snprintf(hint, sizeof(hint),
 			 "its scope falls short in %s; give it one that covers both: kith "
 			 "authority vouch "
-			 "NAME --vouches --external",
+			 "NAME --vouches --external --authority FILE",
 			 flag);
 		return kith_cli_fail(t->c, KITH_EXIT_REFUSED, "outside_scope", hint,
 				     "the successor may not take over the delegation to %s",

@@ -227,7 +227,8 @@ enum kith_exit kith_vouch_check_end(struct kith_cli *c, const struct kith_author
 	struct kith_mid id;
 	const enum kith_exit got = kith_admit_authority_id(c, authority, &id);
 
-	if (got != KITH_EXIT_YES || former == NULL || kith_record_read(former->bytes, former->len, &h) != 0 ||
+	if (got != KITH_EXIT_YES || former == NULL ||
+	    kith_record_read(former->bytes, former->len, &h) != 0 ||
 	    v->until >= h.expires || memcmp(h.owner.b, id.b, sizeof(id.b)) != 0)
 		return got;
 	kith_authority_id(id.b, v->key);

@@ -114,17 +114,18 @@ static void note_renewal(const struct kith_node *node, const struct renewers *r,
 			 const struct kith_member *m, int64_t now_s, struct kith_expiries *x)
 {
 	const int64_t left_s = m->certificate_not_after - now_s;
+	const bool is_of_ticket = kith_member_is_of_ticket(node, m);
 	struct kith_certificate c;
 	bool is_late = false;
 
 	/* A ticket's hosts expire with it, and are reported as that ticket. */
-	if (!kith_member_is_of_ticket(node, m) &&
-	    kith_certificate_read(m->certificate.p, m->certificate.len, &c) == 0) {
-		lower(&x->next[KITH_EXPIRY_CERTIFICATE], c.not_after, m->name);
-		is_late =
-			r->is_in_use && left_s < kith_lifetime_s(c.serial, c.not_after, now_s) / 4;
-		if ((r->is_in_use || left_s < kith_lifetime_s(c.serial, c.not_after, now_s) / 3) &&
-		    !has_renewer(r, &c)) {
+	if (!is_of_ticket)
+		lower(&x->next[KITH_EXPIRY_CERTIFICATE], m->certificate_not_after, m->name);
+	if (!is_of_ticket && kith_certificate_read(m->certificate.p, m->certificate.len, &c) == 0) {
+		const int64_t life_s = kith_lifetime_s(c.serial, c.not_after, now_s);
+
+		is_late = r->is_in_use && left_s < life_s / 4;
+		if ((r->is_in_use || left_s < life_s / 3) && !has_renewer(r, &c)) {
 			x->uncovered++;
 			lower(&x->first_uncovered, c.not_after, m->name);
 		}
