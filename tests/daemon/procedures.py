@@ -5,6 +5,7 @@ renewer, a delegate, a ticket and a host that is off. No procedure may cost a ho
 
 import os
 import re
+import signal
 from pathlib import Path
 
 from shifted import Clock, Host, check, found, run, until
@@ -18,7 +19,7 @@ class Cluster:
     """web has the renewer, which last signed for db and off. The delegate admitted b, and a ticket job."""
 
     def __init__(self):
-        self.clock = Clock("all")
+        self.clock, self.options = Clock("all"), ()
         self.web = found(self.clock, "web")
         self.kith = self.web.kith
         self.kith("authority", "vouch", "site", "--name", "b*", *ROOT)
@@ -47,7 +48,7 @@ class Cluster:
 
     def start(self, *hosts):
         for host in hosts:
-            host.start(self.web)
+            host.start(self.web, options=self.options)
         until(lambda: all(self.web.sees(host) and host.sees(self.web) for host in hosts))
 
     def switch_off(self, host):
@@ -92,7 +93,8 @@ def changing_hosts():
     check("--no-external keeps the rest", c.web.member("db")["rights"] == ["event", "query", "service"])
     c.kith("renew", "db", "--no-services", *ROOT)
     check("--no-services withdraws all", until(lambda: offered() == []))
-    check("contradicting flags are refused", c.kith("admit", "x", "--no-services", "-S", "a", *ROOT, code=2))
+    check("contradicting flags are refused",
+          c.kith("admit", "x", "--no-services", "-S", "a", *ROOT, code=2))
     mute = Host("mute", c.clock)
     mute.install(c.kith("ticket", "--no-services", *ROOT).stdout, "-n", "mute")
     c.start(mute)
@@ -165,9 +167,11 @@ def delegate_and_ticket():
     check("a narrower scope names the absent hosts outside it",
           c.refuses("authority", "vouch", "site", "--name", "c*", *ROOT) == ["b", "b-unseen"])
     check("so does one with fewer rights",
-          c.refuses("authority", "vouch", "site", "--name", "b*", "--no-events", *ROOT) == ["b", "b-unseen"])
+          c.refuses("authority", "vouch", "site", "--name", "b*", "--no-events", *ROOT)
+          == ["b", "b-unseen"])
     check("and the file stays", Path("site.authority").read_text() == before)
-    check("a wider scope needs no flag", c.kith("authority", "vouch", "site", "-n", "b*", "-n", "c*", *ROOT))
+    check("a wider scope needs no flag",
+          c.kith("authority", "vouch", "site", "-n", "b*", "-n", "c*", *ROOT))
     check("retiring the delegate names its absent host",
           c.refuses("authority", "retire", c.web.member("b")["issuer"], *ROOT) == ["b"])
 
@@ -205,6 +209,22 @@ def replacing_the_authority():
     check("the renewer serves the heir",
           [h["name"] for h in c.web.ask("renew", "--auto", "-a", c.web.renewer)["renewed"]] == ["db"])
     check("and the heir knows its name", c.refuses("authority", "retire", "web", *NEW) == ["db", "off"])
+
+    heir = next(a["key"] for a in c.web.ask("authority", "list")["authorities"] if a["vouches"] and a["by"])
+    for host in c.running():
+        host.stop(signal.SIGTERM)
+    c.options = ("-o", "security.authority=" + heir)
+    c.web.start(options=c.options)
+    c.is_whole("the heir has become the configured authority")
+    c.kith("renew", "--auto", "-a", c.web.renewer)
+    c.kith("authority", "retire", "--expel", *ROOT)
+    said = c.kith("renew", "--auto", "-a", c.web.renewer, code=78).stderr
+    check("after a second retirement, the old renewer asks to be replaced", "new renewer" in said, said)
+    c.install_renewer(c.web, *NEW)
+    c.kith("renew", "b", *SITE)
+    c.kith("renew", "db", "web", *NEW)
+    c.kith("revoke", "--ticket", c.ticket, *NEW)
+    check("the delegate renews, and the heir revokes the ticket", c.job.process.wait(30) == 78)
 
 
 def expiry_and_loss():

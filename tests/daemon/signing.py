@@ -148,6 +148,16 @@ def serial_ahead():
     first.kith("renew", "--install", "-", "-a", "renewer", stdin=renewer)
     check("a renewer still extends that certificate", 300 < days_left() < 401, days_left())
 
+    made = first.ask("authority", "vouch", "second", "--vouches", *ROOT)
+    thief.kith("renew", "b", "-a", "second.authority")
+    first.kith("authority", "retire", made["id"], "--expel", *ROOT)
+    host.process.wait(30)
+    key = first.kith("init", "--identity", "--state", "b").stdout.strip()
+    host.install(first.kith("admit", "b", "--key", key, *ROOT).stdout)
+    host.start(first)
+    until(lambda: first.sees(host))
+    check("a host that was expelled with such a serial is admitted again", first.kith("renew", "b", *ROOT))
+
 
 def taken_by_ticket():
     """The authority admitted a host, which then signed a later certificate with a ticket."""
@@ -179,7 +189,8 @@ def timer():
         done = subprocess.run(["setpriv", "--bounding-set=-all" + capabilities, "--inh-caps=-all",
                                "--groups=5484", BUILD / "kith", "renew", "--auto", "-a", "renewer"],
                               env=first.env, capture_output=True)
-        check(f"the timer's command exits with {code} given '{capabilities}'", done.returncode == code, done)
+        check(f"the timer's command exits with {code} given '{capabilities}'",
+              done.returncode == code, done)
 
 
 def crontab():
@@ -193,10 +204,10 @@ def crontab():
 def core_dumps():
     clock, first = cluster()
     os.mkfifo("word")
-    hard = resource.getrlimit(resource.RLIMIT_CORE)[1]
+    limit = resource.getrlimit(resource.RLIMIT_CORE)[1:] * 2
     for words in ("key", "passphrase", "prod.authority"), ("authority", "vouch", "x"):
         process = subprocess.Popen([BUILD / "kith", *words, "--new", "word"], env=first.env,
-                                   preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_CORE, (hard, hard)))
+                                   preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_CORE, limit))
         processes.append(process)
         with open("word", "w"):  # the command has its key, and waits for the passphrase
             limits = Path(f"/proc/{process.pid}/limits").read_text().splitlines()

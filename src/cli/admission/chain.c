@@ -50,7 +50,7 @@ static bool climb(const struct kith_chain *chain, const struct kith_mid *id,
 {
 	uint8_t level[KITH_CHAIN_MAX] = {0};
 
-	for (uint8_t round = 1; round <= KITH_VOUCHINGS_MAX + 1; round++) {
+	for (int round = 1; round <= KITH_VOUCHINGS_MAX + 1; round++) {
 		for (size_t i = 0; i < chain->count; i++) {
 			const struct kith_delegation *d = &chain->all[i];
 			const bool may_delegate = (d->scope.flags & KITH_VOUCH_VOUCHES) != 0;
@@ -67,7 +67,7 @@ static bool climb(const struct kith_chain *chain, const struct kith_mid *id,
 				continue;
 			if (above != NULL ? kith_same_id(&d->id, above) : d->is_anchor)
 				return true;
-			level[i] = round;
+			level[i] = (uint8_t)round;
 		}
 	}
 	return false;
@@ -176,6 +176,15 @@ void kith_chain_apply_log(struct kith_chain *chain, const struct kith_signed *lo
 
 /* --- reading --------------------------------------------------------------------------------- */
 
+static void add_anchor(struct kith_chain *chain, const uint8_t key[KITH_KEY_LEN])
+{
+	struct kith_delegation *d = &chain->all[chain->count++];
+
+	*d = (struct kith_delegation){.is_anchor = true, .scope.flags = KITH_VOUCH_VOUCHES};
+	memcpy(d->scope.key, key, KITH_KEY_LEN);
+	kith_authority_id(d->id.b, key);
+}
+
 /* Adds a delegation that a known key has signed, unless the chain has one between the same two. */
 static void add_verified(struct kith_chain *chain, const struct kith_vouching_line *line)
 {
@@ -272,6 +281,20 @@ static void find_principal(struct kith_chain *chain, const struct kith_authority
 		chain->principal = *heir;
 }
 
+/* Hosts may be configured with an heir that the file does not know, and accept an authority whose
+ * path to the file's anchors is retired. The file's own key and its parent's need no proof. */
+static void anchor_if_accepted(struct kith_chain *chain, struct kith_reply *r,
+			       const struct kith_mid *id)
+{
+	const uint8_t *key = key_of(chain, id);
+	char text[KITH_ID_TEXT];
+
+	kith_hex_write(id->b, sizeof(id->b), text);
+	if (key != NULL && chain->count < KITH_CHAIN_MAX && !kith_chain_is_above(chain, NULL, id) &&
+	    !kith_reply_bool(kith_vouch_find(r, text), "retired", true))
+		add_anchor(chain, key);
+}
+
 enum kith_exit kith_chain_read(struct kith_cli *c, const struct kith_authority_file *file,
 			       struct kith_reply *r, struct kith_chain *chain)
 {
@@ -282,14 +305,11 @@ enum kith_exit kith_chain_read(struct kith_cli *c, const struct kith_authority_f
 		return got;
 	kith_cid_make(&chain->cid, file->cluster);
 	kith_authority_id(chain->own.b, key);
-	chain->count = file->anchor_count > 0 ? file->anchor_count : 1;
-	for (size_t i = 0; i < chain->count; i++) {
-		struct kith_delegation *d = &chain->all[i];
-
-		*d = (struct kith_delegation){.is_anchor = true, .scope.flags = KITH_VOUCH_VOUCHES};
-		memcpy(d->scope.key, file->anchor_count > 0 ? file->anchors[i] : key, KITH_KEY_LEN);
-		kith_authority_id(d->id.b, d->scope.key);
-	}
+	chain->count = 0;
+	for (size_t i = 0; i < file->anchor_count; i++)
+		add_anchor(chain, file->anchors[i]);
+	if (file->anchor_count == 0)
+		add_anchor(chain, key);
 	/* kithd's version of a delegation comes first, since the file's may be outdated. */
 	add_listed(chain, r);
 	for (unsigned i = 0; i < file->vouching_count; i++) {
@@ -299,5 +319,7 @@ enum kith_exit kith_chain_read(struct kith_cli *c, const struct kith_authority_f
 	for (size_t i = 0; i < chain->count; i++)
 		read_retirement(&chain->all[i], r);
 	find_principal(chain, file);
+	anchor_if_accepted(chain, r, &chain->principal);
+	anchor_if_accepted(chain, r, &chain->own);
 	return KITH_EXIT_YES;
 }
