@@ -41,9 +41,10 @@ static int words(const struct kith_case *c)
 	return said;
 }
 
-bool kith_accuse_is_mute(const struct kith_node *n)
+bool kith_accuse_is_mute(const struct kith_node *n, const struct kith_peer *p)
 {
-	return kith_is_disputed(n, n->own->peer) && kith_health_is_poor(n);
+	return kith_is_disputed(n, n->own->peer) &&
+	       (kith_health_is_poor(n) || kith_rtt_slow_percent(n, p) > KITH_RANDOM_LOSS_PERCENT);
 }
 
 static void sign(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t path)

@@ -20,9 +20,10 @@
 
 struct kith_node;
 struct kith_case;
+struct kith_peer;
 
-/* Whether we say nothing of silence. */
-bool kith_accuse_is_mute(const struct kith_node *n);
+/* Returns whether the local node keeps the silence of p to itself. */
+bool kith_accuse_is_mute(const struct kith_node *n, const struct kith_peer *p);
 /* Signs our suspicion of c's target, once per incarnation, and again when silence turns out to be refusal;
  * not if our last round on it is our own affair (own_quiet), nor in a grace period.
  * kind: enum kith_suspicion_kind; path: KITH_PATH_... */

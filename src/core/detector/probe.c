@@ -302,7 +302,7 @@ static void succeed(struct kith_node *n, struct kith_round *r, bool is_slow)
 	} else {
 		if (r->kind == KITH_ROUND_PERIOD)
 			kith_gossip_note_probe(n, is_slow);
-		kith_health_adjust(n, -1);
+		kith_health_answered(n, is_slow);
 		round_end(n, r, false);
 	}
 	if (!is_slow) {

@@ -94,12 +94,22 @@ static bool is_confirming(struct kith_node *n, const struct kith_round *r)
 	       kith_helper_known(n, r->target) == NULL && (r->connects == 0 || r->refusals > 0);
 }
 
+/* Returns whether the member could be declared failed on local rounds alone, while its path works. */
+static bool is_unreported(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_case *c = kith_peer_case(p);
+
+	return c != NULL && kith_peer_is_up(p) && kith_evidence_first(c) == NULL &&
+	       !c->has_witness && !kith_budget_is_cut(n, p);
+}
+
 /* Returns whether the round must try relays: it may lead to one of the first suspicions, or only a
  * relay has reached the target. */
 static bool needs_relays(const struct kith_node *n, const struct kith_round *r)
 {
-	return r->kind >= KITH_ROUND_PERIOD && (r->is_new || r->cause == KITH_CAUSE_OBSERVER ||
-						kith_helper_known(n, r->target) != NULL);
+	return r->kind >= KITH_ROUND_PERIOD &&
+	       (r->is_new || r->cause == KITH_CAUSE_OBSERVER || is_unreported(n, r->target) ||
+		kith_helper_known(n, r->target) != NULL);
 }
 
 /* Relays and introductions are of no use once the target's host has answered for the process. */

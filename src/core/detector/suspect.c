@@ -256,7 +256,7 @@ void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 		c->own_rounds++;
 	c->own_refused = c->own_refused || v->kind == KITH_SUSPICION_REFUSAL;
 	c->own_triple = c->own_triple || v->is_triple_refused;
-	c->own_quiet = v->is_alone || (v->kind == KITH_SUSPICION_SILENCE && kith_accuse_is_mute(n));
+	c->own_quiet = v->is_alone || (v->kind == KITH_SUSPICION_SILENCE && kith_accuse_is_mute(n, p));
 	if (v->is_express) {
 		c->looked_at = n->now;
 		c->look_began = v->begun;

@@ -92,6 +92,12 @@ kith_us kith_timeout_step_at(const struct kith_node *n, const struct kith_round 
 
 /* --- between rounds ------------------------------------------------------------------------- */
 
+/* The samples of a severely overloaded node hold mostly its own lag, which has allowances of its own. */
+static kith_us trip_us(const struct kith_node *n, const struct kith_peer *p)
+{
+	return kith_load_is_severe(n) ? 0 : kith_rtt_expected_us(n, p);
+}
+
 /* In a mass failure the relays and the observers may be down too, so a first round is repeated at
  * once. */
 kith_us kith_timeout_reprobe_us(bool is_refused, bool is_first)
@@ -116,10 +122,9 @@ kith_us kith_timeout_reach_us(const struct kith_node *n, const struct kith_peer 
  */
 kith_us kith_timeout_turn_at(const struct kith_node *n, const struct kith_case *c)
 {
-	const kith_us trip_us = kith_rtt_expected_us(n, c->peer);
 	const kith_us least_us =
 		(kith_rtt_is_prompt(n, c->peer) ? 5 : 20) * n->timing.probe_timeout / 2;
-	const kith_us step_us = kith_us_max(least_us, 4 * trip_us) + 8 * kith_load_lag_us(n);
+	const kith_us step_us = kith_us_max(least_us, 4 * trip_us(n, c->peer)) + 8 * kith_load_lag_us(n);
 	kith_us at = kith_evidence_first(c)->came + step_us;
 
 	if (kith_evidence_refusals(c) > 0 && kith_load_lag_us(n) == 0)
@@ -267,7 +272,7 @@ kith_us kith_timeout_due(const struct kith_node *n, const struct kith_case *c)
 {
 	/* A suspicion must reach its target, and the refutation must come back through other
 	 * members. */
-	const kith_us refutation_us = 4 * kith_rtt_expected_us(n, c->peer);
+	const kith_us refutation_us = 4 * trip_us(n, c->peer);
 	kith_us due = KITH_NEVER;
 	uint8_t evidence, need;
 
@@ -294,7 +299,10 @@ kith_us kith_timeout_express_at(const struct kith_node *n, kith_us due)
 
 kith_us kith_timeout_final_at(const struct kith_node *n, const struct kith_case *c, kith_us due)
 {
-	const kith_us latest_at = due - quarters_us(n, EXPRESS_QUARTERS);
+	/* On a slow path the round is longer, and starts that much earlier. */
+	const kith_us longer_us = kith_us_max(
+		0, EXPRESS_QUARTERS * 9 * trip_us(n, c->peer) / 16 - quarters_us(n, EXPRESS_QUARTERS));
+	const kith_us latest_at = due - quarters_us(n, EXPRESS_QUARTERS) - longer_us;
 	/* If packets came only after that round, the local link was at fault. */
 	const bool is_fresh = kith_us_elapsed(c->looked_at, kith_us_max(due, n->now)) <=
 				      quarters_us(n, FRESH_QUARTERS) + 4 * kith_load_lag_us(n) &&
@@ -304,5 +312,5 @@ kith_us kith_timeout_final_at(const struct kith_node *n, const struct kith_case 
 	 */
 	if (!c->own_refused && is_short(n, c))
 		return is_fresh && c->look_began >= latest_at ? KITH_NEVER : latest_at;
-	return is_fresh ? KITH_NEVER : kith_timeout_express_at(n, due);
+	return is_fresh ? KITH_NEVER : kith_us_min(latest_at, kith_timeout_express_at(n, due));
 }

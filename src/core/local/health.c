@@ -11,9 +11,17 @@ void kith_health_adjust(struct kith_node *n, int by)
 				     : health > KITH_HEALTH_MAX ? KITH_HEALTH_MAX
 								: health);
 	n->stats.health = n->health->score;
+	n->health->was_poor = kith_health_is_poor(n);
+}
+
+/* On a lossy link, relays and retries still save every other round, so the score alone would swing. */
+void kith_health_answered(struct kith_node *n, bool is_slow)
+{
+	n->health->was_poor = n->health->was_poor && is_slow;
+	kith_health_adjust(n, -1);
 }
 
 bool kith_health_is_poor(const struct kith_node *n)
 {
-	return n->health->score > KITH_HEALTH_GOOD;
+	return n->health->score > KITH_HEALTH_GOOD || n->health->was_poor;
 }

@@ -387,6 +387,7 @@ void cluster_join_addrs(struct cluster *c, uint32_t i, const struct kith_addr *s
 {
 	int err = kith_node_join(c->nodes[i].node, cluster_clock(c, i), seeds, count);
 
+	c->nodes[i].joins++;
 	/* A node that knows of its revocation takes no seeds. */
 	CLUSTER_CHECK(c, err == 0 || (err == KITH_ESTATE && c->nodes[i].is_revoked), "kith_node_join: %s",
 		      kith_strerror(err));

@@ -92,7 +92,7 @@ struct cluster_node {
 	struct kith_node *node;      /* owned; NULL: no process */
 	struct alloc_fail heap;
 	struct cpu_task *task;       /* owned; NULL without a processor budget (sim/world/cpu.h) */
-	uint32_t starts;
+	uint32_t starts, joins;
 	uint64_t alarm_serial;       /* of the alarm that counts; older ones are stale */
 	bool started;                /* its first PERSIST was answered */
 	uint32_t spins;              /* ticks without time passing */

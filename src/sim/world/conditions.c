@@ -43,6 +43,7 @@ static void mix_host(uint64_t *hash, const struct cluster_node *n, const struct 
 	mix(hash, (uint64_t)h->clogged_until);
 	mix_text(hash, h->addrs[0].ip, sizeof(h->addrs[0].ip));
 	mix(hash, (uint64_t)n->starts << 32 | n->insider_ways);
+	mix(hash, n->joins);
 	mix(hash, (uint64_t)n->wall_skew_ms);
 	mix(hash, (uint64_t)cpu_millicores(n) << 2 | (uint64_t)n->is_revoked << 1 | n->disk_hangs);
 	for (uint32_t i = 0; i < n->offer_count; i++) {

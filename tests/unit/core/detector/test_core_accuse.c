@@ -173,7 +173,7 @@ static void who_is_disputed_and_hears_badly_is_mute(void **state)
 	(void)state;
 	scene_setup(&s, 4);
 	kith_health_adjust(s.f.n, KITH_HEALTH_GOOD + 1);
-	assert_false(kith_accuse_is_mute(s.f.n)); /* others may be silent, and nobody says that it is we */
+	assert_false(kith_accuse_is_mute(s.f.n, s.f.n->own->peer)); /* nobody has suspected it yet */
 	we_are_disputed(&s, KITH_HEALTH_GOOD + 1);
 	own_failure(&s, SILENT, false);
 	assert_int_equal(s.f.n->stats.suspicions_sent, 0);
