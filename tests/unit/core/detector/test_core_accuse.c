@@ -161,7 +161,7 @@ static void we_are_disputed(struct scene *s, uint32_t score)
 							    record));
 	}
 	assert_true(kith_is_disputed(s->f.n, s->f.n->own->peer));
-	s->f.n->health->score = score;
+	*s->f.n->health = (struct kith_local_health){.score = score};
 	fix_collect(&s->f);
 }
 

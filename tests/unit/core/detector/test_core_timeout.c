@@ -30,7 +30,9 @@ static void any_doubt_restores_the_long_timeout(void **state)
 	s.f.n->zones->list[0].rtts.slow_answers = 0;
 	kith_health_adjust(s.f.n, 3);
 	assert_int_equal(timeout_ms(&s), 6000); /* poor health also doubles S */
-	kith_health_adjust(s.f.n, -1);
+	kith_health_answered(s.f.n, true);
+	assert_int_equal(timeout_ms(&s), 6000); /* a retried answer does not show a sound link */
+	kith_health_answered(s.f.n, false);
 	assert_int_equal(timeout_ms(&s), 2000);
 	kith_dispute_refuted(s.f.n, s.t);
 	assert_int_equal(timeout_ms(&s), 3000);
