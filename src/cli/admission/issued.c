@@ -217,10 +217,11 @@ static void match_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
 	const bool is_certificate = strcmp(words[WHAT], "admitted") == 0 || strcmp(words[WHAT], "renewed") == 0;
 	struct search *s = ctx;
 	const bool is_same_host = strcmp(words[ID], s->id) == 0;
+	struct kith_mid mid;
+	const bool is_full_id = kith_hex_read(s->name, mid.b, sizeof(mid.b)) == 0;
 
 	s->is_revoked |= is_same_host && strcmp(words[WHAT], "revoked") == 0;
-	if (!is_certificate ||
-	    (!is_same_host && strcmp(words[NAME], s->name) != 0 && strcmp(words[ID], s->name) != 0))
+	if (!is_certificate || (!is_same_host && strcmp(words[is_full_id ? ID : NAME], s->name) != 0))
 		return;
 	s->is_revoked &= is_same_host;
 	snprintf(s->id, sizeof(s->id), "%s", words[ID]);
