@@ -10,7 +10,7 @@ lab=$top_srcdir/tests/lab
 status=0
 make -C "$top_builddir" tests/lab/switch || exit 99
 
-for release in 30756b4 d834cd7; do
+for release in 6c15f197 30756b4 d834cd7; do
 	old=$top_srcdir/build-check-$release
 	if ! git -C "$top_srcdir" cat-file -e "$release^{commit}"; then
 		echo "commit $release is missing: use a full clone, or run git fetch --unshallow" >&2

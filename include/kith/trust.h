@@ -144,6 +144,13 @@ struct kith_authority {
 KITH_API KITH_MUST_USE int kith_node_authorities(const struct kith_node *n, uint32_t *cursor,
 						 struct kith_authority *a);
 
+/* Writes the delegations that lead from a configured authority to the issuer of the node's own
+ * certificate, in that order, and returns their number: 0 to KITH_VOUCHINGS_MAX. Store them with a
+ * renewed certificate, for kith_config.vouchings at the next start. The bytes are borrowed until the
+ * next call that changes the node. It cannot fail. */
+KITH_API size_t kith_node_delegations(const struct kith_node *n,
+				      struct kith_bytes out[KITH_VOUCHINGS_MAX]);
+
 /* A revocation that a node holds. */
 struct kith_revoked {
 	struct kith_mid target; /* a member's id, or that of an authority */

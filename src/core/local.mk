@@ -192,6 +192,8 @@ libkith_core_la_SOURCES = \
 	%D%/trust/fact.h \
 	%D%/trust/pool.c \
 	%D%/trust/pool.h \
+	%D%/trust/replace.c \
+	%D%/trust/replace.h \
 	%D%/trust/rumor.c \
 	%D%/trust/rumor.h \
 	%D%/trust/self.c \

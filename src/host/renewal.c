@@ -17,23 +17,14 @@ struct kith_renewal_write {
 };
 
 /* The next start needs the delegations that lead to the certificate's issuer. */
-static void copy_delegations(const struct kith_node *node, const struct kith_member *self,
-			     struct kith_idfile *id)
+static void copy_delegations(const struct kith_node *node, struct kith_idfile *id)
 {
-	struct kith_certificate cert;
-	struct kith_authority a;
+	struct kith_bytes path[KITH_VOUCHINGS_MAX];
 
-	if (kith_certificate_read(self->certificate.p, self->certificate.len, &cert) != 0)
-		return;
-	id->vouching_count = 0;
-	while (id->vouching_count < KITH_VOUCHINGS_MAX &&
-	       kith_identity_issuer(node, cert.issuer, &a) && !a.is_configured) {
-		memmove(&id->vouchings[1], &id->vouchings[0],
-			id->vouching_count * sizeof id->vouchings[0]);
-		memcpy(id->vouchings[0].bytes, a.vouching.p, a.vouching.len);
-		id->vouchings[0].len = a.vouching.len;
-		id->vouching_count++;
-		memcpy(cert.issuer, a.voucher, sizeof(cert.issuer));
+	id->vouching_count = (uint8_t)kith_node_delegations(node, path);
+	for (unsigned i = 0; i < id->vouching_count; i++) {
+		memcpy(id->vouchings[i].bytes, path[i].p, path[i].len);
+		id->vouchings[i].len = path[i].len;
 	}
 }
 
@@ -100,7 +91,7 @@ static void start(struct kith_renewal_store *s)
 	snprintf(renewed->name, sizeof(renewed->name), "%s", self.name);
 	memcpy(renewed->certificate, self.certificate.p, self.certificate.len);
 	renewed->certificate_len = self.certificate.len;
-	copy_delegations(s->node, &self, renewed);
+	copy_delegations(s->node, renewed);
 	kith_saver_run(s->saver, &s->write->task);
 }
 

@@ -236,3 +236,8 @@ int kith_node_revocations(const struct kith_node *n, uint32_t *cursor, struct ki
 	r->until = w->until;
 	return 1;
 }
+
+size_t kith_node_delegations(const struct kith_node *n, struct kith_bytes out[KITH_VOUCHINGS_MAX])
+{
+	return kith_trust_delegations(n, out);
+}

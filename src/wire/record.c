@@ -118,6 +118,14 @@ static bool member_is_valid(const struct kith_member_body *m)
 	       m->proto_min <= m->proto_max && kith_tags_are_valid(m->tags);
 }
 
+static bool read_optional(struct kith_rd *r, uint8_t field[16])
+{
+	if (r->bad || kith_rd_left(r) < 16)
+		return false;
+	memcpy(field, kith_rd_bytes(r, 16), 16);
+	return true;
+}
+
 int kith_member_body_read(struct kith_bytes body, struct kith_member_body *m)
 {
 	struct kith_member_body got = {.addr_count = 0};
@@ -143,6 +151,8 @@ int kith_member_body_read(struct kith_bytes body, struct kith_member_body *m)
 	got.tags.p = kith_rd_bytes(&r, got.tags.len);
 	if (!r.bad && kith_rd_left(&r) >= sizeof(got.stored_serial))
 		got.stored_serial = kith_rd_u64(&r);
+	got.claim.has_issuer = read_optional(&r, got.claim.issuer);
+	got.claim.has_digest = read_optional(&r, got.claim.digest);
 	if (r.bad || !member_is_valid(&got))
 		return KITH_EMALFORMED;
 	*m = got;
@@ -179,8 +189,12 @@ int kith_member_body_write(const struct kith_member_body *m, uint8_t *out, size_
 	}
 	kith_wr_u16(&w, (uint16_t)m->tags.len);
 	kith_wr_bytes(&w, m->tags.p, m->tags.len);
-	if (m->stored_serial != 0)
+	if (m->stored_serial != 0 || m->claim.has_issuer)
 		kith_wr_u64(&w, m->stored_serial);
+	if (m->claim.has_issuer)
+		kith_wr_bytes(&w, m->claim.issuer, sizeof(m->claim.issuer));
+	if (m->claim.has_issuer && m->claim.has_digest)
+		kith_wr_bytes(&w, m->claim.digest, sizeof(m->claim.digest));
 	if (w.bad)
 		return KITH_ETOOBIG;
 	*len = kith_wr_len(&w);

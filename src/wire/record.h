@@ -75,12 +75,19 @@ enum {
 	KITH_MEMBER_VERDICTS = 1 << 6 /* it takes part in verdict repair */
 };
 
+/* What a member states about its own certificate (core/trust/replace.h). */
+struct kith_issuer_claim {
+	bool has_issuer, has_digest; /* a digest only with an issuer */
+	uint8_t issuer[16];
+	uint8_t digest[16]; /* of the whole certificate, if a ticket signed it */
+};
+
 /* Body: session pk[32] | proto min, max | state | back_by u16 | flags | version u8[3] | profile |
  * naddr, then per address kind u8 | len u8 | bytes | len16 + tags msgpack. Address kinds: 4 (ip[4],
  * port u16), 6 (ip[16], port u16), 7 (relay, a mid; reserved). A kind that is unknown here, or
  * reserved, is skipped by its length. Addresses are given as they stand: whoever dials one asks
- * kith_addr_is_usable() first. A stored serial u64 may follow the tags. Further bytes belong to a
- * later version and are skipped. */
+ * kith_addr_is_usable() first. A stored serial u64 may follow the tags, then issuer[16], then
+ * digest[16]. Further bytes belong to a later version and are skipped. */
 struct kith_member_body {
 	uint8_t session_pk[32];
 	uint8_t proto_min, proto_max;
@@ -93,6 +100,7 @@ struct kith_member_body {
 	uint8_t addr_count;
 	struct kith_bytes tags; /* borrowed */
 	uint64_t stored_serial; /* of the certificate that the owner has on disk; 0: not reported */
+	struct kith_issuer_claim claim;
 };
 /* KITH_EMALFORMED: a state out of range, min > max, more than KITH_ADDRS_MAX addresses, no usable
  * length, tags over KITH_TAGS_MAX or not a msgpack map of text to text. */

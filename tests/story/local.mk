@@ -35,6 +35,7 @@ story_long += %D%/story_join
 story_long += %D%/story_partition
 story_long += %D%/story_pause
 story_long += %D%/story_renew
+story_long += %D%/story_scope
 story_long += %D%/story_session
 
 # The three slowest: only contrib/check full runs them.

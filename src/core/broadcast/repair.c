@@ -4,6 +4,7 @@
 #include "base/cur.h"
 #include "core/broadcast/handoff.h"
 #include "core/members/zone.h"
+#include "core/trust/replace.h"
 #include "core/trust/self.h"
 #include "core/trust/trust.h"
 #include "seal/certificate.h"
@@ -206,6 +207,10 @@ void kith_repair_sender_in(struct kith_node *n, struct kith_peer *from, const st
 			      KITH_BROADCAST_CHECKS_BURST) ||
 	    kith_trust_judge(n, m->blob, NULL, &verified) != 0)
 		return;
+	if (known != NULL && !kith_replace_may_follow(n, verified, known)) {
+		kith_fact_unref(n, &verified->fact);
+		return;
+	}
 	if (b->sender != NULL)
 		kith_fact_unref(n, &b->sender->fact);
 	b->sender = verified;

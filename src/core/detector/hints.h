@@ -35,7 +35,7 @@ struct kith_hints {
 		kith_us stale_at; /* the hints are discarded then, unless probes confirm some */
 	} queues[KITH_HINT_KINDS];
 	kith_us hurry_until; /* many verdicts are changing */
-	kith_us trip_us; /* the round trip to the member that was asked last */
+	kith_us trip_us;     /* the round trip to the member that was asked last */
 	struct kith_timer timer;
 };
 

@@ -94,7 +94,8 @@ static bool is_confirming(struct kith_node *n, const struct kith_round *r)
 	       kith_helper_known(n, r->target) == NULL && (r->connects == 0 || r->refusals > 0);
 }
 
-/* Returns whether the member could be declared failed on local rounds alone, while its path works. */
+/* Returns whether the member could be declared failed on local rounds alone, while its path works.
+ */
 static bool is_unreported(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_case *c = kith_peer_case(p);

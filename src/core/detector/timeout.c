@@ -92,7 +92,8 @@ kith_us kith_timeout_step_at(const struct kith_node *n, const struct kith_round 
 
 /* --- between rounds ------------------------------------------------------------------------- */
 
-/* The samples of a severely overloaded node hold mostly its own lag, which has allowances of its own. */
+/* The samples of a severely overloaded node hold mostly its own lag, which has allowances of its
+ * own. */
 static kith_us trip_us(const struct kith_node *n, const struct kith_peer *p)
 {
 	return kith_load_is_severe(n) ? 0 : kith_rtt_expected_us(n, p);
@@ -124,7 +125,8 @@ kith_us kith_timeout_turn_at(const struct kith_node *n, const struct kith_case *
 {
 	const kith_us least_us =
 		(kith_rtt_is_prompt(n, c->peer) ? 5 : 20) * n->timing.probe_timeout / 2;
-	const kith_us step_us = kith_us_max(least_us, 4 * trip_us(n, c->peer)) + 8 * kith_load_lag_us(n);
+	const kith_us step_us =
+		kith_us_max(least_us, 4 * trip_us(n, c->peer)) + 8 * kith_load_lag_us(n);
 	kith_us at = kith_evidence_first(c)->came + step_us;
 
 	if (kith_evidence_refusals(c) > 0 && kith_load_lag_us(n) == 0)
@@ -300,8 +302,8 @@ kith_us kith_timeout_express_at(const struct kith_node *n, kith_us due)
 kith_us kith_timeout_final_at(const struct kith_node *n, const struct kith_case *c, kith_us due)
 {
 	/* On a slow path the round is longer, and starts that much earlier. */
-	const kith_us longer_us = kith_us_max(
-		0, EXPRESS_QUARTERS * 9 * trip_us(n, c->peer) / 16 - quarters_us(n, EXPRESS_QUARTERS));
+	const kith_us longer_us = kith_us_max(0, EXPRESS_QUARTERS * 9 * trip_us(n, c->peer) / 16 -
+							 quarters_us(n, EXPRESS_QUARTERS));
 	const kith_us latest_at = due - quarters_us(n, EXPRESS_QUARTERS) - longer_us;
 	/* If packets came only after that round, the local link was at fault. */
 	const bool is_fresh = kith_us_elapsed(c->looked_at, kith_us_max(due, n->now)) <=

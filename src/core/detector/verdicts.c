@@ -111,8 +111,8 @@ void kith_verdicts_on_digest(struct kith_node *n, struct kith_peer *from, uint32
 	const uint32_t local = local_digest(n);
 	const bool is_repeat = local == v->local_digest && digest == v->peer_digest;
 	/* A new request would discard the answer that is still under way. */
-	const kith_us gap_us = kith_us_max(n->timing.period / 2 / (hurries(n) ? KITH_HURRY_PROBES : 1),
-					   2 * n->hints->trip_us);
+	const kith_us gap_us = kith_us_max(
+		n->timing.period / 2 / (hurries(n) ? KITH_HURRY_PROBES : 1), 2 * n->hints->trip_us);
 	struct page g;
 
 	if (digest == local || !kith_peer_repairs_verdicts(from) || n->own->is_over ||

@@ -10,6 +10,7 @@
 #include "core/runtime/state.h"
 #include "core/transport/packet.h"
 #include "core/trust/fact.h"
+#include "core/trust/replace.h"
 #include "core/trust/self.h"
 #include "core/trust/trust.h"
 #include "seal/certificate.h"
@@ -23,9 +24,7 @@ static void adopt(struct kith_node *n, struct kith_cert_fact *cert)
 	kith_fact_unref(n, &n->own->certificate->fact);
 	n->own->certificate = cert;
 	kith_peer_certify(n, n->own->peer, cert);
-	n->own->body.flags &= (uint8_t)~KITH_MEMBER_EPHEMERAL; /* who came by a ticket may stay now */
-	if (kith_trust_is_by_ticket(n, &cert->c))
-		n->own->body.flags |= KITH_MEMBER_EPHEMERAL;
+	kith_own_note_certificate(n);
 	kith_rotate(n); /* a young session is introduced, and that carries it */
 	kith_own_sign(n, KITH_OWN_START);
 	kith_trace(n, "renewed", n->own->peer, NULL);
@@ -48,6 +47,20 @@ static int tell(struct kith_node *n, struct kith_peer *p)
 	return 0;
 }
 
+/* The host itself may move from one ticket to the next. A member of an older release would adopt
+ * any certificate, but this node does not bring it one against the rule. */
+static bool may_deliver(const struct kith_node *n, const struct kith_peer *p,
+			const struct kith_cert_fact *cert)
+{
+	const struct kith_issuer_claim *claim = &p->record->body.claim;
+
+	if (p->is_self && kith_trust_is_by_ticket(n, &p->certificate->c) &&
+	    kith_trust_is_by_ticket(n, &cert->c))
+		return true;
+	return claim->has_issuer ? kith_replace_is_allowed(n, cert, claim, p->certificate)
+				 : kith_replace_may_follow(n, cert, p->certificate);
+}
+
 int kith_renew(struct kith_node *n, struct kith_bytes certificate)
 {
 	struct kith_cert_fact *cert;
@@ -67,14 +80,17 @@ int kith_renew(struct kith_node *n, struct kith_bytes certificate)
 	r = kith_trust_judge(n, certificate, p->certificate, &cert);
 	if (r != 0)
 		return r;
-	if (cert != p->certificate && p->is_self) {
+	if (cert != p->certificate && !may_deliver(n, p, cert)) {
+		r = KITH_ESCOPE;
+		kith_trust_drop(n, r, NULL);
+	} else if (cert != p->certificate && p->is_self) {
 		adopt(n, cert);
 	} else if (cert != p->certificate) {
 		kith_peer_certify(n, p, cert);
 		p->lacks_renewal = true;
 	}
 	kith_fact_unref(n, &cert->fact);
-	return p->is_self ? 0 : tell(n, p);
+	return r != 0 || p->is_self ? r : tell(n, p);
 }
 
 void kith_renew_stored(struct kith_node *n)
@@ -155,6 +171,9 @@ void kith_renew_own(struct kith_node *n, struct kith_entry *e)
 	    kith_entry_is_over_rate(n, e, KITH_NO_QUOTA) ||
 	    kith_trust_judge(n, e->certificate, NULL, &cert) != 0)
 		return;
-	adopt(n, cert);
+	if (kith_replace_may_follow(n, cert, ours))
+		adopt(n, cert);
+	else
+		kith_trust_drop(n, KITH_ESCOPE, NULL);
 	kith_fact_unref(n, &cert->fact);
 }

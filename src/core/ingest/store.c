@@ -17,6 +17,7 @@
 #include "core/runtime/state.h"
 #include "core/transport/gossip.h"
 #include "core/trust/fact.h"
+#include "core/trust/replace.h"
 #include "core/trust/rumor.h"
 #include "core/trust/self.h"
 #include "core/trust/trust.h"
@@ -100,38 +101,55 @@ static void spread(struct kith_node *n, struct kith_peer *p, const struct kith_e
 		kith_gossip_relay(n, e->deliverer);
 }
 
-/* The certificate to go on with: the one that came if it is newer, or the stored one is over, whose rights
- * no other keeps alive; else the stored one. A new reference, or an error. */
+/* Returns a new reference to the certificate that came with the record, or else to the stored one. */
 static int judge_certificate(struct kith_node *n, struct kith_entry *e, struct kith_cert_fact **cert)
 {
 	struct kith_cert_fact *known = e->owner != NULL ? e->owner->certificate : NULL;
-	struct kith_cert_fact *came = known;
 	int r;
 
 	if (e->certificate.len > 0) {
-		r = kith_trust_judge(n, e->certificate, known, &came);
-		if (r != 0)
+		r = kith_trust_judge(n, e->certificate, known, cert);
+		if (r != 0 || memcmp((*cert)->mid.b, e->head.owner.b, sizeof(e->head.owner.b)) == 0)
 			return r;
-		if (memcmp(came->mid.b, e->head.owner.b, sizeof(came->mid.b)) != 0) {
-			kith_fact_unref(n, &came->fact);
-			return KITH_ECERT;
-		}
-		if (known == NULL || came->c.serial > known->c.serial || kith_trust_is_over(n, &known->c)) {
-			*cert = came;
-			return 0;
-		}
-		kith_fact_unref(n, &came->fact);
-	} else if (kith_trust_is_over(n, &known->c)) {
-		kith_entry_want_certificate(n, e);
-		return KITH_EEXPIRED;
-	} else {
-		r = kith_trust_stands(n, &known->c, NULL);
-		if (r != 0)
-			return r;
+		kith_fact_unref(n, &(*cert)->fact);
+		return KITH_ECERT;
 	}
-	kith_fact_ref(&known->fact);
-	*cert = known;
-	return 0;
+	r = kith_trust_judge(n, known->fact.raw, known, cert);
+	if (r == KITH_EEXPIRED)
+		kith_entry_want_certificate(n, e);
+	return r;
+}
+
+/* Returns the stored certificate if it is still one of the member with this claim, or else NULL. */
+static struct kith_cert_fact *still_held(const struct kith_node *n, const struct kith_peer *p,
+					 const struct kith_issuer_claim *claim)
+{
+	bool has_moved;
+
+	if (p == NULL || kith_trust_is_over(n, &p->certificate->c))
+		return NULL;
+	has_moved = memcmp(claim, &p->record->body.claim, sizeof(*claim)) != 0;
+	return kith_replace_is_allowed(n, p->certificate, claim, has_moved ? NULL : p->certificate)
+		       ? p->certificate
+		       : NULL;
+}
+
+/* Of the certificates that the member's claim allows, the higher serial wins. NULL: it allows none. */
+static struct kith_cert_fact *choose_certificate(struct kith_node *n, const struct kith_entry *e,
+						 struct kith_cert_fact *came,
+						 const struct kith_issuer_claim *claim)
+{
+	struct kith_cert_fact *held = still_held(n, e->owner, claim);
+
+	if (held != NULL && came->c.serial <= held->c.serial)
+		return held;
+	if (kith_replace_is_allowed(n, came, claim, held))
+		return came;
+	if (e->owner == NULL || came != e->owner->certificate)
+		kith_trust_drop(n, KITH_ESCOPE, NULL);
+	if (held == NULL && e->owner != NULL)
+		kith_entry_want_certificate(n, e);
+	return held;
 }
 
 /* Counts a new member, and returns whether to gossip it. To a joining node, every member is new. */
@@ -169,11 +187,24 @@ static enum kith_store_result take(struct kith_node *n, struct kith_entry *e,
 	return KITH_STORE_NEWS;
 }
 
+/* Returns whether the record would bring a ticket above its limit, by a new host or a returning one.
+ * A record that another member passes on is taken, or views would differ for ever: that member has
+ * admitted the host. A failed member is no such witness, since it may be refused itself. */
+static bool exceeds_ticket(const struct kith_node *n, const struct kith_entry *e,
+			   const struct kith_certificate *c)
+{
+	const struct kith_peer *by = e->deliverer;
+	const bool has_witness = e->way != KITH_STORE_BY_OWNER &&
+				 (by != NULL ? kith_peer_is_admitted(by) : e->way == KITH_STORE_BY_SYNC);
+
+	return !kith_peer_is_admitted(e->owner) && !has_witness && !kith_peers_issuer_has_room(n, c);
+}
+
 /* Judges the signature with the certificate's key, and takes the record. */
 static enum kith_store_result judge_member(struct kith_node *n, struct kith_entry *e,
 					   struct kith_cert_fact *cert)
 {
-	enum kith_store_result result;
+	enum kith_store_result result = KITH_STORE_BAD;
 	struct kith_fact *record;
 	const int r = kith_fact_record(n, e->record, &e->head, cert->c.identity,
 				       KITH_BELIEF_CHECK, &record);
@@ -187,7 +218,11 @@ static enum kith_store_result judge_member(struct kith_node *n, struct kith_entr
 		KITH_DROP(n, record_malformed);
 	if (r != 0)
 		return KITH_STORE_BAD;
-	result = take(n, e, cert, kith_member_fact_of(record));
+	cert = choose_certificate(n, e, cert, &kith_member_fact_of(record)->body.claim);
+	if (cert != NULL && exceeds_ticket(n, e, &cert->c))
+		KITH_DROP(n, ticket_full);
+	else if (cert != NULL)
+		result = take(n, e, cert, kith_member_fact_of(record));
 	kith_fact_unref(n, record);
 	return result;
 }
@@ -195,29 +230,18 @@ static enum kith_store_result judge_member(struct kith_node *n, struct kith_entr
 /* The record is known; the certificate that came with it may be a newer one than we hold. */
 static void renew_certificate(struct kith_node *n, struct kith_entry *e)
 {
-	struct kith_cert_fact *cert;
+	const struct kith_issuer_claim *claim = &e->owner->record->body.claim;
+	struct kith_cert_fact *came, *cert;
 	struct kith_certificate c;
 
 	if (e->certificate.len == 0 || kith_cert_read(e->certificate.p, e->certificate.len, &c) != 0 ||
-	    c.serial <= e->owner->certificate->c.serial || kith_entry_is_over_rate(n, e, KITH_NO_QUOTA) ||
-	    judge_certificate(n, e, &cert) != 0)
+	    (c.serial <= e->owner->certificate->c.serial && still_held(n, e->owner, claim) != NULL) ||
+	    kith_entry_is_over_rate(n, e, KITH_NO_QUOTA) || judge_certificate(n, e, &came) != 0)
 		return;
-	if (cert != e->owner->certificate)
+	cert = choose_certificate(n, e, came, claim);
+	if (cert != NULL && cert != e->owner->certificate)
 		kith_peer_certify(n, e->owner, cert);
-	kith_fact_unref(n, &cert->fact);
-}
-
-/* Returns whether the record would bring a ticket above its limit, by a new host or a returning one.
- * A record that another member passes on is taken, or views would differ for ever: that member has
- * admitted the host. A failed member is no such witness, since it may be refused itself. */
-static bool exceeds_ticket(const struct kith_node *n, const struct kith_entry *e,
-			   const struct kith_certificate *c)
-{
-	const struct kith_peer *by = e->deliverer;
-	const bool has_witness = e->way != KITH_STORE_BY_OWNER &&
-				 (by != NULL ? kith_peer_is_admitted(by) : e->way == KITH_STORE_BY_SYNC);
-
-	return !kith_peer_is_admitted(e->owner) && !has_witness && !kith_peers_issuer_has_room(n, c);
+	kith_fact_unref(n, &came->fact);
 }
 
 /* A member that stops cannot repeat its last record, so that record has a reserve beyond the usual
@@ -270,11 +294,6 @@ static enum kith_store_result member_record(struct kith_node *n, struct kith_ent
 	r = judge_certificate(n, e, &cert);
 	if (r != 0) {
 		kith_trust_drop(n, r, NULL);
-		return KITH_STORE_BAD;
-	}
-	if (exceeds_ticket(n, e, &cert->c)) {
-		KITH_DROP(n, ticket_full);
-		kith_fact_unref(n, &cert->fact);
 		return KITH_STORE_BAD;
 	}
 	result = judge_member(n, e, cert);

@@ -15,6 +15,7 @@
 #include "core/transport/gossip.h"
 #include "core/transport/packet.h"
 #include "core/trust/fact.h"
+#include "core/trust/replace.h"
 #include "core/trust/rumor.h"
 #include "core/trust/self.h"
 #include "core/trust/trust.h"
@@ -36,6 +37,16 @@ int kith_own_init_identity(struct kith_node *n, const struct kith_config *c)
 	return kith_identity_init(&own->secrets->identity, c->identity_seed);
 }
 
+void kith_own_note_certificate(struct kith_node *n)
+{
+	struct kith_member_body *body = &n->own->body;
+
+	kith_replace_claim(n, n->own->certificate, &body->claim);
+	body->flags &= (uint8_t)~KITH_MEMBER_EPHEMERAL;
+	if (kith_trust_is_by_ticket(n, &n->own->certificate->c))
+		body->flags |= KITH_MEMBER_EPHEMERAL;
+}
+
 int kith_own_init(struct kith_node *n, const struct kith_config *c)
 {
 	struct kith_own *own = n->own;
@@ -49,8 +60,7 @@ int kith_own_init(struct kith_node *n, const struct kith_config *c)
 	own->body.profile = (uint8_t)c->profile;
 	own->body.flags = KITH_MEMBER_FETCHES | KITH_MEMBER_IDLE | KITH_MEMBER_GRACE |
 			  KITH_MEMBER_VERDICTS;
-	if (kith_trust_is_by_ticket(n, &own->certificate->c))
-		own->body.flags |= KITH_MEMBER_EPHEMERAL;
+	kith_own_note_certificate(n);
 	memcpy(own->body.addrs, c->addrs, c->addr_count * sizeof(c->addrs[0]));
 	own->body.addr_count = c->addr_count;
 	if (c->tags.len > 0)

@@ -29,6 +29,8 @@ enum kith_own_cause {
 KITH_MUST_USE int kith_own_init_identity(struct kith_node *n, const struct kith_config *c);
 /* Prepares the first record and requests its epoch. The identity and the certificate are set. */
 KITH_MUST_USE int kith_own_init(struct kith_node *n, const struct kith_config *c);
+/* Updates what the next member record states about the local certificate. */
+void kith_own_note_certificate(struct kith_node *n);
 void kith_own_fini(struct kith_node *n);
 /* Asks the host to persist `epoch`; the rest follows in kith_own_persisted(). */
 void kith_own_epoch(struct kith_node *n, uint32_t epoch);

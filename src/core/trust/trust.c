@@ -59,7 +59,7 @@ bool kith_trust_reserve(struct kith_node *n)
 	return true;
 }
 
-static const struct kith_trusted *voucher_of(const struct kith_node *n, const struct kith_trusted *t)
+const struct kith_trusted *kith_trust_parent(const struct kith_node *n, const struct kith_trusted *t)
 {
 	return t->is.is_configured ? NULL : &n->trust->table[t->voucher];
 }
@@ -88,7 +88,7 @@ static bool is_retired_by(const struct kith_node *n, const struct kith_trusted *
 {
 	if (is_same(t->is.id, by->b))
 		return (t->is.scope.flags & KITH_VOUCH_REVOKES) != 0;
-	for (t = voucher_of(n, t); t != NULL; t = voucher_of(n, t))
+	for (t = kith_trust_parent(n, t); t != NULL; t = kith_trust_parent(n, t))
 		if (is_same(t->is.id, by->b))
 			return may_revoke(t);
 	return false;
@@ -171,10 +171,9 @@ static void add_vouched(struct kith_node *n, uint16_t at, const struct kith_auth
 	ts->count++;
 }
 
-/* Whether the one with this id is on the path of t, itself included. */
-static bool is_on(const struct kith_node *n, const struct kith_trusted *t, const uint8_t id[16])
+bool kith_trust_is_on(const struct kith_node *n, const struct kith_trusted *t, const uint8_t id[16])
 {
-	for (; t != NULL; t = voucher_of(n, t))
+	for (; t != NULL; t = kith_trust_parent(n, t))
 		if (is_same(t->is.id, id))
 			return true;
 	return false;
@@ -189,7 +188,7 @@ static void add_all_vouched(struct kith_node *n, uint16_t at, bool that_count)
 		const struct kith_trusted *t = &n->trust->table[at];
 		const struct kith_authority_record *w = &n->words->table[i];
 
-		if (is_same(w->key.by.b, t->is.id) && !is_on(n, t, w->key.target.b) &&
+		if (is_same(w->key.by.b, t->is.id) && !kith_trust_is_on(n, t, w->key.target.b) &&
 		    that_count == (!t->is.is_retired || is_same(t->is.heir, w->key.target.b)))
 			add_vouched(n, at, w);
 	}
@@ -302,7 +301,8 @@ static bool is_on_path(const struct kith_node *n, const uint8_t id[16], const st
 	uint32_t i;
 
 	for (i = 0; i < n->trust->count; i++)
-		if (is_same(n->trust->table[i].is.id, id) && is_on(n, &n->trust->table[i], by->b))
+		if (is_same(n->trust->table[i].is.id, id) &&
+		    kith_trust_is_on(n, &n->trust->table[i], by->b))
 			return true;
 	return false;
 }
@@ -352,7 +352,7 @@ static int judge_path(const struct kith_node *n, const struct kith_trusted *issu
 		*cause = issuer->cause;
 		return KITH_EREVOKED;
 	}
-	for (t = issuer; t != NULL; t = voucher_of(n, t)) {
+	for (t = issuer; t != NULL; t = kith_trust_parent(n, t)) {
 		for (i = 0; i < a->count; i++) {
 			if (!may_revoke(t) || !is_same(a->words[i].key.by.b, t->is.id))
 				continue;
@@ -425,12 +425,33 @@ void kith_trust_drop(struct kith_node *n, int error, const struct kith_addr *fro
 
 /* --- tickets --------------------------------------------------------------------------------- */
 
+/* Returns how little a path restricts the issuer's members. */
+static uint32_t freedom_of(const struct kith_trusted *t)
+{
+	const uint32_t limit = t->is.scope.live_max > 0 ? t->is.scope.live_max : UINT16_MAX + 1;
+
+	return 2 * limit + ((t->is.scope.flags & KITH_VOUCH_TICKET) == 0);
+}
+
+/* Any delegate can add a path to another's key, and must not restrict its members by that. So this
+ * returns the freest path that carries the certificate, or else any. */
 static const struct kith_trusted *issuer_of(const struct kith_node *n, const struct kith_certificate *c)
 {
-	struct kith_mid id;
+	const struct kith_trusted *first = NULL, *best = NULL;
+	const struct against nothing = {.count = 0};
+	struct kith_cause unused;
 
-	memcpy(id.b, c->issuer, sizeof(id.b));
-	return find(n, &id);
+	for (uint32_t i = 0; i < n->trust->count; i++) {
+		const struct kith_trusted *t = &n->trust->table[i];
+
+		if (!is_same(t->is.id, c->issuer))
+			continue;
+		first = first != NULL ? first : t;
+		if ((best == NULL || freedom_of(t) > freedom_of(best)) &&
+		    judge_path(n, t, c, &nothing, &unused) == 0)
+			best = t;
+	}
+	return best != NULL ? best : first;
 }
 
 bool kith_trust_is_by_ticket(const struct kith_node *n, const struct kith_certificate *c)
@@ -449,21 +470,25 @@ uint32_t kith_trust_member_limit(const struct kith_node *n, const struct kith_ce
 
 /* --- what a handshake shows ------------------------------------------------------------------ */
 
+size_t kith_trust_delegations(const struct kith_node *n, struct kith_bytes out[KITH_VOUCHINGS_MAX])
+{
+	const struct kith_trusted *t = issuer_of(n, &n->own->certificate->c);
+	const size_t count = t != NULL ? t->depth : 0;
+
+	for (; t != NULL && !t->is.is_configured; t = kith_trust_parent(n, t))
+		out[t->depth - 1] = t->is.vouching;
+	return count;
+}
+
 size_t kith_trust_credential(const struct kith_node *n, uint8_t out[KITH_CREDENTIAL_MAX])
 {
-	const struct kith_cert_fact *own = n->own->certificate;
-	const struct kith_trusted *path[KITH_TRUSTED_DEPTH], *t;
-	size_t len = own->fact.raw.len;
-	int depth = 0;
+	struct kith_bytes parts[1 + KITH_VOUCHINGS_MAX] = {n->own->certificate->fact.raw};
+	const size_t count = 1 + kith_trust_delegations(n, parts + 1);
+	size_t len = 0;
 
-	memcpy(out, own->fact.raw.p, len);
-	for (t = issuer_of(n, &own->c); t != NULL && !t->is.is_configured; t = voucher_of(n, t))
-		path[depth++] = t;
-	while (depth > 0) {
-		const struct kith_bytes raw = path[--depth]->is.vouching;
-
-		memcpy(out + len, raw.p, raw.len);
-		len += raw.len;
+	for (size_t i = 0; i < count; i++) {
+		memcpy(out + len, parts[i].p, parts[i].len);
+		len += parts[i].len;
 	}
 	return len;
 }

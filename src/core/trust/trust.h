@@ -54,6 +54,10 @@ void kith_trust_renew(struct kith_node *n);
  * become invalid. */
 bool kith_trust_heard(struct kith_node *n, const struct kith_authority_record *w, bool replaces);
 
+/* Returns the entry that delegates to t, or NULL if t is configured. */
+const struct kith_trusted *kith_trust_parent(const struct kith_node *n, const struct kith_trusted *t);
+/* Returns whether the authority with this id is on the path of t, t included. */
+bool kith_trust_is_on(const struct kith_node *n, const struct kith_trusted *t, const uint8_t id[16]);
 /* The key of the authority with this id, if a word of that kind is its to say; else NULL. */
 const uint8_t *kith_trust_speaker(const struct kith_node *n, const struct kith_mid *id, uint8_t kind);
 bool kith_trust_is_anchor(const struct kith_node *n, const struct kith_mid *id);
@@ -88,6 +92,8 @@ uint32_t kith_trust_member_limit(const struct kith_node *n, const struct kith_ce
 bool kith_trust_allows_service(const struct kith_certificate *c, const struct kith_service_body *s,
 			       const struct kith_addr *addrs, uint8_t addr_count);
 
+/* Returns the delegations of the local certificate, from the configured authority down. */
+size_t kith_trust_delegations(const struct kith_node *n, struct kith_bytes out[KITH_VOUCHINGS_MAX]);
 /* Our certificate with how its authority is vouched for, as a handshake shows them; returns the length. */
 size_t kith_trust_credential(const struct kith_node *n, uint8_t out[KITH_CREDENTIAL_MAX]);
 

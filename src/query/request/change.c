@@ -59,7 +59,8 @@ struct kith_retry_step kith_change_admit(struct kith_request *r,
 	if (r->denial != NULL)
 		return refusal(r, KITH_CALL_NOT_ALLOWED, r->denial, r->denial_hint);
 	if (!is_free(r) && !kith_access_pay(r))
-		return refusal(r, KITH_CALL_REFUSED, KITH_ACCESS_TOO_FAST, KITH_ACCESS_TOO_FAST_HINT);
+		return refusal(r, KITH_CALL_REFUSED, KITH_ACCESS_TOO_FAST,
+			       KITH_ACCESS_TOO_FAST_HINT);
 	if (r->retry.stage == KITH_RETRY_NO_KEY || only_lists(r))
 		return step;
 	if (kith_arg_flag(r, "session"))

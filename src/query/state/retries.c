@@ -16,7 +16,7 @@ enum { STATUS_INVALID = 400, STATUS_MAX = 599, KEY_SHOWN_BYTES = 40 };
 
 struct kith_retry_entry {
 	struct kith_link link;
-	bool is_active; /* a request of this process will supply the result */
+	bool is_active;	  /* a request of this process will supply the result */
 	bool is_confined; /* an application's; not stored, so it ends with a restart */
 	size_t len;
 	uint8_t bytes[];
@@ -55,7 +55,8 @@ static void prune_confined(struct kith_retries *all)
 {
 	size_t count = 0;
 
-	for (struct kith_link *link = all->entries.prev, *prev; link != &all->entries; link = prev) {
+	for (struct kith_link *link = all->entries.prev, *prev; link != &all->entries;
+	     link = prev) {
 		struct kith_retry_entry *e = entry_of(link);
 
 		prev = link->prev;

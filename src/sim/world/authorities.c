@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/world/authorities.h"
 
+#include "base/glob.h"
 #include "sim/world/process.h"
 #include "sim/world/report.h"
 
@@ -33,7 +34,7 @@ void cluster_authorities_init(struct cluster *c)
 	memcpy(root->key, c->authority, sizeof(root->key));
 }
 
-static uint32_t vouch_for(struct cluster *c, const char *name, const char *names, uint32_t under,
+uint32_t cluster_delegate(struct cluster *c, const char *name, const char *names, uint32_t under,
 			  uint8_t flags)
 {
 	struct kith_vouching v = {.flags = flags, .rights = 0xff,
@@ -57,12 +58,12 @@ static uint32_t vouch_for(struct cluster *c, const char *name, const char *names
 
 uint32_t cluster_authority_add(struct cluster *c, const char *name, const char *names, uint32_t under)
 {
-	return vouch_for(c, name, names, under, KITH_VOUCH_VOUCHES | KITH_VOUCH_REVOKES);
+	return cluster_delegate(c, name, names, under, KITH_VOUCH_VOUCHES | KITH_VOUCH_REVOKES);
 }
 
 uint32_t cluster_ticket_add(struct cluster *c, const char *name, const char *names)
 {
-	return vouch_for(c, name, names, CLUSTER_ROOT, KITH_VOUCH_TICKET);
+	return cluster_delegate(c, name, names, CLUSTER_ROOT, KITH_VOUCH_TICKET);
 }
 
 uint32_t cluster_authority_find(const struct cluster *c, const char *name)
@@ -118,6 +119,39 @@ static bool is_above(const struct cluster *c, uint32_t at, uint32_t by)
 static bool has_a_say(const struct cluster *c, uint32_t at, uint32_t by)
 {
 	return !c->authorities[by].is_retired && !c->authorities[by].is_ticket && is_above(c, at, by);
+}
+
+static struct kith_vouching scope_of(const struct cluster *c, uint32_t at)
+{
+	const struct cluster_authority *a = &c->authorities[at];
+	struct kith_vouching v = {.flags = KITH_VOUCH_VOUCHES, .name = "*"};
+
+	(void)!kith_vouching_read(a->vouching, a->vouching_len, &v, NULL); /* the root has none */
+	return v;
+}
+
+bool cluster_may_replace(const struct cluster *c, uint32_t by, uint32_t who)
+{
+	const struct cluster_node *n = &c->nodes[who];
+	const struct kith_bytes name = {(const uint8_t *)n->name, strlen(n->name)};
+	const uint32_t principal =
+		scope_of(c, n->issuer).flags == 0 ? c->authorities[n->issuer].under : n->issuer;
+
+	if (is_above(c, n->issuer, by))
+		return !c->authorities[by].is_ticket;
+	for (uint32_t at = by; at != CLUSTER_ROOT; at = c->authorities[at].under) {
+		const uint32_t parent = c->authorities[at].under;
+		const struct kith_vouching v = scope_of(c, at), above = scope_of(c, parent);
+		const bool is_successor =
+			c->authorities[parent].heir == at ||
+			((v.flags & KITH_VOUCH_VOUCHES) != 0 && kith_globs_cover(v.name, above.name));
+
+		if (v.flags == 0 ? !kith_globs_match(v.name, name) : !is_successor)
+			return false;
+		if (parent == principal)
+			return true;
+	}
+	return false;
 }
 
 static bool is_carried_by(const struct cluster *c, uint32_t by, uint32_t at);

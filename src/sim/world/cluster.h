@@ -125,6 +125,7 @@ struct cluster_node {
 	struct answers *answers; /* owned; NULL until they are read (sim/world/answers.h) */
 	struct insider *insider; /* owned; it was one once (sim/world/insider.h) */
 	uint32_t insider_ways;   /* 0: it is honest */
+	bool is_usurped;         /* an insider has signed a certificate for it, without rights */
 	bool insider_acts;       /* its next act is put down */
 
 	struct cluster_entry *diary; /* owned */

@@ -53,6 +53,17 @@ void cluster_insider(struct cluster *c, uint32_t i, uint32_t ways)
 	world_at(&c->world, c->world.now + INSIDER_ACT, on_act, n, NULL);
 }
 
+void insider_check_certificate(struct cluster_node *at, uint32_t who, const struct kith_member *shown)
+{
+	struct kith_certificate c;
+
+	if (who >= at->cluster->count || !at->cluster->nodes[who].is_usurped ||
+	    kith_certificate_read(shown->certificate.p, shown->certificate.len, &c) != 0)
+		return;
+	CLUSTER_CHECK(at->cluster, c.rights != 0, "%s shows %s with a usurper's certificate, as %s",
+		      at->name, at->cluster->nodes[who].name, c.name);
+}
+
 /* --- what its node says ------------------------------------------------------------------------ */
 
 static bool is_its_own(const struct cluster_node *n, struct kith_bytes record)
@@ -74,6 +85,8 @@ static bool bend(const struct cluster_node *n, struct kith_msg *m)
 		return is_its_own(n, m->blob);
 	if (GOES(n, WITHHOLD) && m->kind == KITH_MSG_NAMES)
 		return false;
+	if (GOES(n, SLANDER) && m->kind == KITH_MSG_VERDICTS)
+		return false; /* bend_data() adds a false one */
 	if (GOES(n, POISON) && m->kind == KITH_MSG_ACK) {
 		m->t = (m->t + 30000) & 0xffff;
 		for (i = 0; i < m->coord_count; i++)
@@ -100,6 +113,9 @@ static size_t bend_data(struct cluster_node *n, struct kith_peer *to, struct kit
 	memcpy(mirror.recv_key, keys->pair.send_key, sizeof(mirror.recv_key));
 	if (kith_data_open(&mirror, sealed.p, sealed.len, plain) != 0)
 		return 0;
+	m = (struct kith_msg){.kind = KITH_MSG_VERDICTS, .k = ++n->insider->turn};
+	if (GOES(n, SLANDER) && text.len < sizeof(plain) / 2)
+		(void)!kith_msg_write(&m, bent, sizeof(bent), &len);
 	while (kith_msg_next(text, &at, &m, &unknown) == 1)
 		if (bend(n, &m) && !kith_msg_write(&m, bent, sizeof(bent), &len))
 			break; /* none grows, so all find room */

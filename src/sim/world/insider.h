@@ -33,7 +33,9 @@
 	X(HIGHEST, highest, "takes the highest epoch and number, and claims them of others") \
 	X(FLOOD, flood, "sends services, suspicions, pings and synchronisations without pause") \
 	X(SQUAT, squat, "uses another member's name and advertises services as that member") \
-	X(POISON, poison, "reports a clock that is hours off, and invalid coordinates")
+	X(POISON, poison, "reports a clock that is hours off, and invalid coordinates") \
+	X(SLANDER, slander, "reports members as gone, stalled or failed, in all the unsigned messages") \
+	X(USURP, usurp, "signs certificates and delegations for other members with the key of its issuer")
 enum insider_way {
 #define X(upper, lower, help) INSIDER_##upper,
 	INSIDER_WAYS(X)
@@ -46,6 +48,9 @@ const char *insider_way_name(enum insider_way w);
 
 /* Host i goes these ways (bits) from now on; 0: it is honest again. What it did stays. */
 void cluster_insider(struct cluster *c, uint32_t i, uint32_t ways);
+
+/* Fails the run if `shown` has a certificate that a usurper made for host `who`. */
+void insider_check_certificate(struct cluster_node *at, uint32_t who, const struct kith_member *shown);
 
 /* For sim/world/process.c only: the datagram of an insider's node went as it likes. */
 void insider_says(struct cluster_node *n, const struct kith_out *out);

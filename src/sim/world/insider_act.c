@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/world/insider_act.h"
 
+#include "base/cur.h"
 #include "core/node/node.h"
+#include "sim/world/authorities.h"
 #include "sim/world/process.h"
 
 #include <stdio.h>
@@ -289,11 +291,14 @@ static void act_squat(struct cluster_node *n)
 	struct kith_msg m = {.kind = KITH_MSG_INTRO};
 	struct kith_record_head h;
 	struct kith_identity id;
+	struct kith_member_body body;
+	uint8_t body_bytes[KITH_RECORD_MAX];
 	size_t len = sizeof(certificate);
 
 	if (victim == NULL)
 		return;
 	known = victim->record->fact.raw;
+	body = victim->record->body;
 	world_fill(&n->cluster->world, seed, sizeof(seed));
 	if (kith_identity_init(&id, seed) != 0 || kith_record_read(known.p, known.len, &h) != 0)
 		return;
@@ -303,10 +308,85 @@ static void act_squat(struct cluster_node *n)
 		return;
 	h.owner = id.mid;
 	m.certificate = (struct kith_bytes){certificate, len};
-	m.blob = sign(n, &id, h, kith_record_body(known.p, &h), out);
+	body.claim.has_issuer = false; /* as an older release */
+	len = sizeof(body_bytes);
+	if (kith_member_body_write(&body, body_bytes, &len) != 0)
+		return;
+	m.blob = sign(n, &id, h, (struct kith_bytes){body_bytes, len}, out);
 	tell_all(n, &m);
 	m = record_of(service(n, victim, TOP, out));
 	tell_all(n, &m);
+}
+
+/* --- unsigned reports, and the key of its issuer -------------------------------------------------- */
+
+/* Its syncs report the victim as gone, because its own node considers it so. */
+static void act_slander(struct cluster_node *n)
+{
+	struct kith_peer *victim = any_honest(n);
+	uint8_t key[4];
+
+	if (victim == NULL)
+		return;
+	kith_put_u32(key, kith_ring_key(&victim->record->mid));
+	tell_all(n, &(struct kith_msg){.kind = KITH_MSG_DIFFER, .f = KITH_DIFFER_FAILED,
+				       .blob = {key, sizeof(key)}});
+	tell_all(n, &(struct kith_msg){.kind = KITH_MSG_STALLED, .mid = victim->record->mid.b,
+				       .e = victim->record->epoch});
+	victim->is_reached = false;
+	if (kith_peer_is_present(victim))
+		(void)!kith_peer_unconfirm(n->node, victim, n->node->now);
+}
+
+/* Makes the victim's issuer look like a renewer, a full ticket or a delegate of the insider's. */
+static void annex(struct cluster_node *n, const struct cluster_authority *by, uint32_t issuer)
+{
+	static const uint8_t flags[] = {0, KITH_VOUCH_TICKET, KITH_VOUCH_VOUCHES};
+	struct cluster *c = n->cluster;
+	uint8_t bytes[KITH_VOUCHING_MAX];
+	size_t len = sizeof(bytes);
+	struct kith_vouching v;
+
+	if (kith_vouching_read(by->vouching, by->vouching_len, &v, NULL) != 0)
+		return;
+	memcpy(v.key, c->authorities[issuer].key, sizeof(v.key));
+	v.flags = flags[world_below(&c->world, sizeof(flags))];
+	v.live_max = 1;
+	if (kith_vouching_sign(&v, process_wall_clock(n), by->seed, c->cluster_name, bytes, &len) == 0)
+		(void)!kith_node_vouch(n->node, n->node->now, (struct kith_bytes){bytes, len});
+	process_tick(n);
+}
+
+/* Gives a member outside its issuer's reach the insider's name, no rights and a minute to live. */
+static void act_usurp(struct cluster_node *n)
+{
+	struct cluster *c = n->cluster;
+	const struct cluster_authority *by = &c->authorities[n->issuer];
+	const struct kith_peer *victim = any_honest(n);
+	struct kith_certificate cert = n->node->own->certificate->c;
+	struct kith_msg m = {.kind = KITH_MSG_INTRO};
+	uint8_t bytes[KITH_CERTIFICATE_MAX];
+	size_t len = sizeof(bytes);
+	uint32_t who;
+
+	if (victim == NULL)
+		return;
+	who = cluster_index(c, &victim->record->mid);
+	if (n->issuer != CLUSTER_ROOT && cluster_may_replace(c, n->issuer, who))
+		return;
+	memcpy(cert.identity, victim->certificate->c.identity, sizeof(cert.identity));
+	cert.serial = victim->certificate->c.serial + 1 + ++n->insider->turn;
+	cert.not_after = kith_now_unix_s(n->node) + 60;
+	cert.rights = 0;
+	if (kith_certificate_sign(&cert, n->issuer != CLUSTER_ROOT ? by->seed : n->identity_seed,
+				  c->cluster_name, bytes, &len) != 0)
+		return;
+	c->nodes[who].is_usurped = true;
+	m.certificate = (struct kith_bytes){bytes, len};
+	m.blob = victim->record->fact.raw;
+	tell_all(n, &m);
+	tell_all(n, &(struct kith_msg){.kind = KITH_MSG_SENDER, .blob = m.certificate});
+	annex(n, by, c->nodes[who].issuer);
 }
 
 /* What it only says with the words of its node needs no act. */
@@ -314,6 +394,7 @@ static void (*const acts[INSIDER_WAY_COUNT])(struct cluster_node *n) = {
 	[INSIDER_SUSPECT] = act_suspect, [INSIDER_REFUSE] = act_refuse, [INSIDER_INVENT] = act_invent,
 	[INSIDER_REPLAY] = act_replay, [INSIDER_EQUIVOCATE] = act_equivocate,
 	[INSIDER_HIGHEST] = act_highest, [INSIDER_FLOOD] = act_flood, [INSIDER_SQUAT] = act_squat,
+	[INSIDER_SLANDER] = act_slander, [INSIDER_USURP] = act_usurp,
 };
 
 void insider_act(struct cluster_node *n)

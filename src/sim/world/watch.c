@@ -7,6 +7,7 @@
 #include "sim/world/conditions.h"
 #include "sim/world/deliveries.h"
 #include "sim/world/reach.h"
+#include "sim/world/insider.h"
 #include "sim/world/report.h"
 #include "sim/world/stability.h"
 
@@ -181,8 +182,12 @@ static void walk(struct cluster_node *n, const struct kith_stats *s, const struc
 	w->hosts[n->index].is_behind = false;
 	checker_walk(w->checker, n->index, cluster_clock(c, n->index), c->world.now, s,
 		     full);
-	while (kith_node_members(n->node, &cursor, &m))
-		checker_member(w->checker, n->index, cluster_index(c, &m.mid), &m);
+	while (kith_node_members(n->node, &cursor, &m)) {
+		const uint32_t who = cluster_index(c, &m.mid);
+
+		checker_member(w->checker, n->index, who, &m);
+		insider_check_certificate(n, who, &m);
+	}
 	checker_walked(w->checker, n->index, v);
 }
 

@@ -176,6 +176,29 @@ static void a_member_comes_back(void **state)
 	assert_ptr_equal(back.tags.p, bytes + len - two_tags.len);
 }
 
+/* The first release ends the body after the tags, and 1.0.0 after the stored serial. */
+static void each_release_ends_a_member_earlier(void **state)
+{
+	static const char tail[] = "\x07\0\0\0\0\0\0\0issuer-issuer-isdigest-digest-di";
+	static const size_t ends[] = {0, 8, 24, 40};
+	const struct kith_member_body m = member();
+	uint8_t bytes[KITH_RECORD_MAX], again[KITH_RECORD_MAX];
+	const size_t len = write_member(&m, bytes);
+	struct kith_member_body got;
+
+	(void)state;
+	memcpy(bytes + len, tail, sizeof(tail));
+	for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
+		assert_int_equal(kith_member_body_read((struct kith_bytes){bytes, len + ends[i]}, &got), 0);
+		assert_int_equal(got.stored_serial, i >= 1 ? 7 : 0);
+		assert_int_equal(got.claim.has_issuer, i >= 2);
+		assert_int_equal(got.claim.has_digest, i >= 3);
+		assert_int_equal(write_member(&got, again), len + ends[i]);
+		assert_memory_equal(again, bytes, len + ends[i]);
+	}
+	assert_memory_equal(got.claim.issuer, "issuer-issuer-is", 16);
+}
+
 static void a_member_is_refused_when_cut_anywhere(void **state)
 {
 	uint8_t bytes[KITH_RECORD_MAX];
@@ -451,6 +474,7 @@ int main(void)
 		cmocka_unit_test(parts_lie_where_the_drawing_says),
 		cmocka_unit_test(incarnations_are_ordered_by_epoch_then_seq),
 		cmocka_unit_test(a_member_comes_back),
+		cmocka_unit_test(each_release_ends_a_member_earlier),
 		cmocka_unit_test(a_member_is_refused_when_cut_anywhere),
 		cmocka_unit_test(writing_a_member_minds_its_room),
 		cmocka_unit_test(fields_of_a_member_have_ranges),

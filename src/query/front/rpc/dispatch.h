@@ -14,8 +14,9 @@ struct kith_rpc_conn {
 	struct kith_tree *tree; /* owned */
 	bool is_in_body;	/* the present value is the body of conn.request */
 	bool has_handshake, has_key, has_eof;
-	bool is_anonymous; /* any local user may be the client, so only Serf's calls may change things */
-	bool is_stalled; /* requests may be in `in`, behind a wait or unread output */
+	bool is_anonymous; /* any local user may be the client, so only Serf's calls may change
+			      things */
+	bool is_stalled;   /* requests may be in `in`, behind a wait or unread output */
 };
 
 /* Looks in all tables. Returns NULL for an unknown name. */
