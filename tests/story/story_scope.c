@@ -237,6 +237,80 @@ static void a_file_moves_a_host_anywhere(void **state)
 	}
 }
 
+static int deliver(struct cluster *c, uint32_t who, uint32_t by)
+{
+	uint8_t bytes[KITH_CERTIFICATE_MAX];
+	const int result = kith_node_renew(cluster_node(c, 0), cluster_clock(c, 0),
+					   reissue(c, who, by, 1, bytes));
+
+	process_tick(&c->nodes[0]);
+	return result;
+}
+
+/* `by` delegates its own scope to the key of `whom`. */
+static void annex(struct cluster *c, uint32_t by, uint32_t whom)
+{
+	const struct cluster_authority *a = &c->authorities[by];
+	uint8_t bytes[KITH_VOUCHING_MAX];
+	size_t len = sizeof(bytes);
+	struct kith_vouching v;
+
+	assert_int_equal(kith_vouching_read(a->vouching, a->vouching_len, &v, NULL), 0);
+	memcpy(v.key, c->authorities[whom].key, sizeof(v.key));
+	assert_int_equal(
+		kith_vouching_sign(&v, CLUSTER_UNIX_MS, a->seed, c->cluster_name, bytes, &len), 0);
+	assert_int_equal(kith_node_vouch(cluster_node(c, 0), cluster_clock(c, 0),
+					 (struct kith_bytes){bytes, len}),
+			 0);
+}
+
+/* On the added path, the victim's issuer looks no wider than its own narrow delegate. */
+static void two_delegates_together_gain_nothing(void **state)
+{
+	(void)state;
+	for (int is_nested = 0; is_nested <= 1; is_nested++) {
+		struct cluster *c = story_new(2, 5710);
+		const uint32_t top = is_nested ? cluster_authority_add(c, "top", "n*", CLUSTER_ROOT)
+					       : CLUSTER_ROOT;
+		const uint32_t issuer = cluster_authority_add(c, "issuer", "n*", top);
+		const uint32_t narrow = cluster_authority_add(c, "narrow", "n0*", issuer);
+		const uint32_t rogue = cluster_authority_add(c, "rogue", "n0*", CLUSTER_ROOT);
+		const uint32_t renewer = cluster_delegate(c, "renewer", "n*", issuer, 0);
+
+		cluster_admit(c, 1, issuer);
+		cluster_join_all(c);
+		assert_int_equal(cluster_vouch(c, 0, narrow, issuer), 0);
+		assert_int_equal(cluster_vouch(c, 0, rogue, CLUSTER_ROOT), 0);
+		assert_int_equal(cluster_vouch(c, 0, renewer, issuer), 0);
+		annex(c, rogue, issuer);
+		assert_int_equal(deliver(c, 1, narrow), KITH_ESCOPE);
+		assert_int_equal(deliver(c, 1, rogue), KITH_ESCOPE);
+		assert_int_equal(deliver(c, 1, renewer), 0);
+		cluster_free(&c);
+	}
+}
+
+static void a_ticket_stays_one_if_a_delegate_adopts_its_key(void **state)
+{
+	struct cluster *c = story_new(2, 5720);
+	const uint32_t ticket = cluster_ticket_add(c, "ticket", "n*");
+	const uint32_t next = cluster_ticket_add(c, "next", "n*");
+	const uint32_t rogue = cluster_authority_add(c, "rogue", "n*", CLUSTER_ROOT);
+	struct kith_bytes path[KITH_VOUCHINGS_MAX];
+
+	(void)state;
+	cluster_admit(c, 0, ticket);
+	cluster_join_all(c);
+	assert_int_equal(cluster_vouch(c, 0, next, CLUSTER_ROOT), 0);
+	assert_int_equal(cluster_vouch(c, 0, rogue, CLUSTER_ROOT), 0);
+	annex(c, rogue, ticket);
+	annex(c, rogue, next);
+	assert_int_equal(kith_node_delegations(cluster_node(c, 0), path), 1);
+	assert_int_equal(deliver(c, 1, next), KITH_ESCOPE);
+	assert_int_equal(deliver(c, 0, next), 0);
+	cluster_free(&c);
+}
+
 static void a_renewer_only_signs_certificates(void **state)
 {
 	struct cluster *c = story_new(3, 5700);
@@ -266,6 +340,8 @@ int main(void)
 		cmocka_unit_test(a_thief_harms_only_its_subtree),
 		cmocka_unit_test(the_cluster_delivers_what_the_rule_allows),
 		cmocka_unit_test(a_file_moves_a_host_anywhere),
+		cmocka_unit_test(two_delegates_together_gain_nothing),
+		cmocka_unit_test(a_ticket_stays_one_if_a_delegate_adopts_its_key),
 		cmocka_unit_test(a_renewer_only_signs_certificates),
 	};
 

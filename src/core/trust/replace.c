@@ -21,11 +21,23 @@ static void digest_of(const struct kith_cert_fact *cert, uint8_t digest[16])
 	kith_hash(digest, 16, KITH_LABEL_CERT, NULL, 0, &cert->fact.raw, 1);
 }
 
+static bool may_be_ticket(const struct kith_node *n, const uint8_t id[16])
+{
+	for (uint32_t i = 0; i < n->trust->count; i++) {
+		const struct kith_trusted *t = &n->trust->table[i];
+
+		if (is_same(t->is.id, id) && !t->is_detour &&
+		    (t->is.scope.flags & KITH_VOUCH_TICKET) != 0)
+			return true;
+	}
+	return false;
+}
+
 void kith_replace_claim(const struct kith_node *n, const struct kith_cert_fact *cert,
 			struct kith_issuer_claim *claim)
 {
 	*claim = (struct kith_issuer_claim){.has_issuer = true,
-					    .has_digest = kith_trust_is_by_ticket(n, &cert->c)};
+					    .has_digest = may_be_ticket(n, cert->c.issuer)};
 	memcpy(claim->issuer, cert->c.issuer, sizeof(claim->issuer));
 	if (claim->has_digest)
 		digest_of(cert, claim->digest);
@@ -73,6 +85,21 @@ static bool stands_in(const struct kith_trusted *t, const struct kith_trusted *p
 	       ((t->is.scope.flags & KITH_VOUCH_VOUCHES) != 0 && is_as_wide(t, parent, 0));
 }
 
+/* Another delegate may have added a path on which the parent looks narrow, or has another heir. */
+static bool always_stands_in(const struct kith_node *n, const struct kith_trusted *t,
+			     const struct kith_trusted *parent, const struct kith_cert_fact *held)
+{
+	for (uint32_t i = 0; i < n->trust->count; i++) {
+		const struct kith_trusted *u = &n->trust->table[i];
+
+		if ((u == parent ||
+		     (is_same(u->is.id, parent->is.id) && !u->is_detour && !u->is.is_retired)) &&
+		    !stands_in(t, u, held))
+			return false;
+	}
+	return true;
+}
+
 /* Returns whether `by` is a renewer or a successor of `principal`, or of such a successor. */
 static bool is_deputy(const struct kith_node *n, const uint8_t by[16], const uint8_t principal[16],
 		      const struct kith_cert_fact *held)
@@ -80,9 +107,10 @@ static bool is_deputy(const struct kith_node *n, const uint8_t by[16], const uin
 	for (uint32_t i = 0; i < n->trust->count; i++) {
 		const struct kith_trusted *t = &n->trust->table[i], *parent;
 
-		if (!is_same(t->is.id, by) || t->is.is_retired)
+		if (!is_same(t->is.id, by) || t->is.is_retired || t->is_detour)
 			continue;
-		for (; (parent = kith_trust_parent(n, t)) != NULL && stands_in(t, parent, held);
+		for (; (parent = kith_trust_parent(n, t)) != NULL &&
+		       always_stands_in(n, t, parent, held);
 		     t = parent)
 			if (is_same(parent->is.id, principal))
 				return true;
@@ -102,23 +130,26 @@ static bool path_covers(const struct kith_node *n, const struct kith_trusted *t,
 }
 
 /* Any delegate can put itself above another by delegating to that key. So `by` must be in charge on
- * every path of the issuer that can carry the member's certificate. Retired paths count only if
- * there is no other. */
+ * every path of the issuer that can carry the member's certificate. Detours, and after them retired
+ * paths, count only if there is no other. */
 static bool rules_all_paths(const struct kith_node *n, const uint8_t by[16],
 			    const uint8_t issuer[16], const struct kith_cert_fact *held)
 {
-	uint32_t paths[2] = {0, 0}, ruled[2] = {0, 0};
+	enum { DIRECT, DETOUR, RETIRED, NONE } best = NONE, kind;
+	bool rules = false;
 
 	for (uint32_t i = 0; i < n->trust->count; i++) {
 		const struct kith_trusted *t = &n->trust->table[i];
 
-		if (!is_same(t->is.id, issuer) || !path_covers(n, t, held))
+		kind = t->is.is_retired ? RETIRED : t->is_detour ? DETOUR : DIRECT;
+		if (!is_same(t->is.id, issuer) || kind > best || !path_covers(n, t, held))
 			continue;
-		paths[t->is.is_retired]++;
-		ruled[t->is.is_retired] += kith_trust_is_on(n, t, by) ||
-					   (is_renewer(t) && is_deputy(n, by, t->is.voucher, held));
+		rules = (kind < best || rules) &&
+			(kith_trust_is_on(n, t, by) ||
+			 (is_renewer(t) && is_deputy(n, by, t->is.voucher, held)));
+		best = kind;
 	}
-	return paths[0] > 0 ? ruled[0] == paths[0] : paths[1] > 0 && ruled[1] == paths[1];
+	return rules;
 }
 
 bool kith_replace_is_allowed(const struct kith_node *n, const struct kith_cert_fact *cert,
@@ -135,8 +166,8 @@ bool kith_replace_is_allowed(const struct kith_node *n, const struct kith_cert_f
 	if (!is_same(by, claim->issuer))
 		return is_deputy(n, by, claim->issuer, held) ||
 		       rules_all_paths(n, by, claim->issuer, held);
-	if (!claim->has_digest)
-		return true;
+	if (!claim->has_digest || !may_be_ticket(n, by))
+		return true; /* a member must not fend off its authority's renewals */
 	/* All hosts of a ticket hold its key, so only the member's own choice counts. */
 	digest_of(cert, digest);
 	return is_same(digest, claim->digest);

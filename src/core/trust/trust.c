@@ -194,6 +194,27 @@ static void add_all_vouched(struct kith_node *n, uint16_t at, bool that_count)
 	}
 }
 
+/* Any delegate can sign a delegation for another's key. Such a path must not outweigh the one that
+ * its own superior chose. Parents come first in the table. */
+static void mark_detours(struct kith_node *n)
+{
+	struct kith_trust *ts = n->trust;
+
+	for (uint32_t at = ts->anchors; at < ts->count; at++) {
+		struct kith_trusted *t = &ts->table[at];
+		const struct kith_trusted *parent = kith_trust_parent(n, t);
+
+		t->is_detour = parent->is_detour;
+		for (uint32_t i = 0; i < ts->count && !t->is_detour; i++) {
+			const struct kith_trusted *u = &ts->table[i];
+
+			t->is_detour = is_same(u->is.id, t->is.id) && !u->is.is_retired &&
+				       (u->is.is_configured ||
+					kith_trust_is_on(n, kith_trust_parent(n, parent), u->is.voucher));
+		}
+	}
+}
+
 /* Whoever is retired, or below one that is, comes last: it is listed if there is room. */
 void kith_trust_renew(struct kith_node *n)
 {
@@ -214,6 +235,7 @@ void kith_trust_renew(struct kith_node *n)
 	}
 	for (at = 0; at < ts->count; at++)
 		add_all_vouched(n, (uint16_t)at, false);
+	mark_detours(n);
 }
 
 static const struct kith_trusted *find(const struct kith_node *n, const struct kith_mid *id)
@@ -425,16 +447,15 @@ void kith_trust_drop(struct kith_node *n, int error, const struct kith_addr *fro
 
 /* --- tickets --------------------------------------------------------------------------------- */
 
-/* Returns how little a path restricts the issuer's members. */
-static uint32_t freedom_of(const struct kith_trusted *t)
+/* A direct path comes before a detour, and then the one that restricts its members least. */
+static uint32_t rank_of(const struct kith_trusted *t)
 {
 	const uint32_t limit = t->is.scope.live_max > 0 ? t->is.scope.live_max : UINT16_MAX + 1;
 
-	return 2 * limit + ((t->is.scope.flags & KITH_VOUCH_TICKET) == 0);
+	return (t->is_detour ? 0 : 1u << 20) + 2 * limit + ((t->is.scope.flags & KITH_VOUCH_TICKET) == 0);
 }
 
-/* Any delegate can add a path to another's key, and must not restrict its members by that. So this
- * returns the freest path that carries the certificate, or else any. */
+/* Returns the best path that carries the certificate, or else any. */
 static const struct kith_trusted *issuer_of(const struct kith_node *n, const struct kith_certificate *c)
 {
 	const struct kith_trusted *first = NULL, *best = NULL;
@@ -447,7 +468,7 @@ static const struct kith_trusted *issuer_of(const struct kith_node *n, const str
 		if (!is_same(t->is.id, c->issuer))
 			continue;
 		first = first != NULL ? first : t;
-		if ((best == NULL || freedom_of(t) > freedom_of(best)) &&
+		if ((best == NULL || rank_of(t) > rank_of(best)) &&
 		    judge_path(n, t, c, &nothing, &unused) == 0)
 			best = t;
 	}

@@ -32,6 +32,7 @@ struct kith_trusted {
 	uint16_t voucher; /* its place in the table, before this one; of a configured one its own */
 	uint16_t branch;  /* the one below the last who is free; of that one its own */
 	bool is_free;     /* it lets in as many as there is room for: it is configured, or may do as much */
+	bool is_detour;   /* an authority further up on this path delegates to one of its keys directly */
 	uint8_t depth;
 	struct kith_cause cause;        /* is_retired */
 	uint32_t members;               /* see kith_peers_of_issuer() */

@@ -23,7 +23,7 @@ void kith_native_renew(struct kith_request *r)
 				  "the signing authority may not replace this certificate through the "
 				  "cluster, or the new one is outside its scope",
 				  "use the authority that admitted the member; to move the host to this one, "
-				  "run kith renew NODE --file, and kith join FILE on the host");
+				  "run kith renew NODE --file; then on the host, stop kithd and run kith join FILE");
 		return;
 	}
 	if (rc != 0) {
