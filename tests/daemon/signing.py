@@ -204,10 +204,14 @@ def crontab():
 def core_dumps():
     clock, first = cluster()
     os.mkfifo("word")
-    limit = resource.getrlimit(resource.RLIMIT_CORE)[1:] * 2
+
+    def allow_dumps():
+        resource.setrlimit(resource.RLIMIT_CORE, resource.getrlimit(resource.RLIMIT_CORE)[1:] * 2)
+        signal.signal(signal.SIGQUIT, signal.SIG_DFL)  # a shell ignores it for a background job
+
     for words in ("key", "passphrase", "prod.authority"), ("authority", "vouch", "x"):
         process = subprocess.Popen([BUILD / "kith", *words, "--new", "word"], env=first.env,
-                                   preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_CORE, limit))
+                                   preexec_fn=allow_dumps)
         processes.append(process)
         with open("word", "w"):  # the command has its key, and waits for the passphrase
             limits = Path(f"/proc/{process.pid}/limits").read_text().splitlines()
