@@ -68,6 +68,9 @@ check "nor does an application" hides_secrets ann
 check "an application registers a service" ann register web:80 --check-ttl 1h --idempotency-key k
 check "another user's key is another key" bob register mail:25 --idempotency-key k
 check "and so is the operator's" ask a register ssh:22 --idempotency-key k
+ann deregister late --idempotency-key again 2>/dev/null
+check "a refused call leaves its key unused" ann register late:1 --idempotency-key again
+ann deregister late 2>/dev/null
 check "it reports its health" ann check web pass
 check "it drains its service" ann drain web
 check "and undrains it" ann undrain web

@@ -124,11 +124,14 @@ static void report(struct kith_request *r, const struct kith_checked *c, enum ki
 	if (done == NULL)
 		return;
 	/* Each change of health is written and gossiped. Only a recovery may be put off. */
-	if (health < c->health && !kith_access_pay(r)) {
-		kith_reply_refuse(r, KITH_CALL_REFUSED, KITH_ACCESS_TOO_FAST, KITH_ACCESS_TOO_FAST_HINT);
-		return;
+	if (c->check.kind == KITH_CHECK_TTL && health != c->health && !kith_access_pay(r)) {
+		if (health < c->health) {
+			kith_reply_refuse(r, KITH_CALL_REFUSED, KITH_ACCESS_TOO_FAST,
+					  KITH_ACCESS_TOO_FAST_HINT);
+			return;
+		}
+		kith_access_owe(r);
 	}
-	kith_access_charge(r, health > c->health);
 	memcpy(done->check, c->check.id, sizeof(done->check));
 	memcpy(done->service, c->service, strlen(c->service) + 1);
 	done->health = health;

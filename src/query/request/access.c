@@ -62,6 +62,31 @@ void kith_access_charge(struct kith_request *r, uint32_t changes)
 		return;
 	postpone(&r->s->apps_rested, r->t.now, changes * all_gap);
 	postpone(rested_at(r), r->t.now, changes * user_gap);
+	r->charged += changes;
+}
+
+void kith_access_owe(struct kith_request *r)
+{
+	postpone(rested_at(r), r->t.now, user_gap);
+}
+
+void kith_access_settle(struct kith_request *r, bool is_refused)
+{
+	if (is_refused && r->charged > 0) {
+		r->s->apps_rested -= r->charged * all_gap;
+		*rested_at(r) -= r->charged * user_gap;
+	}
+	r->charged = 0;
+}
+
+bool kith_access_may_record_refusal(struct kith_request *r)
+{
+	if (r->access == KITH_ACCESS_FULL)
+		return true;
+	if (r->s->refusals_rested >= r->t.now + KITH_APP_USER_CHANGES_BURST * user_gap)
+		return false;
+	postpone(&r->s->refusals_rested, r->t.now, user_gap);
+	return true;
 }
 
 bool kith_access_pay(struct kith_request *r)

@@ -27,7 +27,13 @@ bool kith_access_manages(const struct kith_request *r, const struct kith_definit
 /* Counts one change of an application. Returns false, and counts nothing, if it is over its rate.
  */
 bool kith_access_pay(struct kith_request *r);
-/* Counts changes whatever the rate. */
+/* Counts more changes of a request that has paid for its first, whatever the rate. */
 void kith_access_charge(struct kith_request *r, uint32_t changes);
+/* Counts a change that could not pay and cannot wait. Only its own user bears that debt. */
+void kith_access_owe(struct kith_request *r);
+/* Ends a request's account. A refused request gets back all that it was charged. */
+void kith_access_settle(struct kith_request *r, bool is_refused);
+/* Refusals are free, so the history takes those of applications only at one user's rate. */
+bool kith_access_may_record_refusal(struct kith_request *r);
 
 #endif

@@ -3,8 +3,9 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "query/request/access.h"
 
-enum { TEXT_BYTES = KITH_AUDIT_TEXT_BYTES, STATUS_OK = 200, STATUS_TIMEOUT = 504 };
+enum { TEXT_BYTES = KITH_AUDIT_TEXT_BYTES, STATUS_OK = 200 };
 
 static void add_value(struct kith_text *t, struct kith_value value)
 {
@@ -109,10 +110,11 @@ void kith_audit_end(struct kith_request *r, unsigned status)
 		kith_text_addr(&t, &r->caller.addr);
 		e.address = caller;
 	}
-	e.outcome = status == STATUS_OK ? "done" : "refused";
-	if (status == 0 || status == STATUS_TIMEOUT)
-		e.outcome = "unknown";
+	e.outcome = status == STATUS_OK ? "done" : "unknown";
+	if (kith_status_is_refusal(status))
+		e.outcome = "refused";
 	r->audit = NULL;
-	kith_history_add(r->s, e);
+	if (!kith_status_is_refusal(status) || kith_access_may_record_refusal(r))
+		kith_history_add(r->s, e);
 	kith_mem_free(&r->s->host.alloc, a);
 }

@@ -113,8 +113,13 @@ void kith_request_end(struct kith_request *r, uint16_t status, struct kith_bytes
 {
 	kith_wait_end(r);
 	kith_audit_end(r, status);
+	kith_access_settle(r, kith_status_is_refusal(status));
 	if (status == 0) {
 		kith_retry_end(&r->s->retries, &r->retry);
+	} else if (r->retry.stage == KITH_RETRY_RUNNING && r->access != KITH_ACCESS_FULL &&
+		   kith_status_is_refusal(status)) {
+		/* Refusals are free, so their keys must not displace those of other users. */
+		kith_retry_forget(&r->s->retries, &r->retry);
 	} else if (r->retry.stage == KITH_RETRY_RUNNING) {
 		if (r->has_envelope && status == STATUS_OK && reply.len > KITH_RETRY_RESULT_BYTES)
 			reply.len = 0; /* see kith_change_reply_abridged() */

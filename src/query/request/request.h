@@ -44,10 +44,18 @@ struct kith_request {
 	struct kith_writer w; /* open between the begin and the end of the reply */
 	bool has_envelope;
 	uint16_t status; /* of the reply, as HTTP has it */
+	uint32_t charged; /* changes counted against the rates of applications */
 	struct kith_retry retry;
 	struct kith_audit *audit; /* owned; the change in progress, or NULL */
 	struct kith_wait wait;
 };
+
+/* Returns whether a request that ended with this status changed nothing. The outcome of a lost
+ * request (0) or of a timeout (504) is unknown. */
+static inline bool kith_status_is_refusal(unsigned status)
+{
+	return status != 200 && status != 0 && status != 504;
+}
 
 /* Returns a text or binary argument. Its pointer is NULL if it is absent. */
 static inline struct kith_bytes kith_arg_text(const struct kith_request *r, const char *name)

@@ -269,6 +269,13 @@ void kith_retry_end(struct kith_retries *all, struct kith_retry *r)
 	*r = (struct kith_retry){.stage = KITH_RETRY_NO_KEY};
 }
 
+void kith_retry_forget(struct kith_retries *all, struct kith_retry *r)
+{
+	drop(all, r->entry);
+	all->revision++;
+	*r = (struct kith_retry){.stage = KITH_RETRY_NO_KEY};
+}
+
 bool kith_retry_is_waiting(const struct kith_retry *r)
 {
 	return r->stage == KITH_RETRY_QUEUED || r->stage == KITH_RETRY_STORING_KEY ||

@@ -87,6 +87,8 @@ void kith_retry_finish(struct kith_retries *all, struct kith_retry *r, uint16_t 
 		       struct kith_bytes result, kith_us now);
 /* Ends a request at any stage. */
 void kith_retry_end(struct kith_retries *all, struct kith_retry *r);
+/* Ends a running request that changed nothing, and removes its key. */
+void kith_retry_forget(struct kith_retries *all, struct kith_retry *r);
 bool kith_retry_is_waiting(const struct kith_retry *r);
 /* Returns `now` if the wait is over, and KITH_NEVER if the request does not wait. */
 kith_us kith_retry_deadline(const struct kith_retries *all, const struct kith_retry *r,

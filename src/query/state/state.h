@@ -82,7 +82,7 @@ struct kith_app {
 	struct kith_rpc_counters counters;
 	struct kith_retries retries;
 	/* The times at which all applications, and each user, have their full burst of changes again. */
-	kith_us apps_rested, user_rested[KITH_APP_USER_SLOTS];
+	kith_us apps_rested, refusals_rested, user_rested[KITH_APP_USER_SLOTS];
 
 	struct kith_departed *departed; /* owned; in no order */
 	uint32_t departed_count, departed_room;

@@ -268,7 +268,7 @@ static uint32_t exhaust(struct kith_rpc_conn *c)
 	uint32_t count = 0;
 
 	while (count < 1000 &&
-	       strstr(ask(c, "kith.deregister", "{'id':'x'}"), "too many changes") == NULL)
+	       strstr(ask(c, "kith.register", "{'name':'x%p'}", (void *)c), "'ok':true") != NULL)
 		count++;
 	return count;
 }
@@ -289,6 +289,47 @@ static void changes_have_a_rate(void **state)
 	DONE(ann, "kith.check", "{'id':'web','health':'passing'}");
 }
 
+static unsigned recorded;
+
+static void count_entry(void *ctx, const struct kith_history_entry *e)
+{
+	(void)ctx;
+	recorded += strcmp(e->kind, "change") == 0;
+}
+
+static void refused_calls_cost_nothing(void **state)
+{
+	(void)state;
+	DONE(ann, "kith.register",
+	     "{'name':'web','checks':[{'kind':'tcp','target':'127.0.0.1:1','initial':'passing'}]}");
+	w.app.host.record = count_entry;
+	for (int i = 0; i < 600; i++) {
+		rpc_holds(ask(ann, "kith.check", "{'id':'web','health':'critical'}"),
+			  "runs this check itself");
+		rpc_holds(ask(ann, "kith.deregister", "{'id':'x'}"), "'code':'not_found'");
+		DENIED(bob, "kith.register", "{'name':'web'}");
+	}
+	assert_int_equal(recorded, KITH_APP_USER_CHANGES_BURST);
+	assert_int_equal(exhaust(ann), KITH_APP_USER_CHANGES_BURST - 1);
+	assert_int_equal(exhaust(bob), KITH_APP_USER_CHANGES_BURST);
+}
+
+static void one_users_debt_locks_out_no_other(void **state)
+{
+	(void)state;
+	for (int i = 1; i < KITH_APP_USER_RECORDS_MAX; i++)
+		DONE(ann, "kith.register",
+		     "{'name':'s%d','checks':[{'kind':'ttl','initial':'passing'}]}", i);
+	(void)exhaust(ann);
+	for (int i = 1; i < KITH_APP_USER_RECORDS_MAX; i++) {
+		DONE(ann, "kith.check", "{'id':'s%d','health':'warning'}", i);
+		DONE(ann, "kith.check", "{'id':'s%d','health':'critical'}", i);
+	}
+	assert_int_equal(exhaust(bob), KITH_APP_USER_CHANGES_BURST);
+	rpc_world_run(&w, 10 * KITH_SECOND);
+	assert_int_equal(exhaust(ann), 0);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int main(void)
@@ -302,6 +343,8 @@ int main(void)
 		TEST(connections_leave_room_for_wider_access),
 		TEST(services_leave_room_for_the_operator),
 		TEST(changes_have_a_rate),
+		TEST(refused_calls_cost_nothing),
+		TEST(one_users_debt_locks_out_no_other),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
