@@ -107,6 +107,20 @@ def inheritance():
     check("nor a changed delegation", "vouched" not in log and gone in log, log)
 
 
+def inheritance_by_parent():
+    clock, first = cluster()
+    gone = "ab" * 16
+    site = first.ask("authority", "vouch", "site", "--vouches", *ROOT)["id"]
+    first.kith("authority", "vouch", "new", "--vouches", "-a", "site.authority")
+    first.kith("revoke", gone, "-a", "site.authority")
+    retire = ("authority", "retire", site, "--heir", "new.authority", *ROOT)
+    said = first.kith(*retire, code=6).stderr
+    check("a parent has an heir sign no unproven revocation",
+          "--expel" in said and not Path("new.issued").exists(), said)
+    first.kith(*retire, "--expel")
+    check("unless told", gone in Path("new.issued").read_text())
+
+
 def second_parent():
     """A delegate signs a delegation for the key of another authority's renewer."""
     clock, first = cluster()
@@ -221,4 +235,5 @@ def core_dumps():
               and next(line for line in limits if "core" in line).split()[4:6] == ["0", "0"], ended)
 
 
-run(certificates, inheritance, second_parent, serial_ahead, taken_by_ticket, timer, crontab, core_dumps)
+run(certificates, inheritance, inheritance_by_parent,
+    second_parent, serial_ahead, taken_by_ticket, timer, crontab, core_dumps)

@@ -199,11 +199,13 @@ static enum kith_exit check_revocations(struct retirement *t)
 		fprintf(t->c->err, "kithd reports that %s is revoked; the signing log does not\n",
 			id_text);
 	}
-	if (unproven == 0 || !has_log || kith_args_has(t->a, "expel"))
+	if (unproven == 0 || kith_args_has(t->a, "expel"))
 		return KITH_EXIT_YES;
 	return kith_cli_fail(
 		t->c, KITH_EXIT_REFUSED, "unverified",
-		"if you signed them with another copy of the file, repeat with --expel",
+		has_log ? "if you signed them with another copy of the file, repeat with --expel"
+			: "if kith issued lists them for the retiring authority's file, repeat "
+			  "with --expel",
 		"the successor would sign %zu revocations that are not in the signing log",
 		unproven);
 }
