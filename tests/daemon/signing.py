@@ -121,6 +121,26 @@ def inheritance_by_parent():
     check("unless told", gone in Path("new.issued").read_text())
 
 
+def outdated_delegation():
+    """The scope is narrowed while no kithd is reachable."""
+    clock, first = cluster()
+    first.kith("authority", "vouch", "new", "--vouches", "--external", *ROOT)
+    first.kith("renew", "a", "-a", "new.authority")
+    retire = ("authority", "retire", "--heir", "new.authority", *ROOT)
+    vouch = ("authority", "vouch", "site", "--name", "w*", *ROOT)
+    for wider in ("--name", "db*"), ("--external",):
+        clock.set(clock.days + 0.001)
+        first.kith(*vouch, *wider)
+        clock.set(clock.days + 0.001)
+        first.kith("-s", "none.sock", *vouch)
+        said = first.kith(*retire, "--expel", code=6).stderr
+        check(f"an heir restores no withdrawn {wider[0]}", "outdated delegation" in said, said)
+    first.kith(*vouch)
+    first.kith(*retire)
+    log = Path("new.issued").read_text()
+    check("it signs the scope once that is sent", log.count("vouched") == 1 and "\tw*\t" in log, log)
+
+
 def second_parent():
     """A delegate signs a delegation for the key of another authority's renewer."""
     clock, first = cluster()
@@ -235,5 +255,5 @@ def core_dumps():
               and next(line for line in limits if "core" in line).split()[4:6] == ["0", "0"], ended)
 
 
-run(certificates, inheritance, inheritance_by_parent,
+run(certificates, inheritance, inheritance_by_parent, outdated_delegation,
     second_parent, serial_ahead, taken_by_ticket, timer, crontab, core_dumps)

@@ -161,6 +161,22 @@ void kith_chain_retire(struct kith_chain *chain, const struct kith_revocation *w
 	}
 }
 
+/* Of two delegations the one that lasts longer counts, then the later. The log has no rights or
+ * flags, so any later entry may be narrower. Its time can be a second after the signature's. */
+static bool is_superseded(const struct kith_delegation *d, const struct kith_signed_entry *e)
+{
+	const uint64_t logged_s = e->cert.serial / 1000;
+
+	if (e->cert.not_after != d->scope.until)
+		return e->cert.not_after > d->scope.until;
+	if (logged_s < d->signed_s || logged_s > d->signed_s + 1)
+		return logged_s > d->signed_s;
+	return strcmp(e->cert.zone, d->scope.zone) != 0 ||
+	       strcmp(e->cert.roles, d->scope.services) != 0 ||
+	       (e->kind == KITH_SIGNED_DELEGATION &&
+		strncmp(e->cert.name, d->scope.name, sizeof(e->cert.name) - 1) != 0);
+}
+
 void kith_chain_apply_log(struct kith_chain *chain, const struct kith_signed *log,
 			  const struct kith_mid *except)
 {
@@ -171,6 +187,8 @@ void kith_chain_apply_log(struct kith_chain *chain, const struct kith_signed *lo
 		if (e != NULL && e->kind == KITH_SIGNED_ENDED &&
 		    (except == NULL || !kith_same_id(except, &d->id)))
 			d->is_retired = true;
+		d->is_outdated = e != NULL && e->kind != KITH_SIGNED_ENDED &&
+				 kith_same_id(&d->by, &chain->own) && is_superseded(d, e);
 	}
 }
 
@@ -197,10 +215,12 @@ static void add_verified(struct kith_chain *chain, const struct kith_vouching_li
 		return;
 	kith_authority_id(id.b, scope.key);
 	key = key_of(chain, &h.owner);
-	if (key != NULL && kith_chain_find(chain, &h.owner, &id) == NULL &&
+	if (key != NULL && chain->count < KITH_CHAIN_MAX &&
+	    kith_chain_find(chain, &h.owner, &id) == NULL &&
 	    kith_verify(key, KITH_LABEL_RECORD, &chain->cid, line->bytes, h.len - KITH_RECORD_SIG,
 			line->bytes + h.len - KITH_RECORD_SIG) == 0)
-		kith_chain_delegate(chain, &h.owner, &scope);
+		chain->all[chain->count++] = (struct kith_delegation){
+			.id = id, .by = h.owner, .scope = scope, .signed_s = h.seq};
 }
 
 /* kithd lists parents before their delegates. */

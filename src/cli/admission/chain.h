@@ -21,7 +21,9 @@ struct kith_delegation {
 	struct kith_mid id, by;
 	struct kith_mid heir; /* of a retired authority; zero for none */
 	struct kith_vouching scope;
+	uint64_t signed_s; /* its seq: the unix second of signing, or one above its predecessor's */
 	bool is_anchor, is_retired;
+	bool is_outdated; /* the signing log has a later one; see kith_chain_apply_log() */
 };
 
 /* kithd lists at most 272, and an heir repeats at most 128. */
@@ -44,7 +46,7 @@ static inline bool kith_same_id(const struct kith_mid *a, const struct kith_mid 
 enum kith_exit kith_chain_read(struct kith_cli *c, const struct kith_authority_file *file,
 			       struct kith_reply *r, struct kith_chain *chain);
 /* Retires the authorities that the signing log has retired or revoked, in case kithd conceals that.
- * `except` may be NULL. */
+ * `except` may be NULL. Also marks the outdated delegations of the file's authority. */
 void kith_chain_apply_log(struct kith_chain *chain, const struct kith_signed *log,
 			  const struct kith_mid *except);
 /* Adds a delegation that is about to be signed, or replaces the scope of the existing one. */

@@ -131,6 +131,28 @@ static const char *missing_flag(const struct retirement *t, const struct kith_vo
 	return kith_vouch_excess(&t->heir->scope, scope);
 }
 
+/* The heir's signature would make an outdated scope the valid one again. */
+static enum kith_exit check_current(struct retirement *t)
+{
+	char id_text[KITH_ID_TEXT];
+	struct kith_vouching scope;
+
+	for (size_t at = 0; next_delegation(t, &at, &scope);) {
+		const struct kith_delegation *d = &t->impact->before.all[at - 1];
+
+		if (!d->is_outdated)
+			continue;
+		kith_hex_write(d->id.b, sizeof(d->id.b), id_text);
+		return kith_cli_fail(t->c, KITH_EXIT_REFUSED, "unverified",
+				     "repeat its last kith authority vouch while kithd is reachable, "
+				     "or retire it first",
+				     "kithd lists an outdated delegation to %s: the signing log has "
+				     "a later one",
+				     id_text);
+	}
+	return KITH_EXIT_YES;
+}
+
 static enum kith_exit check_delegations(struct retirement *t)
 {
 	char id_text[KITH_ID_TEXT], hint[200];
@@ -280,7 +302,9 @@ static enum kith_exit check(struct retirement *t)
 	kith_chain_apply_log(&x->before, &x->log, &t->what.target);
 	x->after = x->before;
 	kith_chain_retire(&x->after, &t->what);
-	got = check_delegations(t);
+	got = check_current(t);
+	if (got == KITH_EXIT_YES)
+		got = check_delegations(t);
 	if (got == KITH_EXIT_YES)
 		got = check_revocations(t);
 	if (got == KITH_EXIT_YES)
