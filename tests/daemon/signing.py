@@ -141,6 +141,37 @@ def outdated_delegation():
     check("it signs the scope once that is sent", log.count("vouched") == 1 and "\tw*\t" in log, log)
 
 
+def name_like_an_id():
+    clock, first = cluster("b")
+    name = first.member("b")["id"][:6]
+    first.kith("renew", name, *ROOT)
+    first.kith("admit", name, *ROOT)
+    before = Path("prod.issued").read_text()
+    for verb in "revoke", "renew":
+        first.kith(verb, name, *ROOT, code=1)
+    check("a name in the signing log is no id prefix", Path("prod.issued").read_text() == before)
+    check("a file is signed for the host of that name",
+          first.ask("renew", name, "--file", *ROOT)["name"] == name)
+    first.kith("revoke", before.splitlines()[-1].split("\t")[4], *ROOT)
+    said = first.kith("revoke", name, *ROOT, code=1).stderr
+    check("nor is the name of a revoked host", "give the full id" in said, said)
+
+
+def later_name():
+    clock, first = cluster("b", "c")
+    keys = {name: first.kith("init", "--identity", "--state", name).stdout.strip() for name in "bc"}
+    clock.set(0.001)
+    first.kith("admit", "web", "--key", keys["b"], *ROOT)
+    first.kith("admit", "c", "--zone", "dmz", "--key", keys["c"], *ROOT)
+    said = first.kith("renew", "--all", *ROOT, code=6).stderr
+    check("renewal names each host with a later name or zone, and the cure",
+          all(text in said for text in ("b is not renewed", "c is not renewed", "--key KEY")), said)
+    check("and renews only the others",
+          re.findall(r"\trenewed\t(\w+)", Path("prod.issued").read_text()) == ["a"])
+    first.kith("admit", "b", "--key", keys["b"], *ROOT)
+    check("admitting the host again keeps its name", first.kith("renew", "b", *ROOT))
+
+
 def second_parent():
     """A delegate signs a delegation for the key of another authority's renewer."""
     clock, first = cluster()
@@ -255,5 +286,5 @@ def core_dumps():
               and next(line for line in limits if "core" in line).split()[4:6] == ["0", "0"], ended)
 
 
-run(certificates, inheritance, inheritance_by_parent, outdated_delegation,
+run(certificates, inheritance, inheritance_by_parent, outdated_delegation, name_like_an_id, later_name,
     second_parent, serial_ahead, taken_by_ticket, timer, crontab, core_dumps)

@@ -65,6 +65,15 @@ static int by_id_and_number(const void *a, const void *b)
 	return by_id(a, b) != 0 ? by_id(a, b) : (x->number > y->number) - (x->number < y->number);
 }
 
+/* A revoked host keeps its name, although the revocation's entry has none. */
+static void supersede(struct kith_signed_entry *e, struct kith_signed_entry later)
+{
+	if (e->kind == KITH_SIGNED_HOST && later.kind == KITH_SIGNED_ENDED)
+		memcpy(later.cert.name, e->cert.name, sizeof(later.cert.name));
+	if (e->kind != KITH_SIGNED_ENDED)
+		*e = later;
+}
+
 enum kith_exit kith_signed_read(struct kith_cli *c, const struct kith_authority_file *file,
 				struct kith_signed *log)
 {
@@ -83,8 +92,8 @@ enum kith_exit kith_signed_read(struct kith_cli *c, const struct kith_authority_
 	for (size_t i = 0; i < log->count; i++) {
 		if (kept == 0 || by_id(&log->all[kept - 1], &log->all[i]) != 0)
 			log->all[kept++] = log->all[i];
-		else if (log->all[kept - 1].kind != KITH_SIGNED_ENDED)
-			log->all[kept - 1] = log->all[i];
+		else
+			supersede(&log->all[kept - 1], log->all[i]);
 	}
 	log->count = kept;
 	return KITH_EXIT_YES;

@@ -151,8 +151,8 @@ static void explain_date(const struct run *r, const struct kith_certificate *old
 			     old->name, kith_admit_date(old->not_after, date));
 }
 
-/* kithd could replay a genuine certificate from before a revocation, or from before rights were
- * withdrawn. The signing log knows better, except that of a renewer, which never decides rights. */
+/* kithd could replay a genuine certificate from before a revocation, a new name or zone, or a loss
+ * of rights. The signing log knows better, except that of a renewer, which never decides rights. */
 static enum kith_exit verify(struct run *r, const struct kith_listed *m, struct kith_certificate *cert)
 {
 	const struct kith_signed_entry *last = kith_signed_find(&r->log, &m->mid);
@@ -164,6 +164,16 @@ static enum kith_exit verify(struct run *r, const struct kith_listed *m, struct 
 		return kith_cli_fail(r->c, KITH_EXIT_REFUSED, "revoked",
 				     "send the revocation again: kith revoke NODE",
 				     "the signing log says that %s is revoked", cert->name);
+	if (last->kind == KITH_SIGNED_HOST && !kith_vouch_is_renewer_file(&r->authority) &&
+	    last->cert.serial / 1000 >= cert->serial / 1000 &&
+	    (strcmp(last->cert.name, cert->name) != 0 || strcmp(last->cert.zone, cert->zone) != 0))
+		return kith_cli_fail(r->c, KITH_EXIT_REFUSED, "unverified",
+				     "install the later file on that host with kith join, or admit it again with "
+				     "the name and zone that it should have: kith admit NAME --key KEY",
+				     "%s is not renewed: the signing log has a later certificate for its key, as "
+				     "%s%s%s",
+				     cert->name, last->cert.name, *last->cert.zone != '\0' ? " in zone " : " in no zone",
+				     last->cert.zone);
 	if (r->is_auto || last->cert.serial / 1000 <= cert->serial / 1000)
 		return KITH_EXIT_YES;
 	if (last->has_rights)
@@ -223,7 +233,9 @@ static enum kith_exit find_anywhere(struct run *r, const char *name, struct kith
 	enum kith_exit got = kith_delivery_find(r->c, name, old);
 
 	if (got == KITH_EXIT_YES)
-		return read_chain(r, true);
+		got = read_chain(r, true);
+	if (got == KITH_EXIT_YES)
+		got = kith_delivery_check_prefix(r->c, &r->log, name, old);
 	if (got != KITH_EXIT_NO && got != KITH_EXIT_UNREACHABLE)
 		return got;
 	memset(&r->c->failure, 0, sizeof(r->c->failure));
@@ -303,6 +315,8 @@ static enum kith_exit renew_member(struct run *r, const char *name)
 	struct signed_one s;
 	enum kith_exit got = kith_delivery_find(r->c, name, &d->member);
 
+	if (got == KITH_EXIT_YES)
+		got = kith_delivery_check_prefix(r->c, &r->log, name, &d->member);
 	if (got == KITH_EXIT_NO) {
 		memset(&r->c->failure, 0, sizeof(r->c->failure));
 		return r->is_all ? KITH_EXIT_YES
@@ -336,7 +350,8 @@ static enum kith_exit renew_member(struct run *r, const char *name)
 	return kith_delivery_send(r->c, d);
 }
 
-/* With --all, one member's refusal must not keep the others from their renewal. The first is reported. */
+/* With --all, one member's refusal must not keep the others from their renewal.
+ * The first refusal decides the exit status. */
 static enum kith_exit renew_listed(struct run *r, const struct kith_pages *p,
 				   const struct kith_listing *what)
 {
@@ -352,6 +367,8 @@ static enum kith_exit renew_listed(struct run *r, const struct kith_pages *p,
 			got = renew_member(r, kith_reply_text(&p->all[i], member, "id", ""));
 			if (first.exit == KITH_EXIT_YES)
 				first = r->c->failure;
+			else if (r->c->failure.exit != KITH_EXIT_YES)
+				fprintf(r->c->err, "kith: %s\n", r->c->failure.message);
 			memset(&r->c->failure, 0, sizeof(r->c->failure));
 		}
 	}

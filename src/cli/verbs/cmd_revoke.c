@@ -91,6 +91,8 @@ static enum kith_exit find(struct kith_cli *c, const struct kith_authority_file 
 	c->json = is_json;
 	if (got == KITH_EXIT_YES)
 		got = kith_delivery_read(c, &r, name, &m);
+	if (got == KITH_EXIT_YES)
+		got = kith_delivery_check_prefix(c, &t->impact->log, name, &m);
 	if (got == KITH_EXIT_YES) {
 		struct kith_value_walk walk = kith_value_walk(kith_reply_get(r.root, "namesakes"));
 		struct kith_value other;
