@@ -39,7 +39,7 @@ static struct kith_retry_step refusal(struct kith_request *r, enum kith_call_err
 		.action = KITH_RETRY_REFUSE, .error = error, .message = message, .hint = hint};
 }
 
-static bool only_lists(const struct kith_request *r)
+bool kith_change_only_lists(const struct kith_request *r)
 {
 	return r->call != NULL && r->call->lists_if_bare && kith_value_count(r->args) == 0;
 }
@@ -61,7 +61,7 @@ struct kith_retry_step kith_change_admit(struct kith_request *r,
 	if (!is_free(r) && !kith_access_pay(r))
 		return refusal(r, KITH_CALL_REFUSED, KITH_ACCESS_TOO_FAST,
 			       KITH_ACCESS_TOO_FAST_HINT);
-	if (r->retry.stage == KITH_RETRY_NO_KEY || only_lists(r))
+	if (r->retry.stage == KITH_RETRY_NO_KEY || kith_change_only_lists(r))
 		return step;
 	if (kith_arg_flag(r, "session"))
 		return refusal(r, KITH_CALL_USAGE,
@@ -79,7 +79,8 @@ struct kith_retry_step kith_change_admit(struct kith_request *r,
 
 void kith_request_run(struct kith_request *r)
 {
-	if (r->call->right == KITH_CALL_CHANGE && !r->call->is_frequent && !only_lists(r))
+	if (r->call->right == KITH_CALL_CHANGE && !r->call->is_frequent &&
+	    !kith_change_only_lists(r))
 		kith_audit_call(r);
 	r->call->run(r);
 }

@@ -39,5 +39,7 @@ enum kith_conflict kith_change_conflict(const struct kith_request *r,
 void kith_request_end(struct kith_request *r, uint16_t status, struct kith_bytes reply);
 /* Replays a native call's success that was too large to store. Its stored result is empty. */
 void kith_change_reply_abridged(struct kith_request *r);
+/* Returns true for a changing call that has no arguments, and so only lists. */
+bool kith_change_only_lists(const struct kith_request *r);
 
 #endif

@@ -204,7 +204,7 @@ static void run(struct kith_rpc_conn *c, struct kith_value args)
 		return;
 	}
 	if (c->is_anonymous) {
-		r->denial = r->call->kind == KITH_CALL_NATIVE
+		r->denial = r->call->kind == KITH_CALL_NATIVE && !kith_change_only_lists(r)
 				    ? "kith's own changes over TCP need an RPC key"
 				    : NULL;
 		r->denial_hint = "use the control socket, or set rpc.auth-key-file";

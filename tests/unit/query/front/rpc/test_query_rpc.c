@@ -165,12 +165,18 @@ static void tcp_without_a_key_takes_only_serfs_changes(void **state)
 	rpc_world_init(&w, NULL, NULL);
 	c = rpc_connect(&w, KITH_RPC_TCP);
 	for (const struct kith_call *row = kith_calls; row->name != NULL; row++) {
-		if (row->right != KITH_CALL_CHANGE)
+		if (row->right != KITH_CALL_CHANGE || row->lists_if_bare)
 			continue;
 		rpc_holds(call(&w, c, row), "'code':'not_allowed'");
 		refused++;
 	}
-	assert_true(refused >= 20);
+	rpc_ask(&w, c, "kith.tags", 1, "{}");
+	(void)rpc_take(&w, c);
+	rpc_holds(rpc_take(&w, c), "'ok':true");
+	rpc_ask(&w, c, "kith.tags", 1, "{'set':{'a':'b'}}");
+	(void)rpc_take(&w, c);
+	rpc_holds(rpc_take(&w, c), "'code':'not_allowed'");
+	assert_true(refused + 1 >= 20); /* with kith.tags */
 	assert_int_equal(w.left + w.reloads + w.stops + w.node->put_count, 0);
 	rpc_holds(call(&w, c, kith_call_find(kith_calls, kith_bytes_of("kith.members"))),
 		  "'ok':true");
