@@ -17,3 +17,16 @@ bool kith_socket_beside(const char *control, const char *name, char *out, size_t
 	kith_text_str(&t, is_usual ? ".sock" : "");
 	return !t.cut;
 }
+
+bool kith_app_socket(const char *control, char *out, size_t size)
+{
+	const char *dot = strrchr(control, '.');
+	const char *suffix = dot != NULL && strcmp(dot, ".sock") == 0 ? dot : "";
+	struct kith_text t;
+
+	kith_text_init(&t, out, size);
+	kith_text_mem(&t, control, strlen(control) - strlen(suffix));
+	kith_text_str(&t, "-app");
+	kith_text_str(&t, suffix);
+	return !t.cut;
+}

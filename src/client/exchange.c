@@ -108,7 +108,7 @@ static int dial_app_socket(struct kith_exchange *x, const char *control)
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
 	int rc;
 
-	if (!kith_socket_beside(control, KITH_APP_SOCKET, to.sun_path, sizeof(to.sun_path)))
+	if (!kith_app_socket(control, to.sun_path, sizeof(to.sun_path)))
 		return KITH_EUNREACHABLE;
 	x->system = 0;
 	rc = dial(x, &to);

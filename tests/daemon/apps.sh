@@ -41,7 +41,7 @@ KITH_SOCKET=$tmp/a.sock
 export KITH_SOCKET
 
 start a
-check "without the settings there is no application socket" test ! -e "$tmp/a.sock.app"
+check "without the settings there is no application socket" test ! -e "$tmp/a-app.sock"
 denied "control.app-group" ann members
 ask a register db:5432 --check-ttl 1h 2>/dev/null
 stop a
@@ -49,6 +49,7 @@ stop a
 configure "$(group 1 1)" "$(group 2 1)"
 start a
 ask a check db pass --note secret 2>/dev/null
+check "the application socket is named after the control socket" test -S "$tmp/a-app.sock"
 check "the control socket keeps its mode" test "$(stat -c %a "$tmp/a.sock")" = 660
 denied "control.read-group" stranger members
 for verb in members services status check stats failover "why a" "wait members>=1"; do

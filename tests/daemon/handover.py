@@ -95,11 +95,28 @@ def scenes(m):
     for _ in range(2):
         m.stop()
         m.start(dns, "control.read-group=*")
-    modes = [os.stat(name).st_mode & 0o777 for name in ("app.sock", "kithd.sock")]
+    modes = [os.stat(name).st_mode & 0o777 for name in ("kithd-app.sock", "kithd.sock")]
     check("the application socket is stored too", len(m.held) == 6 and modes == [0o666, 0o660])
     m.stop()
     m.start(dns)
-    check("and goes with its setting", len(m.held) == 5 and not os.path.exists("app.sock"))
+    check("and goes with its setting", len(m.held) == 5 and not os.path.exists("kithd-app.sock"))
+
+    def restart_keeps_it():
+        m.stop()
+        m.start(dns)
+        return os.path.exists("kithd-app.sock")
+
+    with socket.socket(socket.AF_UNIX) as other:
+        other.bind("kithd-app.sock")
+        other.listen()
+        check("another program's socket of that name stays", restart_keeps_it())
+    if os.geteuid() == 0:
+        os.chown("kithd-app.sock", 61001, -1)
+        check("so does another user's that refuses connections", restart_keeps_it())
+        os.chown("kithd-app.sock", 0, -1)
+    else:
+        check("so does another user's that refuses connections # SKIP needs root", True)
+    check("an abandoned one of kithd's user is removed", not restart_keeps_it())
 
     m.stop(signal.SIGKILL)
     os.unlink("kithd.sock")

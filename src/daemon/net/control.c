@@ -257,16 +257,34 @@ static int open_tcp(struct kith_control_sockets *s, const struct kith_conf *c, s
 	return errno == EACCES ? 77 : 71;
 }
 
+static bool is_own_socket(const char *path)
+{
+	struct stat st;
+
+	return lstat(path, &st) == 0 && S_ISSOCK(st.st_mode) && st.st_uid == geteuid();
+}
+
 /* This is a socket of its own, so that the control socket keeps its mode and its backlog. */
 static int open_app(struct kith_control_sockets *s, const struct kith_conf *c, struct kith_report *r)
 {
+	const char *control = kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET);
 	char path[sizeof s->app_path];
 	int code;
 
-	if (!kith_grants_read(&s->grants, c) ||
-	    !kith_socket_beside(kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), KITH_APP_SOCKET, path,
-				sizeof path))
-		return 0; /* such a long path is refused for the control socket */
+	if (!kith_grants_read(&s->grants, c))
+		return 0;
+	if (!kith_app_socket(control, path, sizeof path)) {
+		kith_report_add(r, control, 0,
+				"the path of the application socket would exceed %zu characters; choose a "
+				"shorter one with --socket", sizeof path - 1);
+		return 78;
+	}
+	if (!is_own_socket(path) && kith_local_refuses(path)) {
+		kith_report_add(r, path, 0,
+				"this file is not a socket of kithd's user; remove it, or choose another "
+				"path with --socket");
+		return 77;
+	}
 	code = kith_local_open(&s->app, path, c, r);
 	if (code != 0)
 		return code;
@@ -281,10 +299,11 @@ static int open_app(struct kith_control_sockets *s, const struct kith_conf *c, s
 static void remove_unused_app(const struct kith_control_sockets *s)
 {
 	char path[sizeof s->app_path];
-	struct stat st;
 
-	if (s->app_path[0] == '\0' && kith_socket_beside(s->path, KITH_APP_SOCKET, path, sizeof path) &&
-	    lstat(path, &st) == 0 && S_ISSOCK(st.st_mode))
+	if (s->app_path[0] != '\0' || !kith_app_socket(s->path, path, sizeof path) || !is_own_socket(path))
+		return;
+	kith_held_discard_unix(path);
+	if (kith_local_refuses(path))
 		(void)unlink(path);
 }
 

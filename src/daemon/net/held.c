@@ -139,7 +139,7 @@ static void describe(int fd, char *out, size_t size)
 		kith_addr_print(&ip, out, size);
 }
 
-int kith_held_take_unix(const char *path)
+static struct listener *find_unix(const char *path)
 {
 	for (struct listener *l = listeners; l < listeners + count; l++) {
 		char bound[sizeof(struct sockaddr_un)];
@@ -147,12 +147,30 @@ int kith_held_take_unix(const char *path)
 		if (!is_available(l, SOCK_STREAM))
 			continue;
 		describe(l->fd, bound, sizeof bound);
-		if (strcmp(bound, path) == 0 && access(path, F_OK) == 0) {
-			l->is_used = true;
-			return l->fd;
-		}
+		if (strcmp(bound, path) == 0 && access(path, F_OK) == 0)
+			return l;
 	}
-	return -1;
+	return NULL;
+}
+
+int kith_held_take_unix(const char *path)
+{
+	struct listener *l = find_unix(path);
+
+	if (l == NULL)
+		return -1;
+	l->is_used = true;
+	return l->fd;
+}
+
+void kith_held_discard_unix(const char *path)
+{
+	struct listener *l = find_unix(path);
+
+	if (l == NULL || l->is_activated)
+		return;
+	release(l);
+	kith_notify_barrier();
 }
 
 static struct listener *find(int fd)

@@ -24,6 +24,8 @@ KITH_MUST_USE int kith_held_inherit(struct kith_report *r);
 /* Return the inherited socket with this address, which the caller then owns, or -1. */
 int kith_held_take(const struct kith_addr *a, int type);
 int kith_held_take_unix(const char *path);
+/* Closes the stored socket with this path, if there is one, and waits until the manager has too. */
+void kith_held_discard_unix(const char *path);
 /* Marks a listener for the store. Ignores -1. */
 void kith_held_add(int fd);
 /* Ends the start: stores the marked listeners, and closes inherited sockets that are unused. */

@@ -21,24 +21,38 @@ static int blame_path(const char *path, const char *cure, struct kith_report *r)
 	return error == EACCES || error == EPERM || error == EROFS ? 77 : 71;
 }
 
+/* Returns 0 if the socket takes a connection, or else the error. */
+static int try_connect(const char *path)
+{
+	struct sockaddr_un a = {.sun_family = AF_UNIX};
+	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	int error;
+
+	if (fd < 0)
+		return errno;
+	snprintf(a.sun_path, sizeof a.sun_path, "%s", path);
+	error = connect(fd, (const struct sockaddr *)&a, sizeof a) == 0 || errno == EAGAIN ? 0 : errno;
+	close(fd);
+	return error;
+}
+
+bool kith_local_refuses(const char *path)
+{
+	return try_connect(path) == ECONNREFUSED;
+}
+
 /* A socket that nobody serves is left from a crash; one that answers belongs to another daemon. */
 static int remove_stale(const struct sockaddr_un *a, struct kith_report *r)
 {
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	bool answers, refused;
+	const int error = try_connect(a->sun_path);
 
-	if (fd < 0)
-		return blame_path(a->sun_path, "", r);
-	answers = connect(fd, (const struct sockaddr *)a, sizeof *a) == 0 || errno == EAGAIN;
-	refused = !answers && errno == ECONNREFUSED;
-	close(fd);
-	if (answers) {
+	if (error == 0) {
 		kith_report_add(r, a->sun_path, 0,
 				"another kithd serves this socket; stop it, or choose another path with "
 				"--socket");
 		return 75;
 	}
-	if (refused && unlink(a->sun_path) != 0)
+	if (error == ECONNREFUSED && unlink(a->sun_path) != 0)
 		return blame_path(a->sun_path, "; remove it", r);
 	return 0;
 }
