@@ -6,6 +6,7 @@
  *	odd	the rest is a play: bytes, ends of file, ticks, events, log lines, lookups, reads, in any
  *		order, on two connections
  *
+ * A connection is the operator's, an application's or a reader's; see open_as().
  * Either way what the server sends must be well-formed msgpack, value for value.
  */
 #include "base/check.h"
@@ -53,8 +54,20 @@ static void check_output(const struct kith_rpc_conn *c)
 	kith_tree_free(&tree);
 }
 
+/* Choices 0 to 2 are the kinds of listener. The rest are two applications and a reader. */
+enum { LISTENERS = 3, CHOICES = 6 };
+
+static struct kith_rpc_conn *open_as(struct rpc_world *w, unsigned choice)
+{
+	if (choice < LISTENERS)
+		return kith_rpc_open(w->server, w->t, (enum kith_rpc_kind)choice, NULL);
+	return kith_rpc_open_limited(w->server, w->t,
+				     choice == CHOICES - 1 ? KITH_ACCESS_READ : KITH_ACCESS_APP,
+				     1000 + choice, NULL);
+}
+
 /* Everything that one client is answered, however its bytes were cut. */
-static uint8_t *answers(const uint8_t *buf, size_t len, size_t cut, enum kith_rpc_kind kind,
+static uint8_t *answers(const uint8_t *buf, size_t len, size_t cut, unsigned choice,
 			size_t *out_len)
 {
 	struct rpc_world w;
@@ -62,8 +75,8 @@ static uint8_t *answers(const uint8_t *buf, size_t len, size_t cut, enum kith_rp
 	const uint8_t *p;
 	uint8_t *out;
 
-	start(&w, kind == KITH_RPC_TCP);
-	c = kith_rpc_open(w.server, w.t, kind, NULL);
+	start(&w, choice == KITH_RPC_TCP);
+	c = open_as(&w, choice);
 	KITH_ASSERT(c != NULL);
 	kith_rpc_input(c, w.t, buf, cut);
 	kith_rpc_input(c, w.t, buf + cut, len - cut);
@@ -77,12 +90,11 @@ static uint8_t *answers(const uint8_t *buf, size_t len, size_t cut, enum kith_rp
 	return out;
 }
 
-static void one_client(uint8_t how, const uint8_t *buf, size_t len)
+static void one_client(uint8_t how, unsigned choice, const uint8_t *buf, size_t len)
 {
-	enum kith_rpc_kind kind = (enum kith_rpc_kind)(how / 2 % 3);
 	size_t whole_len, cut_len, cut = len > 0 ? how * len / 256 : 0;
-	uint8_t *whole = answers(buf, len, len, kind, &whole_len);
-	uint8_t *parts = answers(buf, len, cut, kind, &cut_len);
+	uint8_t *whole = answers(buf, len, len, choice, &whole_len);
+	uint8_t *parts = answers(buf, len, cut, choice, &cut_len);
 
 	KITH_ASSERT(whole_len == cut_len && memcmp(whole, parts, whole_len) == 0);
 	free(whole);
@@ -147,7 +159,7 @@ static size_t act(struct rpc_world *w, struct kith_rpc_conn **c, const uint8_t *
 			kith_rpc_eof(*c, w->t);
 		} else if (p[1] % 16 == 1) {
 			kith_rpc_close(c);
-			*c = kith_rpc_open(w->server, w->t, (enum kith_rpc_kind)(p[1] / 16 % 3), NULL);
+			*c = open_as(w, p[1] / 16 % CHOICES);
 		}
 		break;
 	default:
@@ -159,14 +171,14 @@ static size_t act(struct rpc_world *w, struct kith_rpc_conn **c, const uint8_t *
 static const char handshake[] =
 	"\x82\xA7" "Command\xA9handshake\xA3Seq\x00\x81\xA7Version\x01";
 
-static void play(uint8_t how, const uint8_t *buf, size_t len)
+static void play(uint8_t how, const unsigned choices[2], const uint8_t *buf, size_t len)
 {
 	struct kith_rpc_conn *conns[2];
 	struct rpc_world w;
 
 	start(&w, how & 2);
 	for (int i = 0; i < 2; i++) {
-		conns[i] = kith_rpc_open(w.server, w.t, (enum kith_rpc_kind)(how / 4 % 3), NULL);
+		conns[i] = open_as(&w, choices[i]);
 		KITH_ASSERT(conns[i] != NULL);
 		kith_rpc_input(conns[i], w.t, (const uint8_t *)handshake, sizeof(handshake) - 1);
 	}
@@ -187,9 +199,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 {
 	if (len == 0)
 		return 0;
-	if (buf[0] % 2 == 0)
-		one_client(buf[0], buf + 1, len - 1);
-	else
-		play(buf[0], buf + 1, len - 1);
+	/* Each input runs as the operator and with limited access, so every seed covers both. */
+	for (unsigned base = 0; base < CHOICES; base += LISTENERS) {
+		const unsigned first = base + buf[0] / 4 % 3;
+		const unsigned second = base == 0 ? first : (first + 1) % CHOICES;
+
+		if (buf[0] % 2 == 0)
+			one_client(buf[0], base + buf[0] / 2 % 3, buf + 1, len - 1);
+		else
+			play(buf[0], (const unsigned[]){first, second}, buf + 1, len - 1);
+	}
 	return 0;
 }

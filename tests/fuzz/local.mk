@@ -128,6 +128,15 @@ fuzz_programs += %D%/fuzz_hosts
 tests_fuzz_fuzz_hosts_LDADD = libkith_daemon.la libkith_host.la $(tests_fuzz_fuzz_environment_LDADD)
 EXTRA_DIST += %D%/fuzz_hosts.in
 
+fuzz_programs += %D%/fuzz_names
+tests_fuzz_fuzz_names_LDADD = libkith_rpcclient.la libkith_daemon.la libkith_host.la libkith_files.la \
+	libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd) $(PTHREAD_LIBS)
+EXTRA_DIST += %D%/fuzz_names.in
+
+fuzz_programs += %D%/fuzz_chain
+tests_fuzz_fuzz_chain_LDADD = $(cli_libs) $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_chain.in
+
 fuzz_programs += %D%/fuzz_ini
 tests_fuzz_fuzz_ini_LDADD = libkith_files.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_ini.in
