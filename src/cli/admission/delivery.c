@@ -95,10 +95,11 @@ enum kith_exit kith_delivery_check_prefix(struct kith_cli *c, const struct kith_
 		    strcasecmp(e->cert.name, name) != 0)
 			continue;
 		kith_hex_write(e->id.b, sizeof(e->id.b), id);
-		return kith_cli_fail(c, KITH_EXIT_NO, "not_found", "give the full id of the host that you mean",
-				     "kithd lists no member called %s: the signing log has that name for "
-				     "%s, and it also begins the id of %s (%s)",
-				     name, id, m->cert.name, m->id);
+		return kith_cli_fail(
+			c, KITH_EXIT_NO, "not_found", "give the full id of the host that you mean",
+			"kithd lists no member called %s: the signing log has that name for "
+			"%s, and it also begins the id of %s (%s)",
+			name, id, m->cert.name, m->id);
 	}
 	return KITH_EXIT_YES;
 }

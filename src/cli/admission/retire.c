@@ -143,12 +143,13 @@ static enum kith_exit check_current(struct retirement *t)
 		if (!d->is_outdated)
 			continue;
 		kith_hex_write(d->id.b, sizeof(d->id.b), id_text);
-		return kith_cli_fail(t->c, KITH_EXIT_REFUSED, "unverified",
-				     "repeat its last kith authority vouch while kithd is reachable, "
-				     "or retire it first",
-				     "kithd lists an outdated delegation to %s: the signing log has "
-				     "a later one",
-				     id_text);
+		return kith_cli_fail(
+			t->c, KITH_EXIT_REFUSED, "unverified",
+			"repeat its last kith authority vouch while kithd is reachable, "
+			"or retire it first",
+			"kithd lists an outdated delegation to %s: the signing log has "
+			"a later one",
+			id_text);
 	}
 	return KITH_EXIT_YES;
 }

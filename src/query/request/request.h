@@ -43,7 +43,7 @@ struct kith_request {
 
 	struct kith_writer w; /* open between the begin and the end of the reply */
 	bool has_envelope;
-	uint16_t status; /* of the reply, as HTTP has it */
+	uint16_t status;  /* of the reply, as HTTP has it */
 	uint32_t charged; /* changes counted against the rates of applications */
 	struct kith_retry retry;
 	struct kith_audit *audit; /* owned; the change in progress, or NULL */
