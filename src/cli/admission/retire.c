@@ -145,8 +145,8 @@ static enum kith_exit check_current(struct retirement *t)
 		kith_hex_write(d->id.b, sizeof(d->id.b), id_text);
 		return kith_cli_fail(
 			t->c, KITH_EXIT_REFUSED, "unverified",
-			"repeat its last kith authority vouch while kithd is reachable, "
-			"or retire it first",
+			"retire that delegate first, or send its scope again, with all its flags: "
+			"kith authority vouch NAME",
 			"kithd lists an outdated delegation to %s: the signing log has "
 			"a later one",
 			id_text);

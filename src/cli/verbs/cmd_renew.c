@@ -168,8 +168,8 @@ static enum kith_exit verify(struct run *r, const struct kith_listed *m, struct 
 	    last->cert.serial / 1000 >= cert->serial / 1000 &&
 	    (strcmp(last->cert.name, cert->name) != 0 || strcmp(last->cert.zone, cert->zone) != 0))
 		return kith_cli_fail(r->c, KITH_EXIT_REFUSED, "unverified",
-				     "install the later file on that host with kith join, or admit it again with "
-				     "the name and zone that it should have: kith admit NAME --key KEY",
+				     "install the later file on that host: kith join FILE\n"
+				     "or admit it again with the right name and zone: kith admit NAME --key KEY",
 				     "%s is not renewed: the signing log has a later certificate for its key, as "
 				     "%s%s%s",
 				     cert->name, last->cert.name, *last->cert.zone != '\0' ? " in zone " : " in no zone",
