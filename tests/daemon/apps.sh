@@ -47,6 +47,12 @@ ask a register db:5432 --check-ttl 1h 2>/dev/null
 stop a
 
 configure "$(group 1 1)" "$(group 2 1)"
+: >"$tmp/a-app.sock"
+launch a
+end_of a
+check "a foreign file in the socket's place stops the start" test "$ended" -eq 77
+check "and stays" test -f "$tmp/a-app.sock"
+rm "$tmp/a-app.sock"
 start a
 ask a check db pass --note secret 2>/dev/null
 check "the application socket is named after the control socket" test -S "$tmp/a-app.sock"
