@@ -125,7 +125,7 @@ plant "one piece of evidence is enough" "src/core/members/evidence.c src/core/de
 plant "reported refusals count without a local refusal" src/core/detector/timeout.c \
 	's/ \&\& c->own_refused)$/)/'
 plant "any authority may replace a certificate" src/core/trust/replace.c \
-	's/if (!claim->has_issuer)$/if (!claim->has_issuer || cert != NULL)/'
+	's/if (!claim->has_issuer)$/if (claim->has_issuer)/'
 plant "verdict digests are not compared" src/core/detector/verdicts.c \
 	's/if (digest == local || /if (digest == local || local == 0 || /'
 done_testing
