@@ -15,11 +15,12 @@
 #include "core/transport/stream.h"
 #include "core/trust/self.h"
 
-/* Many suspects have a common cause, which no extra can get around. */
-static bool has_few_suspects(const struct kith_node *n)
+/* Many suspects have a common cause, which no extra can get around, unless that is random loss. */
+static bool may_extras_help(const struct kith_node *n, const struct kith_peer *p)
 {
 	return n->suspects->cases <=
 		       KITH_EXTRA_SUSPECTS + n->peers->by_status[KITH_STATUS_FAILED] ||
+	       (kith_rtt_has_random_loss(n, p) && !kith_budget_is_silent(n, p)) ||
 	       !KITH_USES(n, BUDGET);
 }
 
@@ -47,7 +48,7 @@ static void send_ping(struct kith_node *n, struct kith_round *r, unsigned action
 	if (kith_packet_begin_as(n, &pk, r->target, ping_form(r, actions, has_room),
 				 is_vital ? KITH_TRAFFIC_VITAL : KITH_TRAFFIC_STEP) &&
 	    kith_packet_add(&pk, &m)) {
-		if (KITH_USES(n, BUDDY) && has_few_suspects(n))
+		if (KITH_USES(n, BUDDY) && may_extras_help(n, r->target))
 			kith_obituary_carry(n, &pk);
 		/* A lossy link may have swallowed every copy of the last refutation. */
 		if (kith_health_is_poor(n) && !pk.is_intro && KITH_USES(n, DIRECT_REFUTE) &&
@@ -105,12 +106,14 @@ static bool is_unreported(const struct kith_node *n, const struct kith_peer *p)
 }
 
 /* Returns whether the round must try relays: it may lead to one of the first suspicions, or only a
- * relay has reached the target. */
+ * relay has reached the target, or a few lost pings could complete a false verdict. */
 static bool needs_relays(const struct kith_node *n, const struct kith_round *r)
 {
 	return r->kind >= KITH_ROUND_PERIOD &&
 	       (r->is_new || r->cause == KITH_CAUSE_OBSERVER || is_unreported(n, r->target) ||
-		kith_helper_known(n, r->target) != NULL);
+		kith_helper_known(n, r->target) != NULL ||
+		(r->cause == KITH_CAUSE_FINAL && !kith_rtt_is_prompt(n, r->target) &&
+		 !kith_budget_is_silent(n, r->target)));
 }
 
 /* Relays and introductions are of no use once the target's host has answered for the process. */
@@ -144,7 +147,7 @@ void kith_step_send(struct kith_node *n, struct kith_round *r, unsigned actions)
 	const uint64_t *sent_bytes = &n->budgets->sent_bytes[KITH_ACCOUNT_PROBE];
 	const uint64_t before = *sent_bytes;
 	const bool has_room =
-		has_few_suspects(n) && kith_budget_has(n, r->target, KITH_TRAFFIC_EXTRA);
+		may_extras_help(n, r->target) && kith_budget_has(n, r->target, KITH_TRAFFIC_EXTRA);
 
 	actions = useful_actions(n, r, actions, has_room);
 	if (actions & KITH_DO_PING)

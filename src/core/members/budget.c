@@ -100,9 +100,7 @@ static int least_level_for_loss(const struct kith_node *n, const struct kith_pee
 {
 	if (kith_rtt_is_prompt(n, p))
 		return accounts[KITH_ACCOUNT_PROBE].doublings;
-	if (!kith_rtt_is_queued(n, p) && kith_rtt_slow_percent(n, p) <= KITH_RANDOM_LOSS_PERCENT)
-		return KITH_RANDOM_LOSS_LEVEL;
-	return 0;
+	return kith_rtt_has_random_loss(n, p) ? KITH_RANDOM_LOSS_LEVEL : 0;
 }
 
 void kith_budget_answered(struct kith_node *n, const struct kith_peer *p,

@@ -104,9 +104,11 @@ bool kith_rtt_is_prompt(const struct kith_node *n, const struct kith_peer *p)
 	return kith_rtt_slow_percent(n, p) <= 100 / 8;
 }
 
-bool kith_rtt_is_queued(const struct kith_node *n, const struct kith_peer *p)
+bool kith_rtt_has_random_loss(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_rtts *path = &n->zones->list[p->zone].rtts;
+	const bool is_queued = path->mean > 5 * path->least / 4 + KITH_QUEUE_MIN;
 
-	return path->mean > 5 * path->least / 4 + KITH_QUEUE_MIN;
+	return !kith_rtt_is_prompt(n, p) && !is_queued &&
+	       kith_rtt_slow_percent(n, p) <= KITH_RANDOM_LOSS_PERCENT;
 }

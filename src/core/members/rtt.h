@@ -38,7 +38,7 @@ kith_us kith_rtt_timeout(const struct kith_node *n, const struct kith_peer *p);
 uint32_t kith_rtt_slow_percent(const struct kith_node *n, const struct kith_peer *p);
 /* Returns whether at most an eighth were slow. Loss spoils that; a mass failure does not. */
 bool kith_rtt_is_prompt(const struct kith_node *n, const struct kith_peer *p);
-/* Returns whether the round trips on p's path have grown, as they do behind a full queue. */
-bool kith_rtt_is_queued(const struct kith_node *n, const struct kith_peer *p);
+/* Returns whether p's path loses packets although its round trips show no queue. */
+bool kith_rtt_has_random_loss(const struct kith_node *n, const struct kith_peer *p);
 
 #endif
