@@ -20,7 +20,8 @@ static bool may_extras_help(const struct kith_node *n, const struct kith_peer *p
 {
 	return n->suspects->cases <=
 		       KITH_EXTRA_SUSPECTS + n->peers->by_status[KITH_STATUS_FAILED] ||
-	       (kith_rtt_has_random_loss(n, p) && !kith_budget_is_silent(n, p)) ||
+	       (kith_rtt_has_random_loss(n, p) && !kith_budget_is_silent(n, p) &&
+		!kith_health_is_poor(n)) ||
 	       !KITH_USES(n, BUDGET);
 }
 
