@@ -5,7 +5,7 @@
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 . "$top_srcdir/tests/support/example.sh"
-: "${tmp:?}" "${kith:?}" "${top_builddir:?}" "${CC:=cc}"
+: "${tmp:?}" "${kith:?}" "${top_builddir:?}" "${CC:=cc}" "${ended=}"
 
 if [ "$(id -u)" != 0 ] || ! setpriv --reuid 61001 --clear-groups "$kith" --version >/dev/null 2>&1; then
 	skip "applications have a lesser access" "it needs root, setpriv and a build that all users can run"
@@ -110,7 +110,9 @@ check "kith run needs no option" until_true offers job job
 check "a reload keeps the owners" ask a reload
 denied "does not belong to this user" bob deregister job
 stop a KILL
+# shellcheck disable=SC2034 # claim_exit reads it
 out=$(ann members 2>&1)
+# shellcheck disable=SC2034
 code=$?
 claim_exit "a crashed kithd is unreachable, not forbidden" 3 "connection refused"
 start a
