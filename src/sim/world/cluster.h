@@ -194,6 +194,7 @@ struct cluster {
 	struct cluster_steady *steady; /* owned */
 	uint32_t steady_count;
 	uint64_t user_event_count; /* makes each payload different (sim/world/user_events.h) */
+	uint64_t user_event_gaps;  /* that a host has given up */
 	uint64_t user_event_bytes; /* of all their payloads */
 	/* Called for every event of every node, before a diary takes it. */
 	cluster_event_fn *on_event;

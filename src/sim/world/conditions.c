@@ -61,6 +61,8 @@ uint64_t conditions_hash(const struct cluster *c)
 {
 	uint64_t hash = c->user_event_count;
 
+	/* The events behind a lost one begin to spread only when the wait for it ends. */
+	mix(&hash, c->user_event_gaps);
 	mix_network(&hash, &c->net);
 	for (uint32_t i = 0; i < c->count; i++)
 		mix_host(&hash, &c->nodes[i], &c->net.hosts[i]);

@@ -157,6 +157,7 @@ static void read_user_events(struct cluster_node *n)
 	for (; kith_node_user_event_next(n->node, *index, &e); *index = e.index) {
 		const uint32_t origin = cluster_index(c, &e.origin);
 
+		c->user_event_gaps += e.lost > 0;
 		if (origin != CLUSTER_ANY)
 			deliveries_delivered(c->watch->deliveries, n->index, origin, &e, c->world.now);
 	}
