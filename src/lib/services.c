@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* The public calls that read services. */
+#include "base/bytes.h"
+#include "core/local/offer.h"
 #include "core/node/node.h"
 #include <string.h>
 
@@ -60,6 +62,16 @@ int kith_node_services(const struct kith_node *n, uint64_t *cursor, struct kith_
 	}
 	*cursor = (uint64_t)at << CURSOR_SHIFT;
 	return 0;
+}
+
+uint32_t kith_node_services_queued(const struct kith_node *n, const char *id)
+{
+	uint8_t key[KITH_SERVICE_KEY];
+
+	if (id == NULL)
+		return kith_own_offers_queued(n, NULL);
+	kith_service_key(key, kith_bytes_of(id));
+	return kith_own_offers_queued(n, key);
 }
 
 int kith_node_service(const struct kith_node *n, const struct kith_mid *owner, struct kith_bytes id,

@@ -28,6 +28,7 @@ story_tests += %D%/story_ticket
 
 # Those of many runs, for a median or for luck's sake: contrib/check runs them optimised, full both ways.
 story_long =
+story_long += %D%/story_backlog
 story_long += %D%/story_change
 story_long += %D%/story_crash
 story_long += %D%/story_events

@@ -45,6 +45,11 @@ static enum kith_store_result take_service(struct kith_node *n, struct kith_entr
 					   struct kith_service_record *s)
 {
 	const bool is_deleted = (s->flags & KITH_SERVICE_DELETED) != 0;
+	const int severity = kith_service_severity(s->flags, kith_service_body_of(s).health);
+	const enum kith_lane lane =
+		kith_offer_is_worsened(kith_catalogue_find(n, e->owner, s->key), severity)
+			? KITH_LANE_RECORD
+			: KITH_LANE_SERVICE;
 	struct kith_service_entry *o = kith_catalogue_add(n, e->owner, s);
 	bool is_fresh;
 
@@ -53,7 +58,7 @@ static enum kith_store_result take_service(struct kith_node *n, struct kith_entr
 	is_fresh = e->way == KITH_STORE_BY_DATAGRAM && (o->is_allowed || is_deleted);
 	/* Gossip would bring a newcomer the service of a dead owner without the report of its failure. */
 	if (is_fresh || (kith_peer_is_present(e->owner) && !e->owner->is_unconfirmed))
-		kith_gossip_put(n, &o->rumor, &s->fact, is_fresh ? KITH_LANE_SERVICE : KITH_LANE_LAZY);
+		kith_gossip_put(n, &o->rumor, &s->fact, is_fresh ? lane : KITH_LANE_LAZY);
 	KITH_COUNT(n, records_accepted);
 	if (!o->is_allowed && !is_deleted) {
 		KITH_DROP(n, record_right);

@@ -9,6 +9,7 @@
 #include "core/services/catalogue.h"
 #include "core/services/parts.h"
 #include "core/transport/gossip.h"
+#include "core/transport/tree.h"
 #include "core/trust/fact.h"
 #include "core/trust/rumor.h"
 #include "core/trust/self.h"
@@ -55,27 +56,35 @@ static void take_out(struct kith_node *n, struct kith_service_pending *o)
 static void become_due(struct kith_node *n, struct kith_service_pending *o)
 {
 	if (!o->is_due)
-		o->due = n->offers->turns++;
+		o->turn = kith_us_max(o->turn, n->now);
 	o->is_due = true;
 }
 
-/* Who is to be signed next: what is withdrawn, then who waits longest; NULL: nobody may be now. One more
- * waits for those that are withdrawn: else it would take the place of one that is not. */
-static struct kith_service_pending *next_due(struct kith_node *n)
+/* Returns the record to sign next, or NULL if none may be signed now. A new record waits for a
+ * withdrawal if the catalogue is full; otherwise it would displace a live one. */
+static struct kith_service_pending *next_due(struct kith_node *n, bool is_last_chance)
 {
+	const struct kith_local_services *os = n->offers;
+	const bool may_sign_any =
+		kith_bucket_has(&os->all, n->now, KITH_SERVICE_RATE, KITH_SERVICE_BURST) ||
+		kith_bucket_has(&os->trickle, n->now, 1, 1);
 	struct kith_service_pending *next = NULL;
-	uint32_t i;
 
-	if (!kith_bucket_has(&n->offers->all, n->now, KITH_SERVICE_RATE, KITH_SERVICE_BURST))
+	if (!is_last_chance &&
+	    !kith_bucket_has(&os->all, n->now, KITH_SERVICE_RATE, KITH_SERVICE_URGENT_BURST))
 		return NULL;
-	for (i = 0; i < n->offers->count; i++) {
-		struct kith_service_pending *o = &n->offers->table[i];
+	for (uint32_t i = 0; i < os->count; i++) {
+		struct kith_service_pending *o = &os->table[i];
 
-		if (o->is_due &&
-		    (o->is_withdrawn || !kith_catalogue_is_full(n, n->own->peer, o->key)) &&
-		    kith_bucket_has(&o->each, n->now, KITH_SERVICE_EACH_RATE, KITH_SERVICE_EACH_BURST) &&
-		    (next == NULL || (o->is_withdrawn && !next->is_withdrawn) ||
-		     (o->is_withdrawn == next->is_withdrawn && o->due < next->due)))
+		if (!o->is_due ||
+		    (!o->is_withdrawn && kith_catalogue_is_full(n, n->own->peer, o->key)))
+			continue;
+		if (!o->is_urgent && (is_last_chance || !may_sign_any ||
+				      !kith_bucket_has(&o->each, n->now, KITH_SERVICE_EACH_RATE,
+						       KITH_SERVICE_EACH_BURST)))
+			continue;
+		if (next == NULL ||
+		    (o->is_urgent != next->is_urgent ? o->is_urgent : o->turn < next->turn))
 			next = o;
 	}
 	return next;
@@ -91,16 +100,24 @@ static bool sign(struct kith_node *n, struct kith_service_pending *o)
 	if (record == NULL)
 		return false;
 	n->offers->seq++; /* used, whatever becomes of it */
+	if (o->is_urgent && n->gossip->pending_count == KITH_TREE_PENDING)
+		kith_tree_flush(n); /* or the record would have to wait for its announcements */
 	entry = kith_catalogue_add(n, n->own->peer, kith_service_record_of(record));
 	if (entry != NULL)
-		kith_gossip_put(n, &entry->rumor, record, KITH_LANE_SERVICE);
+		kith_gossip_put(n, &entry->rumor, record,
+				o->is_urgent ? KITH_LANE_RECORD : KITH_LANE_SERVICE);
 	kith_fact_unref(n, record);
 	if (entry == NULL)
 		return false;
 	(void)kith_bucket_take(&o->each, n->now, KITH_SERVICE_EACH_RATE, KITH_SERVICE_EACH_BURST);
-	(void)kith_bucket_take(&n->offers->all, n->now, KITH_SERVICE_RATE, KITH_SERVICE_BURST);
+	(void)kith_bucket_take(&n->offers->all, n->now, KITH_SERVICE_RATE,
+			       KITH_SERVICE_URGENT_BURST);
+	if (!o->is_urgent)
+		(void)kith_bucket_take(&n->offers->trickle, n->now, 1, 1);
+	o->turn = kith_us_min(kith_us_max(o->turn, n->now) + KITH_SERVICE_SETBACK,
+			      n->now + KITH_SERVICE_SETBACK_MAX);
 	o->is_said = true;
-	o->is_due = false;
+	o->is_due = o->is_urgent = false;
 	return true;
 }
 
@@ -117,36 +134,77 @@ static void begin_epoch(struct kith_node *n)
 	}
 }
 
-static bool is_any_due(const struct kith_local_services *os)
+/* Returns when to try again the records that wait, for their rate or for memory. */
+static kith_us retry_at(const struct kith_node *n)
 {
-	uint32_t i;
+	kith_us wait_us = KITH_NEVER;
 
-	for (i = 0; i < os->count; i++)
-		if (os->table[i].is_due)
-			return true;
-	return false;
+	for (uint32_t i = 0; i < n->offers->count; i++) {
+		if (n->offers->table[i].is_urgent)
+			return kith_us_add(n->now, KITH_SECOND / KITH_SERVICE_RATE);
+		if (n->offers->table[i].is_due)
+			wait_us = KITH_SECOND;
+	}
+	return kith_us_add(n->now, wait_us);
 }
 
-/* What has to wait, for its rate or for memory, is tried again in a second. */
-void kith_own_offers_sign(struct kith_node *n)
+static void sign_due(struct kith_node *n, bool is_last_chance)
 {
 	struct kith_service_pending *o;
 	bool is_news = false;
+	kith_us at;
 
 	if (!kith_own_is_started(n) || n->own->is_over || n->own->token != 0 ||
 	    n->own->peer->record->epoch != n->own->epoch)
 		return; /* nothing is signed under an epoch that others have not heard of from us */
 	if (n->offers->epoch != n->own->epoch)
 		begin_epoch(n);
-	while ((o = next_due(n)) != NULL && sign(n, o)) {
+	while ((o = next_due(n, is_last_chance)) != NULL && sign(n, o)) {
 		is_news = true;
 		if (o->is_withdrawn)
 			take_out(n, o);
 	}
 	if (is_news)
 		kith_gossip_relay(n, NULL);
-	if (is_any_due(n->offers))
-		kith_timer_set_earlier(n, &n->offers->timer, kith_us_add(n->now, KITH_SECOND));
+	at = retry_at(n);
+	if (at != KITH_NEVER)
+		kith_timer_set_earlier(n, &n->offers->timer, at);
+}
+
+void kith_own_offers_sign(struct kith_node *n)
+{
+	sign_due(n, false);
+}
+
+void kith_own_offers_flush(struct kith_node *n)
+{
+	sign_due(n, true);
+}
+
+bool kith_own_offers_are_spreading(const struct kith_node *n)
+{
+	const struct kith_service_entries *os = kith_catalogue_of(n, n->own->peer);
+
+	for (uint32_t i = 0; os != NULL && i < os->count; i++) {
+		const struct kith_rumor *r =
+			kith_rumor_of(n, os->table[i].rumor, &os->table[i].record->fact);
+
+		if (r != NULL && r->lane == KITH_LANE_RECORD)
+			return true;
+	}
+	return false;
+}
+
+/* The keys of a service and of its parts differ only in the last byte. */
+uint32_t kith_own_offers_queued(const struct kith_node *n, const uint8_t *key)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; kith_own_is_started(n) && i < n->offers->count; i++)
+		count += n->offers->table[i].is_due &&
+			 (key == NULL ||
+			  memcmp(n->offers->table[i].key, key, KITH_SERVICE_KEY - 1) == 0);
+	return count;
 }
 
 void kith_offer_on_timer(struct kith_node *n, void *owner)
@@ -198,9 +256,8 @@ static int say(struct kith_node *n, struct kith_service_pending *o, const uint8_
 	n->offers->withdrawn += (withdraws ? 1 : 0) - (o->is_withdrawn ? 1 : 0);
 	o->body = copy;
 	o->len = (uint32_t)body.len;
-	o->is_withdrawn = withdraws;
+	o->is_withdrawn = o->is_urgent = withdraws;
 	become_due(n, o);
-	kith_own_offers_sign(n);
 	return 0;
 }
 
@@ -250,7 +307,9 @@ static int withdraw(struct kith_node *n, struct kith_service_pending *o,
 	memcpy(body.key, key, sizeof(body.key));
 	r = kith_service_body_write(&body, bytes, &len);
 	KITH_ASSERT(r == 0);
-	return say(n, o, key, (struct kith_bytes){bytes, len}, true);
+	r = say(n, o, key, (struct kith_bytes){bytes, len}, true);
+	kith_own_offers_sign(n);
+	return r;
 }
 
 /* Nothing of it is offered any longer. */
@@ -280,8 +339,16 @@ static int drop_parts(struct kith_node *n, const uint8_t service[KITH_SERVICE_KE
 	return r;
 }
 
-/* Its own record comes last: until others have that, they list what they did before. */
-static int say_all(struct kith_node *n, const struct kith_fragments *parts)
+/* Until this process has signed its services, members may list them as passing, from before a restart. */
+static bool is_bad_news(const struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY], int severity)
+{
+	if (!kith_own_is_started(n) || n->offers->epoch != n->own->epoch)
+		return severity > 0;
+	return kith_offer_is_worsened(kith_catalogue_find(n, n->own->peer, key), severity);
+}
+
+/* Members list the old version of a service until they have all its records, so these are equally urgent. */
+static int say_all(struct kith_node *n, const struct kith_fragments *parts, bool is_urgent)
 {
 	uint32_t i;
 	int r = 0;
@@ -292,7 +359,11 @@ static int say_all(struct kith_node *n, const struct kith_fragments *parts)
 
 		if (!is_said(o, p))
 			r = say(n, o, p->key, (struct kith_bytes){p->body, p->len}, false);
+		o = find(n, p->key);
+		if (r == 0)
+			o->is_urgent = o->is_due && is_urgent;
 	}
+	kith_own_offers_sign(n);
 	return r != 0 ? r : drop_parts(n, parts->all[0].key, parts->count);
 }
 
@@ -326,7 +397,10 @@ int kith_own_offer_put(struct kith_node *n, const struct kith_service_body *body
 	uint32_t records = 0;
 	const int r = prepare(n, body, &parts, &records);
 
-	return r != 0 ? r : say_all(n, &parts);
+	if (r != 0)
+		return r;
+	return say_all(n, &parts,
+		       is_bad_news(n, parts.all[0].key, kith_service_severity(body->flags, body->health)));
 }
 
 int kith_own_offer_drop(struct kith_node *n, struct kith_bytes id)

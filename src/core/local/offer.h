@@ -9,6 +9,12 @@
  * A body that says the same again is no news. One that changes again and again is signed once a second
  * after the first few times, with what it says then; all together as fast as others take them. Each life
  * signs all of them anew.
+ *
+ * Bad news is a change that takes an instance out of some answer. It is urgent:
+ * - It is signed first, and may go beyond the burst of other changes, up to the receivers' limit.
+ * - It is gossiped in a higher lane, and a restart waits for that.
+ * It cannot starve other changes, because an instance gets worse only a few times unless one of those
+ * is signed. Among the others, a record that was seldom signed of late goes first.
  */
 #ifndef KITH_CORE_OFFER_H
 #define KITH_CORE_OFFER_H
@@ -25,8 +31,9 @@ struct kith_service_pending {
 	uint8_t key[KITH_SERVICE_KEY];
 	uint8_t *body;      /* owned; as wire/service writes it */
 	uint32_t len;
-	bool is_due;        /* the last record signed says something else, */
-	uint64_t due;       /* since this turn: who waits longest is first */
+	bool is_due;        /* the last record signed says something else */
+	bool is_urgent;     /* it is due, and bad news or a part that bad news needs */
+	kith_us turn;       /* the lowest is signed first: when it became due, or later after a setback */
 	bool is_withdrawn;  /* it goes as soon as that is signed */
 	bool is_said;       /* something of it was signed in our epoch */
 	struct kith_bucket each;
@@ -38,8 +45,8 @@ struct kith_local_services {
 	uint32_t withdrawn; /* of count */
 	uint32_t epoch;     /* that of ours in which they are signed */
 	uint32_t seq;       /* of the last record of a service in it */
-	uint64_t turns;     /* counts what became due */
 	struct kith_bucket all;
+	struct kith_bucket trickle; /* one other change a second passes while bad news has overdrawn `all` */
 	struct kith_timer timer;
 };
 
@@ -56,6 +63,12 @@ KITH_MUST_USE int kith_own_offer_drop(struct kith_node *n, struct kith_bytes id)
 /* Signs what is due and may be signed: all that we offer, when our record is of another epoch than
  * before. */
 void kith_own_offers_sign(struct kith_node *n);
+/* Signs all bad news that still waits, whatever the rate. Call it before the node announces a restart. */
+void kith_own_offers_flush(struct kith_node *n);
+/* Returns whether the local node's bad news is still in the gossip queue. */
+bool kith_own_offers_are_spreading(const struct kith_node *n);
+/* Returns how many records wait for their rate: all, or with a key those of that service. */
+uint32_t kith_own_offers_queued(const struct kith_node *n, const uint8_t *key);
 /* A record of ours of the present epoch came back, of a key that is neither offered nor remembered as
  * deleted: it is deleted again. */
 void kith_own_offer_reflected(struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY]);

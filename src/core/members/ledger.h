@@ -28,7 +28,7 @@ struct kith_case;
 	X(NEWCOMER, KITH_NEWCOMERS, 2 * KITH_NEWCOMERS, "an identity that it brought") \
 	X(RECORD, 2, 16, "a member record that it signed") \
 	X(LEAVE, 1, 1, "a leave or restart that it signed while it had no RECORD token") \
-	X(SERVICE, KITH_SERVICE_RATE, 2 * KITH_SERVICE_BURST, "a record of a service that it signed") \
+	X(SERVICE, KITH_SERVICE_RATE, KITH_SERVICE_ACCEPTED_BURST, "a record of a service that it signed") \
 	X(SUSPICION, 2, 16, "a suspicion that it signed") \
 	X(CERTIFICATE, 1, 2, "its certificate, which we ask for since the one held does not do") \
 	X(WANT, 50, 100, "a record that we ask it for") \

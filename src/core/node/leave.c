@@ -2,6 +2,7 @@
 #include "core/node/leave.h"
 
 #include "core/broadcast/handoff.h"
+#include "core/local/offer.h"
 #include "core/node/node.h"
 #include <string.h>
 
@@ -52,13 +53,19 @@ static uint32_t confirms_needed(struct kith_node *n)
 	return kith_ring_pick(n, to, 0, KITH_LEAVE_CONFIRMS, NULL, KITH_ANYWHERE);
 }
 
-/* Repeats the record until it is confirmed, and hands over the user events. */
+/* Members keep the services of a restarting node in their answers, so its bad news must get out. */
+static bool is_handed_over(const struct kith_node *n)
+{
+	return kith_handoff_is_done(n) && !kith_own_offers_are_spreading(n);
+}
+
+/* Repeats the record until it is confirmed, and hands over user events and bad news. */
 static void step(struct kith_node *n)
 {
 	struct kith_leave *l = n->leave;
 	kith_us next;
 
-	if (n->now >= l->until || (l->is_confirmed && kith_handoff_is_done(n))) {
+	if (n->now >= l->until || (l->is_confirmed && is_handed_over(n))) {
 		done(n);
 		return;
 	}
@@ -67,7 +74,7 @@ static void step(struct kith_node *n)
 		l->next_put = kith_us_add(n->now, PUT_AGAIN);
 	}
 	kith_handoff_step(n);
-	next = kith_handoff_is_done(n) ? l->next_put : kith_us_add(n->now, KITH_BROADCAST_PACE);
+	next = is_handed_over(n) ? l->next_put : kith_us_add(n->now, KITH_BROADCAST_PACE);
 	kith_timer_set(n, &l->timer, kith_us_min(l->until, next));
 }
 

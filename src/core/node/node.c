@@ -374,6 +374,7 @@ int kith_node_restart(struct kith_node *n, kith_us now, uint16_t back_s)
 	enter(n, now);
 	if (n->leave->is_leaving)
 		return KITH_ESTATE;
+	kith_own_offers_flush(n);
 	n->own->body.state = KITH_MEMBER_RESTARTING;
 	n->own->body.back_s = back_s;
 	kith_own_sign(n, KITH_OWN_RESTART);

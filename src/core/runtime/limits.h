@@ -42,6 +42,10 @@ enum {
 	KITH_SERVICE_BURST = KITH_SERVICES_PER_OWNER,
 	KITH_SERVICE_EACH_RATE = 1,
 	KITH_SERVICE_EACH_BURST = 4,
+	/* The burst that receivers accept, in every release. Bad news (core/local/offer.h) may use all of
+	 * it but three seconds' worth, because delayed records arrive closer together. */
+	KITH_SERVICE_ACCEPTED_BURST = 2 * KITH_SERVICE_BURST,
+	KITH_SERVICE_URGENT_BURST = KITH_SERVICE_ACCEPTED_BURST - 3 * KITH_SERVICE_RATE,
 	/* Suspicions kept per target: one above the largest need of 3. */
 	KITH_SUSPICIONS_PER_TARGET = 4,
 	/* Suspicions by one member of those that are up: it can not fill the gossip queue alone. */
@@ -304,6 +308,9 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
  * the owner itself takes back what it does not offer. */
 #define KITH_SERVICE_FORMER (30 * KITH_SECOND)
 #define KITH_SERVICE_BURIED (3600 * KITH_SECOND)
+/* Each signature moves a record's next turn in a backlog back by so much, up to the maximum. */
+#define KITH_SERVICE_SETBACK (30 * KITH_SECOND)
+#define KITH_SERVICE_SETBACK_MAX (120 * KITH_SECOND)
 #define KITH_EPHEMERAL_LISTED (600 * KITH_SECOND) /* after it failed or left */
 /* Who rested on a retired authority that has an heir may rest on that one, by words that were told before
  * but come after: they have so long, and more while we know that we lack something. */

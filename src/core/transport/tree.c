@@ -14,7 +14,8 @@ enum { DIGIT_BITS = 2, PARTS = 1 << DIGIT_BITS };
 struct batch {
 	const struct kith_rumor *rumors[KITH_TREE_PENDING];
 	uint32_t count;
-	bool is_urgent; /* one of them is */
+	bool is_urgent;	   /* one of them is */
+	bool has_bad_news; /* of a service (core/local/offer.h) */
 };
 
 /* Ring indices; `to` is exclusive. */
@@ -63,14 +64,20 @@ static bool add_routed(struct kith_node *n, struct kith_packet *pk, const struct
 	return true;
 }
 
+static bool take_token(struct kith_node *n, const struct batch *b)
+{
+	return kith_bucket_take(&n->gossip->routed, n->now, KITH_TREE_RATE, KITH_TREE_RATE) ||
+	       (b->has_bad_news &&
+		kith_bucket_take(&n->gossip->reserve, n->now, KITH_TREE_RATE, KITH_TREE_RATE));
+}
+
 static void hand_over(struct kith_node *n, const struct batch *b, struct kith_peer *to,
 		      uint8_t depth)
 {
 	struct kith_packet pk;
 	uint32_t i = 0;
 
-	while (i < b->count &&
-	       kith_bucket_take(&n->gossip->routed, n->now, KITH_TREE_RATE, KITH_TREE_RATE) &&
+	while (i < b->count && take_token(n, b) &&
 	       kith_packet_begin_for(n, &pk, to,
 				     b->is_urgent ? KITH_TRAFFIC_NEWS : KITH_TRAFFIC_DATA)) {
 		while (i < b->count && add_routed(n, &pk, b->rumors[i], depth))
@@ -148,11 +155,19 @@ static void serve_far(struct kith_node *n, const struct batch *b)
 	}
 }
 
+static bool is_bad_news(const struct kith_rumor *r)
+{
+	struct kith_record_id id;
+
+	return r->lane == KITH_LANE_RECORD && kith_record_id_of(r->record->raw, &id) &&
+	       id.kind == KITH_RECORD_SERVICE;
+}
+
 /* A scheduled rumor may have left the queue, and its number may belong to another by now. */
 static void collect(struct kith_gossip *g, uint8_t depth, struct batch *b)
 {
 	b->count = 0;
-	b->is_urgent = false;
+	b->is_urgent = b->has_bad_news = false;
 	for (uint32_t i = 0; i < g->pending_count; i++) {
 		struct kith_rumor *r;
 
@@ -163,6 +178,7 @@ static void collect(struct kith_gossip *g, uint8_t depth, struct batch *b)
 			r->is_pending = false;
 			b->rumors[b->count++] = r;
 			b->is_urgent = b->is_urgent || r->lane == KITH_LANE_URGENT;
+			b->has_bad_news |= is_bad_news(r);
 		}
 	}
 }

@@ -18,7 +18,7 @@
 /* In order of priority. Every fifth slot of a packet goes to a lower lane. */
 enum kith_lane {
 	KITH_LANE_URGENT, /* refutations, leaves, suspicions */
-	KITH_LANE_RECORD, /* joins, changes */
+	KITH_LANE_RECORD, /* joins, changes, and bad news of services (core/local/offer.h) */
 	KITH_LANE_SERVICE,
 	KITH_LANE_NOISE, /* members under suspicion damping (core/detector/dispute.h) */
 	KITH_LANE_LAZY,	 /* refreshes and synced records; at most KITH_GOSSIP_LAZY_MAX */
@@ -58,6 +58,7 @@ struct kith_gossip {
 	uint8_t observer_turn;	    /* counts announcements to observers */
 	uint16_t retried;	    /* bit i: the i-th last answered probe needed a retry */
 	struct kith_bucket routed;  /* datagrams sent down the tree */
+	struct kith_bucket reserve; /* as many more for bad news of services */
 	uint32_t pending[KITH_TREE_PENDING], pending_count; /* rumor numbers */
 };
 

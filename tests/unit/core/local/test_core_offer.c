@@ -100,10 +100,10 @@ static void all_together_have_a_rate(void **state)
 	assert_int_equal(fix_offer(&f, "more", 80), KITH_EFULL);
 	assert_int_equal(f.n->offers->seq, KITH_SERVICE_BURST);
 	assert_int_equal(fix_withdraw(&f, "s0"), 0);
-	assert_int_equal(fix_port(&f, mid_of(&f), "s0"), 80); /* not said yet */
+	assert_int_equal(fix_port(&f, mid_of(&f), "s0"), -1); /* bad news has a reserve */
 	assert_int_equal(fix_offer(&f, "more", 80), 0);
+	assert_int_equal(fix_port(&f, mid_of(&f), "more"), -1);
 	fix_run(&f, 2 * KITH_SECOND);
-	assert_int_equal(fix_port(&f, mid_of(&f), "s0"), -1);
 	assert_int_equal(fix_port(&f, mid_of(&f), "more"), 80);
 	fix_check(&f);
 	fix_end(&f);

@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * A deployment has used up a host's rate of service records. A change that takes an instance out of
+ * the answers still reaches all members at once, and all other changes follow.
+ */
+#include "story/story.h"
+
+#include "sim/world/process.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { OWNER = 1, HOSTS = 5, JOBS = 200, LONG_TAG_BYTES = 2000 };
+enum state { PASSING, WARNING, CRITICAL, DRAINED, REMOVED };
+
+/* The instances first to end - 1, as all other members should list them. */
+struct wish {
+	uint32_t first, end;
+	enum state state;
+	uint16_t port; /* 0: any */
+};
+
+static void put(struct cluster *c, uint32_t job, enum state state, uint16_t port,
+		uint16_t tag_bytes)
+{
+	uint8_t tags[4 + LONG_TAG_BYTES] = {0x91, 0xda, (uint8_t)(tag_bytes >> 8),
+					    (uint8_t)tag_bytes};
+	char id[16];
+	const struct kith_service_def def = {
+		.name = "job",
+		.id = id,
+		.port = port,
+		.weight = 1,
+		.maintenance = state == DRAINED,
+		.health = state == CRITICAL  ? KITH_SERVICE_CRITICAL
+			  : state == WARNING ? KITH_SERVICE_WARNING
+					     : KITH_SERVICE_PASSING,
+		.tags = {tags, tag_bytes > 0 ? 4U + tag_bytes : 0},
+	};
+	struct kith_node *n = cluster_node(c, OWNER);
+
+	snprintf(id, sizeof(id), "job-%u", job);
+	memset(tags + 4, 'a' + port % 26, tag_bytes);
+	if (state == REMOVED)
+		assert_int_equal(kith_node_service_drop(n, cluster_clock(c, OWNER), id), 0);
+	else
+		assert_int_equal(kith_node_service_put(n, cluster_clock(c, OWNER), &def), 0);
+}
+
+static void change(struct cluster *c, struct wish w)
+{
+	for (uint32_t job = w.first; job < w.end; job++)
+		put(c, job, w.state, w.port, 0);
+	process_tick(&c->nodes[OWNER]);
+}
+
+static bool lists(struct cluster *c, uint32_t host, uint32_t job, const struct wish *w)
+{
+	char id[16];
+	const int len = snprintf(id, sizeof(id), "job-%u", job);
+	const struct kith_bytes bytes = {(const uint8_t *)id, (size_t)len};
+	struct kith_service s;
+
+	if (kith_node_service(cluster_node(c, host), &c->nodes[OWNER].mid, bytes, &s) != 0)
+		return w->state == REMOVED;
+	if (w->port != 0 && s.port != w->port)
+		return false;
+	return w->state == (s.maintenance			? DRAINED
+			    : s.health == KITH_SERVICE_CRITICAL ? CRITICAL
+			    : s.health == KITH_SERVICE_WARNING	? WARNING
+								: PASSING);
+}
+
+static bool all_list(struct cluster *c, void *arg)
+{
+	const struct wish *w = arg;
+
+	for (uint32_t host = 0; host < c->count; host++)
+		for (uint32_t job = w->first; host != OWNER && job < w->end; job++)
+			if (!lists(c, host, job, w))
+				return false;
+	return true;
+}
+
+static kith_us await(struct cluster *c, struct wish w, kith_us within)
+{
+	return cluster_wait(c, within, all_list, &w, "all members list the change");
+}
+
+static kith_us publish(struct cluster *c, struct wish w, kith_us within)
+{
+	change(c, w);
+	return await(c, w, within);
+}
+
+/* All members list JOBS instances. The check of each input would take most of the time. */
+static struct cluster *open_cluster(uint32_t hosts, uint64_t seed)
+{
+	struct cluster_opts o;
+	struct cluster *c;
+
+	cluster_opts_init(&o, cluster_seed(seed));
+	o.check = o.watch = o.trace = false;
+	o.share = true;
+	o.ask_us = 5 * MS;
+	c = cluster_new(hosts, &o);
+	cluster_join_all(c);
+	publish(c, (struct wish){0, JOBS, PASSING, 1}, 10 * S);
+	return c;
+}
+
+/* Three changes of each instance. The last ones, to port 4, have to wait. */
+static void deploy(struct cluster *c)
+{
+	for (uint16_t port = 2; port <= 4; port++)
+		change(c, (struct wish){0, JOBS, PASSING, port});
+}
+
+static void bad_news_overtakes_a_deployment(void **state)
+{
+	struct cluster *c = open_cluster(HOSTS, 5500);
+
+	(void)state;
+	deploy(c);
+	assert_int_equal(kith_node_services_queued(cluster_node(c, OWNER), NULL), JOBS);
+	assert_int_equal(kith_node_services_queued(cluster_node(c, OWNER), "job-7"), 1);
+	assert_int_equal(kith_node_services_queued(cluster_node(c, OWNER), "other"), 0);
+	for (enum state s = WARNING; s <= REMOVED; s++)
+		publish(c, (struct wish){JOBS - s, JOBS - s + 1, s, 4}, 500 * MS);
+	await(c, (struct wish){0, JOBS - REMOVED, PASSING, 4}, 22 * S);
+	assert_int_equal(kith_node_services_queued(cluster_node(c, OWNER), NULL), 0);
+	assert_int_equal(CLUSTER_TOTAL(c, drops.record_quota), 0);
+	cluster_free(&c);
+}
+
+/* The parts with its new tags wait too, and members need them to read the record. */
+static void a_large_service_overtakes_with_its_parts(void **state)
+{
+	struct cluster *c = open_cluster(HOSTS, 5510);
+
+	(void)state;
+	put(c, JOBS, PASSING, 1, LONG_TAG_BYTES);
+	await(c, (struct wish){JOBS, JOBS + 1, PASSING, 1}, 5 * S);
+	deploy(c);
+	put(c, JOBS, PASSING, 2, LONG_TAG_BYTES);
+	put(c, JOBS, CRITICAL, 2, LONG_TAG_BYTES);
+	process_tick(&c->nodes[OWNER]);
+	await(c, (struct wish){JOBS, JOBS + 1, CRITICAL, 2}, 500 * MS);
+	cluster_free(&c);
+}
+
+static void a_drain_of_the_host_overtakes_too(void **state)
+{
+	struct cluster *c = open_cluster(HOSTS, 5520);
+
+	(void)state;
+	deploy(c);
+	publish(c, (struct wish){0, JOBS, DRAINED, 4}, 1 * S);
+	/* Other changes continue while the host repays its debt. */
+	publish(c, (struct wish){JOBS, JOBS + 1, PASSING, 4}, 1500 * MS);
+	publish(c, (struct wish){0, JOBS, PASSING, 4}, 42 * S);
+	assert_int_equal(CLUSTER_TOTAL(c, drops.record_quota), 0);
+	cluster_free(&c);
+}
+
+static void flapping_services_delay_no_other(void **state)
+{
+	struct cluster *c = open_cluster(HOSTS, 5530);
+
+	(void)state;
+	for (uint32_t second = 0; second < 20; second++) {
+		change(c, (struct wish){0, 128, second % 2 == 0 ? CRITICAL : PASSING, 1});
+		if (second % 4 == 3) {
+			publish(c, (struct wish){JOBS - second, JOBS - second + 1, DRAINED, 1},
+				500 * MS);
+			publish(c, (struct wish){JOBS - second, JOBS - second + 1, PASSING, 1},
+				1500 * MS);
+		} else {
+			cluster_run(c, 1 * S);
+		}
+	}
+	await(c, (struct wish){0, JOBS, PASSING, 1}, 30 * S);
+	cluster_free(&c);
+}
+
+/* Members keep the services of a restarting host in their answers, so its last changes must arrive.
+ */
+static void stop_after_a_drain(uint32_t hosts, uint32_t count, bool is_lost, uint64_t seed)
+{
+	struct cluster *c = open_cluster(hosts, seed);
+	struct wish drained = {0, count, DRAINED, 4};
+
+	change(c, (struct wish){JOBS, count, PASSING, 4});
+	await(c, (struct wish){JOBS, count, PASSING, 4}, 10 * S);
+	deploy(c);
+	cluster_mute(c, OWNER, is_lost); /* the network drops the first copy */
+	change(c, drained);
+	cluster_run(c, is_lost ? 5 * MS : 0);
+	cluster_mute(c, OWNER, false);
+	assert_int_equal(cluster_announce_restart(c, OWNER, 30), 0);
+	cluster_wait_event(c, OWNER, KITH_EVENT_LEAVE_DONE, CLUSTER_ANY, 3 * S + MS);
+	cluster_crash(c, OWNER);
+	await(c, drained, 1 * S);
+
+	/* The members' limit is still used up, while the next process starts with a full budget. */
+	cluster_restart(c, OWNER);
+	change(c, (struct wish){0, count, PASSING, 5});
+	cluster_join(c, OWNER, 0);
+	await(c, (struct wish){0, count, PASSING, 5}, 10 * S);
+	cluster_free(&c);
+}
+
+static void a_stop_loses_no_bad_news(void **state)
+{
+	(void)state;
+	stop_after_a_drain(HOSTS, JOBS, false, 5540);
+	stop_after_a_drain(HOSTS, JOBS, true, 5542);
+	stop_after_a_drain(2, 512, false, 5541);
+}
+
+/* The drain was stored, but never sent. */
+static void bad_news_goes_first_after_a_crash(void **state)
+{
+	struct cluster *c = open_cluster(HOSTS, 5550);
+	const struct wish drained = {JOBS - 1, JOBS, DRAINED, 4};
+
+	(void)state;
+	deploy(c);
+	cluster_restart(c, OWNER);
+	change(c, (struct wish){0, JOBS - 1, PASSING, 4});
+	change(c, drained);
+	cluster_join(c, OWNER, 0);
+	await(c, drained, 500 * MS);
+	cluster_free(&c);
+}
+
+/* kith-services(5) quotes the result of KITH_RUNS=50. */
+static void delay_behind_a_deployment(void **state)
+{
+	static const char *const names[] = {"failed check", "drain", "drain of the host"};
+	const char *runs = getenv("KITH_RUNS");
+	static struct figures delays[3];
+
+	(void)state;
+	for (int i = 0; i < 3; i++)
+		figures_init(&delays[i], names[i]);
+	for (long run = 0; run < (runs != NULL ? strtol(runs, NULL, 10) : 1); run++) {
+		struct cluster *c = open_cluster(20, 5600 + (uint64_t)run);
+
+		deploy(c);
+		figures_add(&delays[0], publish(c, (struct wish){199, 200, CRITICAL, 4}, 60 * S));
+		figures_add(&delays[1], publish(c, (struct wish){198, 199, DRAINED, 4}, 60 * S));
+		figures_add(&delays[2], publish(c, (struct wish){0, JOBS, DRAINED, 4}, 60 * S));
+		cluster_free(&c);
+	}
+	for (int i = 0; i < 3; i++)
+		figures_print(&delays[i]);
+	for (int i = 0; i < 3; i++)
+		assert_true(figures_percentile(&delays[i], 100) <= (i < 2 ? 1 : 2) * S);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(bad_news_overtakes_a_deployment),
+		cmocka_unit_test(a_large_service_overtakes_with_its_parts),
+		cmocka_unit_test(a_drain_of_the_host_overtakes_too),
+		cmocka_unit_test(flapping_services_delay_no_other),
+		cmocka_unit_test(a_stop_loses_no_bad_news),
+		cmocka_unit_test(bad_news_goes_first_after_a_crash),
+		cmocka_unit_test(delay_behind_a_deployment),
+	};
+
+	return story_run(tests);
+}
