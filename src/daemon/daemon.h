@@ -122,8 +122,6 @@ struct kith_daemon {
 	enum kith_stage stage;
 	uint16_t back_s;                      /* the restart to announce; 0: a leave */
 	kith_us stop_began;
-	uint64_t checked_revision;            /* of the checks, when the stop last looked */
-	kith_us spread_until;                 /* a withdrawal needs this host's gossip until then */
 	int exit_code;                        /* of the run */
 };
 

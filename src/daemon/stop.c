@@ -11,11 +11,7 @@
 /* The node says LEAVE_DONE within 3 s; what is written then has a second more to get out. */
 static const double leave_patience_s = 3.5, drain_patience_s = 1., verbose_s = 300.;
 static const double checking_poll_s = .005;
-/* A service record that exceeds its rate is signed a second later. */
-static const kith_us checks_wait_us = 500 * KITH_MS, signing_wait_us = 1600 * KITH_MS;
-/* Members confirm the announcement, but no service record. */
-static const kith_us spread_us = 500 * KITH_MS, spread_each_us = 25 * KITH_MS;
-static const kith_us spread_max_us = 3 * KITH_SECOND;
+static const kith_us checks_wait_us = 500 * KITH_MS;
 
 static void end(struct kith_daemon *d)
 {
@@ -40,21 +36,12 @@ static void drain(struct kith_daemon *d)
 	enter(d, KITH_STAGE_DRAINING, drain_patience_s);
 }
 
-/* A datagram carries only a few service records, so more services need more gossip. */
-static void spread_withdrawals(struct kith_daemon *d, kith_us now)
-{
-	kith_us span_us = spread_us;
-
-	for (uint32_t i = 1; span_us < spread_max_us && kith_offers_at(d->offering.offers, i) != NULL; i++)
-		span_us += spread_each_us;
-	d->spread_until = now + span_us;
-}
-
 /* The node signs nothing after this. */
 static void announce(struct kith_daemon *d)
 {
 	const kith_us now = kith_clock_now();
 
+	kith_offers_tick(d->offering.offers, now); /* passes the last results of checks to the node */
 	if ((d->back_s > 0 && kith_node_restart(d->host.node, now, d->back_s) == 0) ||
 	    kith_node_leave(d->host.node, now) == 0)
 		enter(d, KITH_STAGE_LEAVING, leave_patience_s);
@@ -65,15 +52,9 @@ static void announce(struct kith_daemon *d)
 static void announce_once_checked(struct kith_daemon *d)
 {
 	struct kith_offers *offers = d->offering.offers;
-	const kith_us now = kith_clock_now(), waited = now - d->stop_began;
-	const bool is_owed = kith_offers_owe_withdrawal(offers);
-	const uint64_t revision = kith_checks_revision(kith_offers_checks(offers));
+	const kith_us waited_us = kith_clock_now() - d->stop_began;
 
-	if (is_owed || revision != d->checked_revision)
-		spread_withdrawals(d, now);
-	d->checked_revision = revision;
-	if ((is_owed && waited < signing_wait_us) ||
-	    (kith_checks_await_last(kith_offers_checks(offers)) && waited < checks_wait_us))
+	if (kith_checks_await_last(kith_offers_checks(offers)) && waited_us < checks_wait_us)
 		enter(d, KITH_STAGE_CHECKING, checking_poll_s);
 	else
 		announce(d);
@@ -110,7 +91,6 @@ int kith_stop_begin(struct kith_daemon *d, uint16_t back_s, const char *why)
 	}
 	/* Peers keep the services in their answers during a restart, so check them once more. */
 	d->stop_began = kith_clock_now();
-	d->checked_revision = kith_checks_revision(kith_offers_checks(d->offering.offers));
 	kith_offers_check_last(d->offering.offers, d->stop_began);
 	announce_once_checked(d);
 	return 0;
@@ -133,13 +113,7 @@ void kith_stop_revoked(struct kith_daemon *d)
 
 void kith_stop_left(struct kith_daemon *d)
 {
-	const kith_us left_us = kith_us_elapsed(kith_clock_now(), d->spread_until);
-
-	if (d->stage != KITH_STAGE_LEAVING)
-		return;
-	if (left_us > 0)
-		enter(d, KITH_STAGE_LEAVING, (double)left_us / KITH_SECOND);
-	else
+	if (d->stage == KITH_STAGE_LEAVING)
 		drain(d);
 }
 
@@ -177,12 +151,10 @@ static void on_end_signal(struct ev_loop *loop, ev_signal *signal, int events)
 static void on_shutdown(struct ev_loop *loop, ev_signal *signal, int events)
 {
 	struct kith_daemon *d = signal->data;
-	const kith_us now = kith_clock_now();
 
 	kith_log(d->host.log, SHUTDOWN, kith_f_text("why", "SIGPWR"));
 	kith_journal_note(d, "shutdown", "SIGPWR");
-	kith_offers_shut_down(d->offering.offers, now);
-	spread_withdrawals(d, now);
+	kith_offers_shut_down(d->offering.offers, kith_clock_now());
 	/* Process 1 of a container gets only one signal. */
 	if (getpid() == 1 && d->stage == KITH_STAGE_RUNNING)
 		on_end_signal(loop, signal, events);

@@ -90,8 +90,6 @@ KITH_MUST_USE int kith_offers_configure(struct kith_offers *o, kith_us now,
 struct kith_checks *kith_offers_checks(const struct kith_offers *o);
 /* Calls kith_checks_run_last() for the host and for its services that are neither drained nor external. */
 void kith_offers_check_last(struct kith_offers *o, kith_us now);
-/* Returns true if a service is drained or critical, and the node has not signed that yet. */
-bool kith_offers_owe_withdrawal(const struct kith_offers *o);
 /* One check more, or another one of its id, for the offer `service`; "": for the host, which has to have an
  * id. It goes with the offer; that of one that is configured, with the next reload. KITH_ENOTFOUND: there
  * is no such offer; KITH_EFULL: it has KITH_CHECKS_MAX; and the errors of kith_offers_put(). */

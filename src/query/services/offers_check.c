@@ -187,20 +187,6 @@ void kith_offers_check_last(struct kith_offers *o, kith_us now)
 			kith_checks_run_last(o->checks, now, o->all[i]->id);
 }
 
-bool kith_offers_owe_withdrawal(const struct kith_offers *o)
-{
-	for (uint32_t i = 0; i < o->count; i++) {
-		struct kith_service_def def;
-		struct kith_service s;
-		struct kith_verdict v;
-
-		kith_offers_def(o, o->all[i], &v, &def);
-		if ((def.maintenance || def.health == KITH_SERVICE_CRITICAL) && is_served(o, o->all[i], &s))
-			return true;
-	}
-	return false;
-}
-
 /* --- one by one ------------------------------------------------------------------------------ */
 
 int kith_offers_put_host(struct kith_offers *o, kith_us now, const struct kith_definition *d)
