@@ -242,6 +242,11 @@ int kith_node_service_check(const struct kith_node *n, const struct kith_service
 	return n->put_rc_id == NULL || strcmp(def->id, n->put_rc_id) == 0 ? n->put_rc : 0;
 }
 
+uint32_t kith_node_services_queued(const struct kith_node *n, const char *id)
+{
+	return id == NULL || (n->queued_id != NULL && strcmp(id, n->queued_id) == 0) ? n->queued : 0;
+}
+
 int kith_node_service_retract(struct kith_node *n, kith_us now, const char *id)
 {
 	return kith_node_service_drop(n, now, id);

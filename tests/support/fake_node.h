@@ -35,6 +35,8 @@ struct kith_node {
 	struct kith_service services[FAKE_SERVICES]; /* in the order of their owners */
 	uint32_t service_count;
 	int put_rc, drop_rc;
+	uint32_t queued;       /* service records that wait */
+	const char *queued_id; /* one of them, or NULL */
 	const char *put_rc_id;                       /* put_rc is of this id; NULL: of any */
 	bool put_rc_noted;                           /* and of what has a note alone */
 	struct kith_service_def puts[FAKE_PUTS];     /* as given; what they point to is the caller's */

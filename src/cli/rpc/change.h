@@ -11,7 +11,7 @@ enum kith_exit kith_change_ask(struct kith_cli *c, const char *command, struct k
 /* The same with a member's name as the only argument, or with none (NULL). Initialises *r. */
 enum kith_exit kith_change_call(struct kith_cli *c, const char *command, const char *name,
 				struct kith_reply *r);
-/* Warns if kithd applied the change but could not persist it. */
+/* Warns if kithd applied the change but could not persist it, or has not published it yet. */
 void kith_change_warn(struct kith_cli *c, const struct kith_reply *r);
 
 #endif

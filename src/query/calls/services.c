@@ -18,6 +18,14 @@ struct done {
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
 };
 
+void kith_services_write_backlog(struct kith_request *r, const char *id)
+{
+	const struct kith_node *node = r->s->host.node;
+
+	if (kith_node_services_queued(node, id[0] != '\0' ? id : NULL) > 0)
+		kith_write_key_u64(&r->w, "backlog", kith_node_services_queued(node, NULL));
+}
+
 /* "kept" is null of what is not to be kept. */
 static void end_answer(struct kith_request *r, const struct done *done)
 {
@@ -26,6 +34,7 @@ static void end_answer(struct kith_request *r, const struct done *done)
 		kith_write_key_null(&r->w, "kept");
 	else
 		kith_write_key_bool(&r->w, "kept", r->wait.is_on_disk);
+	kith_services_write_backlog(r, done->id);
 	kith_reply_end(r);
 }
 

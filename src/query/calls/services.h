@@ -16,6 +16,8 @@ void kith_services_pick(struct kith_request *r); /* services_pick.c */
 void kith_services_failover(struct kith_request *r); /* services_failover.c */
 void kith_services_failovers(struct kith_request *r);
 void kith_services_register(struct kith_request *r);
+/* Adds "backlog" to a reply if a change of this service, or with "" of any, waits for the rate limit. */
+void kith_services_write_backlog(struct kith_request *r, const char *id);
 void kith_services_import(struct kith_request *r);
 /* Answers with an error of kith_offers_put(). `d` is the refused definition, or NULL. */
 void kith_services_refuse(struct kith_request *r, const struct kith_definition *d, int rc);

@@ -110,6 +110,7 @@ static void answer(struct kith_request *r)
 		kith_write_key_bool(&r->w, "kept", r->wait.is_on_disk);
 	else
 		kith_write_key_null(&r->w, "kept");
+	kith_services_write_backlog(r, done->service);
 	kith_reply_end(r);
 }
 

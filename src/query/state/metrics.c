@@ -27,6 +27,8 @@
 	X(renewals_overdue, "live members whose renewal is late or not stored", m->expiries.overdue) \
 	X(members_expired, "running members dropped in the last hour for an expired certificate", \
 	  m->expiries.dropped) \
+	X(service_records_queued, "changes of local services that wait for the rate limit", \
+	  kith_node_services_queued(m->s->host.node, NULL)) \
 	X(drained, "1 while this host is drained: answers omit its services", is_drained(m))
 
 /* One value for each of some labels, written by the function of its name. Columns: name, meaning. */

@@ -424,6 +424,24 @@ static void drained_host(struct kith_condition *s, kith_problem_f fn, void *ctx)
 					.hint = "kith undrain", .since = KITH_NEVER, .is_note = true}, ctx);
 }
 
+/* A note, because the backlog clears by itself. */
+static void service_backlog(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	const uint32_t count = kith_node_services_queued(s->app->host.node, NULL);
+	char message[120];
+	struct kith_text t;
+
+	if (count == 0)
+		return;
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_u64(&t, count);
+	kith_text_str(&t, count == 1 ? " change of a local service is" : " changes of local services are");
+	kith_text_str(&t, " not published yet");
+	fn(s, &(struct kith_problem){.code = "services_queued", .message = message,
+				     .hint = "wait: kithd publishes 10 a second, failures and drains first",
+				     .since = KITH_NEVER, .is_note = true}, ctx);
+}
+
 /* A note, because the service works, only without these fields. */
 static void ignored_fields(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
@@ -507,6 +525,7 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	open_breakers(s, fn, ctx);
 	shared_names(s, fn, ctx);
 	drained_host(s, fn, ctx);
+	service_backlog(s, fn, ctx);
 	ignored_fields(s, fn, ctx);
 	unadvertised_service(s, fn, ctx);
 	dropped_packets(s, fn, ctx);

@@ -77,6 +77,18 @@ static void a_service_is_registered_and_withdrawn(void **state)
 	rpc_holds(refused("kith.register", "{}", "kith.register: missing argument 'name'"), "'usage'");
 }
 
+static void a_reply_shows_the_backlog_that_its_change_is_in(void **state)
+{
+	(void)state;
+	w.node->queued = 70;
+	w.node->queued_id = "web";
+	rpc_holds(ask("kith.register", "{'name':'db'}"), "'kept':true}");
+	rpc_holds(ask("kith.register", "{'name':'web','checks':[{'kind':'ttl'}]}"), "'backlog':70}");
+	rpc_holds(ask("kith.check", "{'id':'web','health':'passing'}"), "'backlog':70}");
+	rpc_holds(ask("kith.maintenance", "{'on':false}"), "'backlog':70}");
+	rpc_holds(ask("kith.status", "{}"), "70 changes of local services are not published yet");
+}
+
 static void a_service_says_how_it_is(void **state)
 {
 	static const char unknown[] = "no local check, or service with a check, has this id";
@@ -434,6 +446,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_service_is_registered_and_withdrawn),
 		TEST(a_refusal_names_its_cure),
+		TEST(a_reply_shows_the_backlog_that_its_change_is_in),
 		TEST(a_service_says_how_it_is),
 		TEST(what_is_kept_is_answered_from_the_disk),
 		TEST(a_session_is_bound_to_its_connection),

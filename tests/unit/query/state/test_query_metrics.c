@@ -342,6 +342,7 @@ static void services_are_told_by_state(void **state)
 		    "kith_services{state=\"critical\"} 1\nkith_services{state=\"doubtful\"} 0\n"
 		    "kith_services{state=\"warning\"} 0\nkith_services{state=\"passing\"} 1\n");
 	holds(text, "\nkith_service_up{service=\"web\",id=\"w\\\"1\\\\\"} 1\n");
+	holds(text, "\nkith_service_records_queued 0\n");
 	holds(text, "\nkith_service_up{service=\"cache\",id=\"cache\"} 0\n");
 	holds(text, "\nkith_service_up{service=\"old\",id=\"old\"} 0\n");
 	assert_null(strstr(text, "service=\"db\""));
