@@ -347,7 +347,7 @@ static bool is_bad_news(const struct kith_node *n, const uint8_t key[KITH_SERVIC
 	return kith_offer_is_worsened(kith_catalogue_find(n, n->own->peer, key), severity);
 }
 
-/* Members list the old version of a service until they have all its records, so these are equally urgent. */
+/* Members list the old version of a service until they have all its records, so all are as urgent. */
 static int say_all(struct kith_node *n, const struct kith_fragments *parts, bool is_urgent)
 {
 	uint32_t i;

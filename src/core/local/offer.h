@@ -46,7 +46,7 @@ struct kith_local_services {
 	uint32_t epoch;     /* that of ours in which they are signed */
 	uint32_t seq;       /* of the last record of a service in it */
 	struct kith_bucket all;
-	struct kith_bucket trickle; /* one other change a second passes while bad news has overdrawn `all` */
+	struct kith_bucket trickle; /* lets one other change a second pass while `all` is overdrawn */
 	struct kith_timer timer;
 };
 

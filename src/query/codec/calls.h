@@ -172,7 +172,7 @@
  *		at most 16. The worst is the health of the service. A command (exec) is for kith.conf alone.
  *	"registered": {"name","id","change":"added"|"changed"|"none"}
  *	"kept": whether it is on disk; null: it is not to be kept
- *	"backlog": only while the change waits for the rate limit: the number of this host's records that do.
+ *	"backlog": only while the change waits for the rate limit: how many of this host's do.
  *	Every reply about a service that has "kept" may have it.
  *	error not_allowed: the certificate does not give the name; too_big; refused: the id is somebody
  *	else's, there are 512, or this host is leaving
