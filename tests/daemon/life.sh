@@ -6,10 +6,16 @@
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 : "${tmp:?}" "${kith:?}" "${kithd:?}" "${ended=}"
 
+# The daemons restart on their ports, which no other process may take meanwhile. So the loopback address
+# is derived from this test's process id, and the ports lie below those that the kernel hands out.
+ip=127.$((1 + $$ / 65536)).$(($$ / 256 % 256)).$(($$ % 256))
+listen_b=$ip:15482
+listen_c=$ip:15483
+
 cluster a b c
-start a
-start b -o "cluster.seed=$(addr a)"
-start c -o "cluster.seed=$(addr a)"
+start a -o "network.listen=$ip:15481"
+start b -o "network.listen=$listen_b" -o "cluster.seed=$(addr a)"
+start c -o "network.listen=$listen_c" -o "cluster.seed=$(addr a)"
 for one in a b c; do
 	for other in a b c; do
 		check "$one sees $other" until_true sees $one alive $other
@@ -18,7 +24,6 @@ done
 
 # ---- the ways to end
 
-listen_b=$(addr b)
 stop b TERM
 check "TERM ends with 0" test "$ended" -eq 0
 check "and announces a restart" until_true sees a restarting b
@@ -80,13 +85,12 @@ stop b KILL
 until_true sees c failed b
 check "a failed member is forgotten" ask c forget b
 stop c KILL
-start c -o "network.listen=$(addr c)" -o "cluster.seed=$(addr a)"
+start c -o "network.listen=$listen_c" -o "cluster.seed=$(addr a)"
 check "and stays it after a crash" sees_nobody c b
 until_true sees c alive a
 
 # ---- power loss: all at once, and the one configured seed stays down
 
-listen_c=$(addr c)
 start b -o "network.listen=$listen_b"
 # What b kept says that c is alive at once, and may have an older address of it: they have met when
 # each holds what the other says of itself by now.
