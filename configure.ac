@@ -100,12 +100,13 @@ AS_IF([test "x$with_http" != xno],
 		[libmicrohttpd-dev])
 	KITH_NEED_PKG([JANSSON], [jansson >= 2.11], [jansson 2.11 or newer], [libjansson-dev])])
 AM_CONDITIONAL([HAVE_HTTP], [test "x$with_http" != xno])
-dnl Only kith-check links it.
+dnl Only kith-check links libcurl and OpenSSL.
 AC_ARG_WITH([curl],
 	[AS_HELP_STRING([--without-curl], [no health checks over HTTP])],
 	[], [with_curl=yes])
 AS_IF([test "x$with_curl" != xno],
-	[KITH_NEED_PKG([CURL], [libcurl >= 7.87], [libcurl 7.87 or newer], [libcurl4-openssl-dev])])
+	[KITH_NEED_PKG([CURL], [libcurl >= 7.74], [libcurl 7.74 or newer], [libcurl4-openssl-dev])
+	KITH_NEED_PKG([OPENSSL], [openssl >= 1.1.1], [OpenSSL 1.1.1 or newer], [libssl-dev])])
 AM_CONDITIONAL([HAVE_CURL], [test "x$with_curl" != xno])
 AC_ARG_WITH([nss],
 	[AS_HELP_STRING([--without-nss], [no libnss_kith, by which glibc finds kith.internal])],

@@ -12,7 +12,7 @@
 
 build="autoconf automake libtool make gcc libc6-dev pkg-config
 	libsodium-dev libmsgpack-dev libev-dev libc-ares-dev libldns-dev
-	libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev uthash-dev"
+	libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libssl-dev uthash-dev"
 deb="build-essential debhelper dh-nss git"
 check="g++ binutils xz-utils libcmocka-dev mandoc python3 python3-nacl python3-cryptography iproute2 procps
 	libfaketime gnuplot-nox bind9-dnsutils curl jq spin shellcheck dnsmasq-base python3-consul

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "fetch/grpc.h"
 
+#include <ctype.h>
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { FRAME_HEAD = 5, VARINT_MORE = 0x80, VARINT_BITS = 7 };
@@ -100,4 +102,44 @@ const char *kith_grpc_health_name(enum kith_grpc_health health)
 					    "the response is malformed"};
 
 	return names[health];
+}
+
+const char *kith_grpc_status_name(long status)
+{
+	static const char *const names[] = {"OK",
+					    "CANCELLED",
+					    "UNKNOWN",
+					    "INVALID_ARGUMENT",
+					    "DEADLINE_EXCEEDED",
+					    "NOT_FOUND",
+					    "ALREADY_EXISTS",
+					    "PERMISSION_DENIED",
+					    "RESOURCE_EXHAUSTED",
+					    "FAILED_PRECONDITION",
+					    "ABORTED",
+					    "OUT_OF_RANGE",
+					    "UNIMPLEMENTED",
+					    "INTERNAL",
+					    "UNAVAILABLE",
+					    "DATA_LOSS",
+					    "UNAUTHENTICATED"};
+
+	return (unsigned long)status < sizeof names / sizeof names[0] ? names[status] : "UNKNOWN";
+}
+
+void kith_grpc_decode_message(const char *message, char *out, size_t size)
+{
+	size_t len = 0;
+
+	for (const unsigned char *p = (const unsigned char *)message; *p != '\0' && len + 1 < size;
+	     p++) {
+		int byte = *p;
+
+		if (byte == '%' && isxdigit(p[1]) && isxdigit(p[2])) {
+			byte = (int)strtol((char[]){(char)p[1], (char)p[2], '\0'}, NULL, 16);
+			p += 2;
+		}
+		out[len++] = (char)(iscntrl(byte) ? ' ' : byte);
+	}
+	out[len] = '\0';
 }

@@ -25,5 +25,9 @@ enum kith_grpc_health {
 size_t kith_grpc_write_request(const char *service, uint8_t *out);
 enum kith_grpc_health kith_grpc_read_response(const uint8_t *p, size_t len);
 const char *kith_grpc_health_name(enum kith_grpc_health health);
+/* Returns the name of a code in the header grpc-status. */
+const char *kith_grpc_status_name(long status);
+/* Decodes the percent-encoded header grpc-message into one line, which is cut to fit. */
+void kith_grpc_decode_message(const char *message, char *out, size_t size);
 
 #endif

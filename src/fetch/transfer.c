@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: ISC */
 #include "fetch/transfer.h"
 #include "fetch/grpc.h"
+#include "fetch/tls.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
+#include <time.h>
 
 enum { REDIRECTS_MAX = 10, LINE_SIZE = 640 /* two host names and a port */ };
 enum { HTTP_OK = 200, HTTP_SEE_OTHER = 303 };
+enum { BODY_WAIT_MS = 1000, DAY_S = 86400 };
 
 #define SET(t, option, value) (curl_easy_setopt((t)->easy, CURLOPT_##option, value) == CURLE_OK)
 
@@ -38,54 +41,66 @@ static bool starts_with(const char *line, size_t len, const char *prefix)
 	return len >= strlen(prefix) && strncasecmp(line, prefix, strlen(prefix)) == 0;
 }
 
-/* Copies a header's value, if the line has this name and colon. */
-static bool read_header(const char *line, size_t len, const char *name, char *out, size_t size)
+/* Returns a copy of a header's value, or NULL unless the line has this name and colon. */
+static char *value_of(const char *line, size_t len, const char *name)
 {
 	size_t at = strlen(name);
 
 	if (!starts_with(line, len, name))
-		return false;
-	while (at < len && line[at] == ' ')
-		at++;
-	snprintf(out, size, "%.*s", (int)(len - at), line + at);
-	return true;
-}
-
-/* Returns NULL unless the response is a redirect to follow. */
-static const char *location_of(const struct kith_transfer *t)
-{
-	struct curl_header *location = NULL;
-	long status = 0;
-
-	(void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
-	if (t->request.kind != KITH_FETCH_HTTP || t->request.ignores_redirects ||
-	    status / 100 != 3 ||
-	    curl_easy_header(t->easy, "Location", 0, CURLH_HEADER, -1, &location) != CURLHE_OK)
 		return NULL;
-	return location->value[strspn(location->value, " \t\r\n")] != '\0' ? location->value : NULL;
+	while (at < len && (line[at] == ' ' || line[at] == '\t'))
+		at++;
+	return strndup(line + at, len - at);
 }
 
-/* Keeps HTTP's status line, or gRPC's status. libcurl passes trailers here too. */
+static bool is_redirect(const struct kith_transfer *t)
+{
+	return t->head_ms != 0 && t->status / 100 == 3 && !t->request.ignores_redirects &&
+	       t->location != NULL && *t->location != '\0';
+}
+
+static void read_grpc_header(struct kith_transfer *t, const char *line, size_t len)
+{
+	char *status = value_of(line, len, "grpc-status:");
+	char *message = value_of(line, len, "grpc-message:");
+
+	if (status != NULL)
+		t->grpc_status = strtol(status, NULL, 10);
+	if (message != NULL)
+		kith_grpc_decode_message(message, t->error, sizeof t->error);
+	free(status);
+	free(message);
+}
+
+/* Keeps the status line and the location. An interim response (1xx) is followed by another. */
+static void read_http_header(struct kith_transfer *t, const char *line, size_t len)
+{
+	(void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &t->status);
+	if (starts_with(line, len, "HTTP/")) {
+		t->len = 0;
+		add(t, line, len);
+		add(t, "\n", 1);
+	} else if (t->status >= HTTP_OK && len == 0) {
+		t->head_ms = kith_transfer_now_ms();
+	} else if (t->status >= HTTP_OK && t->location == NULL) {
+		t->location = value_of(line, len, "Location:");
+	}
+}
+
+/* libcurl passes trailers here too. */
 static size_t on_header(char *p, size_t size, size_t count, void *ctx)
 {
 	struct kith_transfer *t = ctx;
 	size_t len = size * count;
-	char number[8];
 
-	while (len > 0 && strchr("\r\n ", p[len - 1]) != NULL)
+	while (len > 0 && strchr("\r\n\t ", p[len - 1]) != NULL)
 		len--;
-	if (t->request.kind == KITH_FETCH_GRPC) {
-		if (read_header(p, len, "grpc-status:", number, sizeof number))
-			t->grpc_status = strtol(number, NULL, 10);
-		(void)read_header(p, len, "grpc-message:", t->error, sizeof t->error);
-	} else if (starts_with(p, len, "HTTP/")) {
-		t->len = 0;
-		add(t, p, len);
-		add(t, "\n", 1);
-	} else if (len == 0 && location_of(t) != NULL) {
-		return 0; /* the body of a redirect may be slow or broken, and does not matter */
-	}
-	return size * count;
+	if (t->request.kind == KITH_FETCH_GRPC)
+		read_grpc_header(t, p, len);
+	else if (t->head_ms == 0)
+		read_http_header(t, p, len);
+	/* The body of a redirect may be slow or broken, and does not matter. */
+	return is_redirect(t) ? 0 : size * count;
 }
 
 /* Ends the request once the text is full. */
@@ -109,19 +124,39 @@ static bool conclude_grpc(struct kith_transfer *t, long http_status)
 		snprintf(what, sizeof what, "not a gRPC response: HTTP status %ld", http_status);
 		return conclude(t, 0, what, "");
 	}
-	snprintf(what, sizeof what, "gRPC error %ld%s", t->grpc_status,
-		 t->error[0] != '\0' ? ": " : "");
-	return conclude(t, 0, what, t->error);
+	snprintf(what, sizeof what, "gRPC error %ld: ", t->grpc_status);
+	return conclude(t, 0, what,
+			t->error[0] != '\0' ? t->error : kith_grpc_status_name(t->grpc_status));
+}
+
+/* A request without a response counts against the service, unless kith-check may be the cause. */
+static bool conclude_failure(struct kith_transfer *t, CURLcode code, const char *detail)
+{
+	const bool needed_file = code == CURLE_COULDNT_RESOLVE_HOST ||
+				 code == CURLE_SSL_CACERT_BADFILE ||
+				 code == CURLE_PEER_FAILED_VERIFICATION;
+	const bool is_refused =
+		code == CURLE_COULDNT_CONNECT || code == CURLE_PEER_FAILED_VERIFICATION;
+
+	if (t->lacked_socket || (needed_file && kith_lacks_descriptors()))
+		return conclude(t, KITH_FETCH_SKIPPED, "kith-check cannot open a socket", "");
+	if (!is_refused && t->lost_ms > t->request.timeout_ms / 4)
+		return conclude(t, KITH_FETCH_SKIPPED, "kith-check fell behind", "");
+	return conclude(t, 0, t->error[0] != '\0' ? t->error : curl_easy_strerror(code), detail);
 }
 
 /* --- requests -------------------------------------------------------------------------------- */
 
 static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_sockaddr *to)
 {
-	const int fd = socket(to->family, to->socktype, to->protocol);
 	struct kith_transfer *t = ctx;
+	int fd;
 
 	(void)purpose;
+	if (t->is_abandoned)
+		return CURL_SOCKET_BAD;
+	t->is_resolved = true;
+	fd = socket(to->family, to->socktype, to->protocol);
 	if (fd < 0 && kith_is_shortage(errno))
 		t->lacked_socket = true;
 	return fd;
@@ -129,14 +164,14 @@ static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_so
 
 static bool set_basics(struct kith_transfer *t)
 {
-	const long left_ms = t->request.timeout_ms - t->elapsed_ms;
+	const long left_ms = t->request.timeout_ms - (long)(kith_transfer_now_ms() - t->started_ms);
 
 	return SET(t, PRIVATE, t) && SET(t, ERRORBUFFER, t->error) &&
 	       SET(t, HEADERFUNCTION, on_header) && SET(t, HEADERDATA, t) &&
 	       SET(t, WRITEFUNCTION, on_body) && SET(t, WRITEDATA, t) &&
 	       SET(t, OPENSOCKETFUNCTION, open_socket) && SET(t, OPENSOCKETDATA, t) &&
 	       SET(t, TIMEOUT_MS, left_ms > 0 ? left_ms : 1L) && SET(t, USERAGENT, "kith-check") &&
-	       SET(t, PROTOCOLS_STR, "http,https") && SET(t, NOSIGNAL, 1L) &&
+	       kith_curl_allow_only_http(t->easy) && SET(t, NOSIGNAL, 1L) &&
 	       /* A check tests whether the service accepts a new client, */
 	       SET(t, FRESH_CONNECT, 1L) && SET(t, FORBID_REUSE, 1L) &&
 	       /* and tests the service itself, whatever the environment says. */
@@ -144,16 +179,7 @@ static bool set_basics(struct kith_transfer *t)
 	       /* libcurl would keep an address for a minute, whatever its TTL. */
 	       SET(t, DNS_CACHE_TIMEOUT, 0L) &&
 	       /* Waiting for a slow lookup to end would stop all other checks. */
-	       SET(t, QUICK_EXIT, 1L);
-}
-
-static bool set_trust(struct kith_transfer *t)
-{
-	const char *file = getenv("SSL_CERT_FILE");
-
-	if (t->request.is_insecure)
-		return SET(t, SSL_VERIFYPEER, 0L) && SET(t, SSL_VERIFYHOST, 0L);
-	return file == NULL || *file == '\0' || SET(t, CAINFO, file);
+	       kith_curl_never_await_lookup(t->easy);
 }
 
 static bool append(struct curl_slist **list, const char *line)
@@ -201,7 +227,8 @@ static bool set_http(struct kith_transfer *t)
 {
 	const struct kith_fetch_request *r = &t->request;
 
-	if (!add_headers(t))
+	/* RFC 9112, section 9.3, requires this header of a client that keeps no connection. */
+	if (!add_headers(t) || !add_default_header(t, "Connection: close"))
 		return false;
 	if (strcmp(r->method, "HEAD") == 0)
 		return SET(t, NOBODY, 1L);
@@ -262,14 +289,20 @@ static bool use_tls_name(struct kith_transfer *t, CURLU *url)
 	       SET(t, CONNECT_TO, t->connect_to);
 }
 
+static bool uses_tls(const struct kith_transfer *t)
+{
+	char scheme[LINE_SIZE];
+
+	return strcmp(part_of(t->url, CURLUPART_SCHEME, 0, scheme), "https") == 0;
+}
+
 static bool set_url(struct kith_transfer *t)
 {
 	CURLU *url = curl_url_dup(t->url);
-	char scheme[LINE_SIZE], *text = NULL;
+	char *text = NULL;
 	bool is_set = url != NULL;
 
-	if (is_set && *t->request.tls_name != '\0' &&
-	    strcmp(part_of(url, CURLUPART_SCHEME, 0, scheme), "https") == 0)
+	if (is_set && *t->request.tls_name != '\0' && uses_tls(t))
 		is_set = use_tls_name(t, url);
 	is_set = is_set && curl_url_get(url, CURLUPART_URL, &text, 0) == CURLUE_OK &&
 		 SET(t, URL, text);
@@ -283,17 +316,28 @@ static void forget_request(struct kith_transfer *t)
 	curl_easy_cleanup(t->easy);
 	curl_slist_free_all(t->headers);
 	curl_slist_free_all(t->connect_to);
+	free(t->location);
+	t->location = NULL;
 	t->easy = NULL;
 	t->headers = t->connect_to = NULL;
 	t->len = 0;
-	t->is_full = false;
+	t->head_ms = 0;
+	t->is_full = t->is_resolved = false;
 }
 
 static bool send_request(struct kith_transfer *t, CURLM *multi)
 {
+	const bool is_verified = uses_tls(t) && !t->request.is_insecure;
+	const char *bad_file = is_verified ? kith_tls_refresh_trust(kith_transfer_now_ms()) : NULL;
+
 	forget_request(t);
+	if (bad_file != NULL) {
+		snprintf(t->error, sizeof t->error, "cannot load the trusted certificates from ");
+		return conclude_failure(t, CURLE_SSL_CACERT_BADFILE, bad_file);
+	}
 	t->easy = curl_easy_init();
-	if (t->easy != NULL && set_basics(t) && set_trust(t) && set_kind(t) && set_url(t) &&
+	if (t->easy != NULL && set_basics(t) && set_kind(t) && set_url(t) &&
+	    (!uses_tls(t) || kith_tls_configure(t->easy, &t->request)) &&
 	    SET(t, HTTPHEADER, t->headers) && curl_multi_add_handle(multi, t->easy) == CURLM_OK)
 		return true;
 	return conclude(t, 0, "kith-check is out of memory, or libcurl lacks HTTP/2 or TLS", "");
@@ -346,13 +390,12 @@ static CURLUcode move_to(struct kith_transfer *t, const char *location)
 	return restore_credentials(t);
 }
 
-static bool follow(struct kith_transfer *t, CURLM *multi, const char *location)
+static bool follow(struct kith_transfer *t, CURLM *multi)
 {
-	const CURLUcode code = move_to(t, location);
-	curl_off_t elapsed_us = 0;
+	const CURLUcode code = move_to(t, t->location);
 
 	if (code != CURLUE_OK)
-		return conclude(t, 0, "invalid redirect: ", curl_url_strerror(code));
+		return conclude(t, 0, "invalid redirect: ", kith_curl_url_error(code));
 	if (++t->redirects > REDIRECTS_MAX)
 		return conclude(t, 0, "more than 10 redirects", "");
 	if (t->status == HTTP_SEE_OTHER && strcmp(t->request.method, "HEAD") != 0) {
@@ -361,12 +404,18 @@ static bool follow(struct kith_transfer *t, CURLM *multi, const char *location)
 	}
 	if (t->has_left_origin)
 		t->request.body = "";
-	(void)curl_easy_getinfo(t->easy, CURLINFO_TOTAL_TIME_T, &elapsed_us);
-	t->elapsed_ms += (long)(elapsed_us / 1000);
 	return send_request(t, multi);
 }
 
 /* --- the whole ------------------------------------------------------------------------------- */
+
+int64_t kith_transfer_now_ms(void)
+{
+	struct timespec now;
+
+	(void)clock_gettime(CLOCK_MONOTONIC, &now);
+	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
 
 struct kith_transfer *kith_transfer_new(const char *packet)
 {
@@ -392,6 +441,7 @@ bool kith_transfer_start(struct kith_transfer *t, CURLM *multi)
 
 	if (!kith_fetch_request_parse(t->packet, &t->request))
 		return conclude(t, 0, "kith-check got a malformed request", "");
+	t->started_ms = kith_transfer_now_ms();
 	t->grpc_status = -1;
 	t->url = curl_url();
 	t->first_url = curl_url();
@@ -400,26 +450,22 @@ bool kith_transfer_start(struct kith_transfer *t, CURLM *multi)
 	if (code == CURLUE_OK)
 		code = curl_url_set(t->first_url, CURLUPART_URL, t->request.url, 0);
 	if (code != CURLUE_OK)
-		return conclude(t, 0, "invalid URL: ", curl_url_strerror(code));
+		return conclude(t, 0, "invalid URL: ", kith_curl_url_error(code));
 	return send_request(t, multi);
 }
 
 bool kith_transfer_end(struct kith_transfer *t, CURLM *multi, CURLcode code)
 {
-	const char *location = location_of(t);
-
 	(void)curl_multi_remove_handle(multi, t->easy);
 	(void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &t->status);
-	if (location != NULL && (code == CURLE_OK || code == CURLE_WRITE_ERROR))
-		return follow(t, multi, location);
-	if (code != CURLE_OK && !(code == CURLE_WRITE_ERROR && t->is_full)) {
-		if (t->lacked_socket ||
-		    (code == CURLE_COULDNT_RESOLVE_HOST && kith_lacks_descriptors()))
-			return conclude(t, KITH_FETCH_SKIPPED, "kith-check cannot open a socket",
-					"");
-		return conclude(t, 0, t->error[0] != '\0' ? t->error : curl_easy_strerror(code),
-				"");
-	}
+	if (is_redirect(t))
+		return follow(t, multi);
+	if (t->request.kind == KITH_FETCH_GRPC &&
+	    (code == CURLE_GOT_NOTHING || code == CURLE_HTTP2))
+		return conclude_failure(t, code, " (does the port serve gRPC?)");
+	/* The status of an HTTP response decides, whatever happens to its body. */
+	if (code != CURLE_OK && t->head_ms == 0 && !(code == CURLE_WRITE_ERROR && t->is_full))
+		return conclude_failure(t, code, "");
 	if (t->request.kind == KITH_FETCH_HANDSHAKE)
 		return conclude(t, HTTP_OK, "connected with TLS", "");
 	if (t->request.kind == KITH_FETCH_GRPC)
@@ -427,4 +473,29 @@ bool kith_transfer_end(struct kith_transfer *t, CURLM *multi, CURLcode code)
 	if (t->status == KITH_FETCH_SKIPPED)
 		t->status = 0;
 	return false;
+}
+
+/* Lifts libcurl's timeouts, so that the lookup ends in the background; see fetch/compat.h. */
+static bool abandon_lookup(struct kith_transfer *t)
+{
+	(void)(SET(t, TIMEOUT, (long)DAY_S) && SET(t, CONNECTTIMEOUT, (long)DAY_S));
+	t->is_abandoned = true;
+	snprintf(t->error, sizeof t->error, "Resolving timed out after %ld milliseconds",
+		 t->request.timeout_ms);
+	return conclude_failure(t, CURLE_OPERATION_TIMEDOUT, "");
+}
+
+bool kith_transfer_watch(struct kith_transfer *t, CURLM *multi, int64_t now_ms, int64_t lag_ms)
+{
+	const int64_t age_ms = now_ms - t->started_ms, brief_ms = t->request.timeout_ms / 32;
+
+	if (t->is_abandoned)
+		return true;
+	/* A request waits for kith-check only a few times, so brief delays cannot make it time out.
+	 * Counting them would let a busy kith-check excuse a service that hangs. */
+	if (lag_ms > brief_ms)
+		t->lost_ms += lag_ms < age_ms ? lag_ms : age_ms;
+	if (t->head_ms != 0 && now_ms - t->head_ms >= BODY_WAIT_MS)
+		return kith_transfer_end(t, multi, CURLE_OK);
+	return t->is_resolved || age_ms < t->request.timeout_ms - brief_ms || abandon_lookup(t);
 }

@@ -28,7 +28,7 @@
 #include <unistd.h>
 
 enum {
-	KITH_FETCH_SKIPPED = 1, /* STATUS: kith-check lacked the resources to ask */
+	KITH_FETCH_SKIPPED = 1, /* STATUS: kith-check lacked the resources or the time to ask */
 	KITH_FETCH_REQUEST_MAX = 16384,
 	KITH_FETCH_TEXT_MAX = 4096,
 	KITH_FETCH_PACKET_MAX = KITH_FETCH_TEXT_MAX + 64

@@ -121,6 +121,8 @@ def grpc_checks_ask_a_real_server(w):
              ({"GRPC": f"{plain}/down"}, "critical", "NOT_SERVING"),
              ({"GRPC": f"{plain}/unset"}, "critical", "UNKNOWN"),
              ({"GRPC": f"{plain}/none"}, "critical", "gRPC error 5: unknown service"),
+             ({"GRPC": f"{plain}/full"}, "critical", "^gRPC error 14: disk 100% full in Zürich$"),
+             ({"GRPC": f"{plain}/mute"}, "critical", "^gRPC error 14: UNAVAILABLE$"),
              ({"GRPC": w.plain}, "critical", ""),
              ({"GRPC": secure}, "critical", ""),
              (tls, "critical", "127.0.0.1"),

@@ -14,9 +14,12 @@ from google.protobuf.wrappers_pb2 import Int32Value, StringValue
 SERVING, NOT_SERVING = 1, 2
 # The wrappers have the same wire format as the messages of grpc.health.v1.
 STATES = {"": SERVING, "shop.Cart": SERVING, "x" * 300: SERVING, "down": NOT_SERVING, "unset": 0}
+ERRORS = {"full": "disk 100% full\nin Zürich", "mute": ""}
 
 
 def check(request, context):
+    if request.value in ERRORS:
+        context.abort(grpc.StatusCode.UNAVAILABLE, ERRORS[request.value])
     if request.value not in STATES:
         context.abort(grpc.StatusCode.NOT_FOUND, "unknown service")
     return Int32Value(value=STATES[request.value])

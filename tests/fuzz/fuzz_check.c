@@ -37,7 +37,7 @@ static void read_weights(const uint8_t *data, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	char text[KITH_CHECK_TARGET_MAX + 1] = "";
+	char text[KITH_CHECK_TARGET_MAX + 1] = "", line[16];
 	uint8_t message[sizeof(text) + KITH_GRPC_OVERHEAD];
 	struct kith_fetch_request request;
 
@@ -50,6 +50,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	/* A request is a well-formed message without a status. */
 	KITH_ASSERT(kith_grpc_read_response(message, kith_grpc_write_request(text, message)) ==
 		    KITH_GRPC_UNKNOWN);
+	kith_grpc_decode_message(text, line, sizeof(line));
+	KITH_ASSERT(strchr(line, '\n') == NULL);
 	(void)kith_fetch_request_parse(text, &request);
 	return 0;
 }

@@ -165,8 +165,11 @@ def dead_name_server(lab):
     answers = []
     try:
         for url in ("http://name.example/", "http://127.0.0.1:1/"):
-            ours.send(f"{len(answers)} 300 0 GET {url}\n".encode())
-            answers.append(ours.recv(5000).decode())
+            for _ in range(20):  # a run that kith-check skips has no result
+                ours.send(f"{len(answers)} 300 0 GET {url}\n".encode())
+                if "fell behind" not in (answer := ours.recv(5000).decode()):
+                    break
+            answers.append(answer)
     except TimeoutError:
         pass
     check("a name server that is silent keeps no other check waiting",

@@ -80,7 +80,7 @@ headers_of() {
 			'ldns/*.h' msgpack.h 'msgpack/*.h'
 		;;
 	files) echo '*' uthash.h ;;
-	fetch) echo '*' 'curl/*' ;;
+	fetch) echo '*' 'curl/*' 'openssl/*' ;;
 	client | nss | host | agent) echo '*' ;;
 	daemon) echo '*' ev.h microhttpd.h ares.h uthash.h ;;
 	cli) echo '*' msgpack.h 'msgpack/*.h' sodium.h uthash.h ;;
@@ -88,7 +88,7 @@ headers_of() {
 	sim) echo '*' sodium.h uthash.h ;;
 	esac
 }
-foreign_headers="sodium* msgpack* ldns/* jansson* ev.h microhttpd* ares* uthash.h curl/*"
+foreign_headers="sodium* msgpack* ldns/* jansson* ev.h microhttpd* ares* uthash.h curl/* openssl/*"
 
 # Symbols from outside, as one extended regular expression. What the compiler itself calls is in
 # `quiet`: stack protector, FORTIFY's twins, clang's bcmp for a memcmp that asks for equality, failed

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: ISC */
+/* fetch/compat.h: includes libcurl, and holds all differences between its versions from 7.74 on. */
+#ifndef KITH_FETCH_COMPAT_H
+#define KITH_FETCH_COMPAT_H
+
+#include <curl/curl.h>
+#include <stdbool.h>
+
+#if !CURL_AT_LEAST_VERSION(7, 78, 0)
+#define CURLU_ALLOW_SPACE 0 /* these versions always allow spaces */
+#endif
+
+static inline const char *kith_curl_url_error(CURLUcode code)
+{
+#if CURL_AT_LEAST_VERSION(7, 80, 0)
+	return curl_url_strerror(code);
+#else
+	return code == CURLUE_UNSUPPORTED_SCHEME ? "Unsupported URL scheme" : "Malformed URL";
+#endif
+}
+
+static inline bool kith_curl_allow_only_http(CURL *easy)
+{
+#if CURL_AT_LEAST_VERSION(7, 85, 0)
+	return curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK;
+#else
+	return curl_easy_setopt(easy, CURLOPT_PROTOCOLS,
+				(long)(CURLPROTO_HTTP | CURLPROTO_HTTPS)) == CURLE_OK;
+#endif
+}
+
+/* When a request times out during a lookup, libcurl blocks until the lookup ends. Older versions
+ * cannot turn that off, so kith_transfer_watch() takes over just before the timeout. */
+static inline bool kith_curl_never_await_lookup(CURL *easy)
+{
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
+	return curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK;
+#else
+	(void)easy;
+	return true;
+#endif
+}
+
+#endif
