@@ -135,9 +135,15 @@ static bool counter_of_checks(const struct kith_daemon *d, size_t *i, struct kit
 	};
 	const size_t count = sizeof rows / sizeof rows[0];
 
-	if (*i > count) {
-		*i -= count + 1;
+	if (*i > count + 1) {
+		*i -= count + 2;
 		return false;
+	}
+	if (*i > count) {
+		*c = (struct kith_rpc_counter){.group = "checks", .name = "skipped",
+					       .help = "runs without a result in time",
+					       .value = kith_checker_skips(d->checker)};
+		return true;
 	}
 	*c = (struct kith_rpc_counter){.group = "checks", .name = "http_starts",
 				       .help = "starts of kith-check",

@@ -12,7 +12,7 @@ daemon_tests = \
 	%D%/client.sh \
 	%D%/conf_syntax.sh \
 	%D%/consul.sh \
-	%D%/definitions.py \
+	%D%/checker.py %D%/definitions.py \
 	%D%/dev.sh \
 	%D%/disk.sh \
 	%D%/disk_restart.sh \

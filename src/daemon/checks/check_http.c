@@ -2,7 +2,8 @@
 /*
  * Asks kith-check (fetch/words.h), which is started with the first question. What it has not answered when
  * it dies is asked again of the next one, after a pause that doubles; so a service is not taken for
- * critical because of our own trouble, until its time-out.
+ * critical because of our own trouble. If kith-check is too slow, the check keeps its state. If it keeps
+ * exiting, the check fails at its time-out, because that needs the operator.
  */
 #include "daemon/checks/checker.h"
 #include "base/text.h"
@@ -18,13 +19,16 @@
 #include <unistd.h>
 
 static const double first_pause_s = 0.1, longest_pause_s = 30.;
+static const kith_us longest_silence = 2 * KITH_SECOND; /* of a kith-check that is late */
 static const kith_us good_life = 60 * KITH_SECOND; /* after which the pause is the first one again */
 
 struct kith_http_checker {
 	pid_t pid;         /* 0: it does not run */
 	ev_io io;
 	ev_timer again;    /* active: it is not started before */
-	kith_us started;
+	kith_us started, answered;
+	bool is_killed;    /* by kithd, because it stood still */
+	bool has_crashed;  /* it exited by itself, and has not answered since */
 	double pause_s;
 	uint64_t starts;
 };
@@ -84,6 +88,8 @@ static bool send_job(const struct kith_http_checker *h, struct kith_job *job)
 	kith_text_init(&t, packet, sizeof packet);
 	write_request(&t, job->token, &job->check);
 	job->is_sent = send(h->io.fd, packet, t.len, MSG_NOSIGNAL) == (ssize_t)t.len;
+	if (job->is_sent && !h->has_crashed)
+		kith_job_start_timeout(job); /* kith-check counts from now, too */
 	return job->is_sent;
 }
 
@@ -137,6 +143,8 @@ static void on_socket(struct ev_loop *loop, ev_io *io, int events)
 
 	while ((n = recv(io->fd, packet, sizeof packet - 1, 0)) > 0) {
 		packet[n] = '\0';
+		c->http->answered = kith_clock_now();
+		c->http->has_crashed = false;
 		take_answer(c, packet, (size_t)n);
 	}
 	if (n == 0 || (errno != EAGAIN && errno != EINTR))
@@ -213,6 +221,8 @@ void kith_check_http_ended(struct kith_checker *c, pid_t pid)
 	ev_io_stop(c->host->loop, &h->io);
 	close(h->io.fd);
 	h->pid = 0;
+	h->has_crashed = !h->is_killed;
+	h->is_killed = false;
 	for (struct kith_link *l = c->jobs.next; l != &c->jobs; l = l->next)
 		job_at(l)->is_sent = false;
 	h->pause_s = kith_clock_now() - h->started > good_life ? first_pause_s : 2 * h->pause_s;
@@ -245,13 +255,25 @@ static void start(struct kith_job *job)
 		ask(c);
 }
 
-/* One that was asked and did not even say that it got no answer stands still. */
-static void stop(struct kith_job *job)
+/* kith-check reports a service's time-out itself, so this time-out is always its own. While it answers
+ * other checks, the job keeps its place: otherwise an overloaded kith-check would only produce results
+ * that kithd no longer waits for. If it answers nothing, it is replaced. */
+static bool excuse(struct kith_job *job)
 {
-	const struct kith_http_checker *h = job->checker->http;
+	static const char why[] = "kith-check fell behind";
+	struct kith_http_checker *h = job->checker->http;
 
-	if (job->is_sent && h->pid > 0)
+	if (job->is_sent && kith_clock_now() - h->answered > longest_silence) {
 		(void)kill(h->pid, SIGKILL);
+		h->is_killed = true;
+	}
+	if (h->has_crashed)
+		return false;
+	if (h->is_killed)
+		kith_job_skip(job, why);
+	else
+		kith_job_prolong(job, why);
+	return true;
 }
 
 void kith_check_http_free(struct kith_checker *c)
@@ -273,4 +295,4 @@ uint64_t kith_check_http_starts(const struct kith_checker *c)
 }
 
 const struct kith_check_way kith_check_way_http = {
-	.start = start, .stop = stop, .late = "kith-check did not answer", .grace_s = 2.};
+	.start = start, .excuse = excuse, .late = "kith-check did not answer", .grace_s = 2.};

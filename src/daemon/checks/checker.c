@@ -12,6 +12,9 @@
 #include <string.h>
 #include <sys/wait.h>
 
+/* A time-out that fires later than this shows that kithd itself did not run. */
+static const double overdue_s = .5;
+
 static const struct kith_check_way *way_of(const struct kith_check *check)
 {
 	if (check->kind == KITH_CHECK_TCP && !check->uses_tls)
@@ -51,9 +54,15 @@ void kith_job_done(struct kith_job *job, enum kith_service_health health)
 	free(job);
 }
 
+static void report_skip(struct kith_checker *c, const char *why)
+{
+	c->skips++;
+	kith_log(c->host->log, CHECK_SKIPPED, kith_f_text("why", why));
+}
+
 static void skip(struct kith_checker *c, uint64_t token, const char *why)
 {
-	kith_log(c->host->log, CHECK_SKIPPED, kith_f_text("why", why));
+	report_skip(c, why);
 	kith_checks_skip(c->checks, kith_clock_now(), token);
 }
 
@@ -80,14 +89,35 @@ static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
 	char text[64];
 	struct kith_text t;
 
-	(void)loop;
 	(void)events;
+	if (ev_timer_remaining(loop, timer) < -overdue_s) {
+		kith_job_skip(job, "kithd fell behind");
+		return;
+	}
+	if (job->way->excuse != NULL && job->way->excuse(job))
+		return;
 	kith_text_init(&t, text, sizeof text);
 	kith_text_str(&t, job->way->late);
 	kith_text_str(&t, " within ");
 	kith_text_seconds(&t, (kith_us)job->check.timeout_ms * KITH_MS);
 	kith_job_say(job, text, "");
 	kith_job_done(job, KITH_SERVICE_CRITICAL);
+}
+
+void kith_job_start_timeout(struct kith_job *job)
+{
+	struct ev_loop *loop = job->checker->host->loop;
+
+	ev_timer_stop(loop, &job->timeout);
+	ev_now_update(loop);
+	ev_timer_set(&job->timeout, job->check.timeout_ms / 1e3 + job->way->grace_s, 0.);
+	ev_timer_start(loop, &job->timeout);
+}
+
+void kith_job_prolong(struct kith_job *job, const char *why)
+{
+	report_skip(job->checker, why);
+	kith_job_start_timeout(job);
 }
 
 struct kith_job *kith_job_find(const struct kith_checker *checker, uint64_t token)
@@ -143,9 +173,10 @@ static void start(struct kith_checker *c, const struct kith_check_run *run)
 	job->way = way_of(&job->check);
 	job->io.fd = -1;
 	kith_list_append(&c->jobs, &job->in_jobs);
-	ev_timer_init(&job->timeout, on_timeout, job->check.timeout_ms / 1e3 + job->way->grace_s, 0.);
+	ev_init(&job->timeout, on_timeout);
+	ev_set_priority(&job->timeout, -1); /* a result that is ready goes first */
 	job->timeout.data = job;
-	ev_timer_start(c->host->loop, &job->timeout);
+	kith_job_start_timeout(job);
 	if (resolve_port(job))
 		job->way->start(job);
 }
@@ -217,6 +248,11 @@ void kith_checker_free(struct kith_checker **checker)
 void kith_checker_stopping(struct kith_checker *checker)
 {
 	checker->is_stopping = true;
+}
+
+uint64_t kith_checker_skips(const struct kith_checker *checker)
+{
+	return checker->skips;
 }
 
 uint64_t kith_checker_starts(const struct kith_checker *checker)

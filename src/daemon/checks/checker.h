@@ -33,6 +33,8 @@ void kith_checker_turn(struct kith_checker *checker);
 /* kithd is stopping, and a service manager may kill its children too. From now on, a check that is
  * killed or cannot start has no result. */
 void kith_checker_stopping(struct kith_checker *checker);
+/* Returns the number of runs that had no result in time, so that their checks kept their state. */
+uint64_t kith_checker_skips(const struct kith_checker *checker);
 /* How often kith-check was started. */
 uint64_t kith_checker_starts(const struct kith_checker *checker);
 
@@ -64,6 +66,8 @@ struct kith_check_way {
 	void (*start)(struct kith_job *job);
 	/* Gives back what start() took. NULL: nothing. */
 	void (*stop)(struct kith_job *job);
+	/* Called at the time-out; optional. Returns true if it has skipped or prolonged the job. */
+	bool (*excuse)(struct kith_job *job);
 	const char *late; /* what is said when it takes too long: "... within 10.000 s" */
 	double grace_s;   /* beyond the time-out of the check */
 };
@@ -76,9 +80,14 @@ struct kith_checker {
 	struct kith_link jobs;
 	ev_signal child;
 	struct kith_http_checker *http; /* NULL: not needed yet */
+	uint64_t skips;
 	bool is_stopping;
 };
 
+/* Starts the job's time-out from now. */
+void kith_job_start_timeout(struct kith_job *job);
+/* Gives a job more time, and counts the delay as a skipped run. */
+void kith_job_prolong(struct kith_job *job, const char *why);
 /* Ends the job with what is in its output. */
 void kith_job_done(struct kith_job *job, enum kith_service_health health);
 /* Ends a job that kithd could not run. The check keeps its state. */
