@@ -6,8 +6,6 @@
 
 #include <string.h>
 
-enum { CLASS_IN = 1, TYPE_IXFR = 251, TYPE_AXFR = 252 };
-
 struct kith_dns {
 	struct kith_dns_answer a;
 	struct kith_dns_counters counters;
@@ -120,8 +118,6 @@ static unsigned find(struct kith_dns *dns, kith_us now, const struct kith_dns_qu
 {
 	struct kith_dns_answer *a = &dns->a;
 
-	if (q->class != CLASS_IN || q->type == TYPE_AXFR || q->type == TYPE_IXFR)
-		return KITH_DNS_REFUSED;
 	kith_dns_name_mean(&a->meaning, &q->name, a->set.domains, a->set.domain_count);
 	kith_dns_name_claim(&a->meaning, &q->name, a->set.networks, a->set.network_count);
 	if (a->meaning.kind == KITH_DNS_FOREIGN)

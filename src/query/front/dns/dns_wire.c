@@ -2,7 +2,7 @@
 #include "query/front/dns/dns_wire.h"
 #include "base/check.h"
 
-#include <ldns/packet.h>
+#include <ldns/rdata.h>
 #include <ldns/util.h>
 #include <ldns/wire2host.h>
 #include <string.h>
@@ -15,63 +15,87 @@ enum {
 	FLAG_CUT = 0x02,
 	FLAG_RECURSION_DESIRED = 0x01,
 	FLAG_CHECKING_DISABLED = 0x10, /* in the fourth */
-	OPT_LEN = 11
+	OPT_LEN = 11,
+	QUESTION_FIXED = 4, /* bytes behind the name: type and class */
+	RECORD_FIXED = 10,  /* and TTL and data length */
+	CLASS_IN = 1,
+	TYPE_OPT = 41,
+	TYPE_IXFR = 251,
+	TYPE_AXFR = 252
 };
 
-static unsigned count_at(const uint8_t *p, size_t at)
+static uint16_t u16_at(const uint8_t *p, size_t at)
 {
-	return (unsigned)p[at] << 8 | p[at + 1];
+	return (uint16_t)(p[at] << 8 | p[at + 1]);
 }
 
-/* What the parser is shown at all. A query has one question and perhaps one record, which is OPT. */
-static int guard(struct kith_dns_question *q, const uint8_t *p, size_t len)
+/* Reads the name at *at. Returns false unless it is valid and `fixed` more bytes follow. */
+static bool read_name(struct kith_dns_name *name, const uint8_t *p, size_t len, size_t *at, size_t fixed)
 {
-	if (len < KITH_DNS_HEADER || (p[2] & FLAG_RESPONSE) != 0)
-		return -1; /* an answer to it could go round in circles */
-	q->id = (uint16_t)count_at(p, 0);
-	q->opcode = p[2] >> 3 & 0xF;
-	q->recursion_desired = (p[2] & FLAG_RECURSION_DESIRED) != 0;
-	q->checking_disabled = (p[3] & FLAG_CHECKING_DISABLED) != 0;
-	if (q->opcode != 0)
-		return KITH_DNS_NOTIMP;
-	if (len > KITH_DNS_QUERY_MAX || count_at(p, 4) != 1 || count_at(p, 6) != 0 || count_at(p, 8) != 0 ||
-	    count_at(p, 10) > 1)
-		return KITH_DNS_FORMERR;
-	return 0;
+	ldns_rdf *rdf = NULL;
+	const bool is_valid = ldns_wire2dname(&rdf, p, len, at) == LDNS_STATUS_OK && rdf != NULL &&
+			      ldns_rdf_size(rdf) <= KITH_DNS_NAME_MAX && *at + fixed <= len;
+
+	if (is_valid) {
+		name->len = (uint8_t)ldns_rdf_size(rdf);
+		memcpy(name->b, ldns_rdf_data(rdf), name->len);
+	}
+	ldns_rdf_deep_free(rdf);
+	return is_valid;
 }
 
-static int take(struct kith_dns_question *q, const ldns_pkt *pkt)
+/* Reads the question and the OPT record, and skips the data of all records. Returns false if the message
+ * is malformed; q keeps what was read until then. */
+static bool read_sections(struct kith_dns_question *q, const uint8_t *p, size_t len)
 {
-	const ldns_rr *rr = ldns_rr_list_rr(ldns_pkt_question(pkt), 0);
-	const ldns_rdf *owner = rr != NULL ? ldns_rr_owner(rr) : NULL;
+	const unsigned questions = u16_at(p, 4), first_additional = (unsigned)u16_at(p, 6) + u16_at(p, 8);
+	size_t at = KITH_DNS_HEADER;
 
-	if (owner == NULL || ldns_rdf_size(owner) == 0 || ldns_rdf_size(owner) > KITH_DNS_NAME_MAX)
-		return KITH_DNS_FORMERR;
-	q->name.len = (uint8_t)ldns_rdf_size(owner);
-	memcpy(q->name.b, ldns_rdf_data(owner), q->name.len);
-	q->type = (uint16_t)ldns_rr_get_type(rr);
-	q->class = (uint16_t)ldns_rr_get_class(rr);
-	q->has_edns = ldns_pkt_edns(pkt);
-	q->edns_version = ldns_pkt_edns_version(pkt);
-	q->edns_size = ldns_pkt_edns_udp_size(pkt);
-	q->is_read = true;
-	return q->has_edns && q->edns_version != 0 ? KITH_DNS_BADVERS : 0;
+	for (unsigned i = 0; i < questions; i++, at += QUESTION_FIXED) {
+		if (!read_name(&q->name, p, len, &at, QUESTION_FIXED))
+			return false;
+		q->type = u16_at(p, at);
+		q->class = u16_at(p, at + 2);
+	}
+	q->is_read = questions == 1;
+	for (unsigned i = 0; i < first_additional + u16_at(p, 10); i++) {
+		struct kith_dns_name owner;
+
+		if (!read_name(&owner, p, len, &at, RECORD_FIXED))
+			return false;
+		if (i >= first_additional && u16_at(p, at) == TYPE_OPT) {
+			q->has_edns = true;
+			q->edns_size = u16_at(p, at + 2);
+			q->edns_version = p[at + 5];
+		}
+		at += RECORD_FIXED + (size_t)u16_at(p, at + 8);
+	}
+	return at <= len;
 }
 
 int kith_dns_question_read(struct kith_dns_question *q, const uint8_t *p, size_t len)
 {
-	ldns_pkt *pkt = NULL;
-	int rcode;
+	bool is_well_formed;
 
-	*q = (struct kith_dns_question){.is_read = false};
-	rcode = guard(q, p, len);
-	if (rcode != 0)
-		return rcode;
-	if (ldns_wire2pkt(&pkt, p, len) != LDNS_STATUS_OK)
+	if (len < KITH_DNS_HEADER || (p[2] & FLAG_RESPONSE) != 0)
+		return -1; /* an answer to it could go round in circles */
+	*q = (struct kith_dns_question){
+		.id = u16_at(p, 0),
+		.opcode = p[2] >> 3 & 0xF,
+		.recursion_desired = (p[2] & FLAG_RECURSION_DESIRED) != 0,
+		.checking_disabled = (p[3] & FLAG_CHECKING_DISABLED) != 0,
+	};
+	is_well_formed = read_sections(q, p, len);
+	if (q->edns_version != 0)
+		return KITH_DNS_BADVERS;
+	if (q->opcode != 0)
+		return KITH_DNS_NOTIMP;
+	if (!is_well_formed || !q->is_read || len > KITH_DNS_QUERY_MAX)
 		return KITH_DNS_FORMERR;
-	rcode = take(q, pkt);
-	ldns_pkt_free(pkt);
-	return rcode;
+	if (q->class != CLASS_IN || q->type == TYPE_AXFR || q->type == TYPE_IXFR)
+		return KITH_DNS_REFUSED;
+	/* Only a transfer needs more than one record: IXFR carries an SOA, and both may be signed. */
+	return u16_at(p, 6) != 0 || u16_at(p, 8) != 0 || u16_at(p, 10) > 1 ? KITH_DNS_FORMERR : 0;
 }
 
 const char *kith_dns_library(void)
@@ -86,9 +110,7 @@ enum {
 	 * and as data a tag with its lengths or two names. */
 	SLACK = KITH_DNS_NAME_MAX + 10 + 2 * KITH_TAGS_MAX,
 	POINTER = 0xC000, /* and to what lies below that offset */
-	POINTER_END = 0x4000,
-	CLASS_IN = 1,
-	TYPE_OPT = 41
+	POINTER_END = 0x4000
 };
 
 int kith_dns_writer_init(struct kith_dns_writer *w)

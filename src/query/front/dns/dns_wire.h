@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * query/front/dns/dns_wire.h: one message of the DNS: the question out of a query's bytes, and an
- * answer written record by record into one buffer. The bytes are ldns's to read and to write, but for
- * two things:
+ * answer written record by record into one buffer.
  *
- *	What reaches its parser has passed a guard on the header first: two TSIG records in one query are
- *	a leak there, and no query needs more than one record besides its question.
- *	Answers are not built as its objects, but written straight into a buffer, with owners as pointers to
+ *	Of a query, ldns reads only the names. The data of its records is skipped, so that even an error
+ *	can carry an OPT record (RFC 6891, 7).
+ *	Answers are written straight into a buffer of ldns, with owners as pointers to
  *	names that are already there (RFC 1035, 4.1.4). A record that does not fit is taken back whole, and
  *	the answer then says that it is cut, unless it was one that nobody asked for (RFC 2181, 9); room
  *	for the OPT record is kept from the start.

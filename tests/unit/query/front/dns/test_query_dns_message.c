@@ -125,7 +125,44 @@ static void long_queries_are_refused(void **state)
 	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_UDP, &q)),
 			    "NOERROR aa: A 10.0.0.1, A 10.1.1.7 / edns");
 	q.len = 513;
-	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_TCP, &q)), "FORMERR:");
+	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_TCP, &q)), "FORMERR: / edns");
+}
+
+/* Appends a record at the root with two bytes of data, and counts it in the header byte `count_at`. */
+static void add_record(struct dns_query *q, size_t count_at, uint16_t type)
+{
+	const uint16_t fields[] = {type, 1232, 0, 0, 2, 0};
+
+	q->p[count_at]++;
+	q->p[q->len++] = 0;
+	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+		dns_query_u16(q, fields[i]);
+}
+
+static void errors_keep_the_edns_record(void **state)
+{
+	enum { AUTHORITY = 9, ADDITIONAL = 11, OPT = 41, TSIG = 250 };
+	struct dns_query q = dns_query("consul", DNS_IXFR);
+
+	(void)state;
+	add_record(&q, AUTHORITY, DNS_SOA);
+	add_record(&q, ADDITIONAL, OPT);
+	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_UDP, &q)), "REFUSED: / edns");
+	q = dns_query_edns("consul", DNS_AXFR, 1232, 0);
+	add_record(&q, ADDITIONAL, TSIG);
+	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_TCP, &q)), "REFUSED: / edns");
+	q = dns_query_edns("consul", DNS_SOA, 1232, 0);
+	add_record(&q, ADDITIONAL, OPT);
+	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_UDP, &q)), "FORMERR: / edns");
+	q = dns_query_edns("consul", DNS_SOA, 1232, 0);
+	q.p[q.len - 1] = 4; /* options that are not there */
+	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_UDP, &q)), "FORMERR: / edns");
+	q = dns_query_edns("consul", DNS_SOA, 1232, 0);
+	q.p[2] = 0x21; /* NOTIFY */
+	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_UDP, &q)), "NOTIMP: / edns");
+	q = (struct dns_query){.p = {0x12, 0x34}, .len = 12};
+	add_record(&q, ADDITIONAL, OPT);
+	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_UDP, &q)), "FORMERR: / edns");
 }
 
 static void other_classes_are_refused(void **state)
@@ -238,6 +275,7 @@ int main(void)
 		TEST(edns_is_answered_in_kind),
 		TEST(what_is_no_question_is_not_taken_for_one),
 		TEST(long_queries_are_refused),
+		TEST(errors_keep_the_edns_record),
 		TEST(other_classes_are_refused),
 		TEST(above_its_rate_a_source_is_sent_to_tcp),
 		TEST(a_negative_answer_says_for_how_long),
