@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: ISC
 """Services at outside host names, with dnsmasq as the name server in private namespaces."""
 
+import json
 import os
 import pathlib
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -15,6 +17,7 @@ import traceback
 from interop import BUILD, Daemon, until
 
 UNSHARE = ["unshare", "--map-root-user", "--net", "--mount"]
+SILENT_PORT = 5399
 
 
 class World:
@@ -31,6 +34,7 @@ class World:
             self.dnsmasq = subprocess.Popen(
                 ["dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts",
                  "--log-queries", "--log-facility=-", "--local=/test/", f"--addn-hosts={self.hosts}",
+                 f"--server=/silent/127.0.0.1#{SILENT_PORT}",
                  f"--server=/kith.internal/127.0.0.1#{self.port}"], stderr=log)
 
     def loads(self):
@@ -46,6 +50,19 @@ class World:
     def register(self, name, host=None):
         self.kithd.kith("register", name, "--port", "80", "--addr", host or f"{name}.test")
         until(lambda: self.dig(name, "SRV")[0] == "NOERROR")
+
+    def register_all(self, name, hosts, port=80):
+        services = [{"name": name, "id": f"{name}{i}", "address": host, "port": port}
+                    for i, host in enumerate(hosts)]
+        (self.kithd.home / "all.json").write_text(json.dumps({"services": services}))
+        self.kithd.kith("register", "--file", "all.json")
+        self.kithd.kith("wait", f"service {name}>={len(hosts)}")
+
+    def reasons(self, name, kind):
+        """Returns the reasons of kith dns -v, in the order of registration, and the answer's records."""
+        dns = self.kithd.json(f"/kith/v1/dns/{name}.service?type={kind}")["dns"]
+        instances = sorted(dns["instances"], key=lambda each: int(each["id"].removeprefix(name)))
+        return [each["why"] for each in instances], [each["data"] for each in dns["answers"]]
 
     def ask(self, name, *options, kind="service"):
         return subprocess.Popen(["dig", "@127.0.0.1", "-p", self.port, "+tries=1", "+noall", "+comments",
@@ -107,6 +124,57 @@ def served_domains_are_never_looked_up(w):
     assert not re.search(r"query.*kith\.internal", w.log.read_text()), w.log.read_text()
 
 
+def a_host_name_that_does_not_resolve_hides_no_other(w):
+    w.publish("here", "192.0.2.7")
+    hosts = ["here.test", "gone.test", "gone.node.kith.internal", "gone.service.kith.internal"]
+    w.register_all("mixed", hosts)
+    w.register_all("alias", hosts, port=0)
+    assert w.dig("mixed") == ["NOERROR", "192.0.2.7"]
+    assert w.dig("alias") == ["NOERROR", "192.0.2.7", "here.test."]
+    assert w.dig("mixed", "AAAA") == ["NOERROR"]
+    for _ in range(20):
+        assert w.reasons("mixed", "A") == (["named", "type", "type", "type"], ["192.0.2.7"])
+        assert w.reasons("alias", "A")[1] == ["here.test.", "192.0.2.7"]
+        reasons, records = w.reasons("alias", "AAAA")
+        assert records == ["here.test."] and reasons == ["named", "type", "type", "type"]
+
+
+def a_host_name_without_an_answer_outlasts_no_client(w):
+    with socket.socket(type=socket.SOCK_DGRAM) as silent:
+        silent.bind(("127.0.0.1", SILENT_PORT))
+        w.register_all("half", ["here.test", "db.silent"])
+        assert w.dig("half", "AAAA", "+time=1") == ["NOERROR"]  # the patience of libnss_kith
+        assert w.dig("half", "+time=1") == ["NOERROR", "192.0.2.7"]
+
+
+def only_instances_in_the_answer_are_called_named(w):
+    w.register_all("dual", ["192.0.2.1", "2001:db8::1", "here.test", "192.0.2.2"])
+    assert w.reasons("dual", "A")[0] == ["named", "type", "type", "named"]
+    assert w.reasons("dual", "AAAA")[0] == ["type", "named", "type", "type"]
+    assert w.reasons("dual", "ANY")[0] == ["named", "named", "type", "named"]
+    assert w.reasons("dual", "SRV")[0] == ["named"] * 4
+    assert w.reasons("dual", "TXT")[0] == ["type"] * 4
+    w.kithd.conf.write_text("[dns]\nmax-addresses = 1\n")
+    w.kithd.kith("reload")
+    reasons, records = w.reasons("dual", "A")
+    wanted = ["named", "limit"] if records == ["192.0.2.1"] else ["limit", "named"]
+    assert reasons[::3] == wanted and reasons.count("named") == 1, (reasons, records)
+    w.kithd.conf.write_text("")
+    w.kithd.kith("reload")
+
+
+def a_full_answer_over_tcp_is_not_truncated(w):
+    hosts = [f"h{i:03}." + ".".join(["x" * 60] * 4) for i in range(250)]
+    w.register_all("huge", hosts)
+    text = w.ask("huge", "SRV", "+tcp").communicate()[0]
+    assert "flags: qr aa rd;" in text, text[:200]
+    reasons, records = w.reasons("huge", "SRV")
+    named = {f"1 1 80 {host}." for host, why in zip(hosts, reasons) if why == "named"}
+    assert named == set(records) == set(re.findall(r"\sSRV\s+(.*)", text)) and len(named) > 230
+    assert reasons.count("limit") == 250 - len(named) > 0
+    assert w.kithd.json("/kith/v1/stats")["stats"]["dns"]["partial"] == 2
+
+
 def a_silent_name_server_blocks_nothing(w):
     w.register("slow")
     w.dnsmasq.send_signal(signal.SIGSTOP)
@@ -140,7 +208,10 @@ def main():
     if sys.argv[1:] == ["--inside"]:
         run([the_first_query_gets_the_addresses, an_unknown_host_is_servfail_until_it_resolves,
              a_refresh_replaces_the_addresses_unless_it_fails, served_domains_are_never_looked_up,
-             a_failover_list_resolves_its_provider, a_silent_name_server_blocks_nothing])
+             a_failover_list_resolves_its_provider, a_host_name_that_does_not_resolve_hides_no_other,
+             a_host_name_without_an_answer_outlasts_no_client,
+             only_instances_in_the_answer_are_called_named, a_full_answer_over_tcp_is_not_truncated,
+             a_silent_name_server_blocks_nothing])
     elif re.search(b"no (DNS|HTTP|resolver)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
         print("1..0 # SKIP kithd is built without DNS, HTTP or c-ares")
     elif not all(map(shutil.which, ["dnsmasq", "dig", "ip", "unshare"])) or \

@@ -150,6 +150,18 @@ def every_family_resolves_at_addresses_and_host_names(w):
         assert {look_up("none", f) for f in (AF_INET, AF_INET6, AF_UNSPEC)} == {socket.EAI_NONAME}, way
 
 
+def a_host_name_that_does_not_resolve_fails_no_lookup(w):
+    for name, port in ("ported", ":80"), ("portless", ""):
+        for host in "pool", "gone":
+            w.kith("register", name + port, "--id", f"{name}-{host}", "--addr", f"{host}.test")
+        w.kith("wait", f"service {name}>=2")
+        for way in WAYS:
+            w.use(way)
+            for family in [AF_INET, AF_UNSPEC] * 5:
+                found = look_up(name, family)
+                assert isinstance(found, list) and set(found) == {"192.0.2.2", "192.0.2.3"}, (way, found)
+
+
 def above_the_rate_glibc_moves_to_tcp(w):
     w.use(DIRECT)
     w.configure("[dns]\nrate = 1\n")
@@ -277,7 +289,8 @@ def run(cases):
 def main():
     if "--inside" in sys.argv:
         socket.setdefaulttimeout(PATIENCE_S)
-        run([every_family_resolves_at_addresses_and_host_names, above_the_rate_glibc_moves_to_tcp,
+        run([every_family_resolves_at_addresses_and_host_names,
+             a_host_name_that_does_not_resolve_fails_no_lookup, above_the_rate_glibc_moves_to_tcp,
              one_address_an_answer_spreads_the_load, a_burst_over_the_connection_limit_is_answered,
              connections_that_wait_for_a_host_name_stay,
              *[an_unread_query_survives_the_idle_time] * ("--long" in sys.argv),

@@ -97,11 +97,9 @@ static void answer_from(struct msghdr *m)
 }
 
 /* This host may ask as often as it likes: nobody else can say that he is. */
-static bool is_over_rate(struct kith_dns_host *h, const struct sockaddr_storage *from, kith_us now)
+static bool is_over_rate(struct kith_dns_host *h, const struct kith_addr *source, kith_us now)
 {
-	const struct kith_addr source = kith_sockaddr_read(from);
-
-	return !kith_addr_is_loopback(&source) && !kith_dns_rate_take(&h->rate, &source, now);
+	return !kith_addr_is_loopback(source) && !kith_dns_rate_take(&h->rate, source, now);
 }
 
 /* Stores a query and its return path. Returns false when too many wait. */
@@ -131,7 +129,7 @@ static bool answer_deferred(struct kith_dns_host *h, const struct deferred *d)
 	struct msghdr reply = d->reply;
 	struct kith_bytes answer;
 
-	if (!kith_dns_try_answer(h->dns, KITH_DNS_UDP, kith_control_time(),
+	if (!kith_dns_try_answer(h->dns, KITH_DNS_UDP, NULL, kith_control_time(),
 				 (struct kith_bytes){d->query, d->len}, &answer))
 		return false;
 	reply.msg_iov = &(struct iovec){(void *)(uintptr_t)answer.p, answer.len};
@@ -164,12 +162,13 @@ static unsigned answer_batch(struct kith_dns_host *h, int fd, unsigned n)
 	unsigned count = 0;
 
 	for (unsigned i = 0; i < n; i++) {
-		const bool is_over = is_over_rate(h, &b->from[i], t.now);
+		const struct kith_addr source = kith_sockaddr_read(&b->from[i]);
+		const bool is_over = is_over_rate(h, &source, t.now);
 		const enum kith_dns_transport transport = is_over ? KITH_DNS_UDP_LIMITED : KITH_DNS_UDP;
 		const struct kith_bytes query = {b->queries[i], b->in[i].msg_len};
 		struct kith_bytes answer;
 
-		if (!kith_dns_try_answer(h->dns, transport, t, query, &answer) &&
+		if (!kith_dns_try_answer(h->dns, transport, &source, t, query, &answer) &&
 		    !defer(h, fd, &b->in[i].msg_hdr, query))
 			answer = kith_dns_answer(h->dns, transport, t, query);
 		if (answer.len == 0)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/dns_cache.h"
+#include "base/list.h"
 #include "daemon/net/resolve.h"
 #include "host/clock.h"
 
@@ -18,8 +19,8 @@ enum {
 static const kith_us refresh_after = 10 * KITH_SECOND;
 static const kith_us retry_after = KITH_SECOND;
 static const kith_us stale_after = 60 * KITH_SECOND;
-static const double wait_unknown_s = 2.;
-static const double wait_stale_s = .3; /* below the time-out of libnss_kith */
+static const double wait_short_s = .3; /* below the time-out of libnss_kith */
+static const double wait_long_s = 2.;  /* for a query without any address */
 
 struct entry {
 	char name[NAME_SIZE];
@@ -27,6 +28,7 @@ struct entry {
 	size_t count;
 	kith_us used_at, resolved_at;
 	bool is_resolving, has_failed;
+	bool is_slow;  /* the lookup has outlasted wait_short_s */
 	ev_timer wait; /* active while queries wait for the lookup */
 };
 
@@ -42,9 +44,12 @@ struct kith_dns_cache {
 static void on_wait_over(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	const struct kith_dns_cache *cache = timer->data;
+	struct entry *e = KITH_CONTAINER(timer, struct entry, wait);
 
-	(void)loop;
 	(void)events;
+	if (e->is_slow || e->count > 0)
+		ev_timer_stop(loop, timer);
+	e->is_slow = true;
 	cache->on_settled(cache->ctx);
 }
 
@@ -80,7 +85,8 @@ static void refresh(struct kith_dns_cache *cache, size_t index, kith_us now)
 	if (cache->resolver == NULL)
 		return;
 	if (age >= stale_after) {
-		ev_timer_set(&e->wait, e->count > 0 ? wait_stale_s : wait_unknown_s, 0.);
+		e->is_slow = false;
+		ev_timer_set(&e->wait, wait_short_s, wait_long_s - wait_short_s);
 		ev_timer_start(cache->loop, &e->wait);
 	}
 	e->is_resolving = true;
@@ -146,7 +152,12 @@ struct kith_dns_lookup kith_dns_cache_lookup(void *ctx, struct kith_bytes host)
 	e = cache->entries[index];
 	e->used_at = now;
 	refresh(cache, index, now);
-	return (struct kith_dns_lookup){e->addrs, e->count, ev_is_active(&e->wait) != 0};
+	return (struct kith_dns_lookup){
+		.addrs = e->addrs,
+		.count = e->count,
+		.is_pending = ev_is_active(&e->wait) && !e->is_slow,
+		.is_slow = ev_is_active(&e->wait) && e->is_slow,
+	};
 }
 
 void kith_dns_cache_expire(struct kith_dns_cache *cache)

@@ -152,7 +152,7 @@ static bool answer_all(struct connection *c)
 			return false;
 		if (c->in_len - at < HEAD + len)
 			break;
-		if (!kith_dns_try_answer(c->tcp->dns, KITH_DNS_TCP, kith_control_time(),
+		if (!kith_dns_try_answer(c->tcp->dns, KITH_DNS_TCP, NULL, kith_control_time(),
 					 (struct kith_bytes){c->in + at + HEAD, len}, &answer)) {
 			c->is_deferred = true;
 			ev_io_stop(c->tcp->host->loop, &c->io);

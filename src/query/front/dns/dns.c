@@ -6,6 +6,9 @@
 
 #include <string.h>
 
+/* A resolver adds its own EDNS options to an answer, and must still fit it into one message. */
+enum { TCP_ANSWER_MAX = 65000 };
+
 struct kith_dns {
 	struct kith_dns_answer a;
 	struct kith_dns_counters counters;
@@ -99,7 +102,7 @@ static size_t limit_of(const struct kith_dns *dns, enum kith_dns_transport trans
 	size_t limit = q->has_edns ? q->edns_size : 0;
 
 	if (transport == KITH_DNS_TCP)
-		return KITH_DNS_MESSAGE_MAX;
+		return TCP_ANSWER_MAX;
 	if (limit > dns->a.set.udp_limit)
 		limit = dns->a.set.udp_limit;
 	return limit > KITH_DNS_UDP_LEAST ? limit : KITH_DNS_UDP_LEAST;
@@ -134,7 +137,8 @@ static void count(struct kith_dns *dns, enum kith_dns_transport transport, unsig
 
 	c->queries++;
 	c->queries_tcp += transport == KITH_DNS_TCP;
-	c->truncated += dns->a.w.is_cut;
+	c->truncated += dns->a.w.is_cut && transport != KITH_DNS_TCP;
+	c->partial += dns->a.w.is_cut && transport == KITH_DNS_TCP;
 	c->limited += transport == KITH_DNS_UDP_LIMITED;
 	c->nxdomain += rcode == KITH_DNS_NXDOMAIN;
 	c->refused += rcode == KITH_DNS_REFUSED;
@@ -169,6 +173,7 @@ static struct kith_bytes respond(struct kith_dns *dns, enum kith_dns_transport t
 	if (rcode == KITH_DNS_SERVFAIL || rcode == KITH_DNS_REFUSED)
 		kith_dns_begin(w, &q, limit_of(dns, transport, &q)); /* nothing that was half written */
 	count(dns, transport, rcode);
+	w->is_cut &= transport != KITH_DNS_TCP; /* the flag asks for a retry over TCP */
 	/* A rate-limited answer needs AA too: without it, glibc discards an empty answer. */
 	return kith_dns_end(w, &q, rcode, rcode == KITH_DNS_NOERROR || rcode == KITH_DNS_NXDOMAIN,
 			    dns->a.set.udp_limit);
@@ -177,12 +182,15 @@ static struct kith_bytes respond(struct kith_dns *dns, enum kith_dns_transport t
 struct kith_bytes kith_dns_answer(struct kith_dns *dns, enum kith_dns_transport transport,
 				  struct kith_rpc_time t, struct kith_bytes query)
 {
+	dns->a.client = NULL;
 	return respond(dns, transport, t, query, false);
 }
 
-bool kith_dns_try_answer(struct kith_dns *dns, enum kith_dns_transport transport, struct kith_rpc_time t,
-			 struct kith_bytes query, struct kith_bytes *answer)
+bool kith_dns_try_answer(struct kith_dns *dns, enum kith_dns_transport transport,
+			 const struct kith_addr *client, struct kith_rpc_time t, struct kith_bytes query,
+			 struct kith_bytes *answer)
 {
+	dns->a.client = client;
 	*answer = respond(dns, transport, t, query, true);
 	return !dns->a.has_pending_host;
 }

@@ -21,6 +21,7 @@
 	X(queries, "queries answered") \
 	X(queries_tcp, "queries answered over TCP") \
 	X(truncated, "truncated answers; the client retries over TCP") \
+	X(partial, "TCP answers that omit instances, because a DNS message cannot hold them all") \
 	X(nxdomain, "NXDOMAIN answers: no such name, or no usable instance") \
 	X(refused, "queries refused: other domains, or zone transfers") \
 	X(malformed, "malformed queries") \
@@ -57,6 +58,7 @@ struct kith_dns_lookup {
 	const struct kith_addr *addrs;
 	size_t count;    /* 0: unknown */
 	bool is_pending; /* a better result is expected soon */
+	bool is_slow;    /* a result is still possible, but only worth the wait without any other address */
 };
 
 /* Must not block. `host` is a valid, non-empty name from the service catalogue. */
@@ -97,10 +99,11 @@ struct kith_bytes kith_dns_answer(struct kith_dns *dns, enum kith_dns_transport 
 				  struct kith_rpc_time t, struct kith_bytes query);
 
 /* Like kith_dns_answer(), but returns false and counts nothing while a lookup is pending. The caller
- * repeats the query when the lookup has settled. */
+ * repeats the query when the lookup has settled. `client` may be NULL; if an SRV answer does not fit, each
+ * client address gets a subset of its own. */
 KITH_MUST_USE bool kith_dns_try_answer(struct kith_dns *dns, enum kith_dns_transport transport,
-				       struct kith_rpc_time t, struct kith_bytes query,
-				       struct kith_bytes *answer);
+				       const struct kith_addr *client, struct kith_rpc_time t,
+				       struct kith_bytes query, struct kith_bytes *answer);
 /* Sets the source of addresses for outside host names. Without one, all are unknown. */
 void kith_dns_set_lookup(struct kith_dns *dns, kith_dns_lookup_f lookup, void *ctx);
 

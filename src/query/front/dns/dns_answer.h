@@ -36,6 +36,7 @@ enum { KITH_DNS_TARGETS_MAX = KITH_DNS_MESSAGE_MAX / (2 + 10 + 6 + 3) };
 /* What SRV records point to: where its name lies in the message, and whose addresses are to be added. */
 struct kith_dns_target {
 	uint16_t at;
+	const char *name;                 /* the same bytes; the empty label ends them */
 	const struct kith_member *member; /* NULL: addr, or none */
 	struct kith_addr addr;            /* family 0: none */
 };
@@ -55,7 +56,11 @@ struct kith_dns_answer {
 	bool has_memory;
 	kith_dns_lookup_f lookup;
 	void *lookup_ctx;
-	bool has_unknown_host, has_pending_host;
+	const struct kith_addr *client; /* borrowed during an answer; NULL: this host */
+	bool has_known_host;            /* an instance has an address, of whatever family */
+	bool has_unknown_host, has_slow_host, has_pending_host;
+	uint32_t names_left; /* host names and service names that the answer may still follow */
+	uint32_t addrs_put;  /* rises with each address that the answer takes or already has */
 	struct kith_dns_once places, hosts; /* that the answer names */
 	struct kith_dns_target targets[KITH_DNS_TARGETS_MAX]; /* each host once */
 	uint32_t target_count;

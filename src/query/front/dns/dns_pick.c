@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/dns/dns_pick.h"
 #include "base/bytes.h"
+#include "base/cur.h"
 #include "base/mem.h"
 #include "query/front/dns/dns_name.h"
 
@@ -143,6 +144,15 @@ static void order(struct kith_dns_picked *p, const struct sight *s, uint32_t fir
 	kith_rng_shuffle(rng, p->places + first + near, end - first - near);
 }
 
+void kith_dns_shuffle(struct kith_dns_picked *p, struct kith_rng *rng)
+{
+	const struct sight s = {&p->wanted, p->range.directory, p->reach_us};
+	const uint32_t sound = sift(p, 0, p->count, is_sound, &s);
+
+	order(p, &s, 0, sound, rng);
+	order(p, &s, sound, p->count, rng);
+}
+
 static bool load_range(struct kith_dns_picked *p, const struct kith_alloc *alloc)
 {
 	void *places = p->places, *offers = p->offers;
@@ -162,6 +172,7 @@ void kith_dns_picked_fini(struct kith_dns_picked *p, const struct kith_alloc *al
 {
 	kith_mem_free(alloc, p->places);
 	kith_mem_free(alloc, p->offers);
+	kith_mem_free(alloc, p->heap);
 }
 
 static void select_wanted(struct kith_dns_picked *p, struct kith_directory *d)
@@ -180,10 +191,10 @@ int kith_dns_pick(struct kith_dns_picked *p, struct kith_directory *d,
 		  const struct kith_dns_wanted *w, struct kith_rng *rng, const struct kith_alloc *alloc)
 {
 	struct sight s = {.wanted = w, .directory = d};
-	uint32_t kept, sound;
+	uint32_t kept;
 
 	p->range = kith_directory_offers(d, w->name);
-	p->count = 0;
+	p->count = p->named = 0;
 	p->is_above = false;
 	if (!load_range(p, alloc))
 		return KITH_ENOMEM;
@@ -204,8 +215,66 @@ int kith_dns_pick(struct kith_dns_picked *p, struct kith_directory *d,
 	/* A suspicion may rest on other members alone, so it removes no near instance. */
 	if (kept > 0 && kept >= w->zone_min)
 		p->count = d->routing.is_classic ? kept : sift(p, 0, p->count, is_near, &s);
-	sound = sift(p, 0, p->count, is_sound, &s);
-	order(p, &s, 0, sound, rng);
-	order(p, &s, sound, p->count, rng);
+	p->reached = p->count;
+	p->reach_us = s.reach_us;
+	kith_dns_shuffle(p, rng);
 	return 0;
+}
+
+/* --- a stable subset ------------------------------------------------------------------------- */
+
+/* A rank has three bits of preference, then a hash, and in its low half the place. The highest wins. */
+static uint64_t rank_of(const struct kith_dns_picked *p, uint32_t place, uint64_t key,
+			const struct sight *s)
+{
+	const struct kith_offer *o = p->offers[place];
+	/* Any of its reporters may stand for an external instance. */
+	const uint64_t owner = o->route.is_external ? 0 : kith_get_u64(o->service.owner.b);
+	const uint64_t hash = kith_rng_mix(kith_rng_mix(key ^ owner) ^ kith_get_u64(o->service.key));
+
+	return (uint64_t)is_sound(o, s) << 63 | (uint64_t)has_weight(o, s) << 62 |
+	       (uint64_t)is_near(o, s) << 61 | hash >> 35 << 32 | place;
+}
+
+static void sink(uint64_t *heap, size_t count, size_t i)
+{
+	const uint64_t rank = heap[i];
+
+	for (size_t child = 2 * i + 1; child < count; i = child, child = 2 * i + 1) {
+		child += child + 1 < count && heap[child + 1] > heap[child];
+		if (heap[child] < rank)
+			break;
+		heap[i] = heap[child];
+	}
+	heap[i] = rank;
+}
+
+bool kith_dns_rank(struct kith_dns_picked *p, uint64_t key, const struct kith_alloc *alloc)
+{
+	const struct sight s = {&p->wanted, p->range.directory, p->reach_us};
+	void *heap = p->heap;
+
+	if (!kith_mem_grow(alloc, &heap, &p->heap_room, p->count, sizeof(*p->heap)))
+		return false;
+	p->heap = heap;
+	p->heap_count = p->count;
+	for (uint32_t i = p->count; i-- > 0;) {
+		p->heap[i] = rank_of(p, p->places[i], key, &s);
+		sink(p->heap, p->count, i);
+	}
+	return true;
+}
+
+void kith_dns_rank_next(struct kith_dns_picked *p)
+{
+	p->places[p->count - p->heap_count] = (uint32_t)p->heap[0];
+	p->heap[0] = p->heap[--p->heap_count];
+	sink(p->heap, p->heap_count, 0);
+}
+
+void kith_dns_rank_end(struct kith_dns_picked *p)
+{
+	for (uint32_t i = 0; i < p->heap_count; i++)
+		p->places[p->count - 1 - i] = (uint32_t)p->heap[i];
+	p->heap_count = 0;
 }

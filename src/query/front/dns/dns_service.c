@@ -2,18 +2,21 @@
 #include "query/front/dns/dns_service.h"
 #include "base/addr.h"
 #include "base/check.h"
+#include "base/cur.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "query/front/dns/dns_record.h"
 #include "query/services/failover.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum {
 	SRV_PRIORITY = 1,
+	SRV_LEAST = 25, /* bytes of an SRV record to "a.node", without the domain */
 	LOOKUP_ADDRS_MAX = 32, /* of one outside host name */
 	HOPS_MAX = 4,    /* from one service to another */
-	LOOKUPS_MAX = 16 /* outside host names in one answer */
+	NAMES_MAX = 16   /* host names and service names that one answer follows */
 };
 
 /* --- where an instance is -------------------------------------------------------------------- */
@@ -86,245 +89,7 @@ static bool addr_of(const struct kith_dns_answer *a, const struct kith_offer *o,
 	return !has_own && member_addr(o->member, type, addr);
 }
 
-/* --- addresses ------------------------------------------------------------------------------- */
-
-/* Writes an address unless the answer has it. Returns false when the message is full. */
-static bool put_addr_once(struct kith_dns_answer *a, const struct kith_addr *addr)
-{
-	const size_t len = addr->family == 4 ? 4 : 16;
-	uint16_t *at = kith_dns_once(&a->hosts, addr->ip, len);
-
-	if (*at != 0)
-		return true;
-	if (!kith_dns_put_service_addr(a, addr))
-		return false;
-	*at = (uint16_t)(kith_dns_at(&a->w) - len);
-	return true;
-}
-
-/* Looks up the instance's host name, unless it lies in a served domain: that would loop. */
-static struct kith_dns_lookup look_up(struct kith_dns_answer *a, const struct kith_offer *o)
-{
-	struct kith_dns_lookup found = {.count = 0};
-	struct kith_dns_meaning meaning;
-	struct kith_dns_name name;
-	struct kith_bytes host;
-	struct kith_addr addr;
-
-	if (!own_place(o, &addr, &host) || host.len == 0 || !kith_dns_name_read(&name, host))
-		return found;
-	kith_dns_name_mean(&meaning, &name, a->set.domains, a->set.domain_count);
-	if (meaning.kind != KITH_DNS_FOREIGN)
-		return found;
-	if (a->lookup != NULL)
-		found = a->lookup(a->lookup_ctx, host);
-	a->has_unknown_host |= found.count == 0;
-	a->has_pending_host |= found.is_pending;
-	return found;
-}
-
-static bool put_shuffled(struct kith_dns_answer *a, const struct kith_dns_lookup *found,
-			 enum kith_dns_type type)
-{
-	uint32_t order[LOOKUP_ADDRS_MAX], count = 0;
-
-	for (uint32_t i = 0; i < found->count && count < LOOKUP_ADDRS_MAX; i++)
-		if (kith_dns_fits(&found->addrs[i], type))
-			order[count++] = i;
-	kith_rng_shuffle(&a->rng, order, count);
-	for (uint32_t i = 0; i < count; i++)
-		if (!put_addr_once(a, &found->addrs[order[i]]))
-			return false;
-	return true;
-}
-
-static bool put_outside_addrs(struct kith_dns_answer *a, enum kith_dns_type type)
-{
-	kith_dns_once_init(&a->hosts, &a->w, &a->rng, KITH_DNS_ONCE_ROOM / 2);
-	for (uint32_t i = 0; i < a->picked.count && i < LOOKUPS_MAX; i++) {
-		const struct kith_dns_lookup found = look_up(a, kith_dns_picked_at(&a->picked, i));
-
-		if (!put_shuffled(a, &found, type))
-			return false;
-	}
-	return true;
-}
-
-static bool has_addrs(const struct kith_dns_answer *a)
-{
-	struct kith_addr addr;
-
-	for (uint32_t i = 0; i < a->picked.count; i++) {
-		const struct kith_offer *o = kith_dns_picked_at(&a->picked, i);
-
-		if (addr_of(a, o, KITH_DNS_TYPE_A, &addr) || addr_of(a, o, KITH_DNS_TYPE_AAAA, &addr))
-			return true;
-	}
-	return false;
-}
-
-static bool put_addrs(struct kith_dns_answer *a, enum kith_dns_type type)
-{
-	struct kith_addr addr;
-
-	if (!has_addrs(a))
-		return put_outside_addrs(a, type);
-	kith_dns_once_init(&a->hosts, &a->w, &a->rng, a->picked.count);
-	for (uint32_t i = 0; i < a->picked.count; i++)
-		if (addr_of(a, kith_dns_picked_at(&a->picked, i), type, &addr) && !put_addr_once(a, &addr))
-			return false;
-	return true;
-}
-
-static void answer_chain(struct kith_dns_answer *a);
-
-/* Adds the addresses of the CNAME's target, the picked instance `i`: a stub resolver follows no CNAME. */
-static void follow_alias(struct kith_dns_answer *a, uint32_t i, const struct kith_dns_name *host)
-{
-	const uint32_t count = a->picked.count;
-
-	a->alias = kith_dns_at(&a->w) - host->len;
-	a->picked.count = i + 1; /* the earlier ones have no valid name */
-	answer_chain(a);
-	a->picked.count = count;
-}
-
-/* Writes a CNAME to the host name of the first picked instance. */
-static void put_alias(struct kith_dns_answer *a)
-{
-	for (uint32_t i = 0; i < a->picked.count; i++) {
-		struct kith_dns_name host;
-		struct kith_bytes text;
-		struct kith_addr addr;
-
-		if (!own_place(kith_dns_picked_at(&a->picked, i), &addr, &text) || addr.family != 0 ||
-		    !kith_dns_name_read(&host, text))
-			continue;
-		if (kith_dns_put_name(a, KITH_DNS_TYPE_CNAME, &host) && a->q->type != KITH_DNS_TYPE_ANY)
-			follow_alias(a, i, &host);
-		return;
-	}
-}
-
-/* A CNAME excludes every other record at its name (RFC 1034, 3.6.2). A service is therefore an alias only
- * if no instance has a port or a known address. All instances count, because the picked ones vary with the
- * query type. */
-static bool is_alias(const struct kith_dns_answer *a)
-{
-	struct kith_addr addr;
-
-	for (uint32_t i = 0; i < a->picked.range.count; i++) {
-		const struct kith_offer *o = kith_range_offer(&a->picked.range, i);
-
-		if (o->service.port != 0 || addr_of(a, o, KITH_DNS_TYPE_A, &addr) ||
-		    addr_of(a, o, KITH_DNS_TYPE_AAAA, &addr))
-			return false;
-	}
-	return true;
-}
-
-static void answer_addrs(struct kith_dns_answer *a)
-{
-	if (kith_dns_asks(a, KITH_DNS_TYPE_A) && !put_addrs(a, KITH_DNS_TYPE_A))
-		return;
-	if (kith_dns_asks(a, KITH_DNS_TYPE_AAAA))
-		(void)put_addrs(a, KITH_DNS_TYPE_AAAA);
-}
-
-/* --- SRV ------------------------------------------------------------------------------------- */
-
-/* HEX.addr.DOMAIN */
-static bool addr_name(struct kith_dns_name *n, const struct kith_addr *addr,
-		      const struct kith_dns_name *domain)
-{
-	char hex[2 * sizeof(addr->ip) + 1];
-
-	kith_hex_write(addr->ip, addr->family == 4 ? 4 : 16, hex);
-	n->len = 0;
-	return kith_dns_name_label(n, kith_bytes_of(hex)) &&
-	       kith_dns_name_label(n, kith_bytes_of("addr")) && kith_dns_name_end(n, domain);
-}
-
-/* false: it is nowhere. */
-static bool find_target(const struct kith_dns_answer *a, const struct kith_offer *o,
-			struct kith_dns_name *name, struct kith_dns_target *t)
-{
-	const struct kith_dns_name *domain = &a->set.domains[a->meaning.domain];
-	struct kith_bytes text;
-
-	*t = (struct kith_dns_target){.member = NULL};
-	if (own_place(o, &t->addr, &text))
-		return t->addr.family != 0 ? addr_name(name, &t->addr, domain)
-					   : kith_dns_name_read(name, text);
-	if (!kith_directory_index(a->directory, o->member).is_hidden &&
-	    kith_dns_node_name(name, o->member, domain)) {
-		t->member = o->member;
-		return true;
-	}
-	/* A name that another member has, too, or that the DNS cannot spell, like "a..b". */
-	t->addr = o->member->addrs[0];
-	return o->member->addr_count > 0 && addr_name(name, &t->addr, domain);
-}
-
-static bool put_srv(struct kith_dns_answer *a, const struct kith_offer *o,
-		    const struct kith_dns_name *target)
-{
-	kith_dns_record(&a->w, KITH_DNS_ANSWER, KITH_DNS_QUESTION, KITH_DNS_TYPE_SRV, a->set.ttl_s);
-	kith_dns_put_u16(&a->w, SRV_PRIORITY);
-	kith_dns_put_u16(&a->w, o->service.weight);
-	kith_dns_put_u16(&a->w, o->service.port);
-	kith_dns_put_bytes(&a->w, target->b, target->len);
-	return kith_dns_record_end(&a->w);
-}
-
-/* One port of one host is one instance to whoever asks, even if it was registered twice. false: there is no
- * room for it. */
-static bool put_place(struct kith_dns_answer *a, const struct kith_offer *o)
-{
-	uint8_t place[2 + KITH_DNS_NAME_MAX] = {(uint8_t)(o->service.port >> 8), (uint8_t)o->service.port};
-	struct kith_dns_target t;
-	struct kith_dns_name name;
-	uint16_t *said, *host;
-
-	if (!find_target(a, o, &name, &t))
-		return true;
-	memcpy(place + 2, name.b, name.len);
-	said = kith_dns_once(&a->places, place, 2u + name.len);
-	if (*said != 0)
-		return true;
-	if (!put_srv(a, o, &name))
-		return false;
-	t.at = (uint16_t)(kith_dns_at(&a->w) - name.len);
-	*said = t.at - 2;
-	host = kith_dns_once(&a->hosts, name.b, name.len);
-	if (*host != 0)
-		return true;
-	*host = t.at;
-	KITH_ASSERT(a->target_count < KITH_DNS_TARGETS_MAX);
-	a->targets[a->target_count++] = t;
-	return true;
-}
-
-static void answer_srv(struct kith_dns_answer *a)
-{
-	bool has_room = true;
-
-	kith_dns_once_init(&a->places, &a->w, &a->rng, a->picked.count);
-	kith_dns_once_init(&a->hosts, &a->w, &a->rng, a->picked.count);
-	a->target_count = 0;
-	for (uint32_t i = 0; i < a->picked.count && has_room; i++)
-		has_room = put_place(a, kith_dns_picked_at(&a->picked, i));
-	for (uint32_t i = 0; i < a->target_count && has_room; i++) {
-		const struct kith_dns_target *t = &a->targets[i];
-
-		if (t->member != NULL)
-			has_room = kith_dns_add_addrs(a, t->at, t->member);
-		else if (t->addr.family != 0)
-			has_room = kith_dns_put_addr(a, KITH_DNS_ADDITIONAL, t->at, &t->addr);
-	}
-}
-
-/* --- all ------------------------------------------------------------------------------------- */
+/* --- selection ------------------------------------------------------------------------------- */
 
 /* Replaces a failover list with the entry that answers, or else with a name that no service has. */
 static void follow_list(const struct kith_dns_answer *a, struct kith_dns_meaning *m)
@@ -385,40 +150,379 @@ static bool pick(struct kith_dns_answer *a, const struct kith_dns_meaning *meani
 	return true;
 }
 
-/* Returns whether the picked instances have no address and the first one names another service. */
-static bool names_service(const struct kith_dns_answer *a, struct kith_dns_name *name,
-			  struct kith_dns_meaning *next)
+/* --- addresses ------------------------------------------------------------------------------- */
+
+/* Writes an address unless the answer has it. Returns false when the message is full. */
+static bool put_addr_once(struct kith_dns_answer *a, const struct kith_addr *addr)
 {
+	const size_t len = addr->family == 4 ? 4 : 16;
+	uint16_t *at = kith_dns_once(&a->hosts, addr->ip, len);
+
+	if (*at == 0) {
+		if (!kith_dns_put_service_addr(a, addr))
+			return false;
+		*at = (uint16_t)(kith_dns_at(&a->w) - len);
+	}
+	a->addrs_put++;
+	return true;
+}
+
+static struct kith_dns_lookup look_up(struct kith_dns_answer *a, struct kith_bytes host)
+{
+	const struct kith_dns_lookup found =
+		a->lookup != NULL ? a->lookup(a->lookup_ctx, host) : (struct kith_dns_lookup){.count = 0};
+
+	a->has_known_host |= found.count > 0;
+	a->has_unknown_host |= found.count == 0;
+	a->has_pending_host |= found.is_pending;
+	a->has_slow_host |= found.is_slow;
+	return found;
+}
+
+static bool put_shuffled(struct kith_dns_answer *a, const struct kith_dns_lookup *found,
+			 enum kith_dns_type type)
+{
+	uint32_t order[LOOKUP_ADDRS_MAX], count = 0;
+
+	for (uint32_t i = 0; i < found->count && count < LOOKUP_ADDRS_MAX; i++)
+		if (kith_dns_fits(&found->addrs[i], type))
+			order[count++] = i;
+	kith_rng_shuffle(&a->rng, order, count);
+	for (uint32_t i = 0; i < count; i++)
+		if (!put_addr_once(a, &found->addrs[order[i]]))
+			return false;
+	return true;
+}
+
+static bool has_addrs(const struct kith_dns_answer *a)
+{
+	struct kith_addr addr;
+
+	for (uint32_t i = 0; i < a->picked.count; i++) {
+		const struct kith_offer *o = kith_dns_picked_at(&a->picked, i);
+
+		if (addr_of(a, o, KITH_DNS_TYPE_A, &addr) || addr_of(a, o, KITH_DNS_TYPE_AAAA, &addr))
+			return true;
+	}
+	return false;
+}
+
+static bool put_addrs(struct kith_dns_answer *a, enum kith_dns_type type, int hops);
+
+/* Writes the addresses of another service. Preserves a->picked. */
+static bool put_service(struct kith_dns_answer *a, struct kith_dns_meaning *service,
+			enum kith_dns_type type, int hops)
+{
+	const struct kith_dns_picked outer = a->picked;
+	bool has_room;
+
+	a->picked = (struct kith_dns_picked){.places = NULL};
+	follow_list(a, service);
+	has_room = pick(a, service, false) && put_addrs(a, type, hops);
+	kith_dns_picked_fini(&a->picked, a->directory->alloc);
+	a->picked = outer;
+	return has_room;
+}
+
+/* Writes the addresses behind an instance's host name. A name in a served domain is never looked up,
+ * because that would loop. */
+static bool put_host(struct kith_dns_answer *a, const struct kith_offer *o, enum kith_dns_type type,
+		     int hops)
+{
+	struct kith_dns_meaning meaning;
+	struct kith_dns_name name;
 	struct kith_bytes host;
 	struct kith_addr addr;
 
-	if (a->picked.count == 0 || has_addrs(a) ||
-	    !own_place(kith_dns_picked_at(&a->picked, 0), &addr, &host) || !kith_dns_name_read(name, host))
-		return false;
-	kith_dns_name_mean(next, name, a->set.domains, a->set.domain_count);
-	return next->kind == KITH_DNS_SERVICE && !next->is_srv && kith_dns_find_zone(a, &next->zone);
+	a->names_left--;
+	if (!own_place(o, &addr, &host) || host.len == 0 || !kith_dns_name_read(&name, host))
+		return true;
+	kith_dns_name_mean(&meaning, &name, a->set.domains, a->set.domain_count);
+	if (meaning.kind == KITH_DNS_FOREIGN) {
+		const struct kith_dns_lookup found = look_up(a, host);
+
+		return put_shuffled(a, &found, type);
+	}
+	if (hops == HOPS_MAX || meaning.kind != KITH_DNS_SERVICE || meaning.is_srv ||
+	    !kith_dns_find_zone(a, &meaning.zone))
+		return true;
+	return put_service(a, &meaning, type, hops + 1);
 }
 
-/* Answers with the addresses at the end of a chain of services. Preserves a->picked for kith dns. */
-static void answer_chain(struct kith_dns_answer *a)
+static void begin_addrs(struct kith_dns_answer *a, uint32_t most)
 {
-	const struct kith_dns_picked first = a->picked;
-	struct kith_dns_meaning next;
-	struct kith_dns_name name;
-	int hops = 0;
+	kith_dns_once_init(&a->hosts, &a->w, &a->rng, most);
+	a->names_left = NAMES_MAX;
+}
 
-	while (hops < HOPS_MAX && names_service(a, &name, &next)) {
-		if (hops++ == 0)
-			a->picked = (struct kith_dns_picked){.places = NULL};
-		follow_list(a, &next);
-		if (!pick(a, &next, false))
+/* Host names count only if no picked instance has an address. Returns false when the answer is full. */
+static bool put_addrs(struct kith_dns_answer *a, enum kith_dns_type type, int hops)
+{
+	const bool is_direct = has_addrs(a);
+	bool has_room = true;
+	uint32_t i = 0;
+
+	if (hops == 0)
+		begin_addrs(a, is_direct ? a->picked.count : KITH_DNS_ONCE_ROOM / 2);
+	a->has_known_host |= is_direct;
+	while (i < a->picked.count && has_room && (is_direct || a->names_left > 0)) {
+		const struct kith_offer *o = kith_dns_picked_at(&a->picked, i);
+		const uint32_t before = a->addrs_put;
+		struct kith_addr addr;
+
+		has_room = is_direct ? !addr_of(a, o, type, &addr) || put_addr_once(a, &addr)
+				     : put_host(a, o, type, hops);
+		if (a->addrs_put != before)
+			kith_dns_picked_name(&a->picked, i);
+		i += has_room || a->addrs_put != before;
+	}
+	a->picked.reached = i;
+	return has_room;
+}
+
+/* --- aliases --------------------------------------------------------------------------------- */
+
+/* How well a host name serves as the target of a CNAME, from worst to best. */
+enum target { TARGET_INVALID, TARGET_UNKNOWN, TARGET_OTHER_FAMILY, TARGET_GOOD };
+
+/* Starts the answer anew with a CNAME to the instance's host name. An address query also gets the
+ * addresses, because a stub resolver follows no CNAME. */
+static enum target try_alias(struct kith_dns_answer *a, const struct kith_offer *o)
+{
+	const enum kith_dns_type type = (enum kith_dns_type)a->q->type;
+	const uint32_t before = a->addrs_put;
+	struct kith_dns_name host;
+	struct kith_bytes text;
+	struct kith_addr addr;
+
+	if (!own_place(o, &addr, &text) || addr.family != 0 || !kith_dns_name_read(&host, text))
+		return TARGET_INVALID;
+	kith_dns_restart(&a->w);
+	if (!kith_dns_put_name(a, KITH_DNS_TYPE_CNAME, &host) ||
+	    (type != KITH_DNS_TYPE_A && type != KITH_DNS_TYPE_AAAA))
+		return TARGET_GOOD;
+	a->alias = kith_dns_at(&a->w) - host.len;
+	a->has_known_host = false;
+	if (!put_host(a, o, type, 0) || a->addrs_put != before)
+		return TARGET_GOOD;
+	return a->has_known_host ? TARGET_OTHER_FAMILY : TARGET_UNKNOWN;
+}
+
+/* Writes a CNAME to the first picked instance whose host name serves best. */
+static void put_alias(struct kith_dns_answer *a)
+{
+	enum target best = TARGET_INVALID;
+	uint32_t chosen = 0, i = 0;
+
+	begin_addrs(a, KITH_DNS_ONCE_ROOM / 2);
+	for (; i < a->picked.count && a->names_left > 0 && best != TARGET_GOOD; i++) {
+		const enum target target = try_alias(a, kith_dns_picked_at(&a->picked, i));
+
+		if (target > best) {
+			best = target;
+			chosen = i;
+		}
+	}
+	if (best == TARGET_INVALID)
+		return;
+	a->names_left = NAMES_MAX;
+	if (chosen + 1 < i)
+		(void)try_alias(a, kith_dns_picked_at(&a->picked, chosen));
+	kith_dns_picked_name(&a->picked, chosen);
+	a->picked.reached = i;
+}
+
+/* A CNAME excludes every other record at its name (RFC 1034, 3.6.2). A service is therefore an alias only
+ * if no instance has a port or a known address. All instances count, because the picked ones vary with the
+ * query type. */
+static bool is_alias(const struct kith_dns_answer *a)
+{
+	struct kith_addr addr;
+
+	for (uint32_t i = 0; i < a->picked.range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&a->picked.range, i);
+
+		if (o->service.port != 0 || addr_of(a, o, KITH_DNS_TYPE_A, &addr) ||
+		    addr_of(a, o, KITH_DNS_TYPE_AAAA, &addr))
+			return false;
+	}
+	return true;
+}
+
+static void answer_addrs(struct kith_dns_answer *a)
+{
+	if (kith_dns_asks(a, KITH_DNS_TYPE_A) && !put_addrs(a, KITH_DNS_TYPE_A, 0))
+		return;
+	if (kith_dns_asks(a, KITH_DNS_TYPE_AAAA))
+		(void)put_addrs(a, KITH_DNS_TYPE_AAAA, 0);
+}
+
+/* --- SRV ------------------------------------------------------------------------------------- */
+
+/* HEX.addr.DOMAIN */
+static bool addr_name(struct kith_dns_name *n, const struct kith_addr *addr,
+		      const struct kith_dns_name *domain)
+{
+	char hex[2 * sizeof(addr->ip) + 1];
+
+	kith_hex_write(addr->ip, addr->family == 4 ? 4 : 16, hex);
+	n->len = 0;
+	return kith_dns_name_label(n, kith_bytes_of(hex)) &&
+	       kith_dns_name_label(n, kith_bytes_of("addr")) && kith_dns_name_end(n, domain);
+}
+
+/* false: it is nowhere. */
+static bool find_target(const struct kith_dns_answer *a, const struct kith_offer *o,
+			struct kith_dns_name *name, struct kith_dns_target *t)
+{
+	const struct kith_dns_name *domain = &a->set.domains[a->meaning.domain];
+	struct kith_bytes text;
+
+	*t = (struct kith_dns_target){.member = NULL};
+	if (own_place(o, &t->addr, &text))
+		return t->addr.family != 0 ? addr_name(name, &t->addr, domain)
+					   : kith_dns_name_read(name, text);
+	if (!kith_directory_index(a->directory, o->member).is_hidden &&
+	    kith_dns_node_name(name, o->member, domain)) {
+		t->member = o->member;
+		return true;
+	}
+	/* A name that another member has, too, or that the DNS cannot spell, like "a..b". */
+	t->addr = o->member->addrs[0];
+	return o->member->addr_count > 0 && addr_name(name, &t->addr, domain);
+}
+
+static bool put_srv(struct kith_dns_answer *a, const struct kith_offer *o,
+		    const struct kith_dns_name *target)
+{
+	kith_dns_record(&a->w, KITH_DNS_ANSWER, KITH_DNS_QUESTION, KITH_DNS_TYPE_SRV, a->set.ttl_s);
+	kith_dns_put_u16(&a->w, SRV_PRIORITY);
+	kith_dns_put_u16(&a->w, o->service.weight);
+	kith_dns_put_u16(&a->w, o->service.port);
+	kith_dns_put_bytes(&a->w, target->b, target->len);
+	return kith_dns_record_end(&a->w);
+}
+
+/* One port of one host is one instance to whoever asks, even if it was registered twice. false: there is no
+ * room for it. */
+static bool put_place(struct kith_dns_answer *a, uint32_t i)
+{
+	const struct kith_offer *o = kith_dns_picked_at(&a->picked, i);
+	uint8_t place[2 + KITH_DNS_NAME_MAX] = {(uint8_t)(o->service.port >> 8), (uint8_t)o->service.port};
+	struct kith_dns_target t;
+	struct kith_dns_name name;
+	uint16_t *said, *host;
+
+	if (!find_target(a, o, &name, &t))
+		return true;
+	memcpy(place + 2, name.b, name.len);
+	said = kith_dns_once(&a->places, place, 2u + name.len);
+	if (*said == 0 && !put_srv(a, o, &name))
+		return false;
+	kith_dns_picked_name(&a->picked, i);
+	if (*said != 0)
+		return true;
+	t.at = (uint16_t)(kith_dns_at(&a->w) - name.len);
+	t.name = (const char *)kith_dns_written(&a->w, t.at);
+	*said = t.at - 2;
+	host = kith_dns_once(&a->hosts, name.b, name.len);
+	if (*host != 0)
+		return true;
+	*host = t.at;
+	KITH_ASSERT(a->target_count < KITH_DNS_TARGETS_MAX);
+	a->targets[a->target_count++] = t;
+	return true;
+}
+
+/* Starts the answer anew with the picked instances. Returns how many of them it had room for. */
+static uint32_t put_places(struct kith_dns_answer *a)
+{
+	const uint32_t count = a->picked.count;
+	uint32_t i;
+
+	kith_dns_restart(&a->w);
+	kith_dns_once_init(&a->places, &a->w, &a->rng, count);
+	kith_dns_once_init(&a->hosts, &a->w, &a->rng, count);
+	a->target_count = a->picked.named = 0;
+	for (i = 0; i < count; i++) {
+		if (a->picked.heap_count > 0)
+			kith_dns_rank_next(&a->picked);
+		if (!put_place(a, i))
 			break;
 	}
-	answer_addrs(a);
-	if (hops > 0)
-		kith_dns_picked_fini(&a->picked, a->directory->alloc);
-	a->picked = first;
+	return i;
 }
+
+/* Is the same for each query of one client, also after a restart. */
+static uint64_t subset_key(const struct kith_dns_answer *a)
+{
+	const struct kith_member *self = a->directory->self;
+	uint64_t key = self != NULL ? kith_rng_mix(kith_get_u64(self->mid.b)) : 0;
+
+	if (a->client == NULL || kith_addr_is_loopback(a->client))
+		return key;
+	for (size_t i = 0; i < (a->client->family == 4 ? 4u : 16u); i++)
+		key = kith_rng_mix(key ^ a->client->ip[i]);
+	return key;
+}
+
+/* A proxy drops the servers that an answer omits, so a client must get the same subset each time. */
+static void put_subset(struct kith_dns_answer *a)
+{
+	struct kith_dns_picked *p = &a->picked;
+
+	if (!kith_dns_rank(p, subset_key(a), a->directory->alloc)) {
+		a->has_memory = false;
+		return;
+	}
+	p->reached = put_places(a);
+	kith_dns_rank_end(p);
+	if (a->w.is_cut)
+		return;
+	kith_dns_shuffle(p, &a->rng); /* all fit, thanks to duplicates or short host names */
+	(void)put_places(a);
+}
+
+static bool add_target_addrs(struct kith_dns_answer *a)
+{
+	bool has_room = true;
+
+	for (uint32_t i = 0; i < a->target_count && has_room; i++) {
+		const struct kith_dns_target *t = &a->targets[i];
+
+		if (t->member != NULL)
+			has_room = kith_dns_add_addrs(a, t->at, t->member);
+		else if (t->addr.family != 0)
+			has_room = kith_dns_put_addr(a, KITH_DNS_ADDITIONAL, t->at, &t->addr);
+	}
+	return has_room;
+}
+
+static int compare_targets(const void *x, const void *y)
+{
+	return strcmp(((const struct kith_dns_target *)x)->name, ((const struct kith_dns_target *)y)->name);
+}
+
+static void answer_srv(struct kith_dns_answer *a)
+{
+	const uint32_t count = a->picked.count;
+	/* This only saves a futile pass: put_subset() also writes an answer that fits. */
+	const bool may_fit = count <= a->w.limit / (SRV_LEAST + a->set.domains[a->meaning.domain].len);
+	size_t additional;
+
+	if (!may_fit || put_places(a) < count)
+		put_subset(a);
+	additional = kith_dns_at(&a->w);
+	if (a->w.is_cut || !a->has_memory || add_target_addrs(a))
+		return;
+	/* The targets with an address must be the same each time, too. HAProxy looks the others up itself,
+	 * prefers IPv6 then, and would move their servers between the families. */
+	kith_dns_cut_back(&a->w, additional, 0);
+	qsort(a->targets, a->target_count, sizeof(*a->targets), compare_targets);
+	(void)add_target_addrs(a);
+}
+
+/* --- all ------------------------------------------------------------------------------------- */
 
 bool kith_dns_service(struct kith_dns_answer *a)
 {
@@ -432,7 +536,7 @@ bool kith_dns_service(struct kith_dns_answer *a)
 	if (!a->meaning.is_srv && is_alias(a))
 		put_alias(a);
 	else if (!wants_srv)
-		answer_chain(a);
+		answer_addrs(a);
 	else if (kith_dns_asks(a, KITH_DNS_TYPE_SRV))
 		answer_srv(a);
 	return true;

@@ -111,12 +111,14 @@ static const char *const words[] = {
 #undef X
 };
 
-static bool is_picked(const struct kith_dns_picked *p, uint32_t place)
+/* Returns the instance's position among the picked ones, or their count. */
+static uint32_t position_of(const struct kith_dns_picked *p, uint32_t place)
 {
-	for (uint32_t i = 0; i < p->count; i++)
-		if (p->places[i] == place)
-			return true;
-	return false;
+	uint32_t i = 0;
+
+	while (i < p->count && p->places[i] != place)
+		i++;
+	return i;
 }
 
 static bool has_tag(const struct kith_service *s, struct kith_bytes tag)
@@ -130,7 +132,7 @@ static bool has_tag(const struct kith_service *s, struct kith_bytes tag)
 	return false;
 }
 
-static enum why why_of(const struct kith_dns_answer *a, uint32_t place, bool is_answered)
+static enum why why_of(const struct kith_dns_answer *a, uint32_t place)
 {
 	static const enum why by_reason[KITH_REASON_COUNT] = {
 		[KITH_REASON_LEFT] = WHY_GONE,         [KITH_REASON_FAILED] = WHY_GONE,
@@ -141,9 +143,12 @@ static enum why why_of(const struct kith_dns_answer *a, uint32_t place, bool is_
 	const struct kith_offer *record = kith_range_offer(&a->picked.range, place);
 	const struct kith_offer selected = kith_selected(&a->picked.selection, record), *o = &selected;
 	const struct kith_service *s = &o->service;
+	const uint32_t position = position_of(&a->picked, place);
 
-	if (is_picked(&a->picked, place))
-		return is_answered ? WHY_NAMED : WHY_TYPE;
+	if (position < a->picked.named)
+		return WHY_NAMED;
+	if (position < a->picked.count)
+		return position < a->picked.reached ? WHY_TYPE : WHY_LIMIT;
 	if (!kith_offer_passes(o))
 		return by_reason[kith_offer_reason(o)];
 	if (a->set.only_passing && s->health == KITH_SERVICE_WARNING)
@@ -170,8 +175,7 @@ static bool is_shown(const struct kith_dns_picked *p, const struct kith_offer *o
 	return true;
 }
 
-static void write_instances(struct kith_writer *w, const struct kith_dns_answer *a, bool is_of_service,
-			    bool is_answered)
+static void write_instances(struct kith_writer *w, const struct kith_dns_answer *a, bool is_of_service)
 {
 	kith_write_key_array(w, "instances");
 	for (uint32_t i = 0; is_of_service && i < a->picked.range.count; i++) {
@@ -183,7 +187,7 @@ static void write_instances(struct kith_writer *w, const struct kith_dns_answer 
 		kith_write_key_text(w, "node", o->member->name);
 		kith_write_key(w, "id");
 		kith_write_textn(w, (const char *)o->service.id.p, o->service.id.len);
-		kith_write_key_text(w, "why", words[why_of(a, i, is_answered)]);
+		kith_write_key_text(w, "why", words[why_of(a, i)]);
 		kith_write_end(w);
 	}
 	kith_write_end(w);
@@ -229,8 +233,7 @@ int kith_dns_tell(struct kith_dns *dns, struct kith_rpc_time t, struct kith_byte
 	write_records(w, "answers", pkt != NULL ? ldns_pkt_answer(pkt) : NULL);
 	write_records(w, "more", pkt != NULL ? ldns_pkt_additional(pkt) : NULL);
 	write_instances(w, a, a->meaning.kind == KITH_DNS_SERVICE &&
-				      (rcode == LDNS_RCODE_NOERROR || rcode == LDNS_RCODE_NXDOMAIN),
-			pkt != NULL && ldns_rr_list_rr_count(ldns_pkt_answer(pkt)) > 0);
+				      (rcode == LDNS_RCODE_NOERROR || rcode == LDNS_RCODE_NXDOMAIN));
 	ldns_pkt_free(pkt);
 	return 0;
 }

@@ -15,7 +15,8 @@
 /* Why an instance is named, or is not: the first that holds. Columns: name, word, meaning. */
 #define KITH_DNS_WHYS(X) \
 	X(NAMED, "named", "it is in the answer") \
-	X(TYPE, "type", "the service has no record of the requested type") \
+	X(TYPE, "type", "it has no record of the requested type") \
+	X(LIMIT, "limit", "the answer is full, or has reached dns.max-addresses") \
 	X(GONE, "gone", "its host failed, left, or is unconfirmed or quarantined") \
 	X(DRAINED, "drained", "it is in maintenance") \
 	X(CRITICAL, "critical", "its checks fail") \

@@ -190,6 +190,14 @@ void kith_dns_begin(struct kith_dns_writer *w, const struct kith_dns_question *q
 	kith_dns_put_bytes(w, q->name.b, q->name.len);
 	kith_dns_put_u16(w, q->type);
 	kith_dns_put_u16(w, q->class);
+	w->first = kith_dns_at(w);
+}
+
+void kith_dns_restart(struct kith_dns_writer *w)
+{
+	w->is_cut = false;
+	memset(w->counts, 0, sizeof(w->counts));
+	ldns_buffer_set_position(w->out, w->first);
 }
 
 void kith_dns_record(struct kith_dns_writer *w, enum kith_dns_section section, size_t owner, uint16_t type,

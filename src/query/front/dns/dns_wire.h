@@ -55,6 +55,7 @@ enum kith_dns_section { KITH_DNS_ANSWER, KITH_DNS_AUTHORITY, KITH_DNS_ADDITIONAL
 struct kith_dns_writer {
 	ldns_buffer *out;   /* owned */
 	size_t limit;       /* of the message, without its OPT record */
+	size_t first;       /* where the first record begins */
 	size_t record;      /* where the one under way begins */
 	size_t data;        /* and where its data does */
 	enum kith_dns_section section;
@@ -82,6 +83,8 @@ void kith_dns_put_bytes(struct kith_dns_writer *w, const void *p, size_t len);
 void kith_dns_put_below(struct kith_dns_writer *w, const char *label, size_t tail);
 /* false: it did not fit, and is taken back. */
 KITH_MUST_USE bool kith_dns_record_end(struct kith_dns_writer *w);
+/* Takes back all records. */
+void kith_dns_restart(struct kith_dns_writer *w);
 /* Takes back additional records: all from `at` on but the first `count`, which were there then. */
 void kith_dns_cut_back(struct kith_dns_writer *w, size_t at, uint16_t count);
 

@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -267,6 +268,88 @@ static void answers_are_cut_at_the_byte(void **state)
 	assert_true(is_half);
 }
 
+/* The instances in the SRV answer for "many" that this client gets over UDP, one bit each. */
+static uint64_t subset_of(const struct kith_addr *client)
+{
+	const struct dns_query q = dns_query_edns("many.service.consul", DNS_SRV, 1232, 0);
+	struct kith_bytes a;
+	uint64_t bits = 0;
+	const char *told;
+
+	w.node->view.changes++;
+	w.t.now += KITH_SECOND;
+	assert_true(kith_dns_try_answer(w.dns, KITH_DNS_UDP, client, w.t,
+					(struct kith_bytes){q.p, q.len}, &a));
+	assert_true(dns_is_cut(a));
+	for (told = dns_told(&q, a); (told = strstr(told, " many-")) != NULL; told++)
+		bits |= UINT64_C(1) << strtoul(told + strlen(" many-"), NULL, 10);
+	return bits;
+}
+
+static void a_cut_srv_answer_is_stable_for_a_client(void **state)
+{
+	struct kith_addr client = {.family = 4, .ip = {127, 0, 0, 1}};
+	uint64_t subset, all = 0, lowest;
+
+	(void)state;
+	dns_world_offer_sixty(&w);
+	subset = subset_of(NULL);
+	assert_in_range(__builtin_popcountll(subset), 25, 35);
+	for (int i = 0; i < 5; i++)
+		assert_int_equal(subset_of(&client), subset);
+
+	kith_dns_free(&w.dns); /* a restart */
+	assert_int_equal(kith_dns_new(&w.dns, &w.config, &w.directory, (const uint8_t[16]){9}), 0);
+	assert_int_equal(subset_of(NULL), subset);
+
+	client.ip[0] = 10;
+	for (client.ip[3] = 1; client.ip[3] <= 20; client.ip[3]++) {
+		assert_int_equal(subset_of(&client), subset_of(&client));
+		all |= subset_of(&client);
+	}
+	assert_int_equal(__builtin_popcountll(all), 60);
+
+	/* An instance that gets no traffic gives up its place, and the others keep theirs. */
+	lowest = subset & -subset;
+	w.node->services[w.node->service_count - 60 + (uint32_t)__builtin_ctzll(lowest)].weight = 0;
+	assert_int_equal(subset_of(NULL) & subset, subset - lowest);
+}
+
+static void duplicates_leave_an_answer_whole_and_shuffled(void **state)
+{
+	const struct dns_query q = dns_query_edns("many.service.consul", DNS_SRV, 1232, 0);
+	uint8_t first[400];
+	struct kith_bytes a;
+
+	(void)state;
+	dns_world_offer_sixty(&w);
+	for (uint32_t i = 1; i <= 50; i++)
+		w.node->services[w.node->service_count - i].addrs = w.web2->addrs;
+	a = dns_world_ask(&w, KITH_DNS_UDP, &q);
+	assert_false(dns_is_cut(a));
+	assert_int_equal(dns_count(a, 1), 11);
+	memcpy(first, a.p, sizeof(first));
+	assert_memory_not_equal(first, dns_world_ask(&w, KITH_DNS_UDP, &q).p, sizeof(first));
+}
+
+static void the_same_targets_get_additional_records(void **state)
+{
+	const struct dns_query q = dns_query_edns("many.service.consul", DNS_SRV, 2800, 0);
+	struct kith_bytes a;
+	char *first;
+
+	(void)state;
+	dns_world_offer_sixty(&w);
+	w.config.udp_limit = KITH_DNS_UDP_MOST;
+	dns_world_set(&w);
+	a = dns_world_ask(&w, KITH_DNS_UDP, &q);
+	assert_false(dns_is_cut(a));
+	assert_in_range(dns_count(a, 3), 10, 50);
+	first = strdup(dns_told(&q, a));
+	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_UDP, &q)), first);
+	free(first);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -281,6 +364,9 @@ int main(void)
 		TEST(a_negative_answer_says_for_how_long),
 		TEST(sixty_instances),
 		TEST(answers_are_cut_at_the_byte),
+		TEST(a_cut_srv_answer_is_stable_for_a_client),
+		TEST(duplicates_leave_an_answer_whole_and_shuffled),
+		TEST(the_same_targets_get_additional_records),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
