@@ -48,6 +48,6 @@ daemon_tests = \
 
 dist_check_SCRIPTS += $(daemon_tests)
 EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/grpc_server.py \
-	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py \
+	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py %D%/recipes.py \
 	%D%/long_renewal.py %D%/shifted.py %D%/shifted_clock.c
 TESTS += $(daemon_tests)
