@@ -42,8 +42,10 @@ bool kith_drill_set(void *daemon, const struct kith_gossip_fault *fault)
 	struct kith_daemon *d = daemon;
 
 	if (fault->for_ms == 0) {
+		const bool was_on = d->host.chaos != NULL;
+
 		kith_drill_end(d, "on request");
-		return true;
+		return was_on;
 	}
 	if (kith_conf_number(d->conf, KITH_OPTION_CHAOS_ALLOW) == 0)
 		return false;

@@ -21,7 +21,14 @@ def reasons(lab):
     request(peer, "POST", "/kith/v1/maintenance", None, {"id": "web-3", "on": False})
     request(peer, "PUT", "/v1/agent/service/maintenance/web-3?enable=false&token=hunter2")
     peer.kith("tag", "set", "a\tb=hunter2")
-    changes = entries(peer, "web-3", kind="change", uid=os.getuid(), outcome="done")
+    changes = entries(peer, "web-3", kind="change", uid=os.getuid())
+    check("the second undrain is recorded as no change",
+          [entry["outcome"] for entry in changes] == ["done", "done", "done", "unchanged"], changes)
+    seq = peer.kith("status")["self"]["seq"]
+    check("the same tag again is not announced",
+          peer.kith("tag", "set", "a\tb=hunter2").get("unchanged")
+          and peer.kith("status")["self"]["seq"] == seq)
+    check("nor is there a fault to end", peer.kith("chaos", "off").get("unchanged"))
     check("changes name the user and the interface",
           [entry["interface"] for entry in changes] == ["rpc", "rpc", "http", "consul"], changes)
     check("the file holds no secret", "hunter2" not in Path(peer.state, "history").read_text())

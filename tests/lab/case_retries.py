@@ -5,7 +5,7 @@
 import json
 
 from incidents import CONF, entries, failure, full_disk, request, send, start, until
-from lab import check, run, scene
+from lab import KITH, check, run, scene
 
 
 def repeat(lab):
@@ -27,6 +27,9 @@ def repeat(lab):
     check("that key works once there is space", host.kith(*change[:3], "full")["ok"])
     tags = [host.kith("tag", "set", "a=1", "--idempotency-key", "tag") for _ in range(2)]
     check("a verb that reads first keeps the key for its change", tags[1].get("replayed"), tags)
+    host.kith("tag", "set", "a=2")
+    said = host.run("sh", "-c", '"$0" -s "$1" tag set a=1 --idempotency-key tag 2>&1', KITH, host.socket)
+    check("a repeat reports no change of its own", "the tag is 2 now" in said and "undo" not in said, said)
 
 
 def over_http(lab):

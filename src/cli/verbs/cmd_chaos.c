@@ -34,14 +34,16 @@ static enum kith_exit write_amount(struct kith_cli *c, struct kith_ask *q, const
 	return KITH_EXIT_YES;
 }
 
-static void report(struct kith_cli *c, struct kith_value chaos)
+static void report(struct kith_cli *c, const struct kith_reply *r)
 {
+	const struct kith_value chaos = kith_reply_get(r->root, "chaos");
 	const uint64_t delay_ms = kith_reply_uint(chaos, "delay_ms", 0);
 	const uint64_t percent = kith_reply_uint(chaos, "percent", 0);
 	char time[KITH_AGE_TEXT_MAX];
 
 	if (delay_ms == 0 && percent == 0) {
-		kith_cli_say(c, "chaos is off");
+		kith_cli_say(c, "chaos is off%s",
+			     kith_change_is_none(r) ? " already; nothing changed" : "");
 		return;
 	}
 	kith_cli_say(c, "this host's gossip has %" PRIu64 "%s in each direction for %s",
@@ -68,7 +70,7 @@ static enum kith_exit run(struct kith_cli *c, const struct kith_args *a)
 	kith_reply_init(&r);
 	got = kith_change_ask(c, "kith.chaos", &q, &r);
 	if (got == KITH_EXIT_YES)
-		report(c, kith_reply_get(r.root, "chaos"));
+		report(c, &r);
 	kith_reply_fini(&r);
 	return got;
 }

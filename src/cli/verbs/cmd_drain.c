@@ -30,7 +30,9 @@ static enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args 
 		kith_write_key_text(&q.w, "reason", reason);
 	got = kith_change_ask(c, "kith.maintenance", &q, &r);
 	kith_clean(id != NULL ? id : "", clean, sizeof(clean));
-	if (got == KITH_EXIT_YES && !c->json) {
+	if (got == KITH_EXIT_YES && !c->json && kith_change_is_none(&r)) {
+		kith_cli_say(c, "%s is already drained; nothing changed", id != NULL ? clean : "this host");
+	} else if (got == KITH_EXIT_YES && !c->json) {
 		char word[KITH_SHELL_WORD_MAX], others[TEXT_MAX_LEN], shown[TEXT_MAX_LEN];
 
 		kith_ask_texts(&r, r.root, "maintenance.checked_elsewhere", ", ", others,
@@ -49,8 +51,9 @@ static enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args 
 				     kith_clean(others, shown, sizeof(shown)));
 		kith_cli_say(c, "To undo: kith undrain%s",
 			     kith_shell_operand(id != NULL ? clean : NULL, word));
-		kith_change_warn(c, &r);
 	}
+	if (got == KITH_EXIT_YES && !c->json)
+		kith_change_warn(c, &r);
 	kith_reply_fini(&r);
 	return got;
 }

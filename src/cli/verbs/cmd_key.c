@@ -240,11 +240,15 @@ static enum kith_exit read_key(struct kith_cli *c, const char *path, uint8_t key
 	return got;
 }
 
-static void say_added(struct kith_cli *c, const struct ring *k, const char *id, bool is_first)
+static void say_added(struct kith_cli *c, const struct ring *k, const char *id, bool is_first,
+		      bool is_same)
 {
 	const bool is_host = k->dir[0] != '\0';
 
-	if (!is_first)
+	if (is_same)
+		kith_cli_say(c, "%s is already %s; nothing changed", id,
+			     is_first ? "the sending key" : "accepted");
+	else if (!is_first)
 		kith_cli_say(c, "%s is accepted %s", id, is_host ? "here" : "by hosts admitted from now on");
 	else
 		kith_cli_say(c, "%s is now the sending key of %s", id,
@@ -260,6 +264,7 @@ static enum kith_exit add(struct kith_cli *c, struct ring *k, const char *path, 
 	uint8_t key[KITH_KEY_LEN], at = 0;
 	char id[ID_TEXT];
 	enum kith_exit got = read_key(c, path, key);
+	bool is_same;
 
 	if (got != KITH_EXIT_YES)
 		return got;
@@ -273,6 +278,7 @@ static enum kith_exit add(struct kith_cli *c, struct ring *k, const char *path, 
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "not_accepted",
 				     "on every host: kith key add FILE; only then: kith key add --first FILE",
 				     "this host does not accept the key yet, so others may not either");
+	is_same = at < *k->count && (!is_first || at == 0);
 	if (at == *k->count)
 		++*k->count;
 	if (is_first) {
@@ -284,7 +290,7 @@ static enum kith_exit add(struct kith_cli *c, struct ring *k, const char *path, 
 	kith_wipe(key, sizeof(key));
 	got = change(c, k);
 	if (got == KITH_EXIT_YES)
-		say_added(c, k, id, at == 0);
+		say_added(c, k, id, at == 0, is_same);
 	return got;
 }
 

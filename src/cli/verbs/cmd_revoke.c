@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "cli/admission/impact.h"
-#include "cli/rpc/ask.h"
+#include "cli/rpc/change.h"
 #include "cli/admission/vouch.h"
 
 #include <string.h>
@@ -181,6 +181,8 @@ static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket,
 	got = kith_ask(&q, c, "kith.revoke", &r);
 	if (got == KITH_EXIT_YES && c->json) {
 		got = kith_answer_value(c, kith_reply_get(r.root, "revoked"));
+	} else if (got == KITH_EXIT_YES && kith_change_is_none(&r)) {
+		kith_cli_say(c, "%s is already revoked; nothing changed", name);
 	} else if (got == KITH_EXIT_YES && is_ticket) {
 		kith_cli_say(c, "ticket %s is revoked, and all hosts that it admitted are expelled.", name);
 		kith_cli_say(c, "Hosts that have since been renewed, or have taken another ticket, stay.");

@@ -88,6 +88,19 @@ static void say_tag(struct kith_cli *c, const char *key, const char *was, const 
 		kith_cli_say(c, "%s=%s, was %s", clean_key, clean_is, clean_was);
 }
 
+/* A repeated request has changed nothing, and the tag may have changed since the first one. */
+static void say_replayed(struct kith_cli *c, const struct tag *tag, const char *is)
+{
+	char clean_key[TAG_MAX_LEN], clean_asked[TAG_MAX_LEN], clean_is[TAG_MAX_LEN];
+
+	kith_cli_say(
+		c, "the first request %s %s%s%s; the tag is %s now",
+		tag->value != NULL ? "set" : "unset",
+		kith_clean(tag->key, clean_key, sizeof(clean_key)), tag->value != NULL ? "=" : "",
+		kith_clean(tag->value != NULL ? tag->value : "", clean_asked, sizeof(clean_asked)),
+		is != NULL ? kith_clean(is, clean_is, sizeof(clean_is)) : "unset");
+}
+
 static const char *end_of_flags(const char *operands)
 {
 	return strstr(operands, " -") != NULL || strstr(operands, " '-") != NULL ? " --" : "";
@@ -112,6 +125,10 @@ static void say(struct kith_cli *c, const struct kith_args *a, bool is_set,
 			return;
 		was = value_of(before, tag.key);
 		is = value_of(after, tag.key);
+		if (kith_reply_bool(after->root, "replayed", false)) {
+			say_replayed(c, &tag, was);
+			continue;
+		}
 		say_tag(c, tag.key, was, is);
 		if (was == NULL && is != NULL) {
 			kith_text_str(&unset_again, " ");

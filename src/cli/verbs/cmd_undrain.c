@@ -22,9 +22,13 @@ static enum kith_exit kith_cmd_undrain(struct kith_cli *c, const struct kith_arg
 	got = kith_change_ask(c, "kith.maintenance", &q, &r);
 	kith_clean(id != NULL ? id : "", clean, sizeof(clean));
 	if (got == KITH_EXIT_YES && !c->json) {
-		kith_cli_say(c, "%s %s no longer drained",
-			     id != NULL ? clean : "all services of this host",
-			     id != NULL ? "is" : "are");
+		if (kith_change_is_none(&r))
+			kith_cli_say(c, "%s is not drained; nothing changed",
+				     id != NULL ? clean : "this host");
+		else
+			kith_cli_say(c, "%s %s no longer drained",
+				     id != NULL ? clean : "all services of this host",
+				     id != NULL ? "is" : "are");
 		kith_change_warn(c, &r);
 	}
 	kith_reply_fini(&r);

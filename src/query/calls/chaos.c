@@ -76,7 +76,8 @@ void kith_chaos_call(struct kith_request *r)
 		return;
 	}
 	fault = (struct kith_gossip_fault){f.values[PERCENT], f.values[DELAY_MS], f.values[FOR_MS]};
-	if (host->chaos == NULL || !host->chaos(host->ctx, &fault)) {
+	r->is_unchanged = host->chaos == NULL || !host->chaos(host->ctx, &fault);
+	if (r->is_unchanged && fault.for_ms > 0) {
 		kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED,
 				  "chaos.allow is off on this host; nothing changed",
 				  "set allow = yes under [chaos] in kith.conf, then: kith reload");

@@ -432,9 +432,9 @@ void kith_native_tags(struct kith_request *r)
 	int rc = 0;
 
 	if (persist)
-		rc = kith_tags_persist(r->s, set, unset);
-	else if (kith_value_count(set) > 0 || kith_value_count(unset) > 0)
-		rc = kith_tags_change(r->s, set, unset);
+		rc = kith_tags_persist(r->s, set, unset, &r->is_unchanged);
+	else if (!kith_change_only_lists(r))
+		rc = kith_tags_change(r->s, set, unset, &r->is_unchanged);
 	if (rc == KITH_ETOOBIG || rc == KITH_EFULL)
 		kith_reply_refuse(r, KITH_CALL_TOO_BIG, "the tags exceed 512 bytes in total",
 				  "shorten or unset some");

@@ -21,6 +21,22 @@ static size_t read_hex(struct kith_request *r, const char *argument, uint8_t *ou
 	return kith_hex_read(hex, out, text.len / 2) == 0 ? text.len / 2 : 0;
 }
 
+/* Passes a record of an authority to the node, which also succeeds if it has that record already.
+ */
+static int submit(struct kith_request *r,
+		  int (*call)(struct kith_node *, kith_us, struct kith_bytes),
+		  struct kith_bytes record)
+{
+	struct kith_stats before, after;
+	int rc;
+
+	kith_node_stats(r->s->host.node, &before);
+	rc = call(r->s->host.node, r->t.now, record);
+	kith_node_stats(r->s->host.node, &after);
+	r->is_unchanged = after.drops.record_old != before.drops.record_old;
+	return rc;
+}
+
 struct revoked {
 	struct kith_mid mid;
 	char name[KITH_NAME_MAX + 1];
@@ -55,7 +71,7 @@ void kith_native_revoke(struct kith_request *r)
 	if (rc == 0) {
 		if (kith_node_member(r->s->host.node, &v->mid, &m) == 0)
 			memcpy(v->name, m.name, strlen(m.name) + 1); /* the node's, which forgets it */
-		rc = kith_node_revoke(r->s->host.node, r->t.now, (struct kith_bytes){bytes, len});
+		rc = submit(r, kith_node_revoke, (struct kith_bytes){bytes, len});
 	}
 	if (rc != 0)
 		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc),
@@ -76,7 +92,7 @@ void kith_native_vouch(struct kith_request *r)
 {
 	uint8_t bytes[KITH_VOUCHING_MAX];
 	const size_t len = read_hex(r, "vouching", bytes, sizeof(bytes));
-	int rc = kith_node_vouch(r->s->host.node, r->t.now, (struct kith_bytes){bytes, len});
+	int rc = submit(r, kith_node_vouch, (struct kith_bytes){bytes, len});
 
 	if (rc != 0)
 		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc),

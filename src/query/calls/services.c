@@ -94,7 +94,10 @@ static void answer_service(struct kith_request *r)
 	kith_write_key_map(&r->w, done->noun);
 	kith_write_key_text(&r->w, "name", done->name);
 	kith_write_key_text(&r->w, "id", done->id);
-	kith_write_key_text(&r->w, "change", done->change);
+	/* The same definition under a new owner is a change, too. */
+	kith_write_key_text(&r->w, "change",
+			    !r->is_unchanged && strcmp(done->change, "none") == 0 ? "changed"
+										  : done->change);
 	end_answer(r, done);
 }
 
@@ -102,6 +105,7 @@ static void answer_when_kept(struct kith_request *r, void (*answer)(struct kith_
 {
 	const struct done *done = r->wait.data;
 
+	kith_change_compare(r);
 	if (done->is_session)
 		answer(r);
 	else

@@ -284,6 +284,8 @@
  *	"total": the number of matches
  *	error not_offered: the history is off; disk, timeout: it cannot be read
  *
+ * Any change that finds everything as it asks for succeeds with "unchanged":true.
+ *
  * kith.idempotency  {"key"}
  *	Sets the idempotency key for the next well-formed change on this connection. A repeat of that
  *	change gets the first reply and "replayed":true, or the error key_reused or outcome_unknown.

@@ -110,7 +110,9 @@ void kith_audit_end(struct kith_request *r, unsigned status)
 		kith_text_addr(&t, &r->caller.addr);
 		e.address = caller;
 	}
-	e.outcome = status == STATUS_OK ? "done" : "unknown";
+	e.outcome = "unknown";
+	if (status == STATUS_OK)
+		e.outcome = r->is_unchanged ? "unchanged" : "done";
 	if (kith_status_is_refusal(status))
 		e.outcome = "refused";
 	r->audit = NULL;

@@ -51,11 +51,22 @@ static bool is_free(const struct kith_request *r)
 	       (r->call->is_frequent && r->retry.stage == KITH_RETRY_NO_KEY);
 }
 
+static uint64_t edits(const struct kith_request *r)
+{
+	return r->s->host.offers != NULL ? kith_offers_edits(r->s->host.offers) : 0;
+}
+
+void kith_change_compare(struct kith_request *r)
+{
+	r->is_unchanged = edits(r) == r->edits;
+}
+
 struct kith_retry_step kith_change_admit(struct kith_request *r,
 					 uint64_t (*digest)(struct kith_request *r))
 {
 	struct kith_retry_step step = {.action = KITH_RETRY_RUN};
 
+	r->edits = edits(r);
 	if (r->denial != NULL)
 		return refusal(r, KITH_CALL_NOT_ALLOWED, r->denial, r->denial_hint);
 	if (!is_free(r) && !kith_access_pay(r))
@@ -114,6 +125,7 @@ void kith_request_end(struct kith_request *r, uint16_t status, struct kith_bytes
 {
 	kith_wait_end(r);
 	kith_audit_end(r, status);
+	r->is_unchanged = false;
 	kith_access_settle(r, kith_status_is_refusal(status));
 	if (status == 0) {
 		kith_retry_end(&r->s->retries, &r->retry);

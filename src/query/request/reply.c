@@ -44,6 +44,8 @@ void kith_reply_ok(struct kith_request *r)
 {
 	kith_reply_head(r, "");
 	envelope(r, true);
+	if (r->is_unchanged)
+		kith_write_key_bool(&r->w, "unchanged", true);
 }
 
 void kith_reply_error(struct kith_request *r, enum kith_call_error code, const char *message,

@@ -259,9 +259,10 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 	if (wanted->is_at_host)
 		kith_offers_follow_addresses(o, now);
 	was_kept = old != NULL && kith_offers_is_kept(old);
-	is_same = was_kept && old->origin == origin && old->is_at_host == wanted->is_at_host &&
-		  !is_takeover && kith_definition_is_same(old, d);
+	is_same = old != NULL && old->origin == origin && old->session == session &&
+		  old->is_at_host == wanted->is_at_host && !is_takeover && kith_definition_is_same(old, d);
 	rc = put(o, now, wanted);
+	o->edits += rc == 0 && !is_same;
 	if (rc == 0 && !is_same && (was_kept || kith_offers_is_kept(wanted)))
 		o->revision++;
 	if (rc == 0 && !is_same)
@@ -281,6 +282,7 @@ int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32_t place)
 	if (rc != 0 && rc != KITH_ENOTFOUND)
 		return rc;
 	o->revision += kith_offers_is_kept(o->all[place]);
+	o->edits++;
 	unlink_at(o, place);
 	return 0;
 }
@@ -393,6 +395,7 @@ static int drain_one(struct kith_offers *o, kith_us now, const char *id, bool is
 {
 	struct kith_definition *offer = kith_offers_get(o, id);
 	struct kith_definition before;
+	bool differs;
 	int rc;
 
 	if (offer == NULL)
@@ -400,21 +403,25 @@ static int drain_one(struct kith_offers *o, kith_us now, const char *id, bool is
 	kith_definition_copy(&before, offer);
 	offer->is_drained = is_drained;
 	set_reason(offer->reason, is_drained ? reason : "");
+	differs = before.is_drained != is_drained || strcmp(before.reason, offer->reason) != 0;
 	rc = kith_offers_tell(o, now, offer);
+	o->edits += rc == 0 && differs;
 	if (rc != 0)
 		kith_definition_copy(offer, &before);
-	else if (before.is_drained != is_drained || strcmp(before.reason, offer->reason) != 0)
+	else if (differs)
 		o->revision += kith_offers_is_kept(&before) || kith_offers_is_kept(offer);
 	return rc;
 }
 
 static int drain_all(struct kith_offers *o, kith_us now, bool is_drained, const char *reason)
 {
+	const bool differs =
+		kith_offers_is_drained(o) != is_drained || (is_drained && strcmp(o->reason, reason) != 0);
 	int rc = 0, first = 0;
 
 	o->revision++;
-	o->drain_revision += kith_offers_is_drained(o) != is_drained ||
-			     (is_drained && strcmp(o->reason, reason) != 0);
+	o->drain_revision += differs;
+	o->edits += differs || o->is_drained != is_drained;
 	o->is_drained = is_drained;
 	o->is_shutting_down &= is_drained;
 	set_reason(o->reason, is_drained ? reason : "");
@@ -438,6 +445,7 @@ int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool i
 	if (!is_drained && id != NULL && kith_offers_is_drained(o) && kith_offers_get(o, id) != NULL)
 		return KITH_ESTATE;
 	for (uint32_t i = 0; !is_drained && id == NULL && i < o->count; i++) {
+		o->edits += o->all[i]->is_drained;
 		o->all[i]->is_drained = false;
 		set_reason(o->all[i]->reason, "");
 	}
@@ -462,6 +470,11 @@ const char *kith_offers_drain_reason(const struct kith_offers *o)
 	if (o->is_shutting_down && o->reason[0] == '\0')
 		return shutting_down;
 	return kith_offers_is_drained(o) ? o->reason : NULL;
+}
+
+uint64_t kith_offers_edits(const struct kith_offers *o)
+{
+	return o->edits;
 }
 
 uint64_t kith_offers_drain_revision(const struct kith_offers *o)

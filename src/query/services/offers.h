@@ -115,6 +115,8 @@ bool kith_offers_is_drained(const struct kith_offers *o);
 const char *kith_offers_drain_reason(const struct kith_offers *o);
 /* Rises whenever that result changes. */
 uint64_t kith_offers_drain_revision(const struct kith_offers *o);
+/* Rises whenever a definition or a drain becomes different. */
+uint64_t kith_offers_edits(const struct kith_offers *o);
 
 /* The host's persistent tags, stored with its registrations: a msgpack map of at most KITH_TAGS_MAX bytes,
  * or no bytes. */

@@ -197,8 +197,10 @@ int kith_offers_put_host(struct kith_offers *o, kith_us now, const struct kith_d
 		kith_mem_free(&o->alloc, host);
 		return KITH_ENOMEM;
 	}
-	if (!kith_definition_is_same(host, o->host))
+	if (!kith_definition_is_same(host, o->host)) {
+		o->edits++;
 		kith_offers_report_ignored(o, host);
+	}
 	kith_mem_free(&o->alloc, o->host);
 	o->host = host;
 	o->revision++;

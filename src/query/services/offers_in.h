@@ -34,6 +34,7 @@ struct kith_offers {
 	uint64_t drain_revision;
 	bool has_over;   /* some of a session that ended are still offered */
 	uint64_t revision;
+	uint64_t edits; /* see kith_offers_edits() */
 	uint64_t added_revision; /* the last revision that added an entry, and that entry's id */
 	char added_id[KITH_SERVICE_ID_MAX + 1];
 	uint8_t tags[KITH_TAGS_MAX]; /* the host's persistent tags */

@@ -102,7 +102,20 @@ static int advertise(struct pairs *p, const struct kith_alloc *alloc, struct kit
 	return rc;
 }
 
-int kith_tags_change(struct kith_app *s, struct kith_value set, struct kith_value unset)
+/* The order of the keys does not count. */
+static bool are_same(const struct pairs *p, struct kith_bytes tags)
+{
+	struct kith_bytes key = {0}, text = {0};
+	uint32_t count = 0, found = 0;
+
+	for (size_t at = 0; kith_tag_next(tags, &at, &key, &text); count++)
+		for (uint32_t i = 0; i < p->count; i++)
+			found += kith_bytes_equal(p->pairs[i].key, key) &&
+				 kith_bytes_equal(p->pairs[i].value, text);
+	return count == p->count && found == count;
+}
+
+int kith_tags_change(struct kith_app *s, struct kith_value set, struct kith_value unset, bool *is_same)
 {
 	struct kith_member self;
 	struct pairs p;
@@ -110,10 +123,11 @@ int kith_tags_change(struct kith_app *s, struct kith_value set, struct kith_valu
 
 	kith_node_self(s->host.node, &self);
 	rc = gather(self.tags, set, unset, &p);
-	return rc != 0 ? rc : advertise(&p, &s->host.alloc, s->host.node, s->t.now);
+	*is_same = rc == 0 && are_same(&p, self.tags);
+	return rc != 0 || *is_same ? rc : advertise(&p, &s->host.alloc, s->host.node, s->t.now);
 }
 
-int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_value unset)
+int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_value unset, bool *is_same)
 {
 	struct kith_offers *offers = s->host.offers;
 	struct kith_buf buf;
@@ -124,7 +138,8 @@ int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_val
 		return rc;
 	rc = pack(&p, &s->host.alloc, &buf);
 	if (rc == 0)
-		rc = kith_tags_change(s, set, unset);
+		rc = kith_tags_change(s, set, unset, is_same);
+	*is_same = *is_same && are_same(&p, kith_offers_tags(offers));
 	if (rc == 0)
 		kith_offers_set_tags(offers, (struct kith_bytes){buf.p, p.count > 0 ? buf.len : 0});
 	kith_buf_fini(&buf);

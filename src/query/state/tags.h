@@ -7,11 +7,12 @@
 
 /* `set` is a map of text to text or nil, `unset` an array of texts or nil. Gives the node its new
  * tags, sorted by key. KITH_ETOOBIG (KITH_TAGS_MAX), KITH_EFULL (too many), KITH_ENOMEM,
- * KITH_EINVAL, KITH_ESTATE. */
+ * KITH_EINVAL, KITH_ESTATE. If the tags are so already, sets *is_same and announces nothing. */
 KITH_MUST_USE int kith_tags_change(struct kith_app *s, struct kith_value set,
-				   struct kith_value unset);
+				   struct kith_value unset, bool *is_same);
 /* Makes the same change to the persistent tags, too. After an error, neither has changed. */
-KITH_MUST_USE int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_value unset);
+KITH_MUST_USE int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_value unset,
+				    bool *is_same);
 /* Gives the node the union of two msgpack maps. Errors are those of kith_tags_change(). */
 KITH_MUST_USE int kith_tags_merge(struct kith_node *node, kith_us now, struct kith_bytes base,
 				  struct kith_bytes overrides);

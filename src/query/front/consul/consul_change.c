@@ -70,6 +70,7 @@ static void finish(struct kith_http_call *c, const char *event, int rc, const ch
 		refuse(c, rc, id);
 		return;
 	}
+	kith_change_compare(&c->r);
 	kith_offers_tick(c->host->offers, c->t.now);
 	kith_wait_for_disk(&c->r, KITH_RPC_KEEP_SERVICES, answer);
 }

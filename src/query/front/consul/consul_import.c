@@ -371,6 +371,7 @@ static void apply(struct import *m)
 		outcome->change = kith_batch_change(b, done->count);
 	}
 	rc = kith_batch_apply(b, m->r->t.now);
+	kith_change_compare(m->r);
 	kith_offers_tick(b->offers, m->r->t.now);
 	if (rc != 0)
 		kith_services_refuse(m->r, NULL, rc);

@@ -27,7 +27,7 @@ static void change_key(struct kith_request *r)
 static void tags(struct kith_request *r)
 {
 	int rc = kith_tags_change(r->s, kith_value_get(r->args, "Tags"),
-				  kith_value_get(r->args, "DeleteTags"));
+				  kith_value_get(r->args, "DeleteTags"), &r->is_unchanged);
 
 	if (rc == 0)
 		kith_serf_done(r);

@@ -89,6 +89,29 @@ static void a_reply_shows_the_backlog_that_its_change_is_in(void **state)
 	rpc_holds(ask("kith.status", "{}"), "70 changes of local services are not published yet");
 }
 
+static void a_change_that_changes_nothing_says_so(void **state)
+{
+	static const char *const calls[][2] = {
+		{"kith.register", "{'name':'web'}"},
+		{"kith.register", "{'name':'job','session':true}"},
+		{"kith.maintenance", "{'id':'web','on':true}"},
+		{"kith.maintenance", "{'id':'web','on':true,'reason':'move'}"},
+		{"kith.maintenance", "{'id':'job','on':true}"},
+		{"kith.maintenance", "{'on':false}"},
+		{"kith.maintenance", "{'on':true}"},
+		{"kith.tags", "{'set':{'a':'1'}}"},
+		{"kith.tags", "{'set':{'a':'1'},'persist':true}"},
+		{"kith.tags", "{'unset':['a']}"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(calls) / sizeof(calls[0]); i++) {
+		w.node->put_count = 0;
+		assert_null(strstr(ask(calls[i][0], calls[i][1]), "unchanged"));
+		rpc_holds(ask(calls[i][0], calls[i][1]), "'unchanged':true");
+	}
+}
+
 static void a_service_says_how_it_is(void **state)
 {
 	static const char unknown[] = "no local check, or service with a check, has this id";
@@ -447,6 +470,7 @@ int main(void)
 		TEST(a_service_is_registered_and_withdrawn),
 		TEST(a_refusal_names_its_cure),
 		TEST(a_reply_shows_the_backlog_that_its_change_is_in),
+		TEST(a_change_that_changes_nothing_says_so),
 		TEST(a_service_says_how_it_is),
 		TEST(what_is_kept_is_answered_from_the_disk),
 		TEST(a_session_is_bound_to_its_connection),
