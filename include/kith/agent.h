@@ -68,6 +68,7 @@ struct kith_agent_service {
 };
 
 /* Restores the last known members and starts to join. It waits for the disk, not the network.
+ * Until kith_view.informed, a member or service that the node lacks may exist all the same.
  * A failure leaves *a unchanged and writes one line to `why`, which may be NULL if why_size is 0.
  * KITH_EINVAL: a field is invalid. KITH_ETOOBIG: the tags. KITH_ENOTFOUND: no join file.
  * KITH_EMALFORMED: a file is damaged or does not fit. KITH_ESTATE: state_dir is in use.

@@ -154,6 +154,12 @@ static kith_us bulk_until(const struct kith_partners *s)
 			   kith_us_add(s->crowded, KITH_CROWD_TIME));
 }
 
+/* An earlier sync peer may have joined through this node, and then knows nothing more. */
+void kith_partner_was_joined(struct kith_node *n, const struct kith_mid *peer)
+{
+	n->partners->is_informed |= !is_partner(n, peer);
+}
+
 void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint32_t news, bool is_ours)
 {
 	struct kith_partners *s = n->partners;
