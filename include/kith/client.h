@@ -9,8 +9,9 @@
  *	kith_client_wait(c, "web", 60000)                1: ask again, something may have changed
  *	kith_client_free(&c);
  *
- * The last good answers are kept: while kithd restarts they are given again, and say so. An answer is
- * borrowed until the next call on the same client. A client is not thread-safe; clients share nothing.
+ * The last good answers are kept: while kithd restarts or is not ready, they are given again, and say so.
+ * An answer is borrowed until the next call on the same client.
+ * A client is not thread-safe; clients share nothing.
  * Calls return 0 or more, or a negative error of kith/types.h, of which kith_client_why() has the words.
  */
 #ifndef KITH_CLIENT_H

@@ -86,7 +86,7 @@ static int error_of(const char *code)
 		int error;
 	} all[] = {
 		{"usage", KITH_EINVAL},	      {"not_found", KITH_ENOTFOUND}, {"not_allowed", KITH_ERIGHT},
-		{"too_big", KITH_ETOOBIG},    {"no_memory", KITH_ENOMEM},
+		{"too_big", KITH_ETOOBIG},    {"no_memory", KITH_ENOMEM},   {"not_ready", KITH_EUNREACHABLE},
 	};
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)

@@ -63,6 +63,7 @@ struct kith_client {
 	struct kith_reply news; /* on its way */
 	uint64_t seen;      /* index of the last change that was told; 0: none yet */
 	bool is_lost;       /* the last question had no answer, and kithd was not heard since */
+	bool is_unready;    /* kithd was not ready; the watch reports when it is */
 	struct kith_member_diff diff;
 
 	struct kith_exchange session;

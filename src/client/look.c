@@ -6,6 +6,7 @@
 #include "base/glob.h"
 #include "base/text.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -90,6 +91,21 @@ static int ask_page(struct kith_exchange *x, enum kith_answer_kind kind, const c
 	return rc;
 }
 
+/* All answers are due again once kithd is ready, which is a change after this reply's index. */
+static void await_readiness(struct kith_client *c, const struct kith_reply *r)
+{
+	c->is_unready = true;
+	c->seen = kith_reply_uint(r->root, "index", 0);
+	kith_client_age(c, NULL, UINT64_MAX);
+}
+
+/* kithd lists its few members for an operator even so, but a program would take the others for gone. */
+static int refuse_partial(struct kith_client *c)
+{
+	snprintf(c->why, sizeof(c->why), "kithd is not ready: it may not know all members yet; see kith status");
+	return KITH_EUNREACHABLE;
+}
+
 /* All pages. What the first one says of time holds for all: later ones are no older. */
 static int ask_pages(struct kith_client *c, struct kith_exchange *x, const char *name,
 		     struct kith_client_kept *k, int64_t deadline_ms)
@@ -108,10 +124,14 @@ static int ask_pages(struct kith_client *c, struct kith_exchange *x, const char 
 			k->age_ms = (int64_t)kith_reply_uint(r->root, "age_ms", 0);
 			k->told.answer.is_isolated = kith_reply_bool(r->root, "isolated", false);
 		}
-		if (rc == 0)
-			rc = kith_told_add(&k->told, r->root);
-		else
+		if (rc != 0)
 			rc = kith_client_fail(c, x, r, rc);
+		else if (!kith_reply_bool(r->root, "ready", true))
+			rc = refuse_partial(c);
+		else
+			rc = kith_told_add(&k->told, r->root);
+		if (rc == KITH_EUNREACHABLE && r->is_complete)
+			await_readiness(c, r);
 	} while (rc == 0 && after != NULL);
 	kith_reply_fini(&replies[0]);
 	kith_reply_fini(&replies[1]);
@@ -148,7 +168,7 @@ static int refresh(struct kith_client *c, enum kith_answer_kind kind, const char
 	}
 	*k = place_for(c, kind, name);
 	**k = new;
-	c->is_lost = false;
+	c->is_lost = c->is_unready = false;
 	return 0;
 }
 

@@ -31,6 +31,7 @@ static void take_news(struct kith_client *c)
 	if (kith_reply_bool(c->news.root, "lost", false))
 		kith_client_age(c, NULL, UINT64_MAX);
 	c->seen = kith_reply_uint(c->news.root, "index", 0);
+	c->is_unready = !kith_reply_bool(c->news.root, "ready", true);
 	if (kith_reply_bool(c->news.root, "unlisted", false))
 		kith_client_age(c, NULL, c->seen);
 	/* A list depends on several services, and on reloads, which only move the index. */
@@ -137,7 +138,7 @@ static int wait_for(struct kith_client *c, enum kith_answer_kind kind, const cha
 {
 	for (;;) {
 		const struct kith_client_kept *k = kith_client_find(c, kind, name);
-		const bool is_due = k == NULL || k->is_old;
+		const bool is_due = (k == NULL || k->is_old) && !c->is_unready;
 		int rc;
 
 		kith_client_offer_all(c, deadline_ms);

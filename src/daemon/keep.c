@@ -69,6 +69,7 @@ static void restore(struct kith_daemon *d)
 		kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", kith_report_text(&r)));
 	kith_report_clear(&r);
 	log_restored(d, refused);
+	kith_readiness_begin(&d->directory.readiness, d->host.node, kith_clock_now());
 }
 
 /* --- epoch ----------------------------------------------------------------------------------- */

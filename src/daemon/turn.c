@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
+#include "base/addr.h"
 #include "base/histogram.h"
 #include "base/time.h"
 #include "daemon/net/handover.h"
@@ -30,8 +31,6 @@ static void on_node_event(struct kith_daemon *d, const struct kith_event *e)
 		kith_stop_left(d);
 	else if (e->kind == KITH_EVENT_REVOKED && kith_events_is_own(&d->host, e))
 		kith_stop_revoked(d);
-	else if (e->kind == KITH_EVENT_STARTED)
-		kith_handover_serve(d->host.loop);
 	else if (e->kind == KITH_EVENT_RENEWED)
 		kith_keep_certificate(d);
 	else if (kith_snapshot_is_affected(&d->snapshot, e))
@@ -64,6 +63,31 @@ static void drain_node(struct kith_daemon *d)
 	}
 }
 
+/* kith init writes an identity without seeds. Its host may still share a seed list with the others. */
+static bool is_first_host(const struct kith_daemon *d)
+{
+	size_t count;
+	const struct kith_addr *seeds = kith_seeder_addrs(d->seeder, &count);
+	struct kith_member self;
+
+	kith_node_self(d->host.node, &self);
+	return d->id.seed_count == 0 && d->id.vouching_count == 0 &&
+	       kith_addr_is_among(&self.addrs[0], seeds, count);
+}
+
+static void update_readiness(struct kith_daemon *d)
+{
+	struct kith_readiness_inputs in;
+
+	if (kith_is_ready(&d->directory.readiness))
+		return;
+	in.is_first_host = is_first_host(d);
+	in.has_unresolved_seed = kith_seeder_unresolved(d->seeder) != NULL;
+	in.is_listed_unsigned = d->directory.local != NULL;
+	if (kith_app_update_readiness(&d->app, kith_control_time(), in))
+		kith_handover_serve(d->host.loop);
+}
+
 static void set_deadline(struct kith_daemon *d, kith_us streams_due)
 {
 	kith_us at = kith_us_min(kith_node_deadline(d->host.node), kith_rpc_deadline(d->rpc));
@@ -93,6 +117,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	kith_netwatch_tick(d->host.netwatch);
 	kith_checker_turn(d->checker);
 	drain_node(d); /* the history gets an event before its consequences */
+	update_readiness(d);
 	kith_app_tick(&d->app, kith_control_time());
 	kith_rpc_tick(d->rpc, kith_control_time());
 	drain_node(d);

@@ -165,6 +165,8 @@ libkith_query_la_SOURCES = \
 	%D%/services/directory_offers.c \
 	%D%/services/ranked.c \
 	%D%/services/ranked.h \
+	%D%/services/readiness.c \
+	%D%/services/readiness.h \
 	%D%/services/external.c \
 	%D%/services/external.h \
 	%D%/services/failover.c \

@@ -71,7 +71,7 @@ def command_at(text):
         elif verb is None and words[0] == "kith":
             verb = VERBS.get(word.split("%")[0], {"flags": [], "args": ""})
             valued |= {"--" + flag["name"] for flag in verb["flags"] if flag["value"]}
-            operands = VERBS if word == "help" else re.findall("[a-z]+", verb["args"])
+            operands = {"help": VERBS, "wait": ["ready"]}.get(word, re.findall("[a-z]+", verb["args"]))
         elif not (word.split("%")[0] in operands or re.search(r"[A-Z]{2}|[-=/\d]|\.\w", word)):
             break
         words.append(word)

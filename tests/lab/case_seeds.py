@@ -2,8 +2,11 @@
 # SPDX-License-Identifier: ISC
 """Hosts with a common seed name become one cluster, however the name changes."""
 
+import ctypes
+import os
+
 from datacenter import SEED_NAME, NameServer, problems, start
-from lab import BOUND_S, check, run, scene, wait_for
+from lab import BOUND_S, BUILD, check, run, scene, skip, wait_for
 
 
 def islands(lab):
@@ -16,6 +19,7 @@ def islands(lab):
         wait_for(lambda: "resolve.failed" in hosts[1].log_tail(), BOUND_S, "the name does not resolve")
         check("the host is degraded, and names the seed", hosts[1].kith("status")["state"] == "degraded"
               and SEED_NAME in problems(hosts[1])["seed_unresolved"]["message"])
+        check("it is not ready", not is_ready(hosts[1]))
         check("two islands form", all(hosts[i].kith("join", hosts[i + 1].seed())["ok"] for i in (0, 2)))
         dns.publish(hosts)
         dns.use(server.address())
@@ -36,4 +40,50 @@ def join_by_name(lab):
         check("a name that lists the host itself can be joined", second.kith("join", SEED_NAME)["ok"])
 
 
-run(scene([islands], hosts=5, cluster=False), scene([join_by_name], hosts=3, cluster=False))
+def is_ready(host, within_s=0):
+    return host.kith("wait", "ready", "--for", f"{within_s}s")["reached"]
+
+
+def check_client(host, make_ready):
+    """libkith-client fails, and its wait ends when the host is ready."""
+    if os.environ.get("SANITIZER"):
+        skip("the C client waits for readiness", "Python cannot load a sanitized library")
+        make_ready()
+        return
+    library = ctypes.CDLL(os.path.join(BUILD, ".libs", "libkith-client.so"))
+    library.kith_client_why.restype = ctypes.c_char_p
+    client, answer = ctypes.c_void_p(), ctypes.byref(ctypes.c_void_p())
+    library.kith_client_new(ctypes.byref(client), host.socket.encode())
+    check("the C client lists no members", library.kith_client_members(client, 9000, answer) < 0)
+    check("and no services, and says why", library.kith_client_services(client, b"x", 9000, answer) < 0
+          and b"joining too" in library.kith_client_why(client))
+    check("its wait does not end at once", library.kith_client_wait(client, b"x", 50) == 0)
+    make_ready()
+    check("but with readiness", library.kith_client_wait(client, b"x", BOUND_S * 1000) == 1
+          and library.kith_client_services(client, b"x", 9000, answer) == 0)
+    library.kith_client_free(ctypes.byref(client))
+
+
+def two_newcomers(lab):
+    first, one, other = lab.hosts
+    lab.admit(lab.hosts)
+    start(one)
+    start(other)
+    check("a host without its seed is not ready", not is_ready(one)
+          and one.kith("services", "db")["error"]["code"] == "not_ready")
+    check("so no service counts as absent", not one.kith("wait", "service db==0", "--for", "0s")["reached"])
+    check("two such hosts can join each other", one.kith("join", other.seed())["ok"])
+    check("which makes neither ready", not is_ready(one) and not is_ready(other))
+
+    def start_seed():
+        start(first)
+        check("the first host is ready at once", is_ready(first))
+        first.kith("register", "db:5432")
+        one.kith("join", first.seed())
+
+    check_client(one, start_seed)
+    check("the first list is complete", one.kith("services", "db")["total"] == 1)
+
+
+run(scene([islands], hosts=5, cluster=False), scene([join_by_name], hosts=3, cluster=False),
+    scene([two_newcomers], hosts=3, cluster=False))

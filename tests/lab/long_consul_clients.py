@@ -30,6 +30,20 @@ class Handler(http.server.BaseHTTPRequestHandler):
 socketserver.ThreadingTCPServer.allow_reuse_address = True
 socketserver.ThreadingTCPServer(("", 8080), Handler).serve_forever()
 """
+# Works like consul-template: it renders each answer to a blocking query, and retries after an error.
+TEMPLATE = """
+import json, sys, time, urllib.error, urllib.request
+index = 0
+while True:
+    try:
+        with urllib.request.urlopen(f"{sys.argv[1]}/v1/health/service/web?passing&index={index}") as reply:
+            index = reply.headers["X-Consul-Index"]
+            print("upstream", *sorted(entry["Node"]["Node"] for entry in json.load(reply)), flush=True)
+    except urllib.error.HTTPError as error:
+        print("error", error.read().decode(), flush=True)
+    except OSError:
+        time.sleep(0.01)
+"""
 # It runs without root, so that it mounts nothing and leaves the machine's control groups alone.
 NOMAD = ["unshare", "--map-user=1000", "--map-group=1000", "--pid", "--fork", "--kill-child",
          "--mount-proc", "nomad"]
@@ -116,17 +130,68 @@ def own_names(lab):
     put(owner, "service/deregister/spring")
 
 
+def traefik_conf(lab):
+    return write(lab, "traefik.yml", recipe("kith-consul.7", "Traefik") +
+                 "global: {checkNewVersion: false, sendAnonymousUsage: false}\n"
+                 f"entryPoints: {{web: {{address: '127.0.0.1:{PROXY_PORT}'}}}}\n")
+
+
+def routed_to(proxy):
+    return {ask(proxy, PROXY_PORT, "GET", "/", headers={"Host": "web"}).body for _ in range(6)}
+
+
+def start_without_a_seed(lab):
+    """The proxy's kithd loses its snapshot, and starts while no other kithd answers."""
+    if not has("traefik", "conda-forge: traefik"):
+        return
+    seed, backend, proxy = lab.hosts
+    seen = set()
+
+    def lines(kind):
+        return [line for line in rendered.read_text().splitlines() if line.startswith(kind)]
+
+    def has_asked_often():
+        seen.update(routed_to(proxy))
+        return len(lines("error No cluster leader")) >= 50  # 20 s, which exceeds Traefik's refresh
+
+    with contextlib.ExitStack() as stack:
+        for host in (seed, backend):
+            stack.enter_context(running(lab, host, "web", sys.executable, "-c", WEB, host.name))
+            host.kith("register", "web", "--port", "8080", "--tag", "traefik.enable=true")
+        wait_for(lambda: proxy.kith("services", "web").get("total") == 2, BOUND_S, "both are listed")
+        stack.enter_context(running(lab, proxy, "traefik", "traefik", f"--configfile={traefik_conf(lab)}"))
+        rendered = stack.enter_context(running(lab, proxy, "template", sys.executable, "-c", TEMPLATE,
+                                               f"http://127.0.0.1:{KITH_PORT}"))
+        wait_for(lambda: routed_to(proxy) == {"h1", "h2"} and lines("upstream"), BOUND_S,
+                 "Traefik and the template have both")
+        proxy.kill()
+        pathlib.Path(proxy.state, "kept").unlink(missing_ok=True)
+        for host in (seed, backend):
+            host.pause()
+        proxy.start()
+        wait_for(has_asked_often, BOUND_S, "kithd fails their queries")
+        check("Traefik keeps its backends", seen == {"h1", "h2"}, seen)
+        for host in (seed, backend):
+            host.resume()
+        check("kithd becomes ready", proxy.kith("wait", "ready", "--for", f"{BOUND_S}s")["reached"])
+        wait_for(lambda: rendered.read_text().endswith("upstream h1 h2\n"), BOUND_S, "the template renders")
+        upstreams = set(lines("upstream"))
+        check("it never lost a backend", upstreams == {"upstream h1 h2"}, upstreams)
+        put(backend, "service/deregister/web")
+        wait_for(lambda: routed_to(proxy) == {"h1"} and lines("upstream")[-1] == "upstream h1", BOUND_S,
+                 "both follow the next change")
+        put(seed, "service/deregister/web")
+
+
 def traefik(lab):
     if not has("traefik", "conda-forge: traefik"):
         return
     proxy, *backends = lab.hosts
     say("Traefik " + proxy.run("traefik", "version", env=NO_UPDATE_CHECK).split()[1])
-    conf = write(lab, "traefik.yml", recipe("kith-consul.7", "Traefik") +
-                 "global: {checkNewVersion: false, sendAnonymousUsage: false}\n"
-                 f"entryPoints: {{web: {{address: '127.0.0.1:{PROXY_PORT}'}}}}\n")
+    conf = traefik_conf(lab)
 
     def answers():
-        return {ask(proxy, PROXY_PORT, "GET", "/", headers={"Host": "web"}).body for _ in range(6)}
+        return routed_to(proxy)
 
     with contextlib.ExitStack() as stack:
         for host in backends:
@@ -301,5 +366,5 @@ def consul_command(lab):
              "force-leave removes it everywhere")
 
 
-run(scene([traefik, prometheus, vault, nomad, own_names, consul_command], hosts=3, families="4",
-          conf=recipe("kith-consul.7", "DESCRIPTION")))
+run(scene([traefik, start_without_a_seed, prometheus, vault, nomad, own_names, consul_command],
+          hosts=3, families="4", conf=recipe("kith-consul.7", "DESCRIPTION")))

@@ -86,6 +86,7 @@ unit_tests += \
 	%D%/query/front/consul/test_query_consul_catalog \
 	%D%/query/front/consul/test_query_consul_change \
 	%D%/query/front/consul/test_query_consul_host \
+	%D%/query/front/consul/test_query_readiness \
 	%D%/query/front/consul/test_query_consul_shape \
 	%D%/query/front/http/test_query_fresh \
 	%D%/query/front/http/test_query_http \
@@ -97,6 +98,7 @@ http_ldadd = libkith_httpclient.la $(http_libs) $(query_ldadd)
 tests_unit_query_front_consul_test_query_consul_catalog_LDADD = $(http_ldadd)
 tests_unit_query_front_consul_test_query_consul_change_LDADD = $(http_ldadd)
 tests_unit_query_front_consul_test_query_consul_host_LDADD = $(http_ldadd)
+tests_unit_query_front_consul_test_query_readiness_LDADD = $(http_ldadd)
 tests_unit_query_front_consul_test_query_consul_shape_LDADD = $(http_ldadd)
 # This one reads real nodes in the simulator.
 tests_unit_query_front_http_test_query_fresh_LDADD = $(http_libs) libkith_query.la libkith_json.la $(LDADD)

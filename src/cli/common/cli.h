@@ -22,7 +22,7 @@
 	X(YES, 0, "success") \
 	X(NO, 1, "negative result: degraded, no match, not found, no answer to a ping") \
 	X(USAGE, 2, "invalid command line") \
-	X(UNREACHABLE, 3, "kithd is not reachable") \
+	X(UNREACHABLE, 3, "kithd is not reachable, or not ready") \
 	X(FORBIDDEN, 4, "permission denied") \
 	X(TIMEOUT, 5, "no answer within --timeout") \
 	X(REFUSED, 6, "refused by kithd or a peer, or a file already exists") \

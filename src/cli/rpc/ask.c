@@ -151,6 +151,8 @@ void kith_ask_warn(struct kith_cli *c, const struct kith_reply *r)
 {
 	char age[KITH_AGE_TEXT_MAX];
 
+	if (!kith_reply_bool(r->root, "ready", true))
+		kith_cli_say(c, "kith: kithd is not ready, so members may be missing; see kith status");
 	if (!kith_reply_bool(r->root, "isolated", false))
 		return;
 	kith_cli_say(c, "kith: this host is probably isolated; its data is %s old",

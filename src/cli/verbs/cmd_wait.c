@@ -26,9 +26,9 @@ static const struct {
 	enum relation relation;
 } relations[] = {{">=", AT_LEAST}, {"<=", AT_MOST}, {"==", EQUAL}, {"=", EQUAL}, {">", MORE}, {"<", LESS}};
 
-/* "members>=3", "member db-1 alive" or "service web>=2"; what counts may go on with " where FILTER". */
+/* "ready", "members>=3", "member db-1 alive" or "service web>=2"; a count may go on with " where FILTER". */
 struct condition {
-	enum { MEMBERS, MEMBER, SERVICE } kind;
+	enum { MEMBERS, MEMBER, SERVICE, READY } kind;
 	enum relation relation;
 	unsigned long number;
 	char name[TEXT_MAX_LEN]; /* of the member or the service */
@@ -43,6 +43,7 @@ struct found {
 	uint64_t index;   /* of the answer that told it */
 	uint64_t count;   /* of members, or of instances that may be used */
 	char state[32];   /* of the member; "" unknown */
+	char cause[160];  /* why kithd is not ready, if that is the obstacle; else "" */
 };
 
 static enum kith_exit wrong(struct kith_cli *c, const char *text)
@@ -53,8 +54,8 @@ static enum kith_exit wrong(struct kith_cli *c, const char *text)
 				     "wait: 'converged' is not supported: one host cannot know that all "
 				     "others agree");
 	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-			     "examples: 'members>=3', 'member db-1 alive', 'service web>=2', 'members>=3 "
-			     "where zone=b'",
+			     "examples: ready, 'members>=3', 'member db-1 alive', 'service web>=2', "
+			     "'members>=3 where zone=b'",
 			     "wait: '%s' is not a condition", text);
 }
 
@@ -129,6 +130,10 @@ static enum kith_exit read_condition(struct kith_cli *c, const struct kith_args 
 	for (int i = 0; i < a->operand_count; i++) {
 		kith_text_str(&t, i > 0 ? " " : "");
 		kith_text_str(&t, a->operands[i]);
+	}
+	if (strcmp(text, "ready") == 0) {
+		cond->kind = READY;
+		return KITH_EXIT_YES;
 	}
 	at = strstr(text, where);
 	if (at != NULL) {
@@ -215,7 +220,7 @@ static const char *write_question(struct kith_writer *w, const struct condition 
 		kith_write_key_bool(w, "all", true);
 		return "kith.members";
 	}
-	if (cond->kind == MEMBERS && cond->filter == NULL)
+	if (cond->kind == READY || (cond->kind == MEMBERS && cond->filter == NULL))
 		return "kith.status";
 	if (cond->kind == SERVICE)
 		kith_write_key_text(w, "name", cond->name);
@@ -227,8 +232,18 @@ static const char *write_question(struct kith_writer *w, const struct condition 
 	return cond->kind == MEMBERS ? "kith.members" : "kith.services";
 }
 
+/* An older kithd reports only whether it has joined. */
+static void judge_ready(struct kith_reply *r, struct found *f)
+{
+	f->is_reached = kith_reply_bool(r->root, "sync.ready", kith_reply_bool(r->root, "sync.joined", false));
+	if (!f->is_reached)
+		snprintf(f->cause, sizeof(f->cause), "%s",
+			 kith_reply_text(r, r->root, "sync.ready_message", "kithd has not joined yet"));
+}
+
 static enum kith_exit look(struct kith_caller *k, const struct condition *cond, struct found *f)
 {
+	const bool is_json = k->cli->json;
 	const char *command;
 	struct kith_reply r;
 	struct kith_ask q;
@@ -239,10 +254,18 @@ static enum kith_exit look(struct kith_caller *k, const struct condition *cond, 
 	kith_ask_init(&q);
 	command = write_question(&q.w, cond);
 	kith_write_end(&q.w);
+	k->cli->json = false; /* a refusal is printed only if it ends the wait */
 	got = kith_caller_call(k, command, &q.buf, &r);
+	k->cli->json = is_json;
 	kith_buf_fini(&q.buf);
-	if (got == KITH_EXIT_YES) {
-		f->index = kith_reply_uint(r.root, "index", 0);
+	f->index = kith_reply_uint(r.root, "index", 0);
+	if (strcmp(kith_reply_text(&r, r.root, "error.code", ""), "not_ready") == 0) {
+		snprintf(f->cause, sizeof(f->cause), "%s", kith_reply_text(&r, r.root, "error.message", ""));
+		k->cli->failure = (struct kith_failure){0};
+		got = KITH_EXIT_YES;
+	} else if (got == KITH_EXIT_YES && cond->kind == READY) {
+		judge_ready(&r, f);
+	} else if (got == KITH_EXIT_YES) {
 		f->count = kith_reply_uint(r.root, "total", kith_reply_uint(r.root, "members.alive", 0));
 		f->count = kith_reply_uint(r.root, "steady_total", f->count);
 		if (cond->kind != MEMBER)
@@ -334,7 +357,9 @@ static enum kith_exit print_json(struct kith_cli *c, const struct condition *con
 	kith_write_key_bool(&an.w, "reached", f->is_reached);
 	kith_write_key(&an.w, "waited_s");
 	kith_write_real(&an.w, waited_s);
-	if (cond->kind != MEMBER)
+	if (cond->kind == READY)
+		kith_write_key_bool(&an.w, "value", f->is_reached);
+	else if (cond->kind != MEMBER)
 		kith_write_key_u64(&an.w, "value", f->count);
 	else
 		kith_answer_text(&an, "value", *f->state != '\0' ? f->state : NULL);
@@ -348,7 +373,9 @@ static void say(struct kith_cli *c, const struct condition *cond, const struct f
 	const char *start = f->is_reached ? "reached in" : "not reached in";
 
 	kith_age_text(waited_s, age);
-	if (cond->kind == MEMBERS)
+	if (cond->kind == READY || *f->cause != '\0')
+		kith_cli_say(c, "%s %s: %s", start, age, f->is_reached ? "kithd is ready" : f->cause);
+	else if (cond->kind == MEMBERS)
 		kith_cli_say(c, "%s %s: %llu %s alive", start, age, (unsigned long long)f->count,
 			     f->count == 1 ? "member is" : "members are");
 	else if (cond->kind == SERVICE)
@@ -389,6 +416,7 @@ const struct kith_verb kith_verb_wait = {
 	.args = "CONDITION",
 	.synopsis = "wait for members or services, in scripts",
 	.help = "Waits, without polling, until CONDITION is true:\n"
+		"  ready                      this host knows enough to answer lookups\n"
 		"  'members>=3'               live members, including this host; also <= == > <\n"
 		"  'members>=3 where zone=b'  only those that match a filter\n"
 		"  'member db-1 alive'        the state of one member\n"
@@ -398,6 +426,6 @@ const struct kith_verb kith_verb_wait = {
 	.operands_min = 1,
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_WORDS,
-	.words = "member members>= service",
+	.words = "member members>= ready service",
 	.run = kith_cmd_wait,
 };

@@ -2,7 +2,7 @@
 /*
  * daemon/net/handover.h: decides when this process serves the listeners of held.h.
  *
- * - At the start, queries wait until the node has signed its records, at most half a second.
+ * - At the start, queries wait until the host is ready, at most half a second.
  * - At the stop, new queries wait for the next process, and recent connections may finish.
  *
  * Other listeners are not affected.

@@ -72,6 +72,18 @@ void kith_app_event(struct kith_app *s, struct kith_rpc_time t, const struct kit
 	kith_waits_run(s, e);
 }
 
+bool kith_app_update_readiness(struct kith_app *s, struct kith_rpc_time t,
+			       struct kith_readiness_inputs in)
+{
+	s->t = t;
+	if (!kith_readiness_update(&s->host.directory->readiness, s->host.node, in, t.now))
+		return false;
+	kith_directory_expire(s->host.directory);
+	(void)kith_changes_news(s, KITH_CHANGED_SERVICE);
+	s->changed_unlisted = kith_changes_news(s, KITH_CHANGED_MEMBER);
+	return true;
+}
+
 static bool must_save_retries(const struct kith_app *s)
 {
 	return s->host.save_retries != NULL && kith_retries_need_write(&s->retries);
@@ -97,6 +109,8 @@ kith_us kith_app_deadline(const struct kith_app *s)
 
 	if (s->has_work || must_save_retries(s))
 		return s->t.now;
+	if (!kith_is_ready(&s->host.directory->readiness))
+		deadline = kith_us_min(deadline, s->host.directory->readiness.due);
 	if (s->host.offers != NULL)
 		deadline = kith_us_min(deadline, kith_offers_deadline(s->host.offers));
 	return kith_us_min(deadline, kith_breakers_deadline(&s->host.directory->routing.breakers));

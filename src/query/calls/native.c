@@ -21,6 +21,15 @@ void kith_native_version(struct kith_request *r)
 	kith_reply_end(r);
 }
 
+void kith_native_ready(struct kith_request *r)
+{
+	if (kith_reply_if_unready(r))
+		return;
+	kith_reply_ok(r);
+	kith_write_key_bool(&r->w, "ready", true);
+	kith_reply_end(r);
+}
+
 /* --- kith.members ---------------------------------------------------------------------------- */
 
 struct wanted {
@@ -140,7 +149,8 @@ void kith_native_members(struct kith_request *r)
 		kith_reply_no_memory(r);
 		kith_member_list_fini(&list);
 	} else {
-		write_page(r, &list, has_after ? &after : NULL, limit);
+		if (list.count > 0 || !kith_reply_if_unready(r))
+			write_page(r, &list, has_after ? &after : NULL, limit);
 		kith_member_list_fini(&list);
 	}
 }
@@ -159,6 +169,8 @@ static bool find(struct kith_request *r, struct kith_bytes name, bool prefers_ab
 			    : kith_member_find(r->s, name, m);
 	if (rc == 0)
 		return true;
+	if (rc != KITH_EFULL && kith_reply_if_unready(r))
+		return false;
 	kith_text_init(&t, message, sizeof(message));
 	kith_text_str(&t, rc == KITH_EFULL	    ? "several members are called '"
 			  : kith_member_is_id(name) ? "no member has the id '"

@@ -18,6 +18,7 @@ void kith_write_member(struct kith_request *r, const struct kith_member *m, bool
 void kith_write_key_namesakes(struct kith_request *r, const struct kith_member *m);
 
 void kith_native_version(struct kith_request *r);
+void kith_native_ready(struct kith_request *r);
 void kith_native_status(struct kith_request *r); /* native_status.c */
 void kith_native_members(struct kith_request *r);
 void kith_native_member(struct kith_request *r);

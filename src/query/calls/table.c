@@ -20,6 +20,7 @@
 	 .shape = KITH_REPLY_ENVELOPE, .run = __VA_ARGS__}
 #define HTTP(m, p, h) .method = #m, .path = "/kith/v1" p, .help = h
 #define OPEN_TO(a) .access = KITH_ACCESS_##a /* also on the application socket: query/request/access.h */
+#define NEEDS_VIEW .needs_view = true
 #define WATCH(w) .watch = KITH_WATCH_##w
 
 const struct kith_call kith_calls[] = {
@@ -27,6 +28,8 @@ const struct kith_call kith_calls[] = {
 	    HTTP(GET, "/version", "the versions of kithd, libkith and the protocol")),
 	ROW("status", LOOK, kith_native_status, OPEN_TO(READ),
 	    HTTP(GET, "/status", "health of this host and its cluster, with problems and hints")),
+	ROW("ready", LOOK, kith_native_ready, OPEN_TO(READ),
+	    HTTP(GET, "/ready", "succeeds once this host knows enough to answer for the cluster")),
 	ROW("members", LOOK, kith_native_members, OPEN_TO(READ),
 	    WATCH(MEMBERS), HTTP(GET, "/members", "members, by name"),
 	    ARGS(MAY("filter", TEXTS), MAY("all", BOOL), MAY("after", TEXT), MAY("limit", UINT))),
@@ -38,7 +41,8 @@ const struct kith_call kith_calls[] = {
 	    HTTP(GET, "/ping/:name", "probes a member now, over four paths")),
 	ROW("rtt", LOOK, kith_native_rtt, OPEN_TO(READ), ARGS(NEED("name", TEXT), MAY("from", TEXT)),
 	    HTTP(GET, "/rtt/:name", "estimated round-trip time between two members; sends no probe")),
-	ROW("dns", LOOK, kith_native_dns, OPEN_TO(READ), ARGS(NEED("name", TEXT), MAY("type", TEXT)),
+	ROW("dns", LOOK, kith_native_dns, OPEN_TO(READ), NEEDS_VIEW,
+	    ARGS(NEED("name", TEXT), MAY("type", TEXT)),
 	    HTTP(GET, "/dns/:name", "explains this host's answer to a DNS query")),
 	ROW("changes", LOOK, kith_native_changes, OPEN_TO(READ), WATCH(CHANGES),
 	    HTTP(GET, "/changes", "changes since an index"),
@@ -47,16 +51,16 @@ const struct kith_call kith_calls[] = {
 	    HTTP(GET, "/history", "past state changes, with reasons and callers"),
 	    ARGS(MAY("name", TEXT), MAY("since_ms", UINT), MAY("until_ms", UINT),
 		 MAY("since_unix_ms", UINT), MAY("until_unix_ms", UINT), MAY("limit", UINT))),
-	ROW("services", LOOK, kith_services_list, OPEN_TO(READ), WATCH(SERVICES),
+	ROW("services", LOOK, kith_services_list, OPEN_TO(READ), NEEDS_VIEW, WATCH(SERVICES),
 	    HTTP(GET, "/services", "instances of services"),
 	    ARGS(MAY("name", TEXT), MAY("filter", TEXTS), MAY("all", BOOL), MAY("near", BOOL),
 		 MAY("after", TEXT), MAY("limit", UINT), MAY("checkers", BOOL))),
-	ROW("pick", LOOK, kith_services_pick, OPEN_TO(READ),
+	ROW("pick", LOOK, kith_services_pick, OPEN_TO(READ), NEEDS_VIEW,
 	    HTTP(GET, "/pick/:name", "the instances of a service that a key maps to"),
 	    ARGS(NEED("key", TEXT), NEED("name", TEXT), MAY("count", UINT))),
-	ROW("failovers", LOOK, kith_services_failovers, OPEN_TO(READ),
+	ROW("failovers", LOOK, kith_services_failovers, OPEN_TO(READ), NEEDS_VIEW,
 	    HTTP(GET, "/failover", "the failover lists of this host")),
-	ROW("failover", LOOK, kith_services_failover, OPEN_TO(READ),
+	ROW("failover", LOOK, kith_services_failover, OPEN_TO(READ), NEEDS_VIEW,
 	    WATCH(FAILOVER), ARGS(NEED("name", TEXT)),
 	    HTTP(GET, "/failover/:name", "the first entry of a list that has usable instances")),
 	ROW("checks", LOOK, kith_services_checks, OPEN_TO(READ), ARGS(MAY("id", TEXT)),

@@ -13,6 +13,8 @@
  * index     rises with every visible change of a member; starts at unix ms
  * age_ms    since a round of ours was last answered, how old the view may be; null: never
  * isolated  more than a third of the members failed: this host may be the one that is cut off
+ * ready     false until the host is ready (query/services/readiness.h), then absent. Until then a
+ *           call that lists services or denies a member fails with not_ready, and adds "index"
  * hint      the command or setting that helps, or ""
  * exit      what `kith` exits with (KITH_CALL_ERRORS)
  *
@@ -24,6 +26,9 @@
  * kith.version      {}
  *	"version": {"kithd":"0.1.0", "libkith":"0.1.0", "protocol_min":1, "protocol_max":1}
  *
+ * kith.ready        {}
+ *	"ready": true;  error not_ready
+ *
  * kith.status       {}
  *	"state": first word of the verdict, KITH_CALL_STATES
  *	"message": the rest of it, "1 member failed", or ""
@@ -33,7 +38,7 @@
  *	"self": {"name","id","state","zone","addrs":[text],"version","uptime_s","self_health" (0 good
  *		to 8 bad),"epoch","seq","certificate_not_after","certificate_left_s"}
  *	"sync": {"joined":bool, "answered_age_ms"|null, "synced_age_ms"|null, "root": hex; equal at
- *		all when views are equal}
+ *		all when views are equal, "ready":bool, "ready_message": the cause, or ""}
  *	"seeds": [{"addr","result" (KITH_CALL_SEEDS)|null: not tried,"message","age_ms"|null,
  *		"attempts"}]
  *	"daemon": {"config_path","state_dir","started"}
@@ -334,7 +339,8 @@ enum kith_exit {
 	X(KEY_REUSED, "key_reused", KITH_EXIT_REFUSED, 422) \
 	X(OUTCOME_UNKNOWN, "outcome_unknown", KITH_EXIT_TIMEOUT, 409) \
 	X(DISK, "disk", KITH_EXIT_REFUSED, 503) \
-	X(NO_MEMORY, "no_memory", KITH_EXIT_REFUSED, 503)
+	X(NO_MEMORY, "no_memory", KITH_EXIT_REFUSED, 503) \
+	X(NOT_READY, "not_ready", KITH_EXIT_UNREACHABLE, 503)
 enum kith_call_error {
 #define X(upper, code, exit, status) KITH_CALL_##upper,
 	KITH_CALL_ERRORS(X)

@@ -108,6 +108,8 @@ enum {
 #define KITH_RPC_JOIN_WAIT (10 * KITH_SECOND)
 #define KITH_RPC_LEAVE_WAIT (10 * KITH_SECOND)
 #define KITH_RPC_KEPT_WAIT (5 * KITH_SECOND) /* a disk that takes longer is told by kith.status */
+/* A request waits this long for readiness. It also slows a client that retries without a pause. */
+#define KITH_RPC_READY_WAIT (400 * KITH_MS)
 #define KITH_RPC_PING_WAIT (3 * KITH_SECOND) /* the node takes 2; in case it has no memory to tell */
 
 #define KITH_CHECKS_BETTER_IN (60 * KITH_SECOND)

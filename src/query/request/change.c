@@ -90,6 +90,8 @@ struct kith_retry_step kith_change_admit(struct kith_request *r,
 
 void kith_request_run(struct kith_request *r)
 {
+	if (r->call->needs_view && (kith_wait_for_ready(r) || kith_reply_if_unready(r)))
+		return;
 	if (r->call->right == KITH_CALL_CHANGE && !r->call->is_frequent &&
 	    !kith_change_only_lists(r))
 		kith_audit_call(r);

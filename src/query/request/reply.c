@@ -38,6 +38,8 @@ static void envelope(struct kith_request *r, bool is_ok)
 	kith_write_key_u64(&r->w, "index", r->index != 0 ? r->index : r->s->host.directory->index);
 	kith_write_key_age_ms(r, "age_ms", view.answered);
 	kith_write_key_bool(&r->w, "isolated", view.isolated);
+	if (!kith_is_ready(&r->s->host.directory->readiness))
+		kith_write_key_bool(&r->w, "ready", false);
 }
 
 void kith_reply_ok(struct kith_request *r)
@@ -85,6 +87,19 @@ void kith_reply_refuse(struct kith_request *r, enum kith_call_error code, const 
 void kith_reply_no_memory(struct kith_request *r)
 {
 	kith_reply_refuse(r, KITH_CALL_NO_MEMORY, "kithd is out of memory", "");
+}
+
+bool kith_reply_if_unready(struct kith_request *r)
+{
+	const struct kith_directory *d = r->s->host.directory;
+
+	if (kith_is_ready(&d->readiness))
+		return false;
+	kith_reply_error(r, KITH_CALL_NOT_READY, d->readiness.cause,
+			 "see kith status; to wait for it: kith wait ready");
+	kith_write_key_u64(&r->w, "index", d->index);
+	kith_reply_end(r);
+	return true;
 }
 
 void kith_write_key_when(struct kith_request *r, const char *key, kith_us then)

@@ -24,6 +24,8 @@ void kith_reply_end(struct kith_request *r);
 void kith_reply_refuse(struct kith_request *r, enum kith_call_error code, const char *message,
 		       const char *hint);
 void kith_reply_no_memory(struct kith_request *r);
+/* Refuses a native call with not_ready and returns true, unless the host is ready. */
+bool kith_reply_if_unready(struct kith_request *r);
 
 /* "2026-11-23T05:12:44.120Z" under `key`; `then` is on the node's clock. KITH_NEVER: null. */
 void kith_write_key_when(struct kith_request *r, const char *key, kith_us then);

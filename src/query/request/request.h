@@ -43,6 +43,7 @@ struct kith_request {
 
 	struct kith_writer w; /* open between the begin and the end of the reply */
 	bool has_envelope;
+	bool was_held;	  /* it has waited for the host to become ready */
 	uint16_t status;  /* of the reply, as HTTP has it */
 	uint32_t charged; /* changes counted against the rates of applications */
 	struct kith_retry retry;

@@ -81,6 +81,22 @@ void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_ke
 	}
 }
 
+static void step_ready(struct kith_request *r)
+{
+	if (kith_wait_is_over(r) || kith_is_ready(&r->s->host.directory->readiness))
+		kith_wait_end(r);
+}
+
+bool kith_wait_for_ready(struct kith_request *r)
+{
+	static const struct kith_wait_kind kind = {.step = step_ready};
+
+	r->was_held = !r->was_held && !kith_is_ready(&r->s->host.directory->readiness);
+	if (r->was_held)
+		kith_wait(r, &kind, KITH_RPC_READY_WAIT);
+	return r->was_held;
+}
+
 void kith_waits_run(struct kith_app *s, const struct kith_event *e)
 {
 	for (struct kith_request *r = kith_wait_next(s, NULL, NULL), *next; r != NULL; r = next) {

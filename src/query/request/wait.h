@@ -36,6 +36,10 @@ void kith_wait_for_disk(struct kith_request *r, enum kith_rpc_keep what,
 void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_keep what,
 		    uint64_t ticket, bool is_on_disk);
 
+/* Holds a request once, until the host is ready or KITH_RPC_READY_WAIT has passed, because a sync
+ * may be about to end. Returns true if it does; the front end then runs the request again. */
+bool kith_wait_for_ready(struct kith_request *r);
+
 /* Passes a tick, or an event unless `e` is NULL, to all requests that wait. */
 void kith_waits_run(struct kith_app *s, const struct kith_event *e);
 kith_us kith_waits_deadline(const struct kith_app *s);

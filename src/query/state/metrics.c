@@ -18,6 +18,8 @@
 	X(isolated, "1 while more than a third of the members failed recently: this host may be cut off", \
 	  m->view.isolated) \
 	X(joined, "1 once this host has synchronised with the cluster", m->view.joined) \
+	X(ready, "1 once this host knows enough to answer for the cluster", \
+	  kith_is_ready(&m->s->host.directory->readiness)) \
 	X(view_digest, "digest of all members and services; equal on hosts with the same view", \
 	  view_digest(m)) \
 	X(answered_timestamp_seconds, "when another member last answered", unix_s(m, m->view.answered)) \

@@ -499,6 +499,17 @@ static void open_breakers(struct kith_condition *s, kith_problem_f fn, void *ctx
 	   ctx);
 }
 
+/* A note, because every start passes through it, and a failed seed is a problem of its own. */
+static void not_ready(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	const struct kith_readiness *r = &s->app->host.directory->readiness;
+
+	if (!kith_is_ready(r))
+		fn(s, &(struct kith_problem){.code = "not_ready", .message = r->cause,
+					     .hint = "lookups fail until then: kith wait ready",
+					     .since = KITH_NEVER, .is_note = true}, ctx);
+}
+
 void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
 	const struct kith_rpc_host *host = &s->app->host;
@@ -521,6 +532,7 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 		fn(s, &(struct kith_problem){.code = p.code, .message = p.text, .hint = p.hint,
 					.since = KITH_NEVER, .is_note = p.is_note}, ctx);
 	failed_seeds(s, fn, ctx);
+	not_ready(s, fn, ctx);
 	absent_members(s, fn, ctx);
 	open_breakers(s, fn, ctx);
 	shared_names(s, fn, ctx);

@@ -30,6 +30,8 @@ static enum kith_call_state verdict(const struct kith_condition *s, const struct
 		return KITH_CALL_STATE_ISOLATED;
 	if (tally->count > 0)
 		return KITH_CALL_STATE_DEGRADED;
+	if (!kith_is_ready(&s->app->host.directory->readiness))
+		return KITH_CALL_STATE_JOINING;
 	if (s->others == 0)
 		return s->is_seed_open ? KITH_CALL_STATE_JOINING : KITH_CALL_STATE_ALONE;
 	return s->view.joined ? KITH_CALL_STATE_HEALTHY : KITH_CALL_STATE_JOINING;

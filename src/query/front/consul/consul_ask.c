@@ -168,6 +168,9 @@ bool kith_consul_ask_is_due(struct kith_consul_ask *a, uint64_t index)
 	const bool has_checks = a->row != NULL && (a->row->fields == &kith_consul_check_fields ||
 						   a->row->fields == &kith_consul_health_fields);
 
+	/* An answer without rows is about this host alone. */
+	if (a->row != NULL && !kith_http_require_ready(a->c, 500, "No cluster leader: "))
+		return false;
 	if (has_checks && index < kith_http_drain_index(a->c))
 		index = kith_http_drain_index(a->c);
 	if (index == a->index && !a->c->is_over) {

@@ -507,9 +507,11 @@ static void datacenters(struct kith_http_call *c)
 	kith_write_end(&w);
 }
 
-static bool is_peer(const struct kith_member *m)
+/* A host that is not ready has neither leader nor peers, like a Consul server before its election. */
+static bool is_peer(const struct kith_directory *d, const struct kith_member *m)
 {
-	return m->status != KITH_STATUS_FAILED && m->status != KITH_STATUS_LEFT && m->addr_count > 0;
+	return kith_is_ready(&d->readiness) && m->status != KITH_STATUS_FAILED &&
+	       m->status != KITH_STATUS_LEFT && m->addr_count > 0;
 }
 
 /* Nobody leads. Scripts wait until somebody does, so it is the member with the least id that is there,
@@ -521,7 +523,7 @@ static void leader(struct kith_http_call *c)
 	struct kith_writer w;
 
 	for (uint32_t i = 0; i < d->member_count && text[0] == '\0'; i++)
-		if (is_peer(kith_directory_by_id(d, i)))
+		if (is_peer(d, kith_directory_by_id(d, i)))
 			(void)kith_addr_print(&kith_directory_by_id(d, i)->addrs[0], text, sizeof(text));
 	begin(c, &w);
 	kith_write_text(&w, text);
@@ -536,7 +538,7 @@ static void peers(struct kith_http_call *c)
 	begin(c, &w);
 	kith_write_array(&w);
 	for (uint32_t i = 0; i < d->member_count; i++)
-		if (is_peer(kith_directory_by_id(d, i)))
+		if (is_peer(d, kith_directory_by_id(d, i)))
 			kith_write_text(&w, kith_addr_print(&kith_directory_by_id(d, i)->addrs[0], text,
 							    sizeof(text)));
 	kith_write_end(&w);

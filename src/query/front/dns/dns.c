@@ -108,15 +108,6 @@ static size_t limit_of(const struct kith_dns *dns, enum kith_dns_transport trans
 	return limit > KITH_DNS_UDP_LEAST ? limit : KITH_DNS_UDP_LEAST;
 }
 
-/* Before the node has started it knows nobody, and would deny that there is anybody. */
-static bool is_ready(struct kith_directory *d, kith_us now)
-{
-	struct kith_view v;
-
-	kith_node_view(d->node, &v);
-	return (v.started || d->local != NULL) && kith_directory_follow(d, now) == 0;
-}
-
 static unsigned find(struct kith_dns *dns, kith_us now, const struct kith_dns_question *q)
 {
 	struct kith_dns_answer *a = &dns->a;
@@ -125,7 +116,7 @@ static unsigned find(struct kith_dns *dns, kith_us now, const struct kith_dns_qu
 	kith_dns_name_claim(&a->meaning, &q->name, a->set.networks, a->set.network_count);
 	if (a->meaning.kind == KITH_DNS_FOREIGN)
 		return KITH_DNS_REFUSED;
-	if (!is_ready(a->directory, now))
+	if (!kith_is_ready(&a->directory->readiness) || kith_directory_follow(a->directory, now) != 0)
 		return KITH_DNS_SERVFAIL;
 	a->q = q;
 	return kith_dns_answer_write(a);

@@ -27,7 +27,7 @@
 	X(malformed, "malformed queries") \
 	X(unsupported, "queries of a kind or version that is not supported") \
 	X(limited, "UDP queries over the source's rate limit; the client retries over TCP") \
-	X(unready, "queries that failed: node not started, out of memory, or host unresolved") \
+	X(unready, "queries that failed: host not ready, out of memory, or host unresolved") \
 	X(ignored, "packets that are not queries") \
 	X(unsent, "answers that the kernel refused to send") \
 	NOW(connections, "TCP connections now") \

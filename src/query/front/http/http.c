@@ -14,6 +14,7 @@
 #include "query/codec/limits.h"
 #include "query/codec/tree.h"
 #include "query/codec/utf8.h"
+#include "query/request/wait.h"
 
 #include <string.h>
 
@@ -90,6 +91,19 @@ void kith_http_wait(struct kith_http_call *c, kith_us until)
 	KITH_ASSERT(!c->is_over);
 	c->status = 0;
 	c->until = until;
+}
+
+bool kith_http_require_ready(struct kith_http_call *c, unsigned status, const char *prefix)
+{
+	const struct kith_readiness *readiness = &c->host->directory->readiness;
+
+	if (kith_is_ready(readiness))
+		return true;
+	if (!kith_wait_for_ready(&c->r)) {
+		kith_http_say(c, status, prefix);
+		kith_buf_add(&c->body, readiness->cause, strlen(readiness->cause));
+	}
+	return false;
 }
 
 const struct kith_http_arg *kith_http_arg(const struct kith_http_call *c, const char *name)

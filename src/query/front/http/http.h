@@ -175,6 +175,9 @@ void kith_http_header(struct kith_http_call *c, const char *name, const char *va
 void kith_http_header_u64(struct kith_http_call *c, const char *name, uint64_t value);
 /* Not now: runs the handler again when the directory has changed, and at `until` at the latest. */
 void kith_http_wait(struct kith_http_call *c, kith_us until);
+/* Returns true if the host is ready. Otherwise the handler returns: the request either waits, or has
+ * failed with this status and a text that is `prefix` and the cause. */
+bool kith_http_require_ready(struct kith_http_call *c, unsigned status, const char *prefix);
 /* The first argument of a name, or NULL. */
 const struct kith_http_arg *kith_http_arg(const struct kith_http_call *c, const char *name);
 

@@ -207,6 +207,8 @@ static void services(struct kith_http_call *c)
 	const struct kith_directory *d = c->host->directory;
 	struct kith_writer w;
 
+	if (!kith_http_require_ready(c, 503, ""))
+		return;
 	kith_http_answer(c, 200, KITH_HTTP_JSON);
 	kith_write_init(&w, &kith_form_json, &c->body);
 	kith_write_array(&w);
@@ -259,6 +261,8 @@ static void members(struct kith_http_call *c)
 		kith_http_say(c, 400, "'port' is missing or invalid: give the port to scrape, as in ?port=9100");
 		return;
 	}
+	if (!kith_http_require_ready(c, 503, ""))
+		return;
 	kith_http_answer(c, 200, KITH_HTTP_JSON);
 	kith_write_init(&w, &kith_form_json, &c->body);
 	kith_write_array(&w);

@@ -303,8 +303,9 @@ static bool take_value(struct kith_rpc_conn *c)
 	} else {
 		take_header(c);
 	}
-	/* A request that waits for its idempotency key stays in the input, and is parsed again. */
-	if (r->retry.stage == KITH_RETRY_QUEUED || r->retry.stage == KITH_RETRY_STORING_KEY) {
+	/* A request that waits for readiness or its key stays in the input, and is parsed again. */
+	if (r->was_held || r->retry.stage == KITH_RETRY_QUEUED ||
+	    r->retry.stage == KITH_RETRY_STORING_KEY) {
 		kith_rpc_expect(c, is_body);
 		return false;
 	}

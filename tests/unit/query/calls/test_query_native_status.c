@@ -97,7 +97,7 @@ static void status_is_one_screen(void **state)
 		"'self_health':2,'epoch':1,'seq':1,"
 		"'certificate_not_after':'2033-05-18T03:33:20.000Z','certificate_left_s':204589146},"
 		"'sync':{'joined':true,'answered_age_ms':90000,'synced_age_ms':94000,"
-		"'root':'9f3ca1d000010203'},"
+		"'root':'9f3ca1d000010203','ready':true,'ready_message':''},"
 		"'seeds':[{'addr':'10.0.0.2:5484','result':'joined',"
 		"'message':'joined','age_ms':91000,'attempts':2},"
 		"{'addr':'10.0.0.3:5484','result':null,'message':'not tried yet','age_ms':null,'attempts':0}],"

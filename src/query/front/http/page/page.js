@@ -398,8 +398,9 @@ async function askMembers() {
 const askMember = name => ask("members/" + encodeURIComponent(name)).then(answer => answer.member);
 
 async function look() {
-	const [status, services, members] = await Promise.all([ask("status"),
-		ask("services", {all: true, limit: LIMIT}), askMembers()]);
+	const status = await ask("status"); /* a host that is not ready lists no services, and its status says so */
+	const [services, members] = await Promise.all([status.sync.ready
+		? ask("services", {all: true, limit: LIMIT}) : {services: [], total: 0}, askMembers()]);
 	if (chosen === status.self.name)
 		chosen = null;
 	drawStatus(status, services);

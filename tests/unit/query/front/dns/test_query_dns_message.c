@@ -29,16 +29,16 @@ static int tear_down(void **state)
 
 /* --- messages -------------------------------------------------------------------------------- */
 
-static void not_even_no_is_said_before_the_node_has_started(void **state)
+static void not_even_no_is_said_before_the_host_is_ready(void **state)
 {
 	const struct dns_query q = dns_query_edns("web.service.consul", DNS_A, 1232, 0);
 
 	(void)state;
-	w.node->view.started = false;
+	w.directory.readiness.cause = "not ready";
 	assert_string_equal(dns_world_told(&w, "web.service.consul", DNS_A), "SERVFAIL:");
 	assert_string_equal(dns_world_told(&w, "example.com", DNS_A), "REFUSED:");
 	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_UDP, &q)), "SERVFAIL: / edns");
-	w.node->view.started = true;
+	w.directory.readiness.cause = NULL;
 	alloc_fail_next(&w.heap, 1, true);
 	assert_string_equal(dns_world_told(&w, "web.service.consul", DNS_A), "SERVFAIL:");
 	assert_string_equal(dns_world_told(&w, "consul", DNS_SOA), "SERVFAIL:");
@@ -354,7 +354,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
-		TEST(not_even_no_is_said_before_the_node_has_started),
+		TEST(not_even_no_is_said_before_the_host_is_ready),
 		TEST(edns_is_answered_in_kind),
 		TEST(what_is_no_question_is_not_taken_for_one),
 		TEST(long_queries_are_refused),

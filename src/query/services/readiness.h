@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/services/readiness.h: decides when the view is complete enough to deny a name or to list a
+ * service. Until then every front end gives its temporary failure; see Readiness in kithd(8).
+ *
+ * The daemon calls kith_readiness_begin() once, and kith_readiness_update() in each turn.
+ * A host that has become ready stays so: after a cut, its last view is the best answer.
+ */
+#ifndef KITH_QUERY_READINESS_H
+#define KITH_QUERY_READINESS_H
+
+#include <kith/kith.h>
+
+/* The node restores the services of a snapshot only up to this age. */
+#define KITH_READY_SNAPSHOT_US (3600 * KITH_SECOND)
+/* The first host gives other members this long to answer. */
+#define KITH_READY_FIRST_US (2 * KITH_SECOND)
+/* New hosts that have found each other wait this long for a silent seed; all are retried sooner. */
+#define KITH_READY_SEEDS_US (30 * KITH_SECOND)
+
+/* All zero is ready, which suits a directory without a daemon. */
+struct kith_readiness {
+	const char *cause; /* static; why the host is not ready, or NULL */
+	bool has_recent_snapshot, has_old_snapshot;
+	kith_us began_at, synced_at; /* the start; the first sync, or KITH_NEVER */
+	kith_us due;		     /* the next update that time alone calls for */
+};
+
+/* Facts that only the daemon has. */
+struct kith_readiness_inputs {
+	bool is_first_host;	  /* it created the cluster, and is one of its own seeds */
+	bool has_unresolved_seed; /* a seed name has never had an address */
+	bool is_listed_unsigned;  /* see kith_directory_list_unsigned() */
+};
+
+static inline bool kith_is_ready(const struct kith_readiness *r)
+{
+	return r->cause == NULL;
+}
+
+/* Call it after the node has restored its snapshot, and before it gets local services. */
+void kith_readiness_begin(struct kith_readiness *r, const struct kith_node *node, kith_us now);
+/* Returns true if the host has become ready with this call. */
+bool kith_readiness_update(struct kith_readiness *r, const struct kith_node *node,
+			   struct kith_readiness_inputs in, kith_us now);
+
+#endif

@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: ISC */
+/* When a host becomes ready, and what the front ends answer until then. */
+#include "support/http_world.h"
+#include "support/rpc_client.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static struct http_world w;
+static struct kith_node *node;
+static struct kith_readiness *const readiness = &w.rpc.directory.readiness;
+static struct kith_readiness_inputs inputs;
+
+static bool is_ready_after(kith_us time_us)
+{
+	http_run(&w, time_us);
+	(void)kith_app_update_readiness(&w.rpc.app, w.rpc.t, inputs);
+	return kith_is_ready(readiness);
+}
+
+static void start(void)
+{
+	kith_readiness_begin(readiness, node, w.rpc.t.now);
+}
+
+/* A new host whose only seed is silent. */
+static int set_up(void **state)
+{
+	(void)state;
+	http_world_init(&w);
+	node = w.rpc.node;
+	node->view.started = true;
+	node->view.joined = false;
+	node->view.answered = node->view.synced = KITH_NEVER;
+	node->seed_count = 1;
+	node->seeds[0] = (struct kith_seed){.tried = true, .result = KITH_SEED_TIMEOUT};
+	inputs = (struct kith_readiness_inputs){0};
+	start();
+	node->seeds[0].addr = (struct kith_addr){.family = 4, .ip = {10, 0, 0, 3}, .port = 5484};
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	http_world_fini(&w);
+	return 0;
+}
+
+static void meet_a_newcomer(void)
+{
+	(void)fake_node_add(node, "web-2", KITH_STATUS_ALIVE, w.rpc.t.now);
+	node->view.joined = true;
+	node->view.synced = w.rpc.t.now;
+	assert_false(is_ready_after(0));
+	assert_non_null(strstr(readiness->cause, "joining too"));
+}
+
+static void a_new_host_needs_a_member_that_has_joined(void **state)
+{
+	(void)state;
+	assert_false(is_ready_after(86400 * KITH_SECOND));
+	node->view.informed = true;
+	assert_true(is_ready_after(0));
+}
+
+static void a_recent_snapshot_counts_once_the_node_has_started(void **state)
+{
+	(void)state;
+	node->view.answered = w.rpc.t.now - KITH_READY_SNAPSHOT_US;
+	start();
+	assert_false(is_ready_after(0));
+	assert_non_null(strstr(readiness->cause, "too old"));
+	node->view.answered += KITH_SECOND;
+	node->view.started = false;
+	start();
+	assert_false(is_ready_after(0));
+	node->view.started = true;
+	assert_true(is_ready_after(0));
+	node->view.isolated = true;
+	assert_true(is_ready_after(86400 * KITH_SECOND));
+}
+
+static void the_first_host_is_ready_at_once(void **state)
+{
+	(void)state;
+	node->seed_count = 0;
+	node->view.joined = true;
+	inputs.has_unresolved_seed = true;
+	assert_false(is_ready_after(KITH_READY_SEEDS_US));
+	inputs.has_unresolved_seed = false;
+	start();
+	assert_true(is_ready_after(0));
+}
+
+static void the_first_host_waits_briefly_for_others(void **state)
+{
+	(void)state;
+	inputs.is_first_host = true;
+	assert_false(is_ready_after(0));
+	assert_int_equal(readiness->due, w.rpc.t.now + KITH_READY_FIRST_US);
+	assert_true(is_ready_after(KITH_READY_FIRST_US));
+}
+
+static void newcomers_wait_for_a_silent_seed_but_not_for_ever(void **state)
+{
+	(void)state;
+	meet_a_newcomer();
+	node->view.synced += KITH_SECOND;
+	assert_false(is_ready_after(KITH_READY_SEEDS_US - 1));
+	assert_true(kith_app_deadline(&w.rpc.app) <= w.rpc.t.now + 1);
+	assert_true(is_ready_after(1));
+}
+
+static void hosts_that_start_together_are_ready_once_they_know_all_seeds(void **state)
+{
+	(void)state;
+	meet_a_newcomer();
+	(void)fake_node_add(node, "web-3", KITH_STATUS_FAILED, w.rpc.t.now);
+	assert_true(is_ready_after(0));
+}
+
+static void ask_and_wait(const char *request)
+{
+	assert_non_null(http_ask(&w, request));
+	http_run(&w, KITH_RPC_READY_WAIT);
+}
+
+static void lookups_fail_and_name_the_cause(void **state)
+{
+	static const char *const requests[] = {
+		"GET /kith/v1/services",
+		"GET /kith/v1/services?index=18446744073709&wait_ms=60000",
+		"GET /kith/v1/pick/db?key=k",
+		"GET /kith/v1/failover/db",
+		"GET /kith/v1/prometheus/services",
+		"GET /kith/v1/prometheus/members?port=9100",
+		"GET /v1/health/service/db?passing",
+		"GET /v1/health/service/db?index=7&stale",
+		"GET /v1/catalog/services",
+		"GET /v1/catalog/nodes",
+		"GET /v1/catalog/node/db-1",
+	};
+
+	(void)state;
+	assert_false(is_ready_after(0));
+	for (size_t i = 0; i < sizeof(requests) / sizeof(*requests); i++) {
+		const bool is_consul = strstr(requests[i], " /v1/") != NULL;
+
+		ask_and_wait(requests[i]);
+		assert_int_equal(w.status, is_consul ? 500 : 503);
+		http_holds(&w, "has not synchronised with any member");
+		assert_int_equal(strstr(w.text, "No cluster leader") == w.text, is_consul);
+	}
+	http_is(&w, "GET /kith/v1/ready", 503);
+	http_is(&w, "GET /kith/v1/members/db-1", 503);
+	http_is(&w, "GET /kith/v1/members?filter=db-1", 503);
+	http_is(&w, "GET /v1/status/leader", 200);
+	assert_string_equal(w.text, "\"\"");
+}
+
+static void calls_about_this_host_work(void **state)
+{
+	(void)state;
+	assert_false(is_ready_after(0));
+	http_is(&w, "GET /kith/v1/members", 200);
+	http_holds(&w, "\"ready\":false");
+	http_is(&w, "GET /kith/v1/members/web-1", 200);
+	http_is(&w, "GET /kith/v1/status", 200);
+	http_holds(&w, "\"code\":\"not_ready\"");
+	http_is(&w, "GET /metrics", 200);
+	http_holds(&w, "\nkith_ready 0\n");
+	http_is(&w, "PUT /kith/v1/services/db?name=db", 200);
+	http_is(&w, "GET /v1/agent/service/db", 200);
+	http_is(&w, "GET /v1/agent/members", 200);
+}
+
+static void waiting_requests_are_answered_when_the_host_is_ready(void **state)
+{
+	struct kith_rpc_conn *lookup = rpc_connect(&w.rpc, KITH_RPC_TCP);
+	struct kith_rpc_conn *watch = rpc_connect(&w.rpc, KITH_RPC_TCP);
+
+	(void)state;
+	assert_non_null(http_ask(&w, "GET /v1/catalog/services"));
+	rpc_ask(&w.rpc, lookup, "kith.services", 1, "{}");
+	rpc_ask(&w.rpc, watch, "kith.changes", 1, "{'wait_ms':60000,'kinds':['service']}");
+	node->view.informed = true;
+	assert_true(is_ready_after(0));
+	http_run(&w, 0);
+	assert_int_equal(w.status, 200);
+	(void)rpc_take(&w.rpc, lookup);
+	rpc_holds(rpc_take(&w.rpc, lookup), "'services':[]");
+	(void)rpc_take(&w.rpc, watch);
+	rpc_holds(rpc_take(&w.rpc, watch), "'unlisted':true");
+	http_is(&w, "GET /kith/v1/ready", 200);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+	const struct CMUnitTest tests[] = {
+		TEST(a_new_host_needs_a_member_that_has_joined),
+		TEST(a_recent_snapshot_counts_once_the_node_has_started),
+		TEST(the_first_host_is_ready_at_once),
+		TEST(the_first_host_waits_briefly_for_others),
+		TEST(newcomers_wait_for_a_silent_seed_but_not_for_ever),
+		TEST(hosts_that_start_together_are_ready_once_they_know_all_seeds),
+		TEST(lookups_fail_and_name_the_cause),
+		TEST(calls_about_this_host_work),
+		TEST(waiting_requests_are_answered_when_the_host_is_ready),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
