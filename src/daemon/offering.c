@@ -4,6 +4,8 @@
 #include "base/mem.h"
 #include "host/clock.h"
 #include "query/state/tags.h"
+#include <errno.h>
+#include <signal.h>
 #include <string.h>
 
 static const double retry_s = 5.; /* a disk that failed is tried again */
@@ -63,6 +65,18 @@ int kith_offering_check(struct kith_node *node, const char *cluster, const struc
 
 /* --- keeping --------------------------------------------------------------------------------- */
 
+static bool has_process(uint32_t pid)
+{
+	return kill((pid_t)pid, 0) == 0 || errno != ESRCH;
+}
+
+static void describe_machine(struct kith_offers *offers)
+{
+	const struct kith_machine machine = {kith_clock_now(), kith_clock_unix_ms(), has_process};
+
+	kith_offers_set_machine(offers, &machine);
+}
+
 static bool collect(const struct kith_offers *offers, struct kith_kept_batch *b)
 {
 	struct kith_buf buf;
@@ -109,6 +123,7 @@ uint64_t kith_offering_keep(struct kith_daemon *d)
 		return 0;
 	if (revision == d->offering.asked)
 		return d->offering.ticket; /* it is on its way */
+	describe_machine(d->offering.offers);
 	if (append(d)) {
 		d->offering.asked = revision;
 		return ++d->offering.ticket;
@@ -168,6 +183,7 @@ static void restore(struct kith_daemon *d)
 	enum kith_file_result result;
 
 	kith_offers_on_ignored(d->offering.offers, log_ignored, d);
+	describe_machine(d->offering.offers);
 	kith_state_path(&d->state, KITH_STATE_SERVICES, path);
 	result = kith_kept_read(path, KITH_KEPT_SERVICES, &log, &r);
 	if (r.count > 0)
@@ -262,13 +278,25 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 	return 0;
 }
 
+static bool has_session(const struct kith_offers *offers)
+{
+	const struct kith_definition *offer;
+
+	for (uint32_t i = 0; (offer = kith_offers_at(offers, i)) != NULL; i++)
+		if (offer->session != NULL)
+			return true;
+	return false;
+}
+
 void kith_offering_stop(struct kith_daemon *d)
 {
 	if (d->offering.timer.data == NULL)
 		return;
 	ev_timer_stop(d->host.loop, &d->offering.timer);
-	/* How the checks are is no change, but is believed after a restart that is short. */
-	if (kith_checks_at(kith_offers_checks(d->offering.offers), 0) != NULL)
+	/* How the checks are is no change, but is believed after a restart that is short. Sessions
+	 * need the present clocks, in case the wall clock was set. */
+	if (has_session(d->offering.offers) ||
+	    kith_checks_at(kith_offers_checks(d->offering.offers), 0) != NULL)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
 	kith_checks_lease(kith_offers_checks(d->offering.offers), 0);
 	(void)kith_offering_keep(d);

@@ -206,7 +206,7 @@ static void drain(struct run *run)
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "id", kith_define_id(run->args, run->name));
 	kith_write_key_bool(&q.w, "on", true);
-	kith_write_key_text(&q.w, "reason", "it is being stopped");
+	kith_write_key_text(&q.w, "reason", KITH_DRAIN_STOPPING);
 	kith_write_end(&q.w);
 	if (kith_caller_call(&run->k, "kith.maintenance", &q.buf, &r) != KITH_EXIT_YES)
 		tell(run);

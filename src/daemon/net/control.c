@@ -49,7 +49,8 @@ struct kith_rpc_caller kith_control_caller(int fd)
 
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 && peer.uid != (uid_t)-1 &&
 	    caller.addr.family == 0)
-		caller = (struct kith_rpc_caller){.has_uid = true, .uid = peer.uid};
+		caller = (struct kith_rpc_caller){
+			.has_uid = true, .uid = peer.uid, .pid = (uint32_t)peer.pid};
 	return caller;
 }
 

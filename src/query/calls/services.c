@@ -13,7 +13,7 @@
 struct done {
 	char name[KITH_SERVICE_NAME_MAX + 1], id[KITH_SERVICE_ID_MAX + 1]; /* "": the whole host */
 	const char *noun, *change; /* static: "registered", "added" */
-	bool is_session;           /* and so nothing is kept of it */
+	bool is_session;           /* a session's own request, which never waits for the disk */
 	bool is_drained;
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
 };
@@ -26,7 +26,7 @@ void kith_services_write_backlog(struct kith_request *r, const char *id)
 		kith_write_key_u64(&r->w, "backlog", kith_node_services_queued(node, NULL));
 }
 
-/* "kept" is null of what is not to be kept. */
+/* "kept" is null if the answer has not waited for the disk. */
 static void end_answer(struct kith_request *r, const struct done *done)
 {
 	kith_write_end(&r->w);
@@ -252,6 +252,11 @@ static void remember(struct done *done, const struct kith_definition *d, bool is
 	copy(done->id, sizeof(done->id), d->id);
 }
 
+static bool is_own_session(const struct kith_request *r, const struct kith_definition *d)
+{
+	return d->session != NULL && d->session == r->c;
+}
+
 void kith_services_import(struct kith_request *r)
 {
 	if (r->s->host.import != NULL && r->s->host.offers != NULL)
@@ -292,6 +297,11 @@ void kith_services_register(struct kith_request *r)
 	known = kith_offers_find(r->s->host.offers, d.id);
 	if (kith_services_is_taken(r, known, is_session))
 		return;
+	d.client_pid = is_session ? r->caller.pid : 0;
+	/* The client knows only its own checks, which have default ids; others may have added more. */
+	if (known != NULL && kith_offer_is_resumed_by(known, d.client_pid) &&
+	    kith_owner_eq(known->owner, d.owner))
+		(void)!kith_offer_inherit_checks(&d, known, "service:");
 	kith_access_charge(r, 2 * (kith_owner_records(&d) - 1)); /* its parts, and their withdrawal */
 	done->noun = "registered";
 	done->change = kith_definition_change(known, &d);
@@ -352,7 +362,7 @@ void kith_services_deregister(struct kith_request *r)
 		return;
 	}
 	*done = (struct done){.noun = "deregistered", .change = "removed"};
-	remember(done, known, known->origin == KITH_OFFER_SESSION);
+	remember(done, known, is_own_session(r, known));
 	rc = kith_offers_drop(r->s->host.offers, r->t.now, done->id);
 	if (rc != 0)
 		kith_services_refuse(r, NULL, rc);
@@ -408,7 +418,7 @@ void kith_services_drain(struct kith_request *r)
 		return;
 	}
 	if (known != NULL)
-		remember(done, known, known->origin == KITH_OFFER_SESSION);
+		remember(done, known, is_own_session(r, known));
 	done->is_drained = is_on;
 	copy(done->reason, sizeof(done->reason), is_on ? reason : "");
 	answer_when_kept(r, answer_drain);

@@ -137,7 +137,7 @@ static void report(struct kith_request *r, const struct kith_checked *c, enum ki
 	memcpy(done->service, c->service, strlen(c->service) + 1);
 	done->health = health;
 	done->needs_disk = (c->health != health || strcmp(c->output, KITH_CHECKS_UNCHECKED) == 0) &&
-			   (offer == NULL || offer->origin != KITH_OFFER_SESSION);
+			   (offer == NULL || offer->session == NULL || offer->session != r->c);
 	if (kith_checks_report(kith_offers_checks(offers), r->t.now, done->check, health, note) != 0) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, "kithd runs this check itself",
 				  "only a TTL check accepts reports: kith register NAME:PORT --check-ttl "

@@ -176,7 +176,7 @@
  *		"deregister_after_ms" (counts this check alone),"ignored" (query/services/ignored.h)};
  *		at most 16. The worst is the health of the service. A command (exec) is for kith.conf alone.
  *	"registered": {"name","id","change":"added"|"changed"|"none"}
- *	"kept": whether it is on disk; null: it is not to be kept
+ *	"kept": whether it is on disk; null: a session's own request does not wait for that
  *	"backlog": only while the change waits for the rate limit: how many of this host's do.
  *	Every reply about a service that has "kept" may have it.
  *	error not_allowed: the certificate does not give the name; too_big; refused: the id is somebody
@@ -310,6 +310,9 @@
 #define KITH_QUERY_CALLS_H
 
 enum { KITH_CALLS_VERSION = 1 };
+
+/* The reason of the drain with which every release of kith run stops its service. */
+#define KITH_DRAIN_STOPPING "it is being stopped"
 
 /* Exit codes of `kith` (5-ecosystem.md §3.8). */
 enum kith_exit {

@@ -119,5 +119,7 @@ enum {
 #define KITH_CHECKS_FIRST (1 * KITH_SECOND)
 /* What is known of a service outlives a restart of kithd that takes no longer. */
 #define KITH_CHECKS_BELIEVED (60 * KITH_SECOND)
+/* After a restart, the service of a session waits this long for its client. */
+#define KITH_SESSION_GRACE (30 * KITH_SECOND)
 
 #endif

@@ -46,6 +46,7 @@ struct kith_definition {
 	/* Its addresses all mean this host; see offers_address.c. Stored, but not compared. */
 	bool is_at_host;
 	struct kith_owner owner; /* set by the caller of kith_offers_put() */
+	uint32_t client_pid;     /* likewise, for a session; 0: unknown */
 
 	/* Registration state. kith_offers_put() sets it in its own copy; the functions below neither
 	 * parse, serialise nor compare it. */

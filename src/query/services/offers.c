@@ -19,7 +19,7 @@ struct kith_offers *kith_offers_new(struct kith_node *node, const struct kith_al
 		return NULL;
 	o->alloc = *alloc;
 	o->node = node;
-	o->look_at = KITH_NEVER;
+	o->look_at = o->awaited_look_at = KITH_NEVER;
 	kith_node_self(node, &self);
 	o->checks = kith_checks_new(alloc, self.mid.b); /* no two hosts begin at the same time */
 	o->host = kith_mem_new(alloc, 1, offsetof(struct kith_definition, checks));
@@ -138,11 +138,6 @@ int kith_offers_verify(const struct kith_offers *o, const struct kith_definition
 	return kith_node_service_check(o->node, &def, records);
 }
 
-bool kith_offers_is_kept(const struct kith_definition *offer)
-{
-	return offer->origin == KITH_OFFER_REGISTERED || offer->origin == KITH_OFFER_CONFIGURED;
-}
-
 /* --- putting and dropping -------------------------------------------------------------------- */
 
 static bool make_room(struct kith_offers *o)
@@ -235,22 +230,32 @@ static void set_reason(char out[KITH_SERVICE_NOTE_MAX + 1], const char *reason)
 	memcpy(out, reason, strlen(reason) + 1);
 }
 
+static bool is_of_another(const struct kith_definition *old, const struct kith_definition *d,
+			  const void *session)
+{
+	if (!kith_owner_eq(old->owner, d->owner))
+		return true;
+	return kith_offer_awaits_client(old) && session != NULL && session != old->session &&
+	       !kith_offer_is_resumed_by(old, d->client_pid);
+}
+
 int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_definition *d,
 		    enum kith_offer_origin origin, const void *session)
 {
 	struct kith_definition *wanted = kith_definition_clone(&o->alloc, d);
 	const struct kith_definition *old = kith_offers_get(o, d->id);
-	const bool is_takeover = old != NULL && !kith_owner_eq(old->owner, d->owner);
+	const bool is_takeover = old != NULL && is_of_another(old, d, session);
 	uint32_t records = 0;
-	bool was_kept, is_same;
+	const bool is_new = old == NULL;
+	bool is_same;
 	int rc;
 
-	KITH_ASSERT((origin == KITH_OFFER_SESSION) == (session != NULL));
+	KITH_ASSERT(origin == KITH_OFFER_SESSION || session == NULL);
 	if (wanted == NULL)
 		return KITH_ENOMEM;
 	wanted->origin = origin;
 	wanted->session = session;
-	/* A new owner inherits neither the drain nor the results of the checks. */
+	/* A new owner or client inherits neither the drain nor the results of the checks. */
 	wanted->is_drained = old != NULL && !is_takeover && old->is_drained;
 	set_reason(wanted->reason, wanted->is_drained ? old->reason : "");
 	if (is_takeover && kith_offers_verify(o, d, &records) == 0)
@@ -258,16 +263,15 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 	wanted->is_at_host = d->is_at_host || kith_offers_address_right(o, d) == KITH_ADDRESSES_OWN;
 	if (wanted->is_at_host)
 		kith_offers_follow_addresses(o, now);
-	was_kept = old != NULL && kith_offers_is_kept(old);
-	is_same = old != NULL && old->origin == origin && old->session == session &&
+	is_same = !is_new && old->origin == origin && old->session == session &&
 		  old->is_at_host == wanted->is_at_host && !is_takeover && kith_definition_is_same(old, d);
 	rc = put(o, now, wanted);
-	o->edits += rc == 0 && !is_same;
-	if (rc == 0 && !is_same && (was_kept || kith_offers_is_kept(wanted)))
-		o->revision++;
-	if (rc == 0 && !is_same)
-		kith_offers_report_ignored(o, wanted);
-	if (rc == 0 && !was_kept && kith_offers_is_kept(wanted)) {
+	if (rc != 0 || is_same)
+		return rc;
+	o->edits++;
+	o->revision++;
+	kith_offers_report_ignored(o, wanted);
+	if (is_new) {
 		o->added_revision = o->revision;
 		memcpy(o->added_id, wanted->id, sizeof(o->added_id));
 	}
@@ -281,7 +285,7 @@ int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32_t place)
 	/* One that the node does not know is gone all the same. */
 	if (rc != 0 && rc != KITH_ENOTFOUND)
 		return rc;
-	o->revision += kith_offers_is_kept(o->all[place]);
+	o->revision++;
 	o->edits++;
 	unlink_at(o, place);
 	return 0;
@@ -295,24 +299,9 @@ int kith_offers_drop(struct kith_offers *o, kith_us now, const char *id)
 	return is_there ? kith_offers_drop_at(o, now, place) : KITH_ENOTFOUND;
 }
 
-void kith_offers_session_over(struct kith_offers *o, kith_us now, const void *session)
-{
-	for (uint32_t i = o->count; i-- > 0;) {
-		if (o->all[i]->origin != KITH_OFFER_SESSION || o->all[i]->session != session)
-			continue;
-		o->all[i]->session = NULL;
-		/* After a leave nothing is offered any more. */
-		if (kith_offers_drop_at(o, now, i) == KITH_ENOMEM)
-			o->has_over = true;
-	}
-}
-
 void kith_offers_tick(struct kith_offers *o, kith_us now)
 {
-	if (o->has_over) {
-		o->has_over = false;
-		kith_offers_session_over(o, now, NULL);
-	}
+	kith_sessions_tick(o, now);
 	kith_offers_follow_addresses(o, now);
 	kith_offers_look(o, now);
 	kith_offers_keep_checks(o);
@@ -409,7 +398,7 @@ static int drain_one(struct kith_offers *o, kith_us now, const char *id, bool is
 	if (rc != 0)
 		kith_definition_copy(offer, &before);
 	else if (differs)
-		o->revision += kith_offers_is_kept(&before) || kith_offers_is_kept(offer);
+		o->revision++;
 	return rc;
 }
 
@@ -456,8 +445,10 @@ void kith_offers_shut_down(struct kith_offers *o, kith_us now)
 {
 	o->is_shutting_down = true;
 	o->drain_revision++;
-	for (uint32_t i = 0; i < o->count; i++)
+	for (uint32_t i = 0; i < o->count; i++) {
+		o->revision += o->all[i]->origin == KITH_OFFER_SESSION; /* it is stored as ended */
 		(void)!kith_offers_tell(o, now, o->all[i]);
+	}
 }
 
 bool kith_offers_is_drained(const struct kith_offers *o)

@@ -4,7 +4,8 @@
  *
  *	configured    by a [service.NAME] section: until the configuration says otherwise
  *	registered    by a command, for good: also after a restart
- *	session       by a command, for as long as its client stays connected
+ *	session       by a command, for as long as its client stays connected; after a restart it awaits
+ *	              that client for KITH_SESSION_GRACE
  *
  * Each is put to the node; what outlives a restart is given out as entries of bytes, which the daemon
  * keeps and gives back (kith_offers_entry(), kith_offers_restore()). Of one id there is one offer. A
@@ -74,6 +75,19 @@ KITH_MUST_USE int kith_offers_put(struct kith_offers *o, kith_us now, const stru
 KITH_MUST_USE int kith_offers_drop(struct kith_offers *o, kith_us now, const char *id);
 /* The session ended: what it offers is withdrawn. */
 void kith_offers_session_over(struct kith_offers *o, kith_us now, const void *session);
+/* The session of a service that was restored, until its client registers it again. */
+extern const char kith_awaited_session;
+static inline bool kith_offer_awaits_client(const struct kith_definition *offer)
+{
+	return offer->session == &kith_awaited_session;
+}
+/* Returns true if a registration by this process continues the awaited session. Any other registration
+ * starts without the drain and the results of the checks. */
+bool kith_offer_is_resumed_by(const struct kith_definition *offer, uint32_t pid);
+/* Adds the checks of `old` that `d` does not name, except those whose id starts with `except`, which may be
+ * NULL. The errors of kith_definition_add_check(). */
+KITH_MUST_USE int kith_offer_inherit_checks(struct kith_definition *d, const struct kith_definition *old,
+					    const char *except);
 /* Tells what the checks found, withdraws what was critical for too long, or found no memory for it; cheap
  * when there is nothing. */
 void kith_offers_tick(struct kith_offers *o, kith_us now);
@@ -108,7 +122,8 @@ KITH_MUST_USE int kith_offers_drain(struct kith_offers *o, kith_us now, const ch
 KITH_MUST_USE int kith_offers_maintain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
 				       const char *reason);
 /* Drains the whole host until this process ends, or until the host is undrained. The next process
- * restores neither this drain nor the results of the checks, except the problems of TTL checks. */
+ * restores no session, and neither this drain nor the results of the checks, except the problems of TTL
+ * checks. */
 void kith_offers_shut_down(struct kith_offers *o, kith_us now);
 bool kith_offers_is_drained(const struct kith_offers *o);
 /* Returns the reason of the host's drain, which may be "", or NULL if the host is not drained. */
@@ -123,6 +138,14 @@ uint64_t kith_offers_edits(const struct kith_offers *o);
 struct kith_bytes kith_offers_tags(const struct kith_offers *o);
 void kith_offers_set_tags(struct kith_offers *o, struct kith_bytes tags);
 
+/* Decides whether the client of a stored session can still be running. */
+struct kith_machine {
+	kith_us uptime_us;
+	int64_t unix_ms;
+	bool (*has_process)(uint32_t pid);
+};
+/* Call it before entries are written or restored. */
+void kith_offers_set_machine(struct kith_offers *o, const struct kith_machine *machine);
 /* Rises with each change of what is to be kept. */
 uint64_t kith_offers_revision(const struct kith_offers *o);
 /* The next entry to keep into buf, which is emptied: *at = 0 to start; 1, 0 at the end, KITH_ENOMEM. */

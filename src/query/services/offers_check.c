@@ -140,6 +140,18 @@ static bool publish_verdicts(const struct kith_offers *o, kith_us now)
 	return is_complete;
 }
 
+/* The results of a session's checks count again after a crash, so each change is stored. */
+static void keep_verdicts(struct kith_offers *o)
+{
+	const char *id;
+
+	for (uint32_t at = 0; (id = kith_checks_changed(o->checks, o->told, &at)) != NULL;) {
+		const struct kith_definition *offer = kith_offers_get(o, id);
+
+		o->revision += offer == NULL || offer->origin == KITH_OFFER_SESSION;
+	}
+}
+
 void kith_offers_look(struct kith_offers *o, kith_us now)
 {
 	uint64_t revision;
@@ -149,6 +161,7 @@ void kith_offers_look(struct kith_offers *o, kith_us now)
 	revision = kith_checks_revision(o->checks);
 	if (o->told != revision) {
 		is_told = publish_verdicts(o, now);
+		keep_verdicts(o);
 		o->look_at = now;
 	}
 	if (is_told)
@@ -159,7 +172,7 @@ void kith_offers_look(struct kith_offers *o, kith_us now)
 
 kith_us kith_offers_deadline(const struct kith_offers *o)
 {
-	return kith_us_min(o->look_at, kith_checks_deadline(o->checks));
+	return kith_us_min(kith_us_min(o->look_at, o->awaited_look_at), kith_checks_deadline(o->checks));
 }
 
 /* --- before a stop --------------------------------------------------------------------------- */
@@ -226,6 +239,23 @@ int kith_offers_check_put(struct kith_offers *o, kith_us now, const char *servic
 	kith_definition_copy(&d, offer != NULL ? offer : o->host);
 	rc = kith_definition_add_check(&d, check);
 	return rc != 0 ? rc : set(o, now, offer, &d);
+}
+
+int kith_offer_inherit_checks(struct kith_definition *d, const struct kith_definition *old,
+			      const char *except)
+{
+	int rc = 0;
+
+	for (uint32_t i = 0; i < old->check_count && rc == 0; i++) {
+		uint32_t at = 0;
+
+		while (at < d->check_count && strcmp(d->checks[at].id, old->checks[i].id) != 0)
+			at++;
+		if (at == d->check_count &&
+		    (except == NULL || strncmp(old->checks[i].id, except, strlen(except)) != 0))
+			rc = kith_definition_add_check(d, &old->checks[i]);
+	}
+	return rc;
 }
 
 int kith_offers_check_drop(struct kith_offers *o, kith_us now, const char *id)

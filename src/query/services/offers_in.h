@@ -6,6 +6,7 @@
  *	offers_address.c the addresses that they publish
  *	offers_check.c   their checks, and what follows from them
  *	offers_keep.c    what outlives a restart
+ *	offers_session.c how long a session lasts
  */
 #ifndef KITH_QUERY_OFFERS_IN_H
 #define KITH_QUERY_OFFERS_IN_H
@@ -33,6 +34,8 @@ struct kith_offers {
 	bool is_shutting_down; /* a drain of the whole host that is never stored */
 	uint64_t drain_revision;
 	bool has_over;   /* some of a session that ended are still offered */
+	kith_us awaited_until, awaited_look_at; /* of the sessions that were restored */
+	struct kith_machine machine;
 	uint64_t revision;
 	uint64_t edits; /* see kith_offers_edits() */
 	uint64_t added_revision; /* the last revision that added an entry, and that entry's id */
@@ -60,8 +63,6 @@ KITH_MUST_USE int kith_offers_tell(const struct kith_offers *o, kith_us now,
 KITH_MUST_USE int kith_offers_verify(const struct kith_offers *o, const struct kith_definition *d,
 				     uint32_t *records);
 KITH_MUST_USE int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32_t place);
-/* Whether a restart has to remember it: a registration, or the id and drain of a configured service. */
-bool kith_offers_is_kept(const struct kith_definition *offer);
 
 /* offers_address.c */
 /* Returns the addresses to publish; borrowed from `o` or from the offer. */
@@ -81,6 +82,17 @@ void kith_offers_judge(const struct kith_offers *o, const struct kith_definition
 kith_us kith_offers_over_at(const struct kith_offers *o, kith_us now, const struct kith_definition *offer);
 /* What its checks found meanwhile is told. */
 void kith_offers_look(struct kith_offers *o, kith_us now);
+
+/* offers_session.c */
+/* Adds the keys that identify the client to an open entry. */
+void kith_session_write(const struct kith_offers *o, const struct kith_definition *offer,
+			struct kith_writer *w);
+/* Reads them into `d`. Returns false if the client has exited, or the machine has rebooted. */
+bool kith_session_read(const struct kith_offers *o, struct kith_value entry, struct kith_definition *d);
+/* Registers a restored service until its client returns. The errors of kith_offers_put(). */
+KITH_MUST_USE int kith_session_await(struct kith_offers *o, kith_us now, const struct kith_definition *d);
+/* Withdraws the services of the clients that will not return. */
+void kith_sessions_tick(struct kith_offers *o, kith_us now);
 
 /* offers_keep.c */
 /* Raises the revision if a TTL check must be stored. The stored deadlines are a minute late, so that the

@@ -4,7 +4,7 @@
 #include <string.h>
 
 enum { ENTRY_TOKENS = 16384 };
-enum { SUPERSEDED = 1 }; /* an application's entry whose id is configured now: none of it applies */
+enum { SUPERSEDED = 1 }; /* the entry's session has ended, or it has lost its id: none of it applies */
 
 uint64_t kith_offers_revision(const struct kith_offers *o)
 {
@@ -26,13 +26,9 @@ void kith_offers_set_tags(struct kith_offers *o, struct kith_bytes tags)
 void kith_offers_keep_checks(struct kith_offers *o)
 {
 	bool is_unsaved = false;
-	const char *id;
 
-	for (uint32_t at = 0; (id = kith_checks_take_unsaved(o->checks, &at)) != NULL;) {
-		const struct kith_definition *offer = kith_offers_get(o, id);
-
-		is_unsaved |= offer == NULL || kith_offers_is_kept(offer);
-	}
+	for (uint32_t at = 0; kith_checks_take_unsaved(o->checks, &at) != NULL;)
+		is_unsaved = true;
 	if (!is_unsaved)
 		return;
 	kith_checks_lease(o->checks, KITH_CHECKS_BELIEVED);
@@ -68,14 +64,21 @@ static void write_found(const struct kith_offers *o, const char *service, struct
 }
 
 /* An entry is the arguments of kith.register, and "owner", "drained", "reason", "found"; without a name it
- * is of an id that is configured, and without an id of the host, whose checks have no other place. */
+ * is of an id that is configured or whose session has ended, and without an id of the host, whose checks
+ * have no other place. The entry of a session lies under the key "session", which older releases skip:
+ * they would restore it as a persistent service. */
 static void write_entry(const struct kith_offers *o, const struct kith_definition *offer,
 			struct kith_writer *w)
 {
 	const struct kith_definition *d = offer != NULL ? offer : o->host;
+	const bool is_session = d->session != NULL && !o->is_shutting_down;
 
 	kith_write_map(w);
-	if (offer != NULL && offer->origin == KITH_OFFER_REGISTERED)
+	if (is_session) {
+		kith_write_key_map(w, "session");
+		kith_session_write(o, offer, w);
+	}
+	if (is_session || d->origin == KITH_OFFER_REGISTERED)
 		kith_definition_write(w, offer);
 	else if (offer != NULL)
 		kith_write_key_text(w, "id", offer->id);
@@ -91,6 +94,8 @@ static void write_entry(const struct kith_offers *o, const struct kith_definitio
 	kith_write_key_text(w, "reason", offer != NULL ? offer->reason : o->reason);
 	if (d->check_count > 0)
 		write_found(o, d->id, w);
+	if (is_session)
+		kith_write_end(w);
 	kith_write_end(w);
 }
 
@@ -101,8 +106,7 @@ int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf
 		const struct kith_definition *offer = *at > 0 ? o->all[*at - 1] : NULL;
 		struct kith_writer w;
 
-		if (offer != NULL ? !kith_offers_is_kept(offer)
-				  : !o->is_drained && o->host->check_count == 0 && o->tags_len == 0)
+		if (offer == NULL && !o->is_drained && o->host->check_count == 0 && o->tags_len == 0)
 			continue;
 		kith_buf_cut(buf, 0);
 		kith_write_init(&w, &kith_form_msgpack, buf);
@@ -141,7 +145,7 @@ static bool copy_text(struct kith_value map, const char *key, char *out, size_t 
 	return true;
 }
 
-static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value map)
+static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value map, bool is_session)
 {
 	const struct kith_definition *known;
 	struct kith_definition d;
@@ -154,7 +158,9 @@ static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value m
 	d.owner.uid = (uint32_t)uid;
 	known = kith_offers_get(o, d.id);
 	if (known != NULL && known->origin == KITH_OFFER_CONFIGURED)
-		return d.owner.is_app ? SUPERSEDED : 0;
+		return d.owner.is_app || is_session ? SUPERSEDED : 0;
+	if (is_session)
+		return kith_session_read(o, map, &d) ? kith_session_await(o, now, &d) : SUPERSEDED;
 	return kith_offers_put(o, now, &d, KITH_OFFER_REGISTERED, NULL);
 }
 
@@ -176,6 +182,19 @@ static int restore_host(struct kith_offers *o, kith_us now, struct kith_value ma
 	return rc;
 }
 
+/* The program of a session still runs, so the results that kithd found itself count until the next run,
+ * however old they are. */
+static kith_us believed_until(const struct kith_offers *o, kith_us now, const char *service, const char *id,
+			      kith_us stored)
+{
+	const struct kith_definition *offer = kith_offers_get(o, service);
+
+	for (uint32_t i = 0; offer != NULL && offer->session != NULL && i < offer->check_count; i++)
+		if (offer->checks[i].kind != KITH_CHECK_TTL && strcmp(offer->checks[i].id, id) == 0)
+			return now + KITH_CHECKS_BELIEVED;
+	return stored;
+}
+
 static void restore_found(struct kith_offers *o, kith_us now, const char *service, struct kith_value map)
 {
 	struct kith_value_walk walk = kith_value_walk(kith_value_get(map, "found"));
@@ -190,7 +209,7 @@ static void restore_found(struct kith_offers *o, kith_us now, const char *servic
 		    !kith_value_health(kith_value_get(item, "health"), &s.health) ||
 		    !kith_value_u64(kith_value_get(item, "believed_us"), &believed) || believed > INT64_MAX)
 			continue;
-		s.believed = (kith_us)believed;
+		s.believed = believed_until(o, now, service, id, (kith_us)believed);
 		if (kith_value_is(kith_value_get(item, "note"), KITH_TREE_TEXT) &&
 		    copy_text(item, "note", note, KITH_SERVICE_NOTE_MAX))
 			s.note = note;
@@ -198,9 +217,12 @@ static void restore_found(struct kith_offers *o, kith_us now, const char *servic
 	}
 }
 
-static int restore_map(struct kith_offers *o, kith_us now, struct kith_value map,
+static int restore_map(struct kith_offers *o, kith_us now, struct kith_value entry,
 		       char about[KITH_SERVICE_ID_MAX + 1])
 {
+	const struct kith_value session = kith_value_get(entry, "session");
+	const bool is_session = kith_value_is(session, KITH_TREE_MAP);
+	const struct kith_value map = is_session ? session : entry;
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
 	bool is_drained = false;
 	int rc = 0;
@@ -210,7 +232,7 @@ static int restore_map(struct kith_offers *o, kith_us now, struct kith_value map
 		return KITH_EMALFORMED;
 	(void)kith_value_bool(kith_value_get(map, "drained"), &is_drained);
 	if (!kith_value_is(kith_value_get(map, "name"), KITH_TREE_NIL))
-		rc = restore_offer(o, now, map);
+		rc = restore_offer(o, now, map, is_session);
 	else if (about[0] == '\0')
 		rc = restore_host(o, now, map);
 	/* It was removed from the configuration, or is refused now. Peers still list it. */
@@ -229,7 +251,7 @@ int kith_offers_restore(struct kith_offers *o, kith_us now, struct kith_bytes en
 			char about[KITH_SERVICE_ID_MAX + 1])
 {
 	const struct kith_tree_limits limits = {
-		.len = KITH_OFFERS_ENTRY_MAX, .tokens = ENTRY_TOKENS, .depth = 4};
+		.len = KITH_OFFERS_ENTRY_MAX, .tokens = ENTRY_TOKENS, .depth = 5};
 	struct kith_tree *tree = kith_tree_new(&o->alloc);
 	int rc;
 

@@ -45,6 +45,7 @@ struct kith_rpc_caller {
 	bool has_uid;
 	uint32_t uid;
 	struct kith_addr addr;
+	uint32_t pid; /* 0: unknown, as over TCP or from another pid namespace */
 };
 
 /* What the host puts on disk when it is asked to. */

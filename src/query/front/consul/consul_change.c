@@ -154,21 +154,10 @@ static int keep_checks(const struct kith_http_call *c, const struct kith_definit
 {
 	const struct kith_http_arg *replace = kith_http_arg(c, "replace-existing-checks");
 	bool is_replaced = replace != NULL;
-	int rc = 0;
 
 	if (is_replaced && replace->value.len > 0 && !kith_consul_bool(replace->value, &is_replaced))
 		return KITH_EINVAL;
-	if (known == NULL || is_replaced)
-		return 0;
-	for (uint32_t i = 0; i < known->check_count && rc == 0; i++) {
-		uint32_t at = 0;
-
-		while (at < d->check_count && strcmp(d->checks[at].id, known->checks[i].id) != 0)
-			at++;
-		if (at == d->check_count)
-			rc = kith_definition_add_check(d, &known->checks[i]);
-	}
-	return rc;
+	return known == NULL || is_replaced ? 0 : kith_offer_inherit_checks(d, known, NULL);
 }
 
 static void register_service(struct kith_http_call *c)

@@ -249,7 +249,7 @@ static void somebody_elses_id_is_not_taken(void **state)
 			  "r is already registered persistently"), "kith deregister");
 	/* Whoever may change may end another one's session. */
 	(void)ask("kith.register", "{'name':'web','id':'s','session':true}");
-	rpc_holds(ask_on(rpc_connect(&w, KITH_RPC_UNIX), "kith.deregister", "{'id':'s'}"), "'kept':null}");
+	rpc_holds(ask_on(rpc_connect(&w, KITH_RPC_UNIX), "kith.deregister", "{'id':'s'}"), "'kept':true}");
 }
 
 static void a_drain_is_told(void **state)

@@ -18,13 +18,29 @@ static struct kith_node *node;
 static struct kith_offers *offers;
 static const kith_us now = 10000 * KITH_SECOND;
 
+static uint32_t exited_pid;
+
+static inline bool has_process(uint32_t pid)
+{
+	return pid != exited_pid;
+}
+
+static inline void set_clocks(kith_us uptime_us, int64_t unix_s)
+{
+	kith_offers_set_machine(offers,
+				&(struct kith_machine){uptime_us, unix_s * 1000, has_process});
+}
+
 static inline int set_up(void **state)
 {
 	(void)state;
 	node = fake_node_new(4);
 	fake_node_add(node, "web-1", KITH_STATUS_ALIVE, now);
 	offers = kith_offers_new(node, &kith_alloc_libc);
-	return offers != NULL ? 0 : -1;
+	assert_non_null(offers);
+	exited_pid = 0;
+	set_clocks(now, 1000000);
+	return 0;
 }
 
 static inline int tear_down(void **state)
@@ -78,6 +94,7 @@ static inline void restart(void)
 	kith_offers_free(&offers);
 	offers = kith_offers_new(node, &kith_alloc_libc);
 	assert_non_null(offers);
+	set_clocks(now, 1000000);
 }
 
 static inline struct kith_definition checked(const char *id, const char *check_id)

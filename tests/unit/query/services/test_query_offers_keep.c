@@ -1,21 +1,17 @@
 /* SPDX-License-Identifier: ISC */
-/* What is stored of the TTL checks, and when. */
+/* What is stored of the TTL checks and of the sessions, and when. */
 #include "offers_fixture.h"
 
 static void heartbeats_are_stored_once_a_minute(void **state)
 {
-	const struct kith_definition a = checked("a", "x"), session = checked("b", "y");
+	const struct kith_definition a = checked("a", "x");
 	uint64_t revision;
 
 	(void)state;
 	assert_int_equal(kith_offers_put(offers, now, &a, KITH_OFFER_REGISTERED, NULL), 0);
-	assert_int_equal(kith_offers_put(offers, now, &session, KITH_OFFER_SESSION, &session), 0);
 	revision = kith_offers_revision(offers);
-	for (int s = 0; s <= 60; s++) {
+	for (int s = 0; s <= 60; s++)
 		say(now + s * KITH_SECOND, "x", KITH_SERVICE_PASSING);
-		say(now + s * KITH_SECOND, "y",
-		    s % 2 ? KITH_SERVICE_PASSING : KITH_SERVICE_WARNING);
-	}
 	assert_int_equal(kith_offers_revision(offers), revision + 1);
 	say(now + 61 * KITH_SECOND, "x", KITH_SERVICE_PASSING);
 	assert_int_equal(kith_offers_revision(offers), revision + 2);
@@ -82,12 +78,199 @@ static void results_of_older_releases_are_restored(void **state)
 	assert_int_equal(kith_checks_deadline(kith_offers_checks(offers)), 3600 * KITH_SECOND);
 }
 
+/* --- sessions --- */
+
+enum { PID = 77 };
+static const char connection;
+
+static void connect_as(uint32_t pid)
+{
+	struct kith_definition d = checked("a", "x");
+
+	d.checks[d.check_count++] = (struct kith_check){.id = "y",
+							.kind = KITH_CHECK_TCP,
+							.target = "localhost:1",
+							.initial = KITH_SERVICE_CRITICAL,
+							.interval_ms = 10000,
+							.timeout_ms = 1000,
+							.passes = 1,
+							.failures = 1};
+	d.client_pid = pid;
+	assert_int_equal(kith_offers_put(offers, now, &d, KITH_OFFER_SESSION, &connection), 0);
+}
+
+/* Stores a drained session whose checks pass, and begins the next process. */
+static void crash_with_session(const char *reason)
+{
+	struct kith_check_run run;
+	uint64_t revision;
+
+	connect_as(PID);
+	say(now, "x", KITH_SERVICE_PASSING);
+	assert_int_equal(kith_offers_drain(offers, now, "a", true, reason), 0);
+	revision = kith_offers_revision(offers);
+	assert_true(kith_checks_next(kith_offers_checks(offers), now + KITH_SECOND, &run));
+	kith_checks_result(kith_offers_checks(offers), now + KITH_SECOND, run.token,
+			   KITH_SERVICE_PASSING, (struct kith_bytes){0});
+	kith_offers_tick(offers, now + KITH_SECOND);
+	assert_true(kith_offers_revision(offers) > revision);
+	keep();
+	restart();
+}
+
+static bool is_restored(void)
+{
+	char about[KITH_SERVICE_ID_MAX + 1];
+
+	assert_int_equal(entry_count, 1);
+	assert_int_equal(restore(0, about), 0);
+	return kith_offers_find(offers, "a") != NULL;
+}
+
+static void assert_continues(bool continues)
+{
+	const enum kith_service_health health =
+		continues ? KITH_SERVICE_PASSING : KITH_SERVICE_CRITICAL;
+
+	assert_int_equal(kith_offers_find(offers, "a")->origin, KITH_OFFER_SESSION);
+	assert_int_equal(kith_offers_find(offers, "a")->is_drained, continues);
+	assert_int_equal(kith_checks_find(kith_offers_checks(offers), "x")->health, health);
+	assert_int_equal(kith_checks_find(kith_offers_checks(offers), "y")->health, health);
+}
+
+static void a_session_continues_when_its_client_returns(void **state)
+{
+	(void)state;
+	crash_with_session("repair");
+	assert_true(is_restored());
+	assert_continues(true);
+	keep(); /* a second crash, before the client is back */
+	restart();
+	assert_true(is_restored());
+	connect_as(PID);
+	kith_offers_tick(offers, now + KITH_SESSION_GRACE);
+	assert_continues(true);
+	kith_offers_session_over(offers, now, &connection);
+	assert_null(kith_offers_find(offers, "a"));
+}
+
+static void another_process_starts_afresh(void **state)
+{
+	(void)state;
+	crash_with_session("repair");
+	assert_true(is_restored());
+	connect_as(PID + 1);
+	assert_continues(false);
+}
+
+static void the_drain_of_a_stopping_run_is_not_inherited(void **state)
+{
+	(void)state;
+	crash_with_session("it is being stopped");
+	assert_true(is_restored());
+	assert_continues(true);
+	connect_as(PID);
+	assert_continues(false);
+}
+
+static void a_session_ends_with_its_grace(void **state)
+{
+	(void)state;
+	crash_with_session("");
+	assert_true(is_restored());
+	kith_offers_tick(offers, now + KITH_SESSION_GRACE - 1);
+	assert_non_null(kith_offers_find(offers, "a"));
+	kith_offers_tick(offers, now + KITH_SESSION_GRACE);
+	assert_null(kith_offers_find(offers, "a"));
+}
+
+static void a_session_ends_with_its_process(void **state)
+{
+	(void)state;
+	crash_with_session("");
+	assert_true(is_restored());
+	keep();
+	exited_pid = PID;
+	kith_offers_tick(offers, now + KITH_SECOND);
+	assert_null(kith_offers_find(offers, "a"));
+	restart();
+	assert_false(is_restored());
+}
+
+static void a_session_ends_with_a_reboot(void **state)
+{
+	static const struct {
+		kith_us uptime_s;
+		int64_t unix_s;
+		bool is_same_boot;
+	} cases[] = {
+		{90000, 1080000, true},	 /* kithd was down for long */
+		{10001, 500, true},	 /* the wall clock was set back */
+		{10001, 1003600, true},	 /* or forward */
+		{20, 500, false},	 /* a boot without a real-time clock */
+		{20000, 1020060, false}, /* kithd starts late after a boot */
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		node->put_count = 0;
+		restart();
+		crash_with_session("");
+		set_clocks(cases[i].uptime_s * KITH_SECOND, cases[i].unix_s);
+		assert_int_equal(is_restored(), cases[i].is_same_boot);
+	}
+}
+
+static void a_session_that_ends_during_a_stop_stays_ended(void **state)
+{
+	(void)state;
+	for (int is_shutdown = 0; is_shutdown <= 1; is_shutdown++) {
+		uint64_t revision;
+
+		connect_as(PID);
+		revision = kith_offers_revision(offers);
+		node->drop_rc = KITH_ESTATE;
+		if (is_shutdown)
+			kith_offers_shut_down(offers, now);
+		else
+			kith_offers_session_over(offers, now, &connection);
+		assert_true(kith_offers_revision(offers) > revision);
+		keep();
+		restart();
+		assert_false(is_restored());
+	}
+}
+
+/* Older releases take an entry with a name for a persistent service, and retract one with an id. */
+static void older_releases_skip_a_session(void **state)
+{
+	const struct kith_tree_limits limits = {.len = 4096, .tokens = 512, .depth = 4};
+	struct kith_tree *tree = kith_tree_new(&kith_alloc_libc);
+
+	(void)state;
+	crash_with_session("repair");
+	kith_tree_start(tree, &limits);
+	assert_int_equal(kith_tree_feed(tree, entries[0].p, entries[0].len), 1);
+	assert_int_equal(kith_value_count(kith_tree_root(tree)), 1);
+	assert_true(kith_value_is(kith_value_get(kith_tree_root(tree), "session"), KITH_TREE_MAP));
+	kith_tree_free(&tree);
+	assert_true(is_restored());
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(results_of_older_releases_are_restored),
 		TEST(a_reported_failure_outlives_a_reboot),
 		TEST(heartbeats_are_stored_once_a_minute),
+		TEST(a_session_continues_when_its_client_returns),
+		TEST(another_process_starts_afresh),
+		TEST(the_drain_of_a_stopping_run_is_not_inherited),
+		TEST(a_session_ends_with_its_grace),
+		TEST(a_session_ends_with_its_process),
+		TEST(a_session_ends_with_a_reboot),
+		TEST(a_session_that_ends_during_a_stop_stays_ended),
+		TEST(older_releases_skip_a_session),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
