@@ -49,6 +49,9 @@ KITH_API KITH_MUST_USE int kith_node_service_drop(struct kith_node *n, kith_us n
 /* Withdraws a service that this node offered before its restart; otherwise peers list it for 30 s more.
  * Does nothing if the id is offered now. KITH_EINVAL: id is NULL. KITH_ESTATE: the node has left. */
 KITH_API KITH_MUST_USE int kith_node_service_retract(struct kith_node *n, kith_us now, const char *id);
+/* Withdraws all services from before the restart that are not offered now, for a host that has lost its
+ * list of them. Peers of 1.0.0 and before ignore it. */
+KITH_API void kith_node_service_retract_all(struct kith_node *n, kith_us now);
 /* Returns how many records of local services wait for the rate limit: those of this id, or all if id is
  * NULL. No member lists such a change yet, not even this node. */
 KITH_API uint32_t kith_node_services_queued(const struct kith_node *n, const char *id);

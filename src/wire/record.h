@@ -75,6 +75,9 @@ enum {
 	KITH_MEMBER_VERDICTS = 1 << 6 /* it takes part in verdict repair */
 };
 
+/* The member has no record of the services of its earlier epochs, and will not sign them again. */
+enum { KITH_MEMBER_RETRACTS = 1 << 7 };
+
 /* What a member states about its own certificate (core/trust/replace.h). */
 struct kith_issuer_claim {
 	bool has_issuer, has_digest; /* a digest only with an issuer */

@@ -5,6 +5,7 @@
  */
 #include "story/story.h"
 
+#include "sim/world/offers.h"
 #include "sim/world/watch.h"
 
 #include <string.h>
@@ -61,6 +62,30 @@ static void quick_restart(void **state)
 	cluster_run(c, 60 * S);
 	assert_int_equal(epoch_seen(c, 0, 3), 2);
 	assert_int_equal(epoch_seen(c, 3, 3), 2);
+	cluster_free(&c);
+}
+
+/* Host 3 still offers "web", and has forgotten that it offered "old". */
+static void a_host_that_lost_its_services_retracts_them(void **state)
+{
+	const struct kith_service_def old = {.name = "old", .port = 81, .weight = 1};
+	struct cluster *c = story_joined(5, 612);
+
+	(void)state;
+	assert_int_equal(cluster_offer(c, 3, "web", 80, 0), 0);
+	assert_int_equal(kith_node_service_put(c->nodes[3].node, cluster_clock(c, 3), &old), 0);
+	cluster_run(c, 2 * S);
+	assert_int_equal(cluster_offered(c, 0, 3, "old"), 81);
+	cluster_restart(c, 3);
+	kith_node_service_retract_all(c->nodes[3].node, cluster_clock(c, 3));
+	cluster_join(c, 3, 0);
+	for (int step = 0; step < 200; step++) {
+		cluster_run(c, 10 * MS);
+		for (uint32_t i = 0; i < 3; i++)
+			assert_int_equal(cluster_offered(c, i, 3, "web"), 80);
+	}
+	for (uint32_t i = 0; i < 5; i++)
+		assert_int_equal(cluster_offered(c, i, 3, "old"), 0);
 	cluster_free(&c);
 }
 
@@ -296,6 +321,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(quick_restart),
+		cmocka_unit_test(a_host_that_lost_its_services_retracts_them),
 		cmocka_unit_test(restart_after_the_verdict),
 		cmocka_unit_test(twenty_restarts),
 		cmocka_unit_test(lost_epoch_is_found_again),

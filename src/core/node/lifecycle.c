@@ -57,6 +57,15 @@ void kith_lifecycle_persisted(struct kith_node *n, uint64_t token)
 		kith_own_sign(n, KITH_OWN_START);
 }
 
+void kith_node_service_retract_all(struct kith_node *n, kith_us now)
+{
+	kith_core_enter(n, now);
+	if ((n->own->body.flags & KITH_MEMBER_RETRACTS) != 0)
+		return;
+	n->own->body.flags |= KITH_MEMBER_RETRACTS;
+	kith_own_sign(n, KITH_OWN_TAGS);
+}
+
 void kith_lifecycle_on_timer(struct kith_node *n, void *owner)
 {
 	(void)owner;

@@ -307,6 +307,7 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
  * deleted is remembered so long: everybody alive and not cut off has heard by then, and from the others
  * the owner itself takes back what it does not offer. */
 #define KITH_SERVICE_FORMER (30 * KITH_SECOND)
+#define KITH_SERVICE_RETRACTED (1 * KITH_SECOND) /* instead, if the member has retracted them all */
 #define KITH_SERVICE_BURIED (3600 * KITH_SECOND)
 /* Each signature moves a record's next turn in a backlog back by so much, up to the maximum. */
 #define KITH_SERVICE_SETBACK (30 * KITH_SECOND)

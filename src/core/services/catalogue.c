@@ -447,10 +447,16 @@ void kith_catalogue_copy(struct kith_node *n, const struct kith_peer *owner,
 
 /* --- going ------------------------------------------------------------------------------------ */
 
-/* Whether its time is over; else *due is when, if that is earlier. */
-static bool is_over(const struct kith_node *n, const struct kith_service_entry *o, kith_us *due)
+static kith_us former_life(const struct kith_peer *owner)
 {
-	const kith_us life = o->is_former ? KITH_SERVICE_FORMER
+	return (owner->record->body.flags & KITH_MEMBER_RETRACTS) != 0 ? KITH_SERVICE_RETRACTED
+								       : KITH_SERVICE_FORMER;
+}
+
+/* Whether its time is over; else *due is when, if that is earlier. */
+static bool is_over(const struct kith_node *n, uint32_t slot, struct kith_service_entry *o, kith_us *due)
+{
+	const kith_us life = o->is_former ? former_life(kith_peer_at(n, slot))
 			     : kith_offer_is_deleted(o) ? KITH_SERVICE_BURIED : KITH_NEVER;
 	const kith_us until = kith_us_add(o->changed, life);
 
@@ -471,7 +477,7 @@ void kith_catalogue_on_timer(struct kith_node *n, void *owner)
 		struct kith_service_entries *os = &c->by_slot[slot];
 
 		for (at = 0; at < os->count;)
-			if (is_over(n, &os->table[at], &due))
+			if (is_over(n, slot, &os->table[at], &due))
 				expire(n, kith_peer_at(n, slot), os, &os->table[at]);
 			else
 				at++;
@@ -481,8 +487,8 @@ void kith_catalogue_on_timer(struct kith_node *n, void *owner)
 }
 
 /* Of the life before: it stays for a while. */
-static void become_former(struct kith_node *n, struct kith_service_entries *os,
-			  struct kith_service_entry *o)
+static void become_former(struct kith_node *n, const struct kith_peer *owner,
+			  struct kith_service_entries *os, struct kith_service_entry *o)
 {
 	if (!o->is_former) {
 		kith_rumor_drop(n, &o->rumor, &o->record->fact);
@@ -491,7 +497,7 @@ static void become_former(struct kith_node *n, struct kith_service_entries *os,
 		o->changed = n->now;
 		count(n, os, o, 1);
 	}
-	wake_at(n, kith_us_add(o->changed, KITH_SERVICE_FORMER));
+	wake_at(n, kith_us_add(o->changed, former_life(owner)));
 }
 
 /* Nobody is told of what was in no answer. */
@@ -518,7 +524,7 @@ void kith_catalogue_follow(struct kith_node *n, struct kith_peer *owner, bool wa
 		if (has_left || !was_up || kith_offer_is_deleted(o))
 			vanish(n, os, o);
 		else
-			become_former(n, os, o);
+			become_former(n, owner, os, o);
 	}
 	kith_leaf_renew(n, owner);
 	kith_catalogue_judge(n, owner);
