@@ -97,6 +97,7 @@ struct kith_daemon {
 		uint64_t ticket;              /* of that */
 		uint64_t seen;                /* their revision at the end of the last turn */
 		ev_timer timer;
+		struct kith_saver_task mark;  /* writes the file has-services */
 		bool has_dropped_tags;        /* the persistent ones did not fit beside node.tag */
 	} offering;
 	ev_timer epoch_timer;

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <unistd.h>
 
 static const double retry_s = 5.; /* a disk that failed is tried again */
 
@@ -174,6 +175,34 @@ static void log_ignored(void *ctx, const char *id, const char *fields)
 	kith_log(d->host.log, SERVICE_IGNORED, kith_f_text("id", id), kith_f_text("fields", fields));
 }
 
+static bool exists(const struct kith_daemon *d, const char *name)
+{
+	char path[KITH_PATH_MAX];
+
+	return access(kith_state_path(&d->state, name, path), F_OK) == 0;
+}
+
+/* Releases up to 1.0.0 write no file of services if they have only sessions, whose services must stay
+ * listed during the upgrade. They leave a snapshot, but no mark. */
+static bool may_be_upgrade(const struct kith_daemon *d)
+{
+	return exists(d, KITH_STATE_KEPT) && !exists(d, KITH_STATE_HAS_SERVICES);
+}
+
+/* Runs in the saver's thread. After a failure, the next start tries again. */
+static void write_mark(void *ctx)
+{
+	static const char line[] = "kith-has-services 1\n";
+	const struct kith_daemon *d = ctx;
+	char path[KITH_PATH_MAX];
+	struct kith_report r = {0};
+
+	if (exists(d, KITH_STATE_SERVICES) && !exists(d, KITH_STATE_HAS_SERVICES))
+		(void)!kith_file_write(kith_state_path(&d->state, KITH_STATE_HAS_SERVICES, path), 0, line,
+				       sizeof(line) - 1, &r);
+	kith_report_clear(&r);
+}
+
 /* What is refused is not offered, and with the next change no longer kept. */
 static void restore(struct kith_daemon *d)
 {
@@ -200,8 +229,10 @@ static void restore(struct kith_daemon *d)
 	kith_kept_log_free(&log);
 	/* A damaged file is as good as what was read of it only when it is written anew. */
 	d->offering.saved = d->offering.asked = kith_offers_revision(d->offering.offers);
-	if (result == KITH_FILE_BAD)
+	if (result == KITH_FILE_BAD || result == KITH_FILE_ABSENT)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
+	if (result == KITH_FILE_ABSENT ? !may_be_upgrade(d) : result != KITH_FILE_OK)
+		kith_node_service_retract_all(d->host.node, kith_clock_now());
 }
 
 const char kith_offering_tags_dropped[] =
@@ -271,10 +302,12 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 	d->offering.seen = kith_offers_revision(d->offering.offers);
 	d->offering.timer.data = d; /* before this nothing may be written over what is there */
 	/* The next start needs the configured ids, to withdraw those that are gone by then. */
-	if (has_configured) {
+	if (has_configured)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
+	if (has_configured || !exists(d, KITH_STATE_SERVICES))
 		(void)kith_offering_keep(d);
-	}
+	d->offering.mark = (struct kith_saver_task){.work = write_mark, .ctx = d};
+	kith_saver_run(d->saver, &d->offering.mark);
 	return 0;
 }
 

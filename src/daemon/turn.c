@@ -31,6 +31,8 @@ static void on_node_event(struct kith_daemon *d, const struct kith_event *e)
 		kith_stop_left(d);
 	else if (e->kind == KITH_EVENT_REVOKED && kith_events_is_own(&d->host, e))
 		kith_stop_revoked(d);
+	else if (e->kind == KITH_EVENT_DUPLICATE) /* the state directory may be a backup */
+		kith_node_service_retract_all(d->host.node, kith_clock_now());
 	else if (e->kind == KITH_EVENT_RENEWED)
 		kith_keep_certificate(d);
 	else if (kith_snapshot_is_affected(&d->snapshot, e))

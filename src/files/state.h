@@ -9,6 +9,7 @@
  *	certificate    the last renewal, in case the identity file is read-only (files/idfile.h)
  *	kept           what outlives a restart: members and tombs (files/kept.h)
  *	services       what this host offers for good, and its drains (files/kept.h)
+ *	has-services   exists once `services` does, so that the loss of that file shows
  *	retries        idempotency keys and their results (files/kept.h)
  *	names          members that arrived under a name in use (files/kept.h)
  *	history        the history (query/codec/history_line.h); history.old is its older half
@@ -28,6 +29,7 @@
 #define KITH_STATE_CERTIFICATE "certificate"
 #define KITH_STATE_KEPT "kept"
 #define KITH_STATE_SERVICES "services"
+#define KITH_STATE_HAS_SERVICES "has-services"
 #define KITH_STATE_RETRIES "retries"
 #define KITH_STATE_NAMES "names"
 #define KITH_STATE_HISTORY "history"

@@ -164,7 +164,8 @@ static void finish_tasks(struct kith_saver *s)
 		kith_list_append(&finished, &task->link);
 	pthread_mutex_unlock(&s->lock);
 	while ((task = take_task(&finished)) != NULL)
-		task->done(task->ctx);
+		if (task->done != NULL)
+			task->done(task->ctx);
 }
 
 /* Runs each waiting job and then one task, so that steady changes starve neither. The task is taken

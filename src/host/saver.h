@@ -44,7 +44,7 @@ struct kith_saver_task {
 	void (*work)(void *ctx), (*done)(void *ctx);
 	void *ctx;
 };
-/* Borrows the task until it calls `done`. */
+/* Borrows the task until it calls `done`, which may be NULL. */
 void kith_saver_run(struct kith_saver *s, struct kith_saver_task *task);
 
 #endif

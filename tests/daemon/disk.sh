@@ -56,6 +56,7 @@ fi
 stop a QUIT
 check "it ends as usual" test "$ended" -eq 0
 
+rm "$tmp/b/services"
 mkdir "$tmp/b/services"
 ask b register db --port 1 >/dev/null 2>&1
 until_true logged b 'file\.failed file=services'
