@@ -197,10 +197,10 @@ int kith_certificate_read(const uint8_t *bytes, size_t len, struct kith_certific
 /* None of either. */
 int kith_node_authorities(const struct kith_node *n, uint32_t *cursor, struct kith_authority *a)
 {
-	(void)n;
-	(void)cursor;
-	(void)a;
-	return 0;
+	if (!n->has_authority || (*cursor)++ > 0)
+		return 0;
+	memset(a, 0, sizeof(*a));
+	return 1;
 }
 
 int kith_node_revocations(const struct kith_node *n, uint32_t *cursor, struct kith_revoked *r)

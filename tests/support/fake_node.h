@@ -34,6 +34,7 @@ struct kith_node {
 	uint32_t joined_count;
 	struct kith_service services[FAKE_SERVICES]; /* in the order of their owners */
 	uint32_t service_count;
+	bool has_authority; /* with the id 0; otherwise all members count as joined by a ticket */
 	int put_rc, drop_rc;
 	uint32_t queued;       /* service records that wait */
 	const char *queued_id; /* one of them, or NULL */

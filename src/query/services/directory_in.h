@@ -37,6 +37,7 @@ struct kith_tenure {
 	kith_us named;	 /* when this host first listed it under this name */
 	uint32_t place;	 /* 0, or behind the members that this host knew by this name before */
 	bool is_of_ticket, is_restored;
+	bool is_replaced; /* its host has come back as another member */
 };
 
 struct kith_listed_member {
@@ -87,6 +88,7 @@ void kith_listed_members_sweep(struct kith_directory *d);
 /* Queues a member of the directory for review.h. */
 void kith_listed_member_enqueue(struct kith_directory *d, const struct kith_mid *mid);
 
+bool kith_members_share_addresses(const struct kith_member *x, const struct kith_member *y);
 /* Returns the rank of the first member of this name. */
 uint32_t kith_listed_name_rank(const struct kith_directory *d, const char *name);
 /* Orders the members of one name; the first holds it. */
@@ -94,6 +96,8 @@ int kith_tenure_compare(const struct kith_listed_member *x, const struct kith_li
 /* Call it before the entry is linked. `old` is its previous content, or NULL if it is new. */
 void kith_tenure_update(struct kith_directory *d, struct kith_listed_member *e,
 			const struct kith_listed_member *old);
+/* Updates `is_replaced` after this entry has changed, or was unlinked. */
+void kith_tenure_follow(struct kith_directory *d, const struct kith_listed_member *changed);
 uint64_t kith_tenure_serial(const struct kith_member *m);
 
 KITH_MUST_USE int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *owner,

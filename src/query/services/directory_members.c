@@ -78,14 +78,21 @@ static bool is_gone(enum kith_status status)
 	return status == KITH_STATUS_FAILED || status == KITH_STATUS_LEFT;
 }
 
-/* Compares what answers about a member's services show; all live statuses count as one. */
-static bool is_same_host(const struct kith_member *x, const struct kith_member *y)
+bool kith_members_share_addresses(const struct kith_member *x, const struct kith_member *y)
 {
 	if (x->addr_count != y->addr_count)
 		return false;
 	for (uint8_t i = 0; i < x->addr_count; i++)
 		if (!kith_addr_eq(&x->addrs[i], &y->addrs[i]))
 			return false;
+	return true;
+}
+
+/* Compares what answers about a member's services show; all live statuses count as one. */
+static bool is_same_host(const struct kith_member *x, const struct kith_member *y)
+{
+	if (!kith_members_share_addresses(x, y))
+		return false;
 	if (x->status != y->status && (is_gone(x->status) || is_gone(y->status)))
 		return false;
 	return x->quarantined == y->quarantined && x->silent == y->silent &&
@@ -208,6 +215,8 @@ static bool replace(struct kith_directory *d, struct kith_listed_member *e,
 	link_entry(d, e);
 	touch(d, e);
 	kith_listed_offers_follow(d, e);
+	if (e->name != old.name)
+		kith_tenure_follow(d, &old);
 	release(d, &old);
 	return true;
 }
@@ -248,6 +257,7 @@ int kith_listed_member_put(struct kith_directory *d, const struct kith_member *m
 	e->scan = d->scans;
 	if (m->self)
 		d->self = &e->member;
+	kith_tenure_follow(d, e);
 	return 0;
 }
 
@@ -264,6 +274,7 @@ void kith_listed_member_drop(struct kith_directory *d, const struct kith_mid *mi
 	kith_list_remove(&e->in_review);
 	vacate_name(d, e);
 	unlink_entry(d, e);
+	kith_tenure_follow(d, e);
 	kith_ranked_remove(&d->sets.by_id, order_by_id, mid);
 	release(d, e);
 	kith_mem_free(d->alloc, e);

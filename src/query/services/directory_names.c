@@ -98,6 +98,65 @@ void kith_tenure_update(struct kith_directory *d, struct kith_listed_member *e,
 	d->names.changes += t->place > 0 || (old != NULL && old->tenure.place > 0);
 }
 
+/* --- a host that was admitted again --- */
+
+/* Two members of one name cannot both listen at the same addresses. A newcomer can claim any
+ * address, though, so it needs a signer that is trusted as far as the other's, and a ticket never
+ * prevails over a member that is alive. */
+static bool replaces(const struct kith_listed_member *next, const struct kith_listed_member *old)
+{
+	const struct kith_member *x = &next->member, *y = &old->member;
+	const bool has_same_issuer = memcmp(x->issuer, y->issuer, sizeof(x->issuer)) == 0;
+
+	if (next == old || y->self || absence(x) != 0 || !kith_members_share_addresses(x, y))
+		return false;
+	if (x->self)
+		return true;
+	if (x->status == KITH_STATUS_ALIVE && y->status != KITH_STATUS_ALIVE)
+		return has_same_issuer || !next->tenure.is_of_ticket;
+	return x->status == y->status && has_same_issuer && !next->tenure.is_of_ticket &&
+	       next->tenure.serial > old->tenure.serial;
+}
+
+/* Returns the member at this rank if it has the name, else NULL. */
+static struct kith_listed_member *namesake(const struct kith_directory *d, uint32_t rank,
+					   const struct kith_name_group *name)
+{
+	struct kith_ranked *item = rank < kith_ranked_count(d->sets.by_name)
+					   ? kith_ranked_at(d->sets.by_name, rank)
+					   : NULL;
+	struct kith_listed_member *e =
+		item != NULL ? KITH_CONTAINER(item, struct kith_listed_member, by_name) : NULL;
+
+	return e != NULL && e->name == name ? e : NULL;
+}
+
+void kith_tenure_follow(struct kith_directory *d, const struct kith_listed_member *changed)
+{
+	struct kith_listed_member *e, *next;
+	uint32_t first;
+
+	if (changed->name->users == 1 && !changed->tenure.is_replaced)
+		return;
+	first = kith_listed_name_rank(d, changed->member.name);
+	for (uint32_t i = first; (e = namesake(d, i, changed->name)) != NULL; i++) {
+		bool is_replaced = false;
+
+		if (!e->tenure.is_replaced &&
+		    !kith_members_share_addresses(&e->member, &changed->member))
+			continue;
+		for (uint32_t k = first; !is_replaced && absence(&e->member) == 0 &&
+					 (next = namesake(d, k, e->name)) != NULL;
+		     k++)
+			is_replaced = replaces(next, e);
+		if (is_replaced == e->tenure.is_replaced)
+			continue;
+		e->tenure.is_replaced = is_replaced;
+		e->modified = kith_directory_pending(d);
+		kith_listed_offers_follow(d, e);
+	}
+}
+
 uint32_t kith_directory_place(const struct kith_member *m)
 {
 	return tenure_of(m)->place;

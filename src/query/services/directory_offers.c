@@ -114,6 +114,7 @@ static void fill(const struct kith_directory *d, const struct kith_listed_member
 	copy->ports = kith_listed_copy(&at, s->ports);
 	copy->tags = kith_listed_copy(&at, s->tags);
 	copy->meta = kith_listed_copy(&at, s->meta);
+	copy->unconfirmed |= owner->tenure.is_replaced;
 	e->offer.member = &owner->member;
 	e->scan = d->scans;
 }
@@ -227,7 +228,7 @@ void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_memb
 		s->status = owner->member.status;
 		s->quarantined = owner->member.quarantined;
 		s->silent = owner->member.silent;
-		s->unconfirmed = owner->member.unconfirmed;
+		s->unconfirmed = owner->member.unconfirmed || owner->tenure.is_replaced;
 		touch(d, owner, e);
 		e->offer.index = index > owner->modified ? index : owner->modified;
 	}

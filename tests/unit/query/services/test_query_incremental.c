@@ -101,8 +101,8 @@ static bool is_same_range(struct kith_offer_range x, struct kith_offer_range y)
 
 		if (kith_directory_order(a, b) != 0 || a->port != b->port ||
 		    a->status != b->status || a->quarantined != b->quarantined ||
-		    a->health_since != b->health_since || strcmp(a->zone, b->zone) != 0 ||
-		    !is_same_host(o->member, p->member))
+		    a->unconfirmed != b->unconfirmed || a->health_since != b->health_since ||
+		    strcmp(a->zone, b->zone) != 0 || !is_same_host(o->member, p->member))
 			return false;
 	}
 	return x.count == y.count;

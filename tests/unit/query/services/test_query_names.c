@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Which member holds a shared name, and what a name or an id means in a call. */
+#include "query/services/grade.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -164,6 +165,38 @@ static void a_full_id_is_never_a_name(void **state)
 	rpc_holds(ask("kith.status", "{}"), "kith why 00030303030303030303030303030303");
 }
 
+static bool serves(void)
+{
+	pass(0);
+	return kith_offer_is_usable(kith_directory_offer(&w.directory, 0));
+}
+
+static void a_host_that_is_admitted_again_loses_its_services(void **state)
+{
+	struct kith_member *old = arrive("db", 1), *next = arrive("db", 2);
+
+	(void)state;
+	w.node->has_authority = true;
+	(void)fake_node_offer(w.node, old, "web", 80);
+	assert_true(serves());
+	next->addrs[0] = old->addrs[0];
+	assert_false(serves());
+	next->status = KITH_STATUS_RESTARTING; /* the earlier state directory is put back */
+	assert_true(serves());
+	next->status = KITH_STATUS_ALIVE;
+	next->issuer[0] ^= 1; /* a ticket */
+	old->status = KITH_STATUS_RESTARTING;
+	assert_true(serves());
+	old->issuer[0] = next->issuer[0];
+	assert_false(serves());
+	old->status = KITH_STATUS_ALIVE;
+	assert_true(serves());
+	old->status = KITH_STATUS_RESTARTING;
+	assert_false(serves());
+	w.node->count--; /* the new member is revoked */
+	assert_true(serves());
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -175,6 +208,7 @@ int main(void)
 		TEST(the_order_of_a_join_does_not_count),
 		TEST(a_restored_member_comes_first_before_the_join),
 		TEST(a_full_id_is_never_a_name),
+		TEST(a_host_that_is_admitted_again_loses_its_services),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
