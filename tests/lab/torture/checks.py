@@ -18,12 +18,16 @@ import re
 import time
 from pathlib import Path
 
+from lab import becomes_true
+
 from . import calls, operations, watchers
 from .calls import Request, get
+from .hosts import SESSION
 from .model import REFUSED, Violation, require
-from .operations import IDS, INITIAL
+from .operations import CHECKED, IDS, INITIAL
 
 POLL_S = .2
+STALE_S = 15  # half of the time for which peers keep the services of a restarted member
 CONTROL = re.compile("[\0-\x08\x0b-\x1f\x7f-\x9f]")
 
 
@@ -42,6 +46,7 @@ def after_step(c):
         if d.handlers is not None and d.handlers.poll() is not None:
             require({"booting", "disk"} <= d.excuses, "2 runs: kith handle exits", d.name)
             d.kill_clients()
+        require(d.session is None or d.session.poll() is None, "2 runs: kith run exits", d.name)
         require(not c.watchers[d].errors, "3 true: a watcher fails", c.watchers[d].errors)
     require(c.embedded.host.process.poll() is None, "2 runs: the embedded member", "it exited")
 
@@ -85,14 +90,14 @@ def observe(d):
     if "host_drained" in problems(d):
         facts["drain", "host"] = True
     for check in get(d, "checks")["checks"]:
-        if check["service"] in IDS:
+        if check["service"] in CHECKED:
             note = None if check["health"] == "passing" else check["output"]
             facts["check", check["service"]] = check["health"], note
         else:
             facts["host check", check["id"]] = True
     for sid, s in own.items():
         facts["service", sid] = s["port"], s["meta"].get("m")
-        if sid in IDS and ("drain", "host") not in facts:
+        if sid in CHECKED and ("drain", "host") not in facts:
             facts["drain", sid] = s["note"] if s["maintenance"] else ""
     left = datetime.datetime.fromisoformat(member["certificate_not_after"].replace("Z", "+00:00"))
     days = round((left.timestamp() - time.time()) / 86400)
@@ -102,11 +107,12 @@ def observe(d):
 
 def facts_are_kept(c, d):
     facts, own = observe(d)
-    hidden = [("drain", sid) for sid in IDS if ("drain", "host") in facts and sid in own]
+    hidden = [("drain", sid) for sid in CHECKED if ("drain", "host") in facts and sid in own]
     hidden += [("certificate", "days")] * ("rewound" in d.excuses)  # a peer may send the newer one
     hidden += [key for key in d.facts if key[0] == "delegation"]
+    require(d.session is None or SESSION in own, "1 kept: a session", f"{d.name} lacks its service")
     d.facts.compare(d.name, facts, hidden)
-    for sid in own.keys() & IDS:
+    for sid in own.keys() & CHECKED:
         s, (health, note) = own[sid], facts.get(("check", sid), INITIAL)
         require(s["maintenance"] or ("drain", "host") not in facts, "3 true: a host's drain", s)
         require(s["health"] == health, "3 true: health", f"{d.name} has {s}, but its check is {health}")
@@ -114,6 +120,22 @@ def facts_are_kept(c, d):
         require(s["maintenance"] or health == "passing" or note in (INITIAL[1], s["note"]) or may_lag,
                 "3 true: note", f"{d.name} has {s['note']!r} for {sid}, but its check has {note!r}")
     return facts, hidden
+
+
+def session_is_kept(d):
+    """Holds from the first answer after a restart, while the client has not reconnected."""
+    facts, _ = observe(d)
+    hidden = [key for key in {*facts, *d.facts} if key[1] != SESSION]
+    d.facts.compare(d.name, facts, hidden + [("drain", SESSION)] * (("drain", "host") in facts))
+
+
+def earlier_life_ends(c, is_stale):
+    """Every host drops these instances long before a record would expire, or a member be found failed."""
+    def stale():
+        return [(d.name, s["node"], s["id"]) for d in c.daemons if d.lists_services()
+                for s in get(d, watchers.SERVICES)["services"] if is_stale(s)]
+
+    require(becomes_true(lambda: not stale(), STALE_S), "3 true: services of an earlier life", stale())
 
 
 def trust_is_kept(c):

@@ -70,6 +70,7 @@ class Cluster(contextlib.AbstractContextManager):
             self.offline("join", "-", "--state", daemon.state, stdin=daemon.identity_file)
 
     def lose_state(self, daemon):
+        daemon.end_session()
         shutil.rmtree(daemon.state, ignore_errors=True)
         daemon.facts, daemon.keyed = Facts(), []
         daemon.excuses |= {"new"}

@@ -6,10 +6,10 @@ import signal
 import threading
 import time
 
-from lab import becomes_true
+from lab import BOUND_S, becomes_true
 
-from . import calls, operations
-from .hosts import FULL, READ_ONLY, SOUND, STALLED
+from . import calls, checks, operations
+from .hosts import FULL, READ_ONLY, SESSION, SOUND, STALLED
 from .model import COALESCE_S, KEPT, UNKNOWN, VOLATILE, require
 from .operations import IDS, INITIAL, native, step
 
@@ -108,6 +108,31 @@ def leave_or_stop(c, d, rng):
     usually_start(c, d, rng)
 
 
+def start_soundly(d):
+    d.mend()
+    if d.process is None:
+        d.start()
+    require(becomes_true(d.look_ready, BOUND_S), "2 runs: a start", f"{d.name} does not become ready")
+
+
+@step(1)
+def restart_under_session(c, d, rng):
+    """The client is slow to reconnect."""
+    if not d.lists_services():
+        return
+    operations.begin_session(c, d, rng)
+    operations.report_health(c, d, rng, [SESSION])
+    operations.drain(c, d, rng, [SESSION])
+    d.session.send_signal(signal.SIGSTOP)
+    try:
+        end(c, d, rng.choice([signal.SIGTERM, signal.SIGKILL]))
+        start_soundly(d)
+        if d.lists_services():
+            checks.session_is_kept(d)
+    finally:
+        d.session.send_signal(signal.SIGCONT)
+
+
 @step(2)
 def sighup(_, d, rng):
     d.configure(port=rng.randrange(1, 65536))
@@ -130,6 +155,7 @@ def reboot(c, d, rng):
         end(c, d, signal.SIGTERM)
     end(c, d, signal.SIGKILL)
     d.kill_clients()
+    d.end_session()
     d.mend()
     d.excuses |= {"repeats", "booting"}
     d.clock = ["unshare", "--time", f"--monotonic={1 - int(time.monotonic())}",
@@ -171,31 +197,80 @@ def forget_everywhere(c, d):
 # ---- the state directory
 
 
+def end_life(c, d, rng):
+    """Stops a host that is about to lose state. Returns the instances that it may have had."""
+    operations.register(c, d, rng)
+    instances = instances_of(d)
+    end(c, d, rng.choice([signal.SIGTERM, signal.SIGKILL]))
+    return instances
+
+
+def instances_of(d):
+    return {(d.id, key[1], value[0]) for key, cell in d.facts.items() if key[0] == "service"
+            for value in cell.live if value}
+
+
+def begin_life(c, d, earlier):
+    c.lab.net.heal()
+    start_soundly(d)
+    lost = earlier - instances_of(d)
+    checks.earlier_life_ends(c, lambda s: (s["node_id"], s["id"], s["port"]) in lost)
+
+
+@step(1)
+def lose_services(c, d, rng):
+    """Needs an earlier settling, because a host cannot miss a file that it never had."""
+    if d.saved_facts is not None:
+        earlier = end_life(c, d, rng)
+        d.end_session()
+        (d.state / "services").unlink(missing_ok=True)
+        d.facts.apply({key: None for key in d.facts if key[0] not in ("certificate", "delegation")}, KEPT)
+        begin_life(c, d, earlier)
+
+
 @step(1)
 def reinstall(c, d, rng):
     if d.identity_file is not None:
-        end(c, d, signal.SIGKILL)
+        earlier = end_life(c, d, rng)
         if rng.random() < .5:
             forget_everywhere(c, d)
         c.lose_state(d)
         d.saved_facts = None
         d.excuses |= {"rewound"}
         c.offline("join", "-", "--state", d.state, stdin=d.identity_file)
-        start(c, d, rng)
+        begin_life(c, d, earlier)
         operations.event(c, d, rng)
 
 
 @step(1)
 def restore_backup(c, d, rng):
-    """Settling makes the backups."""
+    """Settling makes the backups. Only a later epoch at its peers shows a host that its state is old."""
     if d.saved_facts is not None:
-        end(c, d, signal.SIGKILL)
+        before = instances_of(d)
+        earlier = end_life(c, d, rng) - before
+        if (d.state / "epoch").read_bytes() == (d.backup / "epoch").read_bytes():
+            earlier = set()
         c.lose_state(d)
         d.copy_state(d.backup, d.state)
         d.facts = d.saved_facts.copy()
         d.facts.restart()
         d.excuses |= {"rewound", "history"}
-        usually_start(c, d, rng)
+        begin_life(c, d, earlier)
+
+
+@step(1)
+def admit_again(c, d, rng):
+    """A new identity takes the name and address of a member that has announced a restart."""
+    if not d.look_ready():
+        return
+    earlier = d.id
+    end(c, d, signal.SIGTERM)
+    c.admit(d, d.name, "file")
+    c.lab.net.heal()
+    start_soundly(d)
+    checks.earlier_life_ends(c, lambda s: s["node_id"] == earlier and s["grade"] != "out")
+    operations.revoke(c, d, earlier)
+    replace_host(c, d, rng)  # the other rules know a member by its name
 
 
 @step(1, "kith.revoke")

@@ -12,9 +12,10 @@ from pathlib import Path
 from lab import BOUND_S, KITH, KITHD, becomes_true
 
 from . import calls
-from .model import Facts, require
+from .model import KEPT, Facts, require
 
 SOUND, FULL, READ_ONLY, STALLED = b"-", b"f", b"r", b"s"  # the modes of disk.c
+SESSION = "job"  # the name and id of the service of kith run
 CONF = """[timing]
 profile = local
 probe-interval = 400ms
@@ -50,6 +51,7 @@ class Daemon:
                             "ASAN_OPTIONS": "verify_asan_link_order=0", "TORTURE_DISK": str(self.disk),
                             "TORTURE_DISK_MODE": str(self.top / "mode")}
         self.name = self.id = self.identity_file = self.handlers = self.watch = None
+        self.session = None  # the process of kith run
         self.mode, self.clock, self.clients = SOUND, [], []
         self.is_ready = False  # it has answered since its start, and no step has stopped it
         self.is_doomed = False  # another thread signals it during a request
@@ -104,6 +106,10 @@ class Daemon:
                 self.is_ready, self.id = status["state"] != "starting", status["self"]["id"]
         return self.is_ready
 
+    def lists_services(self):
+        """A host refuses to until it has a view of the cluster. Older releases always do."""
+        return self.look_ready() and calls.get(self, "status")["sync"].get("ready", True)
+
     def start_clients(self):
         """Starts the handlers and kith watch, unless they run."""
         if self.handlers is None:
@@ -125,6 +131,15 @@ class Daemon:
             process.kill()
             process.wait()
         self.handlers = self.watch = None
+
+    def end_session(self, is_gentle=False):
+        """The service ends with the process, whatever kithd has stored."""
+        if self.session is not None:
+            self.session.send_signal(signal.SIGTERM if is_gentle else signal.SIGKILL)
+            self.session.communicate(timeout=BOUND_S)
+        self.session = None
+        for facts in filter(None, (self.facts, self.saved_facts)):
+            facts.apply({(kind, SESSION): None for kind in ("service", "drain", "check")}, KEPT)
 
     def stall_log(self):
         """Stops the reader and fills the pipe, as earlier lines would."""
@@ -154,6 +169,7 @@ class Daemon:
     def close(self):
         self.mend()
         self.kill_clients()
+        self.end_session()
         self.log_reader.kill()
         self.log_reader.wait()
         os.close(self.log_pipe)

@@ -3,11 +3,14 @@
 
 import json
 import signal
+import subprocess
 import time
+
+from lab import BOUND_S, KITH, becomes_true
 
 from . import calls
 from .calls import Request
-from .hosts import SOUND, STALLED
+from .hosts import SESSION, SOUND, STALLED
 from .model import KEPT, REFUSED, UNKNOWN, VOLATILE, Event, require
 
 STEPS = {}  # {name: function of the cluster, a daemon and a random generator}
@@ -18,6 +21,7 @@ LINES = ["plain", "two words", "üñí€😀", 'q"uo\\te', "%s%n%2F", "a=b,c;d"
 TEXTS = [*LINES, "tab\there", "line\nbreak", "\x1b[31mred", "c1\x9b31m", "del\x7f"]
 BYTES = [*(text.encode() for text in TEXTS), b"nul\0byte", b"\xff\xfe\xc3"]
 IDS = ["web-a", "web-b"]
+CHECKED = [*IDS, SESSION]  # the services that get reports and drains
 INITIAL = ("critical", "not checked yet")  # a check's health and note before its first report
 
 
@@ -55,9 +59,9 @@ def change(c, d, request, changes, needs=None, refusals=()):
     return c.send(d, request, lambda outcome: d.facts.apply(changes, outcome), refusals)
 
 
-def some_id(d, rng):
+def some_id(d, rng, among=CHECKED):
     """Prefers a service that exists."""
-    ids = rng.sample(IDS, len(IDS))
+    ids = rng.sample(among, len(among))
     return next((i for i in ids if d.facts["service", i].live != {None}), ids[0])
 
 
@@ -81,15 +85,36 @@ def register(c, d, rng):
 
 @step(3, "kith.deregister", "/v1/agent/service/deregister/{id}")
 def deregister(c, d, rng):
-    sid = some_id(d, rng)
+    sid = some_id(d, rng, IDS)
     request = rng.choice([native(c, rng, "kith.deregister", {"id": sid}, ["deregister", sid]),
                           consul(c, rng, f"agent/service/deregister/{sid}")])
     change(c, d, request, {(kind, sid): None for kind in ("service", "drain", "check")}, ("service", sid))
 
 
+@step(4)
+def begin_session(_, d, rng):
+    """kith run does not wait for the disk, and registers its service again after each restart."""
+    def is_listed():
+        return any(s["self"] and (s["id"], s["port"]) == (SESSION, port)
+                   for s in calls.get(d, "services?all=true")["services"])
+
+    if d.session is None and d.lists_services():
+        port = rng.randrange(1, 65536)
+        d.session = d.spawn(KITH, "-q", "-s", d.socket, "run", "--service", f"{SESSION}:{port}",
+                            "--check-ttl", "1h", "cat", stdin=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        require(becomes_true(is_listed, BOUND_S), "1 kept: a new session", d.name)
+        d.facts.apply({("service", SESSION): (port, None)}, VOLATILE)
+        d.facts.apply({("drain", SESSION): "", ("check", SESSION): INITIAL}, KEPT)
+
+
+@step(1)
+def end_session(_, d, rng):
+    d.end_session(is_gentle=rng.random() < .5)
+
+
 @step(12, "kith.check", *(f"/v1/agent/check/{verb}/{{id}}" for verb in ("pass", "warn", "fail", "update")))
-def report_health(c, d, rng):
-    sid, note = some_id(d, rng), f"{rng.choice(LINES)} {next(c.numbers)}"
+def report_health(c, d, rng, among=CHECKED):
+    sid, note = some_id(d, rng, among), f"{rng.choice(LINES)} {next(c.numbers)}"
     verb, health = rng.choice([("pass", "passing"), ("warn", "warning"), ("fail", "critical")])
     c.improvements[d, sid] += verb != "fail"
     if c.improvements[d, sid] > 3:  # flap damping would delay it by up to a minute
@@ -113,8 +138,8 @@ def report_health(c, d, rng):
 
 
 @step(4, "kith.maintenance", "/v1/agent/service/maintenance/{id}")
-def drain(c, d, rng):
-    sid, is_on = some_id(d, rng), rng.random() < .5
+def drain(c, d, rng, among=CHECKED):
+    sid, is_on = some_id(d, rng, among), rng.random() < .5
     reason = f"r{next(c.numbers)}" if is_on else ""
     request = rng.choice([
         native(c, rng, "kith.maintenance", {"id": sid, "on": is_on, "reason": reason},
@@ -132,7 +157,7 @@ def drain_host(c, d, rng):
                                  ["drain" if is_on else "undrain"]),
                           consul(c, rng, f"agent/maintenance?enable={str(is_on).lower()}")])
     ends_all = not is_on and "/v1/agent/" not in request.target  # only kith undrain ends them
-    ended = {("drain", sid): lambda old: old and "" for sid in IDS if ends_all}
+    ended = {("drain", sid): lambda old: old and "" for sid in CHECKED if ends_all}
     change(c, d, request, {("drain", "host"): is_on or None, **ended})
 
 

@@ -68,6 +68,8 @@ class Watchers:
         """A list plus the later changes, over RPC. Returns when it must read the list again."""
         with calls.Rpc(self.daemon, 2 * WAIT_S) as rpc:
             answer = rpc.call("kith.services", {"all": True})
+            if not answer["ok"] and answer["error"]["code"] == "not_ready":
+                raise ConnectionError(answer)
             view = changes_view(answer)
             while not self.is_over.is_set():
                 self.views["changes"] = dict(view)
