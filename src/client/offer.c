@@ -235,9 +235,8 @@ int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms
 	kith_request_begin(&w, &body);
 	kith_write_key_text(&w, "id", id);
 	kith_write_end(&w);
-	/* It may be what got no answer in time, and kithd may offer it all the same. */
-	if (c->session.is_receiving)
-		kith_client_offer_all(c, deadline_ms);
+	/* kithd may list it although the answer came too late, or has restored it after a restart. */
+	kith_client_offer_all(c, deadline_ms);
 	seq = c->session.seq;
 	if (o->is_told && !has_hung_up(&c->session))
 		rc = tell(c, "kith.deregister", &body, deadline_ms);

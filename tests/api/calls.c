@@ -179,6 +179,17 @@ static void an_answer_is_late(pid_t kithd)
 	CLAIM(kith_client_services(c, "good", MS, &answer) == 0 && answer->count == 1);
 }
 
+/* kithd restarts while this process is stopped. */
+static void a_restored_service_is_withdrawn(const char *name)
+{
+	const struct kith_client_service service = {.name = name};
+
+	CLAIM(kith_client_register(c, &service, MS) == 0);
+	CLAIM(raise(SIGSTOP) == 0);
+	CLAIM(kith_client_deregister(c, name, MS) == 0);
+	CLAIM(kith_client_services(c, name, MS, &answer) == 0 && answer->count == 0);
+}
+
 static void pick(const char *name, char **keys)
 {
 	for (; *keys != NULL; keys++) {
@@ -201,6 +212,8 @@ int main(int argc, char **argv)
 	if (argc > 2) {
 		if (strcmp(argv[1], "pick") == 0)
 			pick(argv[2], argv + 3);
+		else if (strcmp(argv[1], "restart") == 0)
+			a_restored_service_is_withdrawn(argv[2]);
 		else if (strcmp(argv[1], "slow") == 0)
 			an_answer_is_late((pid_t)strtol(argv[2], NULL, 10));
 		else

@@ -71,10 +71,20 @@ offers() { [ "$(ask "$1" --plain services web | wc -l)" -eq "$2" ]; }
 "$tmp/follow" >"$tmp/follow.out" 2>&1 &
 echo $! >"$tmp/follow.pid"
 check "it offers a service, and finds it" until_true tells 'a 127.0.0.1:8080'
+"$tmp/calls" restart paused &
+paused=$!
+echo "$paused" >"$tmp/paused.pid"
+until_true grep -q '^State:.T' "/proc/$paused/status"
+until_true grep -q paused "$tmp/a/services"
 check "when kithd is killed, the last answer is kept" "$tmp/calls" killed "$(pid a)"
 end_of a
 start a -o dns.listen=
 check "after a crash of kithd it is offered again" until_true offers a 1
+check "the service of a client that has not reconnected is listed" ask a services paused
+kill -CONT "$paused"
+wait "$paused"
+check "and that client can deregister it" test $? -eq 0
+rm "$tmp/paused.pid"
 stop follow KILL
 check "and withdrawn when its program is killed" until_true offers a 0
 
