@@ -124,7 +124,9 @@ def facts_are_kept(c, d):
 
 def session_is_kept(d):
     """Holds from the first answer after a restart, while the client has not reconnected."""
-    facts, _ = observe(d)
+    facts, own = observe(d)
+    if SESSION not in own and "disk" in d.excuses and None in d.facts["service", SESSION].live:
+        return  # the disk never took the registration
     hidden = [key for key in {*facts, *d.facts} if key[1] != SESSION]
     d.facts.compare(d.name, facts, hidden + [("drain", SESSION)] * (("drain", "host") in facts))
 
