@@ -216,6 +216,7 @@ enum {
 	 * trips have grown by less than KITH_QUEUE_MIN. It then leaves a path this level. */
 	KITH_RANDOM_LOSS_PERCENT = 70,
 	KITH_RANDOM_LOSS_LEVEL = 3,
+	KITH_HEAVY_LOSS_PERCENT = 40, /* of slow answers */
 	KITH_QUEUE_MIN = 2 * KITH_MS,
 	/* With more suspects than this, rounds do without extras. */
 	KITH_EXTRA_SUSPECTS = 3,
