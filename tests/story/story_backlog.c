@@ -12,7 +12,7 @@
 #include <string.h>
 
 enum { OWNER = 1, HOSTS = 5, JOBS = 200, LONG_TAG_BYTES = 2000 };
-enum state { PASSING, WARNING, CRITICAL, DRAINED, REMOVED };
+enum state { PASSING, WEIGHTLESS, WARNING, CRITICAL, DRAINED, REMOVED };
 
 /* The instances first to end - 1, as all other members should list them. */
 struct wish {
@@ -31,7 +31,7 @@ static void put(struct cluster *c, uint32_t job, enum state state, uint16_t port
 		.name = "job",
 		.id = id,
 		.port = port,
-		.weight = 1,
+		.weight = state != WEIGHTLESS,
 		.maintenance = state == DRAINED,
 		.health = state == CRITICAL  ? KITH_SERVICE_CRITICAL
 			  : state == WARNING ? KITH_SERVICE_WARNING
@@ -69,6 +69,7 @@ static bool lists(struct cluster *c, uint32_t host, uint32_t job, const struct w
 	return w->state == (s.maintenance			? DRAINED
 			    : s.health == KITH_SERVICE_CRITICAL ? CRITICAL
 			    : s.health == KITH_SERVICE_WARNING	? WARNING
+			    : s.weight == 0			? WEIGHTLESS
 								: PASSING);
 }
 
@@ -126,7 +127,7 @@ static void bad_news_overtakes_a_deployment(void **state)
 	assert_int_equal(kith_node_services_queued(cluster_node(c, OWNER), NULL), JOBS);
 	assert_int_equal(kith_node_services_queued(cluster_node(c, OWNER), "job-7"), 1);
 	assert_int_equal(kith_node_services_queued(cluster_node(c, OWNER), "other"), 0);
-	for (enum state s = WARNING; s <= REMOVED; s++)
+	for (enum state s = WEIGHTLESS; s <= REMOVED; s++)
 		publish(c, (struct wish){JOBS - s, JOBS - s + 1, s, 4}, 500 * MS);
 	await(c, (struct wish){0, JOBS - REMOVED, PASSING, 4}, 22 * S);
 	assert_int_equal(kith_node_services_queued(cluster_node(c, OWNER), NULL), 0);
@@ -219,6 +220,25 @@ static void a_stop_loses_no_bad_news(void **state)
 	stop_after_a_drain(2, 512, false, 5541);
 }
 
+/* The second record replaces the first in the gossip queue, and the network drops both copies. */
+static void a_later_record_keeps_the_urgency(void **state)
+{
+	struct cluster *c = open_cluster(HOSTS, 5560);
+
+	(void)state;
+	cluster_run(c, 5 * S);
+	cluster_mute(c, OWNER, true);
+	change(c, (struct wish){0, JOBS / 2, CRITICAL, 1});
+	change(c, (struct wish){0, JOBS / 2, CRITICAL, 2});
+	cluster_run(c, 5 * MS);
+	cluster_mute(c, OWNER, false);
+	assert_int_equal(cluster_announce_restart(c, OWNER, 30), 0);
+	cluster_wait_event(c, OWNER, KITH_EVENT_LEAVE_DONE, CLUSTER_ANY, 3 * S + MS);
+	cluster_crash(c, OWNER);
+	await(c, (struct wish){0, JOBS / 2, CRITICAL, 2}, 1 * S);
+	cluster_free(&c);
+}
+
 /* The drain was stored, but never sent. */
 static void bad_news_goes_first_after_a_crash(void **state)
 {
@@ -268,6 +288,7 @@ int main(void)
 		cmocka_unit_test(a_drain_of_the_host_overtakes_too),
 		cmocka_unit_test(flapping_services_delay_no_other),
 		cmocka_unit_test(a_stop_loses_no_bad_news),
+		cmocka_unit_test(a_later_record_keeps_the_urgency),
 		cmocka_unit_test(bad_news_goes_first_after_a_crash),
 		cmocka_unit_test(delay_behind_a_deployment),
 	};

@@ -45,9 +45,9 @@ static enum kith_store_result take_service(struct kith_node *n, struct kith_entr
 					   struct kith_service_record *s)
 {
 	const bool is_deleted = (s->flags & KITH_SERVICE_DELETED) != 0;
-	const int severity = kith_service_severity(s->flags, kith_service_body_of(s).health);
+	const struct kith_service_entry *old = kith_catalogue_find(n, e->owner, s->key);
 	const enum kith_lane lane =
-		kith_offer_is_worsened(kith_catalogue_find(n, e->owner, s->key), severity)
+		kith_offer_is_worsened(old, kith_record_severity(s)) || kith_offer_is_spreading(n, old)
 			? KITH_LANE_RECORD
 			: KITH_LANE_SERVICE;
 	struct kith_service_entry *o = kith_catalogue_add(n, e->owner, s);

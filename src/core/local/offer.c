@@ -93,6 +93,7 @@ static struct kith_service_pending *next_due(struct kith_node *n, bool is_last_c
 /* Signs what it says now. False: no memory. */
 static bool sign(struct kith_node *n, struct kith_service_pending *o)
 {
+	enum kith_lane lane = KITH_LANE_SERVICE;
 	struct kith_fact *record =
 		kith_own_service(n, n->offers->seq + 1, (struct kith_bytes){o->body, o->len});
 	struct kith_service_entry *entry;
@@ -102,10 +103,11 @@ static bool sign(struct kith_node *n, struct kith_service_pending *o)
 	n->offers->seq++; /* used, whatever becomes of it */
 	if (o->is_urgent && n->gossip->pending_count == KITH_TREE_PENDING)
 		kith_tree_flush(n); /* or the record would have to wait for its announcements */
+	if (o->is_urgent || kith_offer_is_spreading(n, kith_catalogue_find(n, n->own->peer, o->key)))
+		lane = KITH_LANE_RECORD;
 	entry = kith_catalogue_add(n, n->own->peer, kith_service_record_of(record));
 	if (entry != NULL)
-		kith_gossip_put(n, &entry->rumor, record,
-				o->is_urgent ? KITH_LANE_RECORD : KITH_LANE_SERVICE);
+		kith_gossip_put(n, &entry->rumor, record, lane);
 	kith_fact_unref(n, record);
 	if (entry == NULL)
 		return false;
@@ -185,13 +187,9 @@ bool kith_own_offers_are_spreading(const struct kith_node *n)
 {
 	const struct kith_service_entries *os = kith_catalogue_of(n, n->own->peer);
 
-	for (uint32_t i = 0; os != NULL && i < os->count; i++) {
-		const struct kith_rumor *r =
-			kith_rumor_of(n, os->table[i].rumor, &os->table[i].record->fact);
-
-		if (r != NULL && r->lane == KITH_LANE_RECORD)
+	for (uint32_t i = 0; os != NULL && i < os->count; i++)
+		if (kith_offer_is_spreading(n, &os->table[i]))
 			return true;
-	}
 	return false;
 }
 
@@ -400,7 +398,7 @@ int kith_own_offer_put(struct kith_node *n, const struct kith_service_body *body
 	if (r != 0)
 		return r;
 	return say_all(n, &parts,
-		       is_bad_news(n, parts.all[0].key, kith_service_severity(body->flags, body->health)));
+		       is_bad_news(n, parts.all[0].key, kith_service_severity(body->flags, body)));
 }
 
 int kith_own_offer_drop(struct kith_node *n, struct kith_bytes id)

@@ -94,23 +94,21 @@ uint64_t kith_catalogue_leaf(const struct kith_node *n, const struct kith_peer *
 bool kith_catalogue_is_news(const struct kith_node *n, const struct kith_peer *owner,
 			    const uint8_t key[KITH_SERVICE_KEY], uint32_t seq, struct kith_bytes record);
 /* Orders the states of a service by the answers that omit it: passing is 0, then come warning, critical,
- * drained and deleted. */
-static inline int kith_service_severity(uint8_t flags, uint8_t health)
+ * drained and deleted. Within each, a weight of 0 is worse. */
+static inline int kith_service_severity(uint8_t flags, const struct kith_service_body *body)
 {
-	if ((flags & KITH_SERVICE_DELETED) != 0)
-		return KITH_SERVICE_HEALTH_COUNT + 1;
-	return (flags & KITH_SERVICE_MAINTENANCE) != 0 ? KITH_SERVICE_HEALTH_COUNT : health;
+	const int state = (flags & KITH_SERVICE_DELETED) != 0       ? KITH_SERVICE_HEALTH_COUNT + 1
+			  : (flags & KITH_SERVICE_MAINTENANCE) != 0 ? KITH_SERVICE_HEALTH_COUNT
+								    : body->health;
+
+	return 2 * state + (body->weight == 0);
 }
+int kith_record_severity(const struct kith_service_record *s);
 /* Returns whether a record of this severity would take the entry's instance out of some answer. */
-static inline bool kith_offer_is_worsened(const struct kith_service_entry *o, int severity)
-{
-	return o != NULL &&
-	       (severity > kith_service_severity(o->record->flags,
-						 kith_service_body_of(o->record).health) ||
-		(o->whole != NULL &&
-		 severity > kith_service_severity(o->whole->flags,
-						  kith_service_body_of(o->whole).health)));
-}
+bool kith_offer_is_worsened(const struct kith_service_entry *o, int severity);
+/* Returns whether bad news of the entry is still being gossiped. A record that replaces it inherits its
+ * lane, because members that missed the bad news learn it from that record. */
+bool kith_offer_is_spreading(const struct kith_node *n, const struct kith_service_entry *o);
 /* Whether there is room for one of that number, or an older one would make some. */
 bool kith_catalogue_has_room(const struct kith_node *n, const struct kith_peer *owner,
 			     const uint8_t key[KITH_SERVICE_KEY], uint32_t seq, bool is_deleted);

@@ -183,11 +183,13 @@ static bool is_at_risk(const struct kith_node *n, const struct kith_rumor *r)
 	       (r->record->raw.p[KIND_AT] == KITH_RECORD_SUSPICION && is_owner(n->own->peer, r->record));
 }
 
-/* The local member record always goes whole: its owner may be stopping, or unable to receive. */
+/* The local member record always goes whole: its owner may be stopping, or unable to receive. So does
+ * the bad news of a node that stops, because nobody could fetch it afterwards. */
 static bool is_sent_whole(const struct kith_node *n, const struct filling *f,
 			  const struct kith_rumor *r)
 {
-	return is_flooded(f, r) || r->record == &n->own->peer->record->fact;
+	return is_flooded(f, r) || r->record == &n->own->peer->record->fact ||
+	       (n->own->is_over && r->lane == KITH_LANE_RECORD && is_owner(n->own->peer, r->record));
 }
 
 /* Copies the rumor into the packet and moves it on, or out of the queue when told often enough. */

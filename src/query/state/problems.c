@@ -438,7 +438,7 @@ static void service_backlog(struct kith_condition *s, kith_problem_f fn, void *c
 	kith_text_str(&t, count == 1 ? " change of a local service is" : " changes of local services are");
 	kith_text_str(&t, " not published yet");
 	fn(s, &(struct kith_problem){.code = "services_queued", .message = message,
-				     .hint = "wait: kithd publishes 10 a second, failures and drains first",
+				     .hint = "wait: kithd publishes up to 10 a second, failures and drains first",
 				     .since = KITH_NEVER, .is_note = true}, ctx);
 }
 
