@@ -109,6 +109,32 @@ static void log_clock(const struct kith_host *h, const struct kith_event *e)
 		kith_log(h->log, CLOCK_AGREES, kith_f_text("is", text));
 }
 
+/* Logs a local service with its state. A failed check also gets a warning with its output. */
+static void log_own_service(const struct kith_host *h, enum kith_log_id id, const struct kith_event *e)
+{
+	struct kith_log_field fields[5] = {
+		kith_f_text("service", e->service), kith_f_text("id", e->service_id)};
+	char note[KITH_SERVICE_NOTE_MAX + 1];
+	struct kith_service s;
+
+	if (e->change == KITH_SERVICE_REMOVED ||
+	    kith_node_service(h->node, &e->mid, kith_bytes_of(e->service_id), &s) != 0) {
+		kith_log_write(h->log, id, fields);
+		return;
+	}
+	fields[2] = kith_f_text("health", kith_service_health_name(e->health));
+	if (s.maintenance)
+		fields[3] = kith_f_text("drained", "yes");
+	kith_log_write(h->log, id, fields);
+	/* The note of a drained service is the reason for the drain. */
+	if (e->health == KITH_SERVICE_PASSING || s.health != e->health || s.maintenance ||
+	    kith_bytes_are(s.note, KITH_CHECKS_UNCHECKED))
+		return;
+	snprintf(note, sizeof note, "%.*s", (int)s.note.len, s.note.len > 0 ? (const char *)s.note.p : "");
+	fields[3] = kith_f_text("why", note);
+	kith_log_write(h->log, KITH_LOG_ID_SERVICE_UNHEALTHY, fields);
+}
+
 static void log_service(const struct kith_host *h, const struct kith_event *e)
 {
 	static const enum kith_log_id own[] = {
@@ -121,17 +147,16 @@ static void log_service(const struct kith_host *h, const struct kith_event *e)
 		[KITH_SERVICE_CHANGED] = "changed",
 		[KITH_SERVICE_REMOVED] = "removed",
 	};
-	const bool is_own = kith_events_is_own(h, e);
-	struct kith_log_field fields[5] = {
-		kith_f_text("service", e->service), kith_f_text("id", e->service_id)};
 	char mid_text[33];
 	struct kith_member m;
 
-	if (!is_own) {
-		fields[2] = kith_f_text("node", name_of(h->node, &e->mid, mid_text, &m));
-		fields[3] = kith_f_text("change", words[e->change]);
-	}
-	kith_log_write(h->log, is_own ? own[e->change] : KITH_LOG_ID_SERVICE_HEARD, fields);
+	if (kith_events_is_own(h, e))
+		log_own_service(h, own[e->change], e);
+	else
+		kith_log(h->log, SERVICE_HEARD, kith_f_text("service", e->service),
+			 kith_f_text("id", e->service_id),
+			 kith_f_text("node", name_of(h->node, &e->mid, mid_text, &m)),
+			 kith_f_text("change", words[e->change]));
 }
 
 bool kith_events_is_own(const struct kith_host *h, const struct kith_event *e)

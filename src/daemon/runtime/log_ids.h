@@ -44,6 +44,7 @@
 	X(MEMBER_REAPED, "member.reaped", INFO, "a member that failed or left is forgotten") \
 	X(SERVICE_ADDED, "service.added", INFO, "registers a local service") \
 	X(SERVICE_CHANGED, "service.changed", INFO, "a local service changed") \
+	X(SERVICE_UNHEALTHY, "service.unhealthy", WARN, "a check of a local service fails or warns") \
 	X(SERVICE_REMOVED, "service.removed", INFO, "a local service was deregistered") \
 	X(SERVICE_HEARD, "service.heard", DEBUG, \
 	  "a service of another member was added, changed or removed") \
