@@ -128,6 +128,7 @@ libkith_query_la_SOURCES = \
 	%D%/state/problems.c \
 	%D%/state/problems.h \
 	%D%/state/problems_renewal.c \
+	%D%/state/problems_services.c \
 	%D%/state/retries.c \
 	%D%/state/retries.h \
 	%D%/state/revoked.c \

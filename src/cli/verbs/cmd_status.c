@@ -134,17 +134,19 @@ static void print_verbose(struct kith_cli *c, struct kith_reply *r)
 	      "view: a digest, equal on members that have the same records. Times are UTC.\n", c->out);
 }
 
-/* "db-3: the member failed (2h14m ago)" */
+/* "db-3: the member failed (2h14m ago) [member_failed]" */
 static const char *problem_text(struct kith_reply *r, struct kith_value problem, char *out,
 				size_t size)
 {
 	const char *member = kith_reply_text(r, problem, "member", "");
 	const char *since = kith_reply_text(r, problem, "since", "");
-	char text[LINE_MAX_LEN], age[KITH_AGE_TEXT_MAX];
+	char text[2 * LINE_MAX_LEN], age[KITH_AGE_TEXT_MAX];
 
 	kith_ask_since(since, age);
 	snprintf(text, sizeof(text), strcmp(age, "-") != 0 ? "%s%s%s (%s ago)" : "%s%s%s", member,
 		 *member != '\0' ? ": " : "", kith_reply_text(r, problem, "message", "?"), age);
+	snprintf(text + strlen(text), sizeof(text) - strlen(text), " [%s]",
+		 kith_reply_text(r, problem, "code", "?"));
 	return kith_clean(text, out, size);
 }
 
@@ -155,7 +157,7 @@ static void print_problems(struct kith_cli *c, struct kith_reply *r)
 
 	while (kith_value_next(&walk, &problem)) {
 		const char *hint = kith_reply_text(r, problem, "hint", "");
-		char message[LINE_MAX_LEN], clean[LINE_MAX_LEN];
+		char message[2 * LINE_MAX_LEN], clean[LINE_MAX_LEN];
 
 		problem_text(r, problem, message, sizeof(message));
 		fprintf(c->out, "  %s!%s %s",
@@ -236,7 +238,8 @@ const struct kith_verb kith_verb_status = {
 	.synopsis = "cluster health on one screen (the default)",
 	.help = "Prints the verdict: healthy, alone (no other member and no seed), starting,\n"
 		"joining, degraded, isolated (probably cut off) or leaving. Then shows member\n"
-		"counts, this host, the last synchronisation, and each problem with a command to\n"
-		"investigate it. Exits with 0 if healthy or alone, otherwise with 1.",
+		"counts, this host, the last synchronisation, and each problem with its id in\n"
+		"kith-troubleshooting(7) and a command to investigate it. Exits with 0 if healthy\n"
+		"or alone, otherwise with 1.",
 	.run = kith_cmd_status,
 };

@@ -534,6 +534,7 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	failed_seeds(s, fn, ctx);
 	not_ready(s, fn, ctx);
 	absent_members(s, fn, ctx);
+	kith_problems_of_services(s, fn, ctx);
 	open_breakers(s, fn, ctx);
 	shared_names(s, fn, ctx);
 	drained_host(s, fn, ctx);

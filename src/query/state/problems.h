@@ -46,6 +46,8 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app);
 void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx);
 /* The part of them that concerns renewers and delegations; problems_renewal.c. */
 void kith_problems_of_renewal(struct kith_condition *s, kith_problem_f fn, void *ctx);
+/* The part that concerns checks and services; problems_services.c. */
+void kith_problems_of_services(struct kith_condition *s, kith_problem_f fn, void *ctx);
 /* Returns the first word of kith status, and appends what follows it; status.c. */
 enum kith_call_state kith_status_verdict(struct kith_condition *s, struct kith_text *text);
 /* How long our certificate lasts; negative: it is over. */

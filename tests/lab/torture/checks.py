@@ -222,7 +222,8 @@ def history_agrees(d, services):
 
 def nothing_warns(d):
     found = problems(d)
-    for code in ["host_drained", *["duplicate_identity"] * ("rewound" in d.excuses)]:
+    asked_for = ["host_drained", "check_failing", "service_unavailable"]  # by drains and reports
+    for code in [*asked_for, *["duplicate_identity"] * ("rewound" in d.excuses)]:
         found.pop(code, None)
     require(not found, f"3 true: warning {min(found, default='')}", f"{d.name}: {found}")
 

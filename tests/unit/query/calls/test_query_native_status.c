@@ -107,7 +107,9 @@ static void status_is_one_screen(void **state)
 		"'expiry':{'kind':'certificate','name':'web-1','not_after':'2033-05-18T03:33:20.000Z',"
 		"'left_s':204589146,'overdue':0},"
 		"'problems':[{'code':'member_failed','member':'db-1','since':'2026-11-23T05:11:44.120Z',"
-		"'message':'the member failed','hint':'kith why db-1','note':false}]}");
+		"'message':'the member failed','hint':'kith why db-1','note':false},"
+		"{'code':'service_unavailable','member':null,'since':null,'message':'db has no usable "
+		"instance: failed on db-1','hint':'kith services --all','note':true}]}");
 }
 
 static void the_first_word_is_the_worst_that_holds(void **state)
@@ -316,6 +318,27 @@ static void a_drain_is_not_forgotten(void **state)
 			"answers omit its services','hint':'kith undrain','note':true}");
 }
 
+static void failing_checks_are_notes_with_their_output(void **state)
+{
+	const char *body;
+	char args[96];
+
+	(void)state;
+	for (int i = 0; i < 6; i++) {
+		snprintf(args, sizeof(args), "{'name':'s%d','checks':[{'kind':'ttl'}]}", i);
+		(void)ask("kith.register", args);
+	}
+	assert_null(strstr(ask("kith.status", "{}"), "check_failing")); /* not checked yet */
+	for (int i = 0; i < 6; i++) {
+		snprintf(args, sizeof(args), "{'id':'s%d','health':'critical','note':'no disk'}", i);
+		(void)ask("kith.check", args);
+	}
+	body = ask("kith.status", "{}");
+	rpc_holds(body, "'state':'alone'");
+	rpc_holds(body, "'message':'the check service:s0 is critical: no disk','hint':'kith check'");
+	rpc_holds(body, "'the check service:s3 is critical: no disk; and 2 more'");
+}
+
 static void dropped_packets_are_told_for_ten_minutes(void **state)
 {
 	struct kith_event e = {.kind = KITH_EVENT_DROPPED, .dropped = KITH_DROPPED_KEY};
@@ -436,6 +459,7 @@ int main(void)
 		TEST(blocked_datagrams_are_named),
 		TEST(a_name_of_two_is_told),
 		TEST(a_drain_is_not_forgotten),
+		TEST(failing_checks_are_notes_with_their_output),
 		TEST(dropped_packets_are_told_for_ten_minutes),
 		TEST(a_member_that_sends_garbage_is_named),
 		TEST(failed_members_are_named_up_to_a_bound),
