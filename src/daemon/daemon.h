@@ -59,6 +59,7 @@ struct kith_daemon {
 	char config_path[KITH_PATH_MAX];
 	char socket_path[KITH_PATH_MAX], join_path[KITH_PATH_MAX]; /* defaults */
 	struct kith_conf *conf;
+	char reload_failure[320];             /* for the status, while counters.reload_failed is 1 */
 	struct kith_directory directory;
 	struct kith_state state;
 	struct kith_idfile id;                /* without its secrets */

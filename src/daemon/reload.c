@@ -16,6 +16,20 @@ void kith_reload_seeds(struct kith_seeds_list *list, const struct kith_idfile *i
 		kith_seeds_list_add(list, kith_conf_item(c, KITH_OPTION_CLUSTER_SEED, i));
 }
 
+/* More users can read the status than the configuration, so an error that may quote a line of a file
+ * is cut after its place. */
+static void describe_failure(struct kith_daemon *d, const char *error)
+{
+	size_t len = strcspn(error, ":"), digits = 0;
+
+	if (error[len] == ':')
+		digits = strspn(error + len + 1, "0123456789");
+	len = digits > 0 ? len + 1 + digits : strcspn(error, ";\n");
+	snprintf(d->reload_failure, sizeof d->reload_failure,
+		 "the last reload failed, and the next start may fail too: %s%.*s",
+		 digits > 0 ? "an error at " : "", (int)len, error);
+}
+
 /* The first sentence is enough here; kithd --check tells all. */
 static int refuse(struct kith_daemon *d, const struct kith_report *r, char *said, size_t size)
 {
@@ -29,6 +43,7 @@ static int refuse(struct kith_daemon *d, const struct kith_report *r, char *said
 		kith_text_u64(&t, r->count - 1);
 		kith_text_str(&t, " more: kithd --check)");
 	}
+	describe_failure(d, text);
 	kith_log(d->host.log, RELOAD_FAILED, kith_f_text("why", said));
 	return -1;
 }

@@ -205,6 +205,9 @@ static bool problem(void *ctx, size_t i, struct kith_rpc_problem *p)
 		struct kith_rpc_problem problem;
 	} all[] = {
 		{fault != NULL, {"chaos", fault, "kith chaos off", false}},
+		{d->counters.reload_failed != 0,
+		 {"reload_failed", d->reload_failure, "kith config check; correct the error, then: kith reload",
+		  false}},
 		{d->failing_files != 0,
 		 {"disk_failing", "the state directory cannot be written", "df; journalctl -u kithd", false}},
 		{kith_journal_is_behind(&d->journal),

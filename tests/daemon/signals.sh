@@ -39,6 +39,9 @@ kill -HUP "$(pid a)"
 check "a mistake is told with its place" until_true logged a \
 	"daemon\.reload-failed why=.*a\.conf:4: timing\.restart-grace: 'soon' is not a duration.*(and 1 more"
 check "and nothing of that file is used" has_tag role=db
+ask a status >"$tmp/status"
+check "the status has the place, and quotes nothing of the file" \
+	grep -q '^  ! the last reload failed.*a\.conf:4 \[reload_failed\]' "$tmp/status"
 
 printf '[node]\ntag = role=db\n[timing]\nprofile = wan\n[limits]\nmax-members = 100\n' >"$tmp/a.conf"
 kill -HUP "$(pid a)"
@@ -46,6 +49,21 @@ check "what needs a restart is named" until_true logged a \
 	'daemon\.reload result="reloaded; needs restart: timing\.profile limits\.max-members"'
 ask a reload >"$tmp/reload.out" 2>&1
 check "kith reload says the same" grep -q 'reloaded' "$tmp/reload.out"
+check "and the status has forgotten the failure" eval '! ask a status | grep reload_failed'
+
+ask a -q register api --port 80 --check-ttl 1h
+count_lines() { [ "$(grep -c "$1" "$tmp/a.log")" = "$2" ]; }
+for count in 1 2; do
+	ask a -q check api pass
+	check "recovery $count is logged" until_true count_lines 'service\.changed .*api health=passing' $count
+	ask a -q check api fail --note 'no disk'
+	check "and failure $count, with its reason" \
+		until_true count_lines 'service\.unhealthy .*api health=critical why="no disk"' $count
+done
+ask a status >"$tmp/status"
+check "the status names a service without a usable instance, and stays healthy" test "$?" = 0 -a \
+	"$(grep -c 'api has no usable instance: critical on a \[service_unavailable\]' "$tmp/status")" = 1
+ask a -q deregister api
 
 kill -USR1 "$(pid a)"
 check "USR1 logs members" until_true logged a 'daemon\.state what=members is="2 alive'
