@@ -178,6 +178,19 @@ int kith_daemon_rehearse(const struct kith_daemon *d, const struct kith_conf *co
 	return code;
 }
 
+/* Reads the configuration again after root has become the daemon's user. An unreadable file is an
+ * error only at the default path: another one may be a draft that is not installed yet. */
+static int check_access(const struct plan *p, struct kith_report *r, struct kith_report *hints)
+{
+	const bool is_installed = strcmp(p->source.path, p->paths.config) == 0;
+	struct kith_conf *conf = NULL;
+	const int code = kith_conf_load(&conf, &p->source, is_installed ? r : hints);
+
+	fputs(kith_conf_warnings(code == 0 ? conf : p->conf), stderr);
+	kith_conf_free(&conf);
+	return is_installed ? code : 0;
+}
+
 int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
 		      struct kith_report *hints)
 {
@@ -186,10 +199,18 @@ int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
 	struct kith_listens listens = {.count = 0};
 	struct kith_node *node = NULL;
 	struct kith_setup setup;
+	const uid_t caller = geteuid();
 	int code = load(&p, args, r);
 
-	if (code != 0)
+	if (code == 0)
+		code = kith_harden_drop(
+			p.state_path,
+			args->mode == KITH_MODE_CHECK_BIND
+				? kith_conf_text(p.conf, KITH_OPTION_CONTROL_SOCKET) : "", r);
+	if (code != 0) {
+		kith_conf_free(&p.conf);
 		return code;
+	}
 	memcpy(state.path, p.state_path, strlen(p.state_path) + 1);
 	code = kith_setup_read(&setup, p.conf, &state, r, hints);
 	if (args->mode == KITH_MODE_CHECK_BIND) {
@@ -203,8 +224,12 @@ int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
 		code = make_node(&node, &setup, p.conf, &listens, NULL, r);
 	if (code == 0)
 		code = kith_offering_check(node, setup.id.cluster, p.conf, r);
-	if (code == 0)
+	if (code == 0 && geteuid() == caller)
 		fputs(kith_conf_warnings(p.conf), stderr);
+	else if (code == 0)
+		code = check_access(&p, r, hints);
+	if (geteuid() != caller)
+		kith_harden_explain(p.state_path, code != 0 ? r : hints);
 	kith_node_free(&node);
 	kith_listens_close(&listens);
 	kith_setup_wipe(&setup);

@@ -7,6 +7,7 @@
 #include <grp.h>
 #include <pwd.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -61,4 +62,16 @@ int kith_harden_drop(const char *state, const char *socket, struct kith_report *
 	}
 	forbid_looking(); /* another user is another matter to the kernel */
 	return 0;
+}
+
+void kith_harden_explain(const char *state, struct kith_report *r)
+{
+	char denied[80];
+
+	snprintf(denied, sizeof denied, "cannot open it: %s", strerror(EACCES));
+	if (strstr(kith_report_text(r), denied) != NULL)
+		kith_report_add(r, NULL, 0,
+				"kithd runs as user %u, the owner of %s; give it access to each such file "
+				"and its directory: chgrp %u PATH && chmod g+rX PATH",
+				(unsigned)geteuid(), state, (unsigned)getegid());
 }

@@ -60,4 +60,20 @@ PYTHON
 		grep -qx 'cluster-key=0 cluster-key-text=0 identity=1 identity-text=0' "$tmp/found"
 fi
 stop a QUIT
+
+# Root can read these files, and the daemon's user cannot.
+mkdir -m 755 "$tmp/etc" "$tmp/etc/conf.d"
+printf '[http]\ntoken-file = %s\n' "$tmp/etc/token" >"$tmp/etc/kith.conf"
+chmod 644 "$tmp/etc/kith.conf"
+(umask 077 && echo secret >"$tmp/etc/token" && echo '[service.db]' >"$tmp/etc/conf.d/db.conf")
+check_as_root() { run --check -c "$tmp/etc/kith.conf" --state "$tmp/a" -o network.listen=127.0.0.1:0; }
+cure() { chgrp "$(id -g nobody)" "$1" && chmod g+rX "$1"; }
+check_as_root
+claim_exit "the check fails on an unreadable token" 77 "token: cannot open it" "runs as user $uid"
+cure "$tmp/etc/token"
+check_as_root
+claim_exit "and warns of an unreadable draft" 0 "db.conf: cannot open it" "chgrp $(id -g nobody) PATH"
+cure "$tmp/etc/conf.d/db.conf"
+check_as_root
+check "the cure works" test "${code?}:${out?}" = 0:
 done_testing
