@@ -20,6 +20,7 @@
 #include "daemon/checks/checker.h"
 #include "daemon/drill.h"
 #include "daemon/journal.h"
+#include "daemon/limits.h"
 #include "host/renewal.h"
 #include "daemon/name_file.h"
 #include "daemon/retry_file.h"
@@ -83,6 +84,7 @@ struct kith_daemon {
 	struct kith_seeder *seeder;
 	ev_io netlink;
 	struct kith_host_counters counters;
+	struct kith_limit_watch limit_watches[KITH_LIMITS_WATCHED];
 
 	/* Files (keep.c). */
 	struct kith_saver *saver;

@@ -31,6 +31,7 @@ static void add_line(struct kith_journal *j, struct kith_history_entry e)
 	e.unix_ms = kith_clock_unix_ms();
 	kith_buf_add(&j->lines, line, kith_history_format(&e, line));
 	j->lost += j->lines.bad;
+	j->lost_in_all += j->lines.bad;
 }
 
 /* Moves the collected lines to the task, unless its backlog has no space for them. */

@@ -18,8 +18,9 @@ enum kith_comparison { KITH_COMPARISON_WAITS, KITH_COMPARISON_DUE, KITH_COMPARIS
 struct kith_journal {
 	struct kith_buf lines; /* wait for the next task */
 	uint64_t lost;	       /* entries that did not fit there */
-	ev_timer timer;	       /* starts the next task */
-	kith_us busy_since;    /* KITH_NEVER: no task is in progress */
+	uint64_t lost_in_all;
+	ev_timer timer;	    /* starts the next task */
+	kith_us busy_since; /* KITH_NEVER: no task is in progress */
 	bool is_failing, is_urgent;
 	enum kith_comparison comparison;
 

@@ -72,6 +72,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/resolve.h \
 	%D%/net/transport.c \
 	%D%/net/transport.h \
+	%D%/limits.c \
+	%D%/limits.h \
 	%D%/name_file.c \
 	%D%/name_file.h \
 	%D%/offering.c \
@@ -107,7 +109,8 @@ else
 libkith_daemon_la_SOURCES += %D%/net/dns_none.c
 endif
 if HAVE_HTTP
-libkith_daemon_la_SOURCES += %D%/net/http.c %D%/net/http_head.c %D%/net/http_head.h %D%/net/http_open.c
+libkith_daemon_la_SOURCES += %D%/net/http.c %D%/net/http_head.c %D%/net/http_head.h %D%/net/http_open.c \
+	%D%/net/http_admit.c %D%/net/http_admit.h
 else
 libkith_daemon_la_SOURCES += %D%/net/http_none.c
 endif

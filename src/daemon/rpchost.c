@@ -113,6 +113,23 @@ static bool counter_of_http(const struct kith_httpd *http, size_t *i, struct kit
 	return http != NULL && counter_in(rows, sizeof rows / sizeof rows[0], "http", &counted, i, c);
 }
 
+/* The modules below the daemon keep their own counts. */
+static bool counter_of_limits(const struct kith_daemon *d, size_t *i, struct kith_rpc_counter *c)
+{
+	static const struct row rows[] = {
+#define X(name, help) {#name, help, offsetof(struct kith_limit_counters, name), false},
+		KITH_LIMIT_COUNTERS(X)
+#undef X
+	};
+	struct kith_limit_counters counted = d->host.limits;
+
+	counted.gossip_connections = kith_tcp_refused(d->transport.tcp);
+	counted.idempotency_keys = d->app.retries.evicted;
+	counted.breakers = d->directory.routing.breakers.evicted;
+	counted.history_entries = d->journal.lost_in_all;
+	return counter_in(rows, sizeof rows / sizeof rows[0], "limits", &counted, i, c);
+}
+
 /* Results by kind and health, "tcp_passing"; then what kith-check needed. As kith_counters_row(), what is
  * not here takes its count off *i. */
 static bool counter_of_checks(const struct kith_daemon *d, size_t *i, struct kith_rpc_counter *c)
@@ -168,7 +185,7 @@ static bool counter(void *ctx, size_t i, struct kith_rpc_counter *c)
 		d->counters.start_time_ms = (uint64_t)d->started_unix_ms;
 	}
 	return kith_counters_row(&d->counters, &i, c) || counter_of_checks(d, &i, c) ||
-	       kith_routing_counter(d, &i, c) ||
+	       kith_routing_counter(d, &i, c) || counter_of_limits(d, &i, c) ||
 	       counter_of_dns(kith_dns_counted(d->dns), &i, c) || counter_of_http(d->http, &i, c);
 }
 
@@ -227,7 +244,7 @@ static bool problem(void *ctx, size_t i, struct kith_rpc_problem *p)
 			*p = all[k].problem;
 			return true;
 		}
-	return false;
+	return kith_limits_problem(d, i, p);
 }
 
 static void log_line(void *ctx, enum kith_rpc_level level, const char *text)

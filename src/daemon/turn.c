@@ -131,6 +131,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	kith_offering_turn(d);
 	kith_journal_turn(d);
 	kith_name_file_turn(d);
+	kith_limits_turn(d);
 	streams_due = kith_tcp_tick(d->transport.tcp);
 	kith_stop_look(d);
 	/* Deadlines are counted from now, not from when the loop woke up. */

@@ -54,6 +54,7 @@ struct kith_tcp {
 	struct kith_tcp_loop loop;
 	struct kith_link streams;
 	size_t count;
+	uint64_t refused;
 	uint64_t last_id;     /* even */
 	kith_us deadline;     /* no stream ends earlier */
 	unsigned read_turn;   /* the last turn in which a stream was read */
@@ -146,6 +147,7 @@ static bool add(struct kith_tcp *all, int fd, uint64_t id, enum stage stage)
 		all->count < STREAMS_MAX ? calloc(1, sizeof *s + all->loop.watcher_size) : NULL;
 
 	if (s == NULL) {
+		all->refused++;
 		close(fd);
 		return false;
 	}
@@ -390,6 +392,11 @@ bool kith_tcp_is_flushed(const struct kith_tcp *all)
 		if (stream_of(l)->queue.len > 0)
 			return false;
 	return true;
+}
+
+uint64_t kith_tcp_refused(const struct kith_tcp *all)
+{
+	return all->refused;
 }
 
 struct kith_tcp *kith_tcp_new(const struct kith_tcp_loop *loop)

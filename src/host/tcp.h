@@ -52,6 +52,8 @@ void kith_tcp_ready(void *watcher, unsigned events);
 void kith_tcp_output(struct kith_tcp *all, const struct kith_out *out);
 /* Ends the closed streams whose time is up, and returns the next deadline. */
 kith_us kith_tcp_tick(struct kith_tcp *all);
+/* Returns the number of connections that were closed for lack of room. */
+uint64_t kith_tcp_refused(const struct kith_tcp *all);
 /* Returns whether the sockets have taken all output. */
 bool kith_tcp_is_flushed(const struct kith_tcp *all);
 

@@ -108,7 +108,7 @@ class Daemon:
 def is_served(client, request):
     try:
         client.sendall(request)
-        return client.recv(4096) != b""
+        return client.recv(4096)[:12] not in (b"", b"HTTP/1.1 503")
     except ConnectionError:
         return False
 
@@ -275,7 +275,11 @@ def connections_leave_descriptors_free(d):
         dns = [stack.enter_context(d.connect("dns")) for _ in range(50)]
         until(lambda: len(select.select(dns, [], [], 0)[0]) == 50 - 12)
         assert is_served(dns[-1], QUERY)
-        d.kith("members")
+        assert d.connect().recv(4096).startswith(b"HTTP/1.1 503")
+        assert d.kith("--plain", "stats", "limits.http_connections").split()[1] == str(16 + 8 + 1)
+        assert "HTTP connections are refused" in d.kith("status")
+        until(lambda: "limit.reached counter=limits.http_connections" in d.log())
+        assert d.log().count("limit.reached") == 1
 
 
 def only_persistent_tags_survive_a_crash(d):

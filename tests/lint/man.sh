@@ -97,6 +97,7 @@ counters src/query/state/state.h KITH_RPC_COUNTERS_BY_KIND "counter of the RPC"
 counters src/query/front/dns/dns.h KITH_DNS_COUNTERS_BY_KIND "counter of the DNS"
 counters src/query/front/http/http.h KITH_HTTP_COUNTERS_BY_KIND "counter of HTTP"
 counters src/daemon/runtime/counters.h KITH_HOST_COUNTERS "counter of the host"
+counters src/daemon/runtime/counters.h KITH_LIMIT_COUNTERS "counter of a limit"
 counters src/daemon/runtime/counters.h KITH_PROCESS_COUNTERS "counter of the process"
 counters src/query/state/metrics.c METRICS "metric"
 counters src/query/state/metrics.c METRICS_LABELLED "metric with labels"
@@ -159,7 +160,8 @@ covers "field of a filter" src/query/state/filter.c kith-filter.7
 x_rows "$top_srcdir/include/kith/types.h" KITH_STATUSES | tr '[:upper:]' '[:lower:]' >"$tmp/names"
 covers "status" include/kith/types.h kith-intro.7
 {
-	sed -nE 's/.*\.code = ([^,;]*).*/\1/p' "$top_srcdir"/src/query/state/problems*.c
+	sed -nE 's/.*\.code = ([^,;]*).*/\1/p' "$top_srcdir"/src/query/state/problems*.c \
+		"$top_srcdir/src/daemon/limits.c"
 	sed -n '/^static bool problem(/,/^}/p' "$top_srcdir/src/daemon/rpchost.c"
 	sed -n '/^#define KITH_CALL_DROPPED/,/^$/p' "$top_srcdir/src/query/codec/calls.h"
 } | grep -oE '"[a-z_]+"' | tr -d '"' >"$tmp/names"

@@ -34,6 +34,7 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 		if (errno == EAGAIN)
 			return;
 		if (kith_tcp_is_exhausted(errno)) {
+			a->host->limits.descriptors++;
 			kith_log(a->host->log, SOCKET_FAILED, kith_f_text("call", "accept"),
 				 kith_f_text("why", strerror(errno)));
 			ev_io_stop(loop, io);

@@ -107,8 +107,10 @@ static bool defer(struct kith_dns_host *h, int fd, const struct msghdr *m, struc
 {
 	struct deferred *d = h->deferred_count < DEFERRED_MAX ? malloc(sizeof(*d) + query.len) : NULL;
 
-	if (d == NULL)
+	if (d == NULL) {
+		h->host->limits.dns_waiting++;
 		return false;
+	}
 	d->fd = fd;
 	d->reply = (struct msghdr){
 		.msg_name = memcpy(&d->from, m->msg_name, m->msg_namelen),
@@ -325,7 +327,7 @@ static bool start(struct kith_dns_host *h, const struct kith_conf *c, const stru
 	kith_dns_rate_init(&h->rate, seed + 16, (uint32_t)kith_conf_number(c, KITH_OPTION_DNS_RATE));
 	if (kith_dns_new(&h->dns, &s.config, h->host->directory, seed) != 0)
 		return false;
-	h->cache = kith_dns_cache_new(h->host->loop, on_lookup_settled, h);
+	h->cache = kith_dns_cache_new(h->host, on_lookup_settled, h);
 	if (h->cache == NULL)
 		return false;
 	kith_dns_set_lookup(h->dns, kith_dns_cache_lookup, h->cache);

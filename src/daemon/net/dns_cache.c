@@ -34,6 +34,7 @@ struct entry {
 
 struct kith_dns_cache {
 	struct ev_loop *loop;
+	struct kith_limit_counters *limits;
 	struct kith_resolver *resolver; /* owned; created for the first lookup */
 	void (*on_settled)(void *ctx);
 	void *ctx;
@@ -147,8 +148,10 @@ struct kith_dns_lookup kith_dns_cache_lookup(void *ctx, struct kith_bytes host)
 	(void)snprintf(name, sizeof(name), "%.*s%s", (int)host.len, (const char *)host.p,
 		       host.p[host.len - 1] == '.' ? "" : ".");
 	index = find_or_add(cache, name, now);
-	if (index == ENTRIES_MAX)
+	if (index == ENTRIES_MAX) {
+		cache->limits->dns_host_names++;
 		return (struct kith_dns_lookup){.count = 0};
+	}
 	e = cache->entries[index];
 	e->used_at = now;
 	refresh(cache, index, now);
@@ -168,14 +171,16 @@ void kith_dns_cache_expire(struct kith_dns_cache *cache)
 		kith_resolver_reload(cache->resolver);
 }
 
-struct kith_dns_cache *kith_dns_cache_new(struct ev_loop *loop, void (*on_settled)(void *ctx),
+struct kith_dns_cache *kith_dns_cache_new(struct kith_host *host, void (*on_settled)(void *ctx),
 					  void *ctx)
 {
 	struct kith_dns_cache *cache = malloc(sizeof(*cache));
 
 	if (cache != NULL)
-		*cache =
-			(struct kith_dns_cache){.loop = loop, .on_settled = on_settled, .ctx = ctx};
+		*cache = (struct kith_dns_cache){.loop = host->loop,
+						 .limits = &host->limits,
+						 .on_settled = on_settled,
+						 .ctx = ctx};
 	return cache;
 }
 

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "daemon/net/accept.h"
 #include "daemon/net/control.h"
+#include "daemon/net/http_admit.h"
 #include "daemon/net/http_head.h"
 #include "host/clock.h"
 #include "host/sockaddr.h"
@@ -14,13 +15,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 enum {
-	CONNECTIONS = 8192,      /* over TCP, and as many over the unix socket: 5,000 that wait, and more */
-	CONNECTIONS_OF_ONE = 200, /* host that is not this one; as many as Consul takes */
 	/* Holds the request head, a parsed copy of its cookies, 64 bytes for each header, cookie and
 	 * argument, and the response head. The library wipes all of it after each answer, so all of it
 	 * is resident on a reused connection. 20 KiB is too small for 8 KB in 30 cookies. */
@@ -52,7 +50,7 @@ struct exchange {
 	struct MHD_Connection *mhd;
 	struct kith_http_call *call;
 	struct kith_buf body;
-	bool has_begun, is_gone, is_sending;
+	bool has_begun, is_routed, is_gone, is_sending;
 	size_t held; /* bytes of its answer, until that is sent or given up */
 	char target[]; /* as it came: names in it may hold slashes */
 };
@@ -133,6 +131,7 @@ static void on_look(struct ev_loop *loop, ev_timer *timer, int events)
 
 		if (kith_clock_now() - first->since < patience)
 			return;
+		h->host->limits.http_idle++;
 		(void)shutdown(first->fd, SHUT_RDWR); /* which the library notices */
 		start_patience(h, first);
 	}
@@ -177,6 +176,7 @@ static void make_room(struct kith_httpd *h, size_t len)
 
 		if (client->last == NULL || client->last->held == 0)
 			continue;
+		h->host->limits.http_unread++;
 		(void)shutdown(client->fd, SHUT_RDWR);
 		release(client->last);
 	}
@@ -292,6 +292,7 @@ static enum MHD_Result ask(struct exchange *e, const char *method)
 		.body = {e->body.p, e->body.len},
 	};
 
+	e->is_routed = true;
 	e->call = kith_http_ask(e->h->http, kith_control_time(), &asked, e);
 	if (e->call == NULL)
 		return MHD_NO;
@@ -355,6 +356,7 @@ static void drop(struct exchange *e)
 {
 	if (e == NULL)
 		return;
+	e->h->host->limits.http_unrouted += !e->is_routed;
 	kith_http_close(&e->call);
 	kith_buf_fini(&e->body);
 	free(e);
@@ -392,29 +394,6 @@ static uint32_t count_of(struct kith_link *clients, const struct kith_addr *a)
 	return count;
 }
 
-/* HTTP gets half of the descriptor limit. The rest is for checks, gossip and the control socket. */
-static uint32_t connections_max(void)
-{
-	struct rlimit files;
-
-	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur > UINT32_MAX)
-		return UINT32_MAX;
-	return (uint32_t)(files.rlim_cur / 2);
-}
-
-static bool has_room(struct kith_httpd *h, const struct kith_addr *a)
-{
-	const uint32_t max = connections_max(), count = h->client_count[a->family != 0];
-
-	/* TCP and the unix socket each leave an eighth to the other. */
-	if (count >= CONNECTIONS || count >= max - max / 8 ||
-	    h->client_count[0] + h->client_count[1] >= max)
-		return false;
-	if (a->family == 0 || kith_addr_is_loopback(a))
-		return true;
-	return count_of(&h->clients, a) + count_of(&h->asleep, a) < CONNECTIONS_OF_ONE;
-}
-
 /* Takes over the socket. */
 static void on_connected(void *ctx, int fd)
 {
@@ -422,10 +401,14 @@ static void on_connected(void *ctx, int fd)
 	struct sockaddr_storage from = {0};
 	socklen_t len = sizeof from;
 	struct kith_addr a = {0};
+	uint32_t same_host = 0;
 
 	if (getpeername(fd, (struct sockaddr *)&from, &len) == 0 && from.ss_family != AF_UNIX)
 		a = kith_sockaddr_read(&from);
-	if (from.ss_family == AF_UNSPEC || !has_room(h, &a)) {
+	if (a.family != 0 && !kith_addr_is_loopback(&a))
+		same_host = count_of(&h->clients, &a) + count_of(&h->asleep, &a);
+	if (from.ss_family == AF_UNSPEC ||
+	    !kith_httpd_admit(h->host, fd, h->client_count, a.family != 0, same_host)) {
 		close(fd);
 		return;
 	}
@@ -497,7 +480,7 @@ static struct MHD_Daemon *start_library(struct kith_httpd *h)
 	return MHD_start_daemon(MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0,
 				NULL, NULL, on_request, h, MHD_OPTION_URI_LOG_CALLBACK, on_target, h,
 				MHD_OPTION_NOTIFY_COMPLETED, on_completed, h, MHD_OPTION_NOTIFY_CONNECTION,
-				on_connection, h, MHD_OPTION_CONNECTION_LIMIT, (unsigned)(2 * CONNECTIONS),
+				on_connection, h, MHD_OPTION_CONNECTION_LIMIT, 2u * KITH_HTTPD_CONNECTIONS,
 				MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)MEMORY_OF_ONE,
 				MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1, MHD_OPTION_END);
 }

@@ -15,6 +15,28 @@
 	X(log_lines_dropped, "log lines lost to a stalled reader or a failed write") \
 	NOW(reload_failed, "1 if the last reload failed and the previous configuration is in use")
 
+/* The times that a limit acted, unless another group counts it. daemon/limits.c logs those that need
+ * an operator. */
+#define KITH_LIMIT_COUNTERS(X) \
+	X(descriptors, "pauses of a listener for lack of file descriptors or memory") \
+	X(gossip_connections, "TCP connections with members closed: over 1,024, or out of memory") \
+	X(http_connections, "HTTP connections refused: too many in all") \
+	X(http_host_connections, "HTTP connections refused: over 200 from one remote host") \
+	X(http_unread, "HTTP connections closed because unread answers exceeded 64 MiB") \
+	X(http_idle, "HTTP connections closed after a minute without a complete request") \
+	X(http_unrouted, "HTTP requests that were incomplete, or refused for their headers or size") \
+	X(dns_waiting, "DNS queries answered early because 128 others waited for a host name") \
+	X(dns_host_names, "lookups of an external host name omitted because 256 others are in use") \
+	X(idempotency_keys, "idempotency keys dropped early to make room") \
+	X(breakers, "closed circuit breakers dropped to make room") \
+	X(history_entries, "history entries lost to a full or slow disk")
+
+struct kith_limit_counters {
+#define X(name, help) uint64_t name;
+	KITH_LIMIT_COUNTERS(X)
+#undef X
+};
+
 /* Of the process, in the names that every exporter of Prometheus has. */
 #define KITH_PROCESS_COUNTERS(X, NOW) \
 	X(cpu_us, "CPU time spent, in user space and in the kernel") \

@@ -6,6 +6,7 @@
 #ifndef KITH_DAEMON_HOST_H
 #define KITH_DAEMON_HOST_H
 
+#include "daemon/runtime/counters.h"
 #include "daemon/runtime/log.h"
 #include <kith/kith.h>
 
@@ -20,6 +21,7 @@ struct kith_host {
 	struct kith_netwatch *netwatch;
 	struct kith_chaos *chaos; /* the injected fault, or NULL */
 	struct kith_log *log;
+	struct kith_limit_counters limits;
 	const char *cluster; /* its name */
 };
 

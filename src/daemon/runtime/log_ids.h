@@ -88,6 +88,7 @@
 	  "members were restored from the snapshot") \
 	X(KEPT_REFUSED, "kept.refused", WARN, \
 	  "snapshot entries from another identity or an untrusted authority were skipped") \
+	X(LIMIT_REACHED, "limit.reached", WARN, "a limit of kithd refuses clients or data") \
 	X(SOCKET_FAILED, "socket.failed", WARN, "a socket operation failed") \
 	X(DNS_LISTEN, "dns.listen", INFO, "listening for DNS") \
 	X(DNS_OFF, "dns.off", WARN, \

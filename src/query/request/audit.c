@@ -118,5 +118,7 @@ void kith_audit_end(struct kith_request *r, unsigned status)
 	r->audit = NULL;
 	if (!kith_status_is_refusal(status) || kith_access_may_record_refusal(r))
 		kith_history_add(r->s, e);
+	else
+		r->s->counters.refusals_unrecorded++;
 	kith_mem_free(&r->s->host.alloc, a);
 }

@@ -106,10 +106,10 @@ void kith_conn_end(struct kith_conn *c, struct kith_sub *sub)
 		is_lost = !mark(c, sub);
 	if (is_lost) {
 		kith_buf_cut(&c->out, c->start);
+		c->request.s->counters.replies_lost += sub == NULL;
+		c->request.s->counters.records_lost += sub != NULL;
 		if (sub == NULL)
 			kith_conn_shut(c);
-		else
-			c->request.s->counters.records_lost++;
 		return;
 	}
 	c->request.s->counters.records += sub != NULL;

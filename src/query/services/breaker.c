@@ -154,6 +154,7 @@ static bool evict(struct kith_breakers *t, const struct kith_alloc *alloc)
 	if (oldest == t->count)
 		return false;
 	remove_at(t, alloc, oldest);
+	t->evicted++;
 	return true;
 }
 

@@ -50,7 +50,7 @@ struct kith_breakers {
 	struct kith_breaker **all; /* owned; by name without regard to case, owner and id */
 	uint32_t count, room;
 	kith_us next_at; /* no `until` is earlier */
-	uint64_t reports, failures, openings;
+	uint64_t reports, failures, openings, evicted;
 };
 
 void kith_breakers_fini(struct kith_breakers *t, const struct kith_alloc *alloc);

@@ -41,12 +41,14 @@ static void prune(struct kith_retries *all, int64_t oldest_unix_ms)
 	for (struct kith_link *link = all->entries.next, *next; link != &all->entries;
 	     link = next) {
 		struct kith_retry_entry *e = entry_of(link);
+		const bool is_old = (int64_t)kith_get_u64(e->bytes + AT_UNIX_MS) < oldest_unix_ms;
 
 		next = link->next;
 		if (!e->is_active &&
-		    (all->count > KITH_RETRIES_MAX || all->bytes > KITH_RETRIES_BYTES ||
-		     (int64_t)kith_get_u64(e->bytes + AT_UNIX_MS) < oldest_unix_ms))
+		    (is_old || all->count > KITH_RETRIES_MAX || all->bytes > KITH_RETRIES_BYTES)) {
+			all->evicted += !is_old;
 			drop(all, e);
+		}
 	}
 }
 
@@ -60,8 +62,10 @@ static void prune_confined(struct kith_retries *all)
 		struct kith_retry_entry *e = entry_of(link);
 
 		prev = link->prev;
-		if (e->is_confined && ++count >= KITH_RETRIES_CONFINED_MAX && !e->is_active)
+		if (e->is_confined && ++count >= KITH_RETRIES_CONFINED_MAX && !e->is_active) {
+			all->evicted++;
 			drop(all, e);
+		}
 	}
 }
 

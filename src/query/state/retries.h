@@ -31,6 +31,7 @@ struct kith_retries {
 	const struct kith_alloc *alloc;
 	struct kith_link entries; /* oldest first */
 	size_t count, bytes;
+	uint64_t evicted;  /* entries dropped before their time */
 	uint64_t revision; /* rises with each change of the entries */
 	uint64_t started, ended,
 		stored; /* revisions of the last write that began, ended, succeeded */

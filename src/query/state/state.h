@@ -21,6 +21,9 @@
 	X(requests, "requests answered") \
 	X(requests_failed, "requests answered with an error") \
 	X(malformed, "connections closed for malformed data") \
+	X(replies_lost, "connections closed because a reply exceeded 64 MiB or the memory") \
+	X(refusals_unrecorded, "refused changes of applications that the history omits: too many") \
+	X(forced_pruned, "members that force-leave stopped listing early: over 1,024") \
 	X(keys_wrong, "attempts with a wrong RPC key") \
 	X(events, "user events received, including local ones") \
 	X(events_lost, "user events that no member could supply any more") \

@@ -21,8 +21,10 @@ static void prune(struct kith_serf *s, uint32_t i)
 /* Without memory the member is only forgotten. */
 static void list_as_left(struct kith_serf *s, const struct kith_member *m)
 {
-	if (s->forced_count == FORCED_MAX)
+	if (s->forced_count == FORCED_MAX) {
+		s->app->counters.forced_pruned++;
 		prune(s, 0);
+	}
 	kith_forced_add(s, m);
 	if (m->status == KITH_STATUS_FAILED)
 		kith_stream_send_member(s, KITH_TELL_LEAVE, m);
