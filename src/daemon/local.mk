@@ -104,7 +104,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/turn.c
 if HAVE_DNS
 libkith_daemon_la_SOURCES += %D%/net/dns.c %D%/net/dns_rate.c %D%/net/dns_rate.h \
-	%D%/net/dns_tcp.c %D%/net/dns_tcp.h %D%/net/dns_cache.c %D%/net/dns_cache.h
+	%D%/net/dns_tcp.c %D%/net/dns_tcp.h %D%/net/dns_cache.c %D%/net/dns_cache.h \
+	%D%/net/dns_domains.c %D%/net/dns_domains.h
 else
 libkith_daemon_la_SOURCES += %D%/net/dns_none.c
 endif

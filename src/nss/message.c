@@ -14,13 +14,44 @@ static size_t without_dot(const char *name)
 	return len > 0 && name[len - 1] == '.' ? len - 1 : len;
 }
 
+/* Returns the length of the labels before the domain, or 0 if the name is not below it. */
+static size_t len_below(const char *name, const char *domain, size_t domain_len)
+{
+	const size_t len = without_dot(name);
+
+	if (len <= domain_len + 1 || len > NAME_MAX_LEN || name[len - domain_len - 1] != '.' ||
+	    strncasecmp(name + len - domain_len, domain, domain_len) != 0)
+		return 0;
+	return len - domain_len - 1;
+}
+
 bool kith_nss_is_ours(const char *name)
 {
-	static const char domain[] = ".kith.internal";
-	const size_t len = without_dot(name), domain_len = sizeof(domain) - 1;
+	return len_below(name, "kith.internal", strlen("kith.internal")) > 0;
+}
 
-	return len > domain_len && len <= NAME_MAX_LEN &&
-	       strncasecmp(name + len - domain_len, domain, domain_len) == 0;
+size_t kith_nss_keyword_end(const char *name)
+{
+	static const char *const keywords[] = {".service.", ".node.", ".addr.", ".query."};
+
+	for (const char *dot = strchr(name, '.'); dot != NULL; dot = strchr(dot + 1, '.'))
+		for (size_t i = 0; i < sizeof(keywords) / sizeof(*keywords); i++)
+			if (strncasecmp(dot, keywords[i], strlen(keywords[i])) == 0)
+				return (size_t)(dot - name) + strlen(keywords[i]) - 1;
+	return 0;
+}
+
+bool kith_nss_is_listed(const char *name, const char *domains)
+{
+	const size_t keyword_end = kith_nss_keyword_end(name);
+
+	for (const char *end; keyword_end > 0 && (end = strchr(domains, '\n')) != NULL; domains = end + 1) {
+		const size_t len = (size_t)(end - domains) - (end > domains && end[-1] == '.');
+
+		if (len > 0 && len_below(name, domains, len) >= keyword_end)
+			return true;
+	}
+	return false;
 }
 
 static uint8_t *put_u16(uint8_t *p, unsigned v)

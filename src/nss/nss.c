@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * libnss_kith.so.2: getaddrinfo(3) and its kin find the names of kith.internal, with "kith" in the line
+ * libnss_kith.so.2: getaddrinfo(3) and its kin find the names of the cluster, with "kith" in the line
  * "hosts" of nsswitch.conf(5) and nothing set up in any resolver.
  *
  *	glibc -> _nss_kith_gethostbyname*_r() -> is it ours? -> kithd's DNS, over a unix socket that
@@ -12,6 +12,7 @@
 #include "nss/message.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <netdb.h>
 #include <nss.h>
 #include <poll.h>
@@ -42,16 +43,47 @@ static int64_t now_ms(void)
 	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
 }
 
+static struct sockaddr_un dns_socket(void)
+{
+	struct sockaddr_un a = {.sun_family = AF_UNIX, .sun_path = KITH_RUN_DIR "/dns.sock"};
+	const char *path = secure_getenv("KITH_DNS_SOCKET");
+
+	if (path != NULL && strlen(path) < sizeof(a.sun_path))
+		memcpy(a.sun_path, path, strlen(path) + 1);
+	return a;
+}
+
+/* kithd lists its domains in a file beside the socket, so that no foreign name waits for kithd. Most
+ * names lack a keyword, and cost no system call at all. */
+static bool is_cluster_name(const char *name)
+{
+	static const char suffix[] = ".domains";
+	struct sockaddr_un a;
+	char path[sizeof(a.sun_path) + sizeof(suffix)], domains[KITH_NSS_DOMAINS_BYTES + 1];
+	ssize_t len;
+	int fd;
+
+	if (kith_nss_is_ours(name))
+		return true;
+	if (kith_nss_keyword_end(name) == 0)
+		return false;
+	a = dns_socket();
+	memcpy(stpcpy(path, a.sun_path), suffix, sizeof(suffix));
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd < 0)
+		return false;
+	len = read(fd, domains, sizeof(domains) - 1);
+	close(fd);
+	domains[len > 0 ? len : 0] = '\0';
+	return kith_nss_is_listed(name, domains);
+}
+
 static int dial(void)
 {
 	const struct timeval patience = {.tv_sec = PATIENCE_MS / 1000};
-	struct sockaddr_un to = {.sun_family = AF_UNIX, .sun_path = KITH_RUN_DIR "/dns.sock"};
-	const char *path = secure_getenv("KITH_DNS_SOCKET");
-	int fd;
+	const struct sockaddr_un to = dns_socket();
+	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-	if (path != NULL && strlen(path) < sizeof(to.sun_path))
-		memcpy(to.sun_path, path, strlen(path) + 1);
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return -1;
 	if (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) == 0 &&
@@ -197,7 +229,7 @@ EXPORTED enum nss_status _nss_kith_gethostbyname4_r(const char *name, struct gai
 	enum nss_status status;
 	char *copy;
 
-	if (!kith_nss_is_ours(name))
+	if (!is_cluster_name(name))
 		return not_ours(error, h_error);
 	status = ask(name, 16, &six);
 	if (status == NSS_STATUS_SUCCESS || status == NSS_STATUS_NOTFOUND)
@@ -232,7 +264,7 @@ EXPORTED enum nss_status _nss_kith_gethostbyname3_r(const char *name, int family
 	enum nss_status status;
 	char **list;
 
-	if ((family != AF_INET && family != AF_INET6) || !kith_nss_is_ours(name))
+	if ((family != AF_INET && family != AF_INET6) || !is_cluster_name(name))
 		return not_ours(error, h_error);
 	status = ask(name, addr_len, &addrs);
 	if (addrs.count == 0)

@@ -17,7 +17,8 @@ if [ -n "$why" ]; then
 fi
 
 cluster a
-start a -o dns.listen=127.0.0.1:0
+printf '[dns]\ndomain = kith.internal\ndomain = consul\n' >"$tmp/a.conf"
+start a -c "$tmp/a.conf" -o dns.listen=127.0.0.1:0
 ask a register web --port 80 2>/dev/null
 KITH_DNS_SOCKET=$tmp/a.sock.dns
 export KITH_DNS_SOCKET
@@ -35,6 +36,17 @@ check "and one alone" finds 127.0.0.1 ahostsv4 web.service.kith.internal
 check "what is not there is not found" finds '' hosts db.service.kith.internal
 check "another name is the next source's, also where that is for what kith does not know" \
 	finds 127.0.0.1 -s 'hosts:kith [!UNAVAIL=return] files' ahostsv4 localhost
+check "a domain of dns.domain resolves" finds 127.0.0.1 ahosts web.service.consul
+check "for every user" test "$(stat -c %a "$KITH_DNS_SOCKET.domains")" = 644
+printf '[dns]\ndomain = kith.internal\ndomain = example.org.\n' >"$tmp/a.conf"
+ask a -q reload
+check "a reload changes the domains" finds 127.0.0.1 hosts a.node.example.org
+queries() { ask a --plain stats dns.queries_tcp; }
+before=$(queries)
+for name in web.service.consul www.example.org; do
+	check "$name is not resolved" finds '' ahosts $name
+done
+check "and kithd was not asked" test "$(queries)" = "$before"
 cat >"$tmp/errors.py" <<'PYTHON'
 import ctypes, os, socket, sys, threading
 getattr(ctypes.CDLL(None), "__nss_configure_lookup")(b"hosts", b"kith")
@@ -79,6 +91,11 @@ check "also by a program with a timer" gives_up
 kill -CONT "$(pid a)"
 stop a
 check "one that is not there, too" finds '' ahosts web.service.kith.internal
+check "and it leaves no list of domains" test ! -e "$KITH_DNS_SOCKET.domains"
+echo consul >"$KITH_DNS_SOCKET.domains"
+start a
+check "a start without DNS removes the list that a crash left" test ! -e "$KITH_DNS_SOCKET.domains"
+stop a
 
 upgrades() { # LINE WANTED
 	mkdir -p "$tmp/root/etc" && echo "$1" >"$tmp/root/etc/nsswitch.conf" &&

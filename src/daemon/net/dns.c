@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "daemon/net/control.h"
 #include "daemon/net/dns_cache.h"
+#include "daemon/net/dns_domains.h"
 #include "daemon/net/dns_rate.h"
 #include "daemon/net/dns_tcp.h"
 #include "daemon/net/handover.h"
@@ -294,6 +295,8 @@ void kith_dns_reload(struct kith_dns_host *h, const struct kith_conf *c)
 	rc = kith_dns_set(h->dns, &s.config);
 	KITH_ASSERT(rc == 0); /* it was judged when it was read */
 	kith_dns_cache_expire(h->cache);
+	if (h->local >= 0)
+		kith_dns_domains_write(h->path, c, h->host->log);
 	kith_dns_rate_set(&h->rate, (uint32_t)kith_conf_number(c, KITH_OPTION_DNS_RATE));
 }
 
@@ -313,6 +316,8 @@ static void open_local(struct kith_dns_host *h, const struct kith_conf *c)
 		snprintf(text, sizeof text, "%.*s", (int)strcspn(kith_report_text(&why), "\n"),
 			 kith_report_text(&why));
 		kith_log(h->host->log, SOCKET_FAILED, kith_f_text("call", h->path), kith_f_text("why", text));
+	} else {
+		kith_dns_domains_write(h->path, c, h->host->log);
 	}
 	kith_report_clear(&why);
 }
@@ -339,7 +344,12 @@ struct kith_dns_host *kith_dns_start(struct kith_host *host, const struct kith_l
 				     const struct kith_conf *c)
 {
 	struct kith_dns_host *h = l->count > 0 ? calloc(1, sizeof *h) : NULL;
+	char path[sizeof h->path];
 
+	/* The list of an earlier process would keep its domains from all other sources. */
+	if (l->count == 0 &&
+	    kith_socket_beside(kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), "dns", path, sizeof path))
+		kith_dns_domains_remove(path);
 	if (h == NULL)
 		return NULL;
 	h->host = host;
@@ -372,6 +382,8 @@ void kith_dns_stop(struct kith_dns_host **dns)
 		free(h->deferred[i]);
 	kith_dns_cache_free(&h->cache);
 	kith_dns_tcp_free(&h->tcp);
+	if (h->local >= 0 && !kith_held_has(h->local))
+		kith_dns_domains_remove(h->path);
 	kith_local_close(&h->local, h->path);
 	kith_dns_free(&h->dns);
 	free(h);

@@ -93,6 +93,8 @@
 	X(DNS_LISTEN, "dns.listen", INFO, "listening for DNS") \
 	X(DNS_OFF, "dns.off", WARN, \
 	  "DNS is off: the default address is unavailable; set dns.listen") \
+	X(DNS_DOMAINS_FAILED, "dns.domains-failed", WARN, \
+	  "cannot write the list of domains, so libnss_kith does not follow dns.domain") \
 	X(HTTP_LISTEN, "http.listen", INFO, "listening for HTTP") \
 	X(HTTP_OFF, "http.off", WARN, "cannot serve HTTP on the unix socket") \
 	X(CONTROL_CONNECT, "control.connect", DEBUG, "a client connected to the control socket") \

@@ -18,6 +18,13 @@ static void other_names_are_other_peoples(void **state)
 	assert_false(kith_nss_is_ours("web.kith.internal.example"));
 	assert_false(kith_nss_is_ours("example.com"));
 	assert_false(kith_nss_is_ours(""));
+	assert_true(kith_nss_is_listed("v2.web.SERVICE.dc1.consul.", "example.org\nconsul.\n"));
+	assert_true(kith_nss_is_listed("a.node.example.org", "example.org\nconsul.\n"));
+	assert_false(kith_nss_is_listed("www.example.org", "example.org\n"));
+	assert_false(kith_nss_is_listed("service.example.org", "example.org\n"));
+	assert_false(kith_nss_is_listed("www.service.example.org", "service.example.org\n"));
+	assert_false(kith_nss_is_listed("a.node.myconsul", "consul\n"));
+	assert_false(kith_nss_is_listed("a.node.org", "\n.\norg"));
 }
 
 static void a_name_becomes_a_question(void **state)

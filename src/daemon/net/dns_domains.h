@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * daemon/net/dns_domains.h: lists the values of dns.domain for libnss_kith, one a line, in a file
+ * beside the DNS socket. The module always knows the default domain, which therefore needs no file.
+ */
+#ifndef KITH_DAEMON_DNS_DOMAINS_H
+#define KITH_DAEMON_DNS_DOMAINS_H
+
+#include "daemon/config/conf.h"
+#include "daemon/runtime/log.h"
+
+/* Replaces the file, or logs why it cannot. */
+void kith_dns_domains_write(const char *socket, const struct kith_conf *c, struct kith_log *log);
+void kith_dns_domains_remove(const char *socket);
+
+#endif
