@@ -67,5 +67,15 @@ for file in 1.join none.join file.conf; do
 	boot "$tmp/$file"
 	check "a member starts with $file" until_true sees a alive b
 	check "and does not install it" cmp "$tmp/second" "$tmp/b/cluster.join"
+	[ $file = none.join ] || check "and prints why" logged b "$file is ignored: "
 done
+stop b
+issued_s=$(stat -c %Y "$tmp/2.join")
+is_later() { [ "$(date +%s)" -gt $((issued_s + 1)) ]; }
+until_true is_later
+"$kith" -q ticket --ttl 12h --authority "$tmp/test.authority" >"$tmp/short.join"
+boot "$tmp/short.join"
+has_short_life() { ask b status | grep -q 'certificate expires in 1[12]h'; }
+check "a new ticket that expires sooner is installed" until_true has_short_life
+check "and the peer accepts it" until_true sees a alive b
 done_testing

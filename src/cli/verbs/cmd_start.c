@@ -6,6 +6,8 @@
 #include "cli/admission/vouch.h"
 #include "cli/verbs/cmd_join.h"
 #include "files/seed.h"
+#include "seal/certificate.h"
+#include "wire/record.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -62,21 +64,62 @@ static enum kith_exit make_command(struct kith_cli *c, const struct kith_args *a
 	return KITH_EXIT_YES;
 }
 
-/* Returns the expiry of a ticket, or of the ticket that signed an identity file; otherwise 0. */
-static int64_t ticket_expiry_s(const struct kith_idfile *f)
+struct ticket {
+	uint32_t issued_s, until_s; /* both 0: no ticket */
+	uint8_t key[KITH_KEY_LEN];
+};
+
+/* Returns the ticket that a file is, or that signed an identity file. */
+static struct ticket ticket_of(const struct kith_idfile *f)
 {
+	const struct kith_vouching_line *line;
+	struct kith_record_head head;
+	struct ticket t = {0};
 	struct kith_vouching v;
 
-	if (f->vouching_count == 0 || !kith_vouch_read(&f->vouchings[f->vouching_count - 1], &v))
-		return 0;
-	return (v.flags & KITH_VOUCH_TICKET) != 0 ? (int64_t)v.until : 0;
+	if (f->vouching_count == 0)
+		return t;
+	line = &f->vouchings[f->vouching_count - 1];
+	if (!kith_vouch_read(line, &v) || (v.flags & KITH_VOUCH_TICKET) == 0 ||
+	    kith_record_read(line->bytes, line->len, &head) != 0)
+		return t;
+	t.issued_s = head.seq;
+	t.until_s = v.until;
+	memcpy(t.key, v.key, sizeof(t.key));
+	return t;
 }
 
-/* Only a later ticket is installed again: the first file would undo renewals and key rotations. */
-static bool is_later_ticket(struct kith_cli *c, const char *path,
-			    const struct kith_idfile *installed)
+static uint64_t serial_of(const struct kith_idfile *f)
 {
-	const int64_t expiry_s = ticket_expiry_s(installed);
+	struct kith_certificate cert;
+
+	return kith_cert_read(f->certificate, f->certificate_len, &cert) == 0 ? cert.serial : 0;
+}
+
+/* Only a ticket that was issued later or expires later is installed: the first file would undo
+ * renewals and key rotations. Sets *ignored unless the file is that first one or is in use. */
+static bool replaces(const struct kith_idfile *f, const struct kith_idfile *installed,
+		     const char **ignored)
+{
+	const struct ticket new = ticket_of(f), old = ticket_of(installed);
+
+	if (!f->has_ticket) {
+		if (serial_of(f) > serial_of(installed))
+			*ignored = "the host is already a member; install the file with kith join";
+	} else if (old.until_s == 0) {
+		*ignored = "the host is already a member, and did not join with a ticket";
+	} else if (new.issued_s > old.issued_s || new.until_s > old.until_s) {
+		return true;
+	} else if (memcmp(new.key, old.key, sizeof(new.key)) != 0) {
+		*ignored = "the installed ticket is as new and lasts as long; issue another: kith "
+			   "ticket";
+	}
+	return false;
+}
+
+static bool is_later_ticket(const char *path, const struct kith_idfile *installed,
+			    const char **ignored)
+{
 	struct kith_report report = {0};
 	struct kith_idfile f = {0};
 	bool is_later = false;
@@ -86,13 +129,12 @@ static bool is_later_ticket(struct kith_cli *c, const char *path,
 	if (kith_file_read(path, 0, &text, &len, &report) == KITH_FILE_OK) {
 		if (kith_idfile_parse(path, text, len, &f, &report) == KITH_FILE_OK &&
 		    strcmp(f.cluster, installed->cluster) == 0)
-			is_later = f.has_ticket && expiry_s != 0 && ticket_expiry_s(&f) > expiry_s;
+			is_later = replaces(&f, installed, ignored);
 		else
-			kith_cli_say(c, "%s is ignored: it is not a valid file of cluster %s", path,
-				     installed->cluster);
+			*ignored = "it is not a valid file of this host's cluster";
 		kith_file_free(&text, len);
 	} else if (report.count > 0) {
-		kith_cli_say(c, "%s is ignored: it cannot be read", path);
+		*ignored = "it cannot be read";
 	}
 	kith_idfile_wipe(&f);
 	kith_report_clear(&report);
@@ -109,9 +151,11 @@ static const char *first_name(const struct kith_args *a)
 	return name;
 }
 
+/* *ignored is the last reason to ignore the file, or NULL. Each new reason is printed once. */
 static enum kith_exit take_later_ticket(struct kith_cli *c, const struct kith_args *a,
-					const struct kith_install *in)
+					const struct kith_install *in, const char **ignored)
 {
+	const char *reason = NULL;
 	struct kith_report report = {0};
 	struct kith_idfile installed = {0};
 	char path[KITH_PATH_MAX];
@@ -121,27 +165,30 @@ static enum kith_exit take_later_ticket(struct kith_cli *c, const struct kith_ar
 
 	if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, &report, path, NULL);
-	else if (is_later_ticket(c, a->operands[0], &installed))
+	else if (is_later_ticket(a->operands[0], &installed, &reason))
 		got = kith_join_quietly(c, a->operands[0], in->state_dir, installed.name);
+	if (reason != NULL && reason != *ignored)
+		fprintf(c->err, "kith: %s is ignored: %s\n", a->operands[0], reason);
+	*ignored = reason;
 	kith_idfile_wipe(&installed);
 	kith_report_clear(&report);
 	return got;
 }
 
 static enum kith_exit join_if_necessary(struct kith_cli *c, const struct kith_args *a,
-					const struct kith_install *in)
+					const struct kith_install *in, const char **ignored)
 {
 	char path[KITH_PATH_MAX];
 
 	if (access(kith_state_path(&in->state, KITH_STATE_JOIN, path), F_OK) != 0 &&
 	    errno == ENOENT)
 		return kith_join_quietly(c, a->operands[0], in->state_dir, first_name(a));
-	return take_later_ticket(c, a, in);
+	return take_later_ticket(c, a, in, ignored);
 }
 
 /* Hands each later ticket to the running daemon. A failure is reported once, and tried again. */
 static void watch_ticket(struct kith_cli *c, const struct kith_args *a,
-			 const struct kith_install *in, pid_t daemon)
+			 const struct kith_install *in, pid_t daemon, const char *ignored)
 {
 	const char *socket = getenv("KITHD_CONTROL_SOCKET");
 	char reported[sizeof(c->failure.message)] = "";
@@ -151,7 +198,7 @@ static void watch_ticket(struct kith_cli *c, const struct kith_args *a,
 	c->quiet = true;
 	c->json = false;
 	while (sleep(WATCH_S) == 0 && getppid() == daemon) {
-		(void)take_later_ticket(c, a, in);
+		(void)take_later_ticket(c, a, in, &ignored);
 		if (strcmp(c->failure.message, reported) != 0 && c->failure.exit != KITH_EXIT_YES)
 			fprintf(c->err, "kith: %s is not in use yet: %s\n", a->operands[0],
 				c->failure.message);
@@ -162,7 +209,7 @@ static void watch_ticket(struct kith_cli *c, const struct kith_args *a,
 
 /* A ticket signs certificates, so a process of its own reads it, and the daemon never does. */
 static enum kith_exit start_watcher(struct kith_cli *c, const struct kith_args *a,
-				    const struct kith_install *in)
+				    const struct kith_install *in, const char *ignored)
 {
 	const pid_t daemon = getpid();
 	struct kith_report report = {0};
@@ -170,7 +217,7 @@ static enum kith_exit start_watcher(struct kith_cli *c, const struct kith_args *
 	char path[KITH_PATH_MAX];
 	const bool has_ticket = kith_idfile_read(kith_state_path(&in->state, KITH_STATE_JOIN, path),
 						 &installed, &report) == KITH_FILE_OK &&
-				ticket_expiry_s(&installed) != 0;
+				ticket_of(&installed).until_s != 0;
 	pid_t child;
 
 	kith_idfile_wipe(&installed);
@@ -187,12 +234,13 @@ static enum kith_exit start_watcher(struct kith_cli *c, const struct kith_args *
 	(void)signal(SIGHUP, SIG_IGN);
 	for (int fd = STDERR_FILENO + 1; fd < INHERITED_FDS_MAX; fd++)
 		close(fd);
-	watch_ticket(c, a, in, daemon);
+	watch_ticket(c, a, in, daemon, ignored);
 	_exit(0);
 }
 
 static enum kith_exit run_start(struct kith_cli *c, const struct kith_args *a)
 {
+	const char *ignored = NULL;
 	struct command command;
 	struct kith_install in;
 	enum kith_exit got = kith_install_find(&in, c, kith_args_get(a, "state"), NULL);
@@ -200,10 +248,10 @@ static enum kith_exit run_start(struct kith_cli *c, const struct kith_args *a)
 	if (got == KITH_EXIT_YES)
 		got = make_command(c, a, in.state_dir, &command);
 	if (got == KITH_EXIT_YES)
-		got = join_if_necessary(c, a, &in);
+		got = join_if_necessary(c, a, &in, &ignored);
 	fflush(NULL);
 	if (got == KITH_EXIT_YES)
-		got = start_watcher(c, a, &in);
+		got = start_watcher(c, a, &in, ignored);
 	if (got != KITH_EXIT_YES)
 		return got;
 	execv(command.program, (char *const *)(void *)command.argv);
@@ -218,9 +266,11 @@ const struct kith_verb kith_verb_start = {
 	.synopsis = "join if necessary, then run the daemon in the foreground",
 	.help = "For containers and images. At the first start, installs the ticket or identity\n"
 		"file FILE, which may be read-only. Later starts keep the identity, and use FILE\n"
-		"only if it is a ticket that expires later; the running member takes such a\n"
-		"ticket too. The daemon replaces this process. It takes settings from variables\n"
-		"such as KITHD_NODE_TAG.",
+		"only if it is a ticket that was issued later or expires later; the running "
+		"member\n"
+		"takes such a ticket too. The daemon replaces this process. It takes settings "
+		"from\n"
+		"variables such as KITHD_NODE_TAG.",
 	.flags = start_flags,
 	.operands_min = 1,
 	.operands_max = 1,
