@@ -140,6 +140,7 @@ static enum kith_exit run(struct kith_cli *c, int argc, char **argv)
 		return kith_verb_version.run(c, &args);
 	if (kith_args_has(&args, "help"))
 		return help(c, at < argc ? argv[at] : NULL);
+	c->names_authority = kith_args_has(&args, "authority");
 	got = check_operands(c, verb, &args);
 	if (got == KITH_EXIT_YES)
 		got = prepare_change(c, verb, &args);

@@ -72,6 +72,14 @@ both 3 daemon_down "connection refused" status
 rm -f "$sock"
 both 3 daemon_down "no such socket" status
 check "the cure is told" sh -c "'$kith' --socket '$sock' 2>&1 | grep -q 'systemctl start kithd'"
+mkdir "$tmp/desk"
+tunnel_hints() (
+	program=$(realpath "$kith")
+	cd "$tmp/desk" && "$program" --socket "$sock" status 2>&1 | grep -c 'ssh -fNL'
+)
+check "without an authority file, no tunnel is advised" test "$(tunnel_hints)" = 0
+: >"$tmp/desk/prod.authority"
+check "beside one, it is" test "$(tunnel_hints)" = 1
 
 # Somebody who is not a kithd: closes, never speaks msgpack, claims four billion items, says
 # yes to another request.

@@ -46,6 +46,7 @@ struct kith_cli {
 	const char *passphrase; /* file with that of the authority, "-": standard input; or NULL */
 	const char *idempotency_key; /* borrowed; or NULL */
 	bool is_change;        /* the verb changes something, so a failed request has an outcome */
+	bool names_authority;  /* by --authority */
 	bool json, plain, color, quiet, verbose;
 	int64_t timeout_ms;    /* for each answer of kithd */
 	bool timeout_given;    /* by --timeout; else a verb that takes long may raise it */

@@ -5,6 +5,7 @@
 #include "client/outcome.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
@@ -28,10 +29,22 @@ static bool lacks_identity(const char *socket)
 	       access(KITH_STATE_DIR "/cluster.join", F_OK) != 0 && errno == ENOENT;
 }
 
+/* An authority file shows that the cluster exists, and that this host may be a workstation. */
+static bool has_authority_file(const struct kith_cli *c)
+{
+	glob_t found = {.gl_pathc = 0};
+	const bool has_one = c->names_authority || glob("*.authority", 0, NULL, &found) == 0;
+
+	globfree(&found);
+	return has_one;
+}
+
 static enum kith_exit unreachable(struct kith_caller *k)
 {
 	const char *socket = k->cli->socket;
 	const int error = k->x.system;
+	const char *reason = error == ENOENT ? "no such socket"
+			     : error == ECONNREFUSED ? "connection refused" : strerror(error);
 
 	if (error == 0)
 		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_gone",
@@ -43,6 +56,14 @@ static enum kith_exit unreachable(struct kith_caller *k)
 				     "or see control.app-group in kith.conf(5)",
 				     "not allowed to connect to kithd at %s: %s", socket,
 				     strerror(error));
+	if (has_authority_file(k->cli))
+		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
+				     "this command needs the kithd of any member\n"
+				     "on a member, start it with: systemctl start kithd\n"
+				     "on a workstation, forward a member's socket:\n"
+				     "  ssh -fNL $HOME/kithd.sock:/run/kith/kithd.sock root@MEMBER\n"
+				     "  export KITH_SOCKET=$HOME/kithd.sock",
+				     "cannot reach kithd at %s: %s", socket, reason);
 	if (error == ENOENT && lacks_identity(socket))
 		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
 				     "create a cluster: kith init NAME\n"
@@ -54,9 +75,7 @@ static enum kith_exit unreachable(struct kith_caller *k)
 			     "start it with: systemctl start kithd\n"
 			     "see the log: journalctl -u kithd -n 20\n"
 			     "or name another socket with --socket PATH",
-			     "cannot reach kithd at %s: %s", socket,
-			     error == ENOENT ? "no such socket"
-			     : error == ECONNREFUSED ? "connection refused" : strerror(error));
+			     "cannot reach kithd at %s: %s", socket, reason);
 }
 
 /* Prints kithd's error document, and adds the outcome of a change. */
