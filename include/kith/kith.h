@@ -518,7 +518,8 @@ enum kith_tally_kind {
 	KITH_TALLY_ROUNDS,   /* probe rounds started; the label is their cause */
 	KITH_TALLY_BYTES,    /* bytes sent, with IP headers; the label is the account, or "vital" */
 	KITH_TALLY_DEFERRED, /* times that the budget held something back; the label is the account */
-	KITH_TALLY_BUDGET    /* bytes a second that may be sent now; the label is the zone, perhaps "" */
+	KITH_TALLY_BUDGET,   /* bytes a second that may be sent now; the label is the zone, perhaps "" */
+	KITH_TALLY_LIMITED   /* times that a limit or rule refused something; the label names it */
 };
 struct kith_tally {
 	enum kith_tally_kind kind;

@@ -156,6 +156,11 @@ static bool read_tally(const struct kith_node *n, uint32_t at, struct kith_tally
 		KITH_ACCOUNTS(X)
 #undef X
 		"vital"};
+	static const char *const limits[] = {
+#define X(name, label) label,
+		KITH_LIMITED(X)
+#undef X
+	};
 
 	if (at < KITH_CAUSE_COUNT) {
 		*t = (struct kith_tally){KITH_TALLY_ROUNDS, kith_round_rules[at].label,
@@ -164,18 +169,23 @@ static bool read_tally(const struct kith_node *n, uint32_t at, struct kith_tally
 		*t = (struct kith_tally){KITH_TALLY_BYTES, accounts[at], n->budgets->sent_bytes[at]};
 	} else if ((at -= KITH_ACCOUNT_COUNT + 1) < KITH_ACCOUNT_COUNT) {
 		*t = (struct kith_tally){KITH_TALLY_DEFERRED, accounts[at], n->budgets->deferred[at]};
-	} else {
-		const struct kith_zone *z = &n->zones->list[at - KITH_ACCOUNT_COUNT];
+	} else if ((at -= KITH_ACCOUNT_COUNT) < KITH_ZONES_MAX) {
+		const struct kith_zone *z = &n->zones->list[at];
 
 		*t = (struct kith_tally){KITH_TALLY_BUDGET, z->name, kith_budget_rate(&z->budget)};
 		return z->members > 0;
+	} else {
+		at -= KITH_ZONES_MAX;
+		*t = (struct kith_tally){KITH_TALLY_LIMITED, limits[at], n->limited[at]};
 	}
 	return true;
 }
 
 int kith_node_tallies(const struct kith_node *n, uint32_t *cursor, struct kith_tally *t)
 {
-	enum { PLACES = KITH_CAUSE_COUNT + 2 * KITH_ACCOUNT_COUNT + 1 + KITH_ZONES_MAX };
+	enum {
+		PLACES = KITH_CAUSE_COUNT + 2 * KITH_ACCOUNT_COUNT + 1 + KITH_ZONES_MAX + KITH_LIMITED_COUNT
+	};
 
 	while (*cursor < PLACES)
 		if (read_tally(n, (*cursor)++, t))

@@ -48,13 +48,15 @@ static void a_new_node_lists_every_label_kind_by_kind(void **state)
 			 "unreported relied return silent path digest period "),
 		[KITH_TALLY_BYTES] = "probe relay data vital ",
 		[KITH_TALLY_DEFERRED] = "probe relay data ",
-		[KITH_TALLY_BUDGET] = "a "};
+		[KITH_TALLY_BUDGET] = "a ",
+		[KITH_TALLY_LIMITED] = ("member_rate stall_rate stall_relays hints syncs tree "
+					"lazy_gossip lost event_rate sender ")};
 	struct kith_node *n = lone_node();
 	struct kith_tally t;
 	uint32_t cursor = 0;
 
 	(void)state;
-	for (enum kith_tally_kind kind = 0; kind <= KITH_TALLY_BUDGET; kind++)
+	for (enum kith_tally_kind kind = 0; kind <= KITH_TALLY_LIMITED; kind++)
 		for (const char *rest = labels[kind]; *rest != '\0'; rest += strlen(t.label) + 1) {
 			assert_int_equal(kith_node_tallies(n, &cursor, &t), 1);
 			assert_int_equal(t.kind, kind);

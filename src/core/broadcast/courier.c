@@ -49,8 +49,10 @@ bool kith_courier_verify(struct kith_node *n, struct kith_peer *from,
 	uint8_t hash[HASH_LEN];
 
 	if (!kith_bucket_take(&n->broadcasts->checks, n->now, KITH_BROADCAST_CHECKS_PER_S,
-			      KITH_BROADCAST_CHECKS_BURST))
+			      KITH_BROADCAST_CHECKS_BURST)) {
+		KITH_LIMIT(n, EVENT_RATE);
 		return false;
+	}
 	KITH_COUNT(n, signatures_checked);
 	hash_envelope(raw, hash);
 	if (kith_verify(origin->c.identity, KITH_LABEL_ENVELOPE, &n->cid, hash, sizeof(hash),

@@ -59,6 +59,8 @@ static void reply(struct kith_node *n, struct incoming *q)
 	else if (kith_bucket_take(&n->broadcasts->query_replies, n->now,
 				  KITH_BROADCAST_REPLIES_PER_S, KITH_BROADCAST_REPLIES_BURST))
 		kith_courier_direct(n, to, &q->reply);
+	else
+		KITH_LIMIT(n, EVENT_RATE);
 }
 
 static bool make_room(struct kith_node *n, const struct kith_peer *origin)

@@ -76,8 +76,10 @@ void kith_repair_on_announce(struct kith_node *n, void *owner)
 
 static bool take_reply(struct kith_node *n)
 {
-	return kith_bucket_take(&n->broadcasts->repairs, n->now, KITH_BROADCAST_REPLIES_PER_S,
-				KITH_BROADCAST_REPLIES_BURST);
+	return kith_within(n, KITH_LIMITED_EVENT_RATE,
+			   kith_bucket_take(&n->broadcasts->repairs, n->now,
+					    KITH_BROADCAST_REPLIES_PER_S,
+					    KITH_BROADCAST_REPLIES_BURST));
 }
 
 static void write_head(uint8_t *out, const struct kith_event_log *log)
@@ -131,8 +133,10 @@ void kith_repair_digest_in(struct kith_node *n, struct kith_peer *from, const st
 		kith_handoff_confirm(n, from, UINT32_MAX);
 		return;
 	}
-	if (!kith_bucket_take(&b->surveys, n->now, SURVEYS_PER_S, SURVEYS_PER_S))
+	if (!kith_bucket_take(&b->surveys, n->now, SURVEYS_PER_S, SURVEYS_PER_S)) {
+		KITH_LIMIT(n, EVENT_RATE);
 		return;
+	}
 	for (int i = 0; i < KITH_EVENT_RANGES; i++)
 		kith_put_u32(ranges + SUM_LEN * i, b->digests[i]);
 	kith_courier_send(
@@ -184,6 +188,8 @@ void kith_repair_heads_in(struct kith_node *n, struct kith_peer *from, const str
 		else if (kith_bucket_take(&n->broadcasts->first_fetches, n->now,
 					  FIRST_FETCHES_PER_S, HEADS_PER_MESSAGE))
 			send_fetch(n, from, &mid, epoch, 1);
+		else
+			KITH_LIMIT(n, EVENT_RATE);
 	}
 }
 
@@ -202,12 +208,16 @@ void kith_repair_sender_in(struct kith_node *n, struct kith_peer *from, const st
 	}
 	kith_mid_make(&mid, c.identity);
 	known = kith_journal_certificate(n, &mid);
-	if (kith_peer_find(n, &mid) != NULL || (known != NULL && known->c.serial >= c.serial) ||
-	    !kith_bucket_take(&b->checks, n->now, KITH_BROADCAST_CHECKS_PER_S,
-			      KITH_BROADCAST_CHECKS_BURST) ||
-	    kith_trust_judge(n, m->blob, NULL, &verified) != 0)
+	if (kith_peer_find(n, &mid) != NULL || (known != NULL && known->c.serial >= c.serial))
 		return;
+	if (!kith_bucket_take(&b->checks, n->now, KITH_BROADCAST_CHECKS_PER_S,
+			      KITH_BROADCAST_CHECKS_BURST) ||
+	    kith_trust_judge(n, m->blob, NULL, &verified) != 0) {
+		KITH_LIMIT(n, SENDER);
+		return;
+	}
 	if (known != NULL && !kith_replace_may_follow(n, verified, known)) {
+		KITH_LIMIT(n, SENDER);
 		kith_fact_unref(n, &verified->fact);
 		return;
 	}

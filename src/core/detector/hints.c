@@ -67,7 +67,7 @@ void kith_hints_add(struct kith_node *n, const struct kith_peer *p, const struct
 		&n->hints->queues[kith_peer_is_up(p) ? KITH_HINT_DOWN : KITH_HINT_UP];
 	void *list = q->list;
 
-	if (q->count == KITH_HINTS_WAITING ||
+	if (!kith_within(n, KITH_LIMITED_HINTS, q->count < KITH_HINTS_WAITING) ||
 	    !kith_mem_grow(&n->alloc, &list, &q->room, q->count + 1, sizeof(*q->list)))
 		return;
 	q->list = list;

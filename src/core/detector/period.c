@@ -119,7 +119,7 @@ static void ping_a_dead(struct kith_node *n)
 	if (p == NULL || !kith_budget_allows(n, p, KITH_TRAFFIC_STEP))
 		return;
 	is_thorough = kith_rng_below(&n->rng, KITH_DEAD_DIAL / 2) == 0;
-	has_room = !p->is_long_failed && kith_budget_has(n, p, KITH_TRAFFIC_EXTRA);
+	has_room = !p->is_long_failed && kith_budget_allows(n, p, KITH_TRAFFIC_EXTRA);
 	/* A node that receives nothing may be revoked, and only a stream would report that. */
 	if (kith_us_elapsed(n->peers->heard_datagram, n->now) > 4 * n->timing.period)
 		kith_partner_behind(n, p);

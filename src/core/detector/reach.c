@@ -106,8 +106,10 @@ void kith_reach_report_stall(struct kith_node *n, struct kith_peer *p, uint32_t 
 				     KITH_STALL_RELAYS * kith_rtt_expected_us(n, p) / 2);
 	/* An overloaded cluster is full of stalls. */
 	if (kith_load_lag_us(n) > 0 ||
-	    !kith_bucket_take(&n->probes->stalls, n->now, KITH_STALL_RATE, KITH_STALL_BURST))
+	    !kith_bucket_take(&n->probes->stalls, n->now, KITH_STALL_RATE, KITH_STALL_BURST)) {
+		KITH_LIMIT(n, STALL_RATE);
 		return;
+	}
 	/* Random peers alone would miss one member in 400. */
 	some[0] = kith_ring_successor(n);
 	if (some[0] == p)
@@ -137,4 +139,6 @@ void kith_reach_on_stalled(struct kith_node *n, struct kith_peer *from, const st
 	 * circle for ever. */
 	if (m->r < KITH_STALL_RELAYS)
 		kith_reach_report_stall(n, p, m->r + 1);
+	else
+		KITH_LIMIT(n, STALL_RELAYS);
 }

@@ -150,6 +150,8 @@ void kith_step_send(struct kith_node *n, struct kith_round *r, unsigned actions)
 	const bool has_room =
 		may_extras_help(n, r->target) && kith_budget_has(n, r->target, KITH_TRAFFIC_EXTRA);
 
+	if (!has_room && (actions & (KITH_DO_HELPERS | KITH_DO_INTRO)) != 0)
+		n->budgets->deferred[KITH_ACCOUNT_PROBE]++;
 	actions = useful_actions(n, r, actions, has_room);
 	if (actions & KITH_DO_PING)
 		send_ping(n, r, actions, has_room);

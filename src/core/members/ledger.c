@@ -117,8 +117,9 @@ bool kith_charge(struct kith_node *n, struct kith_peer *p, enum kith_charge what
 {
 	struct kith_ledger *l = kith_ledger(n, p);
 
-	return l != NULL && kith_bucket_take(&l->charges[what], n->now, charges[what].rate,
-					     charges[what].burst);
+	return l != NULL && kith_within(n, KITH_LIMITED_MEMBER_RATE,
+					kith_bucket_take(&l->charges[what], n->now, charges[what].rate,
+							 charges[what].burst));
 }
 
 bool kith_may_charge(const struct kith_node *n, const struct kith_peer *p, enum kith_charge what)

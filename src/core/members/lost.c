@@ -25,7 +25,7 @@ static struct kith_lost_addr *make_room(struct kith_node *n, bool has_stopped)
 	struct kith_lost *l = n->lost;
 	uint32_t start;
 
-	if (l->count < KITH_LOST_MAX)
+	if (kith_within(n, KITH_LIMITED_LOST, l->count < KITH_LOST_MAX))
 		return &l->table[l->count++];
 	start = kith_rng_below(&n->rng, KITH_LOST_MAX);
 	for (uint32_t i = 0; i < KITH_LOST_MAX; i++)

@@ -22,6 +22,25 @@
 #include "seal/identity.h"
 #include <kith/kith.h>
 
+/* Limits and refusals that struct kith_stats does not count. Columns: name, label of the metric. */
+#define KITH_LIMITED(X)                                                                            \
+	X(MEMBER_RATE, "member_rate")                                                              \
+	X(STALL_RATE, "stall_rate")                                                                \
+	X(STALL_RELAYS, "stall_relays")                                                            \
+	X(HINTS, "hints")                                                                          \
+	X(SYNCS, "syncs")                                                                          \
+	X(TREE, "tree")                                                                            \
+	X(LAZY_GOSSIP, "lazy_gossip")                                                              \
+	X(LOST, "lost")                                                                            \
+	X(EVENT_RATE, "event_rate")                                                                \
+	X(SENDER, "sender")
+enum kith_limited {
+#define X(name, label) KITH_LIMITED_##name,
+	KITH_LIMITED(X)
+#undef X
+		KITH_LIMITED_COUNT
+};
+
 struct kith_node {
 	struct kith_alloc alloc;
 	/* Configuration, copied. */
@@ -45,6 +64,7 @@ struct kith_node {
 	struct kith_rng rng;
 	struct kith_secret secret;
 	struct kith_stats stats;
+	uint64_t limited[KITH_LIMITED_COUNT];
 	struct kith_histogram probe_rtt; /* of direct answers */
 	struct kith_heap timers;
 	uint32_t timer_count;
@@ -116,5 +136,13 @@ struct kith_node {
 
 #define KITH_COUNT(n, name) ((n)->stats.name++)
 #define KITH_DROP(n, reason) ((n)->stats.drops.reason++)
+#define KITH_LIMIT(n, name) ((n)->limited[KITH_LIMITED_##name]++)
+
+/* Returns `allows`, the answer of a limit, and counts a refusal. */
+static inline bool kith_within(struct kith_node *n, enum kith_limited limit, bool allows)
+{
+	n->limited[limit] += !allows;
+	return allows;
+}
 
 #endif

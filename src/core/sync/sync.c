@@ -46,7 +46,7 @@ bool kith_sync_begin(struct kith_node *n, struct kith_stream *s)
 	s->sync->tells_words = s->is_revoked;
 	if (s->is_revoked)
 		s->sync->refusal = KITH_SEED_UNTRUSTED;
-	else if (n->syncs->answering >= KITH_SYNCS_MAX)
+	else if (!kith_within(n, KITH_LIMITED_SYNCS, n->syncs->answering < KITH_SYNCS_MAX))
 		s->sync->refusal = KITH_SEED_BUSY;
 	s->sync->is_counted = s->sync->refusal == KITH_SEED_JOINED;
 	n->syncs->answering += s->sync->is_counted ? 1 : 0;

@@ -248,7 +248,7 @@ void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk)
 	const size_t len_before = pk->len;
 	struct filling f;
 
-	if (n->gossip->count == 0 || !kith_budget_has(n, pk->to, kith_gossip_traffic(n)))
+	if (n->gossip->count == 0 || !kith_budget_allows(n, pk->to, kith_gossip_traffic(n)))
 		return;
 	f.pk = pk;
 	f.floods = floods(n) || (pk->to->record->body.flags & KITH_MEMBER_FETCHES) == 0;

@@ -28,7 +28,8 @@ void kith_tree_add(struct kith_node *n, uint32_t number, uint8_t depth)
 	struct kith_gossip *g = n->gossip;
 	struct kith_rumor *r = kith_rumor_at(g, number);
 
-	if (r->is_routed || g->pending_count == KITH_TREE_PENDING)
+	if (r->is_routed ||
+	    !kith_within(n, KITH_LIMITED_TREE, g->pending_count < KITH_TREE_PENDING))
 		return;
 	r->is_routed = r->is_pending = true;
 	r->depth = depth;
@@ -66,9 +67,12 @@ static bool add_routed(struct kith_node *n, struct kith_packet *pk, const struct
 
 static bool take_token(struct kith_node *n, const struct batch *b)
 {
-	return kith_bucket_take(&n->gossip->routed, n->now, KITH_TREE_RATE, KITH_TREE_RATE) ||
-	       (b->has_bad_news &&
-		kith_bucket_take(&n->gossip->reserve, n->now, KITH_TREE_RATE, KITH_TREE_RATE));
+	const bool has_token =
+		kith_bucket_take(&n->gossip->routed, n->now, KITH_TREE_RATE, KITH_TREE_RATE) ||
+		(b->has_bad_news &&
+		 kith_bucket_take(&n->gossip->reserve, n->now, KITH_TREE_RATE, KITH_TREE_RATE));
+
+	return kith_within(n, KITH_LIMITED_TREE, has_token);
 }
 
 static void hand_over(struct kith_node *n, const struct batch *b, struct kith_peer *to,

@@ -95,7 +95,8 @@ void kith_rumor_add(struct kith_node *n, uint32_t *r, struct kith_fact *record, 
 	uint32_t at;
 
 	kith_rumor_drop(n, r, record);
-	if (lane == KITH_LANE_LAZY && n->gossip->lazy_count >= KITH_GOSSIP_LAZY_MAX)
+	if (lane == KITH_LANE_LAZY &&
+	    !kith_within(n, KITH_LIMITED_LAZY_GOSSIP, n->gossip->lazy_count < KITH_GOSSIP_LAZY_MAX))
 		kith_rumor_remove(n, most_sent(n, lane));
 	if (n->gossip->count >= KITH_GOSSIP_MAX)
 		make_room(n);

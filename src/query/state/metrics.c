@@ -220,6 +220,8 @@ static void tallies(struct scrape *m)
 					 "account", "times that the budget held something back, by account"},
 		[KITH_TALLY_BUDGET] = {"kith_budget_bytes_per_second", "kith_budget_bytes_per_second",
 				       "gauge", "zone", "the rate that may be sent to each zone now"},
+		[KITH_TALLY_LIMITED] = {"kith_protocol_limited", "kith_protocol_limited_total", "counter",
+					"limit", "times that a limit of the protocol refused something"},
 	};
 	struct kith_tally t;
 	int kind = -1;

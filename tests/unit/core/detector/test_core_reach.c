@@ -116,6 +116,7 @@ static void a_report_ends_after_ten_relays(void **state)
 	fix_run(&f, KITH_MS);
 	assert_int_equal(person_heard(&f, target, KITH_MSG_PING, NULL), 1);
 	assert_int_equal(reports_sent(), 0);
+	assert_int_equal(f.n->limited[KITH_LIMITED_STALL_RELAYS], 1);
 	m.r--;
 	person_say(&f, reporter, &m);
 	assert_int_equal(reports_sent(), KITH_STALL_FANOUT);
@@ -134,6 +135,7 @@ static void a_liar_causes_few_reports_and_no_silence(void **state)
 	}
 	fix_run(&f, KITH_SECOND);
 	assert_int_equal(relayed, KITH_STALL_BURST * KITH_STALL_FANOUT);
+	assert_int_equal(f.n->limited[KITH_LIMITED_MEMBER_RATE], PEOPLE - 1 - KITH_STALL_BURST);
 	for (uint32_t i = 1; i < PEOPLE; i++)
 		assert_false(shown(&people[i]).silent);
 }

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/members/budget.h"
+#include "core/detector/step.h"
+#include "core/transport/gossip.h"
 #include "unit/core/core_fix.h"
 
 enum {
@@ -103,6 +105,23 @@ static void accounts_are_separate(void **state)
 	assert_int_equal(f.n->budgets->deferred[KITH_ACCOUNT_RELAY], 0);
 	pass(250 * KITH_MS); /* the debt for data is limited */
 	assert_true(kith_budget_has(f.n, near, KITH_TRAFFIC_SYNC));
+}
+
+static void omitted_extras_and_gossip_count_as_deferred(void **state)
+{
+	struct kith_round round = {.target = near, .kind = KITH_ROUND_EXPRESS};
+	const uint64_t *deferred = f.n->budgets->deferred;
+	struct kith_packet pk;
+
+	(void)state;
+	kith_budget_spend(f.n, near, KITH_TRAFFIC_STEP, PROBE_BYTES_PER_S / 2);
+	kith_step_send(f.n, &round, KITH_DO_HELPERS);
+	assert_int_equal(round.helper_count, 0);
+	assert_int_equal(deferred[KITH_ACCOUNT_PROBE], 1);
+	kith_budget_spend(f.n, near, KITH_TRAFFIC_SYNC, 1 << 30);
+	assert_true(kith_packet_begin_for(f.n, &pk, near, KITH_TRAFFIC_VITAL));
+	kith_gossip_fill(f.n, &pk);
+	assert_int_equal(deferred[KITH_ACCOUNT_DATA], 1);
 }
 
 static void the_rate_falls_fast_and_rises_slowly(void **state)
@@ -251,6 +270,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(lower_priorities_stop_first),
 		TEST(accounts_are_separate),
+		TEST(omitted_extras_and_gossip_count_as_deferred),
 		TEST(the_rate_falls_fast_and_rises_slowly),
 		TEST(random_loss_leaves_a_usable_rate),
 		TEST(much_data_causes_one_probe_of_its_path),

@@ -248,7 +248,8 @@ static void tallies_have_one_family_for_each_kind(void **state)
 	static const struct kith_tally tallies[] = {
 		{KITH_TALLY_ROUNDS, "final", 1},  {KITH_TALLY_ROUNDS, "period", 2},
 		{KITH_TALLY_BYTES, "vital", 3},	  {KITH_TALLY_DEFERRED, "data", 4},
-		{KITH_TALLY_BUDGET, "", 2096000}, {KITH_TALLY_BUDGET, "b", 2500}};
+		{KITH_TALLY_BUDGET, "", 2096000}, {KITH_TALLY_BUDGET, "b", 2500},
+		{KITH_TALLY_LIMITED, "hints", 5}};
 	const char *text;
 
 	(void)state;
@@ -260,6 +261,7 @@ static void tallies_have_one_family_for_each_kind(void **state)
 		    "kith_rounds_by_cause_total{cause=\"period\"} 2\n");
 	holds(text, "\nkith_budget_spent_bytes_total{account=\"vital\"} 3\n");
 	holds(text, "\nkith_budget_deferred_total{account=\"data\"} 4\n");
+	holds(text, "\nkith_protocol_limited_total{limit=\"hints\"} 5\n");
 	holds(text, "\n# TYPE kith_budget_bytes_per_second gauge\n"
 		    "kith_budget_bytes_per_second{zone=\"\"} 2096000\n"
 		    "kith_budget_bytes_per_second{zone=\"b\"} 2500\n");
