@@ -15,6 +15,8 @@ A pattern of None expects nothing. The host is then not asked for its status unt
 import dataclasses
 from typing import Callable, Optional
 
+import troubles_local as local
+
 # How kith words each cause. A row fails if kith names one that is not in its may_name.
 CAUSES = {
     "firewall": r"firewall",
@@ -51,6 +53,22 @@ def start(lab):
 
 
 TROUBLES = [
+    # ---- local to one host
+    Trouble("check_fails", local.fail_check, local.pass_check,
+            status=r"\Ahealthy: (?s:.*)note check_failing -: .*web is critical: no database -> kith check",
+            peer_status=r"\Ahealthy: \nnote service_unavailable -: web has no usable .*: critical on h3",
+            why=r"\Aalive answers:", log=r'service\.unhealthy .*web health=critical why="no database"',
+            afterwards={"log": r"service\.unhealthy(?s:.*)service\.changed .*web health=passing"}),
+    Trouble("reload_fails", local.misspell_setting, local.correct_setting,
+            status=r"problem reload_failed -: .*kith\.conf:2 -> kith config check",
+            peer_status=r"\Ahealthy: \Z", log=r"reload-failed .*unknown setting 'ttls'"),
+    Trouble("unreadable_file", local.hide_file, local.share_file,
+            status=r"problem reload_failed -: .*db\.conf: .*Permission denied -> kith config check",
+            peer_status=r"\Ahealthy: \Z", log=r"reload-failed .*db\.conf: .*Permission denied"),
+    Trouble("http_connections", local.open_connections, local.close_connections,
+            status=r"note limit_reached -: .*one remote host has 200 -> .*fewer connections",
+            peer_status=r"\Ahealthy: \Z", log=r"limit\.reached counter=limits\.http_host_connections"),
+
     # ---- a host or its daemon is gone
     Trouble("crash", lambda lab: lab.host.kill(), start,
             peer_status=r"problem member_failed h3: .* -> kith why h3",
