@@ -12,7 +12,7 @@
 #include <string.h>
 
 enum { OWNER = 1, HOSTS = 5, JOBS = 200, LONG_TAG_BYTES = 2000 };
-enum state { PASSING, WEIGHTLESS, WARNING, CRITICAL, DRAINED, REMOVED };
+enum state { PASSING, WARNING, WEIGHTLESS, CRITICAL, DRAINED, REMOVED };
 
 /* The instances first to end - 1, as all other members should list them. */
 struct wish {
@@ -127,7 +127,7 @@ static void bad_news_overtakes_a_deployment(void **state)
 	assert_int_equal(kith_node_services_queued(cluster_node(c, OWNER), NULL), JOBS);
 	assert_int_equal(kith_node_services_queued(cluster_node(c, OWNER), "job-7"), 1);
 	assert_int_equal(kith_node_services_queued(cluster_node(c, OWNER), "other"), 0);
-	for (enum state s = WEIGHTLESS; s <= REMOVED; s++)
+	for (enum state s = WARNING; s <= REMOVED; s++)
 		publish(c, (struct wish){JOBS - s, JOBS - s + 1, s, 4}, 500 * MS);
 	await(c, (struct wish){0, JOBS - REMOVED, PASSING, 4}, 22 * S);
 	assert_int_equal(kith_node_services_queued(cluster_node(c, OWNER), NULL), 0);

@@ -163,7 +163,7 @@ void kith_budget_missed(struct kith_node *n, const struct kith_peer *p, kith_us 
 	if (kith_rtt_slow_percent(n, p) >= KITH_HEAVY_LOSS_PERCENT && blames_path(n, p) &&
 	    level_of(b) >= KITH_RANDOM_LOSS_LEVEL) {
 		set_level(n, p, KITH_RANDOM_LOSS_LEVEL, "lost");
-		b->raise_at = n->now + 2 * n->timing.period;
+		b->raise_at = kith_us_max(b->raise_at, n->now + 2 * n->timing.period);
 	}
 	if ((!kith_budget_is_silent(n, p) && (kith_rtt_is_prompt(n, p) || !blames_path(n, p))) ||
 	    n->now < b->lower_at || level_of(b) == 0)
