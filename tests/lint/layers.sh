@@ -100,7 +100,7 @@ symbols_of() {
 	memory="$memory|str(n?len|n?cmp|r?chr|str|c?spn)"
 	case $1 in
 	base | core | lib) echo "^($quiet|$memory)\$" ;;
-	wire) echo "^($quiet|$memory|msgpack_[a-z0-9_]+)\$" ;;
+	wire) echo "^($quiet|$memory|msgpack_[a-z0-9_]+|ntoh[ls])\$" ;;
 	seal) echo "^($quiet|$memory|crypto_[a-z0-9_]+|sodium_[a-z0-9_]+|randombytes_buf_deterministic)\$" ;;
 	query) echo . ;;
 	esac
