@@ -167,6 +167,8 @@ libkith_core_la_SOURCES = \
 	%D%/services/catalogue_digest.c \
 	%D%/services/parts.c \
 	%D%/services/parts.h \
+	%D%/services/severity.c \
+	%D%/services/severity.h \
 	%D%/sync/compare.c \
 	%D%/sync/compare.h \
 	%D%/sync/feedback.c \

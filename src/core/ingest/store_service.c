@@ -8,6 +8,7 @@
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
+#include "core/services/severity.h"
 #include "core/transport/gossip.h"
 #include "core/trust/fact.h"
 #include "core/trust/rumor.h"

@@ -8,6 +8,7 @@
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
 #include "core/services/parts.h"
+#include "core/services/severity.h"
 #include "core/transport/gossip.h"
 #include "core/transport/tree.h"
 #include "core/trust/fact.h"
@@ -338,10 +339,11 @@ static int drop_parts(struct kith_node *n, const uint8_t service[KITH_SERVICE_KE
 }
 
 /* Until this process has signed its services, members may list them as passing, from before a restart. */
-static bool is_bad_news(const struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY], int severity)
+static bool is_bad_news(const struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY],
+			enum kith_severity severity)
 {
 	if (!kith_own_is_started(n) || n->offers->epoch != n->own->epoch)
-		return severity > 0;
+		return severity > KITH_SEVERITY_PASSING;
 	return kith_offer_is_worsened(kith_catalogue_find(n, n->own->peer, key), severity);
 }
 

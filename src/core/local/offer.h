@@ -10,7 +10,7 @@
  * after the first few times, with what it says then; all together as fast as others take them. Each life
  * signs all of them anew.
  *
- * Bad news is a change to a worse state; see kith_service_severity(). It is urgent:
+ * Bad news is a change to a worse state; see core/services/severity.h. It is urgent:
  * - It is signed first, and may go beyond the burst of other changes, up to the receivers' limit.
  * - It is gossiped in a higher lane, and a restart waits for that.
  * It cannot starve other changes, because an instance gets worse only a few times unless one of those

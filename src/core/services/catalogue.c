@@ -598,23 +598,3 @@ void kith_catalogue_check(const struct kith_node *n)
 	}
 	KITH_ASSERT(all == c->count && live == c->live && all_listed == c->listed && wholes == c->wholes);
 }
-
-int kith_record_severity(const struct kith_service_record *s)
-{
-	const struct kith_service_body body = kith_service_body_of(s);
-
-	return kith_service_severity(s->flags, &body);
-}
-
-bool kith_offer_is_worsened(const struct kith_service_entry *o, int severity)
-{
-	return o != NULL && (severity > kith_record_severity(o->record) ||
-			     (o->whole != NULL && severity > kith_record_severity(o->whole)));
-}
-
-bool kith_offer_is_spreading(const struct kith_node *n, const struct kith_service_entry *o)
-{
-	const struct kith_rumor *r = o != NULL ? kith_rumor_of(n, o->rumor, &o->record->fact) : NULL;
-
-	return r != NULL && r->lane == KITH_LANE_RECORD;
-}

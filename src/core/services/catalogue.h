@@ -93,22 +93,6 @@ uint64_t kith_catalogue_leaf(const struct kith_node *n, const struct kith_peer *
 /* Whether this record, of the owner's present epoch, is newer than what is held of its key. */
 bool kith_catalogue_is_news(const struct kith_node *n, const struct kith_peer *owner,
 			    const uint8_t key[KITH_SERVICE_KEY], uint32_t seq, struct kith_bytes record);
-/* Orders the states of a service by the answers that omit it: passing is 0, then come warning, a weight
- * of 0, critical, drained and deleted. */
-static inline int kith_service_severity(uint8_t flags, const struct kith_service_body *body)
-{
-	const int state = (flags & KITH_SERVICE_DELETED) != 0       ? KITH_SERVICE_HEALTH_COUNT + 1
-			  : (flags & KITH_SERVICE_MAINTENANCE) != 0 ? KITH_SERVICE_HEALTH_COUNT
-								    : body->health;
-
-	return state < KITH_SERVICE_CRITICAL && body->weight == 0 ? 2 * KITH_SERVICE_CRITICAL - 1 : 2 * state;
-}
-int kith_record_severity(const struct kith_service_record *s);
-/* Returns whether a record of this severity would take the entry's instance out of some answer. */
-bool kith_offer_is_worsened(const struct kith_service_entry *o, int severity);
-/* Returns whether bad news of the entry is still being gossiped. A record that replaces it inherits its
- * lane, because members that missed the bad news learn it from that record. */
-bool kith_offer_is_spreading(const struct kith_node *n, const struct kith_service_entry *o);
 /* Whether there is room for one of that number, or an older one would make some. */
 bool kith_catalogue_has_room(const struct kith_node *n, const struct kith_peer *owner,
 			     const uint8_t key[KITH_SERVICE_KEY], uint32_t seq, bool is_deleted);
