@@ -335,6 +335,8 @@ KITH_API KITH_MUST_USE int kith_node_leave(struct kith_node *n, kith_us now);
 /* Says that we restart and are back within `back_s` seconds (1 to 300); LEAVE_DONE follows.
  * KITH_EINVAL, KITH_ESTATE (after a leave or a restart). */
 KITH_API KITH_MUST_USE int kith_node_restart(struct kith_node *n, kith_us now, uint16_t back_s);
+/* The same, and reports that the whole host shuts down: see kith_member.shutdown. */
+KITH_API KITH_MUST_USE int kith_node_shutdown(struct kith_node *n, kith_us now, uint16_t back_s);
 /* New tags, as in kith_config.tags. KITH_EINVAL, KITH_ETOOBIG, KITH_ESTATE. */
 KITH_API KITH_MUST_USE int kith_node_tags(struct kith_node *n, kith_us now,
 					  struct kith_bytes tags);
@@ -426,8 +428,9 @@ struct kith_member {
 	bool indirect;             /* it answers, but through other members alone */
 	bool disputed;             /* suspected and refuting, again and again: concluded of slowly */
 	bool quarantined;          /* it came back from failed too often: its changes are no events */
-	kith_us released;          /* if so: when that ends, if it keeps still; else KITH_NEVER */
-	uint16_t back_s;           /* RESTARTING: announced absence, seconds */
+	bool shutdown;             /* with back_s: it announced that its host shuts down */
+	kith_us released;          /* quarantined: when that ends, if it keeps still; else KITH_NEVER */
+	uint16_t back_s;           /* announced absence, seconds; it stays if the member then fails */
 	bool silent;               /* it is up or restarting, and this node's last probe of it failed;
 	                            * false after two silences that it ended within ten minutes */
 	bool unconfirmed;          /* a peer or the snapshot reports it as failed, and this node has not
@@ -507,6 +510,25 @@ struct kith_feedback {
 	                           * they do when the cluster key is unknown to them */
 };
 KITH_API void kith_node_feedback(const struct kith_node *n, struct kith_feedback *f);
+
+/* What goes wrong between this node and one member. For diagnosis only: no status depends on it. */
+enum kith_symptom_kind {
+	KITH_SYMPTOM_NO_UDP,       /* it answered the last probes over TCP only */
+	KITH_SYMPTOM_NO_TCP,       /* it is alive, but the last connections to it were not accepted */
+	KITH_SYMPTOM_NO_TCP_THERE, /* it reports the same about this node */
+	KITH_SYMPTOM_CLOCK         /* the clocks are so far apart that one refuses the other's records */
+};
+struct kith_symptom {
+	struct kith_mid mid;
+	enum kith_symptom_kind kind;
+	uint32_t count;        /* observations in a row; a single one may be chance */
+	kith_us last;          /* the last of them, at most ten minutes ago */
+	int64_t clock_ahead_s; /* CLOCK: the member's clock less the local one */
+};
+/* Walks the most recent symptoms, as kith_node_members() walks the members. The node opens few
+ * connections, so use kith_node_ping() to confirm or clear KITH_SYMPTOM_NO_TCP. */
+KITH_API KITH_MUST_USE int kith_node_symptoms(const struct kith_node *n, uint32_t *cursor,
+					      struct kith_symptom *s);
 
 /* The counters. */
 KITH_API void kith_node_stats(const struct kith_node *n, struct kith_stats *s);

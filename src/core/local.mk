@@ -119,6 +119,8 @@ libkith_core_la_SOURCES = \
 	%D%/members/silence.c \
 	%D%/members/silence.h \
 	%D%/members/sweep.c \
+	%D%/members/symptoms.c \
+	%D%/members/symptoms.h \
 	%D%/members/talk.c \
 	%D%/members/talk.h \
 	%D%/members/tomb.c \

@@ -35,6 +35,7 @@ static void describe(const struct kith_node *n, const struct kith_peer *p, struc
 	m->rtt = p->is_self ? 0 : talk != NULL ? talk->rtt_us : -1;
 	kith_evidence_weigh(n, p, &m->evidence, &m->need);
 	m->back_s = r->body.back_s;
+	m->shutdown = m->back_s > 0 && (r->body.flags & KITH_MEMBER_SHUTDOWN) != 0;
 	m->has_coordinate = coord != NULL;
 	if (coord != NULL)
 		m->coordinate = *coord;
@@ -132,6 +133,19 @@ int kith_node_seeds(const struct kith_node *n, uint32_t *cursor, struct kith_see
 void kith_node_feedback(const struct kith_node *n, struct kith_feedback *f)
 {
 	kith_feedback_read(n, f);
+}
+
+int kith_node_symptoms(const struct kith_node *n, uint32_t *cursor, struct kith_symptom *s)
+{
+	while (*cursor < KITH_SYMPTOMS_MAX) {
+		*s = n->symptoms->table[(*cursor)++];
+		if (kith_symptom_is_current(n, s))
+			return 1;
+	}
+	while (*cursor - KITH_SYMPTOMS_MAX < n->clocks->count)
+		if (kith_clocks_symptom(n, (*cursor)++ - KITH_SYMPTOMS_MAX, s))
+			return 1;
+	return 0;
 }
 
 void kith_node_stats(const struct kith_node *n, struct kith_stats *s)

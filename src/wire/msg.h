@@ -57,7 +57,8 @@
 	X(DIFFER, differ, 34, "fB", "members of that range that are failed only there, or only here") \
 	X(GONE, gone, 35, "Meqtf", "the member with this record failed or left so many milliseconds ago") \
 	X(STALLED, stalled, 38, "Mer", "this member accepts connections but does not answer") \
-	X(SENDER, sender, 41, "B", "the certificate of the origin of the user events that follow")
+	X(SENDER, sender, 41, "B", "the certificate of the origin of the user events that follow") \
+	X(NO_TCP, no_tcp, 42, "", "the sender of the ack cannot connect to the receiver")
 /* Kind 11 stays unassigned: the test vectors use it as an unknown kind. */
 enum kith_msg_kind {
 #define X(upper, lower, number, fields, help) KITH_MSG_##upper = number,

@@ -63,7 +63,7 @@ enum kith_member_state {
 };
 enum kith_member_flag {
 	KITH_MEMBER_EMBEDDED = 1 << 0,  /* lives in an application */
-	KITH_MEMBER_LEAF = 1 << 1,      /* reserved */
+	KITH_MEMBER_SHUTDOWN = 1 << 1,  /* RESTARTING: the whole host shuts down */
 	KITH_MEMBER_EPHEMERAL = 1 << 2, /* forgotten soon after it failed */
 	KITH_MEMBER_FETCHES = 1 << 3    /* understands `have` and `fetch` */
 };

@@ -24,6 +24,7 @@ story_tests += %D%/story_gone
 story_tests += %D%/story_lost
 story_tests += %D%/story_ping
 story_tests += %D%/story_queries
+story_tests += %D%/story_symptoms
 story_tests += %D%/story_ticket
 
 # Those of many runs, for a median or for luck's sake: contrib/check runs them optimised, full both ways.

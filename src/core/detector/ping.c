@@ -7,6 +7,7 @@
 #include "core/detector/relay.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
+#include "core/members/symptoms.h"
 #include "core/members/trace.h"
 #include "core/members/zone.h"
 #include "core/runtime/state.h"
@@ -210,6 +211,8 @@ bool kith_ping_on_tcp(struct kith_node *n, uint64_t stream, enum kith_seed_resul
 		if (g->stream != stream || !is_open(g, KITH_PING_TCP))
 			continue;
 		g->stream = 0;
+		if (result == KITH_SEED_REFUSED || result == KITH_SEED_TIMEOUT)
+			kith_symptom_on_dial(n, &g->target, false);
 		way_end(n, g, KITH_PING_TCP, tcp_result(result), &g->addrs[0]);
 		return true;
 	}
@@ -221,8 +224,10 @@ void kith_ping_on_timer(struct kith_node *n, void *owner)
 {
 	struct kith_ping *g = owner;
 
-	if (g->stream != 0)
+	if (g->stream != 0) {
+		kith_symptom_on_dial(n, &g->target, kith_stream_is_accepted(n, g->stream));
 		kith_stream_abandon(n, g->stream);
+	}
 	g->stream = 0;
 	if (is_open(g, KITH_PING_DIRECT))
 		way_end(n, g, KITH_PING_DIRECT, KITH_PING_SILENT, &g->addrs[0]);

@@ -20,6 +20,7 @@
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/members/rtt.h"
+#include "core/members/symptoms.h"
 #include "core/members/trace.h"
 #include "core/members/zone.h"
 #include "core/runtime/state.h"
@@ -327,6 +328,7 @@ bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct
 
 	if (r == NULL)
 		return false;
+	kith_symptom_clear(n, &from->record->mid, KITH_SYMPTOM_NO_UDP);
 	if (is_in_time) { /* a late ack shows an old clock */
 		kith_clocks_ack(n, &from->record->mid, m->t);
 		kith_rotate_answered(n);
@@ -397,6 +399,7 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 		kith_partner_behind(n, r->target);
 		kith_budget_heard(n, r->target); /* a blocked port is no congestion */
 		succeed(n, r, true);
+		kith_symptom_add(n, &r->target->record->mid, KITH_SYMPTOM_NO_UDP);
 		r->is_overdue = true; /* datagrams may only be slow, and the estimate must learn that */
 		kith_rotate_deaf(n);
 		return;

@@ -144,6 +144,16 @@ bool kith_clocks_are_far(const struct kith_node *n)
 	return magnitude(signs_ahead_s(n)) > KITH_RECORD_SLACK_S;
 }
 
+bool kith_clocks_symptom(const struct kith_node *n, uint32_t at, struct kith_symptom *s)
+{
+	const struct kith_clock_heard *h = &n->clocks->heard[at];
+	const int64_t accepted_s = KITH_RECORD_FUTURE_S + KITH_RECORD_SLACK_S - KITH_RECORD_LIFE_S;
+
+	*s = (struct kith_symptom){h->mid, KITH_SYMPTOM_CLOCK, 1, h->at, -h->ahead_s};
+	return kith_us_elapsed(h->at, n->now) <= KITH_CLOCK_FRESH &&
+	       magnitude(h->ahead_s - ahead_of_belief_s(n)) >= accepted_s;
+}
+
 /* True: the time we sign by was far from where it is, and is like that of the others now, as far as it
  * is known. What was signed by the wrong one may be taken for expired, or from the future. */
 static bool mend(struct kith_node *n)

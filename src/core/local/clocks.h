@@ -17,7 +17,7 @@
 #define KITH_CORE_CLOCKS_H
 
 #include "core/runtime/limits.h"
-#include <kith/types.h>
+#include <kith/kith.h>
 #include <stdbool.h>
 
 struct kith_node;
@@ -46,6 +46,8 @@ void kith_clocks_ack(struct kith_node *n, const struct kith_mid *mid, uint32_t c
 void kith_clocks_hello(struct kith_node *n, const struct kith_mid *mid, uint32_t unix_s);
 /* The time we sign by is so far from the others' that they may refuse what we sign. */
 bool kith_clocks_are_far(const struct kith_node *n);
+/* Fills in s, and returns true, if heard[at] is recent and too far away to exchange records. */
+bool kith_clocks_symptom(const struct kith_node *n, uint32_t at, struct kith_symptom *s);
 /* Our own was told anew, or what we believe the time to be while nobody vouches for it (floor.h): they
  * show this much more than by the time that passed. */
 void kith_clocks_moved(struct kith_node *n, int64_t wall_by_ms, int64_t now_by_ms);

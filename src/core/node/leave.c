@@ -20,6 +20,21 @@ void kith_leave_fini(struct kith_node *n)
 	kith_timer_fini(n, &n->leave->timer);
 }
 
+int kith_node_shutdown(struct kith_node *n, kith_us now, uint16_t back_s)
+{
+	int error;
+
+	if (n == NULL)
+		return KITH_EINVAL;
+	if (n->leave->is_leaving)
+		return KITH_ESTATE;
+	n->own->body.flags |= KITH_MEMBER_SHUTDOWN;
+	error = kith_node_restart(n, now, back_s);
+	if (error != 0)
+		n->own->body.flags &= (uint8_t)~KITH_MEMBER_SHUTDOWN;
+	return error;
+}
+
 static void done(struct kith_node *n)
 {
 	struct kith_event e = {.kind = KITH_EVENT_LEAVE_DONE};

@@ -61,7 +61,7 @@ static bool begin_ack(struct kith_node *n, struct kith_packet *pk, struct kith_p
 	kith_verdicts_add_digest(n, pk);
 	if (!kith_packet_add(pk, ack))
 		return false;
-	kith_feedback_add_quarantine(pk);
+	kith_feedback_add_notices(n, pk);
 	return true;
 }
 
@@ -144,6 +144,7 @@ static void on_ack(struct kith_node *n, const struct context *c, const struct ki
 	const bool is_of_ping = kith_ping_on_ack(n, c->from, m, c->helper != NULL);
 
 	kith_feedback_on_quarantine(n, c->from, false); /* unless `quarantined` follows */
+	kith_symptom_clear(n, &c->from->record->mid, KITH_SYMPTOM_NO_TCP_THERE); /* or `no_tcp` */
 	/* Who was not asked says nothing: it could say our own root again and again. */
 	if (is_of_round || is_of_ping || is_of_dead)
 		kith_partner_root(n, c->from, !is_same);
@@ -171,6 +172,12 @@ static void on_quarantined(struct kith_node *n, const struct context *c, const s
 {
 	(void)m;
 	kith_feedback_on_quarantine(n, c->from, true);
+}
+
+static void on_no_tcp(struct kith_node *n, const struct context *c, const struct kith_msg *m)
+{
+	(void)m;
+	kith_symptom_add(n, &c->from->record->mid, KITH_SYMPTOM_NO_TCP_THERE);
 }
 
 static void on_nack(struct kith_node *n, const struct context *c, const struct kith_msg *m)
@@ -324,6 +331,7 @@ static const struct {
 	{KITH_MSG_INTRO, on_intro}, {KITH_MSG_WANT, on_want},       {KITH_MSG_PUT, on_put},
 	{KITH_MSG_GOT, on_got},     {KITH_MSG_NAMES, on_names},   {KITH_MSG_BACK, on_ping},
 	{KITH_MSG_QUARANTINED, on_quarantined},
+	{KITH_MSG_NO_TCP, on_no_tcp},
 	{KITH_MSG_HAVE, on_have},
 	{KITH_MSG_FETCH, on_fetch},
 	{KITH_MSG_FAILED, on_failed},

@@ -47,6 +47,7 @@
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/members/rtt.h"
+#include "core/members/symptoms.h"
 #include "core/members/talk.h"
 #include "core/members/tomb.h"
 #include "core/members/trace.h"
@@ -100,6 +101,7 @@ struct kith_node_block {
 	struct kith_pings pings;
 	struct kith_expulsions expulsions;
 	struct kith_feedback_state feedback;
+	struct kith_symptoms symptoms;
 	struct kith_syncs syncs;
 	struct kith_packets packets;
 	struct kith_leave leave;

@@ -135,6 +135,7 @@ void kith_wiring_connect(struct kith_node_block *b)
 	n->pings = &b->pings;
 	n->expulsions = &b->expulsions;
 	n->feedback = &b->feedback;
+	n->symptoms = &b->symptoms;
 	n->syncs = &b->syncs;
 	n->packets = &b->packets;
 	n->leave = &b->leave;

@@ -60,6 +60,7 @@ enum {
 	KITH_FLAP_QUARANTINE = 3000,
 	/* A report that the local node is quarantined lasts this many periods, unless it is repeated. */
 	KITH_FEEDBACK_PERIODS = 30,
+	KITH_SYMPTOMS_MAX = 16,
 	/* Refutations in a row that make a member a disputed one; and how many S it is then left alone. */
 	KITH_DISPUTED = 2,
 	KITH_DISPUTE_WAIT = 4,
@@ -248,6 +249,8 @@ enum { KITH_HELPERS = 3, KITH_HELPERS_LOSSY = 5, KITH_HELPERS_MAX = 8 };
 enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 
 /* Strangers can send as much as they like: of each reason to drop it one a minute is told. */
+#define KITH_SYMPTOM_LIFE (600 * KITH_SECOND)
+#define KITH_SYMPTOM_DIAL_GAP (5 * KITH_SECOND) /* failed connections closer together count once */
 #define KITH_STRANGER_GAP (60 * KITH_SECOND)
 #define KITH_DELEGATION_WAIT (10 * KITH_SECOND) /* until an unknown authority is reported */
 #define KITH_RTT_MAX (5 * KITH_SECOND) /* a longer round trip counts as this: the handshake's limit */

@@ -123,6 +123,7 @@ struct kith_node {
 
 	/* sync/ */
 	struct kith_feedback_state *feedback;
+	struct kith_symptoms *symptoms;
 	struct kith_syncs *syncs;
 
 	/* broadcast/ */

@@ -4,6 +4,8 @@
 #include "base/addr.h"
 #include "core/members/flap.h"
 #include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/members/symptoms.h"
 #include "core/runtime/state.h"
 #include "core/sync/sync.h"
 #include "core/transport/packet.h"
@@ -44,12 +46,16 @@ bool kith_feedback_on_seen(struct kith_node *n, struct kith_stream *s, const str
 	return true;
 }
 
-void kith_feedback_add_quarantine(struct kith_packet *pk)
+void kith_feedback_add_notices(const struct kith_node *n, struct kith_packet *pk)
 {
-	static const struct kith_msg notice = {.kind = KITH_MSG_QUARANTINED};
+	static const struct kith_msg quarantined = {.kind = KITH_MSG_QUARANTINED};
+	static const struct kith_msg no_tcp = {.kind = KITH_MSG_NO_TCP};
+	const struct kith_symptom *s = kith_symptom_find(n, &pk->to->record->mid, KITH_SYMPTOM_NO_TCP);
 
 	if (kith_flap_is_quarantined(pk->to))
-		kith_packet_add(pk, &notice);
+		kith_packet_add(pk, &quarantined);
+	if (s != NULL && s->count > 1)
+		kith_packet_add(pk, &no_tcp);
 }
 
 void kith_feedback_on_quarantine(struct kith_node *n, const struct kith_peer *by, bool is_on)
@@ -65,9 +71,26 @@ void kith_feedback_on_quarantine(struct kith_node *n, const struct kith_peer *by
 	}
 }
 
+/* A seed is dialled by its address, and may have introduced itself by datagram since. */
+static const struct kith_mid *dialled_member(const struct kith_node *n, const struct kith_stream *s)
+{
+	if (s->purpose != KITH_STREAM_FOR_SEED || s->state != KITH_STREAM_CONNECTING)
+		return &s->want;
+	for (uint32_t i = 0; i < n->peers->count; i++) {
+		const struct kith_peer *p = kith_ring_at(n, i);
+
+		if (!p->is_self && kith_peer_is_up(p) && kith_peer_lists(p, &s->addr) >= 0)
+			return &p->record->mid;
+	}
+	return &s->want;
+}
+
 void kith_feedback_on_end(struct kith_node *n, const struct kith_stream *s,
 			  enum kith_seed_result result)
 {
+	/* The detector dials only a member that is silent, so its failure shows nothing about TCP. */
+	if (s->state != KITH_STREAM_CONNECTING || s->purpose != KITH_STREAM_FOR_PROBE)
+		kith_symptom_on_dial(n, dialled_member(n, s), s->state != KITH_STREAM_CONNECTING);
 	if (s->purpose != KITH_STREAM_FOR_PEER && s->is_proven)
 		n->feedback->hangups = 0;
 	else if (s->state == KITH_STREAM_WAITS_M2 && s->rx_len == 0 && result == KITH_SEED_CLOSED &&

@@ -5,6 +5,7 @@
  * - The responder of a synchronisation sends `seen` if the caller does not advertise its source
  *   address. It goes by stream, because no datagram reaches a host that advertises a wrong address.
  * - An ack to a quarantined member is followed by `quarantined`.
+ * - An ack to a member that accepts no connections is followed by `no_tcp`.
  * - A peer that does not know the cluster key closes the stream after the first message.
  */
 #ifndef KITH_CORE_FEEDBACK_H
@@ -24,11 +25,11 @@ struct kith_feedback_state {
 bool kith_feedback_seen(const struct kith_node *n, const struct kith_stream *s, struct kith_msg *m);
 /* Handles `seen`. Returns false if it is malformed. */
 bool kith_feedback_on_seen(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m);
-/* Adds `quarantined` behind an ack, if the receiver is quarantined here. */
-void kith_feedback_add_quarantine(struct kith_packet *pk);
+/* Adds `quarantined` and `no_tcp` behind an ack, if they apply to the receiver. */
+void kith_feedback_add_notices(const struct kith_node *n, struct kith_packet *pk);
 /* Records whether `by` quarantines the local node. */
 void kith_feedback_on_quarantine(struct kith_node *n, const struct kith_peer *by, bool is_on);
-/* Counts a stream that ends, if the peer hung up on its first message. */
+/* Records a stream that ends: whether it was accepted, and whether the peer hung up at once. */
 void kith_feedback_on_end(struct kith_node *n, const struct kith_stream *s,
 			  enum kith_seed_result result);
 void kith_feedback_read(const struct kith_node *n, struct kith_feedback *f);
