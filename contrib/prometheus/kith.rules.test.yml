@@ -36,6 +36,22 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod}
             exp_annotations: {summary: "2 members of prod have failed: kith status lists them"}
+  # One member announces its stop, and later another one crashes.
+  - interval: 1m
+    input_series:
+      - series: 'kith_node_info{instance="a",node="a",zone="",cluster="prod"}'
+        values: '1x60'
+      - series: 'kith_members{instance="a",state="failed"}'
+        values: '1x29 2x30'
+      - series: 'kith_members_offline{instance="a"}'
+        values: '1x60'
+    alert_rule_test:
+      - {alertname: KithMemberFailed, eval_time: 29m}
+      - alertname: KithMemberFailed
+        eval_time: 46m
+        exp_alerts:
+          - exp_labels: {cluster: prod}
+            exp_annotations: {summary: "1 members of prod have failed: kith status lists them"}
   - interval: 1m
     input_series:
       - series: 'kith_node_info{instance="a",node="a",zone="",cluster="prod"}'

@@ -12,7 +12,12 @@ groups:
           summary: "{{ $labels.instance }} does not answer Prometheus"
 
       - alert: KithMemberFailed
-        expr: max by (cluster) (kith_members{state="failed"} * on (instance) group_left (cluster) kith_node_info) > 0
+        # An announced stop is no failure. An older kithd has no kith_members_offline.
+        expr: >
+          max by (cluster) (
+            (kith_members{state="failed"} - on (instance) kith_members_offline
+             or on (instance) kith_members{state="failed"})
+            * on (instance) group_left (cluster) kith_node_info) > 0
         for: 15m
         annotations:
           summary: "{{ $value }} members of {{ $labels.cluster }} have failed: kith status lists them"

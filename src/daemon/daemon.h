@@ -23,6 +23,7 @@
 #include "daemon/limits.h"
 #include "host/renewal.h"
 #include "daemon/name_file.h"
+#include "daemon/network_problems.h"
 #include "daemon/retry_file.h"
 #include "daemon/switches.h"
 #include "daemon/net/control.h"
@@ -115,6 +116,7 @@ struct kith_daemon {
 	kith_us deadline_at;                  /* of the first one, and how late it is kept */
 	struct kith_histogram lag; /* how late the loop woke up for its timer */
 	ev_io jump;                           /* fd -1: not supported */
+	struct kith_network_problems network_problems;
 	int certificate_steps;                /* warnings of its end that were given (tick.c) */
 	bool is_clock_trusted;
 	bool owes_ready;                      /* the service manager missed the end of a reload */
@@ -230,7 +232,7 @@ void kith_reload_seeds(struct kith_seeds_list *list, const struct kith_idfile *i
 
 /* events.c: whether an event of the node is about this host; and its log line. */
 bool kith_events_is_own(const struct kith_host *host, const struct kith_event *e);
-void kith_events_log(const struct kith_host *host, const struct kith_event *e);
+void kith_events_log(const struct kith_daemon *d, const struct kith_event *e);
 
 /* rpchost.c: what the application asks of the daemon. */
 void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out);

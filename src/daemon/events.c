@@ -3,11 +3,14 @@
 #include "base/text.h"
 #include "query/codec/apart.h"
 #include "query/codec/calls.h"
+#include "query/state/diagnosis.h"
 #include <stdio.h>
 #include <string.h>
 
-static const char *const seed_results[] = {
-#define X(upper, word, text) [KITH_CALL_SEED_##upper] = text,
+static const struct {
+	const char *text, *hint;
+} seed_results[] = {
+#define X(upper, word, text, hint) [KITH_CALL_SEED_##upper] = {text, hint},
 	KITH_CALL_SEEDS(X)
 #undef X
 };
@@ -38,11 +41,14 @@ static bool is_zero(const struct kith_mid *mid)
 
 static void log_seed(const struct kith_host *h, const struct kith_event *e)
 {
+	const char *cure = seed_results[e->result].hint;
+
 	if (e->result == KITH_SEED_JOINED)
 		kith_log(h->log, SEED_JOINED, kith_f_addr("seed", &e->addr));
 	else if (e->result != KITH_SEED_SELF)
 		kith_log(h->log, SEED_FAILED, kith_f_addr("seed", &e->addr),
-			 kith_f_text("why", seed_results[e->result]));
+			 kith_f_text("why", seed_results[e->result].text),
+			 kith_f_text(*cure != '\0' ? "cure" : NULL, cure));
 }
 
 static void log_dropped(const struct kith_host *h, const struct kith_event *e)
@@ -56,10 +62,11 @@ static void log_dropped(const struct kith_host *h, const struct kith_event *e)
 	kith_log_write(h->log, KITH_LOG_ID_DROPPED, fields);
 }
 
-static void log_member(const struct kith_host *h, enum kith_log_id id, const struct kith_event *e)
+static void log_member(const struct kith_daemon *d, enum kith_log_id id, const struct kith_event *e)
 {
-	char mid_text[33], by_text[33], evidence[16] = "";
-	struct kith_log_field fields[7], *f = fields;
+	const struct kith_host *h = &d->host;
+	char mid_text[33], by_text[33], evidence[16] = "", hint[KITH_HINT_TEXT];
+	struct kith_log_field fields[9], *f = fields;
 	struct kith_member m = {.addr_count = 0}, by;
 
 	*f++ = kith_f_text("node", name_of(h->node, &e->mid, mid_text, &m));
@@ -75,6 +82,14 @@ static void log_member(const struct kith_host *h, enum kith_log_id id, const str
 	if (e->kind == KITH_EVENT_SUSPECT || e->kind == KITH_EVENT_FAILED) {
 		snprintf(evidence, sizeof evidence, "%u/%u", e->evidence, e->need);
 		*f++ = kith_f_text("evidence", evidence);
+	}
+	if (m.name != NULL && m.status == e->to &&
+	    (e->kind == KITH_EVENT_FAILED || (e->kind == KITH_EVENT_RESTARTING && m.shutdown))) {
+		const struct kith_diagnosis *cause = kith_diagnose(&d->app, &m);
+
+		*f++ = kith_f_text("why", cause->text);
+		if (*kith_diagnosis_hint(h->node, &m, cause, hint) != '\0')
+			*f++ = kith_f_text("cure", hint);
 	}
 	if (id == KITH_LOG_ID_NODE_REVOKED)
 		*f++ = kith_f_text("cure", "kith admit NAME, then kith join FILE into an empty state directory");
@@ -167,42 +182,44 @@ bool kith_events_is_own(const struct kith_host *h, const struct kith_event *e)
 	return memcmp(self.mid.b, e->mid.b, sizeof self.mid.b) == 0;
 }
 
-void kith_events_log(const struct kith_host *h, const struct kith_event *e)
+void kith_events_log(const struct kith_daemon *d, const struct kith_event *e)
 {
+	const struct kith_host *h = &d->host;
+
 	switch (e->kind) {
 	case KITH_EVENT_JOINED:
-		log_member(h, KITH_LOG_ID_MEMBER_JOINED, e);
+		log_member(d, KITH_LOG_ID_MEMBER_JOINED, e);
 		break;
 	case KITH_EVENT_ALIVE:
-		log_member(h, KITH_LOG_ID_MEMBER_ALIVE, e);
+		log_member(d, KITH_LOG_ID_MEMBER_ALIVE, e);
 		break;
 	case KITH_EVENT_SUSPECT:
-		log_member(h, KITH_LOG_ID_MEMBER_SUSPECT, e);
+		log_member(d, KITH_LOG_ID_MEMBER_SUSPECT, e);
 		break;
 	case KITH_EVENT_FAILED:
-		log_member(h, KITH_LOG_ID_MEMBER_FAILED, e);
+		log_member(d, KITH_LOG_ID_MEMBER_FAILED, e);
 		break;
 	case KITH_EVENT_RESTARTING:
-		log_member(h, KITH_LOG_ID_MEMBER_RESTARTING, e);
+		log_member(d, KITH_LOG_ID_MEMBER_RESTARTING, e);
 		break;
 	case KITH_EVENT_LEFT:
-		log_member(h, KITH_LOG_ID_MEMBER_LEFT, e);
+		log_member(d, KITH_LOG_ID_MEMBER_LEFT, e);
 		break;
 	case KITH_EVENT_UPDATED:
-		log_member(h, KITH_LOG_ID_MEMBER_UPDATED, e);
+		log_member(d, KITH_LOG_ID_MEMBER_UPDATED, e);
 		break;
 	case KITH_EVENT_QUARANTINED:
-		log_member(h, KITH_LOG_ID_MEMBER_QUARANTINED, e);
+		log_member(d, KITH_LOG_ID_MEMBER_QUARANTINED, e);
 		break;
 	case KITH_EVENT_RELEASED:
-		log_member(h, KITH_LOG_ID_MEMBER_RELEASED, e);
+		log_member(d, KITH_LOG_ID_MEMBER_RELEASED, e);
 		break;
 	case KITH_EVENT_REVOKED:
-		log_member(h, kith_events_is_own(h, e) ? KITH_LOG_ID_NODE_REVOKED
+		log_member(d, kith_events_is_own(h, e) ? KITH_LOG_ID_NODE_REVOKED
 						       : KITH_LOG_ID_MEMBER_REVOKED, e);
 		break;
 	case KITH_EVENT_REAPED:
-		log_member(h, KITH_LOG_ID_MEMBER_REAPED, e);
+		log_member(d, KITH_LOG_ID_MEMBER_REAPED, e);
 		break;
 	case KITH_EVENT_SEED:
 		log_seed(h, e);

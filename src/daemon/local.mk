@@ -76,6 +76,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/limits.h \
 	%D%/name_file.c \
 	%D%/name_file.h \
+	%D%/network_problems.c \
+	%D%/network_problems.h \
 	%D%/offering.c \
 	%D%/reload.c \
 	%D%/routing.c \

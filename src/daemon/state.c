@@ -28,7 +28,7 @@ static void log_members(struct kith_daemon *d)
 static void log_seeds(struct kith_daemon *d)
 {
 	static const char *const results[] = {
-#define X(upper, word, text) [KITH_CALL_SEED_##upper] = word,
+#define X(upper, word, text, hint) [KITH_CALL_SEED_##upper] = word,
 		KITH_CALL_SEEDS(X)
 #undef X
 	};

@@ -40,9 +40,11 @@ static void drain(struct kith_daemon *d)
 static void announce(struct kith_daemon *d)
 {
 	const kith_us now = kith_clock_now();
+	int (*const stop)(struct kith_node *, kith_us, uint16_t) =
+		kith_offers_is_shutting_down(d->offering.offers) ? kith_node_shutdown : kith_node_restart;
 
 	kith_offers_tick(d->offering.offers, now); /* passes the last results of checks to the node */
-	if ((d->back_s > 0 && kith_node_restart(d->host.node, now, d->back_s) == 0) ||
+	if ((d->back_s > 0 && stop(d->host.node, now, d->back_s) == 0) ||
 	    kith_node_leave(d->host.node, now) == 0)
 		enter(d, KITH_STAGE_LEAVING, leave_patience_s);
 	else

@@ -21,7 +21,7 @@ static void on_trace(struct kith_daemon *d, const struct kith_out *out)
 
 static void on_node_event(struct kith_daemon *d, const struct kith_event *e)
 {
-	kith_events_log(&d->host, e);
+	kith_events_log(d, e);
 	kith_rpc_event(d->rpc, kith_control_time(), e);
 	kith_app_event(&d->app, kith_control_time(), e);
 	if (kith_events_is_own(&d->host, e))
@@ -122,6 +122,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	update_readiness(d);
 	kith_app_tick(&d->app, kith_control_time());
 	kith_rpc_tick(d->rpc, kith_control_time());
+	kith_network_problems_turn(&d->network_problems, d->host.log, &d->app);
 	drain_node(d);
 	kith_switches_turn(d);
 	kith_control_flush(d->control);

@@ -127,6 +127,7 @@ libkith_query_la_SOURCES = \
 	%D%/state/metrics.h \
 	%D%/state/problems.c \
 	%D%/state/problems.h \
+	%D%/state/problems_network.c \
 	%D%/state/problems_renewal.c \
 	%D%/state/problems_services.c \
 	%D%/state/retries.c \

@@ -61,7 +61,7 @@ def blocked_udp(lab):
     a, b = lab.hosts[:2]
     lab.net.block_udp()
     for host in (a, b):
-        wait_for(lambda h=host: tells(h, "members answer over TCP but not UDP"), 120,
+        wait_for(lambda h=host: tells(h, "answered over TCP but not UDP"), 120,
                  f"{host.name} tells that UDP is blocked")
     check("nobody is called failed", lab.stats("node.members_failed") == 0)
     lab.net.heal()

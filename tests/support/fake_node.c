@@ -398,6 +398,14 @@ int kith_node_tallies(const struct kith_node *n, uint32_t *cursor, struct kith_t
 	return 1;
 }
 
+int kith_node_symptoms(const struct kith_node *n, uint32_t *cursor, struct kith_symptom *s)
+{
+	if (*cursor >= n->symptom_count)
+		return 0;
+	*s = n->symptoms[(*cursor)++];
+	return 1;
+}
+
 void kith_node_feedback(const struct kith_node *n, struct kith_feedback *f)
 {
 	*f = n->feedback;

@@ -25,6 +25,8 @@ struct kith_node {
 	const struct kith_tally *tallies; /* borrowed */
 	uint32_t tally_count;
 	struct kith_feedback feedback;
+	struct kith_symptom symptoms[4];
+	uint32_t symptom_count;
 	struct kith_view view; /* the counts are made from the members at each read */
 	uint8_t tags[KITH_TAGS_MAX]; /* of the node itself, once set by command */
 	int join_rc, tags_rc, forget_rc, revoke_rc, ping_rc;

@@ -9,7 +9,7 @@
 static const struct {
 	const char *word, *text;
 } seeds[] = {
-#define X(upper, word, text) [KITH_CALL_SEED_##upper] = {word, text},
+#define X(upper, word, text, hint) [KITH_CALL_SEED_##upper] = {word, text},
 	KITH_CALL_SEEDS(X)
 #undef X
 };

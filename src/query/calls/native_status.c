@@ -131,12 +131,12 @@ static void write_sync(struct kith_request *r, const struct kith_condition *s)
 static void write_seeds(struct kith_request *r)
 {
 	static const char *const words[] = {
-#define X(upper, word, text) [KITH_CALL_SEED_##upper] = word,
+#define X(upper, word, text, hint) [KITH_CALL_SEED_##upper] = word,
 		KITH_CALL_SEEDS(X)
 #undef X
 	};
 	static const char *const sentences[] = {
-#define X(upper, word, text) [KITH_CALL_SEED_##upper] = text,
+#define X(upper, word, text, hint) [KITH_CALL_SEED_##upper] = text,
 		KITH_CALL_SEEDS(X)
 #undef X
 	};

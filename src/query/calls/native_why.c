@@ -70,40 +70,6 @@ static void write_why(struct kith_writer *w, const struct kith_why *why)
 	kith_write_end(w);
 }
 
-/* --- the verdict ----------------------------------------------------------------------------- */
-
-static bool is_replaced(const struct kith_node *node, const struct kith_member *m)
-{
-	struct kith_member other;
-	uint32_t cursor = 0;
-
-	while (m->status == KITH_STATUS_FAILED && kith_member_namesakes(node, m, &cursor, &other))
-		if (other.status == KITH_STATUS_ALIVE)
-			return true;
-	return false;
-}
-
-/* Writes the hint with the member in place of the word NODE. */
-static void write_hint(struct kith_request *r, const struct kith_member *m, const char *hint)
-{
-	char text[KITH_NAME_MAX + 256];
-	const char *place;
-	struct kith_text t;
-
-	if (is_replaced(r->s->host.node, m))
-		hint = "a live member has the same name; if the host was reinstalled: "
-		       "kith forget NODE --everywhere";
-	kith_text_init(&t, text, sizeof(text));
-	place = strstr(hint, "NODE");
-	if (place != NULL) {
-		kith_text_mem(&t, hint, (size_t)(place - hint));
-		kith_text_member(&t, r->s->host.node, m);
-		hint = place + strlen("NODE");
-	}
-	kith_text_str(&t, hint);
-	kith_write_key_text(&r->w, "hint", text);
-}
-
 /* --- revoked members ------------------------------------------------------------------------- */
 
 static void answer_revoked(struct kith_request *r, const struct kith_revoked_member *m)
@@ -182,6 +148,7 @@ void kith_native_why(struct kith_request *r)
 	struct kith_revoked_member revoked;
 	const uint32_t revoked_count = kith_revoked_find(r->s, kith_arg_text(r, "name"), &revoked);
 	const struct kith_diagnosis *d;
+	char hint[KITH_HINT_TEXT];
 	struct kith_member m;
 	struct kith_why why;
 	uint32_t cursor = 0;
@@ -200,7 +167,7 @@ void kith_native_why(struct kith_request *r)
 	kith_write_member(r, &m, true);
 	kith_write_key_text(&r->w, "verdict", d->word);
 	kith_write_key_text(&r->w, "message", d->text);
-	write_hint(r, &m, d->hint);
+	kith_write_key_text(&r->w, "hint", kith_diagnosis_hint(r->s->host.node, &m, d, hint));
 	kith_write_key_namesakes(r, &m);
 	kith_write_key_array(&r->w, "why");
 	while (kith_node_why(r->s->host.node, &m.mid, &cursor, &why))

@@ -34,13 +34,18 @@ static void add_span(struct kith_text *t, uint64_t s)
 	}
 }
 
+void kith_text_apart(struct kith_text *t, int64_t ahead_s)
+{
+	add_span(t, ahead_s < 0 ? 0 - (uint64_t)ahead_s : (uint64_t)ahead_s);
+	kith_text_str(t, ahead_s < 0 ? " behind " : " ahead of ");
+}
+
 const char *kith_apart_text(int64_t ahead_s, uint32_t others, char out[KITH_APART_TEXT])
 {
 	struct kith_text t;
 
 	kith_text_init(&t, out, KITH_APART_TEXT);
-	add_span(&t, ahead_s < 0 ? 0 - (uint64_t)ahead_s : (uint64_t)ahead_s);
-	kith_text_str(&t, ahead_s < 0 ? " behind " : " ahead of ");
+	kith_text_apart(&t, ahead_s);
 	if (others == 1) {
 		kith_text_str(&t, "the only other member");
 	} else {

@@ -368,24 +368,31 @@ enum kith_call_state {
 };
 
 /* How asking a seed ended: enum kith_seed_result, and two that the daemon adds. Columns: name,
- * word, sentence. */
+ * word, sentence, cure. */
 #define KITH_CALL_SEEDS(X) \
-	X(JOINED, "joined", "joined") \
-	X(REFUSED, "refused", "connection refused: the host is up, but nothing listens there") \
-	X(TIMEOUT, "timeout", "no answer in time: host down, wrong address, or a firewall") \
-	X(CLOSED, "closed", "it hung up: it has another cluster key, or does not trust this host") \
-	X(UNTRUSTED, "untrusted", "its certificate is not from a trusted authority") \
-	X(BUSY, "busy", "it is busy and redirected this host to other members") \
-	X(SELF, "self", "the address belongs to this host") \
-	X(EXPIRED, "expired", "its record is expired or dated in the future: compare the clocks") \
+	X(JOINED, "joined", "joined", "") \
+	X(REFUSED, "refused", "connection refused: nothing listens there, or a firewall rejects it", \
+	  "start kithd there or correct the port; or use another seed: kith join ADDRESS") \
+	X(TIMEOUT, "timeout", "no answer in time: host down, wrong address, a firewall, or a low MTU", \
+	  "check the address, open its TCP and UDP port, and check the path's MTU; or: kith join ADDRESS") \
+	X(CLOSED, "closed", "it hung up: it has another cluster key, or does not trust this host", \
+	  "compare kith key list on both hosts; kith status on the seed names the reason") \
+	X(UNTRUSTED, "untrusted", "its certificate has expired, or is not from a trusted authority", \
+	  "compare kith authority list and the clocks of both hosts, or correct the address") \
+	X(BUSY, "busy", "it is busy and redirected this host to other members", "") \
+	X(SELF, "self", "the address belongs to this host", "") \
+	X(EXPIRED, "expired", "its record is expired or dated in the future: compare the clocks", \
+	  "set the clock that is wrong: chronyc makestep, or timedatectl") \
 	X(FULL, "full", \
-	  "its member table is full (raise limits.max-members there), or this host's ticket is used up") \
+	  "its member table is full (raise limits.max-members there), or this host's ticket is used up", \
+	  "kith status on the seed shows which") \
 	X(OVERFLOW, "overflow", \
-	  "it knows more members than the local table holds; raise limits.max-members here") \
-	X(UNRESOLVED, "unresolved", "the name has no address") \
-	X(PENDING, "pending", "no answer yet; kithd keeps trying")
+	  "it knows more members than the local table holds; raise limits.max-members here", \
+	  "restart kithd after the change") \
+	X(UNRESOLVED, "unresolved", "the name has no address", "") \
+	X(PENDING, "pending", "no answer yet; kithd keeps trying", "")
 enum kith_call_seed {
-#define X(upper, word, text) KITH_CALL_SEED_##upper,
+#define X(upper, word, text, hint) KITH_CALL_SEED_##upper,
 	KITH_CALL_SEEDS(X)
 #undef X
 	KITH_CALL_SEED_COUNT
@@ -403,8 +410,9 @@ enum kith_call_seed {
 /* Whose packets are dropped. Columns: name (enum kith_dropped), code, what follows "packets from
  * 10.0.0.9 ", hint. */
 #define KITH_CALL_DROPPED(X) \
-	X(KEY, "unknown_key", "use an unknown cluster key", \
-	  "if that host belongs to this cluster, install the current key there: kith key add FILE") \
+	X(KEY, "unknown_key", "use an unknown cluster key, or are damaged", \
+	  "if that host belongs to this cluster, run there: kith key add FILE, " \
+	  "then kith key add --first FILE") \
 	X(MEMBER, "not_member", "come from a member that has left, or whose record has expired", \
 	  "on that host: systemctl restart kithd") \
 	X(CERTIFICATE, "certificate_untrusted", \
@@ -446,8 +454,9 @@ enum kith_call_seed {
 	  "on that host: systemctl status kithd") \
 	X(ONE_WAY, "one_way", "its packets arrive, but it answers no probes: it cannot receive", \
 	  "on that host: check that the firewall allows incoming UDP on the gossip port") \
-	X(STOPPED, "stopped", "its host accepts connections, but kithd does not answer: it is stalled", \
-	  "on that host: check whether kithd is suspended, or out of CPU or memory") \
+	X(STOPPED, "stopped", \
+	  "its host accepts connections, but kithd does not answer: it is stalled, or the link is full", \
+	  "on that host: check whether kithd is suspended, or out of CPU or memory; then check the link") \
 	X(CUT_OFF, "cut_off", "it and many other members do not answer: this host may be cut off", \
 	  "check this host's network; kith status shows how many members it still reaches") \
 	X(UNKNOWN, "unknown", "it failed before this host restarted, and has not been probed since", "") \
@@ -457,6 +466,18 @@ enum kith_call_seed {
 	  "on the host with the authority file: kith renew NODE --file; a ticket's host needs a new ticket") \
 	X(SELF_EXPIRED, "self_expired", "this host's certificate has expired, so the member refuses it", \
 	  "see kith status") \
+	X(CLOCK, "clock", "its clock is over a day from this host's, so one refuses the other's records", \
+	  "kith status on both hosts shows the wrong clock; set it: chronyc makestep, or timedatectl") \
+	X(NO_UDP, "udp_blocked", \
+	  "it answers over TCP only: a firewall blocks UDP, or many packets are lost", \
+	  "open the gossip port for UDP in both directions; kith ping NODE tests each path") \
+	X(NO_TCP, "tcp_blocked", \
+	  "it answers, but TCP connections fail: a firewall blocks TCP, or many packets are lost", \
+	  "open the gossip port for TCP in both directions; kith ping NODE tests the way there") \
+	X(SHUT_DOWN, "shut_down", "its host announced a shutdown, and has not come back", \
+	  "start that host; if it is gone for good: kith forget NODE --everywhere") \
+	X(NOT_RESTARTED, "not_restarted", "its kithd stopped, announced a restart, and has not come back", \
+	  "on that host: systemctl start kithd; if it is gone for good: kith forget NODE --everywhere") \
 	X(RESTARTING, "restarting", "it announced a restart", "") \
 	X(LEFT, "left", "it left the cluster gracefully", "")
 enum kith_call_verdict {

@@ -451,6 +451,11 @@ void kith_offers_shut_down(struct kith_offers *o, kith_us now)
 	}
 }
 
+bool kith_offers_is_shutting_down(const struct kith_offers *o)
+{
+	return o->is_shutting_down;
+}
+
 bool kith_offers_is_drained(const struct kith_offers *o)
 {
 	return o->is_drained || o->is_shutting_down;

@@ -125,6 +125,7 @@ KITH_MUST_USE int kith_offers_maintain(struct kith_offers *o, kith_us now, const
  * restores no session, and neither this drain nor the results of the checks, except the problems of TTL
  * checks. */
 void kith_offers_shut_down(struct kith_offers *o, kith_us now);
+bool kith_offers_is_shutting_down(const struct kith_offers *o);
 bool kith_offers_is_drained(const struct kith_offers *o);
 /* Returns the reason of the host's drain, which may be "", or NULL if the host is not drained. */
 const char *kith_offers_drain_reason(const struct kith_offers *o);

@@ -2,6 +2,7 @@
 #include "query/state/diagnosis.h"
 
 #include "query/state/expiry.h"
+#include "query/state/members.h"
 
 #include "query/codec/calls.h"
 
@@ -67,6 +68,17 @@ static bool is_slow(const struct kith_node *node, const struct kith_member *m)
 	return count > 0 && (uint64_t)m->rtt * count >= SLOW_TIMES * sum;
 }
 
+uint32_t kith_symptom_count(const struct kith_node *node, const struct kith_member *m,
+			    enum kith_symptom_kind kind)
+{
+	struct kith_symptom s;
+
+	for (uint32_t cursor = 0; kith_node_symptoms(node, &cursor, &s);)
+		if (s.kind == kind && memcmp(&s.mid, &m->mid, sizeof(m->mid)) == 0)
+			return s.count;
+	return 0;
+}
+
 static enum kith_call_verdict verdict_alive(const struct kith_node *node,
 					    const struct kith_member *m)
 {
@@ -74,12 +86,17 @@ static enum kith_call_verdict verdict_alive(const struct kith_node *node,
 		return KITH_CALL_VERDICT_DISPUTED;
 	if (m->indirect)
 		return KITH_CALL_VERDICT_INDIRECT;
+	if (kith_symptom_count(node, m, KITH_SYMPTOM_NO_UDP) >= KITH_SYMPTOM_CONFIRMED)
+		return KITH_CALL_VERDICT_NO_UDP;
 	if (m->evidence > 0)
 		return KITH_CALL_VERDICT_DOUBTED;
 	if (m->quarantined)
 		return KITH_CALL_VERDICT_FLAPPING;
 	if (m->heard == KITH_NEVER)
 		return KITH_CALL_VERDICT_UNPROVEN;
+	if (kith_symptom_count(node, m, KITH_SYMPTOM_NO_TCP) >= KITH_SYMPTOM_CONFIRMED ||
+	    kith_symptom_count(node, m, KITH_SYMPTOM_NO_TCP_THERE) > 0)
+		return KITH_CALL_VERDICT_NO_TCP;
 	return is_slow(node, m) ? KITH_CALL_VERDICT_SLOW : KITH_CALL_VERDICT_ANSWERS;
 }
 
@@ -110,6 +127,12 @@ static enum kith_call_verdict verdict(const struct kith_node *node, const struct
 {
 	if (m->self)
 		return KITH_CALL_VERDICT_SELF;
+	if (m->status != KITH_STATUS_LEFT && kith_symptom_count(node, m, KITH_SYMPTOM_CLOCK) > 0)
+		return KITH_CALL_VERDICT_CLOCK;
+	if (m->shutdown && m->status != KITH_STATUS_LEFT)
+		return KITH_CALL_VERDICT_SHUT_DOWN;
+	if (m->back_s > 0 && m->status == KITH_STATUS_FAILED)
+		return KITH_CALL_VERDICT_NOT_RESTARTED;
 	switch (m->status) {
 	case KITH_STATUS_ALIVE:
 		return verdict_alive(node, m);
@@ -145,4 +168,57 @@ const struct kith_diagnosis *kith_diagnose(const struct kith_app *s, const struc
 	if (kith_expiry_is_refused(s, self.certificate_not_after))
 		return &all[KITH_CALL_VERDICT_SELF_EXPIRED];
 	return &all[verdict(s->host.node, m)];
+}
+
+static bool is_replaced(const struct kith_node *node, const struct kith_member *m)
+{
+	struct kith_member other;
+	uint32_t cursor = 0;
+
+	while (m->status == KITH_STATUS_FAILED && kith_member_namesakes(node, m, &cursor, &other))
+		if (other.status == KITH_STATUS_ALIVE)
+			return true;
+	return false;
+}
+
+const char *kith_diagnosis_hint(const struct kith_node *node, const struct kith_member *m,
+				const struct kith_diagnosis *d, char out[KITH_HINT_TEXT])
+{
+	const char *hint = d->hint, *place;
+	struct kith_text t;
+
+	if (is_replaced(node, m))
+		hint = "a live member has the same name; if the host was reinstalled: "
+		       "kith forget NODE --everywhere";
+	kith_text_init(&t, out, KITH_HINT_TEXT);
+	place = strstr(hint, "NODE");
+	if (place != NULL) {
+		kith_text_mem(&t, hint, (size_t)(place - hint));
+		kith_text_member(&t, node, m);
+		hint = place + strlen("NODE");
+	}
+	kith_text_str(&t, hint);
+	return out;
+}
+
+bool kith_member_is_offline(const struct kith_app *s, const struct kith_member *m)
+{
+	const struct kith_diagnosis *d;
+
+	if (m->status != KITH_STATUS_FAILED || m->back_s == 0)
+		return false;
+	d = kith_diagnose(s, m);
+	return d == &all[KITH_CALL_VERDICT_SHUT_DOWN] || d == &all[KITH_CALL_VERDICT_NOT_RESTARTED];
+}
+
+uint32_t kith_members_offline(const struct kith_app *s)
+{
+	uint32_t count = 0;
+	struct kith_member m;
+	struct kith_view v;
+
+	kith_node_view(s->host.node, &v);
+	for (uint32_t cursor = 0; v.failed > 0 && kith_node_members(s->host.node, &cursor, &m);)
+		count += kith_member_is_offline(s, &m);
+	return count;
 }

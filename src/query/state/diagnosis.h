@@ -5,6 +5,9 @@
 
 #include "query/state/state.h"
 
+/* A failure of UDP or TCP counts once it has repeated, because a single one may be chance. */
+enum { KITH_SYMPTOM_CONFIRMED = 2, KITH_HINT_TEXT = KITH_NAME_MAX + 256 };
+
 /* A row of KITH_CALL_VERDICTS. The word NODE in the hint stands for the member. */
 struct kith_diagnosis {
 	const char *word, *text, *hint;
@@ -13,5 +16,14 @@ struct kith_diagnosis {
 const struct kith_diagnosis *kith_diagnose(const struct kith_app *s, const struct kith_member *m);
 /* Returns the diagnosis of a member that was dropped for its expired certificate. */
 const struct kith_diagnosis *kith_diagnose_expired(void);
+/* Returns the hint of d in out, with the member in place of the word NODE. */
+const char *kith_diagnosis_hint(const struct kith_node *node, const struct kith_member *m,
+				const struct kith_diagnosis *d, char out[KITH_HINT_TEXT]);
+/* Returns how often in a row the node has seen this symptom with m. */
+uint32_t kith_symptom_count(const struct kith_node *node, const struct kith_member *m,
+			    enum kith_symptom_kind kind);
+/* Returns whether m is failed only because it announced a stop, and has not come back. */
+bool kith_member_is_offline(const struct kith_app *s, const struct kith_member *m);
+uint32_t kith_members_offline(const struct kith_app *s);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "query/codec/when.h"
 #include "query/services/grade.h"
+#include "query/state/diagnosis.h"
 #include "query/state/expiry.h"
 
 #include <string.h>
@@ -12,6 +13,8 @@
 /* One value each. Columns: name without "kith_", meaning, where it comes from. */
 #define METRICS(X) \
 	X(members_quarantined, "members in quarantine", m->view.quarantined) \
+	X(members_offline, "failed members that announced a stop or a shutdown", \
+	  kith_members_offline(m->s)) \
 	X(members_name_conflicts, "live members whose name another member holds", \
 	  kith_directory_displaced(m->s->host.directory, NULL)) \
 	X(members_max, "capacity of the member table", m->view.max_members) \

@@ -6,6 +6,7 @@
 #include "base/time.h"
 #include "query/codec/apart.h"
 #include "query/codec/limits.h"
+#include "query/state/diagnosis.h"
 #include "query/state/members.h"
 
 #include <string.h>
@@ -13,10 +14,8 @@
 enum {
 	DAY_S = 86400,
 	SHORT_LIFE_PART = 4,        /* an expiry is no problem before this part of the lifetime is left */
-	HEALTH_WARN = 4, /* of 8: as the alert that we ship */
 	HANGUPS = 2,     /* in a row: one may be a peer that was stopping */
-	DEAF_ROUNDS = 3, /* answered by TCP alone: fewer may be chance */
-	DEAF_S = 15      /* without a datagram, while rounds are answered */
+	DEAF_S = 15      /* without a datagram */
 };
 
 static int64_t left_s(const struct kith_condition *s, const struct kith_member *m)
@@ -68,6 +67,7 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app)
 		if (!m.self && m.heard != KITH_NEVER &&
 		    (s->heard == KITH_NEVER || m.heard > s->heard))
 			s->heard = m.heard;
+		s->offline += kith_member_is_offline(app, &m);
 		s->ending += !m.self && m.status != KITH_STATUS_LEFT &&
 			     ends_within(s, &m, CERTIFICATE_NOTE_DAYS);
 	}
@@ -77,7 +77,7 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app)
 
 static void absent_members(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
-	const uint32_t most = s->view.failed + s->view.quarantined;
+	const uint32_t most = s->view.failed - s->offline + s->view.quarantined;
 	uint32_t cursor = 0, told = 0;
 	struct kith_member m;
 
@@ -85,7 +85,8 @@ static void absent_members(struct kith_condition *s, kith_problem_f fn, void *ct
 		char hint[KITH_NAME_MAX + 16];
 		struct kith_text t;
 
-		if (m.status != KITH_STATUS_FAILED && !m.quarantined)
+		if (!m.quarantined &&
+		    (m.status != KITH_STATUS_FAILED || kith_member_is_offline(s->app, &m)))
 			continue;
 		if (++told > KITH_PROBLEMS_MEMBERS) {
 			fn(s, &(struct kith_problem){.code = "members_failed", .message = "more members failed",
@@ -102,6 +103,33 @@ static void absent_members(struct kith_condition *s, kith_problem_f fn, void *ct
 								  : "the member failed",
 					.hint = hint, .since = m.quarantined ? KITH_NEVER : m.since}, ctx);
 	}
+}
+
+/* A note, because somebody stopped the member on purpose. */
+static void offline_members(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	struct kith_problem p = {.code = "member_offline", .is_note = true};
+	char hint[KITH_HINT_TEXT];
+	struct kith_member m;
+
+	for (uint32_t cursor = 0, shown = 0; shown < s->offline && shown < KITH_PROBLEMS_MEMBERS &&
+					     kith_node_members(s->app->host.node, &cursor, &m);) {
+		const struct kith_diagnosis *d;
+
+		if (!kith_member_is_offline(s->app, &m))
+			continue;
+		shown++;
+		d = kith_diagnose(s->app, &m);
+		p.member = m.name;
+		p.message = d->text;
+		p.hint = kith_diagnosis_hint(s->app->host.node, &m, d, hint);
+		p.since = m.since;
+		fn(s, &p, ctx);
+	}
+	if (s->offline > KITH_PROBLEMS_MEMBERS)
+		fn(s, &(struct kith_problem){.code = p.code, .message = "more members announced a stop",
+					     .hint = "kith members state=failed", .since = KITH_NEVER,
+					     .is_note = true}, ctx);
 }
 
 static bool is_seed_failed(const struct kith_condition *s, const struct kith_seed *seed)
@@ -123,8 +151,10 @@ static bool is_seed_failed(const struct kith_condition *s, const struct kith_see
 
 static void failed_seeds(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
-	static const char *const sentences[] = {
-#define X(upper, word, text) [KITH_CALL_SEED_##upper] = text,
+	static const struct {
+		const char *text, *hint;
+	} results[] = {
+#define X(upper, word, text, hint) [KITH_CALL_SEED_##upper] = {text, hint},
 		KITH_CALL_SEEDS(X)
 #undef X
 	};
@@ -140,19 +170,11 @@ static void failed_seeds(struct kith_condition *s, kith_problem_f fn, void *ctx)
 		kith_text_str(&t, "seed ");
 		kith_text_str(&t, kith_addr_print(&seed.addr, addr, sizeof(addr)));
 		kith_text_str(&t, ": ");
-		kith_text_str(&t, sentences[seed.result]);
+		kith_text_str(&t, results[seed.result].text);
 		fn(s, &(struct kith_problem){.code = "seed_failed", .message = message,
-					.hint = "try another seed: kith join ADDRESS",
+					.hint = results[seed.result].hint,
 					.since = KITH_NEVER}, ctx);
 	}
-}
-
-/* Members are reached by TCP, which keeps them alive here, and no datagram of anybody comes. */
-static bool is_udp_blocked(const struct kith_condition *s)
-{
-	if (s->stats.rounds_stream < DEAF_ROUNDS || s->view.answered == KITH_NEVER)
-		return false;
-	return s->heard == KITH_NEVER || s->view.answered - s->heard > DEAF_S * KITH_SECOND;
 }
 
 static bool hears_members(const struct kith_condition *s)
@@ -343,18 +365,18 @@ static void own_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 		p.hint = "stop it, or give this host a new identity: kith admit NAME";
 		fn(s, &p, ctx);
 	}
-	if (is_udp_blocked(s) && s->feedback.seen_at.family == 0) {
-		p.code = "udp_blocked";
-		p.message = "members answer over TCP but not UDP: a firewall may block UDP";
-		p.hint = "open the gossip port for UDP too, on both hosts and between them";
-		fn(s, &p, ctx);
-	}
-	if (s->view.health >= HEALTH_WARN) {
-		p.code = "self_unhealthy";
-		p.message = "this host misses deadlines: it is overloaded, or its network drops packets";
-		p.hint = "";
-		fn(s, &p, ctx);
-	}
+}
+
+/* Returns whether the sender has joined or come back since its last dropped packet. */
+static bool has_sender_returned(const struct kith_node *node, const struct kith_dropped_last *d)
+{
+	struct kith_member m;
+
+	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);)
+		for (uint8_t i = 0; m.status == KITH_STATUS_ALIVE && i < m.addr_count; i++)
+			if (m.since > d->last && kith_addr_same_host(&m.addrs[i], &d->addr))
+				return true;
+	return false;
 }
 
 /* Anybody can send such packets, so they are no reason to call this host degraded. */
@@ -375,7 +397,8 @@ static void dropped_packets(struct kith_condition *s, kith_problem_f fn, void *c
 		struct kith_text t;
 
 		if (d->addr.family == 0 ||
-		    kith_us_elapsed(d->last, s->app->t.now) > KITH_DROPPED_SHOWN_S * KITH_SECOND)
+		    kith_us_elapsed(d->last, s->app->t.now) > KITH_DROPPED_SHOWN_S * KITH_SECOND ||
+		    has_sender_returned(s->app->host.node, d))
 			continue;
 		kith_text_init(&t, message, sizeof(message));
 		kith_text_str(&t, "packets from ");
@@ -522,6 +545,7 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	refused_key(s, fn, ctx);
 	own_quarantine(s, fn, ctx);
 	own_problems(s, fn, ctx);
+	kith_problems_of_network(s, fn, ctx);
 	if (kith_certificate_left_s(s) >= 0)
 		ending_certificate(s, fn, ctx);
 	expired_members(s, fn, ctx);
@@ -534,6 +558,7 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	failed_seeds(s, fn, ctx);
 	not_ready(s, fn, ctx);
 	absent_members(s, fn, ctx);
+	offline_members(s, fn, ctx);
 	kith_problems_of_services(s, fn, ctx);
 	open_breakers(s, fn, ctx);
 	shared_names(s, fn, ctx);

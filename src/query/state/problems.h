@@ -26,6 +26,7 @@ struct kith_condition {
 	struct kith_stats stats;
 	struct kith_feedback feedback;
 	uint32_t others; /* members but this one, not counting those that left */
+	uint32_t offline; /* failed members that announced their stop */
 	uint32_t seeds;
 	bool is_seed_open; /* a seed that has not been tried */
 	kith_us heard;     /* the last datagram of any member; KITH_NEVER */
@@ -46,6 +47,9 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app);
 void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx);
 /* The part of them that concerns renewers and delegations; problems_renewal.c. */
 void kith_problems_of_renewal(struct kith_condition *s, kith_problem_f fn, void *ctx);
+/* The part that concerns the paths to other members; problems_network.c. Of s it needs only `app`,
+ * `view` and `feedback`, so that the daemon can afford to poll it for the log. */
+void kith_problems_of_network(struct kith_condition *s, kith_problem_f fn, void *ctx);
 /* The part that concerns checks and services; problems_services.c. */
 void kith_problems_of_services(struct kith_condition *s, kith_problem_f fn, void *ctx);
 /* Returns the first word of kith status, and appends what follows it; status.c. */

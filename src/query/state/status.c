@@ -51,6 +51,7 @@ static void message(struct kith_text *t, const struct kith_condition *s, const s
 		[KITH_CALL_STATE_ALONE] = "no other member is known",
 		[KITH_CALL_STATE_HEALTHY] = "",
 	};
+	const uint32_t failed = s->view.failed - s->offline;
 
 	if (kith_expiry_is_refused(s->app, s->self.certificate_not_after) &&
 	    !s->view.clock_differs &&
@@ -58,9 +59,9 @@ static void message(struct kith_text *t, const struct kith_condition *s, const s
 		kith_text_str(t, "this host's certificate has expired");
 	} else if (state != KITH_CALL_STATE_DEGRADED) {
 		kith_text_str(t, sentences[state]);
-	} else if (s->view.failed > 0) {
-		kith_text_u64(t, s->view.failed);
-		kith_text_str(t, s->view.failed == 1 ? " member failed" : " members failed");
+	} else if (failed > 0) {
+		kith_text_u64(t, failed);
+		kith_text_str(t, failed == 1 ? " member failed" : " members failed");
 	} else {
 		kith_text_str(t, tally->first);
 	}

@@ -142,9 +142,9 @@ static void names_are_looked_up_by_the_host(void **state)
 		   "{'v':1,'ok':false,'error':{'code':'refused','message':'no seed could be joined',"
 		   "'hint':'','exit':6},'contacted':0,'seeds':["
 		   "{'text':'seed.example.org','addr':'10.0.1.7:5','result':'timeout',"
-		   "'message':'no answer in time: host down, wrong address, or a firewall'},"
+		   "'message':'no answer in time: host down, wrong address, a firewall, or a low MTU'},"
 		   "{'text':'other:99','addr':'10.0.2.1:99','result':'untrusted',"
-		   "'message':'its certificate is not from a trusted authority'},"
+		   "'message':'its certificate has expired, or is not from a trusted authority'},"
 		   "{'text':'gone','addr':null,'result':'unresolved','message':'no such host'}]}");
 }
 

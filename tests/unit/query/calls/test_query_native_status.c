@@ -269,27 +269,57 @@ static void seeds_that_are_up_and_not_joined_are_told(void **state)
 	}
 }
 
-/* Rounds are answered by TCP alone for a while, or from the start. */
+static struct kith_symptom *add_symptom(const char *name, enum kith_symptom_kind kind, uint32_t count)
+{
+	struct kith_member *m = fake_node_add(w.node, name, KITH_STATUS_ALIVE, w.t.now);
+
+	m->heard = w.t.now;
+	w.node->symptoms[w.node->symptom_count] = (struct kith_symptom){m->mid, kind, count, w.t.now, 0};
+	return &w.node->symptoms[w.node->symptom_count++];
+}
+
+/* Three probes count if they are of one member, or recent. */
 static void blocked_datagrams_are_named(void **state)
 {
-	struct kith_member *other;
+	struct kith_symptom *first = add_symptom("db-1", KITH_SYMPTOM_NO_UDP, 2);
 
 	(void)state;
-	other = fake_node_add(w.node, "db-1", KITH_STATUS_ALIVE, w.t.now);
-	w.node->view.answered = w.t.now;
-	w.node->stats.rounds_stream = 3;
 	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
-	other->heard = w.t.now - 15 * KITH_SECOND;
+	add_symptom("db-2", KITH_SYMPTOM_NO_UDP, 1);
+	rpc_holds(ask("kith.status", "{}"), "probes of db-1 and 1 more are answered over TCP but not UDP");
+	rpc_holds(ask("kith.status", "{}"), "'note':false");
+	first->last -= 16 * KITH_SECOND;
 	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
-	other->heard--;
+	first->count = 3;
 	rpc_holds(ask("kith.status", "{}"), "'code':'udp_blocked'");
-	other->heard = KITH_NEVER;
-	rpc_holds(ask("kith.status", "{}"), "'code':'udp_blocked'");
-	w.node->stats.rounds_stream = 2;
+	w.node->symptoms[1] = (struct kith_symptom){first->mid, KITH_SYMPTOM_CLOCK, 1, w.t.now, 26 * 3600};
+	rpc_holds(ask("kith.status", "{}"), "'problems':[{'code':'member_clock'");
+	assert_null(strstr(ask("kith.status", "{}"), "firewall"));
+}
+
+static void blocked_connections_are_named(void **state)
+{
+	struct kith_symptom *failed = add_symptom("db-1", KITH_SYMPTOM_NO_TCP, 1);
+
+	(void)state;
 	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
-	w.node->stats.rounds_stream = 3;
-	w.node->view.answered = KITH_NEVER;
-	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
+	failed->count = 2;
+	rpc_holds(ask("kith.status", "{}"), "TCP connections to db-1 fail");
+	rpc_holds(ask("kith.why", "{'name':'db-1'}"), "'verdict':'tcp_blocked'");
+}
+
+static void an_announced_stop_is_a_note(void **state)
+{
+	struct kith_member *m = fake_node_add(w.node, "db-1", KITH_STATUS_FAILED, w.t.now);
+
+	(void)state;
+	m->back_s = 30;
+	rpc_holds(ask("kith.status", "{}"), "'state':'healthy'");
+	rpc_holds(ask("kith.status", "{}"), "announced a restart, and has not come back");
+	m->shutdown = true;
+	rpc_holds(ask("kith.why", "{'name':'db-1'}"), "'verdict':'shut_down'");
+	fake_node_add(w.node, "db-2", KITH_STATUS_FAILED, w.t.now);
+	rpc_holds(ask("kith.status", "{}"), "'state':'degraded','message':'1 member failed'");
 }
 
 static void a_name_of_two_is_told(void **state)
@@ -354,8 +384,9 @@ static void dropped_packets_are_told_for_ten_minutes(void **state)
 	rpc_holds(ask("kith.status", "{}"), "'state':'healthy','message':''");
 	rpc_holds(ask("kith.status", "{}"),
 		  "'problems':[{'code':'unknown_key','member':null,'since':'2026-11-23T05:12:44.120Z',"
-		  "'message':'packets from 10.0.0.2 use an unknown cluster key','hint':'if that host "
-		  "belongs to this cluster, install the current key there: kith key add FILE','note':true}]");
+		  "'message':'packets from 10.0.0.2 use an unknown cluster key, or are damaged',"
+		  "'hint':'if that host belongs to this cluster, run there: kith key add FILE, "
+		  "then kith key add --first FILE','note':true}]");
 	e.dropped = KITH_DROPPED_EXPIRED;
 	rpc_world_event(&w, &e);
 	rpc_holds(ask("kith.status", "{}"), "'code':'record_expired'");
@@ -457,6 +488,8 @@ int main(void)
 		TEST(a_full_table_is_told),
 		TEST(seeds_that_are_up_and_not_joined_are_told),
 		TEST(blocked_datagrams_are_named),
+		TEST(blocked_connections_are_named),
+		TEST(an_announced_stop_is_a_note),
 		TEST(a_name_of_two_is_told),
 		TEST(a_drain_is_not_forgotten),
 		TEST(failing_checks_are_notes_with_their_output),

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/network_problems.h"
+
+#include "base/time.h"
+#include "query/state/problems.h"
+#include <string.h>
+
+/* A problem that returns sooner has not ended, so a flickering one does not fill the log. */
+#define QUIET_US (15 * KITH_SECOND)
+
+enum { RECHECK_GAP_S = 5, RECHECK_GAPS_MAX = 12 };
+
+struct poll {
+	struct kith_network_problems *state;
+	struct kith_log *log;
+};
+
+static void on_problem(struct kith_condition *s, const struct kith_problem *p, void *ctx)
+{
+	const struct poll *poll = ctx;
+	struct kith_network_problems *l = poll->state;
+	int spare = -1;
+
+	for (int i = 0; i < KITH_NETWORK_PROBLEMS_CODES; i++) {
+		if (l->open[i].code == NULL) {
+			spare = i;
+		} else if (strcmp(l->open[i].code, p->code) == 0) {
+			l->open[i].seen_at = s->app->t.now;
+			return;
+		}
+	}
+	if (spare < 0)
+		return;
+	l->open[spare].code = p->code;
+	l->open[spare].seen_at = s->app->t.now;
+	kith_log(poll->log, NETWORK_PROBLEM, kith_f_text("code", p->code),
+		 kith_f_text("why", p->message), kith_f_text("cure", p->hint));
+}
+
+/* A node at rest opens no connection, so a ping has to confirm or clear a failed one. */
+static void recheck_tcp(struct kith_network_problems *l, struct kith_node *node, kith_us now)
+{
+	struct kith_symptom s;
+	struct kith_member m;
+	uint64_t token;
+
+	for (uint32_t cursor = 0; now >= l->ping_at && kith_node_symptoms(node, &cursor, &s);) {
+		const kith_us gap_us = RECHECK_GAP_S * KITH_SECOND;
+
+		if (s.kind == KITH_SYMPTOM_NO_TCP &&
+		    now - s.last >= kith_us_min(s.count, RECHECK_GAPS_MAX) * gap_us &&
+		    kith_node_member(node, &s.mid, &m) == 0 && !m.indirect && m.evidence == 0 &&
+		    kith_node_ping(node, now, &s.mid, &token) == 0)
+			l->ping_at = now + gap_us;
+	}
+}
+
+void kith_network_problems_turn(struct kith_network_problems *l, struct kith_log *log,
+				struct kith_app *app)
+{
+	const kith_us now = app->t.now;
+	struct kith_condition s;
+
+	if (now < l->poll_at)
+		return;
+	l->poll_at = now + KITH_SECOND;
+	recheck_tcp(l, app->host.node, now);
+	s = (struct kith_condition){.app = app};
+	kith_node_view(app->host.node, &s.view);
+	kith_node_feedback(app->host.node, &s.feedback);
+	kith_problems_of_network(&s, on_problem, &(struct poll){l, log});
+	for (int i = 0; i < KITH_NETWORK_PROBLEMS_CODES; i++) {
+		if (l->open[i].code == NULL || now - l->open[i].seen_at < QUIET_US)
+			continue;
+		kith_log(log, NETWORK_CLEARED, kith_f_text("code", l->open[i].code));
+		l->open[i].code = NULL;
+	}
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: ISC */
+/* daemon/network_problems.h: logs when a network problem of kith status begins and ends. The node
+ * has no event for these, because they are conclusions from several observations. It also tests a
+ * blocked TCP port again. */
+#ifndef KITH_DAEMON_NETWORK_PROBLEMS_H
+#define KITH_DAEMON_NETWORK_PROBLEMS_H
+
+#include "daemon/runtime/log.h"
+#include "query/state/state.h"
+
+enum { KITH_NETWORK_PROBLEMS_CODES = 8 }; /* more than kith_problems_of_network() has */
+
+struct kith_network_problems {
+	struct {
+		const char *code; /* static; NULL: the entry is free */
+		kith_us seen_at;
+	} open[KITH_NETWORK_PROBLEMS_CODES];
+	kith_us poll_at, ping_at;
+};
+
+/* Call it in each turn. It polls at most once a second, and never wakes the daemon. */
+void kith_network_problems_turn(struct kith_network_problems *l, struct kith_log *log,
+				struct kith_app *app);
+
+#endif

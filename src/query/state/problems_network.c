@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: ISC */
+/* The problems that lie between hosts: far clocks, blocked ports, congestion and loss. */
+#include "base/time.h"
+#include "query/codec/apart.h"
+#include "query/state/diagnosis.h"
+#include "query/state/problems.h"
+
+#include <string.h>
+
+enum {
+	HEALTH_WARN = 4,	       /* of 8, as in the alert KithUnhealthy */
+	RECENT_S = 15,		       /* probes of different members in this time add up */
+	UDP_MISSES = 3,		       /* fewer may be chance */
+	HEARD_S = 2,		       /* a path with an older last packet may be cut instead */
+	CONGESTED_BYTES_PER_S = 20000, /* one late answer does not lower the budget this far */
+	MESSAGE_MAX = KITH_NAME_MAX + 200
+};
+
+/* The members with one kind of symptom. */
+struct affected {
+	uint32_t members, count;
+	struct kith_member first;
+	int64_t clock_ahead_s; /* of the first */
+};
+
+/* Returns whether x shows trouble with the member m, and nothing else explains it. */
+static bool is_telling(const struct kith_condition *s, const struct kith_symptom *x,
+		       const struct kith_member *m)
+{
+	if (x->kind == KITH_SYMPTOM_NO_TCP)
+		return x->count >= KITH_SYMPTOM_CONFIRMED && m->evidence == 0 && !m->indirect;
+	if (x->kind != KITH_SYMPTOM_NO_UDP)
+		return true;
+	/* A member also ignores datagrams if it refuses this host's record. */
+	return kith_symptom_count(s->app->host.node, m, KITH_SYMPTOM_CLOCK) == 0 &&
+	       (x->count >= UDP_MISSES ||
+		kith_us_elapsed(x->last, s->app->t.now) <= RECENT_S * KITH_SECOND);
+}
+
+static struct affected find_affected(const struct kith_condition *s, enum kith_symptom_kind kind)
+{
+	const struct kith_node *node = s->app->host.node;
+	struct affected a = {.members = 0};
+	struct kith_symptom x;
+	struct kith_member m;
+
+	for (uint32_t cursor = 0; kith_node_symptoms(node, &cursor, &x);) {
+		if (x.kind != kind || kith_node_member(node, &x.mid, &m) != 0 ||
+		    m.status == KITH_STATUS_LEFT || !is_telling(s, &x, &m))
+			continue;
+		a.count += x.count;
+		if (a.members++ == 0) {
+			a.first = m;
+			a.clock_ahead_s = x.clock_ahead_s;
+		}
+	}
+	return a;
+}
+
+/* "db-1 and 2 more" */
+static void add_names(struct kith_text *t, const struct affected *a)
+{
+	kith_text_str(t, a->first.name);
+	if (a->members == 1)
+		return;
+	kith_text_str(t, " and ");
+	kith_text_u64(t, a->members - 1);
+	kith_text_str(t, " more");
+}
+
+/* If the local clock is the one that differs, clock_differs reports that instead. */
+static void far_clocks(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	const struct affected a = find_affected(s, KITH_SYMPTOM_CLOCK);
+	char message[MESSAGE_MAX];
+	struct kith_text t;
+
+	if (a.members == 0 || s->view.clock_differs)
+		return;
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_str(&t, "the clock of ");
+	kith_text_str(&t, a.first.name);
+	kith_text_str(&t, " is ");
+	kith_text_apart(&t, a.clock_ahead_s);
+	kith_text_str(&t, "this host's, so one refuses the other's records");
+	fn(s,
+	   &(struct kith_problem){
+		   .code = "member_clock",
+		   .message = message,
+		   .hint = "set the clock that is wrong: chronyc makestep, or timedatectl",
+		   .since = KITH_NEVER},
+	   ctx);
+}
+
+/* Trouble with one member of many is a note, because the cause is probably at that member. */
+static void blocked_ports(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	static const struct {
+		enum kith_symptom_kind kind;
+		uint32_t least_count;
+		const char *code, *before, *after, *hint;
+	} rows[] = {
+		{KITH_SYMPTOM_NO_UDP, UDP_MISSES, "udp_blocked", "probes of ",
+		 " are answered over TCP but not UDP: a firewall blocks UDP",
+		 "open the gossip port for UDP too, on both hosts and between them"},
+		{KITH_SYMPTOM_NO_TCP, 1, "tcp_blocked", "TCP connections to ",
+		 " fail, although UDP works: a firewall blocks TCP",
+		 "open the gossip port for TCP too: outgoing here, incoming there"},
+		{KITH_SYMPTOM_NO_TCP_THERE, 1, "tcp_blocked", "TCP connections from ",
+		 " fail, although UDP works: a firewall blocks TCP",
+		 "open the gossip port for TCP too: incoming here, outgoing there"},
+	};
+	char message[MESSAGE_MAX];
+	struct kith_text t;
+
+	/* With a wrong advertised address, address_differs names the cause. */
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		const struct affected a = find_affected(s, rows[i].kind);
+
+		if (a.count < rows[i].least_count ||
+		    (s->feedback.seen_at.family != 0 && rows[i].kind != KITH_SYMPTOM_NO_TCP))
+			continue;
+		kith_text_init(&t, message, sizeof(message));
+		kith_text_str(&t, rows[i].before);
+		add_names(&t, &a);
+		kith_text_str(&t, rows[i].after);
+		kith_text_str(&t, ", or many packets are lost");
+		fn(s,
+		   &(struct kith_problem){.code = rows[i].code,
+					  .message = message,
+					  .hint = rows[i].hint,
+					  .since = KITH_NEVER,
+					  .is_note = a.members == 1 && s->view.alive > 2 &&
+						     s->view.joined},
+		   ctx);
+	}
+}
+
+static bool hears_zone(const struct kith_condition *s, const char *zone)
+{
+	struct kith_member m;
+
+	for (uint32_t cursor = 0; kith_node_members(s->app->host.node, &cursor, &m);)
+		if (!m.self && strcmp(m.zone, zone) == 0 &&
+		    kith_us_elapsed(m.heard, s->app->t.now) <= HEARD_S * KITH_SECOND)
+			return true;
+	return false;
+}
+
+/* A note, because kithd adapts its rate and goes on working. */
+static void congestion(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	char message[MESSAGE_MAX];
+	struct kith_tally budget;
+	struct kith_text t;
+
+	for (uint32_t cursor = 0; kith_node_tallies(s->app->host.node, &cursor, &budget);) {
+		if (budget.kind != KITH_TALLY_BUDGET || budget.value >= CONGESTED_BYTES_PER_S ||
+		    !hears_zone(s, budget.label))
+			continue;
+		kith_text_init(&t, message, sizeof(message));
+		kith_text_str(&t, *budget.label != '\0' ? "answers from zone " : "answers");
+		kith_text_str(&t, budget.label);
+		kith_text_str(&t, " are late or lost, so kithd sends only ");
+		kith_text_u64(&t, budget.value / 1000);
+		kith_text_str(&t, " kB/s: congestion, packet loss or overloaded hosts");
+		fn(s,
+		   &(struct kith_problem){
+			   .code = "congestion",
+			   .message = message,
+			   .hint = "check the traffic and errors of the link, and the CPU load",
+			   .since = KITH_NEVER,
+			   .is_note = true},
+		   ctx);
+	}
+}
+
+void kith_problems_of_network(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	far_clocks(s, fn, ctx);
+	blocked_ports(s, fn, ctx);
+	if (s->view.health >= HEALTH_WARN)
+		fn(s,
+		   &(struct kith_problem){
+			   .code = "self_unhealthy",
+			   .message =
+				   "this host misses deadlines: it is overloaded, or its network "
+				   "drops packets",
+			   .hint = "check this host's CPU load, swapping and network",
+			   .since = KITH_NEVER},
+		   ctx);
+	congestion(s, fn, ctx);
+}
