@@ -16,7 +16,7 @@ import time
 import traceback
 
 import lab as labs
-from troubles import CAUSES, TROUBLES
+from troubles import ANSWERS, CAUSES, HEALTHY, TROUBLES
 
 POLL_S = 1
 WATCHED_ROUNDS = 10  # a false cause may appear only after the true one
@@ -85,7 +85,8 @@ def diagnose(lab, trouble):
     lab.peer, lab.host = lab.hosts[0], lab.hosts[-1]
     lab.start(lab.hosts[:-1] if trouble.is_new_host else lab.hosts)
     deadline = time.monotonic() + labs.BOUND_S
-    while not (lab.all_see_all() and all(status_text(h) == "healthy: " for h in lab.running())):
+    while not (lab.all_see_all() and all(re.fullmatch("healthy: |alone: .*", status_text(h))
+                                         for h in lab.running())):
         if time.monotonic() > deadline:
             yield "the cluster is healthy before", False, "\n".join(map(status_text, lab.running()))
             return
@@ -107,8 +108,7 @@ def diagnose(lab, trouble):
 
     trouble.cure(lab)
     observer.is_cured = True
-    well = {"status": r"\Ahealthy: \Z", "peer_status": r"\Ahealthy: \Z", "why": r"\Aalive answers:",
-            **trouble.afterwards}
+    well = {"status": HEALTHY, "peer_status": HEALTHY, "why": ANSWERS, **trouble.afterwards}
     yield "the cure clears all of it", not observer.wait(well), observer.describe()
     fallen = lab.casualties()
     yield "no kithd fell", not fallen, "\n".join(fallen)
