@@ -160,8 +160,9 @@ void kith_budget_missed(struct kith_node *n, const struct kith_peer *p, kith_us 
 	b->missed += is_first && b->heard_at < begun && b->missed < 2;
 	/* Under heavy loss every round is long, and the answers that do arrive would keep the level
 	 * up. */
-	if (kith_rtt_slow_percent(n, p) >= KITH_HEAVY_LOSS_PERCENT && blames_path(n, p) &&
-	    level_of(b) >= KITH_RANDOM_LOSS_LEVEL) {
+	if (kith_rtt_has_random_loss(n, p) &&
+	    kith_rtt_slow_percent(n, p) >= KITH_HEAVY_LOSS_PERCENT &&
+	    level_of(b) >= KITH_RANDOM_LOSS_LEVEL && blames_path(n, p)) {
 		set_level(n, p, KITH_RANDOM_LOSS_LEVEL, "lost");
 		b->raise_at = kith_us_max(b->raise_at, n->now + 2 * n->timing.period);
 	}
