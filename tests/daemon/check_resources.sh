@@ -25,6 +25,8 @@ check.interval = 100ms
 [service.three]
 check.exec = exit 3
 check.initial = passing
+[service.missing]
+check.exec = ps -p 1 >/dev/null && cat /proc/missing /tmp/missing/x /home/missing/x /dev/missing
 [service.late]
 check.exec = sh $tmp/escape late; sleep 100
 check.timeout = 1s
@@ -34,6 +36,8 @@ check.exec = sh $tmp/escape finished
 check.exec = sh $tmp/escape running; sleep 100
 check.timeout = 1h
 EOF
+INVOCATION_ID=1 # as under systemd
+export INVOCATION_ID
 start a -c "$tmp/a.conf"
 check "a command gets the usual umask and descriptor limit" passes limits
 
@@ -56,6 +60,8 @@ check "a timed-out command leaves no process" until_true is_gone late
 check "a running command keeps its processes" until_true is_running running
 is_critical() { ask a --plain check "$1" | grep -q ^critical; }
 check "a command's exit 3 is a failure, not a skipped check" until_true is_critical three
+has_own_note() { ask a services missing --all | grep -F 'cat: /proc/missing'; }
+check "a failure outside a sandbox keeps its own note" until_true has_own_note
 
 has_run() { [ "$(wc -l <"$tmp/runs")" -ge "$1" ]; }
 runs_again() { until_true has_run $(($(wc -l <"$tmp/runs") + 2)); }

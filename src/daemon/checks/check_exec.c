@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /* A line for sh, in a process group of its own, which ends with it, or when it takes too long. */
+#include "base/text.h"
 #include "daemon/checks/checker.h"
+#include "daemon/checks/sandbox.h"
 #include "daemon/checks/spawn.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -75,6 +77,25 @@ static bool was_killed(const struct kith_job *job, int code, int status)
 	       (job->is_supervised ? status == KITH_COMMAND_KILLED : kith_shell_reports_kill(status));
 }
 
+/* The explanation goes first, because only the first line becomes the service's note. */
+static void explain_failure(struct kith_job *job)
+{
+	char output[sizeof job->output];
+	const char *explanation;
+	struct kith_text t;
+
+	memcpy(output, job->output, job->len);
+	output[job->len] = '\0';
+	explanation = kith_sandbox_explain(job->check.target, output);
+	if (explanation == NULL)
+		return;
+	kith_text_init(&t, job->output, sizeof job->output);
+	kith_text_str(&t, explanation);
+	kith_text_str(&t, "\nsee Command checks in kith-install(7)\n");
+	kith_text_mem(&t, output, job->len);
+	job->len = t.len;
+}
+
 void kith_check_exec_ended(struct kith_checker *c, pid_t pid, int code, int status)
 {
 	for (struct kith_link *l = c->jobs.next; l != &c->jobs; l = l->next) {
@@ -88,6 +109,8 @@ void kith_check_exec_ended(struct kith_checker *c, pid_t pid, int code, int stat
 			return;
 		}
 		read_output(job);
+		if (code != CLD_EXITED || status != 0)
+			explain_failure(job);
 		kith_job_done(job, code != CLD_EXITED || status > 1 ? KITH_SERVICE_CRITICAL
 				   : status == 1		    ? KITH_SERVICE_WARNING
 								    : KITH_SERVICE_PASSING);
