@@ -101,6 +101,14 @@ const char *kith_state_path(const struct kith_state *s, const char *name, char *
 	return out;
 }
 
+bool kith_state_has_left(const char *path)
+{
+	char mark[KITH_PATH_MAX + KITH_STATE_NAME_ROOM];
+
+	snprintf(mark, sizeof mark, "%s/%s", path, KITH_STATE_LEFT);
+	return access(mark, F_OK) == 0;
+}
+
 enum kith_file_result kith_state_identity_read(const struct kith_state *s,
 					       uint8_t seed[KITH_KEY_LEN], struct kith_report *r)
 {

@@ -13,9 +13,10 @@
  *	retries        idempotency keys and their results (files/kept.h)
  *	names          members that arrived under a name in use (files/kept.h)
  *	history        the history (query/codec/history_line.h); history.old is its older half
+ *	left-permanently   no member starts here while it exists; only its name counts
  *	lock           flock()ed; tells the pid of its holder
  *
- * All are 0600, and all but the lock and the history have a version line.
+ * All are 0600, and all but the last three have a version line.
  */
 #ifndef KITH_FILES_STATE_H
 #define KITH_FILES_STATE_H
@@ -34,6 +35,7 @@
 #define KITH_STATE_NAMES "names"
 #define KITH_STATE_HISTORY "history"
 #define KITH_STATE_HISTORY_OLD "history.old"
+#define KITH_STATE_LEFT "left-permanently"
 #define KITH_STATE_LOCK "lock"
 
 enum {
@@ -53,6 +55,9 @@ KITH_MUST_USE enum kith_file_result kith_state_open(struct kith_state *s, const 
 void kith_state_close(struct kith_state *s);
 /* "PATH/NAME" into out, which has KITH_PATH_MAX bytes; returns out. */
 const char *kith_state_path(const struct kith_state *s, const char *name, char *out);
+
+/* Returns true if `kith leave --permanent` has marked the directory. */
+bool kith_state_has_left(const char *path);
 
 /* The identity seed. ABSENT, BAD, ... */
 KITH_MUST_USE enum kith_file_result kith_state_identity_read(const struct kith_state *s,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "host/identity.h"
+#include "base/shell.h"
 #include "files/epoch.h"
 #include "host/clock.h"
 #include <stdio.h>
@@ -90,6 +91,15 @@ enum kith_file_result kith_identity_read(struct kith_idfile *id, const char *pat
 		kith_report_add(
 			r, path, 0,
 			"this is a ticket, not an identity file; install it with kith join FILE");
+		return KITH_FILE_BAD;
+	}
+	if (kith_state_has_left(state->path)) {
+		char word[KITH_SHELL_WORD_MAX];
+
+		kith_report_add(r, state->path, 0,
+				"this host has left the cluster permanently; to let it rejoin: "
+				"kith leave --undo --state %s",
+				kith_shell_word("", state->path, word));
 		return KITH_FILE_BAD;
 	}
 	apply_renewal(id, state);

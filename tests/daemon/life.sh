@@ -55,6 +55,38 @@ check "at once seen by all" until_true sees c left b
 
 start b -o "network.listen=$listen_b"
 until_true sees a alive b
+# shellcheck disable=SC2034 # claim_exit reads out and code
+leave() { # SOCKET-NAME FLAG...
+	leave_name=$1
+	shift
+	out=$(ask "$leave_name" leave "$@" 2>&1)
+	code=$?
+}
+leave a --permanent --state "$tmp/b"
+claim_exit "a permanent leave refuses another daemon's directory" 2 "uses $tmp/a, not $tmp/b"
+leave none --permanent --state "$tmp/b"
+claim_exit "and a daemon that it cannot reach" 6 "does not answer at $tmp/none.sock"
+leave none --permanent
+claim_exit "and an unknown directory" 2 "--state DIR"
+leave none --permanent --state "$tmp"
+claim_exit "and one without a member" 78 "is not the state directory of a member"
+check "those refusals mark no directory" test -z "$(find "$tmp" -name left-permanently)"
+leave b --permanent
+claim_exit "a permanent leave names its undoing" 0 "has left the cluster" "kith leave --undo --state $tmp/b"
+end_of b
+check "the others list the host as left" until_true sees a left b
+run -c "$tmp/none.conf" --state "$tmp/b" --check
+claim_exit "kithd reports why it cannot start" 78 "left the cluster permanently" "--undo --state $tmp/b"
+launch b -o "network.listen=$listen_b"
+end_of b
+check "and does not start" test "$ended" -eq 78
+leave b --permanent --state "$tmp/b" --json
+claim_exit "a permanent leave needs no running daemon" 0 '"left":false,"permanent":true'
+leave b --undo --state "$tmp/b"
+claim_exit "it can be undone" 0 "kithd can start again"
+
+start b -o "network.listen=$listen_b"
+until_true sees a alive b
 stop b QUIT
 check "QUIT ends with 0" test "$ended" -eq 0
 check "without a word: the others find out" until_true sees a failed b

@@ -314,6 +314,20 @@ def reinstall(first):
     check("forget picks it by name", "namesakes" not in why and why["member"]["id"] != old_id)
 
 
+def leaving(first):
+    host = admitted(first, "gone", os.path.abspath("gone's state"))
+    first.sees("gone", "alive")
+    out = host.run("kith leave")
+    host.process.wait(PATIENCE_S)
+    host.start()
+    host.follow(out, "kith leave --permanent")
+    host.process.wait(PATIENCE_S)
+    host.follow(host.refused(f"kithd --state {shlex.quote(host.state)} --check"), "kith leave --undo")
+    host.start()
+    check("the refusal's command lets a host rejoin", "gone" in host.run("kith members"))
+    host.run("kith leave")
+
+
 def authorities(first):
     first.follow(first.refused("kith authority vouch"), "kith authority vouch")
     out = first.refused("kith authority vouch site-b --days 1 -a prod.authority")
@@ -414,7 +428,8 @@ def main():
         os.environ.pop("NOTIFY_SOCKET", None)
         first = Host("h1")
         try:
-            for scene in first_steps, chaos, services, keys, tickets, reinstall, authorities, development:
+            for scene in (first_steps, chaos, services, keys, tickets, reinstall, leaving, authorities,
+                          development):
                 scene(first)
             coverage(first)
         finally:

@@ -49,6 +49,24 @@ bool kith_place_config(const char *given, char out[KITH_PLACE_MAX])
 	return place(given, SYSTEM_CONFIG, "XDG_CONFIG_HOME", "/.config", out);
 }
 
+bool kith_place_state_of(const char *socket, char out[KITH_PLACE_MAX])
+{
+	const char *instance;
+	size_t len;
+
+	if (strncmp(socket, KITH_RUN_DIR, strlen(KITH_RUN_DIR)) != 0)
+		return false;
+	instance = socket + strlen(KITH_RUN_DIR);
+	len = *instance == '@' ? strcspn(instance, "/") : 0;
+	if (strcmp(instance + len, "/kithd.sock") != 0)
+		return false;
+	/* The command falls back on the system's socket while the user's own daemon is down. */
+	if (len == 0 && kith_place_state(NULL, out) && access(out, F_OK) == 0)
+		return true;
+	return (size_t)snprintf(out, KITH_PLACE_MAX, SYSTEM_STATE "%.*s", (int)len, instance) <
+	       KITH_PLACE_MAX;
+}
+
 bool kith_place_is_system(const char *state)
 {
 	return strcmp(state, SYSTEM_STATE) == 0;

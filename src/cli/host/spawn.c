@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/host/spawn.h"
 
-#include "cli/rpc/caller.h"
+#include "client/exchange.h"
 
 #include <errno.h>
 #include <fcntl.h>

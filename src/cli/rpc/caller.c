@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/rpc/caller.h"
 
+#include "base/shell.h"
 #include "cli/common/answer.h"
+#include "cli/host/place.h"
 #include "client/outcome.h"
+#include "files/state.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -39,12 +42,23 @@ static bool has_authority_file(const struct kith_cli *c)
 	return has_one;
 }
 
+static enum kith_exit has_left(struct kith_cli *c, const char *state)
+{
+	char word[KITH_SHELL_WORD_MAX], hint[KITH_SHELL_WORD_MAX + 64];
+
+	snprintf(hint, sizeof(hint), "to let it rejoin: kith leave --undo --state %s",
+		 kith_shell_word("", state, word));
+	return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "daemon_down", hint,
+			     "kithd does not run, because this host has left the cluster permanently");
+}
+
 static enum kith_exit unreachable(struct kith_caller *k)
 {
 	const char *socket = k->cli->socket;
 	const int error = k->x.system;
 	const char *reason = error == ENOENT ? "no such socket"
 			     : error == ECONNREFUSED ? "connection refused" : strerror(error);
+	char state[KITH_PLACE_MAX];
 
 	if (error == 0)
 		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_gone",
@@ -56,6 +70,8 @@ static enum kith_exit unreachable(struct kith_caller *k)
 				     "or see control.app-group in kith.conf(5)",
 				     "not allowed to connect to kithd at %s: %s", socket,
 				     strerror(error));
+	if (kith_place_state_of(socket, state) && kith_state_has_left(state))
+		return has_left(k->cli, state);
 	if (has_authority_file(k->cli))
 		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
 				     "this command needs the kithd of any member\n"

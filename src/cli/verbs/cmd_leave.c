@@ -1,25 +1,207 @@
 /* SPDX-License-Identifier: ISC */
-/* kith leave: leaves the cluster and stops kithd. */
+/* kith leave: leaves the cluster and stops kithd. With --permanent, a file prevents its next start.
+ */
 #include "cli/verbs/verb.h"
 
+#include "base/shell.h"
+#include "cli/admission/install.h"
 #include "cli/rpc/change.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 enum {
 	LEAVE_TIMEOUT_MS = 15000 /* kithd itself gives up after 10 s */
 };
 
+static const struct kith_flag leave_flags[] = {
+	{"permanent", 0, NULL, "keep kithd from starting again, even after a reboot"},
+	{"undo", 0, NULL, "cancel --permanent, so that kithd can start"},
+	{"state", 0, "DIR", "the state directory, if kithd is not running"},
+	{NULL, 0, NULL, NULL},
+};
+
+static bool is_same_directory(const char *a, const char *b)
+{
+	struct stat x, y;
+
+	return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino;
+}
+
+/* Asks a running kithd for its state directory; `used` stays empty if none runs. */
+static enum kith_exit ask_state(struct kith_cli *c, char used[KITH_PLACE_MAX])
+{
+	struct kith_reply r;
+	struct kith_ask q;
+	enum kith_exit got;
+
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	got = kith_ask(&q, c, "kith.status", &r);
+	if (got == KITH_EXIT_YES)
+		snprintf(used, KITH_PLACE_MAX, "%s",
+			 kith_reply_text(&r, r.root, "daemon.state_dir", "?"));
+	kith_reply_fini(&r);
+	if (got != KITH_EXIT_UNREACHABLE)
+		return got;
+	c->failure = (struct kith_failure){.exit = KITH_EXIT_YES};
+	return KITH_EXIT_YES;
+}
+
+/* Finds the state directory, and refuses one that is not a member's or belongs to another kithd. */
+static enum kith_exit find_state(struct kith_cli *c, const char *given, const char *used,
+				 struct kith_install *in)
+{
+	char usual[KITH_PLACE_MAX], path[KITH_PATH_MAX];
+	const char *dir = given != NULL ? given : *used == '/' ? used : NULL;
+	enum kith_exit got;
+
+	if (dir == NULL && (*used != '\0' || !kith_place_state_of(c->socket, usual)))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "name it with --state DIR",
+				     "cannot find the state directory that belongs to %s",
+				     c->socket);
+	got = kith_install_find(in, c, dir != NULL ? dir : usual, NULL);
+	if (got != KITH_EXIT_YES)
+		return got;
+	if (*used == '/' && given != NULL && !is_same_directory(given, used))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				     "name the other daemon with --socket PATH",
+				     "the kithd at %s uses %s, not %s", c->socket, used, given);
+	if (access(kith_state_path(&in->state, KITH_STATE_EPOCH, path), F_OK) == 0)
+		return KITH_EXIT_YES;
+	if (errno != ENOENT)
+		return kith_cli_fail_errno(c, errno, "use sudo", "cannot use %s", in->state_dir);
+	return kith_cli_fail(c, KITH_EXIT_CONFIG, "no_identity", "name another with --state DIR",
+			     "%s is not the state directory of a member", in->state_dir);
+}
+
+/* If no kithd answered, the lock shows whether one runs on another socket. */
+static enum kith_exit write_mark(struct kith_cli *c, struct kith_install *in, bool has_answered)
+{
+	static const char text[] =
+		"kithd does not start while this file exists; see leave in kith(1).\n";
+	enum kith_file_result result = KITH_FILE_OK;
+	struct kith_report report = {0};
+	enum kith_exit got = KITH_EXIT_YES;
+	char path[KITH_PATH_MAX];
+	const int error = kith_place_become_owner(in->state_dir);
+
+	if (error != 0)
+		return kith_cli_fail_errno(c, error, NULL, "cannot write as the owner of %s",
+					   in->state_dir);
+	if (!has_answered) {
+		result = kith_state_open(&in->state, in->state_dir, &report);
+		in->is_open = result == KITH_FILE_OK;
+	}
+	kith_state_path(&in->state, KITH_STATE_LEFT, path);
+	if (result == KITH_FILE_OK)
+		result = kith_file_write(path, 0, text, sizeof text - 1, &report);
+	kith_place_return();
+	kith_install_close(in);
+	if (result == KITH_FILE_BUSY)
+		got = kith_cli_fail(
+			c, KITH_EXIT_REFUSED, "busy", "name its socket with --socket PATH",
+			"a process uses %s, but does not answer at %s", in->state_dir, c->socket);
+	else if (result != KITH_FILE_OK)
+		got = kith_admit_file_failure(c, result, &report, path, NULL);
+	kith_report_clear(&report);
+	return got;
+}
+
+static enum kith_exit print_json(struct kith_cli *c, const struct kith_install *in, bool has_left,
+				 bool is_permanent)
+{
+	struct kith_answer an;
+
+	if (!c->json)
+		return KITH_EXIT_YES;
+	kith_answer_init(&an, true);
+	kith_write_key_bool(&an.w, "left", has_left);
+	kith_write_key_bool(&an.w, "permanent", is_permanent);
+	kith_answer_text(&an, "state_dir", in->state_dir);
+	return kith_answer_print(&an, c);
+}
+
+/* The file comes first, so that nothing can start kithd between the two steps. */
+static enum kith_exit leave_permanently(struct kith_cli *c, struct kith_install *in,
+					bool is_running)
+{
+	char word[KITH_SHELL_WORD_MAX];
+	enum kith_exit got = write_mark(c, in, is_running);
+	struct kith_reply r;
+	struct kith_ask q;
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	kith_cli_say(c,
+		     "kithd will not start again, even after a reboot\nTo undo: kith leave --undo "
+		     "--state %s",
+		     kith_shell_word("", in->state_dir, word));
+	if (is_running) {
+		kith_reply_init(&r);
+		kith_ask_init(&q);
+		got = kith_ask(&q, c, "kith.leave", &r);
+		kith_reply_fini(&r);
+	}
+	if (got != KITH_EXIT_YES)
+		return got;
+	kith_cli_say(c, is_running ? "this host has left the cluster; kithd is stopping"
+				   : "kithd is not running, so nothing was announced\n"
+				     "If other hosts list this one as failed, run there: "
+				     "kith forget NAME --everywhere");
+	return print_json(c, in, is_running, true);
+}
+
+static enum kith_exit undo(struct kith_cli *c, const struct kith_install *in)
+{
+	char path[KITH_PATH_MAX];
+
+	if (unlink(kith_state_path(&in->state, KITH_STATE_LEFT, path)) == 0)
+		kith_cli_say(c, "kithd can start again\nTo rejoin, start it; for example: "
+				"systemctl start kithd");
+	else if (errno == ENOENT)
+		kith_cli_say(c, "this host has not left permanently; nothing changed");
+	else
+		return kith_cli_fail_errno(c, errno, "use sudo", "cannot remove %s", path);
+	return print_json(c, in, false, false);
+}
+
+static enum kith_exit change_state(struct kith_cli *c, const struct kith_args *a, bool is_undo)
+{
+	const char *given = kith_args_get(a, "state");
+	enum kith_exit got = KITH_EXIT_YES;
+	char used[KITH_PLACE_MAX] = "";
+	struct kith_install in;
+
+	if (!is_undo || given == NULL)
+		got = ask_state(c, used);
+	if (got == KITH_EXIT_YES)
+		got = find_state(c, given, used, &in);
+	if (got != KITH_EXIT_YES)
+		return got;
+	return is_undo ? undo(c, &in) : leave_permanently(c, &in, *used != '\0');
+}
+
 static enum kith_exit kith_cmd_leave(struct kith_cli *c, const struct kith_args *a)
 {
+	const bool is_undo = kith_args_has(a, "undo"), is_permanent = kith_args_has(a, "permanent");
 	struct kith_reply r;
 	enum kith_exit got;
 
-	(void)a;
 	if (!c->timeout_given)
 		c->timeout_ms = LEAVE_TIMEOUT_MS;
+	if (is_undo != is_permanent)
+		return change_state(c, a, is_undo);
+	if (is_undo || kith_args_has(a, "state"))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help leave",
+				     "leave: give either --permanent or --undo");
 	got = kith_change_call(c, "kith.leave", NULL, &r);
 	if (got == KITH_EXIT_YES) {
 		kith_cli_say(c, "this host has left the cluster; kithd is stopping");
 		kith_cli_say(c, "To rejoin: systemctl start kithd");
+		kith_cli_say(c, "A reboot rejoins too. To prevent that: kith leave --permanent");
 	}
 	kith_reply_fini(&r);
 	return got;
@@ -31,6 +213,8 @@ const struct kith_verb kith_verb_leave = {
 	.args = "",
 	.synopsis = "leave the cluster gracefully and stop kithd",
 	.help = "Leaves the cluster and stops kithd. Other members list this host as left, not\n"
-		"failed. To rejoin, start kithd again.",
+		"failed. The host rejoins when kithd starts again, as at a reboot, unless you\n"
+		"give --permanent.",
+	.flags = leave_flags,
 	.run = kith_cmd_leave,
 };
