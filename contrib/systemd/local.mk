@@ -22,7 +22,8 @@ CLEANFILES += kithd.service kithd@.service kith-handle.service kith-renew.servic
 
 if SYSTEMD
 systemdsystemunit_DATA = kithd.service kithd@.service kith-handle.service %D%/kithd.socket \
-	%D%/kith-shutdown.service kith-renew.service %D%/kith-renew.timer
+	%D%/kith-shutdown.service kith-renew.service %D%/kith-renew.timer \
+	%D%/kith-lookup@.service %D%/kith-lookup@.target
 pkgdata_DATA = %D%/command-checks.conf
 sysusersdir = $(prefix)/lib/sysusers.d
 sysusers_DATA = %D%/sysusers.d/kith.conf

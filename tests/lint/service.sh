@@ -10,7 +10,9 @@ unit=$top_builddir/kithd.service
 check "a late address cannot exhaust the start limit" grep -qx StartLimitIntervalSec=0 "$unit"
 check "exit 78 comes from the main process, where it prevents a restart" \
 	test "$(grep -c '^ExecStartPre=' "$unit")" -eq 0
-check "name lookups are ordered after kithd" test "$(grep -cx '\(Wants\|Before\)=nss-lookup.target' "$unit")" -eq 2
+check "kithd starts the unit that orders name lookups" grep -qx 'Wants=nss-lookup.target kith-lookup@%N.service' "$unit"
+check "an instance has its own mark of a permanent leave" \
+	grep -qx 'ConditionPathExists=!/var/lib/kith@%i/left-permanently' "$top_builddir/kithd@.service"
 checks_its_start() { # the reload validates the files that the start reads
 	[ "$(sed -n 's/^ExecReload=\(.*\) --check/\1/p' "$1")" = "$(sed -n 's/^ExecStart=//p' "$1")" ]
 }
@@ -43,6 +45,13 @@ sed 's|^ExecStart=[^ ]*|ExecStart=/bin/true|' "$top_builddir/kith-renew.service"
 cp "$top_srcdir/contrib/systemd/kith-renew.timer" "$tmp"
 check "and the renewer" understood "$tmp/kith-renew.service"
 check "and its timer" understood "$tmp/kith-renew.timer"
+cp "$top_srcdir"/contrib/systemd/kith-lookup@.* "$tmp"
+mkdir "$tmp/kithd.service.d"
+printf '[Unit]\nAfter=nss-lookup.target\n[Service]\nExecStart=/bin/true\n' >"$tmp/tunnel.service"
+printf '[Unit]\nWants=tunnel.service\nAfter=tunnel.service\n' >"$tmp/kithd.service.d/tunnel.conf"
+has_no_cycle() { understood "$1" && ! grep -E 'ordering cycle|kith-lookup' "$tmp/out"; }
+check "kithd can start after a tunnel that resolves names" has_no_cycle "$tmp/kithd.service"
+rm -r "$tmp/kithd.service.d"
 mkdir "$tmp/mutant"
 sed 's/^ProtectHome=yes/ProtectHomes=yes/' "$tmp/kithd.service" >"$tmp/mutant/kithd.service"
 check "and an unknown setting is caught" sh -c \
