@@ -3,7 +3,7 @@
 #
 # Runs a cluster by the manual, on fresh hosts with packages, systemd and ssh. Each operator's step
 # is read from its page: three hosts of commit 30756b4 are upgraded under lookups, a second zone
-# joins, and the first host is lost, replaced and removed.
+# joins, the first host is lost, replaced and removed, and another is retired.
 #
 # It takes the packages of deb-build.sh if that has run.
 
@@ -46,6 +46,7 @@ watch_lookups() {
 
 [ -d "$cache/packages" ] || need "the packages build" sh "$top_srcdir/contrib/dist/deb" "$cache/packages"
 [ -d "$cache/$release" ] || need "those of $release build" build_release
+build=$(dpkg-deb -f "$cache"/packages/kithd_*.deb Version)
 new_host fresh
 cp -R "$cache/packages" "$work/fresh/root/build-deb"
 mkdir "$work/fresh/root/old"
@@ -96,8 +97,8 @@ upgraded=0
 for here in $first; do
 	before=$(packages_of "$here")
 	follow kith-install.7 UPGRADES
-	check "$here has the same packages, at $version" \
-		test "$(packages_of "$here")" = "$(echo "$before" | sed "s/=[^ ]*/=$version/g")"
+	check "$here has the same packages, at $build" \
+		test "$(packages_of "$here")" = "$(echo "$before" | sed "s/=[^ ]*/=$build/g")"
 	upgraded=$((upgraded + 1))
 	check "kith members shows $upgraded upgraded" on web-3 "kith wait 'members==$upgraded where version=$version'"
 done
@@ -117,7 +118,7 @@ check "the upgrade starts the renewal timer" on web-2 'systemctl is-active kith-
 
 install_on db-1
 check "the install line brings only what a host runs" \
-	test "$(packages_of db-1)" = "kith=$version kithd=$version libkith0=$version"
+	test "$(packages_of db-1)" = "kith=$build kithd=$build libkith0=$build"
 check "and no headers" on db-1 'not dpkg -s libmsgpack-dev; not grep kith /etc/nsswitch.conf'
 follow kith-operations.7 'A SECOND DATA CENTRE'
 check "DNS answers there with the local zone" on db-1 '
@@ -139,6 +140,7 @@ for host in web-2 web-3 web-4 db-1; do
 	check "$host is healthy, with four members" until_true on "$host" '
 		kith status; test "$(kith members --all --plain | wc -l)" = 4'
 done
+follow kith-operations.7 'RETIRING A HOST'
 follow kith-operations.7 BACKUPS
 
 [ "$tap_failed" -eq 0 ] || diag "$(on web-2 'kith status; journalctl -u kithd -n 40' 2>&1)"
