@@ -51,13 +51,45 @@ unnoticed() {
 	cat "$work/a/root/result"
 }
 
+# unit NAME LINE...: writes a unit or a drop-in on a.
+unit() {
+	file=$work/a/etc/systemd/system/$1
+	shift
+	mkdir -p "${file%/*}" && printf '%s\n' "$@" >"$file" && on a 'systemctl daemon-reload' 2>/dev/null
+}
+
+# example_from PAGE PATTERN: prints the display of a manual page that has a matching line.
+example_from() {
+	awk -v pattern="$2" '/^\.Ed/ && found { printf "%s", text; exit }
+		{ text = text $0 "\n" } $0 ~ pattern { found = 1 } /^\.Bd/ { text = "" }' \
+		"$top_srcdir/man/$1" | sed 's/\\e/\\/'
+}
+
+reboot_a() {
+	on a 'systemctl --no-block poweroff' 2>/dev/null
+	wait "$(cat "$work/a.pid")"
+	boot a 1 /lib/systemd/systemd
+	need "the boot completes" until_true on a 'systemctl is-system-running | grep -Ex "running|degraded"'
+}
+
+# spared NAME UNIT PATTERN: an upgrade succeeds, leaves the unit's process alone, and prints the reason.
+spared() {
+	check "$1" on a "
+		before=\$(systemctl show -p MainPID $2); dpkg -i newer/kithd_*.deb >log 2>&1; cat log
+		systemctl is-active $2; test \$before = \$(systemctl show -p MainPID $2)
+		grep '$2.service was not restarted' log; grep '$3' log; grep 'systemctl restart $2' log"
+}
+
+# note_of NAME PATTERN: the note of a's service matches.
+note_of() { until_true on a "kith services $1 --all | grep -E '$2'"; }
+
 [ -d "$cache/packages" ] || need "the packages build" sh "$top_srcdir/contrib/dist/deb" "$cache/packages"
 new_host b
 cp "$cache"/packages/*.deb "$cache"/packages/optional/*.deb "$top_srcdir/tests/daemon/lookups.py" "$work/b/root"
 new_host a b
 new_host c b
 need "newer packages" make_newer "$work/a/root/newer"
-need "a gets systemd" prepare a "cd /root; $install systemd python3-minimal; $install -d $chosen"
+need "a gets systemd" prepare a "cd /root; $install systemd python3-minimal faketime; $install -d $chosen"
 need "b installs the packages without it" prepare b "cd /root; $install $chosen; test ! -e /bin/systemctl"
 need "the image builds" prepare c "cd /root; install -Dt $(instruction COPY | sed -E 's/(.*) (.*)/\2 \1/')
 	$(instruction RUN)"
@@ -132,6 +164,14 @@ check "a query waits through a crash" on a '
 check "a stop closes every port, and an upgrade leaves the daemon stopped" on a "
 	systemctl stop kithd; $install ./newer/*.deb
 	not systemctl is-active kithd; not grep : /proc/net/udp; test ! -e /run/kith"
+on a 'systemctl start kithd; printf "[dns]\nttls = 5s\n" >/etc/kith/conf.d/x.conf'
+spared "an upgrade spares a daemon with an invalid configuration" kithd 'x.conf:2: .*ttls'
+on a 'printf "[dns]\nttl = 5s\n" >/etc/kith/conf.d/x.conf; chmod 600 /etc/kith/conf.d/x.conf'
+spared "or with a file that only root can read" kithd 'x.conf.*Permission denied'
+on a 'printf "[dns]\nlisten = 127.0.0.1:53\n" >/etc/kith/conf.d/x.conf; chmod 644 /etc/kith/conf.d/x.conf'
+spared "or with a new port, which it could not open" kithd 'dns.listen'
+check "the printed cure restarts it" on a '
+	rm /etc/kith/conf.d/x.conf; systemctl reload kithd && systemctl restart kithd; kith members'
 
 # ---- shutdown
 
@@ -141,20 +181,129 @@ need "an application registers a service" on a '
 		"kith services app --all --plain >/root/at-stop" >/etc/systemd/system/app.service
 	printf "[Unit]\nAfter=kithd.service\n[Install]\nWantedBy=multi-user.target\n" >>/etc/systemd/system/app.service
 	systemctl enable --now app kithd; kith register app:81; kith wait "service app>=1"'
+# early.service waits only for name lookups. It and kithd are slow, so that a missing order shows.
+unit early.service '[Unit]' After=nss-lookup.target '[Service]' Type=oneshot RemainAfterExit=yes \
+	'ExecStart=/usr/bin/getent hosts a.node.kith.internal' \
+	'ExecStop=/bin/sh -c "sleep 2; getent hosts a.node.kith.internal >/root/early-stop"' \
+	'[Install]' WantedBy=multi-user.target
+need "a unit that resolves names starts" on a 'systemctl enable --now early'
 check "stopping the units by hand is not a shutdown" on a '
 	systemctl is-active kith-shutdown; systemctl restart kith-shutdown; systemctl stop kith-shutdown
-	systemctl try-restart kithd; systemctl is-active kith-shutdown; kith wait "service app>=1"
+	systemctl try-restart kithd; kith wait "service app>=1"
 	journalctl -u kithd >journal; grep daemon.stop journal; not grep daemon.shutdown journal'
+need "kithd starts the unit for shutdowns again" until_true on a 'systemctl is-active kith-shutdown'
 need "b lists the service" on b 'kith wait "service app>=1"'
 need "systemd knows that it runs in a container" on a 'systemd-detect-virt --container'
+unit kithd.service.d/slow.conf '[Service]' 'ExecStartPre=/bin/sleep 2'
 on a 'systemctl --no-block poweroff'
 check "a poweroff withdraws it" until_true on b 'kith services app --all | grep "shutting down"'
 wait "$(cat "$work/a.pid")"
 check "before the application stops, and while kithd still answers" grep ^drained "$work/a/root/at-stop"
+check "a unit that resolves names stops before kithd" grep 192.0.2.1 "$work/a/root/early-stop"
 boot a 1 /lib/systemd/systemd
 check "it returns after the boot" on b 'kith wait "service app>=1" --for 2m'
 need "the boot completes" until_true on a 'systemctl is-active kith-shutdown'
-on a 'kith deregister app; systemctl disable --now app; rm /etc/systemd/system/app.service; systemctl stop kithd'
+check "a unit that resolves names starts after kithd" on a 'systemctl is-active early'
+on a 'systemctl disable --now app early; cd /etc/systemd/system; rm app.service early.service kithd.service.d/slow.conf'
+
+# ---- a VPN
+
+# The tunnel has the order of wg-quick@.service, and records whether kithd runs while it starts and stops.
+probe='/bin/sh -c "sleep 1; systemctl is-active kithd >>/root/tunnel || true"'
+unit wg-quick@.service '[Unit]' 'After=network-online.target nss-lookup.target' \
+	'Wants=network-online.target nss-lookup.target' '[Service]' Type=oneshot RemainAfterExit=yes \
+	"ExecStart=$probe" "ExecStop=$probe" '[Install]' WantedBy=multi-user.target
+unit kithd.service.d/tunnel.conf "$(example_from kith-install.7 '^After=wg-quick')"
+on a 'systemctl enable wg-quick@wg0; systemctl restart kithd; kith leave'
+reboot_a
+check "kithd starts after a tunnel that resolves names" on a '
+	systemctl is-active wg-quick@wg0; systemctl is-active kithd; grep -x inactive tunnel
+	journalctl >journal; not grep "ordering cycle" journal; grep "must have After=kithd.service" journal'
+check "a plain leave ends with the reboot" on b 'kith wait "service app>=1"'
+reboot_a
+check "and kithd stops before the tunnel" on a 'test "$(xargs <tunnel)" = "inactive inactive inactive"'
+on a 'systemctl disable wg-quick@wg0; cd /etc/systemd/system; rm -r wg-quick@.service kithd.service.d'
+
+# ---- leaving permanently
+
+need "a host with socket activation leaves permanently" on a '
+	systemctl daemon-reload; systemctl stop kithd; systemctl enable --now kithd.socket kithd
+	kith wait "member b alive"; kith leave --permanent; flock /var/lib/kith/lock true'
+stays_out='systemctl start kithd; not systemctl is-active kithd; not kith status 2>log
+	grep "left the cluster permanently" log; grep "kith leave --undo" log'
+check "a query does not start the daemon" until_true on a "
+	bash -c 'echo >/dev/udp/127.0.0.1/5486'; not systemctl is-active kithd.socket; $stays_out"
+check "nor does an upgrade" on a "dpkg -i newer/kithd_*.deb; $stays_out"
+reboot_a
+check "nor a reboot, and no unit fails" on a "
+	$stays_out; not grep : /proc/net/udp; systemctl is-system-running; journalctl -u kithd | grep left-permanently"
+check "kithd itself gives the reason" on a 'not kithd 2>log; grep "left the cluster permanently" log'
+check "b lists the host as left" on b 'kith wait "member a left"'
+on a 'kith leave --undo; systemctl disable kithd.socket; systemctl start kithd'
+check "undoing it brings back the host and its services" on b 'kith wait "service app>=1"'
+on a 'kith deregister app'
+
+# ---- applications
+
+unit site.service "$(example_from kith-services.5 '^ExecStart=.*kith run' | sed s/web:/site:/)"
+printf '#!/bin/sh\nexec python3 -c "%s"\n' \
+	"import signal, socket; s = socket.create_server(('', 8080)); signal.pause()" >"$work/a/usr/bin/webd"
+check "with control.app-group, the manual's unit registers its program" on a '
+	chmod +x /usr/bin/webd; printf "[control]\napp-group = www-data\n" >/etc/kith/conf.d/apps.conf
+	systemctl restart kithd; systemctl start site; kith wait "service site>=1"'
+check "and again after a restart of kithd" on a 'systemctl restart kithd; kith wait "service site>=1"'
+check "that group cannot control kithd, and other users cannot read" on a '
+	runuser -u www-data kith members; runuser -u www-data kith leave || test $? = 4; kith members
+	not runuser -u nobody kith members'
+check "a normal stop does not fail the unit" on a '
+	systemctl stop site; test "$(systemctl show -P ActiveState -P Result site | sort | xargs)" = "inactive success"'
+on a 'rm /etc/kith/conf.d/apps.conf /etc/systemd/system/site.service'
+
+# ---- the sandbox
+
+cat >"$work/a/etc/kith/conf.d/sandbox.conf" <<'CONF'
+[checks]
+exec = yes
+[service.proc]
+check.exec = cat /proc/loadavg
+[service.process]
+check.exec = pidof systemd-journald
+[service.ionice]
+check.exec = ionice -c 3 true
+[service.home]
+check.exec = cat /home/ready
+[service.tmp]
+check.exec = test -e /tmp/ready
+[service.device]
+check.exec = ls /dev/ready
+[service.write]
+check.exec = touch /srv/ready
+[service.other-file]
+check.exec = cat /srv/tmp/missing
+[service.other-failure]
+check.exec = touch /tmp/made && echo /tmp/made is empty, not found in /proc/self/stat && exit 2
+[service.other-right]
+check.exec = cat /etc/shadow
+CONF
+on a 'touch /home/ready /tmp/ready /dev/ready; chmod 777 /srv; systemctl restart kithd'
+for case in proc:command-checks process:command-checks ionice:command-checks home:ProtectHome=no \
+	tmp:PrivateTmp=no device:PrivateDevices=no write:ReadWritePaths=; do
+	check "the check ${case%:*} names the sandbox and its cure" note_of "${case%:*}" "sandbox.*${case#*:}"
+done
+for case in 'other-file:No such file' 'other-failure:is empty' 'other-right:Permission denied'; do
+	check "the check ${case%:*} keeps its own note" note_of "${case%:*}" "${case#*:}"
+done
+unit kithd.service.d/cures.conf "$(cat "$work/a/usr/share/kith/command-checks.conf")" \
+	ProtectHome=no PrivateTmp=no PrivateDevices=no ReadWritePaths=/srv
+check "each cure works" on a '
+	systemctl restart kithd
+	for name in proc process ionice home tmp device write; do
+		kith wait "service $name>=1"; timeout 60 sh -c "until kith --plain check $name | grep ^passing; do sleep 0.1; done"
+	done'
+on a 'rm /home/ready; systemctl restart kithd'
+check "a lifted restriction is not blamed" note_of home 'cat: /home/ready: No such file'
+on a 'rm -r /etc/kith/conf.d/sandbox.conf /etc/systemd/system/kithd.service.d
+	systemctl daemon-reload; systemctl stop kithd'
 
 # ---- units
 
@@ -176,7 +325,9 @@ check "kith-handle.service answers a query, outside kithd's sandbox" until_true 
 	systemctl enable --now kith-handle; kith query -fa save one; grep -x one /etc/saved'
 check "it refuses to reload an invalid file, and keeps running" on a '
 	cp /etc/kith/handlers.conf .; echo "[x" >>/etc/kith/handlers.conf; not systemctl reload kith-handle
-	cp handlers.conf /etc/kith; kith query -fa save two'
+	kith query -fa save two'
+spared "an upgrade spares it meanwhile" kith-handle handlers.conf
+on a 'cp handlers.conf /etc/kith'
 on a 'systemctl stop kith-handle kithd.socket kithd'
 on b 'kith event save three'
 check "it runs an event that was sent while both units were stopped" until_true on a '
@@ -193,6 +344,23 @@ check "with one, it succeeds in its sandbox, and kithd cannot read the key" on a
 	kith authority renewer | kith renew --install -; systemctl start kith-renew
 	test "$(systemctl show -P ConditionResult -P Result kith-renew | sort | xargs)" = "success yes"
 	not runuser -u kith cat /var/lib/kith-renew/renewer.authority'
+need "control.group takes the socket from group kith" on a '
+	printf "[control]\ngroup = users\n" >/etc/kith/conf.d/group.conf; systemctl restart kithd
+	stat -c %G /run/kith/kithd.sock | grep users
+	faketime --exclude-monotonic -f -300d kith admit d >d.join'
+cp "$work/a/root/d.join" "$work/b/root"
+need "a member with an old certificate joins" on b '
+	kith join d.join --state /root/d
+	kithd --state /root/d --socket /root/d.sock -o network.listen=192.0.2.2:5504 -o dns.listen= >d.log 2>&1 &
+	kith --socket /root/d.sock wait "member a alive"; test ! -e d/certificate'
+need "a lists it" on a 'kith wait "member d alive"'
+unit kith-renew.timer.d/now.conf '[Timer]' OnActiveSec=0 RandomizedDelaySec=0 AccuracySec=1ms
+on a 'systemctl restart kith-renew.timer'
+check "the timer renews it" until_true on b 'test -s d/certificate'
+check "and its service succeeds" until_true on a '
+	test "$(systemctl show -P ActiveState -P Result kith-renew | sort | xargs)" = "inactive success"'
+on a 'rm -r /etc/systemd/system/kith-renew.timer.d; systemctl daemon-reload'
+on b 'kith --socket /root/d.sock leave'
 check "a second cluster waits for its address" on a '
 	kith init lab --state /var/lib/kith@lab --config /etc/kith@lab --seed 192.0.2.9:5494
 	printf "[network]\nlisten = 192.0.2.9:5494\n[dns]\nlisten = 127.0.0.1:5496\n" >>/etc/kith@lab/kith.conf
@@ -201,15 +369,25 @@ check "beyond the usual start limit" until_true on a 'test $(systemctl show -P N
 ip_in a "addr add 192.0.2.9/24 dev eth0"
 check "and then runs beside the first" until_true on a '
 	kith --socket /run/kith@lab/kithd.sock members | grep 192.0.2.9:5494; kith members b'
+check "name lookups are ordered after it too" until_true on a 'systemctl is-active kith-lookup@kithd@lab.target'
 check "an upgrade restarts it too" on a "
 	before=\$(systemctl show -p MainPID kithd@lab); dpkg -i newer/kithd_*.deb
 	systemctl is-active kithd@lab; test \$before != \$(systemctl show -p MainPID kithd@lab)"
+on a 'mkdir -p /etc/kith@lab/conf.d; echo "[x" >/etc/kith@lab/conf.d/x.conf'
+spared "unless its configuration is invalid" kithd@lab x.conf
+check "it can leave permanently, while the first cluster goes on" on a '
+	rm /etc/kith@lab/conf.d/x.conf; lab="kith --socket /run/kith@lab/kithd.sock"
+	$lab leave --permanent; systemctl restart kithd@lab; not systemctl is-active kithd@lab
+	$lab status 2>&1 | grep "undo --state /var/lib/kith@lab"; kith members b
+	$lab leave --undo; systemctl start kithd@lab; $lab members'
 
 # ---- remove and purge
 
 check "removing stops all units, restores nsswitch.conf and keeps the state" on a '
 	apt-get remove -y kithd libnss-kith; not systemctl is-active kith-handle kith-renew.timer
 	not grep : /proc/net/udp; cmp nsswitch.conf /etc/nsswitch.conf; test -s /var/lib/kith/identity'
+# A purge would keep this signing log, as it keeps every *.issued file.
+need "the renewer has logged its certificate" on a 'rm /var/lib/kith-renew/renewer.issued'
 check "purging leaves no file and no user" on a '
 	rm -r /run/systemd/system/kithd.*; apt-get purge -y "^kith" "^libkith" libnss-kith
 	find /etc /usr /var /run -path /run/systemd -prune -o -name "*kith*" -print | not grep .
