@@ -113,6 +113,15 @@ KITH_API KITH_MUST_USE int kith_port_next(struct kith_bytes ports, size_t *at, s
 /* "passing", ...; "?" when out of range. */
 KITH_API const char *kith_service_health_name(enum kith_service_health h);
 
+enum kith_ready {
+	KITH_READY_UNKNOWN, /* the default: a sync makes the peer informed once this node has joined */
+	KITH_READY_WAITING, /* the view may lack the cluster: no peer becomes informed before this node */
+	KITH_READY_YES	    /* the host answers from the view, so its snapshot counts for an hour */
+};
+/* Reports whether the host takes the view for complete. The node cannot decide that alone, because it
+ * does not know of seed names without an address. */
+KITH_API void kith_node_set_ready(struct kith_node *n, enum kith_ready ready);
+
 #ifdef __cplusplus
 }
 #endif

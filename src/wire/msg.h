@@ -66,7 +66,7 @@ enum kith_msg_kind {
 #undef X
 };
 
-enum { KITH_MSG_ITEMS_MAX = 64, KITH_HELLO_JOIN = 1 << 0 };
+enum { KITH_MSG_ITEMS_MAX = 64, KITH_HELLO_JOIN = 1 << 0, KITH_HELLO_WAITING = 1 << 1 };
 /* Flag of `idle`. */
 enum { KITH_IDLE_CLOSING = 1 << 0 };
 /* Flag of `differ`: the sender has declared these failed; else they are alive there. */

@@ -225,6 +225,40 @@ static void bounds_of_the_seed_list(void **state)
 	cluster_free(&c);
 }
 
+static bool is_informed(struct cluster *c, uint32_t i)
+{
+	struct kith_view v;
+
+	kith_node_view(cluster_node(c, i), &v);
+	return v.informed;
+}
+
+/* No host has a seed address at first, so each counts as joined. Host 3 never states its readiness. */
+static void waiting_hosts_inform_nobody(void **state)
+{
+	struct cluster *c = story_new(5, 140);
+
+	(void)state;
+	cluster_start_all(c);
+	for (uint32_t i = 0; i < 3; i++)
+		kith_node_set_ready(cluster_node(c, i), KITH_READY_WAITING);
+	kith_node_set_ready(cluster_node(c, 4), KITH_READY_WAITING);
+	cluster_run(c, S);
+	for (uint32_t i = 1; i < 3; i++) {
+		cluster_join(c, i, 0);
+		cluster_run(c, 5 * S);
+		assert_int_equal(cluster_status(c, i, 0), KITH_STATUS_ALIVE);
+		assert_false(is_informed(c, 0) || is_informed(c, i));
+	}
+	cluster_join(c, 0, 3);
+	cluster_run(c, S);
+	assert_true(is_informed(c, 0));
+	cluster_join(c, 4, 0);
+	cluster_run(c, S);
+	assert_true(is_informed(c, 4));
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -238,6 +272,7 @@ int main(void)
 		cmocka_unit_test(seventeen_under_loss),
 		cmocka_unit_test(chain_of_seeds),
 		cmocka_unit_test(bounds_of_the_seed_list),
+		cmocka_unit_test(waiting_hosts_inform_nobody),
 	};
 
 	return story_run(tests);

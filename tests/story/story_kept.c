@@ -86,6 +86,37 @@ static void it_answers_without_a_network(void **state)
 	cluster_free(&c);
 }
 
+/* Host 0 outlives its peer by two hours, and then its process is down for `down_us`. */
+static bool survivor_resumes(enum kith_ready ready, kith_us down_us)
+{
+	struct cluster *c = story_joined(2, 1810);
+	struct kith_view before, after;
+
+	assert_int_equal(cluster_offer(c, 1, "web", 80, 0), 0);
+	cluster_run(c, S);
+	kith_node_set_ready(cluster_node(c, 0), ready);
+	cluster_power_off(c, 1);
+	cluster_run(c, 7200 * S);
+	kith_node_view(cluster_node(c, 0), &before);
+	assert_int_equal(before.services, 1);
+	cluster_keep(c, 0);
+	cluster_crash(c, 0);
+	cluster_run(c, down_us);
+	cluster_restart(c, 0);
+	kith_node_view(cluster_node(c, 0), &after);
+	assert_int_equal(after.services, after.informed ? 1 : 0);
+	cluster_free(&c);
+	return after.informed;
+}
+
+static void the_snapshot_of_a_ready_host_counts_for_an_hour(void **state)
+{
+	(void)state;
+	assert_true(survivor_resumes(KITH_READY_YES, 3590 * S));
+	assert_false(survivor_resumes(KITH_READY_YES, 3610 * S));
+	assert_false(survivor_resumes(KITH_READY_WAITING, S));
+}
+
 /* After a day its members are history, but where they were is where they are. */
 static void after_a_day_addresses_are_enough(void **state)
 {
@@ -192,6 +223,7 @@ int main(void)
 		cmocka_unit_test(the_others_are_found_without_a_seed),
 		cmocka_unit_test(without_it_nobody_is_found),
 		cmocka_unit_test(it_answers_without_a_network),
+		cmocka_unit_test(the_snapshot_of_a_ready_host_counts_for_an_hour),
 		cmocka_unit_test(after_a_day_addresses_are_enough),
 		cmocka_unit_test(all_at_once_find_each_other),
 		cmocka_unit_test(what_happened_meanwhile_is_learnt),

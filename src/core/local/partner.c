@@ -160,6 +160,11 @@ void kith_partner_was_joined(struct kith_node *n, const struct kith_mid *peer)
 	n->partners->is_informed |= !is_partner(n, peer);
 }
 
+bool kith_partner_is_waiting(const struct kith_node *n)
+{
+	return n->partners->ready == KITH_READY_WAITING && !n->partners->is_informed;
+}
+
 void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint32_t news, bool is_ours)
 {
 	struct kith_partners *s = n->partners;

@@ -24,7 +24,8 @@ struct kith_partners {
 	struct kith_mid with[KITH_JOIN_PARTNERS]; /* who told us what they know, to join */
 	uint32_t count;
 	bool is_joined;
-	bool is_informed;      /* kith_view.informed; the protocol does not use it */
+	bool is_informed;      /* kith_view.informed */
+	enum kith_ready ready; /* as the host has set it */
 	uint64_t stream;       /* the one that we started; 0 = none */
 	kith_us wait;          /* next back-off, when it failed */
 	kith_us gap;           /* between two that we start */
@@ -46,8 +47,10 @@ void kith_partners_fini(struct kith_node *n);
 void kith_partners_stop(struct kith_node *n);
 /* Unless we have joined, somebody is asked as soon as this input is over. */
 void kith_partner_now(struct kith_node *n);
-/* Call it before kith_partner_synced() if the peer was not joining. */
+/* Call it before kith_partner_synced() if the peer was neither joining nor waiting. */
 void kith_partner_was_joined(struct kith_node *n, const struct kith_mid *peer);
+/* Returns whether the host has reported that the view may lack the cluster, and that still holds. */
+bool kith_partner_is_waiting(const struct kith_node *n);
 /* A synchronisation with this member is complete; `news` records were. is_ours: we began it. */
 void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint32_t news,
 			 bool is_ours);

@@ -8,7 +8,7 @@
 #include "seal/certificate.h"
 #include <string.h>
 
-enum { VERSION = 1, FLAG_UNCONFIRMED = 1 << 0 };
+enum { VERSION = 1, FLAG_UNCONFIRMED = 1 << 0, FLAG_READY = 1 << 1 };
 enum kind { MEMBER = 1, TOMB = 2, MARK = 3, WORD = 4, SERVICE = 5 };
 _Static_assert(KITH_STATUS_ALIVE == 0 && KITH_STATUS_RESTARTING == 1 && KITH_STATUS_SUSPECT == 2 &&
 		       KITH_STATUS_FAILED == 3 && KITH_STATUS_LEFT == 4,
@@ -53,7 +53,7 @@ static void write_head(struct kith_node *n, struct kith_wr *w, enum kind kind,
 	kith_wr_u8(w, VERSION);
 	kith_wr_u8(w, (uint8_t)kind);
 	kith_wr_u8(w, (uint8_t)status);
-	kith_wr_u8(w, flags);
+	kith_wr_u8(w, n->partners->ready == KITH_READY_YES ? flags | FLAG_READY : flags);
 	kith_wr_u32(w, n->kept->marked);
 	kith_wr_u32(w, unix_s(n, n->probes->answered));
 	kith_wr_u32(w, unix_s(n, since));
@@ -353,13 +353,13 @@ static int restore_member(struct kith_node *n, const struct head *h, struct kith
 }
 
 /* Deleted ones are remembered by the others for as long: what was deleted while we heard nothing would come
- * back with us. */
+ * back with us. A ready process that was cut off had them too, though, and its restart changes nothing. */
 static bool are_services_history(const struct kith_node *n)
 {
 	const kith_us heard = n->probes->answered != KITH_NEVER ? n->probes->answered
 							       : monotonic(n, n->kept->newest);
 
-	return kith_us_elapsed(heard, n->now) >= KITH_SERVICE_BURIED;
+	return !n->partners->is_informed && kith_us_elapsed(heard, n->now) >= KITH_SERVICE_BURIED;
 }
 
 static int restore_service(struct kith_node *n, const struct head *h, struct kith_rd *r)
@@ -462,6 +462,9 @@ int kith_kept_restore(struct kith_node *n, struct kith_bytes entry)
 		return error;
 	if (n->kept->newest == 0) {
 		n->kept->newest = h.written;
+		n->partners->is_informed =
+			(h.flags & FLAG_READY) != 0 &&
+			kith_us_elapsed(monotonic(n, h.written), n->now) < KITH_SERVICE_BURIED;
 		if (h.answered != 0)
 			n->probes->answered = monotonic(n, h.answered);
 	}

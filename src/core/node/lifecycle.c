@@ -66,6 +66,13 @@ void kith_node_service_retract_all(struct kith_node *n, kith_us now)
 	kith_own_sign(n, KITH_OWN_TAGS);
 }
 
+void kith_node_set_ready(struct kith_node *n, enum kith_ready ready)
+{
+	if (ready != n->partners->ready)
+		n->kept->marked = 0; /* the next snapshot gets a new mark */
+	n->partners->ready = ready;
+}
+
 void kith_lifecycle_on_timer(struct kith_node *n, void *owner)
 {
 	(void)owner;

@@ -54,7 +54,7 @@ static void stream_writable(struct kith_node *n, struct kith_stream *s)
 	if (s->sync->refusal == KITH_SEED_JOINED) {
 		struct kith_peer *p = kith_peer_find(n, &s->peer);
 
-		if (!s->sync->is_peer_joining)
+		if (s->sync->is_peer_established)
 			kith_partner_was_joined(n, &s->peer);
 		kith_partner_synced(n, &s->peer, s->sync->news, s->sync->is_initiator);
 		if (p != NULL && s->sync->is_initiator)

@@ -118,6 +118,7 @@ static bool on_hello(struct kith_node *n, struct kith_stream *s, const struct ki
 	if (!y->is_initiator && y->refusal == KITH_SEED_JOINED)
 		refuse_surplus(n, s);
 	y->is_peer_joining = (m->f & KITH_HELLO_JOIN) != 0;
+	y->is_peer_established = (m->f & (KITH_HELLO_JOIN | KITH_HELLO_WAITING)) == 0;
 	kith_peers_expect(n, m->o);
 	return m->p >= KITH_PROTOCOL_MIN;
 }

@@ -58,7 +58,8 @@ static void add_hello(struct kith_node *n, const struct kith_stream *s, struct f
 			     .trust = trust,
 			     .root = root,
 			     .o = s->is_revoked ? 0 : n->peers->count,
-			     .f = n->partners->is_joined ? 0 : KITH_HELLO_JOIN};
+			     .f = (n->partners->is_joined ? 0u : KITH_HELLO_JOIN) |
+				  (kith_partner_is_waiting(n) ? KITH_HELLO_WAITING : 0u)};
 
 	if (!s->is_revoked) {
 		kith_peers_make_root(n, root);
