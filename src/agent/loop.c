@@ -24,6 +24,8 @@ static void end_lookup(struct kith_agent *a, uint64_t ticket, const struct kith_
 {
 	const char *seed = kith_seeder_resolved(a->seeder, ticket, addrs, count, why);
 
+	if (kith_seeder_unresolved(a->seeder) == NULL)
+		kith_node_set_ready(a->node, KITH_READY_UNKNOWN);
 	if (seed != NULL && count == 0)
 		kith_agent_warn(&a->events, "seed %s has no address: %s", seed, why);
 }

@@ -172,6 +172,8 @@ static int start(struct kith_agent *a, struct opening *o)
 		return KITH_ESYSTEM;
 	if (kith_seeder_set(a->seeder, &o->settings.seeds) > 0)
 		kith_agent_warn(&a->events, "only the first %d seeds are used", KITH_SEEDS_MAX);
+	if (kith_seeder_unresolved(a->seeder) != NULL)
+		kith_node_set_ready(a->node, KITH_READY_WAITING);
 	kith_netwatch_choose(a->netwatch);
 	kith_node_persisted(a->node, kith_clock_now(), a->epoch_token);
 	return 0;

@@ -64,12 +64,16 @@ static void restore(struct kith_daemon *d)
 {
 	struct kith_report r = {0};
 	const uint32_t refused = kith_snapshot_restore(&d->snapshot, d->host.node, d->saver, &d->state, &r);
+	struct kith_view view;
 
 	if (r.count > 0)
 		kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", kith_report_text(&r)));
 	kith_report_clear(&r);
 	log_restored(d, refused);
 	kith_readiness_begin(&d->directory.readiness, d->host.node, kith_clock_now());
+	/* A start that ends early must not spoil the snapshot of a ready process. */
+	kith_node_view(d->host.node, &view);
+	kith_node_set_ready(d->host.node, view.informed ? KITH_READY_YES : KITH_READY_WAITING);
 }
 
 /* --- epoch ----------------------------------------------------------------------------------- */

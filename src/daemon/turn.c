@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
-#include "base/addr.h"
 #include "base/histogram.h"
 #include "base/time.h"
 #include "daemon/net/handover.h"
 #include "host/clock.h"
+#include "query/state/members.h"
 #include <string.h>
 
 static void on_trace(struct kith_daemon *d, const struct kith_out *out)
@@ -65,16 +65,13 @@ static void drain_node(struct kith_daemon *d)
 	}
 }
 
-/* kith init writes an identity without seeds. Its host may still share a seed list with the others. */
+/* kith init writes an identity without seeds. The configuration may add any. */
 static bool is_first_host(const struct kith_daemon *d)
 {
-	size_t count;
-	const struct kith_addr *seeds = kith_seeder_addrs(d->seeder, &count);
 	struct kith_member self;
 
 	kith_node_self(d->host.node, &self);
-	return d->id.seed_count == 0 && d->id.vouching_count == 0 &&
-	       kith_addr_is_among(&self.addrs[0], seeds, count);
+	return d->id.seed_count == 0 && !kith_member_is_of_ticket(d->host.node, &self);
 }
 
 static void update_readiness(struct kith_daemon *d)
@@ -86,8 +83,10 @@ static void update_readiness(struct kith_daemon *d)
 	in.is_first_host = is_first_host(d);
 	in.has_unresolved_seed = kith_seeder_unresolved(d->seeder) != NULL;
 	in.is_listed_unsigned = d->directory.local != NULL;
-	if (kith_app_update_readiness(&d->app, kith_control_time(), in))
-		kith_handover_serve(d->host.loop);
+	if (!kith_app_update_readiness(&d->app, kith_control_time(), in))
+		return;
+	kith_node_set_ready(d->host.node, KITH_READY_YES);
+	kith_handover_serve(d->host.loop);
 }
 
 static void set_deadline(struct kith_daemon *d, kith_us streams_due)

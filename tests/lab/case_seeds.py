@@ -15,12 +15,14 @@ def islands(lab):
     with NameServer(lab, server) as dns:
         dns.use("127.0.0.1")
         for host in hosts:
-            start(host)
+            start(host, "-o", f"cluster.seed={SEED_NAME}")
         wait_for(lambda: "resolve.failed" in hosts[1].log_tail(), BOUND_S, "the name does not resolve")
         check("the host is degraded, and names the seed", hosts[1].kith("status")["state"] == "degraded"
               and SEED_NAME in problems(hosts[1])["seed_unresolved"]["message"])
         check("it is not ready", not is_ready(hosts[1]))
+        check("but the host that created the cluster is", is_ready(hosts[0], 10))
         check("two islands form", all(hosts[i].kith("join", hosts[i + 1].seed())["ok"] for i in (0, 2)))
+        check("the island of newcomers is not ready", not is_ready(hosts[2]) and not is_ready(hosts[3]))
         dns.publish(hosts)
         dns.use(server.address())
         lab.start(hosts)
@@ -31,7 +33,8 @@ def join_by_name(lab):
     first, second, server = lab.hosts
     lab.admit([first, second], ["127.0.0.1"])
     with NameServer(lab, server) as dns:
-        start(first)
+        start(first, "-o", "cluster.seed=127.0.0.1:1")
+        check("the first host is ready although its only seed is silent", is_ready(first, 10))
         start(second)
         check("kith join reports an empty name", not first.kith("join", SEED_NAME)["ok"])
         dns.publish([first, second])
@@ -65,7 +68,7 @@ def check_client(host, make_ready):
 
 
 def two_newcomers(lab):
-    first, one, other = lab.hosts
+    first, one, other, third = lab.hosts
     lab.admit(lab.hosts)
     start(one)
     start(other)
@@ -74,6 +77,8 @@ def two_newcomers(lab):
     check("so no service counts as absent", not one.kith("wait", "service db==0", "--for", "0s")["reached"])
     check("two such hosts can join each other", one.kith("join", other.seed())["ok"])
     check("which makes neither ready", not is_ready(one) and not is_ready(other))
+    start(third)
+    check("nor a third that joins them", third.kith("join", other.seed())["ok"] and not is_ready(third))
 
     def start_seed():
         start(first)
@@ -86,4 +91,4 @@ def two_newcomers(lab):
 
 
 run(scene([islands], hosts=5, cluster=False), scene([join_by_name], hosts=3, cluster=False),
-    scene([two_newcomers], hosts=3, cluster=False))
+    scene([two_newcomers], hosts=4, cluster=False))

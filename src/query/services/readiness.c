@@ -76,10 +76,10 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 		return starting;
 	if (r->has_recent_snapshot || v.informed)
 		return NULL;
-	/* The first host has nobody to wait for, unless it remembers members or shares their seeds.
-	 */
+	/* The first host has nobody to wait for, unless it remembers members or has seeds. */
 	if ((in.is_first_host || (!in.has_unresolved_seed && !has_other_seed(node))) &&
-	    (v.joined || !v.started || has_passed(r, r->began_at + KITH_READY_FIRST_US, now)))
+	    ((v.joined && !in.has_unresolved_seed) || !v.started ||
+	     has_passed(r, r->began_at + KITH_READY_FIRST_US, now)))
 		return NULL;
 	if (v.synced == KITH_NEVER)
 		return r->has_old_snapshot ? old_snapshot : no_member;

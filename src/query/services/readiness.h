@@ -28,7 +28,7 @@ struct kith_readiness {
 
 /* Facts that only the daemon has. */
 struct kith_readiness_inputs {
-	bool is_first_host;	  /* it created the cluster, and is one of its own seeds */
+	bool is_first_host;	  /* it created the cluster */
 	bool has_unresolved_seed; /* a seed name has never had an address */
 	bool is_listed_unsigned;  /* see kith_directory_list_unsigned() */
 };

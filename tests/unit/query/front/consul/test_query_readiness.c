@@ -106,6 +106,14 @@ static void the_first_host_waits_briefly_for_others(void **state)
 	assert_true(is_ready_after(KITH_READY_FIRST_US));
 }
 
+/* A node without a seed address counts as joined. */
+static void the_first_host_waits_briefly_for_a_seed_name(void **state)
+{
+	node->seed_count = 0;
+	node->view.joined = inputs.has_unresolved_seed = true;
+	the_first_host_waits_briefly_for_others(state);
+}
+
 static void newcomers_wait_for_a_silent_seed_but_not_for_ever(void **state)
 {
 	(void)state;
@@ -207,6 +215,7 @@ int main(void)
 		TEST(a_recent_snapshot_counts_once_the_node_has_started),
 		TEST(the_first_host_is_ready_at_once),
 		TEST(the_first_host_waits_briefly_for_others),
+		TEST(the_first_host_waits_briefly_for_a_seed_name),
 		TEST(newcomers_wait_for_a_silent_seed_but_not_for_ever),
 		TEST(hosts_that_start_together_are_ready_once_they_know_all_seeds),
 		TEST(lookups_fail_and_name_the_cause),
