@@ -104,7 +104,7 @@ struct kith_daemon {
 		struct kith_saver_task mark;  /* writes the file has-services */
 		bool has_dropped_tags;        /* the persistent ones did not fit beside node.tag */
 	} offering;
-	ev_timer epoch_timer;
+	ev_timer epoch_timer, certificate_timer;
 	uint32_t epoch;                       /* that the node waits for to be durable, and */
 	uint64_t epoch_token;
 	unsigned failing_files; /* a bit for each enum kith_save whose last write failed */

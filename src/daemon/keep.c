@@ -3,7 +3,14 @@
 #include "base/time.h"
 #include "host/clock.h"
 
-static const double epoch_retry_s = 5.;
+static const double retry_s = 5.; /* after a failed write */
+
+static void retry_later(struct kith_daemon *d, ev_timer *timer)
+{
+	ev_timer_stop(d->host.loop, timer);
+	ev_timer_set(timer, retry_s, 0.);
+	ev_timer_start(d->host.loop, timer);
+}
 
 /* --- what is kept ---------------------------------------------------------------------------- */
 
@@ -94,14 +101,6 @@ static void on_epoch_timer(struct ev_loop *loop, ev_timer *timer, int events)
 	kith_saver_epoch(d->saver, d->epoch, d->epoch_token);
 }
 
-/* The node goes on under the old epoch until the new one is on disk. */
-static void retry_epoch(struct kith_daemon *d)
-{
-	ev_timer_stop(d->host.loop, &d->epoch_timer);
-	ev_timer_set(&d->epoch_timer, epoch_retry_s, 0.);
-	ev_timer_start(d->host.loop, &d->epoch_timer);
-}
-
 static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_file_result result,
 		     const char *text)
 {
@@ -115,7 +114,7 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 		d->failing_files |= 1U << what;
 		if (what == KITH_SAVE_EPOCH) {
 			kith_directory_list_unsigned(&d->directory, d->offering.offers);
-			retry_epoch(d);
+			retry_later(d, &d->epoch_timer); /* meanwhile the old epoch stays in use */
 		} else if (what == KITH_SAVE_SERVICES) {
 			kith_offering_saved(d, token, false);
 		} else {
@@ -155,16 +154,25 @@ static void on_certificate_stored(void *daemon, const char *why)
 	kith_node_self(d->host.node, &self);
 	left_s = (int64_t)self.certificate_not_after - kith_clock_unix_ms() / 1000;
 	d->certificate_steps = 0;
-	if (why == NULL)
+	if (why == NULL) {
+		ev_timer_stop(d->host.loop, &d->certificate_timer);
 		kith_log(d->host.log, CERTIFICATE_RENEWED, kith_f_number("days", left_s / 86400));
-	else
-		kith_log(d->host.log, CERTIFICATE_UNKEPT, kith_f_text("file", path),
-			 kith_f_text("why", why));
+		return;
+	}
+	kith_log(d->host.log, CERTIFICATE_UNKEPT, kith_f_text("file", path), kith_f_text("why", why));
+	retry_later(d, &d->certificate_timer);
 }
 
 void kith_keep_certificate(struct kith_daemon *d)
 {
 	kith_renewal_store(&d->renewal, kith_conf_text(d->conf, KITH_OPTION_CLUSTER_JOIN_FILE));
+}
+
+static void on_certificate_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	kith_keep_certificate(timer->data);
 }
 
 /* --- life ------------------------------------------------------------------------------------ */
@@ -173,7 +181,8 @@ bool kith_keep_start(struct kith_daemon *d, const struct kith_mid *mid)
 {
 	ev_init(&d->snapshot_timer, on_kept_timer);
 	ev_init(&d->epoch_timer, on_epoch_timer);
-	d->snapshot_timer.data = d->epoch_timer.data = d;
+	ev_init(&d->certificate_timer, on_certificate_timer);
+	d->snapshot_timer.data = d->epoch_timer.data = d->certificate_timer.data = d;
 	d->saver = kith_saver_new(d->state.path, mid, on_saved, d);
 	if (d->saver == NULL)
 		return false;
@@ -200,6 +209,7 @@ void kith_keep_stop(struct kith_daemon *d)
 	(void)kith_keep_now(d);
 	ev_io_stop(d->host.loop, &d->saver_done);
 	kith_saver_free(&d->saver);
+	ev_timer_stop(d->host.loop, &d->certificate_timer);
 	kith_renewal_store_fini(&d->renewal);
 	kith_journal_stop(d);
 }

@@ -63,15 +63,9 @@ static void tell(struct kith_daemon *d)
 
 static void on_minute(struct ev_loop *loop, ev_timer *timer, int events)
 {
-	struct kith_daemon *d = timer->data;
-	struct kith_member self;
-
 	(void)loop;
 	(void)events;
-	kith_node_self(d->host.node, &self);
-	if (kith_node_renewal_pending(d->host.node, &self.mid))
-		kith_keep_certificate(d);
-	tell(d);
+	tell(timer->data);
 }
 
 static void on_jump(struct ev_loop *loop, ev_io *io, int events)

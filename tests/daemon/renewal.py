@@ -90,6 +90,9 @@ def storing():
     check("an earlier date is explained", "raise --days" in said, said)
     check("its host reports it", until(lambda: "certificate_unstored" in host.problems()))
     check("a repeat does not call it done", first.kith("renew", "--all", "-w", "1", "-t", "200ms", code=5))
+    os.rename("away", "b/cluster.join")
+    check("it is stored soon after the repair",
+          until(lambda: "certificate_unstored" not in host.problems(), within_s=20))
 
 
 def expired():
