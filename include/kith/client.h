@@ -178,8 +178,8 @@ KITH_API KITH_MUST_USE int kith_client_drain(struct kith_client *c, const char *
  * after a restart of kithd, the next call of any kind offers it again. */
 KITH_API KITH_MUST_USE int kith_client_register(struct kith_client *c,
 						const struct kith_client_service *service, int timeout_ms);
-/* Withdraws it. KITH_ENOTFOUND: this client does not offer it; KITH_ETIMEOUT: kithd does it when it goes
- * on. */
+/* Withdraws it. KITH_ENOTFOUND: this client does not offer it. After KITH_EUNREACHABLE and
+ * KITH_ETIMEOUT, the next call of any kind withdraws it again. */
 KITH_API KITH_MUST_USE int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms);
 
 #ifdef __cplusplus

@@ -44,7 +44,9 @@ struct kith_client_kept {
 struct kith_client_offer {
 	char *id;           /* owned */
 	struct kith_buf body;
+	char name[KITH_SERVICE_NAME_MAX + 1];
 	bool is_told;
+	bool is_withdrawn;  /* kithd has yet to confirm its deregistration */
 };
 
 struct kith_client {

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -84,7 +85,8 @@ static struct kith_client_offer *find(struct kith_client *c, const char *id)
 }
 
 /* Takes over the body. false: no memory. */
-static bool keep(struct kith_client *c, const char *id, const struct kith_buf *body, bool is_told)
+static bool keep(struct kith_client *c, const char *id, const char *name, const struct kith_buf *body,
+		 bool is_told)
 {
 	struct kith_client_offer *o = find(c, id);
 	void *all = c->offers;
@@ -104,13 +106,15 @@ static bool keep(struct kith_client *c, const char *id, const struct kith_buf *b
 		kith_buf_fini(&o->body);
 	}
 	o->body = *body;
+	snprintf(o->name, sizeof(o->name), "%s", name);
 	o->is_told = is_told;
+	o->is_withdrawn = false;
 	return true;
 }
 
 /* --- the session ----------------------------------------------------------------------------- */
 
-/* With the connection all that was offered over it is gone. */
+/* A new connection has to register all services again. */
 static void end(struct kith_client *c)
 {
 	kith_exchange_close(&c->session);
@@ -170,16 +174,47 @@ static bool is_to_be_tried_again(int rc)
 	return rc == KITH_EUNREACHABLE || rc == KITH_ETIMEOUT;
 }
 
+static int send_register(struct kith_client *c, struct kith_client_offer *o, int64_t deadline_ms)
+{
+	const int rc = o->is_told ? 0 : tell(c, "kith.register", &o->body, deadline_ms);
+
+	o->is_told = rc == 0;
+	return rc;
+}
+
+/* kithd may list the service although its answer came too late, or has restored it after a restart.
+ * The registration claims it, and is refused if the id has passed to another program. */
+static int send_deregister(struct kith_client *c, struct kith_client_offer *o, int64_t deadline_ms)
+{
+	struct kith_writer w;
+	struct kith_buf body;
+	int rc = send_register(c, o, deadline_ms);
+
+	if (rc != 0)
+		return is_to_be_tried_again(rc) ? rc : 0;
+	kith_request_begin(&w, &body);
+	kith_write_key_text(&w, "id", o->id);
+	kith_write_end(&w);
+	rc = tell(c, "kith.deregister", &body, deadline_ms);
+	kith_buf_fini(&body);
+	o->is_told = false;
+	return rc;
+}
+
 /* One that is refused by now does not keep the others out. */
 void kith_client_offer_all(struct kith_client *c, int64_t deadline_ms)
 {
 	int rc = c->offer_count > 0 ? begin(c, deadline_ms) : 0;
 
-	for (uint32_t i = 0; !is_to_be_tried_again(rc) && c->session.fd >= 0 && i < c->offer_count; i++) {
-		if (c->offers[i].is_told)
-			continue;
-		rc = tell(c, "kith.register", &c->offers[i].body, deadline_ms);
-		c->offers[i].is_told = rc == 0;
+	for (uint32_t i = 0; !is_to_be_tried_again(rc) && c->session.fd >= 0 && i < c->offer_count;) {
+		struct kith_client_offer *o = &c->offers[i];
+
+		rc = o->is_withdrawn ? send_deregister(c, o, deadline_ms)
+				     : send_register(c, o, deadline_ms);
+		if (o->is_withdrawn && !is_to_be_tried_again(rc))
+			drop(c, o);
+		else
+			i++;
 	}
 }
 
@@ -208,7 +243,7 @@ int kith_client_register(struct kith_client *c, const struct kith_client_service
 		rc = tell(c, "kith.register", &body, deadline_ms);
 		c->outcome = outcome_of(c, rc);
 	}
-	if ((rc == 0 || is_to_be_tried_again(rc)) && keep(c, id, &body, rc == 0))
+	if ((rc == 0 || is_to_be_tried_again(rc)) && keep(c, id, service->name, &body, rc == 0))
 		return rc;
 	kith_buf_fini(&body);
 	if (rc != 0)
@@ -218,35 +253,43 @@ int kith_client_register(struct kith_client *c, const struct kith_client_service
 	return kith_client_fail(c, &c->session, NULL, KITH_ENOMEM);
 }
 
+/* A later claim is critical, so that it cannot put the service back into the answers. */
+static void mark_withdrawn(struct kith_client_offer *o)
+{
+	const struct kith_client_service claim = {
+		.name = o->name, .id = o->id, .health = KITH_SERVICE_CRITICAL};
+
+	kith_buf_fini(&o->body);
+	write_service(&o->body, &claim);
+	o->is_withdrawn = true;
+}
+
 int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms)
 {
 	const int64_t deadline_ms = kith_client_until(timeout_ms);
 	struct kith_client_offer *o;
-	struct kith_writer w;
-	struct kith_buf body;
 	uint64_t seq;
-	int rc = 0;
+	int rc;
 
 	kith_client_enter(c);
 	c->outcome = KITH_CLIENT_NOT_SENT;
 	o = find(c, id);
 	if (o == NULL)
 		return KITH_ENOTFOUND;
-	kith_request_begin(&w, &body);
-	kith_write_key_text(&w, "id", id);
-	kith_write_end(&w);
-	/* kithd may list it although the answer came too late, or has restored it after a restart. */
-	kith_client_offer_all(c, deadline_ms);
-	seq = c->session.seq;
-	if (o->is_told && !has_hung_up(&c->session))
-		rc = tell(c, "kith.deregister", &body, deadline_ms);
-	kith_buf_fini(&body);
-	/* Still no answer, so it was not even said: the end of the connection says it. */
-	if (c->session.is_receiving && c->session.seq == seq) {
+	mark_withdrawn(o);
+	rc = begin(c, deadline_ms);
+	if (rc != 0)
+		return rc;
+	seq = c->session.seq + !o->is_told; /* of the last request before the deregistration */
+	rc = send_deregister(c, o, deadline_ms);
+	c->outcome = outcome_of(c, rc);
+	/* The request was not even sent, but the end of the connection has the same effect. */
+	if (c->session.is_receiving && c->session.seq <= seq)
 		end(c);
-		rc = KITH_ETIMEOUT;
-	}
+	if (is_to_be_tried_again(rc))
+		return rc;
 	drop(c, o);
-	c->outcome = outcome_of(c, rc == KITH_EUNREACHABLE ? 0 : rc);
-	return rc == KITH_EUNREACHABLE ? 0 : rc; /* then it went with the connection */
+	if (rc == 0)
+		kith_client_offer_all(c, deadline_ms);
+	return rc;
 }

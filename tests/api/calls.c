@@ -190,6 +190,20 @@ static void a_restored_service_is_withdrawn(const char *name)
 	CLAIM(kith_client_services(c, name, MS, &answer) == 0 && answer->count == 0);
 }
 
+/* kithd dies while this process is stopped, and is back after the second stop. */
+static void a_withdrawal_waits_for_kithd(const char *name)
+{
+	const struct kith_client_service service = {.name = name};
+
+	CLAIM(kith_client_register(c, &service, MS) == 0);
+	CLAIM(raise(SIGSTOP) == 0);
+	CLAIM(kith_client_deregister(c, name, MS) == KITH_EUNREACHABLE);
+	CLAIM(kith_client_last_outcome(c) == KITH_CLIENT_NOT_SENT);
+	CLAIM(puts("pending") >= 0 && fflush(stdout) == 0 && raise(SIGSTOP) == 0);
+	CLAIM(kith_client_services(c, name, MS, &answer) == 0 && answer->count == 0);
+	CLAIM(kith_client_deregister(c, name, MS) == KITH_ENOTFOUND);
+}
+
 static void pick(const char *name, char **keys)
 {
 	for (; *keys != NULL; keys++) {
@@ -214,6 +228,8 @@ int main(int argc, char **argv)
 			pick(argv[2], argv + 3);
 		else if (strcmp(argv[1], "restart") == 0)
 			a_restored_service_is_withdrawn(argv[2]);
+		else if (strcmp(argv[1], "down") == 0)
+			a_withdrawal_waits_for_kithd(argv[2]);
 		else if (strcmp(argv[1], "slow") == 0)
 			an_answer_is_late((pid_t)strtol(argv[2], NULL, 10));
 		else

@@ -76,9 +76,20 @@ paused=$!
 echo "$paused" >"$tmp/paused.pid"
 until_true grep -q '^State:.T' "/proc/$paused/status"
 until_true grep -q paused "$tmp/a/services"
+"$tmp/calls" down ending >"$tmp/ending.out" &
+echo $! >"$tmp/ending.pid"
+until_true grep -q '^State:.T' "/proc/$(pid ending)/status"
+until_true grep -q ending "$tmp/a/services"
 check "when kithd is killed, the last answer is kept" "$tmp/calls" killed "$(pid a)"
 end_of a
+kill -CONT "$(pid ending)"
+check "a deregistration without kithd reports that" until_true grep -q pending "$tmp/ending.out"
 start a -o dns.listen=
+until_true grep -q '^State:.T' "/proc/$(pid ending)/status"
+kill -CONT "$(pid ending)"
+wait "$(pid ending)"
+check "and the next call completes it" test $? -eq 0
+rm "$tmp/ending.pid"
 check "after a crash of kithd it is offered again" until_true offers a 1
 check "the service of a client that has not reconnected is listed" ask a services paused
 kill -CONT "$paused"
