@@ -161,12 +161,22 @@ run_pid=
 check "drained before it ended" until_true grep -q '	a	service	changed	job	job	drained$' "$tmp/watch.txt"
 check "and withdrawn then" until_true lacks b ' job ' --all
 
-run_in_a --service job:9000 -- "$sleeper"
+run_in_a --service job:9000 --grace 1h -- "$sleeper"
 check "once more" counts b 'service job>=1'
 until_true test -s "$tmp/sleeper.pid"
 stop a KILL
 start a -c "$tmp/a.conf" -o "cluster.seed=$(addr b)"
 check "kithd restarts, and it is registered again" until_true shows a '^passing job .* session ' -v
+has_registered_twice() { [ "$(grep -c 'is registered on' "$tmp/run.out")" -eq 2 ]; }
+until_true has_registered_twice
+kill -STOP $run_pid
+stop a
+start a -c "$tmp/a.conf" -o "cluster.seed=$(addr b)"
+kill -TERM $run_pid
+kill -CONT $run_pid
+check "a signal before it has reconnected drains it too" \
+	until_true shows a '^drained job .*being stopped' --all
+check "and the grace applies" kill -0 "$(cat "$tmp/sleeper.pid")"
 kill -TERM $run_pid
 wait $run_pid
 run_pid=

@@ -197,6 +197,15 @@ static void lose(struct run *run)
 		     run->name);
 }
 
+/* Skips the back-off, because a kithd that has restarted lists the service already. */
+static void reconnect(struct run *run)
+{
+	if (run->is_registered && poll(&(struct pollfd){.fd = run->k.x.fd, .events = POLLIN}, 1, 0) > 0)
+		lose(run);
+	if (!run->is_registered)
+		try_to_enroll(run);
+}
+
 static void drain(struct run *run)
 {
 	struct kith_reply r;
@@ -223,6 +232,8 @@ static void take_signal(struct run *run, int number)
 			kill(run->child.pid, number);
 		return;
 	}
+	if (run->stop == 0 && run->was_registered)
+		reconnect(run);
 	/* The second one has no patience. */
 	run->stop_ms = kith_now_ms();
 	if (run->stop == 0 && run->is_registered) {
