@@ -311,16 +311,6 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 	return 0;
 }
 
-static bool has_session(const struct kith_offers *offers)
-{
-	const struct kith_definition *offer;
-
-	for (uint32_t i = 0; (offer = kith_offers_at(offers, i)) != NULL; i++)
-		if (offer->session != NULL)
-			return true;
-	return false;
-}
-
 void kith_offering_stop(struct kith_daemon *d)
 {
 	if (d->offering.timer.data == NULL)
@@ -328,7 +318,7 @@ void kith_offering_stop(struct kith_daemon *d)
 	ev_timer_stop(d->host.loop, &d->offering.timer);
 	/* How the checks are is no change, but is believed after a restart that is short. Sessions
 	 * need the present clocks, in case the wall clock was set. */
-	if (has_session(d->offering.offers) ||
+	if (kith_offers_has_session(d->offering.offers) ||
 	    kith_checks_at(kith_offers_checks(d->offering.offers), 0) != NULL)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
 	kith_checks_lease(kith_offers_checks(d->offering.offers), 0);

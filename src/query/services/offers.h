@@ -147,6 +147,7 @@ struct kith_machine {
 };
 /* Call it before entries are written or restored. */
 void kith_offers_set_machine(struct kith_offers *o, const struct kith_machine *machine);
+bool kith_offers_has_session(const struct kith_offers *o);
 /* Rises with each change of what is to be kept. */
 uint64_t kith_offers_revision(const struct kith_offers *o);
 /* The next entry to keep into buf, which is emptied: *at = 0 to start; 1, 0 at the end, KITH_ENOMEM. */

@@ -35,6 +35,7 @@ struct kith_offers {
 	uint64_t drain_revision;
 	bool has_over;   /* some of a session that ended are still offered */
 	kith_us awaited_until, awaited_look_at; /* of the sessions that were restored */
+	kith_us sessions_renew_at;		/* when their entries are stored again */
 	struct kith_machine machine;
 	uint64_t revision;
 	uint64_t edits; /* see kith_offers_edits() */

@@ -6,6 +6,9 @@
 #include <string.h>
 
 #define LOOK_GAP (250 * KITH_MS) /* between two tests of whether an awaited client still runs */
+/* A process id may be unknown or reused, so an entry expires. A running kithd renews it. */
+#define ENTRY_LIFE (3600 * KITH_SECOND)
+#define RENEWAL_GAP (300 * KITH_SECOND)
 
 const char kith_awaited_session;
 
@@ -17,6 +20,14 @@ void kith_offers_set_machine(struct kith_offers *o, const struct kith_machine *m
 static bool may_run(const struct kith_offers *o, uint32_t pid)
 {
 	return pid == 0 || o->machine.has_process(pid);
+}
+
+bool kith_offers_has_session(const struct kith_offers *o)
+{
+	for (uint32_t i = 0; i < o->count; i++)
+		if (o->all[i]->session != NULL)
+			return true;
+	return false;
 }
 
 /* --- across a restart --- */
@@ -31,7 +42,7 @@ void kith_session_write(const struct kith_offers *o, const struct kith_definitio
 
 /* The kernel's boot id is hidden from the systemd unit, so the clocks decide: an entry is from an
  * earlier boot if the uptime has gone back, or if the entry is older than the uptime. */
-static bool is_of_this_boot(const struct kith_machine *machine, struct kith_value entry)
+static bool is_current(const struct kith_machine *machine, struct kith_value entry)
 {
 	const uint64_t uptime_us = (uint64_t)machine->uptime_us,
 		       unix_ms = (uint64_t)machine->unix_ms;
@@ -39,6 +50,7 @@ static bool is_of_this_boot(const struct kith_machine *machine, struct kith_valu
 
 	return kith_value_u64(kith_value_get(entry, "uptime_us"), &then_us) &&
 	       kith_value_u64(kith_value_get(entry, "unix_ms"), &then_ms) && then_us <= uptime_us &&
+	       uptime_us - then_us < ENTRY_LIFE &&
 	       (then_ms >= unix_ms || unix_ms - then_ms <= uptime_us / KITH_MS);
 }
 
@@ -50,7 +62,7 @@ bool kith_session_read(const struct kith_offers *o, struct kith_value entry,
 	if (!kith_value_u64(kith_value_get(entry, "pid"), &pid) || pid > INT32_MAX)
 		return false;
 	d->client_pid = (uint32_t)pid;
-	return is_of_this_boot(&o->machine, entry) && may_run(o, d->client_pid);
+	return is_current(&o->machine, entry) && may_run(o, d->client_pid);
 }
 
 int kith_session_await(struct kith_offers *o, kith_us now, const struct kith_definition *d)
@@ -92,6 +104,10 @@ void kith_sessions_tick(struct kith_offers *o, kith_us now)
 	if (o->has_over) {
 		o->has_over = false;
 		kith_offers_session_over(o, now, NULL);
+	}
+	if (now >= o->sessions_renew_at) {
+		o->sessions_renew_at = kith_us_add(now, RENEWAL_GAP);
+		o->revision += kith_offers_has_session(o);
 	}
 	if (now < o->awaited_look_at)
 		return;

@@ -197,14 +197,15 @@ static void a_session_ends_with_its_process(void **state)
 	assert_false(is_restored());
 }
 
-static void a_session_ends_with_a_reboot(void **state)
+static void a_session_ends_with_a_reboot_or_after_an_hour(void **state)
 {
 	static const struct {
 		kith_us uptime_s;
 		int64_t unix_s;
-		bool is_same_boot;
+		bool is_restored;
 	} cases[] = {
-		{90000, 1080000, true},	 /* kithd was down for long */
+		{13599, 1003599, true},	 /* kithd was down for long */
+		{13600, 1003600, false}, /* so long that the process id proves nothing */
 		{10001, 500, true},	 /* the wall clock was set back */
 		{10001, 1003600, true},	 /* or forward */
 		{20, 500, false},	 /* a boot without a real-time clock */
@@ -217,8 +218,28 @@ static void a_session_ends_with_a_reboot(void **state)
 		restart();
 		crash_with_session("");
 		set_clocks(cases[i].uptime_s * KITH_SECOND, cases[i].unix_s);
-		assert_int_equal(is_restored(), cases[i].is_same_boot);
+		assert_int_equal(is_restored(), cases[i].is_restored);
 	}
+}
+
+/* Otherwise a crash would find an entry as old as the registration. */
+static void a_lasting_session_is_stored_again(void **state)
+{
+	struct kith_definition d = checked("a", "x");
+	uint64_t revision;
+
+	(void)state;
+	d.check_count = 0;
+	assert_int_equal(kith_offers_put(offers, now, &d, KITH_OFFER_SESSION, &connection), 0);
+	kith_offers_tick(offers, now);
+	revision = kith_offers_revision(offers);
+	for (int minute = 1; minute <= 60; minute++)
+		kith_offers_tick(offers, now + minute * 60 * KITH_SECOND);
+	assert_int_equal(kith_offers_revision(offers), revision + 12);
+	kith_offers_session_over(offers, now, &connection);
+	revision = kith_offers_revision(offers);
+	kith_offers_tick(offers, now + 7200 * KITH_SECOND);
+	assert_int_equal(kith_offers_revision(offers), revision);
 }
 
 static void a_session_that_ends_during_a_stop_stays_ended(void **state)
@@ -268,7 +289,8 @@ int main(void)
 		TEST(the_drain_of_a_stopping_run_is_not_inherited),
 		TEST(a_session_ends_with_its_grace),
 		TEST(a_session_ends_with_its_process),
-		TEST(a_session_ends_with_a_reboot),
+		TEST(a_session_ends_with_a_reboot_or_after_an_hour),
+		TEST(a_lasting_session_is_stored_again),
 		TEST(a_session_that_ends_during_a_stop_stays_ended),
 		TEST(older_releases_skip_a_session),
 	};
