@@ -112,10 +112,11 @@ static bool replaces(const struct kith_listed_member *next, const struct kith_li
 		return false;
 	if (x->self)
 		return true;
+	if (next->tenure.serial <= old->tenure.serial) /* a dead member looks alive for a while */
+		return false;
 	if (x->status == KITH_STATUS_ALIVE && y->status != KITH_STATUS_ALIVE)
 		return has_same_issuer || !next->tenure.is_of_ticket;
-	return x->status == y->status && has_same_issuer && !next->tenure.is_of_ticket &&
-	       next->tenure.serial > old->tenure.serial;
+	return x->status == y->status && has_same_issuer && !next->tenure.is_of_ticket;
 }
 
 /* Returns the member at this rank if it has the name, else NULL. */

@@ -197,6 +197,21 @@ static void a_host_that_is_admitted_again_loses_its_services(void **state)
 	assert_true(serves());
 }
 
+static void a_dead_member_never_replaces_its_successor(void **state)
+{
+	struct kith_member *dead = arrive("db", 1), *next = arrive("db", 2);
+
+	(void)state;
+	w.node->has_authority = true;
+	(void)fake_node_offer(w.node, next, "web", 80);
+	next->addrs[0] = dead->addrs[0];
+	assert_true(serves());
+	next->status = KITH_STATUS_RESTARTING;
+	assert_true(serves());
+	next->status = KITH_STATUS_SUSPECT;
+	assert_true(serves());
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -209,6 +224,7 @@ int main(void)
 		TEST(a_restored_member_comes_first_before_the_join),
 		TEST(a_full_id_is_never_a_name),
 		TEST(a_host_that_is_admitted_again_loses_its_services),
+		TEST(a_dead_member_never_replaces_its_successor),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
