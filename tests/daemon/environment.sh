@@ -78,4 +78,25 @@ boot "$tmp/short.join"
 has_short_life() { ask b status | grep -q 'certificate expires in 1[12]h'; }
 check "a new ticket that expires sooner is installed" until_true has_short_life
 check "and the peer accepts it" until_true sees a alive b
+
+ignores() { # FILE REASON
+	stop b
+	cp "$tmp/b/cluster.join" "$tmp/before"
+	boot "$tmp/$1"
+	check "a member starts with $1" logged b ' daemon\.start '
+	check "and does not install it" cmp "$tmp/before" "$tmp/b/cluster.join"
+	check "and prints why" logged b "$1 is .*$2"
+}
+ignores 2.join "the installed ticket is newer"
+"$kith" -q ticket --ttl 3d --name 'web-*' --authority "$tmp/test.authority" >"$tmp/web.join"
+ignores web.join "b does not match"
+"$kith" -q init test --name x --state "$tmp/x" --seed 127.0.0.1:1 --authority "$tmp/twin.authority"
+"$kith" -q ticket --ttl 4d --authority "$tmp/twin.authority" >"$tmp/twin.join"
+ignores twin.join "another cluster"
+stop b
+(kith=$(realpath "$kith") && cd "$tmp" && ask a -q authority vouch new --vouches -a test.authority)
+"$kith" -q ticket --ttl 9d --authority "$tmp/new.authority" >"$tmp/heir.join"
+boot "$tmp/heir.join"
+has_long_life() { ask b status | grep -q 'certificate expires in [89]d'; }
+check "a ticket of the authority's successor is installed" until_true has_long_life
 done_testing

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { SEEDS_MAX = 16, SETTING_SIZE = KITH_SEED_TEXT_MAX + 32, FIXED_WORDS_MAX = 6 };
@@ -96,22 +97,44 @@ static uint64_t serial_of(const struct kith_idfile *f)
 	return kith_cert_read(f->certificate, f->certificate_len, &cert) == 0 ? cert.serial : 0;
 }
 
-/* Only a ticket that was issued later or expires later is installed: the first file would undo
- * renewals and key rotations. Sets *ignored unless the file is that first one or is in use. */
+/* Any cluster can have the same name. The files of an authority's successor keep its key. */
+static bool is_same_cluster(const struct kith_idfile *a, const struct kith_idfile *b)
+{
+	for (unsigned i = 0; i < a->authority_count; i++)
+		for (unsigned k = 0; k < b->authority_count; k++)
+			if (memcmp(a->authorities[i], b->authorities[k], KITH_KEY_LEN) == 0)
+				return strcmp(a->cluster, b->cluster) == 0;
+	return false;
+}
+
+/* Tickets are ordered by issue time and then by expiry, because an older one may be revoked, and
+ * would undo key rotations. Once the installed ticket has expired, there is nothing left to lose.
+ */
+static bool is_after(const struct ticket *new, const struct ticket *old)
+{
+	if (new->issued_s == old->issued_s || (int64_t)old->until_s <= (int64_t)time(NULL))
+		return new->until_s > old->until_s;
+	return new->issued_s > old->issued_s;
+}
+
+/* Sets *ignored unless the file is the first one or is in use. */
 static bool replaces(const struct kith_idfile *f, const struct kith_idfile *installed,
 		     const char **ignored)
 {
 	const struct ticket new = ticket_of(f), old = ticket_of(installed);
 
-	if (!f->has_ticket) {
+	if (!is_same_cluster(f, installed)) {
+		*ignored = "it belongs to another cluster or authority; to move this host there, "
+			   "stop it and run kith join";
+	} else if (!f->has_ticket) {
 		if (serial_of(f) > serial_of(installed))
 			*ignored = "the host is already a member; install the file with kith join";
 	} else if (old.until_s == 0) {
 		*ignored = "the host is already a member, and did not join with a ticket";
-	} else if (new.issued_s > old.issued_s || new.until_s > old.until_s) {
+	} else if (is_after(&new, &old)) {
 		return true;
 	} else if (memcmp(new.key, old.key, sizeof(new.key)) != 0) {
-		*ignored = "the installed ticket is as new and lasts as long; issue another: kith "
+		*ignored = "the installed ticket is newer or lasts longer; issue another: kith "
 			   "ticket";
 	}
 	return false;
@@ -127,11 +150,10 @@ static bool is_later_ticket(const char *path, const struct kith_idfile *installe
 	size_t len = 0;
 
 	if (kith_file_read(path, 0, &text, &len, &report) == KITH_FILE_OK) {
-		if (kith_idfile_parse(path, text, len, &f, &report) == KITH_FILE_OK &&
-		    strcmp(f.cluster, installed->cluster) == 0)
+		if (kith_idfile_parse(path, text, len, &f, &report) == KITH_FILE_OK)
 			is_later = replaces(&f, installed, ignored);
 		else
-			*ignored = "it is not a valid file of this host's cluster";
+			*ignored = "it is not a valid ticket or identity file";
 		kith_file_free(&text, len);
 	} else if (report.count > 0) {
 		*ignored = "it cannot be read";
@@ -151,65 +173,71 @@ static const char *first_name(const struct kith_args *a)
 	return name;
 }
 
-/* *ignored is the last reason to ignore the file, or NULL. Each new reason is printed once. */
+/* The last line about the file, so that each is printed once. */
+struct notice {
+	char text[1024];
+};
+
+/* The installed identity stays in use if the file cannot be installed. */
 static enum kith_exit take_later_ticket(struct kith_cli *c, const struct kith_args *a,
-					const struct kith_install *in, const char **ignored)
+					const struct kith_install *in, struct notice *last)
 {
-	const char *reason = NULL;
+	const char *ignored = NULL;
 	struct kith_report report = {0};
 	struct kith_idfile installed = {0};
+	struct notice now = {""};
 	char path[KITH_PATH_MAX];
 	const enum kith_file_result result = kith_idfile_read(
 		kith_state_path(&in->state, KITH_STATE_JOIN, path), &installed, &report);
 	enum kith_exit got = KITH_EXIT_YES;
 
+	memset(&c->failure, 0, sizeof(c->failure));
 	if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, &report, path, NULL);
-	else if (is_later_ticket(a->operands[0], &installed, &reason))
-		got = kith_join_quietly(c, a->operands[0], in->state_dir, installed.name);
-	if (reason != NULL && reason != *ignored)
-		fprintf(c->err, "kith: %s is ignored: %s\n", a->operands[0], reason);
-	*ignored = reason;
+	else if (is_later_ticket(a->operands[0], &installed, &ignored))
+		(void)kith_join_quietly(c, a->operands[0], in->state_dir, installed.name);
+	if (ignored != NULL)
+		snprintf(now.text, sizeof(now.text), "is ignored: %s", ignored);
+	else if (c->failure.exit != KITH_EXIT_YES)
+		snprintf(now.text, sizeof(now.text), "is not in use yet: %s", c->failure.message);
+	if (now.text[0] != '\0' && strcmp(now.text, last->text) != 0)
+		fprintf(c->err, "kith: %s %s\n", a->operands[0], now.text);
+	*last = now;
+	if (got == KITH_EXIT_YES)
+		memset(&c->failure, 0, sizeof(c->failure));
 	kith_idfile_wipe(&installed);
 	kith_report_clear(&report);
 	return got;
 }
 
 static enum kith_exit join_if_necessary(struct kith_cli *c, const struct kith_args *a,
-					const struct kith_install *in, const char **ignored)
+					const struct kith_install *in, struct notice *last)
 {
 	char path[KITH_PATH_MAX];
 
 	if (access(kith_state_path(&in->state, KITH_STATE_JOIN, path), F_OK) != 0 &&
 	    errno == ENOENT)
 		return kith_join_quietly(c, a->operands[0], in->state_dir, first_name(a));
-	return take_later_ticket(c, a, in, ignored);
+	return take_later_ticket(c, a, in, last);
 }
 
 /* Hands each later ticket to the running daemon. A failure is reported once, and tried again. */
 static void watch_ticket(struct kith_cli *c, const struct kith_args *a,
-			 const struct kith_install *in, pid_t daemon, const char *ignored)
+			 const struct kith_install *in, pid_t daemon, struct notice *last)
 {
 	const char *socket = getenv("KITHD_CONTROL_SOCKET");
-	char reported[sizeof(c->failure.message)] = "";
 
 	if (socket != NULL && *socket != '\0' && !kith_args_has(a, "socket"))
 		c->socket = socket;
 	c->quiet = true;
 	c->json = false;
-	while (sleep(WATCH_S) == 0 && getppid() == daemon) {
-		(void)take_later_ticket(c, a, in, &ignored);
-		if (strcmp(c->failure.message, reported) != 0 && c->failure.exit != KITH_EXIT_YES)
-			fprintf(c->err, "kith: %s is not in use yet: %s\n", a->operands[0],
-				c->failure.message);
-		memcpy(reported, c->failure.message, sizeof(reported));
-		memset(&c->failure, 0, sizeof(c->failure));
-	}
+	while (sleep(WATCH_S) == 0 && getppid() == daemon)
+		(void)take_later_ticket(c, a, in, last);
 }
 
 /* A ticket signs certificates, so a process of its own reads it, and the daemon never does. */
 static enum kith_exit start_watcher(struct kith_cli *c, const struct kith_args *a,
-				    const struct kith_install *in, const char *ignored)
+				    const struct kith_install *in, struct notice *last)
 {
 	const pid_t daemon = getpid();
 	struct kith_report report = {0};
@@ -234,13 +262,13 @@ static enum kith_exit start_watcher(struct kith_cli *c, const struct kith_args *
 	(void)signal(SIGHUP, SIG_IGN);
 	for (int fd = STDERR_FILENO + 1; fd < INHERITED_FDS_MAX; fd++)
 		close(fd);
-	watch_ticket(c, a, in, daemon, ignored);
+	watch_ticket(c, a, in, daemon, last);
 	_exit(0);
 }
 
 static enum kith_exit run_start(struct kith_cli *c, const struct kith_args *a)
 {
-	const char *ignored = NULL;
+	struct notice last = {""};
 	struct command command;
 	struct kith_install in;
 	enum kith_exit got = kith_install_find(&in, c, kith_args_get(a, "state"), NULL);
@@ -248,10 +276,10 @@ static enum kith_exit run_start(struct kith_cli *c, const struct kith_args *a)
 	if (got == KITH_EXIT_YES)
 		got = make_command(c, a, in.state_dir, &command);
 	if (got == KITH_EXIT_YES)
-		got = join_if_necessary(c, a, &in, &ignored);
+		got = join_if_necessary(c, a, &in, &last);
 	fflush(NULL);
 	if (got == KITH_EXIT_YES)
-		got = start_watcher(c, a, &in, ignored);
+		got = start_watcher(c, a, &in, &last);
 	if (got != KITH_EXIT_YES)
 		return got;
 	execv(command.program, (char *const *)(void *)command.argv);
@@ -266,11 +294,9 @@ const struct kith_verb kith_verb_start = {
 	.synopsis = "join if necessary, then run the daemon in the foreground",
 	.help = "For containers and images. At the first start, installs the ticket or identity\n"
 		"file FILE, which may be read-only. Later starts keep the identity, and use FILE\n"
-		"only if it is a ticket that was issued later or expires later; the running "
-		"member\n"
-		"takes such a ticket too. The daemon replaces this process. It takes settings "
-		"from\n"
-		"variables such as KITHD_NODE_TAG.",
+		"only if it is a newer ticket of the same cluster; the running member takes such\n"
+		"a ticket too. The daemon replaces this process. It takes settings from variables\n"
+		"such as KITHD_NODE_TAG.",
 	.flags = start_flags,
 	.operands_min = 1,
 	.operands_max = 1,
