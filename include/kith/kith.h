@@ -525,8 +525,8 @@ struct kith_symptom {
 	kith_us last;          /* the last of them, at most ten minutes ago */
 	int64_t clock_ahead_s; /* CLOCK: the member's clock less the local one */
 };
-/* Walks the most recent symptoms, as kith_node_members() walks the members. The node opens few
- * connections, so use kith_node_ping() to confirm or clear KITH_SYMPTOM_NO_TCP. */
+/* Walks the most recent symptoms, as kith_node_members() walks the members. Only a
+ * kith_node_ping() shows that UDP works meanwhile, and raises KITH_SYMPTOM_NO_TCP above 1. */
 KITH_API KITH_MUST_USE int kith_node_symptoms(const struct kith_node *n, uint32_t *cursor,
 					      struct kith_symptom *s);
 

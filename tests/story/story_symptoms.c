@@ -25,6 +25,14 @@ static bool has_none(struct cluster *c, void *arg)
 	return true;
 }
 
+static void ping(struct cluster *c, uint32_t from, uint32_t to)
+{
+	uint64_t token;
+
+	assert_int_equal(cluster_ping(c, from, to, &token), 0);
+	cluster_run(c, 6 * S);
+}
+
 static void a_healthy_cluster_has_none_and_dials_nobody(void **state)
 {
 	struct cluster *c = story_joined(4, 1);
@@ -71,7 +79,9 @@ static void blocked_tcp_shows_at_both_ends(void **state)
 	cluster_run(c, 5500 * MS);
 	assert_int_equal(find(c, 1, 0, KITH_SYMPTOM_NO_TCP).count, 1); /* the dial of the seed */
 	cluster_run(c, 20 * S);
-	assert_true(find(c, 1, 0, KITH_SYMPTOM_NO_TCP).count >= 2);
+	assert_int_equal(find(c, 1, 0, KITH_SYMPTOM_NO_TCP).count, 1); /* only a ping confirms it */
+	ping(c, 1, 0);
+	assert_int_equal(find(c, 1, 0, KITH_SYMPTOM_NO_TCP).count, 2);
 	assert_int_equal(find(c, 0, 1, KITH_SYMPTOM_NO_TCP_THERE).count, 1);
 	assert_int_equal(find(c, 1, 0, KITH_SYMPTOM_NO_UDP).count, 0);
 	assert_int_equal(cluster_ping(c, 0, 1, &token), 0);
@@ -80,6 +90,43 @@ static void blocked_tcp_shows_at_both_ends(void **state)
 	cluster_mend(c, 0, 1);
 	assert_int_equal(cluster_ping(c, 0, 1, &token), 0);
 	assert_true(cluster_try_wait(c, 30 * S, has_none, NULL));
+	cluster_free(&c);
+}
+
+/* Among 30 members, the detector takes a while to notice trouble between two of them. */
+static void a_cut_or_slow_path_is_no_blocked_port(void **state)
+{
+	struct cluster *c = story_joined(30, 6);
+	uint64_t token;
+
+	(void)state;
+	cluster_run(c, 10 * S);
+	cluster_cut(c, 1, 2);
+	assert_int_equal(cluster_ping(c, 1, 2, &token), 0);
+	cluster_stall(c, 3, 4);
+	cluster_clog(c, 3, 1500 * MS);
+	assert_int_equal(cluster_ping(c, 3, 4, &token), 0);
+	cluster_run(c, 2100 * MS);
+	assert_int_equal(find(c, 1, 2, KITH_SYMPTOM_NO_TCP).count +
+				 find(c, 3, 4, KITH_SYMPTOM_NO_TCP).count,
+			 0);
+	cluster_free(&c);
+}
+
+static void an_incoming_connection_ends_the_reports(void **state)
+{
+	struct cluster *c = story_joined(3, 7);
+	uint64_t token;
+
+	(void)state;
+	cluster_stall(c, 0, 1);
+	ping(c, 1, 0);
+	ping(c, 1, 0);
+	assert_int_equal(find(c, 0, 1, KITH_SYMPTOM_NO_TCP_THERE).count, 1);
+	cluster_cut(c, 0, 1); /* in a large cluster, its next ack is minutes away */
+	assert_int_equal(cluster_ping(c, 2, 0, &token), 0);
+	cluster_run(c, 200 * MS);
+	assert_int_equal(find(c, 0, 1, KITH_SYMPTOM_NO_TCP_THERE).count, 0);
 	cluster_free(&c);
 }
 
@@ -131,6 +178,8 @@ int main(void)
 		cmocka_unit_test(a_healthy_cluster_has_none_and_dials_nobody),
 		cmocka_unit_test(blocked_udp_shows_at_both_ends),
 		cmocka_unit_test(blocked_tcp_shows_at_both_ends),
+		cmocka_unit_test(a_cut_or_slow_path_is_no_blocked_port),
+		cmocka_unit_test(an_incoming_connection_ends_the_reports),
 		cmocka_unit_test(a_clock_shows_once_its_records_are_refused),
 		cmocka_unit_test(a_shutdown_stays_known_until_the_member_is_back),
 	};

@@ -53,6 +53,8 @@ static void way_end(struct kith_node *n, struct kith_ping *g, enum kith_ping_way
 	g->open &= ~(1u << way);
 	if (g->open == 0)
 		kith_timer_stop(n, &g->timer);
+	if (g->open == 0 && g->is_prompt && g->is_tcp_failed)
+		kith_symptom_on_udp_only(n, &g->target);
 	if (way == KITH_PING_RELAYED || way == KITH_PING_BACK)
 		e.by = g->helper;
 	if (addr != NULL)
@@ -167,6 +169,7 @@ bool kith_ping_on_ack(struct kith_node *n, const struct kith_peer *from, const s
 
 	if (g == NULL || !is_mid(&g->target, &from->record->mid))
 		return false;
+	g->is_prompt |= !is_relayed && which == 0 && n->now - g->begun <= KITH_PING_PROMPT;
 	if (is_relayed && which == RELAYED_NUMBER && is_open(g, KITH_PING_RELAYED)) {
 		g->is_carried = true;
 		way_end(n, g, KITH_PING_RELAYED, KITH_PING_ANSWERED, NULL);
@@ -211,8 +214,7 @@ bool kith_ping_on_tcp(struct kith_node *n, uint64_t stream, enum kith_seed_resul
 		if (g->stream != stream || !is_open(g, KITH_PING_TCP))
 			continue;
 		g->stream = 0;
-		if (result == KITH_SEED_REFUSED || result == KITH_SEED_TIMEOUT)
-			kith_symptom_on_dial(n, &g->target, false);
+		g->is_tcp_failed = result == KITH_SEED_REFUSED || result == KITH_SEED_TIMEOUT;
 		way_end(n, g, KITH_PING_TCP, tcp_result(result), &g->addrs[0]);
 		return true;
 	}
@@ -225,7 +227,9 @@ void kith_ping_on_timer(struct kith_node *n, void *owner)
 	struct kith_ping *g = owner;
 
 	if (g->stream != 0) {
-		kith_symptom_on_dial(n, &g->target, kith_stream_is_accepted(n, g->stream));
+		g->is_tcp_failed = !kith_stream_is_accepted(n, g->stream);
+		if (!g->is_tcp_failed)
+			kith_symptom_on_dial(n, &g->target, true);
 		kith_stream_abandon(n, g->stream);
 	}
 	g->stream = 0;

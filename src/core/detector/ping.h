@@ -30,6 +30,8 @@ struct kith_ping {
 	uint8_t addr_count;
 	bool is_nacked;  /* the helper hears nothing either */
 	bool is_carried; /* an answer came through it */
+	bool is_prompt;  /* the dialled address answered a datagram within KITH_PING_PROMPT */
+	bool is_tcp_failed; /* it did not accept the connection */
 	uint64_t stream; /* 0: none */
 	kith_us begun;
 	struct kith_timer timer;

@@ -62,17 +62,33 @@ void kith_symptom_clear(struct kith_node *n, const struct kith_mid *mid,
 		s->count = 0;
 }
 
-/* A failure counts only if the member answers directly, as far as this node knows. Refusals in
- * quick succession count once, because the process may just have died. */
+/* A failure counts only if the member answers directly, as far as this node knows. The path may
+ * still be cut or slow, so it only opens an entry, which a ping has to confirm. */
 void kith_symptom_on_dial(struct kith_node *n, const struct kith_mid *mid, bool is_accepted)
 {
-	const struct kith_symptom *known = kith_symptom_find(n, mid, KITH_SYMPTOM_NO_TCP);
 	const struct kith_peer *p = kith_peer_find(n, mid);
 
 	if (is_accepted)
 		kith_symptom_clear(n, mid, KITH_SYMPTOM_NO_TCP);
 	else if (p != NULL && kith_peer_case(p) == NULL &&
 		 (p->ledger == NULL || p->ledger->helper == 0) &&
-		 (known == NULL || kith_us_elapsed(known->last, n->now) >= KITH_SYMPTOM_DIAL_GAP))
+		 kith_symptom_find(n, mid, KITH_SYMPTOM_NO_TCP) == NULL)
 		kith_symptom_add(n, mid, KITH_SYMPTOM_NO_TCP);
+}
+
+/* Refusals in quick succession count once, because the process may just be restarting. */
+void kith_symptom_on_udp_only(struct kith_node *n, const struct kith_mid *mid)
+{
+	const struct kith_symptom *known = kith_symptom_find(n, mid, KITH_SYMPTOM_NO_TCP);
+
+	if (known == NULL || kith_us_elapsed(known->last, n->now) >= KITH_SYMPTOM_DIAL_GAP)
+		kith_symptom_add(n, mid, KITH_SYMPTOM_NO_TCP);
+}
+
+/* A member that still cannot connect repeats its report with its next ack. */
+void kith_symptom_on_incoming(struct kith_node *n)
+{
+	for (uint32_t i = 0; i < KITH_SYMPTOMS_MAX; i++)
+		if (n->symptoms->table[i].kind == KITH_SYMPTOM_NO_TCP_THERE)
+			n->symptoms->table[i].count = 0;
 }

@@ -23,6 +23,10 @@ void kith_symptom_clear(struct kith_node *n, const struct kith_mid *mid,
 			enum kith_symptom_kind kind);
 /* Records whether the member's host accepted a connection. */
 void kith_symptom_on_dial(struct kith_node *n, const struct kith_mid *mid, bool is_accepted);
+/* Records a ping whose datagram was answered promptly, while its connection was not accepted. */
+void kith_symptom_on_udp_only(struct kith_node *n, const struct kith_mid *mid);
+/* Records that a host of the cluster has connected, so the local port is open. */
+void kith_symptom_on_incoming(struct kith_node *n);
 /* Returns whether the entry is recent, and its member has been alive ever since. */
 bool kith_symptom_is_current(const struct kith_node *n, const struct kith_symptom *s);
 

@@ -248,9 +248,9 @@ enum { KITH_HELPERS = 3, KITH_HELPERS_LOSSY = 5, KITH_HELPERS_MAX = 8 };
 /* In both waves of a round, with the two who helped before. */
 enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 
-/* Strangers can send as much as they like: of each reason to drop it one a minute is told. */
 #define KITH_SYMPTOM_LIFE (600 * KITH_SECOND)
 #define KITH_SYMPTOM_DIAL_GAP (5 * KITH_SECOND) /* failed connections closer together count once */
+/* Strangers can send as much as they like: of each reason to drop it one a minute is told. */
 #define KITH_STRANGER_GAP (60 * KITH_SECOND)
 #define KITH_DELEGATION_WAIT (10 * KITH_SECOND) /* until an unknown authority is reported */
 #define KITH_RTT_MAX (5 * KITH_SECOND) /* a longer round trip counts as this: the handshake's limit */
@@ -261,6 +261,7 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_INTRO_TIME (60 * KITH_SECOND)   /* introductions instead of data in a young session */
 #define KITH_RELAY_KEPT (1 * KITH_SECOND)
 #define KITH_PING_TIME (2 * KITH_SECOND)     /* a ping of the host is over */
+#define KITH_PING_PROMPT (KITH_PING_TIME / 4) /* this round trip leaves time to repeat a lost SYN */
 #define KITH_REFUTE_GAP (1 * KITH_SECOND)    /* own member records: one a second */
 #define KITH_LONE_FIRST (30 * KITH_SECOND)   /* back-off of answers to a lone suspector */
 #define KITH_LONE_MAX (3600 * KITH_SECOND)

@@ -50,7 +50,8 @@ void kith_feedback_add_notices(const struct kith_node *n, struct kith_packet *pk
 {
 	static const struct kith_msg quarantined = {.kind = KITH_MSG_QUARANTINED};
 	static const struct kith_msg no_tcp = {.kind = KITH_MSG_NO_TCP};
-	const struct kith_symptom *s = kith_symptom_find(n, &pk->to->record->mid, KITH_SYMPTOM_NO_TCP);
+	const struct kith_symptom *s =
+		kith_symptom_find(n, &pk->to->record->mid, KITH_SYMPTOM_NO_TCP);
 
 	if (kith_flap_is_quarantined(pk->to))
 		kith_packet_add(pk, &quarantined);
@@ -88,9 +89,12 @@ static const struct kith_mid *dialled_member(const struct kith_node *n, const st
 void kith_feedback_on_end(struct kith_node *n, const struct kith_stream *s,
 			  enum kith_seed_result result)
 {
-	/* The detector dials only a member that is silent, so its failure shows nothing about TCP. */
+	/* The detector dials only a member that is silent, so its failure shows nothing about TCP.
+	 */
 	if (s->state != KITH_STREAM_CONNECTING || s->purpose != KITH_STREAM_FOR_PROBE)
 		kith_symptom_on_dial(n, dialled_member(n, s), s->state != KITH_STREAM_CONNECTING);
+	if (s->purpose == KITH_STREAM_FOR_PEER && s->state != KITH_STREAM_WAITS_M1)
+		kith_symptom_on_incoming(n);
 	if (s->purpose != KITH_STREAM_FOR_PEER && s->is_proven)
 		n->feedback->hangups = 0;
 	else if (s->state == KITH_STREAM_WAITS_M2 && s->rx_len == 0 && result == KITH_SEED_CLOSED &&
