@@ -34,7 +34,7 @@ static void describe(const struct kith_node *n, const struct kith_peer *p, struc
 	m->heard = p->is_self ? n->now : talk != NULL ? talk->heard : KITH_NEVER;
 	m->rtt = p->is_self ? 0 : talk != NULL ? talk->rtt_us : -1;
 	kith_evidence_weigh(n, p, &m->evidence, &m->need);
-	m->back_s = r->body.back_s;
+	m->back_s = r->body.state == KITH_MEMBER_RESTARTING ? r->body.back_s : 0;
 	m->shutdown = m->back_s > 0 && (r->body.flags & KITH_MEMBER_SHUTDOWN) != 0;
 	m->has_coordinate = coord != NULL;
 	if (coord != NULL)

@@ -104,6 +104,17 @@ static void a_report_concerns_one_record(void **state)
 	assert_false(shown(member).unconfirmed);
 }
 
+static void only_a_restart_announces_an_absence(void **state)
+{
+	(void)state;
+	member->seq++;
+	member->body.back_s = 30;
+	(void)person_known(&f, member);
+	assert_int_equal(shown(member).back_s, 0);
+	signs(KITH_MEMBER_RESTARTING);
+	assert_int_equal(shown(member).back_s, 30);
+}
+
 static void a_joined_node_keeps_what_it_serves(void **state)
 {
 	(void)state;
@@ -188,6 +199,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(an_answer_ends_the_doubt_for_good),
 		TEST(a_report_concerns_one_record),
+		TEST(only_a_restart_announces_an_absence),
 		TEST(a_joined_node_keeps_what_it_serves),
 		TEST(a_restart_keeps_its_grace_and_costs_one_round),
 		TEST(an_interrupted_round_is_repeated),
