@@ -2,13 +2,15 @@
 #include "daemon/network_problems.h"
 
 #include "base/time.h"
+#include "query/state/diagnosis.h"
 #include "query/state/problems.h"
 #include <string.h>
 
 /* A problem that returns sooner has not ended, so a flickering one does not fill the log. */
 #define QUIET_US (15 * KITH_SECOND)
 
-enum { RECHECK_GAP_S = 5, RECHECK_GAPS_MAX = 12 };
+#define FIRST_RECHECK_US (5 * KITH_SECOND) /* the node counts closer failures once */
+#define RECHECK_GAP_US (60 * KITH_SECOND)
 
 struct poll {
 	struct kith_network_problems *state;
@@ -37,22 +39,37 @@ static void on_problem(struct kith_condition *s, const struct kith_problem *p, v
 		 kith_f_text("why", p->message), kith_f_text("cure", p->hint));
 }
 
-/* A node at rest opens no connection, so a ping has to confirm or clear a failed one. */
+static bool is_congested(const struct kith_node *node, const char *zone)
+{
+	struct kith_tally t;
+
+	for (uint32_t cursor = 0; kith_node_tallies(node, &cursor, &t);)
+		if (kith_tally_is_congested(&t) && strcmp(t.label, zone) == 0)
+			return true;
+	return false;
+}
+
+/* A node at rest opens no connection, so a ping has to confirm or clear a failed one. The members
+ * take turns at one ping a minute. A ping that succeeds lets the next follow at once. */
 static void recheck_tcp(struct kith_network_problems *l, struct kith_node *node, kith_us now)
 {
 	struct kith_symptom s;
 	struct kith_member m;
 	uint64_t token;
 
-	for (uint32_t cursor = 0; now >= l->ping_at && kith_node_symptoms(node, &cursor, &s);) {
-		const kith_us gap_us = RECHECK_GAP_S * KITH_SECOND;
-
-		if (s.kind == KITH_SYMPTOM_NO_TCP &&
-		    now - s.last >= kith_us_min(s.count, RECHECK_GAPS_MAX) * gap_us &&
+	if (now < l->ping_at && kith_node_member(node, &l->pinged, &m) == 0 &&
+	    kith_symptom_count(node, &m, KITH_SYMPTOM_NO_TCP) > 0)
+		return;
+	while (kith_node_symptoms(node, &l->cursor, &s)) {
+		if (s.kind == KITH_SYMPTOM_NO_TCP && now - s.last >= FIRST_RECHECK_US &&
 		    kith_node_member(node, &s.mid, &m) == 0 && !m.indirect && m.evidence == 0 &&
-		    kith_node_ping(node, now, &s.mid, &token) == 0)
-			l->ping_at = now + gap_us;
+		    !is_congested(node, m.zone) && kith_node_ping(node, now, &s.mid, &token) == 0) {
+			l->pinged = s.mid;
+			l->ping_at = now + RECHECK_GAP_US;
+			return;
+		}
 	}
+	l->cursor = 0;
 }
 
 void kith_network_problems_turn(struct kith_network_problems *l, struct kith_log *log,

@@ -16,6 +16,8 @@ struct kith_network_problems {
 		kith_us seen_at;
 	} open[KITH_NETWORK_PROBLEMS_CODES];
 	kith_us poll_at, ping_at;
+	struct kith_mid pinged; /* last */
+	uint32_t cursor;	/* of kith_node_symptoms(): the next member to ping */
 };
 
 /* Call it in each turn. It polls at most once a second, and never wakes the daemon. */

@@ -400,10 +400,12 @@ int kith_node_tallies(const struct kith_node *n, uint32_t *cursor, struct kith_t
 
 int kith_node_symptoms(const struct kith_node *n, uint32_t *cursor, struct kith_symptom *s)
 {
-	if (*cursor >= n->symptom_count)
-		return 0;
-	*s = n->symptoms[(*cursor)++];
-	return 1;
+	while (*cursor < n->symptom_count) {
+		*s = n->symptoms[(*cursor)++];
+		if (s->count > 0)
+			return 1;
+	}
+	return 0;
 }
 
 void kith_node_feedback(const struct kith_node *n, struct kith_feedback *f)

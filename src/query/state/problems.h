@@ -50,6 +50,8 @@ void kith_problems_of_renewal(struct kith_condition *s, kith_problem_f fn, void 
 /* The part that concerns the paths to other members; problems_network.c. Of s it needs only `app`,
  * `view` and `feedback`, so that the daemon can afford to poll it for the log. */
 void kith_problems_of_network(struct kith_condition *s, kith_problem_f fn, void *ctx);
+/* Returns whether t is the budget of a path, and congestion has lowered it. */
+bool kith_tally_is_congested(const struct kith_tally *t);
 /* The part that concerns checks and services; problems_services.c. */
 void kith_problems_of_services(struct kith_condition *s, kith_problem_f fn, void *ctx);
 /* Returns the first word of kith status, and appends what follows it; status.c. */

@@ -92,7 +92,8 @@ static void far_clocks(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	   ctx);
 }
 
-/* Trouble with one member of many is a note, because the cause is probably at that member. */
+/* Trouble with one member of many is a note, because the cause is probably at that member. So are
+ * the reports of other members, whose own firewalls may be the cause. */
 static void blocked_ports(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
 	static const struct {
@@ -126,12 +127,13 @@ static void blocked_ports(struct kith_condition *s, kith_problem_f fn, void *ctx
 		kith_text_str(&t, rows[i].after);
 		kith_text_str(&t, ", or many packets are lost");
 		fn(s,
-		   &(struct kith_problem){.code = rows[i].code,
-					  .message = message,
-					  .hint = rows[i].hint,
-					  .since = KITH_NEVER,
-					  .is_note = a.members == 1 && s->view.alive > 2 &&
-						     s->view.joined},
+		   &(struct kith_problem){
+			   .code = rows[i].code,
+			   .message = message,
+			   .hint = rows[i].hint,
+			   .since = KITH_NEVER,
+			   .is_note = rows[i].kind == KITH_SYMPTOM_NO_TCP_THERE ||
+				      (a.members == 1 && s->view.alive > 2 && s->view.joined)},
 		   ctx);
 	}
 }
@@ -147,6 +149,11 @@ static bool hears_zone(const struct kith_condition *s, const char *zone)
 	return false;
 }
 
+bool kith_tally_is_congested(const struct kith_tally *t)
+{
+	return t->kind == KITH_TALLY_BUDGET && t->value < CONGESTED_BYTES_PER_S;
+}
+
 /* A note, because kithd adapts its rate and goes on working. */
 static void congestion(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
@@ -155,8 +162,7 @@ static void congestion(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	struct kith_text t;
 
 	for (uint32_t cursor = 0; kith_node_tallies(s->app->host.node, &cursor, &budget);) {
-		if (budget.kind != KITH_TALLY_BUDGET || budget.value >= CONGESTED_BYTES_PER_S ||
-		    !hears_zone(s, budget.label))
+		if (!kith_tally_is_congested(&budget) || !hears_zone(s, budget.label))
 			continue;
 		kith_text_init(&t, message, sizeof(message));
 		kith_text_str(&t, *budget.label != '\0' ? "answers from zone " : "answers");

@@ -308,6 +308,15 @@ static void blocked_connections_are_named(void **state)
 	rpc_holds(ask("kith.why", "{'name':'db-1'}"), "'verdict':'tcp_blocked'");
 }
 
+static void reports_of_blocked_connections_are_a_note(void **state)
+{
+	(void)state;
+	add_symptom("db-1", KITH_SYMPTOM_NO_TCP_THERE, 1);
+	add_symptom("db-2", KITH_SYMPTOM_NO_TCP_THERE, 1);
+	rpc_holds(ask("kith.status", "{}"), "TCP connections from db-1 and 1 more fail");
+	rpc_holds(ask("kith.status", "{}"), "'state':'healthy'");
+}
+
 static void an_announced_stop_is_a_note(void **state)
 {
 	struct kith_member *m = fake_node_add(w.node, "db-1", KITH_STATUS_FAILED, w.t.now);
@@ -489,6 +498,7 @@ int main(void)
 		TEST(seeds_that_are_up_and_not_joined_are_told),
 		TEST(blocked_datagrams_are_named),
 		TEST(blocked_connections_are_named),
+		TEST(reports_of_blocked_connections_are_a_note),
 		TEST(an_announced_stop_is_a_note),
 		TEST(a_name_of_two_is_told),
 		TEST(a_drain_is_not_forgotten),
