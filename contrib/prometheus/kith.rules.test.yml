@@ -36,6 +36,22 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod}
             exp_annotations: {summary: "2 members of prod have failed: kith status lists them"}
+  # One host is shut down, and later the daemon of another one does not restart.
+  - interval: 1m
+    input_series:
+      - series: 'kith_node_info{instance="a",node="a",zone="",cluster="prod"}'
+        values: '1x140'
+      - series: 'kith_members_offline{instance="a"}'
+        values: '1x69 2x70'
+      - series: 'kith_members_not_restarted{instance="a"}'
+        values: '0x69 1x70'
+    alert_rule_test:
+      - {alertname: KithMemberNotRestarted, eval_time: 129m}
+      - alertname: KithMemberNotRestarted
+        eval_time: 131m
+        exp_alerts:
+          - exp_labels: {cluster: prod, severity: info}
+            exp_annotations: {summary: "1 members of prod announced a restart and are not back"}
   # One member announces its stop, and later another one crashes.
   - interval: 1m
     input_series:

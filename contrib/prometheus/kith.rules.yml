@@ -22,6 +22,15 @@ groups:
         annotations:
           summary: "{{ $value }} members of {{ $labels.cluster }} have failed: kith status lists them"
 
+      - alert: KithMemberNotRestarted
+        expr: >
+          max by (cluster) (kith_members_not_restarted * on (instance) group_left (cluster) kith_node_info) > 0
+        for: 1h
+        labels:
+          severity: info
+        annotations:
+          summary: "{{ $value }} members of {{ $labels.cluster }} announced a restart and are not back"
+
       - alert: KithMemberFlaps
         expr: max by (cluster) (kith_members_quarantined * on (instance) group_left (cluster) kith_node_info) > 0
         annotations:

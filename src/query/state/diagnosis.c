@@ -211,7 +211,7 @@ bool kith_member_is_offline(const struct kith_app *s, const struct kith_member *
 	return d == &all[KITH_CALL_VERDICT_SHUT_DOWN] || d == &all[KITH_CALL_VERDICT_NOT_RESTARTED];
 }
 
-uint32_t kith_members_offline(const struct kith_app *s)
+uint32_t kith_members_offline(const struct kith_app *s, bool with_shutdowns)
 {
 	uint32_t count = 0;
 	struct kith_member m;
@@ -219,6 +219,6 @@ uint32_t kith_members_offline(const struct kith_app *s)
 
 	kith_node_view(s->host.node, &v);
 	for (uint32_t cursor = 0; v.failed > 0 && kith_node_members(s->host.node, &cursor, &m);)
-		count += kith_member_is_offline(s, &m);
+		count += kith_member_is_offline(s, &m) && (with_shutdowns || !m.shutdown);
 	return count;
 }

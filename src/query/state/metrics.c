@@ -14,7 +14,9 @@
 #define METRICS(X) \
 	X(members_quarantined, "members in quarantine", m->view.quarantined) \
 	X(members_offline, "failed members that announced a stop or a shutdown", \
-	  kith_members_offline(m->s)) \
+	  kith_members_offline(m->s, true)) \
+	X(members_not_restarted, "offline members that announced a restart, not a shutdown", \
+	  kith_members_offline(m->s, false)) \
 	X(members_name_conflicts, "live members whose name another member holds", \
 	  kith_directory_displaced(m->s->host.directory, NULL)) \
 	X(members_max, "capacity of the member table", m->view.max_members) \

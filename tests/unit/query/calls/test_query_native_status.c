@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* src/query/calls/native_status.c and native_stats.c: the rows that draw everything together. */
 #include "query/calls/native.h"
+#include "query/state/diagnosis.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -325,7 +326,10 @@ static void an_announced_stop_is_a_note(void **state)
 	m->back_s = 30;
 	rpc_holds(ask("kith.status", "{}"), "'state':'healthy'");
 	rpc_holds(ask("kith.status", "{}"), "announced a restart, and has not come back");
+	assert_int_equal(kith_members_offline(&w.app, false), 1);
 	m->shutdown = true;
+	assert_int_equal(kith_members_offline(&w.app, false), 0);
+	assert_int_equal(kith_members_offline(&w.app, true), 1);
 	rpc_holds(ask("kith.why", "{'name':'db-1'}"), "'verdict':'shut_down'");
 	fake_node_add(w.node, "db-2", KITH_STATUS_FAILED, w.t.now);
 	rpc_holds(ask("kith.status", "{}"), "'state':'degraded','message':'1 member failed'");
