@@ -44,6 +44,7 @@ install-exec-hook:
 # For contrib/lint.
 list-cppflags:
 	@echo $(DEFS) -I$(abs_top_builddir) -I$(abs_top_srcdir)/include -I$(abs_top_srcdir)/src \
-		-I$(abs_top_srcdir)/tests $(CPPFLAGS) $(STD_CFLAGS) $(WARN_CFLAGS)
+		-I$(abs_top_srcdir)/tests $(CPPFLAGS) $(STD_CFLAGS) $(WARN_CFLAGS) \
+		-DKITH_CONFIG_DIR='"$(sysconfdir)/kith"'
 
 .PHONY: list-cppflags fuzz fuzz-run clean-fuzz check-valgrind

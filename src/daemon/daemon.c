@@ -199,6 +199,7 @@ int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
 	struct kith_listens listens = {.count = 0};
 	struct kith_node *node = NULL;
 	struct kith_setup setup;
+	struct kith_dns_domains_notice notice;
 	const uid_t caller = geteuid();
 	int code = load(&p, args, r);
 
@@ -230,6 +231,8 @@ int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
 		code = check_access(&p, r, hints);
 	if (geteuid() != caller)
 		kith_harden_explain(p.state_path, code != 0 ? r : hints);
+	if (kith_dns_domains_refused(p.conf, &notice))
+		kith_report_add(hints, NULL, 0, "dns.domain: %s; %s", notice.text, notice.hint);
 	kith_node_free(&node);
 	kith_listens_close(&listens);
 	kith_setup_wipe(&setup);

@@ -29,6 +29,7 @@
 #include "daemon/net/control.h"
 #include "daemon/runtime/counters.h"
 #include "daemon/net/dns.h"
+#include "daemon/net/dns_domains.h"
 #include "daemon/runtime/host.h"
 #include "daemon/net/http.h"
 #include "daemon/net/resolve.h"
@@ -62,6 +63,7 @@ struct kith_daemon {
 	char socket_path[KITH_PATH_MAX], join_path[KITH_PATH_MAX]; /* defaults */
 	struct kith_conf *conf;
 	char reload_failure[320];             /* for the status, while counters.reload_failed is 1 */
+	struct kith_dns_domains_notice nss_notice; /* for the status */
 	struct kith_directory directory;
 	struct kith_state state;
 	struct kith_idfile id;                /* without its secrets */

@@ -60,6 +60,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/grants.c \
 	%D%/net/grants.h \
 	%D%/net/dns.h \
+	%D%/net/dns_domains.c \
+	%D%/net/dns_domains.h \
 	%D%/net/handover.c \
 	%D%/net/handover.h \
 	%D%/net/held.c \
@@ -108,8 +110,7 @@ libkith_daemon_la_SOURCES = \
 	%D%/turn.c
 if HAVE_DNS
 libkith_daemon_la_SOURCES += %D%/net/dns.c %D%/net/dns_rate.c %D%/net/dns_rate.h \
-	%D%/net/dns_tcp.c %D%/net/dns_tcp.h %D%/net/dns_cache.c %D%/net/dns_cache.h \
-	%D%/net/dns_domains.c %D%/net/dns_domains.h
+	%D%/net/dns_tcp.c %D%/net/dns_tcp.h %D%/net/dns_cache.c %D%/net/dns_cache.h
 else
 libkith_daemon_la_SOURCES += %D%/net/dns_none.c
 endif
@@ -130,7 +131,7 @@ else
 libkith_daemon_la_SOURCES += %D%/net/resolve_none.c
 endif
 
-daemon_libs = libkith_daemon.la libkith_host.la \
+daemon_libs = libkith_daemon.la libkith_host.la libkith_nss.la \
 	libkith_files.la $(dns_libs) $(http_libs) libkith_query.la libkith_json.la libkith.la \
 	libkith_base.la $(EV_LIBS) $(CARES_LIBS) $(MICROHTTPD_LIBS) $(MSGPACK_LIBS) $(PTHREAD_LIBS)
 

@@ -237,6 +237,9 @@ static bool problem(void *ctx, size_t i, struct kith_rpc_problem *p)
 			 kith_conf_count(d->conf, KITH_OPTION_DNS_LISTEN) > 0,
 		 {"dns_off", "DNS is off: another program has its port", "ss -lnp; or dns.listen = ADDRESS:PORT",
 		  true}},
+		/* A note, because a resolver may forward the domain instead. */
+		{kith_dns_domains_refused(d->conf, &d->nss_notice),
+		 {"nss_domain_unlisted", d->nss_notice.text, d->nss_notice.hint, true}},
 	};
 
 	for (size_t k = 0; k < sizeof all / sizeof all[0]; k++)

@@ -4,8 +4,10 @@
 # shows nothing but what glibc calls.
 
 noinst_LTLIBRARIES += libkith_nss.la
-libkith_nss_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE
+libkith_nss_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE -DKITH_CONFIG_DIR='"$(sysconfdir)/kith"'
 libkith_nss_la_SOURCES = \
+	%D%/domains.c \
+	%D%/domains.h \
 	%D%/message.c \
 	%D%/message.h
 

@@ -9,10 +9,10 @@
  * It is loaded into every program that looks up a name, also while the host boots: it asks about no other
  * name, starts nothing, allocates nothing, and gives up after a second.
  */
+#include "nss/domains.h"
 #include "nss/message.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <netdb.h>
 #include <nss.h>
 #include <poll.h>
@@ -59,9 +59,7 @@ static bool is_cluster_name(const char *name)
 {
 	static const char suffix[] = ".domains";
 	struct sockaddr_un a;
-	char path[sizeof(a.sun_path) + sizeof(suffix)], domains[KITH_NSS_DOMAINS_BYTES + 1];
-	ssize_t len;
-	int fd;
+	char path[sizeof(a.sun_path) + sizeof(suffix)];
 
 	if (kith_nss_is_ours(name))
 		return true;
@@ -69,13 +67,7 @@ static bool is_cluster_name(const char *name)
 		return false;
 	a = dns_socket();
 	memcpy(stpcpy(path, a.sun_path), suffix, sizeof(suffix));
-	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	if (fd < 0)
-		return false;
-	len = read(fd, domains, sizeof(domains) - 1);
-	close(fd);
-	domains[len > 0 ? len : 0] = '\0';
-	return kith_nss_is_listed(name, domains);
+	return (kith_nss_is_private(name) && kith_nss_file_lists(path, name)) || kith_nss_root_lists(name);
 }
 
 static int dial(void)

@@ -21,7 +21,8 @@ printf '[dns]\ndomain = kith.internal\ndomain = consul\n' >"$tmp/a.conf"
 start a -c "$tmp/a.conf" -o dns.listen=127.0.0.1:0
 ask a register web --port 80 2>/dev/null
 KITH_DNS_SOCKET=$tmp/a.sock.dns
-export KITH_DNS_SOCKET
+KITH_NSS_DOMAINS=$tmp/nss-domains
+export KITH_DNS_SOCKET KITH_NSS_DOMAINS
 finds() { # WANTED GETENT-ARGUMENT...: the addresses that it prints
 	finds_want=$1
 	shift
@@ -38,9 +39,28 @@ check "another name is the next source's, also where that is for what kith does 
 	finds 127.0.0.1 -s 'hosts:kith [!UNAVAIL=return] files' ahostsv4 localhost
 check "a domain of dns.domain resolves" finds 127.0.0.1 ahosts web.service.consul
 check "for every user" test "$(stat -c %a "$KITH_DNS_SOCKET.domains")" = 644
-printf '[dns]\ndomain = kith.internal\ndomain = example.org.\n' >"$tmp/a.conf"
+printf '[dns]\ndomain = kith.internal\ndomain = example.org.\ndomain = x.test\n' >"$tmp/a.conf"
 ask a -q reload
-check "a reload changes the domains" finds 127.0.0.1 hosts a.node.example.org
+check "a reload changes the domains" finds 127.0.0.1 hosts a.node.x.test
+check "kithd alone cannot claim a public domain" finds '' hosts a.node.example.org
+printf example.org >"$KITH_NSS_DOMAINS"
+chmod 666 "$KITH_NSS_DOMAINS"
+check "nor can a file that others may write" finds '' hosts a.node.example.org
+chmod 644 "$KITH_NSS_DOMAINS"
+if [ "$(id -u)" = 0 ]; then
+	check "root's file can" finds 127.0.0.1 hosts a.node.example.org
+else
+	skip "root's file can" "needs root"
+fi
+if [ "$(id -u)" != 0 ] || chown 65534 "$KITH_NSS_DOMAINS"; then
+	check "another user's file cannot" finds '' hosts a.node.example.org
+else
+	skip "another user's file cannot" "needs a second user"
+fi
+mv "$KITH_DNS_SOCKET.domains" "$tmp/list"
+ln -s list "$KITH_DNS_SOCKET.domains"
+check "a symbolic link is not followed" finds '' hosts a.node.x.test
+ask a -q reload
 queries() { ask a --plain stats dns.queries_tcp; }
 before=$(queries)
 for name in web.service.consul www.example.org; do
@@ -91,10 +111,9 @@ check "also by a program with a timer" gives_up
 kill -CONT "$(pid a)"
 stop a
 check "one that is not there, too" finds '' ahosts web.service.kith.internal
-check "and it leaves no list of domains" test ! -e "$KITH_DNS_SOCKET.domains"
-echo consul >"$KITH_DNS_SOCKET.domains"
+check "its domains stay listed, so they reach no name server" grep -qx x.test "$KITH_DNS_SOCKET.domains"
 start a
-check "a start without DNS removes the list that a crash left" test ! -e "$KITH_DNS_SOCKET.domains"
+check "a start without DNS removes the list" test ! -e "$KITH_DNS_SOCKET.domains"
 stop a
 
 upgrades() { # LINE WANTED

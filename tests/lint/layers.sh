@@ -52,7 +52,8 @@ doors_of() {
 	seal | core) echo kith/kith.h kith/trust.h ;;
 	lib | query | host | agent) echo 'kith/*.h' ;;
 	# fetch/words.h: what it says to kith-check.
-	daemon) echo 'kith/*.h' fetch/words.h ;;
+	# nss/domains.h: it reports the domains that libnss_kith refuses, by the module's own rules.
+	daemon) echo 'kith/*.h' fetch/words.h nss/domains.h ;;
 	# core/node/node.h: an insider has the keys of its node, and a baseline replaces its detector (see below).
 	sim) echo 'kith/*.h' core/node/share.h core/node/node.h ;;
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 
-daemon_test_ldadd = libkith_daemon.la libkith_host.la \
+daemon_test_ldadd = libkith_daemon.la libkith_host.la libkith_nss.la \
 	libkith_files.la $(dns_libs) libkith_query.la libkith_json.la $(LDADD) \
 	$(EV_LIBS) $(CARES_LIBS) $(PTHREAD_LIBS)
 

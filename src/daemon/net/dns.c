@@ -382,8 +382,6 @@ void kith_dns_stop(struct kith_dns_host **dns)
 		free(h->deferred[i]);
 	kith_dns_cache_free(&h->cache);
 	kith_dns_tcp_free(&h->tcp);
-	if (h->local >= 0 && !kith_held_has(h->local))
-		kith_dns_domains_remove(h->path);
 	kith_local_close(&h->local, h->path);
 	kith_dns_free(&h->dns);
 	free(h);

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * nss/domains.h: decides which names besides kith.internal the module takes. kithd runs without
+ * privileges, so its list counts only for private names. Root lists any other domain.
+ */
+#ifndef KITH_NSS_DOMAINS_H
+#define KITH_NSS_DOMAINS_H
+
+#include <stdbool.h>
+
+/* Returns whether the name is below a domain that the public DNS does not delegate. */
+bool kith_nss_is_private(const char *name);
+/* Returns whether the list at `path`, whoever owns it, covers the name. */
+bool kith_nss_file_lists(const char *path, const char *name);
+/* Returns whether root's list covers the name. Only root may be able to write that file. */
+bool kith_nss_root_lists(const char *name);
+const char *kith_nss_root_list_path(void);
+
+#endif
