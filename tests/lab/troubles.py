@@ -193,6 +193,7 @@ LOST = r"packet loss|drops packets|packets are lost"
 UDP_CURE = r"udp_blocked.*open the gossip port for UDP"
 TCP_CURE = r"tcp_blocked.*open the gossip port for TCP"
 SET_CLOCK = r".*set (the clock|it).*chronyc makestep"
+TICKET = {"is_new_host": True, "why": ANSWERS, "afterwards": {"log": r"certificate\.renewed"}}
 
 TROUBLES = [
     # ---- local to one host
@@ -210,6 +211,19 @@ TROUBLES = [
     Trouble("http_connections", local.open_connections, local.close_connections,
             status=r"note limit_reached -: .*one remote host has 200 -> .*fewer connections",
             peer_status=r"\Ahealthy: \Z", log=r"limit\.reached counter=limits\.http_host_connections"),
+    Trouble("nss_domain", local.serve_public_domain, local.list_domain,
+            status=r"\Ahealthy: \nnote nss_domain_unlisted -: .*resolve example\.org.* -> add the line",
+            may_name=("stop",)),
+
+    # ---- tickets: the member starts in any case
+    Trouble("ticket_older", local.start_with_older_ticket("2h"), local.write_ticket, **TICKET,
+            log=r"ticket is ignored: the installed ticket is newer.*kith ticket"),
+    Trouble("ticket_older_but_valid", local.start_with_older_ticket("1m"), lambda lab: None,
+            is_new_host=True, why=ANSWERS),
+    Trouble("ticket_expired", local.start_with_expired_ticket, local.write_ticket, **TICKET,
+            log=r"ticket is not in use yet: the ticket has expired", may_name=("clock",)),
+    Trouble("ticket_foreign", local.start_with_foreign_ticket, local.write_ticket, **TICKET,
+            log=r"ticket is ignored: it belongs to another cluster.*kith join"),
 
     # ---- a host or its daemon is gone
     Trouble("crash", lambda lab: lab.host.kill(), start,

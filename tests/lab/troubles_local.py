@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: ISC
 """Causes and cures for the rows of troubles.py that concern one host alone."""
 
+import glob
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 
@@ -92,3 +94,90 @@ def open_connections(lab):
 def close_connections(lab):
     lab.client.terminate()
     lab.client.communicate()
+
+
+def kith(*words, age_s=0):
+    """Runs the command as if it were age_s seconds earlier."""
+    library = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
+    if not library:
+        raise labs.Unavailable("there is no libfaketime (Debian: libfaketime)")
+    return subprocess.run([labs.KITH, *words], check=True, text=True, capture_output=True,
+                          timeout=labs.BOUND_S, env={
+        **os.environ, "LD_PRELOAD": library[0], "FAKETIME": f"-{age_s}",
+        "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}).stdout
+
+
+def write_ticket(lab, ttl="60d", age_s=0, authority=None):
+    path = pathlib.Path(lab.host.state + ".ticket")
+    draft = path.with_suffix(".new")
+    draft.touch(0o600)
+    draft.write_text(kith("ticket", "--ttl", ttl, "-a", authority or lab.authority, age_s=age_s), "utf-8")
+    return str(draft.replace(path))
+
+
+def join_by_ticket(lab, ttl, age_s):
+    shutil.rmtree(lab.host.state)
+    kith("join", write_ticket(lab, ttl, age_s), "--name", lab.host.name, "--state", lab.host.state,
+         age_s=age_s)
+
+
+def start_container(lab, ticket):
+    with open(lab.host.log, "ab") as log:
+        lab.host.process = lab.host.spawn(
+            labs.KITH, "start", ticket, "--state", lab.host.state, "--socket", lab.host.socket,
+            stdout=log, stderr=log, env={**os.environ, "KITHD": labs.KITHD, "KITHD_LOG_FORMAT": "text"})
+
+
+def start_with_older_ticket(installed_ttl):
+    def cause(lab):
+        join_by_ticket(lab, installed_ttl, age_s=3600)
+        start_container(lab, write_ticket(lab, "90d", age_s=7200))
+    return cause
+
+
+def start_with_expired_ticket(lab):
+    join_by_ticket(lab, "2h", age_s=3600)
+    start_container(lab, write_ticket(lab, "1m", age_s=600))
+
+
+def start_with_foreign_ticket(lab):
+    twin = os.path.join(lab.directory.name, "twin")
+    authority = twin + ".authority"
+    kith("init", "lab", "--name", "x", "--state", twin, "--seed", lab.peer.seed(), "-a", authority)
+    join_by_ticket(lab, "2h", age_s=3600)
+    start_container(lab, write_ticket(lab, authority=authority))
+
+
+def with_module(lab):
+    """Returns a wrapper under which libnss_kith is the only source of names."""
+    return ["env", f"KITH_NSS_DOMAINS={lab.host.state}.nss", f"KITH_DNS_SOCKET={lab.host.socket}.dns",
+            "unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/nsswitch.conf && exec "$@"',
+            lab.host.state + ".nsswitch"]
+
+
+def resolves(lab):
+    return lab.host.run(*with_module(lab), "sh", "-c", "getent hosts h1.node.example.org; :",
+                        env={**os.environ, "LD_LIBRARY_PATH": f"{labs.BUILD}/.libs"}) != ""
+
+
+def check_config(lab):
+    return lab.host.run(*with_module(lab), "sh", "-c", '"$@" 2>&1', "sh",
+                        labs.KITHD, "--check", "-c", lab.host.conf, "--state", lab.host.state)
+
+
+def serve_public_domain(lab):
+    if not os.path.exists(f"{labs.BUILD}/.libs/libnss_kith.so.2") or os.environ.get("SANITIZER"):
+        raise labs.Unavailable("getent cannot load this build's libnss_kith")
+    pathlib.Path(lab.host.state + ".nsswitch").write_text("hosts: kith [!UNAVAIL=return]\n", "utf-8")
+    pathlib.Path(lab.host.conf).write_text("[dns]\ndomain = consul\ndomain = example.org\n", "utf-8")
+    lab.host.wrapper = with_module(lab)
+    restart(lab.host)
+    assert not resolves(lab)
+
+
+def list_domain(lab):
+    """Does what the check of the configuration advises."""
+    domain, path = re.search(r"add the line (\S+) to (\S+),", check_config(lab)).groups()
+    pathlib.Path(path).write_text(domain + "\n", "utf-8")
+    os.chmod(path, 0o644)
+    assert resolves(lab) and "libnss_kith" not in check_config(lab)
