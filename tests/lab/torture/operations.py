@@ -260,6 +260,8 @@ def break_configuration(c, d, rng):
         reply = reload(c, d, rng, ["config"])
         d.configure()
         require(reply.outcome in (REFUSED, UNKNOWN), "3 true: a broken configuration", reply)
+        if reload(c, d, rng).outcome != KEPT:
+            hang_up(d)
 
 
 @step(1)
