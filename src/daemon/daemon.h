@@ -60,6 +60,8 @@ struct kith_daemon {
 	const struct kith_args *args;         /* borrowed, with what it names */
 	struct kith_conf_source source;       /* of the configuration, for a reload */
 	char config_path[KITH_PATH_MAX];
+	char absolute_config[KITH_PATH_MAX], absolute_state[KITH_PATH_MAX]; /* for clients */
+	char config_check[2 * KITH_PATH_MAX], reload_hint[2 * KITH_PATH_MAX + 64];
 	char socket_path[KITH_PATH_MAX], join_path[KITH_PATH_MAX]; /* defaults */
 	struct kith_conf *conf;
 	char reload_failure[320];             /* for the status, while counters.reload_failed is 1 */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
+#include "base/shell.h"
 #include "files/seed.h"
 #include <unistd.h>
 
@@ -223,8 +224,7 @@ static bool problem(void *ctx, size_t i, struct kith_rpc_problem *p)
 	} all[] = {
 		{fault != NULL, {"chaos", fault, "kith chaos off", false}},
 		{d->counters.reload_failed != 0,
-		 {"reload_failed", d->reload_failure, "kith config check; correct the error, then: kith reload",
-		  false}},
+		 {"reload_failed", d->reload_failure, d->reload_hint, false}},
 		{d->failing_files != 0,
 		 {"disk_failing", "the state directory cannot be written", "df; journalctl -u kithd", false}},
 		{kith_journal_is_behind(&d->journal),
@@ -260,16 +260,50 @@ static void log_line(void *ctx, enum kith_rpc_level level, const char *text)
 		kith_log(d->host.log, CONTROL_DEBUG, kith_f_text("what", text));
 }
 
+/* Keeps symbolic links, because their targets may change before a reload. */
+static void make_absolute(const char *path, char out[KITH_PATH_MAX])
+{
+	char cwd[KITH_PATH_MAX];
+
+	if (*path == '/' || getcwd(cwd, sizeof cwd) == NULL ||
+	    snprintf(out, KITH_PATH_MAX, "%s/%s", cwd, path) >= KITH_PATH_MAX)
+		snprintf(out, KITH_PATH_MAX, "%s", path);
+}
+
+/* A client has its own working directory and defaults, so it gets the paths in full. */
+static void describe_paths(struct kith_daemon *d)
+{
+	struct kith_text t;
+
+	make_absolute(d->config_path, d->absolute_config);
+	make_absolute(d->state.path, d->absolute_state);
+	kith_text_init(&t, d->config_check, sizeof d->config_check);
+	kith_text_str(&t, "kith config check");
+	if (d->args->config != NULL) {
+		kith_text_str(&t, " --config ");
+		kith_text_shell(&t, d->absolute_config);
+	}
+	if (d->args->state != NULL) {
+		kith_text_str(&t, " --state ");
+		kith_text_shell(&t, d->absolute_state);
+	}
+	kith_text_init(&t, d->reload_hint, sizeof d->reload_hint);
+	kith_text_str(&t, d->config_check);
+	kith_text_str(&t, "; correct the error, then: kith reload");
+}
+
 void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out)
 {
+	describe_paths(d);
 	*out = (struct kith_rpc_host){
 		.node = d->host.node,
 		.directory = &d->directory,
 		.offers = d->offering.offers,
 		.cluster = d->id.cluster,
 		.version = kith_version(),
-		.config_path = d->config_path,
-		.state_dir = d->state.path,
+		.config_path = d->absolute_config,
+		.state_dir = d->absolute_state,
+		.config_check = d->config_check,
 		.auth_key = d->auth_key,
 		.is_loopback_trusted = kith_conf_number(d->conf, KITH_OPTION_HTTP_LOCAL_CHANGES) != 0,
 		.cpu_count = (uint32_t)sysconf(_SC_NPROCESSORS_ONLN),

@@ -221,7 +221,14 @@ def services(first):
     first.config.write_text("[service.db-1]\nport = x\n")
     command = suggested(first.refused("kith reload"), "kith config check")
     check("a failed reload suggests checking its own file", "h1.conf:2" in first.refused(command))
+    command = suggested(first.refused("kith status"), "kith config check")
+    elsewhere = f"cd / && KITH_SOCKET={first.socket}.none {command}"
+    check("so does the status, for any directory and socket", "h1.conf:2" in first.refused(elsewhere))
+    check("a plain check reads the daemon's file", "h1.conf:2" in first.refused("kith config check"))
     first.config.write_text("[service.db-1]\nport = 1\n")
+    check("the corrected file passes that command", "is valid" in first.run(elsewhere))
+    check("a named file is checked with the running daemon's identity",
+          "is valid" in first.run(f"cd / && kith config check -c {first.config}"))
     first.run("kith reload")
     first.run("kith register web:80 --check-ttl 30s")
     first.follow(first.refused("kith check web good"), "kith check", ID="web")

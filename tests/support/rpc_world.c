@@ -75,6 +75,7 @@ struct kith_rpc_host rpc_world_host(struct rpc_world *w)
 		.version = "0.1.0",
 		.config_path = "/etc/kith/kith.conf",
 		.state_dir = "/var/lib/kith",
+		.config_check = "kith config check --config /etc/kith/kith.conf",
 		.started_unix_ms = w->t.unix_ms,
 		.gossip_port = 5484,
 		.ctx = w,

@@ -9,29 +9,80 @@
 #include "cli/host/place.h"
 #include "cli/host/spawn.h"
 #include "cli/common/text.h"
+#include "cli/rpc/ask.h"
 #include "files/ini.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { LINE_MAX_LEN = 2 * KITH_INI_LINE_MAX }; /* a setting and its origin */
 
 static const struct kith_flag kith_config_flags[] = {
 	{"config", 'c', "FILE", "configuration file (default: the one kithd reads)"},
+	{"state", 0, "DIR", "state directory (default: the one kithd uses)"},
 	{NULL, 0, NULL, NULL},
 };
+
+/* Returns false for a directory of another host, as behind a forwarded socket, and for the system's
+ * if the user has a member of their own. */
+static bool is_local_state(const struct kith_cli *c, const char *state)
+{
+	char usual[KITH_PLACE_MAX];
+
+	return *state == '/' && access(state, F_OK) == 0 &&
+	       (!kith_place_state_of(c->socket, usual) || !kith_place_is_system(state) ||
+		kith_place_is_system(usual));
+}
+
+/* If a kithd answers, copies its state directory, and its file unless `file` is set. */
+static void ask_paths(struct kith_cli *c, char file[KITH_PLACE_MAX], char state[KITH_PLACE_MAX])
+{
+	struct kith_cli quiet = *c;
+	struct kith_reply r;
+	struct kith_ask q;
+
+	quiet.json = false;
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	if (kith_ask(&q, &quiet, "kith.status", &r) == KITH_EXIT_YES) {
+		const char *its_file = kith_reply_text(&r, r.root, "daemon.config_path", "");
+		const char *its_state = kith_reply_text(&r, r.root, "daemon.state_dir", "");
+
+		if (is_local_state(c, its_state))
+			snprintf(state, KITH_PLACE_MAX, "%s", its_state);
+		/* kithd runs without its default file, but refuses an absent file that is named. */
+		if (*state != '\0' && *file == '\0' && *its_file == '/' && access(its_file, F_OK) == 0)
+			snprintf(file, KITH_PLACE_MAX, "%s", its_file);
+	}
+	kith_reply_fini(&r);
+}
 
 static enum kith_exit run(struct kith_cli *c, const struct kith_args *a, const char *what,
 			  struct kith_spawned *s)
 {
-	char kithd[KITH_PLACE_MAX], file[KITH_PLACE_MAX], mode[32], flag[] = "-c";
-	const char *given = kith_args_get(a, "config");
-	char *argv[] = {kithd, mode, given != NULL ? flag : NULL, file, NULL};
+	char kithd[KITH_PLACE_MAX], file[KITH_PLACE_MAX] = "", state[KITH_PLACE_MAX] = "";
+	char mode[32], file_flag[] = "-c", state_flag[] = "--state";
+	const char *given = kith_args_get(a, "config"), *given_state = kith_args_get(a, "state");
+	char *argv[7] = {kithd, mode}, **next = argv + 2;
 
 	snprintf(mode, sizeof(mode), "%s", what);
 	if (given != NULL && (size_t)snprintf(file, sizeof(file), "%s", given) >= sizeof(file))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--config: the path is too long");
+	if (given_state == NULL)
+		ask_paths(c, file, state);
+	else if (!kith_place_state(given_state, state))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--state: the path is empty or too long");
+	if (given != NULL || *file != '\0') {
+		*next++ = file_flag;
+		*next++ = file;
+	}
+	if (*state != '\0') {
+		*next++ = state_flag;
+		*next = state;
+	}
 	if (!kith_place_kithd(c, kithd))
 		return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "no_kithd",
 				     "set KITHD to the path of kithd",

@@ -519,16 +519,12 @@ void kith_native_reload(struct kith_request *r)
 	rc = r->s->host.reload(r->s->host.ctx, r->t, &said);
 	said.text[sizeof(said.text) - 1] = '\0';
 	if (rc != 0) {
-		const char *path = r->s->host.config_path;
 		char hint[KITH_SHELL_WORD_MAX];
 		struct kith_text t;
 
 		kith_text_init(&t, hint, sizeof(hint));
-		kith_text_str(&t, "nothing has changed; kith config check");
-		if (path != NULL && *path != '\0') {
-			kith_text_str(&t, " --config ");
-			kith_text_shell(&t, path);
-		}
+		kith_text_str(&t, "nothing has changed; ");
+		kith_text_str(&t, r->s->host.config_check);
 		kith_text_str(&t, " lists all errors");
 		kith_reply_refuse(r, KITH_CALL_CONFIG,
 				  said.text[0] != '\0' ? said.text : kith_strerror(rc), hint);

@@ -95,6 +95,7 @@ struct kith_rpc_host {
 	const char *version;		  /* of the daemon, "0.1.0" */
 	const char *config_path;	  /* or "" */
 	const char *state_dir;		  /* or "" */
+	const char *config_check;	  /* the command that checks both; needed with reload() */
 	const char *auth_key;	  /* what TCP clients must show; NULL or "" = none is needed */
 	bool is_loopback_trusted; /* TCP clients may change anything without a key */
 	uint32_t cpu_count;
