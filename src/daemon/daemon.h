@@ -123,6 +123,7 @@ struct kith_daemon {
 	struct kith_network_problems network_problems;
 	int certificate_steps;                /* warnings of its end that were given (tick.c) */
 	bool is_clock_trusted;
+	int64_t boot_unix_ms; /* by the wall clock that the node last got */
 	bool owes_ready;                      /* the service manager missed the end of a reload */
 
 	/* Signals (stop.c, reload.c, state.c). */
@@ -166,6 +167,8 @@ void kith_turn_stop(struct kith_daemon *d);
 
 /* tick.c: the wall clock is told to the node once a minute and when it jumps. */
 void kith_tick_start(struct kith_daemon *d);
+/* Notices a step of the clock that the kernel did not report. */
+void kith_tick_turn(struct kith_daemon *d);
 void kith_tick_stop(struct kith_daemon *d);
 
 /* keep.c: what is kept in the state directory while the daemon runs; what was kept is given to the

@@ -45,10 +45,26 @@ static void warn_of_end(struct kith_daemon *d)
 	d->certificate_steps = steps;
 }
 
+/* Constant while nobody sets the wall clock. */
+static int64_t boot_unix_ms(void)
+{
+	return kith_clock_unix_ms() - kith_clock_now() / KITH_MS;
+}
+
+static int64_t step_s(const struct kith_daemon *d)
+{
+	return (boot_unix_ms() - d->boot_unix_ms) / 1000;
+}
+
 static void tell(struct kith_daemon *d)
 {
 	bool trusted = kith_clock_is_trusted();
 
+	if (step_s(d) != 0) {
+		d->app.clock_step_s = step_s(d);
+		d->app.clock_stepped = kith_clock_now();
+	}
+	d->boot_unix_ms = boot_unix_ms();
 	warn_of_end(d);
 	kith_clock_report(d->host.node, trusted);
 	if (trusted == d->is_clock_trusted)
@@ -59,6 +75,12 @@ static void tell(struct kith_daemon *d)
 	else
 		kith_log(d->host.log, CLOCK_UNTRUSTED,
 			 kith_f_text("cure", "run an NTP client; chrony needs rtcsync in chrony.conf"));
+}
+
+void kith_tick_turn(struct kith_daemon *d)
+{
+	if (step_s(d) != 0)
+		tell(d);
 }
 
 static void on_minute(struct ev_loop *loop, ev_timer *timer, int events)
@@ -95,6 +117,7 @@ void kith_tick_start(struct kith_daemon *d)
 	double watchdog_s = kith_notify_watchdog_s();
 	int fd = timerfd_create(CLOCK_REALTIME, TFD_NONBLOCK | TFD_CLOEXEC);
 
+	d->boot_unix_ms = boot_unix_ms();
 	d->is_clock_trusted = true; /* an untrusted one is told now */
 	ev_timer_init(&d->minute, on_minute, minute_s, minute_s);
 	d->minute.data = d;

@@ -114,6 +114,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	(void)events;
 	kith_log_sink_debug(d->host.log, kith_rpc_wants_debug(d->rpc));
 	kith_node_trace(d->host.node, kith_log_wants(d->host.log, KITH_LOG_DEBUG));
+	kith_tick_turn(d);
 	kith_node_tick(d->host.node, kith_clock_now());
 	kith_netwatch_tick(d->host.netwatch);
 	kith_checker_turn(d->checker);

@@ -23,6 +23,8 @@ from typing import Callable, Optional
 import troubles_local as local
 from lab import ALL, BOUND_S, KITH, PORT, Unavailable, becomes_true
 
+STEP_NOTICED_S = 25  # a difference must last 10 s; the regular look at the clock comes after 60 s
+
 # How kith words each cause. A row fails if kith names one that is not in its may_name.
 CAUSES = {
     "firewall": r"firewall",
@@ -150,14 +152,20 @@ def clock_jumps(lab):
     clock(0)(lab)
     becomes_true(lambda: lab.host.kith("status").get("state") == "healthy", BOUND_S)
     write_clock(lab, 26 * 3600)
+    assert becomes_true(lambda: "clock.differs" in lab.host.log_tail(), STEP_NOTICED_S) is not None
 
 
 def set_clock(lab):
-    """The kernel does not report this step, so kithd notices it within a minute."""
+    """The kernel does not report this step, so kithd has to notice it by itself."""
     write_clock(lab, 0)
     for name in ("faketime_shm_", "sem.faketime_sem_"):  # libfaketime would leave them behind
         for path in glob.glob(f"/dev/shm/{name}{lab.host.process.pid}"):
             os.unlink(path)
+
+
+def undo_jump(lab):
+    set_clock(lab)
+    assert becomes_true(lambda: "clock.agrees" in lab.host.log_tail(), STEP_NOTICED_S) is not None
 
 
 def key(host, *words):
@@ -313,9 +321,10 @@ TROUBLES = [
             peer_status=r"problem member_clock -: the clock of h3 is 1 d 2 h ahead" + SET_CLOCK,
             why=r" clock: " + SET_CLOCK, log=r"clock\.differs" + SET_CLOCK,
             peer_log=r"member_clock .*h3" + SET_CLOCK, may_name=("clock", "stop")),
-    Trouble("clock_jumps", clock_jumps, set_clock, within_s=180,
+    Trouble("clock_jumps", clock_jumps, undo_jump, within_s=180,
             status=r"problem clock_differs -: .* 1 d 2 h ahead" + SET_CLOCK,
-            log=r"clock\.differs" + SET_CLOCK, may_name=("clock", "stop")),
+            log=r"\A(?!(?s:.*)the clock of h. is)(?s:.*)clock has just jumped, and is 1 d 2 h ahead"
+                r"(?s:.*)clock\.differs" + SET_CLOCK, may_name=("clock", "stop")),
     Trouble("new_clock_ahead", clock(26 * 3600), set_clock, is_new_host=True, within_s=180,
             status=r"problem clock_differs -: .* 1 d 2 h ahead", log=r"clock\.differs" + SET_CLOCK,
             peer_status=r"note record_expired .*clocks", may_name=("clock",)),

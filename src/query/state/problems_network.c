@@ -5,11 +5,13 @@
 #include "query/state/diagnosis.h"
 #include "query/state/problems.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum {
 	HEALTH_WARN = 4,	       /* of 8, as in the alert KithUnhealthy */
 	RECENT_S = 15,		       /* probes of different members in this time add up */
+	STEP_RECENT_S = 60,	       /* clock_differs has taken over by then */
 	UDP_MISSES = 3,		       /* fewer may be chance */
 	HEARD_S = 2,		       /* a path with an older last packet may be cut instead */
 	CONGESTED_BYTES_PER_S = 20000, /* one late answer does not lower the budget this far */
@@ -68,26 +70,44 @@ static void add_names(struct kith_text *t, const struct affected *a)
 	kith_text_str(t, " more");
 }
 
+/* Returns whether a recent step of the local clock made most of a member's offset. */
+static bool is_own_step(const struct kith_app *app, int64_t member_ahead_s)
+{
+	return llabs(member_ahead_s + app->clock_step_s) < llabs(member_ahead_s) / 2 &&
+	       kith_us_elapsed(app->clock_stepped, app->t.now) <= STEP_RECENT_S * KITH_SECOND;
+}
+
 /* If the local clock is the one that differs, clock_differs reports that instead. */
 static void far_clocks(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
 	const struct affected a = find_affected(s, KITH_SYMPTOM_CLOCK);
+	const bool is_own = is_own_step(s->app, a.clock_ahead_s);
 	char message[MESSAGE_MAX];
 	struct kith_text t;
 
 	if (a.members == 0 || s->view.clock_differs)
 		return;
 	kith_text_init(&t, message, sizeof(message));
-	kith_text_str(&t, "the clock of ");
-	kith_text_str(&t, a.first.name);
-	kith_text_str(&t, " is ");
-	kith_text_apart(&t, a.clock_ahead_s);
-	kith_text_str(&t, "this host's, so one refuses the other's records");
+	if (is_own) {
+		kith_text_str(&t, "this host's clock has just jumped, and is ");
+		kith_text_apart(&t, -a.clock_ahead_s);
+		kith_text_str(&t, "the clock of ");
+		kith_text_str(&t, a.first.name);
+	} else {
+		kith_text_str(&t, "the clock of ");
+		kith_text_str(&t, a.first.name);
+		kith_text_str(&t, " is ");
+		kith_text_apart(&t, a.clock_ahead_s);
+		kith_text_str(&t, "this host's");
+	}
+	kith_text_str(&t, ", so one refuses the other's records");
 	fn(s,
 	   &(struct kith_problem){
 		   .code = "member_clock",
 		   .message = message,
-		   .hint = "set the clock that is wrong: chronyc makestep, or timedatectl",
+		   .hint = is_own ? "if the jump was wrong, set the clock here: chronyc makestep, or "
+				    "timedatectl"
+				  : "set the clock that is wrong: chronyc makestep, or timedatectl",
 		   .since = KITH_NEVER},
 	   ctx);
 }

@@ -78,6 +78,8 @@ struct kith_app {
 	struct kith_rpc_host host; /* its texts are borrowed from the host */
 	struct kith_rpc_time t;    /* of the last call */
 	kith_us born;
+	int64_t clock_step_s;  /* the last step of the wall clock, or 0; set by the host */
+	kith_us clock_stepped; /* its time */
 	uint64_t next_ticket;
 	bool is_leaving, has_left;
 	bool has_work;          /* a tick at once is wanted */
