@@ -303,6 +303,8 @@ static int open_all(struct kith_daemon *d, struct kith_setup *setup, struct kith
 		code = kith_setup_begin(setup, &d->state, r);
 	if (code == 0)
 		code = make_node(&d->host.node, setup, d->conf, &d->listens, d->host.log, r);
+	if (code == 0) /* a new certificate may have ended the revocation */
+		kith_state_mark_revoked(&d->state, false);
 	return code;
 }
 

@@ -101,12 +101,35 @@ const char *kith_state_path(const struct kith_state *s, const char *name, char *
 	return out;
 }
 
-bool kith_state_has_left(const char *path)
+static bool has_mark(const char *path, const char *name)
 {
 	char mark[KITH_PATH_MAX + KITH_STATE_NAME_ROOM];
 
-	snprintf(mark, sizeof mark, "%s/%s", path, KITH_STATE_LEFT);
+	snprintf(mark, sizeof mark, "%s/%s", path, name);
 	return access(mark, F_OK) == 0;
+}
+
+bool kith_state_has_left(const char *path)
+{
+	return has_mark(path, KITH_STATE_LEFT);
+}
+
+bool kith_state_is_revoked(const char *path)
+{
+	return has_mark(path, KITH_STATE_REVOKED);
+}
+
+void kith_state_mark_revoked(const struct kith_state *s, bool is_revoked)
+{
+	struct kith_report ignored = {0};
+	char path[KITH_PATH_MAX];
+
+	kith_state_path(s, KITH_STATE_REVOKED, path);
+	if (is_revoked)
+		(void)!kith_file_write(path, 0, "", 0, &ignored);
+	else
+		(void)unlink(path);
+	kith_report_clear(&ignored);
 }
 
 enum kith_file_result kith_state_identity_read(const struct kith_state *s,
@@ -192,7 +215,9 @@ enum kith_file_result kith_state_install(const struct kith_state *s, const struc
 	without.has_identity = false;
 	result = kith_idfile_write(kith_state_path(s, KITH_STATE_JOIN, path), 0, &without, r);
 	kith_idfile_wipe(&without);
-	if (result == KITH_FILE_OK)
+	if (result == KITH_FILE_OK) {
 		(void)unlink(kith_state_path(s, KITH_STATE_CERTIFICATE, path));
+		kith_state_mark_revoked(s, false);
+	}
 	return result;
 }

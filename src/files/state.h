@@ -14,9 +14,10 @@
  *	names          members that arrived under a name in use (files/kept.h)
  *	history        the history (query/codec/history_line.h); history.old is its older half
  *	left-permanently   no member starts here while it exists; only its name counts
+ *	revoked        kithd last stopped because it was revoked; only its name counts
  *	lock           flock()ed; tells the pid of its holder
  *
- * All are 0600, and all but the last three have a version line.
+ * All are 0600, and all but the last four have a version line.
  */
 #ifndef KITH_FILES_STATE_H
 #define KITH_FILES_STATE_H
@@ -36,6 +37,7 @@
 #define KITH_STATE_HISTORY "history"
 #define KITH_STATE_HISTORY_OLD "history.old"
 #define KITH_STATE_LEFT "left-permanently"
+#define KITH_STATE_REVOKED "revoked"
 #define KITH_STATE_LOCK "lock"
 
 enum {
@@ -58,6 +60,10 @@ const char *kith_state_path(const struct kith_state *s, const char *name, char *
 
 /* Returns true if `kith leave --permanent` has marked the directory. */
 bool kith_state_has_left(const char *path);
+/* Returns true if the last kithd in the directory stopped because it was revoked. */
+bool kith_state_is_revoked(const char *path);
+/* Sets or removes that mark. A failure costs only a hint, so none is reported. */
+void kith_state_mark_revoked(const struct kith_state *s, bool is_revoked);
 
 /* The identity seed. ABSENT, BAD, ... */
 KITH_MUST_USE enum kith_file_result kith_state_identity_read(const struct kith_state *s,

@@ -102,6 +102,8 @@ def expired():
     clock.set(5)
     first.launch()
     check("an expired daemon exits if its clock is synchronised", first.process.wait(30) == 78)
+    down = first.kith("--socket", "a/kithd.sock", "status", code=3).stderr
+    check("the status then names the expiry", "certificate has expired" in down and "--file" in down, down)
     for each in first, host:
         del each.env["SHIFT_SYNCED"]
         each.launch()

@@ -69,6 +69,16 @@ rm -f "$tmp/b/peers"
 launch b -o "cluster.seed=$c_seed"
 end_of b
 check "also when it has lost what it kept" test "$ended" -eq 78
+"$kith" --socket "$tmp/b/kithd.sock" status 2>"$tmp/out"
+check "its status names the revocation" grep -q 'has revoked this host' "$tmp/out"
+"$kith" admit b --authority "$tmp/test.authority" --seed "$c_seed" >"$tmp/new.join" 2>"$tmp/out"
+"$kith" join "$tmp/new.join" --state "$tmp/b" 2>"$tmp/out"
+check "join does not offer to keep the revoked identity" grep -q 'identity was revoked' "$tmp/out"
+sh -c "$(sed -n 's/.*to empty this one: //p' "$tmp/out")"
+check "its command makes room for the new one" "$kith" -q join "$tmp/new.join" --state "$tmp/b"
+check "and keeps a copy" test -s "$tmp/b.old/identity"
+"$kith" --socket "$tmp/b/kithd.sock" status 2>"$tmp/out"
+check "the status then advises a start" grep -q 'systemctl start kithd' "$tmp/out"
 start d -o "cluster.seed=$c_seed"
 check "who was away hears of it" until_true logged d 'member\.revoked.*node=b'
 check "and does not list it" until_true sees_nobody d b

@@ -94,15 +94,20 @@ static enum kith_exit finish(struct kith_install *in, struct kith_cli *c,
 			     enum kith_file_result result, struct kith_report *report)
 {
 	enum kith_exit got = KITH_EXIT_YES;
+	char hint[2 * KITH_PLACE_MAX];
+	struct kith_text t;
 
 	kith_place_return();
+	kith_text_init(&t, hint, sizeof(hint));
+	kith_text_str(&t, "to empty this one: ");
+	kith_place_emptying(&t, in->state_dir);
+	kith_text_str(&t, kith_state_is_revoked(in->state_dir)
+				  ? "\nthe existing identity was revoked"
+				  : "\nor keep the existing identity: kith init --identity prints its key, "
+				    "for kith admit NAME --key KEY");
 	if (result != KITH_FILE_OK)
-		got = kith_admit_file_failure(
-			c, result, report, in->state_dir,
-			result == KITH_FILE_EXISTS
-				? "or keep the existing identity: kith init --identity prints its key, "
-				  "for kith admit NAME --key KEY"
-				: NULL);
+		got = kith_admit_file_failure(c, result, report, in->state_dir,
+					      result == KITH_FILE_EXISTS ? hint : NULL);
 	kith_report_clear(report);
 	return got;
 }

@@ -2,6 +2,7 @@
 #include "cli/host/place.h"
 
 #include "base/addr.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "files/disk.h"
 
@@ -70,6 +71,21 @@ bool kith_place_state_of(const char *socket, char out[KITH_PLACE_MAX])
 bool kith_place_is_system(const char *state)
 {
 	return strcmp(state, SYSTEM_STATE) == 0;
+}
+
+void kith_place_emptying(struct kith_text *t, const char *dir)
+{
+	char *real = realpath(dir, NULL);
+	const char *path = real != NULL ? real : dir;
+
+	kith_text_str(t, "cp -a ");
+	kith_text_shell(t, path);
+	kith_text_str(t, " ");
+	kith_text_shell(t, path);
+	kith_text_str(t, ".old && find ");
+	kith_text_shell(t, path);
+	kith_text_str(t, " -mindepth 1 -delete");
+	free(real);
 }
 
 static bool is_program(const char *path)

@@ -6,6 +6,7 @@
 #ifndef KITH_CLI_PLACE_H
 #define KITH_CLI_PLACE_H
 
+#include "base/text.h"
 #include "cli/common/cli.h"
 
 enum { KITH_PLACE_MAX = 1024 };
@@ -32,5 +33,7 @@ int kith_place_make(const char *path, unsigned mode);
  * written: becomes the owner until kith_place_return(). 0 or errno. */
 int kith_place_become_owner(const char *dir);
 void kith_place_return(void);
+/* Appends a shell command that copies a directory aside and empties it, keeping its owner and mode. */
+void kith_place_emptying(struct kith_text *t, const char *dir);
 
 #endif

@@ -6,6 +6,7 @@
 #include "cli/host/place.h"
 #include "client/outcome.h"
 #include "files/state.h"
+#include "seal/certificate.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -13,6 +14,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 #include <sys/un.h>
 
@@ -52,6 +54,59 @@ static enum kith_exit has_left(struct kith_cli *c, const char *state)
 			     "kithd does not run, because this host has left the cluster permanently");
 }
 
+static enum kith_exit was_revoked(struct kith_cli *c, const char *state)
+{
+	char hint[2 * KITH_PLACE_MAX];
+	struct kith_text t;
+
+	kith_text_init(&t, hint, sizeof(hint));
+	kith_text_str(&t, "to let it rejoin as a new member, on the host with the authority file: "
+			  "kith admit NAME\nhere, empty the state directory: ");
+	kith_place_emptying(&t, state);
+	kith_text_str(&t, "\nthen install the new file, and start kithd: kith join FILE");
+	return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "daemon_down", hint,
+			     "kithd does not run, because an authority has revoked this host");
+}
+
+/* Returns true if the directory holds a certificate, and no renewal of it is still valid. */
+static bool has_expired(const char *state)
+{
+	static const char *const names[] = {KITH_STATE_JOIN, KITH_STATE_CERTIFICATE};
+	uint32_t not_after = 0;
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+		char path[KITH_PLACE_MAX + KITH_STATE_NAME_ROOM];
+		struct kith_report ignored = {0};
+		struct kith_certificate cert;
+		enum kith_file_result result;
+		struct kith_idfile f;
+
+		snprintf(path, sizeof(path), "%s/%s", state, names[i]);
+		result = i == 0 ? kith_idfile_read(path, &f, &ignored)
+				: kith_idfile_read_renewal(path, &f, &ignored);
+		if (result == KITH_FILE_OK &&
+		    kith_cert_read(f.certificate, f.certificate_len, &cert) == 0 &&
+		    cert.not_after > not_after)
+			not_after = cert.not_after;
+		kith_report_clear(&ignored);
+		kith_idfile_wipe(&f);
+	}
+	return not_after != 0 && not_after < time(NULL);
+}
+
+/* A socket outside the usual places may lie in the state directory itself. */
+static bool find_state(const char *socket, char state[KITH_PLACE_MAX])
+{
+	const char *slash = strrchr(socket, '/');
+	char epoch[KITH_PLACE_MAX + KITH_STATE_NAME_ROOM];
+
+	if (kith_place_state_of(socket, state))
+		return true;
+	snprintf(state, KITH_PLACE_MAX, "%.*s", slash != NULL ? (int)(slash - socket) : 0, socket);
+	snprintf(epoch, sizeof(epoch), "%s/%s", state, KITH_STATE_EPOCH);
+	return slash != NULL && access(epoch, F_OK) == 0;
+}
+
 static enum kith_exit unreachable(struct kith_caller *k)
 {
 	const char *socket = k->cli->socket;
@@ -59,6 +114,7 @@ static enum kith_exit unreachable(struct kith_caller *k)
 	const char *reason = error == ENOENT ? "no such socket"
 			     : error == ECONNREFUSED ? "connection refused" : strerror(error);
 	char state[KITH_PLACE_MAX];
+	const bool has_state = find_state(socket, state);
 
 	if (error == 0)
 		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_gone",
@@ -70,8 +126,17 @@ static enum kith_exit unreachable(struct kith_caller *k)
 				     "or see control.app-group in kith.conf(5)",
 				     "not allowed to connect to kithd at %s: %s", socket,
 				     strerror(error));
-	if (kith_place_state_of(socket, state) && kith_state_has_left(state))
+	if (has_state && kith_state_has_left(state))
 		return has_left(k->cli, state);
+	if (has_state && kith_state_is_revoked(state))
+		return was_revoked(k->cli, state);
+	if (has_state && has_expired(state))
+		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
+				     "on the host with the authority file: kith renew NODE --file\n"
+				     "a ticket's host needs a new ticket instead\n"
+				     "then install the file here, and start kithd: kith join FILE",
+				     "cannot reach kithd: this host's certificate has expired, or its "
+				     "clock is wrong");
 	if (has_authority_file(k->cli))
 		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
 				     "this command needs the kithd of any member\n"
