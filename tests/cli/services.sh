@@ -181,7 +181,8 @@ check "as JSON" json 'd["maintenance"]["on"] is True'
 
 cat >"$tmp/check.json" <<'CHECK'
 {"kith.checks": {"body": {"v": 1, "ok": true, "checks": [
-   {"id": "service:web", "service": "web", "kind": "http", "target": "http://x/", "health": "warning",
+   {"id": "service:web", "service": "web", "kind": "http", "health": "warning",
+    "target": "http://me:secret@x/up?key=secret",
     "since": "2026-11-23T05:12:44.120Z", "output": "HTTP/1.1 429 \u001b[31m\nslow down"},
    {"id": "disk", "service": "", "kind": "ttl", "target": "", "health": "passing", "since": null,
     "output": ""}]}},
@@ -193,6 +194,8 @@ run check --plain
 check "checks are listed, with the first line of their output" \
 	grep -q '^warning	web	http	.*	HTTP/1.1 429 \\x1b\[31m$' "$tmp/out"
 check "those of the host, too" grep -q '^passing	(host)	ttl	-	-$' "$tmp/out"
+run check
+check "the table has the target, without credentials" grep -q ' http://x/up  *HTTP/1.1 429' "$tmp/out"
 run check web --json
 check "JSON has all of it" json 'd["checks"][0]["output"].endswith("slow down")'
 check "those of one service" asked 'r["body"] == {"id": "web"}'

@@ -234,6 +234,9 @@ def services(first):
     first.follow(first.refused("kith check web good"), "kith check", ID="web")
     first.follow(first.refused("kith deregister db-1"), "kith drain")
     check("the suggested drain spares other services", "web" in first.run("kith services"))
+    until(lambda: "drained on h1" in first.run("kith status", (0, 1)))
+    check("the status of a drained service leads to its return", "no longer drained" in first.follow(
+        first.run("kith status", (0, 1)), "kith undrain ID", ID="db-1"))
     first.follow(first.refused("kith pick x"), "kith pick", KEY="x")
     first.follow(first.run("kith drain"), "kith undrain")
     first.run("kith tag set --persist rack=4")

@@ -23,12 +23,28 @@ static enum kith_color color_of(const char *health)
 						: KITH_COLOR_BAD;
 }
 
-static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_value check)
+/* Omits a URL's credentials and query, because people paste this table into reports. */
+static const char *short_target(const char *target, char out[LINE_MAX_LEN])
+{
+	const char *scheme_end = strstr(target, "://"), *host, *at;
+
+	if (scheme_end == NULL)
+		return target;
+	host = scheme_end + strlen("://");
+	at = memrchr(host, '@', strcspn(host, "/"));
+	host = at != NULL ? at + 1 : host;
+	snprintf(out, LINE_MAX_LEN, "%.*s://%.*s", (int)(scheme_end - target), target,
+		 (int)strcspn(host, "?"), host);
+	return out;
+}
+
+static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_value check,
+		    bool has_short_target)
 {
 	const char *output = kith_reply_text(r, check, "output", "");
 	const char *health = kith_reply_text(r, check, "health", "?");
 	const char *service = kith_reply_text(r, check, "service", "");
-	char since[KITH_AGE_TEXT_MAX], line[LINE_MAX_LEN];
+	char since[KITH_AGE_TEXT_MAX], line[LINE_MAX_LEN], target[LINE_MAX_LEN];
 	size_t len = strcspn(output, "\r\n");
 	const char *cells[] = {
 		health,
@@ -43,21 +59,26 @@ static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_valu
 	len = len < sizeof(line) ? len : sizeof(line) - 1;
 	memcpy(line, output, len);
 	line[len] = '\0';
+	if (has_short_target) {
+		cells[4] = short_target(cells[6], target);
+		cells[5] = line;
+	}
 	kith_table_row(t, color_of(health), cells);
 }
 
 static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 {
 	static const char *const few[] = {"STATE", "SERVICE", "KIND", "SINCE", "OUTPUT", NULL};
+	static const char *const usual[] = {"STATE", "SERVICE", "KIND", "SINCE", "TARGET", "OUTPUT", NULL};
 	static const char *const many[] = {"STATE", "SERVICE", "KIND", "SINCE", "OUTPUT", "ID", "TARGET", NULL};
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "checks"));
 	struct kith_value check;
 	struct kith_table t;
 	bool failed;
 
-	kith_table_init(&t, c->verbose ? many : few);
+	kith_table_init(&t, c->verbose ? many : c->plain ? few : usual);
 	while (kith_value_next(&walk, &check))
-		add_row(&t, r, check);
+		add_row(&t, r, check, t.heads == usual);
 	failed = t.failed;
 	if (t.rows > 0)
 		kith_table_print(&t, c);

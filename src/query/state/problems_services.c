@@ -45,7 +45,7 @@ static void failing_checks(struct kith_condition *s, const struct kith_checks *c
 		fn(s,
 		   &(struct kith_problem){.code = "check_failing",
 					  .message = message,
-					  .hint = "kith check",
+					  .hint = "kith check shows its target",
 					  .since = c->since,
 					  .is_note = true},
 		   ctx);
@@ -96,7 +96,10 @@ static void unavailable_services(struct kith_condition *s, const struct kith_dir
 		fn(s,
 		   &(struct kith_problem){.code = "service_unavailable",
 					  .message = message,
-					  .hint = "kith services --all",
+					  .hint = kith_offer_reason(o) == KITH_REASON_DRAINED
+							  ? "on that host: kith undrain ID, or "
+							    "kith undrain for all its services"
+							  : "kith services --all",
 					  .since = KITH_NEVER,
 					  .is_note = true},
 		   ctx);
