@@ -198,8 +198,8 @@ TCP = ("firewall", "blocked TCP")
 SILENT_SEED = SILENCE + TCP  # the seed's first result comes before any answer over UDP
 LOSS = SILENT_SEED + UDP + ("stalled",)  # heavy loss can look like any of these for a moment
 LOST = r"packet loss|drops packets|packets are lost"
-UDP_CURE = r"udp_blocked.*open the gossip port for UDP"
-TCP_CURE = r"tcp_blocked.*open the gossip port for TCP"
+UDP_CURE = rf"udp_blocked.*allow UDP .*port {PORT}"
+TCP_CURE = rf"tcp_blocked.*allow TCP .*port {PORT}"
 SET_CLOCK = r".*set (the clock|it).*chronyc makestep"
 TICKET = {"is_new_host": True, "why": ANSWERS, "afterwards": {"log": r"certificate\.renewed"}}
 
@@ -279,7 +279,8 @@ TROUBLES = [
     Trouble("udp_blocked", lambda lab: lab.net.block_udp(), heal,
             status="problem " + UDP_CURE, peer_status="problem " + UDP_CURE, why=UDP_CURE, log=UDP_CURE,
             peer_log=UDP_CURE, may_name=UDP, afterwards={"log": r"network\.cleared code=udp_blocked"}),
-    Trouble("udp_in", firewall("udp", "input"), open_firewall, status="problem " + UDP_CURE,
+    Trouble("udp_in", firewall("udp", "input"), open_firewall,
+            status=r"problem (?=.*probes of h[12] and h[12] are)" + UDP_CURE,
             peer_status=r"note udp_blocked -: probes of h3 are", why=UDP_CURE, log=UDP_CURE, may_name=UDP),
     Trouble("udp_out", firewall("udp", "output"), open_firewall, status="problem " + UDP_CURE,
             peer_status=r"note udp_blocked -: probes of h3 are", why=UDP_CURE, log=UDP_CURE, may_name=UDP),
@@ -288,10 +289,10 @@ TROUBLES = [
             peer_log=TCP_CURE, may_name=SILENT_SEED,
             afterwards={"log": r"network\.cleared code=tcp_blocked"}),
     Trouble("tcp_in", then_start(firewall("tcp", "input")), open_firewall, is_new_host=True, hosts=2,
-            status=TCP_CURE + ".*incoming here", peer_status=TCP_CURE + ".*incoming there", why=TCP_CURE,
+            status=TCP_CURE + " of this host", peer_status=TCP_CURE + " of h2", why=TCP_CURE,
             log=TCP_CURE, peer_log=TCP_CURE, may_name=TCP),
     Trouble("tcp_out", then_start(firewall("tcp", "output")), open_firewall, is_new_host=True, hosts=2,
-            status=TCP_CURE + ".*outgoing here", peer_status=TCP_CURE + ".*outgoing there", why=TCP_CURE,
+            status=TCP_CURE + " of h1", peer_status=TCP_CURE + " of this host", why=TCP_CURE,
             log=TCP_CURE, peer_log=TCP_CURE, may_name=SILENT_SEED),
     Trouble("tcp_rejected", then_start(firewall("tcp", "output", action="reject with tcp reset")),
             open_firewall, is_new_host=True, status="problem " + TCP_CURE, log=TCP_CURE,

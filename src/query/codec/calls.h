@@ -453,7 +453,7 @@ enum kith_call_seed {
 	X(HOST_UP_DAEMON_DOWN, "host_up_daemon_down", "its host is up, but kithd is not", \
 	  "on that host: systemctl status kithd") \
 	X(ONE_WAY, "one_way", "its packets arrive, but it answers no probes: it cannot receive", \
-	  "on that host: check that the firewall allows incoming UDP on the gossip port") \
+	  "on that host: check that the firewall allows incoming UDP on port PORT") \
 	X(STOPPED, "stopped", \
 	  "its host accepts connections, but kithd does not answer: it is stalled, or the link is full", \
 	  "on that host: check whether kithd is suspended, or out of CPU or memory; then check the link") \
@@ -470,10 +470,10 @@ enum kith_call_seed {
 	  "kith status on both hosts shows the wrong clock; set it: chronyc makestep, or timedatectl") \
 	X(NO_UDP, "udp_blocked", \
 	  "it answers over TCP only: a firewall blocks UDP, or many packets are lost", \
-	  "open the gossip port for UDP in both directions; kith ping NODE tests each path") \
+	  "allow UDP to its port PORT, and back to this host's; kith ping NODE tests each path") \
 	X(NO_TCP, "tcp_blocked", \
 	  "it answers, but TCP connections fail: a firewall blocks TCP, or many packets are lost", \
-	  "open the gossip port for TCP in both directions; kith ping NODE tests the way there") \
+	  "allow TCP to its port PORT, and back to this host's; kith ping NODE tests the way there") \
 	X(SHUT_DOWN, "shut_down", "its host announced a shutdown, and has not come back", \
 	  "start that host; if it is gone for good: kith forget NODE --everywhere") \
 	X(NOT_RESTARTED, "not_restarted", "its kithd stopped, announced a restart, and has not come back", \

@@ -191,6 +191,12 @@ const char *kith_diagnosis_hint(const struct kith_node *node, const struct kith_
 		hint = "a live member has the same name; if the host was reinstalled: "
 		       "kith forget NODE --everywhere";
 	kith_text_init(&t, out, KITH_HINT_TEXT);
+	place = strstr(hint, "PORT"); /* it comes before any NODE */
+	if (place != NULL) {
+		kith_text_mem(&t, hint, (size_t)(place - hint));
+		kith_text_u64(&t, m->addrs[0].port);
+		hint = place + strlen("PORT");
+	}
 	place = strstr(hint, "NODE");
 	if (place != NULL) {
 		kith_text_mem(&t, hint, (size_t)(place - hint));

@@ -15,13 +15,14 @@ enum {
 	UDP_MISSES = 3,		       /* fewer may be chance */
 	HEARD_S = 2,		       /* a path with an older last packet may be cut instead */
 	CONGESTED_BYTES_PER_S = 20000, /* one late answer does not lower the budget this far */
-	MESSAGE_MAX = KITH_NAME_MAX + 200
+	MESSAGE_MAX = 2 * KITH_NAME_MAX + 200
 };
 
 /* The members with one kind of symptom. */
 struct affected {
 	uint32_t members, count;
 	struct kith_member first;
+	const char *second_name;
 	int64_t clock_ahead_s; /* of the first */
 };
 
@@ -51,6 +52,8 @@ static struct affected find_affected(const struct kith_condition *s, enum kith_s
 		    m.status == KITH_STATUS_LEFT || !is_telling(s, &x, &m))
 			continue;
 		a.count += x.count;
+		if (a.members == 1)
+			a.second_name = m.name;
 		if (a.members++ == 0) {
 			a.first = m;
 			a.clock_ahead_s = x.clock_ahead_s;
@@ -59,15 +62,46 @@ static struct affected find_affected(const struct kith_condition *s, enum kith_s
 	return a;
 }
 
-/* "db-1 and 2 more" */
+/* "db-1 and db-2", or "db-1 and 2 more" */
 static void add_names(struct kith_text *t, const struct affected *a)
 {
 	kith_text_str(t, a->first.name);
 	if (a->members == 1)
 		return;
 	kith_text_str(t, " and ");
+	if (a->members == 2) {
+		kith_text_str(t, a->second_name);
+		return;
+	}
 	kith_text_u64(t, a->members - 1);
 	kith_text_str(t, " more");
+}
+
+/* "from db-1 to port 7946 of this host" */
+static void add_path(struct kith_text *t, const char *from, const struct kith_member *to)
+{
+	kith_text_str(t, "from ");
+	kith_text_str(t, from);
+	kith_text_str(t, " to port ");
+	kith_text_u64(t, to->addrs[0].port);
+	kith_text_str(t, " of ");
+	kith_text_str(t, to->self ? "this host" : to->name);
+}
+
+static void add_firewall_cure(struct kith_text *t, const struct kith_node *node,
+			      enum kith_symptom_kind kind, const struct affected *a)
+{
+	struct kith_member self;
+
+	kith_node_self(node, &self);
+	kith_text_str(t, kind == KITH_SYMPTOM_NO_UDP ? "allow UDP " : "allow TCP ");
+	if (kind != KITH_SYMPTOM_NO_TCP_THERE)
+		add_path(t, "this host", &a->first);
+	kith_text_str(t, kind == KITH_SYMPTOM_NO_UDP ? " and " : "");
+	if (kind != KITH_SYMPTOM_NO_TCP)
+		add_path(t, a->first.name, &self);
+	kith_text_str(t, ", in every firewall on the way");
+	kith_text_str(t, a->members > 1 ? "; likewise for the other members" : "");
 }
 
 /* Returns whether a recent step of the local clock made most of a member's offset. */
@@ -105,7 +139,8 @@ static void far_clocks(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	   &(struct kith_problem){
 		   .code = "member_clock",
 		   .message = message,
-		   .hint = is_own ? "if the jump was wrong, set the clock here: chronyc makestep, or "
+		   .hint = is_own ? "if the jump was wrong, set the clock here: chronyc makestep, "
+				    "or "
 				    "timedatectl"
 				  : "set the clock that is wrong: chronyc makestep, or timedatectl",
 		   .since = KITH_NEVER},
@@ -119,19 +154,16 @@ static void blocked_ports(struct kith_condition *s, kith_problem_f fn, void *ctx
 	static const struct {
 		enum kith_symptom_kind kind;
 		uint32_t least_count;
-		const char *code, *before, *after, *hint;
+		const char *code, *before, *after;
 	} rows[] = {
 		{KITH_SYMPTOM_NO_UDP, UDP_MISSES, "udp_blocked", "probes of ",
-		 " are answered over TCP but not UDP: a firewall blocks UDP",
-		 "open the gossip port for UDP too, on both hosts and between them"},
+		 " are answered over TCP but not UDP: a firewall blocks UDP"},
 		{KITH_SYMPTOM_NO_TCP, 1, "tcp_blocked", "TCP connections to ",
-		 " fail, although UDP works: a firewall blocks TCP",
-		 "open the gossip port for TCP too: outgoing here, incoming there"},
+		 " fail, although UDP works: a firewall blocks TCP"},
 		{KITH_SYMPTOM_NO_TCP_THERE, 1, "tcp_blocked", "TCP connections from ",
-		 " fail, although UDP works: a firewall blocks TCP",
-		 "open the gossip port for TCP too: incoming here, outgoing there"},
+		 " fail, although UDP works: a firewall blocks TCP"},
 	};
-	char message[MESSAGE_MAX];
+	char message[MESSAGE_MAX], hint[MESSAGE_MAX];
 	struct kith_text t;
 
 	/* With a wrong advertised address, address_differs names the cause. */
@@ -146,11 +178,13 @@ static void blocked_ports(struct kith_condition *s, kith_problem_f fn, void *ctx
 		add_names(&t, &a);
 		kith_text_str(&t, rows[i].after);
 		kith_text_str(&t, ", or many packets are lost");
+		kith_text_init(&t, hint, sizeof(hint));
+		add_firewall_cure(&t, s->app->host.node, rows[i].kind, &a);
 		fn(s,
 		   &(struct kith_problem){
 			   .code = rows[i].code,
 			   .message = message,
-			   .hint = rows[i].hint,
+			   .hint = hint,
 			   .since = KITH_NEVER,
 			   .is_note = rows[i].kind == KITH_SYMPTOM_NO_TCP_THERE ||
 				      (a.members == 1 && s->view.alive > 2 && s->view.joined)},

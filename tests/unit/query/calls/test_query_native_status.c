@@ -287,7 +287,7 @@ static void blocked_datagrams_are_named(void **state)
 	(void)state;
 	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
 	add_symptom("db-2", KITH_SYMPTOM_NO_UDP, 1);
-	rpc_holds(ask("kith.status", "{}"), "probes of db-1 and 1 more are answered over TCP but not UDP");
+	rpc_holds(ask("kith.status", "{}"), "probes of db-1 and db-2 are answered over TCP but not UDP");
 	rpc_holds(ask("kith.status", "{}"), "'note':false");
 	first->last -= 16 * KITH_SECOND;
 	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
@@ -314,7 +314,8 @@ static void reports_of_blocked_connections_are_a_note(void **state)
 	(void)state;
 	add_symptom("db-1", KITH_SYMPTOM_NO_TCP_THERE, 1);
 	add_symptom("db-2", KITH_SYMPTOM_NO_TCP_THERE, 1);
-	rpc_holds(ask("kith.status", "{}"), "TCP connections from db-1 and 1 more fail");
+	rpc_holds(ask("kith.status", "{}"), "TCP connections from db-1 and db-2 fail");
+	rpc_holds(ask("kith.status", "{}"), "'hint':'allow TCP from db-1 to port ");
 	rpc_holds(ask("kith.status", "{}"), "'state':'healthy'");
 }
 
