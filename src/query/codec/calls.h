@@ -476,7 +476,7 @@ enum kith_call_seed {
 	  "allow TCP to its port PORT, and back to this host's; kith ping NODE tests the way there") \
 	X(SHUT_DOWN, "shut_down", "its host announced a shutdown, and has not come back", \
 	  "start that host; if it is gone for good: kith forget NODE --everywhere") \
-	X(NOT_RESTARTED, "not_restarted", "its kithd stopped, announced a restart, and has not come back", \
+	X(NOT_RESTARTED, "not_restarted", "its kithd announced a restart, and has not come back", \
 	  "on that host: systemctl start kithd; if it is gone for good: kith forget NODE --everywhere") \
 	X(RESTARTING, "restarting", "it announced a restart", "") \
 	X(LEFT, "left", "it left the cluster gracefully", "")

@@ -109,8 +109,9 @@ static void absent_members(struct kith_condition *s, kith_problem_f fn, void *ct
 static void offline_members(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
 	struct kith_problem p = {.code = "member_offline", .is_note = true};
-	char hint[KITH_HINT_TEXT];
+	char message[160], hint[KITH_HINT_TEXT];
 	struct kith_member m;
+	struct kith_text t;
 
 	for (uint32_t cursor = 0, shown = 0; shown < s->offline && shown < KITH_PROBLEMS_MEMBERS &&
 					     kith_node_members(s->app->host.node, &cursor, &m);) {
@@ -121,7 +122,10 @@ static void offline_members(struct kith_condition *s, kith_problem_f fn, void *c
 		shown++;
 		d = kith_diagnose(s->app, &m);
 		p.member = m.name;
-		p.message = d->text;
+		kith_text_init(&t, message, sizeof(message));
+		kith_text_str(&t, d->text);
+		kith_text_str(&t, "; it was declared failed"); /* the age follows */
+		p.message = message;
 		p.hint = kith_diagnosis_hint(s->app->host.node, &m, d, hint);
 		p.since = m.since;
 		fn(s, &p, ctx);

@@ -326,7 +326,8 @@ static void an_announced_stop_is_a_note(void **state)
 	(void)state;
 	m->back_s = 30;
 	rpc_holds(ask("kith.status", "{}"), "'state':'healthy'");
-	rpc_holds(ask("kith.status", "{}"), "announced a restart, and has not come back");
+	rpc_holds(ask("kith.status", "{}"),
+		  "its kithd announced a restart, and has not come back; it was declared failed'");
 	assert_int_equal(kith_members_offline(&w.app, false), 1);
 	m->shutdown = true;
 	assert_int_equal(kith_members_offline(&w.app, false), 0);
