@@ -125,10 +125,11 @@ static bool replaces(const struct kith_idfile *f, const struct kith_idfile *inst
 
 	if (!is_same_cluster(f, installed)) {
 		*ignored = "it belongs to another cluster or authority; to move this host there, "
-			   "stop it and run kith join";
+			   "stop it and run kith join FILE";
 	} else if (!f->has_ticket) {
 		if (serial_of(f) > serial_of(installed))
-			*ignored = "the host is already a member; install the file with kith join";
+			*ignored = "the host is already a member; install the file with kith join "
+				   "FILE";
 	} else if (old.until_s == 0) {
 		*ignored = "the host is already a member, and did not join with a ticket";
 	} else if (is_after(&new, &old)) {
