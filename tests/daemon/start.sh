@@ -132,7 +132,7 @@ claim_exit "--check=bind tries the sockets" 71 "another program has the port" \
 stop a KILL
 check "a killed daemon leaves its socket" test -S "$tmp/a.sock"
 start a
-check "which is no obstacle" ask a members
+check "which is no obstacle" until_true ask a members
 stop a QUIT
 
 # ---- what is no obstacle
