@@ -18,6 +18,8 @@ libkith_base_la_SOURCES = \
 	%D%/crc.h \
 	%D%/cur.c \
 	%D%/cur.h \
+	%D%/date.c \
+	%D%/date.h \
 	%D%/duration.c \
 	%D%/duration.h \
 	%D%/encoding.h \

@@ -42,8 +42,6 @@ libkith_cli_la_SOURCES = \
 	%D%/common/args.h \
 	%D%/common/cli.c \
 	%D%/common/cli.h \
-	%D%/common/date.c \
-	%D%/common/date.h \
 	%D%/common/text.c \
 	%D%/common/text.h \
 	%D%/dispatch.c \

@@ -163,7 +163,7 @@ enum kith_file_result kith_file_read_long(const char *path, size_t max, char **d
 	struct stat st;
 
 	/* As large as it is, not as large as it may be; should it grow meanwhile, it is refused. */
-	if (stat(path, &st) == 0 && st.st_size >= 0 && (size_t)st.st_size < max)
+	if (stat(path, &st) == 0 && st.st_size >= 0 && (uint64_t)st.st_size < max)
 		max = (size_t)st.st_size;
 	return read_file(path, 0, max, data, len, r);
 }
@@ -178,7 +178,7 @@ enum kith_file_result kith_file_read_fd(const char *path, int fd, size_t max, ch
 		return result;
 	if (size < 0 || lseek(fd, 0, SEEK_SET) != 0)
 		return refused(r, path, "read it", errno);
-	return read_open(path, fd, (size_t)size < max ? (size_t)size : max, data, len, r);
+	return read_open(path, fd, (uint64_t)size < max ? (size_t)size : max, data, len, r);
 }
 
 void kith_file_free(char **data, size_t len)

@@ -75,11 +75,13 @@ static const struct sim_command *find(const char *name)
  * time, it would clear their pages again and again. */
 static void keep_memory(void)
 {
+#ifdef M_TOP_PAD
 	enum { LARGE_BYTES = 64 << 20 }; /* more than any buffer, little beside a large run */
 
 	mallopt(M_MMAP_THRESHOLD, LARGE_BYTES);
 	mallopt(M_TRIM_THRESHOLD, LARGE_BYTES);
 	mallopt(M_TOP_PAD, LARGE_BYTES);
+#endif
 }
 
 int sim_main(int argc, char **argv)

@@ -156,7 +156,7 @@ static int on_ext(struct parse *parse, const char *base, const char *p, unsigned
 	return MSGPACK_UNPACK_PARSE_ERROR;
 }
 
-static int on_container(struct parse *parse, enum kind kind, uint32_t count, size_t bytes_needed,
+static int on_container(struct parse *parse, enum kind kind, uint32_t count, uint64_t bytes_needed,
 			struct value *out)
 {
 	if (bytes_needed > parse->left)
@@ -174,7 +174,7 @@ static int on_array(struct parse *parse, unsigned count, struct value *out)
 
 static int on_map(struct parse *parse, unsigned count, struct value *out)
 {
-	return on_container(parse, MAP, count, (size_t)count * 2, out);
+	return on_container(parse, MAP, count, (uint64_t)count * 2, out);
 }
 
 static int on_array_item(struct parse *parse, struct value *array, struct value item)

@@ -89,6 +89,10 @@ fuzz_programs += %D%/fuzz_tagged
 tests_fuzz_fuzz_tagged_LDADD = libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_tagged.in
 
+fuzz_programs += %D%/fuzz_date
+tests_fuzz_fuzz_date_LDADD = $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_date.in
+
 fuzz_programs += %D%/fuzz_duration
 tests_fuzz_fuzz_duration_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_duration.in

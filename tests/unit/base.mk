@@ -4,6 +4,7 @@ unit_tests += \
 	%D%/base/test_base_addr \
 	%D%/base/test_base_crc \
 	%D%/base/test_base_cur \
+	%D%/base/test_base_date \
 	%D%/base/test_base_err \
 	%D%/base/test_base_glob \
 	%D%/base/test_base_heap \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/admit_io.h"
 
+#include "base/date.h"
 #include "base/text.h"
 #include "cli/admission/vouch.h"
 #include "cli/common/answer.h"
@@ -90,12 +91,7 @@ enum kith_exit kith_admit_read_input(struct kith_cli *c, char *text, size_t room
 
 const char *kith_admit_date(uint32_t unix_s, char date[KITH_DATE_TEXT])
 {
-	const time_t at = (time_t)unix_s;
-	struct tm tm;
-
-	gmtime_r(&at, &tm);
-	strftime(date, KITH_DATE_TEXT, "%Y-%m-%d", &tm);
-	return date;
+	return kith_date_format(unix_s * INT64_C(1000), KITH_DATE_DAY, date);
 }
 
 void kith_admit_protect_output(void)

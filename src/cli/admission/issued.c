@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/crc.h"
+#include "base/date.h"
 #include "base/text.h"
 
 #include <ctype.h>
@@ -18,8 +19,7 @@ enum {
 	FILE_MAX = 64 * 1024 * 1024, /* a quarter of a million lines */
 	LINE_MAX_LEN = KITH_RECORD_MAX -
 		       KITH_SIG_LEN, /* what kith_sign() takes, less the former signature */
-	SIG_TEXT = 4 * ((KITH_SIG_LEN + 2) / 3),
-	TIME_TEXT = 24
+	SIG_TEXT = 4 * ((KITH_SIG_LEN + 2) / 3)
 };
 
 /* The chain up to some line. */
@@ -264,26 +264,18 @@ enum kith_exit kith_issued_find(struct kith_cli *c, const struct kith_authority_
 
 /* --- adding ---------------------------------------------------------------------------------- */
 
-static void time_text(time_t at, char out[TIME_TEXT])
-{
-	struct tm tm;
-
-	gmtime_r(&at, &tm);
-	strftime(out, TIME_TEXT, "%Y-%m-%dT%H:%M:%SZ", &tm);
-}
-
 /* The line, signed. Its length. */
 static size_t compose(const struct kith_authority_file *authority, const struct kith_identity *id,
 		      const struct kith_issued *w, const struct chain *chain,
 		      char out[2 * KITH_RECORD_MAX])
 {
-	char now[TIME_TEXT], until[TIME_TEXT], mid[2 * sizeof(w->id.b) + 1];
+	char now[KITH_DATE_SECOND], until[KITH_DATE_SECOND], mid[2 * sizeof(w->id.b) + 1];
 	uint8_t bytes[KITH_RECORD_MAX], sig[KITH_SIG_LEN];
 	struct kith_cid cid;
 	int len;
 
-	time_text(time(NULL), now);
-	time_text((time_t)w->until, until);
+	kith_date_format(time(NULL) * INT64_C(1000), KITH_DATE_SECOND, now);
+	kith_date_format(w->until * INT64_C(1000), KITH_DATE_SECOND, until);
 	kith_hex_write(w->id.b, sizeof(w->id.b), mid);
 	len = snprintf(out, KITH_RECORD_MAX, "%llu\t%s\t%s\t%s\t%s\t%s\t%s\t%s",
 		       (unsigned long long)chain->count + 1, now, w->what, w->name, mid, until,

@@ -33,7 +33,7 @@ static enum kith_exit find_renewer(struct retirement *t, const char *name)
 		const struct kith_signed_entry *e = &log.all[i];
 
 		if (e->kind == KITH_SIGNED_RENEWER && strcmp(e->cert.name, name) == 0 &&
-		    e->cert.not_after > time(NULL)) {
+		    e->cert.not_after > (int64_t)time(NULL)) {
 			t->what.target = e->id;
 			count++;
 		}

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/signed.h"
 
+#include "base/date.h"
 #include "base/text.h"
 #include "cli/admission/issued.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 static uint32_t read_time(const char *text)
 {
-	struct tm tm = {0};
+	int64_t unix_ms;
 
-	return strptime(text, "%Y-%m-%dT%H:%M:%SZ", &tm) != NULL ? (uint32_t)timegm(&tm) : 0;
+	return kith_date_parse(text, &unix_ms) ? (uint32_t)(unix_ms / 1000) : 0;
 }
 
 static enum kith_signed_kind read_kind(const char *word)

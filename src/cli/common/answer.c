@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/common/answer.h"
 
+#include "base/date.h"
 #include "base/mem.h"
 
 #include <time.h>
@@ -38,13 +39,9 @@ void kith_answer_text(struct kith_answer *an, const char *key, const char *text)
 
 void kith_answer_time(struct kith_answer *an, const char *key, int64_t unix_s)
 {
-	time_t t = (time_t)unix_s;
-	struct tm tm;
-	char text[40];
+	char text[KITH_DATE_MILLISECOND];
 
-	gmtime_r(&t, &tm);
-	strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%S.000Z", &tm);
-	kith_write_key_text(&an->w, key, text);
+	kith_write_key_text(&an->w, key, kith_date_format(unix_s * 1000, KITH_DATE_MILLISECOND, text));
 }
 
 enum kith_exit kith_answer_print(struct kith_answer *an, struct kith_cli *c)

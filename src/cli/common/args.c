@@ -238,18 +238,28 @@ const char *kith_args_next(const struct kith_args *a, const char *name, unsigned
 	return NULL;
 }
 
-bool kith_number_parse(const char *text, unsigned long min, unsigned long max, unsigned long *out)
+bool kith_number_parse_u64(const char *text, uint64_t min, uint64_t max, uint64_t *out)
 {
-	unsigned long n;
+	unsigned long long n;
 	char *end;
 
 	if (*text < '0' || *text > '9')
 		return false;
 	errno = 0;
-	n = strtoul(text, &end, 10);
+	n = strtoull(text, &end, 10);
 	if (errno != 0 || *end != '\0' || n < min || n > max)
 		return false;
 	*out = n;
+	return true;
+}
+
+bool kith_number_parse(const char *text, unsigned long min, unsigned long max, unsigned long *out)
+{
+	uint64_t n;
+
+	if (!kith_number_parse_u64(text, min, max, &n))
+		return false;
+	*out = (unsigned long)n;
 	return true;
 }
 

@@ -32,25 +32,25 @@ size_t kith_text_width(const char *text)
 
 const char *kith_age_text(double seconds, char out[KITH_AGE_TEXT_MAX])
 {
-	unsigned long s;
+	unsigned long long s;
 
 	if (!(seconds >= 0 && seconds < 1e11)) {
 		snprintf(out, KITH_AGE_TEXT_MAX, "-");
 		return out;
 	}
-	s = (unsigned long)seconds;
+	s = (unsigned long long)seconds;
 	if (seconds < 9.95)
 		snprintf(out, KITH_AGE_TEXT_MAX, "%.1fs", seconds);
 	else if (s < 60)
-		snprintf(out, KITH_AGE_TEXT_MAX, "%lus", s);
+		snprintf(out, KITH_AGE_TEXT_MAX, "%llus", s);
 	else if (s < 3600)
-		snprintf(out, KITH_AGE_TEXT_MAX, "%lum%02lus", s / 60, s % 60);
+		snprintf(out, KITH_AGE_TEXT_MAX, "%llum%02llus", s / 60, s % 60);
 	else if (s < 86400)
-		snprintf(out, KITH_AGE_TEXT_MAX, "%luh%02lum", s / 3600, s / 60 % 60);
+		snprintf(out, KITH_AGE_TEXT_MAX, "%lluh%02llum", s / 3600, s / 60 % 60);
 	else if (s < 100 * 86400)
-		snprintf(out, KITH_AGE_TEXT_MAX, "%lud%02luh", s / 86400, s / 3600 % 24);
+		snprintf(out, KITH_AGE_TEXT_MAX, "%llud%02lluh", s / 86400, s / 3600 % 24);
 	else
-		snprintf(out, KITH_AGE_TEXT_MAX, "%lud", s / 86400);
+		snprintf(out, KITH_AGE_TEXT_MAX, "%llud", s / 86400);
 	return out;
 }
 

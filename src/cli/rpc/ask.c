@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/rpc/ask.h"
 
+#include "base/date.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "cli/common/args.h"
@@ -85,14 +86,12 @@ const char *kith_ask_age(struct kith_value map, const char *path, char out[KITH_
 const char *kith_ask_since(const char *stamp, char out[KITH_AGE_TEXT_MAX])
 {
 	struct timespec now;
-	struct tm tm = {0};
-	const char *rest = strptime(stamp, "%Y-%m-%dT%H:%M:%S", &tm);
-	double fraction = rest != NULL && *rest == '.' ? strtod(rest, NULL) : 0;
+	int64_t unix_ms;
 
-	if (rest == NULL)
+	if (!kith_date_parse(stamp, &unix_ms))
 		return kith_age_text(-1, out);
 	clock_gettime(CLOCK_REALTIME, &now);
-	return kith_age_text((double)(now.tv_sec - timegm(&tm)) + (double)now.tv_nsec / 1e9 - fraction,
+	return kith_age_text((double)(now.tv_sec * INT64_C(1000) - unix_ms) / 1e3 + (double)now.tv_nsec / 1e9,
 			     out);
 }
 

@@ -2,7 +2,7 @@
 /* kith history: lists past state changes and their reasons. */
 #include "cli/verbs/verb.h"
 
-#include "cli/common/date.h"
+#include "base/date.h"
 #include "cli/rpc/ask.h"
 
 #include <errno.h>

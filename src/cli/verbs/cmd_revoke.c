@@ -30,7 +30,7 @@ struct target {
 /* No certificate of the authority lasts longer; there may be a newer one than the cluster has seen. */
 static uint32_t longest(void)
 {
-	return (uint32_t)(time(NULL) + (time_t)KITH_ADMIT_DAYS_MAX * DAY_S);
+	return (uint32_t)(time(NULL) + (int64_t)KITH_ADMIT_DAYS_MAX * DAY_S);
 }
 
 /* An id that is no member's is not taken for one that has gone where it is an authority's: all that this

@@ -180,17 +180,15 @@ static enum kith_exit watch_changes(struct kith_cli *c, const struct kith_args *
 				    const struct kith_watched *what)
 {
 	const char *text = kith_args_get(a, "from");
-	unsigned long first = 0;
 	bool has_index = text != NULL;
 	struct kith_caller k;
 	enum kith_exit got;
-	uint64_t index;
+	uint64_t index = 0;
 
-	if (has_index && !kith_number_parse(text, 0, (unsigned long)INT64_MAX, &first))
+	if (has_index && !kith_number_parse_u64(text, 0, INT64_MAX, &index))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
 				     "use the \"index\" of an earlier --json answer",
 				     "--from: '%s' is not an index", text);
-	index = first;
 	got = kith_caller_open(&k, c);
 	k.is_watching = true;
 	while (got == KITH_EXIT_YES) {

@@ -42,7 +42,7 @@ static int fill(int fd, size_t max_bytes, struct kith_buf *lines)
 
 	if (size < 0 || (size > 0 && pread(fd, &last, 1, size - 1) < 0))
 		return errno;
-	if ((size_t)size >= max_bytes)
+	if ((uint64_t)size >= max_bytes)
 		return 0;
 	/* A torn line must not swallow the next one. */
 	if (last != '\n' && write(fd, "\n", 1) < 0)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/runtime/log.h"
 #include "base/addr.h"
+#include "base/date.h"
 #include "base/escape.h"
 #include "daemon/runtime/log_queue.h"
 #include <stdio.h>
@@ -237,14 +238,9 @@ static void append_fields(struct kith_text *t, const struct kith_log_field *fiel
 
 static void append_time(struct kith_text *t, int64_t unix_ms)
 {
-	time_t seconds = (time_t)(unix_ms / 1000);
-	struct tm tm;
-	char buf[64];
+	char text[KITH_DATE_MILLISECOND];
 
-	gmtime_r(&seconds, &tm);
-	snprintf(buf, sizeof buf, "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", tm.tm_year + 1900,
-		 tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec, (int)(unix_ms % 1000));
-	kith_text_str(t, buf);
+	kith_text_str(t, kith_date_format(unix_ms, KITH_DATE_MILLISECOND, text));
 }
 
 static void begin_json(struct kith_text *t, enum kith_log_id id, int64_t unix_ms)

@@ -21,7 +21,7 @@ static inline uint64_t sim_hash_word(uint64_t h, uint64_t word)
 static inline uint64_t sim_hash(const void *key, size_t len)
 {
 	enum { LANES = 4 }; /* that do not wait for each other: most of what is hashed is long */
-	uint64_t lanes[LANES] = {len, ~len, len + 1, ~len + 1}, h = 0, rest = 0;
+	uint64_t lanes[LANES] = {len, ~(uint64_t)len, len + 1, ~(uint64_t)len + 1}, h = 0, rest = 0;
 	const uint8_t *p = key;
 	unsigned i;
 
