@@ -28,10 +28,14 @@
 
 enum { PATIENCE_MS = 1000, PREFIX = 2 }; /* for each of two answers; of DNS on a stream, RFC 1035 4.2.2 */
 
-nss_gethostbyname4_r _nss_kith_gethostbyname4_r;
-nss_gethostbyname3_r _nss_kith_gethostbyname3_r;
-nss_gethostbyname2_r _nss_kith_gethostbyname2_r;
-nss_gethostbyname_r _nss_kith_gethostbyname_r;
+/* <nss.h> has types for these only since glibc 2.32. */
+enum nss_status _nss_kith_gethostbyname4_r(const char *, struct gaih_addrtuple **, char *, size_t, int *,
+					   int *, int32_t *);
+enum nss_status _nss_kith_gethostbyname3_r(const char *, int, struct hostent *, char *, size_t, int *,
+					   int *, int32_t *, char **);
+enum nss_status _nss_kith_gethostbyname2_r(const char *, int, struct hostent *, char *, size_t, int *,
+					   int *);
+enum nss_status _nss_kith_gethostbyname_r(const char *, struct hostent *, char *, size_t, int *, int *);
 
 /* --- asking kithd ---------------------------------------------------------------------------- */
 

@@ -481,8 +481,7 @@ static struct MHD_Daemon *start_library(struct kith_httpd *h)
 				NULL, NULL, on_request, h, MHD_OPTION_URI_LOG_CALLBACK, on_target, h,
 				MHD_OPTION_NOTIFY_COMPLETED, on_completed, h, MHD_OPTION_NOTIFY_CONNECTION,
 				on_connection, h, MHD_OPTION_CONNECTION_LIMIT, 2u * KITH_HTTPD_CONNECTIONS,
-				MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)MEMORY_OF_ONE,
-				MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1, MHD_OPTION_END);
+				MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)MEMORY_OF_ONE, MHD_OPTION_END);
 }
 
 static void start_sockets(struct kith_httpd *h, const struct kith_http_sockets *s)
