@@ -1,5 +1,5 @@
 dnl SPDX-License-Identifier: ISC
-AC_PREREQ([2.71])
+AC_PREREQ([2.69])
 AC_INIT([kith], [1.0.0])
 AC_CONFIG_SRCDIR([src/lib/libkith.map])
 AC_CONFIG_AUX_DIR([build-aux])
@@ -21,14 +21,19 @@ AC_SUBST([LIBKITH_VERSION_INFO], [6:0:6])
 AC_SUBST([LIBKITH_CLIENT_VERSION_INFO], [1:0:1])
 
 m4_ifndef([PKG_PROG_PKG_CONFIG],
-	[m4_fatal([pkg-config's m4 macros are missing: install pkg-config (Debian: pkg-config).])])
+	[m4_fatal([pkg-config's m4 macros are missing: install pkg-config or pkgconf.])])
 
 # Unless somebody says otherwise: the simulator is a tenth faster than with autoconf's -O2.
 : ${CFLAGS="-g -O3"}
 AC_PROG_CC
 AS_IF([test "x$ac_cv_prog_cc_c11" = xno], [AC_MSG_ERROR([kith needs a C11 compiler; on Debian: apt-get install gcc.])])
 AC_USE_SYSTEM_EXTENSIONS
-AC_SYS_LARGEFILE
+dnl A flag, not a line of config.h: every file must agree on the size of off_t and struct stat.
+AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <sys/types.h>]], [[char a[sizeof(off_t) >= 8 ? 1 : -1];
+	return sizeof(a);]])], [], [STD_CFLAGS=-D_FILE_OFFSET_BITS=64])
+dnl Autoconf 2.69 may lack it.
+AS_IF([test -z "$runstatedir"], [runstatedir='${localstatedir}/run'])
+AC_SUBST([runstatedir])
 PKG_PROG_PKG_CONFIG([0.29])
 PKG_INSTALLDIR
 AC_CACHE_SAVE
@@ -64,17 +69,17 @@ AC_SUBST([systemdsystemunitdir], [$with_systemdsystemunitdir])
 
 dnl ---- libraries
 
-KITH_NEED_PKG([SODIUM], [libsodium >= 1.0.18], [libsodium 1.0.18 or newer], [libsodium-dev])
+KITH_NEED_INIT
+KITH_NEED_PKG([SODIUM], [libsodium], [1.0.18], [libsodium-dev])
 dnl The .pc file is called msgpack up to 5.x and msgpack-c since 6.0.
-PKG_CHECK_MODULES([MSGPACK], [msgpack-c], [MSGPACK_PC=msgpack-c],
-	[PKG_CHECK_MODULES([MSGPACK], [msgpack >= 3], [MSGPACK_PC=msgpack],
-		[KITH_MISSING([msgpack-c 3 or newer], [libmsgpack-dev])])])
+PKG_CHECK_EXISTS([msgpack-c], [MSGPACK_PC=msgpack-c], [MSGPACK_PC=msgpack])
+KITH_NEED_PKG([MSGPACK], [$MSGPACK_PC], [3], [libmsgpack-dev])
 AC_SUBST([MSGPACK_PC])
 
 dnl libev ships no .pc file.
-KITH_NEED_HEADER([ev.h], [libev], [libev-dev])
 kith_save_LIBS=$LIBS
-AC_SEARCH_LIBS([ev_run], [ev], [], [KITH_MISSING([libev], [libev-dev])])
+AC_CHECK_HEADER([ev.h], [AC_SEARCH_LIBS([ev_run], [ev])], [ac_cv_search_ev_run=no])
+AS_IF([test "x$ac_cv_search_ev_run" = xno], [KITH_MISSING([libev], [libev-dev])])
 AS_CASE([$ac_cv_search_ev_run], ["none required"], [EV_LIBS=], [EV_LIBS=$ac_cv_search_ev_run])
 LIBS=$kith_save_LIBS
 AC_SUBST([EV_LIBS])
@@ -83,30 +88,29 @@ AC_ARG_WITH([c-ares],
 	[AS_HELP_STRING([--without-c-ares], [kithd takes seeds as addresses only, no host names])],
 	[], [with_c_ares=yes])
 AS_IF([test "x$with_c_ares" != xno],
-	[KITH_NEED_PKG([CARES], [libcares >= 1.16], [c-ares 1.16 or newer], [libc-ares-dev])])
+	[KITH_NEED_PKG([CARES], [libcares], [1.16], [libc-ares-dev], [c-ares])])
 AM_CONDITIONAL([HAVE_CARES], [test "x$with_c_ares" != xno])
 AC_ARG_WITH([dns],
 	[AS_HELP_STRING([--without-dns], [kithd answers no DNS])],
 	[], [with_dns=yes])
 AS_IF([test "x$with_dns" != xno],
-	[KITH_NEED_PKG([LDNS], [ldns >= 1.7], [ldns 1.7 or newer], [libldns-dev])])
+	[KITH_NEED_PKG([LDNS], [ldns], [1.7], [libldns-dev], [dns])])
 AM_CONDITIONAL([HAVE_DNS], [test "x$with_dns" != xno])
 AS_IF([test "x$with_dns" != xno], [AC_DEFINE([HAVE_DNS], [1], [Define to 1 if kithd answers DNS.])])
 AC_ARG_WITH([http],
 	[AS_HELP_STRING([--without-http], [kithd answers no HTTP])],
 	[], [with_http=yes])
 AS_IF([test "x$with_http" != xno],
-	[KITH_NEED_PKG([MICROHTTPD], [libmicrohttpd >= 0.9.74], [libmicrohttpd 0.9.74 or newer],
-		[libmicrohttpd-dev])
-	KITH_NEED_PKG([JANSSON], [jansson >= 2.11], [jansson 2.11 or newer], [libjansson-dev])])
+	[KITH_NEED_PKG([MICROHTTPD], [libmicrohttpd], [0.9.72], [libmicrohttpd-dev], [http])
+	KITH_NEED_PKG([JANSSON], [jansson], [2.11], [libjansson-dev], [http])])
 AM_CONDITIONAL([HAVE_HTTP], [test "x$with_http" != xno])
 dnl Only kith-check links libcurl and OpenSSL.
 AC_ARG_WITH([curl],
 	[AS_HELP_STRING([--without-curl], [no health checks over HTTP])],
 	[], [with_curl=yes])
 AS_IF([test "x$with_curl" != xno],
-	[KITH_NEED_PKG([CURL], [libcurl >= 7.74], [libcurl 7.74 or newer], [libcurl4-openssl-dev])
-	KITH_NEED_PKG([OPENSSL], [openssl >= 1.1.1], [OpenSSL 1.1.1 or newer], [libssl-dev])])
+	[KITH_NEED_PKG([CURL], [libcurl], [7.74], [libcurl4-openssl-dev], [curl])
+	KITH_NEED_PKG([OPENSSL], [openssl], [1.1.1], [libssl-dev], [curl])])
 AM_CONDITIONAL([HAVE_CURL], [test "x$with_curl" != xno])
 AC_ARG_WITH([nss],
 	[AS_HELP_STRING([--without-nss], [no libnss_kith, by which glibc finds kith.internal])],
@@ -115,8 +119,17 @@ AS_IF([test "x$with_nss" != xno], [
 	AC_CHECK_TYPE([struct gaih_addrtuple], [with_nss=yes],
 		[AS_IF([test "x$with_nss" = xyes], [AC_MSG_ERROR([libnss_kith is for glibc; drop --with-nss.])])
 		with_nss=no], [[#include <nss.h>]])])
-AM_CONDITIONAL([HAVE_NSS], [test "x$with_nss" = xyes])
-KITH_NEED_HEADER([uthash.h], [uthash], [uthash-dev])
+AC_CHECK_HEADER([uthash.h], [], [KITH_MISSING([uthash], [uthash-dev])])
+
+dnl A thread writes kithd's files; where pthreads are not in the C library they are in their own.
+kith_save_LIBS=$LIBS
+AC_SEARCH_LIBS([pthread_create], [pthread], [],
+	[KITH_MISSING([POSIX threads], [libc6-dev])])
+AS_CASE([$ac_cv_search_pthread_create], ["none required"], [PTHREAD_LIBS=],
+	[PTHREAD_LIBS=$ac_cv_search_pthread_create])
+LIBS=$kith_save_LIBS
+AC_SUBST([PTHREAD_LIBS])
+KITH_NEED_END
 
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
 AM_CONDITIONAL([HAVE_CMOCKA], [test "x$have_cmocka" = xyes])
@@ -129,6 +142,9 @@ LT_INIT([pic-only])
 AS_IF([test "x$enable_shared" = xno], [kith_pic=none],
 	[kith_pic=`echo $lt_prog_compiler_pic | tr " " ,`])
 LIBTOOL="\$(SHELL) \$(top_srcdir)/contrib/dist/libtool.sh $kith_pic $LIBTOOL"
+dnl glibc can only load a shared module.
+AS_IF([test "x$enable_shared" = xno], [with_nss=no])
+AM_CONDITIONAL([HAVE_NSS], [test "x$with_nss" = xyes])
 
 AC_PROG_AWK
 AC_PROG_SED
@@ -208,15 +224,6 @@ AS_IF([test "x$enable_hardening" = xyes], [
 dnl Undefined symbols in libkith.so are bugs, except that a sanitizer's are met by the program.
 AS_IF([test "x$with_sanitizer$with_fuzzer" = xnono], [KITH_LD_FLAG([LIB_LDFLAGS], [-Wl,-z,defs])])
 KITH_LD_FLAG([AS_NEEDED_LDFLAGS], [-Wl,--as-needed])
-
-dnl A thread writes kithd's files; where pthreads are not in the C library they are in their own.
-kith_save_LIBS=$LIBS
-AC_SEARCH_LIBS([pthread_create], [pthread], [],
-	[KITH_MISSING([POSIX threads], [libc6-dev])])
-AS_CASE([$ac_cv_search_pthread_create], ["none required"], [PTHREAD_LIBS=],
-	[PTHREAD_LIBS=$ac_cv_search_pthread_create])
-LIBS=$kith_save_LIBS
-AC_SUBST([PTHREAD_LIBS])
 
 AC_MSG_CHECKING([whether the linker takes a version script])
 cat >conftest.map <<\_KITH_MAP

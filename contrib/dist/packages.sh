@@ -1,18 +1,25 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# packages.sh build|deb|check|full: installs the Debian packages that are still missing for that much,
-# as root or through sudo. Says nothing to apt when nothing is missing. What would start a service is for
-# unpack.sh.
+# packages.sh build|deb|check|full|ports: installs the Debian packages that are still missing for that
+# much, as root or through sudo. Says nothing to apt when nothing is missing. What would start a service
+# is for unpack.sh.
 #
 # build   what configure and make ask for
 # deb     build, and the tools of contrib/dist/deb
 # check   build, and what the tests and gates use
 # full    check, and what the long cases use
+# ports   build, and what contrib/ports.d uses
+#
+# Without apt it installs nothing. It names the build tools that are missing, and leaves the libraries
+# to configure and the tests' tools to the tests.
+#
+# packages.sh advise PACKAGE...: prints the command that installs these Debian packages on this system.
+# packages.sh libraries: prints the Debian packages of the libraries.
 
-build="autoconf automake libtool make gcc libc6-dev pkg-config
-	libsodium-dev libmsgpack-dev libev-dev libc-ares-dev libldns-dev
+libraries="libc6-dev libsodium-dev libmsgpack-dev libev-dev libc-ares-dev libldns-dev
 	libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libssl-dev uthash-dev"
+build="autoconf automake libtool make gcc pkg-config $libraries"
 deb="build-essential debhelper dh-nss git"
 check="g++ binutils xz-utils libcmocka-dev mandoc python3 python3-nacl python3-cryptography iproute2 procps
 	libfaketime gnuplot-nox bind9-dnsutils curl jq spin shellcheck dnsmasq-base python3-consul
@@ -20,17 +27,83 @@ check="g++ binutils xz-utils libcmocka-dev mandoc python3 python3-nacl python3-c
 command -v npm >/dev/null || check="$check npm" # which may well be here and not be Debian's
 full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk git
 	$deb debootstrap lintian libinih-dev"
+ports="dpkg-dev qemu-user gcc-arm-linux-gnueabihf gcc-aarch64-linux-gnu gcc-s390x-linux-gnu"
+
+# The same packages for dnf, apk and pacman, where any name differs.
+names='
+gcc                   gcc                  build-base         gcc
+libc6-dev             glibc-devel          musl-dev           glibc
+pkg-config            pkgconf-pkg-config   pkgconf            pkgconf
+libsodium-dev         libsodium-devel      libsodium-dev      libsodium
+libmsgpack-dev        msgpack-devel        msgpack-c-dev      msgpack-c
+libev-dev             libev-devel          libev-dev          libev
+libc-ares-dev         c-ares-devel         c-ares-dev         c-ares
+libldns-dev           ldns-devel           ldns-dev           ldns
+libmicrohttpd-dev     libmicrohttpd-devel  libmicrohttpd-dev  libmicrohttpd
+libjansson-dev        jansson-devel        jansson-dev        jansson
+libcurl4-openssl-dev  libcurl-devel        curl-dev           curl
+libssl-dev            openssl-devel        openssl-dev        openssl
+uthash-dev            uthash-devel         uthash-dev         uthash
+libcmocka-dev         libcmocka-devel      cmocka-dev         cmocka'
+
+has() { command -v "$1" >/dev/null; }
+
+# Names the command of this system's package manager, or those of all four if it has none of them.
+advise() {
+	column=0 all=
+	for install in 'apt-get install' 'dnf install' 'apk add' 'pacman -S'; do
+		column=$((column + 1))
+		for package; do
+			name=$(echo "$names" | awk -v p="$package" -v c=$column '$1 == p { print $c }')
+			install="$install ${name:-$package}"
+		done
+		if has "${install%% *}"; then
+			echo "$install"
+			return
+		fi
+		all="$all${all:+, or }$install"
+	done
+	echo "$all"
+}
+
+# configure cannot be made or run without these.
+need_tools() {
+	set --
+	for pair in autoreconf:autoconf automake:automake libtoolize:libtool make:make \
+		"${CC:-cc}:gcc" pkg-config:pkg-config; do
+		program=${pair%:*}
+		has "${program%% *}" || set -- "$@" "${pair##*:}"
+	done
+	[ $# -gt 0 ] || return 0
+	echo "packages.sh: build tools are missing; run: $(advise "$@")" >&2
+	return 1
+}
 
 case ${1-} in
+advise)
+	shift
+	advise "$@"
+	exit
+	;;
+libraries)
+	echo "$libraries"
+	exit
+	;;
 build) wanted=$build ;;
 deb) wanted="$build $deb" ;;
 check) wanted="$build $check" ;;
 full) wanted="$build $check $full" ;;
+ports) wanted="$build $ports" ;;
 *)
-	echo "usage: packages.sh build|deb|check|full" >&2
+	echo "usage: packages.sh build|deb|check|full|ports" >&2
 	exit 2
 	;;
 esac
+
+if ! has dpkg-query || ! has apt-get; then
+	need_tools
+	exit
+fi
 
 missing=
 for package in $wanted; do
@@ -39,15 +112,12 @@ for package in $wanted; do
 done
 [ -n "$missing" ] || exit 0
 
-if ! command -v apt-get >/dev/null; then
-	echo "packages.sh: this is no Debian; install what Debian calls:$missing" >&2
-	exit 1
-fi
 as_root=
 if [ "$(id -u)" -ne 0 ]; then
-	if ! command -v sudo >/dev/null; then
-		echo "packages.sh: run as root, or install yourself:$missing" >&2
-		exit 1
+	if ! has sudo; then
+		echo "packages.sh: only root can install what is missing:$missing" >&2
+		need_tools
+		exit
 	fi
 	as_root="sudo"
 fi
@@ -56,8 +126,17 @@ echo "installing:$missing"
 apt="$as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300"
 # A machine that has fetched the lists before may be off the network for this step.
 $apt update || echo "packages.sh: apt-get update failed; trying with the lists at hand" >&2
+# A release may lack a package. configure then names the library, or a test the tool.
+offered=
+for package in $missing; do
+	if LC_ALL=C apt-cache policy "$package" | grep -q 'Candidate: [0-9]'; then
+		offered="$offered $package"
+	else
+		echo "packages.sh: apt does not offer $package" >&2
+	fi
+done
 # shellcheck disable=SC2086 # both are lists
-$apt install -y --no-install-recommends $missing >/dev/null || {
-	echo "packages.sh: apt-get could not install:$missing" >&2
+$apt install -y --no-install-recommends $offered >/dev/null || {
+	echo "packages.sh: apt-get could not install:$offered" >&2
 	exit 1
 }

@@ -42,14 +42,26 @@ AC_DEFUN([KITH_LD_FLAG], [
 	LDFLAGS=$kith_save_LDFLAGS
 ])
 
-dnl KITH_MISSING(WHAT, DEBIAN-PACKAGE): stop with the sentence that names the cure.
-AC_DEFUN([KITH_MISSING],
-	[AC_MSG_ERROR([$1 was not found; install it (on Debian: apt-get install $2).])])
+dnl KITH_NEED_INIT: defines the shell function that the next two macros call. They collect all that
+dnl is missing, and KITH_NEED_END stops with the whole list.
+AC_DEFUN([KITH_NEED_INIT], [
+kith_missing=
+# kith_lacks WHAT FOUND-VERSION SWITCH DEBIAN-PACKAGE
+kith_lacks () {
+	kith_line="$[]1 was not found"
+	test -z "$[]2" || kith_line="$[]1 is needed, and version $[]2 was found"
+	kith_line="$kith_line; install it (`sh "$srcdir/contrib/dist/packages.sh" advise "$[]4"`)"
+	test -z "$[]3" || kith_line="$kith_line, or configure with --without-$[]3"
+	kith_missing="$kith_missing${kith_missing:+
+}$kith_line."
+}])
 
-dnl KITH_NEED_PKG(VARIABLE, MODULES, WHAT, DEBIAN-PACKAGE): a library that has a pkg-config file.
-AC_DEFUN([KITH_NEED_PKG],
-	[PKG_CHECK_MODULES([$1], [$2], [], [KITH_MISSING([$3], [$4])])])
+AC_DEFUN([KITH_NEED_END], [AS_IF([test -n "$kith_missing"], [AC_MSG_ERROR([$kith_missing])])])
 
-dnl KITH_NEED_HEADER(HEADER, WHAT, DEBIAN-PACKAGE): a library that is known by its header only.
-AC_DEFUN([KITH_NEED_HEADER],
-	[AC_CHECK_HEADER([$1], [], [KITH_MISSING([$2], [$3])])])
+dnl KITH_MISSING(WHAT, DEBIAN-PACKAGE)
+AC_DEFUN([KITH_MISSING], [kith_lacks "$1" "" "" $2])
+
+dnl KITH_NEED_PKG(VARIABLE, MODULE, VERSION, DEBIAN-PACKAGE, [SWITCH]): a library that has a
+dnl pkg-config file. --without-SWITCH makes it needless.
+AC_DEFUN([KITH_NEED_PKG], [PKG_CHECK_MODULES([$1], [$2 >= $3], [],
+	[kith_lacks "$2 $3 or newer" "`$PKG_CONFIG --modversion $2 2>/dev/null`" "$5" $4])])

@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Configure itself: for each library that is missing it stops with one sentence that names the
-# Debian package to install. A library is made to miss by answering configure's own question.
+# Configure names every library that is missing or too old, with the command that installs it and the
+# switch that does without it. A library is made to miss by answering configure's own question.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
 
@@ -16,44 +16,51 @@ if [ -e "$top_srcdir/config.status" ]; then
 	exit
 fi
 
-# The compiler is examined once; configure saves what it found before it asks for libraries.
-stops_naming() { # PACKAGE ASSIGNMENT...
-	package=$1
-	shift
-	[ ! -e good.cache ] || cp good.cache config.cache
-	if "$top_srcdir/configure" -q -C PKG_CONFIG="$tmp/hide" "$@" >out 2>&1; then
-		echo "configure did not stop"
-		return 1
-	fi
-	[ -e good.cache ] || cp config.cache good.cache
-	want="was not found; install it (on Debian: apt-get install $package)."
-	grep '^configure: error:' out | grep -qF "$want" || { cat out; return 1; }
-}
-
-# A pkg-config that does not know the modules whose names match $HIDE.
-real=$(command -v pkg-config || command -v pkgconf)
-cat >hide <<SH
+# A pkg-config that knows only an old libmicrohttpd.
+cat >old <<'SH'
 #!/bin/sh
-for word; do
-	case \$word in --*) ;; *) echo "\$word" | grep -qE "^(\$HIDE)" && exit 1 ;; esac
-done
-exec $real "\$@"
+case $* in
+--atleast-pkgconfig-version*) ;;
+'--modversion libmicrohttpd') echo 0.9.59 ;;
+*) exit 1 ;;
+esac
 SH
-chmod +x hide
+chmod +x old
 
-without() { # MODULE PACKAGE [ASSIGNMENT]
-	HIDE=$1
-	export HIDE
-	check "without $2 configure says so" stops_naming "$2" ${3+"$3"}
+stops() { ! "$top_srcdir/configure" -q "$@" >out 2>&1; }
+says() { grep -qF -- "$1" out || { cat out && false; }; }
+advice() { sh "$top_srcdir/contrib/dist/packages.sh" advise "$@"; }
+
+check "configure stops" stops PKG_CONFIG="$tmp/old" ac_cv_header_ev_h=no ac_cv_header_uthash_h=no
+for package in libsodium-dev libmsgpack-dev libev-dev uthash-dev; do
+	check "it names $package" says "was not found; install it ($(advice $package))."
+done
+for pair in libc-ares-dev:c-ares libldns-dev:dns libjansson-dev:http libcurl4-openssl-dev:curl; do
+	check "it names ${pair%:*} and its switch" says \
+		"was not found; install it ($(advice "${pair%:*}")), or configure with --without-${pair#*:}."
+done
+check "it names the version that it found" says \
+	"libmicrohttpd 0.9.72 or newer is needed, and version 0.9.59 was found; install it"
+
+# on MANAGER ARGUMENT...: packages.sh on a system with this package manager and no build tool.
+on() {
+	mkdir -p "$1" && ln -sf "$(command -v awk)" "$1" && ln -sf "$(command -v sh)" "$1/$1" || return
+	path=$tmp/$1
+	shift
+	PATH=$path /bin/sh "$top_srcdir/contrib/dist/packages.sh" "$@" >out 2>&1
 }
-
-without libsodium libsodium-dev
-without msgpack libmsgpack-dev
-without libcares libc-ares-dev
-without ldns libldns-dev
-without 'libmicrohttpd >= 0.9.74' libmicrohttpd-dev
-without 'jansson >= 2.11' libjansson-dev
-without '^$' libev-dev ac_cv_header_ev_h=no
-without '^$' uthash-dev ac_cv_header_uthash_h=no
+on dnf advise libev-dev make
+check "the advice is for dnf" says "dnf install libev-devel make"
+on apk advise libmsgpack-dev
+check "or for apk" says "apk add msgpack-c-dev"
+on other advise libldns-dev
+check "or else for all" says \
+	"apt-get install libldns-dev, or dnf install ldns-devel, or apk add ldns-dev, or pacman -S ldns"
+on pacman build
+check "without apt, missing build tools stop the build" test $? -eq 1
+check "and are named" says "pacman -S autoconf automake libtool make gcc pkgconf"
+for tool in autoreconf automake libtoolize make cc pkg-config; do ln -s pacman "pacman/$tool"; done
+unset CC
+check "with the tools, configure is left to decide" on pacman check
 
 done_testing
