@@ -36,7 +36,7 @@ for compiler in gcc clang; do
 	for level in O0 O2; do
 		name=$compiler-$level
 		if ! command -v $compiler >/dev/null; then
-			skip "$name" "there is no $compiler"
+			skip "$name" "$compiler is missing"
 			continue
 		fi
 		check "$name is built" build $name $compiler -$level

@@ -6,6 +6,11 @@
 . "${top_srcdir:?}/tests/support/tap.sh"
 cd "$top_srcdir" || exit 99
 
+if ! has_version "shellcheck accepts the scripts" shellcheck 0.9; then
+	done_testing
+	exit
+fi
+
 for file in $(find tests contrib .ci \( -name '*.in' -o -name '*.repro' \) -prune -o -type f -print |
 	sort); do
 	case $(head -n 1 "$file") in

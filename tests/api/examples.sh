@@ -7,6 +7,7 @@
 . "$top_srcdir/tests/support/example.sh"
 : "${tmp:?}" "${kith:?}" "${ended:=}" "${CC:=cc}"
 examples=$top_srcdir/contrib/examples
+needs_tools "the examples work" jq
 
 unset MAKEFLAGS MFLAGS MAKELEVEL TESTS
 check "the libraries install" make -C "${top_builddir:?}" DESTDIR="$tmp/root" \

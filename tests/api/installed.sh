@@ -67,7 +67,7 @@ if [ -n "$CXX" ]; then
 	# shellcheck disable=SC2086
 	check "a C++ program is compiled, linked and run" embed cc $CXX
 else
-	skip "a C++ program is compiled, linked and run" "no C++ compiler"
+	skip "a C++ program is compiled, linked and run" "a C++ compiler is missing"
 fi
 
 done_testing

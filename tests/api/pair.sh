@@ -25,7 +25,7 @@ else
 	check "the example compiles as C" compiles c "$CC -std=c11" "$example" "$library" "$tmp/pair"
 	check "the example works as C" works "$tmp/pair"
 	if [ -z "$CXX" ]; then
-		skip "the example works as C++" "there is no C++ compiler"
+		skip "the example works as C++" "a C++ compiler is missing"
 	else
 		check "the example compiles as C++" compiles c++ "$CXX -std=c++11" "$example" "$library" "$tmp/pairxx"
 		check "the example works as C++" works "$tmp/pairxx"

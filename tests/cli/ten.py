@@ -153,7 +153,7 @@ def serf_view(node):
 def check_serf(tap, views, nodes, when):
     """Serf has no suspicion: it calls a suspect alive."""
     if SERF is None:
-        tap.skip(f"serf members agrees {when}", "serf is not installed")
+        tap.skip(f"serf members agrees {when}", "serf is missing")
         return
     told, ours = {}, {}
     for node in nodes:

@@ -7,10 +7,14 @@
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 . "$top_srcdir/tests/compat/clock.sh"
 : "${tmp:?}" "${kith:?}" "${kithd:?}"
-if [ ! -f "${faketime:?}" ] || [ -n "$SANITIZER" ]; then
-	echo "1..0 # SKIP needs libfaketime, and a build without sanitizers"
+why=
+[ -f "${faketime:?}" ] || why="libfaketime is missing"
+[ -z "$SANITIZER" ] || why="libfaketime does not work with sanitizers"
+if [ -n "$why" ]; then
+	echo "1..0 # SKIP $why"
 	exit
 fi
+needs_tools "old files open" jq
 old=$top_srcdir/tests/compat/releases/${release:-d834cd7}/files
 pin_clock 2
 umask 077

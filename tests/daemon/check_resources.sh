@@ -5,6 +5,7 @@
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 : "${tmp:?}" "${kith:?}" "${kithd:?}" "${top_builddir:?}"
+needs_tools "health checks run" pgrep
 
 KITH_CHECK=$top_builddir/kith-check
 export KITH_CHECK

@@ -6,6 +6,7 @@ import contextlib
 import os
 import pathlib
 import re
+import shutil
 import signal
 import socket
 import ssl
@@ -255,6 +256,9 @@ def main():
     versions = subprocess.check_output([f"{BUILD}/kithd", "-VV"], text=True)
     if not os.path.exists(PROGRAM) or re.search("^no (HTTP|DNS)", versions, re.M):
         print("1..0 # SKIP kith is built without libcurl, HTTP or DNS")
+        return
+    if not shutil.which("openssl"):
+        print("1..0 # SKIP openssl is missing")
         return
     print(f"1..{len(CASES)}")
     with tempfile.TemporaryDirectory(prefix="kith-test.") as home:

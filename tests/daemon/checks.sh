@@ -5,6 +5,7 @@
 # killed, and what is believed after a restart of kithd.
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
+needs_tools "health checks run" pgrep
 
 : "${tmp:?}" "${ended:=}" "${top_builddir:?}"
 

@@ -61,7 +61,7 @@ check "the example compiles" compiles c "$CC -std=c11" "$example" "$library" "$t
 if [ -n "$CXX" ]; then
 	check "as C++, too" compiles c++ "$CXX -std=c++11" "$example" "$library" "$tmp/followxx"
 else
-	skip "as C++, too" "there is no C++ compiler"
+	skip "as C++, too" "a C++ compiler is missing"
 fi
 shown "$top_srcdir/man/kith-client.3" >"$tmp/shown"
 check "kith-client(3) shows it" diff -u "$example" "$tmp/shown"

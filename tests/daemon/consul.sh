@@ -11,6 +11,7 @@ if "$kithd" -VV | grep -q '^no HTTP'; then
 	done_testing
 	exit
 fi
+needs_tools "Consul's clients are served" curl
 
 port() { sed -n 's/.* http\.listen addr=127\.0\.0\.1:\([0-9]*\).*/\1/p' "$tmp/$1.log" | tail -n 1; }
 # status_is STATUS NAME METHOD TARGET [CURL-OPTION...]

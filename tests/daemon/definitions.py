@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import socket
 import ssl
 import subprocess
@@ -484,6 +485,9 @@ CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
 def main():
     if re.search("^no (HTTP|DNS)", subprocess.check_output([f"{BUILD}/kithd", "-VV"], text=True), re.M):
         print("1..0 # SKIP this kithd is built without HTTP or DNS")
+        return
+    if not shutil.which("openssl"):
+        print("1..0 # SKIP openssl is missing")
         return
     print(f"1..{len(CASES)}")
     with tempfile.TemporaryDirectory(prefix="kith-test.") as home, contextlib.ExitStack() as stack:

@@ -214,9 +214,10 @@ def main():
              a_silent_name_server_blocks_nothing])
     elif re.search(b"no (DNS|HTTP|resolver)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
         print("1..0 # SKIP kithd is built without DNS, HTTP or c-ares")
-    elif not all(map(shutil.which, ["dnsmasq", "dig", "ip", "unshare"])) or \
-            subprocess.call([*UNSHARE, "true"]):
-        print("1..0 # SKIP needs dnsmasq, dig, ip and namespaces")
+    elif not all(map(shutil.which, ["dnsmasq", "dig", "ip", "unshare"])):
+        print("1..0 # SKIP one of dnsmasq, dig, ip and unshare is missing")
+    elif subprocess.call([*UNSHARE, "true"]):
+        print("1..0 # SKIP no network namespace can be made")
     else:
         os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, __file__, "--inside"])
 

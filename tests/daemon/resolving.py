@@ -302,7 +302,7 @@ def main():
     elif not os.path.exists(f"{BUILD}/kith-check"):
         print("1..0 # SKIP kith-check is not built")
     elif not all(map(shutil.which, ["dnsmasq", "ip", "unshare"])) or subprocess.call([*UNSHARE, "true"]):
-        print("1..0 # SKIP needs dnsmasq, ip and namespaces")
+        print("1..0 # SKIP dnsmasq, ip or the right to make namespaces is missing")
     else:
         paths = filter(None, [f"{BUILD}/.libs", os.environ.get("LD_LIBRARY_PATH")])
         os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv, "--inside"],

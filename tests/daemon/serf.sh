@@ -7,7 +7,7 @@
 : "${tmp:?}" "${kith:?}" "${kithd:?}" "${ended=}"
 
 if ! command -v serf >/dev/null; then
-	skip "serf speaks to kithd" "serf is not installed (Debian: serf)"
+	skip "serf speaks to kithd" "serf is missing (Debian: serf)"
 	done_testing
 	exit
 fi

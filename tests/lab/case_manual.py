@@ -195,7 +195,7 @@ class Replay:
         missing = [name for name in ("curl", "dig", "jq") if name in command.split() and not which(name)]
         self.prepare(look_up(BEFORE, command, []))
         if missing:
-            self.report(skip, summary(command), f"{missing[0]} is not installed")
+            self.report(skip, summary(command), f"{missing[0]} is missing")
         elif reason := look_up(SKIP, command):
             self.report(skip, summary(command), reason)
         elif small := look_up(SMALL, command):

@@ -93,7 +93,7 @@ def wrong_clock(lab):
     last, failures = lab.hosts[-1], lab.failures(besides=lab.hosts[-1])
     last.stop()
     if not start_with_clock(last, 3600):
-        skip("a clock that is an hour behind", "there is no libfaketime (Debian: libfaketime)")
+        skip("a clock that is an hour behind", "libfaketime is missing (Debian: libfaketime)")
         return
     wait_for(lambda: tells(last, "this host's clock is 1 h behind the median of 2 members"), 60,
              "whose clock is an hour behind is told so")
@@ -114,7 +114,7 @@ def no_clock(lab):
     lab.wait_kept()
     last.stop()
     if not start_with_clock(last, int(time.time()) - 60):
-        skip("a clock of 1970", "there is no libfaketime (Debian: libfaketime)")
+        skip("a clock of 1970", "libfaketime is missing (Debian: libfaketime)")
         return
     missing = lab.unknown_at_start(last)
     check("who starts in 1970 answers with all that it knew", not missing, missing)

@@ -243,17 +243,17 @@ process.on('SIGTERM', async () => {
 
 
 class PythonConsul(ConsulLibrary):
-    """Debian's shows the token in the address, and asks to withdraw with GET: in vain, as with Consul, so that
-    this is asked beside it."""
+    """Debian 12's version shows the token in the address, and deregisters with GET, which Consul refuses too.
+    The client then sends the right request itself."""
     program, package, service = "/usr/bin/python3", "python3-consul", "python"
     source = """
 import os, signal, sys, time
 import consul
 
 def end(*_):
-    assert not c.agent.service.deregister("python-1")
-    token = {"token": os.environ["CONSUL_HTTP_TOKEN"]}
-    assert c.http.put(consul.base.CB.bool(), "/v1/agent/service/deregister/python-1", params=token)
+    if not c.agent.service.deregister("python-1"):
+        token = {"token": os.environ["CONSUL_HTTP_TOKEN"]}
+        assert c.http.put(consul.base.CB.bool(), "/v1/agent/service/deregister/python-1", params=token)
     sys.exit(0)
 
 c = consul.Consul(port=8500, token=os.environ["CONSUL_HTTP_TOKEN"])

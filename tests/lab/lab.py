@@ -487,7 +487,7 @@ def _ready():
     """Leaves, with the reason, where there can be no lab."""
     for program, package in (("ip", "iproute2"), ("nsenter", "util-linux")):
         if shutil.which(program) is None:
-            raise Unavailable(f"{program} is not installed (Debian: {package})")
+            raise Unavailable(f"{program} is missing (Debian: {package})")
     in_own_users = ["unshare", "--user", "--map-root-user", "--"]
     if os.geteuid() != 0:
         if subprocess.run([*in_own_users, "true"], capture_output=True, check=False).returncode:

@@ -40,7 +40,7 @@ class Link:
 
     def __init__(self, count, _seed):
         if shutil.which("tc") is None or shutil.which("nft") is None:
-            raise Unavailable("tc or nft is not installed (Debian: iproute2, nftables)")
+            raise Unavailable("tc or nft is missing (Debian: iproute2, nftables)")
         self.descriptors = []
         self.routers = [self._namespace() for _ in range(2)]
         self.namespaces = [self._namespace() for _ in range(count)]

@@ -40,7 +40,7 @@ for path in "$top_srcdir"/include/kith/*.h; do
 	if [ -n "$CXX" ]; then
 		check "<$header> is C++11" as_cxx "<$header>"
 	else
-		skip "<$header> is C++11" "no C++ compiler"
+		skip "<$header> is C++11" "a C++ compiler is missing"
 	fi
 done
 

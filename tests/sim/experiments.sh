@@ -281,7 +281,7 @@ if command -v gnuplot >/dev/null; then
 	run bootstrap --hosts 4 --runs 1 --plot "$tmp/no/such.svg"
 	check "one that cannot be written" exits 71
 else
-	skip "a plot" "there is no gnuplot"
+	skip "a plot" "gnuplot is missing"
 fi
 mkdir "$tmp/empty"
 rc=0

@@ -22,10 +22,38 @@ not_ok() {
 	echo "not ok $tap_count - $*"
 }
 
-# skip NAME REASON: a claim that cannot be tried here, and why.
+# skip NAME REASON: a claim that cannot be tried here, and why. If a tool is the reason, say that it
+# "is missing": in CI, contrib/check counts such a skip as a failure.
 skip() {
 	tap_count=$((tap_count + 1))
 	echo "ok $tap_count - $1 # SKIP $2"
+}
+
+# has_tools NAME PROGRAM...: succeeds if all are on the PATH, and otherwise skips the claim.
+has_tools() {
+	tap_name=$1
+	shift
+	for tap_tool; do
+		command -v "$tap_tool" >/dev/null && continue
+		skip "$tap_name" "$tap_tool is missing"
+		return 1
+	done
+}
+
+# needs_tools NAME PROGRAM...: the same, but it ends the test.
+needs_tools() {
+	has_tools "$@" && return
+	done_testing
+	exit
+}
+
+# has_version NAME PROGRAM VERSION: like has_tools, for a version that begins with VERSION.
+has_version() {
+	has_tools "$1" "$2" || return
+	tap_version=$("$2" --version | grep -oE '[0-9]+\.[0-9.]+' | head -n 1)
+	case $tap_version in "$3" | "$3".*) return 0 ;; esac
+	skip "$1" "$2 $3 is missing: this is version $tap_version"
+	return 1
 }
 
 # check NAME COMMAND...: the claim holds if the command succeeds; its output follows a failure.

@@ -125,9 +125,15 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(signals_are_read),
 		cmocka_unit_test(what_is_ignored_stays_so),
-		cmocka_unit_test(orphans_leave_no_zombie),
 		cmocka_unit_test(a_terminal_tells_the_program_itself),
+		cmocka_unit_test(orphans_leave_no_zombie),
 	};
+	size_t count = sizeof(tests) / sizeof(tests[0]);
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	/* qemu-user lacks the call, and cmocka 1.1 reports a skipped test as failed. */
+	if (prctl(PR_SET_CHILD_SUBREAPER, 0) != 0) {
+		print_message("# the last test is skipped: this system has no subreapers\n");
+		count--;
+	}
+	return _cmocka_run_group_tests("tests", tests, count, NULL, NULL);
 }

@@ -14,6 +14,7 @@
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 static struct kith_conf *conf;
@@ -129,8 +130,24 @@ static bool write_file(const char *path, const char *text)
 	return ok;
 }
 
-/* A network of this process's own, with two free ports, one of them taken for IPv4. The rest of
- * the process lives there: this test is the last. */
+/* Moves the process into a network of its own with two free ports. */
+static bool enter_small_network(void)
+{
+	return (unshare(CLONE_NEWNET) == 0 || unshare(CLONE_NEWUSER | CLONE_NEWNET) == 0) &&
+	       write_file("/proc/sys/net/ipv4/ip_local_port_range", "40000 40001");
+}
+
+static bool can_enter_small_network(void)
+{
+	const pid_t child = fork();
+	int status;
+
+	if (child == 0)
+		_exit(!enter_small_network());
+	return waitpid(child, &status, 0) == child && status == 0;
+}
+
+/* One of the two ports is taken for IPv4. The process stays in that network: this test is the last. */
 static void a_port_is_free_in_one_family_only(void **state)
 {
 	static const uint8_t any[4];
@@ -140,11 +157,7 @@ static void a_port_is_free_in_one_family_only(void **state)
 	int fd;
 
 	(void)state;
-	if ((unshare(CLONE_NEWNET) != 0 && unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0) ||
-	    !write_file("/proc/sys/net/ipv4/ip_local_port_range", "40000 40001")) {
-		print_message("no network namespace here: %s\n", strerror(errno));
-		skip();
-	}
+	assert_true(enter_small_network());
 	fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	assert_int_equal(bind(fd, (struct sockaddr *)&s, len), 0);
 	for (int i = 0; i < 20; i++) {
@@ -166,6 +179,12 @@ int main(void)
 		cmocka_unit_test_teardown(pretending_opens_nothing, teardown),
 		cmocka_unit_test_teardown(a_port_is_free_in_one_family_only, teardown),
 	};
+	size_t count = sizeof(tests) / sizeof(tests[0]);
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	/* cmocka 1.1 reports a skipped test as failed. */
+	if (!can_enter_small_network()) {
+		printf("# the last test is skipped: no network namespace can be made\n");
+		count--;
+	}
+	return _cmocka_run_group_tests("tests", tests, count, NULL, NULL);
 }
