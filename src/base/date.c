@@ -26,8 +26,10 @@ char *kith_date_format(int64_t unix_ms, enum kith_date_form form, char *out)
 {
 	const int64_t first_ms = -(int64_t)DAYS_BEFORE_1970 * DAY_MS;
 	const int64_t last_ms = first_ms + days_before(YEAR_MAX + 1, 1) * DAY_MS - 1;
-	const int64_t ms =
-		(unix_ms < first_ms ? first_ms : unix_ms > last_ms ? last_ms : unix_ms) - first_ms;
+	const int64_t ms = (unix_ms < first_ms	? first_ms
+			    : unix_ms > last_ms ? last_ms
+						: unix_ms) -
+			   first_ms;
 	const int64_t days = ms / DAY_MS;
 	char text[] = "YYYY-MM-DDThh:mm:ss.fffZ";
 	int64_t year = days / 366;

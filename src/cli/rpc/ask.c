@@ -91,8 +91,7 @@ const char *kith_ask_since(const char *stamp, char out[KITH_AGE_TEXT_MAX])
 	if (!kith_date_parse(stamp, &unix_ms))
 		return kith_age_text(-1, out);
 	clock_gettime(CLOCK_REALTIME, &now);
-	return kith_age_text((double)(now.tv_sec * INT64_C(1000) - unix_ms) / 1e3 + (double)now.tv_nsec / 1e9,
-			     out);
+	return kith_age_text((double)now.tv_sec + (double)now.tv_nsec / 1e9 - (double)unix_ms / 1e3, out);
 }
 
 const char *kith_ask_texts(struct kith_reply *r, struct kith_value map, const char *path,

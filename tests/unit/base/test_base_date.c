@@ -48,23 +48,28 @@ static void the_c_library_agrees(void **state)
 
 	(void)state;
 	for (uint64_t seed = 0; seed < 20000; seed++) {
-		const int64_t unix_s = (int64_t)(kith_rng_mix(seed) >> (sizeof(time_t) > 4 ? 27 : 33));
+		const int64_t unix_s =
+			(int64_t)(kith_rng_mix(seed) >> (sizeof(time_t) > 4 ? 27 : 33));
 		const time_t at = (time_t)unix_s;
 		struct tm tm;
 
 		assert_true(strftime(theirs, sizeof(theirs), "%Y-%m-%dT%H:%M:%SZ",
 				     gmtime_r(&at, &tm)) > 0);
-		assert_string_equal(kith_date_format(unix_s * 1000, KITH_DATE_SECOND, ours), theirs);
+		assert_string_equal(kith_date_format(unix_s * 1000, KITH_DATE_SECOND, ours),
+				    theirs);
 		assert_true(parsed_ms(ours) == unix_s * 1000);
 	}
 }
 
 static void ordinary_variants_mean_the_same(void **state)
 {
-	static const char *const same[] = {
-		"2026-03-01 09:05",	     "2026-3-1t9:05:00z",      "2026-03-01T09:05:00.0004 utc",
-		"2026-03-01T11:05:00+02",    "2026-03-01 14:35 +0530", "2026-02-28T23:05-10:00",
-		" 2026-03-01T09:05:00+00:00"};
+	static const char *const same[] = {"2026-03-01 09:05",
+					   "2026-3-1t9:05:00z",
+					   "2026-03-01T09:05:00.0004 utc",
+					   "2026-03-01T11:05:00+02",
+					   "2026-03-01 14:35 +0530",
+					   "2026-02-28T23:05-10:00",
+					   " 2026-03-01T09:05:00+00:00"};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++)
