@@ -17,6 +17,7 @@ libkith_fakenode_la_SOURCES = \
 	%D%/fake_node.c \
 	%D%/fake_node.h
 libkith_rpcclient_la_SOURCES = \
+	%D%/omit.h \
 	%D%/rpc_client.c \
 	%D%/rpc_client.h \
 	%D%/rpc_world.c \

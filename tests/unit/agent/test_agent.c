@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "agent/agent.h"
 #include "support/tmpdir.h"
+#include "support/omit.h"
 #include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -384,5 +385,7 @@ int main(void)
 						setup, teardown),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return RUN_TESTS_OMITTING(
+		tests, a_system_call_filter_does_not_kill_it,
+		prctl(PR_GET_SECCOMP) >= 0 ? NULL : "this system has no system call filters");
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #define _GNU_SOURCE /* posix_openpt */
 #include "cli/host/child.h"
+#include "support/omit.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -128,12 +129,7 @@ int main(void)
 		cmocka_unit_test(a_terminal_tells_the_program_itself),
 		cmocka_unit_test(orphans_leave_no_zombie),
 	};
-	size_t count = sizeof(tests) / sizeof(tests[0]);
 
-	/* qemu-user lacks the call, and cmocka 1.1 reports a skipped test as failed. */
-	if (prctl(PR_SET_CHILD_SUBREAPER, 0) != 0) {
-		print_message("# the last test is skipped: this system has no subreapers\n");
-		count--;
-	}
-	return _cmocka_run_group_tests("tests", tests, count, NULL, NULL);
+	return RUN_TESTS_OMITTING(tests, orphans_leave_no_zombie,
+				  prctl(PR_SET_CHILD_SUBREAPER, 0) == 0 ? NULL : "this system has no subreapers");
 }

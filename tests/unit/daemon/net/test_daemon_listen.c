@@ -3,6 +3,7 @@
 #include "daemon/net/listen.h"
 #include "base/addr.h"
 #include "host/sockaddr.h"
+#include "support/omit.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -179,12 +180,7 @@ int main(void)
 		cmocka_unit_test_teardown(pretending_opens_nothing, teardown),
 		cmocka_unit_test_teardown(a_port_is_free_in_one_family_only, teardown),
 	};
-	size_t count = sizeof(tests) / sizeof(tests[0]);
 
-	/* cmocka 1.1 reports a skipped test as failed. */
-	if (!can_enter_small_network()) {
-		printf("# the last test is skipped: no network namespace can be made\n");
-		count--;
-	}
-	return _cmocka_run_group_tests("tests", tests, count, NULL, NULL);
+	return RUN_TESTS_OMITTING(tests, a_port_is_free_in_one_family_only,
+				  can_enter_small_network() ? NULL : "no network namespace can be made");
 }
