@@ -90,6 +90,8 @@ def rolling_replacement(lab):
         wait_for(lambda: all(advertised(viewer, host) == {host.seed()}
                              for viewer in hosts for host in hosts),
                  BOUND_S, "each has switched to its cluster address")
+        wait_for(lambda: all(host.kith("status")["sync"]["ready"] for host in hosts), BOUND_S,
+                 "each is ready to answer")
         application = Application(hosts)
         application.start()
         for step, new in enumerate(spares):
