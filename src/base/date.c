@@ -82,7 +82,7 @@ static bool read_day(const char **text, int64_t *days)
 	int year, month, day;
 
 	if (!read_number(text, 4, YEAR_MAX, &year) || !consume(text, "-") ||
-	    !read_number(text, 2, 12, &month) || month == 0 || !consume(text, "-") ||
+	    !read_number(text, 2, 12, &month) || month < 1 || !consume(text, "-") ||
 	    !read_number(text, 2, 31, &day) || day == 0)
 		return false;
 	*days = days_before(year, month) + day - 1;

@@ -108,8 +108,8 @@ static void examine_unlisted(struct kith_impact *x, const struct kith_signed_ent
 	struct kith_certificate cert = entry->cert;
 
 	memcpy(cert.issuer, issuer->b, sizeof(cert.issuer));
-	if (entry->kind == KITH_SIGNED_HOST && cert.not_after > (int64_t)time(NULL) && is_hit(x, &cert) &&
-	    (by_signer == NULL || by_signer->kind != KITH_SIGNED_ENDED))
+	if (entry->kind == KITH_SIGNED_HOST && cert.not_after > (int64_t)time(NULL) &&
+	    is_hit(x, &cert) && (by_signer == NULL || by_signer->kind != KITH_SIGNED_ENDED))
 		add_hit(x, &entry->id, cert.name, "not listed");
 }
 

@@ -30,7 +30,8 @@ void kith_change_warn(struct kith_cli *c, const struct kith_reply *r)
 
 	if (kith_value_u64(kith_reply_get(r->root, "backlog"), &backlog))
 		kith_cli_say(c,
-			     "kith: not published yet: the change waits for this host's rate limit, in a "
+			     "kith: not published yet: the change waits for this host's rate "
+			     "limit, in a "
 			     "backlog of %" PRIu64 "\n"
 			     "      kith status shows the backlog until it is cleared",
 			     backlog);

@@ -31,7 +31,8 @@ static enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args 
 	got = kith_change_ask(c, "kith.maintenance", &q, &r);
 	kith_clean(id != NULL ? id : "", clean, sizeof(clean));
 	if (got == KITH_EXIT_YES && !c->json && kith_change_is_none(&r)) {
-		kith_cli_say(c, "%s is already drained; nothing changed", id != NULL ? clean : "this host");
+		kith_cli_say(c, "%s is already drained; nothing changed",
+			     id != NULL ? clean : "this host");
 	} else if (got == KITH_EXIT_YES && !c->json) {
 		char word[KITH_SHELL_WORD_MAX], others[TEXT_MAX_LEN], shown[TEXT_MAX_LEN];
 

@@ -34,8 +34,7 @@ static enum MHD_Result refuse(struct MHD_Connection *mhd, unsigned status, const
 
 enum MHD_Result kith_httpd_refuse_body(struct MHD_Connection *mhd)
 {
-	return refuse(mhd, 413, "too_big",
-		      "the body exceeds 64 KB: send less");
+	return refuse(mhd, 413, "too_big", "the body exceeds 64 KB: send less");
 }
 
 static const char *header(struct MHD_Connection *mhd, const char *name)

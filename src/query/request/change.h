@@ -31,7 +31,8 @@ void kith_change_set_key(struct kith_request *r);
 struct kith_retry_step kith_change_admit(struct kith_request *r,
 					 uint64_t (*digest)(struct kith_request *r));
 void kith_request_run(struct kith_request *r);
-/* Sets r->is_unchanged if the local services are as they were. Call it right after changing them. */
+/* Sets r->is_unchanged if the local services are as they were. Call it right after changing them.
+ */
 void kith_change_compare(struct kith_request *r);
 /* `known` is the offer that has the id, or NULL. */
 enum kith_conflict kith_change_conflict(const struct kith_request *r,

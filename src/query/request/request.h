@@ -48,8 +48,8 @@ struct kith_request {
 	uint32_t charged; /* changes counted against the rates of applications */
 	struct kith_retry retry;
 	struct kith_audit *audit; /* owned; the change in progress, or NULL */
-	uint64_t edits;           /* kith_offers_edits() when the change was admitted */
-	bool is_unchanged;        /* it succeeded, but all was as it asked for already */
+	uint64_t edits;		  /* kith_offers_edits() when the change was admitted */
+	bool is_unchanged;	  /* it succeeded, but all was as it asked for already */
 	struct kith_wait wait;
 };
 

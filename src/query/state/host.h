@@ -131,8 +131,8 @@ struct kith_rpc_host {
 	bool (*search)(void *ctx);
 	/* Optional. Writes kith_app.retries to disk, after the earlier writes of `keep`. */
 	void (*save_retries)(void *ctx);
-	/* Optional. Replaces the injected fault. Returns false if the configuration forbids it, or if
-	 * there is none to end. */
+	/* Optional. Replaces the injected fault. Returns false if the configuration forbids it, or
+	 * if there is none to end. */
 	bool (*chaos)(void *ctx, const struct kith_gossip_fault *fault);
 	/* Optional. Stop without leaving. */
 	int (*stop)(void *ctx, struct kith_rpc_time t);
