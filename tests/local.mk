@@ -46,7 +46,7 @@ TESTS += $(slow_tests)
 
 # The words of standard input, without the slow tests and the stories of many runs. (Automake writes programs
 # into TESTS one by one, so that no variable takes them out again.)
-not_short = $(slow_tests) $(story_long) $(story_longest)
+not_short = $(slow_tests) $(unit_long) $(story_long) $(story_longest)
 only_short = tr -s ' ' '\n' | grep -vxF "$$(printf '%s\n' $(not_short))" | tr '\n' ' '
 
 check-short:
