@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
 #
 # Names and requests in, answers out. The JSON writer is an archive of its own, so that the
-# command line links it without the rest: the writer with its two forms, and the reader of msgpack.
+# command line links it without the rest: the writer with its two forms, and the readers of msgpack and HCL.
 # The DNS is one, too: it alone needs ldns.
 
 noinst_LTLIBRARIES += libkith_json.la
@@ -11,6 +11,10 @@ libkith_json_la_SOURCES = \
 	%D%/codec/calls.h \
 	%D%/codec/fields.c \
 	%D%/codec/fields.h \
+	%D%/codec/hcl_read.c \
+	%D%/codec/hcl_read.h \
+	%D%/codec/hcl_scan.c \
+	%D%/codec/hcl_scan.h \
 	%D%/codec/json.c \
 	%D%/codec/json.h \
 	%D%/codec/out.c \

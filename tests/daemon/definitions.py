@@ -18,6 +18,7 @@ import threading
 import traceback
 import urllib.parse
 
+import definition_files
 from interop import BUILD, PATIENCE_S, REGISTER, Daemon, until
 
 HERE = pathlib.Path(__file__).parent
@@ -313,11 +314,10 @@ def one_bad_file_changes_nothing(w):
     until(lambda: "service.added service=fixed" in w.kithd.log())
     rows = [('{"service": {"name": "z",}}', 2, "bad/z.json: line 1"),
             ("[]", 2, "not a JSON object"),
-            ({"service": {"name": "z", "port": "1"}}, 2, "z.json: z: Request decode failed: Port"),
+            ({"service": {"name": "z", "port": "1"}}, 2, "z.json: line 1: z: Request decode failed: Port"),
             ({"service": {"name": "good"}}, 2, "defined twice"),
             ({"service": {"name": "z", "check": {"args": ["true"], "interval": "1s"}}}, 2, "check.exec"),
             ({"check": {"name": "c", "ttl": "1s", "service_id": "none"}}, 2, "no service does"),
-            ('service {\n  name = "z"\n}\n', 2, "hcl2json"),
             ({"service": {"name": "fixed"}}, 6, "defined in kith.conf"),
             ({"service": {"name": "z", "address": "192.0.2.1"}}, 4, "--external"),
             ({"service": {"name": "z", "tags": ["t" * 8300]}}, 6, "z: tags and meta must fit"),
@@ -394,7 +394,7 @@ def an_import_refuses_a_repeated_check_id(w):
                                   (a, {"check": {**check, "service_id": "a"}}, ("same", "a")),
                                   ({"check": check}, {"check": check}, ("same", "a top-level check"))]:
         write_files(w, "twice", {"1.json": first, "2.json": second})
-        text = "twice/2.json: %s: check id 'same' is also used by %s in twice/1.json" % owners
+        text = "twice/2.json: line 1: %s: check id 'same' is also used by %s in twice/1.json" % owners
         assert text in (said := w.kith("register", "--file", "twice", code=2)), said
     assert "same" not in w.kithd.json("/v1/agent/checks")
 
@@ -479,6 +479,7 @@ CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          a_field_without_effect_is_named,
          several_blocks_of_one_map_are_refused,
          only_a_writer_reads_a_body,
+         *definition_files.CASES,
          a_large_import_replays_as_done]
 
 

@@ -50,4 +50,5 @@ dist_check_SCRIPTS += $(daemon_tests)
 EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/grpc_server.py \
 	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py %D%/recipes.py \
 	%D%/long_renewal.py %D%/shifted.py %D%/shifted_clock.c
+EXTRA_DIST += %D%/definition_files.py
 TESTS += $(daemon_tests)

@@ -41,7 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	kith_write_init(&writer, &kith_form_json, &body);
 	kith_write_map(&writer);
 	kith_write_key_map(&writer, "files");
-	kith_write_key(&writer, "a.json");
+	kith_write_key(&writer, "a");
 	kith_write_textn(&writer, (const char *)data, size);
 	kith_write_end(&writer);
 	kith_write_end(&writer);

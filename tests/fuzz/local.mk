@@ -123,6 +123,10 @@ tests_fuzz_fuzz_http_LDADD = libkith_httpclient.la libkith_rpcclient.la $(http_l
 tests_fuzz_fuzz_import_LDADD = $(tests_fuzz_fuzz_http_LDADD)
 EXTRA_DIST += %D%/fuzz_http.in %D%/fuzz_import.in
 
+fuzz_programs += %D%/fuzz_hcl
+tests_fuzz_fuzz_hcl_LDADD = libkith_json.la $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_hcl.in
+
 fuzz_programs += %D%/fuzz_environment
 tests_fuzz_fuzz_environment_LDADD = libkith_daemon.la libkith_files.la libkith_query.la libkith_json.la \
 	$(fuzz_ldadd)

@@ -58,9 +58,11 @@ doors_of() {
 	sim) echo 'kith/*.h' core/node/share.h core/node/node.h ;;
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.
 	client) echo kith/client.h query/codec/buf.h query/codec/out.h query/codec/tree.h ;;
+	# hcl_read.h: the command does not send an HCL file that only configures Consul's agent.
 	cli)
 		echo kith/trust.h 'query/codec/json*.h' query/codec/buf.h query/codec/calls.h \
-			query/codec/fields.h query/codec/out.h query/codec/tree.h
+			query/codec/fields.h query/codec/out.h query/codec/tree.h \
+			query/codec/hcl_read.h
 		;;
 	esac
 }

@@ -9,6 +9,7 @@ unit_tests += \
 	%D%/query/codec/test_query_apart \
 	%D%/query/codec/test_query_buf \
 	%D%/query/codec/test_query_expr \
+	%D%/query/codec/test_query_hcl \
 	%D%/query/codec/test_query_json \
 	%D%/query/codec/test_query_out \
 	%D%/query/codec/test_query_pattern \
@@ -59,6 +60,7 @@ tests_unit_query_services_test_query_ranked_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_expr_LDADD = $(query_ldadd)
 tests_unit_query_state_test_query_filter_LDADD = $(query_ldadd)
 tests_unit_query_calls_test_query_join_LDADD = $(query_ldadd)
+tests_unit_query_codec_test_query_hcl_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_json_LDADD = $(query_ldadd)
 tests_unit_query_state_test_query_metrics_LDADD = $(query_ldadd)
 tests_unit_query_front_serf_test_query_monitor_LDADD = $(query_ldadd)

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/rpc/import.h"
 
+#include "base/mem.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/rpc/change.h"
 #include "query/codec/fields.h"
+#include "query/codec/hcl_read.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -31,38 +33,60 @@ static bool has_suffix(const char *name, const char *suffix)
 	return len > suffix_len && strcasecmp(name + len - suffix_len, suffix) == 0;
 }
 
-/* Returns true if a line starts with a block or list of services or checks. */
-static bool has_hcl_definition(const char *text)
+static bool is_definition_key(struct kith_bytes key)
 {
-	for (const char *p = text; *p != '\0'; p += strcspn(p, "\n")) {
-		p += strspn(p, " \t\r\n\"");
-		if (strncmp(p, "service", strlen("service")) == 0)
-			p += strlen("service");
-		else if (strncmp(p, "check", strlen("check")) == 0)
-			p += strlen("check");
-		else
-			continue;
-		p += strspn(p, "s\" \t");
-		if (*p == '{' || *p == '=')
+	static const char *const keys[] = {"service", "services", "check", "checks"};
+
+	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+		if (key.len == strlen(keys[i]) &&
+		    strncasecmp((const char *)key.p, keys[i], key.len) == 0)
 			return true;
-	}
 	return false;
 }
 
-/* No HCL file starts with a bracket. */
-static bool starts_as_json(const char *text)
+/* Returns true for valid HCL without services and checks. kithd reports what is invalid. */
+static bool is_other_hcl(struct kith_bytes text)
 {
-	const char first = text[strspn(text, " \t\r\n\xef\xbb\xbf")]; /* with a byte order mark */
+	const struct kith_tree_limits limits = {KITH_RPC_BODY_MAX, KITH_DEFINITION_FILE_TOKENS,
+						KITH_RPC_DEPTH_MAX};
+	struct kith_tree *tree = kith_tree_new(&kith_alloc_libc);
+	struct kith_value_walk walk = {0};
+	struct kith_value value;
+	struct kith_bytes key;
+	struct kith_writer w;
+	struct kith_buf buf;
+	char why[SHOWN_SIZE];
+	bool is_other;
 
-	return first == '{' || first == '[';
+	if (tree == NULL)
+		return false;
+	kith_buf_init(&buf, &kith_alloc_libc, limits.len);
+	kith_write_init(&w, &kith_form_msgpack, &buf);
+	kith_tree_start(tree, &limits);
+	is_other = kith_hcl_read(text, &w, NULL, why, sizeof(why)) == 0 && kith_write_done(&w) &&
+		   kith_tree_feed(tree, buf.p, buf.len) == 1;
+	if (is_other)
+		walk = kith_value_walk(kith_tree_root(tree));
+	while (is_other && kith_value_pair(&walk, &key, &value))
+		is_other = !is_definition_key(key);
+	kith_tree_free(&tree);
+	kith_buf_fini(&buf);
+	return is_other;
 }
 
-static enum kith_exit refuse_hcl(struct kith_cli *c, const char *path)
+/* Returns the first line that is not UTF-8, or 0. */
+static unsigned find_bad_line(const char *text, size_t len)
 {
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-			     "write it as JSON with the same keys, or convert it with hcl2json; "
-			     "then: kith register --file FILE",
-			     "%s is in HCL, and only JSON can be read", path);
+	unsigned line = 1;
+	uint32_t character;
+
+	for (size_t at = 0, n; at < len; at += n) {
+		n = kith_text_character(text + at, len - at, &character);
+		if (n == 0)
+			return line;
+		line += character == '\n';
+	}
+	return 0;
 }
 
 static enum kith_exit refuse_unreadable(struct kith_cli *c, const char *path, int error)
@@ -85,18 +109,18 @@ static enum kith_exit load(struct reader *r, const char *path)
 	return error != 0 ? refuse_unreadable(r->c, path, error) : KITH_EXIT_YES;
 }
 
-/* A directory of Consul usually holds its agent's settings in HCL, which do no harm. */
-static enum kith_exit add_file(struct reader *r, const char *path, bool is_in_directory)
+/* A directory of Consul usually holds its agent's settings in HCL. They are not sent, because they
+ * hold its keys, and an older kithd would refuse them. */
+static enum kith_exit add_file(struct reader *r, const char *path)
 {
 	const enum kith_exit got = load(r, path);
 	char shown[SHOWN_SIZE];
+	unsigned bad_line;
 
 	if (got != KITH_EXIT_YES)
 		return got;
-	if (has_suffix(path, ".hcl") ? !is_in_directory || has_hcl_definition(r->text)
-				     : !starts_as_json(r->text) && has_hcl_definition(r->text))
-		return refuse_hcl(r->c, path);
-	if (has_suffix(path, ".hcl")) {
+	if (has_suffix(path, ".hcl") && r->len <= CONTENT_MAX &&
+	    is_other_hcl((struct kith_bytes){(const uint8_t *)r->text, r->len})) {
 		kith_cli_say(r->c, "skipped %s: it defines no service and no check",
 			     kith_clean(path, shown, sizeof(shown)));
 		return KITH_EXIT_YES;
@@ -105,9 +129,10 @@ static enum kith_exit add_file(struct reader *r, const char *path, bool is_in_di
 	if (r->total_len > CONTENT_MAX)
 		return kith_cli_fail(r->c, KITH_EXIT_USAGE, "usage", "register them in parts",
 				     "%s: the files exceed 512 KiB together", path);
-	if (r->len > 0 && !kith_text_is_valid(r->text, r->len))
+	bad_line = find_bad_line(r->text, r->len);
+	if (bad_line > 0)
 		return kith_cli_fail(r->c, KITH_EXIT_USAGE, "usage", "save it as UTF-8",
-				     "%s is not UTF-8 text", path);
+				     "%s: line %u is not UTF-8 text", path, bad_line);
 	kith_write_key(r->w, path);
 	kith_write_textn(r->w, r->text, r->len);
 	r->file_count++;
@@ -142,7 +167,7 @@ static enum kith_exit add_directory(struct reader *r, const char *path)
 		(void)snprintf(file, sizeof(file), "%s%s%s", path, slash, entries[i]->d_name);
 		free(entries[i]);
 		if (got == KITH_EXIT_YES && !is_directory(file))
-			got = add_file(r, file, true);
+			got = add_file(r, file);
 	}
 	free((void *)entries);
 	return got;
@@ -150,7 +175,7 @@ static enum kith_exit add_directory(struct reader *r, const char *path)
 
 static enum kith_exit add_path(struct reader *r, const char *path)
 {
-	return is_directory(path) ? add_directory(r, path) : add_file(r, path, false);
+	return is_directory(path) ? add_directory(r, path) : add_file(r, path);
 }
 
 static enum kith_exit write_files(struct kith_cli *c, const struct kith_args *a,
@@ -171,9 +196,10 @@ static enum kith_exit write_files(struct kith_cli *c, const struct kith_args *a,
 	kith_write_end(w);
 	free(r.text);
 	if (got == KITH_EXIT_YES && r.file_count == 0)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--file: %s has no file named *.json",
-				     kith_args_get(a, "file"));
+		return kith_cli_fail(
+			c, KITH_EXIT_USAGE, "usage", NULL,
+			"--file: %s has no *.hcl or *.json file with a service or check",
+			kith_args_get(a, "file"));
 	return got;
 }
 
@@ -238,9 +264,7 @@ enum kith_exit kith_import_refuse_path(struct kith_cli *c, const char *name)
 	struct kith_text t;
 	struct stat st;
 
-	if (has_suffix(name, ".hcl"))
-		return refuse_hcl(c, name);
-	if (!has_suffix(name, ".json") &&
+	if (!has_suffix(name, ".json") && !has_suffix(name, ".hcl") &&
 	    !((strchr(name, '/') != NULL || has_suffix(name, ".d")) && stat(name, &st) == 0))
 		return KITH_EXIT_YES;
 	kith_text_init(&t, hint, sizeof(hint));

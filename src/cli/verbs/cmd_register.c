@@ -12,7 +12,7 @@
 enum { TEXT_MAX_LEN = 512 };
 
 static const struct kith_flag kith_register_flags[] = {
-	{"file", 0, "PATH", "a Consul JSON file, or a directory of them; repeatable"},
+	{"file", 0, "PATH", "a Consul HCL or JSON file, or a directory; repeatable"},
 	{"port", 'P', "N|NAME=N", "the service's port, or an additional named port; repeatable"},
 	{"external", 0, NULL, "it runs no kithd; the hosts that check it vote on its health"},
 	KITH_DEFINE_FLAGS

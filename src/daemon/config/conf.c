@@ -228,8 +228,8 @@ static void warn_of_dangling_link(struct kith_conf_load *l, const char *missing)
 				"remove the link", (int)len, target);
 }
 
-static const char import_cure[] = "write a [service.NAME] section in a .conf file, or register it as "
-				  "JSON: kith register --file FILE";
+static const char import_cure[] = "write a [service.NAME] section in a .conf file, or register "
+				  "it: kith register --file FILE";
 
 static bool is_consul_text(const char *text, size_t len)
 {

@@ -263,7 +263,7 @@ void kith_services_import(struct kith_request *r)
 		r->s->host.import(r);
 	else
 		kith_reply_refuse(r, KITH_CALL_NOT_OFFERED,
-				  "this kithd was built without HTTP, and so cannot read JSON",
+				  "this kithd was built without HTTP, and so cannot read definition files",
 				  "use the flags that kith help register lists");
 }
 

@@ -75,7 +75,7 @@ const struct kith_call kith_calls[] = {
 	    ARGS(NEED("name", TEXT), KITH_SERVICE_FIELDS(KITH_FIELD_ARG) MAY_SHOWN("health", TEXT),
 		 MAY("note", TEXT), MAY("checks", MAPS), MAY("session", BOOL))),
 	ROW("import", CHANGE, kith_services_import, ARGS(NEED_SHOWN("files", TEXT_MAP)),
-	    HTTP(POST, "/import", "registers the services and checks of Consul's JSON files")),
+	    HTTP(POST, "/import", "registers the services and checks of Consul's HCL or JSON files")),
 	ROW("deregister", CHANGE, kith_services_deregister, OPEN_TO(APP), ARGS(NEED("id", TEXT)),
 	    HTTP(DELETE, "/services/:id", "deregisters a local service")),
 	ROW("check", CHANGE, kith_services_check, OPEN_TO(APP), .is_frequent = true,

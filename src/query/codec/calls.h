@@ -183,7 +183,7 @@
  *	else's, there are 512, or this host is leaving
  *
  * kith.import       {"files":{name: its text}}
- *	Registers the services and checks of Consul's JSON definition files: all, or after an error none.
+ *	Registers the services and checks of Consul's HCL or JSON files: all, or after an error none.
  *	"imported": [{"name","id" ("" for the checks of the host),"change","ignored": field names}]
  *	"skipped": names of top-level keys that define neither; "kept" as above
  *	error usage: a file is invalid; and those of kith.register

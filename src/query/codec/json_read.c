@@ -146,3 +146,23 @@ int kith_json_read(struct kith_bytes text, struct kith_writer *w, char *why, siz
 	json_decref(v);
 	return 0;
 }
+
+/* Jansson keeps the order of the text, but no positions. */
+void kith_json_lines(struct kith_bytes text, struct kith_buf *lines)
+{
+	bool is_due = true; /* a key or value may come next */
+	uint32_t line = 1;
+
+	for (size_t i = 0; i < text.len; i++) {
+		const uint8_t c = text.p[i];
+
+		line += c == '\n';
+		if (c <= ' ' || c >= 0x80) /* a blank, or the byte order mark */
+			continue;
+		if (is_due && c != '}' && c != ']')
+			kith_buf_add(lines, &line, sizeof(line));
+		is_due = strchr("{[:,", c) != NULL;
+		while (c == '"' && text.p[++i] != '"')
+			i += text.p[i] == '\\';
+	}
+}

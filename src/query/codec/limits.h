@@ -57,6 +57,7 @@ enum {
 	KITH_HTTP_TURN_BYTES = 1 << 20,
 
 	/* --- commands --- */
+	KITH_DEFINITION_FILE_TOKENS = 65536, /* keys and values of one file: 128 for each service */
 	KITH_RPC_JOIN_TEXTS = 64,       /* as many as the node takes seeds */
 	KITH_RPC_JOIN_ADDRS = 8,        /* addresses tried of one name */
 	KITH_RPC_TAGS_MAX = 128,        /* pairs; 512 bytes of tags hold fewer */

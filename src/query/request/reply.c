@@ -3,6 +3,8 @@
 #include "base/time.h"
 #include "query/codec/when.h"
 
+#include <stdio.h>
+
 enum { STATUS_OK = 200 };
 
 static const struct {
@@ -76,6 +78,12 @@ void kith_reply_end(struct kith_request *r)
 void kith_reply_refuse(struct kith_request *r, enum kith_call_error code, const char *message,
 		       const char *hint)
 {
+	char placed[1024];
+
+	if (r->place != NULL) {
+		(void)snprintf(placed, sizeof(placed), "%s%s", r->place, message);
+		message = placed;
+	}
 	if (r->front->refuse != NULL) {
 		r->front->refuse(r, message);
 		return;

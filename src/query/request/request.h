@@ -40,6 +40,7 @@ struct kith_request {
 	uint64_t seq;		/* of the connection */
 	uint64_t index;		/* of what is asked for; 0: the daemon's last one */
 	struct kith_value args; /* a map, or nil; borrowed until the handler returns */
+	const char *place;	/* borrowed; "FILE: line N: ", which begins a refusal, or NULL */
 
 	struct kith_writer w; /* open between the begin and the end of the reply */
 	bool has_envelope;

@@ -79,7 +79,7 @@ static void write_addrs(struct kith_writer *w, struct kith_bytes address)
 }
 
 const char *kith_consul_place_write(struct kith_writer *w, const struct kith_offers *offers,
-				    const struct kith_consul_place *place)
+				    const struct kith_consul_place *place, struct kith_value *wrong)
 {
 	struct kith_value_walk walk = kith_value_walk(place->tagged);
 	struct kith_value entry;
@@ -93,8 +93,10 @@ const char *kith_consul_place_write(struct kith_writer *w, const struct kith_off
 	while (kith_value_pair(&walk, &t.name, &entry)) {
 		const char *problem = read_tagged(offers, place, entry, &t);
 
-		if (problem != NULL)
+		if (problem != NULL) {
+			*wrong = entry;
 			return problem;
+		}
 		if (!is_named_port(&t))
 			continue;
 		kith_write_keyn(w, (const char *)t.name.p, t.name.len);

@@ -21,9 +21,11 @@ struct kith_consul_place {
 	bool has_tag_override;
 };
 
-/* Writes "addrs" and "ports" of kith.register. Returns NULL, or the reason for a refusal. */
+/* Writes "addrs" and "ports" of kith.register. Returns NULL, or the reason for a refusal. If a
+ * tagged address caused it, *wrong is that address. */
 const char *kith_consul_place_write(struct kith_writer *w, const struct kith_offers *offers,
-				    const struct kith_consul_place *place);
+				    const struct kith_consul_place *place,
+				    struct kith_value *wrong);
 /* Completes the definition that was read from those arguments. Returns false if the
  * tagged addresses do not fit. */
 bool kith_consul_place_apply(struct kith_definition *d, const struct kith_offers *offers,

@@ -28,7 +28,8 @@ static bool write_weight(struct reading *g, struct kith_value body)
 	    !take_number(g, weights, "Warning", &warning))
 		return false;
 	if (passing == 0)
-		return refuse(g, STATUS_BAD, "Invalid Weights: Passing must be greater than 0", "", "");
+		return refuse(blame(g, weights, "Passing"), STATUS_BAD, "Invalid Weights: ",
+			      "Passing must be greater than 0", "");
 	kith_write_key_u64(&g->w, "weight", passing);
 	if (kith_consul_is_set(weights))
 		kith_write_key_u64(&g->w, "warning_weight", warning);
@@ -73,7 +74,8 @@ static bool write_said(struct reading *g, struct kith_value service, struct kith
 	write_meta(g, service);
 	g->place.has_tag_override = is_set(service, "EnableTagOverride");
 	g->place.tagged = kith_consul_get(service, "TaggedAddresses");
-	problem = kith_consul_place_write(&g->w, g->offers, &g->place);
+	(void)blame(g, place, "Address");
+	problem = kith_consul_place_write(&g->w, g->offers, &g->place, &g->no->value);
 	if (problem != NULL)
 		return refuse(g, STATUS_BAD, problem, "", "");
 	return write_weight(g, service) && kith_consul_review(g, KITH_CONSUL_SERVICE, service, g->ignored);
@@ -155,6 +157,7 @@ struct judged {
 static void judged_init(struct judged *j, struct kith_consul_refusal *no)
 {
 	*j = (struct judged){.g.no = no};
+	no->value = (struct kith_value){0};
 	kith_buf_init(&j->buf, &kith_alloc_libc, MAP_MAX);
 	kith_write_init(&j->g.w, &kith_form_msgpack, &j->buf);
 }
@@ -192,13 +195,20 @@ static bool read_with(write_fn write, struct kith_value body, const struct kith_
 	j.g.offers = offers;
 	is_good = write(&j.g, body) && parse(&j);
 	if (is_good && (kith_call_check(call, kith_tree_root(j.tree), why, sizeof(why)) != 0 ||
-			kith_definition_read(kith_tree_root(j.tree), d, why, sizeof(why)) != 0))
+			kith_definition_read(kith_tree_root(j.tree), d, why, sizeof(why)) != 0)) {
+		if (strstr(why, "' of a check ") != NULL)
+			kith_consul_blame_checks(&j.g, body,
+						 kith_value_get(kith_tree_root(j.tree), "checks"));
+		else
+			kith_consul_blame_argument(&j.g, KITH_CONSUL_SERVICE, body, why);
 		is_good = refuse(&j.g, STATUS_BAD, "Invalid service: ", why, "");
+	}
 	if (is_good)
 		memcpy(d->ignored, j.g.ignored, sizeof(d->ignored));
 	if (is_good && !kith_consul_place_apply(d, offers, &j.g.place))
-		is_good = refuse(&j.g, STATUS_BAD, "Invalid service: the meta and the tagged addresses ",
-				 "are too large together; shorten them", "");
+		is_good = refuse(blame(&j.g, body, "TaggedAddresses"), STATUS_BAD, "Invalid service: ",
+				 "the meta and the tagged addresses are too large together; ",
+				 "shorten them");
 	judged_fini(&j);
 	return is_good;
 }
@@ -228,11 +238,14 @@ bool kith_consul_read_check(struct kith_value body, struct kith_check *check,
 	if (is_good && name.len == 0)
 		is_good = refuse(&j.g, STATUS_BAD, "Missing check name", "", "");
 	if (is_good && (id.len > KITH_SERVICE_ID_MAX || !kith_text_is_line(id.p, id.len)))
-		is_good = refuse(&j.g, STATUS_BAD, "Invalid check: ", "ServiceID is not a valid id", "");
+		is_good = refuse(blame(&j.g, body, "ServiceID"), STATUS_BAD, "Invalid check: ",
+				 "ServiceID is not a valid id", "");
 	/* Its name is its id, if it says none. */
 	is_good = is_good && kith_consul_translate_check(&j.g, body, "") && parse(&j);
-	if (is_good && kith_check_read(kith_tree_root(j.tree), check, why, sizeof(why)) != 0)
+	if (is_good && kith_check_read(kith_tree_root(j.tree), check, why, sizeof(why)) != 0) {
+		kith_consul_blame_argument(&j.g, KITH_CONSUL_CHECK, body, why);
 		is_good = refuse(&j.g, STATUS_BAD, "Invalid check: ", why, "");
+	}
 	if (is_good) {
 		if (check->id[0] == '\0')
 			memcpy(check->id, check->name, sizeof(check->name));

@@ -18,6 +18,7 @@
 struct kith_consul_refusal {
 	unsigned status;
 	char text[320];
+	struct kith_value value; /* the part of the body that is wrong; without tree if unknown */
 };
 
 /* `offers` recognises this host's addresses. Returns false if the body is refused. */

@@ -41,6 +41,12 @@ enum kith_consul_object {
  * change the result of a check, and a value of the wrong type. */
 bool kith_consul_review(struct reading *g, enum kith_consul_object object, struct kith_value map,
 			char ignored[KITH_IGNORED_MAX + 1]);
+/* Blames the field that became the argument which `why` quotes. kith's own readers write `why`. */
+void kith_consul_blame_argument(struct reading *g, enum kith_consul_object object,
+				struct kith_value map, const char *why);
+/* The same for the first of a service's checks that is invalid in the list `translated`. */
+void kith_consul_blame_checks(struct reading *g, struct kith_value service,
+			      struct kith_value translated);
 /* Writes a map. The check gets `default_id` if it has none. */
 bool kith_consul_translate_check(struct reading *g, struct kith_value check,
 				 const char *default_id);
@@ -63,6 +69,16 @@ static inline bool refuse(struct reading *g, unsigned status, const char *a, con
 	return false;
 }
 
+/* Marks a field, if it is there, as the cause of the refusal that follows. Returns g. */
+static inline struct reading *blame(struct reading *g, struct kith_value map, const char *key)
+{
+	const struct kith_value v = kith_consul_get(map, key);
+
+	if (v.tree != NULL)
+		g->no->value = v;
+	return g;
+}
+
 static inline bool is_set(struct kith_value map, const char *key)
 {
 	return kith_consul_is_set(kith_consul_get(map, key));
@@ -76,7 +92,8 @@ static inline bool take_text(struct reading *g, struct kith_value map, const cha
 
 	*out = (struct kith_bytes){(const uint8_t *)"", 0};
 	return kith_value_is(v, KITH_TREE_NIL) || kith_value_text(v, out) ||
-	       refuse(g, STATUS_BAD, "Request decode failed: ", key, " is not a string");
+	       refuse(blame(g, map, key), STATUS_BAD, "Request decode failed: ", key,
+		      " is not a string");
 }
 
 static inline bool take_number(struct reading *g, struct kith_value map, const char *key,
@@ -92,7 +109,7 @@ static inline bool take_number(struct reading *g, struct kith_value map, const c
 		(void)snprintf(problem, sizeof(problem),
 			       " is not a number but the string \"%.*s\": write it without quotes",
 			       text.len < 32 ? (int)text.len : 32, (const char *)text.p);
-	return refuse(g, STATUS_BAD, "Request decode failed: ", key, problem);
+	return refuse(blame(g, map, key), STATUS_BAD, "Request decode failed: ", key, problem);
 }
 
 /* Refuses a value that is set but is not the expected object or list. Skipping it could lose a
@@ -101,8 +118,8 @@ static inline bool check_type(struct reading *g, struct kith_value map, const ch
 			      enum kith_tree_type type)
 {
 	return !is_set(map, key) || kith_value_is(kith_consul_get(map, key), type) ||
-	       refuse(g, STATUS_BAD, "Request decode failed: ", key,
-		      type == KITH_TREE_MAP ? " is not an object: write it as {...}"
+	       refuse(blame(g, map, key), STATUS_BAD, "Request decode failed: ", key,
+		      type == KITH_TREE_MAP ? " is not an object: write it as {...}, and only once"
 					    : " is not a list: write it as [...]");
 }
 

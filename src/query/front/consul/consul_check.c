@@ -26,8 +26,9 @@ static bool take_ms(struct reading *g, struct kith_value map, const char *key, u
 		us = (kith_us)(ns / 1000);
 	else if (kith_consul_is_set(v) &&
 		 !(kith_value_text(v, &text) && kith_consul_duration(text, &us)))
-		return refuse(g, STATUS_BAD, "Request decode failed: time: invalid duration in ",
-			      key, "");
+		return refuse(blame(g, map, key), STATUS_BAD,
+			      "Request decode failed: time: invalid duration in ", key,
+			      "; write it like \"10s\" or \"1m30s\"");
 	*out = (uint64_t)us / 1000 + (us % 1000 != 0);
 	return true;
 }
@@ -66,14 +67,15 @@ static bool write_headers(struct reading *g, struct kith_value check)
 
 		if (!kith_value_is(values, KITH_TREE_ARRAY) &&
 		    !kith_value_is(values, KITH_TREE_NIL))
-			return refuse(g, STATUS_BAD, "a value in Header is not a list: use [...]",
-				      "", "");
+			return refuse(blame(g, check, "Header"), STATUS_BAD,
+				      "a value in Header is not a list: use [...]", "", "");
 		while (kith_value_next(&walk, &value)) {
 			char line[KITH_CHECK_HEADERS_MAX + 1];
 			struct kith_text t;
 
 			if (!kith_value_text(value, &text))
-				return refuse(g, STATUS_BAD, "Request decode failed: Header",
+				return refuse(blame(g, check, "Header"), STATUS_BAD,
+					      "Request decode failed: Header",
 					      " is not a map of lists of strings", "");
 			kith_text_init(&t, line, sizeof(line));
 			kith_text_mem(&t, (const char *)name.p, name.len);
@@ -165,14 +167,14 @@ static bool write_kind(struct reading *g, struct kith_value check, const struct 
 	if (!take_ms(g, check, "TTL", &ttl_ms) || !take_ms(g, check, "Interval", &interval_ms))
 		return false;
 	if (kind != NULL && ttl_ms > 0)
-		return refuse(g, STATUS_BAD,
+		return refuse(blame(g, check, "TTL"), STATUS_BAD,
 			      "Invalid check: ", "Interval and TTL cannot both be specified", "");
 	if (kind != NULL && interval_ms == 0)
-		return refuse(g, STATUS_BAD, "Invalid check: ",
+		return refuse(blame(g, check, "Interval"), STATUS_BAD, "Invalid check: ",
 			      "Interval must be > 0 for Script, HTTP, H2PING, or TCP checks", "");
 	if (kind == NULL && ttl_ms == 0)
-		return refuse(g, STATUS_BAD, "Invalid check: TTL must be > 0 for TTL checks", "",
-			      "");
+		return refuse(blame(g, check, "TTL"), STATUS_BAD,
+			      "Invalid check: TTL must be > 0 for TTL checks", "", "");
 	kith_write_key_text(&g->w, "kind", kind != NULL ? kind->name : "ttl");
 	kith_write_key_u64(&g->w, "interval_ms", kind != NULL ? interval_ms : ttl_ms);
 	return kind == NULL || write_target(g, check, kind);
@@ -182,8 +184,8 @@ static bool take_status(struct reading *g, struct kith_value check, enum kith_se
 {
 	return !is_set(check, "Status") ||
 	       kith_value_health(kith_consul_get(check, "Status"), out) ||
-	       refuse(g, STATUS_BAD, "Status for checks must 'passing', 'warning', 'critical'", "",
-		      "");
+	       refuse(blame(g, check, "Status"), STATUS_BAD,
+		      "Status for checks must 'passing', 'warning', 'critical'", "", "");
 }
 
 /* Consul waits at least a minute before it deregisters, too. */
@@ -233,6 +235,7 @@ bool kith_consul_translate_check(struct reading *g, struct kith_value check, con
 	char ignored[KITH_IGNORED_MAX + 1] = "";
 	const struct kind *kind = kind_of(check, ignored);
 
+	g->no->value = check;
 	kith_write_map(&g->w);
 	if (!kith_consul_review(g, KITH_CONSUL_CHECK, check, ignored) ||
 	    !write_kind(g, check, kind) || !take_status(g, check, &initial) ||
@@ -314,6 +317,25 @@ bool kith_consul_translate_checks(struct reading *g, struct kith_value service,
 	}
 	kith_write_end(&g->w);
 	return true;
+}
+
+void kith_consul_blame_checks(struct reading *g, struct kith_value service,
+			      struct kith_value translated)
+{
+	struct kith_value_walk results = kith_value_walk(translated);
+	struct kith_value check, result;
+	struct kith_check read;
+	struct walk walk;
+	char why[160];
+
+	if (!begin_walk(g, service, &walk))
+		return;
+	while (next_check(&walk, &check) && kith_value_next(&results, &result)) {
+		if (kith_check_read(result, &read, why, sizeof(why)) != 0) {
+			kith_consul_blame_argument(g, KITH_CONSUL_CHECK, check, why);
+			return;
+		}
+	}
 }
 
 bool kith_consul_translate_health(struct reading *g, struct kith_value body)

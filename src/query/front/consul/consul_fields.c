@@ -20,6 +20,7 @@ struct field {
 	enum support support;
 	enum type type;
 	const char *preset; /* a text that is the same as none */
+	const char *arg;    /* its argument of kith.register, if that has another name */
 };
 
 #define FIELD(name_, support_, ...)                                                                \
@@ -34,10 +35,10 @@ static const struct field service_fields[] = {
 	FIELD("Tags", HONOURED, ANY),
 	FIELD("Meta", HONOURED, ANY),
 	FIELD("Port", HONOURED, ANY),
-	FIELD("Address", HONOURED, TEXT),
-	FIELD("TaggedAddresses", HONOURED, ANY),
-	FIELD("Weights", HONOURED, ANY),
-	FIELD("Check", HONOURED, ANY),
+	FIELD("Address", HONOURED, TEXT, .arg = "addrs"),
+	FIELD("TaggedAddresses", HONOURED, ANY, .arg = "ports"),
+	FIELD("Weights", HONOURED, ANY, .arg = "weight"),
+	FIELD("Check", HONOURED, ANY, .arg = "checks"),
 	FIELD("Checks", HONOURED, ANY),
 	FIELD("EnableTagOverride", HARMLESS, ANY),
 	FIELD("Token", HARMLESS, ANY),
@@ -65,27 +66,27 @@ static const struct field weights_fields[] = {
 
 static const struct field check_fields[] = {
 	FIELD("ID", HONOURED, TEXT),
-	FIELD("CheckID", HONOURED, TEXT),
+	FIELD("CheckID", HONOURED, TEXT, .arg = "id"),
 	FIELD("Name", HONOURED, TEXT),
 	FIELD("Notes", HONOURED, ANY),
 	FIELD("ServiceID", HONOURED, TEXT),
 	FIELD("Status", HONOURED, TEXT),
-	FIELD("Interval", HONOURED, ANY),
-	FIELD("Timeout", HONOURED, ANY),
-	FIELD("TTL", HONOURED, ANY),
-	FIELD("HTTP", HONOURED, TEXT),
+	FIELD("Interval", HONOURED, ANY, .arg = "interval_ms"),
+	FIELD("Timeout", HONOURED, ANY, .arg = "timeout_ms"),
+	FIELD("TTL", HONOURED, ANY, .arg = "interval_ms"),
+	FIELD("HTTP", HONOURED, TEXT, .arg = "target"),
 	FIELD("Method", HONOURED, TEXT),
-	FIELD("Header", HONOURED, ANY),
+	FIELD("Header", HONOURED, ANY, .arg = "headers"),
 	FIELD("Body", HONOURED, TEXT),
 	FIELD("DisableRedirects", HONOURED, SWITCH),
-	FIELD("TCP", HONOURED, TEXT),
+	FIELD("TCP", HONOURED, TEXT, .arg = "target"),
 	FIELD("TCPUseTLS", HONOURED, SWITCH),
-	FIELD("GRPC", HONOURED, TEXT),
+	FIELD("GRPC", HONOURED, TEXT, .arg = "target"),
 	FIELD("GRPCUseTLS", HONOURED, SWITCH),
-	FIELD("TLSServerName", HONOURED, TEXT),
+	FIELD("TLSServerName", HONOURED, TEXT, .arg = "tls_name"),
 	FIELD("TLSSkipVerify", HONOURED, SWITCH),
-	FIELD("SuccessBeforePassing", HONOURED, NUMBER),
-	FIELD("FailuresBeforeCritical", HONOURED, NUMBER),
+	FIELD("SuccessBeforePassing", HONOURED, NUMBER, .arg = "passes"),
+	FIELD("FailuresBeforeCritical", HONOURED, NUMBER, .arg = "failures"),
 	FIELD("DeregisterCriticalServiceAfter", HONOURED, ANY),
 	FIELD("OutputMaxSize", HARMLESS, ANY),
 	FIELD("Shell", HARMLESS, ANY),
@@ -167,7 +168,8 @@ static bool has_type(struct reading *g, const struct field *f, struct kith_value
 	if (f->type == NUMBER)
 		return take_number(g, map, f->name, &number);
 	return f->type != SWITCH || kith_value_bool(kith_consul_get(map, f->name), &is_on) ||
-	       refuse(g, STATUS_BAD, "Request decode failed: ", f->name, " is not true or false");
+	       refuse(blame(g, map, f->name), STATUS_BAD, "Request decode failed: ", f->name,
+		      " is not true or false");
 }
 
 static bool is_preset(const struct field *f, struct kith_value value)
@@ -194,15 +196,36 @@ bool kith_consul_review(struct reading *g, enum kith_consul_object object, struc
 			kith_ignored_add(ignored, f != NULL ? kith_bytes_of(f->name) : key);
 		else if (f->support == SCRIPT)
 			return refuse(
-				g, STATUS_ERROR,
+				blame(g, map, f->name), STATUS_ERROR,
 				"Scripts are disabled on this agent from remote calls; ",
 				"configure check.exec in the [service.NAME] section of kith.conf, ",
 				"with exec = yes in [checks]");
 		else if (f->support == REFUSED)
-			return refuse(g, STATUS_BAD, "Invalid check: ", f->name,
+			return refuse(blame(g, map, f->name), STATUS_BAD,
+				      "Invalid check: ", f->name,
 				      " is not supported; use TTL, TCP, HTTP or GRPC");
 		else if (!has_type(g, f, map))
 			return false;
 	}
 	return true;
+}
+
+void kith_consul_blame_argument(struct reading *g, enum kith_consul_object object,
+				struct kith_value map, const char *why)
+{
+	const char *quote = strchr(why, '\'');
+	struct kith_value_walk walk = kith_value_walk(map);
+	struct kith_bytes key, arg = kith_bytes_of(quote != NULL ? quote + 1 : "");
+	struct kith_value value;
+
+	arg.len = strcspn((const char *)arg.p, "'");
+	g->no->value = map;
+	while (kith_value_pair(&walk, &key, &value)) {
+		const struct field *f = find(object, key);
+
+		if (f != NULL && kith_consul_is_set(value) &&
+		    (f->arg != NULL ? kith_bytes_are(arg, f->arg)
+				    : kith_consul_is_key(arg, f->name)))
+			g->no->value = value;
+	}
 }
