@@ -78,6 +78,8 @@ libkith_cli_la_SOURCES = \
 	%D%/rpc/define.h \
 	%D%/rpc/import.c \
 	%D%/rpc/import.h \
+	%D%/rpc/on_change.c \
+	%D%/rpc/on_change.h \
 	%D%/rpc/pages.c \
 	%D%/rpc/pages.h \
 	%D%/rpc/why.c \

@@ -227,6 +227,22 @@ run watch --plain
 check "tabs" grep -qx "8	2026-11-23T05:12:44.120Z	a-1	service	added	web	web-1	drained" "$tmp/out"
 check "without a word all are asked for" asked '"kinds" not in r["body"]'
 
+cat >"$tmp/follow.json" <<'FOLLOW'
+{"kith.services": [
+  {"body": {"v": 1, "ok": true, "index": 7, "services": [{"port": 80, "state": "alive", "note": ""}]}},
+  {"body": {"v": 1, "ok": true, "index": 8, "services": [{"port": 80, "state": "suspect", "note": "x"}]}},
+  {"body": {"v": 1, "ok": true, "index": 9, "services": [{"port": 81, "state": "alive", "note": ""}]}},
+  {"error": "denied", "body": {"v": 1, "ok": false}}],
+ "kith.changes": {"body": {"v": 1, "ok": true, "index": 99, "changes": []}}}
+FOLLOW
+fake "$tmp/follow.json"
+run services web --on-change "grep -o '\"port\":[0-9]*' | cut -d: -f2"
+check "--on-change runs for a new port, not for a note or a suspicion" test "$(xargs <"$tmp/out")" = '80 81'
+check "it waits from the index of its list, and so misses no change" grep -q '"from": 8' "$tmp/log"
+check "a refusal ends it" exits 6
+run services --on-change ''
+check "it needs a command" exits 2
+
 cat >"$tmp/wait.json" <<'WAIT'
 {"kith.services": [{"body": {"v": 1, "ok": true, "index": 7, "total": 1, "services": [], "next": null}},
    {"body": {"v": 1, "ok": true, "index": 8, "total": 2, "services": [], "next": null}}],

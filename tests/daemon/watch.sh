@@ -76,14 +76,38 @@ check "status names where its packets come from, and the cure" until_true knows_
 check "the log does" until_true logged a 'packets\.dropped from=127\.0\.0\.1 they="use an unknown cluster key, or are damaged"'
 stop d QUIT
 
-# ---- the end
+# ---- watchers that end
 
 # Who is gone holds no place in kithd.
 kill $watch_pid $watch_text_pid $watch_some_pid $watch_log_pid $later_pid
 few() { ask a stats rpc.connections --plain | grep -q '^rpc.connections	1$'; }
 check "watchers that are killed are noticed" until_true few
 
+# ---- services --on-change; its command notes the hosts, and fails while the file "refuse" exists
+
+ask a services 'no=filter' --on-change cat 2>"$tmp/follow.err"
+check "an invalid filter ends --on-change" test $? -eq 2
+"$kith" --socket "$tmp/a.sock" services web --on-change "test ! -e '$tmp/refuse' &&
+	grep -o '\"node\":\"[a-z]' | cut -c9 | xargs echo at >>'$tmp/runs'" 2>"$tmp/follow.err" &
+echo $! >"$tmp/follow.pid"
+ran() { [ "$(tr '\n' , <"$tmp/runs")" = "$1" ]; }
+check "the command runs at once, even with an empty list" until_true ran 'at,'
+ask c -q register web:80 --check-ttl 1h --check-initial passing
+check "and for a new instance" until_true ran 'at,at c,'
+ask c -q register other:80
+ask a -q wait 'service other>=1'
+ask c -q leave
+check "and when its host leaves, but not for another service" until_true ran 'at,at c,at,'
+
 stop a QUIT
 ask a wait 'members>=1' --for 100ms
 check "no kithd, no answer" test $? -eq 3
+
+check "--on-change waits for kithd" until_true grep -q 'waiting for kithd' "$tmp/follow.err"
+: >"$tmp/refuse"
+start a
+ask a -q register web:80
+check "it reports a command that fails" until_true grep -q 'failed with status 1' "$tmp/follow.err"
+rm "$tmp/refuse"
+check "and repeats it without a further change" until_true ran 'at,at c,at,at a,'
 done_testing

@@ -3,7 +3,7 @@
 #include "cli/verbs/verb.h"
 
 #include "base/text.h"
-#include "cli/rpc/pages.h"
+#include "cli/rpc/on_change.h"
 
 #include <errno.h>
 #include <string.h>
@@ -14,6 +14,7 @@ static const struct kith_flag kith_services_flags[] = {
 	{"near", 'N', NULL, "sort by estimated round-trip time, and show it"},
 	{"all", 'a', NULL, "include unusable instances: drained, critical, on failed hosts"},
 	{"checkers", 0, NULL, "list external services once for each host that checks them"},
+	{"on-change", 0, "COMMAND", "run this with the list, now and after each change"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -155,8 +156,11 @@ static enum kith_exit print_text(struct kith_cli *c, const struct kith_pages *p,
 static enum kith_exit kith_cmd_services(struct kith_cli *c, const struct kith_args *a)
 {
 	struct kith_pages p = {.all = NULL};
-	enum kith_exit got = kith_pages_fetch(c, a, &listing, &p);
+	enum kith_exit got;
 
+	if (kith_args_has(a, "on-change"))
+		return kith_on_change(c, a, &listing, kith_args_get(a, "on-change"));
+	got = kith_pages_fetch(c, a, &listing, &p);
 	if (got == KITH_EXIT_YES)
 		got = c->json ? kith_pages_print_json(c, &p, &listing)
 			      : print_text(c, &p, kith_args_has(a, "near"));
@@ -181,7 +185,8 @@ const struct kith_verb kith_verb_services = {
 		"critical, doubtful, or on a failed or left host. A FILTER is a name or a test:\n"
 		"  web  tag=v2  zone=a  'meta.env == prod'\n"
 		"-v adds all addresses, ids, ports, metadata and the origin of local services.\n"
-		"Exits with 1 if nothing matches.",
+		"Exits with 1 if nothing matches.\n"
+		"--on-change runs until Ctrl-C. Its shell command reads the list as JSON.",
 	.flags = kith_services_flags,
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_SERVICES,
