@@ -217,6 +217,8 @@ libkith_http_la_SOURCES = \
 	%D%/front/consul/consul_change.c \
 	%D%/front/consul/consul_check.c \
 	%D%/front/consul/consul_cluster.c \
+	%D%/front/consul/consul_external.c \
+	%D%/front/consul/consul_external.h \
 	%D%/front/consul/consul_fields.c \
 	%D%/front/consul/consul_filter.c \
 	%D%/front/consul/consul_filter.h \

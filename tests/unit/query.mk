@@ -87,6 +87,7 @@ if HAVE_HTTP
 unit_tests += \
 	%D%/query/front/consul/test_query_consul_catalog \
 	%D%/query/front/consul/test_query_consul_change \
+	%D%/query/front/consul/test_query_consul_external \
 	%D%/query/front/consul/test_query_consul_host \
 	%D%/query/front/consul/test_query_readiness \
 	%D%/query/front/consul/test_query_consul_shape \
@@ -99,6 +100,7 @@ unit_tests += \
 http_ldadd = libkith_httpclient.la $(http_libs) $(query_ldadd)
 tests_unit_query_front_consul_test_query_consul_catalog_LDADD = $(http_ldadd)
 tests_unit_query_front_consul_test_query_consul_change_LDADD = $(http_ldadd)
+tests_unit_query_front_consul_test_query_consul_external_LDADD = $(http_ldadd)
 tests_unit_query_front_consul_test_query_consul_host_LDADD = $(http_ldadd)
 tests_unit_query_front_consul_test_query_readiness_LDADD = $(http_ldadd)
 tests_unit_query_front_consul_test_query_consul_shape_LDADD = $(http_ldadd)

@@ -30,6 +30,16 @@ struct kith_owner {
 	uint32_t uid;
 };
 
+enum { KITH_CATALOG_CHECKS_BYTES = 1023 };
+
+/* The node and the checks of a service from Consul's catalog/register, which later requests amend. See
+ * query/front/consul/consul_external.c. All zero for other services. */
+struct kith_catalog_state {
+	char node_address[KITH_CHECK_HOST_MAX + 1];
+	char checks[KITH_CATALOG_CHECKS_BYTES + 1];
+	bool is_at_node; /* the service has no address of its own */
+};
+
 struct kith_definition {
 	char name[KITH_SERVICE_NAME_MAX + 1];
 	char id[KITH_SERVICE_ID_MAX + 1];
@@ -47,6 +57,7 @@ struct kith_definition {
 	bool is_at_host;
 	struct kith_owner owner; /* set by the caller of kith_offers_put() */
 	uint32_t client_pid;     /* likewise, for a session; 0: unknown */
+	struct kith_catalog_state catalog; /* likewise */
 
 	/* Registration state. kith_offers_put() sets it in its own copy; the functions below neither
 	 * parse, serialise nor compare it. */

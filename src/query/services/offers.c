@@ -239,6 +239,12 @@ static bool is_of_another(const struct kith_definition *old, const struct kith_d
 	       !kith_offer_is_resumed_by(old, d->client_pid);
 }
 
+static bool is_catalog_same(const struct kith_catalog_state *a, const struct kith_catalog_state *b)
+{
+	return strcmp(a->node_address, b->node_address) == 0 && strcmp(a->checks, b->checks) == 0 &&
+	       a->is_at_node == b->is_at_node;
+}
+
 int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_definition *d,
 		    enum kith_offer_origin origin, const void *session)
 {
@@ -264,7 +270,8 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 	if (wanted->is_at_host)
 		kith_offers_follow_addresses(o, now);
 	is_same = !is_new && old->origin == origin && old->session == session &&
-		  old->is_at_host == wanted->is_at_host && !is_takeover && kith_definition_is_same(old, d);
+		  old->is_at_host == wanted->is_at_host && !is_takeover &&
+		  kith_definition_is_same(old, d) && is_catalog_same(&old->catalog, &d->catalog);
 	rc = put(o, now, wanted);
 	if (rc != 0 || is_same)
 		return rc;

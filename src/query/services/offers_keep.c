@@ -63,6 +63,15 @@ static void write_found(const struct kith_offers *o, const char *service, struct
 	kith_write_end(w);
 }
 
+static void write_catalog(const struct kith_catalog_state *catalog, struct kith_writer *w)
+{
+	if (catalog->node_address[0] == '\0' && catalog->checks[0] == '\0')
+		return;
+	kith_write_key_text(w, "node_address", catalog->node_address);
+	kith_write_key_text(w, "catalog_checks", catalog->checks);
+	kith_write_key_bool(w, "at_node", catalog->is_at_node);
+}
+
 /* An entry is the arguments of kith.register, and "owner", "drained", "reason", "found"; without a name it
  * is of an id that is configured or whose session has ended, and without an id of the host, whose checks
  * have no other place. The entry of a session lies under the key "session", which older releases skip:
@@ -86,6 +95,7 @@ static void write_entry(const struct kith_offers *o, const struct kith_definitio
 		kith_definition_write_checks(w, o->host);
 	if (d->owner.is_app)
 		kith_write_key_u64(w, "owner", d->owner.uid);
+	write_catalog(&d->catalog, w);
 	if (offer == NULL && o->tags_len > 0) {
 		kith_write_key(w, "node_tags");
 		kith_write_bytes(w, o->tags, o->tags_len);
@@ -152,8 +162,11 @@ static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value m
 	uint64_t uid = 0;
 	char why[160];
 
-	if (kith_definition_read(map, &d, why, sizeof(why)) != 0)
+	if (kith_definition_read(map, &d, why, sizeof(why)) != 0 ||
+	    !copy_text(map, "node_address", d.catalog.node_address, KITH_CHECK_HOST_MAX) ||
+	    !copy_text(map, "catalog_checks", d.catalog.checks, KITH_CATALOG_CHECKS_BYTES))
 		return KITH_EMALFORMED;
+	(void)kith_value_bool(kith_value_get(map, "at_node"), &d.catalog.is_at_node);
 	d.owner.is_app = kith_value_u64(kith_value_get(map, "owner"), &uid);
 	d.owner.uid = (uint32_t)uid;
 	known = kith_offers_get(o, d.id);

@@ -78,7 +78,7 @@ static bool write_said(struct reading *g, struct kith_value service, struct kith
 	problem = kith_consul_place_write(&g->w, g->offers, &g->place, &g->no->value);
 	if (problem != NULL)
 		return refuse(g, STATUS_BAD, problem, "", "");
-	return write_weight(g, service) && kith_consul_review(g, KITH_CONSUL_SERVICE, service, g->ignored);
+	return kith_consul_review(g, KITH_CONSUL_SERVICE, service, g->ignored);
 }
 
 static bool write_service(struct reading *g, struct kith_value body)
@@ -96,7 +96,8 @@ static bool write_service(struct reading *g, struct kith_value body)
 	kith_write_map(&g->w);
 	pass(g, body, "Name", "name");
 	pass(g, body, "ID", "id");
-	if (!write_said(g, body, body) || !kith_consul_translate_checks(g, body, id.len > 0 ? id : name))
+	if (!write_said(g, body, body) || !write_weight(g, body) ||
+	    !kith_consul_translate_checks(g, body, id.len > 0 ? id : name))
 		return false;
 	kith_write_end(&g->w);
 	return true;
@@ -120,27 +121,19 @@ static void write_external_id(struct reading *g, struct kith_bytes node, struct 
 static bool write_external(struct reading *g, struct kith_value body)
 {
 	const struct kith_value service = kith_consul_get(body, "Service");
-	struct kith_bytes node, address, name, id, own;
+	struct kith_bytes node, name, id, own;
 
-	if (!take_text(g, body, "Node", &node) || !take_text(g, body, "Address", &address) ||
-	    !take_text(g, service, "Service", &name) || !take_text(g, service, "ID", &id) ||
-	    !take_text(g, service, "Address", &own))
+	if (!take_text(g, body, "Node", &node) || !take_text(g, service, "Service", &name) ||
+	    !take_text(g, service, "ID", &id) || !take_text(g, service, "Address", &own))
 		return false;
-	if (node.len == 0)
-		return refuse(g, STATUS_ERROR, "Must provide node", "", "");
-	if (address.len == 0 && !is_set(body, "SkipNodeUpdate"))
-		return refuse(g, STATUS_ERROR, "Must provide address if SkipNodeUpdate is not set", "", "");
 	if (name.len == 0)
-		return refuse(g, STATUS_BAD, "Missing service name: a host without kithd ",
-			      "must be registered with a service", "");
-	if (address.len == 0 && is_local(own))
-		return refuse(g, STATUS_BAD, "Invalid service address: a host without kithd ",
-			      "has only the addresses of its services", "");
+		return refuse(g, STATUS_BAD, "Missing service name: set Service in Service", "", "");
 	kith_write_map(&g->w);
 	pass(g, service, "Service", "name");
 	write_external_id(g, node, id.len > 0 ? id : name);
+	/* Go's client sends zero weights by default, and Consul's catalogue then uses its own. */
 	if (!write_said(g, service, is_local(own) ? body : service) ||
-	    !kith_consul_translate_health(g, body))
+	    (is_set(kith_consul_get(service, "Weights"), "Passing") && !write_weight(g, service)))
 		return false;
 	kith_write_end(&g->w);
 	return true;

@@ -5,6 +5,7 @@
  *
  *	consul_body.c     services
  *	consul_check.c    checks
+ *	consul_external.c the nodes and checks of catalog/register
  *	consul_fields.c   lists every field, and finds the unsupported ones
  */
 #ifndef KITH_QUERY_CONSUL_BODY_IN_H
@@ -53,8 +54,6 @@ bool kith_consul_translate_check(struct reading *g, struct kith_value check,
 /* Writes the key "checks" for a service's Check and Checks. */
 bool kith_consul_translate_checks(struct reading *g, struct kith_value service,
 				  struct kith_bytes id);
-/* Writes the key "health": the worst Status among the checks of catalog/register. */
-bool kith_consul_translate_health(struct reading *g, struct kith_value body);
 
 static inline bool refuse(struct reading *g, unsigned status, const char *a, const char *b,
 			  const char *c)

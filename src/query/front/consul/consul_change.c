@@ -7,6 +7,7 @@
 #include "query/calls/services.h"
 #include "query/front/consul/consul_ask.h"
 #include "query/front/consul/consul_body.h"
+#include "query/front/consul/consul_external.h"
 #include "query/front/consul/consul_word.h"
 #include "query/codec/json.h"
 #include "query/request/wait.h"
@@ -196,26 +197,17 @@ static void deregister_service(struct kith_http_call *c)
 
 /* --- hosts without kithd ---------------------------------------------------------------------- */
 
-/* false: it is answered that it is another type; without it more than was meant would go. */
-static bool take_word(struct kith_http_call *c, struct kith_value body, const char *key,
-		      struct kith_bytes *out)
-{
-	const struct kith_value v = kith_consul_get(body, key);
-
-	if (kith_value_is(v, KITH_TREE_NIL) || kith_value_text(v, out))
-		return true;
-	kith_consul_refuse_id(c, 400, "Request decode failed: ", kith_bytes_of(key), " is not a string");
-	return false;
-}
-
 /* false: it is answered that the body is meant for others than this host. */
 static bool is_meant_here(struct kith_http_call *c, struct kith_value body)
 {
+	const struct kith_value v = kith_consul_get(body, "Datacenter");
 	struct kith_bytes name = kith_bytes_of("");
 	struct kith_member self;
 
-	if (!take_word(c, body, "Datacenter", &name))
+	if (!kith_value_is(v, KITH_TREE_NIL) && !kith_value_text(v, &name)) {
+		kith_http_say(c, 400, "Request decode failed: Datacenter is not a string");
 		return false;
+	}
 	kith_node_self(c->host->node, &self);
 	if (name.len == 0 || kith_fold_compare(name, kith_bytes_of(c->host->cluster)) == 0 ||
 	    kith_fold_compare(name, kith_bytes_of(self.zone)) == 0)
@@ -229,55 +221,26 @@ static void register_external(struct kith_http_call *c)
 	struct kith_consul_refusal no;
 	struct kith_definition d;
 	struct kith_value body;
+	int rc;
 
 	if (!read_body(c, &body) || !is_meant_here(c, body))
 		return;
-	if (!kith_consul_read_external(body, c->host->offers, &d, &no)) {
+	rc = kith_consul_external_register(c, body, &d, &no);
+	finish_register(c, rc, &d, done_true);
+	if (no.status != 0)
 		kith_http_say(c, no.status, no.text);
-		return;
-	}
-	if (is_elses(c, kith_offers_find(c->host->offers, d.id), KITH_CLAIM_PERSISTENT))
-		return;
-	finish_register(c, kith_offers_put(c->host->offers, c->t.now, &d, KITH_OFFER_REGISTERED, NULL), &d,
-			done_true);
 }
 
-/* Whether the id, "@NODE:ID", is that of this service of the node; without a service, of any. */
-static bool is_of_node(const char *id, struct kith_bytes node, struct kith_bytes service)
-{
-	size_t len;
-
-	if (*id++ != '@') /* this host's own, whatever its id is like */
-		return false;
-	len = strlen(id);
-	return len > node.len && memcmp(id, node.p, node.len) == 0 && id[node.len] == ':' &&
-	       (service.len == 0 || kith_bytes_are(service, id + node.len + 1));
-}
-
-/* What is not there is withdrawn already. */
 static void deregister_external(struct kith_http_call *c)
 {
-	struct kith_bytes node = kith_bytes_of(""), service = kith_bytes_of(""), check = kith_bytes_of("");
-	const struct kith_definition *offer;
+	struct kith_consul_refusal no;
 	struct kith_value body;
-	uint32_t i = 0;
-	int rc = 0;
 
-	if (!read_body(c, &body) || !is_meant_here(c, body) || !take_word(c, body, "Node", &node) ||
-	    !take_word(c, body, "ServiceID", &service) || !take_word(c, body, "CheckID", &check))
+	if (!read_body(c, &body) || !is_meant_here(c, body))
 		return;
-	if (node.len == 0) {
-		kith_http_say(c, 500, "Must provide node");
-		return;
-	}
-	while (rc == 0 && (offer = kith_offers_at(c->host->offers, i)) != NULL) {
-		if (offer->origin != KITH_OFFER_REGISTERED || check.len > 0 ||
-		    !is_of_node(offer->id, node, service))
-			i++;
-		else
-			rc = kith_offers_drop(c->host->offers, c->t.now, offer->id);
-	}
-	finish(c, "deregister", rc, "this host", done_true);
+	finish(c, "deregister", kith_consul_external_deregister(c, body, &no), "this host", done_true);
+	if (no.status != 0)
+		kith_http_say(c, no.status, no.text);
 }
 
 /* --- maintenance ----------------------------------------------------------------------------- */
@@ -426,8 +389,8 @@ static void update(struct kith_http_call *c)
 const struct kith_http_route kith_consul_change_routes[] = {
 	PUT("/v1/agent/service/register", register_service, "registers a persistent service"),
 	PUT("/v1/agent/service/deregister/:id", deregister_service, "deregisters a service"),
-	PUT("/v1/catalog/register", register_external, "registers a service of a host without kithd"),
-	PUT("/v1/catalog/deregister", deregister_external, "deregisters one or all services of a host without kithd"),
+	PUT("/v1/catalog/register", register_external, "registers a service or check of a host without kithd"),
+	PUT("/v1/catalog/deregister", deregister_external, "removes a host without kithd, or its service or check"),
 	PUT("/v1/agent/service/maintenance/:id", maintain_service, "drains or undrains a service"),
 	PUT("/v1/agent/maintenance", maintain_node, "drains or undrains this host"),
 	PUT("/v1/agent/check/register", register_check, "adds a check to a service or to this host"),

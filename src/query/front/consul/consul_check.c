@@ -337,22 +337,3 @@ void kith_consul_blame_checks(struct reading *g, struct kith_value service,
 		}
 	}
 }
-
-bool kith_consul_translate_health(struct reading *g, struct kith_value body)
-{
-	enum kith_service_health worst = KITH_SERVICE_PASSING, health = KITH_SERVICE_PASSING;
-	struct kith_value check;
-	struct walk walk;
-
-	if (!begin_walk(g, body, &walk) ||
-	    !kith_consul_review(g, KITH_CONSUL_CATALOG, body, g->ignored))
-		return false;
-	while (next_check(&walk, &check)) {
-		if (!take_status(g, check, &health) ||
-		    !kith_consul_review(g, KITH_CONSUL_CATALOG_CHECK, check, g->ignored))
-			return false;
-		worst = health > worst ? health : worst;
-	}
-	kith_write_key_text(&g->w, "health", kith_service_health_name(worst));
-	return true;
-}

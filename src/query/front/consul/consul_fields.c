@@ -127,13 +127,13 @@ static const struct field catalog_fields[] = {
 
 static const struct field catalog_check_fields[] = {
 	FIELD("Status", HONOURED, TEXT),
-	FIELD("Node", HARMLESS, ANY),
-	FIELD("CheckID", HARMLESS, ANY),
-	FIELD("Name", HARMLESS, ANY),
+	FIELD("Node", HONOURED, TEXT),
+	FIELD("CheckID", HONOURED, TEXT),
+	FIELD("Name", HONOURED, TEXT),
+	FIELD("ServiceID", HONOURED, TEXT),
 	FIELD("Notes", HARMLESS, ANY),
 	FIELD("Output", HARMLESS, ANY),
 	FIELD("Type", HARMLESS, ANY),
-	FIELD("ServiceID", HARMLESS, ANY),
 	FIELD("ServiceName", HARMLESS, ANY),
 	FIELD("Definition", UNSUPPORTED, ANY),
 	FIELD("Namespace", UNSUPPORTED, ANY, .preset = "default"),

@@ -67,6 +67,8 @@ bool kith_consul_has_content(struct kith_value v)
 	struct kith_bytes key;
 	struct kith_value item;
 
+	if (kith_value_text(v, &key) && kith_bytes_are(key, "0s")) /* a duration that Go did not set */
+		return false;
 	if (!kith_value_is(v, KITH_TREE_MAP))
 		return kith_consul_is_set(v);
 	while (kith_value_pair(&walk, &key, &item))

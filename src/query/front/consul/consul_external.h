@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/front/consul/consul_external.h: catalog/register and catalog/deregister.
+ *
+ * Consul's catalogue has nodes, each with an address, services and checks. kith has only members,
+ * so this host offers each such service under the id "@NODE:ID". The definition stores the node's
+ * address and the checks that apply to the service, and the worst of those checks is its health.
+ *
+ * Both functions return an error of kith_offers_put(), or KITH_EINVAL with a refusal. Without a
+ * refusal, no->status is 0.
+ */
+#ifndef KITH_QUERY_CONSUL_EXTERNAL_H
+#define KITH_QUERY_CONSUL_EXTERNAL_H
+
+#include "query/front/consul/consul_body.h"
+#include "query/front/http/http.h"
+
+/* After an error of kith_offers_put(), *d is the service that was refused. */
+KITH_MUST_USE int kith_consul_external_register(struct kith_http_call *c, struct kith_value body,
+						struct kith_definition *d,
+						struct kith_consul_refusal *no);
+/* Removes this host's part, and refuses if the catalogue still lists the rest. */
+KITH_MUST_USE int kith_consul_external_deregister(struct kith_http_call *c, struct kith_value body,
+						  struct kith_consul_refusal *no);
+
+#endif
