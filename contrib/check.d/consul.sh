@@ -5,4 +5,7 @@
 
 : "${top_srcdir:?}" "${top_builddir:?}"
 make -C "$top_builddir" tests/lab/switch || exit 99
-exec python3 -B "$top_srcdir/tests/lab/long_consul.py"
+status=0
+python3 -B "$top_srcdir/tests/lab/long_consul.py" || status=1
+python3 -B "$top_srcdir/tests/lab/long_consul_catalog.py" || status=1
+exit $status
