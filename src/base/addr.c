@@ -78,12 +78,16 @@ bool kith_addr_is_loopback(const struct kith_addr *a)
 	return a->family == 6 && memcmp(a->ip, one, sizeof(one)) == 0;
 }
 
+bool kith_addr_is_link_local4(const struct kith_addr *a)
+{
+	return a->family == 4 && a->ip[0] == 169 && a->ip[1] == 254;
+}
+
 static bool is_usable4(const uint8_t *ip)
 {
 	static const uint8_t broadcast[4] = {255, 255, 255, 255};
 
-	return ip[0] != 0 && !(ip[0] == 169 && ip[1] == 254) && (ip[0] & 0xf0) != 0xe0 &&
-	       memcmp(ip, broadcast, sizeof(broadcast)) != 0;
+	return ip[0] != 0 && (ip[0] & 0xf0) != 0xe0 && memcmp(ip, broadcast, sizeof(broadcast)) != 0;
 }
 
 bool kith_addr_is_usable(const struct kith_addr *a)
@@ -91,7 +95,7 @@ bool kith_addr_is_usable(const struct kith_addr *a)
 	if (a->port == 0 || kith_addr_is_unspecified(a))
 		return false;
 	if (a->family == 4)
-		return is_usable4(a->ip);
+		return is_usable4(a->ip) && !kith_addr_is_link_local4(a);
 	return a->family == 6 && a->ip[0] != 0xff &&
 	       !(a->ip[0] == 0xfe && (a->ip[1] & 0xc0) == 0x80) &&
 	       memcmp(a->ip, mapped_prefix, sizeof(mapped_prefix)) != 0;

@@ -273,6 +273,8 @@ void kith_daemon_conf_loaded(struct kith_daemon *d)
 		kith_log(d->host.log, CONFIG_WARNING, kith_f_text("what", line));
 		text += len + 1;
 	}
+	kith_networks_read(&d->local_networks, d->conf);
+	d->host.local_networks = &d->local_networks;
 	/* A later mistake must fail the reload instead of changing how all files are read. */
 	if (!kith_conf_is_literal(d->conf))
 		d->source.verify = NULL;

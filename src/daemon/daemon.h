@@ -34,6 +34,7 @@
 #include "daemon/net/http.h"
 #include "daemon/net/resolve.h"
 #include "daemon/config/services.h"
+#include "daemon/config/networks.h"
 #include "daemon/config/setup.h"
 #include "daemon/net/transport.h"
 #include "host/identity.h"
@@ -63,6 +64,7 @@ struct kith_daemon {
 	char absolute_config[KITH_PATH_MAX], absolute_state[KITH_PATH_MAX]; /* for clients */
 	char config_check[2 * KITH_PATH_MAX], reload_hint[2 * KITH_PATH_MAX + 64];
 	char socket_path[KITH_PATH_MAX], join_path[KITH_PATH_MAX]; /* defaults */
+	struct kith_networks local_networks;
 	struct kith_conf *conf;
 	char reload_failure[320];             /* for the status, while counters.reload_failed is 1 */
 	struct kith_dns_domains_notice nss_notice; /* for the status */

@@ -23,6 +23,8 @@ static const kith_us span_us = 60 * KITH_SECOND;
 	  "find the clients with ss -xtp, and close idle ones")                                    \
 	X(dns.limited, "DNS clients are sent to TCP: a remote host exceeds dns.rate",              \
 	  "raise dns.rate, then: kith reload")                                                     \
+	X(dns.forward_limited, "forwarded DNS queries fail: too many wait for an answer",          \
+	  "test the servers of dns.forward with dig, or slow down the busiest client")             \
 	X(drops.services_full, "services of other hosts are dropped: the catalogue is full",       \
 	  "deregister unused services; kith-services(5) has the limits")                           \
 	X(drops.revocations_full,                                                                  \

@@ -28,6 +28,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/config/conf_in.h \
 	%D%/config/conf_service.c \
 	%D%/config/conf_text.c \
+	%D%/config/networks.c \
+	%D%/config/networks.h \
 	%D%/config/options.c \
 	%D%/config/options.h \
 	%D%/config/paths.c \
@@ -62,6 +64,7 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/dns.h \
 	%D%/net/dns_domains.c \
 	%D%/net/dns_domains.h \
+	%D%/net/dns_exchange.h \
 	%D%/net/handover.c \
 	%D%/net/handover.h \
 	%D%/net/held.c \
@@ -110,9 +113,15 @@ libkith_daemon_la_SOURCES = \
 	%D%/turn.c
 if HAVE_DNS
 libkith_daemon_la_SOURCES += %D%/net/dns.c %D%/net/dns_rate.c %D%/net/dns_rate.h \
-	%D%/net/dns_tcp.c %D%/net/dns_tcp.h %D%/net/dns_cache.c %D%/net/dns_cache.h
+	%D%/net/dns_tcp.c %D%/net/dns_tcp.h %D%/net/dns_cache.c %D%/net/dns_cache.h \
+	%D%/net/dns_forward.c %D%/net/dns_forward.h %D%/net/dns_upstream.c %D%/net/dns_upstream.h
 else
 libkith_daemon_la_SOURCES += %D%/net/dns_none.c
+endif
+if HAVE_DNS
+if HAVE_CARES
+libkith_daemon_la_SOURCES += %D%/net/dns_exchange.c
+endif
 endif
 if HAVE_HTTP
 libkith_daemon_la_SOURCES += %D%/net/http.c %D%/net/http_head.c %D%/net/http_head.h %D%/net/http_open.c \
@@ -129,6 +138,7 @@ if HAVE_CARES
 libkith_daemon_la_SOURCES += %D%/net/resolve.c
 else
 libkith_daemon_la_SOURCES += %D%/net/resolve_none.c
+libkith_daemon_la_CPPFLAGS += -DKITH_WITHOUT_CARES
 endif
 
 daemon_libs = libkith_daemon.la libkith_host.la libkith_nss.la \

@@ -218,6 +218,8 @@ static bool problem(void *ctx, size_t i, struct kith_rpc_problem *p)
 	struct kith_daemon *d = ctx;
 	const char *fault = kith_drill_describe(d);
 	const char *unresolved = kith_seeder_unresolved(d->seeder);
+	struct kith_rpc_problem forwarding = {0};
+	const bool is_forwarding_impaired = kith_dns_problem(d->dns, &forwarding);
 	const struct {
 		bool is;
 		struct kith_rpc_problem problem;
@@ -237,6 +239,7 @@ static bool problem(void *ctx, size_t i, struct kith_rpc_problem *p)
 			 kith_conf_count(d->conf, KITH_OPTION_DNS_LISTEN) > 0,
 		 {"dns_off", "DNS is off: another program has its port", "ss -lnp; or dns.listen = ADDRESS:PORT",
 		  true}},
+		{is_forwarding_impaired, forwarding},
 		/* A note, because a resolver may forward the domain instead. */
 		{kith_dns_domains_refused(d->conf, &d->nss_notice),
 		 {"nss_domain_unlisted", d->nss_notice.text, d->nss_notice.hint, true}},

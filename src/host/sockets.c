@@ -20,7 +20,7 @@ bool kith_socket_set(int fd, int level, int name, int value)
 	return setsockopt(fd, level, name, &value, sizeof value) == 0;
 }
 
-int kith_socket_bind(const struct kith_addr *a, int type)
+static int bind_socket(const struct kith_addr *a, int type, bool is_early)
 {
 	struct sockaddr_storage s;
 	socklen_t len = kith_sockaddr_write(a, &s);
@@ -31,6 +31,7 @@ int kith_socket_bind(const struct kith_addr *a, int type)
 		return -1;
 	if ((a->family == 6 && !kith_socket_set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1)) ||
 	    (type == SOCK_STREAM && !kith_socket_set(fd, SOL_SOCKET, SO_REUSEADDR, 1)) ||
+	    (is_early && !kith_socket_set(fd, IPPROTO_IP, IP_FREEBIND, 1)) ||
 	    bind(fd, (struct sockaddr *)&s, len) != 0) {
 		error = errno;
 		close(fd);
@@ -38,6 +39,16 @@ int kith_socket_bind(const struct kith_addr *a, int type)
 		return -1;
 	}
 	return fd;
+}
+
+int kith_socket_bind(const struct kith_addr *a, int type)
+{
+	return bind_socket(a, type, false);
+}
+
+int kith_socket_bind_early(const struct kith_addr *a, int type)
+{
+	return bind_socket(a, type, true);
 }
 
 void kith_socket_prefer_public(int fd, const struct kith_addr *a)

@@ -28,6 +28,8 @@ struct kith_socket_use {
 void kith_socket_prefer_public(int fd, const struct kith_addr *a);
 /* Returns a bound SOCK_STREAM or SOCK_DGRAM socket, or -1. */
 int kith_socket_bind(const struct kith_addr *a, int type);
+/* The same for an address that this host may get only later. */
+int kith_socket_bind_early(const struct kith_addr *a, int type);
 bool kith_socket_gossip_options(int fd, const struct kith_addr *a);
 bool kith_socket_set(int fd, int level, int name, int value);
 

@@ -283,6 +283,8 @@ libkith_dns_la_SOURCES = \
 	%D%/front/dns/dns_service.h \
 	%D%/front/dns/dns_tell.c \
 	%D%/front/dns/dns_tell.h \
+	%D%/front/dns/dns_forward.c \
+	%D%/front/dns/dns_forward.h \
 	%D%/front/dns/dns_wire.c \
 	%D%/front/dns/dns_wire.h
 dns_libs = libkith_dns.la $(LDNS_LIBS)

@@ -17,6 +17,7 @@ daemon_tests = \
 	%D%/disk.sh \
 	%D%/disk_restart.sh \
 	%D%/dns.sh \
+	%D%/dns_forward.py \
 	%D%/dns_hosts.py \
 	%D%/environment.sh \
 	%D%/flap.sh \

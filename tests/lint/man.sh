@@ -161,7 +161,7 @@ x_rows "$top_srcdir/include/kith/types.h" KITH_STATUSES | tr '[:upper:]' '[:lowe
 covers "status" include/kith/types.h kith-intro.7
 {
 	sed -nE 's/.*\.code = ([^,;]*).*/\1/p' "$top_srcdir"/src/query/state/problems*.c \
-		"$top_srcdir/src/daemon/limits.c"
+		"$top_srcdir/src/daemon/limits.c" "$top_srcdir/src/daemon/net/dns_forward.c"
 	sed -n '/^static bool problem(/,/^}/p' "$top_srcdir/src/daemon/rpchost.c"
 	sed -n '/^#define KITH_CALL_DROPPED/,/^$/p' "$top_srcdir/src/query/codec/calls.h"
 } | grep -oE '"[a-z_]+"' | tr -d '"' >"$tmp/names"

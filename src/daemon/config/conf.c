@@ -2,6 +2,7 @@
 #include "daemon/config/conf.h"
 #include "base/check.h"
 #include "daemon/config/conf_in.h"
+#include "daemon/config/networks.h"
 #include "files/disk.h"
 #include "files/state.h"
 #include "files/suggest.h"
@@ -340,6 +341,7 @@ static void check_rules(const struct kith_conf *c, struct kith_report *r)
 		kith_conf_blame(c, KITH_OPTION_TIMING_PROBE_TIMEOUT, 0, r,
 				"must be below timing.probe-interval (%s)",
 				kith_conf_text(c, KITH_OPTION_TIMING_PROBE_INTERVAL));
+	kith_networks_check(c, r);
 }
 
 static int load_all(struct kith_conf_load *l, const struct kith_conf_source *source)

@@ -224,7 +224,7 @@ struct kith_addr kith_option_addr(const struct kith_option *o, const char *text)
 	struct kith_addr a = {0};
 	bool good = true; /* it was judged before */
 
-	if (o->type == KITH_TYPE_LISTEN)
+	if (o->type != KITH_TYPE_ADVERTISE)
 		good = scan_listen(o, text, &a);
 	else if (strcmp(text, "auto") != 0)
 		good = kith_addr_scan(text, 0, &a) == 0;
@@ -234,7 +234,9 @@ struct kith_addr kith_option_addr(const struct kith_option *o, const char *text)
 
 static const char *judge_addr(const struct kith_option *o, const char *text)
 {
+	const bool is_gossip = o == &kith_options[KITH_OPTION_NETWORK_LISTEN];
 	struct kith_addr a;
+	bool is_valid, is_host;
 
 	if (o->type == KITH_TYPE_ADVERTISE) {
 		if (strcmp(text, "auto") == 0 ||
@@ -242,7 +244,13 @@ static const char *judge_addr(const struct kith_option *o, const char *text)
 			return NULL;
 		return "not an address that others can reach (use auto, 10.0.0.5 or [fd00::5]:5484)";
 	}
-	if (scan_listen(o, text, &a) && (kith_addr_is_unspecified(&a) || is_usable_without_port(a)))
+	is_valid = scan_listen(o, text, &a);
+	/* An IPv6 link-local address is ambiguous without an interface, and gossip must be routable. */
+	is_host = is_valid && (is_usable_without_port(a) || (kith_addr_is_link_local4(&a) && !is_gossip));
+	if (o->type == KITH_TYPE_SERVER)
+		return is_host && a.port != 0 ? NULL
+					      : "not the address of a server (use 10.0.0.2 or [fd00::2]:53)";
+	if (is_host || (is_valid && kith_addr_is_unspecified(&a)))
 		return NULL;
 	return "not an address to listen on (use [::]:5484, 0.0.0.0:5484 or 10.0.0.5:5484)";
 }
@@ -289,6 +297,7 @@ static const char *judge_text(const struct kith_option *o, const char *text, int
 		return kith_dns_network_read(&(struct kith_dns_network){.bits = 0}, text)
 			       ? NULL : "not a network (use its first address and length: 10.0.0.0/8, fd00::/8)";
 	case KITH_TYPE_LISTEN:
+	case KITH_TYPE_SERVER:
 	case KITH_TYPE_ADVERTISE:
 		return judge_addr(o, text);
 	case KITH_TYPE_KEY:

@@ -14,7 +14,7 @@
 #include <kith/types.h>
 #include <stdbool.h>
 
-enum { KITH_GROUPS_MAX = 64 };
+enum { KITH_GROUPS_MAX = 64, KITH_DNS_FORWARD_MAX = 4 };
 
 enum kith_option_type {
 	KITH_TYPE_NAME,      /* [a-z0-9.-] */
@@ -27,6 +27,7 @@ enum kith_option_type {
 	KITH_TYPE_DOMAIN,    /* name of the DNS, in small letters */
 	KITH_TYPE_NETWORK,   /* ADDRESS/BITS */
 	KITH_TYPE_LISTEN,    /* address literal, :port; port 0 is a free one, none is `greatest` */
+	KITH_TYPE_SERVER,    /* address literal, :port; none is `greatest` */
 	KITH_TYPE_ADVERTISE, /* "auto", or an address literal with or without :port */
 	KITH_TYPE_KEY,       /* key text of base/crc.h */
 	KITH_TYPE_DURATION,  /* its number is microseconds */
@@ -54,6 +55,8 @@ enum kith_option_type {
 	  "address to listen on for gossip, UDP and TCP; [::] means IPv4 and IPv6") \
 	X(NETWORK_ADVERTISE, "network", "advertise", ADVERTISE, KITH_ADDRS_MAX, "auto", 0, 0, "", false, \
 	  "addresses that other members use to reach this host, preferred first") \
+	X(NETWORK_LOCAL, "network", "local", NETWORK, KITH_DNS_NETWORKS_MAX, "", 0, 0, "", true, \
+	  "a network, such as a container bridge, whose clients may use dns.forward and read HTTP") \
 	X(TIMING_PROFILE, "timing", "profile", WORD, 1, "lan", 0, 0, "lan local wan", false, \
 	  "preset of failure detector timings") \
 	X(TIMING_PROBE_INTERVAL, "timing", "probe-interval", DURATION, 1, "", 100 * KITH_MS, \
@@ -87,7 +90,9 @@ enum kith_option_type {
 	X(DNS_LISTEN, "dns", "listen", LISTEN, KITH_LISTENS_MAX, "127.0.0.1:5486", 0, KITH_PORT_DNS, "", \
 	  false, "address to listen on for DNS, UDP and TCP; the default is skipped if in use; empty: off") \
 	X(DNS_DOMAIN, "dns", "domain", DOMAIN, KITH_DNS_DOMAINS_MAX, "kith.internal", 0, 0, "", true, \
-	  "domain to serve; queries for other domains are refused") \
+	  "domain to serve; queries for other domains are refused or forwarded") \
+	X(DNS_FORWARD, "dns", "forward", SERVER, KITH_DNS_FORWARD_MAX, "", 0, 53, "", true, \
+	  "a name server for other domains, for local clients only; unset: such queries are refused") \
 	X(DNS_REVERSE, "dns", "reverse", NETWORK, KITH_DNS_NETWORKS_MAX, "", 0, 0, "", true, \
 	  "a network of the cluster; an unknown address in it gets NXDOMAIN") \
 	X(DNS_TTL, "dns", "ttl", DURATION, 1, "0s", 0, 86400 * KITH_SECOND, "", true, \
@@ -173,7 +178,7 @@ KITH_MUST_USE int kith_option_value(const struct kith_option *o, const char *tex
 				    char *wrong, size_t wrong_size);
 /* Writes the documented spelling of the word with this number. */
 void kith_option_word(const struct kith_option *o, int64_t number, char *out, size_t size);
-/* An address of type LISTEN or ADVERTISE that was judged; for "auto" family is 0. */
+/* An address of type LISTEN, SERVER or ADVERTISE that was judged; for "auto" family is 0. */
 struct kith_addr kith_option_addr(const struct kith_option *o, const char *text);
 
 #endif

@@ -195,7 +195,7 @@ int kith_setup_read(struct kith_setup *s, const struct kith_conf *c, const struc
 		    struct kith_report *r, struct kith_report *hints)
 {
 	bool is_installed = false;
-	int identity, key, token, tags, rpc, http, epoch = 0;
+	int identity, key, token, tags, rpc, http = 0, epoch = 0;
 
 	memset(s, 0, sizeof *s);
 	identity = read_identity(s, c, state, &is_installed, r);
@@ -205,8 +205,10 @@ int kith_setup_read(struct kith_setup *s, const struct kith_conf *c, const struc
 	token = read_secret(c, KITH_OPTION_HTTP_TOKEN_FILE, s->http_token, sizeof s->http_token, r, hints);
 	rpc = judge_listeners(c, KITH_OPTION_RPC_LISTEN, KITH_OPTION_RPC_AUTH_KEY_FILE,
 			      "control this member; set rpc.auth-key-file", r);
-	http = judge_listeners(c, KITH_OPTION_HTTP_LISTEN, KITH_OPTION_HTTP_TOKEN_FILE,
-			       "list all members and services; set http.token-file", r);
+	/* Without a token, such a listener serves the local networks and refuses all other hosts. */
+	if (kith_conf_count(c, KITH_OPTION_NETWORK_LOCAL) == 0)
+		http = judge_listeners(c, KITH_OPTION_HTTP_LISTEN, KITH_OPTION_HTTP_TOKEN_FILE,
+				       "list all members and services; set http.token-file", r);
 	tags = kith_tags_pack(&s->tags, c, r);
 	return identity != 0 ? identity
 	       : epoch != 0  ? epoch

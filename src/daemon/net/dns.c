@@ -3,9 +3,11 @@
 #include "base/addr.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "daemon/config/networks.h"
 #include "daemon/net/control.h"
 #include "daemon/net/dns_cache.h"
 #include "daemon/net/dns_domains.h"
+#include "daemon/net/dns_forward.h"
 #include "daemon/net/dns_rate.h"
 #include "daemon/net/dns_tcp.h"
 #include "daemon/net/handover.h"
@@ -44,8 +46,9 @@ struct batch {
 	uint8_t answers[BATCH][KITH_DNS_UDP_MOST];
 };
 
-/* A UDP query that waits for a lookup. */
+/* A UDP query that waits for a lookup, or for a server of dns.forward. */
 struct deferred {
+	struct kith_dns *dns;
 	int fd;
 	struct msghdr reply; /* points to `from` and `to` */
 	struct sockaddr_storage from;
@@ -59,6 +62,7 @@ struct kith_dns_host {
 	struct kith_dns *dns;
 	struct kith_dns_tcp *tcp;
 	struct kith_dns_cache *cache;
+	struct kith_dns_forwarder *forwarder;
 	struct deferred *deferred[DEFERRED_MAX]; /* owned */
 	size_t deferred_count;
 	struct kith_dns_rate rate;
@@ -97,21 +101,22 @@ static void answer_from(struct msghdr *m)
 	}
 }
 
-/* This host may ask as often as it likes: nobody else can say that he is. */
+/* The answer to a forged local address goes to that address, so it cannot harm a third party. */
 static bool is_over_rate(struct kith_dns_host *h, const struct kith_addr *source, kith_us now)
 {
-	return !kith_addr_is_loopback(source) && !kith_dns_rate_take(&h->rate, source, now);
+	return !kith_networks_is_local(h->host->local_networks, source) &&
+	       !kith_dns_rate_take(&h->rate, source, now);
 }
 
-/* Stores a query and its return path. Returns false when too many wait. */
-static bool defer(struct kith_dns_host *h, int fd, const struct msghdr *m, struct kith_bytes query)
+/* Copies a query and its return path. Returns NULL without memory. */
+static struct deferred *copy_query(struct kith_dns_host *h, int fd, const struct msghdr *m,
+				   struct kith_bytes query)
 {
-	struct deferred *d = h->deferred_count < DEFERRED_MAX ? malloc(sizeof(*d) + query.len) : NULL;
+	struct deferred *d = malloc(sizeof(*d) + query.len);
 
-	if (d == NULL) {
-		h->host->limits.dns_waiting++;
-		return false;
-	}
+	if (d == NULL)
+		return NULL;
+	d->dns = h->dns;
 	d->fd = fd;
 	d->reply = (struct msghdr){
 		.msg_name = memcpy(&d->from, m->msg_name, m->msg_namelen),
@@ -122,24 +127,60 @@ static bool defer(struct kith_dns_host *h, int fd, const struct msghdr *m, struc
 	answer_from(&d->reply);
 	d->len = query.len;
 	memcpy(d->query, query.p, query.len);
+	return d;
+}
+
+/* Returns false when too many queries wait. */
+static bool defer(struct kith_dns_host *h, int fd, const struct msghdr *m, struct kith_bytes query)
+{
+	struct deferred *d = h->deferred_count < DEFERRED_MAX ? copy_query(h, fd, m, query) : NULL;
+
+	if (d == NULL) {
+		h->host->limits.dns_waiting++;
+		return false;
+	}
 	h->deferred[h->deferred_count++] = d;
 	return true;
 }
 
-/* Returns false if the query has to wait longer. */
-static bool answer_deferred(struct kith_dns_host *h, const struct deferred *d)
+/* Frees the deferred query in ctx. */
+static void send_deferred(void *ctx, struct kith_bytes answer)
 {
+	struct deferred *d = ctx;
 	struct msghdr reply = d->reply;
-	struct kith_bytes answer;
 
-	if (!kith_dns_try_answer(h->dns, KITH_DNS_UDP, NULL, kith_control_time(),
-				 (struct kith_bytes){d->query, d->len}, &answer))
-		return false;
 	reply.msg_iov = &(struct iovec){(void *)(uintptr_t)answer.p, answer.len};
 	reply.msg_iovlen = 1;
 	if (sendmsg(d->fd, &reply, MSG_DONTWAIT) < 0)
-		kith_dns_counters(h->dns)->unsent++;
-	return true;
+		kith_dns_counters(d->dns)->unsent++;
+	free(d);
+}
+
+/* Takes over d. */
+static void forward(struct kith_dns_host *h, struct deferred *d, struct kith_bytes upstream_query)
+{
+	const struct kith_dns_asker asker = {kith_sockaddr_read(&d->from), false, send_deferred, d};
+	const struct kith_bytes failure = kith_dns_forward(h->forwarder, &asker, upstream_query);
+
+	if (failure.len > 0)
+		send_deferred(d, failure);
+}
+
+/* Takes over d, or returns false if the query has to wait longer. */
+static bool answer_deferred(struct kith_dns_host *h, struct deferred *d)
+{
+	const struct kith_addr source = kith_sockaddr_read(&d->from);
+	const struct kith_dns_client client = {KITH_DNS_UDP, NULL,
+					       kith_dns_forwarder_serves(h->forwarder, &source)};
+	struct kith_bytes message;
+	const enum kith_dns_outcome outcome = kith_dns_try_answer(
+		h->dns, client, kith_control_time(), (struct kith_bytes){d->query, d->len}, &message);
+
+	if (outcome == KITH_DNS_FORWARD) /* a reload has changed the domains */
+		forward(h, d, message);
+	else if (outcome == KITH_DNS_ANSWERED)
+		send_deferred(d, message);
+	return outcome != KITH_DNS_DEFERRED;
 }
 
 static void on_lookup_settled(void *ctx)
@@ -147,12 +188,9 @@ static void on_lookup_settled(void *ctx)
 	struct kith_dns_host *h = ctx;
 	size_t waiting = 0;
 
-	for (size_t i = 0; i < h->deferred_count; i++) {
-		if (answer_deferred(h, h->deferred[i]))
-			free(h->deferred[i]);
-		else
+	for (size_t i = 0; i < h->deferred_count; i++)
+		if (!answer_deferred(h, h->deferred[i]))
 			h->deferred[waiting++] = h->deferred[i];
-	}
 	h->deferred_count = waiting;
 	kith_dns_tcp_resume(h->tcp);
 }
@@ -167,13 +205,23 @@ static unsigned answer_batch(struct kith_dns_host *h, int fd, unsigned n)
 	for (unsigned i = 0; i < n; i++) {
 		const struct kith_addr source = kith_sockaddr_read(&b->from[i]);
 		const bool is_over = is_over_rate(h, &source, t.now);
-		const enum kith_dns_transport transport = is_over ? KITH_DNS_UDP_LIMITED : KITH_DNS_UDP;
+		const struct kith_dns_client client = {
+			is_over ? KITH_DNS_UDP_LIMITED : KITH_DNS_UDP, &source,
+			kith_dns_forwarder_serves(h->forwarder, &source)};
 		const struct kith_bytes query = {b->queries[i], b->in[i].msg_len};
 		struct kith_bytes answer;
+		const enum kith_dns_outcome outcome =
+			kith_dns_try_answer(h->dns, client, t, query, &answer);
 
-		if (!kith_dns_try_answer(h->dns, transport, &source, t, query, &answer) &&
-		    !defer(h, fd, &b->in[i].msg_hdr, query))
-			answer = kith_dns_answer(h->dns, transport, t, query);
+		if (outcome == KITH_DNS_FORWARD) {
+			struct deferred *d = copy_query(h, fd, &b->in[i].msg_hdr, query);
+
+			if (d != NULL)
+				forward(h, d, answer);
+			continue;
+		}
+		if (outcome == KITH_DNS_DEFERRED && !defer(h, fd, &b->in[i].msg_hdr, query))
+			answer = kith_dns_answer(h->dns, client.transport, t, query);
 		if (answer.len == 0)
 			continue;
 		KITH_ASSERT(answer.len <= sizeof b->answers[count]);
@@ -295,6 +343,7 @@ void kith_dns_reload(struct kith_dns_host *h, const struct kith_conf *c)
 	rc = kith_dns_set(h->dns, &s.config);
 	KITH_ASSERT(rc == 0); /* it was judged when it was read */
 	kith_dns_cache_expire(h->cache);
+	kith_dns_forwarder_configure(h->forwarder, c);
 	if (h->local >= 0)
 		kith_dns_domains_write(h->path, c, h->host->log);
 	kith_dns_rate_set(&h->rate, (uint32_t)kith_conf_number(c, KITH_OPTION_DNS_RATE));
@@ -333,10 +382,12 @@ static bool start(struct kith_dns_host *h, const struct kith_conf *c, const stru
 	if (kith_dns_new(&h->dns, &s.config, h->host->directory, seed) != 0)
 		return false;
 	h->cache = kith_dns_cache_new(h->host, on_lookup_settled, h);
-	if (h->cache == NULL)
+	h->forwarder = kith_dns_forwarder_new(h->host, kith_dns_counters(h->dns));
+	if (h->cache == NULL || h->forwarder == NULL)
 		return false;
+	kith_dns_forwarder_configure(h->forwarder, c);
 	kith_dns_set_lookup(h->dns, kith_dns_cache_lookup, h->cache);
-	h->tcp = kith_dns_tcp_new(h->host, h->dns, l, h->local);
+	h->tcp = kith_dns_tcp_new(h->host, h->dns, h->forwarder, l, h->local);
 	return h->tcp != NULL;
 }
 
@@ -382,6 +433,7 @@ void kith_dns_stop(struct kith_dns_host **dns)
 		free(h->deferred[i]);
 	kith_dns_cache_free(&h->cache);
 	kith_dns_tcp_free(&h->tcp);
+	kith_dns_forwarder_free(&h->forwarder);
 	kith_local_close(&h->local, h->path);
 	kith_dns_free(&h->dns);
 	free(h);
@@ -391,6 +443,11 @@ void kith_dns_stop(struct kith_dns_host **dns)
 const struct kith_dns_counters *kith_dns_counted(const struct kith_dns_host *h)
 {
 	return h != NULL ? kith_dns_counters(h->dns) : NULL;
+}
+
+bool kith_dns_problem(const struct kith_dns_host *h, struct kith_rpc_problem *p)
+{
+	return h != NULL && kith_dns_forwarder_problem(h->forwarder, p);
 }
 
 int kith_dns_told(struct kith_dns_host *h, struct kith_bytes name, struct kith_bytes type,

@@ -41,6 +41,13 @@ const struct kith_dns_counters *kith_dns_counted(const struct kith_dns_host *dns
 	return NULL;
 }
 
+bool kith_dns_problem(const struct kith_dns_host *dns, struct kith_rpc_problem *p)
+{
+	(void)dns;
+	(void)p;
+	return false;
+}
+
 int kith_dns_told(struct kith_dns_host *dns, struct kith_bytes name, struct kith_bytes type,
 		  struct kith_writer *w, char *why, size_t size)
 {

@@ -4,6 +4,7 @@
 #include "daemon/net/accept.h"
 #include "daemon/net/control.h"
 #include "host/clock.h"
+#include "host/sockaddr.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 enum {
 	CONNECTIONS_MAX = 64,
 	LIMIT_SHARE = 16, /* at most a sixteenth of the descriptor limit */
+	UNREAD_MAX = 256 << 10, /* bytes; only forwarded answers can pile up */
 	HEAD = 2 /* a length */
 };
 static const kith_us idle_max = 10 * KITH_SECOND;
@@ -25,15 +27,18 @@ struct connection {
 	kith_us used;      /* time of its last question, or of its begin */
 	uint8_t in[HEAD + KITH_DNS_QUERY_MAX];
 	size_t in_len;
-	uint8_t *out;      /* owned; what the socket has not taken of the last answer, from `at` to `len` */
+	uint8_t *out;      /* owned; what the socket has not taken of the answers, from `at` to `len` */
 	size_t at, len;
 	bool has_ended;    /* the other side asks no more */
-	bool is_deferred;  /* the first query in `in` waits for a lookup; `io` is stopped */
+	bool is_deferred;  /* the first query in `in` waits for a lookup */
+	size_t forwarded;  /* queries that wait for another server */
+	struct kith_addr addr; /* family 0: the unix socket, whose clients have their own name servers */
 };
 
 struct kith_dns_tcp {
 	struct kith_host *host; /* borrowed, as is dns */
 	struct kith_dns *dns;
+	struct kith_dns_forwarder *forwarder; /* borrowed */
 	struct kith_link head;  /* that of the oldest question comes first */
 	size_t count;
 	ev_timer idle;
@@ -45,6 +50,8 @@ static void destroy(struct connection *c)
 {
 	ev_io_stop(c->tcp->host->loop, &c->io);
 	close(c->io.fd);
+	if (c->forwarded > 0)
+		kith_dns_forward_cancel(c->tcp->forwarder, c);
 	kith_list_remove(&c->link);
 	c->tcp->count--;
 	kith_dns_counters(c->tcp->dns)->connections--;
@@ -96,28 +103,35 @@ static void use(struct connection *c)
 
 /* --- answers --------------------------------------------------------------------------------- */
 
-static void listen_for(struct connection *c, int events)
+static void update_events(struct connection *c)
 {
+	const int events = c->out != NULL ? EV_WRITE : c->is_deferred || c->has_ended ? 0 : EV_READ;
+
+	if (ev_is_active(&c->io) && (c->io.events & (EV_READ | EV_WRITE)) == events)
+		return;
 	ev_io_stop(c->tcp->host->loop, &c->io);
 	ev_io_set(&c->io, c->io.fd, events);
-	ev_io_start(c->tcp->host->loop, &c->io);
+	if (events != 0)
+		ev_io_start(c->tcp->host->loop, &c->io);
 }
 
-/* Keeps what the socket did not take; false: no memory. */
+/* Appends what the socket did not take. Returns false without memory, or if too much is unread. */
 static bool keep(struct connection *c, const uint8_t head[HEAD], struct kith_bytes answer, size_t sent)
 {
-	c->at = 0;
-	c->len = HEAD + answer.len - sent;
-	c->out = malloc(c->len);
-	if (c->out == NULL)
+	const size_t more = HEAD + answer.len - sent;
+	uint8_t *out = c->len + more <= UNREAD_MAX ? realloc(c->out, c->len + more) : NULL;
+
+	if (out == NULL)
 		return false;
+	c->out = out;
+	out += c->len;
+	c->len += more;
 	if (sent < HEAD) {
-		memcpy(c->out, head + sent, HEAD - sent);
-		memcpy(c->out + HEAD - sent, answer.p, answer.len);
+		memcpy(out, head + sent, HEAD - sent);
+		memcpy(out + HEAD - sent, answer.p, answer.len);
 	} else {
-		memcpy(c->out, answer.p + (sent - HEAD), c->len);
+		memcpy(out, answer.p + (sent - HEAD), more);
 	}
-	listen_for(c, EV_WRITE);
 	return true;
 }
 
@@ -129,6 +143,8 @@ static bool send_answer(struct connection *c, struct kith_bytes answer)
 	struct msghdr m = {.msg_iov = pieces, .msg_iovlen = 2};
 	ssize_t n;
 
+	if (c->out != NULL)
+		return keep(c, head, answer, 0);
 	do {
 		n = sendmsg(c->io.fd, &m, MSG_NOSIGNAL | MSG_DONTWAIT);
 	} while (n < 0 && errno == EINTR);
@@ -139,23 +155,40 @@ static bool send_answer(struct connection *c, struct kith_bytes answer)
 	return (size_t)n == HEAD + answer.len || keep(c, head, answer, (size_t)n);
 }
 
+static void go_on(struct connection *c);
+
+static void on_forwarded(void *ctx, struct kith_bytes answer)
+{
+	struct connection *c = ctx;
+
+	c->forwarded--;
+	if (send_answer(c, answer))
+		go_on(c);
+	else
+		destroy(c);
+}
+
 /* Answers what is there in whole, until the socket takes no more. false: the connection is to go. */
 static bool answer_all(struct connection *c)
 {
+	const struct kith_dns_client client = {KITH_DNS_TCP, NULL,
+					       kith_dns_forwarder_serves(c->tcp->forwarder, &c->addr)};
+	const struct kith_dns_asker asker = {c->addr, true, on_forwarded, c};
 	size_t at = 0;
 
-	while (c->out == NULL && c->in_len - at >= HEAD) {
+	while (c->out == NULL && !c->is_deferred && c->in_len - at >= HEAD) {
 		const size_t len = (size_t)c->in[at] << 8 | c->in[at + 1];
+		enum kith_dns_outcome outcome;
 		struct kith_bytes answer;
 
 		if (len > KITH_DNS_QUERY_MAX)
 			return false;
 		if (c->in_len - at < HEAD + len)
 			break;
-		if (!kith_dns_try_answer(c->tcp->dns, KITH_DNS_TCP, NULL, kith_control_time(),
-					 (struct kith_bytes){c->in + at + HEAD, len}, &answer)) {
+		outcome = kith_dns_try_answer(c->tcp->dns, client, kith_control_time(),
+					      (struct kith_bytes){c->in + at + HEAD, len}, &answer);
+		if (outcome == KITH_DNS_DEFERRED) {
 			c->is_deferred = true;
-			ev_io_stop(c->tcp->host->loop, &c->io);
 			use(c);
 			break;
 		}
@@ -163,7 +196,11 @@ static bool answer_all(struct connection *c)
 			return false;
 		use(c);
 		at += HEAD + len;
-		if (!send_answer(c, answer))
+		if (outcome == KITH_DNS_FORWARD)
+			answer = kith_dns_forward(c->tcp->forwarder, &asker, answer);
+		if (answer.len == 0)
+			c->forwarded++;
+		else if (!send_answer(c, answer))
 			return false;
 	}
 	c->in_len -= at;
@@ -177,8 +214,10 @@ static void go_on(struct connection *c)
 {
 	if (!answer_all(c))
 		drop(c);
-	else if (c->has_ended && c->out == NULL && !c->is_deferred)
+	else if (c->has_ended && c->out == NULL && !c->is_deferred && c->forwarded == 0)
 		destroy(c);
+	else
+		update_events(c);
 }
 
 void kith_dns_tcp_resume(struct kith_dns_tcp *tcp)
@@ -193,7 +232,6 @@ void kith_dns_tcp_resume(struct kith_dns_tcp *tcp)
 		if (!c->is_deferred)
 			continue;
 		c->is_deferred = false;
-		listen_for(c, EV_READ);
 		go_on(c);
 	}
 	set_timer(tcp);
@@ -215,7 +253,7 @@ static void write_some(struct connection *c)
 		return;
 	free(c->out);
 	c->out = NULL;
-	listen_for(c, EV_READ);
+	c->at = c->len = 0;
 	go_on(c);
 }
 
@@ -315,6 +353,7 @@ static void on_connected(void *ctx, int fd)
 	kith_dns_counters(tcp->dns)->connections++;
 	kith_dns_counters(tcp->dns)->connections_opened++;
 	c->tcp = tcp;
+	c->addr = kith_sockaddr_peer(fd);
 	ev_io_init(&c->io, on_event, fd, EV_READ);
 	c->io.data = c;
 	ev_io_start(tcp->host->loop, &c->io);
@@ -324,7 +363,8 @@ static void on_connected(void *ctx, int fd)
 }
 
 struct kith_dns_tcp *kith_dns_tcp_new(struct kith_host *host, struct kith_dns *dns,
-				      const struct kith_listens *l, int local)
+				      struct kith_dns_forwarder *forwarder, const struct kith_listens *l,
+				      int local)
 {
 	struct kith_dns_tcp *tcp = calloc(1, sizeof *tcp);
 
@@ -332,6 +372,7 @@ struct kith_dns_tcp *kith_dns_tcp_new(struct kith_host *host, struct kith_dns *d
 		return NULL;
 	tcp->host = host;
 	tcp->dns = dns;
+	tcp->forwarder = forwarder;
 	kith_list_init(&tcp->head);
 	ev_init(&tcp->idle, on_idle);
 	tcp->idle.data = tcp;

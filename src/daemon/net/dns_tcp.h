@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * daemon/net/dns_tcp.h: the DNS over TCP (RFC 7766): each message behind its length, several questions
- * on one connection, answered in their order. Who asks nothing for a while, or does not read, is let
- * go, and first of all when there are too many: so nobody can keep others out by keeping connections.
+ * on one connection, answered in their order. Only a forwarded query lets later ones pass.
+ * A connection that is idle or does not read is closed, first of all when there are too many, so that
+ * no client can keep others out.
  */
 #ifndef KITH_DAEMON_DNS_TCP_H
 #define KITH_DAEMON_DNS_TCP_H
 
 #include "daemon/runtime/host.h"
+#include "daemon/net/dns_forward.h"
 #include "daemon/net/listen.h"
 #include "query/front/dns/dns.h"
 
@@ -15,7 +17,8 @@ struct kith_dns_tcp;
 
 /* NULL: out of memory. */
 struct kith_dns_tcp *kith_dns_tcp_new(struct kith_host *host, struct kith_dns *dns,
-				      const struct kith_listens *l, int local);
+				      struct kith_dns_forwarder *forwarder, const struct kith_listens *l,
+				      int local);
 void kith_dns_tcp_free(struct kith_dns_tcp **tcp);
 /* Repeats the queries that wait for a lookup. */
 void kith_dns_tcp_resume(struct kith_dns_tcp *tcp);

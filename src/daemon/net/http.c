@@ -3,6 +3,7 @@
 #include "base/addr.h"
 #include "base/list.h"
 #include "base/mem.h"
+#include "daemon/config/networks.h"
 #include "daemon/net/accept.h"
 #include "daemon/net/control.h"
 #include "daemon/net/http_admit.h"
@@ -273,7 +274,9 @@ static enum kith_http_from from_of(const struct exchange *e)
 
 	if (a->family == 0)
 		return KITH_HTTP_UNIX;
-	return kith_addr_is_loopback(a) ? KITH_HTTP_LOOPBACK : KITH_HTTP_NETWORK;
+	if (kith_addr_is_loopback(a))
+		return KITH_HTTP_LOOPBACK;
+	return kith_networks_is_local(e->h->host->local_networks, a) ? KITH_HTTP_LOCAL : KITH_HTTP_NETWORK;
 }
 
 static enum MHD_Result ask(struct exchange *e, const char *method)

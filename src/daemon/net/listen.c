@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/listen.h"
 #include "base/addr.h"
+#include "daemon/config/networks.h"
 #include "daemon/net/held.h"
 #include "host/sockaddr.h"
 #include <errno.h>
@@ -43,18 +44,34 @@ static int blame(const struct kith_conf *c, enum kith_option_id id, size_t i, co
 	return error == EACCES || error == EPERM ? 77 : 71;
 }
 
-static int open_address(struct kith_listens *l, struct kith_addr a, enum kith_option_id id,
-			struct kith_log *log)
+/* A container bridge often appears after kithd has started. Any other absent address is a mistake. */
+static bool may_appear(const struct kith_conf *c, enum kith_option_id id, const struct kith_addr *a)
 {
-	const struct kith_socket_use use = {
+	struct kith_networks local;
+
+	kith_networks_read(&local, c);
+	return id != KITH_OPTION_NETWORK_LISTEN && !kith_addr_is_loopback(a) &&
+	       (kith_addr_is_link_local4(a) || kith_networks_is_local(&local, a));
+}
+
+static int open_address(struct kith_listens *l, struct kith_addr a, const struct kith_conf *c,
+			enum kith_option_id id, struct kith_log *log)
+{
+	struct kith_socket_use use = {
 		.bind = open_socket,
 		.udp_options = id == KITH_OPTION_HTTP_LISTEN  ? NULL
 			       : id == KITH_OPTION_DNS_LISTEN ? set_dns_options
 							      : kith_socket_gossip_options,
 	};
 	const char *missing;
-	const int error = kith_listens_add(l, a, &use, &missing);
+	int error = kith_listens_add(l, a, &use, &missing);
 
+	if (error == EADDRNOTAVAIL && may_appear(c, id, &a)) {
+		use.bind = kith_socket_bind_early;
+		error = kith_listens_add(l, a, &use, &missing);
+		if (error == 0 && log != NULL)
+			kith_log(log, LISTEN_EARLY, kith_f_addr("addr", &a));
+	}
 	if (missing != NULL && log != NULL)
 		kith_log(log, LISTEN_FAMILY, kith_f_text("missing", missing));
 	return error;
@@ -66,7 +83,7 @@ int kith_listens_open(struct kith_listens *l, const struct kith_conf *c, enum ki
 	*l = (struct kith_listens){0};
 	for (size_t i = 0; i < kith_conf_count(c, id); i++) {
 		struct kith_addr a = kith_option_addr(&kith_options[id], kith_conf_item(c, id, i));
-		const int error = open_address(l, a, id, log);
+		const int error = open_address(l, a, c, id, log);
 
 		if (error != 0) {
 			kith_listens_close(l);

@@ -13,12 +13,14 @@
 struct ev_loop;
 struct kith_directory;
 struct kith_netwatch;
+struct kith_networks;
 
 struct kith_host {
 	struct ev_loop *loop;
 	struct kith_node *node;
 	struct kith_directory *directory; /* of the node */
 	struct kith_netwatch *netwatch;
+	const struct kith_networks *local_networks;
 	struct kith_chaos *chaos; /* the injected fault, or NULL */
 	struct kith_log *log;
 	struct kith_limit_counters limits;

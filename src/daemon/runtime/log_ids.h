@@ -24,6 +24,8 @@
 	X(ADVERTISE_CHANGED, "advertise.changed", INFO, "this host advertises new addresses") \
 	X(LISTEN_FAMILY, "listen.family", INFO, \
 	  "the system has no IPv6 (or no IPv4); only the other one is served") \
+	X(LISTEN_EARLY, "listen.early", WARN, \
+	  "this host does not have the address yet; kithd serves it once it appears") \
 	X(SEED_JOINED, "seed.joined", INFO, "joined through a seed") \
 	X(SEED_FAILED, "seed.failed", WARN, "cannot join through a seed; kithd will retry") \
 	X(SEED_SKIPPED, "seed.skipped", WARN, "too many seeds; some are skipped") \
@@ -98,6 +100,8 @@
 	  "DNS is off: the default address is unavailable; set dns.listen") \
 	X(DNS_DOMAINS_FAILED, "dns.domains-failed", WARN, \
 	  "cannot write the list of domains, so libnss_kith does not follow dns.domain") \
+	X(DNS_FORWARD_FAILED, "dns.forward-failed", WARN, \
+	  "a server in dns.forward does not answer, or sends queries back to kithd") \
 	X(HTTP_LISTEN, "http.listen", INFO, "listening for HTTP") \
 	X(HTTP_OFF, "http.off", WARN, "cannot serve HTTP on the unix socket") \
 	X(CONTROL_CONNECT, "control.connect", DEBUG, "a client connected to the control socket") \

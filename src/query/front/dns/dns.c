@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "query/front/dns/dns_answer.h"
+#include "query/front/dns/dns_forward.h"
 
 #include <string.h>
 
@@ -12,6 +13,7 @@ enum { TCP_ANSWER_MAX = 65000 };
 struct kith_dns {
 	struct kith_dns_answer a;
 	struct kith_dns_counters counters;
+	uint8_t upstream[KITH_DNS_UPSTREAM_MAX];
 };
 
 /* --- settings -------------------------------------------------------------------------------- */
@@ -138,19 +140,30 @@ static void count(struct kith_dns *dns, enum kith_dns_transport transport, unsig
 	c->unready += rcode == KITH_DNS_SERVFAIL;
 }
 
-static struct kith_bytes respond(struct kith_dns *dns, enum kith_dns_transport transport,
-				 struct kith_rpc_time t, struct kith_bytes query, bool may_defer)
+/* A search list must neither leak a cluster name nor make its lookup depend on another server. */
+static bool is_searched(const struct kith_dns *dns, const struct kith_dns_question *q)
 {
+	return kith_dns_name_is_searched(&q->name, dns->a.set.domains, dns->a.set.domain_count);
+}
+
+static enum kith_dns_outcome respond(struct kith_dns *dns, struct kith_dns_client client,
+				     struct kith_rpc_time t, struct kith_bytes query, bool may_defer,
+				     struct kith_bytes *message)
+{
+	const enum kith_dns_transport transport = client.transport;
 	struct kith_dns_writer *w = &dns->a.w;
 	struct kith_dns_question q;
 	int read = kith_dns_question_read(&q, query.p, query.len);
 	unsigned rcode = KITH_DNS_NOERROR;
 
+	*message = (struct kith_bytes){NULL, 0};
+	dns->a.client = client.addr;
 	dns->a.has_pending_host = false;
 	if (read < 0) {
 		dns->counters.ignored++;
-		return (struct kith_bytes){NULL, 0};
+		return KITH_DNS_ANSWERED;
 	}
+	q.recursion_available = client.may_forward;
 	dns->a.unix_s = (uint32_t)(t.unix_ms / 1000);
 	kith_dns_begin(w, &q, limit_of(dns, transport, &q));
 	if (read != 0)
@@ -160,28 +173,39 @@ static struct kith_bytes respond(struct kith_dns *dns, enum kith_dns_transport t
 	else
 		rcode = find(dns, t.now, &q);
 	if (may_defer && dns->a.has_pending_host)
-		return (struct kith_bytes){NULL, 0};
+		return KITH_DNS_DEFERRED;
 	if (rcode == KITH_DNS_SERVFAIL || rcode == KITH_DNS_REFUSED)
 		kith_dns_begin(w, &q, limit_of(dns, transport, &q)); /* nothing that was half written */
+	if (read == 0 && rcode == KITH_DNS_REFUSED && client.may_forward && q.recursion_desired) {
+		if (!is_searched(dns, &q)) {
+			count(dns, transport, KITH_DNS_NOERROR);
+			dns->counters.forwarded++;
+			*message = kith_dns_upstream_query(dns->upstream, &q,
+							   (uint16_t)limit_of(dns, KITH_DNS_UDP, &q));
+			return KITH_DNS_FORWARD;
+		}
+		rcode = KITH_DNS_NXDOMAIN;
+	}
 	count(dns, transport, rcode);
 	w->is_cut &= transport != KITH_DNS_TCP; /* the flag asks for a retry over TCP */
 	/* A rate-limited answer needs AA too: without it, glibc discards an empty answer. */
-	return kith_dns_end(w, &q, rcode, rcode == KITH_DNS_NOERROR || rcode == KITH_DNS_NXDOMAIN,
-			    dns->a.set.udp_limit);
+	*message = kith_dns_end(w, &q, rcode, rcode == KITH_DNS_NOERROR || rcode == KITH_DNS_NXDOMAIN,
+				dns->a.set.udp_limit);
+	return KITH_DNS_ANSWERED;
 }
 
 struct kith_bytes kith_dns_answer(struct kith_dns *dns, enum kith_dns_transport transport,
 				  struct kith_rpc_time t, struct kith_bytes query)
 {
-	dns->a.client = NULL;
-	return respond(dns, transport, t, query, false);
+	struct kith_bytes answer;
+
+	(void)respond(dns, (struct kith_dns_client){.transport = transport}, t, query, false, &answer);
+	return answer;
 }
 
-bool kith_dns_try_answer(struct kith_dns *dns, enum kith_dns_transport transport,
-			 const struct kith_addr *client, struct kith_rpc_time t, struct kith_bytes query,
-			 struct kith_bytes *answer)
+enum kith_dns_outcome kith_dns_try_answer(struct kith_dns *dns, struct kith_dns_client client,
+					  struct kith_rpc_time t, struct kith_bytes query,
+					  struct kith_bytes *message)
 {
-	dns->a.client = client;
-	*answer = respond(dns, transport, t, query, true);
-	return !dns->a.has_pending_host;
+	return respond(dns, client, t, query, true, message);
 }

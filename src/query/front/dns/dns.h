@@ -30,6 +30,11 @@
 	X(unready, "queries that failed: host not ready, out of memory, or host unresolved") \
 	X(ignored, "packets that are not queries") \
 	X(unsent, "answers that the kernel refused to send") \
+	X(forwarded, "queries for other domains from clients that may use dns.forward") \
+	X(forward_failed, "of those, queries that no server answered") \
+	X(forward_limited, "of those, queries that failed because too many others were pending") \
+	X(forward_looped, "of those, queries that a server sent back to kithd") \
+	NOW(forward_pending, "forwarded queries that wait for an answer now") \
 	NOW(connections, "TCP connections now") \
 	X(connections_opened, "TCP connections accepted") \
 	X(connections_dropped, "TCP connections closed: over the limit, or malformed data")
@@ -98,12 +103,22 @@ KITH_MUST_USE int kith_dns_set(struct kith_dns *dns, const struct kith_dns_confi
 struct kith_bytes kith_dns_answer(struct kith_dns *dns, enum kith_dns_transport transport,
 				  struct kith_rpc_time t, struct kith_bytes query);
 
-/* Like kith_dns_answer(), but returns false and counts nothing while a lookup is pending. The caller
- * repeats the query when the lookup has settled. `client` may be NULL; if an SRV answer does not fit, each
- * client address gets a subset of its own. */
-KITH_MUST_USE bool kith_dns_try_answer(struct kith_dns *dns, enum kith_dns_transport transport,
-				       const struct kith_addr *client, struct kith_rpc_time t,
-				       struct kith_bytes query, struct kith_bytes *answer);
+struct kith_dns_client {
+	enum kith_dns_transport transport;
+	const struct kith_addr *addr; /* may be NULL; selects the subset if an SRV answer does not fit */
+	bool may_forward;
+};
+
+enum kith_dns_outcome {
+	KITH_DNS_ANSWERED,
+	KITH_DNS_DEFERRED, /* nothing is counted; the caller repeats the query when a lookup has settled */
+	KITH_DNS_FORWARD   /* the message is an upstream query; see dns_forward.h */
+};
+
+/* Like kith_dns_answer(), for a caller that can wait for lookups and forward queries. */
+KITH_MUST_USE enum kith_dns_outcome kith_dns_try_answer(struct kith_dns *dns, struct kith_dns_client client,
+							struct kith_rpc_time t, struct kith_bytes query,
+							struct kith_bytes *message);
 /* Sets the source of addresses for outside host names. Without one, all are unknown. */
 void kith_dns_set_lookup(struct kith_dns *dns, kith_dns_lookup_f lookup, void *ctx);
 

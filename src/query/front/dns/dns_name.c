@@ -252,6 +252,14 @@ bool kith_dns_network_read(struct kith_dns_network *n, const char *text)
 	return n->bits <= width;
 }
 
+bool kith_dns_network_has(const struct kith_dns_network *n, const struct kith_addr *a)
+{
+	for (size_t i = 0; i < n->bits; i++)
+		if (bit_at(n->addr.ip, i) != bit_at(a->ip, i))
+			return false;
+	return n->addr.family == a->family;
+}
+
 /* Returns the number of address labels in the apex of the network's zone, or SIZE_MAX if the prefix lies
  * outside. Zones begin at whole labels: 172.16.0.0/12 is 16 zones, and a /28 uses the zone of its /24. */
 static size_t zone_depth(const struct kith_dns_network *n, const struct prefix *p)
@@ -420,4 +428,20 @@ void kith_dns_name_mean(struct kith_dns_meaning *m, const struct kith_dns_name *
 	}
 	split(&l, name->b, m->apex);
 	m->kind = l.count == 0 ? KITH_DNS_APEX : read_labels(m, &l);
+}
+
+bool kith_dns_name_is_searched(const struct kith_dns_name *name, const struct kith_dns_name *domains,
+			       size_t domain_count)
+{
+	for (size_t at = 0; name->b[at] != 0; at += 1u + name->b[at]) {
+		struct kith_dns_name head = *name;
+		struct kith_dns_meaning m;
+
+		head.b[at] = 0;
+		head.len = (uint8_t)(at + 1);
+		kith_dns_name_mean(&m, &head, domains, domain_count);
+		if (m.kind == KITH_DNS_NODE || m.kind == KITH_DNS_SERVICE || m.kind == KITH_DNS_ADDR)
+			return true;
+	}
+	return false;
 }

@@ -51,6 +51,7 @@ struct kith_dns_network {
 
 /* Parses "10.0.0.0/8" or "fd00::/8". Returns false if a bit beyond the prefix is set. */
 KITH_MUST_USE bool kith_dns_network_read(struct kith_dns_network *n, const char *text);
+bool kith_dns_network_has(const struct kith_dns_network *n, const struct kith_addr *a);
 
 enum kith_dns_kind {
 	KITH_DNS_FOREIGN, /* in no domain of ours */
@@ -89,6 +90,11 @@ void kith_dns_name_mean(struct kith_dns_meaning *m, const struct kith_dns_name *
  * top of the reverse zone, KEYWORD for a partial address, REVERSE for a whole one, and else NOTHING. */
 void kith_dns_name_claim(struct kith_dns_meaning *m, const struct kith_dns_name *name,
 			 const struct kith_dns_network *networks, size_t count);
+
+/* Returns true for the name of a member, service or address with further labels after its domain, as a
+ * resolver's search list makes it: web.service.kith.internal.example.org. */
+bool kith_dns_name_is_searched(const struct kith_dns_name *name, const struct kith_dns_name *domains,
+			       size_t domain_count);
 
 /* Whether `name`, written with dots, lies below `above`: "a.b" does below "b". */
 bool kith_dns_is_above(struct kith_bytes above, struct kith_bytes name);

@@ -15,6 +15,8 @@ enum {
 	FLAG_CUT = 0x02,
 	FLAG_RECURSION_DESIRED = 0x01,
 	FLAG_CHECKING_DISABLED = 0x10, /* in the fourth */
+	FLAG_AUTHENTIC_DATA = 0x20,
+	FLAG_RECURSION_AVAILABLE = 0x80,
 	OPT_LEN = 11,
 	QUESTION_FIXED = 4, /* bytes behind the name: type and class */
 	RECORD_FIXED = 10,  /* and TTL and data length */
@@ -67,6 +69,7 @@ static bool read_sections(struct kith_dns_question *q, const uint8_t *p, size_t 
 			q->has_edns = true;
 			q->edns_size = u16_at(p, at + 2);
 			q->edns_version = p[at + 5];
+			q->dnssec_ok = (p[at + 6] & KITH_DNS_FLAG_DO) != 0;
 		}
 		at += RECORD_FIXED + (size_t)u16_at(p, at + 8);
 	}
@@ -83,6 +86,7 @@ int kith_dns_question_read(struct kith_dns_question *q, const uint8_t *p, size_t
 		.id = u16_at(p, 0),
 		.opcode = p[2] >> 3 & 0xF,
 		.recursion_desired = (p[2] & FLAG_RECURSION_DESIRED) != 0,
+		.authentic_data = (p[3] & FLAG_AUTHENTIC_DATA) != 0,
 		.checking_disabled = (p[3] & FLAG_CHECKING_DISABLED) != 0,
 	};
 	is_well_formed = read_sections(q, p, len);
@@ -256,8 +260,10 @@ struct kith_bytes kith_dns_end(struct kith_dns_writer *w, const struct kith_dns_
 					  (is_authoritative ? FLAG_AUTHORITATIVE : 0) |
 					  (w->is_cut ? FLAG_CUT : 0) |
 					  (q->recursion_desired ? FLAG_RECURSION_DESIRED : 0)));
-	ldns_buffer_write_u8_at(w->out, 3, (uint8_t)((q->checking_disabled ? FLAG_CHECKING_DISABLED : 0) |
-						     (rcode & 0xF)));
+	ldns_buffer_write_u8_at(w->out, 3,
+				(uint8_t)((q->checking_disabled ? FLAG_CHECKING_DISABLED : 0) |
+					  (q->recursion_available ? FLAG_RECURSION_AVAILABLE : 0) |
+					  (rcode & 0xF)));
 	ldns_buffer_write_u16_at(w->out, 4, q->is_read);
 	for (size_t i = 0; i < KITH_DNS_SECTIONS; i++)
 		ldns_buffer_write_u16_at(w->out, 6 + 2 * i, w->counts[i]);

@@ -22,7 +22,8 @@
 
 enum {
 	KITH_DNS_HEADER = 12,
-	KITH_DNS_MESSAGE_MAX = 65535
+	KITH_DNS_MESSAGE_MAX = 65535,
+	KITH_DNS_FLAG_DO = 0x80 /* in the first byte of the flags of an OPT record */
 };
 
 enum kith_dns_rcode {
@@ -38,13 +39,14 @@ enum kith_dns_rcode {
 struct kith_dns_question {
 	uint16_t id;
 	uint8_t opcode;
-	bool recursion_desired, checking_disabled;
+	bool recursion_desired, authentic_data, checking_disabled;
 	bool is_read;              /* what follows is */
 	struct kith_dns_name name; /* in the client's letter case */
 	uint16_t type, class;
-	bool has_edns;
+	bool has_edns, dnssec_ok;
 	uint8_t edns_version;
 	uint16_t edns_size;
+	bool recursion_available; /* to this client; the caller sets it for the answer */
 };
 
 /* 0, or the rcode of the answer that says no more; -1: nothing that an answer is due to. */

@@ -250,7 +250,8 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 	const enum kith_http_right right = right_of(c, asked);
 	unsigned allowed = 0;
 
-	if (right != KITH_HTTP_CHANGE && !c->host->is_loopback_trusted) {
+	c->r.access = right == KITH_HTTP_READ ? KITH_ACCESS_READ : KITH_ACCESS_FULL;
+	if (right != KITH_HTTP_CHANGE && (right != KITH_HTTP_LOOK || !c->host->is_loopback_trusted)) {
 		c->r.denial = "a change over TCP needs the token in http.token-file";
 		c->r.denial_hint = "send Authorization: Bearer TOKEN, or use the unix socket";
 	}
@@ -260,12 +261,15 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 		     "the Origin or Host header does not match this host or http.host-name",
 		     "use 127.0.0.1 or localhost, or send the token");
 	else if (right == KITH_HTTP_NOTHING)
-		fail(c, 401, "not_allowed", "a request from another host needs the token in http.token-file",
-		     "Authorization: Bearer TOKEN");
+		fail(c, 401, "not_allowed", "a request from outside loopback needs the token in http.token-file",
+		     "send Authorization: Bearer TOKEN, or list the client in network.local");
 	else if (!find_named_route(c, &allowed) && allowed == 0)
 		fail(c, 404, "unknown_call", "unknown path", "GET /kith/v1/openapi.json lists all routes");
 	else if (c->route == NULL)
 		refuse_method(c, asked->method, allowed);
+	else if (right == KITH_HTTP_READ && kith_http_is_private(c->route))
+		fail(c, 403, "not_allowed", "network.local needs the token in http.token-file for this path",
+		     "Authorization: Bearer TOKEN");
 	else
 		return !c->route->is_change || kith_http_change_read_key(c, asked->idempotency_key);
 	return false;

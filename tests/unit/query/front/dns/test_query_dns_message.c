@@ -278,8 +278,9 @@ static uint64_t subset_of(const struct kith_addr *client)
 
 	w.node->view.changes++;
 	w.t.now += KITH_SECOND;
-	assert_true(kith_dns_try_answer(w.dns, KITH_DNS_UDP, client, w.t,
-					(struct kith_bytes){q.p, q.len}, &a));
+	assert_int_equal(kith_dns_try_answer(w.dns, (struct kith_dns_client){.addr = client}, w.t,
+					     (struct kith_bytes){q.p, q.len}, &a),
+			 KITH_DNS_ANSWERED);
 	assert_true(dns_is_cut(a));
 	for (told = dns_told(&q, a); (told = strstr(told, " many-")) != NULL; told++)
 		bits |= UINT64_C(1) << strtoul(told + strlen(" many-"), NULL, 10);

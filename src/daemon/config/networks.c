@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/config/networks.h"
+#include "base/addr.h"
+#include "base/check.h"
+
+static struct kith_dns_network network_of(const char *text)
+{
+	struct kith_dns_network n;
+	const bool is_valid = kith_dns_network_read(&n, text);
+
+	KITH_ASSERT(is_valid); /* the configuration holds only valid values */
+	return n;
+}
+
+void kith_networks_read(struct kith_networks *local, const struct kith_conf *c)
+{
+	local->count = kith_conf_count(c, KITH_OPTION_NETWORK_LOCAL);
+	for (size_t i = 0; i < local->count; i++)
+		local->all[i] = network_of(kith_conf_item(c, KITH_OPTION_NETWORK_LOCAL, i));
+}
+
+bool kith_networks_is_local(const struct kith_networks *local, const struct kith_addr *a)
+{
+	for (size_t i = 0; i < local->count; i++)
+		if (kith_dns_network_has(&local->all[i], a))
+			return true;
+	return kith_addr_is_loopback(a);
+}
+
+/* A public network may be one subnet, as a bridge with routed addresses has. */
+static bool admits_strangers(struct kith_dns_network n)
+{
+	static const char *const unrouted[] = {"10.0.0.0/8",	 "100.64.0.0/10", "127.0.0.0/8",
+					       "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16",
+					       "fc00::/7",	 "fe80::/10"};
+
+	for (size_t i = 0; i < sizeof(unrouted) / sizeof(*unrouted); i++) {
+		const struct kith_dns_network range = network_of(unrouted[i]);
+
+		if (n.bits >= range.bits && kith_dns_network_has(&range, &n.addr))
+			return false;
+	}
+	return n.bits < (n.addr.family == 4 ? 24 : 64);
+}
+
+static struct kith_addr addr_of(const struct kith_conf *c, enum kith_option_id id, size_t i)
+{
+	return kith_option_addr(&kith_options[id], kith_conf_item(c, id, i));
+}
+
+static bool is_own_listener(const struct kith_conf *c, struct kith_addr server)
+{
+	for (size_t i = 0; i < kith_conf_count(c, KITH_OPTION_DNS_LISTEN); i++) {
+		const struct kith_addr own = addr_of(c, KITH_OPTION_DNS_LISTEN, i);
+
+		if (kith_addr_eq(&own, &server) ||
+		    (kith_addr_is_unspecified(&own) && kith_addr_is_loopback(&server) &&
+		     own.port == server.port && own.family >= server.family))
+			return true;
+	}
+	return false;
+}
+
+void kith_networks_check(const struct kith_conf *c, struct kith_report *r)
+{
+	for (size_t i = 0; i < kith_conf_count(c, KITH_OPTION_NETWORK_LOCAL); i++) {
+		const char *text = kith_conf_item(c, KITH_OPTION_NETWORK_LOCAL, i);
+
+		if (admits_strangers(network_of(text)))
+			kith_conf_blame(
+				c, KITH_OPTION_NETWORK_LOCAL, i, r,
+				"'%s' would admit hosts on the Internet; use a private network, "
+				"or a public one no larger than /24 (IPv6: /64)",
+				text);
+	}
+	for (size_t i = 0; i < kith_conf_count(c, KITH_OPTION_DNS_FORWARD); i++)
+		if (is_own_listener(c, addr_of(c, KITH_OPTION_DNS_FORWARD, i)))
+			kith_conf_blame(c, KITH_OPTION_DNS_FORWARD, i, r,
+					"'%s' is kithd's own dns.listen; name another server",
+					kith_conf_item(c, KITH_OPTION_DNS_FORWARD, i));
+#ifdef KITH_WITHOUT_CARES
+	if (kith_conf_count(c, KITH_OPTION_DNS_FORWARD) > 0)
+		kith_conf_blame(
+			c, KITH_OPTION_DNS_FORWARD, 0, r,
+			"this kithd was built without c-ares; remove the setting, or rebuild it");
+#endif
+}

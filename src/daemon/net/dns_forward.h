@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * daemon/net/dns_forward.h: holds the forwarded queries, and tries the servers of dns.forward in
+ * turn for each. See "Forwarding" in kith-dns(7).
+ */
+#ifndef KITH_DAEMON_DNS_FORWARD_H
+#define KITH_DAEMON_DNS_FORWARD_H
+
+#include "daemon/config/conf.h"
+#include "daemon/runtime/host.h"
+#include "query/front/dns/dns.h"
+
+struct kith_dns_forwarder;
+
+struct kith_dns_asker {
+	struct kith_addr addr;
+	bool is_tcp;
+	void (*on_answer)(void *ctx, struct kith_bytes answer);
+	void *ctx;
+};
+
+/* Borrows both. Returns NULL without memory. */
+struct kith_dns_forwarder *kith_dns_forwarder_new(struct kith_host *host,
+						  struct kith_dns_counters *counters);
+/* Answers the pending queries with SERVFAIL. */
+void kith_dns_forwarder_free(struct kith_dns_forwarder **forwarder);
+void kith_dns_forwarder_configure(struct kith_dns_forwarder *f, const struct kith_conf *c);
+/* Returns true if forwarding is on and this client may use it. */
+bool kith_dns_forwarder_serves(const struct kith_dns_forwarder *f, const struct kith_addr *client);
+/* Describes the first server that loops, or else the first that does not answer. */
+bool kith_dns_forwarder_problem(const struct kith_dns_forwarder *f, struct kith_rpc_problem *p);
+
+/* Sends an upstream query and returns no bytes; the loop then calls on_answer once. If the query
+ * cannot be sent, returns the client's answer instead, borrowed until the next call. */
+struct kith_bytes kith_dns_forward(struct kith_dns_forwarder *f, const struct kith_dns_asker *asker,
+				   struct kith_bytes query);
+/* Drops the pending queries with this ctx, without calling on_answer. */
+void kith_dns_forward_cancel(struct kith_dns_forwarder *f, const void *ctx);
+
+#endif

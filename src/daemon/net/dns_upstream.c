@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/net/dns_upstream.h"
+#include "base/addr.h"
+#include "base/bytes.h"
+#include "base/text.h"
+#include "base/time.h"
+#include "host/clock.h"
+#include "query/front/dns/dns_forward.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+static const double probe_timeout_s = 2., retry_s = 5.;
+
+static void set_health(struct kith_dns_upstream *u, enum kith_dns_health health)
+{
+	char addr[KITH_ADDR_TEXT_MAX];
+
+	if (health == u->health)
+		return;
+	u->health = health;
+	u->retry.repeat = health == KITH_DNS_HEALTHY ? 0. : retry_s;
+	ev_timer_again(u->host->loop, &u->retry);
+	if (health < KITH_DNS_LOOPING)
+		return;
+	(void)snprintf(u->problem, sizeof(u->problem), "the server %s in dns.forward %s",
+		       kith_addr_print(&u->addr, addr, sizeof(addr)),
+		       health == KITH_DNS_LOOPING ? "sends queries back to kithd"
+						  : "does not answer");
+	kith_log(u->host->log, DNS_FORWARD_FAILED, kith_f_text("why", u->problem));
+}
+
+static void on_probed(void *ctx, uint8_t *answer, size_t len, bool is_silent)
+{
+	struct kith_dns_upstream *u = ctx;
+
+	(void)len;
+	if (!u->has_returned && answer != NULL)
+		set_health(u, KITH_DNS_HEALTHY);
+	else if (!u->has_returned && is_silent && u->suspect.len == 0)
+		set_health(u, KITH_DNS_SILENT);
+	else if (!u->has_returned && u->health == KITH_DNS_LOOPING)
+		set_health(u, KITH_DNS_DOUBTFUL);
+	kith_dns_exchange_free(&u->probe);
+}
+
+static void write_random(char text[KITH_DNS_MARK_LEN + 1])
+{
+	uint8_t bytes[KITH_DNS_MARK_LEN / 2];
+
+	kith_clock_entropy(bytes, sizeof(bytes));
+	kith_hex_write(bytes, sizeof(bytes), text);
+}
+
+/* The name is MARK.RANDOM[.suspect]. Local resolvers forward it, unlike a name in test or invalid.
+ */
+static void probe(struct kith_dns_upstream *u, const struct kith_dns_name *suspect)
+{
+	struct kith_dns_request request = {
+		.server = u->addr, .timeout_s = probe_timeout_s, .on_done = on_probed, .ctx = u};
+	uint8_t query[KITH_DNS_UPSTREAM_MAX];
+	char fresh[KITH_DNS_MARK_LEN + 1];
+	struct kith_dns_name name = {.len = 0};
+
+	if (u->probe != NULL)
+		return;
+	if (u->health != KITH_DNS_LOOPING) /* only the same name can show that a loop has ended */
+		u->suspect = *suspect;
+	write_random(fresh);
+	if (!kith_dns_name_label(&name, kith_bytes_of(u->mark)) ||
+	    !kith_dns_name_label(&name, kith_bytes_of(fresh)) ||
+	    !kith_dns_name_end(&name, u->suspect.len > 0 ? &u->suspect : NULL))
+		return;
+	request.query = kith_dns_upstream_probe(query, &name);
+	u->has_returned = false;
+	u->probe = kith_dns_exchange_start(u->host->loop, &request);
+}
+
+static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct kith_dns_upstream *u = timer->data;
+
+	(void)loop;
+	(void)events;
+	if (u->suspect.len > 0) /* probes for failed queries must not keep this one out */
+		kith_dns_exchange_free(&u->probe);
+	probe(u, &(struct kith_dns_name){.len = 0});
+}
+
+void kith_dns_upstream_report(struct kith_dns_upstream *u, bool has_answered)
+{
+	if (has_answered && u->health != KITH_DNS_LOOPING)
+		set_health(u, KITH_DNS_HEALTHY);
+	else if (!has_answered && u->health == KITH_DNS_HEALTHY)
+		set_health(u, KITH_DNS_DOUBTFUL);
+}
+
+void kith_dns_upstream_suspect(struct kith_dns_upstream *u, struct kith_bytes query)
+{
+	const struct kith_dns_name name = kith_dns_upstream_name(query);
+
+	if (u->probe != NULL || u->health >= KITH_DNS_LOOPING ||
+	    kith_clock_now() < u->next_probe_at)
+		return;
+	u->next_probe_at = kith_clock_now() + KITH_SECOND;
+	probe(u, &name);
+}
+
+bool kith_dns_upstream_catch(struct kith_dns_upstream *u, struct kith_bytes query)
+{
+	const struct kith_dns_name name = kith_dns_upstream_name(query);
+
+	if (name.b[0] != KITH_DNS_MARK_LEN ||
+	    strncasecmp((const char *)name.b + 1, u->mark, KITH_DNS_MARK_LEN) != 0)
+		return false;
+	u->has_returned = true;
+	set_health(u, KITH_DNS_LOOPING);
+	return true;
+}
+
+void kith_dns_upstream_start(struct kith_dns_upstream *u, struct kith_host *host,
+			     struct kith_addr addr)
+{
+	*u = (struct kith_dns_upstream){.host = host, .addr = addr};
+	write_random(u->mark);
+	ev_init(&u->retry, on_retry);
+	u->retry.data = u;
+	on_retry(host->loop, &u->retry, 0);
+}
+
+void kith_dns_upstream_stop(struct kith_dns_upstream *u)
+{
+	kith_dns_exchange_free(&u->probe);
+	ev_timer_stop(u->host->loop, &u->retry);
+}

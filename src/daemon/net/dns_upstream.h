@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * daemon/net/dns_upstream.h: the state of one server of dns.forward.
+ *
+ * A probe is a query for a random name. If it arrives at kithd, the server loops. A failed query
+ * leads to a probe below its name, because a server may send only some domains back. A server that
+ * is not healthy is probed every five seconds.
+ */
+#ifndef KITH_DAEMON_DNS_UPSTREAM_H
+#define KITH_DAEMON_DNS_UPSTREAM_H
+
+#include "daemon/net/dns_exchange.h"
+#include "daemon/runtime/host.h"
+#include "query/front/dns/dns_name.h"
+
+#include <ev.h>
+
+enum { KITH_DNS_MARK_LEN = 12 };
+
+/* In the order of preference. */
+enum kith_dns_health {
+	KITH_DNS_HEALTHY,
+	KITH_DNS_DOUBTFUL, /* missed a query, which may be the fault of the queried domain */
+	KITH_DNS_LOOPING,
+	KITH_DNS_SILENT /* missed a probe, too */
+};
+
+struct kith_dns_upstream {
+	struct kith_host *host; /* borrowed */
+	struct kith_addr addr;
+	enum kith_dns_health health;
+	char problem[160];		  /* describes the health LOOPING or SILENT */
+	char mark[KITH_DNS_MARK_LEN + 1]; /* random; begins the name of each probe */
+	struct kith_dns_exchange *probe;  /* owned; NULL between probes */
+	struct kith_dns_name suspect; /* the last probe was below this name; len 0: below none */
+	bool has_returned;	      /* the last probe */
+	kith_us next_probe_at;	      /* limits the probes for failed queries */
+	ev_timer retry;
+};
+
+/* Sends the first probe. */
+void kith_dns_upstream_start(struct kith_dns_upstream *u, struct kith_host *host,
+			     struct kith_addr addr);
+void kith_dns_upstream_stop(struct kith_dns_upstream *u);
+/* Records whether the server answered a query. */
+void kith_dns_upstream_report(struct kith_dns_upstream *u, bool has_answered);
+/* Tests whether the server sends this query back. */
+void kith_dns_upstream_suspect(struct kith_dns_upstream *u, struct kith_bytes query);
+/* Returns true, and marks the server as looping, if a client's query is one of its probes. */
+bool kith_dns_upstream_catch(struct kith_dns_upstream *u, struct kith_bytes query);
+
+#endif

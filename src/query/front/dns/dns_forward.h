@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/front/dns/dns_forward.h: the messages of a forwarded query. The daemon sends and receives
+ * them.
+ *
+ * An upstream query is the client's header and question, and an OPT record if the client sent one.
+ * That record has the DO flag and the largest answer for the client, but no options: they are valid
+ * for one hop (RFC 6891, 6.1.1). Each `query` below is an upstream query.
+ */
+#ifndef KITH_QUERY_DNS_FORWARD_H
+#define KITH_QUERY_DNS_FORWARD_H
+
+#include "query/front/dns/dns_name.h"
+
+enum { KITH_DNS_UPSTREAM_MAX = 12 + KITH_DNS_NAME_MAX + 4 + 11 };
+
+struct kith_dns_question;
+
+/* Writes the upstream query for a client's question. */
+struct kith_bytes kith_dns_upstream_query(uint8_t out[KITH_DNS_UPSTREAM_MAX],
+					  const struct kith_dns_question *q, uint16_t udp_size);
+/* Writes an upstream query for the TXT records of a name. */
+struct kith_bytes kith_dns_upstream_probe(uint8_t out[KITH_DNS_UPSTREAM_MAX],
+					  const struct kith_dns_name *name);
+struct kith_dns_name kith_dns_upstream_name(struct kith_bytes query);
+bool kith_dns_upstream_has_edns(struct kith_bytes query);
+/* Returns true if both ask for the same name and type. */
+bool kith_dns_upstream_is_same(struct kith_bytes query, struct kith_bytes other);
+
+/* Writes the answer SERVFAIL. */
+struct kith_bytes kith_dns_upstream_failure(uint8_t out[KITH_DNS_UPSTREAM_MAX],
+					    struct kith_bytes query);
+/* Turns a server's answer into the client's, in place: restores the id and the letter case, removes
+ * the server's cookie, and truncates an answer that is too long for UDP. Returns no bytes if the
+ * message does not answer the query. */
+struct kith_bytes kith_dns_upstream_answer(struct kith_bytes query, bool is_tcp, uint8_t *answer,
+					   size_t len);
+
+#endif
