@@ -163,12 +163,12 @@ def drain_host(c, d, rng):
 
 @step(2, "/v1/catalog/register", "/v1/catalog/deregister")
 def catalog(c, d, rng):
-    port = rng.choice([None, rng.randrange(1, 65536)])
-    service = {"Node": "far", "Address": "192.0.2.1",
+    port, node = rng.choice([None, rng.randrange(1, 65536)]), f"far-{d.name}"  # one host has each node
+    service = {"Node": node, "Address": "192.0.2.1",
                "Service": {"ID": "db", "Service": "db", "Port": port}}
     request = (consul(c, rng, "catalog/register", service) if port else
-               consul(c, rng, "catalog/deregister", {"Node": "far"}))
-    change(c, d, request, {("service", "@far:db"): port and (port, None)})
+               consul(c, rng, "catalog/deregister", {"Node": node}))
+    change(c, d, request, {("service", f"@{node}:db"): port and (port, None)})
 
 
 @step(2, "/v1/agent/check/register", "/v1/agent/check/deregister/{id}")
