@@ -70,13 +70,13 @@ static bool next_value(const struct kith_expr *e, const struct kith_expr_node *n
 		       size_t *at, struct kith_expr_value *v)
 {
 	const struct kith_expr_field *f = n->field;
-	const bool is_one = !f->is_each && !f->has_several && f->kind != KITH_EXPR_LIST &&
-			    f->kind != KITH_EXPR_MAP;
+	const bool is_map = f->kind == KITH_EXPR_MAP || f->member != NULL;
+	const bool is_one = !f->is_each && !f->has_several && f->kind != KITH_EXPR_LIST && !is_map;
 
 	if (is_one && (*at)++ > 0)
 		return false;
 	while (e->fields->next(f, object, at, v)) {
-		if (f->kind != KITH_EXPR_MAP)
+		if (!is_map)
 			return true;
 		if (n->key_len == 0) {
 			v->text = v->key;
@@ -95,7 +95,7 @@ static bool is_number(const struct kith_expr_field *f)
 
 static bool is_text(const struct kith_expr_node *n)
 {
-	return n->field->kind == KITH_EXPR_TEXT || n->key_len > 0;
+	return n->field->kind == KITH_EXPR_TEXT || (n->field->kind == KITH_EXPR_MAP && n->key_len > 0);
 }
 
 static bool judge(const struct kith_expr *e, const struct kith_expr_node *n,
@@ -109,7 +109,8 @@ static bool judge(const struct kith_expr *e, const struct kith_expr_node *n,
 		return !(is_text(n) || (n->field->is_each && n->field->kind == KITH_EXPR_LIST)) ||
 		       v->text.len > 0;
 	case KITH_EXPR_CONTAINS:
-		return is_text(n) ? is_in(value, v->text) : kith_bytes_equal(value, v->text);
+		return is_text(n) ? is_in(value, v->text)
+				  : v->text.p != NULL && kith_bytes_equal(value, v->text);
 	case KITH_EXPR_MATCHES:
 		return kith_pattern_matches(&e->patterns, &n->pattern, v->text);
 	case KITH_EXPR_GLOB:

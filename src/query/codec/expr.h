@@ -19,9 +19,9 @@
  *	        | FIELD "is" ["not"] "empty"
  *	        | FIELD ":" KEY                          that the map has the key
  *	        | GLOB                                   of fields->word
- *	FIELD   = name | name "." KEY | name ":" KEY | name "[" QUOTED "]"
- *	          each with "." member after the key in a map of objects
- *	VALUE   = word | "text" with \" and \\ | `text` | 'text'
+ *	FIELD   = name | name "." KEY | name ":" KEY     with "." member after the key in a map of objects
+ *	          "[" QUOTED "]" may stand for any "." and the part behind it
+ *	VALUE   = word | "text" with Go's escapes | `text` | 'text'
  *
  * Terms side by side must all hold, as with "and"; but of several `=` of one field one is enough:
  * `web-* db-* zone=a` is web or db, in zone a. What Consul takes as `filter=` is a part of this language
@@ -61,8 +61,9 @@ struct kith_expr_field {
 	int id;            /* the table's own */
 	const char *words; /* the only values there are, with a blank between; NULL: any */
 	bool is_each;      /* there are several: a test holds if it does for one of them */
-	const char *member; /* in a map of objects, ".Port" for NAME.KEY.Port; else NULL */
+	const char *member; /* ".Port" for NAME.KEY.Port in a map of objects, with that member's kind */
 	bool has_several;   /* several texts: a test needs one to match, its negation none */
+	bool has_objects;   /* a list or map whose items have no text to test */
 };
 
 struct kith_expr_fields {

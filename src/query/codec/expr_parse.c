@@ -9,10 +9,14 @@ struct parser {
 	struct kith_scan s;
 	struct kith_expr *e;
 	unsigned depth;
-	struct kith_word member; /* ".Port" if the last operand ended in ["KEY"].Port; else empty */
 };
 
 enum { NO_NODE = UINT16_MAX };
+
+static bool takes_key(const struct kith_expr_field *f)
+{
+	return f->member != NULL || (f->kind == KITH_EXPR_MAP && !f->has_objects);
+}
 
 static void fail_field(struct parser *p, struct kith_word w)
 {
@@ -20,34 +24,25 @@ static void fail_field(struct parser *p, struct kith_word w)
 		return;
 	kith_text_str(&p->s.why, "unknown field; use one of:");
 	for (size_t i = 0; i < p->e->fields->count; i++) {
+		const struct kith_expr_field *f = &p->e->fields->rows[i];
+
 		kith_text_str(&p->s.why, i > 0 ? ", " : " ");
-		kith_text_str(&p->s.why, p->e->fields->rows[i].name);
-		kith_text_str(&p->s.why, p->e->fields->rows[i].kind == KITH_EXPR_MAP ? ".KEY" : "");
-		if (p->e->fields->rows[i].member != NULL)
-			kith_text_str(&p->s.why, p->e->fields->rows[i].member);
+		kith_text_str(&p->s.why, f->name);
+		kith_text_str(&p->s.why, takes_key(f) ? ".KEY" : "");
+		if (f->member != NULL)
+			kith_text_str(&p->s.why, f->member);
 	}
 }
 
-/* A field or a value: what follows tells. *key is what stands behind it in ["..."], or NULL. */
-static struct kith_word take_operand(struct parser *p, struct kith_word *key)
+/* A field or a value: what follows tells. */
+static struct kith_word take_operand(struct parser *p)
 {
 	struct kith_word w;
 
 	kith_scan_blanks(&p->s);
 	w = kith_scan_word(&p->s, "=!<>");
-	*key = p->member = (struct kith_word){.p = NULL};
-	if (w.len == 0 && !w.is_quoted) {
+	if (w.len == 0 && !w.is_quoted)
 		kith_scan_fail_here(&p->s, "expected a condition");
-	} else if (*p->s.p == '[' && !w.is_quoted) {
-		p->s.p++;
-		*key = kith_scan_word(&p->s, "");
-		if (*p->s.p != ']')
-			kith_scan_fail(&p->s, *key, "the closing ] is missing");
-		else
-			p->s.p++;
-		if (*p->s.p == '.')
-			p->member = kith_scan_word(&p->s, "=!<>");
-	}
 	return w;
 }
 
@@ -119,10 +114,10 @@ static void read_value(struct parser *p, struct kith_expr_node *n, struct kith_w
 		kith_scan_fail(&p->s, w, "expected a number without a unit");
 	} else if (n->field->kind == KITH_EXPR_TIME && !kith_word_time(w, &n->number)) {
 		kith_scan_fail(&p->s, w, "expected a duration, such as 5ms or 1.5s");
-	} else if (n->field->kind == KITH_EXPR_BOOL && !kith_word_is_among(w, "true false")) {
-		kith_scan_fail(&p->s, w, "expected true or false");
 	} else if (n->field->kind == KITH_EXPR_BOOL) {
-		n->number = w.len == 4;
+		n->number = kith_word_is_among(w, "true True TRUE t T 1");
+		if (n->number == 0 && !kith_word_is_among(w, "false False FALSE f F 0"))
+			kith_scan_fail(&p->s, w, "expected true or false");
 	} else {
 		check_text(p, n, w);
 	}
@@ -130,37 +125,33 @@ static void read_value(struct parser *p, struct kith_expr_node *n, struct kith_w
 
 /* --- tests ----------------------------------------------------------------------------------- */
 
-/* Returns whether the operand ends in the row's member, and cuts that member off a dotted name. */
-static bool take_member(const struct parser *p, const char *member, struct kith_word *name)
+/* Returns whether the name ends in the row's member, and cuts that member off. */
+static bool take_member(const char *member, struct kith_word *name)
 {
-	size_t len;
+	const size_t len = member != NULL ? strlen(member) : 0;
 
-	if (member == NULL)
-		return p->member.len == 0;
-	if (p->member.len > 0)
-		return kith_word_is_among(p->member, member);
-	len = strlen(member);
-	if (name->len <= len || memcmp(name->p + name->len - len, member, len) != 0)
+	if (len > 0 && (name->len <= len || memcmp(name->p + name->len - len, member, len) != 0))
 		return false;
 	name->len -= len;
 	return true;
 }
 
 /* The row that a name means, with the key behind it if it is a map. */
-static void read_field(struct parser *p, struct kith_expr_node *n, struct kith_word w, struct kith_word key)
+static void read_field(struct parser *p, struct kith_expr_node *n, struct kith_word w)
 {
 	const struct kith_expr_fields *all = p->e->fields;
+	struct kith_word key = {.p = NULL};
 
 	for (size_t i = 0; i < all->count && n->field == NULL && !w.is_quoted && p->s.rc == 0; i++) {
 		const struct kith_expr_field *f = &all->rows[i];
 		const size_t len = strlen(f->name);
 		struct kith_word name = w;
 
-		if (!take_member(p, f->member, &name) || len > name.len || memcmp(f->name, w.p, len) != 0)
+		if (!take_member(f->member, &name) || len > name.len || memcmp(f->name, w.p, len) != 0)
 			continue;
-		if (len < name.len && key.p == NULL && f->kind == KITH_EXPR_MAP && strchr(".:", w.p[len]))
+		if (len < name.len && takes_key(f) && (w.p[len] == '.' || w.p[len] == ':'))
 			key = (struct kith_word){.p = w.p + len + 1, .len = name.len - len - 1};
-		else if (len < w.len || (key.p != NULL && f->kind != KITH_EXPR_MAP))
+		else if (len < w.len)
 			continue;
 		n->field = f;
 	}
@@ -181,7 +172,9 @@ static void check_op(struct parser *p, const struct kith_expr_node *n, struct ki
 	const bool is_exact = n->op == KITH_EXPR_EQUAL ||
 			      (n->op >= KITH_EXPR_LESS && n->op <= KITH_EXPR_AT_LEAST);
 
-	if (kind == KITH_EXPR_MAP && n->key_len == 0 && (is_exact || n->op == KITH_EXPR_GLOB))
+	if (kind == KITH_EXPR_LIST && n->field->has_objects && n->op != KITH_EXPR_HAS)
+		kith_scan_fail(&p->s, w, "the field is a list of objects: test FIELD.NAME, or FIELD is empty");
+	else if (kind == KITH_EXPR_MAP && n->key_len == 0 && (is_exact || n->op == KITH_EXPR_GLOB))
 		kith_scan_fail(&p->s, w, "expected a key, as in FIELD.KEY");
 	else if (kind == KITH_EXPR_LIST && is_exact)
 		kith_scan_fail(&p->s, w, "the field has several values: use FIELD=GLOB, or FIELD contains VALUE");
@@ -218,11 +211,11 @@ static uint16_t add_globs(struct parser *p, const struct kith_expr_node *n, stru
 }
 
 /* GLOB, or MAP:KEY */
-static uint16_t word_alone(struct parser *p, struct kith_word w, struct kith_word key)
+static uint16_t word_alone(struct parser *p, struct kith_word w)
 {
 	struct kith_expr_node n = {.op = KITH_EXPR_GLOB, .field = p->e->fields->word};
 
-	if (n.field == NULL || key.p != NULL)
+	if (n.field == NULL || w.has_index)
 		kith_scan_fail(&p->s, w,
 			       "expected an operator: ==, !=, <, >, in, contains, matches, is empty");
 	else if (!w.is_quoted && (w.p[0] == '&' || w.p[0] == '|'))
@@ -232,7 +225,7 @@ static uint16_t word_alone(struct parser *p, struct kith_word w, struct kith_wor
 	if (w.is_quoted || memchr(w.p, ':', w.len) == NULL)
 		return add_globs(p, &n, w);
 	n = (struct kith_expr_node){.op = KITH_EXPR_CONTAINS};
-	read_field(p, &n, w, key);
+	read_field(p, &n, w);
 	n.value_at = n.key_at;
 	n.value_len = n.key_len;
 	n.key_len = 0;
@@ -296,22 +289,22 @@ static struct kith_word take_value(struct parser *p, bool may_lack)
 static uint16_t test(struct parser *p)
 {
 	struct kith_expr_node n = {.field = NULL};
-	struct kith_word w, key, value = {.p = NULL};
+	struct kith_word w, value = {.p = NULL};
 	const struct verb *verb;
 
-	w = take_operand(p, &key);
+	w = take_operand(p);
 	if (p->s.rc != 0)
 		return NO_NODE;
 	verb = take_verb(p);
 	if (verb == NULL)
-		return word_alone(p, w, key);
+		return word_alone(p, w);
 	n.op = (uint8_t)verb->op;
 	n.is_not = verb->is_not;
 	if (verb->has_value_first) {
 		value = w;
-		w = take_operand(p, &key);
+		w = take_operand(p);
 	}
-	read_field(p, &n, w, key);
+	read_field(p, &n, w);
 	if (p->s.rc == 0)
 		check_op(p, &n, w);
 	if (p->s.rc != 0 || n.op == KITH_EXPR_HAS)

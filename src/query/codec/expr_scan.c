@@ -82,6 +82,53 @@ bool kith_scan_next_is(struct kith_scan *s, const char *word)
 	return is;
 }
 
+/* Returns the value of a hexadecimal digit, or 16. */
+static unsigned digit_of(char c)
+{
+	if (c >= '0' && c <= '9')
+		return (unsigned)(c - '0');
+	return (c | 0x20) >= 'a' && (c | 0x20) <= 'f' ? (unsigned)((c | 0x20) - 'a') + 10 : 16;
+}
+
+/* Returns the length in UTF-8, or 0 if the code is no character. */
+static size_t put_character(char *out, uint32_t code)
+{
+	static const uint8_t leads[] = {0, 0xC0, 0xE0, 0xF0};
+	const size_t more = (size_t)(code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
+
+	if (code > 0x10FFFF || (code >= 0xD800 && code <= 0xDFFF))
+		return 0;
+	for (size_t i = more; i > 0; i--, code >>= 6)
+		out[i] = (char)(0x80 | (code & 0x3F));
+	out[0] = (char)(leads[more] | code);
+	return more + 1;
+}
+
+/* Decodes one of Go's escapes. Returns the bytes written, fewer than it has; 0 if it is invalid. */
+static size_t take_escape(struct kith_scan *s, char *out)
+{
+	static const char letters[] = "abfnrtv\\\"", meant[] = "\a\b\f\n\r\t\v\\\"";
+	const char kind = s->p[1], *letter = kind != '\0' ? strchr(letters, kind) : NULL;
+	const bool is_character = kind == 'u' || kind == 'U';
+	const unsigned base = is_character || kind == 'x' ? 16 : 8;
+	const size_t len = kind == 'U' ? 10 : kind == 'u' ? 6 : 4;
+	uint32_t code = 0;
+
+	if (letter != NULL) {
+		*out = meant[letter - letters];
+		s->p += 2;
+		return 1;
+	}
+	for (size_t i = base == 16 ? 2 : 1; i < len; i++) {
+		if (digit_of(s->p[i]) >= base)
+			return 0;
+		code = code * base + digit_of(s->p[i]);
+	}
+	s->p += len;
+	*out = (char)code;
+	return is_character ? put_character(out, code) : code <= UINT8_MAX;
+}
+
 /* What stands in quotes, as it is meant: the text is made shorter in its place. */
 static struct kith_word take_quoted(struct kith_scan *s)
 {
@@ -89,23 +136,57 @@ static struct kith_word take_quoted(struct kith_scan *s)
 	char *out = &s->text[s->p - s->text + 1];
 	struct kith_word w = {.p = out, .is_quoted = true};
 
-	for (s->p++; *s->p != quote; s->p++) {
+	for (s->p++; *s->p != quote;) {
+		const struct kith_word place = {.p = s->p};
+		size_t len = 1;
+
 		if (*s->p == '\0') {
 			kith_scan_fail(s, (struct kith_word){.p = w.p - 1}, "the closing quote is missing");
 			return w;
 		}
-		if (quote == '"' && *s->p == '\\' && s->p[1] != '\\' && s->p[1] != '"') {
-			kith_scan_fail_here(s, "double quotes allow only the escapes \\\" and \\\\; use "
-					       "`...` for literal text");
+		if (quote == '"' && *s->p == '\\')
+			len = take_escape(s, out);
+		else
+			*out = *s->p++;
+		if (len == 0) {
+			kith_scan_fail(s, place, "invalid escape: write \\\\ for a backslash, or use `...` for "
+						 "literal text");
 			return w;
 		}
-		if (quote == '"' && *s->p == '\\')
-			s->p++;
-		*out++ = *s->p;
+		out += len;
 	}
 	s->p++;
 	w.len = (size_t)(out - w.p);
 	return w;
+}
+
+static bool is_index(const char *p)
+{
+	return *p == '[' && is_quote(p[1 + strspn(p + 1, " \t\r\n")]);
+}
+
+static struct kith_word take_plain(struct kith_scan *s, const char *ends)
+{
+	struct kith_word w = {.p = s->p};
+
+	while (!is_end_of_word(*s->p) && strchr(ends, *s->p) == NULL && !is_index(s->p))
+		s->p++;
+	w.len = (size_t)(s->p - w.p);
+	return w;
+}
+
+static struct kith_word take_index(struct kith_scan *s)
+{
+	struct kith_word key;
+
+	kith_scan_blanks(s);
+	key = take_quoted(s);
+	kith_scan_blanks(s);
+	if (*s->p == ']')
+		s->p++;
+	else
+		kith_scan_fail(s, key, "the closing ] is missing");
+	return key;
 }
 
 struct kith_word kith_scan_word(struct kith_scan *s, const char *ends)
@@ -114,11 +195,16 @@ struct kith_word kith_scan_word(struct kith_scan *s, const char *ends)
 
 	if (is_quote(*s->p))
 		return take_quoted(s);
-	w = (struct kith_word){.p = s->p};
-	while (!is_end_of_word(*s->p) && strchr(ends, *s->p) == NULL &&
-	       !(*s->p == '[' && is_quote(s->p[1])))
-		s->p++;
-	w.len = (size_t)(s->p - w.p);
+	w = take_plain(s, ends);
+	while (w.len > 0 && s->rc == 0 && (is_index(s->p) || *s->p == '.')) {
+		const struct kith_word part = *s->p++ == '[' ? take_index(s) : take_plain(s, ends);
+		char *end = s->text + (w.p - s->text) + w.len;
+
+		memmove(end + 1, part.p, part.len);
+		*end = '.';
+		w.len += 1 + part.len;
+		w.has_index = true;
+	}
 	return w;
 }
 
@@ -164,19 +250,38 @@ bool kith_word_time(struct kith_word w, int64_t *us)
 	return false;
 }
 
-bool kith_word_number(struct kith_word w, int64_t *value)
+/* Takes the prefix of a number as Go writes it: 0x, 0o, 0b, or 0 for octal. */
+static unsigned take_base(struct kith_word w, size_t *at)
 {
-	const size_t sign = w.len > 0 && w.p[0] == '-';
+	static const char letters[] = "xXoObB";
+	static const uint8_t bases[] = {16, 8, 2};
+	const char *letter;
 
-	*value = 0;
-	if (w.len == sign || w.len > 18 + sign) /* all of 18 digits fit */
-		return false;
-	for (size_t i = sign; i < w.len; i++) {
-		if (w.p[i] < '0' || w.p[i] > '9')
-			return false;
-		*value = *value * 10 + (w.p[i] - '0');
-	}
-	*value = sign ? -*value : *value;
-	return true;
+	if (w.len - *at < 2 || w.p[*at] != '0')
+		return 10;
+	letter = memchr(letters, w.p[*at + 1], sizeof(letters) - 1);
+	*at += letter != NULL ? 2 : 0;
+	return letter != NULL ? bases[(letter - letters) / 2] : 8;
 }
 
+bool kith_word_number(struct kith_word w, int64_t *value)
+{
+	const size_t sign = w.len > 0 && (w.p[0] == '-' || w.p[0] == '+');
+	size_t at = sign;
+	const unsigned base = w.is_quoted ? take_base(w, &at) : 10;
+
+	*value = 0;
+	if (at == w.len)
+		return false;
+	for (; at < w.len; at++) {
+		const unsigned digit = digit_of(w.p[at]);
+
+		if (w.is_quoted && w.p[at] == '_' && at > sign && at + 1 < w.len && w.p[at + 1] != '_')
+			continue;
+		if (digit >= base || *value > (INT64_MAX - digit) / base)
+			return false;
+		*value = *value * base + digit;
+	}
+	*value = w.p[0] == '-' ? -*value : *value;
+	return true;
+}

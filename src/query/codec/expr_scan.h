@@ -24,13 +24,14 @@ struct kith_word {
 	const char *p;
 	size_t len;
 	bool is_quoted;
+	bool has_index; /* it had a key in brackets */
 };
 
 void kith_scan_blanks(struct kith_scan *s);
 /* Words with a blank between; none is taken if not all are there. */
 bool kith_scan_take(struct kith_scan *s, const char *words);
 bool kith_scan_next_is(struct kith_scan *s, const char *word);
-/* Up to a blank, a parenthesis, a quoted key in brackets or one of `ends`; or what is quoted. */
+/* Up to a blank, a parenthesis or one of `ends`; or what is quoted. a["b"] becomes a.b. */
 struct kith_word kith_scan_word(struct kith_scan *s, const char *ends);
 
 /* Begins the sentence on what is wrong with a word, or with the place if it has no length; the caller
@@ -43,7 +44,7 @@ void kith_scan_fail_here(struct kith_scan *s, const char *why);
 
 /* Whether it is one of words with a blank between. */
 bool kith_word_is_among(struct kith_word w, const char *words);
-/* A whole number of up to 18 digits. */
+/* A whole decimal number; in quotes, any integer literal of Go. */
 bool kith_word_number(struct kith_word w, int64_t *value);
 /* "5ms", "1.5s"; parts of a microsecond are left out. */
 bool kith_word_time(struct kith_word w, int64_t *us);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/consul/consul_filter.h"
 #include "base/check.h"
-#include "base/text.h"
 
 #include <string.h>
 
@@ -39,31 +38,27 @@ static struct kith_value follow(struct kith_value v, const char *name, size_t i)
 	return v;
 }
 
-/* Reads an item of a list or map as text. An object has none, but counts as an item. */
+/* Reads an item of a list or map. An object has no value, but counts as an item. */
 static bool read_item(const struct kith_expr_field *row, struct kith_value item,
 		      struct kith_expr_value *out)
 {
-	struct kith_text t;
 	uint64_t number;
 
 	if (row->member != NULL)
 		item = kith_value_get(item, row->member + 1);
-	if (kith_value_text(item, &out->text))
-		return true;
-	kith_text_init(&t, out->room, sizeof(out->room));
-	if (kith_value_u64(item, &number))
-		kith_text_u64(&t, number);
-	out->text = (struct kith_bytes){(const uint8_t *)out->room, t.len};
+	if (!kith_value_text(item, &out->text))
+		out->text = (struct kith_bytes){(const uint8_t *)"", 0};
+	out->number = kith_value_u64(item, &number) && number < INT64_MAX ? (int64_t)number : 0;
 	return !kith_value_is(item, KITH_TREE_NIL);
 }
 
-/* Reads item `at` of the lists of several objects, end to end. An empty list counts as one empty text. */
+/* Reads item `at` of the lists of several objects, end to end. An empty list is one item without text. */
 static bool read_nested(const struct kith_expr_field *row, struct kith_value root, size_t at,
 			struct kith_expr_value *out)
 {
 	struct kith_value list;
 
-	out->text = (struct kith_bytes){(const uint8_t *)"", 0};
+	out->text = (struct kith_bytes){NULL, 0};
 	for (size_t i = 0; kith_value_is(list = follow(root, row->name, i), KITH_TREE_ARRAY); i++) {
 		const size_t count = kith_value_count(list) > 0 ? kith_value_count(list) : 1;
 
@@ -85,7 +80,7 @@ static bool next(const struct kith_expr_field *row, const void *object, size_t *
 	uint64_t number = 0;
 	bool word = false;
 
-	switch (row->kind) {
+	switch (row->member != NULL ? KITH_EXPR_MAP : row->kind) {
 	case KITH_EXPR_LIST:
 	case KITH_EXPR_MAP:
 		if (row->is_each)
@@ -113,14 +108,14 @@ static bool next(const struct kith_expr_field *row, const void *object, size_t *
 #define ONE(key, type) {.name = key, .kind = KITH_EXPR_##type}
 #define EACH(key) {.name = key, .kind = KITH_EXPR_TEXT, .is_each = true}
 #define EACH_OF(key, type) {.name = key, .kind = KITH_EXPR_##type, .is_each = true}
-#define MEMBER(key, of) {.name = key, .kind = KITH_EXPR_MAP, .member = of}
+#define MEMBER(key, of, type) {.name = key, .kind = KITH_EXPR_##type, .member = of}
+#define OBJECTS(key, type) {.name = key, .kind = KITH_EXPR_##type, .has_objects = true}
 
-/* The plain row comes last, because it would take the member as a part of the key. */
 #define TAGGED(in) \
-	MEMBER(in "TaggedAddresses", ".Address"), MEMBER(in "TaggedAddresses", ".Port"), \
-	ONE(in "TaggedAddresses", MAP)
+	MEMBER(in "TaggedAddresses", ".Address", TEXT), MEMBER(in "TaggedAddresses", ".Port", NUMBER), \
+	OBJECTS(in "TaggedAddresses", MAP)
 #define UPSTREAMS(list) \
-	ONE(list, LIST), EACH(list ".Datacenter"), EACH(list ".DestinationName"), \
+	OBJECTS(list, LIST), EACH(list ".Datacenter"), EACH(list ".DestinationName"), \
 	EACH(list ".DestinationNamespace"), EACH(list ".DestinationType"), EACH(list ".LocalBindAddress"), \
 	EACH_OF(list ".LocalBindPort", NUMBER), EACH(list ".MeshGateway.Mode")
 /* kith has no mesh, so these are always empty. Clients use them to exclude proxies. */
@@ -142,6 +137,12 @@ static bool next(const struct kith_expr_field *row, const void *object, size_t *
 	ONE(in "EnableTagOverride", BOOL), TAGGED(in), MESH(in)
 
 static const struct kith_expr_field node[] = {NODE(""), ONE("Meta", MAP)};
+static const struct kith_expr_field member[] = {
+	ONE("Name", TEXT), ONE("Addr", TEXT), ONE("Port", NUMBER), ONE("Tags", MAP), ONE("Status", NUMBER),
+	ONE("ProtocolMin", NUMBER), ONE("ProtocolMax", NUMBER), ONE("ProtocolCur", NUMBER),
+	ONE("DelegateMin", NUMBER), ONE("DelegateMax", NUMBER), ONE("DelegateCur", NUMBER),
+};
+static const struct kith_expr_field coordinate[] = {ONE("Node", TEXT), ONE("Segment", TEXT)};
 static const struct kith_expr_field service[] = {SERVICE("")};
 static const struct kith_expr_field catalog[] = {
 	NODE(""), ONE("NodeMeta", MAP), ONE("ServiceKind", TEXT), ONE("ServiceID", TEXT),
@@ -159,11 +160,13 @@ static const struct kith_expr_field health[] = {
 	NODE("Node."), ONE("Node.Meta", MAP), SERVICE("Service."),
 	EACH("Checks.Node"), EACH("Checks.CheckID"), EACH("Checks.Name"), EACH("Checks.Status"),
 	EACH("Checks.Notes"), EACH("Checks.Output"), EACH("Checks.ServiceID"), EACH("Checks.ServiceName"),
-	EACH("Checks.Type"), EACH_OF("Checks.ServiceTags", LIST), ONE("Checks", LIST),
+	EACH("Checks.Type"), EACH_OF("Checks.ServiceTags", LIST), OBJECTS("Checks", LIST),
 };
 
 #define FIELDS(table) {.rows = (table), .count = sizeof(table) / sizeof((table)[0]), .next = next}
 const struct kith_expr_fields kith_consul_node_fields = FIELDS(node);
+const struct kith_expr_fields kith_consul_member_fields = FIELDS(member);
+const struct kith_expr_fields kith_consul_coordinate_fields = FIELDS(coordinate);
 const struct kith_expr_fields kith_consul_service_fields = FIELDS(service);
 const struct kith_expr_fields kith_consul_catalog_fields = FIELDS(catalog);
 const struct kith_expr_fields kith_consul_check_fields = FIELDS(check);

@@ -16,6 +16,8 @@
 /* What can be asked of each shape (query/front/consul/consul_shape.h). Their objects are struct
  * kith_value. */
 extern const struct kith_expr_fields kith_consul_node_fields;
+extern const struct kith_expr_fields kith_consul_member_fields;
+extern const struct kith_expr_fields kith_consul_coordinate_fields;
 extern const struct kith_expr_fields kith_consul_service_fields; /* also of an AgentService */
 extern const struct kith_expr_fields kith_consul_catalog_fields;
 extern const struct kith_expr_fields kith_consul_check_fields;

@@ -105,6 +105,13 @@ static void consul_s_filters_mean_the_same(void **state)
 		{"gone in Meta", false}, {"Meta contains env", true}, {"Meta is empty", false},
 		{"Meta[\"a.b\"] == x", true}, {"Node.Meta.os == linux", true}, {"Node.Meta[\"os\"] != linux", false},
 		{"Meta.none is empty", true}, {"Meta.gone is empty", true}, {"Meta.env is not empty", true},
+		{"Up == True", true}, {"Up == False", false}, {"Up != 0", true}, {"Up == \"T\"", true},
+		{"Port == \"0x50\"", true}, {"Port == \"0120\"", true}, {"Port == \"+8_0\"", true},
+		{"Port == `0b1010000`", true}, {"Port != 9223372036854775807", true},
+		{"Name == \"\\x77\\145\\u0062\\U0000002d10\"", true}, {"Name contains \"\\t\"", false},
+		{"Name matches \"^[^\\u00e9\\u20ac\\U0001F600]+$\"", true}, {"Name contains \"\\x00\"", false},
+		{"Node[\"Meta\"].os == linux", true}, {"Node[ `Meta` ][\"os\"]==linux", true},
+		{"os in Node[\"Meta\"]", true}, {"a[\"b\"] in Meta", true}, {"Meta contains a[`b`]", true},
 		/* any check will do */
 		{"Checks.Status == warning", true}, {"Checks.Status != passing", true},
 		{"Checks.Status == critical", false}, {"Checks.Status matches `^pass`", true},
@@ -172,6 +179,8 @@ static void words_stand_side_by_side(void **state)
 		expect(&easy, cases[i].text, cases[i].is);
 }
 
+#define ESCAPE "invalid escape: write \\\\ for a backslash, or use `...` for literal text"
+
 static void mistakes_are_named_with_their_place(void **state)
 {
 	static const struct {
@@ -188,14 +197,18 @@ static void mistakes_are_named_with_their_place(void **state)
 		{&strict, "(Name == a", "filter, character 11: the closing ) is missing"},
 		{&strict, "Name == a)", "filter, character 10: expected 'and', 'or' or the end of the filter"},
 		{&strict, "Name == \"a", "filter, character 9: the closing quote is missing"},
-		{&strict, "Name == \"a\\n\"", "filter, character 11: double quotes allow only the escapes \\\" and "
-					     "\\\\; use `...` for literal text"},
+		{&strict, "Name == \"a\\d\"", "filter, character 11: " ESCAPE},
+		{&strict, "Name == \"a\\x4", "filter, character 11: " ESCAPE},
+		{&strict, "Name == \"a\\", "filter, character 11: " ESCAPE},
+		{&strict, "Name == \"a\\400\"", "filter, character 11: " ESCAPE},
+		{&strict, "Name == \"a\\ud800\"", "filter, character 11: " ESCAPE},
+		{&strict, "Port == \"08\"", "filter, character 10, '08': expected a number without a unit"},
 		{&strict, "Port == x", "filter, character 9, 'x': expected a number without a unit"},
-		{&strict, "Port == 1234567890123456789", "filter, character 9, '1234567890123456789': expected a "
+		{&strict, "Port == 9223372036854775808", "filter, character 9, '9223372036854775808': expected a "
 							 "number without a unit"},
 		{&strict, "Rtt < 5", "filter, character 7, '5': expected a duration, such as 5ms or 1.5s"},
 		{&strict, "Rtt < .s", "filter, character 7, '.s': expected a duration, such as 5ms or 1.5s"},
-		{&strict, "Up == 1", "filter, character 7, '1': expected true or false"},
+		{&strict, "Up == yes", "filter, character 7, 'yes': expected true or false"},
 		{&strict, "State == ugly", "filter, character 10, 'ugly': unknown State; use one of: good, bad"},
 		{&strict, "State=good,ugly", "filter, character 12, 'ugly': unknown State; use one of: good, bad"},
 		{&strict, "Tags == a", "filter, character 1, 'Tags': the field has several values: use FIELD=GLOB, or "
