@@ -223,6 +223,8 @@ libkith_http_la_SOURCES = \
 	%D%/front/consul/consul_filter.c \
 	%D%/front/consul/consul_filter.h \
 	%D%/front/consul/consul_import.c \
+	%D%/front/consul/consul_route.c \
+	%D%/front/consul/consul_route.h \
 	%D%/front/consul/consul_shape.c \
 	%D%/front/consul/consul_shape.h \
 	%D%/front/consul/consul_word.c \

@@ -268,8 +268,8 @@ def unsupported_fields_are_reported(w):
                                     capture_output=True, text=True).stdout
     w.put(f"{REGISTER}?replace-existing-checks", quiet)
     assert w.notes() == []
-    w.put("/v1/agent/check/register", {"Name": "disk", "TTL": "1h", "Partition": "p"})
-    assert w.notes() == ["unsupported fields of this host's checks are ignored: Partition"]
+    w.put("/v1/agent/check/register", {"Name": "disk", "TTL": "1h", "Colour": "red"})
+    assert w.notes() == ["unsupported fields of this host's checks are ignored: Colour"]
     w.put("/v1/agent/check/deregister/disk", None)
     w.kith("deregister", "mesh")
 

@@ -67,6 +67,8 @@ struct kith_http_call *http_ask(struct http_world *w, const char *request)
 		.origin = w->origin,
 		.token = w->token,
 		.accept = w->accept,
+		.consul_namespace = w->consul_namespace,
+		.consul_partition = w->consul_partition,
 		.body = {(const uint8_t *)w->body, w->body != NULL ? strlen(w->body) : 0},
 	};
 

@@ -16,6 +16,7 @@ struct http_world {
 	struct kith_http *http;
 	enum kith_http_from from;
 	const char *host, *origin, *token, *accept, *body; /* of the next requests; may be NULL */
+	const char *consul_namespace, *consul_partition;   /* the same */
 	unsigned status;      /* of the last answer, and the rest of it; 0: there is none yet */
 	char type[64], headers[2048], text[1 << 16];
 };

@@ -90,6 +90,7 @@ unit_tests += \
 	%D%/query/front/consul/test_query_consul_external \
 	%D%/query/front/consul/test_query_consul_host \
 	%D%/query/front/consul/test_query_readiness \
+	%D%/query/front/consul/test_query_consul_route \
 	%D%/query/front/consul/test_query_consul_shape \
 	%D%/query/front/http/test_query_fresh \
 	%D%/query/front/http/test_query_http \
@@ -103,6 +104,7 @@ tests_unit_query_front_consul_test_query_consul_change_LDADD = $(http_ldadd)
 tests_unit_query_front_consul_test_query_consul_external_LDADD = $(http_ldadd)
 tests_unit_query_front_consul_test_query_consul_host_LDADD = $(http_ldadd)
 tests_unit_query_front_consul_test_query_readiness_LDADD = $(http_ldadd)
+tests_unit_query_front_consul_test_query_consul_route_LDADD = $(http_ldadd)
 tests_unit_query_front_consul_test_query_consul_shape_LDADD = $(http_ldadd)
 # This one reads real nodes in the simulator.
 tests_unit_query_front_http_test_query_fresh_LDADD = $(http_libs) libkith_query.la libkith_json.la $(LDADD)

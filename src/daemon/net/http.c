@@ -292,6 +292,8 @@ static enum MHD_Result ask(struct exchange *e, const char *method)
 		.caller = strcmp(method, "GET") != 0 ? kith_control_caller(e->client->fd)
 						     : (struct kith_rpc_caller){0},
 		.accept = header(e, "Accept"),
+		.consul_namespace = header(e, "X-Consul-Namespace"),
+		.consul_partition = header(e, "X-Consul-Partition"),
 		.body = {e->body.p, e->body.len},
 	};
 

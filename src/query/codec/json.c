@@ -323,3 +323,37 @@ int kith_json_from_msgpack(const uint8_t *p, size_t len, struct kith_buf *out)
 	kith_tree_free(&tree);
 	return rc;
 }
+
+/* --- indentation ----------------------------------------------------------------------------- */
+
+static void break_line(struct kith_buf *out, unsigned depth)
+{
+	kith_buf_add(out, "\n", 1);
+	while (depth-- > 0)
+		kith_buf_add(out, "    ", 4);
+}
+
+void kith_json_indent(struct kith_bytes json, struct kith_buf *out)
+{
+	const uint8_t *end = json.p + json.len;
+	unsigned depth = 0;
+
+	for (const uint8_t *p = json.p; p < end; p++) {
+		const uint8_t *start = p;
+		const bool opens = *p == '{' || *p == '[';
+
+		if (*p == '"')
+			for (p++; *p != '"'; p++)
+				p += *p == '\\';
+		else if (*p == '}' || *p == ']')
+			break_line(out, --depth);
+		else if (opens && (p[1] == '}' || p[1] == ']'))
+			p++;
+		kith_buf_add(out, start, (size_t)(p - start) + 1);
+		if (*p == ':')
+			kith_buf_add(out, " ", 1);
+		else if (*p == '{' || *p == '[' || *p == ',')
+			break_line(out, depth += opens);
+	}
+	break_line(out, 0);
+}

@@ -2,8 +2,8 @@
 /*
  * query/front/consul/consul.h: the part of Consul's HTTP API that finds and registers services, under /v1/.
  *
- *	consul_catalog.c  who is there and what they offer: catalog, health, status, coordinate
- *	consul_agent.c    this host: its services and checks, as they are
+ *	consul_catalog.c  who is there and what they offer: catalog, health, coordinate
+ *	consul_agent.c    this host: its services, checks and members, and status
  *	consul_change.c   this host: what is registered, and how it says that it is
  *	consul_cluster.c  reload, join, leave and force-leave
  *

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: ISC */
-/* This host, as Consul's agent tells of itself: what it offers, and each check as it is. */
+/* This host, as Consul's agent tells of itself: its services, its checks, and the members that it knows. */
 #include "query/front/consul/consul.h"
+#include "base/addr.h"
 #include "base/bytes.h"
 #include "base/crc.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "query/front/consul/consul_ask.h"
+#include "query/front/consul/consul_route.h"
 #include "query/front/http/http_accept.h"
 #include "query/codec/json.h"
 #include "query/codec/limits.h"
@@ -324,13 +326,25 @@ static void health_by_name(struct kith_http_call *c)
 static void members(struct kith_http_call *c)
 {
 	const struct kith_directory *d = c->host->directory;
+	const bool has_filter = kith_http_arg(c, "filter") != NULL;
+	const bool is_wan = kith_consul_flag(c, "wan"); /* only Consul's servers know that pool */
+	struct kith_consul_filter f;
 	struct kith_writer w;
 
+	if (!kith_consul_ask_filter(c, &kith_consul_member_fields, &f))
+		return;
 	begin(c, &w);
 	kith_write_array(&w);
-	for (uint32_t i = 0; i < d->member_count; i++)
-		kith_consul_write_member(&w, c->host->cluster, kith_directory_by_name(d, i));
+	for (uint32_t i = 0; !is_wan && i < d->member_count; i++) {
+		const struct kith_member *m = kith_directory_by_name(d, i);
+
+		if (has_filter)
+			kith_consul_write_member(kith_consul_filter_begin(&f), c->host->cluster, m);
+		if (!has_filter || kith_consul_filter_matches(&f))
+			kith_consul_write_member(&w, c->host->cluster, m);
+	}
 	kith_write_end(&w);
+	kith_consul_filter_fini(&f);
 }
 
 /* Prometheus, fabio and consul-template take the name of the datacenter and of the node from here. */
@@ -381,15 +395,70 @@ static void self(struct kith_http_call *c)
 	kith_write_end(&w);
 }
 
-#define GET(path, run, help) {KITH_HTTP_GET, path, false, run, help, NULL}
+/* --- the cluster ----------------------------------------------------------------------------- */
+
+static void datacenters(struct kith_http_call *c)
+{
+	struct kith_writer w;
+
+	begin(c, &w);
+	kith_write_array(&w);
+	kith_write_text(&w, c->host->cluster);
+	kith_write_end(&w);
+}
+
+/* A host that is not ready has neither leader nor peers, like a Consul server before its election. */
+static bool is_peer(const struct kith_http_call *c, const struct kith_member *m)
+{
+	return kith_is_ready(&c->host->directory->readiness) && m->status != KITH_STATUS_FAILED &&
+	       m->status != KITH_STATUS_LEFT && m->addr_count > 0 &&
+	       kith_consul_is_in_zone(m, kith_consul_zone(c));
+}
+
+/* Nobody leads. Scripts wait until somebody does, so it is the member with the least id that is there,
+ * which is the same for all who see the same. */
+static void leader(struct kith_http_call *c)
+{
+	const struct kith_directory *d = c->host->directory;
+	char text[KITH_ADDR_TEXT_MAX] = "";
+	struct kith_writer w;
+
+	for (uint32_t i = 0; i < d->member_count && text[0] == '\0'; i++)
+		if (is_peer(c, kith_directory_by_id(d, i)))
+			(void)kith_addr_print(&kith_directory_by_id(d, i)->addrs[0], text, sizeof(text));
+	begin(c, &w);
+	kith_write_text(&w, text);
+}
+
+static void peers(struct kith_http_call *c)
+{
+	const struct kith_directory *d = c->host->directory;
+	char text[KITH_ADDR_TEXT_MAX];
+	struct kith_writer w;
+
+	begin(c, &w);
+	kith_write_array(&w);
+	for (uint32_t i = 0; i < d->member_count; i++)
+		if (is_peer(c, kith_directory_by_id(d, i)))
+			kith_write_text(&w, kith_addr_print(&kith_directory_by_id(d, i)->addrs[0], text,
+							    sizeof(text)));
+	kith_write_end(&w);
+}
+
+#define GET(...) KITH_CONSUL_ROUTE(GET, __VA_ARGS__)
 const struct kith_http_route kith_consul_agent_routes[] = {
-	GET("/v1/agent/self", self, "this member, and the name of the cluster as its datacenter"),
-	GET("/v1/agent/members", members, "all members, with Serf's states"),
-	GET("/v1/agent/services", services, "local services, by id"),
-	GET("/v1/agent/service/:id", service, "one local service; with its hash, waits for a change"),
-	GET("/v1/agent/checks", checks, "checks of this host, by id"),
-	GET("/v1/agent/health/service/id/:id", health_by_id, "health of a local instance, also as the HTTP status"),
-	GET("/v1/agent/health/service/name/:name", health_by_name,
+	GET("/v1/agent/self", self, "", "this member, and the name of the cluster as its datacenter"),
+	GET("/v1/agent/members", members, "filter wan segment", "all members, with Serf's states"),
+	GET("/v1/agent/services", services, "filter", "local services, by id"),
+	GET("/v1/agent/service/:id", service, "hash index wait",
+	    "one local service; with its hash, waits for a change"),
+	GET("/v1/agent/checks", checks, "filter", "checks of this host, by id"),
+	GET("/v1/agent/health/service/id/:id", health_by_id, "format",
+	    "health of a local instance, also as the HTTP status"),
+	GET("/v1/agent/health/service/name/:name", health_by_name, "format",
 	    "health of a service's local instances, also as the HTTP status"),
+	GET("/v1/catalog/datacenters", datacenters, "", "the cluster's name, in a list"),
+	GET("/v1/status/leader", leader, "dc datacenter", "the address of one live member"),
+	GET("/v1/status/peers", peers, "dc datacenter", "the addresses of all live members"),
 	{.path = NULL},
 };

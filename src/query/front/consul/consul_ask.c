@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "query/front/consul/consul_route.h"
 #include "query/front/consul/consul_word.h"
 #include "query/codec/json.h"
 
@@ -38,38 +39,6 @@ static struct kith_bytes arg(const struct kith_http_call *c, const char *name)
 	return found != NULL ? found->value : kith_bytes_of("");
 }
 
-static bool has_datacenter(const struct kith_http_call *c, struct kith_bytes name)
-{
-	return name.len == 0 || kith_fold_compare(name, kith_bytes_of(c->host->cluster)) == 0 ||
-	       kith_directory_has_zone(c->host->directory, name);
-}
-
-/* As in DNS, a zone may stand where Consul has a datacenter. */
-static bool read_place(struct kith_consul_ask *a)
-{
-	const struct kith_bytes dc = arg(a->c, "dc"), ns = arg(a->c, "ns");
-
-	if (ns.len > 0 && !kith_bytes_are(ns, "default"))
-		return refuse(a, 400, "Bad request: Invalid query parameter: \"ns\" - Namespaces are a "
-				      "Consul Enterprise feature");
-	if (!has_datacenter(a->c, dc))
-		return refuse(a, 500, "No path to datacenter");
-	if (dc.len > 0 && kith_fold_compare(dc, kith_bytes_of(a->c->host->cluster)) != 0)
-		a->zone = dc;
-	return true;
-}
-
-/* All are answered from what this node knows, but to ask for both is a mistake in any case. */
-static bool read_consistency(struct kith_consul_ask *a)
-{
-	if (kith_http_arg(a->c, "consistent") == NULL)
-		return true;
-	if (kith_http_arg(a->c, "stale") != NULL)
-		return refuse(a, 400, "Cannot specify ?stale with ?consistent, conflicting semantics.");
-	return kith_http_arg(a->c, "cached") == NULL ||
-	       refuse(a, 400, "Cannot specify ?cached with ?consistent, conflicting semantics.");
-}
-
 static bool read_index(struct kith_consul_ask *a)
 {
 	const struct kith_bytes text = arg(a->c, "index");
@@ -96,16 +65,6 @@ static bool read_wait(struct kith_consul_ask *a)
 	return true;
 }
 
-static bool read_passing(struct kith_consul_ask *a)
-{
-	const struct kith_http_arg *passing = kith_http_arg(a->c, "passing");
-
-	a->only_passing = passing != NULL;
-	return passing == NULL || passing->value.len == 0 ||
-	       kith_consul_bool(passing->value, &a->only_passing) ||
-	       refuse(a, 400, "Invalid value for ?passing");
-}
-
 /* One that nobody knows is no mistake: then there is no order. */
 static void read_near(struct kith_consul_ask *a)
 {
@@ -121,8 +80,10 @@ bool kith_consul_ask_read(struct kith_consul_ask *a, struct kith_http_call *c,
 			  const struct kith_consul_row *row)
 {
 	*a = (struct kith_consul_ask){.c = c, .d = c->host->directory, .row = row, .has_memory = true};
+	a->zone = kith_consul_zone(c);
+	a->only_passing = kith_consul_flag(c, "passing");
 	read_near(a);
-	return read_place(a) && read_consistency(a) && read_index(a) && read_wait(a) && read_passing(a);
+	return read_index(a) && read_wait(a);
 }
 
 /* The wait is as long as the client said, and up to a sixteenth longer, so that many who began together do
@@ -146,6 +107,8 @@ static void begin(struct kith_consul_ask *a, uint64_t index)
 	kith_http_header(a->c, "X-Consul-Knownleader", "true");
 	kith_http_header(a->c, "X-Consul-Lastcontact", "0");
 	kith_http_header(a->c, "X-Consul-Effective-Consistency", is_consistent ? "consistent" : "stale");
+	if (kith_http_arg(a->c, "cached") != NULL)
+		kith_http_header(a->c, "X-Cache", "MISS");
 }
 
 /* Whether the filter is right: who waits is told of a mistake at once. */
@@ -195,16 +158,17 @@ static bool has_tag(const struct kith_offer *o, struct kith_bytes wanted)
 	return false;
 }
 
-/* "key:value". */
+/* "key:value", or "key" for an empty value. */
 static bool has_meta(const struct kith_member *m, struct kith_bytes wanted)
 {
 	const uint8_t *colon = wanted.len > 0 ? memchr(wanted.p, ':', wanted.len) : NULL;
 	const size_t key_len = colon != NULL ? (size_t)(colon - wanted.p) : wanted.len;
 	const struct kith_bytes key = {wanted.p, key_len};
+	const size_t skipped = key_len + (colon != NULL);
 	struct kith_bytes value;
 
-	return colon != NULL && kith_consul_meta(m, key, &value) && value.len == wanted.len - key_len - 1 &&
-	       memcmp(value.p, colon + 1, value.len) == 0;
+	return kith_consul_meta(m, key, &value) &&
+	       kith_bytes_equal(value, (struct kith_bytes){wanted.p + skipped, wanted.len - skipped});
 }
 
 static bool is_meant(const struct kith_consul_ask *a, const struct kith_member *m,
@@ -212,8 +176,7 @@ static bool is_meant(const struct kith_consul_ask *a, const struct kith_member *
 {
 	const struct kith_http_request *r = &a->c->request;
 
-	if (m->status == KITH_STATUS_LEFT ||
-	    (a->zone.len > 0 && kith_fold_compare(a->zone, kith_bytes_of(m->zone)) != 0))
+	if (m->status == KITH_STATUS_LEFT || !kith_consul_is_in_zone(m, a->zone))
 		return false;
 	for (uint32_t i = 0; i < r->arg_count; i++) {
 		const struct kith_http_arg *each = &r->args[i];
@@ -225,6 +188,11 @@ static bool is_meant(const struct kith_consul_ask *a, const struct kith_member *
 			return false;
 	}
 	return true;
+}
+
+bool kith_consul_ask_means(const struct kith_consul_ask *a, const struct kith_member *m)
+{
+	return is_meant(a, m, NULL);
 }
 
 /* --- lists ----------------------------------------------------------------------------------- */

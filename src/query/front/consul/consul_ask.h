@@ -70,6 +70,8 @@ KITH_MUST_USE bool kith_consul_ask_decide(struct kith_consul_ask *a, struct kith
 					  const struct kith_selection *within, kith_consul_add_f *add);
 /* Returns the item's offer with the decision for this answer. */
 struct kith_offer kith_consul_item_offer(const struct kith_consul_item *item);
+/* Whether the member has not left, and has the datacenter and node-meta of the question. */
+bool kith_consul_ask_means(const struct kith_consul_ask *a, const struct kith_member *m);
 /* Puts it in the list if it is meant: its datacenter, tags, node-meta, and whether it passes. */
 void kith_consul_ask_add(struct kith_consul_ask *a, const struct kith_member *m, const struct kith_offer *o,
 			 uint32_t check);

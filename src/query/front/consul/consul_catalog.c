@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /* Who is there and what they offer, as Consul's catalogue tells it. */
 #include "query/front/consul/consul.h"
-#include "base/addr.h"
 #include "base/mem.h"
 #include "query/front/consul/consul_ask.h"
+#include "query/front/consul/consul_route.h"
 #include "query/codec/json.h"
 #include "query/services/failover.h"
 
@@ -106,7 +106,7 @@ static void write_coordinate(struct kith_writer *w, const struct kith_consul_ask
 }
 
 static const struct kith_consul_row node_row = {write_node, &kith_consul_node_fields};
-static const struct kith_consul_row coordinate_row = {write_coordinate, &kith_consul_node_fields};
+static const struct kith_consul_row coordinate_row = {write_coordinate, &kith_consul_coordinate_fields};
 static const struct kith_consul_row catalog_row = {write_catalog, &kith_consul_catalog_fields};
 static const struct kith_consul_row service_row = {write_service, &kith_consul_service_fields};
 static const struct kith_consul_row health_row = {write_health, &kith_consul_health_fields};
@@ -188,9 +188,12 @@ static void health_checks(struct kith_http_call *c)
 /* Services of a mesh: there is none, and that does not change. */
 static void no_service(struct kith_http_call *c)
 {
+	const bool is_catalog = kith_bytes_are(c->request.segments[1], "catalog");
+	const struct kith_consul_row *row = is_catalog ? &catalog_row : &health_row;
 	struct kith_consul_ask ask;
 
-	if (kith_consul_ask_read(&ask, c, &health_row) && kith_consul_ask_is_due(&ask, 1))
+	if (is_named(c, "Missing service name") && kith_consul_ask_read(&ask, c, row) &&
+	    kith_consul_ask_is_due(&ask, 1))
 		kith_consul_ask_answer(&ask);
 }
 
@@ -238,11 +241,27 @@ static void execute_query(struct kith_http_call *c)
 	if (!kith_consul_ask_decide(&ask, f.selection.range, &f.selection, add_usable) ||
 	    !kith_consul_ask_select(&ask))
 		return;
+	if (kith_consul_flag(c, "connect")) /* no instance is in a mesh */
+		ask.count = 0;
+	if (ask.count > kith_consul_limit(c))
+		ask.count = kith_consul_limit(c);
 	write_query(&ask, list, used);
 	kith_consul_ask_free(&ask);
 }
 
 /* --- by the name of a node ------------------------------------------------------------------- */
+
+static const struct kith_member *member_by_name_or_id(const struct kith_directory *d,
+						      struct kith_bytes text)
+{
+	const struct kith_member *m = kith_directory_member(d, text);
+	char id[KITH_CONSUL_ID_SIZE];
+
+	for (uint32_t i = 0; m == NULL && text.len + 1 == sizeof(id) && i < d->member_count; i++)
+		if (kith_bytes_are(text, kith_consul_id(&kith_directory_by_id(d, i)->mid, id)))
+			m = kith_directory_by_id(d, i);
+	return m;
+}
 
 /* The member that the path names, and whether its answer is due. */
 static bool find_node(struct kith_consul_ask *a, struct kith_http_call *c,
@@ -251,7 +270,7 @@ static bool find_node(struct kith_consul_ask *a, struct kith_http_call *c,
 	const struct kith_directory *d = c->host->directory;
 	struct kith_member_index index;
 
-	*m = kith_directory_member(d, c->params[0]);
+	*m = member_by_name_or_id(d, c->params[0]);
 	index = kith_directory_index(d, *m);
 	return is_named(c, "Missing node name") && kith_consul_ask_read(a, c, row) &&
 	       kith_consul_ask_is_due(a, index.self > index.offers ? index.self : index.offers);
@@ -292,14 +311,15 @@ static void answer_node(struct kith_http_call *c, bool is_list)
 
 	if (!find_node(&ask, c, &service_row, &m))
 		return;
+	if (m != NULL)
+		add_offers_of(&ask, m, false);
+	if (!kith_consul_ask_select(&ask))
+		return;
 	kith_write_init(&w, &kith_form_json, &c->body);
-	if (m == NULL || m->status == KITH_STATUS_LEFT) {
+	if (m == NULL || !kith_consul_ask_means(&ask, m)) { /* then the list has no items */
 		kith_write_null(&w);
 		return;
 	}
-	add_offers_of(&ask, m, false);
-	if (!kith_consul_ask_select(&ask))
-		return;
 	kith_write_map(&w);
 	kith_write_key(&w, "Node");
 	write_node(&w, &ask, &(struct kith_consul_item){.member = m});
@@ -489,61 +509,6 @@ static void catalog_services(struct kith_http_call *c)
 	kith_consul_ask_free(&ask);
 }
 
-/* --- the cluster ----------------------------------------------------------------------------- */
-
-static void begin(struct kith_http_call *c, struct kith_writer *w)
-{
-	kith_http_answer(c, 200, KITH_HTTP_JSON);
-	kith_write_init(w, &kith_form_json, &c->body);
-}
-
-static void datacenters(struct kith_http_call *c)
-{
-	struct kith_writer w;
-
-	begin(c, &w);
-	kith_write_array(&w);
-	kith_write_text(&w, c->host->cluster);
-	kith_write_end(&w);
-}
-
-/* A host that is not ready has neither leader nor peers, like a Consul server before its election. */
-static bool is_peer(const struct kith_directory *d, const struct kith_member *m)
-{
-	return kith_is_ready(&d->readiness) && m->status != KITH_STATUS_FAILED &&
-	       m->status != KITH_STATUS_LEFT && m->addr_count > 0;
-}
-
-/* Nobody leads. Scripts wait until somebody does, so it is the member with the least id that is there,
- * which is the same for all who see the same. */
-static void leader(struct kith_http_call *c)
-{
-	const struct kith_directory *d = c->host->directory;
-	char text[KITH_ADDR_TEXT_MAX] = "";
-	struct kith_writer w;
-
-	for (uint32_t i = 0; i < d->member_count && text[0] == '\0'; i++)
-		if (is_peer(d, kith_directory_by_id(d, i)))
-			(void)kith_addr_print(&kith_directory_by_id(d, i)->addrs[0], text, sizeof(text));
-	begin(c, &w);
-	kith_write_text(&w, text);
-}
-
-static void peers(struct kith_http_call *c)
-{
-	const struct kith_directory *d = c->host->directory;
-	char text[KITH_ADDR_TEXT_MAX];
-	struct kith_writer w;
-
-	begin(c, &w);
-	kith_write_array(&w);
-	for (uint32_t i = 0; i < d->member_count; i++)
-		if (is_peer(d, kith_directory_by_id(d, i)))
-			kith_write_text(&w, kith_addr_print(&kith_directory_by_id(d, i)->addrs[0], text,
-							    sizeof(text)));
-	kith_write_end(&w);
-}
-
 /* There is no store of keys, but clients that look for their configuration there must be made to wait. */
 static void no_key(struct kith_http_call *c)
 {
@@ -555,25 +520,30 @@ static void no_key(struct kith_http_call *c)
 	c->type = NULL;
 }
 
-#define GET(path, run, help) {KITH_HTTP_GET, path, false, run, help, NULL}
+/* stale and consistent are only checked: each host answers from its own view. */
+#define READ "dc datacenter stale consistent leader max_stale cached index wait "
+#define NODES READ "filter node-meta near "
+#define INSTANCES NODES "tag passing merge-central-config "
+#define GET(...) KITH_CONSUL_ROUTE(GET, __VA_ARGS__)
 const struct kith_http_route kith_consul_catalog_routes[] = {
-	GET("/v1/catalog/datacenters", datacenters, "the cluster's name, in a list"),
-	GET("/v1/catalog/nodes", catalog_nodes, "members"),
-	GET("/v1/catalog/node/:name", catalog_node, "a member and its services, by their ids"),
-	GET("/v1/catalog/node-services/:name", catalog_node_services, "a member and its services, as a list"),
-	GET("/v1/catalog/services", catalog_services, "names of services, with all their tags"),
-	GET("/v1/catalog/service/:name", catalog_service, "instances of a service"),
-	GET("/v1/catalog/connect/:name", no_service, "always empty: there is no service mesh"),
-	GET("/v1/health/service/:name", health_service, "instances of a service, with their checks"),
-	GET("/v1/health/connect/:name", no_service, "always empty: there is no service mesh"),
-	GET("/v1/health/ingress/:name", no_service, "always empty: there is no service mesh"),
-	GET("/v1/health/checks/:name", health_checks, "checks of a service"),
-	GET("/v1/health/node/:name", health_node, "checks of a member and its services"),
-	GET("/v1/health/state/:state", health_state, "checks that are passing, warning, critical or any"),
-	GET("/v1/query/:name/execute", execute_query, "the instances that a failover list answers with"),
-	GET("/v1/coordinate/nodes", coordinates, "network coordinates of the members"),
-	GET("/v1/status/leader", leader, "the address of one live member"),
-	GET("/v1/status/peers", peers, "the addresses of all live members"),
-	GET("/v1/kv/*", no_key, "no keys: there is no key-value store"),
+	GET("/v1/catalog/nodes", catalog_nodes, NODES, "members"),
+	GET("/v1/catalog/node/:name", catalog_node, INSTANCES, "a member and its services, by their ids"),
+	GET("/v1/catalog/node-services/:name", catalog_node_services, INSTANCES,
+	    "a member and its services, as a list"),
+	GET("/v1/catalog/services", catalog_services, INSTANCES, "names of services, with all their tags"),
+	GET("/v1/catalog/service/:name", catalog_service, INSTANCES, "instances of a service"),
+	GET("/v1/catalog/connect/:name", no_service, INSTANCES, "always empty: there is no service mesh"),
+	GET("/v1/health/service/:name", health_service, INSTANCES,
+	    "instances of a service, with their checks"),
+	GET("/v1/health/connect/:name", no_service, INSTANCES, "always empty: there is no service mesh"),
+	GET("/v1/health/ingress/:name", no_service, INSTANCES, "always empty: there is no service mesh"),
+	GET("/v1/health/checks/:name", health_checks, INSTANCES, "checks of a service"),
+	GET("/v1/health/node/:name", health_node, INSTANCES, "checks of a member and its services"),
+	GET("/v1/health/state/:state", health_state, INSTANCES,
+	    "checks that are passing, warning, critical or any"),
+	GET("/v1/query/:name/execute", execute_query, INSTANCES "limit connect",
+	    "the instances that a failover list answers with"),
+	GET("/v1/coordinate/nodes", coordinates, NODES "segment", "network coordinates of the members"),
+	GET("/v1/kv/*", no_key, READ "recurse raw keys separator", "no keys: there is no key-value store"),
 	{.path = NULL},
 };

@@ -8,8 +8,10 @@
 #include "query/front/consul/consul_ask.h"
 #include "query/front/consul/consul_body.h"
 #include "query/front/consul/consul_external.h"
+#include "query/front/consul/consul_route.h"
 #include "query/front/consul/consul_word.h"
 #include "query/codec/json.h"
+#include "query/codec/utf8.h"
 #include "query/request/wait.h"
 
 #include <stdio.h>
@@ -153,11 +155,8 @@ static bool is_elses(struct kith_http_call *c, const struct kith_definition *kno
 static int keep_checks(const struct kith_http_call *c, const struct kith_definition *known,
 		       struct kith_definition *d)
 {
-	const struct kith_http_arg *replace = kith_http_arg(c, "replace-existing-checks");
-	bool is_replaced = replace != NULL;
+	const bool is_replaced = kith_consul_flag(c, "replace-existing-checks");
 
-	if (is_replaced && replace->value.len > 0 && !kith_consul_bool(replace->value, &is_replaced))
-		return KITH_EINVAL;
 	return known == NULL || is_replaced ? 0 : kith_offer_inherit_checks(d, known, NULL);
 }
 
@@ -245,7 +244,7 @@ static void deregister_external(struct kith_http_call *c)
 
 /* --- maintenance ----------------------------------------------------------------------------- */
 
-/* Longer ones are cut where a character begins. */
+/* Longer ones are cut where a character begins. Bytes that do not fit on a line become blanks. */
 static void read_reason(const struct kith_http_call *c, char out[KITH_SERVICE_NOTE_MAX + 1])
 {
 	const struct kith_http_arg *reason = kith_http_arg(c, "reason");
@@ -254,10 +253,12 @@ static void read_reason(const struct kith_http_call *c, char out[KITH_SERVICE_NO
 	if (len > KITH_SERVICE_NOTE_MAX)
 		for (len = KITH_SERVICE_NOTE_MAX; len > 0 && (reason->value.p[len] & 0xC0) == 0x80;)
 			len--;
-	if (len > 0 && !kith_text_is_line(reason->value.p, len))
-		len = 0;
-	if (len > 0)
-		memcpy(out, reason->value.p, len);
+	memset(out, ' ', len);
+	for (size_t at = 0, n; at < len; at += n > 0 ? n : 1) {
+		n = kith_utf8_next(reason->value.p + at, len - at);
+		if (kith_text_is_line(reason->value.p + at, n))
+			memcpy(out + at, reason->value.p + at, n);
+	}
 	out[len] = '\0';
 }
 
@@ -385,19 +386,23 @@ static void update(struct kith_http_call *c)
 		kith_consul_refuse_id(c, 400, "Invalid check status: '", status, "'");
 }
 
-#define PUT(path, run, help) {KITH_HTTP_PUT, path, true, run, help, NULL}
+#define PUT(...) KITH_CONSUL_ROUTE(PUT, __VA_ARGS__)
 const struct kith_http_route kith_consul_change_routes[] = {
-	PUT("/v1/agent/service/register", register_service, "registers a persistent service"),
-	PUT("/v1/agent/service/deregister/:id", deregister_service, "deregisters a service"),
-	PUT("/v1/catalog/register", register_external, "registers a service or check of a host without kithd"),
-	PUT("/v1/catalog/deregister", deregister_external, "removes a host without kithd, or its service or check"),
-	PUT("/v1/agent/service/maintenance/:id", maintain_service, "drains or undrains a service"),
-	PUT("/v1/agent/maintenance", maintain_node, "drains or undrains this host"),
-	PUT("/v1/agent/check/register", register_check, "adds a check to a service or to this host"),
-	PUT("/v1/agent/check/deregister/:id", deregister_check, "removes a check"),
-	PUT("/v1/agent/check/pass/:id", pass, "sets a TTL check to passing"),
-	PUT("/v1/agent/check/warn/:id", warn, "sets a TTL check to warning"),
-	PUT("/v1/agent/check/fail/:id", fail, "sets a TTL check to critical"),
-	PUT("/v1/agent/check/update/:id", update, "sets a TTL check to the status in the body"),
+	PUT("/v1/agent/service/register", register_service, "replace-existing-checks",
+	    "registers a persistent service"),
+	PUT("/v1/agent/service/deregister/:id", deregister_service, "", "deregisters a service"),
+	PUT("/v1/catalog/register", register_external, "dc datacenter",
+	    "registers a service or check of a host without kithd"),
+	PUT("/v1/catalog/deregister", deregister_external, "dc datacenter",
+	    "removes a host without kithd, or its service or check"),
+	PUT("/v1/agent/service/maintenance/:id", maintain_service, "enable reason",
+	    "drains or undrains a service"),
+	PUT("/v1/agent/maintenance", maintain_node, "enable reason", "drains or undrains this host"),
+	PUT("/v1/agent/check/register", register_check, "", "adds a check to a service or to this host"),
+	PUT("/v1/agent/check/deregister/:id", deregister_check, "", "removes a check"),
+	PUT("/v1/agent/check/pass/:id", pass, "note", "sets a TTL check to passing"),
+	PUT("/v1/agent/check/warn/:id", warn, "note", "sets a TTL check to warning"),
+	PUT("/v1/agent/check/fail/:id", fail, "note", "sets a TTL check to critical"),
+	PUT("/v1/agent/check/update/:id", update, "", "sets a TTL check to the status in the body"),
 	{.path = NULL},
 };

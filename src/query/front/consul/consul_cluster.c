@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "query/calls/native.h"
 #include "query/front/consul/consul.h"
+#include "query/front/consul/consul_route.h"
 #include "query/front/http/http_native.h"
 
 enum { STATUS_OK = 200, STATUS_ERROR = 500, STATUS_TIMEOUT = 504 };
@@ -126,14 +127,12 @@ static void force_leave(struct kith_http_call *c)
 	run(c, "kith.forget", "name", (self.rights & KITH_RIGHT_EVENT) != 0 ? "everywhere" : NULL);
 }
 
-#define PUT(path, run, help)                                                                       \
-	{                                                                                          \
-		KITH_HTTP_PUT, path, true, run, help, NULL                                         \
-	}
+#define PUT(...) KITH_CONSUL_ROUTE(PUT, __VA_ARGS__)
 const struct kith_http_route kith_consul_cluster_routes[] = {
-	PUT("/v1/agent/reload", reload, "reloads the configuration"),
-	PUT("/v1/agent/join/:address", join, "joins the cluster through this address"),
-	PUT("/v1/agent/leave", leave, "leaves the cluster, and stops kithd"),
-	PUT("/v1/agent/force-leave/:name", force_leave, "makes all hosts forget a member"),
+	PUT("/v1/agent/reload", reload, "", "reloads the configuration"),
+	PUT("/v1/agent/join/:address", join, "wan", "joins the cluster through this address"),
+	PUT("/v1/agent/leave", leave, "", "leaves the cluster, and stops kithd"),
+	PUT("/v1/agent/force-leave/:name", force_leave, "wan prune",
+	    "makes all hosts forget a member"),
 	{.path = NULL},
 };

@@ -122,20 +122,26 @@ static void write_meta(struct kith_writer *w, const char *key, const struct kith
 }
 
 /* Ids are 16 bytes, as Consul's are. */
-void kith_consul_write_key_id(struct kith_writer *w, const char *key, const struct kith_mid *mid)
+const char *kith_consul_id(const struct kith_mid *mid, char text[KITH_CONSUL_ID_SIZE])
 {
 	static const uint8_t groups[] = {4, 2, 2, 2, 6};
-	char text[2 * sizeof(mid->b) + sizeof(groups)];
 	const uint8_t *at = mid->b;
 	struct kith_text t;
 
-	kith_text_init(&t, text, sizeof(text));
+	kith_text_init(&t, text, KITH_CONSUL_ID_SIZE);
 	for (size_t i = 0; i < sizeof(groups); i++) {
 		kith_text_str(&t, i > 0 ? "-" : "");
 		kith_text_hex(&t, at, groups[i]);
 		at += groups[i];
 	}
-	kith_write_key_text(w, key, text);
+	return text;
+}
+
+void kith_consul_write_key_id(struct kith_writer *w, const char *key, const struct kith_mid *mid)
+{
+	char text[KITH_CONSUL_ID_SIZE];
+
+	kith_write_key_text(w, key, kith_consul_id(mid, text));
 }
 
 void kith_consul_write_node(struct kith_writer *w, const char *datacenter, const struct kith_member *m,

@@ -48,6 +48,8 @@ enum kith_service_health kith_consul_health(const struct kith_offer *o);
 bool kith_consul_meta(const struct kith_member *m, struct kith_bytes key, struct kith_bytes *value);
 
 /* The id of a member as Consul writes them: stable, and of the form that clients expect. */
+enum { KITH_CONSUL_ID_SIZE = 37 };
+const char *kith_consul_id(const struct kith_mid *mid, char text[KITH_CONSUL_ID_SIZE]);
 void kith_consul_write_key_id(struct kith_writer *w, const char *key, const struct kith_mid *mid);
 
 /* Each writes one value. `datacenter` is the name that all are in; `index` that of the last change. */

@@ -106,14 +106,6 @@ bool kith_http_require_ready(struct kith_http_call *c, unsigned status, const ch
 	return false;
 }
 
-const struct kith_http_arg *kith_http_arg(const struct kith_http_call *c, const char *name)
-{
-	for (uint32_t i = 0; i < c->request.arg_count; i++)
-		if (kith_bytes_are(c->request.args[i].name, name))
-			return &c->request.args[i];
-	return NULL;
-}
-
 uint64_t kith_http_drain_index(const struct kith_http_call *c)
 {
 	return c->server->drain_index;
@@ -326,7 +318,7 @@ static void run(struct kith_http_call *c, struct kith_rpc_time t)
 	if (!has_directory(c, t.now))
 		kith_http_say(c, 503, no_memory);
 	else if (!c->route->is_change || kith_http_change_admit(c))
-		c->route->run(c);
+		(c->route->serve != NULL ? c->route->serve : c->route->run)(c);
 	s->runs++;
 	s->written += c->body.len;
 	if (c->status != 0 || c->body.bad || c->headers.bad) {
@@ -365,6 +357,8 @@ struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t
 	c->request.method = method_of(asked->method);
 	c->request.from = asked->from;
 	c->request.accept = asked->accept;
+	c->request.consul_namespace = asked->consul_namespace;
+	c->request.consul_partition = asked->consul_partition;
 	c->request.body = asked->body;
 	if (rc == KITH_ENOMEM)
 		kith_http_say(c, 503, no_memory);
@@ -560,9 +554,9 @@ int kith_http_new(struct kith_http **out, const struct kith_http_host *host,
 		if (call->path != NULL)
 			*route++ = (struct kith_http_route){method_of(call->method), call->path,
 							    call->right == KITH_CALL_CHANGE,
-							    kith_http_native, call->help, call};
+							    kith_http_native, call->help, call, NULL, NULL};
 	*route = (struct kith_http_route){KITH_HTTP_GET, "/kith/v1/openapi.json", false, kith_http_openapi,
-					  "this API as an OpenAPI document", NULL};
+					  "this API as an OpenAPI document", NULL, NULL, NULL};
 	s->host = *host;
 	s->extra_tables = extra_tables;
 	s->index = host->directory->index;

@@ -93,6 +93,7 @@ struct kith_http_asked {
 	const char *idempotency_key;
 	struct kith_rpc_caller caller;
 	const char *accept;      /* the types that the client takes */
+	const char *consul_namespace, *consul_partition;
 	struct kith_bytes body;
 };
 
@@ -108,6 +109,7 @@ struct kith_http_request {
 	const struct kith_http_arg *args;  /* in their order, also those that come again */
 	uint32_t segment_count, arg_count;
 	const char *accept;                /* as it was asked; may be NULL */
+	const char *consul_namespace, *consul_partition; /* the same */
 	struct kith_bytes body;
 };
 
@@ -135,6 +137,8 @@ struct kith_http_route {
 	void (*run)(struct kith_http_call *c);
 	const char *help; /* a line */
 	const struct kith_call *call; /* of one of kith's own routes; else NULL */
+	const char *parameters; /* the arguments that the handler sees, blank-separated; NULL: all */
+	void (*serve)(struct kith_http_call *c); /* optional; runs instead of `run`, and calls it */
 };
 
 /* One request, from its arrival until its answer is sent. */
@@ -179,7 +183,7 @@ void kith_http_wait(struct kith_http_call *c, kith_us until);
 /* Returns true if the host is ready. Otherwise the handler returns: the request either waits, or has
  * failed with this status and a text that is `prefix` and the cause. */
 bool kith_http_require_ready(struct kith_http_call *c, unsigned status, const char *prefix);
-/* The first argument of a name, or NULL. */
+/* The first argument of a name; NULL if there is none, or the route has no such parameter. */
 const struct kith_http_arg *kith_http_arg(const struct kith_http_call *c, const char *name);
 
 /* The body as a value, whatever it says that it is; nil without one. Borrowed until the call is closed.

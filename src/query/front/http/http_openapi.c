@@ -88,6 +88,10 @@ static void write_parameters(struct kith_writer *w, const struct kith_http_route
 		write_type(w, "schema", "string");
 		kith_write_end(w);
 	}
+	for (p = route->parameters; p != NULL && *p != '\0'; p += strspn(p, " ")) {
+		write_parameter(w, p, strcspn(p, " "), false, KITH_ARG_TEXT);
+		p += strcspn(p, " ");
+	}
 	if (call != NULL && !route->is_change)
 		for (const struct kith_arg *arg = call->args; arg != NULL && arg->name != NULL; arg++)
 			if (!is_in_path(route->path, arg->name))

@@ -79,8 +79,8 @@ static void js(struct kith_http_call *c)
 }
 
 const struct kith_http_route kith_http_page_routes[] = {
-	{KITH_HTTP_GET, "/", false, html, "the status page", NULL},
-	{KITH_HTTP_GET, "/page.css", false, css, "the status page's style sheet", NULL},
-	{KITH_HTTP_GET, "/page.js", false, js, "the status page's script", NULL},
+	{KITH_HTTP_GET, "/", false, html, "the status page", .call = NULL},
+	{KITH_HTTP_GET, "/page.css", false, css, "the status page's style sheet", .call = NULL},
+	{KITH_HTTP_GET, "/page.js", false, js, "the status page's script", .call = NULL},
 	{.path = NULL},
 };

@@ -284,10 +284,10 @@ static void members(struct kith_http_call *c)
 }
 
 const struct kith_http_route kith_http_prometheus_routes[] = {
-	{KITH_HTTP_GET, "/metrics", false, metrics, "the metrics of this host", NULL},
+	{KITH_HTTP_GET, "/metrics", false, metrics, "the metrics of this host", .call = NULL},
 	{KITH_HTTP_GET, "/kith/v1/prometheus/services", false, services,
-	 "services as Prometheus targets: ?service=NAME; ?port=NAME selects a named port", NULL},
+	 "services as Prometheus targets: ?service=NAME; ?port=NAME selects a named port", .call = NULL},
 	{KITH_HTTP_GET, "/kith/v1/prometheus/members", false, members,
-	 "members as Prometheus targets: ?port=NUMBER", NULL},
+	 "members as Prometheus targets: ?port=NUMBER", .call = NULL},
 	{.path = NULL},
 };

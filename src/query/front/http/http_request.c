@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "query/codec/expr_scan.h"
 #include "query/codec/limits.h"
 #include "query/codec/tree.h"
 
@@ -130,6 +131,18 @@ int kith_http_target_read(const char *asked, const struct kith_alloc *alloc, str
 	KITH_ASSERT(at <= (uint8_t *)(segments + segment_count) + len);
 	*memory = args;
 	return 0;
+}
+
+const struct kith_http_arg *kith_http_arg(const struct kith_http_call *c, const char *name)
+{
+	const char *known = c->route != NULL ? c->route->parameters : NULL;
+
+	for (uint32_t i = 0; i < c->request.arg_count; i++)
+		if (kith_bytes_are(c->request.args[i].name, name) &&
+		    (known == NULL ||
+		     kith_word_is_among((struct kith_word){.p = name, .len = strlen(name)}, known)))
+			return &c->request.args[i];
+	return NULL;
 }
 
 bool kith_http_is_same(const struct kith_http_request *a, const struct kith_http_request *b)

@@ -298,6 +298,8 @@ static void expect_agreement(void)
 	assert_int_equal(by_api("GET /kith/v1/failover/all"), all);
 	assert_int_equal(by_dns("all.query.kith"), all);
 	assert_int_equal(by_consul("GET /v1/query/all/execute"), all);
+	assert_int_equal(by_consul("GET /v1/query/all/execute?connect=true"), 0);
+	assert_int_equal(count(by_consul("GET /v1/query/all/execute?limit=1")), all != 0);
 	assert_int_equal(by_checks("GET /v1/health/service/web"), all);
 	assert_int_equal(by_usable_key(), all);
 	assert_int_equal(in_history, all);

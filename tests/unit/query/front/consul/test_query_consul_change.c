@@ -350,7 +350,7 @@ static void the_agent_names_itself_and_its_datacenter(void **state)
 	http_holds(&w, "{\"Config\":{\"Datacenter\":\"prod\",\"PrimaryDatacenter\":\"prod\","
 		       "\"NodeName\":\"web-1\",");
 	http_holds(&w, "\"Revision\":\"0.1.0\",\"Server\":false,\"Version\":\"1.12.0\"}");
-	http_is(&w, "GET /v1/agent/members?wan=1", 200);
+	http_is(&w, "GET /v1/agent/members", 200);
 	http_holds(&w, "[{\"Name\":\"web-1\",\"Addr\":\"10.0.0.1\",\"Port\":5484,");
 }
 
