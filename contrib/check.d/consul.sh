@@ -8,4 +8,5 @@ make -C "$top_builddir" tests/lab/switch || exit 99
 status=0
 python3 -B "$top_srcdir/tests/lab/long_consul.py" || status=1
 python3 -B "$top_srcdir/tests/lab/long_consul_catalog.py" || status=1
+python3 -B "$top_srcdir/tests/lab/long_consul_parameters.py" || status=1
 exit $status

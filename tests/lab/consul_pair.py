@@ -15,7 +15,7 @@ PAGE = pathlib.Path(__file__).resolve().parents[2] / "man" / "kith-consul.7"
 NO_UPDATE_CHECK = {**os.environ, "CHECKPOINT_DISABLE": "1"}
 os.environ["KITH_CHECK"] = os.path.abspath(f"{BUILD}/kith-check")
 
-Answer = collections.namedtuple("Answer", "status body index")
+Answer = collections.namedtuple("Answer", "status body index is_indented")
 
 
 def ask(host, port, method, path, body=None, headers=None):
@@ -27,18 +27,18 @@ def ask(host, port, method, path, body=None, headers=None):
         response = connection.getresponse()
         text = response.read().decode()
     except ConnectionError:
-        return Answer(0, None, None)
+        return Answer(0, None, None, False)
     finally:
         connection.close()
     is_json = text and response.getheader("Content-Type") == "application/json"
     return Answer(response.status, json.loads(text) if is_json else text,
-                  response.getheader("X-Consul-Index"))
+                  response.getheader("X-Consul-Index"), bool(is_json) and "\n    " in text)
 
 
-def start_consul(host, server):
+def start_consul(host, server, **settings):
     conf = {"node_name": host.name, "datacenter": "lab", "data_dir": host.state + ".consul",
             "bind_addr": host.address(), "ports": {"http": CONSUL_PORT, "dns": -1},
-            "disable_update_check": True, "check_update_interval": "0s", "log_level": "warn"}
+            "disable_update_check": True, "check_update_interval": "0s", "log_level": "warn", **settings}
     if host is server:
         conf.update(server=True, bootstrap=True, performance={"raft_multiplier": 1})
     else:
