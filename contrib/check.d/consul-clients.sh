@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Traefik, Nomad, Vault, Prometheus and the consul command against kithd. Takes them from the PATH.
+# Traefik, Nomad with its consul-template, Vault, Prometheus and the consul command against kithd. Takes
+# them from the PATH.
 
 : "${top_srcdir:?}" "${top_builddir:?}"
 make -C "$top_builddir" tests/lab/switch || exit 99

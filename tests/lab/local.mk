@@ -44,8 +44,9 @@ EXTRA_DIST += %D%/torture/README.md %D%/torture/calls.py %D%/torture/checks.py %
 	%D%/torture/model.py %D%/torture/operations.py %D%/torture/runner.py %D%/torture/watchers.py
 EXTRA_DIST += %D%/consul_differences.py %D%/consul_pair.py %D%/consul_steps.py %D%/long_consul.py \
 	%D%/long_consul_clients.py
-EXTRA_DIST += %D%/long_consul_catalog.py
 EXTRA_DIST += %D%/consul_filters.py %D%/long_consul_parameters.py
+EXTRA_DIST += %D%/long_consul_catalog.py %D%/long_consul_go.py %D%/consul_caller.go \
+	%D%/consul_templates.py
 EXTRA_DIST += %D%/incidents.py %D%/long_incidents.py
 EXTRA_DIST += %D%/long_diagnosis.py %D%/troubles.py %D%/troubles_local.py
 

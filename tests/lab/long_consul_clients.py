@@ -6,6 +6,7 @@ A story whose program is missing is skipped. No packet leaves the lab's namespac
 """
 
 import contextlib
+import difflib
 import json
 import os
 import pathlib
@@ -15,7 +16,8 @@ import subprocess
 import sys
 
 from clients import recipe
-from consul_pair import KITH_PORT, NO_UPDATE_CHECK, ask
+from consul_pair import CONSUL_PORT, KITH_PORT, NO_UPDATE_CHECK, ask, start_consul
+from consul_templates import FIRST, STEPS, template
 from lab import BOUND_S, KITH, becomes_true, check, run, say, scene, skip, wait_for
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
@@ -336,6 +338,58 @@ def nomad(lab):
         wait_for(lambda: not get(viewer, "catalog/service/cart"), BOUND_S, "a stopped job is deregistered")
 
 
+@contextlib.contextmanager
+def rendering(lab, host, name, consul_port, port):
+    """Runs the template in a Nomad of its own. Yields a function that returns the rendered lines."""
+    conf = write(lab, f"{name}.hcl", NOMAD_CONF + f"""
+ports {{ http = {port}, rpc = {port + 1}, serf = {port + 2} }}
+consul {{ address = "127.0.0.1:{consul_port}", auto_advertise = false }}
+""")
+    data = pathlib.Path(lab.directory.name, name)
+    job = {"Job": {"ID": "render", "TaskGroups": [{"Name": "render", "Tasks": [{
+        "Name": "render", "Driver": "raw_exec", "Resources": {"CPU": 50, "MemoryMB": 100},
+        "Config": {"command": shutil.which("sleep"), "args": ["1h"]},
+        "Templates": [{"EmbeddedTmpl": template(), "DestPath": "local/out", "ChangeMode": "noop",
+                       "Wait": {"Min": 10**8, "Max": 10**9}}]}]}]}}
+    with running(lab, host, name, *NOMAD, "agent", "-dev", f"-data-dir={data}", f"-config={conf}") as log:
+        if wait_for(lambda: '"ready"' in json.dumps(ask(host, port, "GET", "/v1/nodes").body) and
+                    ask(host, port, "PUT", "/v1/jobs", job).status == 200,
+                    2 * BOUND_S, f"{name} takes the template") is None:
+            say(log.read_text()[-3000:])
+        yield lambda: [line for path in data.glob("alloc/*/render/local/out")
+                       for line in path.read_text().splitlines()]
+        warnings = re.findall(r".*\[(?:WARN|ERROR)\].*\((?:view|runner)\).*\n", log.read_text())
+        check(f"no query of {name} failed", not warnings, "".join(warnings))
+
+
+def consul_template(lab):
+    """Nomad embeds consul-template. Its queries block for five minutes, so a render shows a wake-up."""
+    if not has("nomad", "conda-forge: nomad") or not has("consul", "conda-forge: consul"):
+        return
+    viewer = lab.hosts[2]
+
+    def compare(claim, line):
+        becomes_true(lambda: line in from_consul() and from_consul() == from_kith(), BOUND_S)
+        wanted, got = from_consul(), from_kith()
+        check(f"consul-template renders the same {claim}", line in wanted and wanted == got,
+              "\n".join([f"expected: {line}", *difflib.ndiff(wanted, got)]))
+
+    with contextlib.ExitStack() as stack:
+        for host in lab.hosts:
+            agent = start_consul(host, lab.hosts[0])
+            stack.callback(agent.wait)
+            stack.callback(agent.kill)
+        wait_for(lambda: ask(viewer, CONSUL_PORT, "GET", "/v1/catalog/node/h3").status == 200, BOUND_S,
+                 "Consul has a leader")
+        from_consul = stack.enter_context(rendering(lab, viewer, "nomad-consul", CONSUL_PORT, NOMAD_PORT))
+        from_kith = stack.enter_context(rendering(lab, viewer, "nomad-kithd", KITH_PORT, NOMAD_PORT + 10))
+        compare("without services", FIRST)
+        for number, path, body, line in STEPS:
+            for port in CONSUL_PORT, KITH_PORT:
+                ask(lab.hosts[number - 1], port, "PUT", "/v1/agent/" + path, body)
+            compare(f"after {path} at h{number}", line)
+
+
 def consul_command(lab):
     if not has("consul", "conda-forge: consul"):
         return
@@ -366,5 +420,6 @@ def consul_command(lab):
              "force-leave removes it everywhere")
 
 
-run(scene([traefik, start_without_a_seed, prometheus, vault, nomad, own_names, consul_command],
+run(scene([consul_template, traefik, start_without_a_seed, prometheus, vault, nomad, own_names,
+           consul_command],
           hosts=3, families="4", conf=recipe("kith-consul.7", "DESCRIPTION")))
