@@ -64,17 +64,20 @@ static const struct kith_definition *find(const struct request *q, struct kith_b
 	return next_of_node(q, service, &at);
 }
 
-/* Refuses if another host lists the request's service, or without one, any of the node. */
-static bool check_other_hosts(struct request *q, bool counts_failed)
+/* Refuses if another host lists the request's service, or without one, any of the node. A
+ * registration may succeed that of a failed host, or of the host that this one replaces. */
+static bool check_other_hosts(struct request *q, bool is_removal)
 {
 	const struct kith_directory *d = q->c->host->directory;
 
 	for (uint32_t i = 0; i < d->offer_count; i++) {
 		const struct kith_offer *o = kith_directory_offer(d, i);
 		const bool is_failed = o->member->status == KITH_STATUS_FAILED;
+		const bool is_replaced =
+			d->self != NULL && strcmp(o->member->name, d->self->name) == 0;
 
 		if (o->member == d->self || o->member->status == KITH_STATUS_LEFT ||
-		    (is_failed && !counts_failed) ||
+		    ((is_failed || is_replaced) && !is_removal) ||
 		    !is_named(q, o->member->name, o->service.id, q->service))
 			continue;
 		q->g.no->status = STATUS_BAD;

@@ -247,6 +247,16 @@ static void the_service_of_a_failed_host_can_be_registered_again(void **state)
 	http_holds(&w, "agent/force-leave");
 }
 
+static void a_rebuilt_host_registers_its_services_again(void **state)
+{
+	struct kith_member *old =
+		fake_node_add(w.rpc.node, "web-1", KITH_STATUS_ALIVE, w.rpc.t.now);
+
+	(void)state;
+	fake_node_offer(w.rpc.node, old, "db", 80)->id = kith_bytes_of("@far:db");
+	add(DB, 200);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -260,6 +270,7 @@ int main(void)
 		TEST(a_service_is_removed_as_the_catalogue_lists_it),
 		TEST(another_hosts_service_is_refused),
 		TEST(the_service_of_a_failed_host_can_be_registered_again),
+		TEST(a_rebuilt_host_registers_its_services_again),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
