@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: ISC
-"""Cases of definitions.py: files in HCL, and the lines in their errors."""
+"""Cases of definitions.py: files in HCL, the lines in their errors, and Consul's newer fields."""
 
 import json
+
+from interop import REGISTER, until
 
 WEB = '''data_dir = "/x" # a setting of the agent
 acl { tokens { agent = "secret" } }
@@ -72,6 +74,7 @@ def an_error_names_the_line_of_its_field(w):
         line = text[:text.index(good)].count("\n") + 1
         assert (said := refusal("a", text.replace(good, bad))).startswith(f"a: line {line}: "), said
     assert "a.hcl: line 2 is not UTF-8" in register(w, "a.hcl", b'service {\nname = "caf\xe9" }', 2)
+    assert "address '$IP': use" in register(w, "a.hcl", 'service { name = "a", address = "$IP" }', 2)
     assert "named *.hcl" in register(w, "a.json", WEB, 2)
 
 
@@ -83,4 +86,37 @@ def a_config_entry_is_not_a_service(w):
     assert "config entry" in register(w, "a.json", '{"Kind": "service-defaults", "Name": "web"}', 2)
 
 
-CASES = [hcl_means_the_same_as_json, an_error_names_the_line_of_its_field, a_config_entry_is_not_a_service]
+def ports_become_the_main_and_named_ports(w):
+    def ports():
+        service = w.kithd.json("/v1/agent/service/api")
+        return service["Port"], {name: at["Port"] for name, at in service["TaggedAddresses"].items()}
+
+    a, b = {"Name": "a", "Port": 1}, {"Name": "b", "Port": 2, "Default": True}
+    w.put(REGISTER, {"Name": "api", "Ports": [a, b]})
+    assert (ports(), w.notes()) == ((2, {"a": 1, "b": 2}), [])
+    w.put(REGISTER, {"Name": "api", "Port": 3, "Ports": [b], "TaggedAddresses": {"c": {"Port": 4}}})
+    assert ports() == (3, {"b": 2, "c": 4})
+    register(w, "a.hcl", 'service { name = "api", ports { name = "a", port = 5, default = true } }')
+    assert ports() == (5, {"a": 5})
+    for bad in [a], [{**a, "Default": True}, b], [a, b, a], [b, {"Name": "a"}], [b, {"Port": 1}], [1], b:
+        assert "Ports" in w.put(REGISTER, {"Name": "api", "Ports": bad}, 400)
+    w.kith("deregister", "api")
+
+
+def failures_before_warning_survive_a_restart(w):
+    def state():
+        return [(check["warn_after"], check["health"]) for check in w.checks("slow")]
+
+    register(w, "a.hcl", """service { name = "slow", check { tcp = "127.0.0.1:1", interval = "100ms"
+             status = "passing", failures_before_warning = 2, failures_before_critical = 1000 } }""")
+    for _ in range(2):
+        until(lambda: state() == [(2, "warning")])
+        assert w.kithd.json("/v1/health/service/slow?passing") == [] == w.notes()
+        w.kithd.restart()
+    w.kith("register", "slow", "--check-tcp=1", "--check-warn-after=3")
+    assert state()[0][0] == 3
+    w.kith("deregister", "slow")
+
+
+CASES = [hcl_means_the_same_as_json, an_error_names_the_line_of_its_field, a_config_entry_is_not_a_service,
+         ports_become_the_main_and_named_ports, failures_before_warning_survive_a_restart]

@@ -258,9 +258,9 @@ def unsupported_fields_are_reported(w):
     w.put(REGISTER, quiet)
     assert w.notes() == []
     loud = {**quiet, "Connect": {"sidecar_service": {}}, "Prot": 80,
-            "Check": {"TTL": "1h", "FailuresBeforeWarning": 1}}
+            "Check": {"TTL": "1h", "Timeuot": "1s"}}
     w.put(REGISTER, loud)
-    fields = "Connect, Prot, FailuresBeforeWarning"
+    fields = "Connect, Prot, Timeuot"
     until(lambda: f'service.ignored id=mesh fields="{fields}"' in w.kithd.log())
     w.kithd.restart()
     assert w.notes() == [f"unsupported fields of mesh are ignored: {fields}"]

@@ -169,7 +169,8 @@
  *	five seconds.
  *	CHECK: {"kind" (KITH_CHECK_KINDS),"target","interval_ms" (default 10000; of ttl: the time within
  *		which kith.check is to come),"timeout_ms" (default 10000),"passes","failures" (so many in
- *		a row change it; default 1),"initial" (health until there is a result; default critical),
+ *		a row change it; default 1),"warn_after" (so many failures make it a warning first),
+ *		"initial" (health until there is a result; default critical),
  *		"insecure":bool (whatever certificate),"method" (of http; default GET),"headers":[text]
  *		("NAME: VALUE", sent as well),"id" (default "service:ID"),"name","notes","body" and
  *		"no_redirects":bool (of http),"tls":bool (of tcp and grpc),"tls_name",

@@ -76,6 +76,8 @@ enum { KITH_FIELD_TEXT_MAX = 4096, KITH_FIELD_VALUES_MAX = 64 }; /* in kith.conf
 	  SHARED, "check-passes", "N", "", "consecutive successes needed to pass (default 1)") \
 	X(CHECK_FAILURES, "failures", NUMBER, 1, 1000, "check.failures", 1, "1", \
 	  SHARED, "check-failures", "N", "", "consecutive failures needed to fail (default 1)") \
+	X(CHECK_WARN_AFTER, "warn_after", NUMBER, 1, 1000, "check.warn-after", 1, "", \
+	  SHARED, "check-warn-after", "N", "", "consecutive failures that cause a warning before that") \
 	X(CHECK_INITIAL, "initial", HEALTH, 0, 0, "check.initial", 1, "critical", \
 	  SHARED, "check-initial", "HEALTH", "", "health before the first result (default critical)") \
 	X(CHECK_METHOD, "method", TEXT, 1, KITH_FIELD_TEXT_MAX, "check.method", 1, "", \

@@ -106,7 +106,7 @@ static bool read_row(struct kith_value map, const char *key, uint16_t *out, char
 	uint64_t v = *out;
 
 	(void)kith_value_u64(kith_value_get(map, key), &v);
-	if (v < 1 || v > ROW_MAX)
+	if (v != *out && (v < 1 || v > ROW_MAX))
 		return object(why, size, key, "must be 1 to 1000");
 	*out = (uint16_t)v;
 	return true;
@@ -259,6 +259,7 @@ int kith_check_read(struct kith_value map, struct kith_check *out, char *why, si
 	    !read_initial(map, &c.initial, why, size) ||
 	    !read_times(map, &c, why, size) ||
 	    !read_row(map, "passes", &c.passes, why, size) ||
+	    !read_row(map, "warn_after", &c.warn_after, why, size) ||
 	    !read_row(map, "failures", &c.failures, why, size) || !fit_target(&c, why, size))
 		return KITH_EINVAL;
 	(void)kith_value_bool(kith_value_get(map, "no_redirects"), &c.ignores_redirects);
@@ -292,6 +293,8 @@ void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check
 	kith_write_key_u64(w, "failures", check->failures);
 	kith_write_key_text(w, "initial", kith_service_health_name(check->initial));
 	kith_write_key_bool(w, "insecure", check->is_insecure);
+	if (check->warn_after > 0)
+		kith_write_key_u64(w, "warn_after", check->warn_after);
 	if (check->method[0] != '\0')
 		kith_write_key_text(w, "method", check->method);
 	if (check->headers[0] != '\0')
@@ -329,7 +332,7 @@ bool kith_check_is_same(const struct kith_check *a, const struct kith_check *b)
 	       strcmp(a->body, b->body) == 0 && strcmp(a->tls_name, b->tls_name) == 0 &&
 	       strcmp(a->notes, b->notes) == 0 && a->uses_tls == b->uses_tls &&
 	       strcmp(a->ignored, b->ignored) == 0 && a->ignores_redirects == b->ignores_redirects &&
-	       a->deregister_after_ms == b->deregister_after_ms;
+	       a->deregister_after_ms == b->deregister_after_ms && a->warn_after == b->warn_after;
 }
 
 size_t kith_check_text_bytes(const struct kith_check *check)

@@ -44,6 +44,7 @@ struct kith_check {
 	uint32_t interval_ms, timeout_ms;
 	uint32_t deregister_after_ms;     /* critical for so long, it removes its service; 0: never */
 	uint16_t passes, failures;        /* so many results in a row that are better, or worse, count */
+	uint16_t warn_after;              /* so many worse results in a row cause a warning; 0: never */
 	bool is_insecure;                 /* TLS: whatever certificate */
 	bool uses_tls;                    /* of TCP and gRPC */
 	bool ignores_redirects;           /* of HTTP */

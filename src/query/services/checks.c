@@ -379,16 +379,6 @@ static void set_output(struct kith_checks *c, struct entry *e, struct kith_bytes
 	e->shown.output = copy;
 }
 
-static void set_health(struct entry *e, kith_us now, enum kith_service_health health)
-{
-	e->row = 0;
-	e->is_known = true;
-	if (e->shown.health == health)
-		return;
-	e->shown.health = health;
-	e->shown.since = now;
-}
-
 /* One result among others: it counts when as many in a row say better, or worse, as the check wants. */
 static void weigh(struct entry *e, kith_us now, enum kith_service_health health)
 {
@@ -399,8 +389,13 @@ static void weigh(struct entry *e, kith_us now, enum kith_service_health health)
 	e->is_better = is_better;
 	e->is_known = e->is_known || health == e->shown.health;
 	if (health != e->shown.health &&
-	    ++e->row >= (is_better ? e->shown.check.passes : e->shown.check.failures))
+	    ++e->row >= (is_better ? e->shown.check.passes : e->shown.check.failures)) {
 		set_health(e, now, health);
+	} else if (!is_better && e->row > 0 && e->row == e->shown.check.warn_after) {
+		set_health(e, now, KITH_SERVICE_WARNING);
+		/* The same failures go on counting towards critical. */
+		e->row = e->shown.check.warn_after;
+	}
 }
 
 /* A failure lasts until the next report, so only the other states need their deadline on disk. */

@@ -50,6 +50,16 @@ struct kith_checks {
 	uint64_t counted[KITH_CHECK_KIND_COUNT][KITH_SERVICE_HEALTH_COUNT];
 };
 
+static inline void set_health(struct entry *e, kith_us now, enum kith_service_health health)
+{
+	e->row = 0;
+	e->is_known = true;
+	if (e->shown.health == health)
+		return;
+	e->shown.health = health;
+	e->shown.since = now;
+}
+
 static inline kith_us interval_of(const struct entry *e)
 {
 	return (kith_us)e->shown.check.interval_ms * KITH_MS;

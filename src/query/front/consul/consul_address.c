@@ -2,6 +2,7 @@
 #include "query/front/consul/consul_address.h"
 #include "base/addr.h"
 #include "base/text.h"
+#include "query/codec/json.h"
 #include "query/front/consul/consul_word.h"
 #include "query/services/address.h"
 #include "query/services/external.h"
@@ -101,6 +102,12 @@ const char *kith_consul_place_write(struct kith_writer *w, const struct kith_off
 			continue;
 		kith_write_keyn(w, (const char *)t.name.p, t.name.len);
 		kith_write_u64(w, t.port);
+	}
+	for (walk = kith_value_walk(place->ports); kith_value_next(&walk, &entry);) {
+		if (!kith_value_text(kith_consul_get(entry, "Name"), &t.name))
+			continue;
+		kith_write_keyn(w, (const char *)t.name.p, t.name.len);
+		kith_write_value(w, kith_consul_get(entry, "Port"));
 	}
 	kith_write_end(w);
 	return NULL;

@@ -18,6 +18,7 @@
 struct kith_consul_place {
 	struct kith_bytes address;
 	struct kith_value tagged; /* a map of {Address, Port}, or nil */
+	struct kith_value ports;  /* a list of {Name, Port}, or nil */
 	bool has_tag_override;
 };
 

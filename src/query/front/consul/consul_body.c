@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/consul/consul_body.h"
+#include "base/addr.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "query/front/consul/consul_body_in.h"
@@ -58,6 +59,67 @@ static void write_meta(struct reading *g, struct kith_value service)
 	kith_write_end(&g->w);
 }
 
+static bool has_name(struct kith_value_walk ports, struct kith_bytes name)
+{
+	struct kith_bytes other;
+	struct kith_value entry;
+
+	while (kith_value_next(&ports, &entry))
+		if (kith_value_text(kith_consul_get(entry, "Name"), &other) &&
+		    kith_bytes_equal(name, other))
+			return true;
+	return false;
+}
+
+/* Validates Ports, which become named ports. Without a Port, their default becomes *port. */
+static bool take_ports(struct reading *g, struct kith_value service, uint64_t *port)
+{
+	struct kith_value_walk walk;
+	struct kith_value entry;
+	uint32_t defaults = 0;
+
+	if (!is_set(service, "Ports"))
+		return true;
+	g->place.ports = kith_consul_get(service, "Ports");
+	if (!check_type(g, service, "Ports", KITH_TREE_ARRAY))
+		return false;
+	if (kith_value_count(g->place.ports) > KITH_SERVICE_PORTS_MAX)
+		return refuse(blame(g, service, "Ports"), STATUS_BAD, "Invalid Ports: ",
+			      "a service has at most 16 named ports; remove some", "");
+	for (walk = kith_value_walk(g->place.ports); kith_value_next(&walk, &entry);) {
+		struct kith_bytes name;
+		uint64_t number = 0;
+
+		if (!kith_consul_review(g, KITH_CONSUL_PORT, entry, g->ignored) ||
+		    !take_text(g, entry, "Name", &name) || !take_number(g, entry, "Port", &number))
+			return false;
+		g->no->value = entry;
+		if (name.len == 0 || has_name(walk, name) || number == 0 || number > UINT16_MAX)
+			return refuse(g, STATUS_BAD, "Invalid Ports: ",
+				      "give each its own Name, and a Port from 1 to 65535", "");
+		defaults += is_set(entry, "Default");
+		if (is_set(entry, "Default") && !is_set(service, "Port"))
+			*port = number;
+	}
+	return defaults == 1 || is_set(service, "Port") ||
+	       refuse(blame(g, service, "Ports"), STATUS_BAD, "Invalid Ports: ",
+		      "set Default to true for exactly one", "");
+}
+
+/* Consul takes any text, such as a template's "$IP" that nothing has replaced. */
+static bool check_address(struct reading *g)
+{
+	const struct kith_bytes address = g->place.address;
+	char text[KITH_CHECK_HOST_MAX + 1];
+	struct kith_text t;
+
+	kith_text_init(&t, text, sizeof(text));
+	kith_text_mem(&t, (const char *)address.p, address.len);
+	return is_local(address) || t.cut || kith_addr_is_host(text) ||
+	       refuse(g, STATUS_BAD, "Invalid service address '", text,
+		      "': use an IP address or a host name, without a port");
+}
+
 /* What a service says of itself in both ways of registering it; `place` has its address. */
 static bool write_said(struct reading *g, struct kith_value service, struct kith_value place)
 {
@@ -67,7 +129,7 @@ static bool write_said(struct reading *g, struct kith_value service, struct kith
 	if (!take_number(g, service, "Port", &port) || !take_text(g, place, "Address", &g->place.address) ||
 	    !check_type(g, service, "Weights", KITH_TREE_MAP) ||
 	    !check_type(g, service, "Meta", KITH_TREE_MAP) ||
-	    !check_type(g, service, "TaggedAddresses", KITH_TREE_MAP))
+	    !check_type(g, service, "TaggedAddresses", KITH_TREE_MAP) || !take_ports(g, service, &port))
 		return false;
 	kith_write_key_u64(&g->w, "port", port);
 	pass(g, service, "Tags", "tags");
@@ -78,7 +140,7 @@ static bool write_said(struct reading *g, struct kith_value service, struct kith
 	problem = kith_consul_place_write(&g->w, g->offers, &g->place, &g->no->value);
 	if (problem != NULL)
 		return refuse(g, STATUS_BAD, problem, "", "");
-	return kith_consul_review(g, KITH_CONSUL_SERVICE, service, g->ignored);
+	return check_address(g) && kith_consul_review(g, KITH_CONSUL_SERVICE, service, g->ignored);
 }
 
 static bool write_service(struct reading *g, struct kith_value body)

@@ -33,6 +33,7 @@ struct reading {
 enum kith_consul_object {
 	KITH_CONSUL_SERVICE,
 	KITH_CONSUL_WEIGHTS,
+	KITH_CONSUL_PORT, /* an item of Ports */
 	KITH_CONSUL_CHECK,
 	KITH_CONSUL_CATALOG,	   /* the body of catalog/register */
 	KITH_CONSUL_CATALOG_CHECK, /* a check in it, which kithd does not run */

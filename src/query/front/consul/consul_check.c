@@ -249,6 +249,7 @@ bool kith_consul_translate_check(struct reading *g, struct kith_value check, con
 	pass(g, check, "Name", "name");
 	write_notes(g, check);
 	pass(g, check, "SuccessBeforePassing", "passes");
+	pass(g, check, "FailuresBeforeWarning", "warn_after");
 	pass(g, check, "FailuresBeforeCritical", "failures");
 	pass(g, check, "TLSSkipVerify", "insecure");
 	if (!is_kind(kind, "GRPC"))

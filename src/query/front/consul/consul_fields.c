@@ -35,6 +35,7 @@ static const struct field service_fields[] = {
 	FIELD("Tags", HONOURED, ANY),
 	FIELD("Meta", HONOURED, ANY),
 	FIELD("Port", HONOURED, ANY),
+	FIELD("Ports", HONOURED, ANY),
 	FIELD("Address", HONOURED, TEXT, .arg = "addrs"),
 	FIELD("TaggedAddresses", HONOURED, ANY, .arg = "ports"),
 	FIELD("Weights", HONOURED, ANY, .arg = "weight"),
@@ -51,7 +52,6 @@ static const struct field service_fields[] = {
 	FIELD("Proxy", UNSUPPORTED, ANY),
 	FIELD("ProxyDestination", UNSUPPORTED, ANY),
 	FIELD("SocketPath", UNSUPPORTED, ANY),
-	FIELD("Ports", UNSUPPORTED, ANY),
 	FIELD("Locality", UNSUPPORTED, ANY),
 	FIELD("Namespace", UNSUPPORTED, ANY, .preset = "default"),
 	FIELD("Partition", UNSUPPORTED, ANY, .preset = "default"),
@@ -61,6 +61,13 @@ static const struct field service_fields[] = {
 static const struct field weights_fields[] = {
 	FIELD("Passing", HONOURED, NUMBER),
 	FIELD("Warning", HONOURED, NUMBER),
+	{.name = NULL},
+};
+
+static const struct field port_fields[] = {
+	FIELD("Name", HONOURED, TEXT),
+	FIELD("Port", HONOURED, NUMBER),
+	FIELD("Default", HONOURED, SWITCH),
 	{.name = NULL},
 };
 
@@ -86,13 +93,13 @@ static const struct field check_fields[] = {
 	FIELD("TLSServerName", HONOURED, TEXT, .arg = "tls_name"),
 	FIELD("TLSSkipVerify", HONOURED, SWITCH),
 	FIELD("SuccessBeforePassing", HONOURED, NUMBER, .arg = "passes"),
+	FIELD("FailuresBeforeWarning", HONOURED, NUMBER, .arg = "warn_after"),
 	FIELD("FailuresBeforeCritical", HONOURED, NUMBER, .arg = "failures"),
 	FIELD("DeregisterCriticalServiceAfter", HONOURED, ANY),
 	FIELD("OutputMaxSize", HARMLESS, ANY),
 	FIELD("Shell", HARMLESS, ANY),
 	FIELD("H2PingUseTLS", HARMLESS, ANY),
 	FIELD("Token", HARMLESS, ANY),
-	FIELD("FailuresBeforeWarning", UNSUPPORTED, ANY),
 	FIELD("Namespace", UNSUPPORTED, ANY, .preset = "default"),
 	FIELD("Partition", UNSUPPORTED, ANY, .preset = "default"),
 	FIELD("UDP", REFUSED, ANY),
@@ -146,6 +153,7 @@ static const struct field *find(enum kith_consul_object object, struct kith_byte
 	static const struct field *const tables[] = {
 		[KITH_CONSUL_SERVICE] = service_fields,
 		[KITH_CONSUL_WEIGHTS] = weights_fields,
+		[KITH_CONSUL_PORT] = port_fields,
 		[KITH_CONSUL_CHECK] = check_fields,
 		[KITH_CONSUL_CATALOG] = catalog_fields,
 		[KITH_CONSUL_CATALOG_CHECK] = catalog_check_fields,

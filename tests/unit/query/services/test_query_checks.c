@@ -168,6 +168,29 @@ static void the_third_failure_counts_and_the_second_success(void **state)
 	assert_int_equal(kith_checks_find(checks, "a")->since, now);
 }
 
+static void failures_warn_before_they_are_critical(void **state)
+{
+	/* Each result, and the health after it: passing, warning or critical. */
+	static const char results[] = "cccpp ccpcpp ccccpp cwwcccc";
+	static const char wanted[]  = "ccccp pwwwwp pwwccp pwwwwwc";
+	struct kith_check c = check("a", KITH_CHECK_HTTP);
+
+	(void)state;
+	c.warn_after = 2;
+	c.failures = 4;
+	c.passes = 2;
+	set("web", &c);
+	for (size_t i = 0; results[i] != '\0'; i++) {
+		if (results[i] == ' ')
+			continue;
+		result(results[i] == 'p'   ? KITH_SERVICE_PASSING
+		       : results[i] == 'w' ? KITH_SERVICE_WARNING
+					   : KITH_SERVICE_CRITICAL, "503");
+		assert_int_equal(*kith_service_health_name(kith_checks_find(checks, "a")->health),
+				 wanted[i]);
+	}
+}
+
 static void who_says_nothing_for_30_s_is_critical(void **state)
 {
 	struct kith_check c = check("service:web", KITH_CHECK_TTL);
@@ -458,6 +481,7 @@ int main(void)
 		T(an_interval_is_kept_and_not_the_same_for_all),
 		T(one_run_at_a_time),
 		T(the_third_failure_counts_and_the_second_success),
+		T(failures_warn_before_they_are_critical),
 		T(who_says_nothing_for_30_s_is_critical),
 		T(a_report_is_of_all_with_its_id),
 		T(only_ttl_is_reported),
