@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# The same generated requests to Consul and to kithd. Takes consul from the PATH; conda-forge has it.
+# The same generated requests and HCL files to Consul and to kithd. Takes consul from the PATH;
+# conda-forge has it.
 
 : "${top_srcdir:?}" "${top_builddir:?}"
 make -C "$top_builddir" tests/lab/switch || exit 99
@@ -9,4 +10,5 @@ status=0
 python3 -B "$top_srcdir/tests/lab/long_consul.py" || status=1
 python3 -B "$top_srcdir/tests/lab/long_consul_catalog.py" || status=1
 python3 -B "$top_srcdir/tests/lab/long_consul_parameters.py" || status=1
+python3 -B "$top_srcdir/tests/lab/long_consul_files.py" || status=1
 exit $status
