@@ -52,7 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	char why[128];
 
 	for (size_t i = 0; i < size; i++)
-		last_line += data[i] == '\n';
+		last_line += data[i] == '\n' || data[i] == '\r';
 	kith_buf_init(&packed, &kith_alloc_libc, KITH_RPC_OUT_MAX);
 	kith_buf_init(&lines, &kith_alloc_libc, KITH_RPC_OUT_MAX);
 	kith_write_init(&w, &kith_form_msgpack, &packed);

@@ -17,9 +17,17 @@ static bool is_at_any(const struct kith_hcl_scanner *s, const char *set)
 	return s->p < s->end && *s->p != '\0' && strchr(set, *s->p) != NULL;
 }
 
+/* A line ends with LF, CRLF or CR. */
 static void step(struct kith_hcl_scanner *s)
 {
-	s->line += *s->p++ == '\n';
+	s->line += is_at_any(s, "\r\n") && !is_at(s, "\r\n");
+	s->p++;
+}
+
+static void skip_line(struct kith_hcl_scanner *s)
+{
+	for (const uint32_t line = s->line; left(s) > 0 && s->line == line;)
+		step(s);
 }
 
 /* Passes a mark without a newline, if it is there. */
@@ -40,11 +48,11 @@ static struct kith_bytes take_all(struct kith_hcl_scanner *s, const char *set)
 	return (struct kith_bytes){start, (size_t)(s->p - start)};
 }
 
-/* Appends one byte to the token's text. CRLF becomes LF. */
+/* Appends one byte to the token's text. Each line end becomes LF. */
 static void copy(struct kith_hcl_scanner *s)
 {
 	if (!is_at(s, "\r\n"))
-		kith_buf_add(&s->texts, s->p, 1);
+		kith_buf_add(&s->texts, is_at(s, "\r") ? "\n" : (const char *)s->p, 1);
 	step(s);
 }
 
@@ -71,8 +79,7 @@ static void skip_comments(struct kith_hcl_scanner *s)
 		(void)take_all(s, " \t\r\n");
 		ahead = *s;
 		if (take(&ahead, "#") || take(&ahead, "//")) {
-			while (left(&ahead) > 0 && !is_at(&ahead, "\n"))
-				step(&ahead);
+			skip_line(&ahead);
 		} else if (take(&ahead, "/*")) {
 			while (left(&ahead) > 0 && !is_at(&ahead, "*/"))
 				step(&ahead);
@@ -143,7 +150,7 @@ static const char *scan_string(struct kith_hcl_scanner *s)
 	uint32_t braces = 0;
 
 	while (problem == NULL && (braces > 0 || !take(s, "\""))) {
-		if (left(s) == 0 || (braces == 0 && is_at(s, "\n")))
+		if (left(s) == 0 || (braces == 0 && is_at_any(s, "\r\n")))
 			return braces > 0 ? "a string has ${ without an end; add }"
 					  : "a string has no end; add \" on the same line";
 		if (braces == 0 && take(s, "\\")) {
@@ -166,8 +173,8 @@ static const char *scan_string(struct kith_hcl_scanner *s)
 
 static bool is_at_line_end(struct kith_hcl_scanner *s)
 {
-	(void)take_all(s, " \t\r");
-	return left(s) == 0 || is_at(s, "\n");
+	(void)take_all(s, " \t");
+	return left(s) == 0 || is_at_any(s, "\r\n");
 }
 
 static bool take_bytes(struct kith_hcl_scanner *s, struct kith_bytes mark)
@@ -176,14 +183,6 @@ static bool take_bytes(struct kith_hcl_scanner *s, struct kith_bytes mark)
 		return false;
 	s->p += mark.len;
 	return true;
-}
-
-static void skip_line(struct kith_hcl_scanner *s)
-{
-	while (left(s) > 0 && !is_at(s, "\n"))
-		step(s);
-	if (left(s) > 0)
-		step(s);
 }
 
 /* As in Consul, <<- removes the indentation of the closing line if every line has it, and a plain
@@ -209,9 +208,9 @@ static const char *scan_heredoc(struct kith_hcl_scanner *s)
 	for (line = *s; line.p < indent.p; skip_line(&line))
 		can_trim = can_trim && take_bytes(&line, indent);
 	while (s->p < indent.p) {
-		if (can_trim && s->p[-1] == '\n')
-			s->p += indent.len;
-		copy(s);
+		s->p += can_trim ? indent.len : 0;
+		for (const uint32_t number = s->line; s->line == number;)
+			copy(s);
 	}
 	if (!is_indented)
 		kith_buf_add(&s->texts, indent.p, indent.len);

@@ -49,6 +49,7 @@ static void test_gives_the_value_of_the_json(void **state)
 		{"a = \"${f(\"x\", {})} $ {\"", "{\"a\":\"${f(\\\"x\\\", {})} $ {\"}"},
 		{"a = <<E\n \\n\"\nEx\n\nE\nb = 1", "{\"a\":\" \\\\n\\\"\\nEx\\n\\n\",\"b\":1}"},
 		{"a = <<E \r\nx\r\nE \r\n", "{\"a\":\"x\\n\"}"},
+		{"# a\rb = <<-E\r x\r y\r E\r", "{\"b\":\"x\\ny\\n\"}"},
 		{"a = <<E\nE", "{\"a\":\"\"}"},
 		{"a = <<E\n  x\n  E", "{\"a\":\"  x\\n  \"}"},
 		{"a = <<-E\n   x\n  y\n  E", "{\"a\":\" x\\ny\\n\"}"},
@@ -64,6 +65,7 @@ static void test_errors_name_the_line_and_the_cure(void **state)
 {
 	static const char *const rows[][2] = {
 		{"\na = 10s", "line 2: unexpected '10s'; put a string in double quotes"},
+		{"\r\n\ra = b", "line 3: unexpected 'b'; put a string in double quotes"},
 		{"a = null", "line 1: unexpected 'null'; put a string in double quotes"},
 		{"a = 089", "line 1: unexpected '089'; put a string in double quotes"},
 		{"a : 1", "line 1: unexpected ':'; write KEY = VALUE or KEY { ... }"},
