@@ -80,8 +80,10 @@ def framed(*messages):
 def receive(client):
     head = client.recv(2, socket.MSG_WAITALL)
     message = b""
-    while head and len(message) < struct.unpack("!H", head)[0]:
-        message += client.recv(struct.unpack("!H", head)[0] - len(message))
+    while left := int.from_bytes(head, "big") - len(message):
+        piece = client.recv(left)
+        assert piece, "the connection ended inside a message"
+        message += piece
     return message
 
 
@@ -337,8 +339,7 @@ def a_loop_for_one_domain_is_reported(h):
     h.configure()
     with dnsmasq(f"--server={UPSTREAM}", f"--rev-server=10.0.0.0/8,{KITHD}"):
         h.configure(RELAY, CLOSED)
-        ask(query("9.0.8.10.in-addr.arpa", PTR))
-        until(lambda: h.problems() == ["dns_forward_loop"])
+        until(lambda: ask(query("9.0.8.10.in-addr.arpa", PTR)) and h.problems() == ["dns_forward_loop"])
         assert rcode(ask(query("host.example"))) == 0
 
 

@@ -2,12 +2,14 @@
 /*
  * DNS queries: arbitrary bytes behind one that chooses the transport and the settings. Whatever they are,
  * the answer is well-formed, no longer than its client takes, and belongs to the query; and what is no
- * query has none.
+ * query has none. The same bytes also serve as the answer of another name server.
  */
 #include "base/check.h"
 #include "query/front/dns/dns.h"
+#include "query/front/dns/dns_forward.h"
 #include "support/dns_world.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len);
@@ -42,6 +44,33 @@ static bool is_query(const uint8_t *p, size_t len)
 	return len >= 12 && (p[2] & 0x80) == 0;
 }
 
+/* Uses the input twice: without its records as the query, and with the QR flag as the answer. */
+static void forward(struct dns_world *w, enum kith_dns_transport transport, struct kith_bytes input)
+{
+	const struct kith_dns_client client = {.transport = transport, .may_forward = true};
+	const struct kith_bytes query = {input.p, input.len < KITH_DNS_QUERY_MAX ? input.len : 64};
+	struct kith_bytes upstream, answer;
+	uint8_t plain[KITH_DNS_QUERY_MAX], *reply;
+
+	memcpy(plain, query.p, query.len);
+	memset(plain + 6, 0, 5); /* at most the OPT record */
+	plain[11] &= 1;
+	if (kith_dns_try_answer(w->dns, client, w->t, (struct kith_bytes){plain, query.len}, &upstream) !=
+	    KITH_DNS_FORWARD)
+		return;
+	KITH_ASSERT(dns_is_well_formed(upstream));
+	reply = malloc(input.len);
+	KITH_ASSERT(reply != NULL);
+	memcpy(reply, input.p, input.len);
+	reply[0] ^= 1;
+	reply[2] |= 0x80;
+	answer = kith_dns_upstream_answer(upstream, transport == KITH_DNS_TCP, reply, input.len);
+	KITH_ASSERT(answer.len <= input.len);
+	KITH_ASSERT(transport == KITH_DNS_TCP || answer.len <= w->config.udp_limit);
+	KITH_ASSERT(answer.len == 0 || memcmp(answer.p, input.p, 2) == 0);
+	free(reply);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 {
 	struct dns_world *w = world();
@@ -68,5 +97,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 	KITH_ASSERT(memcmp(answer.p, query.p, 2) == 0);
 	KITH_ASSERT((answer.p[2] & 0xF9) == (0x80 | (query.p[2] & 0x79)));
 	KITH_ASSERT(dns_is_well_formed(answer));
+	forward(w, transport, query);
 	return 0;
 }
