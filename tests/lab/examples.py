@@ -23,6 +23,15 @@ def _unescape(text):
     return re.sub(r"\\(\(..|.)", lambda match: escapes.get(match[0], match[0]), text)
 
 
+def _displays(mdoc):
+    return re.findall(r"^\.Bd .*\n((?:.*\n)*?)\.Ed|^\.Dl (.*)", _unescape(mdoc), re.M)
+
+
+def commands(mdoc):
+    """Returns the commands in a part of a page."""
+    return [command for block, line in _displays(mdoc) for _, command in COMMAND.findall(block or line)]
+
+
 def displayed(page, section=None):
     """Returns (host, command) pairs in page order; host is empty if the prompt names none."""
     text = page.read_text(encoding="utf-8")
@@ -31,7 +40,7 @@ def displayed(page, section=None):
     if page.suffix == ".md":
         displays = re.findall(r"^```.*\n((?:.*\n)*?)```|^    (.*)", text, re.M)
     else:
-        displays = re.findall(r"^\.Bd .*\n((?:.*\n)*?)\.Ed|^\.Dl (.*)", _unescape(text), re.M)
+        displays = _displays(text)
     return COMMAND.findall("\n".join(block or line for block, line in displays))
 
 

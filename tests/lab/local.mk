@@ -48,6 +48,7 @@ EXTRA_DIST += %D%/consul_filters.py %D%/long_consul_parameters.py
 EXTRA_DIST += %D%/long_consul_catalog.py %D%/long_consul_go.py %D%/consul_caller.go \
 	%D%/consul_templates.py
 EXTRA_DIST += %D%/long_consul_files.py
+EXTRA_DIST += %D%/long_consul_move.py %D%/move_clients.py
 EXTRA_DIST += %D%/incidents.py %D%/long_incidents.py
 EXTRA_DIST += %D%/long_diagnosis.py %D%/troubles.py %D%/troubles_local.py
 

@@ -422,4 +422,4 @@ def consul_command(lab):
 
 run(scene([consul_template, traefik, start_without_a_seed, prometheus, vault, nomad, own_names,
            consul_command],
-          hosts=3, families="4", conf=recipe("kith-consul.7", "DESCRIPTION")))
+          hosts=3, families="4", conf=recipe("kith-consul.7", "1. Start kithd").replace(":5485", ":8500")))
