@@ -98,6 +98,7 @@ static void check_text(struct parser *p, const struct kith_expr_node *n, struct 
 /* What a value means to the field. */
 static void read_value(struct parser *p, struct kith_expr_node *n, struct kith_word w)
 {
+	const bool is_go = w.is_quoted && p->e->fields->has_go_numbers;
 	const char *why = "";
 	int rc;
 
@@ -110,7 +111,7 @@ static void read_value(struct parser *p, struct kith_expr_node *n, struct kith_w
 		if (rc != 0)
 			kith_scan_fail(&p->s, w, why);
 		p->s.rc = rc;
-	} else if (n->field->kind == KITH_EXPR_NUMBER && !kith_word_number(w, &n->number)) {
+	} else if (n->field->kind == KITH_EXPR_NUMBER && !kith_word_number(w, is_go, &n->number)) {
 		kith_scan_fail(&p->s, w, "expected a number without a unit");
 	} else if (n->field->kind == KITH_EXPR_TIME && !kith_word_time(w, &n->number)) {
 		kith_scan_fail(&p->s, w, "expected a duration, such as 5ms or 1.5s");

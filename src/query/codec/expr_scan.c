@@ -264,11 +264,11 @@ static unsigned take_base(struct kith_word w, size_t *at)
 	return letter != NULL ? bases[(letter - letters) / 2] : 8;
 }
 
-bool kith_word_number(struct kith_word w, int64_t *value)
+bool kith_word_number(struct kith_word w, bool is_go, int64_t *value)
 {
 	const size_t sign = w.len > 0 && (w.p[0] == '-' || w.p[0] == '+');
 	size_t at = sign;
-	const unsigned base = w.is_quoted ? take_base(w, &at) : 10;
+	const unsigned base = is_go ? take_base(w, &at) : 10;
 
 	*value = 0;
 	if (at == w.len)
@@ -276,7 +276,7 @@ bool kith_word_number(struct kith_word w, int64_t *value)
 	for (; at < w.len; at++) {
 		const unsigned digit = digit_of(w.p[at]);
 
-		if (w.is_quoted && w.p[at] == '_' && at > sign && at + 1 < w.len && w.p[at + 1] != '_')
+		if (is_go && w.p[at] == '_' && at > sign && at + 1 < w.len && w.p[at + 1] != '_')
 			continue;
 		if (digit >= base || *value > (INT64_MAX - digit) / base)
 			return false;

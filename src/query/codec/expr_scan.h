@@ -44,8 +44,8 @@ void kith_scan_fail_here(struct kith_scan *s, const char *why);
 
 /* Whether it is one of words with a blank between. */
 bool kith_word_is_among(struct kith_word w, const char *words);
-/* A whole decimal number; in quotes, any integer literal of Go. */
-bool kith_word_number(struct kith_word w, int64_t *value);
+/* A whole decimal number; with `is_go`, any integer literal of Go. */
+bool kith_word_number(struct kith_word w, bool is_go, int64_t *value);
 /* "5ms", "1.5s"; parts of a microsecond are left out. */
 bool kith_word_time(struct kith_word w, int64_t *us);
 

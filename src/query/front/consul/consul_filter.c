@@ -163,7 +163,8 @@ static const struct kith_expr_field health[] = {
 	EACH("Checks.Type"), EACH_OF("Checks.ServiceTags", LIST), OBJECTS("Checks", LIST),
 };
 
-#define FIELDS(table) {.rows = (table), .count = sizeof(table) / sizeof((table)[0]), .next = next}
+#define FIELDS(table) \
+	{.rows = (table), .count = sizeof(table) / sizeof((table)[0]), .has_go_numbers = true, .next = next}
 const struct kith_expr_fields kith_consul_node_fields = FIELDS(node);
 const struct kith_expr_fields kith_consul_member_fields = FIELDS(member);
 const struct kith_expr_fields kith_consul_coordinate_fields = FIELDS(coordinate);

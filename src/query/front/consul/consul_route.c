@@ -29,7 +29,7 @@ bool kith_consul_flag(const struct kith_http_call *c, const char *name)
 static bool read_number(struct kith_bytes text, int64_t *number)
 {
 	return kith_word_number((struct kith_word){.p = (const char *)text.p, .len = text.len},
-				number);
+				false, number);
 }
 
 uint32_t kith_consul_limit(const struct kith_http_call *c)

@@ -62,7 +62,8 @@ static const struct kith_expr_field rows[] = {
 enum { ROWS = sizeof(rows) / sizeof(rows[0]) };
 
 /* As Consul takes them, and as the command does. */
-static const struct kith_expr_fields strict = {.rows = rows, .count = ROWS, .next = next};
+static const struct kith_expr_fields strict = {
+	.rows = rows, .count = ROWS, .has_go_numbers = true, .next = next};
 static const struct kith_expr_fields easy = {.rows = rows, .count = ROWS, .next = next, .word = &rows[0]};
 
 static const char object[] = "Name=web-10|Port=80|Tags=v1,blue sky|Meta=env:prod,a.b:x,none:|Rtt=1500|Up=1|"
@@ -106,8 +107,7 @@ static void consul_s_filters_mean_the_same(void **state)
 		{"Meta[\"a.b\"] == x", true}, {"Node.Meta.os == linux", true}, {"Node.Meta[\"os\"] != linux", false},
 		{"Meta.none is empty", true}, {"Meta.gone is empty", true}, {"Meta.env is not empty", true},
 		{"Up == True", true}, {"Up == False", false}, {"Up != 0", true}, {"Up == \"T\"", true},
-		{"Port == \"0x50\"", true}, {"Port == \"0120\"", true}, {"Port == \"+8_0\"", true},
-		{"Port == `0b1010000`", true}, {"Port != 9223372036854775807", true},
+		{"Port != 9223372036854775807", true},
 		{"Name == \"\\x77\\145\\u0062\\U0000002d10\"", true}, {"Name contains \"\\t\"", false},
 		{"Name matches \"^[^\\u00e9\\u20ac\\U0001F600]+$\"", true}, {"Name contains \"\\x00\"", false},
 		{"Node[\"Meta\"].os == linux", true}, {"Node[ `Meta` ][\"os\"]==linux", true},
@@ -293,9 +293,19 @@ static void it_knows_what_is_asked_about(void **state)
 	assert_true(kith_expr_matches(&copy, object));
 }
 
+static void a_leading_zero_is_octal_only_for_consul(void **state)
+{
+	(void)state;
+	expect(&easy, "Port == \"080\"", true);
+	expect(&easy, "Port='0120'", false);
+	expect(&strict, "Port == \"0120\" and Port == \"0x50\"", true);
+	expect(&strict, "Port == \"+8_0\" and Port == `0b1010000`", true);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_leading_zero_is_octal_only_for_consul),
 		cmocka_unit_test(consul_s_filters_mean_the_same),
 		cmocka_unit_test(it_says_more_than_consul_s),
 		cmocka_unit_test(words_stand_side_by_side),
