@@ -97,16 +97,15 @@ static kith_us until(const struct kith_consul_ask *a)
 	return kith_us_add(now, a->wait + now % (a->wait / 16 + 1));
 }
 
+/* The answer is this host's view, so it is stale in Consul's terms, whatever the client asked for. */
 static void begin(struct kith_consul_ask *a, uint64_t index)
 {
-	const bool is_consistent = kith_http_arg(a->c, "consistent") != NULL;
-
 	a->answer_index = index;
 	kith_http_answer(a->c, 200, KITH_HTTP_JSON);
 	kith_http_header_u64(a->c, "X-Consul-Index", index);
 	kith_http_header(a->c, "X-Consul-Knownleader", "true");
 	kith_http_header(a->c, "X-Consul-Lastcontact", "0");
-	kith_http_header(a->c, "X-Consul-Effective-Consistency", is_consistent ? "consistent" : "stale");
+	kith_http_header(a->c, "X-Consul-Effective-Consistency", "stale");
 	if (kith_http_arg(a->c, "cached") != NULL)
 		kith_http_header(a->c, "X-Cache", "MISS");
 }

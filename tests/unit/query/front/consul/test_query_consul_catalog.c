@@ -364,6 +364,7 @@ static void there_is_no_key_and_never_will_be(void **state)
 {
 	(void)state;
 	http_is(&w, "GET /v1/kv/fabio/config?recurse=&consistent=", 404);
+	assert_string_equal(http_header(&w, "X-Consul-Effective-Consistency"), "stale");
 	assert_string_equal(w.text, "");
 	assert_string_equal(http_header(&w, "X-Consul-Index"), "1");
 	assert_non_null(http_ask(&w, "GET /v1/kv/fabio/config?index=1&wait=10s"));
