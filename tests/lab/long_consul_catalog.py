@@ -150,13 +150,49 @@ def play(lab, episode, log):
                                  f"{host.name}: {instances(host, KITH_PORT, episode.names)}")
 
 
+def allow_external(lab, host):
+    subprocess.run([KITH, "--socket", host.socket, "renew", host.name, "--external",
+                    "--authority", lab.authority], check=True, capture_output=True)
+
+
+def node_on_two_hosts(lab):
+    first, second = lab.hosts
+
+    def register(host, name, address="192.0.2.7"):
+        service = {"Service": name, "Port": 80, "Meta": {"kith-external": "true"}}
+        return put(host, KITH_PORT, "register", {"Node": "twin", "Address": address, "Service": service})
+
+    def wait_for_count(name, count):
+        path = f"/v1/catalog/service/{name}"
+        wait_for(lambda: all(len(ask(h, KITH_PORT, "GET", path).body) == count for h in lab.hosts),
+                 BOUND_S, f"both hosts list {name} {count} times")
+
+    for host in lab.hosts:
+        allow_external(lab, host)
+    register(first, "twin-db")
+    wait_for_count("twin-db", 1)
+    answers = [register(second, "twin-web", "192.0.2.8"), register(second, "twin-web"),
+               put(second, KITH_PORT, "deregister", {"Node": "twin"})]
+    check("a request that must change another host's service is refused",
+          [a.status for a in answers] == [400, 200, 400], str(answers))
+    wait_for_count("twin-web", 1)
+    copy = register(second, "twin-db")
+    check("a second host registers a copy", copy.status == 200, str(copy))
+    second.kill()
+    lab.recover()
+    put(second, KITH_PORT, "deregister", {"Node": "twin", "ServiceID": "twin-web"})
+    wait_for_count("twin-web", 0)
+    answers = [put(host, KITH_PORT, "deregister", {"Node": "twin"}) for host in (second, first)]
+    check("each host removes its copy", [a.status for a in answers] == [200, 200], str(answers))
+    wait_for_count("twin-db", 0)
+
+
 def same_catalogue(lab):
     if shutil.which("consul") is None:
         skip("kithd's catalogue changes as Consul's", "consul is not on the PATH (conda-forge: consul)")
         return
     writer = lab.hosts[0]
-    subprocess.run([KITH, "--socket", writer.socket, "renew", writer.name, "--external",
-                    "--authority", lab.authority], check=True, capture_output=True)
+    allow_external(lab, writer)
     agent = start_consul(writer, writer)
     try:
         wait_for(lambda: ask(writer, CONSUL_PORT, "GET", "/v1/status/leader").body, BOUND_S,
@@ -174,5 +210,5 @@ def same_catalogue(lab):
         agent.wait()
 
 
-run(scene([same_catalogue], hosts=2, families="4",
+run(scene([node_on_two_hosts, same_catalogue], hosts=2, families="4",
           conf=f"[http]\nlisten = 127.0.0.1:{KITH_PORT}\nlocal-changes = yes\n"))

@@ -37,7 +37,8 @@ enum { KITH_CATALOG_CHECKS_BYTES = 1023 };
 struct kith_catalog_state {
 	char node_address[KITH_CHECK_HOST_MAX + 1];
 	char checks[KITH_CATALOG_CHECKS_BYTES + 1];
-	bool is_at_node; /* the service has no address of its own */
+	uint16_t node_bytes; /* the length of the node's name in the id; 0: unknown */
+	bool is_at_node;     /* the service has no address of its own */
 };
 
 struct kith_definition {

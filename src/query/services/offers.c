@@ -242,7 +242,7 @@ static bool is_of_another(const struct kith_definition *old, const struct kith_d
 static bool is_catalog_same(const struct kith_catalog_state *a, const struct kith_catalog_state *b)
 {
 	return strcmp(a->node_address, b->node_address) == 0 && strcmp(a->checks, b->checks) == 0 &&
-	       a->is_at_node == b->is_at_node;
+	       a->node_bytes == b->node_bytes && a->is_at_node == b->is_at_node;
 }
 
 int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_definition *d,

@@ -71,6 +71,9 @@ bool kith_offers_describe_unadvertised(const struct kith_offers *o, char *out, s
  * kith_node_service_put(): then nothing changed. */
 KITH_MUST_USE int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_definition *d,
 				  enum kith_offer_origin origin, const void *session);
+/* Returns what kith_offers_put() would; see kith_node_service_check() for `records`. */
+KITH_MUST_USE int kith_offers_verify(const struct kith_offers *o, const struct kith_definition *d,
+				     uint32_t *records);
 /* KITH_ENOTFOUND, and the errors of kith_node_service_drop(). */
 KITH_MUST_USE int kith_offers_drop(struct kith_offers *o, kith_us now, const char *id);
 /* The session ended: what it offers is withdrawn. */

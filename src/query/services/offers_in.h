@@ -60,9 +60,6 @@ struct kith_definition *kith_offers_get(const struct kith_offers *o, const char 
 /* The node learns how it is now. */
 KITH_MUST_USE int kith_offers_tell(const struct kith_offers *o, kith_us now,
 				   const struct kith_definition *offer);
-/* Returns what kith_offers_put() would; see kith_node_service_check() for `records`. */
-KITH_MUST_USE int kith_offers_verify(const struct kith_offers *o, const struct kith_definition *d,
-				     uint32_t *records);
 KITH_MUST_USE int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32_t place);
 
 /* offers_address.c */

@@ -65,10 +65,11 @@ static void write_found(const struct kith_offers *o, const char *service, struct
 
 static void write_catalog(const struct kith_catalog_state *catalog, struct kith_writer *w)
 {
-	if (catalog->node_address[0] == '\0' && catalog->checks[0] == '\0')
+	if (catalog->node_address[0] == '\0' && catalog->checks[0] == '\0' && catalog->node_bytes == 0)
 		return;
 	kith_write_key_text(w, "node_address", catalog->node_address);
 	kith_write_key_text(w, "catalog_checks", catalog->checks);
+	kith_write_key_u64(w, "node_bytes", catalog->node_bytes);
 	kith_write_key_bool(w, "at_node", catalog->is_at_node);
 }
 
@@ -159,7 +160,7 @@ static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value m
 {
 	const struct kith_definition *known;
 	struct kith_definition d;
-	uint64_t uid = 0;
+	uint64_t uid = 0, node_bytes = 0;
 	char why[160];
 
 	if (kith_definition_read(map, &d, why, sizeof(why)) != 0 ||
@@ -167,6 +168,8 @@ static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value m
 	    !copy_text(map, "catalog_checks", d.catalog.checks, KITH_CATALOG_CHECKS_BYTES))
 		return KITH_EMALFORMED;
 	(void)kith_value_bool(kith_value_get(map, "at_node"), &d.catalog.is_at_node);
+	(void)kith_value_u64(kith_value_get(map, "node_bytes"), &node_bytes);
+	d.catalog.node_bytes = (uint16_t)node_bytes;
 	d.owner.is_app = kith_value_u64(kith_value_get(map, "owner"), &uid);
 	d.owner.uid = (uint32_t)uid;
 	known = kith_offers_get(o, d.id);

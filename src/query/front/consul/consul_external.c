@@ -16,6 +16,11 @@ struct request {
 	struct kith_bytes node;
 	struct kith_bytes service; /* its ID; no bytes if the request names none */
 	char node_address[KITH_CHECK_HOST_MAX + 1];
+	uint32_t records; /* of kith_offers_verify() */
+	/* The effects, which other hosts may have to share. */
+	const struct kith_definition *wanted; /* the service to register, or NULL */
+	bool is_removal, is_for_all, is_address_new, is_health_new, has_node_check;
+	enum kith_service_health node_health;
 };
 
 /* --- ids ------------------------------------------------------------------------------------- */
@@ -44,6 +49,15 @@ static bool is_named(const struct request *q, const char *member, struct kith_by
 	       (is_same(q->node, kith_bytes_of(member)) && is_same(id, service));
 }
 
+/* "@a:b:db" may be of the node "a" or of "a:b", so a definition stores the length of that name. */
+static bool is_in_node(const struct request *q, const struct kith_definition *d,
+		       struct kith_bytes service)
+{
+	return d->origin == KITH_OFFER_REGISTERED &&
+	       (d->catalog.node_bytes == 0 || d->catalog.node_bytes == q->node.len) &&
+	       is_of_node(kith_bytes_of(d->id), q->node, service);
+}
+
 /* Returns the next service of the node from place *at on, and moves *at behind it. */
 static const struct kith_definition *next_of_node(const struct request *q,
 						  struct kith_bytes service, uint32_t *at)
@@ -51,8 +65,7 @@ static const struct kith_definition *next_of_node(const struct request *q,
 	const struct kith_definition *d;
 
 	while ((d = kith_offers_at(q->offers, (*at)++)) != NULL)
-		if (d->origin == KITH_OFFER_REGISTERED &&
-		    is_of_node(kith_bytes_of(d->id), q->node, service))
+		if (is_in_node(q, d, service))
 			return d;
 	return NULL;
 }
@@ -64,9 +77,60 @@ static const struct kith_definition *find(const struct request *q, struct kith_b
 	return next_of_node(q, service, &at);
 }
 
-/* Refuses if another host lists the request's service, or without one, any of the node. A
- * registration may succeed that of a failed host, or of the host that this one replaces. */
-static bool check_other_hosts(struct request *q, bool is_removal)
+/* --- other hosts ----------------------------------------------------------------------------- */
+
+static struct kith_bytes first_of(struct kith_bytes addrs)
+{
+	struct kith_bytes first;
+	size_t at = 0;
+
+	return kith_text_next(addrs, &at, &first) ? first : kith_bytes_of("");
+}
+
+static bool is_copy(const struct kith_definition *d, const struct kith_service *s)
+{
+	struct kith_service_def def;
+
+	kith_definition_def(d, &def);
+	return d->port == s->port && is_same(kith_bytes_of(d->name), s->name) &&
+	       is_same(first_of(def.addrs), first_of(s->addrs));
+}
+
+/* Returns true if the member and this host have a service of the node in common. The client then
+ * keeps a copy of the node on each for redundancy, and sends its requests to both. */
+static bool has_copy(const struct request *q, const struct kith_member *m)
+{
+	const struct kith_directory *d = q->c->host->directory;
+	const size_t at = q->node.len + 2;
+
+	for (uint32_t i = 0; i < d->offer_count; i++) {
+		const struct kith_offer *o = kith_directory_offer(d, i);
+		const struct kith_bytes id = o->service.id;
+
+		if (o->member == m && is_of_node(id, q->node, kith_bytes_of("")) &&
+		    (find(q, (struct kith_bytes){id.p + at, id.len - at}) != NULL ||
+		     (q->wanted != NULL && is_of_node(id, q->node, q->service))))
+			return true;
+	}
+	return false;
+}
+
+static bool must_change(const struct request *q, const struct kith_offer *o)
+{
+	const struct kith_service *s = &o->service;
+
+	if (q->service.len > 0 && is_named(q, o->member->name, s->id, q->service))
+		return find(q, q->service) == NULL && (q->wanted == NULL || !is_copy(q->wanted, s));
+	return is_of_node(s->id, q->node, kith_bytes_of("")) &&
+	       (q->is_for_all || (q->is_health_new && s->health != q->node_health) ||
+		(q->is_address_new &&
+		 !is_same(first_of(s->addrs), kith_bytes_of(q->node_address)))) &&
+	       !has_copy(q, o->member);
+}
+
+/* Refuses a request that would have to change a service of another host. A registration may
+ * succeed that of a failed host, or of the host that this one replaces. */
+static bool check_other_hosts(struct request *q)
 {
 	const struct kith_directory *d = q->c->host->directory;
 
@@ -77,8 +141,7 @@ static bool check_other_hosts(struct request *q, bool is_removal)
 			d->self != NULL && strcmp(o->member->name, d->self->name) == 0;
 
 		if (o->member == d->self || o->member->status == KITH_STATUS_LEFT ||
-		    ((is_failed || is_replaced) && !is_removal) ||
-		    !is_named(q, o->member->name, o->service.id, q->service))
+		    ((is_failed || is_replaced) && !q->is_removal) || !must_change(q, o))
 			continue;
 		q->g.no->status = STATUS_BAD;
 		(void)snprintf(
@@ -86,7 +149,9 @@ static bool check_other_hosts(struct request *q, bool is_removal)
 			"%.*s is registered through %s, and only that host can change it; %s",
 			(int)o->service.id.len, (const char *)o->service.id.p, o->member->name,
 			is_failed ? "it has failed: remove it with agent/force-leave"
-				  : "send the request there");
+				  : "deregister that ServiceID there, and send all requests about "
+				    "its "
+				    "Node to one host");
 		return false;
 	}
 	return true;
@@ -125,13 +190,13 @@ static bool remove_checks(char *lines, struct kith_bytes id, uint8_t scope)
 	return end != rest;
 }
 
-static enum kith_service_health worst_of(const char *lines)
+static enum kith_service_health worst_of(const char *lines, bool is_node_only)
 {
 	enum kith_service_health worst = KITH_SERVICE_PASSING;
 	struct kith_bytes line;
 
 	while (worst != KITH_SERVICE_CRITICAL && next_line(&lines, &line))
-		if (line.p[LINE_STATUS] != 'p')
+		if (line.p[LINE_STATUS] != 'p' && (!is_node_only || line.p[LINE_SCOPE] == 'n'))
 			worst = line.p[LINE_STATUS] == 'w' ? KITH_SERVICE_WARNING
 							   : KITH_SERVICE_CRITICAL;
 	return worst;
@@ -154,9 +219,10 @@ static bool begin(struct request *q, struct kith_http_call *c, struct kith_value
 	       (q->node.len > 0 || refuse(&q->g, STATUS_ERROR, "Must provide node", "", ""));
 }
 
-static bool may_claim(struct request *q, const struct kith_definition *known, enum kith_claim claim)
+static bool may_claim(struct request *q, const struct kith_definition *known)
 {
-	const enum kith_conflict conflict = kith_change_conflict(&q->c->r, known, claim);
+	const enum kith_conflict conflict =
+		kith_change_conflict(&q->c->r, known, KITH_CLAIM_PERSISTENT);
 
 	return conflict == KITH_CONFLICT_NONE ||
 	       refuse(&q->g, STATUS_BAD, known->id,
@@ -166,10 +232,18 @@ static bool may_claim(struct request *q, const struct kith_definition *known, en
 		      "");
 }
 
-static int put(const struct request *q, struct kith_definition *d)
+/* A dry run changes nothing: it finds the error, and the effect on the node's health. */
+static int put(struct request *q, struct kith_definition *d, bool is_dry)
 {
-	d->health = worst_of(d->catalog.checks);
-	return kith_offers_put(q->offers, q->c->t.now, d, KITH_OFFER_REGISTERED, NULL);
+	const struct kith_definition *known = find(q, kith_bytes_of(""));
+
+	d->health = worst_of(d->catalog.checks, false);
+	if (!is_dry)
+		return kith_offers_put(q->offers, q->c->t.now, d, KITH_OFFER_REGISTERED, NULL);
+	q->node_health = worst_of(d->catalog.checks, true);
+	q->is_health_new = known != NULL ? q->node_health != worst_of(known->catalog.checks, true)
+					 : q->has_node_check;
+	return kith_offers_verify(q->offers, d, &q->records);
 }
 
 /* --- registering ----------------------------------------------------------------------------- */
@@ -209,6 +283,7 @@ static bool apply_check(struct request *q, struct kith_value check, struct kith_
 		return true;
 	if (service.len > 0 && q->service.len == 0)
 		(void)remove_checks(lines, kith_bytes_of(""), '\0');
+	q->has_node_check |= service.len == 0;
 	room = sizeof(d->catalog.checks) - strlen(lines);
 	if ((size_t)snprintf(lines + strlen(lines), room, "%c%c%.*s\n",
 			     kith_service_health_name(health)[0], service.len > 0 ? 's' : 'n',
@@ -268,7 +343,7 @@ static bool amend(struct request *q, struct kith_definition *d)
 	return !d->catalog.is_at_node || move_to_node(q, d);
 }
 
-/* Amends the node's services, except the request's own. A dry run only finds the refusals. */
+/* Amends the node's services, except the request's own. */
 static int amend_others(struct request *q, struct kith_definition *d, bool is_dry)
 {
 	const struct kith_definition *old;
@@ -285,7 +360,7 @@ static int amend_others(struct request *q, struct kith_definition *d, bool is_dr
 		    (q->service.len == 0 &&
 		     !kith_consul_review(&q->g, KITH_CONSUL_CATALOG, q->body, d->ignored)))
 			return KITH_EINVAL;
-		rc = is_dry ? 0 : put(q, d);
+		rc = put(q, d, is_dry);
 	}
 	return rc;
 }
@@ -307,8 +382,9 @@ static bool read_service(struct request *q, struct kith_definition *d)
 		d->catalog = from->catalog;
 	(void)remove_checks(d->catalog.checks, kith_bytes_of(""), old != NULL ? '\0' : 's');
 	d->catalog.is_at_node = address.len == 0 || kith_address_is_loopback(address);
-	return may_claim(q, kith_offers_find(q->offers, d->id), KITH_CLAIM_PERSISTENT) &&
-	       (old != NULL || check_other_hosts(q, false)) && amend(q, d);
+	d->catalog.node_bytes = (uint16_t)q->node.len;
+	q->wanted = d;
+	return may_claim(q, kith_offers_find(q->offers, d->id)) && amend(q, d);
 }
 
 static bool read_node(struct request *q)
@@ -328,7 +404,8 @@ static bool read_node(struct request *q)
 	if (address.len == 0 && !skips_node)
 		return refuse(g, STATUS_ERROR, "Must provide address if SkipNodeUpdate is not set",
 			      "", "");
-	if (q->service.len == 0 && known == NULL && !check_other_hosts(q, false))
+	q->is_for_all = q->service.len == 0 && known == NULL;
+	if (q->is_for_all && !check_other_hosts(q))
 		return false;
 	if (q->service.len == 0 && (known == NULL || kith_consul_has_content(service)))
 		return refuse(g, STATUS_BAD, "Missing service name: a host without kithd ",
@@ -340,6 +417,10 @@ static bool read_node(struct request *q)
 		return refuse(g, STATUS_BAD,
 			      "Invalid node address: ", "use an IP address or a host name", "");
 	memcpy(q->node_address, address.p, address.len);
+	/* Other hosts advertise only the addresses of services, which need not be the node's. */
+	q->is_address_new = known != NULL && known->catalog.node_address[0] != '\0'
+				    ? !is_same(address, kith_bytes_of(known->catalog.node_address))
+				    : !skips_node && !is_set(service, "Address");
 	return true;
 }
 
@@ -347,19 +428,24 @@ int kith_consul_external_register(struct kith_http_call *c, struct kith_value bo
 				  struct kith_definition *d, struct kith_consul_refusal *no)
 {
 	struct request q;
-	int rc = 0;
+	int rc;
 
 	d->id[0] = '\0';
-	if (!begin(&q, c, body, no) || !read_node(&q) || amend_others(&q, d, true) != 0)
+	if (!begin(&q, c, body, no) || !read_node(&q))
 		return KITH_EINVAL;
-	if (q.service.len > 0)
-		rc = read_service(&q, d) ? put(&q, d) : KITH_EINVAL;
+	rc = amend_others(&q, d, true);
+	if (rc == 0 && q.service.len > 0)
+		rc = read_service(&q, d) ? put(&q, d, true) : KITH_EINVAL;
+	if (rc == 0 && !check_other_hosts(&q))
+		return KITH_EINVAL;
+	if (rc == 0 && q.service.len > 0)
+		rc = put(&q, d, false);
 	return rc == 0 ? amend_others(&q, d, false) : rc;
 }
 
 /* --- deregistering --------------------------------------------------------------------------- */
 
-static int remove_check(struct request *q, struct kith_bytes id, bool *is_found)
+static int remove_check(struct request *q, struct kith_bytes id, bool *is_found, bool is_dry)
 {
 	const struct kith_definition *old;
 	struct kith_definition d;
@@ -369,7 +455,7 @@ static int remove_check(struct request *q, struct kith_bytes id, bool *is_found)
 		kith_definition_copy(&d, old);
 		if (remove_checks(d.catalog.checks, id, '\0')) {
 			*is_found = true;
-			rc = put(q, &d);
+			rc = put(q, &d, is_dry);
 		}
 	}
 	for (uint32_t at = 0;
@@ -382,27 +468,34 @@ static int remove_check(struct request *q, struct kith_bytes id, bool *is_found)
 	return rc;
 }
 
-static int remove_services(struct request *q, bool *is_found)
+/* Removes only what catalog/register can have made. */
+static int remove_services(struct request *q, bool *is_found, bool is_dry)
 {
-	const struct kith_definition *d;
+	const struct kith_definition *d, *other = NULL;
 	struct kith_member self;
 	int rc = 0;
 
 	kith_offers_self(q->offers, &self);
 	for (uint32_t at = 0; rc == 0 && (d = kith_offers_at(q->offers, at)) != NULL;) {
-		if (!is_named(q, self.name, kith_bytes_of(d->id), q->service)) {
+		const bool is_meant =
+			q->service.len > 0
+				? is_named(q, self.name, kith_bytes_of(d->id), q->service)
+				: is_in_node(q, d, q->service);
+		const bool is_removed =
+			is_meant && d->id[0] == '@' && d->origin == KITH_OFFER_REGISTERED;
+
+		*is_found |= is_removed;
+		other = is_meant && !is_removed ? d : other;
+		if (is_removed && !is_dry)
+			rc = kith_offers_drop(q->offers, q->c->t.now, d->id);
+		else
 			at++;
-			continue;
-		}
-		if (d->id[0] != '@')
-			(void)refuse(&q->g, STATUS_BAD, d->id, " is a service of this agent; ",
-				     "remove it with agent/service/deregister");
-		if (d->id[0] != '@' || !may_claim(q, d, KITH_CLAIM_REMOVAL))
-			return KITH_EINVAL;
-		*is_found = true;
-		rc = kith_offers_drop(q->offers, q->c->t.now, d->id);
 	}
-	return rc;
+	if (*is_found || other == NULL)
+		return rc;
+	(void)refuse(&q->g, STATUS_BAD, other->id, " is a service of this agent; ",
+		     "remove it with agent/service/deregister");
+	return KITH_EINVAL;
 }
 
 /* As in Consul, ServiceID overrides CheckID, and removing an unknown thing succeeds. */
@@ -420,15 +513,25 @@ int kith_consul_external_deregister(struct kith_http_call *c, struct kith_value 
 		return KITH_EINVAL;
 	if (q.service.len > 0)
 		check.len = 0;
-	rc = check.len > 0 ? remove_check(&q, check, &is_found) : remove_services(&q, &is_found);
-	if (rc != 0 || (check.len > 0 && is_found))
+	rc = check.len > 0 ? remove_check(&q, check, &is_found, true)
+			   : remove_services(&q, &is_found, true);
+	if (rc != 0)
 		return rc;
 	member = kith_directory_member(c->host->directory, q.node);
-	if (member == NULL || member->status == KITH_STATUS_LEFT || is_found || q.service.len > 0)
-		return check_other_hosts(&q, true) ? 0 : KITH_EINVAL;
-	(void)refuse(&q.g, STATUS_BAD, member->name, " is a member, which reports for itself; ",
-		     check.len > 0
-			     ? "use agent/check/deregister there, or the Node of catalog/register"
-			     : "use agent/leave there, or agent/force-leave if it has failed");
-	return KITH_EINVAL;
+	if (member != NULL && member->status != KITH_STATUS_LEFT && !is_found &&
+	    q.service.len == 0) {
+		(void)refuse(
+			&q.g, STATUS_BAD, member->name, " is a member, which reports for itself; ",
+			check.len > 0
+				? "use agent/check/deregister there, or the Node of "
+				  "catalog/register"
+				: "use agent/leave there, or agent/force-leave if it has failed");
+		return KITH_EINVAL;
+	}
+	q.is_removal = true;
+	q.is_for_all = q.service.len == 0 && (check.len == 0 || !is_found);
+	if (!check_other_hosts(&q))
+		return KITH_EINVAL;
+	return check.len > 0 ? remove_check(&q, check, &is_found, false)
+			     : remove_services(&q, &is_found, false);
 }

@@ -7,7 +7,7 @@
  * address and the checks that apply to the service, and the worst of those checks is its health.
  *
  * Both functions return an error of kith_offers_put(), or KITH_EINVAL with a refusal. Without a
- * refusal, no->status is 0.
+ * refusal, no->status is 0. A dry run comes first, so that a refused request changes nothing.
  */
 #ifndef KITH_QUERY_CONSUL_EXTERNAL_H
 #define KITH_QUERY_CONSUL_EXTERNAL_H
@@ -19,7 +19,6 @@
 KITH_MUST_USE int kith_consul_external_register(struct kith_http_call *c, struct kith_value body,
 						struct kith_definition *d,
 						struct kith_consul_refusal *no);
-/* Removes this host's part, and refuses if the catalogue still lists the rest. */
 KITH_MUST_USE int kith_consul_external_deregister(struct kith_http_call *c, struct kith_value body,
 						  struct kith_consul_refusal *no);
 

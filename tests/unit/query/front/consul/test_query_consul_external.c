@@ -230,9 +230,97 @@ static void another_hosts_service_is_refused(void **state)
 	drop("'Node':'far','CheckID':'a'", 400);
 	drop("'Node':'web-2','ServiceID':'@far:db'", 400);
 	drop("'Node':'far','ServiceID':'none'", 200);
-	add(WEB, 200);
-	drop("'Node':'far'", 400);
+}
+
+/* web-2 has the passing service db of the node, as DB registers it. */
+static void register_db_elsewhere(void)
+{
+	struct kith_member *other =
+		fake_node_add(w.rpc.node, "web-2", KITH_STATUS_ALIVE, w.rpc.t.now);
+	struct kith_service *s = fake_node_offer(w.rpc.node, other, "db", 0);
+
+	s->id = kith_bytes_of("@far:db");
+	s->addrs = kith_bytes_of("\221\251192.0.2.7");
+}
+
+static void a_split_node_changes_whole_or_not_at_all(void **state)
+{
+	(void)state;
+	register_db_elsewhere();
+	add("'Node':'far','Address':'192.0.2.8','Service':{'Service':'web'}", 400);
+	add(WEB ",'Check':{'CheckID':'ping'}", 400);
 	assert_null(kith_offers_find(w.rpc.offers, "@far:web"));
+	add(WEB ",'Check':{'CheckID':'ping','Status':'passing'}", 200);
+	add("'Node':'far','Address':'192.0.2.8'", 400);
+	add(FAR "'Check':{'CheckID':'ping','Status':'warning'}", 400);
+	drop("'Node':'far'", 400);
+	http_holds(&w, "@far:db is registered through web-2");
+	http_holds(&w, "to one host");
+	assert_address("@far:web", "192.0.2.7");
+	assert_int_equal(offered("@far:web")->health, PASSING);
+	add(FAR "'Check':{'CheckID':'a','ServiceID':'web'}", 200);
+	drop("'Node':'far','CheckID':'a'", 200);
+	drop("'Node':'far','ServiceID':'web'", 200);
+	assert_null(kith_offers_find(w.rpc.offers, "@far:web"));
+}
+
+static void several_hosts_may_have_a_copy(void **state)
+{
+	(void)state;
+	register_db_elsewhere();
+	add(FAR "'Service':{'Service':'db','Port':81}", 400);
+	add(DB ",'Check':{'CheckID':'ping'}", 200);
+	add("'Node':'far','Address':'192.0.2.8'", 200);
+	assert_address("@far:db", "192.0.2.8");
+	drop("'Node':'web-2','ServiceID':'@far:db'", 400);
+	drop("'Node':'far'", 200);
+	assert_null(kith_offers_find(w.rpc.offers, "@far:db"));
+}
+
+static void a_missing_right_for_one_service_changes_none(void **state)
+{
+	(void)state;
+	add(DB, 200);
+	add(WEB, 200);
+	w.rpc.node->put_rc = KITH_ERIGHT;
+	w.rpc.node->put_rc_id = "@far:web";
+	add("'Node':'far','Address':'192.0.2.8','Service':{'Service':'db'}", 403);
+	assert_address("@far:db", "192.0.2.7");
+}
+
+static void a_colon_in_a_name_does_not_join_two_nodes(void **state)
+{
+	struct kith_buf entry;
+	uint32_t at = 0;
+
+	(void)state;
+	add("'Node':'far:5432','Address':'192.0.2.9','Service':{'Service':'db'}", 200);
+	kith_buf_init(&entry, &kith_alloc_libc, KITH_OFFERS_ENTRY_MAX);
+	assert_int_equal(kith_offers_entry(w.rpc.offers, &at, &entry), 1);
+	restore((struct kith_bytes){entry.p, entry.len});
+	kith_buf_fini(&entry);
+	add(WEB, 200);
+	drop("'Node':'far'", 200);
+	assert_address("@far:5432:db", "192.0.2.9");
+}
+
+static void the_catalogue_removes_only_its_own_services(void **state)
+{
+	static struct kith_definition d;
+
+	(void)state;
+	add(DB, 200);
+	kith_definition_copy(&d, offered("@far:db"));
+	(void)snprintf(d.id, sizeof(d.id), "@far:run");
+	assert_int_equal(kith_offers_put(w.rpc.offers, w.rpc.t.now, &d, KITH_OFFER_SESSION, &d), 0);
+	drop("'Node':'far','ServiceID':'run'", 400);
+	drop("'Node':'far'", 200);
+	(void)offered("@far:run");
+	put("PUT /v1/agent/service/register", "'Name':'db'", 200);
+	add("'Node':'web-1','Address':'192.0.2.7','Service':{'Service':'db'}", 200);
+	drop("'Node':'web-1','ServiceID':'db'", 200);
+	assert_null(kith_offers_find(w.rpc.offers, "@web-1:db"));
+	(void)offered("db");
 }
 
 static void the_service_of_a_failed_host_can_be_registered_again(void **state)
@@ -242,9 +330,10 @@ static void the_service_of_a_failed_host_can_be_registered_again(void **state)
 
 	(void)state;
 	fake_node_offer(w.rpc.node, other, "db", 80)->id = kith_bytes_of("@far:db");
-	add(DB, 200);
 	drop("'Node':'far'", 400);
 	http_holds(&w, "agent/force-leave");
+	add(DB, 200);
+	drop("'Node':'far'", 200);
 }
 
 static void a_rebuilt_host_registers_its_services_again(void **state)
@@ -269,6 +358,11 @@ int main(void)
 		TEST(an_entry_of_an_older_release_keeps_its_health),
 		TEST(a_service_is_removed_as_the_catalogue_lists_it),
 		TEST(another_hosts_service_is_refused),
+		TEST(a_split_node_changes_whole_or_not_at_all),
+		TEST(several_hosts_may_have_a_copy),
+		TEST(a_missing_right_for_one_service_changes_none),
+		TEST(a_colon_in_a_name_does_not_join_two_nodes),
+		TEST(the_catalogue_removes_only_its_own_services),
 		TEST(the_service_of_a_failed_host_can_be_registered_again),
 		TEST(a_rebuilt_host_registers_its_services_again),
 	};
