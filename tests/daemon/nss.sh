@@ -29,14 +29,20 @@ finds() { # WANTED GETENT-ARGUMENT...: the addresses that it prints
 	finds_got=$(LD_LIBRARY_PATH=$top_builddir/.libs getent -s hosts:kith "$@" | awk '{ print $1 }' | sort -u)
 	[ "$finds_got" = "$finds_want" ] || { echo "$finds_got"; return 1; }
 }
+# getent ahostsv4 asks nothing on a host whose only address is loopback.
+finds_ipv4() { # SOURCES NAME
+	LD_LIBRARY_PATH=$top_builddir/.libs python3 -c 'import ctypes, socket, sys
+getattr(ctypes.CDLL(None), "__nss_configure_lookup")(b"hosts", sys.argv[1].encode())
+assert socket.getaddrinfo(sys.argv[2], None, socket.AF_INET)[0][4][0] == "127.0.0.1"' "$@"
+}
 
 check "a service has an address" finds 127.0.0.1 hosts web.service.kith.internal
 check "a node, too" finds 127.0.0.1 hosts a.node.kith.internal
 check "getaddrinfo() finds both families" finds 127.0.0.1 ahosts web.service.kith.internal
-check "and one alone" finds 127.0.0.1 ahostsv4 web.service.kith.internal
+check "and one alone" finds_ipv4 kith web.service.kith.internal
 check "what is not there is not found" finds '' hosts db.service.kith.internal
 check "another name is the next source's, also where that is for what kith does not know" \
-	finds 127.0.0.1 -s 'hosts:kith [!UNAVAIL=return] files' ahostsv4 localhost
+	finds_ipv4 'kith [!UNAVAIL=return] files' localhost
 check "a domain of dns.domain resolves" finds 127.0.0.1 ahosts web.service.consul
 check "for every user" test "$(stat -c %a "$KITH_DNS_SOCKET.domains")" = 644
 printf '[dns]\ndomain = kith.internal\ndomain = example.org.\ndomain = x.test\n' >"$tmp/a.conf"
@@ -116,15 +122,27 @@ start a
 check "a start without DNS removes the list" test ! -e "$KITH_DNS_SOCKET.domains"
 stop a
 
-upgrades() { # LINE WANTED
-	mkdir -p "$tmp/root/etc" && echo "$1" >"$tmp/root/etc/nsswitch.conf" &&
-		DPKG_ROOT=$tmp/root sh "$top_srcdir/contrib/debian/libnss-kith.postinst" configure 0.1 &&
-		grep -Fx "$2" "$tmp/root/etc/nsswitch.conf"
+edits() { # SCRIPT ARGUMENT LINE WANTED: the package's script turns that hosts line into this one.
+	mkdir -p "$tmp/root/etc" && printf 'passwd: files dns\n%s\n' "$3" >"$tmp/root/etc/nsswitch.conf" &&
+		DPKG_ROOT=$tmp/root sh "$top_srcdir/contrib/debian/libnss-kith.$1" "$2" &&
+		printf 'passwd: files dns\n%s\n' "$4" | diff - "$tmp/root/etc/nsswitch.conf"
 }
-check "the package's upgrade corrects its own action, and no other" upgrades \
+entry='kith [!UNAVAIL=return]'
+# The @ marks the place of the entry.
+for line in 'files @dns' '@dns files' 'files mdns4 [NOTFOUND=return] @resolve [!UNAVAIL=return] dns' \
+	'files @dns  # no kith, no dns'; do
+	plain="hosts:  ${line%@*}${line#*@}" edited="hosts:  ${line%@*}$entry ${line#*@}"
+	check "the package adds itself to '${plain%%#*}'" edits preinst install "$plain" "$edited"
+	check "and removes itself" edits postrm remove "$edited" "$plain"
+done
+check "without a name server it comes last" edits preinst install \
+	'hosts: files # dns' "hosts: files $entry # dns"
+check "it is added once" edits preinst install 'hosts: dns kith' 'hosts: dns kith'
+check "and not by an upgrade" edits preinst upgrade 'hosts: dns' 'hosts: dns'
+check "the package's upgrade corrects its own action, and no other" edits postinst configure \
 	'hosts: files mdns4 [NOTFOUND=return] kith [NOTFOUND=return] dns' \
-	'hosts: files mdns4 [NOTFOUND=return] kith [!UNAVAIL=return] dns'
-check "it leaves an administrator's line alone" upgrades \
+	"hosts: files mdns4 [NOTFOUND=return] $entry dns"
+check "it leaves an administrator's line alone" edits postinst configure \
 	'hosts: kith dns # kith [NOTFOUND=return]' 'hosts: kith dns # kith [NOTFOUND=return]'
 
 done_testing

@@ -1,1 +1,0 @@
-hosts before=resolve,dns kith [!UNAVAIL=return]
