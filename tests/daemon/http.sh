@@ -88,10 +88,10 @@ check "headers have one, too" says '' 431 get /status -H "X-Long: $(head -c 9000
 many=$(printf 'a=1&%.0s' $(seq 120))
 check "too many arguments are refused" says '"code":"usage"' 400 get "/version?$many"
 many=$(printf 'a=1&%.0s' $(seq 1000))
-# libmicrohttpd hangs up before version 1.0, and answers since.
+# libmicrohttpd hangs up before version 1.0, and answers since. Before 0.9.74 it never sees them.
 refused() {
 	status=$(get "/version?$many" -o "$tmp/closed.out" -w '%{http_code}')
-	[ $? -eq 52 ] || [ "$status" = 431 ] || [ "$status" = 414 ]
+	[ $? -eq 52 ] || [ "$status" = 431 ] || [ "$status" = 414 ] || [ "$status" = 400 ]
 }
 check "one with more arguments than there is memory for is refused at once" refused
 

@@ -345,6 +345,9 @@ static void *on_target(void *cls, const char *target, struct MHD_Connection *mhd
 	struct client *client = client_of(mhd);
 	struct exchange *e = client != NULL ? calloc(1, sizeof *e + size) : NULL;
 
+	if (e != NULL)
+		memcpy(e->target, target, size);
+	kith_httpd_hide_arguments(target);
 	if (e == NULL)
 		return NULL;
 	client->last = e;
@@ -353,7 +356,6 @@ static void *on_target(void *cls, const char *target, struct MHD_Connection *mhd
 	e->client = client;
 	e->mhd = mhd;
 	kith_buf_init(&e->body, &kith_alloc_libc, KITH_HTTP_BODY_MAX);
-	memcpy(e->target, target, size);
 	return e;
 }
 

@@ -89,3 +89,11 @@ enum MHD_Result kith_httpd_check_head(struct MHD_Connection *mhd, const char *ve
 		return kith_httpd_refuse_body(mhd);
 	return MHD_YES;
 }
+
+void kith_httpd_hide_arguments(const char *target)
+{
+	char *mark = strchr(target, '?');
+
+	if (MHD_VERSION < 0x00097400 && mark != NULL)
+		mark[1] = '\0';
+}

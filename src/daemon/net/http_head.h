@@ -11,4 +11,8 @@ enum MHD_Result kith_httpd_check_head(struct MHD_Connection *mhd, const char *ve
 /* Queues the error for a body above KITH_HTTP_BODY_MAX. */
 enum MHD_Result kith_httpd_refuse_body(struct MHD_Connection *mhd);
 
+/* Cuts the arguments off a target in the library's own buffer, after the caller has copied it.
+ * Before version 0.9.74, libmicrohttpd writes past its memory when the arguments exhaust it. */
+void kith_httpd_hide_arguments(const char *target);
+
 #endif
