@@ -137,6 +137,13 @@ static bool make_channel(struct kith_resolver *r)
 					 ARES_OPT_QUERY_CACHE) == ARES_SUCCESS;
 }
 
+/* Ends every lookup. c-ares 1.17 frees a lookup of both families twice unless it is cancelled first. */
+static void destroy_channel(ares_channel channel)
+{
+	ares_cancel(channel);
+	ares_destroy(channel);
+}
+
 /* Returns whether resolv.conf was written, replaced, created or removed since the last call. */
 static bool settings_changed(struct kith_resolver *r)
 {
@@ -165,7 +172,7 @@ static void follow_settings(struct kith_resolver *r)
 		return;
 	}
 	r->stale_since = KITH_NEVER;
-	ares_destroy(old);
+	destroy_channel(old);
 }
 
 /* --- questions ------------------------------------------------------------------------------- */
@@ -356,7 +363,7 @@ void kith_resolver_free(struct kith_resolver **resolver)
 	if (r == NULL)
 		return;
 	r->is_ending = true;
-	ares_destroy(r->channel); /* ends every question */
+	destroy_channel(r->channel);
 	ev_timer_stop(r->loop, &r->timer);
 	for (int i = 0; i < SOCKETS_MAX; i++)
 		ev_io_stop(r->loop, &r->sockets[i]);
