@@ -174,6 +174,9 @@ dnl What gcc knows and clang does not.
 KITH_CC_FLAGS([WARN_CFLAGS], [
 	-Wformat-signedness -Wduplicated-cond -Wlogical-op -Wtrampolines
 ])
+dnl gcc 10 takes a designated initializer that holds a compound literal for an incomplete one.
+AS_CASE([`$CC -dumpversion`], [[[0-9]]|[[0-9]].*|10|10.*],
+	[WARN_CFLAGS="$WARN_CFLAGS -Wno-missing-field-initializers"])
 AS_IF([test "x$enable_werror" = xyes], [WARN_CFLAGS="$WARN_CFLAGS -Werror"])
 
 AS_IF([test "x$with_sanitizer" != xno], [

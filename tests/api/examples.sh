@@ -17,7 +17,7 @@ lib_dir=$(dirname "$(find "$tmp/root" -name libkith.la)")
 build() { # NAME LIBRARY
 	flags=$(PKG_CONFIG_PATH=$pc_dir PKG_CONFIG_SYSROOT_DIR=$tmp/root pkg-config --static --cflags --libs "$2")
 	# shellcheck disable=SC2086 # lists of flags
-	$CC -Wall -Wextra -Werror ${SANITIZER:+-fsanitize=$SANITIZER} -o "$tmp/$1" "$examples/$1.c" $flags \
+	$CC -Wall -Wextra -Wno-missing-field-initializers -Werror ${SANITIZER:+-fsanitize=$SANITIZER} -o "$tmp/$1" "$examples/$1.c" $flags \
 		-Wl,-rpath,"$lib_dir"
 }
 check "member.c builds" build member libkith

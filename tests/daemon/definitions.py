@@ -105,7 +105,9 @@ class World:
 
     def expect(self, *rows):
         """Each row is a check, its health, and a pattern for its output."""
-        for row, (health, output) in zip(rows, self.results(*(row[0] for row in rows)), strict=True):
+        results = self.results(*(row[0] for row in rows))
+        assert len(results) == len(rows), results
+        for row, (health, output) in zip(rows, results):
             assert health == row[1] and re.search(row[2], output), (row, health, output)
 
     def notes(self):
@@ -222,7 +224,9 @@ def the_limits_survive_a_restart(w):
     before = w.checks("i" * 127)
     w.kithd.restart()
     keys = ("id", "target", "headers", "body", "interval_ms")
-    for old, new in zip(before, w.checks("i" * 127), strict=True):
+    after = w.checks("i" * 127)
+    assert len(after) == len(before), after
+    for old, new in zip(before, after):
         assert [old.get(key) for key in keys] == [new.get(key) for key in keys]
     assert len(before) == 16 and before[15]["id"].endswith("i:16"), before
     w.kith("deregister", "i" * 127)

@@ -44,7 +44,7 @@ class Manager:
         while time.monotonic() < end:
             try:
                 self.said.append(self.socket.recv(4096).decode())
-            except TimeoutError:
+            except socket.timeout:
                 continue
             if self.said[-1].split("\n", maxsplit=1)[0] == state:
                 times -= 1

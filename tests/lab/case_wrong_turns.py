@@ -170,7 +170,7 @@ def dead_name_server(lab):
                 if "fell behind" not in (answer := ours.recv(5000).decode()):
                     break
             answers.append(answer)
-    except TimeoutError:
+    except socket.timeout:
         pass
     check("a name server that is silent keeps no other check waiting",
           len(answers) == 2 and "Resolving" in answers[0] and "connect" in answers[1], answers)

@@ -8,6 +8,7 @@ import collections
 import math
 import random
 import signal
+import socket
 import statistics
 import threading
 import time
@@ -60,7 +61,7 @@ def slowest_query(cluster, stop):
                 query(cluster.program, host, *cluster.program.status)
             except (FileNotFoundError, ConnectionRefusedError):
                 continue  # it does not listen yet
-            except TimeoutError:
+            except socket.timeout:
                 return math.inf
             slowest_s = max(slowest_s, time.monotonic() - since)
         if stop.wait(0.2):

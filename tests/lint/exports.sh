@@ -50,7 +50,7 @@ judge() {
 		exported "$library" >"$tmp/exported"
 		same "$1 exports what its map names" "$tmp/exported" "$tmp/mapped" "in $library" "in ${2##*/}"
 		needed=$($READELF -dW "$library" | sed -nE 's/.*\(NEEDED\).*\[(.*)\]/\1/p' |
-			grep -vE "^($3|libc|ld-linux[-_a-z0-9]*|ld64)\.so")
+			grep -vE "^($3|libc|libpthread|ld-linux[-_a-z0-9]*|ld64)\.so")
 		check "$1 needs no other library than it may${needed:+, not $needed}" test -z "$needed"
 	fi
 }
