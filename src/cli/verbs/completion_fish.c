@@ -46,7 +46,8 @@ static void print_operands(FILE *f, const struct kith_verb *v)
 {
 	start_rule(f, v->name);
 	if (v->operands == KITH_OPERANDS_WORDS)
-		fprintf(f, " -a '%s'\n", v->words);
+		fprintf(f, " -a '(string split -- \" \" \"%s\")'\n",
+			v->words); /* a word may hold > */
 	else if (v->operands == KITH_OPERANDS_MEMBERS)
 		fputs(" -a '(__kith_names members)'\n", f);
 	else if (v->operands == KITH_OPERANDS_FILTERS)
@@ -64,16 +65,25 @@ void kith_completion_fish(FILE *f, const struct kith_verb *const *verbs)
 	      "\t$program --timeout 200ms --plain $argv --all 2>/dev/null | cut -f2\n"
 	      "end\n"
 	      "function __kith_verb_is -a verb\n"
-	      "\targparse --stop-nonopt",
+	      "\tset -l is_value yes\n"
+	      "\tfor word in (commandline -opc)\n"
+	      "\t\tif test $is_value = yes\n"
+	      "\t\t\tset is_value no\n"
+	      "\t\telse if contains -- $word",
 	      f);
 	for (const struct kith_flag *flag = kith_global_flags; flag->name != NULL; flag++) {
-		fputc(' ', f);
-		if (flag->letter != 0)
-			fprintf(f, "%c/", flag->letter);
-		fprintf(f, "%s%s", flag->name, flag->value != NULL ? "=" : "");
+		if (flag->value != NULL)
+			fprintf(f, " --%s", flag->name);
+		if (flag->value != NULL && flag->letter != 0)
+			fprintf(f, " -%c", flag->letter);
 	}
-	fputs(" -- (commandline -opc)[2..] 2>/dev/null\n"
-	      "\tand test \"$argv[1]\" = \"$verb\"\n"
+	fputs("\n\t\t\tset is_value yes\n"
+	      "\t\telse if not string match -q -- '-*' $word\n"
+	      "\t\t\ttest \"$word\" = \"$verb\"\n"
+	      "\t\t\treturn $status\n"
+	      "\t\tend\n"
+	      "\tend\n"
+	      "\ttest -z \"$verb\"\n"
 	      "end\n",
 	      f);
 	start_rule(f, NULL);
