@@ -82,6 +82,8 @@ class World:
 
     def use(self, way):
         self.nsswitch.write_text(f"{way[0]}\n")
+        # Before version 2.33, glibc reads that file only once.
+        getattr(ctypes.CDLL(None), "__nss_configure_lookup")(*way[0].encode().split(b": "))
         self.resolv.write_text(f"nameserver {way[1]}\n")
 
     def queries(self, pattern):
