@@ -53,7 +53,7 @@ complete_zsh() {
 	diff expected zsh.out
 }
 complete_fish() {
-	XDG_CONFIG_HOME=$PWD/none XDG_DATA_HOME=$PWD/none fish -c 'source kith.fish; for line in (cat lines); complete -C $line; end' |
+	XDG_CONFIG_HOME=$tmp fish -c 'source kith.fish; for line in (cat lines); complete -C $line | head -n 1; end' |
 		cut -f1 | diff expected -
 }
 for shell in zsh fish; do

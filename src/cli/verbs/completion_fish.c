@@ -55,7 +55,7 @@ static void print_operands(FILE *f, const struct kith_verb *v)
 	else if (v->operands == KITH_OPERANDS_SERVICES)
 		fputs(" -a '(__kith_names services)'\n", f);
 	else
-		fputs(" -F\n", f);
+		fputs(" -a '(__fish_complete_path (commandline -ct))'\n", f);
 }
 
 void kith_completion_fish(FILE *f, const struct kith_verb *const *verbs)
