@@ -11,6 +11,7 @@ import http.server
 import json
 import os
 import pathlib
+import platform
 import re
 import shutil
 import signal
@@ -33,6 +34,9 @@ MANUAL = pathlib.Path(os.environ["top_srcdir"], "man/kith-dns.7").read_text()
 DIRECT = ("hosts: dns", "10.9.0.1")
 NSS = (re.search("^hosts:.*", MANUAL, re.M)[0], "127.0.0.1")
 WAYS = [DIRECT, NSS] if HAS_NSS else [DIRECT]
+# Without this flag, glibc before 2.33 keeps the first source that it has asked for IPv4 addresses.
+LIBC, LIBC_VERSION = platform.libc_ver()
+LOOKUP_FLAGS = socket.AI_CANONNAME if LIBC == "glibc" and LIBC_VERSION < "2.33" else 0
 NETWORK = """link set lo up
 link add lan up type bridge
 addr add 10.9.0.1/24 dev lan
@@ -82,8 +86,8 @@ class World:
 
     def use(self, way):
         self.nsswitch.write_text(f"{way[0]}\n")
-        # Before version 2.33, glibc reads that file only once.
-        getattr(ctypes.CDLL(None), "__nss_configure_lookup")(*way[0].encode().split(b": "))
+        if LOOKUP_FLAGS:  # that glibc also reads the file only once
+            getattr(ctypes.CDLL(None), "__nss_configure_lookup")(*way[0].encode().split(b": "))
         self.resolv.write_text(f"nameserver {way[1]}\n")
 
     def queries(self, pattern):
@@ -116,7 +120,8 @@ def paused(process):
 def look_up(service, family=AF_UNSPEC):
     """Returns the addresses in glibc's order, or its error code."""
     try:
-        found = socket.getaddrinfo(f"{service}.service.kith.internal", 80, family, socket.SOCK_STREAM)
+        found = socket.getaddrinfo(f"{service}.service.kith.internal", 80, family, socket.SOCK_STREAM,
+                                   flags=LOOKUP_FLAGS)
         return [each[4][0] for each in found]
     except socket.gaierror as error:
         return error.errno

@@ -83,8 +83,8 @@ def behind_nat(lab):
     unplug(inner)
     ip(inner, "addr add 172.17.0.2/32 dev kith0", "route add default dev kith0")
     inner.run("/usr/sbin/nft", "-f", "-", input=f"""table ip nat {{
-        chain in {{ type nat hook prerouting priority -100; iif kith0 dnat to 172.17.0.2; }}
-        chain out {{ type nat hook postrouting priority 100; oif kith0 snat to {inner.address()}; }}
+        chain inbound {{ type nat hook prerouting priority -100; iif kith0 dnat to 172.17.0.2; }}
+        chain outbound {{ type nat hook postrouting priority 100; oif kith0 snat to {inner.address()}; }}
     }}\n""")
     start(seed)
     start(inner)

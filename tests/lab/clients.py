@@ -167,6 +167,13 @@ class Prometheus(Client):
     program = package = "prometheus"
     keeps = True
 
+    def require(self):
+        super().require()
+        said = subprocess.run([self.program, "--version"], capture_output=True, text=True, check=True)
+        version = re.search(r"version (\d+)\.(\d+)", said.stdout + said.stderr)
+        if tuple(map(int, version.groups())) < (2, 28):
+            raise Unavailable(f"prometheus 2.28 is missing: this is {version[0]}")
+
     def start(self):
         jobs = re.sub("refresh_interval: .*", "refresh_interval: 1s", recipe("kith-metrics.7", "PROMETHEUS"))
         jobs = jobs.replace("/etc/prometheus/kith.token", self.token_file)
