@@ -20,14 +20,15 @@
 libraries="libc6-dev libsodium-dev libmsgpack-dev libev-dev libc-ares-dev libldns-dev
 	libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libssl-dev uthash-dev"
 build="autoconf automake libtool make gcc pkg-config $libraries"
-deb="build-essential debhelper dh-nss git"
+deb="build-essential debhelper git"
 check="g++ binutils xz-utils libcmocka-dev mandoc python3 python3-nacl python3-cryptography iproute2 procps
 	libfaketime gnuplot-nox bind9-dnsutils curl jq spin shellcheck dnsmasq-base python3-consul
 	nftables clang-format clang-tidy flake8 mypy zsh fish openssl python3-grpcio python3-protobuf"
 command -v npm >/dev/null || check="$check npm" # which may well be here and not be Debian's
 full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk git
-	$deb debootstrap lintian libinih-dev"
-ports="dpkg-dev qemu-user gcc-arm-linux-gnueabihf gcc-aarch64-linux-gnu gcc-s390x-linux-gnu"
+	$deb debootstrap lintian libinih-dev podman crun"
+ports="dpkg-dev qemu-user gcc-arm-linux-gnueabihf gcc-aarch64-linux-gnu gcc-s390x-linux-gnu
+	git xz-utils iproute2 procps python3 debootstrap cmake musl-tools"
 
 # The same packages for dnf, apk and pacman, where any name differs.
 names='

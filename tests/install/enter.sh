@@ -4,6 +4,7 @@
 # enter.sh ROOT COMMAND...: runs the command as process 1, with ROOT as its root and host name.
 # The command cannot change the kernel's settings, modules or clock, and cannot reboot.
 # READ_ONLY=DIRECTORY makes everything read-only except that directory.
+# WITH_LAB=yes lets the command run the lab, which makes tun devices and sets up its own namespaces.
 
 set -eu
 if [ $$ -ne 1 ]; then
@@ -16,6 +17,10 @@ shift
 
 mount -t proc proc proc
 mount --bind -o ro proc/sys proc/sys
+for setting in ${WITH_LAB:+proc/sys/net proc/sys/kernel/hostname}; do
+	mount --bind "$setting" "$setting"
+	mount -o remount,bind,rw "$setting"
+done
 mount --bind -o ro /sys sys
 mount -t cgroup2 cgroup2 sys/fs/cgroup
 [ "$1" = /lib/systemd/systemd ] || mount -o remount,bind,ro sys/fs/cgroup
@@ -23,7 +28,12 @@ mount -t tmpfs -o mode=755 dev dev
 cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty dev
 chmod 666 dev/*
 ln -s /proc/self/fd pts/ptmx dev
-mkdir dev/pts
+ln -s fd/0 dev/stdin
+ln -s fd/1 dev/stdout
+ln -s fd/2 dev/stderr
+mkdir dev/pts dev/net
+mkdir -m 1777 dev/shm
+[ -z "${WITH_LAB-}" ] || cp -a /dev/net/tun dev/net
 mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
 pivot_root . mnt
 umount -l /mnt

@@ -4,6 +4,7 @@
 # Fresh Debian hosts in namespaces, for the long tests that install kith. Needs root.
 #
 #	new_host NAME [FROM]     copies a root from debootstrap, or that of another host
+#	new_debian NAME SUITE    makes a root of another release
 #	prepare NAME SCRIPT      runs a script there with this machine's network, for apt
 #	boot NAME N COMMAND...   starts its process 1, at 192.0.2.N on a private network
 #	on NAME SCRIPT           runs a script on a booted host; the first failure ends it
@@ -57,16 +58,23 @@ until_true() {
 	done
 }
 
-# The suite, the mirror and any proxy are those of this machine's apt.
+# bootstrap DIRECTORY [SUITE]: the mirror, any proxy and the default suite are those of this machine's apt.
 bootstrap() {
-	suite=$(. /etc/os-release && echo "$VERSION_CODENAME")
-	mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' "Codename: $suite" | head -n 1)
+	own_suite=$(. /etc/os-release && echo "$VERSION_CODENAME")
+	mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' "Codename: $own_suite" |
+		head -n 1)
 	eval "$(apt-config shell http_proxy Acquire::http::Proxy)"
-	http_proxy=${http_proxy-} unshare --mount debootstrap --variant=minbase "$suite" "$work/base" \
-		"${mirror:?apt knows no Debian mirror: run apt-get update}" || return
+	http_proxy=${http_proxy-} unshare --mount debootstrap --variant=minbase "${2-$own_suite}" \
+		"$work/base" "${mirror:?apt knows no Debian mirror: run apt-get update}" || return
 	[ -z "${http_proxy-}" ] || echo "Acquire::http::Proxy \"$http_proxy\";" >"$work/base/etc/apt/apt.conf"
 	echo force-unsafe-io >"$work/base/etc/dpkg/dpkg.cfg.d/fast"
-	prepare base 'apt-get clean' && mv -T "$work/base" "$cache/base"
+	printf '127.0.0.1 localhost\n::1 localhost\n' >"$work/base/etc/hosts"
+	prepare base 'apt-get clean' && mv -T "$work/base" "$cache/$1"
+}
+
+new_debian() {
+	[ -d "$cache/$2" ] || need "debootstrap makes a bare $2" bootstrap "$2" "$2"
+	new_host "$1" "../$2"
 }
 
 new_host() { cp -a "$work/${2-../base}" "$work/$1" && echo "$1" >"$work/$1/etc/hostname"; }
@@ -116,4 +124,4 @@ halt() {
 }
 
 new_network switch && ip_in switch "link add switch type bridge" "link set switch up" || exit 99
-[ -d "$cache/base" ] || need "debootstrap makes a bare Debian" bootstrap
+[ -d "$cache/base" ] || need "debootstrap makes a bare Debian" bootstrap base

@@ -1,0 +1,74 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# Builds the Containerfile with podman and crun, and runs the image as kith-install(7) shows. A root
+# from debootstrap stands in for the base image, so no registry is asked. The containers get the
+# private network of this test as their host's network.
+#
+# It takes the packages of deb-build.sh if that has run.
+
+. "${top_srcdir:?}/tests/install/lib.sh"
+: "${cache:?}" "${work:?}"
+
+needs_tools "the image runs under an engine" podman crun
+containerfile=$top_srcdir/contrib/container/Containerfile
+
+# The engine keeps all its files in a mount namespace that ends with the test. Like the other test hosts,
+# it sees only version 2 of the cgroups, read-only: crun does not support a mix of both versions.
+mount -t tmpfs tmpfs /run && mkdir "$work/engine" || exit 99
+mount -t cgroup2 cgroup2 /sys/fs/cgroup && mount -o remount,bind,ro /sys/fs/cgroup || exit 99
+mount -t tmpfs tmpfs "$work/engine" && trap 'umount -l "$work/engine" /dev/null; at_end' EXIT
+# crun gives the files of a container's standard streams to its user, so /dev/null must be a copy.
+cp -a /dev/null "$work/null" && mount --bind "$work/null" /dev/null && exec </dev/null || exit 99
+cat >"$work/containers.conf" <<CONF
+[containers]
+cgroups = "disabled"
+default_ulimits = []
+[engine]
+runtime = "crun"
+cgroup_manager = "cgroupfs"
+events_logger = "none"
+static_dir = "$work/engine/static"
+volume_path = "$work/engine/volumes"
+CONF
+export CONTAINERS_CONF="$work/containers.conf"
+engine() { podman --root "$work/engine/root" --runroot /run/engine "$@"; }
+
+import_base() { tar -c -C "$cache/base" . | engine import - "$(sed -n 's/^FROM //p' "$containerfile")"; }
+[ -d "$cache/packages" ] || need "the packages build" sh "$top_srcdir/contrib/dist/deb" "$cache/packages"
+need "the base image is imported" import_base
+# Only Docker's image format keeps the health check. A build step in a chroot needs no cgroup.
+need "the image builds" engine build --format docker --isolation chroot --pull=never -t kith \
+	-f "$containerfile" "$cache/packages"
+
+new_network host
+ip_in host "link add eth0 type veth peer name eth1" "addr add 192.0.2.1/24 dev eth0" "link set eth0 up" \
+	"link set eth1 up" "route add default dev eth0"
+run() { engine run --network "ns:$work/host.net" --read-only --cap-drop ALL "$@"; }
+
+start_seed() {
+	run -v seed:/var/lib/kith -w /var/lib/kith --hostname seed kith \
+		kith init prod --config /var/lib/kith/etc --seed 192.0.2.1 &&
+		run -d --name seed -v seed:/var/lib/kith -w /var/lib/kith kith kithd &&
+		engine exec seed kith ticket --ttl 90d >"$work/web.join" && chown 5484 "$work/web.join"
+}
+start_web() {
+	run -d --name web --hostname "$1" -v kith:/var/lib/kith -v "$work/web.join:/run/secrets/ticket:ro" \
+		-e KITHD_CLUSTER_SEED=192.0.2.1 -e KITHD_NETWORK_LISTEN=192.0.2.1:5494 \
+		-e KITHD_DNS_LISTEN=127.0.0.1:5496 -e "KITHD_NODE_TAG=start=$1" kith &&
+		until_true engine exec seed kith members web "tag:start=$1"
+}
+stops_cleanly() { engine stop web && [ "$(engine inspect -f '{{.State.ExitCode}}' web)" = 0 ]; }
+has_members() { [ "$(engine exec seed kith members --all --plain | wc -l)" = "$1" ]; }
+
+need "a container creates a cluster" start_seed
+need "another joins with a ticket" start_web web
+check "kithd is its process 1, as user 5484" engine exec web sh -c '
+	grep -x kithd /proc/1/comm && grep "^Uid:.5484" /proc/1/status'
+check "the image's health check passes" engine healthcheck run web
+check "the engine stops it cleanly" stops_cleanly
+engine rm web >/dev/null
+check "a new container with the same volume starts" start_web other
+check "and is the same member" has_members 2
+engine rm -af >/dev/null
+done_testing
