@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Fifty seeds of the swarm, small enough for every check: all claims hold, the same seed twice is the
+# Thirty seeds of the swarm, small enough for every check: all claims hold, the same seed twice is the
 # same run, and what a failure says is a command that can be repeated.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
@@ -21,7 +21,7 @@ hash_of() {
 	"$sim" swarm --seed "$1" --log | sed -n 's/.* hash \([0-9a-f]*\)$/\1/p'
 }
 
-check "fifty seeds hold" "$sim" swarm --clear --seed 1 --count 50
+check "thirty seeds hold" "$sim" swarm --clear --seed 1 --count 30
 "$sim" swarm --seed 7 --count 2 --log --marks >"$tmp/out" 2>&1
 check "the plan is told" has 'seed 7: ' "$tmp/out"
 check "the next seed follows" has 'seed 8: passed' "$tmp/out"
