@@ -368,10 +368,11 @@ def musl_resolves_both_kinds_of_name(h):
 
 def a_local_network_reads_no_secret_and_changes_nothing(h):
     h.ask("/v1/agent/service/register", method="PUT", body=json.dumps({"name": "db", "checks": [
-        {"checkid": "beat", "ttl": "1h", "notes": "hunter2"},
+        {"checkid": "beat", "ttl": "1h", "notes": "hunter2"}, {"checkid": "disk", "ttl": "1h"},
         {"http": "http://user:hunter2@127.0.0.1:1/?key=hunter2", "header": {"X-Key": ["hunter2"]},
          "interval": "1h"}]}).encode())
-    h.ask("/v1/agent/check/pass/beat?note=fine%0Ahunter2", method="PUT")
+    h.ask("/v1/agent/check/pass/beat?note=hunter2", method="PUT")
+    h.ask("/v1/agent/check/warn/disk?note=full%0Ahunter2", method="PUT")
     routes = h.json("/kith/v1/openapi.json")["paths"]
     private = set()
     for route in (route for route in routes if "get" in routes[route]):
@@ -379,10 +380,17 @@ def a_local_network_reads_no_secret_and_changes_nothing(h):
             status, text = fetch(re.sub(r"\{\w+\}", name, route))
             assert "hunter2" not in text, route
             private |= {route} if status in (401, 403) else set()
-    assert private == {"/v1/agent/checks", "/kith/v1/history", "/kith/v1/authorities",
-                       "/kith/v1/ping/{name}", "/v1/agent/health/service/id/{id}",
-                       "/v1/agent/health/service/name/{name}"}
-    assert "hunter2" in fetch("/kith/v1/checks", Authorization="Bearer sesame")[1]
+    assert private == {"/kith/v1/history", "/kith/v1/authorities", "/kith/v1/ping/{name}"}
+    checks = json.loads(fetch("/v1/agent/checks")[1])
+    assert [(checks[name]["Status"], checks[name]["Output"]) for name in ("beat", "disk")] == [
+        ("passing", ""), ("warning", "full")]
+    status, text = fetch("/v1/agent/health/service/id/db")
+    assert status == 503 and checks["disk"] in json.loads(text)["Checks"]
+    guesses = [f"/v1/agent/checks?filter={field}+matches+hunter2" for field in ("Notes", "Output")]
+    assert [fetch(guess) for guess in guesses] == [(200, "{}")] * 2
+    for route in "/kith/v1/checks", "/v1/agent/health/service/name/db", *guesses:
+        assert "hunter2" in fetch(route, Authorization="Bearer sesame")[1]
+        assert "hunter2" in fetch(route, "127.0.0.1")[1]
     assert fetch("/v1/catalog/services")[0] == 200
     assert fetch("/v1/catalog/services", STRANGER)[0] == 401
     assert fetch("/v1/catalog/services", Host="evil.example")[0] == 403

@@ -160,7 +160,8 @@ static void list_check(struct listing *l, const struct kith_definition *offer,
 static void list_made(struct listing *l, const struct kith_checked *made)
 {
 	const struct kith_definition *offer = kith_offers_find(l->c->host->offers, made->service);
-	const struct kith_consul_check check = {
+	char note[KITH_SERVICE_NOTE_MAX + 1];
+	struct kith_consul_check check = {
 		.prefix = "", .id = kith_bytes_of(made->check.id), .name = made->check.name,
 		.type = kith_check_kind_name(made->check.kind), .status = made->health,
 		.notes = kith_bytes_of(made->check.notes), .output = kith_bytes_of(made->output),
@@ -168,6 +169,12 @@ static void list_made(struct listing *l, const struct kith_checked *made)
 		.timeout_ms = made->check.kind == KITH_CHECK_TTL ? 0 : made->check.timeout_ms,
 	};
 
+	/* The rest may hold secrets. It goes before the filter runs, which could otherwise test guesses. */
+	if (l->c->r.access != KITH_ACCESS_FULL) {
+		kith_check_note(note, made->health != KITH_SERVICE_PASSING ? made->output : "");
+		check.notes = kith_bytes_of("");
+		check.output = kith_bytes_of(note);
+	}
 	list_check(l, offer, &check);
 }
 

@@ -259,7 +259,7 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 		fail(c, 404, "unknown_call", "unknown path", "GET /kith/v1/openapi.json lists all routes");
 	else if (c->route == NULL)
 		refuse_method(c, asked->method, allowed);
-	else if (right == KITH_HTTP_READ && kith_http_is_private(c->route))
+	else if (!c->route->is_change && c->route->call != NULL && c->route->call->access < c->r.access)
 		fail(c, 403, "not_allowed", "network.local needs the token in http.token-file for this path",
 		     "Authorization: Bearer TOKEN");
 	else

@@ -68,14 +68,3 @@ enum kith_http_right kith_http_right_of(const struct kith_http_asked *a, const s
 		return KITH_HTTP_FOREIGN;
 	return a->from == KITH_HTTP_LOCAL ? KITH_HTTP_READ : KITH_HTTP_LOOK;
 }
-
-/* Calls follow control.read-group. Of the other routes, only these show a check's whole output. */
-bool kith_http_is_private(const struct kith_http_route *route)
-{
-	static const char health[] = "/v1/agent/health/";
-
-	if (route->call != NULL)
-		return !route->is_change && route->call->access < KITH_ACCESS_READ;
-	return strcmp(route->path, "/v1/agent/checks") == 0 ||
-	       strncmp(route->path, health, strlen(health)) == 0;
-}

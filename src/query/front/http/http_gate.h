@@ -5,7 +5,7 @@
  *	the unix socket       everything: its mode and group decide who reaches it
  *	with the token        everything
  *	loopback, without     may look
- *	a local network       may read, except for the private routes
+ *	a local network       may read, like control.read-group
  *	the network, without  nothing
  *
  * Any web page can make a local browser reach loopback, also under a name that its author's DNS points
@@ -27,7 +27,5 @@ enum kith_http_right {
 
 enum kith_http_right kith_http_right_of(const struct kith_http_asked *asked,
 					const struct kith_http_host *own);
-/* Returns true for a reading route that the right READ does not cover. */
-bool kith_http_is_private(const struct kith_http_route *route);
 
 #endif
