@@ -20,7 +20,7 @@ from interop import BUILD, PATIENCE_S, Daemon, until
 
 UNSHARE = ["unshare", "--map-root-user", "--net", "--mount"]
 KITHD, CONTAINER, NEIGHBOUR, STRANGER = "169.254.1.1", "10.88.0.2", "10.88.0.3", "10.89.0.2"
-UPSTREAM, SILENT, CLOSED, RELAY = (f"127.0.0.{i}" for i in range(2, 6))
+UPSTREAM, SILENT, CLOSED, RELAY, OFFLINE = (f"127.0.0.{i}" for i in range(2, 7))
 A, PTR, TXT, AXFR = 1, 12, 16, 252
 QR, AA, TC, RD, RA, AD, CD, DO = 0x8000, 0x400, 0x200, 0x100, 0x80, 0x20, 0x10, 0x8000
 SERVFAIL, NXDOMAIN, REFUSED = 2, 3, 5
@@ -88,19 +88,22 @@ def receive(client):
 
 
 class Upstream:
-    """A name server. It holds back the answers for the name "held" until release()."""
+    """A name server. It holds back the answers for the name "held" until release(). If it is offline,
+    it does so for all recursive queries outside the domain example."""
 
-    def __init__(self):
-        self.seen, self.held = [], []
-        self.udp = socket.socket(type=socket.SOCK_DGRAM)
-        self.udp.bind((UPSTREAM, 53))
-        self.tcp = socket.create_server((UPSTREAM, 53))
+    def __init__(self, address=UPSTREAM, is_offline=False):
+        family = socket.AF_INET6 if ":" in address else socket.AF_INET
+        self.seen, self.held, self.is_offline = [], [], is_offline
+        self.udp = socket.socket(family, socket.SOCK_DGRAM)
+        self.udp.bind((address, 53))
+        self.tcp = socket.create_server((address, 53), family=family)
         for loop in self.serve_udp, self.serve_tcp:
             threading.Thread(target=loop, daemon=True).start()
 
     def serve(self, message, port, send):
         self.seen.append((message, port))
-        if message[12:17] == b"\4held":
+        is_stuck = self.is_offline and flags_of(message) & RD and b"\7example\0" not in message
+        if message[12:17] == b"\4held" or is_stuck:
             self.held.append(lambda: send(answer_to(message)))
         else:
             # Only newer c-ares sends a cookie, and it expects the same one back.
@@ -310,6 +313,23 @@ def a_dead_server_is_skipped_and_reported(h):
     assert h.problems() == []
 
 
+def a_server_without_the_internet_is_not_silent(h):
+    server = Upstream(OFFLINE, is_offline=True)
+    h.configure(OFFLINE)
+    until(lambda: server.saw(b"localhost") or h.problems())
+    assert h.problems() == [] and rcode(ask(query("host.example"))) == 0
+    assert OFFLINE not in h.log()
+
+
+def a_server_may_have_an_ipv6_address(h):
+    if not os.path.exists("/proc/net/if_inet6"):
+        raise Missing("IPv6")
+    Upstream("::1")
+    h.configure("::1")
+    for send in ask, ask_tcp:
+        assert send(query("host.example")) == answer_to(query("host.example"))
+
+
 @contextlib.contextmanager
 def dnsmasq(*options):
     if not shutil.which("dnsmasq"):
@@ -455,6 +475,7 @@ def main():
              a_long_answer_is_truncated_for_udp, ids_and_ports_vary, only_local_clients_are_served,
              cluster_names_stay_here, a_forwarded_query_delays_no_other, a_slow_reader_gets_whole_answers,
              one_client_cannot_starve_another, a_dead_server_is_skipped_and_reported,
+             a_server_without_the_internet_is_not_silent, a_server_may_have_an_ipv6_address,
              a_loop_is_reported_and_cut, a_loop_for_one_domain_is_reported,
              glibc_resolves_both_kinds_of_name, musl_resolves_both_kinds_of_name,
              a_local_network_reads_no_secret_and_changes_nothing, unsafe_settings_are_refused,

@@ -31,18 +31,42 @@ static void set_health(struct kith_dns_upstream *u, enum kith_dns_health health)
 	kith_log(u->host->log, DNS_FORWARD_FAILED, kith_f_text("why", u->problem));
 }
 
-static void on_probed(void *ctx, uint8_t *answer, size_t len, bool is_silent)
+static void send_query(struct kith_dns_upstream *u, struct kith_bytes query,
+		       void (*on_done)(void *ctx, uint8_t *answer, size_t len, bool is_silent))
+{
+	const struct kith_dns_request request = {.query = query,
+						 .server = u->addr,
+						 .timeout_s = probe_timeout_s,
+						 .on_done = on_done,
+						 .ctx = u};
+
+	u->probe = kith_dns_exchange_start(u->host->loop, &request);
+}
+
+/* An answer shows that the server is up, but not that it can resolve names. */
+static void on_pinged(void *ctx, uint8_t *answer, size_t len, bool is_silent)
 {
 	struct kith_dns_upstream *u = ctx;
 
 	(void)len;
-	if (!u->has_returned && answer != NULL)
-		set_health(u, KITH_DNS_HEALTHY);
-	else if (!u->has_returned && is_silent && u->suspect.len == 0)
+	if (!u->has_returned && is_silent)
 		set_health(u, KITH_DNS_SILENT);
-	else if (!u->has_returned && u->health == KITH_DNS_LOOPING)
+	else if (!u->has_returned && answer != NULL && u->health >= KITH_DNS_LOOPING)
 		set_health(u, KITH_DNS_DOUBTFUL);
 	kith_dns_exchange_free(&u->probe);
+}
+
+static void on_probed(void *ctx, uint8_t *answer, size_t len, bool is_silent)
+{
+	struct kith_dns_upstream *u = ctx;
+	uint8_t query[KITH_DNS_UPSTREAM_MAX];
+
+	(void)len;
+	if (!u->has_returned && answer != NULL)
+		set_health(u, KITH_DNS_HEALTHY);
+	kith_dns_exchange_free(&u->probe);
+	if (!u->has_returned && is_silent)
+		send_query(u, kith_dns_upstream_ping(query), on_pinged);
 }
 
 static void write_random(char text[KITH_DNS_MARK_LEN + 1])
@@ -57,8 +81,6 @@ static void write_random(char text[KITH_DNS_MARK_LEN + 1])
  */
 static void probe(struct kith_dns_upstream *u, const struct kith_dns_name *suspect)
 {
-	struct kith_dns_request request = {
-		.server = u->addr, .timeout_s = probe_timeout_s, .on_done = on_probed, .ctx = u};
 	uint8_t query[KITH_DNS_UPSTREAM_MAX];
 	char fresh[KITH_DNS_MARK_LEN + 1];
 	struct kith_dns_name name = {.len = 0};
@@ -72,20 +94,15 @@ static void probe(struct kith_dns_upstream *u, const struct kith_dns_name *suspe
 	    !kith_dns_name_label(&name, kith_bytes_of(fresh)) ||
 	    !kith_dns_name_end(&name, u->suspect.len > 0 ? &u->suspect : NULL))
 		return;
-	request.query = kith_dns_upstream_probe(query, &name);
 	u->has_returned = false;
-	u->probe = kith_dns_exchange_start(u->host->loop, &request);
+	send_query(u, kith_dns_upstream_probe(query, &name), on_probed);
 }
 
 static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
 {
-	struct kith_dns_upstream *u = timer->data;
-
 	(void)loop;
 	(void)events;
-	if (u->suspect.len > 0) /* probes for failed queries must not keep this one out */
-		kith_dns_exchange_free(&u->probe);
-	probe(u, &(struct kith_dns_name){.len = 0});
+	probe(timer->data, &(struct kith_dns_name){.len = 0});
 }
 
 void kith_dns_upstream_report(struct kith_dns_upstream *u, bool has_answered)

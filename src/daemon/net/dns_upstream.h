@@ -5,6 +5,9 @@
  * A probe is a query for a random name. If it arrives at kithd, the server loops. A failed query
  * leads to a probe below its name, because a server may send only some domains back. A server that
  * is not healthy is probed every five seconds.
+ *
+ * A working server misses a probe if it cannot reach the name's servers, as at a site without the
+ * Internet. A missed probe therefore leads to a ping, which a server answers by itself.
  */
 #ifndef KITH_DAEMON_DNS_UPSTREAM_H
 #define KITH_DAEMON_DNS_UPSTREAM_H
@@ -22,7 +25,7 @@ enum kith_dns_health {
 	KITH_DNS_HEALTHY,
 	KITH_DNS_DOUBTFUL, /* missed a query, which may be the fault of the queried domain */
 	KITH_DNS_LOOPING,
-	KITH_DNS_SILENT /* missed a probe, too */
+	KITH_DNS_SILENT /* missed a probe and a ping */
 };
 
 struct kith_dns_upstream {
@@ -31,7 +34,7 @@ struct kith_dns_upstream {
 	enum kith_dns_health health;
 	char problem[160];		  /* describes the health LOOPING or SILENT */
 	char mark[KITH_DNS_MARK_LEN + 1]; /* random; begins the name of each probe */
-	struct kith_dns_exchange *probe;  /* owned; NULL between probes */
+	struct kith_dns_exchange *probe;  /* or ping; owned; NULL between probes */
 	struct kith_dns_name suspect; /* the last probe was below this name; len 0: below none */
 	bool has_returned;	      /* the last probe */
 	kith_us next_probe_at;	      /* limits the probes for failed queries */

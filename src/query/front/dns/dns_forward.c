@@ -40,6 +40,18 @@ struct kith_bytes kith_dns_upstream_probe(uint8_t out[KITH_DNS_UPSTREAM_MAX],
 	return kith_dns_upstream_query(out, &q, 0);
 }
 
+struct kith_bytes kith_dns_upstream_ping(uint8_t out[KITH_DNS_UPSTREAM_MAX])
+{
+	const struct kith_dns_question q = {
+		.name = {.b = "\11localhost", .len = sizeof("\11localhost")},
+		.type = LDNS_RR_TYPE_A,
+		.class = LDNS_RR_CLASS_IN};
+	const struct kith_bytes query = kith_dns_upstream_query(out, &q, 0);
+
+	LDNS_RD_CLR(out);
+	return query;
+}
+
 bool kith_dns_upstream_has_edns(struct kith_bytes query)
 {
 	return LDNS_ARCOUNT(query.p) != 0;

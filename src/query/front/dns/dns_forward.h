@@ -22,6 +22,8 @@ struct kith_bytes kith_dns_upstream_query(uint8_t out[KITH_DNS_UPSTREAM_MAX],
 /* Writes an upstream query for the TXT records of a name. */
 struct kith_bytes kith_dns_upstream_probe(uint8_t out[KITH_DNS_UPSTREAM_MAX],
 					  const struct kith_dns_name *name);
+/* Writes an upstream query that needs no other server: for localhost, without recursion. */
+struct kith_bytes kith_dns_upstream_ping(uint8_t out[KITH_DNS_UPSTREAM_MAX]);
 struct kith_dns_name kith_dns_upstream_name(struct kith_bytes query);
 bool kith_dns_upstream_has_edns(struct kith_bytes query);
 /* Returns true if both ask for the same name and type. */
