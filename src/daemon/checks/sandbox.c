@@ -25,7 +25,7 @@ static bool hides_home(void)
 {
 	struct stat st;
 
-	return stat("/home", &st) == 0 && (st.st_mode & ACCESSPERMS) == 0;
+	return stat("/home", &st) == 0 && (st.st_mode & 0777) == 0;
 }
 
 static bool is_read_only(const char *path)
