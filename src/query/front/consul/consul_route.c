@@ -74,7 +74,7 @@ enum rule {
 
 #define NAMESPACES "Namespaces are a Consul Enterprise feature"
 #define PARTITIONS "Partitions are a Consul Enterprise feature"
-#define PEERS "kith has no peered clusters; ask a host of that cluster"
+#define PEERS "clusters are not peered; ask a host of that cluster"
 #define GROUPS "Sameness groups are a Consul Enterprise feature"
 
 /* The parameters of which only some values can be honoured. Handlers check the others. */
@@ -92,7 +92,7 @@ static const struct parameter {
 	{"sameness-group", NONE, GROUPS, NULL},
 	{"sg", NONE, GROUPS, NULL},
 	{"segment", SEGMENT, "Network segments are a Consul Enterprise feature", NULL},
-	{"wan", LAN, "kith has no WAN pool; omit the parameter", NULL},
+	{"wan", LAN, "there is no WAN pool; omit the parameter", NULL},
 	{"near", NEAR, "_ip is not supported; use _agent or a member's name", NULL},
 	{"passing", FLAG, NULL, NULL},
 	{"connect", FLAG, NULL, NULL},
