@@ -3,7 +3,7 @@
 # Manual pages in mdoc, a page a subject: dist_man_MANS += %D%/kith.1
 
 dist_man_MANS += \
-	%D%/kith-admit.1 \
+	%D%/kith-admission.7 \
 	%D%/kith-agent.3 \
 	%D%/kith-api.7 \
 	%D%/kith-authority.7 \
@@ -32,3 +32,8 @@ dist_man_MANS += \
 	%D%/kith.conf.5 \
 	%D%/kithd.8 \
 	%D%/libkith.3
+
+# The former name of a page is a file in links/ that leads to the text: ".so man7/kith-admission.7".
+# That request must be the first line, or dh_installman does not turn the file into a symbolic link.
+dist_man_MANS += \
+	%D%/links/kith-admit.1

@@ -56,7 +56,7 @@ def until(command):
 # The state at the top of a page; the default is CLUSTER.
 SETUP = {
     "README.md": [],
-    "kith-admit.1": CLUSTER + ADMIN,
+    "kith-admission.7": CLUSTER + ADMIN,
     "kith-api.7": [("web-1", "printf '[http]\\nlisten = 127.0.0.1\\n' >/etc/kith/kith.conf")] + CLUSTER,
     "kith-authority.7": CLUSTER + member("db-1", "b") + ADMIN + FORWARD,
     "kith-dns.7": CLUSTER + WEB,

@@ -72,6 +72,22 @@ else
 	fi
 fi
 
+# leads_to_page LINK: the first line of a former name is a request to read a page that exists.
+leads_to_page() {
+	target=$(sed -n '1s|^\.so man\([1-8]\)/\([^/]*\.\1\)$|\2|p' "$1")
+	[ -f "$top_srcdir/man/$target" ]
+}
+for link in "$top_srcdir"/man/links/*; do
+	check "${link##*/} leads to a page" leads_to_page "$link"
+	check "and is installed" grep -qF "%D%/links/${link##*/}" "$top_srcdir/man/local.mk"
+done
+echo '.so man7/kith-nothing.7' >"$tmp/link.7"
+if leads_to_page "$tmp/link.7"; then
+	not_ok "a link to no page is caught"
+else
+	ok "a link to no page is caught"
+fi
+
 public_functions "$top_srcdir/include" >"$tmp/names"
 covers "public function" include/kith/kith.h '*.3'
 constants() { x_rows "$top_srcdir/include/kith/$1" "$2" | sed "s/^/$3/"; }
