@@ -6,7 +6,6 @@ dist_man_MANS += \
 	%D%/kith-admission.7 \
 	%D%/kith-agent.3 \
 	%D%/kith-api.7 \
-	%D%/kith-authority.7 \
 	%D%/kith-client.3 \
 	%D%/kith-consul.7 \
 	%D%/kith-dns.7 \
@@ -18,7 +17,6 @@ dist_man_MANS += \
 	%D%/kith-install.7 \
 	%D%/kith-incidents.7 \
 	%D%/kith-intro.7 \
-	%D%/kith-key.1 \
 	%D%/kith-metrics.7 \
 	%D%/kith-operations.7 \
 	%D%/kith-protocol.7 \
@@ -36,4 +34,6 @@ dist_man_MANS += \
 # The former name of a page is a file in links/ that leads to the text: ".so man7/kith-admission.7".
 # That request must be the first line, or dh_installman does not turn the file into a symbolic link.
 dist_man_MANS += \
-	%D%/links/kith-admit.1
+	%D%/links/kith-admit.1 \
+	%D%/links/kith-authority.7 \
+	%D%/links/kith-key.1

@@ -8,7 +8,7 @@ else on web-1. A command that is quoted in a sentence runs alone on a new host.
 A new example needs no change here if it exits with 0 in a cluster of one host.
 The tables below hold the exceptions; their patterns match the start of a command.
 
-LAB_PAGE=kith-key.1 in the environment selects one page.
+LAB_PAGE=kith-dns.7 in the environment selects one page.
 """
 
 import functools
@@ -33,7 +33,6 @@ PAGES_AT_ONCE = 6  # a page mostly waits for timers
 # A step is a pair of a host and a command. Steps create the state that a page assumes.
 CLUSTER = [("web-1", "kith init prod --zone a && systemctl start kithd")]
 ADMIN = [("admin", "mv ../web-1/prod.* .")]
-FORWARD = [("admin", "ssh -fNL ~/s:/run/kith/kithd.sock root@web-1 && export KITH_SOCKET=~/s")]
 AGENT = [("web-1", "umask 077; kith init prod && kith admit app >FILE")]
 WEB = [("web-1", "kith register web:8080 --tag v2")]
 WEB_2 = [("web-1", "kith register web:8081 --id second")]
@@ -58,7 +57,6 @@ SETUP = {
     "README.md": [],
     "kith-admission.7": CLUSTER + ADMIN,
     "kith-api.7": [("web-1", "printf '[http]\\nlisten = 127.0.0.1\\n' >/etc/kith/kith.conf")] + CLUSTER,
-    "kith-authority.7": CLUSTER + member("db-1", "b") + ADMIN + FORWARD,
     "kith-dns.7": CLUSTER + WEB,
     "kith-experiments.7": [],
     "kith-failover.7": [("web-1", "printf '[failover.payments]\\ntry = pay\\n' >/etc/kith/kith.conf")]
@@ -66,7 +64,6 @@ SETUP = {
     "kith-filter.7": CLUSTER + member("db-3", "a") + WEB + WEB_2,
     "kith-incidents.7": CLUSTER + WEB,
     "kith-intro.7": CLUSTER + WEBD + [("web-1", "./webd &")] + until(": </dev/tcp/127.0.0.1/8080"),
-    "kith-key.1": CLUSTER + member("db-1", "b") + ADMIN + FORWARD,
     "kith-quickstart.7": [],
     "kith-scenario.5": [],
     "kith-serf.7": [],
