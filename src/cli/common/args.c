@@ -130,6 +130,9 @@ static enum kith_exit refuse(struct kith_cli *c, const struct table *t, int got,
 	const char *text = argv[optind - 1];
 	char hint[HINT_MAX];
 
+	if (got == ':' && optopt < FIRST_VALUE) /* musl has then moved optind past the end */
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", where_to_look(t, hint),
+				     "flag -%c needs a value", optopt);
 	if (got == ':')
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", where_to_look(t, hint),
 				     "flag %s needs a value", text);
@@ -165,11 +168,7 @@ static enum kith_exit walk(struct kith_cli *c, struct kith_args *a, const struct
 	int got;
 
 	snprintf(letters, sizeof(letters), "%s%s", order, t->letters);
-#ifdef __GLIBC__
-	optind = 0; /* glibc forgets its former walk only so */
-#else
-	optind = 1;
-#endif
+	optind = 0; /* glibc and musl forget their former walk only so */
 	opterr = 0;
 	while ((got = getopt_long(argc, argv, letters, t->longs, NULL)) != -1) {
 		const struct kith_flag *flag = table_find(t, got);

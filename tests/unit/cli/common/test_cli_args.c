@@ -116,6 +116,7 @@ static void mistakes_have_a_sentence(void **state)
 	assert_int_equal(PARSE("members", "--zone"), KITH_EXIT_USAGE);
 	assert_string_equal(cli.failure.message, "flag --zone needs a value");
 	assert_int_equal(PARSE("members", "-z"), KITH_EXIT_USAGE);
+	assert_string_equal(cli.failure.message, "flag -z needs a value");
 	assert_int_equal(PARSE("members", "--all=yes"), KITH_EXIT_USAGE);
 	assert_string_equal(cli.failure.message, "flag --all takes no value");
 }
