@@ -64,7 +64,7 @@ build() {
 run_tests() {
 	make -k -C kith -j$((2 * jobs)) check CFLAGS=-O0 check_PROGRAMS='$(unit_tests)' \
 		TESTS='$(unit_tests) $(daemon_tests) $(cli_tests)' >tests.log 2>&1 && return
-	grep -E '^(FAIL|ERROR)|error' tests.log
+	grep -E '^(FAIL|ERROR)|error:' tests.log
 	false
 }
 check "kith builds without a warning" build

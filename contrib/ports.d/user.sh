@@ -27,6 +27,6 @@ need "the tarball builds" as_user "tar xf /srv/kith.tar.xz; cd kith-*
 	sh contrib/dist/packages.sh check; ./configure -q CFLAGS=-O0; make -s -j${jobs:-2}"
 check "the tests pass" as_user "cd kith-*
 	make -s -j$((2 * ${jobs:-2})) check-short >../log 2>&1 ||
-		{ grep -E '^(FAIL|ERROR)' ../log; grep -vE '^(ok|PASS|SKIP)' test-suite.log; false; }"
+		{ grep -vE '^(ok|PASS|SKIP|=|1[.]|$)' test-suite.log; false; }"
 check "and name the tools that they lack" grep 'SKIP.* is missing' "$work/a/home/user/log"
 done_testing

@@ -84,7 +84,7 @@ stop clients
 
 before=$(changes)
 prlimit --pid "$(pid a)" --nofile=3:
-check "without a descriptor a check is skipped" until_true logged a 'check\.skipped.*open files'
+check "without a descriptor a check is skipped" until_true logged a 'check\.skipped.*file'
 prlimit --pid "$(pid a)" --nofile=256:
 check "it runs again later" runs_again
 check "and no service changed" test "$before" -gt 0 -a "$(changes)" -eq "$before"

@@ -169,7 +169,7 @@ def http_sends_a_body_and_follows_redirects(w):
              ({"HTTP": f"{url}/hops/11"}, "critical", "more than 10 redirects"),
              ({"HTTP": f"{url}/hops/1", "DisableRedirects": True}, "critical", "302"),
              ({"HTTP": f"{url}/302?to=/a%2520b%20c"}, "passing", '"/a%20b%20c"'),
-             ({"HTTP": f"{url}/302?to=ftp://{w.plain}/"}, "critical", "ftp"),
+             ({"HTTP": f"{url}/302?to=ftp://{w.plain}/"}, "critical", "ftp|URL scheme"),
              ({"HTTP": f"http://u:p@{w.plain}/hops/1"}, "passing", "Basic dTpw"),
              ({**secret, "HTTP": f"{url}/hops/1"}, "passing", '"Authorization": "key"'),
              ({**secret, "HTTP": f"{url}/302?to=http://localhost{w.plain[9:]}/"}, "passing",

@@ -304,8 +304,8 @@ def idle_timers_ignore_wall_clock_steps(d):
         (d.home / "next").rename(d.home / "clock")
 
     library = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
-    if not library or os.environ.get("SANITIZER"):
-        return " # SKIP needs libfaketime, and a build without sanitizers"
+    if not library or os.environ.get("SANITIZER") or "musl" in os.environ.get("CC", ""):
+        return " # SKIP needs libfaketime, and a build for glibc without sanitizers"
     step("+20m")
     d.restart(LD_PRELOAD=library[0], FAKETIME_TIMESTAMP_FILE=str(d.home / "clock"), FAKETIME_NO_CACHE="1",
               FAKETIME_DONT_FAKE_MONOTONIC="1")

@@ -18,7 +18,7 @@ struct http_world {
 	const char *host, *origin, *token, *accept, *body; /* of the next requests; may be NULL */
 	const char *consul_namespace, *consul_partition;   /* the same */
 	unsigned status;      /* of the last answer, and the rest of it; 0: there is none yet */
-	char type[64], headers[2048], text[1 << 16];
+	char type[64], headers[2048], text[1 << 18];
 };
 
 /* Requests come by the unix socket; the token is "secret". */

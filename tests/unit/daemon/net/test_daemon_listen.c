@@ -102,11 +102,14 @@ static void a_taken_port(void **state)
 
 static void a_foreign_address(void **state)
 {
+	char wanted[256];
+
 	(void)state;
+	snprintf(wanted, sizeof wanted,
+		 "-o: network.listen: cannot listen on 192.0.2.77:5484: %s; this host has no such address "
+		 "(ip addr)\n", strerror(EADDRNOTAVAIL));
 	assert_int_equal(open_at("192.0.2.77:5484"), 71);
-	assert_string_equal(kith_report_text(&report),
-			    "-o: network.listen: cannot listen on 192.0.2.77:5484: Cannot assign requested "
-			    "address; this host has no such address (ip addr)\n");
+	assert_string_equal(kith_report_text(&report), wanted);
 }
 
 static void pretending_opens_nothing(void **state)
