@@ -3,6 +3,7 @@
 #
 # foreign.sh [ARCHITECTURE...]: cross-compiles kith and runs it under qemu-user. armhf has 32-bit
 # sizes and times, arm64 an unsigned char, and s390x the other byte order.
+# Runs in the background.
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 : "${tmp:?}" "${jobs:=2}" "${top_builddir:?}"
