@@ -15,7 +15,6 @@ dist_man_MANS += \
 	%D%/kith-fallacies.7 \
 	%D%/kith-filter.7 \
 	%D%/kith-install.7 \
-	%D%/kith-incidents.7 \
 	%D%/kith-intro.7 \
 	%D%/kith-metrics.7 \
 	%D%/kith-operations.7 \
@@ -25,6 +24,7 @@ dist_man_MANS += \
 	%D%/kith-serf.7 \
 	%D%/kith-services.5 \
 	%D%/kith-sim.1 \
+	%D%/kith-threats.7 \
 	%D%/kith-troubleshooting.7 \
 	%D%/kith.1 \
 	%D%/kith.conf.5 \
@@ -35,5 +35,6 @@ dist_man_MANS += \
 # That request must be the first line, or dh_installman does not turn the file into a symbolic link.
 dist_man_MANS += \
 	%D%/links/kith-admit.1 \
+	%D%/links/kith-incidents.7 \
 	%D%/links/kith-authority.7 \
 	%D%/links/kith-key.1

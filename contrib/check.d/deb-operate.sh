@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: ISC
 #
 # Runs a cluster by the manual, on fresh hosts with packages, systemd and ssh. Each operator's step
-# is read from its page: three hosts of commit 30756b4 are upgraded under lookups, a second zone
-# joins, the first host is lost, replaced and removed, and another is retired.
+# is read from its page: three hosts of commit 30756b4 are upgraded under lookups and made ready
+# for production, a second zone joins, the first host is lost, replaced and removed, another is
+# retired, and two more are provisioned.
 #
 # It takes the packages of deb-build.sh if that has run.
 
@@ -12,7 +13,7 @@
 
 release=30756b4
 version=$(sed -n 's/^AC_INIT(.kith., .\(.*\).)$/\1/p' "$top_srcdir/configure.ac")
-addresses='web-1:1 web-2:2 web-3:3 web-4:4 db-1:11 admin:99'
+addresses='web-1:1 web-2:2 web-3:3 web-4:4 web-5:5 web-6:6 db-1:11 admin:99'
 first='web-1 web-2 web-3'
 
 build_release() {
@@ -59,7 +60,7 @@ done >>"$work/fresh/etc/hosts"
 need "a host gets systemd and ssh" prepare fresh '
 	cd /root; echo "APT::Get::Assume-Yes true;" >/etc/apt/apt.conf.d/yes
 	printf "#!/bin/sh\nexit 101\n" >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
-	apt-get install --no-install-recommends systemd openssh-server python3-minimal
+	apt-get install --no-install-recommends systemd openssh-server python3-minimal curl
 	rm /usr/sbin/policy-rc.d
 	apt-get install -d ./old/*.deb; apt-get install -d ./build-deb/*.deb
 	ssh-keygen -qt ed25519 -N "" -f .ssh/id_ed25519; cp .ssh/id_ed25519.pub .ssh/authorized_keys
@@ -72,6 +73,20 @@ for pair in $addresses; do
 	need "${pair%:*} runs sshd" until_true on "${pair%:*}" 'systemctl is-active ssh'
 done
 need "admin installs the command alone" on admin 'apt install ./build-deb/kith_*.deb'
+
+# Every host has the page's firewall rules. This machine's nft loads them into the host's network.
+rules=$(grep 'th dport 5484' "$top_srcdir/man/kith-operations.7")
+load_rules() {
+	printf 'table inet filter {\nchain input {\ntype filter hook input priority 0\n%s\n}\n}\n' "${rules:?}" |
+		nsenter --net="$work/$1.net" nft -f -
+}
+if command -v nft >/dev/null; then
+	for pair in $addresses; do
+		need "${pair%:*} has the firewall rules" load_rules "${pair%:*}"
+	done
+else
+	skip "the hosts have the firewall rules" "nft is missing (Debian: nftables)"
+fi
 
 # ---- three hosts of the earlier release
 
@@ -114,6 +129,24 @@ for host in $first; do
 done
 check "the upgrade starts the renewal timer" on web-2 'systemctl is-active kith-renew.timer'
 
+# ---- the rest of the checklist, and routine work
+
+follow kith-operations.7 RENEWAL
+for host in web-2 web-3; do
+	check "the renewer of $host runs" on "$host" '
+		test -s /var/lib/kith-renew/renewer.authority; systemctl start kith-renew'
+done
+need "a program listens on port 8080 of web-2" on web-2 'systemd-run python3 -c "
+import socket
+server = socket.create_server((\"\", 8080))
+while True: server.accept()[0].close()"'
+follow kith-operations.7 'SERVICES AND DNS'
+follow kith-operations.7 MONITORING
+check "another host gets no metrics without the token" on admin '
+	test "$(curl -so /dev/null -w "%{http_code}" http://192.0.2.2:5485/metrics)" = 401'
+follow kith-operations.7 'MAINTENANCE OF A HOST'
+follow kith-operations.7 'REHEARSING A FAULT'
+
 # ---- a second zone
 
 install_on db-1
@@ -142,6 +175,15 @@ for host in web-2 web-3 web-4 db-1; do
 done
 follow kith-operations.7 'RETIRING A HOST'
 follow kith-operations.7 BACKUPS
+
+# ---- provisioning, twice, because a tool repeats its steps
+
+install_on web-5
+install_on web-6
+follow kith-operations.7 PROVISIONING
+follow kith-operations.7 PROVISIONING
+check "both hosts are members" on web-2 'kith wait "member web-5 alive"; kith wait "member web-6 alive"'
+check "web-5 was admitted once" on admin 'test "$(kith issued | grep -c web-5)" = 1'
 
 [ "$tap_failed" -eq 0 ] || diag "$(on web-2 'kith status; journalctl -u kithd -n 40' 2>&1)"
 done_testing

@@ -54,7 +54,8 @@ def until(command):
 
 # The state at the top of a page; the default is CLUSTER.
 SETUP = {
-    "README.md": [],
+    "README.md": CLUSTER + member("web-3", "b") + WEB
+    + [("web-3", "systemctl kill -s KILL kithd"), ("web-1", "kith wait 'member web-3 failed'")],
     "kith-admission.7": CLUSTER + ADMIN,
     "kith-api.7": [("web-1", "printf '[http]\\nlisten = 127.0.0.1\\n' >/etc/kith/kith.conf")] + CLUSTER,
     "kith-dns.7": CLUSTER + WEB,
@@ -62,12 +63,11 @@ SETUP = {
     "kith-failover.7": [("web-1", "printf '[failover.payments]\\ntry = pay\\n' >/etc/kith/kith.conf")]
     + CLUSTER,
     "kith-filter.7": CLUSTER + member("db-3", "a") + WEB + WEB_2,
-    "kith-incidents.7": CLUSTER + WEB,
-    "kith-intro.7": CLUSTER + WEBD + [("web-1", "./webd &")] + until(": </dev/tcp/127.0.0.1/8080"),
     "kith-quickstart.7": [],
     "kith-scenario.5": [],
     "kith-serf.7": [],
     "kith-sim.1": [],
+    "kith-troubleshooting.7": CLUSTER + WEB,
     "kith.1": CLUSTER + member("db-1", "b") + member("db-3", "b") + WEBD + WEB_2,
     "kithd.8": [],
 }
@@ -84,6 +84,8 @@ QUOTED_SETUP = {
 BEFORE = {
     "kith members zone=b state=failed": until("kith rtt db-1 db-3") + CRASH,
     "kith watch members tag:role=db": RECOVER,
+    "kith register ssh": [("b", "python3 -m http.server -b 127.0.0.1 22 &"),
+                          ("b", "until : </dev/tcp/127.0.0.1/22; do sleep 0.1; done")],
     "kith query kernel": until("kith query kernel"),
 }
 SKIP = {
@@ -115,7 +117,7 @@ STATUS = {"kith ping db-3": 1, "kith members state=failed$": 1}
 ENDLESS = "kith watch|kith run|kith stats.*--every|kithd --dev|python3 <<"
 OUTPUT = {
     "kith members$": r"\A.*\nalive +a .*\nalive +b .*\n(?!alive)",
-    "kith why (b|db-3)": "refused",
+    ".*kith why (b|db-3|web-3)": "refused",
     "kith ping db-3": "refused",
     "kith services api": "ejected .*:8081",
     "curl .*/report/": '"reported"',
@@ -124,6 +126,7 @@ OUTPUT = {
     "kith run": "Serving HTTP",
     "kith stats drops": "replay",
     "kithd --dev": "node.started",
+    r"dig .*\+short \S+$": r"\A[0-9.]+\n\Z",
     "dig ": r"SRV\s+1 1 8080 web-1",
     r"curl .*services\?|kith services web --json|python3 <<": "8080",
     "curl .*/metrics": "kith_members",

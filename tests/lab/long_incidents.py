@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""The slow cases of kith-incidents(7): random crashes, time-outs, overflow, and whole rehearsals.
+"""The slow cases of retries, the history and chaos: random crashes, time-outs, overflow, rehearsals.
 
 KITHD_OLD in the environment names an older kithd to run on h4.
 """
