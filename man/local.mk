@@ -35,6 +35,6 @@ dist_man_MANS += \
 # That request must be the first line, or dh_installman does not turn the file into a symbolic link.
 dist_man_MANS += \
 	%D%/links/kith-admit.1 \
-	%D%/links/kith-incidents.7 \
 	%D%/links/kith-authority.7 \
+	%D%/links/kith-incidents.7 \
 	%D%/links/kith-key.1
