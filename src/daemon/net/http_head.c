@@ -92,8 +92,8 @@ enum MHD_Result kith_httpd_check_head(struct MHD_Connection *mhd, const char *ve
 
 void kith_httpd_hide_arguments(const char *target)
 {
-	char *mark = strchr(target, '?');
+	char *mark = MHD_VERSION < 0x00097400 ? strchr(target, '?') : NULL;
 
-	if (MHD_VERSION < 0x00097400 && mark != NULL)
+	if (mark != NULL)
 		mark[1] = '\0';
 }
