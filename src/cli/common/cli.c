@@ -111,7 +111,7 @@ void kith_cli_report(struct kith_cli *c)
 	if (c->failure.outcome != NULL && strcmp(c->failure.outcome, "not_sent") == 0)
 		fputs("      the request was not sent\n", c->err);
 	if (c->failure.outcome != NULL && strcmp(c->failure.outcome, "unknown") == 0)
-		fputs("      the outcome is unknown: the change may have been made; see kith-incidents(7)\n", c->err);
+		fputs("      the outcome is unknown: the change may have been made; see kith-api(7)\n", c->err);
 }
 
 void kith_cli_say(struct kith_cli *c, const char *format, ...)
