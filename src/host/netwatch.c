@@ -11,7 +11,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { READS_MAX = 256 }; /* netlink messages in one turn of the loop */
+enum {
+	READS_MAX = 256, /* netlink messages in one turn of the loop */
+	WAITS_MAX = 4	 /* on a host whose interfaces never rest */
+};
 
 /* The delay also joins the steps of one change: delete an address, add one, add a route. */
 static const kith_us delay_us = 250 * KITH_MS, poll_us = KITH_SECOND;
@@ -24,6 +27,8 @@ struct kith_netwatch {
 	struct kith_addr last_source; /* of the route to the last connected peer */
 	int netlink_fd;		      /* -1: not available */
 	kith_us due;		      /* the next choice */
+	kith_us settled;	      /* delay_us after the last netlink message */
+	unsigned waits;		      /* choices in a row that were put off */
 	kith_readdressed_f on_change;
 	void *ctx;
 };
@@ -34,20 +39,41 @@ static void schedule(struct kith_netwatch *w, kith_us after)
 		w->due = kith_clock_now() + after;
 }
 
-void kith_netwatch_choose(struct kith_netwatch *w)
+/* A choice that an earlier event scheduled can fall between two steps of a change, and would then
+ * advertise another card. Call this after reading the routes, so that it sees every step before. */
+static bool put_off(struct kith_netwatch *w)
+{
+	kith_netwatch_read(w);
+	if (w->settled <= kith_clock_now() || w->waits == WAITS_MAX)
+		return false;
+	w->waits++;
+	w->due = w->settled;
+	return true;
+}
+
+static void choose(struct kith_netwatch *w, bool may_wait)
 {
 	struct kith_advertised next = w->own;
+	bool is_same;
 
 	w->inputs.seeds = kith_seeder_addrs(w->seeder, &w->inputs.seed_count);
 	if (!kith_advertise(&next, &w->inputs) || w->netlink_fd < 0)
 		schedule(w, poll_us);
-	if (kith_addrs_eq(next.addrs, next.count, w->own.addrs, w->own.count) ||
-	    kith_node_advertise(w->node, kith_clock_now(), next.addrs, next.count) != 0)
+	is_same = kith_addrs_eq(next.addrs, next.count, w->own.addrs, w->own.count);
+	if (!is_same && may_wait && w->netlink_fd >= 0 && put_off(w))
+		return;
+	w->waits = 0;
+	if (is_same || kith_node_advertise(w->node, kith_clock_now(), next.addrs, next.count) != 0)
 		return;
 	if (w->on_change != NULL)
 		w->on_change(w->ctx, &next, &w->own.addrs[0]);
 	w->own = next;
 	kith_seeder_retry(w->seeder);
+}
+
+void kith_netwatch_choose(struct kith_netwatch *w)
+{
+	choose(w, false);
 }
 
 void kith_netwatch_tick(struct kith_netwatch *w)
@@ -57,7 +83,7 @@ void kith_netwatch_tick(struct kith_netwatch *w)
 	if (w->due > kith_clock_now())
 		return;
 	w->due = KITH_NEVER;
-	kith_netwatch_choose(w);
+	choose(w, true);
 }
 
 kith_us kith_netwatch_deadline(const struct kith_netwatch *w)
@@ -75,9 +101,11 @@ void kith_netwatch_read(struct kith_netwatch *w)
 {
 	char byte;
 
-	for (int i = 0; i < READS_MAX; i++)
+	for (int i = 0; i < READS_MAX; i++) {
 		if (recv(w->netlink_fd, &byte, sizeof byte, 0) < 0 && errno != ENOBUFS)
 			break;
+		w->settled = kith_clock_now() + delay_us;
+	}
 	kith_netwatch_touch(w);
 }
 

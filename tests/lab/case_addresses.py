@@ -2,8 +2,12 @@
 # SPDX-License-Identifier: ISC
 """A host advertises only addresses that its peers can reach."""
 
+import time
+
 from datacenter import add_other_cards, advertised, ip, kith, plug, problems, start, unplug
 from lab import BOUND_S, KITH, check, run, say, scene, wait_for
+
+SETTLE_S = 0.25  # delay_us in host/netwatch.c
 
 
 def wait_right(viewer, host, claim):
@@ -46,6 +50,24 @@ def two_cards(lab):
     start(second)
     wait_right(second, first, "a host without seeds advertises the card that leads to its member")
     wait_right(first, second, "the member advertises the card that leads to its seed")
+
+
+def a_change_in_two_steps(lab):
+    """The choice that an earlier change scheduled is due just when the host's address is deleted."""
+    host, seed = lab.hosts
+    lab.admit([host])
+    add_other_cards(host)
+    start(host, "-o", f"cluster.seed={seed.seed()}")
+    wait_right(host, host, "the card that leads to the seed is advertised")
+    ip(host, "route add 198.51.100.0/24 dev out0")
+    advertised(host, host)
+    host.pause()
+    time.sleep(SETTLE_S)
+    unplug(host)
+    since = time.monotonic()
+    host.resume()
+    wait_for(lambda: "192.168.0.1:5484" in advertised(host, host), BOUND_S, "another card takes over")
+    check("but the next step had time to add an address", time.monotonic() - since >= SETTLE_S)
 
 
 def ipv6_states(lab):
@@ -101,5 +123,6 @@ def behind_nat(lab):
 
 run(scene([late_and_changing_network], hosts=3, cluster=False),
     *(scene([two_cards], hosts=2, cluster=False, families=families) for families in ("4", "6", "46")),
+    scene([a_change_in_two_steps], hosts=2, cluster=False, families="4"),
     scene([ipv6_states], hosts=2, cluster=False, families="4"),
     scene([behind_nat], hosts=2, cluster=False, families="4", conf="[timing]\nprofile = local\n"))
