@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""The procedures of kith-admit(1), kith-key(1) and kith-authority(7), each in a cluster that has a
-renewer, a delegate, a ticket and a host that is off. No procedure may cost a host that it did not name."""
+"""The procedures of kith-admission(7), each in a cluster that has a renewer, a delegate, a ticket
+and a host that is off. No procedure may cost a host that it did not name."""
 
 import os
 import re
@@ -114,7 +114,7 @@ def changing_hosts():
     c.kith("revoke", "mute", *ROOT)
     check("a lost host is revoked", mute.process.wait(30) == 78)
     c.kith("forget", "off", "--everywhere")
-    c.is_whole("the procedures of kith-admit(1)")
+    c.is_whole("the procedures of kith-admission(7)")
 
 
 def keys():

@@ -8,7 +8,7 @@ import subprocess
 
 from lab import BOUND_S, BUILD, KITH, becomes_true, check, run, scene, wait_for
 
-SETTLED_MS = 5000  # see NAMES in kith-admit(1)
+SETTLED_MS = 5000  # see NAMES in kith-admission(7)
 
 
 def until(condition):

@@ -255,7 +255,7 @@ static void bad_news_goes_first_after_a_crash(void **state)
 	cluster_free(&c);
 }
 
-/* kith-services(5) quotes the result of KITH_RUNS=50. */
+/* Prints the delays; KITH_RUNS sets the number of runs. */
 static void delay_behind_a_deployment(void **state)
 {
 	static const char *const names[] = {"failed check", "drain", "drain of the host"};
