@@ -38,11 +38,6 @@ bool kith_glob_matches(struct kith_bytes glob, struct kith_bytes text)
 	return matches(glob, text, false);
 }
 
-bool kith_glob_covers(struct kith_bytes wide, struct kith_bytes narrow)
-{
-	return matches(wide, narrow, true);
-}
-
 /* The next of the list; false at its end. */
 static bool next_glob(const char **globs, struct kith_bytes *glob)
 {

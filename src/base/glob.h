@@ -8,10 +8,9 @@
 
 /* `*` is any text, `?` any one character (byte); all else itself. */
 bool kith_glob_matches(struct kith_bytes glob, struct kith_bytes text);
-/* Whether whatever `narrow` matches is matched by `wide`: both are patterns. Never wrongly true; wrongly
- * false only where `wide` needs several of its stars for one of `narrow`. */
-bool kith_glob_covers(struct kith_bytes wide, struct kith_bytes narrow);
-/* The same of lists of patterns, parted by one blank each: each of `narrow` by one of `wide`. */
+/* Whether each pattern of `narrow` matches only what one pattern of `wide` matches. Both are lists, parted
+ * by one blank each. Never wrongly true; wrongly false only where a pattern of `wide` needs several of
+ * its stars for one of `narrow`. */
 bool kith_globs_cover(const char *wide, const char *narrow);
 /* Whether one of the list matches. */
 bool kith_globs_match(const char *globs, struct kith_bytes text);

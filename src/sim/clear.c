@@ -15,11 +15,6 @@ void clear_set(bool clear)
 	is_clear = clear;
 }
 
-bool clear_is_on(void)
-{
-	return is_clear;
-}
-
 /* --- one fast mixing function under all of them ------------------------------------------------- */
 
 struct mix {

@@ -18,6 +18,5 @@
 
 /* From now on, for all nodes of this process; before the first one is made. At the start: real. */
 void clear_set(bool clear);
-bool clear_is_on(void);
 
 #endif

@@ -112,11 +112,6 @@ void kith_log_set(struct kith_log *log, enum kith_log_level level, enum kith_log
 	log->format = choose(log->fd, format);
 }
 
-enum kith_log_level kith_log_level_of(const struct kith_log *log)
-{
-	return log->level;
-}
-
 void kith_log_verbose(struct kith_log *log, bool on)
 {
 	log->verbose = on;

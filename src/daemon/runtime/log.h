@@ -70,7 +70,6 @@ void kith_log_sink(struct kith_log *log, kith_log_sink_f sink, void *ctx);
 /* While on, the sink also gets the lines below the configured level. */
 void kith_log_sink_debug(struct kith_log *log, bool on);
 void kith_log_set(struct kith_log *log, enum kith_log_level level, enum kith_log_format format);
-enum kith_log_level kith_log_level_of(const struct kith_log *log);
 /* Debug lines too, until this returns to `false`, whatever the level. */
 void kith_log_verbose(struct kith_log *log, bool on);
 /* Whether lines of `level` are written now: to spare making them. */

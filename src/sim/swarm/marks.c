@@ -109,11 +109,6 @@ void marks_fault(struct marks *m, enum swarm_fault f, uint64_t times)
 	m->hits[FAULTS + f] += times;
 }
 
-uint32_t marks_count(void)
-{
-	return ALL;
-}
-
 const char *marks_name(uint32_t i, char *buf, size_t size)
 {
 	size_t t;

@@ -32,8 +32,6 @@ void marks_stats(struct marks *m, const struct kith_stats *s);
 void marks_event(struct marks *m, const struct kith_event *e);
 void marks_why(struct marks *m, const struct kith_why *w);
 void marks_fault(struct marks *m, enum swarm_fault f, uint64_t times);
-/* How many marks there are. */
-uint32_t marks_count(void);
 /* The name of the i-th, "event.joined". */
 const char *marks_name(uint32_t i, char *buf, size_t size);
 /* One line: "reached 140 of 152, never: event.seed, ...". */

@@ -165,15 +165,6 @@ void cluster_record(struct cluster *c, bool on)
 	c->recording = on;
 }
 
-void cluster_packets_drop(struct cluster *c)
-{
-	size_t i;
-
-	for (i = 0; i < c->packet_count; i++)
-		free(c->packets[i].bytes);
-	c->packet_count = 0;
-}
-
 void cluster_inject(struct cluster *c, const struct kith_addr *from, uint32_t to,
 		    const uint8_t *buf, size_t len)
 {

@@ -38,7 +38,6 @@ void cluster_heal(struct cluster *c); /* partition, cuts and cut-off hosts are a
 /* --- packets and strangers -------------------------------------------------------------------- */
 
 void cluster_record(struct cluster *c, bool on); /* all that is sent, from now on */
-void cluster_packets_drop(struct cluster *c);
 /* Puts a recorded datagram in front of node `to` again. */
 void cluster_replay(struct cluster *c, const struct cluster_packet *p, uint32_t to);
 /* Any datagram with any source. */
