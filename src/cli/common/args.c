@@ -2,6 +2,7 @@
 #include "cli/common/args.h"
 
 #include "base/check.h"
+#include "files/suggest.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -69,16 +70,10 @@ static const struct kith_flag *table_find(const struct table *t, int got)
 static const char *nearest(const struct table *t, const char *word)
 {
 	const char *best = NULL;
-	unsigned best_distance = 3;
+	size_t distance = 0;
 
-	for (unsigned i = 0; i < t->count; i++) {
-		unsigned distance = kith_word_distance(word, t->flags[i]->name);
-
-		if (distance < best_distance) {
-			best = t->flags[i]->name;
-			best_distance = distance;
-		}
-	}
+	for (unsigned i = 0; i < t->count; i++)
+		best = kith_suggest(word, t->flags[i]->name, best, &distance);
 	return best;
 }
 
@@ -260,33 +255,4 @@ bool kith_number_parse(const char *text, unsigned long min, unsigned long max, u
 		return false;
 	*out = (unsigned long)n;
 	return true;
-}
-
-/* Damerau's distance with adjacent transpositions; longer words than 31 are far from all. */
-unsigned kith_word_distance(const char *a, const char *b)
-{
-	size_t na = strlen(a), nb = strlen(b);
-	unsigned d[32][32];
-
-	if (na > 31 || nb > 31)
-		return 99;
-	for (size_t i = 0; i <= na; i++)
-		for (size_t j = 0; j <= nb; j++) {
-			unsigned best;
-
-			if (i == 0 || j == 0) {
-				d[i][j] = (unsigned)(i + j);
-				continue;
-			}
-			best = d[i - 1][j - 1] + (a[i - 1] != b[j - 1]);
-			if (d[i - 1][j] + 1 < best)
-				best = d[i - 1][j] + 1;
-			if (d[i][j - 1] + 1 < best)
-				best = d[i][j - 1] + 1;
-			if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] &&
-			    d[i - 2][j - 2] + 1 < best)
-				best = d[i - 2][j - 2] + 1;
-			d[i][j] = best;
-		}
-	return d[na][nb];
 }

@@ -49,7 +49,5 @@ const char *kith_args_next(const struct kith_args *a, const char *name, unsigned
 bool kith_number_parse(const char *text, unsigned long min, unsigned long max,
 		       unsigned long *out);
 bool kith_number_parse_u64(const char *text, uint64_t min, uint64_t max, uint64_t *out);
-/* How many single-letter mistakes turn one word into the other. */
-unsigned kith_word_distance(const char *a, const char *b);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/verbs/verb.h"
+#include "files/suggest.h"
 
 #include <string.h>
 
@@ -28,18 +29,13 @@ static const struct kith_verb *from_elsewhere(const struct kith_verb *const *ver
 
 const struct kith_verb *kith_verb_guess(const struct kith_verb *const *verbs, const char *name)
 {
-	const struct kith_verb *best = from_elsewhere(verbs, name);
-	unsigned best_distance = best != NULL ? 0 : 3;
+	const struct kith_verb *known = from_elsewhere(verbs, name);
+	const char *best = NULL;
+	size_t distance = 0;
 
-	for (size_t i = 0; verbs[i] != NULL; i++) {
-		const struct kith_verb *v = verbs[i];
-		unsigned distance = kith_word_distance(name, v->name);
-
-		/* Two letters wrong in a word of three is another word. */
-		if (distance < best_distance && distance < strlen(v->name) / 2) {
-			best = v;
-			best_distance = distance;
-		}
-	}
-	return best;
+	if (known != NULL)
+		return known;
+	for (size_t i = 0; verbs[i] != NULL; i++)
+		best = kith_suggest(name, verbs[i]->name, best, &distance);
+	return best != NULL ? kith_verb_find(verbs, best) : NULL;
 }

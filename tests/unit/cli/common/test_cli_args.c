@@ -187,18 +187,6 @@ static void numbers(void **state)
 	assert_int_equal(n, 400);
 }
 
-static void distances(void **state)
-{
-	(void)state;
-	assert_int_equal(kith_word_distance("members", "members"), 0);
-	assert_int_equal(kith_word_distance("mebmers", "members"), 1); /* two letters changed places */
-	assert_int_equal(kith_word_distance("member", "members"), 1);
-	assert_int_equal(kith_word_distance("memxers", "members"), 1);
-	assert_int_equal(kith_word_distance("", "abc"), 3);
-	assert_int_equal(kith_word_distance("join", "leave"), 5);
-	assert_int_equal(kith_word_distance("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", "a"), 99);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -212,7 +200,6 @@ int main(void)
 		cmocka_unit_test(too_many_flags),
 		cmocka_unit_test(durations),
 		cmocka_unit_test(numbers),
-		cmocka_unit_test(distances),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
