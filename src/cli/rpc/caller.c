@@ -142,6 +142,7 @@ static enum kith_exit unreachable(struct kith_caller *k)
 				     "this command needs the kithd of any member\n"
 				     "on a member, start it with: systemctl start kithd\n"
 				     "on a workstation, forward a member's socket:\n"
+				     "  rm -f $HOME/kithd.sock\n"
 				     "  ssh -fNL $HOME/kithd.sock:/run/kith/kithd.sock root@MEMBER\n"
 				     "  export KITH_SOCKET=$HOME/kithd.sock",
 				     "cannot reach kithd at %s: %s", socket, reason);
