@@ -105,7 +105,7 @@ enum kith_out_kind {
 	X(RELEASED, released, "the quarantine ended: status changes are reported again") \
 	X(REVOKED, revoked, "an authority revoked the member; if it is the local node, stop the node") \
 	X(REAPED, reaped, "a failed or left member was forgotten, after a timeout or on request") \
-	X(SEED, seed, "an attempt to join through a seed ended; error holds the result") \
+	X(SEED, seed, "an attempt to join through a seed ended; result says how") \
 	X(STARTED, started, "the local node signed its first record") \
 	X(LEAVE_DONE, leave_done, "three members confirmed the leave, or it timed out") \
 	X(ISOLATED, isolated, "more than a third of the members failed: this node may be cut off") \
@@ -359,7 +359,7 @@ KITH_API KITH_MUST_USE int kith_node_release(struct kith_node *n, kith_us now,
  * KITH_ESTATE: the member has a newer one, or this node has not started, or has left; KITH_ECERT;
  * KITH_EEXPIRED; KITH_EREVOKED; KITH_EFULL: with the member's tags it fills more than a packet, so install
  * it there; KITH_ESCOPE: it is outside its issuer's scope, or that issuer may not replace the member's
- * certificate (kith-authority(7), REPLACING A CERTIFICATE); KITH_ENOMEM. */
+ * certificate (kith-admission(7), REPLACING A CERTIFICATE); KITH_ENOMEM. */
 KITH_API KITH_MUST_USE int kith_node_renew(struct kith_node *n, kith_us now, struct kith_bytes certificate);
 /* Reports that the node's current certificate will survive a restart. Call it after kith_node_new(), and
  * after each KITH_EVENT_RENEWED once the certificate is on disk. The member record then confirms it. */
@@ -590,7 +590,7 @@ KITH_API const char *kith_event_name(enum kith_event_kind k);
 KITH_API const char *kith_addr_text(const struct kith_addr *a, char *buf, size_t size);
 KITH_API KITH_MUST_USE int kith_addr_parse(const char *text, uint16_t default_port,
 					   struct kith_addr *a);
-/* The library's version, "0.1.0". */
+/* The library's version, such as "1.0.0". */
 KITH_API const char *kith_version(void);
 
 #ifdef __cplusplus
