@@ -274,6 +274,7 @@ def unsupported_fields_are_reported(w):
     assert w.notes() == []
     w.put("/v1/agent/check/register", {"Name": "disk", "TTL": "1h", "Colour": "red"})
     assert w.notes() == ["unsupported fields of this host's checks are ignored: Colour"]
+    assert w.kithd.kith("check", "disk", "pass").startswith("disk is passing")
     w.put("/v1/agent/check/deregister/disk", None)
     w.kith("deregister", "mesh")
 

@@ -118,6 +118,7 @@ static enum kith_exit report(struct kith_cli *c, const char *id, const char *hea
 	struct kith_reply r;
 	struct kith_ask q;
 	enum kith_exit got;
+	const char *name;
 
 	kith_reply_init(&r);
 	kith_ask_init(&q);
@@ -126,12 +127,13 @@ static enum kith_exit report(struct kith_cli *c, const char *id, const char *hea
 	if (note != NULL)
 		kith_write_key_text(&q.w, "note", note);
 	got = kith_ask(&q, c, "kith.check", &r);
-	if (got == KITH_EXIT_YES && c->json)
+	if (got == KITH_EXIT_YES && c->json) {
 		got = kith_answer_value(c, r.root);
-	else if (got == KITH_EXIT_YES)
-		kith_cli_say(c, "%s is %s",
-			     kith_clean(kith_reply_text(&r, r.root, "checked.service", id), service,
-					sizeof(service)), health);
+	} else if (got == KITH_EXIT_YES) {
+		name = kith_reply_text(&r, r.root, "checked.service", ""); /* a host's check has none */
+		kith_cli_say(c, "%s is %s", kith_clean(*name != '\0' ? name : id, service, sizeof(service)),
+			     health);
+	}
 	kith_change_warn(c, &r);
 	kith_reply_fini(&r);
 	return got;
