@@ -91,7 +91,7 @@ static bool has_expired(const char *state)
 		kith_report_clear(&ignored);
 		kith_idfile_wipe(&f);
 	}
-	return not_after != 0 && not_after < time(NULL);
+	return not_after != 0 && (int64_t)not_after < (int64_t)time(NULL);
 }
 
 /* A socket outside the usual places may lie in the state directory itself. */
