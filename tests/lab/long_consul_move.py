@@ -70,6 +70,21 @@ CONTAINER = """
     shift
     exec "$@"
     """
+# Consul answers a query after the rules are loaded, so the kernel sees that flow from the wrong end.
+IN_FLIGHT = """
+import socket, subprocess
+consul, kithd, client = (socket.socket(type=socket.SOCK_DGRAM) for _ in range(3))
+consul.bind(("127.0.0.1", 8600))
+kithd.bind(("127.0.0.1", 5486))
+client.connect(("127.0.0.1", 8600))
+client.send(b"first")
+subprocess.run(["nft", "-f", "rules.nft"], check=True)
+for server, query in (consul, b"first"), (kithd, b"second"):
+    server.settimeout(10)
+    server.sendto(*server.recvfrom(9))
+    assert client.recv(9) == query
+    client.send(b"second")
+"""
 # With glibc's default of two attempts, a short gap could go unnoticed.
 RESOLV_CONF = f"nameserver {BRIDGE}\nsearch example.test service.consul\noptions ndots:5 attempts:1\n"
 terminal.STAND_INS["pg_isready"] = "! test -e /lab/db-is-down"
@@ -272,9 +287,16 @@ def lose_the_rules(site):
              60, "after the drains and without the rules, every client counts failures")
 
 
+def switch_during_a_query(host):
+    host.write("./rules.nft", section("4")[1]["/etc/kith/consul.nft"])
+    check("a socket that waits for Consul's answer moves to kithd with its next query",
+          host.succeeds(shlex.join([sys.executable, "-c", IN_FLIGHT])))
+
+
 def move(lab):
     with contextlib.ExitStack() as stack:
         site = Site(lab, stack)
+        switch_during_a_query(site.name_server)
         site.start_consul()
         site.start_clients()
         site.judge("before the move")
