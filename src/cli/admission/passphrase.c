@@ -132,7 +132,7 @@ static enum kith_exit judge(struct kith_cli *c, int error, const char *path)
 				     "%s: its sealed-seed is damaged", path);
 	return kith_cli_fail(c, KITH_EXIT_CONFIG, "passphrase",
 			     "a lost passphrase cannot be recovered; see LOSING THE AUTHORITY in "
-			     "kith-key(1)",
+			     "kith-admission(7)",
 			     "%s: wrong passphrase", path);
 }
 

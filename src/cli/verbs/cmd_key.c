@@ -402,7 +402,7 @@ const struct kith_verb kith_verb_key = {
 		"  kith key drop OLD          stop accepting the old key; list shows its name\n"
 		"Each step takes effect at once. kithd never transmits a key: copy FILE with ssh\n"
 		"(- is standard input).\n"
-		"passphrase changes the passphrase of an authority file. See kith-key(1).",
+		"passphrase changes the passphrase of an authority file. See kith-admission(7).",
 	.flags = kith_key_flags,
 	.operands_min = 1,
 	.operands_max = 2,

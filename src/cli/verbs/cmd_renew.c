@@ -414,12 +414,12 @@ static enum kith_exit judge_result(struct run *r)
 	kith_hex_write(r->chain->principal.b, sizeof(r->chain->principal.b), parent);
 	if (r->is_auto && kith_reply_bool(kith_vouch_find(&r->authorities, parent), "retired", true))
 		return kith_cli_fail(r->c, KITH_EXIT_CONFIG, "outside_scope",
-				     "replace it with a new renewer; see kith-key(1)",
+				     "replace it with a new renewer; see kith-admission(7)",
 				     "kithd no longer trusts this renewer's parent, authority %s", parent);
 	if (r->stuck > 0)
 		return kith_cli_fail(
 			r->c, KITH_EXIT_CONFIG, "outside_scope",
-			"replace it with a new renewer; see kith-key(1)",
+			"replace it with a new renewer; see kith-admission(7)",
 			"%zu certificates cannot be extended: this authority's delegation ends on "
 			"%s",
 			r->stuck, kith_admit_date(kith_vouch_own_scope(&r->authority).until, date));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Decides which of several members holds their name; see NAMES in kith-admit(1). */
+/* Decides which of several members holds their name; see NAMES in kith-admission(7). */
 #include "base/time.h"
 #include "query/services/directory_in.h"
 

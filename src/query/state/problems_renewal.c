@@ -76,12 +76,12 @@ static void uncovered_members(struct kith_condition *s, kith_problem_f fn, void 
 		kith_text_str(&t, " more");
 	}
 	fn(s,
-	   &(struct kith_problem){
-		   .code = "renewer_missing",
-		   .message = message,
-		   .hint = "install a renewer of the authority that admitted it; see kith-key(1)",
-		   .since = KITH_NEVER,
-		   .is_note = true},
+	   &(struct kith_problem){.code = "renewer_missing",
+				  .message = message,
+				  .hint = "install a renewer of the authority that admitted it; "
+					  "see kith-admission(7)",
+				  .since = KITH_NEVER,
+				  .is_note = true},
 	   ctx);
 }
 

@@ -21,7 +21,7 @@ static void stop(struct kith_request *r)
 
 static void change_key(struct kith_request *r)
 {
-	kith_serf_refuse(r, "cluster keys cannot be changed over RPC; see kith-key(1)");
+	kith_serf_refuse(r, "cluster keys cannot be changed over RPC; see kith-admission(7)");
 }
 
 static void tags(struct kith_request *r)

@@ -165,9 +165,9 @@ static void what_is_not_offered_is_refused_with_its_whole_body(void **state)
 	static const struct {
 		const char *command, *request, *error, *body;
 	} rows[] = {
-		{"install-key", "{'Key':'aa'}", "cluster keys cannot be changed over RPC; see kith-key(1)", keys},
-		{"use-key", "{'Key':'aa'}", "cluster keys cannot be changed over RPC; see kith-key(1)", keys},
-		{"remove-key", "{}", "cluster keys cannot be changed over RPC; see kith-key(1)", keys},
+		{"install-key", "{'Key':'aa'}", "cluster keys cannot be changed over RPC; see kith-admission(7)", keys},
+		{"use-key", "{'Key':'aa'}", "cluster keys cannot be changed over RPC; see kith-admission(7)", keys},
+		{"remove-key", "{}", "cluster keys cannot be changed over RPC; see kith-admission(7)", keys},
 		{"list-keys", NULL, "this host has not started yet, or is stopping", keys},
 		{"event", "{'Name':'x','Payload':null,'Coalesce':true}", "events and queries over TCP need an RPC key: set rpc.auth-key-file, or http.local-changes = yes", ""},
 		{"query", "{'Name':'x','RequestAck':true,'RelayFactor':0,'Timeout':0}", "events and queries over TCP need an RPC key: set rpc.auth-key-file, or http.local-changes = yes", ""},
