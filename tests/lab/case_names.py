@@ -9,6 +9,7 @@ import subprocess
 from lab import BOUND_S, BUILD, KITH, becomes_true, check, run, scene, wait_for
 
 SETTLED_MS = 5000  # see NAMES in kith-admission(7)
+EXIT_CONFIG = 78
 
 
 def until(condition):
@@ -122,6 +123,7 @@ def authority_and_ticket(lab):
     check("revoking an id expels that member, not the one named like it",
           (viewer.kith("why", holder.id)["verdict"], member(viewer, late.id)["state"])
           == ("revoked", "alive"))
+    check("the revoked host stops", holder.end() == EXIT_CONFIG)
 
 
 def two_of_one_ticket(lab):
