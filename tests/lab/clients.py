@@ -136,6 +136,7 @@ class Getent(Client):
 class HAProxy(Client):
     program = package = "haproxy"
     keeps = True
+    UNRESOLVED = 0x20  # in srv_admin_state
 
     def start(self):
         self.run("haproxy", "-f", self.write("conf", f"""
@@ -159,7 +160,8 @@ frontend in
             s.connect(self.path("socket"))
             s.sendall(b"show servers state web\n")
             rows = [row.split() for row in s.makefile().read().splitlines()[2:] if row]
-        return {row[4]: int(row[7]) for row in rows if row[4] != "-"}
+        # HAProxy 2.2 keeps the address of a server that DNS no longer names.
+        return {row[4]: int(row[7]) for row in rows if row[4] != "-" and not int(row[6]) & self.UNRESOLVED}
 
 
 class Prometheus(Client):
