@@ -59,7 +59,7 @@ static void on_connection(struct kith_poll_source *listener, uint32_t events)
 
 bool kith_agent_transport_start(struct kith_agent *a)
 {
-	a->udp = kith_udp_new(a->node, &a->listens, NULL, NULL);
+	a->udp = kith_udp_new(a->node, &a->listens, a->netwatch, NULL, NULL);
 	a->tcp = kith_tcp_new(&(struct kith_tcp_loop){
 		.node = a->node,
 		.netwatch = a->netwatch,

@@ -29,9 +29,19 @@ struct kith_netwatch {
 	kith_us due;		      /* the next choice */
 	kith_us settled;	      /* delay_us after the last netlink message */
 	unsigned waits;		      /* choices in a row that were put off */
+	unsigned revision;	      /* see kith_netwatch_revision() */
 	kith_readdressed_f on_change;
 	void *ctx;
 };
+
+/* No member knows this host's present address, so the host can still take it back unseen. */
+static bool is_unknown(const struct kith_netwatch *w)
+{
+	struct kith_view view;
+
+	kith_node_view(w->node, &view);
+	return view.started && (view.alive <= 1 || view.synced == KITH_NEVER);
+}
 
 static void schedule(struct kith_netwatch *w, kith_us after)
 {
@@ -68,6 +78,7 @@ static void choose(struct kith_netwatch *w, bool may_wait)
 	if (w->on_change != NULL)
 		w->on_change(w->ctx, &next, &w->own.addrs[0]);
 	w->own = next;
+	w->revision += is_unknown(w);
 	kith_seeder_retry(w->seeder);
 }
 
@@ -105,8 +116,8 @@ void kith_netwatch_read(struct kith_netwatch *w)
 		if (recv(w->netlink_fd, &byte, sizeof byte, 0) < 0 && errno != ENOBUFS)
 			break;
 		w->settled = kith_clock_now() + delay_us;
+		kith_netwatch_touch(w);
 	}
-	kith_netwatch_touch(w);
 }
 
 void kith_netwatch_touch(struct kith_netwatch *w)
@@ -124,12 +135,8 @@ void kith_netwatch_event(struct kith_netwatch *w, const struct kith_event *e)
 void kith_netwatch_connected(struct kith_netwatch *w, const struct kith_addr *peer)
 {
 	struct kith_addr source;
-	struct kith_view view;
 
-	if (w == NULL || peer->family == 0 || kith_addr_is_loopback(peer))
-		return;
-	kith_node_view(w->node, &view);
-	if (view.alive > 1 && view.synced != KITH_NEVER)
+	if (w == NULL || peer->family == 0 || kith_addr_is_loopback(peer) || !is_unknown(w))
 		return;
 	source = kith_route_source(peer);
 	if (kith_addr_eq(&source, &w->last_source))
@@ -137,6 +144,23 @@ void kith_netwatch_connected(struct kith_netwatch *w, const struct kith_addr *pe
 	w->last_source = source;
 	w->inputs.caller = *peer;
 	kith_netwatch_choose(w);
+}
+
+void kith_netwatch_sending(struct kith_netwatch *w)
+{
+	if (w->netlink_fd < 0 || !is_unknown(w))
+		return;
+	kith_netwatch_read(w);
+	if (w->due != KITH_NEVER && w->waits == 0) {
+		w->due = KITH_NEVER;
+		choose(w, true);
+	}
+	w->revision += w->waits > 0;
+}
+
+unsigned kith_netwatch_revision(const struct kith_netwatch *w)
+{
+	return w->revision;
 }
 
 static int open_netlink(void)

@@ -36,5 +36,9 @@ void kith_netwatch_event(struct kith_netwatch *w, const struct kith_event *e);
 /* A connection with `peer` is about to carry the member record. A host that knows no live member
  * chooses at once, so that the cluster never learns a provisional address. w may be NULL. */
 void kith_netwatch_connected(struct kith_netwatch *w, const struct kith_addr *peer);
+/* The same before a datagram: such a host makes a pending choice now. */
+void kith_netwatch_sending(struct kith_netwatch *w);
+/* Rises when such a host replaces its address, or is about to. Earlier output names the old one. */
+unsigned kith_netwatch_revision(const struct kith_netwatch *w);
 
 #endif

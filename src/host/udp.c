@@ -24,9 +24,12 @@ struct batch {
 struct kith_udp {
 	struct kith_node *node;
 	const struct kith_listens *listens;
+	struct kith_netwatch *netwatch;
 	kith_udp_filter_f filter;
 	void *ctx;
 	uint64_t dropped;
+	unsigned revision;  /* of the advertised address, at the last flush */
+	bool has_output;    /* since the last flush */
 	struct batch in;    /* used within one read */
 	struct batch out[]; /* one for each socket */
 };
@@ -113,7 +116,12 @@ void kith_udp_send(struct kith_udp *u, const struct kith_addr *to, const uint8_t
 	memcpy(b->data[i], p, len);
 	b->pieces[i].iov_len = len;
 	b->headers[i].msg_hdr.msg_namelen = kith_sockaddr_write(to, &b->addrs[i]);
-	if (b->count == BATCH)
+	if (!u->has_output)
+		kith_netwatch_sending(u->netwatch); /* may call the node, which has lent p */
+	u->has_output = true;
+	if (kith_netwatch_revision(u->netwatch) != u->revision)
+		b->count--;
+	else if (b->count == BATCH)
 		flush(u, socket);
 }
 
@@ -121,6 +129,8 @@ void kith_udp_flush(struct kith_udp *u)
 {
 	for (size_t i = 0; i < u->listens->count; i++)
 		flush(u, i);
+	u->revision = kith_netwatch_revision(u->netwatch);
+	u->has_output = false;
 }
 
 uint64_t kith_udp_dropped(const struct kith_udp *u)
@@ -142,7 +152,7 @@ static void init_batch(struct batch *b)
 }
 
 struct kith_udp *kith_udp_new(struct kith_node *node, const struct kith_listens *listens,
-			      kith_udp_filter_f filter, void *ctx)
+			      struct kith_netwatch *netwatch, kith_udp_filter_f filter, void *ctx)
 {
 	struct kith_udp *u = calloc(1, sizeof *u + listens->count * sizeof u->out[0]);
 
@@ -150,6 +160,7 @@ struct kith_udp *kith_udp_new(struct kith_node *node, const struct kith_listens 
 		return NULL;
 	u->node = node;
 	u->listens = listens;
+	u->netwatch = netwatch;
 	u->filter = filter;
 	u->ctx = ctx;
 	init_batch(&u->in);

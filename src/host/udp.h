@@ -7,6 +7,7 @@
 #ifndef KITH_HOST_UDP_H
 #define KITH_HOST_UDP_H
 
+#include "host/netwatch.h"
 #include "host/sockets.h"
 #include "host/turn.h"
 
@@ -18,11 +19,12 @@ typedef bool (*kith_udp_filter_f)(void *ctx, bool is_outgoing, const struct kith
 
 /* Borrows its arguments; the filter may be NULL. Returns NULL without memory. */
 struct kith_udp *kith_udp_new(struct kith_node *node, const struct kith_listens *listens,
-			      kith_udp_filter_f filter, void *ctx);
+			      struct kith_netwatch *netwatch, kith_udp_filter_f filter, void *ctx);
 void kith_udp_free(struct kith_udp **u);
 /* Reads one of the sockets until it is empty or the turn is spent. */
 void kith_udp_read(struct kith_udp *u, int fd, const struct kith_loop_turn *turn);
-/* Copies a datagram into the batch of the socket that fits `to`. */
+/* Copies a datagram into the batch of the socket that fits `to`. In a turn that replaces a provisional
+ * address (host/netwatch.h) datagrams are dropped, because they may carry the old member record. */
 void kith_udp_send(struct kith_udp *u, const struct kith_addr *to, const uint8_t *p, size_t len);
 void kith_udp_flush(struct kith_udp *u);
 /* Counts the datagrams that had no socket, or that the kernel did not take. */

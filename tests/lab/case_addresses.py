@@ -70,6 +70,25 @@ def a_change_in_two_steps(lab):
     check("but the next step had time to add an address", time.monotonic() - since >= SETTLE_S)
 
 
+def a_join_before_the_next_choice(lab):
+    """The network comes, and the host greets its seed before the delay of the choice is over."""
+    host, seed = lab.hosts
+    lab.admit([seed, host], [seed.seed()])
+    unplug(host)
+    start(host, "-o", "cluster.seed=192.0.2.1")
+    start(seed)
+    for port in (seed, host):  # a connection would correct the address at once
+        ip(port, "rule add ipproto tcp to 10.77.0.0/16 blackhole")
+    host.pause()
+    plug(host)
+    with host.ask("join", seed.seed()) as join:
+        host.resume()
+        wait_right(seed, host, "the seed learns of the host")
+        join.kill()
+    check("and never of its provisional address",
+          f"member.joined node={host.name} addr={host.seed()}" in seed.log_tail(), seed.log_tail())
+
+
 def ipv6_states(lab):
     host, other = lab.hosts
     lab.admit([host])
@@ -124,5 +143,6 @@ def behind_nat(lab):
 run(scene([late_and_changing_network], hosts=3, cluster=False),
     *(scene([two_cards], hosts=2, cluster=False, families=families) for families in ("4", "6", "46")),
     scene([a_change_in_two_steps], hosts=2, cluster=False, families="4"),
+    scene([a_join_before_the_next_choice], hosts=2, cluster=False, families="4"),
     scene([ipv6_states], hosts=2, cluster=False, families="4"),
     scene([behind_nat], hosts=2, cluster=False, families="4", conf="[timing]\nprofile = local\n"))

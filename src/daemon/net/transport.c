@@ -97,7 +97,7 @@ bool kith_transport_start(struct kith_transport *t, struct kith_host *host,
 			  const struct kith_listens *listens)
 {
 	t->host = host;
-	t->udp = kith_udp_new(host->node, listens, inject_fault, host);
+	t->udp = kith_udp_new(host->node, listens, host->netwatch, inject_fault, host);
 	t->tcp = kith_tcp_new(&(struct kith_tcp_loop){
 		.node = host->node,
 		.netwatch = host->netwatch,
