@@ -111,7 +111,8 @@ def failures_before_warning_survive_a_restart(w):
              status = "passing", failures_before_warning = 2, failures_before_critical = 1000 } }""")
     for _ in range(2):
         until(lambda: state() == [(2, "warning")])
-        assert w.kithd.json("/v1/health/service/slow?passing") == [] == w.notes()
+        until(lambda: w.kithd.json("/v1/health/service/slow?passing") == [])  # its record is signed later
+        assert w.notes() == []
         w.kithd.restart()
     w.kith("register", "slow", "--check-tcp=1", "--check-warn-after=3")
     assert state()[0][0] == 3
