@@ -43,11 +43,14 @@ static void failing_checks(struct kith_condition *s, const struct kith_checks *c
 		kith_text_str(&t, note);
 		add_rest(&t, i + 1, count);
 		fn(s,
-		   &(struct kith_problem){.code = "check_failing",
-					  .message = message,
-					  .hint = "kith check shows its target",
-					  .since = c->since,
-					  .is_note = true},
+		   &(struct kith_problem){
+			   .code = "check_failing",
+			   .message = message,
+			   .hint = c->check.kind == KITH_CHECK_TTL
+					   ? "its application must report that it passes"
+					   : "kith check shows its target",
+			   .since = c->since,
+			   .is_note = true},
 		   ctx);
 	}
 }

@@ -381,7 +381,7 @@ static void failing_checks_are_notes_with_their_output(void **state)
 	body = ask("kith.status", "{}");
 	rpc_holds(body, "'state':'alone'");
 	rpc_holds(body, "'message':'the check service:s0 is critical: no disk',"
-			"'hint':'kith check shows its target'");
+			"'hint':'its application must report that it passes'");
 	rpc_holds(body, "'the check service:s3 is critical: no disk; and 2 more'");
 }
 
