@@ -161,7 +161,7 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 			   const struct kith_authority_file *f, const char *path,
 			   const struct kith_admit *m)
 {
-	char start[2 * KITH_PLACE_MAX + 64], word[KITH_SHELL_WORD_MAX];
+	char start[2 * KITH_PLACE_MAX + 64], word[KITH_SHELL_WORD_MAX], issued[KITH_ISSUED_PATH_MAX];
 	struct kith_answer an;
 
 	kith_install_start(in, start, sizeof(start));
@@ -186,6 +186,8 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 	if (!f->is_sealed)
 		kith_cli_say(c, "    it has no passphrase; to set one: kith key passphrase%s",
 			     kith_shell_operand(path, word));
+	if (kith_issued_path(f, issued))
+		kith_cli_say(c, "  %s  lists what it signed; back up both files", issued);
 	kith_cli_say(c, "  %s  this host's identity and keys", in->state_dir);
 	kith_install_say(in, c);
 	for (unsigned i = 0; i < f->seed_count; i++)
