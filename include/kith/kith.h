@@ -464,7 +464,7 @@ enum kith_why_kind {
 #undef X
 	KITH_WHY_KIND_COUNT
 };
-/* Ways that a failed round tried (4-security.md §5.6, `path`). */
+/* Ways that a failed round tried (kith-protocol(7), Suspicion, `path`). */
 enum kith_path {
 	KITH_PATH_DIRECT = 1 << 0,      /* no answer to direct pings */
 	KITH_PATH_NACK_SHIFT = 1,       /* bits 1-2: how many helpers said that it is silent, 0-3 */

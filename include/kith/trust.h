@@ -17,7 +17,7 @@ extern "C" {
 
 struct kith_node;
 
-/* Rights of a certificate (4-security.md §5.3). Bits 6 and 7 are the event rate class. */
+/* Rights of a certificate (kith-protocol(7), CERTIFICATE). Bits 6 and 7 are the event rate class. */
 enum kith_right {
 	KITH_RIGHT_EVENT = 1 << 0,
 	KITH_RIGHT_QUERY = 1 << 1,

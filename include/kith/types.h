@@ -37,7 +37,7 @@ struct kith_addr {
 	uint8_t zero; /* always 0: no padding byte may differ */
 };
 
-/* Member id: BLAKE2b-128 of the identity's public key (4-security.md §5.2). The ring's order. */
+/* Member id: BLAKE2b-128 of the identity's public key (kith-protocol(7)). The ring's order. */
 struct kith_mid {
 	uint8_t b[16];
 };
@@ -112,7 +112,7 @@ struct kith_alloc {
 	void *ctx; /* borrowed as long as the node lives */
 };
 
-/* Sizes that the formats fix (4-security.md §5). */
+/* Sizes that the formats fix (kith-protocol(7)). */
 enum {
 	KITH_KEY_LEN = 32,          /* cluster key, identity seed, Ed25519 and X25519 public keys */
 	KITH_NAME_MAX = 63,         /* member name: [a-z0-9.-] */
