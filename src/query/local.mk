@@ -175,6 +175,8 @@ libkith_query_la_SOURCES = \
 	%D%/services/readiness.h \
 	%D%/services/external.c \
 	%D%/services/external.h \
+	%D%/services/meta.c \
+	%D%/services/meta.h \
 	%D%/services/failover.c \
 	%D%/services/failover.h \
 	%D%/services/review.c \

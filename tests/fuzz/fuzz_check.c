@@ -26,7 +26,8 @@ static void fit_twice(bool (*fit)(char *target), const char *text)
 
 static void read_weights(const uint8_t *data, size_t size)
 {
-	uint8_t meta[64] = "\x81\xAC" KITH_WEIGHTS_KEY;
+	uint8_t meta[64] = "\x81\xAC"
+			   "kith-weights";
 	const size_t head = strlen((const char *)meta), len = size < 31 ? size : 31;
 
 	meta[head] = (uint8_t)(0xA0 | len);

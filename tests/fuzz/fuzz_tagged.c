@@ -20,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 	struct kith_tagged tagged;
 	struct kith_bytes host;
 
-	if (!kith_tagged_read(kith_bytes_of(KITH_TAGGED_PREFIX "grpc"), value, &tagged))
+	if (!kith_tagged_read(kith_bytes_of("kith-tagged-grpc"), value, &tagged))
 		return 0;
 	host = kith_address_host(tagged.address);
 	KITH_ASSERT(is_inside(tagged.address, value) && is_inside(host, tagged.address));

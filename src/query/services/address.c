@@ -3,8 +3,8 @@
 #include "base/addr.h"
 #include "base/bytes.h"
 #include "base/text.h"
+#include "query/codec/tree.h"
 #include "query/services/directory.h"
-#include "query/services/external.h"
 
 #include <string.h>
 
@@ -104,7 +104,7 @@ bool kith_tagged_read(struct kith_bytes key, struct kith_bytes value, struct kit
 	uint32_t port = 0;
 	size_t digit_count;
 
-	if (!take_prefix(&key, KITH_TAGGED_PREFIX) || value.len == 0)
+	if (!take_prefix(&key, kith_meta_fields[KITH_META_TAGGED].key) || value.len == 0)
 		return false;
 	digit_count = take_span(&value, DIGITS);
 	for (size_t i = 0; i < digit_count && port <= UINT16_MAX; i++)
@@ -135,11 +135,11 @@ bool kith_tagged_add(struct kith_definition *d, const struct kith_tagged *tagged
 	struct kith_text k, v;
 
 	kith_text_init(&k, key, sizeof(key));
-	kith_text_str(&k, KITH_TAGGED_PREFIX);
+	kith_text_str(&k, kith_meta_fields[KITH_META_TAGGED].key);
 	kith_text_mem(&k, (const char *)tagged->name.p, tagged->name.len);
 	kith_text_init(&v, value, sizeof(value));
 	kith_text_u64(&v, tagged->port);
 	kith_text_str(&v, tagged->is_own ? " own " : " external ");
 	kith_text_mem(&v, (const char *)tagged->address.p, tagged->address.len);
-	return !k.cut && !v.cut && kith_definition_mark(d, key, value, KITH_META_KEYS_MAX);
+	return !k.cut && !v.cut && kith_meta_put(d, key, value);
 }

@@ -12,11 +12,8 @@
 #ifndef KITH_QUERY_ADDRESS_H
 #define KITH_QUERY_ADDRESS_H
 
+#include "query/services/meta.h"
 #include <kith/kith.h>
-
-#define KITH_TAGGED_PREFIX "kith-tagged-"
-
-enum { KITH_META_KEYS_MAX = 128 };
 
 struct kith_tagged {
 	struct kith_bytes name, address;

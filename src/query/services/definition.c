@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/definition.h"
-#include "base/external.h"
 #include "base/addr.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "query/services/address.h"
 #include "query/services/external.h"
+#include "query/services/meta.h"
 #include "query/services/weights.h"
 
 #include <stdlib.h>
@@ -352,30 +351,21 @@ static int read_deregister_after(struct reading *g, struct kith_value map)
 	return 0;
 }
 
-static int mark(struct reading *g, const char *key, const char *value)
+/* The switches that travel in the meta. */
+static int read_marks(struct reading *g, struct kith_value map)
 {
-	return kith_definition_mark(g->d, key, value, PAIRS_MAX) ? 0 : too_big(g);
-}
+	for (enum kith_meta_id id = 0; id < KITH_META_FIELD_COUNT; id++) {
+		const char *arg = kith_meta_fields[id].arg;
+		bool is_on = false;
 
-static int read_external(struct reading *g, struct kith_value map)
-{
-	bool is_external = false;
-	const char *problem;
-
-	if (!kith_value_bool(kith_value_get(map, "external"), &is_external) || !is_external)
-		return 0;
-	problem = kith_external_problem(map);
-	if (problem != NULL)
-		return object(g, "external", problem);
-	return mark(g, KITH_EXTERNAL_KEY, KITH_EXTERNAL_VALUE);
-}
-
-static int read_fail_open(struct reading *g, struct kith_value map)
-{
-	bool is_on = false;
-
-	(void)kith_value_bool(kith_value_get(map, "fail_open"), &is_on);
-	return is_on ? mark(g, KITH_FAIL_OPEN_KEY, KITH_EXTERNAL_VALUE) : 0;
+		if (arg[0] == '\0' || !kith_value_bool(kith_value_get(map, arg), &is_on) || !is_on)
+			continue;
+		if (id == KITH_META_EXTERNAL && kith_external_problem(map) != NULL)
+			return object(g, arg, kith_external_problem(map));
+		if (!kith_meta_mark(g->d, id))
+			return too_big(g);
+	}
+	return 0;
 }
 
 static int read_warning_weight(struct reading *g, struct kith_value map)
@@ -389,7 +379,7 @@ static int read_warning_weight(struct reading *g, struct kith_value map)
 	    (weights.passing == 1 && weights.warning == 1))
 		return rc;
 	kith_weights_print(weights, text);
-	return mark(g, KITH_WEIGHTS_KEY, text);
+	return kith_meta_put(g->d, kith_meta_fields[KITH_META_WEIGHTS].key, text) ? 0 : too_big(g);
 }
 
 /* --- the whole ------------------------------------------------------------------------------- */
@@ -463,9 +453,7 @@ static int read_all(struct kith_value map, struct kith_definition *out, bool is_
 	if (rc == 0)
 		rc = read_deregister_after(&g, map);
 	if (rc == 0)
-		rc = read_external(&g, map);
-	if (rc == 0)
-		rc = read_fail_open(&g, map);
+		rc = read_marks(&g, map);
 	if (rc == 0)
 		rc = read_warning_weight(&g, map);
 	if (rc == 0)

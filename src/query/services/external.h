@@ -9,13 +9,6 @@
 #include "query/codec/tree.h"
 #include <kith/kith.h>
 
-struct kith_definition;
-
-/* Like KITH_EXTERNAL_KEY, a key of the meta, so that older daemons store and relay it. */
-#define KITH_FAIL_OPEN_KEY "kith-fail-open"
-
-/* Returns true if the meta has this key with the value "true". */
-bool kith_meta_has_mark(struct kith_bytes meta, const char *mark);
 /* Returns true if the record has the mark and an address. */
 bool kith_is_external(const struct kith_service *s);
 /* Returns the id that, with the name and the instance id, identifies an instance: its owner's, or
@@ -23,8 +16,5 @@ bool kith_is_external(const struct kith_service *s);
 struct kith_mid kith_instance_owner(const struct kith_service *s);
 /* Returns the reason why a registration cannot be external, as the end of a sentence, or NULL. */
 const char *kith_external_problem(struct kith_value map);
-/* Adds a mark to the meta. Returns false if that would exceed its size or `keys_max`. */
-KITH_MUST_USE bool kith_definition_mark(struct kith_definition *d, const char *mark,
-					const char *value, uint32_t keys_max);
 
 #endif

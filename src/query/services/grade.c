@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/grade.h"
 #include "query/services/external.h"
+#include "query/services/meta.h"
 #include "query/services/review.h"
 
 #include <stdlib.h>
@@ -93,7 +94,7 @@ enum kith_breaker_state kith_offer_breaker(const struct kith_offer *o)
 
 bool kith_fails_open(const struct kith_service *s)
 {
-	return kith_meta_has_mark(s->meta, KITH_FAIL_OPEN_KEY);
+	return kith_meta_has_mark(s->meta, KITH_META_FAIL_OPEN);
 }
 
 /* --- one query --- */

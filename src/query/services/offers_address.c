@@ -2,11 +2,10 @@
 /* Services that are registered at a name or an interface of this host. Peers cannot verify those,
  * so the record carries the advertised addresses instead. */
 #include "base/addr.h"
-#include "base/external.h"
 #include "base/text.h"
 #include "query/services/address.h"
 #include "query/services/directory.h"
-#include "query/services/external.h"
+#include "query/services/meta.h"
 #include "query/services/offers_in.h"
 
 #include <string.h>
@@ -60,7 +59,7 @@ enum kith_address_right kith_offers_address_right(const struct kith_offers *o,
 	if (right == KITH_ADDRESSES_ALLOWED)
 		return right;
 	/* The address identifies an external service, so it is never replaced. */
-	if (kith_meta_has_mark(def.meta, KITH_EXTERNAL_KEY))
+	if (kith_meta_has_mark(def.meta, KITH_META_EXTERNAL))
 		return KITH_ADDRESSES_EXTERNAL;
 	for (at = 0; kith_text_next(def.addrs, &at, &host);)
 		if (!kith_offers_is_own(o, host))

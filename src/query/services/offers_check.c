@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/offers_in.h"
 #include "base/check.h"
-#include "base/external.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "query/services/external.h"
 #include "query/services/ignored.h"
+#include "query/services/meta.h"
 
 #include <string.h>
 
@@ -68,7 +68,7 @@ void kith_offers_judge(const struct kith_offers *o, const struct kith_definition
 	if (kith_checks_verdict(o->checks, "", &of_host) && of_host.health > v->health)
 		*v = of_host;
 	/* This note makes the checker abstain, also if its initial health is passing. */
-	if (v->is_guess && v->health == def->health && kith_meta_has_mark(def->meta, KITH_EXTERNAL_KEY))
+	if (v->is_guess && v->health == def->health && kith_meta_has_mark(def->meta, KITH_META_EXTERNAL))
 		def->note = KITH_CHECKS_UNCHECKED;
 	if (v->health <= def->health)
 		return;

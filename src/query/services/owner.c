@@ -3,8 +3,7 @@
 #include "base/text.h"
 #include "query/services/address.h"
 #include "query/services/directory.h"
-#include "query/services/external.h"
-#include "query/services/weights.h"
+#include "query/services/meta.h"
 
 #include <string.h>
 
@@ -93,7 +92,7 @@ static bool has_own_names(const struct kith_offers *o, const struct kith_definit
 static bool is_reserved(struct kith_bytes key)
 {
 	return key.len >= 5 && memcmp(key.p, "kith-", 5) == 0 &&
-	       !kith_bytes_are(key, KITH_WEIGHTS_KEY) && !kith_bytes_are(key, KITH_FAIL_OPEN_KEY);
+	       !kith_meta_key_is(key, KITH_META_FOR_APPS);
 }
 
 static bool is_on_host(const struct kith_offers *o, const struct kith_definition *d,

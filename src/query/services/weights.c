@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/weights.h"
 #include "base/text.h"
-#include "query/codec/tree.h"
-#include <kith/kith.h>
+#include "query/services/meta.h"
 
 static bool scan(struct kith_bytes text, size_t *at, uint16_t *out)
 {
@@ -28,13 +27,8 @@ static bool parse(struct kith_bytes text, struct kith_weights *out)
 struct kith_weights kith_weights_of(struct kith_bytes meta, struct kith_weights fallback)
 {
 	struct kith_weights weights;
-	struct kith_bytes key, value;
-	size_t at = 0;
 
-	while (meta.len > 0 && kith_tag_next(meta, &at, &key, &value))
-		if (kith_bytes_are(key, KITH_WEIGHTS_KEY) && parse(value, &weights))
-			return weights;
-	return fallback;
+	return parse(kith_meta_get(meta, KITH_META_WEIGHTS), &weights) ? weights : fallback;
 }
 
 void kith_weights_print(struct kith_weights weights, char out[KITH_WEIGHTS_TEXT_SIZE])

@@ -10,8 +10,6 @@
 
 #include <kith/types.h>
 
-#define KITH_WEIGHTS_KEY "kith-weights"
-
 enum { KITH_WEIGHTS_TEXT_SIZE = sizeof("65535,65535") };
 
 struct kith_weights {

@@ -5,7 +5,6 @@
 #include "query/codec/json.h"
 #include "query/front/consul/consul_word.h"
 #include "query/services/address.h"
-#include "query/services/external.h"
 #include "query/services/ignored.h"
 
 #include <string.h>
@@ -133,8 +132,7 @@ bool kith_consul_place_apply(struct kith_definition *d, const struct kith_offers
 		if (!t.is_own && !kith_address_is_allowed(&self, kith_address_host(t.address)))
 			kith_ignored_add(d->ignored, kith_bytes_of("TaggedAddresses"));
 	}
-	return !place->has_tag_override ||
-	       kith_definition_mark(d, KITH_TAG_OVERRIDE_KEY, "true", KITH_META_KEYS_MAX);
+	return !place->has_tag_override || kith_meta_mark(d, KITH_META_TAG_OVERRIDE);
 }
 
 /* --- reading --- */

@@ -11,9 +11,6 @@
 #include "query/services/directory.h"
 #include "query/services/offers.h"
 
-/* A mark in the meta. It has no effect, but Nomad registers again unless it reads it back. */
-#define KITH_TAG_OVERRIDE_KEY "kith-tag-override"
-
 /* The fields of a registration that kith.register lacks. */
 struct kith_consul_place {
 	struct kith_bytes address;

@@ -401,8 +401,7 @@ static void write_service_meta(struct kith_writer *w, struct kith_bytes meta)
 
 	kith_write_map(w);
 	while (meta.len > 0 && kith_tag_next(meta, &at, &key, &value)) {
-		if (kith_bytes_are(key, KITH_WEIGHTS_KEY) || kith_bytes_are(key, KITH_TAG_OVERRIDE_KEY) ||
-		    kith_tagged_read(key, value, &tagged))
+		if (kith_meta_key_is(key, KITH_META_HIDDEN) || kith_tagged_read(key, value, &tagged))
 			continue;
 		kith_write_keyn(w, (const char *)key.p, key.len);
 		kith_write_textn(w, (const char *)value.p, value.len);
@@ -435,7 +434,7 @@ static void write_service(struct kith_writer *w, const struct kith_offer *o, boo
 	write_service_meta(w, s->meta);
 	kith_write_key_u64(w, "Port", s->port);
 	write_weights(w, "Weights", o);
-	kith_write_key_bool(w, "EnableTagOverride", kith_meta_has_mark(s->meta, KITH_TAG_OVERRIDE_KEY));
+	kith_write_key_bool(w, "EnableTagOverride", kith_meta_has_mark(s->meta, KITH_META_TAG_OVERRIDE));
 	write_proxy(w, "Proxy", "Connect");
 }
 
@@ -484,7 +483,7 @@ void kith_consul_write_catalog(struct kith_writer *w, const char *datacenter, co
 	kith_write_key_u64(w, "ServicePort", s->port);
 	kith_write_key_text(w, "ServiceSocketPath", "");
 	kith_write_key_bool(w, "ServiceEnableTagOverride",
-			    kith_meta_has_mark(s->meta, KITH_TAG_OVERRIDE_KEY));
+			    kith_meta_has_mark(s->meta, KITH_META_TAG_OVERRIDE));
 	write_proxy(w, "ServiceProxy", "ServiceConnect");
 	write_indexes(w, o->index);
 	kith_write_end(w);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/definition.h"
 #include "base/mem.h"
+#include "query/codec/fields.h"
 #include "query/codec/json.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>
@@ -355,6 +356,67 @@ static void an_address_has_no_port(void **state)
 	    "'addrs' must have at most 4 addresses or host names, without a port, and not 0.0.0.0");
 }
 
+/* A service with an address and two checks, and a sample value for the field at ctx. */
+static bool get_sample(const void *ctx, enum kith_field_id id, size_t i, struct kith_field_value *out)
+{
+	static const struct kith_field_value samples[] = {
+		[KITH_VALUE_TEXT] = {"PUT", 0},	      [KITH_VALUE_HEALTH] = {"warning", 0},
+		[KITH_VALUE_NUMBER] = {"", 7},	      [KITH_VALUE_DURATION] = {"", 60 * KITH_SECOND},
+		[KITH_VALUE_SWITCH] = {"", 1},	      [KITH_VALUE_TEXTS] = {"A: b", 0},
+		[KITH_VALUE_HOSTS] = {"10.0.0.2", 0}, [KITH_VALUE_PAIRS] = {"a=b", 0},
+		[KITH_VALUE_PORTS] = {"a=7", 7},
+	};
+	static const struct kith_field_value base[KITH_FIELD_COUNT] = {
+		[KITH_FIELD_ADDRESS] = {"10.0.0.1", 0},
+		[KITH_FIELD_CHECK_TCP] = {"db:1", 0},
+		[KITH_FIELD_CHECK_HTTP] = {"http://db/", 0},
+		[KITH_FIELD_CHECK_FAILURES] = {"", 9},
+	};
+
+	*out = id == *(const enum kith_field_id *)ctx ? samples[kith_fields[id].type] : base[id];
+	return i == 0 && out->text != NULL;
+}
+
+/* Reads the sample as a registration, writes it as the file `services` does, and reads that. */
+static void store_sample(enum kith_field_id id, struct kith_definition *d)
+{
+	const struct kith_tree_limits limits = {.len = 1 << 16, .tokens = 4096, .depth = 4};
+	struct kith_writer w;
+
+	for (int pass = 0; pass < 2; pass++) {
+		kith_buf_cut(&packed, 0);
+		kith_write_init(&w, &kith_form_msgpack, &packed);
+		kith_write_map(&w);
+		if (pass == 0) {
+			kith_write_key_text(&w, "name", "web");
+			kith_fields_write(&w, (struct kith_field_source){get_sample, &id});
+		} else {
+			kith_definition_write(&w, d);
+		}
+		kith_write_end(&w);
+		assert_true(kith_write_done(&w));
+		kith_tree_start(tree, &limits);
+		assert_int_equal(kith_tree_feed(tree, packed.p, packed.len), 1);
+		if (kith_definition_read(kith_tree_root(tree), d, why, sizeof(why)) != 0)
+			fail_msg("field %d: %s", id, why);
+	}
+}
+
+static void no_field_of_the_table_is_lost(void **state)
+{
+	static struct kith_definition plain, with;
+
+	(void)state;
+	store_sample(KITH_FIELD_COUNT, &plain);
+	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++) {
+		if (kith_fields[id].place == KITH_PLACE_KIND)
+			continue;
+		store_sample(id, &with);
+		if (kith_definition_is_same(&plain, &with))
+			fail_msg("'%s' is accepted, but not stored", kith_fields[id].arg);
+	}
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int main(void)
@@ -371,6 +433,7 @@ int main(void)
 		TEST(checks_have_their_bounds),
 		TEST(what_is_no_text_is_refused),
 		TEST(an_address_has_no_port),
+		TEST(no_field_of_the_table_is_lost),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
