@@ -23,8 +23,8 @@ struct kith_udp *kith_udp_new(struct kith_node *node, const struct kith_listens 
 void kith_udp_free(struct kith_udp **u);
 /* Reads one of the sockets until it is empty or the turn is spent. */
 void kith_udp_read(struct kith_udp *u, int fd, const struct kith_loop_turn *turn);
-/* Copies a datagram into the batch of the socket that fits `to`. In a turn that replaces a provisional
- * address (host/netwatch.h) datagrams are dropped, because they may carry the old member record. */
+/* Copies a datagram into the batch of the socket that fits `to`. A turn that replaces a provisional
+ * address (host/netwatch.h) drops its datagrams, because they may carry the old member record. */
 void kith_udp_send(struct kith_udp *u, const struct kith_addr *to, const uint8_t *p, size_t len);
 void kith_udp_flush(struct kith_udp *u);
 /* Counts the datagrams that had no socket, or that the kernel did not take. */
