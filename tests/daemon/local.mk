@@ -2,15 +2,25 @@
 #
 # Real processes on loopback, in shell or Python, speaking TAP.
 
+# These start hundreds of processes, and a start takes ten times as long under sanitizers. contrib/check
+# therefore runs them optimised, and the full check both ways.
+daemon_long = \
+	%D%/authority.sh \
+	%D%/conf_syntax.sh \
+	%D%/life.sh \
+	%D%/procedures.py \
+	%D%/saved_files.sh \
+	%D%/signing.py \
+	%D%/suggestions.py
+
 daemon_tests = \
+	$(daemon_long) \
 	%D%/answers.sh \
 	%D%/apps.sh \
-	%D%/authority.sh \
 	%D%/bytes.sh \
 	%D%/check_resources.sh \
 	%D%/checks.sh \
 	%D%/client.sh \
-	%D%/conf_syntax.sh \
 	%D%/consul.sh \
 	%D%/checker.py %D%/definitions.py \
 	%D%/dev.sh \
@@ -26,25 +36,20 @@ daemon_tests = \
 	%D%/interop.py \
 	%D%/kept.sh \
 	%D%/keys.sh \
-	%D%/life.sh \
 	%D%/metrics.sh \
 	%D%/notify.py \
 	%D%/nss.sh \
 	%D%/private.sh \
-	%D%/procedures.py \
 	%D%/reload.sh \
 	%D%/renewal.py \
 	%D%/resolving.py \
 	%D%/revoke.sh \
-	%D%/saved_files.sh \
 	%D%/serf.sh \
 	%D%/serf2kith.sh \
 	%D%/services.sh \
 	%D%/signals.sh \
-	%D%/signing.py \
 	%D%/start.sh \
 	%D%/states.sh \
-	%D%/suggestions.py \
 	%D%/watch.sh
 
 dist_check_SCRIPTS += $(daemon_tests)
