@@ -65,6 +65,7 @@ struct kith_client {
 	struct kith_reply news; /* on its way */
 	uint64_t seen;      /* index of the last change that was told; 0: none yet */
 	bool is_lost;       /* the last question had no answer, and kithd was not heard since */
+	int64_t retry_ms;   /* after a refusal, the watch stays closed until then */
 	bool is_unready;    /* kithd was not ready; the watch reports when it is */
 	struct kith_member_diff diff;
 
@@ -98,8 +99,8 @@ int kith_client_read_diff(struct kith_client *c, int timeout_ms);
 /* report.c: returns true if the instance has the mark of base/external.h. */
 bool kith_client_is_external(const struct kith_client_service *s);
 
-/* wait.c: kithd does not answer: before it is asked again it is waited for. */
-void kith_client_lose(struct kith_client *c);
+/* wait.c: a lookup failed with this error, so a wait must not end before another try is worthwhile. */
+void kith_client_lose(struct kith_client *c, int error);
 
 /* offer.c: offers again what kithd does not know (any more). */
 void kith_client_offer_all(struct kith_client *c, int64_t deadline_ms);

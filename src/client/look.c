@@ -162,7 +162,7 @@ static int refresh(struct kith_client *c, enum kith_answer_kind kind, const char
 	if (rc == 0 && (new.name = strdup(name)) == NULL)
 		rc = KITH_ENOMEM;
 	if (rc != 0) {
-		kith_client_lose(c);
+		kith_client_lose(c, rc);
 		forget(&new);
 		return rc;
 	}

@@ -6,7 +6,8 @@
 
 enum {
 	ASKED_MS = 600000, /* as long as kithd lets one wait */
-	RETRY_MS = 100     /* between looks for a kithd that is not there */
+	RETRY_MS = 100,    /* between looks for a kithd that is not there */
+	REFUSED_MS = 1000  /* between lookups that kithd refuses */
 };
 
 /* --- changes --------------------------------------------------------------------------------- */
@@ -72,8 +73,10 @@ static int ask_for_more(struct kith_client *c, int64_t deadline_ms)
 
 /* --- the connection -------------------------------------------------------------------------- */
 
-void kith_client_lose(struct kith_client *c)
+void kith_client_lose(struct kith_client *c, int error)
 {
+	if (error != KITH_EUNREACHABLE && error != KITH_ETIMEOUT)
+		c->retry_ms = kith_client_until(REFUSED_MS);
 	kith_exchange_close(&c->watch);
 	kith_reply_fini(&c->news);
 	c->is_lost = true;
@@ -94,6 +97,8 @@ static int listen_in(struct kith_client *c, int64_t deadline_ms)
 
 	if (c->watch.fd >= 0)
 		return 0;
+	if (c->is_lost && kith_now_ms() < c->retry_ms)
+		return KITH_EUNREACHABLE;
 	rc = kith_exchange_open(&c->watch, c->socket, deadline_ms);
 	if (rc == 0)
 		rc = ask_for_more(c, deadline_ms);

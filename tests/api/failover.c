@@ -36,6 +36,8 @@ int main(void)
 	assert(kith_client_report(c, &gone, true, TIMEOUT_MS) == KITH_ENOTFOUND);
 	assert(kith_client_failover(c, "other", TIMEOUT_MS, &answer, NULL) == KITH_ENOTFOUND);
 	assert(strstr(kith_client_why(c), "'other'") != NULL);
+	assert(kith_client_failover_wait(c, "other", 0) == 0); /* or its caller would spin */
+	assert(kith_client_failover_wait(c, "other", TIMEOUT_MS) == 1);
 	kith_client_free(&c);
 	return 0;
 }
