@@ -245,7 +245,8 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 	c->r.access = right == KITH_HTTP_READ ? KITH_ACCESS_READ : KITH_ACCESS_FULL;
 	if (right != KITH_HTTP_CHANGE && (right != KITH_HTTP_LOOK || !c->host->is_loopback_trusted)) {
 		c->r.denial = "a change over TCP needs the token in http.token-file";
-		c->r.denial_hint = "send Authorization: Bearer TOKEN, or use the unix socket";
+		c->r.denial_hint =
+			"send Authorization: Bearer TOKEN, or use the unix socket from control.group";
 	}
 	c->r.may_broadcast = c->r.denial == NULL;
 	if (right == KITH_HTTP_FOREIGN)
