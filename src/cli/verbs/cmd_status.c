@@ -157,13 +157,12 @@ static void print_problems(struct kith_cli *c, struct kith_reply *r)
 
 	while (kith_value_next(&walk, &problem)) {
 		const char *hint = kith_reply_text(r, problem, "hint", "");
+		const bool is_note = kith_reply_bool(problem, "note", false);
 		char message[2 * LINE_MAX_LEN], clean[LINE_MAX_LEN];
 
 		problem_text(r, problem, message, sizeof(message));
-		fprintf(c->out, "  %s!%s %s",
-			kith_color(c, kith_reply_bool(problem, "note", false) ? KITH_COLOR_WARN
-									      : KITH_COLOR_BAD),
-			kith_color(c, KITH_COLOR_NONE), message);
+		fprintf(c->out, "  %s!%s %s%s", kith_color(c, is_note ? KITH_COLOR_WARN : KITH_COLOR_BAD),
+			kith_color(c, KITH_COLOR_NONE), is_note ? "note: " : "", message);
 		if (*hint != '\0')
 			fprintf(c->out, "%*s    %s",
 				(int)(kith_text_width(message) < 36 ? 36 - kith_text_width(message) : 0),

@@ -371,16 +371,18 @@ static void say(struct kith_cli *c, const struct condition *cond, const struct f
 {
 	char age[KITH_AGE_TEXT_MAX];
 	const char *start = f->is_reached ? "reached in" : "not reached in";
+	const char *where = cond->filter != NULL ? " where " : "";
+	const char *filter = cond->filter != NULL ? cond->filter + strspn(cond->filter, " ") : "";
 
 	kith_age_text(waited_s, age);
 	if (cond->kind == READY || *f->cause != '\0')
 		kith_cli_say(c, "%s %s: %s", start, age, f->is_reached ? "kithd is ready" : f->cause);
 	else if (cond->kind == MEMBERS)
-		kith_cli_say(c, "%s %s: %llu %s alive", start, age, (unsigned long long)f->count,
-			     f->count == 1 ? "member is" : "members are");
+		kith_cli_say(c, "%s %s: %llu %s alive%s%s", start, age, (unsigned long long)f->count,
+			     f->count == 1 ? "member is" : "members are", where, filter);
 	else if (cond->kind == SERVICE)
-		kith_cli_say(c, "%s %s: %llu of %s usable", start, age,
-			     (unsigned long long)f->count, cond->name);
+		kith_cli_say(c, "%s %s: %llu of %s usable%s%s", start, age,
+			     (unsigned long long)f->count, cond->name, where, filter);
 	else
 		kith_cli_say(c, "%s %s: %s is %s", start, age, cond->name,
 			     *f->state != '\0' ? f->state : "unknown");

@@ -454,7 +454,7 @@ enum kith_call_seed {
 	X(HOST_UP_DAEMON_DOWN, "host_up_daemon_down", "its host is up, but kithd is not", \
 	  "on that host: systemctl status kithd") \
 	X(ONE_WAY, "one_way", "its packets arrive, but it answers no probes: it cannot receive", \
-	  "on that host: check that the firewall allows incoming UDP on port PORT") \
+	  "on that host: check that the firewall allows incoming UDP and TCP on port PORT") \
 	X(STOPPED, "stopped", \
 	  "its host accepts connections, but kithd does not answer: it is stalled, or the link is full", \
 	  "on that host: check whether kithd is suspended, or out of CPU or memory; then check the link") \
