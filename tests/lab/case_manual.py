@@ -98,7 +98,7 @@ SKIP = {
     "sh contrib/compare-rates": "needs Consul, dnsperf, wrk and about 3 minutes",
     "sh contrib/compare-serf": "needs Serf and about 24 minutes",
     ".*/serf2kith |cp -r kith-config": "needs Serf's files; tests/daemon/serf2kith.sh runs it",
-    r"curl .*/v1/agent/services |healthy\(|diff <\(healthy|nft |ss -K|systemctl disable --now consul"
+    r"curl .*/v1/agent/services |healthy\(|diff <\(healthy|nft |ss -K|systemctl (dis|en)able --now consul"
     r"|kith register --file (agent.json|/etc/consul.d)|kith services web --on-change":
         "needs a Consul cluster; contrib/check.d/consul-move.sh runs it",
     "make ": "builds or installs programs",
