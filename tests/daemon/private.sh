@@ -75,5 +75,6 @@ check_as_root
 claim_exit "and warns of an unreadable draft" 0 "db.conf: cannot open it" "chgrp $(id -g nobody) PATH"
 cure "$tmp/etc/conf.d/db.conf"
 check_as_root
-check "the cure works" test "${code?}:${out?}" = 0:
+# In a coverage build, the daemon's user cannot write the counts, and libgcov always reports that.
+check "the cure works" test "${code?}:$(printf %s "${out?}" | grep -v '^profiling:')" = 0:
 done_testing
