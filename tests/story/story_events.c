@@ -3,6 +3,7 @@
 #include "story/story.h"
 
 #include "core/node/node.h"
+#include "sim/world/authorities.h"
 #include "sim/world/process.h"
 #include "sim/world/user_events.h"
 
@@ -32,6 +33,16 @@ static void wait_events(struct cluster *c, uint32_t origin, uint32_t count, kith
 			cluster_run(c, within / 100);
 		assert_int_equal(read_events(c, i, origin).count, count);
 	}
+}
+
+/* Hands a message to host `to`, as if it had come in the session with host `from`. */
+static void receive(struct cluster *c, uint32_t to, uint32_t from, const struct kith_msg *m)
+{
+	struct kith_node *n = cluster_node(c, to);
+
+	kith_core_enter(n, cluster_clock(c, to));
+	kith_broadcast_in(n, kith_peer_find(n, &c->nodes[from].mid), m);
+	process_tick(&c->nodes[to]);
 }
 
 /* Ends a leaving host as its process does. Returns its unconfirmed events. */
@@ -232,6 +243,180 @@ static void a_forgotten_sender_can_still_be_revoked(void **state)
 	cluster_free(&c);
 }
 
+static void the_log_of_a_revoked_sender_is_freed_after_an_hour(void **state)
+{
+	struct cluster *c = miss_a_short_lived_sender(18);
+	const struct kith_broadcasts *b = cluster_node(c, 0)->broadcasts;
+
+	(void)state;
+	assert_int_equal(cluster_revoke(c, 0, 2), 0);
+	cluster_run(c, KITH_USER_EVENTS_KEPT_S * S - KITH_SWEEP);
+	assert_int_equal(b->logs.count, 1);
+	cluster_run(c, 2 * KITH_SWEEP);
+	assert_int_equal(b->logs.count, 0);
+	assert_int_equal(b->journal.count, 0);
+	cluster_free(&c);
+}
+
+/* Host 1 presents the certificate of `origin`. Returns whether host 0 then knows that origin. */
+static bool present(struct cluster *c, const struct cluster_node *origin)
+{
+	receive(c, 0, 1,
+		&(struct kith_msg){.kind = KITH_MSG_SENDER,
+				   .blob = {origin->certificate, origin->certificate_len}});
+	return kith_node_sender_check(cluster_node(c, 0), &origin->mid) == 0;
+}
+
+/* Replaces the certificate of a host that does not run by a later one. Returns its serial. */
+static uint64_t sign_later(struct cluster *c, uint32_t host, uint32_t authority)
+{
+	struct cluster_node *n = &c->nodes[host];
+	struct kith_certificate cert;
+
+	assert_int_equal(kith_certificate_read(n->certificate, n->certificate_len, &cert), 0);
+	cert.serial++;
+	assert_int_equal(kith_certificate_sign(&cert, c->authorities[authority].seed,
+					       c->cluster_name, n->certificate,
+					       &n->certificate_len),
+			 0);
+	return cert.serial;
+}
+
+static void a_sender_that_is_no_member_needs_a_valid_certificate(void **state)
+{
+	struct cluster *c = story_new(4, 19);
+	struct cluster_node damaged = c->nodes[2];
+	const uint32_t site = cluster_authority_add(c, "site", "n*", CLUSTER_ROOT);
+	const struct kith_node *n;
+	uint64_t serial;
+
+	(void)state;
+	cluster_start(c, 0);
+	cluster_start(c, 1);
+	cluster_join(c, 1, 0);
+	cluster_run(c, 1 * S);
+	n = cluster_node(c, 0);
+	damaged.certificate[damaged.certificate_len - 1] ^= 1;
+	assert_false(present(c, &damaged));
+	assert_int_equal(n->limited[KITH_LIMITED_SENDER], 1);
+	damaged.certificate_len = 10;
+	assert_false(present(c, &damaged));
+	assert_int_equal(n->stats.drops.record_malformed, 1);
+
+	/* Until events follow, the node keeps only the last certificate. */
+	assert_true(present(c, &c->nodes[2]));
+	assert_true(present(c, &c->nodes[3]));
+	assert_int_equal(kith_node_sender_check(n, &c->nodes[2].mid), KITH_ENOTFOUND);
+
+	/* A delegate can admit a sender, but cannot replace its parent's certificate. */
+	assert_int_equal(cluster_vouch(c, 0, site, CLUSTER_ROOT), 0);
+	serial = sign_later(c, 3, CLUSTER_ROOT);
+	assert_true(present(c, &c->nodes[3]));
+	sign_later(c, 3, site);
+	assert_true(present(c, &c->nodes[3]));
+	assert_int_equal(kith_journal_certificate(n, &c->nodes[3].mid)->c.serial, serial);
+	assert_int_equal(n->limited[KITH_LIMITED_SENDER], 2);
+	sign_later(c, 2, site);
+	assert_true(present(c, &c->nodes[2]));
+	cluster_free(&c);
+}
+
+static void more_logs_than_fit_one_message_are_all_fetched(void **state)
+{
+	enum { HEADS_PER_MESSAGE = 32, ORIGINS = HEADS_PER_MESSAGE + 2, LATE = ORIGINS };
+	static const uint8_t empty_ranges[KITH_EVENT_RANGES * 4];
+	struct cluster *c = story_joined(ORIGINS + 1, 20);
+	struct kith_node *late = cluster_node(c, LATE);
+
+	(void)state;
+	late->disabled |= KITH_FEATURE_BROADCAST;
+	for (uint32_t origin = 0; origin < ORIGINS; origin++)
+		send_events(c, origin, 1, 1);
+	cluster_run(c, 1 * S);
+	for (uint32_t i = 1; i <= LATE; i++) /* only host 0 and the late one take part */
+		cluster_node(c, i)->disabled ^= KITH_FEATURE_BROADCAST;
+	receive(c, 0, LATE,
+		&(struct kith_msg){.kind = KITH_MSG_DIGEST,
+				   .blob = {empty_ranges, sizeof(empty_ranges)}});
+	cluster_run(c, 5 * MS);
+	/* Heads are unsigned, so only those of one message start a fetch at once. */
+	assert_int_equal(late->broadcasts->logs.count, HEADS_PER_MESSAGE);
+	assert_int_equal(late->limited[KITH_LIMITED_EVENT_RATE], ORIGINS - HEADS_PER_MESSAGE);
+	for (uint32_t i = 1; i < LATE; i++)
+		cluster_node(c, i)->disabled ^= KITH_FEATURE_BROADCAST;
+	for (uint32_t origin = 0; origin < ORIGINS; origin++)
+		wait_events(c, origin, 1, 5 * S);
+	cluster_free(&c);
+}
+
+static void a_receiver_over_its_limits_gets_the_event_later(void **state)
+{
+	struct cluster *c = story_joined(2, 21);
+	struct kith_node *n = cluster_node(c, 1);
+	struct kith_event_log *log;
+	struct kith_msg m;
+
+	(void)state;
+	send_events(c, 0, 1, 1);
+	wait_events(c, 0, 1, 1 * S);
+	log = n->broadcasts->logs.at[0];
+	for (uint32_t seq = 2; seq <= 3; seq++) {
+		const kith_us now = cluster_clock(c, 1);
+
+		send_events(c, 0, 1, 1);
+		kith_journal_message(cluster_node(c, 0),
+				     kith_journal_after(cluster_node(c, 0), seq - 1), 0, &m);
+		while (seq == 2
+			       ? kith_bucket_take(&n->broadcasts->checks, now,
+						  KITH_BROADCAST_CHECKS_PER_S,
+						  KITH_BROADCAST_CHECKS_BURST)
+			       : kith_bucket_take(&log->event_rate, now, 2 * KITH_USER_EVENTS_PER_S,
+						  2 * KITH_USER_EVENTS_BURST))
+			continue;
+		receive(c, 1, 0, &m);
+		assert_int_equal(read_events(c, 1, 0).count, seq - 1);
+		assert_true(n->limited[KITH_LIMITED_EVENT_RATE] > 0);
+		assert_int_equal(n->stats.drops.record_quota, seq == 3);
+		wait_events(c, 0, seq, 2 * S);
+	}
+	assert_int_equal(n->stats.drops.record_signature, 0);
+	cluster_free(&c);
+}
+
+static void a_gap_is_not_given_up_for_want_of_budget(void **state)
+{
+	struct cluster *c = story_joined(2, 22);
+	struct kith_node *n = cluster_node(c, 1);
+
+	(void)state;
+	n->zones->list[n->zones->own].budget.paid_at[KITH_ACCOUNT_DATA] = n->now + 100 * S;
+	cluster_mute(c, 0, true);
+	send_events(c, 0, 1, 1);
+	cluster_run(c, 25 * MS);
+	cluster_mute(c, 0, false);
+	send_events(c, 0, 1, 1);
+	cluster_run(c, 90 * S); /* a member that can ask gives up after 63 s */
+	assert_int_equal(n->broadcasts->waiting, 1);
+	wait_events(c, 0, 2, 30 * S);
+	assert_int_equal(read_events(c, 1, 0).lost, 0);
+	cluster_free(&c);
+}
+
+static void the_largest_event_follows_an_introduction(void **state)
+{
+	struct cluster *c = story_joined(2, 23);
+
+	(void)state;
+	cluster_keep(c, 1);
+	cluster_restart(c, 1);
+	while (!c->nodes[1].started)
+		assert_true(cluster_step(c, cluster_now(c) + 1 * S));
+	send_events(c, 1, 1, KITH_BROADCAST_BYTES_MAX - 1);
+	cluster_crash(c, 1);
+	wait_events(c, 1, 1, 1 * S);
+	cluster_free(&c);
+}
+
 static void expired_events_are_a_reported_gap(void **state)
 {
 	struct cluster *c = story_joined(2, 5);
@@ -342,6 +527,24 @@ static void the_journal_is_bounded(void **state)
 	cluster_free(&c);
 }
 
+static void a_nearer_event_displaces_the_farthest_waiting_one(void **state)
+{
+	struct cluster *c = story_joined(1, 24);
+	struct kith_node *n = cluster_node(c, 0);
+	const struct kith_event_log *log;
+
+	(void)state;
+	assert_true(kith_broadcast_init(n));
+	fill_log(n, n->own->epoch, 2, 2 * KITH_WAITING_PER_LOG);
+	log = n->broadcasts->logs.at[0];
+	assert_int_equal(log->waiting, KITH_WAITING_PER_LOG);
+	fill_log(n, n->own->epoch, 1, 1);
+	assert_int_equal(log->delivered, KITH_WAITING_PER_LOG);
+	assert_int_equal(n->broadcasts->waiting, 0);
+	assert_true(kith_journal_wants(n, log, KITH_WAITING_PER_LOG + 1));
+	cluster_free(&c);
+}
+
 static void a_failed_allocation_only_delays(void **state)
 {
 	(void)state;
@@ -369,10 +572,17 @@ int main(void)
 		cmocka_unit_test(a_short_burst_leaves_before_a_crash),
 		cmocka_unit_test(events_outlive_their_forgotten_sender),
 		cmocka_unit_test(a_forgotten_sender_can_still_be_revoked),
+		cmocka_unit_test(the_log_of_a_revoked_sender_is_freed_after_an_hour),
+		cmocka_unit_test(a_sender_that_is_no_member_needs_a_valid_certificate),
+		cmocka_unit_test(more_logs_than_fit_one_message_are_all_fetched),
+		cmocka_unit_test(a_receiver_over_its_limits_gets_the_event_later),
+		cmocka_unit_test(a_gap_is_not_given_up_for_want_of_budget),
+		cmocka_unit_test(the_largest_event_follows_an_introduction),
 		cmocka_unit_test(expired_events_are_a_reported_gap),
 		cmocka_unit_test(a_flood_is_refused_and_does_not_delay_detection),
 		cmocka_unit_test(forgeries_and_false_heads_change_nothing),
 		cmocka_unit_test(the_journal_is_bounded),
+		cmocka_unit_test(a_nearer_event_displaces_the_farthest_waiting_one),
 		cmocka_unit_test(a_failed_allocation_only_delays),
 	};
 

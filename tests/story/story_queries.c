@@ -4,6 +4,7 @@
 
 #include "core/node/node.h"
 #include "sim/world/process.h"
+#include <string.h>
 
 enum { HOSTS = 6 };
 
@@ -180,6 +181,104 @@ static void open_queries_are_bounded(void **state)
 	cluster_free(&c);
 }
 
+/* Hands host 0 a query from `origin`, which need not obey the limits of a sender. */
+static void receive_query(struct cluster *c, uint32_t origin, uint32_t seq)
+{
+	struct kith_node *n = cluster_node(c, 0);
+	const struct kith_envelope e = {
+		.type = KITH_ENVELOPE_QUERY,
+		.origin = c->nodes[origin].mid,
+		.epoch = cluster_node(c, origin)->own->epoch,
+		.seq = seq,
+		.content.name = {(const uint8_t *)"q", 1},
+		.target = c->nodes[0].mid,
+		.target_epoch = n->own->epoch,
+		.timeout_ms = 60000,
+	};
+	uint8_t raw[KITH_ENVELOPE_MAX];
+	const struct kith_msg m = {.kind = KITH_MSG_ENVELOPE,
+				   .blob = {raw, kith_envelope_write(&e, raw)}};
+
+	kith_core_enter(n, cluster_clock(c, 0));
+	kith_broadcast_in(n, kith_peer_find(n, &e.origin), &m);
+	process_tick(&c->nodes[0]);
+}
+
+static void the_inbox_and_its_replies_are_bounded(void **state)
+{
+	enum { ORIGINS = KITH_INBOX_MAX / KITH_QUERIES_OPEN_MAX, LAST = ORIGINS + 1 };
+	const struct kith_query_result empty = {.outcome = KITH_OUTCOME_EMPTY};
+	struct cluster *c = story_joined(LAST + 1, 6);
+	struct kith_node *n = cluster_node(c, 0);
+	struct kith_broadcast q;
+
+	(void)state;
+	for (uint32_t origin = 1; origin <= ORIGINS; origin++) {
+		for (uint32_t seq = 1; seq <= KITH_QUERIES_OPEN_MAX + 1; seq++)
+			receive_query(c, origin, seq);
+		assert_int_equal(n->stats.drops.record_quota, origin);
+	}
+	assert_int_equal(n->limited[KITH_LIMITED_EVENT_RATE],
+			 KITH_INBOX_MAX - KITH_BROADCAST_REPLIES_BURST);
+	receive_query(c, LAST, 1);
+	assert_false(kith_node_query_next(n, KITH_INBOX_MAX, &q));
+
+	/* An answered query makes room for the repeat, and does not run again itself. */
+	assert_int_equal(kith_node_query_answer(n, cluster_clock(c, 0), 2, &empty), 0);
+	receive_query(c, LAST, 1);
+	assert_true(kith_node_query_next(n, KITH_INBOX_MAX, &q));
+	assert_string_equal(q.certificate->name, c->nodes[LAST].name);
+	assert_int_equal(kith_node_query_answer(n, cluster_clock(c, 0), 2, &empty), KITH_ENOTFOUND);
+	assert_int_equal(kith_node_query_answer(n, cluster_clock(c, 0), 1, &empty), 0);
+	receive_query(c, 1, 2);
+	assert_false(kith_node_query_next(n, KITH_INBOX_MAX + 1, &q));
+	cluster_free(&c);
+}
+
+/* Host 0 asks host 1, whose program reads queries and must not see this one. */
+static struct kith_query_result ask_built_in(struct cluster *c, const char *name)
+{
+	const struct kith_query query = {.content.name = {(const uint8_t *)name, strlen(name)},
+					 .targets = &c->nodes[1].mid,
+					 .target_count = 1,
+					 .timeout_ms = 1000};
+	struct kith_node *n = cluster_node(c, 0);
+	struct kith_query_result r;
+	uint32_t token;
+
+	assert_int_equal(kith_node_query(n, cluster_clock(c, 0), &query, &token), 0);
+	process_tick(&c->nodes[0]);
+	cluster_run(c, 50 * MS);
+	assert_int_equal(answer_all(c, 1), 0);
+	assert_true(kith_node_query_result_next(n, token, &r));
+	assert_int_equal(r.outcome, KITH_OUTCOME_ACK);
+	assert_true(kith_node_query_result_next(n, token, &r));
+	return r;
+}
+
+static void the_node_answers_built_in_queries_itself(void **state)
+{
+	struct cluster *c = story_new(2, 7);
+	struct kith_query_result r;
+	struct kith_config cfg;
+
+	(void)state;
+	cluster_start(c, 0);
+	cluster_config(c, 1, &cfg);
+	memset(cfg.cluster_keys[cfg.cluster_key_count++], 7, KITH_KEY_LEN);
+	assert_int_equal(cluster_start_with(c, 1, &cfg), 0);
+	cluster_join(c, 1, 0);
+	cluster_wait_all_see_all(c, 5 * S);
+	assert_int_equal(ask_built_in(c, KITH_QUERY_PING).outcome, KITH_OUTCOME_EMPTY);
+	r = ask_built_in(c, KITH_QUERY_KEYS);
+	assert_int_equal(r.outcome, KITH_OUTCOME_ANSWERED);
+	assert_int_equal(r.payload.len, 2 * KITH_KEY_ID_LEN);
+	assert_memory_equal(r.payload.p, cluster_node(c, 0)->gates[0].id, KITH_KEY_ID_LEN);
+	assert_memory_equal(r.payload.p + KITH_KEY_ID_LEN, cluster_node(c, 1)->gates[1].id,
+			    KITH_KEY_ID_LEN);
+	cluster_free(&c);
+}
+
 static void tracing_can_be_switched_at_run_time(void **state)
 {
 	struct cluster *c = story_joined(2, 5);
@@ -204,6 +303,8 @@ int main(void)
 		cmocka_unit_test(it_runs_once_despite_loss_and_a_cut_link),
 		cmocka_unit_test(a_relay_cannot_replay_or_redirect_it),
 		cmocka_unit_test(open_queries_are_bounded),
+		cmocka_unit_test(the_inbox_and_its_replies_are_bounded),
+		cmocka_unit_test(the_node_answers_built_in_queries_itself),
 		cmocka_unit_test(tracing_can_be_switched_at_run_time),
 	};
 
