@@ -420,9 +420,10 @@ static enum kith_exit judge_result(struct run *r)
 		return kith_cli_fail(
 			r->c, KITH_EXIT_CONFIG, "outside_scope",
 			"replace it with a new renewer; see kith-admission(7)",
-			"%zu certificates cannot be extended: this authority's delegation ends on "
+			"%zu certificate%s cannot be extended: this authority's delegation ends on "
 			"%s",
-			r->stuck, kith_admit_date(kith_vouch_own_scope(&r->authority).until, date));
+			r->stuck, r->stuck == 1 ? "" : "s",
+			kith_admit_date(kith_vouch_own_scope(&r->authority).until, date));
 	if (waiting > 0)
 		return kith_cli_fail(r->c, KITH_EXIT_TIMEOUT, "timeout",
 				     "retry when they are reachable, or copy a file to each: kith renew NODE --file",
