@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# init, admit and join FILE: what they write, who may read it, what they refuse, and that nothing
-# half-done is left behind. No daemon is needed, and none is asked.
+# init, admit, join FILE and key: what they write, who may read it, what they refuse, and that nothing
+# half-done is left behind. No daemon is needed.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
 . "$top_srcdir/tests/cli/lib.sh"
@@ -144,6 +144,80 @@ check "on another host it is refused" exits 78
 check "with the cure" tells "create one with kith init --identity"
 run admit db-3 --key "A$pk"
 check "a key with a typing error" exits 2
+
+# ---- join as JSON, and the kinds of file
+
+refuses() { exits "$1" && tells "$2"; }
+
+run join db-1.join --state db-1 --config db-1.conf --json
+check "join as JSON" json "d.pop('not_after') and d == {'v': 1, 'ok': True, 'cluster': 'prod',
+	'name': 'db-1', 'zone': 'b', 'state_dir': 'db-1', 'config_file': 'db-1.conf/kith.conf',
+	'next': 'kithd -c db-1.conf/kith.conf --state db-1'}"
+run join db-2.join --name db-9 --state unmade
+check "an identity file is no ticket" refuses 2 "the identity file of db-2, not a ticket"
+check "and is then not installed" absent unmade
+run ticket
+grep -v '^vouch\|^[[:space:]]' out >bad.join
+run join bad.join --state bad
+check "a ticket without its delegation" refuses 78 "no valid delegation"
+sed '/^seed/d' db-2.join >seedless.join
+run join seedless.join --state db-2
+check "a file without seeds says how to join" refuses 0 "then run kith join ADDR"
+
+# ---- cluster keys
+
+run key new --json
+check "a new key as JSON" json 'sorted(d) == ["id", "key", "ok", "v"]'
+id=$(sed 's/.*"id":"\([^"]*\)".*/\1/' out)
+sed 's/.*"key":"\([^"]*\)".*/\1/' out >2.key
+run key add 2.key --state db-1
+run key add 2.key --state db-1
+check "a key is added only once" refuses 0 "$id is already accepted; nothing changed"
+for n in 3 4 5; do
+	"$kith" key new >$n.key 2>err
+	cp db-1/cluster.join before
+	run key add $n.key --state db-1
+done
+check "a fifth key is refused" refuses 6 "the limit of 4 keys is reached"
+run key drop 00000000 --state db-1
+check "an unknown key is not dropped" refuses 1 "unknown key 00000000"
+run key add none.key --state db-1
+check "a missing key file names the cure" tells "create one with kith key new"
+check "none of these changes the file" cmp db-1/cluster.join before
+run key add --first 2.key --state db-1
+run key list --state db-1 --json
+check "a full list can still change its sending key" json \
+	"d['keys'][0]['id'] == '$id' and [k['sends'] for k in d['keys']] == [True, False, False, False]"
+run key list --state unmade
+check "a host that is no member has no keys" refuses 78 "run kith join FILE"
+run key list --state "$(printf '%05000d' 0)"
+check "a state directory that is too long" refuses 2 "the path is too long"
+run key list --authority "$(printf '%05000d' 0)"
+check "an authority file likewise" refuses 2 "the path is too long"
+run key rotate
+check "an unknown subcommand" refuses 2 "unknown subcommand 'rotate'"
+run key add
+check "a missing argument" refuses 2 "key add: missing argument"
+run key new 2.key
+check "an extra argument" refuses 2 "key new takes no argument"
+run key passphrase prod.authority
+check "a new passphrase needs a terminal or a file" refuses 2 "use --new FILE"
+
+# ---- renew's mistakes
+
+cp prod.issued before
+for words in '' 'db-1 --all' 'db-1 db-2 --file'; do
+	# shellcheck disable=SC2086 # several words
+	run renew $words
+	check "renew $words" refuses 2 "give member names, --all or --auto"
+done
+run renew db-3 --key "$pk"
+check "renew --key alone" refuses 2 "--key needs --file"
+run renew db-1 --file --only-service 'a b'
+check "two patterns in one flag" refuses 2 "'a b' is not a valid name pattern"
+run renew --all --within soon
+check "--within without a number" refuses 2 "'soon' is not a number of days"
+check "nothing was signed" cmp prod.issued before
 
 # ---- admit's mistakes
 

@@ -20,11 +20,15 @@ RELAY = ("-s", "relay.sock")
 
 
 class Relay(threading.Thread):
-    """Forwards relay.sock to a daemon of the test, and replaces texts in both directions."""
+    """Forwards relay.sock to a daemon of the test, and replaces texts in both directions.
+
+    `before` maps a command to a function that runs once, before the next such request is forwarded.
+    """
 
     def __init__(self, host):
         super().__init__(daemon=True)
         self.target, self.requests, self.replies = host.env["KITH_SOCKET"], [], []
+        self.before = {}
         self.server = socket.socket(socket.AF_UNIX)
         self.server.bind("relay.sock")
         self.server.listen()
@@ -35,6 +39,8 @@ class Relay(threading.Thread):
             with self.server.accept()[0] as client, socket.socket(socket.AF_UNIX) as daemon:
                 daemon.connect(self.target)
                 while data := (ready := select.select([client, daemon], [], [])[0][0]).recv(1 << 20):
+                    for command in [c for c in self.before if ready is client and c.encode() in data]:
+                        self.before.pop(command)()
                     for old, new in self.requests if ready is client else self.replies:
                         data = data.replace(old.encode(), new.encode())
                     (daemon if ready is client else client).sendall(data)
@@ -88,6 +94,102 @@ def certificates():
     relay.replies = [(b"\x03web".hex(), b"\x03***".hex())]
     said = first.kith(*RELAY, "renew", "--auto", "-a", "renewer", code=6).stderr
     check("a renewer verifies too", "false signature" in said and not Path("renewer.issued").exists(), said)
+
+
+def delivery():
+    clock, first = cluster("b")
+    relay, log, b = Relay(first), Path("prod.issued"), first.member("b")
+    renew = (*RELAY, "renew", "b", *ROOT)
+    before = log.read_text()
+    relay.replies = [("certificate", "not_yet_any")]
+    check("a kithd that reports no certificate needs an upgrade",
+          "upgrade kithd" in first.kith(*renew, code=6).stderr)
+    relay.replies, relay.requests = [], [("ab" * 16, b["id"])]
+    check("a full id matches no other member",
+          "unknown member" in first.kith(*RELAY, "renew", "ab" * 16, *ROOT, code=1).stderr)
+    check("neither is signed", log.read_text() == before)
+
+    relay.requests, relay.replies = [], [("renewal_pending", "not_yet_defined")]
+    check("an older kithd confirms a renewal by the member's new record",
+          first.ask(*renew)["renewed"][0]["arrived"] and first.member("b")["seq"] > b["seq"])
+
+    relay.replies = []
+    relay.before["kith.renew"] = lambda: first.kith("renew", "b", "--only-service", "won", *ROOT)
+    answer = first.ask(*renew)
+    check("a renewal that loses to a later one reports the winner",
+          [(h["services"], h["arrived"]) for h in answer.get("renewed", [])] == [("won", True)], answer)
+
+    relay.before["kith.renew"] = lambda: relay.requests.append((b["id"], "ab" * 16))
+    said = first.kith(*renew, "--timeout", "1s", code=5).stderr
+    check("a member that disappears meanwhile counts as unconfirmed", "1 of 1 members" in said, said)
+
+    relay.requests = [("kith.revoke", "kith.unsent")]
+    first.kith(*RELAY, "revoke", "b", *ROOT, code=None)
+    before = log.read_text()
+    said = first.kith("renew", "b", *ROOT, code=6).stderr
+    check("a member whose revocation was lost is not renewed",
+          "signing log says that b is revoked" in said and log.read_text() == before, said)
+
+
+def skipped_members():
+    clock = Clock("all")
+    first = found(clock, "a")
+    hosts = [Host(name, clock) for name in ("db", "web-away", "web-stuck")]
+    for host in hosts:
+        host.install(first.kith("admit", host.name, "--days", "30").stdout)
+    renewer = first.kith("authority", "renewer", "--name", "web-*", "--days", "28").stdout
+    first.kith("authority", "vouch", "site", "--certificate-days", "5")
+    clock.set(24)
+    first.start()
+    for host in hosts:
+        host.start(first)
+    until(lambda: all(first.sees(host) for host in hosts))
+    hosts[1].stop(signal.SIGTERM)
+    until(lambda: not first.sees(hosts[1]))
+    said = first.kith("renew", "--install", "-", "-a", "renewer", stdin=renewer, code=78).stderr
+    check("a renewer skips a member outside its scope",
+          "db is outside this authority's scope" in said, said)
+    check("and one that is away", "web-away is away" in said, said)
+    check("it fails if its delegation ends too early", "1 certificate cannot be extended" in said, said)
+    check("and has signed nothing", not Path("renewer.issued").exists())
+
+    later = Clock("later")
+    later.set(32)
+    said = Host("a", later).kith("renew", "--all", "--within", "1", *ROOT).stderr
+    check("--all revives no member that expired long ago",
+          "db expired long ago" in said and "no certificate needs renewal" in said, said)
+
+    join(first, clock, "short", "-a", "site.authority")
+    said = first.kith("renew", "short", "-a", "site.authority").stderr
+    check("a delegate's limit explains an unchanged date", "may sign for 5 days at most" in said, said)
+
+
+def ticket_changes():
+    clock, first = cluster()
+    guest = Host("guest", clock)
+    take = ("join", "-", "--state", "guest")
+    expired = first.kith("ticket", "--ttl", "1h").stdout
+    clock.set(0.05)
+    check("an expired ticket installs nothing",
+          "ticket has expired" in guest.kith(*take, stdin=expired, code=78).stderr
+          and not Path("guest/cluster.join").exists())
+    guest.install(first.kith("ticket", "--zone", "z").stdout, "-n", "guest")
+    guest.start(first)
+    until(lambda: first.sees(guest))
+    before = guest.member("guest")["certificate"]
+    ticket = first.kith("ticket", "--zone", "z", "--ttl", "9d").stdout
+    other_key = re.sub(r"(?<=cluster-key = ).*\n", first.kith("key", "new").stdout, ticket)
+    for what, text, words in (("name", ticket, ("-n", "other")),
+                              ("name or zone", first.kith("ticket", "--zone", "y").stdout, ()),
+                              ("cluster key", other_key, ())):
+        said = guest.kith(*take, *words, stdin=text, code=6).stderr
+        check(f"a running member takes no other {what}", f"another {what}" in said
+              and "stop kithd" in said and guest.member("guest")["certificate"] == before, said)
+    answer = json.loads(guest.kith(*take, "--json", stdin=ticket).stdout)
+    check("a later ticket answers as JSON, with nothing left to do", answer.pop("not_after") and answer
+          == {"v": 1, "ok": True, "cluster": "prod", "name": "guest", "zone": "z", "state_dir": "guest",
+              "config_file": None, "next": None}, answer)
+    check("and the member has it", guest.ask("status")["self"]["certificate_left_s"] > 8 * DAY_S)
 
 
 def inheritance():
@@ -286,5 +388,6 @@ def core_dumps():
               and next(line for line in limits if "core" in line).split()[4:6] == ["0", "0"], ended)
 
 
-run(certificates, inheritance, inheritance_by_parent, outdated_delegation, name_like_an_id, later_name,
-    second_parent, serial_ahead, taken_by_ticket, timer, crontab, core_dumps)
+run(certificates, delivery, skipped_members, ticket_changes, inheritance, inheritance_by_parent,
+    outdated_delegation, name_like_an_id, later_name, second_parent, serial_ahead, taken_by_ticket, timer,
+    crontab, core_dumps)
