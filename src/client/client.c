@@ -119,7 +119,9 @@ static void unreachable(struct kith_client *c, int error)
 						  : strerror(error);
 
 	snprintf(c->why, sizeof(c->why), "cannot reach kithd at %s: %s%s", c->socket, why,
-		 error == EACCES ? "; list a group of this user in control.app-group" : "");
+		 error == EACCES ? "; list a group of this user in control.read-group, or to register in "
+				   "control.app-group"
+				 : "");
 }
 
 int kith_client_fail(struct kith_client *c, const struct kith_exchange *x, struct kith_reply *reply,

@@ -122,8 +122,8 @@ static enum kith_exit unreachable(struct kith_caller *k)
 				     "kithd closed the connection before it answered");
 	if (error == EACCES || error == EPERM)
 		return kith_cli_fail(k->cli, KITH_EXIT_FORBIDDEN, "denied",
-				     "join the socket's group (ls -l shows it), use sudo, "
-				     "or see control.app-group in kith.conf(5)",
+				     "see control.read-group and control.app-group in kith.conf(5); "
+				     "for full control, use sudo or join the socket's group",
 				     "not allowed to connect to kithd at %s: %s", socket,
 				     strerror(error));
 	if (has_state && kith_state_has_left(state))
