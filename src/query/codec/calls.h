@@ -376,7 +376,8 @@ enum kith_call_state {
 	  "start kithd there or correct the port; or use another seed: kith join ADDRESS") \
 	X(TIMEOUT, "timeout", "no answer in time: host down, wrong address, a firewall, or a low MTU", \
 	  "check the address, open its TCP and UDP port, and check the path's MTU; or: kith join ADDRESS") \
-	X(CLOSED, "closed", "it hung up: it has another cluster key, or does not trust this host", \
+	X(CLOSED, "closed", \
+	  "it hung up: it has another cluster key, does not trust this host, or is just starting", \
 	  "compare kith key list on both hosts; kith status on the seed names the reason") \
 	X(UNTRUSTED, "untrusted", "its certificate has expired, or is not from a trusted authority", \
 	  "compare kith authority list and the clocks of both hosts, or correct the address") \

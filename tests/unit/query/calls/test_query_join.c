@@ -99,7 +99,7 @@ static void failures_are_told_as_serf_tells_them(void **state)
 	rpc_ask(&w, c, "join", 2, "{'Existing':['10.0.0.9','no address at all']}");
 	seed("10.0.0.9", KITH_SEED_CLOSED);
 	rpc_expect(&w, c, "{'Error':'2 errors occurred:\\n\\t* Failed to join 10.0.0.9: dial tcp 10.0.0.9:5484: "
-			  "it hung up: it has another cluster key, or does not trust this host"
+			  "it hung up: it has another cluster key, does not trust this host, or is just starting"
 			  "\\n\\t* Failed to join no address at all: not an address: use host, host:port or "
 			  "[v6]:port\\n\\n','Seq':2}");
 	rpc_expect(&w, c, "{'Num':0}");

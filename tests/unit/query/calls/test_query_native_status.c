@@ -128,7 +128,7 @@ static void the_first_word_is_the_worst_that_holds(void **state)
 	w.node->seeds[0].result = KITH_SEED_CLOSED;
 	rpc_holds(ask("kith.status", "{}"),
 		  "'state':'degraded','message':'seed 10.0.0.1:5484: it hung up: it has another cluster key, "
-		  "or does not trust this host'");
+		  "does not trust this host, or is just starting'");
 	other = fake_node_add(w.node, "db-1", KITH_STATUS_ALIVE, w.t.now);
 	rpc_holds(ask("kith.status", "{}"), "'state':'healthy','message':''"); /* we are in by another one */
 	w.node->view.joined = false;
