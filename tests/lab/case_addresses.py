@@ -77,8 +77,8 @@ def a_join_before_the_next_choice(lab):
     unplug(host)
     start(host, "-o", "cluster.seed=192.0.2.1")
     start(seed)
-    for port in (seed, host):  # a connection would correct the address at once
-        ip(port, "rule add ipproto tcp to 10.77.0.0/16 blackhole")
+    for port in (seed, host):  # block TCP: a connection would correct the address at once
+        ip(port, "rule add ipproto 6 to 10.77.0.0/16 blackhole")
     host.pause()
     plug(host)
     with host.ask("join", seed.seed()) as join:

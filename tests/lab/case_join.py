@@ -2,17 +2,18 @@
 # SPDX-License-Identifier: ISC
 """How daemons find each other: by which seeds, and over which family of addresses."""
 
-from lab import check, run, scene
+from datacenter import start
+from lab import check, run, scene, wait_for
 
 
 def dead_seeds(lab):
     """Of three seeds one has no kithd, one no host."""
     lab.admit(lab.hosts[:3], [lab.hosts[3].seed(), "10.77.0.99:5484", lab.hosts[0].seed()])
+    start(lab.hosts[0])  # a daemon hangs up until it has signed its first record
     lab.start(lab.hosts[:3])
     lab.wait_all(60, "they join though two of three seeds are dead")
-    told = lab.hosts[1].kith("status")["seeds"]
-    check("kith status tells which one answered",
-          [seed["result"] == "joined" for seed in told].count(True) == 1 and len(told) == 3, told)
+    wait_for(lambda: [seed["result"] == "joined" for seed in lab.hosts[1].kith("status")["seeds"]]
+             == [False, False, True], 60, "kith status tells which one answered")
 
 
 def crash(lab):
