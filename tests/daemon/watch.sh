@@ -71,7 +71,7 @@ mkdir "$tmp/other"
 "$kith" init other --name d --state "$tmp/d" --config "$tmp/conf.d" --seed 127.0.0.1:1 \
 	--authority "$tmp/other/other.authority" >"$tmp/other.out" 2>&1
 start d -o "cluster.seed=$(addr a)"
-knows_cause() { ask a status 2>/dev/null | grep -q '! packets from 127\.0\.0\.1 use an unknown cluster key.*kith key add FILE'; }
+knows_cause() { ask a status 2>/dev/null | grep -q '! note: packets from 127\.0\.0\.1 use an unknown cluster key.*kith key add FILE'; }
 check "status names where its packets come from, and the cure" until_true knows_cause
 check "the log does" until_true logged a 'packets\.dropped from=127\.0\.0\.1 they="use an unknown cluster key, or are damaged"'
 stop d QUIT
