@@ -42,7 +42,7 @@ install_from_source() { # PACKAGE TARGETS COMMAND...
 library() { [ -e "$1.done" ] || check "$1 builds" install_from_source "$@"; }
 
 check "apt knows the source packages" apt update
-library libsodium install with_autotools
+library libsodium install with_autotools CFLAGS=-O2 # at -O0, hashing a passphrase takes 8 s
 library libev install with_autotools
 library jansson install with_autotools
 library c-ares install with_cmake -DCARES_BUILD_TOOLS=OFF
