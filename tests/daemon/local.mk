@@ -3,7 +3,7 @@
 # Real processes on loopback, in shell or Python, speaking TAP.
 
 # These start hundreds of processes, and a start takes ten times as long under sanitizers. contrib/check
-# therefore runs them optimised, and the full check both ways.
+# therefore runs most of them optimised, and the full check all of them both ways.
 daemon_long = \
 	%D%/authority.sh \
 	%D%/conf_syntax.sh \

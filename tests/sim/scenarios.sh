@@ -5,14 +5,18 @@
 # same result byte for byte; the others use the clear-text seal, which is three times as fast. Under
 # sanitizers each runs once, under the real seal. contrib/check.d/same.sh repeats all under both.
 #
-# The three slowest are left to contrib/check.d/scenarios.sh.
+# The slowest are left to contrib/check.d/scenarios.sh.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
 sim=${top_builddir:?}/kith-sim
 
 set -- "$top_srcdir"/tests/scenario/*.scn
 for file; do
-	case ${file##*/} in lossy_words.scn | quarter.scn | slow_stall.scn) continue ;; esac
+	case $(basename "$file" .scn) in
+	lossy_words | quarter | slow_stall | thin_link | thin_link_flat | disputed | herd | missed_forgotten)
+		continue
+		;;
+	esac
 	way=--clear
 	! grep -qx 'hosts [1-8]' "$file" || way=--twice
 	[ -z "${SANITIZER-}" ] || way=
