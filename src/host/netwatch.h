@@ -4,6 +4,7 @@
  *
  * A netlink message, a new seed or a member event makes the choice (host/advertise.h) stale.
  * It is then made again, at most four times a second. Without netlink it is made every second.
+ * A host that no member knows yet also chooses before it sends.
  */
 #ifndef KITH_HOST_NETWATCH_H
 #define KITH_HOST_NETWATCH_H
