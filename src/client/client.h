@@ -37,6 +37,7 @@ struct kith_client_kept {
 	int64_t age_ms;     /* how old it was then */
 	uint64_t index;     /* of kithd's changes */
 	bool is_old;        /* something changed since */
+	bool has_failed;    /* a later lookup failed */
 	uint64_t used;      /* the one used longest ago makes room */
 };
 
@@ -65,7 +66,7 @@ struct kith_client {
 	struct kith_reply news; /* on its way */
 	uint64_t seen;      /* index of the last change that was told; 0: none yet */
 	bool is_lost;       /* the last question had no answer, and kithd was not heard since */
-	int64_t retry_ms;   /* after a refusal, the watch stays closed until then */
+	int64_t retry_ms;   /* a refused lookup is not due again until then */
 	bool is_unready;    /* kithd was not ready; the watch reports when it is */
 	struct kith_member_diff diff;
 

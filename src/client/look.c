@@ -162,6 +162,10 @@ static int refresh(struct kith_client *c, enum kith_answer_kind kind, const char
 	if (rc == 0 && (new.name = strdup(name)) == NULL)
 		rc = KITH_ENOMEM;
 	if (rc != 0) {
+		struct kith_client_kept *old = kith_client_find(c, kind, name);
+
+		if (old != NULL)
+			old->has_failed = true;
 		kith_client_lose(c, rc);
 		forget(&new);
 		return rc;

@@ -144,12 +144,18 @@ static int wait_for(struct kith_client *c, enum kith_answer_kind kind, const cha
 	for (;;) {
 		const struct kith_client_kept *k = kith_client_find(c, kind, name);
 		const bool is_due = (k == NULL || k->is_old) && !c->is_unready;
+		const bool is_paused = (k == NULL || k->has_failed) && kith_now_ms() < c->retry_ms;
 		int rc;
 
 		kith_client_offer_all(c, deadline_ms);
-		if (is_due && !c->is_lost)
+		if (!is_due)
+			rc = hear(c, deadline_ms);
+		else if (is_paused)
+			rc = KITH_EUNREACHABLE;
+		else if (c->is_lost)
+			rc = listen_in(c, deadline_ms);
+		else
 			return 1;
-		rc = is_due ? listen_in(c, deadline_ms) : hear(c, deadline_ms);
 		if (rc == KITH_ENOMEM)
 			return rc;
 		if (rc != 0)

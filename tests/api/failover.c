@@ -38,6 +38,11 @@ int main(void)
 	assert(strstr(kith_client_why(c), "'other'") != NULL);
 	assert(kith_client_failover_wait(c, "other", 0) == 0); /* or its caller would spin */
 	assert(kith_client_failover_wait(c, "other", TIMEOUT_MS) == 1);
+	assert(kith_client_failover(c, "other", TIMEOUT_MS, &answer, NULL) == KITH_ENOTFOUND);
+	assert(kith_client_services(c, "cache", TIMEOUT_MS, &answer) == 0);
+	assert(kith_client_failover_wait(c, "other", 0) ==
+	       0); /* another name does not end the pause */
+	assert(kith_client_wait(c, "unasked", TIMEOUT_MS) == 1);
 	kith_client_free(&c);
 	return 0;
 }
