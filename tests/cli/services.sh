@@ -243,6 +243,24 @@ check "a refusal ends it" exits 6
 run services --on-change ''
 check "it needs a command" exits 2
 
+cat >"$tmp/states.json" <<'STATES'
+{"kith.services": [
+  {"body": {"v": 1, "ok": true, "services": [{"id": "a"}, {"id": "b", "usable": false, "reason": "drained"}]}},
+  {"body": {"v": 1, "ok": true, "services": [{"id": "b", "usable": false, "reason": "drained"}, {"id": "a"}]}},
+  {"body": {"v": 1, "ok": true, "services": [{"id": "a"}, {"id": "b", "usable": false, "reason": "failed"}]}},
+  {"error": "denied", "body": {"v": 1, "ok": false}}],
+ "kith.changes": {"body": {"v": 1, "ok": true, "index": 99, "changes": []}}}
+STATES
+fake "$tmp/states.json"
+run services --all --on-change "grep -oE 'drained|failed'"
+check "it runs for a new state, not for a new order" test "$(xargs <"$tmp/out")" = 'drained failed'
+fake "$tmp/states.json"
+# The command's input ends only when kith waits for the command.
+# shellcheck disable=SC2016 # the command's shell expands it
+run services --on-change 'cat >/dev/null; kill $PPID; sleep 0.2; kill -0 $PPID && echo finished'
+check "SIGTERM lets a run finish" test "$(cat "$tmp/out")" = finished
+check "and then ends kith" exits 143
+
 cat >"$tmp/wait.json" <<'WAIT'
 {"kith.services": [{"body": {"v": 1, "ok": true, "index": 7, "total": 1, "services": [], "next": null}},
    {"body": {"v": 1, "ok": true, "index": 8, "total": 2, "services": [], "next": null}}],

@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "cli/common/answer.h"
+#include "seal/hash.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -13,45 +14,54 @@
 enum {
 	PAUSE_MS = 100, /* between two listings, so that a busy cluster costs kithd little */
 	RETRY_MS = 5000,
-	WAIT_MS = 60000
+	WAIT_MS = 60000,
+	DIGEST_BYTES = 16
 };
 
 struct follower {
 	struct kith_cli *cli;
 	const struct kith_listing *what;
 	const char *command;
-	struct kith_buf
-		taken; /* summary of the last list; empty until the command has succeeded with it */
+	uint8_t digest[DIGEST_BYTES]; /* of the last list */
+	bool is_taken;		      /* the command has succeeded with that list */
 };
 
-/* Writes the fields that count as a change. Notes, round-trip times and suspicions change by
- * themselves. */
-static bool summarise(const struct follower *f, const struct kith_pages *p,
-		      struct kith_buf *summary)
+/* Mixes in the fields that count as a change. Notes, round-trip times and suspicions change by
+ * themselves. So does the order of --near, which the exclusive or ignores. */
+static bool add_to_digest(uint8_t digest[DIGEST_BYTES], struct kith_value instance)
 {
-	static const char *const keys[] = {"name",  "id",   "node", "zone",   "addrs",	"port",
-					   "ports", "tags", "meta", "weight", "health", "usable"};
-	struct kith_value instance;
+	static const char *const keys[] = {"name",   "id",     "node",	     "zone", "addrs",
+					   "port",   "ports",  "tags",	     "meta", "weight",
+					   "health", "usable", "maintenance"};
+	uint8_t hash[DIGEST_BYTES];
+	struct kith_buf fields;
 	struct kith_writer w;
+	bool is_whole;
 
-	kith_write_init(&w, &kith_form_json, summary);
+	kith_buf_init(&fields, &kith_alloc_libc, SIZE_MAX / 4);
+	kith_write_init(&w, &kith_form_json, &fields);
 	kith_write_array(&w);
-	for (size_t page = 0; page < p->count; page++) {
-		struct kith_value_walk walk = kith_pages_walk(p, page, f->what);
-
-		while (kith_value_next(&walk, &instance))
-			for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
-				kith_write_value(&w, kith_reply_get(instance, keys[i]));
-	}
+	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
+		kith_write_value(&w, kith_reply_get(instance, keys[i]));
+	if (!kith_reply_bool(instance, "usable", true))
+		kith_write_value(&w, kith_reply_get(instance, "reason"));
 	kith_write_end(&w);
-	return kith_write_done(&w);
+	is_whole = kith_write_done(&w);
+	kith_hash(hash, sizeof(hash), "kth.on-change", NULL, 0,
+		  &(struct kith_bytes){fields.p, fields.len}, 1);
+	for (size_t i = 0; i < DIGEST_BYTES; i++)
+		digest[i] ^= hash[i];
+	kith_buf_fini(&fields);
+	return is_whole;
 }
 
-/* Waits for the command's end, and reports a failure. */
+/* Waits for the command's end, and reports a failure. A request to stop waits too, or this run
+ * could overlap the first run of a restarted kith. */
 static bool run(const struct follower *f, const struct kith_pages *p)
 {
 	struct kith_cli piped = *f->cli;
 	void (*on_sigpipe)(int);
+	sigset_t stops, before;
 	bool is_written;
 	int status;
 
@@ -60,11 +70,16 @@ static bool run(const struct follower *f, const struct kith_pages *p)
 		kith_cli_say(f->cli, "kith: cannot start the command: %s", strerror(errno));
 		return false;
 	}
-	on_sigpipe = signal(SIGPIPE, SIG_IGN); /* the command need not read the list */
+	sigemptyset(&stops);
+	sigaddset(&stops, SIGTERM);
+	sigaddset(&stops, SIGHUP);
+	sigprocmask(SIG_BLOCK, &stops, &before); /* after popen(), or the command inherits it */
+	on_sigpipe = signal(SIGPIPE, SIG_IGN);	 /* the command need not read the list */
 	is_written = kith_pages_print_json(&piped, p, f->what) == KITH_EXIT_YES;
 	(void)fflush(piped.out);
 	status = pclose(piped.out);
 	(void)signal(SIGPIPE, on_sigpipe);
+	sigprocmask(SIG_SETMASK, &before, NULL);
 	if (status != 0)
 		kith_cli_say(f->cli,
 			     "kith: the command failed with status %d; it runs again in %d seconds",
@@ -92,22 +107,21 @@ static enum kith_exit await_change(struct kith_cli *c, uint64_t index)
 /* Runs the command if the list is new to it, then waits for a reason to list again. */
 static enum kith_exit follow(struct follower *f, const struct kith_pages *p)
 {
-	struct kith_buf summary;
-	bool is_taken;
+	uint8_t digest[DIGEST_BYTES] = {0};
+	struct kith_value instance;
 
-	kith_buf_init(&summary, &kith_alloc_libc, SIZE_MAX / 4);
-	if (!summarise(f, p, &summary)) {
-		kith_buf_fini(&summary);
-		return kith_cli_fail_errno(f->cli, ENOMEM, NULL, "cannot list the services");
+	for (size_t page = 0; page < p->count; page++) {
+		struct kith_value_walk walk = kith_pages_walk(p, page, f->what);
+
+		while (kith_value_next(&walk, &instance))
+			if (!add_to_digest(digest, instance))
+				return kith_cli_fail_errno(f->cli, ENOMEM, NULL,
+							   "cannot list the services");
 	}
-	is_taken =
-		(summary.len == f->taken.len && memcmp(summary.p, f->taken.p, summary.len) == 0) ||
-		run(f, p);
-	kith_buf_fini(&f->taken);
-	f->taken = summary;
-	if (is_taken)
+	f->is_taken = (f->is_taken && memcmp(digest, f->digest, sizeof(digest)) == 0) || run(f, p);
+	memcpy(f->digest, digest, sizeof(digest));
+	if (f->is_taken)
 		return await_change(f->cli, kith_reply_uint(p->all[0].root, "index", 0));
-	f->taken.len = 0;
 	(void)poll(NULL, 0, RETRY_MS);
 	return KITH_EXIT_YES;
 }
@@ -124,7 +138,6 @@ enum kith_exit kith_on_change(struct kith_cli *c, const struct kith_args *a,
 				     "to print each list as JSON: --on-change cat",
 				     "--on-change needs a command, and cannot be used with --json");
 	(void)signal(SIGCHLD, SIG_DFL); /* if the parent ignored it, pclose() would get no status */
-	kith_buf_init(&f.taken, &kith_alloc_libc, 0);
 	for (;;) {
 		struct kith_pages p = {.all = NULL};
 
@@ -136,13 +149,11 @@ enum kith_exit kith_on_change(struct kith_cli *c, const struct kith_args *a,
 		kith_pages_fini(&p);
 		if (got != KITH_EXIT_YES && got != KITH_EXIT_UNREACHABLE &&
 		    got != KITH_EXIT_TIMEOUT)
-			break;
+			return got;
 		if (got != KITH_EXIT_YES && !is_reported)
 			kith_cli_say(c, "kith: %s; waiting for kithd", c->failure.message);
 		is_reported = got != KITH_EXIT_YES;
 		c->failure = (struct kith_failure){.exit = KITH_EXIT_YES};
 		(void)poll(NULL, 0, PAUSE_MS);
 	}
-	kith_buf_fini(&f.taken);
-	return got;
 }
