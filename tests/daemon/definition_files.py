@@ -86,6 +86,17 @@ def a_config_entry_is_not_a_service(w):
     assert "config entry" in register(w, "a.json", '{"Kind": "service-defaults", "Name": "web"}', 2)
 
 
+def no_part_of_a_file_is_lost(w):
+    register(w, "a.hcl", 'name = "bare", port = 80')
+    assert w.kithd.json("/v1/agent/service/bare")["Port"] == 80
+    register(w, "a.hcl", '''service { name = "bare", check { http = "http://127.0.0.1:1", interval = "1h"
+             header { Check = ["a", "b"] } } }''')
+    assert w.checks("bare")[0]["headers"] == ["Check: a", "Check: b"]
+    both = {"name": "bare", "check": [{"ttl": "1m"}, {"ttl": "2m"}], "checks": None}
+    assert "line 1: " in register(w, "a.json", json.dumps({"service": both}), 2)
+    w.kith("deregister", "bare")
+
+
 def ports_become_the_main_and_named_ports(w):
     def ports():
         service = w.kithd.json("/v1/agent/service/api")
@@ -120,4 +131,5 @@ def failures_before_warning_survive_a_restart(w):
 
 
 CASES = [hcl_means_the_same_as_json, an_error_names_the_line_of_its_field, a_config_entry_is_not_a_service,
-         ports_become_the_main_and_named_ports, failures_before_warning_survive_a_restart]
+         no_part_of_a_file_is_lost, ports_become_the_main_and_named_ports,
+         failures_before_warning_survive_a_restart]

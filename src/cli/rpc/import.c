@@ -33,15 +33,26 @@ static bool has_suffix(const char *name, const char *suffix)
 	return len > suffix_len && strcasecmp(name + len - suffix_len, suffix) == 0;
 }
 
-static bool is_definition_key(struct kith_bytes key)
+static bool has_key(struct kith_value map, const char *wanted)
 {
-	static const char *const keys[] = {"service", "services", "check", "checks"};
+	struct kith_value_walk walk = kith_value_walk(map);
+	struct kith_value value;
+	struct kith_bytes key;
 
-	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
-		if (key.len == strlen(keys[i]) &&
-		    strncasecmp((const char *)key.p, keys[i], key.len) == 0)
+	while (kith_value_pair(&walk, &key, &value))
+		if (key.len == strlen(wanted) &&
+		    strncasecmp((const char *)key.p, wanted, key.len) == 0)
 			return true;
 	return false;
+}
+
+/* A name at the top marks the body of a register request, or with a kind and no port a config entry
+ * of Consul's mesh. */
+static bool has_definition(struct kith_value file)
+{
+	return has_key(file, "service") || has_key(file, "services") || has_key(file, "check") ||
+	       has_key(file, "checks") ||
+	       (has_key(file, "name") && (!has_key(file, "kind") || has_key(file, "port")));
 }
 
 /* Returns true for valid HCL without services and checks. kithd reports what is invalid. */
@@ -50,9 +61,6 @@ static bool is_other_hcl(struct kith_bytes text)
 	const struct kith_tree_limits limits = {KITH_RPC_BODY_MAX, KITH_DEFINITION_FILE_TOKENS,
 						KITH_RPC_DEPTH_MAX};
 	struct kith_tree *tree = kith_tree_new(&kith_alloc_libc);
-	struct kith_value_walk walk = {0};
-	struct kith_value value;
-	struct kith_bytes key;
 	struct kith_writer w;
 	struct kith_buf buf;
 	char why[SHOWN_SIZE];
@@ -64,11 +72,8 @@ static bool is_other_hcl(struct kith_bytes text)
 	kith_write_init(&w, &kith_form_msgpack, &buf);
 	kith_tree_start(tree, &limits);
 	is_other = kith_hcl_read(text, &w, NULL, why, sizeof(why)) == 0 && kith_write_done(&w) &&
-		   kith_tree_feed(tree, buf.p, buf.len) == 1;
-	if (is_other)
-		walk = kith_value_walk(kith_tree_root(tree));
-	while (is_other && kith_value_pair(&walk, &key, &value))
-		is_other = !is_definition_key(key);
+		   kith_tree_feed(tree, buf.p, buf.len) == 1 &&
+		   !has_definition(kith_tree_root(tree));
 	kith_tree_free(&tree);
 	kith_buf_fini(&buf);
 	return is_other;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/codec/hcl_scan.h"
 #include "base/mem.h"
+#include "base/text.h"
 
 static size_t left(const struct kith_hcl_scanner *s)
 {
@@ -246,6 +247,9 @@ struct kith_hcl_token kith_hcl_scan(struct kith_hcl_scanner *s)
 	}
 	t.source.len = (size_t)(s->p - t.source.p);
 	t.text_len = s->texts.len - t.text_at;
+	if (t.problem == NULL && t.text_len > 0 &&
+	    !kith_text_is_valid(s->texts.p + t.text_at, t.text_len))
+		t.problem = "a string is not UTF-8 text; write a character as \\uXXXX, and no NUL";
 	kith_buf_add(&s->texts, "", 1);
 	if (t.problem != NULL)
 		t.kind = KITH_HCL_BAD;

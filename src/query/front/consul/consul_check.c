@@ -54,15 +54,15 @@ static void write_url(struct reading *g, struct kith_bytes url)
 /* Writes {NAME: [VALUE]} as lines. */
 static bool write_headers(struct reading *g, struct kith_value check)
 {
-	struct kith_value_walk names = kith_value_walk(kith_consul_get(check, "Header"));
+	const struct kith_value headers = kith_consul_get(check, "Header");
+	struct kith_value_walk names = kith_value_walk(headers);
 	struct kith_bytes name, text;
 	struct kith_value values, value;
 
 	if (!check_type(g, check, "Header", KITH_TREE_MAP))
 		return false;
 	kith_write_key_array(&g->w, "headers");
-	while (kith_value_is(kith_consul_get(check, "Header"), KITH_TREE_MAP) &&
-	       kith_value_pair(&names, &name, &values)) {
+	while (kith_value_is(headers, KITH_TREE_MAP) && kith_value_pair(&names, &name, &values)) {
 		struct kith_value_walk walk = kith_value_walk(values);
 
 		if (!kith_value_is(values, KITH_TREE_ARRAY) &&

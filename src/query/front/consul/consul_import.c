@@ -182,11 +182,12 @@ static void flatten(struct import *m, struct kith_writer *w, struct kith_value v
 			flatten(m, w, item, role);
 		kith_write_end(w);
 	} else if (kith_value_is(v, KITH_TREE_MAP)) {
-		const bool has_checks = !kith_value_is(kith_consul_get(v, "checks"), KITH_TREE_NIL);
+		const bool can_rename =
+			role != ROLE_OTHER && kith_consul_get(v, "checks").tree == NULL;
 
 		kith_write_map(w);
 		while (kith_value_pair(&walk, &key, &item)) {
-			if (!has_checks && kith_consul_is_key(key, "check") &&
+			if (can_rename && kith_consul_is_key(key, "check") &&
 			    kith_value_is(item, KITH_TREE_ARRAY) && kith_value_count(item) > 1)
 				key = kith_bytes_of("checks");
 			flatten_pair(m, w, key, item, role);

@@ -79,6 +79,8 @@ static void test_errors_name_the_line_and_the_cure(void **state)
 		{"a = \"${b\"\n", "line 1: a string has ${ without an end; add }"},
 		{"a = \"C:\\d\"",
 		 "line 1: a string has an invalid escape; write a backslash as \\\\"},
+		{"a = \"caf\\xe9\"",
+		 "line 1: a string is not UTF-8 text; write a character as \\uXXXX, and no NUL"},
 		{"a = 'b'", "line 1: unexpected character; use plain double quotes and blanks"},
 		{"/*\n*/\xC2\xA0z = 1",
 		 "line 2: unexpected character; use plain double quotes and blanks"},
