@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 #
 # The programs read every kind of file that a release wrote, lose nothing, and write the same formats.
-# files_30756b4.sh sets another release.
+# Each files_NAME.sh sets another release.
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 . "$top_srcdir/tests/compat/clock.sh"
@@ -14,7 +14,7 @@ if [ -n "$why" ]; then
 	echo "1..0 # SKIP $why"
 	exit
 fi
-needs_tools "old files open" jq
+needs_tools "old files open" jq curl
 old=$top_srcdir/tests/compat/releases/${release:-d834cd7}/files
 pin_clock 2
 umask 077
@@ -40,6 +40,14 @@ if [ -e "$old/a/retries" ]; then
 	ask a undrain -q cache
 	check "a stored idempotency key is answered" ask a drain cache --reason upgrade --idempotency-key fixture
 	check "and changes nothing" ask a services cache
+fi
+
+has_stored() { stored a | diff stored.txt -; }
+if [ -e stored.txt ]; then
+	check "a renewal, checks and a node of the catalogue are restored" has_stored
+	check "the node's new address moves its service" catalog_register a '{"Node": "relay", "Address": "192.0.2.26"}'
+	check "in the answers too" until_true ask a services mail addr=192.0.2.26
+	check "the renewer's file signs" ask a renew --auto -a b.renewer
 fi
 
 check "the log of certificates is intact" "$kith" issued -a test.authority

@@ -2,7 +2,7 @@
 #
 # Today's build against the fixtures of earlier releases; see README.md.
 
-compat_tests = %D%/abi.py %D%/files.sh %D%/files_30756b4.sh %D%/programs.sh
+compat_tests = %D%/abi.py %D%/files.sh %D%/files_30756b4.sh %D%/files_1.1.0.sh %D%/programs.sh
 dist_check_SCRIPTS += $(compat_tests)
 TESTS += $(compat_tests)
 

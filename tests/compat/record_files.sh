@@ -57,6 +57,11 @@ cp test.authority sealed/
 ask a register web:80 --tag v1 --meta path=/ --port admin=81 --weight 3
 ask a register cache:11211
 ask a drain cache --reason upgrade --idempotency-key fixture
+ask a register slow:1 --check-tcp 1 --check-failures 5 --check-warn-after 2
+ask a renew a -a test.authority --days 500 --external
+catalog_register a '{"Node": "relay", "Address": "192.0.2.25", "Service": {"Service": "mail", "Port": 25},
+	"Check": {"CheckID": "disk", "Status": "warning"}}'
+ask a authority renewer b -a test.authority >b.renewer
 ask b register web:8080 --tag v2
 until_true ask a services web node=b
 ask left leave
@@ -64,6 +69,7 @@ ask a revoke revoked -a test.authority
 until_true sees a left left
 until_true sees_nobody a revoked
 remembered a >remembered.txt
+stored a >stored.txt
 settings >settings.txt
 set +e
 stop b
@@ -71,4 +77,4 @@ stop a
 rm a/lock
 mkdir "$top_srcdir/tests/compat/releases/$1/files" &&
 	cp -R a sealed passphrase ./*.authority ./*.issued fresh.join worker.ticket initial.conf kith.conf \
-		remembered.txt settings.txt "$top_srcdir/tests/compat/releases/$1/files"
+		b.renewer remembered.txt stored.txt settings.txt "$top_srcdir/tests/compat/releases/$1/files"
