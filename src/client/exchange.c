@@ -102,17 +102,20 @@ static int dial(struct kith_exchange *x, const struct sockaddr_un *to)
 }
 
 /* A user without access to the control socket may have a lesser access on the application socket.
- * If kithd has none, the first refusal stands. */
-static int dial_app_socket(struct kith_exchange *x, const char *control)
+ * Without that socket the control socket decides again, because kithd may have stopped meanwhile. */
+static int dial_app_socket(struct kith_exchange *x, const struct sockaddr_un *control)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
 	int rc;
 
-	if (!kith_app_socket(control, to.sun_path, sizeof(to.sun_path)))
+	if (!kith_app_socket(control->sun_path, to.sun_path, sizeof(to.sun_path)))
 		return KITH_EUNREACHABLE;
 	x->system = 0;
 	rc = dial(x, &to);
-	return rc == KITH_EUNREACHABLE && x->system == ENOENT ? unreachable(x, EACCES) : rc;
+	if (rc != KITH_EUNREACHABLE || (x->system != ENOENT && x->system != EACCES))
+		return rc;
+	x->system = 0;
+	return dial(x, control);
 }
 
 /* A kithd that is there has answered in GREETING_MS: who never gives any time would never reach it. */
@@ -147,7 +150,7 @@ int kith_exchange_open(struct kith_exchange *x, const char *path, int64_t deadli
 		return unreachable(x, errno);
 	rc = dial(x, &to);
 	if (rc == KITH_EUNREACHABLE && x->system == EACCES)
-		rc = dial_app_socket(x, path);
+		rc = dial_app_socket(x, &to);
 	return rc == 0 ? shake_hands(x) : rc;
 }
 

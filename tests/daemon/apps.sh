@@ -120,7 +120,8 @@ is_session() { ask a services job --json | grep -q '"owner_uid": *61001'; }
 check "kith run registers again after a restart" until_true is_session
 stop run
 check "and its service ends with it" until_true lacks job job
-check "its drain was allowed" test "$(grep -c 'belong\|allowed' "$tmp/run.log")" = 0
+was_never_denied() { ! grep 'belong\|allowed' "$tmp/run.log"; }
+check "neither the restart nor its drain was denied" was_never_denied
 denied "does not belong to this user" bob deregister web
 check "a restart keeps the owner" ann drain web
 
@@ -138,6 +139,19 @@ start a
 check "so does a start" until_true is_served web 443
 check "* lets every user read" stranger services
 denied "read-only" ann register x
+stop a KILL
+
+# A start that fails at the application socket leaves what a client can find during any start.
+rm "$tmp/a-app.sock" && mkdir -m 700 "$tmp/a-app.sock"
+launch a
+end_of a
+# shellcheck disable=SC2034 # claim_exit reads it
+out=$(stranger members 2>&1)
+# shellcheck disable=SC2034
+code=$?
+claim_exit "a starting kithd is unreachable, not forbidden" 3 "no such socket"
+rmdir "$tmp/a-app.sock"
+start a
 stop a KILL
 
 : >"$tmp/none.conf"

@@ -310,15 +310,19 @@ static void remove_unused_app(const struct kith_control_sockets *s)
 
 int kith_control_open(struct kith_control_sockets *s, const struct kith_conf *c, struct kith_report *r)
 {
+	const char *path = kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET);
 	int code;
 
 	*s = (struct kith_control_sockets){.local = -1, .tcp = -1};
-	/* An application that finds only the control socket concludes that it has no access. */
+	/* An application that finds only the control socket concludes that it has no access. So that
+	 * socket must not exist, even from a crash, until the application socket is ready. */
+	if (is_own_socket(path) && kith_local_refuses(path))
+		(void)unlink(path);
 	code = open_app(s, c, r);
 	if (code == 0)
-		code = kith_local_open(&s->local, kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), c, r);
+		code = kith_local_open(&s->local, path, c, r);
 	if (code == 0) {
-		snprintf(s->path, sizeof s->path, "%s", kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET));
+		snprintf(s->path, sizeof s->path, "%s", path);
 		remove_unused_app(s);
 		code = open_tcp(s, c, r);
 	}
