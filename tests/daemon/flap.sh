@@ -8,12 +8,12 @@
 
 cluster a b c
 start a
-start b -o "cluster.seed=$(addr a)"
+listen_b=${own_ip:?}:15482
+start b -o "network.listen=$listen_b" -o "cluster.seed=$(addr a)"
 start c -o "cluster.seed=$(addr a)"
 for one in a b c; do
 	until_true sees $one alive b && until_true sees $one alive c
 done
-listen_b=$(addr b)
 . "$top_srcdir/tests/support/example.sh"
 client=${top_builddir:?}/.libs/libkith-client.so
 [ -f "$client" ] || client=${client%.so}.a

@@ -18,6 +18,10 @@
 kith=$top_builddir/kith
 kithd=${KITHD:-$top_builddir/kithd}
 tmp=$(mktemp -d "${TMPDIR:-/tmp}/kith-test.XXXXXX") || exit 99
+# For a daemon that restarts on its port, which no other process may take meanwhile. Use it with a port
+# below those that the kernel hands out.
+# shellcheck disable=SC2034
+own_ip=127.$((1 + $$ / 65536)).$(($$ / 256 % 256)).$(($$ % 256))
 unset KITH_SOCKET XDG_RUNTIME_DIR NOTIFY_SOCKET JOURNAL_STREAM
 
 at_end() {

@@ -6,14 +6,11 @@
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 : "${tmp:?}" "${kith:?}" "${kithd:?}" "${ended=}"
 
-# The daemons restart on their ports, which no other process may take meanwhile. So the loopback address
-# is derived from this test's process id, and the ports lie below those that the kernel hands out.
-ip=127.$((1 + $$ / 65536)).$(($$ / 256 % 256)).$(($$ % 256))
-listen_b=$ip:15482
-listen_c=$ip:15483
+listen_b=${own_ip:?}:15482
+listen_c=$own_ip:15483
 
 cluster a b c
-start a -o "network.listen=$ip:15481"
+start a -o "network.listen=$own_ip:15481"
 start b -o "network.listen=$listen_b" -o "cluster.seed=$(addr a)"
 start c -o "network.listen=$listen_c" -o "cluster.seed=$(addr a)"
 for one in a b c; do

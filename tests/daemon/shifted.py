@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: ISC
 """Real daemons on loopback whose wall clock the test sets; see shifted_clock.c."""
 
+import ipaddress
+import itertools
 import json
 import os
 import shutil
@@ -18,6 +20,9 @@ DAY_S = 86400
 PATIENCE_S = 30
 results = []
 processes = []
+# Another test could take a free port while its daemon is down; see own_ip in lib.sh.
+OWN_IP = ipaddress.ip_address("127.1.0.0") + os.getpid()
+addresses = (f"{OWN_IP}:{port}" for port in itertools.count(15484))
 
 
 def check(claim, holds, why=""):
@@ -51,7 +56,7 @@ class Host:
     """A state directory, a socket, and a home for its renewer."""
 
     def __init__(self, name, clock, kithd=BUILD / "kithd"):
-        self.name, self.kithd, self.process, self.listen = name, kithd, None, "127.0.0.1:0"
+        self.name, self.kithd, self.process, self.listen = name, kithd, None, next(addresses)
         self.log = Path(name + ".log")
         self.renewer = f"{name}.renewer"
         self.env = dict(os.environ, KITH_SOCKET=os.path.abspath(name + ".sock"), SHIFT_FILE=str(clock.path),
@@ -92,7 +97,6 @@ class Host:
     def await_start(self):
         until(lambda: "node.started" in self.log.read_text() or self.process.poll() is not None)
         assert self.process.poll() is None, self.log.read_text()
-        self.listen = self.ask("status")["self"]["addrs"][0]
 
     def start(self, *seeds, options=()):
         self.launch(*(word for seed in seeds for word in ("-o", "cluster.seed=" + seed.listen)), *options)
