@@ -188,7 +188,7 @@ check "most must be fine" exits 2
 run insiders --hosts 16 --insiders 0,3 --length 20s --clear --json
 check "insiders" exits 0
 check "none, then each way and all" holds \
-	'len(rows) == 13 and rows[0]["way"] == "none" and rows[-1]["way"] == "all"'
+	'len(rows) == 15 and rows[0]["way"] == "none" and rows[-1]["way"] == "all"'
 # As late as kith-protocol(7) says, INSIDERS: what decides is which of all packets are lost.
 check "no honest host is held failed, and one that is gone is missed" holds \
 	'all(r["failed"] == r["missed"] == 0 and r["gone_max_s"] < 30 for r in rows)'
