@@ -10,6 +10,7 @@ from lab import BOUND_S, BUILD, KITH, becomes_true, check, run, scene, wait_for
 
 SETTLED_MS = 5000  # see NAMES in kith-admission(7)
 EXIT_CONFIG = 78
+HAS_NSS = not os.environ.get("SANITIZER")  # getent cannot load a sanitized library
 
 
 def until(condition):
@@ -63,11 +64,11 @@ def dig(host, *query):
 
 def holds(viewer, holder):
     """Returns whether every interface of the viewer leads from the name db to the holder."""
-    nss = viewer.run("getent", "-s", "hosts:kith", "ahostsv4", "db.node.kith.internal", env={
-        **os.environ, "LD_LIBRARY_PATH": os.path.join(BUILD, ".libs"),
-        "KITH_DNS_SOCKET": viewer.socket + ".dns"})
+    env = {**os.environ, "LD_LIBRARY_PATH": f"{BUILD}/.libs", "KITH_DNS_SOCKET": viewer.socket + ".dns"}
+    getent = "getent", "-s", "hosts:kith", "ahostsv4", "db.node.kith.internal"
     return {holder.address()} == {
-        *dig(viewer, "db.node.kith.internal"), nss.split()[0],
+        *dig(viewer, "db.node.kith.internal"),
+        *(viewer.run(*getent, env=env).split()[:1] if HAS_NSS else []),
         json.loads(http(viewer, "/v1/catalog/node/db"))["Node"]["Address"],
         json.loads(http(viewer, "/kith/v1/members/db"))["member"]["addrs"][0].split(":")[0],
         member(viewer, "db")["addrs"][0].split(":")[0]}
