@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/date.h"
 
+#include "base/check.h"
+
 #include <string.h>
 
 enum { DAY_MS = 86400000, DAYS_BEFORE_1970 = 719528, YEAR_MAX = 9999 };
@@ -12,6 +14,7 @@ static int64_t days_before(int64_t year, int month)
 					  212, 243, 273, 304, 334, 365};
 	const int64_t februaries = year + (month > 2);
 
+	KITH_ASSERT(month >= 1 && month <= 13);
 	return 365 * year + in_year[month - 1] + (februaries + 3) / 4 - (februaries + 99) / 100 +
 	       (februaries + 399) / 400;
 }
