@@ -54,7 +54,10 @@ static bool read_sections(struct kith_dns_question *q, const uint8_t *p, size_t 
 	size_t at = KITH_DNS_HEADER;
 
 	for (unsigned i = 0; i < questions; i++, at += QUESTION_FIXED) {
-		if (!read_name(&q->name, p, len, &at, QUESTION_FIXED))
+		const size_t start = at;
+
+		/* The answer repeats the name without compression, so it could outgrow the query. */
+		if (!read_name(&q->name, p, len, &at, QUESTION_FIXED) || at - start != q->name.len)
 			return false;
 		q->type = u16_at(p, at);
 		q->class = u16_at(p, at + 2);

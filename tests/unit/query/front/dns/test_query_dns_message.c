@@ -190,6 +190,10 @@ static void above_its_rate_a_source_is_sent_to_tcp(void **state)
 	bad.p[5] = 2;
 	assert_string_equal(dns_told(&bad, dns_world_ask(&w, KITH_DNS_UDP_LIMITED, &bad)), "FORMERR:");
 	assert_int_equal(kith_dns_counters(w.dns)->limited, 3);
+	/* This question points at a longer name behind it. */
+	bad = dns_query("123456.web.service.consul", DNS_A);
+	memcpy(bad.p + 12, "\xC0\x13\0\1\0\1", 6);
+	assert_int_equal(dns_world_ask(&w, KITH_DNS_UDP_LIMITED, &bad).len, 12);
 }
 
 static void a_negative_answer_says_for_how_long(void **state)
