@@ -206,7 +206,7 @@ TICKET = {"is_new_host": True, "why": ANSWERS, "afterwards": {"log": r"certifica
 TROUBLES = [
     # ---- local to one host
     Trouble("check_fails", local.fail_check, local.pass_check,
-            status=r"\Ahealthy: (?s:.*)note check_failing -: .*web is critical: no database -> kith check",
+            status=r"\Ahealthy: (?s:.*)note check_failing -: .*web is critical: no database -> its app",
             peer_status=r"\Ahealthy: \nnote service_unavailable -: web has no usable .*: critical on h3",
             why=r"\Aalive answers:", log=r'service\.unhealthy .*web health=critical why="no database"',
             afterwards={"log": r"service\.unhealthy(?s:.*)service\.changed .*web health=passing"}),
