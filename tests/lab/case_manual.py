@@ -105,6 +105,7 @@ SKIP = {
     "cc (pair|follow).c": "tests/api/pair.sh and tests/daemon/client.sh compile and run these programs",
     "cc -o member ": "tests/api/examples.sh compiles and runs this program",
     "python3 ../tests/lab/compare_events": "needs Serf and about 5 minutes",
+    "kith-sim run .*/tests/scenario/": "tests/sim/scenarios.sh runs it",
     "tests/unit/": "make check runs it",
     "(python3 ../)?tests/bench/": "make check does not build benchmarks",
     "resolvectl |ip .* kith0": "part of a recipe that needs systemd-resolved",

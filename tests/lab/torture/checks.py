@@ -18,7 +18,7 @@ import re
 import time
 from pathlib import Path
 
-from lab import becomes_true
+from lab import BOUND_S, becomes_true
 
 from . import calls, operations, watchers
 from .calls import Request, get
@@ -63,6 +63,7 @@ def recover(c):
         require(d.look_ready(), "2 runs: a start", f"{d.name} does not become ready")
         d.start_clients()
     for mid in [mid for mid, by in c.revoked.items() if by is None]:
+        require(becomes_true(c.daemons[0].lists_services, BOUND_S), "2 runs: a start", "no member syncs")
         operations.revoke(c, c.daemons[0], mid)
     for d in c.daemons:
         for m in get(d, "members")["members"]:

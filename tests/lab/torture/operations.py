@@ -412,7 +412,9 @@ def delegate(c, d, _):
 
 
 def revoke(c, d, mid):
-    reply = change(c, d, Request("cli", ["revoke", mid, *c.authority], None, None), {})
+    """A host without a view of the cluster refuses; the next settling repeats the revocation."""
+    request = Request("cli", ["revoke", mid, *c.authority], None, None)
+    reply = change(c, d, request, {}, refusals=["not_ready"])
     c.revoked[mid] = d if reply.outcome == KEPT else None
 
 
