@@ -47,7 +47,7 @@ if [ -e stored.txt ]; then
 	check "a renewal, checks and a node of the catalogue are restored" has_stored
 	check "the node's new address moves its service" catalog_register a '{"Node": "relay", "Address": "192.0.2.26"}'
 	check "in the answers too" until_true ask a services mail addr=192.0.2.26
-	check "the renewer's file signs" ask a renew --auto -a b.renewer
+	check "the renewer's file is accepted" ask a renew --auto -a b.renewer
 fi
 
 check "the log of certificates is intact" "$kith" issued -a test.authority
