@@ -13,7 +13,8 @@ builds() { # NAME ARGUMENT...
 	shift
 	mkdir -p "$build" && cd "$build" || return 1
 	"$top_srcdir/configure" -q --enable-werror "$@" || return 1
-	make -j"$jobs" && make -j"$jobs" check-short lab_tests= lint_tests=
+	# Many tests wait more than they compute, so several run on each core.
+	make -j"$jobs" && make -j$((3 * jobs)) check-short lab_tests= lint_tests=
 }
 
 check "without c-ares, DNS and curl" builds no-cares --without-c-ares --without-dns --without-curl CFLAGS=-O2
