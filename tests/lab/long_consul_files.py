@@ -4,7 +4,8 @@
 
 `consul validate` and `consul services register` judge each file. If Consul registers it, kith must
 register the same services and checks. Each file is also damaged at one place, and kith must refuse
-it if Consul finds a syntax error. LAB_SEED selects the files, and FILES their number.
+it if Consul finds a syntax error, or replaces bytes that are not UTF-8. LAB_SEED selects the files,
+and FILES their number.
 """
 
 import collections
@@ -153,9 +154,10 @@ class Pair:
         kith = self.run(KITH, "--socket", self.host.socket, "register", "--file", self.path)
         wanted, got = self.take(CONSUL_PORT), self.take(KITH_PORT)
         said = f"{content}\nConsul: {consul.stdout}{wanted}\nkith: {kith.stdout}{got}"
-        if consul.returncode == 0:
+        is_garbled = "\ufffd" in str(wanted)
+        if consul.returncode == 0 and not is_garbled:
             return "registered", wanted == got, said
-        if is_malformed:
+        if is_malformed or is_garbled:
             return "malformed", kith.returncode == 2 and ".hcl: line " in kith.stdout, said
         return "invalid", kith.returncode in (0, 2), said  # kith only warns of unknown keys
 
