@@ -24,7 +24,8 @@ story_tests += %D%/story_queries
 story_tests += %D%/story_symptoms
 story_tests += %D%/story_ticket
 
-# Those of many runs, for a median or for luck's sake: contrib/check runs them optimised, full both ways.
+# These stories are slow under sanitizers, and valgrind skips them. The short check runs them optimised,
+# except those that contrib/check lists as costly. The full check runs all of them both ways.
 story_long =
 story_long += %D%/story_backlog
 story_long += %D%/story_change
