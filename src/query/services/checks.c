@@ -150,25 +150,25 @@ static const struct entry *worst_of(const struct group *g)
 
 	for (uint32_t i = 1; i < g->count; i++)
 		if (g->entries[i].shown.health > worst->shown.health ||
-		    (g->entries[i].shown.health == worst->shown.health && !worst->is_known))
+		    (g->entries[i].shown.health == worst->shown.health && !worst->shown.is_known))
 			worst = &g->entries[i];
 	return worst;
 }
 
 static bool has_reason(const struct entry *e)
 {
-	return e->is_known && e->output != NULL;
+	return e->shown.is_known && e->output != NULL;
 }
 
 static void tell(struct kith_checks *c, struct group *g, kith_us now, const struct entry *worst)
 {
-	const char *why = worst->is_known ? worst->shown.output : KITH_CHECKS_UNCHECKED;
+	const char *why = worst->shown.is_known ? worst->shown.output : KITH_CHECKS_UNCHECKED;
 
 	g->held_until = KITH_NEVER;
 	if (g->verdict.health != worst->shown.health || g->verdict.since == 0)
 		g->verdict.since = now;
 	g->verdict.health = worst->shown.health;
-	g->verdict.is_guess = !worst->is_known;
+	g->verdict.is_guess = !worst->shown.is_known;
 	g->lacks_reason = !has_reason(worst);
 	g->is_damped = false;
 	kith_check_note(g->verdict.note, worst->shown.health != KITH_SERVICE_PASSING ? why : "");
@@ -387,7 +387,7 @@ static void weigh(struct entry *e, kith_us now, enum kith_service_health health)
 	if (health == e->shown.health || is_better != e->is_better)
 		e->row = 0;
 	e->is_better = is_better;
-	e->is_known = e->is_known || health == e->shown.health;
+	e->shown.is_known = e->shown.is_known || health == e->shown.health;
 	if (health != e->shown.health &&
 	    ++e->row >= (is_better ? e->shown.check.passes : e->shown.check.failures)) {
 		set_health(e, now, health);

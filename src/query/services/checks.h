@@ -29,6 +29,7 @@ struct kith_checked {
 	const char *service;             /* its id; "": the host */
 	enum kith_service_health health;
 	kith_us since;                   /* of that */
+	bool is_known;                   /* results, before a restart or since, support its health */
 	const char *output;              /* of the last result, or "" */
 	kith_us believed;                /* until when, if the host's program restarts meanwhile */
 };

@@ -18,7 +18,6 @@ struct entry {
 	uint64_t token;		   /* of the run; 0: none */
 	bool is_better;		   /* what the last results in a row say, and */
 	uint16_t row;		   /* how many they are */
-	bool is_known;		   /* results, before a restart or since, support its health */
 	bool has_report;	   /* TTL: since this process started */
 	bool is_last;		   /* kith_checks_run_last() awaits its result */
 };
@@ -53,7 +52,7 @@ struct kith_checks {
 static inline void set_health(struct entry *e, kith_us now, enum kith_service_health health)
 {
 	e->row = 0;
-	e->is_known = true;
+	e->shown.is_known = true;
 	if (e->shown.health == health)
 		return;
 	e->shown.health = health;

@@ -37,12 +37,11 @@ void kith_offers_keep_checks(struct kith_offers *o)
 
 static bool has_ttl_problem(const struct kith_checked *c)
 {
-	return c->check.kind == KITH_CHECK_TTL && c->health != KITH_SERVICE_PASSING &&
-	       strcmp(c->output, KITH_CHECKS_UNCHECKED) != 0;
+	return c->check.kind == KITH_CHECK_TTL && c->health != KITH_SERVICE_PASSING;
 }
 
 /* How the checks of a service, or of the host, were: it is believed for a while after a restart, but not
- * after a shutdown. */
+ * after a shutdown. A health that no result supports is left out, or it would return as a result. */
 static void write_found(const struct kith_offers *o, const char *service, struct kith_writer *w)
 {
 	char note[KITH_SERVICE_NOTE_MAX + 1];
@@ -50,6 +49,8 @@ static void write_found(const struct kith_offers *o, const char *service, struct
 
 	kith_write_key_array(w, "found");
 	for (uint32_t i = 0; (known = kith_checks_of(o->checks, service, i)) != NULL; i++) {
+		if (!known->is_known)
+			continue;
 		kith_write_map(w);
 		kith_write_key_text(w, "id", known->check.id);
 		kith_write_key_text(w, "health", kith_service_health_name(known->health));

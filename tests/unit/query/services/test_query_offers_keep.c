@@ -52,6 +52,33 @@ static void a_reported_failure_outlives_a_reboot(void **state)
 	}
 }
 
+static void assert_unchecked(const char *service)
+{
+	const struct kith_checked *c;
+	struct kith_verdict verdict;
+
+	assert_true(kith_checks_verdict(kith_offers_checks(offers), service, &verdict));
+	assert_true(verdict.is_guess);
+	assert_string_equal(verdict.note, "not checked yet");
+	for (uint32_t i = 0; (c = kith_checks_of(kith_offers_checks(offers), service, i)) != NULL; i++)
+		assert_string_equal(c->output, "not checked yet");
+}
+
+/* A boot sets the clock back, so the time of the registration lies ahead as a deadline would. */
+static void an_initial_health_is_no_result_after_a_reboot(void **state)
+{
+	const struct kith_definition a = checked("a", "x");
+	char about[KITH_SERVICE_ID_MAX + 1];
+
+	(void)state;
+	assert_int_equal(kith_offers_put(offers, now + 20 * KITH_SECOND, &a, KITH_OFFER_REGISTERED, NULL),
+			 0);
+	keep();
+	restart();
+	assert_int_equal(restore(0, about), 0);
+	assert_unchecked("a");
+}
+
 static void results_of_older_releases_are_restored(void **state)
 {
 	/* {"id": "a", "found": [{"id": "x", "health": "warning", "believed_us": 3600000000}]} */
@@ -152,6 +179,16 @@ static void a_session_continues_when_its_client_returns(void **state)
 	assert_continues(true);
 	kith_offers_session_over(offers, now, &connection);
 	assert_null(kith_offers_find(offers, "a"));
+}
+
+static void an_initial_health_is_no_result_in_a_session(void **state)
+{
+	(void)state;
+	connect_as(PID);
+	keep();
+	restart();
+	assert_true(is_restored());
+	assert_unchecked("a");
 }
 
 static void another_process_starts_afresh(void **state)
@@ -283,6 +320,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(results_of_older_releases_are_restored),
 		TEST(a_reported_failure_outlives_a_reboot),
+		TEST(an_initial_health_is_no_result_after_a_reboot),
+		TEST(an_initial_health_is_no_result_in_a_session),
 		TEST(heartbeats_are_stored_once_a_minute),
 		TEST(a_session_continues_when_its_client_returns),
 		TEST(another_process_starts_afresh),
