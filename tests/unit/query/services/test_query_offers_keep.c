@@ -60,7 +60,8 @@ static void assert_unchecked(const char *service)
 	assert_true(kith_checks_verdict(kith_offers_checks(offers), service, &verdict));
 	assert_true(verdict.is_guess);
 	assert_string_equal(verdict.note, "not checked yet");
-	for (uint32_t i = 0; (c = kith_checks_of(kith_offers_checks(offers), service, i)) != NULL; i++)
+	for (uint32_t i = 0; (c = kith_checks_of(kith_offers_checks(offers), service, i)) != NULL;
+	     i++)
 		assert_string_equal(c->output, "not checked yet");
 }
 
@@ -71,8 +72,9 @@ static void an_initial_health_is_no_result_after_a_reboot(void **state)
 	char about[KITH_SERVICE_ID_MAX + 1];
 
 	(void)state;
-	assert_int_equal(kith_offers_put(offers, now + 20 * KITH_SECOND, &a, KITH_OFFER_REGISTERED, NULL),
-			 0);
+	assert_int_equal(
+		kith_offers_put(offers, now + 20 * KITH_SECOND, &a, KITH_OFFER_REGISTERED, NULL),
+		0);
 	keep();
 	restart();
 	assert_int_equal(restore(0, about), 0);
