@@ -23,7 +23,8 @@ build="autoconf automake libtool make gcc pkg-config $libraries"
 deb="build-essential debhelper git"
 check="g++ binutils xz-utils libcmocka-dev mandoc python3 python3-nacl python3-cryptography iproute2 procps
 	libfaketime gnuplot-nox bind9-dnsutils curl jq spin shellcheck dnsmasq-base python3-consul
-	nftables clang-format clang-tidy flake8 mypy zsh fish openssl python3-grpcio python3-protobuf"
+	nftables clang-format clang-tidy flake8 mypy zsh fish openssl python3-grpcio python3-protobuf
+	musl-tools"
 command -v npm >/dev/null || check="$check npm" # which may well be here and not be Debian's
 full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk git
 	$deb debootstrap lintian libinih-dev podman crun"
