@@ -64,12 +64,8 @@ prepare() {
 	(cd "$top_srcdir" && git ls-files -z | tar -cf - --null -T -) | tar -xf - -C "$copy" || exit 99
 	(cd "$copy" && autoreconf -fi) >/dev/null 2>&1 || exit 99
 	(cd "$build" && "$copy/configure" -q CFLAGS='-O1 -g' && make -s -j"$jobs" kith-sim) || exit 99
-	if catch; then
-		not_ok "without a fault nothing is caught"
-		diag "$caught: $(tail -n 3 "$build/out")"
-	else
-		ok "without a fault nothing is caught"
-	fi
+	# scenarios.sh shows the same of the scenarios, with these seeds and more.
+	check "without a fault the swarm catches nothing" simulate swarm --clear --count 150
 }
 
 if [ "${1-}" = find ]; then

@@ -3,7 +3,8 @@
 #
 # The same seed gives the same run, byte for byte, whoever compiled it and however: gcc and clang, with
 # and without optimisation, tell the same hashes of all scenarios and of some seeds of the swarm, and the same
-# figures of insiders, who reach what nobody else does, under both seals.
+# figures of insiders, who reach what nobody else does, under both seals. The real seal takes three times as
+# long, mostly in libsodium, which is not compiled here, so only the scenarios of up to 8 hosts use it.
 # Runs in the background.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
@@ -21,10 +22,10 @@ build() {
 # hashes NAME: a line for each run.
 hashes() {
 	sim=$top_srcdir/build-check-same/$1/kith-sim
+	"$sim" run --clear "$top_srcdir"/tests/scenario/*.scn || return 1
+	grep -lx 'hosts [1-8]' "$top_srcdir"/tests/scenario/*.scn | xargs -d '\n' "$sim" run || return 1
 	for seal in '' --clear; do
 		# shellcheck disable=SC2086 # no word, or one
-		"$sim" run $seal "$top_srcdir"/tests/scenario/*.scn || return 1
-		# shellcheck disable=SC2086
 		"$sim" swarm $seal --seed 1 --count 20 --log >"$tmp/swarm" || return 1
 		grep ' hash ' "$tmp/swarm"
 		# shellcheck disable=SC2086

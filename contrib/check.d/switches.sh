@@ -17,7 +17,7 @@ builds() { # NAME ARGUMENT...
 	make -j"$jobs" && make -j$((3 * jobs)) check-short lab_tests= lint_tests=
 }
 
-check "without c-ares, DNS and curl" builds no-cares --without-c-ares --without-dns --without-curl CFLAGS=-O2
-check "without optimisation and hardening" builds plain --disable-hardening CFLAGS='-O0 -g'
+check "without c-ares, DNS, curl, optimisation and hardening" builds plain \
+	--without-c-ares --without-dns --without-curl --disable-hardening CFLAGS=-O0
 check "with static libraries, optimised for size" builds static --enable-static CFLAGS=-Os
 done_testing

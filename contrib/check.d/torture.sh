@@ -6,4 +6,11 @@
 : "${top_srcdir:?}" "${top_builddir:?}"
 make -C "$top_builddir" tests/lab/switch || exit 99
 seed=$(git -C "$top_srcdir" rev-parse HEAD 2>/dev/null | cksum | cut -d' ' -f1)
-exec python3 -B "$top_srcdir/tests/lab/case_torture.py" --seed "$seed" --seconds 600
+torture() { python3 -B "$top_srcdir/tests/lab/case_torture.py" --seed "$1" --seconds 300; }
+
+# The test mostly waits, so its two halves run side by side.
+torture $((seed + 1000)) &
+other=$!
+torture "$seed"
+status=$?
+wait $other && exit $status

@@ -3,7 +3,7 @@
 #
 # Every scenario of tests/scenario holds. Those of up to 8 hosts run twice under the real seal, with the
 # same result byte for byte; the others use the clear-text seal, which is three times as fast. Under
-# sanitizers each runs once, under the real seal. contrib/check.d/same.sh repeats all under both.
+# sanitizers each runs once, under the real seal. contrib/check.d/same.sh compares compilers.
 #
 # The slowest are left to contrib/check.d/scenarios.sh.
 
