@@ -172,10 +172,10 @@ class Program:
 
 class Resolver(Program):
     address, validates = "", False
+    timeout_s = PATIENCE_S  # systemd-resolved computes for a second on a large answer
 
     def dig(self, name, kind, *options):
-        """It does not repeat a query, because systemd-resolved computes for a second on a large answer."""
-        command = ["dig", f"@{self.address}", "+tries=1", f"+time={PATIENCE_S}", *options, name, kind]
+        command = ["dig", f"@{self.address}", "+tries=1", f"+time={self.timeout_s}", *options, name, kind]
         return subprocess.run(command, text=True, stdout=subprocess.PIPE).stdout
 
     def records(self, name, kind):
@@ -230,7 +230,9 @@ class Bind(Resolver):
 
 
 class Dnsmasq(Resolver):
-    needs, address = ["dnsmasq"], "127.0.0.3"
+    """dnsmasq holds back a query that equals an unanswered one of the last 2 s, and relies on the client
+    to ask again. That happens after a restart of kithd, so dig gives up as early as glibc does."""
+    needs, address, timeout_s = ["dnsmasq"], "127.0.0.3", 5
 
     def start(self, w):
         w.spawn("Dnsmasq", "dnsmasq", "--no-daemon", "--no-resolv", "--no-hosts", "--stop-dns-rebind",
