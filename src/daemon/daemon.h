@@ -108,6 +108,7 @@ struct kith_daemon {
 		uint64_t seen;                /* their revision at the end of the last turn */
 		ev_timer timer;
 		struct kith_saver_task mark;  /* writes the file has-services */
+		bool is_marking, is_marked;   /* the saver's thread owns the second during the first */
 		bool has_dropped_tags;        /* the persistent ones did not fit beside node.tag */
 	} offering;
 	ev_timer epoch_timer, certificate_timer;

@@ -115,6 +115,47 @@ static void retry_later(struct kith_daemon *d)
 	ev_timer_start(d->host.loop, &d->offering.timer);
 }
 
+static bool exists(const struct kith_daemon *d, const char *name)
+{
+	char path[KITH_PATH_MAX];
+
+	return access(kith_state_path(&d->state, name, path), F_OK) == 0;
+}
+
+/* Runs in the saver's thread. */
+static void write_mark(void *ctx)
+{
+	static const char line[] = "kith-has-services 1\n";
+	struct kith_daemon *d = ctx;
+	char path[KITH_PATH_MAX];
+	struct kith_report r = {0};
+
+	if (exists(d, KITH_STATE_SERVICES) && !exists(d, KITH_STATE_HAS_SERVICES))
+		(void)!kith_file_write(kith_state_path(&d->state, KITH_STATE_HAS_SERVICES, path), 0, line,
+				       sizeof(line) - 1, &r);
+	kith_report_clear(&r);
+	d->offering.is_marked = exists(d, KITH_STATE_HAS_SERVICES);
+}
+
+static void on_mark_written(void *ctx)
+{
+	struct kith_daemon *d = ctx;
+
+	d->offering.is_marking = false;
+	if (!d->offering.is_marked)
+		retry_later(d);
+}
+
+/* Without the mark, the next start would take a lost file of services for an upgrade. */
+static void keep_mark(struct kith_daemon *d)
+{
+	if (d->offering.is_marking || d->offering.is_marked)
+		return;
+	d->offering.is_marking = true;
+	d->offering.mark = (struct kith_saver_task){.work = write_mark, .done = on_mark_written, .ctx = d};
+	kith_saver_run(d->saver, &d->offering.mark);
+}
+
 uint64_t kith_offering_keep(struct kith_daemon *d)
 {
 	const uint64_t revision = kith_offers_revision(d->offering.offers);
@@ -155,6 +196,7 @@ void kith_offering_saved(struct kith_daemon *d, uint64_t ticket, bool is_on_disk
 		retry_later(d);
 	} else if (ticket == d->offering.ticket) {
 		d->offering.saved = d->offering.asked;
+		keep_mark(d);
 	}
 	kith_wait_kept(&d->app, kith_control_time(), KITH_RPC_KEEP_SERVICES, ticket, is_on_disk);
 }
@@ -164,6 +206,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	(void)kith_offering_keep(timer->data);
+	keep_mark(timer->data);
 }
 
 /* --- and given back -------------------------------------------------------------------------- */
@@ -175,32 +218,11 @@ static void log_ignored(void *ctx, const char *id, const char *fields)
 	kith_log(d->host.log, SERVICE_IGNORED, kith_f_text("id", id), kith_f_text("fields", fields));
 }
 
-static bool exists(const struct kith_daemon *d, const char *name)
-{
-	char path[KITH_PATH_MAX];
-
-	return access(kith_state_path(&d->state, name, path), F_OK) == 0;
-}
-
 /* Releases up to 1.0.0 write no file of services if they have only sessions, whose services must stay
  * listed during the upgrade. They leave a snapshot, but no mark. */
 static bool may_be_upgrade(const struct kith_daemon *d)
 {
 	return exists(d, KITH_STATE_KEPT) && !exists(d, KITH_STATE_HAS_SERVICES);
-}
-
-/* Runs in the saver's thread. After a failure, the next start tries again. */
-static void write_mark(void *ctx)
-{
-	static const char line[] = "kith-has-services 1\n";
-	const struct kith_daemon *d = ctx;
-	char path[KITH_PATH_MAX];
-	struct kith_report r = {0};
-
-	if (exists(d, KITH_STATE_SERVICES) && !exists(d, KITH_STATE_HAS_SERVICES))
-		(void)!kith_file_write(kith_state_path(&d->state, KITH_STATE_HAS_SERVICES, path), 0, line,
-				       sizeof(line) - 1, &r);
-	kith_report_clear(&r);
 }
 
 /* What is refused is not offered, and with the next change no longer kept. */
@@ -306,8 +328,7 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
 	if (has_configured || !exists(d, KITH_STATE_SERVICES))
 		(void)kith_offering_keep(d);
-	d->offering.mark = (struct kith_saver_task){.work = write_mark, .ctx = d};
-	kith_saver_run(d->saver, &d->offering.mark);
+	keep_mark(d);
 	return 0;
 }
 

@@ -50,6 +50,16 @@ if command -v prlimit >/dev/null; then
 	check "with its service" until_true ask b wait 'service web>=1' --for 0s
 	check "which is kept now" until_true grep -q '^kith-services 1' "$tmp/a/services"
 	check "under a new epoch" grep -q '^epoch = [1-9]' "$tmp/a/epoch"
+	check "the mark that shows a loss of that file follows" until_true test -f "$tmp/a/has-services"
+
+	stop a TERM
+	rm -f "$tmp/a/has-services" "$tmp/a.pipe" # 1.0.0 leaves services without a mark
+	: >"$tmp/a.log"
+	launch_full a
+	until_true logged a 'file\.failed file=epoch'
+	until_true answers a
+	prlimit --pid "$(pid a)" --fsize=unlimited:
+	check "the mark is tried again although no service changes" until_true test -f "$tmp/a/has-services"
 else
 	skip "space is noticed" "prlimit(1) is missing"
 fi
