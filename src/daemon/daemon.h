@@ -108,7 +108,8 @@ struct kith_daemon {
 		uint64_t seen;                /* their revision at the end of the last turn */
 		ev_timer timer;
 		struct kith_saver_task mark;  /* writes the file has-services */
-		bool is_marking, is_marked;   /* the saver's thread owns the second during the first */
+		bool is_marking;              /* the saver has that task, and owns is_marked */
+		bool is_marked;               /* has-services is on disk */
 		bool has_dropped_tags;        /* the persistent ones did not fit beside node.tag */
 	} offering;
 	ev_timer epoch_timer, certificate_timer;
