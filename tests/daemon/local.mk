@@ -13,8 +13,10 @@ daemon_long = \
 	%D%/signing.py \
 	%D%/suggestions.py
 
+# The three that wait longest start early, so that the others run meanwhile.
 daemon_tests = \
 	$(daemon_long) \
+	%D%/disk.sh %D%/flap.sh %D%/signals.sh \
 	%D%/answers.sh \
 	%D%/apps.sh \
 	%D%/bytes.sh \
@@ -24,13 +26,11 @@ daemon_tests = \
 	%D%/consul.sh \
 	%D%/checker.py %D%/definitions.py \
 	%D%/dev.sh \
-	%D%/disk.sh \
 	%D%/disk_restart.sh \
 	%D%/dns.sh \
 	%D%/dns_forward.py \
 	%D%/dns_hosts.py \
 	%D%/environment.sh \
-	%D%/flap.sh \
 	%D%/handover.py \
 	%D%/http.sh \
 	%D%/interop.py \
@@ -47,7 +47,6 @@ daemon_tests = \
 	%D%/serf.sh \
 	%D%/serf2kith.sh \
 	%D%/services.sh \
-	%D%/signals.sh \
 	%D%/start.sh \
 	%D%/states.sh \
 	%D%/watch.sh

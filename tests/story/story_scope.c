@@ -11,9 +11,16 @@
 #include "sim/world/process.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-enum { TREES = 40, CREDENTIALS = 8, HOSTS = 12, THIEF = 1, NEWCOMER = HOSTS - 1 };
+enum { CREDENTIALS = 8, HOSTS = 12, THIEF = 1, NEWCOMER = HOSTS - 1 };
+
+/* The random trees of each test; contrib/check sets KITH_QUICK for its short run. */
+static uint32_t tree_count(void)
+{
+	return getenv("KITH_QUICK") != NULL ? 10 : 40;
+}
 
 /* Each covers the later ones, and all cover the thief's name. */
 static const char *const scopes[] = {"*", "n*", "n0*", "n00 n01 n02 n03"};
@@ -151,7 +158,7 @@ static void a_thief_harms_only_its_subtree(void **state)
 	uint32_t usurped = 0;
 
 	(void)state;
-	for (uint64_t seed = 5400; seed < 5400 + TREES; seed++) {
+	for (uint64_t seed = 5400; seed < 5400 + tree_count(); seed++) {
 		struct tree t;
 		uint32_t stolen;
 
@@ -176,7 +183,7 @@ static void a_thief_harms_only_its_subtree(void **state)
 		assert_all_show_all(t.c);
 		cluster_free(&t.c);
 	}
-	assert_true(usurped > 4 * TREES);
+	assert_true(usurped > 4 * tree_count());
 }
 
 static void the_cluster_delivers_what_the_rule_allows(void **state)
@@ -184,7 +191,7 @@ static void the_cluster_delivers_what_the_rule_allows(void **state)
 	uint32_t results[2] = {0, 0};
 
 	(void)state;
-	for (uint64_t seed = 5500; seed < 5500 + TREES; seed++) {
+	for (uint64_t seed = 5500; seed < 5500 + tree_count(); seed++) {
 		uint8_t bytes[KITH_CERTIFICATE_MAX];
 		struct tree t;
 
@@ -207,14 +214,14 @@ static void the_cluster_delivers_what_the_rule_allows(void **state)
 		}
 		cluster_free(&t.c);
 	}
-	assert_true(results[false] > 4 * TREES && results[true] > 4 * TREES);
+	assert_true(results[false] > 4 * tree_count() && results[true] > 4 * tree_count());
 }
 
 /* Even if the former authority has left it a higher serial. */
 static void a_file_moves_a_host_anywhere(void **state)
 {
 	(void)state;
-	for (uint64_t seed = 5600; seed < 5600 + TREES; seed++) {
+	for (uint64_t seed = 5600; seed < 5600 + tree_count(); seed++) {
 		uint8_t bytes[KITH_CERTIFICATE_MAX];
 		struct tree t;
 
