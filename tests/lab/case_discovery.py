@@ -158,13 +158,13 @@ class Looker(threading.Thread):
             time.sleep(0.1)
 
     def look_up(self, host, way, ask, keeps):
-        before = self.restarts.count(host)
+        before, was_busy, began = self.restarts.count(host), host in self.busy, time.monotonic()
         found = named(ask)
-        if not keeps and (host in self.busy or self.restarts.count(host) > before):
-            return  # who asks what has ended gets no answer
+        if not keeps and (was_busy or self.restarts.count(host) > before):
+            return  # the look-up overlapped a restart, and a daemon that exits answers no waiting query
         self.count[way] += 1
         if found != self.addresses:
-            self.wrong.append((host.name, way, found))
+            self.wrong.append((host.name, way, found, f"after {time.monotonic() - began:.2f} s"))
 
 
 def rolling_restart(lab):
