@@ -13,7 +13,7 @@ daemon_long = \
 	%D%/signing.py \
 	%D%/suggestions.py
 
-# The three that wait longest start early, so that the others run meanwhile.
+# disk, flap and signals wait longest. They start early, so that the other tests run meanwhile.
 daemon_tests = \
 	$(daemon_long) \
 	%D%/disk.sh %D%/flap.sh %D%/signals.sh \
