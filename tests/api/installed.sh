@@ -16,12 +16,6 @@ if [ -n "$SANITIZER" ]; then
 	exit
 fi
 
-if ! grep -qw kith_version "$top_srcdir/src/lib/libkith.map"; then
-	skip "the library installs" "the library has no public function yet"
-	done_testing
-	exit
-fi
-
 # The make that runs this test must not hand its own flags and targets down.
 unset MAKEFLAGS MFLAGS MAKELEVEL TESTS
 install_root() {

@@ -48,7 +48,7 @@ run init --state x --config x.conf
 check "no name" exits 2
 run init other --name web-1 --days 0 --state x --config x.conf
 check "days that are none" exits 2
-check "nothing was made" sh -c '! ls -d x x.conf Prod.authority other.authority 2>/dev/null'
+check "nothing was made" none_exists x x.conf Prod.authority other.authority
 mkdir away
 chmod 500 away
 if [ "$(id -u)" -ne 0 ]; then
@@ -122,7 +122,7 @@ run join bad.join more.join --state bad
 check "two files" exits 2
 run join 10.0.0.1 --state bad
 check "--state goes with a file" exits 2
-check "nothing was installed" sh -c "! ls bad/identity bad/cluster.join 2>/dev/null"
+check "nothing was installed" none_exists bad/identity bad/cluster.join
 
 # ---- the identity stays on its host
 

@@ -25,7 +25,7 @@ build() { # HEADERS SOURCE LIBRARY
 		-x c "$2" -o "$tmp/program" -L"$libs" -l"$3" -Wl,-rpath,"$libs"
 }
 passes() { build "$1" "$2" kith && "$tmp/program"; }
-has_no_service() { [ -z "$(ask a services web --plain)" ]; }
+has_no_service() { ask a services web --json | grep -q '"services": *\[\]'; }
 
 cluster a
 start a

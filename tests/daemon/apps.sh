@@ -32,7 +32,7 @@ denied() {
 	claim_exit "denied: $*" 4 "$denied_text"
 }
 offers() { ask a services "$1" --all --plain | grep -q "$2"; }
-lacks() { ! offers "$@"; }
+lacks() { ! offers "$@" && ask a members >/dev/null; }
 configure() { printf '[control]\napp-group = %s\nread-group = %s\n' "$1" "$2" >"$tmp/none.conf"; }
 
 cluster a

@@ -47,7 +47,11 @@ status_of() { ask "$1" members --all --plain 2>/dev/null | awk -v name="$2" '$2 
 sees() { [ "$(status_of "$1" "$3")" = "$2" ]; }
 # lists NAME ADDRESS: a member that NAME knows has it.
 lists() { ask "$1" members | grep -qF "$2"; }
-sees_nobody() { [ -z "$(status_of "$1" "$2")" ]; }
+# sees_nobody NAME OTHER: NAME answers, and does not list OTHER.
+sees_nobody() {
+	sees_list=$(ask "$1" members --all --plain) &&
+		printf '%s\n' "$sees_list" | awk -v name="$2" '$2 == name { print; exit 1 }'
+}
 
 until_true() {
 	until_tries=400

@@ -21,7 +21,7 @@ shows() {
 	shift 2
 	ask "$shows_name" --plain services "$@" 2>/dev/null | tr '\t' ' ' | grep -q "$shows_pattern"
 }
-lacks() { ! shows "$@"; }
+lacks() { ! shows "$@" && ask "$1" members >/dev/null; }
 counts() { # NAME CONDITION: reached by itself, however slow the machine is
 	ask "$1" wait "$2" --for 20s >/dev/null 2>&1
 }

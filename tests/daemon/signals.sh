@@ -49,7 +49,8 @@ check "what needs a restart is named" until_true logged a \
 	'daemon\.reload result="reloaded; needs restart: timing\.profile limits\.max-members"'
 ask a reload >"$tmp/reload.out" 2>&1
 check "kith reload says the same" grep -q 'reloaded' "$tmp/reload.out"
-check "and the status has forgotten the failure" eval '! ask a status | grep reload_failed'
+check "and the status has forgotten the failure" eval \
+	'ask a status --json >"$tmp/status"; grep -q problems "$tmp/status" && ! grep reload_failed "$tmp/status"'
 
 ask a -q register api --port 80 --check-ttl 1h
 count_lines() { [ "$(grep -c "$1" "$tmp/a.log")" = "$2" ]; }

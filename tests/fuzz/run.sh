@@ -45,5 +45,5 @@ for program; do
 		diag "$(tail -n 30 "fuzz-corpus/$name.log")"
 	fi
 done
-[ $# -gt 0 ] || skip "fuzz targets" "there is none yet"
+[ $# -gt 0 ] || not_ok "there are fuzz targets"
 done_testing

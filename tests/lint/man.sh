@@ -36,10 +36,9 @@ covers() {
 	set -- "$1" "$2" "$top_srcdir"/man/$3
 	kind=$1 source=$2
 	shift 2
-	if [ ! -e "$top_srcdir/$source" ]; then
-		skip "the manual has every $kind" "there is no $source yet"
-	elif [ ! -e "$1" ]; then
-		skip "the manual has every $kind" "there is no ${1#"$top_srcdir/"} yet"
+	if [ ! -e "$top_srcdir/$source" ] || [ ! -e "$1" ]; then
+		not_ok "the manual has every $kind"
+		diag "$source or ${1#"$top_srcdir/"} does not exist: correct this row"
 	elif [ ! -s "$tmp/names" ]; then
 		not_ok "the manual has every $kind"
 		diag "no $kind was found in $source: does this row still read it right?"

@@ -68,6 +68,15 @@ check() {
 	fi
 }
 
+# none_exists PATH...: fails, and names the path, if any of them exists.
+none_exists() {
+	for tap_path; do
+		[ -e "$tap_path" ] || [ -L "$tap_path" ] || continue
+		echo "$tap_path exists"
+		return 1
+	done
+}
+
 diag() {
 	printf '%s\n' "$*" | sed 's/^/# /'
 }
