@@ -22,8 +22,19 @@ AM_TESTS_ENVIRONMENT = \
 	export MANDOC SANITIZER HARDENING; \
 	PROGRAMS='$(bin_PROGRAMS) $(sbin_PROGRAMS)'; export PROGRAMS;
 
-# What takes minutes under sanitizers: contrib/check tests it optimised, and full both ways.
-slow_tests =
+# Each test states its tier once, by the list that its local.mk adds it to:
+#
+#	tier    optimised            under sanitizers                for tests that
+#	quick   sh contrib/check     sh contrib/check ci             take seconds, and need few packages
+#	ci      sh contrib/check ci  sh contrib/check ci             take longer, or need more packages
+#	slow    sh contrib/check ci  sh contrib/check full           would take minutes under sanitizers
+#
+# make check runs all three. Anything longer is a case of contrib/check.d/.
+quick_scripts =
+quick_programs =
+ci_scripts =
+slow_scripts =
+slow_programs =
 
 include %D%/support/local.mk
 include %D%/unit/local.mk
@@ -41,23 +52,41 @@ include %D%/lab/local.mk
 include %D%/install/local.mk
 include %D%/lint/local.mk
 
-dist_check_SCRIPTS += $(slow_tests)
-TESTS += $(slow_tests)
+dist_check_SCRIPTS += $(slow_scripts) $(ci_scripts) $(quick_scripts)
+TESTS += $(slow_scripts) $(ci_scripts) $(quick_scripts)
+if HAVE_CMOCKA
+check_PROGRAMS += $(slow_programs) $(quick_programs)
+TESTS += $(slow_programs) $(quick_programs)
+endif
 
-# The words of standard input, without the slow tests and the stories of many runs. (Automake writes programs
-# into TESTS one by one, so that no variable takes them out again.)
-not_short = $(slow_tests) $(unit_long) $(story_long) $(story_longest)
-only_short = tr -s ' ' '\n' | grep -vxF "$$(printf '%s\n' $(not_short))" | tr '\n' ' '
+# make check-tiers and make distcheck-tiers run the tests of TIERS. ONLY and OMIT name folders of tests/.
+TIERS = quick
+ONLY = .*
+OMIT =
+
+# Prints those tests. The scripts come first, so that the programs run while the scripts wait.
+choose_tests = \
+	for tier in $(TIERS); do \
+		case $$tier in \
+		quick) printf '%s\n' $(quick_scripts) $(quick_programs) ;; \
+		ci) printf '%s\n' $(ci_scripts) ;; \
+		slow) printf '%s\n' $(slow_scripts) $(slow_programs) ;; \
+		*) echo "'$$tier' is not a tier: use quick, ci or slow" >&2 ;; \
+		esac; \
+	done | grep -E "^tests/($$(echo '$(ONLY)' | tr ' ' '|'))/" | \
+		grep -vE "^tests/($$(echo '$(OMIT)' | tr ' ' '|'))/"
+
+check-tiers distcheck-tiers:
+	@goal=$@; tests=$$($(choose_tests)) && \
+	$(MAKE) $(AM_MAKEFLAGS) $${goal%-tiers} TESTS="$$(echo $$tests)" \
+		check_PROGRAMS="$$(echo "$$tests" | grep -vE '[.](sh|py)$$' | tr '\n' ' ')"
 
 check-short:
-	@$(MAKE) $(AM_MAKEFLAGS) check TESTS="$$(echo $(TESTS) | $(only_short))" \
-		check_PROGRAMS="$$(echo $(check_PROGRAMS) | $(only_short))"
-.PHONY: check-short
+	@$(MAKE) $(AM_MAKEFLAGS) check-tiers TIERS='quick ci'
+.PHONY: check-tiers distcheck-tiers check-short
 
-# The same programs under valgrind; scripts are left out, they start programs of their own, and so are
-# the stories that take minutes there: the sanitizers see them.
+# Scripts are left out, because they start programs of their own.
 check-valgrind:
 	@test -n '$(VALGRIND)' || { echo 'valgrind was not found; on Debian: apt-get install valgrind.'; exit 1; }
-	@short=$$(echo $(check_PROGRAMS) | $(only_short)); \
-	$(MAKE) $(AM_MAKEFLAGS) check TESTS="$$short" check_PROGRAMS="$$short" \
+	@$(MAKE) $(AM_MAKEFLAGS) check-tiers quick_scripts= \
 		LOG_COMPILER='$(LIBTOOL) --mode=execute $(VALGRIND) -q --leak-check=full --errors-for-leak-kinds=definite,indirect --error-exitcode=99'

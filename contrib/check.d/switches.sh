@@ -14,7 +14,8 @@ builds() { # NAME ARGUMENT...
 	mkdir -p "$build" && cd "$build" || return 1
 	"$top_srcdir/configure" -q --enable-werror "$@" || return 1
 	# Many tests wait more than they compute, so several run on each core.
-	make -j"$jobs" && make -j$((3 * jobs)) check-short lab_tests= lint_tests=
+	make -j"$jobs" && make -j$((3 * jobs)) check-short OMIT='lab lint' &&
+		make -j$((3 * jobs)) check-tiers TIERS=slow ONLY='cli daemon'
 }
 
 check "without c-ares, DNS, curl, optimisation and hardening" builds plain \

@@ -1,14 +1,15 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# packages.sh build|deb|check|full|ports: installs the Debian packages that are still missing for that
+# packages.sh build|deb|check|ci|full|ports: installs the Debian packages that are still missing for that
 # much, as root or through sudo. Says nothing to apt when nothing is missing. What would start a service
 # is for unpack.sh.
 #
 # build   what configure and make ask for
 # deb     build, and the tools of contrib/dist/deb
-# check   build, and what the tests and gates use
-# full    check, and what the long cases use
+# check   build, and what the quick tests use
+# ci      check, and what the other tests and the linters use
+# full    ci, and what the long cases use
 # ports   build, and what contrib/ports.d uses
 #
 # Without apt it installs nothing. It names the build tools that are missing, and leaves the libraries
@@ -21,14 +22,14 @@ libraries="libc6-dev libsodium-dev libmsgpack-dev libev-dev libc-ares-dev libldn
 	libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libssl-dev uthash-dev"
 build="autoconf automake libtool make gcc pkg-config $libraries"
 deb="build-essential debhelper git"
-check="g++ binutils xz-utils libcmocka-dev mandoc python3 python3-nacl python3-cryptography iproute2 procps
-	libfaketime gnuplot-nox bind9-dnsutils curl jq spin shellcheck dnsmasq-base python3-consul
-	nftables clang-format clang-tidy flake8 mypy zsh fish openssl python3-grpcio python3-protobuf
-	musl-tools"
-command -v npm >/dev/null || check="$check npm" # which may well be here and not be Debian's
+check="binutils libcmocka-dev python3 iproute2 procps libfaketime bind9-dnsutils curl jq"
+ci="g++ xz-utils mandoc python3-nacl python3-cryptography gnuplot-nox spin shellcheck dnsmasq-base
+	python3-consul nftables clang-format clang-tidy flake8 mypy zsh fish openssl python3-grpcio
+	python3-protobuf musl-tools"
 full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk git
 	$deb debootstrap lintian libinih-dev podman crun"
-ports="dpkg-dev qemu-user gcc-arm-linux-gnueabihf gcc-aarch64-linux-gnu gcc-s390x-linux-gnu
+command -v npm >/dev/null || full="$full npm" # which may well be here and not be Debian's
+ports="libcmocka-dev dpkg-dev qemu-user gcc-arm-linux-gnueabihf gcc-aarch64-linux-gnu gcc-s390x-linux-gnu
 	git xz-utils iproute2 procps python3 debootstrap cmake musl-tools"
 
 # The same packages for dnf, apk and pacman, where any name differs.
@@ -94,10 +95,11 @@ libraries)
 build) wanted=$build ;;
 deb) wanted="$build $deb" ;;
 check) wanted="$build $check" ;;
-full) wanted="$build $check $full" ;;
+ci) wanted="$build $check $ci" ;;
+full) wanted="$build $check $ci $full" ;;
 ports) wanted="$build $ports" ;;
 *)
-	echo "usage: packages.sh build|deb|check|full|ports" >&2
+	echo "usage: packages.sh build|deb|check|ci|full|ports" >&2
 	exit 2
 	;;
 esac

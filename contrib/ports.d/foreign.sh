@@ -39,12 +39,10 @@ build() {
 		LDFLAGS="-Wl,-rpath-link,$libraries:$root/lib/$triplet" && make -k -j"$jobs" >/dev/null
 }
 
-# The long unit tests would take a quarter of an hour each under qemu.
-# shellcheck disable=SC2016 # make expands it
+# The slow unit tests would take a quarter of an hour each under qemu.
 unit_tests() {
-	short='$(filter-out $(unit_long),$(unit_tests))'
-	make -k -C "$build" -j"$jobs" check CFLAGS=-O0 LOG_COMPILER="$qemu" \
-		TESTS="$short" check_PROGRAMS="$short" >"$tmp/unit.log" 2>&1 && return
+	make -k -C "$build" -j"$jobs" check-tiers ONLY=unit CFLAGS=-O0 LOG_COMPILER="$qemu" \
+		>"$tmp/unit.log" 2>&1 && return
 	grep -E '^(FAIL|ERROR)|error' "$tmp/unit.log"
 	false
 }

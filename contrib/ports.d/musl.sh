@@ -60,10 +60,9 @@ library curl install with_cmake -DCMAKE_PREFIX_PATH="$root" -DCURL_USE_OPENSSL=O
 build() {
 	cd kith && "$top_srcdir/configure" -q --enable-werror CFLAGS=-O1 && make -k -j"$jobs" >/dev/null
 }
-# shellcheck disable=SC2016 # make expands them
 run_tests() {
-	make -k -C kith -j$((2 * jobs)) check CFLAGS=-O0 check_PROGRAMS='$(unit_tests)' \
-		TESTS='$(unit_tests) $(daemon_tests) $(cli_tests)' >tests.log 2>&1 && return
+	make -k -C kith -j$((2 * jobs)) check-tiers TIERS='quick ci slow' ONLY='unit daemon cli' CFLAGS=-O0 \
+		>tests.log 2>&1 && return
 	grep -E '^(FAIL|ERROR)|error:' tests.log
 	false
 }

@@ -3,7 +3,7 @@
 #
 # An ordinary user builds the tarball in its own tree and runs the tests. The host has the
 # libraries and Python, but no other tool of the tests, no dpkg, no network and no user namespaces.
-# The simulator's slow tests are left out: they are the same for every user.
+# The simulations are left out: they are the same for every user.
 
 . "${top_srcdir:?}/tests/install/lib.sh"
 : "${work:?}" "${top_builddir:?}"
@@ -26,7 +26,7 @@ check "the user has no namespaces" as_user '! unshare --user true'
 need "the tarball builds" as_user "tar xf /srv/kith.tar.xz; cd kith-*
 	sh contrib/dist/packages.sh check; ./configure -q CFLAGS=-O0; make -s -j${jobs:-2}"
 check "the tests pass" as_user "cd kith-*
-	make -s -j$((2 * ${jobs:-2})) check-short >../log 2>&1 ||
+	make -s -j$((2 * ${jobs:-2})) check-tiers TIERS='quick ci slow' OMIT='sim story' >../log 2>&1 ||
 		{ grep -vE '^(ok|PASS|SKIP|=|1[.]|$)' test-suite.log; false; }"
-check "and name the tools that they lack" grep 'SKIP.* is missing' "$work/a/home/user/log"
+check "and name the tools that they lack" grep -q 'SKIP.* is missing' "$work/a/home/user/log"
 done_testing

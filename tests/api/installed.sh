@@ -11,7 +11,7 @@ tmp=$(mktemp -d) || exit 99
 trap 'rm -rf "$tmp"' EXIT
 
 if [ -n "$SANITIZER" ]; then
-	skip "the library installs" "a sanitized library is not for embedding"
+	skip "the library installs" "by design: a sanitized library is not for embedding"
 	done_testing
 	exit
 fi

@@ -19,8 +19,8 @@ works() { # PROGRAM
 }
 
 if [ ! -f "$library" ]; then
-	skip "the example works as C" "no shared library was built"
-	skip "the example works as C++" "no shared library was built"
+	skip "the example works as C" "by design: no shared library was built"
+	skip "the example works as C++" "by design: no shared library was built"
 else
 	check "the example compiles as C" compiles c "$CC -std=c11" "$example" "$library" "$tmp/pair"
 	check "the example works as C" works "$tmp/pair"

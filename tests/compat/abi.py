@@ -153,7 +153,7 @@ def results():
         if (libraries / "libkith.so").exists():
             yield name, sorted(symbols - set(read_symbols(libraries)))
         else:
-            yield f"{name} # SKIP no shared library was built", []
+            yield f"{name} # SKIP by design: no shared library was built", []
     for name, old, new, breaks in MUTANTS:
         found = bool(differences(SAMPLE.replace(old, new), SAMPLE))
         yield f"the test {'refuses' if breaks else 'accepts'} {name}", [] if found == breaks else [new]

@@ -9,7 +9,7 @@
 : "${tmp:?}" "${kith:?}" "${kithd:?}"
 why=
 [ -f "${faketime:?}" ] || why="libfaketime is missing"
-[ -z "$SANITIZER" ] || why="libfaketime does not work with sanitizers"
+[ -z "$SANITIZER" ] || why="by design: libfaketime does not work with sanitizers"
 if [ -n "$why" ]; then
 	echo "1..0 # SKIP $why"
 	exit

@@ -9,7 +9,7 @@
 release=$top_srcdir/tests/compat/releases/d834cd7
 libs=${top_builddir:?}/.libs
 if [ ! -f "$libs/libkith.so" ]; then
-	echo "1..0 # SKIP no shared library was built"
+	echo "1..0 # SKIP by design: no shared library was built"
 	exit
 fi
 

@@ -100,7 +100,7 @@ if [ -x "$KITH_CHECK" ]; then
 		until_true logged a 'check\.skipped.*kith-check'
 	check "and no service changed" test "$(changes)" -eq "$before"
 else
-	skip "HTTP checks" "kith was built without libcurl"
+	skip "HTTP checks" "by design: kith was built without libcurl"
 fi
 
 stop a KILL

@@ -255,7 +255,7 @@ CASES = [the_bundle_is_read_once_and_after_each_change, a_trusted_certificate_ne
 def main():
     versions = subprocess.check_output([f"{BUILD}/kithd", "-VV"], text=True)
     if not os.path.exists(PROGRAM) or re.search("^no (HTTP|DNS)", versions, re.M):
-        print("1..0 # SKIP kith is built without libcurl, HTTP or DNS")
+        print("1..0 # SKIP by design: kith is built without libcurl, HTTP or DNS")
         return
     if not shutil.which("openssl"):
         print("1..0 # SKIP openssl is missing")

@@ -149,7 +149,7 @@ if [ -x "$KITH_CHECK" ]; then
 	check "and it works" comes b critical web '500'
 	helper=$(helper_of a)
 else
-	skip "URLs" "kith was built without libcurl"
+	skip "URLs" "by design: kith was built without libcurl"
 fi
 
 # ---- what a service says itself

@@ -11,7 +11,7 @@
 library=${top_builddir:?}/.libs/libkith-client.so
 example=$top_srcdir/tests/api/follow.c
 if [ ! -f "$library" ]; then
-	skip "the client works" "no shared library was built"
+	skip "the client works" "by design: no shared library was built"
 	done_testing
 	exit
 fi
@@ -37,7 +37,7 @@ python_finds() {
 if [ -S "$tmp/a.sock.http" ]; then
 	check "contrib/python/services.py finds them over HTTP" python_finds
 else
-	skip "contrib/python/services.py finds them over HTTP" "this kithd is built without HTTP"
+	skip "contrib/python/services.py finds them over HTTP" "by design: this kithd is built without HTTP"
 fi
 keys=$(seq -f "user-%g" 32) # so many that they never all fall on one instance
 picked() {

@@ -7,7 +7,7 @@
 : "${tmp:?}" "${kithd:?}"
 
 if "$kithd" -VV | grep -q '^no HTTP'; then
-	skip "Consul's clients are served" "this kithd is built without HTTP"
+	skip "Consul's clients are served" "by design: this kithd is built without HTTP"
 	done_testing
 	exit
 fi

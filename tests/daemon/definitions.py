@@ -95,7 +95,7 @@ class World:
     def results(self, *checks):
         """Registers Consul's checks, and returns the health and output of each after its first run."""
         if not os.path.exists(os.environ["KITH_CHECK"]):
-            raise Skip("kith is built without libcurl")
+            raise Skip("by design: kith is built without libcurl")
         self.put(REGISTER, {"Name": "probe", "Checks": [{"Interval": "1h", **check} for check in checks]})
         try:
             until(lambda: all(check["output"] != "not checked yet" for check in self.checks("probe")))
@@ -373,7 +373,7 @@ def a_body_stays_with_its_origin(w):
 def the_checker_frees_a_request_at_its_exit(w):
     """In a build with sanitizers, a leak changes the exit status."""
     if not os.path.exists(os.environ["KITH_CHECK"]):
-        raise Skip("kith is built without libcurl")
+        raise Skip("by design: kith is built without libcurl")
     ours, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
     with ours, theirs, socket.create_server(("127.0.0.1", 0)) as silent:
         checker = subprocess.Popen([os.environ["KITH_CHECK"]], stdin=theirs)
@@ -490,7 +490,7 @@ CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
 
 def main():
     if re.search("^no (HTTP|DNS)", subprocess.check_output([f"{BUILD}/kithd", "-VV"], text=True), re.M):
-        print("1..0 # SKIP this kithd is built without HTTP or DNS")
+        print("1..0 # SKIP by design: this kithd is built without HTTP or DNS")
         return
     if not shutil.which("openssl"):
         print("1..0 # SKIP openssl is missing")

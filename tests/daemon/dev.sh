@@ -15,21 +15,21 @@ dir=$(sed -n 's/.*removes \(.*\)/\1/p' "$tmp/one.out")
 check "its directory is private" test "$(stat -c %a "$dir")" = 700
 look=$(sed -n 's/^  status *kith --socket \([^ ]*\) status/\1/p' "$tmp/one.out")
 check "the command that it prints works" "$kith" --socket "$look" status
-if command -v dig >/dev/null && ! "$kithd" -VV | grep -q '^no DNS'; then
+if "$kithd" -VV | grep -q '^no DNS'; then
+	skip "so does the one for names" "by design: this kithd is built without DNS"
+elif has_tools "so does the one for names" dig; then
 	dig=$(sed -n 's/^  DNS *\(dig .*\)/\1/p' "$tmp/one.out")
 	# shellcheck disable=SC2086 # its words are the arguments
 	name() { $dig +short | grep -qxF 127.0.0.1; }
 	check "so does the one for names" name
-else
-	skip "so does the one for names" "this kithd has no DNS, or dig is missing (Debian: bind9-dnsutils)"
 fi
-if command -v curl >/dev/null && ! "$kithd" -VV | grep -q '^no HTTP'; then
+if "$kithd" -VV | grep -q '^no HTTP'; then
+	skip "and the one for HTTP" "by design: this kithd is built without HTTP"
+elif has_tools "and the one for HTTP" curl; then
 	curl=$(sed -n 's/^  HTTP *\(curl .*\)/\1/p' "$tmp/one.out")
 	# shellcheck disable=SC2086 # its words are the arguments
 	asked() { $curl -s | grep -q '"ok":true'; }
 	check "and the one for HTTP" asked
-else
-	skip "and the one for HTTP" "this kithd has no HTTP, or curl is missing (Debian: curl)"
 fi
 admit=$(sed -n 's/^  add a host *kith \(admit .*\) > dev-2.join/\1/p' "$tmp/one.out")
 # shellcheck disable=SC2086 # its words are the arguments

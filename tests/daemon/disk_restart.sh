@@ -7,7 +7,7 @@
 : "${tmp:?}" "${kith:?}" "${kithd:?}" "${top_builddir:?}"
 
 if ! "$kithd" -V | grep -q ldns; then
-	skip "DNS on a full disk" "kith was built without DNS"
+	skip "DNS on a full disk" "by design: kith was built without DNS"
 	done_testing
 	exit
 fi

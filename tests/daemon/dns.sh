@@ -7,7 +7,7 @@
 : "${tmp:?}" "${kith:?}" "${kithd:?}" "${ended=}"
 
 if "$kithd" -VV | grep -q '^no DNS'; then
-	skip "names are answered" "this kithd is built without DNS"
+	skip "names are answered" "by design: this kithd is built without DNS"
 	done_testing
 	exit
 fi

@@ -481,7 +481,7 @@ def main():
              a_local_network_reads_no_secret_and_changes_nothing, unsafe_settings_are_refused,
              a_stop_answers_pending_queries])
     elif re.search(b"no (DNS|HTTP|resolver)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
-        print("1..0 # SKIP kithd is built without DNS, HTTP or c-ares")
+        print("1..0 # SKIP by design: kithd is built without DNS, HTTP or c-ares")
     elif not all(map(shutil.which, ["ip", "unshare"])):
         print("1..0 # SKIP ip or unshare is missing")
     elif subprocess.call([*UNSHARE, "true"]):

@@ -146,7 +146,7 @@ def scenes(m):
 def main():
     versions = subprocess.check_output([BUILD / "kithd", "-V"], text=True)
     if "ldns" not in versions or "libmicrohttpd" not in versions:
-        print("1..0 # SKIP kithd was built without DNS or HTTP")
+        print("1..0 # SKIP by design: kithd was built without DNS or HTTP")
         return 0
     with tempfile.TemporaryDirectory(prefix="kith-test.") as tmp:
         os.chdir(tmp)

@@ -8,7 +8,7 @@
 : "${tmp:?}" "${kith:?}" "${kithd:?}" "${out=}" "${ended:=}"
 
 if "$kithd" -VV | grep -q '^no HTTP'; then
-	skip "HTTP is answered" "this kithd is built without HTTP"
+	skip "HTTP is answered" "by design: this kithd is built without HTTP"
 	done_testing
 	exit
 fi

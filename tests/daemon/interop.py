@@ -304,8 +304,10 @@ def idle_timers_ignore_wall_clock_steps(d):
         (d.home / "next").rename(d.home / "clock")
 
     library = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
-    if not library or os.environ.get("SANITIZER") or "musl" in os.environ.get("CC", ""):
-        return " # SKIP needs libfaketime, and a build for glibc without sanitizers"
+    if os.environ.get("SANITIZER") or "musl" in os.environ.get("CC", ""):
+        return " # SKIP by design: libfaketime needs a build for glibc without sanitizers"
+    if not library:
+        return " # SKIP libfaketime is missing"
     step("+20m")
     d.restart(LD_PRELOAD=library[0], FAKETIME_TIMESTAMP_FILE=str(d.home / "clock"), FAKETIME_NO_CACHE="1",
               FAKETIME_DONT_FAKE_MONOTONIC="1")
@@ -341,7 +343,7 @@ CASES = [
 
 def main():
     if re.search("^no (HTTP|DNS)", subprocess.check_output([f"{BUILD}/kithd", "-VV"], text=True), re.M):
-        print("1..0 # SKIP this kithd is built without HTTP or DNS")
+        print("1..0 # SKIP by design: this kithd is built without HTTP or DNS")
         return
     print(f"1..{len(CASES)}")
     with tempfile.TemporaryDirectory(prefix="kith-test.") as home:

@@ -33,7 +33,7 @@ check "a thousand members are there in the first answer" test "$(others web-3)" 
 check "with three thousand services" test "$(services web-3)" = 3000
 until_true logged web-3 ' node\.started '
 if [ -z "$has_dns" ]; then
-	skip "and the first answer by DNS" "this kithd is built without DNS"
+	skip "and the first answer by DNS" "by design: this kithd is built without DNS"
 elif ! command -v dig >/dev/null; then
 	skip "and the first answer by DNS" "dig is missing (Debian: bind9-dnsutils)"
 else

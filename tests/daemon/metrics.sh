@@ -21,7 +21,7 @@ else
 fi
 for program in "no HTTP" "no DNS"; do
 	if "$kithd" -VV | grep -q "^$program"; then
-		skip "the metrics" "this kithd is built with $program"
+		skip "the metrics" "by design: this kithd is built with $program"
 		done_testing
 		exit
 	fi
@@ -54,7 +54,7 @@ start web-2 -o dns.listen=127.0.0.1:0 -o cluster.seed="$(addr web-1)" -o timing.
 check "two members are counted" until_true has_two
 check "and when one answered last" until_true answered
 check "and what was asked before" grep -q '^kith_http_answers_total [1-9]' "$tmp/text"
-if command -v promtool >/dev/null; then
+if has_tools "promtool has nothing to say" promtool; then
 	check "promtool has nothing to say" sh -c 'test -z "$(promtool check metrics <"$1" 2>&1)"' - "$tmp/text"
 fi
 check "OpenMetrics for who asks for it" scrape "$tmp/open" -H 'Accept: application/openmetrics-text; version=1.0.0'

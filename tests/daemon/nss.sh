@@ -7,9 +7,9 @@
 : "${tmp:?}" "${kithd:?}"
 
 why=
-"$kithd" -VV | grep -q '^no DNS' && why="this kithd is built without DNS"
-[ -f "${top_builddir:?}/.libs/libnss_kith.so.2" ] || why="libnss_kith is not built"
-[ -z "$SANITIZER" ] || why="getent cannot load a sanitized library"
+"$kithd" -VV | grep -q '^no DNS' && why="by design: this kithd is built without DNS"
+[ -f "${top_builddir:?}/.libs/libnss_kith.so.2" ] || why="by design: libnss_kith is not built"
+[ -z "$SANITIZER" ] || why="by design: getent cannot load a sanitized library"
 if [ -n "$why" ]; then
 	skip "names resolve" "$why"
 	done_testing

@@ -30,7 +30,7 @@ check "without any capability" grep -q '^CapEff:	0*$' "/proc/$(pid a)/status"
 check "it leaves no core" sh -c "grep -q '^Max core file size *0 *0 ' /proc/$(pid a)/limits"
 check "who asks is known" until_true logged a "control\\.connect.* uid=0"
 if [ -n "$SANITIZER" ]; then
-	skip "its memory is its own" "the address sanitizer keeps what was freed"
+	skip "its memory is its own" "by design: the address sanitizer keeps what was freed"
 else
 	check "its memory is its own" test "$(stat -c %u "/proc/$(pid a)/environ")" = 0
 	# Each secret as bytes and as the text that it is in its file: how often it lies in memory.

@@ -288,7 +288,7 @@ def run(cases):
                 print(f"not ok {number} - {case.__name__}", flush=True)
                 failed = True
     if not HAS_NSS:
-        print(f"ok {len(cases) + 1} - libnss_kith # SKIP python cannot load this build's module")
+        print(f"ok {len(cases) + 1} - libnss_kith # SKIP by design: python cannot load this build's module")
     print(f"1..{len(cases) + (not HAS_NSS)}")
     sys.exit(failed)
 
@@ -305,9 +305,9 @@ def main():
              checks_follow_a_name_past_a_silent_address,
              *[a_slow_or_stopped_kithd_keeps_its_names_from_the_name_server] * HAS_NSS])
     elif re.search(b"no (DNS|HTTP|resolver)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
-        print("1..0 # SKIP kithd is built without DNS, HTTP or c-ares")
+        print("1..0 # SKIP by design: kithd is built without DNS, HTTP or c-ares")
     elif not os.path.exists(f"{BUILD}/kith-check"):
-        print("1..0 # SKIP kith-check is not built")
+        print("1..0 # SKIP by design: kith-check is not built")
     elif not all(map(shutil.which, ["dnsmasq", "ip", "unshare"])) or subprocess.call([*UNSHARE, "true"]):
         print("1..0 # SKIP dnsmasq, ip or the right to make namespaces is missing")
     else:

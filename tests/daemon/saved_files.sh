@@ -54,14 +54,14 @@ check "an untrimmed passphrase still opens" "$kith" --passphrase "$tmp/saved" ad
 run --check -c "$tmp/none.conf" --state "$tmp/a" -o network.listen=127.0.0.1 \
 	-o "rpc.auth-key-file=$tmp/wide"
 claim_exit "a UTF-16 RPC key is named" 0 UTF-16
-if "$kithd" -V | grep -q microhttpd && command -v curl >/dev/null; then
+if ! "$kithd" -V | grep -q microhttpd; then
+	skip "a token from Windows" "by design: this kithd is built without HTTP"
+elif has_tools "a token from Windows" curl; then
 	start a -o http.listen=127.0.0.1:0 -o "http.token-file=$tmp/saved"
 	http=$(sed -n 's/.* http\.listen .*\(127\.0\.0\.1:[0-9]*\).*/\1/p' "$tmp/a.log")
 	check "a token from Windows" curl -sSf --noproxy '*' -H 'Authorization: Bearer horse' \
 		-X PUT -d '{"Name":"web"}' "http://$http/v1/agent/service/register"
 	stop a QUIT
-else
-	skip "a token from Windows" "kithd has no HTTP, or curl is missing"
 fi
 
 windows <"$top_srcdir/tests/scenario/alone.scn" >"$tmp/saved.scn"

@@ -56,10 +56,11 @@ EXTRA_DIST += %D%/fuzz_scenario.in
 
 if FUZZER
 fuzz_ldadd = $(FUZZ_LIBS)
+check_PROGRAMS += $(fuzz_programs)
 else
 fuzz_ldadd = libkith_fuzzmain.la
 check_LTLIBRARIES += libkith_fuzzmain.la
-TESTS += $(fuzz_programs)
+quick_programs += $(fuzz_programs)
 endif
 fuzz_ldadd += libkith_support.la libkith_sim.la libkith_query.la libkith_json.la $(room_libs) \
 	$(SODIUM_LIBS) $(MSGPACK_LIBS)
@@ -148,8 +149,6 @@ EXTRA_DIST += %D%/fuzz_chain.in
 fuzz_programs += %D%/fuzz_ini
 tests_fuzz_fuzz_ini_LDADD = libkith_files.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_ini.in
-
-check_PROGRAMS += $(fuzz_programs)
 
 # make fuzz in any build: the targets with libFuzzer, in fuzz-build/ unless this build has it.
 # make fuzz-run tries each for FUZZ_SECONDS, as TAP; new inputs stay in fuzz-corpus/.

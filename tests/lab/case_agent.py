@@ -52,4 +52,4 @@ def ipv6_only(lab):
 if Path(BUILD, ".libs/libkith.so").exists():
     run(scene([late_seed_name], hosts=2, families="4", cluster=False),
         scene([ipv6_only], hosts=2, families="6", cluster=False))
-print("1..0 # SKIP no shared library was built")
+print("1..0 # SKIP by design: no shared library was built")

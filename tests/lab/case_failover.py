@@ -114,7 +114,7 @@ def set_up(lab):
         host.kith("register", "web:80")
     expect(h1, "web.service", [h2, h3, h4], "web has three instances")
     if not HAS_NSS:
-        skip("NSS agrees", "getent cannot load this build's libnss_kith")
+        skip("NSS agrees", "by design: getent cannot load this build's libnss_kith")
     return lab.hosts
 
 
@@ -238,7 +238,9 @@ def external(lab):
 
 
 FEATURES = subprocess.run([KITHD, "-VV"], capture_output=True, text=True, check=True).stdout
-if shutil.which("dig") is None or "no DNS" in FEATURES or "no HTTP" in FEATURES:
-    print("1..0 # SKIP needs dig (Debian: bind9-dnsutils) and a kithd with DNS and HTTP")
+if "no DNS" in FEATURES or "no HTTP" in FEATURES:
+    print("1..0 # SKIP by design: this kithd is built without DNS or HTTP")
+elif shutil.which("dig") is None:
+    print("1..0 # SKIP dig is missing (Debian: bind9-dnsutils)")
 else:
     run(scene([breakers, failover, external], hosts=5, families="4", cluster=False))

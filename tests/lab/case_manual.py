@@ -201,9 +201,9 @@ class Replay:
         if missing:
             self.report(skip, summary(command), f"{missing[0]} is missing")
         elif reason := look_up(SKIP, command):
-            self.report(skip, summary(command), reason)
+            self.report(skip, summary(command), f"by design: {reason}")
         elif small := look_up(SMALL, command):
-            self.report(skip, summary(command), "too slow at full size; a small run follows")
+            self.report(skip, summary(command), "by design: too slow at full size; a small run follows")
             # The small run overrides values unread, so start the printed command briefly too.
             # It has read them too if it finds the machine too small.
             self.prepare([(host, f"said=$(timeout 0.05 {command} 2>&1) || test $? = 124 || "

@@ -6,7 +6,7 @@ import json
 import os
 import subprocess
 
-from lab import BOUND_S, BUILD, KITH, becomes_true, check, run, scene, wait_for
+from lab import BOUND_S, BUILD, KITH, becomes_true, check, run, scene, skip, wait_for
 
 SETTLED_MS = 5000  # see NAMES in kith-admission(7)
 EXIT_CONFIG = 78
@@ -86,6 +86,8 @@ def conflicts(viewer):
 
 def authority_and_ticket(lab):
     viewer, holder, clone, late = lab.hosts[:4]
+    if not HAS_NSS:
+        skip("NSS agrees", "by design: getent cannot load a sanitized library")
     found(lab)
     enrol(lab, clone, "db")  # the older certificate
     enrol(lab, holder, "db", ticket=False)

@@ -50,7 +50,7 @@ def is_ready(host, within_s=0):
 def check_client(host, make_ready):
     """libkith-client fails, and its wait ends when the host is ready."""
     if os.environ.get("SANITIZER"):
-        skip("the C client waits for readiness", "Python cannot load a sanitized library")
+        skip("the C client waits for readiness", "by design: Python cannot load a sanitized library")
         make_ready()
         return
     library = ctypes.CDLL(os.path.join(BUILD, ".libs", "libkith-client.so"))

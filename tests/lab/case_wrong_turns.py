@@ -124,7 +124,7 @@ def no_clock(lab):
     if "clock.untrusted" in last.log_tail(1000):
         lab.wait_all(30, "it is seen by all, and sees all")
     else:
-        skip("in 1970 it is seen by all", "the kernel vouches for the clock")
+        skip("in 1970 it is seen by all", "by design: kithd trusts a synchronised kernel clock")
     stop_with_clock(last)
     last.start()
     lab.wait_all(60, "with the true clock it is back")

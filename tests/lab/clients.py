@@ -122,9 +122,9 @@ class Getent(Client):
 
     def require(self):
         if not os.path.exists(os.path.join(BUILD, ".libs", "libnss_kith.so.2")):
-            raise Unavailable("libnss_kith is not built")
+            raise Unavailable("by design: libnss_kith is not built")
         if os.environ.get("SANITIZER"):
-            raise Unavailable("getent cannot load a sanitized library")
+            raise Unavailable("by design: getent cannot load a sanitized library")
 
     def named(self):
         told = self.host.run("getent", "-s", "hosts:kith", "ahostsv4", "web.service.kith.internal", env={
@@ -244,7 +244,8 @@ process.on('SIGTERM', async () => {
     def start(self):
         # Not on the host, which has no way out of the lab.
         try:
-            subprocess.run(["npm", "install", "--no-audit", "--no-fund", "--prefix", self.directory, NPM_PACKAGE],
+            subprocess.run(["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts",
+                            "--prefix", self.directory, NPM_PACKAGE],
                            check=True, capture_output=True, timeout=BOUND_S)
         except (OSError, subprocess.SubprocessError) as error:
             raise Unavailable(f"npm could not fetch {NPM_PACKAGE}: {error}") from error
@@ -283,4 +284,6 @@ while True:
             raise Unavailable("it is missing (Debian: python3-consul)")
 
 
-CLIENTS = [Unbound, Dnsmasq, Getent, HAProxy, Prometheus, NpmConsul, PythonConsul]
+CLIENTS = [Unbound, Dnsmasq, Getent, HAProxy, Prometheus, PythonConsul]
+if os.environ.get("LAB_NPM"):  # set by contrib/check.d/npm-consul.sh, because it needs a download
+    CLIENTS.append(NpmConsul)

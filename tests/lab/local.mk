@@ -4,18 +4,14 @@
 # the network. A case_*.py is run by make check and takes some seconds; a long_*.py only by
 # contrib/check.d/lab.sh.
 
-# No check_PROGRAMS: those are taken for tests by check-valgrind.
+# No check_PROGRAMS: check-tiers builds only those that are tests.
 EXTRA_PROGRAMS += %D%/switch
 check_DATA += %D%/switch$(EXEEXT)
 CLEANFILES += %D%/switch$(EXEEXT)
 tests_lab_switch_LDADD = libkith_base.la
 
-# The torture test takes longest, so it starts first.
-if HAVE_HTTP
-torture_test = %D%/case_torture.py
-endif
-lab_tests = \
-	$(torture_test) \
+quick_scripts += %D%/case_join.py
+slow_scripts += \
 	%D%/case_addresses.py \
 	%D%/case_agent.py \
 	%D%/case_crash.py \
@@ -24,7 +20,6 @@ lab_tests = \
 	%D%/case_failover.py \
 	%D%/case_events.py \
 	%D%/case_insider.py \
-	%D%/case_join.py \
 	%D%/case_kept.py \
 	%D%/case_lifecycle.py \
 	%D%/case_manual.py \
@@ -37,7 +32,8 @@ lab_tests = \
 	%D%/case_zones.py
 
 if HAVE_HTTP
-lab_tests += %D%/case_chaos.py %D%/case_history.py %D%/case_names.py %D%/case_proxy.py %D%/case_retries.py
+slow_scripts += %D%/case_chaos.py %D%/case_history.py %D%/case_names.py %D%/case_proxy.py \
+	%D%/case_retries.py %D%/case_torture.py
 endif
 EXTRA_DIST += %D%/torture/README.md %D%/torture/calls.py %D%/torture/checks.py %D%/torture/cluster.py \
 	%D%/torture/disk.c %D%/torture/faults.py %D%/torture/hosts.py %D%/torture/member.c \
@@ -52,8 +48,6 @@ EXTRA_DIST += %D%/long_consul_move.py %D%/move_clients.py
 EXTRA_DIST += %D%/incidents.py %D%/long_incidents.py
 EXTRA_DIST += %D%/long_diagnosis.py %D%/troubles.py %D%/troubles_local.py
 
-dist_check_SCRIPTS += $(lab_tests)
-TESTS += $(lab_tests)
 EXTRA_DIST += %D%/agents.py %D%/compare_events.py %D%/long_events.py %D%/long_mixed_events.py \
 	%D%/long_migration.py %D%/long_stop.py
 

@@ -167,7 +167,7 @@ def check_config(lab):
 
 def serve_public_domain(lab):
     if not os.path.exists(f"{labs.BUILD}/.libs/libnss_kith.so.2") or os.environ.get("SANITIZER"):
-        raise labs.Unavailable("getent cannot load this build's libnss_kith")
+        raise labs.Unavailable("by design: getent cannot load this build's libnss_kith")
     pathlib.Path(lab.host.state + ".nsswitch").write_text("hosts: kith [!UNAVAIL=return]\n", "utf-8")
     pathlib.Path(lab.host.conf).write_text("[dns]\ndomain = consul\ndomain = example.org\n", "utf-8")
     lab.host.wrapper = with_module(lab)

@@ -41,11 +41,11 @@ judge() {
 	same "${2##*/} names what the headers declare" "$tmp/mapped" "$tmp/declared" \
 		"in ${2##*/}" "in include/kith"
 	if [ ! -f "$library" ]; then
-		skip "$1 exports what its map names" "no shared library was built"
-		skip "$1 needs no other library than it may" "no shared library was built"
+		skip "$1 exports what its map names" "by design: no shared library was built"
+		skip "$1 needs no other library than it may" "by design: no shared library was built"
 	elif [ -n "$SANITIZER" ]; then
-		skip "$1 exports what its map names" "a sanitizer adds symbols of its own"
-		skip "$1 needs no other library than it may" "a sanitizer adds a library of its own"
+		skip "$1 exports what its map names" "by design: a sanitizer adds symbols of its own"
+		skip "$1 needs no other library than it may" "by design: a sanitizer adds a library of its own"
 	else
 		exported "$library" >"$tmp/exported"
 		same "$1 exports what its map names" "$tmp/exported" "$tmp/mapped" "in $library" "in ${2##*/}"

@@ -34,7 +34,7 @@ judge() { # FILE NAME
 }
 
 if [ "$HARDENING" != yes ]; then
-	skip "the files are hardened" "configured with --disable-hardening"
+	skip "the files are hardened" "by design: configured with --disable-hardening"
 	done_testing
 	exit
 fi

@@ -317,7 +317,7 @@ fi
 for room in $pure_rooms query; do
 	archive=$top_builddir/.libs/libkith_$room.a
 	if [ -n "$SANITIZER" ]; then
-		skip "$room uses only what it may" "a sanitizer adds symbols of its own"
+		skip "$room uses only what it may" "by design: a sanitizer adds symbols of its own"
 	elif [ ! -f "$archive" ]; then
 		not_ok "$room has an archive at $archive"
 	else

@@ -2,7 +2,8 @@
 #
 # Rules that are programs. Each is a script that speaks TAP.
 
-lint_tests = \
+quick_scripts += %D%/results.sh
+ci_scripts += \
 	%D%/exports.sh \
 	%D%/foes.sh \
 	%D%/hardening.sh \
@@ -11,10 +12,8 @@ lint_tests = \
 	%D%/man.sh \
 	%D%/module_layers.py \
 	%D%/service.sh \
-	%D%/tidy.sh
+	%D%/tidy.sh \
+	%D%/tiers.py
 
-dist_check_SCRIPTS += $(lint_tests)
-TESTS += $(lint_tests)
-
-# configure.sh tries configure many times; contrib/check runs it once, not every make check.
+# configure.sh tries configure many times; `contrib/check ci` runs it once, not every make check.
 EXTRA_DIST += tests/FOES.md %D%/configure.sh %D%/layers.txt %D%/names.sh

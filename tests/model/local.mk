@@ -3,5 +3,4 @@
 # The rules for a member's records, as a model that spin searches.
 
 EXTRA_DIST += %D%/member.pml
-dist_check_SCRIPTS += %D%/model.sh
-TESTS += %D%/model.sh
+ci_scripts += %D%/model.sh

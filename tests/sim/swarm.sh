@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Thirty seeds of the swarm, small enough for every check: all claims hold, the same seed twice is the
+# Thirty seeds of the swarm, few enough for CI: all claims hold, the same seed twice is the
 # same run, and what a failure says is a command that can be repeated.
 
 . "${top_srcdir:?}/tests/support/tap.sh"

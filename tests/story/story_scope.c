@@ -16,11 +16,7 @@
 
 enum { CREDENTIALS = 8, HOSTS = 12, THIEF = 1, NEWCOMER = HOSTS - 1 };
 
-/* The random trees of each test; contrib/check sets KITH_QUICK for its short run. */
-static uint32_t tree_count(void)
-{
-	return getenv("KITH_QUICK") != NULL ? 10 : 40;
-}
+enum { TREES = 40 }; /* drawn at random for each test */
 
 /* Each covers the later ones, and all cover the thief's name. */
 static const char *const scopes[] = {"*", "n*", "n0*", "n00 n01 n02 n03"};
@@ -158,7 +154,7 @@ static void a_thief_harms_only_its_subtree(void **state)
 	uint32_t usurped = 0;
 
 	(void)state;
-	for (uint64_t seed = 5400; seed < 5400 + tree_count(); seed++) {
+	for (uint64_t seed = 5400; seed < 5400 + TREES; seed++) {
 		struct tree t;
 		uint32_t stolen;
 
@@ -183,7 +179,7 @@ static void a_thief_harms_only_its_subtree(void **state)
 		assert_all_show_all(t.c);
 		cluster_free(&t.c);
 	}
-	assert_true(usurped > 4 * tree_count());
+	assert_true(usurped > 4 * TREES);
 }
 
 static void the_cluster_delivers_what_the_rule_allows(void **state)
@@ -191,7 +187,7 @@ static void the_cluster_delivers_what_the_rule_allows(void **state)
 	uint32_t results[2] = {0, 0};
 
 	(void)state;
-	for (uint64_t seed = 5500; seed < 5500 + tree_count(); seed++) {
+	for (uint64_t seed = 5500; seed < 5500 + TREES; seed++) {
 		uint8_t bytes[KITH_CERTIFICATE_MAX];
 		struct tree t;
 
@@ -214,14 +210,14 @@ static void the_cluster_delivers_what_the_rule_allows(void **state)
 		}
 		cluster_free(&t.c);
 	}
-	assert_true(results[false] > 4 * tree_count() && results[true] > 4 * tree_count());
+	assert_true(results[false] > 4 * TREES && results[true] > 4 * TREES);
 }
 
 /* Even if the former authority has left it a higher serial. */
 static void a_file_moves_a_host_anywhere(void **state)
 {
 	(void)state;
-	for (uint64_t seed = 5600; seed < 5600 + tree_count(); seed++) {
+	for (uint64_t seed = 5600; seed < 5600 + TREES; seed++) {
 		uint8_t bytes[KITH_CERTIFICATE_MAX];
 		struct tree t;
 

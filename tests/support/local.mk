@@ -40,7 +40,7 @@ libkith_httpclient_la_SOURCES = \
 	%D%/http_world.h
 endif
 
-# No check_PROGRAMS: those are taken for tests by check-valgrind.
+# No check_PROGRAMS: check-tiers builds only those that are tests.
 EXTRA_PROGRAMS += %D%/crowd
 check_DATA += %D%/crowd$(EXEEXT)
 CLEANFILES += %D%/crowd$(EXEEXT)

@@ -8,29 +8,36 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
 
-/* Runs the array of tests. Unless `why` is NULL, it omits the function `test` and prints the
- * reason. */
+/* Runs the array of tests. Unless `why` is NULL, it reports the function `test` as skipped. */
 #define RUN_TESTS_OMITTING(tests, test, why)                                                       \
 	run_tests_omitting(tests, sizeof(tests) / sizeof((tests)[0]), test, why)
+
+static inline void omitted_test(void **state)
+{
+	(void)state;
+}
 
 static inline int run_tests_omitting(const struct CMUnitTest *tests, size_t count,
 				     CMUnitTestFunction test, const char *why)
 {
 	struct CMUnitTest kept[64];
-	size_t kept_count = 0;
+	char name[256];
 
 	assert_true(count <= sizeof(kept) / sizeof(kept[0]));
 	for (size_t i = 0; i < count; i++) {
-		if (why != NULL && tests[i].test_func == test)
-			print_message("# skipped %s: %s\n", tests[i].name, why);
-		else
-			kept[kept_count++] = tests[i];
+		kept[i] = tests[i];
+		if (why == NULL || tests[i].test_func != test)
+			continue;
+		/* cmocka prints the name at the end of its TAP line. */
+		snprintf(name, sizeof(name), "%s # SKIP %s", tests[i].name, why);
+		kept[i] = (struct CMUnitTest){.name = name, .test_func = omitted_test};
 	}
-	return _cmocka_run_group_tests("tests", kept, kept_count, NULL, NULL);
+	return _cmocka_run_group_tests("tests", kept, count, NULL, NULL);
 }
 
 #endif

@@ -22,8 +22,8 @@ not_ok() {
 	echo "not ok $tap_count - $*"
 }
 
-# skip NAME REASON: a claim that cannot be tried here, and why. If a tool is the reason, say that it
-# "is missing": in CI, contrib/check counts such a skip as a failure.
+# skip NAME REASON: a claim that cannot be tried here, and why. Begin the reason with "by design: " if no
+# machine could try it in this build. In CI, contrib/check counts every other skip as a failure.
 skip() {
 	tap_count=$((tap_count + 1))
 	echo "ok $tap_count - $1 # SKIP $2"
@@ -66,6 +66,21 @@ check() {
 		not_ok "$tap_name"
 		diag "$tap_out"
 	fi
+	case $tap_out in *SKIP*) tap_repeat_skips ;; esac
+}
+
+# The command of a claim may be a test itself, whose skips must not vanish with its output.
+tap_repeat_skips() {
+	while read -r tap_line; do
+		case $tap_line in
+		ok*' # SKIP '* | 1..0' # SKIP '* | SKIP:*' # SKIP '*)
+			skip "$tap_name: ${tap_line% # SKIP *}" "${tap_line#* # SKIP }"
+			;;
+		SKIP:*) skip "$tap_name: ${tap_line%% - *}" "${tap_line#* - }" ;;
+		esac
+	done <<-END
+		$tap_out
+	END
 }
 
 # none_exists PATH...: fails, and names the path, if any of them exists.

@@ -13,8 +13,6 @@ LDADD = libkith_support.la libkith_sim.la libkith_query.la libkith_json.la $(roo
 	$(CMOCKA_LIBS) $(SODIUM_LIBS) $(MSGPACK_LIBS)
 
 unit_tests =
-# Those that take long under sanitizers; contrib/check runs them optimised.
-unit_long = %D%/query/front/http/test_query_fresh
 
 include %D%/base.mk
 include %D%/wire.mk
@@ -31,7 +29,4 @@ include %D%/cli.mk
 include %D%/client.mk
 include %D%/sim.mk
 
-if HAVE_CMOCKA
-check_PROGRAMS += $(unit_tests)
-TESTS += $(unit_tests)
-endif
+quick_programs += $(unit_tests)

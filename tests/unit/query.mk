@@ -84,6 +84,7 @@ tests_unit_query_codec_test_query_utf8_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_when_LDADD = $(query_ldadd)
 
 if HAVE_HTTP
+slow_programs += %D%/query/front/http/test_query_fresh
 unit_tests += \
 	%D%/query/front/consul/test_query_consul_catalog \
 	%D%/query/front/consul/test_query_consul_change \
@@ -92,7 +93,6 @@ unit_tests += \
 	%D%/query/front/consul/test_query_readiness \
 	%D%/query/front/consul/test_query_consul_route \
 	%D%/query/front/consul/test_query_consul_shape \
-	%D%/query/front/http/test_query_fresh \
 	%D%/query/front/http/test_query_http \
 	%D%/query/front/http/test_query_http_cache \
 	%D%/query/front/http/test_query_http_page \

@@ -15,5 +15,4 @@ EXTRA_DIST += \
 	%D%/streams.txt
 
 # The same files, opened by a reader that shares no line with the library.
-dist_check_SCRIPTS += %D%/python.sh
-TESTS += %D%/python.sh
+ci_scripts += %D%/python.sh

@@ -24,7 +24,7 @@ LIBRARIES = Path(BUILD, ".libs").resolve()
 def build(programs):
     """Compiles member.c and disk.c against the build under test."""
     if not (LIBRARIES / "libkith.so").exists():
-        raise Unavailable("no shared library was built")
+        raise Unavailable("by design: no shared library was built")
     probe = ["unshare", "--time", "--boottime=1000000000", "cat", "/proc/uptime"]
     uptime = subprocess.run(probe, capture_output=True).stdout.split()
     if not uptime or float(uptime[0]) < 1e9:
