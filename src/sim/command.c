@@ -16,6 +16,8 @@ const struct sim_command sim_commands[] = {
 	{"check", "FILE...", "check the syntax of scenarios", NULL, 1, -1, sim_cmd_check},
 	{"experiment", "[NAME]", "run an experiment, or list the experiments",
 	 sim_experiment_flags, 0, 1, sim_cmd_experiment},
+	{"scorecard", "[CELL...]", "measure the answers and the traffic over a grid of faults",
+	 sim_scorecard_flags, 0, -1, sim_cmd_scorecard},
 	{"bench", "", "measure the simulator's speed and memory use", sim_bench_flags, 0, 0,
 	 sim_cmd_bench},
 	{"replay", "SEED", "replay one swarm seed and print each change", sim_replay_flags, 1, 1,

@@ -33,6 +33,8 @@ enum sim_exit sim_cmd_run(const struct sim_args *a);
 extern const struct sim_flag sim_run_flags[];
 extern const struct sim_flag sim_experiment_flags[];
 enum sim_exit sim_cmd_experiment(const struct sim_args *a);
+extern const struct sim_flag sim_scorecard_flags[];
+enum sim_exit sim_cmd_scorecard(const struct sim_args *a);
 extern const struct sim_flag sim_swarm_flags[];
 enum sim_exit sim_cmd_swarm(const struct sim_args *a);
 extern const struct sim_flag sim_replay_flags[];

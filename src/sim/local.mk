@@ -8,6 +8,7 @@ libkith_sim_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE
 libkith_sim_la_SOURCES = \
 	%D%/cmd_experiment.c \
 	%D%/cmd_run.c \
+	%D%/cmd_scorecard.c \
 	%D%/cmd_swarm.c \
 	%D%/common/alloc_fail.c \
 	%D%/common/alloc_fail.h \
@@ -51,6 +52,12 @@ libkith_sim_la_SOURCES = \
 	%D%/scenario/verbs_net.h \
 	%D%/scenario/verbs_trust.c \
 	%D%/scenario/verbs_trust.h \
+	%D%/scorecard/cell.c \
+	%D%/scorecard/cell.h \
+	%D%/scorecard/grid.c \
+	%D%/scorecard/grid.h \
+	%D%/scorecard/score.c \
+	%D%/scorecard/score.h \
 	%D%/swarm/marks.c \
 	%D%/swarm/marks.h \
 	%D%/swarm/swarm.c \

@@ -73,7 +73,19 @@ static void select_all(struct cluster_node *n)
 	}
 }
 
-void answers_update(struct cluster_node *n)
+void answers_rely(struct cluster_node *n, const struct kith_event *e)
+{
+	const kith_us now = cluster_clock(n->cluster, n->index);
+	struct kith_service s;
+	uint64_t cursor = 0;
+
+	if (e->kind == KITH_EVENT_SERVICE)
+		(void)!kith_node_rely(n->node, now, &e->mid, true); /* it may be forgotten by now */
+	while (e->kind == KITH_EVENT_STARTED && kith_node_services(n->node, &cursor, &s))
+		(void)!kith_node_rely(n->node, now, &s.owner, true);
+}
+
+bool answers_update(struct cluster_node *n)
 {
 	if (n->answers == NULL) {
 		n->answers = calloc(1, sizeof(*n->answers));
@@ -82,7 +94,7 @@ void answers_update(struct cluster_node *n)
 				    CLUSTER_UNIX_MS);
 	}
 	if (kith_directory_is_current(&n->answers->directory))
-		return;
+		return false;
 	CLUSTER_CHECK(n->cluster, kith_directory_update(&n->answers->directory) == 0,
 		      "no memory for the answers of %s", n->name);
 	select_all(n);
@@ -94,6 +106,7 @@ void answers_update(struct cluster_node *n)
 		e->is.port = e->next_port;
 		e->next_port = 0;
 	}
+	return true;
 }
 
 void answers_close(struct cluster_node *n)

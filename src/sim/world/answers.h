@@ -14,8 +14,11 @@ struct answers_instance {
 	uint32_t run;	  /* changes since answers_end_runs() */
 };
 
-/* Reads the changes of the node's view. Call it after each step, so that none goes uncounted. */
-void answers_update(struct cluster_node *n);
+/* Makes the node rely on each member whose services it learns of, or has restored. */
+void answers_rely(struct cluster_node *n, const struct kith_event *e);
+/* Reads the changes of the node's view, and returns whether there were any. Call it after each
+ * step, so that none goes uncounted. */
+bool answers_update(struct cluster_node *n);
 /* Frees the answers of a process that ends. */
 void answers_close(struct cluster_node *n);
 /* Returns the state of an instance at a running host; all zero if the host never knew it. */

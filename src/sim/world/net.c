@@ -552,6 +552,7 @@ void net_udp(struct net *net, uint32_t host, const struct kith_addr *to, const u
 		found = -1;
 	if (found >= 0) {
 		p->to = (uint32_t)found;
+		net_count(net, host, p->to, len + NET_UDP_HEADERS);
 		if (net->hosts[found].zone != h->zone)
 			h->zone_bytes_sent += len;
 		w = net_weather_of(net, host, p->to);

@@ -115,6 +115,7 @@ struct net_host {
 	uint64_t udp_dropped; /* of udp_sent: by loss or a full queue */
 	uint64_t udp_delayed; /* by NET_SLOW or more, or for ever by a cut */
 	uint64_t zone_bytes_sent; /* of those, the ones to another zone */
+	uint64_t wire_bytes_from, wire_bytes_to; /* with headers, whether they arrive or not */
 };
 
 struct net {
@@ -186,6 +187,11 @@ bool net_path_is_open(const struct net *net, uint32_t from, uint32_t to, uint8_t
 kith_us net_arrival(struct net *net, uint32_t from, uint32_t to, size_t len);
 /* Returns whether a full queue drops a packet of `len` bytes, and counts it as offered if so. */
 bool net_overflows(struct net *net, uint32_t from, uint32_t to, size_t len);
+static inline void net_count(struct net *net, uint32_t from, uint32_t to, size_t wire_bytes)
+{
+	net->hosts[from].wire_bytes_from += wire_bytes;
+	net->hosts[to].wire_bytes_to += wire_bytes;
+}
 void net_deliver(struct net *net, uint32_t host, const struct net_input *in);
 
 #endif

@@ -95,6 +95,7 @@ static kith_us arrival(struct net *net, struct net_end *e, size_t len)
 	kith_us at = net_arrival(net, e->host, to, len + NETTCP_HEADERS);
 	kith_us wait = NETTCP_RETRANSMIT;
 
+	net_count(net, e->host, to, len + NETTCP_HEADERS);
 	for (; world_chance(net->world, loss_ppm) && wait < NETTCP_STUCK; wait *= 2)
 		at += wait;
 	if (at < e->last_arrival)
@@ -254,6 +255,7 @@ static void pump(struct net *net, struct net_connection *c, int side)
 
 static bool loses_header(struct net *net, uint32_t from, uint32_t to)
 {
+	net_count(net, from, to, NETTCP_HEADERS);
 	return world_chance(net->world, net_loss_ppm(net, from, to)) ||
 	       net_overflows(net, from, to, NETTCP_HEADERS);
 }

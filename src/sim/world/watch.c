@@ -109,19 +109,6 @@ void watch_own(struct cluster_node *n)
 	checker_own(w->checker, n->index, &self);
 }
 
-/* Makes the node rely on each member whose services it learns of, or has restored. */
-static void rely(struct cluster_node *n, const struct kith_event *e)
-{
-	const kith_us now = cluster_clock(n->cluster, n->index);
-	struct kith_service s;
-	uint64_t cursor = 0;
-
-	if (e->kind == KITH_EVENT_SERVICE)
-		(void)!kith_node_rely(n->node, now, &e->mid, true); /* it may be forgotten by now */
-	while (e->kind == KITH_EVENT_STARTED && kith_node_services(n->node, &cursor, &s))
-		(void)!kith_node_rely(n->node, now, &s.owner, true);
-}
-
 void watch_event(struct cluster_node *n, const struct kith_event *e)
 {
 	struct watch *w = n->cluster->watch;
@@ -132,7 +119,7 @@ void watch_event(struct cluster_node *n, const struct kith_event *e)
 	who = cluster_index(n->cluster, &e->mid);
 	if (who != CLUSTER_ANY)
 		checker_event(w->checker, n->index, who, e);
-	rely(n, e);
+	answers_rely(n, e);
 }
 
 void watch_user_event(struct cluster_node *n, const struct kith_broadcast *e)

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: ISC */
+#include "sim/scorecard/score.h"
+
+#include "sim/world/answers.h"
+#include "sim/world/claims.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+static const kith_us sample_us = 100 * KITH_MS;
+
+/* One instance, as one host sees it. */
+struct pair {
+	bool is_reachable, is_named;
+	uint32_t named_samples, missing_samples; /* in which the answer was wrong */
+};
+
+struct host {
+	bool is_judged, is_kept_up;
+	bool is_right;	    /* at the last sample */
+	struct pair *pairs; /* owned; by the host of the instance */
+};
+
+struct score {
+	struct cluster *cluster;
+	uint64_t changes;
+	struct host hosts[];
+};
+
+static bool is_awake(const struct cluster *c, uint32_t host)
+{
+	return cluster_is_running(c, host) && !c->net.hosts[host].stopped;
+}
+
+static void read_truth(struct score *s, uint32_t host)
+{
+	const struct cluster *c = s->cluster;
+
+	s->hosts[host].is_right = false;
+	for (uint32_t owner = 0; owner < c->count; owner++)
+		s->hosts[host].pairs[owner].is_reachable =
+			c->nodes[owner].offer_count > 0 &&
+			(is_awake(c, owner) || s->hosts[owner].is_kept_up) &&
+			net_path_is_open(&c->net, host, owner, 0, NET_CUT_TCP) &&
+			net_path_is_open(&c->net, owner, host, 0, NET_CUT_TCP);
+}
+
+static void read_answer(struct score *s, uint32_t host)
+{
+	struct cluster *c = s->cluster;
+
+	s->hosts[host].is_right = false;
+	for (uint32_t owner = 0; owner < c->count; owner++) {
+		struct pair *p = &s->hosts[host].pairs[owner];
+		const bool is_named = c->nodes[owner].offer_count > 0 &&
+				      answers_find(&c->nodes[host], owner, SCORE_SERVICE).port != 0;
+
+		s->changes += is_named != p->is_named;
+		p->is_named = is_named;
+	}
+}
+
+static void sample(struct score *s, uint32_t host)
+{
+	struct host *h = &s->hosts[host];
+
+	if (answers_update(&s->cluster->nodes[host]))
+		read_answer(s, host);
+	if (h->is_right)
+		return;
+	h->is_right = true;
+	for (struct pair *p = h->pairs; p < h->pairs + s->cluster->count; p++) {
+		if (p->is_named == p->is_reachable)
+			continue;
+		p->named_samples += p->is_named;
+		p->missing_samples += p->is_reachable;
+		h->is_right = false;
+	}
+}
+
+struct score *score_begin(struct cluster *c)
+{
+	struct score *s = calloc(1, sizeof(*s) + c->count * sizeof(s->hosts[0]));
+
+	assert(s != NULL);
+	s->cluster = c;
+	for (uint32_t host = 0; host < c->count; host++) {
+		struct host *h = &s->hosts[host];
+
+		h->pairs = calloc(c->count, sizeof(*h->pairs));
+		assert(h->pairs != NULL);
+		h->is_judged = cluster_is_running(c, host);
+		if (h->is_judged)
+			read_answer(s, host);
+		c->net.hosts[host].wire_bytes_from = c->net.hosts[host].wire_bytes_to = 0;
+	}
+	s->changes = 0;
+	return s;
+}
+
+void score_keep_up(struct score *s, uint32_t host)
+{
+	s->hosts[host].is_kept_up = true;
+}
+
+void score_run(struct score *s, kith_us during_us)
+{
+	struct cluster *c = s->cluster;
+
+	for (uint32_t host = 0; host < c->count; host++)
+		read_truth(s, host);
+	for (; during_us > 0; during_us -= sample_us) {
+		cluster_run(c, sample_us);
+		for (uint32_t host = 0; host < c->count; host++)
+			if (s->hosts[host].is_judged && is_awake(c, host))
+				sample(s, host);
+	}
+}
+
+static void raise_to(double *figure, double value)
+{
+	if (value > *figure)
+		*figure = value;
+}
+
+void score_end(struct score *s, double figures[SCORE_FIGURE_COUNT])
+{
+	const struct cluster *c = s->cluster;
+	const double sample_s = (double)sample_us / KITH_SECOND;
+	double judged = 0;
+
+	for (int i = 0; i < SCORE_FIGURE_COUNT; i++)
+		figures[i] = 0;
+	for (uint32_t host = 0; host < c->count; host++) {
+		struct host *h = &s->hosts[host];
+
+		for (const struct pair *p = h->pairs; p < h->pairs + c->count; p++) {
+			raise_to(&figures[SCORE_NAMED], p->named_samples * sample_s);
+			raise_to(&figures[SCORE_MISSING], p->missing_samples * sample_s);
+		}
+		raise_to(&figures[SCORE_SENT], (double)c->net.hosts[host].wire_bytes_from / 1000);
+		raise_to(&figures[SCORE_RECEIVED], (double)c->net.hosts[host].wire_bytes_to / 1000);
+		judged += h->is_judged;
+		free(h->pairs);
+	}
+	figures[SCORE_CHANGES] = (double)s->changes / judged;
+	free(s);
+}
