@@ -57,6 +57,8 @@ libkith_core_la_SOURCES = \
 	%D%/detector/rules.h \
 	%D%/detector/schedule.c \
 	%D%/detector/schedule.h \
+	%D%/detector/search.c \
+	%D%/detector/search.h \
 	%D%/detector/step.c \
 	%D%/detector/step.h \
 	%D%/detector/suspect.c \

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/detector/helper.h"
 
-#include "core/detector/probe.h"
 #include "core/detector/relay.h"
+#include "core/detector/rounds.h"
 #include "core/members/ledger.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"

@@ -9,6 +9,7 @@
 #include "core/detector/rounds.h"
 #include "core/detector/rules.h"
 #include "core/detector/schedule.h"
+#include "core/detector/search.h"
 #include "core/local/partner.h"
 #include "core/members/evidence.h"
 #include "core/members/ledger.h"
@@ -22,7 +23,7 @@
 
 bool kith_period_init(struct kith_node *n)
 {
-	n->period->reported_at = KITH_NEVER;
+	n->search->reported_at = KITH_NEVER;
 	return kith_timer_init(n, &n->period->timer, KITH_TIMER_PERIOD, NULL);
 }
 
@@ -45,11 +46,13 @@ void kith_period_start(struct kith_node *n)
 	n->period->turn = n->own->peer->record->mid.b[1];
 	n->period->dead_at = kith_rng_below(&n->rng, KITH_MEMBERS_MAX);
 	kith_timer_set(n, &n->period->timer, kith_us_add(n->now, phase));
+	n->search->is_on = true;
 }
 
 void kith_period_stop(struct kith_node *n)
 {
 	kith_timer_stop(n, &n->period->timer);
+	n->search->is_on = false;
 	kith_probe_abort_all(n);
 	kith_idle_stop(n);
 }
@@ -142,11 +145,6 @@ static void ping_a_dead(struct kith_node *n)
 	}
 }
 
-static bool is_probed(const struct kith_node *n, const struct kith_peer *p)
-{
-	return kith_queue_covers(n, p, KITH_ROUND_PERIOD);
-}
-
 /* Far ones have every eighth turn, near ones the others, of which every second is the ring successor's:
  * that bounds how long a member waits for somebody to ask (SWIM's list alone has a long tail). */
 static struct kith_peer *next_target(struct kith_node *n)
@@ -160,7 +158,7 @@ static struct kith_peer *next_target(struct kith_node *n)
 		p = kith_schedule_target(n, n->period->slot);
 	else if (turn % 2 == 0 && KITH_USES(n, RING_PROBE))
 		p = kith_ring_successor(n);
-	if (p == NULL || is_probed(n, p))
+	if (p == NULL || kith_queue_covers(n, p, KITH_ROUND_PERIOD))
 		p = next_of_list(n, where);
 	if (p == NULL && n->zones->far > 0) /* nobody of those is up: rather others than none */
 		p = next_of_list(n, where == KITH_FAR ? KITH_NEAR : KITH_FAR);
@@ -185,48 +183,4 @@ void kith_period_on_timer(struct kith_node *n, void *owner)
 	kith_timer_set(n, &n->period->timer,
 		       kith_schedule_applies(n) ? kith_schedule_next(n, &n->period->slot)
 						: kith_us_add(n->now, interval));
-}
-
-/* Probes the next successors that are neither suspected nor being probed. */
-static void probe_successors(struct kith_node *n, int count)
-{
-	struct kith_peer *p = n->own->peer;
-
-	if (!kith_timer_is_set(&n->period->timer))
-		return; /* the node has stopped probing */
-	while (count > 0 && (p = kith_ring_successor_of(n, p)) != NULL)
-		if (!is_probed(n, p))
-			count = kith_queue_round(n, p, KITH_CAUSE_SUCCESSOR) ? count - 1 : 0;
-}
-
-void kith_period_sweep(struct kith_node *n)
-{
-	probe_successors(n, 2);
-}
-
-void kith_period_reported(struct kith_node *n, const struct kith_peer *suspect)
-{
-	if (kith_us_elapsed(n->period->reported_at, n->now) < n->timing.period ||
-	    !kith_rtt_is_prompt(n, suspect) || kith_load_is_severe(n))
-		return;
-	n->period->reported_at = n->now;
-	probe_successors(n, 1);
-}
-
-/* A far member is silent: is it alone, or is its zone cut off? Far ones have one turn in eight, so some
- * others of its zone are asked at once. Each of those that is silent too leads here again, until one
- * answers or all have been asked. */
-void kith_period_confirm(struct kith_node *n, const struct kith_peer *p)
-{
-	const uint32_t count = n->peers->count, at = kith_rng_below(&n->rng, count);
-	uint32_t left = kith_budget_is_cut(n, p) ? 1 : KITH_ZONE_CONFIRMS, i;
-
-	for (i = 0; i < count && left > 0; i++) {
-		struct kith_peer *q = kith_ring_at(n, (at + i) % count);
-
-		if (q == p || q->is_self || !kith_zone_is_same(n, q, p) ||
-		    !kith_ring_is_unsuspected(q) || is_probed(n, q))
-			continue;
-		left = kith_queue_round(n, q, KITH_CAUSE_ZONE) ? left - 1 : 0;
-	}
 }

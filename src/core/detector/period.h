@@ -3,7 +3,6 @@
  * core/detector/period.h: whom to probe, and when (SWIM §3.1, §4.3; 3-membership.md, The detector, Whom):
  *
  *	the period's timer -> the next of the ring, of the near list, or of the far one -> probe.c
- *	a member's silence -> the successors, or others of its zone -> queue.c
  *
  * A few of the dead are pinged as well: that is how two halves find each other again.
  */
@@ -14,7 +13,6 @@
 #include <stdbool.h>
 
 struct kith_node;
-struct kith_peer;
 
 /* Members in a shuffled order. */
 struct kith_period_list {
@@ -28,7 +26,6 @@ struct kith_period {
 	uint32_t turn;            /* counts periods: whose turn it is */
 	uint32_t slot;            /* the same, by the wall clock (core/detector/schedule.h) */
 	uint32_t dead_at;         /* ring position after the failed member that was pinged last */
-	kith_us reported_at;      /* a suspicion last started a probe of the successor; KITH_NEVER */
 };
 
 KITH_MUST_USE bool kith_period_init(struct kith_node *n);
@@ -36,13 +33,5 @@ void kith_period_fini(struct kith_node *n);
 /* Begins the periods; called once the own record is signed. */
 void kith_period_start(struct kith_node *n);
 void kith_period_stop(struct kith_node *n);
-/* A far member's round failed: so may have those of others in its zone. */
-void kith_period_confirm(struct kith_node *n, const struct kith_peer *p);
-/* The first suspicion of an unreachable member arrived. Failures come together, so this probes the
- * successor, at most once a period. */
-void kith_period_reported(struct kith_node *n, const struct kith_peer *suspect);
-/* The successor has missed a round, and may have been the prober of other dead members. Probes the
- * next two, so that a run of k takes log2 k rounds. */
-void kith_period_sweep(struct kith_node *n);
 
 #endif

@@ -3,10 +3,10 @@
 
 #include "base/check.h"
 #include "core/detector/helper.h"
-#include "core/detector/period.h"
 #include "core/detector/reach.h"
 #include "core/detector/rounds.h"
 #include "core/detector/rules.h"
+#include "core/detector/search.h"
 #include "core/detector/step.h"
 #include "core/detector/suspect.h"
 #include "core/detector/timeout.h"
@@ -127,12 +127,12 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 		kith_timer_set_earlier(n, &p->ledger->reprobe,
 				       n->now + kith_timeout_reprobe_us(refused, is_lost && r->is_new));
 	if (r->is_new && !refused && !stalled && !kith_zone_is_near(n, p))
-		kith_period_confirm(n, p);
+		kith_search_zone(n, p);
 	kith_suspect_round_failed(n, p, &v);
 	if (is_lost && is_successor)
-		kith_period_sweep(n);
+		kith_search_successors(n);
 	else if (is_lost && r->is_new)
-		kith_period_reported(n, p);
+		kith_search_reported(n, p);
 }
 
 static void end_reach(struct kith_node *n, struct kith_round *r, bool is_reached)

@@ -9,65 +9,12 @@
 #ifndef KITH_CORE_PROBE_H
 #define KITH_CORE_PROBE_H
 
-#include "core/detector/queue.h"
-#include "core/runtime/bucket.h"
-#include "core/runtime/limits.h"
-#include "core/runtime/timer.h"
+#include "core/detector/rounds.h"
 #include <kith/kith.h>
 
 struct kith_peer;
 struct kith_msg;
 
-/* What is done when. Times are in quarters of Td and halves of Trel after the begin
- * (core/detector/timeout.h); with Td = 200 ms an express round is 0, 200, 400 ms. */
-enum kith_round_action {
-	KITH_DO_PING = 1 << 0,
-	KITH_DO_SECOND = 1 << 1, /* another address; an INTRO if nothing came on our session yet */
-	KITH_DO_INTRO = 1 << 2,  /* an INTRO in any case: perhaps it restarted and we do not know */
-	KITH_DO_HELPERS = 1 << 3,
-	KITH_DO_CONNECT = 1 << 4,
-	KITH_DO_VERDICT = 1 << 5
-};
-struct kith_round_step {
-	uint8_t quarters_td, halves_trel, actions;
-};
-
-struct kith_round {
-	bool in_use;
-	bool is_overdue; /* it has ended without an answer */
-	enum kith_round_cause cause;
-	enum kith_round_kind kind;
-	struct kith_peer *target; /* borrowed; rounds end when their target goes */
-	uint32_t seq;             /* 16 numbers from here are this round's: 0-2 pings, 3- relays */
-	uint8_t step;             /* next row of the kind's time table */
-	uint8_t pings, connects, refusals;
-	uint8_t helper_count, first_wave, nacks;
-	uint32_t helpers[KITH_HELPERS_ROUND]; /* slots of those asked */
-	uint32_t cost_bytes; /* charged to the budget */
-	kith_us begun, direct_us, relay_us; /* Td and Trel */
-	kith_us slip_us; /* how much late timers and the budget have delayed its steps */
-	kith_us lag_us; /* of the node, when the round began */
-	kith_us ping_at[3];
-	uint64_t stream; /* the TCP probe under way, 0 = none */
-	bool relay_begun;
-	bool is_light; /* pings only: the target is known to be stalled */
-	bool is_blind; /* the path was silent when it began */
-	bool is_new; /* nothing was held against the target when it began */
-	struct kith_timer timer;
-};
-
-struct kith_probes {
-	struct kith_round *rounds[KITH_ROUNDS_MAX]; /* owned; the first round_count, made on demand */
-	uint32_t round_count, running;
-	uint32_t next_seq;
-	uint32_t helper;      /* slot + 1 of who helped last; 0: nobody yet */
-	struct kith_bucket stalls;  /* stall reports */
-	kith_us answered;
-	kith_us nacked_at; /* a relay last reported a silent target; 0: never */
-};
-
-KITH_MUST_USE bool kith_probes_init(struct kith_node *n);
-void kith_probes_fini(struct kith_node *n);
 /* The first of 16 numbers for pings, multiples of 16 apart: no two askers have the same. */
 uint32_t kith_probe_numbers(struct kith_node *n);
 /* Starts a round of p, unless there is no room or memory for it. The regular probe calls this; all

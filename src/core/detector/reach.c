@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/detector/reach.h"
 
-#include "core/detector/probe.h"
+#include "core/detector/rounds.h"
 #include "core/detector/timeout.h"
 #include "core/members/peer.h"
 #include "core/members/rtt.h"

@@ -8,7 +8,7 @@
 #ifndef KITH_CORE_RULES_H
 #define KITH_CORE_RULES_H
 
-#include "core/detector/probe.h"
+#include "core/detector/rounds.h"
 #include "core/trust/fact.h"
 
 struct kith_rules {

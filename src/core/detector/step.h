@@ -3,7 +3,7 @@
 #ifndef KITH_CORE_STEP_H
 #define KITH_CORE_STEP_H
 
-#include "core/detector/probe.h"
+#include "core/detector/rounds.h"
 
 /* actions: enum kith_round_action. Adds the cost to the round. */
 void kith_step_send(struct kith_node *n, struct kith_round *r, unsigned actions);

@@ -6,10 +6,9 @@
 #include "core/detector/dispute.h"
 #include "core/detector/gone.h"
 #include "core/detector/hints.h"
-#include "core/detector/period.h"
-#include "core/detector/probe.h"
 #include "core/detector/reach.h"
 #include "core/detector/rounds.h"
+#include "core/detector/search.h"
 #include "core/detector/timeout.h"
 #include "core/local/health.h"
 #include "core/local/own.h"
@@ -428,7 +427,7 @@ bool kith_suspect_received(struct kith_node *n, struct kith_peer *by, struct kit
 								    : KITH_CAUSE_OBSERVER);
 	if (KITH_USES(n, CORROBORATION) && c->held_count == 1 && !kith_is_noisy(n, target) &&
 	    (s->path & KITH_PATH_TCP_ACCEPTED) == 0)
-		kith_period_reported(n, target);
+		kith_search_reported(n, target);
 	kith_reach_reported(n, target);
 	judge(n, target);
 	return true;

@@ -11,7 +11,7 @@
 #ifndef KITH_CORE_TIMEOUT_H
 #define KITH_CORE_TIMEOUT_H
 
-#include "core/detector/probe.h"
+#include "core/detector/rounds.h"
 #include <kith/types.h>
 #include <stdbool.h>
 

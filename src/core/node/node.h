@@ -29,6 +29,7 @@
 #include "core/detector/reach.h"
 #include "core/detector/relay.h"
 #include "core/detector/rules.h"
+#include "core/detector/search.h"
 #include "core/detector/suspect.h"
 #include "core/detector/timeout.h"
 #include "core/detector/verdicts.h"
@@ -94,6 +95,7 @@ struct kith_node_block {
 	struct kith_probes probes;
 	struct kith_round_queue round_queue;
 	struct kith_period period;
+	struct kith_search search;
 	struct kith_idle idle;
 	struct kith_hints hints;
 	struct kith_verdicts verdicts;

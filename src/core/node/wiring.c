@@ -128,6 +128,7 @@ void kith_wiring_connect(struct kith_node_block *b)
 	n->probes = &b->probes;
 	n->round_queue = &b->round_queue;
 	n->period = &b->period;
+	n->search = &b->search;
 	n->idle = &b->idle;
 	n->hints = &b->hints;
 	n->verdicts = &b->verdicts;

@@ -112,6 +112,7 @@ struct kith_node {
 	struct kith_probes *probes;
 	struct kith_round_queue *round_queue;
 	struct kith_period *period;
+	struct kith_search *search;
 	struct kith_idle *idle;
 	struct kith_hints *hints;
 	struct kith_verdicts *verdicts;

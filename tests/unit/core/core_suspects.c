@@ -15,6 +15,7 @@ void scene_setup(struct scene *s, uint32_t more)
 	for (i = 0; i < more; i++)
 		person_joins(&s->f, &s->more[i], 2 + i);
 	kith_timer_stop(s->f.n, &s->f.n->period->timer);
+	s->f.n->search->is_on = false;
 	s->f.n->zones->list[0].budget.sample_at = KITH_NEVER; /* nor does data start a round */
 	fix_forget(&s->f);
 	/* Old news would ride along on what the tests look at. */

@@ -15,6 +15,7 @@ struct scene {
 static void quiet(struct scene *s)
 {
 	kith_timer_stop(s->f.n, &s->f.n->period->timer);
+	s->f.n->search->is_on = false;
 	kith_timer_stop(s->f.n, &s->f.n->gossip->tick);
 	fix_forget(&s->f);
 }

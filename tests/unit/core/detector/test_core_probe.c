@@ -26,6 +26,7 @@ static void scene_setup(struct scene *s, uint32_t more)
 	for (i = 0; i < more; i++)
 		kith_peer_heard(s->f.n, person_joins(&s->f, &s->more[i], 2 + i), NULL);
 	kith_timer_stop(s->f.n, &s->f.n->period->timer);
+	s->f.n->search->is_on = false;
 	kith_timer_stop(s->f.n, &s->f.n->gossip->tick);
 	fix_forget(&s->f);
 	s->begun = s->f.now;

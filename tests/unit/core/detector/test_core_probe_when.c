@@ -262,6 +262,7 @@ static void a_last_look_that_a_pause_ended_is_taken_again(void **state)
 	for (i = 0; i < 3; i++)
 		person_joins(&f, &others[i], 2 + i);
 	kith_timer_stop(f.n, &f.n->period->timer);
+	f.n->search->is_on = false;
 	for (i = 0; i < 3; i++)
 		(void)person_tells(&f, &others[i], record,
 				   person_suspicion(&f, &others[i], t, 0, record));

@@ -424,6 +424,7 @@ static void who_is_no_observer_does_not(void **state)
 	for (i = 0; i < 30; i++)
 		person_joins(&f, &many[i], 1 + i);
 	kith_timer_stop(f.n, &f.n->period->timer);
+	f.n->search->is_on = false;
 	for (i = 0; i < 30 && target == NULL; i++) {
 		const uint32_t count = kith_ring_observers(f.n, person_peer(&f, &many[i]),
 							   observers);

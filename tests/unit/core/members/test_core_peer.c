@@ -114,6 +114,7 @@ static void the_gone_are_forgotten_in_their_time(void **state)
 	a = person_joins(&f, &p, 1);
 	b = person_joins(&f, &q, 2);
 	kith_timer_stop(f.n, &f.n->period->timer);
+	f.n->search->is_on = false;
 	fails(&f, a);
 	fix_run(&f, 1800 * KITH_SECOND);
 	fails(&f, b);
@@ -163,6 +164,7 @@ static void a_tickets_host_is_forgotten_after_ten_minutes(void **state)
 	fails(&f, person_known(&f, &p));
 	fails(&f, person_known(&f, &q));
 	kith_timer_stop(f.n, &f.n->period->timer);
+	f.n->search->is_on = false;
 	fix_run(&f, KITH_EPHEMERAL_LISTED - KITH_SECOND);
 	assert_true(is_known(&f, &p));
 	fix_run(&f, KITH_SWEEP + KITH_SECOND);

@@ -340,7 +340,7 @@ static void others_are_asked_not_it(void **state)
 		for (i = 0; i < run; i++) /* another choice each time */
 			(void)kith_rng_below(&s.f.n->rng, 2);
 		silent = person_peer(&s.f, &s.people[8]);
-		kith_period_confirm(s.f.n, silent);
+		kith_search_zone(s.f.n, silent);
 		assert_false(kith_queue_covers(s.f.n, silent, KITH_ROUND_PERIOD));
 		for (i = 9; i < 12; i++)
 			asked += kith_queue_covers(s.f.n, person_peer(&s.f, &s.people[i]),
@@ -360,7 +360,7 @@ static void who_is_suspected_by_others_alone_is_asked_too(void **state)
 	setup(&s, 8, 4, 0, 0);
 	for (i = 9; i < 12; i++)
 		assert_non_null(kith_evidence_open(s.f.n, person_peer(&s.f, &s.people[i])));
-	kith_period_confirm(s.f.n, person_peer(&s.f, &s.people[8]));
+	kith_search_zone(s.f.n, person_peer(&s.f, &s.people[8]));
 	fix_run(&s.f, 0);
 	assert_int_equal(s.f.n->stats.rounds_zone, KITH_ZONE_CONFIRMS);
 	fix_end(&s.f);

@@ -26,6 +26,7 @@ static void scene_setup(struct scene *s, struct kith_plain how)
 	for (i = 0; i < 4; i++)
 		person_joins(&s->f, &s->more[i], 2 + i);
 	kith_timer_stop(s->f.n, &s->f.n->period->timer);
+	s->f.n->search->is_on = false;
 	fix_forget(&s->f);
 	drop_news(s->f.n, s->f.n->own->peer);
 	drop_news(s->f.n, s->t);
@@ -153,6 +154,7 @@ static void begin_round(struct scene *s)
 	for (i = 0; i < 4; i++)
 		person_peer(&s->f, &s->more[i])->status = KITH_STATUS_ALIVE;
 	kith_timer_stop(s->f.n, &s->f.n->period->timer);
+	s->f.n->search->is_on = false;
 	fix_collect(&s->f);
 }
 
