@@ -50,11 +50,14 @@ def find_faults():
     yield "every scenario's tier exists", [
         path.name for path in TOP.glob("tests/scenario/*.scn")
         if re.findall(r"^# tier:.*", path.read_text(), re.M) not in ([], ["# tier: slow"])]
-    yield "the index has every long case", [case.name for case in cases if f"| `{case.stem}` |" not in index]
+    yield "the index has every long case", [
+        case.name for case in cases if f"| `{case.stem}` |" not in index]
 
 
 results = list(find_faults())
 for number, (claim, faults) in enumerate(results, 1):
-    print(f"{'not ok' if faults else 'ok'} {number} - {claim}", *(f"# {fault}" for fault in faults), sep="\n")
+    print(f"{'not ok' if faults else 'ok'} {number} - {claim}")
+    for fault in faults:
+        print(f"# {fault}")
 print(f"1..{len(results)}")
 sys.exit(any(faults for _, faults in results))
