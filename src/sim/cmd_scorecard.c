@@ -13,7 +13,7 @@ enum { RUNS_MAX = 100, NAME_COLUMNS = 32, FIGURE_COLUMNS = 18 };
 
 const struct sim_flag sim_scorecard_flags[] = {
 	{"seed", "N", "first seed (default 1)"},
-	{"runs", "N", "seeds for each cell, 1 to 100 (default 5)"},
+	{"runs", "N", "seeds for each cell, 1 to 100 (default 3)"},
 	{"list", NULL, "print the names of the cells, and run none"},
 	{"trace", NULL, "also print every decision of every node, from the event on"},
 	SIM_CLEAR_FLAG,
@@ -90,7 +90,7 @@ enum sim_exit sim_cmd_scorecard(const struct sim_args *a)
 	uint64_t seed, runs;
 
 	if (!sim_args_number(a, "seed", 0, UINT64_MAX, 1, &seed) ||
-	    !sim_args_number(a, "runs", 1, RUNS_MAX, 5, &runs))
+	    !sim_args_number(a, "runs", 1, RUNS_MAX, 3, &runs))
 		return SIM_USAGE;
 	if (a->operand_count == 0)
 		(void)choose_cells("*", is_chosen);

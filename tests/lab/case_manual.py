@@ -135,6 +135,7 @@ OUTPUT = {
 # Options that are appended to long simulations; the last value of an option wins.
 SMALL = {
     "kith-sim swarm": "--count 1 --hosts 4 --seconds 5",
+    "kith-sim scorecard": "--list",
     "kith-sim experiment autoscale": "--hosts 3 --hours 1",
     "kith-sim experiment availability": "--hosts 12 --day 20m",
     "kith-sim experiment insiders": "--hosts 8 --runs 1 --insiders 1 --length 10s --way suspect",

@@ -4,6 +4,7 @@
 # runs: a new file there is run without a word here.
 
 quick_scripts += %D%/command.sh %D%/scenarios.sh
-slow_scripts += %D%/experiments.sh %D%/scenarios_slow.sh %D%/swarm.sh
+slow_scripts += %D%/experiments.sh %D%/scenarios_slow.sh %D%/scorecard.sh %D%/swarm.sh
 
-EXTRA_DIST += tests/scenario %D%/MUTANTS.md
+EXTRA_DIST += tests/scenario %D%/MUTANTS.md %D%/scorecard.awk %D%/scorecard.txt
+CLEANFILES += %D%/scorecard.new

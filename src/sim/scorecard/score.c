@@ -5,6 +5,7 @@
 #include "sim/world/claims.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 static const kith_us sample_us = 100 * KITH_MS;
@@ -135,6 +136,10 @@ void score_end(struct score *s, double figures[SCORE_FIGURE_COUNT])
 		struct host *h = &s->hosts[host];
 
 		for (const struct pair *p = h->pairs; p < h->pairs + c->count; p++) {
+			if (c->opts.echo && p->named_samples + p->missing_samples > 0)
+				printf("# %s was wrong about %s: named %.1f s, missing %.1f s\n",
+				       c->nodes[host].name, c->nodes[p - h->pairs].name,
+				       p->named_samples * sample_s, p->missing_samples * sample_s);
 			raise_to(&figures[SCORE_NAMED], p->named_samples * sample_s);
 			raise_to(&figures[SCORE_MISSING], p->missing_samples * sample_s);
 		}
