@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
 """The cluster of compare_consul.py, and the clients that watch its answers.
 
-h1 to h3 are Consul's servers, h4 to h6 run the service, and h7 joins later. h2 asks.
+h1 to h3 are Consul's servers, and h2 asks. The last host joins later, and those before it run the service.
 """
 
 import ctypes
@@ -79,7 +79,8 @@ class Consul:
         for host in service.lab.hosts:
             conf = {"node_name": host.name, "data_dir": host.state, "bind_addr": host.address(),
                     "retry_join": [server.address() for server in servers], "retry_interval": "1s",
-                    "encrypt": Serf.key, "disable_update_check": True}
+                    "encrypt": Serf.key, "disable_update_check": True,
+                    "dns_config": {"udp_answer_limit": len(service.instances)}}
             if host in servers:
                 conf.update(server=True, bootstrap_expect=len(servers))
             if host in service.instances:
@@ -132,20 +133,22 @@ def require(condition, what):
 
 
 class Service:
-    """Six running daemons, three applications and the proxy."""
+    """The running daemons, the applications and the proxy."""
 
-    def __init__(self, lab, program):
+    def __init__(self, lab, program, instances):
         self.lab, self.program = lab, PROGRAMS[program]
-        self.observer, self.instances, self.newcomer = lab.hosts[1], lab.hosts[3:6], lab.hosts[6]
+        *self.members, self.newcomer = lab.hosts
+        self.observer, self.instances = lab.hosts[1], self.members[-instances:]
         *self.survivors, self.victim = self.instances
         self.program.prepare(self)
         self.applications = {host: host.spawn(sys.executable, "-c", APPLICATION, **QUIET)
                              for host in self.instances}
-        for host in lab.hosts[:6]:
+        for host in self.members:
             self.program.start(host)
 
     def await_instances(self):
-        require(lambda: self.resolve(self.observer) == set(self.instances), "three instances in DNS")
+        require(lambda: self.resolve(self.observer) == set(self.instances), "all instances in DNS")
+        require(lambda: len(self.program.alive(self.observer)) == len(self.members), "all members")
 
     def start_proxy(self):
         self.applications[self.observer] = self.observer.spawn(

@@ -4,7 +4,7 @@
 
 Each run has a fresh cluster. The rows are in three groups:
   answers  Six daemons have three instances of one service. Another host asks DNS, and sends
-           10 requests a second through Traefik.
+           10 requests a second through Traefik. The row third has 90 daemons and six instances.
   link     24 daemons in two sites share 1 Mbit/s with a queue of 500 ms. Needs tc and nft.
   slow     kith chaos delays the gossip, so Consul is not measured. Runs only if --rows names it.
 kith-experiments(7) describes the method.
@@ -34,6 +34,8 @@ from sites import PROGRAMS
 
 WARM_UP_S = 5
 CRASHES = 5
+STUTTER_S = 2.8
+LOSS_WARM_UP_S = 30
 LATE_MAX_S = 0.1
 LENGTH_MAX_S = 3000  # kith chaos ends a fault after an hour
 USUAL = ("consul", "kith")
@@ -78,6 +80,29 @@ def power(service, watch):
     return watch
 
 
+def stutter(service, watch):
+    """two stutters of 2.8 s, then the host freezes"""
+    for _ in range(2):
+        service.victim.pause()
+        time.sleep(STUTTER_S)
+        service.victim.resume()
+        time.sleep(2 * WARM_UP_S + random.SystemRandom().random())
+    return pause(service, watch)
+
+
+def third(service, watch):
+    """a third of 90 hosts lose power at 5 % loss"""
+    survivors = service.instances[:2]
+    dead = [host for host in service.members if host not in survivors][-len(service.members) // 3:]
+    service.lab.net.loss(5)
+    time.sleep(LOSS_WARM_UP_S)
+    watch.begin(survivors)
+    service.lab.net.cut(dead)
+    for host in dead:
+        host.kill()
+    return watch
+
+
 def join_after(death, service, watch):
     death(service, watch).close()
     service.await_member(service.victim, is_alive=False)
@@ -112,7 +137,8 @@ def flap(service, watch):
 
 
 ROWS = {"shutdown": shutdown, "sigterm": sigterm, "pause": pause, "power": power, "join": join,
-        "join-sigterm": join_sigterm, "flap": flap}
+        "join-sigterm": join_sigterm, "flap": flap, "stutter": stutter, "third": third}
+LARGE = {"third": (90, 6)}  # hosts and instances
 GROUPS = {"answers": ROWS, "link": compare_link.THIN, "slow": compare_link.SLOW}
 TITLES = {**{name: event.__doc__ for name, event in ROWS.items()},
           **{name: row.title for name, row in compare_link.ROWS.items()}}
@@ -127,6 +153,7 @@ def measure(job):
     """Runs in a process of its own. Returns the job, and its results or the reason for none."""
     row, program, options = job
     has_proxy = options.has_proxy and not row.startswith("join")
+    hosts, instances = LARGE.get(row, (6, 3))
     _die_with_parent()
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent terminates it
     try:
@@ -134,8 +161,8 @@ def measure(job):
             return job, compare_link.measure(row, program, options)
         with contextlib.ExitStack() as stack:
             with STARTING:
-                lab = stack.enter_context(Lab(hosts=7, families="4", cluster=False))
-                service = stack.enter_context(Service(lab, program))
+                lab = stack.enter_context(Lab(hosts=hosts + 1, families="4", cluster=False))
+                service = stack.enter_context(Service(lab, program, instances))
             service.await_instances()
             if has_proxy:
                 with STARTING:
@@ -154,7 +181,9 @@ def batches(options):
         return [(row, name, options) for row in rows if row in options.rows
                 for _ in range(options.runs or runs) for name in options.programs if name in programs]
 
-    yield jobs(reversed(ROWS), USUAL, 5), options.jobs or 8  # the slow rows first
+    slow_first = [row for row in reversed(ROWS) if row not in LARGE]
+    yield jobs(slow_first, USUAL, 5), options.jobs or 8
+    yield jobs(LARGE, USUAL, 5), 1
     for group, programs in ((compare_link.THIN, PROGRAMS), (compare_link.SLOW, set(PROGRAMS) - {"consul"})):
         small = [name for name, row in group.items() if row.hosts < 60]
         yield jobs(small, programs, 1), options.jobs or os.cpu_count()
@@ -200,7 +229,7 @@ def parse_options():
         "names, and mixed, where every third host is old and the figures are those of the new hosts")
     add("--runs", type=number(1), metavar="N", help="runs of each row (5 of answers, 1 of the others)")
     add("--jobs", type=number(1), metavar="N",
-        help="clusters at a time (8 of answers, one a core of the others); 60 hosts always run alone")
+        help="clusters at a time (8 of answers, one a core of the others); 60 hosts or more run alone")
     add("--no-zones", action="store_true", help="link: give kith's hosts no zones")
     add("--length", type=number(5), default=60, metavar="SECONDS",
         help="slow: time in which changes of the answers are counted (60)")
