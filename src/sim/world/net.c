@@ -533,6 +533,17 @@ static void send_one(struct net *net, const struct packet *model, const struct n
 	world_at(net->world, at, datagram_arrives, net, p);
 }
 
+/* The host sent one datagram, so a lost or late copy does not count as another. */
+static void send_copy(struct net *net, const struct packet *model, const struct net_weather *w)
+{
+	struct net_host *h = &net->hosts[model->from];
+	const uint64_t dropped = h->udp_dropped, delayed = h->udp_delayed;
+
+	send_one(net, model, w);
+	h->udp_dropped = dropped;
+	h->udp_delayed = delayed;
+}
+
 void net_udp(struct net *net, uint32_t host, const struct kith_addr *to, const uint8_t *buf,
 	     size_t len)
 {
@@ -559,7 +570,7 @@ void net_udp(struct net *net, uint32_t host, const struct kith_addr *to, const u
 		if (p->len + NET_UDP_HEADERS <= w->mtu) {
 			send_one(net, p, w);
 			if (world_chance(net->world, w->duplicate_ppm))
-				send_one(net, p, w);
+				send_copy(net, p, w);
 		}
 	}
 	free(p);
