@@ -383,8 +383,8 @@ KITH_API KITH_MUST_USE int kith_node_ping(struct kith_node *n, kith_us now,
 					  const struct kith_mid *mid, uint64_t *token);
 
 /* Marks a member as one that the host directs traffic to, or removes the mark. The node probes a marked
- * member at the first report of its silence, and throughout an announced restart; the result shows in
- * kith_member.silent. Their failure is no evidence. KITH_ENOTFOUND. */
+ * member before others, at the first report of its silence, and throughout an announced restart; the
+ * result shows in kith_member.silent. Their failure is no evidence. KITH_ENOTFOUND. */
 KITH_API KITH_MUST_USE int kith_node_rely(struct kith_node *n, kith_us now, const struct kith_mid *mid,
 					  bool on);
 
@@ -432,7 +432,8 @@ struct kith_member {
 	kith_us released;          /* quarantined: when that ends, if it keeps still; else KITH_NEVER */
 	uint16_t back_s;           /* announced absence, seconds; it stays if the member then fails */
 	bool silent;               /* it is up or restarting, and this node's last probe of it failed;
-	                            * false after two silences that it ended within ten minutes */
+	                            * if it is relied on, relays do not count. After two silences that
+	                            * it ended within ten minutes, false until this one outlasts those */
 	bool unconfirmed;          /* a peer or the snapshot reports it as failed, and this node has not
 	                            * reached it since its own start */
 };

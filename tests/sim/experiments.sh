@@ -148,6 +148,16 @@ check "the last host knows within the goal of each fault" holds \
 	'len(rows) == 10 and all(r["missed"] == r["false"] == 0 and r["worst_s"] < {
 	 "killed": 2, "killed-outage": 3, "killed-restart": 3, "dead": 6, "dead-outage": 6, "dead-overload": 30,
 	 "third-killed": 3, "halves": 8, "halves-young": 8, "most-dead": 15}[r["fault"]] for r in rows)'
+# Each of these bounds holds a special case of the detector, and fails without it.
+worst_of() { run worst --clear --hosts 30 --seed 1000 --runs 12 --json --fault "$1"; }
+worst_of killed
+check "two refusals spare the relays" holds 'rows[0]["sent_B_per_host"] < 4000'
+worst_of killed-outage
+check "a refused round becomes a quick triple round" holds 'rows[0]["median_s"] < 0.9 and rows[0]["worst_s"] < 1.3'
+worst_of halves
+check "a first miss is repeated, and a report starts a search" holds 'rows[0]["median_s"] < 4.7'
+run worst --clear --met --hosts 200 --runs 2 --json --fault most-dead
+check "a recent nack excuses the local link" holds 'rows[0]["median_s"] < 9'
 run worst --fault flood
 check "an unknown fault is refused" tells "'flood' is not a fault: use one of killed "
 
@@ -172,7 +182,8 @@ check "without loss, a change costs a host less than 1,000 bytes" holds '200 < r
 
 # ---- hosts that are neither up nor down
 
-run flipflop --hosts 16 --faulty 2 --length 12m --json
+# Two such hosts would fail and return together, which counts as a shared link.
+run flipflop --hosts 16 --faulty 1 --length 12m --json
 check "flipflop" exits 0
 check "nobody is wronged, and who is deaf is found out" holds \
 	'rows[0]["false"] == 0 and rows[0]["missed"] == 0 and rows[0]["first_median_s"] < 20'
@@ -180,6 +191,9 @@ check "in time it is told of no more" holds 'rows[0]["early_per_10min"] > 2 and 
 run lossy --hosts 16 --length 2m --json
 check "lossy" exits 0
 check "one in a hundred, one at least" holds 'rows[0]["faulty"] == 1 and rows[0]["false"] == 0'
+run lossy --clear --hosts 50 --length 5m --runs 4 --json
+check "a lossy host asks relays before it fails an unreported member" holds 'rows[0]["lost"] < 3'
+check "the others are slow to follow a suspicion of it" holds 'rows[0]["sent_B_per_s_per_host"] < 520'
 run lossy --hosts 8 --faulty 4
 check "most must be fine" exits 2
 

@@ -62,7 +62,9 @@ static void sign(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t
 		return;
 	if (kind != KITH_SUSPICION_REFUSAL && !kith_dispute_may_say(n, c))
 		return;
-	if (kith_health_is_poor(n) && !kith_bucket_take(&n->suspects->signing, n->now, 1, 1))
+	/* Poor health can explain silence, but not a refusal. */
+	if (kind != KITH_SUSPICION_REFUSAL && kith_health_is_poor(n) &&
+	    !kith_bucket_take(&n->suspects->signing, n->now, 1, 1))
 		return;
 	kith_suspicion_write(&s, body);
 	record = kith_own_numbered(n, KITH_RECORD_SUSPICION, KITH_SUSPICION_LIFE_S, bytes);

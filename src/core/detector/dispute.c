@@ -53,6 +53,14 @@ bool kith_is_disputed(const struct kith_node *n, const struct kith_peer *p)
 	       kith_us_elapsed(l->dispute.refuted, n->now) < KITH_DISPUTE_MEMORY(n);
 }
 
+bool kith_has_refuted_lately(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_ledger *l = p->ledger;
+
+	return l != NULL && l->dispute.times > 0 &&
+	       kith_us_elapsed(l->dispute.refuted, n->now) < KITH_DISPUTE_MEMORY(n);
+}
+
 bool kith_is_noisy(const struct kith_node *n, const struct kith_peer *p)
 {
 	return kith_is_disputed(n, p) || kith_flap_is_quarantined(p);

@@ -33,6 +33,9 @@ struct kith_case;
  * open. */
 void kith_dispute_refuted(struct kith_node *n, struct kith_peer *p);
 bool kith_is_disputed(const struct kith_node *n, const struct kith_peer *p);
+/* Returns whether p has refuted at least once. Other nodes may then already consider it disputed,
+ * and relay its refutation slowly. */
+bool kith_has_refuted_lately(const struct kith_node *n, const struct kith_peer *p);
 /* Whether one more suspicion of p, or answer of it, is no news: it is disputed, or quarantined
  * (core/members/flap.h). All have to carry what is told of it, so that is told seldom. */
 bool kith_is_noisy(const struct kith_node *n, const struct kith_peer *p);

@@ -65,7 +65,7 @@ static void ask_known(struct kith_node *n, struct kith_round *r)
 	struct kith_peer *usual = of_slot(n, n->probes->helper, r->target);
 
 	ask(n, r, kith_helper_known(n, r->target));
-	if (usual != NULL && kith_zone_is_near(n, usual))
+	if (usual != NULL && (kith_zone_is_near(n, usual) || kith_silence_doubts_path(r->target)))
 		ask(n, r, usual);
 }
 
@@ -91,6 +91,16 @@ void kith_helpers_ask(struct kith_node *n, struct kith_round *r, bool has_room)
 	r->relay_begun = true;
 }
 
+void kith_helpers_notify(struct kith_node *n, struct kith_peer *target)
+{
+	struct kith_peer *some[2] = {of_slot(n, n->probes->helper, target)};
+	const uint32_t count = kith_ring_pick(n, some, some[0] != NULL, 2, target, KITH_ANYWHERE);
+
+	for (uint32_t i = 0; i < count; i++)
+		if (kith_budget_allows(n, some[i], KITH_TRAFFIC_STEP))
+			(void)kith_relay_ask(n, some[i], target, 0, 0);
+}
+
 void kith_helpers_helped(struct kith_node *n, const struct kith_round *r, uint32_t seq)
 {
 	const uint32_t which = seq - r->seq - FIRST_SEQ;
@@ -100,6 +110,12 @@ void kith_helpers_helped(struct kith_node *n, const struct kith_round *r, uint32
 	if (l == NULL || which >= r->helper_count || r->helpers[which] == UINT32_MAX)
 		return;
 	l->helper = n->probes->helper = r->helpers[which] + 1;
+}
+
+void kith_helpers_carried(struct kith_node *n, const struct kith_peer *helper, struct kith_peer *from)
+{
+	if (kith_silence_direct_misses(from) > 0)
+		from->ledger->helper = n->probes->helper = helper->slot + 1;
 }
 
 void kith_helpers_not_needed(const struct kith_round *r)

@@ -25,5 +25,9 @@ void kith_helpers_helped(struct kith_node *n, const struct kith_round *r, uint32
 void kith_helpers_not_needed(const struct kith_round *r);
 /* Through whom the target answered last, if it does not answer itself; or NULL. */
 struct kith_peer *kith_helper_known(const struct kith_node *n, const struct kith_peer *target);
+/* Pings the target through two relays, outside any round, so that it tests its direct path. */
+void kith_helpers_notify(struct kith_node *n, struct kith_peer *target);
+/* The relay has brought a packet of `from`. Remembers it, if the direct path has missed a round. */
+void kith_helpers_carried(struct kith_node *n, const struct kith_peer *helper, struct kith_peer *from);
 
 #endif

@@ -108,6 +108,17 @@ static struct kith_peer *next_failed(struct kith_node *n)
 	return kith_ring_at(n, at % count);
 }
 
+/* The live members share the pings to the failed ones, so that a dead address gets as many in any
+ * cluster. Verdict repair then spreads a return. Others may not know of an unreported failure. */
+static bool has_turn_to_ping(struct kith_node *n, const struct kith_peer *p)
+{
+	const uint32_t pingers =
+		KITH_DEAD_PINGERS * n->peers->by_status[KITH_STATUS_FAILED] + n->peers->unrepaired;
+
+	return pingers >= kith_peers_up(n) || kith_evidence_is_unreported(p) ||
+	       kith_rng_below(&n->rng, kith_peers_up(n)) < pingers;
+}
+
 /* Keeps asking a few of the dead: that is how two halves find each other again. A member that has
  * restarted meanwhile needs an introduction. That is large, so most turns omit it if the member
  * failed long ago or the budget is short. */
@@ -119,7 +130,7 @@ static void ping_a_dead(struct kith_node *n)
 	struct kith_packet pk;
 	bool is_thorough, has_room;
 
-	if (p == NULL || !kith_budget_allows(n, p, KITH_TRAFFIC_STEP))
+	if (p == NULL || !has_turn_to_ping(n, p) || !kith_budget_allows(n, p, KITH_TRAFFIC_STEP))
 		return;
 	is_thorough = kith_rng_below(&n->rng, KITH_DEAD_DIAL / 2) == 0;
 	has_room = !p->is_long_failed && kith_budget_allows(n, p, KITH_TRAFFIC_EXTRA);

@@ -70,10 +70,10 @@ static uint8_t path_of(const struct kith_round *r, bool stalled)
 }
 
 /* No relay has sent a nack for a near member, so the local link may be at fault. A suspect is asked
- * again and again, which says no more about that link each time. */
+ * again and again, which says no more about that link each time. Nor do the rounds of a search. */
 static bool blames_local_link(const struct kith_node *n, const struct kith_round *r)
 {
-	return r->is_new && r->refusals == 0 && r->nacks == 0 &&
+	return r->is_new && r->refusals == 0 && r->nacks == 0 && r->cause != KITH_CAUSE_USED &&
 	       (r->first_wave > 0 || r->is_blind) &&
 	       kith_zone_is_near(n, r->target) &&
 	       !(kith_rtt_is_prompt(n, r->target) && n->probes->nacked_at >= r->begun);
@@ -115,9 +115,7 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 	}
 	if (blames_local_link(n, r))
 		kith_health_adjust(n, 1);
-	if (refused)
-		kith_budget_refund(n, p, r->cost_bytes);
-	else if (!stalled)
+	if (!refused && !stalled)
 		kith_budget_missed(n, p, r->begun, is_first_miss(p));
 	KITH_COUNT(n, rounds_failed);
 	kith_trace(n, "round.failed", p, refused ? "refused" : "silent");
@@ -129,8 +127,11 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 	if (r->is_new && !refused && !stalled && !kith_zone_is_near(n, p))
 		kith_search_zone(n, p);
 	kith_suspect_round_failed(n, p, &v);
-	if (is_lost && is_successor)
-		kith_search_successors(n);
+	/* Other members find and report the dead, but nobody reports to a node that is cut off. */
+	if (!refused && !stalled && (kith_budget_is_silent(n, p) || (r->is_new && v.is_unconfirmed)))
+		kith_search_used(n, p);
+	if ((is_lost || refused) && is_successor)
+		kith_search_successors(n, refused);
 	else if (is_lost && r->is_new)
 		kith_search_reported(n, p);
 }
@@ -143,10 +144,20 @@ static void end_reach(struct kith_node *n, struct kith_round *r, bool is_reached
 		kith_silence_end(n, r->target);
 		return;
 	}
+	/* A closed direct path is no sign of congestion. */
+	if (r->cause == KITH_CAUSE_DIRECT) {
+		if (!is_alone(n, r) && kith_reach_missed_direct(n, r->target))
+			kith_search_relayed(n, r->target);
+		return;
+	}
 	if (!kith_reach_is_stalled(n, r->target))
 		kith_budget_missed(n, r->target, r->begun, is_first_miss(r->target));
-	if (!is_alone(n, r))
-		kith_silence_missed(n, r->target);
+	if (is_alone(n, r))
+		return;
+	kith_silence_missed(n, r->target);
+	/* The member has refuted the report meanwhile, so others reach it. */
+	if (kith_peer_case(r->target) == NULL && !kith_reach_is_stalled(n, r->target))
+		kith_reach_doubt_path(n, r->target);
 }
 
 static void end_unanswered(struct kith_node *n, struct kith_round *r)
@@ -156,6 +167,8 @@ static void end_unanswered(struct kith_node *n, struct kith_round *r)
 		n->rules->custom_failed(n, r);
 	} else if (r->kind == KITH_ROUND_PING) {
 		round_end(n, r, true);
+		if (r->cause == KITH_CAUSE_SILENT)
+			kith_silence_continues(n, r->target);
 	} else if (r->kind == KITH_ROUND_REACH) {
 		end_reach(n, r, !kith_peer_is_up(r->target) && kith_step_is_stalled(n, r));
 	} else {
@@ -225,11 +238,11 @@ bool kith_probe_begin(struct kith_node *n, struct kith_peer *p, enum kith_round_
 {
 	const enum kith_round_kind kind =
 		cause == KITH_CAUSE_PERIOD ? n->rules->period_round : kith_round_rules[cause].kind;
-	struct kith_round *r = kind == KITH_ROUND_TRIPLE ? kith_rounds_of(n, p, KITH_ROUND_EXPRESS) : NULL;
+	struct kith_round *r;
 	const struct kith_case *c = kith_peer_case(p);
 	uint8_t evidence, need;
 
-	if (r != NULL)
+	while (kind == KITH_ROUND_TRIPLE && (r = kith_rounds_of(n, p, KITH_ROUND_REACH)) != NULL)
 		round_end(n, r, false);
 	r = kith_rounds_spare(n);
 	if (r == NULL)
@@ -288,21 +301,24 @@ static void end_others(struct kith_node *n, const struct kith_peer *p)
 	}
 }
 
-/* Ends a running or overdue round. is_slow: the answer was late, or not to the first ping. */
-static void succeed(struct kith_node *n, struct kith_round *r, bool is_slow)
+/* Ends a running or overdue round. */
+static void succeed(struct kith_node *n, struct kith_round *r, enum kith_answer_speed speed)
 {
+	const bool is_slow = speed != KITH_ANSWER_PROMPT;
 	struct kith_peer *p = r->target;
 	const struct kith_case *c = kith_peer_case(p);
 
-	kith_rtt_note_answer(n, p, is_slow);
+	if (!kith_silence_is_relay_only(p)) /* which is no sign of loss on the path */
+		kith_rtt_note_answer(n, p, is_slow);
 	if (!r->in_use) {
 		r->is_overdue = false;
 		/* The process may have died since it sent this. */
 		if (kith_peer_is_up(p) ? c != NULL && c->own_refused : n->now - r->begun > KITH_RTT_MAX)
 			return;
 	} else {
+		/* Gossip answers loss with more copies, which would only lengthen a queue. */
 		if (r->kind == KITH_ROUND_PERIOD)
-			kith_gossip_note_probe(n, is_slow);
+			kith_gossip_note_probe(n, speed == KITH_ANSWER_RETRIED);
 		kith_health_answered(n, is_slow);
 		round_end(n, r, false);
 	}
@@ -324,7 +340,7 @@ bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct
 	const bool is_in_time = r != NULL && r->in_use;
 	/* A round also ends early, when another one of the member is answered. */
 	const bool is_timed_out = r != NULL && !r->in_use && n->now - r->begun > r->direct_us;
-	bool is_late = false;
+	enum kith_answer_speed speed = KITH_ANSWER_RETRIED;
 
 	if (r == NULL)
 		return false;
@@ -334,24 +350,30 @@ bool kith_probe_on_ack(struct kith_node *n, struct kith_peer *from, const struct
 		kith_rotate_answered(n);
 	}
 	if (is_relayed) {
+		const bool needs_relay =
+			kith_helper_known(n, from) != NULL || kith_silence_is_relay_only(from);
+
 		KITH_COUNT(n, rounds_relayed);
 		/* A member that always needs a relay shows no congestion. */
-		kith_budget_answered(n, from, kith_helper_known(n, from) == NULL ? KITH_ANSWER_RETRIED
-										 : KITH_ANSWER_PROMPT);
+		kith_budget_answered(n, from, needs_relay ? KITH_ANSWER_PROMPT : KITH_ANSWER_RETRIED);
 		kith_helpers_helped(n, r, m->n);
 	} else if (which < r->pings) {
 		kith_helpers_not_needed(r);
-		is_late = kith_rtt_sample(n, from, n->now - r->ping_at[which]);
-		kith_budget_answered(n, from,
-				     is_late	  ? KITH_ANSWER_LATE
-				     : which != 0 ? KITH_ANSWER_RETRIED
-						  : KITH_ANSWER_PROMPT);
+		kith_silence_direct(from);
+		if (kith_rtt_sample(n, from, n->now - r->ping_at[which]))
+			speed = KITH_ANSWER_LATE;
+		else if (which == 0)
+			speed = KITH_ANSWER_PROMPT;
+		kith_budget_answered(n, from, speed);
 		if (is_in_time)
 			kith_coord_sample(n, from, n->now - r->ping_at[which], m->coord, m->coord_count);
 	}
-	succeed(n, r, is_relayed || is_late || which != 0);
+	succeed(n, r, speed);
+	if (is_relayed)
+		kith_reach_doubt_path(n, from);
 	/* The member may only have paused. Its next regular probe could be many minutes away. */
-	if ((is_late || (is_timed_out && !is_relayed && r->cause != KITH_CAUSE_PATH)) &&
+	if ((speed == KITH_ANSWER_LATE ||
+	     (is_timed_out && !is_relayed && r->cause != KITH_CAUSE_PATH)) &&
 	    kith_peer_is_up(from))
 		(void)kith_queue_round(n, from, KITH_CAUSE_PATH);
 	return is_in_time;
@@ -398,7 +420,8 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 		/* Perhaps no news passes between us either, nor that we are expelled. */
 		kith_partner_behind(n, r->target);
 		kith_budget_heard(n, r->target); /* a blocked port is no congestion */
-		succeed(n, r, true);
+		kith_silence_direct(r->target);
+		succeed(n, r, KITH_ANSWER_RETRIED);
 		kith_symptom_add(n, &r->target->record->mid, KITH_SYMPTOM_NO_UDP);
 		r->is_overdue = true; /* datagrams may only be slow, and the estimate must learn that */
 		kith_rotate_deaf(n);
@@ -450,17 +473,29 @@ void kith_probe_abort_all(struct kith_node *n)
 }
 
 /* An overloaded node pauses all the time. Restarting its rounds each time would keep it overloaded.
- * Their timeouts include the lag, so the pause need not also delay one whose target seems dead. */
+ * Their timeouts include the lag, and a refusal is evidence however late the node reads it. */
+static bool survives_pause(const struct kith_node *n, const struct kith_round *r, kith_us pause_us)
+{
+	return pause_us <= 2 * r->lag_us ||
+	       (kith_load_lag_us(n) > 0 && (r->kind == KITH_ROUND_TRIPLE || r->refusals > 0));
+}
+
+static bool seems_dead(struct kith_node *n, const struct kith_round *r)
+{
+	if (r->kind == KITH_ROUND_TRIPLE)
+		return r->refusals > 0 && r->stream == 0;
+	return r->connects > 0 && !kith_step_is_stalled(n, r);
+}
+
 void kith_probe_on_pause(struct kith_node *n, kith_us pause_us)
 {
 	for (uint32_t i = 0; i < n->probes->round_count; i++) {
 		struct kith_round *r = n->probes->rounds[i];
 
 		r->is_overdue = false; /* its ack may have waited here */
-		if (r->in_use && pause_us > 2 * r->lag_us)
+		if (r->in_use && !survives_pause(n, r, pause_us))
 			abort_round(n, r, false);
-		else if (r->in_use && r->kind != KITH_ROUND_TRIPLE && r->connects > 0 &&
-			 !kith_step_is_stalled(n, r))
+		else if (r->in_use && seems_dead(n, r)) /* the pause need not delay this round */
 			kith_timer_set(n, &r->timer, kith_us_max(n->now, r->timer.heap.at - pause_us));
 	}
 }

@@ -30,7 +30,7 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to, enum kith_unreachable why);
 /* All rounds end without a verdict: we were stopped. */
 void kith_probe_abort_all(struct kith_node *n);
-/* Ends the rounds whose timeouts did not allow for a local pause of this length. */
+/* Ends the rounds that a local pause of this length has made unreliable. */
 void kith_probe_on_pause(struct kith_node *n, kith_us pause_us);
 /* Ends and forgets the rounds of p, waiting ones too. */
 void kith_probe_forget(struct kith_node *n, const struct kith_peer *p);

@@ -16,8 +16,8 @@ const struct kith_round_rule kith_round_rules[KITH_CAUSE_COUNT] = {
 
 bool kith_queue_init(struct kith_node *n)
 {
-	for (int cause = 0; cause < KITH_CAUSE_COUNT; cause++)
-		kith_list_init(&n->round_queue->waiting[cause]);
+	for (int list = 0; list < 2 * KITH_CAUSE_COUNT; list++)
+		kith_list_init(&n->round_queue->waiting[list]);
 	return kith_timer_init(n, &n->round_queue->timer, KITH_TIMER_QUEUE, NULL) &&
 	       kith_timer_init(n, &n->budgets->sample, KITH_TIMER_SAMPLE, NULL);
 }
@@ -77,18 +77,19 @@ bool kith_queue_round(struct kith_node *n, struct kith_peer *p, enum kith_round_
 		return false;
 	kith_queue_cancel(n, p);
 	p->ledger->queued_cause = (uint8_t)cause;
-	kith_list_append(&n->round_queue->waiting[cause], &p->ledger->queued);
+	kith_list_append(
+		&n->round_queue->waiting[(kith_budget_favours(p) ? 0 : KITH_CAUSE_COUNT) + cause],
+		&p->ledger->queued);
 	n->round_queue->count++;
 	kith_queue_wake(n);
 	return true;
 }
 
-/* Lowers *ready_at to the time at which the first round of this cause may start. */
-static struct kith_peer *next_of(struct kith_node *n, enum kith_round_cause cause,
-				 kith_us *ready_at)
+/* Lowers *ready_at to the time at which the first round of this list may start. */
+static struct kith_peer *next_of(struct kith_node *n, int list, kith_us *ready_at)
 {
-	const struct kith_round_rule *rule = &kith_round_rules[cause];
-	const struct kith_link *head = &n->round_queue->waiting[cause];
+	const struct kith_round_rule *rule = &kith_round_rules[list % KITH_CAUSE_COUNT];
+	const struct kith_link *head = &n->round_queue->waiting[list];
 
 	for (struct kith_link *link = head->next; link != head;) {
 		struct kith_peer *p = KITH_CONTAINER(link, struct kith_ledger, queued)->peer;
@@ -112,9 +113,10 @@ struct kith_peer *kith_queue_next(struct kith_node *n, enum kith_round_cause *ca
 {
 	kith_us ready_at = KITH_NEVER;
 
-	for (*cause = 0; *cause < KITH_CAUSE_COUNT; ++*cause) {
-		struct kith_peer *p = next_of(n, *cause, &ready_at);
+	for (int list = 0; list < 2 * KITH_CAUSE_COUNT; list++) {
+		struct kith_peer *p = next_of(n, list, &ready_at);
 
+		*cause = list % KITH_CAUSE_COUNT;
 		if (p != NULL)
 			return p;
 	}

@@ -5,7 +5,8 @@
  *	kith_queue_round() -> the queue -> kith_queue_next(), as the budget allows ->
  *core/detector/probe.h
  *
- * A member waits for one round at most, that of its strongest cause.
+ * A member waits for one round at most, that of its strongest cause. The members that programs use
+ *come first.
  */
 #ifndef KITH_CORE_QUEUE_H
 #define KITH_CORE_QUEUE_H
@@ -46,9 +47,11 @@ enum kith_round_need {
 	X(SUSPECT, "suspect", PERIOD, ROUND, CASE)                                                 \
 	X(SUCCESSOR, "successor", PERIOD, ROUND, NOTHING)                                          \
 	X(ZONE, "zone", PERIOD, ROUND, NOTHING)                                                    \
+	X(USED, "used", PERIOD, ROUND, NOTHING)                                                    \
 	X(UNREPORTED, "unreported", PERIOD, ROUND, BUDGET)                                         \
 	X(RELIED, "relied", REACH, URGENT, NOTHING)                                                \
 	X(RETURN, "return", PING, URGENT, NOTHING)                                                 \
+	X(DIRECT, "direct", REACH, ROUND, NOTHING)                                                 \
 	X(SILENT, "silent", PING, ROUND, NOTHING)                                                  \
 	X(PATH, "path", PING, ROUND, BUDGET)                                                       \
 	X(DIGEST, "digest", PING, ROUND, BUDGET)                                                   \
@@ -69,7 +72,9 @@ struct kith_round_rule {
 extern const struct kith_round_rule kith_round_rules[KITH_CAUSE_COUNT];
 
 struct kith_round_queue {
-	struct kith_link waiting[KITH_CAUSE_COUNT]; /* of struct kith_ledger, oldest first */
+	/* Of struct kith_ledger, oldest first. The first half has the members that the budget
+	 * favours. */
+	struct kith_link waiting[2 * KITH_CAUSE_COUNT];
 	uint64_t started[KITH_CAUSE_COUNT];
 	uint32_t count;
 	struct kith_timer timer;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/detector/reach.h"
 
+#include "core/detector/helper.h"
 #include "core/detector/rounds.h"
 #include "core/detector/timeout.h"
 #include "core/members/peer.h"
@@ -15,9 +16,12 @@ static bool needs_probe(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_silence *s = &p->ledger->silence;
 
-	return kith_peer_is_present(p) && !n->own->is_over &&
-	       (s->is_silent || (p->is_relied_on && (p->status == KITH_STATUS_RESTARTING ||
-						     n->now < s->reported_until)));
+	if (!kith_peer_is_present(p) || n->own->is_over)
+		return false;
+	if (kith_silence_doubts_path(p))
+		return s->is_silent || p->is_relied_on || !kith_silence_is_relay_only(p);
+	return s->is_silent || (p->is_relied_on && (p->status == KITH_STATUS_RESTARTING ||
+						    n->now < s->reported_until));
 }
 
 /* Each connection to a stalled member stays in its accept queue, and a full queue would end the
@@ -26,11 +30,15 @@ static enum kith_round_cause cause_for(const struct kith_node *n, const struct k
 {
 	const struct kith_silence *s = &p->ledger->silence;
 	const kith_us tolerance_us = KITH_REPORT_PERIODS * n->timing.period;
+	const bool is_undecided = kith_silence_doubts_path(p) && !kith_silence_is_relay_only(p) &&
+				  !kith_reach_is_stalled(n, p);
 
-	return s->is_silent && kith_peer_is_up(p) &&
-			       kith_us_elapsed(s->silent_at, n->now) < tolerance_us
-		       ? KITH_CAUSE_SILENT
-		       : KITH_CAUSE_RELIED;
+	if (p->is_relied_on && n->now < s->reported_until && !s->is_silent)
+		return KITH_CAUSE_RELIED;
+	if (s->is_silent && kith_peer_is_up(p) && !is_undecided &&
+	    kith_us_elapsed(s->silent_at, n->now) < tolerance_us)
+		return KITH_CAUSE_SILENT;
+	return kith_silence_doubts_path(p) ? KITH_CAUSE_DIRECT : KITH_CAUSE_RELIED;
 }
 
 bool kith_reach_is_stalled(const struct kith_node *n, const struct kith_peer *p)
@@ -53,7 +61,7 @@ void kith_reach_on_timer(struct kith_node *n, void *owner)
 static void probe_soon(struct kith_node *n, struct kith_peer *p)
 {
 	if (p->ledger != NULL && !kith_timer_is_set(&p->ledger->silence.timer) && needs_probe(n, p))
-		kith_timer_set(n, &p->ledger->silence.timer, n->now);
+		kith_timer_set(n, &p->ledger->silence.timer, n->now + kith_timeout_spread_us(n, p));
 }
 
 void kith_reach_rely(struct kith_node *n, struct kith_peer *p, bool on)
@@ -70,6 +78,27 @@ void kith_reach_reported(struct kith_node *n, struct kith_peer *p)
 		kith_us_add(n->now, KITH_REPORT_PERIODS * n->timing.period);
 	if (p->is_relied_on)
 		probe_soon(n, p);
+}
+
+void kith_reach_doubt_path(struct kith_node *n, struct kith_peer *p)
+{
+	if (n->catalogue->listed == 0 || !kith_peer_is_up(p) || kith_load_lag_us(n) > 0 ||
+	    kith_ledger(n, p) == NULL)
+		return;
+	p->ledger->silence.is_path_doubted = true;
+	probe_soon(n, p);
+}
+
+bool kith_reach_missed_direct(struct kith_node *n, struct kith_peer *p)
+{
+	if (kith_reach_is_stalled(n, p)) /* which explains the miss */
+		return false;
+	kith_silence_missed_direct(n, p);
+	if (kith_silence_direct_misses(p) != KITH_DIRECT_MISSES)
+		return false;
+	/* The member has the same fault, and might not probe this node for many minutes. */
+	kith_helpers_notify(n, p);
+	return true;
 }
 
 void kith_reach_heard(struct kith_node *n, struct kith_peer *p)

@@ -21,6 +21,11 @@ void kith_reach_rely(struct kith_node *n, struct kith_peer *p, bool on);
 bool kith_reach_is_stalled(const struct kith_node *n, const struct kith_peer *p);
 /* Another member reports that p does not answer. */
 void kith_reach_reported(struct kith_node *n, struct kith_peer *p);
+/* Only relays may reach p, and programs have none. Tests the direct path, unless the cluster has no
+ * services. */
+void kith_reach_doubt_path(struct kith_node *n, struct kith_peer *p);
+/* A round of that test has failed. Returns true for the one that rules out chance. */
+bool kith_reach_missed_direct(struct kith_node *n, struct kith_peer *p);
 /* A packet of p arrived. That ends no silence, because links may be one-way, but a probe may. */
 void kith_reach_heard(struct kith_node *n, struct kith_peer *p);
 /* Reports to all members that p is stalled, if it has services. relays is 0 after a local round. */

@@ -2,6 +2,7 @@
 #include "core/detector/step.h"
 
 #include "base/check.h"
+#include "core/detector/dispute.h"
 #include "core/detector/helper.h"
 #include "core/detector/obituary.h"
 #include "core/detector/reach.h"
@@ -15,14 +16,33 @@
 #include "core/transport/stream.h"
 #include "core/trust/self.h"
 
+/* Every member probes a reported suspect at about the same time, and the extras of all would fill
+ * its link, so only its observers and its first accuser send them. All do if loss may explain the
+ * silence. A far path has few samples, so loss in the node's own zone counts too. */
+static bool leaves_extras_to_others(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_case *c = kith_peer_case(p);
+
+	return KITH_USES(n, BUDGET) && c != NULL && kith_peer_is_up(p) &&
+	       kith_evidence_first(c) != NULL && !kith_evidence_first(c)->is_own &&
+	       !kith_has_refuted_lately(n, p) && kith_rtt_is_prompt(n, p) &&
+	       kith_rtt_is_prompt(n, n->own->peer) && !kith_ring_observes(n, p);
+}
+
 /* Many suspects have a common cause, which no extra can get around, unless that is random loss. */
 static bool may_extras_help(const struct kith_node *n, const struct kith_peer *p)
 {
+	if (!KITH_USES(n, BUDGET))
+		return true;
 	return n->suspects->cases <=
 		       KITH_EXTRA_SUSPECTS + n->peers->by_status[KITH_STATUS_FAILED] ||
 	       (kith_rtt_has_random_loss(n, p) && !kith_budget_is_silent(n, p) &&
-		!kith_health_is_poor(n)) ||
-	       !KITH_USES(n, BUDGET);
+		!kith_health_is_poor(n));
+}
+
+static bool affords_extras(const struct kith_node *n, const struct kith_peer *p)
+{
+	return may_extras_help(n, p) && kith_budget_has(n, p, KITH_TRAFFIC_EXTRA);
 }
 
 /* An introduction is as large as fourteen pings, so it needs room for extras. Only the first round
@@ -34,6 +54,15 @@ static enum kith_packet_form ping_form(const struct kith_round *r, unsigned acti
 	if ((actions & KITH_DO_INTRO) || ((actions & KITH_DO_SECOND) && !r->target->heard_session))
 		return KITH_PACKET_INTRO_WANT;
 	return KITH_PACKET_ANY;
+}
+
+/* A lossy member may have missed the notices of its observers, so some final probes repeat them. */
+static bool carries_suspicions(struct kith_node *n, const struct kith_round *r)
+{
+	return KITH_USES(n, BUDDY) && may_extras_help(n, r->target) &&
+	       (!leaves_extras_to_others(n, r->target) ||
+		(r->cause == KITH_CAUSE_FINAL &&
+		 kith_rng_below(&n->rng, kith_peers_up(n)) < KITH_FINAL_NOTICES));
 }
 
 static void send_ping(struct kith_node *n, struct kith_round *r, unsigned actions, bool has_room)
@@ -49,14 +78,15 @@ static void send_ping(struct kith_node *n, struct kith_round *r, unsigned action
 	if (kith_packet_begin_as(n, &pk, r->target, ping_form(r, actions, has_room),
 				 is_vital ? KITH_TRAFFIC_VITAL : KITH_TRAFFIC_STEP) &&
 	    kith_packet_add(&pk, &m)) {
-		if (KITH_USES(n, BUDDY) && may_extras_help(n, r->target))
+		if (carries_suspicions(n, r))
 			kith_obituary_carry(n, &pk);
 		/* A lossy link may have swallowed every copy of the last refutation. */
 		if (kith_health_is_poor(n) && !pk.is_intro && KITH_USES(n, DIRECT_REFUTE) &&
 		    n->own->seq > 1 && n->now - n->own->signed_at < kith_timeout_base_us(n))
 			kith_packet_add_record(&pk, n->own->peer->record->fact.raw);
-		/* Gossip for a suspect is likely to be lost. */
-		if (kith_peer_case(r->target) == NULL || r->kind == KITH_ROUND_CUSTOM)
+		/* Gossip for a suspect, or on a path in doubt, is likely to be lost. */
+		if ((kith_peer_case(r->target) == NULL && r->cause != KITH_CAUSE_DIRECT) ||
+		    r->kind == KITH_ROUND_CUSTOM)
 			kith_gossip_fill(n, &pk);
 		kith_packet_send_to(n, &pk, (uint8_t)(r->target->addr_index + r->pings));
 	}
@@ -85,15 +115,6 @@ static void connect_tcp(struct kith_node *n, struct kith_round *r)
 bool kith_step_is_stalled(struct kith_node *n, const struct kith_round *r)
 {
 	return r->is_light || (r->stream != 0 && kith_stream_is_accepted(n, r->stream));
-}
-
-/* Two members were refused and have tried relays, and this node never needed one for the target. */
-static bool is_confirming(struct kith_node *n, const struct kith_round *r)
-{
-	const struct kith_case *c = kith_peer_case(r->target);
-
-	return c != NULL && kith_evidence_refusals(c) >= 2 &&
-	       kith_helper_known(n, r->target) == NULL && (r->connects == 0 || r->refusals > 0);
 }
 
 /* Returns whether the member could be declared failed on local rounds alone, while its path works.
@@ -127,15 +148,14 @@ static unsigned useful_actions(struct kith_node *n, const struct kith_round *r, 
 	if ((r->kind == KITH_ROUND_PERIOD && kith_step_is_stalled(n, r)) ||
 	    (r->kind == KITH_ROUND_REACH && kith_reach_is_stalled(n, r->target)))
 		return actions & KITH_DO_PING;
-	if (kith_budget_is_cut(n, r->target) && r->kind != KITH_ROUND_TRIPLE) {
-		if (!needs_relays(n, r))
-			return r->pings == 0 ? KITH_DO_PING : 0;
-		if (kith_budget_is_cut(n, NULL) && kith_helper_known(n, r->target) == NULL)
-			return actions &
-			       (KITH_DO_PING | KITH_DO_CONNECT); /* no relay answers either */
-	}
-	if ((r->kind == KITH_ROUND_TRIPLE && is_confirming(n, r)) ||
-	    (r->refusals >= 2 && kith_timeout_is_reliable(n, r->target)) ||
+	/* Most doubts about a path come from loss, which pings clear more cheaply. */
+	if (r->cause == KITH_CAUSE_DIRECT)
+		return actions & (kith_silence_direct_misses(r->target) < KITH_DIRECT_MISSES / 2
+					  ? KITH_DO_PING
+					  : KITH_DO_PING | KITH_DO_CONNECT);
+	if (kith_budget_is_cut(n, r->target) && r->kind != KITH_ROUND_TRIPLE && !needs_relays(n, r))
+		return r->pings == 0 ? KITH_DO_PING : 0;
+	if ((r->refusals >= 2 && kith_timeout_is_reliable(n, r->target)) ||
 	    (!needs_relays(n, r) && !has_room) ||
 	    (r->kind == KITH_ROUND_EXPRESS && kith_load_is_severe(n) &&
 	     kith_helper_known(n, r->target) == NULL))
@@ -148,9 +168,9 @@ void kith_step_send(struct kith_node *n, struct kith_round *r, unsigned actions)
 	const uint64_t *sent_bytes = &n->budgets->sent_bytes[KITH_ACCOUNT_PROBE];
 	const uint64_t before = *sent_bytes;
 	const bool has_room =
-		may_extras_help(n, r->target) && kith_budget_has(n, r->target, KITH_TRAFFIC_EXTRA);
+		affords_extras(n, r->target) && !leaves_extras_to_others(n, r->target);
 
-	if (!has_room && (actions & (KITH_DO_HELPERS | KITH_DO_INTRO)) != 0)
+	if (!affords_extras(n, r->target) && (actions & (KITH_DO_HELPERS | KITH_DO_INTRO)) != 0)
 		n->budgets->deferred[KITH_ACCOUNT_PROBE]++;
 	actions = useful_actions(n, r, actions, has_room);
 	if (actions & KITH_DO_PING)

@@ -103,10 +103,6 @@ static bool judge_refusal(struct kith_node *n, struct kith_case *c)
 	    kith_us_elapsed(c->tripled_at, n->now) >= KITH_SECOND &&
 	    kith_queue_round(n, c->peer, KITH_CAUSE_REFUSAL))
 		c->tripled_at = c->expressed_at = n->now;
-	else if (others >= 2 && !kith_queue_covers(n, c->peer, KITH_ROUND_PERIOD))
-		/* A local pause ended the last round. */
-		kith_timer_set_earlier(n, &c->peer->ledger->reprobe,
-				       n->now + kith_timeout_reprobe_us(true, false));
 	return false;
 }
 

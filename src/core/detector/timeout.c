@@ -9,6 +9,7 @@
 #include "core/members/rtt.h"
 #include "core/members/talk.h"
 #include "core/runtime/state.h"
+#include "core/trust/self.h"
 
 /* --- rounds --------------------------------------------------------------------------------- */
 
@@ -51,6 +52,10 @@ void kith_timeout_follow_path(const struct kith_node *n, struct kith_round *r)
 		return;
 	r->direct_us = kith_us_max(r->direct_us, path_us);
 	r->relay_us = kith_us_max(r->relay_us, 3 * path_us / 4);
+	/* A member that was never measured may be far beyond the path's mean. */
+	if (r->is_new)
+		r->relay_us = kith_us_max(r->relay_us, 5 * kith_rtt_possible_us(n, r->target) / 4 -
+							       r->direct_us);
 }
 
 /* Local health and the path's estimate may both reflect one delay, so they do not multiply. */
@@ -92,13 +97,6 @@ kith_us kith_timeout_step_at(const struct kith_node *n, const struct kith_round 
 
 /* --- between rounds ------------------------------------------------------------------------- */
 
-/* The samples of a severely overloaded node hold mostly its own lag, which has allowances of its
- * own. */
-static kith_us trip_us(const struct kith_node *n, const struct kith_peer *p)
-{
-	return kith_load_is_severe(n) ? 0 : kith_rtt_expected_us(n, p);
-}
-
 /* In a mass failure the relays and the observers may be down too, so a first round is repeated at
  * once. */
 kith_us kith_timeout_reprobe_us(bool is_refused, bool is_first)
@@ -112,25 +110,37 @@ kith_us kith_timeout_reach_us(const struct kith_node *n, const struct kith_peer 
 {
 	const struct kith_silence *s = &p->ledger->silence;
 	const kith_us silent_us = s->is_silent ? n->now - s->silent_at : 0;
+	const kith_us wait_us = kith_us_min(kith_us_max(n->timing.period, silent_us),
+					    KITH_REPORT_PERIODS / 2 * n->timing.period);
 
-	return kith_us_min(kith_us_max(n->timing.period, silent_us),
-			   KITH_REPORT_PERIODS / 2 * n->timing.period);
+	/* Only a probe can end the damping. */
+	return s->is_silent && s->is_damped && silent_us < s->delay_us
+		       ? kith_us_min(wait_us, s->delay_us - silent_us)
+		       : wait_us;
 }
 
-/* The observers may be down too, so each step brings in four times as many members. A refusal
- * brings in all at once, late enough for the observers to sign first. Under loss a refutation is
+/* A far member may lie behind a thin link, which the probes of all members at once would fill. */
+kith_us kith_timeout_spread_us(const struct kith_node *n, const struct kith_peer *p)
+{
+	const kith_us gap_us = kith_us_min(KITH_SPREAD_GAP, n->timing.period / n->peers->count);
+
+	if (n->own->peer == NULL || kith_zone_is_near(n, p))
+		return 0;
+	return kith_ring_distance(n, p) * gap_us;
+}
+
+/* The observers may be down too, so each step brings in four times as many members.
+ * Under loss a refutation is
  * slower, and the rounds of a thousand members would fail often enough to cause the next suspicion.
  */
 kith_us kith_timeout_turn_at(const struct kith_node *n, const struct kith_case *c)
 {
 	const kith_us least_us =
 		(kith_rtt_is_prompt(n, c->peer) ? 5 : 20) * n->timing.probe_timeout / 2;
-	const kith_us step_us =
-		kith_us_max(least_us, 4 * trip_us(n, c->peer)) + 8 * kith_load_lag_us(n);
+	const kith_us step_us = kith_us_max(least_us, 4 * kith_rtt_expected_us(n, c->peer)) +
+				8 * kith_load_lag_us(n);
 	kith_us at = kith_evidence_first(c)->came + step_us;
 
-	if (kith_evidence_refusals(c) > 0 && kith_load_lag_us(n) == 0)
-		return kith_evidence_first(c)->came + n->timing.probe_timeout / 2;
 	for (uint32_t left = kith_ring_distance(n, c->peer) / 4; left > KITH_OBSERVERS; left /= 4)
 		at += step_us;
 	return at;
@@ -233,19 +243,11 @@ static bool is_unreachable(const struct kith_node *n, const struct kith_case *c)
 	return others_agree(n, c) && !c->own_quiet;
 }
 
-/* Other nodes may already consider it disputed, and then relay its refutation slowly. */
-static bool has_refuted_lately(const struct kith_node *n, const struct kith_peer *p)
-{
-	const struct kith_dispute *d = &p->ledger->dispute;
-
-	return d->times > 0 && kith_us_elapsed(d->refuted, n->now) < KITH_DISPUTE_MEMORY(n);
-}
-
 /* Returns whether the evidence is clear enough for a timeout below S. */
 static bool is_short(const struct kith_node *n, const struct kith_case *c)
 {
 	return !kith_load_is_severe(n) && kith_timeout_is_reliable(n, c->peer) &&
-	       !has_refuted_lately(n, c->peer) &&
+	       !kith_has_refuted_lately(n, c->peer) &&
 	       (kith_timeout_grace_end(n, c) != KITH_NEVER || is_unreachable(n, c));
 }
 
@@ -274,7 +276,7 @@ kith_us kith_timeout_due(const struct kith_node *n, const struct kith_case *c)
 {
 	/* A suspicion must reach its target, and the refutation must come back through other
 	 * members. */
-	const kith_us refutation_us = 4 * trip_us(n, c->peer);
+	const kith_us refutation_us = 4 * kith_rtt_expected_us(n, c->peer);
 	kith_us due = KITH_NEVER;
 	uint8_t evidence, need;
 
@@ -302,8 +304,9 @@ kith_us kith_timeout_express_at(const struct kith_node *n, kith_us due)
 kith_us kith_timeout_final_at(const struct kith_node *n, const struct kith_case *c, kith_us due)
 {
 	/* On a slow path the round is longer, and starts that much earlier. */
-	const kith_us longer_us = kith_us_max(0, EXPRESS_QUARTERS * 9 * trip_us(n, c->peer) / 16 -
-							 quarters_us(n, EXPRESS_QUARTERS));
+	const kith_us longer_us =
+		kith_us_max(0, EXPRESS_QUARTERS * 9 * kith_rtt_expected_us(n, c->peer) / 16 -
+				       quarters_us(n, EXPRESS_QUARTERS));
 	const kith_us latest_at = due - quarters_us(n, EXPRESS_QUARTERS) - longer_us;
 	/* If packets came only after that round, the local link was at fault. */
 	const bool is_fresh = kith_us_elapsed(c->looked_at, kith_us_max(due, n->now)) <=

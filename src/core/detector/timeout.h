@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * core/detector/timeout.h: every wait of the detector (kith-protocol(7), Probe rounds, Timeouts).
+ * core/detector/timeout.h: the waits of rounds and suspects (kith-protocol(7), Probe rounds,
+ *Timeouts).
  *
  * A round takes its times from the path to its target (core/members/rtt.h). A suspect then has:
  *
@@ -31,6 +32,8 @@ kith_us kith_timeout_step_at(const struct kith_node *n, const struct kith_round 
 kith_us kith_timeout_reprobe_us(bool is_refused, bool is_first);
 /* Returns the wait between two probes of a member that is silent or restarting. */
 kith_us kith_timeout_reach_us(const struct kith_node *n, const struct kith_peer *p);
+/* Returns this node's wait before a probe of p that all members send; at most a period. */
+kith_us kith_timeout_spread_us(const struct kith_node *n, const struct kith_peer *p);
 /* Returns when a node with too few suspicions probes their target itself. */
 kith_us kith_timeout_turn_at(const struct kith_node *n, const struct kith_case *c);
 /* Returns how long that node waits instead, for a noisy or stalled member. */

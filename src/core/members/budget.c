@@ -98,7 +98,7 @@ static bool blames_path(struct kith_node *n, const struct kith_peer *p)
  * not end it, and fewer relays would only cause more suspicions. */
 static int least_level_for_loss(const struct kith_node *n, const struct kith_peer *p)
 {
-	if (kith_rtt_is_prompt(n, p))
+	if (kith_rtt_has_light_loss(n, p))
 		return accounts[KITH_ACCOUNT_PROBE].doublings;
 	return kith_rtt_has_random_loss(n, p) ? KITH_RANDOM_LOSS_LEVEL : 0;
 }
@@ -150,7 +150,7 @@ bool kith_budget_is_cut(const struct kith_node *n, const struct kith_peer *p)
 	       KITH_USES(n, BUDGET);
 }
 
-/* While other members of the path answer promptly, an unanswered round is no sign of congestion. */
+/* While other members of the path answer well, an unanswered round is no sign of congestion. */
 void kith_budget_missed(struct kith_node *n, const struct kith_peer *p, kith_us begun,
 			bool is_first)
 {
@@ -166,7 +166,8 @@ void kith_budget_missed(struct kith_node *n, const struct kith_peer *p, kith_us 
 		set_level(n, p, KITH_RANDOM_LOSS_LEVEL, "lost");
 		b->raise_at = kith_us_max(b->raise_at, n->now + 2 * n->timing.period);
 	}
-	if ((!kith_budget_is_silent(n, p) && (kith_rtt_is_prompt(n, p) || !blames_path(n, p))) ||
+	if ((!kith_budget_is_silent(n, p) &&
+	     (kith_rtt_has_light_loss(n, p) || !blames_path(n, p))) ||
 	    n->now < b->lower_at || level_of(b) == 0)
 		return;
 	set_level(n, p, level_of(b) > most ? most : level_of(b) - 1, "lost");
@@ -175,11 +176,57 @@ void kith_budget_missed(struct kith_node *n, const struct kith_peer *p, kith_us 
 
 /* --- spending ------------------------------------------------------------------------------- */
 
-static kith_us ready_at(const struct kith_budget *b, enum kith_traffic traffic)
+bool kith_budget_favours(const struct kith_peer *p)
+{
+	return p != NULL && p->is_relied_on && !kith_silence_is_relay_only(p);
+}
+
+static bool is_favoured(const struct kith_peer *p, enum kith_traffic traffic)
+{
+	return traffics[traffic].account == KITH_ACCOUNT_PROBE && traffic != KITH_TRAFFIC_EXTRA &&
+	       kith_budget_favours(p);
+}
+
+/* The reserve lets favoured probes overtake the others. It lapses while no others are sent, so it
+ * adds nothing to the traffic when all members are in use. */
+static kith_us ready_at(const struct kith_node *n, const struct kith_budget *b,
+			const struct kith_peer *p, enum kith_traffic traffic)
 {
 	const enum kith_account a = traffics[traffic].account;
+	const bool has_reserve = is_favoured(p, traffic) && n->now < b->reserve_until;
 
-	return b->paid_at[a] - burst_us(b) * traffics[traffic].quarters / 4;
+	return b->paid_at[a] - burst_us(b) * traffics[traffic].quarters / 4 -
+	       (has_reserve ? KITH_BUDGET_RESERVE_BYTES * KITH_SECOND / bytes_per_s(b, a) : 0);
+}
+
+/* A cut path is down rather than full, and its first packet ends that state. Each member in use
+ * needs only a few pings until it has failed, so the node's budget alone limits those. */
+static bool is_exempt_from_path(const struct kith_node *n, const struct kith_peer *p,
+				enum kith_traffic traffic)
+{
+	return is_favoured(p, traffic) && kith_budget_is_cut(n, p) && kith_rtt_has_light_loss(n, p);
+}
+
+/* Each path has its own rates and its own reserve, so their sum under heavy loss needs a limit. */
+static bool counts_for_ceiling(const struct kith_node *n, const struct kith_peer *p,
+			       enum kith_traffic traffic)
+{
+	return p != NULL && traffics[traffic].account != KITH_ACCOUNT_DATA &&
+	       kith_rtt_slow_percent(n, p) >= KITH_CEILING_LOSS_PERCENT;
+}
+
+/* Relaying for others must leave room for the rounds of this node. */
+static kith_us ceiling_ready_at(const struct kith_node *n, const struct kith_peer *p,
+				enum kith_traffic traffic)
+{
+	const int quarters = is_favoured(p, traffic)	     ? 4
+			     : traffic == KITH_TRAFFIC_RELAY ? 2
+							     : traffics[traffic].quarters;
+
+	return counts_for_ceiling(n, p, traffic)
+		       ? kith_us_max(n->now, n->budgets->ceiling_paid_at -
+						     KITH_CEILING_BURST * quarters / 4)
+		       : n->now;
 }
 
 kith_us kith_budget_ready_at(const struct kith_node *n, const struct kith_peer *p,
@@ -187,8 +234,11 @@ kith_us kith_budget_ready_at(const struct kith_node *n, const struct kith_peer *
 {
 	if (traffic == KITH_TRAFFIC_VITAL || !KITH_USES(n, BUDGET))
 		return n->now;
-	return kith_us_max(n->now, kith_us_max(ready_at(&zone_of(n, p)->budget, traffic),
-					       ready_at(&n->budgets->node, traffic)));
+	if (is_exempt_from_path(n, p, traffic))
+		return kith_us_max(n->now, ready_at(n, &n->budgets->node, p, traffic));
+	return kith_us_max(ceiling_ready_at(n, p, traffic),
+			   kith_us_max(ready_at(n, &zone_of(n, p)->budget, p, traffic),
+				       ready_at(n, &n->budgets->node, p, traffic)));
 }
 
 bool kith_budget_has(const struct kith_node *n, const struct kith_peer *p,
@@ -245,7 +295,15 @@ void kith_budget_spend(struct kith_node *n, const struct kith_peer *p, enum kith
 	n->budgets->sent_bytes[a] += bytes;
 	if (a == KITH_ACCOUNT_NONE)
 		return;
-	charge(n, &zone_of(n, p)->budget, a, (int64_t)bytes);
+	if (counts_for_ceiling(n, p, traffic))
+		n->budgets->ceiling_paid_at =
+			kith_us_max(n->budgets->ceiling_paid_at, n->now) +
+			(kith_us)bytes * KITH_SECOND / KITH_CEILING_BYTES_PER_S;
+	if (a == KITH_ACCOUNT_PROBE && !kith_budget_favours(p))
+		zone_of(n, p)->budget.reserve_until = n->budgets->node.reserve_until =
+			n->now + KITH_BUDGET_RESERVE_TIME;
+	if (!is_exempt_from_path(n, p, traffic))
+		charge(n, &zone_of(n, p)->budget, a, (int64_t)bytes);
 	charge(n, &n->budgets->node, a, (int64_t)bytes);
 	if (a == KITH_ACCOUNT_DATA && traffic != KITH_TRAFFIC_SYNC)
 		sample_soon(n, p, bytes);

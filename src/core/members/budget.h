@@ -68,6 +68,7 @@ struct kith_budget {
 	kith_us troubled_until; /* a slow or missing answer of troubled_slot counts until then */
 	kith_us shared_until;	/* the same for the member before it */
 	kith_us muted_until;	/* the path was cut until a period before then */
+	kith_us reserve_until;	/* favoured probes may overdraw the account until then */
 	uint32_t troubled_slot;
 	uint32_t unsampled_bytes; /* of data since the last answer */
 	uint8_t halvings;	  /* of the rate, up to KITH_BUDGET_LEVELS */
@@ -76,10 +77,14 @@ struct kith_budget {
 
 struct kith_budgets {
 	struct kith_budget node;
+	kith_us ceiling_paid_at; /* for probes and relaying on all paths with heavy loss */
 	uint64_t sent_bytes[KITH_ACCOUNT_COUNT + 1], deferred[KITH_ACCOUNT_COUNT];
 	struct kith_timer sample; /* probes `sampled`, because much data went its way */
 	struct kith_mid sampled;
 };
+
+/* Returns whether the probes of p come before all others, because programs use p. p may be NULL. */
+bool kith_budget_favours(const struct kith_peer *p);
 
 /* In all of these, p selects the path. NULL is the node's own zone. */
 

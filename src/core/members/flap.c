@@ -22,15 +22,51 @@ static kith_us last_length(const struct kith_flap *f, kith_us now)
 	return kith_us_elapsed(f->quarantined_at, now) < KITH_QUARANTINE_MEMORY ? f->length_us : 0;
 }
 
+void kith_flap_failed(struct kith_node *n, struct kith_peer *p)
+{
+	if (kith_ledger(n, p) == NULL)
+		return;
+	p->ledger->flap.failed_at = n->now;
+	p->ledger->flap.failed_epoch = p->record->epoch;
+}
+
+/* Returns whether p failed and returned together with the member that returned before it. That member
+ * could not know of p, so it gets its penalty back. A process that restarted has no such excuse. */
+static bool shares_outage(struct kith_node *n, const struct kith_peer *p)
+{
+	struct kith_flap_return *last = &n->ledgers->last_return;
+	const struct kith_peer *other = kith_peer_find(n, &last->mid);
+	const kith_us together_us = KITH_FLAP_TOGETHER_PERIODS * n->timing.period;
+	const kith_us failed_at = p->ledger->flap.failed_at;
+	const bool is_shared = other != NULL && other != p && n->now - last->at < together_us &&
+			       failed_at > last->failed_at - together_us &&
+			       failed_at < kith_us_min(last->failed_at + together_us, last->at);
+
+	if (p->ledger->flap.failed_epoch != p->record->epoch)
+		return false;
+	if (is_shared && !last->is_shared && other->ledger != NULL &&
+	    other->ledger->flap.at == last->at && other->ledger->flap.penalty >= KITH_FLAP_RETURN) {
+		other->ledger->flap.penalty -= KITH_FLAP_RETURN;
+		if (kith_flap_is_quarantined(other)) /* by that very return */
+			kith_timer_set(n, &other->ledger->flap.release, n->now);
+	}
+	*last = (struct kith_flap_return){p->record->mid, failed_at, n->now, is_shared};
+	return is_shared;
+}
+
 void kith_flap_returned(struct kith_node *n, struct kith_peer *p)
 {
 	struct kith_ledger *l = kith_ledger(n, p);
 	struct kith_flap *f;
+	bool is_shared;
 
 	if (l == NULL || kith_isolation_is_recent(n)) /* the network was at fault */
 		return;
 	f = &l->flap;
+	is_shared = shares_outage(n, p);
 	if (!kith_timer_is_set(&f->release)) {
+		if (is_shared)
+			return;
 		f->penalty = penalty(f, n->now) + KITH_FLAP_RETURN;
 		f->at = n->now;
 		if (f->penalty <= KITH_FLAP_QUARANTINE)

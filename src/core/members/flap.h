@@ -7,7 +7,8 @@
  * returned for KITH_QUARANTINE_FIRST, or an operator releases it. Each repeat doubles that time.
  *
  * An announced absence costs nothing. Nor does a return while we are isolated, or soon after: then
- * many came back at once, and it was the network that failed.
+ * many came back at once, and it was the network that failed. Members that fail together and
+ * return together share a link, so their returns cost nothing either.
  *
  *	kith_flap_returned() at each return -> kith_flap_is_quarantined() before a status is told
  *	-> kith_flap_on_release()
@@ -25,8 +26,18 @@ struct kith_flap {
 	kith_us length_us;      /* of the last quarantine, from its last return; 0: none */
 	kith_us quarantined_at; /* that return */
 	struct kith_timer release; /* set: it is quarantined */
+	kith_us failed_at;         /* the start of its last failure */
+	uint32_t failed_epoch;
 };
 
+/* The last return of any member whose process had kept running. */
+struct kith_flap_return {
+	struct kith_mid mid;
+	kith_us failed_at, at;
+	bool is_shared;
+};
+
+void kith_flap_failed(struct kith_node *n, struct kith_peer *p);
 /* It is back from failed without having announced its absence. */
 void kith_flap_returned(struct kith_node *n, struct kith_peer *p);
 bool kith_flap_is_quarantined(const struct kith_peer *p);

@@ -87,6 +87,7 @@ struct kith_ledgers {
 	struct kith_link list;
 	uint32_t count;
 	uint32_t quarantined; /* of them (core/members/flap.h) */
+	struct kith_flap_return last_return;
 	uint32_t added; /* since kith_ledgers_keep_pace() */
 };
 

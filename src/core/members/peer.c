@@ -461,6 +461,7 @@ void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_st
 	kith_peer_note_due(n, p);
 	if (to == KITH_STATUS_FAILED) {
 		KITH_COUNT(n, members_failed);
+		kith_flap_failed(n, p);
 		n->peer_hooks->failed(n, p);
 	}
 	if (by != NULL)

@@ -32,6 +32,10 @@ static void sample_path(struct kith_node *n, const struct kith_peer *p, kith_us 
 	const kith_us timeout_us = timeout_for(n, path, path->mean);
 	kith_us off_us;
 
+	/* A path's first samples count in full, and may have measured a pause of this member. */
+	if (path->samples < KITH_RTT_SAMPLES && former_us != KITH_NEVER &&
+	    4 * rtt_us + n->timing.probe_timeout < path->mean && 4 * rtt_us < former_us)
+		path->samples = 0;
 	if (path->samples > 0 && 2 * rtt_us > timeout_us) {
 		const bool is_lone = n->now >= path->late_until || path->late_slot == p->slot;
 
@@ -49,6 +53,16 @@ static void sample_path(struct kith_node *n, const struct kith_peer *p, kith_us 
 		path->samples++;
 }
 
+/* rtt_us is the lower of the member's last two values, so that a pause hardly counts. */
+static void sample_farthest(struct kith_rtts *path, const struct kith_peer *p, kith_us rtt_us)
+{
+	path->farthest_us -= path->farthest_us / 128;
+	if (rtt_us < path->farthest_us && p->slot != path->farthest_slot)
+		return;
+	path->farthest_us = rtt_us;
+	path->farthest_slot = p->slot;
+}
+
 bool kith_rtt_sample(struct kith_node *n, struct kith_peer *p, kith_us rtt_us)
 {
 	const kith_us timeout_us = kith_rtt_timeout(n, p);
@@ -64,6 +78,7 @@ bool kith_rtt_sample(struct kith_node *n, struct kith_peer *p, kith_us rtt_us)
 	if (t != NULL)
 		t->rtt_us = (int32_t)(has_jumped ? rtt_us : (7 * former_us + rtt_us) / 8);
 	sample_path(n, p, rtt_us, former_us);
+	sample_farthest(&n->zones->list[p->zone].rtts, p, kith_us_min(rtt_us, former_us));
 	/* Members of one path may lie at very different distances. */
 	return (former_us == KITH_NEVER ? 1 : 2) * rtt_us > timeout_us;
 }
@@ -82,6 +97,13 @@ kith_us kith_rtt_expected_us(const struct kith_node *n, const struct kith_peer *
 	const struct kith_talk *t = kith_talk_of(n, p);
 
 	return kith_us_max(t != NULL ? t->rtt_us : 0, n->zones->list[p->zone].rtts.mean);
+}
+
+kith_us kith_rtt_possible_us(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_talk *t = kith_talk_of(n, p);
+
+	return t != NULL && t->rtt_us >= 0 ? t->rtt_us : n->zones->list[p->zone].rtts.farthest_us;
 }
 
 kith_us kith_rtt_timeout(const struct kith_node *n, const struct kith_peer *p)
@@ -104,11 +126,21 @@ bool kith_rtt_is_prompt(const struct kith_node *n, const struct kith_peer *p)
 	return kith_rtt_slow_percent(n, p) <= 100 / 8;
 }
 
-bool kith_rtt_has_random_loss(const struct kith_node *n, const struct kith_peer *p)
+static bool is_queued(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_rtts *path = &n->zones->list[p->zone].rtts;
-	const bool is_queued = path->mean > 5 * path->least / 4 + KITH_QUEUE_MIN;
 
-	return !kith_rtt_is_prompt(n, p) && !is_queued &&
+	return path->mean > 5 * path->least / 4 + KITH_QUEUE_MIN;
+}
+
+bool kith_rtt_has_random_loss(const struct kith_node *n, const struct kith_peer *p)
+{
+	return !kith_rtt_is_prompt(n, p) && !is_queued(n, p) &&
 	       kith_rtt_slow_percent(n, p) <= KITH_RANDOM_LOSS_PERCENT;
+}
+
+bool kith_rtt_has_light_loss(const struct kith_node *n, const struct kith_peer *p)
+{
+	return kith_rtt_is_prompt(n, p) ||
+	       (!is_queued(n, p) && kith_rtt_slow_percent(n, p) <= KITH_LIGHT_LOSS_PERCENT);
 }

@@ -19,6 +19,8 @@ struct kith_rtts {
 	uint32_t samples; /* up to KITH_RTT_SAMPLES */
 	kith_us mean, deviation;
 	kith_us least;	      /* the shortest recent round trip: that of empty queues */
+	kith_us farthest_us; /* the longest recent round trip */
+	uint32_t farthest_slot; /* of its member */
 	uint32_t late_slot;   /* of the member that last answered late */
 	kith_us late_until;   /* until then, a late answer of another member is blamed on the path */
 	uint32_t slow_answers; /* bit i: the i-th last answer was late or needed a retry */
@@ -32,6 +34,8 @@ bool kith_rtt_sample(struct kith_node *n, struct kith_peer *p, kith_us rtt_us);
 void kith_rtt_note_answer(struct kith_node *n, const struct kith_peer *p, bool is_slow);
 /* Returns the expected round trip to p, or 0 if its path has no sample. */
 kith_us kith_rtt_expected_us(const struct kith_node *n, const struct kith_peer *p);
+/* Returns the round trip to p, or the longest recent one of its path if p has no sample yet. */
+kith_us kith_rtt_possible_us(const struct kith_node *n, const struct kith_peer *p);
 /* Returns Td, the time in which two pings of p should be answered. */
 kith_us kith_rtt_timeout(const struct kith_node *n, const struct kith_peer *p);
 /* Returns the share of slow answers among the last 32 on p's path. */
@@ -40,5 +44,7 @@ uint32_t kith_rtt_slow_percent(const struct kith_node *n, const struct kith_peer
 bool kith_rtt_is_prompt(const struct kith_node *n, const struct kith_peer *p);
 /* Returns whether p's path loses packets although its round trips show no queue. */
 bool kith_rtt_has_random_loss(const struct kith_node *n, const struct kith_peer *p);
+/* Returns whether p's path is prompt, or loses too few packets for that to explain a failed round. */
+bool kith_rtt_has_light_loss(const struct kith_node *n, const struct kith_peer *p);
 
 #endif

@@ -5,8 +5,10 @@
  * Answers cannot wait for a verdict, and they may err, because the next probe corrects them. So
  * silence needs no evidence from others, and changes no status. core/detector/reach.h probes.
  *
- * A member whose silences keep ending by themselves is damped: it stays in the answers until it is
- * declared failed, so that they do not change with each pause.
+ * A member whose silences keep ending by themselves is damped: a further silence shows only once it
+ * outlasts those, so that the answers do not change with each pause.
+ *
+ * Programs have no relay, so a member that answers only through relays is silent too.
  */
 #ifndef KITH_CORE_SILENCE_H
 #define KITH_CORE_SILENCE_H
@@ -18,7 +20,10 @@ struct kith_peer;
 
 struct kith_silence {
 	bool is_silent;
-	bool is_damped;		/* this silence is not shown */
+	bool is_damped;		/* this silence is not shown yet */
+	bool is_path_doubted;	/* perhaps only relays reach it; until a direct answer */
+	uint8_t direct_misses;	/* failed direct rounds since then, saturating */
+	kith_us delay_us;	/* a damped silence shows after this long */
 	uint8_t alarms;		/* silences that ended with the member up, saturating */
 	kith_us alarms_until;	/* they are forgotten then */
 	uint8_t misses;		/* failed rounds since the last answer, saturating */
@@ -32,6 +37,18 @@ struct kith_silence {
 bool kith_peer_is_silent(const struct kith_peer *p);
 /* Records a failed round. Without memory it does nothing. */
 void kith_silence_missed(struct kith_node *n, struct kith_peer *p);
+/* Records an unanswered ping of a silent member, which ends the damping once its delay is over. */
+void kith_silence_continues(struct kith_node *n, struct kith_peer *p);
+/* Returns whether p is up, and the direct path to it is in doubt. */
+bool kith_silence_doubts_path(const struct kith_peer *p);
+/* Returns the rounds that have failed on that path since. */
+uint8_t kith_silence_direct_misses(const struct kith_peer *p);
+/* Returns whether those are too many for chance. */
+bool kith_silence_is_relay_only(const struct kith_peer *p);
+/* Records a failed round on a path in doubt. */
+void kith_silence_missed_direct(struct kith_node *n, struct kith_peer *p);
+/* Records that the direct path works. Call it before kith_silence_end(). */
+void kith_silence_direct(struct kith_peer *p);
 /* Records an answer of p, or of its host during a restart. */
 void kith_silence_end(struct kith_node *n, struct kith_peer *p);
 /* p has a newer record, or its first. A restarting p must have a ledger. */

@@ -2,6 +2,7 @@
 #include "core/node/message.h"
 
 #include "base/cur.h"
+#include "core/detector/helper.h"
 #include "core/ingest/fetch.h"
 #include "core/ingest/renew.h"
 #include "core/ingest/store.h"
@@ -119,6 +120,7 @@ static void on_ping(struct kith_node *n, const struct context *c, const struct k
 
 	if (c->helper != NULL && m->kind == KITH_MSG_PING) {
 		answer_ping_through(n, c, m);
+		kith_reach_doubt_path(n, c->from);
 		return;
 	}
 	is_same = make_ack(n, m, root, &ack);
@@ -206,10 +208,12 @@ static void on_relayed(struct kith_node *n, const struct context *c, const struc
 	p = kith_receive_relayed(n, m->blob, plain, &bytes.len);
 	if (p == NULL)
 		return;
-	if (memcmp(p->record->mid.b, mid.b, sizeof(mid.b)) != 0)
+	if (memcmp(p->record->mid.b, mid.b, sizeof(mid.b)) != 0) {
 		KITH_DROP(n, malformed);
-	else
-		kith_message_in(n, p, bytes, c->from);
+		return;
+	}
+	kith_helpers_carried(n, c->from, p);
+	kith_message_in(n, p, bytes, c->from);
 }
 
 static void on_record(struct kith_node *n, const struct context *c, const struct kith_msg *m)

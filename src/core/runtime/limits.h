@@ -58,6 +58,8 @@ enum {
 	/* Flaps, in thousandths of a return: what one costs, and above which a member is quarantined. */
 	KITH_FLAP_RETURN = 1000,
 	KITH_FLAP_QUARANTINE = 3000,
+	/* Members that fail, or return, within this time of each other do so together. */
+	KITH_FLAP_TOGETHER_PERIODS = 10,
 	/* A report that the local node is quarantined lasts this many periods, unless it is repeated. */
 	KITH_FEEDBACK_PERIODS = 30,
 	KITH_SYMPTOMS_MAX = 16,
@@ -70,6 +72,17 @@ enum {
 	/* Once in so many periods, one of the dead is called by TCP, and gets an introduction even if
 	 * the budget has no room for extras. */
 	KITH_DEAD_DIAL = 8,
+	/* Members that ping one failed member in two periods, on average. */
+	KITH_DEAD_PINGERS = 4,
+	/* Members whose final probe carries the suspicions, on average: enough at 80 % loss. */
+	KITH_FINAL_NOTICES = 32,
+	/* Members that a search probes for each that it finds unreachable, or behind a relay. */
+	KITH_SEARCH_FANOUT = 4,
+	KITH_SEARCH_RELAYED_FANOUT = 64,
+	/* Above this many near or far members, a node that is cut off always searches among them. */
+	KITH_SEARCH_MEMBERS = 32,
+	/* A search ends after this long without a finding. */
+	KITH_SEARCH_PERIODS = 16,
 	/* Rounds under way, each with one TCP connection at most. One is usual; a mass failure needs
 	 * one or two of half a second for each member. */
 	KITH_ROUNDS_MAX = 256,
@@ -161,8 +174,11 @@ enum {
 	 * no refusal once in a million times. */
 	KITH_RESTART_MISSES = 3,
 	/* Silences that a member may end by answering, each within KITH_SILENCE_MEMORY of the last,
-	 * before its silence stops changing the answers. */
+	 * before its silence shows only after a delay; and the longest such delay. */
 	KITH_SILENCE_ALARMS = 2,
+	KITH_SILENCE_DELAY_PERIODS = 40,
+	/* Failed direct rounds in a row that make a member silent although relays reach it. */
+	KITH_DIRECT_MISSES = 4,
 	/* Idle connections that a node accepts: one is usual, more while views differ. */
 	KITH_IDLE_ACCEPTED = 3,
 	/* The first observer must stay the same for this long before it is dialled. Each further dial
@@ -213,12 +229,22 @@ enum {
 	KITH_BUDGET_LEVELS = 11,
 	KITH_BUDGET_BURST_S = 8,
 	KITH_BUDGET_SAMPLE_BYTES = 4096,
+	/* The probes of members in use may overdraw their account by this much, for so long after the
+	 * last probe of another member. */
+	KITH_BUDGET_RESERVE_BYTES = 6000,
+	KITH_BUDGET_RESERVE_TIME = 16 * KITH_SECOND,
 	/* Loss counts as random up to this share of retried answers, which 45 % loss causes, if round
 	 * trips have grown by less than KITH_QUEUE_MIN. It then leaves a path this level. */
 	KITH_RANDOM_LOSS_PERCENT = 70,
 	KITH_RANDOM_LOSS_LEVEL = 3,
 	KITH_HEAVY_LOSS_PERCENT = 40, /* of slow answers */
+	KITH_LIGHT_LOSS_PERCENT = 33, /* at 10 % loss, a fifth of the answers are slow */
 	KITH_QUEUE_MIN = 2 * KITH_MS,
+	/* Probes and relaying on all paths with this share of slow answers, which 30 % loss causes, share
+	 * one rate. With its burst, that stays below 8 KB/s over 10 s. */
+	KITH_CEILING_LOSS_PERCENT = 50,
+	KITH_CEILING_BYTES_PER_S = 6000,
+	KITH_CEILING_BURST = 3 * KITH_SECOND,
 	/* With more suspects than this, rounds do without extras. */
 	KITH_EXTRA_SUSPECTS = 3,
 	/* IP and UDP or TCP headers, as the budget counts them. */
@@ -254,6 +280,8 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_STRANGER_GAP (60 * KITH_SECOND)
 #define KITH_DELEGATION_WAIT (10 * KITH_SECOND) /* until an unknown authority is reported */
 #define KITH_RTT_MAX (5 * KITH_SECOND) /* a longer round trip counts as this: the handshake's limit */
+/* The users of a reported far member probe it in turn, with this gap: about 1 Mbit/s in all. */
+#define KITH_SPREAD_GAP (3 * KITH_MS)
 #define KITH_SILENCE_MEMORY (600 * KITH_SECOND)
 #define KITH_FAILURE_RECENT (600 * KITH_SECOND) /* an older failure is no sign of isolation */
 #define KITH_OBITUARY_ALIVE (300 * KITH_SECOND) /* a suspicion's life while its target is alive */

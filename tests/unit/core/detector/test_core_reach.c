@@ -165,6 +165,26 @@ static void two_false_alarms_damp_silence_for_ten_minutes(void **state)
 	assert_true(shows_a_pause());
 }
 
+/* Returns whether a silence of this length is shown at its end. */
+static bool shows_a_pause_of(kith_us length_us)
+{
+	kith_silence_missed(f.n, person_peer(&f, target));
+	fix_run(&f, length_us);
+	return shows_a_pause();
+}
+
+static void a_damped_silence_shows_once_it_outlasts_the_false_ones(void **state)
+{
+	(void)state;
+	assert_true(shows_a_pause_of(2 * KITH_SECOND));
+	assert_true(shows_a_pause_of(KITH_SECOND));
+	assert_false(shows_a_pause_of(2 * KITH_SECOND));
+	assert_true(shows_a_pause_of(3 * KITH_SECOND));
+	assert_false(shows_a_pause_of(8 * KITH_SECOND)); /* the delay has doubled */
+	assert_true(shows_a_pause_of(300 * KITH_SECOND));
+	assert_true(shows_a_pause_of(40 * KITH_SECOND)); /* and it has a limit */
+}
+
 static void a_round_that_may_be_a_local_fault_is_no_silence(void **state)
 {
 	struct kith_peer *p = person_peer(&f, target);
@@ -188,6 +208,7 @@ int main(void)
 		TEST(a_report_ends_after_ten_relays),
 		TEST(a_liar_causes_few_reports_and_no_silence),
 		TEST(two_false_alarms_damp_silence_for_ten_minutes),
+		TEST(a_damped_silence_shows_once_it_outlasts_the_false_ones),
 		TEST(a_round_that_may_be_a_local_fault_is_no_silence),
 	};
 

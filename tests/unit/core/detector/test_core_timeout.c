@@ -42,6 +42,31 @@ static void any_doubt_restores_the_long_timeout(void **state)
 	fix_end(&s.f);
 }
 
+static void a_slow_path_gets_time_to_refute_and_an_earlier_final_probe(void **state)
+{
+	struct scene s;
+	const struct kith_case *c = suspected(&s);
+
+	(void)state;
+	s.f.n->zones->list[0].rtts.mean = KITH_SECOND;
+	assert_int_equal(timeout_ms(&s), 4000);
+	assert_int_equal(kith_timeout_final_at(s.f.n, c, s.f.now + 10 * KITH_SECOND),
+			 s.f.now + 5500 * KITH_MS);
+	fix_end(&s.f);
+}
+
+static void members_follow_the_observers_later_under_loss(void **state)
+{
+	struct scene s;
+	const struct kith_case *c = suspected(&s);
+
+	(void)state;
+	assert_int_equal(kith_timeout_turn_at(s.f.n, c), s.f.now + 500 * KITH_MS);
+	s.f.n->zones->list[0].rtts.slow_answers = 0xff;
+	assert_int_equal(kith_timeout_turn_at(s.f.n, c), s.f.now + 2 * KITH_SECOND);
+	fix_end(&s.f);
+}
+
 static void only_a_signer_that_waited_ends_the_grace_period(void **state)
 {
 	struct scene s;
@@ -120,6 +145,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(any_doubt_restores_the_long_timeout),
+		cmocka_unit_test(a_slow_path_gets_time_to_refute_and_an_earlier_final_probe),
+		cmocka_unit_test(members_follow_the_observers_later_under_loss),
 		cmocka_unit_test(only_a_signer_that_waited_ends_the_grace_period),
 		cmocka_unit_test(a_late_ack_clears_a_stall_and_an_older_one_does_not),
 		cmocka_unit_test(a_late_ack_does_not_clear_a_refusal),

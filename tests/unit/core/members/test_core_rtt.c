@@ -101,6 +101,36 @@ static void the_longest_round_trip_bounds_it(void **state)
 	fix_end(&f);
 }
 
+static void a_pause_in_the_first_sample_is_forgotten(void **state)
+{
+	struct person a, b;
+	struct fix f;
+
+	(void)state;
+	setup(&f, &a, &b);
+	samples(&f, &a, 1, 2 * KITH_SECOND);
+	samples(&f, &a, 1, KITH_MS);
+	assert_int_equal(timeout(&f, &b), 200 * KITH_MS);
+	fix_end(&f);
+}
+
+static void an_unmeasured_member_may_be_as_far_as_the_farthest(void **state)
+{
+	struct person a, b;
+	struct fix f;
+
+	(void)state;
+	setup(&f, &a, &b);
+	samples(&f, &a, 20, KITH_MS);
+	samples(&f, &a, 1, KITH_SECOND);
+	assert_int_equal(kith_rtt_possible_us(f.n, person_peer(&f, &b)), KITH_MS);
+	samples(&f, &a, 1, KITH_SECOND);
+	assert_int_equal(kith_rtt_possible_us(f.n, person_peer(&f, &b)), KITH_SECOND);
+	samples(&f, &a, 1, KITH_MS); /* it had only paused */
+	assert_int_equal(kith_rtt_possible_us(f.n, person_peer(&f, &b)), KITH_MS);
+	fix_end(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -109,6 +139,8 @@ int main(void)
 		cmocka_unit_test(all_are_counted_by_how_long_they_took),
 		cmocka_unit_test(unsteady_answers_lengthen_it),
 		cmocka_unit_test(the_longest_round_trip_bounds_it),
+		cmocka_unit_test(a_pause_in_the_first_sample_is_forgotten),
+		cmocka_unit_test(an_unmeasured_member_may_be_as_far_as_the_farthest),
 	};
 
 	return cmocka_run_group_tests_name("core_rtt", tests, NULL, NULL);
