@@ -94,7 +94,7 @@ SKIP = {
         "contrib/check.d/deb-*.sh and from-git.sh run these on fresh hosts",
     ".*docker ": "needs a container engine",
     "sh contrib/check|make check": "runs this test",
-    "sh contrib/compare-consul": "needs Consul and about 16 minutes",
+    "sh contrib/compare-consul": "needs Consul and about half an hour",
     "sh contrib/compare-rates": "needs Consul, dnsperf, wrk and about 3 minutes",
     "sh contrib/compare-serf": "needs Serf and about 24 minutes",
     ".*/serf2kith |cp -r kith-config": "needs Serf's files; tests/daemon/serf2kith.sh runs it",
