@@ -192,6 +192,21 @@ static inline struct kith_case *kith_peer_case(const struct kith_peer *p)
 {
 	return p->ledger != NULL ? p->ledger->kase : NULL;
 }
+/* Returns whether p is up, and the direct path to it is in doubt (core/members/silence.h). */
+static inline bool kith_silence_doubts_path(const struct kith_peer *p)
+{
+	return p->ledger != NULL && p->ledger->silence.is_path_doubted && kith_peer_is_up(p);
+}
+/* Returns the rounds that have failed on that path since. */
+static inline uint8_t kith_silence_direct_misses(const struct kith_peer *p)
+{
+	return kith_silence_doubts_path(p) ? p->ledger->silence.direct_misses : 0;
+}
+/* Returns whether those are too many for chance. */
+static inline bool kith_silence_is_relay_only(const struct kith_peer *p)
+{
+	return kith_silence_direct_misses(p) >= KITH_DIRECT_MISSES;
+}
 /* "alive", ...; "?" when out of range. */
 const char *kith_peer_status_text(enum kith_status s);
 

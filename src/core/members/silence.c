@@ -40,21 +40,6 @@ void kith_silence_continues(struct kith_node *n, struct kith_peer *p)
 	kith_peer_changed(n, p);
 }
 
-bool kith_silence_doubts_path(const struct kith_peer *p)
-{
-	return p->ledger != NULL && p->ledger->silence.is_path_doubted && kith_peer_is_up(p);
-}
-
-uint8_t kith_silence_direct_misses(const struct kith_peer *p)
-{
-	return kith_silence_doubts_path(p) ? p->ledger->silence.direct_misses : 0;
-}
-
-bool kith_silence_is_relay_only(const struct kith_peer *p)
-{
-	return kith_silence_direct_misses(p) >= KITH_DIRECT_MISSES;
-}
-
 void kith_silence_missed_direct(struct kith_node *n, struct kith_peer *p)
 {
 	if (!kith_silence_doubts_path(p))

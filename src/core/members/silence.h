@@ -39,12 +39,6 @@ bool kith_peer_is_silent(const struct kith_peer *p);
 void kith_silence_missed(struct kith_node *n, struct kith_peer *p);
 /* Records an unanswered ping of a silent member, which ends the damping once its delay is over. */
 void kith_silence_continues(struct kith_node *n, struct kith_peer *p);
-/* Returns whether p is up, and the direct path to it is in doubt. */
-bool kith_silence_doubts_path(const struct kith_peer *p);
-/* Returns the rounds that have failed on that path since. */
-uint8_t kith_silence_direct_misses(const struct kith_peer *p);
-/* Returns whether those are too many for chance. */
-bool kith_silence_is_relay_only(const struct kith_peer *p);
 /* Records a failed round on a path in doubt. */
 void kith_silence_missed_direct(struct kith_node *n, struct kith_peer *p);
 /* Records that the direct path works. Call it before kith_silence_end(). */

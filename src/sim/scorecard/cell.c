@@ -54,7 +54,7 @@ static void start_host(const struct grid_cell *cell, struct cluster *c, uint32_t
 static void rely(void *ctx, struct cluster_node *n, const struct kith_event *e)
 {
 	(void)ctx;
-	answers_rely(n, e);
+	answers_rely(n, cluster_clock(n->cluster, n->index), e);
 }
 
 static struct cluster *form_cluster(const struct grid_cell *cell, uint64_t seed)

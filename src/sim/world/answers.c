@@ -73,9 +73,8 @@ static void select_all(struct cluster_node *n)
 	}
 }
 
-void answers_rely(struct cluster_node *n, const struct kith_event *e)
+void answers_rely(struct cluster_node *n, kith_us now, const struct kith_event *e)
 {
-	const kith_us now = cluster_clock(n->cluster, n->index);
 	struct kith_service s;
 	uint64_t cursor = 0;
 

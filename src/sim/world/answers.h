@@ -15,7 +15,7 @@ struct answers_instance {
 };
 
 /* Makes the node rely on each member whose services it learns of, or has restored. */
-void answers_rely(struct cluster_node *n, const struct kith_event *e);
+void answers_rely(struct cluster_node *n, kith_us now, const struct kith_event *e);
 /* Reads the changes of the node's view, and returns whether there were any. Call it after each
  * step, so that none goes uncounted. */
 bool answers_update(struct cluster_node *n);

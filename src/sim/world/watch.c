@@ -119,7 +119,7 @@ void watch_event(struct cluster_node *n, const struct kith_event *e)
 	who = cluster_index(n->cluster, &e->mid);
 	if (who != CLUSTER_ANY)
 		checker_event(w->checker, n->index, who, e);
-	answers_rely(n, e);
+	answers_rely(n, cluster_clock(n->cluster, n->index), e);
 }
 
 void watch_user_event(struct cluster_node *n, const struct kith_broadcast *e)
