@@ -20,8 +20,8 @@ cluster a
 chmod 711 "$tmp"
 chown -R nobody "$tmp/a"
 start a --socket "$tmp/run/a.sock" -v
-"$kith" --socket "$tmp/run/a.sock" status >"$tmp/out" 2>&1
-check "started by root, it serves" grep -q '^alone' "$tmp/out"
+is_alone() { "$kith" --socket "$tmp/run/a.sock" status | grep '^alone'; }
+check "started by root, it serves" until_true is_alone
 check "as the owner of its state" sh -c "[ \"\$(stat -c %U '$tmp/a/epoch')\" = nobody ]"
 uid=$(id -u nobody)
 check "for good" grep -q "^Uid:	$uid	$uid	$uid	$uid\$" "/proc/$(pid a)/status"
