@@ -71,9 +71,9 @@ struct kith_client_member {
 	X(UPDATED, updated)         /* its name, zone, addresses or tags changed */ \
 	X(REMOVED, removed)         /* it left, or kithd forgot it */
 enum kith_client_change {
-#define X(upper, lower) KITH_CLIENT_##upper,
-	KITH_CLIENT_CHANGES(X)
-#undef X
+#define KITH_ROW_(upper, lower) KITH_CLIENT_##upper,
+	KITH_CLIENT_CHANGES(KITH_ROW_)
+#undef KITH_ROW_
 	KITH_CLIENT_CHANGE_COUNT
 };
 

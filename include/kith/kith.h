@@ -118,9 +118,9 @@ enum kith_out_kind {
 	X(SERVICE, service, "a service of this node or a live member was added, changed or removed") \
 	X(RENEWED, renewed, "this node has a renewed certificate: store it for the next start")
 enum kith_event_kind {
-#define X(upper, lower, help) KITH_EVENT_##upper,
-	KITH_EVENTS(X)
-#undef X
+#define KITH_ROW_(upper, lower, help) KITH_EVENT_##upper,
+	KITH_EVENTS(KITH_ROW_)
+#undef KITH_ROW_
 	KITH_EVENT_COUNT
 };
 
@@ -137,9 +137,9 @@ enum kith_event_kind {
 	X(FULL, full, "its member table is full, or this node's ticket is at its member limit") \
 	X(OVERFLOW, overflow, "it knows more members than the local table holds")
 enum kith_seed_result {
-#define X(upper, lower, help) KITH_SEED_##upper,
-	KITH_SEED_RESULTS(X)
-#undef X
+#define KITH_ROW_(upper, lower, help) KITH_SEED_##upper,
+	KITH_SEED_RESULTS(KITH_ROW_)
+#undef KITH_ROW_
 	KITH_SEED_RESULT_COUNT
 };
 
@@ -156,9 +156,9 @@ enum kith_seed_result {
 	X(FULL, table_full) \
 	X(TICKET, ticket_full)
 enum kith_dropped {
-#define X(upper, counter) KITH_DROPPED_##upper,
-	KITH_DROPPED(X)
-#undef X
+#define KITH_ROW_(upper, counter) KITH_DROPPED_##upper,
+	KITH_DROPPED(KITH_ROW_)
+#undef KITH_ROW_
 	KITH_DROPPED_COUNT
 };
 
@@ -179,9 +179,9 @@ enum kith_ping_way {
 	X(CLOSED, closed, "TCP: the peer hung up, or could not prove its identity") \
 	X(UNTRIED, untried, "RELAYED, BACK: no relay reaches it; otherwise no keys, memory or free slot")
 enum kith_ping_result {
-#define X(upper, lower, help) KITH_PING_##upper,
-	KITH_PING_RESULTS(X)
-#undef X
+#define KITH_ROW_(upper, lower, help) KITH_PING_##upper,
+	KITH_PING_RESULTS(KITH_ROW_)
+#undef KITH_ROW_
 	KITH_PING_RESULT_COUNT
 };
 
@@ -460,9 +460,9 @@ KITH_API KITH_MUST_USE int kith_tag_next(struct kith_bytes tags, size_t *at,
 	X(RESTORED, restored, "its status `to` was restored from the snapshot") \
 	X(VERDICT, verdict, "another member has declared it failed")
 enum kith_why_kind {
-#define X(upper, lower, help) KITH_WHY_##upper,
-	KITH_WHY_KINDS(X)
-#undef X
+#define KITH_ROW_(upper, lower, help) KITH_WHY_##upper,
+	KITH_WHY_KINDS(KITH_ROW_)
+#undef KITH_ROW_
 	KITH_WHY_KIND_COUNT
 };
 /* Ways that a failed round tried (kith-protocol(7), Suspicion, `path`). */

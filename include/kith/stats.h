@@ -93,13 +93,13 @@
 #define KITH_STATS(X) KITH_STATS_BY_KIND(X, X)
 
 struct kith_stats {
-#define X(name, help) uint64_t name;
-	KITH_STATS(X)
-#undef X
+#define KITH_ROW_(name, help) uint64_t name;
+	KITH_STATS(KITH_ROW_)
+#undef KITH_ROW_
 	struct {
-#define X(name, help) uint64_t name;
-		KITH_DROPS(X)
-#undef X
+#define KITH_ROW_(name, help) uint64_t name;
+		KITH_DROPS(KITH_ROW_)
+#undef KITH_ROW_
 	} drops;
 };
 

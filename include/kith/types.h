@@ -56,9 +56,9 @@ struct kith_bytes {
 	X(FAILED, failed, "enough evidence, and the final direct probe failed too") \
 	X(LEFT, left, "left the cluster gracefully")
 enum kith_status {
-#define X(upper, lower, help) KITH_STATUS_##upper,
-	KITH_STATUSES(X)
-#undef X
+#define KITH_ROW_(upper, lower, help) KITH_STATUS_##upper,
+	KITH_STATUSES(KITH_ROW_)
+#undef KITH_ROW_
 	KITH_STATUS_COUNT
 };
 
@@ -68,9 +68,9 @@ enum kith_status {
 	X(WARNING, warning, "it works, but a check warns") \
 	X(CRITICAL, critical, "it does not work")
 enum kith_service_health {
-#define X(upper, lower, help) KITH_SERVICE_##upper,
-	KITH_SERVICE_HEALTHS(X)
-#undef X
+#define KITH_ROW_(upper, lower, help) KITH_SERVICE_##upper,
+	KITH_SERVICE_HEALTHS(KITH_ROW_)
+#undef KITH_ROW_
 	KITH_SERVICE_HEALTH_COUNT
 };
 
@@ -100,9 +100,9 @@ enum kith_service_health {
 	X(SYSTEM, -21, 0, "the system refused a file, socket or thread")
 enum kith_error {
 	KITH_OK = 0,
-#define X(name, value, fatal, text) KITH_E##name = value,
-	KITH_ERRORS(X)
-#undef X
+#define KITH_ROW_(name, value, fatal, text) KITH_E##name = value,
+	KITH_ERRORS(KITH_ROW_)
+#undef KITH_ROW_
 };
 
 /* Memory hook. realloc follows C's: p == NULL allocates, size 0 never occurs; free(NULL) is fine. */

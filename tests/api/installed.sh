@@ -30,14 +30,17 @@ PKG_CONFIG_SYSROOT_DIR=$tmp/root
 LD_LIBRARY_PATH=$(dirname "${library:-/nonexistent/x}")
 export PKG_CONFIG_PATH PKG_CONFIG_SYSROOT_DIR LD_LIBRARY_PATH
 
-cat >"$tmp/embed.c" <<'C'
-#include <kith/kith.h>
+echo '#define X 0 /* a macro of the program, which the headers must leave alone */' >"$tmp/embed.c"
+for header in "$top_srcdir"/include/kith/*.h; do
+	echo "#include <kith/${header##*/}>"
+done >>"$tmp/embed.c"
+cat >>"$tmp/embed.c" <<'C'
 #include <stdio.h>
 
 int main(void)
 {
 	puts(kith_version());
-	return 0;
+	return X;
 }
 C
 cp "$tmp/embed.c" "$tmp/embed.cc"
