@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/grade.h"
+#include "query/services/directory_in.h"
 #include "query/services/external.h"
 #include "query/services/meta.h"
 #include "query/services/review.h"
@@ -124,7 +125,14 @@ static bool is_eligible(const struct kith_selection *s, const struct kith_offer 
 	       (!s->only_passing || o->service.health == KITH_SERVICE_PASSING);
 }
 
-/* A total order, most doubtful first. */
+/* Returns the index of the owner's last change, which is usually the start of its silence. */
+static uint64_t silent_since(const struct kith_offer *o)
+{
+	return ((const struct kith_listed_member *)o->member)->modified;
+}
+
+/* A total order, most doubtful first. A new silence comes last, so that it does not push an older
+ * one back into the answer. */
 static int compare_doubts(const struct kith_offer *x, const struct kith_offer *y, bool is_steady)
 {
 	int order = (int)doubt_of(y, is_steady) - (int)doubt_of(x, is_steady);
@@ -132,6 +140,8 @@ static int compare_doubts(const struct kith_offer *x, const struct kith_offer *y
 	if (order == 0)
 		order = (x->route.opened_at > y->route.opened_at) -
 			(x->route.opened_at < y->route.opened_at);
+	if (order == 0 && doubt_of(x, is_steady) >= SILENT)
+		order = (silent_since(x) > silent_since(y)) - (silent_since(x) < silent_since(y));
 	if (order == 0)
 		order = kith_directory_order(&x->service, &y->service);
 	return order != 0 ? order : memcmp(x->service.key, y->service.key, sizeof(x->service.key));
