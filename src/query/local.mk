@@ -42,6 +42,9 @@ libkith_query_la_SOURCES = \
 	%D%/calls/app.h \
 	%D%/calls/breakers.c \
 	%D%/calls/changes.c \
+	%D%/calls/watch.c \
+	%D%/calls/watch.h \
+	%D%/calls/watcher.c \
 	%D%/calls/chaos.c \
 	%D%/calls/history.c \
 	%D%/calls/join.c \
@@ -114,6 +117,8 @@ libkith_query_la_SOURCES = \
 	%D%/request/wait.h \
 	%D%/state/changes.c \
 	%D%/state/changes.h \
+	%D%/state/feed.c \
+	%D%/state/feed.h \
 	%D%/state/decisions.c \
 	%D%/state/decisions.h \
 	%D%/state/diagnosis.c \

@@ -22,6 +22,7 @@ int kith_app_init(struct kith_app *s, const struct kith_rpc_host *host, struct k
 	for (int i = 0; i < KITH_CHANGED_KIND_COUNT; i++)
 		s->changed_of[i] = s->changed_lost;
 	kith_list_init(&s->waits);
+	kith_list_init(&s->feeds.all);
 	kith_retries_init(&s->retries, &s->host.alloc);
 	return 0;
 }

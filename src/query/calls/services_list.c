@@ -23,7 +23,6 @@ struct wanted {
 	bool wants_checkers; /* every checker's record of the external services, and no others */
 };
 
-/* Who asks about what makes a service unusable means those, too. */
 static int read_wanted(struct kith_request *r, struct wanted *w, char why[KITH_EXPR_WHY_MAX])
 {
 	const int rc = kith_filter_read(&w->filter, &kith_filter_services,
@@ -31,9 +30,7 @@ static int read_wanted(struct kith_request *r, struct wanted *w, char why[KITH_E
 
 	w->node = r->s->host.node;
 	w->name = (struct kith_bytes){0};
-	w->has_unusable_too = rc == 0 && (kith_expr_asks(&w->filter, "state") ||
-					  kith_expr_asks(&w->filter, "health") ||
-					  kith_expr_asks(&w->filter, "drained"));
+	w->has_unusable_too = rc == 0 && kith_filter_asks_unusable(&w->filter);
 	w->wants_checkers = false;
 	(void)kith_value_bool(kith_value_get(r->args, "checkers"), &w->wants_checkers);
 	(void)kith_value_bool(kith_value_get(r->args, "all"), &w->has_unusable_too);

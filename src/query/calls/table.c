@@ -7,6 +7,7 @@
 #include "query/calls/join.h"
 #include "query/calls/native.h"
 #include "query/calls/services.h"
+#include "query/calls/watch.h"
 #include "query/codec/fields.h"
 #include "query/request/change.h"
 
@@ -112,6 +113,8 @@ const struct kith_call kith_calls[] = {
 
 	/* These need a connection. */
 	ROW("idempotency", LOOK, kith_change_set_key, OPEN_TO(APP), ARGS(NEED("key", TEXT))),
+	ROW("watch", LOOK, kith_watcher_call, OPEN_TO(READ),
+	    ARGS(MAY("set", MAPS), MAY("any_change", BOOL))),
 	ROW("event", CHANGE, kith_native_event, .is_frequent = true,
 	    ARGS(NEED("name", TEXT), MAY("payload", BYTES), MAY("filter", TEXT), MAY("coalesce", BOOL))),
 	ROW("query", CHANGE, kith_native_query, .is_frequent = true, .is_query = true,

@@ -105,6 +105,9 @@
  *	RECORD: {"name","ttl_s","type","data"}
  *	error not_offered: it serves none
  *
+ * kith.watch        {"set":[{"id","kind","name","filter","all"}],"any_change"}
+ *	"batches", "current", "cause": see WATCHES in kith-api(7)
+ *
  * kith.changes      {"from": index (default: the present one), "wait_ms":0..600000 (default 0),
  *		"kinds": ["member","service"] (default: both), "filter":[text] (as for kith.members)}
  *	What happened to members and services after that index, oldest first; when there is nothing

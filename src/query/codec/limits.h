@@ -12,6 +12,7 @@ enum {
 	KITH_RPC_BODY_MAX = 1 << 20,    /* the largest honest body is a join list, some KiB */
 	KITH_RPC_BODY_TOKENS = 16384,   /* 24 bytes each: at most 384 KiB for a body's tree */
 	KITH_RPC_UNKNOWN_MAX = 64 << 10, /* body of a client that has not shown the key yet */
+	KITH_WATCHES_MAX = 4096,         /* of one connection */
 	KITH_RPC_DEPTH_MAX = 16,        /* the deepest known body has 3 levels */
 	/* Answers waiting to be read: above the first the next request waits, below the second it
 	 * is taken. A reply itself is never cut. */

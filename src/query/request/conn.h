@@ -32,6 +32,7 @@ struct kith_mark {
 struct kith_conns {
 	struct kith_link all, ready;
 	uint32_t stream_count; /* subscriptions other than monitors */
+	uint64_t pushed;       /* changes that the watchers have been checked for */
 	struct kith_broadcaster *broadcasts; /* borrowed; the higher layers that serve connections */
 	struct kith_serf *serf;
 };
@@ -54,6 +55,7 @@ struct kith_conn {
 
 	struct kith_sub subs[KITH_RPC_STREAMS_MAX + 1];
 	uint32_t sub_count, last_sub_id;
+	struct kith_watcher *watcher; /* owned, or NULL; see query/calls/watch.h */
 };
 
 /* Returns the connection after `c`, or NULL. Start with NULL. */

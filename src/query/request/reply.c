@@ -26,7 +26,7 @@ void kith_reply_head(struct kith_request *r, const char *error)
 	r->front->begin(r, error);
 }
 
-static void envelope(struct kith_request *r, bool is_ok)
+void kith_write_envelope(struct kith_request *r, bool is_ok)
 {
 	struct kith_view view;
 
@@ -47,7 +47,7 @@ static void envelope(struct kith_request *r, bool is_ok)
 void kith_reply_ok(struct kith_request *r)
 {
 	kith_reply_head(r, "");
-	envelope(r, true);
+	kith_write_envelope(r, true);
 	if (r->is_unchanged)
 		kith_write_key_bool(&r->w, "unchanged", true);
 }
@@ -57,7 +57,7 @@ void kith_reply_error(struct kith_request *r, enum kith_call_error code, const c
 {
 	kith_reply_head(r, message);
 	r->status = errors[code].status;
-	envelope(r, false);
+	kith_write_envelope(r, false);
 	kith_write_key_map(&r->w, "error");
 	kith_write_key_text(&r->w, "code", errors[code].code);
 	kith_write_key_text(&r->w, "message", message);

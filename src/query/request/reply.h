@@ -31,5 +31,7 @@ bool kith_reply_if_unready(struct kith_request *r);
 void kith_write_key_when(struct kith_request *r, const char *key, kith_us then);
 /* Milliseconds since `then`; KITH_NEVER: null. */
 void kith_write_key_age_ms(struct kith_request *r, const char *key, kith_us then);
+/* Opens the map of a native reply and writes its common keys. */
+void kith_write_envelope(struct kith_request *r, bool is_ok);
 
 #endif

@@ -75,6 +75,10 @@ struct kith_directory {
 	struct kith_readiness readiness;
 	struct kith_routing routing;
 	struct kith_link to_review; /* members whose instances changed (review.h) */
+	/* Learns of each changed or removed member (`service` is NULL) and instance in the middle of an
+	 * update, so it must not read the directory. It may be NULL. */
+	void (*on_touch)(void *ctx, const struct kith_mid *member, const struct kith_service *service);
+	void *on_touch_ctx;
 	kith_us aged_at;
 	uint64_t cursor; /* of kith_node_deltas() */
 	uint64_t scans;  /* full scans so far */
@@ -120,6 +124,9 @@ const struct kith_member *kith_directory_by_id(const struct kith_directory *d, u
 const struct kith_member *kith_directory_by_name(const struct kith_directory *d, uint32_t rank);
 const char *kith_directory_zone(const struct kith_directory *d, uint32_t rank);
 
+/* Returns an instance by its owner and the 8 bytes of its key, or NULL. */
+const struct kith_offer *kith_directory_find(const struct kith_directory *d, const struct kith_mid *owner,
+					     const uint8_t *key);
 /* Without offers where there are none of this name. */
 struct kith_offer_range kith_directory_offers(const struct kith_directory *d, struct kith_bytes name);
 /* Of a member of the snapshot; NULL: of one that is not there. */

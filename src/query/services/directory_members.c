@@ -120,6 +120,8 @@ static bool has_same_certificate(const struct kith_listed_member *e, const struc
 static void touch(struct kith_directory *d, struct kith_listed_member *e)
 {
 	e->name->member_index = d->last.members = kith_directory_pending(d);
+	if (d->on_touch != NULL)
+		d->on_touch(d->on_touch_ctx, &e->member.mid, NULL);
 }
 
 /* The member's name now leads to another member, or to none. */

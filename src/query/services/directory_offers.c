@@ -95,6 +95,8 @@ static void touch(struct kith_directory *d, struct kith_listed_member *owner, st
 	e->offer.index = e->name->offer_index = owner->name->offer_index = d->last.services;
 	kith_routing_note(d, e->name, &e->offer);
 	kith_listed_member_enqueue(d, &owner->member.mid);
+	if (d->on_touch != NULL)
+		d->on_touch(d->on_touch_ctx, &owner->member.mid, &e->offer.service);
 }
 
 /* Copies the service into an entry that has space for its texts. */
@@ -257,6 +259,15 @@ struct kith_offer *kith_listed_offer_at(const struct kith_listed_member *owner, 
 
 	*name = e->name;
 	return &e->offer;
+}
+
+const struct kith_offer *kith_directory_find(const struct kith_directory *d,
+					     const struct kith_mid *owner, const uint8_t *key)
+{
+	const struct kith_listed_member *m = kith_listed_member_find(d, owner);
+	const struct entry *e = m != NULL ? find(m, key) : NULL;
+
+	return e != NULL ? &e->offer : NULL;
 }
 
 bool kith_directory_is_serving(const struct kith_directory *d, const struct kith_member *m)

@@ -303,3 +303,8 @@ int kith_filter_read(struct kith_expr *e, const struct kith_expr_fields *fields,
 	}
 	return kith_expr_parse(e, fields, (struct kith_bytes){(const uint8_t *)whole, t.len}, why);
 }
+
+bool kith_filter_asks_unusable(const struct kith_expr *e)
+{
+	return kith_expr_asks(e, "state") || kith_expr_asks(e, "health") || kith_expr_asks(e, "drained");
+}

@@ -28,6 +28,7 @@
 	X(events, "user events received, including local ones") \
 	X(events_lost, "user events that no member could supply any more") \
 	X(queries, "queries received, including local ones") \
+	X(watches_over_limit, "queries that kithd had no room to follow") \
 	X(records, "stream and log records queued") \
 	X(records_lost, "records lost because a client did not read")
 #define KITH_RPC_COUNTERS(X) KITH_RPC_COUNTERS_BY_KIND(X, X)
@@ -107,6 +108,12 @@ struct kith_app {
 		uint64_t changes;
 		uint32_t own_seq;
 	} seen;
+	struct { /* query/state/feed.h */
+		struct kith_link all;
+		uint32_t row_count;
+		uint64_t changes; /* rises when a feed has news */
+		kith_us update_at;
+	} feeds;
 
 	struct kith_dropped_last dropped[KITH_DROPPED_COUNT];
 	struct kith_near near; /* how far the directory's members are */

@@ -7,6 +7,7 @@
 #include "query/broadcast/respond.h"
 #include "query/broadcast/user_events.h"
 #include "query/calls/app.h"
+#include "query/calls/watch.h"
 #include "query/front/rpc/dispatch.h"
 #include "query/front/serf/stream.h"
 
@@ -132,6 +133,7 @@ void kith_rpc_close(struct kith_rpc_conn **out)
 		return;
 	c->conn.request.s->counters.connections--;
 	kith_queries_detach(&c->conn);
+	kith_watcher_free(&c->conn);
 	kith_conn_fini(&c->conn);
 	kith_tree_free(&c->tree);
 	kith_buf_fini(&c->in);
@@ -153,8 +155,10 @@ void *kith_rpc_user(const struct kith_rpc_conn *c)
 
 struct kith_rpc_conn *kith_rpc_ready(struct kith_rpc *s)
 {
-	struct kith_link *first = s->conns.ready.next;
+	struct kith_link *first;
 
+	kith_watchers_push(s->app, &s->conns);
+	first = s->conns.ready.next;
 	if (kith_list_is_empty(&s->conns.ready))
 		return NULL;
 	kith_list_remove(first);

@@ -1,0 +1,400 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/state/feed.h"
+
+#include "base/glob.h"
+#include "base/mem.h"
+#include "base/time.h"
+#include "query/services/directory_in.h"
+#include "query/services/grade.h"
+#include "query/services/review.h"
+#include "query/state/filter.h"
+
+/* --- rows --- */
+
+static int order_by_key(const void *key, struct kith_ranked *item)
+{
+	return memcmp(key, &KITH_CONTAINER(item, struct kith_feed_row, by_key)->key,
+		      sizeof(struct kith_feed_key));
+}
+
+static struct kith_feed_key key_of(const struct kith_mid *member, const struct kith_service *s)
+{
+	struct kith_feed_key key = {.member = *member};
+
+	if (s != NULL)
+		memcpy(key.service, s->key, sizeof(key.service));
+	return key;
+}
+
+static struct kith_feed_row *first_of(const struct kith_link *queue)
+{
+	return KITH_CONTAINER(queue->next, struct kith_feed_row, in_queue);
+}
+
+static void dequeue(struct kith_feed *f, struct kith_feed_row *row)
+{
+	f->removal_count -= kith_list_has(&row->in_queue) && !row->is_dirty;
+	row->is_dirty = false;
+	kith_list_remove(&row->in_queue);
+}
+
+static void drop_row(struct kith_feed *f, struct kith_feed_row *row)
+{
+	if (row->version > f->forgotten)
+		f->forgotten = row->version;
+	dequeue(f, row);
+	kith_list_remove(&row->by_version);
+	kith_ranked_remove(&f->rows, order_by_key, &row->key);
+	kith_mem_free(&f->app->host.alloc, row);
+	f->app->feeds.row_count--;
+}
+
+static void drop_rows(struct kith_feed *f)
+{
+	while (f->rows != NULL)
+		drop_row(f, KITH_CONTAINER(f->rows, struct kith_feed_row, by_key));
+}
+
+/* Returns NULL if the row is absent and not to be added, or if adding it breaks the feed. */
+static struct kith_feed_row *row_of(struct kith_feed *f, struct kith_feed_key key, bool adds)
+{
+	struct kith_ranked *item = kith_ranked_find(f->rows, order_by_key, &key);
+	struct kith_feed_row *row = NULL;
+
+	if (item != NULL)
+		return KITH_CONTAINER(item, struct kith_feed_row, by_key);
+	if (!adds || f->is_broken)
+		return NULL;
+	if (f->app->feeds.row_count < KITH_FEED_ROWS_MAX)
+		row = kith_mem_new(&f->app->host.alloc, 1, sizeof(*row));
+	if (row == NULL) {
+		f->is_broken = true;
+		f->app->counters.watches_over_limit++;
+		return NULL;
+	}
+	row->key = key;
+	kith_ranked_add(&f->rows, order_by_key, &key, &row->by_key);
+	f->app->feeds.row_count++;
+	return row;
+}
+
+static bool has_moved(uint64_t before_us, uint64_t after_us)
+{
+	return 8 * before_us > 9 * after_us || 8 * after_us > 9 * before_us;
+}
+
+/* Stores the result for one key. A row that has changed moves to the end. */
+static void put(struct kith_feed *f, struct kith_feed_key key, uint8_t flags, uint32_t rtt_us)
+{
+	struct kith_feed_row *row = row_of(f, key, flags != 0);
+	bool is_news;
+
+	if (row == NULL)
+		return;
+	is_news = flags != row->flags || (flags != 0 && row->is_dirty);
+	if (is_news || (flags != 0 && has_moved(row->rtt_us, rtt_us))) {
+		row->flags = flags;
+		row->rtt_us = rtt_us;
+		row->version = ++f->version;
+		kith_list_remove(&row->by_version);
+		kith_list_append(&f->by_version, &row->by_version);
+	}
+	if (is_news) {
+		f->news = f->version;
+		f->app->feeds.changes++;
+	}
+	dequeue(f, row);
+	if (row->version == 0) {
+		drop_row(f, row);
+	} else if (flags == 0) {
+		kith_list_append(&f->removals, &row->in_queue);
+		if (++f->removal_count > KITH_FEED_REMOVALS_KEPT)
+			drop_row(f, first_of(&f->removals));
+	}
+}
+
+struct kith_link *kith_feed_after(struct kith_feed *f, uint64_t version)
+{
+	struct kith_link *at = &f->by_version;
+
+	while (at->prev != &f->by_version &&
+	       KITH_CONTAINER(at->prev, struct kith_feed_row, by_version)->version > version)
+		at = at->prev;
+	return at;
+}
+
+/* --- judging --- */
+
+static void judge_member(struct kith_feed *f, const struct kith_mid *mid)
+{
+	struct kith_member m;
+	const bool is_listed = kith_node_member(f->app->host.node, mid, &m) == 0 &&
+			       (f->lists_all || m.status != KITH_STATUS_LEFT) &&
+			       (f->filter == NULL || kith_expr_matches(f->filter, &m));
+
+	put(f, key_of(mid, NULL), is_listed ? KITH_ROW_LISTED : 0, 0);
+}
+
+static bool has_name(const struct kith_feed *f, const struct kith_service *s)
+{
+	return f->query.name.len == 0 || kith_glob_matches(f->query.name, s->name);
+}
+
+static bool matches(const void *feed, const struct kith_offer *o)
+{
+	const struct kith_feed *f = feed;
+	const struct kith_filter_offer object = {f->app->host.node, o};
+
+	return has_name(f, &o->service) &&
+	       (f->filter == NULL || kith_expr_matches(f->filter, &object));
+}
+
+static void put_offer(struct kith_feed *f, const struct kith_offer *o, bool is_listed,
+		      bool is_steady, bool is_held)
+{
+	const uint8_t flags = (is_listed ? KITH_ROW_LISTED : 0) |
+			      (is_steady ? KITH_ROW_STEADY : 0) |
+			      (is_listed && is_held ? KITH_ROW_HELD : 0);
+
+	put(f, key_of(&o->service.owner, &o->service), flags,
+	    flags != 0 ? kith_near_rtt(&f->app->near, f->app->host.directory, o->member) : 0);
+}
+
+static bool has_one_spelling(const struct kith_offer_range *range)
+{
+	return kith_bytes_equal(kith_range_offer(range, 0)->service.name,
+				kith_range_offer(range, range->count - 1)->service.name);
+}
+
+/* The directory knows whether a whole service has a floor, but not whether a part of it has. */
+static bool may_have_floor(const struct kith_feed *f, const struct kith_offer_range *range)
+{
+	return range->is_routed &&
+	       (f->filter != NULL || range->group->is_decided || !has_one_spelling(range));
+}
+
+/* Without a floor, an instance's own grade decides. */
+static void judge_offer(struct kith_feed *f, struct kith_feed_key key)
+{
+	struct kith_directory *d = f->app->host.directory;
+	const struct kith_offer *o = kith_directory_find(d, &key.member, key.service);
+	struct kith_offer_range range;
+
+	if (o == NULL || !matches(f, o)) {
+		put(f, key, 0, 0);
+		return;
+	}
+	range = kith_directory_offers(d, o->service.name);
+	kith_review_asked(d, &range);
+	f->has_floor = may_have_floor(f, &range);
+	if (!f->has_floor)
+		put_offer(f, o, f->lists_all || kith_offer_grade(o) == KITH_GRADE_PREFERRED,
+			  kith_offer_grade(o) != KITH_GRADE_OUT && !o->service.quarantined, false);
+}
+
+static void scan_name(struct kith_feed *f, struct kith_offer_range range)
+{
+	struct kith_directory *d = f->app->host.directory;
+	struct kith_selection answer = {.range = range, .matches = matches, .ctx = f};
+	struct kith_selection steady = answer;
+
+	if (range.count == 0 ||
+	    (has_one_spelling(&range) && !has_name(f, &kith_range_offer(&range, 0)->service)))
+		return;
+	f->has_floor |= may_have_floor(f, &range);
+	steady.is_steady = true;
+	kith_select(d, &answer);
+	kith_select(d, &steady);
+	for (uint32_t i = 0; i < range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&range, i);
+
+		if (f->lists_all)
+			put_offer(f, o, kith_selection_lists(&answer, o), kith_selects(&steady, o),
+				  kith_routing_instance(d, o)->route.is_held);
+		else
+			put_offer(f, o, kith_selects(&answer, o), kith_selects(&steady, o),
+				  kith_offer_grade(o) != KITH_GRADE_PREFERRED);
+	}
+}
+
+static bool is_glob(struct kith_bytes name)
+{
+	return name.len == 0 || memchr(name.p, '*', name.len) || memchr(name.p, '?', name.len);
+}
+
+static void scan(struct kith_feed *f)
+{
+	const struct kith_directory *d = f->app->host.directory;
+
+	f->has_floor = false;
+	f->scan_at = f->app->t.now + KITH_FEED_SCAN_S * KITH_SECOND;
+	if (f->query.is_members) {
+		for (uint32_t i = 0; i < d->member_count; i++)
+			judge_member(f, &kith_directory_by_id(d, i)->mid);
+	} else if (is_glob(f->query.name)) {
+		for (uint32_t i = 0; i < d->name_count; i++) {
+			const char *name = kith_name_group_at(d->sets.service_names, i)->name;
+
+			scan_name(f, kith_directory_offers(d, kith_bytes_of(name)));
+		}
+	} else {
+		scan_name(f, kith_directory_offers(d, f->query.name));
+	}
+	while (!kith_list_is_empty(&f->dirty)) /* those are gone */
+		put(f, first_of(&f->dirty)->key, 0, 0);
+}
+
+static void update(struct kith_feed *f)
+{
+	while (!kith_list_is_empty(&f->dirty) && !f->has_floor) {
+		const struct kith_feed_key key = first_of(&f->dirty)->key;
+
+		if (f->query.is_members)
+			judge_member(f, &key.member);
+		else
+			judge_offer(f, key);
+	}
+	if (!kith_list_is_empty(&f->dirty) || f->app->t.now >= f->scan_at)
+		scan(f);
+	if (!f->is_broken || f->scan_at == KITH_NEVER)
+		return;
+	drop_rows(f);
+	f->scan_at = KITH_NEVER;
+	f->app->feeds.changes++;
+}
+
+/* --- all feeds --- */
+
+static struct kith_feed *next_feed(const struct kith_app *s, const struct kith_feed *f)
+{
+	struct kith_link *link = f != NULL ? f->link.next : s->feeds.all.next;
+
+	return link != &s->feeds.all ? KITH_CONTAINER(link, struct kith_feed, link) : NULL;
+}
+
+static void on_touch(void *app, const struct kith_mid *member, const struct kith_service *service)
+{
+	struct kith_app *s = app;
+
+	for (struct kith_feed *f = NULL; (f = next_feed(s, f)) != NULL;) {
+		struct kith_feed_row *row;
+
+		if (f->query.is_members != (service == NULL))
+			continue;
+		if (service != NULL && !has_name(f, service)) {
+			/* Another spelling of the name counts for the directory's floor. */
+			if (kith_fold_compare(f->query.name, service->name) == 0 && !f->is_broken)
+				f->scan_at = s->feeds.update_at = s->t.now;
+			continue;
+		}
+		s->feeds.update_at = s->t.now;
+		row = row_of(f, key_of(member, service), true);
+		if (row == NULL)
+			continue;
+		dequeue(f, row);
+		row->is_dirty = true;
+		kith_list_append(&f->dirty, &row->in_queue);
+	}
+}
+
+void kith_feeds_update(struct kith_app *s)
+{
+	struct kith_directory *d = s->host.directory;
+
+	/* Without memory, the rows stay dirty until the next call. */
+	if (kith_list_is_empty(&s->feeds.all) || kith_directory_follow(d, s->t.now) != 0 ||
+	    s->t.now < s->feeds.update_at ||
+	    kith_near_update(&s->near, d, (uint32_t)(s->t.unix_ms / 1000)) != 0)
+		return;
+	s->feeds.update_at = KITH_NEVER;
+	for (struct kith_feed *f = NULL; (f = next_feed(s, f)) != NULL;) {
+		update(f);
+		s->feeds.update_at = kith_us_min(s->feeds.update_at, f->scan_at);
+	}
+}
+
+static struct kith_feed *create(struct kith_app *s, const struct kith_feed_query *q)
+{
+	struct kith_feed *f =
+		kith_mem_new(&s->host.alloc, 1, sizeof(*f) + q->name.len + q->filter.len);
+	uint8_t *texts;
+
+	if (f == NULL)
+		return NULL;
+	*f = (struct kith_feed){.app = s, .query = *q, .users = 1, .scan_at = s->t.now};
+	texts = (uint8_t *)(f + 1);
+	f->query.name = kith_listed_copy(&texts, q->name);
+	f->query.filter = kith_listed_copy(&texts, q->filter);
+	f->lists_all = q->is_members && q->has_left_too;
+	kith_list_init(&f->by_version);
+	kith_list_init(&f->dirty);
+	kith_list_init(&f->removals);
+	kith_list_append(&s->feeds.all, &f->link);
+	s->feeds.update_at = s->t.now;
+	s->host.directory->on_touch = on_touch;
+	s->host.directory->on_touch_ctx = s;
+	return f;
+}
+
+static int read_filter(struct kith_feed *f, char why[KITH_EXPR_WHY_MAX])
+{
+	if (f->query.filter.len == 0)
+		return 0;
+	f->filter = kith_mem_bytes(&f->app->host.alloc, sizeof(*f->filter));
+	if (f->filter == NULL)
+		return KITH_ENOMEM;
+	if (kith_expr_parse(f->filter,
+			    f->query.is_members ? &kith_filter_members : &kith_filter_services,
+			    f->query.filter, why) != 0)
+		return KITH_EINVAL;
+	f->lists_all |= kith_filter_asks_unusable(f->filter);
+	return 0;
+}
+
+static bool is_same(const struct kith_feed_query *a, const struct kith_feed_query *b)
+{
+	return a->is_members == b->is_members && a->has_left_too == b->has_left_too &&
+	       kith_bytes_equal(a->name, b->name) && kith_bytes_equal(a->filter, b->filter);
+}
+
+int kith_feed_join(struct kith_app *s, const struct kith_feed_query *query, struct kith_feed **feed,
+		   char why[KITH_EXPR_WHY_MAX])
+{
+	uint32_t count = 0, filtered = 0;
+	struct kith_feed *f = NULL;
+	int rc;
+
+	while ((f = next_feed(s, f)) != NULL) {
+		if (is_same(&f->query, query) && !f->is_broken) {
+			f->users++;
+			*feed = f;
+			return 0;
+		}
+		count++;
+		filtered += f->filter != NULL;
+	}
+	if (count >= KITH_FEEDS_MAX || query->name.len > KITH_EXPR_TEXT_MAX ||
+	    (query->filter.len > 0 && filtered >= KITH_FEEDS_FILTERED_MAX)) {
+		s->counters.watches_over_limit++;
+		return KITH_EFULL;
+	}
+	f = create(s, query);
+	rc = f != NULL ? read_filter(f, why) : KITH_ENOMEM;
+	if (rc == 0)
+		*feed = f;
+	else
+		kith_feed_leave(f);
+	return rc;
+}
+
+void kith_feed_leave(struct kith_feed *f)
+{
+	if (f == NULL || --f->users > 0)
+		return;
+	drop_rows(f);
+	kith_list_remove(&f->link);
+	if (kith_list_is_empty(&f->app->feeds.all))
+		f->app->host.directory->on_touch = NULL;
+	kith_mem_free(&f->app->host.alloc, f->filter);
+	kith_mem_free(&f->app->host.alloc, f);
+}
