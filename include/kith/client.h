@@ -158,7 +158,8 @@ enum kith_client_outcome {
 	KITH_CLIENT_REFUSED,  /* kithd answered with an error and changed nothing */
 	KITH_CLIENT_UNKNOWN   /* kithd may have made the change, or may still make it */
 };
-/* Returns the outcome of the last kith_client_drain(), _register() or _deregister(). */
+/* Returns the outcome of the last call of a function below. Each of them, and kith_client_report(),
+ * returns KITH_EINVAL for a NULL client or another invalid argument. */
 KITH_API enum kith_client_outcome kith_client_last_outcome(const struct kith_client *c);
 
 /* Takes the local instance `id` (NULL: the whole host) out of the answers, or back if `on` is false.
@@ -172,15 +173,39 @@ KITH_API enum kith_client_outcome kith_client_last_outcome(const struct kith_cli
 KITH_API KITH_MUST_USE int kith_client_drain(struct kith_client *c, const char *id, bool on,
 					     const char *reason, const char *key, int timeout_ms);
 
-/* Offers a service of this program to the whole cluster, or changes what is said of it. It is withdrawn
- * when the client or the process ends, however it does. KITH_ERIGHT: this host may not offer the name;
- * KITH_EINVAL, KITH_ETOOBIG, KITH_EREFUSED, KITH_ENOMEM. After KITH_EUNREACHABLE and KITH_ETIMEOUT, and
- * after a restart of kithd, the next call of any kind offers it again. */
+/* Registers or updates a service until the client is freed or the program ends, also across restarts of
+ * kithd. The service is borrowed during the call. Errors:
+ * - KITH_ERIGHT: this host or user may not register it.
+ * - KITH_EREFUSED: see kith_client_why(). If another running program has the id, this program gets it
+ *   when that one ends; kith_client_deregister() ends the wait.
+ * - KITH_EUNREACHABLE, KITH_ETIMEOUT: the next call of any kind registers it again.
+ * - KITH_EINVAL, KITH_ETOOBIG, KITH_EMALFORMED, KITH_ENOMEM. */
 KITH_API KITH_MUST_USE int kith_client_register(struct kith_client *c,
 						const struct kith_client_service *service, int timeout_ms);
-/* Withdraws it. KITH_ENOTFOUND: this client does not offer it. After KITH_EUNREACHABLE and
+/* The same with a TTL check, which starts with service->health and turns critical after ttl_ms (at least
+ * 100) without a heartbeat. */
+KITH_API KITH_MUST_USE int kith_client_register_ttl(struct kith_client *c,
+						    const struct kith_client_service *service, int ttl_ms,
+						    int timeout_ms);
+/* Reports the health of such a service, and restarts its TTL. `note` is NULL or has at most 4096 bytes.
+ * KITH_ENOTFOUND: this client has no such service, or the service has no check. The other errors are those
+ * of kith_client_register(), but a failed heartbeat is not repeated. */
+KITH_API KITH_MUST_USE int kith_client_heartbeat(struct kith_client *c, const char *id,
+						 enum kith_service_health health, const char *note,
+						 int timeout_ms);
+/* Withdraws a service. KITH_ENOTFOUND: this client does not offer it. After KITH_EUNREACHABLE and
  * KITH_ETIMEOUT, the next call of any kind withdraws it again. */
 KITH_API KITH_MUST_USE int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms);
+
+/* Sends a user event to the members that match `filter` (NULL: all). `key` is NULL or an idempotency key,
+ * as for kith_client_drain(). All arguments are borrowed during the call. Errors:
+ * - KITH_ETOOBIG: name, payload and filter exceed 1,024 bytes together.
+ * - KITH_ERIGHT: this user lacks access to the control socket, or this host may not send the event.
+ * - KITH_ENOTFOUND: no member matches. KITH_EREFUSED: the rate limit is reached, or the key is in use.
+ * - KITH_EUNREACHABLE, KITH_ETIMEOUT, KITH_ENOMEM, KITH_EMALFORMED: see kith_client_last_outcome(). */
+KITH_API KITH_MUST_USE int kith_client_send_event(struct kith_client *c, const char *name,
+						  const void *payload, size_t payload_bytes,
+						  const char *filter, const char *key, int timeout_ms);
 
 #ifdef __cplusplus
 }

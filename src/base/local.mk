@@ -41,6 +41,7 @@ libkith_base_la_SOURCES = \
 	%D%/map.h \
 	%D%/mem.c \
 	%D%/mem.h \
+	%D%/refusals.h \
 	%D%/rendezvous.c \
 	%D%/rendezvous.h \
 	%D%/rng.c \

@@ -6,7 +6,19 @@
 
 enum kith_client_outcome kith_client_last_outcome(const struct kith_client *c)
 {
-	return c->outcome;
+	return c != NULL ? c->outcome : KITH_CLIENT_NOT_SENT;
+}
+
+int kith_client_begin_change(struct kith_client *c, const char *problem)
+{
+	if (c == NULL)
+		return KITH_EINVAL;
+	kith_client_enter(c);
+	c->outcome = KITH_CLIENT_NOT_SENT;
+	if (problem == NULL)
+		return 0;
+	snprintf(c->why, sizeof(c->why), "%s", problem);
+	return KITH_EINVAL;
 }
 
 int kith_client_change(struct kith_client *c, const char *command, const struct kith_buf *body,
@@ -43,9 +55,10 @@ int kith_client_drain(struct kith_client *c, const char *id, bool on, const char
 	const int64_t deadline_ms = kith_client_until(timeout_ms);
 	struct kith_writer w;
 	struct kith_buf body;
-	int rc;
+	int rc = kith_client_begin_change(c, NULL);
 
-	kith_client_enter(c);
+	if (rc != 0)
+		return rc;
 	kith_client_offer_all(c, deadline_ms);
 	c->why[0] = '\0';
 	kith_request_begin(&w, &body);
@@ -57,6 +70,35 @@ int kith_client_drain(struct kith_client *c, const char *id, bool on, const char
 	kith_write_end(&w);
 	rc = kith_client_change(c, "kith.maintenance", &body, key,
 				(int)(deadline_ms - kith_now_ms()));
+	kith_buf_fini(&body);
+	return rc;
+}
+
+int kith_client_send_event(struct kith_client *c, const char *name, const void *payload,
+			   size_t payload_bytes, const char *filter, const char *key,
+			   int timeout_ms)
+{
+	const int64_t deadline_ms = kith_client_until(timeout_ms);
+	const bool is_valid = name != NULL && (payload != NULL || payload_bytes == 0);
+	struct kith_writer w;
+	struct kith_buf body;
+	int rc = kith_client_begin_change(
+		c, is_valid ? NULL : "the name or the payload is NULL; give both, or 0 bytes");
+
+	if (rc != 0)
+		return rc;
+	kith_client_offer_all(c, deadline_ms);
+	c->why[0] = '\0';
+	kith_request_begin(&w, &body);
+	kith_write_key_text(&w, "name", name);
+	if (payload_bytes > 0) {
+		kith_write_key(&w, "payload");
+		kith_write_bytes(&w, payload, payload_bytes);
+	}
+	if (filter != NULL)
+		kith_write_key_text(&w, "filter", filter);
+	kith_write_end(&w);
+	rc = kith_client_change(c, "kith.event", &body, key, (int)(deadline_ms - kith_now_ms()));
 	kith_buf_fini(&body);
 	return rc;
 }

@@ -24,7 +24,7 @@ int kith_client_new(struct kith_client **c, const char *socket)
 		return KITH_ENOMEM;
 	}
 	new->pid = getpid();
-	new->watch.fd = new->session.fd = -1;
+	new->watch.fd = -1;
 	*c = new;
 	return 0;
 }
@@ -33,9 +33,7 @@ int kith_client_new(struct kith_client **c, const char *socket)
 static void disconnect(struct kith_client *c)
 {
 	kith_exchange_close(&c->watch);
-	kith_exchange_close(&c->session);
 	kith_reply_fini(&c->news);
-	kith_reply_fini(&c->late);
 }
 
 void kith_client_free(struct kith_client **c)

@@ -19,6 +19,7 @@
 #include "client/diff.h"
 #include "client/exchange.h"
 #include "client/outcome.h"
+#include "client/session.h"
 
 #include <sys/types.h>
 
@@ -41,15 +42,6 @@ struct kith_client_kept {
 	uint64_t used;      /* the one used longest ago makes room */
 };
 
-/* A service of this program, as it is told to kithd. */
-struct kith_client_offer {
-	char *id;           /* owned */
-	struct kith_buf body;
-	char name[KITH_SERVICE_NAME_MAX + 1];
-	bool is_told;
-	bool is_withdrawn;  /* kithd has yet to confirm its deregistration */
-};
-
 struct kith_client {
 	char *socket;       /* owned */
 	pid_t pid;          /* a child has the parent's descriptors, but not its services */
@@ -70,10 +62,7 @@ struct kith_client {
 	bool is_unready;    /* kithd was not ready; the watch reports when it is */
 	struct kith_member_diff diff;
 
-	struct kith_exchange session;
-	struct kith_reply late; /* the last answer there, or what there is of it */
-	struct kith_client_offer *offers; /* owned */
-	uint32_t offer_count, offer_room;
+	struct kith_client_session session;
 };
 
 /* To be called first by each public call: after a fork() the child begins anew. */
@@ -103,8 +92,16 @@ bool kith_client_is_external(const struct kith_client_service *s);
 /* wait.c: a lookup failed with this error, so a wait must not end before another try is worthwhile. */
 void kith_client_lose(struct kith_client *c, int error);
 
-/* offer.c: offers again what kithd does not know (any more). */
+/* change.c: starts a changing call. Returns KITH_EINVAL if `c` is NULL or `problem` is not. */
+int kith_client_begin_change(struct kith_client *c, const char *problem);
+
+/* session.c: sends the registrations and deregistrations that kithd lacks. It makes at most one system
+ * call if there are none, and waits only once for a kithd that does not answer. */
 void kith_client_offer_all(struct kith_client *c, int64_t deadline_ms);
+/* Returns the time on kith_now_ms() at which that function next has work, or INT64_MAX. The time does
+ * not foresee a restart of kithd, so call that function after one, too. */
+int64_t kith_client_offers_due_ms(const struct kith_client *c);
+/* Closes the session, and deregisters its services unless they belong to a parent process. */
 void kith_client_offers_free(struct kith_client *c);
 
 #endif

@@ -26,6 +26,8 @@ libkith_client_la_SOURCES = \
 	%D%/look.c \
 	%D%/offer.c \
 	%D%/report.c \
+	%D%/session.c \
+	%D%/session.h \
 	%D%/wait.c
 libkith_client_la_LIBADD = libkith_exchange.la libkith_json.la libkith_base.la
 libkith_client_la_DEPENDENCIES = $(libkith_client_la_LIBADD) %D%/libkith-client.map

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 #include "client/client.h"
 
-#include "base/mem.h"
+#include "base/refusals.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
+
+enum { GREETING_MS = 20, TTL_MIN_MS = 100, NOTE_MAX_BYTES = 4096, BODY_MAX_BYTES = 64 << 10 };
 
 /* --- what is offered ------------------------------------------------------------------------- */
 
@@ -35,23 +35,30 @@ static void write_ports(struct kith_writer *w, const char *key, const struct kit
 	kith_write_end(w);
 }
 
-static const char *const healths[] = {
-#define X(upper, lower, help) [KITH_SERVICE_##upper] = #lower,
-	KITH_SERVICE_HEALTHS(X)
-#undef X
-};
-
-static void write_service(struct kith_buf *body, const struct kith_client_service *s)
+static void write_service(struct kith_buf *body, const struct kith_client_service *s, int ttl_ms,
+			  bool is_lasting)
 {
 	struct kith_writer w;
 
 	kith_request_begin(&w, body);
 	kith_write_key_bool(&w, "session", true);
+	if (is_lasting)
+		kith_write_key_bool(&w, "lasting", true);
 	kith_write_key_text(&w, "name", s->name);
 	kith_write_key_text(&w, "id", s->id != NULL ? s->id : s->name);
 	kith_write_key_u64(&w, "port", s->port);
 	kith_write_key_u64(&w, "weight", s->weight != 0 ? s->weight : 1);
-	kith_write_key_text(&w, "health", healths[s->health]);
+	if (ttl_ms > 0) {
+		kith_write_key_array(&w, "checks");
+		kith_write_map(&w);
+		kith_write_key_text(&w, "kind", "ttl");
+		kith_write_key_u64(&w, "interval_ms", (uint64_t)ttl_ms);
+		kith_write_key_text(&w, "initial", kith_client_health_name(s->health));
+		kith_write_end(&w);
+		kith_write_end(&w);
+	} else {
+		kith_write_key_text(&w, "health", kith_client_health_name(s->health));
+	}
 	kith_write_key_text(&w, "note", s->note != NULL ? s->note : "");
 	write_texts(&w, "addrs", s->addrs);
 	write_texts(&w, "tags", s->tags);
@@ -60,235 +67,172 @@ static void write_service(struct kith_buf *body, const struct kith_client_servic
 	kith_write_end(&w);
 }
 
-static void drop(struct kith_client *c, struct kith_client_offer *o)
+/* --- arguments ------------------------------------------------------------------------------- */
+
+static const char no_id[] = "the id is NULL; give the id of the service, which defaults to its name";
+
+static const char *health_problem(enum kith_service_health health)
 {
-	free(o->id);
-	kith_buf_fini(&o->body);
-	*o = c->offers[--c->offer_count];
+	return health == KITH_SERVICE_PASSING || health == KITH_SERVICE_WARNING ||
+			       health == KITH_SERVICE_CRITICAL
+		       ? NULL
+		       : "the health is out of range; use KITH_SERVICE_PASSING, _WARNING or _CRITICAL";
 }
 
-void kith_client_offers_free(struct kith_client *c)
+/* Finds the faults that prevent a request. kithd checks the rest. */
+static const char *service_problem(const struct kith_client_service *s)
 {
-	while (c->offer_count > 0)
-		drop(c, &c->offers[0]);
-	free(c->offers);
-	c->offers = NULL;
-	c->offer_room = 0;
-}
-
-static struct kith_client_offer *find(struct kith_client *c, const char *id)
-{
-	for (uint32_t i = 0; i < c->offer_count; i++)
-		if (strcmp(c->offers[i].id, id) == 0)
-			return &c->offers[i];
-	return NULL;
-}
-
-/* Takes over the body. false: no memory. */
-static bool keep(struct kith_client *c, const char *id, const char *name, const struct kith_buf *body,
-		 bool is_told)
-{
-	struct kith_client_offer *o = find(c, id);
-	void *all = c->offers;
-
-	if (o == NULL) {
-		char *copy = strdup(id);
-
-		if (copy == NULL || !kith_mem_grow(&kith_alloc_libc, &all, &c->offer_room,
-						   c->offer_count + 1, sizeof(*c->offers))) {
-			free(copy);
-			return false;
-		}
-		c->offers = all;
-		o = &c->offers[c->offer_count++];
-		o->id = copy;
-	} else {
-		kith_buf_fini(&o->body);
-	}
-	o->body = *body;
-	snprintf(o->name, sizeof(o->name), "%s", name);
-	o->is_told = is_told;
-	o->is_withdrawn = false;
-	return true;
-}
-
-/* --- the session ----------------------------------------------------------------------------- */
-
-/* A new connection has to register all services again. */
-static void end(struct kith_client *c)
-{
-	kith_exchange_close(&c->session);
-	kith_reply_fini(&c->late);
-	for (uint32_t i = 0; i < c->offer_count; i++)
-		c->offers[i].is_told = false;
-}
-
-static bool has_hung_up(const struct kith_exchange *x)
-{
-	char byte;
-	const ssize_t got = recv(x->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-
-	return got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR);
-}
-
-/* One call. An answer that is late is read before the next one: closing the connection would withdraw
- * what is offered only since kithd was slow. */
-static int tell(struct kith_client *c, const char *command, const struct kith_buf *body,
-		int64_t deadline_ms)
-{
-	struct kith_exchange *x = &c->session;
-	int rc = 0;
-
-	if (x->is_receiving)
-		rc = kith_exchange_receive(x, &c->late, deadline_ms);
-	if (rc == 0 || rc == KITH_EREFUSED) {
-		kith_reply_fini(&c->late);
-		rc = kith_exchange_call(x, command, body, &c->late, deadline_ms);
-	}
-	if (rc == 0 || rc == KITH_EREFUSED || rc == KITH_EINVAL || x->is_receiving)
-		return kith_client_fail(c, x, &c->late, rc);
-	rc = kith_client_fail(c, x, NULL, rc);
-	end(c);
-	return rc;
-}
-
-static int begin(struct kith_client *c, int64_t deadline_ms)
-{
-	int rc;
-
-	if (c->session.fd >= 0 && has_hung_up(&c->session))
-		end(c);
-	if (c->session.fd >= 0)
-		return 0;
-	rc = kith_exchange_open(&c->session, c->socket, deadline_ms);
-	if (rc == 0)
-		return 0;
-	rc = kith_client_fail(c, &c->session, NULL, rc);
-	end(c);
-	return rc;
-}
-
-/* Whether kithd is what is missing, and not leave to offer it. */
-static bool is_to_be_tried_again(int rc)
-{
-	return rc == KITH_EUNREACHABLE || rc == KITH_ETIMEOUT;
-}
-
-static int send_register(struct kith_client *c, struct kith_client_offer *o, int64_t deadline_ms)
-{
-	const int rc = o->is_told ? 0 : tell(c, "kith.register", &o->body, deadline_ms);
-
-	o->is_told = rc == 0;
-	return rc;
-}
-
-/* kithd may list the service although its answer came too late, or has restored it after a restart.
- * The registration claims it, and is refused if the id has passed to another program. */
-static int send_deregister(struct kith_client *c, struct kith_client_offer *o, int64_t deadline_ms)
-{
-	struct kith_writer w;
-	struct kith_buf body;
-	int rc = send_register(c, o, deadline_ms);
-
-	if (rc != 0)
-		return is_to_be_tried_again(rc) ? rc : 0;
-	kith_request_begin(&w, &body);
-	kith_write_key_text(&w, "id", o->id);
-	kith_write_end(&w);
-	rc = tell(c, "kith.deregister", &body, deadline_ms);
-	kith_buf_fini(&body);
-	o->is_told = false;
-	return rc;
-}
-
-/* One that is refused by now does not keep the others out. */
-void kith_client_offer_all(struct kith_client *c, int64_t deadline_ms)
-{
-	int rc = c->offer_count > 0 ? begin(c, deadline_ms) : 0;
-
-	for (uint32_t i = 0; !is_to_be_tried_again(rc) && c->session.fd >= 0 && i < c->offer_count;) {
-		struct kith_client_offer *o = &c->offers[i];
-
-		rc = o->is_withdrawn ? send_deregister(c, o, deadline_ms)
-				     : send_register(c, o, deadline_ms);
-		if (o->is_withdrawn && !is_to_be_tried_again(rc))
-			drop(c, o);
-		else
-			i++;
-	}
+	if (s == NULL || s->name == NULL)
+		return "the service or its name is NULL; give a service with a name";
+	if (strlen(s->name) > KITH_SERVICE_NAME_MAX || (s->id != NULL && strlen(s->id) > KITH_SERVICE_ID_MAX))
+		return "the name or the id is too long; use at most 63 and 127 bytes";
+	for (const struct kith_client_pair *p = s->meta; p != NULL && p->key != NULL; p++)
+		if (p->value == NULL)
+			return "a meta value is NULL; use \"\" for an empty value";
+	return health_problem(s->health);
 }
 
 /* --- calls ----------------------------------------------------------------------------------- */
 
-/* An error that leaves the session open and idle is a refusal. */
-static enum kith_client_outcome outcome_of(const struct kith_client *c, int rc)
+/* Sets the outcome of a request. An error that leaves the session open and idle is a refusal. */
+static int conclude(struct kith_client *c, int rc)
 {
+	const bool is_answered = c->session.is_open && c->session.pending == KITH_SESSION_IDLE;
+
+	c->outcome = rc == 0 ? KITH_CLIENT_DONE : is_answered ? KITH_CLIENT_REFUSED : KITH_CLIENT_UNKNOWN;
 	if (rc == 0)
-		return KITH_CLIENT_DONE;
-	return c->session.fd >= 0 && !c->session.is_receiving ? KITH_CLIENT_REFUSED : KITH_CLIENT_UNKNOWN;
+		c->why[0] = '\0';
+	return rc;
+}
+
+/* Returns true if the cause of a failed registration passes without a change in this program. */
+static bool is_temporary(const struct kith_client *c, int rc)
+{
+	return rc == KITH_EUNREACHABLE || rc == KITH_ETIMEOUT ||
+	       (rc == KITH_EREFUSED && (!c->session.is_open || strstr(c->why, KITH_REFUSAL_TAKEN) != NULL));
+}
+
+static int add(struct kith_client *c, const struct kith_client_service *service, int ttl_ms, int timeout_ms)
+{
+	const int64_t deadline_ms = kith_client_until(timeout_ms);
+	struct kith_client_session *s = &c->session;
+	struct kith_registration *old, *o = calloc(1, sizeof(*o));
+	int rc;
+
+	if (o == NULL)
+		return kith_client_fail(c, &s->x, NULL, KITH_ENOMEM);
+	snprintf(o->name, sizeof(o->name), "%s", service->name);
+	snprintf(o->id, sizeof(o->id), "%s", service->id != NULL ? service->id : service->name);
+	write_service(&o->body, service, ttl_ms, true);
+	write_service(&o->legacy_body, service, ttl_ms, false);
+	/* kithd would close the connection over such a request, and so drop the other services. */
+	if (o->body.bad || o->legacy_body.bad || o->body.len > BODY_MAX_BYTES) {
+		snprintf(c->why, sizeof(c->why), "%s is too large; shorten its tags or its meta", o->id);
+		rc = o->body.bad ? KITH_EINVAL : KITH_ETOOBIG;
+	} else {
+		/* Even without a timeout the handshake gets a moment, so that the request is sent. */
+		rc = kith_session_ready(c, timeout_ms > 0 || s->is_open ? deadline_ms : deadline_ms + GREETING_MS);
+	}
+	old = kith_session_find(s, o->id);
+	o->next = s->all;
+	s->all = o;
+	s->pid = c->pid;
+	if (rc == 0)
+		rc = conclude(c, kith_session_sync(c, o, deadline_ms));
+	if (rc != 0 && !is_temporary(c, rc))
+		kith_session_remove(s, o);
+	else if (old != NULL)
+		kith_session_remove(s, old);
+	if (rc == 0)
+		kith_client_offer_all(c, deadline_ms);
+	return rc;
 }
 
 int kith_client_register(struct kith_client *c, const struct kith_client_service *service, int timeout_ms)
 {
-	const char *id = service->id != NULL ? service->id : service->name;
-	const int64_t deadline_ms = kith_client_until(timeout_ms);
-	struct kith_buf body;
-	int rc;
+	const int rc = kith_client_begin_change(c, service_problem(service));
 
-	kith_client_enter(c);
-	write_service(&body, service);
-	rc = begin(c, deadline_ms);
-	c->outcome = KITH_CLIENT_NOT_SENT;
-	if (rc == 0) {
-		rc = tell(c, "kith.register", &body, deadline_ms);
-		c->outcome = outcome_of(c, rc);
-	}
-	if ((rc == 0 || is_to_be_tried_again(rc)) && keep(c, id, service->name, &body, rc == 0))
-		return rc;
-	kith_buf_fini(&body);
-	if (rc != 0)
-		return rc;
-	end(c); /* what is not kept here must not be offered there */
-	c->outcome = KITH_CLIENT_UNKNOWN;
-	return kith_client_fail(c, &c->session, NULL, KITH_ENOMEM);
+	return rc != 0 ? rc : add(c, service, 0, timeout_ms);
 }
 
-/* A later claim is critical, so that it cannot put the service back into the answers. */
-static void mark_withdrawn(struct kith_client_offer *o)
+int kith_client_register_ttl(struct kith_client *c, const struct kith_client_service *service, int ttl_ms,
+			     int timeout_ms)
 {
-	const struct kith_client_service claim = {
-		.name = o->name, .id = o->id, .health = KITH_SERVICE_CRITICAL};
+	const int rc = kith_client_begin_change(
+		c, ttl_ms < TTL_MIN_MS ? "the TTL is too short; use at least 100 ms" : service_problem(service));
 
-	kith_buf_fini(&o->body);
-	write_service(&o->body, &claim);
-	o->is_withdrawn = true;
+	return rc != 0 ? rc : add(c, service, ttl_ms, timeout_ms);
+}
+
+static int not_found(struct kith_client *c, const char *id)
+{
+	snprintf(c->why, sizeof(c->why), "this client has no service with the id '%s'; register it first", id);
+	return KITH_ENOTFOUND;
 }
 
 int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms)
 {
 	const int64_t deadline_ms = kith_client_until(timeout_ms);
-	struct kith_client_offer *o;
-	uint64_t seq;
-	int rc;
+	struct kith_registration *o;
+	int rc = kith_client_begin_change(c, id == NULL ? no_id : NULL);
 
-	kith_client_enter(c);
-	c->outcome = KITH_CLIENT_NOT_SENT;
-	o = find(c, id);
-	if (o == NULL)
-		return KITH_ENOTFOUND;
-	mark_withdrawn(o);
-	rc = begin(c, deadline_ms);
 	if (rc != 0)
 		return rc;
-	seq = c->session.seq + !o->is_told; /* of the last request before the deregistration */
-	rc = send_deregister(c, o, deadline_ms);
-	c->outcome = outcome_of(c, rc);
-	/* The request was not even sent, but the end of the connection has the same effect. */
-	if (c->session.is_receiving && c->session.seq <= seq)
-		end(c);
-	if (is_to_be_tried_again(rc))
+	o = kith_session_find(&c->session, id);
+	if (o == NULL)
+		return not_found(c, id);
+	o->is_withdrawn = true;
+	o->retry_ms = 0;
+	rc = kith_session_ready(c, deadline_ms);
+	o = kith_session_find(&c->session, id);
+	if (o == NULL)
+		return conclude(c, 0);
+	if (rc == 0) {
+		rc = conclude(c, kith_session_sync(c, o, deadline_ms));
+	} else if (c->session.has_registered && c->session.all == o && o->next == NULL) {
+		/* The request cannot be sent yet, but the end of the connection has the same effect. */
+		kith_session_end(&c->session);
+		c->outcome = KITH_CLIENT_UNKNOWN;
+	}
+	if (rc == 0)
+		kith_client_offer_all(c, deadline_ms);
+	return rc;
+}
+
+static const char *heartbeat_problem(const char *id, enum kith_service_health health, const char *note)
+{
+	if (note != NULL && strlen(note) > NOTE_MAX_BYTES)
+		return "the note is too long; use at most 4096 bytes";
+	return id == NULL ? no_id : health_problem(health);
+}
+
+int kith_client_heartbeat(struct kith_client *c, const char *id, enum kith_service_health health,
+			  const char *note, int timeout_ms)
+{
+	const int64_t deadline_ms = kith_client_until(timeout_ms);
+	struct kith_registration *o;
+	struct kith_writer w;
+	struct kith_buf body;
+	int rc = kith_client_begin_change(c, heartbeat_problem(id, health, note));
+
+	if (rc != 0)
 		return rc;
-	drop(c, o);
+	o = kith_session_find(&c->session, id);
+	if (o == NULL || o->is_withdrawn)
+		return not_found(c, id);
+	rc = kith_session_ready(c, deadline_ms);
+	/* The check may still be that of a predecessor. */
+	if (rc == 0 && o->state != KITH_REGISTRATION_LISTED)
+		rc = kith_session_sync(c, o, deadline_ms);
+	if (rc != 0)
+		return rc;
+	kith_request_begin(&w, &body);
+	kith_write_key_text(&w, "id", id);
+	kith_write_key_text(&w, "health", kith_client_health_name(health));
+	kith_write_key_text(&w, "note", note != NULL ? note : "");
+	kith_write_end(&w);
+	rc = conclude(c, kith_session_heartbeat(c, &body, deadline_ms));
+	kith_buf_fini(&body);
 	if (rc == 0)
 		kith_client_offer_all(c, deadline_ms);
 	return rc;

@@ -13,8 +13,8 @@ bool kith_client_is_external(const struct kith_client_service *s)
 {
 	for (const struct kith_client_pair *p = s->meta; p != NULL && p->key != NULL; p++)
 		if (strcmp(p->key, KITH_EXTERNAL_KEY) == 0)
-			return strcmp(p->value, KITH_EXTERNAL_VALUE) == 0 && s->addrs != NULL &&
-			       s->addrs[0] != NULL;
+			return p->value != NULL && strcmp(p->value, KITH_EXTERNAL_VALUE) == 0 &&
+			       s->addrs != NULL && s->addrs[0] != NULL;
 	return false;
 }
 
@@ -47,6 +47,8 @@ int kith_client_report(struct kith_client *c, const struct kith_client_service *
 	struct kith_buf body;
 	int rc;
 
+	if (c == NULL)
+		return KITH_EINVAL;
 	kith_client_enter(c);
 	if (instance == NULL || instance->name == NULL || instance->id == NULL ||
 	    instance->node_id == NULL) {

@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: ISC */
+#include "client/client.h"
+
+#include "base/beside.h"
+#include "base/refusals.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+enum { POLL_MIN_MS = 5, POLL_MAX_MS = 250, PAUSE_MIN_MS = 1000, PAUSE_MAX_MS = 16000 };
+
+struct kith_registration *kith_session_find(const struct kith_client_session *s, const char *id)
+{
+	struct kith_registration *o = s->all;
+
+	while (o != NULL && strcmp(o->id, id) != 0)
+		o = o->next;
+	return o;
+}
+
+void kith_session_remove(struct kith_client_session *s, struct kith_registration *o)
+{
+	struct kith_registration **link = &s->all;
+
+	while (*link != o)
+		link = &(*link)->next;
+	*link = o->next;
+	if (s->subject == o)
+		s->subject = NULL;
+	kith_buf_fini(&o->body);
+	kith_buf_fini(&o->legacy_body);
+	free(o);
+}
+
+void kith_session_end(struct kith_client_session *s)
+{
+	if (!s->is_open)
+		return;
+	if (s->has_registered) {
+		(void)shutdown(s->x.fd, SHUT_WR); /* also ends the copies of forked children */
+		if (s->has_former)
+			close(s->former_fd);
+		s->has_former = true;
+		s->former_fd = s->x.fd;
+		s->x.fd = -1;
+	}
+	kith_exchange_close(&s->x);
+	s->is_open = s->has_registered = s->is_legacy = false;
+	s->pending = KITH_SESSION_IDLE;
+	s->subject = NULL;
+	s->poll_ms = kith_now_ms() + POLL_MAX_MS;
+	for (struct kith_registration *o = s->all; o != NULL; o = o->next) {
+		o->state = KITH_REGISTRATION_UNSENT;
+		o->retry_ms = o->pause_ms = 0;
+	}
+}
+
+/* --- answers --- */
+
+static void postpone(struct kith_registration *o)
+{
+	if (o->pause_ms < PAUSE_MAX_MS)
+		o->pause_ms = o->pause_ms > 0 ? 2 * o->pause_ms : PAUSE_MIN_MS;
+	o->retry_ms = kith_now_ms() + o->pause_ms;
+}
+
+/* Applies kithd's answer to a registration. Returns 0 if the request had the wanted effect. */
+static int apply(struct kith_client *c, struct kith_registration *o, int rc)
+{
+	struct kith_client_session *s = &c->session;
+
+	if (rc == 0 && s->pending != KITH_SESSION_DEREGISTER) {
+		o->state = KITH_REGISTRATION_LISTED;
+	} else if (s->pending != KITH_SESSION_REGISTER &&
+		   strstr(s->x.error, KITH_REFUSAL_TOO_FAST) == NULL) {
+		/* A refused claim shows that the id is not this program's. */
+		if (s->pending == KITH_SESSION_CLAIM) {
+			c->why[0] = '\0';
+			rc = 0;
+		}
+		kith_session_remove(s, o);
+	} else if (strstr(c->why, KITH_REFUSAL_QUEUED) != NULL) {
+		o->state = KITH_REGISTRATION_QUEUED;
+	} else if (!s->is_legacy && strstr(s->x.error, "unknown argument 'lasting'") != NULL) {
+		s->is_legacy = true;
+	} else if (!o->is_withdrawn || s->pending != KITH_SESSION_REGISTER) {
+		postpone(o);
+	}
+	return rc;
+}
+
+static int lose(struct kith_client *c, int rc)
+{
+	struct kith_client_session *s = &c->session;
+
+	if (rc != KITH_EUNREACHABLE && rc != KITH_ETIMEOUT)
+		s->refused_until_ms = kith_now_ms() + PAUSE_MIN_MS;
+	rc = kith_client_fail(c, &s->x, NULL, rc);
+	kith_session_end(s);
+	return rc;
+}
+
+static int receive(struct kith_client *c, int64_t deadline_ms)
+{
+	struct kith_client_session *s = &c->session;
+	const bool has_body = s->pending != KITH_SESSION_HANDSHAKE;
+	int rc = kith_exchange_receive(&s->x, has_body ? &s->reply : NULL, deadline_ms);
+
+	if (rc == KITH_ETIMEOUT) {
+		const int64_t now_ms = kith_now_ms(), gap_ms = now_ms - s->sent_ms + POLL_MIN_MS;
+
+		s->poll_ms = now_ms + (gap_ms < POLL_MAX_MS ? gap_ms : POLL_MAX_MS);
+		return kith_client_fail(c, &s->x, NULL, rc);
+	}
+	s->has_timed_out = false;
+	if (rc != 0 && (rc != KITH_EREFUSED || !has_body))
+		return lose(c, rc);
+	rc = kith_client_fail(c, &s->x, &s->reply, rc);
+	if (s->subject != NULL)
+		rc = apply(c, s->subject, rc);
+	s->pending = KITH_SESSION_IDLE;
+	s->subject = NULL;
+	return rc;
+}
+
+/* --- requests --- */
+
+static int call(struct kith_client *c, enum kith_session_request request,
+		struct kith_registration *o, const struct kith_buf *body, int64_t deadline_ms)
+{
+	struct kith_client_session *s = &c->session;
+	const char *command = request == KITH_SESSION_HEARTBEAT	   ? "kith.check"
+			      : request == KITH_SESSION_DEREGISTER ? "kith.deregister"
+								   : "kith.register";
+	const int rc = kith_exchange_send(&s->x, command, body, deadline_ms);
+
+	if (rc != 0)
+		return lose(c, rc);
+	kith_reply_fini(&s->reply);
+	s->has_registered = true;
+	s->pending = request;
+	s->subject = o;
+	s->sent_ms = kith_now_ms();
+	return receive(c, deadline_ms);
+}
+
+/* kithd lets any client of a user deregister an id, which may have passed to another program. So a
+ * client first claims an id that it is not sure of. The claim is critical, so that it cannot put
+ * the service back into the answers. It also ends the client's wait for the id. */
+static void write_withdrawal(struct kith_buf *body, const struct kith_registration *o)
+{
+	struct kith_writer w;
+
+	kith_request_begin(&w, body);
+	kith_write_key_text(&w, "id", o->id);
+	if (o->state != KITH_REGISTRATION_LISTED) {
+		kith_write_key_text(&w, "name", o->name);
+		kith_write_key_text(&w, "health", "critical");
+		kith_write_key_bool(&w, "session", true);
+	}
+	kith_write_end(&w);
+}
+
+static int withdraw(struct kith_client *c, struct kith_registration *o, int64_t deadline_ms)
+{
+	char id[sizeof(o->id)];
+	struct kith_buf body;
+	int rc;
+
+	memcpy(id, o->id, sizeof(id));
+	do {
+		write_withdrawal(&body, o);
+		rc = call(c,
+			  o->state == KITH_REGISTRATION_LISTED ? KITH_SESSION_DEREGISTER
+							       : KITH_SESSION_CLAIM,
+			  o, &body, deadline_ms);
+		kith_buf_fini(&body);
+	} while (rc == 0 && (o = kith_session_find(&c->session, id)) != NULL);
+	return rc;
+}
+
+int kith_session_sync(struct kith_client *c, struct kith_registration *o, int64_t deadline_ms)
+{
+	if (o->is_withdrawn)
+		return withdraw(c, o, deadline_ms);
+	if (!c->session.is_legacy) {
+		const int rc = call(c, KITH_SESSION_REGISTER, o, &o->body, deadline_ms);
+
+		if (!c->session.is_legacy)
+			return rc;
+		c->why[0] = '\0';
+	}
+	return call(c, KITH_SESSION_REGISTER, o, &o->legacy_body, deadline_ms);
+}
+
+int kith_session_heartbeat(struct kith_client *c, const struct kith_buf *body, int64_t deadline_ms)
+{
+	return call(c, KITH_SESSION_HEARTBEAT, NULL, body, deadline_ms);
+}
+
+/* --- connecting --- */
+
+static bool connects(int fd, const struct sockaddr_un *to)
+{
+	return connect(fd, (const struct sockaddr *)to, sizeof(*to)) == 0;
+}
+
+/* Connects and sends the handshake. Unlike kith_exchange_open(), it never waits. */
+static int greet(struct kith_exchange *x, const char *path)
+{
+	struct sockaddr_un to = {.sun_family = AF_UNIX};
+	struct kith_writer w;
+	struct kith_buf body;
+	int rc;
+
+	*x = (struct kith_exchange){.fd = -1, .error = ""};
+	if (strlen(path) >= sizeof(to.sun_path))
+		return KITH_EINVAL;
+	memcpy(to.sun_path, path, strlen(path) + 1);
+	x->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (x->fd < 0 || !connects(x->fd, &to)) {
+		x->system = errno;
+		if (x->fd < 0 || errno != EACCES ||
+		    !kith_app_socket(path, to.sun_path, sizeof(to.sun_path)) ||
+		    !connects(x->fd, &to))
+			return KITH_EUNREACHABLE;
+	}
+	kith_request_begin(&w, &body);
+	kith_write_key_u64(&w, "Version", 1);
+	kith_write_end(&w);
+	rc = kith_exchange_send(x, "handshake", &body, 0);
+	kith_buf_fini(&body);
+	return rc;
+}
+
+static int connect_session(struct kith_client *c, int64_t deadline_ms)
+{
+	struct kith_client_session *s = &c->session;
+	const int64_t now_ms = kith_now_ms();
+	const bool may_wait = deadline_ms > now_ms;
+	const int rc = may_wait ? kith_exchange_open(&s->x, c->socket, deadline_ms)
+				: greet(&s->x, c->socket);
+
+	s->is_open = true;
+	s->refused_until_ms = 0;
+	if (rc != 0 && !s->x.is_receiving)
+		return lose(c, rc);
+	if (rc == 0 && may_wait)
+		return 0;
+	s->pending = KITH_SESSION_HANDSHAKE;
+	s->sent_ms = now_ms;
+	return receive(c, deadline_ms);
+}
+
+static bool has_hung_up(const struct kith_exchange *x)
+{
+	struct pollfd p = {.fd = x->fd, .events = POLLRDHUP};
+
+	return poll(&p, 1, 0) > 0;
+}
+
+int kith_session_ready(struct kith_client *c, int64_t deadline_ms)
+{
+	struct kith_client_session *s = &c->session;
+
+	if (s->pending != KITH_SESSION_IDLE) {
+		const int rc = receive(c, deadline_ms);
+
+		if (s->pending != KITH_SESSION_IDLE || (!s->is_open && rc != KITH_EUNREACHABLE))
+			return rc;
+	}
+	if (s->is_open && has_hung_up(&s->x))
+		kith_session_end(s);
+	return s->is_open ? 0 : connect_session(c, deadline_ms);
+}
+
+/* --- the work of other calls --- */
+
+static int64_t due_ms(const struct kith_registration *o)
+{
+	return o->is_withdrawn || o->state == KITH_REGISTRATION_UNSENT ? o->retry_ms : INT64_MAX;
+}
+
+static bool is_ready(const struct kith_client_session *s)
+{
+	return s->is_open && s->pending == KITH_SESSION_IDLE;
+}
+
+void kith_client_offer_all(struct kith_client *c, int64_t deadline_ms)
+{
+	struct kith_client_session *s = &c->session;
+	const int64_t now_ms = s->all != NULL ? kith_now_ms() : 0;
+	int rc;
+
+	if (s->all == NULL || now_ms < s->refused_until_ms)
+		return;
+	rc = kith_session_ready(c, s->has_timed_out ? 0 : deadline_ms);
+	for (struct kith_registration *o = s->all, *next; o != NULL && is_ready(s); o = next) {
+		next = o->next;
+		if (due_ms(o) <= now_ms)
+			rc = kith_session_sync(c, o, deadline_ms);
+	}
+	s->has_timed_out |= rc == KITH_ETIMEOUT && deadline_ms > now_ms;
+}
+
+int64_t kith_client_offers_due_ms(const struct kith_client *c)
+{
+	const struct kith_client_session *s = &c->session;
+	int64_t first_ms = INT64_MAX;
+
+	if (s->all != NULL && !is_ready(s))
+		return s->poll_ms > s->refused_until_ms ? s->poll_ms : s->refused_until_ms;
+	for (const struct kith_registration *o = s->all; o != NULL; o = o->next)
+		first_ms = due_ms(o) < first_ms ? due_ms(o) : first_ms;
+	return first_ms;
+}
+
+/* --- the end --- */
+
+/* A restarted kithd may have restored the services. Claims them over a connection that ends at
+ * once, so that a frozen kithd costs no time. */
+static void release_restored(struct kith_client *c)
+{
+	struct kith_exchange x;
+	struct kith_buf body;
+	int rc = greet(&x, c->socket);
+
+	for (const struct kith_registration *o = c->session.all; o != NULL && rc == 0;
+	     o = o->next) {
+		write_withdrawal(&body, o);
+		rc = kith_exchange_send(&x, "kith.register", &body, 0);
+		kith_buf_fini(&body);
+	}
+	kith_exchange_close(&x);
+}
+
+void kith_client_offers_free(struct kith_client *c)
+{
+	struct kith_client_session *s = &c->session;
+
+	if (s->all != NULL && s->pid == getpid()) {
+		const bool is_held = s->is_open && !has_hung_up(&s->x) &&
+				     (!s->has_former || kith_client_offers_due_ms(c) == INT64_MAX);
+
+		kith_session_end(s);
+		if (!is_held && s->has_former)
+			release_restored(c);
+	}
+	if (s->is_open)
+		kith_exchange_close(&s->x);
+	if (s->has_former)
+		close(s->former_fd);
+	while (s->all != NULL)
+		kith_session_remove(s, s->all);
+	kith_reply_fini(&s->reply);
+	*s = (struct kith_client_session){.all = NULL};
+}
