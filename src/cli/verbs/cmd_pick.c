@@ -10,6 +10,7 @@ enum { PLACE_MAX = 320 };
 static const struct kith_flag kith_pick_flags[] = {
 	{"of", 'o', "NAME", "the service (required)"},
 	{"count", 'n', "N", "print N instances in fallback order (1 to 16)"},
+	{"filter", 'f', "FILTER", "pick only among these instances: tag=v2, zone=b"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -50,6 +51,11 @@ static enum kith_exit kith_cmd_pick(struct kith_cli *c, const struct kith_args *
 	kith_write_key_text(&q.w, "key", a->operands[0]);
 	kith_write_key_text(&q.w, "name", of);
 	kith_write_key_u64(&q.w, "count", number);
+	if (kith_args_has(a, "filter")) {
+		kith_write_key_array(&q.w, "filter");
+		kith_write_text(&q.w, kith_args_get(a, "filter"));
+		kith_write_end(&q.w);
+	}
 	got = kith_ask(&q, c, "kith.pick", &r);
 	if (got == KITH_EXIT_YES && c->json)
 		got = kith_answer_value(c, r.root);

@@ -4,8 +4,7 @@
 #include "base/rendezvous.h"
 #include "query/services/external.h"
 #include "query/services/grade.h"
-
-#include <string.h>
+#include "query/state/filter.h"
 
 static void answer(struct kith_request *r, const struct kith_selection *selection,
 		   const struct kith_rendezvous *best, uint32_t count)
@@ -22,16 +21,25 @@ static void answer(struct kith_request *r, const struct kith_selection *selectio
 	kith_reply_end(r);
 }
 
+struct wanted {
+	const struct kith_node *node;
+	struct kith_bytes name;
+	struct kith_expr filter;
+};
+
 /* The directory disregards letter case, and names do not. */
-static bool has_name(const void *name, const struct kith_offer *o)
+static bool matches(const void *ctx, const struct kith_offer *o)
 {
-	return memcmp(o->service.name.p, ((const struct kith_bytes *)name)->p, o->service.name.len) == 0;
+	const struct wanted *w = ctx;
+	const struct kith_filter_offer object = {w->node, o};
+
+	return kith_bytes_equal(o->service.name, w->name) && kith_expr_matches(&w->filter, &object);
 }
 
-static void pick(struct kith_request *r, struct kith_bytes key, struct kith_bytes name, uint32_t most)
+static void pick(struct kith_request *r, struct kith_bytes key, const struct wanted *w, uint32_t most)
 {
-	const struct kith_offer_range range = kith_directory_offers(r->s->host.directory, name);
-	struct kith_selection selection = {range, has_name, &name, .is_steady = true};
+	const struct kith_offer_range range = kith_directory_offers(r->s->host.directory, w->name);
+	struct kith_selection selection = {range, matches, w, .is_steady = true};
 	struct kith_rendezvous best[KITH_PICKED_MAX];
 	uint32_t count = 0;
 
@@ -50,16 +58,17 @@ static void pick(struct kith_request *r, struct kith_bytes key, struct kith_byte
 
 void kith_services_pick(struct kith_request *r)
 {
-	struct kith_bytes key = {0}, name = {0};
-	uint64_t most = 1;
+	struct wanted w = {.node = r->s->host.node, .name = kith_arg_text(r, "name")};
+	const uint64_t most = kith_arg_u64(r, "count", 1);
+	char why[KITH_EXPR_WHY_MAX];
 
-	(void)kith_value_text(kith_value_get(r->args, "key"), &key);
-	(void)kith_value_text(kith_value_get(r->args, "name"), &name);
-	(void)kith_value_u64(kith_value_get(r->args, "count"), &most);
 	if (most < 1 || most > KITH_PICKED_MAX)
 		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.pick: 'count' must be 1 to 16", "");
+	else if (kith_filter_read(&w.filter, &kith_filter_services, kith_value_get(r->args, "filter"),
+				  why) != 0)
+		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see kith-filter(7)");
 	else if (!kith_services_are_known(r))
 		kith_reply_no_memory(r);
 	else
-		pick(r, key, name, (uint32_t)most);
+		pick(r, kith_arg_text(r, "key"), &w, (uint32_t)most);
 }

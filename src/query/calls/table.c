@@ -58,7 +58,7 @@ const struct kith_call kith_calls[] = {
 		 MAY("after", TEXT), MAY("limit", UINT), MAY("checkers", BOOL))),
 	ROW("pick", LOOK, kith_services_pick, OPEN_TO(READ), NEEDS_VIEW,
 	    HTTP(GET, "/pick/:name", "the instances of a service that a key maps to"),
-	    ARGS(NEED("key", TEXT), NEED("name", TEXT), MAY("count", UINT))),
+	    ARGS(NEED("key", TEXT), NEED("name", TEXT), MAY("count", UINT), MAY("filter", TEXTS))),
 	ROW("failovers", LOOK, kith_services_failovers, OPEN_TO(READ), NEEDS_VIEW,
 	    HTTP(GET, "/failover", "the failover lists of this host")),
 	ROW("failover", LOOK, kith_services_failover, OPEN_TO(READ), NEEDS_VIEW,

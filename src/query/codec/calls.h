@@ -157,7 +157,7 @@
  *	"reported": SERVICE
  *	error not_found, ambiguous; refused: the table of breakers is full
  *
- * kith.pick         {"key": text, "name": of a service, "count":1..16 (default 1)}
+ * kith.pick         {"key": text, "name": of a service, "count":1..16 (default 1), "filter":[text]}
  *	Which of its usable instances the key belongs to: by weight, and the same on every host that sees
  *	the same instances; when one goes, only its keys move. For a moment two hosts may see others.
  *	"picked": [SERVICE], the one that has the key first, then those that would have it without it
