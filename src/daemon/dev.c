@@ -138,6 +138,10 @@ void kith_dev_greet(const struct kith_dev *v, const struct kith_daemon *d, FILE 
 		"  status       kith --socket %s status\n",
 		self.name, d->id.cluster, kith_addr_print(&self.addrs[0], addr, sizeof addr), v->dir,
 		d->sockets.path);
+	fprintf(out, "  programs     export KITH_SOCKET=%s", d->sockets.path);
+	if (d->http_sockets.local >= 0)
+		fprintf(out, " KITH_HTTP_SOCKET=%s", d->http_sockets.path);
+	fputc('\n', out);
 	if (access(in_dir(v, "dev.authority", path), R_OK) == 0)
 		fprintf(out,
 			"  add a host   kith admit dev-2 --authority %s --seed %s > dev-2.join\n"

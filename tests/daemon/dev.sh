@@ -15,6 +15,8 @@ dir=$(sed -n 's/.*removes \(.*\)/\1/p' "$tmp/one.out")
 check "its directory is private" test "$(stat -c %a "$dir")" = 700
 look=$(sed -n 's/^  status *kith --socket \([^ ]*\) status/\1/p' "$tmp/one.out")
 check "the command that it prints works" "$kith" --socket "$look" status
+exports=$(sed -n 's/^  programs *//p' "$tmp/one.out")
+check "its export line points programs at it" sh -c "$exports && '$kith' members | grep -q dev-1"
 if "$kithd" -VV | grep -q '^no DNS'; then
 	skip "so does the one for names" "by design: this kithd is built without DNS"
 elif has_tools "so does the one for names" dig; then
@@ -30,6 +32,8 @@ elif has_tools "and the one for HTTP" curl; then
 	# shellcheck disable=SC2086 # its words are the arguments
 	asked() { $curl -s | grep -q '"ok":true'; }
 	check "and the one for HTTP" asked
+	check "the export line names the HTTP socket" \
+		sh -c "$exports"' && curl -sf --unix-socket "$KITH_HTTP_SOCKET" http://kith/kith/v1/version'
 fi
 admit=$(sed -n 's/^  add a host *kith \(admit .*\) > dev-2.join/\1/p' "$tmp/one.out")
 # shellcheck disable=SC2086 # its words are the arguments
