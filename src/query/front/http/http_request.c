@@ -147,7 +147,8 @@ const struct kith_http_arg *kith_http_arg(const struct kith_http_call *c, const 
 
 bool kith_http_is_same(const struct kith_http_request *a, const struct kith_http_request *b)
 {
-	if (a->segment_count != b->segment_count || a->arg_count != b->arg_count)
+	if (a->segment_count != b->segment_count || a->arg_count != b->arg_count ||
+	    !kith_bytes_equal(a->body, b->body))
 		return false;
 	for (uint32_t i = 0; i < a->segment_count; i++)
 		if (!kith_bytes_equal(a->segments[i], b->segments[i]))
