@@ -14,6 +14,8 @@ static const kith_us span_us = 60 * KITH_SECOND;
 	  "close idle clients; below 8,192 connections, raise LimitNOFILE and restart kithd")      \
 	X(limits.http_host_connections, "HTTP connections are refused: one remote host has 200",   \
 	  "find it with ss -tn; use fewer connections there, or a kithd on that host")             \
+	X(limits.http_user_connections, "HTTP connections are refused: one user has too many",     \
+	  "find it with ss -xp; below 1,024 connections, raise LimitNOFILE and restart kithd")     \
 	X(limits.http_unread, "HTTP clients are cut off: their unread answers exceed 64 MiB",      \
 	  "find them by the send queue in ss -tx, and make them read or close")                    \
 	X(limits.dns_host_names, "DNS omits addresses: over 256 external host names are in use",   \

@@ -11,7 +11,7 @@
 
 #include "query/state/host.h"
 
-enum { KITH_LIMITS_WATCHED = 10 };
+enum { KITH_LIMITS_WATCHED = 11 };
 
 struct kith_limit_watch {
 	uint64_t seen, logged; /* values of the counter */

@@ -240,6 +240,7 @@ libkith_http_la_SOURCES = \
 	%D%/front/http/http.h \
 	%D%/front/http/http_accept.c \
 	%D%/front/http/http_accept.h \
+	%D%/front/http/http_answer.c \
 	%D%/front/http/http_body.c \
 	%D%/front/http/http_cache.c \
 	%D%/front/http/http_cache.h \

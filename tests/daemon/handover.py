@@ -96,10 +96,10 @@ def scenes(m):
         m.stop()
         m.start(dns, "control.read-group=*")
     modes = [os.stat(name).st_mode & 0o777 for name in ("kithd-app.sock", "kithd.sock")]
-    check("the application socket is stored too", len(m.held) == 6 and modes == [0o666, 0o660])
+    check("the application sockets are stored too", len(m.held) == 7 and modes == [0o666, 0o660])
     m.stop()
     m.start(dns)
-    check("and goes with its setting", len(m.held) == 5 and not os.path.exists("kithd-app.sock"))
+    check("and go with their setting", len(m.held) == 5 and not os.path.exists("kithd-app.sock"))
 
     def restart_keeps_it():
         m.stop()

@@ -36,6 +36,7 @@ static const double look_s = 5.;
 struct client {
 	struct kith_link link;
 	struct kith_addr addr; /* family 0: the unix socket */
+	struct kith_httpd_peer *peer;
 	int fd;
 	kith_us since;         /* when its patience began */
 	struct exchange *asleep; /* NULL: it does not wait for us */
@@ -60,15 +61,15 @@ struct kith_httpd {
 	struct kith_host *host; /* borrowed */
 	struct kith_http *http;
 	struct MHD_Daemon *mhd;
-	struct kith_accept local, tcp[2 * KITH_LISTENS_MAX];
-	size_t tcp_count;
-	bool has_local;
+	struct kith_accept listeners[2 + 2 * KITH_LISTENS_MAX];
+	size_t listener_count;
+	const struct kith_grants *grants; /* borrowed */
+	struct kith_httpd_peers peers;
+	struct kith_httpd_peer *arriving; /* of the connection that is being added */
 	struct kith_link clients; /* whom we wait for, the longest first */
-	struct kith_link asleep;  /* who waits for us */
-	struct kith_link waiting; /* the exchanges of these */
+	struct kith_link waiting; /* the exchanges of the clients that wait for us */
 	int hangups;              /* an epoll set of their sockets, at which the library does not look */
 	ev_io hung_up;
-	uint32_t client_count[2]; /* over the unix socket, over TCP */
 	uint32_t sending;
 	size_t held; /* by all answers under way */
 	bool is_stopping; /* no request is taken any more */
@@ -146,40 +147,37 @@ static struct MHD_Response *response_of(struct kith_http_call *c)
 {
 	struct MHD_Response *r =
 		MHD_create_response_from_buffer(c->body.len, c->body.p, MHD_RESPMEM_MUST_FREE);
-	const char *p = (const char *)c->headers.p, *end = p + c->headers.len;
 
 	if (r == NULL)
 		return NULL;
 	c->body = (struct kith_buf){.alloc = c->body.alloc, .max = c->body.max};
-	if (c->type != NULL)
-		(void)MHD_add_response_header(r, "Content-Type", c->type);
-	while (p < end) {
-		const char *value = p + strlen(p) + 1;
-
-		(void)MHD_add_response_header(r, p, value);
-		p = value + strlen(value) + 1;
-	}
+	kith_httpd_write_headers(r, c);
 	return r;
 }
 
-static void release(struct exchange *e)
+static void hold(struct exchange *e, size_t len)
 {
-	e->h->held -= e->held;
-	e->held = 0;
+	e->h->held += len - e->held;
+	e->client->peer->unread_bytes += len - e->held;
+	e->held = len;
 }
 
-/* An answer stays in memory until it is read. Who has taken the longest makes room for the others. */
+/* An answer stays in memory until it is read. The peer with the most unread bytes loses its oldest. */
 static void make_room(struct kith_httpd *h, size_t len)
 {
-	for (struct kith_link *link = h->clients.next; h->held + len > HELD_MAX && link != &h->clients;
-	     link = link->next) {
+	const struct kith_httpd_peer *slowest;
+	struct kith_link *link = &h->clients;
+
+	while (h->held + len > HELD_MAX && (slowest = kith_httpd_slowest(&h->peers)) != NULL &&
+	       (link = link->next) != &h->clients) {
 		struct client *client = KITH_CONTAINER(link, struct client, link);
 
-		if (client->last == NULL || client->last->held == 0)
+		if (client->peer != slowest || client->last == NULL || client->last->held == 0)
 			continue;
 		h->host->limits.http_unread++;
 		(void)shutdown(client->fd, SHUT_RDWR);
-		release(client->last);
+		hold(client->last, 0);
+		link = &h->clients;
 	}
 }
 
@@ -198,8 +196,7 @@ static enum MHD_Result answer(struct exchange *e)
 	if (result == MHD_YES) {
 		e->is_sending = true;
 		e->h->sending++;
-		e->held = len;
-		e->h->held += len;
+		hold(e, len);
 	}
 	return result;
 }
@@ -243,7 +240,6 @@ static enum MHD_Result sleep_on(struct exchange *e)
 	MHD_suspend_connection(e->mhd);
 	client->asleep = e;
 	kith_list_remove(&client->link);
-	kith_list_append(&e->h->asleep, &client->link);
 	client->is_watched = epoll_ctl(e->h->hangups, client->is_watched ? EPOLL_CTL_MOD : EPOLL_CTL_ADD,
 				       client->fd, &hangup) == 0;
 	kith_list_append(&e->h->waiting, &e->link);
@@ -251,22 +247,6 @@ static enum MHD_Result sleep_on(struct exchange *e)
 }
 
 /* --- requests -------------------------------------------------------------------------------- */
-
-static const char *header(struct exchange *e, const char *name)
-{
-	return MHD_lookup_connection_value(e->mhd, MHD_HEADER_KIND, name);
-}
-
-/* As everybody writes it, and as Consul's clients do. */
-static const char *token_of(struct exchange *e)
-{
-	static const char bearer[] = "Bearer ";
-	const char *authorization = header(e, "Authorization");
-
-	if (authorization != NULL && strncasecmp(authorization, bearer, strlen(bearer)) == 0)
-		return authorization + strlen(bearer);
-	return header(e, "X-Consul-Token");
-}
 
 static enum kith_http_from from_of(const struct exchange *e)
 {
@@ -281,22 +261,17 @@ static enum kith_http_from from_of(const struct exchange *e)
 
 static enum MHD_Result ask(struct exchange *e, const char *method)
 {
-	const struct kith_http_asked asked = {
+	struct kith_http_asked asked = {
 		.from = from_of(e),
+		.access = e->client->peer->access,
 		.method = method,
 		.target = e->target,
-		.host = header(e, "Host"),
-		.origin = header(e, "Origin"),
-		.token = token_of(e),
-		.idempotency_key = header(e, "Idempotency-Key"),
 		.caller = strcmp(method, "GET") != 0 ? kith_control_caller(e->client->fd)
-						     : (struct kith_rpc_caller){0},
-		.accept = header(e, "Accept"),
-		.consul_namespace = header(e, "X-Consul-Namespace"),
-		.consul_partition = header(e, "X-Consul-Partition"),
+						     : e->client->peer->caller,
 		.body = {e->body.p, e->body.len},
 	};
 
+	kith_httpd_read_headers(e->mhd, &asked);
 	e->is_routed = true;
 	e->call = kith_http_ask(e->h->http, kith_control_time(), &asked, e);
 	if (e->call == NULL)
@@ -364,6 +339,7 @@ static void drop(struct exchange *e)
 	if (e == NULL)
 		return;
 	e->h->host->limits.http_unrouted += !e->is_routed;
+	hold(e, 0);
 	kith_http_close(&e->call);
 	kith_buf_fini(&e->body);
 	free(e);
@@ -380,7 +356,6 @@ static void on_completed(void *cls, struct MHD_Connection *mhd, void **context,
 	if (e == NULL)
 		return;
 	e->h->sending -= e->is_sending;
-	release(e);
 	start_patience(e->h, e->client);
 	e->client->last = NULL;
 	drop(e);
@@ -389,38 +364,33 @@ static void on_completed(void *cls, struct MHD_Connection *mhd, void **context,
 
 /* --- connections ----------------------------------------------------------------------------- */
 
-static uint32_t count_of(struct kith_link *clients, const struct kith_addr *a)
+/* Takes over the socket. The library calls on_connection() by the end of its next run. */
+static void add(struct kith_httpd *h, int fd, enum kith_access access)
 {
-	uint32_t count = 0;
-
-	for (struct kith_link *link = clients->next; link != clients; link = link->next) {
-		const struct client *client = KITH_CONTAINER(link, struct client, link);
-
-		count += memcmp(client->addr.ip, a->ip, sizeof a->ip) == 0;
-	}
-	return count;
-}
-
-/* Takes over the socket. */
-static void on_connected(void *ctx, int fd)
-{
-	struct kith_httpd *h = ctx;
 	struct sockaddr_storage from = {0};
 	socklen_t len = sizeof from;
-	struct kith_addr a = {0};
-	uint32_t same_host = 0;
 
-	if (getpeername(fd, (struct sockaddr *)&from, &len) == 0 && from.ss_family != AF_UNIX)
-		a = kith_sockaddr_read(&from);
-	if (a.family != 0 && !kith_addr_is_loopback(&a))
-		same_host = count_of(&h->clients, &a) + count_of(&h->asleep, &a);
-	if (from.ss_family == AF_UNSPEC ||
-	    !kith_httpd_admit(h->host, fd, h->client_count, a.family != 0, same_host)) {
+	if (getpeername(fd, (struct sockaddr *)&from, &len) != 0) {
 		close(fd);
 		return;
 	}
-	if (MHD_add_connection(h->mhd, fd, (struct sockaddr *)&from, len) == MHD_YES)
+	h->arriving = kith_httpd_admit(&h->peers, fd, access);
+	if (h->arriving != NULL && MHD_add_connection(h->mhd, fd, (struct sockaddr *)&from, len) == MHD_YES)
 		run(h);
+	kith_httpd_release(h->arriving);
+	h->arriving = NULL;
+}
+
+static void on_connected(void *ctx, int fd)
+{
+	add(ctx, fd, KITH_ACCESS_FULL);
+}
+
+static void on_application(void *ctx, int fd)
+{
+	struct kith_httpd *h = ctx;
+
+	add(h, fd, kith_grants_access(h->grants, fd));
 }
 
 /* Of a client that finds no memory the context is NULL, and it is not served. */
@@ -434,22 +404,23 @@ static void on_connection(void *cls, struct MHD_Connection *mhd, void **context,
 		const struct sockaddr *from =
 			MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
 
-		*context = client = calloc(1, sizeof *client);
+		*context = client = h->arriving != NULL ? calloc(1, sizeof *client) : NULL;
 		if (client == NULL)
 			return;
 		if (from->sa_family != AF_UNIX)
 			client->addr =
 				kith_sockaddr_read((const struct sockaddr_storage *)(const void *)from);
 		client->fd = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
-		h->client_count[client->addr.family != 0]++;
+		client->peer = h->arriving;
+		h->arriving = NULL;
 		start_patience(h, client);
 	} else if (client != NULL) {
 		/* To close the socket does not do: a check that is being started may hold it, too. */
 		if (client->is_watched)
 			(void)epoll_ctl(h->hangups, EPOLL_CTL_DEL, client->fd, NULL);
-		h->client_count[client->addr.family != 0]--;
 		kith_list_remove(&client->link);
 		drop(client->last); /* of one that it has no memory for it tells no end */
+		kith_httpd_release(client->peer);
 		free(client);
 	}
 }
@@ -487,7 +458,7 @@ static struct MHD_Daemon *start_library(struct kith_httpd *h)
 	return MHD_start_daemon(MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0,
 				NULL, NULL, on_request, h, MHD_OPTION_URI_LOG_CALLBACK, on_target, h,
 				MHD_OPTION_NOTIFY_COMPLETED, on_completed, h, MHD_OPTION_NOTIFY_CONNECTION,
-				on_connection, h, MHD_OPTION_CONNECTION_LIMIT, 2u * KITH_HTTPD_CONNECTIONS,
+				on_connection, h, MHD_OPTION_CONNECTION_LIMIT, 3u * KITH_HTTPD_CONNECTIONS,
 				MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)MEMORY_OF_ONE, MHD_OPTION_END);
 }
 
@@ -503,11 +474,14 @@ static void start_sockets(struct kith_httpd *h, const struct kith_http_sockets *
 	h->ready.data = h->hung_up.data = h->again.data = h->look.data = h;
 	ev_io_start(h->host->loop, &h->ready);
 	ev_io_start(h->host->loop, &h->hung_up);
-	h->has_local = s->local >= 0;
-	if (h->has_local)
-		kith_accept_start(&h->local, h->host, s->local, on_connected, h);
+	h->grants = &s->grants;
+	if (s->local >= 0)
+		kith_accept_start(&h->listeners[h->listener_count++], h->host, s->local, on_connected, h);
+	if (s->has_app)
+		kith_accept_start(&h->listeners[h->listener_count++], h->host, s->app, on_application, h);
 	for (size_t i = 0; i < s->tcp.count; i++) {
-		kith_accept_start(&h->tcp[h->tcp_count++], h->host, s->tcp.all[i].tcp, on_connected, h);
+		kith_accept_start(&h->listeners[h->listener_count++], h->host, s->tcp.all[i].tcp,
+				  on_connected, h);
 		kith_log(h->host->log, HTTP_LISTEN, kith_f_addr("addr", &s->tcp.all[i].addr));
 	}
 }
@@ -522,7 +496,7 @@ int kith_httpd_start(struct kith_httpd **out, struct kith_host *host, const stru
 		return KITH_ENOMEM;
 	h->host = host;
 	kith_list_init(&h->clients);
-	kith_list_init(&h->asleep);
+	kith_httpd_peers_init(&h->peers, host);
 	kith_list_init(&h->waiting);
 	h->hangups = epoll_create1(EPOLL_CLOEXEC);
 	if (h->hangups < 0 || kith_http_new(&h->http, lent, kith_consul_tables) != 0 ||
@@ -536,10 +510,8 @@ int kith_httpd_start(struct kith_httpd **out, struct kith_host *host, const stru
 
 static void stop_library(struct kith_httpd *h)
 {
-	if (h->has_local)
-		kith_accept_stop(&h->local);
-	for (size_t i = 0; i < h->tcp_count; i++)
-		kith_accept_stop(&h->tcp[i]);
+	for (size_t i = 0; i < h->listener_count; i++)
+		kith_accept_stop(&h->listeners[i]);
 	/* The library aborts when it is stopped while anybody sleeps, so no request that it reads now may
 	 * begin to. */
 	h->is_stopping = true;
@@ -561,6 +533,7 @@ void kith_httpd_stop(struct kith_httpd **httpd)
 		return;
 	if (h->mhd != NULL)
 		stop_library(h);
+	kith_httpd_peers_fini(&h->peers);
 	kith_http_free(&h->http);
 	if (h->hangups >= 0)
 		close(h->hangups);
@@ -571,19 +544,4 @@ void kith_httpd_stop(struct kith_httpd **httpd)
 struct kith_http_counters kith_httpd_counted(const struct kith_httpd *h)
 {
 	return h != NULL ? kith_http_counted(h->http) : (struct kith_http_counters){0};
-}
-
-void (*const kith_httpd_import)(struct kith_request *r) = kith_consul_import;
-
-bool kith_httpd_is_built(void)
-{
-	return true;
-}
-
-const char *kith_httpd_version(void)
-{
-	static char text[32]; /* as long as the process */
-
-	snprintf(text, sizeof text, "libmicrohttpd %s", MHD_get_version());
-	return text;
 }

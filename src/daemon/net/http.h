@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * daemon/net/http.h: the sockets of HTTP: the unix socket beside the one for kith, and TCP where
+ * daemon/net/http.h: the sockets of HTTP: the unix sockets beside the one for kith, and TCP where
  * http.listen says so. libmicrohttpd reads requests and writes answers within our loop, without a
  * thread; what is answered is query/front/http/http.h's.
  *
@@ -13,6 +13,7 @@
 #define KITH_DAEMON_HTTP_H
 
 #include "daemon/runtime/host.h"
+#include "daemon/net/grants.h"
 #include "daemon/net/listen.h"
 #include "query/front/http/http.h"
 
@@ -20,6 +21,10 @@
 struct kith_http_sockets {
 	int local;      /* -1: none */
 	char path[256]; /* of the unix socket */
+	bool has_app;   /* the socket for control.app-group and control.read-group is open */
+	int app;
+	char app_path[256];
+	struct kith_grants grants;
 	struct kith_listens tcp;
 };
 

@@ -1,56 +1,177 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/http_admit.h"
+#include "base/addr.h"
+#include "daemon/net/control.h"
 #include "query/front/http/http.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 enum { CONNECTIONS_OF_HOST = 200 }; /* as many as Consul takes */
 
-/* HTTP gets half of the descriptor limit. The rest is for checks, gossip and the control socket. */
-static uint32_t connections_max(void)
+static const double linger_s = 2.;
+
+/* Returns one of `parts` equal shares of the descriptor limit, but no more than `most`. */
+static uint32_t descriptor_share(uint32_t parts, uint32_t most)
 {
 	struct rlimit files;
 
-	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur > UINT32_MAX)
-		return UINT32_MAX;
-	return (uint32_t)(files.rlim_cur / 2);
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur / parts > most)
+		return most;
+	return (uint32_t)(files.rlim_cur / parts);
 }
 
-/* Answers without waiting for the request, so that a refused client holds no descriptor. */
-static void refuse(int fd, const char *status, const char *message)
+/* Answers without waiting for the request, so that a refused client holds no connection. */
+static void refuse(int fd, const char *status, const char *code, const char *message,
+		   const char *hint)
 {
-	char body[200], answer[400];
+	char body[300], answer[500];
 	const int body_len = snprintf(body, sizeof(body),
-				      "{\"v\":1,\"ok\":false,\"error\":{\"code\":\"refused\","
-				      "\"message\":\"%s\",\"hint\":\"close idle connections\"}}",
-				      message);
+				      "{\"v\":1,\"ok\":false,\"error\":{\"code\":\"%s\","
+				      "\"message\":\"%s\",\"hint\":\"%s\"}}",
+				      code, message, hint);
 	const int len = snprintf(answer, sizeof(answer),
 				 "HTTP/1.1 %s\r\nContent-Type: " KITH_HTTP_JSON "\r\n"
 				 "Content-Length: %d\r\nConnection: close\r\n\r\n%s",
 				 status, body_len, body);
 
 	(void)send(fd, answer, (size_t)len, MSG_DONTWAIT | MSG_NOSIGNAL);
+	(void)shutdown(fd, SHUT_WR);
 }
 
-bool kith_httpd_admit(struct kith_host *host, int fd, const uint32_t open[2], bool is_tcp,
-		      uint32_t same_host)
+/* A write to a closed unix socket fails, and most clients then never read the refusal. So the
+ * latest refused sockets stay open for a moment. This replaces the oldest. */
+static void linger(struct kith_httpd_peers *peers, int fd)
 {
-	const uint32_t max = connections_max();
+	int *slot = &peers->refused[peers->next_refused++ % KITH_HTTPD_REFUSED_MAX];
 
-	if (same_host >= CONNECTIONS_OF_HOST) {
-		host->limits.http_host_connections++;
-		refuse(fd, "429 Too Many Requests",
-		       "your host already has 200 connections to kithd");
+	if (*slot >= 0)
+		close(*slot);
+	*slot = fd;
+	ev_timer_again(peers->host->loop, &peers->linger);
+}
+
+void kith_httpd_peers_fini(struct kith_httpd_peers *peers)
+{
+	for (int i = 0; i < KITH_HTTPD_REFUSED_MAX; i++)
+		linger(peers, -1);
+	ev_timer_stop(peers->host->loop, &peers->linger);
+}
+
+static void on_linger_over(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	kith_httpd_peers_fini(timer->data);
+}
+
+void kith_httpd_peers_init(struct kith_httpd_peers *peers, struct kith_host *host)
+{
+	*peers = (struct kith_httpd_peers){.host = host};
+	kith_list_init(&peers->all);
+	memset(peers->refused, -1, sizeof(peers->refused));
+	ev_timer_init(&peers->linger, on_linger_over, 0., linger_s);
+	peers->linger.data = peers;
+}
+
+/* Returns false after it has refused the client. `open` counts the connections with the peer's
+ * access, over a unix socket and over TCP. */
+static bool fits(struct kith_host *host, int fd, const struct kith_httpd_peer *p,
+		 const uint32_t open[2])
+{
+	static const char hint[] = "close idle connections";
+	const bool is_app = p->access != KITH_ACCESS_FULL, is_tcp = p->caller.addr.family != 0;
+	/* The rest of the descriptors is for checks, gossip and the control socket. */
+	const uint32_t max = is_app ? descriptor_share(16, KITH_HTTPD_CONNECTIONS / 2)
+				    : descriptor_share(2, UINT32_MAX);
+	char message[80];
+
+	if (p->access == KITH_ACCESS_NONE) {
+		refuse(fd, "403 Forbidden", "not_allowed", "this user has no access to kithd",
+		       "list a group of this user in control.read-group or control.app-group");
 		return false;
 	}
-	/* TCP and the unix socket each leave an eighth to the other. */
-	if (open[is_tcp] >= KITH_HTTPD_CONNECTIONS || open[is_tcp] >= max - max / 8 ||
+	if (is_app ? p->connections >= max / 4
+		   : is_tcp && !kith_addr_is_loopback(&p->caller.addr) &&
+			     p->connections >= CONNECTIONS_OF_HOST) {
+		host->limits.http_user_connections += is_app;
+		host->limits.http_host_connections += !is_app;
+		(void)snprintf(message, sizeof(message),
+			       "your %s already has %u connections to kithd",
+			       is_app ? "user" : "host", p->connections);
+		refuse(fd, "429 Too Many Requests", "refused", message, hint);
+		return false;
+	}
+	/* TCP and the operator's socket each leave an eighth to the other. */
+	if (open[is_tcp] >= KITH_HTTPD_CONNECTIONS || (!is_app && open[is_tcp] >= max - max / 8) ||
 	    open[0] + open[1] >= max) {
 		host->limits.http_connections++;
-		refuse(fd, "503 Service Unavailable", "kithd has too many HTTP connections");
+		refuse(fd, "503 Service Unavailable", "refused",
+		       "kithd has too many HTTP connections", hint);
 		return false;
 	}
 	return true;
+}
+
+static bool is_same_caller(const struct kith_rpc_caller *a, const struct kith_rpc_caller *b)
+{
+	return a->uid == b->uid && a->addr.family == b->addr.family &&
+	       memcmp(a->addr.ip, b->addr.ip, sizeof(a->addr.ip)) == 0;
+}
+
+struct kith_httpd_peer *kith_httpd_admit(struct kith_httpd_peers *peers, int fd,
+					 enum kith_access access)
+{
+	const struct kith_httpd_peer first = {.caller = kith_control_caller(fd), .access = access};
+	struct kith_httpd_peer *peer = NULL;
+	uint32_t open[2] = {0};
+
+	for (struct kith_link *link = peers->all.next; link != &peers->all; link = link->next) {
+		struct kith_httpd_peer *p = KITH_CONTAINER(link, struct kith_httpd_peer, link);
+
+		if (p->access != access)
+			continue;
+		open[p->caller.addr.family != 0] += p->connections;
+		if (is_same_caller(&p->caller, &first.caller))
+			peer = p;
+	}
+	if (!fits(peers->host, fd, peer != NULL ? peer : &first, open)) {
+		peer = NULL;
+	} else if (peer == NULL && (peer = malloc(sizeof(*peer))) != NULL) {
+		*peer = first;
+		kith_list_append(&peers->all, &peer->link);
+	}
+	if (peer != NULL)
+		peer->connections++;
+	else if (access != KITH_ACCESS_FULL)
+		linger(peers, fd);
+	else
+		close(fd);
+	return peer;
+}
+
+void kith_httpd_release(struct kith_httpd_peer *peer)
+{
+	if (peer == NULL || --peer->connections > 0)
+		return;
+	kith_list_remove(&peer->link);
+	free(peer);
+}
+
+const struct kith_httpd_peer *kith_httpd_slowest(struct kith_httpd_peers *peers)
+{
+	const struct kith_httpd_peer *slowest = NULL;
+
+	for (struct kith_link *link = peers->all.next; link != &peers->all; link = link->next) {
+		const struct kith_httpd_peer *p =
+			KITH_CONTAINER(link, struct kith_httpd_peer, link);
+
+		if (p->unread_bytes > (slowest != NULL ? slowest->unread_bytes : 0))
+			slowest = p;
+	}
+	return slowest;
 }

@@ -3,15 +3,44 @@
 #ifndef KITH_DAEMON_HTTP_ADMIT_H
 #define KITH_DAEMON_HTTP_ADMIT_H
 
+#include "base/list.h"
 #include "daemon/runtime/host.h"
+#include "query/state/host.h"
+#include <ev.h>
 
-/* Over TCP, and as many over the unix socket: enough for 5,000 blocking requests. */
-enum { KITH_HTTPD_CONNECTIONS = 8192 };
+enum {
+	/* For each of TCP and the two unix sockets: enough for 5,000 blocking requests. */
+	KITH_HTTPD_CONNECTIONS = 8192,
+	KITH_HTTPD_REFUSED_MAX = 16
+};
 
-/* Returns whether a new connection fits. Otherwise it counts the refusal and sends the client an
- * error; the caller closes fd. `open` counts the connections over the unix socket and over TCP, and
- * `same_host` those from the client's host, if that is a remote one. */
-bool kith_httpd_admit(struct kith_host *host, int fd, const uint32_t open[2], bool is_tcp,
-		      uint32_t same_host);
+/* The connections of one address, or of one user with one access. */
+struct kith_httpd_peer {
+	struct kith_link link;
+	struct kith_rpc_caller caller; /* addr.family is 0 on a unix socket */
+	enum kith_access access;
+	uint32_t connections;
+	size_t unread_bytes; /* of answers */
+};
+
+struct kith_httpd_peers {
+	struct kith_host *host; /* borrowed */
+	struct kith_link all;
+	int refused[KITH_HTTPD_REFUSED_MAX]; /* sockets that wait to be closed, or -1 */
+	unsigned next_refused;
+	ev_timer linger;
+};
+
+void kith_httpd_peers_init(struct kith_httpd_peers *peers, struct kith_host *host);
+/* All connections must have been released. */
+void kith_httpd_peers_fini(struct kith_httpd_peers *peers);
+/* Counts a new connection, and returns its peer. Returns NULL if the connection is refused: the
+ * client then gets an error, and fd is no longer the caller's. */
+struct kith_httpd_peer *kith_httpd_admit(struct kith_httpd_peers *peers, int fd,
+					 enum kith_access access);
+/* Ends one connection, and frees the peer with its last. Ignores NULL. */
+void kith_httpd_release(struct kith_httpd_peer *peer);
+/* Returns the peer with the most unread bytes, or NULL if no peer has any. */
+const struct kith_httpd_peer *kith_httpd_slowest(struct kith_httpd_peers *peers);
 
 #endif

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/http_head.h"
-#include "query/front/http/http.h"
 #include "query/codec/limits.h"
 
 #include <stdio.h>
@@ -96,4 +95,34 @@ void kith_httpd_hide_arguments(const char *target)
 
 	if (mark != NULL)
 		mark[1] = '\0';
+}
+
+void kith_httpd_read_headers(struct MHD_Connection *mhd, struct kith_http_asked *asked)
+{
+	static const char bearer[] = "Bearer ";
+	const char *authorization = header(mhd, "Authorization");
+
+	if (authorization != NULL && strncasecmp(authorization, bearer, strlen(bearer)) == 0)
+		asked->token = authorization + strlen(bearer);
+	else
+		asked->token = header(mhd, "X-Consul-Token");
+	asked->host = header(mhd, "Host");
+	asked->origin = header(mhd, "Origin");
+	asked->idempotency_key = header(mhd, "Idempotency-Key");
+	asked->accept = header(mhd, "Accept");
+	asked->consul_namespace = header(mhd, "X-Consul-Namespace");
+	asked->consul_partition = header(mhd, "X-Consul-Partition");
+}
+
+void kith_httpd_write_headers(struct MHD_Response *r, const struct kith_http_call *c)
+{
+	if (c->type != NULL)
+		(void)MHD_add_response_header(r, "Content-Type", c->type);
+	for (size_t at = 0; at < c->headers.len;) {
+		const char *name = (const char *)c->headers.p + at,
+			   *value = name + strlen(name) + 1;
+
+		(void)MHD_add_response_header(r, name, value);
+		at += strlen(name) + strlen(value) + 2;
+	}
 }

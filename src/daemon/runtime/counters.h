@@ -22,6 +22,7 @@
 	X(gossip_connections, "TCP connections with members closed: over 1,024, or out of memory") \
 	X(http_connections, "HTTP connections refused: too many in all") \
 	X(http_host_connections, "HTTP connections refused: over 200 from one remote host") \
+	X(http_user_connections, "HTTP connections refused: too many of one application user") \
 	X(http_unread, "HTTP connections closed because unread answers exceeded 64 MiB") \
 	X(http_idle, "HTTP connections closed after a minute without a complete request") \
 	X(http_unrouted, "HTTP requests that were incomplete, or refused for their headers or size") \

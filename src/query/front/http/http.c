@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/http/http.h"
-#include "base/check.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/time.h"
@@ -13,7 +12,7 @@
 #include "query/front/http/http_request.h"
 #include "query/codec/limits.h"
 #include "query/codec/tree.h"
-#include "query/codec/utf8.h"
+#include "query/request/access.h"
 #include "query/request/wait.h"
 
 #include <string.h>
@@ -44,67 +43,6 @@ struct kith_http {
 	size_t written;           /* the bytes of their answers */
 	struct kith_http_route of_calls[];
 };
-
-/* --- answering ------------------------------------------------------------------------------- */
-
-void kith_http_answer(struct kith_http_call *c, unsigned status, const char *type)
-{
-	kith_buf_cut(&c->headers, 0);
-	kith_buf_cut(&c->body, 0);
-	c->status = status;
-	c->type = type;
-}
-
-void kith_http_say(struct kith_http_call *c, unsigned status, const char *text)
-{
-	kith_http_answer(c, status, KITH_HTTP_TEXT);
-	for (size_t left = strlen(text); left > 0;) {
-		const size_t len = kith_utf8_next((const uint8_t *)text, left);
-
-		if (len > 0)
-			kith_buf_add(&c->body, text, len);
-		else
-			kith_buf_add(&c->body, KITH_UTF8_REPLACEMENT, strlen(KITH_UTF8_REPLACEMENT));
-		text += len > 0 ? len : 1;
-		left -= len > 0 ? len : 1;
-	}
-}
-
-void kith_http_header(struct kith_http_call *c, const char *name, const char *value)
-{
-	kith_buf_add(&c->headers, name, strlen(name) + 1);
-	kith_buf_add(&c->headers, value, strlen(value) + 1);
-}
-
-void kith_http_header_u64(struct kith_http_call *c, const char *name, uint64_t value)
-{
-	struct kith_text t;
-	char text[24];
-
-	kith_text_init(&t, text, sizeof(text));
-	kith_text_u64(&t, value);
-	kith_http_header(c, name, text);
-}
-
-void kith_http_wait(struct kith_http_call *c, kith_us until)
-{
-	KITH_ASSERT(!c->is_over);
-	c->status = 0;
-	c->until = until;
-}
-
-bool kith_http_require_ready(struct kith_http_call *c, unsigned status, const char *prefix)
-{
-	const struct kith_readiness *readiness = &c->host->directory->readiness;
-
-	if (kith_is_ready(readiness))
-		return true;
-	if (!kith_wait_for_ready(&c->r)) {
-		kith_http_say(c, status, prefix);
-		kith_buf_add(&c->body, readiness->cause, strlen(readiness->cause));
-	}
-	return false;
-}
 
 uint64_t kith_http_drain_index(const struct kith_http_call *c)
 {
@@ -236,19 +174,32 @@ static enum kith_http_right right_of(const struct kith_http_call *c, const struc
 	return kith_http_right_of(&shown, c->host);
 }
 
+/* The application socket serves only calls, because their handlers know the rules for applications. */
+static bool admit_application(struct kith_http_call *c)
+{
+	c->r.call = c->route->call;
+	if (c->r.call != NULL)
+		return kith_access_admit(&c->r);
+	if (c->route->run == kith_http_openapi)
+		return true;
+	fail(c, 403, "not_allowed", "this path is not served on the application socket",
+	     "use http.sock as a member of the control group, or http.listen");
+	return false;
+}
+
 /* True: it has a route and may go it. */
 static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 {
 	const enum kith_http_right right = right_of(c, asked);
 	unsigned allowed = 0;
 
-	c->r.access = right == KITH_HTTP_READ ? KITH_ACCESS_READ : KITH_ACCESS_FULL;
+	c->r.access = right == KITH_HTTP_READ ? KITH_ACCESS_READ : asked->access;
 	if (right != KITH_HTTP_CHANGE && (right != KITH_HTTP_LOOK || !c->host->is_loopback_trusted)) {
 		c->r.denial = "a change over TCP needs the token in http.token-file";
 		c->r.denial_hint =
 			"send Authorization: Bearer TOKEN, or use the unix socket from control.group";
 	}
-	c->r.may_broadcast = c->r.denial == NULL;
+	c->r.may_broadcast = c->r.denial == NULL && c->r.access == KITH_ACCESS_FULL;
 	if (right == KITH_HTTP_FOREIGN)
 		fail(c, 403, "not_allowed",
 		     "the Origin or Host header does not match this host or http.host-name",
@@ -260,6 +211,8 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 		fail(c, 404, "unknown_call", "unknown path", "GET /kith/v1/openapi.json lists all routes");
 	else if (c->route == NULL)
 		refuse_method(c, asked->method, allowed);
+	else if (asked->access != KITH_ACCESS_FULL && !admit_application(c))
+		return false;
 	else if (!c->route->is_change && c->route->call != NULL && c->route->call->access < c->r.access)
 		fail(c, 403, "not_allowed", "network.local needs the token in http.token-file for this path",
 		     "Authorization: Bearer TOKEN");
@@ -348,6 +301,7 @@ struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t
 	c->server = s;
 	c->user = user;
 	c->r.s = s->host.app;
+	c->r.t = t;
 	c->r.front = &kith_http_front;
 	c->r.caller = asked->caller;
 	c->until = KITH_NEVER;

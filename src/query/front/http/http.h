@@ -78,7 +78,7 @@ struct kith_http_counters {
 
 /* Where a request came from, which decides what it may. */
 enum kith_http_from {
-	KITH_HTTP_UNIX,     /* the daemon's own socket: everything */
+	KITH_HTTP_UNIX,     /* a unix socket: all that its access allows */
 	KITH_HTTP_LOOPBACK, /* looks without a token */
 	KITH_HTTP_LOCAL,    /* network.local: reads without a token, but no secrets */
 	KITH_HTTP_NETWORK   /* shows a token for everything */
@@ -88,6 +88,7 @@ enum kith_http_from {
  * NULL. */
 struct kith_http_asked {
 	enum kith_http_from from;
+	enum kith_access access; /* less than full on the application socket */
 	const char *method, *target;
 	const char *host, *origin, *token;
 	const char *idempotency_key;

@@ -39,10 +39,13 @@ bool kith_http_change_read_key(struct kith_http_call *c, const char *value)
 		key.len--;
 	if (key.len >= 2 && value[0] == '"' && value[key.len - 1] == '"')
 		key = (struct kith_bytes){key.p + 1, key.len - 2};
-	if (kith_retry_set_key(&c->r.retry, key, why, sizeof(why)))
-		return true;
-	refuse(c, KITH_CALL_USAGE, why, "");
-	return false;
+	if (!kith_retry_set_key(&c->r.retry, key, why, sizeof(why))) {
+		refuse(c, KITH_CALL_USAGE, why, "");
+		return false;
+	}
+	if (c->r.access != KITH_ACCESS_FULL)
+		kith_retry_confine(&c->r.retry, c->r.caller.uid);
+	return true;
 }
 
 /* A retry may have another token, wait longer, or format its JSON differently. */

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: ISC */
+/* The functions of http.h with which a handler answers or waits. */
+#include "base/check.h"
+#include "base/text.h"
+#include "query/codec/utf8.h"
+#include "query/front/http/http.h"
+#include "query/request/wait.h"
+
+#include <string.h>
+
+void kith_http_answer(struct kith_http_call *c, unsigned status, const char *type)
+{
+	kith_buf_cut(&c->headers, 0);
+	kith_buf_cut(&c->body, 0);
+	c->status = status;
+	c->type = type;
+}
+
+void kith_http_say(struct kith_http_call *c, unsigned status, const char *text)
+{
+	kith_http_answer(c, status, KITH_HTTP_TEXT);
+	for (size_t left = strlen(text); left > 0;) {
+		const size_t len = kith_utf8_next((const uint8_t *)text, left);
+
+		if (len > 0)
+			kith_buf_add(&c->body, text, len);
+		else
+			kith_buf_add(&c->body, KITH_UTF8_REPLACEMENT,
+				     strlen(KITH_UTF8_REPLACEMENT));
+		text += len > 0 ? len : 1;
+		left -= len > 0 ? len : 1;
+	}
+}
+
+void kith_http_header(struct kith_http_call *c, const char *name, const char *value)
+{
+	kith_buf_add(&c->headers, name, strlen(name) + 1);
+	kith_buf_add(&c->headers, value, strlen(value) + 1);
+}
+
+void kith_http_header_u64(struct kith_http_call *c, const char *name, uint64_t value)
+{
+	struct kith_text t;
+	char text[24];
+
+	kith_text_init(&t, text, sizeof(text));
+	kith_text_u64(&t, value);
+	kith_http_header(c, name, text);
+}
+
+void kith_http_wait(struct kith_http_call *c, kith_us until)
+{
+	KITH_ASSERT(!c->is_over);
+	c->status = 0;
+	c->until = until;
+}
+
+bool kith_http_require_ready(struct kith_http_call *c, unsigned status, const char *prefix)
+{
+	const struct kith_readiness *readiness = &c->host->directory->readiness;
+
+	if (kith_is_ready(readiness))
+		return true;
+	if (!kith_wait_for_ready(&c->r)) {
+		kith_http_say(c, status, prefix);
+		kith_buf_add(&c->body, readiness->cause, strlen(readiness->cause));
+	}
+	return false;
+}
