@@ -256,7 +256,9 @@ libkith_http_la_SOURCES = \
 	%D%/front/http/http_prometheus.c \
 	%D%/front/http/http_prometheus.h \
 	%D%/front/http/http_request.c \
-	%D%/front/http/http_request.h
+	%D%/front/http/http_request.h \
+	%D%/front/http/http_schema.c \
+	%D%/front/http/http_schema.h
 http_libs = libkith_http.la $(JANSSON_LIBS)
 else
 http_libs =

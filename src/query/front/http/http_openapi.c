@@ -2,47 +2,21 @@
 #include "query/front/http/http_openapi.h"
 #include "query/codec/calls.h"
 #include "query/codec/json.h"
+#include "query/front/http/http_schema.h"
 
 #include <string.h>
 
 /* --- arguments ------------------------------------------------------------------------------- */
 
-/* Columns: type, its name there, that of its items, that of its values; "": it has none. */
-#define SCHEMAS(X) \
-	X(TEXT, "string", "", "") \
-	X(BYTES, "string", "", "") \
-	X(TEXTS, "array", "string", "") \
-	X(TEXT_MAP, "object", "", "string") \
-	X(UINT_MAP, "object", "", "integer") \
-	X(MAPS, "array", "object", "") \
-	X(UINT, "integer", "", "") \
-	X(INT, "integer", "", "") \
-	X(BOOL, "boolean", "", "")
-
-static void write_type(struct kith_writer *w, const char *key, const char *type)
-{
-	if (type[0] == '\0')
-		return;
-	kith_write_key_map(w, key);
-	kith_write_key_text(w, "type", type);
-	kith_write_end(w);
-}
-
 static void write_schema(struct kith_writer *w, enum kith_arg_type type)
 {
-	static const struct {
-		const char *type, *items, *values;
-	} schemas[] = {
-#define X(upper, type, items, values) [KITH_ARG_##upper] = {type, items, values},
-		SCHEMAS(X)
-#undef X
+	static const char *const types[] = {
+		[KITH_ARG_TEXT] = "text",       [KITH_ARG_BYTES] = "text",     [KITH_ARG_TEXTS] = "[]text",
+		[KITH_ARG_TEXT_MAP] = "{}text", [KITH_ARG_UINT_MAP] = "{}int", [KITH_ARG_MAPS] = "[]Check",
+		[KITH_ARG_UINT] = "int",        [KITH_ARG_INT] = "int",        [KITH_ARG_BOOL] = "bool",
 	};
 
-	kith_write_map(w);
-	kith_write_key_text(w, "type", schemas[type].type);
-	write_type(w, "items", schemas[type].items);
-	write_type(w, "additionalProperties", schemas[type].values);
-	kith_write_end(w);
+	kith_schema_write(w, types[type]);
 }
 
 static void write_parameter(struct kith_writer *w, const char *name, size_t len, bool is_in_path,
@@ -85,7 +59,8 @@ static void write_parameters(struct kith_writer *w, const struct kith_http_route
 		kith_write_map(w);
 		kith_write_key_text(w, "name", "Idempotency-Key");
 		kith_write_key_text(w, "in", "header");
-		write_type(w, "schema", "string");
+		kith_write_key(w, "schema");
+		write_schema(w, KITH_ARG_TEXT);
 		kith_write_end(w);
 	}
 	for (p = route->parameters; p != NULL && *p != '\0'; p += strspn(p, " ")) {
@@ -152,27 +127,22 @@ static void write_body(struct kith_writer *w, const struct kith_http_route *rout
 
 /* --- answers --------------------------------------------------------------------------------- */
 
-static void write_response(struct kith_writer *w, const char *status, const char *description,
-			   const char *schema)
+/* Only calls have schemas: Consul and Prometheus define the other formats. */
+static void write_response(struct kith_writer *w, const struct kith_call *call, bool is_ok)
 {
-	kith_write_key_map(w, status);
-	kith_write_key_text(w, "description", description);
-	if (schema != NULL) {
+	kith_write_key_map(w, is_ok ? "200" : "default");
+	kith_write_key_text(w, "description", is_ok ? "the result" : "an error");
+	if (call != NULL) {
 		kith_write_key_map(w, "content");
 		kith_write_key_map(w, KITH_HTTP_JSON);
-		kith_write_key_map(w, "schema");
-		kith_write_key_text(w, "$ref", schema);
-		for (int i = 0; i < 3; i++)
-			kith_write_end(w);
+		kith_write_key(w, "schema");
+		if (is_ok)
+			kith_schema_write_result(w, call->name);
+		else
+			kith_schema_write(w, "Refusal");
+		kith_write_end(w);
+		kith_write_end(w);
 	}
-	kith_write_end(w);
-}
-
-static void write_responses(struct kith_writer *w, bool is_native)
-{
-	kith_write_key_map(w, "responses");
-	write_response(w, "200", "the result", is_native ? "#/components/schemas/Answer" : NULL);
-	write_response(w, "default", "an error", is_native ? "#/components/schemas/Refusal" : NULL);
 	kith_write_end(w);
 }
 
@@ -190,7 +160,10 @@ static void write_operation(struct kith_writer *w, const struct kith_http_route 
 	write_parameters(w, route, call);
 	if (call != NULL && route->is_change && call->args != NULL)
 		write_body(w, route, call);
-	write_responses(w, call != NULL);
+	kith_write_key_map(w, "responses");
+	write_response(w, call, true);
+	write_response(w, call, false);
+	kith_write_end(w);
 	kith_write_end(w);
 }
 
@@ -239,46 +212,6 @@ static void write_paths(struct kith_writer *w, const struct kith_http *s)
 	kith_write_end(w);
 }
 
-static void write_property(struct kith_writer *w, const char *name, const char *type,
-			   const char *description)
-{
-	kith_write_key_map(w, name);
-	kith_write_key_text(w, "type", type);
-	if (description[0] != '\0')
-		kith_write_key_text(w, "description", description);
-	kith_write_end(w);
-}
-
-static void begin_schema(struct kith_writer *w, const char *name)
-{
-	kith_write_key_map(w, name);
-	kith_write_key_text(w, "type", "object");
-	kith_write_key_map(w, "properties");
-	write_property(w, "v", "integer", "");
-	write_property(w, "ok", "boolean", "");
-}
-
-static void write_components(struct kith_writer *w)
-{
-	kith_write_key_map(w, "components");
-	kith_write_key_map(w, "schemas");
-	begin_schema(w, "Answer");
-	write_property(w, "index", "integer", "index of the last change to the result");
-	write_property(w, "age_ms", "integer", "maximum age of this view; null if no other member has answered yet");
-	write_property(w, "isolated", "boolean", "this host may be cut off from the others");
-	kith_write_end(w);
-	kith_write_end(w);
-	begin_schema(w, "Refusal");
-	kith_write_key_map(w, "error");
-	kith_write_key_text(w, "type", "object");
-	kith_write_key_map(w, "properties");
-	write_property(w, "code", "string", "");
-	write_property(w, "message", "string", "");
-	write_property(w, "hint", "string", "suggested fix; may be empty");
-	for (int i = 0; i < 6; i++)
-		kith_write_end(w);
-}
-
 void kith_http_openapi(struct kith_http_call *c)
 {
 	struct kith_writer w;
@@ -291,8 +224,17 @@ void kith_http_openapi(struct kith_http_call *c)
 	kith_write_key_text(&w, "title", "kithd");
 	kith_write_key_text(&w, "version", c->host->version);
 	kith_write_end(&w);
+	kith_write_key_array(&w, "servers");
+	kith_write_map(&w);
+	kith_write_key_text(&w, "url", "http://127.0.0.1:5485");
+	kith_write_key_text(&w, "description", "with http.listen = 127.0.0.1; a unix socket takes any host");
+	kith_write_end(&w);
+	kith_write_end(&w);
 	write_paths(&w, c->server);
-	write_components(&w);
+	kith_write_key_map(&w, "components");
+	kith_write_key(&w, "schemas");
+	kith_schema_write_objects(&w);
+	kith_write_end(&w);
 	kith_write_end(&w);
 	(void)kith_write_done(&w);
 }

@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/front/http/http_schema.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Each field is NAME, then ? if it may be absent, then :TYPE unless it is a text. */
+struct object {
+	const char *name, *fields;
+};
+
+#define CHECK_FIELDS                                                                               \
+	"kind id? name? target? interval_ms?:int timeout_ms?:int passes?:int failures?:int "       \
+	"warn_after?:int initial? insecure?:bool method? headers?:[]text body? "                   \
+	"no_redirects?:bool tls?:bool tls_name? deregister_after_ms?:int notes? ignored? "
+
+static const struct object objects[] = {
+	{"Answer", "v:int ok:bool index:int age_ms:*int isolated:bool ready?:bool unchanged?:bool "
+		   "abridged?:bool replayed?:bool"},
+	{"Refusal", "v:int ok:bool error:Error index?:int contacted?:int seeds?:[]JoinResult"},
+	{"Error", "code message hint exit?:int"},
+	{"Identity", "name id"},
+	{"MemberState", "name id state"},
+	{"Member",
+	 "name id state self:bool zone addrs:[]text rtt_us:*int coordinate:*Coordinate "
+	 "seen_age_ms:*int since:*time state_age_ms:*int quarantined_ms:*int epoch:int seq:int"
+	 " version tags:{}text"},
+	{"MemberDetails",
+	 "name id state since:*time state_age_ms:*int self?:bool zone? addrs?:[]text "
+	 "rtt_us?:*int coordinate?:*Coordinate seen_age_ms?:*int quarantined_ms?:*int "
+	 "epoch?:int seq?:int version? tags?:{}text protocol_min?:int protocol_max?:int "
+	 "rights?:[]text service_patterns? certificate_not_after?:time issuer? certificate? "
+	 "renewal_pending?:bool evidence?:int need?:int back_s?:*int"},
+	{"Coordinate", "at_us:[]int height_us:int"},
+	{"Namesake", "id state holds_name:bool"},
+	{"Service",
+	 "name id node node_id state quarantined:bool self:bool origin:*text owner_uid?:int "
+	 "zone addrs:[]text port:*int ports:{}int tags:[]text meta:{}text weight:int health "
+	 "health_since:*time note maintenance:bool usable:bool grade reason steady?:bool "
+	 "rtt_us:*int external?:External breaker?:Breaker"},
+	{"External", "checkers:int healthy:int"},
+	{"Breaker", "state reason since:*time left_ms:int"},
+	{"Check", CHECK_FIELDS},
+	{"CheckResult", CHECK_FIELDS "service health since:time output"},
+	{"Version", "kithd libkith protocol_min:int protocol_max:int"},
+	{"Cluster", "name"},
+	{"Daemon", "config_path state_dir started:time"},
+	{"MemberCounts", "alive:int restarting:int suspect:int failed:int left:int"},
+	{"ServiceCounts", "names:int instances:int unusable:int"},
+	{"LocalNode",
+	 "name id state zone addrs:[]text version uptime_s:int self_health:int epoch:int "
+	 "seq:int certificate_not_after:time certificate_left_s:int"},
+	{"Expiry", "kind name not_after:time left_s:int overdue:int"},
+	{"Sync",
+	 "joined:bool answered_age_ms:*int synced_age_ms:*int root ready:bool ready_message"},
+	{"Seed", "addr result:*text message age_ms:*int attempts:int"},
+	{"Problem", "code member:*text since:*time message hint note:bool"},
+	{"Evidence",
+	 "at:time kind by:*Identity refusal:bool path:[]text from:*text to:*text evidence:int "
+	 "need:int epoch:int seq:int"},
+	{"RevocationCause", "cause authority"},
+	{"Ping", "name id state direct:PingPath via:PingPath tcp:PingPath back:PingPath message"},
+	{"PingPath", "result message by?:*Identity addr?:*text rtt_us:*int"},
+	{"Rtt", "from:Identity to:Identity rtt_us:int error_percent:int"},
+	{"Dns", "name type status answers:[]DnsRecord more:[]DnsRecord instances:[]DnsInstance"},
+	{"DnsRecord", "name ttl_s:int type data"},
+	{"DnsInstance", "node id why"},
+	{"Change",
+	 "index:int at:time kind node id from?:*text to?:*text cause? by?:*Identity "
+	 "evidence?:int need?:int service? node_id? change? health? maintenance?:bool breaker?"
+	 " reason? usable?:bool"},
+	{"HistoryEntry",
+	 "at:time kind:*text event:*text node:*text service:*text id:*text reason:*text "
+	 "outcome:*text interface:*text uid:*int address:*text"},
+	{"Failover", "name entry:*text entries:[]FailoverEntry"},
+	{"FailoverEntry", "entry usable:int active:bool"},
+	{"Authority",
+	 "id key by:*text kind vouches:bool revokes:bool retired:bool heir:*text members:int "
+	 "names? zone? services? live_max?:*int until?:time vouching?"},
+	{"Revocation", "id until_s:int"},
+	{"Revoked", "id name:*text"},
+	{"Registration", "name id change ignored?"},
+	{"Checked", "id service health"},
+	{"Maintenance", "id:*text on:bool reason"},
+	{"JoinResult", "text addr:*text result message"},
+	{"Chaos", "fault percent:int delay_ms:int for_ms:int"},
+	{NULL, ""},
+};
+
+/* The fields that each call adds to an Answer. */
+static const struct object results[] = {
+	{"kith.version", "version:Version"},
+	{"kith.status",
+	 "state message cluster:Cluster members:MemberCounts services:*ServiceCounts "
+	 "self:LocalNode expiry:*Expiry sync:Sync seeds:[]Seed daemon:Daemon "
+	 "problems:[]Problem"},
+	{"kith.ready", "ready:bool"},
+	{"kith.members", "members:[]Member total:int next:*text"},
+	{"kith.member", "member:MemberDetails namesakes?:[]Namesake"},
+	{"kith.why",
+	 "member:MemberDetails namesakes?:[]Namesake verdict message hint why:[]Evidence "
+	 "revoked?:RevocationCause"},
+	{"kith.ping", "ping:Ping"},
+	{"kith.rtt", "rtt:Rtt"},
+	{"kith.dns", "dns:Dns"},
+	{"kith.changes", "changes:[]Change lost:bool unlisted?:bool"},
+	{"kith.history", "history:[]HistoryEntry total:int"},
+	{"kith.services",
+	 "services:[]Service total:int next:*text silent?:[]Service steady_total?:int"},
+	{"kith.pick", "picked:[]Service"},
+	{"kith.failovers", "failovers:[]Failover"},
+	{"kith.failover", "failover:Failover services:[]Service"},
+	{"kith.checks", "checks:[]CheckResult"},
+	{"kith.authorities", "authorities:[]Authority revocations:[]Revocation"},
+	{"kith.stats", "stats:{}{}int"},
+	{"kith.register", "registered:Registration kept:*bool backlog?:int"},
+	{"kith.import", "imported?:[]Registration skipped? kept?:*bool backlog?:int"},
+	{"kith.deregister", "deregistered:Registration kept:*bool backlog?:int"},
+	{"kith.check", "checked:Checked kept:*bool backlog?:int"},
+	{"kith.report", "reported:Service"},
+	{"kith.maintenance",
+	 "maintenance:Maintenance checked_elsewhere?:[]text kept:*bool backlog?:int"},
+	{"kith.join", "contacted:int seeds:[]JoinResult"},
+	{"kith.leave", "left:bool"},
+	{"kith.release", "released:MemberState"},
+	{"kith.forget", "forgotten:MemberState"},
+	{"kith.renew", "renewed:bool"},
+	{"kith.revoke", "revoked:Revoked"},
+	{"kith.vouch", "vouched:bool"},
+	{"kith.tags", "tags:{}text kept?:bool"},
+	{"kith.chaos", "chaos:Chaos"},
+	{"kith.reload", "message"},
+	{"kith.stop", "stopping:bool"},
+	{NULL, ""},
+};
+
+static const char *fields_of(const struct object *o, const char *name)
+{
+	while (o->name != NULL && strcmp(o->name, name) != 0)
+		o++;
+	return o->fields;
+}
+
+static const char *next_field(const char *field)
+{
+	field += strcspn(field, " ");
+	return field + strspn(field, " ");
+}
+
+/* Writes into an open map. OpenAPI forbids an empty list of required fields. */
+static void write_fields(struct kith_writer *w, const char *fields)
+{
+	unsigned required = 0;
+
+	kith_write_key_text(w, "type", "object");
+	kith_write_key_map(w, "properties");
+	for (const char *p = fields; *p != '\0'; p = next_field(p)) {
+		char type[32] = "text";
+
+		(void)sscanf(p, "%*[^: ]:%31s", type);
+		kith_write_keyn(w, p, strcspn(p, "?: "));
+		kith_schema_write(w, type);
+	}
+	kith_write_end(w);
+	for (const char *p = fields; *p != '\0'; p = next_field(p)) {
+		const size_t len = strcspn(p, "?: ");
+
+		if (p[len] == '?')
+			continue;
+		if (required++ == 0)
+			kith_write_key_array(w, "required");
+		kith_write_textn(w, p, len);
+	}
+	if (required > 0)
+		kith_write_end(w);
+}
+
+void kith_schema_write(struct kith_writer *w, const char *type)
+{
+	const bool is_nullable = *type == '*';
+	char ref[64];
+
+	type += is_nullable;
+	kith_write_map(w);
+	if (is_nullable)
+		kith_write_key_bool(w, "nullable", true);
+	if (*type == '[' || *type == '{') {
+		kith_write_key_text(w, "type", *type == '[' ? "array" : "object");
+		kith_write_key(w, *type == '[' ? "items" : "additionalProperties");
+		kith_schema_write(w, type + 2);
+	} else if (strcmp(type, "text") == 0) {
+		kith_write_key_text(w, "type", "string");
+	} else if (strcmp(type, "time") == 0) {
+		kith_write_key_text(w, "type", "string");
+		kith_write_key_text(w, "format", "date-time");
+	} else if (strcmp(type, "int") == 0) {
+		kith_write_key_text(w, "type", "integer");
+		kith_write_key_text(w, "format", "int64");
+	} else if (strcmp(type, "bool") == 0) {
+		kith_write_key_text(w, "type", "boolean");
+	} else if (is_nullable) { /* in OpenAPI 3.0, a reference cannot be nullable */
+		write_fields(w, fields_of(objects, type));
+	} else {
+		(void)snprintf(ref, sizeof(ref), "#/components/schemas/%s", type);
+		kith_write_key_text(w, "$ref", ref);
+	}
+	kith_write_end(w);
+}
+
+void kith_schema_write_result(struct kith_writer *w, const char *call)
+{
+	kith_write_map(w);
+	kith_write_key_array(w, "allOf");
+	kith_schema_write(w, "Answer");
+	kith_write_map(w);
+	write_fields(w, fields_of(results, call));
+	for (int i = 0; i < 3; i++)
+		kith_write_end(w);
+}
+
+void kith_schema_write_objects(struct kith_writer *w)
+{
+	kith_write_map(w);
+	for (const struct object *o = objects; o->name != NULL; o++) {
+		kith_write_key_map(w, o->name);
+		write_fields(w, o->fields);
+		kith_write_end(w);
+	}
+	kith_write_end(w);
+}
