@@ -141,7 +141,7 @@ check "the manual has every field of Consul, with its support" fields_match
 grep -oE 'HTTP\([A-Z]+, "[^"]+"' "$top_srcdir/src/query/calls/table.c" |
 	sed -E 's|HTTP\(([A-Z]+), "(.*)"|\1 /kith/v1\2|' >"$tmp/routes"
 sed -nE 's|^\t\{KITH_HTTP_([A-Z]+), "(/[^".]*)", .*|\1 \2|p' \
-	"$top_srcdir"/src/query/front/http/http_p*.c >>"$tmp/routes"
+	"$top_srcdir"/src/query/front/http/http_[pw]*.c >>"$tmp/routes"
 routes_have_entries() {
 	[ -s "$tmp/routes" ] || return 1
 	while read -r route; do

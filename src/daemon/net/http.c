@@ -52,7 +52,8 @@ struct exchange {
 	struct MHD_Connection *mhd;
 	struct kith_http_call *call;
 	struct kith_buf body;
-	bool has_begun, is_routed, is_gone, is_sending;
+	bool has_begun, is_routed, is_gone, is_sending, is_stream;
+	size_t unsent; /* bytes of a stream's current part */
 	size_t held; /* bytes of its answer, until that is sent or given up */
 	char target[]; /* as it came: names in it may hold slashes */
 };
@@ -142,19 +143,6 @@ static void on_look(struct ev_loop *loop, ev_timer *timer, int events)
 
 /* --- answers --------------------------------------------------------------------------------- */
 
-/* The body is the library's from here on: it is freed with free(), as kith_alloc_libc would. */
-static struct MHD_Response *response_of(struct kith_http_call *c)
-{
-	struct MHD_Response *r =
-		MHD_create_response_from_buffer(c->body.len, c->body.p, MHD_RESPMEM_MUST_FREE);
-
-	if (r == NULL)
-		return NULL;
-	c->body = (struct kith_buf){.alloc = c->body.alloc, .max = c->body.max};
-	kith_httpd_write_headers(r, c);
-	return r;
-}
-
 static void hold(struct exchange *e, size_t len)
 {
 	e->h->held += len - e->held;
@@ -179,26 +167,6 @@ static void make_room(struct kith_httpd *h, size_t len)
 		hold(client->last, 0);
 		link = &h->clients;
 	}
-}
-
-static enum MHD_Result answer(struct exchange *e)
-{
-	const size_t len = e->call->body.len;
-	struct MHD_Response *r = response_of(e->call);
-	enum MHD_Result result = MHD_NO;
-
-	make_room(e->h, len);
-	if (r != NULL)
-		result = MHD_queue_response(e->mhd, e->call->status, r);
-	if (r != NULL)
-		MHD_destroy_response(r);
-	kith_http_close(&e->call);
-	if (result == MHD_YES) {
-		e->is_sending = true;
-		e->h->sending++;
-		hold(e, len);
-	}
-	return result;
 }
 
 /* --- waiting --------------------------------------------------------------------------------- */
@@ -244,6 +212,61 @@ static enum MHD_Result sleep_on(struct exchange *e)
 				       client->fd, &hangup) == 0;
 	kith_list_append(&e->h->waiting, &e->link);
 	return MHD_YES;
+}
+
+/* --- sending --------------------------------------------------------------------------------- */
+
+/* The library calls this whenever the client can take more of a stream. */
+static ssize_t read_stream(void *cls, uint64_t position, char *out, size_t room)
+{
+	struct exchange *e = cls;
+	const size_t len = e->unsent < room ? e->unsent : room;
+
+	(void)position;
+	if (e->client->asleep != NULL)
+		return 0;
+	if (e->is_gone || e->h->is_stopping || !kith_http_is_stream(e->call))
+		return MHD_CONTENT_READER_END_OF_STREAM;
+	memcpy(out, e->call->body.p + e->call->body.len - e->unsent, len);
+	if (e->unsent == 0) {
+		hold(e, 0);
+		kith_http_continue(e->call, kith_clock_now());
+		(void)sleep_on(e);
+	}
+	e->unsent -= len;
+	return (ssize_t)len;
+}
+
+static void hold_body(struct exchange *e)
+{
+	e->unsent = e->call->body.len;
+	make_room(e->h, e->unsent);
+	hold(e, e->unsent);
+}
+
+static enum MHD_Result answer(struct exchange *e)
+{
+	struct kith_http_call *c = e->call;
+	struct MHD_Response *r;
+	enum MHD_Result result;
+
+	e->is_stream = kith_http_is_stream(c);
+	r = e->is_stream ? MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, 1024, read_stream, e, NULL)
+			 : MHD_create_response_from_buffer(c->body.len, c->body.p, MHD_RESPMEM_MUST_FREE);
+	if (r == NULL)
+		return MHD_NO;
+	hold_body(e);
+	kith_httpd_write_headers(r, c);
+	result = MHD_queue_response(e->mhd, c->status, r);
+	MHD_destroy_response(r);
+	if (e->is_stream)
+		return result;
+	/* The library frees the body with free(), as kith_alloc_libc would. */
+	c->body = (struct kith_buf){.alloc = c->body.alloc, .max = c->body.max};
+	kith_http_close(&e->call);
+	e->is_sending = result == MHD_YES;
+	e->h->sending += e->is_sending;
+	return result;
 }
 
 /* --- requests -------------------------------------------------------------------------------- */
@@ -435,8 +458,15 @@ void kith_httpd_flush(struct kith_httpd *h)
 	if (h == NULL)
 		return;
 	kith_http_tick(h->http, kith_control_time());
-	for (; (c = kith_http_ready(h->http)) != NULL; has_news = true)
-		wake(c->user);
+	for (; (c = kith_http_ready(h->http)) != NULL; has_news = true) {
+		struct exchange *e = c->user;
+
+		if (e->client->asleep == NULL)
+			continue; /* the first part of a stream is already under way */
+		if (e->is_stream)
+			hold_body(e);
+		wake(e);
+	}
 	if (has_news)
 		run(h);
 }

@@ -10,6 +10,7 @@
 #include "query/front/http/http_page.h"
 #include "query/front/http/http_prometheus.h"
 #include "query/front/http/http_request.h"
+#include "query/front/http/http_watch.h"
 #include "query/codec/limits.h"
 #include "query/codec/tree.h"
 #include "query/request/access.h"
@@ -21,6 +22,7 @@ static const char no_memory[] = "kithd is out of memory";
 
 /* The built-in routes, after those of the calls. */
 static const struct kith_http_route *const tables[] = {
+	kith_http_watch_routes,
 	kith_http_prometheus_routes,
 	kith_http_page_routes,
 };
@@ -32,6 +34,8 @@ struct kith_http {
 	struct kith_link due;     /* to be run again */
 	struct kith_link calling; /* in a wait of query/request/wait.h */
 	struct kith_link ready;
+	struct kith_link streams; /* whichever of those lists they are in */
+	uint64_t feed_changes;    /* that the waiting streams have been checked for */
 	struct kith_http_counters counters;
 	struct kith_http_cache cache;
 	uint64_t index;           /* of the directory, when those that wait were last run */
@@ -299,6 +303,7 @@ struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t
 	c->host = &s->host;
 	c->cache = &s->cache;
 	c->server = s;
+	c->streams = &s->streams;
 	c->user = user;
 	c->r.s = s->host.app;
 	c->r.t = t;
@@ -332,6 +337,14 @@ struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t
 	return c;
 }
 
+void kith_http_continue(struct kith_http_call *c, kith_us now)
+{
+	kith_http_answer(c, 0, NULL);
+	kith_buf_trim(&c->body, 0);
+	c->until = now + c->heartbeat_us;
+	move(c, &c->server->due);
+}
+
 /* As it is closed, since most are answered at once, and never among the ready ones. */
 static void count(struct kith_http_counters *counters, unsigned status)
 {
@@ -355,7 +368,8 @@ void kith_http_close(struct kith_http_call **call)
 	}
 	kith_request_end(&c->r, 0, (struct kith_bytes){0});
 	alloc = c->host->directory->alloc;
-	count(&c->server->counters, c->status);
+	count(&c->server->counters, c->status == 0 && c->watch.feed != NULL ? 200 : c->status);
+	kith_http_watch_close(c);
 	kith_list_remove(&c->link);
 	kith_buf_fini(&c->headers);
 	kith_buf_fini(&c->body);
@@ -404,7 +418,7 @@ static void call_up(struct kith_http *s, kith_us now, bool is_everybody)
 		struct kith_http_call *c = KITH_CONTAINER(link, struct kith_http_call, link);
 
 		next = link->next;
-		if (is_everybody || now >= c->until)
+		if ((c->watch.feed != NULL ? kith_http_watch_is_due(c) : is_everybody) || now >= c->until)
 			move(c, &s->due);
 		else
 			s->until = kith_us_min(s->until, c->until);
@@ -432,7 +446,7 @@ static void collect(struct kith_http *s)
 static bool is_answered_by(const struct kith_http_call *c, const struct kith_http_call *last, kith_us now)
 {
 	return last != NULL && last->status == 200 && c->until != KITH_NEVER &&
-	       last->until != KITH_NEVER && c->route == last->route &&
+	       last->until != KITH_NEVER && c->route == last->route && c->watch.feed == NULL &&
 	       kith_http_is_same(&c->request, &last->request) && (now >= c->until) == last->is_over;
 }
 
@@ -446,6 +460,11 @@ static void copy_answer(struct kith_http_call *c, const struct kith_http_call *l
 	c->server->runs++;
 	c->server->written += c->body.len;
 	move(c, &c->server->ready);
+}
+
+static bool have_feeds_changed(const struct kith_http *s)
+{
+	return !kith_list_is_empty(&s->streams) && s->feed_changes != s->host.app->feeds.changes;
 }
 
 void kith_http_tick(struct kith_http *s, struct kith_rpc_time t)
@@ -462,9 +481,12 @@ void kith_http_tick(struct kith_http *s, struct kith_rpc_time t)
 		/* Without memory it is as it was, until the next look. */
 		(void)!kith_directory_follow(d, t.now);
 	}
-	if (d->index != s->index || t.now >= s->until)
+	if (!kith_list_is_empty(&s->streams))
+		kith_feeds_update(s->host.app);
+	if (d->index != s->index || t.now >= s->until || have_feeds_changed(s))
 		call_up(s, t.now, d->index != s->index);
 	s->index = d->index;
+	s->feed_changes = s->host.app->feeds.changes;
 	kith_http_cache_expire(&s->cache, t.now);
 	collect(s);
 	begin_turn(s); /* whoever asks all the time does not stop those that wait */
@@ -482,7 +504,7 @@ void kith_http_tick(struct kith_http *s, struct kith_rpc_time t)
 kith_us kith_http_deadline(const struct kith_http *s)
 {
 	/* A request that came since the last tick may have brought the directory up to date. */
-	if (!kith_list_is_empty(&s->due) ||
+	if (!kith_list_is_empty(&s->due) || have_feeds_changed(s) ||
 	    (!kith_list_is_empty(&s->waiting) && s->host.directory->index != s->index))
 		return s->now;
 	if (!kith_list_is_empty(&s->waiting) && !kith_directory_is_current(s->host.directory))
@@ -521,6 +543,7 @@ int kith_http_new(struct kith_http **out, const struct kith_http_host *host,
 	kith_list_init(&s->due);
 	kith_list_init(&s->calling);
 	kith_list_init(&s->ready);
+	kith_list_init(&s->streams);
 	*out = s;
 	return 0;
 }

@@ -40,6 +40,7 @@
 #define KITH_QUERY_HTTP_H
 
 #include "base/list.h"
+#include "query/calls/watch.h"
 #include "query/codec/buf.h"
 #include "query/services/directory.h"
 #include "query/codec/out.h"
@@ -169,6 +170,11 @@ struct kith_http_call {
 	struct kith_buf packed;  /* the body as msgpack, and */
 	struct kith_tree *tree;  /* owned: as values; both made when it is asked for */
 	uint64_t known;          /* the index that the client has */
+
+	/* Of a stream: see http_watch.h. */
+	struct kith_watch watch;
+	kith_us heartbeat_us;
+	struct kith_link in_streams, *streams; /* the server's list */
 };
 
 /* --- for handlers ---------------------------------------------------------------------------- */
@@ -216,6 +222,13 @@ struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t
 				     const struct kith_http_asked *asked, void *user);
 /* The next call that has its answer; it stays the host's until it is closed. NULL: none. */
 struct kith_http_call *kith_http_ready(struct kith_http *s);
+/* Returns whether the answer is one part of an endless body. A later answer that is none ends that body. */
+static inline bool kith_http_is_stream(const struct kith_http_call *c)
+{
+	return c->watch.feed != NULL && c->status == 200;
+}
+/* The part has been sent. The call becomes ready again when it has the next one. */
+void kith_http_continue(struct kith_http_call *c, kith_us now);
 void kith_http_close(struct kith_http_call **c);
 struct kith_http_counters kith_http_counted(const struct kith_http *s);
 /* Time passed, or the node changed. */

@@ -3,6 +3,7 @@
 #include "query/codec/calls.h"
 #include "query/codec/json.h"
 #include "query/front/http/http_schema.h"
+#include "query/front/http/http_watch.h"
 
 #include <string.h>
 
@@ -128,13 +129,16 @@ static void write_body(struct kith_writer *w, const struct kith_http_route *rout
 /* --- answers --------------------------------------------------------------------------------- */
 
 /* Only calls have schemas: Consul and Prometheus define the other formats. */
-static void write_response(struct kith_writer *w, const struct kith_call *call, bool is_ok)
+static void write_response(struct kith_writer *w, const struct kith_http_route *route, bool is_ok)
 {
+	const struct kith_call *call = route->call;
+
 	kith_write_key_map(w, is_ok ? "200" : "default");
 	kith_write_key_text(w, "description", is_ok ? "the result" : "an error");
 	if (call != NULL) {
 		kith_write_key_map(w, "content");
-		kith_write_key_map(w, KITH_HTTP_JSON);
+		kith_write_key_map(w, is_ok && route->run == kith_http_watch ? KITH_HTTP_EVENTS
+									    : KITH_HTTP_JSON);
 		kith_write_key(w, "schema");
 		if (is_ok)
 			kith_schema_write_result(w, call->name);
@@ -161,8 +165,8 @@ static void write_operation(struct kith_writer *w, const struct kith_http_route 
 	if (call != NULL && route->is_change && call->args != NULL)
 		write_body(w, route, call);
 	kith_write_key_map(w, "responses");
-	write_response(w, call, true);
-	write_response(w, call, false);
+	write_response(w, route, true);
+	write_response(w, route, false);
 	kith_write_end(w);
 	kith_write_end(w);
 }

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/front/http/http_watch.h: sends a watch (query/calls/watch.h) as server-sent events.
+ *
+ * Each run of the handler answers with one event. The daemon asks for the next only after it has
+ * sent that one (kith_http_continue()), so a slow client holds at most one batch.
+ */
+#ifndef KITH_QUERY_HTTP_WATCH_H
+#define KITH_QUERY_HTTP_WATCH_H
+
+#include "query/front/http/http.h"
+
+#define KITH_HTTP_EVENTS "text/event-stream"
+
+extern const struct kith_http_route kith_http_watch_routes[];
+
+/* The handler of those routes. */
+void kith_http_watch(struct kith_http_call *c);
+/* Returns whether a stream has an event to send, or must end. */
+bool kith_http_watch_is_due(const struct kith_http_call *c);
+/* Ends the call's watch, if it has one. */
+void kith_http_watch_close(struct kith_http_call *c);
+
+#endif
