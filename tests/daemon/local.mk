@@ -13,10 +13,13 @@ quick_scripts += \
 	%D%/dev.sh \
 	%D%/dns.sh \
 	%D%/http.sh \
+	%D%/http_apps.py \
+	%D%/http_watch.py \
 	%D%/kept.sh \
 	%D%/keys.sh \
 	%D%/notify.py \
 	%D%/nss.sh \
+	%D%/openapi.py \
 	%D%/private.sh \
 	%D%/reload.sh \
 	%D%/renewal.py \
@@ -38,6 +41,7 @@ ci_scripts += \
 	%D%/dns_hosts.py \
 	%D%/environment.sh \
 	%D%/handover.py \
+	%D%/http_examples.py \
 	%D%/interop.py \
 	%D%/metrics.sh \
 	%D%/resolving.py \
@@ -57,4 +61,4 @@ slow_scripts += \
 EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/grpc_server.py \
 	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py %D%/recipes.py \
 	%D%/long_renewal.py %D%/shifted.py %D%/shifted_clock.c
-EXTRA_DIST += %D%/definition_files.py
+EXTRA_DIST += %D%/definition_files.py %D%/http_lib.py

@@ -140,8 +140,8 @@ static void every_call_has_a_route(void **state)
 		const struct kith_http_route *route;
 		bool is_found = false;
 
-		if (strcmp(call->name, "kith.idempotency") == 0)
-			continue; /* HTTP has a header for it */
+		if (strcmp(call->name, "kith.idempotency") == 0 || strcmp(call->name, "kith.watch") == 0)
+			continue; /* HTTP has a header and streams for them */
 		for (size_t j = 0; (route = kith_http_route_at(w.http, j)) != NULL && !is_found; j++)
 			if (route->call == call) {
 				is_found = true;

@@ -1,0 +1,60 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""The programs of contrib/http register and follow a service through a crash of kithd."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+
+import http_lib
+from http_watch import Daemon
+from interop import PATIENCE_S, until
+
+EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "contrib/http"
+
+
+def run(d, *command):
+    def shows(line):
+        until(lambda: (d.home / "out").read_text().splitlines()[-1:] == [line])
+
+    d.kith("register", "db:1", "--id", "one")
+    with open(d.home / "out", "w") as out:
+        program = subprocess.Popen([*command, "web", "8080", "db"], stdout=out,
+                                   env={**os.environ, "KITH_HTTP_SOCKET": d.home / d.socket_name})
+    try:
+        until(lambda: [s["port"] for s in d.call("GET", "services?name=web")["services"]] == [8080])
+        shows("127.0.0.1:1")
+        d.restart()
+        d.kith("register", "db:2", "--id", "two")
+        shows("127.0.0.1:1 127.0.0.1:2")
+        d.kith("deregister", "one")
+        shows("127.0.0.1:2")
+        program.terminate()
+        assert program.wait(PATIENCE_S) == 0
+        assert d.call("GET", "services?name=web&all")["total"] == 0
+    finally:
+        program.kill()
+        program.wait()
+
+
+def python(d):
+    run(d, sys.executable, EXAMPLES / "follow.py")
+
+
+def node(d):
+    if not shutil.which("node"):
+        return " # SKIP it needs node"
+    run(d, "node", EXAMPLES / "follow.js")
+
+
+def go(d):
+    if not shutil.which("go"):
+        return " # SKIP it needs go"
+    subprocess.run(["go", "build", "-o", d.home / "follow", EXAMPLES / "follow.go"], check=True,
+                   timeout=300, env={"PATH": os.environ["PATH"], "HOME": d.home})
+    run(d, d.home / "follow")
+
+
+http_lib.main(Daemon, [python, node, go])

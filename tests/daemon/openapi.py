@@ -1,0 +1,120 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Real responses fit the OpenAPI document, which http_lib.py checks in each call."""
+
+import json
+import re
+import subprocess
+
+import http_lib
+from interop import BUILD, until
+
+
+class Daemon(http_lib.Daemon):
+    options = [*http_lib.Daemon.options, "chaos.allow=yes"]
+
+
+def the_document_is_whole(d):
+    text = json.dumps(d.document)
+    assert d.document["servers"][0]["url"] == "http://127.0.0.1:5485"
+    references = re.findall(r'#/components/schemas/([^"]*)', text)
+    assert set(references) <= set(d.document["components"]["schemas"])
+    responses = json.dumps([d.document["components"], *(o["responses"] for _, _, o in d.operations())])
+    assert '"properties": {}' not in responses, "a call or an object has no row in http_schema.c"
+    assert text.count('"integer"') == text.count('"int64"')
+
+
+def read_everything(d):
+    for path in ("version status ready members?all members?limit=1 members/a why/a dns/web.service stats "
+                 "changes?from=1 history services?all services?limit=1 pick/web?key=k failover checks "
+                 "authorities").split():
+        d.call("GET", path)
+
+
+def change_services(d):
+    d.conf.write_text("[failover.shop]\ntry = web\n")
+    d.call("POST", "reload")
+    d.call("GET", "failover/shop")
+    for name in "web", "web", "web2":
+        d.call("PUT", f"services/{name}", {"name": "web", "port": 80, "ports": {"admin": 81},
+                                           "tags": ["v2"], "meta": {"k": "v"}})
+    d.call("PUT", "services/job", {"name": "job", "checks": [{"kind": "ttl"}]})
+    port = re.search(r"http\.listen addr=127.0.0.1:(\d+)", d.log())[1]
+    d.call("PUT", "services/db", {"name": "db", "external": True, "addrs": ["127.0.0.1"], "checks": [
+        {"kind": "http", "target": f"http://127.0.0.1:{port}/", "headers": ["A: b"], "notes": "n"}]})
+    d.call("POST", "import", {"files": {"mail.hcl": 'service { name = "mail" }'}})
+    d.call("DELETE", "services/mail")
+    d.call("DELETE", "services/unknown", status=404)
+    for on in True, False:
+        d.call("POST", "checks/job", {"health": "passing"})
+        d.call("POST", "maintenance", {"on": on})
+    failure = {"instance": "web2", "outcome": "fail"}
+    until(lambda: "breaker" in d.call("POST", "report/web", failure)["reported"])
+    d.call("GET", "failover/shop")
+
+
+def meet_a_member(d):
+    def state():
+        return [m["state"] for m in d.call("GET", "members?filter=b")["members"]]
+
+    addr = d.call("GET", "members/a")["member"]["addrs"][0]
+    (d.home / "b.join").touch(0o600)
+    (d.home / "b.join").write_text(d.kith("-q", "admit", "b", "-a", "test.authority", "--seed", addr))
+    b = subprocess.Popen([f"{BUILD}/kithd", "--dev", f"-ocluster.join-file={d.home}/b.join"],
+                         env={"TMPDIR": d.home}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    try:
+        until(lambda: state() == ["alive"])
+        member = d.call("GET", "members/b")["member"]
+        d.call("POST", "join", {"addrs": member["addrs"]})
+        d.call("GET", "ping/b")
+        d.call("POST", "members/b/release", status=409)
+        d.call("POST", "renew", {"certificate": member["certificate"]})
+        until(lambda: d.request("GET", "rtt/b").getresponse().status == 200)
+        d.call("GET", "rtt/b")
+    finally:
+        b.kill()
+        b.wait()
+    until(lambda: state() == ["failed"])
+    d.call("POST", "join", {"addrs": member["addrs"]}, status=409)
+    assert d.call("GET", "why/b")["why"]
+    read_everything(d)
+    d.call("DELETE", "members/b")
+
+
+def responses_fit_their_schemas(d):
+    alone = d.call("GET", "members")
+    assert alone["age_ms"] is None and alone["index"] >= 2**31
+    read_everything(d)
+    change_services(d)
+    d.kith("ticket", "-a", "test.authority")
+    d.call("POST", "vouch", {"vouching": d.call("GET", "authorities")["authorities"][-1]["vouching"]})
+    meet_a_member(d)
+    d.call("POST", "tags", {"set": {"k": "v"}, "persist": True})
+    d.call("POST", "chaos", {"fault": "off"})
+    d.call("POST", "stop")
+    d.restart()
+    d.call("POST", "leave")
+    untried = {o["operationId"] for _, _, o in d.operations() if "operationId" in o} - d.validated
+    # The first two need a quarantine and a raw revocation. http_watch.py validates the streams.
+    assert untried <= {"kith.release", "kith.revoke", "kith.watch_services", "kith.watch_members"}, untried
+
+
+def a_pick_takes_a_filter(d):
+    def picked(*filters):
+        path = "pick/web?key=k&count=16" + "".join(f"&filter={f}" for f in filters)
+        return [s["port"] for s in d.call("GET", path)["picked"]]
+
+    for port in range(1, 7):
+        d.call("PUT", f"services/w{port}", {"name": "web", "port": port, "tags": [f"v{port % 2}"]})
+    assert len(picked()) == 6 and picked("tag=v1") == [port for port in picked() if port % 2]
+    assert picked("tag=v1", "port=2") == []
+    assert d.kith("-q", "pick", "k", "--of", "web", "-n", "6", "-f", "port=4") == "127.0.0.1:4\n"
+    assert "kith-filter" in d.kith("pick", "k", "--of", "web", "-f", "(", code=2)
+    until(lambda: d.call("POST", "report/web", {"instance": "w1", "outcome": "fail"}) and 1 not in picked())
+    assert picked("port=1") == [1], "the floor keeps the last matching instance"
+    d.kith("drain", "w2")
+    assert picked("drained=true") == []
+
+
+if __name__ == "__main__":
+    http_lib.main(Daemon, [the_document_is_whole, responses_fit_their_schemas, a_pick_takes_a_filter])
