@@ -40,7 +40,8 @@ enum kith_agent_event_kind {
 	KITH_AGENT_SERVICE,    /* a service was added, changed or removed */
 	KITH_AGENT_WARNING,    /* a problem for the log; the agent keeps running */
 	KITH_AGENT_LOST,       /* events were dropped: read the members and services again */
-	KITH_AGENT_OTHER       /* any other event of the node */
+	KITH_AGENT_OTHER,      /* any other event of the node */
+	KITH_AGENT_MESSAGE     /* read all new user events, queries and results: kith/broadcast.h */
 };
 
 /* The agent owns it until the next call on the agent or its node, reads excepted. */

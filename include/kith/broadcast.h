@@ -125,6 +125,10 @@ KITH_API KITH_MUST_USE int kith_node_query_next(const struct kith_node *n, uint6
 KITH_API KITH_MUST_USE int kith_node_query_answer(struct kith_node *n, kith_us now, uint64_t index,
 						  const struct kith_query_result *answer);
 
+/* Returns a counter that rises whenever a user event, a query or a query's result has arrived.
+ * While it stays the same, the three *_next() functions have nothing new. It cannot fail. */
+KITH_API uint64_t kith_node_messages(const struct kith_node *n);
+
 #ifdef __cplusplus
 }
 #endif

@@ -3,6 +3,7 @@
 #include "base/addr.h"
 #include "base/mem.h"
 #include "host/clock.h"
+#include <kith/broadcast.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -179,6 +180,18 @@ void kith_agent_events_restore(struct kith_agent_events *q, const struct kith_no
 		if (is_live(s.status))
 			kith_agent_events_add(q, node, &e);
 	}
+}
+
+void kith_agent_events_messages(struct kith_agent_events *q, const struct kith_node *node)
+{
+	/* Programs may rely on a detail in every event but warnings and losses. */
+	static const struct kith_event none = {.kind = KITH_EVENT_COUNT};
+	const uint64_t messages = kith_node_messages(node);
+
+	if (messages != q->messages)
+		push(q, KITH_AGENT_MESSAGE, "message", &none);
+	if (!q->has_lost)
+		q->messages = messages;
 }
 
 void kith_agent_warn(struct kith_agent_events *q, const char *format, ...)

@@ -12,6 +12,7 @@ struct kith_agent_events {
 	struct kith_agent_queued *first, *last; /* owned */
 	uint32_t count;
 	bool has_lost;
+	uint64_t messages; /* kith_node_messages() at the last report */
 	/* One for each member, by id: the node has no name for a member that it just forgot. */
 	struct kith_agent_name *names; /* owned */
 	uint32_t name_count, name_room;
@@ -25,6 +26,8 @@ void kith_agent_events_add(struct kith_agent_events *q, const struct kith_node *
 			   const struct kith_event *e);
 /* Reports the live members of a snapshot as joined, and their services as added. */
 void kith_agent_events_restore(struct kith_agent_events *q, const struct kith_node *node);
+/* Queues one event for all user events, queries and results since the last such event. */
+void kith_agent_events_messages(struct kith_agent_events *q, const struct kith_node *node);
 /* Queues the first line of a message. */
 __attribute__((format(printf, 2, 3))) void kith_agent_warn(struct kith_agent_events *q,
 							   const char *format, ...);

@@ -240,6 +240,7 @@ static kith_us tick(struct kith_agent *a)
 	if (a->snapshot.due <= now)
 		kith_snapshot_step(&a->snapshot);
 	at = kith_agent_transport_tick(a); /* it can give the node input */
+	kith_agent_events_messages(&a->events, a->node);
 	at = kith_us_min(at, kith_node_deadline(a->node));
 	at = kith_us_min(at, kith_us_min(a->epoch_due, a->snapshot.due));
 	return kith_us_min(at, kith_us_min(a->clock_due, kith_netwatch_deadline(a->netwatch)));

@@ -77,6 +77,7 @@ struct kith_broadcasts {
 	/* inbox.c and outbox.c */
 	struct kith_link inbox, outbox;
 	uint64_t inbox_index;
+	uint64_t results; /* added so far, and the ends of freed queries */
 	uint32_t outbox_count, query_seq;
 	struct kith_bucket queries_sent, query_replies;
 	kith_us next_ask;

@@ -189,6 +189,7 @@ static bool add_result(struct kith_node *n, struct outgoing *q, struct kith_quer
 	r->value = value;
 	r->value.payload.p = r->payload;
 	kith_list_append(&q->results, &r->link);
+	n->broadcasts->results++;
 	return true;
 }
 
@@ -234,8 +235,19 @@ bool kith_outbox_next(struct kith_node *n, uint32_t token, struct kith_query_res
 	if (!is_over(n, q))
 		return false;
 	destroy(n, q);
+	n->broadcasts->results++;
 	*out = (struct kith_query_result){.outcome = KITH_OUTCOME_END};
 	return true;
+}
+
+uint64_t kith_outbox_results(const struct kith_node *n)
+{
+	const struct kith_link *all = &n->broadcasts->outbox;
+	uint64_t count = n->broadcasts->results;
+
+	for (struct kith_link *link = all->next; link != all; link = link->next)
+		count += is_over(n, outgoing_of(link));
+	return count;
 }
 
 void kith_outbox_fini(struct kith_node *n)

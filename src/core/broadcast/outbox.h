@@ -19,6 +19,8 @@ void kith_outbox_send(struct kith_node *n, void (*ask_self)(struct kith_node *, 
 void kith_outbox_answer_in(struct kith_node *n, const struct kith_peer *origin,
 			   const struct kith_envelope *e);
 bool kith_outbox_next(struct kith_node *n, uint32_t token, struct kith_query_result *out);
+/* Counts all results that have become readable, the ends of queries included. */
+uint64_t kith_outbox_results(const struct kith_node *n);
 void kith_outbox_fini(struct kith_node *n);
 
 #endif

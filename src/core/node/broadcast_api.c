@@ -101,3 +101,10 @@ int kith_node_query_answer(struct kith_node *n, kith_us now, uint64_t index,
 	kith_core_enter(n, now);
 	return n->broadcasts != NULL ? kith_inbox_answer(n, index, answer) : KITH_ENOTFOUND;
 }
+
+uint64_t kith_node_messages(const struct kith_node *n)
+{
+	const struct kith_broadcasts *b = n->broadcasts;
+
+	return b != NULL ? b->last_index + b->inbox_index + kith_outbox_results(n) : 0;
+}
