@@ -27,12 +27,13 @@ struct kith_agent;
 struct kith_agent_config {
 	size_t size;		      /* sizeof(struct kith_agent_config) */
 	const char *state_dir;	      /* created if absent, and locked while the agent is open */
-	const char *join_file;	      /* from kith admit; default: cluster.join in state_dir */
+	const char *join_file;	      /* identity file or ticket; default: state_dir/cluster.join */
 	const char *listen;	      /* IP[:PORT]; default "[::]:5484", IPv6 and IPv4 */
 	const char *const *advertise; /* up to 4 of IP[:PORT]; default: chosen by the routes */
 	const char *const *seeds;     /* up to 64 of HOST[:PORT], besides those of join_file */
 	const char *const *tags;      /* "KEY=VALUE", KITH_TAGS_MAX bytes when encoded */
 	enum kith_profile profile;    /* default KITH_PROFILE_LAN */
+	const char *name;	      /* with a new ticket; default: kept or generated */
 };
 
 enum kith_agent_event_kind {
@@ -73,6 +74,7 @@ struct kith_agent_service {
  * A failure leaves *a unchanged and writes one line to `why`, which may be NULL if why_size is 0.
  * KITH_EINVAL: a field is invalid. KITH_ETOOBIG: the tags. KITH_ENOTFOUND: no join file.
  * KITH_EMALFORMED: a file is damaged or does not fit. KITH_ESTATE: state_dir is in use.
+ * KITH_EEXPIRED: the ticket or the certificate has expired.
  * KITH_ESYSTEM: a file, socket or thread was refused. Also the errors of kith_node_new(). */
 KITH_API KITH_MUST_USE int kith_agent_open(struct kith_agent **a,
 					   const struct kith_agent_config *config, char *why,
@@ -100,7 +102,8 @@ KITH_API KITH_MUST_USE int kith_agent_register(struct kith_agent *a,
 					       const struct kith_agent_service *service);
 /* KITH_EINVAL: id is NULL. Other errors of kith_node_service_drop(). */
 KITH_API KITH_MUST_USE int kith_agent_deregister(struct kith_agent *a, const char *id);
-/* Rereads the cluster keys from the join file. KITH_ENOTFOUND, KITH_EMALFORMED, KITH_ESYSTEM. */
+/* Rereads the cluster keys from the identity file now; kith_agent_next() does so by itself within
+ * a second of a change. KITH_ENOTFOUND, KITH_EMALFORMED, KITH_ESYSTEM. */
 KITH_API KITH_MUST_USE int kith_agent_reload_keys(struct kith_agent *a);
 
 /* Returns the node, for the reads and commands of kith/kith.h. The agent owns it and handles its

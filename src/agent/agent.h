@@ -4,6 +4,7 @@
 #define KITH_AGENT_AGENT_H
 
 #include "agent/events.h"
+#include "agent/follow.h"
 #include "agent/poller.h"
 #include "host/netwatch.h"
 #include "host/renewal.h"
@@ -34,6 +35,7 @@ struct kith_agent {
 
 	struct kith_state state;
 	char join_path[KITH_PATH_MAX];
+	struct kith_follow follow;
 	struct kith_saver *saver;
 	struct kith_poll_source saver_done;
 	struct kith_renewal_store renewal;

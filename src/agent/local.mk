@@ -8,6 +8,8 @@ libkith_agent_la_SOURCES = \
 	%D%/commands.c \
 	%D%/events.c \
 	%D%/events.h \
+	%D%/follow.c \
+	%D%/follow.h \
 	%D%/fork.c \
 	%D%/fork.h \
 	%D%/lookup.c \
@@ -18,6 +20,8 @@ libkith_agent_la_SOURCES = \
 	%D%/poller.h \
 	%D%/settings.c \
 	%D%/settings.h \
+	%D%/ticket.c \
+	%D%/ticket.h \
 	%D%/transport.c
 
 agent_libs = libkith_agent.la libkith_host.la libkith_files.la

@@ -229,6 +229,7 @@ static kith_us tick(struct kith_agent *a)
 
 	if (a->clock_due <= now)
 		report_clock(a, now);
+	kith_follow_tick(a, now);
 	kith_netwatch_tick(a->netwatch);
 	kith_node_tick(a->node, kith_clock_now());
 	while (kith_node_next(a->node, &out))
@@ -241,7 +242,7 @@ static kith_us tick(struct kith_agent *a)
 		kith_snapshot_step(&a->snapshot);
 	at = kith_agent_transport_tick(a); /* it can give the node input */
 	kith_agent_events_messages(&a->events, a->node);
-	at = kith_us_min(at, kith_node_deadline(a->node));
+	at = kith_us_min(at, kith_us_min(a->follow.due, kith_node_deadline(a->node)));
 	at = kith_us_min(at, kith_us_min(a->epoch_due, a->snapshot.due));
 	return kith_us_min(at, kith_us_min(a->clock_due, kith_netwatch_deadline(a->netwatch)));
 }

@@ -3,6 +3,7 @@
 #include "agent/agent.h"
 #include "agent/fork.h"
 #include "agent/settings.h"
+#include "agent/ticket.h"
 #include "base/addr.h"
 #include "files/epoch.h"
 #include "host/clock.h"
@@ -22,22 +23,6 @@ struct opening {
 	struct kith_config node_config;
 	struct kith_report errors, warnings;
 };
-
-static int error_of(enum kith_file_result result)
-{
-	switch (result) {
-	case KITH_FILE_OK:
-		return 0;
-	case KITH_FILE_ABSENT:
-		return KITH_ENOTFOUND;
-	case KITH_FILE_BAD:
-		return KITH_EMALFORMED;
-	case KITH_FILE_BUSY:
-		return KITH_ESTATE;
-	default:
-		return KITH_ESYSTEM;
-	}
-}
 
 static int refused(struct opening *o, const char *what)
 {
@@ -59,6 +44,31 @@ static int make_absolute(char out[KITH_PATH_MAX], const char *path, struct openi
 	return KITH_EINVAL;
 }
 
+/* If join_file is a ticket, installs it and makes the installed file the identity file. */
+static int install_ticket(struct kith_agent *a, struct opening *o)
+{
+	const bool is_ticket = kith_idfile_read(a->join_path, &o->id, &o->errors) == KITH_FILE_OK &&
+			       o->id.has_ticket;
+	int result = 0;
+
+	if (is_ticket) {
+		memcpy(a->follow.ticket_path, a->join_path, sizeof a->join_path);
+		kith_state_path(&a->state, KITH_STATE_JOIN, a->join_path);
+		result = kith_agent_file_error(
+			kith_state_open(&a->state, a->state.path, &o->errors));
+	}
+	if (is_ticket && result == 0)
+		result = kith_agent_ticket_use(&o->id, o->settings.name, &a->state, &o->errors);
+	if (result == 0)
+		kith_report_clear(&o->errors); /* the next reader of the file reports them */
+	if (result != 1)
+		return result;
+	result = kith_identity_public(o->id.identity, NULL, &o->mid);
+	if (result != 0)
+		return result;
+	return kith_agent_file_error(kith_state_install(&a->state, &o->id, &o->mid, &o->errors));
+}
+
 static int read_files(struct kith_agent *a, struct opening *o, const struct kith_agent_config *c)
 {
 	enum kith_file_result result;
@@ -67,16 +77,18 @@ static int read_files(struct kith_agent *a, struct opening *o, const struct kith
 
 	if (error == 0 && c->join_file != NULL)
 		error = make_absolute(a->join_path, c->join_file, o);
+	if (error == 0 && c->join_file != NULL)
+		error = install_ticket(a, o);
 	if (error != 0)
 		return error;
 	if (c->join_file == NULL)
 		kith_state_path(&a->state, KITH_STATE_JOIN, a->join_path);
 	/* The identity comes first, so that a wrong file creates no directory. */
 	result = kith_identity_read(&o->id, a->join_path, &a->state, &is_installed, &o->errors);
-	if (result == KITH_FILE_OK)
+	if (result == KITH_FILE_OK && a->state.lock_fd < 0)
 		result = kith_state_open(&a->state, a->state.path, &o->errors);
 	if (result != KITH_FILE_OK)
-		return error_of(result);
+		return kith_agent_file_error(result);
 	error = kith_identity_public(o->id.identity, NULL, &o->mid);
 	if (error != 0)
 		return error;
@@ -84,7 +96,7 @@ static int read_files(struct kith_agent *a, struct opening *o, const struct kith
 		kith_seeds_list_add(&o->settings.seeds, o->id.seeds[i]);
 	result = kith_identity_epoch(&o->epoch, o->id.name, &o->mid, &a->state, is_installed,
 				     &o->errors, &o->warnings);
-	return result == KITH_FILE_ABSENT ? 0 : error_of(result);
+	return result == KITH_FILE_ABSENT ? 0 : kith_agent_file_error(result);
 }
 
 static int open_sockets(struct kith_agent *a, struct opening *o)
@@ -176,6 +188,8 @@ static int start(struct kith_agent *a, struct opening *o)
 		kith_node_set_ready(a->node, KITH_READY_WAITING);
 	kith_netwatch_choose(a->netwatch);
 	kith_node_persisted(a->node, kith_clock_now(), a->epoch_token);
+	a->follow.sums[KITH_RECEIPT_KEYS] = kith_receipt_sum(&o->id, KITH_RECEIPT_KEYS);
+	kith_follow_confirm(a);
 	return 0;
 }
 
@@ -185,6 +199,7 @@ static void destroy(struct kith_agent *a)
 
 	kith_saver_free(&a->saver);
 	kith_renewal_store_fini(&a->renewal);
+	kith_follow_fini(&a->follow);
 	kith_tcp_free(&a->tcp);
 	kith_udp_free(&a->udp);
 	kith_poller_close(&a->poller);
@@ -269,17 +284,4 @@ void kith_agent_close(struct kith_agent **a)
 	kith_snapshot_save(&(*a)->snapshot);
 	destroy(*a);
 	*a = NULL;
-}
-
-int kith_agent_reload_keys(struct kith_agent *a)
-{
-	struct kith_report r = {0};
-	struct kith_idfile id;
-	int error = error_of(kith_idfile_read(a->join_path, &id, &r));
-
-	if (error == 0)
-		error = kith_node_cluster_keys(a->node, id.cluster_keys, id.cluster_key_count);
-	kith_idfile_wipe(&id);
-	kith_report_clear(&r);
-	return error;
 }

@@ -72,11 +72,14 @@ static int read_tags(struct kith_agent_settings *s, const char *const *tags, str
 int kith_agent_settings_read(struct kith_agent_settings *s, const struct kith_agent_config *c,
 			     struct kith_report *r)
 {
-	if (c == NULL || c->size != sizeof *c) {
+	const size_t first_size = offsetof(struct kith_agent_config, name); /* up to 1.1.0 */
+
+	if (c == NULL || (c->size != sizeof *c && c->size != first_size)) {
 		kith_report_add(r, "size", 0, "%zu is wrong: use sizeof(struct kith_agent_config)",
 				c != NULL ? c->size : 0);
 		return KITH_EINVAL;
 	}
+	s->name = c->size > first_size ? c->name : NULL;
 	if (c->state_dir == NULL || c->state_dir[0] == '\0')
 		return refuse(r, "state_dir", "", "is empty: name a directory for this member");
 	if ((unsigned)c->profile >= KITH_PROFILE_COUNT) {

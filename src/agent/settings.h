@@ -13,6 +13,7 @@ struct kith_agent_settings {
 	struct kith_seeds_list seeds;
 	uint8_t tags[KITH_TAGS_MAX];
 	size_t tags_len;
+	const char *name; /* borrowed; may be NULL */
 };
 
 /* *s starts as zeros. Returns 0, or KITH_EINVAL or KITH_ETOOBIG with a message in r. */

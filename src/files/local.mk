@@ -18,6 +18,8 @@ libkith_files_la_SOURCES = \
 	%D%/ini.h \
 	%D%/kept.c \
 	%D%/kept.h \
+	%D%/receipt.c \
+	%D%/receipt.h \
 	%D%/report.c \
 	%D%/report.h \
 	%D%/secret.c \
@@ -28,6 +30,8 @@ libkith_files_la_SOURCES = \
 	%D%/state.h \
 	%D%/suggest.c \
 	%D%/suggest.h \
+	%D%/ticket_name.c \
+	%D%/ticket_name.h \
 	%D%/vouching.c \
 	%D%/vouching.h
 

@@ -15,7 +15,7 @@
  *	history        the history (query/codec/history_line.h); history.old is its older half
  *	left-permanently   no member starts here while it exists; only its name counts
  *	revoked        kithd last stopped because it was revoked; only its name counts
- *	lock           flock()ed; tells the pid of its holder
+ *	lock           flock()ed; tells the pid of its holder, and may hold a receipt (files/receipt.h)
  *
  * All are 0600, and all but the last four have a version line.
  */

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 enum kith_exit kith_install_find(struct kith_install *in, struct kith_cli *c, const char *state,
@@ -52,7 +53,7 @@ enum kith_exit kith_install_open(struct kith_install *in, struct kith_cli *c, co
 		in->is_open = true;
 	else
 		got = kith_admit_file_failure(c, result, &report, in->state_dir,
-					      result == KITH_FILE_BUSY ? "stop kithd first: systemctl stop kithd"
+					      result == KITH_FILE_BUSY ? kith_install_stop_hint(in)
 								       : "use sudo, or --state DIR");
 	kith_report_clear(&report);
 	return got;
@@ -197,6 +198,34 @@ enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,
 		kith_vouch_warn_leaves_ticket(c, f->name, old.identity, ticket);
 	}
 	return got;
+}
+
+enum kith_exit kith_install_await(struct kith_cli *c, const char *dir, const struct kith_idfile *f,
+				  enum kith_receipt_line line)
+{
+	enum { POLL_MS = 20 };
+	const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
+
+	for (int64_t waited_ms = 0; !kith_receipt_lists(dir, f, line); waited_ms += POLL_MS) {
+		if (line == KITH_RECEIPT_CERTIFICATE && kith_receipt_lists(dir, f, KITH_RECEIPT_REFUSED))
+			return kith_cli_fail(c, KITH_EXIT_REFUSED, "certificate",
+					     "the program received a warning with the reason; see its log",
+					     "the embedded member in %s refused the new certificate", dir);
+		if (waited_ms >= c->timeout_ms)
+			return kith_cli_fail(c, KITH_EXIT_TIMEOUT, "timeout",
+					     "check that its program calls kith_agent_next() and names no "
+					     "other identity file, then repeat the command",
+					     "the embedded member in %s did not confirm the change", dir);
+		nanosleep(&pause, NULL);
+	}
+	return KITH_EXIT_YES;
+}
+
+const char *kith_install_stop_hint(const struct kith_install *in)
+{
+	return kith_receipt_holder(in->state_dir) == KITH_HOLDER_EMBEDDED
+		       ? "stop the program that embeds the member first"
+		       : "stop kithd first: systemctl stop kithd";
 }
 
 const char *kith_install_start(const struct kith_install *in, char *out, size_t size)

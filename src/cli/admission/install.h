@@ -8,7 +8,7 @@
 
 #include "cli/admission/admit.h"
 #include "cli/host/place.h"
-#include "files/state.h"
+#include "files/receipt.h"
 
 /* A host's places, and its state directory opened and locked. */
 struct kith_install {
@@ -36,6 +36,11 @@ enum kith_exit kith_install_new_identity(struct kith_install *in, struct kith_cl
 /* Installs an identity file that was judged before, and kith.conf if there is none. */
 enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,
 				 const struct kith_idfile *f, const struct kith_mid *mid);
+/* Waits until the embedded member in `dir` uses the keys or the certificate of its new identity file. */
+enum kith_exit kith_install_await(struct kith_cli *c, const char *dir, const struct kith_idfile *f,
+				  enum kith_receipt_line line);
+/* Returns the advice for a change that the running member cannot take. */
+const char *kith_install_stop_hint(const struct kith_install *in);
 /* Says what became of kith.conf. */
 void kith_install_say(const struct kith_install *in, struct kith_cli *c);
 /* The command that starts kithd here, into out. Returns out. */

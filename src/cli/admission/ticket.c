@@ -1,23 +1,17 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/ticket.h"
 
-#include "base/glob.h"
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
 #include "cli/admission/delivery.h"
 #include "cli/admission/vouch.h"
 #include "cli/common/answer.h"
+#include "files/ticket_name.h"
 
 #include <ctype.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-
-static bool is_allowed(const char *name, const struct kith_vouching *v)
-{
-	return kith_name_is_valid(name, KITH_NAME_MAX) &&
-	       kith_globs_match(v->name, (struct kith_bytes){(const uint8_t *)name, strlen(name)});
-}
 
 /* This host's, up to the first dot if need be, in lower case. */
 static bool take_hostname(const struct kith_vouching *v, char name[KITH_NAME_MAX + 1])
@@ -27,42 +21,22 @@ static bool take_hostname(const struct kith_vouching *v, char name[KITH_NAME_MAX
 	name[KITH_NAME_MAX] = '\0';
 	for (char *p = name; *p != '\0'; p++)
 		*p = (char)tolower((unsigned char)*p);
-	if (!is_allowed(name, v) || name[strlen(name) - 1] == '.')
+	if (!kith_ticket_allows(name, v) || name[strlen(name) - 1] == '.')
 		name[strcspn(name, ".")] = '\0';
-	return strcmp(name, "localhost") != 0 && is_allowed(name, v);
-}
-
-/* The first pattern with eight digits of the identity for its star: a name that no other has. */
-static void make_name(const struct kith_vouching *v, const struct kith_mid *mid,
-		      char name[KITH_NAME_MAX + 1])
-{
-	const size_t len = strcspn(v->name, " ");
-	char digits[2 * 4 + 1];
-	struct kith_text t;
-	bool has_star = false;
-
-	kith_hex_write(mid->b, 4, digits);
-	kith_text_init(&t, name, KITH_NAME_MAX + 1);
-	for (size_t i = 0; i < len; i++) {
-		if (v->name[i] != '*')
-			kith_text_mem(&t, v->name[i] == '?' ? "0" : &v->name[i], 1);
-		else if (!has_star)
-			kith_text_str(&t, digits);
-		has_star |= v->name[i] == '*';
-	}
+	return strcmp(name, "localhost") != 0 && kith_ticket_allows(name, v);
 }
 
 static enum kith_exit find_name(struct kith_cli *c, const char *given, const struct kith_vouching *v,
 				const struct kith_mid *mid, char name[KITH_NAME_MAX + 1])
 {
-	if (given != NULL && !is_allowed(given, v))
+	if (given != NULL && !kith_ticket_allows(given, v))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
 				     "give a matching --name, or omit it to generate one",
 				     "the ticket allows names like %s; %s does not match", v->name, given);
 	if (given != NULL)
 		memcpy(name, given, strlen(given) + 1);
 	else if (!take_hostname(v, name))
-		make_name(v, mid, name);
+		kith_ticket_name(v, mid, name);
 	return kith_admit_check_dots(c, name);
 }
 
@@ -137,8 +111,8 @@ static bool has_cluster_key(const struct kith_idfile *f, const uint8_t key[KITH_
 }
 
 /* Only the certificate changes while the member runs. */
-static enum kith_exit check_change(struct kith_cli *c, const struct kith_idfile *installed,
-				   const struct kith_idfile *f)
+static enum kith_exit check_change(struct kith_cli *c, const struct kith_install *in,
+				   const struct kith_idfile *installed, const struct kith_idfile *f)
 {
 	struct kith_certificate old, new;
 	const char *other = NULL;
@@ -151,7 +125,7 @@ static enum kith_exit check_change(struct kith_cli *c, const struct kith_idfile 
 		other = "name or zone";
 	if (other == NULL)
 		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_REFUSED, "busy", "stop kithd first: systemctl stop kithd",
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "busy", kith_install_stop_hint(in),
 			     "the ticket gives this host another %s, which needs a restart", other);
 }
 
@@ -161,7 +135,6 @@ static enum kith_exit deliver(struct kith_cli *c, const struct kith_idfile *f, s
 	char id[KITH_ID_TEXT];
 	struct kith_mid mid;
 
-	kith_delivery_set(d, f);
 	kith_mid_make(&mid, d->member.cert.identity);
 	kith_hex_write(mid.b, sizeof(mid.b), id);
 	got = kith_delivery_find(c, id, &d->member);
@@ -178,7 +151,47 @@ static enum kith_exit deliver(struct kith_cli *c, const struct kith_idfile *f, s
 	return got;
 }
 
-/* kithd has stored the certificate. The next start also needs the new ticket's seeds. */
+static enum kith_exit rewrite(struct kith_cli *c, const struct kith_install *in,
+			      const struct kith_idfile *f)
+{
+	const int error = kith_place_become_owner(in->state_dir);
+	struct kith_report report = {0};
+	enum kith_exit got = KITH_EXIT_YES;
+	enum kith_file_result result;
+	char path[KITH_PATH_MAX];
+
+	if (error != 0)
+		return kith_cli_fail_errno(c, error, NULL, "cannot write as the owner of %s", in->state_dir);
+	result = kith_idfile_write(kith_state_path(&in->state, KITH_STATE_JOIN, path), 0, f, &report);
+	kith_place_return();
+	if (result != KITH_FILE_OK)
+		got = kith_admit_file_failure(c, result, &report, path, NULL);
+	kith_report_clear(&report);
+	return got;
+}
+
+/* An embedded member follows its identity file. The old file returns unless the member confirms. */
+static enum kith_exit deliver_by_file(struct kith_cli *c, const struct kith_install *in,
+				      const struct kith_idfile *installed, const struct kith_idfile *f)
+{
+	struct kith_idfile next = *installed;
+	enum kith_exit got;
+
+	memcpy(next.certificate, f->certificate, sizeof(next.certificate));
+	next.certificate_len = f->certificate_len;
+	memcpy(next.vouchings, f->vouchings, sizeof(next.vouchings));
+	next.vouching_count = f->vouching_count;
+	got = rewrite(c, in, &next);
+	kith_idfile_wipe(&next);
+	if (got != KITH_EXIT_YES)
+		return got;
+	got = kith_install_await(c, in->state_dir, f, KITH_RECEIPT_CERTIFICATE);
+	if (got != KITH_EXIT_YES)
+		(void)rewrite(c, in, installed);
+	return got;
+}
+
+/* The member has stored the certificate. The next start also needs the new ticket's seeds. */
 static void store_seeds(const struct kith_install *in, const char *path, const struct kith_idfile *f)
 {
 	struct kith_report report = {0};
@@ -236,9 +249,13 @@ enum kith_exit kith_ticket_roll_over(struct kith_cli *c, struct kith_install *in
 		got = kith_ticket_use(c, name != NULL ? name : installed.name, seed, f);
 	}
 	if (got == KITH_EXIT_YES)
-		got = check_change(c, &installed, f);
-	if (got == KITH_EXIT_YES)
-		got = deliver(c, f, &d);
+		got = check_change(c, in, &installed, f);
+	if (got == KITH_EXIT_YES) {
+		kith_delivery_set(&d, f);
+		got = kith_receipt_holder(in->state_dir) == KITH_HOLDER_EMBEDDED
+			      ? deliver_by_file(c, in, &installed, f)
+			      : deliver(c, f, &d);
+	}
 	if (got == KITH_EXIT_YES) {
 		store_seeds(in, path, f);
 		got = report_rollover(c, in, f, &d.member.cert);

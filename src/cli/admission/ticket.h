@@ -10,7 +10,7 @@
  * been so far; NULL: the file brings a new one. */
 enum kith_exit kith_ticket_use(struct kith_cli *c, const char *name, const uint8_t *identity,
 			       struct kith_idfile *f);
-/* Moves the running member of a state directory to the ticket *f, through kithd. It replaces the
+/* Moves the running member of a state directory to the ticket *f. It replaces the
  * failure of kith_install_open() with its own result, unless the member did not join with a ticket. */
 enum kith_exit kith_ticket_roll_over(struct kith_cli *c, struct kith_install *in, const char *name,
 				     struct kith_idfile *f);

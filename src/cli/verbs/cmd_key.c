@@ -12,6 +12,8 @@
 #include "base/text.h"
 #include "cli/admission/admit.h"
 #include "cli/admission/admit_io.h"
+#include "cli/admission/delivery.h"
+#include "cli/admission/install.h"
 #include "cli/rpc/ask.h"
 #include "cli/admission/passphrase.h"
 #include "cli/host/place.h"
@@ -116,27 +118,60 @@ static enum kith_exit ring_write(struct kith_cli *c, struct ring *k)
 	return got;
 }
 
-/* kithd reads its keys again. One that does not run needs no word. */
-static enum kith_exit take_effect(struct kith_cli *c, const struct ring *k)
+/* Reloads the kithd at the socket, unless it is another member: then none is reachable. */
+static enum kith_exit reload(struct kith_cli *c, const struct ring *k)
 {
+	struct kith_certificate cert = {0};
+	char id[KITH_ID_TEXT];
 	struct kith_reply r;
+	struct kith_mid mid;
 	struct kith_ask q;
 	enum kith_exit got;
 
-	if (k->dir[0] == '\0')
-		return KITH_EXIT_YES;
+	(void)!kith_cert_read(k->id.certificate, k->id.certificate_len, &cert);
+	kith_mid_make(&mid, cert.identity);
+	kith_hex_write(mid.b, sizeof(mid.b), id);
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	got = kith_ask(&q, c, "kith.status", &r);
+	if (got == KITH_EXIT_YES && strcmp(kith_reply_text(&r, r.root, "self.id", ""), id) != 0)
+		got = KITH_EXIT_UNREACHABLE;
+	kith_reply_fini(&r);
+	if (got != KITH_EXIT_YES)
+		return got;
 	kith_reply_init(&r);
 	kith_ask_init(&q);
 	got = kith_ask(&q, c, "kith.reload", &r);
 	kith_reply_fini(&r);
+	return got;
+}
+
+/* Makes the process that holds the state directory use the new keys. */
+static enum kith_exit take_effect(struct kith_cli *c, const struct ring *k)
+{
+	enum kith_holder holder;
+	enum kith_exit got;
+
+	if (k->dir[0] == '\0')
+		return KITH_EXIT_YES;
+	holder = kith_receipt_holder(k->dir);
+	if (holder == KITH_HOLDER_EMBEDDED)
+		return kith_install_await(c, k->dir, &k->id, KITH_RECEIPT_KEYS);
+	if (holder == KITH_HOLDER_NONE) {
+		kith_cli_say(c, "%s is not running; the change takes effect when it starts", k->id.name);
+		return KITH_EXIT_YES;
+	}
+	got = reload(c, k);
 	if (got != KITH_EXIT_UNREACHABLE)
 		return got;
 	memset(&c->failure, 0, sizeof(c->failure));
-	kith_cli_say(c, "kithd is not running; the change takes effect when it starts");
-	return KITH_EXIT_YES;
+	return kith_cli_fail(c, got, "daemon_down", "reload it through its own socket, or restart it",
+			     "%s is changed, but not yet in effect: %s runs and does not answer at %s",
+			     k->path, k->id.name, c->socket);
 }
 
-/* In the file and in kithd, or in neither: then the same command can be given again. */
+/* A change that the member does not take is undone, so that the command can be repeated. It stays for
+ * an unreachable member, because a program with an older libkith rereads the file on its own. */
 static enum kith_exit change(struct kith_cli *c, struct ring *k)
 {
 	enum kith_exit got = ring_write(c, k);
@@ -144,7 +179,7 @@ static enum kith_exit change(struct kith_cli *c, struct ring *k)
 	if (got != KITH_EXIT_YES)
 		return got;
 	got = take_effect(c, k);
-	if (got != KITH_EXIT_YES) {
+	if (got != KITH_EXIT_YES && got != KITH_EXIT_UNREACHABLE) {
 		k->id = k->was;
 		(void)ring_write(c, k);
 	}
