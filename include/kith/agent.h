@@ -106,6 +106,14 @@ KITH_API KITH_MUST_USE int kith_agent_deregister(struct kith_agent *a, const cha
  * a second of a change. KITH_ENOTFOUND, KITH_EMALFORMED, KITH_ESYSTEM. */
 KITH_API KITH_MUST_USE int kith_agent_reload_keys(struct kith_agent *a);
 
+/* Writes the instances of a service that `kith pick` gives for a key, best first, and returns their
+ * number: 0 to count. Their pointers are borrowed until the next call that changes the agent or its
+ * node. It reads every known instance. KITH_EINVAL: service or picked is NULL, key is NULL with a
+ * length, or count is not 1 to 16. KITH_ENOMEM. */
+KITH_API KITH_MUST_USE int kith_agent_pick(const struct kith_agent *a, const char *service,
+					   const void *key, size_t key_len,
+					   struct kith_service *picked, size_t count);
+
 /* Returns the node, for the reads and commands of kith/kith.h. The agent owns it and handles its
  * inputs and outputs. Give a command kith_agent_now(), then call kith_agent_next(). */
 KITH_API struct kith_node *kith_agent_node(const struct kith_agent *a);

@@ -16,6 +16,7 @@ libkith_agent_la_SOURCES = \
 	%D%/lookup.h \
 	%D%/loop.c \
 	%D%/open.c \
+	%D%/pick.c \
 	%D%/poller.c \
 	%D%/poller.h \
 	%D%/settings.c \

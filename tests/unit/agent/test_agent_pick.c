@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: ISC */
+/* Gives random clusters to kith_agent_pick() and to kithd's call kith.pick. */
+#include "agent/agent.h"
+#include "base/bytes.h"
+#include "query/services/checks.h"
+#include "support/rpc_client.h"
+#include <stdio.h>
+#include <stdlib.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <cmocka.h>
+
+#define EXTERNAL "\255kith-external\244true"
+#define FAIL_OPEN "\256kith-fail-open\244true"
+
+static struct rpc_world w;
+static struct kith_agent agent;
+
+static unsigned below(unsigned bound)
+{
+	static uint64_t state = 1;
+
+	state = state * UINT64_C(6364136223846793005) + 1;
+	return (unsigned)(state >> 33) % bound;
+}
+
+static void offer(const struct kith_member *m, const char *id, unsigned critical_in_4)
+{
+	static const char *const metas[] = {"", "\201" FAIL_OPEN, "\201" EXTERNAL,
+					    "\202" EXTERNAL FAIL_OPEN};
+	struct kith_service *s = fake_node_offer(w.node, m, below(8) ? "web" : "Web", 80);
+
+	s->id = kith_bytes_of(id);
+	s->weight = (uint16_t)below(4);
+	s->health = below(4) < critical_in_4 ? KITH_SERVICE_CRITICAL : below(2);
+	s->maintenance = below(8) == 0;
+	s->note = kith_bytes_of(below(6) ? "" : KITH_CHECKS_UNCHECKED);
+	s->meta = kith_bytes_of(metas[below(4)]);
+	s->addrs = kith_bytes_of(below(8) ? "\221\241x" : "");
+	s->quarantined = m->quarantined;
+	s->unconfirmed = m->unconfirmed;
+	s->silent = m->silent;
+}
+
+static void populate(void)
+{
+	const unsigned critical_in_4 = below(5), quarantined_in_4 = below(5);
+
+	for (unsigned left = below(9); left > 0; left--) {
+		const char name[] = {(char)('a' + below(26)), (char)('0' + left), '\0'};
+		const enum kith_status status =
+			below(2) ? KITH_STATUS_ALIVE : below(KITH_STATUS_COUNT);
+		struct kith_member *m = fake_node_add(w.node, name, status, w.t.now);
+
+		m->zone = below(2) ? "a" : "b";
+		m->quarantined = below(4) < quarantined_in_4;
+		m->unconfirmed = below(8) == 0;
+		m->silent = below(4) == 0;
+		offer(m, "one", critical_in_4);
+		offer(m, "two", critical_in_4);
+	}
+}
+
+/* Checks the next value of a key in kithd's answer, and returns the text behind it. */
+static const char *expect(const char *text, const char *key, struct kith_bytes value)
+{
+	const char *at = strstr(text, key);
+
+	assert_non_null(at);
+	assert_memory_equal(at + strlen(key), value.p, value.len);
+	return at + strlen(key);
+}
+
+static int compare(const char *key, unsigned most)
+{
+	struct kith_rpc_conn *c = rpc_connect(&w, KITH_RPC_UNIX);
+	struct kith_service picked[16];
+	const int count = kith_agent_pick(&agent, "web", key, strlen(key), picked, most);
+	const char *ids, *nodes;
+	char args[64];
+
+	snprintf(args, sizeof args, "{'key':'%s','name':'web','count':%u}", key, most);
+	rpc_ask(&w, c, "kith.pick", 1, args);
+	rpc_expect(&w, c, "{'Error':'','Seq':1}");
+	ids = nodes = rpc_take(&w, c);
+	assert_in_range(count, 0, most);
+	for (int i = 0; i < count; i++) {
+		ids = expect(ids, "'id':'", picked[i].id);
+		nodes = expect(nodes, "'node':'", kith_bytes_of(picked[i].node));
+	}
+	assert_null(strstr(nodes, "'node':'"));
+	return count;
+}
+
+static void both_pick_the_same_records_in_the_same_order(void **state)
+{
+	int total = 0;
+
+	(void)state;
+	for (int i = 0; i < 2000; i++) {
+		rpc_world_init_small(&w, NULL, NULL, 16);
+		agent.node = w.node;
+		populate();
+		total += compare("all", 16) + compare("few", 1 + below(3));
+		rpc_world_fini(&w);
+	}
+	assert_true(total > 4000);
+}
+
+static void bad_arguments_are_refused(void **state)
+{
+	struct kith_service s[17];
+
+	(void)state;
+	assert_int_equal(kith_agent_pick(&agent, NULL, "k", 1, s, 1), KITH_EINVAL);
+	assert_int_equal(kith_agent_pick(&agent, "web", NULL, 1, s, 1), KITH_EINVAL);
+	assert_int_equal(kith_agent_pick(&agent, "web", "k", 1, NULL, 1), KITH_EINVAL);
+	assert_int_equal(kith_agent_pick(&agent, "web", "k", 1, s, 0), KITH_EINVAL);
+	assert_int_equal(kith_agent_pick(&agent, "web", "k", 1, s, 17), KITH_EINVAL);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(both_pick_the_same_records_in_the_same_order),
+		cmocka_unit_test(bad_arguments_are_refused),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
