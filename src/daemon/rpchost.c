@@ -235,7 +235,7 @@ static bool problem(void *ctx, size_t i, struct kith_rpc_problem *p)
 		 {"seed_unresolved", unresolved, "check the name and /etc/resolv.conf; kithd keeps trying",
 		  has_synced(d->host.node)}},
 		/* Several may run on one host, and one has the port; an empty setting wants none. */
-		{d->dns == NULL && kith_dns_is_built() &&
+		{d->dns_listens.count == 0 && kith_dns_is_built() &&
 			 kith_conf_count(d->conf, KITH_OPTION_DNS_LISTEN) > 0,
 		 {"dns_off", "DNS is off: another program has its port", "ss -lnp; or dns.listen = ADDRESS:PORT",
 		  true}},

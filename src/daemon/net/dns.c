@@ -394,11 +394,12 @@ static bool start(struct kith_dns_host *h, const struct kith_conf *c, const stru
 struct kith_dns_host *kith_dns_start(struct kith_host *host, const struct kith_listens *l,
 				     const struct kith_conf *c)
 {
-	struct kith_dns_host *h = l->count > 0 ? calloc(1, sizeof *h) : NULL;
+	const bool is_wanted = kith_conf_count(c, KITH_OPTION_DNS_LISTEN) > 0;
+	struct kith_dns_host *h = is_wanted ? calloc(1, sizeof *h) : NULL;
 	char path[sizeof h->path];
 
 	/* The list of an earlier process would keep its domains from all other sources. */
-	if (l->count == 0 &&
+	if (!is_wanted &&
 	    kith_socket_beside(kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET), "dns", path, sizeof path))
 		kith_dns_domains_remove(path);
 	if (h == NULL)

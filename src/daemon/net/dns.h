@@ -20,7 +20,8 @@ struct kith_dns_host;
 /* Opens what dns.listen says. 0, or an exit code with sentences in r; log may be NULL. */
 KITH_MUST_USE int kith_dns_open(struct kith_listens *l, const struct kith_conf *c, struct kith_log *log,
 				struct kith_report *r);
-/* Serves on them, if there are any; the sockets stay the caller's. NULL: there are none, or no memory. */
+/* Serves on them and on dns.sock, which needs no port; the sockets stay the caller's. Returns NULL if
+ * dns.listen is empty, or without memory. */
 struct kith_dns_host *kith_dns_start(struct kith_host *host, const struct kith_listens *l,
 				     const struct kith_conf *c);
 void kith_dns_stop(struct kith_dns_host **dns);
