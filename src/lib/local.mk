@@ -36,4 +36,13 @@ if HAVE_VERSION_SCRIPT
 libkith_la_LDFLAGS += -Wl,--version-script=$(srcdir)/%D%/libkith.map
 endif
 
-EXTRA_DIST += %D%/README.md %D%/libkith.map
+# The CMake package of both libraries. make fills it in, because configure leaves ${prefix} in paths.
+cmakedir = $(libdir)/cmake/kith
+cmake_DATA = kith-config.cmake kith-config-version.cmake
+cmake_templates = %D%/kith-config.cmake.in %D%/kith-config-version.cmake.in
+$(cmake_DATA): $(cmake_templates) Makefile
+	$(AM_V_GEN)sed -e 's|[@]libdir@|$(libdir)|' -e 's|[@]includedir@|$(includedir)|' \
+		-e 's|[@]version@|$(PACKAGE_VERSION)|' $(srcdir)/%D%/$@.in >$@
+CLEANFILES += $(cmake_DATA)
+
+EXTRA_DIST += %D%/README.md %D%/libkith.map $(cmake_templates)

@@ -67,4 +67,28 @@ else
 	skip "a C++ program is compiled, linked and run" "a C++ compiler is missing"
 fi
 
+cat >"$tmp/CMakeLists.txt" <<'CMAKE'
+cmake_minimum_required(VERSION 3.10)
+project(embed C)
+find_package(kith 1.1 REQUIRED)
+add_executable(embed embed.c)
+target_link_libraries(embed kith::kith)
+add_executable(peers "${EXAMPLES}/peers.c")
+target_link_libraries(peers kith::client)
+find_package(kith 999 QUIET)
+if(kith_FOUND)
+	message(FATAL_ERROR "a future version was found")
+endif()
+CMAKE
+with_cmake() {
+	cmake -S "$tmp" -B "$tmp/out" -Dkith_DIR="$LD_LIBRARY_PATH/cmake/kith" \
+		-DEXAMPLES="$(cd "$top_srcdir/contrib/examples" && pwd)" &&
+		cmake --build "$tmp/out" && "$tmp/out/embed"
+}
+if command -v cmake >/dev/null; then
+	check "CMake finds and links both libraries" with_cmake
+else
+	skip "CMake finds and links both libraries" "cmake is missing"
+fi
+
 done_testing
