@@ -11,6 +11,8 @@ tests_api_test_tallies_LDADD = $(api_ldadd)
 tests_api_test_words_LDADD = $(api_ldadd)
 
 # The scripts compile their programs themselves: as C and as C++, without any flag of ours.
+quick_scripts += %D%/embedded.sh
+EXTRA_DIST += %D%/embedded.c
 quick_scripts += %D%/examples.sh
 ci_scripts += %D%/installed.sh %D%/pair.sh
 

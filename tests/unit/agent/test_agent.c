@@ -3,6 +3,7 @@
 #include "support/tmpdir.h"
 #include "support/omit.h"
 #include <fcntl.h>
+#include <kith/broadcast.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <poll.h>
@@ -39,7 +40,8 @@ static int count_fds(void)
 static void admit(int i, time_t days, uint8_t cluster_key)
 {
 	static const uint8_t authority[KITH_KEY_LEN] = {9};
-	struct kith_certificate cert = {.rights = KITH_RIGHT_SERVICE, .serial = 1, .roles = "web"};
+	struct kith_certificate cert = {
+		.rights = KITH_RIGHT_SERVICE | KITH_RIGHT_QUERY, .serial = 1, .roles = "web"};
 	struct kith_idfile id = {
 		.cluster = "test",
 		.authority_count = 1,
@@ -346,6 +348,44 @@ static void a_wrong_key_warns_until_it_is_reloaded(void **state)
 	await(1, "a", "joined");
 }
 
+static void the_first_size_of_the_configuration_still_opens(void **state)
+{
+	(void)state;
+	configs[0].size = offsetof(struct kith_agent_config, name);
+	start(0);
+	assert_string_equal(self_of(0).name, "a");
+}
+
+static void await_outcome(uint32_t token, enum kith_outcome outcome)
+{
+	struct kith_query_result result;
+
+	assert_int_equal(await(0, "", "message")->kind, KITH_AGENT_MESSAGE);
+	assert_int_equal(kith_node_query_result_next(agents[0]->node, token, &result), 1);
+	assert_int_equal(result.outcome, outcome);
+}
+
+static void results_and_the_timeout_of_a_query_end_the_wait(void **state)
+{
+	struct kith_mid target;
+	struct kith_query query = {{.name = {(const uint8_t *)"q", 1}}, &target, 1, 20000, 0};
+	uint64_t messages;
+	uint32_t token;
+
+	(void)state;
+	start_both();
+	target = await(0, "b", "joined")->member->mid;
+	assert_int_equal(kith_node_query(agents[0]->node, kith_agent_now(), &query, &token), 0);
+	await_outcome(token, KITH_OUTCOME_ACK);
+	await_outcome(token, KITH_OUTCOME_EMPTY); /* b reads no queries */
+	vanish(1);
+	query.timeout_ms = 50;
+	messages = kith_node_messages(agents[0]->node);
+	assert_int_equal(kith_node_query(agents[0]->node, kith_agent_now(), &query, &token), 0);
+	await_outcome(token, KITH_OUTCOME_END);
+	assert_int_equal(kith_node_messages(agents[0]->node), messages + 1);
+}
+
 static void a_full_queue_reports_the_loss_after_its_last_event(void **state)
 {
 	const struct kith_agent_event *e;
@@ -381,6 +421,10 @@ int main(void)
 						teardown),
 		cmocka_unit_test_setup_teardown(a_wrong_key_warns_until_it_is_reloaded, setup,
 						teardown),
+		cmocka_unit_test_setup_teardown(the_first_size_of_the_configuration_still_opens,
+						setup, teardown),
+		cmocka_unit_test_setup_teardown(results_and_the_timeout_of_a_query_end_the_wait,
+						setup, teardown),
 		cmocka_unit_test_setup_teardown(a_full_queue_reports_the_loss_after_its_last_event,
 						setup, teardown),
 	};
