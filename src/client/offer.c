@@ -84,7 +84,8 @@ static const char *service_problem(const struct kith_client_service *s)
 {
 	if (s == NULL || s->name == NULL)
 		return "the service or its name is NULL; give a service with a name";
-	if (strlen(s->name) > KITH_SERVICE_NAME_MAX || (s->id != NULL && strlen(s->id) > KITH_SERVICE_ID_MAX))
+	if (strlen(s->name) > KITH_SERVICE_NAME_MAX ||
+	    (s->id != NULL && strlen(s->id) > KITH_SERVICE_ID_MAX))
 		return "the name or the id is too long; use at most 63 and 127 bytes";
 	for (const struct kith_client_pair *p = s->meta; p != NULL && p->key != NULL; p++)
 		if (p->value == NULL)
@@ -131,7 +132,8 @@ static int add(struct kith_client *c, const struct kith_client_service *service,
 		rc = o->body.bad ? KITH_EINVAL : KITH_ETOOBIG;
 	} else {
 		/* Even without a timeout the handshake gets a moment, so that the request is sent. */
-		rc = kith_session_ready(c, timeout_ms > 0 || s->is_open ? deadline_ms : deadline_ms + GREETING_MS);
+		rc = kith_session_ready(
+			c, timeout_ms > 0 || s->is_open ? deadline_ms : deadline_ms + GREETING_MS);
 	}
 	old = kith_session_find(s, o->id);
 	o->next = s->all;
@@ -159,14 +161,16 @@ int kith_client_register_ttl(struct kith_client *c, const struct kith_client_ser
 			     int timeout_ms)
 {
 	const int rc = kith_client_begin_change(
-		c, ttl_ms < TTL_MIN_MS ? "the TTL is too short; use at least 100 ms" : service_problem(service));
+		c, ttl_ms < TTL_MIN_MS ? "the TTL is too short; use at least 100 ms"
+				       : service_problem(service));
 
 	return rc != 0 ? rc : add(c, service, ttl_ms, timeout_ms);
 }
 
 static int not_found(struct kith_client *c, const char *id)
 {
-	snprintf(c->why, sizeof(c->why), "this client has no service with the id '%s'; register it first", id);
+	snprintf(c->why, sizeof(c->why),
+		 "this client has no service with the id '%s'; register it first", id);
 	return KITH_ENOTFOUND;
 }
 

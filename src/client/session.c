@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: ISC */
+#include "client/session.h"
+
 #include "client/client.h"
 
 #include "base/beside.h"
@@ -13,6 +15,7 @@
 #include <unistd.h>
 
 enum { POLL_MIN_MS = 5, POLL_MAX_MS = 250, PAUSE_MIN_MS = 1000, PAUSE_MAX_MS = 16000 };
+enum { REPEAT = 1 }; /* a result: the registration needs another request */
 
 struct kith_registration *kith_session_find(const struct kith_client_session *s, const char *id)
 {
@@ -50,7 +53,7 @@ void kith_session_end(struct kith_client_session *s)
 		s->x.fd = -1;
 	}
 	kith_exchange_close(&s->x);
-	s->is_open = s->has_registered = s->is_legacy = false;
+	s->is_open = s->has_registered = false;
 	s->pending = KITH_SESSION_IDLE;
 	s->subject = NULL;
 	s->poll_ms = kith_now_ms() + POLL_MAX_MS;
@@ -76,18 +79,22 @@ static int apply(struct kith_client *c, struct kith_registration *o, int rc)
 
 	if (rc == 0 && s->pending != KITH_SESSION_DEREGISTER) {
 		o->state = KITH_REGISTRATION_LISTED;
+		rc = s->pending == KITH_SESSION_CLAIM ? REPEAT : 0;
+	} else if (!s->is_legacy && strstr(s->x.error, "unknown argument 'lasting'") != NULL) {
+		s->is_legacy = true;
+		c->why[0] = '\0';
+		rc = REPEAT;
 	} else if (s->pending != KITH_SESSION_REGISTER &&
 		   strstr(s->x.error, KITH_REFUSAL_TOO_FAST) == NULL) {
-		/* A refused claim shows that the id is not this program's. */
-		if (s->pending == KITH_SESSION_CLAIM) {
+		/* The id is not, or no longer, this program's. */
+		if (s->pending == KITH_SESSION_CLAIM ||
+		    (rc == KITH_ENOTFOUND && o->state != KITH_REGISTRATION_LISTED)) {
 			c->why[0] = '\0';
 			rc = 0;
 		}
 		kith_session_remove(s, o);
 	} else if (strstr(c->why, KITH_REFUSAL_QUEUED) != NULL) {
 		o->state = KITH_REGISTRATION_QUEUED;
-	} else if (!s->is_legacy && strstr(s->x.error, "unknown argument 'lasting'") != NULL) {
-		s->is_legacy = true;
 	} else if (!o->is_withdrawn || s->pending != KITH_SESSION_REGISTER) {
 		postpone(o);
 	}
@@ -149,53 +156,50 @@ static int call(struct kith_client *c, enum kith_session_request request,
 	return receive(c, deadline_ms);
 }
 
-/* kithd lets any client of a user deregister an id, which may have passed to another program. So a
- * client first claims an id that it is not sure of. The claim is critical, so that it cannot put
- * the service back into the answers. It also ends the client's wait for the id. */
-static void write_withdrawal(struct kith_buf *body, const struct kith_registration *o)
+/* The id may have passed to another program, and an older kithd would deregister it regardless.
+ * There a client first claims an id that it is not sure of. The claim is critical, so that it
+ * cannot put the service back into the answers. Returns true for a claim. */
+static bool write_withdrawal(struct kith_buf *body, const struct kith_registration *o,
+			     bool is_legacy)
 {
+	const bool is_claim = is_legacy && o->state != KITH_REGISTRATION_LISTED;
 	struct kith_writer w;
 
 	kith_request_begin(&w, body);
 	kith_write_key_text(&w, "id", o->id);
-	if (o->state != KITH_REGISTRATION_LISTED) {
+	if (!is_legacy)
+		kith_write_key_bool(&w, "lasting", true);
+	if (is_claim) {
 		kith_write_key_text(&w, "name", o->name);
 		kith_write_key_text(&w, "health", "critical");
 		kith_write_key_bool(&w, "session", true);
 	}
 	kith_write_end(&w);
+	return is_claim;
 }
 
 static int withdraw(struct kith_client *c, struct kith_registration *o, int64_t deadline_ms)
 {
-	char id[sizeof(o->id)];
 	struct kith_buf body;
-	int rc;
+	const bool is_claim = write_withdrawal(&body, o, c->session.is_legacy);
+	const int rc = call(c, is_claim ? KITH_SESSION_CLAIM : KITH_SESSION_DEREGISTER, o, &body,
+			    deadline_ms);
 
-	memcpy(id, o->id, sizeof(id));
-	do {
-		write_withdrawal(&body, o);
-		rc = call(c,
-			  o->state == KITH_REGISTRATION_LISTED ? KITH_SESSION_DEREGISTER
-							       : KITH_SESSION_CLAIM,
-			  o, &body, deadline_ms);
-		kith_buf_fini(&body);
-	} while (rc == 0 && (o = kith_session_find(&c->session, id)) != NULL);
+	kith_buf_fini(&body);
 	return rc;
 }
 
 int kith_session_sync(struct kith_client *c, struct kith_registration *o, int64_t deadline_ms)
 {
-	if (o->is_withdrawn)
-		return withdraw(c, o, deadline_ms);
-	if (!c->session.is_legacy) {
-		const int rc = call(c, KITH_SESSION_REGISTER, o, &o->body, deadline_ms);
+	int rc = REPEAT;
 
-		if (!c->session.is_legacy)
-			return rc;
-		c->why[0] = '\0';
+	while (rc == REPEAT) {
+		const struct kith_buf *body = c->session.is_legacy ? &o->legacy_body : &o->body;
+
+		rc = o->is_withdrawn ? withdraw(c, o, deadline_ms)
+				     : call(c, KITH_SESSION_REGISTER, o, body, deadline_ms);
 	}
-	return call(c, KITH_SESSION_REGISTER, o, &o->legacy_body, deadline_ms);
+	return rc;
 }
 
 int kith_session_heartbeat(struct kith_client *c, const struct kith_buf *body, int64_t deadline_ms)
@@ -250,6 +254,7 @@ static int connect_session(struct kith_client *c, int64_t deadline_ms)
 	s->refused_until_ms = 0;
 	if (rc != 0 && !s->x.is_receiving)
 		return lose(c, rc);
+	s->is_legacy = false;
 	if (rc == 0 && may_wait)
 		return 0;
 	s->pending = KITH_SESSION_HANDSHAKE;
@@ -322,7 +327,7 @@ int64_t kith_client_offers_due_ms(const struct kith_client *c)
 
 /* --- the end --- */
 
-/* A restarted kithd may have restored the services. Claims them over a connection that ends at
+/* A restarted kithd may have restored the services. Withdraws them over a connection that ends at
  * once, so that a frozen kithd costs no time. */
 static void release_restored(struct kith_client *c)
 {
@@ -332,8 +337,10 @@ static void release_restored(struct kith_client *c)
 
 	for (const struct kith_registration *o = c->session.all; o != NULL && rc == 0;
 	     o = o->next) {
-		write_withdrawal(&body, o);
-		rc = kith_exchange_send(&x, "kith.register", &body, 0);
+		const bool is_claim = write_withdrawal(&body, o, c->session.is_legacy);
+
+		rc = kith_exchange_send(&x, is_claim ? "kith.register" : "kith.deregister", &body,
+					0);
 		kith_buf_fini(&body);
 	}
 	kith_exchange_close(&x);

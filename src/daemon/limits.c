@@ -20,8 +20,7 @@ static const kith_us span_us = 60 * KITH_SECOND;
 	  "find them by the send queue in ss -tx, and make them read or close")                    \
 	X(limits.dns_host_names, "DNS omits addresses: over 256 external host names are in use",   \
 	  "register some of those services by address")                                            \
-	X(rpc.connections_refused,                                                                 \
-	  "RPC connections are refused: too many, or over 64 of one user",                         \
+	X(rpc.connections_refused, "RPC connections are refused: too many in all, or of one user", \
 	  "find the clients with ss -xtp, and close idle ones")                                    \
 	X(dns.limited, "DNS clients are sent to TCP: a remote host exceeds dns.rate",              \
 	  "raise dns.rate, then: kith reload")                                                     \

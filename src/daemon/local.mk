@@ -74,6 +74,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/listen.h \
 	%D%/net/local.c \
 	%D%/net/local.h \
+	%D%/net/refused.c \
+	%D%/net/refused.h \
 	%D%/net/own_names.c \
 	%D%/net/own_names.h \
 	%D%/net/resolve.h \
@@ -86,6 +88,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/network_problems.c \
 	%D%/network_problems.h \
 	%D%/offering.c \
+	%D%/program.c \
+	%D%/program.h \
 	%D%/reload.c \
 	%D%/routing.c \
 	%D%/retry_file.c \

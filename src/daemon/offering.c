@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
 #include "daemon/net/own_names.h"
+#include "daemon/program.h"
 #include "base/mem.h"
 #include "host/clock.h"
 #include "query/state/tags.h"
@@ -73,7 +74,8 @@ static bool has_process(uint32_t pid)
 
 static void describe_machine(struct kith_offers *offers)
 {
-	const struct kith_machine machine = {kith_clock_now(), kith_clock_unix_ms(), has_process};
+	const struct kith_machine machine = {kith_clock_now(), kith_clock_unix_ms(), has_process,
+					     kith_program_identify, kith_program_exists};
 
 	kith_offers_set_machine(offers, &machine);
 }

@@ -44,6 +44,7 @@ ci_scripts += \
 	%D%/http_examples.py \
 	%D%/interop.py \
 	%D%/metrics.sh \
+	%D%/registration.py \
 	%D%/resolving.py \
 	%D%/serf.sh \
 	%D%/serf2kith.sh

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/rpc/caller.h"
+#include "base/refusals.h"
 
 #include "base/shell.h"
 #include "cli/common/answer.h"
@@ -274,6 +275,9 @@ enum kith_exit kith_caller_open(struct kith_caller *k, struct kith_cli *c)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
 				     "--socket: the path is longer than the system's limit of %zu bytes",
 				     sizeof(((struct sockaddr_un *)NULL)->sun_path) - 1);
+	/* A limit passes, so the verbs that wait for kithd must keep trying. */
+	if (rc == KITH_EREFUSED && strstr(k->x.error, KITH_REFUSAL_LIMIT) != NULL)
+		return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "daemon_gone", NULL, "%s", k->x.error);
 	if (rc == 0 && c->idempotency_key != NULL)
 		return send_key(k);
 	return ended(k, rc, "handshake", NULL);

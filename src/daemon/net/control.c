@@ -6,6 +6,7 @@
 #include "daemon/net/held.h"
 #include "daemon/net/listen.h"
 #include "daemon/net/local.h"
+#include "daemon/net/refused.h"
 #include "host/clock.h"
 #include "host/sockaddr.h"
 #include <errno.h>
@@ -34,6 +35,7 @@ struct kith_control {
 	const struct kith_grants *grants; /* borrowed; NULL: there is no application socket */
 	struct kith_accept local, tcp, app;
 	bool has_local, has_tcp;
+	struct kith_refused refused;
 };
 
 struct kith_rpc_time kith_control_time(void)
@@ -50,7 +52,7 @@ struct kith_rpc_caller kith_control_caller(int fd)
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 && peer.uid != (uid_t)-1 &&
 	    caller.addr.family == 0)
 		caller = (struct kith_rpc_caller){
-			.has_uid = true, .uid = peer.uid, .pid = (uint32_t)peer.pid};
+			.has_uid = true, .uid = peer.uid, .pid = (uint32_t)peer.pid, .fd = fd};
 	return caller;
 }
 
@@ -141,11 +143,13 @@ static void add(struct kith_control *control, int fd, enum kith_rpc_kind kind, e
 		return;
 	}
 	c->control = control;
+	kith_rpc_set_descriptors(control->rpc, (uint32_t)getdtablesize());
 	c->conn = access == KITH_ACCESS_FULL
 			  ? kith_rpc_open(control->rpc, kith_control_time(), kind, c)
 			  : kith_rpc_open_limited(control->rpc, kith_control_time(), access, caller.uid, c);
 	if (c->conn == NULL) {
-		close(fd);
+		kith_refused_add(&control->refused, control->host->loop, fd,
+				 kith_rpc_refusal(control->rpc));
 		free(c);
 		return;
 	}
@@ -235,6 +239,7 @@ void kith_control_free(struct kith_control **control)
 		kith_accept_stop(&c->tcp);
 	if (c->grants != NULL)
 		kith_accept_stop(&c->app);
+	kith_refused_fini(&c->refused, c->host->loop);
 	while (!kith_list_is_empty(&c->clients))
 		destroy(KITH_CONTAINER(c->clients.next, struct client, link));
 	free(c);

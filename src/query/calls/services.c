@@ -226,8 +226,7 @@ bool kith_services_is_taken(struct kith_request *r, const struct kith_definition
 		refuse_with_command(r, known->id, " is already registered persistently",
 				    "give another --id, or remove it: kith deregister ");
 	else if (conflict == KITH_CONFLICT_OTHER_SESSION)
-		refuse_about(r, KITH_CALL_REFUSED, known->id,
-			     " is registered by another running program",
+		refuse_about(r, KITH_CALL_REFUSED, known->id, KITH_REFUSAL_TAKEN,
 			     "stop that program, or give another --id");
 	else if (conflict == KITH_CONFLICT_OWN_SESSION)
 		refuse_with_command(r, known->id, " is already registered for this session",
@@ -267,6 +266,27 @@ void kith_services_import(struct kith_request *r)
 				  "use the flags that kith help register lists");
 }
 
+/* Queues the registration if another program has its id. Returns true if the request is answered. */
+static bool enqueue(struct kith_request *r, const struct kith_definition *known,
+		    const struct kith_definition *d)
+{
+	int rc;
+
+	if (kith_change_conflict(r, known, KITH_CLAIM_SESSION) != KITH_CONFLICT_OTHER_SESSION)
+		return false;
+	rc = kith_offers_enqueue(r->s->host.offers, d, r->c);
+	r->c->has_session |= rc >= 0;
+	if (rc > 0 && d->owner.is_app)
+		kith_access_owe(r); /* a refusal is free, but this one is written to disk */
+	if (rc < 0 && rc != KITH_EFULL)
+		kith_services_refuse(r, d, rc);
+	else
+		refuse_about(r, KITH_CALL_REFUSED, d->id, KITH_REFUSAL_TAKEN,
+			     rc >= 0 ? KITH_REFUSAL_QUEUED
+				     : "too many programs wait for ids; retry, or use another id");
+	return true;
+}
+
 void kith_services_register(struct kith_request *r)
 {
 	const struct kith_definition *known;
@@ -290,14 +310,17 @@ void kith_services_register(struct kith_request *r)
 		return;
 	}
 	d.owner = kith_access_owner(r);
+	d.client_pid = is_session ? r->caller.pid : 0;
+	d.program.is_lasting = is_session && kith_arg_flag(r, "lasting");
+	if (is_session && r->caller.has_uid)
+		kith_offers_identify(r->s->host.offers, r->caller.fd, &d);
 	if (!kith_owner_confine(r->s->host.offers, &d, &no)) {
 		kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, no.message, no.hint);
 		return;
 	}
 	known = kith_offers_find(r->s->host.offers, d.id);
-	if (kith_services_is_taken(r, known, is_session))
+	if ((d.program.is_lasting && enqueue(r, known, &d)) || kith_services_is_taken(r, known, is_session))
 		return;
-	d.client_pid = is_session ? r->caller.pid : 0;
 	/* The client knows only its own checks, which have default ids; others may have added more. */
 	if (known != NULL && kith_offer_is_resumed_by(known, d.client_pid) &&
 	    kith_owner_eq(known->owner, d.owner))
@@ -312,8 +335,10 @@ void kith_services_register(struct kith_request *r)
 		kith_services_refuse(r, &d, rc);
 		return;
 	}
-	if (is_session)
+	if (is_session) {
 		r->c->has_session = true;
+		kith_offers_dequeue(r->s->host.offers, &d, r->c);
+	}
 	remember(done, &d, is_session);
 	answer_when_kept(r, answer_service);
 }
@@ -348,22 +373,46 @@ static const struct kith_definition *find(struct kith_request *r, const char *hi
 
 static const char list_hint[] = "kith services --all -v lists the ids";
 
+/* Like find(), but only for a session of the calling program. Also ends its wait for the id. */
+static const struct kith_definition *find_own(struct kith_request *r)
+{
+	struct kith_definition d = {.owner = kith_access_owner(r), .client_pid = r->caller.pid};
+	const struct kith_bytes id = kith_arg_text(r, "id");
+	const struct kith_definition *known;
+
+	if (id.len > 0 && id.len < sizeof(d.id))
+		memcpy(d.id, id.p, id.len);
+	kith_offers_dequeue(r->s->host.offers, &d, r->c);
+	known = kith_offers_find(r->s->host.offers, d.id);
+	if (known != NULL && kith_owner_eq(known->owner, d.owner) &&
+	    (is_own_session(r, known) || kith_offer_is_resumed_by(known, d.client_pid)))
+		return known;
+	kith_reply_refuse(r, KITH_CALL_NOT_FOUND, "this program has no session with that id", list_hint);
+	return NULL;
+}
+
 void kith_services_deregister(struct kith_request *r)
 {
 	struct done *done = begin(r);
-	const struct kith_definition *known = done != NULL ? find(r, list_hint) : NULL;
+	const bool is_own = kith_arg_flag(r, "lasting");
+	const struct kith_definition *known = done == NULL ? NULL
+					      : is_own	   ? find_own(r)
+							   : find(r, list_hint);
 	int rc;
 
 	if (known == NULL)
 		return;
 	if (kith_change_conflict(r, known, KITH_CLAIM_REMOVAL) != KITH_CONFLICT_NONE) {
 		refuse_with_command(r, known->id, " is defined in kith.conf",
-				    "remove it there, then: kith reload; or take it out of the answers: kith drain ");
+				    "remove it there, then: kith reload; or take it out of the "
+				    "answers: kith drain ");
 		return;
 	}
 	*done = (struct done){.noun = "deregistered", .change = "removed"};
-	remember(done, known, is_own_session(r, known));
-	rc = kith_offers_drop(r->s->host.offers, r->t.now, done->id);
+	remember(done, known, is_own || is_own_session(r, known));
+	rc = kith_offers_hand_over(r->s->host.offers, r->t.now, done->id)
+		     ? 0
+		     : kith_offers_drop(r->s->host.offers, r->t.now, done->id);
 	if (rc != 0)
 		kith_services_refuse(r, NULL, rc);
 	else
@@ -379,8 +428,10 @@ static bool read_reason(struct kith_request *r, char out[KITH_SERVICE_NOTE_MAX +
 	if (!kith_value_text(kith_value_get(r->args, "reason"), &text) || text.len == 0)
 		return true;
 	if (text.len > KITH_SERVICE_NOTE_MAX || !kith_text_is_line(text.p, text.len)) {
-		kith_reply_refuse(r, KITH_CALL_USAGE,
-				  "'reason' must be a string of at most 80 bytes, without control characters", "");
+		kith_reply_refuse(
+			r, KITH_CALL_USAGE,
+			"'reason' must be a string of at most 80 bytes, without control characters",
+			"");
 		return false;
 	}
 	memcpy(out, text.p, text.len);

@@ -170,6 +170,8 @@
  *	This host offers it, or what is said of it changes. With `session` it is withdrawn when this
  *	connection ends; else it is kept over restarts, and answered once it is on disk, or after
  *	five seconds.
+ *	With "lasting":true, the client of a session promises to keep its socket open after kithd has
+ *	closed it. If another session has the id, the request is refused but queued (base/refusals.h).
  *	CHECK: {"kind" (KITH_CHECK_KINDS),"target","interval_ms" (default 10000; of ttl: the time within
  *		which kith.check is to come),"timeout_ms" (default 10000),"passes","failures" (so many in
  *		a row change it; default 1),"warn_after" (so many failures make it a warning first),
@@ -192,8 +194,9 @@
  *	"skipped": names of top-level keys that define neither; "kept" as above
  *	error usage: a file is invalid; and those of kith.register
  *
- * kith.deregister   {"id"}
- *	Withdraws what was registered by any client of this host.
+ * kith.deregister   {"id","lasting":bool}
+ *	Withdraws what was registered by any client of this host. With "lasting", it withdraws only a
+ *	session of the calling program, and also removes that program's queued request.
  *	"deregistered": {"name","id","change":"removed"}, "kept" as above
  *	error not_found; refused: it is configured
  *

@@ -6,7 +6,11 @@
 enum {
 	/* --- one connection --- */
 	KITH_RPC_CONNS_MAX = 256,       /* clients are programs of one host */
-	KITH_RPC_CONNS_CONTROL = 64,    /* further ones that only the control socket gets */
+	KITH_RPC_CONNS_CONTROL = 128,   /* further ones that only the control socket gets */
+	/* That limit and those of the application socket apply once for each so many descriptors. */
+	KITH_CONNS_SHARE_FDS = 1024,
+	KITH_CONNS_SHARES_MAX = 16,     /* two generations of 500 workers, with two connections each */
+	KITH_QUEUED_MAX = 128,          /* successors, of applications and of the operator each */
 	KITH_RPC_HEADER_MAX = 4096,     /* a header is two short keys; Serf's own has no bound */
 	KITH_RPC_HEADER_TOKENS = 64,
 	KITH_RPC_BODY_MAX = 1 << 20,    /* the largest honest body is a join list, some KiB */
@@ -23,7 +27,7 @@ enum {
 
 	/* --- the application socket: its clients leave most of each resource to the operator --- */
 	KITH_APP_CONNS_MAX = 256,       /* for each kind of access, beside KITH_RPC_CONNS_MAX */
-	KITH_APP_USER_CONNS_MAX = 64,
+	KITH_APP_USER_CONNS_MAX = 128,
 	KITH_APP_RECORDS_MAX = 128,     /* of the host's 512 service records */
 	KITH_APP_USER_RECORDS_MAX = 32,
 	KITH_APP_CHECKS_MAX = 4,        /* of one service: one of each kind */

@@ -13,9 +13,10 @@
 #ifndef KITH_QUERY_REQUEST_ACCESS_H
 #define KITH_QUERY_REQUEST_ACCESS_H
 
+#include "base/refusals.h"
 #include "query/request/request.h"
 
-#define KITH_ACCESS_TOO_FAST "applications have made too many changes; nothing changed"
+#define KITH_ACCESS_TOO_FAST KITH_REFUSAL_TOO_FAST "; nothing changed"
 #define KITH_ACCESS_TOO_FAST_HINT "retry in a few seconds; kith history shows the changes by user"
 
 /* Returns false after it has refused the request. */

@@ -110,7 +110,8 @@ enum kith_conflict kith_change_conflict(const struct kith_request *r,
 		return KITH_CONFLICT_NONE;
 	if (known->origin == KITH_OFFER_REGISTERED)
 		return claim == KITH_CLAIM_SESSION ? KITH_CONFLICT_PERSISTENT : KITH_CONFLICT_NONE;
-	if (kith_offer_awaits_client(known) && claim == KITH_CLAIM_SESSION)
+	if (kith_offer_awaits_client(known) && claim == KITH_CLAIM_SESSION &&
+	    (known->client_pid == r->caller.pid || !kith_offers_is_held(r->s->host.offers, known)))
 		return KITH_CONFLICT_NONE;
 	if (known->session != r->c)
 		return KITH_CONFLICT_OTHER_SESSION;

@@ -30,6 +30,13 @@ struct kith_owner {
 	uint32_t uid;
 };
 
+/* Identifies the client of a session across a restart of kithd. A number is 0 if it is unknown. */
+struct kith_program {
+	uint64_t socket_inode, socket_cookie; /* of the client's end of the connection */
+	uint64_t process_inode;		      /* unlike a process id, it is never reused */
+	bool is_lasting;		      /* the argument "lasting" of kith.register */
+};
+
 enum { KITH_CATALOG_CHECKS_BYTES = 1023 };
 
 /* The node and the checks of a service from Consul's catalog/register, which later requests amend. See
@@ -58,6 +65,7 @@ struct kith_definition {
 	bool is_at_host;
 	struct kith_owner owner; /* set by the caller of kith_offers_put() */
 	uint32_t client_pid;     /* likewise, for a session; 0: unknown */
+	struct kith_program program;       /* likewise */
 	struct kith_catalog_state catalog; /* likewise */
 
 	/* Registration state. kith_offers_put() sets it in its own copy; the functions below neither

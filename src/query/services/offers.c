@@ -38,6 +38,9 @@ void kith_offers_free(struct kith_offers **out)
 	alloc = o->alloc;
 	for (uint32_t i = 0; i < o->count; i++)
 		kith_mem_free(&alloc, o->all[i]);
+	for (uint32_t i = 0; i < o->queue_count; i++)
+		kith_mem_free(&alloc, o->queue[i]);
+	kith_mem_free(&alloc, o->queue);
 	kith_checks_free(&o->checks);
 	kith_mem_free(&alloc, o->host);
 	kith_mem_free(&alloc, o->all);
@@ -235,7 +238,7 @@ static bool is_of_another(const struct kith_definition *old, const struct kith_d
 {
 	if (!kith_owner_eq(old->owner, d->owner))
 		return true;
-	return kith_offer_awaits_client(old) && session != NULL && session != old->session &&
+	return old->origin == KITH_OFFER_SESSION && session != NULL && session != old->session &&
 	       !kith_offer_is_resumed_by(old, d->client_pid);
 }
 
@@ -311,6 +314,7 @@ void kith_offers_tick(struct kith_offers *o, kith_us now)
 	kith_sessions_tick(o, now);
 	kith_offers_follow_addresses(o, now);
 	kith_offers_look(o, now);
+	kith_offers_serve_queue(o, now);
 	kith_offers_keep_checks(o);
 }
 

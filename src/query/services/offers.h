@@ -5,7 +5,7 @@
  *	configured    by a [service.NAME] section: until the configuration says otherwise
  *	registered    by a command, for good: also after a restart
  *	session       by a command, for as long as its client stays connected; after a restart it awaits
- *	              that client for KITH_SESSION_GRACE
+ *	              that client while the client is visible, or else for KITH_SESSION_GRACE
  *
  * Each is put to the node; what outlives a restart is given out as entries of bytes, which the daemon
  * keeps and gives back (kith_offers_entry(), kith_offers_restore()). Of one id there is one offer. A
@@ -87,6 +87,18 @@ static inline bool kith_offer_awaits_client(const struct kith_definition *offer)
 /* Returns true if a registration by this process continues the awaited session. Any other registration
  * starts without the drain and the results of the checks. */
 bool kith_offer_is_resumed_by(const struct kith_definition *offer, uint32_t pid);
+/* Returns true if the client of a session visibly still holds its socket, or runs. */
+bool kith_offers_is_held(const struct kith_offers *o, const struct kith_definition *offer);
+/* Identifies the client at the other end of a unix socket, in d->program. */
+void kith_offers_identify(const struct kith_offers *o, int fd, struct kith_definition *d);
+/* Queues a session's registration until its id is free. Returns 1 if the queue changed, 0 if it had the
+ * same entry, KITH_EFULL, KITH_ENOMEM, or an error of kith_offers_verify(). */
+KITH_MUST_USE int kith_offers_enqueue(struct kith_offers *o, const struct kith_definition *d,
+				      const void *session);
+/* Removes this client's queued registration of the id, if there is one. */
+void kith_offers_dequeue(struct kith_offers *o, const struct kith_definition *d, const void *session);
+/* Replaces an existing offer by the first queued one of its id. Returns false if there is none. */
+bool kith_offers_hand_over(struct kith_offers *o, kith_us now, const char *id);
 /* Adds the checks of `old` that `d` does not name, except those whose id starts with `except`, which may be
  * NULL. The errors of kith_definition_add_check(). */
 KITH_MUST_USE int kith_offer_inherit_checks(struct kith_definition *d, const struct kith_definition *old,
@@ -147,6 +159,8 @@ struct kith_machine {
 	kith_us uptime_us;
 	int64_t unix_ms;
 	bool (*has_process)(uint32_t pid);
+	void (*identify)(int fd, uint32_t pid, struct kith_program *program); /* or NULL */
+	bool (*has_program)(uint32_t pid, const struct kith_program *program);
 };
 /* Call it before entries are written or restored. */
 void kith_offers_set_machine(struct kith_offers *o, const struct kith_machine *machine);

@@ -6,6 +6,7 @@
  *	offers_address.c the addresses that they publish
  *	offers_check.c   their checks, and what follows from them
  *	offers_keep.c    what outlives a restart
+ *	offers_queue.c   registrations that wait for their id
  *	offers_session.c how long a session lasts
  */
 #ifndef KITH_QUERY_OFFERS_IN_H
@@ -29,6 +30,9 @@ struct kith_offers {
 	struct kith_node *node; /* borrowed */
 	struct kith_definition **all; /* owned, each of them too; by id */
 	uint32_t count, room;
+	struct kith_definition **queue; /* owned, each of them too; the oldest first */
+	uint32_t queue_count, queue_room;
+	uint64_t queue_revision; /* at which the queue was last searched for free ids */
 	bool is_drained; /* the whole host */
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
 	bool is_shutting_down; /* a drain of the whole host that is never stored */
@@ -81,14 +85,20 @@ kith_us kith_offers_over_at(const struct kith_offers *o, kith_us now, const stru
 /* What its checks found meanwhile is told. */
 void kith_offers_look(struct kith_offers *o, kith_us now);
 
+/* offers_queue.c */
+void kith_offers_dequeue_at(struct kith_offers *o, uint32_t place);
+/* Hands over the ids that have become free. */
+void kith_offers_serve_queue(struct kith_offers *o, kith_us now);
+
 /* offers_session.c */
 /* Adds the keys that identify the client to an open entry. */
 void kith_session_write(const struct kith_offers *o, const struct kith_definition *offer,
 			struct kith_writer *w);
 /* Reads them into `d`. Returns false if the client has exited, or the machine has rebooted. */
 bool kith_session_read(const struct kith_offers *o, struct kith_value entry, struct kith_definition *d);
-/* Registers a restored service until its client returns. The errors of kith_offers_put(). */
-KITH_MUST_USE int kith_session_await(struct kith_offers *o, kith_us now, const struct kith_definition *d);
+/* Registers or queues a restored service until its client returns. The errors of kith_offers_put(). */
+KITH_MUST_USE int kith_session_await(struct kith_offers *o, kith_us now, const struct kith_definition *d,
+				     bool is_queued);
 /* Withdraws the services of the clients that will not return. */
 void kith_sessions_tick(struct kith_offers *o, kith_us now);
 

@@ -111,22 +111,37 @@ static void write_entry(const struct kith_offers *o, const struct kith_definitio
 	kith_write_end(w);
 }
 
-/* Place 0 is the host, place i + 1 is offer i. */
+/* Older releases skip the key "queued", too. */
+static void write_queued(const struct kith_offers *o, const struct kith_definition *d,
+			 struct kith_writer *w)
+{
+	kith_write_map(w);
+	kith_write_key_map(w, "queued");
+	kith_session_write(o, d, w);
+	kith_definition_write(w, d);
+	if (d->owner.is_app)
+		kith_write_key_u64(w, "owner", d->owner.uid);
+	kith_write_end(w);
+	kith_write_end(w);
+}
+
+/* Place 0 is the host, place i + 1 is offer i, and the queue follows. */
 int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf *buf)
 {
-	for (; *at <= o->count; (*at)++) {
-		const struct kith_definition *offer = *at > 0 ? o->all[*at - 1] : NULL;
-		struct kith_writer w;
+	struct kith_writer w;
 
-		if (offer == NULL && !o->is_drained && o->host->check_count == 0 && o->tags_len == 0)
-			continue;
-		kith_buf_cut(buf, 0);
-		kith_write_init(&w, &kith_form_msgpack, buf);
-		write_entry(o, offer, &w);
+	if (*at == 0 && !o->is_drained && o->host->check_count == 0 && o->tags_len == 0)
 		(*at)++;
-		return kith_write_done(&w) ? 1 : KITH_ENOMEM;
-	}
-	return 0;
+	if (*at > o->count + (o->is_shutting_down ? 0 : o->queue_count))
+		return 0;
+	kith_buf_cut(buf, 0);
+	kith_write_init(&w, &kith_form_msgpack, buf);
+	if (*at > o->count)
+		write_queued(o, o->queue[*at - o->count - 1], &w);
+	else
+		write_entry(o, *at > 0 ? o->all[*at - 1] : NULL, &w);
+	(*at)++;
+	return kith_write_done(&w) ? 1 : KITH_ENOMEM;
 }
 
 bool kith_offers_added_entry(const struct kith_offers *o, uint64_t since, struct kith_buf *buf)
@@ -157,7 +172,8 @@ static bool copy_text(struct kith_value map, const char *key, char *out, size_t 
 	return true;
 }
 
-static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value map, bool is_session)
+static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value map, bool is_session,
+			 bool is_queued)
 {
 	const struct kith_definition *known;
 	struct kith_definition d;
@@ -177,7 +193,8 @@ static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value m
 	if (known != NULL && known->origin == KITH_OFFER_CONFIGURED)
 		return d.owner.is_app || is_session ? SUPERSEDED : 0;
 	if (is_session)
-		return kith_session_read(o, map, &d) ? kith_session_await(o, now, &d) : SUPERSEDED;
+		return kith_session_read(o, map, &d) ? kith_session_await(o, now, &d, is_queued)
+						     : SUPERSEDED;
 	return kith_offers_put(o, now, &d, KITH_OFFER_REGISTERED, NULL);
 }
 
@@ -237,7 +254,8 @@ static void restore_found(struct kith_offers *o, kith_us now, const char *servic
 static int restore_map(struct kith_offers *o, kith_us now, struct kith_value entry,
 		       char about[KITH_SERVICE_ID_MAX + 1])
 {
-	const struct kith_value session = kith_value_get(entry, "session");
+	const bool is_queued = kith_value_is(kith_value_get(entry, "queued"), KITH_TREE_MAP);
+	const struct kith_value session = kith_value_get(entry, is_queued ? "queued" : "session");
 	const bool is_session = kith_value_is(session, KITH_TREE_MAP);
 	const struct kith_value map = is_session ? session : entry;
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
@@ -249,7 +267,7 @@ static int restore_map(struct kith_offers *o, kith_us now, struct kith_value ent
 		return KITH_EMALFORMED;
 	(void)kith_value_bool(kith_value_get(map, "drained"), &is_drained);
 	if (!kith_value_is(kith_value_get(map, "name"), KITH_TREE_NIL))
-		rc = restore_offer(o, now, map, is_session);
+		rc = restore_offer(o, now, map, is_session, is_queued);
 	else if (about[0] == '\0')
 		rc = restore_host(o, now, map);
 	/* It was removed from the configuration, or is refused now. Peers still list it. */

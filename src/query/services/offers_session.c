@@ -5,7 +5,8 @@
 
 #include <string.h>
 
-#define LOOK_GAP (250 * KITH_MS) /* between two tests of whether an awaited client still runs */
+#define LOOK_GAP (250 * KITH_MS)     /* between two tests of whether an awaited client still runs */
+#define LOOK_GAP_EACH (10 * KITH_MS) /* a test makes the kernel search all unix sockets */
 /* A process id may be unknown or reused, so an entry expires. A running kithd renews it. */
 #define ENTRY_LIFE (3600 * KITH_SECOND)
 #define RENEWAL_GAP (300 * KITH_SECOND)
@@ -22,12 +23,42 @@ static bool may_run(const struct kith_offers *o, uint32_t pid)
 	return pid == 0 || o->machine.has_process(pid);
 }
 
+void kith_offers_identify(const struct kith_offers *o, int fd, struct kith_definition *d)
+{
+	if (o->machine.identify != NULL)
+		o->machine.identify(fd, d->client_pid, &d->program);
+}
+
+/* A running process proves nothing about an older client, which only closes its socket when it is
+ * freed. */
+static bool is_visible(const struct kith_program *p)
+{
+	return p->socket_inode != 0 || (p->process_inode != 0 && p->is_lasting);
+}
+
+bool kith_offers_is_held(const struct kith_offers *o, const struct kith_definition *offer)
+{
+	return is_visible(&offer->program) &&
+	       o->machine.has_program(offer->client_pid, &offer->program);
+}
+
+/* A client that is not lasting closes its socket before it reconnects, so it gets the grace period.
+ */
+static bool may_return(const struct kith_offers *o, const struct kith_definition *d,
+		       bool is_in_time)
+{
+	if (kith_offers_is_held(o, d))
+		return true;
+	return is_in_time && !(is_visible(&d->program) && d->program.is_lasting) &&
+	       may_run(o, d->client_pid);
+}
+
 bool kith_offers_has_session(const struct kith_offers *o)
 {
 	for (uint32_t i = 0; i < o->count; i++)
 		if (o->all[i]->session != NULL)
 			return true;
-	return false;
+	return o->queue_count > 0;
 }
 
 /* --- across a restart --- */
@@ -36,13 +67,17 @@ void kith_session_write(const struct kith_offers *o, const struct kith_definitio
 			struct kith_writer *w)
 {
 	kith_write_key_u64(w, "pid", offer->client_pid);
+	kith_write_key_u64(w, "socket_inode", offer->program.socket_inode);
+	kith_write_key_u64(w, "socket_cookie", offer->program.socket_cookie);
+	kith_write_key_u64(w, "process_inode", offer->program.process_inode);
+	kith_write_key_bool(w, "lasting", offer->program.is_lasting);
 	kith_write_key_u64(w, "uptime_us", (uint64_t)o->machine.uptime_us);
 	kith_write_key_u64(w, "unix_ms", (uint64_t)o->machine.unix_ms);
 }
 
 /* The kernel's boot id is hidden from the systemd unit, so the clocks decide: an entry is from an
  * earlier boot if the uptime has gone back, or if the entry is older than the uptime. */
-static bool is_current(const struct kith_machine *machine, struct kith_value entry)
+static bool is_of_this_boot(const struct kith_machine *machine, struct kith_value entry)
 {
 	const uint64_t uptime_us = (uint64_t)machine->uptime_us,
 		       unix_ms = (uint64_t)machine->unix_ms;
@@ -50,25 +85,36 @@ static bool is_current(const struct kith_machine *machine, struct kith_value ent
 
 	return kith_value_u64(kith_value_get(entry, "uptime_us"), &then_us) &&
 	       kith_value_u64(kith_value_get(entry, "unix_ms"), &then_ms) && then_us <= uptime_us &&
-	       uptime_us - then_us < ENTRY_LIFE &&
 	       (then_ms >= unix_ms || unix_ms - then_ms <= uptime_us / KITH_MS);
 }
 
 bool kith_session_read(const struct kith_offers *o, struct kith_value entry,
 		       struct kith_definition *d)
 {
-	uint64_t pid;
+	uint64_t pid, then_us = 0;
 
 	if (!kith_value_u64(kith_value_get(entry, "pid"), &pid) || pid > INT32_MAX)
 		return false;
 	d->client_pid = (uint32_t)pid;
-	return is_current(&o->machine, entry) && may_run(o, d->client_pid);
+	(void)kith_value_u64(kith_value_get(entry, "socket_inode"), &d->program.socket_inode);
+	(void)kith_value_u64(kith_value_get(entry, "socket_cookie"), &d->program.socket_cookie);
+	(void)kith_value_u64(kith_value_get(entry, "process_inode"), &d->program.process_inode);
+	(void)kith_value_bool(kith_value_get(entry, "lasting"), &d->program.is_lasting);
+	(void)kith_value_u64(kith_value_get(entry, "uptime_us"), &then_us);
+	return is_of_this_boot(&o->machine, entry) &&
+	       may_return(o, d, (uint64_t)o->machine.uptime_us - then_us < ENTRY_LIFE);
 }
 
-int kith_session_await(struct kith_offers *o, kith_us now, const struct kith_definition *d)
+int kith_session_await(struct kith_offers *o, kith_us now, const struct kith_definition *d,
+		       bool is_queued)
 {
 	o->awaited_until = kith_us_add(now, KITH_SESSION_GRACE);
 	o->awaited_look_at = kith_us_add(now, LOOK_GAP);
+	if (is_queued) {
+		const int rc = kith_offers_enqueue(o, d, &kith_awaited_session);
+
+		return rc < 0 ? rc : 0;
+	}
 	return kith_offers_put(o, now, d, KITH_OFFER_SESSION, &kith_awaited_session);
 }
 
@@ -88,15 +134,42 @@ static void end(struct kith_offers *o, kith_us now, uint32_t place)
 {
 	o->revision += o->all[place]->session != NULL;
 	o->all[place]->session = NULL;
-	if (kith_offers_drop_at(o, now, place) == KITH_ENOMEM)
+	if (!kith_offers_hand_over(o, now, o->all[place]->id) &&
+	    kith_offers_drop_at(o, now, place) == KITH_ENOMEM)
 		o->has_over = true;
 }
 
 void kith_offers_session_over(struct kith_offers *o, kith_us now, const void *session)
 {
+	for (uint32_t i = o->queue_count; i-- > 0;)
+		if (o->queue[i]->session == session)
+			kith_offers_dequeue_at(o, i);
 	for (uint32_t i = o->count; i-- > 0;)
 		if (o->all[i]->origin == KITH_OFFER_SESSION && o->all[i]->session == session)
 			end(o, now, i);
+}
+
+/* The queue comes first, so that no id passes to a program that has ended. */
+static void look_for_clients(struct kith_offers *o, kith_us now)
+{
+	const bool is_in_time = now < o->awaited_until;
+	uint32_t tested = 0;
+
+	for (uint32_t i = o->queue_count; i-- > 0;) {
+		tested += kith_offer_awaits_client(o->queue[i]);
+		if (kith_offer_awaits_client(o->queue[i]) &&
+		    !may_return(o, o->queue[i], is_in_time))
+			kith_offers_dequeue_at(o, i);
+	}
+	for (uint32_t i = o->count; i-- > 0;) {
+		tested += kith_offer_awaits_client(o->all[i]);
+		if (kith_offer_awaits_client(o->all[i]) && !may_return(o, o->all[i], is_in_time))
+			end(o, now, i);
+	}
+	o->awaited_look_at =
+		tested > 0 ? kith_us_add(now, LOOK_GAP + tested * LOOK_GAP_EACH) : KITH_NEVER;
+	if (is_in_time)
+		o->awaited_look_at = kith_us_min(o->awaited_look_at, o->awaited_until);
 }
 
 void kith_sessions_tick(struct kith_offers *o, kith_us now)
@@ -109,16 +182,6 @@ void kith_sessions_tick(struct kith_offers *o, kith_us now)
 		o->sessions_renew_at = kith_us_add(now, RENEWAL_GAP);
 		o->revision += kith_offers_has_session(o);
 	}
-	if (now < o->awaited_look_at)
-		return;
-	o->awaited_look_at = KITH_NEVER;
-	for (uint32_t i = o->count; i-- > 0;) {
-		if (!kith_offer_awaits_client(o->all[i]))
-			continue;
-		if (now < o->awaited_until && may_run(o, o->all[i]->client_pid))
-			o->awaited_look_at =
-				kith_us_min(kith_us_add(now, LOOK_GAP), o->awaited_until);
-		else
-			end(o, now, i);
-	}
+	if (now >= o->awaited_look_at)
+		look_for_clients(o, now);
 }

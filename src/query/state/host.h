@@ -46,6 +46,7 @@ struct kith_rpc_caller {
 	uint32_t uid;
 	struct kith_addr addr;
 	uint32_t pid; /* 0: unknown, as over TCP or from another pid namespace */
+	int fd;       /* the unix socket, if has_uid; only the host uses it */
 };
 
 /* What the host puts on disk when it is asked to. */

@@ -2,6 +2,7 @@
 #include "query/front/rpc/rpc.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/refusals.h"
 #include "base/time.h"
 #include "query/broadcast/queries.h"
 #include "query/broadcast/respond.h"
@@ -11,6 +12,8 @@
 #include "query/front/rpc/dispatch.h"
 #include "query/front/serf/stream.h"
 
+#include <stdio.h>
+
 enum { IN_SLACK = 64 << 10 }; /* what a host may read in one go past the end of a body */
 
 struct kith_rpc {
@@ -18,6 +21,8 @@ struct kith_rpc {
 	struct kith_conns conns;
 	struct kith_broadcaster broadcasts;
 	struct kith_serf serf;
+	uint32_t shares; /* see KITH_CONNS_SHARE_FDS */
+	char refusal[200];
 };
 
 static struct kith_rpc_conn *whole(struct kith_conn *c)
@@ -36,6 +41,7 @@ int kith_rpc_new(struct kith_rpc **out, struct kith_app *app)
 	s->app = s->broadcasts.app = s->serf.app = app;
 	s->broadcasts.conns = s->serf.conns = &s->conns;
 	s->conns.broadcasts = &s->broadcasts;
+	s->shares = 1;
 	s->conns.serf = &s->serf;
 	kith_list_init(&s->conns.all);
 	kith_list_init(&s->conns.ready);
@@ -58,18 +64,47 @@ void kith_rpc_free(struct kith_rpc **out)
 	*out = NULL;
 }
 
-static bool has_room(const struct kith_rpc *s, enum kith_rpc_kind kind, enum kith_access access,
+void kith_rpc_set_descriptors(struct kith_rpc *s, uint32_t limit)
+{
+	const uint32_t shares = limit / KITH_CONNS_SHARE_FDS;
+
+	s->shares = shares < 1 ? 1 : shares > KITH_CONNS_SHARES_MAX ? KITH_CONNS_SHARES_MAX : shares;
+}
+
+const char *kith_rpc_refusal(const struct kith_rpc *s)
+{
+	return s->refusal[0] != '\0' ? s->refusal : "kithd is out of memory; retry later";
+}
+
+static bool is_below(struct kith_rpc *s, uint32_t count, uint32_t limit, const char *scope, bool can_grow)
+{
+	s->refusal[0] = '\0';
+	if (count >= limit)
+		snprintf(s->refusal, sizeof(s->refusal),
+			 KITH_REFUSAL_LIMIT " %u connections %s; close idle clients%s", limit,
+			 scope, can_grow ? ", or raise kithd's limit of open files to 16384" : "");
+	return count < limit;
+}
+
+static bool has_room(struct kith_rpc *s, enum kith_rpc_kind kind, enum kith_access access,
 		     uint32_t uid)
 {
-	uint32_t all = 0, own = 0;
+	const bool is_scaled = access != KITH_ACCESS_NONE;
+	const bool can_grow = is_scaled && s->shares < KITH_CONNS_SHARES_MAX;
+	const uint32_t shares = is_scaled ? s->shares : 1;
+	uint32_t all = 0, own = 0, others = 0;
 
 	for (const struct kith_conn *c = NULL; (c = kith_conn_next(&s->conns, c)) != NULL;) {
 		all += c->request.access == access;
 		own += c->request.access == access && c->request.caller.uid == uid;
+		others += !c->request.caller.has_uid;
 	}
 	if (access != KITH_ACCESS_FULL)
-		return all < KITH_APP_CONNS_MAX && own < KITH_APP_USER_CONNS_MAX;
-	return all < KITH_RPC_CONNS_MAX + (kind == KITH_RPC_UNIX ? KITH_RPC_CONNS_CONTROL : 0u);
+		return is_below(s, own, shares * KITH_APP_USER_CONNS_MAX, "for one user", can_grow) &&
+		       is_below(s, all, shares * KITH_APP_CONNS_MAX, "for applications", can_grow);
+	return is_below(s, all, KITH_RPC_CONNS_MAX + shares * KITH_RPC_CONNS_CONTROL, "with full access",
+			can_grow) &&
+	       (kind == KITH_RPC_UNIX || is_below(s, others, KITH_RPC_CONNS_MAX, "over TCP", false));
 }
 
 static struct kith_rpc_conn *open_conn(struct kith_rpc *s, struct kith_rpc_time t,

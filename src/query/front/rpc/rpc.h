@@ -51,7 +51,11 @@ KITH_MUST_USE int kith_rpc_new(struct kith_rpc **s, struct kith_app *app);
 /* Frees the server and every connection still open. Sets *s to NULL; NULL inside is fine. */
 void kith_rpc_free(struct kith_rpc **s);
 
-/* A client connected. NULL: out of memory, or 256 are open (query/codec/limits.h): close the socket. */
+/* Scales the limits of connections to the process's limit of descriptors. */
+void kith_rpc_set_descriptors(struct kith_rpc *s, uint32_t limit);
+/* Returns the reason and the cure for the last connection that could not be opened. */
+const char *kith_rpc_refusal(const struct kith_rpc *s);
+/* A client connected. NULL: out of memory, or too many are open (query/codec/limits.h). */
 struct kith_rpc_conn *kith_rpc_open(struct kith_rpc *s, struct kith_rpc_time t,
 				    enum kith_rpc_kind kind, void *user);
 /* The same for a client of the application socket. These have their own limits, for each access and

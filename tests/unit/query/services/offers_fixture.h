@@ -18,6 +18,7 @@ static struct kith_node *node;
 static struct kith_offers *offers;
 static const kith_us now = 10000 * KITH_SECOND;
 
+enum { PRESENT = 1, REUSED }; /* marks of a program */
 static uint32_t exited_pid;
 
 static inline bool has_process(uint32_t pid)
@@ -25,10 +26,15 @@ static inline bool has_process(uint32_t pid)
 	return pid != exited_pid;
 }
 
+static inline bool has_program(uint32_t pid, const struct kith_program *program)
+{
+	return has_process(pid) && program->socket_cookie + program->process_inode == PRESENT;
+}
+
 static inline void set_clocks(kith_us uptime_us, int64_t unix_s)
 {
-	kith_offers_set_machine(offers,
-				&(struct kith_machine){uptime_us, unix_s * 1000, has_process});
+	kith_offers_set_machine(offers, &(struct kith_machine){uptime_us, unix_s * 1000,
+							       has_process, NULL, has_program});
 }
 
 static inline int set_up(void **state)

@@ -223,6 +223,73 @@ static void a_session_ends_with_its_grace(void **state)
 	assert_null(kith_offers_find(offers, "a"));
 }
 
+static void only_a_recognised_client_outlasts_the_grace(void **state)
+{
+	static const struct {
+		struct kith_program program;
+		kith_us uptime_s;
+		bool is_restored, stays;
+	} cases[] = {
+		{{5, PRESENT, 0, true}, 90000, true, true}, /* kithd was down for a day */
+		{{5, PRESENT, 0, true}, 20, false, false},  /* a reboot */
+		{{5, REUSED, 0, true}, 10001, false, false},
+		{{0, 0, PRESENT, true}, 10001, true, true},
+		{{0, 0, REUSED, true}, 10001, false, false},
+		{{0, 0, 0, true}, 10001, true, false},
+		{{5, PRESENT, 0, false}, 10001, true, true}, /* older clients */
+		{{5, REUSED, 0, false}, 10001, true, false},
+		{{0, 0, PRESENT, false}, 10001, true, false},
+	};
+	struct kith_definition d = definition("a", 1);
+
+	(void)state;
+	d.client_pid = PID;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		node->put_count = 0;
+		restart();
+		d.program = cases[i].program;
+		assert_int_equal(kith_offers_put(offers, now, &d, KITH_OFFER_SESSION, &connection),
+				 0);
+		keep();
+		restart();
+		set_clocks(cases[i].uptime_s * KITH_SECOND, 1000001);
+		assert_int_equal(is_restored(), cases[i].is_restored);
+		kith_offers_tick(offers, now + 2 * KITH_SESSION_GRACE);
+		assert_int_equal(kith_offers_find(offers, "a") != NULL, cases[i].stays);
+	}
+}
+
+static void a_session_of_release_1_1_gets_the_grace(void **state)
+{
+	static const char entry[] =
+		"\201\247session\205\243pid\115\251uptime_us\317\0\0\0\2\124\13\344\0"
+		"\247unix_ms\316\73\232\312\0\244name\243web\242id\241a";
+	const struct kith_bytes bytes = {(const uint8_t *)entry, sizeof(entry) - 1};
+	char about[KITH_SERVICE_ID_MAX + 1];
+
+	(void)state;
+	assert_int_equal(kith_offers_restore(offers, now, bytes, about), 0);
+	assert_non_null(kith_offers_find(offers, "a"));
+	kith_offers_tick(offers, now + KITH_SESSION_GRACE);
+	assert_null(kith_offers_find(offers, "a"));
+}
+
+static void the_queue_is_bounded_and_served_in_order(void **state)
+{
+	static const char clients[KITH_QUEUED_MAX + 1];
+	struct kith_definition d = definition("a", 1);
+
+	(void)state;
+	connect_as(PID);
+	for (int i = 0; i <= KITH_QUEUED_MAX; i++)
+		assert_int_equal(kith_offers_enqueue(offers, &d, &clients[i]),
+				 i < KITH_QUEUED_MAX ? 1 : KITH_EFULL);
+	assert_int_equal(kith_offers_enqueue(offers, &d, &clients[1]), 0);
+	kith_offers_session_over(offers, now, &clients[0]);
+	kith_offers_session_over(offers, now, &connection);
+	assert_ptr_equal(kith_offers_find(offers, "a")->session, &clients[1]);
+}
+
 static void a_session_ends_with_its_process(void **state)
 {
 	(void)state;
@@ -329,6 +396,9 @@ int main(void)
 		TEST(another_process_starts_afresh),
 		TEST(the_drain_of_a_stopping_run_is_not_inherited),
 		TEST(a_session_ends_with_its_grace),
+		TEST(only_a_recognised_client_outlasts_the_grace),
+		TEST(a_session_of_release_1_1_gets_the_grace),
+		TEST(the_queue_is_bounded_and_served_in_order),
 		TEST(a_session_ends_with_its_process),
 		TEST(a_session_ends_with_a_reboot_or_after_an_hour),
 		TEST(a_lasting_session_is_stored_again),

@@ -1,0 +1,255 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""A registration through libkith-client lasts as long as its program."""
+
+import contextlib
+import json
+import os
+import resource
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import traceback
+from pathlib import Path
+
+BUILD = Path(os.environ["top_builddir"]).resolve()
+SOURCE = Path(os.environ["top_srcdir"]).resolve()
+LIBRARY = BUILD / ".libs/libkith-client.so"
+PATIENCE_S = 20  # less than the grace period of an unrecognised client
+HANDSHAKE = b"\x82\xa7Command\xa9handshake\xa3Seq\x01\x81\xa7Version\x01"
+QUEUED = "gets the id when"
+
+
+class Skip(Exception):
+    pass
+
+
+def until(condition):
+    deadline = time.monotonic() + PATIENCE_S
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.02)
+
+
+def kith(*words):
+    return subprocess.run([BUILD / "kith", *words], capture_output=True, text=True, timeout=60)
+
+
+def ports(*flags):
+    return [s["port"] for s in json.loads(kith("--json", "services", *flags).stdout)["services"]]
+
+
+class Process(subprocess.Popen):
+    def __call__(self, verb, number=0):
+        print(verb, number, file=self.stdin, flush=True)
+        return self.stdout.readline().strip()
+
+    def end(self):
+        if self.returncode is None:
+            os.killpg(self.pid, signal.SIGKILL)
+            self.wait()
+
+
+class Host(contextlib.ExitStack):
+    def spawn(self, *words):
+        process = Process(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
+                          start_new_session=True)
+        self.callback(process.end)
+        return process
+
+    def start(self):
+        self.kithd = self.spawn(
+            os.environ.get("KITHD", BUILD / "kithd"), "-c", "kith.conf", "--state", "state", "--socket",
+            "./kithd.sock", "-onetwork.listen=127.0.0.1:0", "-odns.listen=", "-ocontrol.app-group=*")
+        assert kith("wait", "ready", "--for", "20s").returncode == 0
+
+    def crash(self):
+        # This change waits for the disk, so the sessions are stored too.
+        assert kith("tag", "set", "--persist", f"crash={self.kithd.pid}").returncode == 0
+        self.kithd.end()
+
+    def restart(self):
+        self.kithd.terminate()
+        assert self.kithd.wait(PATIENCE_S) == 0
+        self.start()
+
+    def program(self, port, result="ok", verb="register", prefix=()):
+        program = self.spawn(*prefix, "../registrant")
+        answer = program(verb, port)
+        assert result in answer, answer
+        return program
+
+    def fill(self, path):
+        """Opens connections until one is refused. Returns them and the refusal."""
+        held = []
+        while True:
+            client = self.enter_context(socket.socket(socket.AF_UNIX))
+            client.connect(path)
+            client.send(HANDSHAKE)
+            answer = client.recv(999)
+            if b"Error\xa0" not in answer:
+                return held, answer
+            held.append(client)
+
+
+def invalid_arguments_are_errors(h):
+    h.program(0, verb="misuse")
+
+
+def successors_follow_in_order(h):
+    old = h.program(1)
+    dead, resigned, new, last = (h.program(port, QUEUED) for port in (2, 3, 4, 5))
+    dead.end()
+    assert resigned("deregister") == "ok" and ports() == [1]
+    assert kith("drain", "web").returncode == kith("reload").returncode == 0
+    old.end()
+    until(lambda: ports() == [4])
+    assert new("deregister") == "ok" and ports() != []
+    until(lambda: ports() == [5])
+    last.end()
+    until(lambda: ports("--all") == [])
+
+
+def idle_programs_outlast_restarts(h, prefix=()):
+    old, new = h.program(1, prefix=prefix), h.program(2, QUEUED, prefix=prefix)
+    h.restart()
+    h.crash()
+    assert old("look") != "ok"
+    h.start()
+    assert h.program(3, QUEUED)("free") == "ok" and ports() == [1]
+    assert kith("drain", "web").returncode == 0
+    os.killpg(old.pid, signal.SIGKILL)  # it stays a zombie
+    until(lambda: ports() == [2])
+    assert new("free") == "ok"
+    until(lambda: ports("--all") == [])
+
+
+def programs_in_containers_outlast_restarts(h):
+    prefix = ("unshare", "-rnpf")
+    if subprocess.run([*prefix, "true"]).returncode != 0:
+        raise Skip("namespaces are not available")
+    if tuple(map(int, os.uname().release.split(".")[:2])) < (6, 9):
+        raise Skip("by design: the kernel has no unique process ids")
+    idle_programs_outlast_restarts(h, prefix)
+
+
+def freeing_deregisters_despite_a_child_and_a_frozen_kithd(h):
+    for restarts in (False, True):
+        program = h.program(1)
+        assert program("fork") == "ok"
+        if restarts:
+            h.restart()
+        assert ports() == [1]
+        h.kithd.send_signal(signal.SIGSTOP)
+        assert program("free") == "ok"
+        h.kithd.send_signal(signal.SIGCONT)
+        until(lambda: ports("--all") == [])
+
+
+def freeing_deregisters_while_kithd_is_down(h):
+    program = h.program(1)
+    h.crash()
+    assert program("free") == "ok"
+    h.start()
+    assert ports("--all") == []
+
+
+def calls_without_time_complete_a_registration(h):
+    h.crash()
+    program = h.program(1, "cannot reach")
+    assert program("timeout", 0) == "ok"
+    h.start()
+    until(lambda: program("look") and ports() == [1])
+
+
+def heartbeats_decide_the_health(h):
+    old, new = h.program(60000, verb="ttl"), h.program(100, QUEUED, verb="ttl")
+    assert QUEUED in new("beat", 1) and ports() == [60000]
+    assert old("beat", 1) == "ok" and ports() == []
+    h.restart()
+    assert old("look") == "ok" and ports() == []
+    assert old("beat") == "ok" and ports() == [60000]
+    old.end()
+    until(lambda: ports("--all") == [100] and ports() == [])
+    assert new("beat") == "ok"
+
+
+def an_event_reaches_a_handler(h):
+    h.spawn(BUILD / "kith", "handle", "user:deploy=cat >>received")
+    program = h.program(2000, "bytes", verb="event")
+    received = Path("received")
+    received.touch()
+    until(lambda: program("event", 3) and received.read_text().split()[:1] == ["pay"])
+
+
+def a_limit_is_named_and_passes(h):
+    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.prlimit(h.kithd.pid, resource.RLIMIT_NOFILE, (1024, hard))
+    held, _ = h.fill("kithd.sock")
+    refused = kith("members")
+    assert "raise kithd's limit of open files" in refused.stderr
+    assert refused.returncode == kith("-s", "./absent", "members").returncode
+    program = h.program(1, "limit of 384 connections")
+    for client in held:
+        client.close()
+    until(lambda: program("look") == "ok" and ports() == [1])
+
+
+def one_user_has_room_for_its_workers(h):
+    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+    held, refusal = h.fill("kithd-app.sock")
+    assert len(held) == 128 * min(hard // 1024, 16)
+    assert b"limit of %d connections for one user" % len(held) in refusal
+    assert ports() == []
+
+
+TESTS = [
+    invalid_arguments_are_errors, successors_follow_in_order, idle_programs_outlast_restarts,
+    programs_in_containers_outlast_restarts, freeing_deregisters_despite_a_child_and_a_frozen_kithd,
+    freeing_deregisters_while_kithd_is_down, calls_without_time_complete_a_registration,
+    heartbeats_decide_the_health, an_event_reaches_a_handler, a_limit_is_named_and_passes,
+    one_user_has_room_for_its_workers,
+]
+
+
+def run(number, test):
+    title = f"{number} - {test.__name__.replace('_', ' ')}"
+    Path("kith.conf").touch()
+    kith("init", "test", "--name", "a", "--state", "state", "--config", "conf", "--seed", "127.0.0.1:1",
+         "--authority", "test.authority").check_returncode()
+    signal.alarm(6 * PATIENCE_S)
+    try:
+        with Host() as host:
+            host.start()
+            test(host)
+    except Skip as reason:
+        return f"ok {title} # SKIP {reason}"
+    except Exception:
+        traceback.print_exc()
+        return f"not ok {title}"
+    return f"ok {title}"
+
+
+def main():
+    if not LIBRARY.exists():
+        print("1..1\nok 1 - registrations # SKIP by design: no shared library was built")
+        return
+    signal.signal(signal.SIGALRM, lambda *_: sys.exit("timed out"))
+    os.environ["KITH_SOCKET"] = "./kithd.sock"
+    with tempfile.TemporaryDirectory() as home:
+        subprocess.run(
+            ["sh", "-c", '. "$top_srcdir/tests/support/example.sh"; compiles c "${CC:-cc}" "$@"', "-",
+             SOURCE / "tests/api/registrant.c", LIBRARY, f"{home}/registrant"],
+            env=dict(os.environ, top_builddir=str(BUILD)), check=True)
+        for number, test in enumerate(TESTS, 1):
+            os.chdir(tempfile.mkdtemp(dir=home))
+            print(run(number, test), flush=True)
+    print(f"1..{len(TESTS)}")
+
+
+if __name__ == "__main__":
+    main()
