@@ -13,9 +13,10 @@
 struct done {
 	char name[KITH_SERVICE_NAME_MAX + 1], id[KITH_SERVICE_ID_MAX + 1]; /* "": the whole host */
 	const char *noun, *change; /* static: "registered", "added" */
-	bool is_session;           /* a session's own request, which never waits for the disk */
+	bool is_session;           /* a session's own request, which waits for the disk only if lasting */
 	bool is_drained;
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
+	bool is_lasting; /* its client does not repeat the change after a crash of kithd */
 };
 
 void kith_services_write_backlog(struct kith_request *r, const char *id)
@@ -106,7 +107,7 @@ static void answer_when_kept(struct kith_request *r, void (*answer)(struct kith_
 	const struct done *done = r->wait.data;
 
 	kith_change_compare(r);
-	if (done->is_session)
+	if (done->is_session && !done->is_lasting)
 		answer(r);
 	else
 		kith_wait_for_disk(r, KITH_RPC_KEEP_SERVICES, answer);
@@ -340,6 +341,7 @@ void kith_services_register(struct kith_request *r)
 		kith_offers_dequeue(r->s->host.offers, &d, r->c);
 	}
 	remember(done, &d, is_session);
+	done->is_lasting = d.program.is_lasting;
 	answer_when_kept(r, answer_service);
 }
 
@@ -410,6 +412,7 @@ void kith_services_deregister(struct kith_request *r)
 	}
 	*done = (struct done){.noun = "deregistered", .change = "removed"};
 	remember(done, known, is_own || is_own_session(r, known));
+	done->is_lasting = known->program.is_lasting && is_own_session(r, known);
 	rc = kith_offers_hand_over(r->s->host.offers, r->t.now, done->id)
 		     ? 0
 		     : kith_offers_drop(r->s->host.offers, r->t.now, done->id);
