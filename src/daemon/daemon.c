@@ -366,7 +366,7 @@ static int make_parts(struct kith_daemon *d, const struct kith_setup *setup, str
 		return no_memory(r);
 	kith_routing_configure(d);
 	d->dns = kith_dns_start(&d->host, &d->dns_listens, d->conf);
-	d->control = kith_control_new(&d->host, d->rpc, &d->sockets);
+	d->control = d->host.control = kith_control_new(&d->host, d->rpc, &d->sockets);
 	d->resolver = kith_resolver_new(d->host.loop);
 	kith_addresses_start(d);
 	d->checker = kith_checker_new(&d->host, kith_offers_checks(d->offering.offers), d->resolver);
@@ -470,6 +470,7 @@ void kith_daemon_end(struct kith_daemon *d)
 	kith_checker_free(&d->checker);
 	kith_resolver_free(&d->resolver);
 	kith_addresses_stop(d);
+	d->host.control = NULL;
 	kith_httpd_stop(&d->http);
 	kith_control_free(&d->control);
 	kith_transport_stop(&d->transport);

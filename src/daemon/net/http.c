@@ -257,6 +257,9 @@ static enum MHD_Result answer(struct exchange *e)
 		return MHD_NO;
 	hold_body(e);
 	kith_httpd_write_headers(r, c);
+	/* The clients of kith.watch must have a change before this answer confirms it. */
+	if (e->h->host->control != NULL)
+		kith_control_flush(e->h->host->control);
 	result = MHD_queue_response(e->mhd, c->status, r);
 	MHD_destroy_response(r);
 	if (e->is_stream)

@@ -22,6 +22,7 @@ struct kith_host {
 	struct kith_netwatch *netwatch;
 	const struct kith_networks *local_networks;
 	struct kith_chaos *chaos; /* the injected fault, or NULL */
+	struct kith_control *control; /* borrowed, or NULL */
 	struct kith_log *log;
 	struct kith_limit_counters limits;
 	const char *cluster; /* its name */

@@ -24,6 +24,10 @@
 #define NEEDS_VIEW .needs_view = true
 #define WATCH(w) .watch = KITH_WATCH_##w
 
+static const struct kith_call watch_row = {
+	.name = "a watch", .kind = KITH_CALL_NATIVE,
+	ARGS(NEED("id", UINT), MAY("kind", TEXT), MAY("name", TEXT), MAY("filter", TEXT), MAY("all", BOOL))};
+
 const struct kith_call kith_calls[] = {
 	ROW("version", LOOK, kith_native_version, OPEN_TO(READ),
 	    HTTP(GET, "/version", "the versions of kithd, libkith and the protocol")),
@@ -115,7 +119,7 @@ const struct kith_call kith_calls[] = {
 	/* These need a connection. */
 	ROW("idempotency", LOOK, kith_change_set_key, OPEN_TO(APP), ARGS(NEED("key", TEXT))),
 	ROW("watch", LOOK, kith_watcher_call, OPEN_TO(READ),
-	    ARGS(MAY("set", MAPS), MAY("any_change", BOOL))),
+	    ARGS(KITH_ARG("set", MAPS, .items = &watch_row), MAY("any_change", BOOL))),
 	ROW("event", CHANGE, kith_native_event, .is_frequent = true,
 	    ARGS(NEED("name", TEXT), MAY("payload", BYTES), MAY("filter", TEXT), MAY("coalesce", BOOL))),
 	ROW("query", CHANGE, kith_native_query, .is_frequent = true, .is_query = true,

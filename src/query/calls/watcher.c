@@ -132,16 +132,15 @@ void kith_watchers_push(struct kith_app *s, struct kith_conns *conns)
 }
 
 /* Applies one item of "set". A query that kithd cannot follow gets a slot without a feed. */
-static int set(struct kith_app *app, struct kith_watcher *w, struct kith_value item)
+static int set(struct kith_request *r, struct kith_watcher *w, struct kith_value item)
 {
-	struct kith_feed_query query = {0};
+	struct kith_feed_query query = {.user = r->access != KITH_ACCESS_FULL ? r->caller.uid : 0};
 	struct kith_bytes kind = {0};
 	char why[KITH_EXPR_WHY_MAX];
 	struct slot slot = {0};
 	void *slots = w->slots;
 
-	if (!kith_value_u64(kith_value_get(item, "id"), &slot.id))
-		return KITH_EINVAL;
+	(void)kith_value_u64(kith_value_get(item, "id"), &slot.id);
 	for (uint32_t i = w->count; i-- > 0;)
 		if (w->slots[i].id == slot.id)
 			close_slot(w, &w->slots[i]);
@@ -149,14 +148,14 @@ static int set(struct kith_app *app, struct kith_watcher *w, struct kith_value i
 		return 0;
 	if (w->count == KITH_WATCHES_MAX)
 		return KITH_EFULL;
-	if (!kith_mem_grow(&app->host.alloc, &slots, &w->room, w->count + 1, sizeof(slot)))
+	if (!kith_mem_grow(&r->s->host.alloc, &slots, &w->room, w->count + 1, sizeof(slot)))
 		return KITH_ENOMEM;
 	query.is_members = kith_bytes_are(kind, "members");
 	(void)kith_value_bool(kith_value_get(item, "all"), &query.has_left_too);
 	(void)kith_value_text(kith_value_get(item, "name"), &query.name);
 	(void)kith_value_text(kith_value_get(item, "filter"), &query.filter);
 	if (query.is_members || kith_bytes_are(kind, "services"))
-		(void)!kith_feed_join(app, &query, &slot.watch.feed, why);
+		(void)!kith_feed_join(r->s, &query, &slot.watch.feed, why);
 	w->slots = slots;
 	w->slots[w->count++] = slot;
 	return 0;
@@ -175,13 +174,10 @@ void kith_watcher_call(struct kith_request *r)
 		w = r->c->watcher = kith_mem_new(&r->s->host.alloc, 1, sizeof(*w));
 	rc = w != NULL && kith_services_are_known(r) ? 0 : KITH_ENOMEM;
 	while (rc == 0 && kith_value_next(&walk, &item))
-		rc = set(r->s, w, item);
+		rc = set(r, w, item);
 	if (rc != 0)
 		kith_watcher_free(r->c);
-	if (rc == KITH_EINVAL) {
-		kith_reply_refuse(r, KITH_CALL_USAGE,
-				  "kith.watch: each item of 'set' needs a number as 'id'", "");
-	} else if (rc == KITH_EFULL) {
+	if (rc == KITH_EFULL) {
 		kith_reply_refuse(
 			r, KITH_CALL_REFUSED, "kith.watch: a connection has at most 4096 watches",
 			"follow several services with one pattern, or use another connection");

@@ -113,14 +113,14 @@ const struct kith_arg *kith_call_arg(const struct kith_call *call, struct kith_b
 	return NULL;
 }
 
-static int judge_checks(struct kith_value list, char *why, size_t size)
+static int judge_items(const struct kith_arg *arg, struct kith_value list, char *why, size_t size)
 {
 	struct kith_value_walk walk = kith_value_walk(list);
 	struct kith_value item;
 	int rc = 0;
 
 	while (rc == 0 && kith_value_next(&walk, &item))
-		rc = kith_call_check(&check_row, item, why, size);
+		rc = kith_call_check(arg->items != NULL ? arg->items : &check_row, item, why, size);
 	return rc;
 }
 
@@ -142,7 +142,7 @@ int kith_call_check(const struct kith_call *call, struct kith_value args, char *
 		if (!fits(value, arg->type))
 			return objection(call, ": '", name, "' must be ", type_names[arg->type],
 					 why, size);
-		if (arg->type == KITH_ARG_MAPS && judge_checks(value, why, size) != 0)
+		if (arg->type == KITH_ARG_MAPS && judge_items(arg, value, why, size) != 0)
 			return KITH_EINVAL;
 	}
 	for (const struct kith_arg *arg = call->args; arg != NULL && arg->name != NULL; arg++)

@@ -24,6 +24,7 @@ struct kith_arg {
 	enum kith_arg_type type;
 	bool is_required;
 	bool is_public; /* the history may hold its text; of a map, its keys */
+	const struct kith_call *items; /* the keys of each of its MAPS; NULL: those of a check */
 };
 
 enum kith_call_kind { KITH_CALL_SERF, KITH_CALL_NATIVE };

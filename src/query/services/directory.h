@@ -76,7 +76,7 @@ struct kith_directory {
 	struct kith_routing routing;
 	struct kith_link to_review; /* members whose instances changed (review.h) */
 	/* Learns of each changed or removed member (`service` is NULL) and instance in the middle of an
-	 * update, so it must not read the directory. It may be NULL. */
+	 * update, so it must not read other entries. It may be NULL. */
 	void (*on_touch)(void *ctx, const struct kith_mid *member, const struct kith_service *service);
 	void *on_touch_ctx;
 	kith_us aged_at;

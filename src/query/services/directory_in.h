@@ -27,6 +27,7 @@ struct kith_name_group {
 	uint32_t graded[3];		    /* its instances by enum kith_grade, except those out */
 	bool is_routed;			    /* not all of its instances are ordinary */
 	bool is_decided;		    /* some have a decision stored, or need one */
+	bool is_mixed;			    /* it has had several spellings */
 	uint8_t asked_ages;		    /* reviews of age until a query for it is forgotten */
 	char name[];
 };

@@ -181,6 +181,7 @@ int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *o
 		withdraw(d, owner, old);
 	}
 	fill(d, owner, e, s);
+	e->name->is_mixed |= memcmp(e->name->name, s->name.p, s->name.len) != 0;
 	kith_ranked_add(&d->sets.offers, order_in_directory, &e->offer.service, &e->in_directory);
 	kith_ranked_add(&owner->offers, order_in_owner, s->key, &e->in_owner);
 	touch(d, owner, e);

@@ -160,17 +160,11 @@ static void put_offer(struct kith_feed *f, const struct kith_offer *o, bool is_l
 	    flags != 0 ? kith_near_rtt(&f->app->near, f->app->host.directory, o->member) : 0);
 }
 
-static bool has_one_spelling(const struct kith_offer_range *range)
-{
-	return kith_bytes_equal(kith_range_offer(range, 0)->service.name,
-				kith_range_offer(range, range->count - 1)->service.name);
-}
-
 /* The directory knows whether a whole service has a floor, but not whether a part of it has. */
 static bool may_have_floor(const struct kith_feed *f, const struct kith_offer_range *range)
 {
 	return range->is_routed &&
-	       (f->filter != NULL || range->group->is_decided || !has_one_spelling(range));
+	       (f->filter != NULL || range->group->is_decided || range->group->is_mixed);
 }
 
 /* Without a floor, an instance's own grade decides. */
@@ -199,7 +193,7 @@ static void scan_name(struct kith_feed *f, struct kith_offer_range range)
 	struct kith_selection steady = answer;
 
 	if (range.count == 0 ||
-	    (has_one_spelling(&range) && !has_name(f, &kith_range_offer(&range, 0)->service)))
+	    (!range.group->is_mixed && !has_name(f, &kith_range_offer(&range, 0)->service)))
 		return;
 	f->has_floor |= may_have_floor(f, &range);
 	steady.is_steady = true;
@@ -275,18 +269,19 @@ static struct kith_feed *next_feed(const struct kith_app *s, const struct kith_f
 static void on_touch(void *app, const struct kith_mid *member, const struct kith_service *service)
 {
 	struct kith_app *s = app;
+	const bool is_mixed =
+		service != NULL &&
+		kith_name_group_find(s->host.directory->sets.service_names, service->name)
+			->is_mixed;
 
 	for (struct kith_feed *f = NULL; (f = next_feed(s, f)) != NULL;) {
 		struct kith_feed_row *row;
 
-		if (f->query.is_members != (service == NULL))
+		if (f->query.is_members != (service == NULL) ||
+		    (service != NULL && !has_name(f, service)))
 			continue;
-		if (service != NULL && !has_name(f, service)) {
-			/* Another spelling of the name counts for the directory's floor. */
-			if (kith_fold_compare(f->query.name, service->name) == 0 && !f->is_broken)
-				f->scan_at = s->feeds.update_at = s->t.now;
-			continue;
-		}
+		f->has_floor |= is_mixed; /* a removal can then cause a floor without touching
+					     another row */
 		s->feeds.update_at = s->t.now;
 		row = row_of(f, key_of(member, service), true);
 		if (row == NULL)
@@ -357,10 +352,25 @@ static bool is_same(const struct kith_feed_query *a, const struct kith_feed_quer
 	       kith_bytes_equal(a->name, b->name) && kith_bytes_equal(a->filter, b->filter);
 }
 
+/* Counts the feeds that this user has created, or with 0 all of them. */
+static bool has_room(const struct kith_app *s, const struct kith_feed_query *query, uint32_t user)
+{
+	const uint32_t share = user != 0 ? KITH_FEED_USER_SHARE : 1;
+	uint32_t count = 0, filtered = 0;
+
+	for (const struct kith_feed *f = NULL; (f = next_feed(s, f)) != NULL;) {
+		if (user != 0 && f->query.user != user)
+			continue;
+		count++;
+		filtered += f->filter != NULL;
+	}
+	return count < KITH_FEEDS_MAX / share &&
+	       (query->filter.len == 0 || filtered < KITH_FEEDS_FILTERED_MAX / share);
+}
+
 int kith_feed_join(struct kith_app *s, const struct kith_feed_query *query, struct kith_feed **feed,
 		   char why[KITH_EXPR_WHY_MAX])
 {
-	uint32_t count = 0, filtered = 0;
 	struct kith_feed *f = NULL;
 	int rc;
 
@@ -370,11 +380,9 @@ int kith_feed_join(struct kith_app *s, const struct kith_feed_query *query, stru
 			*feed = f;
 			return 0;
 		}
-		count++;
-		filtered += f->filter != NULL;
 	}
-	if (count >= KITH_FEEDS_MAX || query->name.len > KITH_EXPR_TEXT_MAX ||
-	    (query->filter.len > 0 && filtered >= KITH_FEEDS_FILTERED_MAX)) {
+	if (query->name.len > KITH_EXPR_TEXT_MAX || !has_room(s, query, 0) ||
+	    !has_room(s, query, query->user)) {
 		s->counters.watches_over_limit++;
 		return KITH_EFULL;
 	}

@@ -18,12 +18,14 @@
 enum {
 	KITH_FEEDS_MAX = 4096,
 	KITH_FEEDS_FILTERED_MAX = 256, /* a filter costs more memory and time than a name */
+	KITH_FEED_USER_SHARE = 4,      /* an application's user may create a quarter of each */
 	KITH_FEED_ROWS_MAX = 1 << 18,  /* of all feeds; about 25 MB */
 	KITH_FEED_REMOVALS_KEPT = 256, /* a client that misses more gets a snapshot */
 	KITH_FEED_SCAN_S = 10	       /* round trips change without notice */
 };
 
 struct kith_feed_query {
+	uint32_t user; /* the uid of an application; 0 for a client with full access */
 	bool is_members;
 	bool has_left_too;	  /* members only */
 	struct kith_bytes name;	  /* a glob of services; empty: all */

@@ -99,10 +99,10 @@ static void every_call_is_refused_unless_listed_here(void **state)
 {
 	(void)state;
 	expect_allowed(KITH_ACCESS_NONE, "");
-	expect_allowed(KITH_ACCESS_READ, READS);
-	expect_allowed(
-		KITH_ACCESS_APP, READS
-		"kith.register kith.deregister kith.check kith.maintenance kith.idempotency ");
+	expect_allowed(KITH_ACCESS_READ, READS "kith.watch ");
+	expect_allowed(KITH_ACCESS_APP, READS
+		       "kith.register kith.deregister kith.check kith.maintenance kith.idempotency "
+		       "kith.watch ");
 	assert_int_equal(w.left + w.stops + w.reloads, 0);
 }
 
