@@ -7,6 +7,7 @@ dist_man_MANS += \
 	%D%/kith-agent.3 \
 	%D%/kith-api.7 \
 	%D%/kith-client.3 \
+	%D%/kith-view.3 \
 	%D%/kith-consul.7 \
 	%D%/kith-dns.7 \
 	%D%/kith-events.7 \

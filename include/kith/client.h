@@ -9,10 +9,12 @@
  *	kith_client_wait(c, "web", 60000)                1: ask again, something may have changed
  *	kith_client_free(&c);
  *
- * The last good answers are kept: while kithd restarts or is not ready, they are given again, and say so.
+ * A lookup reads a local copy, which kithd keeps current. While kithd restarts or is not ready, the lookup
+ * returns that copy with is_kept set.
  * An answer is borrowed until the next call on the same client.
- * A client is not thread-safe; clients share nothing.
+ * A client is not thread-safe; clients share nothing. Threads can share views and followers.
  * Calls return 0 or more, or a negative error of kith/types.h, of which kith_client_why() has the words.
+ * A NULL argument that is not described as allowed gives KITH_EINVAL.
  */
 #ifndef KITH_CLIENT_H
 #define KITH_CLIENT_H
@@ -130,9 +132,13 @@ KITH_API KITH_MUST_USE int kith_client_wait(struct kith_client *c, const char *n
  * KITH_EREFUSED, KITH_EMALFORMED, KITH_ETOOBIG: no usable answer. KITH_ENOMEM. */
 KITH_API KITH_MUST_USE int kith_client_next_event(struct kith_client *c, int wait_ms, int timeout_ms,
 						  const struct kith_client_event **event);
-/* A descriptor to poll for POLLIN, with others: when it is readable, kith_client_wait() with no time tells
- * what for. Ask for it before each poll, since it may be another one. Negative errors, which poll() skips:
- * KITH_EUNREACHABLE, KITH_ETIMEOUT: try again after a moment. */
+/* Returns the client's descriptor for poll(), epoll or an event library. The client owns it, and it stays
+ * the same until kith_client_free(), even while kithd is down. It starts readable. Whenever it is readable,
+ * call the wait function with a timeout of 0 for each query of interest. KITH_ENOMEM: the process has no
+ * memory or descriptor left. */
+KITH_API KITH_MUST_USE int kith_client_descriptor(struct kith_client *c);
+/* Returns the same descriptor, but not before the client has reached kithd once. Until then it returns the
+ * error of a lookup, which poll() skips: try again after a moment. */
 KITH_API KITH_MUST_USE int kith_client_fd(struct kith_client *c, int timeout_ms);
 
 /* Returns up to 1000 instances: those of the first entry of the failover list `name` (not NULL) that has
@@ -151,6 +157,48 @@ KITH_API KITH_MUST_USE int kith_client_failover_wait(struct kith_client *c, cons
  * KITH_EUNREACHABLE, KITH_ETIMEOUT, KITH_EMALFORMED, KITH_ENOMEM: the report is not repeated. */
 KITH_API int kith_client_report(struct kith_client *c, const struct kith_client_service *instance,
 				bool succeeded, int timeout_ms);
+
+/* An answer that never changes, with a reference count. Any number of threads can use it at once, also
+ * after its client is freed. The manual is kith-view(3). */
+struct kith_client_view;
+
+/* Sets *view to the present instances of `name`, as kith_client_services() lists them, or with NULL to the
+ * members. `filter` is NULL or an expression of kith-filter(7). The caller owns one reference.
+ * KITH_EINVAL: the filter is invalid. KITH_ERIGHT, KITH_EREFUSED, KITH_EUNREACHABLE, KITH_ETIMEOUT,
+ * KITH_EMALFORMED, KITH_ETOOBIG: kithd gave no answer, and there is no earlier one. KITH_ENOMEM. */
+KITH_API KITH_MUST_USE int kith_client_get_view(struct kith_client *c, const char *name, const char *filter,
+						int timeout_ms, struct kith_client_view **view);
+/* Like kith_client_wait(), for a query with a filter. */
+KITH_API KITH_MUST_USE int kith_client_wait_view(struct kith_client *c, const char *name,
+						 const char *filter, int timeout_ms);
+/* Adds a reference, and returns the view, which may be NULL. */
+KITH_API struct kith_client_view *kith_client_view_ref(struct kith_client_view *view);
+/* Drops a reference and sets *view to NULL; NULL inside is fine. */
+KITH_API void kith_client_view_unref(struct kith_client_view **view);
+/* Fills *answer, whose lists the view owns. age_ms counts until now. */
+KITH_API int kith_client_view_read(const struct kith_client_view *view, struct kith_client_answer *answer);
+/* Picks like kith_client_pick(), without a system call. Stores up to `count` (1 to 16) pointers into the
+ * view in `picked`, and returns their number: 0 without instances. KITH_EINVAL: count. */
+KITH_API KITH_MUST_USE int kith_client_view_pick(const struct kith_client_view *view, const char *key,
+						 unsigned count, const struct kith_client_service **picked);
+
+/* A thread that keeps one view current. A forked child cannot use its parent's (KITH_EINVAL). */
+struct kith_client_follower;
+
+/* Starts a follower without waiting for kithd. The texts are copied, and may be NULL as for
+ * kith_client_new() and kith_client_get_view(). KITH_ENOMEM: no memory, descriptor or thread is left. */
+KITH_API KITH_MUST_USE int kith_client_follower_start(struct kith_client_follower **follower,
+						      const char *socket, const char *name,
+						      const char *filter);
+/* Sets *view to a new reference to the latest view; any thread may call it. It waits, and returns the
+ * errors of kith_client_get_view(), only until the first view has arrived. */
+KITH_API KITH_MUST_USE int kith_client_follower_view(struct kith_client_follower *f, int timeout_ms,
+						     struct kith_client_view **view);
+/* Copies the reason for a missing or kept view, or "", into `text` of `size` bytes, and returns `text`. */
+KITH_API const char *kith_client_follower_why(struct kith_client_follower *f, char *text, size_t size);
+/* Ends the thread within about a second, frees the follower and sets *follower to NULL; NULL inside is
+ * fine. No other thread may still use the follower. Its views stay valid. */
+KITH_API void kith_client_follower_stop(struct kith_client_follower **follower);
 
 enum kith_client_outcome {
 	KITH_CLIENT_NOT_SENT, /* kithd did not get the request */

@@ -8,6 +8,7 @@ enum {
 	LOG_BITS = 32,  /* of the fraction of a logarithm */
 	COST_BITS = 20, /* that a cost has beyond those, so that a division by the weight leaves enough */
 };
+static const uint64_t fnv_start = 0xcbf29ce484222325u;
 static const uint64_t idle = (uint64_t)1 << 63; /* above every cost of an instance with a weight */
 
 static uint64_t fnv(uint64_t h, const uint8_t *p, size_t len)
@@ -36,15 +37,49 @@ static uint64_t minus_log2(uint64_t x)
 	return ((uint64_t)64 << LOG_BITS) - (whole << LOG_BITS) - fraction;
 }
 
+uint64_t kith_rendezvous_key(struct kith_bytes key)
+{
+	return kith_rng_mix(fnv(fnv_start, key.p, key.len));
+}
+
+uint64_t kith_rendezvous_instance(const struct kith_mid *owner, struct kith_bytes id)
+{
+	return kith_rng_mix(fnv(fnv(fnv_start, owner->b, sizeof(owner->b)), id.p, id.len));
+}
+
+static uint64_t cost_of(uint64_t draw, uint16_t weight)
+{
+	const uint64_t cost = minus_log2(draw) << COST_BITS;
+
+	return weight > 0 ? cost / weight : idle | cost;
+}
+
 uint64_t kith_rendezvous_cost(struct kith_bytes key, const struct kith_mid *owner, struct kith_bytes id,
 			      uint16_t weight)
 {
-	const uint64_t start = 0xcbf29ce484222325u;
-	const uint64_t of_key = kith_rng_mix(fnv(start, key.p, key.len));
-	const uint64_t of_place = kith_rng_mix(fnv(fnv(start, owner->b, sizeof(owner->b)), id.p, id.len));
-	const uint64_t cost = minus_log2(kith_rng_mix(of_key ^ of_place)) << COST_BITS;
+	const uint64_t hash = kith_rendezvous_instance(owner, id);
 
-	return weight > 0 ? cost / weight : idle | cost;
+	return cost_of(kith_rng_mix(kith_rendezvous_key(key) ^ hash), weight);
+}
+
+/* -log2(u) is at least (1 - u) * 23 / 16, and minus_log2() only rounds up. That bound rules out all
+ * but about ln(count) candidates without their logarithm. */
+uint32_t kith_rendezvous_pick(uint64_t key_hash, const struct kith_rendezvous_candidate *all,
+			      uint32_t count, struct kith_rendezvous *best, uint32_t most)
+{
+	uint64_t bar = 0; /* 1 - u must be below this, for each unit of weight; 0: there is no bar yet */
+	uint32_t found = 0;
+
+	for (uint32_t i = 0; i < count; i++) {
+		const uint64_t draw = kith_rng_mix(key_hash ^ all[i].hash);
+
+		if (bar != 0 && ~draw >> (64 - LOG_BITS) >= bar * all[i].weight)
+			continue;
+		kith_rendezvous_add(best, &found, most, cost_of(draw, all[i].weight), all[i].place);
+		if (found == most && best[most - 1].cost < idle)
+			bar = (best[most - 1].cost >> COST_BITS) * 16 / 23 + 2;
+	}
+	return found;
 }
 
 void kith_rendezvous_add(struct kith_rendezvous *best, uint32_t *count, uint32_t most, uint64_t cost,

@@ -29,4 +29,16 @@ uint64_t kith_rendezvous_cost(struct kith_bytes key, const struct kith_mid *owne
 void kith_rendezvous_add(struct kith_rendezvous *best, uint32_t *count, uint32_t most, uint64_t cost,
 			 uint32_t place);
 
+/* The same choice among instances that were hashed beforehand. */
+struct kith_rendezvous_candidate {
+	uint64_t hash; /* of kith_rendezvous_instance() */
+	uint32_t place;
+	uint16_t weight;
+};
+uint64_t kith_rendezvous_key(struct kith_bytes key);
+uint64_t kith_rendezvous_instance(const struct kith_mid *owner, struct kith_bytes id);
+/* Fills `best` with up to `most` (at least 1) candidates, and returns their number. */
+uint32_t kith_rendezvous_pick(uint64_t key_hash, const struct kith_rendezvous_candidate *all,
+			      uint32_t count, struct kith_rendezvous *best, uint32_t most);
+
 #endif

@@ -8,13 +8,6 @@ static uint64_t rotl(uint64_t x, unsigned n)
 	return x << n | x >> (64 - n);
 }
 
-uint64_t kith_rng_mix(uint64_t x)
-{
-	x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9u;
-	x = (x ^ x >> 27) * 0x94d049bb133111ebu;
-	return x ^ x >> 31;
-}
-
 static uint64_t splitmix64(uint64_t *state)
 {
 	return kith_rng_mix(*state += 0x9e3779b97f4a7c15u);

@@ -18,7 +18,12 @@ void kith_rng_init(struct kith_rng *r, const uint8_t seed[16]);
 void kith_rng_init_u64(struct kith_rng *r, uint64_t seed);
 uint64_t kith_rng_next(struct kith_rng *r);
 /* Each bit of x reaches all bits; no two have the same result: the end of splitmix64 (Steele 2014). */
-uint64_t kith_rng_mix(uint64_t x);
+static inline uint64_t kith_rng_mix(uint64_t x)
+{
+	x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9u;
+	x = (x ^ x >> 27) * 0x94d049bb133111ebu;
+	return x ^ x >> 31;
+}
 /* Uniform in 0 .. n-1 without bias; n > 0. */
 uint32_t kith_rng_below(struct kith_rng *r, uint32_t n);
 /* Fisher-Yates over an array of slots. */

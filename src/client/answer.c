@@ -1,42 +1,45 @@
 /* SPDX-License-Identifier: ISC */
 #include "client/answer.h"
 
-#include "base/mem.h"
+#include "base/bytes.h"
+#include "base/external.h"
+#include "base/rendezvous.h"
+#include "base/text.h"
 
 #include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { BLOCK_SIZE = 4096 };
+enum { BLOCK_SIZE = 320 };
 
 struct kith_answer_block {
 	struct kith_answer_block *next;
 	size_t used, size;
-	alignas(max_align_t) uint8_t bytes[];
+	alignas(void *) uint8_t bytes[];
 };
 
-void kith_told_free(struct kith_client_told *t)
+void kith_row_unref(struct kith_row *t)
 {
+	if (t == NULL || atomic_fetch_sub(&t->refs, 1) > 1)
+		return;
 	while (t->blocks != NULL) {
 		struct kith_answer_block *b = t->blocks;
 
 		t->blocks = b->next;
 		free(b);
 	}
-	free(t->items);
-	free(t->steady);
-	*t = (struct kith_client_told){.kind = t->kind};
+	free(t);
 }
 
 /* --- texts and lists ------------------------------------------------------------------------- */
 
 /* Zeroed, and aligned for pointers. NULL: no memory. */
-static void *take(struct kith_client_told *t, size_t len)
+static void *take(struct kith_row *t, size_t len)
 {
 	struct kith_answer_block *b = t->blocks;
 	void *p;
 
-	len = (len + alignof(max_align_t) - 1) / alignof(max_align_t) * alignof(max_align_t);
+	len = (len + alignof(void *) - 1) / alignof(void *) * alignof(void *);
 	if (b == NULL || b->size - b->used < len) {
 		const size_t size = len > BLOCK_SIZE ? len : BLOCK_SIZE;
 
@@ -54,7 +57,7 @@ static void *take(struct kith_client_told *t, size_t len)
 	return p;
 }
 
-static const char *copy(struct kith_client_told *t, struct kith_bytes text)
+static const char *copy(struct kith_row *t, struct kith_bytes text)
 {
 	char *p = text.len > 0 ? take(t, text.len + 1) : NULL;
 
@@ -65,7 +68,7 @@ static const char *copy(struct kith_client_told *t, struct kith_bytes text)
 }
 
 /* "" for all that is no text. */
-static const char *text_of(struct kith_client_told *t, struct kith_value map, const char *key)
+static const char *text_of(struct kith_row *t, struct kith_value map, const char *key)
 {
 	struct kith_bytes text = {NULL, 0};
 
@@ -73,7 +76,7 @@ static const char *text_of(struct kith_client_told *t, struct kith_value map, co
 	return copy(t, text);
 }
 
-static const char *const *texts_of(struct kith_client_told *t, struct kith_value map, const char *key)
+static const char *const *texts_of(struct kith_row *t, struct kith_value map, const char *key)
 {
 	const struct kith_value list = kith_value_get(map, key);
 	const char **out = take(t, (kith_value_count(list) + 1) * sizeof(*out));
@@ -88,7 +91,7 @@ static const char *const *texts_of(struct kith_client_told *t, struct kith_value
 	return out;
 }
 
-static const struct kith_client_pair *pairs_of(struct kith_client_told *t, struct kith_value map,
+static const struct kith_client_pair *pairs_of(struct kith_row *t, struct kith_value map,
 					       const char *key)
 {
 	const struct kith_value pairs = kith_value_get(map, key);
@@ -114,7 +117,7 @@ static uint16_t port_of(struct kith_value value)
 	return kith_value_u64(value, &port) && port <= UINT16_MAX ? (uint16_t)port : 0;
 }
 
-static const struct kith_client_port *ports_of(struct kith_client_told *t, struct kith_value map,
+static const struct kith_client_port *ports_of(struct kith_row *t, struct kith_value map,
 					       const char *key)
 {
 	const struct kith_value ports = kith_value_get(map, key);
@@ -166,7 +169,7 @@ const char *kith_client_status_name(enum kith_status status)
 	return (unsigned)status < KITH_STATUS_COUNT ? statuses[status] : "?";
 }
 
-static void read_service(struct kith_client_told *t, struct kith_value from, struct kith_client_service *s)
+static void read_service(struct kith_row *t, struct kith_value from, struct kith_client_service *s)
 {
 	int64_t rtt_us;
 
@@ -187,7 +190,7 @@ static void read_service(struct kith_client_told *t, struct kith_value from, str
 	s->rtt_us = kith_value_i64(kith_value_get(from, "rtt_us"), &rtt_us) ? (int32_t)rtt_us : -1;
 }
 
-static void read_member(struct kith_client_told *t, struct kith_value from, struct kith_client_member *m)
+static void read_member(struct kith_row *t, struct kith_value from, struct kith_client_member *m)
 {
 	m->name = text_of(t, from, "name");
 	m->id = text_of(t, from, "id");
@@ -200,51 +203,49 @@ static void read_member(struct kith_client_told *t, struct kith_value from, stru
 	m->is_quarantined = kith_reply_uint(from, "quarantined_ms", UINT64_MAX) != UINT64_MAX;
 }
 
-static bool add_steady(struct kith_client_told *t, struct kith_value list)
+bool kith_client_is_external(const struct kith_client_service *s)
 {
-	struct kith_value_walk walk = kith_value_walk(list);
-	struct kith_value item;
-	void *steady = t->steady;
-
-	if (!kith_mem_grow(&kith_alloc_libc, &steady, &t->steady_room,
-			   t->steady_count + kith_value_count(list), sizeof(*t->steady)))
-		return false;
-	t->steady = steady;
-	while (kith_value_next(&walk, &item))
-		if (kith_reply_bool(item, "steady", true))
-			read_service(t, item, &t->steady[t->steady_count++]);
-	return true;
+	for (const struct kith_client_pair *p = s->meta; p != NULL && p->key != NULL; p++)
+		if (strcmp(p->key, KITH_EXTERNAL_KEY) == 0)
+			return p->value != NULL && strcmp(p->value, KITH_EXTERNAL_VALUE) == 0 &&
+			       s->addrs != NULL && s->addrs[0] != NULL;
+	return false;
 }
 
-int kith_told_add(struct kith_client_told *t, struct kith_value reply)
+static void read_candidate(struct kith_row *t, struct kith_value from)
 {
-	const bool is_services = t->kind != KITH_ANSWER_MEMBERS;
-	const struct kith_value list = kith_value_get(reply, is_services ? "services" : "members");
-	struct kith_value_walk walk = kith_value_walk(list);
-	struct kith_client_service *services;
-	struct kith_client_member *members;
-	struct kith_value item;
+	const struct kith_client_service *s = &t->service;
+	struct kith_mid owner;
 
-	if (!kith_mem_grow(&kith_alloc_libc, &t->items, &t->room,
-			   (uint32_t)t->answer.count + kith_value_count(list),
-			   is_services ? sizeof(*services) : sizeof(*members)))
-		return KITH_ENOMEM;
-	if (!add_steady(t, kith_value_get(reply, "silent")) ||
-	    (t->steady_count > 0 && !add_steady(t, list)))
-		return KITH_ENOMEM;
-	if (t->kind == KITH_ANSWER_FAILOVER)
-		t->entry = text_of(t, kith_value_get(reply, "failover"), "entry");
-	services = t->items;
-	members = t->items;
-	while (kith_value_next(&walk, &item)) {
-		if (is_services)
-			read_service(t, item, &services[t->answer.count++]);
-		else
-			read_member(t, item, &members[t->answer.count++]);
+	/* A download, whose rows have no key, does not mark unusable instances as unsteady. */
+	if (t->key[0] == '\0' && t->kind == KITH_ROW_SERVICE && !kith_reply_bool(from, "usable", true))
+		return;
+	if (!kith_reply_bool(from, "steady", true) ||
+	    kith_hex_read(s->node_id, owner.b, sizeof(owner.b)) != 0)
+		return;
+	if (kith_client_is_external(s))
+		owner = kith_external_owner(kith_bytes_of(s->addrs[0]), s->port);
+	t->hash = kith_rendezvous_instance(&owner, kith_bytes_of(s->id));
+	t->is_candidate = true;
+}
+
+struct kith_row *kith_row_new(enum kith_row_kind kind, struct kith_bytes key, struct kith_value from)
+{
+	struct kith_row *t = calloc(1, sizeof(*t));
+
+	if (t == NULL)
+		return NULL;
+	atomic_init(&t->refs, 1);
+	t->kind = kind;
+	t->key = copy(t, key);
+	if (kind == KITH_ROW_MEMBER) {
+		read_member(t, from, &t->member);
+	} else if (kind != KITH_ROW_REMOVAL) {
+		read_service(t, from, &t->service);
+		read_candidate(t, from);
 	}
-	if (is_services)
-		t->answer.services = services;
-	else
-		t->answer.members = members;
-	return t->has_no_memory ? KITH_ENOMEM : 0;
+	if (!t->has_no_memory)
+		return t;
+	kith_row_unref(t);
+	return NULL;
 }

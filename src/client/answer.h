@@ -1,38 +1,40 @@
 /* SPDX-License-Identifier: ISC */
-/*
- * client/answer.h: what kithd says of services and members, as the structures of <kith/client.h>.
- *
- *	kith_answer_take(a, page) for each page of a reply -> a->services or a->members, a->count
- *
- * All of one answer lies in blocks of its own and goes with it.
- */
+/* client/answer.h: one service or member of kithd's answers, as a struct of <kith/client.h>. */
 #ifndef KITH_CLIENT_ANSWER_H
 #define KITH_CLIENT_ANSWER_H
 
 #include "client/reply.h"
 
 #include <kith/client.h>
+#include <stdatomic.h>
 
-enum kith_answer_kind { KITH_ANSWER_SERVICES, KITH_ANSWER_MEMBERS, KITH_ANSWER_FAILOVER };
-
-struct kith_answer_block;
-
-struct kith_client_told {
-	enum kith_answer_kind kind;
-	struct kith_client_answer answer; /* what the program sees; its age is set when it is given */
-	struct kith_answer_block *blocks; /* owned: texts and lists */
-	void *items;                      /* owned: the services or members */
-	uint32_t room;
-	/* Owned: the services for a pick, if silence makes them differ from the answer. */
-	struct kith_client_service *steady;
-	uint32_t steady_count, steady_room;
-	const char *entry; /* the failover entry that answered, or ""; lies in the blocks */
-	bool has_no_memory;
+enum kith_row_kind {
+	KITH_ROW_MEMBER,
+	KITH_ROW_SERVICE,
+	KITH_ROW_SILENT, /* an instance that is out of the answer, but keeps its keys */
+	KITH_ROW_REMOVAL /* only a key */
 };
 
-/* Zeros but for the kind are an empty answer. */
-void kith_told_free(struct kith_client_told *t);
-/* Appends what a reply of kith.services or kith.members lists. KITH_ENOMEM. */
-KITH_MUST_USE int kith_told_add(struct kith_client_told *t, struct kith_value reply);
+/* It never changes once it is in a copy (client/copy.h). */
+struct kith_row {
+	atomic_uint refs;
+	enum kith_row_kind kind;
+	const char *key;
+	union {
+		struct kith_client_service service;
+		struct kith_client_member member;
+	};
+	uint64_t hash;    /* of a candidate */
+	uint32_t arrival; /* its place among the changes */
+	bool is_candidate, has_no_memory;
+	struct kith_answer_block *blocks; /* owned: texts and lists */
+};
+
+/* Returns a row with one reference, or NULL without memory. It borrows nothing. */
+struct kith_row *kith_row_new(enum kith_row_kind kind, struct kith_bytes key, struct kith_value from);
+/* The row may be NULL. */
+void kith_row_unref(struct kith_row *t);
+/* Returns true if the instance has the mark of base/external.h. */
+bool kith_client_is_external(const struct kith_client_service *s);
 
 #endif

@@ -15,10 +15,7 @@ int kith_client_begin_change(struct kith_client *c, const char *problem)
 		return KITH_EINVAL;
 	kith_client_enter(c);
 	c->outcome = KITH_CLIENT_NOT_SENT;
-	if (problem == NULL)
-		return 0;
-	snprintf(c->why, sizeof(c->why), "%s", problem);
-	return KITH_EINVAL;
+	return problem != NULL ? kith_client_misuse(c, problem) : 0;
 }
 
 int kith_client_change(struct kith_client *c, const char *command, const struct kith_buf *body,

@@ -13,36 +13,32 @@
 
 int kith_client_new(struct kith_client **c, const char *socket)
 {
-	struct kith_client *new = calloc(1, sizeof(*new));
+	struct kith_client *new = c != NULL ? calloc(1, sizeof(*new)) : NULL;
 	char path[KITH_SOCKET_PATH_MAX];
 
 	if (new == NULL)
-		return KITH_ENOMEM;
+		return c != NULL ? KITH_ENOMEM : KITH_EINVAL;
 	new->socket = strdup(socket != NULL ? socket : kith_exchange_socket(path, sizeof(path)));
 	if (new->socket == NULL) {
 		free(new);
 		return KITH_ENOMEM;
 	}
 	new->pid = getpid();
-	new->watch.fd = -1;
+	new->watch.x.fd = -1;
+	new->refused_until_ms = INT64_MAX;
+	kith_wake_init(&new->wake);
 	*c = new;
 	return 0;
 }
 
-/* Closing a descriptor that the parent has, too, ends nothing of the parent's. */
-static void disconnect(struct kith_client *c)
-{
-	kith_exchange_close(&c->watch);
-	kith_reply_fini(&c->news);
-}
-
 void kith_client_free(struct kith_client **c)
 {
-	if (*c == NULL)
+	if (c == NULL || *c == NULL)
 		return;
-	disconnect(*c);
+	kith_wake_close(&(*c)->wake); /* first, because a child must not change its parent's set */
+	kith_client_watch_close(*c);
 	kith_client_offers_free(*c);
-	kith_client_kept_free(*c);
+	kith_topics_free(&(*c)->topics);
 	kith_member_diff_free(&(*c)->diff);
 	free((*c)->socket);
 	free(*c);
@@ -55,7 +51,8 @@ void kith_client_enter(struct kith_client *c)
 	if (c->pid == getpid())
 		return;
 	c->pid = getpid();
-	disconnect(c);
+	kith_wake_after_fork(&c->wake);
+	kith_client_watch_close(c);
 	kith_client_offers_free(c);
 }
 
@@ -68,7 +65,7 @@ int64_t kith_client_until(int timeout_ms)
 
 const char *kith_client_why(const struct kith_client *c)
 {
-	return c->why;
+	return c != NULL ? c->why : "the client is NULL";
 }
 
 const char *kith_client_strerror(int error)

@@ -1,65 +1,32 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * client/client.h: the insides of a client, shared by the files that make up libkith-client.
- *
- *	client.c  its life, one question to kithd, and the words of what fails
- *	look.c    services and members: asked for anew each time, and kept for when kithd is not there
- *	wait.c    a connection of its own that waits for changes, and marks what they make old
- *	offer.c   what this program offers: a connection whose end withdraws it
- *	report.c  outcomes for the circuit breakers
- *
- * A question has a connection for itself: it costs some microseconds on a unix socket, and an answer that
- * is late can then be mixed up with nothing, nor withdraw what is offered.
+ * README.md lists them.
  */
 #ifndef KITH_CLIENT_CLIENT_H
 #define KITH_CLIENT_CLIENT_H
 
-#include "base/rendezvous.h"
-#include "client/answer.h"
 #include "client/diff.h"
 #include "client/exchange.h"
 #include "client/outcome.h"
 #include "client/session.h"
+#include "client/wake.h"
+#include "client/watch.h"
 
 #include <sys/types.h>
-
-enum {
-	KITH_KEPT_MAX = 64 /* answers kept; a program asks for a handful of services by name */
-};
-
-/* The name of the query for all members, including those that left. */
-#define KITH_CLIENT_ALL_MEMBERS "all"
-
-/* The last good answer to one question. */
-struct kith_client_kept {
-	char *name;         /* owned: a glob of services; of members "" */
-	struct kith_client_told told;
-	int64_t told_ms;    /* when it came */
-	int64_t age_ms;     /* how old it was then */
-	uint64_t index;     /* of kithd's changes */
-	bool is_old;        /* something changed since */
-	bool has_failed;    /* a later lookup failed */
-	uint64_t used;      /* the one used longest ago makes room */
-};
 
 struct kith_client {
 	char *socket;       /* owned */
 	pid_t pid;          /* a child has the parent's descriptors, but not its services */
-	char why[512];
+	char why[KITH_WHY_SIZE];
 	enum kith_client_outcome outcome;
 
-	struct kith_client_kept kept[KITH_KEPT_MAX];
-	uint32_t kept_count;
-	uint64_t uses;
-	struct kith_client_service picked[KITH_PICKED_MAX]; /* of a kept answer */
+	struct kith_topics topics;
+	struct kith_client_watch watch;
+	struct kith_wake wake;
+	int64_t refused_until_ms; /* refused lookups are due again then; INT64_MAX: there are none */
+	struct kith_client_service picked[KITH_PICKED_MAX];
 	struct kith_client_answer picked_answer;
-
-	struct kith_exchange watch;
-	struct kith_reply news; /* on its way */
-	uint64_t seen;      /* index of the last change that was told; 0: none yet */
-	bool is_lost;       /* the last question had no answer, and kithd was not heard since */
-	int64_t retry_ms;   /* a refused lookup is not due again until then */
-	bool is_unready;    /* kithd was not ready; the watch reports when it is */
 	struct kith_member_diff diff;
 
 	struct kith_client_session session;
@@ -77,20 +44,30 @@ int64_t kith_client_until(int timeout_ms);
 int kith_client_change(struct kith_client *c, const char *command, const struct kith_buf *body,
 		       const char *key, int timeout_ms);
 
-/* look.c: what changed makes answers old: the service `name`, or with NULL all of them. */
-void kith_client_age(struct kith_client *c, const char *name, uint64_t index);
-/* NULL: it was never answered, or longest ago. */
-struct kith_client_kept *kith_client_find(struct kith_client *c, enum kith_answer_kind kind,
-					  const char *name);
-void kith_client_kept_free(struct kith_client *c);
-/* Reads all members into c->diff. The cache keeps only the index of that answer. */
-int kith_client_read_diff(struct kith_client *c, int timeout_ms);
+/* look.c: returns KITH_EINVAL, and stores the reason unless `c` is NULL. */
+int kith_client_misuse(struct kith_client *c, const char *why);
+/* Begins a call about a topic. The key's texts may be NULL. KITH_ENOMEM. */
+int kith_client_topic(struct kith_client *c, struct kith_topic_key key, struct kith_topic **t);
+/* Ends it: the descriptor no longer has to report `t`, which may be NULL. */
+void kith_client_leave(struct kith_client *c, struct kith_topic *t);
+/* Repeats what has failed and is due again. The second function returns when that is. */
+void kith_client_retry(struct kith_client *c, int64_t deadline_ms);
+int64_t kith_client_due_ms(const struct kith_client *c);
+/* Makes t->copy current, or returns the error for the program. It ends the call. */
+int kith_client_refresh(struct kith_client *c, struct kith_topic *t, int timeout_ms);
+/* A whole lookup: sets the topic's `given` and `answer`, from the last copy if kithd fails. */
+int kith_client_look(struct kith_client *c, struct kith_topic_key key, int timeout_ms,
+		     struct kith_topic **topic);
 
-/* report.c: returns true if the instance has the mark of base/external.h. */
-bool kith_client_is_external(const struct kith_client_service *s);
+/* download.c: replaces t->copy over a connection of its own, or returns the error for the program. */
+int kith_client_download(struct kith_client *c, struct kith_topic *t, int64_t deadline_ms);
 
-/* wait.c: a lookup failed with this error, so a wait must not end before another try is worthwhile. */
-void kith_client_lose(struct kith_client *c, int error);
+/* A NULL name selects the members. */
+static inline struct kith_topic_key kith_view_key(const char *name, const char *filter)
+{
+	return (struct kith_topic_key){name != NULL ? KITH_TOPIC_SERVICES : KITH_TOPIC_MEMBERS, name,
+				       filter};
+}
 
 /* change.c: starts a changing call. Returns KITH_EINVAL if `c` is NULL or `problem` is not. */
 int kith_client_begin_change(struct kith_client *c, const char *problem);

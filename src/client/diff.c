@@ -19,16 +19,27 @@ static int compare_ids(const void *one, const void *other)
 	return strcmp(a->id, b->id);
 }
 
-void kith_member_diff_advance(struct kith_member_diff *d, struct kith_client_told *members)
+static void free_set(struct kith_member_set *set)
 {
-	kith_told_free(&d->before);
+	kith_copy_unref(set->copy);
+	free(set->by_id);
+}
+
+bool kith_member_diff_advance(struct kith_member_diff *d, struct kith_copy *members)
+{
+	const size_t count = members->answer.count;
+	struct kith_client_member *by_id = calloc(count + 1, sizeof(*by_id));
+
+	if (by_id == NULL)
+		return false;
+	for (size_t i = 0; i < count; i++)
+		by_id[i] = members->answer.members[i];
+	qsort(by_id, count, sizeof(*by_id), compare_ids);
+	free_set(&d->before);
 	d->before = d->after;
-	d->after = *members;
+	d->after = (struct kith_member_set){kith_copy_ref(members), by_id, count};
 	d->before_at = d->after_at = 0;
-	*members = (struct kith_client_told){.kind = members->kind};
-	if (d->after.answer.count > 0)
-		qsort(d->after.items, d->after.answer.count, sizeof(struct kith_client_member),
-		      compare_ids);
+	return true;
 }
 
 static bool same_texts(const char *const *a, const char *const *b)
@@ -75,9 +86,9 @@ static enum kith_client_change classify(const struct kith_client_member *was,
 	return KITH_CLIENT_CHANGE_COUNT;
 }
 
-static const struct kith_client_member *member_at(const struct kith_client_told *list, size_t at)
+static const struct kith_client_member *member_at(const struct kith_member_set *list, size_t at)
 {
-	return at < list->answer.count ? &list->answer.members[at] : NULL;
+	return at < list->count ? &list->by_id[at] : NULL;
 }
 
 const struct kith_client_event *kith_member_diff_next(struct kith_member_diff *d)
@@ -108,6 +119,6 @@ const struct kith_client_event *kith_member_diff_next(struct kith_member_diff *d
 
 void kith_member_diff_free(struct kith_member_diff *d)
 {
-	kith_told_free(&d->before);
-	kith_told_free(&d->after);
+	free_set(&d->before);
+	free_set(&d->after);
 }

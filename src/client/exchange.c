@@ -19,7 +19,7 @@
 #define CLOCK_BOOTTIME CLOCK_MONOTONIC
 #endif
 
-enum { READ_SIZE = 64 * 1024, RPC_VERSION = 1, POLL_MS = 3600000, GREETING_MS = 20 };
+enum { READ_SIZE = 64 * 1024, RPC_VERSION = 1, POLL_MS = 3600000 };
 
 int64_t kith_now_ms(void)
 {
@@ -118,11 +118,8 @@ static int dial_app_socket(struct kith_exchange *x, const struct sockaddr_un *co
 	return dial(x, control);
 }
 
-/* A kithd that is there has answered in GREETING_MS: who never gives any time would never reach it. */
-static int shake_hands(struct kith_exchange *x)
+static int greet(struct kith_exchange *x)
 {
-	const int64_t soon_ms = kith_now_ms() + GREETING_MS;
-	const int64_t until_ms = soon_ms > x->deadline_ms ? soon_ms : x->deadline_ms;
 	struct kith_writer w;
 	struct kith_buf body;
 	int rc;
@@ -130,12 +127,12 @@ static int shake_hands(struct kith_exchange *x)
 	kith_request_begin(&w, &body);
 	kith_write_key_u64(&w, "Version", RPC_VERSION);
 	kith_write_end(&w);
-	rc = kith_exchange_call(x, "handshake", &body, NULL, until_ms);
+	rc = kith_exchange_send(x, "handshake", &body, x->deadline_ms);
 	kith_buf_fini(&body);
 	return rc;
 }
 
-int kith_exchange_open(struct kith_exchange *x, const char *path, int64_t deadline_ms)
+int kith_exchange_begin(struct kith_exchange *x, const char *path, int64_t deadline_ms)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
 	int rc;
@@ -151,7 +148,16 @@ int kith_exchange_open(struct kith_exchange *x, const char *path, int64_t deadli
 	rc = dial(x, &to);
 	if (rc == KITH_EUNREACHABLE && x->system == EACCES)
 		rc = dial_app_socket(x, &to);
-	return rc == 0 ? shake_hands(x) : rc;
+	return rc == 0 ? greet(x) : rc;
+}
+
+/* A caller that never gives any time must still be able to reach kithd. */
+int kith_exchange_open(struct kith_exchange *x, const char *path, int64_t deadline_ms)
+{
+	const int rc = kith_exchange_begin(x, path, deadline_ms);
+	const int64_t soon_ms = kith_now_ms() + KITH_PROMPT_MS;
+
+	return rc != 0 ? rc : kith_exchange_receive(x, NULL, soon_ms > deadline_ms ? soon_ms : deadline_ms);
 }
 
 void kith_exchange_close(struct kith_exchange *x)
@@ -279,11 +285,11 @@ static int read_header(struct kith_exchange *x)
 {
 	int rc = read_value(x, &x->header);
 	const char *error;
-	uint64_t seq;
 
 	if (rc != 0)
 		return rc;
-	if (!kith_value_u64(kith_reply_get(x->header.root, "Seq"), &seq) || seq != x->seq)
+	if (!kith_value_u64(kith_reply_get(x->header.root, "Seq"), &x->answered_seq) ||
+	    x->answered_seq > x->seq || (x->answered_seq < x->seq && !x->takes_earlier))
 		return KITH_EMALFORMED;
 	error = kith_reply_text(&x->header, x->header.root, "Error", NULL);
 	if (error == NULL)

@@ -18,12 +18,14 @@
 
 enum {
 	KITH_REQUEST_MAX = 1 << 20, /* more than kithd takes */
+	KITH_PROMPT_MS = 20,        /* a kithd that is there has answered by then */
 	KITH_SOCKET_PATH_MAX = 256  /* more than the system takes */
 };
 
 struct kith_exchange {
 	int fd;              /* -1: not connected */
-	uint64_t seq;
+	uint64_t seq, answered_seq;
+	bool takes_earlier;  /* records of an earlier request may precede an answer */
 	int64_t deadline_ms; /* of the present call, on kith_now_ms() */
 	uint8_t *ahead;      /* owned: bytes read and not yet used */
 	size_t ahead_at, ahead_len;
@@ -39,6 +41,8 @@ const char *kith_exchange_socket(char *out, size_t size);
  * KITH_ETIMEOUT; KITH_EMALFORMED, KITH_ETOOBIG: no answer that we understand; KITH_EREFUSED. Close it in
  * any case. */
 KITH_MUST_USE int kith_exchange_open(struct kith_exchange *x, const char *path, int64_t deadline_ms);
+/* Its first half: receive the answer to the handshake next. It waits only for a full accept queue. */
+KITH_MUST_USE int kith_exchange_begin(struct kith_exchange *x, const char *path, int64_t deadline_ms);
 void kith_exchange_close(struct kith_exchange *x);
 /* Initialises both and opens a msgpack map. The caller ends the map and finishes `body`. */
 void kith_request_begin(struct kith_writer *w, struct kith_buf *body);
@@ -59,5 +63,10 @@ KITH_MUST_USE int kith_exchange_receive(struct kith_exchange *x, struct kith_rep
 
 /* Milliseconds of a clock that is never set; it counts sleep where the system has such a one. */
 int64_t kith_now_ms(void);
+
+static inline int64_t kith_earlier_ms(int64_t a_ms, int64_t b_ms)
+{
+	return a_ms < b_ms ? a_ms : b_ms;
+}
 
 #endif

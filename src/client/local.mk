@@ -12,25 +12,41 @@ libkith_exchange_la_SOURCES = \
 	%D%/reply.c \
 	%D%/reply.h
 
+# The local copies do no I/O, so tests link them alone.
+noinst_LTLIBRARIES += libkith_copies.la
+libkith_copies_la_SOURCES = \
+	%D%/answer.c \
+	%D%/answer.h \
+	%D%/copy.c \
+	%D%/copy.h \
+	%D%/topic.c \
+	%D%/topic.h
+
 # libkith-client needs nothing but the C library: msgpack-c's part in it is made of headers.
 lib_LTLIBRARIES += libkith-client.la
 libkith_client_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE
 libkith_client_la_SOURCES = \
-	%D%/answer.c \
-	%D%/answer.h \
 	%D%/change.c \
 	%D%/client.c \
 	%D%/client.h \
 	%D%/diff.c \
 	%D%/diff.h \
+	%D%/download.c \
+	%D%/follower.c \
 	%D%/look.c \
 	%D%/offer.c \
 	%D%/report.c \
 	%D%/session.c \
 	%D%/session.h \
-	%D%/wait.c
-libkith_client_la_LIBADD = libkith_exchange.la libkith_json.la libkith_base.la
-libkith_client_la_DEPENDENCIES = $(libkith_client_la_LIBADD) %D%/libkith-client.map
+	%D%/view.c \
+	%D%/wait.c \
+	%D%/wake.c \
+	%D%/wake.h \
+	%D%/watch.c \
+	%D%/watch.h
+client_libs = libkith_copies.la libkith_exchange.la libkith_json.la libkith_base.la
+libkith_client_la_LIBADD = $(client_libs) $(PTHREAD_LIBS)
+libkith_client_la_DEPENDENCIES = $(client_libs) %D%/libkith-client.map
 libkith_client_la_LDFLAGS = $(lib_ldflags) -version-info $(LIBKITH_CLIENT_VERSION_INFO)
 if HAVE_VERSION_SCRIPT
 libkith_client_la_LDFLAGS += -Wl,--version-script=$(srcdir)/%D%/libkith-client.map

@@ -2,298 +2,158 @@
 #include "client/client.h"
 
 #include "base/bytes.h"
-#include "base/external.h"
-#include "base/glob.h"
-#include "base/text.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
-/* --- what is kept ---------------------------------------------------------------------------- */
-
-static void forget(struct kith_client_kept *k)
+int kith_client_topic(struct kith_client *c, struct kith_topic_key key, struct kith_topic **t)
 {
-	free(k->name);
-	kith_told_free(&k->told);
-	*k = (struct kith_client_kept){.name = NULL};
+	kith_client_enter(c);
+	if (key.name == NULL || (key.kind == KITH_TOPIC_SERVICES && key.name[0] == '\0'))
+		key.name = key.kind == KITH_TOPIC_SERVICES ? "*" : "";
+	if (key.filter == NULL)
+		key.filter = "";
+	*t = kith_topic_get(&c->topics, key);
+	if (*t != NULL)
+		return 0;
+	(void)kith_client_fail(c, &c->watch.x, NULL, KITH_ENOMEM);
+	return KITH_ENOMEM;
 }
 
-void kith_client_kept_free(struct kith_client *c)
+int kith_client_misuse(struct kith_client *c, const char *why)
 {
-	while (c->kept_count > 0)
-		forget(&c->kept[--c->kept_count]);
+	if (c != NULL)
+		snprintf(c->why, sizeof(c->why), "%s", why);
+	return KITH_EINVAL;
 }
 
-struct kith_client_kept *kith_client_find(struct kith_client *c, enum kith_answer_kind kind,
-					  const char *name)
+int64_t kith_client_due_ms(const struct kith_client *c)
 {
-	for (uint32_t i = 0; i < c->kept_count; i++)
-		if (c->kept[i].told.kind == kind && strcmp(c->kept[i].name, name) == 0)
-			return &c->kept[i];
-	return NULL;
+	const int64_t due_ms = kith_earlier_ms(kith_client_offers_due_ms(c), c->refused_until_ms);
+
+	return c->watch.state == KITH_WATCH_DOWN ? kith_earlier_ms(due_ms, c->watch.retry_ms) : due_ms;
 }
 
-void kith_client_age(struct kith_client *c, const char *name, uint64_t index)
+void kith_client_retry(struct kith_client *c, int64_t deadline_ms)
 {
-	for (uint32_t i = 0; i < c->kept_count; i++) {
-		struct kith_client_kept *k = &c->kept[i];
-		const bool is_meant = name == NULL ||
-				      (k->told.kind == KITH_ANSWER_SERVICES &&
-				       kith_glob_matches(kith_bytes_of(k->name), kith_bytes_of(name)));
-
-		k->is_old |= is_meant && index > k->index;
-	}
+	kith_client_offer_all(c, deadline_ms);
+	if (c->refused_until_ms == INT64_MAX || kith_now_ms() < c->refused_until_ms)
+		return;
+	c->refused_until_ms = INT64_MAX;
+	for (uint32_t i = 0; i < c->topics.count; i++)
+		if (c->topics.all[i]->was_refused)
+			kith_topic_changed(&c->topics, c->topics.all[i]);
 }
 
-/* A place for the answer; the one that was used longest ago makes room. */
-static struct kith_client_kept *place_for(struct kith_client *c, enum kith_answer_kind kind,
-					  const char *name)
+void kith_client_leave(struct kith_client *c, struct kith_topic *t)
 {
-	struct kith_client_kept *k = kith_client_find(c, kind, name);
-
-	if (k == NULL && c->kept_count < KITH_KEPT_MAX) {
-		k = &c->kept[c->kept_count++];
-	} else if (k == NULL) {
-		k = &c->kept[0];
-		for (uint32_t i = 1; i < c->kept_count; i++)
-			if (c->kept[i].used < k->used)
-				k = &c->kept[i];
-	}
-	forget(k);
-	return k;
+	if (t != NULL)
+		kith_topic_reported(&c->topics, t);
+	kith_wake_plan(&c->wake, &c->topics, t, kith_client_due_ms(c));
 }
 
-/* --- asking ---------------------------------------------------------------------------------- */
-
-/* One page; *after is where the next one begins, NULL behind the last. Borrowed from the reply. */
-static int ask_page(struct kith_exchange *x, enum kith_answer_kind kind, const char *name,
-		    const char **after, struct kith_reply *r, int64_t deadline_ms)
+static bool needs_download(const struct kith_client *c, const struct kith_topic *t)
 {
-	static const char *const calls[] = {[KITH_ANSWER_SERVICES] = "kith.services",
-					    [KITH_ANSWER_MEMBERS] = "kith.members",
-					    [KITH_ANSWER_FAILOVER] = "kith.failover"};
-	struct kith_writer w;
-	struct kith_buf body;
+	return c->watch.is_polling || t->copy == NULL ||
+	       (t->source == KITH_SOURCE_DOWNLOAD && kith_now_ms() >= t->download_ms);
+}
+
+int kith_client_refresh(struct kith_client *c, struct kith_topic *t, int timeout_ms)
+{
+	const int patience_ms = timeout_ms > KITH_PROMPT_MS ? timeout_ms : KITH_PROMPT_MS;
+	const int64_t begun_ms = kith_now_ms(), deadline_ms = begun_ms + patience_ms;
 	int rc;
 
-	kith_request_begin(&w, &body);
-	if (kind != KITH_ANSWER_MEMBERS)
-		kith_write_key_text(&w, "name", name);
-	else if (strcmp(name, KITH_CLIENT_ALL_MEMBERS) == 0)
-		kith_write_key_bool(&w, "all", true);
-	if (*after != NULL)
-		kith_write_key_text(&w, "after", *after);
-	kith_write_end(&w);
-	rc = kith_exchange_call(x, calls[kind], &body, r, deadline_ms);
-	kith_buf_fini(&body);
-	*after = kith_reply_text(r, r->root, "next", NULL);
-	return rc;
-}
-
-/* All answers are due again once kithd is ready, which is a change after this reply's index. */
-static void await_readiness(struct kith_client *c, const struct kith_reply *r)
-{
-	c->is_unready = true;
-	c->seen = kith_reply_uint(r->root, "index", 0);
-	kith_client_age(c, NULL, UINT64_MAX);
-}
-
-/* kithd lists its few members for an operator even so, but a program would take the others for gone. */
-static int refuse_partial(struct kith_client *c)
-{
-	snprintf(c->why, sizeof(c->why), "kithd is not ready: it may not know all members yet; see kith status");
-	return KITH_EUNREACHABLE;
-}
-
-/* All pages. What the first one says of time holds for all: later ones are no older. */
-static int ask_pages(struct kith_client *c, struct kith_exchange *x, const char *name,
-		     struct kith_client_kept *k, int64_t deadline_ms)
-{
-	struct kith_reply replies[2] = {{.is_complete = false}, {.is_complete = false}};
-	const char *after = NULL;
-	int rc, page = 0;
-
-	do {
-		struct kith_reply *r = &replies[page % 2];
-
-		kith_reply_fini(r);
-		rc = ask_page(x, k->told.kind, name, &after, r, deadline_ms);
-		if (rc == 0 && page++ == 0) {
-			k->index = kith_reply_uint(r->root, "index", 0);
-			k->age_ms = (int64_t)kith_reply_uint(r->root, "age_ms", 0);
-			k->told.answer.is_isolated = kith_reply_bool(r->root, "isolated", false);
-		}
-		if (rc != 0)
-			rc = kith_client_fail(c, x, r, rc);
-		else if (!kith_reply_bool(r->root, "ready", true))
-			rc = refuse_partial(c);
-		else
-			rc = kith_told_add(&k->told, r->root);
-		if (rc == KITH_EUNREACHABLE && r->is_complete)
-			await_readiness(c, r);
-	} while (rc == 0 && after != NULL);
-	kith_reply_fini(&replies[0]);
-	kith_reply_fini(&replies[1]);
-	return rc;
-}
-
-static int ask(struct kith_client *c, const char *name, struct kith_client_kept *k, int64_t deadline_ms)
-{
-	struct kith_exchange x;
-	int rc = kith_exchange_open(&x, c->socket, deadline_ms);
-
-	if (rc == 0)
-		rc = ask_pages(c, &x, name, k, deadline_ms);
-	else
-		rc = kith_client_fail(c, &x, NULL, rc);
-	kith_exchange_close(&x);
-	k->told_ms = kith_now_ms();
-	return rc;
-}
-
-/* Asks, and caches a good answer. */
-static int refresh(struct kith_client *c, enum kith_answer_kind kind, const char *name, int64_t deadline_ms,
-		   struct kith_client_kept **k)
-{
-	struct kith_client_kept new = {.told = {.kind = kind}};
-	int rc = ask(c, name, &new, deadline_ms);
-
-	if (rc == 0 && (new.name = strdup(name)) == NULL)
-		rc = KITH_ENOMEM;
-	if (rc != 0) {
-		struct kith_client_kept *old = kith_client_find(c, kind, name);
-
-		if (old != NULL)
-			old->has_failed = true;
-		kith_client_lose(c, rc);
-		forget(&new);
-		return rc;
+	kith_client_retry(c, begun_ms + timeout_ms);
+	rc = kith_client_watch_sync(c, deadline_ms, patience_ms);
+	t->was_refused = false;
+	if (rc == 0 && needs_download(c, t)) {
+		rc = kith_client_download(c, t, deadline_ms);
+		t->was_refused = rc != 0 && rc != KITH_ETIMEOUT;
+		if (rc == KITH_ETIMEOUT)
+			kith_client_watch_doubt(c, begun_ms);
 	}
-	*k = place_for(c, kind, name);
-	**k = new;
-	c->is_lost = c->is_unready = false;
-	return 0;
+	if (t->was_refused && c->refused_until_ms == INT64_MAX)
+		c->refused_until_ms = kith_client_until(KITH_REFUSED_MS);
+	t->was_kept = rc != 0 && !t->was_refused;
+	t->is_due = false;
+	kith_client_leave(c, t);
+	return rc;
 }
 
-int kith_client_read_diff(struct kith_client *c, int timeout_ms)
+int kith_client_look(struct kith_client *c, struct kith_topic_key key, int timeout_ms,
+		     struct kith_topic **topic)
 {
-	const int64_t deadline_ms = kith_client_until(timeout_ms);
-	struct kith_client_kept *k;
-	const int rc = refresh(c, KITH_ANSWER_MEMBERS, KITH_CLIENT_ALL_MEMBERS, deadline_ms, &k);
+	int rc = kith_client_topic(c, key, topic);
+	struct kith_topic *t = *topic;
 
 	if (rc != 0)
 		return rc;
-	k->used = ++c->uses;
-	kith_member_diff_advance(&c->diff, &k->told);
+	rc = kith_client_refresh(c, t, timeout_ms);
+	if (rc != 0 && (t->copy == NULL || rc == KITH_ENOTFOUND))
+		return rc;
+	kith_copy_unref(t->given);
+	t->given = kith_copy_ref(t->copy);
+	t->answer = t->copy->answer;
+	t->answer.is_kept = rc != 0;
+	t->answer.is_isolated = t->stamp.is_isolated;
+	t->answer.age_ms = kith_now_ms() - t->stamp.heard_ms;
 	return 0;
 }
 
-/* Asks, and else gives what is kept. */
-static int look(struct kith_client *c, enum kith_answer_kind kind, const char *name, int timeout_ms,
-		const struct kith_client_answer **answer)
+static int list(struct kith_client *c, enum kith_topic_kind kind, const char *name, int timeout_ms,
+		const struct kith_client_answer **answer, const char **entry)
 {
-	const int64_t deadline_ms = kith_client_until(timeout_ms);
-	struct kith_client_kept *k;
+	struct kith_topic *t;
 	int rc;
 
-	kith_client_enter(c);
-	kith_client_offer_all(c, deadline_ms);
-	rc = refresh(c, kind, name, deadline_ms, &k);
-	if (rc != 0 && ((k = kith_client_find(c, kind, name)) == NULL || rc == KITH_ENOTFOUND))
-		return rc;
-	k->used = ++c->uses;
-	k->told.answer.is_kept = rc != 0;
-	k->told.answer.age_ms = k->age_ms + kith_now_ms() - k->told_ms;
-	*answer = &k->told.answer;
-	return 0;
+	if (c == NULL || answer == NULL)
+		return kith_client_misuse(c, "the pointer for the answer is NULL");
+	rc = kith_client_look(c, (struct kith_topic_key){kind, name, NULL}, timeout_ms, &t);
+	if (rc == 0)
+		*answer = &t->answer;
+	if (rc == 0 && entry != NULL)
+		*entry = t->given->entry;
+	return rc;
 }
 
 int kith_client_services(struct kith_client *c, const char *name, int timeout_ms,
 			 const struct kith_client_answer **answer)
 {
-	return look(c, KITH_ANSWER_SERVICES, name != NULL ? name : "*", timeout_ms, answer);
+	return list(c, KITH_TOPIC_SERVICES, name, timeout_ms, answer, NULL);
 }
 
 int kith_client_members(struct kith_client *c, int timeout_ms, const struct kith_client_answer **answer)
 {
-	return look(c, KITH_ANSWER_MEMBERS, "", timeout_ms, answer);
+	return list(c, KITH_TOPIC_MEMBERS, NULL, timeout_ms, answer, NULL);
 }
 
 int kith_client_failover(struct kith_client *c, const char *name, int timeout_ms,
 			 const struct kith_client_answer **answer, const char **entry)
 {
-	const int rc = look(c, KITH_ANSWER_FAILOVER, name, timeout_ms, answer);
-
-	for (uint32_t i = 0; rc == 0 && entry != NULL && i < c->kept_count; i++)
-		if (*answer == &c->kept[i].told.answer)
-			*entry = c->kept[i].told.entry;
-	return rc;
+	if (name == NULL)
+		return kith_client_misuse(c, "the name of the failover list is NULL");
+	return list(c, KITH_TOPIC_FAILOVER, name, timeout_ms, answer, entry);
 }
 
-static uint32_t choose(const struct kith_client_answer *all, const char *key, unsigned count,
-		       struct kith_rendezvous best[KITH_PICKED_MAX])
-{
-	uint32_t found = 0;
-
-	for (size_t i = 0; i < all->count; i++) {
-		const struct kith_client_service *s = &all->services[i];
-		struct kith_mid owner;
-		uint64_t cost;
-
-		if (kith_hex_read(s->node_id, owner.b, sizeof(owner.b)) != 0)
-			continue;
-		if (kith_client_is_external(s))
-			owner = kith_external_owner(kith_bytes_of(s->addrs[0]), s->port);
-		cost = kith_rendezvous_cost(kith_bytes_of(key), &owner, kith_bytes_of(s->id), s->weight);
-		kith_rendezvous_add(best, &found, count, cost, (uint32_t)i);
-	}
-	return found;
-}
-
-/* Returns a cached answer as it would be if no member were silent, so that a pick moves no key. */
-static struct kith_client_answer steady_of(const struct kith_client *c,
-					   const struct kith_client_answer *answer)
-{
-	struct kith_client_answer steady = *answer;
-
-	for (const struct kith_client_kept *k = c->kept; k < c->kept + c->kept_count; k++) {
-		if (answer == &k->told.answer && k->told.steady_count > 0) {
-			steady.services = k->told.steady;
-			steady.count = k->told.steady_count;
-		}
-	}
-	return steady;
-}
-
-/* Chosen here and not by kithd: so it goes on while kithd restarts, too. */
 int kith_client_pick(struct kith_client *c, const char *name, const char *key, unsigned count,
 		     int timeout_ms, const struct kith_client_answer **answer)
 {
-	struct kith_rendezvous best[KITH_PICKED_MAX];
-	const struct kith_client_answer *all;
-	uint32_t found = 0;
-	char *copy;
+	const struct kith_client_service *picked[KITH_PICKED_MAX];
+	struct kith_topic *t;
+	uint64_t key_hash;
 	int rc;
 
-	if (count < 1 || count > KITH_PICKED_MAX)
-		return KITH_EINVAL;
-	copy = strdup(key); /* it may be of the answer that this one replaces */
-	if (copy == NULL)
-		return KITH_ENOMEM;
-	rc = kith_client_services(c, name, timeout_ms, &all);
-	if (rc == 0) {
-		c->picked_answer = steady_of(c, all);
-		all = &c->picked_answer;
-		found = choose(all, copy, count, best);
-	}
-	free(copy);
+	if (c == NULL || key == NULL || answer == NULL || count < 1 || count > KITH_PICKED_MAX)
+		return kith_client_misuse(c, "a pick needs a key, a count of 1 to 16, and an answer");
+	key_hash = kith_rendezvous_key(kith_bytes_of(key)); /* the key may lie in the last answer */
+	rc = kith_client_look(c, (struct kith_topic_key){KITH_TOPIC_SERVICES, name, NULL}, timeout_ms, &t);
 	if (rc != 0)
 		return rc;
-	for (uint32_t i = 0; i < found; i++)
-		c->picked[i] = all->services[best[i].place];
+	c->picked_answer = t->answer;
 	c->picked_answer.services = c->picked;
-	c->picked_answer.count = found;
+	c->picked_answer.count = kith_copy_pick(t->given, key_hash, count, picked);
+	for (size_t i = 0; i < c->picked_answer.count; i++)
+		c->picked[i] = *picked[i];
 	*answer = &c->picked_answer;
 	return 0;
 }

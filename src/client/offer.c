@@ -113,6 +113,14 @@ static bool is_temporary(const struct kith_client *c, int rc)
 	       (rc == KITH_EREFUSED && (!c->session.is_open || strstr(c->why, KITH_REFUSAL_TAKEN) != NULL));
 }
 
+/* Makes the descriptor wake the program when a failed request is due again. */
+static int plan_retry(struct kith_client *c, int rc)
+{
+	if (kith_client_offers_due_ms(c) < c->wake.timer_ms)
+		kith_wake_at(&c->wake, kith_client_offers_due_ms(c));
+	return rc;
+}
+
 static int add(struct kith_client *c, const struct kith_client_service *service, int ttl_ms, int timeout_ms)
 {
 	const int64_t deadline_ms = kith_client_until(timeout_ms);
@@ -147,7 +155,10 @@ static int add(struct kith_client *c, const struct kith_client_service *service,
 		kith_session_remove(s, old);
 	if (rc == 0)
 		kith_client_offer_all(c, deadline_ms);
-	return rc;
+	/* Programs expect their own new service to wake their loop, as any change once did. */
+	if (rc == 0 && old == NULL)
+		kith_wake_at(&c->wake, 0);
+	return plan_retry(c, rc);
 }
 
 int kith_client_register(struct kith_client *c, const struct kith_client_service *service, int timeout_ms)
@@ -200,7 +211,7 @@ int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms
 	}
 	if (rc == 0)
 		kith_client_offer_all(c, deadline_ms);
-	return rc;
+	return plan_retry(c, rc);
 }
 
 static const char *heartbeat_problem(const char *id, enum kith_service_health health, const char *note)
@@ -239,5 +250,5 @@ int kith_client_heartbeat(struct kith_client *c, const char *id, enum kith_servi
 	kith_buf_fini(&body);
 	if (rc == 0)
 		kith_client_offer_all(c, deadline_ms);
-	return rc;
+	return plan_retry(c, rc);
 }

@@ -2,21 +2,10 @@
 /* Reports the outcome of a call to kithd's circuit breakers. */
 #include "client/client.h"
 
-#include "base/external.h"
-
 #include <stdio.h>
 #include <string.h>
 
 enum { ADDRESS_SIZE = 264 }; /* a host name with its port */
-
-bool kith_client_is_external(const struct kith_client_service *s)
-{
-	for (const struct kith_client_pair *p = s->meta; p != NULL && p->key != NULL; p++)
-		if (strcmp(p->key, KITH_EXTERNAL_KEY) == 0)
-			return p->value != NULL && strcmp(p->value, KITH_EXTERNAL_VALUE) == 0 &&
-			       s->addrs != NULL && s->addrs[0] != NULL;
-	return false;
-}
 
 /* An external service goes by its address, because another checker may be listed by now. */
 static void write_report(struct kith_buf *body, const struct kith_client_service *s, bool succeeded)

@@ -3,15 +3,12 @@
 
 #include "client/client.h"
 
-#include "base/beside.h"
 #include "base/refusals.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 enum { POLL_MIN_MS = 5, POLL_MAX_MS = 250, PAUSE_MIN_MS = 1000, PAUSE_MAX_MS = 16000 };
@@ -209,46 +206,13 @@ int kith_session_heartbeat(struct kith_client *c, const struct kith_buf *body, i
 
 /* --- connecting --- */
 
-static bool connects(int fd, const struct sockaddr_un *to)
-{
-	return connect(fd, (const struct sockaddr *)to, sizeof(*to)) == 0;
-}
-
-/* Connects and sends the handshake. Unlike kith_exchange_open(), it never waits. */
-static int greet(struct kith_exchange *x, const char *path)
-{
-	struct sockaddr_un to = {.sun_family = AF_UNIX};
-	struct kith_writer w;
-	struct kith_buf body;
-	int rc;
-
-	*x = (struct kith_exchange){.fd = -1, .error = ""};
-	if (strlen(path) >= sizeof(to.sun_path))
-		return KITH_EINVAL;
-	memcpy(to.sun_path, path, strlen(path) + 1);
-	x->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (x->fd < 0 || !connects(x->fd, &to)) {
-		x->system = errno;
-		if (x->fd < 0 || errno != EACCES ||
-		    !kith_app_socket(path, to.sun_path, sizeof(to.sun_path)) ||
-		    !connects(x->fd, &to))
-			return KITH_EUNREACHABLE;
-	}
-	kith_request_begin(&w, &body);
-	kith_write_key_u64(&w, "Version", 1);
-	kith_write_end(&w);
-	rc = kith_exchange_send(x, "handshake", &body, 0);
-	kith_buf_fini(&body);
-	return rc;
-}
-
 static int connect_session(struct kith_client *c, int64_t deadline_ms)
 {
 	struct kith_client_session *s = &c->session;
 	const int64_t now_ms = kith_now_ms();
 	const bool may_wait = deadline_ms > now_ms;
 	const int rc = may_wait ? kith_exchange_open(&s->x, c->socket, deadline_ms)
-				: greet(&s->x, c->socket);
+				: kith_exchange_begin(&s->x, c->socket, 0);
 
 	s->is_open = true;
 	s->refused_until_ms = 0;
@@ -333,7 +297,7 @@ static void release_restored(struct kith_client *c)
 {
 	struct kith_exchange x;
 	struct kith_buf body;
-	int rc = greet(&x, c->socket);
+	int rc = kith_exchange_begin(&x, c->socket, 0);
 
 	for (const struct kith_registration *o = c->session.all; o != NULL && rc == 0;
 	     o = o->next) {

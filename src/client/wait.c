@@ -1,193 +1,66 @@
 /* SPDX-License-Identifier: ISC */
 #include "client/client.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <string.h>
-#include <time.h>
 
-enum {
-	ASKED_MS = 600000, /* as long as kithd lets one wait */
-	RETRY_MS = 100,    /* between looks for a kithd that is not there */
-	REFUSED_MS = 1000  /* between lookups that kithd refuses */
-};
-
-/* --- changes --------------------------------------------------------------------------------- */
-
-/* What happened to a member may have happened to its services. Without a copy of the name all are old. */
-static void take_change(struct kith_client *c, struct kith_reply *r, struct kith_value change)
+static bool wait_for(struct kith_client *c, struct kith_topic *t, int64_t deadline_ms)
 {
-	kith_client_age(c, kith_reply_text(r, change, "service", NULL), kith_reply_uint(change, "index", 0));
+	t->is_awaited = true;
+	do {
+		kith_client_retry(c, deadline_ms);
+		kith_client_watch_run(c, t->is_due ? 0
+						   : kith_earlier_ms(deadline_ms, kith_client_due_ms(c)));
+	} while (!t->is_due && kith_now_ms() < deadline_ms);
+	kith_client_leave(c, t);
+	return t->is_due;
 }
 
-static void take_news(struct kith_client *c)
+static int wait_for_key(struct kith_client *c, struct kith_topic_key key, int timeout_ms)
 {
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(c->news.root, "changes"));
-	struct kith_client_kept *all = kith_client_find(c, KITH_ANSWER_MEMBERS, KITH_CLIENT_ALL_MEMBERS);
-	uint64_t last_listed = 0;
-	struct kith_value change;
+	struct kith_topic *t;
+	const int rc = c != NULL ? kith_client_topic(c, key, &t) : KITH_EINVAL;
 
-	while (kith_value_next(&walk, &change)) {
-		take_change(c, &c->news, change);
-		last_listed = kith_reply_uint(change, "index", 0);
-	}
-	if (kith_reply_bool(c->news.root, "lost", false))
-		kith_client_age(c, NULL, UINT64_MAX);
-	c->seen = kith_reply_uint(c->news.root, "index", 0);
-	c->is_unready = !kith_reply_bool(c->news.root, "ready", true);
-	if (kith_reply_bool(c->news.root, "unlisted", false))
-		kith_client_age(c, NULL, c->seen);
-	/* A list depends on several services, and on reloads, which only move the index. */
-	for (struct kith_client_kept *k = c->kept; k < c->kept + c->kept_count; k++)
-		k->is_old |= k->told.kind == KITH_ANSWER_FAILOVER && c->seen > k->index;
-	/* A change of the local or a quarantined member moves the index, but is not listed. */
-	if (all != NULL && c->seen > all->index && c->seen > last_listed)
-		all->is_old = true;
-}
-
-/* Changes are told from the oldest answer that is kept on. */
-static uint64_t since(const struct kith_client *c)
-{
-	uint64_t least = c->seen;
-
-	for (uint32_t i = 0; i < c->kept_count && c->seen == 0; i++)
-		if (least == 0 || c->kept[i].index < least)
-			least = c->kept[i].index;
-	return least;
-}
-
-static int ask_for_more(struct kith_client *c, int64_t deadline_ms)
-{
-	const uint64_t from = since(c);
-	struct kith_writer w;
-	struct kith_buf body;
-	int rc;
-
-	kith_request_begin(&w, &body);
-	if (from != 0)
-		kith_write_key_u64(&w, "from", from);
-	kith_write_key_u64(&w, "wait_ms", ASKED_MS);
-	kith_write_end(&w);
-	rc = kith_exchange_send(&c->watch, "kith.changes", &body, deadline_ms);
-	kith_buf_fini(&body);
-	return rc;
-}
-
-/* --- the connection -------------------------------------------------------------------------- */
-
-void kith_client_lose(struct kith_client *c, int error)
-{
-	if (error != KITH_EUNREACHABLE && error != KITH_ETIMEOUT)
-		c->retry_ms = kith_client_until(REFUSED_MS);
-	kith_exchange_close(&c->watch);
-	kith_reply_fini(&c->news);
-	c->is_lost = true;
-}
-
-static int hang_up(struct kith_client *c, int rc)
-{
-	rc = kith_client_fail(c, &c->watch, &c->news, rc);
-	kith_exchange_close(&c->watch);
-	kith_reply_fini(&c->news);
-	return rc;
-}
-
-/* Connected, and a question about changes under way. */
-static int listen_in(struct kith_client *c, int64_t deadline_ms)
-{
-	int rc;
-
-	if (c->watch.fd >= 0)
-		return 0;
-	if (c->is_lost && kith_now_ms() < c->retry_ms)
-		return KITH_EUNREACHABLE;
-	rc = kith_exchange_open(&c->watch, c->socket, deadline_ms);
-	if (rc == 0)
-		rc = ask_for_more(c, deadline_ms);
-	if (rc != 0)
-		return hang_up(c, rc);
-	c->is_lost = false;
-	return 0;
-}
-
-/* The next news, until the deadline. KITH_ETIMEOUT: none; the question is still under way. */
-static int hear(struct kith_client *c, int64_t deadline_ms)
-{
-	int rc = listen_in(c, deadline_ms);
-
-	if (rc != 0)
-		return rc;
-	rc = kith_exchange_receive(&c->watch, &c->news, deadline_ms);
-	if (rc == KITH_ETIMEOUT)
-		return rc;
-	if (rc == 0) {
-		take_news(c);
-		kith_reply_fini(&c->news);
-		rc = ask_for_more(c, kith_client_until(RETRY_MS));
-	}
-	return rc == 0 ? 0 : hang_up(c, rc);
-}
-
-static void pause_until(int64_t deadline_ms)
-{
-	const int64_t left_ms = deadline_ms - kith_now_ms();
-	const long ms = left_ms < RETRY_MS ? (long)left_ms : RETRY_MS;
-	const struct timespec pause = {.tv_nsec = ms * 1000000};
-
-	if (ms > 0)
-		nanosleep(&pause, NULL);
-}
-
-/* --- calls ----------------------------------------------------------------------------------- */
-
-static int wait_for(struct kith_client *c, enum kith_answer_kind kind, const char *name,
-		    int64_t deadline_ms)
-{
-	for (;;) {
-		const struct kith_client_kept *k = kith_client_find(c, kind, name);
-		const bool is_due = (k == NULL || k->is_old) && !c->is_unready;
-		const bool is_paused = (k == NULL || k->has_failed) && kith_now_ms() < c->retry_ms;
-		int rc;
-
-		kith_client_offer_all(c, deadline_ms);
-		if (!is_due)
-			rc = hear(c, deadline_ms);
-		else if (is_paused)
-			rc = KITH_EUNREACHABLE;
-		else if (c->is_lost)
-			rc = listen_in(c, deadline_ms);
-		else
-			return 1;
-		if (rc == KITH_ENOMEM)
-			return rc;
-		if (rc != 0)
-			pause_until(deadline_ms);
-		if (rc != 0 && kith_now_ms() >= deadline_ms)
-			return 0;
-	}
+	return rc != 0 ? rc : wait_for(c, t, kith_client_until(timeout_ms));
 }
 
 int kith_client_wait(struct kith_client *c, const char *name, int timeout_ms)
 {
-	const enum kith_answer_kind kind = name != NULL ? KITH_ANSWER_SERVICES : KITH_ANSWER_MEMBERS;
+	return wait_for_key(c, kith_view_key(name, NULL), timeout_ms);
+}
 
-	kith_client_enter(c);
-	return wait_for(c, kind, name != NULL ? name : "", kith_client_until(timeout_ms));
+int kith_client_wait_view(struct kith_client *c, const char *name, const char *filter, int timeout_ms)
+{
+	return wait_for_key(c, kith_view_key(name, filter), timeout_ms);
+}
+
+int kith_client_failover_wait(struct kith_client *c, const char *name, int timeout_ms)
+{
+	return wait_for_key(c, (struct kith_topic_key){KITH_TOPIC_FAILOVER, name, NULL}, timeout_ms);
 }
 
 int kith_client_next_event(struct kith_client *c, int wait_ms, int timeout_ms,
 			   const struct kith_client_event **event)
 {
 	const int64_t deadline_ms = kith_client_until(wait_ms);
+	struct kith_topic *t;
+	int rc;
 
-	kith_client_enter(c);
+	if (c == NULL || event == NULL)
+		return kith_client_misuse(c, "the pointer for the event is NULL");
+	rc = kith_client_topic(c, (struct kith_topic_key){.kind = KITH_TOPIC_EVENTS}, &t);
+	if (rc != 0)
+		return rc;
 	*event = kith_member_diff_next(&c->diff);
-	while (*event == NULL) {
-		int rc = wait_for(c, KITH_ANSWER_MEMBERS, KITH_CLIENT_ALL_MEMBERS, deadline_ms);
-
-		if (rc <= 0)
-			return rc;
-		rc = kith_client_read_diff(c, timeout_ms);
+	while (*event == NULL && wait_for(c, t, deadline_ms)) {
+		rc = kith_client_refresh(c, t, timeout_ms);
 		if (rc != 0)
 			return rc;
+		if (!kith_member_diff_advance(&c->diff, t->copy)) {
+			t->is_due = true;
+			return kith_client_fail(c, &c->watch.x, NULL, KITH_ENOMEM);
+		}
 		*event = kith_member_diff_next(&c->diff);
 		if (kith_now_ms() >= deadline_ms)
 			break;
@@ -195,19 +68,46 @@ int kith_client_next_event(struct kith_client *c, int wait_ms, int timeout_ms,
 	return *event != NULL;
 }
 
-int kith_client_failover_wait(struct kith_client *c, const char *name, int timeout_ms)
+static int descriptor(struct kith_client *c, int64_t deadline_ms)
 {
+	if (!kith_wake_open(&c->wake)) {
+		snprintf(c->why, sizeof(c->why), "cannot create a descriptor: %s", strerror(errno));
+		return KITH_ENOMEM;
+	}
+	kith_client_retry(c, deadline_ms);
+	kith_client_watch_run(c, 0);
+	kith_client_leave(c, NULL);
+	return c->wake.fd;
+}
+
+int kith_client_descriptor(struct kith_client *c)
+{
+	bool is_first;
+	int fd;
+
+	if (c == NULL)
+		return KITH_EINVAL;
 	kith_client_enter(c);
-	return wait_for(c, KITH_ANSWER_FAILOVER, name != NULL ? name : "", kith_client_until(timeout_ms));
+	is_first = c->wake.fd < 0;
+	fd = descriptor(c, 0);
+	if (is_first) /* so that the program's handler makes the first lookups too */
+		kith_wake_at(&c->wake, 0);
+	return fd;
 }
 
 int kith_client_fd(struct kith_client *c, int timeout_ms)
 {
 	const int64_t deadline_ms = kith_client_until(timeout_ms);
-	int rc;
 
+	if (c == NULL)
+		return KITH_EINVAL;
 	kith_client_enter(c);
-	kith_client_offer_all(c, deadline_ms);
-	rc = listen_in(c, deadline_ms);
-	return rc == 0 ? c->watch.fd : rc;
+	if (c->wake.fd < 0 && c->watch.state == KITH_WATCH_DOWN) {
+		const int rc = kith_client_watch_sync(c, deadline_ms, timeout_ms);
+
+		if (c->watch.state == KITH_WATCH_DOWN)
+			return rc;
+		c->why[0] = '\0';
+	}
+	return descriptor(c, deadline_ms);
 }

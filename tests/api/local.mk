@@ -19,3 +19,11 @@ ci_scripts += %D%/installed.sh %D%/pair.sh
 EXTRA_DIST += %D%/app.c %D%/calls.c %D%/failover.c %D%/follow.c %D%/living.c %D%/outcomes.c %D%/pair.c
 EXTRA_DIST += contrib/examples/member.c contrib/examples/peers.c contrib/examples/service.c
 EXTRA_DIST += %D%/registrant.c
+
+# For tests/daemon/views.sh.
+EXTRA_PROGRAMS += %D%/model %D%/views
+check_DATA += %D%/model$(EXEEXT) %D%/views$(EXEEXT)
+CLEANFILES += %D%/model$(EXEEXT) %D%/views$(EXEEXT)
+tests_api_model_LDADD = libkith-client.la
+tests_api_views_LDADD = libkith-client.la $(EV_LIBS)
+EXTRA_DIST += contrib/examples/router.c tests/daemon/router_load.py

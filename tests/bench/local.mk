@@ -38,3 +38,7 @@ tests_bench_bench_forged_LDADD = $(core_ldadd)
 
 EXTRA_PROGRAMS += %D%/bench_members
 tests_bench_bench_members_LDADD = $(core_ldadd)
+
+EXTRA_PROGRAMS += %D%/bench_client
+tests_bench_bench_client_LDADD = libkith-client.la
+EXTRA_DIST += %D%/consul_cached.go %D%/picks.py

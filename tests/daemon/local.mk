@@ -32,6 +32,7 @@ ci_scripts += \
 	%D%/disk.sh \
 	%D%/flap.sh \
 	%D%/signals.sh \
+	%D%/views.sh \
 	%D%/check_resources.sh \
 	%D%/checker.py \
 	%D%/client.sh \

@@ -11,6 +11,10 @@
 
 fuzz_programs =
 
+fuzz_programs += %D%/fuzz_batch
+tests_fuzz_fuzz_batch_LDADD = $(client_libs) $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_batch.in
+
 fuzz_programs += %D%/fuzz_certificate
 tests_fuzz_fuzz_certificate_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_certificate.in

@@ -57,7 +57,7 @@ doors_of() {
 	# core/node/node.h: an insider has the keys of its node, and a baseline replaces its detector (see below).
 	sim) echo 'kith/*.h' core/node/share.h core/node/node.h ;;
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.
-	client) echo kith/client.h query/codec/buf.h query/codec/out.h query/codec/tree.h ;;
+	client) echo kith/client.h query/codec/buf.h query/codec/limits.h query/codec/out.h query/codec/tree.h ;;
 	# hcl_read.h: the command does not send an HCL file that only configures Consul's agent.
 	cli)
 		echo kith/trust.h 'query/codec/json*.h' query/codec/buf.h query/codec/calls.h \

@@ -2,7 +2,7 @@
 #
 # The calls of libkith-client are tested with a real kithd, in tests/daemon/client.sh.
 
-client_ldadd = libkith_support.la libkith_exchange.la libkith_json.la libkith_base.la $(CMOCKA_LIBS)
+client_ldadd = libkith_support.la $(client_libs) $(PTHREAD_LIBS) $(CMOCKA_LIBS)
 
 unit_tests += \
 	%D%/client/test_client_diff \

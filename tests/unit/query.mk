@@ -128,3 +128,6 @@ unit_tests += %D%/query/services/test_query_grade
 tests_unit_query_services_test_query_grade_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
 endif
 endif
+
+unit_tests += %D%/query/state/test_query_feed
+tests_unit_query_state_test_query_feed_LDADD = libkith_copies.la libkith_exchange.la $(query_ldadd)

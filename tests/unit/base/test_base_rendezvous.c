@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/rendezvous.h"
+#include "base/rng.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -92,6 +93,36 @@ static void the_cheapest_are_kept_in_order(void **state)
 	assert_int_equal(count, 0);
 }
 
+static void the_quick_pick_equals_the_plain_one(void **state)
+{
+	static const uint32_t ranges[] = {1, 2, 10, 65536};
+	struct kith_rng rng;
+
+	(void)state;
+	kith_rng_init(&rng, (const uint8_t[16]){7});
+	for (uint32_t round = 0; round < 4000; round++) {
+		const uint32_t count = kith_rng_below(&rng, 200), most = 1 + kith_rng_below(&rng, 16);
+		const struct kith_bytes key = {(const uint8_t *)&round, sizeof(round)};
+		struct kith_rendezvous plain[KITH_PICKED_MAX], quick[KITH_PICKED_MAX];
+		struct kith_rendezvous_candidate all[200];
+		uint32_t found = 0;
+
+		for (uint32_t i = 0; i < count; i++) {
+			const struct kith_mid owner = {{(uint8_t)kith_rng_below(&rng, 256)}}; /* with ties */
+			const uint16_t weight = (uint16_t)kith_rng_below(&rng, ranges[round % 4]);
+
+			all[i] = (struct kith_rendezvous_candidate){kith_rendezvous_instance(&owner, key),
+								    i, weight};
+			kith_rendezvous_add(plain, &found, most,
+					    kith_rendezvous_cost(key, &owner, key, weight), i);
+		}
+		assert_int_equal(kith_rendezvous_pick(kith_rendezvous_key(key), all, count, quick, most),
+				 found);
+		for (uint32_t i = 0; i < found; i++)
+			assert_int_equal(quick[i].place, plain[i].place);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -99,6 +130,7 @@ int main(void)
 		cmocka_unit_test(what_is_gone_moves_only_its_keys),
 		cmocka_unit_test(costs_are_the_same_everywhere),
 		cmocka_unit_test(the_cheapest_are_kept_in_order),
+		cmocka_unit_test(the_quick_pick_equals_the_plain_one),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

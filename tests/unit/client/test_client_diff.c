@@ -8,14 +8,15 @@
 
 enum { MEMBERS = 6 };
 
-/* Returns a random list in descending order, and the set of its live members. */
-static struct kith_client_told draw(struct kith_rng *rng, unsigned *live)
+/* Advances to a random list in descending order, and stores the set of its live members. */
+static void advance(struct kith_member_diff *diff, struct kith_rng *rng, unsigned *live)
 {
 	static const char *const ids[MEMBERS] = {"0", "1", "2", "3", "4", "5"}, *const none[1];
 	static const struct kith_client_pair tags[] = {{"role", "db"}, {NULL, NULL}};
 	struct kith_client_member *all = calloc(MEMBERS, sizeof *all);
-	struct kith_client_told list = {.items = all, .answer.members = all};
+	struct kith_copy *list = kith_copy_new(&(struct kith_rows){0}, true);
 
+	list->answer.members = list->items = all;
 	*live = 0;
 	for (int i = MEMBERS - 1; i >= 0; i--) {
 		struct kith_client_member m = {.name = "", .id = ids[i], .zone = "", .addrs = none};
@@ -24,11 +25,12 @@ static struct kith_client_told draw(struct kith_rng *rng, unsigned *live)
 		m.is_quarantined = kith_rng_below(rng, 4) == 0;
 		m.status = kith_rng_below(rng, KITH_STATUS_COUNT + 1);
 		if (m.status != KITH_STATUS_COUNT)
-			all[list.answer.count++] = m;
+			all[list->answer.count++] = m;
 		if (m.status <= KITH_STATUS_SUSPECT && !m.is_quarantined)
 			*live |= 1U << i;
 	}
-	return list;
+	assert_true(kith_member_diff_advance(diff, list));
+	kith_copy_unref(list);
 }
 
 static void events_track_the_live_members(void **state)
@@ -41,10 +43,9 @@ static void events_track_the_live_members(void **state)
 	kith_rng_init(&rng, (const uint8_t[16]){1});
 	for (int round = 0; round < 2000; round++) {
 		struct kith_rng replay = rng;
-		struct kith_client_told list = draw(&rng, &expected);
 		const struct kith_client_event *e;
 
-		kith_member_diff_advance(&diff, &list);
+		advance(&diff, &rng, &expected);
 		while ((e = kith_member_diff_next(&diff)) != NULL) {
 			const unsigned bit = 1U << (e->member->id[0] - '0');
 
@@ -56,8 +57,7 @@ static void events_track_the_live_members(void **state)
 			changes |= 1U << e->change;
 		}
 		assert_int_equal(live, expected);
-		list = draw(&replay, &expected);
-		kith_member_diff_advance(&diff, &list);
+		advance(&diff, &replay, &expected);
 		assert_null(kith_member_diff_next(&diff));
 	}
 	assert_int_equal(changes, (1U << KITH_CLIENT_CHANGE_COUNT) - 1);

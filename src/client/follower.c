@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: ISC */
+/* A thread with a client of its own, which publishes the latest view of one query. */
+#include "client/client.h"
+
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+enum { REFRESH_MS = 1000, TIMEOUT_MS = 1000 };
+
+struct kith_client_follower {
+	struct kith_client *client;
+	char *name, *filter; /* owned, or NULL */
+	int client_fd, stop_fd;
+	pid_t pid;
+	pthread_t thread;
+
+	pthread_mutex_t lock; /* guards the fields below */
+	pthread_cond_t published;
+	struct kith_client_view *view;
+	int error;
+	char why[KITH_WHY_SIZE];
+};
+
+static void publish(struct kith_client_follower *f)
+{
+	struct kith_client_view *view = NULL, *old = NULL;
+	const int rc = kith_client_get_view(f->client, f->name, f->filter, TIMEOUT_MS, &view);
+
+	pthread_mutex_lock(&f->lock);
+	if (rc == 0) {
+		old = f->view;
+		f->view = view;
+	}
+	f->error = rc;
+	snprintf(f->why, sizeof(f->why), "%s", kith_client_why(f->client));
+	pthread_cond_broadcast(&f->published);
+	pthread_mutex_unlock(&f->lock);
+	kith_client_view_unref(&old);
+}
+
+static void *run(void *follower)
+{
+	struct kith_client_follower *f = follower;
+	struct pollfd fds[] = {{.fd = f->stop_fd, .events = POLLIN},
+			       {.fd = f->client_fd, .events = POLLIN}};
+
+	while (fds[0].revents == 0) {
+		publish(f);
+		(void)poll(fds, 2, REFRESH_MS);
+	}
+	return NULL;
+}
+
+static void release(struct kith_client_follower *f)
+{
+	kith_client_view_unref(&f->view);
+	kith_client_free(&f->client);
+	if (f->stop_fd >= 0)
+		close(f->stop_fd);
+	pthread_cond_destroy(&f->published);
+	pthread_mutex_destroy(&f->lock);
+	free(f->name);
+	free(f->filter);
+	free(f);
+}
+
+/* The thread must take none of the program's signals. */
+static bool start(struct kith_client_follower *f)
+{
+	sigset_t all, before;
+	int error;
+
+	f->client_fd = kith_client_descriptor(f->client);
+	if (f->client_fd < 0)
+		return false;
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	error = pthread_create(&f->thread, NULL, run, f);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	return error == 0;
+}
+
+static bool copy_text(char **to, const char *text)
+{
+	*to = text != NULL ? strdup(text) : NULL;
+	return text == NULL || *to != NULL;
+}
+
+int kith_client_follower_start(struct kith_client_follower **follower, const char *socket,
+			       const char *name, const char *filter)
+{
+	struct kith_client_follower *f;
+	pthread_condattr_t monotonic;
+
+	if (follower == NULL)
+		return KITH_EINVAL;
+	f = malloc(sizeof(*f));
+	if (f == NULL)
+		return KITH_ENOMEM;
+	*f = (struct kith_client_follower){.stop_fd = eventfd(0, EFD_CLOEXEC),
+					   .pid = getpid(),
+					   .error = KITH_ETIMEOUT,
+					   .why = "kithd has not answered yet"};
+	pthread_mutex_init(&f->lock, NULL);
+	pthread_condattr_init(&monotonic);
+	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+	pthread_cond_init(&f->published, &monotonic);
+	pthread_condattr_destroy(&monotonic);
+	if (f->stop_fd < 0 || !copy_text(&f->name, name) || !copy_text(&f->filter, filter) ||
+	    kith_client_new(&f->client, socket) != 0 || !start(f)) {
+		release(f);
+		return KITH_ENOMEM;
+	}
+	*follower = f;
+	return 0;
+}
+
+/* A child has no thread, and the fork may have caught that thread in the middle of any change. */
+static bool is_usable(const struct kith_client_follower *f)
+{
+	return f != NULL && f->pid == getpid();
+}
+
+void kith_client_follower_stop(struct kith_client_follower **follower)
+{
+	if (follower == NULL)
+		return;
+	if (is_usable(*follower)) {
+		(void)eventfd_write((*follower)->stop_fd, 1);
+		pthread_join((*follower)->thread, NULL);
+		release(*follower);
+	}
+	*follower = NULL;
+}
+
+static void wait_for_first(struct kith_client_follower *f, int timeout_ms)
+{
+	enum { NS_PER_S = 1000000000 };
+	struct timespec until;
+	int64_t ns;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	ns = until.tv_nsec + (int64_t)timeout_ms * 1000000;
+	until.tv_sec += (time_t)(ns / NS_PER_S);
+	until.tv_nsec = (long)(ns % NS_PER_S);
+	while (f->view == NULL && (f->error == KITH_ETIMEOUT || f->error == KITH_EUNREACHABLE))
+		if (pthread_cond_timedwait(&f->published, &f->lock, &until) != 0)
+			break;
+}
+
+int kith_client_follower_view(struct kith_client_follower *f, int timeout_ms,
+			      struct kith_client_view **view)
+{
+	int rc;
+
+	if (!is_usable(f) || view == NULL)
+		return KITH_EINVAL;
+	pthread_mutex_lock(&f->lock);
+	if (f->view == NULL && timeout_ms > 0)
+		wait_for_first(f, timeout_ms);
+	rc = f->view != NULL ? 0 : f->error;
+	if (rc == 0)
+		*view = kith_client_view_ref(f->view);
+	pthread_mutex_unlock(&f->lock);
+	return rc;
+}
+
+const char *kith_client_follower_why(struct kith_client_follower *f, char *text, size_t size)
+{
+	if (text == NULL || size == 0)
+		return "";
+	if (!is_usable(f)) {
+		snprintf(text, size,
+			 "this process has not started the follower; start one after fork()");
+		return text;
+	}
+	pthread_mutex_lock(&f->lock);
+	snprintf(text, size, "%s", f->why);
+	pthread_mutex_unlock(&f->lock);
+	return text;
+}

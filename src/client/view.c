@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: ISC */
+/* A view is a copy, with what the client knew about its freshness when it made the view. */
+#include "base/bytes.h"
+#include "client/client.h"
+
+#include <stdlib.h>
+
+struct kith_client_view {
+	atomic_uint refs;
+	struct kith_copy *copy;
+	struct kith_client_answer answer;
+	int64_t heard_ms;
+};
+
+int kith_client_get_view(struct kith_client *c, const char *name, const char *filter,
+			 int timeout_ms, struct kith_client_view **view)
+{
+	struct kith_client_view *v;
+	struct kith_topic *t;
+	int rc;
+
+	if (c == NULL || view == NULL)
+		return kith_client_misuse(c, "the pointer for the view is NULL");
+	v = malloc(sizeof(*v));
+	if (v == NULL)
+		return kith_client_fail(c, &c->watch.x, NULL, KITH_ENOMEM);
+	rc = kith_client_look(c, kith_view_key(name, filter), timeout_ms, &t);
+	if (rc != 0) {
+		free(v);
+		return rc;
+	}
+	atomic_init(&v->refs, 1);
+	v->copy = kith_copy_ref(t->given);
+	v->answer = t->answer;
+	v->heard_ms = t->stamp.heard_ms;
+	*view = v;
+	return 0;
+}
+
+struct kith_client_view *kith_client_view_ref(struct kith_client_view *view)
+{
+	if (view != NULL)
+		atomic_fetch_add(&view->refs, 1);
+	return view;
+}
+
+void kith_client_view_unref(struct kith_client_view **view)
+{
+	if (view == NULL || *view == NULL)
+		return;
+	if (atomic_fetch_sub(&(*view)->refs, 1) == 1) {
+		kith_copy_unref((*view)->copy);
+		free(*view);
+	}
+	*view = NULL;
+}
+
+int kith_client_view_read(const struct kith_client_view *view, struct kith_client_answer *answer)
+{
+	if (view == NULL || answer == NULL)
+		return KITH_EINVAL;
+	*answer = view->answer;
+	answer->age_ms = kith_now_ms() - view->heard_ms;
+	return 0;
+}
+
+int kith_client_view_pick(const struct kith_client_view *view, const char *key, unsigned count,
+			  const struct kith_client_service **picked)
+{
+	if (view == NULL || key == NULL || picked == NULL || count < 1 || count > KITH_PICKED_MAX)
+		return KITH_EINVAL;
+	return (int)kith_copy_pick(view->copy, kith_rendezvous_key(kith_bytes_of(key)), count,
+				   picked);
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * client/watch.h: the connection that keeps the copies of all topics current.
+ *
+ *	DOWN --connect--> GREETING --> BEHIND --kith.watch--> ASKING --"current"--> ARMED
+ *	                                 ^------------- a pushed change --------------'
+ *
+ * kithd pushes a change before it confirms it to anyone, so the copies are current while the state
+ * is ARMED and the socket is empty. A frozen kithd looks the same, so that holds only for a lease.
+ *
+ * A kithd without kith.watch gets a long poll of kith.changes instead, which only ends waits. Each
+ * lookup then downloads its answer.
+ */
+#ifndef KITH_CLIENT_WATCH_H
+#define KITH_CLIENT_WATCH_H
+
+#include "client/exchange.h"
+
+enum {
+	KITH_WHY_SIZE = 512,
+	KITH_REFUSED_MS = 1000 /* between attempts that kithd refuses */
+};
+
+struct kith_client;
+
+struct kith_client_watch {
+	struct kith_exchange x;
+	struct kith_reply message; /* on its way */
+	enum {
+		KITH_WATCH_DOWN,
+		KITH_WATCH_GREETING,
+		KITH_WATCH_BEHIND,
+		KITH_WATCH_ASKING,
+		KITH_WATCH_ARMED
+	} state;
+	bool is_polling;    /* kithd is too old */
+	bool wants_index;   /* the last request asked for any change */
+	uint64_t index;	    /* in the last message; 0: there was none */
+	uint64_t requests;  /* sent so far */
+	uint64_t confirmed; /* the last request whose reply made all topics current */
+	int64_t asked_ms;   /* of the last request */
+	int64_t silent_ms;  /* kithd has owed an answer, and sent nothing, since then */
+	int64_t retry_ms;   /* DOWN: the next attempt of a wait */
+	int error;	    /* why it is down, or KITH_EUNREACHABLE while kithd is not ready */
+	char why[KITH_WHY_SIZE];
+};
+
+/* Makes the copies current, or returns the error for the program and sets c->why. It gives up at
+ * the deadline, or once kithd has been silent for `timeout_ms`, even if that began in an earlier
+ * call. */
+KITH_MUST_USE int kith_client_watch_sync(struct kith_client *c, int64_t deadline_ms,
+					 int timeout_ms);
+/* Connects if that is due, and takes kithd's next messages. It may return before `until_ms`. */
+void kith_client_watch_run(struct kith_client *c, int64_t until_ms);
+/* Starts anew after a download that kithd has not answered since `silent_ms`. */
+void kith_client_watch_doubt(struct kith_client *c, int64_t silent_ms);
+void kith_client_watch_close(struct kith_client *c);
+
+#endif

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: ISC */
+/* views PID: views, followers and the descriptor, against the lone kithd of KITH_SOCKET. */
+#include <ev.h>
+#include <kith/client.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum { MS = 20000, FROZEN_MS = 500, MANY_NAMES = 4200 };
+
+static struct kith_client *c;
+static const struct kith_client_answer *answer;
+
+#define CLAIM(what) claim(what, #what, __LINE__)
+
+static void claim(bool holds, const char *what, int line)
+{
+	if (holds)
+		return;
+	printf("line %d: %s (%s)\n", line, what, kith_client_why(c));
+	exit(1);
+}
+
+static void offer(const char *name, const char *id, uint16_t port)
+{
+	CLAIM(kith_client_register(
+		      c, &(struct kith_client_service){.name = name, .id = id, .port = port}, MS) ==
+	      0);
+}
+
+static void a_view_filters_and_outlives_its_client(void)
+{
+	const struct kith_client_service *picked[2];
+	struct kith_client_view *view, *second;
+	struct kith_client_answer a;
+
+	offer("api", "one", 1);
+	offer("api", "two", 2);
+	CLAIM(kith_client_get_view(c, "api", "colour=red", MS, &view) == KITH_EINVAL);
+	CLAIM(strstr(kith_client_why(c), "colour") != NULL);
+	CLAIM(kith_client_get_view(c, "api", "port=2", MS, &view) == 0);
+	offer("api", "one", 3);
+	CLAIM(kith_client_wait_view(c, "api", "port=2", 0) == 0);
+	offer("api", "two", 4);
+	CLAIM(kith_client_wait_view(c, "api", "port=2", MS) == 1);
+	second = kith_client_view_ref(view);
+	kith_client_view_unref(&view);
+	kith_client_free(&c);
+	CLAIM(kith_client_view_read(second, &a) == 0 && a.count == 1 && !a.is_kept);
+	CLAIM(kith_client_view_pick(second, "key", 2, picked) == 1 && picked[0]->port == 2);
+	CLAIM(kith_client_view_pick(second, "key", 17, picked) == KITH_EINVAL);
+	kith_client_view_unref(&second);
+}
+
+static void null_is_invalid(void)
+{
+	CLAIM(kith_client_new(NULL, NULL) == KITH_EINVAL);
+	CLAIM(kith_client_services(NULL, "a", 0, &answer) == KITH_EINVAL);
+	CLAIM(kith_client_members(c, 0, NULL) == KITH_EINVAL);
+	CLAIM(kith_client_pick(c, "a", NULL, 1, 0, &answer) == KITH_EINVAL);
+	CLAIM(kith_client_failover(c, NULL, 0, &answer, NULL) == KITH_EINVAL);
+	CLAIM(kith_client_next_event(c, 0, 0, NULL) == KITH_EINVAL);
+	CLAIM(kith_client_get_view(c, "a", NULL, 0, NULL) == KITH_EINVAL);
+	CLAIM(kith_client_wait(NULL, "a", 0) == KITH_EINVAL &&
+	      kith_client_fd(NULL, 0) == KITH_EINVAL);
+}
+
+/* With a timeout for each call, the alarm of main() would end the second loop. */
+static void a_frozen_kithd_costs_one_timeout(pid_t kithd)
+{
+	CLAIM(kith_client_members(c, MS, &answer) == 0 && kill(kithd, SIGSTOP) == 0);
+	while (!answer->is_kept)
+		CLAIM(kith_client_members(c, FROZEN_MS, &answer) == 0);
+	for (int i = 0; i < 1000; i++)
+		CLAIM(kith_client_members(c, FROZEN_MS, &answer) == 0 && answer->is_kept);
+	CLAIM(answer->age_ms >= FROZEN_MS - 1 && strstr(kith_client_why(c), "timed out") != NULL);
+	CLAIM(kill(kithd, SIGCONT) == 0 && kith_client_wait(c, NULL, MS) == 1);
+	CLAIM(kith_client_members(c, MS, &answer) == 0 && !answer->is_kept);
+}
+
+static void count_up(struct ev_loop *loop, ev_io *io, int events)
+{
+	(void)events;
+	if (kith_client_wait(c, "counter", 0) == 1) {
+		CLAIM(kith_client_services(c, "counter", MS, &answer) == 0);
+		if (answer->count == 1 && answer->services[0].port == 3)
+			ev_io_stop(loop, io);
+		else
+			offer("counter", NULL,
+			      answer->count == 1 ? answer->services[0].port + 1 : 1);
+	}
+	CLAIM(kith_client_members(c, MS, &answer) == 0); /* this reads the change from the socket */
+}
+
+static void libev_sees_a_change_that_another_call_has_read(void)
+{
+	struct ev_loop *loop = ev_loop_new(EVBACKEND_EPOLL);
+	ev_io io;
+
+	ev_io_init(&io, count_up, kith_client_descriptor(c), EV_READ);
+	ev_io_start(loop, &io);
+	ev_run(loop, 0);
+	ev_loop_destroy(loop);
+}
+
+/* They exceed the client's cache, and the watches of a connection. */
+static void any_number_of_names_is_followed(void)
+{
+	char name[16];
+
+	for (int i = 0; i < 1100; i++) {
+		snprintf(name, sizeof(name), "once%d", i);
+		CLAIM(kith_client_services(c, name, MS, &answer) == 0 && !answer->is_kept);
+	}
+	for (int pass = 0; pass < 3; pass++) {
+		for (int i = 0; i < MANY_NAMES; i++) {
+			snprintf(name, sizeof(name), "n%04d", i);
+			CLAIM(kith_client_wait(c, name, 0) == (pass < 2));
+			CLAIM(pass != 1 || kith_client_services(c, name, MS, &answer) == 0);
+		}
+	}
+	offer(name, NULL, 1);
+	CLAIM(kith_client_wait(c, name, MS) == 1);
+	CLAIM(kith_client_services(c, name, MS, &answer) == 0 && answer->count == 1);
+}
+
+static void a_follower_names_its_errors(void)
+{
+	struct kith_client_follower *f;
+	struct kith_client_view *view;
+	char why[512];
+	int status;
+
+	CLAIM(kith_client_follower_start(&f, NULL, NULL, "colour=red") == 0);
+	CLAIM(kith_client_follower_view(f, MS, &view) == KITH_EINVAL);
+	CLAIM(strstr(kith_client_follower_why(f, why, sizeof(why)), "colour") != NULL);
+	kith_client_follower_stop(&f);
+	CLAIM(kith_client_follower_start(&f, NULL, NULL, NULL) == 0);
+	CLAIM(kith_client_follower_view(f, MS, &view) == 0);
+	if (fork() == 0)
+		_exit(kith_client_follower_view(f, MS, &view) != KITH_EINVAL);
+	CLAIM(wait(&status) > 0 && status == 0);
+	kith_client_follower_stop(&f);
+	kith_client_view_unref(&view);
+}
+
+int main(int argc, char **argv)
+{
+	alarm(200);
+	CLAIM(argc == 2 && kith_client_new(&c, NULL) == 0);
+	a_view_filters_and_outlives_its_client();
+	CLAIM(kith_client_new(&c, NULL) == 0);
+	null_is_invalid();
+	a_frozen_kithd_costs_one_timeout((pid_t)strtol(argv[1], NULL, 10));
+	libev_sees_a_change_that_another_call_has_read();
+	a_follower_names_its_errors();
+	any_number_of_names_is_followed();
+	kith_client_free(&c);
+	return 0;
+}

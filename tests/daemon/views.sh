@@ -1,0 +1,70 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# The local view of libkith-client, with a real kithd. MODEL_SEEDS chooses the seeds of the model test.
+# With MODEL_OLD_KITHD=1 and an earlier release in KITHD, only that test runs.
+
+. "${top_srcdir:?}/tests/daemon/lib.sh"
+. "$top_srcdir/tests/support/example.sh"
+: "${tmp:?}" "${kithd:?}" "${own_ip:?}" "${ended:=}" "${CC:=cc}"
+
+cluster a
+export KITH_SOCKET="$tmp/a.sock"
+
+for seed in ${MODEL_SEEDS:-1 2}; do
+	rm -f "$tmp/a/services"
+	check "the view follows kithd through the faults of seed $seed" \
+		"${top_builddir:?}/tests/api/model" "$seed" 300 "$kithd" -c "$tmp/none.conf" --state "$tmp/a" \
+		--socket "$KITH_SOCKET" -o "network.listen=$own_ip:5484" -o dns.listen= -o log.level=error
+done
+if [ -n "${MODEL_OLD_KITHD-}" ]; then
+	done_testing
+	exit
+fi
+
+rm -f "$tmp/a/services"
+start a
+check "views, followers and the descriptor work" "$top_builddir/tests/api/views" "$(pid a)"
+
+example=$top_srcdir/contrib/examples/router.c
+shown "$top_srcdir/man/kith-view.3" >"$tmp/shown"
+check "kith-view(3) shows router.c" diff -u "$example" "$tmp/shown"
+
+# ThreadSanitizer must see the library's own code too, and cannot cope with all address layouts.
+builds_router() {
+	src=$top_srcdir/src
+	$CC -fsanitize=thread -pthread -D_GNU_SOURCE -DKITH_RUN_DIR='""' -I"$top_builddir" -I"$src" \
+		-I"$top_srcdir/include" -o "$tmp/router" "$example" "$src"/client/*.c "$src"/base/*.c \
+		"$src/query/codec/buf.c" "$src/query/codec/out.c" "$src/query/codec/tree.c" "$src/query/codec/utf8.c"
+}
+if ! echo 'int main(void) { return 0; }' | $CC -fsanitize=thread -x c - -o "$tmp/empty" ||
+	! setarch -R "$tmp/empty"; then
+	skip "the threaded example loses no request" "ThreadSanitizer is missing, or cannot run"
+	done_testing
+	exit
+fi
+check "router.c builds with ThreadSanitizer" builds_router
+ask a -q register cache --id first --port 1
+setarch -R "$tmp/router" 2>"$tmp/router.log" &
+echo $! >"$tmp/router.pid"
+check "it registers" ask a wait 'service router>=1' --for 20s
+port=$(ask a services router --json | sed -n 's/.*"port": *\([0-9]*\).*/\1/p')
+: >"$tmp/go-on"
+python3 "$top_srcdir/tests/daemon/router_load.py" "$port" "$tmp/go-on" >"$tmp/load.log" 2>&1 &
+echo $! >"$tmp/load.pid"
+check "and redirects" until_true logged load '^target 1$'
+target=1
+for signal in TERM KILL TERM KILL; do
+	target=$((target + 1))
+	stop a $signal
+	start a
+	until_true ask a register cache --id "cache-$target" --port $target
+	check "after $signal and a restart it finds instance $target" until_true logged load "^target $target\$"
+done
+rm "$tmp/go-on"
+end_of load
+diag "$(tail -n 1 "$tmp/load.log")"
+check "the threaded example loses no request" test "$ended" -eq 0
+check "and has no data race" sh -c "! grep -A 30 ThreadSanitizer '$tmp/router.log'"
+
+done_testing

@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: ISC */
+/* kithd's batches, applied by libkith-client, must give the answers of the plain calls. */
+#include "base/bytes.h"
+#include "base/rng.h"
+#include "client/topic.h"
+#include "query/state/feed.h"
+#include "support/rpc_client.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { HOSTS = 9 };
+
+static struct rpc_world w;
+static struct kith_rpc_conn *watcher, *plain;
+static struct kith_topics topics;
+static struct kith_reply reply;
+static unsigned rows_sent, snapshots;
+
+static bool take(struct kith_rpc_conn *c)
+{
+	for (int part = 0; part < 2; part++) { /* the header, then the body */
+		const uint8_t *p;
+		size_t used, len = kith_rpc_output(c, &p);
+
+		if (len == 0)
+			return false;
+		kith_reply_fini(&reply);
+		assert_int_equal(kith_reply_feed(&reply, p, len, &used), 1);
+		kith_rpc_consume(c, w.t, used);
+	}
+	return true;
+}
+
+/* Asks only when kithd says so, and therefore also notices a missing push. */
+static void follow(void)
+{
+	while (take(watcher)) {
+		struct kith_value_walk walk =
+			kith_value_walk(kith_value_get(reply.root, "batches"));
+		struct kith_value batch;
+
+		assert_true(kith_reply_bool(reply.root, "ok", false));
+		while (kith_value_next(&walk, &batch)) {
+			rows_sent += kith_value_count(kith_value_get(batch, "services")) +
+				     kith_value_count(kith_value_get(batch, "members"));
+			snapshots += kith_reply_bool(batch, "snapshot", false);
+			assert_int_equal(kith_topics_apply(&topics, batch), 0);
+		}
+		if (!kith_reply_bool(reply.root, "current", false))
+			rpc_ask(&w, watcher, "kith.watch", 1, "{}");
+	}
+}
+
+static struct kith_topic *watch(enum kith_topic_kind kind, const char *name, const char *filter)
+{
+	struct kith_topic *t = kith_topic_get(&topics, (struct kith_topic_key){kind, name, filter});
+	char body[200];
+
+	t->source = KITH_SOURCE_WATCH;
+	snprintf(body, sizeof(body), "{'set':[{'id':%d,'kind':'%s','name':'%s','filter':'%s'}]}",
+		 (int)t->id, kith_topic_is_members(t) ? "members" : "services", name, filter);
+	rpc_ask(&w, watcher, "kith.watch", 1, body);
+	follow();
+	return t;
+}
+
+static void settle(void)
+{
+	for (uint32_t i = 0; i < w.node->service_count; i++) {
+		const struct kith_member *m = &w.node->members[i];
+		struct kith_service *s = &w.node->services[i];
+
+		s->status = m->status;
+		s->silent = m->silent;
+		s->quarantined = m->quarantined;
+	}
+	w.node->view.changes++;
+	kith_directory_expire(&w.directory);
+	rpc_world_run(&w, KITH_MS);
+	while (kith_rpc_ready(w.server) != NULL)
+		;
+}
+
+static void add_hosts(uint32_t count)
+{
+	for (char name[16]; w.node->count < count;) {
+		snprintf(name, sizeof(name), "n%u", w.node->count * 7 % 4096);
+		fake_node_add(w.node, name, KITH_STATUS_ALIVE, w.t.now)->zone =
+			w.node->count % 2 ? "a" : "b";
+	}
+}
+
+static int set_up(void **state)
+{
+	(void)state;
+	rpc_world_init(&w, NULL, NULL);
+	add_hosts(HOSTS);
+	for (int i = 0; i < HOSTS; i++)
+		fake_node_offer(w.node, &w.node->members[i], "web", 80);
+	watcher = rpc_connect(&w, KITH_RPC_UNIX);
+	plain = rpc_connect(&w, KITH_RPC_UNIX);
+	topics = (struct kith_topics){0};
+	rows_sent = snapshots = 0;
+	settle();
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	kith_rpc_close(&watcher);
+	assert_int_equal(w.app.feeds.row_count, 0);
+	kith_topics_free(&topics);
+	kith_reply_fini(&reply);
+	rpc_world_fini(&w);
+	return 0;
+}
+
+static struct kith_value_walk ask(const char *call, const char *body, const char *list,
+				  size_t count)
+{
+	rpc_ask(&w, plain, call, 1, body);
+	assert_true(take(plain) && kith_reply_bool(reply.root, "ok", false));
+	assert_int_equal(kith_value_count(kith_value_get(reply.root, list)), count);
+	return kith_value_walk(kith_value_get(reply.root, list));
+}
+
+static void compare_members(const struct kith_topic *t)
+{
+	const struct kith_client_member *m = t->copy->answer.members;
+	struct kith_value_walk walk;
+	struct kith_value item;
+	char body[200];
+
+	snprintf(body, sizeof(body), "{'filter':['%s']}", t->key.filter);
+	for (walk = ask("kith.members", body, "members", t->copy->answer.count);
+	     kith_value_next(&walk, &item); m++) {
+		assert_string_equal(m->id, kith_reply_text(&reply, item, "id", ""));
+		assert_string_equal(kith_client_status_name(m->status),
+				    kith_reply_text(&reply, item, "state", ""));
+	}
+}
+
+static void compare_services(const struct kith_topic *t)
+{
+	const struct kith_client_service *s = t->copy->answer.services, *picked[KITH_PICKED_MAX];
+	const uint32_t count =
+		kith_copy_pick(t->copy, kith_rendezvous_key(kith_bytes_of("k")), 16, picked);
+	struct kith_value_walk walk;
+	struct kith_value item;
+	char body[200];
+
+	snprintf(body, sizeof(body), "{'name':'%s','filter':['%s']}", t->key.name, t->key.filter);
+	for (walk = ask("kith.services", body, "services", t->copy->answer.count);
+	     kith_value_next(&walk, &item); s++) {
+		assert_string_equal(s->node, kith_reply_text(&reply, item, "node", ""));
+		assert_int_equal(s->weight, kith_reply_uint(item, "weight", 0));
+	}
+	if (strcmp(t->key.name, "web") != 0)
+		return;
+	snprintf(body, sizeof(body), "{'name':'web','filter':['%s'],'key':'k','count':16}",
+		 t->key.filter);
+	walk = ask("kith.pick", body, "picked", count);
+	for (uint32_t i = 0; kith_value_next(&walk, &item); i++)
+		assert_string_equal(picked[i]->node, kith_reply_text(&reply, item, "node", ""));
+}
+
+static void change(struct kith_rng *rng, bool is_exotic)
+{
+	static const char *const names[] = {"web", "web", "Web", "db"};
+	static const char *const metas[] = {"", "", "\x81\xadkith-external\xa4true",
+					    "\x81\xaekith-fail-open\xa4true"};
+	const uint32_t host = kith_rng_below(rng, HOSTS), draw = kith_rng_below(rng, 4);
+	struct kith_service *s = &w.node->services[host];
+	struct kith_member *m = &w.node->members[host];
+	char body[100];
+
+	switch (kith_rng_below(rng, is_exotic ? 9 : 6)) {
+	case 0:
+		m->silent = draw < 2;
+		break;
+	case 1:
+		m->quarantined = draw == 0;
+		break;
+	case 2:
+		m->status = draw == 0 ? kith_rng_below(rng, KITH_STATUS_COUNT) : KITH_STATUS_ALIVE;
+		break;
+	case 3:
+		s->health = draw % KITH_SERVICE_HEALTH_COUNT;
+		s->weight = (uint16_t)kith_rng_below(rng, 4);
+		break;
+	case 4:
+		w.node->service_count = HOSTS - draw;
+		break;
+	case 5:
+		s->name = kith_bytes_of(names[draw]);
+		break;
+	case 6:
+		s->meta = kith_bytes_of(metas[draw]);
+		s->addrs = kith_bytes_of("\x91\xa3::1");
+		break;
+	default:
+		snprintf(body, sizeof(body), "{'name':'web','instance':'%s','outcome':'%s'}",
+			 m->name, draw == 0 ? "fail" : "reset");
+		for (int i = 0; i < 5; i++) {
+			rpc_ask(&w, plain, "kith.report", 1, body);
+			assert_true(take(plain));
+		}
+	}
+}
+
+static void copies_equal_the_plain_answers(void **state)
+{
+	static const char *const filters[] = {"", "zone=b", "state!=suspect"};
+	struct kith_rng rng;
+
+	(void)state;
+	kith_rng_init(&rng, (const uint8_t[16]){1});
+	for (int i = 0; i < 3; i++) {
+		watch(KITH_TOPIC_SERVICES, "web", filters[i]);
+		watch(KITH_TOPIC_SERVICES, "*", filters[i]);
+		watch(KITH_TOPIC_SERVICES, "w*", filters[i]);
+		watch(KITH_TOPIC_MEMBERS, "", filters[i]);
+	}
+	for (int step = 0; step < 3000; step++) {
+		kith_routing_set_classic(&w.directory, step > 2700);
+		change(&rng, step > 1500);
+		settle();
+		if (kith_rng_below(&rng, 3) == 0)
+			continue;
+		follow();
+		for (uint32_t i = 0; i < topics.count; i++)
+			(kith_topic_is_members(topics.all[i]) ? compare_members
+							      : compare_services)(topics.all[i]);
+	}
+	assert_int_equal(snapshots, topics.count);
+}
+
+static void a_push_has_one_row_and_precedes_other_replies(void **state)
+{
+	(void)state;
+	watch(KITH_TOPIC_SERVICES, "web", "");
+	settle();
+	assert_false(take(watcher));
+	w.node->services[3].port++;
+	w.node->view.service_changes++;
+	rpc_ask(&w, plain, "kith.services", 1, "{}");
+	assert_ptr_equal(kith_rpc_ready(w.server), watcher);
+	follow();
+	assert_int_equal(rows_sent, HOSTS + 1);
+}
+
+static void many_rows_come_in_pages_and_many_removals_as_a_snapshot(void **state)
+{
+	const struct kith_topic *t = watch(KITH_TOPIC_MEMBERS, "", "");
+
+	(void)state;
+	add_hosts(2600);
+	settle();
+	follow();
+	assert_int_equal(t->copy->answer.count, 2600);
+	w.node->count = 2200;
+	settle();
+	follow();
+	assert_int_equal(t->copy->answer.count, 2200);
+	assert_int_equal(snapshots, 2);
+	assert_int_equal(w.app.feeds.row_count, 2200 + KITH_FEED_REMOVALS_KEPT);
+}
+
+static void a_query_beyond_a_limit_is_left_to_downloads(void **state)
+{
+	const struct kith_topic *t = watch(KITH_TOPIC_MEMBERS, "", "");
+	char filter[32];
+
+	(void)state;
+	assert_int_equal(watch(KITH_TOPIC_SERVICES, "web", "((")->source, KITH_SOURCE_DOWNLOAD);
+	for (int i = 0; i <= KITH_FEEDS_FILTERED_MAX; i++) {
+		snprintf(filter, sizeof(filter), "port=%d", i);
+		assert_int_equal(watch(KITH_TOPIC_SERVICES, "web", filter)->source ==
+					 KITH_SOURCE_WATCH,
+				 i < KITH_FEEDS_FILTERED_MAX);
+	}
+	w.app.feeds.row_count += KITH_FEED_ROWS_MAX;
+	add_hosts(HOSTS + 1);
+	settle();
+	follow();
+	w.app.feeds.row_count -= KITH_FEED_ROWS_MAX;
+	assert_int_equal(t->source, KITH_SOURCE_DOWNLOAD);
+	assert_int_equal(w.app.counters.watches_over_limit, 2);
+}
+
+static void one_user_leaves_room_for_others(void **state)
+{
+	enum { SHARE = KITH_FEEDS_FILTERED_MAX / KITH_FEED_USER_SHARE };
+	char filter[32];
+
+	(void)state;
+	watcher = kith_rpc_open_limited(w.server, w.t, KITH_ACCESS_READ, 1000, NULL);
+	rpc_ask(&w, watcher, "handshake", 0, "{'Version':1}");
+	rpc_take(&w, watcher);
+	for (int i = 0; i <= SHARE; i++) {
+		snprintf(filter, sizeof(filter), "port=%d", i);
+		assert_int_equal(watch(KITH_TOPIC_SERVICES, "web", filter)->source ==
+					 KITH_SOURCE_WATCH,
+				 i < SHARE);
+	}
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(copies_equal_the_plain_answers),
+		TEST(a_push_has_one_row_and_precedes_other_replies),
+		TEST(many_rows_come_in_pages_and_many_removals_as_a_snapshot),
+		TEST(a_query_beyond_a_limit_is_left_to_downloads),
+		TEST(one_user_leaves_room_for_others),
+	};
+
+	return cmocka_run_group_tests_name("query/feed", tests, NULL, NULL);
+}
