@@ -142,6 +142,7 @@ static int verify(struct kith_conf *conf, const char *state_path, struct kith_re
 	struct kith_node *node = NULL;
 	struct kith_setup setup;
 	char join_path[KITH_PATH_MAX];
+	const size_t reported = r->count;
 	int code;
 
 	snprintf(state.path, sizeof state.path, "%s", state_path);
@@ -152,7 +153,9 @@ static int verify(struct kith_conf *conf, const char *state_path, struct kith_re
 	if (code == 0)
 		code = make_node(&node, &setup, conf, &listens, NULL, r);
 	if (code == 0)
-		code = kith_offering_check(node, setup.id.cluster, conf, r);
+		code = kith_offering_check(node, setup.id.cluster, conf, r, r);
+	if (code == 0 && r->count > reported)
+		code = KITH_CONF_WITHHOLDS;
 	kith_node_free(&node);
 	kith_setup_wipe(&setup);
 	kith_report_clear(&hints);
@@ -171,7 +174,7 @@ int kith_daemon_rehearse(const struct kith_daemon *d, const struct kith_conf *co
 	if (kith_setup_read(&setup, conf, &d->state, &aside, &aside) == 0 &&
 	    make_node(&node, &setup, conf, &d->listens, NULL, &aside) == 0 &&
 	    kith_node_advertise(node, kith_clock_now(), self.addrs, self.addr_count) == 0)
-		code = kith_offering_check(node, setup.id.cluster, conf, r);
+		code = kith_offering_check(node, setup.id.cluster, conf, r, &aside);
 	kith_node_free(&node);
 	kith_setup_wipe(&setup);
 	kith_report_clear(&aside);
@@ -224,7 +227,7 @@ int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
 	if (code == 0)
 		code = make_node(&node, &setup, p.conf, &listens, NULL, r);
 	if (code == 0)
-		code = kith_offering_check(node, setup.id.cluster, p.conf, r);
+		code = kith_offering_check(node, setup.id.cluster, p.conf, r, hints);
 	if (code == 0 && geteuid() == caller)
 		fputs(kith_conf_warnings(p.conf), stderr);
 	else if (code == 0)

@@ -111,6 +111,10 @@ struct kith_daemon {
 		bool is_marking;              /* the saver has that task, and owns is_marked */
 		bool is_marked;               /* has-services is on disk */
 		bool has_dropped_tags;        /* the persistent ones did not fit beside node.tag */
+		kith_us network_changed_at;   /* the last change of interfaces that was passed on */
+		bool has_loss;                /* this or an earlier start could not read all services */
+		bool is_set_aside;            /* services.damaged records that loss */
+		char loss_hint[KITH_PATH_MAX + 64];
 	} offering;
 	ev_timer epoch_timer, certificate_timer;
 	uint32_t epoch;                       /* that the node waits for to be durable, and */
@@ -196,9 +200,10 @@ void kith_offering_stop(struct kith_daemon *d);
 /* All services of `conf` instead of those that were configured, or none. 0 or an exit code. */
 KITH_MUST_USE int kith_offering_configure(struct kith_daemon *d, const struct kith_conf *conf,
 					  struct kith_report *r);
-/* Whether a node would take them. 0 or an exit code. */
+/* Whether a node would take them. 0 or an exit code. `hints` names the services that would be withheld. */
 KITH_MUST_USE int kith_offering_check(struct kith_node *node, const char *cluster,
-				      const struct kith_conf *conf, struct kith_report *r);
+				      const struct kith_conf *conf, struct kith_report *r,
+				      struct kith_report *hints);
 /* They are saved now. A ticket, for kith_wait_kept(); 0: that is so already. */
 uint64_t kith_offering_keep(struct kith_daemon *d);
 /* Saves the changes that no client asked for: a TTL check expired, a critical service was removed. */
@@ -208,6 +213,9 @@ void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured);
 /* Returns true while persistent tags that did not fit are missing; the text explains it. */
 bool kith_offering_lacks_tags(const struct kith_daemon *d);
 extern const char kith_offering_tags_dropped[];
+/* Returns true from the loss of stored services until the operator removes services.damaged. */
+bool kith_offering_has_loss(struct kith_daemon *d);
+extern const char kith_offering_loss[];
 /* A job of the saver ended. */
 void kith_offering_saved(struct kith_daemon *d, uint64_t ticket, bool is_on_disk);
 

@@ -7,6 +7,7 @@
 #include "query/state/tags.h"
 #include <errno.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -20,9 +21,10 @@ static const char *own_name(const struct kith_node *node, struct kith_member *se
 
 /* --- what is configured ---------------------------------------------------------------------- */
 
-/* All of `conf`, or all as it was. 0, or an exit code. */
+/* All of `conf`, or all as it was. 0, or an exit code. A service may always wait for its address.
+ * A forbidden name is an error, except at a start, which nobody attends. */
 static int configure(struct kith_offers *offers, const struct kith_node *node, const struct kith_conf *conf,
-		     struct kith_report *r)
+		     bool is_start, struct kith_report *r)
 {
 	struct kith_services services;
 	struct kith_member self;
@@ -31,6 +33,8 @@ static int configure(struct kith_offers *offers, const struct kith_node *node, c
 
 	if (code != 0)
 		return code;
+	for (uint32_t i = 0; i < services.count; i++)
+		services.all[i]->may_wait = is_start || kith_offers_allows_name(offers, services.all[i]);
 	error = kith_offers_configure(offers, kith_clock_now(),
 				      (const struct kith_definition *const *)services.all, services.count,
 				      &failed);
@@ -42,17 +46,19 @@ static int configure(struct kith_offers *offers, const struct kith_node *node, c
 
 int kith_offering_configure(struct kith_daemon *d, const struct kith_conf *conf, struct kith_report *r)
 {
-	const int code = configure(d->offering.offers, d->host.node, conf, r);
+	const int code = configure(d->offering.offers, d->host.node, conf, false, r);
 
 	(void)kith_offering_keep(d); /* one that was registered may be configured now */
 	return code;
 }
 
 int kith_offering_check(struct kith_node *node, const char *cluster, const struct kith_conf *conf,
-			struct kith_report *r)
+			struct kith_report *r, struct kith_report *hints)
 {
 	struct kith_offers *offers = kith_offers_new(node, &kith_alloc_libc);
 	struct kith_own_names names = {node, cluster, conf};
+	const struct kith_definition *offer;
+	struct kith_withheld why;
 	int code;
 
 	if (offers == NULL) {
@@ -60,7 +66,13 @@ int kith_offering_check(struct kith_node *node, const char *cluster, const struc
 		return 71;
 	}
 	kith_offers_set_own_test(offers, kith_is_own_name, &names);
-	code = configure(offers, node, conf, r);
+	code = configure(offers, node, conf, false, r);
+	for (uint32_t i = 0; (offer = kith_offers_at(offers, i)) != NULL; i++) {
+		if (offer->obstacle == 0)
+			continue;
+		kith_offers_explain(offers, offer, &why);
+		kith_report_add(hints, NULL, 0, "%s; %s", why.message, why.hint);
+	}
 	kith_offers_free(&offers);
 	return code;
 }
@@ -185,7 +197,11 @@ uint64_t kith_offering_keep(struct kith_daemon *d)
 void kith_offering_turn(struct kith_daemon *d)
 {
 	const uint64_t revision = kith_offers_revision(d->offering.offers);
+	const kith_us changed_at = kith_netwatch_changed_at(d->host.netwatch);
 
+	if (changed_at != d->offering.network_changed_at)
+		kith_offers_review_by(d->offering.offers, kith_clock_now());
+	d->offering.network_changed_at = changed_at;
 	if (revision != d->offering.seen)
 		(void)kith_offering_keep(d);
 	d->offering.seen = revision;
@@ -220,6 +236,20 @@ static void log_ignored(void *ctx, const char *id, const char *fields)
 	kith_log(d->host.log, SERVICE_IGNORED, kith_f_text("id", id), kith_f_text("fields", fields));
 }
 
+static void log_withheld(void *ctx, const struct kith_definition *offer)
+{
+	const struct kith_daemon *d = ctx;
+	struct kith_withheld why;
+
+	if (offer->obstacle == 0) {
+		kith_log(d->host.log, SERVICE_RESUMED, kith_f_text("id", offer->id));
+		return;
+	}
+	kith_offers_explain(d->offering.offers, offer, &why);
+	kith_log(d->host.log, SERVICE_WITHHELD, kith_f_text("id", offer->id),
+		 kith_f_text("why", why.message), kith_f_text("cure", why.hint));
+}
+
 /* Releases up to 1.0.0 write no file of services if they have only sessions, whose services must stay
  * listed during the upgrade. They leave a snapshot, but no mark. */
 static bool may_be_upgrade(const struct kith_daemon *d)
@@ -227,7 +257,51 @@ static bool may_be_upgrade(const struct kith_daemon *d)
 	return exists(d, KITH_STATE_KEPT) && !exists(d, KITH_STATE_HAS_SERVICES);
 }
 
-/* What is refused is not offered, and with the next change no longer kept. */
+const char kith_offering_loss[] =
+	"the file of services was damaged or missing: "
+	"drains, registrations and persistent tags may be lost";
+
+bool kith_offering_has_loss(struct kith_daemon *d)
+{
+	if (d->offering.has_loss && d->offering.is_set_aside)
+		d->offering.has_loss = exists(d, KITH_STATE_SERVICES_DAMAGED);
+	return d->offering.has_loss;
+}
+
+/* A link leaves the readable entries in place until they are written again, in case of a crash. An empty
+ * file stands for a missing one. */
+static void set_aside(const char *path, const char *aside, bool is_absent)
+{
+	struct kith_report r = {0};
+
+	if (is_absent) {
+		(void)!kith_file_write(aside, KITH_FILE_NEW, "", 0, &r);
+		kith_report_clear(&r);
+		return;
+	}
+	(void)unlink(aside);
+	if (link(path, aside) != 0)
+		(void)rename(path, aside);
+}
+
+static void record_loss(struct kith_daemon *d, const char *path, enum kith_file_result result)
+{
+	const bool is_absent = result == KITH_FILE_ABSENT;
+	const bool is_new = is_absent ? exists(d, KITH_STATE_HAS_SERVICES) : result != KITH_FILE_OK;
+	char aside[KITH_PATH_MAX];
+
+	kith_state_path(&d->state, KITH_STATE_SERVICES_DAMAGED, aside);
+	if (is_new) {
+		set_aside(path, aside, is_absent);
+		kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", kith_offering_loss));
+	}
+	d->offering.is_set_aside = exists(d, KITH_STATE_SERVICES_DAMAGED);
+	d->offering.has_loss = is_new || d->offering.is_set_aside;
+	snprintf(d->offering.loss_hint, sizeof(d->offering.loss_hint),
+		 "drain and register again, then %s %s", d->offering.is_set_aside ? "remove" : "restart",
+		 d->offering.is_set_aside ? aside : "kithd");
+}
+
 static void restore(struct kith_daemon *d)
 {
 	char path[KITH_PATH_MAX], about[KITH_SERVICE_ID_MAX + 1];
@@ -246,14 +320,17 @@ static void restore(struct kith_daemon *d)
 		const int error = kith_offers_restore(d->offering.offers, kith_clock_now(),
 						      log.entries[i], about);
 
-		if (error != 0)
-			kith_log(d->host.log, SERVICE_REFUSED, kith_f_text("id", about),
-				 kith_f_text("why", kith_strerror(error)));
+		if (error == 0)
+			continue;
+		kith_log(d->host.log, SERVICE_REFUSED, kith_f_text("id", about),
+			 kith_f_text("why", kith_strerror(error)));
+		result = KITH_FILE_BAD;
 	}
 	kith_kept_log_free(&log);
+	record_loss(d, path, result);
 	/* A damaged file is as good as what was read of it only when it is written anew. */
 	d->offering.saved = d->offering.asked = kith_offers_revision(d->offering.offers);
-	if (result == KITH_FILE_BAD || result == KITH_FILE_ABSENT)
+	if (result != KITH_FILE_OK)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
 	if (result == KITH_FILE_ABSENT ? !may_be_upgrade(d) : result != KITH_FILE_OK)
 		kith_node_service_retract_all(d->host.node, kith_clock_now());
@@ -317,7 +394,8 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 	int code;
 
 	ev_init(&d->offering.timer, on_timer);
-	code = configure(d->offering.offers, d->host.node, d->conf, r);
+	kith_offers_on_withheld(d->offering.offers, log_withheld, d);
+	code = configure(d->offering.offers, d->host.node, d->conf, true, r);
 	if (code != 0)
 		return code;
 	has_configured = kith_offers_revision(d->offering.offers) > 0;
@@ -328,8 +406,7 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 	/* The next start needs the configured ids, to withdraw those that are gone by then. */
 	if (has_configured)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
-	if (has_configured || !exists(d, KITH_STATE_SERVICES))
-		(void)kith_offering_keep(d);
+	(void)kith_offering_keep(d);
 	keep_mark(d);
 	return 0;
 }

@@ -229,6 +229,8 @@ static bool problem(void *ctx, size_t i, struct kith_rpc_problem *p)
 		 {"reload_failed", d->reload_failure, d->reload_hint, false}},
 		{d->failing_files != 0,
 		 {"disk_failing", "the state directory cannot be written", "df; journalctl -u kithd", false}},
+		{kith_offering_has_loss(d),
+		 {"services_lost", kith_offering_loss, d->offering.loss_hint, false}},
 		{kith_journal_is_behind(&d->journal),
 		 {"history_behind", "the history is not reaching the disk", "df; journalctl -u kithd", true}},
 		{unresolved != NULL,

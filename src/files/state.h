@@ -31,6 +31,7 @@
 #define KITH_STATE_CERTIFICATE "certificate"
 #define KITH_STATE_KEPT "kept"
 #define KITH_STATE_SERVICES "services"
+#define KITH_STATE_SERVICES_DAMAGED "services.damaged"
 #define KITH_STATE_HAS_SERVICES "has-services"
 #define KITH_STATE_RETRIES "retries"
 #define KITH_STATE_NAMES "names"

@@ -30,6 +30,7 @@ struct kith_netwatch {
 	kith_us settled;	      /* delay_us after the last netlink message */
 	unsigned waits;		      /* choices in a row that were put off */
 	unsigned revision;	      /* see kith_netwatch_revision() */
+	kith_us changed_at;	      /* see kith_netwatch_changed_at() */
 	kith_readdressed_f on_change;
 	void *ctx;
 };
@@ -73,6 +74,7 @@ static void choose(struct kith_netwatch *w, bool may_wait)
 	if (!is_same && may_wait && w->netlink_fd >= 0 && put_off(w))
 		return;
 	w->waits = 0;
+	w->changed_at = w->settled;
 	if (is_same || kith_node_advertise(w->node, kith_clock_now(), next.addrs, next.count) != 0)
 		return;
 	if (w->on_change != NULL)
@@ -161,6 +163,11 @@ void kith_netwatch_sending(struct kith_netwatch *w)
 unsigned kith_netwatch_revision(const struct kith_netwatch *w)
 {
 	return w->revision;
+}
+
+kith_us kith_netwatch_changed_at(const struct kith_netwatch *w)
+{
+	return w->changed_at;
 }
 
 static int open_netlink(void)

@@ -220,14 +220,15 @@ check "adds one" until_true shows b ' new '
 printf '[service.new]\nport = 1\n[service.x]\nprot = 2\n' >"$tmp/a.conf"
 check "a mistake is told with its place" says "a.conf:4: unknown setting 'prot' in [service.x]; did you mean 'port'?" reload
 check "and changes nothing" shows b ' http '
-printf '[service.new]\nport = 2\n[service.big]\naddress = 192.0.2.1\naddress = 192.0.2.2\n' >"$tmp/a.conf"
+printf '[service.new]\nport = 2\n[service.big]\n' >"$tmp/a.conf"
+printf 'address = %s.x%059d.x%059d.x%059d.x%055d\n' a 0 0 0 0 b 0 0 0 0 c 0 0 0 0 d 0 0 0 0 >>"$tmp/a.conf"
 index=$(ask b status --json | sed 's/.*"index":\([0-9]*\).*/\1/')
-check "one that the node refuses" says 'a.conf:4: service.big: the certificate of this host does not allow' reload
+check "one that the node refuses" says 'a.conf:4: service.big: its tags and meta exceed' reload
 check "leaves the others as they were" shows b '^passing new a - 127.0.0.1:1 '
 check "and nobody has seen it otherwise" \
 	test -z "$(timeout 1 "$kith" --socket "$tmp/b.sock" watch services new --from "$index")"
 check "it does not start either" sh -c "! '$kithd' --check -c '$tmp/a.conf' --state '$tmp/a' 2>'$tmp/out'"
-check "for that reason" grep -q 'a.conf:4: service.big: the certificate' "$tmp/out"
+check "for that reason" grep -q 'a.conf:4: service.big: its tags and meta exceed' "$tmp/out"
 printf '[service.new]\nport = 1\n[service.web]\nid = web-1\nport = 5\n' >"$tmp/a.conf"
 says reloaded reload
 check "what is left out is withdrawn" until_true lacks b ' http ' --all

@@ -28,6 +28,7 @@ slow_scripts += \
 	%D%/case_seeds.py \
 	%D%/case_stop.py \
 	%D%/case_strangers.py \
+	%D%/case_withheld.py \
 	%D%/case_wrong_turns.py \
 	%D%/case_zones.py
 

@@ -393,7 +393,12 @@ static int load(struct kith_conf **out, const struct kith_conf_source *source, b
 	return code;
 }
 
-/* Returns the literal reading if it is the only one that starts, or NULL. */
+static bool is_better(int code, int other_code)
+{
+	return code == 0 || (code == KITH_CONF_WITHHOLDS && other_code != code);
+}
+
+/* Returns the literal reading if only it starts, or only it publishes all services; else NULL. */
 static struct kith_conf *load_older_files(const struct kith_conf_source *source)
 {
 	struct kith_report errors = {0}, ignored = {0};
@@ -404,7 +409,7 @@ static struct kith_conf *load_older_files(const struct kith_conf_source *source)
 		code = source->verify(c, source->state_path, &errors);
 	kith_conf_free(&c);
 	if (code != 0 && load(&c, source, true, &ignored) == 0 &&
-	    source->verify(c, source->state_path, &ignored) == 0) {
+	    is_better(source->verify(c, source->state_path, &ignored), code)) {
 		const char *first = kith_report_text(&errors);
 
 		kith_report_add(&c->warnings, source->path, 0,

@@ -28,6 +28,7 @@ struct kith_conf_source {
 	int (*verify)(struct kith_conf *c, const char *state_path, struct kith_report *r);
 	const char *state_path;
 };
+enum { KITH_CONF_WITHHOLDS = 1 }; /* from verify: kithd would start, but withhold a service */
 
 /* 0, or an exit code of kithd: 78 mistakes, 77 not allowed to read, 71. *c is written on success
  * only. */

@@ -54,6 +54,8 @@
 	  "a registration has fields that kith does not support; see kith-consul(7)") \
 	X(SERVICE_REFUSED, "service.refused", WARN, \
 	  "a registered service could not be restored after a restart") \
+	X(SERVICE_WITHHELD, "service.withheld", WARN, "a local service cannot be published now") \
+	X(SERVICE_RESUMED, "service.resumed", INFO, "a withheld service is published") \
 	X(BREAKER_OPENED, "breaker.opened", WARN, "reported failures opened an instance's circuit breaker") \
 	X(BREAKER_TRIAL, "breaker.trial", INFO, "an instance is back in the answers, on trial") \
 	X(BREAKER_CLOSED, "breaker.closed", INFO, "an instance's circuit breaker closed") \

@@ -67,6 +67,7 @@ struct kith_definition {
 	uint32_t client_pid;     /* likewise, for a session; 0: unknown */
 	struct kith_program program;       /* likewise */
 	struct kith_catalog_state catalog; /* likewise */
+	bool may_wait; /* likewise: withhold the service if it cannot be published now */
 
 	/* Registration state. kith_offers_put() sets it in its own copy; the functions below neither
 	 * parse, serialise nor compare it. */
@@ -74,6 +75,8 @@ struct kith_definition {
 	const void *session; /* identifies the client of a SESSION service; NULL once it is gone */
 	bool is_drained;     /* by its id, regardless of the host's drain */
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
+	int obstacle;       /* KITH_ERIGHT, KITH_EFULL or KITH_ETOOBIG while it is withheld; else 0 */
+	kith_us resumed_at; /* when its last obstacle ended, or 0 */
 
 	/* Last, because a clone ends after the checks in use. So never assign a definition: use
 	 * kith_definition_copy(). */

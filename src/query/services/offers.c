@@ -19,7 +19,7 @@ struct kith_offers *kith_offers_new(struct kith_node *node, const struct kith_al
 		return NULL;
 	o->alloc = *alloc;
 	o->node = node;
-	o->look_at = o->awaited_look_at = KITH_NEVER;
+	o->look_at = o->awaited_look_at = o->review_at = KITH_NEVER;
 	kith_node_self(node, &self);
 	o->checks = kith_checks_new(alloc, self.mid.b); /* no two hosts begin at the same time */
 	o->host = kith_mem_new(alloc, 1, offsetof(struct kith_definition, checks));
@@ -104,6 +104,10 @@ void kith_offers_def(const struct kith_offers *o, const struct kith_definition *
 	kith_definition_def(offer, def);
 	def->addrs = kith_offers_addrs(o, offer);
 	kith_offers_judge(o, offer, v, def);
+	if (offer->obstacle != 0) {
+		def->health = KITH_SERVICE_CRITICAL;
+		def->note = "not published; see kith status";
+	}
 	if (def->health == KITH_SERVICE_WARNING)
 		def->weight = kith_weights_of(def->meta, (struct kith_weights){0, def->weight}).warning;
 	if (o->is_shutting_down && reason[0] == '\0')
@@ -119,6 +123,8 @@ int kith_offers_tell(const struct kith_offers *o, kith_us now, const struct kith
 	struct kith_verdict v;
 	int rc;
 
+	if (offer->obstacle != 0)
+		return 0;
 	kith_offers_def(o, offer, &v, &def);
 	rc = kith_node_service_put(o->node, now, &def);
 	/* How it is matters more than why; what was said of it stays whole. */
@@ -127,18 +133,6 @@ int kith_offers_tell(const struct kith_offers *o, kith_us now, const struct kith
 		rc = kith_node_service_put(o->node, now, &def);
 	}
 	return rc;
-}
-
-int kith_offers_verify(const struct kith_offers *o, const struct kith_definition *d, uint32_t *records)
-{
-	struct kith_service_def def;
-	struct kith_verdict v;
-
-	kith_offers_def(o, d, &v, &def);
-	if (kith_offers_address_right(o, d) == KITH_ADDRESSES_OWN)
-		def.addrs = (struct kith_bytes){o->advertised.addrs, o->advertised.len};
-	def.note = d->note; /* kith_offers_tell() drops any other note that does not fit */
-	return kith_node_service_check(o->node, &def, records);
 }
 
 /* --- putting and dropping -------------------------------------------------------------------- */
@@ -216,6 +210,7 @@ static int put(struct kith_offers *o, kith_us now, struct kith_definition *offer
 		kith_mem_free(&o->alloc, offer);
 		return rc;
 	}
+	kith_offers_settle(o, now, offer, is_there ? o->all[place]->obstacle : 0);
 	if (kith_offers_over_at(o, now, offer) != KITH_NEVER)
 		o->look_at = now; /* and reckons when */
 	if (is_there) {
@@ -271,7 +266,10 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 		(void)!kith_checks_set(o->checks, now, d->id, NULL, 0);
 	wanted->is_at_host = d->is_at_host || kith_offers_address_right(o, d) == KITH_ADDRESSES_OWN;
 	if (wanted->is_at_host)
-		kith_offers_follow_addresses(o, now);
+		kith_offers_review(o, now);
+	wanted->obstacle = kith_offers_obstacle(o, wanted);
+	wanted->may_wait = false;
+	wanted->resumed_at = is_new ? 0 : old->resumed_at;
 	is_same = !is_new && old->origin == origin && old->session == session &&
 		  old->is_at_host == wanted->is_at_host && !is_takeover &&
 		  kith_definition_is_same(old, d) && is_catalog_same(&old->catalog, &d->catalog);
@@ -312,7 +310,7 @@ int kith_offers_drop(struct kith_offers *o, kith_us now, const char *id)
 void kith_offers_tick(struct kith_offers *o, kith_us now)
 {
 	kith_sessions_tick(o, now);
-	kith_offers_follow_addresses(o, now);
+	kith_offers_review(o, now);
 	kith_offers_look(o, now);
 	kith_offers_serve_queue(o, now);
 	kith_offers_keep_checks(o);

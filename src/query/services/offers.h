@@ -67,8 +67,25 @@ enum kith_address_right kith_offers_address_right(const struct kith_offers *o,
 /* Names a service at an interface that peers cannot verify. Returns false if there is none. */
 bool kith_offers_describe_unadvertised(const struct kith_offers *o, char *out, size_t size);
 
+/* Sets the function to call when the `obstacle` of a service changes; see offers_withheld.c. */
+typedef void (*kith_offers_withheld_f)(void *ctx, const struct kith_definition *offer);
+void kith_offers_on_withheld(struct kith_offers *o, kith_offers_withheld_f fn, void *ctx);
+/* Makes a tick at `at` or earlier decide again which services are withheld. Call it when the interfaces
+ * change. The tick itself notices new advertised addresses and a new certificate. */
+void kith_offers_review_by(struct kith_offers *o, kith_us at);
+/* Returns true if the certificate allows the name of the service. */
+bool kith_offers_allows_name(const struct kith_offers *o, const struct kith_definition *d);
+struct kith_withheld {
+	char message[KITH_SERVICE_ID_MAX + 320];
+	const char *hint; /* static */
+};
+/* Describes the obstacle of a withheld service. */
+void kith_offers_explain(const struct kith_offers *o, const struct kith_definition *offer,
+			 struct kith_withheld *out);
+
 /* Offers it, or changes what is said of it; a drain of its id stays. The errors of
- * kith_node_service_put(): then nothing changed. */
+ * kith_node_service_put(): then nothing changed. The service is withheld instead of refused if
+ * d->may_wait is set, or if it is withheld already under the same name and addresses. */
 KITH_MUST_USE int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_definition *d,
 				  enum kith_offer_origin origin, const void *session);
 /* Returns what kith_offers_put() would; see kith_node_service_check() for `records`. */

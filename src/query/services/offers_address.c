@@ -18,6 +18,17 @@ void kith_offers_set_own_test(struct kith_offers *o, kith_own_test_f *is_own, vo
 	o->own_ctx = ctx;
 }
 
+static bool ask_system(const struct kith_offers *o, const char host[HOST_BYTES_MAX + 1])
+{
+	if (o->memo == NULL)
+		return o->is_own(o->own_ctx, host);
+	if (strcmp(o->memo->host, host) != 0) {
+		memcpy(o->memo->host, host, sizeof(o->memo->host));
+		o->memo->is_own = o->is_own(o->own_ctx, host);
+	}
+	return o->memo->is_own;
+}
+
 bool kith_offers_is_own(const struct kith_offers *o, struct kith_bytes host)
 {
 	char text[HOST_BYTES_MAX + 1] = "";
@@ -31,7 +42,7 @@ bool kith_offers_is_own(const struct kith_offers *o, struct kith_bytes host)
 	memcpy(text, host.p, host.len);
 	return kith_address_is_loopback(host) || kith_address_is_advertised(&self, host) ||
 	       kith_fold_compare(host, kith_bytes_of(self.name)) == 0 ||
-	       (o->is_own != NULL && o->is_own(o->own_ctx, text));
+	       (o->is_own != NULL && ask_system(o, text));
 }
 
 static struct kith_bytes addrs_of(const struct kith_definition *d)
@@ -65,6 +76,28 @@ enum kith_address_right kith_offers_address_right(const struct kith_offers *o,
 		if (!kith_offers_is_own(o, host))
 			return KITH_ADDRESSES_EXTERNAL;
 	return KITH_ADDRESSES_OWN;
+}
+
+/* A name that once meant this host keeps that meaning. An IP address can move to another host. */
+struct kith_bytes kith_offers_absent_address(const struct kith_offers *o,
+					     const struct kith_definition *d)
+{
+	struct kith_service_def def;
+	struct kith_member self;
+	struct kith_bytes host;
+	struct kith_addr addr;
+
+	kith_definition_def(d, &def);
+	kith_node_self(o->node, &self);
+	for (size_t at = 0; kith_text_next(def.addrs, &at, &host);) {
+		if (kith_address_is_allowed(&self, host) ||
+		    (d->is_at_host && !kith_address_scan(host, &addr)))
+			continue;
+		if (!kith_offers_is_own(o, host) ||
+		    (!d->is_at_host && kith_meta_has_mark(def.meta, KITH_META_EXTERNAL)))
+			return host;
+	}
+	return kith_bytes_of("");
 }
 
 struct kith_bytes kith_offers_addrs(const struct kith_offers *o,
@@ -116,22 +149,26 @@ static bool read_advertised(const struct kith_offers *o, const struct kith_membe
 	return is_done;
 }
 
-void kith_offers_follow_addresses(struct kith_offers *o, kith_us now)
+bool kith_offers_follow_self(struct kith_offers *o)
 {
 	struct kith_advertised *known = &o->advertised;
+	uint8_t signature[sizeof(known->signature)] = {0};
 	struct kith_member self;
 
 	kith_node_self(o->node, &self);
+	if (self.certificate.len >= sizeof(signature))
+		memcpy(signature, self.certificate.p + self.certificate.len - sizeof(signature),
+		       sizeof(signature));
 	if (known->is_published && known->rights == self.rights &&
+	    memcmp(known->signature, signature, sizeof(signature)) == 0 &&
 	    kith_addrs_eq(known->hosts, known->host_count, self.addrs, self.addr_count))
-		return;
+		return false;
+	memcpy(known->signature, signature, sizeof(signature));
 	memcpy(known->hosts, self.addrs, sizeof(known->hosts));
 	known->host_count = self.addr_count;
 	known->rights = self.rights;
 	known->is_published = read_advertised(o, &self, known);
-	for (uint32_t i = 0; i < o->count && known->is_published; i++)
-		if (o->all[i]->is_at_host && kith_offers_tell(o, now, o->all[i]) == KITH_ENOMEM)
-			known->is_published = false;
+	return true;
 }
 
 void kith_offers_self(const struct kith_offers *o, struct kith_member *self)
@@ -151,7 +188,8 @@ bool kith_offers_describe_unadvertised(const struct kith_offers *o, char *out, s
 		const struct kith_definition *offer = o->all[i];
 		size_t at = 0;
 
-		while (offer->is_at_host && kith_text_next(addrs_of(offer), &at, &host)) {
+		while (offer->is_at_host && offer->obstacle == 0 &&
+		       kith_text_next(addrs_of(offer), &at, &host)) {
 			if (!kith_address_scan(host, &addr) || kith_addr_is_loopback(&addr) ||
 			    kith_address_is_allowed(&self, host))
 				continue;

@@ -8,6 +8,7 @@
  *	offers_keep.c    what outlives a restart
  *	offers_queue.c   registrations that wait for their id
  *	offers_session.c how long a session lasts
+ *	offers_withheld.c services that cannot be published now
  */
 #ifndef KITH_QUERY_OFFERS_IN_H
 #define KITH_QUERY_OFFERS_IN_H
@@ -20,9 +21,16 @@ struct kith_advertised {
 	struct kith_addr hosts[KITH_ADDRS_MAX];
 	uint8_t host_count;
 	uint8_t rights;
+	uint8_t signature[16]; /* the end of the certificate, which differs in each */
 	uint8_t addrs[8 + KITH_ADDRS_MAX * KITH_ADDR_TEXT_MAX]; /* a msgpack array */
 	size_t len;
 	bool is_published;
+};
+
+/* The last result of `is_own`. That test lists all interfaces, and many services share an address. */
+struct kith_own_memo {
+	char host[256];
+	bool is_own;
 };
 
 struct kith_offers {
@@ -50,6 +58,10 @@ struct kith_offers {
 	kith_own_test_f *is_own;
 	void *own_ctx;
 	struct kith_advertised advertised;
+	struct kith_own_memo *memo; /* NULL outside a review */
+	kith_us review_at;
+	kith_offers_withheld_f on_withheld; /* or NULL */
+	void *withheld_ctx;
 
 	struct kith_checks *checks; /* owned; of the offers, and of the host: the id "" */
 	struct kith_definition *host; /* owned; of the checks of the host alone */
@@ -69,8 +81,19 @@ KITH_MUST_USE int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32
 /* offers_address.c */
 /* Returns the addresses to publish; borrowed from `o` or from the offer. */
 struct kith_bytes kith_offers_addrs(const struct kith_offers *o, const struct kith_definition *offer);
-/* Publishes these services again if the member's addresses or rights have changed. */
-void kith_offers_follow_addresses(struct kith_offers *o, kith_us now);
+/* Returns an address of the service that this host can neither publish nor replace, or no bytes. */
+struct kith_bytes kith_offers_absent_address(const struct kith_offers *o, const struct kith_definition *d);
+/* Updates o->advertised. Returns true if the member's addresses or certificate have changed. */
+bool kith_offers_follow_self(struct kith_offers *o);
+
+/* offers_withheld.c */
+/* Returns the obstacle of `d` if the service may wait for its end, else 0. */
+int kith_offers_obstacle(const struct kith_offers *o, const struct kith_definition *d);
+/* Acts on offer->obstacle: withdraws the record, schedules the next try and reports a change. */
+void kith_offers_settle(struct kith_offers *o, kith_us now, struct kith_definition *offer,
+			int former_obstacle);
+/* Publishes or withholds each service, if the facts may have changed. */
+void kith_offers_review(struct kith_offers *o, kith_us now);
 
 /* offers_check.c */
 /* Replaces the checks of the host by those of `d`. */

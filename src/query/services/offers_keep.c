@@ -189,6 +189,8 @@ static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value m
 	d.catalog.node_bytes = (uint16_t)node_bytes;
 	d.owner.is_app = kith_value_u64(kith_value_get(map, "owner"), &uid);
 	d.owner.uid = (uint32_t)uid;
+	d.origin = is_session ? KITH_OFFER_SESSION : KITH_OFFER_REGISTERED;
+	d.may_wait = true;
 	known = kith_offers_get(o, d.id);
 	if (known != NULL && known->origin == KITH_OFFER_CONFIGURED)
 		return d.owner.is_app || is_session ? SUPERSEDED : 0;

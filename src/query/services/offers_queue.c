@@ -51,6 +51,7 @@ int kith_offers_enqueue(struct kith_offers *o, const struct kith_definition *d, 
 		return KITH_ENOMEM;
 	copy->origin = KITH_OFFER_SESSION;
 	copy->session = session;
+	copy->may_wait = true;
 	o->queue[place] = copy;
 	o->queue_count += old == NULL;
 	o->revision++;

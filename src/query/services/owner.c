@@ -191,12 +191,18 @@ static bool fits_quota(const struct kith_offers *o, const struct kith_definition
 bool kith_owner_confine(const struct kith_offers *o, struct kith_definition *d,
 			struct kith_owner_refusal *no)
 {
+	const struct kith_definition *old = kith_offers_find(o, d->id);
+
 	if (!d->owner.is_app)
 		return true;
-	for (uint32_t i = 0; i < d->check_count; i++) {
+	for (uint32_t i = 0; i < d->check_count; i++)
+		d->checks[i].ignores_redirects |= d->checks[i].kind == KITH_CHECK_HTTP;
+	/* A program that reconnects repeats its registration, also while its address is away. */
+	if (old != NULL && old->obstacle != 0 && kith_owner_eq(old->owner, d->owner) &&
+	    kith_definition_is_same(old, d))
+		return true;
+	for (uint32_t i = 0; i < d->check_count; i++)
 		if (!is_harmless(o, &d->checks[i], no))
 			return false;
-		d->checks[i].ignores_redirects |= d->checks[i].kind == KITH_CHECK_HTTP;
-	}
 	return has_own_names(o, d, no) && is_on_host(o, d, no) && fits_quota(o, d, no);
 }

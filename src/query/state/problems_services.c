@@ -55,6 +55,33 @@ static void failing_checks(struct kith_condition *s, const struct kith_checks *c
 	}
 }
 
+static void withheld_services(struct kith_condition *s, const struct kith_offers *offers,
+			      kith_problem_f fn, void *ctx)
+{
+	const struct kith_definition *offer, *first[SHOWN_MAX];
+	struct kith_withheld why;
+	char message[sizeof(why.message) + 32];
+	uint32_t count = 0;
+	struct kith_text t;
+
+	for (uint32_t i = 0; (offer = kith_offers_at(offers, i)) != NULL; i++)
+		if (offer->obstacle != 0 && count++ < SHOWN_MAX)
+			first[count - 1] = offer;
+	for (uint32_t i = 0; i < count && i < SHOWN_MAX; i++) {
+		kith_offers_explain(offers, first[i], &why);
+		kith_text_init(&t, message, sizeof(message));
+		kith_text_str(&t, why.message);
+		add_rest(&t, i + 1, count);
+		fn(s,
+		   &(struct kith_problem){.code = "service_withheld",
+					  .message = message,
+					  .hint = why.hint,
+					  .since = KITH_NEVER,
+					  .is_note = true},
+		   ctx);
+	}
+}
+
 /* Returns an instance that explains why none is usable, or NULL. A service whose hosts have all
  * left is gone on purpose. */
 static const struct kith_offer *unusable_instance(const struct kith_offer_range *range)
@@ -113,8 +140,10 @@ void kith_problems_of_services(struct kith_condition *s, kith_problem_f fn, void
 {
 	const struct kith_rpc_host *host = &s->app->host;
 
-	if (host->offers != NULL)
+	if (host->offers != NULL) {
+		withheld_services(s, host->offers, fn, ctx);
 		failing_checks(s, kith_offers_checks(host->offers), fn, ctx);
+	}
 	if (kith_is_ready(&host->directory->readiness))
 		unavailable_services(s, host->directory, fn, ctx);
 }

@@ -226,6 +226,8 @@ def lose_services(c, d, rng):
         (d.state / "services").unlink(missing_ok=True)
         d.facts.apply({key: None for key in d.facts if key[0] not in ("certificate", "delegation")}, KEPT)
         begin_life(c, d, earlier)
+        require("services_lost" in checks.problems(d), "3 true: a silent loss of services", d.name)
+        (d.state / "services.damaged").unlink()
 
 
 @step(1)

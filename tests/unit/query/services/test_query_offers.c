@@ -321,9 +321,9 @@ static void what_is_no_entry_is_refused(void **state)
 	keep();
 	restart();
 	node->put_rc = KITH_ERIGHT;
-	assert_int_equal(restore(0, about), KITH_ERIGHT);
+	assert_int_equal(restore(0, about), 0);
 	assert_string_equal(about, "r");
-	assert_ids("");
+	assert_int_equal(kith_offers_find(offers, "r")->obstacle, KITH_ERIGHT);
 }
 
 /* --- checks ---------------------------------------------------------------------------------- */

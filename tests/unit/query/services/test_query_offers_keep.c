@@ -384,9 +384,36 @@ static void older_releases_skip_a_session(void **state)
 	assert_true(is_restored());
 }
 
+static void time_without_room_does_not_deregister(void **state)
+{
+	struct kith_definition d = checked("a", "x");
+	const kith_us later = now + 3600 * KITH_SECOND;
+	char about[KITH_SERVICE_ID_MAX + 1];
+
+	(void)state;
+	d.deregister_after_ms = 60000;
+	assert_int_equal(kith_offers_put(offers, now, &d, KITH_OFFER_REGISTERED, NULL), 0);
+	keep();
+	restart();
+	node->put_rc = KITH_EFULL;
+	assert_int_equal(restore(0, about), 0);
+	say(now, "x", KITH_SERVICE_CRITICAL);
+	kith_offers_tick(offers, later - 60 * KITH_SECOND);
+	assert_int_equal(kith_offers_find(offers, "a")->obstacle, KITH_EFULL);
+	node->put_rc = 0;
+	node->put_count = 0;
+	kith_offers_tick(offers, later);
+	assert_int_equal(node->put_count, 1);
+	kith_offers_tick(offers, later + 60 * KITH_SECOND - 1);
+	assert_non_null(kith_offers_find(offers, "a"));
+	kith_offers_tick(offers, later + 60 * KITH_SECOND);
+	assert_null(kith_offers_find(offers, "a"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(time_without_room_does_not_deregister),
 		TEST(results_of_older_releases_are_restored),
 		TEST(a_reported_failure_outlives_a_reboot),
 		TEST(an_initial_health_is_no_result_after_a_reboot),
