@@ -67,6 +67,7 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 	struct kith_agent *a = ctx;
 
 	if (result == KITH_FILE_OK) {
+		kith_clock_reseed(a->node); /* a new epoch has a new session key */
 		if (what == KITH_SAVE_EPOCH)
 			kith_node_persisted(a->node, kith_clock_now(), token);
 		return;

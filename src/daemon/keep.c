@@ -127,6 +127,7 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 	if ((d->failing_files & 1U << what) != 0)
 		kith_log(d->host.log, FILE_WRITTEN, kith_f_text("file", names[what]));
 	d->failing_files &= ~(1U << what);
+	kith_clock_reseed(d->host.node); /* a new epoch has a new session key */
 	if (what == KITH_SAVE_EPOCH)
 		kith_node_persisted(d->host.node, kith_clock_now(), token);
 	else if (what == KITH_SAVE_SERVICES)

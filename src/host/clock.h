@@ -14,6 +14,9 @@ bool kith_clock_is_trusted(void);
 void kith_clock_watch(int timer_fd);
 /* Fills out from the kernel's generator; waits for it early in the boot. Aborts if there is none. */
 void kith_clock_entropy(void *out, size_t len);
+/* Gives a node fresh entropy. Call it before each input that can create a key: this process may have
+ * been restored from a memory snapshot since the last input. */
+void kith_clock_reseed(struct kith_node *node);
 /* Gives a node fresh entropy and the wall clock. Call it once a minute, and when the clock is set. */
 void kith_clock_report(struct kith_node *node, bool trusted);
 

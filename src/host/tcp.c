@@ -208,6 +208,7 @@ static void finish_connect(struct stream *s)
 	}
 	s->stage = OPEN;
 	kith_netwatch_connected(s->all->loop.netwatch, &peer);
+	kith_clock_reseed(s->all->loop.node);
 	report(s->all, s->id, KITH_STREAM_CONNECTED);
 }
 
@@ -310,6 +311,8 @@ static void read_some(struct stream *s)
 
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
+	kith_clock_reseed(
+		s->all->loop.node); /* any slice may complete the opening of a handshake */
 	if (n == 0 && s->stage == FINISHING)
 		watch(s, KITH_TCP_WRITE);
 	else if (n <= 0 || is_abandoned(s))

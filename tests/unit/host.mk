@@ -6,5 +6,5 @@ unit_tests += %D%/host/test_host_saver %D%/host/test_host_sockaddr %D%/host/test
 tests_unit_host_test_host_saver_LDADD = $(host_ldadd)
 tests_unit_host_test_host_sockaddr_LDADD = $(host_ldadd)
 tests_unit_host_test_host_tcp_LDADD = $(host_ldadd)
-tests_unit_host_test_host_tcp_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_clock_now \
+tests_unit_host_test_host_tcp_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_clock_now,--wrap=kith_node_reseed \
 	-Wl,--wrap=kith_node_stream -Wl,--wrap=kith_node_stream_data -Wl,--wrap=kith_netwatch_connected

@@ -4,6 +4,7 @@
 #include "host/sockets.h"
 #include "host/tcp.h"
 #include <poll.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <setjmp.h>
@@ -21,9 +22,12 @@ static struct world {
 	uint64_t id;
 	enum kith_stream_what what;
 	size_t bytes_read;
+	uint8_t entropy[32];
+	bool is_reseeded; /* since the last input */
 } w;
 
 __typeof__(kith_clock_now) __wrap_kith_clock_now;
+__typeof__(kith_node_reseed) __wrap_kith_node_reseed;
 __typeof__(kith_node_stream) __wrap_kith_node_stream;
 __typeof__(kith_node_stream_data) __wrap_kith_node_stream_data;
 __typeof__(kith_netwatch_connected) __wrap_kith_netwatch_connected;
@@ -33,10 +37,20 @@ kith_us __wrap_kith_clock_now(void)
 	return w.now;
 }
 
+void __wrap_kith_node_reseed(struct kith_node *n, const uint8_t entropy[32])
+{
+	(void)n;
+	assert_memory_not_equal(entropy, w.entropy, sizeof w.entropy);
+	memcpy(w.entropy, entropy, sizeof w.entropy);
+	w.is_reseeded = true;
+}
+
 void __wrap_kith_node_stream(struct kith_node *n, kith_us now, uint64_t id,
 			     enum kith_stream_what what, const struct kith_addr *from)
 {
 	(void)n, (void)now, (void)from;
+	assert_true(w.is_reseeded || what != KITH_STREAM_CONNECTED);
+	w.is_reseeded = false;
 	w.id = id;
 	w.what = what;
 }
@@ -45,6 +59,8 @@ void __wrap_kith_node_stream_data(struct kith_node *n, kith_us now, uint64_t id,
 				  size_t len)
 {
 	(void)n, (void)now, (void)id, (void)buf;
+	assert_true(w.is_reseeded);
+	w.is_reseeded = false;
 	w.bytes_read += len;
 }
 
