@@ -274,8 +274,7 @@ KITH_API void kith_node_stream_data(struct kith_node *n, kith_us now, uint64_t i
 KITH_API void kith_node_clock(struct kith_node *n, kith_us now, int64_t unix_ms, bool trusted);
 /* Replaces kith_config.trace. */
 KITH_API void kith_node_trace(struct kith_node *n, bool on);
-/* Fresh entropy, on top of that of the start: call it now and then, and before kith_node_clock(). A
- * machine that went back to a snapshot would draw the secrets of its former future again. */
+/* Call it before each stream input, stored epoch and clock report, or a restored VM repeats secrets. */
 KITH_API void kith_node_reseed(struct kith_node *n, const uint8_t entropy[32]);
 /* Cluster keys as in kith_config, from now on: the first one sends, all are accepted. KITH_EINVAL: none,
  * or too many. */
@@ -517,7 +516,8 @@ enum kith_symptom_kind {
 	KITH_SYMPTOM_NO_UDP,       /* it answered the last probes over TCP only */
 	KITH_SYMPTOM_NO_TCP,       /* it is alive, but the last connections to it were not accepted */
 	KITH_SYMPTOM_NO_TCP_THERE, /* it reports the same about this node */
-	KITH_SYMPTOM_CLOCK         /* the clocks are so far apart that one refuses the other's records */
+	KITH_SYMPTOM_CLOCK,        /* the clocks are so far apart that one refuses the other's records */
+	KITH_SYMPTOM_DUPLICATE     /* a second process used its identity lately; it may be this node */
 };
 struct kith_symptom {
 	struct kith_mid mid;

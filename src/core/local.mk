@@ -91,6 +91,8 @@ libkith_core_la_SOURCES = \
 	%D%/local/own.h \
 	%D%/local/partner.c \
 	%D%/local/partner.h \
+	%D%/local/rival.c \
+	%D%/local/rival.h \
 	%D%/local/rotate.c \
 	%D%/local/rotate.h \
 	%D%/members/budget.c \

@@ -9,6 +9,7 @@ EXTRA_DIST += %D%/story.h
 quick_programs += %D%/story_network
 quick_programs += %D%/story_links
 quick_programs += %D%/story_idle
+slow_programs += %D%/story_copy
 quick_programs += %D%/story_restart
 quick_programs += %D%/story_leave
 quick_programs += %D%/story_stranger

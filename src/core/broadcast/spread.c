@@ -5,6 +5,7 @@
 #include "core/broadcast/repair.h"
 #include "core/local/clocks.h"
 #include "core/local/own.h"
+#include "core/local/rival.h"
 #include "core/members/zone.h"
 #include "core/runtime/clock.h"
 #include "core/trust/self.h"
@@ -121,7 +122,7 @@ static void own_event_in(struct kith_node *n, struct kith_peer *from, const stru
 		kith_handoff_confirm(n, from, e->seq);
 	else if (n->now >= n->own->jump_next &&
 		 kith_courier_verify(n, from, n->own->certificate, m->blob))
-		kith_own_reflected(n, e->epoch);
+		kith_rival_found(n, e->epoch);
 }
 
 void kith_spread_event_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m,

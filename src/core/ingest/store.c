@@ -8,6 +8,7 @@
 #include "core/ingest/entry.h"
 #include "core/ingest/renew.h"
 #include "core/local/own.h"
+#include "core/local/rival.h"
 #include "core/members/evidence.h"
 #include "core/local/partner.h"
 #include "core/members/ledger.h"
@@ -27,7 +28,7 @@
 
 /* --- member records ------------------------------------------------------------------------- */
 
-/* Another life of our own identity is told to core/local/own; our own words coming back are old. So is
+/* Another life of our own identity is told to core/local/rival; our own words coming back are old. So is
  * all of that other life while an epoch above it is being stored. */
 static enum kith_store_result own_record(struct kith_node *n, struct kith_entry *e)
 {
@@ -45,7 +46,8 @@ static enum kith_store_result own_record(struct kith_node *n, struct kith_entry 
 		return KITH_STORE_BAD;
 	if (!kith_entry_is_signed(n, e, n->own->secrets->identity.pk))
 		return kith_entry_convict(n, e);
-	kith_own_reflected(n, e->head.epoch);
+	kith_rival_found(n, e->head.epoch);
+	kith_rival_watch(n, kith_record_body(e->record.p, &e->head));
 	return KITH_STORE_OLD;
 }
 

@@ -4,6 +4,7 @@
 #include "core/ingest/store.h"
 #include "core/local/offer.h"
 #include "core/local/own.h"
+#include "core/local/rival.h"
 #include "core/members/ledger.h"
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
@@ -34,7 +35,7 @@ static enum kith_store_result own_service(struct kith_node *n, struct kith_entry
 	if (!kith_entry_is_signed(n, e, n->own->secrets->identity.pk))
 		return kith_entry_convict(n, e);
 	if (is_foreign)
-		kith_own_reflected(n, e->head.epoch);
+		kith_rival_found(n, e->head.epoch);
 	else
 		kith_own_offer_reflected(n, key);
 	return KITH_STORE_OLD;

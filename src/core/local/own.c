@@ -22,14 +22,11 @@
 #include "wire/record.h"
 #include <string.h>
 
-/* Above this the 32 bits run out within a lifetime of restarts (4-security.md §5.5). */
-#define EPOCH_MAX UINT32_C(0xffff0000)
-
 int kith_own_init_identity(struct kith_node *n, const struct kith_config *c)
 {
 	struct kith_own *own = n->own;
 
-	if (c->epoch >= EPOCH_MAX)
+	if (c->epoch >= KITH_EPOCH_MAX)
 		return KITH_EEPOCH;
 	own->secrets = kith_mem_new(&n->alloc, 1, sizeof(*own->secrets));
 	if (own->secrets == NULL)
@@ -51,7 +48,8 @@ int kith_own_init(struct kith_node *n, const struct kith_config *c)
 {
 	struct kith_own *own = n->own;
 
-	if (!kith_timer_init(n, &own->timer, KITH_TIMER_OWN, NULL) || !kith_rotate_init(n))
+	if (!kith_timer_init(n, &own->timer, KITH_TIMER_OWN, NULL) || !kith_rotate_init(n) ||
+	    !kith_timer_init(n, &own->rival.timer, KITH_TIMER_RIVAL, NULL))
 		return KITH_ENOMEM;
 	own->body.proto_min = KITH_PROTOCOL_MIN;
 	own->body.proto_max = KITH_PROTOCOL_MAX;
@@ -76,6 +74,7 @@ int kith_own_init(struct kith_node *n, const struct kith_config *c)
 void kith_own_fini(struct kith_node *n)
 {
 	kith_timer_fini(n, &n->own->timer);
+	kith_timer_fini(n, &n->own->rival.timer);
 	kith_rotate_fini(n);
 	if (n->own->certificate != NULL)
 		kith_fact_unref(n, &n->own->certificate->fact);
@@ -134,24 +133,6 @@ bool kith_own_persisted(struct kith_node *n, uint64_t token)
 	kith_rotate(n);
 	withdraw_all(n);
 	return true;
-}
-
-/* A state directory from a backup is behind once. A second process comes back again and again, and
- * each would override the other at the speed of the network, were it not for the back-off. */
-void kith_own_reflected(struct kith_node *n, uint32_t epoch)
-{
-	struct kith_own *own = n->own;
-	struct kith_event e = {.kind = KITH_EVENT_DUPLICATE};
-
-	KITH_COUNT(n, duplicate_identity);
-	kith_out_event(n, &e);
-	if (epoch >= EPOCH_MAX || own->token != 0 || own->is_over || n->now < own->jump_next)
-		return;
-	if (own->jump_wait == 0 || kith_us_elapsed(own->jump_next, n->now) >= KITH_JUMP_MAX)
-		own->jump_wait = KITH_JUMP_FIRST;
-	own->jump_next = kith_us_add(n->now, own->jump_wait);
-	own->jump_wait = kith_us_min(2 * own->jump_wait, KITH_JUMP_MAX);
-	kith_own_epoch(n, epoch + 1);
 }
 
 /* --- signing -------------------------------------------------------------------------------- */

@@ -13,6 +13,9 @@
 #include "wire/record.h"
 #include <kith/kith.h>
 
+/* Above this, the 32 bits could run out within a lifetime of restarts. */
+#define KITH_EPOCH_MAX UINT32_C(0xffff0000)
+
 struct kith_peer;
 
 enum kith_own_cause {
@@ -45,9 +48,6 @@ void kith_own_refute(struct kith_node *n);
 void kith_own_refute_at(struct kith_node *n, kith_us at);
 /* A joined peer lacks the local record. Signs a newer one if tombstones may cover the present one. */
 void kith_own_missed(struct kith_node *n);
-/* A record of ours that we did not sign in this life came back, newer than ours or as new: another
- * life of this identity. We go on above it; again only after a back-off. */
-void kith_own_reflected(struct kith_node *n, uint32_t epoch);
 /* Drops our suspicion of p, if there is one; if it stays silent it is signed again. */
 void kith_own_withdraw(struct kith_node *n, const struct kith_peer *p);
 /* Signs a record of a numbered kind (suspicion): a new reference; NULL before the start, while a new

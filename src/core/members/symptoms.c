@@ -10,7 +10,9 @@ bool kith_symptom_is_current(const struct kith_node *n, const struct kith_sympto
 	const struct kith_peer *p = s->count > 0 ? kith_peer_find(n, &s->mid) : NULL;
 
 	return p != NULL && p->status == KITH_STATUS_ALIVE && p->since <= s->last &&
-	       kith_us_elapsed(s->last, n->now) < KITH_SYMPTOM_LIFE;
+	       kith_us_elapsed(s->last, n->now) < (s->kind == KITH_SYMPTOM_DUPLICATE
+							   ? KITH_DUPLICATE_LIFE
+							   : KITH_SYMPTOM_LIFE);
 }
 
 struct kith_symptom *kith_symptom_find(const struct kith_node *n, const struct kith_mid *mid,

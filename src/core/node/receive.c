@@ -5,6 +5,7 @@
 #include "base/cur.h"
 #include "core/ingest/entry.h"
 #include "core/ingest/store.h"
+#include "core/members/symptoms.h"
 #include "core/node/message.h"
 #include "core/node/node.h"
 #include "seal/certificate.h"
@@ -202,6 +203,8 @@ static void reflect(struct kith_node *n, struct kith_peer *p, const struct kith_
 	if (len == 0)
 		return;
 	kith_trace(n, "reflect", p, NULL);
+	if (kith_peer_lists(p, from) < 0)
+		kith_symptom_add(n, &p->record->mid, KITH_SYMPTOM_DUPLICATE);
 	kith_packet_send_intro(n, from, (struct kith_bytes){data, len}, false);
 	kith_budget_spend(n, p, KITH_TRAFFIC_RELAY, KITH_DATAGRAM_MAX + KITH_UDP_HEADER_BYTES);
 }

@@ -2,6 +2,7 @@
 #include "core/node/wiring.h"
 
 #include "core/ingest/store.h"
+#include "core/local/rival.h"
 
 const kith_timer_handler kith_wiring_timers[KITH_TIMER_COUNT] = {
 #define X(name, handler) handler,
@@ -78,6 +79,8 @@ static void stream_closed(struct kith_node *n, uint64_t id, enum kith_stream_pur
 								: KITH_PROBE_TCP_NONE);
 	else if (purpose == KITH_STREAM_FOR_IDLE)
 		kith_idle_on_close(n, id);
+	else if (purpose == KITH_STREAM_FOR_RIVAL)
+		kith_rival_on_probe(n, result);
 	else if (purpose == KITH_STREAM_FOR_SEED)
 		kith_join_on_end(n, seed, result);
 	else if (purpose == KITH_STREAM_FOR_LOST)

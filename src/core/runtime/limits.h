@@ -295,6 +295,8 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_LONE_MAX (3600 * KITH_SECOND)
 #define KITH_JUMP_FIRST (10 * KITH_SECOND)   /* back-off of epochs, while two have our identity */
 #define KITH_JUMP_MAX (600 * KITH_SECOND)
+#define KITH_RIVAL_GAP (2 * KITH_SECOND)     /* between probes of the other process, at least */
+#define KITH_DUPLICATE_LIFE (20 * KITH_SECOND) /* of KITH_SYMPTOM_DUPLICATE */
 #define KITH_RENEW_ASK_S (60 * 86400) /* twice the first warning: by then all know a newer one */
 #define KITH_RECORD_LIFE_S (72 * 3600)       /* own records expire after; refreshed each 24 h */
 #define KITH_RECORD_FUTURE_S (96 * 3600)     /* accepted at most this far ahead */

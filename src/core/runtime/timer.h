@@ -34,6 +34,7 @@ struct kith_node;
 	X(PARTNER, kith_partner_on_timer) \
 	X(OWN, kith_lifecycle_on_timer) \
 	X(FORMER, kith_rotate_on_timer) \
+	X(RIVAL, kith_rival_on_timer) \
 	X(OFFER, kith_offer_on_timer) \
 	X(CATALOGUE, kith_catalogue_on_timer) \
 	X(EVENT_PUSH, kith_spread_on_push) \

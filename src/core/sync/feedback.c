@@ -89,6 +89,8 @@ static const struct kith_mid *dialled_member(const struct kith_node *n, const st
 void kith_feedback_on_end(struct kith_node *n, const struct kith_stream *s,
 			  enum kith_seed_result result)
 {
+	if (s->purpose == KITH_STREAM_FOR_RIVAL)
+		return;
 	/* The detector dials only a member that is silent, so its failure shows nothing about TCP.
 	 */
 	if (s->state != KITH_STREAM_CONNECTING || s->purpose != KITH_STREAM_FOR_PROBE)

@@ -60,6 +60,8 @@ static enum kith_seed_result judge_peer(struct kith_node *n, struct kith_stream 
 		return KITH_SEED_UNTRUSTED;
 	}
 	memcpy(identity, came.identity, KITH_KEY_LEN);
+	if (s->purpose == KITH_STREAM_FOR_RIVAL)
+		return is_self_mid(n, &mid) ? KITH_SEED_JOINED : KITH_SEED_UNTRUSTED;
 	if (is_self_mid(n, &mid))
 		return KITH_SEED_SELF;
 	if ((s->purpose == KITH_STREAM_FOR_SYNC || s->purpose == KITH_STREAM_FOR_PROBE) &&
@@ -67,18 +69,6 @@ static enum kith_seed_result judge_peer(struct kith_node *n, struct kith_stream 
 		return KITH_SEED_UNTRUSTED;
 	s->peer = mid;
 	return KITH_SEED_JOINED;
-}
-
-void kith_handshake_begin(struct kith_node *n, struct kith_stream *s)
-{
-	uint8_t m1[KITH_M1_LEN];
-
-	kith_hs_start(s->hs, &n->cid, &n->gates[0], &n->secret, n->own->secrets->session.siv_key,
-		      m1);
-	s->state = KITH_STREAM_WAITS_M2;
-	if (s->purpose != KITH_STREAM_FOR_PROBE)
-		kith_timer_set(n, &s->timer, kith_us_add(n->now, KITH_HANDSHAKE_TIME));
-	kith_stream_write(n, s, m1, sizeof(m1));
 }
 
 /* Also where there is no memory to tell. */
@@ -98,6 +88,21 @@ static bool m1_is_replayed(struct kith_node *n, const uint8_t *nonce)
 	ss->m1_seen = seen;
 	memcpy(ss->m1_seen[ss->m1_at++ % KITH_M1_KEPT], nonce, sizeof(ss->m1_seen[0]));
 	return false;
+}
+
+void kith_handshake_begin(struct kith_node *n, struct kith_stream *s)
+{
+	uint8_t m1[KITH_M1_LEN];
+
+	kith_hs_start(s->hs, &n->cid, &n->gates[0], &n->secret, n->own->secrets->session.siv_key,
+		      m1);
+	/* The rival's address may lead back to this process, which must then refuse the call. */
+	if (s->purpose == KITH_STREAM_FOR_RIVAL)
+		(void)m1_is_replayed(n, m1 + 4);
+	s->state = KITH_STREAM_WAITS_M2;
+	if (s->purpose != KITH_STREAM_FOR_PROBE)
+		kith_timer_set(n, &s->timer, kith_us_add(n->now, KITH_HANDSHAKE_TIME));
+	kith_stream_write(n, s, m1, sizeof(m1));
 }
 
 bool kith_handshake_m1(struct kith_node *n, struct kith_stream *s)
@@ -170,7 +175,7 @@ bool kith_handshake_m2(struct kith_node *n, struct kith_stream *s, size_t len)
 	}
 	s->is_proven = true;
 	n->peers->heard = n->now;
-	if (s->purpose == KITH_STREAM_FOR_PROBE) {
+	if (s->purpose == KITH_STREAM_FOR_PROBE || s->purpose == KITH_STREAM_FOR_RIVAL) {
 		kith_stream_end(n, s, KITH_SEED_JOINED, false);
 		return false;
 	}

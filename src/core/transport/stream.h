@@ -23,6 +23,7 @@ enum kith_stream_purpose {
 	KITH_STREAM_FOR_LOST,  /* the same, at a lost address (core/members/lost.h) */
 	KITH_STREAM_FOR_SYNC,  /* with a known member */
 	KITH_STREAM_FOR_PROBE, /* of a known member, by a round or a ping; over after m2 */
+	KITH_STREAM_FOR_RIVAL, /* the same, of another process with the local identity */
 	KITH_STREAM_FOR_IDLE,  /* dialled or accepted; no deadline once open (core/detector/idle.h) */
 	KITH_STREAM_FOR_PEER   /* accepted */
 };

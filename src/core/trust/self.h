@@ -21,6 +21,17 @@ struct kith_own_secrets {
 	struct kith_session former; /* core/local/rotate.h */
 };
 
+/* Another process with this identity; see core/local/rival.h. */
+struct kith_rival {
+	struct kith_addr addrs[KITH_ADDRS_MAX]; /* without the local node's */
+	uint8_t addr_count, addr_index;
+	uint8_t unanswered;    /* probes in a row, with the one under way */
+	bool has_skipped_wait; /* since its last answer, or the last full wait */
+	uint32_t epoch;	       /* the highest seen */
+	uint64_t stream;       /* of the last probe */
+	struct kith_timer timer;
+};
+
 struct kith_own {
 	struct kith_own_secrets *secrets; /* owned */
 	struct kith_peer *peer; /* in the membership table; NULL before the first record */
@@ -41,6 +52,7 @@ struct kith_own {
 	bool is_over;		      /* left, restarting or revoked: signs nothing more */
 	bool reads_queries;	      /* the host has called kith_node_query_next() */
 	struct kith_timer timer;      /* refresh with a new session, or a postponed refutation */
+	struct kith_rival rival;
 };
 
 /* Returns whether the node has signed its first member record. */

@@ -79,6 +79,14 @@ uint32_t kith_symptom_count(const struct kith_node *node, const struct kith_memb
 	return 0;
 }
 
+bool kith_has_rival(const struct kith_node *node)
+{
+	struct kith_member self;
+
+	kith_node_self(node, &self);
+	return kith_symptom_count(node, &self, KITH_SYMPTOM_DUPLICATE) > 0;
+}
+
 static enum kith_call_verdict verdict_alive(const struct kith_node *node,
 					    const struct kith_member *m)
 {

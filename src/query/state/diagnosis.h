@@ -24,6 +24,8 @@ uint32_t kith_symptom_count(const struct kith_node *node, const struct kith_memb
 			    enum kith_symptom_kind kind);
 /* Returns whether m is failed only because it announced a stop, and has not come back. */
 bool kith_member_is_offline(const struct kith_app *s, const struct kith_member *m);
+/* Returns whether a second process has run under this host's identity in the last seconds. */
+bool kith_has_rival(const struct kith_node *node);
 uint32_t kith_members_offline(const struct kith_app *s, bool with_shutdowns);
 
 #endif

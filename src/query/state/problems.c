@@ -365,8 +365,11 @@ static void own_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	}
 	if (s->stats.duplicate_identity > 0) {
 		p.code = "duplicate_identity";
-		p.message = "another process runs under this host's identity";
-		p.hint = "stop it, or give this host a new identity: kith admit NAME";
+		p.is_note = !kith_has_rival(s->app->host.node);
+		p.message = p.is_note ? "this host's state was restored, or a copy of it has run elsewhere"
+				      : "another process runs under this host's identity";
+		p.hint = p.is_note ? "if you know of neither, revoke this host: kith revoke NAME"
+				   : "stop it, or give this host a new identity: kith admit NAME";
 		fn(s, &p, ctx);
 	}
 }

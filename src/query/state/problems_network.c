@@ -32,6 +32,8 @@ static bool is_telling(const struct kith_condition *s, const struct kith_symptom
 {
 	if (x->kind == KITH_SYMPTOM_NO_TCP)
 		return x->count >= KITH_SYMPTOM_CONFIRMED && m->evidence == 0 && !m->indirect;
+	if (x->kind == KITH_SYMPTOM_DUPLICATE)
+		return x->count >= KITH_SYMPTOM_CONFIRMED && !m->self;
 	if (x->kind != KITH_SYMPTOM_NO_UDP)
 		return true;
 	/* A member also ignores datagrams if it refuses this host's record. */
@@ -192,6 +194,28 @@ static void blocked_ports(struct kith_condition *s, kith_problem_f fn, void *ctx
 	}
 }
 
+/* A note, because the two hosts report the problem, and replayed packets look the same. */
+static void copied_members(struct kith_condition *s, kith_problem_f fn, void *ctx)
+{
+	const struct affected a = find_affected(s, KITH_SYMPTOM_DUPLICATE);
+	char message[MESSAGE_MAX];
+	struct kith_text t;
+
+	if (a.members == 0)
+		return;
+	kith_text_init(&t, message, sizeof(message));
+	kith_text_str(&t, "several hosts run under the identity of ");
+	add_names(&t, &a);
+	fn(s,
+	   &(struct kith_problem){
+		   .code = "member_duplicate",
+		   .message = message,
+		   .hint = "stop the copy; the log id member.updated has the addresses",
+		   .since = KITH_NEVER,
+		   .is_note = true},
+	   ctx);
+}
+
 static bool hears_zone(const struct kith_condition *s, const char *zone)
 {
 	struct kith_member m;
@@ -238,7 +262,9 @@ static void congestion(struct kith_condition *s, kith_problem_f fn, void *ctx)
 void kith_problems_of_network(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
 	far_clocks(s, fn, ctx);
-	blocked_ports(s, fn, ctx);
+	copied_members(s, fn, ctx);
+	if (!kith_has_rival(s->app->host.node)) /* peers ignore an outbid process's datagrams */
+		blocked_ports(s, fn, ctx);
 	if (s->view.health >= HEALTH_WARN)
 		fn(s,
 		   &(struct kith_problem){

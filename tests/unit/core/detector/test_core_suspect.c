@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "unit/core/core_suspects.h"
+#include "core/local/rival.h"
 
 /* --- weighing --------------------------------------------------------------------------------- */
 
@@ -246,7 +247,7 @@ static void a_new_epoch_drops_what_the_old_one_signed(void **state)
 				  &(struct kith_round_verdict){.kind = SILENT, .path = KITH_PATH_DIRECT});
 	c = kith_peer_case(s.t);
 	assert_int_equal(c->held_count, 2);
-	kith_own_reflected(s.f.n, s.f.n->own->epoch);
+	kith_rival_found(s.f.n, s.f.n->own->epoch);
 	fix_collect(&s.f);
 	kith_node_persisted(s.f.n, s.f.now, fix_last(&s.f, KITH_OUT_PERSIST)->token);
 	assert_int_equal(c->held_count, 1);

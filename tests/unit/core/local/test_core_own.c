@@ -3,6 +3,7 @@
 
 #include "core/ingest/store.h"
 #include "core/local/own.h"
+#include "core/local/rival.h"
 
 static const struct kith_peer *own(const struct fix *f)
 {
@@ -493,7 +494,7 @@ static void signing_pauses_until_the_new_epoch_is_stored(void **state)
 	fix_init(&f);
 	fix_start(&f);
 	f.keeps_epochs = false;
-	kith_own_reflected(f.n, 50);
+	kith_rival_found(f.n, 50);
 	signatures = f.n->stats.signatures_made;
 	fix_run(&f, 2 * KITH_SECOND);
 	assert_int_equal(kith_node_tags(f.n, f.now, (struct kith_bytes){tags, sizeof(tags)}), 0);

@@ -170,8 +170,8 @@ static void problems_name_their_cure(void **state)
 	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
 	w.node->stats.duplicate_identity = 1;
 	rpc_holds(ask("kith.status", "{}"), "'problems':[{'code':'duplicate_identity','member':null,'since':null,"
-		  "'message':'another process runs under this host's identity',"
-		  "'hint':'stop it, or give this host a new identity: kith admit NAME','note':false}]}");
+		  "'message':'this host's state was restored, or a copy of it has run elsewhere',"
+		  "'hint':'if you know of neither, revoke this host: kith revoke NAME','note':true}]}");
 	w.node->stats.duplicate_identity = 0;
 	self->certificate_not_after = (uint32_t)(now_s + 30 * 86400);
 	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
