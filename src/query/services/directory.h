@@ -142,6 +142,9 @@ bool kith_directory_has_zone(const struct kith_directory *d, struct kith_bytes z
 
 /* Counts the live members whose name another member holds. `first` may be NULL. */
 uint32_t kith_directory_displaced(const struct kith_directory *d, const struct kith_member **first);
+/* Returns whether the member has failed, and a live member with a newer certificate holds its name.
+ * A ticket's host never counts as the successor of a member that an authority admitted. */
+bool kith_directory_has_successor(const struct kith_directory *d, const struct kith_mid *mid);
 /* Returns a listed member's place in the queue for its name, which the host keeps over a restart. */
 uint32_t kith_directory_place(const struct kith_member *m);
 /* Lists the members that the node has restored: they come before all later arrivals. Then give back

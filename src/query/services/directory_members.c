@@ -96,7 +96,7 @@ static bool is_same_host(const struct kith_member *x, const struct kith_member *
 	if (x->status != y->status && (is_gone(x->status) || is_gone(y->status)))
 		return false;
 	return x->quarantined == y->quarantined && x->silent == y->silent &&
-	       x->unconfirmed == y->unconfirmed &&
+	       x->unconfirmed == y->unconfirmed && x->shutdown == y->shutdown &&
 	       x->rights == y->rights && /* they decide about tagged addresses */
 	       strcmp(x->name, y->name) == 0 && strcmp(x->zone, y->zone) == 0 &&
 	       kith_bytes_equal(x->tags, y->tags);

@@ -18,12 +18,19 @@ static int absence(const struct kith_member *m)
 	return m->status == KITH_STATUS_FAILED ? 2 : m->unconfirmed;
 }
 
+static bool is_shutting_down(const struct kith_member *m)
+{
+	return m->status == KITH_STATUS_RESTARTING && m->shutdown;
+}
+
 int kith_tenure_compare(const struct kith_listed_member *x, const struct kith_listed_member *y)
 {
 	const struct kith_tenure *a = &x->tenure, *b = &y->tenure;
 
 	if (absence(&x->member) != absence(&y->member))
 		return absence(&x->member) - absence(&y->member);
+	if (is_shutting_down(&x->member) != is_shutting_down(&y->member))
+		return is_shutting_down(&x->member) ? 1 : -1;
 	if (a->is_of_ticket != b->is_of_ticket)
 		return a->is_of_ticket ? 1 : -1;
 	if (a->place != b->place)
@@ -158,6 +165,18 @@ void kith_tenure_follow(struct kith_directory *d, const struct kith_listed_membe
 	}
 }
 
+bool kith_directory_has_successor(const struct kith_directory *d, const struct kith_mid *mid)
+{
+	const struct kith_listed_member *old = kith_listed_member_find(d, mid);
+	const struct kith_member *holder;
+
+	if (old == NULL || old->member.status != KITH_STATUS_FAILED)
+		return false;
+	holder = kith_directory_member(d, kith_bytes_of(old->member.name));
+	return absence(holder) == 0 && tenure_of(holder)->serial > old->tenure.serial &&
+	       (old->tenure.is_of_ticket || !tenure_of(holder)->is_of_ticket);
+}
+
 uint32_t kith_directory_place(const struct kith_member *m)
 {
 	return tenure_of(m)->place;
@@ -172,8 +191,8 @@ uint32_t kith_directory_displaced(const struct kith_directory *d, const struct k
 	for (uint32_t i = 0; i < d->member_count; i++) {
 		const struct kith_member *m = kith_directory_by_name(d, i);
 
-		if (absence(m) == 0 && kith_directory_index(d, m).is_hidden && count++ == 0 &&
-		    first != NULL)
+		if (absence(m) == 0 && !is_shutting_down(m) &&
+		    kith_directory_index(d, m).is_hidden && count++ == 0 && first != NULL)
 			*first = m;
 	}
 	return count;

@@ -40,6 +40,13 @@ static bool ends_within(const struct kith_condition *s, const struct kith_member
 	return left < kith_lifetime_s(c.serial, c.not_after, s->app->t.unix_ms / 1000) / SHORT_LIFE_PART;
 }
 
+static bool is_absence_expected(const struct kith_app *app, const struct kith_member *m)
+{
+	return m->status == KITH_STATUS_FAILED &&
+	       (kith_member_is_offline(app, m) ||
+		kith_directory_has_successor(app->host.directory, &m->mid));
+}
+
 void kith_condition_look(struct kith_condition *s, struct kith_app *app)
 {
 	const struct kith_node *node = app->host.node;
@@ -67,7 +74,7 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app)
 		if (!m.self && m.heard != KITH_NEVER &&
 		    (s->heard == KITH_NEVER || m.heard > s->heard))
 			s->heard = m.heard;
-		s->offline += kith_member_is_offline(app, &m);
+		s->offline += is_absence_expected(app, &m);
 		s->ending += !m.self && m.status != KITH_STATUS_LEFT &&
 			     ends_within(s, &m, CERTIFICATE_NOTE_DAYS);
 	}
@@ -86,7 +93,7 @@ static void absent_members(struct kith_condition *s, kith_problem_f fn, void *ct
 		struct kith_text t;
 
 		if (!m.quarantined &&
-		    (m.status != KITH_STATUS_FAILED || kith_member_is_offline(s->app, &m)))
+		    (m.status != KITH_STATUS_FAILED || is_absence_expected(s->app, &m)))
 			continue;
 		if (++told > KITH_PROBLEMS_MEMBERS) {
 			fn(s, &(struct kith_problem){.code = "members_failed", .message = "more members failed",
@@ -105,10 +112,10 @@ static void absent_members(struct kith_condition *s, kith_problem_f fn, void *ct
 	}
 }
 
-/* A note, because somebody stopped the member on purpose. */
+/* A note, because somebody stopped or replaced the member on purpose. */
 static void offline_members(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
-	struct kith_problem p = {.code = "member_offline", .is_note = true};
+	struct kith_problem p = {.is_note = true};
 	char message[160], hint[KITH_HINT_TEXT];
 	struct kith_member m;
 	struct kith_text t;
@@ -116,14 +123,16 @@ static void offline_members(struct kith_condition *s, kith_problem_f fn, void *c
 	for (uint32_t cursor = 0, shown = 0; shown < s->offline && shown < KITH_PROBLEMS_MEMBERS &&
 					     kith_node_members(s->app->host.node, &cursor, &m);) {
 		const struct kith_diagnosis *d;
+		const bool is_offline = kith_member_is_offline(s->app, &m);
 
-		if (!kith_member_is_offline(s->app, &m))
+		if (!is_absence_expected(s->app, &m))
 			continue;
 		shown++;
 		d = kith_diagnose(s->app, &m);
+		p.code = is_offline ? "member_offline" : "member_replaced";
 		p.member = m.name;
 		kith_text_init(&t, message, sizeof(message));
-		kith_text_str(&t, d->text);
+		kith_text_str(&t, is_offline ? d->text : "a newer member has taken its name");
 		kith_text_str(&t, "; it was declared failed"); /* the age follows */
 		p.message = message;
 		p.hint = kith_diagnosis_hint(s->app->host.node, &m, d, hint);
@@ -131,7 +140,8 @@ static void offline_members(struct kith_condition *s, kith_problem_f fn, void *c
 		fn(s, &p, ctx);
 	}
 	if (s->offline > KITH_PROBLEMS_MEMBERS)
-		fn(s, &(struct kith_problem){.code = p.code, .message = "more members announced a stop",
+		fn(s, &(struct kith_problem){.code = "member_offline",
+					     .message = "more members announced a stop, or were replaced",
 					     .hint = "kith members state=failed", .since = KITH_NEVER,
 					     .is_note = true}, ctx);
 }

@@ -26,7 +26,7 @@ struct kith_condition {
 	struct kith_stats stats;
 	struct kith_feedback feedback;
 	uint32_t others; /* members but this one, not counting those that left */
-	uint32_t offline; /* failed members that announced their stop */
+	uint32_t offline; /* failed members that announced their stop, or have a successor */
 	uint32_t seeds;
 	bool is_seed_open; /* a seed that has not been tried */
 	kith_us heard;     /* the last datagram of any member; KITH_NEVER */
