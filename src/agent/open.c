@@ -58,6 +58,9 @@ static int install_ticket(struct kith_agent *a, struct opening *o)
 			kith_state_open(&a->state, a->state.path, &o->errors));
 	}
 	if (is_ticket && result == 0)
+		result = kith_agent_ticket_use_on_copy(&o->id, o->settings.name, &a->state,
+						       &o->errors);
+	if (is_ticket && result == 0)
 		result = kith_agent_ticket_use(&o->id, o->settings.name, &a->state, &o->errors);
 	if (result == 0)
 		kith_report_clear(&o->errors); /* the next reader of the file reports them */

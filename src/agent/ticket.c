@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "agent/ticket.h"
+#include "files/machine.h"
 #include "files/ticket_name.h"
 #include "host/clock.h"
 #include "host/identity.h"
@@ -133,6 +134,34 @@ static int sign(struct kith_idfile *f, const char *name, const struct kith_idfil
 	f->has_identity = true;
 	f->has_ticket = false;
 	return 1;
+}
+
+int kith_agent_ticket_use_on_copy(struct kith_idfile *f, const char *name,
+				  const struct kith_state *state, struct kith_report *r)
+{
+	struct kith_idfile old = {.certificate_len = 0}, fresh = {.certificate_len = 0};
+	enum kith_file_result found = KITH_FILE_ABSENT;
+	char path[KITH_FORMER_PATH_MAX];
+	struct kith_vouching v;
+	struct kith_mid mid;
+	int result = 0;
+
+	kith_clock_entropy(fresh.identity, sizeof fresh.identity);
+	if (kith_machine_differs(state) &&
+	    kith_idfile_read(kith_state_path(state, KITH_STATE_JOIN, path), &old, r) ==
+		    KITH_FILE_OK &&
+	    is_same_cluster(&old, f) && read_delegation(&old, old.vouching_count - 1, &v) &&
+	    (v.flags & KITH_VOUCH_TICKET) != 0)
+		result = sign(f, name, &fresh, r);
+	if (result == 1)
+		found = kith_state_identity_read(state, old.identity, r);
+	if (found == KITH_FILE_OK && kith_identity_public(old.identity, NULL, &mid) == 0)
+		found = kith_machine_set_aside(state, &mid, path, r);
+	kith_idfile_wipe(&old);
+	kith_idfile_wipe(&fresh);
+	if (found != KITH_FILE_OK && found != KITH_FILE_ABSENT)
+		return kith_agent_file_error(found);
+	return result == KITH_EEXPIRED ? 0 : result;
 }
 
 int kith_agent_ticket_use(struct kith_idfile *f, const char *name, const struct kith_state *state,

@@ -13,5 +13,11 @@ KITH_MUST_USE int kith_agent_ticket_use(struct kith_idfile *f, const char *name,
 					const struct kith_state *state, struct kith_report *r);
 /* Returns the public error for a file's result. */
 int kith_agent_file_error(enum kith_file_result result);
+/* The same with a new identity, if the directory came from another machine and the ticket is still
+ * valid; otherwise returns 0. It sets the former identity aside, so the member must not be running.
+ */
+KITH_MUST_USE int kith_agent_ticket_use_on_copy(struct kith_idfile *f, const char *name,
+						const struct kith_state *state,
+						struct kith_report *r);
 
 #endif

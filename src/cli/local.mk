@@ -16,6 +16,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/chain.h \
 	%D%/admission/delivery.c \
 	%D%/admission/delivery.h \
+	%D%/admission/image.c \
+	%D%/admission/image.h \
 	%D%/admission/impact.c \
 	%D%/admission/impact.h \
 	%D%/admission/install.c \

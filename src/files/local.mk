@@ -18,6 +18,8 @@ libkith_files_la_SOURCES = \
 	%D%/ini.h \
 	%D%/kept.c \
 	%D%/kept.h \
+	%D%/machine.c \
+	%D%/machine.h \
 	%D%/receipt.c \
 	%D%/receipt.h \
 	%D%/report.c \

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "files/epoch.h"
 #include "files/fields.h"
+#include "files/machine.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -218,6 +219,7 @@ enum kith_file_result kith_state_install(const struct kith_state *s, const struc
 	if (result == KITH_FILE_OK) {
 		(void)unlink(kith_state_path(s, KITH_STATE_CERTIFICATE, path));
 		kith_state_mark_revoked(s, false);
+		kith_machine_record(s, f->vouching_count > 0); /* every ticket has a delegation */
 	}
 	return result;
 }

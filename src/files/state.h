@@ -13,11 +13,12 @@
  *	retries        idempotency keys and their results (files/kept.h)
  *	names          members that arrived under a name in use (files/kept.h)
  *	history        the history (query/codec/history_line.h); history.old is its older half
+ *	machine        marks the machine that installed a ticket (files/machine.h)
  *	left-permanently   no member starts here while it exists; only its name counts
  *	revoked        kithd last stopped because it was revoked; only its name counts
  *	lock           flock()ed; tells the pid of its holder, and may hold a receipt (files/receipt.h)
  *
- * All are 0600, and all but the last four have a version line.
+ * All are 0600, and all but the last five have a version line.
  */
 #ifndef KITH_FILES_STATE_H
 #define KITH_FILES_STATE_H
@@ -35,6 +36,7 @@
 #define KITH_STATE_HAS_SERVICES "has-services"
 #define KITH_STATE_RETRIES "retries"
 #define KITH_STATE_NAMES "names"
+#define KITH_STATE_MACHINE "machine"
 #define KITH_STATE_HISTORY "history"
 #define KITH_STATE_HISTORY_OLD "history.old"
 #define KITH_STATE_LEFT "left-permanently"

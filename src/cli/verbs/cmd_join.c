@@ -8,6 +8,7 @@
 
 #include "cli/rpc/ask.h"
 #include "cli/admission/admit_io.h"
+#include "cli/admission/image.h"
 #include "cli/admission/install.h"
 #include "cli/admission/ticket.h"
 #include "cli/admission/vouch.h"
@@ -166,7 +167,8 @@ static enum kith_exit use_ticket(struct kith_cli *c, struct kith_install *in, co
 				    "choose another directory with --state DIR",
 				    "this host is already a member, and did not join with a ticket");
 	if (got == KITH_EXIT_YES)
-		got = kith_ticket_use(c, name, found ? seed : NULL, f);
+		got = found ? kith_image_use_ticket(c, in, name, seed, f)
+			    : kith_ticket_use(c, name, NULL, f);
 	kith_wipe(seed, sizeof(seed));
 	return got;
 }

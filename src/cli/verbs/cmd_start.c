@@ -8,6 +8,7 @@
 #include "files/seed.h"
 #include "seal/certificate.h"
 #include "wire/record.h"
+#include "files/machine.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -219,6 +220,9 @@ static enum kith_exit join_if_necessary(struct kith_cli *c, const struct kith_ar
 	if (access(kith_state_path(&in->state, KITH_STATE_JOIN, path), F_OK) != 0 &&
 	    errno == ENOENT)
 		return kith_join_quietly(c, a->operands[0], in->state_dir, first_name(a));
+	if (kith_machine_differs(&in->state) &&
+	    kith_join_quietly(c, a->operands[0], in->state_dir, first_name(a)) == KITH_EXIT_YES)
+		return KITH_EXIT_YES;
 	return take_later_ticket(c, a, in, last);
 }
 
@@ -297,7 +301,8 @@ const struct kith_verb kith_verb_start = {
 		"file FILE, which may be read-only. Later starts keep the identity, and use FILE\n"
 		"only if it is a newer ticket of the same cluster; the running member takes such\n"
 		"a ticket too. The daemon replaces this process. It takes settings from variables\n"
-		"such as KITHD_NODE_TAG.",
+		"such as KITHD_NODE_TAG.\n"
+		"If /etc/machine-id has changed, a ticket gives the host a new identity.",
 	.flags = start_flags,
 	.operands_min = 1,
 	.operands_max = 1,
