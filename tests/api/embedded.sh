@@ -117,4 +117,20 @@ start b
 try ask a key add "$tmp/key" --state "$tmp/b"
 claim_exit "another member's kithd does not count" 3 "not yet in effect"
 
+
+# ---- an image
+
+cp "$tmp/app/identity" "$tmp/before"
+echo 00000000 >"$tmp/app/machine"
+ticket 6d
+mount_ticket 6d
+spawn app app-2
+check "a member opens in the directory of another machine" prints app 'certificate of app-2 ends'
+if grep -qs '^[0-9a-f]\{32\}$' /etc/machine-id; then
+	check "it sets the former identity aside" cmp "$tmp"/app/former-*/identity "$tmp/before"
+	check "and has a new one" test "$(cksum <"$tmp/app/identity")" != "$(cksum <"$tmp/before")"
+else
+	check "without a machine id it keeps the identity" cmp "$tmp/app/identity" "$tmp/before"
+fi
+stop app KILL
 done_testing

@@ -224,10 +224,10 @@ class Host:
     def _ip(self, *lines):
         self.run("ip", "-batch", "-", input="\n".join(lines))
 
-    def move(self):
+    def move(self, subnets=1):
         """The host gets other addresses, and has its old ones no more."""
         old = self._addresses("del")
-        self.subnet += 1
+        self.subnet += subnets
         self._ip(*old, *self._addresses("add"))
 
     def run(self, *command, **more):

@@ -33,9 +33,11 @@ slow_scripts += \
 	%D%/case_zones.py
 
 if HAVE_HTTP
+slow_scripts += %D%/case_copies.py
 slow_scripts += %D%/case_chaos.py %D%/case_history.py %D%/case_names.py %D%/case_proxy.py \
 	%D%/case_retries.py %D%/case_torture.py
 endif
+EXTRA_DIST += %D%/torture/machines.py
 EXTRA_DIST += %D%/torture/README.md %D%/torture/calls.py %D%/torture/checks.py %D%/torture/cluster.py \
 	%D%/torture/disk.c %D%/torture/faults.py %D%/torture/hosts.py %D%/torture/member.c \
 	%D%/torture/model.py %D%/torture/operations.py %D%/torture/runner.py %D%/torture/watchers.py

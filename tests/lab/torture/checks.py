@@ -9,7 +9,7 @@ A daemon's `excuses` name what happened to it, and relax one check each:
     disk       its disk failed since then
     history    it stopped with a failed disk, or from a backup: its history may lack entries
     repeats    its handlers lost their positions: an event may run twice
-    rewound    its epoch went back: kith status may report a duplicate identity
+    rewound    it was restored or cloned: kith status may have a note about that
 """
 
 import base64
@@ -170,6 +170,10 @@ def problems(d):
     return {problem["code"]: problem["message"] for problem in get(d, "status")["problems"]}
 
 
+def has_rival(d):
+    return any(p["code"] == "duplicate_identity" and not p["note"] for p in get(d, "status")["problems"])
+
+
 def hosts_agree(c):
     """Returns the tags of all members, and all instances."""
     names = sorted([c.embedded.name, *(d.name for d in c.daemons)])
@@ -224,7 +228,7 @@ def history_agrees(d, services):
 def nothing_warns(d):
     found = problems(d)
     asked_for = ["host_drained", "check_failing", "service_unavailable"]  # by drains and reports
-    for code in [*asked_for, *["duplicate_identity"] * ("rewound" in d.excuses)]:
+    for code in [*asked_for, *["duplicate_identity"] * ("rewound" in d.excuses and not has_rival(d))]:
         found.pop(code, None)
     require(not found, f"3 true: warning {min(found, default='')}", f"{d.name}: {found}")
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from lab import BUILD, Lab, Unavailable, say
 
-from . import calls, checks, faults  # noqa: F401 (faults adds its steps to the deck)
+from . import calls, checks, faults, machines  # noqa: F401 (they add their steps to the deck)
 from .cluster import Cluster
 from .model import Violation, require
 from .operations import COVERED, DECK, STEPS

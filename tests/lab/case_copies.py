@@ -1,0 +1,153 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Hosts are restored, cloned, started from an image and replaced."""
+
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+
+from lab import BOUND_S, KITH, KITHD, becomes_true, check, run, scene, wait_for
+
+SOON_S = 15  # half of the time that an announced stop may last
+# Runs a command with its own /etc/machine-id, in a private mount namespace.
+ON_MACHINE = ["unshare", "--mount", "sh", "-c",
+              'mount -t tmpfs none /etc && printf "%032d\n" "$0" >/etc/machine-id && exec "$@"']
+
+
+def until(condition):
+    assert becomes_true(condition, BOUND_S) is not None
+
+
+def kith(*words, machine=1):
+    return subprocess.run([*ON_MACHINE, str(machine), KITH, *words], text=True, capture_output=True,
+                          timeout=BOUND_S, check=False)
+
+
+def is_healthy(*hosts):
+    return all(h.kith("status").get("state") == "healthy" for h in hosts)
+
+
+def codes(host):
+    """Maps each problem to whether it is only a note."""
+    return {p["code"]: p["note"] for p in host.kith("status").get("problems", [])}
+
+
+def leads_to(viewer, name, host):
+    m = viewer.kith("why", name).get("member", {})
+    return m.get("state") == "alive" and m["addrs"] == [host.seed()]
+
+
+def found(lab):
+    """Starts two hosts, and returns the path of a ticket."""
+    lab.admit(lab.hosts[:2])
+    lab.start(lab.hosts[:2])
+    until(lab.all_see_all)
+    ticket = Path(lab.directory.name, "ticket")
+    ticket.touch(0o600)
+    ticket.write_text(kith("-q", "-s", lab.hosts[0].socket, "ticket", "-a", lab.authority).stdout)
+    return ticket
+
+
+def enrol(host, ticket, name, machine=1):
+    done = kith("join", "--ticket", ticket, "--state", host.state, "--name", name, machine=machine)
+    assert done.returncode == 0, done
+    return done.stdout + done.stderr
+
+
+def restore_and_clone(lab):
+    viewer, peer, host, copy = lab.hosts[:4]
+    enrol(host, found(lab), "db")
+    for life in range(3):
+        host.start()
+        until(lambda: leads_to(viewer, "db", host))
+        host.stop()
+        until(lambda: not leads_to(viewer, "db", host))
+        if life == 0:
+            shutil.copytree(host.state, copy.state)
+    shutil.rmtree(host.state)
+    shutil.copytree(copy.state, host.state)
+    former = host.address()
+    host.move()
+    host.run("ip", "addr", "add", former, "dev", "lo")
+    host.start("-o", f"network.advertise={host.address()}")
+    wait_for(lambda: leads_to(viewer, "db", host) and host.stats("node.rounds") > 5
+             and is_healthy(viewer, peer, host), BOUND_S,
+             "a restored host ends healthy, although its former address leads to itself")
+    check("a note reports the restore", codes(host).get("duplicate_identity") is True, codes(host))
+
+    copy.start()
+    wait_for(lambda: all(codes(h).get("duplicate_identity") is False for h in (host, copy)), BOUND_S,
+             "the original and its copy report a problem")
+    wait_for(lambda: "member_duplicate" in codes(viewer), BOUND_S, "a peer names the conflict")
+    gone, survivor = (copy, host) if leads_to(viewer, "db", copy) else (host, copy)
+    lab.net.cut(gone)
+    gone.kill()
+    wait_for(lambda: leads_to(viewer, "db", survivor), SOON_S, "the survivor is back")
+    wait_for(lambda: is_healthy(viewer, peer, survivor) and "member_duplicate" not in codes(viewer),
+             BOUND_S, "all are healthy again")
+
+
+def image(lab):
+    viewer, _, builder, renamed, booted = lab.hosts
+    ticket = found(lab)
+    enrol(builder, ticket, "builder")
+    builder.start()
+    until(lambda: leads_to(viewer, "builder", builder))
+    builder.stop()
+    secret = Path(builder.state, "identity").read_bytes()
+
+    def places(host):
+        return sorted(p.parent.name[:6] for p in Path(host.state).rglob("identity")
+                      if p.read_bytes() == secret)
+
+    for host in (renamed, booted):
+        shutil.copytree(builder.state, host.state)
+    enrol(builder, ticket, "builder")
+    check("the same machine and name keep the identity", places(builder) == [builder.name])
+    refused = kith("join", "--ticket", ticket, "--state", renamed.state, "--name", "a b", machine=2)
+    check("a refused join changes nothing", refused.returncode != 0 and places(renamed) == [renamed.name])
+    check("kith join names the former identity", "builder" in enrol(renamed, ticket, "web-1"))
+    renamed.start()
+    Path(booted.log).touch()
+    for _ in range(2):
+        booted.process = booted.spawn(
+            *ON_MACHINE, "2", "env", f"KITHD_CONTROL_SOCKET={booted.socket}",
+            f"PATH={Path(KITHD).resolve().parent}:/usr/bin:/bin",
+            KITH, "start", ticket, "--state", booted.state, "--name", "web-2", stderr=subprocess.DEVNULL)
+        wait_for(lambda: leads_to(viewer, "web-2", booted), BOUND_S, "kith start joins on another machine")
+        booted.stop()
+        until(lambda: not leads_to(viewer, "web-2", booted))
+    check("a second boot keeps the new identity", len(list(Path(booted.state).glob("former-*"))) == 1)
+    check("both copies keep the former identity's file", places(renamed) == places(booted) == ["former"])
+    enrol(builder, ticket, "builder", machine=3)
+    check("another machine gets a new identity under the same name", places(builder) == ["former"])
+    builder.state = next(Path(renamed.state).glob("former-*"))
+    builder.start()
+    wait_for(lambda: leads_to(viewer, "builder", builder) and leads_to(viewer, "web-1", renamed), BOUND_S,
+             "the former identity still starts, beside the new one")
+
+
+def successors(lab):
+    viewer, peer, first, second, third = lab.hosts
+    ticket = found(lab)
+    for host in (first, second, third):
+        enrol(host, ticket, "db")
+    first.start()
+    until(lambda: leads_to(viewer, "db", first))
+    first.process.send_signal(signal.SIGPWR)
+    until(lambda: "daemon.shutdown" in first.log_tail())
+    first.stop()
+    second.start()
+    wait_for(lambda: leads_to(viewer, "db", second) and is_healthy(viewer, peer, second), SOON_S,
+             "a successor takes the name after a shutdown, and nobody is degraded")
+    second.kill()
+    until(lambda: codes(viewer).get("member_failed") is False)
+    third.start()
+    wait_for(lambda: leads_to(viewer, "db", third) and is_healthy(viewer, peer, third), BOUND_S,
+             "the successor of a crashed host leaves nobody degraded")
+    check("a note names the replaced host", codes(viewer).get("member_replaced") is True, codes(viewer))
+
+
+run(*(scene([story], hosts=5, cluster=False, families="4")
+      for story in (restore_and_clone, image, successors)))
