@@ -270,7 +270,8 @@ def main():
     for jobs, at_a_time in batches(options):
         with multiprocessing.get_context("fork").Pool(at_a_time, maxtasksperchild=1) as pool:
             for (row, name, _), result in pool.imap_unordered(measure, jobs):
-                print(f"{time.monotonic() - began:5.0f} s  {name}, {row}: {result}", file=sys.stderr)
+                # The pool forks its next worker about now, which must not inherit the lock of sys.stderr.
+                os.write(2, f"{time.monotonic() - began:5.0f} s  {name}, {row}: {result}\n".encode())
                 if isinstance(result, str):
                     problems.append(f"a run of {name}, {row} failed: {result}")
                 else:
