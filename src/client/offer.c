@@ -240,7 +240,7 @@ int kith_client_heartbeat(struct kith_client *c, const char *id, enum kith_servi
 	if (rc == 0 && o->state != KITH_REGISTRATION_LISTED)
 		rc = kith_session_sync(c, o, deadline_ms);
 	if (rc != 0)
-		return rc;
+		return plan_retry(c, rc);
 	kith_request_begin(&w, &body);
 	kith_write_key_text(&w, "id", id);
 	kith_write_key_text(&w, "health", kith_client_health_name(health));

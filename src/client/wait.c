@@ -105,7 +105,7 @@ int kith_client_fd(struct kith_client *c, int timeout_ms)
 	if (c->wake.fd < 0 && c->watch.state == KITH_WATCH_DOWN) {
 		const int rc = kith_client_watch_sync(c, deadline_ms, timeout_ms);
 
-		if (c->watch.state == KITH_WATCH_DOWN)
+		if (rc != 0 && c->watch.state == KITH_WATCH_DOWN)
 			return rc;
 		c->why[0] = '\0';
 	}

@@ -3,12 +3,14 @@
 
 #include "base/bytes.h"
 #include "base/glob.h"
+#include "base/refusals.h"
 #include "client/client.h"
 #include "query/codec/limits.h"
 
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 enum {
 	LEASE_MS = 250,
@@ -18,17 +20,25 @@ enum {
 
 /* --- the connection --- */
 
+static ino_t inode_of(int fd)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 && S_ISSOCK(st.st_mode) ? st.st_ino : 0;
+}
+
 void kith_client_watch_close(struct kith_client *c)
 {
 	struct kith_client_watch *w = &c->watch;
 
 	kith_wake_follow(&c->wake, -1);
+	/* A forked child may have closed all its descriptors, and opened others. */
+	if (w->state != KITH_WATCH_DOWN && inode_of(w->x.fd) != w->inode)
+		w->x.fd = -1;
 	kith_exchange_close(&w->x);
 	kith_reply_fini(&w->message);
-	if (w->state != KITH_WATCH_DOWN)
-		kith_topics_disconnect(&c->topics);
 	w->state = KITH_WATCH_DOWN;
-	w->is_polling = false;
+	w->is_polling = w->is_detached = false;
 	w->index = 0;
 	w->retry_ms = 0;
 }
@@ -57,9 +67,21 @@ static void dial(struct kith_client *c, int64_t deadline_ms)
 		fail(c, rc != 0 ? rc : KITH_ENOMEM);
 		return;
 	}
+	kith_topics_disconnect(&c->topics);
+	w->inode = inode_of(w->x.fd);
+	w->is_detached = false;
 	w->x.takes_earlier = true;
 	w->state = KITH_WATCH_GREETING;
 	w->error = 0;
+}
+
+static void detach(struct kith_client *c)
+{
+	kith_client_watch_close(c);
+	c->watch.is_detached = true;
+	c->watch.retry_ms = kith_client_until(KITH_REFUSED_MS);
+	for (uint32_t i = 0; i < c->topics.count; i++)
+		kith_topic_expire(&c->topics, c->topics.all[i]);
 }
 
 /* A timeout of connect() means a full queue, which continues an earlier silence. */
@@ -259,14 +281,21 @@ static int receive(struct kith_client *c, int64_t until_ms)
 static void pump(struct kith_client *c, int64_t until_ms)
 {
 	struct kith_client_watch *w = &c->watch;
+	const char *refusal;
+	bool is_old;
 	int rc;
 
 	if (w->state == KITH_WATCH_DOWN)
 		return;
 	for (rc = receive(c, until_ms); rc == 0;)
 		rc = receive(c, 0);
-	if (rc == KITH_EREFUSED && !w->is_polling &&
-	    strcmp(w->x.error, "Unsupported command") == 0) {
+	refusal = rc == KITH_EREFUSED && w->state != KITH_WATCH_GREETING && !w->is_polling
+			  ? w->x.error
+			  : "";
+	is_old = strcmp(refusal, "Unsupported command") == 0;
+	if ((is_old && !w->is_awaited) || strstr(refusal, KITH_REFUSAL_LIMIT) != NULL) {
+		detach(c);
+	} else if (is_old) {
 		kith_client_watch_doubt(c, kith_now_ms());
 		w->is_polling = w->state != KITH_WATCH_DOWN;
 	} else if (rc != KITH_ETIMEOUT) {
@@ -281,6 +310,9 @@ void kith_client_watch_run(struct kith_client *c, int64_t until_ms)
 	struct kith_client_watch *w = &c->watch;
 	const int64_t now_ms = kith_now_ms();
 
+	if (!w->is_awaited)
+		w->retry_ms = 0;
+	w->is_awaited = true;
 	if (w->state != KITH_WATCH_DOWN) {
 		pump(c, until_ms);
 	} else if (now_ms >= w->retry_ms) {
@@ -296,6 +328,8 @@ static bool has_lease(const struct kith_client *c)
 	const struct kith_client_watch *w = &c->watch;
 	const bool is_push_arriving = w->x.header.len > 0;
 
+	if (w->is_detached)
+		return kith_now_ms() < w->retry_ms;
 	return w->state == KITH_WATCH_ARMED &&
 	       (w->is_polling || (!c->topics.has_new && !is_push_arriving &&
 				  kith_now_ms() - w->asked_ms < LEASE_MS));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* views PID: views, followers and the descriptor, against the lone kithd of KITH_SOCKET. */
 #include <ev.h>
+#include <fcntl.h>
 #include <kith/client.h>
 #include <signal.h>
 #include <stdio.h>
@@ -147,6 +148,41 @@ static void a_follower_names_its_errors(void)
 	kith_client_view_unref(&view);
 }
 
+/* kithd's limit of open files leaves it fewer connections than these clients would hold. */
+static void clients_beyond_the_limit_download(void)
+{
+	enum { CLIENTS = 800 };
+	static struct kith_client *all[CLIENTS];
+	const struct kith_client_service s = {.name = "crowd"};
+	struct kith_client *last;
+
+	for (int i = 0; i < CLIENTS; i++)
+		CLAIM(kith_client_new(&all[i], NULL) == 0 &&
+		      kith_client_services(all[i], "crowd", MS, &answer) == 0);
+	last = all[CLIENTS - 1];
+	CLAIM(kith_client_register(all[0], &s, MS) == 0 &&
+	      kith_client_wait(last, "crowd", MS) == 1);
+	CLAIM(kith_client_services(last, "crowd", MS, &answer) == 0 && answer->count == 1);
+	for (int i = 0; i < CLIENTS; i++)
+		kith_client_free(&all[i]);
+}
+
+static void a_child_keeps_the_descriptors_that_it_reopened(void)
+{
+	int status;
+
+	CLAIM(kith_client_members(c, MS, &answer) == 0);
+	if (fork() == 0) {
+		for (int fd = 3, null = open("/dev/null", O_WRONLY); fd < 32; fd++)
+			dup2(null, fd);
+		CLAIM(kith_client_members(c, MS, &answer) == 0);
+		for (int fd = 3; fd < 32; fd++)
+			CLAIM(lseek(fd, 0, SEEK_SET) == 0);
+		_exit(0);
+	}
+	CLAIM(wait(&status) > 0 && status == 0);
+}
+
 int main(int argc, char **argv)
 {
 	alarm(200);
@@ -154,10 +190,12 @@ int main(int argc, char **argv)
 	a_view_filters_and_outlives_its_client();
 	CLAIM(kith_client_new(&c, NULL) == 0);
 	null_is_invalid();
+	a_child_keeps_the_descriptors_that_it_reopened();
 	a_frozen_kithd_costs_one_timeout((pid_t)strtol(argv[1], NULL, 10));
 	libev_sees_a_change_that_another_call_has_read();
 	a_follower_names_its_errors();
 	any_number_of_names_is_followed();
+	clients_beyond_the_limit_download();
 	kith_client_free(&c);
 	return 0;
 }

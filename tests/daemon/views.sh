@@ -23,6 +23,8 @@ if [ -n "${MODEL_OLD_KITHD-}" ]; then
 fi
 
 rm -f "$tmp/a/services"
+# shellcheck disable=SC3045 # every shell of Linux has it
+ulimit -n 1024
 start a
 check "views, followers and the descriptor work" "$top_builddir/tests/api/views" "$(pid a)"
 

@@ -7,6 +7,7 @@
  * not read costs nothing.
  */
 #include "base/mem.h"
+#include "base/refusals.h"
 #include "query/calls/services.h"
 #include "query/calls/watch.h"
 
@@ -168,6 +169,13 @@ void kith_watcher_call(struct kith_request *r)
 	struct kith_value item;
 	int rc;
 
+	if (r->c->is_reserve) {
+		r->s->counters.watches_over_limit++;
+		kith_reply_refuse(
+			r, KITH_CALL_REFUSED, KITH_REFUSAL_LIMIT " watching clients",
+			"close idle clients, or raise kithd's limit of open files to 16384");
+		return;
+	}
 	if (w == NULL && kith_wait_for_ready(r))
 		return;
 	if (w == NULL)

@@ -108,7 +108,7 @@ static void the_quick_pick_equals_the_plain_one(void **state)
 		uint32_t found = 0;
 
 		for (uint32_t i = 0; i < count; i++) {
-			const struct kith_mid owner = {{(uint8_t)kith_rng_below(&rng, 256)}}; /* with ties */
+			const struct kith_mid owner = {{(uint8_t)kith_rng_below(&rng, 256)}}; /* ties too */
 			const uint16_t weight = (uint16_t)kith_rng_below(&rng, ranges[round % 4]);
 
 			all[i] = (struct kith_rendezvous_candidate){kith_rendezvous_instance(&owner, key),

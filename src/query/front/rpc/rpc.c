@@ -21,6 +21,7 @@ struct kith_rpc {
 	struct kith_conns conns;
 	struct kith_broadcaster broadcasts;
 	struct kith_serf serf;
+	bool is_crowded; /* the last connection came from the last quarter of a limit */
 	uint32_t shares; /* see KITH_CONNS_SHARE_FDS */
 	char refusal[200];
 };
@@ -83,6 +84,7 @@ static bool is_below(struct kith_rpc *s, uint32_t count, uint32_t limit, const c
 		snprintf(s->refusal, sizeof(s->refusal),
 			 KITH_REFUSAL_LIMIT " %u connections %s; close idle clients%s", limit,
 			 scope, can_grow ? ", or raise kithd's limit of open files to 16384" : "");
+	s->is_crowded |= 4 * count >= 3 * limit;
 	return count < limit;
 }
 
@@ -94,6 +96,7 @@ static bool has_room(struct kith_rpc *s, enum kith_rpc_kind kind, enum kith_acce
 	const uint32_t shares = is_scaled ? s->shares : 1;
 	uint32_t all = 0, own = 0, others = 0;
 
+	s->is_crowded = false;
 	for (const struct kith_conn *c = NULL; (c = kith_conn_next(&s->conns, c)) != NULL;) {
 		all += c->request.access == access;
 		own += c->request.access == access && c->request.caller.uid == uid;
@@ -123,6 +126,7 @@ static struct kith_rpc_conn *open_conn(struct kith_rpc *s, struct kith_rpc_time 
 		return NULL;
 	}
 	c->conn.conns = &s->conns;
+	c->conn.is_reserve = s->is_crowded;
 	c->conn.request = (struct kith_request){
 		.s = s->app, .c = &c->conn,
 		.denial = kind == KITH_RPC_UNIX_LOOKING ? "this user has read-only access" : NULL,
