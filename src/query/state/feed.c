@@ -78,9 +78,13 @@ static struct kith_feed_row *row_of(struct kith_feed *f, struct kith_feed_key ke
 	return row;
 }
 
-static bool has_moved(uint64_t before_us, uint64_t after_us)
+/* The jitter of a local network would send every row to every client after each scan. */
+static bool has_moved(uint32_t before_us, uint32_t after_us)
 {
-	return 8 * before_us > 9 * after_us || 8 * after_us > 9 * before_us;
+	const uint32_t less_us = before_us < after_us ? before_us : after_us;
+	const uint32_t gap_us = (before_us < after_us ? after_us : before_us) - less_us;
+
+	return gap_us > KITH_MS && gap_us > less_us / 8;
 }
 
 /* Stores the result for one key. A row that has changed moves to the end. */
