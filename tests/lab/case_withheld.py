@@ -32,6 +32,7 @@ def expect(lab, usable, withheld, claim):
 
     def holds():
         return ([s["id"] for s in peer.kith("services").get("services", [])] == usable.split()
+                and list(host.kith("services", "--all").get("withheld", {})) == withheld.split()
                 and [p["message"].split()[0] for p in host.kith("status")["problems"]
                      if p["code"] == "service_withheld"] == withheld.split())
     wait_for(holds, BOUND_S, claim)

@@ -153,6 +153,16 @@ static enum kith_exit print_text(struct kith_cli *c, const struct kith_pages *p,
 	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the services") : KITH_EXIT_YES;
 }
 
+static void say_withheld(struct kith_cli *c, struct kith_reply *r)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "withheld"));
+	struct kith_value reason;
+	struct kith_bytes id;
+
+	while (!c->json && kith_value_pair(&walk, &id, &reason))
+		kith_cli_say(c, "kith: on this host, %s", kith_reply_word(r, reason, "?"));
+}
+
 static enum kith_exit kith_cmd_services(struct kith_cli *c, const struct kith_args *a)
 {
 	struct kith_pages p = {.all = NULL};
@@ -164,8 +174,10 @@ static enum kith_exit kith_cmd_services(struct kith_cli *c, const struct kith_ar
 	if (got == KITH_EXIT_YES)
 		got = c->json ? kith_pages_print_json(c, &p, &listing)
 			      : print_text(c, &p, kith_args_has(a, "near"));
-	if (got == KITH_EXIT_YES)
+	if (got == KITH_EXIT_YES) {
 		kith_ask_warn(c, &p.all[0]);
+		say_withheld(c, &p.all[0]);
+	}
 	if (got == KITH_EXIT_YES && kith_pages_are_empty(&p, &listing)) {
 		kith_cli_say(c, kith_args_has(a, "all") || kith_args_has(a, "checkers")
 					? "kith: no service matches"

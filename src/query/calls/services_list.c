@@ -306,6 +306,25 @@ static void write_steady(struct kith_request *r, const struct walk *done, uint64
 	kith_write_end(&r->w);
 }
 
+/* A withheld service has no record, so no filter applies to it. */
+static void write_withheld(struct kith_request *r, const struct kith_offers *offers)
+{
+	const struct kith_definition *d;
+	struct kith_withheld why;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; offers != NULL && (d = kith_offers_at(offers, i)) != NULL; i++) {
+		if (d->obstacle == 0)
+			continue;
+		if (count++ == 0)
+			kith_write_key_map(&r->w, "withheld");
+		kith_offers_explain(offers, d, &why);
+		kith_write_key_text(&r->w, d->id, why.message);
+	}
+	if (count > 0)
+		kith_write_end(&r->w);
+}
+
 static void write_page(struct kith_request *r, const struct wanted *wanted, const struct cursor *after,
 		       uint64_t limit)
 {
@@ -333,6 +352,8 @@ static void write_page(struct kith_request *r, const struct wanted *wanted, cons
 	kith_write_key_u64(&r->w, "total", total);
 	if (after == NULL)
 		write_steady(r, &k, total, limit);
+	if (after == NULL && wanted->has_unusable_too)
+		write_withheld(r, r->s->host.offers);
 	write_next(r, has_more ? &last : NULL);
 	kith_reply_end(r);
 }

@@ -105,8 +105,8 @@ static const struct object results[] = {
 	{"kith.dns", "dns:Dns"},
 	{"kith.changes", "changes:[]Change lost:bool unlisted?:bool"},
 	{"kith.history", "history:[]HistoryEntry total:int"},
-	{"kith.services",
-	 "services:[]Service total:int next:*text silent?:[]Service steady_total?:int"},
+	{"kith.services", "services:[]Service total:int next:*text silent?:[]Service "
+			  "steady_total?:int withheld?:{}text"},
 	{"kith.watch_services",
 	 "snapshot:bool more:bool removed:[]text services:{}Service silent:{}Service"},
 	{"kith.watch_members", "snapshot:bool more:bool removed:[]text members:{}Member"},
