@@ -101,6 +101,7 @@ bool kith_snapshot_is_affected(const struct kith_snapshot *s, const struct kith_
 struct restored {
 	uint32_t refused, untrusted;
 	size_t live;
+	bool has_expired;
 };
 
 /* Loads the entries, newest first. An entry that may depend on another one stays in the log.
@@ -119,11 +120,13 @@ static bool restore_pass(struct kith_node *node, struct restored *s, struct kith
 
 		if (error == 0)
 			s->live += KITH_KEPT_FRAME + entry.len;
-		else if (error == KITH_ECERT || error == KITH_ENOTFOUND)
+		else if (error == KITH_ECERT || error == KITH_ESCOPE || error == KITH_EREVOKED ||
+			 error == KITH_ENOTFOUND)
 			*--waiting = entry;
-		else if (error != KITH_EREPLAY && error != KITH_EEXPIRED && error != KITH_EREVOKED)
+		else if (error != KITH_EREPLAY && error != KITH_EEXPIRED)
 			s->refused++;
-		s->untrusted += error == KITH_ECERT ? 1 : 0;
+		s->untrusted += error == KITH_ECERT || error == KITH_ESCOPE;
+		s->has_expired |= error == KITH_EEXPIRED;
 		is_any_taken = is_any_taken || error == 0;
 	}
 	log->count = (size_t)(log->entries + log->count - waiting);
@@ -145,6 +148,8 @@ uint32_t kith_snapshot_restore(struct kith_snapshot *s, struct kith_node *node,
 	s->is_lost = kith_kept_read(path, KITH_KEPT_NODE, &log, r) != KITH_FILE_OK;
 	while (restore_pass(node, &restored, &log))
 		continue;
+	/* Behind a newer entry, the expired ones would look recent to the next start. */
+	s->is_lost |= restored.has_expired;
 	s->size = log.len;
 	s->live = restored.live;
 	s->saved = kith_clock_now() - idle_us;

@@ -174,6 +174,7 @@ static void write_kept(struct member *host, const char *directory)
 	struct kith_bytes entry;
 	char path[KITH_PATH_MAX];
 
+	kith_node_set_ready(host->node, KITH_READY_YES);
 	kith_node_keep_all(host->node);
 	while (kith_node_keep(host->node, &entry))
 		need(kith_kept_add(&b, entry), "out of memory");

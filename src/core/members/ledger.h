@@ -69,6 +69,7 @@ struct kith_ledger {
 	kith_us gone_at;   /* of an unconfirmed member: when it failed, as reported */
 	struct kith_link queued; /* while a round of it waits (core/detector/queue.h) */
 	uint8_t queued_cause;
+	bool is_kept_silent;     /* of a restarting member: as its snapshot entry has it */
 	uint8_t bad_signatures;  /* delivered since bad_since */
 	kith_us bad_since;
 	uint32_t numbered_epoch; /* window of its records of kinds 5 to 7 */

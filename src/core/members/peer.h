@@ -215,6 +215,7 @@ void kith_peer_expelled(struct kith_node *n, struct kith_peer *p, const struct k
 /* Whether its record has expired, or its certificate: who signs may say that the record lasts longer. */
 bool kith_peer_is_over(const struct kith_node *n, const struct kith_peer *p);
 /* How long it is listed after it failed or left. */
+kith_us kith_member_lingers(const struct kith_node *n, const struct kith_member_body *body);
 kith_us kith_peer_lingers(const struct kith_node *n, const struct kith_peer *p);
 /* Lowers the sweep's deadlines to those of this member. */
 void kith_peer_note_due(struct kith_node *n, const struct kith_peer *p);

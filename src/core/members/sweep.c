@@ -10,11 +10,16 @@
 #include "core/trust/words.h"
 
 /* A ticket's hosts return under new names, so their old entries are of little use. */
-kith_us kith_peer_lingers(const struct kith_node *n, const struct kith_peer *p)
+kith_us kith_member_lingers(const struct kith_node *n, const struct kith_member_body *body)
 {
-	return (p->record->body.flags & KITH_MEMBER_EPHEMERAL) != 0
+	return (body->flags & KITH_MEMBER_EPHEMERAL) != 0
 		       ? kith_us_min(n->reap_after, KITH_EPHEMERAL_LISTED)
 		       : n->reap_after;
+}
+
+kith_us kith_peer_lingers(const struct kith_node *n, const struct kith_peer *p)
+{
+	return kith_member_lingers(n, &p->record->body);
 }
 
 bool kith_peer_is_over(const struct kith_node *n, const struct kith_peer *p)

@@ -100,9 +100,9 @@ void kith_tomb_bury(struct kith_node *n, const struct kith_mid *mid, uint32_t ep
 		ts->due_s = until;
 }
 
-bool kith_tomb_is_there(const struct kith_node *n, const struct kith_mid *mid)
+struct kith_tomb *kith_tomb_find(const struct kith_node *n, const struct kith_mid *mid)
 {
-	return find(n, mid) != NULL;
+	return find(n, mid);
 }
 
 void kith_tomb_kept(struct kith_node *n, const struct kith_mid *mid)

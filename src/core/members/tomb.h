@@ -30,6 +30,7 @@ struct kith_tomb {
 	bool counts;    /* in the root, with this leaf, up to this time */
 	uint32_t failed_digest; /* its term in that digest (core/members/peer.h), while it counts */
 	uint64_t leaf;
+	uint64_t awaited_entry; /* the snapshot entry that may still replace it; 0: none */
 	kith_us counts_until;
 };
 
@@ -54,7 +55,8 @@ void kith_tomb_bury(struct kith_node *n, const struct kith_mid *mid, uint32_t ep
 /* Whether this record is not newer than what was buried. */
 bool kith_tomb_covers(const struct kith_node *n, const struct kith_mid *mid, uint32_t epoch,
 		      uint32_t seq);
-bool kith_tomb_is_there(const struct kith_node *n, const struct kith_mid *mid);
+/* Returns NULL if there is none. The pointer lasts until a tombstone is added or removed. */
+struct kith_tomb *kith_tomb_find(const struct kith_node *n, const struct kith_mid *mid);
 /* The tomb just made, if there is one, came from the host, which need not be given it again. */
 void kith_tomb_kept(struct kith_node *n, const struct kith_mid *mid);
 /* The tomb just made, if there is one, counts in the root until then. */

@@ -8,7 +8,8 @@
 #include "seal/certificate.h"
 #include <string.h>
 
-enum { VERSION = 1, FLAG_UNCONFIRMED = 1 << 0, FLAG_READY = 1 << 1 };
+enum { VERSION = 1 };
+enum { FLAG_UNCONFIRMED = 1 << 0, FLAG_READY = 1 << 1, FLAG_UNINFORMED = 1 << 2, FLAG_SILENT = 1 << 3 };
 enum kind { MEMBER = 1, TOMB = 2, MARK = 3, WORD = 4, SERVICE = 5 };
 _Static_assert(KITH_STATUS_ALIVE == 0 && KITH_STATUS_RESTARTING == 1 && KITH_STATUS_SUSPECT == 2 &&
 		       KITH_STATUS_FAILED == 3 && KITH_STATUS_LEFT == 4,
@@ -20,6 +21,7 @@ struct head {
 	uint8_t kind, status, flags;
 	uint32_t written, answered, since;
 	struct kith_mid mid;
+	uint64_t id; /* from the MAC; never 0 */
 };
 
 static void make_mac(const struct kith_node *n, const uint8_t *p, size_t len,
@@ -48,12 +50,16 @@ static uint32_t unix_s(const struct kith_node *n, kith_us at)
 static void write_head(struct kith_node *n, struct kith_wr *w, enum kind kind,
 		       const struct kith_mid *mid, enum kith_status status, uint8_t flags, kith_us since)
 {
+	if (n->partners->ready == KITH_READY_YES)
+		flags |= FLAG_READY;
+	else if (!n->partners->is_informed)
+		flags |= FLAG_UNINFORMED;
 	n->kept->marked = kith_now_unix_s(n);
 	kith_wr_init(w, n->kept->entry, sizeof(n->kept->entry));
 	kith_wr_u8(w, VERSION);
 	kith_wr_u8(w, (uint8_t)kind);
 	kith_wr_u8(w, (uint8_t)status);
-	kith_wr_u8(w, n->partners->ready == KITH_READY_YES ? flags | FLAG_READY : flags);
+	kith_wr_u8(w, flags);
 	kith_wr_u32(w, n->kept->marked);
 	kith_wr_u32(w, unix_s(n, n->probes->answered));
 	kith_wr_u32(w, unix_s(n, since));
@@ -76,12 +82,16 @@ static int member_entry(struct kith_node *n, struct kith_peer *p, struct kith_by
 	const struct kith_bytes certificate = p->certificate->fact.raw;
 	const struct kith_bytes record = p->record->fact.raw;
 	const bool is_unreported = kith_evidence_is_unreported(p);
+	uint8_t flags = is_unreported || p->is_unconfirmed ? FLAG_UNCONFIRMED : 0;
 	struct kith_wr w;
 
 	p->is_kept = true;
+	if (p->status == KITH_STATUS_RESTARTING) {
+		p->ledger->is_kept_silent = kith_peer_is_silent(p);
+		flags |= p->ledger->is_kept_silent ? FLAG_SILENT : 0;
+	}
 	/* What we concluded alone is no more than a suspicion to our next life. */
-	write_head(n, &w, MEMBER, &p->record->mid, is_unreported ? KITH_STATUS_SUSPECT : p->status,
-		   is_unreported || p->is_unconfirmed ? FLAG_UNCONFIRMED : 0,
+	write_head(n, &w, MEMBER, &p->record->mid, is_unreported ? KITH_STATUS_SUSPECT : p->status, flags,
 		   p->is_unconfirmed ? p->ledger->gone_at : p->since);
 	kith_wr_u16(&w, (uint16_t)certificate.len);
 	kith_wr_bytes(&w, certificate.p, certificate.len);
@@ -171,7 +181,8 @@ int kith_kept_next(struct kith_node *n, struct kith_bytes *entry)
 		o = unkept_offer(n, p);
 		if (o != NULL)
 			return service_entry(n, o, entry);
-		if (!p->is_kept)
+		if (!p->is_kept || (p->status == KITH_STATUS_RESTARTING &&
+				    p->ledger->is_kept_silent != kith_peer_is_silent(p)))
 			return member_entry(n, p, entry);
 	}
 	for (; k->at < tombs; k->at++)
@@ -228,12 +239,12 @@ static bool is_past(const struct kith_node *n, uint32_t unix_s)
 }
 
 /* Old enough that the others may have forgotten who is told of here. */
-static bool is_history(const struct kith_node *n, const struct head *h)
+static bool is_history(const struct kith_node *n, const struct head *h, const struct kith_member_body *body)
 {
 	const bool is_gone = h->status == KITH_STATUS_FAILED || h->status == KITH_STATUS_LEFT;
 	const uint32_t from = is_gone && h->since < n->kept->newest ? h->since : n->kept->newest;
 
-	return kith_us_elapsed(monotonic(n, from), n->now) >= n->reap_after;
+	return kith_us_elapsed(monotonic(n, from), n->now) >= kith_member_lingers(n, body);
 }
 
 static int restore_tomb(struct kith_node *n, const struct head *h, struct kith_rd *r)
@@ -296,11 +307,33 @@ static int enter(struct kith_node *n, const struct head *h, struct kith_bytes ce
 	if (p == NULL || ((h->flags & FLAG_UNCONFIRMED) != 0 && kith_peer_is_present(p) &&
 			  !kith_peer_unconfirm(n, p, p->since)))
 		return KITH_ENOMEM;
+	/* A restarting member enters as silent. Within its grace, the earlier process knew better. */
+	if (status == KITH_STATUS_RESTARTING) {
+		p->ledger->is_kept_silent = (h->flags & FLAG_SILENT) != 0;
+		if (!p->ledger->is_kept_silent && n->now - p->since < p->record->body.back_s * KITH_SECOND)
+			kith_silence_end(n, p);
+	}
 	p->is_kept = true;
 	return 0;
 }
 
-/* The entry is too old to load. */
+/* A member's newest entry does not load. A tombstone that covers no record hides the older ones.
+ * - An expired entry could look recent to the next start, so its tombstone is saved.
+ * - Any other may lack only a delegation, and loads when the host offers it again. */
+static int refuse_member(struct kith_node *n, const struct head *h, uint32_t expires, int error)
+{
+	struct kith_tomb *t;
+
+	kith_tomb_bury(n, &h->mid, 0, 0, expires);
+	t = kith_tomb_find(n, &h->mid);
+	if (t != NULL && error != KITH_EEXPIRED) {
+		t->awaited_entry = h->id;
+		t->is_kept = true;
+	}
+	return error;
+}
+
+/* The entry is too old to load, or has a wrong date. */
 static int skip_member(struct kith_node *n, const struct head *h, const struct kith_member_body *body,
 		       uint32_t expires)
 {
@@ -308,12 +341,10 @@ static int skip_member(struct kith_node *n, const struct head *h, const struct k
 		kith_lost_add(n, &(struct kith_lost_addr){.addr = body->addrs[0],
 							  .has_stopped = body->state != KITH_MEMBER_ALIVE,
 							  .since = monotonic(n, h->written)});
-	/* An older entry may show it alive. This tombstone hides that entry, and covers no record. */
-	if (h->status == KITH_STATUS_FAILED || h->status == KITH_STATUS_LEFT) {
-		kith_tomb_bury(n, &h->mid, 0, 0, expires);
-		kith_tomb_kept(n, &h->mid);
-	}
-	return KITH_EEXPIRED;
+	/* The member may still run, and then the view lacks it. */
+	if (h->status != KITH_STATUS_FAILED && h->status != KITH_STATUS_LEFT && is_history(n, h, body))
+		n->partners->is_informed = false;
+	return refuse_member(n, h, expires, KITH_EEXPIRED);
 }
 
 static int restore_member(struct kith_node *n, const struct head *h, struct kith_rd *r)
@@ -340,11 +371,12 @@ static int restore_member(struct kith_node *n, const struct head *h, struct kith
 		return KITH_EMALFORMED;
 	trust = kith_trust_stands(n, &cert, NULL);
 	if (trust != 0)
-		return trust;
+		return refuse_member(n, h, head.expires, trust);
 	kith_floor_keep(n, head.expires, n->kept->newest);
 	if (body.addr_count > 0 && h->status != KITH_STATUS_LEFT)
 		kith_join_hint(n, &body.addrs[0]);
-	if (kith_trust_is_over(n, &cert) || is_past(n, head.expires) || is_history(n, h))
+	if (kith_trust_is_over(n, &cert) || is_past(n, head.expires) || is_history(n, h, &body) ||
+	    head.expires >= now_s(n) + KITH_RECORD_FUTURE_S + KITH_RECORD_SLACK_S)
 		return skip_member(n, h, &body, head.expires);
 	/* One place is ours. */
 	if (n->peers->count + 1 >= n->max_members)
@@ -365,6 +397,7 @@ static bool are_services_history(const struct kith_node *n)
 static int restore_service(struct kith_node *n, const struct head *h, struct kith_rd *r)
 {
 	struct kith_peer *owner = kith_peer_find(n, &h->mid);
+	const struct kith_tomb *tomb = kith_tomb_find(n, &h->mid);
 	const size_t len = kith_rd_left(r);
 	const struct kith_bytes raw = {kith_rd_bytes(r, len), len};
 	struct kith_record_head head;
@@ -381,7 +414,7 @@ static int restore_service(struct kith_node *n, const struct head *h, struct kit
 	if (are_services_history(n))
 		return KITH_EEXPIRED;
 	if (owner == NULL)
-		return kith_tomb_is_there(n, &h->mid) ? KITH_EREPLAY : KITH_ENOTFOUND;
+		return tomb != NULL && tomb->awaited_entry == 0 ? KITH_EREPLAY : KITH_ENOTFOUND;
 	if (head.epoch != owner->record->epoch || owner->status == KITH_STATUS_LEFT ||
 	    !kith_catalogue_is_news(n, owner, body.p, head.seq, raw))
 		return KITH_EREPLAY;
@@ -440,6 +473,7 @@ static int read_head(const struct kith_node *n, struct kith_bytes entry, struct 
 	make_mac(n, entry.p, len, mac);
 	if (!kith_ct_equal(mac, entry.p + len, sizeof(mac)))
 		return KITH_EAUTH;
+	h->id = kith_get_u64(mac) | 1;
 	kith_rd_init(r, entry.p, len);
 	(void)kith_rd_u8(r);
 	h->kind = kith_rd_u8(r);
@@ -452,8 +486,18 @@ static int read_head(const struct kith_node *n, struct kith_bytes entry, struct 
 	return h->status < KITH_STATUS_COUNT ? 0 : KITH_EMALFORMED;
 }
 
+/* Without either flag, as before version 1.1, the last contact with the cluster decides. */
+static bool is_recent(const struct kith_node *n, const struct head *newest)
+{
+	const uint32_t known_s = (newest->flags & FLAG_READY) != 0 ? newest->written : newest->answered;
+
+	return (newest->flags & FLAG_UNINFORMED) == 0 && known_s != 0 &&
+	       kith_us_elapsed(monotonic(n, known_s), n->now) < KITH_SERVICE_BURIED;
+}
+
 int kith_kept_restore(struct kith_node *n, struct kith_bytes entry)
 {
+	const struct kith_tomb *tomb;
 	struct head h;
 	struct kith_rd r;
 	int error = read_head(n, entry, &h, &r);
@@ -462,9 +506,7 @@ int kith_kept_restore(struct kith_node *n, struct kith_bytes entry)
 		return error;
 	if (n->kept->newest == 0) {
 		n->kept->newest = h.written;
-		n->partners->is_informed =
-			(h.flags & FLAG_READY) != 0 &&
-			kith_us_elapsed(monotonic(n, h.written), n->now) < KITH_SERVICE_BURIED;
+		n->partners->is_informed = is_recent(n, &h);
 		if (h.answered != 0)
 			n->probes->answered = monotonic(n, h.answered);
 	}
@@ -476,7 +518,8 @@ int kith_kept_restore(struct kith_node *n, struct kith_bytes entry)
 		return restore_service(n, &h, &r);
 	if (memcmp(h.mid.b, n->own->secrets->identity.mid.b, sizeof(h.mid.b)) == 0)
 		return KITH_EMALFORMED;
-	if (kith_peer_find(n, &h.mid) != NULL || kith_tomb_is_there(n, &h.mid))
+	tomb = kith_tomb_find(n, &h.mid);
+	if (kith_peer_find(n, &h.mid) != NULL || (tomb != NULL && tomb->awaited_entry != h.id))
 		return KITH_EREPLAY;
 	switch (h.kind) {
 	case MEMBER:

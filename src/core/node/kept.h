@@ -9,7 +9,8 @@
  *	0 ver=1 | 1 kind | 2 status | 3 flags | 4 written u32 | 8 answered u32 | 12 since u32 |
  *	16 mid[16] | 32 body ... | len-16 mac[16]        times in unix seconds, 0 = never
  *	flag 0: the member is unconfirmed, and `since` is the time of its reported failure
- *	flag 1: the host was ready (kith_node_set_ready())
+ *	flag 1: the host was ready (kith_node_set_ready()); flag 2: it was neither ready nor informed
+ *	flag 3: the member is restarting and silent
  *	body of a member: certificate length u16, certificate, record; of a mark: the lost addresses,
  *	each family u8 | ip[16] | port u16 | stopped u8 | age in seconds u32; of a tomb:
  *	epoch, seq, until u32 | leaf u64 | counts until u32, 0 = it does not count; a restored one counts

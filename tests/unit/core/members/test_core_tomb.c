@@ -153,10 +153,10 @@ static void only_itself_opens_it(void **state)
 	brings(&f, &a, &other, 2);
 	brings(&f, &other, &a, 4);
 	assert_null(person_peer(&f, &other));
-	assert_true(kith_tomb_is_there(f.n, mid_of(&other)));
+	assert_non_null(kith_tomb_find(f.n, mid_of(&other)));
 	brings(&f, &other, &other, 6);
 	assert_non_null(person_peer(&f, &other));
-	assert_false(kith_tomb_is_there(f.n, mid_of(&other)));
+	assert_null(kith_tomb_find(f.n, mid_of(&other)));
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -223,7 +223,7 @@ static void it_is_opened_in_its_time(void **state)
 		f.n->now = f.now = FIX_START + (hour + 1) * 3600 * KITH_SECOND - KITH_SECOND;
 		kith_tombs_sweep(f.n);
 		for (i = 0; i < 3; i++)
-			assert_int_equal(kith_tomb_is_there(f.n, mid_of(&a[i])), hour <= hours[i]);
+			assert_int_equal(kith_tomb_find(f.n, mid_of(&a[i])) != NULL, hour <= hours[i]);
 	}
 	assert_int_equal(f.n->tombs->count, 0);
 	fix_end(&f);
