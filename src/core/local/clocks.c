@@ -171,6 +171,20 @@ static bool mend(struct kith_node *n)
 	return true;
 }
 
+/* Returns whether the lower bound stems from a wrong date: the local clock and those of the peers agree on
+ * a much earlier one. Clocks that all boot in the past agree too, but predate the certificate. */
+static bool is_floor_refuted(const struct kith_node *n)
+{
+	const struct kith_clocks *c = n->clocks;
+	const struct kith_certificate *own = &n->own->certificate->c;
+	const int64_t wall_s = kith_wall_unix_s(n), lifetime_max_s = INT64_C(3651) * 86400;
+
+	return ahead_of_belief_s(n) < -KITH_RECORD_SLACK_S && c->others >= need(n) &&
+	       magnitude(c->ahead_s) <= KITH_CLOCK_DIFFERS_S &&
+	       wall_s + KITH_CLOCK_DIFFERS_S >= (int64_t)(own->serial / 1000) &&
+	       wall_s + lifetime_max_s >= own->not_after;
+}
+
 static void heard(struct kith_node *n, const struct kith_mid *mid, int64_t ahead_s)
 {
 	struct kith_clock_heard *h = find(n->clocks, mid);
@@ -179,6 +193,12 @@ static void heard(struct kith_node *n, const struct kith_mid *mid, int64_t ahead
 		h = place(n->clocks);
 	*h = (struct kith_clock_heard){*mid, n->now, ahead_s};
 	judge(n, false);
+	if (is_floor_refuted(n)) {
+		const int64_t before_ms = kith_now_unix_ms(n);
+
+		n->floor = (struct kith_floor){.count = 0};
+		kith_clocks_moved(n, 0, kith_now_unix_ms(n) - before_ms);
+	}
 	(void)mend(n); /* who told us that ours is wrong may have been wrong itself */
 }
 
@@ -189,7 +209,8 @@ static int64_t nearest(int64_t told, int64_t guess)
 }
 
 /* 18 hours tell no days, so an ack that agrees with what is known confirms it, to the second. Else
- * it was one of the two clocks that was set, most likely right: to what we believe the time to be. */
+ * it was one of the two clocks that was set, most likely right: to the local clock if the ack fits
+ * that, and otherwise to what we believe the time to be. */
 void kith_clocks_ack(struct kith_node *n, const struct kith_mid *mid, uint32_t clock)
 {
 	const struct kith_clock_heard *h = find(n->clocks, mid);
@@ -197,8 +218,9 @@ void kith_clocks_ack(struct kith_node *n, const struct kith_mid *mid, uint32_t c
 	const int64_t known = h != NULL ? h->ahead_s : n->clocks->others > 0 ? n->clocks->ahead_s : right;
 	const int64_t told = (int64_t)kith_wall_unix_s(n) - (int64_t)clock;
 	const int64_t near = nearest(told, known);
+	const int64_t guess = magnitude(nearest(told, 0)) <= KITH_CLOCK_DIFFERS_S ? 0 : right;
 
-	heard(n, mid, magnitude(near - known) <= KITH_CLOCK_DIFFERS_S ? near : nearest(told, right));
+	heard(n, mid, magnitude(near - known) <= KITH_CLOCK_DIFFERS_S ? near : nearest(told, guess));
 }
 
 void kith_clocks_hello(struct kith_node *n, const struct kith_mid *mid, uint32_t unix_s)

@@ -8,7 +8,8 @@
  *
  * Only who was chosen by us is heard, once each: a member that calls again and again, or many that do,
  * take no place from others. Of an even number the earlier one of the middle two counts, so half of them
- * can lie and not put us ahead. A median that was wrong goes when more are heard; what was kept stays.
+ * can lie and not put us ahead. A median that was wrong goes when more are heard. Both bounds go
+ * when the peers confirm the local clock (core/local/clocks.c).
  */
 #ifndef KITH_CORE_FLOOR_H
 #define KITH_CORE_FLOOR_H
