@@ -57,19 +57,29 @@ static struct kith_route *enter(struct kith_routes *r, struct kith_addr source)
 	return &r->all[r->count++];
 }
 
+/* The kernel also routes to an address of an interface that is down. IPVS keeps the addresses of
+ * its load balancers there, on every host, so such an address does not identify this one. */
 static void enter_interface(struct kith_routes *r, const struct ifaddrs *i)
 {
 	const int family = i->ifa_addr != NULL ? i->ifa_addr->sa_family : AF_UNSPEC;
+	const bool is_up = (i->ifa_flags & IFF_UP) != 0;
 	struct sockaddr_storage s = {0};
 	struct kith_route *route;
+	struct kith_addr addr;
 
-	if ((i->ifa_flags & IFF_UP) == 0 || (family != AF_INET && family != AF_INET6))
+	if (family != AF_INET && family != AF_INET6)
 		return;
 	memcpy(&s, i->ifa_addr,
 	       family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6));
-	route = enter(r, kith_sockaddr_read(&s));
-	if (route != NULL)
-		route->interface = if_nametoindex(i->ifa_name);
+	addr = kith_sockaddr_read(&s);
+	route = find(r, &addr);
+	if (route != NULL && !is_up)
+		return;
+	route = route != NULL ? route : enter(r, addr);
+	if (route == NULL)
+		return;
+	route->interface = if_nametoindex(i->ifa_name);
+	route->is_unusable = !is_up;
 }
 
 /* Copies the flags of one RTM_NEWADDR message. IFA_LOCAL is present only on a point-to-point link,
@@ -94,7 +104,7 @@ static void mark_address(struct kith_routes *r, const struct nlmsghdr *h)
 	route = a.family == 6 ? find(r, &a) : NULL;
 	if (route == NULL || route->interface != m->ifa_index)
 		return;
-	route->is_unusable = (m->ifa_flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) != 0;
+	route->is_unusable |= (m->ifa_flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) != 0;
 	route->is_expiring = (m->ifa_flags & (IFA_F_TEMPORARY | IFA_F_DEPRECATED)) != 0;
 }
 

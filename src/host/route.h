@@ -21,7 +21,7 @@ struct kith_route {
 	bool is_default;  /* the source of the default route */
 	bool is_current;  /* advertised now; wins a tie */
 	bool is_required; /* a peer has no other address family */
-	bool is_unusable; /* IPv6: duplicate address detection has not passed */
+	bool is_unusable; /* its interface is down, or duplicate address detection has not passed */
 	bool is_expiring; /* IPv6: temporary or deprecated */
 };
 
