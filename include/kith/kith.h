@@ -286,10 +286,9 @@ KITH_API void kith_node_persisted(struct kith_node *n, kith_us now, uint64_t tok
 /* --- what outlives a restart ------------------------------------------------------------------ */
 
 enum { KITH_KEPT_ENTRY_MAX = 1440 };
-/* The next entry that the host shall keep: 1 and its bytes, or 0 when it has all that is known. An
- * entry replaces the former one of the same member or service; keep them in their order, and put nothing
- * else in between. Entries are authenticated, not secret. Call it from time to time, until it says 0:
- * the last entry of each such walk tells when others last answered. */
+/* Returns 1 and the next entry to store, or 0 when the host has all. An entry replaces the former one of
+ * the same member or service; store them in order, with nothing in between. Entries are authenticated, not
+ * secret. From time to time, call it until it returns 0: the last entry shows when others last answered. */
 KITH_API KITH_MUST_USE int kith_node_keep(struct kith_node *n, struct kith_bytes *entry);
 /* What was kept is lost, or shall be written anew: kith_node_keep() gives out everything again. */
 KITH_API void kith_node_keep_all(struct kith_node *n);
@@ -297,8 +296,8 @@ KITH_API void kith_node_keep_all(struct kith_node *n);
  * member is known again with its status, its age, its addresses and what it offers, and is asked as any
  * other; there is no event. Where members were is asked besides the seeds until the node has joined.
  * KITH_EREPLAY: a newer entry of this member or service came before. KITH_EEXPIRED: the entry is older
- * than reap_after, or its record has expired; there is no such member, but its address is asked as well;
- * of a service: others last answered an hour ago.
+ * than reap_after (ten minutes for a ticket's host), or its record has expired; only its address is used;
+ * of a service: others last answered an hour ago. The next save should then replace all entries.
  * KITH_ECERT: its authority is no longer trusted, or was vouched for in an entry that comes later;
  * KITH_ENOTFOUND: the service of a member that is not known, or comes later: give both again when all have
  * been. KITH_EAUTH, KITH_EMALFORMED: it is not as it was given out, or was given out by another identity.
@@ -571,6 +570,7 @@ struct kith_view {
 	uint32_t max_members;  /* as configured: members of all statuses that the table holds */
 	bool clock_differs;    /* by more than a minute, and not less than half a minute since */
 	bool informed;         /* by an established member, or by a recent snapshot of a ready host */
+	bool learning;         /* not informed, but it or a peer met a ready member within 30 s */
 };
 KITH_API void kith_node_view(const struct kith_node *n, struct kith_view *v);
 

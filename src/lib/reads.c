@@ -222,6 +222,7 @@ void kith_node_view(const struct kith_node *n, struct kith_view *v)
 	v->started = kith_own_is_started(n);
 	v->joined = n->partners->is_joined;
 	v->informed = n->partners->is_informed;
+	v->learning = kith_partner_is_learning(n);
 	v->answered = n->probes->answered;
 	v->synced = n->partners->synced;
 	v->health = n->health->score;

@@ -66,7 +66,13 @@ enum kith_msg_kind {
 #undef X
 };
 
-enum { KITH_MSG_ITEMS_MAX = 64, KITH_HELLO_JOIN = 1 << 0, KITH_HELLO_WAITING = 1 << 1 };
+enum { KITH_MSG_ITEMS_MAX = 64 };
+enum {
+	KITH_HELLO_JOIN = 1 << 0,
+	KITH_HELLO_WAITING = 1 << 1,
+	KITH_HELLO_READY = 1 << 2,
+	KITH_HELLO_LEARNING = 1 << 3 /* not ready, but in contact with a ready member */
+};
 /* Flag of `idle`. */
 enum { KITH_IDLE_CLOSING = 1 << 0 };
 /* Flag of `differ`: the sender has declared these failed; else they are alive there. */

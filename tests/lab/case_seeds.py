@@ -5,7 +5,7 @@
 import ctypes
 import os
 
-from datacenter import SEED_NAME, NameServer, problems, start
+from datacenter import SEED_NAME, NameServer, advertised, ip, problems, start
 from lab import BOUND_S, BUILD, check, run, scene, skip, wait_for
 
 
@@ -90,5 +90,33 @@ def two_newcomers(lab):
     check("the first list is complete", one.kith("services", "db")["total"] == 1)
 
 
-run(scene([islands], hosts=5, cluster=False), scene([join_by_name], hosts=3, cluster=False),
+def cold_start(lab):
+    """The founder never runs, and every other host is a seed."""
+    _, *hosts = lab.hosts
+    lab.admit(lab.hosts, [host.seed() for host in hosts])
+    lab.start(hosts)
+    check("new hosts that start together become ready without the wait for a silent seed",
+          all(is_ready(host, 20) for host in hosts))
+
+
+def balanced_seed(lab):
+    """IPVS puts the address of a load balancer on an interface that is down, on every host."""
+    first, host = lab.hosts
+    lab.admit(lab.hosts, ["10.77.9.1"])
+    ip(host, "link add ipvs0 type bridge", "addr add 10.77.9.1/32 dev ipvs0")
+    ip(first, "addr add 10.77.9.1/32 dev kith0")
+    start(first, "-o", f"network.advertise={first.seed()}")
+    first.kith("register", "db:5432")
+    start(host)
+    check("a host does not advertise its load balancer", advertised(host, host) == {host.seed()})
+    check("it is not ready while the balancer leads back to it", not is_ready(host, 1))
+    host.run("sh", "-c", "echo 1 >/proc/sys/net/ipv4/conf/all/accept_local")
+    ip(host, "route del table local 10.77.9.1")
+    check("it joins when the balancer leads to a member",
+          is_ready(host, BOUND_S) and host.kith("services", "db")["total"] == 1)
+
+
+run(scene([cold_start], hosts=6, cluster=False),
+    scene([balanced_seed], hosts=2, families="4", cluster=False),
+    scene([islands], hosts=5, cluster=False), scene([join_by_name], hosts=3, cluster=False),
     scene([two_newcomers], hosts=4, cluster=False))

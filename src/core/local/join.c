@@ -84,6 +84,15 @@ static bool is_hint(const struct kith_node *n, const struct kith_dial *d)
 	return d >= &n->join->dials[KITH_SEEDS_MAX];
 }
 
+/* A waiting node needs a sync with each seed, since that one may be the only ready member. A load
+ * balancer that led back to this node may choose another host next time. */
+static bool is_awaited(const struct kith_node *n, const struct kith_dial *d)
+{
+	return kith_partner_is_waiting(n) && !is_hint(n, d) &&
+	       (!d->seed.tried || d->seed.result != KITH_SEED_JOINED) &&
+	       kith_peer_lists(n->own->peer, &d->seed.addr) < 0;
+}
+
 /* Whether it would tell us something that those do not whom we probe. */
 static bool is_wanted(const struct kith_node *n, const struct kith_dial *d)
 {
@@ -91,7 +100,7 @@ static bool is_wanted(const struct kith_node *n, const struct kith_dial *d)
 
 	if (is_hint(n, d) && !n->partners->is_joined)
 		return true; /* its address may be that of a member that was up in our last life */
-	if (d->is_forced || (!is_hint(n, d) && d->seed.result == KITH_SEED_FULL))
+	if (d->is_forced || is_awaited(n, d) || (!is_hint(n, d) && d->seed.result == KITH_SEED_FULL))
 		return true;
 	if (d->seed.result == KITH_SEED_SELF && kith_peer_lists(n->own->peer, &d->seed.addr) >= 0)
 		return false;
@@ -102,6 +111,9 @@ static bool is_wanted(const struct kith_node *n, const struct kith_dial *d)
  * crowd each has to come again soon, to be there when a place is free. That does not last for ever. */
 static kith_us longest_wait(const struct kith_node *n, const struct kith_dial *d)
 {
+	if (is_awaited(n, d) && d->seed.result == KITH_SEED_SELF &&
+	    d->seed.attempts <= KITH_DIAL_CROWD_TRIES)
+		return KITH_DIAL_CROWD;
 	if (is_settled(n) || (d->seed.result != KITH_SEED_CLOSED && d->seed.result != KITH_SEED_BUSY))
 		return KITH_DIAL_MAX;
 	return !n->partners->is_joined && d->seed.attempts <= KITH_DIAL_CROWD_TRIES ? KITH_DIAL_CROWD
@@ -143,7 +155,7 @@ static void dial_ended(struct kith_node *n, struct kith_dial *d, enum kith_seed_
 			KITH_COUNT(n, joins_failed);
 		kith_out_event(n, &e);
 	}
-	if (is_answered)
+	if (is_answered && !is_awaited(n, d))
 		return;
 	if (is_settled(n) && !is_hint(n, d) && (was_swept || d->wait >= KITH_RESEED_GAP))
 		return; /* the sweep takes over */
@@ -404,6 +416,16 @@ void kith_join_retry(struct kith_node *n)
 		if (is_idle(d))
 			kith_timer_set_earlier(n, &d->timer, staggered(n, i));
 	}
+}
+
+void kith_join_hurry(struct kith_node *n)
+{
+	struct kith_dial *d;
+
+	for (uint32_t i = 0; is_running(n) && (d = dial_at(n, i)) != NULL; i++)
+		if (is_idle(d) && is_awaited(n, d))
+			kith_timer_set_earlier(n, &d->timer,
+					       n->now + kith_timer_jittered(n, KITH_DIAL_STAGGER));
 }
 
 void kith_join_wake(struct kith_node *n)

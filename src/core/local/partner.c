@@ -11,7 +11,11 @@
 #include "core/trust/fact.h"
 #include "core/trust/rumor.h"
 #include "core/trust/self.h"
+#include "wire/msg.h"
 #include <string.h>
+
+/* A member that was ready is waited for this long after its last frame. */
+static const kith_us ready_memory_us = 30 * KITH_SECOND;
 
 bool kith_partners_init(struct kith_node *n)
 {
@@ -78,7 +82,7 @@ static struct kith_peer *next_partner(struct kith_node *n)
 	for (i = 0; i < count; i++) {
 		if (!n->partners->is_joined && is_partner(n, &some[i]->record->mid))
 			continue;
-		if (!is_seed(n, some[i]))
+		if (!is_seed(n, some[i]) || (n->partners->is_joined && kith_partner_is_waiting(n)))
 			return some[i];
 		seed = some[i];
 	}
@@ -118,15 +122,26 @@ static bool backs_off(struct kith_node *n)
 	return true;
 }
 
+/* A waiting node goes on synchronising, because any member may have become ready. */
+static void seek_ready_member(struct kith_node *n)
+{
+	struct kith_partners *s = n->partners;
+	const kith_us gap_us = kith_partner_is_learning(n) ? KITH_DIAL_CROWD : s->gap;
+
+	if (kith_partner_is_waiting(n) && !n->own->is_over)
+		kith_timer_set_earlier(n, &s->timer, kith_us_add(n->now, kith_timer_jittered(n, gap_us)));
+}
+
 void kith_partner_on_timer(struct kith_node *n, void *owner)
 {
 	struct kith_partners *s = n->partners;
 	struct kith_peer *p;
 
 	(void)owner;
+	seek_ready_member(n);
 	if (s->stream != 0 || n->own->is_over)
 		return;
-	if (s->is_joined && !s->is_catching_up && !s->is_behind)
+	if (s->is_joined && !s->is_catching_up && !s->is_behind && !kith_partner_is_waiting(n))
 		return;
 	p = s->is_joined || s->count < KITH_JOIN_PARTNERS ? next_partner(n) : NULL;
 	if (p == NULL) {
@@ -154,10 +169,42 @@ static kith_us bulk_until(const struct kith_partners *s)
 			   kith_us_add(s->crowded, KITH_CROWD_TIME));
 }
 
-/* An earlier sync peer may have joined through this node, and then knows nothing more. */
-void kith_partner_was_joined(struct kith_node *n, const struct kith_mid *peer)
+/* Older daemons and some embedded members state no readiness, so their join has to do. But an earlier
+ * sync peer may have joined through this node, and then knows nothing more. */
+bool kith_partner_is_ready(const struct kith_node *n, const struct kith_mid *peer, uint32_t hello_flags)
 {
-	n->partners->is_informed |= !is_partner(n, peer);
+	return (hello_flags & KITH_HELLO_READY) != 0 ||
+	       ((hello_flags & (KITH_HELLO_JOIN | KITH_HELLO_WAITING)) == 0 && !is_partner(n, peer));
+}
+
+void kith_partner_heard(struct kith_node *n, const struct kith_mid *peer, uint32_t hello_flags)
+{
+	struct kith_partners *s = n->partners;
+	const bool is_ready = kith_partner_is_ready(n, peer, hello_flags);
+
+	if (is_ready)
+		s->learning_until = kith_us_add(n->now, ready_memory_us);
+	if (is_ready || (hello_flags & KITH_HELLO_LEARNING) != 0)
+		s->expects_until = kith_us_add(n->now, ready_memory_us);
+	seek_ready_member(n);
+}
+
+bool kith_partner_is_learning(const struct kith_node *n)
+{
+	return !n->partners->is_informed && n->now < n->partners->expects_until;
+}
+
+/* Only direct contact is reported, or waiting nodes would keep each other waiting. */
+uint32_t kith_partner_hello_flags(const struct kith_node *n)
+{
+	const struct kith_partners *s = n->partners;
+	const uint32_t join = s->is_joined ? 0u : KITH_HELLO_JOIN;
+
+	if (s->is_informed || s->ready == KITH_READY_YES)
+		return join | KITH_HELLO_READY;
+	if (n->now < s->learning_until)
+		return join | KITH_HELLO_WAITING | KITH_HELLO_LEARNING;
+	return kith_partner_is_waiting(n) ? join | KITH_HELLO_WAITING : join;
 }
 
 bool kith_partner_is_waiting(const struct kith_node *n)

@@ -26,6 +26,8 @@ struct kith_partners {
 	bool is_joined;
 	bool is_informed;      /* kith_view.informed */
 	enum kith_ready ready; /* as the host has set it */
+	kith_us learning_until; /* a ready member has sent a frame lately */
+	kith_us expects_until;  /* that, or a peer has reported the same */
 	uint64_t stream;       /* the one that we started; 0 = none */
 	kith_us wait;          /* next back-off, when it failed */
 	kith_us gap;           /* between two that we start */
@@ -47,8 +49,13 @@ void kith_partners_fini(struct kith_node *n);
 void kith_partners_stop(struct kith_node *n);
 /* Unless we have joined, somebody is asked as soon as this input is over. */
 void kith_partner_now(struct kith_node *n);
-/* Call it before kith_partner_synced() if the peer was neither joining nor waiting. */
-void kith_partner_was_joined(struct kith_node *n, const struct kith_mid *peer);
+/* Returns whether a sync with this peer informs the node. Ask before kith_partner_synced(). */
+bool kith_partner_is_ready(const struct kith_node *n, const struct kith_mid *peer, uint32_t hello_flags);
+/* Call it for each frame of a sync, even of a refused one. */
+void kith_partner_heard(struct kith_node *n, const struct kith_mid *peer, uint32_t hello_flags);
+/* See kith_view.learning. */
+bool kith_partner_is_learning(const struct kith_node *n);
+uint32_t kith_partner_hello_flags(const struct kith_node *n);
 /* Returns whether the host has reported that the view may lack the cluster, and that still holds. */
 bool kith_partner_is_waiting(const struct kith_node *n);
 /* A synchronisation with this member is complete; `news` records were. is_ours: we began it. */

@@ -55,8 +55,8 @@ static void stream_writable(struct kith_node *n, struct kith_stream *s)
 	if (s->sync->refusal == KITH_SEED_JOINED) {
 		struct kith_peer *p = kith_peer_find(n, &s->peer);
 
-		if (s->sync->is_peer_established)
-			kith_partner_was_joined(n, &s->peer);
+		n->partners->is_informed |= kith_partner_is_ready(n, &s->peer, s->sync->peer_flags);
+		kith_join_hurry(n);
 		kith_partner_synced(n, &s->peer, s->sync->news, s->sync->is_initiator);
 		if (p != NULL && s->sync->is_initiator)
 			kith_gone_reached(n, p);

@@ -118,7 +118,7 @@ static bool on_hello(struct kith_node *n, struct kith_stream *s, const struct ki
 	if (!y->is_initiator && y->refusal == KITH_SEED_JOINED)
 		refuse_surplus(n, s);
 	y->is_peer_joining = (m->f & KITH_HELLO_JOIN) != 0;
-	y->is_peer_established = (m->f & (KITH_HELLO_JOIN | KITH_HELLO_WAITING)) == 0;
+	y->peer_flags = (uint32_t)m->f;
 	kith_peers_expect(n, m->o);
 	return m->p >= KITH_PROTOCOL_MIN;
 }
@@ -341,6 +341,8 @@ bool kith_sync_frame(struct kith_node *n, struct kith_stream *s, struct kith_byt
 				return false;
 		}
 	} while (r == 1);
+	if (y->hello_seen && !s->is_revoked)
+		kith_partner_heard(n, &s->peer, y->peer_flags);
 	n->stats.messages_unknown += unknown;
 	return r == 0 && !is_over_rate(n, s, n->stats.signatures_checked - checked);
 }

@@ -83,7 +83,7 @@ struct kith_sync {
 	/* The other has heard other words of authorities than we have: it is told all of ours. */
 	bool tells_words;
 	uint32_t word_at;
-	bool is_peer_established; /* it has joined, and does not wait to learn of the cluster */
+	uint32_t peer_flags;  /* of its hello */
 	bool is_peer_joining; /* it gets a report on each failed or left member, */
 	uint32_t gone_at;     /* from this slot on */
 	struct kith_asked asked;             /* about ranges */

@@ -58,8 +58,7 @@ static void add_hello(struct kith_node *n, const struct kith_stream *s, struct f
 			     .trust = trust,
 			     .root = root,
 			     .o = s->is_revoked ? 0 : n->peers->count,
-			     .f = (n->partners->is_joined ? 0u : KITH_HELLO_JOIN) |
-				  (kith_partner_is_waiting(n) ? KITH_HELLO_WAITING : 0u)};
+			     .f = kith_partner_hello_flags(n)};
 
 	if (!s->is_revoked) {
 		kith_peers_make_root(n, root);

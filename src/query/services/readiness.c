@@ -10,6 +10,7 @@ static const char no_member[] = NOT_READY "it has not synchronised with any memb
 static const char old_snapshot[] =
 	NOT_READY "its snapshot is too old, and it has not synchronised with any member yet";
 static const char only_newcomers[] = NOT_READY "it has reached only hosts that are joining too";
+static const char learning[] = NOT_READY "it has not finished synchronising with a ready member";
 
 void kith_readiness_begin(struct kith_readiness *r, const struct kith_node *node, kith_us now)
 {
@@ -18,10 +19,7 @@ void kith_readiness_begin(struct kith_readiness *r, const struct kith_node *node
 	kith_node_view(node, &v);
 	*r = (struct kith_readiness){
 		.cause = starting, .began_at = now, .synced_at = KITH_NEVER, .due = KITH_NEVER};
-	/* A snapshot from before the first answered probe has no age; its services show it. */
-	r->has_recent_snapshot =
-		v.services > 0 || kith_us_elapsed(v.answered, now) < KITH_READY_SNAPSHOT_US;
-	r->has_old_snapshot = !r->has_recent_snapshot && v.answered != KITH_NEVER;
+	r->has_old_snapshot = !v.informed && v.answered != KITH_NEVER;
 }
 
 static bool has_other_seed(const struct kith_node *node)
@@ -34,26 +32,27 @@ static bool has_other_seed(const struct kith_node *node)
 	return false;
 }
 
-static bool is_member_address(const struct kith_node *node, const struct kith_addr *addr)
+static bool is_stopped_member(const struct kith_node *node, const struct kith_addr *addr)
 {
 	struct kith_member m;
 
 	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);)
-		if (kith_addr_is_among(addr, m.addrs, m.addr_count))
+		if (m.status != KITH_STATUS_ALIVE && m.status != KITH_STATUS_SUSPECT &&
+		    kith_addr_is_among(addr, m.addrs, m.addr_count))
 			return true;
 	return false;
 }
 
-/* Returns whether a seed could lead to members that the view lacks. */
-static bool has_unknown_seed(const struct kith_node *node)
+/* Returns whether a seed could still lead to a ready member. */
+static bool has_pending_seed(const struct kith_node *node)
 {
 	struct kith_seed seed;
 
 	for (uint32_t cursor = 0; kith_node_seeds(node, &cursor, &seed);) {
-		const bool has_answered = seed.tried && (seed.result == KITH_SEED_JOINED ||
-							 seed.result == KITH_SEED_SELF);
+		const bool has_answered =
+			seed.result == KITH_SEED_JOINED || seed.result == KITH_SEED_SELF;
 
-		if (!has_answered && !is_member_address(node, &seed.addr))
+		if (!seed.tried || (!has_answered && !is_stopped_member(node, &seed.addr)))
 			return true;
 	}
 	return false;
@@ -66,6 +65,25 @@ static bool has_passed(struct kith_readiness *r, kith_us at, kith_us now)
 	return now >= at;
 }
 
+/* Returns when the host may conclude that no member is ready, or KITH_NEVER. */
+static kith_us cold_start_at(const struct kith_readiness *r, const struct kith_node *node,
+			     struct kith_readiness_inputs in, const struct kith_view *v)
+{
+	const bool has_synced = r->synced_at != KITH_NEVER;
+	const bool has_asked_all = v->joined && !in.has_unresolved_seed && !has_pending_seed(node);
+	const bool is_only_seed = !in.has_unresolved_seed && !has_other_seed(node);
+
+	if (!has_synced && !in.is_first_host && !is_only_seed)
+		return KITH_NEVER;
+	if (v->learning)
+		return (has_synced ? r->synced_at : r->began_at) + KITH_READY_LEARNING_US;
+	if ((has_asked_all && (has_synced || in.is_first_host)) || !v->started)
+		return r->began_at;
+	if (in.is_first_host && (has_synced || !r->has_old_snapshot))
+		return r->began_at + KITH_READY_FIRST_US;
+	return has_synced ? r->synced_at + KITH_READY_SEEDS_US : r->began_at + KITH_READY_ALONE_US;
+}
+
 static const char *find_cause(struct kith_readiness *r, const struct kith_node *node,
 			      struct kith_readiness_inputs in, kith_us now)
 {
@@ -74,21 +92,14 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 	kith_node_view(node, &v);
 	if (!v.started && !in.is_listed_unsigned)
 		return starting;
-	if (r->has_recent_snapshot || v.informed)
-		return NULL;
-	/* The first host has nobody to wait for, unless it remembers members or has seeds. */
-	if ((in.is_first_host || (!in.has_unresolved_seed && !has_other_seed(node))) &&
-	    ((v.joined && !in.has_unresolved_seed) || !v.started ||
-	     has_passed(r, r->began_at + KITH_READY_FIRST_US, now)))
-		return NULL;
-	if (v.synced == KITH_NEVER)
-		return r->has_old_snapshot ? old_snapshot : no_member;
-	/* When all hosts start together, none has a better view to wait for. */
 	r->synced_at = kith_us_min(r->synced_at, v.synced);
-	if ((v.joined && !in.has_unresolved_seed && !has_unknown_seed(node)) ||
-	    has_passed(r, r->synced_at + KITH_READY_SEEDS_US, now))
+	if (v.informed || has_passed(r, cold_start_at(r, node, in, &v), now))
 		return NULL;
-	return only_newcomers;
+	if (v.learning)
+		return learning;
+	if (v.synced != KITH_NEVER)
+		return only_newcomers;
+	return r->has_old_snapshot ? old_snapshot : no_member;
 }
 
 bool kith_readiness_update(struct kith_readiness *r, const struct kith_node *node,

@@ -11,17 +11,19 @@
 
 #include <kith/kith.h>
 
-/* The node restores the services of a snapshot only up to this age. */
-#define KITH_READY_SNAPSHOT_US (3600 * KITH_SECOND)
 /* The first host gives other members this long to answer. */
 #define KITH_READY_FIRST_US (2 * KITH_SECOND)
 /* New hosts that have found each other wait this long for a silent seed; all are retried sooner. */
 #define KITH_READY_SEEDS_US (30 * KITH_SECOND)
+/* A lone host that may have peers waits until they must have dialled their seeds. */
+#define KITH_READY_ALONE_US (12 * KITH_SECOND)
+/* A member that claims to be ready, but finishes no sync, delays a cold start at most this long. */
+#define KITH_READY_LEARNING_US (300 * KITH_SECOND)
 
 /* All zero is ready, which suits a directory without a daemon. */
 struct kith_readiness {
 	const char *cause; /* static; why the host is not ready, or NULL */
-	bool has_recent_snapshot, has_old_snapshot;
+	bool has_old_snapshot;
 	kith_us began_at, synced_at; /* the start; the first sync, or KITH_NEVER */
 	kith_us due;		     /* the next update that time alone calls for */
 };

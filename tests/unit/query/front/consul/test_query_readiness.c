@@ -71,11 +71,11 @@ static void a_new_host_needs_a_member_that_has_joined(void **state)
 static void a_recent_snapshot_counts_once_the_node_has_started(void **state)
 {
 	(void)state;
-	node->view.answered = w.rpc.t.now - KITH_READY_SNAPSHOT_US;
+	node->view.answered = w.rpc.t.now - KITH_SECOND;
 	start();
 	assert_false(is_ready_after(0));
 	assert_non_null(strstr(readiness->cause, "too old"));
-	node->view.answered += KITH_SECOND;
+	node->view.informed = true;
 	node->view.started = false;
 	start();
 	assert_false(is_ready_after(0));
@@ -93,8 +93,48 @@ static void the_first_host_is_ready_at_once(void **state)
 	inputs.has_unresolved_seed = true;
 	assert_false(is_ready_after(KITH_READY_SEEDS_US));
 	inputs.has_unresolved_seed = false;
+	inputs.is_first_host = true;
 	start();
 	assert_true(is_ready_after(0));
+}
+
+static void a_later_host_whose_seed_led_to_itself_waits_for_members(void **state)
+{
+	(void)state;
+	node->seeds[0].result = KITH_SEED_SELF;
+	node->view.joined = true;
+	assert_false(is_ready_after(KITH_READY_ALONE_US - 1));
+	assert_true(is_ready_after(1));
+}
+
+static void so_does_a_first_host_that_remembers_members(void **state)
+{
+	(void)state;
+	inputs.is_first_host = true;
+	node->view.answered = w.rpc.t.now;
+	start();
+	assert_false(is_ready_after(KITH_READY_ALONE_US - 1));
+	assert_true(is_ready_after(1));
+}
+
+static void a_listed_seed_must_finish_its_sync(void **state)
+{
+	(void)state;
+	meet_a_newcomer();
+	(void)fake_node_add(node, "web-3", KITH_STATUS_ALIVE, w.rpc.t.now);
+	assert_false(is_ready_after(0));
+	node->seeds[0].result = KITH_SEED_JOINED;
+	assert_true(is_ready_after(0));
+}
+
+static void a_ready_member_rules_out_a_cold_start(void **state)
+{
+	(void)state;
+	meet_a_newcomer();
+	node->seeds[0].result = KITH_SEED_JOINED;
+	node->view.learning = inputs.is_first_host = true;
+	assert_false(is_ready_after(KITH_READY_LEARNING_US - 1));
+	assert_true(is_ready_after(1));
 }
 
 static void the_first_host_waits_briefly_for_others(void **state)
@@ -214,6 +254,10 @@ int main(void)
 		TEST(a_new_host_needs_a_member_that_has_joined),
 		TEST(a_recent_snapshot_counts_once_the_node_has_started),
 		TEST(the_first_host_is_ready_at_once),
+		TEST(a_later_host_whose_seed_led_to_itself_waits_for_members),
+		TEST(so_does_a_first_host_that_remembers_members),
+		TEST(a_listed_seed_must_finish_its_sync),
+		TEST(a_ready_member_rules_out_a_cold_start),
 		TEST(the_first_host_waits_briefly_for_others),
 		TEST(the_first_host_waits_briefly_for_a_seed_name),
 		TEST(newcomers_wait_for_a_silent_seed_but_not_for_ever),
