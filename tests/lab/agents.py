@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+import aged
 from lab import BOUND_S, KITH, KITHD, _die_with_parent, becomes_true
 
 NUMBERS = dict(zip(range(0xCA, 0xD4), "fdBHIQbhiq"))
@@ -144,8 +145,11 @@ class Kith(Agent):
         places = ("--state", self.directory, "--config", self.directory)
         if self is seed:
             kith("init", "t", "--name", self.name, "--seed", self.address, *places, *authority, check=True)
+            self.ageing = aged.Ageing(KITH, authority[1]) if aged.IS_WANTED else None
         elif ticket:
             kith("join", "--ticket", "-", "--name", self.name, *places, input=ticket, check=True)
+        elif seed.ageing:
+            seed.ageing.admit(self.name, self.directory)
         else:
             kith("join", "-", *places, input=kith("admit", self.name, *authority).stdout, check=True)
         (self.directory / "kith.conf").write_text(
@@ -196,4 +200,6 @@ class Cluster(list):
         for agent in self:
             if not until(lambda: agent.is_ready() and len(agent.members("alive")) == len(self)):
                 raise RuntimeError(agent.read("daemon.log") + agent.read("handle.log"))
+        if aged.IS_WANTED and len(self) == len(names):
+            self[0].ageing.finish([(agent.directory / "sock", agent.directory) for agent in self])
         return self[-len(names):]

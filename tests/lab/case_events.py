@@ -7,6 +7,7 @@ import re
 import signal
 import time
 
+import aged
 from agents import Cluster, Kith, kith, until
 from lab import CRIES, check, finish
 
@@ -86,10 +87,11 @@ def keys_and_history(a, b):
     check("and refuses another payload", "key_reused" in a.kith(*once, "other").stdout)
     a.kith("event", "-fb", "note", "end")
     notes_become("the event is handled once", b, ["hunter2", "end"])
+    setup = ("vouch", "renew", "reload") if aged.IS_WANTED else ()
     for agent, changes in (a, []), (b, ["tags"]):
         history = json.loads(agent.kith("history", "-j").stdout)["history"]
         same("the history omits events, queries and responses",
-             [entry["event"] for entry in history if entry["kind"] == "change"], changes)
+             [e["event"] for e in history if e["kind"] == "change" and e["event"] not in setup], changes)
     check("no payload is stored with it or the key", all(
         b"hunter2" not in (a.directory / name).read_bytes() for name in ("history", "retries")))
 

@@ -30,6 +30,8 @@ import tempfile
 import time
 import traceback
 
+import aged
+
 BUILD = os.environ.get("top_builddir", ".")
 KITH = os.path.join(BUILD, "kith")
 KITHD = os.path.join(BUILD, "kithd")
@@ -303,7 +305,8 @@ class Host:
 
 
 class Lab:
-    def __init__(self, hosts=5, families="46", seed=1, cluster=True, conf="", network=Net):
+    def __init__(self, hosts=5, families="46", seed=1, cluster=True, conf="", network=Net,
+                 is_aged=aged.IS_WANTED):
         """`conf` is the configuration of all kithd; empty: the defaults have to do."""
         self.directory = tempfile.TemporaryDirectory(prefix="kith-lab.")
         self.net, self.hosts, self.members, self.seed = None, [], [], seed
@@ -316,7 +319,7 @@ class Lab:
                           for i, namespace in enumerate(self.net.namespaces)]
             if cluster:
                 self.members = self.hosts
-                self.admit(self.members)
+                (self.admit_aged if is_aged else self.admit)(self.members)
         except BaseException:
             self.close()
             raise
@@ -353,6 +356,15 @@ class Lab:
         for host in members[1:]:
             kith("join", "-", "--state", host.state,
                  input=kith("admit", host.name, *zone(host), "--authority", authority))
+
+    def admit_aged(self, members):
+        """Like admit(), but also starts the hosts, because they age while they run."""
+        self.admit(members[:1])
+        ageing = aged.Ageing(KITH, self.authority)
+        for host in members[1:]:
+            ageing.admit(host.name, host.state)
+        assert self.recover()
+        ageing.finish([(host.socket, host.state) for host in members])
 
     def start(self, hosts):
         """Starts those that do not run; they are the members that all have to see."""

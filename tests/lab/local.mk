@@ -13,6 +13,7 @@ tests_lab_switch_LDADD = libkith_base.la
 quick_scripts += %D%/case_join.py
 slow_scripts += \
 	%D%/case_addresses.py \
+	%D%/case_aged.py \
 	%D%/case_agent.py \
 	%D%/case_crash.py \
 	%D%/case_cut.py \
@@ -47,6 +48,7 @@ EXTRA_DIST += %D%/consul_filters.py %D%/long_consul_parameters.py
 EXTRA_DIST += %D%/long_consul_catalog.py %D%/long_consul_go.py %D%/consul_caller.go \
 	%D%/consul_templates.py
 EXTRA_DIST += %D%/long_consul_files.py
+EXTRA_DIST += %D%/aged.py %D%/torture/readiness.py
 EXTRA_DIST += %D%/long_consul_move.py %D%/move_clients.py
 EXTRA_DIST += %D%/incidents.py %D%/long_incidents.py
 EXTRA_DIST += %D%/long_diagnosis.py %D%/troubles.py %D%/troubles_local.py

@@ -27,12 +27,13 @@ from .model import REFUSED, Violation, require
 from .operations import CHECKED, IDS, INITIAL
 
 POLL_S = .2
+PATIENCE_S = 90  # a host waits about a minute for a missing event
 STALE_S = 15  # half of the time for which peers keep the services of a restarted member
 CONTROL = re.compile("[\0-\x08\x0b-\x1f\x7f-\x9f]")
 
 
 def after_step(c):
-    """Rule 2: every program runs, and every loop answers."""
+    """Rule 2: every program runs, and every loop answers. A ready host knows the cluster."""
     for d in c.daemons:
         if d.process is not None and d.process.poll() is not None:
             require(d.may_exit and d.process.returncode > 0, "2 runs: kithd exits",
@@ -41,6 +42,9 @@ def after_step(c):
         if d.is_ready:
             try:
                 get(d, "version")
+                if c.watchers[d].is_established and d.lists_services():
+                    require(watchers.knows_cluster(get(d, watchers.SERVICES)), "3 true: readiness",
+                            f"{d.name} is ready, but lacks the embedded member's service")
             except calls.GONE as error:
                 raise Violation("2 runs: the loop waits", f"{d.name}: {error!r}") from error
         if d.handlers is not None and d.handlers.poll() is not None:

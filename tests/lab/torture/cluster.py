@@ -4,18 +4,21 @@
 import collections
 import contextlib
 import itertools
+import re
 import shutil
 import subprocess
 import time
 from pathlib import Path
 
-from lab import BOUND_S
+from aged import Ageing
+from lab import BOUND_S, KITH, becomes_true
 
 from . import calls
 from .hosts import SOUND, STALLED, Daemon, Embedded
 from .model import KEPT, REFUSED, UNKNOWN, VOLATILE, Events, Facts, Violation, require
 from .watchers import Watchers
 
+COLD_START_S = 25  # less than the wait for a silent seed
 STALLED_S = .3  # a client's patience with a change on a stalled disk
 
 
@@ -51,17 +54,36 @@ class Cluster(contextlib.AbstractContextManager):
         seeds = [word for daemon in self.daemons for word in ("--seed", daemon.host.seed())]
         self.offline("init", "lab", "--name", "founder", "--state", self.top / "founder", *self.authority,
                      *seeds)
+        self.ageing = Ageing(KITH, self.authority[1]) if self.lab.seed % 2 == 0 else None
         for daemon in self.daemons:
-            self.admit(daemon, daemon.host.name, "file")
+            self.admit(daemon, daemon.host.name, "aged" if self.ageing else "file")
             daemon.start()
         self.offline("join", "-", "--state", self.embedded.state,
                      stdin=self.offline("admit", self.embedded.name, *self.authority))
         self.embedded.start()
 
+    def establish(self):
+        """Ages the new cluster, and makes the rule of readiness apply."""
+        require(becomes_true(lambda: all(d.lists_services() for d in self.daemons), COLD_START_S),
+                "2 runs: a start", "the new cluster does not become ready")
+        if self.ageing:
+            key = self.ageing.finish([(d.socket, d.state) for d in self.daemons] +
+                                     [(None, self.embedded.state)])
+            for d in self.daemons:
+                d.identity_file = d.identity_file and re.sub(rb"(?m)^(cluster-key = ).*", rb"\g<1>" + key,
+                                                             d.identity_file)
+        for d in self.daemons:
+            kept = d.state / "kept"
+            require(becomes_true(lambda: kept.exists() and b"\3app" in kept.read_bytes(), BOUND_S),
+                    "1 kept: the snapshot", d.name)
+            self.watchers[d].is_established = True
+
     def admit(self, daemon, name, way):
         daemon.name, daemon.id, daemon.saved_facts = name, None, None
         self.lose_state(daemon)
-        if way == "ticket":
+        if way == "aged":
+            daemon.identity_file = self.ageing.admit(name, daemon.state, "--external")
+        elif way == "ticket":
             daemon.identity_file = None
             self.offline("join", "-", "--name", name, "--state", daemon.state,
                          stdin=self.offline("ticket", "--ttl", "400d", "--external", *self.authority))

@@ -10,13 +10,13 @@ from pathlib import Path
 
 from lab import BUILD, Lab, Unavailable, say
 
-from . import calls, checks, faults, machines  # noqa: F401 (they add their steps to the deck)
+from . import calls, checks, faults, machines, readiness  # noqa: F401 (they add their steps to the deck)
+from .checks import PATIENCE_S
 from .cluster import Cluster
 from .model import Violation, require
 from .operations import COVERED, DECK, STEPS
 
 SETTLINGS = 3  # in a round, besides those at its start and end
-PATIENCE_S = 90  # a host waits about a minute for a missing event
 SHRINK_PATIENCE_S = 12
 LIBRARIES = Path(BUILD, ".libs").resolve()
 
@@ -53,6 +53,7 @@ def daemon_count(seed):
 
 def run_steps(c, steps, patience_s):
     c.found()
+    c.establish()
     checks.settle(c, c.daemons[0], patience_s)
     c.routes = calls.changing_calls(c.daemons[0])
     require(c.routes.keys() == COVERED, "the operations differ from the table of calls",

@@ -27,12 +27,18 @@ def changes_view(document):
     return {(s["node"], s["id"]): (s["health"], s["maintenance"]) for s in document["services"]}
 
 
+def knows_cluster(document):
+    """The embedded member never withdraws its service, so every list of a ready host has it."""
+    return any(s["name"] == "app" for s in document["services"])
+
+
 class Watchers:
     """`views` has the copy of each interface. A watcher keeps its index across the daemon's restarts."""
 
     def __init__(self, daemon):
         self.daemon, self.views, self.indexes = daemon, {}, {"http": 0, "consul": 0, "changes": 0}
         self.is_over, self.errors = threading.Event(), []
+        self.is_established = False  # every view and snapshot has had the embedded member's service
         for follow in (self.http, self.consul, self.changes, self.serf):
             threading.Thread(target=self.run, args=[follow], daemon=True).start()
 
@@ -57,6 +63,7 @@ class Watchers:
 
     def http(self):
         _, document = self.poll(f"{SERVICES}&wait_ms={WAIT_S}000&index={self.indexes['http']}")
+        assert not self.is_established or knows_cluster(document), "ready, but a service is missing"
         self.views["http"], self.indexes["http"] = native_view(document), document["index"]
 
     def consul(self):
