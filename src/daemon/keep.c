@@ -47,6 +47,15 @@ void kith_keep_changed(struct kith_daemon *d)
 		set_kept_timer(d);
 }
 
+void kith_keep_ready(struct kith_daemon *d)
+{
+	kith_node_set_ready(d->host.node, KITH_READY_YES);
+	if (d->snapshot.ticket == 0 && !d->directory.readiness.has_old_snapshot)
+		return; /* no entry on disk denies it */
+	d->snapshot.due = kith_clock_now();
+	set_kept_timer(d);
+}
+
 /* --- and given back -------------------------------------------------------------------------- */
 
 static void log_restored(struct kith_daemon *d, uint32_t refused)

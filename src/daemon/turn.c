@@ -85,7 +85,7 @@ static void update_readiness(struct kith_daemon *d)
 	in.is_listed_unsigned = d->directory.local != NULL;
 	if (!kith_app_update_readiness(&d->app, kith_control_time(), in))
 		return;
-	kith_node_set_ready(d->host.node, KITH_READY_YES);
+	kith_keep_ready(d);
 	kith_handover_serve(d->host.loop);
 }
 
