@@ -151,6 +151,10 @@ tests:
         values: '1209900x60'
       - series: 'kith_certificate_expiry_timestamp_seconds{instance="b"}'
         values: '9999999x60'
+      - series: 'kith_certificate_expiry_timestamp_seconds{instance="c"}'
+        values: '604800x60'
+      - series: 'kith_joined_by_ticket{instance="c"}'
+        values: '1x60'
     alert_rule_test:
       - {alertname: KithCertificateEnds, eval_time: 5m}
       - alertname: KithCertificateEnds

@@ -63,7 +63,8 @@ groups:
           summary: "kithd on {{ $labels.instance }} has event loop lag: check the CPU load"
 
       - alert: KithCertificateEnds
-        expr: kith_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        # KithExpiryNear reports a ticket once for all its hosts, and KithRenewalOverdue a pool.
+        expr: kith_certificate_expiry_timestamp_seconds - time() < 14 * 86400 unless kith_joined_by_ticket == 1
         annotations:
           summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
 

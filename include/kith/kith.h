@@ -32,7 +32,7 @@ extern "C" {
 #endif
 
 #define KITH_PROTOCOL_MIN 1
-#define KITH_PROTOCOL_MAX 1
+#define KITH_PROTOCOL_MAX 2 /* 2 accepts the delegation of a pool */
 
 struct kith_node;
 

@@ -79,6 +79,10 @@ enum kith_vouch {
 	KITH_VOUCH_TICKET = 1 << 2   /* neither: hosts admit themselves with it, and are forgotten soon
 	                              * after they failed */
 };
+/* A pool signs tickets and renews their hosts, which keep the limits of a ticket's hosts. A member
+ * whose proto_max is below KITH_PROTOCOL_POOLS refuses the delegation as malformed. */
+#define KITH_VOUCH_POOL (KITH_VOUCH_TICKET | KITH_VOUCH_VOUCHES)
+#define KITH_PROTOCOL_POOLS 2
 enum {
 	KITH_SCOPE_NAME_MAX = 31,
 	KITH_SCOPE_SERVICES_MAX = 63,

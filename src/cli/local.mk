@@ -26,6 +26,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/issued.h \
 	%D%/admission/passphrase.c \
 	%D%/admission/passphrase.h \
+	%D%/admission/pool.c \
+	%D%/admission/pool.h \
 	%D%/admission/renewer.c \
 	%D%/admission/renewer.h \
 	%D%/admission/retire.c \

@@ -2,6 +2,7 @@
 #include "daemon/daemon.h"
 #include "daemon/runtime/notify.h"
 #include "host/clock.h"
+#include "query/state/members.h"
 #include <stdio.h>
 #include <string.h>
 #include <sys/timerfd.h>
@@ -16,7 +17,9 @@ static void write_cure(const struct kith_daemon *d, const struct kith_member *se
 	struct kith_certificate cert;
 	struct kith_authority a;
 
-	if (kith_certificate_read(self->certificate.p, self->certificate.len, &cert) == 0 &&
+	if (kith_member_is_of_pool(d->host.node, self))
+		snprintf(cure, size, "on a host that renews its pool: kith renew --auto");
+	else if (kith_certificate_read(self->certificate.p, self->certificate.len, &cert) == 0 &&
 	    kith_identity_issuer(d->host.node, cert.issuer, &a) &&
 	    (a.scope.flags & KITH_VOUCH_TICKET) != 0)
 		snprintf(cure, size, "with a new ticket: kith join --ticket FILE");

@@ -15,7 +15,7 @@ static bool is_valid(const struct kith_vouching *v)
 	const uint8_t more = KITH_VOUCH_VOUCHES | KITH_VOUCH_REVOKES;
 
 	return (v->flags & ~(more | KITH_VOUCH_TICKET)) == 0 &&
-	       ((v->flags & KITH_VOUCH_TICKET) == 0 || (v->flags & more) == 0) &&
+	       ((v->flags & KITH_VOUCH_TICKET) == 0 || (v->flags & KITH_VOUCH_REVOKES) == 0) &&
 	       v->name[0] != '\0' && kith_globs_are_valid(v->name) &&
 	       (v->zone[0] == '\0' || kith_name_is_valid(v->zone, KITH_ZONE_MAX)) &&
 	       kith_globs_are_valid(v->services);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * A property over random trees of delegates, tickets and renewers: nothing that a credential signs,
- * and nothing that cures its theft, changes or expels a host outside its own subtree.
+ * A property over random trees of delegates, tickets, pools and renewers: nothing that a credential
+ * signs, and nothing that cures its theft, changes or expels a host outside its own subtree.
  */
 #include "story/story.h"
 
@@ -36,8 +36,11 @@ static uint32_t draw(struct tree *t, uint32_t count)
 static void add_credential(struct tree *t, uint32_t at)
 {
 	static const uint8_t kinds[] = {KITH_VOUCH_VOUCHES | KITH_VOUCH_REVOKES,
-					KITH_VOUCH_VOUCHES | KITH_VOUCH_REVOKES, KITH_VOUCH_REVOKES,
-					KITH_VOUCH_TICKET, 0};
+					KITH_VOUCH_VOUCHES | KITH_VOUCH_REVOKES,
+					KITH_VOUCH_REVOKES,
+					KITH_VOUCH_TICKET,
+					KITH_VOUCH_POOL,
+					0};
 	uint32_t parent;
 	char name[8];
 
@@ -46,7 +49,8 @@ static void add_credential(struct tree *t, uint32_t at)
 	while ((t->flags[parent] & KITH_VOUCH_VOUCHES) == 0 || t->depth[parent] == 3);
 	t->scope[at] = t->scope[parent] + draw(t, SCOPES - t->scope[parent]);
 	t->depth[at] = t->depth[parent] + 1;
-	t->flags[at] = kinds[draw(t, sizeof(kinds))];
+	t->flags[at] = t->flags[parent] == KITH_VOUCH_POOL ? KITH_VOUCH_TICKET
+							   : kinds[draw(t, sizeof(kinds))];
 	snprintf(name, sizeof(name), "a%u", at);
 	assert_int_equal(cluster_delegate(t->c, name, scopes[t->scope[at]], parent, t->flags[at]),
 			 at);
@@ -337,6 +341,34 @@ static void a_renewer_only_signs_certificates(void **state)
 	cluster_free(&c);
 }
 
+static void a_pool_reaches_only_its_own_hosts(void **state)
+{
+	struct cluster *c = story_new(4, 5730);
+	const uint32_t pool = cluster_delegate(c, "pool", "*", CLUSTER_ROOT, KITH_VOUCH_POOL);
+	const uint32_t ticket = cluster_delegate(c, "ticket", "*", pool, KITH_VOUCH_TICKET);
+	const uint32_t escape = cluster_delegate(c, "escape", "*", pool, 0);
+	const uint32_t renewer = cluster_delegate(c, "renewer", "*", CLUSTER_ROOT, 0);
+
+	(void)state;
+	cluster_admit(c, 1, ticket);
+	cluster_admit(c, 2, cluster_ticket_add(c, "plain", "*"));
+	cluster_join_all(c);
+	assert_int_equal(cluster_vouch(c, 0, renewer, CLUSTER_ROOT), 0);
+	assert_int_equal(cluster_vouch(c, 0, escape, pool), 0);
+	assert_int_equal(deliver(c, 1, escape), KITH_ECERT);
+	assert_int_equal(deliver(c, 1, renewer), KITH_ESCOPE);
+	assert_int_equal(deliver(c, 2, pool), KITH_ESCOPE);
+	assert_int_equal(deliver(c, 3, pool), KITH_ESCOPE);
+	assert_int_equal(cluster_revoke_by(c, 0, 1, pool), KITH_ECERT);
+	assert_int_equal(deliver(c, 1, pool), 0);
+	cluster_run(c, 2 * S);
+	assert_int_equal(deliver(c, 1, ticket), KITH_ESCOPE);
+	assert_int_equal(deliver(c, 1, renewer), KITH_ESCOPE);
+	cluster_crash(c, 1);
+	cluster_wait_status(c, 0, 1, CLUSTER_UNKNOWN, 720 * S);
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -346,6 +378,7 @@ int main(void)
 		cmocka_unit_test(two_delegates_together_gain_nothing),
 		cmocka_unit_test(a_ticket_stays_one_if_a_delegate_adopts_its_key),
 		cmocka_unit_test(a_renewer_only_signs_certificates),
+		cmocka_unit_test(a_pool_reaches_only_its_own_hosts),
 	};
 
 	return story_run(tests);

@@ -90,9 +90,10 @@ bool kith_chain_is_own(const struct kith_chain *chain, const struct kith_certifi
 {
 	const struct kith_mid issuer = issuer_of(cert);
 	const struct kith_delegation *d = kith_chain_find(chain, &chain->principal, &issuer);
+	const uint8_t deputy_flags = chain->is_pool ? KITH_VOUCH_TICKET : 0;
 
 	return kith_same_id(&issuer, &chain->principal) || kith_same_id(&issuer, &chain->own) ||
-	       (d != NULL && d->scope.flags == 0 && !d->is_retired);
+	       (d != NULL && d->scope.flags == deputy_flags && !d->is_retired);
 }
 
 bool kith_chain_is_of_ticket(const struct kith_chain *chain, const struct kith_certificate *cert)
@@ -325,6 +326,7 @@ enum kith_exit kith_chain_read(struct kith_cli *c, const struct kith_authority_f
 		return got;
 	kith_cid_make(&chain->cid, file->cluster);
 	kith_authority_id(chain->own.b, key);
+	chain->is_pool = kith_vouch_is_pool_file(file);
 	chain->count = 0;
 	for (size_t i = 0; i < file->anchor_count; i++)
 		add_anchor(chain, file->anchors[i]);

@@ -33,6 +33,7 @@ struct kith_chain {
 	struct kith_cid cid;
 	struct kith_mid own;	   /* the file's authority */
 	struct kith_mid principal; /* the same, or for a renewer its parent or that parent's heir */
+	bool is_pool;		   /* the file is a pool's */
 	size_t count;
 	struct kith_delegation all[KITH_CHAIN_MAX];
 };
@@ -63,7 +64,7 @@ bool kith_chain_is_above(const struct kith_chain *chain, const struct kith_mid *
 			 const struct kith_mid *id);
 /* Returns whether a valid path allows the certificate. Checks no signature. */
 bool kith_chain_allows(const struct kith_chain *chain, const struct kith_certificate *cert);
-/* Returns whether the principal or one of its renewers issued the certificate. */
+/* Returns whether the principal issued the certificate, or its renewer, or a pool's own ticket. */
 bool kith_chain_is_own(const struct kith_chain *chain, const struct kith_certificate *cert);
 bool kith_chain_is_of_ticket(const struct kith_chain *chain, const struct kith_certificate *cert);
 /* Checks the signature and the path of a listed certificate. REFUSED: it does not verify. */

@@ -40,6 +40,8 @@ static bool read_member(struct kith_reply *r, struct kith_listed *m)
 	kith_hex_write(m->mid.b, sizeof(m->mid.b), m->id);
 	kith_hex_write(m->cert.issuer, sizeof(m->cert.issuer), m->issuer);
 	snprintf(m->state, sizeof(m->state), "%s", kith_reply_text(r, member, "state", ""));
+	m->accepts_pools =
+		kith_reply_uint(r->root, "member.protocol_max", 0) >= KITH_PROTOCOL_POOLS;
 	m->is_alive = strcmp(m->state, "alive") == 0;
 	m->is_pending = kith_reply_bool(member, "renewal_pending", false);
 	if (kith_reply_get(member, "renewal_pending").tree == NULL)

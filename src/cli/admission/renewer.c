@@ -13,15 +13,18 @@
 #include "cli/common/answer.h"
 #include "cli/host/place.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
-enum { LIFETIME_MIN_S = 86400 };
+enum { LIFETIME_MIN_S = 86400, POOL_LIFETIME_S = 370 * 86400 };
 
-static const char timer_path[] = "/var/lib/kith-renew/renewer.authority";
+static const char timer_directory[] = "/var/lib/kith-renew";
+static const char renewer_name[] = "renewer.authority", pool_suffix[] = ".pool";
 static const char setup_hint[] = "on the host with the authority file: kith authority renewer "
 				 ">FILE; then here: kith renew --install FILE";
 
@@ -57,6 +60,22 @@ void kith_renewer_set_dates(const struct kith_certificate *old, const struct kit
 
 	m->serial = serial > old->serial ? serial : old->serial + 1 + offset_ms;
 	m->not_after = (uint32_t)end_s;
+}
+
+/* The dates follow from the old certificate, so all holders of the pool's key sign the same bytes.
+ * The host chose that serial itself, and must gain no time by it. */
+bool kith_renewer_first_dates(const struct kith_certificate *old, const struct kith_vouching *pool,
+			      struct kith_admit *m)
+{
+	const int64_t life_s = pool->hours > 0 ? pool->hours * INT64_C(3600) : POOL_LIFETIME_S;
+	const int64_t now_s = time(NULL), due_at_s = old->not_after - life_s / 3;
+	int64_t start_s;
+
+	m->serial = (int64_t)(old->serial / 1000) < due_at_s ? (uint64_t)due_at_s * 1000
+							     : old->serial + 1;
+	start_s = (int64_t)(m->serial / 1000) < now_s ? (int64_t)(m->serial / 1000) : now_s;
+	m->not_after = (uint32_t)(start_s + life_s < pool->until ? start_s + life_s : pool->until);
+	return now_s >= due_at_s;
 }
 
 /* --- creating -------------------------------------------------------------------------------- */
@@ -163,7 +182,9 @@ static enum kith_exit introduce(struct kith_cli *c, const struct kith_authority_
 	is_accepted = !kith_reply_bool(kith_vouch_find(&r, id_text), "retired", true);
 	if (got == KITH_EXIT_YES && is_listed &&
 	    kith_reply_bool(kith_vouch_find(&r, id_text), "retired", false))
-		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "retired", setup_hint,
+		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
+				    kith_vouch_is_pool_file(f) ? "remove the pool's file"
+							       : setup_hint,
 				    "authority %s is retired", id_text);
 	for (unsigned i = 0; got == KITH_EXIT_YES && !is_listed && i < f->vouching_count; i++) {
 		if (is_accepted)
@@ -173,6 +194,11 @@ static enum kith_exit introduce(struct kith_cli *c, const struct kith_authority_
 	}
 	kith_reply_fini(&r);
 	return got;
+}
+
+static bool renews(const struct kith_authority_file *f)
+{
+	return kith_vouch_is_renewer_file(f) || kith_vouch_is_pool_file(f);
 }
 
 static enum kith_exit read_new(struct kith_cli *c, const char *source,
@@ -193,25 +219,35 @@ static enum kith_exit read_new(struct kith_cli *c, const char *source,
 	}
 	kith_wipe(text, sizeof(text));
 	kith_report_clear(&report);
-	if (got == KITH_EXIT_YES && (!kith_vouch_is_renewer_file(f) || f->is_sealed))
+	if (got == KITH_EXIT_YES && (!renews(f) || f->is_sealed))
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", setup_hint,
 				     "%s is not a renewer's file without a passphrase", source);
 	return got;
 }
 
 /* Never overwrites another kind of authority. A former renewer's signing log is moved aside. */
-static enum kith_exit clear_place(struct kith_cli *c, const struct kith_authority_file *f)
+static enum kith_exit clear_place(struct kith_cli *c, const struct kith_authority_file *f,
+				  bool is_forced)
 {
 	char log[KITH_ISSUED_PATH_MAX], old_log[KITH_ISSUED_PATH_MAX + 4];
+	const bool is_pool = kith_vouch_is_pool_file(f);
 	struct kith_authority_file old = {.seed_count = 0};
 	enum kith_exit got = KITH_EXIT_YES;
 
 	if (access(f->path, F_OK) == 0) {
 		got = kith_admit_read_authority(c, f->path, "remove that file, and try again",
 						&old);
-		if (got == KITH_EXIT_YES && !kith_vouch_is_renewer_file(&old))
+		if (got == KITH_EXIT_YES &&
+		    (is_pool ? memcmp(old.seed, f->seed, sizeof(old.seed)) != 0
+			     : !kith_vouch_is_renewer_file(&old)))
 			got = kith_cli_fail(c, KITH_EXIT_REFUSED, "exists", "choose another path",
-					    "%s already exists and is not a renewer", f->path);
+					    "%s already exists and is not %s", f->path,
+					    is_pool ? "this pool" : "a renewer");
+		if (got == KITH_EXIT_YES && !is_forced &&
+		    kith_vouch_own_scope(f).until < kith_vouch_own_scope(&old).until)
+			got = kith_cli_fail(c, KITH_EXIT_REFUSED, "too_short",
+					    "add --force to replace it",
+					    "%s lasts longer than the new file", f->path);
 	}
 	if (got == KITH_EXIT_YES && memcmp(old.seed, f->seed, sizeof(old.seed)) != 0 &&
 	    kith_issued_path(f, log)) {
@@ -223,84 +259,166 @@ static enum kith_exit clear_place(struct kith_cli *c, const struct kith_authorit
 	return got;
 }
 
-/* The timer reads one path only. A renewer elsewhere does nothing until a job names it. */
-static void explain_schedule(struct kith_cli *c, const char *path)
+/* The timer reads one directory. A renewer elsewhere does nothing until a job names it. */
+static void explain_schedule(struct kith_cli *c, const char *place, const char *path)
 {
-	char word[KITH_SHELL_WORD_MAX], *real = realpath(path, NULL);
+	char word[KITH_SHELL_WORD_MAX], *real = realpath(place, NULL);
 
 	kith_cli_say(c, "%s written", path);
-	kith_cli_say(c, strcmp(path, timer_path) == 0
-				? "With systemd, kith-renew.timer uses it every hour. Otherwise add"
+	kith_cli_say(c, strcmp(place, timer_directory) == 0
+				? "With systemd, kith-renew.timer uses it. Otherwise add"
 				: "kith-renew.timer does not use a file in this place, so add");
 	kith_cli_say(c,
 		     "this to the crontab of root, or of a user in the group of kithd's socket:\n"
-		     "  0 * * * * kith renew --auto --quiet --authority %s",
-		     kith_shell_word("", real != NULL ? real : path, word));
+		     "  */15 * * * * kith renew --auto --quiet --authority %s",
+		     kith_shell_word("", real != NULL ? real : place, word));
 	free(real);
 }
 
-static enum kith_exit install(struct kith_cli *c, const char *source, const char *path,
+static bool is_directory(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+static enum kith_exit path_in(struct kith_cli *c, const char *directory, const char *name,
+			      char path[KITH_PATH_MAX])
+{
+	if (snprintf(path, KITH_PATH_MAX, "%s/%s", directory, name) < KITH_PATH_MAX)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "choose another path", "%s is too long",
+			     directory);
+}
+
+/* A directory holds one renewer, and each pool under its id. */
+static enum kith_exit choose_path(struct kith_cli *c, const char *place,
+				  struct kith_authority_file *f)
+{
+	const struct kith_vouching scope = kith_vouch_own_scope(f);
+	char name[KITH_ID_TEXT + sizeof(pool_suffix)];
+	uint8_t id[16];
+
+	snprintf(f->path, sizeof(f->path), "%s", place);
+	if (!is_directory(place))
+		return KITH_EXIT_YES;
+	kith_authority_id(id, scope.key);
+	kith_hex_write(id, sizeof(id), name);
+	memcpy(name + 2 * sizeof(id), pool_suffix, sizeof(pool_suffix));
+	return path_in(c, place, scope.flags == KITH_VOUCH_POOL ? name : renewer_name, f->path);
+}
+
+static enum kith_exit install(struct kith_cli *c, const struct kith_args *a, const char *place,
 			      struct kith_authority_file *f)
 {
 	struct kith_report report = {0};
 	enum kith_file_result result;
-	enum kith_exit got = read_new(c, source, f);
+	enum kith_exit got = read_new(c, kith_args_get(a, "install"), f);
 
-	snprintf(f->path, sizeof(f->path), "%s", path);
+	if (got == KITH_EXIT_YES)
+		got = choose_path(c, place, f);
 	if (got == KITH_EXIT_YES)
 		got = introduce(c, f);
 	if (got == KITH_EXIT_YES)
-		got = clear_place(c, f);
+		got = clear_place(c, f, kith_args_has(a, "force"));
 	if (got != KITH_EXIT_YES)
 		return got;
-	result = kith_authority_write(path, 0, f, &report);
+	result = kith_authority_write(f->path, 0, f, &report);
 	if (result != KITH_FILE_OK)
-		got = kith_admit_file_failure(c, result, &report, path, NULL);
+		got = kith_admit_file_failure(c, result, &report, f->path, NULL);
 	else
-		explain_schedule(c, path);
+		explain_schedule(c, place, f->path);
 	kith_report_clear(&report);
 	return got;
 }
 
 /* The directory is beside the daemon's state directory, and closed to the daemon's user. */
-static enum kith_exit default_path(struct kith_cli *c, bool creates, char path[KITH_PATH_MAX])
+static enum kith_exit default_directory(struct kith_cli *c, bool creates, char path[KITH_PATH_MAX])
 {
-	static const char suffix[] = "-renew", name[] = "/renewer.authority";
-	size_t len;
+	static const char suffix[] = "-renew";
 	int error;
 
-	if (!kith_place_state(NULL, path) ||
-	    strlen(path) + sizeof(suffix) + sizeof(name) > KITH_PATH_MAX)
+	if (!kith_place_state(NULL, path) || strlen(path) + sizeof(suffix) > KITH_PATH_MAX)
 		return kith_cli_fail(
 			c, KITH_EXIT_USAGE, "usage", "name its file with --authority FILE",
 			"no directory for the renewer: HOME is not set, or the path is too long");
-	len = strlen(path);
-	memcpy(path + len, suffix, sizeof(suffix));
+	memcpy(path + strlen(path), suffix, sizeof(suffix));
 	error = creates ? kith_place_make(path, 0700) : 0;
 	if (error != 0)
 		return kith_cli_fail_errno(c, error, "use sudo", "cannot create the directory %s",
 					   path);
-	memcpy(path + len + strlen(suffix), name, sizeof(name));
 	return KITH_EXIT_YES;
 }
 
-enum kith_exit kith_renewer_open(struct kith_cli *c, const struct kith_args *a,
-				 struct kith_authority_file *f)
+static enum kith_exit open_file(struct kith_cli *c, const char *path, struct kith_authority_file *f)
 {
-	const char *source = kith_args_get(a, "install"), *path = kith_args_get(a, "authority");
-	enum kith_exit got = KITH_EXIT_YES;
-	char standard[KITH_PATH_MAX];
+	enum kith_exit got = kith_admit_read_authority(c, path, setup_hint, f);
 
-	if (path == NULL) {
-		got = default_path(c, source != NULL, standard);
-		path = standard;
-	}
-	if (got != KITH_EXIT_YES)
-		return got;
-	if (source != NULL)
-		return install(c, source, path, f);
-	got = kith_admit_read_authority(c, path, setup_hint, f);
 	if (got == KITH_EXIT_YES)
 		got = kith_passphrase_open(c, path, f);
 	return got == KITH_EXIT_YES ? introduce(c, f) : got;
+}
+
+static enum kith_exit use_file(struct kith_cli *c, const struct kith_args *a, const char *path,
+			       kith_renewer_f renew)
+{
+	struct kith_authority_file f = {.seed_count = 0};
+	enum kith_exit got =
+		kith_args_has(a, "install") ? install(c, a, path, &f) : open_file(c, path, &f);
+
+	if (got == KITH_EXIT_YES)
+		got = renew(c, a, &f);
+	kith_authority_wipe(&f);
+	return got;
+}
+
+static int is_installed(const struct dirent *entry)
+{
+	const char *suffix = strrchr(entry->d_name, '.');
+
+	return strcmp(entry->d_name, renewer_name) == 0 ||
+	       (suffix != NULL && strcmp(suffix, pool_suffix) == 0);
+}
+
+/* The failure of one file must not stop the others. The first decides the exit status. */
+static enum kith_exit use_directory(struct kith_cli *c, const struct kith_args *a,
+				    const char *directory, kith_renewer_f renew)
+{
+	struct kith_failure first = {.exit = KITH_EXIT_YES};
+	struct dirent **entries = NULL;
+	const int count = scandir(directory, &entries, is_installed, alphasort);
+	char path[KITH_PATH_MAX];
+
+	for (int i = 0; i == 0 || i < count; i++) {
+		if (path_in(c, directory, count > 0 ? entries[i]->d_name : renewer_name, path) ==
+		    KITH_EXIT_YES)
+			(void)use_file(c, a, path, renew);
+		if (first.exit == KITH_EXIT_YES)
+			first = c->failure;
+		else if (c->failure.exit != KITH_EXIT_YES)
+			fprintf(c->err, "kith: %s\n", c->failure.message);
+		memset(&c->failure, 0, sizeof(c->failure));
+	}
+	for (int i = 0; i < count; i++)
+		free(entries[i]);
+	free(entries);
+	c->failure = first;
+	return first.exit;
+}
+
+enum kith_exit kith_renewer_each(struct kith_cli *c, const struct kith_args *a,
+				 kith_renewer_f renew)
+{
+	const bool installs = kith_args_has(a, "install");
+	const char *given = kith_args_get(a, "authority");
+	char standard[KITH_PATH_MAX];
+	const char *place = given != NULL ? given : standard;
+	const enum kith_exit got =
+		given != NULL ? KITH_EXIT_YES : default_directory(c, installs, standard);
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	if (installs || (given != NULL && !is_directory(given)))
+		return use_file(c, a, place, renew);
+	return use_directory(c, a, place, renew);
 }

@@ -11,14 +11,19 @@
 /* Delegates to a new renewer within `scope`, and prints its file. `name` may be NULL. */
 enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authority_file *parent,
 				   const char *name, struct kith_vouching *scope);
-/* Opens the file that --authority names, or else the installed renewer. With --install, it first
- * stores that flag's file there. Also makes sure that kithd accepts the authority. */
-enum kith_exit kith_renewer_open(struct kith_cli *c, const struct kith_args *a,
-				 struct kith_authority_file *f);
+/* Calls `renew` with the file of --install, once that is installed. Otherwise calls it with the
+ * file of --authority, or with the renewer and each pool in that or the default directory. */
+typedef enum kith_exit (*kith_renewer_f)(struct kith_cli *c, const struct kith_args *a,
+					 const struct kith_authority_file *f);
+enum kith_exit kith_renewer_each(struct kith_cli *c, const struct kith_args *a,
+				 kith_renewer_f renew);
 /* Returns whether at most a third of the certificate's lifetime is left. */
 bool kith_renewer_is_due(const struct kith_certificate *cert, int64_t now_s);
 /* Sets the serial and expiry of the certificate that follows `old`, and ends by `until`. */
 void kith_renewer_set_dates(const struct kith_certificate *old, const struct kith_mid *renewer,
 			    uint32_t until, struct kith_admit *m);
+/* Sets the dates with which a pool replaces a ticket's certificate. Returns whether that is due. */
+bool kith_renewer_first_dates(const struct kith_certificate *old, const struct kith_vouching *pool,
+			      struct kith_admit *m);
 
 #endif

@@ -99,6 +99,11 @@ bool kith_vouch_is_renewer_file(const struct kith_authority_file *authority)
 	return kith_vouch_own_scope(authority).flags == 0;
 }
 
+bool kith_vouch_is_pool_file(const struct kith_authority_file *authority)
+{
+	return kith_vouch_own_scope(authority).flags == KITH_VOUCH_POOL;
+}
+
 bool kith_vouch_is_of_ticket(const struct kith_idfile *f)
 {
 	struct kith_vouching v;

@@ -23,6 +23,7 @@ enum kith_exit kith_vouch_check_flags(struct kith_cli *c, const struct kith_args
 struct kith_vouching kith_vouch_own_scope(const struct kith_authority_file *authority);
 /* A renewer is a delegate without any flag: it may neither delegate nor revoke, and is no ticket. */
 bool kith_vouch_is_renewer_file(const struct kith_authority_file *authority);
+bool kith_vouch_is_pool_file(const struct kith_authority_file *authority);
 /* Returns whether a ticket signed the file's certificate, or the file is a ticket. */
 bool kith_vouch_is_of_ticket(const struct kith_idfile *f);
 /* The flag by which `v` says more than one with the scope `own` may; NULL: by none. */

@@ -36,7 +36,8 @@ enum kith_exit kith_pages_fetch(struct kith_cli *c, const struct kith_args *a,
 		more = &p->all[p->count++];
 		kith_reply_init(more);
 		kith_ask_init(&q);
-		what->write(&q.w, a);
+		if (what->write != NULL)
+			what->write(&q.w, a);
 		if (after != NULL)
 			kith_write_key_text(&q.w, "after", after);
 		kith_write_key_u64(&q.w, "limit", PAGE);

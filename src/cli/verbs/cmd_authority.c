@@ -6,6 +6,7 @@
 #include "cli/rpc/ask.h"
 #include "cli/admission/impact.h"
 #include "cli/admission/passphrase.h"
+#include "cli/admission/pool.h"
 #include "cli/admission/renewer.h"
 #include "cli/admission/retire.h"
 #include "cli/admission/seeds.h"
@@ -27,6 +28,7 @@ static const struct kith_flag kith_authority_flags[] = {
 	{"days", 'd', "N", "vouch: lifetime of the delegation and all it signs (default 3650)"},
 	{"certificate-days", 0, "N", "vouch: maximum lifetime of one certificate"},
 	{"vouches", 0, NULL, "vouch: allow it to delegate and create tickets within its scope"},
+	{"max", 'm', "N", "pool: maximum number of live hosts (default: no limit)"},
 	{"new", 0, "FILE", "read the other authority's passphrase from FILE (default: prompt)"},
 	{"heir", 0, "FILE", "retire: the successor's authority file"},
 	{"expel", 0, NULL, "retire, vouch: expel the hosts whose certificates become invalid"},
@@ -59,6 +61,15 @@ static enum kith_exit read_scope(struct kith_cli *c, const struct kith_args *a,
 		got = kith_vouch_scope(c, a, authority, (int64_t)days * DAY_S, v);
 	v->hours = (uint16_t)(certificate_days * 24);
 	v->flags = KITH_VOUCH_REVOKES | (kith_args_has(a, "vouches") ? KITH_VOUCH_VOUCHES : 0);
+	if (got != KITH_EXIT_YES)
+		return got;
+	if (kith_vouch_is_pool_file(authority))
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope", "use its parent's file",
+				     "%s is a pool, which delegates only to tickets", authority->path);
+	if (strcmp(a->operands[0], "pool") == 0)
+		return kith_pool_scope(c, a, v);
+	if (kith_args_has(a, "max"))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "omit the flag", "--max limits only a pool");
 	return got;
 }
 
@@ -195,6 +206,10 @@ static enum kith_exit tell_vouched(struct kith_cli *c, const char *path, const s
 		kith_impact_write(impact, &an);
 		return kith_answer_print(&an, c);
 	}
+	if (v->flags == KITH_VOUCH_POOL) {
+		kith_pool_explain(c, path, text, v);
+		return KITH_EXIT_YES;
+	}
 	kith_cli_say(c, "%s may now admit hosts named %s%s%s", path, v->name, *v->zone != '\0' ? " in zone " : "",
 		     v->zone);
 	kith_cli_say(c, is_told ? "  authority %s; the delegation was sent to the cluster"
@@ -215,6 +230,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	struct kith_vouching v;
 	struct kith_idfile given;
 	struct kith_mid id;
+	const bool is_pool = strcmp(a->operands[0], "pool") == 0;
 	bool is_new = false;
 	enum kith_exit got = read_scope(c, a, authority, &v);
 
@@ -225,7 +241,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 				    "missing or invalid NAME for the new authority file, NAME.authority");
 	if (got != KITH_EXIT_YES)
 		return got;
-	snprintf(path, sizeof(path), "%s.authority", a->operands[1]);
+	snprintf(path, sizeof(path), "%s.%s", a->operands[1], is_pool ? "pool" : "authority");
 	got = kith_admit_lock_file(c, path, &lock);
 	if (got == KITH_EXIT_YES)
 		got = open_file(c, path, &f, v.key, &is_new);
@@ -240,16 +256,18 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 		got = kith_vouch_sign(c, authority, &v, last_of(&f), NULL, &given);
 	if (got == KITH_EXIT_YES) {
 		endow(&f, &given);
-		if (is_new)
+		if (is_new && !is_pool) /* a timer uses a pool's file */
 			got = kith_passphrase_seal(c, path, kith_args_get(a, "new"), &f);
 	}
 	if (got == KITH_EXIT_YES)
 		got = write_file(c, path, is_new, &f);
 	kith_authority_unlock(&lock);
 	kith_authority_id(id.b, v.key);
+	if (got == KITH_EXIT_YES && is_pool)
+		got = kith_vouch_tell(c, last_of(&f));
 	if (got == KITH_EXIT_YES)
 		got = tell_vouched(c, path, &id, &v, impact,
-				   kith_vouch_try_to_tell(c, &given.vouchings[given.vouching_count - 1]));
+				   is_pool || kith_vouch_try_to_tell(c, &given.vouchings[given.vouching_count - 1]));
 	kith_impact_close(impact);
 	kith_authority_wipe(&f);
 	return got;
@@ -314,7 +332,8 @@ static enum kith_exit list(struct kith_cli *c)
 
 static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_args *a)
 {
-	const bool vouches = strcmp(a->operands[0], "vouch") == 0, retires = strcmp(a->operands[0], "retire") == 0;
+	const bool vouches = strcmp(a->operands[0], "vouch") == 0 || strcmp(a->operands[0], "pool") == 0;
+	const bool retires = strcmp(a->operands[0], "retire") == 0;
 	const bool lists = strcmp(a->operands[0], "list") == 0;
 	const int operands_max = lists ? 1 : 2;
 	struct kith_authority_file authority;
@@ -329,7 +348,7 @@ static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_a
 		return list(c);
 	if (!vouches && !retires && strcmp(a->operands[0], "renewer") != 0)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help authority",
-				     "unknown subcommand '%s': use vouch, renewer, retire, seeds or list",
+				     "unknown subcommand '%s': use vouch, pool, renewer, retire, seeds or list",
 				     a->operands[0]);
 	got = kith_admit_find_authority(c, a, &authority);
 	if (got != KITH_EXIT_YES)
@@ -344,7 +363,7 @@ static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_a
 const struct kith_verb kith_verb_authority = {
 	.group = "manage",
 	.name = "authority",
-	.args = "vouch NAME|renewer [NAME]|retire [ID]|seeds [ADDR...]|list",
+	.args = "vouch|pool NAME|renewer [NAME]|retire [ID]|seeds [ADDR...]|list",
 	.synopsis = "delegate, retire or list admission authorities",
 	.help = "vouch delegates: it creates NAME.authority, which lets another administrator\n"
 		"admit, renew and revoke hosts within the scope that the flags set. If the file\n"
@@ -352,6 +371,8 @@ const struct kith_verb kith_verb_authority = {
 		"renewer prints the file of a delegate that keeps this authority's certificates\n"
 		"from expiring; it takes the same scope flags. Install it on a member:\n"
 		"  kith authority renewer web-1 | ssh root@web-1 kith renew --install -\n"
+		"pool creates NAME.pool, with the same flags. That file creates tickets and\n"
+		"renews their hosts, so that the hosts outlive the tickets.\n"
 		"retire ends an authority permanently (default: the signing one); --heir names\n"
 		"its successor. ID may be the NAME of a renewer.\n"
 		"vouch and retire name the hosts that they would expel, and then need --expel.\n"
@@ -365,6 +386,6 @@ const struct kith_verb kith_verb_authority = {
 	.operands_min = 1,
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_WORDS,
-	.words = "vouch renewer retire seeds list",
+	.words = "vouch pool renewer retire seeds list",
 	.run = kith_cmd_authority,
 };

@@ -27,7 +27,8 @@ static const struct kith_flag kith_renew_flags[] = {
 	{"all", 0, NULL, "renew every member that this authority admitted"},
 	{"within", 'w', "N", "renew only certificates that expire within N days"},
 	{"auto", 0, NULL, "extend the certificates with a third of their lifetime left"},
-	{"install", 0, "FILE", "install a renewer (- for standard input), then act as --auto"},
+	{"install", 0, "FILE", "install a renewer or pool (- for standard input), then --auto"},
+	{"force", 0, NULL, "with --install: replace a file that lasts longer"},
 	{"file", 'f', NULL, "print an identity file instead, for an unreachable host"},
 	{"key", 'k', "PK", "with --file: the host's public key, if the signing log lacks it"},
 	{"service", 'S', "GLOB", "additional services it may register; repeatable"},
@@ -52,6 +53,7 @@ struct run {
 	unsigned long within_days;
 	bool is_auto, is_all;
 	struct kith_delivery *sent; /* owned */
+	size_t skipped; /* due, but another signer's */
 	size_t count, stuck; /* stuck: due, but the delegation allows no later date */
 };
 
@@ -100,6 +102,17 @@ static void warn_not_narrowed(const struct run *r, const struct kith_certificate
 			old->name, old->roles);
 }
 
+/* Sets the dates of an automatic renewal, and returns whether it is due. */
+static bool set_auto_dates(const struct run *r, const struct kith_certificate *old, struct kith_admit *m)
+{
+	const struct kith_vouching scope = kith_vouch_own_scope(&r->authority);
+
+	if (r->chain->is_pool && memcmp(old->issuer, r->chain->own.b, sizeof(old->issuer)) != 0)
+		return kith_renewer_first_dates(old, &scope, m);
+	kith_renewer_set_dates(old, &r->chain->own, scope.until, m);
+	return kith_renewer_is_due(old, time(NULL));
+}
+
 /* Combines the old certificate with the flags. */
 static enum kith_exit merge(const struct run *r, const struct kith_certificate *old, struct signed_one *s)
 {
@@ -125,7 +138,7 @@ static enum kith_exit merge(const struct run *r, const struct kith_certificate *
 	m->other_rights = old->rights & (uint8_t)~by_flags;
 	memcpy(m->identity, old->identity, sizeof(m->identity));
 	if (r->is_auto)
-		kith_renewer_set_dates(old, &r->chain->own, kith_vouch_own_scope(&r->authority).until, m);
+		(void)set_auto_dates(r, old, m);
 	else if (old->serial >= now_ms()) /* signed by a clock that was ahead */
 		m->serial = old->serial + 1;
 	return kith_admit_check(r->c, m);
@@ -268,11 +281,13 @@ static enum kith_exit to_file(struct run *r)
 
 /* An authority and its renewers share their hosts. Taking over any other host would free it from its
  * ticket, or from revocation by the authority that admitted it. */
-static void explain_skipped(const struct run *r, const struct kith_listed *m)
+static void explain_skipped(struct run *r, const struct kith_listed *m)
 {
+	r->skipped += !r->is_auto;
 	if (!r->is_auto)
 		kith_cli_say(r->c, "%s was admitted by another authority, or by a ticket: skipped", m->cert.name);
-	else if (kith_renewer_is_due(&m->cert, time(NULL)) && !kith_chain_is_of_ticket(r->chain, &m->cert))
+	else if (!r->chain->is_pool && kith_renewer_is_due(&m->cert, time(NULL)) &&
+		 !kith_chain_is_of_ticket(r->chain, &m->cert))
 		kith_cli_say(r->c, "%s is due, but needs a renewer of its own authority, %s: skipped",
 			     m->cert.name, m->issuer);
 }
@@ -283,7 +298,7 @@ static bool is_auto_due(struct run *r, const struct kith_listed *m)
 	const struct kith_vouching scope = kith_vouch_own_scope(&r->authority);
 	struct kith_certificate undated = m->cert;
 
-	if (!kith_renewer_is_due(&m->cert, time(NULL)))
+	if (!set_auto_dates(r, &m->cert, &(struct kith_admit){.serial = 0}))
 		return false;
 	undated.not_after = 0;
 	if (r->authority.vouching_count > 0 && kith_scope_judge(&scope, &undated) != KITH_SCOPE_NONE) {
@@ -376,15 +391,9 @@ static enum kith_exit renew_listed(struct run *r, const struct kith_pages *p,
 	return first.exit;
 }
 
-static void no_arguments(struct kith_writer *w, const struct kith_args *a)
-{
-	(void)w;
-	(void)a;
-}
-
 static enum kith_exit renew_members(struct run *r)
 {
-	static const struct kith_listing members = {"kith.members", "members", no_arguments};
+	static const struct kith_listing members = {"kith.members", "members", NULL};
 	struct kith_pages p = {.all = NULL};
 	size_t room = (size_t)r->a->operand_count;
 	enum kith_exit got = read_chain(r, true);
@@ -460,7 +469,10 @@ static enum kith_exit report(struct run *r)
 			     d->member.cert.name, date);
 	}
 	kith_write_end(&an.w);
-	if (r->count == 0 && got == KITH_EXIT_YES)
+	if (r->skipped > 0)
+		kith_cli_say(r->c, "%zu not renewed: each needs its own authority's file, or a new ticket",
+			     r->skipped);
+	else if (r->count == 0 && got == KITH_EXIT_YES)
 		kith_cli_say(r->c, r->is_auto ? "no live member needs renewal" : "no certificate needs renewal");
 	if (got == KITH_EXIT_YES && r->c->json)
 		return kith_answer_print(&an, r->c);
@@ -512,18 +524,17 @@ static enum kith_exit read_flags(struct run *r)
 	return KITH_EXIT_YES;
 }
 
-static enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit renew_with(struct kith_cli *c, const struct kith_args *a,
+				 const struct kith_authority_file *authority)
 {
 	struct run r = {.c = c, .a = a, .chain = calloc(1, sizeof(*r.chain))};
 	enum kith_exit got;
 
 	if (r.chain == NULL)
 		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the authorities");
+	r.authority = *authority;
 	got = read_flags(&r);
 	kith_reply_init(&r.authorities);
-	if (got == KITH_EXIT_YES)
-		got = r.is_auto ? kith_renewer_open(c, a, &r.authority)
-				: kith_admit_find_authority(c, a, &r.authority);
 	if (got == KITH_EXIT_YES)
 		got = kith_args_has(a, "file") ? to_file(&r) : by_cluster(&r);
 	kith_authority_wipe(&r.authority);
@@ -531,6 +542,21 @@ static enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args 
 	kith_signed_fini(&r.log);
 	free(r.chain);
 	free(r.sent);
+	return got;
+}
+
+static enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args *a)
+{
+	struct run r = {.c = c, .a = a};
+	enum kith_exit got = read_flags(&r);
+
+	if (got == KITH_EXIT_YES && r.is_auto)
+		return kith_renewer_each(c, a, renew_with);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_find_authority(c, a, &r.authority);
+	if (got == KITH_EXIT_YES)
+		got = renew_with(c, a, &r.authority);
+	kith_authority_wipe(&r.authority);
 	return got;
 }
 

@@ -24,6 +24,7 @@ struct target {
 	struct kith_mid mid;
 	uint32_t until;             /* unix seconds; no certificate that counts against lasts longer */
 	bool is_heard_of;           /* kithd knows it */
+	bool is_pool;
 	struct kith_impact *impact; /* owned */
 };
 
@@ -47,7 +48,8 @@ static enum kith_exit judge_kind(struct kith_cli *c, struct target *t, bool is_t
 		if (strcmp(kith_reply_text(r, a, "id", ""), id) != 0)
 			continue;
 		t->is_heard_of = true;
-		if (strcmp(kith_reply_text(r, a, "kind", ""), "ticket") != 0)
+		t->is_pool = strcmp(kith_reply_text(r, a, "kind", ""), "pool") == 0;
+		if (!t->is_pool && strcmp(kith_reply_text(r, a, "kind", ""), "ticket") != 0)
 			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use kith authority retire ID",
 					     "%s is an authority, not a %s", id,
 					     is_ticket ? "ticket" : "host");
@@ -183,9 +185,13 @@ static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket,
 		got = kith_answer_value(c, kith_reply_get(r.root, "revoked"));
 	} else if (got == KITH_EXIT_YES && kith_change_is_none(&r)) {
 		kith_cli_say(c, "%s is already revoked; nothing changed", name);
+	} else if (got == KITH_EXIT_YES && t->is_pool) {
+		kith_cli_say(c, "pool %s is revoked with its tickets, and all its hosts are expelled.", name);
+		kith_cli_say(c, "They keep the cluster key, so replace it; see kith-admission(7).");
 	} else if (got == KITH_EXIT_YES && is_ticket) {
 		kith_cli_say(c, "ticket %s is revoked, and all hosts that it admitted are expelled.", name);
 		kith_cli_say(c, "Hosts that have since been renewed, or have taken another ticket, stay.");
+		kith_cli_say(c, "If the ticket belongs to a pool, revoke the pool to expel those too.");
 		kith_cli_say(c, t->is_heard_of ? "Expelled hosts keep the cluster key, so they can still "
 						 "read the identities in handshakes."
 					       : "The ticket was unknown here. If it was in use, the id "

@@ -75,8 +75,11 @@ static void print_self(struct kith_cli *c, struct kith_reply *r)
 		kith_ask_texts(r, self, "addrs", "  ", addrs, sizeof(addrs)),
 		kith_age_text(kith_reply_real(self, "uptime_s", -1), up),
 		(unsigned)kith_reply_uint(self, "self_health", 0));
-	fprintf(c->out, "  keys      certificate expires in %s\n",
-		kith_age_text(kith_reply_real(self, "certificate_left_s", -1), left));
+	if (kith_reply_real(self, "certificate_left_s", 0) < 0)
+		fputs("  keys      certificate has expired\n", c->out);
+	else
+		fprintf(c->out, "  keys      certificate expires in %s\n",
+			kith_age_text(kith_reply_real(self, "certificate_left_s", -1), left));
 	if (kith_reply_real(r->root, "expiry.left_s", -1) >= 0)
 		fprintf(c->out, "  expiry    next in %s: %s %s\n",
 			kith_age_text(kith_reply_real(r->root, "expiry.left_s", -1), left),

@@ -8,6 +8,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
+#include "cli/admission/pool.h"
 #include "cli/common/answer.h"
 #include "cli/admission/vouch.h"
 
@@ -32,22 +33,19 @@ static const struct kith_flag kith_ticket_flags[] = {
 static enum kith_exit read_scope(struct kith_cli *c, const struct kith_args *a,
 				 const struct kith_authority_file *authority, struct kith_vouching *v)
 {
-	const char *ttl = kith_args_get(a, "ttl"), *most = kith_args_get(a, "max");
+	const char *ttl = kith_args_get(a, "ttl");
 	int64_t ms = INT64_C(7) * 24 * 3600 * 1000;
-	unsigned long live_max = 0;
 	enum kith_exit got;
 
 	if (ttl != NULL && (!kith_duration_parse(ttl, &ms) || ms < 60 * 1000))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "12h, 7d",
-				     "--ttl: '%s' is not a duration of 1m or more: use 30m, 2h or 7d", ttl);
-	if (most != NULL && !kith_number_parse(most, 1, UINT16_MAX, &live_max))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--max: '%s' is not a number from 1 to %d",
-				     most, UINT16_MAX);
+				     "--ttl: '%s' is not a duration of 1m or more: use 30m, 2h or 7d", ttl);
+	if (kith_args_has(a, "max") && kith_vouch_is_pool_file(authority))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "set it with kith authority pool NAME --max N",
+				     "--max: the tickets of a pool share the pool's limit");
 	got = kith_vouch_scope(c, a, authority, ms / 1000, v);
 	v->flags = KITH_VOUCH_TICKET;
-	v->live_max = (uint16_t)live_max;
-	return got;
+	return got == KITH_EXIT_YES ? kith_pool_read_max(c, a, v) : got;
 }
 
 /* One that admits anybody is a shared password: that is what it is told to be. */
@@ -67,16 +65,55 @@ static void tell_limits(struct kith_cli *c, const struct kith_vouching *v, const
 		kith_cli_say(c, "--max %u: each member refuses a new or returning host while it counts that many live\n"
 				"ones. Hosts that join through different members at the same moment, or across a\n"
 				"partition, can exceed it.", (unsigned)v->live_max);
-	kith_cli_say(c, "Keep the file secret. On each host: kith join --ticket FILE; then remove it there.");
 	kith_cli_say(c, "To expel its hosts, run on the host with the authority file: kith revoke --ticket %s", id);
 	if (authority != NULL)
 		kith_cli_say(c, "  from here: kith revoke --authority %s --ticket %s",
 			     kith_shell_word("", authority, word), id);
 }
 
-static enum kith_exit print(struct kith_cli *c, const struct kith_vouching *v, const struct kith_idfile *f,
-			    const char *authority)
+static void tell_expiry(struct kith_cli *c, const struct kith_vouching *v, bool is_of_pool)
 {
+	const time_t until = v->until;
+	char text[32];
+	struct tm tm;
+
+	strftime(text, sizeof(text), "%Y-%m-%d %H:%M UTC", gmtime_r(&until, &tm));
+	kith_cli_say(c, "The ticket expires on %s. %s", text,
+		     is_of_pool ? "No host can join with it after that;\nthe pool's renewers keep "
+				  "the hosts that have joined."
+				: "Its hosts expire with it, unless they get\na later ticket. For "
+				  "hosts that stay, see POOLS in kith-admission(7).");
+	kith_cli_say(c, "Keep the file secret. On each host: kith join --ticket FILE; then remove it there.");
+}
+
+/* Without access to a kithd, the ticket's first host brings the delegations to the cluster. A kithd
+ * may refuse those of a replaced authority, so only the ticket's own decides. */
+static enum kith_exit publish(struct kith_cli *c, const struct kith_idfile *f)
+{
+	const bool is_json = c->json;
+	enum kith_exit got = KITH_EXIT_YES;
+	struct kith_failure refusal = {.exit = KITH_EXIT_YES};
+
+	c->json = false;
+	for (unsigned i = 0; i < f->vouching_count; i++) {
+		got = kith_vouch_tell(c, &f->vouchings[i]);
+		refusal = c->failure;
+		memset(&c->failure, 0, sizeof(c->failure));
+	}
+	c->json = is_json;
+	if (got == KITH_EXIT_REFUSED)
+		return kith_cli_fail(c, got, "refused", refusal.hint,
+				     "the cluster at %s cannot take the ticket: %s", c->socket,
+				     refusal.message);
+	if (got != KITH_EXIT_YES)
+		kith_cli_say(c, "No kithd has confirmed that the cluster can take the ticket.");
+	return KITH_EXIT_YES;
+}
+
+static enum kith_exit print(struct kith_cli *c, const struct kith_vouching *v, const struct kith_idfile *f,
+			    const struct kith_authority_file *authority)
+{
+	const bool is_of_pool = kith_vouch_is_pool_file(authority);
 	char text[KITH_IDFILE_TEXT_MAX + 1], id_text[2 * 16 + 1];
 	const size_t len = kith_idfile_print(f, text);
 	enum kith_exit got = KITH_EXIT_YES;
@@ -95,7 +132,10 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_vouching *v, c
 		got = kith_answer_print(&an, c);
 	} else {
 		fputs(text, c->out);
-		tell_limits(c, v, id_text, authority);
+		tell_expiry(c, v, is_of_pool);
+		if (!is_of_pool)
+			tell_limits(c, v, id_text,
+				    kith_admit_is_default(authority->path) ? NULL : authority->path);
 	}
 	kith_wipe(text, sizeof(text));
 	return got;
@@ -123,8 +163,9 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 	if (got == KITH_EXIT_YES) {
 		memcpy(f.ticket, seed, sizeof(seed));
 		f.has_ticket = true;
-		(void)kith_vouch_try_to_tell(c, &f.vouchings[f.vouching_count - 1]);
-		got = print(c, &v, &f, kith_admit_is_default(authority.path) ? NULL : authority.path);
+		got = publish(c, &f);
+		if (got == KITH_EXIT_YES)
+			got = print(c, &v, &f, &authority);
 		kith_idfile_wipe(&f);
 	}
 	kith_wipe(seed, sizeof(seed));
@@ -141,7 +182,8 @@ const struct kith_verb kith_verb_ticket = {
 		"that joins with it creates its own identity, and is a member within the\n"
 		"ticket's scope until the ticket expires. It is forgotten ten minutes after it\n"
 		"fails. Without --name, --zone and --service, the ticket is like a shared\n"
-		"password: anyone who has it can join as any host.",
+		"password: anyone who has it can join as any host.\n"
+		"With a pool's file as --authority, the hosts outlive the ticket.",
 	.flags = kith_ticket_flags,
 	.run = kith_cmd_ticket,
 };

@@ -72,14 +72,15 @@ uint32_t kith_peer_failed_digest(const struct kith_peer *p)
 
 bool kith_peers_issuer_has_room(const struct kith_node *n, const struct kith_certificate *c)
 {
-	const uint32_t limit = kith_trust_member_limit(n, c);
+	const struct kith_trusted *group = kith_trust_group(n, c);
+	const uint32_t limit = group != NULL ? group->is.scope.live_max : 0;
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; limit > 0 && i < n->peers->count; i++) {
 		const struct kith_peer *p = kith_ring_at(n, i);
 
 		count += kith_peer_is_admitted(p) &&
-			 memcmp(p->certificate->c.issuer, c->issuer, sizeof(c->issuer)) == 0;
+			 kith_trust_is_in_group(n, group, &p->certificate->c);
 	}
 	return limit == 0 || count < limit;
 }

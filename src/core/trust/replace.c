@@ -21,13 +21,14 @@ static void digest_of(const struct kith_cert_fact *cert, uint8_t digest[16])
 	kith_hash(digest, 16, KITH_LABEL_CERT, NULL, 0, &cert->fact.raw, 1);
 }
 
+/* A pool is no ticket here, because its hosts do not hold its key. */
 static bool may_be_ticket(const struct kith_node *n, const uint8_t id[16])
 {
 	for (uint32_t i = 0; i < n->trust->count; i++) {
 		const struct kith_trusted *t = &n->trust->table[i];
 
 		if (is_same(t->is.id, id) && !t->is_detour &&
-		    (t->is.scope.flags & KITH_VOUCH_TICKET) != 0)
+		    t->is.scope.flags == KITH_VOUCH_TICKET)
 			return true;
 	}
 	return false;
@@ -79,6 +80,8 @@ static bool stands_in(const struct kith_trusted *t, const struct kith_trusted *p
 	const uint8_t rights =
 		KITH_RIGHT_EVENT | KITH_RIGHT_QUERY | KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL;
 
+	if (t->is.scope.flags == KITH_VOUCH_POOL)
+		return false;
 	if (is_renewer(t))
 		return held != NULL ? covers(t, held) : is_as_wide(t, parent, rights);
 	return is_same(parent->is.heir, t->is.id) ||

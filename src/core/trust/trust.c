@@ -157,6 +157,8 @@ static void add_vouched(struct kith_node *n, uint16_t at, const struct kith_auth
 	if (r == 0)
 		r = kith_vouching_body_read(kith_record_body(w->record->raw.p, &h), &t->is.scope);
 	KITH_ASSERT(r == 0);
+	if (by->is.scope.flags == KITH_VOUCH_POOL && t->is.scope.flags != KITH_VOUCH_TICKET)
+		return; /* the hosts of any other key would escape the pool's limits */
 	memcpy(t->is.id, w->key.target.b, sizeof(t->is.id));
 	memcpy(t->is.voucher, by->is.id, sizeof(t->is.voucher));
 	t->voucher = at;
@@ -482,11 +484,19 @@ bool kith_trust_is_by_ticket(const struct kith_node *n, const struct kith_certif
 	return t != NULL && (t->is.scope.flags & KITH_VOUCH_TICKET) != 0;
 }
 
-uint32_t kith_trust_member_limit(const struct kith_node *n, const struct kith_certificate *c)
+const struct kith_trusted *kith_trust_group(const struct kith_node *n, const struct kith_certificate *c)
 {
 	const struct kith_trusted *t = issuer_of(n, c);
+	const struct kith_trusted *parent = t != NULL ? kith_trust_parent(n, t) : NULL;
 
-	return t != NULL ? t->is.scope.live_max : 0;
+	return parent != NULL && parent->is.scope.flags == KITH_VOUCH_POOL ? parent : t;
+}
+
+bool kith_trust_is_in_group(const struct kith_node *n, const struct kith_trusted *group,
+			    const struct kith_certificate *c)
+{
+	return is_same(c->issuer, group->is.id) ||
+	       (group->is.scope.flags == KITH_VOUCH_POOL && kith_trust_group(n, c) == group);
 }
 
 /* --- what a handshake shows ------------------------------------------------------------------ */

@@ -86,8 +86,11 @@ KITH_MUST_USE int kith_trust_stands(const struct kith_node *n, const struct kith
 bool kith_trust_is_over(const struct kith_node *n, const struct kith_certificate *c);
 /* Whether a host admitted itself with it, by a ticket. */
 bool kith_trust_is_by_ticket(const struct kith_node *n, const struct kith_certificate *c);
-/* Returns how many members the certificate's issuer may have at a time; 0 means no limit. */
-uint32_t kith_trust_member_limit(const struct kith_node *n, const struct kith_certificate *c);
+/* Returns the entry whose live_max limits this member: its pool, or else its issuer. NULL: unknown. */
+const struct kith_trusted *kith_trust_group(const struct kith_node *n, const struct kith_certificate *c);
+/* Returns whether the member counts against that entry's live_max. */
+bool kith_trust_is_in_group(const struct kith_node *n, const struct kith_trusted *group,
+			    const struct kith_certificate *c);
 /* Whether who holds it may offer this service: the name is among the patterns of its roles, and what other
  * addresses than its own (`addrs`, ports ignored) it names, it has the right to. */
 bool kith_trust_allows_service(const struct kith_certificate *c, const struct kith_service_body *s,

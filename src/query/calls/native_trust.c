@@ -142,7 +142,8 @@ static void write_authority(struct kith_writer *w, const struct kith_authority *
 	write_id(w, "id", a->id, true);
 	kith_write_key_text(w, "key", key);
 	write_id(w, "by", a->voucher, !a->is_configured);
-	kith_write_key_text(w, "kind", a->is_configured ? "configured" : is_ticket ? "ticket"
+	kith_write_key_text(w, "kind", a->is_configured ? "configured"
+				       : a->scope.flags == KITH_VOUCH_POOL ? "pool" : is_ticket ? "ticket"
 				       : a->scope.flags == 0 ? "renewer" : "authority");
 	kith_write_key_bool(w, "vouches", (a->scope.flags & KITH_VOUCH_VOUCHES) != 0);
 	kith_write_key_bool(w, "revokes", (a->scope.flags & KITH_VOUCH_REVOKES) != 0);

@@ -41,7 +41,7 @@ static void lower(struct kith_expiry *next, uint32_t unix_s, const char *name)
 
 static void note_authority(struct kith_expiries *x, const struct kith_authority *a)
 {
-	const bool is_ticket = (a->scope.flags & KITH_VOUCH_TICKET) != 0;
+	const bool is_ticket = a->scope.flags == KITH_VOUCH_TICKET;
 	char id[2 * sizeof(a->id) + 1];
 
 	kith_hex_write(a->id, sizeof(a->id), id);
@@ -58,7 +58,22 @@ static bool is_outlasted(const struct renewers *r, const struct kith_authority *
 	return false;
 }
 
-static void read_authorities(const struct kith_node *node, struct kith_expiries *x,
+/* The last ticket for some names matters even without hosts, because the next host needs it. */
+static bool is_last_ticket(const struct kith_node *node, const struct kith_authority *a)
+{
+	struct kith_authority b;
+
+	if (a->scope.flags != KITH_VOUCH_TICKET)
+		return false;
+	for (uint32_t cursor = 0; kith_node_authorities(node, &cursor, &b);)
+		if (b.scope.flags == KITH_VOUCH_TICKET && !b.is_retired &&
+		    b.scope.until > a->scope.until && strcmp(b.scope.name, a->scope.name) == 0 &&
+		    strcmp(b.scope.zone, a->scope.zone) == 0)
+			return false;
+	return true;
+}
+
+static void read_authorities(const struct kith_node *node, int64_t now_s, struct kith_expiries *x,
 			     struct renewers *r)
 {
 	struct kith_authority a;
@@ -71,7 +86,7 @@ static void read_authorities(const struct kith_node *node, struct kith_expiries 
 			continue;
 		if (a.scope.flags == 0 && r->count < RENEWERS_MAX)
 			r->all[r->count++] = a;
-		if (a.members > 0)
+		if (a.members > 0 || (a.scope.until > now_s && is_last_ticket(node, &a)))
 			note_authority(x, &a);
 	}
 	for (uint32_t i = 0; i < r->count; i++)
@@ -114,18 +129,20 @@ static void note_renewal(const struct kith_node *node, const struct renewers *r,
 			 const struct kith_member *m, int64_t now_s, struct kith_expiries *x)
 {
 	const int64_t left_s = m->certificate_not_after - now_s;
-	const bool is_of_ticket = kith_member_is_of_ticket(node, m);
+	const bool is_of_pool = kith_member_is_of_pool(node, m);
+	const bool is_of_ticket = !is_of_pool && kith_member_is_of_ticket(node, m);
 	struct kith_certificate c;
 	bool is_late = false;
 
-	/* A ticket's hosts expire with it, and are reported as that ticket. */
-	if (!is_of_ticket)
+	/* A ticket's hosts expire with it, and are reported as that ticket. A pool's hosts
+	 * begin with a short certificate, and are reported only when their renewal is late. */
+	if (!is_of_ticket && !is_of_pool)
 		lower(&x->next[KITH_EXPIRY_CERTIFICATE], m->certificate_not_after, m->name);
 	if (!is_of_ticket && kith_certificate_read(m->certificate.p, m->certificate.len, &c) == 0) {
 		const int64_t life_s = kith_lifetime_s(c.serial, c.not_after, now_s);
 
-		is_late = r->is_in_use && left_s < life_s / 4;
-		if ((r->is_in_use || left_s < life_s / 3) && !has_renewer(r, &c)) {
+		is_late = (r->is_in_use || is_of_pool) && left_s < life_s / 4;
+		if (!is_of_pool && (r->is_in_use || left_s < life_s / 3) && !has_renewer(r, &c)) {
 			x->uncovered++;
 			lower(&x->first_uncovered, c.not_after, m->name);
 		}
@@ -145,7 +162,7 @@ void kith_expiries_read(const struct kith_app *s, struct kith_rpc_time t, struct
 	struct kith_member m;
 
 	memset(x, 0, sizeof(*x));
-	read_authorities(node, x, &renewers);
+	read_authorities(node, t.unix_ms / 1000, x, &renewers);
 	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);)
 		if (m.status != KITH_STATUS_LEFT)
 			note_renewal(node, &renewers, &m, t.unix_ms / 1000, x);

@@ -171,6 +171,23 @@ bool kith_member_is_of_ticket(const struct kith_node *node, const struct kith_me
 	return false;
 }
 
+bool kith_member_is_of_pool(const struct kith_node *node, const struct kith_member *m)
+{
+	struct kith_authority pool, a;
+
+	for (uint32_t cursor = 0; kith_node_authorities(node, &cursor, &pool);) {
+		if (pool.scope.flags != KITH_VOUCH_POOL || pool.is_retired)
+			continue;
+		if (memcmp(pool.id, m->issuer, sizeof(pool.id)) == 0)
+			return true;
+		for (uint32_t below = cursor; kith_node_authorities(node, &below, &a);)
+			if (memcmp(a.id, m->issuer, sizeof(a.id)) == 0 &&
+			    memcmp(a.voucher, pool.id, sizeof(a.id)) == 0)
+				return true;
+	}
+	return false;
+}
+
 /* --- the departed ---------------------------------------------------------------------------- */
 
 struct kith_departed *kith_departed_find(const struct kith_app *s, const struct kith_mid *mid)

@@ -7,6 +7,7 @@
 #include "query/services/grade.h"
 #include "query/state/diagnosis.h"
 #include "query/state/expiry.h"
+#include "query/state/members.h"
 
 #include <string.h>
 
@@ -31,6 +32,8 @@
 	X(synced_timestamp_seconds, "when a synchronisation last completed", unix_s(m, m->view.synced)) \
 	X(certificate_expiry_timestamp_seconds, "when the certificate of this host expires", \
 	  m->self.certificate_not_after) \
+	X(joined_by_ticket, "1 if a ticket or a pool signed the certificate of this host", \
+	  kith_member_is_of_ticket(m->s->host.node, &m->self)) \
 	X(renewals_overdue, "live members whose renewal is late or not stored", m->expiries.overdue) \
 	X(members_expired, "running members dropped in the last hour for an expired certificate", \
 	  m->expiries.dropped) \

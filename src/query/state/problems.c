@@ -304,7 +304,9 @@ static void ending_certificate(struct kith_condition *s, kith_problem_f fn, void
 		kith_text_str(&m, days == 1 ? " day" : " days");
 	}
 	kith_text_init(&h, hint, sizeof(hint));
-	if (kith_member_is_of_ticket(s->app->host.node, &s->self)) {
+	if (own_s >= 0 && kith_member_is_of_pool(s->app->host.node, &s->self)) {
+		kith_text_str(&h, "on a host that renews its pool: kith renew --auto");
+	} else if (kith_member_is_of_ticket(s->app->host.node, &s->self)) {
 		kith_text_str(&h, "with a new ticket: kith join --ticket FILE");
 	} else {
 		kith_text_str(&h, "on the host with the authority file: kith renew ");

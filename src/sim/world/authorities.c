@@ -138,13 +138,13 @@ bool cluster_may_replace(const struct cluster *c, uint32_t by, uint32_t who)
 		scope_of(c, n->issuer).flags == 0 ? c->authorities[n->issuer].under : n->issuer;
 
 	if (is_above(c, n->issuer, by))
-		return !c->authorities[by].is_ticket;
+		return scope_of(c, by).flags != KITH_VOUCH_TICKET;
 	for (uint32_t at = by; at != CLUSTER_ROOT; at = c->authorities[at].under) {
 		const uint32_t parent = c->authorities[at].under;
 		const struct kith_vouching v = scope_of(c, at), above = scope_of(c, parent);
 		const bool is_successor =
 			c->authorities[parent].heir == at ||
-			((v.flags & KITH_VOUCH_VOUCHES) != 0 && kith_globs_cover(v.name, above.name));
+			((v.flags & KITH_VOUCH_POOL) == KITH_VOUCH_VOUCHES && kith_globs_cover(v.name, above.name));
 
 		if (v.flags == 0 ? !kith_globs_match(v.name, name) : !is_successor)
 			return false;

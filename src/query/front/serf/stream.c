@@ -256,7 +256,7 @@ static bool describe(struct kith_serf *s, const struct kith_change *c, struct to
 	told->m = (struct kith_member){.mid = d->mid, .name = d->name, .zone = "",
 				       .addrs = {d->addr}, .addr_count = d->addr.family != 0,
 				       .proto_min = KITH_PROTOCOL_MIN,
-				       .proto_max = KITH_PROTOCOL_MAX};
+				       .proto_max = KITH_PROTOCOL_MIN};
 	return true;
 }
 

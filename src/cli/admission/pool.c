@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/admission/pool.h"
+
+#include "cli/admission/admit_io.h"
+#include "cli/admission/delivery.h"
+#include "cli/common/text.h"
+#include "cli/rpc/pages.h"
+
+#include <string.h>
+
+enum kith_exit kith_pool_read_max(struct kith_cli *c, const struct kith_args *a,
+				  struct kith_vouching *v)
+{
+	const char *text = kith_args_get(a, "max");
+	unsigned long live_max = 0;
+
+	if (text != NULL && !kith_number_parse(text, 1, UINT16_MAX, &live_max))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--max: '%s' is not a number from 1 to %d", text, UINT16_MAX);
+	v->live_max = (uint16_t)live_max;
+	return KITH_EXIT_YES;
+}
+
+/* A failed member counts too, because it may return. */
+static enum kith_exit check_member(struct kith_cli *c, const char *id)
+{
+	struct kith_listed m;
+	const enum kith_exit got = kith_delivery_find(c, id, &m);
+
+	if (got == KITH_EXIT_NO) { /* forgotten since the listing */
+		memset(&c->failure, 0, sizeof(c->failure));
+		return KITH_EXIT_YES;
+	}
+	if (got != KITH_EXIT_YES || m.accepts_pools)
+		return got;
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_old",
+			     "first upgrade every member, and forget those that are gone",
+			     "%s (%s) runs an older kith, which would refuse a pool's hosts",
+			     m.cert.name, m.state);
+}
+
+static enum kith_exit check_members(struct kith_cli *c)
+{
+	static const struct kith_listing members = {"kith.members", "members", NULL};
+	struct kith_pages p = {.all = NULL};
+	enum kith_exit got = kith_pages_fetch(c, NULL, &members, &p);
+	struct kith_value member;
+
+	for (size_t i = 0; got == KITH_EXIT_YES && i < p.count; i++) {
+		struct kith_value_walk walk = kith_pages_walk(&p, i, &members);
+
+		while (got == KITH_EXIT_YES && kith_value_next(&walk, &member))
+			got = check_member(c, kith_reply_text(&p.all[i], member, "id", ""));
+	}
+	kith_pages_fini(&p);
+	return got;
+}
+
+enum kith_exit kith_pool_scope(struct kith_cli *c, const struct kith_args *a,
+			       struct kith_vouching *v)
+{
+	enum kith_exit got;
+
+	if (a->operand_count != 2 || kith_args_has(a, "vouches") || kith_args_has(a, "new"))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				     "example: kith authority pool web --name 'web-*'",
+				     "a pool takes one NAME, and no --vouches or --new");
+	v->flags = KITH_VOUCH_POOL;
+	got = kith_pool_read_max(c, a, v);
+	return got == KITH_EXIT_YES ? check_members(c) : got;
+}
+
+void kith_pool_explain(struct kith_cli *c, const char *path, const char *id,
+		       const struct kith_vouching *v)
+{
+	char date[KITH_DATE_TEXT];
+
+	kith_cli_say(c, "%s may keep hosts named %s in the cluster until %s", path, v->name,
+		     kith_admit_date(v->until, date));
+	kith_cli_say(c, "Keep the file secret, and off the pool's own hosts.");
+	kith_cli_say(c, "  On two lasting members:  kith renew --install %s", path);
+	kith_cli_say(c, "  For each image:          kith ticket --authority %s", path);
+	kith_cli_say(c, "  To expel all its hosts:  kith revoke --ticket %s", id);
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: ISC */
+/* cli/admission/pool.h: creates a pool, a key that signs tickets and renews their hosts. */
+#ifndef KITH_CLI_POOL_H
+#define KITH_CLI_POOL_H
+
+#include "cli/admission/admit.h"
+
+/* Reads --max of a pool or a ticket. */
+enum kith_exit kith_pool_read_max(struct kith_cli *c, const struct kith_args *a,
+				  struct kith_vouching *v);
+/* Turns a delegate's scope into a pool's. Needs a kithd. REFUSED: a member is too old for pools. */
+enum kith_exit kith_pool_scope(struct kith_cli *c, const struct kith_args *a,
+			       struct kith_vouching *v);
+/* Prints the next steps with the new file. */
+void kith_pool_explain(struct kith_cli *c, const char *path, const char *id,
+		       const struct kith_vouching *v);
+
+#endif
