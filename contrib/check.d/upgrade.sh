@@ -25,6 +25,7 @@ for release in 10ec76e9 6c15f197 30756b4 d834cd7; do
 	python3 -B "$top_srcdir/tests/daemon/long_renewal.py" || status=1
 	top_srcdir=$old sh "$old/tests/daemon/client.sh" || status=1
 	MODEL_OLD_KITHD=1 KITHD=$old/kithd sh "$top_srcdir/tests/daemon/views.sh" || status=1
+	python3 -B "$top_srcdir/tests/daemon/pools.py" older_member || status=1
 done
 python3 -B "$lab/case_failover.py" || status=1
 python3 -B "$lab/long_incidents.py" old_member rehearsal || status=1

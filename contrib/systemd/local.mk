@@ -14,16 +14,19 @@ kith-handle.service: %D%/kith-handle.service.in Makefile
 kith-renew.service: %D%/kith-renew.service.in Makefile
 	$(AM_V_GEN)$(SED) -e 's|[@]bindir[@]|$(bindir)|g' $(srcdir)/%D%/kith-renew.service.in >$@
 
+kith-join.service: %D%/kith-join.service.in Makefile
+	$(AM_V_GEN)$(SED) -e 's|[@]bindir[@]|$(bindir)|g' $(unit_paths) $(srcdir)/%D%/kith-join.service.in >$@
+
 kithd@.service: %D%/kithd.service.in %D%/instance.sed Makefile
 	$(AM_V_GEN)$(SED) -f $(srcdir)/%D%/instance.sed $(unit_paths) $(srcdir)/%D%/kithd.service.in >$@
 
-check_DATA += kithd.service kithd@.service kith-handle.service kith-renew.service
-CLEANFILES += kithd.service kithd@.service kith-handle.service kith-renew.service
+check_DATA += kithd.service kithd@.service kith-handle.service kith-renew.service kith-join.service
+CLEANFILES += kithd.service kithd@.service kith-handle.service kith-renew.service kith-join.service
 
 if SYSTEMD
 systemdsystemunit_DATA = kithd.service kithd@.service kith-handle.service %D%/kithd.socket \
 	%D%/kith-shutdown.service kith-renew.service %D%/kith-renew.timer \
-	%D%/kith-lookup@.service %D%/kith-lookup@.target
+	kith-join.service %D%/kith-lookup@.service %D%/kith-lookup@.target
 pkgdata_DATA = %D%/command-checks.conf
 sysusersdir = $(prefix)/lib/sysusers.d
 sysusers_DATA = %D%/sysusers.d/kith.conf

@@ -3,6 +3,7 @@
 #include "agent/agent.h"
 #include "agent/ticket.h"
 #include "base/crc.h"
+#include "files/keyring.h"
 #include "host/clock.h"
 #include <string.h>
 
@@ -75,7 +76,11 @@ static int take_identity_file(struct kith_agent *a, struct kith_idfile *f, struc
 static void store(void *agent)
 {
 	struct kith_agent *a = agent;
+	struct kith_idfile before;
 
+	if (kith_idfile_read(a->join_path, &before, &a->follow.report) == KITH_FILE_OK)
+		kith_keyring_note(a->state.path, &before, &a->follow.file);
+	kith_idfile_wipe(&before);
 	(void)!kith_idfile_write(a->join_path, 0, &a->follow.file, &a->follow.report);
 }
 

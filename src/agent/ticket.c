@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "agent/ticket.h"
 #include "files/machine.h"
+#include "files/keyring.h"
 #include "files/ticket_name.h"
 #include "host/clock.h"
 #include "host/identity.h"
@@ -77,15 +78,16 @@ static int supersedes(struct kith_idfile *f, const struct kith_vouching *v,
 	if (!read_delegation(installed, installed->vouching_count - 1, &old) ||
 	    (old.flags & KITH_VOUCH_TICKET) == 0)
 		return explain(r, 0, "is ignored, because the member was admitted by name");
-	if (v->until < old.until)
+	if (kith_certificate_read(installed->certificate, installed->certificate_len, &old_cert) !=
+	    0)
+		old_cert.not_after = 0;
+	if (v->until < (old.flags == KITH_VOUCH_POOL ? old_cert.not_after : old.until))
 		return explain(r, 0, "is ignored, because the installed ticket lasts longer");
 	if (memcmp(v->key, old.key, sizeof old.key) != 0)
 		return 1;
 	memcpy(f->cluster_keys, installed->cluster_keys, sizeof f->cluster_keys);
 	f->cluster_key_count = installed->cluster_key_count;
-	return kith_certificate_read(installed->certificate, installed->certificate_len,
-				     &old_cert) != 0 ||
-	       cert->not_after > old_cert.not_after;
+	return cert->not_after > old_cert.not_after;
 }
 
 static int sign(struct kith_idfile *f, const char *name, const struct kith_idfile *installed,
@@ -183,6 +185,8 @@ int kith_agent_ticket_use(struct kith_idfile *f, const char *name, const struct 
 	}
 	result =
 		found == KITH_FILE_OK ? sign(f, name, &installed, r) : kith_agent_file_error(found);
+	if (result == 1 && installed.certificate_len > 0)
+		(void)kith_keyring_merge(state->path, &installed, true, f);
 	kith_idfile_wipe(&installed);
 	return result;
 }

@@ -24,6 +24,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/install.h \
 	%D%/admission/issued.c \
 	%D%/admission/issued.h \
+	%D%/admission/order.c \
+	%D%/admission/order.h \
 	%D%/admission/passphrase.c \
 	%D%/admission/passphrase.h \
 	%D%/admission/pool.c \

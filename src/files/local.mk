@@ -16,6 +16,8 @@ libkith_files_la_SOURCES = \
 	%D%/idfile.h \
 	%D%/ini.c \
 	%D%/ini.h \
+	%D%/keyring.c \
+	%D%/keyring.h \
 	%D%/kept.c \
 	%D%/kept.h \
 	%D%/machine.c \

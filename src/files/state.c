@@ -2,6 +2,7 @@
 #include "files/state.h"
 #include "base/check.h"
 #include "files/epoch.h"
+#include "files/keyring.h"
 #include "files/fields.h"
 #include "files/machine.h"
 #include <errno.h>
@@ -203,6 +204,18 @@ static enum kith_file_result install_identity(const struct kith_state *s,
 	return kith_state_identity_write(s, f->identity, mid, r);
 }
 
+static void note_keys(const struct kith_state *s, const struct kith_idfile *f)
+{
+	struct kith_report ignored = {0};
+	struct kith_idfile before;
+	char path[KITH_PATH_MAX];
+
+	if (kith_idfile_read(kith_state_path(s, KITH_STATE_JOIN, path), &before, &ignored) == KITH_FILE_OK)
+		kith_keyring_note(s->path, &before, f);
+	kith_idfile_wipe(&before);
+	kith_report_clear(&ignored);
+}
+
 enum kith_file_result kith_state_install(const struct kith_state *s, const struct kith_idfile *f,
 					 const struct kith_mid *mid, struct kith_report *r)
 {
@@ -212,6 +225,7 @@ enum kith_file_result kith_state_install(const struct kith_state *s, const struc
 
 	if (result != KITH_FILE_OK)
 		return result;
+	note_keys(s, f);
 	explicit_bzero(without.identity, sizeof without.identity);
 	without.has_identity = false;
 	result = kith_idfile_write(kith_state_path(s, KITH_STATE_JOIN, path), 0, &without, r);

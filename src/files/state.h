@@ -16,9 +16,10 @@
  *	machine        marks the machine that installed a ticket (files/machine.h)
  *	left-permanently   no member starts here while it exists; only its name counts
  *	revoked        kithd last stopped because it was revoked; only its name counts
+ *	old-keys       the cluster keys that this host gave up (files/keyring.h)
  *	lock           flock()ed; tells the pid of its holder, and may hold a receipt (files/receipt.h)
  *
- * All are 0600, and all but the last five have a version line.
+ * All are 0600, and all but the last six have a version line.
  */
 #ifndef KITH_FILES_STATE_H
 #define KITH_FILES_STATE_H

@@ -75,8 +75,12 @@ is_later() { [ "$(date +%s)" -gt $((issued_s + 1)) ]; }
 until_true is_later
 "$kith" -q ticket --ttl 12h --authority "$tmp/test.authority" >"$tmp/short.join"
 boot "$tmp/short.join"
+check "a new ticket that expires sooner is ignored" until_true logged b "short.join is ignored: .*lasts longer"
+stop b
+"$kith" -q join --force "$tmp/short.join" --name b --state "$tmp/b"
+boot "$tmp/short.join"
 has_short_life() { ask b status | grep -q 'certificate expires in 1[12]h'; }
-check "a new ticket that expires sooner is installed" until_true has_short_life
+check "until kith join forces it" until_true has_short_life
 check "and the peer accepts it" until_true sees a alive b
 
 ignores() { # FILE REASON

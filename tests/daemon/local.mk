@@ -22,6 +22,7 @@ quick_scripts += \
 	%D%/openapi.py \
 	%D%/private.sh \
 	%D%/reload.sh \
+	%D%/pools.py \
 	%D%/renewal.py \
 	%D%/revoke.sh \
 	%D%/start.sh \

@@ -4,8 +4,8 @@
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
 #include "cli/admission/delivery.h"
+#include "cli/admission/order.h"
 #include "cli/admission/vouch.h"
-#include "cli/common/answer.h"
 #include "files/ticket_name.h"
 
 #include <ctype.h>
@@ -212,21 +212,10 @@ static enum kith_exit report_rollover(struct kith_cli *c, const struct kith_inst
 				      const struct kith_idfile *f, const struct kith_certificate *cert)
 {
 	char date[KITH_DATE_TEXT];
-	struct kith_answer an;
 
 	kith_cli_say(c, "%s has taken the ticket, and is a member until %s", f->name,
 		     kith_admit_date(cert->not_after, date));
-	if (!c->json)
-		return KITH_EXIT_YES;
-	kith_answer_init(&an, true);
-	kith_answer_text(&an, "cluster", f->cluster);
-	kith_answer_text(&an, "name", f->name);
-	kith_answer_text(&an, "zone", cert->zone);
-	kith_answer_time(&an, "not_after", cert->not_after);
-	kith_answer_text(&an, "state_dir", in->state_dir);
-	kith_answer_text(&an, "config_file", NULL);
-	kith_answer_text(&an, "next", NULL);
-	return kith_answer_print(&an, c);
+	return kith_order_answer(c, in, f);
 }
 
 enum kith_exit kith_ticket_roll_over(struct kith_cli *c, struct kith_install *in, const char *name,

@@ -13,7 +13,7 @@
 struct kith_listing {
 	const char *command; /* "kith.members" */
 	const char *noun;    /* what its answer calls them */
-	void (*write)(struct kith_writer *w, const struct kith_args *a); /* arguments but for the page's, or NULL */
+	void (*write)(struct kith_writer *w, const struct kith_args *a); /* its own arguments, or NULL */
 };
 
 struct kith_pages {

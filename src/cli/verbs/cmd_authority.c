@@ -267,7 +267,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 		got = kith_vouch_tell(c, last_of(&f));
 	if (got == KITH_EXIT_YES)
 		got = tell_vouched(c, path, &id, &v, impact,
-				   is_pool || kith_vouch_try_to_tell(c, &given.vouchings[given.vouching_count - 1]));
+				   is_pool || kith_vouch_try_to_tell(c, last_of(&f)));
 	kith_impact_close(impact);
 	kith_authority_wipe(&f);
 	return got;

@@ -10,6 +10,7 @@
 #include "cli/admission/admit_io.h"
 #include "cli/admission/image.h"
 #include "cli/admission/install.h"
+#include "cli/admission/order.h"
 #include "cli/admission/ticket.h"
 #include "cli/admission/vouch.h"
 #include "seal/hash.h"
@@ -29,6 +30,7 @@ static const struct kith_flag kith_join_flags[] = {
 	{"state", 0, "DIR", "the state directory to install a file into"},
 	{"config", 0, "DIR", "the directory of kith.conf"},
 	{"ticket", 0, NULL, "require FILE to be a ticket"},
+	{"force", 0, NULL, "install FILE even if it is older, ends sooner or has former keys"},
 	{"name", 'n', "NAME", "member name, with a ticket (default: the host name, or generated)"},
 	{NULL, 0, NULL, NULL},
 };
@@ -175,7 +177,7 @@ static enum kith_exit use_ticket(struct kith_cli *c, struct kith_install *in, co
 
 struct request {
 	const char *state, *config, *name; /* NULL: the default */
-	bool needs_ticket, is_quiet;
+	bool needs_ticket, is_quiet, is_forced;
 };
 
 static enum kith_exit check_kind(struct kith_cli *c, const struct request *q, const struct kith_idfile *f)
@@ -194,12 +196,17 @@ static enum kith_exit join_file(struct kith_cli *c, const struct request *q, con
 	struct kith_install in;
 	struct kith_idfile file;
 	struct kith_mid mid;
+	bool is_needless = false;
 	enum kith_exit got = read_file(c, path, &file);
 
 	if (got != KITH_EXIT_YES)
 		return got;
 	got = check_kind(c, q, &file);
-	if (got == KITH_EXIT_YES) {
+	if (got == KITH_EXIT_YES)
+		got = kith_install_find(&in, c, q->state, q->config);
+	if (got == KITH_EXIT_YES && !q->is_forced)
+		got = kith_order_check(c, &in, q->name, &file, &is_needless);
+	if (got == KITH_EXIT_YES && !is_needless) {
 		got = kith_install_open(&in, c, q->state, q->config);
 		if (got == KITH_EXIT_REFUSED && file.has_ticket) { /* the member is running */
 			got = kith_ticket_roll_over(c, &in, q->name, &file);
@@ -207,7 +214,7 @@ static enum kith_exit join_file(struct kith_cli *c, const struct request *q, con
 			return got;
 		}
 	}
-	if (got != KITH_EXIT_YES) {
+	if (got != KITH_EXIT_YES || is_needless) {
 		kith_idfile_wipe(&file);
 		return got;
 	}
@@ -302,11 +309,12 @@ static enum kith_exit kith_cmd_join(struct kith_cli *c, const struct kith_args *
 	const struct request q = {.state = kith_args_get(a, "state"),
 				  .config = kith_args_get(a, "config"),
 				  .name = kith_args_get(a, "name"),
+				  .is_forced = kith_args_has(a, "force"),
 				  .needs_ticket = kith_args_has(a, "ticket") || kith_args_has(a, "name")};
 
 	if (!is_file(a->operands[0])) {
 		if (kith_args_has(a, "state") || kith_args_has(a, "config") || kith_args_has(a, "name") ||
-		    kith_args_has(a, "ticket"))
+		    kith_args_has(a, "ticket") || q.is_forced)
 			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
 					     "'%s' is not a file, and these flags need one",
 					     a->operands[0]);
@@ -326,7 +334,7 @@ const struct kith_verb kith_verb_join = {
 	.synopsis = "install an identity file, or contact seeds",
 	.help = "With FILE (- for standard input), verifies an identity file or ticket and\n"
 		"installs it in the state directory. kithd must be stopped, unless a host that\n"
-		"joined with a ticket takes another ticket.\n"
+		"joined with a ticket takes another ticket. An older file changes nothing.\n"
 		"With ADDR, an address or host name with an optional :port, the running kithd\n"
 		"contacts that seed. Exits with 6 if no seed answers.\n"
 		"An argument is a FILE if it contains a slash, ends in .join or exists as a file.",

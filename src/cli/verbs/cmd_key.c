@@ -20,6 +20,7 @@
 #include "files/state.h"
 #include "files/secret.h"
 #include "seal/hash.h"
+#include "files/keyring.h"
 
 #include <errno.h>
 #include <string.h>
@@ -111,6 +112,8 @@ static enum kith_exit ring_write(struct kith_cli *c, struct ring *k)
 		return kith_cli_fail_errno(c, error, NULL, "cannot write as the owner of %s", k->dir);
 	result = k->dir[0] != '\0' ? kith_idfile_write(k->path, 0, &k->id, &report)
 				   : kith_authority_write(k->path, 0, &k->authority, &report);
+	if (result == KITH_FILE_OK && k->dir[0] != '\0')
+		kith_keyring_note(k->dir, &k->was, &k->id);
 	kith_place_return();
 	if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, &report, k->path, NULL);

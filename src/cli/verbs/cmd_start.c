@@ -3,11 +3,10 @@
 #include "cli/verbs/verb.h"
 
 #include "cli/admission/install.h"
+#include "cli/admission/order.h"
 #include "cli/admission/vouch.h"
 #include "cli/verbs/cmd_join.h"
 #include "files/seed.h"
-#include "seal/certificate.h"
-#include "wire/record.h"
 #include "files/machine.h"
 
 #include <errno.h>
@@ -15,7 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { SEEDS_MAX = 16, SETTING_SIZE = KITH_SEED_TEXT_MAX + 32, FIXED_WORDS_MAX = 6 };
@@ -25,6 +23,7 @@ static const struct kith_flag start_flags[] = {
 	{"seed", 0, "ADDR", "address or host name of a seed; repeatable"},
 	{"name", 'n', "NAME", "member name at the first start, with a ticket"},
 	{"state", 0, "DIR", "the state directory"},
+	{"join-only", 0, NULL, "exit instead of running the daemon"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -66,84 +65,30 @@ static enum kith_exit make_command(struct kith_cli *c, const struct kith_args *a
 	return KITH_EXIT_YES;
 }
 
-struct ticket {
-	uint32_t issued_s, until_s; /* both 0: no ticket */
-	uint8_t key[KITH_KEY_LEN];
-};
-
-/* Returns the ticket that a file is, or that signed an identity file. */
-static struct ticket ticket_of(const struct kith_idfile *f)
-{
-	const struct kith_vouching_line *line;
-	struct kith_record_head head;
-	struct ticket t = {0};
-	struct kith_vouching v;
-
-	if (f->vouching_count == 0)
-		return t;
-	line = &f->vouchings[f->vouching_count - 1];
-	if (!kith_vouch_read(line, &v) || (v.flags & KITH_VOUCH_TICKET) == 0 ||
-	    kith_record_read(line->bytes, line->len, &head) != 0)
-		return t;
-	t.issued_s = head.seq;
-	t.until_s = v.until;
-	memcpy(t.key, v.key, sizeof(t.key));
-	return t;
-}
-
-static uint64_t serial_of(const struct kith_idfile *f)
-{
-	struct kith_certificate cert;
-
-	return kith_cert_read(f->certificate, f->certificate_len, &cert) == 0 ? cert.serial : 0;
-}
-
-/* Any cluster can have the same name. The files of an authority's successor keep its key. */
-static bool is_same_cluster(const struct kith_idfile *a, const struct kith_idfile *b)
-{
-	for (unsigned i = 0; i < a->authority_count; i++)
-		for (unsigned k = 0; k < b->authority_count; k++)
-			if (memcmp(a->authorities[i], b->authorities[k], KITH_KEY_LEN) == 0)
-				return strcmp(a->cluster, b->cluster) == 0;
-	return false;
-}
-
-/* Tickets are ordered by issue time and then by expiry, because an older one may be revoked, and
- * would undo key rotations. Once the installed ticket has expired, there is nothing left to lose.
- */
-static bool is_after(const struct ticket *new, const struct ticket *old)
-{
-	if (new->issued_s == old->issued_s || (int64_t)old->until_s <= (int64_t)time(NULL))
-		return new->until_s > old->until_s;
-	return new->issued_s > old->issued_s;
-}
-
 /* Sets *ignored unless the file is the first one or is in use. */
-static bool replaces(const struct kith_idfile *f, const struct kith_idfile *installed,
-		     const char **ignored)
+static bool replaces(const char *state_dir, const struct kith_idfile *f,
+		     const struct kith_idfile *installed, const char **ignored)
 {
-	const struct ticket new = ticket_of(f), old = ticket_of(installed);
+	const enum kith_order order = kith_order_of(state_dir, f, installed);
 
-	if (!is_same_cluster(f, installed)) {
+	if (order == KITH_ORDER_FOREIGN) {
 		*ignored = "it belongs to another cluster or authority; to move this host there, "
 			   "stop it and run kith join FILE";
 	} else if (!f->has_ticket) {
-		if (serial_of(f) > serial_of(installed))
+		if (order != KITH_ORDER_SAME && order != KITH_ORDER_EARLIER)
 			*ignored = "the host is already a member; install the file with kith join "
 				   "FILE";
-	} else if (old.until_s == 0) {
+	} else if (order == KITH_ORDER_UNRELATED) {
 		*ignored = "the host is already a member, and did not join with a ticket";
-	} else if (is_after(&new, &old)) {
-		return true;
-	} else if (memcmp(new.key, old.key, sizeof(new.key)) != 0) {
+	} else if (order == KITH_ORDER_EARLIER || order == KITH_ORDER_SHORTER) {
 		*ignored = "the installed ticket is newer or lasts longer; issue another: kith "
 			   "ticket";
 	}
-	return false;
+	return f->has_ticket && order == KITH_ORDER_LATER;
 }
 
-static bool is_later_ticket(const char *path, const struct kith_idfile *installed,
-			    const char **ignored)
+static bool is_later_ticket(const char *path, const char *state_dir,
+			    const struct kith_idfile *installed, const char **ignored)
 {
 	struct kith_report report = {0};
 	struct kith_idfile f = {0};
@@ -153,7 +98,7 @@ static bool is_later_ticket(const char *path, const struct kith_idfile *installe
 
 	if (kith_file_read(path, 0, &text, &len, &report) == KITH_FILE_OK) {
 		if (kith_idfile_parse(path, text, len, &f, &report) == KITH_FILE_OK)
-			is_later = replaces(&f, installed, ignored);
+			is_later = replaces(state_dir, &f, installed, ignored);
 		else
 			*ignored = "it is not a valid ticket or identity file";
 		kith_file_free(&text, len);
@@ -196,7 +141,7 @@ static enum kith_exit take_later_ticket(struct kith_cli *c, const struct kith_ar
 	memset(&c->failure, 0, sizeof(c->failure));
 	if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, &report, path, NULL);
-	else if (is_later_ticket(a->operands[0], &installed, &ignored))
+	else if (is_later_ticket(a->operands[0], in->state_dir, &installed, &ignored))
 		(void)kith_join_quietly(c, a->operands[0], in->state_dir, installed.name);
 	if (ignored != NULL)
 		snprintf(now.text, sizeof(now.text), "is ignored: %s", ignored);
@@ -250,7 +195,7 @@ static enum kith_exit start_watcher(struct kith_cli *c, const struct kith_args *
 	char path[KITH_PATH_MAX];
 	const bool has_ticket = kith_idfile_read(kith_state_path(&in->state, KITH_STATE_JOIN, path),
 						 &installed, &report) == KITH_FILE_OK &&
-				ticket_of(&installed).until_s != 0;
+				kith_vouch_is_of_ticket(&installed);
 	pid_t child;
 
 	kith_idfile_wipe(&installed);
@@ -278,6 +223,8 @@ static enum kith_exit run_start(struct kith_cli *c, const struct kith_args *a)
 	struct kith_install in;
 	enum kith_exit got = kith_install_find(&in, c, kith_args_get(a, "state"), NULL);
 
+	if (got == KITH_EXIT_YES && kith_args_has(a, "join-only"))
+		return join_if_necessary(c, a, &in, &last);
 	if (got == KITH_EXIT_YES)
 		got = make_command(c, a, in.state_dir, &command);
 	if (got == KITH_EXIT_YES)

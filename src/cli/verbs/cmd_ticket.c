@@ -11,6 +11,7 @@
 #include "cli/admission/pool.h"
 #include "cli/common/answer.h"
 #include "cli/admission/vouch.h"
+#include "wire/record.h"
 
 #include <string.h>
 #include <time.h>
@@ -86,16 +87,40 @@ static void tell_expiry(struct kith_cli *c, const struct kith_vouching *v, bool 
 	kith_cli_say(c, "Keep the file secret. On each host: kith join --ticket FILE; then remove it there.");
 }
 
+/* The socket may belong to another cluster, which knows no signer on the ticket's path. */
+static bool reaches_cluster(struct kith_cli *c, const struct kith_idfile *f)
+{
+	struct kith_record_head h;
+	bool is_known = false;
+	char id[2 * 16 + 1];
+	struct kith_reply r;
+	enum kith_exit got;
+
+	kith_reply_init(&r);
+	got = kith_vouch_ask(c, NULL, &r);
+	for (unsigned i = 0; got == KITH_EXIT_YES && i < f->vouching_count; i++) {
+		if (kith_record_read(f->vouchings[i].bytes, f->vouchings[i].len, &h) != 0)
+			continue;
+		kith_hex_write(h.owner.b, sizeof(h.owner.b), id);
+		is_known |= *kith_reply_text(&r, kith_vouch_find(&r, id), "id", "") != '\0';
+	}
+	kith_reply_fini(&r);
+	memset(&c->failure, 0, sizeof(c->failure));
+	return is_known;
+}
+
 /* Without access to a kithd, the ticket's first host brings the delegations to the cluster. A kithd
  * may refuse those of a replaced authority, so only the ticket's own decides. */
 static enum kith_exit publish(struct kith_cli *c, const struct kith_idfile *f)
 {
 	const bool is_json = c->json;
-	enum kith_exit got = KITH_EXIT_YES;
+	enum kith_exit got = KITH_EXIT_UNREACHABLE;
 	struct kith_failure refusal = {.exit = KITH_EXIT_YES};
+	bool is_reached;
 
 	c->json = false;
-	for (unsigned i = 0; i < f->vouching_count; i++) {
+	is_reached = reaches_cluster(c, f);
+	for (unsigned i = 0; is_reached && i < f->vouching_count; i++) {
 		got = kith_vouch_tell(c, &f->vouchings[i]);
 		refusal = c->failure;
 		memset(&c->failure, 0, sizeof(c->failure));
@@ -103,8 +128,7 @@ static enum kith_exit publish(struct kith_cli *c, const struct kith_idfile *f)
 	c->json = is_json;
 	if (got == KITH_EXIT_REFUSED)
 		return kith_cli_fail(c, got, "refused", refusal.hint,
-				     "the cluster at %s cannot take the ticket: %s", c->socket,
-				     refusal.message);
+				     "the cluster cannot take the ticket: %s", refusal.message);
 	if (got != KITH_EXIT_YES)
 		kith_cli_say(c, "No kithd has confirmed that the cluster can take the ticket.");
 	return KITH_EXIT_YES;

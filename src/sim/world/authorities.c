@@ -144,7 +144,8 @@ bool cluster_may_replace(const struct cluster *c, uint32_t by, uint32_t who)
 		const struct kith_vouching v = scope_of(c, at), above = scope_of(c, parent);
 		const bool is_successor =
 			c->authorities[parent].heir == at ||
-			((v.flags & KITH_VOUCH_POOL) == KITH_VOUCH_VOUCHES && kith_globs_cover(v.name, above.name));
+			((v.flags & KITH_VOUCH_POOL) == KITH_VOUCH_VOUCHES &&
+			 kith_globs_cover(v.name, above.name));
 
 		if (v.flags == 0 ? !kith_globs_match(v.name, name) : !is_successor)
 			return false;
