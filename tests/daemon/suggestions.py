@@ -321,8 +321,9 @@ def reinstall(first):
     admitted(first, "db-1")
     first.sees("db-1", "failed")
     first.sees("db-1", "alive")
-    out = first.follow(first.refused("kith status"), f"kith why {old_id}")
-    check("status leads to the failed namesake",
+    check("status names the replaced member", f"kith forget {old_id}" in first.run("kith status"))
+    out = first.run(f"kith why {old_id}")
+    check("why explains the failed namesake",
           "db-1 is failed" in out and f"kith forget {old_id} --everywhere" in out)
     check("why lists it beside the live one", f"kith why {old_id}" in first.run("kith why db-1"))
     first.run("kith forget db-1 --everywhere")
