@@ -47,8 +47,10 @@ static bool shares_outage(struct kith_node *n, const struct kith_peer *p)
 	if (is_shared && !last->is_shared && other->ledger != NULL &&
 	    other->ledger->flap.at == last->at && other->ledger->flap.penalty >= KITH_FLAP_RETURN) {
 		other->ledger->flap.penalty -= KITH_FLAP_RETURN;
-		if (kith_flap_is_quarantined(other)) /* by that very return */
+		if (kith_flap_is_quarantined(other)) { /* by that very return */
 			kith_timer_set(n, &other->ledger->flap.release, n->now);
+			other->ledger->flap.length_us /= 2; /* so that the next one is no longer */
+		}
 	}
 	*last = (struct kith_flap_return){p->record->mid, failed_at, n->now, is_shared};
 	return is_shared;

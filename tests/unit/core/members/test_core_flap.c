@@ -178,6 +178,30 @@ static void repeats_last_longer_until_an_hour_is_quiet(void **state)
 	fix_end(&s.f);
 }
 
+static void a_withdrawn_quarantine_lengthens_no_later_one(void **state)
+{
+	struct kith_peer *other;
+	struct person more[5];
+	struct scene s;
+
+	(void)state;
+	setup(&s);
+	for (uint32_t i = 0; i < 5; i++)
+		other = person_joins(&s.f, &more[i], 20 + i);
+	flaps(&s, 3);
+	fails(&s, s.peer);
+	fails(&s, other);
+	fix_run(&s.f, KITH_MS);
+	says(&s, KITH_MEMBER_ALIVE);
+	assert_int_equal(quarantined(&s), 1);
+	kith_peer_set_status(s.f.n, other, KITH_STATUS_ALIVE, NULL);
+	fix_run(&s.f, KITH_MS);
+	assert_int_equal(quarantined(&s), 0);
+	flaps(&s, 4);
+	assert_int_equal(shown(&s).released, s.f.now + 300 * KITH_SECOND);
+	fix_end(&s.f);
+}
+
 static void a_return_restarts_the_quiet_time(void **state)
 {
 	struct scene s;
@@ -289,6 +313,7 @@ int main(void)
 		cmocka_unit_test(it_ends_when_it_keeps_still),
 		cmocka_unit_test(repeats_last_longer_until_an_hour_is_quiet),
 		cmocka_unit_test(a_return_restarts_the_quiet_time),
+		cmocka_unit_test(a_withdrawn_quarantine_lengthens_no_later_one),
 		cmocka_unit_test(it_ends_by_command),
 		cmocka_unit_test(what_was_announced_costs_nothing),
 		cmocka_unit_test(a_cut_costs_nothing),
