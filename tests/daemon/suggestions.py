@@ -41,6 +41,8 @@ ELSEWHERE = {
     "kith renew --install %s": ("tests/daemon/pools.py", '"renew", "--install", "web.pool"'),
     "kith ticket --authority %s": ("tests/daemon/pools.py", '"ticket", "-a", "web.pool"'),
     "kith join --force FILE": ("tests/daemon/pools.py", 'install(short, "--force")'),
+    "kith renew HOST --service NAME": ("tests/lab/case_withheld.py", 'renew("--service", "conf"'),
+    "kith renew HOST --external": ("tests/lab/case_withheld.py", 'renew("--external")'),
     "kith release NODE": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith release %s": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith --socket %s why": ("tests/cli/demo.sh", "why b"),

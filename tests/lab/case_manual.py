@@ -103,6 +103,7 @@ SKIP = {
         "needs a Consul cluster; contrib/check.d/consul-move.sh runs it",
     "make ": "builds or installs programs",
     "cc (pair|follow).c": "tests/api/pair.sh and tests/daemon/client.sh compile and run these programs",
+    "cc router.c": "tests/daemon/views.sh compiles and runs this program",
     "cc -o member ": "tests/api/examples.sh compiles and runs this program",
     "python3 ../tests/lab/compare_events": "needs Serf and about 5 minutes",
     "kith-sim run .*/tests/scenario/": "tests/sim/scenarios.sh runs it",
