@@ -12,6 +12,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/admit.h \
 	%D%/admission/admit_io.c \
 	%D%/admission/admit_io.h \
+	%D%/admission/authority_file.c \
+	%D%/admission/authority_file.h \
 	%D%/admission/chain.c \
 	%D%/admission/chain.h \
 	%D%/admission/delivery.c \
@@ -24,6 +26,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/install.h \
 	%D%/admission/issued.c \
 	%D%/admission/issued.h \
+	%D%/admission/keys.c \
+	%D%/admission/keys.h \
 	%D%/admission/order.c \
 	%D%/admission/order.h \
 	%D%/admission/passphrase.c \
@@ -40,6 +44,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/signed.h \
 	%D%/admission/ticket.c \
 	%D%/admission/ticket.h \
+	%D%/admission/verify.c \
+	%D%/admission/verify.h \
 	%D%/admission/vouch.c \
 	%D%/admission/vouch.h \
 	%D%/common/answer.c \

@@ -3,6 +3,7 @@
 
 #include "cli/admission/admit_io.h"
 #include "cli/admission/ticket.h"
+#include "cli/admission/verify.h"
 #include "files/machine.h"
 
 #include <string.h>

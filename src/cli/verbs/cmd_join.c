@@ -12,6 +12,7 @@
 #include "cli/admission/install.h"
 #include "cli/admission/order.h"
 #include "cli/admission/ticket.h"
+#include "cli/admission/verify.h"
 #include "cli/admission/vouch.h"
 #include "seal/hash.h"
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/admit.h"
+#include "cli/admission/verify.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

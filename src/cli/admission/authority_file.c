@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/admission/authority_file.h"
+
+#include "cli/admission/passphrase.h"
+#include "cli/admission/vouch.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <string.h>
+
+enum kith_exit kith_admit_file_failure(struct kith_cli *c, enum kith_file_result result,
+				       const struct kith_report *r, const char *what,
+				       const char *hint)
+{
+	static const struct {
+		enum kith_exit exit;
+		const char *code;
+	} table[] = {
+		[KITH_FILE_OK] = {KITH_EXIT_BUG, "bug"},
+		[KITH_FILE_ABSENT] = {KITH_EXIT_CONFIG, "no_file"},
+		[KITH_FILE_BAD] = {KITH_EXIT_CONFIG, "bad_file"},
+		[KITH_FILE_EXISTS] = {KITH_EXIT_REFUSED, "exists"},
+		[KITH_FILE_BUSY] = {KITH_EXIT_REFUSED, "busy"},
+		[KITH_FILE_DENIED] = {KITH_EXIT_FORBIDDEN, "denied"},
+		[KITH_FILE_FULL] = {KITH_EXIT_BUG, "disk_full"},
+		[KITH_FILE_OS] = {KITH_EXIT_BUG, "system"},
+	};
+	const char *text = kith_report_text(r);
+	int len = (int)strlen(text);
+
+	while (len > 0 && text[len - 1] == '\n')
+		len--;
+	if (len == 0)
+		return kith_cli_fail(c, table[result].exit, table[result].code, hint,
+				     result == KITH_FILE_ABSENT ? "no such file: %s" : "%s", what);
+	return kith_cli_fail(c, table[result].exit, table[result].code, hint, "%.*s", len, text);
+}
+
+enum kith_exit kith_admit_read_authority(struct kith_cli *c, const char *path, const char *hint,
+					 struct kith_authority_file *f)
+{
+	struct kith_report report = {.text = NULL};
+	enum kith_exit got = KITH_EXIT_YES;
+	enum kith_file_result result;
+
+	kith_admit_forbid_dumps();
+	result = kith_authority_read(path, f, &report);
+	if (result != KITH_FILE_OK)
+		got = kith_admit_file_failure(c, result, &report, path, hint);
+	else if (strlen(path) >= sizeof(f->path))
+		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				    "--authority: the path is too long");
+	else
+		memcpy(f->path, path, strlen(path) + 1);
+	kith_report_clear(&report);
+	return got;
+}
+
+enum kith_exit kith_admit_find_sealed(struct kith_cli *c, const struct kith_args *a,
+				      struct kith_authority_file *f)
+{
+	const char *path = kith_args_get(a, "authority"), *hint = NULL;
+	enum kith_exit got;
+	glob_t found = {.gl_pathc = 0};
+
+	if (path == NULL) {
+		if (glob("*.authority", 0, NULL, &found) == 0 && found.gl_pathc == 1)
+			path = found.gl_pathv[0];
+		else if (found.gl_pathc > 1)
+			hint = "choose one with --authority FILE";
+		else
+			hint = "name it with --authority FILE, or create a cluster: kith init "
+			       "CLUSTER";
+	}
+	if (path == NULL)
+		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint,
+				    found.gl_pathc > 1
+					    ? "several *.authority files in the current "
+					      "directory"
+					    : "no *.authority file in the current directory");
+	else
+		got = kith_admit_read_authority(c, path, hint, f);
+	globfree(&found);
+	return got;
+}
+
+enum kith_exit kith_admit_find_authority(struct kith_cli *c, const struct kith_args *a,
+					 struct kith_authority_file *f)
+{
+	const enum kith_exit got = kith_admit_find_sealed(c, a, f);
+
+	if (got == KITH_EXIT_YES && kith_vouch_is_renewer_file(f)) {
+		kith_authority_wipe(f);
+		return kith_cli_fail(
+			c, KITH_EXIT_CONFIG, "outside_scope",
+			"use the file of its parent authority; a renewer runs kith renew --auto",
+			"this authority is a renewer: it only extends certificates");
+	}
+	return got == KITH_EXIT_YES ? kith_passphrase_open(c, f->path, f) : got;
+}
+
+enum kith_exit kith_admit_lock_file(struct kith_cli *c, const char *path,
+				    struct kith_authority_lock *lock)
+{
+	int error = kith_authority_lock(lock, path, false);
+
+	if (error == EWOULDBLOCK) {
+		kith_cli_say(c, "waiting for another command that is changing %s", path);
+		error = kith_authority_lock(lock, path, true);
+	}
+	if (error == 0)
+		return KITH_EXIT_YES;
+	if (error == ENOENT)
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "no_file",
+				     "check the name of its directory", "no such file: %s", path);
+	return kith_cli_fail_errno(
+		c, error, "keep the authority file in a writable directory that supports locks",
+		"%s.lock: cannot lock it", path);
+}
+
+bool kith_admit_is_default(const char *path)
+{
+	glob_t found = {.gl_pathc = 0};
+	const bool is_default = glob("*.authority", 0, NULL, &found) == 0 && found.gl_pathc == 1 &&
+				strcmp(found.gl_pathv[0], path) == 0;
+
+	globfree(&found);
+	return is_default;
+}
