@@ -34,6 +34,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/passphrase.h \
 	%D%/admission/pool.c \
 	%D%/admission/pool.h \
+	%D%/admission/remote.c \
+	%D%/admission/remote.h \
 	%D%/admission/renewer.c \
 	%D%/admission/renewer.h \
 	%D%/admission/retire.c \
@@ -78,6 +80,8 @@ libkith_cli_la_SOURCES = \
 	%D%/host/place.h \
 	%D%/host/spawn.c \
 	%D%/host/spawn.h \
+	%D%/host/ssh.c \
+	%D%/host/ssh.h \
 	%D%/rpc/ask.c \
 	%D%/rpc/ask.h \
 	%D%/rpc/caller.c \

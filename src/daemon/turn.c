@@ -65,13 +65,14 @@ static void drain_node(struct kith_daemon *d)
 	}
 }
 
-/* kith init writes an identity without seeds. The configuration may add any. */
+/* kith init writes an identity without seeds, and kith join --first leaves a mark. */
 static bool is_first_host(const struct kith_daemon *d)
 {
 	struct kith_member self;
 
 	kith_node_self(d->host.node, &self);
-	return d->id.seed_count == 0 && !kith_member_is_of_ticket(d->host.node, &self);
+	return (d->id.seed_count == 0 || kith_state_is_first(d->state.path)) &&
+	       !kith_member_is_of_ticket(d->host.node, &self);
 }
 
 static void update_readiness(struct kith_daemon *d)

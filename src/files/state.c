@@ -116,6 +116,11 @@ bool kith_state_has_left(const char *path)
 	return has_mark(path, KITH_STATE_LEFT);
 }
 
+bool kith_state_is_first(const char *path)
+{
+	return has_mark(path, KITH_STATE_FIRST);
+}
+
 bool kith_state_is_revoked(const char *path)
 {
 	return has_mark(path, KITH_STATE_REVOKED);

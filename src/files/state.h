@@ -16,10 +16,11 @@
  *	machine        marks the machine that installed a ticket (files/machine.h)
  *	left-permanently   no member starts here while it exists; only its name counts
  *	revoked        kithd last stopped because it was revoked; only its name counts
+ *	first-host     this host started its cluster; only its name counts
  *	old-keys       the cluster keys that this host gave up (files/keyring.h)
  *	lock           flock()ed; tells the pid of its holder, and may hold a receipt (files/receipt.h)
  *
- * All are 0600, and all but the last six have a version line.
+ * All are 0600, and all but the last seven have a version line.
  */
 #ifndef KITH_FILES_STATE_H
 #define KITH_FILES_STATE_H
@@ -42,6 +43,7 @@
 #define KITH_STATE_HISTORY_OLD "history.old"
 #define KITH_STATE_LEFT "left-permanently"
 #define KITH_STATE_REVOKED "revoked"
+#define KITH_STATE_FIRST "first-host"
 #define KITH_STATE_LOCK "lock"
 
 enum {
@@ -64,6 +66,8 @@ const char *kith_state_path(const struct kith_state *s, const char *name, char *
 
 /* Returns true if `kith leave --permanent` has marked the directory. */
 bool kith_state_has_left(const char *path);
+/* Returns whether kith join --first installed the member in that directory. */
+bool kith_state_is_first(const char *path);
 /* Returns true if the last kithd in the directory stopped because it was revoked. */
 bool kith_state_is_revoked(const char *path);
 /* Sets or removes that mark. A failure costs only a hint, so none is reported. */

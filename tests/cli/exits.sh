@@ -75,7 +75,7 @@ check "the cure is told" sh -c "'$kith' --socket '$sock' 2>&1 | grep -q 'systemc
 mkdir "$tmp/desk"
 tunnel_hints() (
 	program=$(realpath "$kith")
-	cd "$tmp/desk" && "$program" --socket "$sock" status 2>&1 | grep -c 'ssh -fNL'
+	cd "$tmp/desk" && "$program" --socket "$sock" status 2>&1 | grep -c -e '--via root@'
 )
 check "without an authority file, no tunnel is advised" test "$(tunnel_hints)" = 0
 : >"$tmp/desk/prod.authority"

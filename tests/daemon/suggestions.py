@@ -43,6 +43,10 @@ ELSEWHERE = {
     "kith join --force FILE": ("tests/daemon/pools.py", 'install(short, "--force")'),
     "kith renew HOST --service NAME": ("tests/lab/case_withheld.py", 'renew("--service", "conf"'),
     "kith renew HOST --external": ("tests/lab/case_withheld.py", 'renew("--external")'),
+    **dict.fromkeys(("kith admit NAME%s --ssh root@NAME", "kith init --identity --describe",
+                     "kith join --quiet -", "kith join --quiet --first -", "kith renew --quiet --install -",
+                     "kith members >/dev/null 2>", "kith status >", "kith wait ready --quiet --for $limit"),
+                    ("tests/lab/case_ssh.py", "kith admit one --ssh root@one --zone a --renewer")),
     "kith release NODE": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith release %s": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith --socket %s why": ("tests/cli/demo.sh", "why b"),
@@ -185,16 +189,16 @@ def first_steps(first):
     Path("word").write_text("correct horse\n")
     out = first.run("kith init prod --name h1 --seed 127.0.0.1:1")
     first.start(suggested(out, "kithd"))
-    first.follow(out, "kith admit", NAME="h2")
+    first.run("kith admit h2 >h2.join")
     second = Host("h2's state")
-    second.follow(out, "kith join", NAME="h2")
+    second.run("kith join h2.join")
     second.start(suggested(second.run("kith join h2.join --config 'my etc'"), "kithd -c"))
     second.follow(second.run(f"kith join {first.addr}"), "kith members")
     check("the next steps of init and join form a cluster", "h2" in first.run("kith ping h2"))
     second.follow(first.refused("kith forget h2"), "kith leave")
 
     out = Host("other").run("kith init other --name h9 --seed 127.0.0.1:1 -a 'my etc/other'")
-    first.follow(out, "kith admit", NAME="h8")
+    first.run(suggested(out, "kith admit", NAME="h8").replace("--ssh root@h8", ">h8.join"))
     check("they name an authority that is elsewhere", "cluster = other" in Path("h8.join").read_text())
     os.chmod("my etc/other", 0o604)
     first.run(re.search("chmod[^;]*", first.refused("kith admit h7 -a 'my etc/other'"))[0])

@@ -27,6 +27,7 @@ slow_scripts += \
 	%D%/case_network.py \
 	%D%/case_replacement.py \
 	%D%/case_seeds.py \
+	%D%/case_ssh.py \
 	%D%/case_stop.py \
 	%D%/case_strangers.py \
 	%D%/case_withheld.py \

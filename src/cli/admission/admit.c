@@ -59,16 +59,24 @@ static uint64_t life_s(const struct kith_admit *m)
 	return longest_s - kith_get_u32(m->identity) % spread_s;
 }
 
+uint8_t kith_admit_rights(const struct kith_admit *m)
+{
+	uint8_t rights =
+		(uint8_t)(((KITH_RIGHT_EVENT | KITH_RIGHT_QUERY) & ~m->withheld) | m->other_rights);
+
+	if (*m->services != '\0')
+		rights |= KITH_RIGHT_SERVICE;
+	if (m->external)
+		rights |= KITH_RIGHT_EXTERNAL;
+	return rights;
+}
+
 static void fill(struct kith_certificate *cert, const struct kith_admit *m)
 {
 	const struct timespec now = wall_clock();
 
 	memset(cert, 0, sizeof(*cert));
-	cert->rights = (uint8_t)(((KITH_RIGHT_EVENT | KITH_RIGHT_QUERY) & ~m->withheld) | m->other_rights);
-	if (*m->services != '\0')
-		cert->rights |= KITH_RIGHT_SERVICE;
-	if (m->external)
-		cert->rights |= KITH_RIGHT_EXTERNAL;
+	cert->rights = kith_admit_rights(m);
 	memcpy(cert->identity, m->identity, KITH_KEY_LEN);
 	cert->serial = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 	cert->not_after = (uint32_t)((uint64_t)now.tv_sec + life_s(m));

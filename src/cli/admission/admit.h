@@ -32,6 +32,8 @@ struct kith_admit {
 enum kith_exit kith_admit_check(struct kith_cli *c, const struct kith_admit *m);
 /* Refuses a trailing dot in the name or zone of a new member. Renewals keep theirs. */
 enum kith_exit kith_admit_check_dots(struct kith_cli *c, const char *name);
+/* Returns the rights that its certificate gets. */
+uint8_t kith_admit_rights(const struct kith_admit *m);
 /* Signs what `m` says and fills in *f but for its identity seed. */
 enum kith_exit kith_admit_member(struct kith_cli *c, const struct kith_authority_file *authority,
 				 const struct kith_admit *m, struct kith_idfile *f,

@@ -125,6 +125,18 @@ enum kith_exit kith_install_new_identity(struct kith_install *in, struct kith_cl
 	return finish(in, c, kith_state_identity_write(&in->state, seed, mid, &report), &report);
 }
 
+enum kith_exit kith_install_mark_first(struct kith_install *in, struct kith_cli *c)
+{
+	struct kith_report report = {.text = NULL};
+	char path[KITH_PATH_MAX];
+	const enum kith_exit got = begin(in, c);
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	kith_state_path(&in->state, KITH_STATE_FIRST, path);
+	return finish(in, c, kith_file_write(path, 0, "", 0, &report), &report);
+}
+
 static enum kith_exit write_config(struct kith_install *in, struct kith_cli *c, const struct kith_idfile *f)
 {
 	char text[4096];

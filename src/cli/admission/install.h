@@ -33,6 +33,8 @@ enum kith_exit kith_install_identity(struct kith_install *in, struct kith_cli *c
 enum kith_exit kith_install_new_identity(struct kith_install *in, struct kith_cli *c,
 					 const uint8_t seed[KITH_KEY_LEN],
 					 const struct kith_mid *mid);
+/* Marks the host as the one that starts its cluster. Call it before kith_install_file(). */
+enum kith_exit kith_install_mark_first(struct kith_install *in, struct kith_cli *c);
 /* Installs an identity file that was judged before, and kith.conf if there is none. */
 enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,
 				 const struct kith_idfile *f, const struct kith_mid *mid);

@@ -110,29 +110,41 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_authority_file
 }
 
 /* The file gets no cluster key, so it needs no update when that key is replaced. */
-enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authority_file *parent,
-				   const char *name, struct kith_vouching *scope)
+enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_authority_file *parent,
+				 const char *name, struct kith_vouching *scope,
+				 struct kith_authority_file *f)
 {
-	struct kith_authority_file f = {.seed_count = 0};
 	struct kith_idfile path;
-	enum kith_exit got = kith_admit_key(c, f.seed);
+	enum kith_exit got;
 
+	memset(f, 0, sizeof(*f));
+	got = kith_admit_key(c, f->seed);
 	scope->flags = 0;
 	if ((scope->rights & KITH_RIGHT_SERVICE) != 0)
 		scope->rights |= kith_vouch_own_scope(parent).rights & KITH_RIGHT_EXTERNAL;
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_identity(c, f.seed, scope->key, NULL);
+		got = kith_admit_identity(c, f->seed, scope->key, NULL);
 	if (got == KITH_EXIT_YES)
 		got = kith_vouch_sign(c, parent, scope, NULL, name, &path);
 	if (got == KITH_EXIT_YES) {
-		memcpy(f.cluster, path.cluster, sizeof(f.cluster));
-		memcpy(f.anchors, path.authorities, sizeof(f.anchors));
-		f.anchor_count = path.authority_count;
-		memcpy(f.vouchings, path.vouchings, sizeof(f.vouchings));
-		f.vouching_count = path.vouching_count;
-		got = print(c, &f, scope);
+		memcpy(f->cluster, path.cluster, sizeof(f->cluster));
+		memcpy(f->anchors, path.authorities, sizeof(f->anchors));
+		f->anchor_count = path.authority_count;
+		memcpy(f->vouchings, path.vouchings, sizeof(f->vouchings));
+		f->vouching_count = path.vouching_count;
 	}
 	kith_idfile_wipe(&path);
+	return got;
+}
+
+enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authority_file *parent,
+				   const char *name, struct kith_vouching *scope)
+{
+	struct kith_authority_file f;
+	enum kith_exit got = kith_renewer_sign(c, parent, name, scope, &f);
+
+	if (got == KITH_EXIT_YES)
+		got = print(c, &f, scope);
 	kith_authority_wipe(&f);
 	return got;
 }
@@ -348,6 +360,21 @@ static enum kith_exit default_directory(struct kith_cli *c, bool creates, char p
 		return kith_cli_fail_errno(c, error, "use sudo", "cannot create the directory %s",
 					   path);
 	return KITH_EXIT_YES;
+}
+
+bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id)
+{
+	char directory[KITH_PATH_MAX], path[KITH_PATH_MAX];
+	struct kith_cli unreported = *c;
+	struct kith_authority_file f;
+	const bool is_there =
+		default_directory(&unreported, false, directory) == KITH_EXIT_YES &&
+		path_in(&unreported, directory, renewer_name, path) == KITH_EXIT_YES &&
+		kith_admit_read_authority(&unreported, path, NULL, &f) == KITH_EXIT_YES &&
+		kith_admit_authority_id(&unreported, &f, id) == KITH_EXIT_YES;
+
+	kith_authority_wipe(&f);
+	return is_there;
 }
 
 static enum kith_exit open_file(struct kith_cli *c, const char *path, struct kith_authority_file *f)

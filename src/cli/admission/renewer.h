@@ -11,6 +11,12 @@
 /* Delegates to a new renewer within `scope`, and prints its file. `name` may be NULL. */
 enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authority_file *parent,
 				   const char *name, struct kith_vouching *scope);
+/* The same, but returns the file in *f, which the caller wipes. */
+enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_authority_file *parent,
+				 const char *name, struct kith_vouching *scope,
+				 struct kith_authority_file *f);
+/* Returns whether the default directory holds a readable renewer, and sets *id if so. */
+bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id);
 /* Calls `renew` with the file of --install, once that is installed. Otherwise calls it with the
  * file of --authority, or with the renewer and each pool in that or the default directory. */
 typedef enum kith_exit (*kith_renewer_f)(struct kith_cli *c, const struct kith_args *a,

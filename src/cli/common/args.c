@@ -12,6 +12,7 @@
 
 const struct kith_flag kith_global_flags[] = {
 	{"socket", 's', "PATH", "kithd's control socket (overrides KITH_SOCKET)"},
+	{"via", 0, "LOGIN", "use the kithd of another host, over ssh (overrides KITH_VIA)"},
 	{"json", 'j', NULL, "print one JSON document, even on error"},
 	{"plain", 'p', NULL, "print tab-separated columns, no header or colour"},
 	{"color", 0, "WHEN", "auto, always or never"},

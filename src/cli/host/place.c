@@ -68,6 +68,11 @@ bool kith_place_state_of(const char *socket, char out[KITH_PLACE_MAX])
 	       KITH_PLACE_MAX;
 }
 
+const char *kith_place_system_socket(void)
+{
+	return KITH_RUN_DIR "/kithd.sock";
+}
+
 bool kith_place_is_system(const char *state)
 {
 	return strcmp(state, SYSTEM_STATE) == 0;

@@ -18,6 +18,8 @@ KITH_MUST_USE bool kith_place_config(const char *given, char out[KITH_PLACE_MAX]
 /* Finds the state directory that usually goes with a control socket: that of the system's daemon, of a
  * kithd@ unit, or of the user's own daemon. Returns false for any other socket. */
 KITH_MUST_USE bool kith_place_state_of(const char *socket, char out[KITH_PLACE_MAX]);
+/* Returns the control socket of the system's daemon. */
+const char *kith_place_system_socket(void);
 /* Whether the path is the packaged system's: then the next step is systemctl's. */
 bool kith_place_is_system(const char *state);
 /* kithd: KITHD in the environment, beside this program, in the build tree, in ../sbin, or in PATH. */

@@ -117,6 +117,11 @@ static enum kith_exit unreachable(struct kith_caller *k)
 	char state[KITH_PLACE_MAX];
 	const bool has_state = find_state(socket, state);
 
+	if (k->cli->via != NULL)
+		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
+				     "kithd must run there, the login must be root or in the group of its "
+				     "socket, and sshd must allow forwarding",
+				     "cannot reach kithd through %s", k->cli->via);
 	if (error == 0)
 		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_gone",
 				     "see the log: journalctl -u kithd -n 20",
@@ -142,10 +147,7 @@ static enum kith_exit unreachable(struct kith_caller *k)
 		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
 				     "this command needs the kithd of any member\n"
 				     "on a member, start it with: systemctl start kithd\n"
-				     "on a workstation, forward a member's socket:\n"
-				     "  rm -f $HOME/kithd.sock\n"
-				     "  ssh -fNL $HOME/kithd.sock:/run/kith/kithd.sock root@MEMBER\n"
-				     "  export KITH_SOCKET=$HOME/kithd.sock",
+				     "on a workstation, add: --via root@MEMBER",
 				     "cannot reach kithd at %s: %s", socket, reason);
 	if (error == ENOENT && lacks_identity(socket))
 		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",

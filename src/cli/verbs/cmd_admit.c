@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * `kith admit NAME`: an identity file on standard output, signed with the
- * authority's file. Needs no daemon.
+ * authority's file. Needs no daemon. With --ssh, see cli/admission/remote.h.
  */
 #include "cli/verbs/verb.h"
 
 #include "base/crc.h"
 #include "cli/admission/admit_io.h"
+#include "cli/admission/remote.h"
 #include "cli/admission/vouch.h"
 #include "seal/hash.h"
 
 #include <string.h>
 
 static const struct kith_flag kith_admit_flags[] = {
+	{"ssh", 0, "LOGIN", "set the host up over ssh, and wait until it is ready"},
+	{"renewer", 0, NULL, "with --ssh, also install a renewer there"},
 	{"zone", 'z', "ZONE", "the host's zone, such as a rack, site or region"},
 	{"service", 'S', "GLOB", "services it may register; repeatable (default '*')"},
 	{"no-services", 0, NULL, "withhold the right to register services"},
@@ -71,17 +74,40 @@ static void tell(struct kith_cli *c, const struct kith_idfile *f)
 		     f->name, f->name);
 }
 
+static enum kith_exit print_file(struct kith_cli *c, const struct kith_args *a,
+				 const struct kith_authority_file *authority, struct kith_admit *m)
+{
+	uint8_t seed[KITH_KEY_LEN] = {0};
+	struct kith_idfile file;
+	uint32_t not_after = 0;
+	enum kith_exit got = find_identity(c, a, m, seed);
+
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_member(c, authority, m, &file, &not_after);
+	if (got == KITH_EXIT_YES) {
+		file.has_identity = !kith_args_has(a, "key");
+		memcpy(file.identity, seed, sizeof(seed));
+		got = kith_admit_print(c, m, &file, not_after);
+		tell(c, &file);
+		kith_idfile_wipe(&file);
+	}
+	kith_wipe(seed, sizeof(seed));
+	return got;
+}
+
 static enum kith_exit kith_cmd_admit(struct kith_cli *c, const struct kith_args *a)
 {
 	struct kith_authority_file authority;
-	uint8_t seed[KITH_KEY_LEN] = {0};
+	const char *login = kith_args_get(a, "ssh");
 	char services[KITH_ROLES_MAX + 2];
 	struct kith_vouching scope;
-	struct kith_idfile file;
 	struct kith_admit m;
-	uint32_t not_after = 0;
 	enum kith_exit got = kith_admit_words(c, a, a->operands[0], services, &m);
 
+	if (kith_args_has(a, login != NULL ? "key" : "renewer"))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help admit",
+				     login != NULL ? "--ssh asks the host for its key, so omit --key"
+						   : "--renewer needs --ssh");
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_check_dots(c, m.name);
 	if (got == KITH_EXIT_YES)
@@ -95,18 +121,10 @@ static enum kith_exit kith_cmd_admit(struct kith_cli *c, const struct kith_args 
 	apply_defaults(a, &scope, &m);
 	got = kith_admit_seeds(c, a, &authority);
 	if (got == KITH_EXIT_YES)
-		got = find_identity(c, a, &m, seed);
-	if (got == KITH_EXIT_YES)
-		got = kith_admit_member(c, &authority, &m, &file, &not_after);
-	if (got == KITH_EXIT_YES) {
-		file.has_identity = !kith_args_has(a, "key");
-		memcpy(file.identity, seed, sizeof(seed));
-		got = kith_admit_print(c, &m, &file, not_after);
-		tell(c, &file);
-		kith_idfile_wipe(&file);
-	}
+		got = login != NULL ? kith_remote_admit(c, &authority, &m, login,
+							kith_args_has(a, "renewer"))
+				    : print_file(c, a, &authority, &m);
 	kith_authority_wipe(&authority);
-	kith_wipe(seed, sizeof(seed));
 	return got;
 }
 
@@ -114,9 +132,10 @@ const struct kith_verb kith_verb_admit = {
 	.group = "change",
 	.name = "admit",
 	.args = "NAME",
-	.synopsis = "let a host in: print its identity file",
-	.help = "Signs a certificate for NAME with the authority file and prints the new host's\n"
-		"identity file. Keep it secret: write it to a file that only you can read.\n"
+	.synopsis = "let a host in, over ssh or with an identity file",
+	.help = "Signs a certificate for NAME with the authority file. With --ssh USER@HOST,\n"
+		"installs it on that host and starts kithd; that is safe to repeat.\n"
+		"Otherwise prints the new host's identity file, which must stay secret.\n"
 		"Install it on the new host with kith join FILE.\n"
 		"A delegated authority's scope supplies the default zone, services and rights.\n"
 		"With --key, the private key never leaves the new host. Needs no daemon.",

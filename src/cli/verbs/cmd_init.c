@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * `kith init CLUSTER`: authority, cluster key, and this host as the first member;
+ * `kith init CLUSTER`: authority, cluster key, and this host as the first member unless --no-member;
  * `kith init --identity`: only an identity, whose public key goes to `kith admit --key`.
  */
 #include "cli/verbs/verb.h"
@@ -14,6 +14,7 @@
 #include "cli/admission/install.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/passphrase.h"
+#include "cli/admission/remote.h"
 #include "seal/hash.h"
 
 #include <string.h>
@@ -22,17 +23,19 @@
 enum { GOSSIP_PORT = 5484 };
 
 static const struct kith_flag kith_init_flags[] = {
+	{"no-member", 0, NULL, "create only the authority, as on a workstation; needs --seed"},
 	{"name", 'n', "NAME", "this host's member name (default: its short host name)"},
 	{"zone", 'z', "ZONE", "the host's zone, such as a rack, site or region"},
 	{"service", 'S', "GLOB", "services it may register; repeatable (default '*')"},
 	{"no-services", 0, NULL, "withhold the right to register services"},
 	{"external", 0, NULL, "allow services at addresses other than the host's"},
 	{"days", 'd', "N", "certificate lifetime in days (default 370 to 400)"},
-	{"seed", 0, "ADDR", "this host's seed address; repeatable (default: from the default route)"},
+	{"seed", 0, "ADDR", "address that hosts join through; repeatable (default: this host's)"},
 	{"authority", 'a', "FILE", "authority file to create (default CLUSTER.authority)"},
 	{"state", 0, "DIR", "the state directory"},
 	{"config", 0, "DIR", "the directory of kith.conf"},
 	{"identity", 'i', NULL, "only create this host's identity and print its public key"},
+	{"describe", 0, NULL, "with --identity, also print its cluster and its renewer's id"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -53,7 +56,7 @@ static enum kith_exit own_identity(struct kith_install *in, struct kith_cli *c,
 	return got;
 }
 
-static enum kith_exit print_identity(struct kith_cli *c, struct kith_install *in)
+static enum kith_exit print_identity(struct kith_cli *c, struct kith_install *in, bool describes)
 {
 	uint8_t seed[KITH_KEY_LEN], key[KITH_KEY_LEN];
 	char text[KITH_KEY_TEXT_LEN + 1];
@@ -71,6 +74,8 @@ static enum kith_exit print_identity(struct kith_cli *c, struct kith_install *in
 		kith_answer_text(&an, "state_dir", in->state_dir);
 		return kith_answer_print(&an, c);
 	}
+	if (describes)
+		return kith_remote_describe(c, in, text);
 	fprintf(c->out, "%s\n", text);
 	kith_cli_say(c, "This host's identity is in %s and stays there; the key above is public.",
 		     in->state_dir);
@@ -93,7 +98,7 @@ static enum kith_exit identity_only(struct kith_cli *c, const struct kith_args *
 	if (got == KITH_EXIT_YES && !found)
 		got = kith_install_open(&in, c, state, config);
 	if (got == KITH_EXIT_YES)
-		got = print_identity(c, &in);
+		got = print_identity(c, &in, kith_args_has(a, "describe"));
 	kith_install_close(&in);
 	return got;
 }
@@ -157,6 +162,7 @@ static enum kith_exit install_self(struct kith_cli *c, struct kith_install *in,
 	return got;
 }
 
+/* Here and in make_cluster(), `m` is NULL for a cluster without a member. */
 static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 			   const struct kith_authority_file *f, const char *path,
 			   const struct kith_admit *m)
@@ -168,40 +174,44 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 	if (c->json) {
 		kith_answer_init(&an, true);
 		kith_answer_text(&an, "cluster", f->cluster);
-		kith_answer_text(&an, "name", m->name);
+		kith_answer_text(&an, "name", m != NULL ? m->name : NULL);
 		kith_answer_text(&an, "authority_file", path);
 		kith_write_key_bool(&an.w, "sealed", f->is_sealed);
-		kith_answer_text(&an, "state_dir", in->state_dir);
+		kith_answer_text(&an, "state_dir", m != NULL ? in->state_dir : NULL);
 		kith_answer_text(&an, "config_file",
 				 in->config_path[0] != '\0' ? in->config_path : NULL);
 		kith_write_key_array(&an.w, "seeds");
 		for (unsigned i = 0; i < f->seed_count; i++)
 			kith_write_text(&an.w, f->seeds[i]);
 		kith_write_end(&an.w);
-		kith_answer_text(&an, "next", start);
+		kith_answer_text(&an, "next", m != NULL ? start : NULL);
 		return kith_answer_print(&an, c);
 	}
-	kith_cli_say(c, "created cluster %s with %s as its first member", f->cluster, m->name);
+	if (m == NULL)
+		kith_cli_say(c, "created cluster %s, which has no member yet", f->cluster);
+	else
+		kith_cli_say(c, "created cluster %s with %s as its first member", f->cluster, m->name);
 	kith_cli_say(c, "  %s  admits members: keep it secret and off the cluster's hosts", path);
 	if (!f->is_sealed)
 		kith_cli_say(c, "    it has no passphrase; to set one: kith key passphrase%s",
 			     kith_shell_operand(path, word));
 	if (kith_issued_path(f, issued))
-		kith_cli_say(c, "  %s  lists what it signed; back up both files", issued);
-	kith_cli_say(c, "  %s  this host's identity and keys", in->state_dir);
+		kith_cli_say(c, "  %s  %s; back up both files", issued,
+			     m != NULL ? "lists what it signed" : "will list what it signs");
+	if (m != NULL)
+		kith_cli_say(c, "  %s  this host's identity and keys", in->state_dir);
 	kith_install_say(in, c);
 	for (unsigned i = 0; i < f->seed_count; i++)
-		kith_cli_say(c, "  others will join through %s", f->seeds[i]);
+		kith_cli_say(c, "  %s will join through %s", m != NULL ? "others" : "hosts", f->seeds[i]);
 	if (f->seed_count == 0)
 		kith_cli_say(c,
 			     "  found no address for this host; give one with: kith admit NAME --seed ADDR");
-	kith_cli_say(c, "Next: %s", start);
-	kith_cli_say(c, "then for each other host: kith admit NAME%s > NAME.join, copy it there, and "
-		     "kith join NAME.join",
+	if (m != NULL)
+		kith_cli_say(c, "Next: %s", start);
+	kith_cli_say(c, "%s: kith admit NAME%s --ssh root@NAME",
+		     m != NULL ? "then for each other host" : "Next, for each host, starting with a seed",
 		     kith_shell_word(" --authority ", kith_admit_is_default(path) ? NULL : path, word));
-	kith_cli_say(c, "Certificates expire after a year. To renew them automatically, once kithd runs:\n"
-		     "  kith authority renewer%s | kith renew --install -",
-		     kith_shell_word(" --authority ", kith_admit_is_default(path) ? NULL : path, word));
+	kith_cli_say(c, "Add --renewer for two of the hosts, or the certificates expire after a year.");
 	return KITH_EXIT_YES;
 }
 
@@ -229,7 +239,7 @@ static enum kith_exit make_cluster(struct kith_cli *c, struct kith_install *in, 
 	char join[KITH_PATH_MAX], issued[KITH_ISSUED_PATH_MAX];
 	enum kith_exit got;
 
-	if (access(kith_state_path(&in->state, KITH_STATE_JOIN, join), F_OK) == 0)
+	if (m != NULL && access(kith_state_path(&in->state, KITH_STATE_JOIN, join), F_OK) == 0)
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists",
 				     "choose another directory with --state DIR",
 				     "this host is already a member of a cluster: %s exists", join);
@@ -244,7 +254,8 @@ static enum kith_exit make_cluster(struct kith_cli *c, struct kith_install *in, 
 		got = write_authority(c, path, f);
 	if (got != KITH_EXIT_YES)
 		return got;
-	got = install_self(c, in, f, m);
+	if (m != NULL)
+		got = install_self(c, in, f, m);
 	if (got == KITH_EXIT_YES)
 		return tell(c, in, f, path, m);
 	unlink(issued);
@@ -283,13 +294,46 @@ static enum kith_exit new_cluster(struct kith_cli *c, const struct kith_args *a)
 	return got;
 }
 
+static enum kith_exit authority_only(struct kith_cli *c, const struct kith_args *a)
+{
+	static const char *const of_member[] = {"name", "zone", "service", "no-services", "external",
+						"days", "state", "config", "identity"};
+	struct kith_authority_file authority = {.seed_count = 0};
+	struct kith_install none = {.is_open = false};
+	char path[KITH_PLACE_MAX];
+	enum kith_exit got;
+
+	for (size_t i = 0; i < sizeof(of_member) / sizeof(*of_member); i++)
+		if (kith_args_has(a, of_member[i]))
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "omit one of the two",
+					     "--%s describes a member, but --no-member creates none",
+					     of_member[i]);
+	if (!kith_args_has(a, "seed"))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "name each of the first hosts with --seed ADDR",
+				     "--no-member needs a seed, through which the hosts find each other");
+	got = kith_admit_authority(c, a->operands[0], &authority);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_seeds(c, a, &authority);
+	if (got == KITH_EXIT_YES)
+		got = find_authority(c, a, path);
+	if (got == KITH_EXIT_YES)
+		got = make_cluster(c, &none, path, NULL, &authority);
+	kith_authority_wipe(&authority);
+	return got;
+}
+
 static enum kith_exit kith_cmd_init(struct kith_cli *c, const struct kith_args *a)
 {
+	if (kith_args_has(a, "describe") && (c->json || !kith_args_has(a, "identity")))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help init",
+				     "--describe needs --identity, and has no JSON form");
 	if (kith_args_has(a, "identity") != (a->operand_count == 0))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help init",
 				     a->operand_count > 0
 					     ? "init --identity takes no cluster name"
 					     : "init needs the name of the new cluster");
+	if (kith_args_has(a, "no-member"))
+		return authority_only(c, a);
 	return a->operand_count > 0 ? new_cluster(c, a) : identity_only(c, a);
 }
 
@@ -297,10 +341,11 @@ const struct kith_verb kith_verb_init = {
 	.group = "change",
 	.name = "init",
 	.args = "CLUSTER",
-	.synopsis = "create a cluster with this host as first member",
+	.synopsis = "create a cluster, with or without this host",
 	.help = "Writes CLUSTER.authority, the key that admits members, to the current\n"
 		"directory. Keep it off the cluster's hosts. Writes this host's identity and\n"
 		"keys to the state directory, and creates kith.conf if it is missing.\n"
+		"With --no-member, writes only the authority file.\n"
 		"With --identity and no CLUSTER, only creates this host's identity and prints\n"
 		"its public key, for kith admit NAME --key KEY.",
 	.flags = kith_init_flags,

@@ -32,6 +32,7 @@ static const struct kith_flag kith_join_flags[] = {
 	{"config", 0, "DIR", "the directory of kith.conf"},
 	{"ticket", 0, NULL, "require FILE to be a ticket"},
 	{"force", 0, NULL, "install FILE even if it is older, ends sooner or has former keys"},
+	{"first", 0, NULL, "this is a new cluster's first host: be ready without a peer"},
 	{"name", 'n', "NAME", "member name, with a ticket (default: the host name, or generated)"},
 	{NULL, 0, NULL, NULL},
 };
@@ -178,11 +179,14 @@ static enum kith_exit use_ticket(struct kith_cli *c, struct kith_install *in, co
 
 struct request {
 	const char *state, *config, *name; /* NULL: the default */
-	bool needs_ticket, is_quiet, is_forced;
+	bool needs_ticket, is_quiet, is_forced, is_first;
 };
 
 static enum kith_exit check_kind(struct kith_cli *c, const struct request *q, const struct kith_idfile *f)
 {
+	if (f->has_ticket && q->is_first)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "admit the first host by name",
+				     "--first takes no ticket, because a ticket admits many hosts");
 	if (f->has_ticket || !q->needs_ticket)
 		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
@@ -225,6 +229,8 @@ static enum kith_exit join_file(struct kith_cli *c, const struct request *q, con
 		got = find_identity(c, &in, &file, key, &mid);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_judge(c, &file, key, &cert);
+	if (got == KITH_EXIT_YES && q->is_first)
+		got = kith_install_mark_first(&in, c);
 	if (got == KITH_EXIT_YES)
 		got = kith_install_file(&in, c, &file, &mid);
 	if (got == KITH_EXIT_YES && !q->is_quiet)
@@ -311,11 +317,12 @@ static enum kith_exit kith_cmd_join(struct kith_cli *c, const struct kith_args *
 				  .config = kith_args_get(a, "config"),
 				  .name = kith_args_get(a, "name"),
 				  .is_forced = kith_args_has(a, "force"),
+				  .is_first = kith_args_has(a, "first"),
 				  .needs_ticket = kith_args_has(a, "ticket") || kith_args_has(a, "name")};
 
 	if (!is_file(a->operands[0])) {
 		if (kith_args_has(a, "state") || kith_args_has(a, "config") || kith_args_has(a, "name") ||
-		    kith_args_has(a, "ticket") || q.is_forced)
+		    kith_args_has(a, "ticket") || q.is_forced || q.is_first)
 			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
 					     "'%s' is not a file, and these flags need one",
 					     a->operands[0]);
