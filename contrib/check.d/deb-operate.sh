@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: ISC
 #
 # Runs a cluster by the manual, on fresh hosts with packages, systemd and ssh. Each operator's step
-# is read from its page: three hosts of commit 30756b4 are upgraded under lookups and made ready
-# for production, a second zone joins, the first host is lost, replaced and removed, another is
-# retired, and two more are provisioned.
+# is read from its page. After the README's two hosts, four hosts are made ready for production, a
+# second zone joins, the first host is lost, replaced and removed, another is retired, and two more
+# are provisioned. At last, three hosts of commit 30756b4 are upgraded under lookups.
 #
 # It takes the packages of deb-build.sh if that has run.
 
@@ -13,8 +13,8 @@
 
 release=30756b4
 version=$(sed -n 's/^AC_INIT(.kith., .\(.*\).)$/\1/p' "$top_srcdir/configure.ac")
-addresses='web-1:1 web-2:2 web-3:3 web-4:4 web-5:5 web-6:6 db-1:11 admin:99'
-first='web-1 web-2 web-3'
+addresses='web-1:1 web-2:2 web-3:3 web-4:4 web-5:5 web-6:6 web-7:7 db-1:11 a:21 b:22 admin:99'
+first='web-1 web-2 web-3 web-4'
 
 build_release() {
 	git clone -qn "$top_srcdir" "$work/release" && git -C "$work/release" checkout -q $release &&
@@ -46,12 +46,9 @@ watch_lookups() {
 # ---- fresh hosts
 
 [ -d "$cache/packages" ] || need "the packages build" sh "$top_srcdir/contrib/dist/deb" "$cache/packages"
-[ -d "$cache/$release" ] || need "those of $release build" build_release
 build=$(dpkg-deb -f "$cache"/packages/kithd_*.deb Version)
 new_host fresh
 cp -R "$cache/packages" "$work/fresh/root/build-deb"
-mkdir "$work/fresh/root/old"
-cp "$cache/$release"/*.deb "$work/fresh/root/old"
 cp "$top_srcdir/tests/daemon/lookups.py" "$work/fresh/root"
 for pair in $addresses; do
 	echo "192.0.2.${pair#*:} ${pair%:*}"
@@ -62,7 +59,7 @@ need "a host gets systemd and ssh" prepare fresh '
 	printf "#!/bin/sh\nexit 101\n" >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
 	apt-get install --no-install-recommends systemd openssh-server python3-minimal curl
 	rm /usr/sbin/policy-rc.d
-	apt-get install -d ./old/*.deb; apt-get install -d ./build-deb/*.deb
+	apt-get install -d ./build-deb/*.deb; apt-get install -d --no-install-recommends bind9-dnsutils sudo
 	ssh-keygen -qt ed25519 -N "" -f .ssh/id_ed25519; cp .ssh/id_ed25519.pub .ssh/authorized_keys
 	echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >.ssh/known_hosts'
 for pair in $addresses; do
@@ -88,50 +85,41 @@ else
 	skip "the hosts have the firewall rules" "nft is missing (Debian: nftables)"
 fi
 
-# ---- three hosts of the earlier release
+# ---- the README
 
-need "web-1 installs every package of $release" on web-1 'apt install ./old/*.deb'
-for host in web-2 web-3; do
-	need "$host installs four" on "$host" 'cd old; apt install ./kith_* ./kithd_* ./libkith0_* ./libnss-*'
+install_on b
+need "a gets dig, and b sudo and a user" on a 'apt-get install --no-install-recommends bind9-dnsutils
+	ssh b "apt-get install --no-install-recommends sudo && useradd -m -p \* -k /root deploy"'
+steps=$(examples ../README.md Install | sed 's/10\.77\.0\.2/192.0.2.21/; s/10\.77\.0\.3/192.0.2.22/')
+eval "$steps"
+check "its lookup finds b" on a 'dig @127.0.0.1 -p 5486 +short web.service.kith.internal | grep -x 192.0.2.22'
+check "a login needs root or sudo" on admin '
+	not kith admit b --ssh deploy@b 2>log; grep "with sudo" log
+	ssh b "systemctl stop kithd; echo deploy ALL=NOPASSWD: ALL >/etc/sudoers.d/deploy"
+	kith admit b --ssh deploy@b --renewer 2>log; grep "kithd started" log; not grep installed log'
+check "an admission reports a host that has left permanently" on admin '
+	ssh b "kith leave --permanent; flock /var/lib/kith/lock true"
+	not kith admit b --ssh root@b 2>log; grep "kith leave --undo" log'
+on admin 'rm prod.authority prod.issued' 2>/dev/null
+halt a KILL
+halt b KILL
+
+# ---- the first hosts
+
+for host in $first; do
+	install_on "$host"
 done
 follow kith-operations.7 'THE FIRST HOSTS'
-follow kith-operations.7 SEEDS
+check "four hosts take six commands" test "$(echo "$steps" | grep -c '^example')" = 6
 for host in $first; do
 	on "$host" 'kith register web --port 80' 2>/dev/null
 done
 for host in $first; do
-	need "$host lists three instances" on "$host" 'kith wait "service web>=3"'
+	need "$host lists four instances" on "$host" 'kith wait "service web>=4"'
 done
-
-# ---- rolling upgrade
-
-watch_lookups web-1 192.0.2.2
-watch_lookups web-2 192.0.2.3
-watch_lookups web-3 192.0.2.1
-upgraded=0
-for here in $first; do
-	before=$(packages_of "$here")
-	follow kith-install.7 UPGRADES
-	check "$here has the same packages, at $build" \
-		test "$(packages_of "$here")" = "$(echo "$before" | sed "s/=[^ ]*/=$build/g")"
-	upgraded=$((upgraded + 1))
-	check "kith members shows $upgraded upgraded" on web-3 "kith wait 'members==$upgraded where version=$version'"
-done
-for host in $first; do
-	touch "$work/$host/root/done"
-	if wait "$(cat "$work/$host.watcher")"; then
-		ok "no lookup failed on $host"
-	else
-		not_ok "no lookup failed on $host"
-	fi
-	tail -n 1 "$work/$host.lookups"
-	check "no member failed there" on "$host" 'journalctl -u kithd >journal; not grep member.failed journal'
-done
-check "the upgrade starts the renewal timer" on web-2 'systemctl is-active kith-renew.timer'
 
 # ---- the rest of the checklist, and routine work
 
-follow kith-operations.7 RENEWAL
 for host in web-2 web-3; do
 	check "the renewer of $host runs" on "$host" '
 		test -s /var/lib/kith-renew/renewer.authority; systemctl start kith-renew'
@@ -155,23 +143,23 @@ check "the install line brings only what a host runs" \
 check "and no headers" on db-1 'not dpkg -s libmsgpack-dev; not grep kith /etc/nsswitch.conf'
 follow kith-operations.7 'A SECOND DATA CENTRE'
 check "DNS answers there with the local zone" on db-1 '
-	kith register web --port 80; kith wait "service web>=4"; kith dns web.service A >answer
+	kith register web --port 80; kith wait "service web>=5"; kith dns web.service A >answer
 	grep 192.0.2.11 answer; test "$(grep -c 192.0.2 answer)" = 1'
 
 # ---- the first host is lost
 
 ip_in web-1 'link set eth0 down'
 halt web-1 KILL
-install_on web-4
+install_on web-7
 follow kith-operations.7 'REPLACING THE FIRST HOST'
-check "its successor has only live seeds" on web-4 '
+check "its successor has only live seeds" on web-7 '
 	grep "^seed = 192.0.2.2$" /var/lib/kith/cluster.join; not grep "^seed = 192.0.2.1\>" /var/lib/kith/cluster.join'
 check "an existing member has them too" on web-3 'kith config show cluster.seed | grep 192.0.2.11'
 check "the dead host degrades the cluster" on db-1 'kith wait "member web-1 failed"; not kith status'
 follow kith-operations.7 'REMOVING A DEAD HOST'
-for host in web-2 web-3 web-4 db-1; do
-	check "$host is healthy, with four members" until_true on "$host" '
-		kith status; test "$(kith members --all --plain | wc -l)" = 4'
+for host in web-2 web-3 web-4 web-7 db-1; do
+	check "$host is healthy, with five members" until_true on "$host" '
+		kith status; test "$(kith members --all --plain | wc -l)" = 5'
 done
 follow kith-operations.7 'RETIRING A HOST'
 follow kith-operations.7 BACKUPS
@@ -186,4 +174,57 @@ check "both hosts are members" on web-2 'kith wait "member web-5 alive"; kith wa
 check "web-5 was admitted once" on admin 'test "$(kith issued | grep -c web-5)" = 1'
 
 [ "$tap_failed" -eq 0 ] || diag "$(on web-2 'kith status; journalctl -u kithd -n 40' 2>&1)"
+
+# ---- a rolling upgrade from the earlier release
+
+[ -d "$cache/$release" ] || need "the packages of $release build" build_release
+mkdir "$work/fresh/root/old"
+cp "$cache/$release"/*.deb "$work/fresh/root/old"
+need "apt downloads their dependencies" prepare fresh 'apt-get install -d /root/old/*.deb'
+old='old-1 old-2 old-3'
+for host in $old; do
+	new_host "$host" fresh
+	boot "$host" "3${host#old-}" /lib/systemd/systemd
+	need "$host runs sshd" until_true on "$host" 'systemctl is-active ssh'
+done
+need "old-1 installs every package of $release" on old-1 'apt install ./old/*.deb'
+for host in old-2 old-3; do
+	need "$host installs four" on "$host" 'cd old; apt install ./kith_* ./kithd_* ./libkith0_* ./libnss-*'
+done
+check "an admission over ssh asks for newer packages" on admin '
+	not kith admit old-2 --ssh 192.0.2.32 2>log; grep "packages of this release" log'
+need "they form a cluster" on old-1 'kith init old; systemctl start kithd
+	for n in 2 3; do kith admit old-$n | ssh 192.0.2.3$n "kith join - && systemctl start kithd"; done'
+for host in $old; do
+	on "$host" 'kith register web --port 80' 2>/dev/null
+done
+for host in $old; do
+	need "$host lists three instances" on "$host" 'kith wait "service web>=3"'
+done
+
+watch_lookups old-1 192.0.2.32
+watch_lookups old-2 192.0.2.33
+watch_lookups old-3 192.0.2.31
+upgraded=0
+for here in $old; do
+	before=$(packages_of "$here")
+	follow kith-install.7 UPGRADES
+	check "$here has the same packages, at $build" \
+		test "$(packages_of "$here")" = "$(echo "$before" | sed "s/=[^ ]*/=$build/g")"
+	upgraded=$((upgraded + 1))
+	check "kith members shows $upgraded upgraded" on old-3 "kith wait 'members==$upgraded where version=$version'"
+done
+for host in $old; do
+	touch "$work/$host/root/done"
+	if wait "$(cat "$work/$host.watcher")"; then
+		ok "no lookup failed on $host"
+	else
+		not_ok "no lookup failed on $host"
+	fi
+	tail -n 1 "$work/$host.lookups"
+	check "no member failed there" on "$host" 'journalctl -u kithd >journal; not grep member.failed journal'
+done
+check "the upgrade starts the renewal timer" on old-2 'systemctl is-active kith-renew.timer'
+check "an upgraded host takes a renewer" on old-1 'kith admit old-2 --ssh 192.0.2.32 --renewer
+	ssh 192.0.2.32 "test -s /var/lib/kith-renew/renewer.authority && systemctl start kith-renew"'
 done_testing

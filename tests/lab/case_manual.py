@@ -28,6 +28,7 @@ SOURCE = Path(os.environ.get("top_srcdir", Path(__file__).resolve().parents[2]))
 PAGES = [SOURCE / "README.md",
          *(page for page in sorted(SOURCE.glob("man/*.[1-8]")) if page.name != "kith-operations.7")]
 DEFAULT_HOST = "web-1"
+SEEDS = {"a": "10.77.0.2", "b": "10.77.0.3"}  # as printed; each replay has its own addresses
 PAGES_AT_ONCE = 6  # a page mostly waits for timers
 
 # A step is a pair of a host and a command. Steps create the state that a page assumes.
@@ -223,6 +224,9 @@ class Replay:
         try:
             for name, host in zip(self.names, hosts):
                 self.shells[name] = terminal.Terminal(host, name, place)
+                if name in SEEDS:
+                    self.commands = [(at, text.replace(f"--seed {SEEDS[name]}", f"--seed={host.address()}"))
+                                     for at, text in self.commands]
             self.prepare(self.setup)
             for host, command in self.commands:
                 self.example(host, command)

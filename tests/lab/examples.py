@@ -36,7 +36,8 @@ def displayed(page, section=None):
     """Returns (host, command) pairs in page order; host is empty if the prompt names none."""
     text = page.read_text(encoding="utf-8")
     if section is not None:
-        text = text.split(f"\n.Sh {section}\n")[1].split("\n.Sh ")[0]
+        heading = "\n## " if page.suffix == ".md" else "\n.Sh "
+        text = text.split(f"{heading}{section}\n")[1].split(heading)[0]
     if page.suffix == ".md":
         displays = re.findall(r"^```.*\n((?:.*\n)*?)```|^    (.*)", text, re.M)
     else:

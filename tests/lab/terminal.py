@@ -23,13 +23,15 @@ BUILD = Path(lab.BUILD).resolve()
 BOUND_S = 120  # for one command; longer than the waits in the examples
 STAND_INS = {
     "ssh": """
-        if [ "$1" = -fNL ]; then
-            socket=$(ssh "$3" realpath -e "${2#*:}") || exit
-            exec ln -s "/lab/${3#root@}.root$socket" "${2%:*}"
+        forward=
+        while case $1 in -L*) forward=${1#-L} ;; -*) ;; *) false ;; esac; do shift; done
+        if [ -n "$forward" ]; then
+            socket=$(ssh "$1" realpath -e "${forward#*:}") || exit
+            exec ln -s "/lab/${1#root@}.root$socket" "${forward%:*}"
         fi
         HOME=/lab/${1#root@}
         shift
-        unset KITH_SOCKET
+        unset KITH_SOCKET KITH_VIA
         exec nsenter -t "$(cat ~/shell.pid)" --net --uts --mount --root --wd sh -c "$*"
         """,
     "scp": r"""exec cp -p $(echo "$@" | sed -E 's|(root@)?([a-z0-9-]+):|/lab/\2/|g')""",
