@@ -188,6 +188,8 @@ libkith_query_la_SOURCES = \
 	%D%/services/review.h \
 	%D%/services/routing.c \
 	%D%/services/routing.h \
+	%D%/services/signers.c \
+	%D%/services/signers.h \
 	%D%/services/grade.c \
 	%D%/services/grade.h \
 	%D%/services/near.c \

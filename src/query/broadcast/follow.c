@@ -3,6 +3,7 @@
 #include "base/glob.h"
 #include "base/mem.h"
 #include "base/time.h"
+#include "query/services/signers.h"
 #include "query/state/members.h"
 
 enum {
@@ -88,43 +89,61 @@ struct kith_sub *kith_follow_subscribe(struct kith_request *r, uint32_t mask,
 	return sub;
 }
 
-static bool is_id(struct kith_bytes text, const uint8_t id[16])
+static bool read_id(struct kith_bytes text, uint8_t id[16])
 {
-	char hex[33];
+	char hex[33] = "";
 
-	kith_hex_write(id, 16, hex);
-	return kith_bytes_are(text, hex);
+	if (text.len != sizeof(hex) - 1)
+		return false;
+	memcpy(hex, text.p, text.len);
+	return kith_hex_read(hex, id, 16) == 0;
 }
 
-static bool is_sender(struct kith_bytes word, const struct kith_broadcast *b)
+static bool owns_name(struct kith_app *s, const struct kith_broadcast *b)
 {
-	const char *name = b->certificate->name;
+	char line[KITH_NAME_MAX + 160];
+	struct kith_text t;
 
-	if (cut_prefix(&word, "id="))
-		return is_id(word, b->origin.b);
-	if (cut_prefix(&word, "issuer="))
-		return is_id(word, b->certificate->issuer);
-	return kith_glob_matches(word, kith_bytes_of(name));
+	if (kith_directory_update(s->host.directory) == 0 &&
+	    kith_directory_speaks_as(s->host.directory, &b->origin, b->certificate))
+		return true;
+	kith_text_init(&t, line, sizeof(line));
+	kith_text_str(&t, "a handler ignores ");
+	kith_text_hex(&t, &b->origin, sizeof(b->origin));
+	kith_text_str(&t, ", because its name belongs to another member; see kith why ");
+	kith_text_str(&t, b->certificate->name);
+	kith_app_log(s, KITH_RPC_WARN, line);
+	return false;
 }
 
-static bool listens_to(const char *from, const struct kith_broadcast *b)
+static bool listens_to(struct kith_app *s, const char *from, const struct kith_broadcast *b)
 {
-	bool found = *from == '\0';
+	bool found = *from == '\0', is_named = false;
 	struct kith_bytes word;
+	uint8_t id[16];
 
-	while (!found && next_item(&from, " \t", &word))
-		found = is_sender(word, b);
-	return found;
+	while (!found && next_item(&from, " \t", &word)) {
+		if (cut_prefix(&word, "id="))
+			found = read_id(word, id) && memcmp(id, b->origin.b, sizeof(id)) == 0;
+		else if (cut_prefix(&word, "issuer="))
+			found = read_id(word, id) &&
+				kith_signer_acts_for(s->host.node, b->certificate->issuer, id);
+		else if (kith_bytes_are(word, "*"))
+			found = true;
+		else
+			is_named |= kith_glob_matches(word, kith_bytes_of(b->certificate->name));
+	}
+	return found || (is_named && owns_name(s, b));
 }
 
-uint32_t kith_follow_matches(const struct kith_follow *f, const char *type,
+uint32_t kith_follow_matches(struct kith_app *s, const struct kith_follow *f, const char *type,
 			     const struct kith_broadcast *b)
 {
 	const char *types = f->types;
 	struct kith_bytes item;
 	uint32_t count = 0;
 
-	if (b != NULL && (kith_name_is_internal(b->content.name) || !listens_to(f->from, b)))
+	if (b != NULL && kith_name_is_internal(b->content.name))
 		return 0;
 	while (next_item(&types, ",", &item)) {
 		if (!cut_prefix(&item, "*") && !cut_prefix(&item, type))
@@ -132,7 +151,7 @@ uint32_t kith_follow_matches(const struct kith_follow *f, const char *type,
 		cut_prefix(&item, ":");
 		count += item.len == 0 || (b != NULL && kith_bytes_equal(item, b->content.name));
 	}
-	return count;
+	return count > 0 && (b == NULL || listens_to(s, f->from, b)) ? count : 0;
 }
 
 void kith_follow_write_handlers(struct kith_request *r)
@@ -239,7 +258,7 @@ static bool selects_self(const struct kith_broadcaster *s, struct kith_bytes fil
 static uint32_t event_matches(const struct kith_broadcaster *s, const struct kith_follow *f,
 			      const struct kith_broadcast *e)
 {
-	const uint32_t matches = kith_follow_matches(f, "user", e);
+	const uint32_t matches = kith_follow_matches(s->app, f, "user", e);
 	const bool is_history = *f->handler == '\0' && e->sent < f->since && !is_replayed(s, e);
 
 	return matches > 0 && !e->expired && !is_history && selects_self(s, e->content.filter)

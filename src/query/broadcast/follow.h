@@ -51,8 +51,8 @@ bool kith_follow_next(const struct kith_conns *conns, struct kith_follower *f);
 struct kith_sub *kith_follow_subscribe(struct kith_request *r, uint32_t mask,
 				       struct kith_bytes types, struct kith_bytes from,
 				       struct kith_bytes handler);
-/* Returns how many items of the stream's filter match. b is NULL for a member event. */
-uint32_t kith_follow_matches(const struct kith_follow *f, const char *type,
+/* Returns how many items of the stream's filter match. s and b are NULL for a member event. */
+uint32_t kith_follow_matches(struct kith_app *s, const struct kith_follow *f, const char *type,
 			     const struct kith_broadcast *b);
 /* Queues the record of a user event or a query. */
 void kith_follow_write(const struct kith_follower *f, enum kith_tell_kind kind,

@@ -65,7 +65,7 @@ static void offer(struct kith_broadcaster *s, const struct kith_broadcast *query
 	a->next = s->awaited;
 	s->awaited = a;
 	for (struct kith_follower f = {0}; kith_follow_next(s->conns, &f);) {
-		const uint32_t matches = kith_follow_matches(f.sub->follow, "query", query);
+		const uint32_t matches = kith_follow_matches(s->app, f.sub->follow, "query", query);
 
 		if (matches == 0)
 			continue;

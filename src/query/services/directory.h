@@ -133,7 +133,7 @@ struct kith_offer_range kith_directory_offers(const struct kith_directory *d, st
 struct kith_member_index kith_directory_index(const struct kith_directory *d, const struct kith_member *m);
 /* The member that holds a name, in any letter case. NULL: there is none. */
 const struct kith_member *kith_directory_member(const struct kith_directory *d, struct kith_bytes name);
-/* The member that lists this address, whatever its port; of several the one that is best off. NULL. */
+/* The member that lists this address, whatever its port; several rank as for a name. Or NULL. */
 const struct kith_member *kith_directory_member_at(const struct kith_directory *d, struct kith_addr addr);
 /* Returns whether the answers hold an instance of this member of the directory. */
 bool kith_directory_is_serving(const struct kith_directory *d, const struct kith_member *m);
@@ -145,6 +145,11 @@ uint32_t kith_directory_displaced(const struct kith_directory *d, const struct k
 /* Returns whether the member has failed, and a live member with a newer certificate holds its name.
  * A ticket's host never counts as the successor of a member that an authority admitted. */
 bool kith_directory_has_successor(const struct kith_directory *d, const struct kith_mid *mid);
+/* Returns whether a sender, listed or not, has the rights of its certificate's name. Each member
+ * with a better claim must be gone, and the sender's signer must have been able to admit that
+ * member. */
+bool kith_directory_speaks_as(const struct kith_directory *d, const struct kith_mid *mid,
+			      const struct kith_certificate *cert);
 /* Returns a listed member's place in the queue for its name, which the host keeps over a restart. */
 uint32_t kith_directory_place(const struct kith_member *m);
 /* Lists the members that the node has restored: they come before all later arrivals. Then give back

@@ -31,14 +31,6 @@ static int order_by_id(const void *mid, struct kith_ranked *item)
 	return memcmp(mid, &entry_of(item)->member.mid, sizeof(struct kith_mid));
 }
 
-/* Among members that share an address, the healthiest comes first. */
-static int compare_health(const struct kith_member *x, const struct kith_member *y)
-{
-	if (x->status != y->status)
-		return x->status < y->status ? -1 : 1;
-	return memcmp(&x->mid, &y->mid, sizeof(x->mid));
-}
-
 static int match_name(const void *name, struct kith_ranked *item)
 {
 	return kith_fold_compare(*(const struct kith_bytes *)name,
@@ -67,7 +59,8 @@ static int order_by_address(const void *key, struct kith_ranked *item)
 	int order = match_address(&x->addr, item);
 
 	if (order == 0)
-		order = compare_health(x->member, y->member);
+		order = kith_tenure_compare((const struct kith_listed_member *)x->member,
+					    (const struct kith_listed_member *)y->member);
 	return order != 0 ? order : (x > y) - (x < y); /* one member, with several ports */
 }
 

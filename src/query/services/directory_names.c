@@ -2,6 +2,7 @@
 /* Decides which of several members holds their name; see NAMES in kith-admission(7). */
 #include "base/time.h"
 #include "query/services/directory_in.h"
+#include "query/services/signers.h"
 
 /* Hosts may learn of two newcomers in either order, so arrivals closer than this count as equal. */
 #define SETTLED (5 * KITH_SECOND)
@@ -23,14 +24,11 @@ static bool is_shutting_down(const struct kith_member *m)
 	return m->status == KITH_STATUS_RESTARTING && m->shutdown;
 }
 
-int kith_tenure_compare(const struct kith_listed_member *x, const struct kith_listed_member *y)
+/* Orders two members by their claim to a name, whether or not they are running. */
+static int compare_claims(const struct kith_listed_member *x, const struct kith_listed_member *y)
 {
 	const struct kith_tenure *a = &x->tenure, *b = &y->tenure;
 
-	if (absence(&x->member) != absence(&y->member))
-		return absence(&x->member) - absence(&y->member);
-	if (is_shutting_down(&x->member) != is_shutting_down(&y->member))
-		return is_shutting_down(&x->member) ? 1 : -1;
 	if (a->is_of_ticket != b->is_of_ticket)
 		return a->is_of_ticket ? 1 : -1;
 	if (a->place != b->place)
@@ -38,6 +36,15 @@ int kith_tenure_compare(const struct kith_listed_member *x, const struct kith_li
 	if (a->serial != b->serial) /* its signer chooses it, so it only settles ties */
 		return a->serial < b->serial ? -1 : 1;
 	return memcmp(&x->member.mid, &y->member.mid, sizeof(x->member.mid));
+}
+
+int kith_tenure_compare(const struct kith_listed_member *x, const struct kith_listed_member *y)
+{
+	if (absence(&x->member) != absence(&y->member))
+		return absence(&x->member) - absence(&y->member);
+	if (is_shutting_down(&x->member) != is_shutting_down(&y->member))
+		return is_shutting_down(&x->member) ? 1 : -1;
+	return compare_claims(x, y);
 }
 
 /* Any delegation that is no ticket counts: a delegate could publish another's key as a ticket. */
@@ -175,6 +182,34 @@ bool kith_directory_has_successor(const struct kith_directory *d, const struct k
 	holder = kith_directory_member(d, kith_bytes_of(old->member.name));
 	return absence(holder) == 0 && tenure_of(holder)->serial > old->tenure.serial &&
 	       (old->tenure.is_of_ticket || !tenure_of(holder)->is_of_ticket);
+}
+
+bool kith_directory_speaks_as(const struct kith_directory *d, const struct kith_mid *mid,
+			      const struct kith_certificate *cert)
+{
+	const struct kith_bytes text = {(const uint8_t *)cert->name, strlen(cert->name)};
+	const struct kith_member *holder = kith_directory_member(d, text);
+	const struct kith_listed_member *sender = kith_listed_member_find(d, mid), *e;
+	struct kith_listed_member unlisted = {.member.mid = *mid, .tenure.place = UINT32_MAX};
+	const struct kith_name_group *name;
+
+	if (holder == NULL)
+		return true;
+	name = ((const struct kith_listed_member *)holder)->name;
+	if (sender == NULL || sender->name != name) {
+		unlisted.tenure.is_of_ticket = is_ticket(d->node, cert->issuer);
+		sender = &unlisted;
+	}
+	for (uint32_t i = kith_listed_name_rank(d, cert->name); (e = namesake(d, i, name)) != NULL;
+	     i++) {
+		const bool has_yielded = absence(&e->member) != 0 || is_shutting_down(&e->member) ||
+					 e->tenure.is_replaced;
+
+		if (compare_claims(e, sender) < 0 &&
+		    !(has_yielded && kith_signer_covers(d->node, cert->issuer, e->member.issuer)))
+			return false;
+	}
+	return true;
 }
 
 uint32_t kith_directory_place(const struct kith_member *m)

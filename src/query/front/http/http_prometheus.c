@@ -41,6 +41,21 @@ static void begin_target(struct kith_writer *w, struct kith_bytes host, uint16_t
 	kith_write_key_map(w, "labels");
 }
 
+/* Only the holder gets the bare name, so that no other member can write into its series. */
+static void label_node(struct kith_writer *w, const struct kith_directory *d, const struct kith_member *m)
+{
+	char name[KITH_NAME_MAX + sizeof("/01234567")];
+	struct kith_text t;
+
+	kith_text_init(&t, name, sizeof(name));
+	kith_text_str(&t, m->name);
+	if (kith_directory_index(d, m).is_hidden) {
+		kith_text_str(&t, "/");
+		kith_text_hex(&t, m->mid.b, 4);
+	}
+	kith_write_key_text(w, "__meta_kith_node", name);
+}
+
 static void end_target(struct kith_writer *w)
 {
 	kith_write_end(w);
@@ -223,7 +238,7 @@ static void services(struct kith_http_call *c)
 		begin_target(&w, host_of(s, kith_directory_offer(d, i)->member, room), port);
 		label(&w, "__meta_kith_service", s->name);
 		label(&w, "__meta_kith_service_id", s->id);
-		kith_write_key_text(&w, "__meta_kith_node", s->node);
+		label_node(&w, d, kith_directory_offer(d, i)->member);
 		kith_write_key_text(&w, "__meta_kith_zone", s->zone);
 		kith_write_key_text(&w, "__meta_kith_state",
 				    kith_metrics_service_state(kith_directory_offer(d, i)));
@@ -270,10 +285,11 @@ static void members(struct kith_http_call *c)
 		const struct kith_member *m = kith_directory_by_name(d, i);
 		char room[KITH_ADDR_TEXT_MAX];
 
-		if (m->status == KITH_STATUS_LEFT || m->addr_count == 0)
+		if (m->status == KITH_STATUS_LEFT || m->addr_count == 0 ||
+		    kith_directory_has_successor(d, &m->mid))
 			continue;
 		begin_target(&w, host_of(NULL, m, room), port);
-		kith_write_key_text(&w, "__meta_kith_node", m->name);
+		label_node(&w, d, m);
 		kith_write_key_text(&w, "__meta_kith_zone", m->zone);
 		kith_write_key_text(&w, "__meta_kith_state", kith_status_name(m->status));
 		label_pairs(&w, "tag_", m->tags);

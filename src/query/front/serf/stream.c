@@ -279,7 +279,7 @@ static void write_record(struct kith_conn *c, struct kith_sub *sub, const struct
 	kith_write_key_text(&w, "Event", words[told->kind]);
 	if (*sub->follow->handler != '\0')
 		kith_write_key_u64(&w, "matches",
-				   kith_follow_matches(sub->follow, words[told->kind], NULL));
+				   kith_follow_matches(NULL, sub->follow, words[told->kind], NULL));
 	kith_write_key_array(&w, "Members");
 	for (uint32_t i = 0; i < count; i++)
 		kith_serf_write_member(&w, &told[i].m, told[i].status);
