@@ -234,6 +234,7 @@ int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
 		code = check_access(&p, r, hints);
 	if (geteuid() != caller)
 		kith_harden_explain(p.state_path, code != 0 ? r : hints);
+	kith_secrets_warn(&setup.secrets, p.conf, hints);
 	if (kith_dns_domains_refused(p.conf, &notice))
 		kith_report_add(hints, NULL, 0, "dns.domain: %s; %s", notice.text, notice.hint);
 	kith_node_free(&node);
@@ -266,16 +267,32 @@ static void log_hints(struct kith_daemon *d, struct kith_report *hints)
 	kith_report_clear(hints);
 }
 
-void kith_daemon_conf_loaded(struct kith_daemon *d)
+static void log_warnings(struct kith_daemon *d, const char *text)
 {
-	for (const char *text = kith_conf_warnings(d->conf); *text != '\0';) {
+	while (*text != '\0') {
 		const size_t len = strcspn(text, "\n");
 		char line[1024];
 
 		snprintf(line, sizeof line, "%.*s", (int)len, text);
 		kith_log(d->host.log, CONFIG_WARNING, kith_f_text("what", line));
-		text += len + 1;
+		text += len + (text[len] != '\0');
 	}
+}
+
+void kith_daemon_use_secrets(struct kith_daemon *d, const struct kith_secrets *secrets,
+			     struct kith_report *warnings)
+{
+	d->secrets = *secrets;
+	kith_secrets_warn(secrets, d->conf, warnings);
+	log_warnings(d, kith_report_text(warnings));
+	kith_report_clear(warnings);
+}
+
+void kith_daemon_conf_loaded(struct kith_daemon *d)
+{
+	log_warnings(d, kith_conf_warnings(d->conf));
+	kith_monitors_read(&d->monitors, d->conf);
+	d->host.monitors = &d->monitors;
 	kith_networks_read(&d->local_networks, d->conf);
 	d->host.local_networks = &d->local_networks;
 	/* A later mistake must fail the reload instead of changing how all files are read. */
@@ -337,7 +354,8 @@ static int start_http(struct kith_daemon *d)
 		.app = &d->app,
 		.cluster = d->id.cluster,
 		.version = kith_version(),
-		.token = d->http_token,
+		.token = d->secrets.http_token,
+		.old_token = d->secrets.old_http_token,
 		.is_loopback_trusted = kith_conf_number(d->conf, KITH_OPTION_HTTP_LOCAL_CHANGES) != 0,
 		.is_listed_name = is_listed_name,
 		.ctx = d,
@@ -353,8 +371,7 @@ static int make_parts(struct kith_daemon *d, const struct kith_setup *setup, str
 	d->id = setup->id;
 	explicit_bzero(d->id.identity, sizeof d->id.identity);
 	explicit_bzero(d->id.cluster_keys, sizeof d->id.cluster_keys);
-	memcpy(d->auth_key, setup->auth_key, sizeof d->auth_key);
-	memcpy(d->http_token, setup->http_token, sizeof d->http_token);
+	kith_daemon_use_secrets(d, &setup->secrets, &(struct kith_report){0});
 	d->started_unix_ms = kith_clock_unix_ms();
 	kith_directory_init(&d->directory, d->host.node, &kith_alloc_libc, d->started_unix_ms);
 	d->host.directory = &d->directory;
@@ -494,6 +511,5 @@ void kith_daemon_end(struct kith_daemon *d)
 	if (d->host.loop != NULL)
 		ev_loop_destroy(d->host.loop);
 	kith_log_free(&d->host.log);
-	explicit_bzero(d->auth_key, sizeof d->auth_key);
-	explicit_bzero(d->http_token, sizeof d->http_token);
+	explicit_bzero(&d->secrets, sizeof d->secrets);
 }

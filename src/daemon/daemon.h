@@ -71,7 +71,8 @@ struct kith_daemon {
 	struct kith_directory directory;
 	struct kith_state state;
 	struct kith_idfile id;                /* without its secrets */
-	char auth_key[256], http_token[256];
+	struct kith_secrets secrets;
+	struct kith_monitors monitors;
 	int64_t started_unix_ms;
 
 	struct kith_listens listens, dns_listens;
@@ -151,6 +152,9 @@ KITH_MUST_USE int kith_daemon_start(struct kith_daemon *d, const struct kith_arg
 void kith_daemon_end(struct kith_daemon *d);
 /* Logs the warnings of a new d->conf and prepares d->source for the next reload. */
 void kith_daemon_conf_loaded(struct kith_daemon *d);
+/* Puts the secrets in force. Adds its own warnings, then logs and clears them all. */
+void kith_daemon_use_secrets(struct kith_daemon *d, const struct kith_secrets *secrets,
+			     struct kith_report *warnings);
 /* Reads and judges the configuration as a start would, and the sockets if the mode says so. 0 or
  * an exit code. */
 KITH_MUST_USE int kith_daemon_check(const struct kith_args *args, struct kith_report *r,

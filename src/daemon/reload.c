@@ -110,7 +110,8 @@ static void apply(struct kith_daemon *d, const struct kith_conf *old, const stru
 
 static int reload(struct kith_daemon *d, char *said, size_t size)
 {
-	struct kith_report r = {0};
+	struct kith_report r = {0}, warnings = {0};
+	struct kith_secrets secrets;
 	struct kith_conf *new = NULL, *old = d->conf;
 	struct kith_idfile id = {.seed_count = 0};
 	char deferred[400];
@@ -130,12 +131,19 @@ static int reload(struct kith_daemon *d, char *said, size_t size)
 	if (code == 0)
 		code = read_idfile(new, &id, &r);
 	if (code == 0)
+		code = kith_secrets_read(&secrets, new, &r, &warnings);
+	if (code == 0)
 		code = kith_daemon_rehearse(d, new, &r);
 	/* The last that can fail, since it is done and not only judged. */
 	if (code == 0)
 		code = kith_offering_configure(d, new, &r);
-	if (code == 0)
+	if (code == 0) {
+		d->conf = new;
 		apply_idfile(d, &id);
+		kith_daemon_use_secrets(d, &secrets, &warnings);
+	}
+	explicit_bzero(&secrets, sizeof secrets);
+	kith_report_clear(&warnings);
 	kith_idfile_wipe(&id);
 	if (code != 0) {
 		code = refuse(d, &r, said, size);
@@ -143,7 +151,6 @@ static int reload(struct kith_daemon *d, char *said, size_t size)
 		kith_conf_free(&new);
 		return code;
 	}
-	d->conf = new;
 	apply(d, old, &tags);
 	kith_daemon_conf_loaded(d);
 	kith_conf_free(&old);

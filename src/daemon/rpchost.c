@@ -309,7 +309,7 @@ void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out)
 		.config_path = d->absolute_config,
 		.state_dir = d->absolute_state,
 		.config_check = d->config_check,
-		.auth_key = d->auth_key,
+		.auth_key = d->secrets.auth_key,
 		.is_loopback_trusted = kith_conf_number(d->conf, KITH_OPTION_HTTP_LOCAL_CHANGES) != 0,
 		.cpu_count = (uint32_t)sysconf(_SC_NPROCESSORS_ONLN),
 		.started_unix_ms = d->started_unix_ms,

@@ -65,7 +65,7 @@ stop a QUIT
 mkdir -m 755 "$tmp/etc" "$tmp/etc/conf.d"
 printf '[http]\ntoken-file = %s\n' "$tmp/etc/token" >"$tmp/etc/kith.conf"
 chmod 644 "$tmp/etc/kith.conf"
-(umask 077 && echo secret >"$tmp/etc/token" && echo '[service.db]' >"$tmp/etc/conf.d/db.conf")
+(umask 077 && echo a-long-enough-secret >"$tmp/etc/token" && echo '[service.db]' >"$tmp/etc/conf.d/db.conf")
 check_as_root() { run --check -c "$tmp/etc/kith.conf" --state "$tmp/a" -o network.listen=127.0.0.1:0; }
 cure() { chgrp "$(id -g nobody)" "$1" && chmod g+rX "$1"; }
 check_as_root

@@ -12,11 +12,23 @@ static struct kith_dns_network network_of(const char *text)
 	return n;
 }
 
+static void read_list(struct kith_networks *list, const struct kith_conf *c, enum kith_option_id id)
+{
+	list->count = kith_conf_count(c, id);
+	for (size_t i = 0; i < list->count; i++)
+		list->all[i] = network_of(kith_conf_item(c, id, i));
+}
+
 void kith_networks_read(struct kith_networks *local, const struct kith_conf *c)
 {
-	local->count = kith_conf_count(c, KITH_OPTION_NETWORK_LOCAL);
-	for (size_t i = 0; i < local->count; i++)
-		local->all[i] = network_of(kith_conf_item(c, KITH_OPTION_NETWORK_LOCAL, i));
+	read_list(local, c, KITH_OPTION_NETWORK_LOCAL);
+}
+
+void kith_monitors_read(struct kith_monitors *m, const struct kith_conf *c)
+{
+	read_list(&m->networks, c, KITH_OPTION_HTTP_MONITOR);
+	if (m->networks.count > 0 && kith_conf_number(c, KITH_OPTION_HTTP_LOCAL_CHANGES) == 0)
+		m->limits_loopback = true;
 }
 
 bool kith_networks_is_local(const struct kith_networks *local, const struct kith_addr *a)
@@ -61,18 +73,24 @@ static bool is_own_listener(const struct kith_conf *c, struct kith_addr server)
 	return false;
 }
 
-void kith_networks_check(const struct kith_conf *c, struct kith_report *r)
+static void check_list(const struct kith_conf *c, enum kith_option_id id, struct kith_report *r)
 {
-	for (size_t i = 0; i < kith_conf_count(c, KITH_OPTION_NETWORK_LOCAL); i++) {
-		const char *text = kith_conf_item(c, KITH_OPTION_NETWORK_LOCAL, i);
+	for (size_t i = 0; i < kith_conf_count(c, id); i++) {
+		const char *text = kith_conf_item(c, id, i);
 
 		if (admits_strangers(network_of(text)))
 			kith_conf_blame(
-				c, KITH_OPTION_NETWORK_LOCAL, i, r,
+				c, id, i, r,
 				"'%s' would admit hosts on the Internet; use a private network, "
 				"or a public one no larger than /24 (IPv6: /64)",
 				text);
 	}
+}
+
+void kith_networks_check(const struct kith_conf *c, struct kith_report *r)
+{
+	check_list(c, KITH_OPTION_NETWORK_LOCAL, r);
+	check_list(c, KITH_OPTION_HTTP_MONITOR, r);
 	for (size_t i = 0; i < kith_conf_count(c, KITH_OPTION_DNS_FORWARD); i++)
 		if (is_own_listener(c, addr_of(c, KITH_OPTION_DNS_FORWARD, i)))
 			kith_conf_blame(c, KITH_OPTION_DNS_FORWARD, i, r,

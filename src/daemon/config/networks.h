@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* daemon/config/networks.h: network.local, whose clients count as local, and the rules of
- * dns.forward. */
+/* daemon/config/networks.h: network.local, http.monitor and the rules of dns.forward. */
 #ifndef KITH_DAEMON_NETWORKS_H
 #define KITH_DAEMON_NETWORKS_H
 
@@ -11,6 +10,14 @@ struct kith_networks {
 	size_t count;
 };
 
+struct kith_monitors {
+	struct kith_networks networks;
+	/* Loopback sees no secrets. A reload cannot close the port, so it never clears this. */
+	bool limits_loopback;
+};
+
+/* `m` starts zeroed. */
+void kith_monitors_read(struct kith_monitors *m, const struct kith_conf *c);
 void kith_networks_read(struct kith_networks *local, const struct kith_conf *c);
 /* Returns true for loopback, and for an address in one of the networks. */
 bool kith_networks_is_local(const struct kith_networks *local, const struct kith_addr *a);

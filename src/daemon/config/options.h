@@ -114,8 +114,12 @@ enum kith_option_type {
 	  "yes: omit instances with a warning") \
 	X(HTTP_LISTEN, "http", "listen", LISTEN, KITH_LISTENS_MAX, "", 0, KITH_PORT_HTTP, "", false, \
 	  "TCP address to listen on for HTTP; unset: unix socket only") \
-	X(HTTP_TOKEN_FILE, "http", "token-file", PATH, 1, "", 0, 0, "", false, \
-	  "file with the token that allows changes over TCP; required unless on loopback") \
+	X(HTTP_MONITOR, "http", "monitor", NETWORK, KITH_DNS_NETWORKS_MAX, "", 0, 0, "", true, \
+	  "a network that may read without the token; hides secrets from it and from loopback") \
+	X(HTTP_TOKEN_FILE, "http", "token-file", PATH, 1, "", 0, 0, "", true, \
+	  "file with the token that allows every request over TCP, including changes") \
+	X(HTTP_OLD_TOKEN_FILE, "http", "old-token-file", PATH, 1, "", 0, 0, "", true, \
+	  "file with a second token, for clients that do not have the new one yet") \
 	X(CHECKS_EXEC, "checks", "exec", WORD, 1, "no", 0, 0, "no yes", true, \
 	  "yes: check.exec of a service runs a command as kithd's user") \
 	X(HTTP_LOCAL_CHANGES, "http", "local-changes", WORD, 1, "no", 0, 0, "no yes", false, \

@@ -8,7 +8,7 @@
 #include "host/identity.h"
 #include <string.h>
 
-enum { BAD = 78 };
+enum { BAD = 78, SAFE_TOKEN_LEN = 12 };
 
 /* --- identity -------------------------------------------------------------------------------- */
 
@@ -172,6 +172,39 @@ static int read_secret(const struct kith_conf *c, enum kith_option_id option, ch
 	return kith_file_exit_code(result);
 }
 
+int kith_secrets_read(struct kith_secrets *s, const struct kith_conf *c, struct kith_report *r,
+		      struct kith_report *hints)
+{
+	int key, token, old;
+
+	memset(s, 0, sizeof *s);
+	key = read_secret(c, KITH_OPTION_RPC_AUTH_KEY_FILE, s->auth_key, sizeof s->auth_key, r,
+			  hints);
+	token = read_secret(c, KITH_OPTION_HTTP_TOKEN_FILE, s->http_token, sizeof s->http_token, r,
+			    hints);
+	old = read_secret(c, KITH_OPTION_HTTP_OLD_TOKEN_FILE, s->old_http_token,
+			  sizeof s->old_http_token, r, hints);
+	return key != 0 ? key : token != 0 ? token : old;
+}
+
+static void warn_if_short(const struct kith_conf *c, enum kith_option_id option, const char *token,
+			  struct kith_report *hints)
+{
+	if (*token != '\0' && strlen(token) < SAFE_TOKEN_LEN)
+		kith_conf_blame(
+			c, option, 0, hints,
+			"warning: a token of fewer than %d characters can be guessed; create "
+			"one with: head -c 24 /dev/urandom | base64",
+			SAFE_TOKEN_LEN);
+}
+
+void kith_secrets_warn(const struct kith_secrets *s, const struct kith_conf *c,
+		       struct kith_report *hints)
+{
+	warn_if_short(c, KITH_OPTION_HTTP_TOKEN_FILE, s->http_token, hints);
+	warn_if_short(c, KITH_OPTION_HTTP_OLD_TOKEN_FILE, s->old_http_token, hints);
+}
+
 /* A TCP listener that other hosts reach needs a secret. */
 static int judge_listeners(const struct kith_conf *c, enum kith_option_id listen,
 			   enum kith_option_id secret, const char *what, struct kith_report *r)
@@ -195,25 +228,25 @@ int kith_setup_read(struct kith_setup *s, const struct kith_conf *c, const struc
 		    struct kith_report *r, struct kith_report *hints)
 {
 	bool is_installed = false;
-	int identity, key, token, tags, rpc, http = 0, epoch = 0;
+	int identity, secrets, tags, rpc, http = 0, epoch = 0;
 
 	memset(s, 0, sizeof *s);
 	identity = read_identity(s, c, state, &is_installed, r);
 	if (identity == 0)
 		epoch = read_epoch(s, state, is_installed, r, hints);
-	key = read_secret(c, KITH_OPTION_RPC_AUTH_KEY_FILE, s->auth_key, sizeof s->auth_key, r, hints);
-	token = read_secret(c, KITH_OPTION_HTTP_TOKEN_FILE, s->http_token, sizeof s->http_token, r, hints);
+	secrets = kith_secrets_read(&s->secrets, c, r, hints);
 	rpc = judge_listeners(c, KITH_OPTION_RPC_LISTEN, KITH_OPTION_RPC_AUTH_KEY_FILE,
 			      "control this member; set rpc.auth-key-file", r);
-	/* Without a token, such a listener serves the local networks and refuses all other hosts. */
-	if (kith_conf_count(c, KITH_OPTION_NETWORK_LOCAL) == 0)
+	/* Without a token, such a listener serves the listed networks and refuses all other hosts. */
+	if (kith_conf_count(c, KITH_OPTION_NETWORK_LOCAL) == 0 &&
+	    kith_conf_count(c, KITH_OPTION_HTTP_MONITOR) == 0)
 		http = judge_listeners(c, KITH_OPTION_HTTP_LISTEN, KITH_OPTION_HTTP_TOKEN_FILE,
-				       "list all members and services; set http.token-file", r);
+				       "list all members and services; set http.token-file, or http.monitor "
+				       "for clients that only read", r);
 	tags = kith_tags_pack(&s->tags, c, r);
 	return identity != 0 ? identity
 	       : epoch != 0  ? epoch
-	       : key != 0    ? key
-	       : token != 0  ? token
+	       : secrets != 0 ? secrets
 	       : rpc != 0    ? rpc
 	       : http != 0   ? http
 			     : tags;

@@ -12,6 +12,18 @@
 #include "files/state.h"
 #include <kith/kith.h>
 
+/* The secrets that clients present; "" if the setting names no file. */
+struct kith_secrets {
+	char auth_key[256], http_token[256], old_http_token[256];
+};
+
+/* Returns 0, or an exit code with sentences in r. Wipe `s` after use, also after a failure. */
+KITH_MUST_USE int kith_secrets_read(struct kith_secrets *s, const struct kith_conf *c,
+				    struct kith_report *r, struct kith_report *hints);
+/* Adds a warning for each token that is short enough to guess. */
+void kith_secrets_warn(const struct kith_secrets *s, const struct kith_conf *c,
+		       struct kith_report *hints);
+
 struct kith_setup {
 	struct kith_idfile id;         /* its identity is filled in from wherever it lay */
 	struct kith_mid mid;
@@ -21,8 +33,7 @@ struct kith_setup {
 	uint32_t epoch;
 	bool is_first_start;           /* there was no epoch: kith_setup_begin() writes it */
 	struct kith_tags tags;
-	char auth_key[256];            /* of rpc.auth-key-file, "" = none */
-	char http_token[256];          /* of http.token-file, "" = none */
+	struct kith_secrets secrets;
 };
 
 /* Reads and judges everything; writes nothing. 0, or an exit code with sentences in r. What is

@@ -250,6 +250,7 @@ static enum MHD_Result answer(struct exchange *e)
 	struct MHD_Response *r;
 	enum MHD_Result result;
 
+	kith_httpd_log_denial(&e->h->peers, &e->client->addr, e->call->status);
 	e->is_stream = kith_http_is_stream(c);
 	r = e->is_stream ? MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, 1024, read_stream, e, NULL)
 			 : MHD_create_response_from_buffer(c->body.len, c->body.p, MHD_RESPMEM_MUST_FREE);
@@ -277,12 +278,16 @@ static enum MHD_Result answer(struct exchange *e)
 static enum kith_http_from from_of(const struct exchange *e)
 {
 	const struct kith_addr *a = &e->client->addr;
+	const struct kith_host *host = e->h->host;
 
 	if (a->family == 0)
 		return KITH_HTTP_UNIX;
-	if (kith_addr_is_loopback(a))
+	if (kith_addr_is_loopback(a) && !host->monitors->limits_loopback)
 		return KITH_HTTP_LOOPBACK;
-	return kith_networks_is_local(e->h->host->local_networks, a) ? KITH_HTTP_LOCAL : KITH_HTTP_NETWORK;
+	if (kith_networks_is_local(host->local_networks, a) ||
+	    kith_networks_is_local(&host->monitors->networks, a))
+		return KITH_HTTP_LOCAL;
+	return KITH_HTTP_NETWORK;
 }
 
 static enum MHD_Result ask(struct exchange *e, const char *method)

@@ -2,6 +2,7 @@
 #include "daemon/net/http_admit.h"
 #include "base/addr.h"
 #include "daemon/net/control.h"
+#include "host/clock.h"
 #include "query/front/http/http.h"
 
 #include <stdio.h>
@@ -174,4 +175,19 @@ const struct kith_httpd_peer *kith_httpd_slowest(struct kith_httpd_peers *peers)
 			slowest = p;
 	}
 	return slowest;
+}
+
+/* The target stays out of the log, because it can hold a token. */
+void kith_httpd_log_denial(struct kith_httpd_peers *peers, const struct kith_addr *client,
+			   unsigned status)
+{
+	if (client->family == 0 || (status != 401 && status != 403))
+		return;
+	peers->unlogged_denials++;
+	if (kith_clock_now() < peers->next_denial_log)
+		return;
+	kith_log(peers->host->log, HTTP_DENIED, kith_f_addr("from", client),
+		 kith_f_number("status", status), kith_f_number("count", peers->unlogged_denials));
+	peers->unlogged_denials = 0;
+	peers->next_denial_log = kith_clock_now() + 10 * KITH_SECOND;
 }

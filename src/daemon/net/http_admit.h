@@ -24,6 +24,8 @@ struct kith_httpd_peer {
 };
 
 struct kith_httpd_peers {
+	kith_us next_denial_log;
+	int64_t unlogged_denials;
 	struct kith_host *host; /* borrowed */
 	struct kith_link all;
 	int refused[KITH_HTTPD_REFUSED_MAX]; /* sockets that wait to be closed, or -1 */
@@ -42,5 +44,8 @@ struct kith_httpd_peer *kith_httpd_admit(struct kith_httpd_peers *peers, int fd,
 void kith_httpd_release(struct kith_httpd_peer *peer);
 /* Returns the peer with the most unread bytes, or NULL if no peer has any. */
 const struct kith_httpd_peer *kith_httpd_slowest(struct kith_httpd_peers *peers);
+/* Logs an answer of 401 or 403 to a TCP client, at most once in ten seconds for all clients. */
+void kith_httpd_log_denial(struct kith_httpd_peers *peers, const struct kith_addr *client,
+			   unsigned status);
 
 #endif

@@ -12,6 +12,7 @@
 
 struct ev_loop;
 struct kith_directory;
+struct kith_monitors;
 struct kith_netwatch;
 struct kith_networks;
 
@@ -21,6 +22,7 @@ struct kith_host {
 	struct kith_directory *directory; /* of the node */
 	struct kith_netwatch *netwatch;
 	const struct kith_networks *local_networks;
+	const struct kith_monitors *monitors;
 	struct kith_chaos *chaos; /* the injected fault, or NULL */
 	struct kith_control *control; /* borrowed, or NULL */
 	struct kith_log *log;

@@ -106,6 +106,7 @@
 	  "a server in dns.forward does not answer, or sends queries back to kithd") \
 	X(HTTP_LISTEN, "http.listen", INFO, "listening for HTTP") \
 	X(HTTP_OFF, "http.off", WARN, "cannot serve HTTP on the unix socket") \
+	X(HTTP_DENIED, "http.denied", WARN, "a request over TCP lacked the token or the right") \
 	X(CONTROL_CONNECT, "control.connect", DEBUG, "a client connected to the control socket") \
 	X(CONTROL, "control.said", INFO, "message from the RPC server") \
 	X(CONTROL_DEBUG, "control.detail", DEBUG, "debug message from the RPC server") \

@@ -210,7 +210,8 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 		     "use 127.0.0.1 or localhost, or send the token");
 	else if (right == KITH_HTTP_NOTHING)
 		fail(c, 401, "not_allowed", "a request from outside loopback needs the token in http.token-file",
-		     "send Authorization: Bearer TOKEN, or list the client in network.local");
+		     "send Authorization: Bearer TOKEN, or list the client in http.monitor or "
+		     "network.local");
 	else if (!find_named_route(c, &allowed) && allowed == 0)
 		fail(c, 404, "unknown_call", "unknown path", "GET /kith/v1/openapi.json lists all routes");
 	else if (c->route == NULL)
@@ -218,7 +219,7 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 	else if (asked->access != KITH_ACCESS_FULL && !admit_application(c))
 		return false;
 	else if (!c->route->is_change && c->route->call != NULL && c->route->call->access < c->r.access)
-		fail(c, 403, "not_allowed", "network.local needs the token in http.token-file for this path",
+		fail(c, 403, "not_allowed", "a read-only client needs the token in http.token-file for this path",
 		     "Authorization: Bearer TOKEN");
 	else
 		return !c->route->is_change || kith_http_change_read_key(c, asked->idempotency_key);

@@ -81,7 +81,7 @@ struct kith_http_counters {
 enum kith_http_from {
 	KITH_HTTP_UNIX,     /* a unix socket: all that its access allows */
 	KITH_HTTP_LOOPBACK, /* looks without a token */
-	KITH_HTTP_LOCAL,    /* network.local: reads without a token, but no secrets */
+	KITH_HTTP_LOCAL,    /* network.local, http.monitor: reads without a token, but no secrets */
 	KITH_HTTP_NETWORK   /* shows a token for everything */
 };
 
@@ -124,6 +124,7 @@ struct kith_http_host {
 	const char *cluster; /* name */
 	const char *version; /* of the daemon */
 	const char *token;   /* that allows changes over TCP, and all from the network; "": none does */
+	const char *old_token;	  /* optional; has the same rights */
 	bool is_loopback_trusted; /* changes over TCP, too, need no token if they come from loopback */
 	kith_own_test_f *is_listed_name; /* optional; accepts further names in the Host header */
 	void *ctx;

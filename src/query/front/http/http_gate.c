@@ -60,6 +60,8 @@ enum kith_http_right kith_http_right_of(const struct kith_http_asked *a, const s
 {
 	if (a->from == KITH_HTTP_UNIX || (a->token != NULL && is_token(a->token, own->token)))
 		return KITH_HTTP_CHANGE;
+	if (a->token != NULL && own->old_token != NULL && is_token(a->token, own->old_token))
+		return KITH_HTTP_CHANGE;
 	if (a->from == KITH_HTTP_NETWORK)
 		return KITH_HTTP_NOTHING;
 	if (a->host != NULL && !is_own_host(own, a->host))

@@ -5,7 +5,7 @@
  *	the unix socket       everything: its mode and group decide who reaches it
  *	with the token        everything
  *	loopback, without     may look
- *	a local network       may read, like control.read-group
+ *	a local network       may read, like control.read-group; http.monitor puts loopback here too
  *	the network, without  nothing
  *
  * Any web page can make a local browser reach loopback, also under a name that its author's DNS points
