@@ -28,6 +28,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/issued.h \
 	%D%/admission/keys.c \
 	%D%/admission/keys.h \
+	%D%/admission/loss.c \
+	%D%/admission/loss.h \
 	%D%/admission/order.c \
 	%D%/admission/order.h \
 	%D%/admission/passphrase.c \

@@ -3,7 +3,7 @@
 #include "cli/verbs/verb.h"
 
 #include "base/text.h"
-#include "cli/admission/impact.h"
+#include "cli/admission/loss.h"
 #include "cli/rpc/change.h"
 #include "cli/admission/vouch.h"
 
@@ -25,6 +25,8 @@ struct target {
 	uint32_t until;             /* unix seconds; no certificate that counts against lasts longer */
 	bool is_heard_of;           /* kithd knows it */
 	bool is_pool;
+	bool is_unlisted;	      /* kithd has no member for the operand */
+	struct kith_certificate cert; /* of a listed member */
 	struct kith_impact *impact; /* owned */
 };
 
@@ -68,6 +70,7 @@ static enum kith_exit take_member(struct kith_cli *c, const struct kith_authorit
 	struct kith_mid issuer;
 
 	t->mid = m->mid;
+	t->cert = m->cert;
 	t->is_heard_of = true;
 	memcpy(issuer.b, m->cert.issuer, sizeof(issuer.b));
 	if (!kith_chain_is_above(chain, &chain->own, &issuer) && !kith_same_id(&chain->own, &issuer))
@@ -91,6 +94,7 @@ static enum kith_exit find(struct kith_cli *c, const struct kith_authority_file 
 	c->json = false; /* that there is no such member may be no failure, and then no document */
 	got = kith_ask(&q, c, "kith.member", &r);
 	c->json = is_json;
+	t->is_unlisted = got == KITH_EXIT_NO;
 	if (got == KITH_EXIT_YES)
 		got = kith_delivery_read(c, &r, name, &m);
 	if (got == KITH_EXIT_YES)
@@ -110,6 +114,23 @@ static enum kith_exit find(struct kith_cli *c, const struct kith_authority_file 
 		got = judge_kind(c, t, false);
 	}
 	kith_reply_fini(&r);
+	return got;
+}
+
+static enum kith_exit find_forgotten(struct kith_cli *c,
+				     const struct kith_authority_file *authority, const char *name,
+				     struct target *t)
+{
+	enum kith_exit got = kith_loss_find(c, &t->impact->log, name, &t->mid);
+	char id[KITH_ID_TEXT];
+
+	kith_hex_write(t->mid.b, sizeof(t->mid.b), id);
+	if (got == KITH_EXIT_YES)
+		got = find(c, authority, id, t);
+	if (got == KITH_EXIT_YES && !t->is_unlisted)
+		return kith_cli_fail(c, KITH_EXIT_NO, "not_found",
+				     "use that name if you mean that host", "%s is listed as %s",
+				     name, t->cert.name);
 	return got;
 }
 
@@ -200,8 +221,6 @@ static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket,
 		kith_cli_say(c, "%s (%s) is expelled permanently: each host refuses it once the revocation arrives.",
 			     kith_reply_text(&r, r.root, "revoked.name", name),
 			     kith_reply_text(&r, r.root, "revoked.id", "?"));
-		kith_cli_say(c,
-			     "It keeps the cluster key, so it can still read the identities in handshakes.");
 	}
 	kith_reply_fini(&r);
 	return got;
@@ -220,11 +239,17 @@ static enum kith_exit kith_cmd_revoke(struct kith_cli *c, const struct kith_args
 	got = kith_impact_open(c, &authority, NULL, &t.impact);
 	if (got == KITH_EXIT_YES)
 		got = is_ticket ? find_ticket(c, a, &t) : find(c, &authority, a->operands[0], &t);
+	if (got == KITH_EXIT_NO && t.is_unlisted)
+		got = find_forgotten(c, &authority, a->operands[0], &t);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_revoke(c, &authority, &t.mid, t.until, revocation);
-	kith_impact_close(t.impact);
 	kith_authority_wipe(&authority);
-	return got == KITH_EXIT_YES ? send(c, a->operands[0], is_ticket, &t, revocation) : got;
+	if (got == KITH_EXIT_YES)
+		got = send(c, a->operands[0], is_ticket, &t, revocation);
+	if (got == KITH_EXIT_YES && !is_ticket)
+		kith_loss_advise(c, t.impact, &t.mid, &t.cert);
+	kith_impact_close(t.impact);
+	return got;
 }
 
 const struct kith_verb kith_verb_revoke = {
@@ -236,7 +261,7 @@ const struct kith_verb kith_verb_revoke = {
 		"the member when the revocation arrives, and the revoked daemon stops. This\n"
 		"cannot be undone: to bring the host back, admit it with a new identity.\n"
 		"NODE is a name, an id, or the first four or more digits of an id. A full id\n"
-		"need not belong to a listed member.",
+		"need not belong to a listed member, nor need a name that kith issued lists.",
 	.flags = kith_revoke_flags,
 	.operands_min = 1,
 	.operands_max = 1,

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: ISC */
+/* cli/admission/loss.h: finds a lost host in the signing log, and lists the secrets that it held.
+ */
+#ifndef KITH_CLI_LOSS_H
+#define KITH_CLI_LOSS_H
+
+#include "cli/admission/impact.h"
+
+/* Finds the only identity with this name, and then clears c->failure.
+ * NO: the log has none that is not revoked. USAGE: it has several, which this lists. */
+enum kith_exit kith_loss_find(struct kith_cli *c, const struct kith_signed *log, const char *name,
+			      struct kith_mid *id);
+/* Prints each secret with its cure. `cert` is zeroed for a host that kithd does not list. */
+void kith_loss_advise(struct kith_cli *c, const struct kith_impact *x, const struct kith_mid *id,
+		      const struct kith_certificate *cert);
+
+#endif
