@@ -58,11 +58,10 @@ enum kith_exit kith_image_use_ticket(struct kith_cli *c, struct kith_install *in
 	struct kith_idfile ticket = *f, installed = {0};
 	enum kith_exit got = kith_ticket_use(c, name, identity, f);
 	struct kith_report ignored = {0};
-	char path[KITH_PATH_MAX];
 
-	kith_state_path(&in->state, KITH_STATE_JOIN, path);
-	if (got == KITH_EXIT_YES && kith_idfile_read(path, &installed, &ignored) == KITH_FILE_OK &&
-	    (strcmp(installed.name, f->name) != 0 || kith_machine_differs(&in->state))) {
+	if (got == KITH_EXIT_YES &&
+	    kith_place_read_installed(in->state_dir, &installed, &ignored) == KITH_FILE_OK &&
+	    (strcmp(installed.name, f->name) != 0 || kith_install_is_copied(in))) {
 		*f = ticket;
 		got = use_with_new_identity(c, name, f);
 		if (got == KITH_EXIT_YES)

@@ -4,6 +4,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/admission/vouch.h"
+#include "files/machine.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -71,13 +72,28 @@ enum kith_exit kith_install_identity(struct kith_install *in, struct kith_cli *c
 {
 	struct kith_report report = {.text = NULL};
 	enum kith_exit got = KITH_EXIT_YES;
-	enum kith_file_result result = kith_state_identity_read(&in->state, seed, &report);
+	enum kith_file_result result = kith_place_begin_reading(in->state_dir, &report);
 
+	if (result == KITH_FILE_OK) {
+		result = kith_state_identity_read(&in->state, seed, &report);
+		kith_place_return();
+	}
 	*found = result == KITH_FILE_OK;
 	if (result != KITH_FILE_OK && result != KITH_FILE_ABSENT)
 		got = kith_admit_file_failure(c, result, &report, in->state_dir, NULL);
 	kith_report_clear(&report);
 	return got;
+}
+
+bool kith_install_is_copied(const struct kith_install *in)
+{
+	bool differs;
+
+	if (kith_place_become_owner(in->state_dir) != 0)
+		return false;
+	differs = kith_machine_differs(&in->state);
+	kith_place_return();
+	return differs;
 }
 
 /* What is written between begin() and finish() belongs to the owner of the state directory. */
@@ -176,10 +192,8 @@ static enum kith_exit write_config(struct kith_install *in, struct kith_cli *c, 
 static bool read_ticket_certificate(const struct kith_install *in, struct kith_certificate *cert)
 {
 	struct kith_report report = {.text = NULL};
-	char path[KITH_PATH_MAX];
 	struct kith_idfile f;
-	const char *join = kith_state_path(&in->state, KITH_STATE_JOIN, path);
-	const bool found = kith_idfile_read(join, &f, &report) == KITH_FILE_OK &&
+	const bool found = kith_place_read_installed(in->state_dir, &f, &report) == KITH_FILE_OK &&
 			   kith_vouch_is_of_ticket(&f) &&
 			   kith_cert_read(f.certificate, f.certificate_len, cert) == 0;
 

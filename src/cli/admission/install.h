@@ -47,5 +47,7 @@ const char *kith_install_stop_hint(const struct kith_install *in);
 void kith_install_say(const struct kith_install *in, struct kith_cli *c);
 /* The command that starts kithd here, into out. Returns out. */
 const char *kith_install_start(const struct kith_install *in, char *out, size_t size);
+/* Returns whether the state directory comes from another machine. */
+bool kith_install_is_copied(const struct kith_install *in);
 
 #endif

@@ -197,7 +197,8 @@ static void store_seeds(const struct kith_install *in, const char *path, const s
 	struct kith_report report = {0};
 	struct kith_idfile installed;
 
-	if (f->seed_count > 0 && kith_idfile_read(path, &installed, &report) == KITH_FILE_OK &&
+	if (f->seed_count > 0 &&
+	    kith_place_read_installed(in->state_dir, &installed, &report) == KITH_FILE_OK &&
 	    kith_place_become_owner(in->state_dir) == 0) {
 		memcpy(installed.seeds, f->seeds, sizeof(installed.seeds));
 		installed.seed_count = f->seed_count;
@@ -231,7 +232,7 @@ enum kith_exit kith_ticket_roll_over(struct kith_cli *c, struct kith_install *in
 	bool has_identity = false;
 
 	kith_state_path(&in->state, KITH_STATE_JOIN, path);
-	if (kith_idfile_read(path, &installed, &report) == KITH_FILE_OK &&
+	if (kith_place_read_installed(in->state_dir, &installed, &report) == KITH_FILE_OK &&
 	    kith_vouch_is_of_ticket(&installed) &&
 	    kith_install_identity(in, c, seed, &has_identity) == KITH_EXIT_YES && has_identity) {
 		memset(&c->failure, 0, sizeof(c->failure));

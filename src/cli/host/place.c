@@ -6,8 +6,12 @@
 #include "base/text.h"
 #include "files/disk.h"
 
+#include "files/state.h"
+
 #include <errno.h>
+#include <grp.h>
 #include <netinet/in.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -198,30 +202,93 @@ int kith_place_make(const char *path, unsigned mode)
 	return error == 0 && mkdir(path, mode) != 0 && errno != EEXIST ? errno : error;
 }
 
+/* The credentials belong to the process, so their saved copy does too. */
+static struct {
+	unsigned depth;
+	int group_count;
+	gid_t *groups;
+} saved;
+
+static bool drop_groups(void)
+{
+	const int count = getgroups(0, NULL);
+
+	if (count <= 0)
+		return count == 0;
+	saved.groups = calloc((size_t)count, sizeof(gid_t));
+	if (saved.groups == NULL || getgroups(count, saved.groups) != count ||
+	    setgroups(0, NULL) != 0)
+		return false;
+	saved.group_count = count;
+	return true;
+}
+
+/* A chown without a group leaves root's group on the directory, and its owner is not in that. */
+static gid_t owner_group(const struct stat *dir)
+{
+	enum { NOGROUP = 65534 };
+	const struct passwd *user;
+
+	if (dir->st_gid != 0)
+		return dir->st_gid;
+	user = getpwuid(dir->st_uid);
+	return user != NULL ? user->pw_gid : NOGROUP;
+}
+
 int kith_place_become_owner(const char *dir)
 {
 	struct stat st;
+	int error;
 
+	if (saved.depth > 0 && geteuid() != 0) {
+		saved.depth++;
+		return 0;
+	}
 	if (stat(dir, &st) != 0)
 		return errno;
-	if (geteuid() != 0 || st.st_uid == 0)
+	saved.depth++;
+	if (geteuid() != 0 || st.st_uid == 0 ||
+	    (drop_groups() && setegid(owner_group(&st)) == 0 && seteuid(st.st_uid) == 0))
 		return 0;
-	if (setegid(st.st_gid) != 0)
-		return errno;
-	if (seteuid(st.st_uid) != 0) {
-		int error = errno;
-
-		kith_place_return();
-		return error;
-	}
-	return 0;
+	error = errno;
+	kith_place_return();
+	return error;
 }
 
 void kith_place_return(void)
 {
-	/* Both were ours when the program started; not to get them back is not to be lived with. */
-	if (getuid() == 0 && geteuid() != 0 && seteuid(0) != 0)
-		abort();
-	if (getuid() == 0 && getegid() != getgid() && setegid(getgid()) != 0)
-		abort();
+	if (saved.depth == 0 || --saved.depth > 0 || getuid() != 0)
+		return;
+	if ((geteuid() != 0 && seteuid(0) != 0) ||
+	    (getegid() != getgid() && setegid(getgid()) != 0) ||
+	    (saved.group_count > 0 && setgroups((size_t)saved.group_count, saved.groups) != 0))
+		abort(); /* the process had them all a moment ago */
+	free(saved.groups);
+	saved.groups = NULL;
+	saved.group_count = 0;
+}
+
+enum kith_file_result kith_place_begin_reading(const char *dir, struct kith_report *r)
+{
+	const int error = kith_place_become_owner(dir);
+
+	if (error == 0 || error == ENOENT)
+		return error == 0 ? KITH_FILE_OK : KITH_FILE_ABSENT;
+	kith_report_add(r, dir, 0, "cannot read as the directory's owner: %s", strerror(error));
+	return KITH_FILE_DENIED;
+}
+
+enum kith_file_result kith_place_read_installed(const char *dir, struct kith_idfile *f,
+						struct kith_report *r)
+{
+	enum kith_file_result result = kith_place_begin_reading(dir, r);
+	char path[KITH_PLACE_MAX + KITH_STATE_NAME_ROOM];
+
+	memset(f, 0, sizeof(*f));
+	if (result != KITH_FILE_OK)
+		return result;
+	snprintf(path, sizeof(path), "%s/" KITH_STATE_JOIN, dir);
+	result = kith_idfile_read(path, f, r);
+	kith_place_return();
+	return result;
 }

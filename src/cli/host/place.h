@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "cli/common/cli.h"
+#include "files/idfile.h"
 
 enum { KITH_PLACE_MAX = 1024 };
 
@@ -31,10 +32,15 @@ void kith_place_host_name(char *out, size_t size);
 KITH_MUST_USE bool kith_place_address(int family, struct kith_addr *a);
 /* Makes the directory and its missing parents, 0755 or what `mode` says for the last. 0 or errno. */
 int kith_place_make(const char *path, unsigned mode);
-/* Root writes for whoever owns `dir`, so that kithd, which runs as its own user, can read what is
- * written: becomes the owner until kith_place_return(). 0 or errno. */
+/* Root becomes the owner of `dir`, without its own groups, until kith_place_return(). kithd can
+ * then read the new files, and a link there leads to none of root's. Calls nest. Returns 0 or errno. */
 int kith_place_become_owner(const char *dir);
 void kith_place_return(void);
+/* As kith_place_become_owner(), with the result of a file operation. */
+enum kith_file_result kith_place_begin_reading(const char *dir, struct kith_report *r);
+/* Reads cluster.join in a state directory, as the directory's owner. */
+enum kith_file_result kith_place_read_installed(const char *dir, struct kith_idfile *f,
+						struct kith_report *r);
 /* Appends a shell command that copies a directory aside and empties it, keeping its owner and mode. */
 void kith_place_emptying(struct kith_text *t, const char *dir);
 

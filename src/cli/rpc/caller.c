@@ -75,6 +75,8 @@ static bool has_expired(const char *state)
 	static const char *const names[] = {KITH_STATE_JOIN, KITH_STATE_CERTIFICATE};
 	uint32_t not_after = 0;
 
+	if (kith_place_become_owner(state) != 0)
+		return false;
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
 		char path[KITH_PLACE_MAX + KITH_STATE_NAME_ROOM];
 		struct kith_report ignored = {0};
@@ -92,6 +94,7 @@ static bool has_expired(const char *state)
 		kith_report_clear(&ignored);
 		kith_idfile_wipe(&f);
 	}
+	kith_place_return();
 	return not_after != 0 && (int64_t)not_after < (int64_t)time(NULL);
 }
 

@@ -144,13 +144,11 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 static bool is_member_by_name(const struct kith_install *in)
 {
 	struct kith_report report = {.text = NULL};
-	char path[KITH_PLACE_MAX + sizeof(KITH_STATE_JOIN) + 1];
 	struct kith_vouching v = {.flags = 0};
 	struct kith_idfile f = {.vouching_count = 0};
 	bool is_there;
 
-	snprintf(path, sizeof(path), "%s/%s", in->state_dir, KITH_STATE_JOIN);
-	is_there = kith_idfile_read(path, &f, &report) == KITH_FILE_OK;
+	is_there = kith_place_read_installed(in->state_dir, &f, &report) == KITH_FILE_OK;
 	if (f.vouching_count > 0 && !kith_vouch_read(&f.vouchings[f.vouching_count - 1], &v))
 		v.flags = 0;
 	kith_report_clear(&report);

@@ -85,7 +85,7 @@ static enum kith_exit ring_read(struct kith_cli *c, const struct kith_args *a, s
 		k->keys = k->authority.cluster_keys;
 		k->count = &k->authority.cluster_key_count;
 	} else {
-		result = kith_idfile_read(k->path, &k->id, &report);
+		result = kith_place_read_installed(k->dir, &k->id, &report);
 		k->was = k->id;
 		k->keys = k->id.cluster_keys;
 		k->count = &k->id.cluster_key_count;

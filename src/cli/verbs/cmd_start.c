@@ -133,14 +133,13 @@ static enum kith_exit take_later_ticket(struct kith_cli *c, const struct kith_ar
 	struct kith_report report = {0};
 	struct kith_idfile installed = {0};
 	struct notice now = {""};
-	char path[KITH_PATH_MAX];
-	const enum kith_file_result result = kith_idfile_read(
-		kith_state_path(&in->state, KITH_STATE_JOIN, path), &installed, &report);
+	const enum kith_file_result result =
+		kith_place_read_installed(in->state_dir, &installed, &report);
 	enum kith_exit got = KITH_EXIT_YES;
 
 	memset(&c->failure, 0, sizeof(c->failure));
 	if (result != KITH_FILE_OK)
-		got = kith_admit_file_failure(c, result, &report, path, NULL);
+		got = kith_admit_file_failure(c, result, &report, in->state_dir, NULL);
 	else if (is_later_ticket(a->operands[0], in->state_dir, &installed, &ignored))
 		(void)kith_join_quietly(c, a->operands[0], in->state_dir, installed.name);
 	if (ignored != NULL)
@@ -165,7 +164,7 @@ static enum kith_exit join_if_necessary(struct kith_cli *c, const struct kith_ar
 	if (access(kith_state_path(&in->state, KITH_STATE_JOIN, path), F_OK) != 0 &&
 	    errno == ENOENT)
 		return kith_join_quietly(c, a->operands[0], in->state_dir, first_name(a));
-	if (kith_machine_differs(&in->state) &&
+	if (kith_install_is_copied(in) &&
 	    kith_join_quietly(c, a->operands[0], in->state_dir, first_name(a)) == KITH_EXIT_YES)
 		return KITH_EXIT_YES;
 	return take_later_ticket(c, a, in, last);
@@ -192,10 +191,9 @@ static enum kith_exit start_watcher(struct kith_cli *c, const struct kith_args *
 	const pid_t daemon = getpid();
 	struct kith_report report = {0};
 	struct kith_idfile installed = {0};
-	char path[KITH_PATH_MAX];
-	const bool has_ticket = kith_idfile_read(kith_state_path(&in->state, KITH_STATE_JOIN, path),
-						 &installed, &report) == KITH_FILE_OK &&
-				kith_vouch_is_of_ticket(&installed);
+	const bool has_ticket =
+		kith_place_read_installed(in->state_dir, &installed, &report) == KITH_FILE_OK &&
+		kith_vouch_is_of_ticket(&installed);
 	pid_t child;
 
 	kith_idfile_wipe(&installed);

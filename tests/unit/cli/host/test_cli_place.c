@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/host/place.h"
 #include <setjmp.h>
+#include <grp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -147,9 +148,15 @@ static void root_writes_for_the_owner(void **state)
 	if (geteuid() == 0)
 		assert_int_equal(chown(path, 65534, 65534), 0);
 	assert_int_equal(stat(path, &st), 0);
+	if (getuid() == 0)
+		assert_int_equal(setgroups(1, &(gid_t){42}), 0);
 	assert_int_equal(kith_place_become_owner(path), 0);
-	assert_int_equal(geteuid(), st.st_uid);
+	assert_int_equal(kith_place_become_owner(path), 0);
 	kith_place_return();
+	assert_int_equal(geteuid(), st.st_uid);
+	assert_true(getuid() != 0 || getgroups(0, NULL) == 0);
+	kith_place_return();
+	assert_true(getuid() != 0 || getgroups(0, NULL) == 1);
 	assert_int_equal(geteuid(), getuid());
 	assert_int_equal(getegid(), getgid());
 }
