@@ -59,7 +59,7 @@ need "a host gets systemd and ssh" prepare fresh '
 	printf "#!/bin/sh\nexit 101\n" >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
 	apt-get install --no-install-recommends systemd openssh-server python3-minimal curl
 	rm /usr/sbin/policy-rc.d
-	apt-get install -d ./build-deb/*.deb; apt-get install -d --no-install-recommends bind9-dnsutils sudo
+	apt-get install -d ./build-deb/*.deb; apt-get install -d --no-install-recommends bind9-dnsutils sudo prometheus
 	ssh-keygen -qt ed25519 -N "" -f .ssh/id_ed25519; cp .ssh/id_ed25519.pub .ssh/authorized_keys
 	echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >.ssh/known_hosts'
 for pair in $addresses; do
@@ -129,8 +129,24 @@ import socket
 server = socket.create_server((\"\", 8080))
 while True: server.accept()[0].close()"'
 follow kith-operations.7 'SERVICES AND DNS'
-follow kith-operations.7 MONITORING
-check "another host gets no metrics without the token" on admin '
+need "admin installs Prometheus" on admin 'apt-get install --no-install-recommends prometheus'
+{
+	echo 'global: {scrape_interval: 2s}'
+	sed -n '/^rule_files:/,/^\.Ed/p' "$top_srcdir/man/kith-operations.7" | sed '$d'
+} >"$work/admin/etc/prometheus/prometheus.yml"
+here='admin'
+monitoring=$(examples kith-operations.7 MONITORING)
+for host in $first; do
+	eval "$(printf '%s\n' "$monitoring" | sed "s/root@web-2/root@$host/")"
+done
+for host in $first; do
+	check "Prometheus scrapes $host" until_true on admin "
+		curl -fsS http://127.0.0.1:9090/api/v1/query --data-urlencode 'query=up == 1' | grep -w $host"
+done
+check "and has the alerts" on admin 'curl -fsS http://127.0.0.1:9090/api/v1/rules | grep KithMemberFailed'
+check "its host cannot stop kithd" on admin '
+	test "$(curl -so /dev/null -w "%{http_code}" -X POST http://192.0.2.2:5485/kith/v1/stop)" = 403'
+check "another host gets no metrics" on web-3 '
 	test "$(curl -so /dev/null -w "%{http_code}" http://192.0.2.2:5485/metrics)" = 401'
 follow kith-operations.7 'MAINTENANCE OF A HOST'
 follow kith-operations.7 'REHEARSING A FAULT'

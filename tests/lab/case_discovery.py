@@ -220,4 +220,6 @@ with tempfile.NamedTemporaryFile("w", prefix="kith-token.") as TOKEN:
 listen = 0.0.0.0:5485
 listen = 127.0.0.1:8500
 token-file = {TOKEN.name}
+monitor = 10.77.0.0/16
+monitor = fd77::/16
 """))

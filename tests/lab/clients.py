@@ -178,7 +178,6 @@ class Prometheus(Client):
 
     def start(self):
         jobs = re.sub("refresh_interval: .*", "refresh_interval: 1s", recipe("kith-metrics.7", "PROMETHEUS"))
-        jobs = jobs.replace("/etc/prometheus/kith.token", self.token_file)
         self.write("resolv.conf", "nameserver 127.0.0.1\n")
         conf = self.write("conf", "global: {scrape_interval: 1s}\n" + jobs)
         self.run("unshare", "--mount", "sh", "-c", 'mount --bind "$1" /etc/resolv.conf && shift && exec "$@"', "-",
