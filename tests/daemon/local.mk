@@ -30,6 +30,9 @@ quick_scripts += \
 	%D%/watch.sh
 
 ci_scripts += \
+	%D%/http_access.sh \
+	%D%/senders.sh \
+	%D%/lost_host.sh \
 	%D%/disk.sh \
 	%D%/flap.sh \
 	%D%/signals.sh \

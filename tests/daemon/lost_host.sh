@@ -1,0 +1,54 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# kith revoke lists what a host held, and root follows no link of the daemon's user.
+
+. "${top_srcdir:?}/tests/daemon/lib.sh"
+: "${tmp:?}" "${kith:?}" "${kithd:?}"
+
+umask 077
+authority=$tmp/test.authority
+# shellcheck disable=SC2034 # claim_exit reads them
+try() {
+	out=$(ask a "$@" 2>&1 </dev/null)
+	code=$?
+}
+
+cluster a b c
+start a
+for name in a b; do
+	ask a -q authority renewer $name -a "$authority" | ask a -q renew --install - -a "$tmp/$name.renewer"
+done
+try revoke b -a "$authority"
+claim_exit "an unlisted host is found, with its secrets" 0 "signing log" "Its renewer b" "cluster key" "HTTP token"
+renewer=$(echo "$out" | sed -n 's/.*kith authority retire //p')
+check "the printed id retires its one renewer" ask a authority retire "$renewer" -a "$authority"
+"$kith" -q admit b -a "$authority" >/dev/null
+try revoke b -a "$authority"
+claim_exit "a repeat spares the replacement" 2 "several identities"
+
+ask a -q authority renewer -a "$authority" | ask a -q renew --install - -a "$tmp/renewer"
+ask a -q ticket -a "$authority" >"$tmp/ticket"
+"$kith" -q join --ticket "$tmp/ticket" --name d --state "$tmp/d"
+start d -o "cluster.seed=$(addr a)"
+until_true sees a alive d
+try revoke d -a "$authority"
+claim_exit "a ticket and a renewer without a name are listed" 0 "kith revoke --ticket" "If it held the renewer"
+
+if [ "$(id -u)" = 0 ] && chown -R 65534 "$tmp/c"; then
+	chmod 711 "$tmp"
+	"$kith" -q key new >"$tmp/key"
+	check "root reads the daemon user's directory" ask a key list --state "$tmp/c"
+	chmod 640 "$tmp/ticket" "$tmp/a/identity"
+	chmod 750 "$tmp/a"
+	ln -sf "$tmp/ticket" "$tmp/c/cluster.join"
+	ln -sf "$tmp/a/identity" "$tmp/c/identity"
+	try key add "$tmp/key" --state "$tmp/c"
+	claim_exit "but no ticket of root through a link" 4 "Permission denied"
+	try init --identity --state "$tmp/c"
+	claim_exit "and no identity" 4 "Permission denied"
+else
+	skip "root follows no link" "by design: only root changes its user"
+fi
+
+done_testing
