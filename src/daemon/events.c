@@ -16,7 +16,7 @@ static const struct {
 };
 
 static const char *const dropped_words[] = {
-#define X(upper, code, text, hint) [KITH_DROPPED_##upper] = text,
+#define X(upper, problem, text) [KITH_DROPPED_##upper] = text,
 	KITH_CALL_DROPPED(X)
 #undef X
 };

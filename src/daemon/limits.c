@@ -2,6 +2,7 @@
 #include "daemon/limits.h"
 #include "daemon/daemon.h"
 #include "host/clock.h"
+#include "query/state/problems.h"
 
 static const kith_us span_us = 60 * KITH_SECOND;
 
@@ -85,16 +86,10 @@ void kith_limits_turn(struct kith_daemon *d)
 #undef X
 }
 
-bool kith_limits_problem(const struct kith_daemon *d, size_t i, struct kith_rpc_problem *p)
+void kith_limits_problems(const struct kith_daemon *d, struct kith_condition *s)
 {
-	for (size_t row = 0; row < KITH_LIMITS_WATCHED; row++) {
-		if (kith_clock_now() >= d->limit_watches[row].shown_until || i-- > 0)
-			continue;
-		*p = (struct kith_rpc_problem){.code = "limit_reached",
-					       .text = rows[row].cause,
-					       .hint = rows[row].cure,
-					       .is_note = true};
-		return true;
-	}
-	return false;
+	for (size_t row = 0; row < KITH_LIMITS_WATCHED; row++)
+		if (kith_clock_now() < d->limit_watches[row].shown_until)
+			kith_problem(s, KITH_PROBLEM(LIMIT_REACHED, .hint = rows[row].cure), "%s",
+				     rows[row].cause);
 }

@@ -22,7 +22,7 @@ struct kith_daemon;
 
 /* Reads the counters. Call it at the end of each turn of the loop. */
 void kith_limits_turn(struct kith_daemon *d);
-/* Returns the i-th note for the status, or false after the last. */
-bool kith_limits_problem(const struct kith_daemon *d, size_t i, struct kith_rpc_problem *p);
+/* Reports the limits that were reached in the last minute. */
+void kith_limits_problems(const struct kith_daemon *d, struct kith_condition *s);
 
 #endif

@@ -82,10 +82,11 @@ void kith_network_problems_turn(struct kith_network_problems *l, struct kith_log
 		return;
 	l->poll_at = now + KITH_SECOND;
 	recheck_tcp(l, app->host.node, now);
-	s = (struct kith_condition){.app = app};
+	s = (struct kith_condition){
+		.app = app, .on_problem = on_problem, .ctx = &(struct poll){l, log}};
 	kith_node_view(app->host.node, &s.view);
 	kith_node_feedback(app->host.node, &s.feedback);
-	kith_problems_of_network(&s, on_problem, &(struct poll){l, log});
+	kith_problems_of_network(&s);
 	for (int i = 0; i < KITH_NETWORK_PROBLEMS_CODES; i++) {
 		if (l->open[i].code == NULL || now - l->open[i].seen_at < QUIET_US)
 			continue;

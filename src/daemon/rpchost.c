@@ -2,6 +2,7 @@
 #include "daemon/daemon.h"
 #include "base/shell.h"
 #include "files/seed.h"
+#include "query/state/problems.h"
 #include <unistd.h>
 
 static void on_resolved(void *ctx, uint64_t ticket, const struct kith_addr *addrs, size_t count,
@@ -213,46 +214,37 @@ static bool has_synced(const struct kith_node *node)
 	return view.synced != KITH_NEVER;
 }
 
-static bool problem(void *ctx, size_t i, struct kith_rpc_problem *p)
+static void problems(void *ctx, struct kith_condition *s)
 {
 	struct kith_daemon *d = ctx;
 	const char *fault = kith_drill_describe(d);
 	const char *unresolved = kith_seeder_unresolved(d->seeder);
-	struct kith_rpc_problem forwarding = {0};
-	const bool is_forwarding_impaired = kith_dns_problem(d->dns, &forwarding);
-	const struct {
-		bool is;
-		struct kith_rpc_problem problem;
-	} all[] = {
-		{fault != NULL, {"chaos", fault, "kith chaos off", false}},
-		{d->counters.reload_failed != 0,
-		 {"reload_failed", d->reload_failure, d->reload_hint, false}},
-		{d->failing_files != 0,
-		 {"disk_failing", "the state directory cannot be written", "df; journalctl -u kithd", false}},
-		{kith_offering_has_loss(d),
-		 {"services_lost", kith_offering_loss, d->offering.loss_hint, false}},
-		{kith_journal_is_behind(&d->journal),
-		 {"history_behind", "the history is not reaching the disk", "df; journalctl -u kithd", true}},
-		{unresolved != NULL,
-		 {"seed_unresolved", unresolved, "check the name and /etc/resolv.conf; kithd keeps trying",
-		  has_synced(d->host.node)}},
-		/* Several may run on one host, and one has the port; an empty setting wants none. */
-		{d->dns_listens.count == 0 && kith_dns_is_built() &&
-			 kith_conf_count(d->conf, KITH_OPTION_DNS_LISTEN) > 0,
-		 {"dns_off", "DNS is off: another program has its port", "ss -lnp; or dns.listen = ADDRESS:PORT",
-		  true}},
-		{is_forwarding_impaired, forwarding},
-		/* A note, because a resolver may forward the domain instead. */
-		{kith_dns_domains_refused(d->conf, &d->nss_notice),
-		 {"nss_domain_unlisted", d->nss_notice.text, d->nss_notice.hint, true}},
-	};
 
-	for (size_t k = 0; k < sizeof all / sizeof all[0]; k++)
-		if (all[k].is && i-- == 0) {
-			*p = all[k].problem;
-			return true;
-		}
-	return kith_limits_problem(d, i, p);
+	if (fault != NULL)
+		kith_problem(s, KITH_PROBLEM(CHAOS), "%s", fault);
+	if (d->counters.reload_failed != 0)
+		kith_problem(s, KITH_PROBLEM(RELOAD_FAILED, .hint = d->reload_hint),
+			     "%s", d->reload_failure);
+	if (d->failing_files != 0)
+		kith_problem(s, KITH_PROBLEM(DISK_FAILING), "the state directory cannot be written");
+	if (kith_offering_has_loss(d))
+		kith_problem(s, KITH_PROBLEM(SERVICES_LOST, .hint = d->offering.loss_hint),
+			     "%s", kith_offering_loss);
+	if (kith_journal_is_behind(&d->journal))
+		kith_problem(s, KITH_PROBLEM(HISTORY_BEHIND), "the history is not reaching the disk");
+	if (unresolved != NULL)
+		kith_problem(s, KITH_PROBLEM(SEED_UNRESOLVED, .is_note = has_synced(d->host.node)),
+			     "%s", unresolved);
+	/* Several may run on one host, and one has the port; an empty setting wants none. */
+	if (d->dns_listens.count == 0 && kith_dns_is_built() &&
+	    kith_conf_count(d->conf, KITH_OPTION_DNS_LISTEN) > 0)
+		kith_problem(s, KITH_PROBLEM(DNS_OFF), "DNS is off: another program has its port");
+	kith_dns_problems(d->dns, s);
+	/* A note, because a resolver may forward the domain instead. */
+	if (kith_dns_domains_refused(d->conf, &d->nss_notice))
+		kith_problem(s, KITH_PROBLEM(NSS_DOMAIN_UNLISTED, .hint = d->nss_notice.hint),
+			     "%s", d->nss_notice.text);
+	kith_limits_problems(d, s);
 }
 
 static void log_line(void *ctx, enum kith_rpc_level level, const char *text)
@@ -328,7 +320,7 @@ void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out)
 		.breaker = kith_routing_breaker_changed,
 		.stop = stop,
 		.counter = counter,
-		.problem = problem,
+		.problems = problems,
 		.histogram = histogram,
 		.log = log_line,
 	};

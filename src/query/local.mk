@@ -134,6 +134,8 @@ libkith_query_la_SOURCES = \
 	%D%/state/members.h \
 	%D%/state/metrics.c \
 	%D%/state/metrics.h \
+	%D%/state/problem_ids.h \
+	%D%/state/problem_report.c \
 	%D%/state/problems.c \
 	%D%/state/problems.h \
 	%D%/state/problems_network.c \

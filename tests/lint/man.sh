@@ -174,13 +174,8 @@ sed -nE 's/^\t\{"([a-z_]+)", KITH_EXPR_.*/\1/p' \
 covers "field of a filter" src/query/state/filter.c kith-filter.7
 x_rows "$top_srcdir/include/kith/types.h" KITH_STATUSES | tr '[:upper:]' '[:lower:]' >"$tmp/names"
 covers "status" include/kith/types.h kith-intro.7
-{
-	sed -nE 's/.*\.code = ([^,;]*).*/\1/p' "$top_srcdir"/src/query/state/problems*.c \
-		"$top_srcdir/src/daemon/limits.c" "$top_srcdir/src/daemon/net/dns_forward.c"
-	sed -n '/^static bool problem(/,/^}/p' "$top_srcdir/src/daemon/rpchost.c"
-	sed -n '/^#define KITH_CALL_DROPPED/,/^$/p' "$top_srcdir/src/query/codec/calls.h"
-} | grep -oE '"[a-z_]+"' | tr -d '"' >"$tmp/names"
-covers "problem code" src/query/state/problems.c kith-troubleshooting.7
+x_rows "$top_srcdir/src/query/state/problem_ids.h" KITH_PROBLEMS | tr '[:upper:]' '[:lower:]' >"$tmp/names"
+covers "problem code" src/query/state/problem_ids.h kith-troubleshooting.7
 # The protocol's page has a row for each message, with its number.
 sed -nE 's/^[[:space:]]*X\([A-Z]+, ([a-z]+), ([0-9]+),.*/\1 \2/p' "$top_srcdir/src/wire/msg.h" \
 	>"$tmp/messages"

@@ -446,9 +446,10 @@ const struct kith_dns_counters *kith_dns_counted(const struct kith_dns_host *h)
 	return h != NULL ? kith_dns_counters(h->dns) : NULL;
 }
 
-bool kith_dns_problem(const struct kith_dns_host *h, struct kith_rpc_problem *p)
+void kith_dns_problems(const struct kith_dns_host *h, struct kith_condition *s)
 {
-	return h != NULL && kith_dns_forwarder_problem(h->forwarder, p);
+	if (h != NULL)
+		kith_dns_forwarder_problems(h->forwarder, s);
 }
 
 int kith_dns_told(struct kith_dns_host *h, struct kith_bytes name, struct kith_bytes type,

@@ -29,8 +29,8 @@ void kith_dns_stop(struct kith_dns_host **dns);
 void kith_dns_reload(struct kith_dns_host *dns, const struct kith_conf *c);
 /* NULL: nothing is served. */
 const struct kith_dns_counters *kith_dns_counted(const struct kith_dns_host *dns);
-/* Returns true if a server of dns.forward needs attention. */
-bool kith_dns_problem(const struct kith_dns_host *dns, struct kith_rpc_problem *p);
+/* Reports a server of dns.forward that needs attention. */
+void kith_dns_problems(const struct kith_dns_host *dns, struct kith_condition *s);
 /* kith_dns_tell(), now; KITH_ENOTFOUND: nothing is served. */
 int kith_dns_told(struct kith_dns_host *dns, struct kith_bytes name, struct kith_bytes type,
 		  struct kith_writer *w, char *why, size_t size);

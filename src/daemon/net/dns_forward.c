@@ -5,6 +5,7 @@
 #include "daemon/config/networks.h"
 #include "daemon/net/dns_upstream.h"
 #include "query/front/dns/dns_forward.h"
+#include "query/state/problems.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -65,7 +66,7 @@ bool kith_dns_forwarder_serves(const struct kith_dns_forwarder *f, const struct 
 	return f->server_count > 0 && kith_networks_is_local(f->host->local_networks, client);
 }
 
-bool kith_dns_forwarder_problem(const struct kith_dns_forwarder *f, struct kith_rpc_problem *p)
+void kith_dns_forwarder_problems(const struct kith_dns_forwarder *f, struct kith_condition *s)
 {
 	const struct kith_dns_upstream *worst = NULL;
 	bool has_usable = false;
@@ -78,18 +79,13 @@ bool kith_dns_forwarder_problem(const struct kith_dns_forwarder *f, struct kith_
 			worst = u;
 	}
 	if (worst == NULL)
-		return false;
+		return;
 	if (worst->health == KITH_DNS_LOOPING)
-		*p = (struct kith_rpc_problem){.code = "dns_forward_loop",
-					       .hint = "name another server, or make it send only "
-						       "dns.domain and dns.reverse here"};
+		kith_problem(s, KITH_PROBLEM(DNS_FORWARD_LOOP, .is_note = has_usable), "%s",
+			     worst->problem);
 	else
-		*p = (struct kith_rpc_problem){
-			.code = "dns_forward_silent",
-			.hint = "test it with dig, or change dns.forward, then: kith reload"};
-	p->text = worst->problem;
-	p->is_note = has_usable;
-	return true;
+		kith_problem(s, KITH_PROBLEM(DNS_FORWARD_SILENT, .is_note = has_usable), "%s",
+			     worst->problem);
 }
 
 void kith_dns_forwarder_configure(struct kith_dns_forwarder *f, const struct kith_conf *c)

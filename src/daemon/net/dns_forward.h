@@ -28,7 +28,7 @@ void kith_dns_forwarder_configure(struct kith_dns_forwarder *f, const struct kit
 /* Returns true if forwarding is on and this client may use it. */
 bool kith_dns_forwarder_serves(const struct kith_dns_forwarder *f, const struct kith_addr *client);
 /* Describes the first server that loops, or else the first that does not answer. */
-bool kith_dns_forwarder_problem(const struct kith_dns_forwarder *f, struct kith_rpc_problem *p);
+void kith_dns_forwarder_problems(const struct kith_dns_forwarder *f, struct kith_condition *s);
 
 /* Sends an upstream query and returns no bytes; the loop then calls on_answer once. If the query
  * cannot be sent, returns the client's answer instead, borrowed until the next call. */

@@ -41,11 +41,10 @@ const struct kith_dns_counters *kith_dns_counted(const struct kith_dns_host *dns
 	return NULL;
 }
 
-bool kith_dns_problem(const struct kith_dns_host *dns, struct kith_rpc_problem *p)
+void kith_dns_problems(const struct kith_dns_host *dns, struct kith_condition *s)
 {
 	(void)dns;
-	(void)p;
-	return false;
+	(void)s;
 }
 
 int kith_dns_told(struct kith_dns_host *dns, struct kith_bytes name, struct kith_bytes type,

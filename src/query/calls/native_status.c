@@ -23,7 +23,7 @@ static void write_problem(struct kith_condition *s, const struct kith_problem *p
 		kith_write_text(w, p->member);
 	else
 		kith_write_null(w);
-	kith_write_key_when(r, "since", p->since);
+	kith_write_key_when(r, "since", p->since != NULL ? *p->since : KITH_NEVER);
 	kith_write_key_text(w, "message", p->message);
 	kith_write_key_text(w, "hint", p->hint);
 	kith_write_key_bool(w, "note", p->is_note);

@@ -416,30 +416,18 @@ enum kith_call_seed {
 	X(CLOSED, "closed", "hung up") \
 	X(UNTRIED, "untried", "not tried")
 
-/* Whose packets are dropped. Columns: name (enum kith_dropped), code, what follows "packets from
- * 10.0.0.9 ", hint. */
+/* Whose packets are dropped. Columns: name (enum kith_dropped), problem, what follows "packets from
+ * 10.0.0.9 ". */
 #define KITH_CALL_DROPPED(X) \
-	X(KEY, "unknown_key", "use an unknown cluster key, or are damaged", \
-	  "if that host belongs to this cluster, run there: kith key add FILE, " \
-	  "then kith key add --first FILE") \
-	X(MEMBER, "not_member", "come from a member that has left, or whose record has expired", \
-	  "on that host: systemctl restart kithd") \
-	X(CERTIFICATE, "certificate_untrusted", \
-	  "carry a certificate that is expired or from an untrusted authority", \
-	  "on the host with the authority file: kith renew NAME --file; then on the sending host, with " \
-	  "kithd stopped: kith join FILE") \
-	X(SCOPE, "outside_scope", "carry a name, zone, service or revocation outside their authority's scope", \
-	  "kith authority list shows each scope; contact that authority's owner, or retire it") \
-	X(EXPIRED, "record_expired", "carry a record that is expired or dated in the future", \
-	  "compare the clocks of both hosts: timedatectl") \
-	X(MALFORMED, "member_malformed", "are malformed, although they come from a member", \
-	  "compare the versions: kith members -v; if they match, that host is faulty or compromised") \
-	X(FORGED, "member_forges", "carry records with bad signatures, although they come from a member", \
-	  "that host is faulty or compromised: stop kithd there") \
-	X(FULL, "table_full", "come from a host that cannot join: the member table is full", \
-	  "raise limits.max-members on all hosts") \
-	X(TICKET, "ticket_full", "come from a host whose ticket is at its member limit", \
-	  "if the host is yours, issue a new ticket: kith ticket --max NUMBER; otherwise: kith revoke --ticket ID")
+	X(KEY, UNKNOWN_KEY, "use an unknown cluster key, or are damaged") \
+	X(MEMBER, NOT_MEMBER, "come from a member that has left, or whose record has expired") \
+	X(CERTIFICATE, CERTIFICATE_UNTRUSTED, "carry a certificate that is expired or from an untrusted authority") \
+	X(SCOPE, OUTSIDE_SCOPE, "carry a name, zone, service or revocation outside their authority's scope") \
+	X(EXPIRED, RECORD_EXPIRED, "carry a record that is expired or dated in the future") \
+	X(MALFORMED, MEMBER_MALFORMED, "are malformed, although they come from a member") \
+	X(FORGED, MEMBER_FORGES, "carry records with bad signatures, although they come from a member") \
+	X(FULL, TABLE_FULL, "come from a host that cannot join: the member table is full") \
+	X(TICKET, TICKET_FULL, "come from a host whose ticket is at its member limit")
 
 /* What `kith why` concludes. Columns: name, word, sentence, hint (NODE becomes the member). */
 #define KITH_CALL_VERDICTS(X) \

@@ -6,6 +6,7 @@
 #include <kith/kith.h>
 
 struct kith_breaker;
+struct kith_condition;
 struct kith_directory;
 struct kith_history_entry;
 struct kith_offers;
@@ -74,14 +75,6 @@ struct kith_rpc_histogram {
 	struct kith_histogram times;
 };
 
-/* Something that the operator should know, for `status`: shown as "! text    hint". */
-struct kith_rpc_problem {
-	const char *code; /* stable word, snake_case: "clock_unsynchronised" */
-	const char *text; /* a sentence */
-	const char *hint; /* the command or setting that cures it, or "" */
-	bool is_note;	  /* it does not change the verdict */
-};
-
 /*
  * What the daemon lends to the application. Texts and `node` are borrowed as long as that lives;
  * the structure itself only during kith_app_init(). Every callback gets `ctx`; those marked
@@ -137,11 +130,12 @@ struct kith_rpc_host {
 	bool (*chaos)(void *ctx, const struct kith_gossip_fault *fault);
 	/* Optional. Stop without leaving. */
 	int (*stop)(void *ctx, struct kith_rpc_time t);
-	/* Optional. The i-th counter, problem or histogram of the daemon itself; false at the end.
+	/* Optional. The i-th counter or histogram of the daemon itself; false at the end.
 	 * Counters of a group follow each other. */
 	bool (*counter)(void *ctx, size_t i, struct kith_rpc_counter *c);
-	bool (*problem)(void *ctx, size_t i, struct kith_rpc_problem *p);
 	bool (*histogram)(void *ctx, size_t i, struct kith_rpc_histogram *h);
+	/* Optional. Calls kith_problem() for each problem of the daemon itself. */
+	void (*problems)(void *ctx, struct kith_condition *s);
 	/* Optional. A line about the RPC itself for the daemon's log. It may call kith_rpc_log().
 	 */
 	void (*log)(void *ctx, enum kith_rpc_level level, const char *text);

@@ -9,6 +9,7 @@
 #include "query/state/diagnosis.h"
 #include "query/state/members.h"
 
+#include <stdio.h>
 #include <string.h>
 
 enum {
@@ -82,43 +83,49 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app)
 
 /* --- one by one ------------------------------------------------------------------------------ */
 
-static void absent_members(struct kith_condition *s, kith_problem_f fn, void *ctx)
+/* Returns the member's name, or its id if the name is ambiguous. */
+static const char *operand(const struct kith_condition *s, const struct kith_member *m,
+			   char out[KITH_NAME_MAX + 1])
+{
+	struct kith_text t;
+
+	kith_text_init(&t, out, KITH_NAME_MAX + 1);
+	kith_text_member(&t, s->app->host.node, m);
+	return out;
+}
+
+static void absent_members(struct kith_condition *s)
 {
 	const uint32_t most = s->view.failed - s->offline + s->view.quarantined;
 	uint32_t cursor = 0, told = 0;
 	struct kith_member m;
 
 	while (told < most && kith_node_members(s->app->host.node, &cursor, &m)) {
-		char hint[KITH_NAME_MAX + 16];
-		struct kith_text t;
+		char name[KITH_NAME_MAX + 1], hint[KITH_NAME_MAX + 16];
 
 		if (!m.quarantined &&
 		    (m.status != KITH_STATUS_FAILED || is_absence_expected(s->app, &m)))
 			continue;
 		if (++told > KITH_PROBLEMS_MEMBERS) {
-			fn(s, &(struct kith_problem){.code = "members_failed", .message = "more members failed",
-						.hint = "kith members state=failed",
-						.since = KITH_NEVER}, ctx);
+			kith_problem(s, KITH_PROBLEM(MEMBERS_FAILED), "more members failed");
 			return;
 		}
-		kith_text_init(&t, hint, sizeof(hint));
-		kith_text_str(&t, "kith why ");
-		kith_text_member(&t, s->app->host.node, &m);
-		fn(s, &(struct kith_problem){.code = m.quarantined ? "member_quarantined" : "member_failed",
-					.member = m.name,
-					.message = m.quarantined ? "the member is quarantined for flapping"
-								  : "the member failed",
-					.hint = hint, .since = m.quarantined ? KITH_NEVER : m.since}, ctx);
+		snprintf(hint, sizeof(hint), "kith why %s", operand(s, &m, name));
+		if (m.quarantined)
+			kith_problem(s, KITH_PROBLEM(MEMBER_QUARANTINED, .member = m.name, .hint = hint),
+				     "the member is quarantined for flapping");
+		else
+			kith_problem(s, KITH_PROBLEM(MEMBER_FAILED, .member = m.name, .hint = hint, .since = &m.since),
+				     "the member failed");
 	}
 }
 
 /* A note, because somebody stopped or replaced the member on purpose. */
-static void offline_members(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void offline_members(struct kith_condition *s)
 {
-	struct kith_problem p = {.is_note = true};
-	char message[160], hint[KITH_HINT_TEXT];
+	struct kith_problem p = {0};
+	char hint[KITH_HINT_TEXT];
 	struct kith_member m;
-	struct kith_text t;
 
 	for (uint32_t cursor = 0, shown = 0; shown < s->offline && shown < KITH_PROBLEMS_MEMBERS &&
 					     kith_node_members(s->app->host.node, &cursor, &m);) {
@@ -129,21 +136,16 @@ static void offline_members(struct kith_condition *s, kith_problem_f fn, void *c
 			continue;
 		shown++;
 		d = kith_diagnose(s->app, &m);
-		p.code = is_offline ? "member_offline" : "member_replaced";
+		p.id = is_offline ? KITH_PROBLEM_MEMBER_OFFLINE : KITH_PROBLEM_MEMBER_REPLACED;
 		p.member = m.name;
-		kith_text_init(&t, message, sizeof(message));
-		kith_text_str(&t, is_offline ? d->text : "a newer member has taken its name");
-		kith_text_str(&t, "; it was declared failed"); /* the age follows */
-		p.message = message;
 		p.hint = kith_diagnosis_hint(s->app->host.node, &m, d, hint);
-		p.since = m.since;
-		fn(s, &p, ctx);
+		p.since = &m.since;
+		kith_problem(s, p, "%s; it was declared failed", /* the age follows */
+			     is_offline ? d->text : "a newer member has taken its name");
 	}
 	if (s->offline > KITH_PROBLEMS_MEMBERS)
-		fn(s, &(struct kith_problem){.code = "member_offline",
-					     .message = "more members announced a stop, or were replaced",
-					     .hint = "kith members state=failed", .since = KITH_NEVER,
-					     .is_note = true}, ctx);
+		kith_problem(s, KITH_PROBLEM(MEMBER_OFFLINE),
+			     "more members announced a stop, or were replaced");
 }
 
 static bool is_seed_failed(const struct kith_condition *s, const struct kith_seed *seed)
@@ -163,7 +165,7 @@ static bool is_seed_failed(const struct kith_condition *s, const struct kith_see
 	}
 }
 
-static void failed_seeds(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void failed_seeds(struct kith_condition *s)
 {
 	static const struct {
 		const char *text, *hint;
@@ -172,22 +174,16 @@ static void failed_seeds(struct kith_condition *s, kith_problem_f fn, void *ctx)
 		KITH_CALL_SEEDS(X)
 #undef X
 	};
-	char addr[KITH_ADDR_TEXT_MAX], message[200];
+	char addr[KITH_ADDR_TEXT_MAX];
 	struct kith_seed seed;
 	uint32_t cursor = 0;
-	struct kith_text t;
 
 	while (kith_node_seeds(s->app->host.node, &cursor, &seed)) {
 		if (!is_seed_failed(s, &seed))
 			continue;
-		kith_text_init(&t, message, sizeof(message));
-		kith_text_str(&t, "seed ");
-		kith_text_str(&t, kith_addr_print(&seed.addr, addr, sizeof(addr)));
-		kith_text_str(&t, ": ");
-		kith_text_str(&t, results[seed.result].text);
-		fn(s, &(struct kith_problem){.code = "seed_failed", .message = message,
-					.hint = results[seed.result].hint,
-					.since = KITH_NEVER}, ctx);
+		kith_problem(s, KITH_PROBLEM(SEED_FAILED, .hint = results[seed.result].hint),
+			     "seed %s: %s", kith_addr_print(&seed.addr, addr, sizeof(addr)),
+			     results[seed.result].text);
 	}
 }
 
@@ -197,149 +193,109 @@ static bool hears_members(const struct kith_condition *s)
 }
 
 /* It is only a note while datagrams arrive: a host may connect from one address and listen at another. */
-static void wrong_address(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void wrong_address(struct kith_condition *s)
 {
-	char seen[KITH_ADDR_TEXT_MAX], own[KITH_ADDR_TEXT_MAX], message[200], hint[240];
-	struct kith_text t;
+	char seen[KITH_ADDR_TEXT_MAX], own[KITH_ADDR_TEXT_MAX], hint[240];
 
 	if (s->feedback.seen_at.family == 0)
 		return;
-	kith_text_init(&t, message, sizeof(message));
-	kith_text_str(&t, "peers see this host at ");
-	kith_text_str(&t, kith_addr_print(&s->feedback.seen_at, seen, sizeof(seen)));
-	kith_text_str(&t, ", but it advertises ");
-	kith_text_str(&t, kith_addr_print(&s->self.addrs[0], own, sizeof(own)));
-	kith_text_init(&t, hint, sizeof(hint));
-	kith_text_str(&t, "behind NAT, set network.advertise = ");
-	kith_text_str(&t, seen);
-	kith_text_str(&t, " (with the mapped port, if it differs) and restart kithd");
-	fn(s, &(struct kith_problem){.code = "address_differs", .message = message, .hint = hint,
-				.since = KITH_NEVER, .is_note = hears_members(s)}, ctx);
+	snprintf(hint, sizeof(hint),
+		 "behind NAT, set network.advertise = %s (with the mapped port, if it differs) and restart kithd",
+		 kith_addr_print(&s->feedback.seen_at, seen, sizeof(seen)));
+	kith_problem(s, KITH_PROBLEM(ADDRESS_DIFFERS, .hint = hint, .is_note = hears_members(s)),
+		     "peers see this host at %s, but it advertises %s", seen,
+		     kith_addr_print(&s->self.addrs[0], own, sizeof(own)));
 }
 
 /* A host that knows no member has the same cause in its seed_failed problem. */
-static void refused_key(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void refused_key(struct kith_condition *s)
 {
 	if (s->feedback.hangups >= HANGUPS && s->others > 0 && !hears_members(s))
-		fn(s, &(struct kith_problem){.code = "key_refused",
-					.message = "peers hang up at once: this host's cluster key is probably outdated",
-					.hint = "install the current key: kith key add FILE, then kith key add --first FILE",
-					.since = KITH_NEVER}, ctx);
+		kith_problem(s, KITH_PROBLEM(KEY_REFUSED),
+			     "peers hang up at once: this host's cluster key is probably outdated");
 }
 
-static void own_quarantine(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void own_quarantine(struct kith_condition *s)
 {
-	char message[KITH_NAME_MAX + 120], hint[120];
+	char id[2 * sizeof(struct kith_mid) + 1], hint[160];
 	struct kith_member by;
-	struct kith_text t;
 
 	if (!s->feedback.quarantined ||
 	    kith_node_member(s->app->host.node, &s->feedback.quarantined_by, &by) != 0)
 		return;
-	kith_text_init(&t, message, sizeof(message));
-	kith_text_str(&t, "this host is quarantined at ");
-	kith_text_str(&t, by.name);
-	kith_text_str(&t, " after repeated failures; answers there omit its services");
-	kith_text_init(&t, hint, sizeof(hint));
-	kith_text_str(&t, "wait up to 30 minutes, or run on each other host: kith release ");
-	kith_text_hex(&t, s->self.mid.b, sizeof(s->self.mid.b));
-	fn(s, &(struct kith_problem){.code = "self_quarantined", .message = message, .hint = hint,
-				.since = KITH_NEVER}, ctx);
+	kith_hex_write(s->self.mid.b, sizeof(s->self.mid.b), id);
+	snprintf(hint, sizeof(hint), "wait up to 30 minutes, or run on each other host: kith release %s", id);
+	kith_problem(s, KITH_PROBLEM(SELF_QUARANTINED, .hint = hint),
+		     "this host is quarantined at %s after repeated failures; answers there omit its services",
+		     by.name);
 }
 
 /* Told before what may come of it: an expired certificate, hosts that are not found. */
-static void wrong_clock(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void wrong_clock(struct kith_condition *s)
 {
 	const bool is_one_of_two = s->view.clock_others == 1;
-	char apart[KITH_APART_TEXT], message[200];
-	struct kith_text t;
+	const char *hint = is_one_of_two ? "compare the clocks of both hosts: timedatectl" : NULL;
+	char apart[KITH_APART_TEXT];
 
 	if (!s->view.clock_differs)
 		return;
-	kith_text_init(&t, message, sizeof(message));
-	kith_text_str(&t, "this host's clock is ");
-	kith_text_str(&t, kith_apart_text(s->view.clock_ahead_s, s->view.clock_others, apart));
-	kith_text_str(&t, is_one_of_two ? ": one of the two is wrong" : "");
-	fn(s, &(struct kith_problem){.code = "clock_differs", .message = message,
-				.hint = is_one_of_two ? "compare the clocks of both hosts: timedatectl"
-						      : "set the clock: chronyc makestep, or timedatectl",
-				.since = KITH_NEVER}, ctx);
+	kith_problem(s, KITH_PROBLEM(CLOCK_DIFFERS, .hint = hint),
+		     "this host's clock is %s%s",
+		     kith_apart_text(s->view.clock_ahead_s, s->view.clock_others, apart),
+		     is_one_of_two ? ": one of the two is wrong" : "");
 }
 
-static void full_table(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void full_table(struct kith_condition *s)
 {
 	const struct kith_view *v = &s->view;
 	const uint32_t count = v->alive + v->restarting + v->suspect + v->failed + v->left;
-	char message[160];
-	struct kith_text t;
 
 	if (count < v->max_members)
 		return;
-	kith_text_init(&t, message, sizeof(message));
-	kith_text_str(&t, "the member table is full: ");
-	kith_text_u64(&t, count);
-	kith_text_str(&t, " members, limits.max-members = ");
-	kith_text_u64(&t, v->max_members);
-	kith_text_str(&t, "; new members are refused");
-	fn(s, &(struct kith_problem){.code = "table_full", .message = message,
-				.hint = "raise limits.max-members on all hosts",
-				.since = KITH_NEVER}, ctx);
+	kith_problem(s, KITH_PROBLEM(TABLE_FULL),
+		     "the member table is full: %u members, limits.max-members = %u; new members are refused",
+		     count, v->max_members);
 }
 
-static void ending_certificate(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void ending_certificate(struct kith_condition *s)
 {
 	const int64_t own_s = kith_certificate_left_s(s);
-	char message[80], hint[KITH_NAME_MAX + 96];
-	struct kith_text m, h;
+	const int days = own_s > 0 ? (int)((own_s + DAY_S - 1) / DAY_S) : 1;
+	const bool is_note = !ends_within(s, &s->self, CERTIFICATE_WARN_DAYS);
+	char name[KITH_NAME_MAX + 1], renew[KITH_NAME_MAX + 96];
+	const char *hint = renew;
 
 	if (own_s >= CERTIFICATE_NOTE_DAYS * DAY_S)
 		return;
-	kith_text_init(&m, message, sizeof(message));
-	kith_text_str(&m, own_s < 0 ? "this host's certificate has expired"
-				     : "this host's certificate expires within ");
-	if (own_s >= 0) {
-		const uint64_t days = own_s > 0 ? ((uint64_t)own_s + DAY_S - 1) / DAY_S : 1;
-
-		kith_text_u64(&m, days);
-		kith_text_str(&m, days == 1 ? " day" : " days");
-	}
-	kith_text_init(&h, hint, sizeof(hint));
-	if (own_s >= 0 && kith_member_is_of_pool(s->app->host.node, &s->self)) {
-		kith_text_str(&h, "on a host that renews its pool: kith renew --auto");
-	} else if (kith_member_is_of_ticket(s->app->host.node, &s->self)) {
-		kith_text_str(&h, "with a new ticket: kith join --ticket FILE");
-	} else {
-		kith_text_str(&h, "on the host with the authority file: kith renew ");
-		kith_text_member(&h, s->app->host.node, &s->self);
-		kith_text_str(&h, own_s < 0 ? " --file" : "");
-	}
-	fn(s, &(struct kith_problem){.code = own_s < 0 ? "certificate_expired" : "certificate_expires",
-				.message = message, .hint = hint, .since = KITH_NEVER,
-				.is_note = !ends_within(s, &s->self, CERTIFICATE_WARN_DAYS)}, ctx);
+	if (own_s >= 0 && kith_member_is_of_pool(s->app->host.node, &s->self))
+		hint = "on a host that renews its pool: kith renew --auto";
+	else if (kith_member_is_of_ticket(s->app->host.node, &s->self))
+		hint = "with a new ticket: kith join --ticket FILE";
+	else
+		snprintf(renew, sizeof(renew), "on the host with the authority file: kith renew %s%s",
+			 operand(s, &s->self, name), own_s < 0 ? " --file" : "");
+	if (own_s < 0)
+		kith_problem(s, KITH_PROBLEM(CERTIFICATE_EXPIRED, .hint = hint),
+			     "this host's certificate has expired");
+	else
+		kith_problem(s, KITH_PROBLEM(CERTIFICATE_EXPIRES, .hint = hint, .is_note = is_note),
+			     "this host's certificate expires within %d day%s", days, days == 1 ? "" : "s");
 }
 
 /* Who looks after the cluster sees it at any host, before each of them tells it of itself. */
-static void ending_certificates(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void ending_certificates(struct kith_condition *s)
 {
-	char message[80];
-	struct kith_text t;
-
 	if (s->ending == 0)
 		return;
-	kith_text_init(&t, message, sizeof(message));
-	kith_text_str(&t, s->ending == 1 ? "the certificate of " : "the certificates of ");
-	kith_text_u64(&t, s->ending);
-	kith_text_str(&t, s->ending == 1 ? " other host expires within 30 days" : " other hosts expire within 30 days");
-	fn(s, &(struct kith_problem){.code = "certificates_end", .message = message,
-				.hint = "on the host with the authority file: kith renew --all --within "
-					"30; hosts that joined by ticket need a new ticket",
-				.since = KITH_NEVER, .is_note = true}, ctx);
+	kith_problem(s, KITH_PROBLEM(CERTIFICATES_END),
+		     s->ending == 1 ? "the certificate of %u other host expires within 30 days"
+				    : "the certificates of %u other hosts expire within 30 days",
+		     s->ending);
 }
 
-static void expired_members(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void expired_members(struct kith_condition *s)
 {
-	char message[KITH_NAME_MAX + 64], hint[KITH_NAME_MAX + 128];
-	struct kith_text t;
+	char hint[KITH_NAME_MAX + 16];
 
 	for (uint32_t i = s->app->expired_count, shown = 0; i-- > 0 && shown < KITH_PROBLEMS_MEMBERS;) {
 		const struct kith_expired_member *x = &s->app->expired[i];
@@ -347,43 +303,27 @@ static void expired_members(struct kith_condition *s, kith_problem_f fn, void *c
 		if (!x->was_running || kith_expired_by_id(s->app, &x->mid) == NULL)
 			continue;
 		shown++;
-		kith_text_init(&t, message, sizeof(message));
-		kith_text_str(&t, x->name);
-		kith_text_str(&t, " was dropped: its certificate has expired");
-		kith_text_init(&t, hint, sizeof(hint));
-		kith_text_str(&t, "kith why ");
-		kith_text_str(&t, x->name);
-		fn(s,
-		   &(struct kith_problem){.code = "member_expired",
-					  .member = x->name,
-					  .message = message,
-					  .hint = hint,
-					  .since = x->dropped,
-					  .is_note =
-						  s->app->t.now - x->dropped >= 3600 * KITH_SECOND},
-		   ctx);
+		snprintf(hint, sizeof(hint), "kith why %s", x->name);
+		kith_problem(s, KITH_PROBLEM(MEMBER_EXPIRED, .member = x->name, .hint = hint, .since = &x->dropped,
+					     .is_note = s->app->t.now - x->dropped >= 3600 * KITH_SECOND),
+			     "%s was dropped: its certificate has expired", x->name);
 	}
 }
 
-static void own_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void own_problems(struct kith_condition *s)
 {
-	struct kith_problem p = {.since = KITH_NEVER};
-
-	if (s->view.isolated) {
-		p.code = "isolated";
-		p.message = "more than a third of the members failed: this host may be cut off";
-		p.hint = "kith members state=failed";
-		fn(s, &p, ctx);
-	}
-	if (s->stats.duplicate_identity > 0) {
-		p.code = "duplicate_identity";
-		p.is_note = !kith_has_rival(s->app->host.node);
-		p.message = p.is_note ? "this host's state was restored, or a copy of it has run elsewhere"
-				      : "another process runs under this host's identity";
-		p.hint = p.is_note ? "if you know of neither, revoke this host: kith revoke NAME"
-				   : "stop it, or give this host a new identity: kith admit NAME";
-		fn(s, &p, ctx);
-	}
+	if (s->view.isolated)
+		kith_problem(s, KITH_PROBLEM(ISOLATED),
+			     "more than a third of the members failed: this host may be cut off");
+	if (s->stats.duplicate_identity == 0)
+		return;
+	if (kith_has_rival(s->app->host.node))
+		kith_problem(s, KITH_PROBLEM(DUPLICATE_IDENTITY),
+			     "another process runs under this host's identity");
+	else
+		kith_problem(s, KITH_PROBLEM(DUPLICATE_IDENTITY, .is_note = true,
+					     .hint = "if you know of neither, revoke this host: kith revoke NAME"),
+			     "this host's state was restored, or a copy of it has run elsewhere");
 }
 
 /* Returns whether the sender has joined or come back since its last dropped packet. */
@@ -399,191 +339,157 @@ static bool has_sender_returned(const struct kith_node *node, const struct kith_
 }
 
 /* Anybody can send such packets, so they are no reason to call this host degraded. */
-static void dropped_packets(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void dropped_packets(struct kith_condition *s)
 {
 	static const struct {
-		const char *code, *text, *hint;
+		enum kith_problem_id id;
+		const char *text;
 	} words[] = {
-#define X(upper, code, text, hint) [KITH_DROPPED_##upper] = {code, text, hint},
+#define X(upper, problem, text) [KITH_DROPPED_##upper] = {KITH_PROBLEM_##problem, text},
 		KITH_CALL_DROPPED(X)
 #undef X
 	};
-	char addr[KITH_ADDR_TEXT_MAX], message[280];
+	char addr[KITH_ADDR_TEXT_MAX];
 
 	for (int i = 0; i < KITH_DROPPED_COUNT; i++) {
 		const struct kith_dropped_last *d = &s->app->dropped[i];
-		struct kith_member m = {.name = NULL};
-		struct kith_text t;
+		struct kith_problem p = {.id = words[i].id, .since = &d->first, .is_note = true};
+		struct kith_member m;
 
 		if (d->addr.family == 0 ||
 		    kith_us_elapsed(d->last, s->app->t.now) > KITH_DROPPED_SHOWN_S * KITH_SECOND ||
 		    has_sender_returned(s->app->host.node, d))
 			continue;
-		kith_text_init(&t, message, sizeof(message));
-		kith_text_str(&t, "packets from ");
-		if (kith_node_member(s->app->host.node, &d->mid, &m) == 0) {
-			kith_text_str(&t, m.name);
-			kith_text_str(&t, ", ");
-		}
-		kith_text_str(&t, kith_addr_print(&d->addr, addr, sizeof(addr)));
-		kith_text_str(&t, m.name != NULL ? ", " : " ");
-		kith_text_str(&t, words[i].text);
-		fn(s, &(struct kith_problem){.code = words[i].code, .member = m.name, .message = message,
-					.hint = words[i].hint, .since = d->first, .is_note = true},
-		   ctx);
+		kith_addr_print(&d->addr, addr, sizeof(addr));
+		p.member = kith_node_member(s->app->host.node, &d->mid, &m) == 0 ? m.name : NULL;
+		if (p.member != NULL)
+			kith_problem(s, p, "packets from %s, %s, %s", p.member, addr, words[i].text);
+		else
+			kith_problem(s, p, "packets from %s %s", addr, words[i].text);
 	}
 }
 
-static void shared_names(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void shared_names(struct kith_condition *s)
 {
 	const struct kith_member *m = NULL;
 	const uint32_t count = kith_directory_displaced(s->app->host.directory, &m);
-	char message[KITH_NAME_MAX + 80], hint[160];
-	struct kith_text t;
+	char id[2 * sizeof(struct kith_mid) + 1], hint[160];
 
 	if (count == 0)
 		return;
-	kith_text_init(&t, message, sizeof(message));
+	kith_hex_write(m->mid.b, sizeof(m->mid.b), id);
+	snprintf(hint, sizeof(hint), "rename or revoke the member that does not hold the name: kith why %s", id);
 	if (count > 1)
-		kith_text_u64(&t, count);
-	kith_text_str(&t, count > 1 ? " members have duplicate names, first: " : "two members are called ");
-	kith_text_str(&t, m->name);
-	kith_text_init(&t, hint, sizeof(hint));
-	kith_text_str(&t, "rename or revoke the member that does not hold the name: kith why ");
-	kith_text_hex(&t, m->mid.b, sizeof(m->mid.b));
-	fn(s, &(struct kith_problem){.code = "names_shared", .message = message, .hint = hint,
-				.since = KITH_NEVER}, ctx);
+		kith_problem(s, KITH_PROBLEM(NAMES_SHARED, .hint = hint),
+			     "%u members have duplicate names, first: %s", count, m->name);
+	else
+		kith_problem(s, KITH_PROBLEM(NAMES_SHARED, .hint = hint),
+			     "two members are called %s", m->name);
 }
 
 /* Somebody did that on purpose, and may have forgotten. */
-static void drained_host(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void drained_host(struct kith_condition *s)
 {
 	const struct kith_offers *offers = s->app->host.offers;
 
 	if (offers != NULL && kith_offers_is_drained(offers))
-		fn(s, &(struct kith_problem){.code = "host_drained",
-					.message = "this host is drained: answers omit its services",
-					.hint = "kith undrain", .since = KITH_NEVER, .is_note = true}, ctx);
+		kith_problem(s, KITH_PROBLEM(HOST_DRAINED),
+			     "this host is drained: answers omit its services");
 }
 
 /* A note, because the backlog clears by itself. */
-static void service_backlog(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void service_backlog(struct kith_condition *s)
 {
 	const uint32_t count = kith_node_services_queued(s->app->host.node, NULL);
-	char message[120];
-	struct kith_text t;
 
 	if (count == 0)
 		return;
-	kith_text_init(&t, message, sizeof(message));
-	kith_text_u64(&t, count);
-	kith_text_str(&t, count == 1 ? " change of a local service is" : " changes of local services are");
-	kith_text_str(&t, " not published yet");
-	fn(s, &(struct kith_problem){.code = "services_queued", .message = message,
-				     .hint = "wait: kithd publishes up to 10 a second, failures and drains first",
-				     .since = KITH_NEVER, .is_note = true}, ctx);
+	kith_problem(s, KITH_PROBLEM(SERVICES_QUEUED),
+		     "%u %s not published yet", count,
+		     count == 1 ? "change of a local service is" : "changes of local services are");
 }
 
 /* A note, because the service works, only without these fields. */
-static void ignored_fields(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void ignored_fields(struct kith_condition *s)
 {
 	const struct kith_offers *offers = s->app->host.offers;
 	char message[512];
 
 	if (offers != NULL && kith_offers_describe_ignored(offers, message, sizeof(message)))
-		fn(s, &(struct kith_problem){.code = "fields_ignored", .message = message,
-					     .hint = "remove them from the definition; see kith-consul(7)",
-					     .since = KITH_NEVER, .is_note = true}, ctx);
+		kith_problem(s, KITH_PROBLEM(FIELDS_IGNORED), "%s", message);
 }
 
 /* A note, because a service that listens on all interfaces works. */
-static void unadvertised_service(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void unadvertised_service(struct kith_condition *s)
 {
 	const struct kith_offers *offers = s->app->host.offers;
 	char message[512];
 
 	if (offers != NULL && kith_offers_describe_unadvertised(offers, message, sizeof(message)))
-		fn(s, &(struct kith_problem){.code = "address_not_advertised", .message = message,
-					     .hint = "if it listens only there, add that to network.advertise",
-					     .since = KITH_NEVER, .is_note = true}, ctx);
+		kith_problem(s, KITH_PROBLEM(ADDRESS_NOT_ADVERTISED), "%s", message);
 }
 
 /* A note, because the fault lies with the instance and not with this host or the cluster. */
-static void open_breakers(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void open_breakers(struct kith_condition *s)
 {
 	const struct kith_breakers *all = &s->app->host.directory->routing.breakers;
 	const struct kith_breaker *first = NULL;
-	char message[512];
+	char more[32] = "";
 	uint32_t count = 0;
-	struct kith_text t;
 
 	for (uint32_t i = 0; i < all->count; i++)
 		if (all->all[i]->state == KITH_BREAKER_OPEN && count++ == 0)
 			first = all->all[i];
 	if (first == NULL)
 		return;
-	kith_text_init(&t, message, sizeof(message));
-	kith_text_str(&t, "the circuit breaker is open for ");
-	kith_text_str(&t, first->name);
-	kith_text_str(&t, first->node[0] != '\0' ? " on " : "");
-	kith_text_str(&t, first->node);
-	if (count > 1) {
-		kith_text_str(&t, " and ");
-		kith_text_u64(&t, count - 1);
-		kith_text_str(&t, " more");
-	}
-	fn(s,
-	   &(struct kith_problem){.code = "breaker_open",
-				  .message = message,
-				  .hint = "kith services --all",
-				  .since = first->since,
-				  .is_note = true},
-	   ctx);
+	if (count > 1)
+		snprintf(more, sizeof(more), " and %u more", count - 1);
+	kith_problem(s, KITH_PROBLEM(BREAKER_OPEN, .since = &first->since),
+		     "the circuit breaker is open for %s%s%s%s", first->name,
+		     first->node[0] != '\0' ? " on " : "", first->node, more);
 }
 
 /* A note, because every start passes through it, and a failed seed is a problem of its own. */
-static void not_ready(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void not_ready(struct kith_condition *s)
 {
 	const struct kith_readiness *r = &s->app->host.directory->readiness;
 
 	if (!kith_is_ready(r))
-		fn(s, &(struct kith_problem){.code = "not_ready", .message = r->cause,
-					     .hint = "lookups fail until then: kith wait ready",
-					     .since = KITH_NEVER, .is_note = true}, ctx);
+		kith_problem(s, KITH_PROBLEM(NOT_READY), "%s", r->cause);
 }
 
 void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 {
 	const struct kith_rpc_host *host = &s->app->host;
-	struct kith_rpc_problem p;
 
-	wrong_clock(s, fn, ctx);
+	s->on_problem = fn;
+	s->ctx = ctx;
+	wrong_clock(s);
 	if (kith_certificate_left_s(s) < 0) /* the cause of most that follows */
-		ending_certificate(s, fn, ctx);
-	wrong_address(s, fn, ctx);
-	refused_key(s, fn, ctx);
-	own_quarantine(s, fn, ctx);
-	own_problems(s, fn, ctx);
-	kith_problems_of_network(s, fn, ctx);
+		ending_certificate(s);
+	wrong_address(s);
+	refused_key(s);
+	own_quarantine(s);
+	own_problems(s);
+	kith_problems_of_network(s);
 	if (kith_certificate_left_s(s) >= 0)
-		ending_certificate(s, fn, ctx);
-	expired_members(s, fn, ctx);
-	ending_certificates(s, fn, ctx);
-	kith_problems_of_renewal(s, fn, ctx);
-	full_table(s, fn, ctx);
-	for (size_t i = 0; host->problem != NULL && host->problem(host->ctx, i, &p); i++)
-		fn(s, &(struct kith_problem){.code = p.code, .message = p.text, .hint = p.hint,
-					.since = KITH_NEVER, .is_note = p.is_note}, ctx);
-	failed_seeds(s, fn, ctx);
-	not_ready(s, fn, ctx);
-	absent_members(s, fn, ctx);
-	offline_members(s, fn, ctx);
-	kith_problems_of_services(s, fn, ctx);
-	open_breakers(s, fn, ctx);
-	shared_names(s, fn, ctx);
-	drained_host(s, fn, ctx);
-	service_backlog(s, fn, ctx);
-	ignored_fields(s, fn, ctx);
-	unadvertised_service(s, fn, ctx);
-	dropped_packets(s, fn, ctx);
+		ending_certificate(s);
+	expired_members(s);
+	ending_certificates(s);
+	kith_problems_of_renewal(s);
+	full_table(s);
+	if (host->problems != NULL)
+		host->problems(host->ctx, s);
+	failed_seeds(s);
+	not_ready(s);
+	absent_members(s);
+	offline_members(s);
+	kith_problems_of_services(s);
+	open_breakers(s);
+	shared_names(s);
+	drained_host(s);
+	service_backlog(s);
+	ignored_fields(s);
+	unadvertised_service(s);
+	dropped_packets(s);
 }

@@ -7,20 +7,35 @@
  *	kith_problems(&s, count_one, &count);    the same ones each time: gone through once to judge,
  *	kith_problems(&s, write_one, NULL);      and once to tell
  *
- * To add one: a function in problems.c, in the list at its end.
+ * To add one, give it a row in problem_ids.h, and call kith_problem() below kith_problems().
  */
 #ifndef KITH_QUERY_PROBLEMS_H
 #define KITH_QUERY_PROBLEMS_H
 
 #include "base/text.h"
 #include "query/state/expiry.h"
+#include "query/state/problem_ids.h"
 
 /* An expiry is a note, and then a problem, so many days ahead. */
 enum { CERTIFICATE_NOTE_DAYS = 30, CERTIFICATE_WARN_DAYS = 7 };
 
+/* Pointers are borrowed during the call. */
+struct kith_problem {
+	enum kith_problem_id id;
+	const char *member;         /* optional */
+	const char *hint;           /* NULL takes the row's */
+	const kith_us *since;       /* optional */
+	bool is_note;               /* does not change the verdict */
+	const char *code, *message; /* kith_problem() sets these */
+};
+
+typedef void (*kith_problem_f)(struct kith_condition *s, const struct kith_problem *p, void *ctx);
+
 /* What the node says of itself and of all others. */
 struct kith_condition {
 	struct kith_app *app; /* borrowed */
+	kith_problem_f on_problem;
+	void *ctx;
 	struct kith_view view;
 	struct kith_member self;
 	struct kith_stats stats;
@@ -34,26 +49,25 @@ struct kith_condition {
 	uint32_t ending;   /* others whose certificate ends soon */
 };
 
-/* Texts are borrowed during the call alone. */
-struct kith_problem {
-	const char *code, *member, *message, *hint; /* member NULL: it is none's */
-	kith_us since; /* KITH_NEVER: unknown */
-	bool is_note;  /* does not change the verdict */
-};
+/* Names a row and any other fields: KITH_PROBLEM(SEED_FAILED, .hint = cure). */
+#define KITH_PROBLEM(...) ((struct kith_problem){.id = KITH_PROBLEM_##__VA_ARGS__})
 
-typedef void (*kith_problem_f)(struct kith_condition *s, const struct kith_problem *p, void *ctx);
+/* Formats the message, and passes the problem to s->on_problem. */
+__attribute__((format(printf, 3, 4))) void kith_problem(struct kith_condition *s, struct kith_problem p,
+							const char *format, ...);
+const char *kith_problem_code(enum kith_problem_id id);
 
 void kith_condition_look(struct kith_condition *s, struct kith_app *app);
 void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx);
 /* The part of them that concerns renewers and delegations; problems_renewal.c. */
-void kith_problems_of_renewal(struct kith_condition *s, kith_problem_f fn, void *ctx);
+void kith_problems_of_renewal(struct kith_condition *s);
 /* The part that concerns the paths to other members; problems_network.c. Of s it needs only `app`,
- * `view` and `feedback`, so that the daemon can afford to poll it for the log. */
-void kith_problems_of_network(struct kith_condition *s, kith_problem_f fn, void *ctx);
+ * `on_problem`, `view` and `feedback`, so that the daemon can afford to poll it for the log. */
+void kith_problems_of_network(struct kith_condition *s);
 /* Returns whether t is the budget of a path, and congestion has lowered it. */
 bool kith_tally_is_congested(const struct kith_tally *t);
 /* The part that concerns checks and services; problems_services.c. */
-void kith_problems_of_services(struct kith_condition *s, kith_problem_f fn, void *ctx);
+void kith_problems_of_services(struct kith_condition *s);
 /* Returns the first word of kith status, and appends what follows it; status.c. */
 enum kith_call_state kith_status_verdict(struct kith_condition *s, struct kith_text *text);
 /* How long our certificate lasts; negative: it is over. */

@@ -5,6 +5,7 @@
 #include "query/state/diagnosis.h"
 #include "query/state/problems.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -65,18 +66,15 @@ static struct affected find_affected(const struct kith_condition *s, enum kith_s
 }
 
 /* "db-1 and db-2", or "db-1 and 2 more" */
-static void add_names(struct kith_text *t, const struct affected *a)
+static const char *names_of(const struct affected *a, char out[MESSAGE_MAX])
 {
-	kith_text_str(t, a->first.name);
 	if (a->members == 1)
-		return;
-	kith_text_str(t, " and ");
-	if (a->members == 2) {
-		kith_text_str(t, a->second_name);
-		return;
-	}
-	kith_text_u64(t, a->members - 1);
-	kith_text_str(t, " more");
+		return a->first.name;
+	if (a->members == 2)
+		snprintf(out, MESSAGE_MAX, "%s and %s", a->first.name, a->second_name);
+	else
+		snprintf(out, MESSAGE_MAX, "%s and %u more", a->first.name, a->members - 1);
+	return out;
 }
 
 /* "from db-1 to port 7946 of this host" */
@@ -114,106 +112,78 @@ static bool is_own_step(const struct kith_app *app, int64_t member_ahead_s)
 }
 
 /* If the local clock is the one that differs, clock_differs reports that instead. */
-static void far_clocks(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void far_clocks(struct kith_condition *s)
 {
 	const struct affected a = find_affected(s, KITH_SYMPTOM_CLOCK);
 	const bool is_own = is_own_step(s->app, a.clock_ahead_s);
-	char message[MESSAGE_MAX];
+	char apart[KITH_APART_TEXT];
 	struct kith_text t;
 
 	if (a.members == 0 || s->view.clock_differs)
 		return;
-	kith_text_init(&t, message, sizeof(message));
-	if (is_own) {
-		kith_text_str(&t, "this host's clock has just jumped, and is ");
-		kith_text_apart(&t, -a.clock_ahead_s);
-		kith_text_str(&t, "the clock of ");
-		kith_text_str(&t, a.first.name);
-	} else {
-		kith_text_str(&t, "the clock of ");
-		kith_text_str(&t, a.first.name);
-		kith_text_str(&t, " is ");
-		kith_text_apart(&t, a.clock_ahead_s);
-		kith_text_str(&t, "this host's");
-	}
-	kith_text_str(&t, ", so one refuses the other's records");
-	fn(s,
-	   &(struct kith_problem){
-		   .code = "member_clock",
-		   .message = message,
-		   .hint = is_own ? "if the jump was wrong, set the clock here: chronyc makestep, "
-				    "or "
-				    "timedatectl"
-				  : "set the clock that is wrong: chronyc makestep, or timedatectl",
-		   .since = KITH_NEVER},
-	   ctx);
+	kith_text_init(&t, apart, sizeof(apart));
+	kith_text_apart(&t, is_own ? -a.clock_ahead_s : a.clock_ahead_s);
+	if (is_own)
+		kith_problem(s,
+			     KITH_PROBLEM(MEMBER_CLOCK,
+					  .hint = "if the jump was wrong, set the clock here: "
+						  "chronyc makestep, or timedatectl"),
+			     "this host's clock has just jumped, and is %sthe clock of %s, so one "
+			     "refuses the other's records",
+			     apart, a.first.name);
+	else
+		kith_problem(s, KITH_PROBLEM(MEMBER_CLOCK),
+			     "the clock of %s is %sthis host's, so one refuses the other's records",
+			     a.first.name, apart);
 }
 
 /* Trouble with one member of many is a note, because the cause is probably at that member. So are
  * the reports of other members, whose own firewalls may be the cause. */
-static void blocked_ports(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void blocked_ports(struct kith_condition *s)
 {
 	static const struct {
 		enum kith_symptom_kind kind;
 		uint32_t least_count;
-		const char *code, *before, *after;
+		enum kith_problem_id id;
+		const char *before, *after;
 	} rows[] = {
-		{KITH_SYMPTOM_NO_UDP, UDP_MISSES, "udp_blocked", "probes of ",
+		{KITH_SYMPTOM_NO_UDP, UDP_MISSES, KITH_PROBLEM_UDP_BLOCKED, "probes of ",
 		 " are answered over TCP but not UDP: a firewall blocks UDP"},
-		{KITH_SYMPTOM_NO_TCP, 1, "tcp_blocked", "TCP connections to ",
+		{KITH_SYMPTOM_NO_TCP, 1, KITH_PROBLEM_TCP_BLOCKED, "TCP connections to ",
 		 " fail, although UDP works: a firewall blocks TCP"},
-		{KITH_SYMPTOM_NO_TCP_THERE, 1, "tcp_blocked", "TCP connections from ",
+		{KITH_SYMPTOM_NO_TCP_THERE, 1, KITH_PROBLEM_TCP_BLOCKED, "TCP connections from ",
 		 " fail, although UDP works: a firewall blocks TCP"},
 	};
-	char message[MESSAGE_MAX], hint[MESSAGE_MAX];
+	char names[MESSAGE_MAX], hint[MESSAGE_MAX];
 	struct kith_text t;
 
 	/* With a wrong advertised address, address_differs names the cause. */
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		const struct affected a = find_affected(s, rows[i].kind);
+		struct kith_problem p = {.id = rows[i].id, .hint = hint};
 
 		if (a.count < rows[i].least_count ||
 		    (s->feedback.seen_at.family != 0 && rows[i].kind != KITH_SYMPTOM_NO_TCP))
 			continue;
-		kith_text_init(&t, message, sizeof(message));
-		kith_text_str(&t, rows[i].before);
-		add_names(&t, &a);
-		kith_text_str(&t, rows[i].after);
-		kith_text_str(&t, ", or many packets are lost");
 		kith_text_init(&t, hint, sizeof(hint));
 		add_firewall_cure(&t, s->app->host.node, rows[i].kind, &a);
-		fn(s,
-		   &(struct kith_problem){
-			   .code = rows[i].code,
-			   .message = message,
-			   .hint = hint,
-			   .since = KITH_NEVER,
-			   .is_note = rows[i].kind == KITH_SYMPTOM_NO_TCP_THERE ||
-				      (a.members == 1 && s->view.alive > 2 && s->view.joined)},
-		   ctx);
+		p.is_note = rows[i].kind == KITH_SYMPTOM_NO_TCP_THERE ||
+			    (a.members == 1 && s->view.alive > 2 && s->view.joined);
+		kith_problem(s, p, "%s%s%s, or many packets are lost", rows[i].before,
+			     names_of(&a, names), rows[i].after);
 	}
 }
 
 /* A note, because the two hosts report the problem, and replayed packets look the same. */
-static void copied_members(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void copied_members(struct kith_condition *s)
 {
 	const struct affected a = find_affected(s, KITH_SYMPTOM_DUPLICATE);
-	char message[MESSAGE_MAX];
-	struct kith_text t;
+	char names[MESSAGE_MAX];
 
 	if (a.members == 0)
 		return;
-	kith_text_init(&t, message, sizeof(message));
-	kith_text_str(&t, "several hosts run under the identity of ");
-	add_names(&t, &a);
-	fn(s,
-	   &(struct kith_problem){
-		   .code = "member_duplicate",
-		   .message = message,
-		   .hint = "stop the copy; the log id member.updated has the addresses",
-		   .since = KITH_NEVER,
-		   .is_note = true},
-	   ctx);
+	kith_problem(s, KITH_PROBLEM(MEMBER_DUPLICATE),
+		     "several hosts run under the identity of %s", names_of(&a, names));
 }
 
 static bool hears_zone(const struct kith_condition *s, const char *zone)
@@ -233,47 +203,30 @@ bool kith_tally_is_congested(const struct kith_tally *t)
 }
 
 /* A note, because kithd adapts its rate and goes on working. */
-static void congestion(struct kith_condition *s, kith_problem_f fn, void *ctx)
+static void congestion(struct kith_condition *s)
 {
-	char message[MESSAGE_MAX];
 	struct kith_tally budget;
-	struct kith_text t;
 
 	for (uint32_t cursor = 0; kith_node_tallies(s->app->host.node, &cursor, &budget);) {
 		if (!kith_tally_is_congested(&budget) || !hears_zone(s, budget.label))
 			continue;
-		kith_text_init(&t, message, sizeof(message));
-		kith_text_str(&t, *budget.label != '\0' ? "answers from zone " : "answers");
-		kith_text_str(&t, budget.label);
-		kith_text_str(&t, " are late or lost, so kithd sends only ");
-		kith_text_u64(&t, budget.value / 1000);
-		kith_text_str(&t, " kB/s: congestion, packet loss or overloaded hosts");
-		fn(s,
-		   &(struct kith_problem){
-			   .code = "congestion",
-			   .message = message,
-			   .hint = "check the traffic and errors of the link, and the CPU load",
-			   .since = KITH_NEVER,
-			   .is_note = true},
-		   ctx);
+		kith_problem(s, KITH_PROBLEM(CONGESTION),
+			     "answers%s%s are late or lost, so kithd sends only %u kB/s: "
+			     "congestion, packet loss or overloaded hosts",
+			     *budget.label != '\0' ? " from zone " : "", budget.label,
+			     (unsigned)(budget.value / 1000));
 	}
 }
 
-void kith_problems_of_network(struct kith_condition *s, kith_problem_f fn, void *ctx)
+void kith_problems_of_network(struct kith_condition *s)
 {
-	far_clocks(s, fn, ctx);
-	copied_members(s, fn, ctx);
+	far_clocks(s);
+	copied_members(s);
 	if (!kith_has_rival(s->app->host.node)) /* peers ignore an outbid process's datagrams */
-		blocked_ports(s, fn, ctx);
+		blocked_ports(s);
 	if (s->view.health >= HEALTH_WARN)
-		fn(s,
-		   &(struct kith_problem){
-			   .code = "self_unhealthy",
-			   .message =
-				   "this host misses deadlines: it is overloaded, or its network "
-				   "drops packets",
-			   .hint = "check this host's CPU load, swapping and network",
-			   .since = KITH_NEVER},
-		   ctx);
-	congestion(s, fn, ctx);
+		kith_problem(s, KITH_PROBLEM(SELF_UNHEALTHY),
+			     "this host misses deadlines: it is overloaded, or its network drops "
+			     "packets");
+	congestion(s);
 }

@@ -3,6 +3,7 @@
 #include "query/calls/native.h"
 #include "query/state/diagnosis.h"
 #include "support/rpc_client.h"
+#include "query/state/problems.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,14 +15,14 @@
 
 static struct rpc_world w;
 static struct kith_rpc_conn *c;
-static struct kith_rpc_problem problem;
+static struct kith_problem problem;
 static uint32_t problem_count;
 
-static bool host_problem(void *ctx, size_t i, struct kith_rpc_problem *p)
+static void host_problems(void *ctx, struct kith_condition *s)
 {
 	(void)ctx;
-	*p = problem;
-	return i < problem_count;
+	if (problem_count > 0)
+		kith_problem(s, problem, "the clock is %s", "off");
 }
 
 static bool host_counter(void *ctx, size_t i, struct kith_rpc_counter *out)
@@ -45,7 +46,7 @@ static int set_up(void **state)
 	(void)state;
 	rpc_world_init(&w, NULL, NULL);
 	host = rpc_world_host(&w);
-	host.problem = host_problem;
+	host.problems = host_problems;
 	host.counter = host_counter;
 	assert_int_equal(rpc_world_restart(&w, &host), 0);
 	c = rpc_connect(&w, KITH_RPC_UNIX);
@@ -202,10 +203,10 @@ static void problems_name_their_cure(void **state)
 	w.node->view.health = 4;
 	rpc_holds(ask("kith.status", "{}"), "'code':'self_unhealthy'");
 	w.node->view.health = 0;
-	problem = (struct kith_rpc_problem){"clock_unsynchronised", "the clock is off", "timedatectl", false};
+	problem = KITH_PROBLEM(CLOCK_DIFFERS, .hint = "timedatectl");
 	problem_count = 1;
 	rpc_holds(ask("kith.status", "{}"), "'state':'degraded','message':'the clock is off'");
-	rpc_holds(ask("kith.status", "{}"), "'problems':[{'code':'clock_unsynchronised','member':null,"
+	rpc_holds(ask("kith.status", "{}"), "'problems':[{'code':'clock_differs','member':null,"
 		  "'since':null,'message':'the clock is off','hint':'timedatectl','note':false}]}");
 	problem.is_note = true;
 	rpc_holds(ask("kith.status", "{}"), "'state':'healthy'");

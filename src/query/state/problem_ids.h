@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/state/problem_ids.h: every problem that kith status and the metric kith_problems can show.
+ *
+ * Columns: name, stable code, severity, hint. A FAULT makes the host degraded, and a NOTE does not.
+ * A report may lower a fault to a note, and must bring its own hint if the row has none.
+ */
+#ifndef KITH_QUERY_STATE_PROBLEM_IDS_H
+#define KITH_QUERY_STATE_PROBLEM_IDS_H
+
+#define KITH_PROBLEMS(X)                                                                           \
+	X(ADDRESS_DIFFERS, "address_differs", FAULT, "")                                           \
+	X(ADDRESS_NOT_ADVERTISED, "address_not_advertised", NOTE,                                  \
+	  "if it listens only there, add that to network.advertise")                               \
+	X(AUTHORITY_EXPIRES, "authority_expires", NOTE,                                            \
+	  "delegate again, or install a new renewer; see kith authority list")                     \
+	X(BREAKER_OPEN, "breaker_open", NOTE, "kith services --all")                               \
+	X(CERTIFICATE_EXPIRED, "certificate_expired", FAULT, "")                                   \
+	X(CERTIFICATE_EXPIRES, "certificate_expires", FAULT, "")                                   \
+	X(CERTIFICATE_UNSTORED, "certificate_unstored", FAULT, "df; journalctl -u kithd")          \
+	X(CERTIFICATE_UNTRUSTED, "certificate_untrusted", NOTE,                                    \
+	  "on the host with the authority file: kith renew NAME --file; then on the sending "      \
+	  "host, with kithd stopped: kith join FILE")                                              \
+	X(CERTIFICATES_END, "certificates_end", NOTE,                                              \
+	  "on the host with the authority file: kith renew --all --within 30; hosts that joined "  \
+	  "by ticket need a new ticket")                                                           \
+	X(CHAOS, "chaos", FAULT, "kith chaos off")                                                 \
+	X(CHECK_FAILING, "check_failing", NOTE, "kith check shows its target")                     \
+	X(CLOCK_DIFFERS, "clock_differs", FAULT,                                                   \
+	  "set the clock: chronyc makestep, or timedatectl")                                       \
+	X(CONGESTION, "congestion", NOTE,                                                          \
+	  "check the traffic and errors of the link, and the CPU load")                            \
+	X(DISK_FAILING, "disk_failing", FAULT, "df; journalctl -u kithd")                          \
+	X(DNS_FORWARD_LOOP, "dns_forward_loop", FAULT,                                             \
+	  "name another server, or make it send only dns.domain and dns.reverse here")             \
+	X(DNS_FORWARD_SILENT, "dns_forward_silent", FAULT,                                         \
+	  "test it with dig, or change dns.forward, then: kith reload")                            \
+	X(DNS_OFF, "dns_off", NOTE, "ss -lnp; or dns.listen = ADDRESS:PORT")                       \
+	X(DUPLICATE_IDENTITY, "duplicate_identity", FAULT,                                         \
+	  "stop it, or give this host a new identity: kith admit NAME")                            \
+	X(FIELDS_IGNORED, "fields_ignored", NOTE,                                                  \
+	  "remove them from the definition; see kith-consul(7)")                                   \
+	X(HISTORY_BEHIND, "history_behind", NOTE, "df; journalctl -u kithd")                       \
+	X(HOST_DRAINED, "host_drained", NOTE, "kith undrain")                                      \
+	X(ISOLATED, "isolated", FAULT, "kith members state=failed")                                \
+	X(KEY_REFUSED, "key_refused", FAULT,                                                       \
+	  "install the current key: kith key add FILE, then kith key add --first FILE")            \
+	X(LIMIT_REACHED, "limit_reached", NOTE, "")                                                \
+	X(MEMBER_CLOCK, "member_clock", FAULT,                                                     \
+	  "set the clock that is wrong: chronyc makestep, or timedatectl")                         \
+	X(MEMBER_DUPLICATE, "member_duplicate", NOTE,                                              \
+	  "stop the copy; the log id member.updated has the addresses")                            \
+	X(MEMBER_EXPIRED, "member_expired", FAULT, "")                                             \
+	X(MEMBER_FAILED, "member_failed", FAULT, "")                                               \
+	X(MEMBER_FORGES, "member_forges", NOTE,                                                    \
+	  "that host is faulty or compromised: stop kithd there")                                  \
+	X(MEMBER_MALFORMED, "member_malformed", NOTE,                                              \
+	  "compare the versions: kith members -v; if they match, that host is faulty or "          \
+	  "compromised")                                                                           \
+	X(MEMBER_OFFLINE, "member_offline", NOTE, "kith members state=failed")                     \
+	X(MEMBER_QUARANTINED, "member_quarantined", FAULT, "")                                     \
+	X(MEMBER_REPLACED, "member_replaced", NOTE, "")                                            \
+	X(MEMBERS_FAILED, "members_failed", FAULT, "kith members state=failed")                    \
+	X(NAMES_SHARED, "names_shared", FAULT, "")                                                 \
+	X(NOT_MEMBER, "not_member", NOTE, "on that host: systemctl restart kithd")                 \
+	X(NOT_READY, "not_ready", NOTE, "lookups fail until then: kith wait ready")                \
+	X(NSS_DOMAIN_UNLISTED, "nss_domain_unlisted", NOTE, "")                                    \
+	X(OUTSIDE_SCOPE, "outside_scope", NOTE,                                                    \
+	  "kith authority list shows each scope; contact that authority's owner, or retire it")    \
+	X(RECORD_EXPIRED, "record_expired", NOTE, "compare the clocks of both hosts: timedatectl") \
+	X(RELOAD_FAILED, "reload_failed", FAULT, "")                                               \
+	X(RENEWAL_OVERDUE, "renewal_overdue", FAULT, "on a renewer's host: kith renew --auto")     \
+	X(RENEWER_MISSING, "renewer_missing", NOTE,                                                \
+	  "install a renewer of the authority that admitted it; see kith-admission(7)")            \
+	X(SEED_FAILED, "seed_failed", FAULT, "")                                                   \
+	X(SEED_UNRESOLVED, "seed_unresolved", FAULT,                                               \
+	  "check the name and /etc/resolv.conf; kithd keeps trying")                               \
+	X(SELF_QUARANTINED, "self_quarantined", FAULT, "")                                         \
+	X(SELF_UNHEALTHY, "self_unhealthy", FAULT,                                                 \
+	  "check this host's CPU load, swapping and network")                                      \
+	X(SERVICE_UNAVAILABLE, "service_unavailable", NOTE, "kith services --all")                 \
+	X(SERVICE_WITHHELD, "service_withheld", NOTE, "")                                          \
+	X(SERVICES_LOST, "services_lost", FAULT, "")                                               \
+	X(SERVICES_QUEUED, "services_queued", NOTE,                                                \
+	  "wait: kithd publishes up to 10 a second, failures and drains first")                    \
+	X(TABLE_FULL, "table_full", FAULT, "raise limits.max-members on all hosts")                \
+	X(TCP_BLOCKED, "tcp_blocked", FAULT, "")                                                   \
+	X(TICKET_FULL, "ticket_full", NOTE,                                                        \
+	  "if the host is yours, issue a new ticket: kith ticket --max NUMBER; otherwise: kith "   \
+	  "revoke --ticket ID")                                                                    \
+	X(UDP_BLOCKED, "udp_blocked", FAULT, "")                                                   \
+	X(UNKNOWN_KEY, "unknown_key", NOTE,                                                        \
+	  "if that host belongs to this cluster, run there: kith key add FILE, then kith key add " \
+	  "--first FILE")
+
+enum kith_problem_id {
+#define X(upper, code, severity, hint) KITH_PROBLEM_##upper,
+	KITH_PROBLEMS(X)
+#undef X
+		KITH_PROBLEM_COUNT
+};
+
+#endif

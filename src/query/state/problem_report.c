@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: ISC */
+/* Completes a problem from its row in problem_ids.h. */
+#include "query/state/problems.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+enum severity { FAULT, NOTE };
+
+static const struct {
+	const char *code, *hint;
+	enum severity severity;
+} rows[] = {
+#define X(upper, code, severity, hint) {code, hint, severity},
+	KITH_PROBLEMS(X)
+#undef X
+};
+
+const char *kith_problem_code(enum kith_problem_id id)
+{
+	return rows[id].code;
+}
+
+void kith_problem(struct kith_condition *s, struct kith_problem p, const char *format, ...)
+{
+	char message[1024];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(message, sizeof(message), format, args);
+	va_end(args);
+	p.code = rows[p.id].code;
+	p.message = message;
+	p.is_note |= rows[p.id].severity == NOTE;
+	if (p.hint == NULL)
+		p.hint = rows[p.id].hint;
+	s->on_problem(s, &p, s->ctx);
+}
