@@ -130,6 +130,16 @@ def failures_before_warning_survive_a_restart(w):
     w.kith("deregister", "slow")
 
 
+def a_file_has_the_defaults_of_consuls_files(w):
+    body = {"name": "both", "weights": {"passing": 5}, "check": {"name": "single", "ttl": "1h"},
+            "checks": [{"name": "listed", "ttl": "1h"}]}
+    for content, warning, first in ({"service": body}, 1, "listed"), (body, 0, "single"):
+        register(w, "a.json", json.dumps(content))
+        assert w.kithd.json("/v1/agent/service/both")["Weights"] == {"Passing": 5, "Warning": warning}
+        assert w.kithd.json("/v1/agent/checks")["service:both:1"]["Name"] == first
+        w.kith("deregister", "both")
+
+
 CASES = [hcl_means_the_same_as_json, an_error_names_the_line_of_its_field, a_config_entry_is_not_a_service,
          no_part_of_a_file_is_lost, ports_become_the_main_and_named_ports,
-         failures_before_warning_survive_a_restart]
+         failures_before_warning_survive_a_restart, a_file_has_the_defaults_of_consuls_files]

@@ -23,7 +23,7 @@ static bool is_local(struct kith_bytes address)
 static bool write_weight(struct reading *g, struct kith_value body)
 {
 	const struct kith_value weights = kith_consul_get(body, "Weights");
-	uint64_t passing = 1, warning = 0;
+	uint64_t passing = 1, warning = g->is_config ? 1 : 0;
 
 	if (!take_number(g, weights, "Passing", &passing) ||
 	    !take_number(g, weights, "Warning", &warning))
@@ -165,6 +165,12 @@ static bool write_service(struct reading *g, struct kith_value body)
 	return true;
 }
 
+static bool write_configured(struct reading *g, struct kith_value body)
+{
+	g->is_config = true;
+	return write_service(g, body);
+}
+
 /* --- hosts without kithd --------------------------------------------------------------------- */
 
 static void write_external_id(struct reading *g, struct kith_bytes node, struct kith_bytes id)
@@ -272,6 +278,12 @@ bool kith_consul_read_service(struct kith_value body, const struct kith_offers *
 			      struct kith_definition *d, struct kith_consul_refusal *no)
 {
 	return read_with(write_service, body, offers, d, no);
+}
+
+bool kith_consul_read_configured(struct kith_value body, const struct kith_offers *offers,
+				 struct kith_definition *d, struct kith_consul_refusal *no)
+{
+	return read_with(write_configured, body, offers, d, no);
 }
 
 bool kith_consul_read_external(struct kith_value body, const struct kith_offers *offers,

@@ -27,6 +27,7 @@ struct reading {
 	char ignored[KITH_IGNORED_MAX + 1]; /* the service's unsupported fields */
 	const struct kith_offers *offers;
 	struct kith_consul_place place;
+	bool is_config; /* see kith_consul_read_configured() */
 	struct kith_consul_refusal *no;
 };
 

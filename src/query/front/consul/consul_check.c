@@ -262,10 +262,10 @@ bool kith_consul_translate_check(struct reading *g, struct kith_value check, con
 
 /* --- the checks of a service ----------------------------------------------------------------- */
 
-/* Walks Check, unless it is empty, and then Checks. */
+/* Walks Check, unless it is empty, and Checks. */
 struct walk {
-	struct kith_value first;
-	bool has_first;
+	struct kith_value single;
+	bool has_single, is_single_last;
 	struct kith_value_walk rest;
 	uint32_t count;
 };
@@ -274,20 +274,23 @@ static bool begin_walk(struct reading *g, struct kith_value map, struct walk *wa
 {
 	const struct kith_value list = kith_consul_get(map, "Checks");
 
-	walk->first = kith_consul_get(map, "Check");
-	walk->has_first = kith_consul_has_content(walk->first);
+	walk->single = kith_consul_get(map, "Check");
+	walk->has_single = kith_consul_has_content(walk->single);
+	walk->is_single_last = g->is_config;
 	walk->rest = kith_value_walk(list);
-	walk->count = kith_value_count(list) + walk->has_first;
+	walk->count = kith_value_count(list) + walk->has_single;
 	return check_type(g, map, "Check", KITH_TREE_MAP) &&
 	       check_type(g, map, "Checks", KITH_TREE_ARRAY);
 }
 
 static bool next_check(struct walk *walk, struct kith_value *check)
 {
-	if (!walk->has_first)
-		return kith_value_next(&walk->rest, check);
-	walk->has_first = false;
-	*check = walk->first;
+	if ((!walk->has_single || walk->is_single_last) && kith_value_next(&walk->rest, check))
+		return true;
+	if (!walk->has_single)
+		return false;
+	walk->has_single = false;
+	*check = walk->single;
 	return true;
 }
 

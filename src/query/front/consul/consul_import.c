@@ -312,6 +312,7 @@ static bool refuse_definition(struct import *m, struct kith_value definition,
 
 static bool add_service(struct import *m, struct kith_value service)
 {
+	const bool is_request_body = service.at == kith_tree_root(m->tree).at;
 	struct kith_consul_refusal no;
 	struct kith_definition d;
 	int rc;
@@ -320,7 +321,8 @@ static bool add_service(struct import *m, struct kith_value service)
 	if (name_of(service).len == 0)
 		return refuse(m, name_of(service),
 			      "the service has no name; give it the key name, and no label");
-	if (!kith_consul_read_service(service, m->r->s->host.offers, &d, &no))
+	if (is_request_body ? !kith_consul_read_service(service, m->batch.offers, &d, &no)
+			    : !kith_consul_read_configured(service, m->batch.offers, &d, &no))
 		return refuse_definition(m, service, &no);
 	if (kith_services_is_taken(m->r, kith_offers_find(m->batch.offers, d.id), false))
 		return false;
