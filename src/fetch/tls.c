@@ -3,11 +3,15 @@
 
 #include "fetch/tls.h"
 #include "fetch/words.h"
+#include <glob.h>
+#include <limits.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 /* A file of the hashed directory can be rewritten without a change to the directory itself. */
 enum { TRUST_MAX_AGE_MS = 60000 };
@@ -21,13 +25,22 @@ static struct {
 static const char *bundle_path(void)
 {
 	const char *named = getenv("SSL_CERT_FILE");
+	const char *preset = curl_version_info(CURLVERSION_NOW)->cainfo;
 
-	return named != NULL && *named != '\0' ? named : curl_version_info(CURLVERSION_NOW)->cainfo;
+	if (named != NULL && *named != '\0')
+		return named;
+	/* A host with its own directory needs no bundle. */
+	return preset != NULL && getenv("SSL_CERT_DIR") != NULL && access(preset, F_OK) != 0
+		       ? NULL
+		       : preset;
 }
 
+/* OpenSSL takes a list with colons. */
 static const char *directory_path(void)
 {
-	return curl_version_info(CURLVERSION_NOW)->capath;
+	const char *named = getenv("SSL_CERT_DIR");
+
+	return named != NULL && *named != '\0' ? named : curl_version_info(CURLVERSION_NOW)->capath;
 }
 
 /* Returns true if libcurl's TLS contexts are those of the OpenSSL that kith-check links. */
@@ -57,6 +70,26 @@ static bool has_changed(const char *path, struct stat *known)
 	       old.st_ctim.tv_nsec != known->st_ctim.tv_nsec;
 }
 
+/* Like Consul, trusts every file in the directories of SSL_CERT_DIR, also without a hashed name. */
+static void load_named_directories(X509_STORE *store)
+{
+	for (const char *list = getenv("SSL_CERT_DIR"); list != NULL && *list != '\0';) {
+		const int len = (int)strcspn(list, ":");
+		char pattern[PATH_MAX];
+		glob_t files = {0};
+		struct stat file;
+
+		(void)snprintf(pattern, sizeof(pattern), "%.*s/*", len, list);
+		if (len > 0 && glob(pattern, 0, NULL, &files) == 0)
+			for (char **path = files.gl_pathv; *path != NULL; path++)
+				if (stat(*path, &file) == 0 && S_ISREG(file.st_mode))
+					(void)X509_STORE_load_locations(store, *path, NULL);
+		globfree(&files);
+		list += len + (list[len] == ':');
+	}
+	ERR_clear_error();
+}
+
 /* The flags are libcurl's: a trusted intermediate certificate needs no root. */
 static X509_STORE *load_store(void)
 {
@@ -64,8 +97,11 @@ static X509_STORE *load_store(void)
 
 	if (store != NULL &&
 	    X509_STORE_load_locations(store, bundle_path(), directory_path()) == 1 &&
-	    X509_STORE_set_flags(store, X509_V_FLAG_TRUSTED_FIRST | X509_V_FLAG_PARTIAL_CHAIN) == 1)
+	    X509_STORE_set_flags(store, X509_V_FLAG_TRUSTED_FIRST | X509_V_FLAG_PARTIAL_CHAIN) ==
+		    1) {
+		load_named_directories(store);
 		return store;
+	}
 	X509_STORE_free(store);
 	ERR_clear_error();
 	return NULL;
@@ -115,8 +151,11 @@ bool kith_tls_configure(CURL *easy, const struct kith_fetch_request *request)
 		return false;
 	if (shares_openssl() && !(SET(SSL_CTX_FUNCTION, on_context) && SET(SSL_CTX_DATA, request)))
 		return false;
-	if (!shares_trust())
+	if (!shares_trust()) {
+		if (directory_path() != NULL)
+			(void)SET(CAPATH, directory_path()); /* some TLS libraries take none */
 		return bundle_path() == NULL || SET(CAINFO, bundle_path());
+	}
 	/* Without any location, some builds of libcurl would load OpenSSL's default bundle. */
 	return SET(CAINFO, NULL) && SET(CAPATH, "/dev/null");
 #undef SET

@@ -136,12 +136,26 @@ def the_hashed_directory_is_trusted_beside_the_bundle(stack):
     pathlib.Path("certs/ca-certificates.crt").write_text(pem("bundled"))
     entry = pathlib.Path("certs", openssl("x509", "-hash", "-noout", "-in", "hashed.pem") + ".0")
     checker = Checker(stack, "unshare", "-rm", "sh", "-c", 'mount --bind certs /etc/ssl/certs && exec "$0"',
-                      SSL_CERT_FILE="")
+                      SSL_CERT_FILE="", SSL_CERT_DIR="")
     assert [checker.ask(url)[0] for url in (bundled, hashed)] == [200, FAILED]
     entry.write_text(pem("hashed"))
     assert [checker.ask(url)[0] for url in (bundled, hashed)] == [200, 200]
     entry.unlink()
     assert [checker.ask(url)[0] for url in (bundled, hashed)] == [200, FAILED]
+
+
+def the_environment_names_trusted_directories(stack):
+    urls = [serve(sends(EMPTY), certify(name)) for name in ("one", "two", "three")]
+    for name in "one", "two":
+        os.mkdir(name)
+        pathlib.Path(name, "README").write_text("no certificate")
+        pathlib.Path(name, "own.pem").write_text(pem(name))
+    checker = Checker(stack, SSL_CERT_DIR="one::missing:two")
+    assert [checker.ask(url)[0] for url in urls] == [200, 200, FAILED]
+    checker = Checker(stack, SSL_CERT_DIR="one", SSL_CERT_FILE="three.pem")
+    assert [checker.ask(url)[0] for url in urls] == [200, FAILED, 200]
+    os.unlink("one/own.pem")
+    assert checker.ask(urls[0])[0] == FAILED
 
 
 def the_status_decides_whatever_the_body_does(stack):
@@ -245,6 +259,7 @@ def a_check_keeps_its_state_while_kithd_stands_still(stack):
 
 
 CASES = [the_bundle_is_read_once_and_after_each_change, a_trusted_certificate_needs_no_root,
+         the_environment_names_trusted_directories,
          the_hashed_directory_is_trusted_beside_the_bundle, the_status_decides_whatever_the_body_does,
          grpc_offers_only_http2, a_burst_is_answered_while_it_is_worked_off,
          a_timeout_counts_only_if_kith_check_kept_up,
