@@ -76,6 +76,12 @@ warns "kith.conf:2: .*'#'"
 write "${web}tag =\0302\0240a"
 validate
 claim_exit "a no-break space causes a warning" 0 'kith.conf:2: warning' 'no-break space'
+for text in '[log]\nlevel =\0302\0240info' '[dns]\nttl = 5s\0302\0240' "${web}port = 80\0302\0240" \
+	'[log]\nlevel\0302\0240= info' "${web}port\0302\0240= 80"; do
+	write "$text"
+	validate
+	claim_exit "an error names a no-break space" 78 'kith.conf:2' 'no-break space'
+done
 reads "keywords in other spellings" \
 	"[log]\nlevel = WARN\n[checks]\nexec = On\n[dns]\nonly-passing = 0\n${web}check.initial = Passing" \
 	'only-passing = no|exec = yes|level = warning|check.initial = passing'

@@ -39,7 +39,7 @@ void kith_conf_free(struct kith_conf **c);
 const char *kith_conf_warnings(const struct kith_conf *c);
 /* Returns true if the files were read literally. */
 bool kith_conf_is_literal(const struct kith_conf *c);
-/* Returns the end of an error message if the value seems to include a '#' comment, or "". */
+/* Returns the end of an error message for a value with a no-break space or a '#' comment, or "". */
 const char *kith_conf_comment_hint(const char *value);
 
 /* A default that depends on where the daemon runs, for a setting that nobody set and that has no

@@ -133,6 +133,8 @@ static bool has_hash_comment(const char *value)
 
 const char *kith_conf_comment_hint(const char *value)
 {
+	if (strstr(value, no_break_space) != NULL)
+		return "; the text contains a no-break space: type a plain blank";
 	return has_hash_comment(value) ? "; '#' does not start a comment after a value: use ' ;'"
 				       : "";
 }
@@ -192,6 +194,11 @@ static void take_line(struct kith_conf_load *l, const struct kith_ini_item *writ
 	unquoted = kith_ini_unquote(copy);
 	item.key = fold_key(item.section, item.key, key);
 	o = find_option(item.section, item.key);
+	if (o == NULL && strstr(item.key, no_break_space) != NULL) {
+		kith_report_add(l->report, item.file, item.line, "unknown setting '%s' in [%s]%s",
+				item.key, item.section, kith_conf_comment_hint(item.key));
+		return;
+	}
 	if (o == command)
 		warn_of_command(&l->c->warnings, &item, unquoted); /* quotes and '#' belong to sh */
 	else if (kith_ini_is_quoted(item.value) && !l->c->is_literal)
