@@ -64,7 +64,6 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/dns.h \
 	%D%/net/dns_domains.c \
 	%D%/net/dns_domains.h \
-	%D%/net/dns_exchange.h \
 	%D%/net/handover.c \
 	%D%/net/handover.h \
 	%D%/net/held.c \
@@ -118,14 +117,10 @@ libkith_daemon_la_SOURCES = \
 if HAVE_DNS
 libkith_daemon_la_SOURCES += %D%/net/dns.c %D%/net/dns_rate.c %D%/net/dns_rate.h \
 	%D%/net/dns_tcp.c %D%/net/dns_tcp.h %D%/net/dns_cache.c %D%/net/dns_cache.h \
-	%D%/net/dns_forward.c %D%/net/dns_forward.h %D%/net/dns_upstream.c %D%/net/dns_upstream.h
+	%D%/net/dns_forward.c %D%/net/dns_forward.h %D%/net/dns_upstream.c %D%/net/dns_upstream.h \
+	%D%/net/dns_exchange.c %D%/net/dns_exchange.h %D%/net/dns_race.c %D%/net/dns_race.h
 else
 libkith_daemon_la_SOURCES += %D%/net/dns_none.c
-endif
-if HAVE_DNS
-if HAVE_CARES
-libkith_daemon_la_SOURCES += %D%/net/dns_exchange.c
-endif
 endif
 if HAVE_HTTP
 libkith_daemon_la_SOURCES += %D%/net/http.c %D%/net/http_head.c %D%/net/http_head.h %D%/net/http_open.c \
@@ -142,7 +137,6 @@ if HAVE_CARES
 libkith_daemon_la_SOURCES += %D%/net/resolve.c
 else
 libkith_daemon_la_SOURCES += %D%/net/resolve_none.c
-libkith_daemon_la_CPPFLAGS += -DKITH_WITHOUT_CARES
 endif
 
 daemon_libs = libkith_daemon.la libkith_host.la libkith_nss.la \

@@ -7,25 +7,21 @@ import http.client
 import json
 import os
 import re
+import resource
 import shutil
 import socket
 import struct
 import subprocess
 import sys
 import tempfile
-import threading
 import traceback
 
-from interop import BUILD, PATIENCE_S, Daemon, until
+from forward_lib import (AA, AD, AXFR, BROKEN, CD, CLOSED, CONTAINER, COOKIE, DO, Denier, Host, KITHD,
+                         NEIGHBOUR, NXDOMAIN, OFFLINE, PTR, PUBLIC, QR, RA, RD, REASON, REFUSED, RELAY,
+                         SERVFAIL, SILENT, STRANGER, TC, UNSHARE, UPSTREAM, Upstream, WEB, answer_to,
+                         flags_of, framed, opt, query, rcode, receive, skip_reason, with_flags)
+from interop import BUILD, PATIENCE_S, until
 
-UNSHARE = ["unshare", "--map-root-user", "--net", "--mount"]
-KITHD, CONTAINER, NEIGHBOUR, STRANGER = "169.254.1.1", "10.88.0.2", "10.88.0.3", "10.89.0.2"
-UPSTREAM, SILENT, CLOSED, RELAY, OFFLINE = (f"127.0.0.{i}" for i in range(2, 7))
-A, PTR, TXT, AXFR = 1, 12, 16, 252
-QR, AA, TC, RD, RA, AD, CD, DO = 0x8000, 0x400, 0x200, 0x100, 0x80, 0x20, 0x10, 0x8000
-SERVFAIL, NXDOMAIN, REFUSED = 2, 3, 5
-WEB = "web.service.kith.internal"
-COOKIE, REASON = b"\0\x0a\0\x10" + bytes(16), b"\0\x0f\0\2\0\6"
 LOOKUP_C = """#include <netdb.h>
 #include <stdio.h>
 int main(int argc, char **argv) {
@@ -40,119 +36,6 @@ int main(int argc, char **argv) {
 
 class Missing(Exception):
     pass
-
-
-def opt(size, flags=0, options=b""):
-    return struct.pack("!BHHHHH", 0, 41, size, 0, flags, len(options)) + options
-
-
-def query(name, kind=A, flags=RD, edns=b"", number=7):
-    labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
-    header = struct.pack("!6H", number, flags, 1, 0, 0, bool(edns))
-    return header + labels + struct.pack("!BHH", 0, kind, 1) + edns
-
-
-def flags_of(message):
-    return struct.unpack_from("!H", message, 2)[0]
-
-
-def rcode(message):
-    return message[3] & 15
-
-
-def answer_to(message, options=REASON):
-    """The first label chooses the answer: rcode-N, size-N, or a host. Names below corp do not exist."""
-    end = message.index(0, 12) + 5
-    kind, _, number = message[13:13 + message[12]].decode().lower().partition("-")
-    code = int(number) if kind == "rcode" else NXDOMAIN if b"\4corp\0" in message else 0
-    count = int(number) if kind == "size" else int(code == 0 and message[end - 3] == A)
-    records = b"".join(struct.pack("!HHHIHI", 0xC00C, A, 1, 300, 4, 0xC0000201 + i) for i in range(count))
-    edns = opt(1400, flags_of(message[end + 5:]), options) if message[11] else b""
-    flags = QR | RA | code | flags_of(message) | (TC if kind == "cut" else 0)
-    header = message[:2] + struct.pack("!5H", flags, 1, count, 0, bool(edns))
-    return header + message[12:end] + records + edns
-
-
-def framed(*messages):
-    return b"".join(struct.pack("!H", len(message)) + message for message in messages)
-
-
-def receive(client):
-    head = client.recv(2, socket.MSG_WAITALL)
-    message = b""
-    while left := int.from_bytes(head, "big") - len(message):
-        piece = client.recv(left)
-        assert piece, "the connection ended inside a message"
-        message += piece
-    return message
-
-
-class Upstream:
-    """A name server. It holds back the answers for the name "held" until release(). If it is offline,
-    it does so for all recursive queries outside the domain example."""
-
-    def __init__(self, address=UPSTREAM, is_offline=False):
-        family = socket.AF_INET6 if ":" in address else socket.AF_INET
-        self.seen, self.held, self.is_offline = [], [], is_offline
-        self.udp = socket.socket(family, socket.SOCK_DGRAM)
-        self.udp.bind((address, 53))
-        self.tcp = socket.create_server((address, 53), family=family)
-        for loop in self.serve_udp, self.serve_tcp:
-            threading.Thread(target=loop, daemon=True).start()
-
-    def serve(self, message, port, send):
-        self.seen.append((message, port))
-        is_stuck = self.is_offline and flags_of(message) & RD and b"\7example\0" not in message
-        if message[12:17] == b"\4held" or is_stuck:
-            self.held.append(lambda: send(answer_to(message)))
-        else:
-            # Only newer c-ares sends a cookie, and it expects the same one back.
-            cookie = COOKIE[:4] + message[-8:] + bytes(8) if message[-12:-8] == b"\0\x0a\0\x08" else COOKIE
-            send(answer_to(message, cookie + REASON))
-
-    def serve_udp(self):
-        while True:
-            message, peer = self.udp.recvfrom(512)
-            self.serve(message, peer[1], lambda answer, peer=peer: self.udp.sendto(answer, peer))
-
-    def serve_tcp(self):
-        while True:
-            client, peer = self.tcp.accept()
-            with contextlib.suppress(OSError, ValueError):
-                self.serve(receive(client), peer[1], lambda answer, to=client: to.sendall(framed(answer)))
-
-    def release(self):
-        while self.held:
-            with contextlib.suppress(OSError):
-                self.held.pop()()
-
-    def saw(self, text):
-        return any(text in message.lower() for message, _ in self.seen)
-
-
-class Host(Daemon):
-    options = ["network.listen=127.0.0.1:0", "dns.listen=127.0.0.1:53", f"dns.listen={KITHD}:53",
-               "http.listen=127.0.0.1:0", f"http.listen={KITHD}:8500", "http.local-changes=yes",
-               "dns.rate=20"]
-
-    def __init__(self, home):
-        self.upstream = Upstream()
-        self.options = [*self.options, f"http.token-file={home}/token"]
-        with open(os.open(f"{home}/token", os.O_WRONLY | os.O_CREAT, 0o600), "w") as token:
-            token.write("sesame\n")
-        super().__init__(home)
-        self.register("web")
-
-    def configure(self, *servers, local="10.88.0.0/24", more=""):
-        self.conf.write_text(f"[network]\nlocal = {local}\nlocal = {KITHD}/32\n[dns]\n{more}\n"
-                             + "".join(f"forward = {server}\n" for server in servers))
-        self.kith("reload")
-
-    def counter(self, name):
-        return int(re.search(rf"^kith_dns_{name}(?:_total)? (\d+)", self.ask("/metrics"), re.M)[1])
-
-    def problems(self):
-        return re.findall(r"dns_forward_\w+", self.ask("/kith/v1/status"))
 
 
 def udp(source=CONTAINER):
@@ -183,7 +66,8 @@ def fetch(path, source=CONTAINER, method="GET", **headers):
     with contextlib.closing(http.client.HTTPConnection(KITHD, 8500, PATIENCE_S, (source, 0))) as client:
         client.request(method, path, headers=headers)
         answer = client.getresponse()
-        return answer.status, answer.read().decode()
+        is_endless = "text/event-stream" in answer.getheader("Content-Type", "")
+        return answer.status, (answer.readline() if is_endless else answer.read()).decode()
 
 
 def a_listener_waits_for_its_address(h):
@@ -199,7 +83,8 @@ def the_default_grants_nothing(h):
 
 def answers_pass_unchanged(h):
     h.configure(UPSTREAM)
-    for name in "HoSt.eXample", "rcode-2.example", "rcode-3.example", "rcode-5.example", "cut.example":
+    for name in ("HoSt.eXample", "rcode-2.example", "rcode-3.example", "rcode-5.example", "cut.example",
+                 "Office Printer.example", "a+b.example", "café.example"):
         for flags, edns in (RD, b""), (RD | AD | CD, opt(1232, DO)):
             for send in ask, ask_tcp:
                 message, before = query(name, flags=flags, edns=edns), len(h.upstream.seen)
@@ -224,8 +109,8 @@ def a_long_answer_is_truncated_for_udp(h):
 def ids_and_ports_vary(h):
     h.upstream.seen.clear()
     with udp() as client:
-        for _ in range(30):
-            client.send(query("host.example"))
+        for i in range(30):
+            client.send(query(f"host{i}.example"))
         assert all(flags_of(client.recv(512)) == QR | RD | RA for _ in range(30))  # above dns.rate, too
     ids = {struct.unpack_from("!H", message)[0] for message, _ in h.upstream.seen}
     assert len(ids) > 25 and max(ids) - min(ids) > 10000
@@ -266,8 +151,8 @@ def a_forwarded_query_delays_no_other(h):
         h.upstream.release()
         assert receive(client) == answer_to(query("held.example", number=1)) and receive(client) == b""
     with tcp() as client:
-        client.sendall(framed(query("held.example"), query("held.example")))
-        until(lambda: len(h.upstream.held) == 2)
+        client.sendall(framed(query("held.a.example"), query("held.b.example")))
+        until(lambda: len(h.upstream.held) >= 2)
     h.upstream.release()
     until(lambda: h.counter("forward_pending") == h.counter("connections") == 0)
 
@@ -284,27 +169,91 @@ def a_slow_reader_gets_whole_answers(h):
         assert sorted(receive(client) for _ in messages) == [answer_to(message) for message in messages]
 
 
-def one_client_cannot_starve_another(h):
-    with udp() as greedy:
-        for _ in range(140):
-            greedy.send(query("held.example"))
-        assert rcode(greedy.recv(512)) == SERVFAIL
-        assert rcode(ask(query("host.example"), NEIGHBOUR)) == rcode(ask(query(WEB))) == 0
-        assert h.counter("forward_pending") <= 128 and h.counter("forward_limited") >= 12
+def identical_queries_are_merged(h):
+    h.upstream.seen.clear()
+    messages = [query("held.same.example", number=1), query("held.SAME.example", number=2),
+                query("held.same.example", number=3, flags=RD | CD)]
+    with udp() as client:
+        for message in messages:
+            client.send(message)
+        until(lambda: h.counter("forward_pending") == 3 and len(h.upstream.held) >= 2)
+        h.upstream.release()
+        assert sorted(client.recv(512) for _ in messages) == [answer_to(message) for message in messages]
+    assert len({port for message, port in h.upstream.seen if message[12:17] == b"\4held"}) == 2
+
+
+def a_flood_harms_only_its_domain(h):
+    for pattern, count in ("held.{}.dead.example", 1100), ("held.dead.example", 4200):
+        before = h.counter("forward_limited")
+        with udp() as patient, tcp() as greedy:
+            patient.send(query("held.good.example"))
+            until(lambda: h.counter("forward_pending") == 1)
+            greedy.sendall(framed(*(query(pattern.format(i), number=i) for i in range(count))))
+            until(lambda: h.counter("forward_limited") > before)
+            assert rcode(ask(query("host.example"))) == rcode(ask(query("host.example"), NEIGHBOUR)) == 0
+            until(lambda: h.upstream.release() or h.counter("forward_pending") == 0)
+            assert rcode(patient.recv(512)) == 0
+            assert len({receive(greedy)[:2] for _ in range(count)}) == count
+
+
+def every_connection_gets_an_answer(h):
+    with contextlib.ExitStack() as stack:
+        clients, before = [], h.counter("forwarded")
+        for _ in range(400):
+            clients.append(stack.enter_context(tcp()))
+            clients[-1].sendall(framed(query("held.many.example")))
+        until(lambda: h.counter("forwarded") == before + 400)
+        assert rcode(ask_tcp(query(WEB))) == rcode(ask_tcp(query("host.example"))) == 0
         h.configure()  # a reload may remove the server of a pending query
-        until(lambda: h.upstream.release() or h.counter("forward_pending") == 0)
+        h.upstream.release()
+        assert {rcode(receive(client)) for client in clients} == {0, SERVFAIL}
     assert rcode(ask(query("host.example"))) == REFUSED
 
 
-def a_dead_server_is_skipped_and_reported(h):
+def a_slow_name_keeps_the_order(h):
+    public = Denier(PUBLIC)
+    h.configure(UPSTREAM, PUBLIC)
+    with udp() as client:
+        client.send(query("held.example"))
+        until(lambda: public.saw(b"\4held"))
+        assert rcode(ask(query("private.example"))) == 0 and not public.saw(b"private")
+        h.upstream.release()
+        assert client.recv(512) == answer_to(query("held.example"))
+
+
+def an_error_leads_to_the_next_server(h):
+    broken, message = Upstream(BROKEN), query("host.example")
+    h.configure(BROKEN, UPSTREAM)
+    for broken.answer in (lambda m: with_flags(m, QR | REFUSED), lambda m: with_flags(m, QR | SERVFAIL),
+                          lambda m: with_flags(m, QR), lambda m: with_flags(m, QR | 1)[:4] + bytes(8)):
+        assert ask(message) == ask_tcp(message) == answer_to(message)
+    for broken.answer in lambda m: b"", lambda m: b"x", lambda m: answer_to(m[:2] + query("other")[2:]):
+        assert ask_tcp(message) == answer_to(message)
+
+
+def a_service_at_a_host_name_uses_the_servers(h):
+    h.configure(CLOSED, UPSTREAM)
+    h.register("hosted", addrs=["size-2.example"])
+    conf = h.home / "resolv.conf"
+    original = conf.read_text()
+    conf.write_text(f"nameserver {PUBLIC}\n")
+    assert ask(query("hosted.service.kith.internal")).count(b"\0\4\xc0\0\2") == 2
+    conf.write_text(original)
+
+
+def a_dead_server_is_reported_and_returns(h):
     with socket.socket(type=socket.SOCK_DGRAM) as silent:
         silent.bind((SILENT, 53))
-        h.configure(SILENT, UPSTREAM)
-        assert rcode(ask(query("first.example"))) == rcode(ask(query("second.example"))) == 0
-        silent.setblocking(False)
-        with contextlib.suppress(BlockingIOError):
-            while True:
-                assert b"second" not in silent.recv(512)
+        h.configure(SILENT, PUBLIC)
+        assert rcode(ask(query("first.example"))) == NXDOMAIN
+        until(lambda: h.problems() == ["dns_forward_silent"])
+        with udp() as client:
+            client.settimeout(3)  # kithd waits longer for a working server
+            client.send(query("second.example"))
+            assert rcode(client.recv(512)) == NXDOMAIN
+    Upstream(SILENT)
+    until(lambda: h.problems() == [])
+    assert rcode(ask(query("third.example"))) == 0
     h.configure(CLOSED)
     for send in ask, ask_tcp:
         assert flags_of(send(query("host.example"))) == QR | RD | RA | SERVFAIL
@@ -316,7 +265,15 @@ def a_dead_server_is_skipped_and_reported(h):
 def a_server_without_the_internet_is_not_silent(h):
     server = Upstream(OFFLINE, is_offline=True)
     h.configure(OFFLINE)
-    until(lambda: server.saw(b"localhost") or h.problems())
+    message = query("late.org")
+    assert rcode(ask(message)) == SERVFAIL
+    with udp() as client:  # the retry gets the answer to the first query
+        client.send(message)
+        until(lambda: h.counter("forward_pending") == 1)
+        until(lambda: sum(seen[2:] == message[2:] for seen, _ in server.seen) > 4)  # outlasts the probe
+        server.release()
+        assert client.recv(512) == answer_to(message)
+    assert len({port for seen, port in server.seen if seen[2:] == message[2:]}) == 1
     assert h.problems() == [] and rcode(ask(query("host.example"))) == 0
     assert OFFLINE not in h.log()
 
@@ -358,8 +315,10 @@ def a_loop_is_reported_and_cut(h):
 def a_loop_for_one_domain_is_reported(h):
     h.configure()
     with dnsmasq(f"--server={UPSTREAM}", f"--rev-server=10.0.0.0/8,{KITHD}"):
-        h.configure(RELAY, CLOSED)
-        until(lambda: ask(query("9.0.8.10.in-addr.arpa", PTR)) and h.problems() == ["dns_forward_loop"])
+        h.configure(RELAY, PUBLIC)
+        with udp() as client:
+            client.send(query("9.0.8.10.in-addr.arpa", PTR))
+            until(lambda: h.problems() == ["dns_forward_loop"])
         assert rcode(ask(query("host.example"))) == 0
 
 
@@ -438,15 +397,32 @@ def unsafe_settings_are_refused(h):
 
 def a_stop_answers_pending_queries(h):
     h.configure(UPSTREAM)
+    h.restart()
+    h.register("late", addrs=["held.host.example"])
     with udp() as client, tcp() as other:
-        client.send(query("held.example"))
-        other.sendall(framed(query("held.example")))
-        until(lambda: h.counter("forward_pending") == 2)
+        for name in "held.example", "late.service.kith.internal":
+            client.send(query(name))
+            other.sendall(framed(query(name)))
+        until(lambda: h.counter("forward_pending") == 4)
         h.process.terminate()
-        assert rcode(client.recv(512)) == SERVFAIL and h.process.wait() == 0
+        for _ in range(2):
+            assert rcode(client.recv(512)) == rcode(receive(other)) == SERVFAIL
+        assert h.process.wait() == 0
+
+
+def an_unready_host_forwards_outside_names(h):
+    (h.home / "ticket").write_text(subprocess.check_output(
+        [f"{BUILD}/kith", "-q", "admit", "-a", h.home / "test.authority", "b"], text=True))
+    shutil.rmtree(h.home / "state")
+    h.kith("join", "ticket", "--state", "state", "--config", "etc")
+    h.restart()
+    h.configure(UPSTREAM, more="reverse = 10.7.0.0/16")
+    assert rcode(ask(query("host.example"))) == rcode(ask(query("9.0.8.10.in-addr.arpa", PTR))) == 0
+    assert rcode(ask(query(WEB))) == rcode(ask(query("9.0.7.10.in-addr.arpa", PTR))) == SERVFAIL
 
 
 def run(cases):
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with tempfile.TemporaryDirectory() as home:
         with open(f"{home}/resolv.conf", "w") as conf:
             conf.write(f"nameserver {KITHD}\nsearch corp service.kith.internal\noptions ndots:5\n")
@@ -474,18 +450,16 @@ def main():
         run([a_listener_waits_for_its_address, the_default_grants_nothing, answers_pass_unchanged,
              a_long_answer_is_truncated_for_udp, ids_and_ports_vary, only_local_clients_are_served,
              cluster_names_stay_here, a_forwarded_query_delays_no_other, a_slow_reader_gets_whole_answers,
-             one_client_cannot_starve_another, a_dead_server_is_skipped_and_reported,
+             identical_queries_are_merged, a_flood_harms_only_its_domain, every_connection_gets_an_answer,
+             a_slow_name_keeps_the_order, an_error_leads_to_the_next_server,
+             a_service_at_a_host_name_uses_the_servers, a_dead_server_is_reported_and_returns,
              a_server_without_the_internet_is_not_silent, a_server_may_have_an_ipv6_address,
              a_loop_is_reported_and_cut, a_loop_for_one_domain_is_reported,
              glibc_resolves_both_kinds_of_name, musl_resolves_both_kinds_of_name,
              a_local_network_reads_no_secret_and_changes_nothing, unsafe_settings_are_refused,
-             a_stop_answers_pending_queries])
-    elif re.search(b"no (DNS|HTTP|resolver)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
-        print("1..0 # SKIP by design: kithd is built without DNS, HTTP or c-ares")
-    elif not all(map(shutil.which, ["ip", "unshare"])):
-        print("1..0 # SKIP ip or unshare is missing")
-    elif subprocess.call([*UNSHARE, "true"]):
-        print("1..0 # SKIP no network namespace can be made")
+             a_stop_answers_pending_queries, an_unready_host_forwards_outside_names])
+    elif reason := skip_reason():
+        print(f"1..0 # SKIP {reason}")
     else:
         os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, __file__, "--inside"])
 

@@ -41,13 +41,14 @@ def unique(pairs):
 class Daemon:
     options = ["network.listen=127.0.0.1:0", "dns.listen=127.0.0.1:0", "http.listen=127.0.0.1:0",
                "http.local-changes=yes"]
+    init_flags = []
 
     def __init__(self, home):
         self.home = pathlib.Path(home)
         self.conf = self.home / "kith.conf"
         self.conf.write_text("")
         self.kith("init", "test", "--name", "a", "--state", "state", "--config", "etc",
-                  "--seed", "127.0.0.1:1", "--authority", "test.authority")
+                  "--seed", "127.0.0.1:1", "--authority", "test.authority", *self.init_flags)
         self.start()
 
     def start(self, **environment):

@@ -43,6 +43,7 @@ ci_scripts += \
 	%D%/definitions.py \
 	%D%/disk_restart.sh \
 	%D%/dns_forward.py \
+	%D%/dns_glibc.py \
 	%D%/dns_hosts.py \
 	%D%/environment.sh \
 	%D%/handover.py \
@@ -67,4 +68,4 @@ slow_scripts += \
 EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/grpc_server.py \
 	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py %D%/recipes.py \
 	%D%/long_renewal.py %D%/shifted.py %D%/shifted_clock.c
-EXTRA_DIST += %D%/definition_files.py %D%/http_lib.py
+EXTRA_DIST += %D%/definition_files.py %D%/forward_lib.py %D%/http_lib.py

@@ -44,6 +44,12 @@ static bool is_query(const uint8_t *p, size_t len)
 	return len >= 12 && (p[2] & 0x80) == 0;
 }
 
+static void on_addr(void *ctx, struct kith_addr addr)
+{
+	(void)ctx;
+	KITH_ASSERT(addr.family == 4 || addr.family == 6);
+}
+
 /* Uses the input twice: without its records as the query, and with the QR flag as the answer. */
 static void forward(struct dns_world *w, enum kith_dns_transport transport, struct kith_bytes input)
 {
@@ -62,8 +68,10 @@ static void forward(struct dns_world *w, enum kith_dns_transport transport, stru
 	reply = malloc(input.len);
 	KITH_ASSERT(reply != NULL);
 	memcpy(reply, input.p, input.len);
-	reply[0] ^= 1;
 	reply[2] |= 0x80;
+	(void)kith_dns_upstream_is_reply(upstream, (struct kith_bytes){reply, input.len});
+	reply[0] ^= 1;
+	KITH_ASSERT(!kith_dns_upstream_is_reply(upstream, (struct kith_bytes){reply, input.len}));
 	answer = kith_dns_upstream_answer(upstream, transport == KITH_DNS_TCP, reply, input.len);
 	KITH_ASSERT(answer.len <= input.len);
 	KITH_ASSERT(transport == KITH_DNS_TCP || answer.len <= w->config.udp_limit);
@@ -81,6 +89,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 	if (len == 0)
 		return 0;
 	query = (struct kith_bytes){buf + 1, len - 1};
+	kith_dns_upstream_addrs(query, on_addr, NULL);
 	is_tcp = (buf[0] & TCP) != 0;
 	is_limited = (buf[0] & LIMITED) != 0;
 	if (is_tcp)

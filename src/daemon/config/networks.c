@@ -96,10 +96,4 @@ void kith_networks_check(const struct kith_conf *c, struct kith_report *r)
 			kith_conf_blame(c, KITH_OPTION_DNS_FORWARD, i, r,
 					"'%s' is kithd's own dns.listen; name another server",
 					kith_conf_item(c, KITH_OPTION_DNS_FORWARD, i));
-#ifdef KITH_WITHOUT_CARES
-	if (kith_conf_count(c, KITH_OPTION_DNS_FORWARD) > 0)
-		kith_conf_blame(
-			c, KITH_OPTION_DNS_FORWARD, 0, r,
-			"this kithd was built without c-ares; remove the setting, or rebuild it");
-#endif
 }

@@ -381,8 +381,8 @@ static bool start(struct kith_dns_host *h, const struct kith_conf *c, const stru
 	kith_dns_rate_init(&h->rate, seed + 16, (uint32_t)kith_conf_number(c, KITH_OPTION_DNS_RATE));
 	if (kith_dns_new(&h->dns, &s.config, h->host->directory, seed) != 0)
 		return false;
-	h->cache = kith_dns_cache_new(h->host, on_lookup_settled, h);
 	h->forwarder = kith_dns_forwarder_new(h->host, kith_dns_counters(h->dns));
+	h->cache = kith_dns_cache_new(h->host, h->forwarder, on_lookup_settled, h);
 	if (h->cache == NULL || h->forwarder == NULL)
 		return false;
 	kith_dns_forwarder_configure(h->forwarder, c);
@@ -430,8 +430,10 @@ void kith_dns_stop(struct kith_dns_host **dns)
 		return;
 	for (size_t i = 0; i < h->count; i++)
 		ev_io_stop(h->host->loop, &h->sockets[i]);
-	for (size_t i = 0; i < h->deferred_count; i++)
-		free(h->deferred[i]);
+	if (h->tcp != NULL) { /* without lookups, every deferred query gets its answer now */
+		kith_dns_set_lookup(h->dns, NULL, NULL);
+		on_lookup_settled(h);
+	}
 	kith_dns_cache_free(&h->cache);
 	kith_dns_tcp_free(&h->tcp);
 	kith_dns_forwarder_free(&h->forwarder);

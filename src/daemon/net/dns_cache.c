@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/dns_cache.h"
+#include "base/addr.h"
+#include "base/bytes.h"
 #include "base/list.h"
 #include "daemon/net/resolve.h"
 #include "host/clock.h"
+#include "query/front/dns/dns_forward.h"
 
 #include <ev.h>
 #include <stdio.h>
@@ -22,7 +25,17 @@ static const kith_us stale_after = 60 * KITH_SECOND;
 static const double wait_short_s = .3; /* below the time-out of libnss_kith */
 static const double wait_long_s = 2.;  /* for a query without any address */
 
+/* A lookup through dns.forward. */
+struct forwarded {
+	unsigned pending; /* queries */
+	uint32_t found;	  /* addrs is a random sample of a longer answer */
+	struct kith_addr addrs[KITH_RESOLVED_MAX];
+};
+
 struct entry {
+	struct kith_dns_cache *cache;
+	size_t index;
+	struct forwarded forwarded;
 	char name[NAME_SIZE];
 	struct kith_addr addrs[KITH_RESOLVED_MAX];
 	size_t count;
@@ -35,6 +48,8 @@ struct entry {
 struct kith_dns_cache {
 	struct ev_loop *loop;
 	struct kith_limit_counters *limits;
+	struct kith_dns_forwarder *forwarder;
+	bool is_ending;
 	struct kith_resolver *resolver; /* owned; created for the first lookup */
 	void (*on_settled)(void *ctx);
 	void *ctx;
@@ -74,16 +89,68 @@ static void on_resolved(void *ctx, uint64_t index, const struct kith_addr *addrs
 	ev_feed_event(cache->loop, &e->wait, EV_TIMER);
 }
 
+static void ask_system(const struct entry *e)
+{
+	struct kith_dns_cache *cache = e->cache;
+
+	if (cache->resolver == NULL)
+		cache->resolver = kith_resolver_new(cache->loop);
+	if (cache->resolver != NULL)
+		kith_resolver_ask(cache->resolver, e->name, ANY_PORT, on_resolved, cache, e->index);
+	else
+		on_resolved(cache, e->index, NULL, 0, "");
+}
+
+static void on_addr(void *ctx, struct kith_addr addr)
+{
+	struct forwarded *f = ctx;
+	uint32_t at = f->found;
+
+	addr.port = ANY_PORT;
+	if (!kith_addr_is_usable(&addr))
+		return;
+	if (++f->found > KITH_RESOLVED_MAX) {
+		kith_clock_entropy((uint8_t *)&at, sizeof(at));
+		at %= f->found;
+	}
+	if (at < KITH_RESOLVED_MAX)
+		f->addrs[at] = addr;
+}
+
+static void on_forwarded(void *ctx, struct kith_bytes answer)
+{
+	struct entry *e = ctx;
+	struct forwarded *f = &e->forwarded;
+
+	kith_dns_upstream_addrs(answer, on_addr, f);
+	if (--f->pending > 0 || e->cache->is_ending)
+		return;
+	if (f->found > 0)
+		on_resolved(e->cache, e->index, f->addrs,
+			    f->found < KITH_RESOLVED_MAX ? f->found : KITH_RESOLVED_MAX, "");
+	else
+		ask_system(e);
+}
+
+static void ask_forwarder(struct entry *e, const struct kith_dns_name *name, int family)
+{
+	const struct kith_dns_asker asker = {.on_answer = on_forwarded, .ctx = e};
+	uint8_t query[KITH_DNS_UPSTREAM_MAX];
+	struct kith_bytes failure;
+
+	failure = kith_dns_forward(e->cache->forwarder, &asker,
+				   kith_dns_upstream_lookup(query, name, family));
+	if (failure.len > 0)
+		on_forwarded(e, failure);
+}
+
 static void refresh(struct kith_dns_cache *cache, size_t index, kith_us now)
 {
 	struct entry *e = cache->entries[index];
 	const kith_us age = now - e->resolved_at;
+	struct kith_dns_name name;
 
 	if (e->is_resolving || age < (e->has_failed ? retry_after : refresh_after))
-		return;
-	if (cache->resolver == NULL)
-		cache->resolver = kith_resolver_new(cache->loop);
-	if (cache->resolver == NULL)
 		return;
 	if (age >= stale_after) {
 		e->is_slow = false;
@@ -91,7 +158,14 @@ static void refresh(struct kith_dns_cache *cache, size_t index, kith_us now)
 		ev_timer_start(cache->loop, &e->wait);
 	}
 	e->is_resolving = true;
-	kith_resolver_ask(cache->resolver, e->name, ANY_PORT, on_resolved, cache, index);
+	if (kith_dns_forwarder_is_on(cache->forwarder) &&
+	    kith_dns_name_read(&name, kith_bytes_of(e->name))) {
+		e->forwarded = (struct forwarded){.pending = 2};
+		ask_forwarder(e, &name, 4);
+		ask_forwarder(e, &name, 6);
+	} else {
+		ask_system(e);
+	}
 }
 
 /* Returns a new slot, the least recently used one, or ENTRIES_MAX. Names in use are not evicted,
@@ -129,7 +203,7 @@ static size_t find_or_add(struct kith_dns_cache *cache, const char name[NAME_SIZ
 	if (index == ENTRIES_MAX)
 		return index;
 	e = cache->entries[index];
-	*e = (struct entry){.resolved_at = now - stale_after};
+	*e = (struct entry){.cache = cache, .index = index, .resolved_at = now - stale_after};
 	memcpy(e->name, name, sizeof(e->name));
 	ev_init(&e->wait, on_wait_over);
 	e->wait.data = cache;
@@ -171,13 +245,15 @@ void kith_dns_cache_expire(struct kith_dns_cache *cache)
 		kith_resolver_reload(cache->resolver);
 }
 
-struct kith_dns_cache *kith_dns_cache_new(struct kith_host *host, void (*on_settled)(void *ctx),
-					  void *ctx)
+struct kith_dns_cache *kith_dns_cache_new(struct kith_host *host,
+					  struct kith_dns_forwarder *forwarder,
+					  void (*on_settled)(void *ctx), void *ctx)
 {
 	struct kith_dns_cache *cache = malloc(sizeof(*cache));
 
 	if (cache != NULL)
 		*cache = (struct kith_dns_cache){.loop = host->loop,
+						 .forwarder = forwarder,
 						 .limits = &host->limits,
 						 .on_settled = on_settled,
 						 .ctx = ctx};
@@ -190,8 +266,10 @@ void kith_dns_cache_free(struct kith_dns_cache **cache)
 
 	if (c == NULL)
 		return;
+	c->is_ending = true;
 	kith_resolver_free(&c->resolver);
 	for (size_t i = 0; i < c->count; i++) {
+		kith_dns_forward_cancel(c->forwarder, c->entries[i]);
 		ev_timer_stop(c->loop, &c->entries[i]->wait);
 		free(c->entries[i]);
 	}

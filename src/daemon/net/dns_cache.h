@@ -6,14 +6,17 @@
 #ifndef KITH_DAEMON_DNS_CACHE_H
 #define KITH_DAEMON_DNS_CACHE_H
 
+#include "daemon/net/dns_forward.h"
 #include "daemon/runtime/host.h"
 #include "query/front/dns/dns.h"
 
 struct kith_dns_cache;
 
-/* The loop calls on_settled when a name is no longer pending. Returns NULL without memory. */
-struct kith_dns_cache *kith_dns_cache_new(struct kith_host *host, void (*on_settled)(void *ctx),
-					  void *ctx);
+/* Borrows the forwarder. The loop calls on_settled when a name is no longer pending. Returns NULL
+ * without memory. */
+struct kith_dns_cache *kith_dns_cache_new(struct kith_host *host,
+					  struct kith_dns_forwarder *forwarder,
+					  void (*on_settled)(void *ctx), void *ctx);
 void kith_dns_cache_free(struct kith_dns_cache **cache);
 /* A kith_dns_lookup_f; ctx is the cache. */
 struct kith_dns_lookup kith_dns_cache_lookup(void *ctx, struct kith_bytes host);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * daemon/net/dns_exchange.h: sends one query to one name server, with c-ares.
+ * daemon/net/dns_exchange.h: sends one query to one name server.
  *
- * Each exchange has a channel of its own. It therefore has a fresh source port and a random id
- * (RFC 5452), and no version of c-ares can cache the answer or choose another server.
+ * Each exchange has a fresh source port and a random id (RFC 5452), and repeats a UDP query until
+ * the timeout. It does not use c-ares, whose newer versions reject valid names and records.
  */
 #ifndef KITH_DAEMON_DNS_EXCHANGE_H
 #define KITH_DAEMON_DNS_EXCHANGE_H
@@ -20,12 +20,12 @@ struct kith_dns_request {
 	bool is_tcp;
 	double timeout_s;
 	/* Called once, from the loop. `answer` is writable and lasts until the exchange is freed.
-	 * If it is NULL, `is_silent` tells a server that did not answer from any other failure. */
-	void (*on_done)(void *ctx, uint8_t *answer, size_t len, bool is_silent);
+	 * It is NULL after a timeout or an error. */
+	void (*on_done)(void *ctx, uint8_t *answer, size_t len);
 	void *ctx;
 };
 
-/* Returns NULL without memory, or in a build without c-ares. */
+/* Returns NULL without memory or a socket. */
 struct kith_dns_exchange *kith_dns_exchange_start(struct ev_loop *loop,
 						  const struct kith_dns_request *request);
 /* Also cancels an exchange. on_done may call it. */

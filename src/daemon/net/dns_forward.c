@@ -3,67 +3,66 @@
 #include "base/addr.h"
 #include "base/list.h"
 #include "daemon/config/networks.h"
-#include "daemon/net/dns_upstream.h"
+#include "daemon/net/dns_race.h"
 #include "query/front/dns/dns_forward.h"
 #include "query/state/problems.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 
 enum {
-	PENDING_MAX = 256,
-	LIMIT_SHARE = 8 /* each query has a socket: at most an eighth of the descriptor limit */
+	QUESTIONS_MAX = 1024,
+	WAITERS_MAX = 4096,
+	LIMIT_SHARE = 8, /* the sockets take at most an eighth of the descriptor limit */
+	GROUPS = 3,	 /* of a question: its first client, and the last two and three labels */
+	BUCKETS = 4093
 };
 
-/* glibc and musl give up after five seconds. */
-static const double next_server_after_s = 1., last_server_timeout_s = 4.;
-
-struct pending {
+/* One client's query. */
+struct waiter {
 	struct kith_link link;
-	struct kith_dns_forwarder *forwarder;
 	struct kith_dns_asker asker;
-	struct kith_dns_exchange *exchange; /* owned */
-	struct kith_addr server;	    /* of the exchange; a reload may have removed it */
-	unsigned tried;			    /* one bit for each server */
-	struct kith_bytes query;	    /* in `bytes` */
-	uint8_t bytes[KITH_DNS_UPSTREAM_MAX];
+	uint8_t query[]; /* as long as the question's */
+};
+
+/* All identical queries. */
+struct question {
+	struct kith_link link;
+	uint16_t name_bucket, groups[GROUPS];
+	bool is_outdated; /* a reload has changed the servers, so no query may join */
+	struct kith_link waiters;
+	struct kith_dns_forwarder *forwarder;
+	struct kith_dns_race race;
+	uint8_t query[];
 };
 
 struct kith_dns_forwarder {
 	struct kith_host *host;
 	struct kith_dns_counters *counters;
-	struct kith_dns_upstream servers[KITH_DNS_FORWARD_MAX];
-	size_t server_count;
-	struct kith_link pending;
+	struct kith_dns_servers servers;
+	struct kith_link questions; /* the oldest comes first */
+	size_t question_count;
+	int load[BUCKETS]; /* the questions and waiters of each group */
 	uint8_t failure[KITH_DNS_UPSTREAM_MAX];
 };
 
-/* --- servers --------------------------------------------------------------------------------- */
-
-static struct kith_dns_upstream *find_server(struct kith_dns_forwarder *f,
-					     const struct kith_addr *a)
+static struct question *question_at(struct kith_link *link)
 {
-	for (size_t i = 0; i < f->server_count; i++)
-		if (kith_addr_eq(&f->servers[i].addr, a))
-			return &f->servers[i];
-	return NULL;
+	return KITH_CONTAINER(link, struct question, link);
 }
 
-/* Returns the first of the healthiest servers that are not in `tried`, or NULL. */
-static struct kith_dns_upstream *best_server(struct kith_dns_forwarder *f, unsigned tried)
-{
-	struct kith_dns_upstream *best = NULL;
+/* --- servers --------------------------------------------------------------------------------- */
 
-	for (size_t i = 0; i < f->server_count; i++)
-		if ((tried & 1U << i) == 0 && (best == NULL || f->servers[i].health < best->health))
-			best = &f->servers[i];
-	return best;
+bool kith_dns_forwarder_is_on(const struct kith_dns_forwarder *f)
+{
+	return f->servers.count > 0;
 }
 
 bool kith_dns_forwarder_serves(const struct kith_dns_forwarder *f, const struct kith_addr *client)
 {
-	return f->server_count > 0 && kith_networks_is_local(f->host->local_networks, client);
+	return f->servers.count > 0 && kith_networks_is_local(f->host->local_networks, client);
 }
 
 void kith_dns_forwarder_problems(const struct kith_dns_forwarder *f, struct kith_condition *s)
@@ -71,8 +70,8 @@ void kith_dns_forwarder_problems(const struct kith_dns_forwarder *f, struct kith
 	const struct kith_dns_upstream *worst = NULL;
 	bool has_usable = false;
 
-	for (const struct kith_dns_upstream *u = f->servers; u < f->servers + f->server_count;
-	     u++) {
+	for (const struct kith_dns_upstream *u = f->servers.all;
+	     u < f->servers.all + f->servers.count; u++) {
 		if (u->health < KITH_DNS_LOOPING)
 			has_usable = true;
 		else if (worst == NULL || u->health < worst->health)
@@ -98,155 +97,205 @@ void kith_dns_forwarder_configure(struct kith_dns_forwarder *f, const struct kit
 
 		if (i < count)
 			addr = kith_option_addr(&kith_options[id], kith_conf_item(c, id, i));
-		if (i < f->server_count && kith_addr_eq(&f->servers[i].addr, &addr))
+		if (i < f->servers.count ? kith_addr_eq(&f->servers.all[i].addr, &addr)
+					 : i >= count)
 			continue;
-		if (i < f->server_count)
-			kith_dns_upstream_stop(&f->servers[i]);
+		for (struct kith_link *l = f->questions.next; l != &f->questions; l = l->next)
+			question_at(l)->is_outdated = true;
+		if (i < f->servers.count)
+			kith_dns_upstream_stop(&f->servers.all[i]);
 		if (i < count)
-			kith_dns_upstream_start(&f->servers[i], f->host, addr);
+			kith_dns_upstream_start(&f->servers.all[i], f->host, addr);
 	}
-	f->server_count = count;
+	f->servers.count = count;
 }
 
 /* --- queries --------------------------------------------------------------------------------- */
 
-static void destroy(struct pending *p)
+static uint16_t bucket_of(struct kith_bytes key)
 {
-	kith_dns_exchange_free(&p->exchange);
-	kith_list_remove(&p->link);
-	p->forwarder->counters->forward_pending--;
-	free(p);
+	unsigned hash = 0;
+
+	for (size_t i = 0; i < key.len; i++)
+		hash = (hash * 257 + (unsigned)tolower(key.p[i])) % BUCKETS;
+	return (uint16_t)hash;
 }
 
-/* on_answer may cancel the asker's other queries, but no longer finds this one. */
-static void finish(struct pending *p, struct kith_bytes answer)
+static void add_load(const struct question *q, int amount)
 {
-	const struct kith_dns_asker asker = p->asker;
-
-	p->asker.ctx = NULL;
-	asker.on_answer(asker.ctx, answer);
-	destroy(p);
+	for (size_t i = 0; i < GROUPS; i++)
+		q->forwarder->load[q->groups[i]] += amount;
 }
 
-static void on_done(void *ctx, uint8_t *answer, size_t len, bool is_silent);
-
-/* Returns false if no server is left. */
-static bool try_next(struct pending *p)
+/* Answers the waiters of one ctx, or all for NULL. Returns how many got kithd's own SERVFAIL. */
+static size_t answer_waiters(struct question *q, const void *ctx, uint8_t *answer, size_t len)
 {
-	struct kith_dns_forwarder *f = p->forwarder;
-	const struct kith_dns_upstream *u = best_server(f, p->tried), *next;
-	struct kith_dns_request request = {
-		.query = p->query, .is_tcp = p->asker.is_tcp, .on_done = on_done, .ctx = p};
+	size_t failed = 0;
 
-	kith_dns_exchange_free(&p->exchange);
-	if (u == NULL)
-		return false;
-	p->tried |= 1U << (u - f->servers);
-	next = best_server(f, p->tried);
-	request.server = p->server = u->addr;
-	/* A slow answer is worth more than an early turn to a server that is known to fail. */
-	request.timeout_s =
-		next != NULL && (next->health < KITH_DNS_LOOPING || next->health == u->health)
-			? next_server_after_s
-			: last_server_timeout_s;
-	p->exchange = kith_dns_exchange_start(f->host->loop, &request);
-	return p->exchange != NULL;
-}
+	for (struct kith_link *l = q->waiters.next, *next; l != &q->waiters; l = next) {
+		struct waiter *w = KITH_CONTAINER(l, struct waiter, link);
+		const struct kith_bytes query = {w->query, q->race.query.len};
+		uint8_t failure[KITH_DNS_UPSTREAM_MAX];
+		struct kith_bytes own;
 
-static void on_done(void *ctx, uint8_t *answer, size_t len, bool is_silent)
-{
-	struct pending *p = ctx;
-	struct kith_dns_forwarder *f = p->forwarder;
-	struct kith_dns_upstream *u = find_server(f, &p->server);
-	const struct kith_bytes relayed =
-		kith_dns_upstream_answer(p->query, p->asker.is_tcp, answer, len);
-
-	if (u != NULL && (answer != NULL || is_silent))
-		kith_dns_upstream_report(u, answer != NULL);
-	if (u != NULL && is_silent)
-		kith_dns_upstream_suspect(u, p->query);
-	if (relayed.len > 0) {
-		finish(p, relayed);
-	} else if (!try_next(p)) {
-		f->counters->forward_failed++;
-		finish(p, kith_dns_upstream_failure(f->failure, p->query));
+		next = l->next;
+		if (ctx != NULL && w->asker.ctx != ctx)
+			continue;
+		own = kith_dns_upstream_answer(query, w->asker.is_tcp, answer, len);
+		failed += own.len == 0;
+		w->asker.on_answer(w->asker.ctx,
+				   own.len > 0 ? own : kith_dns_upstream_failure(failure, query));
+		kith_list_remove(l);
+		add_load(q, -1);
+		q->forwarder->counters->forward_pending--;
+		free(w);
 	}
+	return failed;
+}
+
+/* Returns the number of waiters, which get SERVFAIL. */
+static size_t destroy(struct question *q)
+{
+	const size_t failed = answer_waiters(q, NULL, NULL, 0);
+
+	kith_dns_race_stop(&q->race);
+	kith_list_remove(&q->link);
+	add_load(q, -1);
+	q->forwarder->question_count--;
+	free(q);
+	return failed;
+}
+
+static void on_result(struct kith_dns_race *race, uint8_t *answer, size_t len, bool is_over)
+{
+	struct question *q = KITH_CONTAINER(race, struct question, race);
+
+	q->forwarder->counters->forward_failed += answer_waiters(q, NULL, answer, len);
+	if (is_over)
+		(void)destroy(q);
+}
+
+/* Fails the oldest question of the busiest client and domain, so that a flood harms only itself. */
+static void evict(struct kith_dns_forwarder *f)
+{
+	struct question *victim = NULL;
+	int most = 0;
+
+	for (struct kith_link *l = f->questions.next; l != &f->questions; l = l->next) {
+		int load = 0;
+
+		for (size_t i = 0; i < GROUPS; i++)
+			load += f->load[question_at(l)->groups[i]];
+		if (load > most) {
+			most = load;
+			victim = question_at(l);
+		}
+	}
+	if (victim != NULL)
+		f->counters->forward_limited += destroy(victim);
+}
+
+static bool is_full(const struct kith_dns_forwarder *f)
+{
+	struct rlimit files;
+
+	return f->question_count >= QUESTIONS_MAX ||
+	       (getrlimit(RLIMIT_NOFILE, &files) == 0 &&
+		f->question_count * f->servers.count >= files.rlim_cur / LIMIT_SHARE);
 }
 
 /* A query has come back if it is a probe, or if a looping server has yet to answer the same one. */
 static bool has_looped(struct kith_dns_forwarder *f, struct kith_bytes query)
 {
-	for (size_t i = 0; i < f->server_count; i++)
-		if (kith_dns_upstream_catch(&f->servers[i], query))
-			return true;
-	for (struct kith_link *l = f->pending.next; l != &f->pending; l = l->next) {
-		const struct pending *p = KITH_CONTAINER(l, struct pending, link);
-		const struct kith_dns_upstream *u = find_server(f, &p->server);
+	bool may_loop = false;
 
-		if (u != NULL && u->health == KITH_DNS_LOOPING &&
-		    kith_dns_upstream_is_same(p->query, query))
+	for (size_t i = 0; i < f->servers.count; i++) {
+		if (kith_dns_upstream_catch(&f->servers.all[i], query))
+			return true;
+		may_loop |= kith_dns_upstream_loops(&f->servers.all[i], query);
+	}
+	for (struct kith_link *l = f->questions.next; may_loop && l != &f->questions; l = l->next) {
+		const struct kith_dns_race *race = &question_at(l)->race;
+
+		if (kith_dns_upstream_is_same(race->query, query) && kith_dns_race_is_looping(race))
 			return true;
 	}
 	return false;
 }
 
-/* A client may hold as many places as it leaves free, so one client gets at most half of them. */
-static bool has_room(const struct kith_dns_forwarder *f, const struct kith_addr *client)
+/* Returns NULL without memory. */
+static struct question *join_or_start(struct kith_dns_forwarder *f,
+				      const struct kith_dns_asker *asker, struct kith_bytes query)
 {
-	uint64_t max = PENDING_MAX, own = 0;
-	struct rlimit files;
+	const struct kith_dns_name name = kith_dns_upstream_name(query);
+	const uint16_t name_bucket = bucket_of((struct kith_bytes){name.b, name.len});
+	struct question *q;
 
-	if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur / LIMIT_SHARE < max)
-		max = files.rlim_cur / LIMIT_SHARE;
-	for (struct kith_link *l = f->pending.next; l != &f->pending; l = l->next)
-		own += kith_addr_same_host(&KITH_CONTAINER(l, struct pending, link)->asker.addr,
-					   client);
-	return f->counters->forward_pending + own < max;
-}
-
-static bool start(struct kith_dns_forwarder *f, const struct kith_dns_asker *asker,
-		  struct kith_bytes query)
-{
-	struct pending *p = malloc(sizeof(*p));
-
-	if (p == NULL)
-		return false;
-	*p = (struct pending){.forwarder = f, .asker = *asker, .query = {p->bytes, query.len}};
-	memcpy(p->bytes, query.p, query.len);
-	kith_list_append(&f->pending, &p->link);
-	f->counters->forward_pending++;
-	if (try_next(p))
-		return true;
-	destroy(p);
-	return false;
+	for (struct kith_link *l = f->questions.next; l != &f->questions; l = l->next) {
+		q = question_at(l);
+		if (q->name_bucket == name_bucket && !q->is_outdated &&
+		    q->race.is_tcp == asker->is_tcp &&
+		    kith_dns_upstream_is_identical(q->race.query, query)) {
+			kith_dns_race_retry(&q->race);
+			return q;
+		}
+	}
+	if (is_full(f))
+		evict(f);
+	q = malloc(sizeof(*q) + query.len);
+	if (q == NULL)
+		return NULL;
+	*q = (struct question){
+		.name_bucket = name_bucket,
+		.groups = {bucket_of((struct kith_bytes){asker->addr.ip, sizeof(asker->addr.ip)}),
+			   bucket_of(kith_dns_name_suffix(&name, 2)),
+			   bucket_of(kith_dns_name_suffix(&name, 3))},
+		.forwarder = f,
+		.race = {.loop = f->host->loop,
+			 .servers = &f->servers,
+			 .query = {q->query, query.len},
+			 .is_tcp = asker->is_tcp,
+			 .on_result = on_result},
+	};
+	memcpy(q->query, query.p, query.len);
+	kith_list_init(&q->waiters);
+	kith_list_append(&f->questions, &q->link);
+	f->question_count++;
+	add_load(q, 1);
+	kith_dns_race_start(&q->race);
+	return q;
 }
 
 struct kith_bytes kith_dns_forward(struct kith_dns_forwarder *f, const struct kith_dns_asker *asker,
 				   struct kith_bytes query)
 {
+	struct question *q;
+	struct waiter *w;
+
 	if (has_looped(f, query)) {
 		f->counters->forward_looped++;
-	} else if (!has_room(f, &asker->addr)) {
-		f->counters->forward_limited++;
-		kith_dns_upstream_suspect(best_server(f, 0),
-					  query); /* a loop fills the table at once */
-	} else if (start(f, asker, query)) {
-		return (struct kith_bytes){NULL, 0};
-	} else {
-		f->counters->forward_failed++;
+		return kith_dns_upstream_failure(f->failure, query);
 	}
-	return kith_dns_upstream_failure(f->failure, query);
+	while (f->counters->forward_pending >= WAITERS_MAX)
+		evict(f);
+	q = join_or_start(f, asker, query);
+	w = q != NULL ? malloc(sizeof(*w) + query.len) : NULL;
+	if (w == NULL) {
+		f->counters->forward_failed++;
+		return kith_dns_upstream_failure(f->failure, query);
+	}
+	w->asker = *asker;
+	memcpy(w->query, query.p, query.len);
+	kith_list_append(&q->waiters, &w->link);
+	add_load(q, 1);
+	f->counters->forward_pending++;
+	return (struct kith_bytes){NULL, 0};
 }
 
 void kith_dns_forward_cancel(struct kith_dns_forwarder *f, const void *ctx)
 {
-	for (struct kith_link *l = f->pending.next, *next; l != &f->pending; l = next) {
-		struct pending *p = KITH_CONTAINER(l, struct pending, link);
-
-		next = l->next;
-		if (p->asker.ctx == ctx)
-			destroy(p);
-	}
+	for (struct kith_link *l = f->questions.next; l != &f->questions; l = l->next)
+		(void)answer_waiters(question_at(l), ctx, NULL, 0);
 }
 
 struct kith_dns_forwarder *kith_dns_forwarder_new(struct kith_host *host,
@@ -256,7 +305,7 @@ struct kith_dns_forwarder *kith_dns_forwarder_new(struct kith_host *host,
 
 	if (f != NULL) {
 		*f = (struct kith_dns_forwarder){.host = host, .counters = counters};
-		kith_list_init(&f->pending);
+		kith_list_init(&f->questions);
 	}
 	return f;
 }
@@ -267,13 +316,12 @@ void kith_dns_forwarder_free(struct kith_dns_forwarder **forwarder)
 
 	if (f == NULL)
 		return;
-	while (!kith_list_is_empty(&f->pending)) {
-		struct pending *p = KITH_CONTAINER(f->pending.next, struct pending, link);
-
-		finish(p, kith_dns_upstream_failure(f->failure, p->query));
+	for (struct kith_link *l = f->questions.next, *next; l != &f->questions; l = next) {
+		next = l->next;
+		(void)destroy(question_at(l));
 	}
-	for (size_t i = 0; i < f->server_count; i++)
-		kith_dns_upstream_stop(&f->servers[i]);
+	for (size_t i = 0; i < f->servers.count; i++)
+		kith_dns_upstream_stop(&f->servers.all[i]);
 	free(f);
 	*forwarder = NULL;
 }

@@ -14,7 +14,8 @@
 
 enum {
 	CONNECTIONS_MAX = 64,
-	LIMIT_SHARE = 16, /* at most a sixteenth of the descriptor limit */
+	FORWARDING_MAX = 256, /* further connections, which wait for a server of dns.forward */
+	LIMIT_SHARE = 16, /* each kind takes at most a sixteenth of the descriptor limit */
 	UNREAD_MAX = 256 << 10, /* bytes; only forwarded answers can pile up */
 	HEAD = 2 /* a length */
 };
@@ -41,6 +42,7 @@ struct kith_dns_tcp {
 	struct kith_dns_forwarder *forwarder; /* borrowed */
 	struct kith_link head;  /* that of the oldest question comes first */
 	size_t count;
+	size_t forwarding;      /* connections with forwarded queries */
 	ev_timer idle;
 	struct kith_accept accepts[2 * KITH_LISTENS_MAX + 1];
 	size_t accept_count;
@@ -48,10 +50,10 @@ struct kith_dns_tcp {
 
 static void destroy(struct connection *c)
 {
-	ev_io_stop(c->tcp->host->loop, &c->io);
-	close(c->io.fd);
 	if (c->forwarded > 0)
 		kith_dns_forward_cancel(c->tcp->forwarder, c);
+	ev_io_stop(c->tcp->host->loop, &c->io);
+	close(c->io.fd);
 	kith_list_remove(&c->link);
 	c->tcp->count--;
 	kith_dns_counters(c->tcp->dns)->connections--;
@@ -73,18 +75,21 @@ static struct connection *oldest(const struct kith_dns_tcp *tcp)
 }
 
 /* Skips connections that wait for a lookup: they are not idle. */
-static struct connection *oldest_closable(const struct kith_dns_tcp *tcp)
+static struct connection *oldest_closable(const struct kith_dns_tcp *tcp, bool is_forwarding)
 {
-	for (struct kith_link *l = tcp->head.next; l != &tcp->head; l = l->next)
-		if (!KITH_CONTAINER(l, struct connection, link)->is_deferred)
-			return KITH_CONTAINER(l, struct connection, link);
+	for (struct kith_link *l = tcp->head.next; l != &tcp->head; l = l->next) {
+		struct connection *c = KITH_CONTAINER(l, struct connection, link);
+
+		if (!c->is_deferred && (c->forwarded > 0) == is_forwarding)
+			return c;
+	}
 	return NULL;
 }
 
 /* When the oldest one is to go. */
 static void set_timer(struct kith_dns_tcp *tcp)
 {
-	const struct connection *c = oldest_closable(tcp);
+	const struct connection *c = oldest_closable(tcp, false);
 	const kith_us left = c != NULL ? c->used + idle_max - kith_clock_now() : 0;
 
 	ev_timer_stop(tcp->host->loop, &tcp->idle);
@@ -155,17 +160,18 @@ static bool send_answer(struct connection *c, struct kith_bytes answer)
 	return (size_t)n == HEAD + answer.len || keep(c, head, answer, (size_t)n);
 }
 
-static void go_on(struct connection *c);
-
+/* This can run in the middle of another answer, so it leaves the next step to the loop. */
 static void on_forwarded(void *ctx, struct kith_bytes answer)
 {
 	struct connection *c = ctx;
 
-	c->forwarded--;
-	if (send_answer(c, answer))
-		go_on(c);
-	else
-		destroy(c);
+	if (!send_answer(c, answer))
+		(void)shutdown(c->io.fd, SHUT_RDWR);
+	if (--c->forwarded == 0) {
+		c->tcp->forwarding--;
+		set_timer(c->tcp);
+	}
+	ev_feed_event(c->tcp->host->loop, &c->io, EV_CUSTOM);
 }
 
 /* Answers what is there in whole, until the socket takes no more. false: the connection is to go. */
@@ -198,9 +204,9 @@ static bool answer_all(struct connection *c)
 		at += HEAD + len;
 		if (outcome == KITH_DNS_FORWARD)
 			answer = kith_dns_forward(c->tcp->forwarder, &asker, answer);
-		if (answer.len == 0)
-			c->forwarded++;
-		else if (!send_answer(c, answer))
+		if (answer.len == 0 && c->forwarded++ == 0)
+			c->tcp->forwarding++;
+		if (answer.len > 0 && !send_answer(c, answer))
 			return false;
 	}
 	c->in_len -= at;
@@ -276,19 +282,20 @@ static void on_event(struct ev_loop *loop, ev_io *io, int events)
 	struct connection *c = io->data;
 
 	(void)loop;
-	(void)events;
-	if (c->out != NULL)
+	if ((events & EV_CUSTOM) != 0)
+		go_on(c);
+	else if (c->out != NULL)
 		write_some(c);
 	else
 		read_some(c);
 }
 
-static size_t connections_max(void)
+static size_t connections_max(size_t most)
 {
 	struct rlimit files;
 
-	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur / LIMIT_SHARE > CONNECTIONS_MAX)
-		return CONNECTIONS_MAX;
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur / LIMIT_SHARE > most)
+		return most;
 	return (size_t)(files.rlim_cur / LIMIT_SHARE);
 }
 
@@ -306,12 +313,12 @@ static void close_idle(struct kith_dns_tcp *tcp, size_t keep)
 	size_t reads = tcp->count;
 	struct connection *c;
 
-	while ((c = oldest_closable(tcp)) != NULL &&
-	       (tcp->count > keep || c->used + idle_max <= kith_clock_now())) {
+	while ((c = oldest_closable(tcp, false)) != NULL &&
+	       (tcp->count - tcp->forwarding > keep || c->used + idle_max <= kith_clock_now())) {
 		if (reads > 0 && has_unread(c)) {
 			reads--;
 			read_some(c);
-		} else if (tcp->count > keep) {
+		} else if (tcp->count - tcp->forwarding > keep) {
 			drop(c);
 		} else {
 			destroy(c);
@@ -332,7 +339,8 @@ static bool can_accept(void *ctx)
 {
 	struct kith_dns_tcp *tcp = ctx;
 
-	if (tcp->count == 0 || oldest_closable(tcp) != NULL || tcp->count < connections_max())
+	if (tcp->count == 0 || oldest_closable(tcp, false) != NULL ||
+	    tcp->count - tcp->forwarding < connections_max(CONNECTIONS_MAX))
 		return true;
 	for (size_t i = 0; i < tcp->accept_count; i++)
 		kith_accept_stop(&tcp->accepts[i]);
@@ -348,7 +356,9 @@ static void on_connected(void *ctx, int fd)
 		close(fd);
 		return;
 	}
-	close_idle(tcp, connections_max() - 1);
+	close_idle(tcp, connections_max(CONNECTIONS_MAX) - 1);
+	while (tcp->forwarding > connections_max(FORWARDING_MAX) && oldest_closable(tcp, true) != NULL)
+		drop(oldest_closable(tcp, true));
 	tcp->count++;
 	kith_dns_counters(tcp->dns)->connections++;
 	kith_dns_counters(tcp->dns)->connections_opened++;

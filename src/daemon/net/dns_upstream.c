@@ -5,16 +5,18 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "host/clock.h"
+#include "query/services/directory.h"
 #include "query/front/dns/dns_forward.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-static const double probe_timeout_s = 2., retry_s = 5.;
+static const double probe_timeout_s = 5., retry_silent_s = 1., retry_looping_s = 5.;
 
 static void set_health(struct kith_dns_upstream *u, enum kith_dns_health health)
 {
+	const double retry_s = health == KITH_DNS_SILENT ? retry_silent_s : retry_looping_s;
 	char addr[KITH_ADDR_TEXT_MAX];
 
 	if (health == u->health)
@@ -31,8 +33,8 @@ static void set_health(struct kith_dns_upstream *u, enum kith_dns_health health)
 	kith_log(u->host->log, DNS_FORWARD_FAILED, kith_f_text("why", u->problem));
 }
 
-static void send_query(struct kith_dns_upstream *u, struct kith_bytes query,
-		       void (*on_done)(void *ctx, uint8_t *answer, size_t len, bool is_silent))
+static struct kith_dns_exchange *send_query(struct kith_dns_upstream *u, struct kith_bytes query,
+					    void (*on_done)(void *ctx, uint8_t *answer, size_t len))
 {
 	const struct kith_dns_request request = {.query = query,
 						 .server = u->addr,
@@ -40,33 +42,30 @@ static void send_query(struct kith_dns_upstream *u, struct kith_bytes query,
 						 .on_done = on_done,
 						 .ctx = u};
 
-	u->probe = kith_dns_exchange_start(u->host->loop, &request);
+	return kith_dns_exchange_start(u->host->loop, &request);
 }
 
-/* An answer shows that the server is up, but not that it can resolve names. */
-static void on_pinged(void *ctx, uint8_t *answer, size_t len, bool is_silent)
+static void on_pinged(void *ctx, uint8_t *answer, size_t len)
 {
 	struct kith_dns_upstream *u = ctx;
 
 	(void)len;
-	if (!u->has_returned && is_silent)
+	if (answer != NULL)
+		kith_dns_upstream_answered(u);
+	else if (!u->has_answered && !u->has_returned)
 		set_health(u, KITH_DNS_SILENT);
-	else if (!u->has_returned && answer != NULL && u->health >= KITH_DNS_LOOPING)
-		set_health(u, KITH_DNS_DOUBTFUL);
-	kith_dns_exchange_free(&u->probe);
+	kith_dns_exchange_free(&u->ping);
 }
 
-static void on_probed(void *ctx, uint8_t *answer, size_t len, bool is_silent)
+static void on_probed(void *ctx, uint8_t *answer, size_t len)
 {
 	struct kith_dns_upstream *u = ctx;
-	uint8_t query[KITH_DNS_UPSTREAM_MAX];
 
 	(void)len;
-	if (!u->has_returned && answer != NULL)
+	u->has_answered |= answer != NULL;
+	if (!u->has_returned && u->has_answered)
 		set_health(u, KITH_DNS_HEALTHY);
 	kith_dns_exchange_free(&u->probe);
-	if (!u->has_returned && is_silent)
-		send_query(u, kith_dns_upstream_ping(query), on_pinged);
 }
 
 static void write_random(char text[KITH_DNS_MARK_LEN + 1])
@@ -85,6 +84,10 @@ static void probe(struct kith_dns_upstream *u, const struct kith_dns_name *suspe
 	char fresh[KITH_DNS_MARK_LEN + 1];
 	struct kith_dns_name name = {.len = 0};
 
+	if (u->ping == NULL) {
+		u->has_answered = false;
+		u->ping = send_query(u, kith_dns_upstream_ping(query), on_pinged);
+	}
 	if (u->probe != NULL)
 		return;
 	if (u->health != KITH_DNS_LOOPING) /* only the same name can show that a loop has ended */
@@ -95,7 +98,7 @@ static void probe(struct kith_dns_upstream *u, const struct kith_dns_name *suspe
 	    !kith_dns_name_end(&name, u->suspect.len > 0 ? &u->suspect : NULL))
 		return;
 	u->has_returned = false;
-	send_query(u, kith_dns_upstream_probe(query, &name), on_probed);
+	u->probe = send_query(u, kith_dns_upstream_probe(query, &name), on_probed);
 }
 
 static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
@@ -105,20 +108,28 @@ static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
 	probe(timer->data, &(struct kith_dns_name){.len = 0});
 }
 
-void kith_dns_upstream_report(struct kith_dns_upstream *u, bool has_answered)
+void kith_dns_upstream_answered(struct kith_dns_upstream *u)
 {
-	if (has_answered && u->health != KITH_DNS_LOOPING)
+	u->has_answered = true;
+	if (u->health == KITH_DNS_SILENT)
 		set_health(u, KITH_DNS_HEALTHY);
-	else if (!has_answered && u->health == KITH_DNS_HEALTHY)
-		set_health(u, KITH_DNS_DOUBTFUL);
+}
+
+bool kith_dns_upstream_loops(const struct kith_dns_upstream *u, struct kith_bytes query)
+{
+	const struct kith_dns_name name = kith_dns_upstream_name(query);
+
+	return u->health == KITH_DNS_LOOPING &&
+	       (u->suspect.len == 0 ||
+		kith_fold_compare(kith_dns_name_suffix(&name, 2),
+				  kith_dns_name_suffix(&u->suspect, 2)) == 0);
 }
 
 void kith_dns_upstream_suspect(struct kith_dns_upstream *u, struct kith_bytes query)
 {
 	const struct kith_dns_name name = kith_dns_upstream_name(query);
 
-	if (u->probe != NULL || u->health >= KITH_DNS_LOOPING ||
-	    kith_clock_now() < u->next_probe_at)
+	if (u->health >= KITH_DNS_LOOPING || kith_clock_now() < u->next_probe_at)
 		return;
 	u->next_probe_at = kith_clock_now() + KITH_SECOND;
 	probe(u, &name);
@@ -149,5 +160,6 @@ void kith_dns_upstream_start(struct kith_dns_upstream *u, struct kith_host *host
 void kith_dns_upstream_stop(struct kith_dns_upstream *u)
 {
 	kith_dns_exchange_free(&u->probe);
+	kith_dns_exchange_free(&u->ping);
 	ev_timer_stop(u->host->loop, &u->retry);
 }

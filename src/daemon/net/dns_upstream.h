@@ -4,10 +4,10 @@
  *
  * A probe is a query for a random name. If it arrives at kithd, the server loops. A failed query
  * leads to a probe below its name, because a server may send only some domains back. A server that
- * is not healthy is probed every five seconds.
+ * is not healthy is probed again and again.
  *
  * A working server misses a probe if it cannot reach the name's servers, as at a site without the
- * Internet. A missed probe therefore leads to a ping, which a server answers by itself.
+ * Internet. Each probe therefore comes with a ping, which a server answers by itself.
  */
 #ifndef KITH_DAEMON_DNS_UPSTREAM_H
 #define KITH_DAEMON_DNS_UPSTREAM_H
@@ -20,23 +20,22 @@
 
 enum { KITH_DNS_MARK_LEN = 12 };
 
-/* In the order of preference. */
 enum kith_dns_health {
 	KITH_DNS_HEALTHY,
-	KITH_DNS_DOUBTFUL, /* missed a query, which may be the fault of the queried domain */
 	KITH_DNS_LOOPING,
-	KITH_DNS_SILENT /* missed a probe and a ping */
+	KITH_DNS_SILENT /* answered nothing while a ping was under way */
 };
 
 struct kith_dns_upstream {
 	struct kith_host *host; /* borrowed */
 	struct kith_addr addr;
 	enum kith_dns_health health;
-	char problem[160];		  /* describes the health LOOPING or SILENT */
-	char mark[KITH_DNS_MARK_LEN + 1]; /* random; begins the name of each probe */
-	struct kith_dns_exchange *probe;  /* or ping; owned; NULL between probes */
+	char problem[160];			/* describes the health LOOPING or SILENT */
+	char mark[KITH_DNS_MARK_LEN + 1];	/* random; begins the name of each probe */
+	struct kith_dns_exchange *probe, *ping; /* owned; NULL between probes */
 	struct kith_dns_name suspect; /* the last probe was below this name; len 0: below none */
 	bool has_returned;	      /* the last probe */
+	bool has_answered;	      /* any query since the last ping began */
 	kith_us next_probe_at;	      /* limits the probes for failed queries */
 	ev_timer retry;
 };
@@ -45,9 +44,11 @@ struct kith_dns_upstream {
 void kith_dns_upstream_start(struct kith_dns_upstream *u, struct kith_host *host,
 			     struct kith_addr addr);
 void kith_dns_upstream_stop(struct kith_dns_upstream *u);
-/* Records whether the server answered a query. */
-void kith_dns_upstream_report(struct kith_dns_upstream *u, bool has_answered);
-/* Tests whether the server sends this query back. */
+/* Records that the server answered a query, even with an error. */
+void kith_dns_upstream_answered(struct kith_dns_upstream *u);
+/* Returns true if the server is known to send queries in this query's domain back. */
+bool kith_dns_upstream_loops(const struct kith_dns_upstream *u, struct kith_bytes query);
+/* Tests whether the server is dead or sends this query back. */
 void kith_dns_upstream_suspect(struct kith_dns_upstream *u, struct kith_bytes query);
 /* Returns true, and marks the server as looping, if a client's query is one of its probes. */
 bool kith_dns_upstream_catch(struct kith_dns_upstream *u, struct kith_bytes query);

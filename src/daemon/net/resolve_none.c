@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* A kithd that was built without c-ares: seeds are addresses, and no query is forwarded. */
-#include "daemon/net/dns_exchange.h"
+/* A kithd that was built without c-ares: seeds are addresses. */
 #include "daemon/net/resolve.h"
 #include <stddef.h>
 
@@ -32,17 +31,4 @@ void kith_resolver_ask(struct kith_resolver *r, const char *host, uint16_t port,
 void kith_resolver_reload(struct kith_resolver *r)
 {
 	(void)r;
-}
-
-struct kith_dns_exchange *kith_dns_exchange_start(struct ev_loop *loop,
-						  const struct kith_dns_request *request)
-{
-	(void)loop;
-	(void)request;
-	return NULL;
-}
-
-void kith_dns_exchange_free(struct kith_dns_exchange **exchange)
-{
-	*exchange = NULL;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/dns/dns_forward.h"
+#include "query/front/dns/dns.h"
 #include "query/front/dns/dns_wire.h"
 
 #include <ldns/rr.h>
@@ -7,8 +8,7 @@
 #include <ldns/wire2host.h>
 #include <string.h>
 
-enum { QUESTION_FIXED = 4, RECORD_FIXED = 10, OPT_LEN = 1 + RECORD_FIXED, OPTION_FIXED = 4 };
-enum { OPTION_COOKIE = 10 }; /* RFC 7873 */
+enum { QUESTION_FIXED = 4, RECORD_FIXED = 10, OPT_LEN = 1 + RECORD_FIXED };
 
 struct kith_bytes kith_dns_upstream_query(uint8_t out[KITH_DNS_UPSTREAM_MAX],
 					  const struct kith_dns_question *q, uint16_t udp_size)
@@ -52,14 +52,21 @@ struct kith_bytes kith_dns_upstream_ping(uint8_t out[KITH_DNS_UPSTREAM_MAX])
 	return query;
 }
 
-bool kith_dns_upstream_has_edns(struct kith_bytes query)
+struct kith_bytes kith_dns_upstream_lookup(uint8_t out[KITH_DNS_UPSTREAM_MAX],
+					   const struct kith_dns_name *name, int family)
 {
-	return LDNS_ARCOUNT(query.p) != 0;
+	const struct kith_dns_question q = {.name = *name,
+					    .type = family == 4 ? LDNS_RR_TYPE_A
+								: LDNS_RR_TYPE_AAAA,
+					    .class = LDNS_RR_CLASS_IN,
+					    .has_edns = true};
+
+	return kith_dns_upstream_query(out, &q, KITH_DNS_UDP_MOST);
 }
 
 static size_t question_end(struct kith_bytes query)
 {
-	return query.len - (kith_dns_upstream_has_edns(query) ? OPT_LEN : 0);
+	return query.len - (LDNS_ARCOUNT(query.p) != 0 ? OPT_LEN : 0);
 }
 
 struct kith_dns_name kith_dns_upstream_name(struct kith_bytes query)
@@ -90,39 +97,70 @@ struct kith_bytes kith_dns_upstream_failure(uint8_t out[KITH_DNS_UPSTREAM_MAX],
 	return (struct kith_bytes){out, query.len};
 }
 
-/* Skips the records that begin at `at`. Returns false unless they end with the message. *opt is the
- * offset of the fixed part of the OPT record, if that is the last record. */
-static bool skip_records(const uint8_t *p, size_t len, size_t at, size_t *opt)
+bool kith_dns_upstream_is_identical(struct kith_bytes query, struct kith_bytes other)
 {
-	for (unsigned left = (unsigned)LDNS_ANCOUNT(p) + LDNS_NSCOUNT(p) + LDNS_ARCOUNT(p);
-	     left > 0; left--) {
-		while (at < len && p[at] != 0 && p[at] <= KITH_DNS_LABEL_MAX)
-			at += 1U + p[at];
-		at += at < len && p[at] != 0 ? 2 : 1; /* a pointer, or the root */
-		if (at + RECORD_FIXED > len)
-			return false;
-		*opt = ldns_read_uint16(p + at) == LDNS_RR_TYPE_OPT ? at : 0;
-		at += RECORD_FIXED + (size_t)ldns_read_uint16(p + at + RECORD_FIXED - 2);
-	}
-	return at == len;
+	const size_t end = question_end(query);
+
+	return query.len == other.len &&
+	       memcmp(query.p + 2, other.p + 2, KITH_DNS_HEADER - 2) == 0 &&
+	       memcmp(query.p + end, other.p + end, query.len - end) == 0 &&
+	       kith_dns_upstream_is_same(query, other);
 }
 
-/* Newer c-ares sends a cookie of its own, and a client would reject the answer to that. Returns the
- * new length. */
-static size_t remove_cookie(uint8_t *p, size_t len, size_t opt)
+bool kith_dns_upstream_is_reply(struct kith_bytes query, struct kith_bytes reply)
 {
-	const size_t data = opt + RECORD_FIXED;
+	return reply.len >= KITH_DNS_HEADER && memcmp(query.p, reply.p, 2) == 0 &&
+	       LDNS_QR_WIRE(reply.p) != 0 &&
+	       (LDNS_QDCOUNT(reply.p) == 0 || kith_dns_upstream_is_same(query, reply));
+}
 
-	for (size_t at = data, next; at + OPTION_FIXED <= len; at = next) {
-		next = at + OPTION_FIXED + ldns_read_uint16(p + at + 2);
-		if (next > len || ldns_read_uint16(p + at) != OPTION_COOKIE)
-			continue;
-		memmove(p + at, p + next, len - next);
-		len -= next - at;
-		ldns_write_uint16(p + data - 2, (uint16_t)(len - data));
-		break;
+enum kith_dns_result kith_dns_upstream_result(struct kith_bytes reply)
+{
+	const uint8_t *p = reply.p;
+
+	if (reply.len < KITH_DNS_HEADER || LDNS_QDCOUNT(p) != 1)
+		return KITH_DNS_FAILURE;
+	if (LDNS_RCODE_WIRE(p) != KITH_DNS_NOERROR)
+		return LDNS_RCODE_WIRE(p) == KITH_DNS_NXDOMAIN ? KITH_DNS_DENIAL : KITH_DNS_FAILURE;
+	if (LDNS_ANCOUNT(p) > 0 || LDNS_TC_WIRE(p) != 0)
+		return KITH_DNS_RECORDS;
+	/* Without either flag, an empty answer is a referral from a server that does not recurse.
+	 */
+	return LDNS_AA_WIRE(p) != 0 || LDNS_RA_WIRE(p) != 0 ? KITH_DNS_DENIAL : KITH_DNS_FAILURE;
+}
+
+/* The result may lie beyond the message. */
+static size_t skip_name(struct kith_bytes m, size_t at)
+{
+	while (at < m.len && m.p[at] != 0 && m.p[at] <= KITH_DNS_LABEL_MAX)
+		at += 1U + m.p[at];
+	return at + (at < m.len && m.p[at] != 0 ? 2 : 1); /* a pointer, or the root */
+}
+
+void kith_dns_upstream_addrs(struct kith_bytes reply,
+			     void (*on_addr)(void *ctx, struct kith_addr addr), void *ctx)
+{
+	size_t at = skip_name(reply, KITH_DNS_HEADER) + QUESTION_FIXED;
+
+	if (kith_dns_upstream_result(reply) != KITH_DNS_RECORDS)
+		return;
+	for (unsigned left = LDNS_ANCOUNT(reply.p); left > 0; left--) {
+		const size_t fixed = skip_name(reply, at), data = fixed + RECORD_FIXED;
+		uint16_t type, len;
+
+		if (data > reply.len)
+			return;
+		type = ldns_read_uint16(reply.p + fixed);
+		len = ldns_read_uint16(reply.p + data - 2);
+		at = data + len;
+		if (at <= reply.len && ((type == LDNS_RR_TYPE_A && len == 4) ||
+					(type == LDNS_RR_TYPE_AAAA && len == 16))) {
+			struct kith_addr addr = {.family = type == LDNS_RR_TYPE_A ? 4 : 6};
+
+			memcpy(addr.ip, reply.p + data, len);
+			on_addr(ctx, addr);
+		}
 	}
-	return len;
 }
 
 struct kith_bytes kith_dns_upstream_answer(struct kith_bytes query, bool is_tcp, uint8_t *answer,
@@ -131,19 +169,13 @@ struct kith_bytes kith_dns_upstream_answer(struct kith_bytes query, bool is_tcp,
 	const size_t end = question_end(query);
 	const size_t limit =
 		end < query.len ? ldns_read_uint16(query.p + end + 3) : KITH_DNS_UDP_LEAST;
-	size_t opt = 0;
-	bool is_whole;
 
 	if (!kith_dns_upstream_is_same(query, (struct kith_bytes){answer, len}) ||
 	    LDNS_QR_WIRE(answer) == 0)
 		return (struct kith_bytes){NULL, 0};
 	memcpy(answer, query.p, 2);
 	memcpy(answer + KITH_DNS_HEADER, query.p + KITH_DNS_HEADER, end - KITH_DNS_HEADER);
-	is_whole = skip_records(answer, len, end, &opt);
-	if (is_whole && opt != 0)
-		len = remove_cookie(answer, len, opt);
-	/* Older c-ares cuts an overlong datagram in the middle of a record. */
-	if (!is_tcp && (len > limit || (!is_whole && len >= KITH_DNS_UDP_LEAST))) {
+	if (!is_tcp && len > limit) {
 		answer[2] |= LDNS_TC_MASK;
 		memcpy(answer + LDNS_QDCOUNT_OFF, query.p + LDNS_QDCOUNT_OFF,
 		       query.len - LDNS_QDCOUNT_OFF);

@@ -14,6 +14,12 @@
 
 enum { KITH_DNS_UPSTREAM_MAX = 12 + KITH_DNS_NAME_MAX + 4 + 11 };
 
+enum kith_dns_result {
+	KITH_DNS_FAILURE, /* another server may do better */
+	KITH_DNS_DENIAL,  /* no such name, or no records of this type */
+	KITH_DNS_RECORDS
+};
+
 struct kith_dns_question;
 
 /* Writes the upstream query for a client's question. */
@@ -24,16 +30,27 @@ struct kith_bytes kith_dns_upstream_probe(uint8_t out[KITH_DNS_UPSTREAM_MAX],
 					  const struct kith_dns_name *name);
 /* Writes an upstream query that needs no other server: for localhost, without recursion. */
 struct kith_bytes kith_dns_upstream_ping(uint8_t out[KITH_DNS_UPSTREAM_MAX]);
+/* Writes an upstream query for the addresses of a name; family is 4 or 6. */
+struct kith_bytes kith_dns_upstream_lookup(uint8_t out[KITH_DNS_UPSTREAM_MAX],
+					   const struct kith_dns_name *name, int family);
 struct kith_dns_name kith_dns_upstream_name(struct kith_bytes query);
-bool kith_dns_upstream_has_edns(struct kith_bytes query);
 /* Returns true if both ask for the same name and type. */
 bool kith_dns_upstream_is_same(struct kith_bytes query, struct kith_bytes other);
+/* Returns true if two upstream queries differ only in their ids and letter case. */
+bool kith_dns_upstream_is_identical(struct kith_bytes query, struct kith_bytes other);
+
+/* These three take any bytes as the reply. An error reply may lack the question. */
+bool kith_dns_upstream_is_reply(struct kith_bytes query, struct kith_bytes reply);
+enum kith_dns_result kith_dns_upstream_result(struct kith_bytes reply);
+/* Calls on_addr for each A and AAAA record of the answer section; the port is 0. */
+void kith_dns_upstream_addrs(struct kith_bytes reply,
+			     void (*on_addr)(void *ctx, struct kith_addr addr), void *ctx);
 
 /* Writes the answer SERVFAIL. */
 struct kith_bytes kith_dns_upstream_failure(uint8_t out[KITH_DNS_UPSTREAM_MAX],
 					    struct kith_bytes query);
-/* Turns a server's answer into the client's, in place: restores the id and the letter case, removes
- * the server's cookie, and truncates an answer that is too long for UDP. Returns no bytes if the
+/* Turns a server's answer into the client's, in place: restores the id and the letter case,
+ * and truncates an answer that is too long for UDP. Returns no bytes if the
  * message does not answer the query. */
 struct kith_bytes kith_dns_upstream_answer(struct kith_bytes query, bool is_tcp, uint8_t *answer,
 					   size_t len);

@@ -303,6 +303,17 @@ void kith_dns_name_claim(struct kith_dns_meaning *m, const struct kith_dns_name 
 		m->kind = p.count == depth ? KITH_DNS_APEX : KITH_DNS_KEYWORD;
 }
 
+struct kith_bytes kith_dns_name_suffix(const struct kith_dns_name *n, size_t labels)
+{
+	struct labels l;
+	size_t at = 0;
+
+	split(&l, n->b, n->len);
+	for (size_t left = l.count; left > labels; left--)
+		at += 1U + n->b[at];
+	return (struct kith_bytes){n->b + at, n->len - at};
+}
+
 /* --- meaning --------------------------------------------------------------------------------- */
 
 enum keyword { SERVICE, NODE, ADDR, QUERY, UNKNOWN, NO_KEYWORD };

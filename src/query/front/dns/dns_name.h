@@ -39,6 +39,8 @@ KITH_MUST_USE bool kith_dns_name_labels(struct kith_dns_name *n, struct kith_byt
 KITH_MUST_USE bool kith_dns_name_end(struct kith_dns_name *n, const struct kith_dns_name *tail);
 /* A whole name from text, with or without the last dot. */
 KITH_MUST_USE bool kith_dns_name_read(struct kith_dns_name *n, struct kith_bytes text);
+/* Returns the last `labels` labels of a whole name, or all if it has fewer. */
+struct kith_bytes kith_dns_name_suffix(const struct kith_dns_name *n, size_t labels);
 
 /* A domain of ours, of letters that all can type. */
 KITH_MUST_USE bool kith_dns_domain_read(struct kith_dns_name *n, const char *text);

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/net/dns_race.h"
+#include "base/addr.h"
+
+static const double tick_s = .2;
+
+enum {
+	NEXT_SERVER_TICKS = 5,
+	PATIENCE_TICKS = 24,	       /* glibc and musl wait five seconds */
+	END_TICKS = 2 * PATIENCE_TICKS /* glibc asks twice */
+};
+
+static struct kith_dns_upstream *server_of(const struct kith_dns_attempt *a)
+{
+	struct kith_dns_servers *servers = a->race->servers;
+
+	for (size_t i = 0; i < servers->count; i++)
+		if (kith_addr_eq(&servers->all[i].addr, &a->server))
+			return &servers->all[i];
+	return NULL;
+}
+
+static bool is_silent(const struct kith_dns_attempt *a)
+{
+	const struct kith_dns_upstream *u = server_of(a);
+
+	return u != NULL && u->health == KITH_DNS_SILENT;
+}
+
+static void on_done(void *ctx, uint8_t *answer, size_t len);
+
+static void ask(struct kith_dns_attempt *a)
+{
+	const struct kith_dns_request request = {.query = a->race->query,
+						 .server = a->server,
+						 .is_tcp = a->race->is_tcp,
+						 .timeout_s = END_TICKS * tick_s,
+						 .on_done = on_done,
+						 .ctx = a};
+
+	kith_dns_exchange_free(&a->exchange);
+	a->answer = NULL;
+	a->len = 0;
+	a->exchange = kith_dns_exchange_start(a->race->loop, &request);
+	a->is_asked = true;
+	a->is_open = a->exchange != NULL;
+}
+
+static void ask_due_servers(struct kith_dns_race *r)
+{
+	for (struct kith_dns_attempt *a = r->attempts; a < r->attempts + r->count; a++) {
+		if (!a->is_asked)
+			ask(a);
+		if (a->result != KITH_DNS_FAILURE ||
+		    (a->is_open && a->ticks < NEXT_SERVER_TICKS && !is_silent(a)))
+			return;
+	}
+}
+
+/* A silent server may just have returned, so it gets one tick to contradict a denial. */
+static bool must_hold(const struct kith_dns_race *r, const struct kith_dns_attempt *answered)
+{
+	for (const struct kith_dns_attempt *a = r->attempts; a < answered; a++)
+		if (a->is_open &&
+		    (!is_silent(a) || (a->ticks == 0 && answered->result == KITH_DNS_DENIAL)))
+			return r->ticks < PATIENCE_TICKS;
+	return false;
+}
+
+/* Returns the attempt that ends the race, or NULL. If all fail, that is the first error answer. */
+static const struct kith_dns_attempt *winner(const struct kith_dns_race *r)
+{
+	const struct kith_dns_attempt *failed = r->attempts;
+	bool is_open = false;
+
+	for (const struct kith_dns_attempt *a = r->attempts; a < r->attempts + r->count; a++) {
+		if (a->result != KITH_DNS_FAILURE)
+			return must_hold(r, a) ? NULL : a;
+		/* A silent server must not delay every error answer of a working one. */
+		is_open |= a->is_open && (!is_silent(a) || a->ticks < NEXT_SERVER_TICKS);
+		if (failed->answer == NULL && (a->answer != NULL || a->is_open))
+			failed = a;
+	}
+	return (is_open || failed->is_open) && r->ticks < END_TICKS ? NULL : failed;
+}
+
+/* Returns false if the race is over, and may have been freed. */
+static bool advance(struct kith_dns_race *r)
+{
+	const struct kith_dns_attempt *a;
+
+	ask_due_servers(r);
+	a = winner(r);
+	if (a == NULL)
+		return true;
+	r->on_result(r, a->answer, a->len, true);
+	return false;
+}
+
+static void on_done(void *ctx, uint8_t *answer, size_t len)
+{
+	struct kith_dns_attempt *a = ctx;
+	struct kith_dns_upstream *u = server_of(a);
+
+	a->is_open = false;
+	a->answer = answer;
+	a->len = len;
+	a->result = kith_dns_upstream_result((struct kith_bytes){answer, len});
+	if (u != NULL && answer != NULL)
+		kith_dns_upstream_answered(u);
+	else if (u != NULL)
+		kith_dns_upstream_suspect(u, a->race->query);
+	(void)advance(a->race);
+}
+
+static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct kith_dns_race *r = timer->data;
+
+	(void)loop;
+	(void)events;
+	r->ticks++;
+	for (struct kith_dns_attempt *a = r->attempts; a < r->attempts + r->count; a++) {
+		a->ticks += a->is_asked;
+		if (a->is_open && a->ticks == NEXT_SERVER_TICKS && server_of(a) != NULL)
+			kith_dns_upstream_suspect(server_of(a), r->query);
+	}
+	if (advance(r) && r->ticks == PATIENCE_TICKS)
+		r->on_result(r, NULL, 0, false);
+}
+
+static void add_servers(struct kith_dns_race *r, bool loop_everything)
+{
+	for (size_t i = 0; i < r->servers->count; i++) {
+		const struct kith_dns_upstream *u = &r->servers->all[i];
+
+		if ((u->health == KITH_DNS_LOOPING && u->suspect.len == 0) == loop_everything)
+			r->attempts[r->count++] =
+				(struct kith_dns_attempt){.race = r, .server = u->addr};
+	}
+}
+
+void kith_dns_race_start(struct kith_dns_race *r)
+{
+	add_servers(r, false);
+	add_servers(r, true);
+	ask_due_servers(r);
+	ev_timer_init(&r->tick, on_tick, tick_s, tick_s);
+	ev_set_priority(&r->tick, EV_MINPRI);
+	r->tick.data = r;
+	ev_timer_start(r->loop, &r->tick);
+}
+
+void kith_dns_race_stop(struct kith_dns_race *r)
+{
+	ev_timer_stop(r->loop, &r->tick);
+	for (size_t i = 0; i < r->count; i++)
+		kith_dns_exchange_free(&r->attempts[i].exchange);
+}
+
+void kith_dns_race_retry(struct kith_dns_race *r)
+{
+	for (struct kith_dns_attempt *a = r->attempts; a < r->attempts + r->count; a++)
+		if (!a->is_open && a->result == KITH_DNS_FAILURE && a->ticks >= NEXT_SERVER_TICKS)
+			ask(a);
+}
+
+bool kith_dns_race_is_looping(const struct kith_dns_race *r)
+{
+	for (const struct kith_dns_attempt *a = r->attempts; a < r->attempts + r->count; a++)
+		if (a->is_open && server_of(a) != NULL &&
+		    kith_dns_upstream_loops(server_of(a), r->query))
+			return true;
+	return false;
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * daemon/net/dns_race.h: gets the answer to one query from the servers of dns.forward.
+ *
+ * The next server is asked when the previous one fails or takes a second. Its answer is held while
+ * an earlier server may still answer, because only that server may know a private name.
+ */
+#ifndef KITH_DAEMON_DNS_RACE_H
+#define KITH_DAEMON_DNS_RACE_H
+
+#include "daemon/config/options.h"
+#include "daemon/net/dns_upstream.h"
+#include "query/front/dns/dns_forward.h"
+
+struct kith_dns_servers {
+	struct kith_dns_upstream all[KITH_DNS_FORWARD_MAX];
+	size_t count;
+};
+
+struct kith_dns_attempt {
+	struct kith_dns_race *race;
+	struct kith_addr server;	    /* a reload may have removed it */
+	struct kith_dns_exchange *exchange; /* owned */
+	bool is_asked, is_open;
+	unsigned ticks; /* since it was first asked */
+	enum kith_dns_result result;
+	uint8_t *answer; /* in the exchange, or NULL */
+	size_t len;
+};
+
+/* The caller sets the fields up to on_result, and zeroes the others. */
+struct kith_dns_race {
+	struct ev_loop *loop;
+	struct kith_dns_servers *servers; /* borrowed, as is the query */
+	struct kith_bytes query;
+	bool is_tcp;
+	/* Called from the loop; `answer` is writable, or NULL if there is none. A call without
+	 * is_over means that clients are about to give up, and the race goes on for their retries.
+	 * After a call with is_over, the caller must stop the race. */
+	void (*on_result)(struct kith_dns_race *race, uint8_t *answer, size_t len, bool is_over);
+
+	struct kith_dns_attempt attempts[KITH_DNS_FORWARD_MAX]; /* in the order of preference */
+	size_t count;
+	ev_timer tick;
+	unsigned ticks;
+};
+
+void kith_dns_race_start(struct kith_dns_race *r);
+void kith_dns_race_stop(struct kith_dns_race *r);
+/* Asks the servers again that failed a while ago, as a client's retry would. */
+void kith_dns_race_retry(struct kith_dns_race *r);
+/* Returns true if the race waits for a server that is known to send this query back. */
+bool kith_dns_race_is_looping(const struct kith_dns_race *r);
+
+#endif
