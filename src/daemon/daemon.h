@@ -101,16 +101,15 @@ struct kith_daemon {
 	struct kith_snapshot snapshot;
 	ev_timer snapshot_timer;
 	struct kith_journal journal;
-	struct kith_retry_file retry_file;
+	struct kith_stored retry_file;
 	struct {                              /* offering.c */
 		struct kith_offers *offers;
 		uint64_t saved, asked;        /* their revision on disk, and on its way there */
 		uint64_t ticket;              /* of that */
 		uint64_t seen;                /* their revision at the end of the last turn */
 		ev_timer timer;
-		struct kith_saver_task mark;  /* writes the file has-services */
-		bool is_marking;              /* the saver has that task, and owns is_marked */
-		bool is_marked;               /* has-services is on disk */
+		struct kith_stored mark;      /* the file has-services */
+		bool is_marked;               /* that file is on disk, or on its way there */
 		bool has_dropped_tags;        /* the persistent ones did not fit beside node.tag */
 		kith_us network_changed_at;   /* the last change of interfaces that was passed on */
 		bool has_loss;                /* this or an earlier start could not read all services */
@@ -120,7 +119,8 @@ struct kith_daemon {
 	ev_timer epoch_timer, certificate_timer;
 	uint32_t epoch;                       /* that the node waits for to be durable, and */
 	uint64_t epoch_token;
-	unsigned failing_files; /* a bit for each enum kith_save whose last write failed */
+	unsigned failing_files; /* how many files had an error in their last write */
+	bool is_save_failing[KITH_SAVE_COUNT];
 
 	/* Clocks (tick.c). */
 	ev_prepare prepare;

@@ -117,10 +117,8 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 		[KITH_SAVE_EPOCH] = "epoch", [KITH_SAVE_SERVICES] = "services", [KITH_SAVE_KEPT] = "kept"};
 	struct kith_daemon *d = ctx;
 
+	kith_stored_report(d, names[what], &d->is_save_failing[what], result != KITH_FILE_OK ? text : NULL);
 	if (result != KITH_FILE_OK) {
-		kith_log(d->host.log, FILE_FAILED, kith_f_text("file", names[what]),
-			 kith_f_text("why", text));
-		d->failing_files |= 1U << what;
 		if (what == KITH_SAVE_EPOCH) {
 			kith_directory_list_unsigned(&d->directory, d->offering.offers);
 			retry_later(d, &d->epoch_timer); /* meanwhile the old epoch stays in use */
@@ -133,9 +131,6 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 		}
 		return;
 	}
-	if ((d->failing_files & 1U << what) != 0)
-		kith_log(d->host.log, FILE_WRITTEN, kith_f_text("file", names[what]));
-	d->failing_files &= ~(1U << what);
 	kith_clock_reseed(d->host.node); /* a new epoch has a new session key */
 	if (what == KITH_SAVE_EPOCH)
 		kith_node_persisted(d->host.node, kith_clock_now(), token);

@@ -110,6 +110,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/runtime/notify.h \
 	%D%/state.c \
 	%D%/stop.c \
+	%D%/stored.c \
+	%D%/stored.h \
 	%D%/switches.c \
 	%D%/switches.h \
 	%D%/tick.c \

@@ -6,16 +6,11 @@
 #ifndef KITH_DAEMON_NAME_FILE_H
 #define KITH_DAEMON_NAME_FILE_H
 
-#include "host/saver.h"
-
-struct kith_daemon;
+#include "daemon/stored.h"
 
 struct kith_name_file {
-	struct kith_saver_task task;
-	struct kith_kept_batch batch; /* the saver's thread owns it and is_on_disk during a write */
-	bool is_on_disk;
-	uint64_t writing, written; /* the directory's names.changes */
-	kith_us due;		   /* of the next write; KITH_NEVER while one runs */
+	struct kith_stored file;
+	uint64_t changes; /* the directory's names.changes at the last write */
 };
 
 /* Call it after the node's snapshot is restored. */

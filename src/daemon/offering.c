@@ -136,38 +136,15 @@ static bool exists(const struct kith_daemon *d, const char *name)
 	return access(kith_state_path(&d->state, name, path), F_OK) == 0;
 }
 
-/* Runs in the saver's thread. */
-static void write_mark(void *ctx)
-{
-	static const char line[] = "kith-has-services 1\n";
-	struct kith_daemon *d = ctx;
-	char path[KITH_PATH_MAX];
-	struct kith_report r = {0};
-
-	if (exists(d, KITH_STATE_SERVICES) && !exists(d, KITH_STATE_HAS_SERVICES))
-		(void)!kith_file_write(kith_state_path(&d->state, KITH_STATE_HAS_SERVICES, path), 0, line,
-				       sizeof(line) - 1, &r);
-	kith_report_clear(&r);
-	d->offering.is_marked = exists(d, KITH_STATE_HAS_SERVICES);
-}
-
-static void on_mark_written(void *ctx)
-{
-	struct kith_daemon *d = ctx;
-
-	d->offering.is_marking = false;
-	if (!d->offering.is_marked)
-		retry_later(d);
-}
-
 /* Without the mark, the next start would take a lost file of services for an upgrade. */
 static void keep_mark(struct kith_daemon *d)
 {
-	if (d->offering.is_marking || d->offering.is_marked)
-		return;
-	d->offering.is_marking = true;
-	d->offering.mark = (struct kith_saver_task){.work = write_mark, .done = on_mark_written, .ctx = d};
-	kith_saver_run(d->saver, &d->offering.mark);
+	static const struct kith_stored_kind kind = {.name = KITH_STATE_HAS_SERVICES,
+						     .first_line = "kith-has-services 1\n"};
+
+	if (!d->offering.is_marked)
+		kith_stored_save(d, &d->offering.mark, &kind);
+	d->offering.is_marked = true;
 }
 
 uint64_t kith_offering_keep(struct kith_daemon *d)
@@ -224,7 +201,6 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	(void)kith_offering_keep(timer->data);
-	keep_mark(timer->data);
 }
 
 /* --- and given back -------------------------------------------------------------------------- */
@@ -407,7 +383,9 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 	if (has_configured)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
 	(void)kith_offering_keep(d);
-	keep_mark(d);
+	d->offering.is_marked = exists(d, KITH_STATE_HAS_SERVICES);
+	if (exists(d, KITH_STATE_SERVICES))
+		keep_mark(d);
 	return 0;
 }
 
