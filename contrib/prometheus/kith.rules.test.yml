@@ -274,3 +274,32 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, service: web}
             exp_annotations: {summary: "no instance of web in prod is usable"}
+  - interval: 1m
+    input_series:
+      - series: 'kith_node_info{instance="a",cluster="prod"}'
+        values: '1x60'
+      - series: 'kith_members{instance="a",state="failed"}'
+        values: '1x20 2x40'
+      - series: 'kith_members_offline{instance="a"}'
+        values: '0x60'
+      - series: 'kith_members_replaced{instance="a"}'
+        values: '1x60'
+      - series: 'kith_problems{instance="a",code="disk_failing",severity="fault"}'
+        values: '1x60'
+      - series: 'kith_problems{instance="a",code="member_failed",severity="fault"}'
+        values: '1x60'
+      - series: 'kith_problems{instance="a",code="member_replaced",severity="note"}'
+        values: '1x60'
+    alert_rule_test:
+      - {alertname: KithMemberFailed, eval_time: 20m}
+      - alertname: KithMemberFailed
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {cluster: prod}
+            exp_annotations: {summary: "1 members of prod have failed: kith status lists them"}
+      - {alertname: KithProblem, eval_time: 4m}
+      - alertname: KithProblem
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {cluster: prod, code: disk_failing}
+            exp_annotations: {summary: "1 hosts of prod report disk_failing: kith status --all names them"}

@@ -11,11 +11,24 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer Prometheus"
 
+      - alert: KithProblem
+        # The excluded codes have alerts of their own.
+        expr: >
+          count by (cluster, code) (
+            kith_problems{severity="fault",
+              code!~"members?_failed|member_quarantined|member_expired|isolated|self_unhealthy|names_shared",
+              code!~"certificate_expires|renewal_overdue|clock_differs|duplicate_identity|reload_failed"}
+            * on (instance) group_left (cluster) kith_node_info)
+        for: 5m
+        annotations:
+          summary: "{{ $value }} hosts of {{ $labels.cluster }} report {{ $labels.code }}: kith status --all names them"
+
       - alert: KithMemberFailed
-        # An announced stop is no failure. An older kithd has no kith_members_offline.
+        # An announced stop is no failure, nor is a replaced host. An older kithd lacks those metrics.
         expr: >
           max by (cluster) (
-            (kith_members{state="failed"} - on (instance) kith_members_offline
+            (kith_members{state="failed"} - on (instance) kith_members_offline - on (instance) kith_members_replaced
+             or on (instance) kith_members{state="failed"} - on (instance) kith_members_offline
              or on (instance) kith_members{state="failed"})
             * on (instance) group_left (cluster) kith_node_info) > 0
         for: 15m

@@ -121,6 +121,7 @@ struct kith_daemon {
 	uint64_t epoch_token;
 	unsigned failing_files; /* how many files had an error in their last write */
 	bool is_save_failing[KITH_SAVE_COUNT];
+	char pending_settings[400]; /* the names of those that wait for a restart (reload.c) */
 
 	/* Clocks (tick.c). */
 	ev_prepare prepare;

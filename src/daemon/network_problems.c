@@ -85,6 +85,7 @@ void kith_network_problems_turn(struct kith_network_problems *l, struct kith_log
 	s = (struct kith_condition){
 		.app = app, .on_problem = on_problem, .ctx = &(struct poll){l, log}};
 	kith_node_view(app->host.node, &s.view);
+	kith_node_self(app->host.node, &s.self);
 	kith_node_feedback(app->host.node, &s.feedback);
 	kith_problems_of_network(&s);
 	for (int i = 0; i < KITH_NETWORK_PROBLEMS_CODES; i++) {

@@ -49,14 +49,14 @@ static int refuse(struct kith_daemon *d, const struct kith_report *r, char *said
 }
 
 /* Gives the settings that need a restart their values in use, so that d->conf never has others. Lists
- * those that differed: "; needs restart: network.listen node.name". 0 or an exit code. */
+ * those that differed: "network.listen node.name". 0 or an exit code. */
 static int defer_settings(const struct kith_conf *old, struct kith_conf *new, struct kith_text *t,
 			  struct kith_report *r)
 {
 	for (int i = 0; i < KITH_OPTION_COUNT; i++) {
 		if (kith_options[i].reload || kith_conf_same(old, new, (enum kith_option_id)i))
 			continue;
-		kith_text_str(t, t->len > 0 ? " " : "; needs restart: ");
+		kith_text_str(t, t->len > 0 ? " " : "");
 		kith_text_str(t, kith_options[i].section);
 		kith_text_str(t, ".");
 		kith_text_str(t, kith_options[i].key);
@@ -114,7 +114,7 @@ static int reload(struct kith_daemon *d, char *said, size_t size)
 	struct kith_secrets secrets;
 	struct kith_conf *new = NULL, *old = d->conf;
 	struct kith_idfile id = {.seed_count = 0};
-	char deferred[400];
+	char deferred[sizeof d->pending_settings];
 	struct kith_tags tags;
 	struct kith_text t;
 	int code;
@@ -154,8 +154,10 @@ static int reload(struct kith_daemon *d, char *said, size_t size)
 	apply(d, old, &tags);
 	kith_daemon_conf_loaded(d);
 	kith_conf_free(&old);
-	snprintf(said, size, "reloaded%s%s%s", kith_offering_lacks_tags(d) ? "; " : "",
-		 kith_offering_lacks_tags(d) ? kith_offering_tags_dropped : "", deferred);
+	memcpy(d->pending_settings, deferred, t.len + 1);
+	snprintf(said, size, "reloaded%s%s%s%s", kith_offering_lacks_tags(d) ? "; " : "",
+		 kith_offering_lacks_tags(d) ? kith_offering_tags_dropped : "",
+		 t.len > 0 ? "; needs restart: " : "", deferred);
 	kith_log(d->host.log, RELOAD, kith_f_text("result", said));
 	return 0;
 }

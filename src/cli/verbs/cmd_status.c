@@ -85,6 +85,11 @@ static void print_self(struct kith_cli *c, struct kith_reply *r)
 			kith_age_text(kith_reply_real(r->root, "expiry.left_s", -1), left),
 			kith_reply_text(r, r->root, "expiry.kind", "?"),
 			kith_reply_text(r, r->root, "expiry.name", "?"));
+	else if (kith_reply_real(r->root, "expiry.left_s", 0) < 0)
+		fprintf(c->out, "  expiry    expired %s ago: %s %s\n",
+			kith_age_text(-kith_reply_real(r->root, "expiry.left_s", 0), left),
+			kith_reply_text(r, r->root, "expiry.kind", "?"),
+			kith_reply_text(r, r->root, "expiry.name", "?"));
 }
 
 static void print_sync(struct kith_cli *c, struct kith_reply *r)

@@ -25,7 +25,6 @@ static void write_rest(struct kith_writer *w, const struct kith_member *m, bool 
 {
 	char hex[2 * KITH_CERTIFICATE_MAX + 1];
 	struct kith_certificate c;
-	struct kith_mid issuer;
 	struct kith_text t;
 
 	kith_write_key_u64(w, "protocol_min", m->proto_min);
@@ -36,9 +35,6 @@ static void write_rest(struct kith_writer *w, const struct kith_member *m, bool 
 	    kith_certificate_read(m->certificate.p, m->certificate.len, &c) != 0)
 		c.roles[0] = '\0';
 	kith_write_key_text(w, "service_patterns", c.roles);
-	kith_write_key_unix(w, "certificate_not_after", m->certificate_not_after);
-	memcpy(issuer.b, m->issuer, sizeof(issuer.b));
-	kith_write_key_id(w, "issuer", &issuer);
 	kith_text_init(&t, hex, sizeof(hex));
 	kith_text_hex(&t, m->certificate.p, m->certificate.len);
 	kith_write_key_text(w, "certificate", hex);
@@ -69,6 +65,7 @@ static void write_key_coordinate(struct kith_writer *w, const struct kith_member
 void kith_write_member(struct kith_request *r, const struct kith_member *m, bool is_whole)
 {
 	struct kith_writer *w = &r->w;
+	struct kith_mid issuer;
 
 	kith_write_map(w);
 	kith_write_key_text(w, "name", m->name);
@@ -96,6 +93,9 @@ void kith_write_member(struct kith_request *r, const struct kith_member *m, bool
 	kith_write_key_version(w, "version", m->version);
 	kith_write_key(w, "tags");
 	kith_write_tags(w, m->tags);
+	kith_write_key_unix(w, "certificate_not_after", m->certificate_not_after);
+	memcpy(issuer.b, m->issuer, sizeof(issuer.b));
+	kith_write_key_id(w, "issuer", &issuer);
 	if (is_whole)
 		write_rest(w, m, kith_node_renewal_pending(r->s->host.node, &m->mid));
 	kith_write_end(w);

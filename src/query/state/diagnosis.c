@@ -175,6 +175,9 @@ const struct kith_diagnosis *kith_diagnose(const struct kith_app *s, const struc
 		return kith_diagnose_expired();
 	if (kith_expiry_is_refused(s, self.certificate_not_after))
 		return &all[KITH_CALL_VERDICT_SELF_EXPIRED];
+	if (m->certificate_not_after != 0 && m->certificate_not_after < s->t.unix_ms / 1000 &&
+	    verdict(s->host.node, m) == KITH_CALL_VERDICT_ANSWERS)
+		return kith_diagnose_expired();
 	return &all[verdict(s->host.node, m)];
 }
 

@@ -6,37 +6,39 @@
 #include "query/codec/when.h"
 #include "query/services/grade.h"
 #include "query/state/diagnosis.h"
-#include "query/state/expiry.h"
 #include "query/state/members.h"
+#include "query/state/problems.h"
 
 #include <string.h>
 
 /* One value each. Columns: name without "kith_", meaning, where it comes from. */
 #define METRICS(X) \
-	X(members_quarantined, "members in quarantine", m->view.quarantined) \
+	X(members_quarantined, "members in quarantine", m->state.view.quarantined) \
 	X(members_offline, "failed members that announced a stop or a shutdown", \
 	  kith_members_offline(m->s, true)) \
+	X(members_replaced, "crashed members whose name a newer member has taken", \
+	  m->state.offline - kith_members_offline(m->s, true)) \
 	X(members_not_restarted, "offline members that announced a restart, not a shutdown", \
 	  kith_members_offline(m->s, false)) \
 	X(members_name_conflicts, "live members whose name another member holds", \
 	  kith_directory_displaced(m->s->host.directory, NULL)) \
-	X(members_max, "capacity of the member table", m->view.max_members) \
+	X(members_max, "capacity of the member table", m->state.view.max_members) \
 	X(isolated, "1 while more than a third of the members failed recently: this host may be cut off", \
-	  m->view.isolated) \
-	X(joined, "1 once this host has synchronised with the cluster", m->view.joined) \
+	  m->state.view.isolated) \
+	X(joined, "1 once this host has synchronised with the cluster", m->state.view.joined) \
 	X(ready, "1 once this host knows enough to answer for the cluster", \
 	  kith_is_ready(&m->s->host.directory->readiness)) \
 	X(view_digest, "digest of all members and services; equal on hosts with the same view", \
 	  view_digest(m)) \
-	X(answered_timestamp_seconds, "when another member last answered", unix_s(m, m->view.answered)) \
-	X(synced_timestamp_seconds, "when a synchronisation last completed", unix_s(m, m->view.synced)) \
+	X(answered_timestamp_seconds, "when another member last answered", unix_s(m, m->state.view.answered)) \
+	X(synced_timestamp_seconds, "when a synchronisation last completed", unix_s(m, m->state.view.synced)) \
 	X(certificate_expiry_timestamp_seconds, "when the certificate of this host expires", \
-	  m->self.certificate_not_after) \
+	  m->state.self.certificate_not_after) \
 	X(joined_by_ticket, "1 if a ticket or a pool signed the certificate of this host", \
-	  kith_member_is_of_ticket(m->s->host.node, &m->self)) \
-	X(renewals_overdue, "live members whose renewal is late or not stored", m->expiries.overdue) \
+	  kith_member_is_of_ticket(m->s->host.node, &m->state.self)) \
+	X(renewals_overdue, "live members whose renewal is late or not stored", m->state.expiries.overdue) \
 	X(members_expired, "running members dropped in the last hour for an expired certificate", \
-	  m->expiries.dropped) \
+	  m->state.expiries.dropped) \
 	X(service_records_queued, "changes of local services that wait for the rate limit", \
 	  kith_node_services_queued(m->s->host.node, NULL)) \
 	X(drained, "1 while this host is drained: answers omit its services", is_drained(m))
@@ -45,6 +47,7 @@
 #define METRICS_LABELLED(X) \
 	X(build_info, "versions; always 1") \
 	X(node_info, "name, zone and cluster of this host; always 1") \
+	X(problems, "the problems that kith status lists, by code and severity") \
 	X(members, "members by state, this host included") \
 	X(services, "services of the whole cluster by state, as seen from here") \
 	X(next_expiry_timestamp_seconds, "the earliest expiry in the cluster, by kind") \
@@ -70,9 +73,7 @@ struct scrape {
 	struct kith_rpc_time t;
 	enum kith_metrics_form form;
 	struct kith_buf *out;
-	struct kith_view view;
-	struct kith_member self;
-	struct kith_expiries expiries;
+	struct kith_condition state;
 };
 
 /* --- the format ------------------------------------------------------------------------------ */
@@ -325,7 +326,7 @@ static uint64_t view_digest(const struct scrape *m)
 	uint64_t v = 0;
 
 	for (size_t i = 0; i < 6; i++)
-		v = v << 8 | m->view.root[i];
+		v = v << 8 | m->state.view.root[i];
 	return v;
 }
 
@@ -352,11 +353,32 @@ static void build_info(struct scrape *m, const char *name)
 
 static void node_info(struct scrape *m, const char *name)
 {
-	const struct label labels[] = {{"node", kith_bytes_of(m->self.name)},
-				       {"zone", kith_bytes_of(m->self.zone)},
+	const struct label labels[] = {{"node", kith_bytes_of(m->state.self.name)},
+				       {"zone", kith_bytes_of(m->state.self.zone)},
 				       {"cluster", kith_bytes_of(m->s->host.cluster)}};
 
 	sample(m, name, labels, 3, 1);
+}
+
+static void of_problem(struct scrape *m, const char *name, enum kith_problem_id id, const char *severity,
+		       uint32_t count)
+{
+	const struct label labels[] = {{"code", kith_bytes_of(kith_problem_code(id))},
+				       {"severity", kith_bytes_of(severity)}};
+
+	if (count > 0)
+		sample(m, name, labels, 2, count);
+}
+
+static void problems(struct scrape *m, const char *name)
+{
+	struct kith_problem_counts counts = {0};
+
+	kith_problems(&m->state, kith_problem_count, &counts);
+	for (enum kith_problem_id id = 0; id < KITH_PROBLEM_COUNT; id++) {
+		of_problem(m, name, id, "fault", counts.faults[id]);
+		of_problem(m, name, id, "note", counts.notes[id]);
+	}
 }
 
 static void of_state(struct scrape *m, const char *name, const char *state, uint64_t value)
@@ -366,7 +388,7 @@ static void of_state(struct scrape *m, const char *name, const char *state, uint
 
 static void members(struct scrape *m, const char *name)
 {
-#define X(upper, lower, help) of_state(m, name, #lower, m->view.lower);
+#define X(upper, lower, help) of_state(m, name, #lower, m->state.view.lower);
 	KITH_STATUSES(X)
 #undef X
 }
@@ -431,7 +453,7 @@ static void service_up(struct scrape *m, const char *name)
 		struct kith_offer own = {.member = NULL};
 		const struct kith_offer *listed;
 
-		if (kith_node_service(host->node, &m->self.mid, kith_bytes_of(offer->id), &s) != 0)
+		if (kith_node_service(host->node, &m->state.self.mid, kith_bytes_of(offer->id), &s) != 0)
 			continue;
 		own.service = s;
 		listed = kith_routing_listed(host->directory, &s);
@@ -445,9 +467,9 @@ static void next_expiry_timestamp_seconds(struct scrape *m, const char *name)
 	for (enum kith_expiry_kind kind = 0; kind < KITH_EXPIRY_KINDS; kind++) {
 		const char *word = kith_expiry_kind_name(kind);
 
-		if (m->expiries.next[kind].unix_s != 0)
+		if (m->state.expiries.next[kind].unix_s != 0)
 			sample(m, name, &(struct label){"kind", {(const uint8_t *)word, strlen(word)}}, 1,
-			       m->expiries.next[kind].unix_s);
+			       m->state.expiries.next[kind].unix_s);
 	}
 }
 
@@ -472,14 +494,13 @@ const char *kith_metrics_type(enum kith_metrics_form form)
 					 : "text/plain; version=0.0.4; charset=utf-8";
 }
 
-void kith_metrics_write(const struct kith_app *s, struct kith_rpc_time t, enum kith_metrics_form form,
+void kith_metrics_write(struct kith_app *s, struct kith_rpc_time t, enum kith_metrics_form form,
 			struct kith_buf *out)
 {
 	struct scrape scrape = {.s = s, .t = t, .form = form, .out = out}, *m = &scrape;
 
-	kith_node_view(s->host.node, &m->view);
-	kith_node_self(s->host.node, &m->self);
-	kith_expiries_read(s, t, &m->expiries);
+	s->t = t;
+	kith_condition_look(&m->state, s);
 #define X(name, help) \
 	head(m, "kith_" #name, "gauge", help); \
 	name(m, "kith_" #name);

@@ -29,7 +29,7 @@ const char *kith_metrics_service_state(const struct kith_offer *o);
 /* The Content-Type of a form. */
 const char *kith_metrics_type(enum kith_metrics_form form);
 /* Adds all of them to `out`, which is bad afterwards if they did not fit. */
-void kith_metrics_write(const struct kith_app *s, struct kith_rpc_time t, enum kith_metrics_form form,
+void kith_metrics_write(struct kith_app *s, struct kith_rpc_time t, enum kith_metrics_form form,
 			struct kith_buf *out);
 
 #endif

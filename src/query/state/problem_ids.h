@@ -46,6 +46,7 @@
 	X(KEY_REFUSED, "key_refused", FAULT,                                                       \
 	  "install the current key: kith key add FILE, then kith key add --first FILE")            \
 	X(LIMIT_REACHED, "limit_reached", NOTE, "")                                                \
+	X(MEMBER_CERTIFICATE_EXPIRED, "member_certificate_expired", FAULT, "kith status --all")    \
 	X(MEMBER_CLOCK, "member_clock", FAULT,                                                     \
 	  "set the clock that is wrong: chronyc makestep, or timedatectl")                         \
 	X(MEMBER_DUPLICATE, "member_duplicate", NOTE,                                              \
@@ -72,6 +73,7 @@
 	X(RENEWAL_OVERDUE, "renewal_overdue", FAULT, "on a renewer's host: kith renew --auto")     \
 	X(RENEWER_MISSING, "renewer_missing", NOTE,                                                \
 	  "install a renewer of the authority that admitted it; see kith-admission(7)")            \
+	X(RESTART_NEEDED, "restart_needed", NOTE, "kith config check && systemctl restart kithd")  \
 	X(SEED_FAILED, "seed_failed", FAULT, "")                                                   \
 	X(SEED_UNRESOLVED, "seed_unresolved", FAULT,                                               \
 	  "check the name and /etc/resolv.conf; kithd keeps trying")                               \

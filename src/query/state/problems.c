@@ -76,7 +76,7 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app)
 		    (s->heard == KITH_NEVER || m.heard > s->heard))
 			s->heard = m.heard;
 		s->offline += is_absence_expected(app, &m);
-		s->ending += !m.self && m.status != KITH_STATUS_LEFT &&
+		s->ending += !m.self && m.status != KITH_STATUS_LEFT && left_s(s, &m) >= 0 &&
 			     ends_within(s, &m, CERTIFICATE_NOTE_DAYS);
 	}
 }
@@ -293,6 +293,31 @@ static void ending_certificates(struct kith_condition *s)
 		     s->ending);
 }
 
+/* The members in the hour between their expiry and their removal. */
+static void expired_certificates(struct kith_condition *s)
+{
+	const struct kith_node *node = s->app->host.node;
+	char name[KITH_NAME_MAX + 1], hint[KITH_NAME_MAX + 128];
+	struct kith_member m;
+
+	for (uint32_t cursor = 0, shown = 0; kith_node_members(node, &cursor, &m);) {
+		if (m.self || m.status == KITH_STATUS_LEFT || m.status == KITH_STATUS_FAILED ||
+		    left_s(s, &m) >= 0)
+			continue;
+		if (++shown > KITH_PROBLEMS_MEMBERS) {
+			kith_problem(s, KITH_PROBLEM(MEMBER_CERTIFICATE_EXPIRED), "more certificates have expired");
+			return;
+		}
+		snprintf(hint, sizeof(hint),
+			 kith_member_is_of_ticket(node, &m)
+				 ? "on %s, with a new ticket: kith join --ticket FILE"
+				 : "on the host with the authority file: kith renew %s --file",
+			 operand(s, &m, name));
+		kith_problem(s, KITH_PROBLEM(MEMBER_CERTIFICATE_EXPIRED, .member = m.name, .hint = hint),
+			     "its certificate has expired, so it will be dropped within the hour");
+	}
+}
+
 static void expired_members(struct kith_condition *s)
 {
 	char hint[KITH_NAME_MAX + 16];
@@ -356,6 +381,9 @@ static void dropped_packets(struct kith_condition *s)
 		struct kith_problem p = {.id = words[i].id, .since = &d->first, .is_note = true};
 		struct kith_member m;
 
+		/* member_expired names the cause of these, and their own hints would mislead. */
+		if (s->expiries.dropped > 0 && (i == KITH_DROPPED_MEMBER || i == KITH_DROPPED_EXPIRED))
+			continue;
 		if (d->addr.family == 0 ||
 		    kith_us_elapsed(d->last, s->app->t.now) > KITH_DROPPED_SHOWN_S * KITH_SECOND ||
 		    has_sender_returned(s->app->host.node, d))
@@ -474,6 +502,7 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	kith_problems_of_network(s);
 	if (kith_certificate_left_s(s) >= 0)
 		ending_certificate(s);
+	expired_certificates(s);
 	expired_members(s);
 	ending_certificates(s);
 	kith_problems_of_renewal(s);

@@ -57,12 +57,19 @@ __attribute__((format(printf, 3, 4))) void kith_problem(struct kith_condition *s
 							const char *format, ...);
 const char *kith_problem_code(enum kith_problem_id id);
 
+struct kith_problem_counts {
+	uint32_t faults[KITH_PROBLEM_COUNT], notes[KITH_PROBLEM_COUNT];
+};
+
+/* A kith_problem_f that adds to a struct kith_problem_counts. */
+void kith_problem_count(struct kith_condition *s, const struct kith_problem *p, void *counts);
+
 void kith_condition_look(struct kith_condition *s, struct kith_app *app);
 void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx);
 /* The part of them that concerns renewers and delegations; problems_renewal.c. */
 void kith_problems_of_renewal(struct kith_condition *s);
 /* The part that concerns the paths to other members; problems_network.c. Of s it needs only `app`,
- * `on_problem`, `view` and `feedback`, so that the daemon can afford to poll it for the log. */
+ * `on_problem`, `self`, `view` and `feedback`, so that the daemon can afford to poll it for the log. */
 void kith_problems_of_network(struct kith_condition *s);
 /* Returns whether t is the budget of a path, and congestion has lowered it. */
 bool kith_tally_is_congested(const struct kith_tally *t);

@@ -222,7 +222,9 @@ void kith_problems_of_network(struct kith_condition *s)
 {
 	far_clocks(s);
 	copied_members(s);
-	if (!kith_has_rival(s->app->host.node)) /* peers ignore an outbid process's datagrams */
+	/* Peers ignore the datagrams of an outbid process, and of an expired host. */
+	if (!kith_has_rival(s->app->host.node) &&
+	    !kith_expiry_is_refused(s->app, s->self.certificate_not_after))
 		blocked_ports(s);
 	if (s->view.health >= HEALTH_WARN)
 		kith_problem(s, KITH_PROBLEM(SELF_UNHEALTHY),

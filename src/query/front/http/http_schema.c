@@ -24,7 +24,7 @@ static const struct object objects[] = {
 	{"Member",
 	 "name id state self:bool zone addrs:[]text rtt_us:*int coordinate:*Coordinate "
 	 "seen_age_ms:*int since:*time state_age_ms:*int quarantined_ms:*int epoch:int seq:int"
-	 " version tags:{}text"},
+	 " version tags:{}text certificate_not_after:time issuer"},
 	{"MemberDetails",
 	 "name id state since:*time state_age_ms:*int self?:bool zone? addrs?:[]text "
 	 "rtt_us?:*int coordinate?:*Coordinate seen_age_ms?:*int quarantined_ms?:*int "
