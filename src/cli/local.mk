@@ -94,6 +94,8 @@ libkith_cli_la_SOURCES = \
 	%D%/rpc/content.h \
 	%D%/rpc/define.c \
 	%D%/rpc/define.h \
+	%D%/rpc/fleet.c \
+	%D%/rpc/fleet.h \
 	%D%/rpc/import.c \
 	%D%/rpc/import.h \
 	%D%/rpc/on_change.c \

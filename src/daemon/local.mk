@@ -40,6 +40,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/config/setup.h \
 	%D%/config/tags.c \
 	%D%/config/tags.h \
+	%D%/build_id.c \
+	%D%/build_id.h \
 	%D%/daemon.c \
 	%D%/daemon.h \
 	%D%/dev.c \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
 #include "base/shell.h"
+#include "daemon/build_id.h"
 #include "files/seed.h"
 #include "query/state/problems.h"
 #include <unistd.h>
@@ -305,6 +306,7 @@ void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out)
 		.config_check = d->config_check,
 		.auth_key = d->secrets.auth_key,
 		.is_loopback_trusted = kith_conf_number(d->conf, KITH_OPTION_HTTP_LOCAL_CHANGES) != 0,
+		.pending_settings = d->pending_settings,
 		.cpu_count = (uint32_t)sysconf(_SC_NPROCESSORS_ONLN),
 		.started_unix_ms = d->started_unix_ms,
 		.gossip_port = KITH_PORT_DEFAULT,
@@ -326,4 +328,6 @@ void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out)
 		.histogram = histogram,
 		.log = log_line,
 	};
+	kith_build_id(out->build);
+	snprintf(out->profile, sizeof out->profile, "%s", kith_conf_text(d->conf, KITH_OPTION_TIMING_PROFILE));
 }

@@ -19,6 +19,8 @@ libkith_json_la_SOURCES = \
 	%D%/codec/json.h \
 	%D%/codec/out.c \
 	%D%/codec/out.h \
+	%D%/codec/summary.c \
+	%D%/codec/summary.h \
 	%D%/codec/tree.c \
 	%D%/codec/tree.h \
 	%D%/codec/tree_template.h \
@@ -27,6 +29,8 @@ libkith_json_la_SOURCES = \
 
 noinst_LTLIBRARIES += libkith_query.la
 libkith_query_la_SOURCES = \
+	%D%/broadcast/fleet.c \
+	%D%/broadcast/fleet.h \
 	%D%/broadcast/follow.c \
 	%D%/broadcast/follow.h \
 	%D%/broadcast/queries.c \

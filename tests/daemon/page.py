@@ -108,7 +108,10 @@ def tell(url, own_pid, other_pid):
     browser.shows("without scripts the members are a table", f"{rows}.length === 3")
     browser.call("Emulation.setScriptExecutionDisabled", value=False)
     browser.call("Page.navigate", url=url)
-    browser.shows("it begins with the verdict", f"{verdict}.trim() === 'test is healthy'")
+    browser.shows("it begins with the verdict", f"{verdict}.trim() === 'web-1 in test is healthy'")
+    browser.look("document.getElementById('survey').click()")
+    browser.shows("it asks all members on request",
+                  "/members? · healthy/.test(document.getElementById('fleet').innerText)")
     browser.shows("each member is on the map", "document.querySelectorAll('#dots .dot').length === 3")
     browser.shows("the service is listed", "document.getElementById('services').innerText.startsWith('web')")
 

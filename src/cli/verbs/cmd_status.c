@@ -4,10 +4,16 @@
 
 #include "base/text.h"
 #include "cli/rpc/ask.h"
+#include "cli/rpc/fleet.h"
 
 #include <string.h>
 
-enum { LINE_MAX_LEN = 512 };
+enum { LINE_MAX_LEN = 512, FLEET_TIMEOUT_MS = 30000 };
+
+static const struct kith_flag flags[] = {
+	{"all", 'a', NULL, "ask every member for its status, and group equal answers"},
+	{NULL, 0, NULL, NULL},
+};
 
 /* Statuses in the order in which they are told; "alive" always, others when there are any. */
 static const char *const statuses[] = {"alive", "restarting", "suspect", "failed", "left"};
@@ -213,7 +219,11 @@ static enum kith_exit kith_cmd_status(struct kith_cli *c, const struct kith_args
 	char members[LINE_MAX_LEN];
 	enum kith_exit got;
 
-	(void)a;
+	if (kith_args_has(a, "all")) {
+		if (!kith_args_has(a, "timeout"))
+			c->timeout_ms = FLEET_TIMEOUT_MS;
+		return kith_fleet_show(c);
+	}
 	kith_reply_init(&r);
 	kith_ask_init(&q);
 	got = kith_ask(&q, c, "kith.status", &r);
@@ -247,6 +257,7 @@ const struct kith_verb kith_verb_status = {
 		"joining, degraded, isolated (probably cut off) or leaving. Then shows member\n"
 		"counts, this host, the last synchronisation, and each problem with its id in\n"
 		"kith-troubleshooting(7) and a command to investigate it. Exits with 0 if healthy\n"
-		"or alone, otherwise with 1.",
+		"or alone, otherwise with 1. Only --all shows the problems of other hosts.",
+	.flags = flags,
 	.run = kith_cmd_status,
 };

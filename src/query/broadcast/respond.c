@@ -2,6 +2,8 @@
 #include "query/broadcast/respond.h"
 #include "base/mem.h"
 #include "query/broadcast/follow.h"
+#include "query/codec/summary.h"
+#include "query/state/problems.h"
 
 /* A query that waits for handlers. The node bounds their number. */
 struct kith_awaited {
@@ -89,7 +91,13 @@ void kith_respond_tick(struct kith_broadcaster *s)
 			s->query_ltime = query.ltime;
 		s->app->counters.queries++;
 		kith_sending_log(s->app, KITH_RPC_DEBUG, "received query", &query);
-		offer(s, &query);
+		if (kith_bytes_are(query.content.name, KITH_SUMMARY_QUERY))
+			(void)kith_respond(s, query.index,
+					   &(struct kith_query_result){
+						   .outcome = KITH_OUTCOME_ANSWERED,
+						   .payload = kith_status_summary(s->app)});
+		else
+			offer(s, &query);
 	}
 	expire(s, s->app->t.now);
 }

@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "base/time.h"
+#include "query/broadcast/fleet.h"
 #include "query/request/wait.h"
 #include "query/state/changes.h"
 #include "query/state/decisions.h"
@@ -31,6 +32,7 @@ void kith_app_fini(struct kith_app *s)
 {
 	if (s->host.node == NULL)
 		return;
+	kith_fleet_fini(s);
 	kith_mem_free(&s->host.alloc, s->departed);
 	kith_mem_free(&s->host.alloc, s->revoked);
 	kith_mem_free(&s->host.alloc, s->expired);
@@ -99,6 +101,7 @@ void kith_app_tick(struct kith_app *s, struct kith_rpc_time t)
 	s->has_work = false;
 	if (s->host.offers != NULL)
 		kith_offers_tick(s->host.offers, t.now);
+	kith_fleet_tick(s);
 	kith_waits_run(s, NULL);
 	if (must_save_retries(s))
 		s->host.save_retries(s->host.ctx);
@@ -108,6 +111,7 @@ kith_us kith_app_deadline(const struct kith_app *s)
 {
 	kith_us deadline = kith_us_min(kith_decisions_deadline(s), kith_waits_deadline(s));
 
+	deadline = kith_us_min(deadline, kith_fleet_deadline(s));
 	if (s->has_work || must_save_retries(s))
 		return s->t.now;
 	if (!kith_is_ready(&s->host.directory->readiness))

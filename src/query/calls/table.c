@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* kith's own calls, one row each; query/codec/calls.h documents their bodies. The routes are in the order
  * of the OpenAPI document. */
+#include "query/broadcast/fleet.h"
 #include "query/broadcast/queries.h"
 #include "query/broadcast/respond.h"
 #include "query/broadcast/user_events.h"
@@ -33,6 +34,7 @@ const struct kith_call kith_calls[] = {
 	    HTTP(GET, "/version", "the versions of kithd, libkith and the protocol")),
 	ROW("status", LOOK, kith_native_status, OPEN_TO(READ),
 	    HTTP(GET, "/status", "health of this host and its cluster, with problems and hints")),
+	ROW("fleet", LOOK, kith_fleet_call, HTTP(GET, "/fleet", "asks every member for its status")),
 	ROW("ready", LOOK, kith_native_ready, OPEN_TO(READ),
 	    HTTP(GET, "/ready", "succeeds once this host knows enough to answer for the cluster")),
 	ROW("members", LOOK, kith_native_members, OPEN_TO(READ),

@@ -46,6 +46,8 @@
  *		does not change the state: strangers' packets are one (KITH_CALL_DROPPED), and anybody
  *		can send them; that this host is drained is another
  *
+ * kith.fleet        {}; kith-api(7) has the reply
+ *
  * kith.members      {"filter":[text], "all":bool, "after":text, "limit":1..1000}
  *	A filter is what query/codec/expr.h reads, in one text or in several that are read as one; its
  *	fields are in query/state/filter.h. Left members are listed with `all`; without a word on
@@ -58,12 +60,12 @@
  *		distance between them and both heights),"seen_age_ms"|null (a packet of it),
  *		"since" (of the state),"state_age_ms",
  *		"quarantined_ms"|null (so long still, if it keeps still),"epoch","seq","version",
- *		"tags":{text:text}}
+ *		"tags":{text:text},"certificate_not_after","issuer" (id of the authority that signed it)}
  *
  * kith.member       {"name": name, id, or the first 4 or more digits of an id}
- *	"member": MEMBER and {"protocol_min","protocol_max","rights":[text],"certificate_not_after",
+ *	"member": MEMBER and {"protocol_min","protocol_max","rights":[text],
  *		"service_patterns" (separated by blanks),
- *		"issuer" (id of the authority that signed it),"certificate" (its bytes in
+ *		"certificate" (its bytes in
  *	hex),"evidence","need",
  *		"back_s"|null (restarting: announced absence)}
  *	"namesakes": [{"id","state","holds_name"}], only if other members have the same name

@@ -92,6 +92,9 @@ struct kith_rpc_host {
 	const char *config_check;	  /* the command that checks both; needed with reload() */
 	const char *auth_key;	  /* what TCP clients must show; NULL or "" = none is needed */
 	bool is_loopback_trusted; /* TCP clients may change anything without a key */
+	char build[16];		  /* tells two builds of one version apart, or "" */
+	char profile[16];	  /* timing.profile */
+	const char *pending_settings; /* optional; the names of those that wait for a restart */
 	uint32_t cpu_count;
 	int64_t started_unix_ms;
 	uint16_t gossip_port; /* default port of addresses given to join */

@@ -41,7 +41,7 @@ static bool ends_within(const struct kith_condition *s, const struct kith_member
 	return left < kith_lifetime_s(c.serial, c.not_after, s->app->t.unix_ms / 1000) / SHORT_LIFE_PART;
 }
 
-static bool is_absence_expected(const struct kith_app *app, const struct kith_member *m)
+bool kith_is_absence_expected(const struct kith_app *app, const struct kith_member *m)
 {
 	return m->status == KITH_STATUS_FAILED &&
 	       (kith_member_is_offline(app, m) ||
@@ -75,7 +75,7 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app)
 		if (!m.self && m.heard != KITH_NEVER &&
 		    (s->heard == KITH_NEVER || m.heard > s->heard))
 			s->heard = m.heard;
-		s->offline += is_absence_expected(app, &m);
+		s->offline += kith_is_absence_expected(app, &m);
 		s->ending += !m.self && m.status != KITH_STATUS_LEFT && left_s(s, &m) >= 0 &&
 			     ends_within(s, &m, CERTIFICATE_NOTE_DAYS);
 	}
@@ -104,7 +104,7 @@ static void absent_members(struct kith_condition *s)
 		char name[KITH_NAME_MAX + 1], hint[KITH_NAME_MAX + 16];
 
 		if (!m.quarantined &&
-		    (m.status != KITH_STATUS_FAILED || is_absence_expected(s->app, &m)))
+		    (m.status != KITH_STATUS_FAILED || kith_is_absence_expected(s->app, &m)))
 			continue;
 		if (++told > KITH_PROBLEMS_MEMBERS) {
 			kith_problem(s, KITH_PROBLEM(MEMBERS_FAILED), "more members failed");
@@ -132,7 +132,7 @@ static void offline_members(struct kith_condition *s)
 		const struct kith_diagnosis *d;
 		const bool is_offline = kith_member_is_offline(s->app, &m);
 
-		if (!is_absence_expected(s->app, &m))
+		if (!kith_is_absence_expected(s->app, &m))
 			continue;
 		shown++;
 		d = kith_diagnose(s->app, &m);

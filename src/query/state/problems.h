@@ -77,6 +77,10 @@ bool kith_tally_is_congested(const struct kith_tally *t);
 void kith_problems_of_services(struct kith_condition *s);
 /* Returns the first word of kith status, and appends what follows it; status.c. */
 enum kith_call_state kith_status_verdict(struct kith_condition *s, struct kith_text *text);
+/* Returns this host's answer to the status query (query/codec/summary.h), which `app` owns; status.c. */
+struct kith_bytes kith_status_summary(struct kith_app *app);
+/* Returns whether the member has failed, but announced its stop or has been replaced. */
+bool kith_is_absence_expected(const struct kith_app *app, const struct kith_member *m);
 /* How long our certificate lasts; negative: it is over. */
 int64_t kith_certificate_left_s(const struct kith_condition *s);
 

@@ -12,6 +12,7 @@
 #include "query/services/offers.h"
 #include "query/state/history.h"
 #include "query/state/retries.h"
+#include <kith/broadcast.h>
 
 /* Counters of the server. Columns and kinds as in kith/stats.h. */
 #define KITH_RPC_COUNTERS_BY_KIND(X, NOW) \
@@ -114,6 +115,11 @@ struct kith_app {
 		uint64_t changes; /* rises when a feed has news */
 		kith_us update_at;
 	} feeds;
+
+	struct kith_survey *survey; /* owned; query/broadcast/fleet.h */
+	kith_us next_survey_at;
+	char summary[KITH_BROADCAST_BYTES_MAX]; /* of kith_status_summary() */
+	kith_us summary_until;
 
 	struct kith_dropped_last dropped[KITH_DROPPED_COUNT];
 	struct kith_near near; /* how far the directory's members are */

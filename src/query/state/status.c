@@ -1,7 +1,15 @@
 /* SPDX-License-Identifier: ISC */
 /* The verdict of kith status. */
 #include "base/text.h"
+#include "base/time.h"
 #include "query/state/problems.h"
+
+#include <stdio.h>
+
+/* A summary walks all members, so frequent queries share one. */
+#define SUMMARY_REUSED_US (250 * KITH_MS)
+
+enum { CODES_TEXT = 256 }; /* two lists and the other fields fit in one answer */
 
 struct tally {
 	uint32_t count;
@@ -78,4 +86,44 @@ enum kith_call_state kith_status_verdict(struct kith_condition *s, struct kith_t
 	state = verdict(s, &tally);
 	message(text, s, &tally, state);
 	return state;
+}
+
+static const char *list_codes(const uint32_t counts[KITH_PROBLEM_COUNT], char out[CODES_TEXT])
+{
+	struct kith_text t;
+
+	kith_text_init(&t, out, CODES_TEXT);
+	for (enum kith_problem_id id = 0; id < KITH_PROBLEM_COUNT; id++) {
+		if (counts[id] == 0 || t.len + 1 + strlen(kith_problem_code(id)) >= CODES_TEXT)
+			continue;
+		kith_text_str(&t, t.len > 0 ? " " : "");
+		kith_text_str(&t, kith_problem_code(id));
+	}
+	return out;
+}
+
+struct kith_bytes kith_status_summary(struct kith_app *app)
+{
+	static const char *const words[] = {
+#define X(upper, word, help) [KITH_CALL_STATE_##upper] = word,
+		KITH_CALL_STATES(X)
+#undef X
+	};
+	char faults[CODES_TEXT], notes[CODES_TEXT];
+	struct kith_problem_counts counts = {0};
+	struct tally tally = {.count = 0};
+	struct kith_condition s;
+
+	if (app->t.now < app->summary_until)
+		return kith_bytes_of(app->summary);
+	kith_condition_look(&s, app);
+	kith_problems(&s, kith_problem_count, &counts);
+	for (enum kith_problem_id id = 0; id < KITH_PROBLEM_COUNT; id++)
+		tally.count += counts.faults[id];
+	snprintf(app->summary, sizeof(app->summary), "%.16s\n%s\n%s\n%s\n%s\n%.400s\n",
+		 words[verdict(&s, &tally)], app->host.build, app->host.profile,
+		 list_codes(counts.faults, faults), list_codes(counts.notes, notes),
+		 app->host.pending_settings != NULL ? app->host.pending_settings : "");
+	app->summary_until = app->t.now + SUMMARY_REUSED_US;
+	return kith_bytes_of(app->summary);
 }

@@ -55,6 +55,9 @@ static const struct object objects[] = {
 	 "joined:bool answered_age_ms:*int synced_age_ms:*int root ready:bool ready_message"},
 	{"Seed", "addr result:*text message age_ms:*int attempts:int"},
 	{"Problem", "code member:*text since:*time message hint note:bool"},
+	{"FleetGroup", "state build profile problems:[]text notes:[]text pending_settings:[]text "
+		       "version issuer members:[]FleetMember certificate_left_s:int"},
+	{"FleetMember", "name id certificate_not_after:time"},
 	{"Evidence",
 	 "at:time kind by:*Identity refusal:bool path:[]text from:*text to:*text evidence:int "
 	 "need:int epoch:int seq:int"},
@@ -94,6 +97,7 @@ static const struct object results[] = {
 	 "state message cluster:Cluster members:MemberCounts services:*ServiceCounts "
 	 "self:LocalNode expiry:*Expiry sync:Sync seeds:[]Seed daemon:Daemon "
 	 "problems:[]Problem"},
+	{"kith.fleet", "state total:int healthy:int profiles_differ:bool groups:[]FleetGroup"},
 	{"kith.ready", "ready:bool"},
 	{"kith.members", "members:[]Member total:int next:*text"},
 	{"kith.member", "member:MemberDetails namesakes?:[]Namesake"},

@@ -248,7 +248,7 @@ function drawStatus(s, services) {
 	const look = LOOKS[s.state], {alive} = s.members;
 	const usable = services.services.filter(x => x.usable).length;
 	document.title = `${s.state} · ${s.cluster.name}`;
-	put(by("verdict"), s.cluster.name + s.state, shape(s.state), s.cluster.name + " is ",
+	put(by("verdict"), s.cluster.name + s.state, shape(s.state), `${s.self.name} in ${s.cluster.name} is `,
 		make("b", {class: look}, s.state));
 	put(by("summary"), [s.message, count(alive, "member") + " alive",
 		services.total ? `${usable} of ${count(services.total, "service")} usable` : ""].filter(t => t).join(" · "));
@@ -291,13 +291,13 @@ function drawMembers({members, total}) {
 	list(by("members"), members, m => m.id, m => {
 		const name = make("button", {}, m.name);
 		name.addEventListener("click", () => choose(m.name));
-		return make("tr", {}, make("td"), make("td", {}, name), ...[1, 2, 3, 4, 5].map(() => make("td")));
+		return make("tr", {}, make("td"), make("td", {}, name), ...[1, 2, 3, 4, 5, 6].map(() => make("td")));
 	}, (row, m) => {
 		const [word, , ...cells] = row.children;
 		put(word, state(m), shape(state(m)), state(m));
 		row.className = m.name === chosen ? "chosen" : "";
 		[m.zone, m.self ? "this host" : m.rtt_us === null ? "" : trip(m.rtt_us), m.self ? "" : ago(m.seen_age_ms),
-			m.addrs[0] || "", Object.entries(m.tags).map(t => t.join("=")).join(" ")]
+			m.addrs[0] || "", Object.entries(m.tags).map(t => t.join("=")).join(" "), m.version]
 			.forEach((text, i) => put(cells[i], text));
 	});
 }
@@ -448,6 +448,19 @@ let typed;
 by("filter").addEventListener("input", () => {
 	clearTimeout(typed);
 	typed = setTimeout(() => hurry.abort(), 250);
+});
+by("survey").addEventListener("click", async () => {
+	put(by("fleet"), "Asking…");
+	try {
+		const {groups} = await ask("fleet", {}, AbortSignal.timeout(30000));
+		put(by("fleet"), groups, "At " + clock(Date.now()), ...groups.map(g => make("details", {},
+			make("summary", {}, [count(g.members.length, "member"), g.state, g.version, g.build, g.profile,
+				...g.problems, ...g.notes, ...g.pending_settings].filter(t => t).join(" · ")),
+			`Issuer ${g.issuer.slice(0, 8)}, ${g.certificate_left_s < 0 ? "expired"
+				: span(1000 * g.certificate_left_s) + " left"}: ` + g.members.map(m => m.name).join(" "))));
+	} catch (error) {
+		put(by("fleet"), error.message);
+	}
 });
 by("back").addEventListener("click", () => choose(null));
 run();
