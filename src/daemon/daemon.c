@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "daemon/addresses.h"
 #include "daemon/net/held.h"
+#include "daemon/net/local.h"
 #include "daemon/net/own_names.h"
 #include "daemon/harden.h"
 #include "daemon/runtime/notify.h"
@@ -194,6 +195,29 @@ static int check_access(const struct plan *p, struct kith_report *r, struct kith
 	return is_installed ? code : 0;
 }
 
+int kith_daemon_check_draft(const struct kith_args *args, struct kith_report *r, struct kith_report *hints)
+{
+	struct plan p = {.conf = NULL};
+	struct kith_listens listens;
+	struct kith_node *node = NULL;
+	struct kith_setup setup;
+	int code = load(&p, args, r);
+
+	if (code == 0) {
+		fputs(kith_conf_warnings(p.conf), stderr);
+		kith_listens_pretend(&listens, p.conf);
+		code = kith_setup_read(&setup, p.conf, NULL, r, hints);
+	}
+	if (code == 0)
+		code = make_node(&node, &setup, p.conf, &listens, NULL, r);
+	if (code == 0)
+		code = kith_offering_check(node, setup.id.cluster, p.conf, r, hints);
+	kith_node_free(&node);
+	kith_setup_wipe(&setup);
+	kith_conf_free(&p.conf);
+	return code;
+}
+
 int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
 		      struct kith_report *hints)
 {
@@ -222,6 +246,9 @@ int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
 
 		code = code != 0 ? code : sockets;
 	} else {
+		const int local = kith_local_check(p.conf, r, hints), absent = kith_listens_check(p.conf, r);
+
+		code = code != 0 ? code : local != 0 ? local : absent;
 		kith_listens_pretend(&listens, p.conf);
 	}
 	if (code == 0)

@@ -160,6 +160,9 @@ void kith_daemon_use_secrets(struct kith_daemon *d, const struct kith_secrets *s
  * an exit code. */
 KITH_MUST_USE int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
 				    struct kith_report *hints);
+/* The same with an invented identity, for a host that has not joined. */
+KITH_MUST_USE int kith_daemon_check_draft(const struct kith_args *args, struct kith_report *r,
+					  struct kith_report *hints);
 /* Offers the services of `conf` with a node that talks to nobody: of what ours refuses others would see
  * half. 0 or an exit code. */
 KITH_MUST_USE int kith_daemon_rehearse(const struct kith_daemon *d, const struct kith_conf *conf,

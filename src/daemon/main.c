@@ -20,7 +20,8 @@ static void print_version(bool with_libraries)
 static int check(const struct kith_args *args, struct kith_report *r)
 {
 	struct kith_report hints = {0};
-	int code = kith_daemon_check(args, r, &hints);
+	int code = args->mode == KITH_MODE_CHECK_DRAFT ? kith_daemon_check_draft(args, r, &hints)
+						       : kith_daemon_check(args, r, &hints);
 
 	if (code == 0)
 		fputs(kith_report_text(&hints), stderr);
@@ -74,6 +75,7 @@ static int dispatch(const struct kith_args *args, struct kith_report *r)
 		return kith_daemon_print_config(args, stdout, r);
 	case KITH_MODE_CHECK:
 	case KITH_MODE_CHECK_BIND:
+	case KITH_MODE_CHECK_DRAFT:
 		return check(args, r);
 	case KITH_MODE_RUN:
 		break;

@@ -20,6 +20,7 @@ quick_scripts += \
 	%D%/notify.py \
 	%D%/nss.sh \
 	%D%/openapi.py \
+	%D%/config_check.sh \
 	%D%/fleet.sh \
 	%D%/private.sh \
 	%D%/reload.sh \

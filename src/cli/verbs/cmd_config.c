@@ -22,6 +22,7 @@ enum { LINE_MAX_LEN = 2 * KITH_INI_LINE_MAX }; /* a setting and its origin */
 static const struct kith_flag kith_config_flags[] = {
 	{"config", 'c', "FILE", "configuration file (default: the one kithd reads)"},
 	{"state", 0, "DIR", "state directory (default: the one kithd uses)"},
+	{"draft", 0, NULL, "check without an identity, as on a host that has not joined"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -331,7 +332,7 @@ static enum kith_exit kith_cmd_config(struct kith_cli *c, const struct kith_args
 	if (is_check && a->operand_count > 1)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "name the file with --config FILE",
 				     "config check: unexpected argument '%s'", a->operands[1]);
-	got = run(c, a, is_check ? "--check" : "--print-config", &s);
+	got = run(c, a, !is_check ? "--print-config" : kith_args_has(a, "draft") ? "--check=draft" : "--check", &s);
 	if (got == KITH_EXIT_YES && s.status != 0)
 		got = report(c, &s);
 	else if (got == KITH_EXIT_YES && is_check)

@@ -28,7 +28,7 @@ void kith_args_help(FILE *out)
 	fputs("kithd: the membership daemon of a kith cluster; runs in the foreground\n"
 	      "\n"
 	      "usage: kithd [-c FILE] [-o SECTION.KEY=VALUE]... [--state DIR] [--socket PATH]\n"
-	      "             [-v | -q] [--log FORMAT] [--dev] [--check[=bind] | --print-config]\n"
+	      "             [-v | -q] [--log FORMAT] [--dev] [--check[=bind|draft] | --print-config]\n"
 	      "\n"
 	      "  -c, --config FILE    kith.conf; conf.d/*.conf beside it is read too\n"
 	      "  -o, --set KEY=VALUE  override a setting, as in -o network.listen=10.0.0.5\n"
@@ -39,7 +39,7 @@ void kith_args_help(FILE *out)
 	      "      --log FORMAT     journal, text or json (log.format)\n"
 	      "      --dev            run a temporary test cluster on loopback, as any user\n"
 	      "      --check          report every error that would prevent a start; =bind: test the\n"
-	      "                       sockets too\n"
+	      "                       sockets too; =draft: for a host that has not joined\n"
 	      "      --print-config   print the effective settings and their sources\n"
 	      "  -h, --help           print this help\n"
 	      "      --version        print the version; -V adds library versions\n"
@@ -109,9 +109,14 @@ static int take(struct kith_args *a, int option, const char *word, struct kith_r
 		a->dev = true;
 		return 0;
 	case OPT_CHECK:
-		if (optarg != NULL && strcmp(optarg, "bind") != 0)
-			return fail(r, "--check takes only =bind, not =", optarg);
-		a->mode = optarg != NULL ? KITH_MODE_CHECK_BIND : KITH_MODE_CHECK;
+		if (optarg == NULL)
+			a->mode = KITH_MODE_CHECK;
+		else if (strcmp(optarg, "bind") == 0)
+			a->mode = KITH_MODE_CHECK_BIND;
+		else if (strcmp(optarg, "draft") == 0)
+			a->mode = KITH_MODE_CHECK_DRAFT;
+		else
+			return fail(r, "--check takes only =bind or =draft, not =", optarg);
 		return 0;
 	case OPT_PRINT:
 		a->mode = KITH_MODE_PRINT_CONFIG;

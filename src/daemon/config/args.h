@@ -12,6 +12,7 @@ enum kith_mode {
 	KITH_MODE_RUN,
 	KITH_MODE_CHECK,
 	KITH_MODE_CHECK_BIND, /* and try the sockets */
+	KITH_MODE_CHECK_DRAFT, /* without an identity */
 	KITH_MODE_PRINT_CONFIG,
 	KITH_MODE_HELP,
 	KITH_MODE_VERSION,

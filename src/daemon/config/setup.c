@@ -114,6 +114,28 @@ static int read_identity(struct kith_setup *s, const struct kith_conf *c,
 	return result != KITH_FILE_OK ? kith_file_exit_code(result) : check_certificate(s, c, path, r);
 }
 
+/* A self-signed identity with every right to offer services. It never leaves this process. */
+static int invent_identity(struct kith_setup *s, struct kith_report *r)
+{
+	struct kith_idfile *id = &s->id;
+	int error;
+
+	s->certificate = (struct kith_certificate){.name = "draft", .roles = "*",
+						   .rights = KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL,
+						   .serial = (uint64_t)kith_clock_unix_ms(),
+						   .not_after = (uint32_t)(kith_clock_unix_ms() / 1000 + 86400)};
+	*id = (struct kith_idfile){.name = "draft", .cluster = "draft", .cluster_key_count = 1,
+				   .certificate_len = sizeof id->certificate};
+	kith_clock_entropy(id->identity, sizeof id->identity);
+	kith_clock_entropy(id->cluster_keys[0], sizeof id->cluster_keys[0]);
+	error = kith_identity_public(id->identity, s->certificate.identity, &s->mid);
+	memcpy(s->authorities[s->authority_count++], s->certificate.identity, KITH_KEY_LEN);
+	if (error == 0)
+		error = kith_certificate_sign(&s->certificate, id->identity, id->cluster, id->certificate,
+					      &id->certificate_len);
+	return error != 0 ? kith_setup_blame(error, s, r) : 0;
+}
+
 static int read_epoch(struct kith_setup *s, const struct kith_state *state, bool is_installed,
 		      struct kith_report *r, struct kith_report *hints)
 {
@@ -231,8 +253,8 @@ int kith_setup_read(struct kith_setup *s, const struct kith_conf *c, const struc
 	int identity, secrets, tags, rpc, http = 0, epoch = 0;
 
 	memset(s, 0, sizeof *s);
-	identity = read_identity(s, c, state, &is_installed, r);
-	if (identity == 0)
+	identity = state != NULL ? read_identity(s, c, state, &is_installed, r) : invent_identity(s, r);
+	if (identity == 0 && state != NULL)
 		epoch = read_epoch(s, state, is_installed, r, hints);
 	secrets = kith_secrets_read(&s->secrets, c, r, hints);
 	rpc = judge_listeners(c, KITH_OPTION_RPC_LISTEN, KITH_OPTION_RPC_AUTH_KEY_FILE,

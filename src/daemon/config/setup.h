@@ -17,7 +17,8 @@ struct kith_secrets {
 	char auth_key[256], http_token[256], old_http_token[256];
 };
 
-/* Returns 0, or an exit code with sentences in r. Wipe `s` after use, also after a failure. */
+/* Returns 0, or an exit code with sentences in r. Wipe `s` after use, also after a failure.
+ * Without `state`, it invents an identity. */
 KITH_MUST_USE int kith_secrets_read(struct kith_secrets *s, const struct kith_conf *c,
 				    struct kith_report *r, struct kith_report *hints);
 /* Adds a warning for each token that is short enough to guess. */

@@ -50,7 +50,7 @@ static bool may_appear(const struct kith_conf *c, enum kith_option_id id, const 
 	struct kith_networks local;
 
 	kith_networks_read(&local, c);
-	return id != KITH_OPTION_NETWORK_LISTEN && !kith_addr_is_loopback(a) &&
+	return id != KITH_OPTION_NETWORK_LISTEN && id != KITH_OPTION_RPC_LISTEN && !kith_addr_is_loopback(a) &&
 	       (kith_addr_is_link_local4(a) || kith_networks_is_local(&local, a));
 }
 
@@ -98,6 +98,35 @@ int kith_listens_open(struct kith_listens *l, const struct kith_conf *c, enum ki
 		return 0;
 	kith_conf_blame(c, id, 0, r, "there is no address to listen on");
 	return 78;
+}
+
+/* Uses a free port, because a running daemon may have the configured one. */
+static bool is_absent(struct kith_addr a)
+{
+	int fd;
+
+	a.port = 0;
+	fd = kith_socket_bind(&a, SOCK_STREAM);
+	if (fd >= 0)
+		close(fd);
+	return fd < 0 && errno == EADDRNOTAVAIL && !kith_addr_is_unspecified(&a);
+}
+
+int kith_listens_check(const struct kith_conf *c, struct kith_report *r)
+{
+	static const enum kith_option_id ids[] = {KITH_OPTION_NETWORK_LISTEN, KITH_OPTION_DNS_LISTEN,
+						  KITH_OPTION_HTTP_LISTEN, KITH_OPTION_RPC_LISTEN};
+	const size_t reported = r->count;
+
+	for (const enum kith_option_id *id = ids; id < ids + sizeof ids / sizeof *ids; id++) {
+		for (size_t i = 0; kith_conf_is_set(c, *id) && i < kith_conf_count(c, *id); i++) {
+			const struct kith_addr a = kith_option_addr(&kith_options[*id], kith_conf_item(c, *id, i));
+
+			if (is_absent(a) && !may_appear(c, *id, &a))
+				blame(c, *id, i, &a, EADDRNOTAVAIL, r);
+		}
+	}
+	return r->count > reported ? 78 : 0;
 }
 
 void kith_listens_pretend(struct kith_listens *l, const struct kith_conf *c)

@@ -15,6 +15,8 @@
  * (71, 77) with sentences in r. log may be NULL. */
 KITH_MUST_USE int kith_listens_open(struct kith_listens *l, const struct kith_conf *c,
 				    enum kith_option_id id, struct kith_log *log, struct kith_report *r);
+/* Reports each address to listen on that this host lacks. Returns 0 or 78. */
+KITH_MUST_USE int kith_listens_check(const struct kith_conf *c, struct kith_report *r);
 /* The addresses of gossip that would be opened, with no sockets (-1): to check a configuration while a
  * daemon runs. */
 void kith_listens_pretend(struct kith_listens *l, const struct kith_conf *c);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/local.h"
+#include "base/beside.h"
 #include "daemon/net/held.h"
 #include "files/disk.h"
 #include "files/state.h"
@@ -85,6 +86,39 @@ static int set_group(const char *path, const struct kith_conf *c, struct kith_re
 		return 77;
 	}
 	return 0;
+}
+
+/* Tries the change on a socket without a name, so that the kernel judges the groups and capabilities. */
+static bool may_give_to(gid_t group)
+{
+	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	const bool is_denied = fd >= 0 && fchown(fd, (uid_t)-1, group) != 0 && errno == EPERM;
+
+	if (fd >= 0)
+		close(fd);
+	return !is_denied;
+}
+
+int kith_local_check(const struct kith_conf *c, struct kith_report *r, struct kith_report *hints)
+{
+	const char *path = kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET);
+	const gid_t group = (gid_t)kith_conf_number(c, KITH_OPTION_CONTROL_GROUP);
+	const bool has_apps = kith_conf_count(c, KITH_OPTION_CONTROL_APP_GROUP) > 0 ||
+			      kith_conf_count(c, KITH_OPTION_CONTROL_READ_GROUP) > 0;
+	const size_t reported = r->count;
+	struct sockaddr_un a;
+	struct stat present;
+
+	if (strlen(path) >= sizeof a.sun_path || (has_apps && !kith_app_socket(path, a.sun_path, sizeof a.sun_path)))
+		kith_report_add(r, path, 0, "the path of a socket would exceed %zu characters; choose a "
+				"shorter one with --socket", sizeof a.sun_path - 1);
+	/* If the socket has the group already, the service manager probably gives it to kithd. */
+	if (kith_conf_is_set(c, KITH_OPTION_CONTROL_GROUP) && !may_give_to(group))
+		kith_conf_blame(c, KITH_OPTION_CONTROL_GROUP, 0,
+				stat(path, &present) == 0 && present.st_gid == group ? hints : r,
+				"kithd's user (uid %u) is not in the group %s; add it with usermod -aG",
+				(unsigned)geteuid(), kith_conf_text(c, KITH_OPTION_CONTROL_GROUP));
+	return r->count > reported ? 78 : 0;
 }
 
 /* A stored socket keeps its mode, but control.group may have been changed or removed. */

@@ -75,7 +75,7 @@ static void mistakes(void **state)
 			    "kithd: unexpected argument: start (see kithd --help)\n");
 	assert_int_equal(read_args("kithd --check=all"), 2);
 	assert_string_equal(kith_report_text(&report),
-			    "kithd: --check takes only =bind, not =all (see kithd --help)\n");
+			    "kithd: --check takes only =bind or =draft, not =all (see kithd --help)\n");
 	kith_report_clear(&report);
 }
 
