@@ -246,7 +246,8 @@ int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
 
 		code = code != 0 ? code : sockets;
 	} else {
-		const int local = kith_local_check(p.conf, r, hints), absent = kith_listens_check(p.conf, r);
+		const int local = kith_local_check(p.conf, r, hints),
+			  absent = kith_listens_check(p.conf, r);
 
 		code = code != 0 ? code : local != 0 ? local : absent;
 		kith_listens_pretend(&listens, p.conf);

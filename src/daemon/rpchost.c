@@ -227,7 +227,8 @@ static void problems(void *ctx, struct kith_condition *s)
 		kith_problem(s, KITH_PROBLEM(RELOAD_FAILED, .hint = d->reload_hint),
 			     "%s", d->reload_failure);
 	if (d->pending_settings[0] != '\0')
-		kith_problem(s, KITH_PROBLEM(RESTART_NEEDED), "settings wait for a restart: %s", d->pending_settings);
+		kith_problem(s, KITH_PROBLEM(RESTART_NEEDED), "settings wait for a restart: %s",
+			     d->pending_settings);
 	if (d->failing_files != 0)
 		kith_problem(s, KITH_PROBLEM(DISK_FAILING), "the state directory cannot be written");
 	if (kith_offering_has_loss(d))

@@ -41,7 +41,8 @@ static int collect_authorities(struct kith_setup *s, const struct kith_conf *c,
 			continue;
 		if (s->authority_count == KITH_AUTHORITIES_MAX) {
 			kith_conf_blame(c, KITH_OPTION_SECURITY_AUTHORITY, i, r,
-					"more than %d authorities, including those in the identity file; remove some",
+					"more than %d authorities, including those in the identity "
+					"file; remove some",
 					KITH_AUTHORITIES_MAX);
 			return BAD;
 		}

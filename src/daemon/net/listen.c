@@ -50,7 +50,8 @@ static bool may_appear(const struct kith_conf *c, enum kith_option_id id, const 
 	struct kith_networks local;
 
 	kith_networks_read(&local, c);
-	return id != KITH_OPTION_NETWORK_LISTEN && id != KITH_OPTION_RPC_LISTEN && !kith_addr_is_loopback(a) &&
+	return id != KITH_OPTION_NETWORK_LISTEN && id != KITH_OPTION_RPC_LISTEN &&
+	       !kith_addr_is_loopback(a) &&
 	       (kith_addr_is_link_local4(a) || kith_networks_is_local(&local, a));
 }
 
@@ -120,7 +121,8 @@ int kith_listens_check(const struct kith_conf *c, struct kith_report *r)
 
 	for (const enum kith_option_id *id = ids; id < ids + sizeof ids / sizeof *ids; id++) {
 		for (size_t i = 0; kith_conf_is_set(c, *id) && i < kith_conf_count(c, *id); i++) {
-			const struct kith_addr a = kith_option_addr(&kith_options[*id], kith_conf_item(c, *id, i));
+			const struct kith_addr a =
+				kith_option_addr(&kith_options[*id], kith_conf_item(c, *id, i));
 
 			if (is_absent(a) && !may_appear(c, *id, &a))
 				blame(c, *id, i, &a, EADDRNOTAVAIL, r);

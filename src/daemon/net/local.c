@@ -5,6 +5,7 @@
 #include "files/disk.h"
 #include "files/state.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -88,11 +89,13 @@ static int set_group(const char *path, const struct kith_conf *c, struct kith_re
 	return 0;
 }
 
-/* Tries the change on a socket without a name, so that the kernel judges the groups and capabilities. */
+/* Tries the change on a socket without a name, so that the kernel judges the groups and capabilities.
+ * The systemd unit forbids fchown(). */
 static bool may_give_to(gid_t group)
 {
 	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	const bool is_denied = fd >= 0 && fchown(fd, (uid_t)-1, group) != 0 && errno == EPERM;
+	const bool is_denied =
+		fd >= 0 && fchownat(fd, "", (uid_t)-1, group, AT_EMPTY_PATH) != 0 && errno == EPERM;
 
 	if (fd >= 0)
 		close(fd);
@@ -109,7 +112,8 @@ int kith_local_check(const struct kith_conf *c, struct kith_report *r, struct ki
 	struct sockaddr_un a;
 	struct stat present;
 
-	if (strlen(path) >= sizeof a.sun_path || (has_apps && !kith_app_socket(path, a.sun_path, sizeof a.sun_path)))
+	if (strlen(path) >= sizeof a.sun_path ||
+	    (has_apps && !kith_app_socket(path, a.sun_path, sizeof a.sun_path)))
 		kith_report_add(r, path, 0, "the path of a socket would exceed %zu characters; choose a "
 				"shorter one with --socket", sizeof a.sun_path - 1);
 	/* If the socket has the group already, the service manager probably gives it to kithd. */

@@ -115,7 +115,9 @@ static void absent_members(struct kith_condition *s)
 			kith_problem(s, KITH_PROBLEM(MEMBER_QUARANTINED, .member = m.name, .hint = hint),
 				     "the member is quarantined for flapping");
 		else
-			kith_problem(s, KITH_PROBLEM(MEMBER_FAILED, .member = m.name, .hint = hint, .since = &m.since),
+			kith_problem(s,
+				     KITH_PROBLEM(MEMBER_FAILED, .member = m.name, .hint = hint,
+						  .since = &m.since),
 				     "the member failed");
 	}
 }
@@ -200,7 +202,8 @@ static void wrong_address(struct kith_condition *s)
 	if (s->feedback.seen_at.family == 0)
 		return;
 	snprintf(hint, sizeof(hint),
-		 "behind NAT, set network.advertise = %s (with the mapped port, if it differs) and restart kithd",
+		 "behind NAT, set network.advertise = %s (with the mapped port, if it differs) and "
+		 "restart kithd",
 		 kith_addr_print(&s->feedback.seen_at, seen, sizeof(seen)));
 	kith_problem(s, KITH_PROBLEM(ADDRESS_DIFFERS, .hint = hint, .is_note = hears_members(s)),
 		     "peers see this host at %s, but it advertises %s", seen,
@@ -314,7 +317,8 @@ static void expired_certificates(struct kith_condition *s)
 				 : "on the host with the authority file: kith renew %s --file",
 			 operand(s, &m, name));
 		kith_problem(s, KITH_PROBLEM(MEMBER_CERTIFICATE_EXPIRED, .member = m.name, .hint = hint),
-			     "its certificate has expired, so it will be dropped within the hour");
+			     "the certificate of %s has expired; the host is dropped within the hour",
+			     m.name);
 	}
 }
 

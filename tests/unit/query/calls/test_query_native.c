@@ -102,10 +102,11 @@ static void a_member_has_all_its_keys(void **state)
 			    "'since':'2026-11-23T05:11:44.120Z','state_age_ms':60000,"
 			    "'quarantined_ms':null,'epoch':1,'seq':2,'version':'1.1.255',"
 			    "'tags':{'role':'db'},"
+			    "'certificate_not_after':'2033-05-18T03:33:20.000Z',"
+			    "'issuer':'00000000000000000000000000000000',"
 			    "'protocol_min':1,'protocol_max':1,'rights':['service','operator'],"
 			    "'service_patterns':'',"
-			    "'certificate_not_after':'2033-05-18T03:33:20.000Z',"
-			    "'issuer':'00000000000000000000000000000000','certificate':'01fe',"
+			    "'certificate':'01fe',"
 			    "'renewal_pending':false,'evidence':1,'need':3,'back_s':30}}");
 	m->heard = KITH_NEVER;
 	m->rtt = -1;

@@ -212,6 +212,21 @@ static void problems_name_their_cure(void **state)
 	rpc_holds(ask("kith.status", "{}"), "'state':'healthy'");
 }
 
+static void an_expired_member_is_named_before_it_is_dropped(void **state)
+{
+	struct kith_member *m = fake_node_add(w.node, "db-1", KITH_STATUS_ALIVE, w.t.now);
+
+	(void)state;
+	m->certificate_not_after = (uint32_t)(w.t.unix_ms / 1000 + 60);
+	rpc_holds(ask("kith.status", "{}"), "'state':'healthy'");
+	m->certificate_not_after -= 120;
+	rpc_holds(ask("kith.status", "{}"), "'state':'degraded','message':'the certificate of db-1 has");
+	rpc_holds(ask("kith.status", "{}"), "'code':'member_certificate_expired','member':'db-1'");
+	rpc_holds(ask("kith.status", "{}"), "kith renew db-1 --file");
+	assert_null(strstr(ask("kith.status", "{}"), "certificates_end"));
+	rpc_holds(ask("kith.why", "{'name':'db-1'}"), "'verdict':'expired'");
+}
+
 static void a_wrong_clock_is_told(void **state)
 {
 	(void)state;
@@ -501,6 +516,7 @@ int main(void)
 		TEST(the_first_word_is_the_worst_that_holds),
 		TEST(a_node_that_has_left_is_leaving),
 		TEST(problems_name_their_cure),
+		TEST(an_expired_member_is_named_before_it_is_dropped),
 		TEST(a_wrong_clock_is_told),
 		TEST(a_full_table_is_told),
 		TEST(seeds_that_are_up_and_not_joined_are_told),

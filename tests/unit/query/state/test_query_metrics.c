@@ -359,11 +359,21 @@ static void what_does_not_fit_is_bad(void **state)
 	assert_true(out.bad);
 }
 
+static void problems_are_counted_by_code(void **state)
+{
+	(void)state;
+	assert_null(strstr(parsed(KITH_METRICS_TEXT), "severity=\"fault\""));
+	w.node->view.health = 4;
+	holds(parsed(KITH_METRICS_OPEN), "kith_problems{code=\"self_unhealthy\",severity=\"fault\"} 1\n");
+	holds(parsed(KITH_METRICS_TEXT), "kith_members_replaced 0\n");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(counters_have_the_names_of_their_form, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(tallies_have_one_family_for_each_kind, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(problems_are_counted_by_code, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_histogram_adds_up, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(what_is_not_known_is_left_out, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(members_and_views_are_told, set_up, tear_down),
