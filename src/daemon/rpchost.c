@@ -330,5 +330,6 @@ void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out)
 		.log = log_line,
 	};
 	kith_build_id(out->build);
-	snprintf(out->profile, sizeof out->profile, "%s", kith_conf_text(d->conf, KITH_OPTION_TIMING_PROFILE));
+	snprintf(out->profile, sizeof out->profile, "%s",
+		 kith_conf_text(d->conf, KITH_OPTION_TIMING_PROFILE));
 }

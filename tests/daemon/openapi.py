@@ -27,7 +27,7 @@ def the_document_is_whole(d):
 def read_everything(d):
     for path in ("version status ready members?all members?limit=1 members/a why/a dns/web.service stats "
                  "changes?from=1 history services?all services?limit=1 pick/web?key=k failover checks "
-                 "authorities").split():
+                 "authorities fleet").split():
         d.call("GET", path)
 
 

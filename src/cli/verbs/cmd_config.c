@@ -86,7 +86,7 @@ static enum kith_exit run(struct kith_cli *c, const struct kith_args *a, const c
 	}
 	if (!kith_place_kithd(c, kithd))
 		return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "no_kithd",
-				     "kith config reads local files, so run it on the member's host; "
+				     "this command reads local files, so run it on the member's host; "
 				     "or set KITHD to the path of kithd",
 				     "cannot find kithd in this program's directory or in PATH");
 	return kith_spawn_run(c, argv, s);

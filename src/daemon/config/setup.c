@@ -121,10 +121,12 @@ static int invent_identity(struct kith_setup *s, struct kith_report *r)
 	struct kith_idfile *id = &s->id;
 	int error;
 
-	s->certificate = (struct kith_certificate){.name = "draft", .roles = "*",
-						   .rights = KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL,
-						   .serial = (uint64_t)kith_clock_unix_ms(),
-						   .not_after = (uint32_t)(kith_clock_unix_ms() / 1000 + 86400)};
+	s->certificate = (struct kith_certificate){
+		.name = "draft",
+		.roles = "*",
+		.rights = KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL,
+		.serial = (uint64_t)kith_clock_unix_ms(),
+		.not_after = (uint32_t)(kith_clock_unix_ms() / 1000 + 86400)};
 	*id = (struct kith_idfile){.name = "draft", .cluster = "draft", .cluster_key_count = 1,
 				   .certificate_len = sizeof id->certificate};
 	kith_clock_entropy(id->identity, sizeof id->identity);

@@ -333,7 +333,8 @@ static void expired_members(struct kith_condition *s)
 			continue;
 		shown++;
 		snprintf(hint, sizeof(hint), "kith why %s", x->name);
-		kith_problem(s, KITH_PROBLEM(MEMBER_EXPIRED, .member = x->name, .hint = hint, .since = &x->dropped,
+		kith_problem(s, KITH_PROBLEM(MEMBER_EXPIRED, .member = x->name, .hint = hint,
+					     .since = &x->dropped,
 					     .is_note = s->app->t.now - x->dropped >= 3600 * KITH_SECOND),
 			     "%s was dropped: its certificate has expired", x->name);
 	}
@@ -410,7 +411,8 @@ static void shared_names(struct kith_condition *s)
 	if (count == 0)
 		return;
 	kith_hex_write(m->mid.b, sizeof(m->mid.b), id);
-	snprintf(hint, sizeof(hint), "rename or revoke the member that does not hold the name: kith why %s", id);
+	snprintf(hint, sizeof(hint),
+		 "rename or revoke the member that does not hold the name: kith why %s", id);
 	if (count > 1)
 		kith_problem(s, KITH_PROBLEM(NAMES_SHARED, .hint = hint),
 			     "%u members have duplicate names, first: %s", count, m->name);
