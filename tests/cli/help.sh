@@ -134,6 +134,9 @@ if command -v bash >/dev/null; then
 	check "filters" offers "state=failed " members state=f
 	touch "$tmp/some.join"
 	check "files" offers "$tmp/some.join " join "$tmp/some"
+	check "a subcommand is offered only once" offers " " authority retire vouc
+	check "files after a subcommand" offers "$tmp/some.join " key add "$tmp/some"
+	check "values of a flag after a subcommand" offers "always auto " key list --color a
 else
 	skip "bash completes" "bash is missing"
 fi

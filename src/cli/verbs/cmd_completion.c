@@ -43,6 +43,10 @@ static void print_case(FILE *f, const struct kith_verb *v)
 		break;
 	case KITH_OPERANDS_WORDS:
 		fprintf(f, "\t\twords=\"%s\"\n", v->words);
+		fputs("\t\tfor ((i++; i < COMP_CWORD; i++)); do\n"
+		      "\t\t\t[[ \" $words \" == *\" ${COMP_WORDS[i]} \"* ]] && words= files=yes\n"
+		      "\t\tdone\n",
+		      f);
 		break;
 	case KITH_OPERANDS_NONE:
 		break;
@@ -80,7 +84,7 @@ static void print_bash(FILE *f, const struct kith_verb *const *verbs)
 		print_case(f, verbs[i]);
 	fputs("\tesac\n\tcase ${COMP_WORDS[COMP_CWORD - 1]} in\n"
 	      "\t--socket|--state|--config|--authority|-s|-a) files=yes words= ;;\n"
-	      "\t--color) words=\"" KITH_COMPLETION_COLORS "\" ;;\n\tesac\n"
+	      "\t--color) words=\"" KITH_COMPLETION_COLORS "\" files= ;;\n\tesac\n"
 	      "\t[[ $cur == -* ]] && words=$flags files=\n"
 	      "\tmapfile -t COMPREPLY < <(compgen -W \"$words\" -- \"$cur\")\n"
 	      "\t[[ $files ]] && mapfile -t COMPREPLY < <(compgen -f -- \"$cur\")\n"
