@@ -94,8 +94,8 @@ static enum kith_exit ring_read(struct kith_cli *c, const struct kith_args *a, s
 		got = kith_admit_file_failure(c, result, &report, k->path,
 					      result == KITH_FILE_DENIED ? "use sudo, or --state DIR"
 					      : result == KITH_FILE_ABSENT
-						      ? "if this host is not a member yet, run kith join "
-							"FILE"
+						      ? "for the system's kithd, use sudo; if this host is not "
+							"a member yet, run kith join FILE"
 						      : NULL);
 	kith_report_clear(&report);
 	return got;
