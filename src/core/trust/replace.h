@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * core/trust/replace.h: decides which authorities may sign a certificate for an existing member
- * (kith-admission(7), REPLACING A CERTIFICATE).
+ * (kith-protocol(7), Replacing a certificate).
  *
  * A scope limits what a certificate says, and this rule limits whose certificate it may be. Each
  * member names its issuer in its signed record. A node that has never seen the member therefore
