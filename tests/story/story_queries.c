@@ -2,6 +2,7 @@
 /* A query reaches each target once, and ends as soon as all have answered. */
 #include "story/story.h"
 
+#include "core/broadcast/inbox.h"
 #include "core/node/node.h"
 #include "sim/world/process.h"
 #include <string.h>
@@ -165,6 +166,33 @@ static void a_relay_cannot_replay_or_redirect_it(void **state)
 	cluster_free(&c);
 }
 
+static void a_session_does_not_replace_the_signature(void **state)
+{
+	struct cluster *c = story_joined(2, 3);
+	struct kith_node *n = cluster_node(c, 1);
+	struct kith_envelope e = {
+		.type = KITH_ENVELOPE_QUERY,
+		.content = {.name = {(const uint8_t *)"q", 1},
+			    .payload = {filler, sizeof(filler) - 1}},
+		.target = c->nodes[1].mid,
+		.target_epoch = n->own->epoch,
+		.timeout_ms = 1000,
+	};
+	struct kith_msg m = {.kind = KITH_MSG_ENVELOPE};
+	uint8_t raw[KITH_ENVELOPE_MAX];
+
+	(void)state;
+	for (uint8_t damage = 0; damage <= 1; damage++) {
+		e.seq++;
+		m.blob = kith_courier_sign(cluster_node(c, 0), &e, raw);
+		raw[m.blob.len - 1] ^= damage;
+		kith_core_enter(n, cluster_clock(c, 1));
+		kith_broadcast_in(n, kith_peer_find(n, &e.origin), &m);
+		assert_int_equal(answer_all(c, 1), damage == 0);
+	}
+	cluster_free(&c);
+}
+
 static void open_queries_are_bounded(void **state)
 {
 	struct cluster *c = story_joined(HOSTS, 4);
@@ -181,7 +209,7 @@ static void open_queries_are_bounded(void **state)
 	cluster_free(&c);
 }
 
-/* Hands host 0 a query from `origin`, which need not obey the limits of a sender. */
+/* Hands host 0 a verified query from `origin`, which need not obey the limits of a sender. */
 static void receive_query(struct cluster *c, uint32_t origin, uint32_t seq)
 {
 	struct kith_node *n = cluster_node(c, 0);
@@ -195,12 +223,10 @@ static void receive_query(struct cluster *c, uint32_t origin, uint32_t seq)
 		.target_epoch = n->own->epoch,
 		.timeout_ms = 60000,
 	};
-	uint8_t raw[KITH_ENVELOPE_MAX];
-	const struct kith_msg m = {.kind = KITH_MSG_ENVELOPE,
-				   .blob = {raw, kith_envelope_write(&e, raw)}};
 
 	kith_core_enter(n, cluster_clock(c, 0));
-	kith_broadcast_in(n, kith_peer_find(n, &e.origin), &m);
+	assert_true(kith_broadcast_init(n));
+	kith_inbox_query_in(n, kith_peer_find(n, &e.origin), &e);
 	process_tick(&c->nodes[0]);
 }
 
@@ -302,6 +328,7 @@ int main(void)
 		cmocka_unit_test(it_ends_early_or_at_its_timeout),
 		cmocka_unit_test(it_runs_once_despite_loss_and_a_cut_link),
 		cmocka_unit_test(a_relay_cannot_replay_or_redirect_it),
+		cmocka_unit_test(a_session_does_not_replace_the_signature),
 		cmocka_unit_test(open_queries_are_bounded),
 		cmocka_unit_test(the_inbox_and_its_replies_are_bounded),
 		cmocka_unit_test(the_node_answers_built_in_queries_itself),

@@ -99,8 +99,10 @@ static void envelope_in(struct kith_node *n, struct kith_peer *from, const struc
 			relay(n, origin, target, m);
 		return;
 	}
-	/* The session authenticates an envelope that comes straight from its origin. */
-	if (from != origin && !kith_courier_verify(n, from, origin->certificate, m->blob))
+	/* The session authenticates a direct answer. A query starts programs, and the thief of
+	 * this node's session key could send one in the name of any peer. */
+	if ((from != origin || e.type == KITH_ENVELOPE_QUERY) &&
+	    !kith_courier_verify(n, from, origin->certificate, m->blob))
 		return;
 	if (e.type == KITH_ENVELOPE_QUERY)
 		kith_inbox_query_in(n, origin, &e);
