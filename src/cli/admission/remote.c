@@ -1,17 +1,23 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/remote.h"
 
+#include "base/check.h"
 #include "base/crc.h"
 #include "cli/admission/delivery.h"
 #include "cli/admission/renewer.h"
 #include "cli/admission/vouch.h"
 #include "cli/common/answer.h"
 #include "cli/host/ssh.h"
+#include "seal/identity.h"
 
 #include <string.h>
 #include <time.h>
 
 enum { READY_WAIT_MS = 60000 };
+
+/* A host signs its own public key, and no message of the cluster reveals that signature. */
+static const char proof_label[] = "kth.admit";
+static const struct kith_cid no_cluster;
 
 static const char repeat[] = "remove the cause above, then repeat this command";
 static const struct kith_ssh_step describing = {
@@ -46,8 +52,24 @@ struct admission {
 	char line[KITH_SSH_LINE_MAX];
 };
 
+static void print_description(struct kith_cli *c, const uint8_t seed[KITH_KEY_LEN],
+			      const char *cluster, const char *renewer)
+{
+	char key[KITH_KEY_TEXT_LEN + 1], proof[2 * KITH_SIG_LEN + 1];
+	uint8_t signature[KITH_SIG_LEN];
+	struct kith_identity id;
+	const int rc = kith_identity_init(&id, seed);
+
+	KITH_ASSERT(rc == 0);
+	kith_sign(&id, proof_label, &no_cluster, id.pk, sizeof(id.pk), signature);
+	kith_key_write(id.pk, key);
+	kith_wipe(&id, sizeof(id));
+	kith_hex_write(signature, sizeof(signature), proof);
+	fprintf(c->out, "%s %s %s %s\n", key, cluster, renewer, proof);
+}
+
 enum kith_exit kith_remote_describe(struct kith_cli *c, const struct kith_install *in,
-				    const char *key)
+				    const uint8_t seed[KITH_KEY_LEN])
 {
 	char path[KITH_PATH_MAX], renewer[KITH_ID_TEXT] = "-";
 	struct kith_idfile f = {.cluster = "-"};
@@ -64,7 +86,7 @@ enum kith_exit kith_remote_describe(struct kith_cli *c, const struct kith_instal
 	if (kith_renewer_installed(c, &id))
 		kith_hex_write(id.b, sizeof(id.b), renewer);
 	if (result == KITH_FILE_OK || result == KITH_FILE_ABSENT)
-		fprintf(c->out, "%s %s %s\n", key, f.cluster, renewer);
+		print_description(c, seed, f.cluster, renewer);
 	else
 		got = kith_admit_file_failure(c, result, &report, path, NULL);
 	kith_report_clear(&report);
@@ -83,6 +105,15 @@ static void report_change(struct admission *x, const char *change)
 	kith_cli_say(x->c, "%s: %s", x->m->name, change);
 }
 
+/* A certificate for the key of another member would rename that member. */
+static bool is_proven(const uint8_t key[KITH_KEY_LEN], const char *proof)
+{
+	uint8_t signature[KITH_SIG_LEN];
+
+	return proof != NULL && kith_hex_read(proof, signature, sizeof(signature)) == 0 &&
+	       kith_verify(key, proof_label, &no_cluster, key, KITH_KEY_LEN, signature) == 0;
+}
+
 static enum kith_exit read_description(struct admission *x)
 {
 	char *rest = x->line;
@@ -92,6 +123,10 @@ static enum kith_exit read_description(struct admission *x)
 	if (renewer == NULL || kith_key_read(key, x->m->identity) != 0)
 		return kith_cli_fail(x->c, KITH_EXIT_REFUSED, "remote", describing.hint,
 				     "%s did not answer with a public key", x->login);
+	if (!is_proven(x->m->identity, strsep(&rest, " ")))
+		return kith_cli_fail(x->c, KITH_EXIT_REFUSED, "unverified",
+				     "check the destination, and that it runs this release",
+				     "%s did not prove that it holds the key %s", x->login, key);
 	kith_mid_make(&x->id, x->m->identity);
 	x->is_member = strcmp(cluster, "-") != 0;
 	x->has_renewer = kith_hex_read(renewer, x->renewer.b, sizeof(x->renewer.b)) == 0;
@@ -103,7 +138,7 @@ static enum kith_exit read_description(struct admission *x)
 	return KITH_EXIT_YES;
 }
 
-/* A host can report any key, so it must not get a new name or a new life for a key in the log. */
+/* A host can claim to be no member, so it must not get a new name or life for a logged key. */
 static enum kith_exit check_against_log(struct admission *x)
 {
 	static const char anew[] =

@@ -8,7 +8,7 @@
 
 #include "cli/common/cli.h"
 
-enum { KITH_SSH_LINE_MAX = 256 };
+enum { KITH_SSH_LINE_MAX = 384 };
 
 struct kith_ssh_step {
 	const char *purpose; /* completes "HOST could not ..." */

@@ -64,8 +64,10 @@ static enum kith_exit print_identity(struct kith_cli *c, struct kith_install *in
 	struct kith_mid mid;
 	enum kith_exit got = own_identity(in, c, seed, key, &mid);
 
+	if (got == KITH_EXIT_YES && describes && !c->json)
+		got = kith_remote_describe(c, in, seed);
 	kith_wipe(seed, sizeof(seed));
-	if (got != KITH_EXIT_YES)
+	if (got != KITH_EXIT_YES || (describes && !c->json))
 		return got;
 	kith_key_write(key, text);
 	if (c->json) {
@@ -74,8 +76,6 @@ static enum kith_exit print_identity(struct kith_cli *c, struct kith_install *in
 		kith_answer_text(&an, "state_dir", in->state_dir);
 		return kith_answer_print(&an, c);
 	}
-	if (describes)
-		return kith_remote_describe(c, in, text);
 	fprintf(c->out, "%s\n", text);
 	kith_cli_say(c, "This host's identity is in %s and stays there; the key above is public.",
 		     in->state_dir);
