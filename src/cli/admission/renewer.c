@@ -192,18 +192,23 @@ static enum kith_exit introduce(struct kith_cli *c, const struct kith_authority_
 	got = kith_vouch_ask(c, NULL, &r);
 	is_listed = lists_delegation(&r, f, id_text);
 	is_accepted = !kith_reply_bool(kith_vouch_find(&r, id_text), "retired", true);
-	if (got == KITH_EXIT_YES && is_listed &&
-	    kith_reply_bool(kith_vouch_find(&r, id_text), "retired", false))
-		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
-				    kith_vouch_is_pool_file(f) ? "remove the pool's file"
-							       : setup_hint,
-				    "authority %s is retired", id_text);
 	for (unsigned i = 0; got == KITH_EXIT_YES && !is_listed && i < f->vouching_count; i++) {
 		if (is_accepted)
 			(void)kith_vouch_try_to_tell(c, &f->vouchings[i]);
 		else
 			got = kith_vouch_tell(c, &f->vouchings[i]);
 	}
+	if (got == KITH_EXIT_YES && !is_listed) { /* it may be retired before its first use */
+		kith_reply_fini(&r);
+		kith_reply_init(&r);
+		got = kith_vouch_ask(c, NULL, &r);
+	}
+	if (got == KITH_EXIT_YES && lists_delegation(&r, f, id_text) &&
+	    kith_reply_bool(kith_vouch_find(&r, id_text), "retired", false))
+		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
+				    kith_vouch_is_pool_file(f) ? "remove the pool's file"
+							       : setup_hint,
+				    "authority %s is retired", id_text);
 	kith_reply_fini(&r);
 	return got;
 }

@@ -78,15 +78,25 @@ static enum kith_exit read_heir(struct retirement *t, const char *path)
 	return got;
 }
 
+/* kithd learns of a key at its first use, but the key is valid from its creation. An ended entry
+ * counts, so that a failed command can be repeated; only a host's has a name. */
+static bool is_logged_delegate(const struct retirement *t)
+{
+	const struct kith_signed_entry *e = kith_signed_find(&t->impact->log, &t->what.target);
+
+	return e != NULL && e->kind != KITH_SIGNED_HOST &&
+	       (e->kind != KITH_SIGNED_ENDED || e->cert.name[0] == '\0');
+}
+
 static enum kith_exit check_rights(struct retirement *t)
 {
 	struct kith_impact *x = t->impact;
 	const struct kith_value listed = kith_vouch_find(&x->known, t->target_text);
 
-	if (listed.tree == NULL)
+	if (listed.tree == NULL && !is_logged_delegate(t))
 		return kith_cli_fail(t->c, KITH_EXIT_NO, "not_found", "see kith authority list",
 				     "unknown authority %s", t->target_text);
-	if (!kith_reply_bool(listed, "retired", false) &&
+	if (listed.tree != NULL && !kith_reply_bool(listed, "retired", false) &&
 	    !kith_chain_is_above(&x->before, &x->before.own, &t->what.target))
 		return kith_cli_fail(
 			t->c, KITH_EXIT_CONFIG, "outside_scope",
