@@ -35,6 +35,44 @@ until_true sees a alive d
 try revoke d -a "$authority"
 claim_exit "a ticket and a renewer without a name are listed" 0 "kith revoke --ticket" "If it held the renewer"
 
+ask a -q authority renewer e -a "$authority" >"$tmp/unused"
+"$kith" -q join --ticket "$tmp/ticket" --name e --state "$tmp/e"
+start e -o "cluster.seed=$(addr a)"
+until_true sees a alive e
+
+# This ssh answers every command with the line in ssh.answer.
+mkdir "$tmp/bin"
+# shellcheck disable=SC2016
+printf '#!/bin/sh\ncat >/dev/null; cat "$0.answer"\n' >"$tmp/bin/ssh"
+chmod +x "$tmp/bin/ssh"
+PATH=$tmp/bin:$PATH
+own=$("$kith" init --identity --describe --state "$tmp/spare")
+for rest in "- -" "${own#* }"; do
+	echo "$("$kith" -q init --identity --state "$tmp/e") $rest" >"$tmp/bin/ssh.answer"
+	try admit f --ssh mock --seed 127.0.0.1:1 -a "$authority"
+	claim_exit "a host gets no certificate for the key of a ticket's host" 6 "did not prove"
+done
+echo "$own" >"$tmp/bin/ssh.answer"
+try admit e --ssh mock --seed 127.0.0.1:1 -a "$authority"
+claim_exit "but for its own" 0 "certificate installed"
+
+check "a ticket's host is converted" ask a -q renew e -a "$authority"
+try revoke e -a "$authority"
+claim_exit "its former ticket, spare identity and unused renewer are listed" 0 \
+	"If it held this ticket" "other identity of e" "Its renewer e"
+renewer=$(echo "$out" | sed -n '/Its renewer e/{n;s/.*retire //p;}')
+spare=$(echo "$out" | sed -n 's/^  kith revoke //p')
+check "the printed id revokes the spare identity" ask a -q revoke "$spare" -a "$authority"
+try authority retire "$spare" -a "$authority"
+claim_exit "a host is no authority" 1 "unknown authority"
+for turn in once twice; do
+	check "the unused renewer is retired $turn" ask a authority retire "$renewer" -a "$authority"
+done
+stop a
+start a
+try renew --install "$tmp/unused" -a "$tmp/late.renewer"
+claim_exit "and cannot be installed, even after a restart" 6 "is retired"
+
 if [ "$(id -u)" = 0 ] && chown -R 65534 "$tmp/c"; then
 	chmod 711 "$tmp"
 	"$kith" -q key new >"$tmp/key"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/loss.h"
 
+#include "base/glob.h"
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
 
@@ -75,6 +76,33 @@ static bool is_first_in_force(const struct kith_chain *chain, const struct kith_
 	return false;
 }
 
+/* A host keeps its ticket's file after a renewal, and a forgotten host's signer is unknown. */
+static void advise_ticket(struct kith_cli *c, const struct kith_delegation *d,
+			  const struct kith_certificate *cert, const char *host)
+{
+	char hex[KITH_ID_TEXT];
+
+	if (memcmp(d->id.b, cert->issuer, sizeof(d->id.b)) == 0)
+		kith_cli_say(c, "Its ticket can admit it again.");
+	else if (*host == '\0' || kith_globs_match(d->scope.name, kith_bytes_of(host)))
+		kith_cli_say(c, "If it held this ticket for %s, it can join again.", d->scope.name);
+	else
+		return;
+	kith_hex_write(d->id.b, sizeof(d->id.b), hex);
+	kith_cli_say(c, "  Give the ticket's other hosts a new one, then: kith revoke --ticket %s",
+		     hex);
+}
+
+/* A host that is admitted repeatedly can collect identities that the cluster has never seen. */
+static void advise_identity(struct kith_cli *c, const struct kith_signed_entry *e)
+{
+	char hex[KITH_ID_TEXT], date[KITH_DATE_TEXT];
+
+	kith_hex_write(e->id.b, sizeof(e->id.b), hex);
+	kith_cli_say(c, "If it held the other identity of %s, signed on %s:\n  kith revoke %s",
+		     e->cert.name, kith_admit_date((uint32_t)(e->cert.serial / 1000), date), hex);
+}
+
 void kith_loss_advise(struct kith_cli *c, const struct kith_impact *x, const struct kith_mid *id,
 		      const struct kith_certificate *cert)
 {
@@ -82,9 +110,16 @@ void kith_loss_advise(struct kith_cli *c, const struct kith_impact *x, const str
 	const char *host = logged != NULL ? logged->cert.name : cert->name;
 	char hex[KITH_ID_TEXT];
 
-	for (size_t i = 0; i < x->log.count; i++) /* kithd may lack or conceal a renewer */
-		if (x->log.all[i].kind == KITH_SIGNED_RENEWER)
-			advise_renewer(c, &x->log, &x->log.all[i].id, host);
+	for (size_t i = 0; i < x->log.count; i++) { /* kithd may lack or conceal these */
+		const struct kith_signed_entry *e = &x->log.all[i];
+
+		if (e == logged || (int64_t)e->cert.not_after < (int64_t)time(NULL))
+			continue;
+		if (e->kind == KITH_SIGNED_RENEWER)
+			advise_renewer(c, &x->log, &e->id, host);
+		else if (e->kind == KITH_SIGNED_HOST && strcasecmp(e->cert.name, host) == 0)
+			advise_identity(c, e);
+	}
 	for (size_t i = 0; i < x->before.count; i++) {
 		const struct kith_delegation *d = &x->before.all[i];
 		const struct kith_signed_entry *e = kith_signed_find(&x->log, &d->id);
@@ -99,12 +134,8 @@ void kith_loss_advise(struct kith_cli *c, const struct kith_impact *x, const str
 				     "If it held the pool for %s, or a valid ticket of that pool, "
 				     "expel all the pool's hosts:\n  kith revoke --ticket %s",
 				     d->scope.name, hex);
-		else if (d->scope.flags == KITH_VOUCH_TICKET &&
-			 memcmp(d->id.b, cert->issuer, sizeof(d->id.b)) == 0)
-			kith_cli_say(c,
-				     "Its ticket can admit it again. Give the ticket's other hosts "
-				     "a new one, then:\n  kith revoke --ticket %s",
-				     hex);
+		else if (d->scope.flags == KITH_VOUCH_TICKET)
+			advise_ticket(c, d, cert, host);
 	}
 	kith_cli_say(
 		c, "It keeps the cluster key, so it can still read the identities in handshakes:");
