@@ -84,6 +84,34 @@ def pool_life():
     check("an expelled host takes a shorter ticket", days_left(web) == 7 and until(lambda: first.sees(web)))
 
 
+def lost_hosts():
+    clock, first = cluster()
+    pool = install_pool(first)
+    ticket = first.kith("ticket", "-a", "web.pool").stdout
+    renewed, survivor = (joined(clock, first, name, ticket) for name in ("web-1", "web-2"))
+    first.kith("renew", "--auto", "-a", "keys")
+    fresh, last = (joined(clock, first, name, ticket) for name in ("web-3", "web-4"))
+    ticket_id, cure = first.member("web-3")["issuer"], f"kith revoke --ticket {pool}"
+    for target in ["first"], ["web-1"], ["web-3"], ["--ticket", ticket_id], ["--ticket", pool]:
+        done = first.kith("revoke", *target, "-a", "web.pool", code=None)
+        check(f"a pool cannot revoke {target[0]}", done.returncode in (REFUSED, 78), done)
+    check("a pool is no host", "--ticket" in first.kith("revoke", pool, code=2).stderr)
+    for host in renewed, fresh:
+        said = first.kith("revoke", host.name).stderr
+        check(f"the parent revokes {host.name}, and names its pool and ticket",
+              host.process.wait(30) == 78 and cure in said and ticket_id in said, said)
+    first.kith("revoke", "--ticket", ticket_id)
+    check("a revoked ticket expels only hosts that are not renewed",
+          last.process.wait(30) == 78 and first.sees(survivor))
+    first.kith(*cure.split()[1:])
+    check("the printed command expels the rest", survivor.process.wait(30) == 78)
+    first.stop()
+    first.start()
+    check("the pool stays revoked after a crash",
+          "is retired" in first.kith("renew", "--auto", "-a", "keys", code=REFUSED).stderr)
+    check("and is no longer named", pool not in first.kith("revoke", "ab" * 16).stderr)
+
+
 def heir():
     clock, first = cluster()
     pool = install_pool(first, "--certificate-days", "3")
@@ -184,4 +212,4 @@ def older_member():
     check("an upgrade allows the pool", until(lambda: first.ask("authority", "pool", "web").get("told")))
 
 
-run(pool_life, heir, full_cluster, lifetimes, cluster_keys, *[older_member] * ("OLD_KITHD" in os.environ))
+run(pool_life, lost_hosts, heir, full_cluster, lifetimes, cluster_keys, *[older_member] * ("OLD_KITHD" in os.environ))

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# A handler's from line, with namesakes, successors and renewers.
+# A handler's from line, with namesakes, successors, renewers and pools.
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 : "${tmp:?}" "${kith:?}" "${kithd:?}"
@@ -62,6 +62,31 @@ if has_tools "a renewed host keeps its issuer" faketime; then
 	check "a renewer renews a host" until_true test -s "$tmp/aged/certificate"
 	check "a renewed host keeps its issuer" accepts aged renewed
 fi
+stop handle
+
+kith=$(realpath "$kith") kithd=$(realpath "$kithd")
+cd "$tmp" || exit # a pool's file is created in the current directory
+pool=$(ask a --json authority pool app --name 'c*' -a "$authority" | grep -o '"id":"[0-9a-f]*' | cut -d '"' -f 4)
+{ handler all '*' && handler name 'a cp' && handler issuer "a issuer=$pool" && handler root "issuer=$root"; } >handlers
+"$kith" -s "$tmp/a.sock" handle --replay --file handlers --state "$tmp/cursors" >handle.log 2>&1 &
+echo $! >handle.pid
+by_ticket() { ask a -q ticket -a "$2" | "$kith" -q join - --name cp --state "$tmp/$1" && enter "$1"; }
+by_ticket pooled app.pool
+check "a pool's id covers its tickets" accepts pooled pooled
+ask a -q renew --auto -a app.pool
+check "the pool renews its host" until_true test -s pooled/certificate
+check "which keeps its handlers" accepts pooled kept
+until_true ran root after-kept
+check "the id of the pool's parent covers neither" test -z "$(grep -x -e pooled -e kept root.ran)"
+by_ticket sibling app.pool
+check "a second host of the pool sends" send sibling early
+check "but not under a running host's name" test "$(grep -lx early name.ran issuer.ran)" = issuer.ran
+ask pooled -q leave
+until_true logged a member.left
+check "it succeeds a host that has left" accepts sibling late
+ask sibling -q leave
+by_ticket outsider "$authority"
+check "another ticket's host does not" ignores outsider outsider
 stop handle
 
 done_testing
