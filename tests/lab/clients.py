@@ -171,6 +171,8 @@ class Prometheus(Client):
 
     def require(self):
         super().require()
+        if shutil.which(Unbound.program) is None:
+            raise Unavailable(f"its resolver {Unbound.program} is missing (Debian: {Unbound.package})")
         said = subprocess.run([self.program, "--version"], capture_output=True, text=True, check=True)
         version = re.search(r"version (\d+)\.(\d+)", said.stdout + said.stderr)
         if tuple(map(int, version.groups())) < (2, 28):
