@@ -22,6 +22,7 @@ done
 try revoke b -a "$authority"
 claim_exit "an unlisted host is found, with its secrets" 0 "signing log" "Its renewer b" "cluster key" "HTTP token"
 renewer=$(echo "$out" | sed -n 's/.*kith authority retire //p')
+check "the authority takes back its hosts" ask a -q renew --all -a "$authority"
 check "the printed id retires its one renewer" ask a authority retire "$renewer" -a "$authority"
 "$kith" -q admit b -a "$authority" >/dev/null
 try revoke b -a "$authority"

@@ -212,4 +212,5 @@ def older_member():
     check("an upgrade allows the pool", until(lambda: first.ask("authority", "pool", "web").get("told")))
 
 
-run(pool_life, lost_hosts, heir, full_cluster, lifetimes, cluster_keys, *[older_member] * ("OLD_KITHD" in os.environ))
+run(pool_life, lost_hosts, heir, full_cluster, lifetimes, cluster_keys,
+    *[older_member] * ("OLD_KITHD" in os.environ))

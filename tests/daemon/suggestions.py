@@ -29,6 +29,7 @@ MENTIONS = re.compile(
     r"|kith (alone|cluster|compared|does|nor|is built|is wrong|or the|stand|that|understands)\b")
 # Suggestions whose situation is slow to reach: the test that runs each, and a line of that test.
 ELSEWHERE = {
+    "kith renew --all": ("tests/daemon/lost_host.sh", "renew --all"),
     "kith renew --auto": ("tests/daemon/long_renewal.py", '"renew", "--auto"'),
     "kith renew --auto --quiet --authority %s": ("tests/daemon/signing.py", "the crontab line"),
     "kith authority renewer web-1": ("tests/daemon/procedures.py", '"authority", "renewer", host.name'),
