@@ -124,9 +124,9 @@ void kith_silence_on_record(struct kith_node *n, struct kith_peer *p, bool is_fi
 
 	if (s == NULL)
 		return;
-	/* The member was away, which explains the direct probes that it missed. */
-	if (!is_refutation)
-		kith_silence_direct(p);
+	/* The member was away, which may explain those misses. One more round decides. */
+	if (!is_refutation && s->direct_misses >= KITH_DIRECT_MISSES)
+		s->direct_misses = KITH_DIRECT_MISSES - 1;
 	/* A record shows that the member lives, but not that this host reaches it. */
 	if (s->is_path_doubted || (s->is_silent && is_refutation && p->is_relied_on)) {
 		s->is_path_doubted = true;

@@ -41,7 +41,7 @@ void kith_silence_missed(struct kith_node *n, struct kith_peer *p);
 void kith_silence_continues(struct kith_node *n, struct kith_peer *p);
 /* Records a failed round on a path in doubt. */
 void kith_silence_missed_direct(struct kith_node *n, struct kith_peer *p);
-/* Ends the doubt about the direct path. Call it before kith_silence_end(). */
+/* Records that the direct path works. Call it before kith_silence_end(). */
 void kith_silence_direct(struct kith_peer *p);
 /* Records an answer of p, or of its host during a restart. */
 void kith_silence_end(struct kith_node *n, struct kith_peer *p);
