@@ -46,6 +46,22 @@ bool kith_reach_is_stalled(const struct kith_node *n, const struct kith_peer *p)
 	return p->ledger != NULL && n->now < p->ledger->silence.relayed_until;
 }
 
+/* The users of a far member that restarts take turns, because the probes of all of them in each
+ * period would fill a thin link. A late timer can miss its turn, so the skips are counted too. */
+static bool skips_period(const struct kith_node *n, const struct kith_peer *p)
+{
+	struct kith_silence *s = &p->ledger->silence;
+	const kith_us turns =
+		kith_us_min(1 + n->peers->count / KITH_RESTART_TURN_MEMBERS, KITH_RESTART_TURNS);
+	const bool skips =
+		p->status == KITH_STATUS_RESTARTING && !kith_zone_is_near(n, p) && s->misses == 0 &&
+		!s->is_silent && n->now >= s->reported_until && s->skips + 1 < turns &&
+		((n->now - p->since) / n->timing.period + kith_ring_distance(n, p)) % turns != 0;
+
+	s->skips = skips ? s->skips + 1 : 0;
+	return skips;
+}
+
 void kith_reach_on_timer(struct kith_node *n, void *owner)
 {
 	struct kith_peer *p = owner;
@@ -53,7 +69,7 @@ void kith_reach_on_timer(struct kith_node *n, void *owner)
 	if (!needs_probe(n, p))
 		return;
 	kith_timer_set(n, &p->ledger->silence.timer, n->now + kith_timeout_reach_us(n, p));
-	if (n->own->peer != NULL && !kith_load_is_severe(n))
+	if (n->own->peer != NULL && !kith_load_is_severe(n) && !skips_period(n, p))
 		(void)kith_queue_round(n, p, cause_for(n, p));
 }
 

@@ -27,6 +27,7 @@ struct kith_silence {
 	uint8_t alarms;		/* silences that ended with the member up, saturating */
 	kith_us alarms_until;	/* they are forgotten then */
 	uint8_t misses;		/* failed rounds since the last answer, saturating */
+	uint8_t skips;		/* periods of its restart without a probe, in a row */
 	kith_us silent_at;	/* start of the silence */
 	kith_us reported_until; /* a report waits for a probe; 0: none */
 	kith_us relayed_until;	/* a stall was reported; more reports are not relayed */

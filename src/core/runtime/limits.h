@@ -173,6 +173,10 @@ enum {
 	/* Failed rounds in a row that make a restarting member silent. At 5 % loss, six connections get
 	 * no refusal once in a million times. */
 	KITH_RESTART_MISSES = 3,
+	/* Periods between the probes of a far member that restarts: one more for so many members, up to
+	 * a number that still finds a dead host within ten periods. */
+	KITH_RESTART_TURN_MEMBERS = 50,
+	KITH_RESTART_TURNS = 6,
 	/* Silences that a member may end by answering, each within KITH_SILENCE_MEMORY of the last,
 	 * before its silence shows only after a delay; and the longest such delay. */
 	KITH_SILENCE_ALARMS = 2,
