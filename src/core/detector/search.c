@@ -12,7 +12,7 @@ static bool is_probed(const struct kith_node *n, const struct kith_peer *p)
 	return kith_queue_covers(n, p, KITH_ROUND_PERIOD);
 }
 
-/* Probes the next successors that are neither suspected nor being probed. */
+/* Probes the next successors that are neither suspected nor in a round at least as quick. */
 static void probe_successors(struct kith_node *n, int count, enum kith_round_cause cause)
 {
 	struct kith_peer *p = n->own->peer;
@@ -20,7 +20,7 @@ static void probe_successors(struct kith_node *n, int count, enum kith_round_cau
 	if (!n->search->is_on)
 		return;
 	while (count > 0 && (p = kith_ring_successor_of(n, p)) != NULL)
-		if (!is_probed(n, p))
+		if (!kith_queue_covers(n, p, kith_round_rules[cause].kind))
 			count = kith_queue_round(n, p, cause) ? count - 1 : 0;
 }
 
