@@ -257,7 +257,7 @@ id_of_d >"$tmp/d.id"
 stop d QUIT
 ask a renew d --file --service db --external --days 5 --authority "$tmp/test.authority" >"$tmp/d.again" 2>"$tmp/out"
 check "a new certificate has the old rights, and more" grep -q 'd is admitted to test until' "$tmp/out"
-"$kith" join "$tmp/d.again" --state "$tmp/d" --config "$tmp/conf.d2" >/dev/null 2>&1
+"$kith" join --force "$tmp/d.again" --state "$tmp/d" --config "$tmp/conf.d2" >/dev/null 2>&1
 start d -c "$tmp/d.conf" -o "cluster.seed=$(addr b)"
 check "the cure is one" counts b 'service db>=1'
 check "under the same identity" sh -c "[ -s '$tmp/d.id' ] && '$kith' --socket '$tmp/a.sock' members d --plain -v | cut -f 11 |
