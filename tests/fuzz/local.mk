@@ -147,7 +147,7 @@ EXTRA_DIST += %D%/fuzz_hosts.in
 
 fuzz_programs += %D%/fuzz_names
 tests_fuzz_fuzz_names_LDADD = libkith_rpcclient.la libkith_daemon.la libkith_host.la libkith_files.la \
-	libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd) $(PTHREAD_LIBS)
+	libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd) $(PTHREAD_LIBS) $(EV_LIBS)
 EXTRA_DIST += %D%/fuzz_names.in
 
 fuzz_programs += %D%/fuzz_chain
