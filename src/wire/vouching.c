@@ -10,6 +10,9 @@ _Static_assert(KITH_RECORD_HEAD + 38 + 1 + KITH_SCOPE_NAME_MAX + 1 + KITH_ZONE_M
 			       KITH_SCOPE_SERVICES_MAX + KITH_RECORD_SIG == KITH_VOUCHING_MAX,
 	       "the fields at their longest fill it");
 
+/* A pool has a further bit on the wire, because a plain ticket that may delegate stays malformed. */
+enum { WIRE_POOL = KITH_VOUCH_POOL | 1 << 3 };
+
 static bool is_valid(const struct kith_vouching *v)
 {
 	const uint8_t more = KITH_VOUCH_VOUCHES | KITH_VOUCH_REVOKES;
@@ -30,6 +33,10 @@ int kith_vouching_body_read(struct kith_bytes body, struct kith_vouching *v)
 	kith_rd_init(&r, body.p, body.len);
 	kith_rd_copy(&r, got.key, sizeof(got.key));
 	got.flags = kith_rd_u8(&r);
+	if (got.flags == KITH_VOUCH_POOL)
+		return KITH_EMALFORMED;
+	if (got.flags == WIRE_POOL)
+		got.flags = KITH_VOUCH_POOL;
 	got.rights = kith_rd_u8(&r);
 	got.hours = kith_rd_u16(&r);
 	got.live_max = kith_rd_u16(&r);
@@ -57,7 +64,7 @@ int kith_vouching_body_write(const struct kith_vouching *v, uint8_t *out, size_t
 		return KITH_EINVAL;
 	kith_wr_init(&w, out, *len);
 	kith_wr_bytes(&w, v->key, sizeof(v->key));
-	kith_wr_u8(&w, v->flags);
+	kith_wr_u8(&w, v->flags == KITH_VOUCH_POOL ? WIRE_POOL : v->flags);
 	kith_wr_u8(&w, v->rights);
 	kith_wr_u16(&w, v->hours);
 	kith_wr_u16(&w, v->live_max);
