@@ -82,7 +82,7 @@ int kith_client_send_event(struct kith_client *c, const char *name, const void *
 	int rc = kith_client_begin_change(
 		c, is_valid ? NULL : "the name or the payload is NULL; give both, or 0 bytes");
 
-	if (rc != 0)
+	if (!is_valid || rc != 0)
 		return rc;
 	kith_client_offer_all(c, deadline_ms);
 	c->why[0] = '\0';

@@ -4,7 +4,7 @@
 # kith config check refuses what a start would refuse, and checks a draft without an identity.
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
-: "${tmp:?}" "${kithd:?}"
+: "${tmp:?}" "${kithd:?}" "${out:=}" "${code:=}"
 
 judge() { # STATE TEXT [FLAG...]
 	printf '[network]\nadvertise = 127.0.0.1\n%b\n' "$2" >"$tmp/x.conf"

@@ -359,7 +359,7 @@ def a_local_network_reads_no_secret_and_changes_nothing(h):
             status, text = fetch(re.sub(r"\{\w+\}", name, route))
             assert "hunter2" not in text, route
             private |= {route} if status in (401, 403) else set()
-    assert private == {"/kith/v1/history", "/kith/v1/authorities", "/kith/v1/ping/{name}"}
+    assert private == {"/kith/v1/history", "/kith/v1/authorities", "/kith/v1/ping/{name}", "/kith/v1/fleet"}
     checks = json.loads(fetch("/v1/agent/checks")[1])
     assert [(checks[name]["Status"], checks[name]["Output"]) for name in ("beat", "disk")] == [
         ("passing", ""), ("warning", "full")]

@@ -4,7 +4,7 @@
 # kith status --all shows on one host what is wrong on the others.
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
-: "${tmp:?}"
+: "${tmp:?}" "${out:=}" "${code:=}"
 
 survey() { out=$(ask a status --all "$@" 2>&1); code=$?; }
 has_row() { ask a status --all --plain | tr '\t' ' ' | grep -E "$1"; }

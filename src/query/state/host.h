@@ -47,7 +47,7 @@ struct kith_rpc_caller {
 	uint32_t uid;
 	struct kith_addr addr;
 	uint32_t pid; /* 0: unknown, as over TCP or from another pid namespace */
-	int fd;       /* the unix socket, if has_uid; only the host uses it */
+	int fd;	      /* the unix socket, if has_uid; only the host uses it */
 };
 
 /* What the host puts on disk when it is asked to. */
@@ -90,10 +90,10 @@ struct kith_rpc_host {
 	const char *config_path;	  /* or "" */
 	const char *state_dir;		  /* or "" */
 	const char *config_check;	  /* the command that checks both; needed with reload() */
-	const char *auth_key;	  /* what TCP clients must show; NULL or "" = none is needed */
-	bool is_loopback_trusted; /* TCP clients may change anything without a key */
-	char build[16];		  /* tells two builds of one version apart, or "" */
-	char profile[16];	  /* timing.profile */
+	const char *auth_key;	      /* what TCP clients must show; NULL or "" = none is needed */
+	bool is_loopback_trusted;     /* TCP clients may change anything without a key */
+	char build[16];		      /* tells two builds of one version apart, or "" */
+	char profile[16];	      /* timing.profile */
 	const char *pending_settings; /* optional; the names of those that wait for a restart */
 	uint32_t cpu_count;
 	int64_t started_unix_ms;
