@@ -10,7 +10,7 @@
 
 enum { VERSION = 1 };
 enum { FLAG_UNCONFIRMED = 1 << 0, FLAG_READY = 1 << 1, FLAG_UNINFORMED = 1 << 2, FLAG_SILENT = 1 << 3 };
-enum kind { MEMBER = 1, TOMB = 2, MARK = 3, WORD = 4, SERVICE = 5 };
+enum kind { MEMBER = 1, TOMB = 2, MARK = 3, WORD = 4, SERVICE = 5, FORMER = 6 };
 _Static_assert(KITH_STATUS_ALIVE == 0 && KITH_STATUS_RESTARTING == 1 && KITH_STATUS_SUSPECT == 2 &&
 		       KITH_STATUS_FAILED == 3 && KITH_STATUS_LEFT == 4,
 	       "statuses are kept by their numbers");
@@ -113,13 +113,17 @@ static int tomb_entry(struct kith_node *n, struct kith_tomb *t, struct kith_byte
 	return finish(n, &w, entry);
 }
 
-static int service_entry(struct kith_node *n, struct kith_service_entry *o, struct kith_bytes *entry)
+static int service_entry(struct kith_node *n, const struct kith_peer *owner, struct kith_service_entry *o,
+			 struct kith_bytes *entry)
 {
 	const struct kith_bytes record = o->record->fact.raw;
 	struct kith_wr w;
 
 	o->is_kept = true;
-	write_head(n, &w, SERVICE, &o->record->mid, KITH_STATUS_ALIVE, 0, KITH_NEVER);
+	write_head(n, &w, o->is_former ? FORMER : SERVICE, &o->record->mid, KITH_STATUS_ALIVE, 0,
+		   o->is_former ? o->changed : KITH_NEVER);
+	if (o->is_former)
+		kith_wr_u32(&w, owner->record->epoch);
 	kith_wr_bytes(&w, record.p, record.len);
 	return finish(n, &w, entry);
 }
@@ -153,14 +157,13 @@ static int mark_entry(struct kith_node *n, struct kith_bytes *entry)
 	return finish(n, &w, entry);
 }
 
-/* What it offers in a life that is over is asked for anew. */
 static struct kith_service_entry *unkept_offer(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_service_entries *os = kith_catalogue_of(n, p);
 	uint32_t i;
 
 	for (i = 0; os != NULL && i < os->count; i++)
-		if (!os->table[i].is_kept && !os->table[i].is_former)
+		if (!os->table[i].is_kept)
 			return &os->table[i];
 	return NULL;
 }
@@ -180,7 +183,7 @@ int kith_kept_next(struct kith_node *n, struct kith_bytes *entry)
 		/* Given back in the other direction: whose they are comes first. */
 		o = unkept_offer(n, p);
 		if (o != NULL)
-			return service_entry(n, o, entry);
+			return service_entry(n, p, o, entry);
 		if (!p->is_kept || (p->status == KITH_STATUS_RESTARTING &&
 				    p->ledger->is_kept_silent != kith_peer_is_silent(p)))
 			return member_entry(n, p, entry);
@@ -394,10 +397,27 @@ static bool are_services_history(const struct kith_node *n)
 	return !n->partners->is_informed && kith_us_elapsed(heard, n->now) >= KITH_SERVICE_BURIED;
 }
 
+/* Only running time counts, because no newer record can reach a host that is down. */
+static kith_us former_age_us(const struct kith_node *n, const struct head *h)
+{
+	return kith_us_max(0, ((int64_t)n->kept->newest - h->since) * KITH_SECOND);
+}
+
+/* The next save dates the entry anew. The owner's entry follows, so that version 1.1 skips it quietly. */
+static void resume_former(struct kith_node *n, struct kith_peer *owner, struct kith_service_entry *o,
+			  kith_us age_us)
+{
+	o->changed = n->now - age_us;
+	o->is_kept = owner->is_kept = false;
+	kith_timer_set_earlier(n, &n->catalogue->timer, o->changed + kith_former_life_us(owner->record));
+}
+
 static int restore_service(struct kith_node *n, const struct head *h, struct kith_rd *r)
 {
 	struct kith_peer *owner = kith_peer_find(n, &h->mid);
 	const struct kith_tomb *tomb = kith_tomb_find(n, &h->mid);
+	const bool is_former = h->kind == FORMER;
+	const uint32_t owner_epoch = is_former ? kith_rd_u32(r) : 0;
 	const size_t len = kith_rd_left(r);
 	const struct kith_bytes raw = {kith_rd_bytes(r, len), len};
 	struct kith_record_head head;
@@ -415,8 +435,12 @@ static int restore_service(struct kith_node *n, const struct head *h, struct kit
 		return KITH_EEXPIRED;
 	if (owner == NULL)
 		return tomb != NULL && tomb->awaited_entry == 0 ? KITH_EREPLAY : KITH_ENOTFOUND;
-	if (head.epoch != owner->record->epoch || owner->status == KITH_STATUS_LEFT ||
-	    !kith_catalogue_is_news(n, owner, body.p, head.seq, raw))
+	if (is_former && (former_age_us(n, h) >= kith_former_life_us(owner->record) ||
+			  kith_catalogue_find(n, owner, body.p) != NULL ||
+			  kith_catalogue_is_full(n, owner, body.p)))
+		return KITH_EREPLAY;
+	if ((is_former ? owner_epoch : head.epoch) != owner->record->epoch ||
+	    owner->status == KITH_STATUS_LEFT || !kith_catalogue_is_news(n, owner, body.p, head.seq, raw))
 		return KITH_EREPLAY;
 	if (!kith_catalogue_has_room(n, owner, body.p, head.seq,
 				     (body.p[KITH_SERVICE_KEY] & KITH_SERVICE_DELETED) != 0))
@@ -429,6 +453,8 @@ static int restore_service(struct kith_node *n, const struct head *h, struct kit
 	if (o == NULL)
 		return KITH_ENOMEM;
 	o->is_kept = true;
+	if (is_former)
+		resume_former(n, owner, o, former_age_us(n, h));
 	return 0;
 }
 
@@ -514,7 +540,7 @@ int kith_kept_restore(struct kith_node *n, struct kith_bytes entry)
 		return restore_mark(n, &h, &r);
 	if (h.kind == WORD)
 		return restore_word(n, &r);
-	if (h.kind == SERVICE)
+	if (h.kind == SERVICE || h.kind == FORMER)
 		return restore_service(n, &h, &r);
 	if (memcmp(h.mid.b, n->own->secrets->identity.mid.b, sizeof(h.mid.b)) == 0)
 		return KITH_EMALFORMED;

@@ -15,7 +15,7 @@
  *	each family u8 | ip[16] | port u16 | stopped u8 | age in seconds u32; of a tomb:
  *	epoch, seq, until u32 | leaf u64 | counts until u32, 0 = it does not count; a restored one counts
  *	for as long as it had left when it was written; of such a word, its record: the mid is its target;
- *	of a service, its record
+ *	of a service, its record; of a former service, its owner's present epoch u32 and its record
  *
  * The MAC is keyed with the identity: whoever writes to the state directory without reading it
  * forges nothing, and another host's entries mean nothing here.

@@ -348,6 +348,7 @@ static void put(struct kith_node *n, struct kith_peer *owner, struct kith_servic
 	}
 	kith_fact_ref(&record->fact);
 	*o = (struct kith_service_entry){.record = record, .changed = n->now};
+	o->is_former = record->epoch != owner->record->epoch;
 	if (is_cut(record)) {
 		o->whole = join(n, owner, os, record);
 		if (o->whole == NULL && was != NULL) {
@@ -402,7 +403,7 @@ struct kith_service_entry *kith_catalogue_add(struct kith_node *n, struct kith_p
 	bool is_there;
 	uint32_t at;
 
-	KITH_ASSERT(record->epoch == owner->record->epoch);
+	KITH_ASSERT(record->epoch == owner->record->epoch || !kith_own_is_started(n));
 	if (os == NULL)
 		return NULL;
 	(void)seek(os, record->key, &is_there);
@@ -447,16 +448,10 @@ void kith_catalogue_copy(struct kith_node *n, const struct kith_peer *owner,
 
 /* --- going ------------------------------------------------------------------------------------ */
 
-static kith_us former_life(const struct kith_peer *owner)
-{
-	return (owner->record->body.flags & KITH_MEMBER_RETRACTS) != 0 ? KITH_SERVICE_RETRACTED
-								       : KITH_SERVICE_FORMER;
-}
-
 /* Whether its time is over; else *due is when, if that is earlier. */
 static bool is_over(const struct kith_node *n, uint32_t slot, struct kith_service_entry *o, kith_us *due)
 {
-	const kith_us life = o->is_former ? former_life(kith_peer_at(n, slot))
+	const kith_us life = o->is_former ? kith_former_life_us(kith_peer_at(n, slot)->record)
 			     : kith_offer_is_deleted(o) ? KITH_SERVICE_BURIED : KITH_NEVER;
 	const kith_us until = kith_us_add(o->changed, life);
 
@@ -497,7 +492,8 @@ static void become_former(struct kith_node *n, const struct kith_peer *owner,
 		o->changed = n->now;
 		count(n, os, o, 1);
 	}
-	wake_at(n, kith_us_add(o->changed, former_life(owner)));
+	o->is_kept = false; /* its snapshot entry names the owner's epoch */
+	wake_at(n, kith_us_add(o->changed, kith_former_life_us(owner->record)));
 }
 
 /* Nobody is told of what was in no answer. */

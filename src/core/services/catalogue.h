@@ -28,6 +28,7 @@
 #ifndef KITH_CORE_CATALOGUE_H
 #define KITH_CORE_CATALOGUE_H
 
+#include "core/runtime/limits.h"
 #include "core/runtime/timer.h"
 #include "core/trust/fact.h"
 #include "core/trust/rumor.h"
@@ -75,6 +76,12 @@ static inline bool kith_offer_is_deleted(const struct kith_service_entry *o)
 {
 	return (o->record->flags & KITH_SERVICE_DELETED) != 0;
 }
+/* Returns how long the services of the owner's earlier epochs stay listed. */
+static inline kith_us kith_former_life_us(const struct kith_member_fact *owner)
+{
+	return (owner->body.flags & KITH_MEMBER_RETRACTS) != 0 ? KITH_SERVICE_RETRACTED
+							       : KITH_SERVICE_FORMER;
+}
 /* What is listed of it; NULL: nothing. Borrowed as the entry is. */
 static inline struct kith_service_record *kith_offer_listed(const struct kith_service_entry *o)
 {
@@ -100,7 +107,8 @@ bool kith_catalogue_has_room(const struct kith_node *n, const struct kith_peer *
 bool kith_catalogue_is_full(const struct kith_node *n, const struct kith_peer *owner,
 			    const uint8_t key[KITH_SERVICE_KEY]);
 /* A verified record that is news, and for which there is room, enters; `record` gets another reference.
- * Its place, borrowed until something of this owner changes; NULL: no memory. */
+ * Its place, borrowed until something of this owner changes; NULL: no memory.
+ * Only a snapshot may supply a record of an earlier epoch, which enters as former. */
 KITH_MUST_USE struct kith_service_entry *kith_catalogue_add(struct kith_node *n,
 							    struct kith_peer *owner,
 							    struct kith_service_record *record);

@@ -5,8 +5,8 @@
 /* And again those whose member came after them. */
 static void gives_all(struct fix *f)
 {
-	while (give_all(f) > 0)
-		continue;
+	give_all(f);
+	give_all(f);
 }
 
 static void services_are_offered_again(void **state)
@@ -47,7 +47,7 @@ static void services_are_offered_again(void **state)
 	fix_end(&f);
 }
 
-/* Those of a life that is over, and all once the others may have forgotten which were deleted. */
+/* No service loads once the peers may have forgotten which were deleted. */
 static void services_may_be_history(void **state)
 {
 	struct person a;
@@ -65,19 +65,70 @@ static void services_may_be_history(void **state)
 	assert_int_equal(give(&f, 1), 0);
 	assert_int_equal(give(&f, 0), KITH_EEXPIRED);
 	assert_int_equal(fix_port(&f, &a.id.mid, "web"), -1);
+	fix_end(&f);
+}
 
-	disk.count = 0;
-	goes_on(&f);
-	person_offers(&f, &a, NULL, "web", 2, 80);
-	assert_int_equal(keep(&f), 1);
-	a.epoch++;
-	person_known(&f, &a);
-	assert_int_equal(fix_port(&f, &a.id.mid, "web"), 80);
-	assert_int_equal(keep(&f), 1);
-	dies_and_starts(&f, KITH_SECOND);
-	assert_int_equal(give(&f, 1), 0);
-	assert_int_equal(give(&f, 0), KITH_EREPLAY);
+/* The owner has restarted, and only its member record has arrived. */
+static void owner_restarts(struct fix *f, struct person *a)
+{
+	fix_setup(f);
+	person_joins(f, a, 1);
+	person_offers(f, a, NULL, "web", 1, 80);
+	person_offers(f, a, NULL, "db", 2, 5432);
+	keep(f);
+	a->epoch++;
+	person_known(f, a);
+}
+
+static void restart(struct fix *f, kith_us down_us)
+{
+	keep(f);
+	dies_and_starts(f, down_us);
+	gives_all(f);
+	fix_check(f);
+	goes_on(f);
+}
+
+/* Only running time counts, because no new record can reach a host that is down. */
+static void former_services_keep_their_remaining_time(void **state)
+{
+	struct person a;
+	struct fix f;
+
+	(void)state;
+	owner_restarts(&f, &a);
+	for (int third = 0; third < 3; third++) {
+		restart(&f, 2 * KITH_SERVICE_FORMER);
+		fix_run(&f, KITH_SERVICE_FORMER / 3 - KITH_SECOND);
+		assert_int_equal(fix_port(&f, &a.id.mid, "web"), 80);
+	}
+	fix_run(&f, 4 * KITH_SECOND);
 	assert_int_equal(fix_port(&f, &a.id.mid, "web"), -1);
+	keep(&f);
+	dies_and_starts(&f, KITH_SECOND);
+	gives_all(&f);
+	assert_int_equal(fix_port(&f, &a.id.mid, "web"), -1);
+	fix_end(&f);
+}
+
+static void former_services_yield_to_later_records(void **state)
+{
+	struct person a;
+	struct fix f;
+
+	(void)state;
+	owner_restarts(&f, &a);
+	keep(&f);
+	person_offers(&f, &a, NULL, "web", 1, 8080);
+	person_offers(&f, &a, NULL, "db", 2, 0);
+	for (int epochs = 0; epochs < 3; epochs++) {
+		restart(&f, KITH_SECOND);
+		assert_int_equal(fix_port(&f, &a.id.mid, "web"), 8080);
+		assert_int_equal(fix_port(&f, &a.id.mid, "db"), -1);
+		keep(&f);
+		a.epoch++;
+		person_known(&f, &a);
+	}
 	fix_end(&f);
 }
 
@@ -86,6 +137,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(services_are_offered_again, empty_disk),
 		cmocka_unit_test_setup(services_may_be_history, empty_disk),
+		cmocka_unit_test_setup(former_services_keep_their_remaining_time, empty_disk),
+		cmocka_unit_test_setup(former_services_yield_to_later_records, empty_disk),
 	};
 
 	return cmocka_run_group_tests_name("core_kept_services", tests, NULL, NULL);
