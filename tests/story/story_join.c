@@ -259,6 +259,43 @@ static void waiting_hosts_inform_nobody(void **state)
 	cluster_free(&c);
 }
 
+/* Host 1 states no readiness, like an embedded member, and knows only what host 0 knows. */
+static void a_join_through_a_waiting_host_informs_nobody(void **state)
+{
+	struct cluster *c = story_new(3, 141);
+
+	(void)state;
+	cluster_start_all(c);
+	kith_node_set_ready(cluster_node(c, 0), KITH_READY_WAITING);
+	kith_node_set_ready(cluster_node(c, 2), KITH_READY_WAITING);
+	cluster_join(c, 1, 0);
+	cluster_run(c, 5 * S);
+	assert_false(is_informed(c, 0) || is_informed(c, 1));
+	cluster_join(c, 2, 1);
+	cluster_run(c, 5 * S);
+	assert_int_equal(cluster_status(c, 2, 1), KITH_STATUS_ALIVE);
+	assert_false(is_informed(c, 2));
+	cluster_free(&c);
+}
+
+static void refused_records_inform_nobody(void **state)
+{
+	struct cluster *c = story_new(2, 142);
+
+	(void)state;
+	cluster_wall_skew(c, 1, 5 * 86400 * S / MS, true);
+	cluster_start_all(c);
+	kith_node_set_ready(cluster_node(c, 0), KITH_READY_YES);
+	kith_node_set_ready(cluster_node(c, 1), KITH_READY_WAITING);
+	cluster_join(c, 1, 0);
+	cluster_run(c, 60 * S);
+	assert_false(is_informed(c, 1));
+	cluster_wall_skew(c, 1, 0, true);
+	cluster_run(c, 60 * S);
+	assert_true(is_informed(c, 1));
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -273,6 +310,8 @@ int main(void)
 		cmocka_unit_test(chain_of_seeds),
 		cmocka_unit_test(bounds_of_the_seed_list),
 		cmocka_unit_test(waiting_hosts_inform_nobody),
+		cmocka_unit_test(a_join_through_a_waiting_host_informs_nobody),
+		cmocka_unit_test(refused_records_inform_nobody),
 	};
 
 	return story_run(tests);

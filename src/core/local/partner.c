@@ -186,6 +186,9 @@ void kith_partner_heard(struct kith_node *n, const struct kith_mid *peer, uint32
 		s->learning_until = kith_us_add(n->now, ready_memory_us);
 	if (is_ready || (hello_flags & KITH_HELLO_LEARNING) != 0)
 		s->expects_until = kith_us_add(n->now, ready_memory_us);
+	/* The doubt ends, because a node that states no readiness has no rule for a cold start. */
+	if (!s->is_joined && (hello_flags & KITH_HELLO_WAITING) != 0)
+		s->doubts_until = kith_us_add(n->now, ready_memory_us);
 	seek_ready_member(n);
 }
 
@@ -204,7 +207,7 @@ uint32_t kith_partner_hello_flags(const struct kith_node *n)
 		return join | KITH_HELLO_READY;
 	if (n->now < s->learning_until)
 		return join | KITH_HELLO_WAITING | KITH_HELLO_LEARNING;
-	return kith_partner_is_waiting(n) ? join | KITH_HELLO_WAITING : join;
+	return kith_partner_is_waiting(n) || n->now < s->doubts_until ? join | KITH_HELLO_WAITING : join;
 }
 
 bool kith_partner_is_waiting(const struct kith_node *n)

@@ -28,6 +28,7 @@ struct kith_partners {
 	enum kith_ready ready; /* as the host has set it */
 	kith_us learning_until; /* a ready member has sent a frame lately */
 	kith_us expects_until;  /* that, or a peer has reported the same */
+	kith_us doubts_until;   /* this node has joined through a waiting peer lately */
 	uint64_t stream;       /* the one that we started; 0 = none */
 	kith_us wait;          /* next back-off, when it failed */
 	kith_us gap;           /* between two that we start */

@@ -55,7 +55,10 @@ static void stream_writable(struct kith_node *n, struct kith_stream *s)
 	if (s->sync->refusal == KITH_SEED_JOINED) {
 		struct kith_peer *p = kith_peer_find(n, &s->peer);
 
-		n->partners->is_informed |= kith_partner_is_ready(n, &s->peer, s->sync->peer_flags);
+		/* A wrong clock makes the node refuse all records, including that of the peer. */
+		if (result != KITH_SEED_EXPIRED)
+			n->partners->is_informed |=
+				kith_partner_is_ready(n, &s->peer, s->sync->peer_flags);
 		kith_join_hurry(n);
 		kith_partner_synced(n, &s->peer, s->sync->news, s->sync->is_initiator);
 		if (p != NULL && s->sync->is_initiator)

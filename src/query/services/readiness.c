@@ -92,12 +92,14 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 	kith_node_view(node, &v);
 	if (!v.started && !in.is_listed_unsigned)
 		return starting;
-	r->synced_at = kith_us_min(r->synced_at, v.synced);
+	/* With a wrong clock, a sync ends although every record was refused. */
+	if (v.alive + v.restarting + v.suspect + v.failed + v.left > 1)
+		r->synced_at = kith_us_min(r->synced_at, v.synced);
 	if (v.informed || has_passed(r, cold_start_at(r, node, in, &v), now))
 		return NULL;
 	if (v.learning)
 		return learning;
-	if (v.synced != KITH_NEVER)
+	if (r->synced_at != KITH_NEVER)
 		return only_newcomers;
 	return r->has_old_snapshot ? old_snapshot : no_member;
 }

@@ -68,6 +68,13 @@ static void a_new_host_needs_a_member_that_has_joined(void **state)
 	assert_true(is_ready_after(0));
 }
 
+static void a_sync_that_brought_no_member_is_no_cold_start(void **state)
+{
+	node->seeds[0].result = KITH_SEED_EXPIRED;
+	node->view.synced = w.rpc.t.now;
+	a_new_host_needs_a_member_that_has_joined(state);
+}
+
 static void a_recent_snapshot_counts_once_the_node_has_started(void **state)
 {
 	(void)state;
@@ -252,6 +259,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
 		TEST(a_new_host_needs_a_member_that_has_joined),
+		TEST(a_sync_that_brought_no_member_is_no_cold_start),
 		TEST(a_recent_snapshot_counts_once_the_node_has_started),
 		TEST(the_first_host_is_ready_at_once),
 		TEST(a_later_host_whose_seed_led_to_itself_waits_for_members),
