@@ -43,8 +43,10 @@ def after_step(c):
             try:
                 get(d, "version")
                 if c.watchers[d].is_established and d.lists_services():
-                    require(watchers.knows_cluster(get(d, watchers.SERVICES)), "3 true: readiness",
-                            f"{d.name} is ready, but lacks the embedded member's service")
+                    listed = get(d, watchers.SERVICES)
+                    if not watchers.knows_cluster(listed):
+                        raise Violation("3 true: readiness",
+                                        f"{c.step}: {watchers.describe_gap(d, listed)}")
             except calls.GONE as error:
                 raise Violation("2 runs: the loop waits", f"{d.name}: {error!r}") from error
         if d.handlers is not None and d.handlers.poll() is not None:

@@ -29,7 +29,8 @@ class Cluster(contextlib.AbstractContextManager):
         self.numbers = itertools.count(1)
         self.daemons = [Daemon(host, programs) for host in lab.hosts[:-1]]
         self.embedded = Embedded(lab.hosts[-1], programs)
-        self.watchers = {daemon: Watchers(daemon) for daemon in self.daemons}
+        self.step = "the start"
+        self.watchers = {daemon: Watchers(daemon, lambda: self.step) for daemon in self.daemons}
         self.events, self.routes, self.log = Events(), {}, []
         self.revoked = {}  # {member id: the daemon that stored its revocation, or None if in doubt}
         self.improvements, self.new_notes = collections.Counter(), collections.Counter()

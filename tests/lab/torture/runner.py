@@ -61,6 +61,7 @@ def run_steps(c, steps, patience_s):
     for text in [*steps, "settle:0:0"]:
         name, host, seed = text.split(":")
         d = c.daemons[int(host)]
+        c.step = text
         c.note(text)
         if name == "settle":
             checks.settle(c, d, patience_s)

@@ -32,10 +32,19 @@ def knows_cluster(document):
     return any(s["name"] == "app" for s in document["services"])
 
 
+def describe_gap(daemon, document):
+    knows = {"services": [f"{s['node']}/{s['id']}" for s in document["services"]]}
+    with contextlib.suppress(*calls.GONE):
+        knows["members"] = {m["name"]: m["state"] for m in calls.get(daemon, "members")["members"]}
+        knows["sync"] = calls.get(daemon, "status")["sync"]
+    return f"{daemon.name} is ready, but lacks the service app; it knows {knows}"
+
+
 class Watchers:
     """`views` has the copy of each interface. A watcher keeps its index across the daemon's restarts."""
 
-    def __init__(self, daemon):
+    def __init__(self, daemon, last_step):
+        self.last_step = last_step
         self.daemon, self.views, self.indexes = daemon, {}, {"http": 0, "consul": 0, "changes": 0}
         self.is_over, self.errors = threading.Event(), []
         self.is_established = False  # every view and snapshot has had the embedded member's service
@@ -52,7 +61,7 @@ class Watchers:
             except calls.GONE:
                 self.is_over.wait(.1)
             except Exception as error:  # checks.py reports it
-                self.errors.append(f"{follow.__name__}: {error!r}")
+                self.errors.append(f"{self.daemon.name} {follow.__name__} in {self.last_step()}: {error!r}")
                 return
 
     def poll(self, path):
@@ -63,7 +72,7 @@ class Watchers:
 
     def http(self):
         _, document = self.poll(f"{SERVICES}&wait_ms={WAIT_S}000&index={self.indexes['http']}")
-        assert not self.is_established or knows_cluster(document), "ready, but a service is missing"
+        assert not self.is_established or knows_cluster(document), describe_gap(self.daemon, document)
         self.views["http"], self.indexes["http"] = native_view(document), document["index"]
 
     def consul(self):
