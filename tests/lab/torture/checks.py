@@ -233,6 +233,9 @@ def history_agrees(d, services):
 
 def nothing_warns(d):
     found = problems(d)
+    is_pending = d.settings["max_members"] != d.started_with["max_members"]
+    require(bool(found.pop("restart_needed", None)) == is_pending, "3 true: settings that need a restart",
+            f"{d.name} started with {d.started_with} and has {d.settings}")
     asked_for = ["host_drained", "check_failing", "service_unavailable"]  # by drains and reports
     for code in [*asked_for, *["duplicate_identity"] * ("rewound" in d.excuses and not has_rival(d))]:
         found.pop(code, None)
