@@ -158,7 +158,7 @@ static size_t act(struct rpc_world *w, struct kith_rpc_conn **c, const uint8_t *
 		if (p[1] % 16 == 0) {
 			kith_rpc_eof(*c, w->t);
 		} else if (p[1] % 16 == 1) {
-			kith_rpc_close(c);
+			kith_rpc_close(c, w->t);
 			*c = open_as(w, p[1] / 16 % CHOICES);
 		}
 		break;

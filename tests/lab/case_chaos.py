@@ -3,10 +3,12 @@
 """kith chaos disturbs UDP and TCP in both directions, needs permission, and ends by itself."""
 
 import json
+import signal
+import subprocess
 from pathlib import Path
 
 from incidents import CONF, entries, failure, problems, request
-from lab import check, run, scene, wait_for
+from lab import KITH, check, run, scene, wait_for
 
 
 def ping(host, target):
@@ -26,6 +28,18 @@ def delay(lab):
     check("the history has its end", entries(host, event="chaos_ended", reason="its time is over"))
 
 
+def stop_during_delay(lab):
+    """The delayed datagrams advance the node's clock just before kithd closes the session."""
+    host, peer = lab.hosts
+    with host.spawn(KITH, "-q", "-s", host.socket, "run", "--service", "job:80", "--check-ttl", "1h", "cat",
+                    stdin=subprocess.PIPE, stderr=subprocess.DEVNULL):
+        wait_for(lambda: host.kith("services", "-a").get("services"), 30, "a session has a service")
+        host.kith("chaos", "delay", "10s")
+        ping(peer, host)
+        status = host.stop(signal.SIGQUIT)
+        check("kithd stops cleanly with a session and delayed datagrams", status == 0, host.log_tail(3))
+
+
 def cut(lab):
     host, peer = lab.hosts
     request(host, "POST", "/kith/v1/chaos", None, {"fault": "cut"})
@@ -43,4 +57,5 @@ def cut(lab):
     check("and the reload ended the cut", ping(peer, host)["tcp"]["result"] == "answered")
 
 
-run(scene([delay, cut], hosts=2, families="4", conf=CONF))
+run(scene([delay, cut], hosts=2, families="4", conf=CONF),
+    scene([stop_during_delay], hosts=2, families="4", conf=CONF))

@@ -62,7 +62,7 @@ static void destroy(struct client *c)
 {
 	ev_io_stop(c->control->host->loop, &c->io);
 	close(c->io.fd);
-	kith_rpc_close(&c->conn);
+	kith_rpc_close(&c->conn, kith_control_time());
 	kith_list_remove(&c->link);
 	free(c);
 }

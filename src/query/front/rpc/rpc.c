@@ -57,7 +57,8 @@ void kith_rpc_free(struct kith_rpc **out)
 	if (s == NULL)
 		return;
 	while (!kith_list_is_empty(&s->conns.all))
-		kith_rpc_close(&(struct kith_rpc_conn *){whole(kith_conn_next(&s->conns, NULL))});
+		kith_rpc_close(&(struct kith_rpc_conn *){whole(kith_conn_next(&s->conns, NULL))},
+			       s->app->t);
 	kith_queries_fini(&s->broadcasts);
 	kith_respond_fini(&s->broadcasts);
 	kith_serf_fini(&s->serf);
@@ -164,12 +165,13 @@ struct kith_rpc_conn *kith_rpc_open_limited(struct kith_rpc *s, struct kith_rpc_
 	return c;
 }
 
-void kith_rpc_close(struct kith_rpc_conn **out)
+void kith_rpc_close(struct kith_rpc_conn **out, struct kith_rpc_time t)
 {
 	struct kith_rpc_conn *c = *out;
 
 	if (c == NULL)
 		return;
+	c->conn.request.s->t = t;
 	c->conn.request.s->counters.connections--;
 	kith_queries_detach(&c->conn);
 	kith_watcher_free(&c->conn);

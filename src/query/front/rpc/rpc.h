@@ -16,13 +16,13 @@
  *	accept:            c = kith_rpc_open(s, t, kind, user);
  *	readable:          kith_rpc_input(c, t, buf, len);       only while kith_rpc_wants_input(c)
  *	end of file:       kith_rpc_eof(c, t);                   answers still go out
- *	socket error:      kith_rpc_close(&c);
+ *	socket error:      kith_rpc_close(&c, t);
  *	node event:        kith_rpc_event(s, t, &out.event);     before kith_app_event()
  *	log line:          kith_rpc_log(s, t, level, text);
  *	always at the end: kith_rpc_tick(s, t);                  after kith_app_tick()
  *	then:              while ((c = kith_rpc_ready(s)) != NULL)
  *	                           write kith_rpc_output(c), kith_rpc_consume(c, n); when all is
- *	                           out and kith_rpc_is_closed(c): close the socket, kith_rpc_close(&c)
+ *	                           out and kith_rpc_is_closed(c): close the socket, kith_rpc_close(&c, t)
  *	wait until:        kith_rpc_deadline(s)
  *
  * kith_rpc_input(), kith_rpc_eof(), kith_rpc_close() and kith_rpc_tick() may give commands to the node, so
@@ -65,7 +65,7 @@ struct kith_rpc_conn *kith_rpc_open_limited(struct kith_rpc *s, struct kith_rpc_
 void *kith_rpc_user(const struct kith_rpc_conn *c);
 void kith_rpc_set_caller(struct kith_rpc_conn *c, struct kith_rpc_caller caller);
 /* Forgets the connection, whatever it still holds. Sets *c to NULL. */
-void kith_rpc_close(struct kith_rpc_conn **c);
+void kith_rpc_close(struct kith_rpc_conn **c, struct kith_rpc_time t);
 
 /* Bytes came. A client that breaks the format is closed, never answered. */
 void kith_rpc_input(struct kith_rpc_conn *c, struct kith_rpc_time t, const uint8_t *buf,

@@ -262,7 +262,7 @@ static void a_client_that_goes_away_is_forgotten(void **state)
 {
 	(void)state;
 	rpc_ask(&w, c, "join", 1, "{'Existing':['seed','10.0.0.9']}");
-	kith_rpc_close(&c);
+	kith_rpc_close(&c, w.t);
 	kith_join_resolved(&w.app, w.tickets[0], w.node->joined, 1, NULL);
 	seed("10.0.0.9", KITH_SEED_JOINED);
 	assert_true(rpc_world_deadline(&w) == KITH_NEVER);

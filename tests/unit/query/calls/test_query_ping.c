@@ -201,7 +201,7 @@ static void who_is_gone_is_no_trouble(void **state)
 	(void)state;
 	rpc_ask(&w, c, "kith.ping", 1, "{'name':'db-2'}");
 	rpc_ask(&w, other, "kith.ping", 1, "{'name':'db-2'}");
-	kith_rpc_close(&other);
+	kith_rpc_close(&other, w.t);
 	for (way = 0; way < KITH_PING_WAY_COUNT; way++)
 		ended(2, (enum kith_ping_way)way, KITH_PING_ANSWERED, 1000);
 	assert_int_equal(kith_node_forget(w.node, w.t.now, &db2->mid), 0);

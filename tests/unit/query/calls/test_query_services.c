@@ -212,12 +212,12 @@ static void a_session_is_bound_to_its_connection(void **state)
 	rpc_holds(rpc_take(&w, other), "give another --id");
 	rpc_holds(refused("kith.register", "{'name':'job'}", "job is already registered for this session"), "'refused'");
 	(void)ask_on(other, "kith.register", "{'name':'job','id':'job-2','session':true}");
-	kith_rpc_close(&c);
+	kith_rpc_close(&c, w.t);
 	assert_int_equal(w.node->dropped_count, 1);
 	assert_string_equal(w.node->dropped[0], "job");
 	kith_rpc_eof(other, w.t);
 	assert_int_equal(w.node->dropped_count, 2);
-	kith_rpc_close(&other);
+	kith_rpc_close(&other, w.t);
 	assert_int_equal(w.node->dropped_count, 2);
 }
 
@@ -275,7 +275,7 @@ static void a_drain_is_told(void **state)
 static void who_may_only_look_may_only_look(void **state)
 {
 	(void)state;
-	kith_rpc_close(&c);
+	kith_rpc_close(&c, w.t);
 	c = rpc_connect(&w, KITH_RPC_UNIX_LOOKING);
 	rpc_holds(ask("kith.services", "{}"), "'services':[]");
 	rpc_holds(refused("kith.register", "{'name':'web'}", "this user has read-only access"),

@@ -75,7 +75,7 @@ static void list_allowed(const struct kith_call *rows, enum kith_access access, 
 		rpc_ask(&w, c, rows->name, 1, rows->has_body ? "{}" : NULL);
 		if (strstr(rpc_take(&w, c), " is not allowed: this user ") == NULL)
 			snprintf(out + strlen(out), size - strlen(out), "%s ", rows->name);
-		kith_rpc_close(&c);
+		kith_rpc_close(&c, w.t);
 	}
 }
 
@@ -150,7 +150,7 @@ static void the_operator_takes_an_id_without_its_state(void **state)
 	DONE(ann, "kith.maintenance", "{'id':'db','on':true}");
 	DONE(root, "kith.register", "{'name':'db','checks':[{'kind':'ttl'}]}");
 	DENIED(ann, "kith.deregister", "{'id':'db'}");
-	kith_rpc_close(&ann);
+	kith_rpc_close(&ann, w.t);
 	assert_false(kith_offers_find(w.offers, "db")->is_drained);
 	rpc_holds(ask(root, "kith.checks", "{}"), "'health':'critical'");
 }
@@ -226,8 +226,8 @@ static void a_check_shows_its_secrets_only_to_its_owner(void **state)
 static void connections_leave_room_for_wider_access(void **state)
 {
 	(void)state;
-	kith_rpc_close(&ann);
-	kith_rpc_close(&bob);
+	kith_rpc_close(&ann, w.t);
+	kith_rpc_close(&bob, w.t);
 	for (int access = KITH_ACCESS_NONE; access > KITH_ACCESS_FULL; access--) {
 		for (uint32_t i = 0; i < KITH_APP_CONNS_MAX; i++) {
 			connect_as((enum kith_access)access, i / KITH_APP_USER_CONNS_MAX);

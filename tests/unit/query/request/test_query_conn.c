@@ -242,7 +242,7 @@ static void who_breaks_the_format_is_closed_without_a_word(void **state)
 		rpc_expect(&w, c, "");
 		rpc_send_text(&w, c, "{'Command':'members','Seq':1}"); /* too late */
 		rpc_expect(&w, c, "");
-		kith_rpc_close(&c);
+		kith_rpc_close(&c, w.t);
 		assert_null(c);
 	}
 	rpc_holds(w.log, "rpc: a client sent malformed data; connection closed");
@@ -418,7 +418,7 @@ static void the_ready_list_names_each_connection_once(void **state)
 	assert_ptr_equal(kith_rpc_ready(w.server), a);
 	assert_null(kith_rpc_ready(w.server));
 	rpc_ask(&w, a, "tags", 2, "{}");
-	kith_rpc_close(&a); /* forgotten, although it was ready */
+	kith_rpc_close(&a, w.t); /* forgotten, although it was ready */
 	assert_null(kith_rpc_ready(w.server));
 	rpc_world_fini(&w);
 }
@@ -463,8 +463,8 @@ static void connections_are_bounded(void **state)
 		first = first != NULL ? first : c;
 	}
 	assert_null(kith_rpc_open(w.server, w.t, KITH_RPC_TCP, NULL));
-	kith_rpc_close(&first);
-	kith_rpc_close(&first);
+	kith_rpc_close(&first, w.t);
+	kith_rpc_close(&first, w.t);
 	assert_non_null(kith_rpc_open(w.server, w.t, KITH_RPC_TCP, NULL));
 	for (int i = 0; i < KITH_RPC_CONNS_CONTROL; i++)
 		assert_non_null(kith_rpc_open(w.server, w.t, KITH_RPC_UNIX, NULL));

@@ -112,7 +112,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
 	(void)state;
-	kith_rpc_close(&watcher);
+	kith_rpc_close(&watcher, w.t);
 	assert_int_equal(w.app.feeds.row_count, 0);
 	kith_topics_free(&topics);
 	kith_reply_fini(&reply);

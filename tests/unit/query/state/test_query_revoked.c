@@ -31,7 +31,7 @@ static void expect_why(const char *arguments, const char *part)
 	rpc_ask(&w, c, "kith.why", 1, arguments);
 	assert_non_null(rpc_take(&w, c)); /* the header */
 	rpc_holds(rpc_take(&w, c), part);
-	kith_rpc_close(&c);
+	kith_rpc_close(&c, w.t);
 }
 
 static void the_latest_revoked_members_are_kept(void **state)
