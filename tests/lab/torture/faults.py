@@ -108,11 +108,16 @@ def leave_or_stop(c, d, rng):
     usually_start(c, d, rng)
 
 
-def start_soundly(d):
+def start_soundly(c, d):
+    def is_up():
+        if d.may_exit and d.process is not None and (d.process.poll() or 0) > 0:
+            c.reap(d)  # it met the broken disk just before the repair
+        if d.process is None:
+            d.start()
+        return d.look_ready()
+
     d.mend()
-    if d.process is None:
-        d.start()
-    require(becomes_true(d.look_ready, BOUND_S), "2 runs: a start", f"{d.name} does not become ready")
+    require(becomes_true(is_up, BOUND_S), "2 runs: a start", f"{d.name} does not become ready")
 
 
 @step(1)
@@ -126,7 +131,7 @@ def restart_under_session(c, d, rng):
     d.session.send_signal(signal.SIGSTOP)
     try:
         end(c, d, rng.choice([signal.SIGTERM, signal.SIGKILL]))
-        start_soundly(d)
+        start_soundly(c, d)
         if d.lists_services():
             checks.session_is_kept(d)
     finally:
@@ -212,7 +217,7 @@ def instances_of(d):
 
 def begin_life(c, d, earlier):
     c.lab.net.heal()
-    start_soundly(d)
+    start_soundly(c, d)
     lost = earlier - instances_of(d)
     checks.earlier_life_ends(c, lambda s: (s["node_id"], s["id"], s["port"]) in lost)
 
@@ -269,7 +274,7 @@ def admit_again(c, d, rng):
     end(c, d, signal.SIGTERM)
     c.admit(d, d.name, "file")
     c.lab.net.heal()
-    start_soundly(d)
+    start_soundly(c, d)
     checks.earlier_life_ends(c, lambda s: s["node_id"] == earlier and s["grade"] != "out")
     operations.revoke(c, d, earlier)
     replace_host(c, d, rng)  # the other rules know a member by its name

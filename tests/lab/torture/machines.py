@@ -16,7 +16,7 @@ CLONE_PORT = PORT + 100
 def start_all(c):
     c.lab.net.heal()
     for d in c.daemons:
-        faults.start_soundly(d)
+        faults.start_soundly(c, d)
 
 
 def require_listed(c, d, within_s, what):
@@ -36,7 +36,7 @@ def visit_other_address(c, d, meanwhile, what):
     c.is_network_sound = False
     d.host.move()
     meanwhile()
-    faults.start_soundly(d)
+    faults.start_soundly(c, d)
     require_listed(c, d, BOUND_S, what)
     d.host.move(-1)
 

@@ -21,7 +21,7 @@ def start_without_snapshots(c, d, rng):
         (each.state / "kept").unlink()
     c.lab.net.split(hosts, [host for host in c.lab.hosts if host not in hosts])
     for each in pair:
-        faults.start_soundly(each)
+        faults.start_soundly(c, each)
     require(becomes_true(lambda: all(calls.get(each, "status")["sync"]["joined"] for each in pair),
                          BOUND_S), "2 runs: a start", "two hosts do not find each other")
     checks.after_step(c)
