@@ -82,6 +82,7 @@ void kith_changes_decided(struct kith_app *s, const struct kith_event *e,
 
 void kith_changes_tick(struct kith_app *s)
 {
+	const struct kith_directory *d = s->host.directory;
 	struct kith_member self;
 	struct kith_view view;
 
@@ -90,6 +91,10 @@ void kith_changes_tick(struct kith_app *s)
 	if (s->seen.own_seq != 0 && s->seen.changes != view.changes + view.service_changes &&
 	    (view.quarantined > 0 || self.seq != s->seen.own_seq))
 		s->changed_unlisted = kith_changes_news(s, KITH_CHANGED_MEMBER);
+	/* A node that cannot start signs no local service, and so has no event for one. */
+	if (s->seen.unsigned_index != 0 && s->seen.unsigned_index != d->last.services)
+		s->changed_unlisted = kith_changes_news(s, KITH_CHANGED_SERVICE);
+	s->seen.unsigned_index = d->local != NULL ? d->last.services : 0;
 	s->seen.changes = view.changes + view.service_changes;
 	s->seen.own_seq = self.seq;
 	s->changed_awaited = 0; /* those who still wait set it again */

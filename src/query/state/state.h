@@ -107,6 +107,7 @@ struct kith_app {
 	unsigned changed_awaited;                     /* kinds that clients wait for, a bit each */
 	struct {                                      /* at the last kith_changes_tick() */
 		uint64_t changes;
+		uint64_t unsigned_index; /* of the services, while the local ones are unsigned; else 0 */
 		uint32_t own_seq;
 	} seen;
 	struct { /* query/state/feed.h */
