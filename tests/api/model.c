@@ -8,7 +8,7 @@
  * - An answer that is not kept has every confirmed change.
  * - A loop that wakes only for the descriptor ends with kithd's view, and then sleeps.
  *
- * MODEL_OLD_KITHD omits the crashes, because a kithd before 1.2 then undoes its last
+ * MODEL_OLD_KITHD omits the crashes, because an older kithd then undoes its last
  * deregistrations.
  */
 #include <kith/client.h>
