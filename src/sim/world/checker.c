@@ -400,11 +400,16 @@ static void check_wishes(struct checker *k, uint32_t host, uint32_t who,
 {
 	const struct host *h = &k->hosts[host];
 	const struct pair *p = &h->pairs[who];
+	const struct kith_member before = {.epoch = p->epoch, .seq = p->seq};
+	const struct ledger_entry *old = ledger_find(k->ledger, who, &before, p->digest);
+	const struct ledger_entry *new = ledger_find(k->ledger, who, m, ledger_digest(m));
+	/* A host that has lost its stored epoch uses an old one again. */
+	const bool is_later_life = old != NULL && new != NULL && (new->life > old->life || new->is_twice);
 
 	if ((p->wants & WANTS_NEWER) && !is_newer)
 		broken(k, host, CHECKER_STATUS_BACK, "member %u is %s with its previous record, %u/%u",
 		       who, kith_status_name(m->status), m->epoch, m->seq);
-	if ((p->wants & WANTS_EPOCH) && m->epoch <= p->epoch)
+	if ((p->wants & WANTS_EPOCH) && m->epoch <= p->epoch && !is_later_life)
 		broken(k, host, CHECKER_LEAVE, "member %u left epoch %u and is %s in epoch %u", who,
 		       p->epoch, kith_status_name(m->status), m->epoch);
 	/* Two packets may come at one instant, and the answer be the second of them. */
