@@ -26,6 +26,10 @@ kith config sh:show
 kith help vers:version
 kith why db-3:db-3
 kith members state=f:state=failed
+kith drain cache-:cache-here
+kith check cache-here pa:pass
+kith history cac:cache
+kith history db-3:db-3
 kith join some:some.join
 kith admit b --authority some:some.join
 CASES
@@ -58,7 +62,7 @@ complete_fish() {
 }
 for shell in zsh fish; do
 	if command -v $shell >/dev/null; then
-		check "$shell completes verbs, flags, values, members and files" "complete_$shell"
+		check "$shell completes verbs, flags, values, members, services and files" "complete_$shell"
 	else
 		skip "$shell completes" "$shell is missing"
 	fi

@@ -161,6 +161,7 @@ const struct kith_verb kith_verb_check = {
 		"service itself.",
 	.flags = kith_check_flags,
 	.operands_max = 2,
-	.operands = KITH_OPERANDS_SERVICES,
+	.operands = KITH_OPERANDS_LOCAL_IDS,
+	.words = "pass warn fail",
 	.run = kith_cmd_check,
 };

@@ -22,17 +22,20 @@ static void print_case(FILE *f, const struct kith_verb *v)
 	switch (v->operands) {
 	case KITH_OPERANDS_MEMBERS:
 	case KITH_OPERANDS_FILTERS:
-		/* Silent and quick when kithd is down. */
-		fputs("\t\twords=$(\"$1\" --timeout 200ms --plain members --all 2>/dev/null | cut "
-		      "-f2)\n",
-		      f);
+		fputs("\t\twords=$(\"$1\"" KITH_COMPLETION_NAMES("members") ")\n", f);
 		if (v->operands == KITH_OPERANDS_FILTERS)
 			fputs("\t\twords=\"$words " KITH_COMPLETION_FILTERS "\"\n", f);
 		break;
 	case KITH_OPERANDS_SERVICES:
-		fputs("\t\twords=$(\"$1\" --timeout 200ms --plain services --all 2>/dev/null | cut "
-		      "-f2)\n",
-		      f);
+		fputs("\t\twords=$(\"$1\"" KITH_COMPLETION_NAMES("services") ")\n", f);
+		break;
+	case KITH_OPERANDS_NAMES:
+		fputs("\t\twords=$(\"$1\"" KITH_COMPLETION_NAMES("members") "\n", f);
+		fputs("\t\t\t\"$1\"" KITH_COMPLETION_NAMES("services") ")\n", f);
+		break;
+	case KITH_OPERANDS_LOCAL_IDS:
+		fprintf(f, "\t\twords=\"$(\"$1\"%s) %s\"\n", KITH_COMPLETION_LOCAL_IDS,
+			v->words != NULL ? v->words : "");
 		break;
 	case KITH_OPERANDS_FILES:
 	case KITH_OPERANDS_COMMAND:

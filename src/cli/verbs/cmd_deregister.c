@@ -38,6 +38,6 @@ const struct kith_verb kith_verb_deregister = {
 		"To remove a service defined in kith.conf, edit that file.",
 	.operands_min = 1,
 	.operands_max = 1,
-	.operands = KITH_OPERANDS_SERVICES,
+	.operands = KITH_OPERANDS_LOCAL_IDS,
 	.run = kith_cmd_deregister,
 };

@@ -69,6 +69,6 @@ const struct kith_verb kith_verb_drain = {
 		"later. The drain survives restarts of kithd, until kith undrain.",
 	.flags = kith_drain_flags,
 	.operands_max = 1,
-	.operands = KITH_OPERANDS_SERVICES,
+	.operands = KITH_OPERANDS_LOCAL_IDS,
 	.run = kith_cmd_drain,
 };

@@ -165,6 +165,6 @@ const struct kith_verb kith_verb_history = {
 		"an instance id, and may contain * and ?. Exits with 1 if nothing matches.",
 	.flags = flags,
 	.operands_max = 1,
-	.operands = KITH_OPERANDS_MEMBERS,
+	.operands = KITH_OPERANDS_NAMES,
 	.run = run,
 };

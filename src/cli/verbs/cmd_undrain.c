@@ -43,6 +43,6 @@ const struct kith_verb kith_verb_undrain = {
 	.help = "Ends a drain. Without ID, restores all local services, including those that\n"
 		"were drained individually.",
 	.operands_max = 1,
-	.operands = KITH_OPERANDS_SERVICES,
+	.operands = KITH_OPERANDS_LOCAL_IDS,
 	.run = kith_cmd_undrain,
 };

@@ -11,6 +11,13 @@
 #define KITH_COMPLETION_FILTERS                                                                    \
 	"not state=alive state=suspect state=failed state=left state=restarting"
 
+/* Each follows the program's name in a script, and is silent and quick when kithd is down. */
+#define KITH_COMPLETION_NAMES(verb) " --timeout 200ms --plain " verb " --all 2>/dev/null | cut -f2"
+/* Only a local service has an origin, which is column 14. */
+#define KITH_COMPLETION_LOCAL_IDS                                                                  \
+	" --timeout 200ms --plain services --all --verbose 2>/dev/null | "                         \
+	"awk -F '\\t' '$14 ~ /[a-z]/ { print $10 }'"
+
 static inline bool kith_flag_takes_path(const struct kith_flag *flag)
 {
 	return flag->value != NULL &&

@@ -54,6 +54,10 @@ static void print_operands(FILE *f, const struct kith_verb *v)
 		fputs(" -a '(__kith_names members) " KITH_COMPLETION_FILTERS "'\n", f);
 	else if (v->operands == KITH_OPERANDS_SERVICES)
 		fputs(" -a '(__kith_names services)'\n", f);
+	else if (v->operands == KITH_OPERANDS_NAMES)
+		fputs(" -a '(__kith_names members) (__kith_names services)'\n", f);
+	else if (v->operands == KITH_OPERANDS_LOCAL_IDS)
+		fprintf(f, " -a '(__kith_local_ids) %s'\n", v->words != NULL ? v->words : "");
 	else
 		fputs(" -a '(__fish_complete_path (commandline -ct))'\n", f);
 }
@@ -62,7 +66,11 @@ void kith_completion_fish(FILE *f, const struct kith_verb *const *verbs)
 {
 	fputs("function __kith_names\n"
 	      "\tset -l program (commandline -opc)[1]\n"
-	      "\t$program --timeout 200ms --plain $argv --all 2>/dev/null | cut -f2\n"
+	      "\t$program" KITH_COMPLETION_NAMES("$argv") "\nend\n",
+	      f);
+	fputs("function __kith_local_ids\n"
+	      "\tset -l program (commandline -opc)[1]\n"
+	      "\t$program" KITH_COMPLETION_LOCAL_IDS "\n"
 	      "end\n"
 	      "function __kith_verb_is -a verb\n"
 	      "\tset -l is_value yes\n"

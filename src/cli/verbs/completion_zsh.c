@@ -42,6 +42,7 @@ static void print_verb(FILE *f, const struct kith_verb *v)
 		[KITH_OPERANDS_MEMBERS] = "*:member:{_kith_names members}",
 		[KITH_OPERANDS_FILTERS] = "*:filter:{_kith_names members $filters}",
 		[KITH_OPERANDS_SERVICES] = "*:service:{_kith_names services}",
+		[KITH_OPERANDS_NAMES] = "*:name:{_kith_names members; _kith_names services}",
 		[KITH_OPERANDS_FILES] = "*:file:_files",
 		[KITH_OPERANDS_COMMAND] = "*:::command:_normal",
 		[KITH_OPERANDS_VERBS] = "*:verb:{_describe verb verbs}",
@@ -51,6 +52,9 @@ static void print_verb(FILE *f, const struct kith_verb *v)
 	print_flags(f, v->flags);
 	if (v->operands == KITH_OPERANDS_WORDS)
 		fprintf(f, "\t\t'1:subcommand:(%s)' '*:argument:_files') ;;\n", v->words);
+	else if (v->operands == KITH_OPERANDS_LOCAL_IDS)
+		fprintf(f, "\t\t'1:id:_kith_local_ids' '*:argument:(%s)') ;;\n",
+			v->words != NULL ? v->words : "");
 	else
 		fprintf(f, "\t\t'%s') ;;\n", operands[v->operands]);
 }
@@ -59,8 +63,13 @@ void kith_completion_zsh(FILE *f, const struct kith_verb *const *verbs)
 {
 	fputs("#compdef kith\n"
 	      "_kith_names() {\n"
-	      "\tlocal names=$($program --timeout 200ms --plain $1 --all 2>/dev/null | cut -f2)\n"
-	      "\tcompadd -- ${(f)names} ${@:2}\n"
+	      "\tlocal names=$($program" KITH_COMPLETION_NAMES("$1") ")\n",
+	      f);
+	fputs("\tcompadd -- ${(f)names} ${@:2}\n"
+	      "}\n"
+	      "_kith_local_ids() {\n"
+	      "\tlocal ids=$($program" KITH_COMPLETION_LOCAL_IDS ")\n"
+	      "\tcompadd -- ${(f)ids}\n"
 	      "}\n"
 	      "_kith() {\n"
 	      "\tlocal program=$words[1] context state state_descr line\n"

@@ -14,6 +14,8 @@ enum kith_operands {
 	KITH_OPERANDS_MEMBERS, /* names that kithd knows */
 	KITH_OPERANDS_FILTERS, /* names and filter words */
 	KITH_OPERANDS_SERVICES, /* names that kithd knows */
+	KITH_OPERANDS_NAMES, /* those of members and of services */
+	KITH_OPERANDS_LOCAL_IDS, /* the ids of this host's services, and the `words` of the row */
 	KITH_OPERANDS_FILES,
 	KITH_OPERANDS_COMMAND, /* a program, with flags of its own */
 	KITH_OPERANDS_VERBS,
