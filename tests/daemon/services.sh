@@ -55,6 +55,7 @@ check "what is configured is offered" counts b 'service http>=1'
 check "as it is said" shows b '^passing http a - 127.0.0.1:80 1 v1 - [^ ]* http .* admin=81 path=/x y - ' -v
 check "here it is told who asked for it" shows a ' configured ' -v
 check "the log tells of own ones" until_true logged a 'info  *service\.added service=http id=http health=passing$'
+check "kith why points from a service to its instances" says 'that is a service' why http
 check "it is not taken back by a command" says 'kith.conf' deregister http
 check "which is a refusal" exited 6
 check "nor said again by one" says 'kith.conf' register http --port 1

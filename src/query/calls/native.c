@@ -157,6 +157,13 @@ void kith_native_members(struct kith_request *r)
 
 /* --- kith.member ---------------------------------------------------------------------------- */
 
+static bool is_service(struct kith_request *r, struct kith_bytes name)
+{
+	struct kith_directory *d = r->s->host.directory;
+
+	return kith_directory_update(d) == 0 && kith_directory_offers(d, name).count > 0;
+}
+
 static bool find(struct kith_request *r, struct kith_bytes name, bool prefers_absent, struct kith_member *m)
 {
 	struct kith_revoked revocation;
@@ -180,6 +187,10 @@ static bool find(struct kith_request *r, struct kith_bytes name, bool prefers_ab
 	if (rc == KITH_EFULL)
 		kith_reply_refuse(r, KITH_CALL_AMBIGUOUS, message,
 				  "give its id: kith members --all -v");
+	else if (is_service(r, name))
+		kith_reply_refuse(r, KITH_CALL_NOT_FOUND, message,
+				  "that is a service: kith services --all shows the host and the "
+				  "state of each instance");
 	else if (kith_node_revocations(r->s->host.node, &cursor, &revocation))
 		kith_reply_refuse(r, KITH_CALL_NOT_FOUND, message,
 				  "kith members --all lists them; for revoked ones, on the host with the "
