@@ -28,8 +28,8 @@
 
 /* --- member records ------------------------------------------------------------------------- */
 
-/* Another life of our own identity is told to core/local/rival; our own words coming back are old. So is
- * all of that other life while an epoch above it is being stored. */
+/* Reports another process with the local identity to core/local/rival. The node's own records count as
+ * old, and so do that process's records while the node stores a higher epoch. */
 static enum kith_store_result own_record(struct kith_node *n, struct kith_entry *e)
 {
 	const struct kith_bytes ours = n->own->peer->record->fact.raw;
