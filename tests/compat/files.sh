@@ -50,6 +50,23 @@ if [ -e stored.txt ]; then
 	check "the renewer's file is accepted" ask a renew --auto -a b.renewer
 fi
 
+lacks_dropped_key() {
+	"$kith" key add -q dropped.key -a test.authority &&
+		ask a renew a --file --days 600 -a test.authority >later.join &&
+		cp -R "$old/a" later && chmod -R u+w,go= later &&
+		"$kith" join later.join --state later --config conf &&
+		[ "$("$kith" key list --state later --plain | wc -l)" -eq 1 ]
+}
+if [ -e app.pool ]; then
+	start app-1 -o "cluster.seed=$(addr a)"
+	check "a pool's renewed host returns" until_true sees app-1 alive a
+	ask a ticket -q -a app.pool >app.ticket
+	check "the pool's file still makes tickets" "$kith" join app.ticket --name app-2 --state app-2 --config conf
+	start app-2 -o "cluster.seed=$(addr a)"
+	check "and their hosts join" until_true sees a alive app-2
+	check "a dropped cluster key stays dropped" lacks_dropped_key
+fi
+
 check "the log of certificates is intact" "$kith" issued -a test.authority
 "$kith" admit -q plain -a test.authority >plain.join
 "$kith" admit -q east-1 -a east.authority >east-1.join

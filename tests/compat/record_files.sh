@@ -62,6 +62,16 @@ ask a renew a -a test.authority --days 500 --external
 catalog_register a '{"Node": "relay", "Address": "192.0.2.25", "Service": {"Service": "mail", "Port": 25},
 	"Check": {"CheckID": "disk", "Status": "warning"}}'
 ask a authority renewer b -a test.authority >b.renewer
+ask a authority pool app -a test.authority --name 'app-*' --service app
+ask a ticket -a app.pool >app.ticket
+"$kith" join app.ticket --name app-1 --state app-1 --config conf
+start app-1 -o network.listen= -o network.listen=127.84.0.5:15484 -o timing.restart-grace=5m
+until_true sees a alive app-1
+mkdir renewers && cp app.pool renewers/
+ask a renew --auto -a renewers
+"$kith" key new >dropped.key
+ask a key add dropped.key --state a
+ask a key drop "$(ask a key list --state a --plain | awk 'NR == 2 { print $1 }')" --state a
 ask b register web:8080 --tag v2
 until_true ask a services web node=b
 ask left leave
@@ -72,9 +82,12 @@ remembered a >remembered.txt
 stored a >stored.txt
 settings >settings.txt
 set +e
+stop app-1
 stop b
 stop a
-rm a/lock
+# The file machine belongs to the machine that records.
+rm -f a/lock app-1/lock app-1/machine
 mkdir "$top_srcdir/tests/compat/releases/$1/files" &&
 	cp -R a sealed passphrase ./*.authority ./*.issued fresh.join worker.ticket initial.conf kith.conf \
-		b.renewer remembered.txt stored.txt settings.txt "$top_srcdir/tests/compat/releases/$1/files"
+		b.renewer app.pool app-1 dropped.key remembered.txt stored.txt settings.txt \
+		"$top_srcdir/tests/compat/releases/$1/files"
