@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { SEEDS_MAX = 16, SETTING_SIZE = KITH_SEED_TEXT_MAX + 32, FIXED_WORDS_MAX = 6 };
@@ -65,6 +66,15 @@ static enum kith_exit make_command(struct kith_cli *c, const struct kith_args *a
 	return KITH_EXIT_YES;
 }
 
+static bool has_expired(const struct kith_idfile *ticket)
+{
+	struct kith_vouching v;
+
+	return ticket->vouching_count > 0 &&
+	       kith_vouch_read(&ticket->vouchings[ticket->vouching_count - 1], &v) &&
+	       (int64_t)v.until <= (int64_t)time(NULL);
+}
+
 /* Sets *ignored unless the file is the first one or is in use. */
 static bool replaces(const char *state_dir, const struct kith_idfile *f,
 		     const struct kith_idfile *installed, const char **ignored)
@@ -81,8 +91,10 @@ static bool replaces(const char *state_dir, const struct kith_idfile *f,
 	} else if (order == KITH_ORDER_UNRELATED) {
 		*ignored = "the host is already a member, and did not join with a ticket";
 	} else if (order == KITH_ORDER_EARLIER || order == KITH_ORDER_SHORTER) {
-		*ignored = "the installed ticket is newer or lasts longer; issue another: kith "
-			   "ticket";
+		*ignored = has_expired(f) ? "the ticket has expired, or this host's clock is "
+					    "wrong; issue another: kith ticket"
+					  : "the installed ticket is newer or lasts longer; issue "
+					    "another: kith ticket";
 	}
 	return f->has_ticket && order == KITH_ORDER_LATER;
 }
