@@ -44,7 +44,7 @@ def after_step(c):
                 get(d, "version")
                 if c.watchers[d].is_established and d.lists_services():
                     listed = get(d, watchers.SERVICES)
-                    if not watchers.knows_cluster(listed):
+                    if not c.watchers[d].knows_cluster(listed):
                         raise Violation("3 true: readiness",
                                         f"{c.step}: {watchers.describe_gap(d, listed)}")
             except calls.GONE as error:

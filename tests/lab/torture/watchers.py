@@ -27,11 +27,6 @@ def changes_view(document):
     return {(s["node"], s["id"]): (s["health"], s["maintenance"]) for s in document["services"]}
 
 
-def knows_cluster(document):
-    """The embedded member never withdraws its service, so every list of a ready host has it."""
-    return any(s["name"] == "app" for s in document["services"])
-
-
 def describe_gap(daemon, document):
     knows = {"services": [f"{s['node']}/{s['id']}" for s in document["services"]]}
     with contextlib.suppress(*calls.GONE):
@@ -48,11 +43,23 @@ class Watchers:
         self.daemon, self.views, self.indexes = daemon, {}, {"http": 0, "consul": 0, "changes": 0}
         self.is_over, self.errors = threading.Event(), []
         self.is_established = False  # every view and snapshot has had the embedded member's service
+        self.app_has_failed = False  # in the last list that had that service
         for follow in (self.http, self.consul, self.changes, self.serf):
             threading.Thread(target=self.run, args=[follow], daemon=True).start()
 
     def close(self):
         self.is_over.set()
+
+    def knows_cluster(self, document):
+        """The embedded member never withdraws its service, so every list of a ready host has it.
+
+        The exception is a host that has declared that member failed. Such a host drops the service when
+        the member restarts, and gets the new record a moment later.
+        """
+        states = [s["state"] for s in document["services"] if s["name"] == "app"]
+        if states:
+            self.app_has_failed = states == ["failed"]
+        return bool(states) or self.app_has_failed or not self.is_established
 
     def run(self, follow):
         while not self.is_over.is_set():
@@ -72,7 +79,7 @@ class Watchers:
 
     def http(self):
         _, document = self.poll(f"{SERVICES}&wait_ms={WAIT_S}000&index={self.indexes['http']}")
-        assert not self.is_established or knows_cluster(document), describe_gap(self.daemon, document)
+        assert self.knows_cluster(document), describe_gap(self.daemon, document)
         self.views["http"], self.indexes["http"] = native_view(document), document["index"]
 
     def consul(self):
