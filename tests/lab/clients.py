@@ -175,7 +175,7 @@ class Prometheus(Client):
             raise Unavailable(f"its resolver {Unbound.program} is missing (Debian: {Unbound.package})")
         said = subprocess.run([self.program, "--version"], capture_output=True, text=True, check=True)
         version = re.search(r"version (\d+)\.(\d+)", said.stdout + said.stderr)
-        if tuple(map(int, version.groups())) < (2, 28):
+        if version and tuple(map(int, version.groups())) < (2, 28):  # conda-forge's build states none
             raise Unavailable(f"prometheus 2.28 is missing: this is {version[0]}")
 
     def start(self):
