@@ -60,12 +60,14 @@ static void ask(struct kith_node *n, struct kith_round *r, struct kith_peer *hel
 	(void)kith_relay_ask(n, helper, r->target, seq, 0);
 }
 
+/* A far relay costs traffic between zones, so the usual one is asked only if it may be the only way. */
 static void ask_known(struct kith_node *n, struct kith_round *r)
 {
 	struct kith_peer *usual = of_slot(n, n->probes->helper, r->target);
 
 	ask(n, r, kith_helper_known(n, r->target));
-	if (usual != NULL && (kith_zone_is_near(n, usual) || kith_silence_doubts_path(r->target)))
+	if (usual != NULL && (kith_zone_is_near(n, usual) || kith_silence_doubts_path(r->target) ||
+			      !kith_peer_is_up(r->target)))
 		ask(n, r, usual);
 }
 

@@ -204,7 +204,8 @@ static kith_us ready_at(const struct kith_node *n, const struct kith_budget *b,
 static bool is_exempt_from_path(const struct kith_node *n, const struct kith_peer *p,
 				enum kith_traffic traffic)
 {
-	return is_favoured(p, traffic) && kith_budget_is_cut(n, p) && kith_rtt_has_light_loss(n, p);
+	return is_favoured(p, traffic) && kith_peer_is_present(p) && kith_budget_is_cut(n, p) &&
+	       kith_rtt_has_light_loss(n, p);
 }
 
 /* Each path has its own rates and its own reserve, so their sum under heavy loss needs a limit. */
