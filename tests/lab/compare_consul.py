@@ -14,6 +14,7 @@ consul and traefik come from the PATH; without one of them, its columns are left
 import argparse
 import collections
 import contextlib
+import ctypes
 import datetime
 import math
 import multiprocessing
@@ -38,6 +39,7 @@ STUTTER_S = 2.8
 LOSS_WARM_UP_S = 30
 LATE_MAX_S = 0.1
 LENGTH_MAX_S = 3000  # kith chaos ends a fault after an hour
+PR_SET_PDEATHSIG = 1
 USUAL = ("consul", "kith")
 STARTING = multiprocessing.Lock()  # a burst of starts would delay the clusters that are being measured
 
@@ -173,6 +175,10 @@ def measure(job):
             return job, ROWS[row](service, watch).results(options.bound)
     except (OSError, RuntimeError, subprocess.SubprocessError, Unavailable) as error:
         return job, str(error)
+    finally:
+        # The parent is the pool's thread, which ends with the last result. The signal could then kill this
+        # process while it holds the lock of the results, and the pool would wait forever.
+        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, 0)
 
 
 def batches(options):
