@@ -43,7 +43,8 @@ static void every_row_is_whole(void **state)
 		assert_fits(v->help);
 		assert_true(v->operands_max < 0 || v->operands_min <= v->operands_max);
 		assert_int_equal(*v->args != '\0', v->operands_max != 0);
-		assert_int_equal(v->operands == KITH_OPERANDS_WORDS, v->words != NULL);
+		if (v->operands != KITH_OPERANDS_LOCAL_IDS) /* which may add words to the ids */
+			assert_int_equal(v->operands == KITH_OPERANDS_WORDS, v->words != NULL);
 	}
 }
 
