@@ -22,7 +22,7 @@ libraries="libc6-dev libsodium-dev libmsgpack-dev libev-dev libc-ares-dev libldn
 	libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libssl-dev uthash-dev"
 build="autoconf automake libtool make gcc pkg-config $libraries"
 deb="build-essential debhelper git"
-check="binutils libcmocka-dev python3 iproute2 procps libfaketime bind9-dnsutils curl jq"
+check="binutils libcmocka-dev python3 iproute2 procps libfaketime faketime bind9-dnsutils curl jq"
 ci="g++ cmake xz-utils mandoc python3-nacl python3-cryptography gnuplot-nox spin shellcheck dnsmasq-base
 	python3-consul nftables clang-format clang-tidy flake8 mypy zsh fish openssl python3-grpcio
 	python3-protobuf musl-tools golang-go openssh-client"
