@@ -133,7 +133,8 @@ if command -v bash >/dev/null; then
 	check "names when it is there" offers "db-1 db-3 " why db
 	check "only local ids for a change" offers "cache-here " drain cache
 	check "the results of a check" offers "pass " check cache-here p
-	check "members and services in the history" offers "cache cache db-1 db-3 web-1 " history ""
+	check "members and services in the history" offers "cache cache db-1 db-3 web-1 x\$(id) " history ""
+	check "a name is never run as a command" offers 'x$(id) ' services x
 	check "filters" offers "state=failed " members state=f
 	touch "$tmp/some.join"
 	check "files" offers "$tmp/some.join " join "$tmp/some"

@@ -67,7 +67,7 @@ static void print_values(FILE *f, const struct kith_flag *flags)
 static void print_bash(FILE *f, const struct kith_verb *const *verbs)
 {
 	fputs("# bash completion of kith; made by: kith completion bash\n_kith() {\n"
-	      "\tlocal cur=${COMP_WORDS[COMP_CWORD]} verb= words= files= flags verbs skip= i\n"
+	      "\tlocal cur=${COMP_WORDS[COMP_CWORD]} verb= words= files= flags verbs skip= list i\n"
 	      "\tflags=\"",
 	      f);
 	print_words(f, kith_global_flags);
@@ -89,7 +89,10 @@ static void print_bash(FILE *f, const struct kith_verb *const *verbs)
 	      "\t--socket|--state|--config|--authority|-s|-a) files=yes words= ;;\n"
 	      "\t--color) words=\"" KITH_COMPLETION_COLORS "\" files= ;;\n\tesac\n"
 	      "\t[[ $cur == -* ]] && words=$flags files=\n"
-	      "\tmapfile -t COMPREPLY < <(compgen -W \"$words\" -- \"$cur\")\n"
+	      "\t# Other hosts choose the names, and compgen -W would run a command in one.\n"
+	      "\tread -rd '' -a list <<<\"$words\"\n"
+	      "\tCOMPREPLY=()\n"
+	      "\tfor i in \"${list[@]}\"; do [[ $i == \"$cur\"* ]] && COMPREPLY+=(\"$i\"); done\n"
 	      "\t[[ $files ]] && mapfile -t COMPREPLY < <(compgen -f -- \"$cur\")\n"
 	      "}\ncomplete -o filenames -F _kith kith\n",
 	      f);
