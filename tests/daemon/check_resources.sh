@@ -67,6 +67,10 @@ check "a failure outside a sandbox keeps its own note" until_true has_own_note
 has_run() { [ "$(wc -l <"$tmp/runs")" -ge "$1" ]; }
 runs_again() { until_true has_run $(($(wc -l <"$tmp/runs") + 2)); }
 changes() { grep -Ec 'service\.changed.*=(tcp|limits|url)' "$tmp/a.log"; }
+is_unchanged() {
+	grep -E 'service\.changed|check\.skipped' "$tmp/a.log" | tail -n 8
+	[ "$before" -gt 0 ] && [ "$(changes)" -eq "$before" ]
+}
 
 prlimit --pid "$(pid a)" --nofile=64:
 python3 - "$(addr a)" <<'EOF' &
@@ -87,7 +91,7 @@ prlimit --pid "$(pid a)" --nofile=3:
 check "without a descriptor a check is skipped" until_true logged a 'check\.skipped.*file'
 prlimit --pid "$(pid a)" --nofile=256:
 check "it runs again later" runs_again
-check "and no service changed" test "$before" -gt 0 -a "$(changes)" -eq "$before"
+check "and no service changed" is_unchanged
 
 if [ -x "$KITH_CHECK" ]; then
 	ask a -q register url --check-http "http://127.0.0.1:$(cat "$tmp/port")/" --check-interval 100ms
@@ -98,7 +102,7 @@ if [ -x "$KITH_CHECK" ]; then
 	prlimit --pid "$helper" --nofile=5:
 	check "kith-check survives SIGPIPE and reports its shortage" \
 		until_true logged a 'check\.skipped.*kith-check'
-	check "and no service changed" test "$(changes)" -eq "$before"
+	check "and no service changed" is_unchanged
 else
 	skip "HTTP checks" "by design: kith was built without libcurl"
 fi
