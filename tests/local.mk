@@ -76,8 +76,10 @@ choose_tests = \
 	done | grep -E "^tests/($$(echo '$(ONLY)' | tr ' ' '|'))/" | \
 		grep -vE "^tests/($$(echo '$(OMIT)' | tr ' ' '|'))/"
 
+# The driver writes in blocks that end within a line, so parallel tests would tear each other's results.
 check-tiers distcheck-tiers:
 	@goal=$@; tests=$$($(choose_tests)) && \
+	GNUMAKEFLAGS='--output-sync=target --no-print-directory' \
 	$(MAKE) $(AM_MAKEFLAGS) $${goal%-tiers} TESTS="$$(echo $$tests)" \
 		check_PROGRAMS="$$(echo "$$tests" | grep -vE '[.](sh|py)$$' | tr '\n' ' ')"
 
