@@ -66,6 +66,7 @@ prepare() {
 	(cd "$build" && "$copy/configure" -q CFLAGS='-O1 -g' && make -s -j"$jobs" kith-sim) || exit 99
 	# scenarios.sh shows the same of the scenarios, with these seeds and more.
 	check "without a fault the swarm catches nothing" simulate swarm --clear --count 150
+	[ "${tap_failed:?}" -eq 0 ] || diag "$(sed -n '1p; $p' "$build/out")"
 }
 
 if [ "${1-}" = find ]; then

@@ -25,6 +25,7 @@ check "thirty seeds hold" "$sim" swarm --clear --seed 1 --count 30
 check "a cluster without zones learns that half of it is 1.3 s away" "$sim" swarm --clear --seed 7510107
 check "the floor stays calm while two thirds fall silent in turn" "$sim" swarm --clear --seed 6660038
 check "a host without its epoch may return in the one that it left" "$sim" swarm --clear --seed 9330284
+check "a host that joins late has not yet seen the loss" "$sim" swarm --clear --seed 116
 check "a starved host finds a killed daemon behind its killed successor" \
 	"$sim" run --clear --seed 206 "$top_srcdir/tests/scenario/starved_kills.scn"
 "$sim" swarm --seed 7 --count 2 --log --marks >"$tmp/out" 2>&1

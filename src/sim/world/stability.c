@@ -29,7 +29,7 @@ static struct window window_of(const struct stability *s, uint64_t back)
 		.detection_bytes_per_s =
 			(to->detection_bytes - from->detection_bytes) * KITH_SECOND / us,
 		.payload_bytes_per_s = (to->payload_bytes - from->payload_bytes) * KITH_SECOND / us,
-		.is_lossy = 3 * dropped > datagrams,
+		.is_lossy = datagrams >= STABILITY_LEAST_DATAGRAMS && 3 * dropped > datagrams,
 		.is_slow = 3 * (dropped + to->delayed - from->delayed) > datagrams,
 		.is_recovered = from->is_recovered && to->is_recovered,
 	};

@@ -15,6 +15,7 @@ enum {
 	STABILITY_WINDOW = 10,		       /* samples that a rate is averaged over */
 	STABILITY_CEILING_BYTES_PER_S = 64000, /* while a third of the datagrams are late or lost */
 	STABILITY_LOSSY_BYTES_PER_S = 8000, /* in the third window in which a third are dropped */
+	STABILITY_LEAST_DATAGRAMS = 10,	    /* in such a window, or the host cannot see the loss */
 	STABILITY_REST_BYTES_PER_S = 2000,
 	STABILITY_CHANGES = 8
 };

@@ -55,6 +55,34 @@ static void detection_has_a_ceiling_on_a_bad_network(void **state)
 	assert_int_equal(BROKEN(5, .detection_bytes = 8000, .dropped = 4), NONE);
 }
 
+/* The host sends that many datagrams, all dropped, in each of two windows, and then sends a lot. */
+static int broken_after_few(uint64_t datagrams)
+{
+	struct stability_sample sum = {.missing = UINT32_MAX};
+	struct stability s = {0};
+	int seen = NONE;
+
+	for (uint64_t i = 0; i <= 3 * (uint64_t)STABILITY_WINDOW; i++) {
+		sum.now = (kith_us)i * KITH_SECOND;
+		if (i > 2 * (uint64_t)STABILITY_WINDOW) {
+			sum.datagrams += 9;
+			sum.detection_bytes += 8001;
+		} else if (i % STABILITY_WINDOW == 1) {
+			sum.datagrams += datagrams;
+		}
+		sum.dropped = sum.datagrams;
+		stability_add(&s, HOST, &sum, on_broken, &seen);
+	}
+	return seen;
+}
+
+static void a_few_dropped_datagrams_are_no_lasting_loss(void **state)
+{
+	(void)state;
+	assert_int_equal(broken_after_few(9), NONE);
+	assert_int_equal(broken_after_few(10), CHECKER_CEILING);
+}
+
 static void a_recovered_host_is_at_rest_and_complete(void **state)
 {
 	(void)state;
@@ -78,6 +106,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(detection_has_a_ceiling_on_a_bad_network),
+		cmocka_unit_test(a_few_dropped_datagrams_are_no_lasting_loss),
 		cmocka_unit_test(a_recovered_host_is_at_rest_and_complete),
 		cmocka_unit_test(answers_change_eight_times_at_most),
 	};
