@@ -38,7 +38,9 @@ check.exec = sh $tmp/escape running; sleep 100
 check.timeout = 1h
 EOF
 INVOCATION_ID=1 # as under systemd
-export INVOCATION_ID
+mkdir "$tmp/lib"
+LD_LIBRARY_PATH=$tmp/lib${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
+export INVOCATION_ID LD_LIBRARY_PATH
 start a -c "$tmp/a.conf"
 check "a command gets the usual umask and descriptor limit" passes limits
 
@@ -86,7 +88,20 @@ check "checks still run" runs_again
 check "and none is skipped" test "$(grep -c 'check\.skipped' "$tmp/a.log")" -eq 0
 stop clients
 
+# A shortage may also strike while the supervisor is loaded. An empty library has the same effect.
 before=$(changes)
+library=$(grep -ahos 'libev\.so\.[0-9]*' "$top_builddir/.libs/kithd" "$kithd" | head -n 1)
+if [ -n "$library" ]; then
+	: >"$tmp/lib/$library"
+	check "a check whose supervisor cannot be loaded is skipped" \
+		until_true logged a 'check\.skipped.*could not start'
+	rm "$tmp/lib/$library"
+	check "it runs again later" runs_again
+	check "and no service changed" is_unchanged
+else
+	skip "a supervisor that cannot be loaded" "by design: libev is linked statically"
+fi
+
 prlimit --pid "$(pid a)" --nofile=3:
 check "without a descriptor a check is skipped" until_true logged a 'check\.skipped.*file'
 prlimit --pid "$(pid a)" --nofile=256:

@@ -71,6 +71,12 @@ static void start(struct kith_job *job)
 	kith_job_fail(job, "cannot run /bin/sh", error);
 }
 
+static bool has_not_run(const struct kith_job *job, int code, int status)
+{
+	return job->is_supervised && code == CLD_EXITED &&
+	       (status == KITH_COMMAND_NOT_RUN || status == KITH_COMMAND_NOT_LOADED);
+}
+
 static bool was_killed(const struct kith_job *job, int code, int status)
 {
 	return code != CLD_EXITED ||
@@ -103,7 +109,7 @@ void kith_check_exec_ended(struct kith_checker *c, pid_t pid, int code, int stat
 
 		if (job->pid != pid)
 			continue;
-		if ((job->is_supervised && code == CLD_EXITED && status == KITH_COMMAND_NOT_RUN) ||
+		if (has_not_run(job, code, status) ||
 		    (c->is_stopping && was_killed(job, code, status))) {
 			kith_job_skip(job, "the command could not start, or was interrupted");
 			return;

@@ -11,7 +11,12 @@
 int kith_spawn(pid_t *pid, const char *program, const char *const argv[], int in, int out, int err);
 
 /* Exit codes of a supervisor. It passes on the command's 0 and 1. */
-enum { KITH_COMMAND_FAILED = 2, KITH_COMMAND_NOT_RUN = 3, KITH_COMMAND_KILLED = 4 };
+enum {
+	KITH_COMMAND_FAILED = 2,
+	KITH_COMMAND_NOT_RUN = 3,
+	KITH_COMMAND_KILLED = 4,
+	KITH_COMMAND_NOT_LOADED = 127 /* from the dynamic linker, which could not load the supervisor */
+};
 
 /* Returns true if the exit status of sh reports a command that SIGTERM or SIGKILL ended. */
 static inline bool kith_shell_reports_kill(int status)
