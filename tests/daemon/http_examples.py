@@ -4,6 +4,7 @@
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -39,19 +40,28 @@ def run(d, *command):
         program.wait()
 
 
+def skip_without(least, program, option):
+    """Returns the skip if the program is missing or older than that version, and otherwise None."""
+    needed = f" # SKIP it needs {program} {least[0]}.{least[1]}"
+    if not shutil.which(program):
+        return needed
+    version = re.search(r"(\d+)\.(\d+)", subprocess.check_output([program, option], text=True))
+    return f"{needed}: this is {version[0]}" if tuple(map(int, version.groups())) < least else None
+
+
 def python(d):
     run(d, sys.executable, EXAMPLES / "follow.py")
 
 
 def node(d):
-    if not shutil.which("node"):
-        return " # SKIP it needs node"
+    if skip := skip_without((16, 7), "node", "--version"):
+        return skip
     run(d, "node", EXAMPLES / "follow.js")
 
 
 def go(d):
-    if not shutil.which("go"):
-        return " # SKIP it needs go"
+    if skip := skip_without((1, 16), "go", "version"):
+        return skip
     subprocess.run(["go", "build", "-o", d.home / "follow", EXAMPLES / "follow.go"], check=True,
                    timeout=300, env={"PATH": os.environ["PATH"], "HOME": d.home})
     run(d, d.home / "follow")

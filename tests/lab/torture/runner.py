@@ -28,7 +28,7 @@ def build(programs):
     probe = ["unshare", "--time", "--boottime=1000000000", "cat", "/proc/uptime"]
     uptime = subprocess.run(probe, capture_output=True).stdout.split()
     if not uptime or float(uptime[0]) < 1e9:
-        raise Unavailable("a reboot needs the time namespaces of Linux 6.2")
+        raise Unavailable("a reboot needs the time namespaces of Linux 6.2, and CAP_SYS_TIME")
     here, cc = Path(__file__).parent, shlex.split(os.environ.get("CC") or "cc")
     sanitizers = [f"-fsanitize={name}" for name in os.environ.get("SANITIZER", "").split()]
     subprocess.run([*cc, "-shared", "-fPIC", here / "disk.c", "-o", programs / "disk.so", "-ldl"],
