@@ -34,16 +34,27 @@ apt $download "$@" 2>/dev/null || {
 	apt -o Dir::State::lists="$directory/lists" update
 	apt -o Dir::State::lists="$directory/lists" $download "$@"
 }
+# systemd comes along for the install scripts, and its programs work only where it is installed.
+rm -f "$directory"/packages/systemd_*.deb
 for file in "$directory"/packages/*.deb; do
 	dpkg-deb -x "$file" "$directory"
 	rm "$file"
 done
+
+# Since OpenSSH 9.8, sshd runs further programs, which it expects at their installed paths.
+part_of_sshd() { # OPTION NAME
+	part=$directory/usr/lib/openssh/sshd-$2
+	[ ! -x "$part" ] || printf " -o 'Sshd%sPath=\"%s\"'" "$1" "$part"
+}
 
 libraries=$(find "$directory/usr/lib" "$directory/lib" -name '*.so.*' -exec dirname {} + 2>/dev/null |
 	sort -u | tr '\n' ':')
 for program in "$directory"/usr/bin/* "$directory"/usr/sbin/*; do
 	[ -x "$program" ] || continue
 	wrapper=$directory/bin/${program##*/}
-	printf '#!/bin/sh\nLD_LIBRARY_PATH="%s" exec "%s" "$@"\n' "${libraries%:}" "$program" >"$wrapper"
+	options=''
+	[ "${program##*/}" != sshd ] || options=$(part_of_sshd Session session)$(part_of_sshd Auth auth)
+	printf '#!/bin/sh\nLD_LIBRARY_PATH="%s" exec "%s"%s "$@"\n' "${libraries%:}" "$program" "$options" \
+		>"$wrapper"
 	chmod +x "$wrapper"
 done
