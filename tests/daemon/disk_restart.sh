@@ -33,7 +33,9 @@ for name in a.node b.node web.service db.service; do
 done
 check "kith services lists both" test "$(ask a services --plain | wc -l)" -eq 2
 
-if [ -S "$tmp/a.sock.http" ]; then
+if [ ! -S "$tmp/a.sock.http" ]; then
+	skip "a watcher learns that an unsigned service has gone" "by design: kith was built without HTTP"
+elif has_tools "a watcher learns that an unsigned service has gone" curl; then
 	index=$(ask a services --json | sed -n 's/.*"index": *\([0-9]*\).*/\1/p')
 	reports_unlisted() {
 		curl -s --unix-socket "$tmp/a.sock.http" "http://localhost/kith/v1/changes?from=$index" |
@@ -41,8 +43,6 @@ if [ -S "$tmp/a.sock.http" ]; then
 	}
 	ask a deregister web >/dev/null 2>&1
 	check "a watcher learns that an unsigned service has gone" until_true reports_unlisted
-else
-	skip "a watcher learns that an unsigned service has gone" "by design: kith was built without HTTP"
 fi
 
 done_testing

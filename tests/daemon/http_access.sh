@@ -12,7 +12,7 @@ if ! "$kithd" -V | grep -q microhttpd; then
 	done_testing
 	exit
 fi
-needs_tools curl
+needs_tools "access over HTTP" curl
 
 configure() { printf '%s\n' '[http]' 'listen = 127.0.0.1:0' "token-file = $tmp/token" "$@" >"$tmp/none.conf"; }
 fetch() { # TOKEN PATH [OPTION...]

@@ -32,6 +32,7 @@ skip() {
 # has_tools NAME PROGRAM...: succeeds if all are on the PATH, and otherwise skips the claim.
 has_tools() {
 	tap_name=$1
+	: "${2:?name the claim, and then its programs}"
 	shift
 	for tap_tool; do
 		command -v "$tap_tool" >/dev/null && continue
