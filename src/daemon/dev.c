@@ -111,12 +111,21 @@ static void set_overrides(struct kith_dev *v, const struct kith_args *args)
 		v->args.overrides[v->args.override_count++] = args->overrides[i];
 }
 
+/* An empty file takes the place of the default configuration, which is that of a real member. */
+static int make_config(struct kith_dev *v, struct kith_report *r)
+{
+	v->args.config = in_dir(v, "kith.conf", v->config);
+	return kith_file_exit_code(kith_file_write(v->config, 0, "", 0, r));
+}
+
 int kith_dev_prepare(struct kith_dev *v, const struct kith_args *args, struct kith_report *r)
 {
 	int code;
 
 	v->args = *args;
 	code = make_directory(v, r);
+	if (code == 0 && args->config == NULL)
+		code = make_config(v, r);
 	if (code != 0)
 		return code;
 	set_overrides(v, args);

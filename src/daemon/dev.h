@@ -12,6 +12,7 @@
 
 struct kith_dev {
 	char dir[256];        /* made by us, to be removed; "" = none */
+	char config[KITH_PATH_MAX];
 	char texts[5][512];   /* of the overrides */
 	struct kith_args args; /* the caller's with ours before them */
 };

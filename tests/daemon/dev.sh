@@ -46,6 +46,27 @@ check "a second one joins the first" until_true both
 stop one TERM
 check "it ends with 0" test "$ended" -eq 0
 stop two TERM
+
+# root's default configuration is the machine's, which a test must not touch.
+mkdir -p "$tmp/open/.config/kith"
+echo 'no setting' >"$tmp/open/.config/kith/kith.conf"
+as_user=''
+[ "$(id -u)" -ne 0 ] || as_user='setpriv --reuid=65534 --regid=65534 --clear-groups'
+chmod -R a+rwX "$tmp/open" && chmod a+x "$tmp"
+# shellcheck disable=SC2086 # its words are the arguments
+greets_with() { # VARIABLE=VALUE...
+	: >"$tmp/three.out"
+	$as_user env -u HOME -u XDG_CONFIG_HOME -u XDG_STATE_HOME TMPDIR="$tmp/open" "$@" "$kithd" --dev \
+		>"$tmp/three.out" 2>&1 &
+	echo $! >"$tmp/three.pid"
+	until_true grep -q '^dev-1 of' "$tmp/three.out" && stop three
+}
+if $as_user "$kithd" -V >/dev/null 2>&1; then
+	check "it ignores the default configuration" greets_with HOME="$tmp/open"
+	check "it needs no home directory" greets_with
+else
+	skip "it ignores the default configuration" "it needs setpriv and a build that all users can run"
+fi
 check "nothing is left" test "$(find "$tmp" -name 'kith-dev.*' | wc -l)" -eq 0
 
 done_testing
