@@ -90,16 +90,15 @@ stop clients
 
 # A shortage may also strike while the supervisor is loaded. An empty library has the same effect.
 before=$(changes)
-library=$(grep -ahos 'libev\.so\.[0-9]*' "$top_builddir/.libs/kithd" "$kithd" | head -n 1)
-if [ -n "$library" ]; then
-	: >"$tmp/lib/$library"
+: >"$tmp/lib/libev.so.4"
+if ! "$kithd" -V >/dev/null 2>&1; then
 	check "a check whose supervisor cannot be loaded is skipped" \
 		until_true logged a 'check\.skipped.*could not start'
-	rm "$tmp/lib/$library"
+	rm "$tmp/lib/libev.so.4"
 	check "it runs again later" runs_again
 	check "and no service changed" is_unchanged
 else
-	skip "a supervisor that cannot be loaded" "by design: libev is linked statically"
+	skip "a supervisor that cannot be loaded" "by design: this build has its own libev"
 fi
 
 prlimit --pid "$(pid a)" --nofile=3:
