@@ -85,21 +85,21 @@ def scenes(m):
     m.start("dns.listen=127.0.0.1:0")
     port = m.addresses()[0][1]
     dns = f"dns.listen=127.0.0.1:{port}"
-    check("kithd stores three unix sockets and the DNS port, but not the gossip port",
-          len(m.held) == 5 and m.addresses() == [("127.0.0.1", port)] * 2)
+    check("kithd stores four unix sockets and the DNS port, but not the gossip port",
+          len(m.held) == 6 and m.addresses() == [("127.0.0.1", port)] * 2)
     kith("register", "web:80")
     kith("wait", "service web>=1")
     check("no lookup fails during restarts with the store", m.restarts_unnoticed(port))
-    check("the store does not grow", len(m.held) == 5)
+    check("the store does not grow", len(m.held) == 6)
 
     for _ in range(2):
         m.stop()
         m.start(dns, "control.read-group=*")
     modes = [os.stat(name).st_mode & 0o777 for name in ("kithd-app.sock", "kithd.sock")]
-    check("the application sockets are stored too", len(m.held) == 7 and modes == [0o666, 0o660])
+    check("the application sockets are stored too", len(m.held) == 8 and modes == [0o666, 0o660])
     m.stop()
     m.start(dns)
-    check("and go with their setting", len(m.held) == 5 and not os.path.exists("kithd-app.sock"))
+    check("and go with their setting", len(m.held) == 6 and not os.path.exists("kithd-app.sock"))
 
     def restart_keeps_it():
         m.stop()
@@ -121,11 +121,11 @@ def scenes(m):
     m.stop(signal.SIGKILL)
     os.unlink("kithd.sock")
     m.start(dns)
-    check("a deleted socket file is created again", os.path.exists("kithd.sock") and len(m.held) == 5)
+    check("a deleted socket file is created again", os.path.exists("kithd.sock") and len(m.held) == 6)
 
     m.held = [("kithd.socket", s) for _, s in m.held]
     check("no lookup fails during restarts with a socket unit", m.restarts_unnoticed(port))
-    check("its sockets are not stored", [name for name, _ in m.held] == ["kithd.socket"] * 5)
+    check("its sockets are not stored", [name for name, _ in m.held] == ["kithd.socket"] * 6)
     m.stop()
     m.start("dns.listen=")
     m.stop()

@@ -15,6 +15,8 @@ import sys
 import tempfile
 import time
 
+import page_sites
+
 BOUND_S = 60  # for a state to come; a loaded machine gets the time it needs
 
 count = itertools.count(1)
@@ -40,6 +42,9 @@ class Browser:
             ["sh", "-c", f'exec "$@" 3<&{from_us} 4>&{to_us}', "-", program, "--headless",
              "--remote-debugging-pipe", "--disable-gpu", "--no-sandbox", "--disable-background-networking",
              "--disable-component-update", "--disable-sync", "--disable-quic", "--no-first-run",
+             "--no-proxy-server",
+             "--host-resolver-rules=MAP news.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localhost, "
+             "EXCLUDE 127.0.0.1",
              f"--user-data-dir={self.directory}", "about:blank"],
             pass_fds=(from_us, to_us), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL)
@@ -73,7 +78,8 @@ class Browser:
 
     def look(self, script):
         """The value of a JavaScript expression."""
-        return self.call("Runtime.evaluate", expression=script, returnByValue=True)["result"].get("value")
+        return self.call("Runtime.evaluate", expression=script, returnByValue=True,
+                         awaitPromise=True)["result"].get("value")
 
     def shows(self, claim, script):
         """Claims that the expression comes to be true."""
@@ -150,6 +156,8 @@ def tell(url, own_pid, other_pid):
     browser.shows("when kithd does not answer it says so", "!document.getElementById('stale').hidden")
     os.kill(own_pid, signal.SIGCONT)
     browser.shows("until it does", "document.getElementById('stale').hidden")
+    browser.call("Page.navigate", url="about:blank")
+    page_sites.visit_all(browser, check)
     browser.close()
 
 

@@ -41,6 +41,7 @@ struct client {
 	kith_us since;         /* when its patience began */
 	struct exchange *asleep; /* NULL: it does not wait for us */
 	struct exchange *last;   /* NULL: the library has told its end */
+	bool is_page;          /* it came through the page socket */
 	bool is_watched;       /* its socket is in the set of hang-ups, which tells of each sleep once */
 };
 
@@ -62,11 +63,12 @@ struct kith_httpd {
 	struct kith_host *host; /* borrowed */
 	struct kith_http *http;
 	struct MHD_Daemon *mhd;
-	struct kith_accept listeners[2 + 2 * KITH_LISTENS_MAX];
+	struct kith_accept listeners[3 + 2 * KITH_LISTENS_MAX];
 	size_t listener_count;
 	const struct kith_grants *grants; /* borrowed */
 	struct kith_httpd_peers peers;
 	struct kith_httpd_peer *arriving; /* of the connection that is being added */
+	bool is_page_arriving;
 	struct kith_link clients; /* whom we wait for, the longest first */
 	struct kith_link waiting; /* the exchanges of the clients that wait for us */
 	int hangups;              /* an epoll set of their sockets, at which the library does not look */
@@ -281,7 +283,7 @@ static enum kith_http_from from_of(const struct exchange *e)
 	const struct kith_host *host = e->h->host;
 
 	if (a->family == 0)
-		return KITH_HTTP_UNIX;
+		return e->client->is_page ? KITH_HTTP_PAGE : KITH_HTTP_UNIX;
 	if (kith_addr_is_loopback(a) && !host->monitors->limits_loopback)
 		return KITH_HTTP_LOOPBACK;
 	if (kith_networks_is_local(host->local_networks, a) ||
@@ -396,7 +398,7 @@ static void on_completed(void *cls, struct MHD_Connection *mhd, void **context,
 /* --- connections ----------------------------------------------------------------------------- */
 
 /* Takes over the socket. The library calls on_connection() by the end of its next run. */
-static void add(struct kith_httpd *h, int fd, enum kith_access access)
+static void add(struct kith_httpd *h, int fd, enum kith_access access, bool is_page)
 {
 	struct sockaddr_storage from = {0};
 	socklen_t len = sizeof from;
@@ -405,6 +407,7 @@ static void add(struct kith_httpd *h, int fd, enum kith_access access)
 		close(fd);
 		return;
 	}
+	h->is_page_arriving = is_page;
 	h->arriving = kith_httpd_admit(&h->peers, fd, access);
 	if (h->arriving != NULL && MHD_add_connection(h->mhd, fd, (struct sockaddr *)&from, len) == MHD_YES)
 		run(h);
@@ -414,14 +417,20 @@ static void add(struct kith_httpd *h, int fd, enum kith_access access)
 
 static void on_connected(void *ctx, int fd)
 {
-	add(ctx, fd, KITH_ACCESS_FULL);
+	add(ctx, fd, KITH_ACCESS_FULL, false);
+}
+
+/* Its clients count as the operator's connections. http_gate.c limits their rights. */
+static void on_page(void *ctx, int fd)
+{
+	add(ctx, fd, KITH_ACCESS_FULL, true);
 }
 
 static void on_application(void *ctx, int fd)
 {
 	struct kith_httpd *h = ctx;
 
-	add(h, fd, kith_grants_access(h->grants, fd));
+	add(h, fd, kith_grants_access(h->grants, fd), false);
 }
 
 /* Of a client that finds no memory the context is NULL, and it is not served. */
@@ -443,6 +452,7 @@ static void on_connection(void *cls, struct MHD_Connection *mhd, void **context,
 				kith_sockaddr_read((const struct sockaddr_storage *)(const void *)from);
 		client->fd = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 		client->peer = h->arriving;
+		client->is_page = h->is_page_arriving;
 		h->arriving = NULL;
 		start_patience(h, client);
 	} else if (client != NULL) {
@@ -515,6 +525,8 @@ static void start_sockets(struct kith_httpd *h, const struct kith_http_sockets *
 	h->grants = &s->grants;
 	if (s->local >= 0)
 		kith_accept_start(&h->listeners[h->listener_count++], h->host, s->local, on_connected, h);
+	if (s->has_page)
+		kith_accept_start(&h->listeners[h->listener_count++], h->host, s->page, on_page, h);
 	if (s->has_app)
 		kith_accept_start(&h->listeners[h->listener_count++], h->host, s->app, on_application, h);
 	for (size_t i = 0; i < s->tcp.count; i++) {

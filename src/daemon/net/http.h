@@ -24,6 +24,9 @@ struct kith_http_sockets {
 	bool has_app;   /* the socket for control.app-group and control.read-group is open */
 	int app;
 	char app_path[256];
+	bool has_page; /* the read-only socket for the status page is open */
+	int page;
+	char page_path[256];
 	struct kith_grants grants;
 	struct kith_listens tcp;
 };

@@ -108,6 +108,10 @@ void kith_httpd_read_headers(struct MHD_Connection *mhd, struct kith_http_asked 
 		asked->token = header(mhd, "X-Consul-Token");
 	asked->host = header(mhd, "Host");
 	asked->origin = header(mhd, "Origin");
+	asked->fetch_site = header(mhd, "Sec-Fetch-Site");
+	asked->fetch_mode = header(mhd, "Sec-Fetch-Mode");
+	asked->user_agent = header(mhd, "User-Agent");
+	asked->accept_language = header(mhd, "Accept-Language");
 	asked->idempotency_key = header(mhd, "Idempotency-Key");
 	asked->accept = header(mhd, "Accept");
 	asked->consul_namespace = header(mhd, "X-Consul-Namespace");

@@ -36,11 +36,17 @@ static void open_local(struct kith_http_sockets *s, const struct kith_conf *c, s
 {
 	const char *control = kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET);
 	struct kith_report why = {0};
+	bool is_complete = false;
 
 	if (!kith_socket_beside(control, "http", s->path, sizeof s->path) ||
+	    !kith_socket_beside(control, "page", s->page_path, sizeof s->page_path) ||
 	    !kith_socket_beside(control, "http-app", s->app_path, sizeof s->app_path))
 		return; /* the control socket's path is too long, and refused for that */
-	if ((kith_local_open(&s->local, s->path, c, &why) != 0 || !open_app(s, c, &why)) && log != NULL) {
+	if (kith_local_open(&s->local, s->path, c, &why) == 0) {
+		s->has_page = kith_local_open(&s->page, s->page_path, c, &why) == 0;
+		is_complete = open_app(s, c, &why) && s->has_page;
+	}
+	if (!is_complete && log != NULL) {
 		char text[512];
 
 		snprintf(text, sizeof text, "%.*s", (int)strcspn(kith_report_text(&why), "\n"),
@@ -67,6 +73,8 @@ void kith_httpd_close(struct kith_http_sockets *s)
 	kith_local_close(&s->local, s->path);
 	if (s->has_app)
 		kith_local_close(&s->app, s->app_path);
+	if (s->has_page)
+		kith_local_close(&s->page, s->page_path);
 	kith_listens_close(&s->tcp);
 }
 

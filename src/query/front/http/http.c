@@ -197,8 +197,13 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 	const enum kith_http_right right = right_of(c, asked);
 	unsigned allowed = 0;
 
-	c->r.access = right == KITH_HTTP_READ ? KITH_ACCESS_READ : asked->access;
-	if (right != KITH_HTTP_CHANGE && (right != KITH_HTTP_LOOK || !c->host->is_loopback_trusted)) {
+	c->r.access =
+		right == KITH_HTTP_READ || right == KITH_HTTP_BROWSE ? KITH_ACCESS_READ : asked->access;
+	if (right == KITH_HTTP_BROWSE) {
+		c->r.denial = "a browser, and any client of page.sock, may only read and sees no secrets";
+		c->r.denial_hint = "use http.sock from a program that sends no Origin, Accept-Language or "
+				   "User-Agent of a browser";
+	} else if (right != KITH_HTTP_CHANGE) {
 		c->r.denial = "a change over TCP needs the token in http.token-file";
 		c->r.denial_hint =
 			"send Authorization: Bearer TOKEN, or use the unix socket from control.group";
@@ -207,7 +212,7 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 	if (right == KITH_HTTP_FOREIGN)
 		fail(c, 403, "not_allowed",
 		     "the Origin or Host header does not match this host or http.host-name",
-		     "use 127.0.0.1 or localhost, or send the token");
+		     "use 127.0.0.1 or localhost, or send the token over TCP");
 	else if (right == KITH_HTTP_NOTHING)
 		fail(c, 401, "not_allowed", "a request from outside loopback needs the token in http.token-file",
 		     "send Authorization: Bearer TOKEN, or list the client in http.monitor or "
@@ -218,11 +223,15 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 		refuse_method(c, asked->method, allowed);
 	else if (asked->access != KITH_ACCESS_FULL && !admit_application(c))
 		return false;
-	else if (!c->route->is_change && c->route->call != NULL && c->route->call->access < c->r.access)
+	else if (c->route->is_change)
+		return kith_http_change_read_key(c, asked->idempotency_key);
+	else if (c->route->call == NULL || c->r.access <= c->route->call->access)
+		return true;
+	else if (right == KITH_HTTP_BROWSE)
+		fail(c, 403, "not_allowed", c->r.denial, c->r.denial_hint);
+	else
 		fail(c, 403, "not_allowed", "a read-only client needs the token in http.token-file for this path",
 		     "Authorization: Bearer TOKEN");
-	else
-		return !c->route->is_change || kith_http_change_read_key(c, asked->idempotency_key);
 	return false;
 }
 

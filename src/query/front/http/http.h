@@ -82,7 +82,8 @@ enum kith_http_from {
 	KITH_HTTP_UNIX,     /* a unix socket: all that its access allows */
 	KITH_HTTP_LOOPBACK, /* looks without a token */
 	KITH_HTTP_LOCAL,    /* network.local, http.monitor: reads without a token, but no secrets */
-	KITH_HTTP_NETWORK   /* shows a token for everything */
+	KITH_HTTP_NETWORK,  /* shows a token for everything */
+	KITH_HTTP_PAGE      /* the page socket: reads, but no secrets, even with the token */
 };
 
 /* A request as it was received: all borrowed until the call is closed; headers that are missing are
@@ -92,6 +93,7 @@ struct kith_http_asked {
 	enum kith_access access; /* less than full on the application socket */
 	const char *method, *target;
 	const char *host, *origin, *token;
+	const char *fetch_site, *fetch_mode, *user_agent, *accept_language; /* these reveal a browser */
 	const char *idempotency_key;
 	struct kith_rpc_caller caller;
 	const char *accept;      /* the types that the client takes */

@@ -56,17 +56,65 @@ static bool is_own_origin(const char *origin, const char *host)
 	       equals_folded(origin + len, strlen(origin + len), host);
 }
 
+static bool is(const char *value, const char *wanted)
+{
+	return value != NULL && strcmp(value, wanted) == 0;
+}
+
+static bool has_token(const struct kith_http_asked *a, const struct kith_http_host *own)
+{
+	return a->token != NULL && (is_token(a->token, own->token) ||
+				    (own->old_token != NULL && is_token(a->token, own->old_token)));
+}
+
+/* What the headers reveal about the sender. A page can neither forge nor remove Origin and Sec-Fetch-*. */
+enum sender {
+	PROGRAM,
+	OWN_PAGE,     /* a page of the requested origin, or the address bar */
+	UNKNOWN_PAGE, /* a link, or a browser that does not name the page */
+	FOREIGN_PAGE
+};
+
+static enum sender sender_of(const struct kith_http_asked *a)
+{
+	if (a->origin != NULL)
+		return a->host != NULL && is_own_origin(a->origin, a->host) ? OWN_PAGE : FOREIGN_PAGE;
+	if (is(a->fetch_site, "same-origin") || is(a->fetch_site, "none"))
+		return OWN_PAGE;
+	if (a->fetch_site != NULL)
+		return is(a->fetch_mode, "navigate") ? UNKNOWN_PAGE : FOREIGN_PAGE;
+	/* A browser sends Origin with every other method. Node's fetch sends a mode without a site. */
+	if ((!is(a->method, "GET") && !is(a->method, "HEAD")) || a->fetch_mode != NULL)
+		return PROGRAM;
+	/* Firefox lets a page replace User-Agent, but not remove Accept-Language. */
+	if (a->accept_language != NULL ||
+	    (a->user_agent != NULL && strncmp(a->user_agent, "Mozilla/", 8) == 0))
+		return UNKNOWN_PAGE;
+	return PROGRAM;
+}
+
+/* Programs invent a Host for a unix socket, and a few of them resemble browsers. A tunnel has a port. */
+static bool may_invent_host(const struct kith_http_asked *a, enum sender sender)
+{
+	return a->from == KITH_HTTP_UNIX &&
+	       (sender == PROGRAM || (sender == UNKNOWN_PAGE && strchr(a->host, ':') == NULL));
+}
+
 enum kith_http_right kith_http_right_of(const struct kith_http_asked *a, const struct kith_http_host *own)
 {
-	if (a->from == KITH_HTTP_UNIX || (a->token != NULL && is_token(a->token, own->token)))
-		return KITH_HTTP_CHANGE;
-	if (a->token != NULL && own->old_token != NULL && is_token(a->token, own->old_token))
+	const enum sender sender = sender_of(a);
+
+	if (a->from != KITH_HTTP_PAGE && has_token(a, own))
 		return KITH_HTTP_CHANGE;
 	if (a->from == KITH_HTTP_NETWORK)
 		return KITH_HTTP_NOTHING;
-	if (a->host != NULL && !is_own_host(own, a->host))
+	if (sender == FOREIGN_PAGE)
 		return KITH_HTTP_FOREIGN;
-	if (a->origin != NULL && (a->host == NULL || !is_own_origin(a->origin, a->host)))
+	if (a->host != NULL && !may_invent_host(a, sender) && !is_own_host(own, a->host))
 		return KITH_HTTP_FOREIGN;
-	return a->from == KITH_HTTP_LOCAL ? KITH_HTTP_READ : KITH_HTTP_LOOK;
+	if (a->from == KITH_HTTP_UNIX && sender == PROGRAM)
+		return KITH_HTTP_CHANGE;
+	if (a->from == KITH_HTTP_LOOPBACK && sender != UNKNOWN_PAGE)
+		return own->is_loopback_trusted ? KITH_HTTP_CHANGE : KITH_HTTP_LOOK;
+	return a->from == KITH_HTTP_LOCAL ? KITH_HTTP_READ : KITH_HTTP_BROWSE;
 }

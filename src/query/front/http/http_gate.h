@@ -2,15 +2,15 @@
 /*
  * query/front/http/http_gate.h: who may ask what over HTTP.
  *
- *	the unix socket       everything: its mode and group decide who reaches it
- *	with the token        everything
+ *	with the token        everything, except on the page socket
+ *	the page socket       may read
+ *	other unix sockets    a program may do all that the socket allows; a browser may read
  *	loopback, without     may look
  *	a local network       may read, like control.read-group; http.monitor puts loopback here too
  *	the network, without  nothing
  *
- * Any web page can make a local browser reach loopback, also under a name that its author's DNS points
- * there (DNS rebinding). So without the token, the Host must be an address, localhost, the name that
- * uname(2) gives, or one in http.host-name. A request from another origin is refused.
+ * Any web page can make a browser reach loopback, and through a tunnel every other listener, also under a
+ * name that its author's DNS points there (DNS rebinding). Browsers in kith-api(7) has the rules.
  */
 #ifndef KITH_QUERY_HTTP_GATE_H
 #define KITH_QUERY_HTTP_GATE_H
@@ -21,6 +21,7 @@ enum kith_http_right {
 	KITH_HTTP_NOTHING,
 	KITH_HTTP_FOREIGN, /* nothing: it is a page of somebody else's that asks */
 	KITH_HTTP_READ,    /* look, but at no secrets */
+	KITH_HTTP_BROWSE,  /* the same, because the client may be a browser */
 	KITH_HTTP_LOOK,
 	KITH_HTTP_CHANGE
 };

@@ -2,6 +2,7 @@
 #include "query/front/http/http_page.h"
 #include "base/addr.h"
 #include "base/check.h"
+#include "query/calls/native.h"
 #include "query/codec/limits.h"
 #include "query/front/http/page.inc" /* page_html, page_css, page_js: built from page/ */
 
@@ -72,10 +73,16 @@ static void css(struct kith_http_call *c)
 	kith_buf_add(&c->body, page_css, sizeof(page_css));
 }
 
+/* The script reveals the button, because it is requested with the same rights as the button's call. The
+ * page itself may have had a token in its address. */
 static void js(struct kith_http_call *c)
 {
+	static const char reveal[] = "by(\"survey\").hidden = false;\n";
+
 	answer(c, "text/javascript; charset=utf-8");
 	kith_buf_add(&c->body, page_js, sizeof(page_js));
+	if (c->r.access <= kith_call_find(kith_calls, kith_bytes_of("kith.fleet"))->access)
+		kith_buf_add(&c->body, reveal, sizeof(reveal) - 1);
 }
 
 const struct kith_http_route kith_http_page_routes[] = {

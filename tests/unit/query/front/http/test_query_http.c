@@ -101,7 +101,10 @@ static void who_may_what(void **state)
 {
 	(void)state;
 	may(KITH_HTTP_UNIX, NULL, NULL, NULL, 200, 200);
-	may(KITH_HTTP_UNIX, "evil.example", "http://evil.example", NULL, 200, 200); /* no browser gets there */
+	may(KITH_HTTP_UNIX, "evil.example", "http://evil.example", NULL, 403, 403); /* through a tunnel */
+	may(KITH_HTTP_UNIX, "any.example:80", NULL, NULL, 200, 200);
+	may(KITH_HTTP_PAGE, "localhost:80", NULL, "secret", 200, 403);
+	may(KITH_HTTP_PAGE, "evil.example", NULL, "secret", 403, 403);
 	may(KITH_HTTP_LOOPBACK, NULL, NULL, NULL, 200, 403);
 	may(KITH_HTTP_LOOPBACK, "127.0.0.1:5485", NULL, NULL, 200, 403);
 	may(KITH_HTTP_LOOPBACK, "localhost", NULL, "wrong", 200, 403);
