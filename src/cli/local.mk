@@ -16,8 +16,12 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/authority_file.h \
 	%D%/admission/chain.c \
 	%D%/admission/chain.h \
+	%D%/admission/confirm.c \
+	%D%/admission/confirm.h \
 	%D%/admission/delivery.c \
 	%D%/admission/delivery.h \
+	%D%/admission/former.c \
+	%D%/admission/former.h \
 	%D%/admission/image.c \
 	%D%/admission/image.h \
 	%D%/admission/impact.c \
@@ -28,6 +32,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/issued.h \
 	%D%/admission/keys.c \
 	%D%/admission/keys.h \
+	%D%/admission/limits.c \
+	%D%/admission/limits.h \
 	%D%/admission/loss.c \
 	%D%/admission/loss.h \
 	%D%/admission/order.c \

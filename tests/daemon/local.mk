@@ -65,7 +65,8 @@ slow_scripts += \
 	%D%/procedures.py \
 	%D%/saved_files.sh \
 	%D%/signing.py \
-	%D%/suggestions.py
+	%D%/suggestions.py \
+	%D%/widening.py
 
 EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/grpc_server.py \
 	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py %D%/recipes.py \

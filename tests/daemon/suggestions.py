@@ -30,6 +30,8 @@ MENTIONS = re.compile(
 # Suggestions whose situation is slow to reach: the test that runs each, and a line of that test.
 ELSEWHERE = {
     "kith renew --all": ("tests/daemon/lost_host.sh", "renew --all"),
+    "kith renew ID --from-log": ("tests/daemon/widening.py", '["id"], "--from-log"'),
+    "kith renew ID --trust-renewer": ("tests/daemon/widening.py", '"--trust-renewer", "--quiet"'),
     "kith renew --auto": ("tests/daemon/long_renewal.py", '"renew", "--auto"'),
     "kith renew --auto --quiet --authority %s": ("tests/daemon/signing.py", "the crontab line"),
     "kith authority renewer web-1": ("tests/daemon/procedures.py", '"authority", "renewer", host.name'),

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/admit.h"
 
+#include "base/check.h"
 #include "base/cur.h"
 #include "base/text.h"
 #include "cli/admission/issued.h"
@@ -145,6 +146,15 @@ enum kith_exit kith_admit_member(struct kith_cli *c, const struct kith_authority
 	memcpy(f->name, cert.name, sizeof(f->name));
 	*not_after = cert.not_after;
 	return note(c, authority, &cert, m->is_renewal);
+}
+
+struct kith_certificate kith_admit_certificate(const struct kith_idfile *f)
+{
+	struct kith_certificate cert;
+	const int error = kith_cert_read(f->certificate, f->certificate_len, &cert);
+
+	KITH_ASSERT(error == 0);
+	return cert;
 }
 
 enum kith_exit kith_admit_check_issuer(struct kith_cli *c, const struct kith_authority_file *authority,

@@ -38,6 +38,8 @@ uint8_t kith_admit_rights(const struct kith_admit *m);
 enum kith_exit kith_admit_member(struct kith_cli *c, const struct kith_authority_file *authority,
 				 const struct kith_admit *m, struct kith_idfile *f,
 				 uint32_t *not_after);
+/* Returns the certificate of a file that kith_admit_member() has filled in. */
+struct kith_certificate kith_admit_certificate(const struct kith_idfile *f);
 /* Signs that `target` is expelled, until then. */
 enum kith_exit kith_admit_revoke(struct kith_cli *c, const struct kith_authority_file *authority,
 				 const struct kith_mid *target, uint32_t until,

@@ -104,7 +104,7 @@ void kith_admit_protect_output(void)
 }
 
 static enum kith_exit print(struct kith_cli *c, const struct kith_admit *m,
-			    const struct kith_idfile *f, uint32_t not_after)
+			    const struct kith_idfile *f, uint32_t not_after, kith_limit_set widened)
 {
 	char text[KITH_IDFILE_TEXT_MAX + 1];
 	size_t len = kith_idfile_print(f, text);
@@ -123,6 +123,7 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_admit *m,
 		for (unsigned i = 0; i < f->seed_count; i++)
 			kith_write_text(&an.w, f->seeds[i]);
 		kith_write_end(&an.w);
+		kith_limits_write(widened, &an);
 		kith_answer_text(&an, "join_file", text);
 		got = kith_answer_print(&an, c);
 	} else {
@@ -133,13 +134,13 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_admit *m,
 }
 
 enum kith_exit kith_admit_print(struct kith_cli *c, const struct kith_admit *m, const struct kith_idfile *f,
-				uint32_t not_after)
+				uint32_t not_after, kith_limit_set widened)
 {
 	char date[KITH_DATE_TEXT];
 	enum kith_exit got;
 
 	kith_admit_protect_output();
-	got = print(c, m, f, not_after);
+	got = print(c, m, f, not_after, widened);
 	kith_cli_say(c, "%s is admitted to %s until %s", f->name, f->cluster, kith_admit_date(not_after, date));
 	if (strcmp(m->services, "*") == 0 && !m->is_renewal)
 		kith_cli_say(c, "  it may register any service; restrict that with --service GLOB or --no-services");

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/delivery.h"
 
-#include "base/check.h"
 #include "base/text.h"
 #include "cli/rpc/ask.h"
 
@@ -93,8 +92,7 @@ enum kith_exit kith_delivery_check_prefix(struct kith_cli *c, const struct kith_
 	for (size_t i = 0; i < log->count; i++) {
 		const struct kith_signed_entry *e = &log->all[i];
 
-		if ((e->kind != KITH_SIGNED_HOST && e->kind != KITH_SIGNED_ENDED) ||
-		    strcasecmp(e->cert.name, name) != 0)
+		if (e->signed_as != KITH_SIGNED_HOST || strcasecmp(e->cert.name, name) != 0)
 			continue;
 		kith_hex_write(e->id.b, sizeof(e->id.b), id);
 		return kith_cli_fail(
@@ -108,9 +106,7 @@ enum kith_exit kith_delivery_check_prefix(struct kith_cli *c, const struct kith_
 
 void kith_delivery_set(struct kith_delivery *d, const struct kith_idfile *f)
 {
-	const int error = kith_cert_read(f->certificate, f->certificate_len, &d->member.cert);
-
-	KITH_ASSERT(error == 0); /* this program has signed it */
+	d->member.cert = kith_admit_certificate(f);
 	memcpy(d->member.bytes, f->certificate, f->certificate_len);
 	d->member.len = f->certificate_len;
 }

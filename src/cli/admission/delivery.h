@@ -7,6 +7,7 @@
 #define KITH_CLI_DELIVERY_H
 
 #include "cli/admission/admit.h"
+#include "cli/admission/limits.h"
 #include "cli/admission/signed.h"
 #include "cli/common/text.h"
 #include "client/reply.h"
@@ -28,6 +29,7 @@ struct kith_listed {
 struct kith_delivery {
 	struct kith_listed member;
 	char former_ticket[KITH_ID_TEXT]; /* id of the ticket that it leaves, or "" */
+	kith_limit_set widened;
 	bool has_arrived;
 };
 

@@ -204,6 +204,25 @@ enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_
 
 /* --- finding a host -------------------------------------------------------------------------- */
 
+bool kith_issued_mentions(const struct kith_cli *c, const struct kith_authority_file *authority,
+			  const struct kith_admit *m)
+{
+	char path[KITH_ISSUED_PATH_MAX], name[KITH_NAME_MAX + 3], id[2 * 16 + 1];
+	struct kith_cli unreported = *c;
+	struct entries e = {.text = NULL};
+	struct kith_mid mid;
+	bool is_there;
+
+	snprintf(name, sizeof(name), "\t%s\t", m->name);
+	kith_mid_make(&mid, m->identity);
+	kith_hex_write(mid.b, sizeof(mid.b), id);
+	is_there = kith_issued_path(authority, path) &&
+		   load_shared(&unreported, path, &e) == KITH_EXIT_YES &&
+		   (strstr(e.text, name) != NULL || strstr(e.text, id) != NULL);
+	free(e.text);
+	return is_there;
+}
+
 struct search {
 	const char *name;
 	struct kith_certificate cert;
@@ -285,6 +304,11 @@ static size_t compose(const struct kith_authority_file *authority, const struct 
 
 		kith_key_write(w->certificate->identity, key);
 		len += snprintf(out + len, sizeof(key) + sizeof("\t\t00"), "\t%s\t%02x", key, w->certificate->rights);
+	} else if (w->delegation != NULL) {
+		char record[4 * ((KITH_VOUCHING_MAX + 2) / 3) + 1];
+
+		kith_base64_write(w->delegation->bytes, w->delegation->len, record);
+		len += snprintf(out + len, sizeof(record) + sizeof("\t\t\t"), "\t\t\t%s", record);
 	}
 	KITH_ASSERT(len > 0 && len <= LINE_MAX_LEN); /* a certificate's words are far shorter */
 	kith_cid_make(&cid, authority->cluster);

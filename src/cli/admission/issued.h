@@ -4,7 +4,7 @@
  * signed, written before it is given away. `kith issued` checks it and lists it.
  *
  *	# What the authority of prod has signed, in order: kith issued checks and lists it.
- *	1 2026-11-23T05:13:02Z admitted web-1 ID UNTIL ZONE SERVICES [KEY RIGHTS] SIGNATURE
+ *	1 2026-11-23T05:13:02Z admitted web-1 ID UNTIL ZONE SERVICES [KEY RIGHTS [RECORD]] SIGNATURE
  *
  * with a tab between two words. The authority signs each line together with the signature of the
  *one before, so none can be changed, taken out or put in without its key. Lines cut off the end are
@@ -21,6 +21,7 @@ struct kith_issued {
 	struct kith_mid id;
 	uint32_t until; /* unix seconds */
 	const struct kith_certificate *certificate; /* adds its key and rights; or NULL */
+	const struct kith_vouching_line *delegation; /* adds the record, for its whole scope; or NULL */
 };
 
 enum { KITH_ISSUED_PATH_MAX = KITH_PATH_MAX + 8 };
@@ -30,14 +31,18 @@ bool kith_issued_path(const struct kith_authority_file *authority, char path[KIT
 enum kith_exit kith_issued_add(struct kith_cli *c, const struct kith_authority_file *authority,
 			       const struct kith_issued *what);
 
-enum { KITH_ISSUED_WORDS = 10 };
+enum { KITH_ISSUED_WORDS = 11 };
 /* Calls fn with the words of each line: number, time, what, name, id, until, zone, services, key,
- * rights in hex; the last two are empty unless the line records them. The
+ * rights in hex, delegation in base64; the last three are empty unless the line records them. The
  * first line that its authority did not sign in this place ends it: CONFIG, after those before it.
  * A signed chain that restarts at 1 is listed too, and also gives CONFIG. */
 enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_file *authority,
 				void (*fn)(void *ctx, char *const words[KITH_ISSUED_WORDS]),
 				void *ctx);
+
+/* Returns whether the log has this name or id. It verifies nothing, so it is fast. */
+bool kith_issued_mentions(const struct kith_cli *c, const struct kith_authority_file *authority,
+			  const struct kith_admit *m);
 
 /* Rebuilds the last certificate that the authority signed for a name or id, without serial and expiry.
  * `key` (or NULL) supplies the public key for an entry of an older release. NO: none, or it is revoked. */

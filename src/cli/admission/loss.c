@@ -14,7 +14,8 @@ static size_t count_named(const struct kith_signed *log, enum kith_signed_kind k
 	size_t count = 0;
 
 	for (size_t i = 0; i < log->count; i++)
-		count += log->all[i].kind == kind && strcasecmp(log->all[i].cert.name, name) == 0;
+		count += log->all[i].signed_as == KITH_SIGNED_HOST && log->all[i].kind == kind &&
+			 strcasecmp(log->all[i].cert.name, name) == 0;
 	return count;
 }
 
@@ -61,10 +62,7 @@ static void advise_renewer(struct kith_cli *c, const struct kith_signed *log,
 			     name != NULL ? name : hex);
 	else
 		return;
-	kith_cli_say(c,
-		     "  check kith members for strangers, then: kith renew --all && kith authority "
-		     "retire %s",
-		     hex);
+	kith_cli_say(c, "  kith renew --all && kith authority retire %s", hex);
 }
 
 static bool is_first_in_force(const struct kith_chain *chain, const struct kith_delegation *d)

@@ -77,6 +77,7 @@ void kith_pool_explain(struct kith_cli *c, const char *path, const char *id,
 
 	kith_cli_say(c, "%s may keep hosts named %s in the cluster until %s", path, v->name,
 		     kith_admit_date(v->until, date));
+	kith_limits_print(c, v);
 	kith_cli_say(c, "Keep the file secret, and off the pool's own hosts.");
 	kith_cli_say(c, "  On two lasting members:  kith renew --install %s", path);
 	kith_cli_say(c, "  For each image:          kith ticket --authority %s", path);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/crc.h"
 #include "cli/admission/delivery.h"
+#include "cli/admission/former.h"
 #include "cli/admission/renewer.h"
 #include "cli/admission/vouch.h"
 #include "cli/common/answer.h"
@@ -48,6 +49,7 @@ struct admission {
 	const char *login;
 	struct kith_signed log;
 	struct kith_mid id, renewer;
+	kith_limit_set widened;
 	bool is_member, has_renewer, has_changed;
 	char line[KITH_SSH_LINE_MAX];
 };
@@ -198,6 +200,7 @@ static enum kith_exit install_certificate(struct admission *x)
 			x->m->name);
 	got = kith_admit_member(x->c, x->authority, x->m, &f, &not_after);
 	if (got == KITH_EXIT_YES) {
+		x->widened = kith_former_warn_host(x->c, &x->log, &f);
 		text[kith_idfile_print(&f, text)] = '\0';
 		got = run(x, is_first_host(x) ? &founding : &joining, text);
 	}
@@ -223,7 +226,7 @@ static enum kith_exit make_ready(struct admission *x)
 }
 
 /* A renewer that the log lists as retired or expired is replaced. */
-static enum kith_exit install_renewer(struct admission *x, struct kith_vouching *scope)
+static enum kith_exit install_renewer(struct admission *x, struct kith_new_renewer *renewer)
 {
 	const struct kith_signed_entry *e = kith_signed_find(&x->log, &x->renewer);
 	char text[KITH_IDFILE_TEXT_MAX];
@@ -233,7 +236,9 @@ static enum kith_exit install_renewer(struct admission *x, struct kith_vouching 
 	if (x->has_renewer && (e == NULL || (e->kind != KITH_SIGNED_ENDED &&
 					     (int64_t)e->cert.not_after > time(NULL))))
 		return KITH_EXIT_YES;
-	got = kith_renewer_sign(x->c, x->authority, x->m->name, scope, &f);
+	renewer->replaces = x->has_renewer ? &x->renewer : NULL;
+	got = kith_renewer_sign(x->c, x->authority, renewer, &f);
+	x->widened |= renewer->widened;
 	if (got == KITH_EXIT_YES) {
 		(void)kith_authority_print(&f, text);
 		got = run(x, &renewing, text);
@@ -260,6 +265,7 @@ static enum kith_exit print_result(const struct admission *x)
 	kith_answer_text(&an, "name", x->m->name);
 	kith_answer_text(&an, "id", id);
 	kith_write_key_bool(&an.w, "changed", x->has_changed);
+	kith_limits_write(x->widened, &an);
 	return kith_answer_print(&an, x->c);
 }
 
@@ -267,13 +273,14 @@ enum kith_exit kith_remote_admit(struct kith_cli *c, const struct kith_authority
 				 struct kith_admit *m, const char *login, bool wants_renewer)
 {
 	struct admission x = {.c = c, .authority = authority, .m = m, .login = login};
-	struct kith_vouching scope;
+	const struct kith_args no_options = {.given_count = 0};
+	struct kith_new_renewer renewer = {.options = &no_options, .name = m->name};
 	enum kith_exit got = kith_ssh_check(c, "--ssh", login);
 
-	/* The options limit the host. Its renewer serves the whole cluster. */
+	/* The options limit the host, and not its renewer. */
 	if (got == KITH_EXIT_YES && wants_renewer)
-		got = kith_vouch_scope(c, &(struct kith_args){.given_count = 0}, authority,
-				       KITH_ADMIT_DAYS_MAX * INT64_C(86400), &scope);
+		got = kith_vouch_scope(c, &no_options, authority,
+				       KITH_ADMIT_DAYS_MAX * INT64_C(86400), &renewer.scope);
 	if (got == KITH_EXIT_YES)
 		got = run(&x, &describing, "");
 	if (got == KITH_EXIT_YES)
@@ -287,7 +294,7 @@ enum kith_exit kith_remote_admit(struct kith_cli *c, const struct kith_authority
 	if (got == KITH_EXIT_YES)
 		got = make_ready(&x);
 	if (got == KITH_EXIT_YES && wants_renewer)
-		got = install_renewer(&x, &scope);
+		got = install_renewer(&x, &renewer);
 	kith_signed_fini(&x.log);
 	return got == KITH_EXIT_YES ? print_result(&x) : got;
 }

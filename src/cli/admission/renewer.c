@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
 #include "cli/admission/delivery.h"
+#include "cli/admission/former.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/passphrase.h"
 #include "cli/admission/vouch.h"
@@ -81,7 +82,7 @@ bool kith_renewer_first_dates(const struct kith_certificate *old, const struct k
 /* --- creating -------------------------------------------------------------------------------- */
 
 static enum kith_exit print(struct kith_cli *c, const struct kith_authority_file *f,
-			    const struct kith_vouching *scope)
+			    const struct kith_vouching *scope, kith_limit_set widened)
 {
 	char text[KITH_IDFILE_TEXT_MAX], id_text[KITH_ID_TEXT], date[KITH_DATE_TEXT];
 	enum kith_exit got = KITH_EXIT_YES;
@@ -96,6 +97,7 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_authority_file
 		kith_answer_init(&an, true);
 		kith_answer_text(&an, "id", id_text);
 		kith_answer_time(&an, "until", scope->until);
+		kith_limits_write(widened, &an);
 		kith_answer_text(&an, "renewer_file", text);
 		got = kith_answer_print(&an, c);
 	} else {
@@ -104,6 +106,7 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_authority_file
 	kith_wipe(text, sizeof(text));
 	kith_cli_say(c, "renewer %s may extend certificates until %s", id_text,
 		     kith_admit_date(scope->until, date));
+	kith_limits_print(c, scope);
 	kith_cli_say(c, "Keep the file secret: it can sign certificates. On a member: kith renew "
 			"--install FILE");
 	return got;
@@ -111,9 +114,9 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_authority_file
 
 /* The file gets no cluster key, so it needs no update when that key is replaced. */
 enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_authority_file *parent,
-				 const char *name, struct kith_vouching *scope,
-				 struct kith_authority_file *f)
+				 struct kith_new_renewer *r, struct kith_authority_file *f)
 {
+	struct kith_vouching *scope = &r->scope, former;
 	struct kith_idfile path;
 	enum kith_exit got;
 
@@ -122,11 +125,17 @@ enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_authority
 	scope->flags = 0;
 	if ((scope->rights & KITH_RIGHT_SERVICE) != 0)
 		scope->rights |= kith_vouch_own_scope(parent).rights & KITH_RIGHT_EXTERNAL;
+	former = *scope;
+	if (got == KITH_EXIT_YES)
+		got = kith_former_renewer(c, parent, r->name, r->replaces, &former);
+	kith_former_keep(c, r->options, "the renewer", &former, scope);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_identity(c, f->seed, scope->key, NULL);
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_sign(c, parent, scope, NULL, name, &path);
+		got = kith_vouch_sign(c, parent, scope, NULL, r->name, &path);
 	if (got == KITH_EXIT_YES) {
+		r->widened = kith_limits_warn(c, "the renewer", kith_limits_of_scope(&former),
+					      kith_limits_of_scope(scope));
 		memcpy(f->cluster, path.cluster, sizeof(f->cluster));
 		memcpy(f->anchors, path.authorities, sizeof(f->anchors));
 		f->anchor_count = path.authority_count;
@@ -138,13 +147,13 @@ enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_authority
 }
 
 enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authority_file *parent,
-				   const char *name, struct kith_vouching *scope)
+				   struct kith_new_renewer *r)
 {
 	struct kith_authority_file f;
-	enum kith_exit got = kith_renewer_sign(c, parent, name, scope, &f);
+	enum kith_exit got = kith_renewer_sign(c, parent, r, &f);
 
 	if (got == KITH_EXIT_YES)
-		got = print(c, &f, scope);
+		got = print(c, &f, &r->scope, r->widened);
 	kith_authority_wipe(&f);
 	return got;
 }
@@ -244,7 +253,7 @@ static enum kith_exit read_new(struct kith_cli *c, const char *source,
 
 /* Never overwrites another kind of authority. A former renewer's signing log is moved aside. */
 static enum kith_exit clear_place(struct kith_cli *c, const struct kith_authority_file *f,
-				  bool is_forced)
+				  bool is_forced, kith_limit_set *widened)
 {
 	char log[KITH_ISSUED_PATH_MAX], old_log[KITH_ISSUED_PATH_MAX + 4];
 	const bool is_pool = kith_vouch_is_pool_file(f);
@@ -271,6 +280,13 @@ static enum kith_exit clear_place(struct kith_cli *c, const struct kith_authorit
 		snprintf(old_log, sizeof(old_log), "%s.old", log);
 		if (rename(log, old_log) != 0 && errno != ENOENT)
 			got = kith_cli_fail_errno(c, errno, "use sudo", "cannot move %s", log);
+	}
+	if (got == KITH_EXIT_YES && old.vouching_count > 0) {
+		const struct kith_vouching before = kith_vouch_own_scope(&old),
+					   after = kith_vouch_own_scope(f);
+
+		*widened = kith_limits_warn(c, f->path, kith_limits_of_scope(&before),
+					    kith_limits_of_scope(&after));
 	}
 	kith_authority_wipe(&old);
 	return got;
@@ -326,7 +342,7 @@ static enum kith_exit choose_path(struct kith_cli *c, const char *place,
 }
 
 static enum kith_exit install(struct kith_cli *c, const struct kith_args *a, const char *place,
-			      struct kith_authority_file *f)
+			      struct kith_authority_file *f, kith_limit_set *widened)
 {
 	struct kith_report report = {0};
 	enum kith_file_result result;
@@ -337,7 +353,7 @@ static enum kith_exit install(struct kith_cli *c, const struct kith_args *a, con
 	if (got == KITH_EXIT_YES)
 		got = introduce(c, f);
 	if (got == KITH_EXIT_YES)
-		got = clear_place(c, f, kith_args_has(a, "force"));
+		got = clear_place(c, f, kith_args_has(a, "force"), widened);
 	if (got != KITH_EXIT_YES)
 		return got;
 	result = kith_authority_write(f->path, 0, f, &report);
@@ -395,11 +411,12 @@ static enum kith_exit use_file(struct kith_cli *c, const struct kith_args *a, co
 			       kith_renewer_f renew)
 {
 	struct kith_authority_file f = {.seed_count = 0};
-	enum kith_exit got =
-		kith_args_has(a, "install") ? install(c, a, path, &f) : open_file(c, path, &f);
+	kith_limit_set widened = 0;
+	enum kith_exit got = kith_args_has(a, "install") ? install(c, a, path, &f, &widened)
+							 : open_file(c, path, &f);
 
 	if (got == KITH_EXIT_YES)
-		got = renew(c, a, &f);
+		got = renew(c, a, &f, widened);
 	kith_authority_wipe(&f);
 	return got;
 }

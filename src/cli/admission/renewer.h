@@ -7,20 +7,31 @@
 #define KITH_CLI_RENEWER_H
 
 #include "cli/admission/admit.h"
+#include "cli/admission/limits.h"
 
-/* Delegates to a new renewer within `scope`, and prints its file. `name` may be NULL. */
+/* A new renewer. It keeps the limits of the one that it replaces; see former.h. */
+struct kith_new_renewer {
+	const struct kith_args *options;
+	const char *name;		 /* or NULL */
+	const struct kith_mid *replaces; /* or NULL */
+	struct kith_vouching scope;	 /* from the options; signing completes it */
+	kith_limit_set widened;		 /* set by signing */
+};
+
+/* Delegates to a new renewer, and prints its file. */
 enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authority_file *parent,
-				   const char *name, struct kith_vouching *scope);
+				   struct kith_new_renewer *r);
 /* The same, but returns the file in *f, which the caller wipes. */
 enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_authority_file *parent,
-				 const char *name, struct kith_vouching *scope,
-				 struct kith_authority_file *f);
+				 struct kith_new_renewer *r, struct kith_authority_file *f);
 /* Returns whether the default directory holds a readable renewer, and sets *id if so. */
 bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id);
 /* Calls `renew` with the file of --install, once that is installed. Otherwise calls it with the
- * file of --authority, or with the renewer and each pool in that or the default directory. */
+ * file of --authority, or with the renewer and each pool in that or the default directory.
+ * `widened` compares an installed file with the one that it replaced. */
 typedef enum kith_exit (*kith_renewer_f)(struct kith_cli *c, const struct kith_args *a,
-					 const struct kith_authority_file *f);
+					 const struct kith_authority_file *f,
+					 kith_limit_set widened);
 enum kith_exit kith_renewer_each(struct kith_cli *c, const struct kith_args *a,
 				 kith_renewer_f renew);
 /* Returns whether at most a third of the certificate's lifetime is left. */

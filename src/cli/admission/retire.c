@@ -79,13 +79,12 @@ static enum kith_exit read_heir(struct retirement *t, const char *path)
 }
 
 /* kithd learns of a key at its first use, but the key is valid from its creation. An ended entry
- * counts, so that a failed command can be repeated; only a host's has a name. */
+ * counts, so that a failed command can be repeated. */
 static bool is_logged_delegate(const struct retirement *t)
 {
 	const struct kith_signed_entry *e = kith_signed_find(&t->impact->log, &t->what.target);
 
-	return e != NULL && e->kind != KITH_SIGNED_HOST &&
-	       (e->kind != KITH_SIGNED_ENDED || e->cert.name[0] == '\0');
+	return e != NULL && e->signed_as != KITH_SIGNED_HOST;
 }
 
 static enum kith_exit check_rights(struct retirement *t)
@@ -182,7 +181,7 @@ static enum kith_exit check_delegations(struct retirement *t)
 		snprintf(hint, sizeof(hint),
 			 "its scope falls short in %s; give it one that covers both: kith "
 			 "authority vouch "
-			 "NAME --vouches --external --authority FILE",
+			 "NAME --reset-scope --vouches --external --authority FILE",
 			 flag);
 		return kith_cli_fail(t->c, KITH_EXIT_REFUSED, "outside_scope", hint,
 				     "the successor may not take over the delegation to %s",
@@ -277,6 +276,26 @@ static enum kith_exit revoke(struct kith_cli *c, const struct kith_authority_fil
 	return got;
 }
 
+/* A thief of the retiring key may have signed it. */
+static void warn_unlogged(const struct retirement *t, const struct kith_mid *id,
+			  const struct kith_vouching *scope)
+{
+	const struct kith_signed_entry *e = kith_signed_find(&t->impact->log, id);
+	struct kith_vouching logged;
+	char id_text[KITH_ID_TEXT];
+
+	kith_hex_write(id->b, sizeof(id->b), id_text);
+	if (e == NULL)
+		fprintf(t->c->err,
+			"kith: warning: the heir takes over %s, for hosts named %s, which is not "
+			"in this signing log\n"
+			"      If you do not know that key, retire it with the heir's file.\n",
+			id_text, scope->name);
+	else if (kith_vouch_read(&e->delegation, &logged))
+		(void)kith_limits_warn(t->c, id_text, kith_limits_of_scope(&logged),
+				       kith_limits_of_scope(scope));
+}
+
 static enum kith_exit inherit(struct retirement *t)
 {
 	struct kith_value_walk walk = revocations(t);
@@ -294,6 +313,7 @@ static enum kith_exit inherit(struct retirement *t)
 			continue;
 		kith_authority_id(id.b, scope.key);
 		e = kith_signed_find(&t->impact->log, &id);
+		warn_unlogged(t, &id, &scope);
 		got = kith_vouch_sign(
 			t->c, &t->heir_file, &scope, NULL,
 			e != NULL && e->kind == KITH_SIGNED_RENEWER ? e->cert.name : NULL, &path);
@@ -328,6 +348,26 @@ static enum kith_exit check(struct retirement *t)
 		"a host that is off must run again for that; or use --expel to expel them");
 }
 
+/* A renewer cannot tell what the thief of another renewer has signed, and extends that too. */
+static void advise_renewers(const struct retirement *t)
+{
+	const struct kith_chain *chain = &t->impact->after;
+	const struct kith_delegation *target = kith_chain_find(chain, &chain->own, &t->what.target);
+	char id_text[KITH_ID_TEXT];
+
+	for (size_t i = 0; target != NULL && target->scope.flags == 0 && i < chain->count; i++) {
+		const struct kith_delegation *d = &chain->all[i];
+
+		if (d->scope.flags != 0 || d->is_retired || !kith_same_id(&d->by, &chain->own))
+			continue;
+		kith_hex_write(d->id.b, sizeof(d->id.b), id_text);
+		kith_cli_say(t->c,
+			     "If it was stolen, retire renewer %s too, which may have extended the "
+			     "thief's certificates.",
+			     id_text);
+	}
+}
+
 static enum kith_exit report(const struct retirement *t)
 {
 	struct kith_answer an;
@@ -335,6 +375,12 @@ static enum kith_exit report(const struct retirement *t)
 	kith_cli_say(t->c,
 		     "authority %s is retired permanently; its signatures are no longer valid",
 		     t->target_text);
+	advise_renewers(t);
+	if (t->heir != NULL)
+		kith_cli_say(t->c,
+			     "Keep its signing log beside %s, which needs that log to renew the "
+			     "renewers' hosts.",
+			     t->heir_file.path);
 	if (!t->c->json)
 		return KITH_EXIT_YES;
 	kith_answer_init(&an, true);

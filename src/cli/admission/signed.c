@@ -27,7 +27,7 @@ static enum kith_signed_kind read_kind(const char *word)
 
 static void add_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
 {
-	enum { TIME = 1, WHAT, NAME, ID, UNTIL, ZONE, SERVICES, KEY, RIGHTS };
+	enum { TIME = 1, WHAT, NAME, ID, UNTIL, ZONE, SERVICES, KEY, RIGHTS, RECORD };
 	struct kith_signed *log = ctx;
 	struct kith_signed_entry e = {.kind = read_kind(words[WHAT]), .number = log->count};
 
@@ -41,6 +41,10 @@ static void add_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
 		log->all = more;
 		log->room = 2 * log->room + 16;
 	}
+	e.signed_as = e.kind;
+	e.delegation.len = sizeof(e.delegation.bytes);
+	if (kith_base64_read(words[RECORD], e.delegation.bytes, &e.delegation.len) != 0)
+		e.delegation.len = 0;
 	e.cert.serial = (uint64_t)read_time(words[TIME]) * 1000;
 	e.cert.not_after = read_time(words[UNTIL]);
 	snprintf(e.cert.name, sizeof(e.cert.name), "%s", words[NAME]);
@@ -65,13 +69,15 @@ static int by_id_and_number(const void *a, const void *b)
 	return by_id(a, b) != 0 ? by_id(a, b) : (x->number > y->number) - (x->number < y->number);
 }
 
-/* A revoked host keeps its name, although the revocation's entry has none. */
+/* An ended host or key keeps its name and limits, although the revocation's entry has none. */
 static void supersede(struct kith_signed_entry *e, struct kith_signed_entry later)
 {
-	if (e->kind == KITH_SIGNED_HOST && later.kind == KITH_SIGNED_ENDED)
-		memcpy(later.cert.name, e->cert.name, sizeof(later.cert.name));
-	if (e->kind != KITH_SIGNED_ENDED)
+	if (e->kind == KITH_SIGNED_ENDED)
+		return;
+	if (later.kind != KITH_SIGNED_ENDED)
 		*e = later;
+	e->kind = later.kind;
+	e->cert.serial = later.cert.serial;
 }
 
 enum kith_exit kith_signed_read(struct kith_cli *c, const struct kith_authority_file *file,

@@ -18,6 +18,8 @@ enum kith_signed_kind {
 struct kith_signed_entry {
 	struct kith_mid id;
 	enum kith_signed_kind kind;
+	enum kith_signed_kind signed_as; /* its kind before it was ended, if the log has that */
+	struct kith_vouching_line delegation; /* empty for a host, and in older logs */
 	size_t number;
 	bool has_rights; /* older releases logged none; `cert` then has the default ones */
 	struct kith_certificate cert; /* without keys; its serial is the second of signing */

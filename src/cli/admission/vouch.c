@@ -85,7 +85,8 @@ enum kith_exit kith_vouch_check_flags(struct kith_cli *c, const struct kith_args
 					       {"no-services", "only-service"},
 					       {"no-services", "external"},
 					       {"only-service", "service"},
-					       {"no-external", "external"}};
+					       {"no-external", "external"},
+					       {"from-log", "trust-renewer"}};
 
 	for (size_t i = 0; i < sizeof(pairs) / sizeof(*pairs); i++)
 		if (kith_args_has(a, pairs[i][0]) && kith_args_has(a, pairs[i][1]))
@@ -151,7 +152,7 @@ enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
 		return got;
 	if ((own.flags & KITH_VOUCH_VOUCHES) == 0)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope",
-				     "its parent authority can allow it (repeat the scope flags): kith "
+				     "its parent authority can allow it: kith "
 				     "authority vouch NAME --vouches",
 				     "this authority may admit hosts, but may not delegate or create tickets");
 	v->rights = own.rights & ~KITH_RIGHT_EXTERNAL & ~kith_vouch_withheld(a);
@@ -202,7 +203,7 @@ static enum kith_exit sign(struct kith_cli *c, const struct kith_authority_file 
 				     .expires = v->until};
 	struct kith_issued what = {.what = (v->flags & KITH_VOUCH_TICKET) != 0 ? "ticket" : "vouched",
 				   .name = v->name, .zone = v->zone, .services = v->services,
-				   .until = v->until};
+				   .until = v->until, .delegation = line};
 	uint8_t body[KITH_VOUCHING_MAX], record[KITH_RECORD_MAX];
 	size_t len = sizeof(body);
 	enum kith_exit got;

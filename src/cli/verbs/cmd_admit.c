@@ -7,6 +7,8 @@
 
 #include "base/crc.h"
 #include "cli/admission/admit_io.h"
+#include "cli/admission/former.h"
+#include "cli/admission/issued.h"
 #include "cli/admission/remote.h"
 #include "cli/admission/vouch.h"
 #include "seal/hash.h"
@@ -78,19 +80,23 @@ static enum kith_exit print_file(struct kith_cli *c, const struct kith_args *a,
 				 const struct kith_authority_file *authority, struct kith_admit *m)
 {
 	uint8_t seed[KITH_KEY_LEN] = {0};
+	struct kith_signed log = {.all = NULL};
 	struct kith_idfile file;
 	uint32_t not_after = 0;
 	enum kith_exit got = find_identity(c, a, m, seed);
 
+	if (got == KITH_EXIT_YES && kith_issued_mentions(c, authority, m))
+		got = kith_signed_read(c, authority, &log);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_member(c, authority, m, &file, &not_after);
 	if (got == KITH_EXIT_YES) {
 		file.has_identity = !kith_args_has(a, "key");
 		memcpy(file.identity, seed, sizeof(seed));
-		got = kith_admit_print(c, m, &file, not_after);
+		got = kith_admit_print(c, m, &file, not_after, kith_former_warn_host(c, &log, &file));
 		tell(c, &file);
 		kith_idfile_wipe(&file);
 	}
+	kith_signed_fini(&log);
 	kith_wipe(seed, sizeof(seed));
 	return got;
 }

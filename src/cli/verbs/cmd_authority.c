@@ -4,6 +4,8 @@
 
 #include "base/text.h"
 #include "cli/rpc/ask.h"
+#include "cli/admission/admit_io.h"
+#include "cli/admission/former.h"
 #include "cli/admission/impact.h"
 #include "cli/admission/passphrase.h"
 #include "cli/admission/pool.h"
@@ -29,6 +31,7 @@ static const struct kith_flag kith_authority_flags[] = {
 	{"certificate-days", 0, "N", "vouch: maximum lifetime of one certificate"},
 	{"vouches", 0, NULL, "vouch: allow it to delegate and create tickets within its scope"},
 	{"max", 'm', "N", "pool: maximum number of live hosts (default: no limit)"},
+	{"reset-scope", 0, NULL, "vouch, pool, renewer: lift the limits that no flag repeats"},
 	{"new", 0, "FILE", "read the other authority's passphrase from FILE (default: prompt)"},
 	{"heir", 0, "FILE", "retire: the successor's authority file"},
 	{"expel", 0, NULL, "retire, vouch: expel the hosts whose certificates become invalid"},
@@ -191,9 +194,9 @@ static enum kith_exit check_hosts(struct kith_cli *c, const struct kith_args *a,
 
 static enum kith_exit tell_vouched(struct kith_cli *c, const char *path, const struct kith_mid *id,
 				   const struct kith_vouching *v, const struct kith_impact *impact,
-				   bool is_told)
+				   kith_limit_set widened, bool is_told)
 {
-	char text[2 * 16 + 1];
+	char text[2 * 16 + 1], date[KITH_DATE_TEXT];
 	struct kith_answer an;
 
 	kith_hex_write(id->b, sizeof(id->b), text);
@@ -203,6 +206,7 @@ static enum kith_exit tell_vouched(struct kith_cli *c, const char *path, const s
 		kith_answer_text(&an, "authority_file", path);
 		kith_answer_time(&an, "until", v->until);
 		kith_write_key_bool(&an.w, "told", is_told);
+		kith_limits_write(widened, &an);
 		kith_impact_write(impact, &an);
 		return kith_answer_print(&an, c);
 	}
@@ -210,8 +214,9 @@ static enum kith_exit tell_vouched(struct kith_cli *c, const char *path, const s
 		kith_pool_explain(c, path, text, v);
 		return KITH_EXIT_YES;
 	}
-	kith_cli_say(c, "%s may now admit hosts named %s%s%s", path, v->name, *v->zone != '\0' ? " in zone " : "",
-		     v->zone);
+	kith_cli_say(c, "%s may now admit hosts named %s%s%s until %s", path, v->name,
+		     *v->zone != '\0' ? " in zone " : "", v->zone, kith_admit_date(v->until, date));
+	kith_limits_print(c, v);
 	kith_cli_say(c, is_told ? "  authority %s; the delegation was sent to the cluster"
 				: "  authority %s; the first host it admits brings the delegation to the "
 				  "cluster",
@@ -227,7 +232,8 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	struct kith_impact *impact = NULL;
 	struct kith_authority_lock lock;
 	char path[KITH_NAME_MAX + 16];
-	struct kith_vouching v;
+	struct kith_vouching v, former;
+	kith_limit_set widened = 0;
 	struct kith_idfile given;
 	struct kith_mid id;
 	const bool is_pool = strcmp(a->operands[0], "pool") == 0;
@@ -251,7 +257,11 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	if (got == KITH_EXIT_YES)
 		got = kith_vouch_check_end(c, authority, &v, last_of(&f));
 	if (got == KITH_EXIT_YES && !is_new)
+		got = kith_former_delegate(c, authority, &f, &former);
+	if (got == KITH_EXIT_YES && !is_new) {
+		kith_former_keep(c, a, path, &former, &v);
 		got = check_hosts(c, a, authority, &f, &v, &impact);
+	}
 	if (got == KITH_EXIT_YES)
 		got = kith_vouch_sign(c, authority, &v, last_of(&f), NULL, &given);
 	if (got == KITH_EXIT_YES) {
@@ -262,11 +272,14 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	if (got == KITH_EXIT_YES)
 		got = write_file(c, path, is_new, &f);
 	kith_authority_unlock(&lock);
+	if (got == KITH_EXIT_YES && !is_new)
+		widened = kith_limits_warn(c, path, kith_limits_of_scope(&former),
+					   kith_limits_of_scope(&v));
 	kith_authority_id(id.b, v.key);
 	if (got == KITH_EXIT_YES && is_pool)
 		got = kith_vouch_tell(c, last_of(&f));
 	if (got == KITH_EXIT_YES)
-		got = tell_vouched(c, path, &id, &v, impact,
+		got = tell_vouched(c, path, &id, &v, impact, widened,
 				   is_pool || kith_vouch_try_to_tell(c, last_of(&f)));
 	kith_impact_close(impact);
 	kith_authority_wipe(&f);
@@ -277,7 +290,7 @@ static enum kith_exit add_renewer(struct kith_cli *c, const struct kith_args *a,
 				  const struct kith_authority_file *authority)
 {
 	const char *name = a->operand_count > 1 ? a->operands[1] : NULL;
-	struct kith_vouching v;
+	struct kith_new_renewer renewer = {.options = a, .name = name};
 	enum kith_exit got;
 
 	if (kith_args_has(a, "vouches") || kith_args_has(a, "new") || kith_args_has(a, "certificate-days"))
@@ -286,8 +299,8 @@ static enum kith_exit add_renewer(struct kith_cli *c, const struct kith_args *a,
 	if (name != NULL && !kith_name_is_valid(name, KITH_NAME_MAX))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use the name of the renewer's host",
 				     "'%s' is not a valid name for a renewer", name);
-	got = read_scope(c, a, authority, &v);
-	return got == KITH_EXIT_YES ? kith_renewer_create(c, authority, name, &v) : got;
+	got = read_scope(c, a, authority, &renewer.scope);
+	return got == KITH_EXIT_YES ? kith_renewer_create(c, authority, &renewer) : got;
 }
 
 /* --- list ------------------------------------------------------------------------------------ */
@@ -367,7 +380,7 @@ const struct kith_verb kith_verb_authority = {
 	.synopsis = "delegate, retire or list admission authorities",
 	.help = "vouch delegates: it creates NAME.authority, which lets another administrator\n"
 		"admit, renew and revoke hosts within the scope that the flags set. If the file\n"
-		"exists, vouch replaces its scope.\n"
+		"exists, vouch extends it, and keeps each limit that no flag replaces.\n"
 		"renewer prints the file of a delegate that keeps this authority's certificates\n"
 		"from expiring; it takes the same scope flags. Install it on a member:\n"
 		"  kith authority renewer web-1 | ssh root@web-1 kith renew --install -\n"

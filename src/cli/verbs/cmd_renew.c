@@ -8,7 +8,7 @@
 #include "base/glob.h"
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
-#include "cli/admission/chain.h"
+#include "cli/admission/confirm.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/renewer.h"
 #include "cli/admission/vouch.h"
@@ -31,6 +31,8 @@ static const struct kith_flag kith_renew_flags[] = {
 	{"force", 0, NULL, "with --install: replace a file that lasts longer"},
 	{"file", 'f', NULL, "print an identity file instead, for an unreachable host"},
 	{"key", 'k', "PK", "with --file: the host's public key, if the signing log lacks it"},
+	{"from-log", 0, NULL, "restore the name, zone and rights that the signing log has"},
+	{"trust-renewer", 0, NULL, "also sign a renewer's certificate that no log confirms"},
 	{"service", 'S', "GLOB", "additional services it may register; repeatable"},
 	{"only-service", 0, "GLOB", "replace the services it may register; repeatable"},
 	{"no-services", 0, NULL, "withhold the right to register services"},
@@ -49,6 +51,8 @@ struct run {
 	struct kith_authority_file authority;
 	struct kith_chain *chain; /* owned */
 	struct kith_signed log;
+	struct kith_confirm confirm;
+	kith_limit_set widened; /* by --install */
 	struct kith_reply authorities; /* kithd's list; empty if the signing log is the source */
 	unsigned long within_days;
 	bool is_auto, is_all;
@@ -64,6 +68,7 @@ struct signed_one {
 	struct kith_admit what;
 	struct kith_idfile file;
 	uint32_t not_after;
+	kith_limit_set widened;
 	bool leaves_ticket;
 };
 
@@ -164,50 +169,16 @@ static void explain_date(const struct run *r, const struct kith_certificate *old
 			     old->name, kith_admit_date(old->not_after, date));
 }
 
-/* kithd could replay a genuine certificate from before a revocation, a new name or zone, or a loss
- * of rights. The signing log knows better, except that of a renewer, which never decides rights. */
-static enum kith_exit verify(struct run *r, const struct kith_listed *m, struct kith_certificate *cert)
-{
-	const struct kith_signed_entry *last = kith_signed_find(&r->log, &m->mid);
-	const enum kith_exit got = kith_chain_verify(r->c, r->chain, m);
-
-	if (got != KITH_EXIT_YES || last == NULL)
-		return got;
-	if (last->kind == KITH_SIGNED_ENDED)
-		return kith_cli_fail(r->c, KITH_EXIT_REFUSED, "revoked",
-				     "send the revocation again: kith revoke NODE",
-				     "the signing log says that %s is revoked", cert->name);
-	if (last->kind == KITH_SIGNED_HOST && !kith_vouch_is_renewer_file(&r->authority) &&
-	    last->cert.serial / 1000 >= cert->serial / 1000 &&
-	    (strcmp(last->cert.name, cert->name) != 0 || strcmp(last->cert.zone, cert->zone) != 0))
-		return kith_cli_fail(r->c, KITH_EXIT_REFUSED, "unverified",
-				     "install the later file on that host: kith join FILE\n"
-				     "or admit it again with the right name and zone: kith admit NAME --key KEY",
-				     "%s is not renewed: the signing log has a later certificate for its key, as "
-				     "%s%s%s",
-				     cert->name, last->cert.name, *last->cert.zone != '\0' ? " in zone " : " in no zone",
-				     last->cert.zone);
-	if (r->is_auto || last->cert.serial / 1000 <= cert->serial / 1000)
-		return KITH_EXIT_YES;
-	if (last->has_rights)
-		cert->rights &= last->cert.rights;
-	if (!kith_globs_cover(last->cert.roles, cert->roles))
-		memcpy(cert->roles, last->cert.roles, sizeof(cert->roles));
-	if (cert->rights != m->cert.rights || strcmp(cert->roles, m->cert.roles) != 0)
-		kith_cli_say(r->c, "kithd lists an outdated certificate of %s: the rights withdrawn since stay so",
-			     cert->name);
-	return KITH_EXIT_YES;
-}
-
 /* `old` has no bytes if it comes from the signing log. */
 static enum kith_exit sign(struct run *r, const struct kith_listed *old, struct signed_one *s)
 {
 	enum kith_exit got = kith_vouch_check(r->c, &r->authority, old->cert.name, old->issuer);
+	struct kith_certificate renewed;
 
 	s->old = old->cert;
 	s->leaves_ticket = kith_chain_is_of_ticket(r->chain, &old->cert);
 	if (got == KITH_EXIT_YES && old->len > 0)
-		got = verify(r, old, &s->old);
+		got = kith_confirm(r->c, &r->confirm, old, &s->old);
 	if (got == KITH_EXIT_YES && old->cert.serial > UINT64_MAX - UINT32_MAX)
 		got = kith_cli_fail(r->c, KITH_EXIT_REFUSED, "refused",
 				    "retire its issuer with --expel, then admit the host again: kith admit "
@@ -220,6 +191,9 @@ static enum kith_exit sign(struct run *r, const struct kith_listed *old, struct 
 		got = kith_admit_member(r->c, &r->authority, &s->what, &s->file, &s->not_after);
 	if (got != KITH_EXIT_YES)
 		return got;
+	renewed = kith_admit_certificate(&s->file);
+	s->widened = kith_limits_warn(r->c, old->cert.name, kith_limits_of_host(&old->cert),
+				      kith_limits_of_host(&renewed));
 	explain_date(r, &old->cert, s);
 	if (s->leaves_ticket)
 		kith_vouch_warn_leaves_ticket(r->c, old->cert.name, old->cert.identity, old->issuer);
@@ -268,7 +242,7 @@ static enum kith_exit to_file(struct run *r)
 		got = sign(r, &old, &s);
 	if (got != KITH_EXIT_YES)
 		return got;
-	got = kith_admit_print(r->c, &s.what, &s.file, s.not_after);
+	got = kith_admit_print(r->c, &s.what, &s.file, s.not_after, s.widened);
 	kith_cli_say(r->c,
 		     "The file holds the cluster key and no identity. On %s:\n"
 		     "  systemctl stop kithd && kith join FILE && systemctl start kithd",
@@ -355,6 +329,7 @@ static enum kith_exit renew_member(struct run *r, const char *name)
 		if (got != KITH_EXIT_YES)
 			return got;
 		kith_delivery_set(d, &s.file);
+		d->widened = s.widened;
 		kith_idfile_wipe(&s.file);
 		if (s.leaves_ticket)
 			memcpy(d->former_ticket, d->member.issuer, sizeof(d->former_ticket));
@@ -451,6 +426,8 @@ static enum kith_exit report(struct run *r)
 	kith_write_key_text(&an.w, "authority", own);
 	if (r->is_auto)
 		kith_cli_say(r->c, "renewing as authority %s", own);
+	if (kith_args_has(r->a, "install"))
+		kith_limits_write(r->widened, &an);
 	kith_write_key_array(&an.w, "renewed");
 	for (size_t i = 0; i < r->count; i++) {
 		const struct kith_delivery *d = &r->sent[i];
@@ -460,6 +437,7 @@ static enum kith_exit report(struct run *r)
 		kith_write_key_text(&an.w, "until", kith_admit_date(d->member.cert.not_after, date));
 		kith_write_key_text(&an.w, "services", d->member.cert.roles);
 		kith_write_key_bool(&an.w, "arrived", d->has_arrived);
+		kith_limits_write(d->widened, &an);
 		kith_answer_text(&an, "former_ticket", *d->former_ticket != '\0' ? d->former_ticket : NULL);
 		kith_write_end(&an.w);
 		kith_cli_say(r->c,
@@ -498,7 +476,8 @@ static enum kith_exit read_flags(struct run *r)
 {
 	static const char *const manual[] = {"all",      "within",    "file",       "key", "service",
 					     "external", "no-events", "no-queries", "days",
-					     "only-service", "no-services", "no-external"};
+					     "only-service", "no-services", "no-external", "from-log",
+					     "trust-renewer"};
 	const struct kith_args *a = r->a;
 	const char *within = kith_args_get(a, "within"), *pattern;
 	unsigned at = 0;
@@ -521,25 +500,29 @@ static enum kith_exit read_flags(struct run *r)
 	if (within != NULL && !kith_number_parse(within, 1, KITH_ADMIT_DAYS_MAX, &r->within_days))
 		return kith_cli_fail(r->c, KITH_EXIT_USAGE, "usage", NULL,
 				     "--within: '%s' is not a number of days", within);
-	return KITH_EXIT_YES;
+	return kith_vouch_check_flags(r->c, a);
 }
 
 static enum kith_exit renew_with(struct kith_cli *c, const struct kith_args *a,
-				 const struct kith_authority_file *authority)
+				 const struct kith_authority_file *authority, kith_limit_set widened)
 {
-	struct run r = {.c = c, .a = a, .chain = calloc(1, sizeof(*r.chain))};
+	struct run r = {.c = c, .a = a, .chain = calloc(1, sizeof(*r.chain)), .widened = widened};
 	enum kith_exit got;
 
 	if (r.chain == NULL)
 		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the authorities");
 	r.authority = *authority;
 	got = read_flags(&r);
+	r.confirm = (struct kith_confirm){.signer = authority, .chain = r.chain, .log = &r.log,
+					  .is_auto = r.is_auto, .prefers_log = kith_args_has(a, "from-log"),
+					  .trusts_renewer = kith_args_has(a, "trust-renewer")};
 	kith_reply_init(&r.authorities);
 	if (got == KITH_EXIT_YES)
 		got = kith_args_has(a, "file") ? to_file(&r) : by_cluster(&r);
 	kith_authority_wipe(&r.authority);
 	kith_reply_fini(&r.authorities);
 	kith_signed_fini(&r.log);
+	kith_confirm_fini(&r.confirm);
 	free(r.chain);
 	free(r.sent);
 	return got;
@@ -555,7 +538,7 @@ static enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args 
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_find_authority(c, a, &r.authority);
 	if (got == KITH_EXIT_YES)
-		got = renew_with(c, a, &r.authority);
+		got = renew_with(c, a, &r.authority, 0);
 	kith_authority_wipe(&r.authority);
 	return got;
 }
@@ -571,6 +554,7 @@ const struct kith_verb kith_verb_renew = {
 		"certificate; a repeat finishes what is missing.\n"
 		"Renewing a ticket's host frees it from the ticket's expiry and revocation, with\n"
 		"a warning; --all and --auto skip such hosts.\n"
+		"A renewer's certificate is signed again only if a signing log confirms it.\n"
 		"To have a member renew the others from a timer, with --auto:\n"
 		"  kith authority renewer web-1 | ssh root@web-1 kith renew --install -\n"
 		"For an unreachable or expired member, copy a file instead:\n"

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/admission/former.h"
+
+#include "base/glob.h"
+#include "cli/admission/impact.h"
+#include "cli/admission/vouch.h"
+
+/* Members use the delegation that lasts longest, and of those the latest. */
+static void take_newer(struct kith_delegation *newest, const struct kith_delegation *d)
+{
+	if (d->scope.until > newest->scope.until ||
+	    (d->scope.until == newest->scope.until && d->signed_s > newest->signed_s))
+		*newest = *d;
+}
+
+static void take_line(struct kith_delegation *newest, const struct kith_vouching_line *line)
+{
+	struct kith_delegation d = {.signed_s = 0};
+	struct kith_record_head h;
+
+	if (!kith_vouch_read(line, &d.scope) || kith_record_read(line->bytes, line->len, &h) != 0)
+		return;
+	d.signed_s = h.seq;
+	take_newer(newest, &d);
+}
+
+/* The result's scope.until is 0 if neither the log nor kithd has the delegation. */
+static struct kith_delegation find_newest(const struct kith_impact *x, const struct kith_mid *id)
+{
+	const struct kith_delegation *listed = kith_chain_find(&x->before, &x->before.own, id);
+	const struct kith_signed_entry *logged = kith_signed_find(&x->log, id);
+	struct kith_delegation newest = {.signed_s = 0};
+
+	if (logged != NULL)
+		take_line(&newest, &logged->delegation);
+	if (listed != NULL)
+		take_newer(&newest, listed);
+	return newest;
+}
+
+/* These commands work without a kithd, so only a failure of the system counts. */
+static enum kith_exit open_sources(struct kith_cli *c, const struct kith_authority_file *parent,
+				   struct kith_impact **x)
+{
+	const bool is_json = c->json;
+	enum kith_exit got;
+
+	c->json = false;
+	got = kith_impact_open(c, parent, NULL, x);
+	c->json = is_json;
+	if (got == KITH_EXIT_BUG)
+		return got;
+	memset(&c->failure, 0, sizeof(c->failure));
+	return KITH_EXIT_YES;
+}
+
+enum kith_exit kith_former_delegate(struct kith_cli *c, const struct kith_authority_file *parent,
+				    const struct kith_authority_file *file,
+				    struct kith_vouching *former)
+{
+	struct kith_delegation newest;
+	struct kith_impact *x;
+	struct kith_mid id;
+	const enum kith_exit got = open_sources(c, parent, &x);
+
+	*former = kith_vouch_own_scope(file);
+	kith_authority_id(id.b, former->key);
+	if (got == KITH_EXIT_YES) {
+		newest = find_newest(x, &id);
+		take_line(&newest, &file->vouchings[file->vouching_count - 1]);
+		*former = newest.scope;
+	}
+	kith_impact_close(x);
+	return got;
+}
+
+static const struct kith_signed_entry *last_named(const struct kith_signed *log,
+						  enum kith_signed_kind kind, const char *name)
+{
+	const struct kith_signed_entry *last = NULL;
+
+	for (size_t i = 0; i < log->count; i++) {
+		const struct kith_signed_entry *e = &log->all[i];
+
+		if (e->signed_as == kind && strcmp(e->cert.name, name) == 0 &&
+		    (last == NULL || e->number > last->number))
+			last = e;
+	}
+	return last;
+}
+
+static void read_renewer(struct kith_cli *c, const struct kith_impact *x,
+			 const struct kith_signed_entry *e, struct kith_vouching *former)
+{
+	const struct kith_delegation newest = find_newest(x, &e->id);
+
+	if (newest.scope.until != 0) {
+		*former = newest.scope;
+		return;
+	}
+	fputs("kith: warning: the new renewer may get more names and rights than the former one\n"
+	      "      The signing log does not record them, and no reachable kithd lists them.\n",
+	      c->err);
+	if (e->signed_as == KITH_SIGNED_ENDED)
+		return;
+	memcpy(former->zone, e->cert.zone, sizeof(former->zone));
+	snprintf(former->services, sizeof(former->services), "%.*s", KITH_SCOPE_SERVICES_MAX,
+		 e->cert.roles);
+}
+
+enum kith_exit kith_former_renewer(struct kith_cli *c, const struct kith_authority_file *parent,
+				   const char *name, const struct kith_mid *id,
+				   struct kith_vouching *former)
+{
+	const struct kith_signed_entry *e = NULL;
+	struct kith_impact *x;
+	const enum kith_exit got = open_sources(c, parent, &x);
+
+	if (got == KITH_EXIT_YES && name != NULL)
+		e = last_named(&x->log, KITH_SIGNED_RENEWER, name);
+	if (got == KITH_EXIT_YES && e == NULL && id != NULL)
+		e = kith_signed_find(&x->log, id);
+	if (e != NULL)
+		read_renewer(c, x, e, former);
+	kith_impact_close(x);
+	return got;
+}
+
+/* --external and --vouches are grants. Omitting a grant withdraws it, which widens nothing. */
+void kith_former_keep(struct kith_cli *c, const struct kith_args *a, const char *name,
+		      const struct kith_vouching *former, struct kith_vouching *scope)
+{
+	const struct kith_vouching asked = *scope;
+	char text[KITH_LIMITS_TEXT];
+	kith_limit_set kept;
+
+	if (kith_args_has(a, "reset-scope"))
+		return;
+	if (!kith_args_has(a, "name") && !kith_globs_cover(former->name, scope->name))
+		memcpy(scope->name, former->name, sizeof(scope->name));
+	if (!kith_args_has(a, "zone") && *former->zone != '\0')
+		memcpy(scope->zone, former->zone, sizeof(scope->zone));
+	if (!kith_args_has(a, "service") && !kith_globs_cover(former->services, scope->services))
+		memcpy(scope->services, former->services, sizeof(scope->services));
+	if (!kith_args_has(a, "certificate-days"))
+		scope->hours = former->hours;
+	if (!kith_args_has(a, "max"))
+		scope->live_max = former->live_max;
+	scope->rights &= former->rights | KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL;
+	if (*scope->services == '\0')
+		scope->rights &= (uint8_t) ~(KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL);
+	kept = kith_limits_widened(kith_limits_of_scope(scope), kith_limits_of_scope(&asked));
+	if (kept != 0)
+		kith_cli_say(c,
+			     "%s keeps its limits: %s\n  --reset-scope lifts them; see kith help "
+			     "authority.",
+			     name, kith_limits_text(kith_limits_of_scope(scope), kept, text));
+}
+
+kith_limit_set kith_former_warn_host(struct kith_cli *c, const struct kith_signed *log,
+				     const struct kith_idfile *f)
+{
+	const struct kith_certificate cert = kith_admit_certificate(f);
+	const struct kith_signed_entry *e;
+	struct kith_mid id;
+
+	kith_mid_make(&id, cert.identity);
+	e = kith_signed_find(log, &id);
+	if (e == NULL || e->signed_as != KITH_SIGNED_HOST)
+		e = last_named(log, KITH_SIGNED_HOST, cert.name);
+	if (e == NULL)
+		return 0;
+	return kith_limits_warn(c, e->cert.name, kith_limits_of_host(&e->cert),
+				kith_limits_of_host(&cert));
+}

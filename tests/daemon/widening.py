@@ -1,0 +1,256 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""No command that signs again widens a scope silently, or adopts what a stolen renewer has added."""
+
+import json
+import os
+import re
+import shutil
+from pathlib import Path
+
+from shifted import Clock, Host, check, found, run, until
+
+ROOT = ("-a", "prod.authority")
+HEIR = ("-a", "new.authority")
+STOLEN = ("-a", "bare")
+OFFLINE = ("-s", "none.sock")
+LIMITS = ("--zone", "z", "--service", "app", "--no-events", "--no-queries")
+LIFTED = ["zone", "services", "events", "queries"]
+REFUSED = 6
+
+
+class Cluster:
+    def __init__(self):
+        self.clock = Clock("all")
+        self.first = found(self.clock, "a")
+        self.kith, self.ask, self.member = self.first.kith, self.first.ask, self.first.member
+        self.first.start()
+
+    def advance(self, days=0.001):
+        self.clock.set(self.clock.days + days)
+
+    def join(self, name, file, *words):
+        host = Host(name, self.clock)
+        host.install(file, *words)
+        host.start(self.first)
+        until(lambda: self.first.sees(host))
+        return host
+
+    def admit(self, name, *words):
+        return self.join(name, self.kith("admit", name, *words).stdout)
+
+    def key(self, name):
+        return self.kith("init", "--identity", "--state", name).stdout.strip()
+
+    def renewer(self, name, *words):
+        made = self.ask("authority", "renewer", name, *words)
+        self.kith("renew", "--install", "-", "-a", name, stdin=made["renewer_file"])
+        return made["id"]
+
+    def steal_renewer(self):
+        """Only kith limits a renewer's file to dates, so STOLEN has the key without its delegation."""
+        self.renewer("stolen", *ROOT)
+        text = Path("stolen").read_text()
+        self.delegation = re.search(r"vouching = .*\n(\s.*\n)*", text)[0]
+        cluster_key = re.search(r"cluster-key = .*\n", Path("prod.authority").read_text())[0]
+        Path("bare").touch(0o600)
+        Path("bare").write_text(text.replace(self.delegation, cluster_key))
+
+    def forge(self, name, *words):
+        return self.kith("admit", name, *words, *STOLEN).stdout + self.delegation
+
+    def scope(self, key_id):
+        listed = next(a for a in self.ask("authority", "list")["authorities"] if a["id"] == key_id)
+        return {k: v for k, v in listed.items() if k not in ("id", "key", "until", "vouching", "members")}
+
+    def widens(self, claim, expected, *words, stdin=""):
+        done = self.kith("--json", "--quiet", *words, stdin=stdin)
+        answer = json.loads(done.stdout)
+        named = (answer.get("renewed") or [answer])[0].get("widened")
+        check(claim, named == expected and ("widens" in done.stderr) == bool(expected),
+              f"{named}\n{done.stderr}")
+        return answer
+
+    def refuses(self, claim, expected, *words):
+        done = self.kith("renew", *words, code=None)
+        named = sorted(re.findall(r"(\w+) \(\w{32}\) is not renewed", done.stdout + done.stderr))
+        check(claim, named == expected and done.returncode == (REFUSED if expected else 0), done.stderr)
+        return done.stderr
+
+
+def pool():
+    c = Cluster()
+    repeat = ("authority", "pool", "app", "--name", "n*")
+    pool_id = c.ask(*repeat, *LIMITS, "--max", "5", "--certificate-days", "30", "--days", "90")["id"]
+    before = c.scope(pool_id)
+    said = c.kith(*repeat).stderr
+    check("an extended pool keeps its limits", c.scope(pool_id) == before and "keeps" in said, said)
+    host = c.join("n2", c.kith("ticket", "-a", "app.pool").stdout, "-n", "n2")
+    host.kith("register", "app:80")
+    for words in ("event", "deploy"), ("register", "db:5432"):
+        check(f"its next host is refused: {words[0]}", host.kith(*words, code=None).returncode != 0)
+    c.widens("an option widens only its own limit", ["max"], *repeat, "--max", "6")
+    c.widens("--reset-scope names all that it lifts", [*LIFTED, "certificate_days", "max"],
+             *repeat, "--reset-scope")
+
+
+def delegate():
+    c = Cluster()
+    vouch = ("authority", "vouch", "site", *ROOT)
+    site = c.ask(*vouch)["id"]
+    wide = Path("site.authority").read_text()
+    c.widens("narrowing needs no warning", [], *vouch, "--name", "s*", *LIMITS)
+    before = c.scope(site)
+    for source in "file", "log", "kithd":
+        c.advance()
+        if source != "file":
+            Path("site.authority").write_text(wide)
+        if source != "log":
+            os.remove("prod.issued")
+        c.kith(*(() if source == "kithd" else OFFLINE), *vouch)
+        c.kith(*vouch)
+        check(f"a delegate keeps the limits that only the {source} has", c.scope(site) == before)
+    for turn in "a grant is named", "omitting the grant withdrew it":
+        c.widens(turn, ["external", "vouches"], *vouch, "--vouches", "--external")
+        c.kith(*vouch, "--no-services")
+        c.widens("--no-services stays", [], *vouch)
+        c.widens("until a service is given", ["services"], *vouch, "--service", "db")
+
+
+def renewer():
+    c = Cluster()
+    before = c.scope(c.renewer("r", "--name", "n*", *LIMITS))
+    c.kith("authority", "retire", "r")
+    check("a renewer keeps the limits of its retired namesake", c.scope(c.renewer("r", *OFFLINE)) == before)
+    c.widens("installing a wider renewer names the difference", ["name", *LIFTED],
+             "renew", "--install", "-", "-a", "r", stdin=c.kith("authority", "renewer").stdout)
+    c.widens("so does creating one", ["name", *LIFTED], "authority", "renewer", "r", "--reset-scope")
+
+
+def hosts():
+    c = Cluster()
+    c.admit("b", *LIMITS)
+    c.widens("a renewal keeps a host's limits", [], "renew", "b")
+    c.widens("and names a new service", ["services"], "renew", "b", "--service", "db")
+    c.widens("also in a file", ["external"], "renew", "b", "--external", "--file")
+    c.widens("admitting a key again names its gains", ["name", *LIFTED], "admit", "d", "--key", c.key("b"))
+    for turn in "a new host gains nothing", "nor does a repeat with the same options":
+        c.widens(turn, [], "admit", "e", *LIMITS)
+    c.widens("a reinstalled host is compared by its name", LIFTED, "admit", "e")
+
+
+def over_ssh():
+    """This ssh stores its input, and answers every command with the host's description."""
+    c = Cluster()
+    Path("ssh").write_text("#!/bin/sh\ncat >input; cat answer\n")
+    os.chmod("ssh", 0o700)
+    c.first.env["PATH"] = f"{os.getcwd()}:{os.environ['PATH']}"
+    key, _, _, proof = c.kith("init", "--identity", "--describe", "--state", "b").stdout.split()
+    former = c.ask("authority", "renewer", "--name", "n*", *LIMITS)
+    c.kith("renew", "--install", "-", "-a", "r", stdin=former["renewer_file"])
+    before = c.scope(former["id"])
+    c.kith("authority", "retire", former["id"])
+    Path("answer").write_text(f"{key} - {former['id']} {proof}\n")
+    admit = (*OFFLINE, "admit", "b", "--ssh", "mock")
+    c.kith(*admit, *LIMITS)
+    c.widens("an admission that is resumed without its options names the gains", LIFTED, *admit)
+    c.kith(*admit, "--renewer")
+    done = c.kith("renew", "--json", "--install", "-", "-a", "r", stdin=Path("input").read_text())
+    check("--renewer keeps the limits of the host's former renewer",
+          c.scope(json.loads(done.stdout)["authority"]) == before)
+
+
+def stolen_renewer():
+    """Follows "A stolen renewer" in kith-admission(7)."""
+    c = Cluster()
+    honest = [c.admit(name, *LIMITS, "--days", "3") for name in ("extended", "widened", "moved")]
+    other = c.renewer("other")
+    c.steal_renewer()
+    c.advance()
+    added, hidden = (c.join(name, c.forge(name, "--days", "3")) for name in ("added", "hidden"))
+    c.kith("renew", "widened", "--service", "db", "--external", *STOLEN)
+    honest.pop().stop()
+    moved = Host("moved", c.clock)
+    moved.install(c.forge("boss", "--key", c.key("moved")))
+    moved.start(c.first)
+    until(lambda: c.member("boss").get("state") == "alive")
+    c.advance(2.1)
+    c.kith("renew", "--auto", "-a", "other")
+    assert all(c.member(name)["issuer"] == other for name in ("extended", "added", "hidden"))
+    hidden.kith("leave")
+    hidden.process.wait(30)
+    until(lambda: c.first.sees(hidden, "left"))
+    c.kith("forget", "hidden", "--everywhere")
+
+    said = c.refuses("--all names the thief's hosts and rights", ["added", "boss", "widened"], "--all")
+    check("with the differences", "services 'app db', external" in said and "name 'boss'" in said, said)
+    for words in ("added",), ("widened", "--json"), ("widened", "--file"), ("added", "--from-log"):
+        c.refuses(f"so does renew {' '.join(words)}", [words[0]], *words)
+    signed = re.findall(r"\trenewed\t(\w+)", Path("prod.issued").read_text())
+    check("only the honest certificates are signed", sorted(signed) == ["a", "extended"], signed)
+
+    c.kith("revoke", c.member("added")["id"])
+    for name in "widened", "boss":
+        c.kith("renew", c.member(name)["id"], "--from-log")
+    c.refuses("the cures leave nothing to name", [], "--all")
+    check("retiring names the other renewer", other in c.kith("authority", "retire", "stolen").stderr)
+    c.kith("authority", "retire", "other")
+    for host in *honest, moved:
+        member = c.member(host.name)
+        check(f"{host.name} is a member with its own rights",
+              (member["state"], member["zone"], member["rights"]) == ("alive", "z", ["service"])
+              and host.kith("register", "db:80", code=None).returncode != 0, member)
+    check("the thief's host is expelled", added.process.wait(30) == 78)
+    hidden.launch("-o", "cluster.seed=" + c.first.listen)
+    check("and so is the one that was away", hidden.process.wait(30) == 78 and not c.first.sees(hidden))
+
+
+def heir():
+    c = Cluster()
+    for name in "early", "late", "widened":
+        c.admit(name, *LIMITS, "--days", "3")
+    c.advance(2.1)
+    c.steal_renewer()
+    c.join("added", c.forge("added"))
+    c.kith("renew", "widened", "--external", *STOLEN)
+    shutil.copy("prod.authority", "copy")
+    ticket = c.ask("ticket", "-a", "copy")["ticket"]
+    c.kith("authority", "vouch", "new", "--vouches", "--external")
+    c.refuses("a successor renews a host that a renewer has extended", [], "a", "early", *HEIR)
+    c.refuses("but not the thief's", ["added"], "added", *HEIR)
+    said = c.kith("authority", "retire", "--heir", "new.authority", *ROOT).stderr
+    check("an inherited key that the log lacks is named", re.findall(r"takes over (\w+)", said) == [ticket])
+    os.remove("prod.authority")
+    c.refuses("an heir needs only the old log to tell them apart", ["added", "widened"], "--all", *HEIR)
+    check("and renews the honest host", c.member("late")["issuer"] == c.member("a")["issuer"])
+
+
+def incomplete_log():
+    c = Cluster()
+    for place in "second", "third":
+        os.mkdir(place)
+        shutil.copy("prod.authority", place)
+    second, third = ("-a", "second/prod.authority"), ("-a", "third/prod.authority")
+    c.admit("b", *LIMITS)
+    c.steal_renewer()
+    c.kith("renew", "b", *STOLEN)
+    shutil.copy("bare.issued", "second")
+    said = c.refuses("a copy without the log renews only what its own key signed", ["b"], "--all", *second)
+    check("and does not claim a theft", "incomplete" in said, said)
+    shutil.copy("prod.issued", "second/first.issued")
+    c.advance()
+    c.refuses("the other copy's log cures that", [], "--all", "--service", "db", *second)
+    c.kith("renew", "b", *STOLEN)
+    c.refuses("an outdated log confirms no later right", ["b"], "--all")
+    shutil.copy("second/prod.issued", "second.issued")
+    c.refuses("the latest entry of all logs counts", [], "--all")
+    c.kith("renew", "b", *STOLEN)
+    said = c.refuses("--trust-renewer needs no log", [], "--all", "--trust-renewer", "--quiet", *third)
+    check("but names the host", "signing for b " in said, said)
+    c.kith("renew", "b", "--no-services", *STOLEN)
+    said = c.refuses("it is needed only once", [], "--all", *third)
+    check("a right that the renewer withdrew is named", "b keeps less" in said, said)
+    c.kith("renew", "b", "--trust-renewer", "--from-log", code=2)
+
+
+run(pool, delegate, renewer, hosts, over_ssh, stolen_renewer, heir, incomplete_log)
