@@ -210,11 +210,29 @@ static void append_value(struct kith_text *t, const struct kith_log_field *f, bo
 	}
 }
 
+/* A parser keeps only one value of a repeated key, so a key that the line already has gets a number.
+ * The search cannot match inside a value, where quotes are escaped. */
+static void append_json_key(struct kith_text *t, const char *key)
+{
+	char quoted[64];
+
+	if (strcmp(key, "id") == 0) /* a service's id; in JSON, the event's id has that key */
+		key = "service_id";
+	snprintf(quoted, sizeof quoted, "\"%.40s\":", key);
+	for (unsigned n = 2; strstr(t->buf, quoted) != NULL; n++)
+		snprintf(quoted, sizeof quoted, "\"%.40s_%u\":", key, n);
+	kith_text_str(t, quoted);
+}
+
 static void append_field(struct kith_text *t, const struct kith_log_field *f, bool json)
 {
-	kith_text_str(t, json ? ",\"" : " ");
-	kith_text_str(t, f->key);
-	kith_text_str(t, json ? "\":" : "=");
+	kith_text_str(t, json ? "," : " ");
+	if (json) {
+		append_json_key(t, f->key);
+	} else {
+		kith_text_str(t, f->key);
+		kith_text_str(t, "=");
+	}
 	append_value(t, f, json);
 }
 

@@ -84,6 +84,21 @@ static void three_formats(void **state)
 			    "\"by\":\"db-1\",\"count\":-1}\n");
 }
 
+static void json_repeats_no_key(void **state)
+{
+	(void)state;
+	kith_log(log_, SERVICE_ADDED, kith_f_text("id", "web-1"));
+	assert_non_null(strstr(written(), " service.added id=web-1\n"));
+	kith_log_set(log_, KITH_LOG_INFO, KITH_LOG_JSON);
+	kith_log(log_, SERVICE_ADDED, kith_f_text("id", "web-2"), kith_f_text("time", "\"n\":"),
+		 kith_f_number("n", 1), kith_f_number("n", 2), kith_f_number("n", 3));
+	assert_string_equal(written(),
+			    "{\"time\":\"2026-11-23T05:13:02.551Z\",\"level\":\"info\","
+			    "\"id\":\"service.added\",\"msg\":\"registers a local service\","
+			    "\"service_id\":\"web-2\",\"time_2\":\"\\\"n\\\":\","
+			    "\"n\":1,\"n_2\":2,\"n_3\":3}\n");
+}
+
 static void values_cannot_forge_lines(void **state)
 {
 	(void)state;
@@ -219,6 +234,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(three_formats, setup, teardown),
+		cmocka_unit_test_setup_teardown(json_repeats_no_key, setup, teardown),
 		cmocka_unit_test_setup_teardown(values_cannot_forge_lines, setup, teardown),
 		cmocka_unit_test_setup_teardown(long_values, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_stalled_reader_costs_counted_lines, setup, teardown),
