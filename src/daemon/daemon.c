@@ -360,9 +360,12 @@ static int open_all(struct kith_daemon *d, struct kith_setup *setup, struct kith
 
 static bool is_own_name(void *ctx, const char *name)
 {
-	const struct kith_daemon *d = ctx;
-	struct kith_own_names names = {d->host.node, d->id.cluster, d->conf};
+	struct kith_daemon *d = ctx;
+	struct kith_own_names names = {d->host.node, d->id.cluster, d->conf, &d->own_addrs};
 
+	if (d->own_addrs_turn != ev_iteration(d->host.loop))
+		kith_own_addrs_clear(&d->own_addrs);
+	d->own_addrs_turn = ev_iteration(d->host.loop);
 	return kith_is_own_name(&names, name);
 }
 
@@ -526,6 +529,7 @@ void kith_daemon_end(struct kith_daemon *d)
 	kith_rpc_free(&d->rpc);
 	kith_app_fini(&d->app);
 	kith_offers_free(&d->offering.offers);
+	kith_own_addrs_clear(&d->own_addrs);
 	kith_switches_fini(&d->switches);
 	kith_directory_fini(&d->directory);
 	kith_node_free(&d->host.node);

@@ -32,6 +32,7 @@
 #include "daemon/net/dns_domains.h"
 #include "daemon/runtime/host.h"
 #include "daemon/net/http.h"
+#include "daemon/net/own_names.h"
 #include "daemon/net/resolve.h"
 #include "daemon/config/services.h"
 #include "daemon/config/networks.h"
@@ -91,6 +92,8 @@ struct kith_daemon {
 	struct kith_checker *checker;
 	struct kith_seeder *seeder;
 	ev_io netlink;
+	struct kith_own_addrs own_addrs;
+	unsigned own_addrs_turn;              /* the list is valid for this turn of the loop only */
 	struct kith_host_counters counters;
 	struct kith_limit_watch limit_watches[KITH_LIMITS_WATCHED];
 

@@ -56,7 +56,8 @@ int kith_offering_check(struct kith_node *node, const char *cluster, const struc
 			struct kith_report *r, struct kith_report *hints)
 {
 	struct kith_offers *offers = kith_offers_new(node, &kith_alloc_libc);
-	struct kith_own_names names = {node, cluster, conf};
+	struct kith_own_addrs addrs = {0};
+	struct kith_own_names names = {node, cluster, conf, &addrs};
 	const struct kith_definition *offer;
 	struct kith_withheld why;
 	int code;
@@ -74,6 +75,7 @@ int kith_offering_check(struct kith_node *node, const char *cluster, const struc
 		kith_report_add(hints, NULL, 0, "%s; %s", why.message, why.hint);
 	}
 	kith_offers_free(&offers);
+	kith_own_addrs_clear(&addrs);
 	return code;
 }
 

@@ -95,7 +95,7 @@ static void report_choice(const struct kith_advertise_inputs *in, const struct k
 	struct kith_text t;
 
 	kith_text_init(&t, others, sizeof others);
-	for (size_t i = 0; i < r->count; i++) {
+	for (size_t i = 0; i < r->count && !t.cut; i++) {
 		if (&r->all[i] == chosen || r->all[i].is_unusable ||
 		    r->all[i].source.family != chosen->source.family)
 			continue;

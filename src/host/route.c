@@ -2,6 +2,7 @@
 #include "host/route.h"
 #include "base/addr.h"
 #include "base/check.h"
+#include "base/crc.h"
 #include "host/sockaddr.h"
 #include "host/sockets.h"
 #include <errno.h>
@@ -13,7 +14,16 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { UNLISTED_MAX = 8 }; /* sources that only a route shows, as where netlink is forbidden */
+enum {
+	UNLISTED_MAX = 8, /* sources that only a route shows, as where netlink is forbidden */
+	CELLS_PER_ROUTE = 2
+};
+
+/* The last result of if_nametoindex(), which takes three system calls. */
+struct named_interface {
+	const char *name;
+	unsigned index;
+};
 
 struct kith_addr kith_route_source(const struct kith_addr *to)
 {
@@ -32,12 +42,20 @@ struct kith_addr kith_route_source(const struct kith_addr *to)
 	return source;
 }
 
+/* Returns the cell of the index that holds the address, or the empty cell where it belongs. */
+static struct kith_route **cell_of(const struct kith_routes *r, const struct kith_addr *source)
+{
+	const size_t cells = CELLS_PER_ROUTE * r->room;
+	size_t at = kith_crc32(source->ip, sizeof source->ip) % cells;
+
+	while (r->index[at] != NULL && !kith_addr_same_host(&r->index[at]->source, source))
+		at = (at + 1) % cells;
+	return &r->index[at];
+}
+
 static struct kith_route *find(const struct kith_routes *r, const struct kith_addr *source)
 {
-	for (size_t i = 0; i < r->count; i++)
-		if (kith_addr_same_host(&r->all[i].source, source))
-			return &r->all[i];
-	return NULL;
+	return *cell_of(r, source);
 }
 
 /* Returns the entry of a local address, or NULL if other hosts cannot use the address. */
@@ -54,12 +72,14 @@ static struct kith_route *enter(struct kith_routes *r, struct kith_addr source)
 		return known;
 	source.port = 0;
 	r->all[r->count] = (struct kith_route){.source = source};
+	*cell_of(r, &source) = &r->all[r->count];
 	return &r->all[r->count++];
 }
 
 /* The kernel also routes to an address of an interface that is down. IPVS keeps the addresses of
  * its load balancers there, on every host, so such an address does not identify this one. */
-static void enter_interface(struct kith_routes *r, const struct ifaddrs *i)
+static void enter_interface(struct kith_routes *r, const struct ifaddrs *i,
+			    struct named_interface *last)
 {
 	const int family = i->ifa_addr != NULL ? i->ifa_addr->sa_family : AF_UNSPEC;
 	const bool is_up = (i->ifa_flags & IFF_UP) != 0;
@@ -78,7 +98,9 @@ static void enter_interface(struct kith_routes *r, const struct ifaddrs *i)
 	route = route != NULL ? route : enter(r, addr);
 	if (route == NULL)
 		return;
-	route->interface = if_nametoindex(i->ifa_name);
+	if (strcmp(last->name, i->ifa_name) != 0)
+		*last = (struct named_interface){i->ifa_name, if_nametoindex(i->ifa_name)};
+	route->interface = last->index;
 	route->is_unusable = !is_up;
 }
 
@@ -172,6 +194,7 @@ static void mark_defaults(struct kith_routes *r)
 
 bool kith_routes_read(struct kith_routes *r, const struct kith_addr *current, size_t current_count)
 {
+	struct named_interface last = {.name = ""};
 	struct ifaddrs *interfaces = NULL;
 
 	*r = (struct kith_routes){.room = UNLISTED_MAX};
@@ -180,8 +203,11 @@ bool kith_routes_read(struct kith_routes *r, const struct kith_addr *current, si
 	for (const struct ifaddrs *i = interfaces; i != NULL; i = i->ifa_next)
 		r->room++;
 	r->all = calloc(r->room, sizeof *r->all);
+	r->index = calloc(CELLS_PER_ROUTE * r->room, sizeof(struct kith_route *));
+	if (r->all == NULL || r->index == NULL)
+		kith_routes_free(r);
 	for (const struct ifaddrs *i = interfaces; i != NULL && r->all != NULL; i = i->ifa_next)
-		enter_interface(r, i);
+		enter_interface(r, i, &last);
 	freeifaddrs(interfaces);
 	if (r->all == NULL)
 		return false;
@@ -199,6 +225,7 @@ bool kith_routes_read(struct kith_routes *r, const struct kith_addr *current, si
 void kith_routes_free(struct kith_routes *r)
 {
 	free(r->all);
+	free(r->index);
 	*r = (struct kith_routes){0};
 }
 
@@ -243,12 +270,19 @@ static bool is_eligible(const struct kith_routes *r, const struct kith_route *ro
 		    (other->source.family == route->source.family || !route->is_required))
 			return false;
 	}
-	return !route->is_unusable;
+	return true;
+}
+
+/* Returns true if is_eligible() judges two addresses of one family alike. */
+static bool is_alike(const struct kith_route *a, const struct kith_route *b)
+{
+	return a->interface == b->interface && a->is_expiring == b->is_expiring &&
+	       a->is_required == b->is_required;
 }
 
 const struct kith_route *kith_routes_best(const struct kith_routes *r, uint8_t family)
 {
-	const struct kith_route *winner = r->all, *best = NULL;
+	const struct kith_route *winner = r->all, *best = NULL, *rejected = NULL;
 
 	for (size_t i = 0; i < r->count; i++)
 		if (rank(&r->all[i]) > rank(winner))
@@ -258,9 +292,14 @@ const struct kith_route *kith_routes_best(const struct kith_routes *r, uint8_t f
 		const bool leads_there = !r->has_votes || route->is_required ||
 					 route->interface == winner->interface;
 
-		if (route->source.family == family && leads_there && is_eligible(r, route) &&
-		    (best == NULL || rank(route) > rank(best)))
+		if (route->source.family != family || !leads_there || route->is_unusable ||
+		    (best != NULL && rank(route) <= rank(best)) ||
+		    (rejected != NULL && is_alike(route, rejected)))
+			continue;
+		if (is_eligible(r, route)) /* last, because it walks all addresses */
 			best = route;
+		else
+			rejected = route;
 	}
 	return best;
 }

@@ -28,7 +28,8 @@ struct kith_route {
 struct kith_routes {
 	struct kith_route *all; /* owned; the local addresses, without loopback and link-local */
 	size_t count, room;
-	bool has_remote; /* a peer is on another host, with or without a route */
+	struct kith_route **index; /* owned; a hash table over `all`, which can hold thousands */
+	bool has_remote;	   /* a peer is on another host, with or without a route */
 	bool has_votes;
 };
 

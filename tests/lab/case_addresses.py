@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: ISC
 """A host advertises only addresses that its peers can reach."""
 
+import pathlib
+import resource
 import time
 
 from datacenter import add_other_cards, advertised, ip, kith, plug, problems, start, unplug
@@ -118,6 +120,35 @@ def ipv6_states(lab):
     wait_advertised("a deprecated address is the last resort", "[fd05::3]")
 
 
+def thousands_of_addresses(lab):
+    """As under IPVS. The unit of cost is one listing of the addresses by ip(8), on the same machine."""
+    host, = lab.hosts
+    lab.admit([host])
+    many = [f"10.96.{n // 250}.{n % 250 + 1}" for n in range(6000)]
+    ip(host, "link add ipvs0 type bridge", *(f"addr add {address}/32 dev ipvs0" for address in many))
+    start(host, "-o", "cluster.seed=10.77.8.1")
+    check("services may use them", all(
+        host.kith("register", f"web{n}", "--port", "80", "--addr", many[-n])["ok"] for n in range(30)))
+
+    def used_s():
+        return int(pathlib.Path(f"/proc/{host.process.pid}/schedstat").read_text().split()[0]) / 1e9
+
+    def children_used_s():
+        return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+
+    before_s = children_used_s()
+    host.run("ip", "addr")
+    listing_s, costs_s = children_used_s() - before_s, []
+    for source in "10.77.9.1", "10.77.9.2", "10.77.9.3":
+        before_s = used_s()
+        ip(host, f"addr add {source}/16 dev kith0", f"route replace 10.77.8.1 dev kith0 src {source}")
+        wait_for(lambda: f"changed addr={source}" in host.log_tail(200), BOUND_S, "kithd follows a route")
+        advertised(host, host)  # the answer follows the work
+        costs_s.append(used_s() - before_s)
+    say(f"a change costs {min(costs_s) * 1000:.0f} ms, and a listing {listing_s * 1000:.0f} ms")
+    check("a change costs only a few listings", min(costs_s) < 5 * listing_s)
+
+
 def behind_nat(lab):
     seed, inner = lab.hosts
     lab.admit(lab.hosts)
@@ -145,4 +176,5 @@ run(scene([late_and_changing_network], hosts=3, cluster=False),
     scene([a_change_in_two_steps], hosts=2, cluster=False, families="4"),
     scene([a_join_before_the_next_choice], hosts=2, cluster=False, families="4"),
     scene([ipv6_states], hosts=2, cluster=False, families="4"),
+    scene([thousands_of_addresses], hosts=1, cluster=False, families="4"),
     scene([behind_nat], hosts=2, cluster=False, families="4", conf="[timing]\nprofile = local\n"))

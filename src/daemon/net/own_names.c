@@ -12,28 +12,50 @@
 
 #define BLANKS " \t\r\n"
 
-static bool is_on_interface(const struct kith_addr *addr)
+static int compare_addrs(const void *a, const void *b)
+{
+	return kith_addr_cmp(a, b);
+}
+
+static void list_addrs(struct kith_own_addrs *own)
 {
 	struct ifaddrs *all = NULL;
-	bool is_found = false;
+	size_t capacity = 1;
 
 	if (getifaddrs(&all) != 0)
-		return false;
-	for (const struct ifaddrs *i = all; i != NULL && !is_found; i = i->ifa_next) {
+		return;
+	for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next)
+		capacity++;
+	own->all = calloc(capacity, sizeof(*own->all));
+	for (const struct ifaddrs *i = all; i != NULL && own->all != NULL; i = i->ifa_next) {
 		const int family = i->ifa_addr != NULL ? i->ifa_addr->sa_family : AF_UNSPEC;
 		struct sockaddr_storage s = {0};
-		struct kith_addr own;
 
 		if (family != AF_INET && family != AF_INET6)
 			continue;
 		memcpy(&s, i->ifa_addr,
 		       family == AF_INET ? sizeof(struct sockaddr_in)
 					 : sizeof(struct sockaddr_in6));
-		own = kith_sockaddr_read(&s);
-		is_found = kith_addr_same_host(&own, addr);
+		own->all[own->count++] = kith_sockaddr_read(&s);
 	}
 	freeifaddrs(all);
-	return is_found;
+	if (own->all != NULL)
+		qsort(own->all, own->count, sizeof(*own->all), compare_addrs);
+}
+
+void kith_own_addrs_clear(struct kith_own_addrs *own)
+{
+	free(own->all);
+	*own = (struct kith_own_addrs){0};
+}
+
+static bool is_on_interface(struct kith_own_addrs *own, struct kith_addr addr)
+{
+	if (own->all == NULL)
+		list_addrs(own);
+	addr.port = 0;
+	return own->all != NULL &&
+	       bsearch(&addr, own->all, own->count, sizeof(addr), compare_addrs) != NULL;
 }
 
 /* Returns the rest of the name after `labels` and a dot, or NULL. */
@@ -125,11 +147,12 @@ static bool is_dns_name(const struct kith_own_names *own, const char *name)
 
 bool kith_is_own_name(void *names, const char *text)
 {
+	const struct kith_own_names *own = names;
 	struct kith_addr addr;
 
 	if (kith_addr_scan(text, 0, &addr) == 0)
-		return is_on_interface(&addr);
-	return is_dns_name(names, text) || is_system_name(text);
+		return is_on_interface(own->addrs, addr);
+	return is_dns_name(own, text) || is_system_name(text);
 }
 
 bool kith_is_listed_name(const struct kith_conf *conf, const char *text)

@@ -7,11 +7,22 @@
 #include <kith/kith.h>
 #include <stdio.h>
 
+/* The addresses of all interfaces. Listing thousands takes milliseconds, so the first test fills
+ * this list and later tests share it. Starts zeroed. */
+struct kith_own_addrs {
+	struct kith_addr *all; /* owned; sorted */
+	size_t count;
+};
+
+/* Frees the list, so that the next test reads it again. */
+void kith_own_addrs_clear(struct kith_own_addrs *own);
+
 /* All borrowed. */
 struct kith_own_names {
 	const struct kith_node *node;
 	const char *cluster;
 	const struct kith_conf *conf;
+	struct kith_own_addrs *addrs;
 };
 
 /* Returns true for the address of an interface, the system's short or full host name, and the

@@ -27,7 +27,7 @@ struct kith_advertised {
 	bool is_published;
 };
 
-/* The last result of `is_own`. That test lists all interfaces, and many services share an address. */
+/* The last result of `is_own`. That test may read files, and many services share a name. */
 struct kith_own_memo {
 	char host[256];
 	bool is_own;
