@@ -16,10 +16,10 @@ import sys
 import tempfile
 import traceback
 
-from forward_lib import (AA, AD, AXFR, BROKEN, CD, CLOSED, CONTAINER, COOKIE, DO, Denier, Host, KITHD,
-                         NEIGHBOUR, NXDOMAIN, OFFLINE, PTR, PUBLIC, QR, RA, RD, REASON, REFUSED, RELAY,
-                         SERVFAIL, SILENT, STRANGER, TC, UNSHARE, UPSTREAM, Upstream, WEB, answer_to,
-                         flags_of, framed, opt, query, rcode, receive, skip_reason, with_flags)
+from forward_lib import (AA, AD, AXFR, BROKEN, CD, CLOSED, CONTAINER, COOKIE, DO, Denier, GUARDED, Host,
+                         KITHD, LOSSY, Lossy, NEIGHBOUR, NXDOMAIN, OFFLINE, PTR, PUBLIC, QR, RA, RD, REASON,
+                         REFUSED, RELAY, SERVFAIL, SILENT, STRANGER, TC, UNSHARE, UPSTREAM, Upstream, WEB,
+                         answer_to, flags_of, framed, opt, query, rcode, receive, skip_reason, with_flags)
 from interop import BUILD, PATIENCE_S, until
 
 LOOKUP_C = """#include <netdb.h>
@@ -176,10 +176,11 @@ def identical_queries_are_merged(h):
     with udp() as client:
         for message in messages:
             client.send(message)
-        until(lambda: h.counter("forward_pending") == 3 and len(h.upstream.held) >= 2)
+        until(lambda: h.counter("forward_pending") == 3)
+        until(lambda: any(flags_of(seen) & CD for seen, _ in h.upstream.seen))
         h.upstream.release()
         assert sorted(client.recv(512) for _ in messages) == [answer_to(message) for message in messages]
-    assert len({port for message, port in h.upstream.seen if message[12:17] == b"\4held"}) == 2
+    assert not any(b"SAME" in message for message, _ in h.upstream.seen)
 
 
 def a_flood_harms_only_its_domain(h):
@@ -196,18 +197,61 @@ def a_flood_harms_only_its_domain(h):
             assert len({receive(greedy)[:2] for _ in range(count)}) == count
 
 
+def clients_may_all_connect_before_they_ask(h):
+    with contextlib.ExitStack() as stack:
+        before = h.counter("connections_opened")
+        clients = [stack.enter_context(tcp()) for _ in range(100)]
+        until(lambda: h.counter("connections_opened") == before + 100)
+        for message in query("host.example"), query("other.example"):
+            for client in clients:
+                client.sendall(framed(message))
+            assert all(receive(client) == answer_to(message) for client in clients)
+
+
 def every_connection_gets_an_answer(h):
     with contextlib.ExitStack() as stack:
         clients, before = [], h.counter("forwarded")
-        for _ in range(400):
+        for _ in range(1100):
             clients.append(stack.enter_context(tcp()))
             clients[-1].sendall(framed(query("held.many.example")))
-        until(lambda: h.counter("forwarded") == before + 400)
+        until(lambda: h.counter("forwarded") == before + 1100)
         assert rcode(ask_tcp(query(WEB))) == rcode(ask_tcp(query("host.example"))) == 0
         h.configure()  # a reload may remove the server of a pending query
         h.upstream.release()
         assert {rcode(receive(client)) for client in clients} == {0, SERVFAIL}
     assert rcode(ask(query("host.example"))) == REFUSED
+
+
+def a_dead_flow_fails_no_query(h):
+    Lossy(LOSSY)
+    h.configure(LOSSY)
+    message = query("host.example")
+    with tcp() as client:
+        client.sendall(framed(message, message))
+        assert ask(message) == receive(client) == receive(client) == answer_to(message)
+
+
+def a_refusing_server_is_reported_and_returns(h):
+    def refuse(message):
+        return with_flags(message, QR | REFUSED)
+
+    def serve_private(message):
+        return answer_to(message) if b"private" in message else refuse(message)
+
+    server = Upstream(GUARDED, answer=lambda message: refuse(message)[:4] + bytes(8))  # as unbound does
+    h.configure(GUARDED)
+    assert rcode(ask(query("host.example"))) == SERVFAIL
+    until(lambda: h.problems() == ["dns_forward_refused"])
+    until(lambda: f"{GUARDED}:53 in dns.forward refuses" in h.log())
+    server.answer = serve_private
+    assert rcode(ask(query("private.example"))) == 0 and h.problems() == []
+    until(lambda: rcode(ask(query("host.example"))) == REFUSED
+          and sum(b"private" in seen for seen, _ in server.seen) > 1)
+    assert rcode(ask(query("host.example"))) == REFUSED and h.problems() == []
+    server.answer = refuse
+    until(lambda: rcode(ask(query("host.example"))) == REFUSED and h.problems() == ["dns_forward_refused"])
+    server.answer = answer_to
+    until(lambda: h.problems() == [])  # without a client's query
 
 
 def a_slow_name_keeps_the_order(h):
@@ -271,9 +315,9 @@ def a_server_without_the_internet_is_not_silent(h):
         client.send(message)
         until(lambda: h.counter("forward_pending") == 1)
         until(lambda: sum(seen[2:] == message[2:] for seen, _ in server.seen) > 4)  # outlasts the probe
-        server.release()
+        first, port = next(entry for entry in server.seen if entry[0][2:] == message[2:])
+        server.udp.sendto(answer_to(first), ("127.0.0.1", port))
         assert client.recv(512) == answer_to(message)
-    assert len({port for seen, port in server.seen if seen[2:] == message[2:]}) == 1
     assert h.problems() == [] and rcode(ask(query("host.example"))) == 0
     assert OFFLINE not in h.log()
 
@@ -450,7 +494,9 @@ def main():
         run([a_listener_waits_for_its_address, the_default_grants_nothing, answers_pass_unchanged,
              a_long_answer_is_truncated_for_udp, ids_and_ports_vary, only_local_clients_are_served,
              cluster_names_stay_here, a_forwarded_query_delays_no_other, a_slow_reader_gets_whole_answers,
-             identical_queries_are_merged, a_flood_harms_only_its_domain, every_connection_gets_an_answer,
+             identical_queries_are_merged, a_flood_harms_only_its_domain,
+             clients_may_all_connect_before_they_ask, every_connection_gets_an_answer,
+             a_dead_flow_fails_no_query, a_refusing_server_is_reported_and_returns,
              a_slow_name_keeps_the_order, an_error_leads_to_the_next_server,
              a_service_at_a_host_name_uses_the_servers, a_dead_server_is_reported_and_returns,
              a_server_without_the_internet_is_not_silent, a_server_may_have_an_ipv6_address,

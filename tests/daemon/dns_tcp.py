@@ -5,6 +5,7 @@
 NAME has a long SRV answer.
 """
 
+import resource
 import select
 import socket
 import struct
@@ -12,7 +13,9 @@ import sys
 
 PORT, NAME = int(sys.argv[1]), sys.argv[2]
 PATIENCE_S = 20  # a bound for slow machines, no claim
-CONNECTIONS_MAX = 64
+FILES_MAX = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+CONNECTIONS_MAX = min(1024, FILES_MAX // 16)
+resource.setrlimit(resource.RLIMIT_NOFILE, (FILES_MAX, FILES_MAX))
 count = 0
 
 

@@ -15,6 +15,7 @@ from interop import BUILD, Daemon
 UNSHARE = ["unshare", "--map-root-user", "--net", "--mount"]
 KITHD, CONTAINER, NEIGHBOUR, STRANGER = "169.254.1.1", "10.88.0.2", "10.88.0.3", "10.89.0.2"
 UPSTREAM, SILENT, CLOSED, RELAY, OFFLINE, PUBLIC, BROKEN = (f"127.0.0.{i}" for i in range(2, 9))
+LOSSY, GUARDED = "127.0.0.9", "127.0.0.10"
 A, PTR, TXT, AXFR = 1, 12, 16, 252
 QR, AA, TC, RD, RA, AD, CD, DO = 0x8000, 0x400, 0x200, 0x100, 0x80, 0x20, 0x10, 0x8000
 SERVFAIL, NXDOMAIN, REFUSED = 2, 3, 5
@@ -119,6 +120,19 @@ class Denier(Upstream):
     def serve(self, message, port, send, is_tcp=False):
         send(with_flags(message, QR | RA | NXDOMAIN))
         self.seen.append((message, port))
+
+
+class Lossy(Upstream):
+    """Never answers the first port from which a query comes."""
+
+    def __init__(self, address):
+        self.dead = {}
+        super().__init__(address)
+
+    def serve(self, message, port, send, is_tcp=False):
+        dead_port, _ = self.dead.setdefault((message[12:], is_tcp), (port, send))  # `send` keeps TCP open
+        if port != dead_port:
+            super().serve(message, port, send, is_tcp)
 
 
 class Host(Daemon):

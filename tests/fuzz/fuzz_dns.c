@@ -90,6 +90,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 		return 0;
 	query = (struct kith_bytes){buf + 1, len - 1};
 	kith_dns_upstream_addrs(query, on_addr, NULL);
+	(void)kith_dns_upstream_is_refusal(query);
 	is_tcp = (buf[0] & TCP) != 0;
 	is_limited = (buf[0] & LIMITED) != 0;
 	if (is_tcp)

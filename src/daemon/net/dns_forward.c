@@ -82,6 +82,9 @@ void kith_dns_forwarder_problems(const struct kith_dns_forwarder *f, struct kith
 	if (worst->health == KITH_DNS_LOOPING)
 		kith_problem(s, KITH_PROBLEM(DNS_FORWARD_LOOP, .is_note = has_usable), "%s",
 			     worst->problem);
+	else if (worst->health == KITH_DNS_REFUSING)
+		kith_problem(s, KITH_PROBLEM(DNS_FORWARD_REFUSED, .is_note = has_usable), "%s",
+			     worst->problem);
 	else
 		kith_problem(s, KITH_PROBLEM(DNS_FORWARD_SILENT, .is_note = has_usable), "%s",
 			     worst->problem);
@@ -236,7 +239,7 @@ static struct question *join_or_start(struct kith_dns_forwarder *f,
 		if (q->name_bucket == name_bucket && !q->is_outdated &&
 		    q->race.is_tcp == asker->is_tcp &&
 		    kith_dns_upstream_is_identical(q->race.query, query)) {
-			kith_dns_race_retry(&q->race);
+			kith_dns_race_join(&q->race);
 			return q;
 		}
 	}

@@ -29,7 +29,7 @@ void kith_dns_forwarder_configure(struct kith_dns_forwarder *f, const struct kit
 bool kith_dns_forwarder_is_on(const struct kith_dns_forwarder *f);
 /* Returns true if forwarding is on and this client may use it. */
 bool kith_dns_forwarder_serves(const struct kith_dns_forwarder *f, const struct kith_addr *client);
-/* Describes the first server that loops, or else the first that does not answer. */
+/* Describes one faulty server: a loop comes first, then a refusal, then silence. */
 void kith_dns_forwarder_problems(const struct kith_dns_forwarder *f, struct kith_condition *s);
 
 /* Sends an upstream query and returns no bytes; on_answer is called once, later. If the query

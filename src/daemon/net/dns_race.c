@@ -27,6 +27,13 @@ static bool is_silent(const struct kith_dns_attempt *a)
 	return u != NULL && u->health == KITH_DNS_SILENT;
 }
 
+/* A silent server gets no early repeats: they would only add to its load. */
+static void share(const struct kith_dns_attempt *a)
+{
+	if (a->is_open && !is_silent(a))
+		kith_dns_exchange_share(a->exchange, a->race->queries);
+}
+
 static void on_done(void *ctx, uint8_t *answer, size_t len);
 
 static void ask(struct kith_dns_attempt *a)
@@ -35,6 +42,8 @@ static void ask(struct kith_dns_attempt *a)
 						 .server = a->server,
 						 .is_tcp = a->race->is_tcp,
 						 .timeout_s = END_TICKS * tick_s,
+						 .repeat_sockets =
+							 &a->race->servers->repeat_sockets,
 						 .on_done = on_done,
 						 .ctx = a};
 
@@ -49,8 +58,10 @@ static void ask(struct kith_dns_attempt *a)
 static void ask_due_servers(struct kith_dns_race *r)
 {
 	for (struct kith_dns_attempt *a = r->attempts; a < r->attempts + r->count; a++) {
-		if (!a->is_asked)
+		if (!a->is_asked) {
 			ask(a);
+			share(a);
+		}
 		if (a->result != KITH_DNS_FAILURE ||
 		    (a->is_open && a->ticks < NEXT_SERVER_TICKS && !is_silent(a)))
 			return;
@@ -107,7 +118,7 @@ static void on_done(void *ctx, uint8_t *answer, size_t len)
 	a->len = len;
 	a->result = kith_dns_upstream_result((struct kith_bytes){answer, len});
 	if (u != NULL && answer != NULL)
-		kith_dns_upstream_answered(u);
+		kith_dns_upstream_answered(u, a->race->query, (struct kith_bytes){answer, len});
 	else if (u != NULL)
 		kith_dns_upstream_suspect(u, a->race->query);
 	(void)advance(a->race);
@@ -142,6 +153,7 @@ static void add_servers(struct kith_dns_race *r, bool loop_everything)
 
 void kith_dns_race_start(struct kith_dns_race *r)
 {
+	r->queries = 1;
 	add_servers(r, false);
 	add_servers(r, true);
 	ask_due_servers(r);
@@ -158,11 +170,14 @@ void kith_dns_race_stop(struct kith_dns_race *r)
 		kith_dns_exchange_free(&r->attempts[i].exchange);
 }
 
-void kith_dns_race_retry(struct kith_dns_race *r)
+void kith_dns_race_join(struct kith_dns_race *r)
 {
-	for (struct kith_dns_attempt *a = r->attempts; a < r->attempts + r->count; a++)
+	r->queries++;
+	for (struct kith_dns_attempt *a = r->attempts; a < r->attempts + r->count; a++) {
+		share(a);
 		if (!a->is_open && a->result == KITH_DNS_FAILURE && a->ticks >= NEXT_SERVER_TICKS)
 			ask(a);
+	}
 }
 
 bool kith_dns_race_is_looping(const struct kith_dns_race *r)

@@ -15,6 +15,7 @@
 struct kith_dns_servers {
 	struct kith_dns_upstream all[KITH_DNS_FORWARD_MAX];
 	size_t count;
+	size_t repeat_sockets; /* see struct kith_dns_request */
 };
 
 struct kith_dns_attempt {
@@ -41,14 +42,15 @@ struct kith_dns_race {
 
 	struct kith_dns_attempt attempts[KITH_DNS_FORWARD_MAX]; /* in the order of preference */
 	size_t count;
+	size_t queries; /* the first, and those that joined it */
 	ev_timer tick;
 	unsigned ticks;
 };
 
 void kith_dns_race_start(struct kith_dns_race *r);
 void kith_dns_race_stop(struct kith_dns_race *r);
-/* Asks the servers again that failed a while ago, as a client's retry would. */
-void kith_dns_race_retry(struct kith_dns_race *r);
+/* Adds an identical query. Servers that are overdue, or failed a while ago, are asked again. */
+void kith_dns_race_join(struct kith_dns_race *r);
 /* Returns true if the race waits for a server that is known to send this query back. */
 bool kith_dns_race_is_looping(const struct kith_dns_race *r);
 

@@ -13,8 +13,9 @@
 #include <unistd.h>
 
 enum {
-	CONNECTIONS_MAX = 64,
-	FORWARDING_MAX = 256, /* further connections, which wait for a server of dns.forward */
+	/* A client that has connected but not yet asked looks idle, so this must exceed any burst.
+	 * As many further connections may wait for a server of dns.forward. */
+	CONNECTIONS_MAX = 1024,
 	LIMIT_SHARE = 16, /* each kind takes at most a sixteenth of the descriptor limit */
 	UNREAD_MAX = 256 << 10, /* bytes; only forwarded answers can pile up */
 	HEAD = 2 /* a length */
@@ -290,12 +291,12 @@ static void on_event(struct ev_loop *loop, ev_io *io, int events)
 		read_some(c);
 }
 
-static size_t connections_max(size_t most)
+static size_t connections_max(void)
 {
 	struct rlimit files;
 
-	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur / LIMIT_SHARE > most)
-		return most;
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur / LIMIT_SHARE > CONNECTIONS_MAX)
+		return CONNECTIONS_MAX;
 	return (size_t)(files.rlim_cur / LIMIT_SHARE);
 }
 
@@ -340,7 +341,7 @@ static bool can_accept(void *ctx)
 	struct kith_dns_tcp *tcp = ctx;
 
 	if (tcp->count == 0 || oldest_closable(tcp, false) != NULL ||
-	    tcp->count - tcp->forwarding < connections_max(CONNECTIONS_MAX))
+	    tcp->count - tcp->forwarding < connections_max())
 		return true;
 	for (size_t i = 0; i < tcp->accept_count; i++)
 		kith_accept_stop(&tcp->accepts[i]);
@@ -356,8 +357,8 @@ static void on_connected(void *ctx, int fd)
 		close(fd);
 		return;
 	}
-	close_idle(tcp, connections_max(CONNECTIONS_MAX) - 1);
-	while (tcp->forwarding > connections_max(FORWARDING_MAX) && oldest_closable(tcp, true) != NULL)
+	close_idle(tcp, connections_max() - 1);
+	while (tcp->forwarding > connections_max() && oldest_closable(tcp, true) != NULL)
 		drop(oldest_closable(tcp, true));
 	tcp->count++;
 	kith_dns_counters(tcp->dns)->connections++;

@@ -12,11 +12,17 @@
 #include <string.h>
 #include <strings.h>
 
-static const double probe_timeout_s = 5., retry_silent_s = 1., retry_looping_s = 5.;
+static const double probe_timeout_s = 5., retry_silent_s = 1., retry_other_s = 5.;
+
+static const char *const symptoms[] = {
+	[KITH_DNS_LOOPING] = "sends queries back to kithd",
+	[KITH_DNS_REFUSING] = "refuses this host's queries",
+	[KITH_DNS_SILENT] = "does not answer",
+};
 
 static void set_health(struct kith_dns_upstream *u, enum kith_dns_health health)
 {
-	const double retry_s = health == KITH_DNS_SILENT ? retry_silent_s : retry_looping_s;
+	const double retry_s = health == KITH_DNS_SILENT ? retry_silent_s : retry_other_s;
 	char addr[KITH_ADDR_TEXT_MAX];
 
 	if (health == u->health)
@@ -27,9 +33,7 @@ static void set_health(struct kith_dns_upstream *u, enum kith_dns_health health)
 	if (health < KITH_DNS_LOOPING)
 		return;
 	(void)snprintf(u->problem, sizeof(u->problem), "the server %s in dns.forward %s",
-		       kith_addr_print(&u->addr, addr, sizeof(addr)),
-		       health == KITH_DNS_LOOPING ? "sends queries back to kithd"
-						  : "does not answer");
+		       kith_addr_print(&u->addr, addr, sizeof(addr)), symptoms[health]);
 	kith_log(u->host->log, DNS_FORWARD_FAILED, kith_f_text("why", u->problem));
 }
 
@@ -45,13 +49,20 @@ static struct kith_dns_exchange *send_query(struct kith_dns_upstream *u, struct 
 	return kith_dns_exchange_start(u->host->loop, &request);
 }
 
+static void mark_alive(struct kith_dns_upstream *u)
+{
+	u->has_answered = true;
+	if (u->health == KITH_DNS_SILENT)
+		set_health(u, KITH_DNS_HEALTHY);
+}
+
 static void on_pinged(void *ctx, uint8_t *answer, size_t len)
 {
 	struct kith_dns_upstream *u = ctx;
 
 	(void)len;
 	if (answer != NULL)
-		kith_dns_upstream_answered(u);
+		mark_alive(u);
 	else if (!u->has_answered && !u->has_returned)
 		set_health(u, KITH_DNS_SILENT);
 	kith_dns_exchange_free(&u->ping);
@@ -63,7 +74,7 @@ static void on_probed(void *ctx, uint8_t *answer, size_t len)
 
 	(void)len;
 	u->has_answered |= answer != NULL;
-	if (!u->has_returned && u->has_answered)
+	if (!u->has_returned && u->has_answered && u->health != KITH_DNS_REFUSING)
 		set_health(u, KITH_DNS_HEALTHY);
 	kith_dns_exchange_free(&u->probe);
 }
@@ -98,20 +109,53 @@ static void probe(struct kith_dns_upstream *u, const struct kith_dns_name *suspe
 	    !kith_dns_name_end(&name, u->suspect.len > 0 ? &u->suspect : NULL))
 		return;
 	u->has_returned = false;
+	if (u->control_len == 0)
+		u->control_len = kith_dns_upstream_probe(u->control_query, &name).len;
 	u->probe = send_query(u, kith_dns_upstream_probe(query, &name), on_probed);
+}
+
+static void on_control(void *ctx, uint8_t *answer, size_t len)
+{
+	struct kith_dns_upstream *u = ctx;
+	const bool is_refused = kith_dns_upstream_is_refusal((struct kith_bytes){answer, len});
+
+	if (answer != NULL && u->health != KITH_DNS_LOOPING)
+		set_health(u, is_refused ? KITH_DNS_REFUSING : KITH_DNS_HEALTHY);
+	kith_dns_exchange_free(&u->control);
+}
+
+static void send_control(struct kith_dns_upstream *u)
+{
+	if (u->control != NULL || kith_clock_now() < u->next_control_at)
+		return;
+	u->next_control_at = kith_clock_now() + KITH_SECOND;
+	u->control =
+		send_query(u, (struct kith_bytes){u->control_query, u->control_len}, on_control);
 }
 
 static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
 {
+	struct kith_dns_upstream *u = timer->data;
+
 	(void)loop;
 	(void)events;
-	probe(timer->data, &(struct kith_dns_name){.len = 0});
+	probe(u, &(struct kith_dns_name){.len = 0});
+	if (u->health == KITH_DNS_REFUSING)
+		send_control(u);
 }
 
-void kith_dns_upstream_answered(struct kith_dns_upstream *u)
+void kith_dns_upstream_answered(struct kith_dns_upstream *u, struct kith_bytes query,
+				struct kith_bytes reply)
 {
-	u->has_answered = true;
-	if (u->health == KITH_DNS_SILENT)
+	mark_alive(u);
+	if (u->health == KITH_DNS_HEALTHY && kith_dns_upstream_is_refusal(reply))
+		send_control(u);
+	if (kith_dns_upstream_result(reply) == KITH_DNS_FAILURE)
+		return;
+	kith_dns_exchange_free(&u->control);
+	memcpy(u->control_query, query.p, query.len);
+	u->control_len = query.len;
+	if (u->health == KITH_DNS_REFUSING)
 		set_health(u, KITH_DNS_HEALTHY);
 }
 
@@ -161,5 +205,6 @@ void kith_dns_upstream_stop(struct kith_dns_upstream *u)
 {
 	kith_dns_exchange_free(&u->probe);
 	kith_dns_exchange_free(&u->ping);
+	kith_dns_exchange_free(&u->control);
 	ev_timer_stop(u->host->loop, &u->retry);
 }

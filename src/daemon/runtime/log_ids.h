@@ -103,7 +103,7 @@
 	X(DNS_DOMAINS_FAILED, "dns.domains-failed", WARN, \
 	  "cannot write the list of domains, so libnss_kith does not follow dns.domain") \
 	X(DNS_FORWARD_FAILED, "dns.forward-failed", WARN, \
-	  "a server in dns.forward does not answer, or sends queries back to kithd") \
+	  "a server in dns.forward does not answer, refuses queries, or sends them back to kithd") \
 	X(HTTP_LISTEN, "http.listen", INFO, "listening for HTTP") \
 	X(HTTP_OFF, "http.off", WARN, "cannot serve HTTP on the unix socket") \
 	X(HTTP_DENIED, "http.denied", WARN, "a request over TCP lacked the token or the right") \

@@ -33,6 +33,8 @@
 	X(DISK_FAILING, "disk_failing", FAULT, "df; journalctl -u kithd")                          \
 	X(DNS_FORWARD_LOOP, "dns_forward_loop", FAULT,                                             \
 	  "name another server, or make it send only dns.domain and dns.reverse here")             \
+	X(DNS_FORWARD_REFUSED, "dns_forward_refused", FAULT,                                       \
+	  "allow recursion for this host on that server, or change dns.forward")                   \
 	X(DNS_FORWARD_SILENT, "dns_forward_silent", FAULT,                                         \
 	  "test it with dig, or change dns.forward, then: kith reload")                            \
 	X(DNS_OFF, "dns_off", NOTE, "ss -lnp; or dns.listen = ADDRESS:PORT")                       \

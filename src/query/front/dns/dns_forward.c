@@ -129,6 +129,12 @@ enum kith_dns_result kith_dns_upstream_result(struct kith_bytes reply)
 	return LDNS_AA_WIRE(p) != 0 || LDNS_RA_WIRE(p) != 0 ? KITH_DNS_DENIAL : KITH_DNS_FAILURE;
 }
 
+bool kith_dns_upstream_is_refusal(struct kith_bytes reply)
+{
+	return reply.len >= KITH_DNS_HEADER && LDNS_RCODE_WIRE(reply.p) != KITH_DNS_SERVFAIL &&
+	       kith_dns_upstream_result(reply) == KITH_DNS_FAILURE;
+}
+
 /* The result may lie beyond the message. */
 static size_t skip_name(struct kith_bytes m, size_t at)
 {

@@ -39,9 +39,11 @@ bool kith_dns_upstream_is_same(struct kith_bytes query, struct kith_bytes other)
 /* Returns true if two upstream queries differ only in their ids and letter case. */
 bool kith_dns_upstream_is_identical(struct kith_bytes query, struct kith_bytes other);
 
-/* These three take any bytes as the reply. An error reply may lack the question. */
+/* These four take any bytes as the reply. An error reply may lack the question. */
 bool kith_dns_upstream_is_reply(struct kith_bytes query, struct kith_bytes reply);
 enum kith_dns_result kith_dns_upstream_result(struct kith_bytes reply);
+/* Returns true if the server did not try to resolve the name: any failure but SERVFAIL. */
+bool kith_dns_upstream_is_refusal(struct kith_bytes reply);
 /* Calls on_addr for each A and AAAA record of the answer section; the port is 0. */
 void kith_dns_upstream_addrs(struct kith_bytes reply,
 			     void (*on_addr)(void *ctx, struct kith_addr addr), void *ctx);
