@@ -343,6 +343,32 @@ def taken_by_ticket():
     check("and expels it when told", host.process.wait(30) == 78)
 
 
+def answers_over_ssh():
+    """A script stands in for ssh: it gives a prepared description, and keeps the file that it is sent."""
+    first = found(Clock("all"), "a")
+    Path("ssh").write_text('#!/bin/sh\necho "$*" >>calls\n'
+                           'case $* in *--describe*) cat answer ;; *"kith join"*) cat >sent ;; esac\n')
+    os.chmod("ssh", 0o755)
+    first.env["PATH"] = f"{os.getcwd()}:{os.environ['PATH']}"
+    own, other = (first.kith("init", "--identity", "--describe", "--state", s).stdout.split() for s in "bc")
+
+    def admit(name, *answer):
+        Path("answer").write_text(" ".join(answer) + "\n")
+        Path("sent").write_text("")
+        done = first.kith("admit", name, "--service", "web", "--ssh", "localhost", *ROOT, code=None)
+        return done.stderr, Path("sent").read_text()
+
+    said, sent = admit("b", other[0], *own[1:])
+    check("a host gets no certificate for another's key", "did not prove" in said and not sent, said)
+    said, sent = admit("b", *own, "db")
+    logged = Path("prod.issued").read_text().splitlines()[-1].split("\t")
+    check("only the command decides its name and services", sent and {"b", "web"} <= set(logged), logged)
+    said, sent = admit("c", *own)
+    check("a copied proof renames no host", "identity of b" in said and not sent, said)
+    calls = Path("calls").read_text().splitlines()
+    check("no call forwards the agent", all(re.match(r"-[Tx]*a[Tx]* ", call) for call in calls), calls)
+
+
 def timer():
     """The socket has another owner and group, as with control.group."""
     if os.geteuid() != 0:
@@ -390,4 +416,4 @@ def core_dumps():
 
 run(certificates, delivery, skipped_members, ticket_changes, inheritance, inheritance_by_parent,
     outdated_delegation, name_like_an_id, later_name, second_parent, serial_ahead, taken_by_ticket, timer,
-    crontab, core_dumps)
+    answers_over_ssh, crontab, core_dumps)

@@ -55,6 +55,7 @@ unit_tests += \
 	%D%/core/members/test_core_tomb \
 	%D%/core/members/test_core_zone \
 	%D%/core/node/test_core_bounds \
+	%D%/core/node/test_core_impostors \
 	%D%/core/node/test_core_kept \
 	%D%/core/node/test_core_kept_services \
 	%D%/core/node/test_core_message \
@@ -73,6 +74,7 @@ unit_tests += \
 	%D%/core/transport/test_core_stream \
 	%D%/core/trust/test_core_authority \
 	%D%/core/trust/test_core_pool \
+	%D%/core/trust/test_core_thieves \
 	%D%/core/trust/test_core_trust \
 	%D%/core/trust/test_core_words
 
@@ -110,6 +112,7 @@ tests_unit_core_members_test_core_talk_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_tomb_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_zone_LDADD = $(core_ldadd)
 tests_unit_core_node_test_core_bounds_LDADD = $(core_ldadd)
+tests_unit_core_node_test_core_impostors_LDADD = $(core_ldadd)
 tests_unit_core_node_test_core_kept_LDADD = $(core_ldadd)
 tests_unit_core_node_test_core_kept_services_LDADD = $(core_ldadd)
 tests_unit_core_node_test_core_message_LDADD = $(core_ldadd)
@@ -128,5 +131,6 @@ tests_unit_core_transport_test_core_packet_LDADD = $(core_ldadd)
 tests_unit_core_transport_test_core_stream_LDADD = $(core_ldadd)
 tests_unit_core_trust_test_core_authority_LDADD = $(core_ldadd)
 tests_unit_core_trust_test_core_pool_LDADD = $(core_ldadd)
+tests_unit_core_trust_test_core_thieves_LDADD = $(core_ldadd)
 tests_unit_core_trust_test_core_trust_LDADD = $(core_ldadd)
 tests_unit_core_trust_test_core_words_LDADD = $(core_ldadd)

@@ -19,6 +19,7 @@ unit_tests += \
 	%D%/query/calls/test_query_changes \
 	%D%/query/request/test_query_access \
 	%D%/query/request/test_query_conn \
+	%D%/query/request/test_query_threats \
 	%D%/query/state/test_query_filter \
 	%D%/query/calls/test_query_join \
 	%D%/query/state/test_query_metrics \
@@ -112,6 +113,7 @@ tests_unit_query_front_http_test_query_http_LDADD = $(http_ldadd)
 tests_unit_query_front_http_test_query_http_cache_LDADD = $(http_ldadd)
 tests_unit_query_front_http_test_query_http_page_LDADD = $(http_ldadd)
 tests_unit_query_front_http_test_query_http_prometheus_LDADD = $(http_ldadd)
+tests_unit_query_request_test_query_threats_LDADD = $(http_ldadd)
 endif
 
 if HAVE_DNS

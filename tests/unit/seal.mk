@@ -7,6 +7,7 @@ unit_tests += \
 	%D%/seal/test_seal_hash \
 	%D%/seal/test_seal_identity \
 	%D%/seal/test_seal_scope \
+	%D%/seal/test_seal_secrecy \
 	%D%/seal/test_seal_secret \
 	%D%/seal/test_seal_session \
 	%D%/seal/test_seal_steps \
