@@ -326,6 +326,26 @@ static void who_answers_the_last_look_does_not_fail(void **state)
 	fix_end(&s.f);
 }
 
+/* Every local round is cut short, so the suspicions of others are the only evidence. */
+static void no_member_fails_before_a_local_round_has(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	scene_setup(&s, 4);
+	for (uint32_t who = 0; who < 4; who++)
+		other_says(&s, who, SILENT);
+	for (int i = 0; i < 1200; i++) {
+		end_all_rounds(&s);
+		fix_run(&s.f, 50 * KITH_MS);
+		assert_int_equal(s.t->status, KITH_STATUS_SUSPECT);
+	}
+	kith_suspect_look_again(s.f.n, s.t);
+	fix_run(&s.f, 10 * KITH_SECOND);
+	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
+	fix_end(&s.f);
+}
+
 static void enough_refusals_and_half_a_second(void **state)
 {
 	struct scene s;
@@ -487,6 +507,7 @@ int main(void)
 		cmocka_unit_test(failed_after_S_and_a_last_look),
 		cmocka_unit_test(the_last_look_ends_when_S_does),
 		cmocka_unit_test(who_answers_the_last_look_does_not_fail),
+		cmocka_unit_test(no_member_fails_before_a_local_round_has),
 		cmocka_unit_test(enough_refusals_and_half_a_second),
 		cmocka_unit_test(refusals_of_others_alone_convict_nobody_sooner),
 		cmocka_unit_test(three_own_refusals_and_one_others),
