@@ -6,12 +6,11 @@
 # With the word "find" it only claims that the place of each is still there.
 # Runs in the background.
 
-. "${top_srcdir:?}/tests/support/tap.sh"
-: "${jobs:=2}"
+. "${top_srcdir:?}/contrib/dist/plant.sh"
 
 # A fault may be an endless loop. The limit is on processor time, so load cannot fake a catch.
 simulate() {
-	prlimit --cpu=120 "$sim" "$@" >"$build/out" 2>&1
+	prlimit --cpu=120 "${build:?}/kith-sim" "$@" >"$build/out" 2>&1
 }
 
 # catch: the first that does not hold. Its name in $caught.
@@ -32,53 +31,25 @@ catch() {
 	return 1
 }
 
-# plant NAME FILES SED-EXPRESSION
-plant() {
-	unchanged=
-	for file in $2; do
-		sed -i.before "$3" "$copy/$file"
-		cmp -s "$copy/$file" "$copy/$file.before" && unchanged=$file
-	done
-	if [ -n "$unchanged" ]; then
-		not_ok "$1: the fault could be planted in $unchanged"
-	elif ! make -s -C "$build" -j"$jobs" kith-sim >"$build/out" 2>&1; then
-		not_ok "$1: builds"
-		diag "$(tail -n 5 "$build/out")"
-	elif catch; then
+claim_caught() { # NAME
+	build_copy "$1" kith-sim || return
+	if catch; then
 		ok "$1: $caught"
 	else
 		not_ok "$1: caught"
 	fi
-	for file in $2; do
-		cp "$copy/$file.before" "$copy/$file"
-	done
 }
 
-copy=$top_srcdir/build-check-mutants/tree
-build=$top_srcdir/build-check-mutants/build
-sim=$build/kith-sim
-
-prepare() {
-	rm -rf "$top_srcdir/build-check-mutants"
-	mkdir -p "$copy" "$build" || exit 99
-	(cd "$top_srcdir" && git ls-files -z | tar -cf - --null -T -) | tar -xf - -C "$copy" || exit 99
-	(cd "$copy" && autoreconf -fi) >/dev/null 2>&1 || exit 99
-	(cd "$build" && "$copy/configure" -q CFLAGS='-O1 -g' && make -s -j"$jobs" kith-sim) || exit 99
+# plant NAME FILES SED-EXPRESSION
+if [ "${1-}" = find ]; then
+	plant() { find_fault "$@"; }
+else
+	plant() { with_fault "$@" claim_caught; }
+	copy_tree mutants '-O1 -g'
+	build_copy "the copy" kith-sim || exit 99
 	# scenarios.sh shows the same of the scenarios, with these seeds and more.
 	check "without a fault the swarm catches nothing" simulate swarm --clear --count 150
 	[ "${tap_failed:?}" -eq 0 ] || diag "$(sed -n '1p; $p' "$build/out")"
-}
-
-if [ "${1-}" = find ]; then
-	plant() {
-		for file in $2; do
-			check "$1: its place is in $file" \
-				sh -c 'sed "$1" "$2" | cmp -s - "$2"; [ $? -eq 1 ]' \
-				sh "$3" "$top_srcdir/$file"
-		done
-	}
-else
-	prepare
 fi
 
 plant "a refutation does not raise the sequence" src/core/local/own.c \

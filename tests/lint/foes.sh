@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: ISC
 #
 # What tests/FOES.md names is there: files, the tests in them, bounds and counters.
+# Each "Cannot" of kith-threats(7) has a row there, and each row has a test and a planted fault.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
 tmp=$(mktemp -d) || exit 99
@@ -43,4 +44,44 @@ cat >"$tmp/wrong.md" <<'MD'
 | a | b | c | drops.rate | `tests/unit/core/node/test_core_bounds.c` no_such_test |
 MD
 check "what is not is found" test "$(missing "$tmp/wrong.md" | wc -l)" -eq 4
+
+# unproven PAGE FAULTS TABLES: prints each disagreement between the three files.
+unproven() {
+	awk -F' *[|] *' 'FNR == 1 { file++ }
+		file == 1 && /^\.Ss / { attacker = substr($0, 5) }
+		file == 1 && /^\.(It|El)/ { is_promise = /^\.It Cannot/; next }
+		file == 1 && is_promise { promises[attacker ": " $0] }
+		file == 2 && /^guard / { split($0, words, " "); faults[words[2]] }
+		file == 3 && /^#/ { attacker = /^### / ? substr($0, 5) : "" }
+		file == 3 && attacker != "" && /^[|] / && $2 != "Cannot" {
+			if ($2 != "") rows[attacker ": " $2]
+			guards[$3]
+			if ($4 !~ /^`tests\/[^`]*`[ a-z0-9_]*$/) print "not one test in the row of " $3
+		}
+		END {
+			for (p in promises) if (!(p in rows)) print "no row for " p
+			for (p in rows) if (!(p in promises)) print "the page does not promise " p
+			for (g in guards) if (!(g in faults)) print "no planted fault for the guard " g
+			for (g in faults) if (!(g in guards)) print "no row for the planted fault " g
+		}' "$@" || echo "cannot read $*"
+}
+
+all_proven() { ! unproven "$@" | grep .; }
+
+page=$top_srcdir/man/kith-threats.7
+faults=$top_srcdir/contrib/check.d/guards.faults
+tables=$top_srcdir/tests/FOES.md
+
+# objects TEXT SED-EXPRESSION: after that edit of the three files, the lint prints TEXT.
+objects() {
+	sed "$2" "$page" >"$tmp/page" && sed "$2" "$faults" >"$tmp/faults" && sed "$2" "$tables" >"$tmp/tables" &&
+		unproven "$tmp/page" "$tmp/faults" "$tmp/tables" | grep "$1"
+}
+
+check "each promise has a row, a test and a planted fault" all_proven "$page" "$faults" "$tables"
+check "a promise without a row is found" objects 'no row for .*: Fly' 's/^\.It Cannot/&\nFly./'
+check "a row without a promise is found" objects 'does not promise' '/^Join\.$/d'
+check "a row without a fault is found" objects 'no planted fault' '/^guard scope /d'
+check "a row without a test is found" objects 'not one test' 's/| scope | .*/| scope | |/'
+check "a fault without a row is found" objects 'no row for the planted' '/| scope-zone |/d'
 done_testing
