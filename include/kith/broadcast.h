@@ -31,6 +31,9 @@ enum {
 	KITH_KEY_ID_LEN = 4
 };
 
+/* A relay cannot read a query or an answer for a member whose proto_max is at least this. */
+#define KITH_PROTOCOL_SEALED 3
+
 /* The node answers these queries itself: with nothing, and with the ids of its cluster keys. */
 #define KITH_QUERY_PING "_serf_ping"
 #define KITH_QUERY_KEYS "_serf_list-keys"
@@ -87,7 +90,9 @@ struct kith_query {
 	const struct kith_mid *targets; /* distinct; may include this node */
 	uint32_t target_count;		/* 0 to kith_config.max_members */
 	uint32_t timeout_ms;		/* 1 to KITH_QUERY_TIMEOUT_MS_MAX */
-	uint8_t relays; /* extra copies through other members, 0 to KITH_QUERY_RELAYS_MAX */
+	/* Extra copies through other members, until a target replies directly; 0 to
+	 * KITH_QUERY_RELAYS_MAX. */
+	uint8_t relays;
 };
 
 enum kith_outcome {

@@ -32,7 +32,7 @@ extern "C" {
 #endif
 
 #define KITH_PROTOCOL_MIN 1
-#define KITH_PROTOCOL_MAX 2 /* 2 accepts the delegation of a pool */
+#define KITH_PROTOCOL_MAX 3 /* 2 accepts the delegation of a pool; 3 opens sealed queries */
 
 struct kith_node;
 

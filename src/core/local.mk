@@ -23,6 +23,8 @@ libkith_core_la_SOURCES = \
 	%D%/broadcast/outbox.h \
 	%D%/broadcast/repair.c \
 	%D%/broadcast/repair.h \
+	%D%/broadcast/sealed.c \
+	%D%/broadcast/sealed.h \
 	%D%/broadcast/spread.c \
 	%D%/broadcast/spread.h \
 	%D%/detector/accuse.c \

@@ -19,6 +19,8 @@
 #define KITH_LABEL_SESSION "kth.session"
 #define KITH_LABEL_PAIR "kth.pair"
 #define KITH_LABEL_SIV "kth.siv"
+#define KITH_LABEL_RELAY_SIV "kth.relay.siv"
+#define KITH_LABEL_RELAY_KEY "kth.relay.key"
 #define KITH_LABEL_GATE_HINT "kth.ghint"
 #define KITH_LABEL_GATE_UDP "kth.gate.udp"
 #define KITH_LABEL_GATE_TCP "kth.gate.tcp"

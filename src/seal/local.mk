@@ -12,6 +12,8 @@ libkith_seal_la_SOURCES = \
 	%D%/hash.h \
 	%D%/identity.c \
 	%D%/identity.h \
+	%D%/relayed.c \
+	%D%/relayed.h \
 	%D%/scope.c \
 	%D%/scope.h \
 	%D%/secret.c \

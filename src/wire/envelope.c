@@ -24,7 +24,7 @@ static struct kith_bytes read_field(struct kith_rd *r)
 	return (struct kith_bytes){kith_rd_bytes(r, len), len};
 }
 
-static bool is_valid(const struct kith_envelope *e)
+bool kith_envelope_is_valid(const struct kith_envelope *e)
 {
 	if (e->seq == 0 || e->seq == UINT32_MAX || e->relays > KITH_QUERY_RELAYS_MAX ||
 	    e->timeout_ms > KITH_QUERY_TIMEOUT_MS_MAX)
@@ -62,7 +62,9 @@ bool kith_envelope_read(struct kith_bytes raw, struct kith_envelope *e)
 	e->content.name = read_field(&r);
 	e->content.filter = read_field(&r);
 	e->content.payload = read_field(&r);
-	return !r.bad && is_valid(e);
+	if (e->type == KITH_ENVELOPE_ANSWER && kith_rd_left(&r) >= KITH_ENVELOPE_SIV_LEN)
+		e->siv = kith_rd_bytes(&r, KITH_ENVELOPE_SIV_LEN);
+	return !r.bad && kith_envelope_is_valid(e);
 }
 
 static void write_field(struct kith_wr *w, struct kith_bytes field)
@@ -95,6 +97,8 @@ size_t kith_envelope_write(const struct kith_envelope *e, uint8_t out[KITH_ENVEL
 	write_field(&w, e->content.name);
 	write_field(&w, e->content.filter);
 	write_field(&w, e->content.payload);
+	if (e->siv != NULL)
+		kith_wr_bytes(&w, e->siv, KITH_ENVELOPE_SIV_LEN);
 	kith_wr_zero(&w, KITH_ENVELOPE_SIG_LEN);
 	KITH_ASSERT(!w.bad);
 	return kith_wr_len(&w);

@@ -12,6 +12,7 @@ enum kith_envelope_type { KITH_ENVELOPE_EVENT = 1, KITH_ENVELOPE_QUERY, KITH_ENV
 
 enum {
 	KITH_ENVELOPE_SIG_LEN = 64,
+	KITH_ENVELOPE_SIV_LEN = 16,
 	KITH_ENVELOPE_MAX = 1170 /* fits a datagram with its message header */
 };
 
@@ -28,10 +29,12 @@ struct kith_envelope {
 	struct kith_mid target;
 	uint32_t target_epoch, timeout_ms;
 	uint8_t relays, outcome, exit_status;
+	const uint8_t *siv; /* borrowed; NULL unless the envelope is sealed */
 };
 
 /* Returns 0, KITH_ETOOBIG, or KITH_EINVAL for a bad name. */
 int kith_content_check(const struct kith_content *content);
+bool kith_envelope_is_valid(const struct kith_envelope *e);
 /* Parses an envelope without verifying it. Returns false if it is malformed. */
 bool kith_envelope_read(struct kith_bytes raw, struct kith_envelope *e);
 /* Writes a valid envelope with a zero signature and returns its length. */

@@ -4,8 +4,10 @@
 #include "base/mem.h"
 #include "core/broadcast/inbox.h"
 #include "core/broadcast/outbox.h"
+#include "core/broadcast/sealed.h"
 #include "core/broadcast/spread.h"
 #include "core/ingest/entry.h"
+#include "core/members/talk.h"
 #include "core/runtime/features.h"
 
 bool kith_broadcast_init(struct kith_node *n)
@@ -75,9 +77,25 @@ static void relay(struct kith_node *n, struct kith_peer *origin, struct kith_pee
 		kith_courier_send(n, target, m);
 }
 
+/* After either end has replaced its session, the keys differ until its record arrives. The query's
+ * origin then asks again. */
+static bool unseal(struct kith_node *n, struct kith_peer *origin, struct kith_envelope *e,
+		   struct kith_sealed_storage *storage)
+{
+	const struct kith_keys *keys = kith_talk_keys(n, origin);
+	const int rc = keys != NULL ? kith_sealed_open(e, &keys->pair, storage) : KITH_EAUTH;
+
+	if (rc == KITH_EAUTH)
+		KITH_DROP(n, unknown_receiver);
+	else if (rc != 0)
+		KITH_DROP(n, record_malformed);
+	return rc == 0;
+}
+
 static void envelope_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m)
 {
 	struct kith_peer *origin, *target;
+	struct kith_sealed_storage storage;
 	struct kith_envelope e;
 
 	if (!kith_envelope_read(m->blob, &e)) {
@@ -101,13 +119,15 @@ static void envelope_in(struct kith_node *n, struct kith_peer *from, const struc
 	}
 	/* The session authenticates a direct answer. A query starts programs, and the thief of
 	 * this node's session key could send one in the name of any peer. */
-	if ((from != origin || e.type == KITH_ENVELOPE_QUERY) &&
+	if ((from != origin || e.type == KITH_ENVELOPE_QUERY || e.siv != NULL) &&
 	    !kith_courier_verify(n, from, origin->certificate, m->blob))
+		return;
+	if (e.siv != NULL && !unseal(n, origin, &e, &storage))
 		return;
 	if (e.type == KITH_ENVELOPE_QUERY)
 		kith_inbox_query_in(n, origin, &e);
 	else
-		kith_outbox_answer_in(n, origin, &e);
+		kith_outbox_answer_in(n, origin, &e, from == origin);
 }
 
 void kith_broadcast_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m)

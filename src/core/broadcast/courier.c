@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/broadcast/courier.h"
 
+#include "core/broadcast/sealed.h"
 #include "core/ingest/entry.h"
+#include "core/members/talk.h"
 #include "core/runtime/clock.h"
 #include "core/trust/self.h"
 
@@ -108,6 +110,16 @@ void kith_courier_direct(struct kith_node *n, struct kith_peer *to, struct kith_
 	e->target_epoch = to->record->epoch;
 	m.blob = kith_courier_sign(n, e, raw);
 	kith_courier_send(n, to, &m);
+	if (count > 0 && to->record->body.proto_max >= KITH_PROTOCOL_SEALED) {
+		const struct kith_keys *keys = kith_talk_keys(n, to);
+		struct kith_sealed_storage storage;
+		struct kith_envelope sealed = *e;
+
+		if (keys == NULL)
+			return;
+		kith_sealed_make(&sealed, &keys->pair, &storage);
+		m.blob = kith_courier_sign(n, &sealed, raw);
+	}
 	for (uint32_t i = 0; i < count; i++)
 		kith_courier_send(n, relays[i], &m);
 }

@@ -55,7 +55,7 @@ static void reply(struct kith_node *n, struct incoming *q)
 	if (to == NULL || !is_from(q, to))
 		return;
 	if (to->is_self)
-		kith_outbox_answer_in(n, to, &q->reply);
+		kith_outbox_answer_in(n, to, &q->reply, true);
 	else if (kith_bucket_take(&n->broadcasts->query_replies, n->now,
 				  KITH_BROADCAST_REPLIES_PER_S, KITH_BROADCAST_REPLIES_BURST))
 		kith_courier_direct(n, to, &q->reply);

@@ -10,7 +10,7 @@
 
 enum {
 	DATAGRAMS_PER_TURN = 32,
-	DIRECT_TRIES = 2, /* later ones also use a relay */
+	DIRECT_TRIES = 2, /* after so many without a direct reply, a relay is used too */
 	BACKOFF_STEPS = 5
 };
 
@@ -20,7 +20,8 @@ struct target {
 	struct kith_mid mid;
 	kith_us due; /* KITH_NEVER: it has answered */
 	uint8_t tries;
-	bool has_acked;
+	uint8_t silent_tries; /* since the last direct reply, up to DIRECT_TRIES */
+	bool has_acked, has_replied_directly;
 };
 
 struct result {
@@ -142,6 +143,13 @@ static struct target *next_due(const struct kith_node *n, struct outgoing *q, ki
 	return NULL;
 }
 
+static uint8_t count_relays(const struct target *t, uint8_t requested)
+{
+	if (t->silent_tries == DIRECT_TRIES)
+		return requested > 0 ? requested : 1;
+	return t->has_replied_directly ? 0 : requested;
+}
+
 void kith_outbox_send(struct kith_node *n, void (*ask_self)(struct kith_node *, struct kith_peer *,
 							    const struct kith_envelope *))
 {
@@ -160,8 +168,8 @@ void kith_outbox_send(struct kith_node *n, void (*ask_self)(struct kith_node *, 
 			struct kith_envelope e = q->envelope;
 
 			e.timeout_ms = (uint32_t)((q->deadline - n->now) / KITH_MS);
-			if (e.relays == 0 && t->tries >= DIRECT_TRIES)
-				e.relays = 1;
+			e.relays = count_relays(t, e.relays);
+			t->silent_tries += t->silent_tries < DIRECT_TRIES;
 			t->tries += t->tries < BACKOFF_STEPS;
 			t->due = n->now + RETRY * t->tries;
 			sent += 1u + e.relays;
@@ -194,7 +202,7 @@ static bool add_result(struct kith_node *n, struct outgoing *q, struct kith_quer
 }
 
 void kith_outbox_answer_in(struct kith_node *n, const struct kith_peer *origin,
-			   const struct kith_envelope *e)
+			   const struct kith_envelope *e, bool is_direct)
 {
 	const struct kith_mid *mid = &origin->record->mid;
 	struct kith_query_result r = {.outcome = KITH_OUTCOME_ACK};
@@ -209,6 +217,10 @@ void kith_outbox_answer_in(struct kith_node *n, const struct kith_peer *origin,
 	t = &q->targets[r.target];
 	if (memcmp(&t->mid, mid, sizeof(*mid)) != 0 || t->due == KITH_NEVER)
 		return;
+	if (is_direct) {
+		t->has_replied_directly = true;
+		t->silent_tries = 0;
+	}
 	t->has_acked = t->has_acked || add_result(n, q, r);
 	r.outcome = (enum kith_outcome)e->outcome;
 	r.exit_status = e->exit_status;
