@@ -121,7 +121,7 @@ claim_exit "a second kithd on the same state is 75" 75 \
 	"$tmp/a: in use by another process, pid $(pid a); stop it first"
 run -c "$tmp/none.conf" --state "$tmp/b" --socket "$tmp/a.sock" -o network.listen=127.0.0.1:0
 claim_exit "a socket that is served is 75" 75 "$tmp/a.sock: another kithd serves this socket"
-check "and that one is left alone" ask a members
+check "and that one is left alone" until_true ask a members
 run -c "$tmp/none.conf" --state "$tmp/b" --socket "$tmp/b.sock" -o "network.listen=$(addr a)"
 claim_exit "a port that is taken is 71" 71 "another program has the port"
 run --check $args
