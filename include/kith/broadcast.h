@@ -37,6 +37,9 @@ enum {
 /* The node answers these queries itself: with nothing, and with the ids of its cluster keys. */
 #define KITH_QUERY_PING "_serf_ping"
 #define KITH_QUERY_KEYS "_serf_list-keys"
+/* kithd answers this query with the id of the member that an authority admitted under the name in
+ * the payload. It needs no right. By default, the node itself answers it with nothing. */
+#define KITH_QUERY_ADMITTED "_serf_kith-admitted"
 
 /* The content of an event or query. */
 struct kith_content {
@@ -124,6 +127,10 @@ KITH_API KITH_MUST_USE int kith_node_query_result_next(struct kith_node *n, uint
  * Until the first call, the node itself answers each query as empty after 0.1 s. */
 KITH_API KITH_MUST_USE int kith_node_query_next(const struct kith_node *n, uint64_t after,
 						struct kith_broadcast *query);
+
+/* Makes kith_node_query_next() also return KITH_QUERY_ADMITTED, whose sender may lack the right to
+ * query. It cannot fail. */
+KITH_API void kith_node_query_admitted(struct kith_node *n);
 
 /* Answers the incoming query with this index. KITH_EINVAL: the outcome is ACK or END.
  * KITH_ETOOBIG. KITH_ENOTFOUND: unknown, or past its deadline. KITH_ESTATE: already answered. */

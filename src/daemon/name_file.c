@@ -42,11 +42,62 @@ static bool restore(struct kith_daemon *d, struct kith_bytes entry)
 static const struct kith_stored_kind kind = {
 	.name = KITH_STATE_NAMES, .first_line = "kith-names 1\n", .fill = fill, .restore = restore};
 
+static bool fill_admitted(struct kith_daemon *d, struct kith_kept_batch *batch)
+{
+	uint8_t entry[sizeof(struct kith_mid) + KITH_NAME_MAX + 1];
+	const struct kith_admitted_name *e;
+
+	for (uint32_t i = 0; (e = kith_admitted_at(&d->directory.admitted, i)) != NULL; i++) {
+		const size_t size = strlen(e->name) + 1;
+
+		memcpy(entry, &e->mid, sizeof(e->mid));
+		memcpy(entry + sizeof(e->mid), e->name, size);
+		if (!kith_kept_add(batch, (struct kith_bytes){entry, sizeof(e->mid) + size}))
+			return false;
+	}
+	return true;
+}
+
+static bool restore_admitted(struct kith_daemon *d, struct kith_bytes entry)
+{
+	struct kith_bytes name;
+	struct kith_mid mid;
+
+	if (entry.len <= sizeof(mid))
+		return false;
+	memcpy(&mid, entry.p, sizeof(mid));
+	name.p = entry.p + sizeof(mid);
+	name.len = strnlen((const char *)name.p, entry.len - sizeof(mid));
+	if (name.len > KITH_NAME_MAX)
+		return false;
+	kith_admitted_add(&d->directory.admitted, d->directory.alloc, name, &mid);
+	return true;
+}
+
+static const struct kith_stored_kind admitted_kind = {.name = KITH_STATE_ADMITTED,
+						      .first_line = "kith-admitted 1\n",
+						      .fill = fill_admitted,
+						      .restore = restore_admitted};
+
+/* A pause of a millisecond for each name bounds the writing while a large cluster forms. */
+static void save_admitted(struct kith_daemon *d)
+{
+	const struct kith_admitted *admitted = &d->directory.admitted;
+	struct kith_name_file *f = &d->name_file;
+
+	if (f->admitted_changes == admitted->changes || d->app.t.now < f->admitted_due)
+		return;
+	f->admitted_changes = admitted->changes;
+	f->admitted_due = d->app.t.now + kith_ranked_count(admitted->names) * KITH_MS;
+	kith_stored_save(d, &f->admitted_file, &admitted_kind);
+}
+
 void kith_name_file_turn(struct kith_daemon *d)
 {
 	const struct kith_directory *directory = &d->directory;
 	struct kith_name_file *f = &d->name_file;
 
+	save_admitted(d);
 	/* Until the local node is listed, a write would lose its place. */
 	if (f->changes == directory->names.changes || directory->self == NULL)
 		return;
@@ -56,6 +107,9 @@ void kith_name_file_turn(struct kith_daemon *d)
 
 void kith_name_file_restore(struct kith_daemon *d)
 {
+	kith_stored_restore(d, &admitted_kind);
+	d->name_file.admitted_changes = d->directory.admitted.changes;
+	kith_node_query_admitted(d->host.node);
 	(void)!kith_directory_restore(&d->directory); /* without memory, the serials decide */
 	kith_stored_restore(d, &kind);
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Persists which members arrived under a name that another member had (kith_directory_place()). An
- * entry is a member's id and its place, a u32. Each write replaces the whole file.
+ * Persists the history of members' names. Each write replaces a whole file.
+ *
+ *	names     the members that arrived under a name in use: an id, and its place as a u32
+ *	admitted  query/services/admitted.h: an id, and a name with its NUL
  */
 #ifndef KITH_DAEMON_NAME_FILE_H
 #define KITH_DAEMON_NAME_FILE_H
@@ -9,13 +11,15 @@
 #include "daemon/stored.h"
 
 struct kith_name_file {
-	struct kith_stored file;
+	struct kith_stored file, admitted_file;
 	uint64_t changes; /* the directory's names.changes at the last write */
+	uint64_t admitted_changes;
+	kith_us admitted_due;
 };
 
 /* Call it after the node's snapshot is restored. */
 void kith_name_file_restore(struct kith_daemon *d);
-/* Starts a write if a place has changed; once in each turn of the loop. */
+/* Starts a write if a place or a name has changed; once in each turn of the loop. */
 void kith_name_file_turn(struct kith_daemon *d);
 
 #endif

@@ -38,6 +38,7 @@
 #define KITH_STATE_HAS_SERVICES "has-services"
 #define KITH_STATE_RETRIES "retries"
 #define KITH_STATE_NAMES "names"
+#define KITH_STATE_ADMITTED "admitted"
 #define KITH_STATE_MACHINE "machine"
 #define KITH_STATE_HISTORY "history"
 #define KITH_STATE_HISTORY_OLD "history.old"

@@ -33,6 +33,8 @@ libkith_query_la_SOURCES = \
 	%D%/broadcast/fleet.h \
 	%D%/broadcast/follow.c \
 	%D%/broadcast/follow.h \
+	%D%/broadcast/inquiry.c \
+	%D%/broadcast/inquiry.h \
 	%D%/broadcast/queries.c \
 	%D%/broadcast/queries.h \
 	%D%/broadcast/query_report.c \
@@ -153,6 +155,8 @@ libkith_query_la_SOURCES = \
 	%D%/state/status.c \
 	%D%/state/tags.c \
 	%D%/state/tags.h \
+	%D%/services/admitted.c \
+	%D%/services/admitted.h \
 	%D%/services/batch.c \
 	%D%/services/batch.h \
 	%D%/services/address.c \

@@ -305,6 +305,34 @@ static void the_node_answers_built_in_queries_itself(void **state)
 	cluster_free(&c);
 }
 
+static void only_an_inquiry_needs_no_right(void **state)
+{
+	struct cluster *c = story_joined(2, 8);
+	struct kith_node *n = cluster_node(c, 1);
+	const struct kith_query inquiry = {
+		.content.name = {(const uint8_t *)KITH_QUERY_ADMITTED, strlen(KITH_QUERY_ADMITTED)},
+		.targets = &c->nodes[1].mid,
+		.target_count = 1,
+		.timeout_ms = 1000};
+	struct kith_broadcast q;
+	uint32_t token;
+
+	(void)state;
+	assert_int_equal(ask(c, 2, 1000, &token), 0); /* it arrives after the right has ended */
+	cluster_node(c, 0)->own->certificate->c.rights = 0;
+	kith_peer_find(n, &c->nodes[0].mid)->certificate->c.rights = 0;
+	assert_int_equal(ask(c, 2, 1000, &token), KITH_ERIGHT);
+	assert_int_equal(ask_built_in(c, KITH_QUERY_ADMITTED).outcome, KITH_OUTCOME_EMPTY);
+	kith_node_query_admitted(n);
+	assert_int_equal(kith_node_query(cluster_node(c, 0), cluster_clock(c, 0), &inquiry, &token),
+			 0);
+	process_tick(&c->nodes[0]);
+	cluster_run(c, 50 * MS);
+	assert_true(kith_node_query_next(n, 0, &q));
+	assert_int_equal(q.content.name.len, inquiry.content.name.len);
+	cluster_free(&c);
+}
+
 static void tracing_can_be_switched_at_run_time(void **state)
 {
 	struct cluster *c = story_joined(2, 5);
@@ -332,6 +360,7 @@ int main(void)
 		cmocka_unit_test(open_queries_are_bounded),
 		cmocka_unit_test(the_inbox_and_its_replies_are_bounded),
 		cmocka_unit_test(the_node_answers_built_in_queries_itself),
+		cmocka_unit_test(only_an_inquiry_needs_no_right),
 		cmocka_unit_test(tracing_can_be_switched_at_run_time),
 	};
 

@@ -83,17 +83,24 @@ static bool make_room(struct kith_node *n, const struct kith_peer *origin)
 	return true;
 }
 
-static bool has_name(const struct incoming *q, const char *name)
+static bool is_named(struct kith_bytes name, const char *text)
 {
-	return q->query.content.name.len == strlen(name) &&
-	       memcmp(q->bytes, name, strlen(name)) == 0;
+	return name.len == strlen(text) && memcmp(name.p, text, name.len) == 0;
+}
+
+uint8_t kith_inbox_right_for(struct kith_bytes name)
+{
+	return is_named(name, KITH_QUERY_ADMITTED) ? 0 : KITH_RIGHT_QUERY;
 }
 
 static void answer_built_in(const struct kith_node *n, struct incoming *q)
 {
-	if (has_name(q, KITH_QUERY_PING)) {
+	const struct kith_bytes name = q->query.content.name;
+
+	if (is_named(name, KITH_QUERY_PING) ||
+	    (is_named(name, KITH_QUERY_ADMITTED) && !n->own->reads_inquiries)) {
 		q->reply.outcome = KITH_OUTCOME_EMPTY;
-	} else if (has_name(q, KITH_QUERY_KEYS)) {
+	} else if (is_named(name, KITH_QUERY_KEYS)) {
 		for (size_t i = 0; i < n->gate_count; i++)
 			memcpy(q->bytes + i * KITH_KEY_ID_LEN, n->gates[i].id, KITH_KEY_ID_LEN);
 		q->reply.outcome = KITH_OUTCOME_ANSWERED;
@@ -145,7 +152,7 @@ void kith_inbox_query_in(struct kith_node *n, struct kith_peer *origin,
 	const struct kith_link *all = &n->broadcasts->inbox;
 	struct incoming *q = NULL;
 
-	if (!(origin->certificate->c.rights & KITH_RIGHT_QUERY))
+	if (kith_inbox_right_for(e->content.name) & ~origin->certificate->c.rights)
 		return;
 	for (struct kith_link *link = all->prev; link != all && q == NULL; link = link->prev)
 		if (incoming_of(link)->query.seq == e->seq && is_from(incoming_of(link), origin))

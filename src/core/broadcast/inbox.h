@@ -18,5 +18,7 @@ bool kith_inbox_next(const struct kith_node *n, uint64_t after, struct kith_broa
 int kith_inbox_answer(struct kith_node *n, uint64_t index, const struct kith_query_result *answer);
 /* Frees the queries with a deadline up to `until`. */
 void kith_inbox_expire(struct kith_node *n, kith_us until);
+/* Returns the right that the sender of a query with this name needs, or 0. */
+uint8_t kith_inbox_right_for(struct kith_bytes name);
 
 #endif

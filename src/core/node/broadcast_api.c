@@ -16,7 +16,7 @@ static int prepare(struct kith_node *n, kith_us now, const struct kith_content *
 	kith_core_enter(n, now);
 	if (!kith_own_is_started(n) || n->own->is_over || n->leave->is_leaving)
 		return KITH_ESTATE;
-	if (!(n->own->certificate->c.rights & right))
+	if ((n->own->certificate->c.rights & right) != right)
 		return KITH_ERIGHT;
 	return kith_broadcast_init(n) ? 0 : KITH_ENOMEM;
 }
@@ -75,7 +75,7 @@ int kith_node_query(struct kith_node *n, kith_us now, const struct kith_query *q
 	if (query->timeout_ms == 0 || query->timeout_ms > KITH_QUERY_TIMEOUT_MS_MAX ||
 	    query->relays > KITH_QUERY_RELAYS_MAX || query->target_count > n->max_members)
 		return KITH_EINVAL;
-	rc = prepare(n, now, &query->content, KITH_RIGHT_QUERY);
+	rc = prepare(n, now, &query->content, kith_inbox_right_for(query->content.name));
 	return rc != 0 ? rc : kith_outbox_start(n, query, token);
 }
 
@@ -89,6 +89,11 @@ int kith_node_query_next(const struct kith_node *n, uint64_t after, struct kith_
 {
 	n->own->reads_queries = true;
 	return n->broadcasts != NULL && kith_inbox_next(n, after, query);
+}
+
+void kith_node_query_admitted(struct kith_node *n)
+{
+	n->own->reads_inquiries = true;
 }
 
 int kith_node_query_answer(struct kith_node *n, kith_us now, uint64_t index,

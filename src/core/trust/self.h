@@ -51,6 +51,7 @@ struct kith_own {
 	bool refute_due;	      /* a refutation waits for the timer */
 	bool is_over;		      /* left, restarting or revoked: signs nothing more */
 	bool reads_queries;	      /* the host has called kith_node_query_next() */
+	bool reads_inquiries;	      /* see kith_node_query_admitted() */
 	struct kith_timer timer;      /* refresh with a new session, or a postponed refutation */
 	struct kith_rival rival;
 };

@@ -6,6 +6,8 @@
 #include "query/services/signers.h"
 #include "query/state/members.h"
 
+#include <stdio.h>
+
 enum {
 	TEXTS_MAX = 16384,
 	EVENTS_QUEUED = 64, /* leaves the rest of the queue to member events and queries */
@@ -99,26 +101,13 @@ static bool read_id(struct kith_bytes text, uint8_t id[16])
 	return kith_hex_read(hex, id, 16) == 0;
 }
 
-static bool owns_name(struct kith_app *s, const struct kith_broadcast *b)
-{
-	char line[KITH_NAME_MAX + 160];
-	struct kith_text t;
+/* The strongest reason for which a `from` line accepts a sender. */
+enum acceptance { BY_NOTHING, BY_NAME, BY_PATTERN, BY_IDENTITY };
 
-	if (kith_directory_update(s->host.directory) == 0 &&
-	    kith_directory_speaks_as(s->host.directory, &b->origin, b->certificate))
-		return true;
-	kith_text_init(&t, line, sizeof(line));
-	kith_text_str(&t, "a handler ignores ");
-	kith_text_hex(&t, &b->origin, sizeof(b->origin));
-	kith_text_str(&t, ", because its name belongs to another member; see kith why ");
-	kith_text_str(&t, b->certificate->name);
-	kith_app_log(s, KITH_RPC_WARN, line);
-	return false;
-}
-
-static bool listens_to(struct kith_app *s, const char *from, const struct kith_broadcast *b)
+static enum acceptance match_sender(const struct kith_node *node, const char *from,
+				    const struct kith_broadcast *b)
 {
-	bool found = *from == '\0', is_named = false;
+	bool found = *from == '\0', is_named = false, fits_pattern = false;
 	struct kith_bytes word;
 	uint8_t id[16];
 
@@ -127,19 +116,59 @@ static bool listens_to(struct kith_app *s, const char *from, const struct kith_b
 			found = read_id(word, id) && memcmp(id, b->origin.b, sizeof(id)) == 0;
 		else if (cut_prefix(&word, "issuer="))
 			found = read_id(word, id) &&
-				kith_signer_acts_for(s->host.node, b->certificate->issuer, id);
+				kith_signer_acts_for(node, b->certificate->issuer, id);
 		else if (kith_bytes_are(word, "*"))
 			found = true;
+		else if (kith_fold_compare(word, kith_bytes_of(b->certificate->name)) == 0)
+			is_named = true;
 		else
-			is_named |= kith_glob_matches(word, kith_bytes_of(b->certificate->name));
+			fits_pattern |=
+				kith_glob_matches(word, kith_bytes_of(b->certificate->name));
 	}
-	return found || (is_named && owns_name(s, b));
+	if (found)
+		return BY_IDENTITY;
+	return fits_pattern ? BY_PATTERN : is_named ? BY_NAME : BY_NOTHING;
 }
 
-uint32_t kith_follow_matches(struct kith_app *s, const struct kith_follow *f, const char *type,
-			     const struct kith_broadcast *b)
+/* A pattern also accepts names that nobody has had, so a former holder does not matter there. */
+static enum kith_name_verdict judge_name(struct kith_broadcaster *s, enum acceptance by,
+					 const struct kith_broadcast *b)
 {
-	const char *types = f->types;
+	struct kith_directory *d = s->app->host.directory;
+
+	if (kith_directory_update(d) != 0 ||
+	    !kith_directory_speaks_as(d, &b->origin, b->certificate))
+		return KITH_NAME_FOREIGN;
+	return by == BY_NAME ? kith_inquiry_judge(&s->inquiry, s->app, b) : KITH_NAME_OWN;
+}
+
+static void report_namesake(const struct kith_app *s, const struct kith_broadcast *b)
+{
+	char line[KITH_RPC_LOG_LINE_MAX], id[2 * sizeof(b->origin) + 1];
+
+	kith_hex_write(b->origin.b, sizeof(b->origin), id);
+	snprintf(line, sizeof(line),
+		 "a handler ignores %s, because its name %s belongs or belonged to another member; "
+		 "to accept it, add id= or issuer= to the from line",
+		 id, b->certificate->name);
+	kith_app_log(s, KITH_RPC_WARN, line);
+}
+
+static bool listens_to(struct kith_broadcaster *s, const char *from, const struct kith_broadcast *b)
+{
+	const enum acceptance by = match_sender(s->app->host.node, from, b);
+	enum kith_name_verdict verdict;
+
+	if (by == BY_NOTHING || by == BY_IDENTITY)
+		return by == BY_IDENTITY;
+	verdict = judge_name(s, by, b);
+	if (verdict == KITH_NAME_FOREIGN)
+		report_namesake(s->app, b);
+	return verdict == KITH_NAME_OWN;
+}
+
+static uint32_t count_types(const char *types, const char *type, const struct kith_broadcast *b)
+{
 	struct kith_bytes item;
 	uint32_t count = 0;
 
@@ -151,7 +180,23 @@ uint32_t kith_follow_matches(struct kith_app *s, const struct kith_follow *f, co
 		cut_prefix(&item, ":");
 		count += item.len == 0 || (b != NULL && kith_bytes_equal(item, b->content.name));
 	}
+	return count;
+}
+
+uint32_t kith_follow_matches(struct kith_broadcaster *s, const struct kith_follow *f,
+			     const char *type, const struct kith_broadcast *b)
+{
+	const uint32_t count = count_types(f->types, type, b);
+
 	return count > 0 && (b == NULL || listens_to(s, f->from, b)) ? count : 0;
+}
+
+bool kith_follow_must_wait(struct kith_broadcaster *s, const struct kith_follow *f,
+			   const char *type, const struct kith_broadcast *b)
+{
+	return count_types(f->types, type, b) > 0 &&
+	       match_sender(s->app->host.node, f->from, b) == BY_NAME &&
+	       judge_name(s, BY_NAME, b) == KITH_NAME_PENDING;
 }
 
 void kith_follow_write_handlers(struct kith_request *r)
@@ -255,10 +300,10 @@ static bool selects_self(const struct kith_broadcaster *s, struct kith_bytes fil
 	       kith_expr_matches(&expr, &self);
 }
 
-static uint32_t event_matches(const struct kith_broadcaster *s, const struct kith_follow *f,
+static uint32_t event_matches(struct kith_broadcaster *s, const struct kith_follow *f,
 			      const struct kith_broadcast *e)
 {
-	const uint32_t matches = kith_follow_matches(s->app, f, "user", e);
+	const uint32_t matches = kith_follow_matches(s, f, "user", e);
 	const bool is_history = *f->handler == '\0' && e->sent < f->since && !is_replayed(s, e);
 
 	return matches > 0 && !e->expired && !is_history && selects_self(s, e->content.filter)
@@ -278,7 +323,7 @@ static bool is_in_window(const struct kith_follow *f, const struct kith_broadcas
 	       e->sent <= f->window_sent + KITH_RPC_QUIET;
 }
 
-static bool is_superseded(const struct kith_broadcaster *s, const struct kith_follow *f,
+static bool is_superseded(struct kith_broadcaster *s, const struct kith_follow *f,
 			  const struct kith_broadcast *e)
 {
 	struct kith_broadcast other = {.index = f->window_first - 1};
@@ -298,7 +343,8 @@ static bool is_superseded(const struct kith_broadcaster *s, const struct kith_fo
 static kith_us due(const struct kith_broadcaster *s, const struct kith_follower *f)
 {
 	if (!(f->sub->mask >> KITH_TELL_USER & 1) || f->sub->queued >= EVENTS_QUEUED ||
-	    f->sub->follow->index >= s->event_index)
+	    f->sub->follow->index >= s->event_index ||
+	    (f->sub->follow->awaits_inquiry && kith_inquiry_is_running(&s->inquiry)))
 		return KITH_NEVER;
 	return kith_us_max(s->app->t.now, f->sub->follow->hold_until);
 }
@@ -325,6 +371,9 @@ static void pass_event(struct kith_broadcaster *s, const struct kith_follower *f
 		f->index = s->event_index;
 		return;
 	}
+	f->awaits_inquiry = !e.expired && kith_follow_must_wait(s, f, "user", &e);
+	if (f->awaits_inquiry)
+		return;
 	matches = event_matches(s, f, &e);
 	if (matches > 0 && e.content.coalesce) {
 		if (!is_in_window(f, &e)) {
@@ -345,6 +394,7 @@ static void pass_event(struct kith_broadcaster *s, const struct kith_follower *f
 
 void kith_follow_tick(struct kith_broadcaster *s)
 {
+	kith_inquiry_tick(&s->inquiry, s->app);
 	for (struct kith_follower f = {0}; kith_follow_next(s->conns, &f);)
 		for (int i = 0; i < EVENTS_PER_TURN && due(s, &f) <= s->app->t.now; i++)
 			pass_event(s, &f);
@@ -352,7 +402,7 @@ void kith_follow_tick(struct kith_broadcaster *s)
 
 kith_us kith_follow_deadline(const struct kith_broadcaster *s)
 {
-	kith_us deadline = KITH_NEVER;
+	kith_us deadline = kith_inquiry_deadline(&s->inquiry);
 
 	for (struct kith_follower f = {0}; kith_follow_next(s->conns, &f);)
 		deadline = kith_us_min(deadline, due(s, &f));

@@ -30,6 +30,7 @@ enum kith_tell_kind {
 struct kith_follow {
 	uint64_t index; /* of the last event that was passed */
 	kith_us since;
+	bool awaits_inquiry; /* about the sender of its next event */
 	/* Coalescing: the stream waits, then picks the newest of each name in this window. The
 	 * window follows the times of sending, so events that arrive late stay apart. */
 	kith_us hold_until;  /* 0: it does not wait */
@@ -52,8 +53,12 @@ struct kith_sub *kith_follow_subscribe(struct kith_request *r, uint32_t mask,
 				       struct kith_bytes types, struct kith_bytes from,
 				       struct kith_bytes handler);
 /* Returns how many items of the stream's filter match. s and b are NULL for a member event. */
-uint32_t kith_follow_matches(struct kith_app *s, const struct kith_follow *f, const char *type,
-			     const struct kith_broadcast *b);
+uint32_t kith_follow_matches(struct kith_broadcaster *s, const struct kith_follow *f,
+			     const char *type, const struct kith_broadcast *b);
+/* Returns true if that count depends on an inquiry about the sender's name, which it then starts.
+ */
+bool kith_follow_must_wait(struct kith_broadcaster *s, const struct kith_follow *f,
+			   const char *type, const struct kith_broadcast *b);
 /* Queues the record of a user event or a query. */
 void kith_follow_write(const struct kith_follower *f, enum kith_tell_kind kind,
 		       const struct kith_broadcast *b, uint32_t matches);

@@ -11,6 +11,7 @@ struct kith_awaited {
 	uint64_t index;
 	kith_us deadline;
 	uint32_t handlers, streams;
+	bool awaits_inquiry; /* no stream has got the query yet */
 	struct kith_query_result fallback;
 	uint8_t failure[KITH_BROADCAST_BYTES_MAX];
 };
@@ -55,19 +56,16 @@ static void conclude(struct kith_broadcaster *s, const struct kith_awaited *a)
 		(void)kith_respond(s, a->index, &a->fallback);
 }
 
-static void offer(struct kith_broadcaster *s, const struct kith_broadcast *query)
+static void offer(struct kith_broadcaster *s, struct kith_awaited *a,
+		  const struct kith_broadcast *query)
 {
-	struct kith_awaited *a = kith_mem_new(&s->app->host.alloc, 1, sizeof(*a));
-
-	if (a == NULL)
+	a->awaits_inquiry = false;
+	for (struct kith_follower f = {0}; kith_follow_next(s->conns, &f);)
+		a->awaits_inquiry |= kith_follow_must_wait(s, f.sub->follow, "query", query);
+	if (a->awaits_inquiry)
 		return;
-	a->index = query->index;
-	a->deadline = query->deadline;
-	a->fallback.outcome = KITH_OUTCOME_EMPTY;
-	a->next = s->awaited;
-	s->awaited = a;
 	for (struct kith_follower f = {0}; kith_follow_next(s->conns, &f);) {
-		const uint32_t matches = kith_follow_matches(s->app, f.sub->follow, "query", query);
+		const uint32_t matches = kith_follow_matches(s, f.sub->follow, "query", query);
 
 		if (matches == 0)
 			continue;
@@ -81,10 +79,36 @@ static void offer(struct kith_broadcaster *s, const struct kith_broadcast *query
 	conclude(s, a);
 }
 
+static void await_handlers(struct kith_broadcaster *s, const struct kith_broadcast *query)
+{
+	struct kith_awaited *a = kith_mem_new(&s->app->host.alloc, 1, sizeof(*a));
+
+	if (a == NULL)
+		return;
+	a->index = query->index;
+	a->deadline = query->deadline;
+	a->fallback.outcome = KITH_OUTCOME_EMPTY;
+	a->next = s->awaited;
+	s->awaited = a;
+	offer(s, a, query);
+}
+
+static void answer(struct kith_broadcaster *s, uint64_t index, struct kith_bytes payload)
+{
+	(void)kith_respond(
+		s, index,
+		&(struct kith_query_result){.outcome = KITH_OUTCOME_ANSWERED, .payload = payload});
+}
+
 void kith_respond_tick(struct kith_broadcaster *s)
 {
 	struct kith_broadcast query;
 
+	for (struct kith_awaited *a = s->awaited; a != NULL; a = a->next)
+		if (a->awaits_inquiry &&
+		    kith_node_query_next(s->app->host.node, a->index - 1, &query) &&
+		    query.index == a->index)
+			offer(s, a, &query);
 	while (kith_node_query_next(s->app->host.node, s->query_index, &query)) {
 		s->query_index = query.index;
 		if (query.ltime > s->query_ltime)
@@ -92,12 +116,11 @@ void kith_respond_tick(struct kith_broadcaster *s)
 		s->app->counters.queries++;
 		kith_sending_log(s->app, KITH_RPC_DEBUG, "received query", &query);
 		if (kith_bytes_are(query.content.name, KITH_SUMMARY_QUERY))
-			(void)kith_respond(s, query.index,
-					   &(struct kith_query_result){
-						   .outcome = KITH_OUTCOME_ANSWERED,
-						   .payload = kith_status_summary(s->app)});
+			answer(s, query.index, kith_status_summary(s->app));
+		else if (kith_bytes_are(query.content.name, KITH_QUERY_ADMITTED))
+			answer(s, query.index, kith_inquiry_answer(s->app, query.content.payload));
 		else
-			offer(s, &query);
+			await_handlers(s, &query);
 	}
 	expire(s, s->app->t.now);
 }

@@ -3,6 +3,7 @@
 #ifndef KITH_QUERY_SENDING_H
 #define KITH_QUERY_SENDING_H
 
+#include "query/broadcast/inquiry.h"
 #include "query/request/conn.h"
 #include "query/request/reply.h"
 #include <kith/broadcast.h>
@@ -18,6 +19,7 @@ struct kith_broadcaster {
 	struct kith_running_query *queries; /* owned list (queries.c) */
 	uint32_t query_count;
 	struct kith_awaited *awaited; /* owned list (respond.c) */
+	struct kith_inquiry inquiry;
 };
 
 /* Returns whether the name is reserved for messages between daemons. */

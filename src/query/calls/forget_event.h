@@ -18,7 +18,12 @@ struct kith_forget_event {
 
 /* Returns whether the member has failed or left. */
 bool kith_can_forget(const struct kith_member *m);
-/* Returns 0 or an error of kith_node_user_event(). The caller checks r->may_broadcast. */
+/* Returns whether a sender with this issuer may make other hosts forget the member. A ticket's host
+ * may not do so to an admitted member, because that would hide a failure and free a name. */
+bool kith_forget_event_allowed(const struct kith_node *node, const uint8_t issuer[16],
+			       const struct kith_member *m);
+/* Returns 0, KITH_ECERT if this host is not allowed to, or an error of kith_node_user_event(). The
+ * caller checks r->may_broadcast. */
 KITH_MUST_USE int kith_forget_event_send(struct kith_request *r, const struct kith_member *m,
 					 bool is_prune);
 /* Returns false for any other event. */

@@ -419,6 +419,11 @@ static bool forget_elsewhere(struct kith_request *r, struct kith_bytes name)
 		kith_reply_refuse(r, KITH_CALL_REFUSED,
 				  "this host may not send events, so it cannot reach the other hosts",
 				  "run this command on a host that was admitted without --no-events");
+	else if (rc == KITH_ECERT)
+		kith_reply_refuse(r, KITH_CALL_REFUSED,
+				  "this host joined with a ticket, so it cannot make other hosts "
+				  "forget a member that an authority admitted; nothing changed",
+				  "run this command on a host that was admitted with kith admit");
 	else if (rc != 0)
 		kith_sending_refuse(r, false, rc);
 	return rc == 0;

@@ -211,6 +211,7 @@ void kith_directory_fini(struct kith_directory *d)
 	d->scans++; /* a scan that finds nothing */
 	kith_listed_members_sweep(d);
 	if (d->alloc != NULL) {
+		kith_admitted_fini(&d->admitted, d->alloc);
 		kith_breakers_fini(&d->routing.breakers, d->alloc);
 		kith_mem_free(d->alloc, d->routing.doubts);
 	}

@@ -19,6 +19,7 @@
 #ifndef KITH_QUERY_DIRECTORY_H
 #define KITH_QUERY_DIRECTORY_H
 
+#include "query/services/admitted.h"
 #include "query/services/readiness.h"
 #include "query/services/routing.h"
 #include <kith/kith.h>
@@ -72,6 +73,7 @@ struct kith_directory {
 		uint32_t own_place;  /* as restored */
 		bool is_restored;    /* the snapshot had other members */
 	} names;
+	struct kith_admitted admitted;
 	struct kith_readiness readiness;
 	struct kith_routing routing;
 	struct kith_link to_review; /* members whose instances changed (review.h) */

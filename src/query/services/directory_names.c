@@ -47,18 +47,6 @@ int kith_tenure_compare(const struct kith_listed_member *x, const struct kith_li
 	return compare_claims(x, y);
 }
 
-/* Any delegation that is no ticket counts: a delegate could publish another's key as a ticket. */
-static bool is_ticket(const struct kith_node *node, const uint8_t issuer[16])
-{
-	struct kith_authority a;
-
-	for (uint32_t cursor = 0; kith_node_authorities(node, &cursor, &a);)
-		if (memcmp(a.id, issuer, sizeof(a.id)) == 0 &&
-		    (a.scope.flags & KITH_VOUCH_TICKET) == 0)
-			return false;
-	return true;
-}
-
 uint64_t kith_tenure_serial(const struct kith_member *m)
 {
 	struct kith_certificate c;
@@ -93,12 +81,16 @@ static uint32_t last_place(const struct kith_directory *d, const struct kith_lis
 void kith_tenure_update(struct kith_directory *d, struct kith_listed_member *e,
 			const struct kith_listed_member *old)
 {
+	const bool has_new_issuer = old == NULL || memcmp(old->member.issuer, e->member.issuer,
+							  sizeof(e->member.issuer)) != 0;
 	struct kith_tenure *t = &e->tenure;
 
 	t->serial = kith_tenure_serial(&e->member);
-	if (old == NULL ||
-	    memcmp(old->member.issuer, e->member.issuer, sizeof(e->member.issuer)) != 0)
-		t->is_of_ticket = is_ticket(d->node, e->member.issuer);
+	if (has_new_issuer)
+		t->is_of_ticket = kith_signer_is_ticket(d->node, e->member.issuer);
+	if (!t->is_of_ticket && (has_new_issuer || old->name != e->name))
+		kith_admitted_add(&d->admitted, d->alloc, kith_bytes_of(e->member.name),
+				  &e->member.mid);
 	if (old != NULL && old->name == e->name)
 		return;
 	t->named = d->names.now;
@@ -197,7 +189,7 @@ bool kith_directory_speaks_as(const struct kith_directory *d, const struct kith_
 		return true;
 	name = ((const struct kith_listed_member *)holder)->name;
 	if (sender == NULL || sender->name != name) {
-		unlisted.tenure.is_of_ticket = is_ticket(d->node, cert->issuer);
+		unlisted.tenure.is_of_ticket = kith_signer_is_ticket(d->node, cert->issuer);
 		sender = &unlisted;
 	}
 	for (uint32_t i = kith_listed_name_rank(d, cert->name); (e = namesake(d, i, name)) != NULL;

@@ -76,11 +76,19 @@ void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e)
 
 	if (!kith_forget_event_read(e, &f))
 		return;
-	if (f.is_prune && kith_forced_find(s, &f.mid, &i) && kith_forced_at(s, i)->epoch <= f.epoch)
+	if (f.is_prune && kith_forced_find(s, &f.mid, &i) &&
+	    kith_forced_at(s, i)->epoch <= f.epoch &&
+	    kith_forget_event_allowed(s->app->host.node, e->certificate->issuer,
+				      kith_forced_at(s, i)))
 		prune(s, i);
 	if (kith_node_member(s->app->host.node, &f.mid, &m) != 0 || m.epoch != f.epoch ||
 	    m.seq > f.seq)
 		return;
+	if (!kith_forget_event_allowed(s->app->host.node, e->certificate->issuer, &m)) {
+		kith_sending_log(s->app, KITH_RPC_WARN,
+				 "a ticket's host cannot remove an admitted member: ignoring", e);
+		return;
+	}
 	if (!kith_can_forget(&m)) {
 		if (s->early_index == 0)
 			s->early_index = e->index;
