@@ -14,6 +14,7 @@ quick_scripts += \
 	%D%/dns.sh \
 	%D%/http.sh \
 	%D%/http_apps.py \
+	%D%/http_browsers.py \
 	%D%/http_watch.py \
 	%D%/kept.sh \
 	%D%/keys.sh \
@@ -34,6 +35,7 @@ quick_scripts += \
 ci_scripts += \
 	%D%/http_access.sh \
 	%D%/senders.sh \
+	%D%/former_names.sh \
 	%D%/lost_host.sh \
 	%D%/disk.sh \
 	%D%/flap.sh \
@@ -69,6 +71,6 @@ slow_scripts += \
 	%D%/widening.py
 
 EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/grpc_server.py \
-	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py %D%/recipes.py \
+	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py %D%/page_sites.py %D%/recipes.py \
 	%D%/long_renewal.py %D%/shifted.py %D%/shifted_clock.c
 EXTRA_DIST += %D%/definition_files.py %D%/forward_lib.py %D%/http_lib.py
