@@ -1,15 +1,22 @@
 /* SPDX-License-Identifier: ISC */
+#include <config.h> /* mkostemp() */
+
 #include "files/disk.h"
 #include "base/shell.h"
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { PATH_ROOM = 1100, SECRET_MODE = S_IRUSR | S_IWUSR };
+enum { PATH_ROOM = 1100, SECRET_MODE = S_IRUSR | S_IWUSR, ATTEMPTS = 3 };
+
+#define TEMPORARY ".tmp"
+#define UNIQUE ".XXXXXX"
 
 enum kith_file_result kith_file_result_of(int error)
 {
@@ -205,41 +212,100 @@ static int write_all(int fd, const char *p, size_t len)
 	return 0;
 }
 
-/* Writers of a new file may race without a lock, so each gets a temporary name of its own. */
-static int open_temporary(char *path, unsigned flags)
+/* Copies the directory of `path` to `dir`, and returns the name inside it. */
+static const char *split(const char *path, char dir[PATH_ROOM])
 {
-	if (flags & KITH_FILE_NEW)
-		return mkstemp(path);
-	/* What a crash left behind; under its name nothing else may lie. */
-	if (unlink(path) != 0 && errno != ENOENT)
-		return -1;
-	return open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, SECRET_MODE);
+	size_t len = strlen(path);
+
+	while (len > 1 && path[len - 1] == '/')
+		len--;
+	while (len > 0 && path[len - 1] != '/')
+		len--;
+	if (len == 0)
+		snprintf(dir, PATH_ROOM, ".");
+	else
+		snprintf(dir, PATH_ROOM, "%.*s", len == 1 ? 1 : (int)len - 1, path);
+	return path + len;
 }
 
-static int write_temporary(char *path, unsigned flags, const void *data, size_t len)
+/* Releases up to 1.2.0 leave temporary files without the unique part. */
+static bool is_temporary_of(const char *entry, const char *name)
 {
-	int error, fd = open_temporary(path, flags);
+	const size_t len = strlen(name);
 
-	if (fd < 0)
-		return errno;
-	error = write_all(fd, data, len);
-	if (error == 0 && fsync(fd) != 0)
-		error = errno;
-	if (close(fd) != 0 && error == 0)
-		error = errno;
-	return error;
+	if (strncmp(entry, name, len) != 0 || strncmp(entry + len, TEMPORARY, strlen(TEMPORARY)) != 0)
+		return false;
+	entry += len + strlen(TEMPORARY);
+	return *entry == '\0' || (*entry == '.' && strlen(entry) == strlen(UNIQUE));
 }
 
-static int sync_directory_of(const char *path)
+/* A writer holds a lock on its temporary file, so an unlocked one was left by a crash. */
+static void remove_leftovers(const char *path)
+{
+	char parent[PATH_ROOM];
+	const char *name = split(path, parent);
+	DIR *dir = opendir(parent);
+
+	if (dir == NULL)
+		return;
+	for (const struct dirent *e; (e = readdir(dir)) != NULL;) {
+		int fd;
+
+		if (!is_temporary_of(e->d_name, name))
+			continue;
+		fd = openat(dirfd(dir), e->d_name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+		if (fd < 0)
+			continue;
+		if (flock(fd, LOCK_SH | LOCK_NB) == 0)
+			(void)unlinkat(dirfd(dir), e->d_name, 0);
+		close(fd);
+	}
+	closedir(dir);
+}
+
+/* Returns a new, locked file beside `path`, or -1 with errno. */
+static int open_temporary(const char *path, char temporary[PATH_ROOM])
+{
+	for (int i = 0; i < ATTEMPTS; i++) {
+		struct stat st;
+		int fd;
+
+		if (snprintf(temporary, PATH_ROOM, "%s" TEMPORARY UNIQUE, path) >= PATH_ROOM) {
+			errno = ENAMETOOLONG;
+			return -1;
+		}
+		fd = mkostemp(temporary, O_CLOEXEC);
+		if (fd < 0)
+			return -1;
+		/* Until the file is locked, another writer can take it for a leftover. */
+		if ((flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) &&
+		    (lstat(temporary, &st) == 0 || errno != ENOENT))
+			return fd;
+		close(fd);
+	}
+	errno = EBUSY;
+	return -1;
+}
+
+/* FAT and some network shares take their modes from the mount options. */
+static int error_of_chmod(int returned)
+{
+	return returned == 0 || errno == EPERM || errno == ENOTSUP || errno == ENOSYS ? 0 : errno;
+}
+
+static int write_durably(int fd, const void *data, size_t len)
+{
+	const int error = write_all(fd, data, len);
+
+	return error == 0 && fsync(fd) != 0 ? errno : error;
+}
+
+int kith_file_sync_parent(const char *path)
 {
 	char dir[PATH_ROOM];
-	const char *slash = strrchr(path, '/');
 	int error = 0, fd;
 
-	if (slash == NULL)
-		snprintf(dir, sizeof dir, ".");
-	else
-		snprintf(dir, sizeof dir, "%.*s", slash == path ? 1 : (int)(slash - path), path);
+	(void)split(path, dir);
 	fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0)
 		return errno;
@@ -248,6 +314,19 @@ static int sync_directory_of(const char *path)
 		error = errno;
 	close(fd);
 	return error;
+}
+
+/* Ends a change that other processes see already. */
+static enum kith_file_result commit(const char *path, const char *done, struct kith_report *r)
+{
+	const int error = kith_file_sync_parent(path);
+
+	if (error == 0)
+		return KITH_FILE_OK;
+	kith_report_add(r, path, 0,
+			"%s, but a power cut may undo that: cannot sync its directory: %s; check the disk",
+			done, strerror(error));
+	return KITH_FILE_OS;
 }
 
 /* For file systems without hard links, such as FAT and many network shares. An empty file claims
@@ -277,25 +356,34 @@ static int move_into_place(const char *temporary, const char *path, unsigned fla
 	return 0;
 }
 
-enum kith_file_result kith_file_write(const char *path, unsigned flags, const void *data, size_t len,
-				      struct kith_report *r)
+static int replace(const char *path, unsigned flags, const void *data, size_t len)
 {
-	const char *suffix = flags & KITH_FILE_NEW ? "tmp.XXXXXX" : "tmp";
 	char temporary[PATH_ROOM];
-	enum kith_file_result result;
-	int error;
+	int error, fd;
 
-	if ((size_t)snprintf(temporary, sizeof temporary, "%s.%s", path, suffix) >= sizeof temporary)
-		return refused(r, path, "write it", ENAMETOOLONG);
-	error = write_temporary(temporary, flags, data, len);
+	remove_leftovers(path);
+	fd = open_temporary(path, temporary);
+	if (fd < 0)
+		return errno;
+	error = error_of_chmod(fchmod(fd, flags & KITH_FILE_PUBLIC ? 0644 : SECRET_MODE));
+	if (error == 0)
+		error = write_durably(fd, data, len);
 	if (error == 0)
 		error = move_into_place(temporary, path, flags);
 	if (error != 0)
 		(void)unlink(temporary);
-	else
-		error = sync_directory_of(path);
+	close(fd); /* releases the lock; fsync() has reported any error of the write */
+	return error;
+}
+
+enum kith_file_result kith_file_write(const char *path, unsigned flags, const void *data, size_t len,
+				      struct kith_report *r)
+{
+	const int error = replace(path, flags, data, len);
+	enum kith_file_result result;
+
 	if (error == 0)
-		return KITH_FILE_OK;
+		return commit(path, "written", r);
 	if (error == EEXIST) {
 		kith_report_add(r, path, 0, "already exists; not overwritten");
 		return KITH_FILE_EXISTS;
@@ -305,6 +393,36 @@ enum kith_file_result kith_file_write(const char *path, unsigned flags, const vo
 	return result == KITH_FILE_ABSENT ? KITH_FILE_OS : result;
 }
 
+enum kith_file_result kith_file_overwrite(const char *path, const void *data, size_t len,
+					  struct kith_report *r)
+{
+	int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK), error;
+
+	if (fd < 0)
+		return errno == ENOENT ? KITH_FILE_ABSENT : refused(r, path, "open it", errno);
+	error = write_all(fd, data, len);
+	if (error == 0 && (ftruncate(fd, (off_t)len) != 0 || fsync(fd) != 0))
+		error = errno;
+	close(fd);
+	return error == 0 ? commit(path, "written", r) : refused(r, path, "write it", error);
+}
+
+enum kith_file_result kith_file_remove(const char *path, struct kith_report *r)
+{
+	char dir[PATH_ROOM];
+
+	remove_leftovers(path);
+	if (unlink(path) == 0)
+		return commit(path, "removed", r);
+	if (errno != ENOENT)
+		return refused(r, path, "remove it", errno);
+	(void)split(path, dir);
+	if (access(dir, F_OK) != 0 && errno == ENOENT)
+		return KITH_FILE_OK;
+	/* An earlier removal may have ended before its sync. */
+	return commit(path, "removed", r);
+}
+
 static int append_open(int fd, const void *data, size_t len)
 {
 	struct stat st;
@@ -312,9 +430,7 @@ static int append_open(int fd, const void *data, size_t len)
 
 	if (fstat(fd, &st) != 0)
 		return errno;
-	error = write_all(fd, data, len);
-	if (error == 0 && fsync(fd) != 0)
-		error = errno;
+	error = write_durably(fd, data, len);
 	/* Half a piece would hide whatever is added behind it later. */
 	if (error != 0 && ftruncate(fd, st.st_size) != 0)
 		return errno;
@@ -342,6 +458,24 @@ enum kith_file_result kith_file_append_fd(const char *path, int fd, const void *
 	return error == 0 ? KITH_FILE_OK : refused(r, path, "write it", error);
 }
 
+int kith_file_make_directory(const char *path, mode_t mode)
+{
+	struct stat st;
+	int error;
+
+	if (mkdir(path, mode) != 0)
+		return errno == EEXIST ? 0 : errno;
+	error = stat(path, &st) != 0 ? errno : 0;
+	if (error == 0 && (st.st_mode & mode) != mode)
+		error = error_of_chmod(chmod(path, mode | (st.st_mode & S_ISGID)));
+	if (error == 0)
+		error = kith_file_sync_parent(path);
+	if (error == 0 || error == EACCES) /* an unreadable parent cannot be synced */
+		return 0;
+	(void)rmdir(path); /* the next attempt would take it for finished */
+	return error;
+}
+
 int kith_file_make_parents(const char *path)
 {
 	char part[PATH_ROOM];
@@ -351,11 +485,14 @@ int kith_file_make_parents(const char *path)
 		return ENAMETOOLONG;
 	memcpy(part, path, len + 1);
 	for (char *p = part; *p != '\0'; p++) {
+		int error;
+
 		if (*p != '/' || p == part)
 			continue;
 		*p = '\0';
-		if (mkdir(part, 0755) != 0 && errno != EEXIST)
-			return errno;
+		error = kith_file_make_directory(part, 0755);
+		if (error != 0)
+			return error;
 		*p = '/';
 	}
 	return 0;

@@ -2,7 +2,8 @@
 /*
  * files/disk.h: whole files, read with a bound and written so that a crash, a power loss or a full
  * disk leaves either the old content or the new one: temporary file in the same directory, fsync,
- * rename, fsync of the directory.
+ * rename, fsync of the directory. Each writer has its own temporary file, NAME.tmp.XXXXXX, and removes
+ * those that a crash left. No mode depends on the umask.
  *
  * Every call that can fail gets a report and adds exactly one sentence to it when it fails, except
  * that a missing file (KITH_FILE_ABSENT) is the caller's to judge and adds none.
@@ -11,6 +12,7 @@
 #define KITH_FILES_DISK_H
 
 #include "files/report.h"
+#include <sys/types.h>
 
 enum kith_file_result {
 	KITH_FILE_OK,
@@ -25,7 +27,8 @@ enum kith_file_result {
 
 enum kith_file_flag {
 	KITH_FILE_SECRET = 1 << 0, /* reading: refused when other users may read or write it */
-	KITH_FILE_NEW = 1 << 1     /* writing: KITH_FILE_EXISTS if it is there already */
+	KITH_FILE_NEW = 1 << 1,    /* writing: KITH_FILE_EXISTS if it is there already */
+	KITH_FILE_PUBLIC = 1 << 2  /* writing: mode 0644 */
 };
 
 enum { KITH_FILE_SIZE_MAX = 64 * 1024 }; /* larger ones are not ours */
@@ -38,10 +41,17 @@ void kith_file_free(char **data, size_t len);
 /* The same of up to max bytes and without a secret: free() it. */
 KITH_MUST_USE enum kith_file_result kith_file_read_long(const char *path, size_t max, char **data,
 							size_t *len, struct kith_report *r);
-/* Writes it durably with mode 0600. The directory must exist. */
+/* Writes it durably with mode 0600. The directory must exist. After KITH_FILE_OS, the new content
+ * may be in place without being durable. */
 KITH_MUST_USE enum kith_file_result kith_file_write(const char *path, unsigned flags,
 						    const void *data, size_t len,
 						    struct kith_report *r);
+/* Writes durably into the blocks that the file has, which needs no free space unless the file system
+ * copies on write. A failure or a power cut can tear the file, so the caller needs a second copy. */
+KITH_MUST_USE enum kith_file_result kith_file_overwrite(const char *path, const void *data, size_t len,
+							struct kith_report *r);
+/* Removes the file durably. An absent file is a success. */
+KITH_MUST_USE enum kith_file_result kith_file_remove(const char *path, struct kith_report *r);
 /* Adds to the end of a file that is there, durably. On failure it is as before, unless the system
  * refuses that, too. */
 KITH_MUST_USE enum kith_file_result kith_file_append(const char *path, const void *data, size_t len,
@@ -52,7 +62,11 @@ KITH_MUST_USE enum kith_file_result kith_file_read_fd(const char *path, int fd, 
 						      size_t *len, struct kith_report *r);
 KITH_MUST_USE enum kith_file_result kith_file_append_fd(const char *path, int fd, const void *data,
 							size_t len, struct kith_report *r);
-/* Makes the directories above `path` that are missing, 0755 less the umask. 0 or errno. */
+/* Makes the creation, renaming or removal of `path` durable. Returns 0 or errno. */
+KITH_MUST_USE int kith_file_sync_parent(const char *path);
+/* Creates a directory durably with this mode; an existing one stays as it is. Returns 0 or errno. */
+KITH_MUST_USE int kith_file_make_directory(const char *path, mode_t mode);
+/* Makes the directories above `path` that are missing, with mode 0755. 0 or errno. */
 int kith_file_make_parents(const char *path);
 /* What errno means to the caller. */
 enum kith_file_result kith_file_result_of(int error);

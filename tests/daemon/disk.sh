@@ -38,7 +38,7 @@ check "the failure is told, with its cure" until_true logged a \
 check "the daemon answers" until_true answers a
 check "status names the problem" sh -c "'$kith' --socket '$tmp/a.sock' status | grep -q 'cannot be written'"
 check "the old epoch is whole" cmp "$tmp/a/epoch" "$tmp/epoch.before"
-check "nothing half-written lies about" test "$(find "$tmp/a" -name '*.tmp' | wc -l)" -eq 0
+check "nothing half-written lies about" test "$(find "$tmp/a" -name '*.tmp*' | wc -l)" -eq 0
 check "it does not sign under an epoch that is not on disk" sees_nobody b a
 ask a register web --port 80 >"$tmp/out" 2>&1
 check "a service that cannot be kept is offered all the same" test $? -eq 0

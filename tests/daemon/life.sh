@@ -25,7 +25,7 @@ stop b TERM
 check "TERM ends with 0" test "$ended" -eq 0
 check "and announces a restart" until_true sees a restarting b
 check "the control socket is removed" test ! -e "$tmp/b.sock"
-check "nothing is left half-written" none_exists "$tmp"/b/*.tmp
+check "nothing is left half-written" none_exists "$tmp"/b/*.tmp*
 start b -o "network.listen=$listen_b"
 check "b is back, found through those it knew" until_true sees b alive c
 check "who they were was known at once" until_true logged b 'kept\.restored members=2'

@@ -48,6 +48,55 @@ static int teardown(void **state)
 	return 0;
 }
 
+static size_t count_files(const char *pattern)
+{
+	glob_t found;
+	const size_t count = glob(tmpdir_file(&dir, pattern), 0, NULL, &found) == 0 ? found.gl_pathc : 0;
+
+	globfree(&found);
+	return count;
+}
+
+static mode_t mode_of(const char *name)
+{
+	struct stat st;
+
+	assert_int_equal(stat(tmpdir_file(&dir, name), &st), 0);
+	return st.st_mode & 0777;
+}
+
+static void modes_ignore_the_umask(void **state)
+{
+	const mode_t mask = umask(0277);
+
+	(void)state;
+	assert_int_equal(kith_file_make_parents(tmpdir_file(&dir, "d/e")), 0);
+	assert_int_equal(kith_file_write(tmpdir_file(&dir, "a"), 0, "", 0, &report), KITH_FILE_OK);
+	assert_int_equal(kith_file_write(tmpdir_file(&dir, "b"), KITH_FILE_PUBLIC, "", 0, &report),
+			 KITH_FILE_OK);
+	umask(mask);
+	assert_int_equal(mode_of("a"), 0600);
+	assert_int_equal(mode_of("b"), 0644);
+	assert_int_equal(kith_file_make_directory(tmpdir_file(&dir, "d"), 0700), 0);
+	assert_int_equal(mode_of("d"), 0755);
+	assert_int_equal(rmdir(dir.file), 0);
+}
+
+static void leftovers_of_a_crash_are_removed(void **state)
+{
+	(void)state;
+	tmpdir_write(&dir, "a.tmp", "x");
+	tmpdir_write(&dir, "a.tmp.Ab12Cd", "x");
+	tmpdir_write(&dir, "a.tmpl", "x");
+	assert_int_equal(kith_file_write(tmpdir_file(&dir, "a"), 0, "", 0, &report), KITH_FILE_OK);
+	assert_int_equal(count_files("a.*"), 1);
+	tmpdir_write(&dir, "a.tmp.Ab12Cd", "x");
+	for (int i = 0; i < 2; i++)
+		assert_int_equal(kith_file_remove(tmpdir_file(&dir, "a"), &report), KITH_FILE_OK);
+	assert_int_equal(count_files("*"), 1);
+	assert_string_equal(tmpdir_read(&dir, "a.tmpl"), "x");
+}
+
 static void write_then_read(void **state)
 {
 	struct stat st;
@@ -68,7 +117,7 @@ static void write_then_read(void **state)
 	assert_null(data);
 	assert_int_equal(kith_file_write(tmpdir_file(&dir, "a"), 0, "", 0, &report), KITH_FILE_OK);
 	assert_string_equal(tmpdir_read(&dir, "a"), "");
-	assert_int_equal(access(tmpdir_file(&dir, "a.tmp"), F_OK), -1);
+	assert_int_equal(count_files("a.tmp*"), 0);
 	assert_int_equal(report.count, 0);
 }
 
@@ -80,7 +129,7 @@ static void new_files_do_not_overwrite(void **state)
 	assert_int_equal(kith_file_write(tmpdir_file(&dir, "a"), KITH_FILE_NEW, "2", 1, &report),
 			 KITH_FILE_EXISTS);
 	assert_string_equal(tmpdir_read(&dir, "a"), "1");
-	assert_int_equal(access(tmpdir_file(&dir, "a.tmp"), F_OK), -1);
+	assert_int_equal(count_files("a.tmp*"), 0);
 	assert_non_null(strstr(kith_report_text(&report), "/a: already exists"));
 }
 
@@ -171,7 +220,7 @@ static void full_disk_keeps_the_old_content(void **state)
 			 KITH_FILE_FULL);
 	tmpdir_limit(0);
 	assert_string_equal(tmpdir_read(&dir, "a"), "old");
-	assert_int_equal(access(tmpdir_file(&dir, "a.tmp"), F_OK), -1);
+	assert_int_equal(count_files("a.tmp*"), 0);
 	assert_non_null(strstr(kith_report_text(&report), "free some space"));
 	assert_int_equal(report.count, 1);
 	assert_int_equal(kith_file_write(tmpdir_file(&dir, "a"), 0, data, sizeof data, &report),
@@ -202,6 +251,8 @@ static void results_and_exit_codes(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(modes_ignore_the_umask, setup, teardown),
+		cmocka_unit_test_setup_teardown(leftovers_of_a_crash_are_removed, setup, teardown),
 		cmocka_unit_test_setup_teardown(write_then_read, setup, teardown),
 		cmocka_unit_test_setup_teardown(new_files_do_not_overwrite, setup, teardown),
 		cmocka_unit_test_setup_teardown(one_of_two_writers_creates_the_file, setup, teardown),
