@@ -47,6 +47,7 @@ include %D%/story/local.mk
 include %D%/cli/local.mk
 include %D%/sim/local.mk
 include %D%/model/local.mk
+include %D%/sweep/local.mk
 include %D%/daemon/local.mk
 include %D%/lab/local.mk
 include %D%/install/local.mk

@@ -1,0 +1,206 @@
+# SPDX-License-Identifier: ISC
+"""The operations that change a file. A step is the arguments of kith, or a function of the host."""
+
+import dataclasses
+import json
+import os
+import re
+from pathlib import Path
+
+from host import PORT, Host, until
+from view import listing, rows_of
+
+
+@dataclasses.dataclass
+class Row:
+    name: str
+    setup: list  # the steps that prepare the files, once
+    step: object  # the operation
+    start: object = None  # the step that starts the member before the operation
+    parts: dict = dataclasses.field(default_factory=dict)  # observers besides those of view.of_member
+    proof: tuple = ()  # steps that must succeed after the operation
+    rival: str = None  # a second writer, which runs while the first is paused
+    kind: str = "kithd"  # or "agent"
+    keeps_view: bool = False  # the operation writes files, but must change nothing that users see
+    covers: str = ""  # the verbs and calls that it uses, besides the verb of the step
+
+
+START, STOP = Host.start, Host.stop
+
+
+def write(name, text):
+    def step(host):
+        Path(name).write_text(text.replace("IP", host.ip))
+    return step
+
+
+def request(method, path, body=None):
+    return lambda host: host.http(method, path, body)
+
+
+def note_old_key(host):
+    Path("old.key").write_text(re.search(r"cluster-key = .*\n", Path("prod.authority").read_text())[0])
+    Path("old-key").write_text(json.loads(host.run("--json key list -a prod.authority")[1])["keys"][0]["id"])
+
+
+def note_last_id(host):
+    Path("last-id").write_text(json.loads(host.run("--json issued -a prod.authority")[1])["issued"][-1]["id"])
+
+
+def make_renewer_home(host):
+    os.mkdir("renewers")
+
+
+def peer_visits(host):
+    """The host b joins and leaves."""
+    peer = host.spawn_kithd("b", PORT + 1)
+    until(lambda: "b alive" in members(host), "the peer")
+    host.must(f"--socket {host.top}/b/kithd.sock leave")
+    peer.finish()
+    until(lambda: "b left" in members(host), "the peer's leave")
+
+
+def members(host):
+    return rows_of(host.ask("members?all=true"), "members", "name", "state") if host.is_running() else []
+
+
+def leave(line):
+    def step(host):
+        status, text = host.run(line)
+        if status == 0:
+            host.member.finish()
+        return status, text
+    return step
+
+
+def open_ticket(host):
+    return host.start("ticket")
+
+
+SIGN = " -a prod.authority"
+SEED = [write("seed", f"IP:{PORT}"), write("other-seed", f"IP:{PORT + 2}")]
+INIT = "init prod --name a --state a --config etc --days 100 --service web --service db --seed {seed}"
+INIT_ALONE = "init prod --no-member --seed {seed}"
+FOUNDED = [*SEED, INIT, START, STOP]
+AUTHORITY = [*SEED, INIT_ALONE]
+NEW_KEY = [note_old_key, "key new >new.key"]
+ADD_KEY, USE_KEY, DROP_KEY = (f"key {words} --state a"
+                              for words in ("add new.key", "add --first new.key", "drop {old-key}"))
+ONE_KEY = [*FOUNDED, *NEW_KEY]
+TWO_KEYS = [*ONE_KEY, ADD_KEY, USE_KEY]
+TICKET = [*AUTHORITY, "ticket --ttl 10d >ticket"]
+JOIN_TICKET = "join ./ticket --name a --state a --config etc"
+JOIN_LATER = "join ./later --name a --state a --config etc"
+LATER = [*TICKET, JOIN_TICKET, START, STOP, *NEW_KEY, "key add new.key" + SIGN, "ticket --ttl 20d >later"]
+THIRD_KEY = "key new >third.key"
+ADD_THIRD = "key add third.key --state a"
+WEB = [*FOUNDED, START, "register web:80"]
+PEER = [*FOUNDED, "admit b >b.join", "join b.join --state b --config etc", START, peer_visits, STOP]
+RENEWER = [*FOUNDED, START, "authority renewer >renewer", note_last_id, make_renewer_home]
+RENEW = "renew a --days 200"
+USE_OUTPUT = ["join ./out --state c --config etc"]
+
+LOG = {"log": listing("issued" + SIGN, "issued", "what", "name")}
+KEYS = {"key list": listing("key list --state a", "keys", "id", "sends")}
+SIGNER = {"authority's keys": listing("key list" + SIGN, "keys", "id", "sends"),
+          "authority's seeds": lambda host: host.run("--plain --quiet authority seeds" + SIGN)[1]}
+MEMBERS = {"members": members}
+
+
+def status_of(line):
+    return {line: lambda host: host.run(line)[0]}
+
+
+ROWS = [
+    # A host's credentials
+    Row("init", SEED, INIT, proof=[START, RENEW, "issued", "config check -c etc/kith.conf --state a"]),
+    Row("init-no-member", SEED, INIT_ALONE, parts=status_of("admit c"), proof=["admit c", "issued"]),
+    Row("init-identity", AUTHORITY, "init --identity --state a >public", keeps_view=True,
+        proof=["admit a --key {public} >a.join", "join a.join --state a --config etc", START]),
+    Row("join-file", [*AUTHORITY, "admit a >a.join"], "join a.join --first --state a --config etc"),
+    Row("join-renewal", [*FOUNDED, RENEW + " --file >a.join"], "join a.join --state a --config etc"),
+    Row("join-ticket", TICKET, JOIN_TICKET),
+    Row("join-later", LATER, JOIN_LATER),
+    Row("join-later-running", LATER, JOIN_LATER, START),
+    Row("join-other-name", LATER, "join ./later --name z --state a --config etc"),
+    Row("start-ticket", TICKET, "start ticket --name a --state a --join-only"),
+    Row("start-later", LATER, "start later --state a --join-only"),
+    Row("key-new", FOUNDED, "key new >out", keeps_view=True, proof=["key add out --state a"]),
+    Row("key-add", ONE_KEY, ADD_KEY, parts=KEYS),
+    Row("key-add-running", ONE_KEY, ADD_KEY, START, KEYS, covers="reload"),
+    Row("key-first-running", [*ONE_KEY, ADD_KEY], USE_KEY, START, KEYS),
+    Row("key-drop", TWO_KEYS, DROP_KEY, parts=KEYS),
+    Row("key-drop-running", TWO_KEYS, DROP_KEY, START, KEYS),
+
+    # Authority files and signing logs
+    Row("authority-key-add", [*AUTHORITY, *NEW_KEY], "key add new.key" + SIGN, parts=SIGNER),
+    Row("authority-key-drop", [*AUTHORITY, *NEW_KEY, "key add --first new.key" + SIGN],
+        "key drop {old-key}" + SIGN, parts=SIGNER),
+    Row("authority-passphrase", [*AUTHORITY, write("phrase", "a passphrase for the test\n")],
+        "key passphrase prod.authority --new phrase --passphrase phrase",
+        parts={**status_of("admit c"), **status_of("admit c --passphrase phrase")}),
+    Row("authority-seeds", AUTHORITY, "authority seeds {other-seed}", parts=SIGNER),
+    Row("authority-vouch", FOUNDED, "authority vouch team --name 'c*'" + SIGN, START, LOG,
+        ["admit c -a team.authority >out", *USE_OUTPUT], covers="vouch"),
+    Row("authority-rescope", [*FOUNDED, START, "authority vouch team --name 'd*'"],
+        "authority vouch team --name 'c*'" + SIGN, START, LOG, ["admit c -a team.authority >out", *USE_OUTPUT]),
+    Row("authority-pool", FOUNDED, "authority pool web --name 'c*'", START, LOG,
+        ["ticket -a web.pool >out", *USE_OUTPUT]),
+    Row("authority-renewer", [*FOUNDED, make_renewer_home], "authority renewer >out", START, LOG,
+        [START, "renew -a renewers --install out"]),
+    Row("authority-retire", RENEWER, "authority retire {last-id}", START, LOG),
+    Row("admit", [*AUTHORITY, "admit b"], "admit c >out", parts=LOG, proof=USE_OUTPUT),
+    Row("ticket", FOUNDED, "ticket >out", START, LOG, USE_OUTPUT),
+    Row("renew", FOUNDED, RENEW, START, LOG),
+    Row("renew-file", FOUNDED, RENEW + " --file >out", parts=LOG, proof=["join ./out --state a --config etc"]),
+    Row("renew-install", RENEWER, "renew -a renewers --install renewer", START,
+        status_of("renew --auto -a renewers/renewer.authority")),
+    Row("revoke", PEER, "revoke b", START, {**LOG, **MEMBERS}),
+    Row("revoke-unlisted", [*FOUNDED, "admit b"], "revoke b", START, LOG),
+    Row("revoke-ticket", [*FOUNDED, START, "ticket", note_last_id], "revoke --ticket {last-id}", START, LOG),
+
+    # What kithd stores
+    Row("kithd-first-start", [*SEED, INIT], START, keeps_view=True),
+    Row("kithd-start", [*WEB, "drain web", "tag set --persist k=v", "admit b", "revoke b", STOP], START,
+        keeps_view=True),
+    Row("kithd-stop", [*WEB, "admit b", "revoke b"], STOP, START, keeps_view=True, covers="stop"),
+    Row("register", FOUNDED, "register web:80", START),
+    Row("register-keyed", WEB, "register db:81 --idempotency-key one", START),
+    Row("register-file", [*WEB, write("db.json", '{"service": {"name": "db", "port": 81}}')],
+        "register --file db.json", START, covers="import"),
+    Row("register-http", WEB, request("PUT", "/kith/v1/services/db", {"name": "db", "port": 81}), START),
+    Row("register-consul", WEB, request("PUT", "/v1/agent/service/register", {"Name": "db"}), START),
+    Row("deregister", WEB, "deregister web", START),
+    Row("drain", WEB, "drain", START, covers="maintenance"),
+    Row("drain-consul", WEB, request("PUT", "/v1/agent/service/maintenance/web?enable=true"), START),
+    Row("undrain", [*WEB, "drain web"], "undrain web", START),
+    Row("tag", WEB, "tag set --persist k=v", START, covers="tags"),
+    Row("forget", PEER, "forget b", START, MEMBERS),
+    Row("leave", WEB, leave("leave"), START, keeps_view=True),
+    Row("leave-permanent", WEB, leave("leave --permanent --state a"), START),
+    Row("leave-stopped", FOUNDED, "leave --permanent --state a"),
+    Row("leave-undo", [*FOUNDED, "leave --permanent --state a"], "leave --undo --state a"),
+
+    # The embedded member
+    Row("agent-ticket", TICKET, open_ticket, kind="agent"),
+    Row("agent-later", LATER, lambda host: host.start("later"), kind="agent"),
+    Row("agent-open", FOUNDED, START, kind="agent", keeps_view=True),
+    Row("agent-close", FOUNDED, STOP, START, kind="agent", keeps_view=True),
+    Row("agent-join", LATER, JOIN_LATER, START, kind="agent"),
+    Row("agent-key-drop", TWO_KEYS, DROP_KEY, START, KEYS, kind="agent"),
+
+    # Pairs of writers; each also runs with the roles swapped
+    Row("pair-keys", [*TWO_KEYS, THIRD_KEY], DROP_KEY, rival=ADD_THIRD),
+    Row("pair-keys-running", [*TWO_KEYS, THIRD_KEY], DROP_KEY, START, rival=ADD_THIRD),
+    Row("pair-renew-key", TWO_KEYS, RENEW, START, rival=DROP_KEY),
+    Row("pair-join-key", [*LATER, THIRD_KEY], JOIN_LATER, rival=ADD_THIRD),
+    Row("pair-join-key-running", [*LATER, THIRD_KEY], JOIN_LATER, START, rival=ADD_THIRD),
+    Row("pair-join-key-agent", [*LATER, THIRD_KEY], JOIN_LATER, START, rival=ADD_THIRD, kind="agent"),
+    Row("pair-renewals", FOUNDED, RENEW + " --service x", START, LOG, rival=RENEW + " --service y"),
+    Row("pair-signings", AUTHORITY, "admit b", parts=LOG, rival="ticket"),
+    Row("pair-authority", [*AUTHORITY, *NEW_KEY], "key add new.key" + SIGN, parts=SIGNER,
+        rival="authority seeds {other-seed}"),
+    Row("pair-services", WEB, "register db:81", START, rival="drain web"),
+]
+ROWS += [dataclasses.replace(row, name=row.name + "-swapped", step=row.rival, rival=row.step)
+         for row in ROWS if row.rival]

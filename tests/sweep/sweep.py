@@ -1,0 +1,119 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Injects a fault at each file system call of each operation in rows.py; see README.md."""
+
+import argparse
+import collections
+import functools
+import multiprocessing
+import os
+import shlex
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import zlib
+from fnmatch import fnmatch
+from pathlib import Path
+
+from host import Host
+from injector import NO_FAULT
+from oracle import Sweep
+from rows import ROWS
+
+HERE = Path(__file__).resolve().parent
+CI_ONE_IN = 8
+FAILURES = (AssertionError, OSError, KeyError, ValueError)
+Programs = collections.namedtuple("Programs", "kith kithd member env")
+
+
+def build_programs(prefix, out):
+    """Bypasses libtool's scripts, which take longer than the programs."""
+    top = Path(prefix or os.environ["top_builddir"]).resolve()
+    kith, kithd, lib = (top / name for name in (
+        ("bin/kith", "sbin/kithd", "lib") if prefix else ("kith", ".libs/kithd", ".libs")))
+    cc = [*shlex.split(os.environ.get("CC", "cc")), "-D_GNU_SOURCE", "-U_FORTIFY_SOURCE"]
+    sanitizer = os.environ.get("SANITIZER")
+    subprocess.run([*cc, "-shared", "-fPIC", "-o", out / "inject.so", HERE / "inject.c", "-ldl"], check=True)
+    subprocess.run([*cc, *[f"-fsanitize={sanitizer}"] * bool(sanitizer), f"-I{HERE}/../../include",
+                    "-o", out / "member", HERE / "member.c", f"-L{lib}", "-lkith"], check=True)
+    return Programs(kith, kithd, out / "member", {
+        "PATH": os.environ["PATH"], "KITHD": str(kithd), "LD_LIBRARY_PATH": str(lib),
+        "LD_PRELOAD": str(out / "inject.so"), "UBSAN_OPTIONS": "halt_on_error=1:abort_on_error=1",
+        "ASAN_OPTIONS": "verify_asan_link_order=0:abort_on_error=1"})
+
+
+def is_chosen(options, row, point):
+    return fnmatch(str(point), options.point) and (
+        point == NO_FAULT or zlib.crc32(f"{row.name} {point}".encode()) % options.one_in == 0)
+
+
+def sweep_row(options, programs, index):
+    """Returns the row's name, its counts and its diagnostics."""
+    row, counts, notes, began = ROWS[index], collections.Counter(), [], time.monotonic()
+    with tempfile.TemporaryDirectory(prefix="kith-sweep.") as top:
+        host = Host(programs, Path(top).resolve())
+        try:
+            sweep = Sweep(host, row)
+            notes += [f"old: {sweep.old}", f"new: {sweep.new}"] * options.verbose
+            for point in filter(functools.partial(is_chosen, options, row), sweep.points):
+                counts["points"] += 1
+                try:
+                    counts["missed"] += not sweep.try_point(point)
+                except FAILURES as error:
+                    counts["failed"] += 1
+                    notes.append(f"{row.name} '{point}': {' '.join(str(error).split())}")
+                    notes += ["    " + line for line in sweep.said.splitlines() if line and options.verbose]
+        except FAILURES as error:
+            counts["failed"] += 1
+            notes.append(f"{row.name} fails without a fault: {error!r}")
+        finally:
+            host.end_all()
+    return f"{row.name}, {time.monotonic() - began:.0f} s", counts, notes
+
+
+def read_options():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("rows", nargs="*", metavar="ROW", help="a glob of rows, which get all their points")
+    parser.add_argument("--point", default="*", metavar="GLOB", help="only these points")
+    parser.add_argument("--one-in", type=int, metavar="N", help="only a fixed part of the points")
+    parser.add_argument("--prefix", help="an installed kith to test, instead of $top_builddir")
+    parser.add_argument("--jobs", type=int, default=2 * os.cpu_count(), help="rows at a time")
+    parser.add_argument("-v", "--verbose", action="store_true", help="show the views, and what kith printed")
+    options = parser.parse_args()
+    for glob in options.rows:
+        if not any(fnmatch(row.name, glob) for row in ROWS):
+            parser.error(f"'{glob}' matches no row; use: {' '.join(row.name for row in ROWS)}")
+    options.one_in = options.one_in or (1 if options.rows else CI_ONE_IN)
+    return options
+
+
+def summary(counts):
+    return f"{counts['failed']} of {counts['points']} points fail, {counts['missed']} not reached"
+
+
+def main():
+    options, total = read_options(), collections.Counter()
+    chosen = [index for index, row in enumerate(ROWS)
+              if any(fnmatch(row.name, glob) for glob in options.rows or ["*"])]
+    os.umask(0o077)
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that each worker ends its processes
+    with tempfile.TemporaryDirectory(prefix="kith-sweep.") as out:
+        work = functools.partial(sweep_row, options, build_programs(options.prefix, Path(out)))
+        if os.access("/dev/shm", os.W_OK):
+            tempfile.tempdir = "/dev/shm"  # a sync takes no time there
+        with multiprocessing.get_context("fork").Pool(min(options.jobs, len(chosen))) as pool:
+            for number, (name, counts, notes) in enumerate(pool.imap_unordered(work, chosen), 1):
+                total += counts
+                print(f"{'not ok' if counts['failed'] else 'ok'} {number} - {name}: {summary(counts)}",
+                      *notes, sep="\n# ", flush=True)
+            pool.close()
+            pool.join()
+    print(f"# {summary(total)}")
+    print(f"1..{len(chosen)}")
+    return total["failed"] > 0 or total["points"] == 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
