@@ -92,9 +92,9 @@ check "half a line" broken '$s/.$//'
 sed '3s/east/west/' whole >prod.issued
 run issued
 check "what stands before it is listed" says 'admitted  a'
-printf 'half' >>prod.issued
+echo half >>prod.issued
 run admit e
-check "behind a torn line nothing is signed" exits 78
+check "behind a damaged line nothing is signed" exits 78
 check "and given away" silent out
 cp whole prod.issued
 "$kith" admit e >e.join 2>/dev/null & "$kith" admit f >f.join 2>/dev/null

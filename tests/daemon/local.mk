@@ -36,6 +36,7 @@ ci_scripts += \
 	%D%/http_access.sh \
 	%D%/senders.sh \
 	%D%/former_names.sh \
+	%D%/authority_state.py \
 	%D%/lost_host.sh \
 	%D%/disk.sh \
 	%D%/flap.sh \

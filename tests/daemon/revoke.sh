@@ -52,7 +52,7 @@ check "and by the start of its id" explains c "$(echo "$id" | cut -c 1-6)"
 check "a watcher is told" until_true grep -q "	b	revoked	alive" "$tmp/watch.txt"
 check "so is the log" until_true logged c 'member\.revoked.*node=b'
 ask a revoke b --authority "$tmp/test.authority" 2>"$tmp/out"
-check "a name that is gone is unknown" test $? -ne 0
+check "a repeat finds the name in the signing log" test $? -eq 0
 check "its id is known all the same, and twice is no error" ask a revoke "$id" \
 	--authority "$tmp/test.authority"
 ask a revoke "$id" --json --authority "$tmp/test.authority" >"$tmp/out" 2>&1

@@ -173,28 +173,3 @@ enum kith_exit kith_admit_check_issuer(struct kith_cli *c, const struct kith_aut
 			     "use the file of the authority that admitted the member",
 			     "%s was admitted by authority %s, not by %s", name, issuer, text);
 }
-
-enum kith_exit kith_admit_revoke(struct kith_cli *c, const struct kith_authority_file *authority,
-				 const struct kith_mid *target, uint32_t until,
-				 uint8_t revocation[KITH_REVOCATION_LEN])
-{
-	const struct kith_issued what = {.what = "revoked", .name = "", .zone = "", .services = "", .id = *target,
-					 .until = until};
-	const size_t signed_len = KITH_REVOCATION_LEN - KITH_RECORD_SIG;
-	const struct kith_revocation r = {.target = *target};
-	uint8_t record[KITH_REVOCATION_HEIR_LEN];
-	struct kith_identity key;
-	struct kith_cid cid;
-	struct kith_mid id;
-	const enum kith_exit got = kith_admit_unlock(c, authority, &key);
-
-	if (got != KITH_EXIT_YES)
-		return got;
-	kith_cid_make(&cid, authority->cluster);
-	kith_authority_id(id.b, key.pk);
-	(void)kith_revocation_write(&id, &r, (uint32_t)time(NULL), until, record);
-	memcpy(revocation, record, signed_len);
-	kith_sign(&key, KITH_LABEL_RECORD, &cid, revocation, signed_len, revocation + signed_len);
-	kith_wipe(&key, sizeof(key));
-	return kith_issued_add(c, authority, &what);
-}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* cli/admission/admit.h: signs certificates and revocations with an authority. Needs no daemon. */
+/* cli/admission/admit.h: signs certificates with an authority. Needs no daemon. */
 #ifndef KITH_CLI_ADMIT_H
 #define KITH_CLI_ADMIT_H
 
@@ -40,10 +40,6 @@ enum kith_exit kith_admit_member(struct kith_cli *c, const struct kith_authority
 				 uint32_t *not_after);
 /* Returns the certificate of a file that kith_admit_member() has filled in. */
 struct kith_certificate kith_admit_certificate(const struct kith_idfile *f);
-/* Signs that `target` is expelled, until then. */
-enum kith_exit kith_admit_revoke(struct kith_cli *c, const struct kith_authority_file *authority,
-				 const struct kith_mid *target, uint32_t until,
-				 uint8_t revocation[KITH_REVOCATION_LEN]);
 /* Whether this authority admitted a member: `issuer` is the id of the one that did, in hex, or "" if it is
  * not known. What another one signs for it counts nowhere. */
 enum kith_exit kith_admit_check_issuer(struct kith_cli *c, const struct kith_authority_file *authority,

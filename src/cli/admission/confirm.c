@@ -77,6 +77,9 @@ static enum kith_exit read_others(struct kith_cli *c, struct kith_confirm *x)
 	directory = dirname(memcpy(copy, own, sizeof(copy)));
 	memcpy(file.cluster, x->signer->cluster, sizeof(file.cluster));
 	count = scandir(directory, &entries, is_log, alphasort);
+	if (count < 0 && errno != EACCES)
+		got = kith_cli_fail_errno(c, errno, "repeat the command", "cannot list %s",
+					  directory);
 	for (int i = 0; i < count; i++) {
 		const char *name = entries[i]->d_name;
 		const int len = snprintf(file.path, sizeof(file.path), "%s/%.*s.authority",

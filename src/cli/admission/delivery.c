@@ -3,7 +3,10 @@
 
 #include "base/text.h"
 #include "cli/rpc/ask.h"
+#include "cli/rpc/pages.h"
 
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -23,6 +26,31 @@ static enum kith_exit call(struct kith_cli *c, const char *command, const char *
 	c->json = false;
 	got = kith_ask(&q, c, command, r);
 	c->json = is_json;
+	return got;
+}
+
+enum kith_exit kith_delivery_list(struct kith_cli *c, struct kith_mid **ids, size_t *count)
+{
+	static const struct kith_listing members = {"kith.members", "members", NULL};
+	struct kith_pages p = {.all = NULL};
+	enum kith_exit got = kith_pages_fetch(c, NULL, &members, &p);
+	struct kith_value member;
+	size_t room = 1;
+
+	for (size_t i = 0; got == KITH_EXIT_YES && i < p.count; i++)
+		room += kith_value_count(kith_reply_get(p.all[i].root, members.noun));
+	*ids = calloc(room, sizeof(**ids));
+	*count = 0;
+	if (*ids == NULL)
+		got = kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the members");
+	for (size_t i = 0; got == KITH_EXIT_YES && i < p.count; i++) {
+		struct kith_value_walk walk = kith_pages_walk(&p, i, &members);
+
+		while (kith_value_next(&walk, &member))
+			*count += kith_hex_read(kith_reply_text(&p.all[i], member, "id", ""),
+						(*ids)[*count].b, sizeof(**ids)) == 0;
+	}
+	kith_pages_fini(&p);
 	return got;
 }
 
@@ -104,9 +132,17 @@ enum kith_exit kith_delivery_check_prefix(struct kith_cli *c, const struct kith_
 	return KITH_EXIT_YES;
 }
 
+static bool have_same_rights(const struct kith_certificate *a, const struct kith_certificate *b)
+{
+	return a->rights == b->rights && strcmp(a->roles, b->roles) == 0;
+}
+
 void kith_delivery_set(struct kith_delivery *d, const struct kith_idfile *f)
 {
-	d->member.cert = kith_admit_certificate(f);
+	const struct kith_certificate cert = kith_admit_certificate(f);
+
+	d->changes_rights = !have_same_rights(&d->member.cert, &cert);
+	d->member.cert = cert;
 	memcpy(d->member.bytes, f->certificate, f->certificate_len);
 	d->member.len = f->certificate_len;
 }
@@ -152,6 +188,8 @@ static enum kith_exit poll_member(struct kith_cli *c, struct kith_delivery *d, b
 	if (got != KITH_EXIT_YES)
 		return got;
 	d->has_arrived = has_stored(d, &now);
+	d->is_overruled = d->has_arrived && d->changes_rights &&
+			  !have_same_rights(&d->member.cert, &now.cert);
 	if (d->has_arrived)
 		d->member.cert = now.cert;
 	return !d->has_arrived && resends ? kith_delivery_send(c, d) : KITH_EXIT_YES;

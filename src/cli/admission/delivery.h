@@ -30,9 +30,12 @@ struct kith_delivery {
 	struct kith_listed member;
 	char former_ticket[KITH_ID_TEXT]; /* id of the ticket that it leaves, or "" */
 	kith_limit_set widened;
-	bool has_arrived;
+	bool has_arrived, changes_rights;
+	bool is_overruled; /* it changes rights, but the member has stored others */
 };
 
+/* Sets *ids to those of the listed members. The caller frees it. */
+enum kith_exit kith_delivery_list(struct kith_cli *c, struct kith_mid **ids, size_t *count);
 /* NO: kithd does not list the member. REFUSED: it answered with the certificate of another one.
  * The signature is not checked; see kith_chain_verify(). */
 enum kith_exit kith_delivery_find(struct kith_cli *c, const char *name, struct kith_listed *m);

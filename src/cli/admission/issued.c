@@ -5,27 +5,19 @@
 #include "base/crc.h"
 #include "base/date.h"
 #include "base/text.h"
+#include "cli/admission/log_file.h"
 
-#include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <time.h>
 #include <unistd.h>
 
 enum {
-	FILE_MAX = 64 * 1024 * 1024, /* a quarter of a million lines */
+	RECENT_BYTES = 1024 * 1024, /* the end of a log, where no filter applies */
 	LINE_MAX_LEN = KITH_RECORD_MAX -
 		       KITH_SIG_LEN, /* what kith_sign() takes, less the former signature */
-	SIG_TEXT = 4 * ((KITH_SIG_LEN + 2) / 3)
-};
-
-/* The chain up to some line. */
-struct chain {
-	uint64_t count;
-	uint8_t last[KITH_SIG_LEN];
+	SIG_TEXT = KITH_LOG_FILE_SIG_BYTES
 };
 
 bool kith_issued_path(const struct kith_authority_file *authority, char path[KITH_ISSUED_PATH_MAX])
@@ -42,97 +34,42 @@ bool kith_issued_path(const struct kith_authority_file *authority, char path[KIT
 }
 
 /* What is signed of a line: the former signature, and the line without its own. */
-static size_t join(const struct chain *c, const char *line, size_t len,
+static size_t join(const struct kith_log_link *c, const char *line, size_t len,
 		   uint8_t out[KITH_RECORD_MAX])
 {
-	memcpy(out, c->last, KITH_SIG_LEN);
+	memcpy(out, c->signature, KITH_SIG_LEN);
 	memcpy(out + KITH_SIG_LEN, line, len);
 	return KITH_SIG_LEN + len;
 }
 
-/* One line, without its end: in its place, and signed by this key? */
-static bool follows(struct chain *c, const char *line, size_t len, const uint8_t key[KITH_KEY_LEN],
+/* Returns whether the current entry follows `last`, and has the signature of `key` unless that is NULL. */
+static bool follows(const struct kith_log_link *last, const struct kith_log_file *f, const uint8_t *key,
 		    const struct kith_cid *cid)
 {
-	uint8_t bytes[KITH_RECORD_MAX], sig[KITH_SIG_LEN];
-	char text[SIG_TEXT + 1];
-	size_t sig_len = sizeof(sig), body = len - SIG_TEXT - 1;
+	const size_t body = f->len - SIG_TEXT - 1;
+	uint8_t bytes[KITH_RECORD_MAX];
 
-	if (len <= SIG_TEXT + 1 || body > LINE_MAX_LEN || line[body] != '\t')
-		return false;
-	memcpy(text, line + body + 1, SIG_TEXT);
-	text[SIG_TEXT] = '\0';
-	if (kith_base64_read(text, sig, &sig_len) != 0 || sig_len != sizeof(sig) ||
-	    strtoull(line, NULL, 10) != c->count + 1)
-		return false;
-	if (kith_verify(key, KITH_LABEL_ISSUED, cid, bytes, join(c, line, body, bytes), sig) != 0)
-		return false;
-	memcpy(c->last, sig, sizeof(sig));
-	c->count++;
-	return true;
+	return f->link.number == last->number + 1 && body <= LINE_MAX_LEN &&
+	       (key == NULL || kith_verify(key, KITH_LABEL_ISSUED, cid, bytes, join(last, f->line, body, bytes),
+					   f->link.signature) == 0);
 }
 
-/* The file's text, and the entry that next_entry() found last. */
-struct entries {
-	char *text; /* owned */
-	size_t size, at, line_number;
-	char *line; /* without surrounding white space */
-	size_t len;
-};
-
-/* Skips what an editor may add: comments, blank lines, CRLF and a BOM. Returns false at the end. */
-static bool next_entry(struct entries *e)
+static enum kith_exit report_error(struct kith_cli *c, const char *path, int error, bool appends)
 {
-	if (e->at == 0 && strncmp(e->text, "\xEF\xBB\xBF", 3) == 0)
-		e->at = 3;
-	while (e->at < e->size) {
-		char *line = e->text + e->at, *end = memchr(line, '\n', e->size - e->at);
+	const bool is_denied = kith_file_result_of(error) == KITH_FILE_DENIED;
 
-		if (end == NULL)
-			end = e->text + e->size;
-		e->at = (size_t)(end - e->text) + 1;
-		e->line_number++;
-		line += strspn(line, " \t");
-		while (end > line && isspace((unsigned char)end[-1]))
-			end--;
-		if (end > line && *line != '#') {
-			e->line = line;
-			e->len = (size_t)(end - line);
-			return true;
-		}
-	}
-	return false;
-}
-
-static enum kith_exit load(struct kith_cli *c, const char *path, int fd, struct entries *e)
-{
-	struct kith_report report = {.text = NULL};
-	const enum kith_file_result result =
-		kith_file_read_fd(path, fd, FILE_MAX, &e->text, &e->size, &report);
-	enum kith_exit got = KITH_EXIT_YES;
-
-	if (result != KITH_FILE_OK)
-		got = kith_admit_file_failure(c, result, &report, path, NULL);
-	kith_report_clear(&report);
-	return got;
-}
-
-/* Waits for a command that is adding an entry. */
-static enum kith_exit load_shared(struct kith_cli *c, const char *path, struct entries *e)
-{
-	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-	enum kith_exit got;
-
-	if (fd < 0 && errno == ENOENT)
+	if (error == ENOENT && !appends)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "no_file",
 				     "the signing log is created when the first host is admitted",
 				     "no such file: %s", path);
-	if (fd < 0)
-		return kith_cli_fail_errno(c, errno, "run as the user who owns it", "%s", path);
-	(void)flock(fd, LOCK_SH); /* a file system without locks has no writer either */
-	got = load(c, path, fd, e);
-	close(fd);
-	return got;
+	if (error == EISDIR)
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "move it away", "%s: not a regular file", path);
+	return kith_cli_fail_errno(c, error,
+				   !is_denied ? "check that file and its disk, then repeat the command"
+				   : appends  ? "every signature is logged next to the authority file; copy "
+						"that file to a writable directory"
+					      : "run as the user who owns it",
+				   "%s", path);
 }
 
 static enum kith_exit public_key(struct kith_cli *c, const struct kith_authority_file *authority,
@@ -160,67 +97,82 @@ static enum kith_exit report_break(struct kith_cli *c, const char *path, size_t 
 			     line, (unsigned long long)count);
 }
 
+/* Copies the current entry without its signature into `text`, and splits it there. */
+static void split(const struct kith_log_file *f, char text[KITH_RECORD_MAX], char *words[KITH_ISSUED_WORDS])
+{
+	const size_t body = f->len - SIG_TEXT - 1;
+
+	snprintf(text, KITH_RECORD_MAX, "%.*s", body <= LINE_MAX_LEN ? (int)body : 0, f->line);
+	for (size_t i = 0; i < KITH_ISSUED_WORDS; i++) {
+		words[i] = text;
+		text += strcspn(text, "\t");
+		if (*text != '\0')
+			*text++ = '\0';
+	}
+}
+
 enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_file *authority,
+				bool (*needs)(void *ctx, char *const words[KITH_ISSUED_WORDS]),
 				void (*fn)(void *ctx, char *const words[KITH_ISSUED_WORDS]),
 				void *ctx)
 {
-	char path[KITH_ISSUED_PATH_MAX], *words[KITH_ISSUED_WORDS];
+	static const struct kith_log_link start;
+	char path[KITH_ISSUED_PATH_MAX], text[KITH_RECORD_MAX], *words[KITH_ISSUED_WORDS];
 	uint8_t key[KITH_KEY_LEN];
-	struct entries e = {.text = NULL};
-	struct chain chain = {.count = 0};
+	struct kith_log_link last = start;
+	struct kith_log_file f;
 	struct kith_cid cid;
 	enum kith_exit got = public_key(c, authority, key);
 
-	(void)kith_issued_path(authority, path);
-	if (got == KITH_EXIT_YES)
-		got = load_shared(c, path, &e);
 	if (got != KITH_EXIT_YES)
 		return got;
+	(void)kith_issued_path(authority, path);
+	if (!kith_log_file_open(&f, path, false))
+		return report_error(c, path, f.error, false);
 	kith_cid_make(&cid, authority->cluster);
-	while (next_entry(&e)) {
-		if (!follows(&chain, e.line, e.len, key, &cid)) {
-			const uint64_t count = chain.count;
-			bool restarts;
+	for (; kith_log_file_next(&f); last = f.link) {
+		bool is_needed;
 
-			chain = (struct chain){.count = 0};
-			restarts = follows(&chain, e.line, e.len, key, &cid);
-			got = report_break(c, path, e.line_number, count, restarts);
+		split(&f, text, words);
+		is_needed = needs == NULL || f.size_bytes - f.read_bytes < RECENT_BYTES || needs(ctx, words);
+		if (!follows(&last, &f, is_needed ? key : NULL, &cid)) {
+			const bool restarts = follows(&start, &f, key, &cid);
+
+			got = report_break(c, path, f.line_number, last.number, restarts);
 			if (!restarts)
 				break;
 		}
-		e.line[e.len - SIG_TEXT - 1] = '\0';
-		for (size_t i = 0; i < KITH_ISSUED_WORDS; i++) {
-			words[i] = e.line;
-			e.line += strcspn(e.line, "\t");
-			if (*e.line != '\0')
-				*e.line++ = '\0';
-		}
-		if (fn != NULL)
+		if (is_needed)
 			fn(ctx, words);
 	}
-	free(e.text);
+	kith_log_file_close(&f);
+	if (f.error != 0)
+		return report_error(c, path, f.error, false);
+	if (got == KITH_EXIT_YES && f.read_bytes < f.size_bytes)
+		kith_cli_say(c, "%s: ignoring an unfinished entry after entry %llu", path,
+			     (unsigned long long)last.number);
 	return got;
 }
 
 /* --- finding a host -------------------------------------------------------------------------- */
 
-bool kith_issued_mentions(const struct kith_cli *c, const struct kith_authority_file *authority,
-			  const struct kith_admit *m)
+bool kith_issued_mentions(const struct kith_authority_file *authority, const struct kith_admit *m)
 {
 	char path[KITH_ISSUED_PATH_MAX], name[KITH_NAME_MAX + 3], id[2 * 16 + 1];
-	struct kith_cli unreported = *c;
-	struct entries e = {.text = NULL};
+	struct kith_log_file f;
 	struct kith_mid mid;
-	bool is_there;
+	bool is_there = false;
 
 	snprintf(name, sizeof(name), "\t%s\t", m->name);
 	kith_mid_make(&mid, m->identity);
 	kith_hex_write(mid.b, sizeof(mid.b), id);
-	is_there = kith_issued_path(authority, path) &&
-		   load_shared(&unreported, path, &e) == KITH_EXIT_YES &&
-		   (strstr(e.text, name) != NULL || strstr(e.text, id) != NULL);
-	free(e.text);
-	return is_there;
+	if (!kith_issued_path(authority, path))
+		return false;
+	if (kith_log_file_open(&f, path, false))
+		while (!is_there && kith_log_file_next(&f))
+			is_there = strstr(f.line, name) != NULL || strstr(f.line, id) != NULL;
+	kith_log_file_close(&f);
+	return is_there || f.error != 0;
 }
 
 struct search {
@@ -256,7 +208,7 @@ enum kith_exit kith_issued_find(struct kith_cli *c, const struct kith_authority_
 				const char *name, const char *key, struct kith_certificate *cert)
 {
 	struct search s = {.name = name};
-	const enum kith_exit got = kith_issued_read(c, authority, match_entry, &s);
+	const enum kith_exit got = kith_issued_read(c, authority, NULL, match_entry, &s);
 	char id[sizeof(s.id)] = "";
 	struct kith_mid mid;
 
@@ -285,7 +237,7 @@ enum kith_exit kith_issued_find(struct kith_cli *c, const struct kith_authority_
 
 /* The line, signed. Its length. */
 static size_t compose(const struct kith_authority_file *authority, const struct kith_identity *id,
-		      const struct kith_issued *w, const struct chain *chain,
+		      const struct kith_issued *w, const struct kith_log_link *chain,
 		      char out[2 * KITH_RECORD_MAX])
 {
 	char now[KITH_DATE_SECOND], until[KITH_DATE_SECOND], mid[2 * sizeof(w->id.b) + 1];
@@ -297,7 +249,7 @@ static size_t compose(const struct kith_authority_file *authority, const struct 
 	kith_date_format(w->until * INT64_C(1000), KITH_DATE_SECOND, until);
 	kith_hex_write(w->id.b, sizeof(w->id.b), mid);
 	len = snprintf(out, KITH_RECORD_MAX, "%llu\t%s\t%s\t%s\t%s\t%s\t%s\t%s",
-		       (unsigned long long)chain->count + 1, now, w->what, w->name, mid, until,
+		       (unsigned long long)chain->number + 1, now, w->what, w->name, mid, until,
 		       w->zone, w->services);
 	if (w->certificate != NULL) {
 		char key[KITH_KEY_TEXT_LEN + 1];
@@ -320,82 +272,57 @@ static size_t compose(const struct kith_authority_file *authority, const struct 
 	return (size_t)len;
 }
 
-/* Where the chain ends. Only its last line is judged: all of it is for `kith issued`. */
-static enum kith_exit find_end(struct kith_cli *c, const char *path, struct entries *e,
-			       struct chain *chain)
+/* Finds the last entry and removes an unfinished one. Only the readers verify the chain. */
+static enum kith_exit find_end(struct kith_cli *c, const char *path, struct kith_log_file *f)
 {
-	char sig[SIG_TEXT + 1] = "";
-	size_t sig_len = sizeof(chain->last), last = 0;
+	const size_t damaged = f->error == 0 ? kith_log_file_last(f) : 0;
 
-	while (next_entry(e))
-		last = e->line_number;
-	if (last == 0)
-		return KITH_EXIT_YES;
-	chain->count = strtoull(e->line, NULL, 10);
-	if (e->len > SIG_TEXT && e->line[e->len - SIG_TEXT - 1] == '\t')
-		memcpy(sig, e->line + e->len - SIG_TEXT, SIG_TEXT);
-	if (chain->count > 0 && kith_base64_read(sig, chain->last, &sig_len) == 0 &&
-	    sig_len == sizeof(chain->last))
-		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_CONFIG, "broken",
-			     "restore the line from a copy, or move the file away to start a new list",
-			     "%s:%zu: the last entry is damaged, so nothing is signed", path, last);
-}
-
-/* The file, locked, so that two who admit at once do not both follow the same line. -1: failed. */
-static int lock(struct kith_cli *c, const struct kith_authority_file *authority, const char *path)
-{
-	const int fd = open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-
-	if (fd >= 0 && flock(fd, LOCK_EX) == 0) {
-		if (lseek(fd, 0, SEEK_END) > 0 ||
-		    dprintf(fd,
-			    "# Signing log of the authority of %s: kith issued verifies and lists it.\n",
-			    authority->cluster) > 0)
-			return fd;
+	if (f->error == 0 && damaged > 0)
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "broken",
+				     "restore the line from a copy, or move the file away to start a new list",
+				     "%s:%zu: the last entry is damaged, so nothing is signed", path, damaged);
+	if (f->error == 0 && f->read_bytes < f->size_bytes) {
+		kith_cli_say(c, "%s: removing %lld bytes of an unfinished entry", path,
+			     (long long)(f->size_bytes - f->read_bytes));
+		if (ftruncate(fileno(f->file), f->read_bytes) != 0)
+			f->error = errno;
 	}
-	(void)kith_cli_fail_errno(
-		c, errno,
-		"every signature is logged next to the authority file; copy that file to a writable "
-		"directory",
-		"%s", path);
-	if (fd >= 0)
-		close(fd);
-	return -1;
+	if (f->error == 0 && f->link.number == 0) /* the file may be new */
+		f->error = kith_file_sync_parent(path);
+	return f->error == 0 ? KITH_EXIT_YES : report_error(c, path, f->error, true);
 }
 
 enum kith_exit kith_issued_add(struct kith_cli *c, const struct kith_authority_file *authority,
 			       const struct kith_issued *what)
 {
-	char path[KITH_ISSUED_PATH_MAX], line[1 + 2 * KITH_RECORD_MAX] = "\n";
-	struct entries e = {.text = NULL};
+	char path[KITH_ISSUED_PATH_MAX], text[3 * KITH_RECORD_MAX] = "\n";
 	struct kith_report report = {.text = NULL};
-	struct chain chain = {.count = 0};
 	enum kith_file_result result;
 	struct kith_identity id;
+	struct kith_log_file f;
 	enum kith_exit got;
-	size_t len;
-	int fd;
 
 	if (!kith_issued_path(authority, path))
 		return KITH_EXIT_YES;
 	got = kith_admit_unlock(c, authority, &id);
 	if (got != KITH_EXIT_YES)
 		return got;
-	fd = lock(c, authority, path);
-	got = fd >= 0 ? load(c, path, fd, &e) : c->failure.exit;
-	if (got == KITH_EXIT_YES)
-		got = find_end(c, path, &e, &chain);
+	(void)kith_log_file_open(&f, path, true);
+	got = find_end(c, path, &f);
 	if (got == KITH_EXIT_YES) {
-		len = e.size > 0 && e.text[e.size - 1] != '\n'; /* ends an unterminated last line */
-		len += compose(authority, &id, what, &chain, line + len);
-		result = kith_file_append_fd(path, fd, line, len, &report);
+		size_t len = f.lacks_newline;
+
+		if (f.read_bytes == 0)
+			len = (size_t)snprintf(
+				text, KITH_RECORD_MAX,
+				"# Signing log of the authority of %s: kith issued verifies and lists it.\n",
+				authority->cluster);
+		len += compose(authority, &id, what, &f.link, text + len);
+		result = kith_file_append_fd(path, fileno(f.file), text, len, &report);
 		if (result != KITH_FILE_OK)
 			got = kith_admit_file_failure(c, result, &report, path, NULL);
 	}
-	if (fd >= 0)
-		close(fd);
-	free(e.text);
+	kith_log_file_close(&f);
 	kith_wipe(&id, sizeof(id));
 	kith_report_clear(&report);
 	return got;

@@ -35,14 +35,16 @@ enum { KITH_ISSUED_WORDS = 11 };
 /* Calls fn with the words of each line: number, time, what, name, id, until, zone, services, key,
  * rights in hex, delegation in base64; the last three are empty unless the line records them. The
  * first line that its authority did not sign in this place ends it: CONFIG, after those before it.
- * A signed chain that restarts at 1 is listed too, and also gives CONFIG. */
+ * A signed chain that restarts at 1 is listed too, and also gives CONFIG.
+ * `needs` (or NULL) selects among the older entries of a long log. Of the others, only the numbers
+ * are checked. */
 enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_file *authority,
+				bool (*needs)(void *ctx, char *const words[KITH_ISSUED_WORDS]),
 				void (*fn)(void *ctx, char *const words[KITH_ISSUED_WORDS]),
 				void *ctx);
 
-/* Returns whether the log has this name or id. It verifies nothing, so it is fast. */
-bool kith_issued_mentions(const struct kith_cli *c, const struct kith_authority_file *authority,
-			  const struct kith_admit *m);
+/* Returns whether the log may have this name or id. It verifies nothing, so it is fast. */
+bool kith_issued_mentions(const struct kith_authority_file *authority, const struct kith_admit *m);
 
 /* Rebuilds the last certificate that the authority signed for a name or id, without serial and expiry.
  * `key` (or NULL) supplies the public key for an entry of an older release. NO: none, or it is revoked. */

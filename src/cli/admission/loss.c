@@ -4,9 +4,190 @@
 #include "base/glob.h"
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
+#include "cli/admission/issued.h"
+#include "cli/admission/renewer.h"
+#include "cli/rpc/ask.h"
 
+#include <dirent.h>
+#include <errno.h>
+#include <fnmatch.h>
+#include <libgen.h>
+#include <stdlib.h>
 #include <strings.h>
 #include <time.h>
+
+/* --- finding a forgotten host ---------------------------------------------------------------- */
+
+enum { IDENTITIES_MAX = 32 };
+
+struct search {
+	struct kith_cli *c;
+	const struct kith_impact *x;
+	const char *name;
+	struct kith_mid ids[IDENTITIES_MAX];
+	size_t count;
+};
+
+/* The signer's own log overrules other sources, since their hosts may lie. */
+static void add_identity(struct search *s, const struct kith_mid *id, const char *source,
+			 const char *date)
+{
+	const struct kith_signed_entry *e = kith_signed_find(&s->x->log, id);
+	char hex[KITH_ID_TEXT];
+
+	if (s->count == IDENTITIES_MAX ||
+	    (e != NULL && e->signed_as != KITH_SIGNED_ENDED &&
+	     (e->signed_as != KITH_SIGNED_HOST || strcasecmp(e->cert.name, s->name) != 0)))
+		return;
+	for (size_t i = 0; i < s->count; i++)
+		if (kith_same_id(&s->ids[i], id))
+			return;
+	s->ids[s->count++] = *id;
+	kith_hex_write(id->b, sizeof(id->b), hex);
+	kith_cli_say(
+		s->c, "kithd does not list %s; %s has %s on %.10s%s.", s->name, source, hex, date,
+		e != NULL && e->kind == KITH_SIGNED_ENDED ? ", whose revocation is logged" : "");
+}
+
+static void search_log(struct search *s, const struct kith_signed *log, const char *source)
+{
+	char date[KITH_DATE_TEXT];
+
+	for (size_t i = 0; i < log->count; i++) {
+		const struct kith_signed_entry *e = &log->all[i];
+
+		if (e->signed_as == KITH_SIGNED_HOST && strcasecmp(e->cert.name, s->name) == 0)
+			add_identity(s, &e->id, source,
+				     kith_admit_date((uint32_t)(e->cert.serial / 1000), date));
+	}
+}
+
+/* A log does not name its author, so this tries each pool below the signer. */
+static enum kith_exit search_pool_log(struct search *s, struct kith_authority_file *file)
+{
+	const struct kith_chain *chain = &s->x->before;
+	struct kith_cli quiet = *s->c;
+
+	quiet.quiet = true;
+	for (size_t i = 0; i < chain->count && quiet.failure.exit == KITH_EXIT_YES; i++) {
+		const struct kith_delegation *d = &chain->all[i];
+		struct kith_signed log;
+
+		if (d->scope.flags != KITH_VOUCH_POOL ||
+		    !kith_chain_is_above(chain, &chain->own, &d->id) ||
+		    !kith_globs_match(d->scope.name, kith_bytes_of(s->name)))
+			continue;
+		memcpy(file->public_key, d->scope.key, sizeof(file->public_key));
+		if (kith_signed_read(&quiet, file, &log) == KITH_EXIT_YES)
+			search_log(s, &log, "a pool's signing log");
+		kith_signed_fini(&log);
+	}
+	s->c->failure = quiet.failure;
+	return quiet.failure.exit;
+}
+
+static int is_pool_log(const struct dirent *entry)
+{
+	return fnmatch("*.pool.issued", entry->d_name, 0) == 0;
+}
+
+static enum kith_exit search_directory(struct search *s, const char *cluster, const char *directory)
+{
+	struct kith_authority_file file = {.is_sealed = true};
+	struct dirent **entries = NULL;
+	const int count = scandir(directory, &entries, is_pool_log, alphasort);
+	enum kith_exit got = KITH_EXIT_YES;
+
+	if (count < 0 && errno != ENOENT && errno != ENOTDIR && errno != EACCES)
+		return kith_cli_fail_errno(s->c, errno, "repeat the command", "cannot list %s",
+					   directory);
+	snprintf(file.cluster, sizeof(file.cluster), "%s", cluster);
+	for (int i = 0; i < count; i++) {
+		const char *name = entries[i]->d_name;
+
+		if (got == KITH_EXIT_YES &&
+		    snprintf(file.path, sizeof(file.path), "%s/%.*s", directory,
+			     (int)(strrchr(name, '.') - name), name) < KITH_PATH_MAX)
+			got = search_pool_log(s, &file);
+		free(entries[i]);
+	}
+	free(entries);
+	return got;
+}
+
+static void search_history(struct search *s)
+{
+	struct kith_cli unreported = *s->c;
+	struct kith_value_walk walk;
+	struct kith_value entry;
+	struct kith_reply r;
+	struct kith_mid id;
+	struct kith_ask q;
+
+	unreported.json = false;
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	kith_write_key_text(&q.w, "name", s->name);
+	(void)kith_ask(&q, &unreported, "kith.history", &r); /* the history may be off */
+	walk = kith_value_walk(kith_reply_get(r.root, "history"));
+	while (kith_value_next(&walk, &entry))
+		if (strcmp(kith_reply_text(&r, entry, "kind", ""), "member") == 0 &&
+		    strcasecmp(kith_reply_text(&r, entry, "node", ""), s->name) == 0 &&
+		    kith_hex_read(kith_reply_text(&r, entry, "id", ""), id.b, sizeof(id.b)) == 0)
+			add_identity(s, &id, "its history", kith_reply_text(&r, entry, "at", "?"));
+	kith_reply_fini(&r);
+}
+
+/* The history has no signatures, and kithd must not choose what is revoked. So the operator has to
+ * confirm an id that only the history has. */
+static enum kith_exit suggest(const struct search *s)
+{
+	char hex[KITH_ID_TEXT], hint[200];
+
+	kith_hex_write(s->ids[0].b, sizeof(s->ids[0].b), hex);
+	snprintf(hint, sizeof(hint),
+		 "copy its pool's *.pool.issued beside the authority file, and repeat the command\n"
+		 "or, if you trust this kithd: kith revoke %s",
+		 hex);
+	return kith_cli_fail(s->c, KITH_EXIT_NO, "not_found", hint,
+			     "kithd remembers %s as %s, but no signing log here confirms that",
+			     s->name, hex);
+}
+
+/* A revoked identity counts too. A repeated command then sends the revocation again, and cannot
+ * expel the host's replacement. */
+enum kith_exit kith_loss_find(struct kith_cli *c, const struct kith_authority_file *signer,
+			      const struct kith_impact *x, const char *name, struct kith_mid *id,
+			      bool *is_logged)
+{
+	const struct kith_failure unknown = c->failure;
+	struct search s = {.c = c, .x = x, .name = name};
+	char path[KITH_ISSUED_PATH_MAX];
+	enum kith_exit got;
+
+	memset(&c->failure, 0, sizeof(c->failure));
+	search_log(&s, &x->log, "the signing log");
+	(void)kith_issued_path(signer, path);
+	got = search_directory(&s, signer->cluster, dirname(path));
+	if (got == KITH_EXIT_YES && kith_renewer_directory(c, path))
+		got = search_directory(&s, signer->cluster, path);
+	if (got != KITH_EXIT_YES)
+		return got;
+	*is_logged = s.count > 0;
+	search_history(&s);
+	*id = s.ids[0];
+	if (s.count > 1)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				     "give the full id; see kith issued and kith history",
+				     "several identities have had the name %s", name);
+	if (s.count == 1)
+		return *is_logged || kith_signed_find(&x->log, id) != NULL ? KITH_EXIT_YES
+									   : suggest(&s);
+	c->failure = unknown;
+	return KITH_EXIT_NO;
+}
+
+/* --- its secrets ----------------------------------------------------------------------------- */
 
 static size_t count_named(const struct kith_signed *log, enum kith_signed_kind kind,
 			  const char *name)
@@ -17,33 +198,6 @@ static size_t count_named(const struct kith_signed *log, enum kith_signed_kind k
 		count += log->all[i].signed_as == KITH_SIGNED_HOST && log->all[i].kind == kind &&
 			 strcasecmp(log->all[i].cert.name, name) == 0;
 	return count;
-}
-
-/* A revoked identity counts too, so that a repeated command cannot expel the host's replacement. */
-enum kith_exit kith_loss_find(struct kith_cli *c, const struct kith_signed *log, const char *name,
-			      struct kith_mid *id)
-{
-	const size_t hosts = count_named(log, KITH_SIGNED_HOST, name);
-	const bool is_unique = hosts + count_named(log, KITH_SIGNED_ENDED, name) == 1;
-	char hex[KITH_ID_TEXT], date[KITH_DATE_TEXT];
-
-	if (hosts == 0)
-		return KITH_EXIT_NO;
-	memset(&c->failure, 0, sizeof(c->failure));
-	for (size_t i = 0; i < log->count; i++) {
-		const struct kith_signed_entry *e = &log->all[i];
-
-		if (e->kind != KITH_SIGNED_HOST || strcasecmp(e->cert.name, name) != 0)
-			continue;
-		*id = e->id;
-		kith_hex_write(id->b, sizeof(id->b), hex);
-		kith_cli_say(c, "kithd does not list %s; the signing log has %s, signed on %s.",
-			     name, hex, kith_admit_date((uint32_t)(e->cert.serial / 1000), date));
-	}
-	if (is_unique)
-		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "give the full id; see kith issued",
-			     "several identities have had the name %s", name);
 }
 
 /* Only its name shows where a renewer is installed. */

@@ -189,7 +189,7 @@ static bool lists_delegation(struct kith_reply *r, const struct kith_authority_f
 static enum kith_exit introduce(struct kith_cli *c, const struct kith_authority_file *f)
 {
 	char id_text[KITH_ID_TEXT];
-	bool is_listed, is_accepted;
+	bool is_listed, is_accepted, is_told;
 	struct kith_reply r;
 	struct kith_mid id;
 	enum kith_exit got = kith_admit_authority_id(c, f, &id);
@@ -203,7 +203,7 @@ static enum kith_exit introduce(struct kith_cli *c, const struct kith_authority_
 	is_accepted = !kith_reply_bool(kith_vouch_find(&r, id_text), "retired", true);
 	for (unsigned i = 0; got == KITH_EXIT_YES && !is_listed && i < f->vouching_count; i++) {
 		if (is_accepted)
-			(void)kith_vouch_try_to_tell(c, &f->vouchings[i]);
+			got = kith_vouch_try_to_tell(c, &f->vouchings[i], &is_told);
 		else
 			got = kith_vouch_tell(c, &f->vouchings[i]);
 	}
@@ -251,16 +251,15 @@ static enum kith_exit read_new(struct kith_cli *c, const char *source,
 	return got;
 }
 
-/* Never overwrites another kind of authority. A former renewer's signing log is moved aside. */
-static enum kith_exit clear_place(struct kith_cli *c, const struct kith_authority_file *f,
-				  bool is_forced, kith_limit_set *widened)
+/* Never overwrites another kind of authority. */
+static enum kith_exit check_place(struct kith_cli *c, const struct kith_authority_file *f,
+				  bool is_forced, bool *is_new_key, kith_limit_set *widened)
 {
-	char log[KITH_ISSUED_PATH_MAX], old_log[KITH_ISSUED_PATH_MAX + 4];
 	const bool is_pool = kith_vouch_is_pool_file(f);
 	struct kith_authority_file old = {.seed_count = 0};
 	enum kith_exit got = KITH_EXIT_YES;
 
-	if (access(f->path, F_OK) == 0) {
+	if (access(f->path, F_OK) == 0 || errno != ENOENT) {
 		got = kith_admit_read_authority(c, f->path, "remove that file, and try again",
 						&old);
 		if (got == KITH_EXIT_YES &&
@@ -275,12 +274,7 @@ static enum kith_exit clear_place(struct kith_cli *c, const struct kith_authorit
 					    "add --force to replace it",
 					    "%s lasts longer than the new file", f->path);
 	}
-	if (got == KITH_EXIT_YES && memcmp(old.seed, f->seed, sizeof(old.seed)) != 0 &&
-	    kith_issued_path(f, log)) {
-		snprintf(old_log, sizeof(old_log), "%s.old", log);
-		if (rename(log, old_log) != 0 && errno != ENOENT)
-			got = kith_cli_fail_errno(c, errno, "use sudo", "cannot move %s", log);
-	}
+	*is_new_key = memcmp(old.seed, f->seed, sizeof(old.seed)) != 0;
 	if (got == KITH_EXIT_YES && old.vouching_count > 0) {
 		const struct kith_vouching before = kith_vouch_own_scope(&old),
 					   after = kith_vouch_own_scope(f);
@@ -341,27 +335,53 @@ static enum kith_exit choose_path(struct kith_cli *c, const char *place,
 	return path_in(c, place, scope.flags == KITH_VOUCH_POOL ? name : renewer_name, f->path);
 }
 
-static enum kith_exit install(struct kith_cli *c, const struct kith_args *a, const char *place,
-			      struct kith_authority_file *f, kith_limit_set *widened)
+/* A log holds the entries of one key, so a former renewer's log is moved aside first. */
+static enum kith_exit store(struct kith_cli *c, const struct kith_authority_file *f,
+			    bool is_new_key)
 {
+	char log[KITH_ISSUED_PATH_MAX], old_log[KITH_ISSUED_PATH_MAX + 4];
 	struct kith_report report = {0};
+	struct kith_authority_file now;
 	enum kith_file_result result;
+	enum kith_exit got;
+	bool has_moved;
+
+	(void)kith_issued_path(f, log);
+	snprintf(old_log, sizeof(old_log), "%s.old", log);
+	has_moved = is_new_key && rename(log, old_log) == 0;
+	if (is_new_key && !has_moved && errno != ENOENT)
+		return kith_cli_fail_errno(c, errno, "use sudo", "cannot move %s", log);
+	result = kith_authority_write(f->path, 0, f, &report);
+	if (result == KITH_FILE_OK)
+		return KITH_EXIT_YES;
+	got = kith_admit_file_failure(c, result, &report, f->path, NULL);
+	if (has_moved && kith_authority_read(f->path, &now, &report) == KITH_FILE_OK &&
+	    memcmp(now.seed, f->seed, sizeof(now.seed)) != 0)
+		(void)rename(old_log, log);
+	kith_authority_wipe(&now);
+	kith_report_clear(&report);
+	return got;
+}
+
+static enum kith_exit install(struct kith_cli *c, const struct kith_args *a, const char *place,
+			      struct kith_authority_file *f, struct kith_authority_lock *lock,
+			      kith_limit_set *widened)
+{
 	enum kith_exit got = read_new(c, kith_args_get(a, "install"), f);
+	bool is_new_key = false;
 
 	if (got == KITH_EXIT_YES)
 		got = choose_path(c, place, f);
 	if (got == KITH_EXIT_YES)
 		got = introduce(c, f);
 	if (got == KITH_EXIT_YES)
-		got = clear_place(c, f, kith_args_has(a, "force"), widened);
-	if (got != KITH_EXIT_YES)
-		return got;
-	result = kith_authority_write(f->path, 0, f, &report);
-	if (result != KITH_FILE_OK)
-		got = kith_admit_file_failure(c, result, &report, f->path, NULL);
-	else
+		got = kith_admit_lock_file(c, f->path, lock);
+	if (got == KITH_EXIT_YES)
+		got = check_place(c, f, kith_args_has(a, "force"), &is_new_key, widened);
+	if (got == KITH_EXIT_YES)
+		got = store(c, f, is_new_key);
+	if (got == KITH_EXIT_YES)
 		explain_schedule(c, place, f->path);
-	kith_report_clear(&report);
 	return got;
 }
 
@@ -383,13 +403,20 @@ static enum kith_exit default_directory(struct kith_cli *c, bool creates, char p
 	return KITH_EXIT_YES;
 }
 
+bool kith_renewer_directory(const struct kith_cli *c, char path[KITH_PATH_MAX])
+{
+	struct kith_cli unreported = *c;
+
+	return default_directory(&unreported, false, path) == KITH_EXIT_YES;
+}
+
 bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id)
 {
 	char directory[KITH_PATH_MAX], path[KITH_PATH_MAX];
 	struct kith_cli unreported = *c;
 	struct kith_authority_file f;
 	const bool is_there =
-		default_directory(&unreported, false, directory) == KITH_EXIT_YES &&
+		kith_renewer_directory(c, directory) &&
 		path_in(&unreported, directory, renewer_name, path) == KITH_EXIT_YES &&
 		kith_admit_read_authority(&unreported, path, NULL, &f) == KITH_EXIT_YES &&
 		kith_admit_authority_id(&unreported, &f, id) == KITH_EXIT_YES;
@@ -398,10 +425,16 @@ bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id)
 	return is_there;
 }
 
-static enum kith_exit open_file(struct kith_cli *c, const char *path, struct kith_authority_file *f)
+/* The lock keeps a replaced renewer from writing into the log of its successor. A directory that
+ * takes no lock file takes no successor either, so the renewals go on without the lock. */
+static enum kith_exit open_file(struct kith_cli *c, const char *path, struct kith_authority_file *f,
+				struct kith_authority_lock *lock)
 {
-	enum kith_exit got = kith_admit_read_authority(c, path, setup_hint, f);
+	struct kith_cli unreported = *c;
+	enum kith_exit got;
 
+	(void)kith_admit_lock_file(&unreported, path, lock);
+	got = kith_admit_read_authority(c, path, setup_hint, f);
 	if (got == KITH_EXIT_YES)
 		got = kith_passphrase_open(c, path, f);
 	return got == KITH_EXIT_YES ? introduce(c, f) : got;
@@ -411,12 +444,14 @@ static enum kith_exit use_file(struct kith_cli *c, const struct kith_args *a, co
 			       kith_renewer_f renew)
 {
 	struct kith_authority_file f = {.seed_count = 0};
+	struct kith_authority_lock lock = {.path = NULL};
 	kith_limit_set widened = 0;
-	enum kith_exit got = kith_args_has(a, "install") ? install(c, a, path, &f, &widened)
-							 : open_file(c, path, &f);
+	enum kith_exit got = kith_args_has(a, "install") ? install(c, a, path, &f, &lock, &widened)
+							 : open_file(c, path, &f, &lock);
 
 	if (got == KITH_EXIT_YES)
 		got = renew(c, a, &f, widened);
+	kith_authority_unlock(&lock);
 	kith_authority_wipe(&f);
 	return got;
 }
@@ -438,6 +473,9 @@ static enum kith_exit use_directory(struct kith_cli *c, const struct kith_args *
 	const int count = scandir(directory, &entries, is_installed, alphasort);
 	char path[KITH_PATH_MAX];
 
+	if (count < 0 && errno != ENOENT && errno != EACCES)
+		return kith_cli_fail_errno(c, errno, "repeat the command", "cannot list %s",
+					   directory);
 	for (int i = 0; i == 0 || i < count; i++) {
 		if (path_in(c, directory, count > 0 ? entries[i]->d_name : renewer_name, path) ==
 		    KITH_EXIT_YES)

@@ -24,6 +24,8 @@ enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authori
 /* The same, but returns the file in *f, which the caller wipes. */
 enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_authority_file *parent,
 				 struct kith_new_renewer *r, struct kith_authority_file *f);
+/* Sets the default directory of renewers and pools. Returns false if this user has none. */
+bool kith_renewer_directory(const struct kith_cli *c, char path[KITH_PATH_MAX]);
 /* Returns whether the default directory holds a readable renewer, and sets *id if so. */
 bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id);
 /* Calls `renew` with the file of --install, once that is installed. Otherwise calls it with the

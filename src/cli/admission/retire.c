@@ -3,8 +3,8 @@
 
 #include "base/text.h"
 #include "cli/admission/impact.h"
-#include "cli/admission/issued.h"
 #include "cli/admission/passphrase.h"
+#include "cli/admission/revocation.h"
 #include "cli/admission/vouch.h"
 #include "cli/rpc/ask.h"
 
@@ -23,23 +23,30 @@ struct retirement {
 
 /* --- the target and its heir ----------------------------------------------------------------- */
 
+/* If the log has ended all of that name, this takes the last: kithd may lack its retirement. */
 static enum kith_exit find_renewer(struct retirement *t, const char *name)
 {
 	struct kith_signed log;
 	size_t count = 0;
+	uint64_t ended_ms = 0;
 	const enum kith_exit got = kith_signed_read(t->c, t->signer, &log);
 
 	for (size_t i = 0; got == KITH_EXIT_YES && i < log.count; i++) {
 		const struct kith_signed_entry *e = &log.all[i];
 
-		if (e->kind == KITH_SIGNED_RENEWER && strcmp(e->cert.name, name) == 0 &&
-		    e->cert.not_after > (int64_t)time(NULL)) {
+		if (e->signed_as != KITH_SIGNED_RENEWER || strcmp(e->cert.name, name) != 0 ||
+		    e->cert.not_after <= (int64_t)time(NULL))
+			continue;
+		if (e->kind == KITH_SIGNED_RENEWER) {
 			t->what.target = e->id;
 			count++;
+		} else if (count == 0 && e->cert.serial > ended_ms) {
+			t->what.target = e->id;
+			ended_ms = e->cert.serial;
 		}
 	}
 	kith_signed_fini(&log);
-	if (got != KITH_EXIT_YES || count == 1)
+	if (got != KITH_EXIT_YES || count == 1 || (count == 0 && ended_ms > 0))
 		return got;
 	if (count > 1)
 		return kith_cli_fail(t->c, KITH_EXIT_USAGE, "ambiguous",
@@ -244,38 +251,6 @@ static enum kith_exit check_revocations(struct retirement *t)
 
 /* --- signing --------------------------------------------------------------------------------- */
 
-/* Signs a revocation, logs it as `word`, and sends it to kithd. */
-static enum kith_exit revoke(struct kith_cli *c, const struct kith_authority_file *by,
-			     const char *word, const struct kith_revocation *what, uint32_t until)
-{
-	const struct kith_issued issued = {.what = word,
-					   .name = "",
-					   .zone = "",
-					   .services = "",
-					   .id = what->target,
-					   .until = until};
-	const struct kith_mid nobody = {{0}};
-	uint8_t record[KITH_REVOCATION_HEIR_LEN];
-	char hex[2 * sizeof(record) + 1];
-	const size_t len =
-		kith_revocation_write(&nobody, what, (uint32_t)time(NULL), until, record);
-	enum kith_exit got = kith_vouch_sign_record(c, by, record, len);
-	struct kith_reply r;
-	struct kith_ask q;
-
-	if (got == KITH_EXIT_YES)
-		got = kith_issued_add(c, by, &issued);
-	if (got != KITH_EXIT_YES)
-		return got;
-	kith_hex_write(record, len, hex);
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "revocation", hex);
-	got = kith_ask(&q, c, "kith.revoke", &r);
-	kith_reply_fini(&r);
-	return got;
-}
-
 /* A thief of the retiring key may have signed it. */
 static void warn_unlogged(const struct retirement *t, const struct kith_mid *id,
 			  const struct kith_vouching *scope)
@@ -299,11 +274,11 @@ static void warn_unlogged(const struct retirement *t, const struct kith_mid *id,
 static enum kith_exit inherit(struct retirement *t)
 {
 	struct kith_value_walk walk = revocations(t);
-	struct kith_revocation r = {.heir = {{0}}};
+	struct kith_revoking r = {.action = "revoked"};
 	enum kith_exit got = KITH_EXIT_YES;
 	struct kith_vouching scope;
 	struct kith_idfile path;
-	uint32_t until;
+	struct kith_reply reply;
 
 	for (size_t at = 0; got == KITH_EXIT_YES && next_delegation(t, &at, &scope);) {
 		const struct kith_signed_entry *e;
@@ -320,8 +295,24 @@ static enum kith_exit inherit(struct retirement *t)
 		if (got == KITH_EXIT_YES)
 			got = kith_vouch_tell(t->c, &path.vouchings[path.vouching_count - 1]);
 	}
-	while (got == KITH_EXIT_YES && next_revocation(t, &walk, &r.target, &until))
-		got = revoke(t->c, &t->heir_file, "revoked", &r, until);
+	while (got == KITH_EXIT_YES && next_revocation(t, &walk, &r.what.target, &r.until_s)) {
+		kith_reply_init(&reply);
+		got = kith_revocation_send(t->c, &t->heir_file, &r, &reply);
+		kith_reply_fini(&reply);
+	}
+	return got;
+}
+
+static enum kith_exit retire(struct retirement *t)
+{
+	const struct kith_revoking r = {
+		.action = "retired", .what = t->what, .until_s = UINT32_MAX};
+	struct kith_reply reply;
+	enum kith_exit got;
+
+	kith_reply_init(&reply);
+	got = kith_revocation_enforce(t->c, t->signer, t->impact, &r, &reply);
+	kith_reply_fini(&reply);
 	return got;
 }
 
@@ -408,7 +399,7 @@ enum kith_exit kith_retire_run(struct kith_cli *c, const struct kith_args *a,
 	if (got == KITH_EXIT_YES)
 		got = inherit(&t);
 	if (got == KITH_EXIT_YES)
-		got = revoke(c, authority, "retired", &t.what, UINT32_MAX);
+		got = retire(&t);
 	if (got == KITH_EXIT_YES)
 		got = report(&t);
 	kith_impact_close(t.impact);

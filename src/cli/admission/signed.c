@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { TIME = 1, WHAT, NAME, ID, UNTIL, ZONE, SERVICES, KEY, RIGHTS, RECORD };
+
 static uint32_t read_time(const char *text)
 {
 	int64_t unix_ms;
@@ -27,7 +29,6 @@ static enum kith_signed_kind read_kind(const char *word)
 
 static void add_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
 {
-	enum { TIME = 1, WHAT, NAME, ID, UNTIL, ZONE, SERVICES, KEY, RIGHTS, RECORD };
 	struct kith_signed *log = ctx;
 	struct kith_signed_entry e = {.kind = read_kind(words[WHAT]), .number = log->count};
 
@@ -80,15 +81,41 @@ static void supersede(struct kith_signed_entry *e, struct kith_signed_entry late
 	e->cert.serial = later.cert.serial;
 }
 
+static bool is_needed(void *ctx, char *const words[KITH_ISSUED_WORDS])
+{
+	const struct kith_signed *log = ctx;
+	struct kith_mid id;
+
+	return log->hosts == NULL || read_kind(words[WHAT]) != KITH_SIGNED_HOST ||
+	       kith_hex_read(words[ID], id.b, sizeof(id.b)) != 0 ||
+	       bsearch(&id, log->hosts, log->host_count, sizeof(id), by_id) != NULL;
+}
+
 enum kith_exit kith_signed_read(struct kith_cli *c, const struct kith_authority_file *file,
 				struct kith_signed *log)
 {
+	return kith_signed_read_hosts(c, file, NULL, 0, log);
+}
+
+enum kith_exit kith_signed_read_hosts(struct kith_cli *c, const struct kith_authority_file *file,
+				      const struct kith_mid *hosts, size_t count,
+				      struct kith_signed *log)
+{
 	const struct kith_failure before = c->failure;
+	enum kith_exit got;
 	size_t kept = 0;
 
-	*log = (struct kith_signed){.all = NULL};
-	if (kith_issued_read(c, file, add_entry, log) != KITH_EXIT_YES &&
-	    strcmp(c->failure.code, "no_file") != 0)
+	*log = (struct kith_signed){.host_count = count};
+	if (hosts != NULL && (log->hosts = calloc(count + 1, sizeof(*hosts))) != NULL) {
+		memcpy(log->hosts, hosts, count * sizeof(*hosts));
+		qsort(log->hosts, count, sizeof(*hosts), by_id);
+	}
+	got = kith_issued_read(c, file, is_needed, add_entry, log);
+	free(log->hosts);
+	log->hosts = NULL;
+	if (got == KITH_EXIT_BUG)
+		return got;
+	if (got != KITH_EXIT_YES && strcmp(c->failure.code, "no_file") != 0)
 		kith_cli_say(c, "warning: %s", c->failure.message);
 	c->failure = before;
 	if (log->is_short_of_memory)

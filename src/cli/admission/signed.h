@@ -29,11 +29,19 @@ struct kith_signed {
 	struct kith_signed_entry *all; /* owned; sorted by id */
 	size_t count, room;
 	bool is_short_of_memory;
+	struct kith_mid *hosts; /* sorted; only during kith_signed_read_hosts() */
+	size_t host_count;
 };
 
-/* A missing log is an empty one, and a damaged one is read up to the damage. */
+/* A missing log is an empty one, and a damaged one is read up to the damage. A failed read is an
+ * error, because the unread entries may withdraw rights. */
 enum kith_exit kith_signed_read(struct kith_cli *c, const struct kith_authority_file *file,
 				struct kith_signed *log);
+/* The same, but may omit the certificates of all hosts except these. A pool's log
+ * can have millions. NULL omits nothing. */
+enum kith_exit kith_signed_read_hosts(struct kith_cli *c, const struct kith_authority_file *file,
+				      const struct kith_mid *hosts, size_t count,
+				      struct kith_signed *log);
 void kith_signed_fini(struct kith_signed *log);
 /* Returns NULL if the log has no entry for the id. */
 const struct kith_signed_entry *kith_signed_find(const struct kith_signed *log,

@@ -368,7 +368,7 @@ enum kith_exit kith_vouch_tell(struct kith_cli *c, const struct kith_vouching_li
 	return got;
 }
 
-bool kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouching_line *line)
+enum kith_exit kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouching_line *line, bool *is_told)
 {
 	const bool is_json = c->json;
 	enum kith_exit got;
@@ -376,13 +376,16 @@ bool kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouching_line 
 	c->json = false; /* its failure is none of ours, and no document */
 	got = kith_vouch_tell(c, line);
 	c->json = is_json;
+	*is_told = got == KITH_EXIT_YES;
+	if (strcmp(c->failure.code, "not_stored") == 0)
+		return got;
 	if (got != KITH_EXIT_YES && got != KITH_EXIT_UNREACHABLE)
 		kith_cli_say(c,
 			     "The local kithd did not accept the delegation: %s\n"
 			     "  %s", c->failure.message,
 			     c->failure.hint);
 	memset(&c->failure, 0, sizeof(c->failure));
-	return got == KITH_EXIT_YES;
+	return KITH_EXIT_YES;
 }
 
 enum kith_exit kith_vouch_ask(struct kith_cli *c, const char *by, struct kith_reply *r)

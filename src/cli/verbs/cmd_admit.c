@@ -85,7 +85,7 @@ static enum kith_exit print_file(struct kith_cli *c, const struct kith_args *a,
 	uint32_t not_after = 0;
 	enum kith_exit got = find_identity(c, a, m, seed);
 
-	if (got == KITH_EXIT_YES && kith_issued_mentions(c, authority, m))
+	if (got == KITH_EXIT_YES && kith_issued_mentions(authority, m))
 		got = kith_signed_read(c, authority, &log);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_member(c, authority, m, &file, &not_after);

@@ -237,7 +237,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	struct kith_idfile given;
 	struct kith_mid id;
 	const bool is_pool = strcmp(a->operands[0], "pool") == 0;
-	bool is_new = false;
+	bool is_new = false, is_told = true;
 	enum kith_exit got = read_scope(c, a, authority, &v);
 
 	if (got == KITH_EXIT_YES &&
@@ -276,11 +276,10 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 		widened = kith_limits_warn(c, path, kith_limits_of_scope(&former),
 					   kith_limits_of_scope(&v));
 	kith_authority_id(id.b, v.key);
-	if (got == KITH_EXIT_YES && is_pool)
-		got = kith_vouch_tell(c, last_of(&f));
 	if (got == KITH_EXIT_YES)
-		got = tell_vouched(c, path, &id, &v, impact, widened,
-				   is_pool || kith_vouch_try_to_tell(c, last_of(&f)));
+		got = is_pool ? kith_vouch_tell(c, last_of(&f)) : kith_vouch_try_to_tell(c, last_of(&f), &is_told);
+	if (got == KITH_EXIT_YES)
+		got = tell_vouched(c, path, &id, &v, impact, widened, is_told);
 	kith_impact_close(impact);
 	kith_authority_wipe(&f);
 	return got;

@@ -86,7 +86,7 @@ static enum kith_exit kith_cmd_issued(struct kith_cli *c, const struct kith_args
 	kith_table_init(&l.t, heads);
 	kith_answer_init(&l.an, true);
 	kith_write_key_array(&l.an.w, "issued");
-	got = kith_issued_read(c, &authority, add, &l);
+	got = kith_issued_read(c, &authority, NULL, add, &l);
 	kith_write_end(&l.an.w);
 	kith_authority_wipe(&authority);
 	if (l.failed || l.t.failed)

@@ -13,7 +13,6 @@
 #include "cli/admission/renewer.h"
 #include "cli/admission/vouch.h"
 #include "cli/common/answer.h"
-#include "cli/rpc/pages.h"
 #include "seal/scope.h"
 
 #include <errno.h>
@@ -51,6 +50,8 @@ struct run {
 	struct kith_authority_file authority;
 	struct kith_chain *chain; /* owned */
 	struct kith_signed log;
+	struct kith_mid *listed; /* owned: all members; NULL if the command names some */
+	size_t listed_count;
 	struct kith_confirm confirm;
 	kith_limit_set widened; /* by --install */
 	struct kith_reply authorities; /* kithd's list; empty if the signing log is the source */
@@ -206,7 +207,7 @@ static enum kith_exit read_chain(struct run *r, bool asks)
 	enum kith_exit got = asks ? kith_vouch_ask(r->c, NULL, &r->authorities) : KITH_EXIT_YES;
 
 	if (got == KITH_EXIT_YES && asks)
-		got = kith_signed_read(r->c, &r->authority, &r->log);
+		got = kith_signed_read_hosts(r->c, &r->authority, r->listed, r->listed_count, &r->log);
 	if (got == KITH_EXIT_YES)
 		got = kith_chain_read(r->c, &r->authority, &r->authorities, r->chain);
 	kith_chain_apply_log(r->chain, &r->log, NULL);
@@ -342,25 +343,20 @@ static enum kith_exit renew_member(struct run *r, const char *name)
 
 /* With --all, one member's refusal must not keep the others from their renewal.
  * The first refusal decides the exit status. */
-static enum kith_exit renew_listed(struct run *r, const struct kith_pages *p,
-				   const struct kith_listing *what)
+static enum kith_exit renew_listed(struct run *r)
 {
 	struct kith_failure first = {.exit = KITH_EXIT_YES};
 	enum kith_exit got = KITH_EXIT_YES;
-	struct kith_value member;
+	char id[KITH_ID_TEXT];
 
-	for (size_t i = 0; i < p->count; i++) {
-		struct kith_value_walk walk = kith_pages_walk(p, i, what);
-
-		while (got != KITH_EXIT_UNREACHABLE && got != KITH_EXIT_TIMEOUT &&
-		       kith_value_next(&walk, &member)) {
-			got = renew_member(r, kith_reply_text(&p->all[i], member, "id", ""));
-			if (first.exit == KITH_EXIT_YES)
-				first = r->c->failure;
-			else if (r->c->failure.exit != KITH_EXIT_YES)
-				fprintf(r->c->err, "kith: %s\n", r->c->failure.message);
-			memset(&r->c->failure, 0, sizeof(r->c->failure));
-		}
+	for (size_t i = 0; i < r->listed_count && got != KITH_EXIT_UNREACHABLE && got != KITH_EXIT_TIMEOUT; i++) {
+		kith_hex_write(r->listed[i].b, sizeof(r->listed[i].b), id);
+		got = renew_member(r, id);
+		if (first.exit == KITH_EXIT_YES)
+			first = r->c->failure;
+		else if (r->c->failure.exit != KITH_EXIT_YES)
+			fprintf(r->c->err, "kith: %s\n", r->c->failure.message);
+		memset(&r->c->failure, 0, sizeof(r->c->failure));
 	}
 	r->c->failure = first;
 	return first.exit;
@@ -368,24 +364,17 @@ static enum kith_exit renew_listed(struct run *r, const struct kith_pages *p,
 
 static enum kith_exit renew_members(struct run *r)
 {
-	static const struct kith_listing members = {"kith.members", "members", NULL};
-	struct kith_pages p = {.all = NULL};
-	size_t room = (size_t)r->a->operand_count;
-	enum kith_exit got = read_chain(r, true);
+	enum kith_exit got = r->is_all ? kith_delivery_list(r->c, &r->listed, &r->listed_count) : KITH_EXIT_YES;
+	const size_t room = (size_t)r->a->operand_count + r->listed_count;
 
-	if (got == KITH_EXIT_YES && r->is_all)
-		got = kith_pages_fetch(r->c, r->a, &members, &p);
-	for (size_t i = 0; got == KITH_EXIT_YES && i < p.count; i++)
-		room += kith_value_count(kith_reply_get(p.all[i].root, members.noun));
+	if (got == KITH_EXIT_YES)
+		got = read_chain(r, true);
 	r->sent = got == KITH_EXIT_YES ? calloc(room + 1, sizeof(*r->sent)) : NULL;
 	if (got == KITH_EXIT_YES && r->sent == NULL)
 		got = kith_cli_fail_errno(r->c, ENOMEM, NULL, "cannot renew %zu certificates", room);
 	for (int i = 0; got == KITH_EXIT_YES && i < r->a->operand_count; i++)
 		got = renew_member(r, r->a->operands[i]);
-	if (got == KITH_EXIT_YES)
-		got = renew_listed(r, &p, &members);
-	kith_pages_fini(&p);
-	return got;
+	return got == KITH_EXIT_YES ? renew_listed(r) : got;
 }
 
 static enum kith_exit judge_result(struct run *r)
@@ -393,8 +382,13 @@ static enum kith_exit judge_result(struct run *r)
 	char date[KITH_DATE_TEXT], parent[KITH_ID_TEXT];
 	size_t waiting = 0;
 
-	for (size_t i = 0; i < r->count; i++)
+	for (size_t i = 0; i < r->count; i++) {
 		waiting += !r->sent[i].has_arrived;
+		if (r->sent[i].is_overruled)
+			return kith_cli_fail(r->c, KITH_EXIT_REFUSED, "superseded", "repeat the command",
+					     "%s has taken a concurrent renewal with other rights instead",
+					     r->sent[i].member.cert.name);
+	}
 	kith_hex_write(r->chain->principal.b, sizeof(r->chain->principal.b), parent);
 	if (r->is_auto && kith_reply_bool(kith_vouch_find(&r->authorities, parent), "retired", true))
 		return kith_cli_fail(r->c, KITH_EXIT_CONFIG, "outside_scope",
@@ -524,6 +518,7 @@ static enum kith_exit renew_with(struct kith_cli *c, const struct kith_args *a,
 	kith_signed_fini(&r.log);
 	kith_confirm_fini(&r.confirm);
 	free(r.chain);
+	free(r.listed);
 	free(r.sent);
 	return got;
 }
@@ -531,14 +526,19 @@ static enum kith_exit renew_with(struct kith_cli *c, const struct kith_args *a,
 static enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args *a)
 {
 	struct run r = {.c = c, .a = a};
+	struct kith_authority_lock lock = {.path = NULL};
 	enum kith_exit got = read_flags(&r);
 
 	if (got == KITH_EXIT_YES && r.is_auto)
 		return kith_renewer_each(c, a, renew_with);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_find_authority(c, a, &r.authority);
+	/* Two renewals that start from the same certificate would lose the rights of one. */
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_lock_file(c, r.authority.path, &lock);
 	if (got == KITH_EXIT_YES)
 		got = renew_with(c, a, &r.authority, 0);
+	kith_authority_unlock(&lock);
 	kith_authority_wipe(&r.authority);
 	return got;
 }

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "cli/admission/loss.h"
+#include "cli/admission/revocation.h"
 #include "cli/rpc/change.h"
 #include "cli/admission/vouch.h"
 
@@ -25,6 +26,7 @@ struct target {
 	uint32_t until;             /* unix seconds; no certificate that counts against lasts longer */
 	bool is_heard_of;           /* kithd knows it */
 	bool is_pool;
+	bool is_below;		      /* its certificate or a log shows that the signer is above it */
 	bool is_unlisted;	      /* kithd has no member for the operand */
 	struct kith_certificate cert; /* of a listed member */
 	struct kith_impact *impact; /* owned */
@@ -71,7 +73,7 @@ static enum kith_exit take_member(struct kith_cli *c, const struct kith_authorit
 
 	t->mid = m->mid;
 	t->cert = m->cert;
-	t->is_heard_of = true;
+	t->is_below = t->is_heard_of = true;
 	memcpy(issuer.b, m->cert.issuer, sizeof(issuer.b));
 	if (!kith_chain_is_above(chain, &chain->own, &issuer) && !kith_same_id(&chain->own, &issuer))
 		return kith_admit_check_issuer(c, authority, m->cert.name, m->issuer);
@@ -121,7 +123,7 @@ static enum kith_exit find_forgotten(struct kith_cli *c,
 				     const struct kith_authority_file *authority, const char *name,
 				     struct target *t)
 {
-	enum kith_exit got = kith_loss_find(c, &t->impact->log, name, &t->mid);
+	enum kith_exit got = kith_loss_find(c, authority, t->impact, name, &t->mid, &t->is_below);
 	char id[KITH_ID_TEXT];
 
 	kith_hex_write(t->mid.b, sizeof(t->mid.b), id);
@@ -190,18 +192,16 @@ static enum kith_exit find_ticket(struct kith_cli *c, const struct kith_args *a,
 }
 
 static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket, const struct target *t,
-			   const uint8_t *revocation)
+			   const struct kith_authority_file *authority)
 {
-	char hex[2 * KITH_REVOCATION_LEN + 1];
+	const struct kith_revoking what = {.action = "revoked", .what.target = t->mid, .until_s = t->until,
+					   .is_member = t->cert.not_after > (int64_t)time(NULL),
+					   .is_below = t->is_below};
 	struct kith_reply r;
-	struct kith_ask q;
 	enum kith_exit got;
 
-	kith_hex_write(revocation, KITH_REVOCATION_LEN, hex);
 	kith_reply_init(&r);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "revocation", hex);
-	got = kith_ask(&q, c, "kith.revoke", &r);
+	got = kith_revocation_enforce(c, authority, t->impact, &what, &r);
 	if (got == KITH_EXIT_YES && c->json) {
 		got = kith_answer_value(c, kith_reply_get(r.root, "revoked"));
 	} else if (got == KITH_EXIT_YES && kith_change_is_none(&r)) {
@@ -228,7 +228,6 @@ static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket,
 
 static enum kith_exit kith_cmd_revoke(struct kith_cli *c, const struct kith_args *a)
 {
-	uint8_t revocation[KITH_REVOCATION_LEN];
 	struct kith_authority_file authority;
 	const bool is_ticket = kith_args_has(a, "ticket");
 	struct target t = {.until = longest()};
@@ -242,10 +241,8 @@ static enum kith_exit kith_cmd_revoke(struct kith_cli *c, const struct kith_args
 	if (got == KITH_EXIT_NO && t.is_unlisted)
 		got = find_forgotten(c, &authority, a->operands[0], &t);
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_revoke(c, &authority, &t.mid, t.until, revocation);
+		got = send(c, a->operands[0], is_ticket, &t, &authority);
 	kith_authority_wipe(&authority);
-	if (got == KITH_EXIT_YES)
-		got = send(c, a->operands[0], is_ticket, &t, revocation);
 	if (got == KITH_EXIT_YES && !is_ticket)
 		kith_loss_advise(c, t.impact, &t.mid, &t.cert);
 	kith_impact_close(t.impact);

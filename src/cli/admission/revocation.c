@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/admission/revocation.h"
+
+#include "base/text.h"
+#include "cli/admission/issued.h"
+#include "cli/admission/vouch.h"
+#include "cli/rpc/ask.h"
+#include "query/codec/limits.h"
+
+#include <time.h>
+
+enum { POLL_MS = 20 };
+
+static const char higher_hint[] = "repeat the command with the file of an authority above all its "
+				  "signers; see kith authority list";
+
+static enum kith_exit ask_status(struct kith_cli *c, struct kith_reply *status)
+{
+	struct kith_ask q;
+
+	kith_reply_init(status);
+	kith_ask_init(&q);
+	return kith_ask(&q, c, "kith.status", status);
+}
+
+/* --- storing --------------------------------------------------------------------------------- */
+
+static kith_us now_us(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec * KITH_SECOND + now.tv_nsec / 1000;
+}
+
+/* An older kithd answers without "kept". Its status shows a failed write. */
+static bool is_disk_failing(const struct kith_cli *c)
+{
+	struct kith_cli unreported = *c;
+	struct kith_value_walk walk;
+	struct kith_value problem;
+	struct kith_reply status;
+	bool is_failing = false;
+
+	unreported.json = false;
+	(void)ask_status(&unreported, &status); /* a kithd that revoked itself has stopped */
+	walk = kith_value_walk(kith_reply_get(status.root, "problems"));
+	while (kith_value_next(&walk, &problem))
+		is_failing |=
+			strcmp(kith_reply_text(&status, problem, "code", ""), "disk_failing") == 0;
+	kith_reply_fini(&status);
+	return is_failing;
+}
+
+enum kith_exit kith_revocation_send(struct kith_cli *c, const struct kith_authority_file *signer,
+				    const struct kith_revoking *r, struct kith_reply *reply)
+{
+	const struct kith_issued entry = {.what = r->action,
+					  .name = "",
+					  .zone = "",
+					  .services = "",
+					  .id = r->what.target,
+					  .until = r->until_s};
+	const struct kith_mid nobody = {{0}};
+	uint8_t record[KITH_REVOCATION_HEIR_LEN];
+	char hex[2 * sizeof(record) + 1];
+	const size_t len =
+		kith_revocation_write(&nobody, &r->what, (uint32_t)time(NULL), r->until_s, record);
+	enum kith_exit got = kith_vouch_sign_record(c, signer, record, len);
+	struct kith_ask q;
+	kith_us sent_us;
+
+	if (got == KITH_EXIT_YES)
+		got = kith_issued_add(c, signer, &entry);
+	if (got != KITH_EXIT_YES)
+		return got;
+	kith_hex_write(record, len, hex);
+	kith_ask_init(&q);
+	kith_write_key_text(&q.w, "revocation", hex);
+	sent_us = now_us();
+	got = kith_ask(&q, c, "kith.revoke", reply);
+	if (got != KITH_EXIT_YES || kith_reply_bool(reply->root, "kept", false) ||
+	    (now_us() - sent_us < KITH_RPC_KEPT_WAIT && !is_disk_failing(c)))
+		return got;
+	return kith_cli_fail(
+		c, KITH_EXIT_BUG, "not_stored",
+		"check df and journalctl -u kithd on its host, then repeat the command",
+		"kithd has accepted the revocation, but may not have stored it: its disk is "
+		"failing or slow");
+}
+
+/* --- the effect ------------------------------------------------------------------------------ */
+
+static enum kith_exit check_signer(struct kith_cli *c, const char *path, struct kith_impact *x)
+{
+	char id[KITH_ID_TEXT];
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(x->known.root, "authorities"));
+	struct kith_value a;
+
+	kith_hex_write(x->before.own.b, sizeof(x->before.own.b), id);
+	while (kith_value_next(&walk, &a))
+		if (strcmp(kith_reply_text(&x->known, a, "id", ""), id) == 0 &&
+		    !kith_reply_bool(a, "retired", false) && kith_reply_bool(a, "revokes", true))
+			return KITH_EXIT_YES;
+	if (kith_reply_bool(kith_vouch_find(&x->known, id), "retired", false))
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
+				     "use the file of its successor; see kith authority list",
+				     "%s: authority %s is retired, so it can expel nobody", path,
+				     id);
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "refused",
+			     "use the file of the authority above it; see kith authority list",
+			     "%s: kithd accepts no revocation from authority %s", path, id);
+}
+
+/* A revocation counts only against what was signed at or below its signer. For a target that kithd
+ * does not list, either the log shows that, or no other signer exists. */
+static bool covers_unlisted(struct kith_impact *x, const struct kith_mid *target)
+{
+	const struct kith_signed_entry *e = kith_signed_find(&x->log, target);
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(x->known.root, "authorities"));
+	struct kith_value a;
+	struct kith_mid id;
+
+	if (e != NULL && e->signed_as != KITH_SIGNED_ENDED)
+		return true;
+	while (kith_value_next(&walk, &a))
+		if (!kith_reply_bool(a, "retired", false) &&
+		    kith_hex_read(kith_reply_text(&x->known, a, "id", ""), id.b, sizeof(id.b)) ==
+			    0 &&
+		    !kith_chain_is_above(&x->before, &x->before.own, &id))
+			return false;
+	return true;
+}
+
+/* Returns NO once kithd has dropped the member, which takes a moment. */
+static enum kith_exit find_member(struct kith_cli *c, const char *id)
+{
+	const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
+	const kith_us start_us = now_us();
+	struct kith_listed m;
+	enum kith_exit got;
+
+	while ((got = kith_delivery_find(c, id, &m)) == KITH_EXIT_YES &&
+	       (now_us() - start_us) / KITH_MS < c->timeout_ms)
+		nanosleep(&pause, NULL);
+	return got;
+}
+
+/* Returns NO if all paths to the authority are retired. */
+static enum kith_exit find_authority(struct kith_cli *c, const char *id)
+{
+	struct kith_reply r;
+	enum kith_exit got;
+
+	kith_reply_init(&r);
+	got = kith_vouch_ask(c, NULL, &r);
+	if (got == KITH_EXIT_YES && kith_reply_bool(kith_vouch_find(&r, id), "retired", true))
+		got = KITH_EXIT_NO;
+	kith_reply_fini(&r);
+	return got;
+}
+
+/* A kithd that is expelled itself shows that by stopping. */
+static enum kith_exit check_listed(struct kith_cli *c, const char *id, bool is_member,
+				   bool may_stop)
+{
+	struct kith_cli asking = *c;
+	enum kith_exit got;
+
+	asking.json = false;
+	got = is_member ? find_member(&asking, id) : find_authority(&asking, id);
+	if (got == KITH_EXIT_NO || (got == KITH_EXIT_UNREACHABLE && may_stop))
+		return KITH_EXIT_YES;
+	if (got != KITH_EXIT_YES)
+		return kith_cli_fail(
+			c, got, "unconfirmed", "repeat the command",
+			"kithd has stored the revocation of %s, but did not confirm its effect: %s",
+			id, asking.failure.message);
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "not_revoked", higher_hint,
+			     "kithd has stored the revocation, but still accepts %s", id);
+}
+
+static enum kith_exit expels_daemon(struct kith_cli *c, const struct kith_impact *x,
+				    const struct kith_mid *target, bool *expels)
+{
+	struct kith_reply status;
+	const enum kith_exit got = ask_status(c, &status);
+	const char *text = kith_reply_text(&status, status.root, "self.id", "");
+	struct kith_mid self;
+
+	if (kith_hex_read(text, self.b, sizeof(self.b)) == 0) {
+		*expels = kith_same_id(&self, target);
+		for (size_t i = 0; i < x->count; i++)
+			*expels |= kith_same_id(&self, &x->hits[i].id);
+	}
+	kith_reply_fini(&status);
+	return got;
+}
+
+enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_authority_file *signer,
+				       struct kith_impact *x, const struct kith_revoking *r,
+				       struct kith_reply *reply)
+{
+	char id[KITH_ID_TEXT];
+	struct kith_value authority;
+	bool may_stop = false;
+	enum kith_exit got = expels_daemon(c, x, &r->what.target, &may_stop);
+
+	kith_hex_write(r->what.target.b, sizeof(r->what.target.b), id);
+	authority = kith_vouch_find(&x->known, id);
+	/* An authority may repeat its own retirement. */
+	if (got == KITH_EXIT_YES && !kith_reply_bool(authority, "retired", false))
+		got = check_signer(c, signer->path, x);
+	if (got == KITH_EXIT_YES)
+		got = kith_revocation_send(c, signer, r, reply);
+	if (got != KITH_EXIT_YES)
+		return got;
+	if (r->is_member || authority.tree != NULL)
+		return check_listed(c, id, r->is_member, may_stop);
+	if (r->is_below || covers_unlisted(x, &r->what.target))
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "unconfirmed", higher_hint,
+			     "kithd has stored the revocation, but another authority may have "
+			     "signed for %s, which then stays valid",
+			     id);
+}

@@ -1,0 +1,185 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""An authority's command succeeds only for what is stored and in effect, and survives a torn log.
+
+OLD_KITHD runs the scenes against the daemon of an earlier release.
+"""
+
+import os
+import resource
+import shutil
+import signal
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from shifted import Clock, Host, check, found, run, until
+
+ROOT = ("-a", "prod.authority")
+LOG = Path("prod.issued")
+
+
+def cluster():
+    clock = Clock("all")
+    first = found(clock, "a")
+    first.kithd = os.environ.get("OLD_KITHD", first.kithd)
+    first.start()
+    until(lambda: first.sees(first))
+    return clock, first
+
+
+def join(clock, first, name, *command):
+    host = Host(name, clock)
+    host.install(first.kith(*command).stdout, *(("-n", name) if command[0] == "ticket" else ()))
+    host.start(first)
+    until(lambda: first.sees(host))
+    return host
+
+
+def fails(claim, answer, code):
+    check(claim, answer.get("error", {}).get("code") == code, answer)
+
+
+def torn_log():
+    first = found(Clock("all"), "a")
+    whole = LOG.read_bytes()
+    first.kith("admit", "b")
+    entry = LOG.read_bytes()[len(whole):]
+    for what, text, names in (("one byte", whole + entry[:1], "a"),
+                              ("a cut signature", whole + entry[:-2], "a"),
+                              ("zeros", whole + bytes(len(entry)), "a"),
+                              ("blocks of zeros", whole + bytes(8192), "a"),
+                              ("half an entry and zeros", whole + entry[:99] + bytes(99), "a"),
+                              ("zeros and half an entry", whole + bytes(99) + entry[99:], "a"),
+                              ("a lost newline", whole + entry[:-1] + bytes(1), "ab"),
+                              ("half a heading", whole[:20], ""),
+                              ("only zeros", bytes(len(whole)), "")):
+        LOG.write_bytes(text)
+        codes = [first.kith(*words, code=None).returncode for words in (["issued"], ["admit", "c"])]
+        listed = "".join(e["name"] for e in first.ask("issued").get("issued", []))
+        check(f"the log continues after {what}", codes == [0, 0] and listed == names + "c", (codes, listed))
+    for what, text in (("a shortened line", entry[:-2] + b"\n"), ("a changed newline", entry[:-1] + b"*"),
+                       ("zeros before another line", bytes(99) + b"\n# checked\n")):
+        LOG.write_bytes(whole + text)
+        fails(f"{what} is damage", first.ask("admit", "c"), "broken")
+        check("and stays", LOG.read_bytes() == whole + text)
+
+
+def long_log():
+    clock, first = cluster()
+    first.kith("admit", "gone")
+    with LOG.open("a") as log:
+        log.writelines(["#" * 1023 + "\n"] * 65 * 1024)
+    first.kith("renew", "--all")
+    first.kith("revoke", "gone")
+    check("a log of 65 MiB is read and extended", len(first.ask("issued")["issued"]) == 4)
+    with LOG.open("r+b") as log:
+        log.seek(log.read(1000).index(b"\ta\t"))
+        log.write(b"\tx")
+    check("a renewal verifies a member's old entry", "does not match" in first.kith("renew", "--all").stderr)
+
+
+def unreadable_log():
+    clock, first = cluster()
+    LOG.unlink()
+    LOG.symlink_to(LOG)
+    fails("a failed read is no empty log", first.ask("renew", "--all", "--within", "1"), "system")
+
+
+def concurrent_renewals():
+    clock, first = cluster()
+    first.kith("renew", "a", "--only-service", "s0")
+    names = [f"s{i}" for i in range(7)]
+    with ThreadPoolExecutor(len(names)) as pool:
+        list(pool.map(lambda name: first.kith("renew", "a", "--service", name), names[1:]))
+    services = first.ask("renew", "a")["renewed"][0]["services"]
+    check("concurrent renewals keep every right", sorted(services.split()) == names, services)
+
+
+def overruled_renewal():
+    clock, first = cluster()
+    host = join(clock, first, "b", "admit", "b", "--service", "web")
+    shutil.copy("prod.authority", "copy.authority")
+    host.process.send_signal(signal.SIGSTOP)
+    with ThreadPoolExecutor(2) as pool:
+        answers = []
+        for name in "prod", "copy":
+            before = first.member("b")["certificate"]
+            answers.append(pool.submit(first.ask, "renew", "b", "--only-service", name,
+                                       "-a", name + ".authority"))
+            until(lambda: first.member("b")["certificate"] != before)
+        host.process.send_signal(signal.SIGCONT)
+    fails("a change of rights that loses to a copy of the file fails", answers[0].result(), "superseded")
+
+
+def retired_signer():
+    clock, first = cluster()
+    host = join(clock, first, "b", "admit", "b")
+    first.kith("authority", "vouch", "new", "--vouches", "--external")
+    first.kith("renew", "a", "b", "-a", "new.authority")
+    ticket = first.ask("ticket", "-a", "new.authority")["ticket"]
+    for _ in range(2):
+        first.kith("authority", "retire", "--heir", "new.authority", *ROOT)
+    before = LOG.read_text()
+    for words in (("revoke", "b"), ("revoke", "ab" * 16), ("revoke", "--ticket", ticket),
+                  ("authority", "retire", ticket)):
+        fails(f"a retired authority cannot {' '.join(words)[:16]}", first.ask(*words, *ROOT), "retired")
+    check("and logs nothing", LOG.read_text() == before)
+    first.kith("revoke", "ab" * 16, "-a", "new.authority")
+    first.kith("revoke", "b", "-a", "new.authority")
+    check("its heir expels the host", host.process.wait(30) == 78)
+
+
+def other_signers():
+    clock, first = cluster()
+    for parent in "east", "west":
+        first.kith("authority", "vouch", parent, "--vouches", *ROOT)
+        shared = first.ask("authority", "vouch", "shared", "-a", parent + ".authority")["id"]
+    host = join(clock, first, "b", "admit", "b", "-a", "shared.authority")
+    east = ("-a", "east.authority")
+    fails("a host with a second path stays", first.ask("revoke", "b", "--timeout", "2s", *east), "not_revoked")
+    fails("so does an authority", first.ask("authority", "retire", shared, *east), "not_revoked")
+    fails("a delegate cannot confirm an unknown id", first.ask("revoke", "ab" * 16, *east), "unconfirmed")
+    first.kith("authority", "retire", shared, "--expel", *ROOT)
+    check("the root ends both paths", host.process.wait(30) == 78)
+
+
+def full_disk():
+    clock, first = cluster()
+    first.kith("admit", "b")
+    first.kith("authority", "renewer", "r")
+    commands = [("revoke", "b"), ("authority", "retire", "r")]
+    if "OLD_KITHD" not in os.environ:
+        commands.append(("authority", "vouch", "site"))
+    limits = resource.prlimit(first.process.pid, resource.RLIMIT_FSIZE)
+    resource.prlimit(first.process.pid, resource.RLIMIT_FSIZE, (0, limits[1]))
+    for words in commands:
+        fails(f"{' '.join(words)} fails if kithd cannot store it", first.ask(*words, *ROOT), "not_stored")
+    first.stop()
+    first.start()
+    for words in commands:
+        check("a repeat finishes it", first.kith(*words, *ROOT))
+
+
+def forgotten_pool_host():
+    clock, first = cluster()
+    first.kith("authority", "pool", "app")
+    host = join(clock, first, "b", "ticket", "-a", "app.pool")
+    mid = first.member("b")["id"]
+    os.mkdir("elsewhere")
+    first.kith("renew", "--install", "app.pool", "-a", "elsewhere")
+    host.kith("leave")
+    host.process.wait(30)
+    until(lambda: first.sees(host, "left"))
+    first.kith("forget", "b")
+    before = LOG.read_text()
+    said = first.kith("revoke", "b", code=1).stderr
+    check("the history only suggests the id", f"kith revoke {mid}" in said and LOG.read_text() == before, said)
+    shutil.copy(next(Path("elsewhere").glob("*.issued")), ".")
+    for _ in range(2):
+        check("the pool's log proves it", first.ask("revoke", "b").get("id") == mid)
+    host.launch("-o", "cluster.seed=" + first.listen)
+    check("the host cannot return", host.process.wait(30) == 78)
+
+
+run(torn_log, long_log, unreadable_log, concurrent_renewals, overruled_renewal, retired_signer, other_signers,
+    full_disk, forgotten_pool_host)
