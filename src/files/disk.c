@@ -142,7 +142,7 @@ static enum kith_file_result read_open(const char *path, int fd, size_t max, cha
 	return result;
 }
 
-static enum kith_file_result read_file(const char *path, unsigned flags, size_t max, char **data,
+static enum kith_file_result read_once(const char *path, unsigned flags, size_t max, char **data,
 				       size_t *len, struct kith_report *r)
 {
 	enum kith_file_result result;
@@ -156,6 +156,19 @@ static enum kith_file_result read_file(const char *path, unsigned flags, size_t 
 		result = read_open(path, fd, max, data, len, r);
 	close(fd);
 	return result;
+}
+
+/* An I/O error may pass, so a failed read is repeated once. */
+static enum kith_file_result read_file(const char *path, unsigned flags, size_t max, char **data,
+				       size_t *len, struct kith_report *r)
+{
+	struct kith_report ignored = {0};
+	const enum kith_file_result result = read_once(path, flags, max, data, len, &ignored);
+
+	kith_report_clear(&ignored);
+	if (result == KITH_FILE_OK || result == KITH_FILE_ABSENT)
+		return result;
+	return read_once(path, flags, max, data, len, r);
 }
 
 enum kith_file_result kith_file_read(const char *path, unsigned flags, char **data, size_t *len,

@@ -12,6 +12,7 @@
 #define KITH_FILES_DISK_H
 
 #include "files/report.h"
+#include <stdbool.h>
 #include <sys/types.h>
 
 enum kith_file_result {
@@ -68,6 +69,12 @@ KITH_MUST_USE int kith_file_sync_parent(const char *path);
 KITH_MUST_USE int kith_file_make_directory(const char *path, mode_t mode);
 /* Makes the directories above `path` that are missing, with mode 0755. 0 or errno. */
 int kith_file_make_parents(const char *path);
+/* Returns true if a read ended without showing what the file holds. The file may be sound, so the
+ * caller must neither replace it nor call it damaged. */
+static inline bool kith_file_is_unread(enum kith_file_result result)
+{
+	return result != KITH_FILE_OK && result != KITH_FILE_ABSENT && result != KITH_FILE_BAD;
+}
 /* What errno means to the caller. */
 enum kith_file_result kith_file_result_of(int error);
 /* The exit code of sysexits that kithd and kith use for it. */

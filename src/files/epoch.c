@@ -112,6 +112,8 @@ enum kith_file_result kith_epoch_read(const char *dir, const struct kith_mid *mi
 	}
 	if (a == KITH_FILE_ABSENT && b == KITH_FILE_ABSENT)
 		return KITH_FILE_ABSENT;
+	if (kith_file_is_unread(a) || kith_file_is_unread(b))
+		return kith_file_is_unread(a) ? a : b;
 	kith_report_add(r, dir, 0,
 			"neither copy of the epoch is usable, and reusing an old epoch would make stale "
 			"records look current; create a new identity (kith admit NAME, then kith join "
@@ -119,19 +121,51 @@ enum kith_file_result kith_epoch_read(const char *dir, const struct kith_mid *mi
 	return a == KITH_FILE_ABSENT ? b : a;
 }
 
-static enum kith_file_result write_copy(const char *dir, const char *name, const char *text,
+/* Returns the epoch in a copy, or -1 if the copy is unusable. */
+static int64_t epoch_in(const char *path, const struct kith_mid *mid)
+{
+	struct kith_report ignored = {0};
+	uint32_t epoch = 0;
+	const enum kith_file_result result = read_copy(path, mid, &epoch, &ignored);
+
+	kith_report_clear(&ignored);
+	return result == KITH_FILE_OK ? (int64_t)epoch : -1;
+}
+
+/* On a full disk the copy is overwritten in place, but only while the other copy is whole. */
+static enum kith_file_result write_copy(const char *path, bool is_other_whole, const char *text,
 					size_t len, struct kith_report *r)
 {
-	char path[KITH_PATH_MAX];
+	struct kith_report why = {0};
+	enum kith_file_result result = kith_file_write(path, 0, text, len, &why);
 
-	return kith_file_write(path_of(dir, name, path), 0, text, len, r);
+	if (result == KITH_FILE_FULL && is_other_whole &&
+	    kith_file_overwrite(path, text, len, &why) == KITH_FILE_OK)
+		result = KITH_FILE_OK;
+	if (result != KITH_FILE_OK)
+		kith_report_add(r, NULL, 0, "%.*s", (int)strcspn(kith_report_text(&why), "\n"),
+				kith_report_text(&why));
+	kith_report_clear(&why);
+	return result;
+}
+
+/* The better copy is written last, so that it covers the write of the other. */
+static enum kith_file_result write_both(const char *dir, const struct kith_mid *mid, const char *text,
+					size_t len, struct kith_report *r)
+{
+	char paths[2][KITH_PATH_MAX];
+	const int64_t found[] = {epoch_in(path_of(dir, KITH_STATE_EPOCH, paths[0]), mid),
+				 epoch_in(path_of(dir, KITH_STATE_EPOCH_OLD, paths[1]), mid)};
+	const int better = found[0] > found[1] ? 0 : 1;
+	const enum kith_file_result result = write_copy(paths[1 - better], found[better] >= 0, text, len, r);
+
+	return result == KITH_FILE_OK ? write_copy(paths[better], true, text, len, r) : result;
 }
 
 enum kith_file_result kith_epoch_write(const char *dir, const struct kith_mid *mid, uint32_t epoch,
 				       struct kith_report *r)
 {
 	struct copy c = {.mid = *mid, .epoch = epoch};
-	enum kith_file_result result;
 	char text[TEXT_ROOM];
 	uint8_t crc[4];
 	struct kith_text t;
@@ -148,8 +182,5 @@ enum kith_file_result kith_epoch_write(const char *dir, const struct kith_mid *m
 	kith_text_str(&t, "\ncrc = ");
 	kith_text_hex(&t, crc, sizeof crc);
 	kith_text_str(&t, "\n");
-	result = write_copy(dir, KITH_STATE_EPOCH, text, t.len, r);
-	if (result == KITH_FILE_OK)
-		result = write_copy(dir, KITH_STATE_EPOCH_OLD, text, t.len, r);
-	return result;
+	return write_both(dir, mid, text, t.len, r);
 }

@@ -5,6 +5,9 @@
  * `epoch.old`, each with a checksum and the member's id; the second is written after the first is
  * durable, and both before the node is told. So whichever one is torn, lost or overwritten, the
  * other holds the last epoch that anything was signed under, or a later one.
+ *
+ * The two files also reserve the space for the next epoch. On a full disk they are overwritten in
+ * place, which frees no block that another program could take.
  */
 #ifndef KITH_FILES_EPOCH_H
 #define KITH_FILES_EPOCH_H
