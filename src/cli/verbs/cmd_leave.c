@@ -156,15 +156,23 @@ static enum kith_exit leave_permanently(struct kith_cli *c, struct kith_install 
 
 static enum kith_exit undo(struct kith_cli *c, const struct kith_install *in)
 {
+	struct kith_report report = {0};
+	enum kith_exit got = KITH_EXIT_YES;
 	char path[KITH_PATH_MAX];
+	const bool has_left = kith_state_has_left(in->state_dir);
+	const enum kith_file_result result =
+		kith_file_remove(kith_state_path(&in->state, KITH_STATE_LEFT, path), &report);
 
-	if (unlink(kith_state_path(&in->state, KITH_STATE_LEFT, path)) == 0)
+	if (result != KITH_FILE_OK)
+		got = kith_admit_file_failure(c, result, &report, path, NULL);
+	kith_report_clear(&report);
+	if (got != KITH_EXIT_YES)
+		return got;
+	if (has_left)
 		kith_cli_say(c, "kithd can start again\nTo rejoin, start it; for example: "
 				"systemctl start kithd");
-	else if (errno == ENOENT)
-		kith_cli_say(c, "this host has not left permanently; nothing changed");
 	else
-		return kith_cli_fail_errno(c, errno, "use sudo", "cannot remove %s", path);
+		kith_cli_say(c, "this host has not left permanently; nothing changed");
 	return print_json(c, in, false, false);
 }
 
