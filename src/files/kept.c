@@ -120,6 +120,27 @@ static bool remember(struct kith_kept_log *log, struct kith_bytes entry)
 	return true;
 }
 
+/* Returns true if the bytes from `at` on are the beginning of one entry. A damaged length looks
+ * similar, but then the checksum fits, or whole entries follow. */
+static bool is_unfinished(const struct kith_kept_log *log, size_t at)
+{
+	const uint8_t *frame = (const uint8_t *)log->data + at;
+	size_t end = log->len;
+	struct kith_bytes entry;
+
+	while (end > at && log->data[end - 1] == '\0') /* a power cut can leave zeros */
+		end--;
+	if (end - at <= KITH_KEPT_FRAME)
+		return true;
+	if (kith_get_u16(frame) <= end - at - KITH_KEPT_FRAME ||
+	    kith_crc32(frame + KITH_KEPT_FRAME, log->len - at - KITH_KEPT_FRAME) == kith_get_u32(frame + 2))
+		return false;
+	while (++at < end)
+		if (take(log, &at, &entry))
+			return false;
+	return true;
+}
+
 static enum kith_file_result parse(const char *path, const char *first_line, struct kith_kept_log *log,
 				   struct kith_report *r)
 {
@@ -139,8 +160,9 @@ static enum kith_file_result parse(const char *path, const char *first_line, str
 	}
 	if (at == log->len)
 		return KITH_FILE_OK;
-	kith_report_add(r, path, 0, "damaged at byte %zu of %zu; only the data before it is used", at,
-			log->len);
+	log->is_unfinished = is_unfinished(log, at);
+	kith_report_add(r, path, 0, "%s at byte %zu of %zu; only the data before it is used",
+			log->is_unfinished ? "unfinished entry" : "damaged", at, log->len);
 	return KITH_FILE_BAD;
 }
 
@@ -151,11 +173,14 @@ enum kith_file_result kith_kept_read(const char *path, const char *first_line,
 
 	*log = (struct kith_kept_log){.data = NULL};
 	result = kith_file_read_long(path, KITH_KEPT_FILE_MAX, &log->data, &log->len, r);
-	if (result != KITH_FILE_OK)
-		return result;
-	result = parse(path, first_line, log, r);
-	if (result != KITH_FILE_OK && result != KITH_FILE_BAD)
+	if (result == KITH_FILE_OK)
+		result = parse(path, first_line, log, r);
+	if (kith_file_is_unread(result)) {
 		kith_kept_log_free(log);
+		kith_report_add(r, path, 0,
+				"the file may be sound, so it is not replaced; try again, or move it "
+				"away to start without its contents");
+	}
 	return result;
 }
 

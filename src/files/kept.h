@@ -47,6 +47,7 @@ struct kith_kept_log {
 	size_t len;
 	struct kith_bytes *entries; /* owned; they point into data */
 	size_t count;
+	bool is_unfinished; /* the only damage is an incomplete last entry, as a crash leaves it */
 };
 
 /* BAD: it is damaged, and the entries before the damage are here, none if it begins with another first

@@ -143,7 +143,7 @@ printf 'kith-kept 1\nxyz' >"$tmp/a/kept"
 start a
 check "one torn copy of the epoch is survived, and told" \
 	logged a 'file\.ignored what=.*/epoch: missing line'
-check "so is damage to what was kept" until_true logged a 'file\.ignored what=.*/kept: damaged at byte 12 of 15'
+check "so is damage to what was kept" until_true logged a 'file\.ignored what=.*/kept: unfinished entry at byte 12 of 15'
 check "the epoch went on" until_true logged a "node\.started .*epoch=$((before + 1))"
 stop a QUIT
 

@@ -143,6 +143,7 @@ static void damage_costs_what_is_behind_it(void **state)
 		overwrite(whole.data, at);
 		assert_int_equal(kith_kept_read(path, KITH_KEPT_NODE, &log, &report),
 				 at == ends[before] ? KITH_FILE_OK : KITH_FILE_BAD);
+		assert_int_equal(log.is_unfinished, at > ends[before]);
 		claim_entries(&log, before);
 		kith_kept_log_free(&log);
 
@@ -150,6 +151,7 @@ static void damage_costs_what_is_behind_it(void **state)
 		overwrite(whole.data, whole.len);
 		whole.data[at] ^= 0x20;
 		assert_int_equal(kith_kept_read(path, KITH_KEPT_NODE, &log, &report), KITH_FILE_BAD);
+		assert_false(log.is_unfinished);
 		claim_entries(&log, before);
 		kith_kept_log_free(&log);
 		kith_report_clear(&report);
