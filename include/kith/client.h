@@ -209,6 +209,9 @@ enum kith_client_outcome {
 /* Returns the outcome of the last call of a function below. Each of them, and kith_client_report(),
  * returns KITH_EINVAL for a NULL client or another invalid argument. */
 KITH_API enum kith_client_outcome kith_client_last_outcome(const struct kith_client *c);
+/* Returns true if that call took effect, but kithd could not store the change, so that a restart of kithd
+ * may undo it. The call itself returns 0 then, because a full disk must not stop a working service. */
+KITH_API bool kith_client_last_unstored(const struct kith_client *c);
 
 /* Takes the local instance `id` (NULL: the whole host) out of the answers, or back if `on` is false.
  * `reason` has at most 80 bytes. `key` is an idempotency key of 1 to 255 printable ASCII characters: a

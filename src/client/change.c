@@ -9,12 +9,18 @@ enum kith_client_outcome kith_client_last_outcome(const struct kith_client *c)
 	return c != NULL ? c->outcome : KITH_CLIENT_NOT_SENT;
 }
 
+bool kith_client_last_unstored(const struct kith_client *c)
+{
+	return c != NULL && c->outcome == KITH_CLIENT_DONE && c->is_unstored;
+}
+
 int kith_client_begin_change(struct kith_client *c, const char *problem)
 {
 	if (c == NULL)
 		return KITH_EINVAL;
 	kith_client_enter(c);
 	c->outcome = KITH_CLIENT_NOT_SENT;
+	c->is_unstored = c->is_reply_unstored = false;
 	return problem != NULL ? kith_client_misuse(c, problem) : 0;
 }
 
@@ -36,6 +42,7 @@ int kith_client_change(struct kith_client *c, const char *command, const struct 
 		kith_reply_fini(&reply);
 		rc = kith_exchange_receive(&x, &reply, deadline_ms);
 		c->outcome = kith_exchange_outcome(rc, &reply);
+		c->is_unstored = rc == 0 && kith_exchange_is_unstored(&reply);
 	}
 	rc = kith_client_fail(c, &x, &reply, rc);
 	if (c->outcome == KITH_CLIENT_NOT_SENT && strcmp(x.error, "Unsupported command") == 0)

@@ -20,6 +20,8 @@ struct kith_client {
 	pid_t pid;          /* a child has the parent's descriptors, but not its services */
 	char why[KITH_WHY_SIZE];
 	enum kith_client_outcome outcome;
+	bool is_unstored;       /* kithd could not store that change */
+	bool is_reply_unstored; /* the same for the session's last reply, which may be of a repetition */
 
 	struct kith_topics topics;
 	struct kith_client_watch watch;

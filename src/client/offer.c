@@ -101,6 +101,7 @@ static int conclude(struct kith_client *c, int rc)
 	const bool is_answered = c->session.is_open && c->session.pending == KITH_SESSION_IDLE;
 
 	c->outcome = rc == 0 ? KITH_CLIENT_DONE : is_answered ? KITH_CLIENT_REFUSED : KITH_CLIENT_UNKNOWN;
+	c->is_unstored = c->is_reply_unstored;
 	if (rc == 0)
 		c->why[0] = '\0';
 	return rc;

@@ -16,6 +16,13 @@ int kith_exchange_set_key(struct kith_exchange *x, const char *key, struct kith_
 	return rc;
 }
 
+bool kith_exchange_is_unstored(const struct kith_reply *reply)
+{
+	bool is_kept;
+
+	return kith_value_bool(kith_reply_get(reply->root, "kept"), &is_kept) && !is_kept;
+}
+
 enum kith_client_outcome kith_exchange_outcome(int rc, struct kith_reply *reply)
 {
 	const char *code;

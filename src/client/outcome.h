@@ -14,5 +14,7 @@ KITH_MUST_USE int kith_exchange_set_key(struct kith_exchange *x, const char *key
 /* Returns the outcome of a sent request from the result of kith_exchange_receive(). `reply` may be
  * NULL. */
 enum kith_client_outcome kith_exchange_outcome(int rc, struct kith_reply *reply);
+/* Returns true if a successful reply reports that its change is not on disk. */
+bool kith_exchange_is_unstored(const struct kith_reply *reply);
 
 #endif

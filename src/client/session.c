@@ -124,6 +124,7 @@ static int receive(struct kith_client *c, int64_t deadline_ms)
 	s->has_timed_out = false;
 	if (rc != 0 && (rc != KITH_EREFUSED || !has_body))
 		return lose(c, rc);
+	c->is_reply_unstored = rc == 0 && has_body && kith_exchange_is_unstored(&s->reply);
 	rc = kith_client_fail(c, &s->x, &s->reply, rc);
 	if (s->subject != NULL)
 		rc = apply(c, s->subject, rc);

@@ -132,12 +132,14 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 		return;
 	}
 	kith_clock_reseed(d->host.node); /* a new epoch has a new session key */
-	if (what == KITH_SAVE_EPOCH)
+	if (what == KITH_SAVE_EPOCH) {
 		kith_node_persisted(d->host.node, kith_clock_now(), token);
-	else if (what == KITH_SAVE_SERVICES)
+	} else if (what == KITH_SAVE_SERVICES) {
 		kith_offering_saved(d, token, true);
-	else
+	} else {
+		d->snapshot.stored_ticket = token;
 		kith_wait_kept(&d->app, kith_control_time(), KITH_RPC_KEEP_MEMBERS, token, true);
+	}
 }
 
 static void on_saver_done(struct ev_loop *loop, ev_io *io, int events)

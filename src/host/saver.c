@@ -35,6 +35,7 @@ struct kith_saver {
 	struct kith_kept_batch stored; /* owned by the thread: all entries of the services file */
 	bool is_stored;                /* the file holds exactly these */
 	bool is_partial;               /* memory ran out, and `stored` lacks entries */
+	bool has_kept_gap;             /* a write of `kept` failed, and no whole one has followed */
 
 	char dir[KITH_PATH_MAX];
 	struct kith_mid mid;
@@ -48,10 +49,16 @@ static enum kith_file_result write_kept(struct kith_saver *s, struct kith_kept_b
 					struct kith_report *r)
 {
 	char path[KITH_PATH_MAX + 16];
-	enum kith_file_result result;
+	enum kith_file_result result = KITH_FILE_OS;
 
 	snprintf(path, sizeof path, "%s/%s", s->dir, KITH_STATE_KEPT);
-	result = whole ? kith_kept_write(path, KITH_KEPT_NODE, b, r) : kith_kept_append(path, b, r);
+	if (whole)
+		result = kith_kept_write(path, KITH_KEPT_NODE, b, r);
+	else if (!s->has_kept_gap)
+		result = kith_kept_append(path, b, r);
+	else
+		kith_report_add(r, path, 0, "an earlier write failed; the whole file will be written again");
+	s->has_kept_gap = result != KITH_FILE_OK;
 	if (result == KITH_FILE_ABSENT)
 		kith_report_add(r, path, 0, "the file was removed; kithd writes it again");
 	kith_kept_batch_free(b);

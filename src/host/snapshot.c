@@ -46,6 +46,8 @@ static bool save_some(struct kith_snapshot *s, uint32_t most)
 {
 	struct kith_bytes entry;
 
+	if (kith_file_is_unread(s->read_result))
+		return true;
 	if (!s->is_saving)
 		begin(s, s->is_lost);
 	s->is_saving = true;
@@ -64,11 +66,13 @@ static bool save_some(struct kith_snapshot *s, uint32_t most)
 
 uint64_t kith_snapshot_save(struct kith_snapshot *s)
 {
-	const uint64_t before = s->ticket;
-
+	if (s->is_lost)
+		s->is_saving = false; /* an append in progress would be dropped */
 	while (!save_some(s, UINT32_MAX))
 		continue;
-	return s->ticket > before ? s->ticket : 0;
+	if (s->is_lost)
+		return s->ticket + 1;
+	return s->ticket != s->stored_ticket ? s->ticket : 0;
 }
 
 void kith_snapshot_step(struct kith_snapshot *s)
@@ -144,8 +148,9 @@ uint32_t kith_snapshot_restore(struct kith_snapshot *s, struct kith_node *node,
 
 	*s = (struct kith_snapshot){.node = node, .saver = saver, .gap = delay_us};
 	kith_state_path(state, KITH_STATE_KEPT, path);
+	s->read_result = kith_kept_read(path, KITH_KEPT_NODE, &log, r);
 	/* Nothing can be appended to a damaged or missing file. */
-	s->is_lost = kith_kept_read(path, KITH_KEPT_NODE, &log, r) != KITH_FILE_OK;
+	s->is_lost = s->read_result != KITH_FILE_OK;
 	while (restore_pass(node, &restored, &log))
 		continue;
 	/* Behind a newer entry, the expired ones would look recent to the next start. */

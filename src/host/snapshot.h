@@ -13,10 +13,12 @@
 #include <kith/kith.h>
 
 struct kith_snapshot {
-	struct kith_node *node;	  /* borrowed */
-	struct kith_saver *saver; /* borrowed */
-	kith_us due;		  /* when to call kith_snapshot_step() */
-	bool is_lost;		  /* set it after a failed write, to rewrite the file */
+	struct kith_node *node;		   /* borrowed */
+	struct kith_saver *saver;	   /* borrowed */
+	kith_us due;			   /* when to call kith_snapshot_step() */
+	bool is_lost;			   /* set it after a failed write, to rewrite the file */
+	uint64_t stored_ticket;		   /* set it after a successful write */
+	enum kith_file_result read_result; /* an unread file is never written */
 
 	size_t size, live;  /* bytes in the file; bytes that were current at its last rewrite */
 	kith_us saved, gap; /* the last write; the least time until the next */
@@ -36,7 +38,8 @@ void kith_snapshot_changed(struct kith_snapshot *s);
 bool kith_snapshot_is_affected(const struct kith_snapshot *s, const struct kith_event *e);
 /* Does about a millisecond of the save that is due. */
 void kith_snapshot_step(struct kith_snapshot *s);
-/* Passes all changes to the saver. Returns the job's token; 0 without changes or memory. */
+/* Passes all changes to the saver. Returns the token of the job that completes the file,
+ * or 0 if all is on disk. */
 uint64_t kith_snapshot_save(struct kith_snapshot *s);
 
 #endif

@@ -162,7 +162,9 @@ sed -i 's/"kept": true/"kept": false/' "$tmp/change.json"
 fake "$tmp/change.json"
 run register web
 check "a disk that failed is told" tells 'is lost when kithd restarts'
-check "which is no failure" exits 0
+check "which is a failure" exits 70
+sed -i 's/"kept": false/"kept": true/' "$tmp/change.json"
+fake "$tmp/change.json"
 run deregister w
 check "one is withdrawn" tells 'web is deregistered'
 check "by its id" asked 'r["body"] == {"id": "w"}'

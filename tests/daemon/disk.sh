@@ -41,7 +41,7 @@ check "the old epoch is whole" cmp "$tmp/a/epoch" "$tmp/epoch.before"
 check "nothing half-written lies about" test "$(find "$tmp/a" -name '*.tmp*' | wc -l)" -eq 0
 check "it does not sign under an epoch that is not on disk" sees_nobody b a
 ask a register web --port 80 >"$tmp/out" 2>&1
-check "a service that cannot be kept is offered all the same" test $? -eq 0
+check "a service that cannot be kept fails the command" test $? -eq 70
 check "and that is told" grep -q 'is lost when kithd restarts' "$tmp/out"
 if command -v prlimit >/dev/null; then
 	prlimit --pid "$(pid a)" --fsize=unlimited:

@@ -60,3 +60,13 @@ enum kith_exit kith_answer_value(struct kith_cli *c, struct kith_value v)
 	kith_write_value(&w, v);
 	return out(c, &buf, kith_write_done(&w));
 }
+
+void kith_answer_failure(struct kith_answer *an, const struct kith_failure *f)
+{
+	kith_write_key_map(&an->w, "error");
+	kith_write_key_text(&an->w, "code", f->code);
+	kith_write_key_text(&an->w, "message", f->message);
+	kith_write_key_text(&an->w, "hint", f->hint);
+	kith_write_key_u64(&an->w, "exit", f->exit);
+	kith_write_end(&an->w);
+}

@@ -26,5 +26,7 @@ enum kith_exit kith_answer_print(struct kith_answer *an, struct kith_cli *c);
 
 /* A value of kithd's as one line of JSON. */
 enum kith_exit kith_answer_value(struct kith_cli *c, struct kith_value v);
+/* Writes the key "error". */
+void kith_answer_failure(struct kith_answer *an, const struct kith_failure *f);
 
 #endif

@@ -67,12 +67,7 @@ static void report_json(struct kith_cli *c)
 	struct kith_answer an;
 
 	kith_answer_init(&an, false);
-	kith_write_key_map(&an.w, "error");
-	kith_write_key_text(&an.w, "code", c->failure.code);
-	kith_write_key_text(&an.w, "message", c->failure.message);
-	kith_write_key_text(&an.w, "hint", c->failure.hint);
-	kith_write_key_u64(&an.w, "exit", c->failure.exit);
-	kith_write_end(&an.w);
+	kith_answer_failure(&an, &c->failure);
 	if (c->failure.outcome != NULL)
 		kith_write_key_text(&an.w, "outcome", c->failure.outcome);
 	(void)kith_answer_print(&an, c);

@@ -33,7 +33,7 @@ struct kith_failure {
 	enum kith_exit exit; /* KITH_EXIT_YES: nothing failed */
 	bool is_told;        /* kithd's own document with the error is on stdout already */
 	char code[32];       /* word for programs: "daemon_down" */
-	const char *outcome; /* of a change: "refused", "not_sent" or "unknown"; else NULL */
+	const char *outcome; /* of a change: "done", "refused", "not_sent" or "unknown"; else NULL */
 	char message[512];
 	char hint[512];      /* what to do about it, may have several lines; or "" */
 };
@@ -47,6 +47,7 @@ struct kith_cli {
 	const char *passphrase; /* file with that of the authority, "-": standard input; or NULL */
 	const char *idempotency_key; /* borrowed; or NULL */
 	bool is_change;        /* the verb changes something, so a failed request has an outcome */
+	bool accepts_unstored; /* a change that kithd cannot store is only a warning */
 	bool names_authority;  /* by --authority */
 	bool json, plain, color, quiet, verbose;
 	int64_t timeout_ms;    /* for each answer of kithd */

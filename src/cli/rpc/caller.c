@@ -166,7 +166,7 @@ static enum kith_exit unreachable(struct kith_caller *k)
 			     "cannot reach kithd at %s: %s", socket, reason);
 }
 
-/* Prints kithd's error document, and adds the outcome of a change. */
+/* Prints kithd's document as a failure, and adds the outcome of a change. */
 static bool print_refusal(struct kith_cli *c, struct kith_value root)
 {
 	struct kith_value_walk walk = kith_value_walk(root);
@@ -183,6 +183,8 @@ static bool print_refusal(struct kith_cli *c, struct kith_value root)
 		kith_write_keyn(&an.w, (const char *)key.p, key.len);
 		kith_write_value(&an.w, value);
 	}
+	if (!kith_value_is(kith_reply_get(root, "error"), KITH_TREE_MAP))
+		kith_answer_failure(&an, &c->failure);
 	kith_write_key_text(&an.w, "outcome", c->failure.outcome);
 	return kith_answer_print(&an, c) == KITH_EXIT_YES;
 }
@@ -212,6 +214,26 @@ static enum kith_exit refused(struct kith_caller *k, const char *command, struct
 	return kith_cli_fail(k->cli, exit, kith_reply_text(reply, detail, "code", "refused"),
 			     kith_reply_text(reply, detail, "hint", NULL), "%s",
 			     kith_reply_text(reply, detail, "message", error));
+}
+
+/* kithd answers such a change as a success, because released clients take an error for a refusal. */
+static enum kith_exit unstored(struct kith_cli *c, const struct kith_reply *reply)
+{
+	static const char message[] = "the change is in effect, but kithd could not store it; until it "
+				      "is stored, it is lost when kithd restarts";
+
+	if (c->accepts_unstored) {
+		kith_cli_say(c, "kith: %s", message);
+		return KITH_EXIT_YES;
+	}
+	(void)kith_cli_fail(c, KITH_EXIT_BUG, "not_stored",
+			    "free some space or repair the disk: see df and journalctl -u kithd\n"
+			    "kithd keeps trying, and kith status shows a failing disk until it succeeds",
+			    "%s", message);
+	c->failure.outcome = "done";
+	if (c->json)
+		c->failure.is_told = print_refusal(c, reply->root);
+	return KITH_EXIT_BUG;
 }
 
 /* What an exchange ended with, as the end of the run. */
@@ -327,6 +349,8 @@ enum kith_exit kith_caller_call(struct kith_caller *k, const char *command, cons
 	set_outcome(k->cli, kith_exchange_outcome(rc, reply));
 	if (reply != NULL && kith_reply_bool(reply->root, "replayed", false))
 		kith_cli_say(k->cli, "kith: a repeated request changes nothing; this is its first result");
+	if (rc == 0 && reply != NULL && kith_exchange_is_unstored(reply))
+		return unstored(k->cli, reply);
 	return ended(k, rc, command, reply);
 }
 

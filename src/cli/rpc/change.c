@@ -25,7 +25,6 @@ enum kith_exit kith_change_call(struct kith_cli *c, const char *command, const c
 
 void kith_change_warn(struct kith_cli *c, const struct kith_reply *r)
 {
-	const struct kith_value kept = kith_reply_get(r->root, "kept");
 	uint64_t backlog;
 
 	if (kith_value_u64(kith_reply_get(r->root, "backlog"), &backlog))
@@ -35,9 +34,4 @@ void kith_change_warn(struct kith_cli *c, const struct kith_reply *r)
 			     "backlog of %" PRIu64 "\n"
 			     "      kith status shows the backlog until it is cleared",
 			     backlog);
-	if (!kith_value_is(kept, KITH_TREE_NIL) && !kith_reply_bool(r->root, "kept", true))
-		kith_cli_say(c, "kith: cannot write the change to the state directory; it is lost "
-				"when kithd "
-				"restarts\n"
-				"      check df and journalctl -u kithd");
 }

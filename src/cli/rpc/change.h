@@ -17,7 +17,7 @@ static inline bool kith_change_is_none(const struct kith_reply *r)
 {
 	return kith_reply_bool(r->root, "unchanged", false);
 }
-/* Warns if kithd applied the change but could not persist it, or has not published it yet. */
+/* Warns if kithd applied the change but has not published it yet. */
 void kith_change_warn(struct kith_cli *c, const struct kith_reply *r);
 
 #endif

@@ -126,6 +126,8 @@ static enum kith_exit report(struct kith_cli *c, const char *id, const char *hea
 	kith_write_key_text(&q.w, "health", health);
 	if (note != NULL)
 		kith_write_key_text(&q.w, "note", note);
+	/* A failure could end the loop that sends the heartbeats of a working service. */
+	c->accepts_unstored = strcmp(health, "critical") != 0;
 	got = kith_ask(&q, c, "kith.check", &r);
 	if (got == KITH_EXIT_YES && c->json) {
 		got = kith_answer_value(c, r.root);

@@ -61,8 +61,7 @@ static void say_registered(struct kith_cli *c, struct kith_reply *r)
 	else if (strcmp(change_word, "changed") == 0)
 		kith_cli_say(c, "%s is updated", name);
 	else
-		kith_cli_say(c, "%s is registered on this host%s", name,
-			     kith_reply_bool(r->root, "kept", true) ? " and survives restarts" : "");
+		kith_cli_say(c, "%s is registered on this host and survives restarts", name);
 	if (strcmp(change_word, "added") == 0)
 		kith_cli_say(c, "To undo: kith deregister%s", kith_shell_operand(id, word));
 }

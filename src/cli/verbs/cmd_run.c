@@ -306,6 +306,7 @@ static enum kith_exit kith_cmd_run(struct kith_cli *c, const struct kith_args *a
 		return got;
 	if (!c->timeout_given)
 		c->timeout_ms = TIMEOUT_MS;
+	c->accepts_unstored = true; /* a full disk must not end the program */
 	loop(&run);
 	kith_caller_close(&run.k);
 	return run.is_refused ? c->failure.exit : (enum kith_exit)run.child.status;

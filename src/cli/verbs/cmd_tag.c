@@ -113,7 +113,6 @@ static void say(struct kith_cli *c, const struct kith_args *a, bool is_set,
 	char set[LINE_MAX_LEN], unset[LINE_MAX_LEN], pair[2 * TAG_MAX_LEN], clean[LINE_MAX_LEN];
 	const char *flag = kith_args_has(a, "persist") ? " --persist" : "";
 	struct kith_text set_again, unset_again;
-	bool is_on_disk = true;
 
 	kith_text_init(&set_again, set, sizeof(set));
 	kith_text_init(&unset_again, unset, sizeof(unset));
@@ -147,8 +146,6 @@ static void say(struct kith_cli *c, const struct kith_args *a, bool is_set,
 			     kith_clean(set, clean, sizeof(clean)));
 	if (*flag == '\0' && (*set != '\0' || *unset != '\0'))
 		kith_cli_say(c, "The change lasts until kithd restarts; --persist stores it.");
-	if (kith_value_bool(kith_reply_get(after->root, "kept"), &is_on_disk) && !is_on_disk)
-		kith_cli_say(c, "The change is not on disk yet, and kithd keeps trying: see kith status.");
 }
 
 static enum kith_exit kith_cmd_tag(struct kith_cli *c, const struct kith_args *a)

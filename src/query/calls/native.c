@@ -432,7 +432,11 @@ static bool forget_elsewhere(struct kith_request *r, struct kith_bytes name)
 void kith_native_forget(struct kith_request *r)
 {
 	const struct kith_bytes name = kith_arg_text(r, "name");
+	struct kith_member m;
 
+	if (kith_member_find_absent(r->s->host.node, name, &m) == KITH_ENOTFOUND &&
+	    kith_change_repeat_removal(r, KITH_RPC_KEEP_MEMBERS))
+		return;
 	if (!kith_arg_flag(r, "everywhere") || forget_elsewhere(r, name))
 		kith_forget(r, name, answer_forgotten);
 }
@@ -447,8 +451,6 @@ static void answer_tags(struct kith_request *r)
 	kith_reply_ok(r);
 	kith_write_key(&r->w, "tags");
 	kith_write_tags(&r->w, self.tags);
-	if (r->wait.answer != NULL) /* they are persistent */
-		kith_write_key_bool(&r->w, "kept", r->wait.is_on_disk);
 	kith_reply_end(r);
 }
 

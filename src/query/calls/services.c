@@ -31,10 +31,8 @@ void kith_services_write_backlog(struct kith_request *r, const char *id)
 static void end_answer(struct kith_request *r, const struct done *done)
 {
 	kith_write_end(&r->w);
-	if (done->is_session)
+	if (!r->wait.needs_disk)
 		kith_write_key_null(&r->w, "kept");
-	else
-		kith_write_key_bool(&r->w, "kept", r->wait.is_on_disk);
 	kith_services_write_backlog(r, done->id);
 	kith_reply_end(r);
 }
@@ -367,6 +365,9 @@ static const struct kith_definition *find(struct kith_request *r, const char *hi
 		memcpy(id, text.p, text.len);
 		known = kith_offers_find(r->s->host.offers, id);
 	}
+	if (known == NULL && r->call->run == kith_services_deregister &&
+	    kith_change_repeat_removal(r, KITH_RPC_KEEP_SERVICES))
+		return NULL;
 	if (known == NULL)
 		refuse_about(r, KITH_CALL_NOT_FOUND, "this host has no service with the id ",
 			     id[0] != '\0' ? id : "that was given", hint);

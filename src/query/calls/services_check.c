@@ -93,7 +93,6 @@ static const struct kith_checked *find(const struct kith_checks *checks, struct 
 struct reported {
 	char check[KITH_CHECK_ID_MAX + 1], service[KITH_SERVICE_ID_MAX + 1];
 	enum kith_service_health health;
-	bool needs_disk;
 };
 
 static void answer(struct kith_request *r)
@@ -106,21 +105,21 @@ static void answer(struct kith_request *r)
 	kith_write_key_text(&r->w, "service", done->service);
 	kith_write_key_text(&r->w, "health", kith_service_health_name(done->health));
 	kith_write_end(&r->w);
-	if (done->needs_disk)
-		kith_write_key_bool(&r->w, "kept", r->wait.is_on_disk);
-	else
+	if (!r->wait.needs_disk)
 		kith_write_key_null(&r->w, "kept");
 	kith_services_write_backlog(r, done->service);
 	kith_reply_end(r);
 }
 
-/* Only a new health waits for the disk: a stalled disk must not delay the heartbeats. */
+/* Only a new health waits for the disk: a stalled disk must not delay the heartbeats. A repeated
+ * failure waits too if the first may not be stored. */
 static void report(struct kith_request *r, const struct kith_checked *c, enum kith_service_health health,
 		   struct kith_bytes note)
 {
 	struct kith_offers *offers = r->s->host.offers;
 	const struct kith_definition *offer = kith_offers_find(offers, c->service);
 	struct reported *done = kith_wait_data(r, sizeof(*done));
+	bool needs_disk;
 
 	if (done == NULL)
 		return;
@@ -136,8 +135,9 @@ static void report(struct kith_request *r, const struct kith_checked *c, enum ki
 	memcpy(done->check, c->check.id, sizeof(done->check));
 	memcpy(done->service, c->service, strlen(c->service) + 1);
 	done->health = health;
-	done->needs_disk = (c->health != health || strcmp(c->output, KITH_CHECKS_UNCHECKED) == 0) &&
-			   (offer == NULL || offer->session == NULL || offer->session != r->c);
+	needs_disk = (c->health != health || strcmp(c->output, KITH_CHECKS_UNCHECKED) == 0 ||
+		      (health == KITH_SERVICE_CRITICAL && r->s->is_unstored[KITH_RPC_KEEP_SERVICES])) &&
+		     (offer == NULL || offer->session == NULL || offer->session != r->c);
 	if (kith_checks_report(kith_offers_checks(offers), r->t.now, done->check, health, note) != 0) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, "kithd runs this check itself",
 				  "only a TTL check accepts reports: kith register NAME:PORT --check-ttl "
@@ -145,7 +145,7 @@ static void report(struct kith_request *r, const struct kith_checked *c, enum ki
 		return;
 	}
 	kith_offers_tick(offers, r->t.now); /* the others hear of it now */
-	if (done->needs_disk)
+	if (needs_disk)
 		kith_wait_for_disk(r, KITH_RPC_KEEP_SERVICES, answer);
 	else
 		answer(r);

@@ -185,7 +185,8 @@
  *		"deregister_after_ms" (counts this check alone),"ignored" (query/services/ignored.h)};
  *		at most 16. The worst is the health of the service. A command (exec) is for kith.conf alone.
  *	"registered": {"name","id","change":"added"|"changed"|"none"}
- *	"kept": whether it is on disk; null: a session's own request does not wait for that
+ *	"kept": whether it is on disk; null: the request did not wait for that. Forget, revoke
+ *	and vouch have it too.
  *	"backlog": only while the change waits for the rate limit: how many of this host's do.
  *	Every reply about a service that has "kept" may have it.
  *	error not_allowed: the certificate does not give the name; too_big; refused: the id is somebody

@@ -118,11 +118,29 @@ enum kith_conflict kith_change_conflict(const struct kith_request *r,
 	return claim == KITH_CLAIM_SESSION ? KITH_CONFLICT_NONE : KITH_CONFLICT_OWN_SESSION;
 }
 
+static void answer_absent(struct kith_request *r)
+{
+	kith_reply_refuse(r, KITH_CALL_NOT_FOUND, "this host lists nothing under that name",
+			  r->wait.is_on_disk ? "any earlier removal is stored now"
+					     : "an earlier removal may not be stored yet, and a "
+					       "restart would undo it; see kith status");
+}
+
+bool kith_change_repeat_removal(struct kith_request *r, enum kith_rpc_keep what)
+{
+	if (!r->s->is_unstored[what])
+		return false;
+	kith_wait_for_disk(r, what, answer_absent);
+	return true;
+}
+
 void kith_change_reply_abridged(struct kith_request *r)
 {
 	kith_reply_ok(r);
 	kith_write_key_bool(&r->w, "abridged", true);
 	kith_write_key_bool(&r->w, "replayed", true);
+	if (r->s->is_unstored[KITH_RPC_KEEP_SERVICES])
+		kith_write_key_bool(&r->w, "kept", false);
 	kith_reply_end(r);
 }
 

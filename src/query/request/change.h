@@ -40,6 +40,9 @@ enum kith_conflict kith_change_conflict(const struct kith_request *r,
 /* If the request waits afterwards, hold the reply until that ends. Status 0 abandons the request.
  */
 void kith_request_end(struct kith_request *r, uint16_t status, struct kith_bytes reply);
+/* For a removal whose target is absent. While changes of this kind are unstored, it may repeat one
+ * of them: then this writes them, answers the request, and returns true. */
+bool kith_change_repeat_removal(struct kith_request *r, enum kith_rpc_keep what);
 /* Replays a native call's success that was too large to store. Its stored result is empty. */
 void kith_change_reply_abridged(struct kith_request *r);
 /* Returns true for a changing call that has no arguments, and so only lists. */

@@ -68,6 +68,8 @@ void kith_reply_error(struct kith_request *r, enum kith_call_error code, const c
 
 void kith_reply_end(struct kith_request *r)
 {
+	if (r->has_envelope && r->wait.needs_disk)
+		kith_write_key_bool(&r->w, "kept", r->wait.is_on_disk);
 	if (r->has_envelope)
 		kith_write_end(&r->w);
 	(void)kith_write_done(&r->w);

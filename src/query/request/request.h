@@ -23,7 +23,7 @@ struct kith_wait {
 	void *data;				/* owned; see kith_wait_data() */
 	void (*answer)(struct kith_request *r); /* for a call with several forms of answer */
 	uint64_t ticket;			/* of the daemon's work that it waits for */
-	bool is_on_disk;			/* the result of kith_wait_for_disk() */
+	bool needs_disk, is_on_disk;		/* kith_wait_for_disk() was called; its result */
 };
 
 /* A front end embeds it, zeroed, and sets the first group of fields. */

@@ -41,16 +41,20 @@ struct kith_request *kith_wait_next(const struct kith_app *s, const struct kith_
 	return NULL;
 }
 
-static void step_disk(struct kith_request *r)
-{
-	if (kith_wait_is_over(r))
-		r->wait.answer(r);
-}
+static void step_disk(struct kith_request *r);
 
 static const struct kith_wait_kind disk_waits[] = {
 	[KITH_RPC_KEEP_MEMBERS] = {.step = step_disk, .holds_exit = true},
 	[KITH_RPC_KEEP_SERVICES] = {.step = step_disk, .holds_exit = true},
 };
+
+static void step_disk(struct kith_request *r)
+{
+	if (!kith_wait_is_over(r))
+		return;
+	r->s->is_unstored[r->wait.kind - disk_waits] = true;
+	r->wait.answer(r);
+}
 
 void kith_wait_for_disk(struct kith_request *r, enum kith_rpc_keep what,
 			void (*answer)(struct kith_request *r))
@@ -58,6 +62,7 @@ void kith_wait_for_disk(struct kith_request *r, enum kith_rpc_keep what,
 	const struct kith_rpc_host *host = &r->s->host;
 
 	r->wait.ticket = host->keep != NULL ? host->keep(host->ctx, what) : 0;
+	r->wait.needs_disk = true;
 	r->wait.is_on_disk = r->wait.ticket == 0;
 	r->wait.answer = answer;
 	if (r->wait.is_on_disk)
@@ -70,6 +75,7 @@ void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_ke
 		    uint64_t ticket, bool is_on_disk)
 {
 	s->t = t;
+	s->is_unstored[what] = !is_on_disk;
 	for (struct kith_request *r = kith_wait_next(s, NULL, &disk_waits[what]), *next; r != NULL;
 	     r = next) {
 		next = kith_wait_next(s, r, &disk_waits[what]);

@@ -28,7 +28,8 @@ struct kith_request *kith_wait_next(const struct kith_app *s, const struct kith_
 				    const struct kith_wait_kind *kind);
 
 /* Calls `answer` when the daemon has written its changes, or has failed to: at once, or within
- * KITH_RPC_KEPT_WAIT. A crash right after an answer must not undo what it says. */
+ * KITH_RPC_KEPT_WAIT. A crash right after an answer must not undo what it says.
+ * kith_reply_end() adds the result to a native reply, as "kept". */
 void kith_wait_for_disk(struct kith_request *r, enum kith_rpc_keep what,
 			void (*answer)(struct kith_request *r));
 /* For the daemon: everything of this kind up to this ticket of host.keep is on disk, or has failed.

@@ -478,7 +478,6 @@ static void answer(struct kith_request *r)
 	}
 	kith_write_end(&r->w);
 	kith_write_key_text(&r->w, "skipped", done->skipped);
-	kith_write_key_bool(&r->w, "kept", r->wait.is_on_disk);
 	kith_services_write_backlog(r, "");
 	kith_reply_end(r);
 }

@@ -9,6 +9,7 @@
 #include "query/calls/native.h"
 #include "query/front/serf/forced_list.h"
 #include "query/front/serf/stream.h"
+#include "query/request/wait.h"
 
 enum { FORCED_MAX = 1024 }; /* 1 KB each; the oldest makes room */
 
@@ -38,6 +39,15 @@ static void announce(struct kith_request *r, const struct kith_member *m, bool i
 		     "rpc: force-leave applies to this host only; see kith-serf(7)");
 }
 
+static void answer_forgotten(struct kith_request *r)
+{
+	if (r->wait.is_on_disk)
+		kith_serf_done(r);
+	else
+		kith_serf_refuse(r, "the member is removed, but kithd could not store that; free "
+				    "some space, and repeat the command");
+}
+
 /* Serf reports success for an unknown name, so scripts repeat the command. */
 void kith_serf_force_leave(struct kith_request *r)
 {
@@ -57,7 +67,10 @@ void kith_serf_force_leave(struct kith_request *r)
 	}
 	rc = kith_member_find_absent(r->s->host.node, name, &m);
 	if (rc == KITH_ENOTFOUND || has_pruned) {
-		kith_serf_done(r);
+		if (r->s->is_unstored[KITH_RPC_KEEP_MEMBERS])
+			kith_wait_for_disk(r, KITH_RPC_KEEP_MEMBERS, answer_forgotten);
+		else
+			kith_serf_done(r);
 		return;
 	}
 	if (rc == 0 && kith_can_forget(&m)) {
@@ -65,7 +78,7 @@ void kith_serf_force_leave(struct kith_request *r)
 			list_as_left(s, &m);
 		announce(r, &m, is_prune);
 	}
-	kith_forget(r, name, kith_serf_done);
+	kith_forget(r, name, answer_forgotten);
 }
 
 void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e)
