@@ -18,6 +18,7 @@ from injector import Injector
 
 PATIENCE_S = 30
 PORT = 15484
+HISTORY_KIB = 64
 
 
 def until(condition, what):
@@ -73,7 +74,8 @@ class Host:
         root.mkdir()
         os.chdir(root)
         self.injector = Injector(root)
-        self.env = dict(programs.env, SWEEP_ROOT=str(root), KITH_SOCKET=f"{top}/a/kithd.sock", HOME=str(top))
+        self.env = dict(programs.env, SWEEP_ROOT=str(root), KITH_SOCKET=f"{top}/a/kithd.sock",
+                        HOME=str(top))
         (top / "kith.conf").touch()
 
     def spawn(self, actor, words, **files):
@@ -89,7 +91,7 @@ class Host:
             return self.spawn(actor, [self.programs.kith, *words], stdout=file)
 
     def run(self, step):
-        """Runs a line or a function. Returns its status, which is 0 for a reported success, and its text."""
+        """Runs a line or a function. Returns its status, 0 for a reported success, and its text."""
         return (step(self) or (0, "")) if callable(step) else self.begin(step).finish()
 
     def must(self, *steps):
@@ -103,7 +105,8 @@ class Host:
         with socket.socket(socket.AF_UNIX) as peer, contextlib.suppress(ConnectionError):
             peer.settimeout(PATIENCE_S)
             peer.connect(f"{self.top}/a/http.sock")
-            peer.sendall(f"{method} {path} HTTP/1.0\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+            peer.sendall(f"{method} {path} HTTP/1.0\r\nHost: localhost\r\n"
+                         "Content-Type: application/json\r\n"
                          f"Content-Length: {len(data)}\r\n\r\n{data}".encode())
             head, _, text = peer.makefile().read().partition("\n\n")
             if head:
@@ -113,11 +116,11 @@ class Host:
     def ask(self, path):
         return json.loads(self.http("GET", "/kith/v1/" + path)[1])
 
-    def spawn_kithd(self, state, port):
-        return self.spawn("kithd", [
+    def spawn_kithd(self, state, port, actor="kithd"):
+        return self.spawn(actor, [
             self.programs.kithd, "-c", self.top / "kith.conf", "--state", state, "--log", "text",
             "--socket", self.top / state / "kithd.sock", "-o", f"network.listen={self.ip}:{port}",
-            "-o", "dns.listen="])
+            "-o", "dns.listen=", "-o", f"history.max-kib={HISTORY_KIB}"])
 
     def start(self, *ticket):
         self.crash()

@@ -2,6 +2,7 @@
 /*
  * An LD_PRELOAD library that traces the file system calls below SWEEP_ROOT, and injects a fault at
  * one of them. A call is named "ACTOR CALL PATH", so other threads and processes do not shift it.
+ * SWEEP_ACTOR names the process; the actor "peer" stands for another host, and is left alone.
  * All processes share the plan in SWEEP_ROOT.plan, and append to SWEEP_ROOT.trace.
  */
 #include <dirent.h>
@@ -64,7 +65,7 @@ static bool locate(int fd, const char *path, char out[NAME_BYTES])
 	char entry[32], base[NAME_BYTES] = "", whole[2 * NAME_BYTES];
 	char *rest, *found;
 
-	if (plan == NULL || plan->fault == OFF)
+	if (plan == NULL || plan->fault == OFF || strcmp(actor, "peer") == 0)
 		return false;
 	snprintf(entry, sizeof entry, "/proc/self/fd/%d", fd);
 	if (path != NULL && path[0] == '/')
@@ -241,7 +242,8 @@ int fflush(FILE *file)
 #define HERE AT_FDCWD, path
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of glibc */
-WRAP(ssize_t, __read_chk, (int fd, void *p, size_t n, size_t max), (fd, p, n, max), fails("read", fd, NULL), -1)
+WRAP(ssize_t, __read_chk, (int fd, void *p, size_t n, size_t max), (fd, p, n, max),
+     fails("read", fd, NULL), -1)
 WRAP(ssize_t, __pread_chk, (int fd, void *p, size_t n, off_t at, size_t max), (fd, p, n, at, max),
      fails("read", fd, NULL), -1)
 WRAP(int, __open_2, (const char *path, int flags), (path, flags), fails("open", HERE), -1)

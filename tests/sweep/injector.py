@@ -17,11 +17,15 @@ Call = collections.namedtuple("Call", "actor verb path note")
 
 
 class Point(collections.namedtuple("Point", "fault call nth")):
+    def is_in_member(self):
+        return not self.call.startswith("kith ")
+
     def __str__(self):
         return f"{self.fault} {self.call} {self.nth}"
 
 
-NO_FAULT = Point("trace", "all calls", 1)
+NO_FAULT = Point("trace", "all calls", 0)
+FULL_DISK = Point("enospc", "all calls", 0)
 
 
 class Injector:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: ISC
 
+quick_scripts += %D%/coverage.py
 # The sweep observes kithd over HTTP.
 if HAVE_HTTP
 slow_scripts += %D%/sweep.py

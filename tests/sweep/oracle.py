@@ -1,14 +1,13 @@
 # SPDX-License-Identifier: ISC
 """Runs a row with one fault, and compares the outcome with runs that had none; see README.md."""
 
-import json
 import re
 import signal
 import time
 
 import view
 from host import read_files, until, write_files
-from injector import NO_FAULT, points_of, unsynced
+from injector import FULL_DISK, NO_FAULT, points_of, unsynced
 
 ID = re.compile(r"\b(?:[0-9a-f]{32}|[0-9a-f]{8})\b")
 RIVAL_S = 0.5
@@ -25,12 +24,11 @@ class Sweep:
         self.fixture = read_files()
         self.old = self.stored(self.fixture)
         again, self.new = self.outcome(row.step), self.outcome(row.step)
-        old_ids, ids, ids_again = (set(ID.findall(json.dumps(seen))) for seen in (self.old, self.new, again))
+        old_ids, ids, ids_again = (set(ID.findall(str(seen))) for seen in (self.old, self.new, again))
         self.lasting_ids = old_ids | ids & ids_again
         self.expect("two runs without a fault differ", again, self.new)
-        assert row.keeps_view == (not self.differences(self.new, self.old)), f"keeps_view is wrong: {self.new}"
+        assert row.keeps_view != bool(self.differences(self.new, self.old)), "keeps_view is wrong"
         self.reset()
-        self.needless_status = 0
         host.injector.arm(NO_FAULT)
         host.must(row.step)
         host.injector.set("off")
@@ -40,7 +38,7 @@ class Sweep:
             self.rival_alone = self.outcome(row.rival)
             self.both = [self.outcome(row.step, row.rival), self.outcome(row.rival, row.step)]
         else:
-            self.points.insert(0, NO_FAULT)
+            self.points[:0] = [NO_FAULT, FULL_DISK]
             self.needless_status = self.repeat(row.step)
 
     def reset(self):
@@ -73,7 +71,7 @@ class Sweep:
         with self.host.frozen():
             self.host.injector.set("off")
             files = read_files()
-        is_doomed = self.point.fault in ("kill", "torn", "zeros") and not self.point.call.startswith("kith ")
+        is_doomed = self.point.fault in ("kill", "torn", "zeros") and self.point.is_in_member()
         if is_doomed and self.host.injector.has_fired() and not self.has_repeated:
             self.host.crash()
         for process in self.host.processes:
@@ -91,23 +89,30 @@ class Sweep:
 
     def comparable(self, part):
         """Ids that each run makes anew count as equal, and a repeat may list an entry twice."""
-        items = part if isinstance(part, list) else [part]
-        return sorted({ID.sub(lambda found: found[0][:8] if found[0] in self.lasting_ids else "NEW", str(item))
-                       for item in items})
+        def shorten(found):
+            return found[0][:8] if found[0] in self.lasting_ids else "NEW"
+
+        return sorted({ID.sub(shorten, str(item)) for item in (part if isinstance(part, list) else [part])})
 
     def differences(self, seen, *allowed):
-        wanted = {name: [self.comparable(other[name]) for other in allowed if name in other] for name in seen}
+        wanted = {name: [self.comparable(one[name]) for one in allowed if name in one] for name in seen}
         return "; ".join(f"{name} is {self.comparable(part)}, not {' or '.join(map(str, wanted[name]))}"
-                         for name, part in seen.items() if self.comparable(part) not in wanted[name])
+                         for name, part in seen.items()
+                         if name != "epoch" and self.comparable(part) not in wanted[name])
 
     def expect(self, fault, seen, *allowed):
         differences = self.differences(seen, *allowed)
         assert not differences, f"{fault}: {differences}"
 
+    def expect_later_epoch(self, files, running):
+        epoch = self.stored(files).get("epoch")
+        assert epoch is None or epoch > running.get("epoch", 0), f"the next start reuses an epoch: {epoch}"
+
     def expect_done(self, who, files, running, *allowed):
         self.expect(f"{who} is not in effect", running, *allowed)
         self.expect(f"{who} is not stored", self.stored(files), *allowed)
         self.expect(f"{who} is stored otherwise than it runs", running, self.stored(files))
+        self.expect_later_epoch(files, running)
         if self.row.proof:
             self.host.end_all()
             write_files(files)
@@ -124,10 +129,12 @@ class Sweep:
             after_cut.update((name, self.fixture[name]) for name in lost if name in self.fixture)
             self.expect("a power cut undoes a success", self.stored(after_cut), self.new)
             return
+        assert self.point not in (NO_FAULT, *self.row.survives), f"it must succeed: status {status}"
         status = self.repeat(self.row.step)
         finished = self.capture()
         self.expect("the member runs neither old nor new", running, self.old, self.new)
         self.expect("the state is neither old nor new", self.stored(files), self.old, self.new)
+        self.expect_later_epoch(files, running)
         self.expect_done("the repeat", *finished, self.new)
         assert status in (0, self.needless_status), f"the repeat fails: status {status}"
 
@@ -139,7 +146,7 @@ class Sweep:
         # A rival that waits for the paused member gives no sign. The limit only chooses an interleaving.
         deadline = time.monotonic() + RIVAL_S
         until(lambda: rival.has_ended() or any(call.verb == "busy" for call in host.injector.calls()) or
-              not self.point.call.startswith("kith ") and time.monotonic() > deadline, "the rival")
+              self.point.is_in_member() and time.monotonic() > deadline, "the rival")
         host.injector.set("off")
         results = [first.finish(), rival.finish()]
         self.said = "first: {} {}\nrival: {} {}".format(*results[0], *results[1])
@@ -161,4 +168,4 @@ class Sweep:
         self.reset()
         self.host.injector.arm(point)
         (self.try_pause if self.row.rival else self.try_fault)()
-        return point == NO_FAULT or self.host.injector.has_fired()
+        return self.host.injector.has_fired()

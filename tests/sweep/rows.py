@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: ISC
 """The operations that change a file. A step is the arguments of kith, or a function of the host."""
 
+import contextlib
 import dataclasses
 import json
 import os
 import re
+import shutil
 from pathlib import Path
 
-from host import PORT, Host, until
-from view import listing, rows_of
+from host import HISTORY_KIB, PORT, Host, until
+from injector import FULL_DISK
+from view import accepted_keys, listing, of_agent, rows_of
 
 
 @dataclasses.dataclass
@@ -22,6 +25,7 @@ class Row:
     rival: str = None  # a second writer, which runs while the first is paused
     kind: str = "kithd"  # or "agent"
     keeps_view: bool = False  # the operation writes files, but must change nothing that users see
+    survives: tuple = ()  # the points at which it must succeed
     covers: str = ""  # the verbs and calls that it uses, besides the verb of the step
 
 
@@ -40,11 +44,11 @@ def request(method, path, body=None):
 
 def note_old_key(host):
     Path("old.key").write_text(re.search(r"cluster-key = .*\n", Path("prod.authority").read_text())[0])
-    Path("old-key").write_text(json.loads(host.run("--json key list -a prod.authority")[1])["keys"][0]["id"])
+    Path("old-key").write_text(listing("key list" + SIGN, "keys", "id")(host)[0])
 
 
 def note_last_id(host):
-    Path("last-id").write_text(json.loads(host.run("--json issued -a prod.authority")[1])["issued"][-1]["id"])
+    Path("last-id").write_text(json.loads(host.run("--json issued" + SIGN)[1])["issued"][-1]["id"])
 
 
 def make_renewer_home(host):
@@ -53,7 +57,7 @@ def make_renewer_home(host):
 
 def peer_visits(host):
     """The host b joins and leaves."""
-    peer = host.spawn_kithd("b", PORT + 1)
+    peer = host.spawn_kithd("b", PORT + 1, "peer")
     until(lambda: "b alive" in members(host), "the peer")
     host.must(f"--socket {host.top}/b/kithd.sock leave")
     peer.finish()
@@ -71,6 +75,68 @@ def leave(line):
             host.member.finish()
         return status, text
     return step
+
+
+def register_keyed(host):
+    """A key whose request was interrupted stays refused, and kith-api(7) prescribes a new one."""
+    status, text = host.run("--json register db:81 --idempotency-key one")
+    if '"outcome_unknown"' in text:
+        return host.run("register db:81 --idempotency-key two")
+    return status, text
+
+
+def peer_arrives(host):
+    """kithd stores a new member without being asked, at the latest when it stops."""
+    peer = host.spawn_kithd("b", PORT + 1, "peer")
+    until(lambda: host.member.has_ended() or '"alive"' in host.http("GET", "/kith/v1/members/b")[1],
+          "the peer")
+    result = host.stop()
+    peer.kill()
+    peer.wait()
+    return result
+
+
+def fill_history(host):
+    line = Path("a/history").read_text().splitlines(keepends=True)[0]
+    Path("a/history").write_text(line * (HISTORY_KIB * 1024 // 2 // len(line)))
+
+
+def start_and_stop(host):
+    status, text = host.start()
+    return (status, text) if status else host.stop()
+
+
+def lacks_old_key(host):
+    assert "old.key" not in accepted_keys(host), "a dropped key is back"
+
+
+def file_warnings(host):
+    """Returns the embedded member's warnings, but for those that it gives without a fault."""
+    with contextlib.suppress(OSError, ValueError):  # the fault may kill it meanwhile
+        of_agent(host)  # it logs its events before it answers
+    return re.findall(r"warning: (?!the certificate of|dropping packets).*", host.member.said())
+
+
+def open_later(host):
+    """A member that cannot take a later ticket must still open, so a warning reports that failure."""
+    status, _ = host.start("later")
+    return status or len(file_warnings(host)) or host.member.has_ended(), host.member.said()
+
+
+def replace_ticket(host):
+    """The member reports no success. It is done when it uses the ticket and has warned of nothing."""
+    def has_failed():
+        return len(file_warnings(host)) > warnings or host.member.has_ended()
+
+    def is_in_use():
+        with contextlib.suppress(OSError, ValueError):
+            return of_agent(host)["member"][-1] == 20 and "new.key" in accepted_keys(host)
+
+    warnings = len(file_warnings(host))
+    shutil.copy("later", "ticket.new")
+    os.rename("ticket.new", "ticket")
+    until(lambda: has_failed() or is_in_use(), "the ticket's use")
+    return int(has_failed()), host.member.said()
 
 
 def open_ticket(host):
@@ -92,11 +158,15 @@ TICKET = [*AUTHORITY, "ticket --ttl 10d >ticket"]
 JOIN_TICKET = "join ./ticket --name a --state a --config etc"
 JOIN_LATER = "join ./later --name a --state a --config etc"
 LATER = [*TICKET, JOIN_TICKET, START, STOP, *NEW_KEY, "key add new.key" + SIGN, "ticket --ttl 20d >later"]
+COPY = [*LATER, write("a/machine", "00000000\n")]
 THIRD_KEY = "key new >third.key"
 ADD_THIRD = "key add third.key --state a"
 WEB = [*FOUNDED, START, "register web:80"]
-PEER = [*FOUNDED, "admit b >b.join", "join b.join --state b --config etc", START, peer_visits, STOP]
+ADMIT_PEER = ["admit b >b.join", "join b.join --state b --config etc"]
+PEER = [*FOUNDED, *ADMIT_PEER, START, peer_visits, STOP]
 RENEWER = [*FOUNDED, START, "authority renewer >renewer", note_last_id, make_renewer_home]
+POOL_HOST = [*FOUNDED, START, "authority pool web --name a", "ticket -a web.pool >ticket", STOP,
+             lambda host: shutil.rmtree("a"), JOIN_TICKET]
 RENEW = "renew a --days 200"
 USE_OUTPUT = ["join ./out --state c --config etc"]
 
@@ -123,14 +193,18 @@ ROWS = [
     Row("join-later", LATER, JOIN_LATER),
     Row("join-later-running", LATER, JOIN_LATER, START),
     Row("join-other-name", LATER, "join ./later --name z --state a --config etc"),
+    Row("join-other-cluster", [*TICKET, JOIN_TICKET, START, STOP, "init test --no-member --seed {seed}",
+                               "ticket -a test.authority >later"], JOIN_LATER + " --force"),
     Row("start-ticket", TICKET, "start ticket --name a --state a --join-only"),
     Row("start-later", LATER, "start later --state a --join-only"),
+    Row("start-copy", COPY, "start later --name z --state a --join-only"),
     Row("key-new", FOUNDED, "key new >out", keeps_view=True, proof=["key add out --state a"]),
     Row("key-add", ONE_KEY, ADD_KEY, parts=KEYS),
     Row("key-add-running", ONE_KEY, ADD_KEY, START, KEYS, covers="reload"),
     Row("key-first-running", [*ONE_KEY, ADD_KEY], USE_KEY, START, KEYS),
     Row("key-drop", TWO_KEYS, DROP_KEY, parts=KEYS),
     Row("key-drop-running", TWO_KEYS, DROP_KEY, START, KEYS),
+    Row("key-drop-ticket", [*LATER, ADD_KEY, USE_KEY], DROP_KEY, proof=[JOIN_LATER, START, lacks_old_key]),
 
     # Authority files and signing logs
     Row("authority-key-add", [*AUTHORITY, *NEW_KEY], "key add new.key" + SIGN, parts=SIGNER),
@@ -143,29 +217,40 @@ ROWS = [
     Row("authority-vouch", FOUNDED, "authority vouch team --name 'c*'" + SIGN, START, LOG,
         ["admit c -a team.authority >out", *USE_OUTPUT], covers="vouch"),
     Row("authority-rescope", [*FOUNDED, START, "authority vouch team --name 'd*'"],
-        "authority vouch team --name 'c*'" + SIGN, START, LOG, ["admit c -a team.authority >out", *USE_OUTPUT]),
+        "authority vouch team --name 'c*'" + SIGN, START, LOG,
+        ["admit c -a team.authority >out", *USE_OUTPUT]),
     Row("authority-pool", FOUNDED, "authority pool web --name 'c*'", START, LOG,
         ["ticket -a web.pool >out", *USE_OUTPUT]),
     Row("authority-renewer", [*FOUNDED, make_renewer_home], "authority renewer >out", START, LOG,
         [START, "renew -a renewers --install out"]),
     Row("authority-retire", RENEWER, "authority retire {last-id}", START, LOG),
+    Row("authority-heir", [*FOUNDED, START, "authority vouch heir --vouches --external",
+                           RENEW + " -a heir.authority"],
+        "authority retire --heir heir.authority" + SIGN, START, LOG, ["admit c -a heir.authority"]),
     Row("admit", [*AUTHORITY, "admit b"], "admit c >out", parts=LOG, proof=USE_OUTPUT),
     Row("ticket", FOUNDED, "ticket >out", START, LOG, USE_OUTPUT),
     Row("renew", FOUNDED, RENEW, START, LOG),
-    Row("renew-file", FOUNDED, RENEW + " --file >out", parts=LOG, proof=["join ./out --state a --config etc"]),
+    Row("renew-file", FOUNDED, RENEW + " --file >out", parts=LOG,
+        proof=["join ./out --state a --config etc"]),
     Row("renew-install", RENEWER, "renew -a renewers --install renewer", START,
         status_of("renew --auto -a renewers/renewer.authority")),
+    Row("renew-auto", POOL_HOST, "renew --auto -a web.pool", START,
+        {"log": listing("issued -a web.pool", "issued", "what", "name")}),
     Row("revoke", PEER, "revoke b", START, {**LOG, **MEMBERS}),
     Row("revoke-unlisted", [*FOUNDED, "admit b"], "revoke b", START, LOG),
-    Row("revoke-ticket", [*FOUNDED, START, "ticket", note_last_id], "revoke --ticket {last-id}", START, LOG),
+    Row("revoke-ticket", [*FOUNDED, START, "ticket", note_last_id],
+        "revoke --ticket {last-id}", START, LOG),
 
     # What kithd stores
     Row("kithd-first-start", [*SEED, INIT], START, keeps_view=True),
     Row("kithd-start", [*WEB, "drain web", "tag set --persist k=v", "admit b", "revoke b", STOP], START,
-        keeps_view=True),
+        keeps_view=True, survives=[FULL_DISK]),
+    Row("kithd-new-peer", [*FOUNDED, *ADMIT_PEER], peer_arrives, START, keeps_view=True),
+    Row("kithd-history", [*FOUNDED, fill_history], start_and_stop, keeps_view=True,
+        proof=[START, "history"]),
     Row("kithd-stop", [*WEB, "admit b", "revoke b"], STOP, START, keeps_view=True, covers="stop"),
     Row("register", FOUNDED, "register web:80", START),
-    Row("register-keyed", WEB, "register db:81 --idempotency-key one", START),
+    Row("register-keyed", WEB, register_keyed, START),
     Row("register-file", [*WEB, write("db.json", '{"service": {"name": "db", "port": 81}}')],
         "register --file db.json", START, covers="import"),
     Row("register-http", WEB, request("PUT", "/kith/v1/services/db", {"name": "db", "port": 81}), START),
@@ -175,6 +260,9 @@ ROWS = [
     Row("drain-consul", WEB, request("PUT", "/v1/agent/service/maintenance/web?enable=true"), START),
     Row("undrain", [*WEB, "drain web"], "undrain web", START),
     Row("tag", WEB, "tag set --persist k=v", START, covers="tags"),
+    Row("check", [*FOUNDED, START, "register web:80 --check-ttl 1h", "check web pass"],
+        "check web fail", START),
+    Row("run", WEB, "run --service db:81 -- true", START, keeps_view=True),
     Row("forget", PEER, "forget b", START, MEMBERS),
     Row("leave", WEB, leave("leave"), START, keeps_view=True),
     Row("leave-permanent", WEB, leave("leave --permanent --state a"), START),
@@ -183,8 +271,10 @@ ROWS = [
 
     # The embedded member
     Row("agent-ticket", TICKET, open_ticket, kind="agent"),
-    Row("agent-later", LATER, lambda host: host.start("later"), kind="agent"),
-    Row("agent-open", FOUNDED, START, kind="agent", keeps_view=True),
+    Row("agent-later", LATER, open_later, kind="agent"),
+    Row("agent-copy", COPY, lambda host: host.start("later"), kind="agent"),
+    Row("agent-follow", LATER, replace_ticket, open_ticket, kind="agent"),
+    Row("agent-open", FOUNDED, START, kind="agent", keeps_view=True, survives=[FULL_DISK]),
     Row("agent-close", FOUNDED, STOP, START, kind="agent", keeps_view=True),
     Row("agent-join", LATER, JOIN_LATER, START, kind="agent"),
     Row("agent-key-drop", TWO_KEYS, DROP_KEY, START, KEYS, kind="agent"),

@@ -18,7 +18,6 @@ from fnmatch import fnmatch
 from pathlib import Path
 
 from host import Host
-from injector import NO_FAULT
 from oracle import Sweep
 from rows import ROWS
 
@@ -35,7 +34,7 @@ def build_programs(prefix, out):
         ("bin/kith", "sbin/kithd", "lib") if prefix else ("kith", ".libs/kithd", ".libs")))
     cc = [*shlex.split(os.environ.get("CC", "cc")), "-D_GNU_SOURCE", "-U_FORTIFY_SOURCE"]
     sanitizer = os.environ.get("SANITIZER")
-    subprocess.run([*cc, "-shared", "-fPIC", "-o", out / "inject.so", HERE / "inject.c", "-ldl"], check=True)
+    subprocess.check_call([*cc, "-shared", "-fPIC", "-o", out / "inject.so", HERE / "inject.c", "-ldl"])
     subprocess.run([*cc, *[f"-fsanitize={sanitizer}"] * bool(sanitizer), f"-I{HERE}/../../include",
                     "-o", out / "member", HERE / "member.c", f"-L{lib}", "-lkith"], check=True)
     return Programs(kith, kithd, out / "member", {
@@ -46,7 +45,7 @@ def build_programs(prefix, out):
 
 def is_chosen(options, row, point):
     return fnmatch(str(point), options.point) and (
-        point == NO_FAULT or zlib.crc32(f"{row.name} {point}".encode()) % options.one_in == 0)
+        point.nth == 0 or zlib.crc32(f"{row.name} {point}".encode()) % options.one_in == 0)
 
 
 def sweep_row(options, programs, index):
@@ -80,7 +79,7 @@ def read_options():
     parser.add_argument("--one-in", type=int, metavar="N", help="only a fixed part of the points")
     parser.add_argument("--prefix", help="an installed kith to test, instead of $top_builddir")
     parser.add_argument("--jobs", type=int, default=2 * os.cpu_count(), help="rows at a time")
-    parser.add_argument("-v", "--verbose", action="store_true", help="show the views, and what kith printed")
+    parser.add_argument("-v", "--verbose", action="store_true", help="show the views and kith's messages")
     options = parser.parse_args()
     for glob in options.rows:
         if not any(fnmatch(row.name, glob) for row in ROWS):

@@ -2,7 +2,6 @@
 """Observes a host as its users do. A view has parts, and each part must change as a whole."""
 
 import base64
-import contextlib
 import ctypes
 import ctypes.util
 import hashlib
@@ -11,6 +10,7 @@ import os
 import re
 import socket
 import time
+from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
 
@@ -26,16 +26,16 @@ def days_until(end):
 
 
 def accepts(host, key):
-    """Returns whether the member answers a peer that has this cluster key; see STREAMS in kith-protocol(7)."""
+    """Returns whether the member answers a peer with this cluster key; see STREAMS in kith-protocol(7)."""
     def digest(size, label, data, key=b""):
         return hashlib.blake2b(data, digest_size=size, person=label, key=key).digest()
 
     nonce, sealed = os.urandom(24), ctypes.create_string_buffer(48)
     head = b"\x14" + digest(1, b"kth.ghint", key) + bytes(2) + nonce
     SODIUM.crypto_aead_xchacha20poly1305_ietf_encrypt(
-        sealed, None, os.urandom(32), ctypes.c_ulonglong(32), head, ctypes.c_ulonglong(len(head)), None,
-        nonce, digest(32, b"kth.gate.tcp", digest(16, b"kth.cluster", b"prod"), key))
-    with socket.create_connection((host.ip, PORT), PATIENCE_S) as peer, contextlib.suppress(ConnectionError):
+        sealed, None, os.urandom(32), ctypes.c_ulonglong(32), head, ctypes.c_ulonglong(len(head)),
+        None, nonce, digest(32, b"kth.gate.tcp", digest(16, b"kth.cluster", b"prod"), key))
+    with socket.create_connection((host.ip, PORT), PATIENCE_S) as peer, suppress(ConnectionError):
         peer.sendall(head + sealed.raw)
         return peer.recv(1) != b""
     return False
@@ -46,6 +46,15 @@ def accepted_keys(host):
             if accepts(host, base64.b64decode(re.findall(r"[\w+/]{48}", path.read_text())[-1])[:32])]
 
 
+def sending_key(host):
+    """Lets kithd contact a seed, and returns the hint of the key in its first message."""
+    with socket.create_server((host.ip, 0)) as seed:
+        seed.settimeout(PATIENCE_S)
+        host.http("POST", "/kith/v1/join", {"addrs": ["%s:%d" % seed.getsockname()], "wait_ms": 1})
+        with seed.accept()[0] as peer:
+            return peer.recv(2, socket.MSG_WAITALL)[1:].hex()
+
+
 def rows_of(document, name, *keys):
     return sorted(" ".join(str(row.get(key)) for key in keys) for row in document[name])
 
@@ -53,7 +62,8 @@ def rows_of(document, name, *keys):
 def of_agent(host):
     host.member.stdin.write(b"?")
     own = json.loads(host.member.stdout.readline())
-    return {"member": [own["name"], own["id"], own["issuer"], days_until(own["end_s"])]}
+    return {"member": [own["name"], own["id"], own["issuer"], days_until(own["end_s"])],
+            "epoch": own["epoch"]}
 
 
 def of_kithd(host):
@@ -64,8 +74,10 @@ def of_kithd(host):
     return {
         "member": [own["name"], own["id"], own["issuer"], days_until(own["certificate_not_after"]),
                    sorted(own["service_patterns"].split())],
+        "epoch": own["epoch"],
+        "sending key": sending_key(host) if Path("new.key").exists() else None,
         "tags": own["tags"],
-        "services": rows_of(services, "services", "id", "port", "maintenance"),
+        "services": rows_of(services, "services", "id", "port", "maintenance", "health"),
         "revoked": rows_of(trust, "revocations", "id"),
         "delegates": rows_of({"all": [row for row in trust["authorities"] if row["kind"] != "ticket"]},
                              "all", "kind", "id", "names", "retired"),
