@@ -2,7 +2,8 @@
 #
 # The units. Installed when configure was given --with-systemdsystemunitdir.
 
-unit_paths = -e 's|[@]sbindir[@]|$(sbindir)|g' -e 's|[@]sysconfdir[@]|$(sysconfdir)|g'
+unit_paths = -e 's|[@]bindir[@]|$(bindir)|g' -e 's|[@]sbindir[@]|$(sbindir)|g' \
+	-e 's|[@]sysconfdir[@]|$(sysconfdir)|g'
 
 kithd.service: %D%/kithd.service.in Makefile
 	$(AM_V_GEN)$(SED) $(unit_paths) $(srcdir)/%D%/kithd.service.in >$@
@@ -15,7 +16,7 @@ kith-renew.service: %D%/kith-renew.service.in Makefile
 	$(AM_V_GEN)$(SED) -e 's|[@]bindir[@]|$(bindir)|g' $(srcdir)/%D%/kith-renew.service.in >$@
 
 kith-join.service: %D%/kith-join.service.in Makefile
-	$(AM_V_GEN)$(SED) -e 's|[@]bindir[@]|$(bindir)|g' $(unit_paths) $(srcdir)/%D%/kith-join.service.in >$@
+	$(AM_V_GEN)$(SED) $(unit_paths) $(srcdir)/%D%/kith-join.service.in >$@
 
 kithd@.service: %D%/kithd.service.in %D%/instance.sed Makefile
 	$(AM_V_GEN)$(SED) -f $(srcdir)/%D%/instance.sed $(unit_paths) $(srcdir)/%D%/kithd.service.in >$@

@@ -3,272 +3,47 @@
 #include "base/mem.h"
 #include "daemon/addresses.h"
 #include "daemon/net/held.h"
-#include "daemon/net/local.h"
 #include "daemon/net/own_names.h"
 #include "daemon/harden.h"
 #include "daemon/runtime/notify.h"
-#include "daemon/config/paths.h"
+#include "daemon/judge.h"
 #include "host/clock.h"
 #include <string.h>
 #include <unistd.h>
 
-/* What start and check have in common: where the configuration is, and what it says. */
-struct plan {
-	struct kith_paths paths;
-	const char *state_path;
-	char join_path[KITH_PATH_MAX];
-	struct kith_conf_source source;
-	struct kith_conf *conf;
-};
-
-static int verify(struct kith_conf *conf, const char *state_path, struct kith_report *r);
-
-static int load(struct plan *p, const struct kith_args *args, struct kith_report *r)
-{
-	int code;
-
-	if (!kith_paths_default(&p->paths) &&
-	    (args->config == NULL || args->state == NULL)) {
-		kith_report_add(r, "kithd", 0, "no home directory; use -c FILE and --state DIR");
-		return 78;
-	}
-	p->state_path = args->state != NULL ? args->state : p->paths.state;
-	p->source = (struct kith_conf_source){
-		.path = args->config != NULL ? args->config : p->paths.config,
-		.must_exist = args->config != NULL,
-		.environment = args->dev ? NULL : environ,
-		.overrides = args->overrides,
-		.override_count = args->override_count,
-		.override_origin = "command line",
-		.verify = verify,
-		.state_path = p->state_path,
-	};
-	code = snprintf(p->join_path, sizeof p->join_path, "%s/%s", p->state_path, KITH_STATE_JOIN);
-	if (code < 0 || (size_t)code >= sizeof p->join_path) {
-		kith_report_add(r, p->state_path, 0, "the path is too long");
-		return 78;
-	}
-	code = kith_conf_load(&p->conf, &p->source, r);
-	if (code != 0)
-		return code;
-	kith_conf_preset(p->conf, KITH_OPTION_CONTROL_SOCKET, p->paths.socket);
-	kith_conf_preset(p->conf, KITH_OPTION_CLUSTER_JOIN_FILE, p->join_path);
-	return 0;
-}
-
-int kith_daemon_print_config(const struct kith_args *args, FILE *out, struct kith_report *r)
-{
-	struct plan p = {.conf = NULL};
-	int code = load(&p, args, r);
-
-	if (code == 0) {
-		fputs(kith_conf_warnings(p.conf), stderr);
-		kith_conf_print(p.conf, out);
-	}
-	kith_conf_free(&p.conf);
-	return code;
-}
-
-/* --- the node -------------------------------------------------------------------------------- */
-
-/* Chooses the first addresses, from the literal seeds alone. 0, or an exit code. */
-static int first_addresses(struct kith_advertised *own, const struct kith_setup *s,
-			   const struct kith_conf *c, const struct kith_listens *l, struct kith_log *log,
-			   struct kith_report *r)
-{
-	struct kith_addr seeds[KITH_SEEDS_MAX];
-	struct kith_advertise_inputs in = kith_addresses_inputs(c, l, log);
-	struct kith_seeds_list list;
-
-	kith_reload_seeds(&list, &s->id, c);
-	in.seeds = seeds;
-	in.seed_count = kith_seeds_list_addrs(&list, seeds, KITH_SEEDS_MAX);
-	if (kith_advertise(own, &in) && own->count > 0)
-		return 0;
-	kith_conf_blame(c, KITH_OPTION_NETWORK_ADVERTISE, 0, r,
-			"found no address that other hosts can reach; set one");
-	return 78;
-}
-
-/* A node from all that was read. 0, or an exit code. */
-static int make_node(struct kith_node **node, const struct kith_setup *s, const struct kith_conf *c,
-		     const struct kith_listens *l, struct kith_log *log, struct kith_report *r)
-{
-	struct kith_advertised own = {0};
-	struct kith_config config;
-	int code = first_addresses(&own, s, c, l, log, r), error;
-
-	if (code != 0)
-		return code;
-	kith_setup_config(&config, s, c);
-	config.trace = log != NULL && kith_log_wants(log, KITH_LOG_DEBUG);
-	memcpy(config.addrs, own.addrs, sizeof config.addrs);
-	config.addr_count = own.count;
-	error = kith_node_new(node, &config, kith_clock_now(), kith_clock_unix_ms());
-	explicit_bzero(&config, sizeof config);
-	if (error != 0)
-		return kith_setup_blame(error, s, r);
-	/* Before anything is given back or offered, which has times in it. */
-	kith_node_clock(*node, kith_clock_now(), kith_clock_unix_ms(), kith_clock_is_trusted());
-	kith_node_certificate_stored(*node, kith_clock_now());
-	return 0;
-}
-
 /* --- check ----------------------------------------------------------------------------------- */
-
-static int check_sockets(struct kith_listens *l, const struct kith_conf *c, struct kith_report *r)
-{
-	struct kith_control_sockets sockets;
-	int code = kith_listens_open(l, c, KITH_OPTION_NETWORK_LISTEN, NULL, r), dns, control, http;
-	struct kith_http_sockets http_sockets;
-	struct kith_listens dns_listens;
-
-	dns = kith_dns_open(&dns_listens, c, NULL, r);
-	if (dns == 0)
-		kith_listens_close(&dns_listens);
-	control = kith_control_open(&sockets, c, r);
-	if (control == 0)
-		kith_control_close(&sockets);
-	http = kith_httpd_open(&http_sockets, c, NULL, r);
-	kith_httpd_close(&http_sockets);
-	return code != 0 ? code : dns != 0 ? dns : control != 0 ? control : http;
-}
-
-/* Tries a configuration without opening a socket or writing a file. */
-static int verify(struct kith_conf *conf, const char *state_path, struct kith_report *r)
-{
-	struct kith_state state = {.lock_fd = -1};
-	struct kith_report hints = {0};
-	struct kith_listens listens;
-	struct kith_node *node = NULL;
-	struct kith_setup setup;
-	char join_path[KITH_PATH_MAX];
-	const size_t reported = r->count;
-	int code;
-
-	snprintf(state.path, sizeof state.path, "%s", state_path);
-	kith_state_path(&state, KITH_STATE_JOIN, join_path);
-	kith_conf_preset(conf, KITH_OPTION_CLUSTER_JOIN_FILE, join_path);
-	kith_listens_pretend(&listens, conf);
-	code = kith_setup_read(&setup, conf, &state, r, &hints);
-	if (code == 0)
-		code = make_node(&node, &setup, conf, &listens, NULL, r);
-	if (code == 0)
-		code = kith_offering_check(node, setup.id.cluster, conf, r, r);
-	if (code == 0 && r->count > reported)
-		code = KITH_CONF_WITHHOLDS;
-	kith_node_free(&node);
-	kith_setup_wipe(&setup);
-	kith_report_clear(&hints);
-	return code;
-}
-
-int kith_daemon_rehearse(const struct kith_daemon *d, const struct kith_conf *conf, struct kith_report *r)
-{
-	struct kith_report aside = {0}; /* what a start needs is not what a reload needs */
-	struct kith_node *node = NULL;
-	struct kith_setup setup;
-	struct kith_member self;
-	int code = 0;
-
-	kith_node_self(d->host.node, &self);
-	if (kith_setup_read(&setup, conf, &d->state, &aside, &aside) == 0 &&
-	    make_node(&node, &setup, conf, &d->listens, NULL, &aside) == 0 &&
-	    kith_node_advertise(node, kith_clock_now(), self.addrs, self.addr_count) == 0)
-		code = kith_offering_check(node, setup.id.cluster, conf, r, &aside);
-	kith_node_free(&node);
-	kith_setup_wipe(&setup);
-	kith_report_clear(&aside);
-	return code;
-}
 
 /* Reads the configuration again after root has become the daemon's user. An unreadable file is an
  * error only at the default path: another one may be a draft that is not installed yet. */
-static int check_access(const struct plan *p, struct kith_report *r, struct kith_report *hints)
+static int check_access(struct kith_daemon *d, struct kith_report *r, struct kith_report *hints)
 {
-	const bool is_installed = strcmp(p->source.path, p->paths.config) == 0;
+	const bool is_installed = strcmp(d->config_path, d->defaults.config) == 0;
 	struct kith_conf *conf = NULL;
-	const int code = kith_conf_load(&conf, &p->source, is_installed ? r : hints);
+	const int code = kith_judge_load(d, &conf, is_installed ? r : hints);
 
-	fputs(kith_conf_warnings(code == 0 ? conf : p->conf), stderr);
+	fputs(kith_conf_warnings(code == 0 ? conf : d->conf), stderr);
 	kith_conf_free(&conf);
 	return is_installed ? code : 0;
 }
 
-int kith_daemon_check_draft(const struct kith_args *args, struct kith_report *r, struct kith_report *hints)
+static int check(struct kith_daemon *d, struct kith_setup *setup, struct kith_report *r)
 {
-	struct plan p = {.conf = NULL};
-	struct kith_listens listens;
-	struct kith_node *node = NULL;
-	struct kith_setup setup;
-	int code = load(&p, args, r);
-
-	if (code == 0) {
-		fputs(kith_conf_warnings(p.conf), stderr);
-		kith_listens_pretend(&listens, p.conf);
-		code = kith_setup_read(&setup, p.conf, NULL, r, hints);
-	}
-	if (code == 0)
-		code = make_node(&node, &setup, p.conf, &listens, NULL, r);
-	if (code == 0)
-		code = kith_offering_check(node, setup.id.cluster, p.conf, r, hints);
-	kith_node_free(&node);
-	kith_setup_wipe(&setup);
-	kith_conf_free(&p.conf);
-	return code;
-}
-
-int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
-		      struct kith_report *hints)
-{
-	struct plan p = {.conf = NULL};
-	struct kith_state state = {.lock_fd = -1}; /* a daemon may be running there */
-	struct kith_listens listens = {.count = 0};
-	struct kith_node *node = NULL;
-	struct kith_setup setup;
 	struct kith_dns_domains_notice notice;
-	const uid_t caller = geteuid();
-	int code = load(&p, args, r);
+	struct kith_report hints = {0};
+	int code = kith_judge(d, d->conf, setup, r, &hints);
 
-	if (code == 0)
-		code = kith_harden_drop(
-			p.state_path,
-			args->mode == KITH_MODE_CHECK_BIND
-				? kith_conf_text(p.conf, KITH_OPTION_CONTROL_SOCKET) : "", r);
-	if (code != 0) {
-		kith_conf_free(&p.conf);
-		return code;
-	}
-	memcpy(state.path, p.state_path, strlen(p.state_path) + 1);
-	code = kith_setup_read(&setup, p.conf, &state, r, hints);
-	if (args->mode == KITH_MODE_CHECK_BIND) {
-		int sockets = check_sockets(&listens, p.conf, r);
-
-		code = code != 0 ? code : sockets;
-	} else {
-		const int local = kith_local_check(p.conf, r, hints),
-			  absent = kith_listens_check(p.conf, r);
-
-		code = code != 0 ? code : local != 0 ? local : absent;
-		kith_listens_pretend(&listens, p.conf);
-	}
-	if (code == 0)
-		code = make_node(&node, &setup, p.conf, &listens, NULL, r);
-	if (code == 0)
-		code = kith_offering_check(node, setup.id.cluster, p.conf, r, hints);
-	if (code == 0 && geteuid() == caller)
-		fputs(kith_conf_warnings(p.conf), stderr);
+	if (code == 0 && geteuid() == d->caller)
+		fputs(kith_conf_warnings(d->conf), stderr);
 	else if (code == 0)
-		code = check_access(&p, r, hints);
-	if (geteuid() != caller)
-		kith_harden_explain(p.state_path, code != 0 ? r : hints);
-	kith_secrets_warn(&setup.secrets, p.conf, hints);
-	if (kith_dns_domains_refused(p.conf, &notice))
-		kith_report_add(hints, NULL, 0, "dns.domain: %s; %s", notice.text, notice.hint);
-	kith_node_free(&node);
-	kith_listens_close(&listens);
-	kith_setup_wipe(&setup);
-	kith_conf_free(&p.conf);
+		code = check_access(d, r, &hints);
+	if (geteuid() != d->caller)
+		kith_harden_explain(d->state.path, code != 0 ? r : &hints);
+	kith_secrets_warn(&setup->secrets, d->conf, &hints);
+	if (kith_dns_domains_refused(d->conf, &notice))
+		kith_report_add(&hints, NULL, 0, "dns.domain: %s; %s", notice.text, notice.hint);
+	if (code == 0)
+		fputs(kith_report_text(&hints), stderr);
+	kith_report_clear(&hints);
 	return code;
 }
 
@@ -335,27 +110,6 @@ static void on_log_line(void *ctx, enum kith_log_level level, const char *text)
 	struct kith_daemon *d = ctx;
 
 	kith_rpc_log(d->rpc, kith_control_time(), levels[level], text);
-}
-
-/* Everything that may be refused by the system or by a file: before this nothing was written. */
-static int open_all(struct kith_daemon *d, struct kith_setup *setup, struct kith_report *r)
-{
-	int code;
-
-	code = kith_listens_open(&d->listens, d->conf, KITH_OPTION_NETWORK_LISTEN, d->host.log, r);
-	if (code == 0)
-		code = kith_dns_open(&d->dns_listens, d->conf, d->host.log, r);
-	if (code == 0)
-		code = kith_control_open(&d->sockets, d->conf, r);
-	if (code == 0)
-		code = kith_httpd_open(&d->http_sockets, d->conf, d->host.log, r);
-	if (code == 0)
-		code = kith_setup_begin(setup, &d->state, r);
-	if (code == 0)
-		code = make_node(&d->host.node, setup, d->conf, &d->listens, d->host.log, r);
-	if (code == 0) /* a new certificate may have ended the revocation */
-		kith_state_mark_revoked(&d->state, false);
-	return code;
 }
 
 static bool is_own_name(void *ctx, const char *name)
@@ -453,8 +207,10 @@ static void begin(struct kith_daemon *d)
 static int start_with(struct kith_daemon *d, struct kith_setup *setup, struct kith_report *r)
 {
 	struct kith_report hints = {0};
-	int code;
+	int code = kith_file_exit_code(kith_state_open(&d->state, d->source.state_path, r));
 
+	if (code != 0)
+		return code;
 	d->host.log = kith_log_new(
 		STDERR_FILENO, (enum kith_log_level)kith_conf_number(d->conf, KITH_OPTION_LOG_LEVEL),
 		(enum kith_log_format)kith_conf_number(d->conf, KITH_OPTION_LOG_FORMAT));
@@ -462,14 +218,12 @@ static int start_with(struct kith_daemon *d, struct kith_setup *setup, struct ki
 	if (d->host.log == NULL || d->host.loop == NULL)
 		return no_memory(r);
 	kith_daemon_conf_loaded(d);
-	code = kith_setup_read(setup, d->conf, &d->state, r, &hints);
+	code = kith_judge(d, d->conf, setup, r, &hints);
 	log_hints(d, &hints);
-	if (code == 0)
-		code = kith_expired_wait(d, setup, r);
-	if (code == 0)
-		code = open_all(d, setup, r);
-	if (code == 0)
-		code = make_parts(d, setup, r);
+	if (code != 0)
+		return code;
+	kith_state_mark_revoked(&d->state, false); /* a new certificate may have ended the revocation */
+	code = make_parts(d, setup, r);
 	if (code == 0)
 		code = kith_offering_start(d, r);
 	if (code == 0)
@@ -479,29 +233,27 @@ static int start_with(struct kith_daemon *d, struct kith_setup *setup, struct ki
 
 int kith_daemon_start(struct kith_daemon *d, const struct kith_args *args, struct kith_report *r)
 {
-	struct plan p = {.conf = NULL};
+	const char *socket;
 	struct kith_setup setup;
 	int code;
 
 	memset(d, 0, sizeof *d);
 	d->state.lock_fd = d->sockets.local = d->sockets.tcp = d->http_sockets.local = d->jump.fd = -1;
 	d->args = args;
-	code = load(&p, args, r);
+	d->caller = geteuid();
+	code = kith_judge_load(d, &d->conf, r);
 	if (code != 0)
 		return code;
-	d->conf = p.conf;
-	d->source = p.source;
-	snprintf(d->config_path, sizeof d->config_path, "%s", p.source.path);
-	d->source.path = d->config_path;
-	d->source.state_path = d->state.path;
-	snprintf(d->socket_path, sizeof d->socket_path, "%s", p.paths.socket);
-	snprintf(d->join_path, sizeof d->join_path, "%s", p.join_path);
-	code = kith_harden_drop(p.state_path, kith_conf_text(d->conf, KITH_OPTION_CONTROL_SOCKET), r);
+	if (args->mode == KITH_MODE_PRINT_CONFIG) {
+		fputs(kith_conf_warnings(d->conf), stderr);
+		kith_conf_print(d->conf, stdout);
+		return 0;
+	}
+	socket = args->mode == KITH_MODE_CHECK ? "" : kith_conf_text(d->conf, KITH_OPTION_CONTROL_SOCKET);
+	if (args->mode != KITH_MODE_CHECK_DRAFT)
+		code = kith_harden_drop(d->state.path, socket, r);
 	if (code == 0)
-		code = kith_file_exit_code(kith_state_open(&d->state, p.state_path, r));
-	if (code != 0)
-		return code;
-	code = start_with(d, &setup, r);
+		code = args->mode == KITH_MODE_RUN ? start_with(d, &setup, r) : check(d, &setup, r);
 	kith_setup_wipe(&setup);
 	return code;
 }

@@ -34,6 +34,7 @@
 #include "daemon/net/http.h"
 #include "daemon/net/own_names.h"
 #include "daemon/net/resolve.h"
+#include "daemon/config/paths.h"
 #include "daemon/config/services.h"
 #include "daemon/config/networks.h"
 #include "daemon/config/setup.h"
@@ -61,10 +62,11 @@ struct kith_daemon {
 	struct kith_host host;
 	const struct kith_args *args;         /* borrowed, with what it names */
 	struct kith_conf_source source;       /* of the configuration, for a reload */
-	char config_path[KITH_PATH_MAX];
+	const char *config_path;
+	uid_t caller;                         /* the user that ran kithd */
 	char absolute_config[KITH_PATH_MAX], absolute_state[KITH_PATH_MAX]; /* for clients */
 	char config_check[2 * KITH_PATH_MAX], reload_hint[2 * KITH_PATH_MAX + 64];
-	char socket_path[KITH_PATH_MAX], join_path[KITH_PATH_MAX]; /* defaults */
+	struct kith_paths defaults;
 	struct kith_networks local_networks;
 	struct kith_conf *conf;
 	char reload_failure[320];             /* for the status, while counters.reload_failed is 1 */
@@ -149,7 +151,7 @@ struct kith_daemon {
 	int exit_code;                        /* of the run */
 };
 
-/* Everything from the configuration to the loop; on failure an exit code with sentences in r. */
+/* Prints or checks the configuration, or prepares the loop, by args->mode. 0 or an exit code. */
 KITH_MUST_USE int kith_daemon_start(struct kith_daemon *d, const struct kith_args *args,
 				    struct kith_report *r);
 /* Frees everything. */
@@ -159,20 +161,6 @@ void kith_daemon_conf_loaded(struct kith_daemon *d);
 /* Puts the secrets in force. Adds its own warnings, then logs and clears them all. */
 void kith_daemon_use_secrets(struct kith_daemon *d, const struct kith_secrets *secrets,
 			     struct kith_report *warnings);
-/* Reads and judges the configuration as a start would, and the sockets if the mode says so. 0 or
- * an exit code. */
-KITH_MUST_USE int kith_daemon_check(const struct kith_args *args, struct kith_report *r,
-				    struct kith_report *hints);
-/* The same with an invented identity, for a host that has not joined. */
-KITH_MUST_USE int kith_daemon_check_draft(const struct kith_args *args, struct kith_report *r,
-					  struct kith_report *hints);
-/* Offers the services of `conf` with a node that talks to nobody: of what ours refuses others would see
- * half. 0 or an exit code. */
-KITH_MUST_USE int kith_daemon_rehearse(const struct kith_daemon *d, const struct kith_conf *conf,
-				       struct kith_report *r);
-/* Prints the settings in effect. 0 or an exit code. */
-KITH_MUST_USE int kith_daemon_print_config(const struct kith_args *args, FILE *out,
-					   struct kith_report *r);
 
 /* --- parts, each in the file of its name --- */
 

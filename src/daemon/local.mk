@@ -54,6 +54,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/harden.h \
 	%D%/journal.c \
 	%D%/journal.h \
+	%D%/judge.c \
+	%D%/judge.h \
 	%D%/keep.c \
 	%D%/net/accept.c \
 	%D%/net/accept.h \

@@ -17,18 +17,6 @@ static void print_version(bool with_libraries)
 	       kith_httpd_version());
 }
 
-static int check(const struct kith_args *args, struct kith_report *r)
-{
-	struct kith_report hints = {0};
-	int code = args->mode == KITH_MODE_CHECK_DRAFT ? kith_daemon_check_draft(args, r, &hints)
-						       : kith_daemon_check(args, r, &hints);
-
-	if (code == 0)
-		fputs(kith_report_text(&hints), stderr);
-	kith_report_clear(&hints);
-	return code;
-}
-
 static int run(const struct kith_args *args, const struct kith_dev *dev, struct kith_report *r)
 {
 	struct kith_daemon *d = calloc(1, sizeof *d);
@@ -39,12 +27,12 @@ static int run(const struct kith_args *args, const struct kith_dev *dev, struct 
 		return 71;
 	}
 	code = kith_daemon_start(d, args, r);
-	if (code == 0 && dev != NULL)
-		kith_dev_greet(dev, d, stdout);
-	if (code == 0)
+	if (code == 0 && args->mode == KITH_MODE_RUN) {
+		if (dev != NULL)
+			kith_dev_greet(dev, d, stdout);
 		ev_run(d->host.loop, 0);
-	if (code == 0)
 		code = d->exit_code;
+	}
 	kith_daemon_end(d);
 	free(d);
 	return code;
@@ -72,11 +60,9 @@ static int dispatch(const struct kith_args *args, struct kith_report *r)
 		print_version(args->mode == KITH_MODE_VERSIONS);
 		return 0;
 	case KITH_MODE_PRINT_CONFIG:
-		return kith_daemon_print_config(args, stdout, r);
 	case KITH_MODE_CHECK:
 	case KITH_MODE_CHECK_BIND:
 	case KITH_MODE_CHECK_DRAFT:
-		return check(args, r);
 	case KITH_MODE_RUN:
 		break;
 	}

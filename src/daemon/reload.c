@@ -2,6 +2,7 @@
 #include "daemon/addresses.h"
 #include "base/check.h"
 #include "base/text.h"
+#include "daemon/judge.h"
 #include "daemon/runtime/notify.h"
 #include "host/clock.h"
 #include <string.h>
@@ -68,24 +69,28 @@ static int defer_settings(const struct kith_conf *old, struct kith_conf *new, st
 	return 0;
 }
 
-/* The identity file may have other cluster keys and seeds now; the rest of it is for the next start. */
-static int read_idfile(const struct kith_conf *c, struct kith_idfile *id, struct kith_report *r)
+/* A new path of the identity file or the RPC key waits for a restart. Until then kithd reads the old
+ * path, and keeps the values in use if that file is gone. */
+static void apply_files(struct kith_daemon *d, struct kith_setup *s, bool has_deferred)
 {
-	const char *path = kith_conf_text(c, KITH_OPTION_CLUSTER_JOIN_FILE);
-	const enum kith_file_result result = kith_idfile_read(path, id, r);
+	const char *path = kith_conf_text(d->conf, KITH_OPTION_CLUSTER_JOIN_FILE);
+	struct kith_report ignored = {0};
+	struct kith_secrets old;
 
-	if (result == KITH_FILE_ABSENT)
-		kith_report_add(r, path, 0, "the identity file is gone; stop kithd and install it again: kith join FILE");
-	return kith_file_exit_code(result);
-}
+	if (!has_deferred || kith_idfile_read(path, &s->id, &ignored) == KITH_FILE_OK) {
+		const int error =
+			kith_node_cluster_keys(d->host.node, s->id.cluster_keys, s->id.cluster_key_count);
 
-static void apply_idfile(struct kith_daemon *d, const struct kith_idfile *id)
-{
-	const int error = kith_node_cluster_keys(d->host.node, id->cluster_keys, id->cluster_key_count);
-
-	KITH_ASSERT(error == 0); /* the file's reader knows the bounds */
-	memcpy(d->id.seeds, id->seeds, sizeof d->id.seeds);
-	d->id.seed_count = id->seed_count;
+		KITH_ASSERT(error == 0); /* the file's reader knows the bounds */
+		memcpy(d->id.seeds, s->id.seeds, sizeof d->id.seeds);
+		d->id.seed_count = s->id.seed_count;
+	}
+	if (has_deferred && kith_secrets_read(&old, d->conf, &ignored, &ignored) != 0)
+		old = d->secrets;
+	if (has_deferred)
+		memcpy(s->secrets.auth_key, old.auth_key, sizeof old.auth_key);
+	explicit_bzero(&old, sizeof old);
+	kith_report_clear(&ignored);
 }
 
 static void apply(struct kith_daemon *d, const struct kith_conf *old, const struct kith_tags *tags)
@@ -111,47 +116,35 @@ static void apply(struct kith_daemon *d, const struct kith_conf *old, const stru
 static int reload(struct kith_daemon *d, char *said, size_t size)
 {
 	struct kith_report r = {0}, warnings = {0};
-	struct kith_secrets secrets;
+	struct kith_setup setup;
 	struct kith_conf *new = NULL, *old = d->conf;
-	struct kith_idfile id = {.seed_count = 0};
 	char deferred[sizeof d->pending_settings];
-	struct kith_tags tags;
 	struct kith_text t;
 	int code;
 
 	kith_text_init(&t, deferred, sizeof deferred);
-	code = kith_conf_load(&new, &d->source, &r);
-	if (code == 0) {
-		kith_conf_preset(new, KITH_OPTION_CONTROL_SOCKET, d->socket_path);
-		kith_conf_preset(new, KITH_OPTION_CLUSTER_JOIN_FILE, d->join_path);
-		code = kith_tags_pack(&tags, new, &r);
-	}
+	code = kith_judge_load(d, &new, &r);
+	if (code == 0)
+		code = kith_judge(d, new, &setup, &r, &warnings);
 	if (code == 0)
 		code = defer_settings(old, new, &t, &r);
-	if (code == 0)
-		code = read_idfile(new, &id, &r);
-	if (code == 0)
-		code = kith_secrets_read(&secrets, new, &r, &warnings);
-	if (code == 0)
-		code = kith_daemon_rehearse(d, new, &r);
 	/* The last that can fail, since it is done and not only judged. */
 	if (code == 0)
 		code = kith_offering_configure(d, new, &r);
 	if (code == 0) {
 		d->conf = new;
-		apply_idfile(d, &id);
-		kith_daemon_use_secrets(d, &secrets, &warnings);
+		apply_files(d, &setup, t.len > 0);
+		kith_daemon_use_secrets(d, &setup.secrets, &warnings);
+		apply(d, old, &setup.tags);
 	}
-	explicit_bzero(&secrets, sizeof secrets);
+	kith_setup_wipe(&setup);
 	kith_report_clear(&warnings);
-	kith_idfile_wipe(&id);
 	if (code != 0) {
 		code = refuse(d, &r, said, size);
 		kith_report_clear(&r);
 		kith_conf_free(&new);
 		return code;
 	}
-	apply(d, old, &tags);
 	kith_daemon_conf_loaded(d);
 	kith_conf_free(&old);
 	memcpy(d->pending_settings, deferred, t.len + 1);

@@ -31,6 +31,9 @@ judge absent '[service.web]\nport = 80\ncheck.http = nonsense' --draft
 claim_exit "a draft with a wrong check does not" 78 "must be a URL"
 judge absent '[rpc]\nlisten = 0.0.0.0:7373' --draft
 claim_exit "nor one with an unguarded port" 78 rpc.auth-key-file
+(umask 077 && echo short >"$tmp/token")
+judge absent "[http]\ntoken-file = $tmp/token" --draft
+claim_exit "a draft warns of a short token" 0 "can be guessed"
 
 if [ "$(id -u)" = 0 ] && ! { chmod 755 "$tmp" && chown -R nobody "$tmp/a"; }; then
 	skip "a group that kithd's user is not in" "the user nobody is missing"

@@ -63,6 +63,11 @@ greets_with() { # VARIABLE=VALUE...
 }
 if $as_user "$kithd" -V >/dev/null 2>&1; then
 	check "it ignores the default configuration" greets_with HOME="$tmp/open"
+	for flag in --check --check=bind --check=draft --print-config; do
+		# shellcheck disable=SC2086 # its words are the arguments
+		check "so does --dev $flag" $as_user env XDG_CONFIG_HOME="$tmp/open/.config" HOME="$tmp/open" \
+			TMPDIR="$tmp/open" "$kithd" --dev $flag
+	done
 	check "it needs no home directory" greets_with
 else
 	skip "it ignores the default configuration" "it needs setpriv and a build that all users can run"

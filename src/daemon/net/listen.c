@@ -78,6 +78,14 @@ static int open_address(struct kith_listens *l, struct kith_addr a, const struct
 	return error;
 }
 
+static int require_gossip(const struct kith_conf *c, struct kith_report *r)
+{
+	if (kith_conf_count(c, KITH_OPTION_NETWORK_LISTEN) > 0)
+		return 0;
+	kith_conf_blame(c, KITH_OPTION_NETWORK_LISTEN, 0, r, "there is no address to listen on");
+	return 78;
+}
+
 int kith_listens_open(struct kith_listens *l, const struct kith_conf *c, enum kith_option_id id,
 		      struct kith_log *log, struct kith_report *r)
 {
@@ -95,56 +103,134 @@ int kith_listens_open(struct kith_listens *l, const struct kith_conf *c, enum ki
 		kith_held_add(l->all[i].udp);
 		kith_held_add(l->all[i].tcp);
 	}
-	if (l->count > 0 || id != KITH_OPTION_NETWORK_LISTEN)
-		return 0;
-	kith_conf_blame(c, id, 0, r, "there is no address to listen on");
-	return 78;
+	return id == KITH_OPTION_NETWORK_LISTEN ? require_gossip(c, r) : 0;
 }
 
-/* Uses a free port, because a running daemon may have the configured one. */
-static bool is_absent(struct kith_addr a)
-{
-	int fd;
+/* The addresses that a start would bind, in its order. */
+struct plan {
+	struct planned {
+		struct kith_addr addr;
+		enum kith_option_id id;
+		size_t item;
+		bool is_optional; /* the default of dns.listen */
+	} all[KITH_LISTEN_SETTINGS * 2 * KITH_LISTENS_MAX], *end;
+};
 
-	a.port = 0;
-	fd = kith_socket_bind(&a, SOCK_STREAM);
-	if (fd >= 0)
-		close(fd);
-	return fd < 0 && errno == EADDRNOTAVAIL && !kith_addr_is_unspecified(&a);
-}
-
-int kith_listens_check(const struct kith_conf *c, struct kith_report *r)
+static void make_plan(struct plan *plan, const struct kith_conf *c)
 {
 	static const enum kith_option_id ids[] = {KITH_OPTION_NETWORK_LISTEN, KITH_OPTION_DNS_LISTEN,
-						  KITH_OPTION_HTTP_LISTEN, KITH_OPTION_RPC_LISTEN};
-	const size_t reported = r->count;
+						  KITH_OPTION_RPC_LISTEN, KITH_OPTION_HTTP_LISTEN};
 
-	for (const enum kith_option_id *id = ids; id < ids + sizeof ids / sizeof *ids; id++) {
-		for (size_t i = 0; kith_conf_is_set(c, *id) && i < kith_conf_count(c, *id); i++) {
+	plan->end = plan->all;
+	for (const enum kith_option_id *id = ids; id < ids + KITH_LISTEN_SETTINGS; id++) {
+		for (size_t i = 0; i < kith_conf_count(c, *id); i++) {
 			const struct kith_addr a =
 				kith_option_addr(&kith_options[*id], kith_conf_item(c, *id, i));
+			struct planned p = {a, *id, i,
+					    *id == KITH_OPTION_DNS_LISTEN && !kith_conf_is_set(c, *id)};
 
-			if (is_absent(a) && !may_appear(c, *id, &a))
-				blame(c, *id, i, &a, EADDRNOTAVAIL, r);
+			*plan->end++ = p;
+			p.addr = kith_addr_make(4, (const uint8_t[4]){0}, a.port);
+			if (a.family == 6 && kith_addr_is_unspecified(&a) && *id != KITH_OPTION_RPC_LISTEN)
+				*plan->end++ = p;
 		}
+	}
+}
+
+static bool collide(const struct kith_addr *a, const struct kith_addr *b)
+{
+	return a->port != 0 && a->port == b->port && a->family == b->family &&
+	       (kith_addr_eq(a, b) || kith_addr_is_unspecified(a) || kith_addr_is_unspecified(b));
+}
+
+int kith_listens_check_settings(const struct kith_conf *c, bool has_dns, struct kith_report *r)
+{
+	struct plan plan;
+
+	make_plan(&plan, c);
+	for (const struct planned *p = plan.all; p < plan.end; p++) {
+		for (const struct planned *q = plan.all; q < p && !p->is_optional; q++) {
+			if (!collide(&p->addr, &q->addr) || (q->is_optional && !has_dns))
+				continue;
+			kith_conf_blame(c, p->id, p->item, r,
+					"cannot listen on port %u: %s.listen has it already; choose another",
+					p->addr.port, kith_options[q->id].section);
+			return 78;
+		}
+	}
+	return require_gossip(c, r);
+}
+
+static bool holds(const struct kith_listens_in_use *in_use, const struct kith_addr *a, int type,
+		  bool (*matches)(const struct kith_addr *, const struct kith_addr *))
+{
+	for (size_t i = 0; in_use->conf != NULL && i < KITH_LISTEN_SETTINGS; i++) {
+		for (size_t j = 0; j < in_use->all[i]->count; j++) {
+			const struct kith_listen *l = &in_use->all[i]->all[j];
+			struct kith_addr bound = kith_sockaddr_local(type == SOCK_DGRAM ? l->udp : l->tcp);
+
+			bound.port = a->port == 0 ? 0 : bound.port;
+			if (matches(&bound, a))
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Returns the error that the next start would get from bind(2), or 0. */
+static int probe(const struct kith_conf *c, const struct planned *p, int type,
+		 const struct kith_listens_in_use *in_use)
+{
+	const bool is_early = may_appear(c, p->id, &p->addr);
+	const bool is_held = holds(in_use, &p->addr, type, kith_addr_eq);
+	struct kith_addr a = p->addr;
+	int fd, error;
+
+	/* An open socket is no obstacle, unless it has lost its permission to wait for its address. */
+	if (is_held && (is_early || !may_appear(in_use->conf, p->id, &a)))
+		return 0;
+	if (is_held || in_use->conf == NULL)
+		a.port = 0; /* a running kithd or its service manager may have the port */
+	fd = is_early ? kith_socket_bind_early(&a, type) : kith_socket_bind(&a, type);
+	error = fd < 0 ? errno : 0;
+	if (fd >= 0)
+		close(fd);
+	if (error == EADDRINUSE || error == EACCES)
+		return error == EADDRINUSE && holds(in_use, &a, type, collide) ? 0 : error;
+	return (error == EADDRNOTAVAIL || error == EAFNOSUPPORT) && !kith_addr_is_unspecified(&a) ? error : 0;
+}
+
+int kith_listens_check(const struct kith_conf *c, const struct kith_listens_in_use *in_use,
+		       struct kith_report *r)
+{
+	const size_t reported = r->count;
+	struct plan plan;
+
+	make_plan(&plan, c);
+	for (const struct planned *p = plan.all; p < plan.end; p++) {
+		const bool has_udp = p->id == KITH_OPTION_NETWORK_LISTEN || p->id == KITH_OPTION_DNS_LISTEN;
+		int error;
+
+		if (p->is_optional)
+			continue;
+		error = probe(c, p, SOCK_STREAM, in_use);
+		if (error == 0 && has_udp)
+			error = probe(c, p, SOCK_DGRAM, in_use);
+		if (error != 0)
+			blame(c, p->id, p->item, &p->addr, error, r);
 	}
 	return r->count > reported ? 78 : 0;
 }
 
 void kith_listens_pretend(struct kith_listens *l, const struct kith_conf *c)
 {
-	static const uint8_t any[4];
+	struct plan plan;
 
+	make_plan(&plan, c);
 	*l = (struct kith_listens){0};
-	for (size_t i = 0; i < kith_conf_count(c, KITH_OPTION_NETWORK_LISTEN); i++) {
-		const enum kith_option_id id = KITH_OPTION_NETWORK_LISTEN;
-		struct kith_addr a = kith_option_addr(&kith_options[id], kith_conf_item(c, id, i));
-
-		if (a.port == 0)
-			a.port = 1; /* as good as any: nobody opens it */
-		l->all[l->count++] = (struct kith_listen){a, -1, -1};
-		if (a.family == 6 && kith_addr_is_unspecified(&a))
-			l->all[l->count++] =
-				(struct kith_listen){kith_addr_make(4, any, a.port), -1, -1};
+	for (struct planned *p = plan.all; p < plan.end && p->id == KITH_OPTION_NETWORK_LISTEN; p++) {
+		if (p->addr.port == 0)
+			p->addr.port = 1; /* as good as any: nobody opens it */
+		l->all[l->count++] = (struct kith_listen){p->addr, -1, -1};
 	}
 }

@@ -6,6 +6,7 @@
 #include "files/state.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -102,12 +103,39 @@ static bool may_give_to(gid_t group)
 	return !is_denied;
 }
 
-int kith_local_check(const struct kith_conf *c, struct kith_report *r, struct kith_report *hints)
+/* Returns the error that a start would get for a socket at this path, or 0. Only the running kithd
+ * knows its own socket and its sandbox, so only it tests for another server and for permission. */
+static int probe(const char *path, const struct kith_conf *in_use, bool starts_as_root)
+{
+	const char *own_path = in_use != NULL ? kith_conf_text(in_use, KITH_OPTION_CONTROL_SOCKET) : path;
+	char copy[KITH_PATH_MAX], *dir = copy;
+	struct stat st, own;
+	int error = stat(path, &st) != 0 ? errno : S_ISDIR(st.st_mode) ? EISDIR : 0;
+
+	if (error == EISDIR || error == ENOTDIR || error == ELOOP)
+		return error;
+	if (strcmp(path, own_path) == 0 ||
+	    (error == 0 && stat(own_path, &own) == 0 && own.st_dev == st.st_dev && own.st_ino == st.st_ino))
+		return 0;
+	if (error == 0 && !kith_local_refuses(path))
+		return EADDRINUSE;
+	snprintf(copy, sizeof copy, "%s", path);
+	do {
+		dir = dirname(dir);
+		error = access(dir, W_OK | X_OK) != 0 ? errno : 0;
+	} while (error == ENOENT && strlen(dir) > 1 && (!starts_as_root || geteuid() == 0));
+	return error == ENOENT ? 0 : error; /* root creates the directory before it becomes kithd's user */
+}
+
+int kith_local_check(const struct kith_conf *c, const struct kith_conf *in_use, bool starts_as_root,
+		     struct kith_report *r, struct kith_report *hints)
 {
 	const char *path = kith_conf_text(c, KITH_OPTION_CONTROL_SOCKET);
 	const gid_t group = (gid_t)kith_conf_number(c, KITH_OPTION_CONTROL_GROUP);
 	const bool has_apps = kith_conf_count(c, KITH_OPTION_CONTROL_APP_GROUP) > 0 ||
 			      kith_conf_count(c, KITH_OPTION_CONTROL_READ_GROUP) > 0;
+	const bool keeps_group = in_use != NULL && kith_conf_same(c, in_use, KITH_OPTION_CONTROL_GROUP);
+	const int error = probe(path, in_use, starts_as_root);
 	const size_t reported = r->count;
 	struct sockaddr_un a;
 	struct stat present;
@@ -116,8 +144,11 @@ int kith_local_check(const struct kith_conf *c, struct kith_report *r, struct ki
 	    (has_apps && !kith_app_socket(path, a.sun_path, sizeof a.sun_path)))
 		kith_report_add(r, path, 0, "the path of a socket would exceed %zu characters; choose a "
 				"shorter one with --socket", sizeof a.sun_path - 1);
+	else if (error != 0)
+		kith_conf_blame(c, KITH_OPTION_CONTROL_SOCKET, 0, r,
+				"cannot listen on %s: %s; choose another path", path, strerror(error));
 	/* If the socket has the group already, the service manager probably gives it to kithd. */
-	if (kith_conf_is_set(c, KITH_OPTION_CONTROL_GROUP) && !may_give_to(group))
+	if (kith_conf_is_set(c, KITH_OPTION_CONTROL_GROUP) && !keeps_group && !may_give_to(group))
 		kith_conf_blame(c, KITH_OPTION_CONTROL_GROUP, 0,
 				stat(path, &present) == 0 && present.st_gid == group ? hints : r,
 				"kithd's user (uid %u) is not in the group %s; add it with usermod -aG",

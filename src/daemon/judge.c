@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/judge.h"
+#include "daemon/addresses.h"
+#include "daemon/net/local.h"
+#include "host/clock.h"
+#include <string.h>
+#include <unistd.h>
+
+/* READING chooses how the files are parsed; see "Older files" in kith.conf(5). */
+enum mode { START = 1, RELOAD = 2, CHECK = 4, BIND = 8, DRAFT = 16, READING = 32 };
+
+struct trial {
+	enum mode mode;
+	struct kith_daemon *d;		/* NULL for READING */
+	const struct kith_state *state; /* NULL for DRAFT */
+	const struct kith_conf *conf;
+	struct kith_setup *setup;
+	struct kith_report *r, *hints;
+	struct kith_node *node;
+};
+
+/* Returns true for a reload that leaves this setting as it is. */
+static bool keeps(const struct trial *t, enum kith_option_id id)
+{
+	return t->mode == RELOAD && kith_conf_same(t->d->conf, t->conf, id);
+}
+
+static int read_files(struct trial *t)
+{
+	const int code = kith_setup_read(t->setup, t->conf, t->state, t->r, t->hints);
+
+	return code == 0 && t->mode == START ? kith_expired_wait(t->d, t->setup, t->r) : code;
+}
+
+static int check_listeners(struct trial *t)
+{
+	int code = kith_listens_check_settings(t->conf, kith_dns_is_built(), t->r);
+
+	/* A front end that is not built opens nothing, and only refuses its setting. */
+	if (code == 0 && !kith_dns_is_built())
+		code = kith_dns_open(&t->d->dns_listens, t->conf, NULL, t->r);
+	if (code == 0 && !kith_httpd_is_built())
+		code = kith_httpd_open(&t->d->http_sockets, t->conf, NULL, t->r);
+	return code;
+}
+
+static int probe_sockets(struct trial *t)
+{
+	const struct kith_daemon *d = t->d;
+	const struct kith_listens rpc = {.all = {{d->sockets.addr, -1, d->sockets.tcp}},
+					 .count = 1};
+	const struct kith_listens_in_use in_use = {
+		t->mode == RELOAD ? d->conf : NULL,
+		{&d->listens, &d->dns_listens, &rpc, &d->http_sockets.tcp}};
+	const int local = kith_local_check(t->conf, in_use.conf, d->caller == 0, t->r, t->hints);
+	const int network = kith_listens_check(t->conf, &in_use, t->r);
+
+	return local != 0 ? local : network;
+}
+
+/* A start ends at its first error; a check reports them all. */
+static int open_sockets(struct trial *t)
+{
+	struct kith_daemon *d = t->d;
+	struct kith_log *log = d->host.log;
+	int code = kith_listens_open(&d->listens, t->conf, KITH_OPTION_NETWORK_LISTEN, log, t->r);
+
+	for (int i = 0; i < 3 && (code == 0 || t->mode == BIND); i++) {
+		const int next = i == 0	  ? kith_dns_open(&d->dns_listens, t->conf, log, t->r)
+				 : i == 1 ? kith_control_open(&d->sockets, t->conf, t->r)
+					  : kith_httpd_open(&d->http_sockets, t->conf, log, t->r);
+
+		code = code != 0 ? code : next;
+	}
+	return code;
+}
+
+static int write_first_epoch(struct trial *t)
+{
+	return kith_setup_begin(t->setup, t->state, t->r);
+}
+
+/* Chooses by the literal seeds alone. A running node keeps its addresses, even without a network.
+ */
+static bool choose_addresses(const struct trial *t, struct kith_log *log,
+			     struct kith_advertised *own)
+{
+	struct kith_addr seeds[KITH_SEEDS_MAX];
+	struct kith_advertise_inputs in;
+	struct kith_listens planned;
+	struct kith_seeds_list list;
+	struct kith_member self;
+
+	if (keeps(t, KITH_OPTION_NETWORK_LISTEN) && keeps(t, KITH_OPTION_NETWORK_ADVERTISE)) {
+		kith_node_self(t->d->host.node, &self);
+		memcpy(own->addrs, self.addrs, self.addr_count * sizeof *own->addrs);
+		own->count = self.addr_count;
+		return true;
+	}
+	kith_listens_pretend(&planned, t->conf);
+	in = kith_addresses_inputs(t->conf, t->mode & (START | BIND) ? &t->d->listens : &planned,
+				   log);
+	kith_reload_seeds(&list, &t->setup->id, t->conf);
+	in.seeds = seeds;
+	in.seed_count = kith_seeds_list_addrs(&list, seeds, KITH_SEEDS_MAX);
+	return kith_advertise(own, &in) && own->count > 0;
+}
+
+static int make_node(struct trial *t)
+{
+	struct kith_log *log = t->mode == START ? t->d->host.log : NULL;
+	const int64_t last_valid_unix_ms = t->setup->certificate.not_after * INT64_C(1000) - 1;
+	int64_t unix_ms = kith_clock_unix_ms();
+	struct kith_advertised own = {0};
+	struct kith_config config;
+	int error;
+
+	if (!choose_addresses(t, log, &own)) {
+		kith_conf_blame(t->conf, KITH_OPTION_NETWORK_ADVERTISE, 0, t->r,
+				"found no address that other hosts can reach; set one");
+		return 78;
+	}
+	/* An expired member may need new seeds or keys to receive its renewal. */
+	if (keeps(t, KITH_OPTION_CLUSTER_JOIN_FILE) && unix_ms > last_valid_unix_ms)
+		unix_ms = last_valid_unix_ms;
+	kith_setup_config(&config, t->setup, t->conf);
+	config.trace = log != NULL && kith_log_wants(log, KITH_LOG_DEBUG);
+	memcpy(config.addrs, own.addrs, sizeof config.addrs);
+	config.addr_count = own.count;
+	error = kith_node_new(&t->node, &config, kith_clock_now(), unix_ms);
+	explicit_bzero(&config, sizeof config);
+	if (error != 0)
+		return kith_setup_blame(error, t->setup, t->r);
+	kith_node_clock(t->node, kith_clock_now(), unix_ms, kith_clock_is_trusted());
+	kith_node_certificate_stored(t->node, kith_clock_now());
+	return 0;
+}
+
+/* The trial's node talks to nobody, so no member sees half of a refused configuration. */
+static int try_services(struct trial *t)
+{
+	struct kith_report logged_later = {0};
+	struct kith_report *withheld = t->mode == READING  ? t->r
+				       : t->mode == RELOAD ? &logged_later
+							   : t->hints;
+	const int code =
+		kith_offering_check(t->node, t->setup->id.cluster, t->conf, t->r, withheld);
+
+	kith_report_clear(&logged_later);
+	return code;
+}
+
+static const struct step {
+	int (*run)(struct trial *t);
+	unsigned skipped_by;
+	bool runs_after_error; /* except in a start */
+} steps[] = {
+	{read_files, 0, false},
+	/* These two predict the result of open_sockets. */
+	{check_listeners, START | BIND | READING, true},
+	{probe_sockets, START | BIND | DRAFT | READING, true},
+	{open_sockets, RELOAD | CHECK | DRAFT | READING, true},
+	{write_first_epoch, RELOAD | CHECK | BIND | DRAFT | READING, false},
+	{make_node, 0, false},
+	{try_services, START, false}, /* a start registers them in kith_offering_start() */
+};
+
+static int run_steps(struct trial *t)
+{
+	int code = 0;
+
+	for (const struct step *s = steps; s < steps + sizeof steps / sizeof *steps; s++) {
+		const bool is_due = code == 0 || (s->runs_after_error && t->mode != START);
+		const int next = is_due && !(s->skipped_by & t->mode) ? s->run(t) : 0;
+
+		code = code != 0 ? code : next;
+	}
+	if (t->mode == START)
+		t->d->host.node = t->node;
+	else
+		kith_node_free(&t->node);
+	return code;
+}
+
+int kith_judge(struct kith_daemon *d, const struct kith_conf *conf, struct kith_setup *setup,
+	       struct kith_report *r, struct kith_report *hints)
+{
+	static const enum mode modes[] = {[KITH_MODE_RUN] = START,
+					  [KITH_MODE_CHECK] = CHECK,
+					  [KITH_MODE_CHECK_BIND] = BIND,
+					  [KITH_MODE_CHECK_DRAFT] = DRAFT};
+	const enum mode mode = conf != d->conf ? RELOAD : modes[d->args->mode];
+	struct trial t = {mode, d, mode == DRAFT ? NULL : &d->state, conf, setup, r, hints, NULL};
+
+	return run_steps(&t);
+}
+
+static int judge_reading(struct kith_conf *conf, const char *state_path, struct kith_report *r)
+{
+	struct kith_state state = {.lock_fd = -1};
+	struct kith_report hints = {0};
+	struct kith_setup setup;
+	char path[KITH_PATH_MAX];
+	const size_t reported = r->count;
+	int code;
+
+	snprintf(state.path, sizeof state.path, "%s", state_path);
+	kith_conf_preset(conf, KITH_OPTION_CLUSTER_JOIN_FILE,
+			 kith_state_path(&state, KITH_STATE_JOIN, path));
+	code = run_steps(&(struct trial){READING, NULL, &state, conf, &setup, r, &hints, NULL});
+	kith_setup_wipe(&setup);
+	kith_report_clear(&hints);
+	return code == 0 && r->count > reported ? KITH_CONF_WITHHOLDS : code;
+}
+
+static int find_source(struct kith_daemon *d, struct kith_report *r)
+{
+	const struct kith_args *args = d->args;
+	const char *state = args->state != NULL ? args->state : d->defaults.state;
+
+	if (!kith_paths_default(&d->defaults) && (args->config == NULL || args->state == NULL)) {
+		kith_report_add(r, "kithd", 0, "no home directory; use -c FILE and --state DIR");
+		return 78;
+	}
+	if (strlen(state) + KITH_STATE_NAME_ROOM > sizeof d->state.path) {
+		kith_report_add(r, state, 0, "the path is too long");
+		return 78;
+	}
+	memcpy(d->state.path, state, strlen(state) + 1);
+	d->config_path = args->config != NULL ? args->config : d->defaults.config;
+	d->source = (struct kith_conf_source){
+		.path = d->config_path,
+		.must_exist = args->config != NULL,
+		.environment = args->dev ? NULL : environ,
+		.overrides = args->overrides,
+		.override_count = args->override_count,
+		.override_origin = "command line",
+		.verify = judge_reading,
+		.state_path = state,
+	};
+	return 0;
+}
+
+int kith_judge_load(struct kith_daemon *d, struct kith_conf **conf, struct kith_report *r)
+{
+	char path[KITH_PATH_MAX];
+	int code = d->source.path == NULL ? find_source(d, r) : 0;
+
+	if (code == 0)
+		code = kith_conf_load(conf, &d->source, r);
+	if (code != 0)
+		return code;
+	kith_conf_preset(*conf, KITH_OPTION_CONTROL_SOCKET, d->defaults.socket);
+	kith_conf_preset(*conf, KITH_OPTION_CLUSTER_JOIN_FILE,
+			 kith_state_path(&d->state, KITH_STATE_JOIN, path));
+	return 0;
+}
