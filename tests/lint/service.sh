@@ -13,6 +13,8 @@ check "exit 78 comes from the main process, where it prevents a restart" \
 check "kithd starts the unit that orders name lookups" grep -qx 'Wants=nss-lookup.target kith-lookup@%N.service' "$unit"
 check "an instance has its own mark of a permanent leave" \
 	grep -qx 'ConditionPathExists=!/var/lib/kith@%i/left-permanently' "$top_builddir/kithd@.service"
+check "the socket opens on a host that joins later in the same boot" \
+	test "$(grep -c '^ConditionPathExists=[^!]' "$top_srcdir/contrib/systemd/kithd.socket")" -eq 0
 checks_its_start() { # the reload validates the files that the start reads
 	[ "$(sed -n 's/^ExecReload=\(.*\) --check/\1/p' "$1")" = "$(sed -n 's/^ExecStart=//p' "$1")" ]
 }
