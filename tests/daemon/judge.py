@@ -119,7 +119,8 @@ def disagreements(before, changes, expected=None, meanwhile=lambda: None):
 
 
 def try_rows():
-    rows = re.findall(r'X\([A-Z_]+, "(.+?)", "(.+?)", (\w+),.*?"([^"]*)",[\s\\]+(?:true|false)', TABLE, re.S)
+    rows = re.findall(r'X\([A-Z_]+, "(.+?)", "(.+?)", (\w+),.*?"([^"]*)",[\s\\]+(?:true|false)',
+                      TABLE, re.S)
     assert len(rows) == TABLE.count("\n\tX(") > 0
     for section, key, kind, words in rows:
         name, values = f"{section}.{key}", words.split() if kind == "WORD" else VALUES[kind]

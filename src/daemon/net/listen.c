@@ -197,7 +197,9 @@ static int probe(const struct kith_conf *c, const struct planned *p, int type,
 		close(fd);
 	if (error == EADDRINUSE || error == EACCES)
 		return error == EADDRINUSE && holds(in_use, &a, type, collide) ? 0 : error;
-	return (error == EADDRNOTAVAIL || error == EAFNOSUPPORT) && !kith_addr_is_unspecified(&a) ? error : 0;
+	if (kith_addr_is_unspecified(&a))
+		return 0; /* one family is enough */
+	return error == EADDRNOTAVAIL || error == EAFNOSUPPORT ? error : 0;
 }
 
 int kith_listens_check(const struct kith_conf *c, const struct kith_listens_in_use *in_use,
