@@ -183,7 +183,7 @@ static int make_parts(struct kith_daemon *d, const struct kith_setup *setup, str
 	kith_log_sink(d->host.log, on_log_line, d);
 	kith_signals_start(d);
 	kith_turn_start(d);
-	return 0;
+	return kith_keep_restore(d, setup->epoch, r);
 }
 
 static void begin(struct kith_daemon *d)

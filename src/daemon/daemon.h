@@ -25,6 +25,7 @@
 #include "daemon/name_file.h"
 #include "daemon/network_problems.h"
 #include "daemon/retry_file.h"
+#include "daemon/services_file.h"
 #include "daemon/switches.h"
 #include "daemon/net/control.h"
 #include "daemon/runtime/counters.h"
@@ -113,8 +114,7 @@ struct kith_daemon {
 		uint64_t ticket;              /* of that */
 		uint64_t seen;                /* their revision at the end of the last turn */
 		ev_timer timer;
-		struct kith_stored mark;      /* the file has-services */
-		bool is_marked;               /* that file is on disk, or on its way there */
+		struct kith_services_file file;
 		bool has_dropped_tags;        /* the persistent ones did not fit beside node.tag */
 		kith_us network_changed_at;   /* the last change of interfaces that was passed on */
 		bool has_loss;                /* this or an earlier start could not read all services */
@@ -178,9 +178,11 @@ void kith_tick_start(struct kith_daemon *d);
 void kith_tick_turn(struct kith_daemon *d);
 void kith_tick_stop(struct kith_daemon *d);
 
-/* keep.c: what is kept in the state directory while the daemon runs; what was kept is given to the
- * node. false: no thread. */
+/* keep.c: what is kept in the state directory while the daemon runs. false: no thread. */
 KITH_MUST_USE bool kith_keep_start(struct kith_daemon *d, const struct kith_mid *mid);
+/* Loads the stored state, and must follow that call. `epoch` is the stored one. Returns 0, or an exit code
+ * if a file cannot be read. */
+KITH_MUST_USE int kith_keep_restore(struct kith_daemon *d, uint32_t epoch, struct kith_report *r);
 void kith_keep_epoch(struct kith_daemon *d, uint32_t epoch, uint64_t token);
 /* The membership changed: it is saved within a second, or up to a minute after the last time. */
 void kith_keep_changed(struct kith_daemon *d);
@@ -188,7 +190,7 @@ void kith_keep_changed(struct kith_daemon *d);
 void kith_keep_ready(struct kith_daemon *d);
 /* The newer certificate of this host goes into the state directory and its identity file. */
 void kith_keep_certificate(struct kith_daemon *d);
-/* It is saved now. A ticket, for kith_wait_kept(); 0: nothing changed, or there is no memory. */
+/* It is saved now. A ticket, for kith_wait_kept(); 0: all is on disk. */
 uint64_t kith_keep_now(struct kith_daemon *d);
 /* Saves what changed and waits for it. */
 void kith_keep_stop(struct kith_daemon *d);

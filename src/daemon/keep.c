@@ -76,20 +76,20 @@ static void log_restored(struct kith_daemon *d, uint32_t refused)
 		kith_log_write(d->host.log, KITH_LOG_ID_KEPT, fields);
 }
 
-static void restore(struct kith_daemon *d)
+static enum kith_file_result restore(struct kith_daemon *d, struct kith_report *why)
 {
 	struct kith_report r = {0};
 	const uint32_t refused = kith_snapshot_restore(&d->snapshot, d->host.node, d->saver, &d->state, &r);
 	struct kith_view view;
 
-	if (r.count > 0)
-		kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", kith_report_text(&r)));
-	kith_report_clear(&r);
+	if (kith_stored_end_read(d, d->snapshot.read_result, &r, why) != KITH_FILE_OK)
+		return d->snapshot.read_result;
 	log_restored(d, refused);
 	kith_readiness_begin(&d->directory.readiness, d->host.node, kith_clock_now());
 	/* A start that ends early must not spoil the snapshot of a ready process. */
 	kith_node_view(d->host.node, &view);
 	kith_node_set_ready(d->host.node, view.informed ? KITH_READY_YES : KITH_READY_WAITING);
+	return KITH_FILE_OK;
 }
 
 /* --- epoch ----------------------------------------------------------------------------------- */
@@ -134,6 +134,9 @@ static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_f
 	kith_clock_reseed(d->host.node); /* a new epoch has a new session key */
 	if (what == KITH_SAVE_EPOCH) {
 		kith_node_persisted(d->host.node, kith_clock_now(), token);
+		if (token == d->epoch_token)
+			d->offering.file.epoch = d->epoch;
+		kith_services_file_mark(d);
 	} else if (what == KITH_SAVE_SERVICES) {
 		kith_offering_saved(d, token, true);
 	} else {
@@ -199,11 +202,20 @@ bool kith_keep_start(struct kith_daemon *d, const struct kith_mid *mid)
 	d->saver_done.data = d->saver;
 	ev_io_start(d->host.loop, &d->saver_done);
 	kith_journal_start(d);
-	kith_retry_file_restore(d);
-	restore(d);
-	kith_name_file_restore(d);
-	set_kept_timer(d);
 	return true;
+}
+
+int kith_keep_restore(struct kith_daemon *d, uint32_t epoch, struct kith_report *r)
+{
+	enum kith_file_result result = restore(d, r); /* first, because every stop saves it */
+
+	if (result == KITH_FILE_OK)
+		result = kith_retry_file_restore(d, r);
+	if (result == KITH_FILE_OK)
+		result = kith_name_file_restore(d, r);
+	d->offering.file.epoch = epoch;
+	set_kept_timer(d);
+	return kith_file_exit_code(result);
 }
 
 void kith_keep_stop(struct kith_daemon *d)

@@ -105,11 +105,14 @@ void kith_name_file_turn(struct kith_daemon *d)
 	kith_stored_save(d, &f->file, &kind);
 }
 
-void kith_name_file_restore(struct kith_daemon *d)
+enum kith_file_result kith_name_file_restore(struct kith_daemon *d, struct kith_report *r)
 {
-	kith_stored_restore(d, &admitted_kind);
+	const enum kith_file_result result = kith_stored_restore(d, &admitted_kind, r);
+
+	if (result != KITH_FILE_OK)
+		return result;
 	d->name_file.admitted_changes = d->directory.admitted.changes;
 	kith_node_query_admitted(d->host.node);
 	(void)!kith_directory_restore(&d->directory); /* without memory, the serials decide */
-	kith_stored_restore(d, &kind);
+	return kith_stored_restore(d, &kind, r);
 }

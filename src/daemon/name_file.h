@@ -18,7 +18,7 @@ struct kith_name_file {
 };
 
 /* Call it after the node's snapshot is restored. */
-void kith_name_file_restore(struct kith_daemon *d);
+enum kith_file_result kith_name_file_restore(struct kith_daemon *d, struct kith_report *r);
 /* Starts a write if a place or a name has changed; once in each turn of the loop. */
 void kith_name_file_turn(struct kith_daemon *d);
 

@@ -94,20 +94,6 @@ static void describe_machine(struct kith_offers *offers)
 	kith_offers_set_machine(offers, &machine);
 }
 
-static bool collect(const struct kith_offers *offers, struct kith_kept_batch *b)
-{
-	struct kith_buf buf;
-	uint32_t at = 0;
-	int got;
-	bool is_whole = true;
-
-	kith_buf_init(&buf, &kith_alloc_libc, KITH_OFFERS_ENTRY_MAX);
-	while (is_whole && (got = kith_offers_entry(offers, &at, &buf)) != 0)
-		is_whole = got == 1 && kith_kept_add(b, (struct kith_bytes){buf.p, buf.len});
-	kith_buf_fini(&buf);
-	return is_whole;
-}
-
 /* A new registration is appended: rewriting the file for each would take quadratic time. */
 static bool append(struct kith_daemon *d)
 {
@@ -138,17 +124,6 @@ static bool exists(const struct kith_daemon *d, const char *name)
 	return access(kith_state_path(&d->state, name, path), F_OK) == 0;
 }
 
-/* Without the mark, the next start would take a lost file of services for an upgrade. */
-static void keep_mark(struct kith_daemon *d)
-{
-	static const struct kith_stored_kind kind = {.name = KITH_STATE_HAS_SERVICES,
-						     .first_line = "kith-has-services 1\n"};
-
-	if (!d->offering.is_marked)
-		kith_stored_save(d, &d->offering.mark, &kind);
-	d->offering.is_marked = true;
-}
-
 uint64_t kith_offering_keep(struct kith_daemon *d)
 {
 	const uint64_t revision = kith_offers_revision(d->offering.offers);
@@ -163,7 +138,7 @@ uint64_t kith_offering_keep(struct kith_daemon *d)
 		d->offering.asked = revision;
 		return ++d->offering.ticket;
 	}
-	if (!collect(d->offering.offers, &b)) {
+	if (!kith_services_file_collect(d, &b)) {
 		kith_kept_batch_free(&b);
 		retry_later(d);
 		return d->offering.ticket + 1; /* that of the next time */
@@ -193,7 +168,8 @@ void kith_offering_saved(struct kith_daemon *d, uint64_t ticket, bool is_on_disk
 		retry_later(d);
 	} else if (ticket == d->offering.ticket) {
 		d->offering.saved = d->offering.asked;
-		keep_mark(d);
+		d->offering.file.exists = d->offering.file.has_count = true;
+		kith_services_file_mark(d);
 	}
 	kith_wait_kept(&d->app, kith_control_time(), KITH_RPC_KEEP_SERVICES, ticket, is_on_disk);
 }
@@ -280,20 +256,21 @@ static void record_loss(struct kith_daemon *d, const char *path, enum kith_file_
 		 d->offering.is_set_aside ? aside : "kithd");
 }
 
-static void restore(struct kith_daemon *d)
+static int restore(struct kith_daemon *d, struct kith_report *why)
 {
 	char path[KITH_PATH_MAX], about[KITH_SERVICE_ID_MAX + 1];
 	struct kith_kept_log log;
 	struct kith_report r = {0};
 	enum kith_file_result result;
+	bool is_unfinished;
 
 	kith_offers_on_ignored(d->offering.offers, log_ignored, d);
 	describe_machine(d->offering.offers);
 	kith_state_path(&d->state, KITH_STATE_SERVICES, path);
-	result = kith_kept_read(path, KITH_KEPT_SERVICES, &log, &r);
-	if (r.count > 0)
-		kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", kith_report_text(&r)));
-	kith_report_clear(&r);
+	result = kith_services_file_read(d, &log, &r);
+	if (kith_stored_end_read(d, result, &r, why) != KITH_FILE_OK)
+		return kith_file_exit_code(result);
+	is_unfinished = log.is_unfinished;
 	for (size_t i = 0; i < log.count; i++) {
 		const int error = kith_offers_restore(d->offering.offers, kith_clock_now(),
 						      log.entries[i], about);
@@ -308,10 +285,11 @@ static void restore(struct kith_daemon *d)
 	record_loss(d, path, result);
 	/* A damaged file is as good as what was read of it only when it is written anew. */
 	d->offering.saved = d->offering.asked = kith_offers_revision(d->offering.offers);
-	if (result != KITH_FILE_OK)
+	if (result != KITH_FILE_OK || is_unfinished || !d->offering.file.has_count)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
-	if (result == KITH_FILE_ABSENT ? !may_be_upgrade(d) : result != KITH_FILE_OK)
+	if (result == KITH_FILE_ABSENT ? !may_be_upgrade(d) : result != KITH_FILE_OK || is_unfinished)
 		kith_node_service_retract_all(d->host.node, kith_clock_now());
+	return 0;
 }
 
 const char kith_offering_tags_dropped[] =
@@ -377,7 +355,9 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 	if (code != 0)
 		return code;
 	has_configured = kith_offers_revision(d->offering.offers) > 0;
-	restore(d);
+	code = restore(d, r);
+	if (code != 0)
+		return code;
 	restore_tags(d);
 	d->offering.seen = kith_offers_revision(d->offering.offers);
 	d->offering.timer.data = d; /* before this nothing may be written over what is there */
@@ -385,9 +365,7 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 	if (has_configured)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
 	(void)kith_offering_keep(d);
-	d->offering.is_marked = exists(d, KITH_STATE_HAS_SERVICES);
-	if (exists(d, KITH_STATE_SERVICES))
-		keep_mark(d);
+	kith_services_file_mark(d);
 	return 0;
 }
 
@@ -397,8 +375,8 @@ void kith_offering_stop(struct kith_daemon *d)
 		return;
 	ev_timer_stop(d->host.loop, &d->offering.timer);
 	/* How the checks are is no change, but is believed after a restart that is short. Sessions
-	 * need the present clocks, in case the wall clock was set. */
-	if (kith_offers_has_session(d->offering.offers) ||
+	 * need the present clocks, in case the wall clock was set. Appended entries need to be counted. */
+	if (d->offering.ticket > 1 || kith_offers_has_session(d->offering.offers) ||
 	    kith_checks_at(kith_offers_checks(d->offering.offers), 0) != NULL)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
 	kith_checks_lease(kith_offers_checks(d->offering.offers), 0);

@@ -38,7 +38,7 @@ void kith_retry_file_save(void *daemon)
 	kith_stored_save(d, &d->retry_file, &kind);
 }
 
-void kith_retry_file_restore(struct kith_daemon *d)
+enum kith_file_result kith_retry_file_restore(struct kith_daemon *d, struct kith_report *r)
 {
-	kith_stored_restore(d, &kind);
+	return kith_stored_restore(d, &kind, r);
 }

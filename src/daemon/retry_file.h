@@ -3,9 +3,11 @@
 #ifndef KITH_DAEMON_RETRY_FILE_H
 #define KITH_DAEMON_RETRY_FILE_H
 
+#include "files/disk.h"
+
 struct kith_daemon;
 
-void kith_retry_file_restore(struct kith_daemon *d);
+enum kith_file_result kith_retry_file_restore(struct kith_daemon *d, struct kith_report *r);
 /* The callback `save_retries` of struct kith_rpc_host. */
 void kith_retry_file_save(void *daemon);
 

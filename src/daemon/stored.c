@@ -3,6 +3,8 @@
 
 #include "daemon/daemon.h"
 
+#include <string.h>
+
 static const double retry_s = 5.;
 
 void kith_stored_report(struct kith_daemon *d, const char *name, bool *is_failing,
@@ -80,20 +82,34 @@ void kith_stored_save(struct kith_daemon *d, struct kith_stored *f,
 	kith_saver_run(d->saver, &f->task);
 }
 
-void kith_stored_restore(struct kith_daemon *d, const struct kith_stored_kind *kind)
+enum kith_file_result kith_stored_end_read(struct kith_daemon *d, enum kith_file_result result,
+					   struct kith_report *found, struct kith_report *why)
+{
+	const char *text = kith_report_text(found);
+	const bool is_unread = kith_file_is_unread(result);
+
+	for (const char *end; is_unread && (end = strchr(text, '\n')) != NULL; text = end + 1)
+		kith_report_add(why, NULL, 0, "%.*s", (int)(end - text), text);
+	if (!is_unread && found->count > 0)
+		kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", text));
+	kith_report_clear(found);
+	return is_unread ? result : KITH_FILE_OK;
+}
+
+enum kith_file_result kith_stored_restore(struct kith_daemon *d,
+					  const struct kith_stored_kind *kind,
+					  struct kith_report *why)
 {
 	struct kith_report r = {0};
 	struct kith_kept_log log;
 	char path[KITH_PATH_MAX];
+	enum kith_file_result result;
 
 	kith_state_path(&d->state, kind->name, path);
-	if (kith_kept_read(path, kind->first_line, &log, &r) == KITH_FILE_ABSENT)
-		return;
+	result = kith_kept_read(path, kind->first_line, &log, &r);
 	for (size_t i = 0; i < log.count; i++)
 		if (!kind->restore(d, log.entries[i]))
 			kith_report_add(&r, path, 0, "cannot restore entry %zu", i + 1);
-	if (r.count > 0)
-		kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", kith_report_text(&r)));
-	kith_report_clear(&r);
 	kith_kept_log_free(&log);
+	return kith_stored_end_read(d, result, &r, why);
 }
