@@ -12,7 +12,8 @@ static struct kith_client *c;
 
 static void expect(const char *step, int rc, int wanted_rc, enum kith_client_outcome outcome)
 {
-	if (rc == wanted_rc && kith_client_last_outcome(c) == outcome)
+	if (rc == wanted_rc && kith_client_last_outcome(c) == outcome &&
+	    !kith_client_last_unstored(c))
 		return;
 	fprintf(stderr, "%s: %d, outcome %d: %s\n", step, rc, (int)kith_client_last_outcome(c),
 		kith_client_why(c));

@@ -130,6 +130,29 @@ static void full_disk(void **state)
 	assert_int_equal(epoch, 5);
 }
 
+/* The limit tears each write within the epoch's line. */
+static void a_full_disk_never_tears_the_last_whole_copy(void **state)
+{
+	static const char *const names[] = {"epoch", "epoch.old"};
+	uint32_t epoch = 0;
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		const char *text;
+		size_t limit;
+
+		assert_int_equal(kith_epoch_write(dir.path, &mid, 5, &report), KITH_FILE_OK);
+		text = tmpdir_read(&dir, names[i]);
+		limit = (size_t)(strstr(text, "\ncrc") - text);
+		tmpdir_write(&dir, names[i], "torn");
+		tmpdir_limit(limit);
+		assert_int_equal(kith_epoch_write(dir.path, &mid, 6, &report), KITH_FILE_FULL);
+		tmpdir_limit(0);
+		assert_int_equal(read_epoch(&epoch), KITH_FILE_OK);
+		assert_int_equal(epoch, 5);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -139,6 +162,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(two_bad_copies_are_refused_with_the_cure, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_epoch_of_another_identity_is_none, setup, teardown),
 		cmocka_unit_test_setup_teardown(full_disk, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_full_disk_never_tears_the_last_whole_copy, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -442,7 +442,8 @@ static void only_the_gone_are_forgotten(void **state)
 	fake_node_add(w.node, "db-3", KITH_STATUS_LEFT, w.t.now);
 	fake_node_add(w.node, "db-4", KITH_STATUS_FAILED, w.t.now);
 	rpc_holds(ask("kith.forget", "{'name':'db-2'}"),
-		  "'forgotten':{'name':'db-2','id':'00030303030303030303030303030303','state':'failed'}}");
+		  "'forgotten':{'name':'db-2','id':'00030303030303030303030303030303','state':'failed'},"
+		  "'kept':true}");
 	rpc_holds(ask("kith.forget", "{'name':'db-3'}"), "'state':'left'");
 	rpc_holds(refused("kith.forget", "{'name':'db-1'}",
 			  "db-1 is alive; only members that failed or left can be forgotten"),
@@ -477,7 +478,7 @@ static void an_authoritys_word_is_taken(void **state)
 		snprintf(hex + 2 * i, 3, "%02x", i > 32 && i < 48 ? 2u : 0u);
 	snprintf(args, sizeof(args), "{'revocation':'%s'}", hex);
 	rpc_holds(ask("kith.revoke", args),
-		  "'revoked':{'id':'00020202020202020202020202020202','name':'db-1'}}");
+		  "'revoked':{'id':'00020202020202020202020202020202','name':'db-1'},'kept':true}");
 	rpc_holds(refused("kith.revoke", "{'revocation':'00'}", "the data is malformed"),
 		  "'code':'refused'");
 	w.node->revoke_rc = KITH_ECERT;

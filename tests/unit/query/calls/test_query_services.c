@@ -83,9 +83,9 @@ static void a_reply_shows_the_backlog_that_its_change_is_in(void **state)
 	w.node->queued = 70;
 	w.node->queued_id = "web";
 	rpc_holds(ask("kith.register", "{'name':'db'}"), "'kept':true}");
-	rpc_holds(ask("kith.register", "{'name':'web','checks':[{'kind':'ttl'}]}"), "'backlog':70}");
-	rpc_holds(ask("kith.check", "{'id':'web','health':'passing'}"), "'backlog':70}");
-	rpc_holds(ask("kith.maintenance", "{'on':false}"), "'backlog':70}");
+	rpc_holds(ask("kith.register", "{'name':'web','checks':[{'kind':'ttl'}]}"), "'backlog':70,");
+	rpc_holds(ask("kith.check", "{'id':'web','health':'passing'}"), "'backlog':70,");
+	rpc_holds(ask("kith.maintenance", "{'on':false}"), "'backlog':70,");
 	rpc_holds(ask("kith.status", "{}"), "70 changes of local services are not published yet");
 }
 
