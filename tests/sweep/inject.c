@@ -236,6 +236,16 @@ int fflush(FILE *file)
 	return REAL(fflush)(file);
 }
 
+/* A passphrase would cost each point seconds, so the key derivation gets libsodium's least work. */
+int crypto_pwhash(unsigned char *key, unsigned long long key_len, const char *phrase,
+		  unsigned long long phrase_len, const unsigned char *salt,
+		  unsigned long long passes, size_t memory_bytes, int algorithm)
+{
+	(void)passes;
+	(void)memory_bytes;
+	return REAL(crypto_pwhash)(key, key_len, phrase, phrase_len, salt, 1, 8192, algorithm);
+}
+
 /* clang-format off */
 #define WRAP(type, name, parameters, arguments, has_failed, failure) \
 	type name parameters { return (has_failed) ? (failure) : REAL(name) arguments; }

@@ -26,6 +26,7 @@ class Row:
     kind: str = "kithd"  # or "agent"
     keeps_view: bool = False  # the operation writes files, but must change nothing that users see
     survives: tuple = ()  # the points at which it must succeed
+    waits: bool = False  # its points wait for a poll or a retry of the member
     covers: str = ""  # the verbs and calls that it uses, besides the verb of the step
 
 
@@ -191,7 +192,7 @@ ROWS = [
     Row("join-renewal", [*FOUNDED, RENEW + " --file >a.join"], "join a.join --state a --config etc"),
     Row("join-ticket", TICKET, JOIN_TICKET),
     Row("join-later", LATER, JOIN_LATER),
-    Row("join-later-running", LATER, JOIN_LATER, START),
+    Row("join-later-running", LATER, JOIN_LATER, START, waits=True),
     Row("join-other-name", LATER, "join ./later --name z --state a --config etc"),
     Row("join-other-cluster", [*TICKET, JOIN_TICKET, START, STOP, "init test --no-member --seed {seed}",
                                "ticket -a test.authority >later"], JOIN_LATER + " --force"),
@@ -229,13 +230,13 @@ ROWS = [
         "authority retire --heir heir.authority" + SIGN, START, LOG, ["admit c -a heir.authority"]),
     Row("admit", [*AUTHORITY, "admit b"], "admit c >out", parts=LOG, proof=USE_OUTPUT),
     Row("ticket", FOUNDED, "ticket >out", START, LOG, USE_OUTPUT),
-    Row("renew", FOUNDED, RENEW, START, LOG),
+    Row("renew", FOUNDED, RENEW, START, LOG, waits=True),
     Row("renew-file", FOUNDED, RENEW + " --file >out", parts=LOG,
         proof=["join ./out --state a --config etc"]),
     Row("renew-install", RENEWER, "renew -a renewers --install renewer", START,
         status_of("renew --auto -a renewers/renewer.authority")),
     Row("renew-auto", POOL_HOST, "renew --auto -a web.pool", START,
-        {"log": listing("issued -a web.pool", "issued", "what", "name")}),
+        {"log": listing("issued -a web.pool", "issued", "what", "name")}, waits=True),
     Row("revoke", PEER, "revoke b", START, {**LOG, **MEMBERS}),
     Row("revoke-unlisted", [*FOUNDED, "admit b"], "revoke b", START, LOG),
     Row("revoke-ticket", [*FOUNDED, START, "ticket", note_last_id],
@@ -273,11 +274,11 @@ ROWS = [
     Row("agent-ticket", TICKET, open_ticket, kind="agent"),
     Row("agent-later", LATER, open_later, kind="agent"),
     Row("agent-copy", COPY, lambda host: host.start("later"), kind="agent"),
-    Row("agent-follow", LATER, replace_ticket, open_ticket, kind="agent"),
+    Row("agent-follow", LATER, replace_ticket, open_ticket, kind="agent", waits=True),
     Row("agent-open", FOUNDED, START, kind="agent", keeps_view=True, survives=[FULL_DISK]),
     Row("agent-close", FOUNDED, STOP, START, kind="agent", keeps_view=True),
-    Row("agent-join", LATER, JOIN_LATER, START, kind="agent"),
-    Row("agent-key-drop", TWO_KEYS, DROP_KEY, START, KEYS, kind="agent"),
+    Row("agent-join", LATER, JOIN_LATER, START, kind="agent", waits=True),
+    Row("agent-key-drop", TWO_KEYS, DROP_KEY, START, KEYS, kind="agent", waits=True),
 
     # Pairs of writers; each also runs with the roles swapped
     Row("pair-keys", [*TWO_KEYS, THIRD_KEY], DROP_KEY, rival=ADD_THIRD),
@@ -285,7 +286,8 @@ ROWS = [
     Row("pair-renew-key", TWO_KEYS, RENEW, START, rival=DROP_KEY),
     Row("pair-join-key", [*LATER, THIRD_KEY], JOIN_LATER, rival=ADD_THIRD),
     Row("pair-join-key-running", [*LATER, THIRD_KEY], JOIN_LATER, START, rival=ADD_THIRD),
-    Row("pair-join-key-agent", [*LATER, THIRD_KEY], JOIN_LATER, START, rival=ADD_THIRD, kind="agent"),
+    Row("pair-join-key-agent", [*LATER, THIRD_KEY], JOIN_LATER, START, rival=ADD_THIRD, kind="agent",
+        waits=True),
     Row("pair-renewals", FOUNDED, RENEW + " --service x", START, LOG, rival=RENEW + " --service y"),
     Row("pair-signings", AUTHORITY, "admit b", parts=LOG, rival="ticket"),
     Row("pair-authority", [*AUTHORITY, *NEW_KEY], "key add new.key" + SIGN, parts=SIGNER,

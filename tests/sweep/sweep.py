@@ -23,8 +23,10 @@ from rows import ROWS
 
 HERE = Path(__file__).resolve().parent
 CI_ONE_IN = 8
+SHARES = 4
 FAILURES = (AssertionError, OSError, KeyError, ValueError)
 Programs = collections.namedtuple("Programs", "kith kithd member env")
+Task = collections.namedtuple("Task", "name share shares")
 
 
 def build_programs(prefix, out):
@@ -43,23 +45,35 @@ def build_programs(prefix, out):
         "ASAN_OPTIONS": "verify_asan_link_order=0:abort_on_error=1"})
 
 
-def is_chosen(options, row, point):
-    return fnmatch(str(point), options.point) and (
-        point.nth == 0 or zlib.crc32(f"{row.name} {point}".encode()) % options.one_in == 0)
+def is_chosen(options, task, point):
+    """A point's name decides, so that the choice stays when other points come and go."""
+    number = zlib.crc32(f"{task.name} {point}".encode()) if point.nth else 0
+    return fnmatch(str(point), options.point) and number % (options.one_in * task.shares) == task.share
 
 
-def sweep_row(options, programs, index):
-    """Returns the row's name, its counts and its diagnostics."""
-    row, counts, notes, began = ROWS[index], collections.Counter(), [], time.monotonic()
+def list_tasks(options):
+    """Rows that wait come first, and several workers share all the points of such a row."""
+    for row in sorted(ROWS, key=lambda row: not row.waits):
+        if any(fnmatch(row.name, glob) for glob in options.rows or ["*"]):
+            shares = SHARES if row.waits and options.one_in == 1 and options.point == "*" else 1
+            yield from (Task(row.name, share, shares) for share in range(shares))
+
+
+def sweep_row(options, programs, task):
+    """Returns the task's title, its counts and its diagnostics."""
+    row = next(row for row in ROWS if row.name == task.name)
+    counts, notes, began = collections.Counter(), [], time.monotonic()
     with tempfile.TemporaryDirectory(prefix="kith-sweep.") as top:
         host = Host(programs, Path(top).resolve())
         try:
             sweep = Sweep(host, row)
             notes += [f"old: {sweep.old}", f"new: {sweep.new}"] * options.verbose
-            for point in filter(functools.partial(is_chosen, options, row), sweep.points):
+            for point in filter(functools.partial(is_chosen, options, task), sweep.points):
                 counts["points"] += 1
                 try:
-                    counts["missed"] += not sweep.try_point(point)
+                    if not sweep.try_point(point):
+                        counts["missed"] += 1
+                        notes += [f"not reached: {point}"] * options.verbose
                 except FAILURES as error:
                     counts["failed"] += 1
                     notes.append(f"{row.name} '{point}': {' '.join(str(error).split())}")
@@ -69,7 +83,8 @@ def sweep_row(options, programs, index):
             notes.append(f"{row.name} fails without a fault: {error!r}")
         finally:
             host.end_all()
-    return f"{row.name}, {time.monotonic() - began:.0f} s", counts, notes
+    share = f" {task.share + 1}/{task.shares}" * (task.shares > 1)
+    return f"{row.name}{share}, {time.monotonic() - began:.0f} s", counts, notes
 
 
 def read_options():
@@ -78,7 +93,8 @@ def read_options():
     parser.add_argument("--point", default="*", metavar="GLOB", help="only these points")
     parser.add_argument("--one-in", type=int, metavar="N", help="only a fixed part of the points")
     parser.add_argument("--prefix", help="an installed kith to test, instead of $top_builddir")
-    parser.add_argument("--jobs", type=int, default=2 * os.cpu_count(), help="rows at a time")
+    parser.add_argument("--jobs", type=int, default=2 * len(os.sched_getaffinity(0)),
+                        help="rows at a time")
     parser.add_argument("-v", "--verbose", action="store_true", help="show the views and kith's messages")
     options = parser.parse_args()
     for glob in options.rows:
@@ -94,8 +110,7 @@ def summary(counts):
 
 def main():
     options, total = read_options(), collections.Counter()
-    chosen = [index for index, row in enumerate(ROWS)
-              if any(fnmatch(row.name, glob) for glob in options.rows or ["*"])]
+    chosen = list(list_tasks(options))
     os.umask(0o077)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that each worker ends its processes
     with tempfile.TemporaryDirectory(prefix="kith-sweep.") as out:
