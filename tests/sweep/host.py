@@ -109,6 +109,8 @@ class Host:
                          "Content-Type: application/json\r\n"
                          f"Content-Length: {len(data)}\r\n\r\n{data}".encode())
             head, _, text = peer.makefile().read().partition("\n\n")
+            if '"kept":false' in text or "X-Kith-Kept: false" in head:
+                return 1, text  # see WRITING in kith-api(7)
             if head:
                 return 0 if head[9] == "2" else int(head[9:12]), text
         return 1, "no answer"
