@@ -1,13 +1,28 @@
 /* SPDX-License-Identifier: ISC */
 #include "agent/follow.h"
 #include "agent/agent.h"
-#include "agent/ticket.h"
 #include "base/crc.h"
-#include "files/keyring.h"
 #include "host/clock.h"
 #include <string.h>
 
+enum { LOCKED = 1 }; /* no error: the next poll tries again */
 static const kith_us poll_us = 500 * KITH_MS, retry_us = 30 * KITH_SECOND;
+
+int kith_agent_file_error(enum kith_file_result result)
+{
+	switch (result) {
+	case KITH_FILE_OK:
+		return 0;
+	case KITH_FILE_ABSENT:
+		return KITH_ENOTFOUND;
+	case KITH_FILE_BAD:
+		return KITH_EMALFORMED;
+	case KITH_FILE_BUSY:
+		return KITH_ESTATE;
+	default:
+		return KITH_ESYSTEM;
+	}
+}
 
 /* Reads the node's certificate and the file's. Returns whether they are for one identity. */
 static bool is_own(const struct kith_agent *a, const struct kith_idfile *f,
@@ -73,56 +88,61 @@ static int take_identity_file(struct kith_agent *a, struct kith_idfile *f, struc
 	return error;
 }
 
-static void store(void *agent)
+static void warn(struct kith_agent *a, struct kith_followed_file *file, const char *path, int error,
+		 const struct kith_report *r)
 {
-	struct kith_agent *a = agent;
-	struct kith_idfile before;
-
-	if (kith_idfile_read(a->join_path, &before, &a->follow.report) == KITH_FILE_OK)
-		kith_keyring_note(a->state.path, &before, &a->follow.file);
-	kith_idfile_wipe(&before);
-	(void)!kith_idfile_write(a->join_path, 0, &a->follow.file, &a->follow.report);
+	if (!file->has_warned)
+		kith_agent_warn(&a->events, "%s is not applied: %s", path,
+				r->count > 0 ? kith_report_text(r) : kith_strerror(error));
+	file->has_warned = true;
 }
 
+static void store(void *agent)
+{
+	struct kith_follow *w = &((struct kith_agent *)agent)->follow;
+
+	w->result = kith_enrol_commit(&w->enrolment, &w->report);
+}
+
+/* Only the node knows of revocations. It judges the certificate before it gets the file's keys. */
 static void on_stored(void *agent)
 {
 	struct kith_agent *a = agent;
+	struct kith_follow *w = &a->follow;
+	int error = kith_agent_file_error(w->result);
 
-	if (a->follow.report.count > 0) {
-		kith_agent_warn(&a->events, "cannot store the ticket's cluster keys: %s",
-				kith_report_text(&a->follow.report));
-		a->follow.ticket.retry_due = kith_clock_now() + retry_us;
+	if (error == 0)
+		error = take_certificate(a, &w->enrolment.plan.file, &w->report);
+	if (error != 0) {
+		(void)kith_credentials_undo(&w->enrolment.stored);
+		warn(a, &w->ticket, w->ticket_path, error, &w->report);
+		w->ticket.retry_due = kith_clock_now() + retry_us;
 	}
-	kith_follow_fini(&a->follow);
-	a->follow.is_storing = false;
+	kith_follow_fini(w);
+	w->is_storing = false;
+	w->due = 0;
 }
 
-/* The node judges the certificate first, so that a wrong ticket changes no file and no key. */
 static int take_ticket(struct kith_agent *a, struct kith_idfile *f, struct kith_report *r)
 {
 	struct kith_follow *w = &a->follow;
-	int result = kith_agent_file_error(kith_idfile_read(w->ticket_path, f, r));
+	struct kith_enrolment *e = &w->enrolment;
+	enum kith_file_result result = kith_idfile_read(w->ticket_path, f, r);
 
-	if (result == 0)
-		result = kith_agent_ticket_use(f, NULL, &a->state, r);
-	if (result != 1)
-		return result;
-	result = kith_agent_file_error(kith_idfile_read(a->join_path, &w->file, r));
-	if (result == 0)
-		result = take_certificate(a, f, r);
-	if (result != 0)
-		return result;
-	/* The renewal store adds the certificate afterwards, in the same thread. */
-	memcpy(w->file.cluster_keys, f->cluster_keys, sizeof f->cluster_keys);
-	w->file.cluster_key_count = f->cluster_key_count;
-	if (f->seed_count > 0) {
-		memcpy(w->file.seeds, f->seeds, sizeof f->seeds);
-		w->file.seed_count = f->seed_count;
-	}
+	e->in.is_running = e->in.is_unattended = true;
+	if (result == KITH_FILE_OK)
+		result = kith_enrol_open(e, &a->state, 0, r);
+	if (result == KITH_FILE_OK)
+		result = kith_enrol_prepare(e, f, r);
+	if (e->why[0] != '\0')
+		kith_report_add(r, NULL, 0, "%s", e->why);
+	w->is_storing = result == KITH_FILE_OK && e->changes_file;
 	w->task = (struct kith_saver_task){.work = store, .done = on_stored, .ctx = a};
-	w->is_storing = true;
-	kith_saver_run(a->saver, &w->task);
-	return 0;
+	if (w->is_storing)
+		kith_saver_run(a->saver, &w->task);
+	else
+		kith_enrol_close(e);
+	return result == KITH_FILE_BUSY ? LOCKED : kith_agent_file_error(result);
 }
 
 /* A missing file is no fault: the program may have removed the secret after the start. */
@@ -144,10 +164,12 @@ static void follow(struct kith_agent *a, struct kith_followed_file *file, const 
 	if (!has_changed && now < file->retry_due)
 		return;
 	error = take(a, &f, &r);
-	*file = (struct kith_followed_file){st, error != 0 ? now + retry_us : KITH_NEVER};
-	if (has_changed && (error != 0 || r.count > 0))
-		kith_agent_warn(&a->events, "%s is not applied: %s", path,
-				r.count > 0 ? kith_report_text(&r) : kith_strerror(error));
+	if (error != LOCKED) {
+		*file = (struct kith_followed_file){st, error != 0 ? now + retry_us : KITH_NEVER,
+						    file->has_warned && !has_changed};
+		if (error != 0 || r.count > 0)
+			warn(a, file, path, error, &r);
+	}
 	kith_idfile_wipe(&f);
 	kith_report_clear(&r);
 }
@@ -158,7 +180,6 @@ void kith_follow_confirm(struct kith_agent *a)
 	struct kith_member self;
 
 	kith_node_self(a->node, &self);
-	/* The next command must not edit the file while the renewal store rewrites it. */
 	if (!kith_node_renewal_pending(a->node, &self.mid))
 		w->sums[KITH_RECEIPT_CERTIFICATE] =
 			kith_crc32(self.certificate.p, self.certificate.len);
@@ -183,7 +204,7 @@ void kith_follow_tick(struct kith_agent *a, kith_us now)
 
 void kith_follow_fini(struct kith_follow *f)
 {
-	kith_idfile_wipe(&f->file);
+	kith_enrol_close(&f->enrolment);
 	kith_report_clear(&f->report);
 }
 

@@ -21,8 +21,6 @@ libkith_agent_la_SOURCES = \
 	%D%/poller.h \
 	%D%/settings.c \
 	%D%/settings.h \
-	%D%/ticket.c \
-	%D%/ticket.h \
 	%D%/transport.c
 
 agent_libs = libkith_agent.la libkith_host.la libkith_files.la

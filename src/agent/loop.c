@@ -166,6 +166,8 @@ static void on_event(struct kith_agent *a, const struct kith_event *e)
 		a->end = KITH_EREVOKED;
 	else if (e->kind == KITH_EVENT_LEAVE_DONE && a->end == 0)
 		a->end = KITH_ESTATE;
+	if (e->kind == KITH_EVENT_REVOKED && a->end == KITH_EREVOKED)
+		kith_state_mark_revoked(&a->state, true);
 }
 
 void kith_agent_output(struct kith_agent *a, const struct kith_out *out)

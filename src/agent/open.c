@@ -3,7 +3,6 @@
 #include "agent/agent.h"
 #include "agent/fork.h"
 #include "agent/settings.h"
-#include "agent/ticket.h"
 #include "base/addr.h"
 #include "files/epoch.h"
 #include "host/clock.h"
@@ -44,32 +43,46 @@ static int make_absolute(char out[KITH_PATH_MAX], const char *path, struct openi
 	return KITH_EINVAL;
 }
 
-/* If join_file is a ticket, installs it and makes the installed file the identity file. */
+static int explain_refusal(const struct kith_enrolment *e, struct kith_report *r)
+{
+	kith_report_add(r, NULL, 0, "cannot use the ticket%s: %s",
+			e->in.is_copy ? " that this copy of another machine needs" : "", e->why);
+	if (e->plan.verdict == KITH_PLAN_BAD_NAME)
+		return KITH_EINVAL;
+	return e->plan.verdict == KITH_PLAN_EXPIRED ? KITH_EEXPIRED : KITH_EMALFORMED;
+}
+
+/* If join_file is a ticket, installs it and makes the installed file the identity file. A member
+ * opens despite a refused ticket of its cluster, and agent/follow.c then warns of that ticket. */
 static int install_ticket(struct kith_agent *a, struct opening *o)
 {
-	const bool is_ticket = kith_idfile_read(a->join_path, &o->id, &o->errors) == KITH_FILE_OK &&
-			       o->id.has_ticket;
-	int result = 0;
+	enum kith_file_result result = kith_idfile_read(a->join_path, &o->id, &o->errors);
+	struct kith_enrolment *e = &a->follow.enrolment;
+	int error;
 
-	if (is_ticket) {
-		memcpy(a->follow.ticket_path, a->join_path, sizeof a->join_path);
-		kith_state_path(&a->state, KITH_STATE_JOIN, a->join_path);
-		result = kith_agent_file_error(
-			kith_state_open(&a->state, a->state.path, &o->errors));
+	if (result != KITH_FILE_OK || !o->id.has_ticket)
+		return result == KITH_FILE_ABSENT ? 0 : kith_agent_file_error(result);
+	memcpy(a->follow.ticket_path, a->join_path, sizeof a->join_path);
+	kith_state_path(&a->state, KITH_STATE_JOIN, a->join_path);
+	e->in = (struct kith_plan_input){.name = o->settings.name, .is_unattended = true};
+	e->here = kith_machine_here();
+	result = kith_state_open(&a->state, a->state.path, &o->errors);
+	if (result == KITH_FILE_OK)
+		result = kith_enrol_open(e, &a->state, KITH_CREDENTIALS_WAIT_MS, &o->errors);
+	if (result == KITH_FILE_OK)
+		result = kith_enrol_prepare(e, &o->id, &o->errors);
+	if (result == KITH_FILE_OK)
+		result = kith_enrol_commit(e, &o->errors);
+	error = kith_agent_file_error(result);
+	if (error == 0 && kith_plan_refuses(&e->plan))
+		error = explain_refusal(e, &o->errors);
+	if (e->in.installed.file != NULL && !e->in.is_copy &&
+	    e->plan.verdict != KITH_PLAN_FOREIGN) {
+		kith_report_clear(&o->errors);
+		error = 0;
 	}
-	if (is_ticket && result == 0)
-		result = kith_agent_ticket_use_on_copy(&o->id, o->settings.name, &a->state,
-						       &o->errors);
-	if (is_ticket && result == 0)
-		result = kith_agent_ticket_use(&o->id, o->settings.name, &a->state, &o->errors);
-	if (result == 0)
-		kith_report_clear(&o->errors); /* the next reader of the file reports them */
-	if (result != 1)
-		return result;
-	result = kith_identity_public(o->id.identity, NULL, &o->mid);
-	if (result != 0)
-		return result;
-	return kith_agent_file_error(kith_state_install(&a->state, &o->id, &o->mid, &o->errors));
+	kith_enrol_close(e);
+	return error;
 }
 
 static int read_files(struct kith_agent *a, struct opening *o, const struct kith_agent_config *c)

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: ISC
 #
 # kith. It speaks the RPC, signs, and writes the files of a member, so it links the inside of seal
-# and files, never libkith. All but main() is an archive, which the unit tests link too.
+# and files, and the core to verify those files, but never libkith.so.
+# All but main() is an archive, which the unit tests link too.
 
 noinst_LTLIBRARIES += libkith_cli.la
 libkith_cli_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE \
@@ -22,8 +23,6 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/delivery.h \
 	%D%/admission/former.c \
 	%D%/admission/former.h \
-	%D%/admission/image.c \
-	%D%/admission/image.h \
 	%D%/admission/impact.c \
 	%D%/admission/impact.h \
 	%D%/admission/install.c \
@@ -36,8 +35,6 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/limits.h \
 	%D%/admission/loss.c \
 	%D%/admission/loss.h \
-	%D%/admission/order.c \
-	%D%/admission/order.h \
 	%D%/admission/passphrase.c \
 	%D%/admission/passphrase.h \
 	%D%/admission/pool.c \
@@ -48,14 +45,12 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/renewer.h \
 	%D%/admission/retire.c \
 	%D%/admission/retire.h \
+	%D%/admission/running.c \
+	%D%/admission/running.h \
 	%D%/admission/seeds.c \
 	%D%/admission/seeds.h \
 	%D%/admission/signed.c \
 	%D%/admission/signed.h \
-	%D%/admission/ticket.c \
-	%D%/admission/ticket.h \
-	%D%/admission/verify.c \
-	%D%/admission/verify.h \
 	%D%/admission/vouch.c \
 	%D%/admission/vouch.h \
 	%D%/common/answer.c \
@@ -163,9 +158,8 @@ libkith_cli_la_SOURCES = \
 	%D%/verbs/verb.c \
 	%D%/verbs/verb.h
 
-cli_libs = libkith_cli.la libkith_exchange.la libkith_json.la libkith_files.la libkith_wire.la \
-	libkith_seal.la libkith_base.la \
-	$(MSGPACK_LIBS) $(SODIUM_LIBS)
+cli_libs = libkith_cli.la libkith_exchange.la libkith_json.la libkith_host.la libkith_files.la \
+	$(room_libs) $(MSGPACK_LIBS) $(SODIUM_LIBS)
 
 bin_PROGRAMS += kith
 kith_SOURCES = %D%/main.c

@@ -11,6 +11,8 @@ enum {
 	CERTIFICATE_LINE = 64,
 };
 
+static const char keys_issued[] = "\n# keys-issued = ";
+
 struct parse {
 	struct kith_idfile f;
 	char certificate[CERTIFICATE_TEXT_MAX + 1]; /* its lines so far */
@@ -72,6 +74,17 @@ static enum kith_file_result decode_certificate(const char *file, struct parse *
 	return KITH_FILE_BAD;
 }
 
+static uint32_t read_keys_issued_s(const char *text, size_t len)
+{
+	const size_t label_len = strlen(keys_issued);
+	char digits[11] = "";
+
+	for (size_t at = label_len; at + sizeof digits <= len && digits[0] == '\0'; at++)
+		if (memcmp(text + at - label_len, keys_issued, label_len) == 0)
+			memcpy(digits, text + at, sizeof digits - 1);
+	return (uint32_t)strtoul(digits, NULL, 10);
+}
+
 static enum kith_file_result parse(const char *file, const char *text, size_t len, bool is_renewal,
 				   struct kith_idfile *f, struct kith_report *r)
 {
@@ -84,6 +97,7 @@ static enum kith_file_result parse(const char *file, const char *text, size_t le
 	}
 	result = kith_fields_parse(file, text, len, fields,
 				   sizeof fields / sizeof *fields - is_renewal, p, r);
+	p->f.keys_issued_s = read_keys_issued_s(text, len);
 	p->f.has_identity = p->identity_count > 0;
 	p->f.has_ticket = p->ticket_count > 0;
 	if (p->certificate[0] != '\0' && decode_certificate(file, p, r) != KITH_FILE_OK)
@@ -153,6 +167,10 @@ size_t kith_idfile_print(const struct kith_idfile *f, char *out)
 	kith_text_str(&t, f->name);
 	kith_text_str(&t, " of ");
 	kith_text_str(&t, f->cluster);
+	if (f->keys_issued_s > 0) {
+		kith_text_str(&t, keys_issued);
+		kith_text_u64(&t, f->keys_issued_s);
+	}
 	kith_text_str(&t, "\nversion = 1\n");
 	kith_field_print(&t, "cluster", f->cluster);
 	for (uint8_t i = 0; i < f->authority_count; i++)
@@ -184,6 +202,23 @@ enum kith_file_result kith_idfile_write(const char *path, unsigned flags,
 	result = kith_file_write(path, flags, text, len, r);
 	explicit_bzero(text, sizeof text);
 	return result;
+}
+
+int kith_idfile_key_place(const struct kith_idfile *f, const uint8_t key[KITH_KEY_LEN])
+{
+	for (int i = 0; i < f->cluster_key_count; i++)
+		if (memcmp(f->cluster_keys[i], key, KITH_KEY_LEN) == 0)
+			return i;
+	return -1;
+}
+
+void kith_idfile_renew(struct kith_idfile *f, const struct kith_idfile *renewal)
+{
+	memcpy(f->name, renewal->name, sizeof f->name);
+	memcpy(f->certificate, renewal->certificate, sizeof f->certificate);
+	f->certificate_len = renewal->certificate_len;
+	memcpy(f->vouchings, renewal->vouchings, sizeof f->vouchings);
+	f->vouching_count = renewal->vouching_count;
 }
 
 void kith_idfile_wipe(struct kith_idfile *f)

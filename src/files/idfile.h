@@ -47,6 +47,9 @@ struct kith_idfile {
 	bool has_identity;
 	uint8_t ticket[KITH_KEY_LEN]; /* Ed25519 seed, if has_ticket: then there is no name yet */
 	bool has_ticket;
+	/* The date of the ticket that last gave keys and seeds, or 0. It is stored as a comment, because
+	 * earlier releases refuse an unknown key. */
+	uint32_t keys_issued_s;
 };
 
 /* Reads `text`; `file` names it in the report ("-" for standard input). All mistakes are reported,
@@ -66,6 +69,10 @@ size_t kith_idfile_print(const struct kith_idfile *f, char *out);
 KITH_MUST_USE enum kith_file_result kith_idfile_write(const char *path, unsigned flags,
 						      const struct kith_idfile *f,
 						      struct kith_report *r);
+/* Returns the place of a cluster key in the file, or -1. */
+int kith_idfile_key_place(const struct kith_idfile *f, const uint8_t key[KITH_KEY_LEN]);
+/* Copies the name, the certificate and its delegations. */
+void kith_idfile_renew(struct kith_idfile *f, const struct kith_idfile *renewal);
 /* Erases the secrets. */
 void kith_idfile_wipe(struct kith_idfile *f);
 

@@ -6,6 +6,8 @@ noinst_LTLIBRARIES += libkith_files.la
 libkith_files_la_SOURCES = \
 	%D%/authority.c \
 	%D%/authority.h \
+	%D%/credentials.c \
+	%D%/credentials.h \
 	%D%/disk.c \
 	%D%/disk.h \
 	%D%/epoch.c \
@@ -16,12 +18,12 @@ libkith_files_la_SOURCES = \
 	%D%/idfile.h \
 	%D%/ini.c \
 	%D%/ini.h \
-	%D%/keyring.c \
-	%D%/keyring.h \
 	%D%/kept.c \
 	%D%/kept.h \
 	%D%/machine.c \
 	%D%/machine.h \
+	%D%/plan.c \
+	%D%/plan.h \
 	%D%/receipt.c \
 	%D%/receipt.h \
 	%D%/report.c \
@@ -34,8 +36,6 @@ libkith_files_la_SOURCES = \
 	%D%/state.h \
 	%D%/suggest.c \
 	%D%/suggest.h \
-	%D%/ticket_name.c \
-	%D%/ticket_name.h \
 	%D%/vouching.c \
 	%D%/vouching.h
 

@@ -1,107 +1,105 @@
 /* SPDX-License-Identifier: ISC */
 #include "files/machine.h"
 #include "base/crc.h"
-#include "base/text.h"
-#include <errno.h>
+#include <linux/magic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
-enum { MACHINE_ID_DIGITS = 32, MARK_DIGITS = 8 };
+enum { ID_LEN = 32, UUID_LEN = 36, LINE_LEN = 9, MARKS_LEN = KITH_MARKS * LINE_LEN };
 
-/* Returns false unless the file begins with exactly `digits` hexadecimal digits. */
-static bool read_hex(const char *path, char *out, size_t digits)
+/* Returns 0 unless the file begins with an id of that length. */
+static uint32_t sum_of_id(const char *path, size_t id_len)
 {
 	struct kith_report ignored = {0};
-	bool is_valid = false;
+	uint32_t sum = 0;
 	char *text;
 	size_t len;
 
 	if (kith_file_read(path, 0, &text, &len, &ignored) == KITH_FILE_OK) {
-		is_valid = strspn(text, "0123456789abcdef") == digits;
-		if (is_valid)
-			memcpy(out, text, digits);
+		if (strspn(text, "0123456789abcdef-") == id_len)
+			sum = kith_crc32(text, id_len);
 		kith_file_free(&text, len);
 	}
 	kith_report_clear(&ignored);
-	return is_valid;
+	return sum;
 }
 
-/* The mark is a checksum, because machine-id(5) asks programs not to store the id itself. */
-static bool make_mark(char mark[MARK_DIGITS + 2])
+struct kith_machine kith_machine_here(void)
 {
-	char id[MACHINE_ID_DIGITS];
+	static const char path[] = "/etc/machine-id";
+	struct kith_machine m = {.marks[KITH_MARK_ID] = sum_of_id(path, ID_LEN)};
+	struct stat file, etc;
+	char name[256] = "";
+	struct statfs fs;
 
-	if (!read_hex("/etc/machine-id", id, sizeof id))
-		return false;
-	snprintf(mark, MARK_DIGITS + 2, "%08x\n", kith_crc32((const uint8_t *)id, sizeof id));
-	return true;
+	m.is_known = m.marks[KITH_MARK_ID] != 0 && stat(path, &file) == 0 &&
+		     stat("/etc", &etc) == 0 && statfs(path, &fs) == 0 &&
+		     gethostname(name, sizeof name - 1) == 0;
+	if (!m.is_known)
+		return m;
+	m.marks[KITH_MARK_ID_LASTS] = fs.f_type != TMPFS_MAGIC || file.st_dev == etc.st_dev;
+	m.marks[KITH_MARK_ID_TIME] = (uint32_t)file.st_mtim.tv_sec ^ (uint32_t)file.st_mtim.tv_nsec;
+	m.marks[KITH_MARK_HOST_NAME] = kith_crc32(name, strcspn(name, "."));
+	m.marks[KITH_MARK_HARDWARE] = sum_of_id("/sys/class/dmi/id/product_uuid", UUID_LEN);
+	return m;
 }
 
-void kith_machine_record(const struct kith_state *s, bool is_wanted)
+enum kith_file_result kith_machine_read(const struct kith_state *s, struct kith_machine *m,
+					struct kith_report *r)
 {
-	char path[KITH_PATH_MAX], mark[MARK_DIGITS + 2];
-	struct kith_report ignored = {0};
-
-	kith_state_path(s, KITH_STATE_MACHINE, path);
-	if (!is_wanted || !make_mark(mark) ||
-	    kith_file_write(path, 0, mark, strlen(mark), &ignored) != KITH_FILE_OK)
-		(void)unlink(path);
-	kith_report_clear(&ignored);
-}
-
-bool kith_machine_differs(const struct kith_state *s)
-{
-	char path[KITH_PATH_MAX], recorded[MARK_DIGITS], mark[MARK_DIGITS + 2];
-
-	return read_hex(kith_state_path(s, KITH_STATE_MACHINE, path), recorded, sizeof recorded) &&
-	       make_mark(mark) && memcmp(recorded, mark, sizeof recorded) != 0;
-}
-
-static enum kith_file_result copy_if_present(const struct kith_state *s, const char *name,
-					     const char *directory, struct kith_report *r)
-{
-	char path[KITH_FORMER_PATH_MAX + KITH_STATE_NAME_ROOM], *text;
+	char path[KITH_PATH_MAX], *text;
 	size_t len;
-	enum kith_file_result result =
-		kith_file_read(kith_state_path(s, name, path), 0, &text, &len, r);
+	const enum kith_file_result result =
+		kith_file_read(kith_state_path(s, KITH_STATE_MACHINE, path), 0, &text, &len, r);
 
+	*m = (struct kith_machine){.is_known = false};
 	if (result != KITH_FILE_OK)
 		return result == KITH_FILE_ABSENT ? KITH_FILE_OK : result;
-	snprintf(path, sizeof path, "%s/%s", directory, name);
-	result = kith_file_write(path, 0, text, len, r);
+	m->is_known = len > MARKS_LEN
+			      ? strtoul(text + MARKS_LEN, NULL, 16) == kith_crc32(text, MARKS_LEN)
+			      : len == LINE_LEN && strspn(text, "0123456789abcdef") == LINE_LEN - 1;
+	for (size_t i = 0; m->is_known && i < KITH_MARKS && i * LINE_LEN < len; i++)
+		m->marks[i] = (uint32_t)strtoul(text + i * LINE_LEN, NULL, 16);
 	kith_file_free(&text, len);
-	return result;
+	return KITH_FILE_OK;
 }
 
-static enum kith_file_result refused(const char *path, struct kith_report *r)
+enum kith_file_result kith_machine_write(const struct kith_state *s, const struct kith_machine *m,
+					 struct kith_report *r)
 {
-	const int error = errno;
+	char path[KITH_PATH_MAX], text[MARKS_LEN + LINE_LEN + 1];
 
-	kith_report_add(r, path, 0, "cannot set the former identity aside: %s", strerror(error));
-	return kith_file_result_of(error);
+	for (size_t i = 0; i <= KITH_MARKS; i++)
+		snprintf(text + i * LINE_LEN, LINE_LEN + 1, "%08x\n",
+			 i < KITH_MARKS ? m->marks[i] : kith_crc32(text, MARKS_LEN));
+	return kith_file_write(kith_state_path(s, KITH_STATE_MACHINE, path), 0, text,
+			       m->is_known ? strlen(text) : 0, r);
 }
 
-enum kith_file_result kith_machine_set_aside(const struct kith_state *s, const struct kith_mid *mid,
-					     char former[KITH_FORMER_PATH_MAX],
-					     struct kith_report *r)
+static bool has_changed(const uint32_t *a, const uint32_t *b, enum kith_mark mark)
 {
-	static const char *const saved[] = {KITH_STATE_EPOCH, KITH_STATE_EPOCH_OLD, KITH_STATE_JOIN,
-					    KITH_STATE_CERTIFICATE, KITH_STATE_IDENTITY};
-	static const char *const removed[] = {KITH_STATE_KEPT, KITH_STATE_NAMES,
-					      KITH_STATE_IDENTITY};
-	char id[2 * sizeof mid->b + 1], path[KITH_PATH_MAX];
-	enum kith_file_result result = KITH_FILE_OK;
+	return a[mark] != 0 && b[mark] != 0 && a[mark] != b[mark];
+}
 
-	kith_hex_write(mid->b, sizeof mid->b, id);
-	snprintf(former, KITH_FORMER_PATH_MAX, "%s/former-%s", s->path, id);
-	if (mkdir(former, S_IRWXU) != 0 && errno != EEXIST)
-		return refused(former, r);
-	for (size_t i = 0; result == KITH_FILE_OK && i < sizeof saved / sizeof *saved; i++)
-		result = copy_if_present(s, saved[i], former, r);
-	for (size_t i = 0; result == KITH_FILE_OK && i < sizeof removed / sizeof *removed; i++)
-		if (unlink(kith_state_path(s, removed[i], path)) != 0 && errno != ENOENT)
-			result = refused(path, r);
-	return result;
+/* Another lasting id is proof. Each other mark also changes in one machine's life, so it takes two.
+ */
+bool kith_machine_differs(const struct kith_machine *recorded, const struct kith_machine *here)
+{
+	const uint32_t *a = recorded->marks, *b = here->marks;
+	/* systemd writes a first boot's temporary id to the disk later. */
+	const bool is_rewritten = a[KITH_MARK_ID_LASTS] == b[KITH_MARK_ID_LASTS] &&
+				  has_changed(a, b, KITH_MARK_ID_TIME);
+
+	if (a[KITH_MARK_IS_COPY] != 0 || !recorded->is_known || !here->is_known)
+		return a[KITH_MARK_IS_COPY] != 0;
+	if (a[KITH_MARK_ID] != b[KITH_MARK_ID] &&
+	    (a[KITH_MARK_ID_LASTS] | b[KITH_MARK_ID_LASTS]) != 0)
+		return true;
+	return is_rewritten + has_changed(a, b, KITH_MARK_HOST_NAME) +
+		       has_changed(a, b, KITH_MARK_HARDWARE) >=
+	       2;
 }

@@ -1,25 +1,36 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Notices a state directory that came with the image of another machine, and makes room in it for
- * a new identity. The caller holds the directory's lock for the functions that write.
+ * files/machine.h: notices a state directory that came with the image of another machine.
+ *
+ * The file `machine` has a line of eight hex digits for each mark, and one for their CRC-32.
+ * Release 1.2.0 writes and reads only the first line. Marks are checksums, as machine-id(5) asks.
  */
 #ifndef KITH_FILES_MACHINE_H
 #define KITH_FILES_MACHINE_H
 
 #include "files/state.h"
 
-enum { KITH_FORMER_PATH_MAX = KITH_PATH_MAX + 48 };
+enum kith_mark {
+	KITH_MARK_ID,	    /* /etc/machine-id */
+	KITH_MARK_ID_LASTS, /* 1 unless that id is mounted for this boot only */
+	KITH_MARK_ID_TIME,  /* when that file was written */
+	KITH_MARK_HOST_NAME,
+	KITH_MARK_HARDWARE, /* the firmware's UUID, which only root can read */
+	KITH_MARK_IS_COPY,  /* 1: root found that out, and kithd may be unable to */
+	KITH_MARKS
+};
 
-/* Records this machine if `is_wanted`. Otherwise, and after a failure, the machine is unknown. */
-void kith_machine_record(const struct kith_state *s, bool is_wanted);
-/* Returns true if the directory records another machine; false if either machine is unknown. */
-bool kith_machine_differs(const struct kith_state *s);
-/* Moves the installed identity, whose id is `mid`, to the subdirectory former-ID, and writes that
- * path to `former`. The subdirectory is a complete state directory. After a failure or a crash the
- * identity is still installed, or safe in the subdirectory. */
-KITH_MUST_USE enum kith_file_result kith_machine_set_aside(const struct kith_state *s,
-							   const struct kith_mid *mid,
-							   char former[KITH_FORMER_PATH_MAX],
-							   struct kith_report *r);
+struct kith_machine {
+	bool is_known;		    /* it has a machine id */
+	uint32_t marks[KITH_MARKS]; /* 0: unknown */
+};
+
+struct kith_machine kith_machine_here(void);
+/* A missing or damaged file gives an unknown machine, and is no failure. */
+enum kith_file_result kith_machine_read(const struct kith_state *s, struct kith_machine *m,
+					struct kith_report *r);
+enum kith_file_result kith_machine_write(const struct kith_state *s, const struct kith_machine *m,
+					 struct kith_report *r);
+bool kith_machine_differs(const struct kith_machine *recorded, const struct kith_machine *here);
 
 #endif

@@ -2,9 +2,7 @@
 #include "files/state.h"
 #include "base/check.h"
 #include "files/epoch.h"
-#include "files/keyring.h"
 #include "files/fields.h"
-#include "files/machine.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -74,12 +72,14 @@ enum kith_file_result kith_state_open(struct kith_state *s, const char *path,
 		return refused(path, r);
 	}
 	memcpy(out.path, path, strlen(path) + 1);
-	if (mkdir(path, S_IRWXU) != 0 && errno != EEXIST)
+	errno = kith_file_make_directory(path, S_IRWXU);
+	if (errno != 0)
 		return refused(path, r);
 	out.lock_fd = open(kith_state_path(&out, KITH_STATE_LOCK, lock),
 			   O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
 	if (out.lock_fd < 0)
 		return refused(path, r);
+	(void)fchmod(out.lock_fd, S_IRUSR | S_IWUSR);
 	result = take_lock(path, out.lock_fd, r);
 	if (result != KITH_FILE_OK) {
 		close(out.lock_fd);
@@ -183,62 +183,5 @@ enum kith_file_result kith_state_identity_write(const struct kith_state *s,
 	kith_field_print_key(&t, "identity", seed);
 	result = kith_file_write(path, KITH_FILE_NEW, text, t.len, r);
 	explicit_bzero(text, sizeof text);
-	return result;
-}
-
-static enum kith_file_result install_identity(const struct kith_state *s,
-					      const struct kith_idfile *f,
-					      const struct kith_mid *mid, struct kith_report *r)
-{
-	uint8_t installed[KITH_KEY_LEN];
-	enum kith_file_result result = kith_state_identity_read(s, installed, r);
-	bool same = result == KITH_FILE_OK && f->has_identity &&
-		    memcmp(installed, f->identity, KITH_KEY_LEN) == 0;
-
-	explicit_bzero(installed, sizeof installed);
-	if (result == KITH_FILE_ABSENT && !f->has_identity) {
-		kith_report_add(r, s->path, 0,
-				"the file needs an identity created on its host (admit --key), but this "
-				"host has none; is this the right host?");
-		return KITH_FILE_BAD;
-	}
-	if (result == KITH_FILE_OK && (same || !f->has_identity))
-		return KITH_FILE_OK;
-	if (result != KITH_FILE_OK && result != KITH_FILE_ABSENT)
-		return result;
-	return kith_state_identity_write(s, f->identity, mid, r);
-}
-
-static void note_keys(const struct kith_state *s, const struct kith_idfile *f)
-{
-	struct kith_report ignored = {0};
-	struct kith_idfile before;
-	char path[KITH_PATH_MAX];
-
-	if (kith_idfile_read(kith_state_path(s, KITH_STATE_JOIN, path), &before, &ignored) == KITH_FILE_OK)
-		kith_keyring_note(s->path, &before, f);
-	kith_idfile_wipe(&before);
-	kith_report_clear(&ignored);
-}
-
-enum kith_file_result kith_state_install(const struct kith_state *s, const struct kith_idfile *f,
-					 const struct kith_mid *mid, struct kith_report *r)
-{
-	struct kith_idfile without = *f;
-	enum kith_file_result result = install_identity(s, f, mid, r);
-	char path[KITH_PATH_MAX];
-
-	if (result != KITH_FILE_OK)
-		return result;
-	note_keys(s, f);
-	explicit_bzero(without.identity, sizeof without.identity);
-	without.has_identity = false;
-	result = kith_idfile_write(kith_state_path(s, KITH_STATE_JOIN, path), 0, &without, r);
-	kith_idfile_wipe(&without);
-	if (result == KITH_FILE_OK) {
-		(void)unlink(kith_state_path(s, KITH_STATE_CERTIFICATE, path));
-		kith_state_mark_revoked(s, false);
-		kith_machine_record(s, f->vouching_count > 0); /* every ticket has a delegation */
-	}
 	return result;
 }

@@ -17,10 +17,12 @@
  *	left-permanently   no member starts here while it exists; only its name counts
  *	revoked        kithd last stopped because it was revoked; only its name counts
  *	first-host     this host started its cluster; only its name counts
- *	old-keys       the cluster keys that this host gave up (files/keyring.h)
+ *	old-keys       the cluster keys that this host gave up (files/credentials.h)
+ *	init-CRC       kith init has not finished the cluster whose key has that CRC-32
+ *	join.lock      flock()ed by the writer of cluster.join (files/credentials.h)
  *	lock           flock()ed; tells the pid of its holder, and may hold a receipt (files/receipt.h)
  *
- * All are 0600, and all but the last seven have a version line.
+ * All are 0600, and all but the last nine have a version line.
  */
 #ifndef KITH_FILES_STATE_H
 #define KITH_FILES_STATE_H
@@ -45,6 +47,8 @@
 #define KITH_STATE_LEFT "left-permanently"
 #define KITH_STATE_REVOKED "revoked"
 #define KITH_STATE_FIRST "first-host"
+#define KITH_STATE_OLD_KEYS "old-keys"
+#define KITH_STATE_JOIN_LOCK "join.lock"
 #define KITH_STATE_LOCK "lock"
 
 enum {
@@ -84,12 +88,5 @@ KITH_MUST_USE enum kith_file_result kith_state_identity_write(const struct kith_
 							      const uint8_t seed[KITH_KEY_LEN],
 							      const struct kith_mid *mid,
 							      struct kith_report *r);
-/* What `kith join` does: the identity as above unless f has none (then one must be installed
- * already) or the very same is installed; and f, without its identity, as cluster.join. `mid` is
- * that of f's identity. */
-KITH_MUST_USE enum kith_file_result kith_state_install(const struct kith_state *s,
-						       const struct kith_idfile *f,
-						       const struct kith_mid *mid,
-						       struct kith_report *r);
 
 #endif

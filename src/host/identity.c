@@ -2,6 +2,7 @@
 #include "host/identity.h"
 #include "base/shell.h"
 #include "files/epoch.h"
+#include "files/machine.h"
 #include "host/clock.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,7 +57,7 @@ static bool supersedes(const struct kith_idfile *renewal, const struct kith_idfi
 }
 
 /* An unusable file is ignored: the cluster delivers the renewal again. */
-static void apply_renewal(struct kith_idfile *id, const struct kith_state *state)
+void kith_identity_apply_renewal(struct kith_idfile *id, const struct kith_state *state)
 {
 	struct kith_report ignored = {0};
 	struct kith_idfile renewal;
@@ -64,21 +65,43 @@ static void apply_renewal(struct kith_idfile *id, const struct kith_state *state
 
 	kith_state_path(state, KITH_STATE_CERTIFICATE, path);
 	if (kith_idfile_read_renewal(path, &renewal, &ignored) == KITH_FILE_OK &&
-	    supersedes(&renewal, id)) {
-		memcpy(id->name, renewal.name, sizeof id->name);
-		memcpy(id->certificate, renewal.certificate, sizeof id->certificate);
-		id->certificate_len = renewal.certificate_len;
-		memcpy(id->vouchings, renewal.vouchings, sizeof id->vouchings);
-		id->vouching_count = renewal.vouching_count;
-	}
+	    supersedes(&renewal, id))
+		kith_idfile_renew(id, &renewal);
 	kith_report_clear(&ignored);
+}
+
+bool kith_identity_is_of_ticket(const struct kith_idfile *id)
+{
+	const int last = id->vouching_count - 1;
+	struct kith_vouching v;
+
+	return last >= 0 &&
+	       kith_vouching_read(id->vouchings[last].bytes, id->vouchings[last].len, &v, NULL) ==
+		       0 &&
+	       (v.flags & KITH_VOUCH_TICKET) != 0;
+}
+
+static enum kith_file_result refuse_copy(const char *name, const struct kith_state *state,
+					 struct kith_report *r)
+{
+	const struct kith_machine here = kith_machine_here();
+	struct kith_machine recorded;
+	const enum kith_file_result result = kith_machine_read(state, &recorded, r);
+
+	if (result != KITH_FILE_OK || !kith_machine_differs(&recorded, &here))
+		return result;
+	kith_report_add(r, state->path, 0,
+			"this is a copy of %s from another machine; give it an identity with a "
+			"valid ticket, or, if the original is gone, remove %s/" KITH_STATE_MACHINE,
+			name, state->path);
+	return KITH_FILE_BAD;
 }
 
 enum kith_file_result kith_identity_read(struct kith_idfile *id, const char *path,
 					 const struct kith_state *state, bool *is_installed,
 					 struct kith_report *r)
 {
-	const enum kith_file_result result = kith_idfile_read(path, id, r);
+	enum kith_file_result result = kith_idfile_read(path, id, r);
 
 	if (result == KITH_FILE_ABSENT)
 		kith_report_add(
@@ -102,8 +125,10 @@ enum kith_file_result kith_identity_read(struct kith_idfile *id, const char *pat
 				kith_shell_word("", state->path, word));
 		return KITH_FILE_BAD;
 	}
-	apply_renewal(id, state);
-	return find_identity(id, state, path, is_installed, r);
+	kith_identity_apply_renewal(id, state);
+	if (kith_identity_is_of_ticket(id))
+		result = refuse_copy(id->name, state, r);
+	return result == KITH_FILE_OK ? find_identity(id, state, path, is_installed, r) : result;
 }
 
 /* An installed identity had an epoch. Without it, old records of this member could be replayed. */
@@ -171,6 +196,47 @@ void kith_identity_configure(struct kith_config *out, const struct kith_idfile *
 	out->epoch = last_epoch(epoch);
 	kith_clock_entropy(out->secret_seed, sizeof out->secret_seed);
 	kith_clock_entropy(out->choice_seed, sizeof out->choice_seed);
+}
+
+static int try_node(const struct kith_idfile *id)
+{
+	struct kith_node *node = NULL;
+	struct kith_config config;
+	int error;
+
+	kith_config_init(&config, KITH_PROFILE_LAN);
+	kith_identity_configure(&config, id, 0);
+	config.addrs[config.addr_count++] =
+		(struct kith_addr){.family = 4, .ip = {127, 0, 0, 1}, .port = 1};
+	error = kith_node_new(&node, &config, kith_clock_now(), kith_clock_unix_ms());
+	kith_node_free(&node);
+	explicit_bzero(&config, sizeof config);
+	return error;
+}
+
+bool kith_identity_verify(const struct kith_idfile *id, char *why, size_t why_size)
+{
+	struct kith_certificate cert;
+	uint8_t key[KITH_KEY_LEN];
+	const int error = try_node(id);
+
+	if (kith_certificate_read(id->certificate, id->certificate_len, &cert) != 0 ||
+	    kith_identity_public(id->identity, key, NULL) != 0 ||
+	    memcmp(key, cert.identity, sizeof key) != 0)
+		snprintf(why, why_size, "the file's certificate is for another identity");
+	else if (strcmp(cert.name, id->name) != 0)
+		snprintf(why, why_size, "the file names %s, but its certificate names %s", id->name,
+			 cert.name);
+	else if (error == KITH_ECERT || error == KITH_EAUTH)
+		snprintf(why, why_size,
+			 "the file is damaged, or not signed by its authority for cluster %s",
+			 id->cluster);
+	else if (error != 0)
+		snprintf(why, why_size, "no member can start from the file: %s",
+			 kith_strerror(error));
+	else
+		return true;
+	return false;
 }
 
 bool kith_identity_issuer(const struct kith_node *node, const uint8_t id[16],

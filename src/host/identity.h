@@ -12,6 +12,12 @@
 enum kith_file_result kith_identity_read(struct kith_idfile *id, const char *path,
 					 const struct kith_state *state, bool *is_installed,
 					 struct kith_report *r);
+/* Gives *id the state directory's certificate, if that is newer. */
+void kith_identity_apply_renewal(struct kith_idfile *id, const struct kith_state *state);
+/* Returns whether a ticket or a pool signed the certificate. */
+bool kith_identity_is_of_ticket(const struct kith_idfile *id);
+/* Returns whether a node starts from the file and its identity. If not, it writes the reason. */
+bool kith_identity_verify(const struct kith_idfile *id, char *why, size_t why_size);
 /* Reads the last epoch. KITH_FILE_ABSENT means a first start and is no failure. Damage to one of
  * the two copies goes to `hints`. */
 enum kith_file_result kith_identity_epoch(uint32_t *epoch, const char *name,

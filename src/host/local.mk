@@ -8,6 +8,8 @@ libkith_host_la_SOURCES = \
 	%D%/advertise.h \
 	%D%/clock.c \
 	%D%/clock.h \
+	%D%/enrol.c \
+	%D%/enrol.h \
 	%D%/icmp.c \
 	%D%/icmp.h \
 	%D%/identity.c \

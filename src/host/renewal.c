@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: ISC */
 #include "host/renewal.h"
 
+#include "files/credentials.h"
 #include "host/clock.h"
 #include "host/identity.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum { LOCK_WAIT_MS = 250 };
 
 struct kith_renewal_write {
 	struct kith_saver_task task;
@@ -53,6 +56,31 @@ static bool is_of_same_member(const struct kith_idfile *a, const struct kith_idf
 	       memcmp(of_a.identity, of_b.identity, sizeof(of_a.identity)) == 0;
 }
 
+static uint64_t serial_of(const struct kith_idfile *f)
+{
+	struct kith_certificate cert;
+
+	return kith_certificate_read(f->certificate, f->certificate_len, &cert) == 0 ? cert.serial
+										     : 0;
+}
+
+/* The wait is short, because the lock's holder may be waiting for this member. A newer certificate
+ * in the file is one that the member has yet to take. */
+static bool update_identity_file(const struct kith_state *state, struct kith_renewal_write *w)
+{
+	struct kith_credentials c;
+	bool is_stored = kith_credentials_open(&c, state, w->path, LOCK_WAIT_MS, &w->report) ==
+				 KITH_FILE_OK &&
+			 is_of_same_member(&c.file, &w->renewed);
+
+	if (is_stored && serial_of(&c.file) <= serial_of(&w->renewed)) {
+		kith_idfile_renew(&c.file, &w->renewed);
+		is_stored = kith_credentials_store(&c, &c.file, &w->report) == KITH_FILE_OK;
+	}
+	kith_credentials_close(&c);
+	return is_stored;
+}
+
 static void write_files(void *store)
 {
 	const struct kith_renewal_store *s = store;
@@ -66,13 +94,12 @@ static void write_files(void *store)
 	if (w->result != KITH_FILE_OK)
 		return;
 	if (is_of_same_member(&id, renewed)) {
-		memcpy(id.name, renewed->name, sizeof(id.name));
-		memcpy(id.certificate, renewed->certificate, sizeof(id.certificate));
-		id.certificate_len = renewed->certificate_len;
-		memcpy(id.vouchings, renewed->vouchings, sizeof(id.vouchings));
-		id.vouching_count = renewed->vouching_count;
+		const bool is_in_file =
+			memcmp(id.certificate, renewed->certificate, id.certificate_len) == 0;
+
+		kith_idfile_renew(&id, renewed);
 		w->result = write_renewal(&id, s->state, &w->report);
-		if (kith_idfile_write(w->path, 0, &id, &w->report) == KITH_FILE_OK)
+		if ((!is_in_file || w->result != KITH_FILE_OK) && update_identity_file(s->state, w))
 			w->result = KITH_FILE_OK;
 	} else {
 		kith_report_add(&w->report, w->path, 0,

@@ -46,7 +46,7 @@ for n in 1 2 3 4; do
 done
 mount_ticket 1d
 try timeout 20 "$tmp/embedded" "$tmp/mounted" "$tmp/app" db
-claim_exit "a name outside the ticket is refused" 1 "'db' does not fit" 'app-*'
+claim_exit "a name outside the ticket is refused" 1 "db does not match" 'app-*'
 spawn nameless
 check "a ticket gives a name" prints nameless 'certificate of app-[0-9a-f]\{8\} ends'
 stop nameless KILL
@@ -65,7 +65,7 @@ mount_ticket 2d
 check "it takes a replaced ticket" until_true is_renewed
 check "and stores the certificate" until_true test -e "$tmp/app/certificate"
 mount_ticket 1d
-check "an earlier ticket is ignored" prints app 'the installed ticket lasts longer'
+check "an earlier ticket is ignored" prints app 'not applied: the installed ticket'
 before=$(certificate)
 check "kith join gives it a ticket without any kithd" ask none join "$tmp/3d" --state "$tmp/app"
 check "which its peer sees" until_true is_renewed
@@ -77,7 +77,7 @@ mount_ticket foreign
 check "another cluster's ticket causes a warning" prints app 'is for another cluster'
 sed "s|^cluster-key.*|$(grep '^cluster-key' "$tmp/1d")|" "$tmp/foreign" >"$tmp/untrusted"
 try on_app join "$tmp/untrusted"
-claim_exit "kith join reports the member's refusal" 6 "refused the new certificate"
+claim_exit "a shared key does not make a ticket the cluster's" 6 "another cluster"
 "$kith" -q key new >"$tmp/key"
 kill -STOP "$(pid app)"
 try on_app --timeout 100ms join "$tmp/4d"

@@ -161,7 +161,7 @@ grep -v '^vouch\|^[[:space:]]' out >bad.join
 run join bad.join --state bad
 check "a ticket without its delegation" refuses 78 "no valid delegation"
 sed '/^seed/d' db-2.join >seedless.join
-run join seedless.join --state db-2
+run join seedless.join --state seedless
 check "a file without seeds says how to join" refuses 0 "then run kith join ADDR"
 
 # ---- cluster keys

@@ -13,15 +13,22 @@ SOON_S = 15  # half of the time that an announced stop may last
 # Runs a command with its own /etc/machine-id, in a private mount namespace.
 ON_MACHINE = ["unshare", "--mount", "sh", "-c",
               'mount -t tmpfs none /etc && printf "%032d\n" "$0" >/etc/machine-id && exec "$@"']
+# The same with a host name and a new file for the id, which is mounted for one boot if $1 is "temporary".
+ON_BOOT = ["unshare", "--mount", "--uts", "sh", "-ec",
+           'hostname "$2"; mount -t tmpfs none /etc; printf "%032d\n" "$0" >/etc/machine-id; '
+           'if [ "$1" = temporary ]; then mkdir /etc/run; mount -t tmpfs none /etc/run; '
+           'cp /etc/machine-id /etc/run; mount --bind /etc/run/machine-id /etc/machine-id; fi; '
+           'shift 2; exec "$@"']
 
 
 def until(condition):
     assert becomes_true(condition, BOUND_S) is not None
 
 
-def kith(*words, machine=1):
-    return subprocess.run([*ON_MACHINE, str(machine), KITH, *words], text=True, capture_output=True,
-                          timeout=BOUND_S, check=False)
+def kith(*words, machine=None):
+    prefix = [*ON_MACHINE, str(machine)] if machine else []
+    return subprocess.run([*prefix, KITH, *words], text=True, capture_output=True, timeout=BOUND_S,
+                          check=False)
 
 
 def is_healthy(*hosts):
@@ -49,7 +56,7 @@ def found(lab):
     return ticket
 
 
-def enrol(host, ticket, name, machine=1):
+def enrol(host, ticket, name, machine=None):
     done = kith("join", "--ticket", ticket, "--state", host.state, "--name", name, machine=machine)
     assert done.returncode == 0, done
     return done.stdout + done.stderr
@@ -101,9 +108,11 @@ def image(lab):
         return sorted(p.parent.name[:6] for p in Path(host.state).rglob("identity")
                       if p.read_bytes() == secret)
 
-    for host in (renamed, booted):
-        shutil.copytree(builder.state, host.state)
-    enrol(builder, ticket, "builder")
+    shutil.copytree(builder.state, renamed.state)
+    Path(builder.state, "machine").unlink(missing_ok=True)  # as after an upgrade from 1.1.0
+    enrol(builder, ticket, "builder", machine=1)
+    shutil.copytree(builder.state, booted.state)
+    enrol(builder, ticket, "builder", machine=1)
     check("the same machine and name keep the identity", places(builder) == [builder.name])
     refused = kith("join", "--ticket", ticket, "--state", renamed.state, "--name", "a b", machine=2)
     check("a refused join changes nothing", refused.returncode != 0 and places(renamed) == [renamed.name])
@@ -128,6 +137,31 @@ def image(lab):
              "the former identity still starts, beside the new one")
 
 
+def marks(lab):
+    ticket = found(lab)
+    state = Path(lab.hosts[2].state)
+
+    def on(machine, *words):
+        return subprocess.run([*ON_BOOT, *machine.split(), *words, "--state", state], text=True,
+                              capture_output=True, timeout=BOUND_S, check=False)
+
+    def boot(machine):
+        done = on(machine, KITH, "start", "--join-only", ticket)
+        assert done.returncode == 0, done
+        return (state / "identity").read_bytes()
+
+    check("a temporary id makes no copy", boot("1 temporary a") == boot("2 temporary a"))
+    check("a restored id hides no copy", boot("3 lasting a") != boot("3 lasting b"))
+    identity = boot("3 lasting b")
+    (state / "machine").write_text("00000000" + (state / "machine").read_text()[8:])
+    check("damaged marks make no copy", boot("3 lasting b") == identity)
+    done = on("4 lasting b", KITHD)
+    check("kithd refuses to run a copy", done.returncode == 78 and "a copy of b" in done.stderr, done)
+    done = on("4 lasting b", KITH, "start", "--join-only", ticket, "--name", "no name")
+    check("kith start fails if a copy gets no identity",
+          done.returncode != 0 and "a copy of b" in done.stderr, done)
+
+
 def successors(lab):
     viewer, peer, first, second, third = lab.hosts
     ticket = found(lab)
@@ -150,4 +184,4 @@ def successors(lab):
 
 
 run(*(scene([story], hosts=5, cluster=False, families="4")
-      for story in (restore_and_clone, image, successors)))
+      for story in (restore_and_clone, image, marks, successors)))

@@ -59,10 +59,11 @@ doors_of() {
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.
 	client) echo kith/client.h query/codec/buf.h query/codec/limits.h query/codec/out.h query/codec/tree.h ;;
 	# hcl_read.h: the command does not send an HCL file that only configures Consul's agent.
+	# host/enrol.h: it installs a file as the agent does, verified by a member's own loader.
 	cli)
 		echo kith/trust.h 'query/codec/json*.h' query/codec/buf.h query/codec/calls.h \
 			query/codec/fields.h query/codec/out.h query/codec/tree.h \
-			query/codec/hcl_read.h
+			query/codec/hcl_read.h host/enrol.h
 		;;
 	esac
 }

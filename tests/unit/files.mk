@@ -11,6 +11,7 @@ unit_tests += \
 	%D%/files/test_files_ini \
 	%D%/files/test_files_ini_layout \
 	%D%/files/test_files_kept \
+	%D%/files/test_files_plan \
 	%D%/files/test_files_report \
 	%D%/files/test_files_seed \
 	%D%/files/test_files_state \
@@ -24,6 +25,7 @@ tests_unit_files_test_files_idfile_LDADD = $(files_ldadd)
 tests_unit_files_test_files_ini_LDADD = $(files_ldadd)
 tests_unit_files_test_files_ini_layout_LDADD = $(files_ldadd)
 tests_unit_files_test_files_kept_LDADD = $(files_ldadd)
+tests_unit_files_test_files_plan_LDADD = $(files_ldadd)
 tests_unit_files_test_files_report_LDADD = $(files_ldadd)
 tests_unit_files_test_files_seed_LDADD = $(files_ldadd)
 tests_unit_files_test_files_state_LDADD = $(files_ldadd)

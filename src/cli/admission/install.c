@@ -3,14 +3,14 @@
 
 #include "base/shell.h"
 #include "base/text.h"
+#include "cli/admission/admit_io.h"
+#include "cli/admission/running.h"
 #include "cli/admission/vouch.h"
-#include "files/machine.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 enum kith_exit kith_install_find(struct kith_install *in, struct kith_cli *c, const char *state,
@@ -31,30 +31,45 @@ enum kith_exit kith_install_find(struct kith_install *in, struct kith_cli *c, co
 	return KITH_EXIT_YES;
 }
 
+static const char *stop_hint(const struct kith_install *in)
+{
+	return kith_receipt_holder(in->state_dir) == KITH_HOLDER_EMBEDDED
+		       ? "stop the program that embeds the member first"
+		       : "stop kithd first: systemctl stop kithd";
+}
+
+/* What is written between begin() and finish() belongs to the owner of the state directory. */
+static enum kith_exit begin(struct kith_install *in, struct kith_cli *c)
+{
+	int error = kith_place_make(in->state_dir, 0700);
+
+	if (error == 0)
+		error = kith_place_become_owner(in->state_dir);
+	if (error == 0)
+		return KITH_EXIT_YES;
+	return kith_cli_fail_errno(c, error, "use sudo, or --state DIR",
+				   "cannot use the state directory %s", in->state_dir);
+}
+
 enum kith_exit kith_install_open(struct kith_install *in, struct kith_cli *c, const char *state,
 				 const char *config)
 {
 	struct kith_report report = {.text = NULL};
 	enum kith_file_result result;
 	enum kith_exit got;
-	int error;
 
 	got = kith_install_find(in, c, state, config);
+	if (got == KITH_EXIT_YES)
+		got = begin(in, c);
 	if (got != KITH_EXIT_YES)
 		return got;
-	error = kith_place_make(in->state_dir, 0700);
-	if (error == 0)
-		error = kith_place_become_owner(in->state_dir);
-	if (error != 0)
-		return kith_cli_fail_errno(c, error, "use sudo, or --state DIR",
-					   "cannot use the state directory %s", in->state_dir);
 	result = kith_state_open(&in->state, in->state_dir, &report);
 	kith_place_return();
 	if (result == KITH_FILE_OK)
 		in->is_open = true;
 	else
 		got = kith_admit_file_failure(c, result, &report, in->state_dir,
-					      result == KITH_FILE_BUSY ? kith_install_stop_hint(in)
+					      result == KITH_FILE_BUSY ? stop_hint(in)
 								       : "use sudo, or --state DIR");
 	kith_report_clear(&report);
 	return got;
@@ -85,28 +100,6 @@ enum kith_exit kith_install_identity(struct kith_install *in, struct kith_cli *c
 	return got;
 }
 
-bool kith_install_is_copied(const struct kith_install *in)
-{
-	bool differs;
-
-	if (kith_place_become_owner(in->state_dir) != 0)
-		return false;
-	differs = kith_machine_differs(&in->state);
-	kith_place_return();
-	return differs;
-}
-
-/* What is written between begin() and finish() belongs to the owner of the state directory. */
-static enum kith_exit begin(struct kith_install *in, struct kith_cli *c)
-{
-	int error = kith_place_become_owner(in->state_dir);
-
-	if (error == 0)
-		return KITH_EXIT_YES;
-	return kith_cli_fail_errno(c, error, NULL, "cannot write as the owner of %s",
-				   in->state_dir);
-}
-
 static enum kith_exit finish(struct kith_install *in, struct kith_cli *c,
 			     enum kith_file_result result, struct kith_report *report)
 {
@@ -124,7 +117,9 @@ static enum kith_exit finish(struct kith_install *in, struct kith_cli *c,
 				    "for kith admit NAME --key KEY");
 	if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, report, in->state_dir,
-					      result == KITH_FILE_EXISTS ? hint : NULL);
+					      result == KITH_FILE_EXISTS   ? hint
+					      : result == KITH_FILE_DENIED ? "use sudo, or --state DIR"
+									   : NULL);
 	kith_report_clear(report);
 	return got;
 }
@@ -141,23 +136,12 @@ enum kith_exit kith_install_new_identity(struct kith_install *in, struct kith_cl
 	return finish(in, c, kith_state_identity_write(&in->state, seed, mid, &report), &report);
 }
 
-enum kith_exit kith_install_mark_first(struct kith_install *in, struct kith_cli *c)
-{
-	struct kith_report report = {.text = NULL};
-	char path[KITH_PATH_MAX];
-	const enum kith_exit got = begin(in, c);
-
-	if (got != KITH_EXIT_YES)
-		return got;
-	kith_state_path(&in->state, KITH_STATE_FIRST, path);
-	return finish(in, c, kith_file_write(path, 0, "", 0, &report), &report);
-}
-
 static enum kith_exit write_config(struct kith_install *in, struct kith_cli *c, const struct kith_idfile *f)
 {
 	char text[4096];
 	int fd, len, error;
 	ssize_t written;
+	mode_t mask;
 
 	if (in->config_path[0] == '\0')
 		return KITH_EXIT_YES;
@@ -165,7 +149,9 @@ static enum kith_exit write_config(struct kith_install *in, struct kith_cli *c, 
 	if (error != 0)
 		return kith_cli_fail_errno(c, error, "use sudo, or --config DIR",
 					   "cannot create the directory %s", in->config_dir);
+	mask = umask(0);
 	fd = open(in->config_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+	umask(mask);
 	if (fd < 0 && errno == EEXIST)
 		return KITH_EXIT_YES;
 	if (fd < 0)
@@ -188,70 +174,133 @@ static enum kith_exit write_config(struct kith_install *in, struct kith_cli *c, 
 	return kith_cli_fail_errno(c, error, NULL, "cannot write %s", in->config_path);
 }
 
-/* Reads the installed certificate. Returns false unless a ticket signed it. */
-static bool read_ticket_certificate(const struct kith_install *in, struct kith_certificate *cert)
+static enum kith_exit refuse(const struct kith_install *in, struct kith_cli *c,
+			     const struct kith_enrolment *e)
 {
-	struct kith_report report = {.text = NULL};
-	struct kith_idfile f;
-	const bool found = kith_place_read_installed(in->state_dir, &f, &report) == KITH_FILE_OK &&
-			   kith_vouch_is_of_ticket(&f) &&
-			   kith_cert_read(f.certificate, f.certificate_len, cert) == 0;
+	const bool is_ticket = e->in.offered.file->has_ticket;
+	const char *again = is_ticket ? "ask for a new one: kith ticket"
+				      : "create a new file with the authority: kith admit NAME";
+	char old_end[KITH_DATE_TEXT], new_end[KITH_DATE_TEXT];
 
-	kith_report_clear(&report);
-	kith_idfile_wipe(&f);
-	return found;
+	switch (e->plan.verdict) {
+	case KITH_PLAN_SHORTER:
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_short",
+				     "to install it as it is: kith join --force FILE",
+				     "the file would shorten this host's membership from %s to %s",
+				     kith_admit_date((uint32_t)e->in.installed.until_s, old_end),
+				     kith_admit_date((uint32_t)e->in.offered.until_s, new_end));
+	case KITH_PLAN_NEEDS_RESTART:
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "busy", stop_hint(in),
+				     "%s is in use by another process, and %s", in->state_dir,
+				     is_ticket ? e->why : "an identity file needs a restart");
+	case KITH_PLAN_BAD_NAME:
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "give a matching --name", "%s", e->why);
+	case KITH_PLAN_NO_IDENTITY:
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "no_identity",
+				     "create one with kith init --identity, then pass its key to kith "
+				     "admit NAME --key KEY", "%s", e->why);
+	case KITH_PLAN_EXPIRED:
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, is_ticket ? "ticket_expired" : "certificate_expired",
+				     again, "%s", e->why);
+	case KITH_PLAN_DAMAGED:
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, is_ticket ? "bad_file" : "certificate", again, "%s",
+				     e->why);
+	default:
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists",
+				     "choose another directory with --state DIR", "%s", e->why);
+	}
 }
 
-enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,
-				 const struct kith_idfile *f, const struct kith_mid *mid)
+/* The writers' lock comes first, so that another command is not mistaken for a running member. */
+static enum kith_exit prepare(struct kith_install *in, struct kith_cli *c, const struct kith_idfile *f,
+			      struct kith_enrolment *e)
 {
-	struct kith_report report = {.text = NULL};
-	struct kith_certificate old;
-	const bool leaves_ticket = !kith_vouch_is_of_ticket(f) && read_ticket_certificate(in, &old);
-	/* First: cluster.join makes the host a member, so all else is to be done by then. */
-	enum kith_exit got = write_config(in, c, f);
+	struct kith_report report = {0};
+	enum kith_file_result result;
 
-	if (got == KITH_EXIT_YES)
-		got = begin(in, c);
-	if (got == KITH_EXIT_YES)
-		got = finish(in, c, kith_state_install(&in->state, f, mid, &report), &report);
-	if (got != KITH_EXIT_YES && in->config_written)
-		unlink(in->config_path);
-	if (got == KITH_EXIT_YES && leaves_ticket) {
-		char ticket[2 * sizeof(old.issuer) + 1];
-
-		kith_hex_write(old.issuer, sizeof(old.issuer), ticket);
-		kith_vouch_warn_leaves_ticket(c, f->name, old.identity, ticket);
+	if (begin(in, c) != KITH_EXIT_YES)
+		return c->failure.exit;
+	result = kith_enrol_open(e, &in->state, c->timeout_ms, &report);
+	if (result == KITH_FILE_OK && !in->is_open && !e->in.is_running) {
+		result = kith_state_open(&in->state, in->state_dir, &report);
+		in->is_open = result == KITH_FILE_OK;
+		e->in.is_running = result == KITH_FILE_BUSY;
+		result = e->in.is_running ? KITH_FILE_OK : result;
 	}
-	return got;
+	if (result == KITH_FILE_OK)
+		result = kith_enrol_prepare(e, f, &report);
+	return finish(in, c, result, &report);
 }
 
-enum kith_exit kith_install_await(struct kith_cli *c, const char *dir, const struct kith_idfile *f,
-				  enum kith_receipt_line line)
+static enum kith_exit commit(struct kith_install *in, struct kith_cli *c, struct kith_enrolment *e)
 {
-	enum { POLL_MS = 20 };
-	const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
+	enum kith_file_result result = KITH_FILE_OK;
+	struct kith_report report = {0};
 
-	for (int64_t waited_ms = 0; !kith_receipt_lists(dir, f, line); waited_ms += POLL_MS) {
-		if (line == KITH_RECEIPT_CERTIFICATE && kith_receipt_lists(dir, f, KITH_RECEIPT_REFUSED))
-			return kith_cli_fail(c, KITH_EXIT_REFUSED, "certificate",
-					     "the program received a warning with the reason; see its log",
-					     "the embedded member in %s refused the new certificate", dir);
-		if (waited_ms >= c->timeout_ms)
-			return kith_cli_fail(c, KITH_EXIT_TIMEOUT, "timeout",
-					     "check that its program calls kith_agent_next() and names no "
-					     "other identity file, then repeat the command",
-					     "the embedded member in %s did not confirm the change", dir);
-		nanosleep(&pause, NULL);
-	}
+	if (begin(in, c) != KITH_EXIT_YES)
+		return c->failure.exit;
+	if (e->in.is_running)
+		result = kith_credentials_note(&e->stored, &report);
+	if (result == KITH_FILE_OK)
+		result = kith_enrol_commit(e, &report);
+	return finish(in, c, result, &report);
+}
+
+/* Only the member knows of revocations, so its refusal of the certificate undoes the change. A kithd
+ * that does not answer may have taken the certificate, and then the file must stay. */
+static enum kith_exit change_running(struct kith_install *in, struct kith_cli *c, struct kith_enrolment *e)
+{
+	const bool needs_keys = e->changes_keys_or_seeds || e->stored.note.is_unconfirmed;
+	const struct kith_idfile *f = &e->plan.file;
+	struct kith_report ignored = {0};
+	enum kith_exit got;
+
+	e->stored.note.is_unconfirmed = true;
+	if (kith_running_find(c, in->state_dir, f) != KITH_EXIT_YES || commit(in, c, e) != KITH_EXIT_YES)
+		return c->failure.exit;
+	got = kith_running_take_certificate(c, in->state_dir, f);
+	if (got != KITH_EXIT_YES && ((got != KITH_EXIT_TIMEOUT && got != KITH_EXIT_UNREACHABLE) ||
+				     kith_receipt_holder(in->state_dir) == KITH_HOLDER_EMBEDDED))
+		return kith_running_undo(c, &e->stored);
+	if (got == KITH_EXIT_YES && needs_keys)
+		got = kith_running_take_keys(c, in->state_dir, f);
+	if (got != KITH_EXIT_YES)
+		return kith_running_lags(c, e->stored.path);
+	e->stored.note.is_unconfirmed = false;
+	(void)kith_credentials_note(&e->stored, &ignored);
+	kith_report_clear(&ignored);
 	return KITH_EXIT_YES;
 }
 
-const char *kith_install_stop_hint(const struct kith_install *in)
+enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,
+				 const struct kith_idfile *f, struct kith_enrolment *e)
 {
-	return kith_receipt_holder(in->state_dir) == KITH_HOLDER_EMBEDDED
-		       ? "stop the program that embeds the member first"
-		       : "stop kithd first: systemctl stop kithd";
+	const struct kith_certificate *old = &e->in.installed.cert;
+	char ticket[2 * sizeof(old->issuer) + 1];
+	enum kith_exit got;
+
+	kith_admit_forbid_dumps();
+	e->here = kith_machine_here();
+	e->prefers_host_name = true;
+	got = prepare(in, c, f, e);
+	/* First: cluster.join makes the host a member, so all else is to be done by then. */
+	if (got == KITH_EXIT_YES && !e->in.is_running && e->plan.verdict <= KITH_PLAN_SAME)
+		got = write_config(in, c, &e->plan.file);
+	if (got == KITH_EXIT_YES && !e->in.is_running)
+		got = commit(in, c, e);
+	if (got != KITH_EXIT_YES && in->config_written)
+		unlink(in->config_path);
+	if (got != KITH_EXIT_YES || kith_plan_refuses(&e->plan))
+		return got != KITH_EXIT_YES ? got : refuse(in, c, e);
+	if (e->in.is_running && (e->changes_file || e->stored.note.is_unconfirmed))
+		return change_running(in, c, e);
+	if (e->former[0] != '\0')
+		kith_cli_say(c, "this host has another name or machine than %s, so it gets a new identity; "
+				"the former one is in %s", e->installed.name, e->former);
+	kith_hex_write(old->issuer, sizeof(old->issuer), ticket);
+	if (kith_vouch_is_of_ticket(&e->installed) && !kith_vouch_is_of_ticket(&e->plan.file))
+		kith_vouch_warn_leaves_ticket(c, f->name, old->identity, ticket);
+	return KITH_EXIT_YES;
 }
 
 const char *kith_install_start(const struct kith_install *in, char *out, size_t size)

@@ -9,6 +9,7 @@
 #include "cli/admission/admit.h"
 #include "cli/host/place.h"
 #include "files/receipt.h"
+#include "host/enrol.h"
 
 /* A host's places, and its state directory opened and locked. */
 struct kith_install {
@@ -33,21 +34,13 @@ enum kith_exit kith_install_identity(struct kith_install *in, struct kith_cli *c
 enum kith_exit kith_install_new_identity(struct kith_install *in, struct kith_cli *c,
 					 const uint8_t seed[KITH_KEY_LEN],
 					 const struct kith_mid *mid);
-/* Marks the host as the one that starts its cluster. Call it before kith_install_file(). */
-enum kith_exit kith_install_mark_first(struct kith_install *in, struct kith_cli *c);
-/* Installs an identity file that was judged before, and kith.conf if there is none. */
+/* Offers a file to the host, and writes kith.conf if there is none. Success means that the result is
+ * stored, and used by the member if that runs. The caller sets up and closes *e; see host/enrol.h. */
 enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,
-				 const struct kith_idfile *f, const struct kith_mid *mid);
-/* Waits until the embedded member in `dir` uses the keys or the certificate of its new identity file. */
-enum kith_exit kith_install_await(struct kith_cli *c, const char *dir, const struct kith_idfile *f,
-				  enum kith_receipt_line line);
-/* Returns the advice for a change that the running member cannot take. */
-const char *kith_install_stop_hint(const struct kith_install *in);
+				 const struct kith_idfile *f, struct kith_enrolment *e);
 /* Says what became of kith.conf. */
 void kith_install_say(const struct kith_install *in, struct kith_cli *c);
 /* The command that starts kithd here, into out. Returns out. */
 const char *kith_install_start(const struct kith_install *in, char *out, size_t size);
-/* Returns whether the state directory comes from another machine. */
-bool kith_install_is_copied(const struct kith_install *in);
 
 #endif

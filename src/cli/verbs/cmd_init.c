@@ -17,6 +17,7 @@
 #include "cli/admission/remote.h"
 #include "seal/hash.h"
 
+#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -141,6 +142,7 @@ static enum kith_exit install_self(struct kith_cli *c, struct kith_install *in,
 				   const struct kith_authority_file *authority,
 				   struct kith_admit *m)
 {
+	struct kith_enrolment e = {.in.is_unattended = true}; /* it replaces no membership */
 	struct kith_authority_file own = *authority;
 	uint8_t seed[KITH_KEY_LEN];
 	struct kith_idfile file;
@@ -152,9 +154,12 @@ static enum kith_exit install_self(struct kith_cli *c, struct kith_install *in,
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_member(c, &own, m, &file, &not_after);
 	if (got == KITH_EXIT_YES) {
-		file.has_identity = true;
-		memcpy(file.identity, seed, sizeof(seed));
-		got = kith_install_file(in, c, &file, &mid);
+		got = kith_install_file(in, c, &file, &e);
+		if (e.plan.verdict == KITH_PLAN_ADMITTED && strcmp(e.installed.name, m->name) == 0) {
+			memset(&c->failure, 0, sizeof(c->failure)); /* an interrupted run got that far */
+			got = KITH_EXIT_YES;
+		}
+		kith_enrol_close(&e);
 		kith_idfile_wipe(&file);
 	}
 	kith_authority_wipe(&own);
@@ -215,6 +220,58 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 	return KITH_EXIT_YES;
 }
 
+/* Names the mark that ties an unfinished kith init to its authority file. */
+static const char *mark_of(const struct kith_install *in, const struct kith_authority_file *f,
+			   char path[KITH_PATH_MAX])
+{
+	char name[KITH_STATE_NAME_ROOM];
+
+	snprintf(name, sizeof(name), "init-%08x", kith_crc32(f->cluster_keys[0], KITH_KEY_LEN));
+	return kith_state_path(&in->state, name, path);
+}
+
+static enum kith_exit set_mark(struct kith_cli *c, const struct kith_install *in,
+			       const struct kith_authority_file *f, bool is_unfinished)
+{
+	struct kith_report report = {0};
+	enum kith_file_result result = kith_place_begin_reading(in->state_dir, &report);
+	enum kith_exit got = KITH_EXIT_YES;
+	char path[KITH_PATH_MAX];
+
+	if (result == KITH_FILE_OK && is_unfinished)
+		result = kith_file_write(mark_of(in, f, path), 0, "", 0, &report);
+	else if (result == KITH_FILE_OK)
+		(void)unlink(mark_of(in, f, path));
+	kith_place_return();
+	if (result != KITH_FILE_OK && is_unfinished)
+		got = kith_admit_file_failure(c, result, &report, in->state_dir, NULL);
+	kith_report_clear(&report);
+	return got;
+}
+
+/* Reads the authority file into *f, and returns whether an interrupted kith init left it. */
+static bool is_unfinished(const struct kith_install *in, const char *path, const char *cluster,
+			  struct kith_authority_file *f)
+{
+	struct kith_report ignored = {0};
+	const bool is_read = kith_authority_read(path, f, &ignored) == KITH_FILE_OK;
+	char mark[KITH_PATH_MAX];
+
+	kith_report_clear(&ignored);
+	return is_read && strcmp(f->cluster, cluster) == 0 && access(mark_of(in, f, mark), F_OK) == 0;
+}
+
+static enum kith_exit resume(struct kith_cli *c, struct kith_install *in, const char *path,
+			     struct kith_admit *m, struct kith_authority_file *f)
+{
+	enum kith_exit got = kith_passphrase_open(c, path, f);
+
+	memcpy(f->path, path, strlen(path) + 1);
+	if (got == KITH_EXIT_YES)
+		got = install_self(c, in, f, m);
+	return got == KITH_EXIT_YES ? tell(c, in, f, path, m) : got;
+}
+
 /* Where the authority's file is to be; looked at before anything is made. */
 static enum kith_exit find_authority(struct kith_cli *c, const struct kith_args *a,
 				     char path[KITH_PLACE_MAX])
@@ -250,6 +307,8 @@ static enum kith_exit make_cluster(struct kith_cli *c, struct kith_install *in, 
 				     "%s already exists: it is the signing log of an earlier authority",
 				     issued);
 	got = kith_passphrase_seal(c, path, c->passphrase, f);
+	if (got == KITH_EXIT_YES && m != NULL)
+		got = set_mark(c, in, f, true);
 	if (got == KITH_EXIT_YES)
 		got = write_authority(c, path, f);
 	if (got != KITH_EXIT_YES)
@@ -258,18 +317,20 @@ static enum kith_exit make_cluster(struct kith_cli *c, struct kith_install *in, 
 		got = install_self(c, in, f, m);
 	if (got == KITH_EXIT_YES)
 		return tell(c, in, f, path, m);
-	unlink(issued);
-	unlink(path); /* so that the next try does not find half a cluster */
+	/* The next try must not find half a cluster, and a member must not lose its authority. */
+	if (access(join, F_OK) != 0 && errno == ENOENT && (unlink(issued) == 0 || errno == ENOENT))
+		unlink(path);
 	return got;
 }
 
 static enum kith_exit new_cluster(struct kith_cli *c, const struct kith_args *a)
 {
-	char services[KITH_ROLES_MAX + 2], host[KITH_NAME_MAX + 1], path[KITH_PLACE_MAX];
+	char services[KITH_ROLES_MAX + 2], host[KITH_NAME_MAX + 1], path[KITH_PLACE_MAX] = "";
 	struct kith_authority_file authority = {.seed_count = 0};
 	struct kith_install in = {.is_open = false};
 	struct kith_admit m;
 	const char *name = kith_args_get(a, "name");
+	bool resumes;
 	enum kith_exit got;
 
 	kith_place_host_name(host, sizeof(host));
@@ -283,12 +344,19 @@ static enum kith_exit new_cluster(struct kith_cli *c, const struct kith_args *a)
 	if (got == KITH_EXIT_YES)
 		got = find_seeds(c, a, &authority);
 	if (got == KITH_EXIT_YES)
-		got = find_authority(c, a, path);
+		got = kith_install_find(&in, c, kith_args_get(a, "state"), kith_args_get(a, "config"));
 	if (got == KITH_EXIT_YES)
+		got = find_authority(c, a, path);
+	resumes = got == KITH_EXIT_REFUSED && is_unfinished(&in, path, a->operands[0], &authority);
+	if (resumes)
+		memset(&c->failure, 0, sizeof(c->failure));
+	if (got == KITH_EXIT_YES || resumes)
 		got = kith_install_open(&in, c, kith_args_get(a, "state"),
 					kith_args_get(a, "config"));
 	if (got == KITH_EXIT_YES)
-		got = make_cluster(c, &in, path, &m, &authority);
+		got = (resumes ? resume : make_cluster)(c, &in, path, &m, &authority);
+	if (in.is_open && (got == KITH_EXIT_YES || access(path, F_OK) != 0))
+		(void)set_mark(c, &in, &authority, false);
 	kith_install_close(&in);
 	kith_authority_wipe(&authority);
 	return got;

@@ -8,12 +8,7 @@
 
 #include "cli/rpc/ask.h"
 #include "cli/admission/admit_io.h"
-#include "cli/admission/image.h"
 #include "cli/admission/install.h"
-#include "cli/admission/order.h"
-#include "cli/admission/ticket.h"
-#include "cli/admission/verify.h"
-#include "cli/admission/vouch.h"
 #include "seal/hash.h"
 
 #include <stdlib.h>
@@ -53,13 +48,12 @@ static enum kith_exit parse(struct kith_cli *c, const char *name, const char *te
 	return got;
 }
 
-static enum kith_exit read_file(struct kith_cli *c, const char *path, struct kith_idfile *f)
+enum kith_exit kith_join_read(struct kith_cli *c, const char *path, struct kith_idfile *f)
 {
 	char buf[KITH_IDFILE_TEXT_MAX + 1], *text = NULL;
 	struct kith_report report = {.text = NULL};
 	enum kith_file_result result;
 	enum kith_exit got;
-	struct stat st;
 	size_t len = 0;
 
 	if (strcmp(path, "-") == 0) {
@@ -78,55 +72,44 @@ static enum kith_exit read_file(struct kith_cli *c, const char *path, struct kit
 	}
 	got = parse(c, path, text, len, f);
 	kith_file_free(&text, len);
-	if (got == KITH_EXIT_YES && stat(path, &st) == 0 && (st.st_mode & 077) != 0)
-		kith_cli_say(c, "Other users can read %s: remove it afterwards.", path);
-	return got;
-}
-
-/* The public key and member id that the file is for: its own identity's, or this host's. */
-static enum kith_exit find_identity(struct kith_cli *c, struct kith_install *in,
-				    const struct kith_idfile *f, uint8_t key[KITH_KEY_LEN],
-				    struct kith_mid *mid)
-{
-	uint8_t seed[KITH_KEY_LEN];
-	bool found = true;
-	enum kith_exit got = KITH_EXIT_YES;
-
-	if (f->has_identity)
-		memcpy(seed, f->identity, sizeof(seed));
-	else
-		got = kith_install_identity(in, c, seed, &found);
-	if (got == KITH_EXIT_YES && !found)
-		got = kith_cli_fail(c, KITH_EXIT_CONFIG, "no_identity",
-				    "create one with kith init --identity, then pass its key to kith "
-				    "admit NAME --key KEY",
-				    "neither the file nor %s contains an identity", in->state_dir);
-	if (got == KITH_EXIT_YES)
-		got = kith_admit_identity(c, seed, key, mid);
-	kith_wipe(seed, sizeof(seed));
 	return got;
 }
 
 static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
-			   const struct kith_idfile *f, const struct kith_certificate *cert,
-			   const char *path)
+			   const struct kith_enrolment *e, const char *path)
 {
-	char start[2 * KITH_PLACE_MAX + 64];
+	static const char hint[] = "to install it as it is: kith join --force FILE";
+	const struct kith_idfile *f = &e->plan.file;
+	const struct kith_certificate cert = kith_admit_certificate(f);
+	const bool is_ahead = e->plan.verdict == KITH_PLAN_POOLED || e->plan.verdict == KITH_PLAN_EARLIER;
+	const bool is_done = is_ahead || e->in.is_running;
+	char start[2 * KITH_PLACE_MAX + 64], end[KITH_DATE_TEXT];
 	struct kith_answer an;
 
 	kith_install_start(in, start, sizeof(start));
+	kith_admit_date(cert.not_after, end);
+	if (e->plan.skips_key)
+		kith_cli_say(c, "the file has a former cluster key, so this host keeps its own\n  %s", hint);
+	if (is_ahead)
+		kith_cli_say(c, "%s has %s, until %s; %s\n  %s", f->name,
+			     e->plan.verdict == KITH_PLAN_POOLED ? "its pool's certificate" : "a newer certificate",
+			     end, e->changes_keys_or_seeds ? "it took the keys and seeds" : "nothing changed", hint);
+	else if (is_done)
+		kith_cli_say(c, "%s has taken the ticket, and is a member until %s", f->name, end);
 	if (c->json) {
 		kith_answer_init(&an, true);
 		kith_answer_text(&an, "cluster", f->cluster);
 		kith_answer_text(&an, "name", f->name);
-		kith_answer_text(&an, "zone", cert->zone);
-		kith_answer_time(&an, "not_after", cert->not_after);
+		kith_answer_text(&an, "zone", cert.zone);
+		kith_answer_time(&an, "not_after", cert.not_after);
 		kith_answer_text(&an, "state_dir", in->state_dir);
 		kith_answer_text(&an, "config_file",
-				 in->config_path[0] != '\0' ? in->config_path : NULL);
-		kith_answer_text(&an, "next", start);
+				 !is_done && in->config_path[0] != '\0' ? in->config_path : NULL);
+		kith_answer_text(&an, "next", is_done ? NULL : start);
 		return kith_answer_print(&an, c);
 	}
+	if (is_done)
+		return KITH_EXIT_YES;
 	kith_cli_say(c, "this host is %s in cluster %s", f->name, f->cluster);
 	kith_cli_say(c, "  %s  identity, epoch and cluster.join written", in->state_dir);
 	kith_install_say(in, c);
@@ -140,44 +123,9 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 	return KITH_EXIT_YES;
 }
 
-/* Whether the host was admitted by name: a ticket would give it less, and for a shorter time. */
-static bool is_member_by_name(const struct kith_install *in)
-{
-	struct kith_report report = {.text = NULL};
-	struct kith_vouching v = {.flags = 0};
-	struct kith_idfile f = {.vouching_count = 0};
-	bool is_there;
-
-	is_there = kith_place_read_installed(in->state_dir, &f, &report) == KITH_FILE_OK;
-	if (f.vouching_count > 0 && !kith_vouch_read(&f.vouchings[f.vouching_count - 1], &v))
-		v.flags = 0;
-	kith_report_clear(&report);
-	kith_idfile_wipe(&f);
-	return is_there && (v.flags & KITH_VOUCH_TICKET) == 0;
-}
-
-/* The host's identity, if it has one: so a new ticket follows one that is over. */
-static enum kith_exit use_ticket(struct kith_cli *c, struct kith_install *in, const char *name,
-				 struct kith_idfile *f)
-{
-	uint8_t seed[KITH_KEY_LEN];
-	bool found = false;
-	enum kith_exit got = kith_install_identity(in, c, seed, &found);
-
-	if (got == KITH_EXIT_YES && is_member_by_name(in))
-		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "exists",
-				    "choose another directory with --state DIR",
-				    "this host is already a member, and did not join with a ticket");
-	if (got == KITH_EXIT_YES)
-		got = found ? kith_image_use_ticket(c, in, name, seed, f)
-			    : kith_ticket_use(c, name, NULL, f);
-	kith_wipe(seed, sizeof(seed));
-	return got;
-}
-
 struct request {
 	const char *state, *config, *name; /* NULL: the default */
-	bool needs_ticket, is_quiet, is_forced, is_first;
+	bool needs_ticket, is_forced, is_first;
 };
 
 static enum kith_exit check_kind(struct kith_cli *c, const struct request *q, const struct kith_idfile *f)
@@ -194,53 +142,26 @@ static enum kith_exit check_kind(struct kith_cli *c, const struct request *q, co
 
 static enum kith_exit join_file(struct kith_cli *c, const struct request *q, const char *path)
 {
-	struct kith_certificate cert;
-	uint8_t key[KITH_KEY_LEN];
-	struct kith_install in;
+	struct kith_enrolment e = {.in = {.name = q->name, .is_forced = q->is_forced}, .is_first = q->is_first};
+	struct kith_install in = {.is_open = false};
 	struct kith_idfile file;
-	struct kith_mid mid;
-	bool is_needless = false;
-	enum kith_exit got = read_file(c, path, &file);
+	enum kith_exit got = kith_join_read(c, path, &file);
+	struct stat st;
 
-	if (got != KITH_EXIT_YES)
-		return got;
-	got = check_kind(c, q, &file);
+	if (got == KITH_EXIT_YES && stat(path, &st) == 0 && (st.st_mode & 077) != 0)
+		kith_cli_say(c, "Other users can read %s: remove it afterwards.", path);
+	if (got == KITH_EXIT_YES)
+		got = check_kind(c, q, &file);
 	if (got == KITH_EXIT_YES)
 		got = kith_install_find(&in, c, q->state, q->config);
-	if (got == KITH_EXIT_YES && !q->is_forced)
-		got = kith_order_check(c, &in, q->name, &file, &is_needless);
-	if (got == KITH_EXIT_YES && !is_needless) {
-		got = kith_install_open(&in, c, q->state, q->config);
-		if (got == KITH_EXIT_REFUSED && file.has_ticket) { /* the member is running */
-			got = kith_ticket_roll_over(c, &in, q->name, &file);
-			kith_idfile_wipe(&file);
-			return got;
-		}
-	}
-	if (got != KITH_EXIT_YES || is_needless) {
-		kith_idfile_wipe(&file);
-		return got;
-	}
-	if (file.has_ticket)
-		got = use_ticket(c, &in, q->name, &file);
 	if (got == KITH_EXIT_YES)
-		got = find_identity(c, &in, &file, key, &mid);
+		got = kith_install_file(&in, c, &file, &e);
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_judge(c, &file, key, &cert);
-	if (got == KITH_EXIT_YES && q->is_first)
-		got = kith_install_mark_first(&in, c);
-	if (got == KITH_EXIT_YES)
-		got = kith_install_file(&in, c, &file, &mid);
-	if (got == KITH_EXIT_YES && !q->is_quiet)
-		got = tell(c, &in, &file, &cert, path);
+		got = tell(c, &in, &e, path);
 	kith_install_close(&in);
+	kith_enrol_close(&e);
 	kith_idfile_wipe(&file);
 	return got;
-}
-
-enum kith_exit kith_join_quietly(struct kith_cli *c, const char *path, const char *state, const char *name)
-{
-	return join_file(c, &(struct request){.state = state, .name = name, .is_quiet = true}, path);
 }
 
 /* --- join ADDR ------------------------------------------------------------------------------- */

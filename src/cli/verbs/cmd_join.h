@@ -4,10 +4,9 @@
 #define KITH_CLI_CMD_JOIN_H
 
 #include "cli/common/cli.h"
+#include "files/idfile.h"
 
-/* Installs a ticket or identity file, without a report or a kith.conf. Only a ticket uses
- * `name`, which may be NULL. */
-enum kith_exit kith_join_quietly(struct kith_cli *c, const char *path, const char *state,
-				 const char *name);
+/* Reads a ticket or an identity file; "-" is standard input. */
+enum kith_exit kith_join_read(struct kith_cli *c, const char *path, struct kith_idfile *f);
 
 #endif

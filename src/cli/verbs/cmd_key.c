@@ -12,15 +12,13 @@
 #include "base/text.h"
 #include "cli/admission/admit.h"
 #include "cli/admission/admit_io.h"
-#include "cli/admission/delivery.h"
-#include "cli/admission/install.h"
+#include "cli/admission/running.h"
 #include "cli/rpc/ask.h"
 #include "cli/admission/passphrase.h"
 #include "cli/host/place.h"
-#include "files/state.h"
+#include "files/receipt.h"
 #include "files/secret.h"
 #include "seal/hash.h"
-#include "files/keyring.h"
 
 #include <errno.h>
 #include <string.h>
@@ -38,7 +36,9 @@ static const struct kith_flag kith_key_flags[] = {
 /* A file with cluster keys, and where it has them. */
 struct ring {
 	char path[KITH_PATH_MAX], dir[KITH_PLACE_MAX]; /* dir "": an authority's file */
-	struct kith_idfile id, was; /* was: before the change */
+	struct kith_state state;
+	struct kith_credentials stored;
+	struct kith_idfile id;
 	struct kith_authority_file authority;
 	uint8_t (*keys)[KITH_KEY_LEN];
 	uint8_t *count;
@@ -71,6 +71,18 @@ static enum kith_exit find(struct kith_cli *c, const struct kith_args *a, struct
 	return KITH_EXIT_YES;
 }
 
+static enum kith_file_result lock_and_reread(struct kith_cli *c, struct ring *k, struct kith_report *r)
+{
+	enum kith_file_result result = kith_place_begin_reading(k->dir, r);
+
+	memcpy(k->state.path, k->dir, strlen(k->dir) + 1);
+	if (result == KITH_FILE_OK)
+		result = kith_credentials_open(&k->stored, &k->state, NULL, c->timeout_ms, r);
+	kith_place_return();
+	k->id = k->stored.file;
+	return result;
+}
+
 static enum kith_exit ring_read(struct kith_cli *c, const struct kith_args *a, struct ring *k)
 {
 	struct kith_report report = {.text = NULL};
@@ -86,7 +98,8 @@ static enum kith_exit ring_read(struct kith_cli *c, const struct kith_args *a, s
 		k->count = &k->authority.cluster_key_count;
 	} else {
 		result = kith_place_read_installed(k->dir, &k->id, &report);
-		k->was = k->id;
+		if (result == KITH_FILE_OK && strcmp(a->operands[0], "list") != 0)
+			result = lock_and_reread(c, k, &report);
 		k->keys = k->id.cluster_keys;
 		k->count = &k->id.cluster_key_count;
 	}
@@ -110,67 +123,15 @@ static enum kith_exit ring_write(struct kith_cli *c, struct ring *k)
 
 	if (error != 0)
 		return kith_cli_fail_errno(c, error, NULL, "cannot write as the owner of %s", k->dir);
-	result = k->dir[0] != '\0' ? kith_idfile_write(k->path, 0, &k->id, &report)
+	result = k->dir[0] != '\0' ? kith_credentials_note(&k->stored, &report)
 				   : kith_authority_write(k->path, 0, &k->authority, &report);
 	if (result == KITH_FILE_OK && k->dir[0] != '\0')
-		kith_keyring_note(k->dir, &k->was, &k->id);
+		result = kith_credentials_store(&k->stored, &k->id, &report);
 	kith_place_return();
 	if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, &report, k->path, NULL);
 	kith_report_clear(&report);
 	return got;
-}
-
-/* Reloads the kithd at the socket, unless it is another member: then none is reachable. */
-static enum kith_exit reload(struct kith_cli *c, const struct ring *k)
-{
-	struct kith_certificate cert = {0};
-	char id[KITH_ID_TEXT];
-	struct kith_reply r;
-	struct kith_mid mid;
-	struct kith_ask q;
-	enum kith_exit got;
-
-	(void)!kith_cert_read(k->id.certificate, k->id.certificate_len, &cert);
-	kith_mid_make(&mid, cert.identity);
-	kith_hex_write(mid.b, sizeof(mid.b), id);
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	got = kith_ask(&q, c, "kith.status", &r);
-	if (got == KITH_EXIT_YES && strcmp(kith_reply_text(&r, r.root, "self.id", ""), id) != 0)
-		got = KITH_EXIT_UNREACHABLE;
-	kith_reply_fini(&r);
-	if (got != KITH_EXIT_YES)
-		return got;
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	got = kith_ask(&q, c, "kith.reload", &r);
-	kith_reply_fini(&r);
-	return got;
-}
-
-/* Makes the process that holds the state directory use the new keys. */
-static enum kith_exit take_effect(struct kith_cli *c, const struct ring *k)
-{
-	enum kith_holder holder;
-	enum kith_exit got;
-
-	if (k->dir[0] == '\0')
-		return KITH_EXIT_YES;
-	holder = kith_receipt_holder(k->dir);
-	if (holder == KITH_HOLDER_EMBEDDED)
-		return kith_install_await(c, k->dir, &k->id, KITH_RECEIPT_KEYS);
-	if (holder == KITH_HOLDER_NONE) {
-		kith_cli_say(c, "%s is not running; the change takes effect when it starts", k->id.name);
-		return KITH_EXIT_YES;
-	}
-	got = reload(c, k);
-	if (got != KITH_EXIT_UNREACHABLE)
-		return got;
-	memset(&c->failure, 0, sizeof(c->failure));
-	return kith_cli_fail(c, got, "daemon_down", "reload it through its own socket, or restart it",
-			     "%s is changed, but not yet in effect: %s runs and does not answer at %s",
-			     k->path, k->id.name, c->socket);
 }
 
 /* A change that the member does not take is undone, so that the command can be repeated. It stays for
@@ -179,14 +140,18 @@ static enum kith_exit change(struct kith_cli *c, struct ring *k)
 {
 	enum kith_exit got = ring_write(c, k);
 
-	if (got != KITH_EXIT_YES)
+	if (got != KITH_EXIT_YES || k->dir[0] == '\0')
 		return got;
-	got = take_effect(c, k);
-	if (got != KITH_EXIT_YES && got != KITH_EXIT_UNREACHABLE) {
-		k->id = k->was;
-		(void)ring_write(c, k);
+	if (kith_receipt_holder(k->dir) == KITH_HOLDER_NONE) {
+		kith_cli_say(c, "%s is not running; the change takes effect when it starts", k->id.name);
+		return KITH_EXIT_YES;
 	}
-	return got;
+	got = kith_running_find(c, k->dir, &k->id);
+	if (got == KITH_EXIT_YES)
+		got = kith_running_take_keys(c, k->dir, &k->id);
+	if (got == KITH_EXIT_UNREACHABLE)
+		return kith_running_lags(c, k->path);
+	return got == KITH_EXIT_YES ? got : kith_running_undo(c, &k->stored);
 }
 
 /* --- new, list, add, drop -------------------------------------------------------------------- */
@@ -343,15 +308,20 @@ static enum kith_exit drop(struct kith_cli *c, struct ring *k, const char *id)
 		if (strcmp(text, id) == 0)
 			break;
 	}
-	if (at == *k->count)
+	/* An interrupted drop may have changed the file, but not the running member. */
+	if (at == *k->count &&
+	    (strlen(id) != ID_TEXT - 1 || memcmp(k->stored.note.dropped_id, id, ID_TEXT - 1) != 0))
 		return kith_cli_fail(c, KITH_EXIT_NO, "not_found", "see kith key list",
 				     "unknown key %s", id);
 	if (at == 0)
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "in_use",
 				     "first switch every host to another key: kith key add --first FILE",
 				     "%s is the sending key and cannot be dropped", id);
-	memmove(k->keys[at], k->keys[at + 1], (size_t)(*k->count - at - 1) * KITH_KEY_LEN);
-	kith_wipe(k->keys[--*k->count], KITH_KEY_LEN);
+	if (at < *k->count) {
+		memmove(k->keys[at], k->keys[at + 1], (size_t)(*k->count - at - 1) * KITH_KEY_LEN);
+		kith_wipe(k->keys[--*k->count], KITH_KEY_LEN);
+	}
+	memcpy(k->stored.note.dropped_id, id, ID_TEXT - 1);
 	got = change(c, k);
 	if (got == KITH_EXIT_YES)
 		kith_cli_say(c, "%s is no longer accepted. To undo: kith key add FILE%s, with that key", id,
@@ -423,6 +393,7 @@ static enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a
 		      : strcmp(word, "add") == 0 ? add(c, &k, what, kith_args_has(a, "first"))
 						 : drop(c, &k, what);
 	kith_authority_unlock(&lock);
+	kith_credentials_close(&k.stored);
 	kith_wipe(&k, sizeof(k));
 	return got;
 }

@@ -3,18 +3,15 @@
 #include "cli/verbs/verb.h"
 
 #include "cli/admission/install.h"
-#include "cli/admission/order.h"
 #include "cli/admission/vouch.h"
 #include "cli/verbs/cmd_join.h"
 #include "files/seed.h"
-#include "files/machine.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { SEEDS_MAX = 16, SETTING_SIZE = KITH_SEED_TEXT_MAX + 32, FIXED_WORDS_MAX = 6 };
@@ -66,62 +63,6 @@ static enum kith_exit make_command(struct kith_cli *c, const struct kith_args *a
 	return KITH_EXIT_YES;
 }
 
-static bool has_expired(const struct kith_idfile *ticket)
-{
-	struct kith_vouching v;
-
-	return ticket->vouching_count > 0 &&
-	       kith_vouch_read(&ticket->vouchings[ticket->vouching_count - 1], &v) &&
-	       (int64_t)v.until <= (int64_t)time(NULL);
-}
-
-/* Sets *ignored unless the file is the first one or is in use. */
-static bool replaces(const char *state_dir, const struct kith_idfile *f,
-		     const struct kith_idfile *installed, const char **ignored)
-{
-	const enum kith_order order = kith_order_of(state_dir, f, installed);
-
-	if (order == KITH_ORDER_FOREIGN) {
-		*ignored = "it belongs to another cluster or authority; to move this host there, "
-			   "stop it and run kith join FILE";
-	} else if (!f->has_ticket) {
-		if (order != KITH_ORDER_SAME && order != KITH_ORDER_EARLIER)
-			*ignored = "the host is already a member; install the file with kith join "
-				   "FILE";
-	} else if (order == KITH_ORDER_UNRELATED) {
-		*ignored = "the host is already a member, and did not join with a ticket";
-	} else if (order == KITH_ORDER_EARLIER || order == KITH_ORDER_SHORTER) {
-		*ignored = has_expired(f) ? "the ticket has expired, or this host's clock is "
-					    "wrong; issue another: kith ticket"
-					  : "the installed ticket is newer or lasts longer; issue "
-					    "another: kith ticket";
-	}
-	return f->has_ticket && order == KITH_ORDER_LATER;
-}
-
-static bool is_later_ticket(const char *path, const char *state_dir,
-			    const struct kith_idfile *installed, const char **ignored)
-{
-	struct kith_report report = {0};
-	struct kith_idfile f = {0};
-	bool is_later = false;
-	char *text = NULL;
-	size_t len = 0;
-
-	if (kith_file_read(path, 0, &text, &len, &report) == KITH_FILE_OK) {
-		if (kith_idfile_parse(path, text, len, &f, &report) == KITH_FILE_OK)
-			is_later = replaces(state_dir, &f, installed, ignored);
-		else
-			*ignored = "it is not a valid ticket or identity file";
-		kith_file_free(&text, len);
-	} else if (report.count > 0) {
-		*ignored = "it cannot be read";
-	}
-	kith_idfile_wipe(&f);
-	kith_report_clear(&report);
-	return is_later;
-}
-
 /* The daemon refuses a certificate that differs from KITHD_NODE_NAME, so that is the default. */
 static const char *first_name(const struct kith_args *a)
 {
@@ -137,54 +78,58 @@ struct notice {
 	char text[1024];
 };
 
-/* The installed identity stays in use if the file cannot be installed. */
-static enum kith_exit take_later_ticket(struct kith_cli *c, const struct kith_args *a,
-					const struct kith_install *in, struct notice *last)
+static void notify(struct kith_cli *c, const char *path, const char *ignored, struct notice *last)
 {
-	const char *ignored = NULL;
-	struct kith_report report = {0};
-	struct kith_idfile installed = {0};
 	struct notice now = {""};
-	const enum kith_file_result result =
-		kith_place_read_installed(in->state_dir, &installed, &report);
-	enum kith_exit got = KITH_EXIT_YES;
 
-	memset(&c->failure, 0, sizeof(c->failure));
-	if (result != KITH_FILE_OK)
-		got = kith_admit_file_failure(c, result, &report, in->state_dir, NULL);
-	else if (is_later_ticket(a->operands[0], in->state_dir, &installed, &ignored))
-		(void)kith_join_quietly(c, a->operands[0], in->state_dir, installed.name);
-	if (ignored != NULL)
+	if (ignored[0] != '\0')
 		snprintf(now.text, sizeof(now.text), "is ignored: %s", ignored);
 	else if (c->failure.exit != KITH_EXIT_YES)
 		snprintf(now.text, sizeof(now.text), "is not in use yet: %s", c->failure.message);
 	if (now.text[0] != '\0' && strcmp(now.text, last->text) != 0)
-		fprintf(c->err, "kith: %s %s\n", a->operands[0], now.text);
+		fprintf(c->err, "kith: %s %s\n", path, now.text);
 	*last = now;
+	memset(&c->failure, 0, sizeof(c->failure));
+}
+
+/* A member goes on with its installed file if the offered one is of no use. A copy must not. */
+static enum kith_exit offer(struct kith_cli *c, const struct kith_args *a, struct kith_install *in,
+			    bool is_running, struct notice *last)
+{
+	struct kith_enrolment e = {
+		.in = {.name = first_name(a), .is_unattended = true, .is_running = is_running}};
+	const char *file = a->operands[0], *ignored = e.why;
+	char path[KITH_PATH_MAX];
+	const bool is_member =
+		access(kith_state_path(&in->state, KITH_STATE_JOIN, path), F_OK) == 0;
+	struct kith_idfile f;
+	enum kith_exit got;
+
+	if (is_member && strcmp(file, "-") != 0 && access(file, F_OK) != 0 && errno == ENOENT)
+		return KITH_EXIT_YES;
+	got = kith_join_read(c, file, &f);
 	if (got == KITH_EXIT_YES)
-		memset(&c->failure, 0, sizeof(c->failure));
-	kith_idfile_wipe(&installed);
-	kith_report_clear(&report);
+		got = kith_install_file(in, c, &f, &e);
+	else if (got == KITH_EXIT_CONFIG)
+		ignored = "it is not a valid ticket or identity file";
+	if (is_running || (is_member && !e.in.is_copy &&
+			   (ignored[0] != '\0' || !kith_args_has(a, "join-only")))) {
+		notify(c, file, ignored, last);
+		got = KITH_EXIT_YES;
+	} else if (got != KITH_EXIT_YES && e.in.is_copy) {
+		fprintf(c->err,
+			"kith: this host is a copy of %s, and needs an identity of its own\n",
+			e.installed.name);
+	}
+	kith_install_close(in);
+	kith_enrol_close(&e);
+	kith_idfile_wipe(&f);
 	return got;
 }
 
-static enum kith_exit join_if_necessary(struct kith_cli *c, const struct kith_args *a,
-					const struct kith_install *in, struct notice *last)
-{
-	char path[KITH_PATH_MAX];
-
-	if (access(kith_state_path(&in->state, KITH_STATE_JOIN, path), F_OK) != 0 &&
-	    errno == ENOENT)
-		return kith_join_quietly(c, a->operands[0], in->state_dir, first_name(a));
-	if (kith_install_is_copied(in) &&
-	    kith_join_quietly(c, a->operands[0], in->state_dir, first_name(a)) == KITH_EXIT_YES)
-		return KITH_EXIT_YES;
-	return take_later_ticket(c, a, in, last);
-}
-
 /* Hands each later ticket to the running daemon. A failure is reported once, and tried again. */
-static void watch_ticket(struct kith_cli *c, const struct kith_args *a,
-			 const struct kith_install *in, pid_t daemon, struct notice *last)
+static void watch_ticket(struct kith_cli *c, const struct kith_args *a, struct kith_install *in,
+			 pid_t daemon, struct notice *last)
 {
 	const char *socket = getenv("KITHD_CONTROL_SOCKET");
 
@@ -193,12 +138,12 @@ static void watch_ticket(struct kith_cli *c, const struct kith_args *a,
 	c->quiet = true;
 	c->json = false;
 	while (sleep(WATCH_S) == 0 && getppid() == daemon)
-		(void)take_later_ticket(c, a, in, last);
+		(void)offer(c, a, in, true, last);
 }
 
 /* A ticket signs certificates, so a process of its own reads it, and the daemon never does. */
 static enum kith_exit start_watcher(struct kith_cli *c, const struct kith_args *a,
-				    const struct kith_install *in, struct notice *last)
+				    struct kith_install *in, struct notice *last)
 {
 	const pid_t daemon = getpid();
 	struct kith_report report = {0};
@@ -233,12 +178,13 @@ static enum kith_exit run_start(struct kith_cli *c, const struct kith_args *a)
 	struct kith_install in;
 	enum kith_exit got = kith_install_find(&in, c, kith_args_get(a, "state"), NULL);
 
+	in.config_path[0] = '\0'; /* this verb writes no kith.conf */
 	if (got == KITH_EXIT_YES && kith_args_has(a, "join-only"))
-		return join_if_necessary(c, a, &in, &last);
+		return offer(c, a, &in, false, &last);
 	if (got == KITH_EXIT_YES)
 		got = make_command(c, a, in.state_dir, &command);
 	if (got == KITH_EXIT_YES)
-		got = join_if_necessary(c, a, &in, &last);
+		got = offer(c, a, &in, false, &last);
 	fflush(NULL);
 	if (got == KITH_EXIT_YES)
 		got = start_watcher(c, a, &in, &last);
@@ -259,7 +205,7 @@ const struct kith_verb kith_verb_start = {
 		"only if it is a newer ticket of the same cluster; the running member takes such\n"
 		"a ticket too. The daemon replaces this process. It takes settings from variables\n"
 		"such as KITHD_NODE_TAG.\n"
-		"If /etc/machine-id has changed, a ticket gives the host a new identity.",
+		"On a copy of another machine, a ticket gives the host a new identity.",
 	.flags = start_flags,
 	.operands_min = 1,
 	.operands_max = 1,

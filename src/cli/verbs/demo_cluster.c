@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/verbs/demo_cluster.h"
 
-#include "cli/admission/admit.h"
+#include "cli/admission/install.h"
 #include "cli/rpc/ask.h"
 #include "cli/host/spawn.h"
 #include "files/state.h"
@@ -102,21 +102,17 @@ static enum kith_exit write_config(struct kith_demo_cluster *d, struct kith_cli 
 }
 
 static enum kith_exit install(struct kith_demo_cluster *d, struct kith_cli *c, unsigned i,
-			      const struct kith_idfile *file, const struct kith_mid *mid)
+			      const struct kith_idfile *file)
 {
-	struct kith_report report = {.text = NULL};
-	struct kith_state state;
+	struct kith_enrolment e = {.is_first = false};
+	struct kith_install in;
 	char path[KITH_PLACE_MAX];
-	enum kith_file_result result = kith_state_open(&state, path_of(d, i, "", path), &report);
-	enum kith_exit got = KITH_EXIT_YES;
+	enum kith_exit got = kith_install_find(&in, c, path_of(d, i, "", path), NULL);
 
-	if (result == KITH_FILE_OK) {
-		result = kith_state_install(&state, file, mid, &report);
-		kith_state_close(&state);
-	}
-	if (result != KITH_FILE_OK)
-		got = kith_admit_file_failure(c, result, &report, path, NULL);
-	kith_report_clear(&report);
+	if (got == KITH_EXIT_YES)
+		got = kith_install_file(&in, c, file, &e);
+	kith_install_close(&in);
+	kith_enrol_close(&e);
 	return got;
 }
 
@@ -137,7 +133,7 @@ static enum kith_exit admit(struct kith_demo_cluster *d, struct kith_cli *c, uns
 	if (got == KITH_EXIT_YES) {
 		file.has_identity = true;
 		memcpy(file.identity, seed, sizeof(seed));
-		got = install(d, c, i, &file, &mid);
+		got = install(d, c, i, &file);
 		kith_idfile_wipe(&file);
 	}
 	kith_wipe(seed, sizeof(seed));

@@ -295,6 +295,42 @@ def replace_host(c, d, rng):
     start(c, d, rng)
 
 
+def change_credentials(c, d, rng, *words, stdin=b""):
+    """Runs a command on a sound host, which is sometimes stopped for it and sometimes killed after it."""
+    start_soundly(c, d)
+    if rng.random() < .3:
+        end(c, d, signal.SIGTERM)
+    done = calls.kith("-s", d.socket, *words, "--state", d.state, stdin=stdin)
+    require(done.returncode == 0, "3 true: a valid change fails", f"{words} at {d.name}: {done.stderr}")
+    if rng.random() < .3:
+        end(c, d, signal.SIGKILL)
+    start_soundly(c, d)
+
+
+@step(1)
+def later_ticket(c, _, rng):
+    for d in c.daemons:
+        if d.identity_file is None:
+            identity = (d.state / "identity").read_bytes()
+            ticket = calls.parse(c.offline("-s", "./none", "-j", "ticket", "--ttl", "400d", "--external",
+                                           *c.authority))
+            change_credentials(c, d, rng, "join", "-", stdin=ticket["join_file"].encode())
+            own = calls.parse(calls.kith("-s", d.socket, "-j", "why", d.name).stdout)["member"]
+            require(own["issuer"] == ticket["ticket"] and (d.state / "identity").read_bytes() == identity,
+                    "1 kept: a later ticket", d.name)
+
+
+@step(1)
+def change_keys(c, d, rng):
+    """A renewal rewrites the same file."""
+    key = calls.parse(c.offline("-j", "key", "new"))
+    for words in ("add", "-"), ("drop", key["id"]):
+        change_credentials(c, d, rng, "key", *words, stdin=key["key"].encode())
+        operations.renew(c, d, rng)
+        require((key["key"] in (d.state / "cluster.join").read_text()) == (words[0] == "add"),
+                "1 kept: a cluster key", f"{words[0]} at {d.name}")
+
+
 @step(3)
 def break_disk(c, d, rng):
     d.look_ready()

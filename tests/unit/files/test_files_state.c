@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "files/state.h"
+#include "files/credentials.h"
 #include "files/epoch.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -96,13 +96,26 @@ static void an_identity_comes_with_its_epoch(void **state)
 	assert_int_equal(epoch, 3);
 }
 
+static enum kith_file_result install(const struct kith_idfile *f)
+{
+	struct kith_credentials c, second;
+	enum kith_file_result result = kith_credentials_open(&c, &s, NULL, 0, &report);
+
+	assert_true(result == KITH_FILE_OK || result == KITH_FILE_ABSENT);
+	assert_int_equal(kith_credentials_open(&second, &s, NULL, 0, &report), KITH_FILE_BUSY);
+	kith_credentials_close(&second);
+	result = kith_credentials_install(&c, f, &mid, &report);
+	kith_credentials_close(&c);
+	return result;
+}
+
 static void install_splits_the_identity_off(void **state)
 {
 	struct kith_idfile f = idfile(7), back;
 	uint8_t seed[KITH_KEY_LEN];
 
 	(void)state;
-	assert_int_equal(kith_state_install(&s, &f, &mid, &report), KITH_FILE_OK);
+	assert_int_equal(install(&f), KITH_FILE_OK);
 	assert_int_equal(kith_state_identity_read(&s, seed, &report), KITH_FILE_OK);
 	assert_memory_equal(seed, f.identity, sizeof seed);
 	assert_int_equal(kith_idfile_read(tmpdir_file(&dir, "cluster.join"), &back, &report),
@@ -114,34 +127,22 @@ static void install_splits_the_identity_off(void **state)
 /* A renewed certificate, or a new cluster key, is installed over the old file. */
 static void install_again(void **state)
 {
-	struct kith_idfile f = idfile(7), without = f, stranger = idfile(8), back;
+	struct kith_idfile f = idfile(7), without = f, back;
 	uint32_t epoch;
 
 	(void)state;
-	assert_int_equal(kith_state_install(&s, &f, &mid, &report), KITH_FILE_OK);
+	assert_int_equal(install(&f), KITH_FILE_OK);
 	assert_int_equal(kith_epoch_write(dir.path, &mid, 3, &report), KITH_FILE_OK);
 	f.certificate[0] = 1;
-	assert_int_equal(kith_state_install(&s, &f, &mid, &report), KITH_FILE_OK);
+	assert_int_equal(install(&f), KITH_FILE_OK);
 	without.has_identity = false;
 	without.certificate[0] = 2;
-	assert_int_equal(kith_state_install(&s, &without, &mid, &report), KITH_FILE_OK);
-	assert_int_equal(kith_state_install(&s, &stranger, &mid, &report), KITH_FILE_EXISTS);
+	assert_int_equal(install(&without), KITH_FILE_OK);
 	assert_int_equal(kith_idfile_read(tmpdir_file(&dir, "cluster.join"), &back, &report),
 			 KITH_FILE_OK);
 	assert_int_equal(back.certificate[0], 2);
 	assert_int_equal(kith_epoch_read(dir.path, &mid, &epoch, &report), KITH_FILE_OK);
 	assert_int_equal(epoch, 3);
-}
-
-static void install_without_identity_needs_one(void **state)
-{
-	struct kith_idfile f = idfile(7);
-
-	(void)state;
-	f.has_identity = false;
-	assert_int_equal(kith_state_install(&s, &f, &mid, &report), KITH_FILE_BAD);
-	assert_int_equal(access(tmpdir_file(&dir, "cluster.join"), F_OK), -1);
-	assert_non_null(strstr(kith_report_text(&report), "is this the right host?"));
 }
 
 int main(void)
@@ -152,7 +153,6 @@ int main(void)
 		cmocka_unit_test_setup_teardown(an_identity_comes_with_its_epoch, setup, teardown),
 		cmocka_unit_test_setup_teardown(install_splits_the_identity_off, setup, teardown),
 		cmocka_unit_test_setup_teardown(install_again, setup, teardown),
-		cmocka_unit_test_setup_teardown(install_without_identity_needs_one, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

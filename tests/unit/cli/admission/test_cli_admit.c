@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/admit.h"
-#include "cli/admission/verify.h"
+#include "host/identity.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -43,6 +43,13 @@ static void keys_are_fresh(void **state)
 	assert_int_equal(authority.cluster_key_count, 1);
 }
 
+static bool starts(struct kith_idfile f, const uint8_t *identity, struct kith_certificate *cert)
+{
+	*cert = kith_admit_certificate(&f);
+	memcpy(f.identity, identity, KITH_KEY_LEN);
+	return kith_identity_verify(&f, NULL, 0);
+}
+
 static void an_admitted_member_is_judged_good(void **state)
 {
 	struct kith_admit m = words("web-1");
@@ -58,7 +65,7 @@ static void an_admitted_member_is_judged_good(void **state)
 	assert_int_equal(f.authority_count, 1);
 	assert_memory_equal(f.cluster_keys[0], authority.cluster_keys[0], KITH_KEY_LEN);
 	assert_in_range(not_after, now + 7 * 86400 - 1, now + 7 * 86400 + 60);
-	assert_int_equal(kith_admit_judge(&cli, &f, key, &cert), KITH_EXIT_YES);
+	assert_true(starts(f, seed, &cert));
 	assert_string_equal(cert.zone, "a");
 	assert_string_equal(cert.roles, "web-* db");
 	assert_int_equal(cert.rights, KITH_RIGHT_EVENT | KITH_RIGHT_QUERY | KITH_RIGHT_SERVICE);
@@ -74,7 +81,7 @@ static void without_services_no_right_to_offer_any(void **state)
 	(void)state;
 	m.services = "";
 	assert_int_equal(kith_admit_member(&cli, &authority, &m, &f, &not_after), KITH_EXIT_YES);
-	assert_int_equal(kith_admit_judge(&cli, &f, key, &cert), KITH_EXIT_YES);
+	assert_true(starts(f, seed, &cert));
 	assert_int_equal(cert.rights & KITH_RIGHT_SERVICE, 0);
 }
 
@@ -90,33 +97,19 @@ static void what_is_not_ours_is_refused(void **state)
 	assert_int_equal(kith_admit_member(&cli, &authority, &m, &good, &not_after), KITH_EXIT_YES);
 	f = good;
 	memcpy(f.cluster, "dev", 4);
-	assert_int_equal(kith_admit_judge(&cli, &f, key, &cert), KITH_EXIT_CONFIG);
+	assert_false(starts(f, seed, &cert));
 	f = good;
 	f.authorities[0][0] ^= 1;
-	assert_int_equal(kith_admit_judge(&cli, &f, key, &cert), KITH_EXIT_CONFIG);
+	assert_false(starts(f, seed, &cert));
 	f = good;
 	f.certificate[f.certificate_len - 1] ^= 1;
-	assert_int_equal(kith_admit_judge(&cli, &f, key, &cert), KITH_EXIT_CONFIG);
+	assert_false(starts(f, seed, &cert));
 	f = good;
 	memcpy(f.name, "web-2", 6);
-	assert_int_equal(kith_admit_judge(&cli, &f, key, &cert), KITH_EXIT_CONFIG);
-	memcpy(other, key, sizeof(other));
+	assert_false(starts(f, seed, &cert));
+	memcpy(other, seed, sizeof(other));
 	other[5] ^= 1;
-	assert_int_equal(kith_admit_judge(&cli, &good, other, &cert), KITH_EXIT_CONFIG);
-}
-
-static void an_expired_certificate_is_refused(void **state)
-{
-	struct kith_admit m = words("web-1");
-	struct kith_certificate cert;
-	struct kith_idfile f;
-	uint32_t not_after;
-
-	(void)state;
-	m.days = 0; /* the command line does not allow it: ends this second */
-	assert_int_equal(kith_admit_member(&cli, &authority, &m, &f, &not_after), KITH_EXIT_YES);
-	assert_int_equal(kith_admit_judge(&cli, &f, key, &cert), KITH_EXIT_CONFIG);
-	assert_string_equal(cli.failure.code, "certificate_expired");
+	assert_false(starts(good, other, &cert));
 }
 
 static void names_have_an_alphabet(void **state)
@@ -195,7 +188,6 @@ int main(void)
 		cmocka_unit_test_setup(an_admitted_member_is_judged_good, setup),
 		cmocka_unit_test_setup(without_services_no_right_to_offer_any, setup),
 		cmocka_unit_test_setup(what_is_not_ours_is_refused, setup),
-		cmocka_unit_test_setup(an_expired_certificate_is_refused, setup),
 		cmocka_unit_test_setup(names_have_an_alphabet, setup),
 		cmocka_unit_test_setup(the_longest_words_still_fit, setup),
 	};

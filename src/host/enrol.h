@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * host/enrol.h: installs a ticket or an identity file, for the command and for the agent.
+ *
+ *	open: lock, read --> prepare: plan, sign, verify --> commit --> close
+ */
+#ifndef KITH_HOST_ENROL_H
+#define KITH_HOST_ENROL_H
+
+#include "files/machine.h"
+#include "files/plan.h"
+
+struct kith_enrolment {
+	/* The caller sets these, and zeroes the rest. */
+	struct kith_plan_input in; /* only name, is_forced, is_running and is_unattended */
+	struct kith_machine here;
+	bool is_first, prefers_host_name;
+
+	struct kith_credentials stored;
+	struct kith_idfile installed; /* with the last renewal and the identity */
+	struct kith_machine recorded;
+	struct kith_plan plan;
+	bool changes_file, changes_keys_or_seeds;
+	char why[256]; /* the reason why the host gets no certificate, or "" if none is needed */
+	char former[KITH_PATH_MAX + 48]; /* the directory of a replaced identity, or "" */
+};
+
+/* Close *e in any case. */
+enum kith_file_result kith_enrol_open(struct kith_enrolment *e, const struct kith_state *s,
+				      int64_t wait_ms, struct kith_report *r);
+/* Makes e->plan, whose refusal is no failure. KITH_FILE_EXISTS: the file has another identity. */
+enum kith_file_result kith_enrol_prepare(struct kith_enrolment *e,
+					 const struct kith_idfile *offered, struct kith_report *r);
+/* Carries the plan out. The caller holds the member's lock unless in.is_running. */
+enum kith_file_result kith_enrol_commit(struct kith_enrolment *e, struct kith_report *r);
+void kith_enrol_close(struct kith_enrolment *e);
+
+#endif

@@ -1,0 +1,234 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Every way to install a ticket gives the same result, and no writer undoes another.
+
+SEED=N chooses another sequence for the scene `agreement`.
+"""
+
+import concurrent.futures
+import fcntl
+import os
+import random
+import re
+import subprocess
+from pathlib import Path
+
+from shifted import BUILD, DAY_S, Clock, Host, check, found, run, until
+
+SOURCE = Path(__file__).resolve().parents[2]
+ROOT = ("-a", "prod.authority")
+REFUSED, BAD = 6, 78
+os.umask(0o077)
+
+
+def values(key, text):
+    return re.findall(rf"(?m)^{key} = (.*)", text)
+
+
+def stored(host, key):
+    return values(key, Path(host.name, "cluster.join").read_text())
+
+
+def damaged(text):
+    """Changes one character in the signature of the last delegation."""
+    at = re.search(r"(\S\s*){20}\ncluster-key", text).start()
+    return text[:at] + "AB"[text[at] == "A"] + text[at + 1:]
+
+
+class Member(Host):
+    """Its name is the path by which it gets tickets."""
+
+    def boot(self):
+        if self.name in ("embedded", "agent"):
+            file = "mounted" if self.name == "agent" else "embedded/cluster.join"
+            self.spawn(["./member", file, self.name, self.name])
+            lock = Path(self.name, "lock")
+            until(lambda: lock.exists() and f"pid {self.process.pid}\nkeys" in lock.read_text())
+        elif self.name == "start":
+            self.spawn([BUILD / "kith", "-s", self.env["KITH_SOCKET"], "start", "mounted", "-n", "start",
+                        "--state", "start"])
+            self.await_start()
+        else:
+            self.start()
+
+    def offer(self, code, restarts):
+        follows = self.name in ("start", "agent")
+        if self.process is not None and (self.name == "stopped" or follows and restarts):
+            self.stop()
+        if not follows:
+            name = () if Path(self.name).exists() else ("-n", self.name)
+            self.kith("join", "mounted", "--state", self.name, *name, code=code)
+        if self.process is None:
+            self.boot()
+
+
+class Fleet:
+    """Five members, and the issuer, keys and seeds that the manual promises them."""
+
+    def __init__(self, rng):
+        self.rng, self.clock = rng, Clock("all")
+        self.first = found(self.clock, "first")
+        self.first.start()
+        self.hosts = [Member(n, self.clock) for n in ("stopped", "running", "embedded", "start", "agent")]
+        self.keys, self.ids, self.number = stored(self.first, "cluster-key"), {}, 0
+        self.new_pool()
+
+    def new_pool(self):
+        self.pool, self.days, self.is_pooled, self.taken = f"p{self.number}", 50 - self.number, False, []
+        self.copy_keys_to_pool()
+        self.later()
+
+    def copy_keys_to_pool(self):
+        self.first.kith("authority", "pool", self.pool, *ROOT)
+
+    def ticket(self, days):
+        self.number += 1
+        self.clock.set(2 * self.number / DAY_S)
+        return self.first.ask("ticket", "--ttl", f"{days}d", "--seed", self.first.listen, "--seed",
+                              self.first.listen.split(":")[0] + f":{self.number}",
+                              "-a", self.pool + ".pool")
+
+    def offer(self, text, code=0, restarts=True):
+        """Only a restart shows that a member has looked at a file that changes nothing."""
+        Path("next").write_text(text)
+        Path("next").rename("mounted")
+        for host in self.hosts:
+            host.offer(code, restarts)
+
+    def take(self, ticket):
+        self.taken.append(ticket["join_file"])
+        self.seeds = values("seed", ticket["join_file"])
+        self.issuer = self.issuer if self.is_pooled else ticket["ticket"]
+        self.offer(ticket["join_file"], restarts=self.rng.random() < .5)
+
+    def agrees(self, host):
+        seen = self.first.member(host.name)
+        return (seen.get("issuer") == self.issuer and seen["state"] == "alive"
+                and seen["id"] == self.ids.setdefault(host, seen["id"])
+                and (stored(host, "cluster-key"), stored(host, "seed")) == (self.keys, self.seeds))
+
+    def settle(self):
+        for host in self.hosts:
+            try:
+                until(lambda: self.agrees(host))
+            except AssertionError as error:
+                raise AssertionError(f"{host.name} differs: {self.first.member(host.name)}") from error
+
+    def later(self):
+        self.days += 1
+        self.take(self.ticket(self.days))
+
+    def earlier(self):
+        self.offer(self.rng.choice(self.taken))
+
+    def shorter(self):
+        if self.is_pooled:
+            self.take(self.ticket(1))
+        else:
+            self.offer(self.ticket(1)["join_file"], REFUSED)
+
+    def damage(self):
+        self.offer(damaged(self.ticket(self.days + 1)["join_file"]), BAD)
+
+    def revoked_ticket(self):
+        """Only a running member can know, and its pool's certificate needs no ticket."""
+        if not self.is_pooled:
+            ticket = self.ticket(self.days + 1)
+            self.first.kith("revoke", "--ticket", ticket["ticket"], *ROOT)
+            host = self.hosts[1]
+            until(lambda: any(a["retired"] and a["id"] == ticket["ticket"]
+                              for a in host.ask("authority", "list")["authorities"]))
+            assert host.kith("join", "-", "--state", host.name, stdin=ticket["join_file"],
+                             code=None).returncode != 0
+
+    def renewal(self):
+        self.first.kith("renew", "--auto", "-a", self.pool + ".pool")
+        self.issuer, self.is_pooled = self.first.member("running")["issuer"], True
+
+    def revocation(self):
+        self.first.kith("revoke", "--ticket", self.issuer, *ROOT)
+        for host in self.hosts:
+            host.process.wait(30)
+            host.process = None
+        self.new_pool()
+
+    def rotation(self):
+        key, old = self.first.kith("key", "new").stdout.strip(), self.keys[0]
+        old_id = self.first.ask("key", "list", "--state", "first")["keys"][0]["id"]
+        stale_pool = Path(self.pool + ".pool").read_text()
+        by_ticket = self.rng.choice([[old, key], [key, old]])
+        for words, self.keys in ((("add", "-"), [old, key]), (("add", "--first", "-"), [key, old]),
+                                 (("drop", old_id), [key])):
+            self.first.kith("key", *words, *ROOT, stdin=key)
+            self.copy_keys_to_pool()
+            for host in [self.first] + self.hosts * (self.keys != by_ticket):
+                host.kith("key", *words, "--state", host.name, stdin=key)
+            if self.keys == by_ticket:
+                self.later()
+            self.settle()
+        Path(self.pool + ".pool").write_text(stale_pool)
+        self.later()  # this ticket still has the dropped key
+        self.copy_keys_to_pool()
+
+
+def agreement():
+    sanitizer = ["-fsanitize=" + os.environ["SANITIZER"]] if os.environ.get("SANITIZER") else []
+    if not (BUILD / ".libs/libkith.so").exists():
+        check("the paths agree # SKIP by design: this build has no shared library", True)
+        return
+    subprocess.run([*os.environ.get("CC", "cc").split(), *sanitizer, "-I", SOURCE / "include",
+                    SOURCE / "tests/api/embedded.c", BUILD / ".libs/libkith.so",
+                    f"-Wl,-rpath,{BUILD}/.libs", "-o", "member"], check=True)
+    rng = random.Random(int(os.environ.get("SEED", 1)))
+    fleet = Fleet(rng)
+    fleet.settle()
+    steps = ["later", "earlier", "shorter", "damage", "rotation"]
+    for step in [*rng.sample(steps + ["revoked_ticket", "revocation"], 7), "renewal",
+                 *rng.sample(steps, 5), "revocation"]:
+        getattr(fleet, step)()
+        fleet.settle()
+        check(f"the five paths agree: {step}", True)
+
+
+def writers():
+    host = found(Clock("all"), "first")
+    host.start()
+    keys = [host.ask("key", "new") for _ in range(3)]
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(lambda k: host.kith("key", "add", "-", "--state", "first", stdin=k["key"]), keys))
+    check("concurrent commands lose no key", len(stored(host, "cluster-key")) == 4)
+    drop, before = ("key", "drop", keys[0]["id"], "--state", "first"), stored(host, "certificate")
+    with open("first/join.lock", "a") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        host.kith("-t", "50ms", *drop, code=REFUSED)
+        host.kith("renew", "first", "--days", "900")
+        check("a renewal leaves a locked file alone", stored(host, "certificate") == before)
+    host.kith(*drop)
+    check("a drop can be repeated", host.kith(*drop, code=None).returncode == 0)
+    host.stop()
+    host.start()
+    check("both changes last", len(stored(host, "cluster-key")) == 3
+          and host.ask("status")["self"]["certificate_left_s"] > 899 * DAY_S)
+
+
+def moves():
+    clock = Clock("all")
+    first, host, web = found(clock, "first"), Host("host", clock), Host("web", clock)
+    first.kith("init", "trial", "--no-member", "--seed", "127.0.0.1:1")
+    admit = ("admit", "host", "--key", host.kith("init", "--identity", "--state", "host").stdout.strip())
+    host.install(first.kith(*admit, "-a", "trial.authority").stdout, "--first")
+    for name in "admitted", "services":
+        Path("host", name).touch()
+    host.install(first.kith(*admit, *ROOT).stdout)
+    check("a move ends the cluster's files, and keeps the machine's",
+          {"first-host", "admitted", "services"} & set(os.listdir("host")) == {"services"})
+    Path("ticket").write_text(first.kith("ticket", *ROOT).stdout)
+    boot, file = ("start", "--join-only", "ticket", "--state", "web"), Path("web/cluster.join")
+    web.kith(*boot)
+    file.write_text(damaged(file.read_text()))
+    web.kith(*boot)
+    web.start()
+    check("the ticket in use repairs a damaged certificate", True)
+
+
+run(agreement, writers, moves)
