@@ -75,7 +75,7 @@ def long_log():
     with LOG.open("r+b") as log:
         log.seek(log.read(1000).index(b"\ta\t"))
         log.write(b"\tx")
-    check("a renewal verifies a member's old entry", "does not match" in first.kith("renew", "--all").stderr)
+    check("a member's old entry is verified", "does not match" in first.kith("renew", "--all").stderr)
 
 
 def unreadable_log():
@@ -136,8 +136,9 @@ def other_signers():
         shared = first.ask("authority", "vouch", "shared", "-a", parent + ".authority")["id"]
     host = join(clock, first, "b", "admit", "b", "-a", "shared.authority")
     east = ("-a", "east.authority")
-    fails("a host with a second path stays", first.ask("revoke", "b", "--timeout", "2s", *east), "not_revoked")
-    fails("so does an authority", first.ask("authority", "retire", shared, *east), "not_revoked")
+    fails("a second path keeps a host",
+          first.ask("revoke", "b", "--timeout", "2s", *east), "not_revoked")
+    fails("and an authority", first.ask("authority", "retire", shared, *east), "not_revoked")
     fails("a delegate cannot confirm an unknown id", first.ask("revoke", "ab" * 16, *east), "unconfirmed")
     first.kith("authority", "retire", shared, "--expel", *ROOT)
     check("the root ends both paths", host.process.wait(30) == 78)
@@ -173,7 +174,8 @@ def forgotten_pool_host():
     first.kith("forget", "b")
     before = LOG.read_text()
     said = first.kith("revoke", "b", code=1).stderr
-    check("the history only suggests the id", f"kith revoke {mid}" in said and LOG.read_text() == before, said)
+    check("the history only suggests the id",
+          f"kith revoke {mid}" in said and LOG.read_text() == before, said)
     shutil.copy(next(Path("elsewhere").glob("*.issued")), ".")
     for _ in range(2):
         check("the pool's log proves it", first.ask("revoke", "b").get("id") == mid)
@@ -181,5 +183,5 @@ def forgotten_pool_host():
     check("the host cannot return", host.process.wait(30) == 78)
 
 
-run(torn_log, long_log, unreadable_log, concurrent_renewals, overruled_renewal, retired_signer, other_signers,
-    full_disk, forgotten_pool_host)
+run(torn_log, long_log, unreadable_log, concurrent_renewals, overruled_renewal, retired_signer,
+    other_signers, full_disk, forgotten_pool_host)

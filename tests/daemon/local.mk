@@ -37,6 +37,8 @@ ci_scripts += \
 	%D%/senders.sh \
 	%D%/former_names.sh \
 	%D%/authority_state.py \
+	%D%/judge.py \
+	%D%/modes.sh \
 	%D%/lost_host.sh \
 	%D%/disk.sh \
 	%D%/flap.sh \

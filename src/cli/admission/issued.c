@@ -50,8 +50,8 @@ static bool follows(const struct kith_log_link *last, const struct kith_log_file
 	uint8_t bytes[KITH_RECORD_MAX];
 
 	return f->link.number == last->number + 1 && body <= LINE_MAX_LEN &&
-	       (key == NULL || kith_verify(key, KITH_LABEL_ISSUED, cid, bytes, join(last, f->line, body, bytes),
-					   f->link.signature) == 0);
+	       (key == NULL || kith_verify(key, KITH_LABEL_ISSUED, cid, bytes,
+					   join(last, f->line, body, bytes), f->link.signature) == 0);
 }
 
 static enum kith_exit report_error(struct kith_cli *c, const char *path, int error, bool appends)
@@ -63,7 +63,8 @@ static enum kith_exit report_error(struct kith_cli *c, const char *path, int err
 				     "the signing log is created when the first host is admitted",
 				     "no such file: %s", path);
 	if (error == EISDIR)
-		return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "move it away", "%s: not a regular file", path);
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "move it away",
+				     "%s: not a regular file", path);
 	return kith_cli_fail_errno(c, error,
 				   !is_denied ? "check that file and its disk, then repeat the command"
 				   : appends  ? "every signature is logged next to the authority file; copy "
@@ -134,7 +135,8 @@ enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_
 		bool is_needed;
 
 		split(&f, text, words);
-		is_needed = needs == NULL || f.size_bytes - f.read_bytes < RECENT_BYTES || needs(ctx, words);
+		is_needed = needs == NULL || f.size_bytes - f.read_bytes < RECENT_BYTES ||
+			    needs(ctx, words);
 		if (!follows(&last, &f, is_needed ? key : NULL, &cid)) {
 			const bool restarts = follows(&start, &f, key, &cid);
 

@@ -186,7 +186,8 @@ static bool lists_delegation(struct kith_reply *r, const struct kith_authority_f
 
 /* Sends kithd the authority's delegations if it lacks them. It may refuse those of a parent that an
  * heir has replaced, which is no failure while it accepts the authority. */
-static enum kith_exit introduce(struct kith_cli *c, const struct kith_authority_file *f)
+static enum kith_exit introduce(struct kith_cli *c, const struct kith_authority_file *f,
+				bool installs)
 {
 	char id_text[KITH_ID_TEXT];
 	bool is_listed, is_accepted, is_told;
@@ -201,6 +202,8 @@ static enum kith_exit introduce(struct kith_cli *c, const struct kith_authority_
 	got = kith_vouch_ask(c, NULL, &r);
 	is_listed = lists_delegation(&r, f, id_text);
 	is_accepted = !kith_reply_bool(kith_vouch_find(&r, id_text), "retired", true);
+	if (installs && is_accepted)
+		is_listed = false; /* kithd may have failed to store them */
 	for (unsigned i = 0; got == KITH_EXIT_YES && !is_listed && i < f->vouching_count; i++) {
 		if (is_accepted)
 			got = kith_vouch_try_to_tell(c, &f->vouchings[i], &is_told);
@@ -373,7 +376,7 @@ static enum kith_exit install(struct kith_cli *c, const struct kith_args *a, con
 	if (got == KITH_EXIT_YES)
 		got = choose_path(c, place, f);
 	if (got == KITH_EXIT_YES)
-		got = introduce(c, f);
+		got = introduce(c, f, true);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_lock_file(c, f->path, lock);
 	if (got == KITH_EXIT_YES)
@@ -437,7 +440,7 @@ static enum kith_exit open_file(struct kith_cli *c, const char *path, struct kit
 	got = kith_admit_read_authority(c, path, setup_hint, f);
 	if (got == KITH_EXIT_YES)
 		got = kith_passphrase_open(c, path, f);
-	return got == KITH_EXIT_YES ? introduce(c, f) : got;
+	return got == KITH_EXIT_YES ? introduce(c, f, false) : got;
 }
 
 static enum kith_exit use_file(struct kith_cli *c, const struct kith_args *a, const char *path,

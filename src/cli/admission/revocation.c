@@ -5,11 +5,13 @@
 #include "cli/admission/issued.h"
 #include "cli/admission/vouch.h"
 #include "cli/rpc/ask.h"
-#include "query/codec/limits.h"
 
 #include <time.h>
 
-enum { POLL_MS = 20 };
+enum {
+	POLL_MS = 20,
+	OLD_DISK_WAIT_S = 5 /* an older kithd then answers although its write has not ended */
+};
 
 static const char higher_hint[] = "repeat the command with the file of an authority above all its "
 				  "signers; see kith authority list";
@@ -80,7 +82,7 @@ enum kith_exit kith_revocation_send(struct kith_cli *c, const struct kith_author
 	sent_us = now_us();
 	got = kith_ask(&q, c, "kith.revoke", reply);
 	if (got != KITH_EXIT_YES || kith_reply_bool(reply->root, "kept", false) ||
-	    (now_us() - sent_us < KITH_RPC_KEPT_WAIT && !is_disk_failing(c)))
+	    (now_us() - sent_us < OLD_DISK_WAIT_S * KITH_SECOND && !is_disk_failing(c)))
 		return got;
 	return kith_cli_fail(
 		c, KITH_EXIT_BUG, "not_stored",

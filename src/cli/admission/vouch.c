@@ -368,23 +368,23 @@ enum kith_exit kith_vouch_tell(struct kith_cli *c, const struct kith_vouching_li
 	return got;
 }
 
-enum kith_exit kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouching_line *line, bool *is_told)
+enum kith_exit kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouching_line *line,
+				      bool *is_told)
 {
-	const bool is_json = c->json;
+	struct kith_cli asking = *c;
+	const struct kith_failure *f = &asking.failure;
 	enum kith_exit got;
 
-	c->json = false; /* its failure is none of ours, and no document */
-	got = kith_vouch_tell(c, line);
-	c->json = is_json;
+	asking.json = false;
+	asking.is_change = true; /* a failure then has an outcome */
+	got = kith_vouch_tell(&asking, line);
 	*is_told = got == KITH_EXIT_YES;
-	if (strcmp(c->failure.code, "not_stored") == 0)
+	if (f->outcome != NULL && (strcmp(f->outcome, "done") == 0 || strcmp(f->outcome, "unknown") == 0)) {
+		c->failure = *f;
 		return got;
+	}
 	if (got != KITH_EXIT_YES && got != KITH_EXIT_UNREACHABLE)
-		kith_cli_say(c,
-			     "The local kithd did not accept the delegation: %s\n"
-			     "  %s", c->failure.message,
-			     c->failure.hint);
-	memset(&c->failure, 0, sizeof(c->failure));
+		kith_cli_say(c, "The local kithd did not accept the delegation: %s\n  %s", f->message, f->hint);
 	return KITH_EXIT_YES;
 }
 

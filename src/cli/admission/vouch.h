@@ -44,9 +44,10 @@ enum kith_exit kith_vouch_sign_record(struct kith_cli *c, const struct kith_auth
 				      uint8_t *record, size_t len);
 /* Tells the kithd here: its answer is the result. Hosts that are admitted with it bring it along, too. */
 enum kith_exit kith_vouch_tell(struct kith_cli *c, const struct kith_vouching_line *line);
-/* The same where there need not be a kithd. Prints a refusal, and fails only if kithd has accepted the
- * delegation without storing it. */
-enum kith_exit kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouching_line *line, bool *is_told);
+/* The same where there need not be a kithd. Prints a refusal, and fails only if kithd may have
+ * accepted the delegation without storing it. */
+enum kith_exit kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouching_line *line,
+				      bool *is_told);
 
 /* Whom hosts admitted by this authority are configured with, and how it is vouched for, into their file. */
 void kith_vouch_path(const struct kith_authority_file *authority, const uint8_t key[KITH_KEY_LEN],

@@ -277,7 +277,8 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 					   kith_limits_of_scope(&v));
 	kith_authority_id(id.b, v.key);
 	if (got == KITH_EXIT_YES)
-		got = is_pool ? kith_vouch_tell(c, last_of(&f)) : kith_vouch_try_to_tell(c, last_of(&f), &is_told);
+		got = is_pool ? kith_vouch_tell(c, last_of(&f))
+			      : kith_vouch_try_to_tell(c, last_of(&f), &is_told);
 	if (got == KITH_EXIT_YES)
 		got = tell_vouched(c, path, &id, &v, impact, widened, is_told);
 	kith_impact_close(impact);

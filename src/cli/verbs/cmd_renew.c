@@ -349,7 +349,8 @@ static enum kith_exit renew_listed(struct run *r)
 	enum kith_exit got = KITH_EXIT_YES;
 	char id[KITH_ID_TEXT];
 
-	for (size_t i = 0; i < r->listed_count && got != KITH_EXIT_UNREACHABLE && got != KITH_EXIT_TIMEOUT; i++) {
+	for (size_t i = 0; i < r->listed_count && got != KITH_EXIT_UNREACHABLE && got != KITH_EXIT_TIMEOUT;
+	     i++) {
 		kith_hex_write(r->listed[i].b, sizeof(r->listed[i].b), id);
 		got = renew_member(r, id);
 		if (first.exit == KITH_EXIT_YES)
@@ -364,7 +365,8 @@ static enum kith_exit renew_listed(struct run *r)
 
 static enum kith_exit renew_members(struct run *r)
 {
-	enum kith_exit got = r->is_all ? kith_delivery_list(r->c, &r->listed, &r->listed_count) : KITH_EXIT_YES;
+	enum kith_exit got =
+		r->is_all ? kith_delivery_list(r->c, &r->listed, &r->listed_count) : KITH_EXIT_YES;
 	const size_t room = (size_t)r->a->operand_count + r->listed_count;
 
 	if (got == KITH_EXIT_YES)
