@@ -48,6 +48,8 @@ ci_scripts += \
 	%D%/checker.py \
 	%D%/client.sh \
 	%D%/definitions.py \
+	%D%/disk_damage.sh \
+	%D%/disk_full.sh \
 	%D%/disk_restart.sh \
 	%D%/dns_forward.py \
 	%D%/dns_glibc.py \
@@ -76,4 +78,4 @@ slow_scripts += \
 EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/grpc_server.py \
 	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py %D%/page_sites.py %D%/recipes.py \
 	%D%/long_renewal.py %D%/shifted.py %D%/shifted_clock.c
-EXTRA_DIST += %D%/definition_files.py %D%/forward_lib.py %D%/http_lib.py
+EXTRA_DIST += %D%/definition_files.py %D%/forward_lib.py %D%/http_lib.py %D%/disk_client.c

@@ -114,7 +114,8 @@ def delivery():
           first.ask(*renew)["renewed"][0]["arrived"] and first.member("b")["seq"] > b["seq"])
 
     relay.replies = []
-    relay.before["kith.renew"] = lambda: first.kith("renew", "b", "--only-service", "won", *ROOT)
+    os.link("prod.authority", "copy")  # renewals with one file would wait for each other
+    relay.before["kith.renew"] = lambda: first.kith("renew", "b", "--only-service", "won", "-a", "copy")
     answer = first.ask(*renew)
     check("a renewal that loses to a later one reports the winner",
           [(h["services"], h["arrived"]) for h in answer.get("renewed", [])] == [("won", True)], answer)
@@ -214,7 +215,7 @@ def inheritance_by_parent():
     gone = "ab" * 16
     site = first.ask("authority", "vouch", "site", "--vouches", *ROOT)["id"]
     first.kith("authority", "vouch", "new", "--vouches", "-a", "site.authority")
-    first.kith("revoke", gone, "-a", "site.authority")
+    first.kith("revoke", gone, "-a", "site.authority", code=6)  # stored, but its effect is unknown
     retire = ("authority", "retire", site, "--heir", "new.authority", *ROOT)
     said = first.kith(*retire, code=6).stderr
     check("a parent has an heir sign no unproven revocation",
