@@ -157,7 +157,8 @@ static enum kith_file_result write_both(const char *dir, const struct kith_mid *
 	const int64_t found[] = {epoch_in(path_of(dir, KITH_STATE_EPOCH, paths[0]), mid),
 				 epoch_in(path_of(dir, KITH_STATE_EPOCH_OLD, paths[1]), mid)};
 	const int better = found[0] > found[1] ? 0 : 1;
-	const enum kith_file_result result = write_copy(paths[1 - better], found[better] >= 0, text, len, r);
+	const enum kith_file_result result =
+		write_copy(paths[1 - better], found[better] >= 0, text, len, r);
 
 	return result == KITH_FILE_OK ? write_copy(paths[better], true, text, len, r) : result;
 }

@@ -70,6 +70,9 @@ rm "$tmp/b/services"
 mkdir "$tmp/b/services"
 ask b register db --port 1 >/dev/null 2>&1
 until_true logged b 'file\.failed file=services'
+keyed() { ask b --json --idempotency-key one drain db | grep "$1"; }
+check "a change with a key is reported as not stored" keyed not_stored
+check "and its repeat replays no success" keyed outcome_unknown
 check "a member is forgotten, which is a write" until_true ask b -q forget a
 check "a write of one file does not hide the failure of another" \
 	sh -c "'$kith' --socket '$tmp/b.sock' status | grep -q 'cannot be written'"

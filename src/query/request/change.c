@@ -139,18 +139,19 @@ void kith_change_reply_abridged(struct kith_request *r)
 	kith_reply_ok(r);
 	kith_write_key_bool(&r->w, "abridged", true);
 	kith_write_key_bool(&r->w, "replayed", true);
-	if (r->s->is_unstored[KITH_RPC_KEEP_SERVICES])
-		kith_write_key_bool(&r->w, "kept", false);
 	kith_reply_end(r);
 }
 
 void kith_request_end(struct kith_request *r, uint16_t status, struct kith_bytes reply)
 {
+	/* A restart may undo an unstored change, so its key must not replay a success. */
+	const bool is_open = status == 0 || r->is_unstored;
+
 	kith_wait_end(r);
 	kith_audit_end(r, status);
-	r->is_unchanged = false;
+	r->is_unchanged = r->is_unstored = false;
 	kith_access_settle(r, kith_status_is_refusal(status));
-	if (status == 0) {
+	if (is_open) {
 		kith_retry_end(&r->s->retries, &r->retry);
 	} else if (r->retry.stage == KITH_RETRY_RUNNING && r->access != KITH_ACCESS_FULL &&
 		   kith_status_is_refusal(status)) {

@@ -51,6 +51,7 @@ struct kith_request {
 	struct kith_audit *audit; /* owned; the change in progress, or NULL */
 	uint64_t edits;		  /* kith_offers_edits() when the change was admitted */
 	bool is_unchanged;	  /* it succeeded, but all was as it asked for already */
+	bool is_unstored;	  /* it took effect, but did not reach the disk */
 	struct kith_wait wait;
 };
 

@@ -52,6 +52,7 @@ static void step_disk(struct kith_request *r)
 {
 	if (!kith_wait_is_over(r))
 		return;
+	r->is_unstored = true;
 	r->s->is_unstored[r->wait.kind - disk_waits] = true;
 	r->wait.answer(r);
 }
@@ -83,6 +84,7 @@ void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_ke
 			continue;
 		r->t = t;
 		r->wait.is_on_disk = is_on_disk;
+		r->is_unstored = !is_on_disk;
 		r->wait.answer(r);
 	}
 }

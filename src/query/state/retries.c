@@ -215,7 +215,8 @@ static struct kith_retry_step look_up(struct kith_retries *all, struct kith_retr
 	}
 	if (kith_get_u16(e->bytes + AT_STATUS) == 0)
 		return refusal(KITH_CALL_OUTCOME_UNKNOWN,
-			       "the first request with this idempotency key was interrupted",
+			       "the first request with this idempotency key was interrupted, "
+			       "or could not be stored",
 			       "check the current state; to make the change again, use a new key");
 	return (struct kith_retry_step){.action = KITH_RETRY_REPLAY,
 					.status = kith_get_u16(e->bytes + AT_STATUS),

@@ -131,7 +131,7 @@ static void full_disk(void **state)
 }
 
 /* The limit tears each write within the epoch's line. */
-static void a_full_disk_never_tears_the_last_whole_copy(void **state)
+static void the_last_whole_copy_is_never_torn(void **state)
 {
 	static const char *const names[] = {"epoch", "epoch.old"};
 	uint32_t epoch = 0;
@@ -162,7 +162,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(two_bad_copies_are_refused_with_the_cure, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_epoch_of_another_identity_is_none, setup, teardown),
 		cmocka_unit_test_setup_teardown(full_disk, setup, teardown),
-		cmocka_unit_test_setup_teardown(a_full_disk_never_tears_the_last_whole_copy, setup, teardown),
+		cmocka_unit_test_setup_teardown(the_last_whole_copy_is_never_torn, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -86,8 +86,6 @@ bool kith_http_change_admit(struct kith_http_call *c)
 			kith_http_answer(c, step.status, step.result.len > 0 ? type : NULL);
 			kith_buf_add(&c->body, step.result.p, step.result.len);
 		}
-		if (c->route->call == NULL && c->r.s->is_unstored[KITH_RPC_KEEP_SERVICES])
-			kith_http_header(c, "X-Kith-Kept", "false");
 		kith_http_header(c, "Idempotent-Replayed", "true");
 	}
 	return step.action == KITH_RETRY_RUN;

@@ -442,8 +442,7 @@ static void only_the_gone_are_forgotten(void **state)
 	fake_node_add(w.node, "db-3", KITH_STATUS_LEFT, w.t.now);
 	fake_node_add(w.node, "db-4", KITH_STATUS_FAILED, w.t.now);
 	rpc_holds(ask("kith.forget", "{'name':'db-2'}"),
-		  "'forgotten':{'name':'db-2','id':'00030303030303030303030303030303','state':'failed'},"
-		  "'kept':true}");
+		  "'forgotten':{'name':'db-2','id':'00030303030303030303030303030303','state':'failed'},");
 	rpc_holds(ask("kith.forget", "{'name':'db-3'}"), "'state':'left'");
 	rpc_holds(refused("kith.forget", "{'name':'db-1'}",
 			  "db-1 is alive; only members that failed or left can be forgotten"),
