@@ -190,6 +190,7 @@ static int start(struct kith_agent *a, struct opening *o)
 {
 	struct kith_out out;
 
+	kith_identity_note_machine(&o->id, &a->state);
 	restore(a, o);
 	while (kith_node_next(a->node, &out))
 		kith_agent_output(a, &out);

@@ -3,6 +3,7 @@
 #include "daemon/addresses.h"
 #include "daemon/net/local.h"
 #include "host/clock.h"
+#include "host/identity.h"
 #include <string.h>
 #include <unistd.h>
 
@@ -175,6 +176,8 @@ static int run_steps(struct trial *t)
 
 		code = code != 0 ? code : next;
 	}
+	if (t->mode == START && code == 0)
+		kith_identity_note_machine(&t->setup->id, t->state);
 	if (t->mode == START)
 		t->d->host.node = t->node;
 	else

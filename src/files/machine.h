@@ -17,6 +17,7 @@ enum kith_mark {
 	KITH_MARK_HOST_NAME,
 	KITH_MARK_HARDWARE, /* the firmware's UUID, which only root can read */
 	KITH_MARK_IS_COPY,  /* 1: root found that out, and kithd may be unable to */
+	KITH_MARK_HAS_RUN,  /* 1: the member itself has seen these marks */
 	KITH_MARKS
 };
 

@@ -250,6 +250,7 @@ static enum kith_file_result record_machine(const struct kith_enrolment *e, stru
 	const bool is_new = kith_plan_certifies(&e->plan);
 	struct kith_machine m = e->here;
 
+	m.marks[KITH_MARK_HAS_RUN] = !e->in.is_copy && e->recorded.marks[KITH_MARK_HAS_RUN];
 	if (e->in.is_copy && !is_new) {
 		m = e->recorded;
 		m.marks[KITH_MARK_IS_COPY] = 1;

@@ -81,6 +81,25 @@ bool kith_identity_is_of_ticket(const struct kith_idfile *id)
 	       (v.flags & KITH_VOUCH_TICKET) != 0;
 }
 
+void kith_identity_note_machine(const struct kith_idfile *id, const struct kith_state *state)
+{
+	struct kith_machine here = kith_machine_here(), recorded;
+	struct kith_report ignored = {0};
+
+	if (kith_identity_is_of_ticket(id) && here.is_known &&
+	    kith_machine_read(state, &recorded, &ignored) == KITH_FILE_OK &&
+	    !kith_machine_differs(&recorded, &here)) {
+		here.marks[KITH_MARK_HAS_RUN] = 1;
+		if (here.marks[KITH_MARK_HARDWARE] == 0)
+			here.marks[KITH_MARK_HARDWARE] = recorded.marks[KITH_MARK_HARDWARE];
+		if (memcmp(here.marks, recorded.marks, sizeof here.marks) != 0)
+			(void)kith_machine_write(state, &here, &ignored);
+	}
+	kith_report_clear(&ignored);
+}
+
+/* The marks of kith join alone prove nothing here, because it may run outside the member's
+ * container. */
 static enum kith_file_result refuse_copy(const char *name, const struct kith_state *state,
 					 struct kith_report *r)
 {
@@ -88,7 +107,8 @@ static enum kith_file_result refuse_copy(const char *name, const struct kith_sta
 	struct kith_machine recorded;
 	const enum kith_file_result result = kith_machine_read(state, &recorded, r);
 
-	if (result != KITH_FILE_OK || !kith_machine_differs(&recorded, &here))
+	if (result != KITH_FILE_OK || !kith_machine_differs(&recorded, &here) ||
+	    (recorded.marks[KITH_MARK_HAS_RUN] | recorded.marks[KITH_MARK_IS_COPY]) == 0)
 		return result;
 	kith_report_add(r, state->path, 0,
 			"this is a copy of %s from another machine; give it an identity with a "

@@ -18,6 +18,9 @@ void kith_identity_apply_renewal(struct kith_idfile *id, const struct kith_state
 bool kith_identity_is_of_ticket(const struct kith_idfile *id);
 /* Returns whether a node starts from the file and its identity. If not, it writes the reason. */
 bool kith_identity_verify(const struct kith_idfile *id, char *why, size_t why_size);
+/* Records the machine on which a ticket's host starts. A failure costs only the notice of a copy.
+ */
+void kith_identity_note_machine(const struct kith_idfile *id, const struct kith_state *state);
 /* Reads the last epoch. KITH_FILE_ABSENT means a first start and is no failure. Damage to one of
  * the two copies goes to `hints`. */
 enum kith_file_result kith_identity_epoch(uint32_t *epoch, const char *name,

@@ -155,11 +155,20 @@ def marks(lab):
     identity = boot("3 lasting b")
     (state / "machine").write_text("00000000" + (state / "machine").read_text()[8:])
     check("damaged marks make no copy", boot("3 lasting b") == identity)
-    done = on("4 lasting b", KITHD)
-    check("kithd refuses to run a copy", done.returncode == 78 and "a copy of b" in done.stderr, done)
     done = on("4 lasting b", KITH, "start", "--join-only", ticket, "--name", "no name")
     check("kith start fails if a copy gets no identity",
           done.returncode != 0 and "a copy of b" in done.stderr, done)
+    done = on("4 lasting b", KITHD, "--check")
+    check("kithd refuses to run a copy", done.returncode == 78 and "a copy of b" in done.stderr, done)
+    (state / "machine").unlink()
+    host = lab.hosts[2]
+    Path(host.log).touch()
+    host.process = host.spawn(*ON_BOOT, "4", "lasting", "b", KITHD, "--state", state, "--socket",
+                              host.socket, stderr=subprocess.DEVNULL)
+    wait_for(lambda: leads_to(lab.hosts[0], "b", host), BOUND_S, "without its marks, the copy starts")
+    host.stop()
+    done = on("5 lasting b", KITHD, "--check")
+    check("kithd notices a copy without a ticket", "a copy of b" in done.stderr, done)
 
 
 def successors(lab):
