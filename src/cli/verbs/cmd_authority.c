@@ -225,6 +225,15 @@ static enum kith_exit tell_vouched(struct kith_cli *c, const char *path, const s
 	return KITH_EXIT_YES;
 }
 
+/* A kithd that lists the delegate uses the former scope until it accepts the new one. */
+static bool is_listed(struct kith_impact *x, const struct kith_mid *id)
+{
+	char text[KITH_ID_TEXT];
+
+	kith_hex_write(id->b, sizeof(id->b), text);
+	return x != NULL && kith_vouch_find(&x->known, text).tree != NULL;
+}
+
 static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 			    const struct kith_authority_file *authority)
 {
@@ -277,7 +286,8 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 					   kith_limits_of_scope(&v));
 	kith_authority_id(id.b, v.key);
 	if (got == KITH_EXIT_YES)
-		got = is_pool ? kith_vouch_tell(c, last_of(&f))
+		got = is_pool || is_listed(impact, &id)
+			      ? kith_vouch_tell(c, last_of(&f))
 			      : kith_vouch_try_to_tell(c, last_of(&f), &is_told);
 	if (got == KITH_EXIT_YES)
 		got = tell_vouched(c, path, &id, &v, impact, widened, is_told);
