@@ -46,6 +46,8 @@ class Sweep:
         write_files(self.fixture)
         if self.row.start:
             self.host.must(self.row.start)
+            if self.row.kind == "kithd":
+                self.host.ask("history")  # answered after the writes of the start
 
     def outcome(self, *steps):
         self.reset()

@@ -79,9 +79,9 @@ def leave(line):
 
 
 def register_keyed(host):
-    """A key repeats its first result, so kith-api(7) prescribes a new key after a failure."""
+    """A key whose request was interrupted stays refused, and kith-api(7) prescribes a new one."""
     status, text = host.run("--json register db:81 --idempotency-key one")
-    if status != 0 and re.search('"outcome_unknown"|"replayed":true', text):
+    if '"outcome_unknown"' in text:
         return host.run("register db:81 --idempotency-key two")
     return status, text
 

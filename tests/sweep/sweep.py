@@ -124,9 +124,11 @@ def main():
                       *notes, sep="\n# ", flush=True)
             pool.close()
             pool.join()
+    is_effective = total["points"] > 2 * total["missed"]
+    print(f"{'ok' if is_effective else 'not ok'} {len(chosen) + 1} - most points are reached")
     print(f"# {summary(total)}")
-    print(f"1..{len(chosen)}")
-    return total["failed"] > 0 or total["points"] == 0
+    print(f"1..{len(chosen) + 1}")
+    return total["failed"] > 0 or not is_effective
 
 
 if __name__ == "__main__":
