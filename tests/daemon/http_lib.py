@@ -8,6 +8,7 @@ import os
 import re
 import socket
 import subprocess
+import sys
 import tempfile
 import traceback
 
@@ -106,6 +107,7 @@ def main(kind, cases):
     if re.search("^no (HTTP|DNS)", versions, re.M):
         print("1..0 # SKIP by design: this kithd is built without HTTP or DNS")
         return
+    cases = [case for case in cases if not sys.argv[1:] or case.__name__ in sys.argv[1:]]
     print(f"1..{len(cases)}")
     for number, case in enumerate(cases, 1):
         with tempfile.TemporaryDirectory(prefix="kith-test.") as home:
