@@ -11,7 +11,7 @@ lab=$top_srcdir/tests/lab
 status=0
 make -C "$top_builddir" tests/lab/switch tests/api/model || exit 99
 
-for release in 10ec76e9 6c15f197 30756b4 d834cd7; do
+for release in bddccc9a 10ec76e9 6c15f197 30756b4 d834cd7; do
 	old=$top_srcdir/build-check-$release
 	if ! git -C "$top_srcdir" cat-file -e "$release^{commit}"; then
 		echo "commit $release is missing: use a full clone, or run git fetch --unshallow" >&2
@@ -25,6 +25,7 @@ for release in 10ec76e9 6c15f197 30756b4 d834cd7; do
 	python3 -B "$top_srcdir/tests/daemon/long_renewal.py" || status=1
 	top_srcdir=$old sh "$old/tests/daemon/client.sh" || status=1
 	MODEL_OLD_KITHD=1 KITHD=$old/kithd sh "$top_srcdir/tests/daemon/views.sh" || status=1
+	[ $release != bddccc9a ] || continue # 1.2.0 has pools
 	python3 -B "$top_srcdir/tests/daemon/pools.py" older_member || status=1
 done
 python3 -B "$lab/case_failover.py" || status=1
