@@ -15,7 +15,7 @@ by_ticket() { # HOST NAME [OPTION...]
 	ask a -q ticket -a "$tmp/test.authority" "$@" | "$kith" -q join - --name "$name" --state "$tmp/$host"
 	enter "$host"
 }
-handle() { # HOST
+start_handlers() { # HOST
 	cat >"$tmp/$1.handlers" <<-EOF
 		[all]
 		run = user:deploy=cat >>$tmp/$1.all
@@ -27,14 +27,15 @@ handle() { # HOST
 		from = a ci worker second
 		[pattern]
 		run = query:pattern=echo accepted
-		from = c*
+		from = c* w*
 	EOF
 	"$kith" -s "$tmp/$1.sock" handle --replay --file "$tmp/$1.handlers" --state "$tmp/$1.cursors" \
 		>"$tmp/$1-handle.log" 2>&1 &
 	echo $! >"$tmp/$1-handle.pid"
-	until_true answers "$1" a name
 }
+handle() { start_handlers "$1" && until_true answers "$1" a name; }
 answers() { ask "$2" query "$3" --filter "$1" --timeout 20s | grep -q accepted; } # HOST SENDER QUERY
+declines() { ask "$2" query "$3" --filter "$1" --timeout 20s 2>&1 | grep -q '1 without a handler'; }
 ran() { grep -qx "$2" "$tmp/$1"; }
 # A handler runs its events in order, so a's own event shows that it has passed the sender's.
 send() { # HOST SENDER PAYLOAD
@@ -42,7 +43,7 @@ send() { # HOST SENDER PAYLOAD
 		until_true ran "$1.name" "after-$3"
 }
 accepts() { send "$@" && ran "$1.name" "$3"; }
-ignores() { send "$@" && ! ran "$1.name" "$3" && ! answers "$1" "$2" name; }
+ignores() { send "$@" && ! ran "$1.name" "$3" && declines "$1" "$2" name; }
 has_failed() { ask "$1" members --all --plain | grep -q '^failed'; }
 has_forgotten() { ask "$1" -q wait ready && ! has_failed "$1"; }
 
@@ -63,7 +64,7 @@ check "an admitted host can" ask a -q forget ci --everywhere
 check "so that it is forgotten" until_true has_forgotten namesake
 check "the ticket's host still gains nothing" ignores a namesake forgotten
 check "and kithd logs the cure" logged a 'belonged to another member; to accept it, add id='
-check "a pattern accepts it, as it would under any other name" answers a namesake pattern
+check "nor does a pattern accept it" declines a namesake pattern
 
 stop a KILL
 start a -o "network.listen=$seed"
@@ -77,10 +78,24 @@ check "which has run none of the namesake's earlier events" test -z "$(grep -x -
 
 by_ticket worker worker
 check "a ticket's host keeps a name of its own" accepts a worker own
-check "on the new host too" until_true ran late.name own
+check "and passes a pattern" answers a worker pattern
+check "the new host accepts its name too" until_true ran late.name own
 by_ticket second second
 until_true sees late alive second
 check "and its first query waits for the inquiry" answers late second name
+
+by_ticket blind blind
+stop a KILL
+until_true has_failed blind
+ask namesake -q event deploy unwitnessed
+start_handlers blind
+check "while the only admitted host is down, handlers without names run" until_true ran blind.all unwitnessed
+start a -o "network.listen=$seed"
+ask a -q wait ready --for 20s
+check "the others wait for its answer" ignores blind namesake returned
+check "and so run only the right events" test "$(grep -x -e own -e unwitnessed "$tmp/blind.name")" = own
+stop blind-handle
+until_true has_forgotten second
 
 stop worker KILL
 until_true has_failed second && until_true has_failed a

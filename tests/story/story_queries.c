@@ -330,6 +330,13 @@ static void only_an_inquiry_needs_no_right(void **state)
 	cluster_run(c, 50 * MS);
 	assert_true(kith_node_query_next(n, 0, &q));
 	assert_int_equal(q.content.name.len, inquiry.content.name.len);
+	assert_int_equal(n->stats.drops.record_quota, 0);
+	kith_core_enter(n, cluster_clock(c, 1));
+	for (int repeat = 0; repeat <= 2 * KITH_QUERIES_BURST; repeat++)
+		kith_inbox_query_in(
+			n, kith_peer_find(n, &q.origin),
+			&(struct kith_envelope){.seq = token, .content = inquiry.content});
+	assert_true(n->stats.drops.record_quota > 0);
 	cluster_free(&c);
 }
 

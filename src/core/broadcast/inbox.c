@@ -109,6 +109,12 @@ static void answer_built_in(const struct kith_node *n, struct incoming *q)
 	}
 }
 
+static bool charge(const struct kith_node *n, struct kith_event_log *log)
+{
+	return kith_bucket_take(&log->query_rate, n->now, 2 * KITH_QUERIES_PER_S,
+				2 * KITH_QUERIES_BURST);
+}
+
 static struct incoming *admit(struct kith_node *n, const struct kith_peer *origin,
 			      const struct kith_envelope *e)
 {
@@ -118,9 +124,7 @@ static struct incoming *admit(struct kith_node *n, const struct kith_peer *origi
 
 	if (log == NULL || !kith_window_check(&log->queries, e->seq))
 		return NULL;
-	if (!kith_bucket_take(&log->query_rate, n->now, 2 * KITH_QUERIES_PER_S,
-			      2 * KITH_QUERIES_BURST) ||
-	    !make_room(n, origin)) {
+	if (!charge(n, log) || !make_room(n, origin)) {
 		KITH_DROP(n, record_quota);
 		return NULL;
 	}
@@ -146,6 +150,21 @@ static struct incoming *admit(struct kith_node *n, const struct kith_peer *origi
 	return q;
 }
 
+/* Repeats are free only with the right to query, because their replies come from a shared budget.
+ */
+static bool may_repeat(struct kith_node *n, const struct kith_peer *origin)
+{
+	struct kith_event_log *log;
+
+	if (origin->certificate->c.rights & KITH_RIGHT_QUERY)
+		return true;
+	log = kith_journal_open(n, origin->certificate, origin->record->epoch);
+	if (log != NULL && charge(n, log))
+		return true;
+	KITH_DROP(n, record_quota);
+	return false;
+}
+
 void kith_inbox_query_in(struct kith_node *n, struct kith_peer *origin,
 			 const struct kith_envelope *e)
 {
@@ -159,6 +178,8 @@ void kith_inbox_query_in(struct kith_node *n, struct kith_peer *origin,
 			q = incoming_of(link);
 	if (q == NULL)
 		q = admit(n, origin, e);
+	else if (!may_repeat(n, origin))
+		return;
 	if (q == NULL)
 		return;
 	if (!n->own->reads_queries && is_open(n, q) && n->now - q->arrived >= FIRST_READ_TIME)

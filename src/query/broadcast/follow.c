@@ -119,7 +119,7 @@ static enum acceptance match_sender(const struct kith_node *node, const char *fr
 				kith_signer_acts_for(node, b->certificate->issuer, id);
 		else if (kith_bytes_are(word, "*"))
 			found = true;
-		else if (kith_fold_compare(word, kith_bytes_of(b->certificate->name)) == 0)
+		else if (kith_bytes_are(word, b->certificate->name))
 			is_named = true;
 		else
 			fits_pattern |=
@@ -130,7 +130,7 @@ static enum acceptance match_sender(const struct kith_node *node, const char *fr
 	return fits_pattern ? BY_PATTERN : is_named ? BY_NAME : BY_NOTHING;
 }
 
-/* A pattern also accepts names that nobody has had, so a former holder does not matter there. */
+/* A pattern also accepts names that nobody has had, so it is not worth an inquiry. */
 static enum kith_name_verdict judge_name(struct kith_broadcaster *s, enum acceptance by,
 					 const struct kith_broadcast *b)
 {
@@ -139,18 +139,19 @@ static enum kith_name_verdict judge_name(struct kith_broadcaster *s, enum accept
 	if (kith_directory_update(d) != 0 ||
 	    !kith_directory_speaks_as(d, &b->origin, b->certificate))
 		return KITH_NAME_FOREIGN;
-	return by == BY_NAME ? kith_inquiry_judge(&s->inquiry, s->app, b) : KITH_NAME_OWN;
+	return kith_inquiry_judge(&s->inquiry, s->app, b, by == BY_NAME);
 }
 
-static void report_namesake(const struct kith_app *s, const struct kith_broadcast *b)
+static void report_ignored(const struct kith_app *s, const struct kith_broadcast *b,
+			   const char *why)
 {
 	char line[KITH_RPC_LOG_LINE_MAX], id[2 * sizeof(b->origin) + 1];
 
 	kith_hex_write(b->origin.b, sizeof(b->origin), id);
 	snprintf(line, sizeof(line),
-		 "a handler ignores %s, because its name %s belongs or belonged to another member; "
+		 "a handler ignores %s, because its name %s %s; "
 		 "to accept it, add id= or issuer= to the from line",
-		 id, b->certificate->name);
+		 id, b->certificate->name, why);
 	kith_app_log(s, KITH_RPC_WARN, line);
 }
 
@@ -163,7 +164,10 @@ static bool listens_to(struct kith_broadcaster *s, const char *from, const struc
 		return by == BY_IDENTITY;
 	verdict = judge_name(s, by, b);
 	if (verdict == KITH_NAME_FOREIGN)
-		report_namesake(s->app, b);
+		report_ignored(s->app, b, "belongs or belonged to another member");
+	if (verdict == KITH_NAME_UNKNOWN)
+		report_ignored(s->app, b,
+			       "could not be confirmed; see Former names in kith-events(7)");
 	return verdict == KITH_NAME_OWN;
 }
 
@@ -371,7 +375,8 @@ static void pass_event(struct kith_broadcaster *s, const struct kith_follower *f
 		f->index = s->event_index;
 		return;
 	}
-	f->awaits_inquiry = !e.expired && kith_follow_must_wait(s, f, "user", &e);
+	f->awaits_inquiry = !e.expired && selects_self(s, e.content.filter) &&
+			    kith_follow_must_wait(s, f, "user", &e);
 	if (f->awaits_inquiry)
 		return;
 	matches = event_matches(s, f, &e);
