@@ -82,12 +82,13 @@ check "and passes a pattern" answers a worker pattern
 check "the new host accepts its name too" until_true ran late.name own
 by_ticket second second
 until_true sees late alive second
-check "and its first query waits for the inquiry" answers late second name
+check "a new sender's first query is answered" answers late second name
 
 by_ticket blind blind
 stop a KILL
 until_true has_failed blind
 ask namesake -q event deploy unwitnessed
+check "a confirmed name needs no admitted host" answers late worker name
 start_handlers blind
 check "while the only admitted host is down, handlers without names run" until_true ran blind.all unwitnessed
 start a -o "network.listen=$seed"

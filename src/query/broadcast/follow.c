@@ -85,6 +85,7 @@ struct kith_sub *kith_follow_subscribe(struct kith_request *r, uint32_t mask,
 	f->types = types.len > 0 ? store_text(&at, types) : "*";
 	f->from = store_text(&at, from);
 	f->handler = store_text(&at, handler);
+	f->unprepared = "";
 	f->since = r->t.now;
 	f->index = handler.len > 0 ? 0 : r->c->conns->broadcasts->event_index;
 	sub->follow = f;
@@ -397,12 +398,33 @@ static void pass_event(struct kith_broadcaster *s, const struct kith_follower *f
 		kith_follow_write(follower, KITH_TELL_USER, &e, matches);
 }
 
+/* Asks about the named senders before they send, because the witnesses may be down by then. */
+static void prepare_senders(struct kith_broadcaster *s, struct kith_follow *f)
+{
+	const struct kith_directory *d = s->app->host.directory;
+	struct kith_bytes word;
+
+	if (*f->unprepared == '\0' && f->prepared_index != d->last.members &&
+	    kith_is_ready(&d->readiness)) {
+		f->prepared_index = d->last.members;
+		f->unprepared = f->from;
+	}
+	while (!kith_inquiry_is_running(&s->inquiry) && next_item(&f->unprepared, " \t", &word)) {
+		const struct kith_member *m = kith_directory_member(d, word);
+
+		if (m != NULL && m->status == KITH_STATUS_ALIVE)
+			kith_inquiry_prepare(&s->inquiry, s->app, m);
+	}
+}
+
 void kith_follow_tick(struct kith_broadcaster *s)
 {
 	kith_inquiry_tick(&s->inquiry, s->app);
 	for (struct kith_follower f = {0}; kith_follow_next(s->conns, &f);)
 		for (int i = 0; i < EVENTS_PER_TURN && due(s, &f) <= s->app->t.now; i++)
 			pass_event(s, &f);
+	for (struct kith_follower f = {0}; kith_follow_next(s->conns, &f);)
+		prepare_senders(s, f.sub->follow);
 }
 
 kith_us kith_follow_deadline(const struct kith_broadcaster *s)

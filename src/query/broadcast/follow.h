@@ -30,7 +30,9 @@ enum kith_tell_kind {
 struct kith_follow {
 	uint64_t index; /* of the last event that was passed */
 	kith_us since;
-	bool awaits_inquiry; /* about the sender of its next event */
+	uint64_t prepared_index; /* the directory's, when the last walk through `from` began */
+	const char *unprepared;	 /* the rest of that walk */
+	bool awaits_inquiry;	 /* about the sender of its next event */
 	/* Coalescing: the stream waits, then picks the newest of each name in this window. The
 	 * window follows the times of sending, so events that arrive late stay apart. */
 	kith_us hold_until;  /* 0: it does not wait */

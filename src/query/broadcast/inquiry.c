@@ -6,6 +6,7 @@
 
 enum { WITNESSES_MAX = 16, FIRST_TIMEOUT_MS = 1000, TIMEOUT_MS_MAX = 4000 };
 #define PATIENCE_US (30 * KITH_SECOND) /* outlasts the detection of a dead witness */
+#define UNKNOWN_US (2 * KITH_SECOND)   /* lets the waiting events pass */
 #define FINDING_US (600 * KITH_SECOND)
 
 enum kith_name_verdict kith_inquiry_judge(struct kith_inquiry *q, struct kith_app *s,
@@ -40,6 +41,16 @@ enum kith_name_verdict kith_inquiry_judge(struct kith_inquiry *q, struct kith_ap
 		q->timeout_ms = FIRST_TIMEOUT_MS;
 	}
 	return KITH_NAME_PENDING;
+}
+
+void kith_inquiry_prepare(struct kith_inquiry *q, struct kith_app *s, const struct kith_member *m)
+{
+	struct kith_certificate c = {0};
+
+	memcpy(c.name, m->name, strlen(m->name));
+	memcpy(c.issuer, m->issuer, sizeof(c.issuer));
+	kith_inquiry_judge(q, s, &(struct kith_broadcast){.origin = m->mid, .certificate = &c},
+			   true);
 }
 
 struct kith_bytes kith_inquiry_answer(struct kith_app *s, struct kith_bytes name)
@@ -95,7 +106,7 @@ static void end_round(struct kith_inquiry *q, kith_us now)
 		f->until = q->round.absent == 0 ? KITH_NEVER : now + FINDING_US;
 	} else if (now >= f->until) {
 		f->verdict = KITH_NAME_UNKNOWN;
-		f->until = now + PATIENCE_US;
+		f->until = now + UNKNOWN_US;
 	} else if (q->timeout_ms < TIMEOUT_MS_MAX) {
 		q->timeout_ms *= 2;
 	}

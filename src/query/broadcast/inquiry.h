@@ -48,6 +48,8 @@ static inline bool kith_inquiry_is_running(const struct kith_inquiry *q)
  * it again when no inquiry is running. */
 enum kith_name_verdict kith_inquiry_judge(struct kith_inquiry *q, struct kith_app *s,
 					  const struct kith_broadcast *b, bool may_ask);
+/* Starts the inquiry that a message from this member would need, if none is running. */
+void kith_inquiry_prepare(struct kith_inquiry *q, struct kith_app *s, const struct kith_member *m);
 /* Returns this host's answer to KITH_QUERY_ADMITTED: a member's id, or nothing. */
 struct kith_bytes kith_inquiry_answer(struct kith_app *s, struct kith_bytes name);
 void kith_inquiry_tick(struct kith_inquiry *q, struct kith_app *s);
