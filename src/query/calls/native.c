@@ -423,7 +423,7 @@ static bool forget_elsewhere(struct kith_request *r, struct kith_bytes name)
 		kith_reply_refuse(r, KITH_CALL_REFUSED,
 				  "this host joined with a ticket, so it cannot make other hosts "
 				  "forget a member that an authority admitted; nothing changed",
-				  "run this command on a host that was admitted with kith admit");
+				  "run this command on a host that an authority admitted");
 	else if (rc != 0)
 		kith_sending_refuse(r, false, rc);
 	return rc == 0;
