@@ -318,7 +318,8 @@ static void a_tickets_host_removes_no_admitted_member(void **state)
 	struct kith_certificate sender = {.name = "sender"};
 	uint8_t payload[25] = {[24] = 1};
 	const struct kith_broadcast event = {
-		.content = {.name = kith_bytes_of("_serf_force-leave"), .payload = {payload, sizeof(payload)}},
+		.content = {.name = kith_bytes_of("_serf_force-leave"),
+			    .payload = {payload, sizeof(payload)}},
 		.certificate = &sender};
 
 	(void)state;
