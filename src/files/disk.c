@@ -188,19 +188,6 @@ enum kith_file_result kith_file_read_long(const char *path, size_t max, char **d
 	return read_file(path, 0, max, data, len, r);
 }
 
-enum kith_file_result kith_file_read_fd(const char *path, int fd, size_t max, char **data, size_t *len,
-					struct kith_report *r)
-{
-	const enum kith_file_result result = check_kind(path, fd, 0, r);
-	const off_t size = lseek(fd, 0, SEEK_END);
-
-	if (result != KITH_FILE_OK)
-		return result;
-	if (size < 0 || lseek(fd, 0, SEEK_SET) != 0)
-		return refused(r, path, "read it", errno);
-	return read_open(path, fd, (uint64_t)size < max ? (size_t)size : max, data, len, r);
-}
-
 void kith_file_free(char **data, size_t len)
 {
 	if (*data == NULL)

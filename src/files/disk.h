@@ -57,10 +57,8 @@ KITH_MUST_USE enum kith_file_result kith_file_remove(const char *path, struct ki
  * refuses that, too. */
 KITH_MUST_USE enum kith_file_result kith_file_append(const char *path, const void *data, size_t len,
 						     struct kith_report *r);
-/* kith_file_read_long() and kith_file_append() for a file that the caller has opened and locked.
+/* kith_file_append() for a file that the caller has opened and locked.
  * SMB refuses access to a locked file through any other descriptor; see flock(2). */
-KITH_MUST_USE enum kith_file_result kith_file_read_fd(const char *path, int fd, size_t max, char **data,
-						      size_t *len, struct kith_report *r);
 KITH_MUST_USE enum kith_file_result kith_file_append_fd(const char *path, int fd, const void *data,
 							size_t len, struct kith_report *r);
 /* Makes the creation, renaming or removal of `path` durable. Returns 0 or errno. */
