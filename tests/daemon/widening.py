@@ -253,4 +253,18 @@ def incomplete_log():
     c.kith("renew", "b", "--trust-renewer", "--from-log", code=2)
 
 
-run(pool, delegate, renewer, hosts, over_ssh, stolen_renewer, heir, incomplete_log)
+def file_elsewhere():
+    c = Cluster()
+    pool_id = c.ask("authority", "pool", "app", "--name", "app-*", *LIMITS)["id"]
+    said = c.kith("-q", "authority", "pool", "db", "--name", "db-*").stderr
+    check("a pool for other names needs no warning", said == "", said)
+    os.remove("app.pool")
+    said = c.kith("-q", "authority", "pool", "app", "--name", "app-*").stderr
+    check("a pool without its file is named as new", pool_id in said and "no events" in said, said)
+    renewer_id = c.renewer("rn", "--no-events", *ROOT)
+    os.remove("prod.issued")
+    said = c.kith("-q", "authority", "renewer", "rn", *ROOT).stderr
+    check("and so is a renewer that the log lacks", renewer_id in said and "no events" in said, said)
+
+
+run(file_elsewhere, pool, delegate, renewer, hosts, over_ssh, stolen_renewer, heir, incomplete_log)

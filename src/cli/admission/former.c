@@ -2,6 +2,7 @@
 #include "cli/admission/former.h"
 
 #include "base/glob.h"
+#include "base/text.h"
 #include "cli/admission/impact.h"
 #include "cli/admission/vouch.h"
 
@@ -74,6 +75,51 @@ enum kith_exit kith_former_delegate(struct kith_cli *c, const struct kith_author
 	return got;
 }
 
+/* A key of the same kind whose names the new key covers may be the one that the user meant. */
+static bool warn_if_wider(struct kith_cli *c, const struct kith_impact *x,
+			  const struct kith_mid *id, const struct kith_vouching *scope)
+{
+	const struct kith_vouching other = find_newest(x, id).scope;
+	const struct kith_limits limits = kith_limits_of_scope(&other);
+	const kith_limit_set lacking = kith_limits_widened(limits, kith_limits_of_scope(scope));
+	char hex[2 * sizeof(id->b) + 1], text[KITH_LIMITS_TEXT];
+
+	if (other.until == 0 || other.flags != scope->flags || lacking == 0 ||
+	    !kith_globs_cover(scope->name, other.name))
+		return false;
+	kith_hex_write(id->b, sizeof(id->b), hex);
+	fprintf(c->err,
+		"kith: warning: this creates a new key, without the limits of %s: %s\n"
+		"      If you meant that key, retire the new one; see Signing again in kith(1).\n",
+		hex, kith_limits_text(limits, lacking, text));
+	return true;
+}
+
+static void warn_new(struct kith_cli *c, const struct kith_impact *x,
+		     const struct kith_vouching *scope)
+{
+	for (size_t i = 0; i < x->before.count; i++)
+		if (!x->before.all[i].is_retired &&
+		    warn_if_wider(c, x, &x->before.all[i].id, scope))
+			return;
+	for (size_t i = 0; i < x->log.count; i++)
+		if (x->log.all[i].kind != KITH_SIGNED_ENDED &&
+		    warn_if_wider(c, x, &x->log.all[i].id, scope))
+			return;
+}
+
+enum kith_exit kith_former_warn_new(struct kith_cli *c, const struct kith_authority_file *parent,
+				    const struct kith_vouching *scope)
+{
+	struct kith_impact *x;
+	const enum kith_exit got = open_sources(c, parent, &x);
+
+	if (got == KITH_EXIT_YES)
+		warn_new(c, x, scope);
+	kith_impact_close(x);
+	return got;
+}
+
 static const struct kith_signed_entry *last_named(const struct kith_signed *log,
 						  enum kith_signed_kind kind, const char *name)
 {
@@ -122,6 +168,8 @@ enum kith_exit kith_former_renewer(struct kith_cli *c, const struct kith_authori
 		e = kith_signed_find(&x->log, id);
 	if (e != NULL)
 		read_renewer(c, x, e, former);
+	else if (got == KITH_EXIT_YES)
+		warn_new(c, x, former);
 	kith_impact_close(x);
 	return got;
 }

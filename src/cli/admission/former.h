@@ -16,6 +16,9 @@ enum kith_exit kith_former_delegate(struct kith_cli *c, const struct kith_author
 enum kith_exit kith_former_renewer(struct kith_cli *c, const struct kith_authority_file *parent,
 				   const char *name, const struct kith_mid *id,
 				   struct kith_vouching *former);
+/* Warns if a new key is a wider twin of an existing one, whose file may only be elsewhere. */
+enum kith_exit kith_former_warn_new(struct kith_cli *c, const struct kith_authority_file *parent,
+				    const struct kith_vouching *scope);
 /* Gives *scope each former limit that no option replaces, unless --reset-scope is given. */
 void kith_former_keep(struct kith_cli *c, const struct kith_args *a, const char *name,
 		      const struct kith_vouching *former, struct kith_vouching *scope);

@@ -265,8 +265,9 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	snprintf(f.path, sizeof(f.path), "%s", path);
 	if (got == KITH_EXIT_YES)
 		got = kith_vouch_check_end(c, authority, &v, last_of(&f));
-	if (got == KITH_EXIT_YES && !is_new)
-		got = kith_former_delegate(c, authority, &f, &former);
+	if (got == KITH_EXIT_YES)
+		got = is_new ? kith_former_warn_new(c, authority, &v)
+			     : kith_former_delegate(c, authority, &f, &former);
 	if (got == KITH_EXIT_YES && !is_new) {
 		kith_former_keep(c, a, path, &former, &v);
 		got = check_hosts(c, a, authority, &f, &v, &impact);
