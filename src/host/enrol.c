@@ -20,7 +20,8 @@ static const char *const reasons[KITH_PLAN_DAMAGED + 1] = {
 	[KITH_PLAN_EXPIRED] = "the file has expired, or this host's clock is wrong",
 	[KITH_PLAN_FOREIGN] = "the file is for another cluster or authority",
 	[KITH_PLAN_ADMITTED] = "this host is already a member, and did not join with a ticket",
-	[KITH_PLAN_NEEDS_RESTART] = "another cluster, identity, name or zone needs a restart",
+	[KITH_PLAN_NEEDS_RESTART] =
+		"another name or zone, or another cluster or identity, needs a restart",
 };
 
 __attribute__((format(printf, 3, 4))) static bool

@@ -35,6 +35,11 @@ def damaged(text):
     return text[:at] + "AB"[text[at] == "A"] + text[at + 1:]
 
 
+def mount(text):
+    Path("next").write_text(text)
+    Path("next").rename("mounted")
+
+
 class Member(Host):
     """Its name is the path by which it gets tickets."""
 
@@ -90,8 +95,7 @@ class Fleet:
 
     def offer(self, text, code=0, restarts=True):
         """Only a restart shows that a member has looked at a file that changes nothing."""
-        Path("next").write_text(text)
-        Path("next").rename("mounted")
+        mount(text)
         for host in self.hosts:
             host.offer(code, restarts)
 
@@ -131,15 +135,22 @@ class Fleet:
         self.offer(damaged(self.ticket(self.days + 1)["join_file"]), BAD)
 
     def revoked_ticket(self):
-        """Only a running member can know, and its pool's certificate needs no ticket."""
-        if not self.is_pooled:
-            ticket = self.ticket(self.days + 1)
-            self.first.kith("revoke", "--ticket", ticket["ticket"], *ROOT)
-            host = self.hosts[1]
-            until(lambda: any(a["retired"] and a["id"] == ticket["ticket"]
-                              for a in host.ask("authority", "list")["authorities"]))
-            assert host.kith("join", "-", "--state", host.name, stdin=ticket["join_file"],
-                             code=None).returncode != 0
+        """Only a running member knows of a revocation."""
+        ticket = self.ticket(self.days + 1)
+        witness = Host("witness", self.clock)
+        witness.install(ticket["join_file"], "-n", "witness")
+        witness.start()
+        until(lambda: all("witness" in host.log.read_text() for host in self.hosts))
+        self.first.kith("revoke", "--ticket", ticket["ticket"], *ROOT)
+        until(lambda: all(re.search("witness revoked|revoked.*witness", host.log.read_text())
+                          for host in self.hosts))
+        seen = {host: len(host.log.read_text()) for host in self.hosts[3:]}
+        mount(ticket["join_file"])
+        for host in self.hosts[1:3]:
+            assert host.kith("join", "mounted", "--state", host.name, code=None).returncode != 0
+        for host, at in seen.items():
+            until(lambda: "mounted is not" in host.log.read_text()[at:])
+        mount(self.taken[-1])
 
     def renewal(self):
         self.first.kith("renew", "--auto", "-a", self.pool + ".pool")

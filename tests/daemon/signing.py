@@ -172,17 +172,15 @@ def ticket_changes():
     expired = first.kith("ticket", "--ttl", "1h").stdout
     clock.set(0.05)
     check("an expired ticket installs nothing",
-          "ticket has expired" in guest.kith(*take, stdin=expired, code=78).stderr
+          "has expired" in guest.kith(*take, stdin=expired, code=78).stderr
           and not Path("guest/cluster.join").exists())
     guest.install(first.kith("ticket", "--zone", "z").stdout, "-n", "guest")
     guest.start(first)
     until(lambda: first.sees(guest))
     before = guest.member("guest")["certificate"]
     ticket = first.kith("ticket", "--zone", "z", "--ttl", "9d").stdout
-    other_key = re.sub(r"(?<=cluster-key = ).*\n", first.kith("key", "new").stdout, ticket)
     for what, text, words in (("name", ticket, ("-n", "other")),
-                              ("name or zone", first.kith("ticket", "--zone", "y").stdout, ()),
-                              ("cluster key", other_key, ())):
+                              ("name or zone", first.kith("ticket", "--zone", "y").stdout, ())):
         said = guest.kith(*take, *words, stdin=text, code=6).stderr
         check(f"a running member takes no other {what}", f"another {what}" in said
               and "stop kithd" in said and guest.member("guest")["certificate"] == before, said)

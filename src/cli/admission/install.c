@@ -7,10 +7,7 @@
 #include "cli/admission/running.h"
 #include "cli/admission/vouch.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 enum kith_exit kith_install_find(struct kith_install *in, struct kith_cli *c, const char *state,
@@ -140,39 +137,30 @@ enum kith_exit kith_install_new_identity(struct kith_install *in, struct kith_cl
 static enum kith_exit write_config(struct kith_install *in, struct kith_cli *c, const struct kith_idfile *f)
 {
 	char text[4096];
-	int fd, len, error;
-	ssize_t written;
-	mode_t mask;
+	struct kith_report report = {0};
+	enum kith_exit got = KITH_EXIT_YES;
+	enum kith_file_result result;
+	int len, error;
 
-	if (in->config_path[0] == '\0')
+	if (in->config_path[0] == '\0' || access(in->config_path, F_OK) == 0)
 		return KITH_EXIT_YES;
 	error = kith_place_make(in->config_dir, 0755);
 	if (error != 0)
 		return kith_cli_fail_errno(c, error, "use sudo, or --config DIR",
 					   "cannot create the directory %s", in->config_dir);
-	mask = umask(0);
-	fd = open(in->config_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-	umask(mask);
-	if (fd < 0 && errno == EEXIST)
-		return KITH_EXIT_YES;
-	if (fd < 0)
-		return kith_cli_fail_errno(c, errno, "use sudo, or --config DIR",
-					   "cannot write %s", in->config_path);
 	len = snprintf(text, sizeof(text),
 		       "; Settings of kithd: see kith.conf(5). kithd --print-config shows the effective "
 		       "values.\n"
 		       "; The cluster, its keys and seeds come from cluster.join in the state directory.\n"
 		       "; This host is %s of %s.\n",
 		       f->name, f->cluster);
-	written = write(fd, text, (size_t)len);
-	error = written < 0 ? errno : written != len ? ENOSPC : 0;
-	if (close(fd) != 0 && error == 0)
-		error = errno;
-	in->config_written = error == 0;
-	if (error == 0)
-		return KITH_EXIT_YES;
-	unlink(in->config_path);
-	return kith_cli_fail_errno(c, error, NULL, "cannot write %s", in->config_path);
+	result = kith_file_write(in->config_path, KITH_FILE_NEW | KITH_FILE_PUBLIC, text, (size_t)len,
+				 &report);
+	in->config_written = result == KITH_FILE_OK;
+	if (result != KITH_FILE_OK && result != KITH_FILE_EXISTS)
+		got = kith_admit_file_failure(c, result, &report, in->config_path, "use sudo, or --config DIR");
+	kith_report_clear(&report);
+	return got;
 }
 
 static enum kith_exit refuse(const struct kith_install *in, struct kith_cli *c,
@@ -289,8 +277,6 @@ enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,
 		got = write_config(in, c, &e->plan.file);
 	if (got == KITH_EXIT_YES && !e->in.is_running)
 		got = commit(in, c, e);
-	if (got != KITH_EXIT_YES && in->config_written)
-		unlink(in->config_path);
 	if (got != KITH_EXIT_YES || kith_plan_refuses(&e->plan))
 		return got != KITH_EXIT_YES ? got : refuse(in, c, e);
 	if (e->in.is_running && (e->changes_file || e->stored.note.is_unconfirmed))

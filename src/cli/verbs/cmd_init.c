@@ -241,7 +241,7 @@ static enum kith_exit set_mark(struct kith_cli *c, const struct kith_install *in
 	if (result == KITH_FILE_OK && is_unfinished)
 		result = kith_file_write(mark_of(in, f, path), 0, "", 0, &report);
 	else if (result == KITH_FILE_OK)
-		(void)unlink(mark_of(in, f, path));
+		result = kith_file_remove(mark_of(in, f, path), &report);
 	kith_place_return();
 	if (result != KITH_FILE_OK && is_unfinished)
 		got = kith_admit_file_failure(c, result, &report, in->state_dir, NULL);

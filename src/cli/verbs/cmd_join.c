@@ -142,7 +142,8 @@ static enum kith_exit check_kind(struct kith_cli *c, const struct request *q, co
 
 static enum kith_exit join_file(struct kith_cli *c, const struct request *q, const char *path)
 {
-	struct kith_enrolment e = {.in = {.name = q->name, .is_forced = q->is_forced}, .is_first = q->is_first};
+	struct kith_enrolment e = {.in = {.name = q->name, .is_forced = q->is_forced},
+				   .is_first = q->is_first};
 	struct kith_install in = {.is_open = false};
 	struct kith_idfile file;
 	enum kith_exit got = kith_join_read(c, path, &file);
