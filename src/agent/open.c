@@ -192,6 +192,11 @@ static int start(struct kith_agent *a, struct opening *o)
 
 	kith_identity_note_machine(&o->id, &a->state);
 	restore(a, o);
+	if (kith_file_is_unread(a->snapshot.read_result)) { /* it holds the revocations */
+		kith_report_add(&o->errors, a->state.path, 0,
+				"cannot read " KITH_STATE_KEPT "; check its owner and the disk");
+		return KITH_ESYSTEM;
+	}
 	while (kith_node_next(a->node, &out))
 		kith_agent_output(a, &out);
 	if (a->epoch_due == KITH_NEVER)
