@@ -5,6 +5,7 @@
  * SWEEP_ACTOR names the process; the actor "peer" stands for another host, and is left alone.
  * All processes share the plan in SWEEP_ROOT.plan, and append to SWEEP_ROOT.trace.
  */
+#include <ctype.h>
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
@@ -82,6 +83,10 @@ static bool locate(int fd, const char *path, char out[NAME_BYTES])
 		rest += 2;
 	if (random_part[0] != '\0' && (found = strstr(rest, random_part)) != NULL)
 		memset(found, 'X', RANDOM_BYTES);
+	/* kith init names its mark after the new authority. */
+	if ((found = strstr(rest, "/init-")) != NULL)
+		for (found += strlen("/init-"); isxdigit((unsigned char)*found); found++)
+			*found = 'X';
 	snprintf(out, NAME_BYTES, "%s", strlen(rest) > 1 ? rest + 1 : ".");
 	return true;
 }

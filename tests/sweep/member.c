@@ -4,6 +4,7 @@
  * its input with a line of JSON about itself, and closes the agent at the end of the input.
  */
 #include <kith/agent.h>
+#include <kith/trust.h>
 #include <poll.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -19,9 +20,13 @@ static void print_id(const char *key, const uint8_t id[16])
 static void describe(const struct kith_agent *agent)
 {
 	struct kith_member self;
+	struct kith_revoked revoked;
+	uint32_t cursor = 0, revoked_count = 0;
 
 	kith_node_self(kith_agent_node(agent), &self);
-	printf("{");
+	while (kith_node_revocations(kith_agent_node(agent), &cursor, &revoked) == 1)
+		revoked_count++;
+	printf("{\"revoked\": %u, ", revoked_count);
 	print_id("id", self.mid.b);
 	print_id("issuer", self.issuer);
 	printf("\"name\": \"%s\", \"end_s\": %u, \"epoch\": %u}\n", self.name,

@@ -18,8 +18,8 @@ class Sweep:
 
     def __init__(self, host, row):
         self.host, self.row, self.views, self.said = host, row, {}, ""
-        host.kind = row.kind
         host.must(*row.setup)
+        host.kind = row.kind
         host.end_all()
         self.fixture = read_files()
         self.old = self.stored(self.fixture)

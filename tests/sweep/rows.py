@@ -23,7 +23,7 @@ class Row:
     parts: dict = dataclasses.field(default_factory=dict)  # observers besides those of view.of_member
     proof: tuple = ()  # steps that must succeed after the operation
     rival: str = None  # a second writer, which runs while the first is paused
-    kind: str = "kithd"  # or "agent"
+    kind: str = "kithd"  # or "agent"; the setup always uses kithd
     keeps_view: bool = False  # the operation writes files, but must change nothing that users see
     survives: tuple = ()  # the points at which it must succeed
     waits: bool = False  # its points wait for a poll or a retry of the member
@@ -76,6 +76,13 @@ def leave(line):
             host.member.finish()
         return status, text
     return step
+
+
+def register_and_stop(host):
+    """Also reaches the writes that follow kithd's reply."""
+    result = host.run("register web:80")
+    host.stop()
+    return result
 
 
 def register_keyed(host):
@@ -163,6 +170,7 @@ COPY = [*LATER, write("a/machine", "00000000\n")]
 THIRD_KEY = "key new >third.key"
 ADD_THIRD = "key add third.key --state a"
 WEB = [*FOUNDED, START, "register web:80"]
+REVOKED = [*FOUNDED, START, "admit b", "revoke b", STOP]
 ADMIT_PEER = ["admit b >b.join", "join b.join --state b --config etc"]
 PEER = [*FOUNDED, *ADMIT_PEER, START, peer_visits, STOP]
 RENEWER = [*FOUNDED, START, "authority renewer >renewer", note_last_id, make_renewer_home]
@@ -243,7 +251,7 @@ ROWS = [
         "revoke --ticket {last-id}", START, LOG),
 
     # What kithd stores
-    Row("kithd-first-start", [*SEED, INIT], START, keeps_view=True),
+    Row("kithd-first-start", [*SEED, INIT], start_and_stop, keeps_view=True),
     Row("kithd-start", [*WEB, "drain web", "tag set --persist k=v", "admit b", "revoke b", STOP], START,
         keeps_view=True, survives=[FULL_DISK]),
     Row("kithd-new-peer", [*FOUNDED, *ADMIT_PEER], peer_arrives, START, keeps_view=True),
@@ -251,6 +259,7 @@ ROWS = [
         proof=[START, "history"]),
     Row("kithd-stop", [*WEB, "admit b", "revoke b"], STOP, START, keeps_view=True, covers="stop"),
     Row("register", FOUNDED, "register web:80", START),
+    Row("register-and-stop", FOUNDED, register_and_stop, START),
     Row("register-keyed", WEB, register_keyed, START),
     Row("register-file", [*WEB, write("db.json", '{"service": {"name": "db", "port": 81}}')],
         "register --file db.json", START, covers="import"),
@@ -275,8 +284,8 @@ ROWS = [
     Row("agent-later", LATER, open_later, kind="agent"),
     Row("agent-copy", COPY, lambda host: host.start("later"), kind="agent"),
     Row("agent-follow", LATER, replace_ticket, open_ticket, kind="agent", waits=True),
-    Row("agent-open", FOUNDED, START, kind="agent", keeps_view=True, survives=[FULL_DISK]),
-    Row("agent-close", FOUNDED, STOP, START, kind="agent", keeps_view=True),
+    Row("agent-open", REVOKED, START, kind="agent", keeps_view=True, survives=[FULL_DISK]),
+    Row("agent-close", REVOKED, STOP, START, kind="agent", keeps_view=True),
     Row("agent-join", LATER, JOIN_LATER, START, kind="agent", waits=True),
     Row("agent-key-drop", TWO_KEYS, DROP_KEY, START, KEYS, kind="agent", waits=True),
 

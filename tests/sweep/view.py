@@ -63,7 +63,7 @@ def of_agent(host):
     host.member.stdin.write(b"?")
     own = json.loads(host.member.stdout.readline())
     return {"member": [own["name"], own["id"], own["issuer"], days_until(own["end_s"])],
-            "epoch": own["epoch"]}
+            "epoch": own["epoch"], "revoked": own["revoked"]}
 
 
 def of_kithd(host):
