@@ -22,6 +22,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* The headers declare some of the replaced functions only in fortified builds. */
+#pragma GCC diagnostic ignored "-Wmissing-prototypes"
+
 #define REAL(name) ((__typeof__(&(name)))dlsym(RTLD_NEXT, #name))
 
 enum { NAME_BYTES = 512, RANDOM_BYTES = 6 };
