@@ -78,6 +78,9 @@ static int install_ticket(struct kith_agent *a, struct opening *o)
 		error = explain_refusal(e, &o->errors);
 	if (e->in.installed.file != NULL && !e->in.is_copy &&
 	    e->plan.verdict != KITH_PLAN_FOREIGN) {
+		if (result != KITH_FILE_OK)
+			kith_agent_warn(&a->events, "the ticket may not be stored yet: %s",
+					kith_report_text(&o->errors));
 		kith_report_clear(&o->errors);
 		error = 0;
 	}
