@@ -136,7 +136,10 @@ static void merge(struct kith_plan *p, const struct kith_plan_input *in, uint32_
 							 : in->installed.issued_ms;
 	const bool is_current =
 		!is_before(&in->offered, known_ms) && in->offered.until_s > in->now_s;
-	const bool is_news = is_current && !is_in_use(&in->offered, &in->installed);
+	/* A member may have kept the certificate of a change that was undone. */
+	const bool may_lag =
+		old->keys_issued_s > 0 && (old->keys_issued_s < offered_s || !in->is_unattended);
+	const bool is_news = is_current && (may_lag || !is_in_use(&in->offered, &in->installed));
 	const bool takes_seeds = new->seed_count > 0 && (in->is_unattended ? is_news : is_current);
 
 	memcpy(p->file.cluster_keys, old->cluster_keys, sizeof old->cluster_keys);

@@ -66,19 +66,20 @@ static uint64_t serial_of(const struct kith_idfile *f)
 
 /* The wait is short, because the lock's holder may be waiting for this member. A newer certificate
  * in the file is one that the member has yet to take. */
-static bool update_identity_file(const struct kith_state *state, struct kith_renewal_write *w)
+static bool update_identity_file(const struct kith_state *state, struct kith_renewal_write *w,
+				 bool is_in_file)
 {
 	struct kith_credentials c;
-	bool is_stored = kith_credentials_open(&c, state, w->path, LOCK_WAIT_MS, &w->report) ==
-				 KITH_FILE_OK &&
-			 is_of_same_member(&c.file, &w->renewed);
+	const enum kith_file_result result =
+		kith_credentials_open(&c, state, w->path, LOCK_WAIT_MS, &w->report);
+	bool is_stored = result == KITH_FILE_OK && is_of_same_member(&c.file, &w->renewed);
 
 	if (is_stored && serial_of(&c.file) <= serial_of(&w->renewed)) {
 		kith_idfile_renew(&c.file, &w->renewed);
 		is_stored = kith_credentials_store(&c, &c.file, &w->report) == KITH_FILE_OK;
 	}
 	kith_credentials_close(&c);
-	return is_stored;
+	return is_stored || (result == KITH_FILE_BUSY && is_in_file); /* the holder stored it */
 }
 
 static void write_files(void *store)
@@ -99,7 +100,8 @@ static void write_files(void *store)
 
 		kith_idfile_renew(&id, renewed);
 		w->result = write_renewal(&id, s->state, &w->report);
-		if ((!is_in_file || w->result != KITH_FILE_OK) && update_identity_file(s->state, w))
+		if ((!is_in_file || w->result != KITH_FILE_OK) &&
+		    update_identity_file(s->state, w, is_in_file))
 			w->result = KITH_FILE_OK;
 	} else {
 		kith_report_add(&w->report, w->path, 0,
