@@ -4,6 +4,8 @@
 #include "daemon/net/local.h"
 #include "host/clock.h"
 #include "host/identity.h"
+#include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -31,6 +33,26 @@ static int read_files(struct trial *t)
 	const int code = kith_setup_read(t->setup, t->conf, t->state, t->r, t->hints);
 
 	return code == 0 && t->mode == START ? kith_expired_wait(t->d, t->setup, t->r) : code;
+}
+
+/* A start fails if it cannot read one of these, because it would otherwise overwrite the file. */
+static int probe_state(struct trial *t)
+{
+	static const char *const names[] = {KITH_STATE_KEPT,	     KITH_STATE_SERVICES,
+					    KITH_STATE_HAS_SERVICES, KITH_STATE_RETRIES,
+					    KITH_STATE_NAMES,	     KITH_STATE_ADMITTED};
+	char path[KITH_PATH_MAX];
+	int code = 0;
+
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+		kith_state_path(t->state, names[i], path);
+		if (faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) == 0 || errno == ENOENT)
+			continue;
+		code = errno == EACCES ? 77 : 71;
+		kith_report_add(t->r, path, 0, "cannot read it: %s; check its owner and the disk",
+				strerror(errno));
+	}
+	return code;
 }
 
 static int check_listeners(struct trial *t)
@@ -157,6 +179,7 @@ static const struct step {
 	bool runs_after_error; /* except in a start */
 } steps[] = {
 	{read_files, 0, false},
+	{probe_state, START | DRAFT | READING, false},
 	/* These two predict the result of open_sockets. */
 	{check_listeners, START | BIND | READING, true},
 	{probe_sockets, START | BIND | DRAFT | READING, true},

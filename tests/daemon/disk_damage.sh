@@ -54,6 +54,9 @@ for files in services has-services kept admitted names retries 'epoch epoch.old'
 	launch a
 	end_of a
 	check "an unreadable $file prevents the start" test "$ended" -eq 71
+	launch a --check
+	end_of a
+	check "and fails the check" test "$ended" -eq 71
 	check "and stays in place" test -L "$tmp/a/$file" -a ! -L "$tmp/a/services.damaged"
 	reset
 done
