@@ -64,7 +64,8 @@ static int install_ticket(struct kith_agent *a, struct opening *o)
 		return result == KITH_FILE_ABSENT ? 0 : kith_agent_file_error(result);
 	memcpy(a->follow.ticket_path, a->join_path, sizeof a->join_path);
 	kith_state_path(&a->state, KITH_STATE_JOIN, a->join_path);
-	e->in = (struct kith_plan_input){.name = o->settings.name, .is_unattended = true};
+	e->in = (struct kith_plan_input){
+		.name = o->settings.name, .is_unattended = true, .may_rename = true};
 	e->here = kith_machine_here();
 	result = kith_state_open(&a->state, a->state.path, &o->errors);
 	if (result == KITH_FILE_OK)

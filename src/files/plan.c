@@ -74,7 +74,7 @@ static enum kith_verdict judge_ticket(const struct kith_plan_input *in, bool is_
 	const bool needs_name =
 		order == KITH_PLAN_INSTALL && !kith_ticket_allows(name, &in->offered.signer);
 	const bool renames = in->name != NULL && strcmp(in->name, name) != 0 &&
-			     (!in->is_unattended || needs_name);
+			     (!in->is_unattended || (needs_name && !in->may_rename));
 	const bool moves =
 		is_foreign || strcmp(in->offered.signer.zone, in->installed.cert.zone) != 0;
 
@@ -164,7 +164,8 @@ void kith_plan_make(struct kith_plan *p, const struct kith_plan_input *in)
 		p->verdict = KITH_PLAN_EXPIRED;
 	if (kith_plan_refuses(p))
 		return;
-	if (old != NULL && p->verdict != KITH_PLAN_NEW_IDENTITY)
+	if (old != NULL && p->verdict != KITH_PLAN_NEW_IDENTITY &&
+	    (!in->may_rename || kith_ticket_allows(old->name, &in->offered.signer)))
 		p->name = old->name;
 	p->leaves_cluster = is_foreign;
 	p->file = old == NULL || kith_plan_certifies(p) ? *new : *old;

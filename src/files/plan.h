@@ -24,6 +24,8 @@ struct kith_plan_input {
 	const char *name; /* the requested one, or NULL */
 	bool is_forced, is_running;
 	bool is_unattended; /* every start offers the file, so no operator has just chosen it */
+	bool may_rename; /* an embedded member that opens may change its name to fit a later ticket
+			  */
 	bool is_revoked, is_copy, is_damaged;
 };
 

@@ -250,16 +250,23 @@ static enum kith_file_result record_machine(const struct kith_enrolment *e, stru
 {
 	const bool is_new = kith_plan_certifies(&e->plan);
 	struct kith_machine m = e->here;
+	struct kith_report ignored = {0};
 
 	m.marks[KITH_MARK_HAS_RUN] = !e->in.is_copy && e->recorded.marks[KITH_MARK_HAS_RUN];
 	if (e->in.is_copy && !is_new) {
+		/* An operator may run kith join outside the member's container. */
 		m = e->recorded;
-		m.marks[KITH_MARK_IS_COPY] = 1;
+		m.marks[KITH_MARK_IS_COPY] |= e->in.is_unattended;
 	}
 	if (!kith_identity_is_of_ticket(is_new ? &e->plan.file : &e->installed) ||
 	    (!m.is_known && !is_new) || memcmp(m.marks, e->recorded.marks, sizeof m.marks) == 0)
 		return KITH_FILE_OK;
-	return kith_machine_write(e->stored.state, &m, r);
+	if (is_new || e->in.is_copy || !e->recorded.is_known)
+		return kith_machine_write(e->stored.state, &m, r);
+	/* The former marks still serve, so a full disk must not prevent the start. */
+	(void)kith_machine_write(e->stored.state, &m, &ignored);
+	kith_report_clear(&ignored);
+	return KITH_FILE_OK;
 }
 
 enum kith_file_result kith_enrol_commit(struct kith_enrolment *e, struct kith_report *r)

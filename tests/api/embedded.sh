@@ -133,4 +133,12 @@ else
 	check "without a machine id it keeps the identity" cmp "$tmp/app/identity" "$tmp/before"
 fi
 stop app KILL
+
+cp "$tmp/app/identity" "$tmp/before"
+signed ticket --ttl 7d --name 'job-*' >"$tmp/7d"
+mount_ticket 7d
+spawn app
+check "a ticket for other names renames the member" prints app 'certificate of job-'
+check "which keeps its identity" cmp "$tmp/app/identity" "$tmp/before"
+stop app KILL
 done_testing
