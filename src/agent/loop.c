@@ -85,9 +85,12 @@ static void on_certificate_stored(void *agent, const char *why)
 {
 	struct kith_agent *a = agent;
 
-	if (why != NULL)
-		kith_agent_warn(&a->events, "cannot store the renewed certificate in %s: %s",
-				a->join_path, why);
+	if (why == NULL)
+		return;
+	kith_agent_warn(&a->events, "cannot store the renewed certificate in %s: %s", a->join_path,
+			why);
+	/* report_clock() tries again, in time for a repeated kith join. */
+	a->clock_due = kith_us_min(a->clock_due, kith_clock_now() + epoch_retry_us);
 }
 
 static void on_saver_done(struct kith_poll_source *source, uint32_t events)
