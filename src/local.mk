@@ -16,6 +16,5 @@ include %D%/fetch/local.mk
 include %D%/client/local.mk
 include %D%/daemon/local.mk
 include %D%/cli/local.mk
-include %D%/cli/signing.mk
 include %D%/nss/local.mk
 include %D%/sim/local.mk

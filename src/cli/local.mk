@@ -33,6 +33,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/keys.h \
 	%D%/admission/limits.c \
 	%D%/admission/limits.h \
+	%D%/admission/log_file.c \
+	%D%/admission/log_file.h \
 	%D%/admission/loss.c \
 	%D%/admission/loss.h \
 	%D%/admission/passphrase.c \
@@ -45,6 +47,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/renewer.h \
 	%D%/admission/retire.c \
 	%D%/admission/retire.h \
+	%D%/admission/revocation.c \
+	%D%/admission/revocation.h \
 	%D%/admission/running.c \
 	%D%/admission/running.h \
 	%D%/admission/seeds.c \

@@ -14,7 +14,6 @@ tests_api_test_words_LDADD = $(api_ldadd)
 quick_scripts += %D%/embedded.sh
 EXTRA_DIST += %D%/embedded.c
 quick_scripts += %D%/examples.sh
-ci_scripts += tests/daemon/credentials.py
 ci_scripts += %D%/installed.sh %D%/pair.sh
 
 EXTRA_DIST += %D%/app.c %D%/calls.c %D%/failover.c %D%/follow.c %D%/living.c %D%/outcomes.c %D%/pair.c

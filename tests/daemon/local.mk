@@ -37,6 +37,7 @@ ci_scripts += \
 	%D%/senders.sh \
 	%D%/former_names.sh \
 	%D%/authority_state.py \
+	%D%/credentials.py \
 	%D%/judge.py \
 	%D%/modes.sh \
 	%D%/lost_host.sh \

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Restores the state file `names`. The input is the whole file, and then entries with a valid
- * checksum, each after a length byte. Whatever it says, every member stays listed, and a member
- * called "db" holds that name.
+ * Restores the state files `names` and `admitted`. The input is the whole file, and then entries
+ * with a valid checksum, each after a length byte. Whatever it says, every member stays listed, and
+ * a member called "db" holds that name.
  */
 #include <config.h>
 
@@ -28,7 +28,7 @@ kith_us kith_clock_now(void)
 	abort();
 }
 
-static void restore(const char *head, const void *bytes, size_t len)
+static void restore(const char *name, const char *head, const void *bytes, size_t len)
 {
 	static struct kith_daemon d;
 	const char *tmp = getenv("TMPDIR");
@@ -41,7 +41,7 @@ static void restore(const char *head, const void *bytes, size_t len)
 	snprintf(d.state.path, sizeof(d.state.path), "%s/kith-fuzz.XXXXXX",
 		 tmp != NULL ? tmp : "/tmp");
 	KITH_ASSERT(mkdtemp(d.state.path) != NULL);
-	kith_state_path(&d.state, KITH_STATE_NAMES, path);
+	kith_state_path(&d.state, name, path);
 	file = fdopen(open(path, O_WRONLY | O_CREAT, 0600), "w");
 	KITH_ASSERT(file != NULL && fputs(head, file) >= 0);
 	KITH_ASSERT((len == 0 || fwrite(bytes, len, 1, file) == 1) && fclose(file) == 0);
@@ -53,7 +53,7 @@ static void restore(const char *head, const void *bytes, size_t len)
 	d.host.log = kith_log_new(null, KITH_LOG_INFO, KITH_LOG_TEXT);
 	KITH_ASSERT(d.host.log != NULL);
 
-	kith_name_file_restore(&d);
+	KITH_ASSERT(kith_name_file_restore(&d, &(struct kith_report){0}) == KITH_FILE_OK);
 	holder = kith_directory_member(&d.directory, kith_bytes_of("db"));
 	KITH_ASSERT(d.directory.member_count == 1 + NAMESAKES && holder != NULL);
 	for (uint32_t i = 0; i < d.directory.member_count; i++) {
@@ -72,13 +72,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 {
 	struct kith_kept_batch batch = {0};
 
-	restore("", buf, len);
+	restore(KITH_STATE_NAMES, "", buf, len);
 	for (size_t at = 0; at < len && buf[at] < len - at; at += 1U + buf[at]) {
 		const struct kith_bytes entry = {buf + at + 1, buf[at]};
 
 		KITH_ASSERT(entry.len == 0 || kith_kept_add(&batch, entry));
 	}
-	restore("kith-names 1\n", batch.bytes, batch.len);
+	restore(KITH_STATE_ADMITTED, "kith-admitted 1\n", batch.bytes, batch.len);
+	restore(KITH_STATE_NAMES, "kith-names 1\n", batch.bytes, batch.len);
 	kith_kept_batch_free(&batch);
 	return 0;
 }

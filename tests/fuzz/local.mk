@@ -154,6 +154,10 @@ fuzz_programs += %D%/fuzz_chain
 tests_fuzz_fuzz_chain_LDADD = $(cli_libs) $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_chain.in
 
+fuzz_programs += %D%/fuzz_issued
+tests_fuzz_fuzz_issued_LDADD = $(cli_libs) $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_issued.in
+
 fuzz_programs += %D%/fuzz_kept
 tests_fuzz_fuzz_kept_LDADD = libkith_files.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_kept.in

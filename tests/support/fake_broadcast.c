@@ -49,6 +49,11 @@ int kith_node_query_next(const struct kith_node *n, uint64_t after, struct kith_
 	return 0;
 }
 
+void kith_node_query_admitted(struct kith_node *n)
+{
+	(void)n;
+}
+
 int kith_node_query_answer(struct kith_node *n, kith_us now, uint64_t index,
 			   const struct kith_query_result *answer)
 {

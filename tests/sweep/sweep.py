@@ -108,11 +108,17 @@ def summary(counts):
     return f"{counts['failed']} of {counts['points']} points fail, {counts['missed']} not reached"
 
 
+def terminate(*_):
+    """Each worker ends its processes. One may die with the pool's lock, so the wait has a limit."""
+    signal.alarm(30)
+    sys.exit(1)
+
+
 def main():
     options, total = read_options(), collections.Counter()
     chosen = list(list_tasks(options))
     os.umask(0o077)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that each worker ends its processes
+    signal.signal(signal.SIGTERM, terminate)
     with tempfile.TemporaryDirectory(prefix="kith-sweep.") as out:
         work = functools.partial(sweep_row, options, build_programs(options.prefix, Path(out)))
         if os.access("/dev/shm", os.W_OK):
