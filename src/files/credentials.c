@@ -157,7 +157,7 @@ bool kith_credentials_undo(const struct kith_credentials *c)
 }
 
 enum kith_file_result kith_credentials_reset(const struct kith_credentials *c,
-					     enum kith_owner owner, struct kith_report *r)
+					     enum kith_file_owner owner, struct kith_report *r)
 {
 	char path[KITH_PATH_MAX];
 

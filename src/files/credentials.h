@@ -34,7 +34,7 @@ struct kith_credentials {
 };
 
 /* A state file ends with its owner. All other files belong to the machine, and stay. */
-enum kith_owner {
+enum kith_file_owner {
 	KITH_OF_CERTIFICATE = 1 << 0,
 	KITH_OF_IDENTITY = 1 << 1,
 	KITH_OF_CLUSTER = 1 << 2,
@@ -64,7 +64,7 @@ enum kith_file_result kith_credentials_set_aside(const struct kith_credentials *
 						 struct kith_report *r);
 /* Removes the files of one owner. */
 enum kith_file_result kith_credentials_reset(const struct kith_credentials *c,
-					     enum kith_owner owner, struct kith_report *r);
+					     enum kith_file_owner owner, struct kith_report *r);
 bool kith_key_is_former(const struct kith_former_keys *former, const uint8_t key[KITH_KEY_LEN]);
 
 #endif

@@ -28,10 +28,10 @@ static uint32_t sum_of_id(const char *path, size_t id_len)
 	return sum;
 }
 
-struct kith_machine kith_machine_here(void)
+struct kith_machine_marks kith_machine_here(void)
 {
 	static const char path[] = "/etc/machine-id";
-	struct kith_machine m = {.marks[KITH_MARK_ID] = sum_of_id(path, ID_LEN)};
+	struct kith_machine_marks m = {.marks[KITH_MARK_ID] = sum_of_id(path, ID_LEN)};
 	struct stat file, etc;
 	char name[256] = "";
 	struct statfs fs;
@@ -48,7 +48,7 @@ struct kith_machine kith_machine_here(void)
 	return m;
 }
 
-enum kith_file_result kith_machine_read(const struct kith_state *s, struct kith_machine *m,
+enum kith_file_result kith_machine_read(const struct kith_state *s, struct kith_machine_marks *m,
 					struct kith_report *r)
 {
 	char path[KITH_PATH_MAX], *text;
@@ -56,7 +56,7 @@ enum kith_file_result kith_machine_read(const struct kith_state *s, struct kith_
 	const enum kith_file_result result =
 		kith_file_read(kith_state_path(s, KITH_STATE_MACHINE, path), 0, &text, &len, r);
 
-	*m = (struct kith_machine){.is_known = false};
+	*m = (struct kith_machine_marks){.is_known = false};
 	if (result != KITH_FILE_OK)
 		return result == KITH_FILE_ABSENT ? KITH_FILE_OK : result;
 	m->is_known = len > MARKS_LEN
@@ -68,8 +68,8 @@ enum kith_file_result kith_machine_read(const struct kith_state *s, struct kith_
 	return KITH_FILE_OK;
 }
 
-enum kith_file_result kith_machine_write(const struct kith_state *s, const struct kith_machine *m,
-					 struct kith_report *r)
+enum kith_file_result kith_machine_write(const struct kith_state *s,
+					 const struct kith_machine_marks *m, struct kith_report *r)
 {
 	char path[KITH_PATH_MAX], text[MARKS_LEN + LINE_LEN + 1];
 
@@ -87,7 +87,8 @@ static bool has_changed(const uint32_t *a, const uint32_t *b, enum kith_mark mar
 
 /* Another lasting id is proof. Each other mark also changes in one machine's life, so it takes two.
  */
-bool kith_machine_differs(const struct kith_machine *recorded, const struct kith_machine *here)
+bool kith_machine_differs(const struct kith_machine_marks *recorded,
+			  const struct kith_machine_marks *here)
 {
 	const uint32_t *a = recorded->marks, *b = here->marks;
 	/* systemd writes a first boot's temporary id to the disk later. */

@@ -21,17 +21,18 @@ enum kith_mark {
 	KITH_MARKS
 };
 
-struct kith_machine {
+struct kith_machine_marks {
 	bool is_known;		    /* it has a machine id */
 	uint32_t marks[KITH_MARKS]; /* 0: unknown */
 };
 
-struct kith_machine kith_machine_here(void);
+struct kith_machine_marks kith_machine_here(void);
 /* A missing or damaged file gives an unknown machine, and is no failure. */
-enum kith_file_result kith_machine_read(const struct kith_state *s, struct kith_machine *m,
+enum kith_file_result kith_machine_read(const struct kith_state *s, struct kith_machine_marks *m,
 					struct kith_report *r);
-enum kith_file_result kith_machine_write(const struct kith_state *s, const struct kith_machine *m,
-					 struct kith_report *r);
-bool kith_machine_differs(const struct kith_machine *recorded, const struct kith_machine *here);
+enum kith_file_result kith_machine_write(const struct kith_state *s,
+					 const struct kith_machine_marks *m, struct kith_report *r);
+bool kith_machine_differs(const struct kith_machine_marks *recorded,
+			  const struct kith_machine_marks *here);
 
 #endif

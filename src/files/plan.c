@@ -44,7 +44,7 @@ static bool is_before(const struct kith_grant *g, uint64_t unix_ms)
 
 /* An earlier file loses even if it lasts longer, because it may be revoked or give former rights.
  * An expired or revoked host has nothing left to lose. */
-static enum kith_verdict compare(const struct kith_plan_input *in)
+static enum kith_plan_verdict compare(const struct kith_plan_input *in)
 {
 	const struct kith_grant *new = &in->offered, *old = &in->installed;
 	const int64_t gain_s = new->until_s - old->until_s, left_s = old->until_s - in->now_s;
@@ -66,10 +66,10 @@ static enum kith_verdict compare(const struct kith_plan_input *in)
 	return is_shorter ? KITH_PLAN_SHORTER : KITH_PLAN_INSTALL;
 }
 
-static enum kith_verdict judge_ticket(const struct kith_plan_input *in, bool is_foreign)
+static enum kith_plan_verdict judge_ticket(const struct kith_plan_input *in, bool is_foreign)
 {
 	const char *name = in->installed.file->name;
-	const enum kith_verdict order =
+	const enum kith_plan_verdict order =
 		is_foreign || in->is_forced ? KITH_PLAN_INSTALL : compare(in);
 	const bool needs_name =
 		order == KITH_PLAN_INSTALL && !kith_ticket_allows(name, &in->offered.signer);
@@ -86,11 +86,11 @@ static enum kith_verdict judge_ticket(const struct kith_plan_input *in, bool is_
 								     : order;
 }
 
-static enum kith_verdict judge_identity_file(const struct kith_plan_input *in, bool is_foreign)
+static enum kith_plan_verdict judge_identity_file(const struct kith_plan_input *in, bool is_foreign)
 {
 	const bool is_related =
 		!is_foreign && is_same_key(in->offered.cert.identity, in->installed.cert.identity);
-	const enum kith_verdict order =
+	const enum kith_plan_verdict order =
 		is_related && !in->is_forced ? compare(in) : KITH_PLAN_INSTALL;
 
 	if (order == KITH_PLAN_EARLIER)
@@ -100,7 +100,7 @@ static enum kith_verdict judge_identity_file(const struct kith_plan_input *in, b
 	return in->is_running && order != KITH_PLAN_SHORTER ? KITH_PLAN_NEEDS_RESTART : order;
 }
 
-static enum kith_verdict judge(const struct kith_plan_input *in, bool is_foreign)
+static enum kith_plan_verdict judge(const struct kith_plan_input *in, bool is_foreign)
 {
 	if (in->installed.file == NULL)
 		return in->is_running ? KITH_PLAN_NEEDS_RESTART : KITH_PLAN_INSTALL;

@@ -29,7 +29,7 @@ struct kith_plan_input {
 	bool is_revoked, is_copy, is_damaged;
 };
 
-enum kith_verdict {
+enum kith_plan_verdict {
 	/* The host gets a certificate. */
 	KITH_PLAN_INSTALL,
 	KITH_PLAN_NEW_IDENTITY,
@@ -50,7 +50,7 @@ enum kith_verdict {
 };
 
 struct kith_plan {
-	enum kith_verdict verdict;
+	enum kith_plan_verdict verdict;
 	const char *name; /* for a ticket's certificate; NULL: choose one */
 	bool leaves_cluster, skips_key;
 	struct kith_idfile

@@ -25,7 +25,7 @@ static const char *const reasons[KITH_PLAN_DAMAGED + 1] = {
 };
 
 __attribute__((format(printf, 3, 4))) static bool
-refuse(struct kith_enrolment *e, enum kith_verdict verdict, const char *format, ...)
+refuse(struct kith_enrolment *e, enum kith_plan_verdict verdict, const char *format, ...)
 {
 	va_list args;
 
@@ -249,7 +249,7 @@ static enum kith_file_result make_room(struct kith_enrolment *e, struct kith_rep
 static enum kith_file_result record_machine(const struct kith_enrolment *e, struct kith_report *r)
 {
 	const bool is_new = kith_plan_certifies(&e->plan);
-	struct kith_machine m = e->here;
+	struct kith_machine_marks m = e->here;
 	struct kith_report ignored = {0};
 
 	m.marks[KITH_MARK_HAS_RUN] = !e->in.is_copy && e->recorded.marks[KITH_MARK_HAS_RUN];

@@ -13,12 +13,12 @@
 struct kith_enrolment {
 	/* The caller sets these, and zeroes the rest. */
 	struct kith_plan_input in; /* only name, is_forced, is_running and is_unattended */
-	struct kith_machine here;
+	struct kith_machine_marks here;
 	bool is_first, prefers_host_name;
 
 	struct kith_credentials stored;
 	struct kith_idfile installed; /* with the last renewal and the identity */
-	struct kith_machine recorded;
+	struct kith_machine_marks recorded;
 	struct kith_plan plan;
 	bool changes_file, changes_keys_or_seeds;
 	char why[256]; /* the reason why the host gets no certificate, or "" if none is needed */

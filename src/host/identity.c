@@ -83,7 +83,7 @@ bool kith_identity_is_of_ticket(const struct kith_idfile *id)
 
 void kith_identity_note_machine(const struct kith_idfile *id, const struct kith_state *state)
 {
-	struct kith_machine here = kith_machine_here(), recorded;
+	struct kith_machine_marks here = kith_machine_here(), recorded;
 	struct kith_report ignored = {0};
 
 	if (kith_identity_is_of_ticket(id) && here.is_known &&
@@ -103,8 +103,8 @@ void kith_identity_note_machine(const struct kith_idfile *id, const struct kith_
 static enum kith_file_result refuse_copy(const char *name, const struct kith_state *state,
 					 struct kith_report *r)
 {
-	const struct kith_machine here = kith_machine_here();
-	struct kith_machine recorded;
+	const struct kith_machine_marks here = kith_machine_here();
+	struct kith_machine_marks recorded;
 	const enum kith_file_result result = kith_machine_read(state, &recorded, r);
 
 	if (result != KITH_FILE_OK || !kith_machine_differs(&recorded, &here) ||

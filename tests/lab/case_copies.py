@@ -155,6 +155,8 @@ def marks(lab):
     identity = boot("3 lasting b")
     (state / "machine").write_text("00000000" + (state / "machine").read_text()[8:])
     check("damaged marks make no copy", boot("3 lasting b") == identity)
+    done = on("4 lasting b", KITH, "join", ticket, "--name", "no name")
+    check("a refused join makes no copy", done.returncode != 0 and boot("3 lasting b") == identity)
     done = on("4 lasting b", KITH, "start", "--join-only", ticket, "--name", "no name")
     check("kith start fails if a copy gets no identity",
           done.returncode != 0 and "a copy of b" in done.stderr, done)

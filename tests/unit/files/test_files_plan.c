@@ -149,7 +149,7 @@ static void a_copy_needs_a_lasting_id_or_two_marks(void **state)
 {
 	/* The id, whether it lasts, its time, the host name and the hardware. */
 	static const struct {
-		struct kith_machine recorded, here;
+		struct kith_machine_marks recorded, here;
 		bool differs;
 	} rows[] = {
 		{{true, {1, 1, 1, 1, 1}}, {true, {2, 1, 1, 1, 1}}, true},
