@@ -543,7 +543,7 @@ void kith_native_reload(struct kith_request *r)
 		kith_text_init(&t, hint, sizeof(hint));
 		kith_text_str(&t, "nothing has changed; ");
 		kith_text_str(&t, r->s->host.config_check);
-		kith_text_str(&t, " lists all errors");
+		kith_text_str(&t, " lists all errors but busy ports");
 		kith_reply_refuse(r, KITH_CALL_CONFIG,
 				  said.text[0] != '\0' ? said.text : kith_strerror(rc), hint);
 		return;

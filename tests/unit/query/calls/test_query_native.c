@@ -552,8 +552,8 @@ static void reload_and_stop_are_the_hosts(void **state)
 	w.reload_rc = KITH_EINVAL;
 	w.said = "kith.conf:18: dns.ttl: no duration";
 	rpc_holds(refused("kith.reload", "{}", "kith.conf:18: dns.ttl: no duration"),
-		  "'code':'config','message':'kith.conf:18: dns.ttl: no duration',"
-		  "'hint':'nothing has changed; kith config check --config /etc/kith/kith.conf lists all errors','exit':78");
+		  "'code':'config','message':'kith.conf:18: dns.ttl: no duration','hint':'nothing has changed; "
+		  "kith config check --config /etc/kith/kith.conf lists all errors but busy ports','exit':78");
 	w.said = "";
 	rpc_holds(refused("kith.reload", "{}", "an argument is out of range"), "'exit':78");
 	assert_int_equal(w.reloads, 3);
