@@ -80,7 +80,7 @@ enum kith_file_result kith_machine_write(const struct kith_state *s,
 			       m->is_known ? strlen(text) : 0, r);
 }
 
-static bool has_changed(const uint32_t *a, const uint32_t *b, enum kith_mark mark)
+static bool has_changed(const uint32_t *a, const uint32_t *b, enum kith_machine_mark mark)
 {
 	return a[mark] != 0 && b[mark] != 0 && a[mark] != b[mark];
 }

@@ -10,7 +10,7 @@
 
 #include "files/state.h"
 
-enum kith_mark {
+enum kith_machine_mark {
 	KITH_MARK_ID,	    /* /etc/machine-id */
 	KITH_MARK_ID_LASTS, /* 1 unless that id is mounted for this boot only */
 	KITH_MARK_ID_TIME,  /* when that file was written */

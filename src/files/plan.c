@@ -30,14 +30,14 @@ static bool is_same_cluster(const struct kith_idfile *a, const struct kith_idfil
 	return false;
 }
 
-static bool is_in_use(const struct kith_grant *new, const struct kith_grant *old)
+static bool is_in_use(const struct kith_membership *new, const struct kith_membership *old)
 {
 	return is_same_key(new->signer.key, old->signer.key) &&
 	       (new->file->has_ticket || new->cert.serial == old->cert.serial);
 }
 
 /* A ticket's date has whole seconds. */
-static bool is_before(const struct kith_grant *g, uint64_t unix_ms)
+static bool is_before(const struct kith_membership *g, uint64_t unix_ms)
 {
 	return g->issued_ms + (g->file->has_ticket ? 1000 : 1) <= unix_ms;
 }
@@ -46,7 +46,7 @@ static bool is_before(const struct kith_grant *g, uint64_t unix_ms)
  * An expired or revoked host has nothing left to lose. */
 static enum kith_plan_verdict compare(const struct kith_plan_input *in)
 {
-	const struct kith_grant *new = &in->offered, *old = &in->installed;
+	const struct kith_membership *new = &in->offered, *old = &in->installed;
 	const int64_t gain_s = new->until_s - old->until_s, left_s = old->until_s - in->now_s;
 	const bool is_ticket = new->file->has_ticket;
 	const bool is_shorter = gain_s + (is_ticket ? 0 : SPREAD_S) < 0;
@@ -110,7 +110,8 @@ static enum kith_plan_verdict judge(const struct kith_plan_input *in, bool is_fo
 					    : judge_identity_file(in, is_foreign);
 }
 
-/* A new sending key replaces the list. No former key returns, or sends again. */
+/* A new sending key replaces the list. No former key returns or sends again, and one that the
+ * file lacks is dropped. */
 static void merge_keys(struct kith_idfile *f, const struct kith_plan_input *in)
 {
 	const struct kith_idfile *old = in->installed.file, *new = in->offered.file;
@@ -118,6 +119,11 @@ static void merge_keys(struct kith_idfile *f, const struct kith_plan_input *in)
 	if (kith_idfile_key_place(old, new->cluster_keys[0]) != 0 &&
 	    !kith_key_is_former(in->former, new->cluster_keys[0]))
 		f->cluster_key_count = 0;
+	for (int i = f->cluster_key_count - 1; i > 0; i--)
+		if (kith_key_is_former(in->former, f->cluster_keys[i]) &&
+		    kith_idfile_key_place(new, f->cluster_keys[i]) < 0)
+			memmove(f->cluster_keys + i, f->cluster_keys + i + 1,
+				(size_t)(--f->cluster_key_count - i) * KITH_KEY_LEN);
 	for (int i = 0; i < new->cluster_key_count; i++) {
 		const uint8_t *key = new->cluster_keys[i];
 
@@ -144,7 +150,9 @@ static void merge(struct kith_plan *p, const struct kith_plan_input *in, uint32_
 
 	memcpy(p->file.cluster_keys, old->cluster_keys, sizeof old->cluster_keys);
 	p->file.cluster_key_count = old->cluster_key_count;
-	if (is_news)
+	/* An outdated copy of the pool's file may have a key that ended before this host joined. */
+	if (is_news && (p->verdict != KITH_PLAN_POOLED ||
+			in->offered.pool_issued_ms >= in->installed.pool_issued_ms))
 		merge_keys(&p->file, in);
 	memcpy(p->file.seeds, (takes_seeds ? new : old)->seeds, sizeof old->seeds);
 	p->file.seed_count = (takes_seeds ? new : old)->seed_count;

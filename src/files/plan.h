@@ -9,16 +9,16 @@
 #include "files/credentials.h"
 
 /* The membership that a file gives. Absent parts are zero. */
-struct kith_grant {
+struct kith_membership {
 	const struct kith_idfile *file;
 	struct kith_certificate cert;
 	struct kith_vouching signer, pool;
-	uint64_t issued_ms;
+	uint64_t issued_ms, pool_issued_ms;
 	int64_t until_s;
 };
 
 struct kith_plan_input {
-	struct kith_grant installed, offered; /* installed.file is NULL on a new host */
+	struct kith_membership installed, offered; /* installed.file is NULL on a new host */
 	const struct kith_former_keys *former;
 	int64_t now_s;
 	const char *name; /* the requested one, or NULL */
@@ -46,6 +46,7 @@ enum kith_plan_verdict {
 	/* host/enrol.c adds these refusals when it signs and verifies. */
 	KITH_PLAN_BAD_NAME,
 	KITH_PLAN_NO_IDENTITY,
+	KITH_PLAN_REVOKED,
 	KITH_PLAN_DAMAGED,
 };
 

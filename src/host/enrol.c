@@ -38,21 +38,23 @@ refuse(struct kith_enrolment *e, enum kith_plan_verdict verdict, const char *for
 
 /* Returns false if the file is malformed. A ticket gives the latest end that all delegations allow.
  */
-static bool decode(struct kith_grant *g, const struct kith_idfile *f, int64_t now_s)
+static bool decode(struct kith_membership *g, const struct kith_idfile *f, int64_t now_s)
 {
-	*g = (struct kith_grant){.file = f, .until_s = UINT32_MAX};
+	*g = (struct kith_membership){.file = f, .until_s = UINT32_MAX};
 	for (unsigned i = 0; i < f->vouching_count; i++) {
 		if (kith_vouching_read(f->vouchings[i].bytes, f->vouchings[i].len, &g->signer,
 				       NULL) != 0)
 			return false;
-		if (g->signer.flags == KITH_VOUCH_POOL)
-			g->pool = g->signer;
 		if (g->signer.hours > 0 && now_s + g->signer.hours * INT64_C(3600) < g->until_s)
 			g->until_s = now_s + g->signer.hours * INT64_C(3600);
 		if (g->signer.until < g->until_s)
 			g->until_s = g->signer.until;
 		g->issued_ms =
 			kith_get_u32(f->vouchings[i].bytes + DELEGATION_DATE_AT) * UINT64_C(1000);
+		if (g->signer.flags == KITH_VOUCH_POOL) {
+			g->pool = g->signer;
+			g->pool_issued_ms = g->issued_ms;
+		}
 	}
 	if (f->has_ticket)
 		return f->vouching_count > 0;
@@ -83,7 +85,7 @@ enum kith_file_result kith_enrol_open(struct kith_enrolment *e, const struct kit
 	in->now_s = kith_clock_unix_ms() / 1000;
 	in->former = &e->stored.former;
 	if (e->installed.has_ticket || !decode(&in->installed, &e->installed, in->now_s))
-		in->installed = (struct kith_grant){.file = NULL};
+		in->installed = (struct kith_membership){.file = NULL};
 	in->is_revoked = kith_state_is_revoked(s->path);
 	in->is_copy = (in->installed.signer.flags & KITH_VOUCH_TICKET) != 0 &&
 		      kith_machine_differs(&e->recorded, &e->here);
@@ -173,6 +175,10 @@ static void certify(struct kith_enrolment *e, struct kith_idfile *f, const char 
 	f->has_identity = true;
 	if ((!f->has_ticket || sign(e, f, name)) && !kith_identity_verify(f, e->why, sizeof e->why))
 		e->plan.verdict = KITH_PLAN_DAMAGED;
+	if (e->in.is_revoked && !kith_plan_refuses(&e->plan) &&
+	    kith_identity_is_revoked(f, e->stored.state))
+		refuse(e, KITH_PLAN_REVOKED,
+		       "this host's identity or the file's signer is revoked");
 }
 
 static bool has_same_keys_and_seeds(const struct kith_idfile *a, const struct kith_idfile *b)

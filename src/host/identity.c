@@ -4,6 +4,7 @@
 #include "files/epoch.h"
 #include "files/machine.h"
 #include "host/clock.h"
+#include "host/snapshot.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -218,9 +219,9 @@ void kith_identity_configure(struct kith_config *out, const struct kith_idfile *
 	kith_clock_entropy(out->choice_seed, sizeof out->choice_seed);
 }
 
-static int try_node(const struct kith_idfile *id)
+/* Makes a node whose output goes nowhere. */
+static int try_node(struct kith_node **node, const struct kith_idfile *id)
 {
-	struct kith_node *node = NULL;
 	struct kith_config config;
 	int error;
 
@@ -228,8 +229,7 @@ static int try_node(const struct kith_idfile *id)
 	kith_identity_configure(&config, id, 0);
 	config.addrs[config.addr_count++] =
 		(struct kith_addr){.family = 4, .ip = {127, 0, 0, 1}, .port = 1};
-	error = kith_node_new(&node, &config, kith_clock_now(), kith_clock_unix_ms());
-	kith_node_free(&node);
+	error = kith_node_new(node, &config, kith_clock_now(), kith_clock_unix_ms());
 	explicit_bzero(&config, sizeof config);
 	return error;
 }
@@ -238,8 +238,10 @@ bool kith_identity_verify(const struct kith_idfile *id, char *why, size_t why_si
 {
 	struct kith_certificate cert;
 	uint8_t key[KITH_KEY_LEN];
-	const int error = try_node(id);
+	struct kith_node *node = NULL;
+	const int error = try_node(&node, id);
 
+	kith_node_free(&node);
 	if (kith_certificate_read(id->certificate, id->certificate_len, &cert) != 0 ||
 	    kith_identity_public(id->identity, key, NULL) != 0 ||
 	    memcmp(key, cert.identity, sizeof key) != 0)
@@ -257,6 +259,28 @@ bool kith_identity_verify(const struct kith_idfile *id, char *why, size_t why_si
 	else
 		return true;
 	return false;
+}
+
+bool kith_identity_is_revoked(const struct kith_idfile *id, const struct kith_state *state)
+{
+	struct kith_report ignored = {0};
+	struct kith_snapshot snapshot;
+	struct kith_node *node = NULL;
+	struct kith_member self;
+	struct kith_out out;
+	bool is_revoked = false;
+
+	if (try_node(&node, id) != 0)
+		return false;
+	kith_node_self(node, &self);
+	(void)!kith_snapshot_restore(&snapshot, node, NULL, state, &ignored);
+	kith_node_tick(node, kith_clock_now() + KITH_SECOND); /* a timer applies revocations */
+	while (kith_node_next(node, &out))
+		is_revoked |= out.kind == KITH_OUT_EVENT && out.event.kind == KITH_EVENT_REVOKED &&
+			      memcmp(&out.event.mid, &self.mid, sizeof self.mid) == 0;
+	kith_node_free(&node);
+	kith_report_clear(&ignored);
+	return is_revoked;
 }
 
 bool kith_identity_issuer(const struct kith_node *node, const uint8_t id[16],

@@ -242,4 +242,41 @@ def moves():
     check("the ticket in use repairs a damaged certificate", True)
 
 
-run(agreement, writers, moves)
+def latecomers():
+    clock = Clock("all")
+    first, late, paused = found(clock, "first"), Host("late", clock), Host("paused", clock)
+    first.start()
+
+    def ticket(*words):
+        clock.set(clock.days + 2 / DAY_S)
+        return first.kith("ticket", *words).stdout
+
+    first.kith("authority", "pool", "app", *ROOT)
+    Path("stale.pool").write_text(Path("app.pool").read_text())
+    paused.install(ticket(*ROOT), "-n", "paused")
+    key = first.kith("key", "new").stdout.strip()
+    old_id = first.ask("key", "list", "--state", "first")["keys"][0]["id"]
+    for words in ("add", "-"), ("add", "--first", "-"), ("drop", old_id):
+        first.kith("key", *words, *ROOT, stdin=key)
+        for host in [first] + [paused] * ("add" in words):
+            host.kith("key", *words, "--state", host.name, stdin=key)
+    paused.install(ticket(*ROOT))
+    check("a ticket makes up for a missed drop", stored(paused, "cluster-key") == [key])
+
+    first.kith("authority", "pool", "app", *ROOT)
+    late.install(ticket("-a", "app.pool"), "-n", "late")
+    late.start(first)
+    until(lambda: first.sees(late))
+    first.kith("renew", "--auto", "-a", "app.pool")
+    until(Path("late/certificate").exists)
+    late.install(ticket("-a", "stale.pool"))
+    check("an outdated pool file cuts no renewed host off", stored(late, "cluster-key") == [key])
+
+    first.kith("revoke", "late", *ROOT)
+    late.process.wait(30)
+    late.process = None
+    done = late.kith("join", "-", "--state", "late", stdin=ticket(*ROOT), code=None)
+    check("a revoked host is refused", done.returncode == REFUSED and "revoked" in done.stderr, done)
+
+
+run(agreement, writers, moves, latecomers)

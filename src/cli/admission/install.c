@@ -188,6 +188,10 @@ static enum kith_exit refuse(const struct kith_install *in, struct kith_cli *c,
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "no_identity",
 				     "create one with kith init --identity, then pass its key to kith "
 				     "admit NAME --key KEY", "%s", e->why);
+	case KITH_PLAN_REVOKED:
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "revoked",
+				     "use a new file; a revoked host also needs an empty state directory",
+				     "%s", e->why);
 	case KITH_PLAN_EXPIRED:
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, is_ticket ? "ticket_expired" : "certificate_expired",
 				     again, "%s", e->why);

@@ -64,15 +64,15 @@ static bool set_up(void)
 	offered.has_ticket = draw(2);
 	offered.cluster_keys[0][0] = (uint8_t)(OWN_KEY + draw(3));
 	in = (struct kith_plan_input){.former = &former, .now_s = NOW_S, .name = names[draw(3)]};
-	in.installed = (struct kith_grant){.file = row.host == NEW_HOST ? NULL : &installed,
-					   .signer.flags = flags[row.host],
-					   .issued_ms = 5000,
-					   .until_s = NOW_S + (draw(2) ? 100 : -1) * DAY_S};
-	in.offered = (struct kith_grant){.file = &offered,
-					 .signer = {.key = {row.age != 0}, .name = "*"},
-					 .issued_ms = (uint64_t)(5 + row.age) * 1000,
-					 .until_s = in.installed.until_s +
-						    (int64_t)row.gain_days * DAY_S};
+	in.installed = (struct kith_membership){.file = row.host == NEW_HOST ? NULL : &installed,
+						.signer.flags = flags[row.host],
+						.issued_ms = 5000,
+						.until_s = NOW_S + (draw(2) ? 100 : -1) * DAY_S};
+	in.offered = (struct kith_membership){.file = &offered,
+					      .signer = {.key = {row.age != 0}, .name = "*"},
+					      .issued_ms = (uint64_t)(5 + row.age) * 1000,
+					      .until_s = in.installed.until_s +
+							 (int64_t)row.gain_days * DAY_S};
 	in.is_forced = draw(2);
 	in.is_running = draw(2);
 	in.is_unattended = draw(2);
