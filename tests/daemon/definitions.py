@@ -64,6 +64,8 @@ class World:
         tls.sni_callback = lambda _, name, __: self.server_names.add(name)
         self.plain, self.secure = self.serve(None), self.serve(tls)
         os.environ.update(KITH_CHECK=f"{BUILD}/kith-check", SSL_CERT_FILE=self.pair[1])
+        # Loading a whole directory can take so long that kith-check skips a check as late.
+        os.environ.pop("SSL_CERT_DIR", None)
         self.kithd = Daemon(home)
         stack.callback(self.kithd.kill)
         self.kith = self.kithd.kith

@@ -307,7 +307,7 @@ static void the_node_answers_built_in_queries_itself(void **state)
 
 static void only_an_inquiry_needs_no_right(void **state)
 {
-	struct cluster *c = story_joined(2, 8);
+	struct cluster *c = story_joined(HOSTS, 8);
 	struct kith_node *n = cluster_node(c, 1);
 	const struct kith_query inquiry = {
 		.content.name = {(const uint8_t *)KITH_QUERY_ADMITTED, strlen(KITH_QUERY_ADMITTED)},
