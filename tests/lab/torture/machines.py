@@ -39,6 +39,7 @@ def visit_other_address(c, d, meanwhile, what):
     faults.start_soundly(c, d)
     require_listed(c, d, BOUND_S, what)
     d.host.move(-1)
+    require_listed(c, d, BOUND_S, "the former address")
 
 
 @step(1)
