@@ -10,7 +10,7 @@
 
 # A fault may be an endless loop. The limit is on processor time, so load cannot fake a catch.
 simulate() {
-	prlimit --cpu=120 "${build:?}/kith-sim" "$@" >"$build/out" 2>&1
+	prlimit --cpu=120 "${build:?}/kith-sim" "$@" >"${build:?}/out" 2>&1
 }
 
 # catch: the first that does not hold. Its name in $caught.
