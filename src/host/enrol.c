@@ -189,6 +189,16 @@ static bool has_same_keys_and_seeds(const struct kith_idfile *a, const struct ki
 	       memcmp(a->seeds, b->seeds, a->seed_count * sizeof *a->seeds) == 0;
 }
 
+/* An expired file also loses every comparison, but its expiry is what the operator must mend. */
+static const char *reason(const struct kith_enrolment *e)
+{
+	const enum kith_plan_verdict verdict = e->plan.verdict;
+	const bool has_lost = verdict == KITH_PLAN_EARLIER || verdict == KITH_PLAN_SHORTER;
+
+	return reasons[has_lost && e->in.offered.until_s <= e->in.now_s ? KITH_PLAN_EXPIRED
+									: verdict];
+}
+
 enum kith_file_result kith_enrol_prepare(struct kith_enrolment *e,
 					 const struct kith_idfile *offered, struct kith_report *r)
 {
@@ -205,7 +215,7 @@ enum kith_file_result kith_enrol_prepare(struct kith_enrolment *e,
 		refuse(e, p->verdict,
 		       "this host is already a member; install the file with kith join FILE");
 	else if (reasons[p->verdict] != NULL && (offered->has_ticket || kith_plan_refuses(p)))
-		snprintf(e->why, sizeof e->why, "%s", reasons[p->verdict]);
+		snprintf(e->why, sizeof e->why, "%s", reason(e));
 	if (kith_plan_refuses(p))
 		return KITH_FILE_OK;
 	e->changes_keys_or_seeds = !has_same_keys_and_seeds(&p->file, &e->installed);

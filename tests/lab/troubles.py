@@ -229,9 +229,9 @@ TROUBLES = [
     Trouble("ticket_older_but_valid", local.start_with_older_ticket("1m"), lambda lab: None,
             is_new_host=True, why=ANSWERS),
     Trouble("ticket_expired", local.start_with_expired_ticket, local.write_ticket, **TICKET,
-            log=r"ticket is ignored: the ticket has expired.*kith ticket", may_name=("clock",)),
+            log=r"ticket is ignored: the file has expired.*kith ticket", may_name=("clock",)),
     Trouble("ticket_foreign", local.start_with_foreign_ticket, local.write_ticket, **TICKET,
-            log=r"ticket is ignored: it belongs to another cluster.*kith join"),
+            log=r"ticket is ignored: the file is for another cluster.*kith join"),
 
     # ---- a host or its daemon is gone
     Trouble("crash", lambda lab: lab.host.kill(), start,

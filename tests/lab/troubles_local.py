@@ -58,6 +58,7 @@ def drop_in(lab):
 
 def hide_file(lab):
     """Runs the host as another user, and adds a file that only root can read."""
+    lab.host.stop()  # or it would still write files as root
     try:
         for path in pathlib.Path(lab.host.state), *pathlib.Path(lab.host.state).iterdir():
             os.chown(path, NOBODY, NOBODY)
@@ -66,7 +67,8 @@ def hide_file(lab):
     drop_in(lab).parent.mkdir()
     for path, mode in (lab.directory.name, 0o777), (lab.host.conf, 0o644), (drop_in(lab).parent, 0o755):
         os.chmod(path, mode)
-    restart(lab.host)
+    lab.host.start()
+    succeed(lab.host, "wait", "members>=3", "--for", f"{labs.BOUND_S}s")
     drop_in(lab).touch(0o600)
     assert not lab.host.kith("reload")["ok"]
 

@@ -78,12 +78,28 @@ struct notice {
 	char text[1024];
 };
 
-static void notify(struct kith_cli *c, const char *path, const char *ignored, struct notice *last)
+static const char *cure_for(enum kith_plan_verdict verdict)
+{
+	switch (verdict) {
+	case KITH_PLAN_EARLIER:
+	case KITH_PLAN_SHORTER:
+	case KITH_PLAN_EXPIRED:
+	case KITH_PLAN_DAMAGED:
+		return "; issue another: kith ticket";
+	case KITH_PLAN_FOREIGN:
+		return "; to move this host there, stop it and run kith join FILE";
+	default:
+		return "";
+	}
+}
+
+static void notify(struct kith_cli *c, const char *path, const char *ignored, const char *cure,
+		   struct notice *last)
 {
 	struct notice now = {""};
 
 	if (ignored[0] != '\0')
-		snprintf(now.text, sizeof(now.text), "is ignored: %s", ignored);
+		snprintf(now.text, sizeof(now.text), "is ignored: %s%s", ignored, cure);
 	else if (c->failure.exit != KITH_EXIT_YES)
 		snprintf(now.text, sizeof(now.text), "is not in use yet: %s", c->failure.message);
 	if (now.text[0] != '\0' && strcmp(now.text, last->text) != 0)
@@ -114,7 +130,7 @@ static enum kith_exit offer(struct kith_cli *c, const struct kith_args *a, struc
 		ignored = "it is not a valid ticket or identity file";
 	if (is_running || (is_member && !e.in.is_copy &&
 			   (ignored[0] != '\0' || !kith_args_has(a, "join-only")))) {
-		notify(c, file, ignored, last);
+		notify(c, file, ignored, cure_for(e.plan.verdict), last);
 		got = KITH_EXIT_YES;
 	} else if (got != KITH_EXIT_YES && e.in.is_copy) {
 		fprintf(c->err,
