@@ -400,6 +400,8 @@ static int drain_one(struct kith_offers *o, kith_us now, const char *id, bool is
 		return KITH_ENOTFOUND;
 	kith_definition_copy(&before, offer);
 	offer->is_drained = is_drained;
+	/* Only a restored drain stays the program's own. */
+	offer->program.has_drained &= is_drained && !before.is_drained && kith_offer_awaits_client(offer);
 	set_reason(offer->reason, is_drained ? reason : "");
 	differs = before.is_drained != is_drained || strcmp(before.reason, offer->reason) != 0;
 	rc = kith_offers_tell(o, now, offer);

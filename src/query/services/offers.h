@@ -154,8 +154,8 @@ KITH_MUST_USE int kith_offers_drain(struct kith_offers *o, kith_us now, const ch
 KITH_MUST_USE int kith_offers_maintain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
 				       const char *reason);
 /* Drains the whole host until this process ends, or until the host is undrained. The next process
- * restores no session, and neither this drain nor the results of the checks, except the problems of TTL
- * checks. */
+ * restores only the sessions of programs that visibly still run, and neither this drain nor the results
+ * of the checks, except the problems of TTL checks. */
 void kith_offers_shut_down(struct kith_offers *o, kith_us now);
 bool kith_offers_is_shutting_down(const struct kith_offers *o);
 bool kith_offers_is_drained(const struct kith_offers *o);

@@ -74,6 +74,13 @@ static void write_catalog(const struct kith_catalog_state *catalog, struct kith_
 	kith_write_key_bool(w, "at_node", catalog->is_at_node);
 }
 
+/* A shutdown may be cancelled, so it keeps the sessions whose end the next process can see. */
+static bool is_stored_session(const struct kith_offers *o, const struct kith_definition *d)
+{
+	return d->session != NULL &&
+	       (!o->is_shutting_down || (d->program.is_lasting && kith_offers_is_held(o, d)));
+}
+
 /* An entry is the arguments of kith.register, and "owner", "drained", "reason", "found"; without a name it
  * is of an id that is configured or whose session has ended, and without an id of the host, whose checks
  * have no other place. The entry of a session lies under the key "session", which older releases skip:
@@ -82,7 +89,7 @@ static void write_entry(const struct kith_offers *o, const struct kith_definitio
 			struct kith_writer *w)
 {
 	const struct kith_definition *d = offer != NULL ? offer : o->host;
-	const bool is_session = d->session != NULL && !o->is_shutting_down;
+	const bool is_session = is_stored_session(o, d);
 
 	kith_write_map(w);
 	if (is_session) {
@@ -132,7 +139,10 @@ int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf
 
 	if (*at == 0 && !o->is_drained && o->host->check_count == 0 && o->tags_len == 0)
 		(*at)++;
-	if (*at > o->count + (o->is_shutting_down ? 0 : o->queue_count))
+	while (*at > o->count && *at <= o->count + o->queue_count &&
+	       !is_stored_session(o, o->queue[*at - o->count - 1]))
+		(*at)++;
+	if (*at > o->count + o->queue_count)
 		return 0;
 	kith_buf_cut(buf, 0);
 	kith_write_init(&w, &kith_form_msgpack, buf);
