@@ -26,6 +26,7 @@ static void end(struct kith_daemon *d)
 static void enter(struct kith_daemon *d, enum kith_stage stage, double patience_s)
 {
 	d->stage = stage;
+	d->app.is_stopping = stage != KITH_STAGE_CHECKING;
 	ev_timer_stop(d->host.loop, &d->patience);
 	ev_timer_set(&d->patience, patience_s, 0.);
 	ev_timer_start(d->host.loop, &d->patience);
@@ -78,7 +79,8 @@ static void on_patience_over(struct ev_loop *loop, ev_timer *timer, int events)
 
 int kith_stop_begin(struct kith_daemon *d, uint16_t back_s, const char *why)
 {
-	if (d->stage != KITH_STAGE_RUNNING)
+	/* A restart that is not announced yet can still become a leave. */
+	if (d->stage != KITH_STAGE_RUNNING && (d->stage != KITH_STAGE_CHECKING || back_s > 0))
 		return KITH_ESTATE;
 	kith_log(d->host.log, STOP, kith_f_text("why", why),
 		 back_s > 0 ? kith_f_number("back_within_s", back_s)

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/rpc/caller.h"
-#include "base/refusals.h"
 
 #include "base/shell.h"
 #include "cli/common/answer.h"
@@ -11,13 +10,20 @@
 
 #include <errno.h>
 #include <glob.h>
+#include <libgen.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+#include <sys/stat.h>
 #include <sys/un.h>
+
+enum {
+	RESTART_MS = 10000, /* a stop alone takes up to 5 s */
+	RESTART_GAP_S = 3   /* from the exit of one kithd to the socket of the next */
+};
 
 /* --- what fails ------------------------------------------------------------------------------ */
 
@@ -209,7 +215,8 @@ static enum kith_exit refused(struct kith_caller *k, const char *command, struct
 #undef X
 	if (!known || exit == KITH_EXIT_YES)
 		exit = KITH_EXIT_REFUSED;
-	if (k->cli->json && kith_value_is(detail, KITH_TREE_MAP))
+	/* The request may be repeated after a stop, and a run prints only one document. */
+	if (k->cli->json && kith_value_is(detail, KITH_TREE_MAP) && k->temporary != KITH_TEMPORARY_STOPPING)
 		k->cli->failure.is_told = print_refusal(k->cli, reply->root);
 	return kith_cli_fail(k->cli, exit, kith_reply_text(reply, detail, "code", "refused"),
 			     kith_reply_text(reply, detail, "hint", NULL), "%s",
@@ -239,6 +246,10 @@ static enum kith_exit unstored(struct kith_cli *c, const struct kith_reply *repl
 /* What an exchange ended with, as the end of the run. */
 static enum kith_exit ended(struct kith_caller *k, int rc, const char *command, struct kith_reply *reply)
 {
+	/* A user without access to the socket would wait for ever. */
+	const bool is_denied = rc == KITH_EUNREACHABLE && (k->x.system == EACCES || k->x.system == EPERM);
+
+	k->temporary = is_denied ? KITH_TEMPORARY_NONE : kith_exchange_temporary(&k->x, rc, reply);
 	switch (rc) {
 	case 0:
 		return KITH_EXIT_YES;
@@ -297,13 +308,14 @@ enum kith_exit kith_caller_open(struct kith_caller *k, struct kith_cli *c)
 
 	k->cli = c;
 	k->is_watching = false;
+	k->temporary = kith_exchange_temporary(&k->x, rc, NULL);
 	set_outcome(c, KITH_CLIENT_NOT_SENT);
 	if (rc == KITH_EINVAL)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
 				     "--socket: the path is longer than the system's limit of %zu bytes",
 				     sizeof(((struct sockaddr_un *)NULL)->sun_path) - 1);
 	/* A limit passes, so the verbs that wait for kithd must keep trying. */
-	if (rc == KITH_EREFUSED && strstr(k->x.error, KITH_REFUSAL_LIMIT) != NULL)
+	if (k->temporary == KITH_TEMPORARY_CONNECTIONS)
 		return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "daemon_gone", NULL, "%s", k->x.error);
 	if (rc == 0 && c->idempotency_key != NULL)
 		return send_key(k);
@@ -339,6 +351,7 @@ enum kith_exit kith_caller_call(struct kith_caller *k, const char *command, cons
 	int rc = kith_exchange_send(&k->x, command, body, deadline_ms);
 	const enum kith_exit got = rc == 0 ? await_news(k, deadline_ms) : KITH_EXIT_YES;
 
+	k->temporary = KITH_TEMPORARY_NONE;
 	if (got != KITH_EXIT_YES)
 		return got;
 	if (rc != 0) {
@@ -363,14 +376,56 @@ enum kith_exit kith_caller_next(struct kith_caller *k, struct kith_reply *record
 	return ended(k, kith_exchange_receive(&k->x, record, INT64_MAX), "stream", record);
 }
 
+/* --- across a restart of kithd --- */
+
+static bool waits_for_restart(const char *command)
+{
+	static const char *const all[] = {"kith.register", "kith.deregister", "kith.import", "kith.tags",
+					  "kith.maintenance", "kith.check", "kith.checks", "kith.event"};
+
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+		if (strcmp(command, all[i]) == 0)
+			return true;
+	return false;
+}
+
+/* Unless a service manager holds the socket, kithd removes it at its exit, which dates the directory. */
+static bool has_just_vanished(const struct kith_caller *k)
+{
+	char path[KITH_SOCKET_PATH_MAX];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "%s", k->cli->socket);
+	return (k->x.system == ENOENT || k->x.system == ECONNREFUSED) && stat(dirname(path), &st) == 0 &&
+	       st.st_mtime <= time(NULL) + 1 && st.st_mtime + RESTART_GAP_S >= time(NULL);
+}
+
 enum kith_exit kith_caller_ask(struct kith_cli *c, const char *command,
 			       const struct kith_buf *body, struct kith_reply *reply)
 {
-	struct kith_caller k;
-	enum kith_exit got = kith_caller_open(&k, c);
+	const int64_t deadline_ms = kith_now_ms() + (c->timeout_given ? c->timeout_ms : RESTART_MS);
+	const struct kith_failure before = c->failure;
 
-	if (got == KITH_EXIT_YES)
-		got = kith_caller_call(&k, command, body, reply);
-	kith_caller_close(&k);
-	return got;
+	for (bool has_seen_stop = false;;) {
+		struct kith_caller k;
+		enum kith_exit got = kith_caller_open(&k, c);
+		const bool was_open = got == KITH_EXIT_YES;
+		bool is_unread, is_restart;
+
+		if (was_open)
+			got = kith_caller_call(&k, command, body, reply);
+		kith_caller_close(&k);
+		is_unread = kith_exchange_is_unread(&k.x);
+		/* A request that kithd has read and not answered may have taken effect. */
+		if (!waits_for_restart(command) || got == KITH_EXIT_TIMEOUT ||
+		    (was_open && !is_unread && k.temporary != KITH_TEMPORARY_STOPPING))
+			return got;
+		has_seen_stop |= k.temporary == KITH_TEMPORARY_STOPPING;
+		is_restart = has_seen_stop || (c->via == NULL && (is_unread || has_just_vanished(&k)));
+		if (!kith_await_restart(k.temporary, &is_restart, deadline_ms))
+			return got;
+		c->failure = before;
+		if (reply != NULL)
+			kith_reply_fini(reply);
+	}
 }

@@ -10,12 +10,13 @@
 #define KITH_CLI_CALLER_H
 
 #include "cli/common/cli.h"
-#include "client/exchange.h"
+#include "client/outcome.h"
 
 struct kith_caller {
 	struct kith_cli *cli; /* borrowed */
 	struct kith_exchange x;
 	bool is_watching; /* it may wait for days: it ends when nobody reads the output any more */
+	enum kith_temporary temporary; /* of the last open or call */
 };
 
 /* Connects and shakes hands. */
@@ -28,7 +29,7 @@ enum kith_exit kith_caller_call(struct kith_caller *k, const char *command,
 				const struct kith_buf *body, struct kith_reply *reply);
 /* The next record of a stream that the last call opened, however long it takes to come. */
 enum kith_exit kith_caller_next(struct kith_caller *k, struct kith_reply *record);
-/* Open, one call, close. */
+/* Open, one call, close. The calls of a deployment script wait for a kithd that restarts. */
 enum kith_exit kith_caller_ask(struct kith_cli *c, const char *command,
 			       const struct kith_buf *body, struct kith_reply *reply);
 

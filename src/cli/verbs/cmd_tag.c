@@ -152,7 +152,6 @@ static enum kith_exit kith_cmd_tag(struct kith_cli *c, const struct kith_args *a
 {
 	bool is_set = strcmp(a->operands[0], "set") == 0;
 	struct kith_reply before, after;
-	struct kith_caller k = {.x = {.fd = -1}};
 	struct kith_ask look, change;
 	enum kith_exit got;
 
@@ -168,16 +167,13 @@ static enum kith_exit kith_cmd_tag(struct kith_cli *c, const struct kith_args *a
 	got = write_change(&change, c, a, is_set);
 	kith_write_end(&change.w);
 	if (got == KITH_EXIT_YES)
-		got = kith_caller_open(&k, c);
+		got = kith_caller_ask(c, "kith.tags", &look.buf, &before);
 	if (got == KITH_EXIT_YES)
-		got = kith_caller_call(&k, "kith.tags", &look.buf, &before);
-	if (got == KITH_EXIT_YES)
-		got = kith_caller_call(&k, "kith.tags", &change.buf, &after);
+		got = kith_caller_ask(c, "kith.tags", &change.buf, &after);
 	if (got == KITH_EXIT_YES && c->json)
 		got = kith_answer_value(c, after.root);
 	else if (got == KITH_EXIT_YES)
 		say(c, a, is_set, &before, &after);
-	kith_caller_close(&k);
 	kith_buf_fini(&look.buf);
 	kith_buf_fini(&change.buf);
 	kith_reply_fini(&before);

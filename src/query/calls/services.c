@@ -218,6 +218,8 @@ bool kith_services_is_taken(struct kith_request *r, const struct kith_definition
 	const enum kith_conflict conflict =
 		kith_change_conflict(r, known, is_session ? KITH_CLAIM_SESSION : KITH_CLAIM_PERSISTENT);
 
+	if (conflict == KITH_CONFLICT_OTHER_SESSION)
+		r->temporary = KITH_TEMPORARY_TAKEN;
 	if (conflict == KITH_CONFLICT_CONFIGURED)
 		refuse_about(r, KITH_CALL_REFUSED, known->id, " is defined in kith.conf",
 			     "change it there, then: kith reload; or give another --id");
@@ -277,6 +279,8 @@ static bool enqueue(struct kith_request *r, const struct kith_definition *known,
 	r->c->has_session |= rc >= 0;
 	if (rc > 0 && d->owner.is_app)
 		kith_access_owe(r); /* a refusal is free, but this one is written to disk */
+	if (rc >= 0 || rc == KITH_EFULL)
+		r->temporary = rc >= 0 ? KITH_TEMPORARY_QUEUED : KITH_TEMPORARY_TAKEN;
 	if (rc < 0 && rc != KITH_EFULL)
 		kith_services_refuse(r, d, rc);
 	else

@@ -171,6 +171,7 @@ void kith_watcher_call(struct kith_request *r)
 
 	if (r->c->is_reserve) {
 		r->s->counters.watches_over_limit++;
+		r->temporary = KITH_TEMPORARY_CONNECTIONS;
 		kith_reply_refuse(
 			r, KITH_CALL_REFUSED, KITH_REFUSAL_LIMIT " watching clients",
 			"close idle clients, or raise kithd's limit of open files to 16384");

@@ -93,8 +93,10 @@ bool kith_access_pay(struct kith_request *r)
 {
 	if (r->access != KITH_ACCESS_FULL &&
 	    (r->s->apps_rested >= r->t.now + KITH_APP_CHANGES_BURST * all_gap ||
-	     *rested_at(r) >= r->t.now + KITH_APP_USER_CHANGES_BURST * user_gap))
+	     *rested_at(r) >= r->t.now + KITH_APP_USER_CHANGES_BURST * user_gap)) {
+		r->temporary = KITH_TEMPORARY_RATE_LIMIT;
 		return false;
+	}
 	kith_access_charge(r, 1);
 	return true;
 }

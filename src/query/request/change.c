@@ -2,7 +2,10 @@
 #include "query/request/change.h"
 #include "query/request/access.h"
 #include "query/request/audit.h"
+#include "query/request/conn.h"
 #include "query/request/reply.h"
+
+#include <string.h>
 
 enum { STATUS_OK = 200 };
 
@@ -61,6 +64,53 @@ void kith_change_compare(struct kith_request *r)
 	r->is_unchanged = edits(r) == r->edits;
 }
 
+static bool is_among(const struct kith_request *r, const char *const *names)
+{
+	const char *name = r->call != NULL ? r->call->name : r->route;
+
+	while (*names != NULL && strcmp(*names, name) != 0)
+		names++;
+	return *names != NULL;
+}
+
+/* These calls need no new record. The next process gets the heartbeats from the disk, so a slow
+ * stop expires no TTL. */
+static bool runs_in_stop(const struct kith_request *r)
+{
+	static const char *const always[] = {"kith.stop",
+					     "kith.report",
+					     "kith.respond",
+					     "respond",
+					     "kith.check",
+					     "/v1/agent/check/pass/:id",
+					     "/v1/agent/check/warn/:id",
+					     "/v1/agent/check/fail/:id",
+					     "/v1/agent/check/update/:id",
+					     NULL};
+	static const char *const leaves[] = {"kith.leave", "leave", "/v1/agent/leave", NULL};
+
+	return kith_change_only_lists(r) || is_among(r, always) ||
+	       (r->s->is_leaving && is_among(r, leaves));
+}
+
+/* Released clients take not_ready for a kithd that is down, and retry. But the library forgets a
+ * refused deregistration, so that request gets no answer before the exit ends its connection. */
+static struct kith_retry_step put_off(struct kith_request *r)
+{
+	static const char *const removals[] = {"kith.deregister", NULL};
+	static const struct kith_wait_kind until_exit = {.step = NULL};
+
+	if (r->c != NULL && is_among(r, removals) &&
+	    (r->c->has_session || kith_arg_flag(r, "lasting"))) {
+		kith_retry_end(&r->s->retries, &r->retry);
+		kith_wait(r, &until_exit, KITH_NEVER);
+		return (struct kith_retry_step){.action = KITH_RETRY_WAIT};
+	}
+	r->temporary = KITH_TEMPORARY_STOPPING;
+	return refusal(r, KITH_CALL_NOT_READY, "kithd is stopping; nothing changed",
+		       "try again when kithd is back");
+}
+
 struct kith_retry_step kith_change_admit(struct kith_request *r,
 					 uint64_t (*digest)(struct kith_request *r))
 {
@@ -69,6 +119,8 @@ struct kith_retry_step kith_change_admit(struct kith_request *r,
 	r->edits = edits(r);
 	if (r->denial != NULL)
 		return refusal(r, KITH_CALL_NOT_ALLOWED, r->denial, r->denial_hint);
+	if (r->s->is_stopping && !runs_in_stop(r))
+		return put_off(r);
 	if (!is_free(r) && !kith_access_pay(r))
 		return refusal(r, KITH_CALL_REFUSED, KITH_ACCESS_TOO_FAST,
 			       KITH_ACCESS_TOO_FAST_HINT);

@@ -2,7 +2,7 @@
 /*
  * query/request/change.h: the write path of every front end.
  *
- *	kith_change_admit()     rights, then the idempotency key
+ *	kith_change_admit()     rights, a stop of kithd, then the idempotency key
  *	kith_request_run()      begins the history entry, and runs the handler
  *	kith_change_conflict()  who owns a service's id
  *	kith_wait_for_disk()    the answer follows the write

@@ -52,6 +52,18 @@ void kith_reply_ok(struct kith_request *r)
 		kith_write_key_bool(&r->w, "unchanged", true);
 }
 
+void kith_write_temporary(struct kith_writer *w, const struct kith_request *r)
+{
+	static const char *const words[] = {
+#define X(upper, word, former) [KITH_TEMPORARY_##upper] = word,
+		KITH_TEMPORARY_CAUSES(X)
+#undef X
+	};
+
+	if (r->temporary != KITH_TEMPORARY_NONE)
+		kith_write_key_text(w, "temporary", words[r->temporary]);
+}
+
 void kith_reply_error(struct kith_request *r, enum kith_call_error code, const char *message,
 		      const char *hint)
 {
@@ -63,6 +75,7 @@ void kith_reply_error(struct kith_request *r, enum kith_call_error code, const c
 	kith_write_key_text(&r->w, "message", message);
 	kith_write_key_text(&r->w, "hint", hint);
 	kith_write_key_u64(&r->w, "exit", errors[code].exit);
+	kith_write_temporary(&r->w, r);
 	kith_write_end(&r->w);
 }
 
@@ -73,6 +86,7 @@ void kith_reply_end(struct kith_request *r)
 	if (r->has_envelope)
 		kith_write_end(&r->w);
 	(void)kith_write_done(&r->w);
+	r->temporary = KITH_TEMPORARY_NONE;
 	kith_wait_end(r);
 	r->front->end(r);
 }
@@ -105,6 +119,7 @@ bool kith_reply_if_unready(struct kith_request *r)
 
 	if (kith_is_ready(&d->readiness))
 		return false;
+	r->temporary = KITH_TEMPORARY_NOT_READY;
 	kith_reply_error(r, KITH_CALL_NOT_READY, d->readiness.cause,
 			 "see kith status; to wait for it: kith wait ready");
 	kith_write_key_u64(&r->w, "index", d->index);

@@ -23,6 +23,8 @@ void kith_reply_error(struct kith_request *r, enum kith_call_error code, const c
 void kith_reply_end(struct kith_request *r);
 void kith_reply_refuse(struct kith_request *r, enum kith_call_error code, const char *message,
 		       const char *hint);
+/* Adds r->temporary to an open error, if it is set. */
+void kith_write_temporary(struct kith_writer *w, const struct kith_request *r);
 void kith_reply_no_memory(struct kith_request *r);
 /* Refuses a native call with not_ready and returns true, unless the host is ready. */
 bool kith_reply_if_unready(struct kith_request *r);

@@ -3,6 +3,7 @@
 #ifndef KITH_QUERY_REQUEST_REQUEST_H
 #define KITH_QUERY_REQUEST_REQUEST_H
 
+#include "base/refusals.h"
 #include "query/request/call.h"
 #include "query/state/state.h"
 
@@ -37,6 +38,7 @@ struct kith_request {
 	bool may_broadcast;		  /* it may start programs on other hosts */
 	struct kith_rpc_time t;
 	const struct kith_call *call;
+	const char *route;	/* static; the path of an HTTP route that is no call */
 	uint64_t seq;		/* of the connection */
 	uint64_t index;		/* of what is asked for; 0: the daemon's last one */
 	struct kith_value args; /* a map, or nil; borrowed until the handler returns */
@@ -44,9 +46,10 @@ struct kith_request {
 
 	struct kith_writer w; /* open between the begin and the end of the reply */
 	bool has_envelope;
-	bool was_held;	  /* it has waited for the host to become ready */
-	uint16_t status;  /* of the reply, as HTTP has it */
-	uint32_t charged; /* changes counted against the rates of applications */
+	bool was_held;		       /* it has waited for the host to become ready */
+	uint16_t status;	       /* of the reply, as HTTP has it */
+	uint32_t charged;	       /* changes counted against the rates of applications */
+	enum kith_temporary temporary; /* set it before a refusal that will pass */
 	struct kith_retry retry;
 	struct kith_audit *audit; /* owned; the change in progress, or NULL */
 	uint64_t edits;		  /* kith_offers_edits() when the change was admitted */

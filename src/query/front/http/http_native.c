@@ -212,6 +212,7 @@ void kith_http_native_refuse(struct kith_http_call *c, unsigned status, const ch
 	kith_write_key_text(&w, "code", code);
 	kith_write_key_text(&w, "message", message);
 	kith_write_key_text(&w, "hint", hint);
+	kith_write_temporary(&w, &c->r);
 	kith_write_end(&w);
 	kith_write_end(&w);
 	(void)kith_write_done(&w);

@@ -18,7 +18,7 @@ static const struct object objects[] = {
 	{"Answer", "v:int ok:bool index:int age_ms:*int isolated:bool ready?:bool unchanged?:bool "
 		   "abridged?:bool replayed?:bool"},
 	{"Refusal", "v:int ok:bool error:Error index?:int contacted?:int seeds?:[]JoinResult"},
-	{"Error", "code message hint exit?:int"},
+	{"Error", "code message hint exit?:int temporary?"},
 	{"Identity", "name id"},
 	{"MemberState", "name id state"},
 	{"Member",
