@@ -24,10 +24,10 @@ int kith_client_begin_change(struct kith_client *c, const char *problem)
 	return problem != NULL ? kith_client_misuse(c, problem) : 0;
 }
 
-int kith_client_change(struct kith_client *c, const char *command, const struct kith_buf *body,
-		       const char *key, int timeout_ms)
+/* Sets *cause only if the request is safe to repeat. */
+static int try_change(struct kith_client *c, const char *command, const struct kith_buf *body,
+		      const char *key, int64_t deadline_ms, enum kith_temporary *cause)
 {
-	const int64_t deadline_ms = kith_client_until(timeout_ms);
 	struct kith_exchange x;
 	struct kith_reply reply;
 	int rc = kith_exchange_open(&x, c->socket, deadline_ms);
@@ -44,6 +44,10 @@ int kith_client_change(struct kith_client *c, const char *command, const struct 
 		c->outcome = kith_exchange_outcome(rc, &reply);
 		c->is_unstored = rc == 0 && kith_exchange_is_unstored(&reply);
 	}
+	if (kith_exchange_is_unread(&x))
+		*cause = KITH_TEMPORARY_STOPPING;
+	else if (c->outcome != KITH_CLIENT_UNKNOWN)
+		*cause = kith_exchange_temporary(&x, rc, &reply);
 	rc = kith_client_fail(c, &x, &reply, rc);
 	if (c->outcome == KITH_CLIENT_NOT_SENT && strcmp(x.error, "Unsupported command") == 0)
 		snprintf(c->why, sizeof(c->why),
@@ -53,12 +57,27 @@ int kith_client_change(struct kith_client *c, const char *command, const struct 
 	return rc == KITH_EREFUSED && c->outcome == KITH_CLIENT_UNKNOWN ? KITH_ETIMEOUT : rc;
 }
 
+int kith_client_change(struct kith_client *c, const char *command, const struct kith_buf *body,
+		       const char *key, int timeout_ms)
+{
+	const int64_t deadline_ms = kith_client_until(timeout_ms);
+
+	for (bool has_seen_stop = false;; c->why[0] = '\0') {
+		enum kith_temporary cause = KITH_TEMPORARY_NONE;
+		const int rc = try_change(c, command, body, key, deadline_ms, &cause);
+
+		if (!kith_await_restart(cause, &has_seen_stop, deadline_ms))
+			return rc;
+	}
+}
+
 int kith_client_drain(struct kith_client *c, const char *id, bool on, const char *reason,
 		      const char *key, int timeout_ms)
 {
 	const int64_t deadline_ms = kith_client_until(timeout_ms);
 	struct kith_writer w;
 	struct kith_buf body;
+	struct kith_registration *own;
 	int rc = kith_client_begin_change(c, NULL);
 
 	if (rc != 0)
@@ -72,8 +91,14 @@ int kith_client_drain(struct kith_client *c, const char *id, bool on, const char
 	if (reason != NULL)
 		kith_write_key_text(&w, "reason", reason);
 	kith_write_end(&w);
-	rc = kith_client_change(c, "kith.maintenance", &body, key,
-				(int)(deadline_ms - kith_now_ms()));
+	own = id != NULL && key == NULL ? kith_session_find(&c->session, id) : NULL;
+	/* An oversized request would end the session. */
+	if (own != NULL && !own->is_withdrawn &&
+	    (reason == NULL || strlen(reason) <= KITH_SERVICE_NOTE_MAX))
+		rc = kith_client_drain_own(c, own, &body, deadline_ms);
+	else
+		rc = kith_client_change(c, "kith.maintenance", &body, key,
+					(int)(deadline_ms - kith_now_ms()));
 	kith_buf_fini(&body);
 	return rc;
 }

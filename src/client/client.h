@@ -46,6 +46,10 @@ int64_t kith_client_until(int timeout_ms);
 int kith_client_change(struct kith_client *c, const char *command, const struct kith_buf *body,
 		       const char *key, int timeout_ms);
 
+/* offer.c: sends a drain over the session, by which kithd knows the registration even without a pid. */
+int kith_client_drain_own(struct kith_client *c, struct kith_registration *o, const struct kith_buf *body,
+			  int64_t deadline_ms);
+
 /* look.c: returns KITH_EINVAL, and stores the reason unless `c` is NULL. */
 int kith_client_misuse(struct kith_client *c, const char *why);
 /* Begins a call about a topic. The key's texts may be NULL. KITH_ENOMEM. */

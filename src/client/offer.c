@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "client/client.h"
 
-#include "base/refusals.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -107,11 +105,20 @@ static int conclude(struct kith_client *c, int rc)
 	return rc;
 }
 
-/* Returns true if the cause of a failed registration passes without a change in this program. */
-static bool is_temporary(const struct kith_client *c, int rc)
+/* Sends the registration or deregistration of an id again, while `rc` is due to a restart of kithd. */
+static int outlast_restart(struct kith_client *c, const char *id, int rc, int64_t deadline_ms)
 {
-	return rc == KITH_EUNREACHABLE || rc == KITH_ETIMEOUT ||
-	       (rc == KITH_EREFUSED && (!c->session.is_open || strstr(c->why, KITH_REFUSAL_TAKEN) != NULL));
+	bool has_seen_stop = false;
+
+	while (rc != 0 && kith_await_restart(c->session.temporary, &has_seen_stop, deadline_ms)) {
+		struct kith_registration *o;
+
+		rc = kith_session_ready(c, deadline_ms);
+		o = kith_session_find(&c->session, id);
+		if (rc == 0)
+			rc = conclude(c, o != NULL ? kith_session_sync(c, o, deadline_ms) : 0);
+	}
+	return rc;
 }
 
 /* Makes the descriptor wake the program when a failed request is due again. */
@@ -139,6 +146,7 @@ static int add(struct kith_client *c, const struct kith_client_service *service,
 	if (o->body.bad || o->legacy_body.bad || o->body.len > BODY_MAX_BYTES) {
 		snprintf(c->why, sizeof(c->why), "%s is too large; shorten its tags or its meta", o->id);
 		rc = o->body.bad ? KITH_EINVAL : KITH_ETOOBIG;
+		s->temporary = KITH_TEMPORARY_NONE;
 	} else {
 		/* Even without a timeout the handshake gets a moment, so that the request is sent. */
 		rc = kith_session_ready(
@@ -150,7 +158,8 @@ static int add(struct kith_client *c, const struct kith_client_service *service,
 	s->pid = c->pid;
 	if (rc == 0)
 		rc = conclude(c, kith_session_sync(c, o, deadline_ms));
-	if (rc != 0 && !is_temporary(c, rc))
+	rc = outlast_restart(c, o->id, rc, deadline_ms);
+	if (rc != 0 && s->temporary == KITH_TEMPORARY_NONE)
 		kith_session_remove(s, o);
 	else if (old != NULL)
 		kith_session_remove(s, old);
@@ -204,7 +213,7 @@ int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms
 	if (o == NULL)
 		return conclude(c, 0);
 	if (rc == 0) {
-		rc = conclude(c, kith_session_sync(c, o, deadline_ms));
+		rc = outlast_restart(c, id, conclude(c, kith_session_sync(c, o, deadline_ms)), deadline_ms);
 	} else if (c->session.has_registered && c->session.all == o && o->next == NULL) {
 		/* The request cannot be sent yet, but the end of the connection has the same effect. */
 		kith_session_end(&c->session);
@@ -212,6 +221,22 @@ int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms
 	}
 	if (rc == 0)
 		kith_client_offer_all(c, deadline_ms);
+	return plan_retry(c, rc);
+}
+
+int kith_client_drain_own(struct kith_client *c, struct kith_registration *o, const struct kith_buf *body,
+			  int64_t deadline_ms)
+{
+	bool has_seen_stop = false;
+	int rc;
+
+	do {
+		rc = kith_session_ready(c, deadline_ms);
+		if (rc == 0 && o->state == KITH_REGISTRATION_UNSENT)
+			rc = kith_session_sync(c, o, deadline_ms);
+		if (rc == 0 || c->session.temporary == KITH_TEMPORARY_QUEUED)
+			rc = conclude(c, kith_session_call(c, KITH_SESSION_DRAIN, body, deadline_ms));
+	} while (kith_await_restart(c->session.temporary, &has_seen_stop, deadline_ms));
 	return plan_retry(c, rc);
 }
 
@@ -247,7 +272,7 @@ int kith_client_heartbeat(struct kith_client *c, const char *id, enum kith_servi
 	kith_write_key_text(&w, "health", kith_client_health_name(health));
 	kith_write_key_text(&w, "note", note != NULL ? note : "");
 	kith_write_end(&w);
-	rc = conclude(c, kith_session_heartbeat(c, &body, deadline_ms));
+	rc = conclude(c, kith_session_call(c, KITH_SESSION_HEARTBEAT, &body, deadline_ms));
 	kith_buf_fini(&body);
 	if (rc == 0)
 		kith_client_offer_all(c, deadline_ms);

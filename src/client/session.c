@@ -3,8 +3,6 @@
 
 #include "client/client.h"
 
-#include "base/refusals.h"
-
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -82,7 +80,7 @@ static int apply(struct kith_client *c, struct kith_registration *o, int rc)
 		c->why[0] = '\0';
 		rc = REPEAT;
 	} else if (s->pending != KITH_SESSION_REGISTER &&
-		   strstr(s->x.error, KITH_REFUSAL_TOO_FAST) == NULL) {
+		   (s->temporary == KITH_TEMPORARY_NONE || s->temporary == KITH_TEMPORARY_TAKEN)) {
 		/* The id is not, or no longer, this program's. */
 		if (s->pending == KITH_SESSION_CLAIM ||
 		    (rc == KITH_ENOTFOUND && o->state != KITH_REGISTRATION_LISTED)) {
@@ -90,7 +88,7 @@ static int apply(struct kith_client *c, struct kith_registration *o, int rc)
 			rc = 0;
 		}
 		kith_session_remove(s, o);
-	} else if (strstr(c->why, KITH_REFUSAL_QUEUED) != NULL) {
+	} else if (s->temporary == KITH_TEMPORARY_QUEUED) {
 		o->state = KITH_REGISTRATION_QUEUED;
 	} else if (!o->is_withdrawn || s->pending != KITH_SESSION_REGISTER) {
 		postpone(o);
@@ -102,6 +100,12 @@ static int lose(struct kith_client *c, int rc)
 {
 	struct kith_client_session *s = &c->session;
 
+	/* A stopping kithd answers a deregistration only by its exit. */
+	if (kith_exchange_is_unread(&s->x) ||
+	    (rc == KITH_EUNREACHABLE && s->pending == KITH_SESSION_DEREGISTER))
+		s->temporary = KITH_TEMPORARY_STOPPING;
+	else
+		s->temporary = kith_exchange_temporary(&s->x, rc, NULL);
 	if (rc != KITH_EUNREACHABLE && rc != KITH_ETIMEOUT)
 		s->refused_until_ms = kith_now_ms() + PAUSE_MIN_MS;
 	rc = kith_client_fail(c, &s->x, NULL, rc);
@@ -115,6 +119,7 @@ static int receive(struct kith_client *c, int64_t deadline_ms)
 	const bool has_body = s->pending != KITH_SESSION_HANDSHAKE;
 	int rc = kith_exchange_receive(&s->x, has_body ? &s->reply : NULL, deadline_ms);
 
+	s->temporary = kith_exchange_temporary(&s->x, rc, has_body ? &s->reply : NULL);
 	if (rc == KITH_ETIMEOUT) {
 		const int64_t now_ms = kith_now_ms(), gap_ms = now_ms - s->sent_ms + POLL_MIN_MS;
 
@@ -140,9 +145,11 @@ static int call(struct kith_client *c, enum kith_session_request request,
 {
 	struct kith_client_session *s = &c->session;
 	const char *command = request == KITH_SESSION_HEARTBEAT	   ? "kith.check"
+			      : request == KITH_SESSION_DRAIN	   ? "kith.maintenance"
 			      : request == KITH_SESSION_DEREGISTER ? "kith.deregister"
 								   : "kith.register";
-	const int rc = kith_exchange_send(&s->x, command, body, deadline_ms);
+	const bool had_registered = s->has_registered;
+	int rc = kith_exchange_send(&s->x, command, body, deadline_ms);
 
 	if (rc != 0)
 		return lose(c, rc);
@@ -151,7 +158,11 @@ static int call(struct kith_client *c, enum kith_session_request request,
 	s->pending = request;
 	s->subject = o;
 	s->sent_ms = kith_now_ms();
-	return receive(c, deadline_ms);
+	rc = receive(c, deadline_ms);
+	/* The stored services still name the former socket, so this one must not replace it. */
+	if (s->is_open && s->temporary == KITH_TEMPORARY_STOPPING)
+		s->has_registered = had_registered;
+	return rc;
 }
 
 /* The id may have passed to another program, and an older kithd would deregister it regardless.
@@ -200,9 +211,10 @@ int kith_session_sync(struct kith_client *c, struct kith_registration *o, int64_
 	return rc;
 }
 
-int kith_session_heartbeat(struct kith_client *c, const struct kith_buf *body, int64_t deadline_ms)
+int kith_session_call(struct kith_client *c, enum kith_session_request request,
+		      const struct kith_buf *body, int64_t deadline_ms)
 {
-	return call(c, KITH_SESSION_HEARTBEAT, NULL, body, deadline_ms);
+	return call(c, request, NULL, body, deadline_ms);
 }
 
 /* --- connecting --- */

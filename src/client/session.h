@@ -8,7 +8,7 @@
 #ifndef KITH_CLIENT_SESSION_H
 #define KITH_CLIENT_SESSION_H
 
-#include "client/exchange.h"
+#include "client/outcome.h"
 
 #include <kith/client.h>
 #include <sys/types.h>
@@ -35,7 +35,8 @@ enum kith_session_request {
 	KITH_SESSION_REGISTER,
 	KITH_SESSION_CLAIM, /* a registration that only prepares the deregistration */
 	KITH_SESSION_DEREGISTER,
-	KITH_SESSION_HEARTBEAT
+	KITH_SESSION_HEARTBEAT,
+	KITH_SESSION_DRAIN
 };
 
 struct kith_client_session {
@@ -52,6 +53,7 @@ struct kith_client_session {
 	int former_fd;
 	enum kith_session_request pending;
 	struct kith_registration *subject; /* of the pending request, or NULL */
+	enum kith_temporary temporary;	   /* of the last request or attempt to connect */
 	int64_t sent_ms;
 	int64_t poll_ms;	  /* when to look again for kithd, or for its answer */
 	int64_t refused_until_ms; /* kithd refused the connection */
@@ -62,7 +64,9 @@ int kith_session_ready(struct kith_client *c, int64_t deadline_ms);
 /* Sends the registration or its deregistration over a ready session. A withdrawn registration is
  * removed once kithd no longer has it. */
 int kith_session_sync(struct kith_client *c, struct kith_registration *o, int64_t deadline_ms);
-int kith_session_heartbeat(struct kith_client *c, const struct kith_buf *body, int64_t deadline_ms);
+/* Sends a heartbeat or a drain over a ready session. */
+int kith_session_call(struct kith_client *c, enum kith_session_request request,
+		      const struct kith_buf *body, int64_t deadline_ms);
 /* Ends the connection, which deregisters all services until they are sent again. */
 void kith_session_end(struct kith_client_session *s);
 struct kith_registration *kith_session_find(const struct kith_client_session *s, const char *id);

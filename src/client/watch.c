@@ -293,7 +293,9 @@ static void pump(struct kith_client *c, int64_t until_ms)
 			  ? w->x.error
 			  : "";
 	is_old = strcmp(refusal, "Unsupported command") == 0;
-	if ((is_old && !w->is_awaited) || strstr(refusal, KITH_REFUSAL_LIMIT) != NULL) {
+	if ((is_old && !w->is_awaited) ||
+	    (*refusal != '\0' &&
+	     kith_exchange_temporary(&w->x, rc, NULL) == KITH_TEMPORARY_CONNECTIONS)) {
 		detach(c);
 	} else if (is_old) {
 		kith_client_watch_doubt(c, kith_now_ms());
