@@ -11,7 +11,7 @@
 
 enum { REDIRECTS_MAX = 10, LINE_SIZE = 640 /* two host names and a port */ };
 enum { HTTP_OK = 200, HTTP_SEE_OTHER = 303 };
-enum { BODY_WAIT_MS = 1000, DAY_S = 86400 };
+enum { BODY_WAIT_MS = 1000, BODY_BYTES_MAX = 16 << 20, DAY_S = 86400 };
 
 #define SET(t, option, value) (curl_easy_setopt((t)->easy, CURLOPT_##option, value) == CURLE_OK)
 
@@ -99,17 +99,19 @@ static size_t on_header(char *p, size_t size, size_t count, void *ctx)
 		read_grpc_header(t, p, len);
 	else if (t->head_ms == 0)
 		read_http_header(t, p, len);
-	/* The body of a redirect may be slow or broken, and does not matter. */
-	return is_redirect(t) ? 0 : size * count;
+	return size * count;
 }
 
-/* Ends the request once the text is full. */
+/* Reads on when the text is full, because a server logs an error if its client hangs up early. */
 static size_t on_body(char *p, size_t size, size_t count, void *ctx)
 {
 	struct kith_transfer *t = ctx;
 
 	add(t, p, size * count);
-	return t->is_full ? 0 : size * count;
+	t->body_bytes += size * count;
+	if (t->request.kind == KITH_FETCH_GRPC ? t->is_full : t->body_bytes > BODY_BYTES_MAX)
+		return 0;
+	return size * count;
 }
 
 static bool conclude_grpc(struct kith_transfer *t, long http_status)
@@ -235,8 +237,8 @@ static bool set_http(struct kith_transfer *t)
 	if (strcmp(r->method, "GET") == 0 && *r->body == '\0')
 		return true;
 	/* An empty header keeps libcurl from declaring the body a form. */
-	return (*r->body == '\0' || add_default_header(t, "Content-Type:")) &&
-	       SET(t, POSTFIELDS, r->body) && SET(t, CUSTOMREQUEST, r->method);
+	return add_default_header(t, "Content-Type:") && SET(t, POSTFIELDS, r->body) &&
+	       SET(t, CUSTOMREQUEST, r->method);
 }
 
 static bool set_grpc(struct kith_transfer *t)
@@ -320,7 +322,7 @@ static void forget_request(struct kith_transfer *t)
 	t->location = NULL;
 	t->easy = NULL;
 	t->headers = t->connect_to = NULL;
-	t->len = 0;
+	t->len = t->body_bytes = 0;
 	t->head_ms = 0;
 	t->is_full = t->is_resolved = false;
 }
@@ -496,6 +498,9 @@ bool kith_transfer_watch(struct kith_transfer *t, CURLM *multi, int64_t now_ms, 
 	if (lag_ms > brief_ms)
 		t->lost_ms += lag_ms < age_ms ? lag_ms : age_ms;
 	if (t->head_ms != 0 && now_ms - t->head_ms >= BODY_WAIT_MS)
+		return kith_transfer_end(t, multi, CURLE_OK);
+	/* The body of a redirect must leave time for the next request. */
+	if (is_redirect(t) && now_ms - t->head_ms >= brief_ms)
 		return kith_transfer_end(t, multi, CURLE_OK);
 	return t->is_resolved || age_ms < t->request.timeout_ms - brief_ms || abandon_lookup(t);
 }

@@ -32,6 +32,7 @@ struct kith_transfer {
 	int64_t started_ms;
 	int64_t head_ms; /* when the headers of the HTTP response ended, or 0 */
 	int64_t lost_ms; /* the part of the timeout that kith-check's own delays took */
+	size_t body_bytes;
 	unsigned redirects;
 	bool has_left_host, has_left_origin; /* the current URL, compared with the first */
 	bool is_full, is_resolved, lacked_socket;

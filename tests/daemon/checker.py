@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: ISC
 """A healthy service passes its check: trusted certificates, odd responses, and a checker that is late."""
 
+import base64
 import contextlib
 import os
 import pathlib
@@ -175,6 +176,35 @@ def the_status_decides_whatever_the_body_does(stack):
     assert "GET /a%20b?c+d HTTP" in checker.ask(moved)[1]
 
 
+def the_server_can_finish_its_body(stack):
+    checker, piece = Checker(stack), b"x" * 65536
+    for head in OK, f"HTTP/1.1 302 Found\r\nLocation: {serve(sends(EMPTY))}\r\n".encode():
+        finished = threading.Event()
+
+        def respond(peer, _):
+            peer.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, len(piece))
+            peer.sendall(head + b"Content-Length: %d\r\n\r\n" % (32 * len(piece)) + 32 * piece)
+            finished.set()
+
+        assert checker.ask(serve(respond))[0] == 200 and finished.wait(PATIENCE_S)
+
+    def flood(peer, _):
+        peer.sendall(OK + b"\r\n")
+        while True:
+            peer.sendall(piece)
+
+    assert checker.ask(serve(flood))[0] == 200
+
+
+def a_request_is_sent_as_it_was_meant(stack):
+    kithd, requests = start_kithd(stack, "meant"), []
+    url = serve(lambda peer, request: requests.append(request) or peer.sendall(EMPTY))
+    kithd.kith("register", "web", "--check-http", url.replace("//", "//u:p@ss@"), "--check-method=POST")
+    until(lambda: requests)
+    assert base64.b64encode(b"u:p@ss") in requests[0]
+    assert b"Content-Length: 0" in requests[0] and b"Content-Type" not in requests[0]
+
+
 def grpc_offers_only_http2(stack):
     tls, chosen = certify("both"), []
     tls.set_alpn_protocols(["http/1.1", "h2"])
@@ -261,6 +291,7 @@ def a_check_keeps_its_state_while_kithd_stands_still(stack):
 CASES = [the_bundle_is_read_once_and_after_each_change, a_trusted_certificate_needs_no_root,
          the_environment_names_trusted_directories,
          the_hashed_directory_is_trusted_beside_the_bundle, the_status_decides_whatever_the_body_does,
+         the_server_can_finish_its_body, a_request_is_sent_as_it_was_meant,
          grpc_offers_only_http2, a_burst_is_answered_while_it_is_worked_off,
          a_timeout_counts_only_if_kith_check_kept_up,
          a_check_keeps_its_state_while_kith_check_stands_still, a_check_fails_if_kith_check_keeps_exiting,

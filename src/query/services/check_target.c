@@ -103,7 +103,12 @@ static void write_authority(struct kith_text *t, const char *p, size_t len)
 	for (size_t i = host; i < len; i++)
 		if (p[i] == ':' || p[i] == ']')
 			end = p[i] == ':' ? i : len;
-	kith_text_mem(t, p, host);
+	/* As in Go and in browsers, the last @ ends the password. libcurl would take the first. */
+	for (size_t i = 0; i < host; i++)
+		if (p[i] == '@' && i + 1 < host)
+			kith_text_str(t, "%40");
+		else
+			kith_text_mem(t, p + i, 1);
 	write_host(t, p + host, end - host);
 	kith_text_mem(t, p + end, len - end);
 }
