@@ -83,8 +83,14 @@ libkith_cli_la_SOURCES = \
 	%D%/handle/worker.h \
 	%D%/host/child.c \
 	%D%/host/child.h \
+	%D%/host/descendants.c \
+	%D%/host/descendants.h \
+	%D%/host/keeper.c \
+	%D%/host/keeper.h \
 	%D%/host/place.c \
 	%D%/host/place.h \
+	%D%/host/signals.c \
+	%D%/host/signals.h \
 	%D%/host/spawn.c \
 	%D%/host/spawn.h \
 	%D%/host/ssh.c \
@@ -107,6 +113,8 @@ libkith_cli_la_SOURCES = \
 	%D%/rpc/on_change.h \
 	%D%/rpc/pages.c \
 	%D%/rpc/pages.h \
+	%D%/rpc/ready.c \
+	%D%/rpc/ready.h \
 	%D%/rpc/why.c \
 	%D%/rpc/why.h \
 	%D%/verbs/cmd_admit.c \

@@ -244,6 +244,10 @@ check "it waits from the index of its list, and so misses no change" grep -q '"f
 check "a refusal ends it" exits 6
 run services --on-change ''
 check "it needs a command" exits 2
+run services --on-change cat --quiet-period soon
+check "a quiet period is a duration" tells "'soon' is not a duration"
+run services --command-timeout 1s
+check "a timeout needs --on-change" exits 2
 
 cat >"$tmp/states.json" <<'STATES'
 {"kith.services": [
@@ -257,7 +261,6 @@ fake "$tmp/states.json"
 run services --all --on-change "grep -oE 'drained|failed'"
 check "it runs for a new state, not for a new order" test "$(xargs <"$tmp/out")" = 'drained failed'
 fake "$tmp/states.json"
-# The command's input ends only when kith waits for the command.
 # shellcheck disable=SC2016 # the command's shell expands it
 run services --on-change 'cat >/dev/null; kill $PPID; sleep 0.2; kill -0 $PPID && echo finished'
 check "SIGTERM lets a run finish" test "$(cat "$tmp/out")" = finished

@@ -33,6 +33,7 @@ quick_scripts += \
 	%D%/watch.sh
 
 ci_scripts += \
+	%D%/children.py \
 	%D%/http_access.sh \
 	%D%/senders.sh \
 	%D%/former_names.sh \

@@ -8,7 +8,6 @@ unit_tests += \
 	%D%/cli/admission/test_cli_admit \
 	%D%/cli/common/test_cli_args \
 	%D%/cli/rpc/test_cli_caller \
-	%D%/cli/host/test_cli_child \
 	%D%/cli/host/test_cli_place \
 	%D%/cli/host/test_cli_spawn \
 	%D%/cli/common/test_cli_text \
@@ -17,7 +16,6 @@ unit_tests += \
 tests_unit_cli_admission_test_cli_admit_LDADD = $(cli_ldadd)
 tests_unit_cli_common_test_cli_args_LDADD = $(cli_ldadd)
 tests_unit_cli_rpc_test_cli_caller_LDADD = $(cli_ldadd)
-tests_unit_cli_host_test_cli_child_LDADD = $(cli_ldadd)
 tests_unit_cli_host_test_cli_place_LDADD = $(cli_ldadd)
 tests_unit_cli_host_test_cli_spawn_LDADD = $(cli_ldadd)
 tests_unit_cli_common_test_cli_text_LDADD = $(cli_ldadd)

@@ -257,3 +257,14 @@ bool kith_number_parse(const char *text, unsigned long min, unsigned long max, u
 	*out = (unsigned long)n;
 	return true;
 }
+
+enum kith_exit kith_args_duration(struct kith_cli *c, const struct kith_args *a, const char *name,
+				  int64_t *ms)
+{
+	const char *text = kith_args_get(a, name);
+
+	if (text == NULL || kith_duration_parse(text, ms))
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+			     "--%s: '%s' is not a duration: use 5s, 1m or 2h", name, text);
+}

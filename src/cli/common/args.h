@@ -44,6 +44,9 @@ const char *kith_args_get(const struct kith_args *a, const char *name);
 bool kith_args_has(const struct kith_args *a, const char *name);
 /* Walks all values of a flag: *at = 0 to start; NULL at the end. */
 const char *kith_args_next(const struct kith_args *a, const char *name, unsigned *at);
+/* Reads a flag's duration, or fails with USAGE. Without the flag, *ms keeps its value. */
+enum kith_exit kith_args_duration(struct kith_cli *c, const struct kith_args *a, const char *name,
+				  int64_t *ms);
 
 /* A whole number in decimal, min to max. */
 bool kith_number_parse(const char *text, unsigned long min, unsigned long max,

@@ -2,6 +2,7 @@
 #include "cli/handle/supervisor.h"
 
 #include "cli/handle/waiting.h"
+#include "cli/host/keeper.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

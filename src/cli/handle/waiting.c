@@ -2,11 +2,6 @@
 #include "cli/handle/waiting.h"
 
 #include "client/exchange.h"
-#include <poll.h>
-#include <unistd.h>
-#ifdef __linux__
-#include <sys/prctl.h>
-#endif
 
 volatile sig_atomic_t kith_got_stop, kith_got_hangup;
 
@@ -42,32 +37,24 @@ void kith_waiting_reset(void)
 	set_signals(SIG_DFL, SIG_UNBLOCK);
 }
 
-bool kith_wait_input(int fd, int64_t deadline_ms)
+void kith_wait_inputs(struct pollfd *fds, nfds_t count, int64_t deadline_ms)
 {
 	const int64_t now_ms = kith_now_ms(),
 		      left_ms = deadline_ms > now_ms ? deadline_ms - now_ms : 0;
 	const struct timespec left = {.tv_sec = left_ms / 1000,
 				      .tv_nsec = left_ms % 1000 * 1000000};
-	struct pollfd p = {.fd = fd, .events = POLLIN};
 	sigset_t none;
 
 	sigemptyset(&none);
-	if (ppoll(&p, 1, deadline_ms == INT64_MAX ? NULL : &left, &none) <= 0)
-		return false;
-	ppoll(NULL, 0, &(struct timespec){0}, &none); /* input takes precedence over signals */
-	return true;
+	/* Input takes precedence over signals, so a second call lets them in. */
+	if (ppoll(fds, count, deadline_ms == INT64_MAX ? NULL : &left, &none) > 0)
+		ppoll(NULL, 0, &(struct timespec){0}, &none);
 }
 
-pid_t kith_fork_bound(void)
+bool kith_wait_input(int fd, int64_t deadline_ms)
 {
-	const pid_t parent = getpid(), child = fork();
+	struct pollfd p = {.fd = fd, .events = POLLIN};
 
-	if (child != 0)
-		return child;
-#ifdef __linux__
-	prctl(PR_SET_PDEATHSIG, SIGTERM);
-#endif
-	if (getppid() != parent)
-		_exit(1);
-	return 0;
+	kith_wait_inputs(&p, 1, deadline_ms);
+	return p.revents != 0;
 }

@@ -3,6 +3,7 @@
 #ifndef KITH_CLI_HANDLE_WAITING_H
 #define KITH_CLI_HANDLE_WAITING_H
 
+#include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,7 +17,7 @@ void kith_waiting_reset(void);
 /* Waits for input on fd (-1: none), a signal, the end of a child, or a deadline of kith_now_ms().
  * Returns whether fd is readable. */
 bool kith_wait_input(int fd, int64_t deadline_ms);
-/* Like fork(). On Linux, the child gets SIGTERM when its parent dies. */
-pid_t kith_fork_bound(void);
+/* The same for several descriptors. */
+void kith_wait_inputs(struct pollfd *fds, nfds_t count, int64_t deadline_ms);
 
 #endif

@@ -2,121 +2,116 @@
 #include "cli/host/child.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
-#include <string.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#ifdef __linux__
-#include <sys/prctl.h>
-#endif
 
-/* A signal writes its number here; a full pipe has enough of them. It stays open, as the handlers stay:
- * kith ends with its child. */
-static int signal_pipe[2] = {-1, -1};
-
-enum { OF_SYSTEM = 0x80 }; /* beside the number: no process sent it */
-
-static void on_signal(int number, siginfo_t *info, void *ctx)
+FILE *kith_child_new_input(void)
 {
-	const int error = errno;
-	const unsigned char byte = (unsigned char)(number | (info->si_code == SI_KERNEL ? OF_SYSTEM : 0));
+	const int fd = memfd_create("kith-input", MFD_CLOEXEC);
+	FILE *f = fd >= 0 ? fdopen(fd, "w") : NULL;
 
-	(void)ctx;
-	(void)!write(signal_pipe[1], &byte, 1);
-	errno = error;
+	if (f == NULL && fd >= 0)
+		close(fd);
+	return f;
 }
 
-static bool catch_signals(void)
+bool kith_child_rewind(FILE *input)
 {
-	static const int numbers[] = {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2};
-	struct sigaction action = {.sa_sigaction = on_signal, .sa_flags = SA_RESTART | SA_SIGINFO}, before;
+	return fflush(input) == 0 && !ferror(input) && lseek(fileno(input), 0, SEEK_SET) == 0;
+}
 
-	if (pipe2(signal_pipe, O_CLOEXEC | O_NONBLOCK) != 0)
-		return false;
-	sigemptyset(&action.sa_mask);
-	/* What nohup(1), or a shell in the background, had ignored stays so, also for the program. */
-	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
-		sigaction(numbers[i], NULL, &before);
-		if (numbers[i] == SIGCHLD || before.sa_handler != SIG_IGN)
-			sigaction(numbers[i], &action, NULL);
+int kith_child_start(struct kith_child *ch, const struct kith_program *program)
+{
+	int pair[2];
+
+	/* This status stays if the keeper is killed, or cannot end the program. */
+	*ch = (struct kith_child){.link = -1, .status = 128 + SIGKILL};
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0)
+		return errno;
+	ch->keeper = fork();
+	if (ch->keeper == 0) {
+		close(pair[0]);
+		kith_keeper_run(program, pair[1]);
+		_exit(0);
 	}
-	return true;
+	ch->pid = ch->keeper < 0 ? -errno : -ECHILD;
+	ch->link = pair[0];
+	close(pair[1]);
+	if (recv(ch->link, &ch->pid, sizeof(ch->pid), 0) > 0 && ch->pid > 0)
+		return 0;
+	kith_child_wait(ch);
+	return -ch->pid;
 }
 
-/* In the child. What kept it from running goes through the pipe, which running closes. */
-static void become(char *const *argv, pid_t parent, int report)
+void kith_child_update(struct kith_child *ch)
 {
-	int error;
+	while (ch->link >= 0) {
+		const ssize_t len = recv(ch->link, &ch->status, sizeof(ch->status), MSG_DONTWAIT);
 
-#ifdef __linux__
-	prctl(PR_SET_PDEATHSIG, SIGTERM);
-#endif
-	if (getppid() == parent)
-		execvp(argv[0], argv);
-	error = errno;
-	(void)!write(report, &error, sizeof(error));
-	_exit(KITH_CHILD_NOT_RUN);
-}
-
-/* Others end here, too, where kith is the first process of a container. */
-static void note_ends(struct kith_child *ch)
-{
-	int status;
-	pid_t pid;
-
-	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
-		if (pid != ch->pid)
+		if (len < 0 && errno == EAGAIN)
+			return;
+		ch->has_exited = true;
+		if (len > 0)
 			continue;
-		ch->has_ended = true;
-		ch->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+		close(ch->link);
+		ch->link = -1;
+		if (ch->keeper > 0)
+			waitpid(ch->keeper, NULL, 0);
 	}
 }
 
-enum kith_exit kith_child_start(struct kith_child *ch, struct kith_cli *c, char *const *argv)
+static void order(const struct kith_child *ch, int value)
 {
-	const pid_t parent = getpid();
-	int report[2], error = 0;
-	ssize_t got;
-
-	*ch = (struct kith_child){.pid = -1, .signals = -1};
-	if (!catch_signals() || pipe2(report, O_CLOEXEC) != 0)
-		return kith_cli_fail_errno(c, errno, NULL, "cannot create a pipe");
-	ch->signals = signal_pipe[0];
-	ch->pid = fork();
-	if (ch->pid == 0)
-		become(argv, parent, report[1]);
-	close(report[1]);
-	if (ch->pid < 0) {
-		error = errno;
-		close(report[0]);
-		return kith_cli_fail_errno(c, error, NULL, "cannot start %s", argv[0]);
-	}
-	while ((got = read(report[0], &error, sizeof(error))) < 0 && errno == EINTR)
-		;
-	close(report[0]);
-	if (got != (ssize_t)sizeof(error))
-		return KITH_EXIT_YES;
-	while (waitpid(ch->pid, NULL, 0) < 0 && errno == EINTR)
-		;
-	kith_cli_fail(c, KITH_EXIT_USAGE, "command", NULL, "cannot run %s: %s", argv[0], strerror(error));
-	return (enum kith_exit)(error == ENOENT ? KITH_CHILD_NOT_FOUND : KITH_CHILD_NOT_RUN);
+	(void)send(ch->link, &value, sizeof(value), MSG_NOSIGNAL);
 }
 
-int kith_child_signal(struct kith_child *ch)
+bool kith_child_has_received(const struct kith_child *ch, const struct kith_signal *s)
 {
-	unsigned char byte;
+	return s->is_from_terminal && (getpgid(ch->pid) == getpgrp() || getpgid(ch->pid) < 0);
+}
 
-	while (read(ch->signals, &byte, 1) == 1) {
-		const int number = byte & ~OF_SYSTEM;
+void kith_child_signal(const struct kith_child *ch, int number)
+{
+	order(ch, number);
+}
 
-		if (number == SIGCHLD) {
-			note_ends(ch);
+void kith_child_signal_all(const struct kith_child *ch, int number)
+{
+	order(ch, -number);
+}
+
+void kith_child_pass(const struct kith_child *ch, const struct kith_signal *s)
+{
+	if (s->number == SIGCHLD) {
+		/* The first process of a container inherits orphans. */
+		while (waitpid(-1, NULL, WNOHANG) > 0)
 			continue;
-		}
-		/* A key goes to all in the foreground, a hangup to the first process alone. */
-		ch->has_it = (byte & OF_SYSTEM) != 0 && number != SIGHUP && getpgid(ch->pid) == getpgrp();
-		return number;
+		return;
 	}
-	return 0;
+	if (!kith_child_has_received(ch, s))
+		kith_child_signal(ch, s->number);
+	/* From another process, SIGTTIN and SIGTTOU are commands for servers such as Gunicorn. */
+	if (s->number == SIGTSTP ||
+	    (s->is_from_terminal && (s->number == SIGTTIN || s->number == SIGTTOU)))
+		kith_signals_obey(s->number);
+}
+
+void kith_child_end(const struct kith_child *ch)
+{
+	(void)shutdown(ch->link, SHUT_WR);
+}
+
+void kith_child_release(const struct kith_child *ch)
+{
+	order(ch, KITH_KEEPER_RELEASE);
+}
+
+void kith_child_wait(struct kith_child *ch)
+{
+	while (ch->link >= 0) {
+		kith_poll_until(&(struct pollfd){ch->link, POLLIN, 0}, 1, INT64_MAX);
+		kith_child_update(ch);
+	}
 }

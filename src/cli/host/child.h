@@ -1,30 +1,50 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * cli/host/child.h: the one program that kith runs in its own place (kith run): it has kith's terminal,
- * streams and process group, it is told to end if kith dies, and signals for kith are read as numbers,
- * so that one loop waits for all.
+ * cli/host/child.h: supervises a program for kith run, --on-change and kith handle.
+ *
+ *	start -> poll `link`, and update -> end, or release -> wait
+ *
+ * The program runs below a keeper process (keeper.h), which ends it and its descendants even if
+ * kith is killed. It shares kith's process group, and so the terminal.
  */
 #ifndef KITH_CLI_CHILD_H
 #define KITH_CLI_CHILD_H
 
-#include "cli/common/cli.h"
+#include "cli/host/keeper.h"
+#include "cli/host/signals.h"
 
-#include <sys/types.h>
+#include <stdio.h>
 
-enum { KITH_CHILD_NOT_RUN = 126, KITH_CHILD_NOT_FOUND = 127 }; /* as a shell has them */
+enum { KITH_SCRIPT_KILL_AFTER_MS = 5000 };
 
 struct kith_child {
-	pid_t pid;
-	int signals; /* readable: kith_child_signal() */
-	int status;  /* of its end: its exit code, or 128 and the signal that ended it */
-	bool has_ended;
-	bool has_it; /* the last signal, from the terminal: Ctrl-C reaches both */
+	pid_t pid, keeper;
+	int link;   /* to the keeper; -1 once the keeper has finished */
+	int status; /* the exit status, or 128 plus a signal */
+	bool has_exited;
 };
 
-/* Starts argv[0], searched in PATH. One at a time. KITH_CHILD_NOT_FOUND, _NOT_RUN: as the system says,
- * which is told. */
-enum kith_exit kith_child_start(struct kith_child *ch, struct kith_cli *c, char *const *argv);
-/* The next signal that came, but for that of its end, which is noted; 0: none. */
-int kith_child_signal(struct kith_child *ch);
+/* Returns an empty file for a program's input, or NULL with errno.
+ * Unlike a pipe, a file cannot block kith if the program does not read. */
+FILE *kith_child_new_input(void);
+/* Call it after writing the input. Returns false if a write failed. */
+bool kith_child_rewind(FILE *input);
+/* Returns 0 or an errno. A script whose shell cannot run exits with KITH_CHILD_NOT_RUN instead. */
+int kith_child_start(struct kith_child *ch, const struct kith_program *program);
+/* Reads the keeper's reports, without waiting. */
+void kith_child_update(struct kith_child *ch);
+/* Returns true if the terminal has sent this signal to the program too. */
+bool kith_child_has_received(const struct kith_child *ch, const struct kith_signal *s);
+void kith_child_signal(const struct kith_child *ch, int number);
+/* Signals the program and its descendants. */
+void kith_child_signal_all(const struct kith_child *ch, int number);
+/* Passes on a signal that kith has received. kith is suspended together with its program. */
+void kith_child_pass(const struct kith_child *ch, const struct kith_signal *s);
+/* Starts to end the program and its descendants: SIGTERM, and later SIGKILL. */
+void kith_child_end(const struct kith_child *ch);
+/* Lets the descendants of an exited program live on. Has no effect after kith_child_end(). */
+void kith_child_release(const struct kith_child *ch);
+/* Waits until an end or a release is complete. */
+void kith_child_wait(struct kith_child *ch);
 
 #endif

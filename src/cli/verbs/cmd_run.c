@@ -3,27 +3,26 @@
  * `kith run --service NAME COMMAND...`: a program that is offered while it runs.
  *
  *	start -> ready? (at once, or its port takes a connection) -> registered, bound to a connection
- *	that stays open -> TERM or INT: drained, then signalled -> it ends: withdrawn, as the connection
+ *	that stays open -> a stop signal: drained, then signalled -> it ends: withdrawn, as the connection
  *	closes; so it is when kith is killed. When kithd restarts, it is registered again.
  */
 #include "cli/verbs/verb.h"
 
-#include "base/addr.h"
 #include "cli/rpc/ask.h"
 #include "cli/host/child.h"
 #include "cli/rpc/define.h"
+#include "cli/rpc/ready.h"
 
 #include <errno.h>
-#include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 enum {
 	TIMEOUT_MS = 2000,  /* of a question to kithd: signals wait meanwhile */
-	PROBE_MS = 100,     /* between two looks whether the port is open, and the bound of one */
+	KILL_AFTER_MS = 10000,
+	QUIT_MS = 5000,     /* a program that still serves so long after SIGQUIT is not stopping */
 	RETRY_MS = 250,     /* when kithd is not there: so long, and twice as long each time */
 	RETRY_MAX_MS = 5000
 };
@@ -33,6 +32,7 @@ static const struct kith_flag kith_run_flags[] = {
 	KITH_DEFINE_FLAGS
 	{"ready-tcp", 0, NULL, "register once the port accepts a connection"},
 	{"grace", 'g', "DUR", "delay between the drain and the signal (default 0s)"},
+	{"kill-after", 0, "DUR", "time for leftover processes to exit (default 10s)"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -43,13 +43,17 @@ struct run {
 	unsigned long port;          /* 0: none */
 	int64_t grace_ms;
 	bool wants_port;             /* --ready-tcp, and it is not open yet */
+	struct kith_ready ready;
+	struct kith_program program;
 	struct kith_child child;
+	int signals;
 	struct kith_caller k;        /* open while it is registered */
 	bool is_registered, was_registered;
 	bool is_refused;             /* at its first try: the command is ended */
 	int64_t try_ms, retry_ms;    /* when it is tried again; how long after that */
 	int stop;                    /* the signal that ends it, once it came; sent at: */
 	int64_t stop_ms;             /* INT64_MAX: it is sent */
+	int64_t resume_ms;           /* when to test whether it outlived SIGQUIT, or INT64_MAX */
 	char told[sizeof(((struct kith_failure *)0)->message)]; /* last, so that it is told once */
 };
 
@@ -57,7 +61,7 @@ struct run {
 
 static enum kith_exit read_flags(struct run *run)
 {
-	const char *service = kith_args_get(run->args, "service"), *grace = kith_args_get(run->args, "grace");
+	const char *service = kith_args_get(run->args, "service");
 	enum kith_exit got;
 
 	if (run->c->json)
@@ -75,57 +79,10 @@ static enum kith_exit read_flags(struct run *run)
 	if (run->wants_port && run->port == 0)
 		return kith_cli_fail(run->c, KITH_EXIT_USAGE, "usage", "use --service NAME:PORT",
 				     "--ready-tcp: no port to wait for");
-	if (grace != NULL && !kith_duration_parse(grace, &run->grace_ms))
-		return kith_cli_fail(run->c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--grace: '%s' is not a duration: use 5s, 1m or 2h", grace);
-	return KITH_EXIT_YES;
-}
-
-/* --- is it ready? ---------------------------------------------------------------------------- */
-
-static bool takes_connection(const struct kith_addr *a)
-{
-	struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(a->port)};
-	struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = htons(a->port)};
-	const bool is_v4 = a->family == 4;
-	const int fd = socket(is_v4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	struct pollfd p = {.fd = fd, .events = POLLOUT};
-	socklen_t size = sizeof(int);
-	int error = 0;
-
-	if (fd < 0)
-		return false;
-	memcpy(&v4.sin_addr, a->ip, 4);
-	memcpy(&v6.sin6_addr, a->ip, 16);
-	if (connect(fd, is_v4 ? (const struct sockaddr *)&v4 : (const struct sockaddr *)&v6,
-		    is_v4 ? sizeof(v4) : sizeof(v6)) != 0)
-		error = errno;
-	if (error == EINPROGRESS &&
-	    (poll(&p, 1, PROBE_MS) != 1 || getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) != 0))
-		error = ETIMEDOUT;
-	close(fd);
-	return error == 0;
-}
-
-/* At an address that it is offered at, else at those of loopback. */
-static bool is_open(const struct run *run)
-{
-	static const char *const loopback[] = {"127.0.0.1", "::1"};
-	const uint16_t port = (uint16_t)run->port;
-	bool has_addr = false, is = false;
-	struct kith_addr a;
-	const char *text;
-	unsigned at = 0;
-
-	while (!is && (text = kith_args_next(run->args, "addr", &at)) != NULL) {
-		if (kith_addr_scan(text, port, &a) != 0)
-			continue;
-		has_addr = true;
-		is = takes_connection(&a);
-	}
-	for (int i = 0; i < 2 && !has_addr && !is; i++)
-		is = kith_addr_scan(loopback[i], port, &a) == 0 && takes_connection(&a);
-	return is;
+	got = kith_args_duration(run->c, run->args, "grace", &run->grace_ms);
+	if (got != KITH_EXIT_YES)
+		return got;
+	return kith_args_duration(run->c, run->args, "kill-after", &run->program.kill_after_ms);
 }
 
 /* --- registered ------------------------------------------------------------------------------ */
@@ -177,8 +134,7 @@ static void try_to_enroll(struct run *run)
 	/* What kithd refuses at the first try is a mistake of whoever wrote the command line. */
 	if (got != KITH_EXIT_UNREACHABLE && got != KITH_EXIT_TIMEOUT && !run->was_registered) {
 		run->is_refused = true;
-		run->stop = SIGTERM;
-		run->stop_ms = kith_now_ms();
+		kith_child_end(&run->child);
 		return;
 	}
 	tell(run);
@@ -225,90 +181,138 @@ static void drain(struct run *run)
 
 /* --- the loop -------------------------------------------------------------------------------- */
 
-static void take_signal(struct run *run, int number)
+static void note_stop_sent(struct run *run)
 {
-	if (number != SIGTERM && number != SIGINT) {
-		if (!run->child.has_it)
-			kill(run->child.pid, number);
-		return;
-	}
-	if (run->stop == 0 && run->was_registered)
+	run->stop_ms = INT64_MAX;
+	run->resume_ms = run->stop == SIGQUIT ? kith_now_ms() + QUIT_MS : INT64_MAX;
+}
+
+/* The first signal drains. A later one skips the grace, and a repeated one also reaches the program's
+ * descendants, because a shell that waits for a server may pass nothing on. */
+static void take_stop(struct run *run, const struct kith_signal *s)
+{
+	const bool is_first = run->stop == 0, has_received = kith_child_has_received(&run->child, s);
+	const bool is_repeated = run->stop == s->number && run->stop_ms == INT64_MAX;
+
+	if (is_first && run->was_registered)
 		reconnect(run);
-	/* The second one has no patience. */
 	run->stop_ms = kith_now_ms();
-	if (run->stop == 0 && run->is_registered) {
+	if (is_first && run->is_registered) {
 		drain(run);
 		run->stop_ms = kith_now_ms() + run->grace_ms;
 	}
-	if (run->child.has_it) /* and a second one would have no patience there */
-		run->stop_ms = INT64_MAX;
-	run->stop = number;
+	run->stop = s->number;
+	if (has_received) {
+		note_stop_sent(run);
+	} else if (is_repeated && s->number != SIGQUIT) {
+		kith_child_signal_all(&run->child, s->number);
+		note_stop_sent(run);
+	}
 }
 
-/* What is due. When it is to be called again, in milliseconds; -1: when something comes. */
-static int step(struct run *run)
+/* nginx takes SIGQUIT for a stop, but Java prints its threads and goes on. A new connection
+ * registers the service without the drain. */
+static void resume(struct run *run)
 {
-	int64_t now = kith_now_ms(), next = INT64_MAX;
+	run->resume_ms = INT64_MAX;
+	if (run->was_registered && run->port != 0 && !kith_ready_is_open(&run->ready))
+		return;
+	kith_caller_close(&run->k);
+	run->is_registered = false;
+	run->stop = 0;
+}
 
-	if (run->stop == 0 && !run->is_registered && now >= run->try_ms) {
-		if (run->wants_port && !is_open(run)) {
-			run->try_ms = kith_now_ms() + PROBE_MS;
-		} else {
-			run->wants_port = false;
-			try_to_enroll(run);
-		}
-		now = kith_now_ms();
+/* Does the work that is due, and returns the time for the next call. */
+static int64_t step(struct run *run)
+{
+	if (kith_now_ms() >= run->stop_ms) {
+		kith_child_signal(&run->child, run->stop);
+		note_stop_sent(run);
 	}
-	if (run->stop != 0 && now >= run->stop_ms) {
-		kill(run->child.pid, run->stop);
-		run->stop_ms = INT64_MAX;
+	if (kith_now_ms() >= run->resume_ms)
+		resume(run);
+	if (run->stop != 0 || run->is_registered || run->is_refused)
+		return run->stop_ms < run->resume_ms ? run->stop_ms : run->resume_ms;
+	if (kith_now_ms() < run->try_ms)
+		return run->try_ms;
+	if (run->wants_port && !kith_ready_is_open(&run->ready)) {
+		kith_ready_report(&run->ready, run->name);
+		run->try_ms = kith_now_ms() + KITH_READY_PROBE_MS;
+	} else {
+		run->wants_port = false;
+		try_to_enroll(run);
 	}
-	if (run->stop != 0)
-		next = run->stop_ms;
-	else if (!run->is_registered)
-		next = run->try_ms;
-	if (next == INT64_MAX)
-		return -1;
-	return next <= now ? 0 : next - now > 60000 ? 60000 : (int)(next - now);
+	return run->try_ms;
 }
 
 static void loop(struct run *run)
 {
-	while (!run->child.has_ended) {
-		const int timeout_ms = step(run);
-		struct pollfd p[2] = {
-			{.fd = run->child.signals, .events = POLLIN},
+	while (!run->child.has_exited) {
+		const int64_t next_ms = step(run);
+		struct pollfd p[] = {
 			{.fd = run->is_registered ? run->k.x.fd : -1, .events = POLLIN},
+			{.fd = run->signals, .events = POLLIN},
+			{.fd = run->child.link, .events = POLLIN},
 		};
-		int number;
+		struct kith_signal s;
 
-		if (poll(p, 2, timeout_ms) < 0 && errno != EINTR)
-			break;
-		if (p[1].revents != 0)
+		kith_poll_until(p, 3, next_ms);
+		if (p[0].revents != 0)
 			lose(run);
-		while ((number = kith_child_signal(&run->child)) != 0)
-			take_signal(run, number);
+		while (kith_signals_next(run->signals, &s)) {
+			/* During a stop, SIGQUIT must not displace the signal that is still to be sent. */
+			if (kith_signal_is_stop(s.number) &&
+			    (s.number != SIGQUIT || run->stop == 0 || run->stop == SIGQUIT))
+				take_stop(run, &s);
+			else
+				kith_child_pass(&run->child, &s);
+		}
+		kith_child_update(&run->child);
 	}
+}
+
+static enum kith_exit start(struct run *run)
+{
+	sigset_t all;
+	int error;
+
+	kith_signals_fill(&all);
+	run->signals = kith_signals_open(&all);
+	if (run->signals < 0)
+		return kith_cli_fail_errno(run->c, errno, NULL, "cannot receive signals");
+	error = kith_child_start(&run->child, &run->program);
+	if (error == 0)
+		return KITH_EXIT_YES;
+	if (error == EAGAIN || error == ENOMEM || error == EMFILE || error == ENFILE)
+		return kith_cli_fail_errno(run->c, error, NULL, "cannot start %s", run->program.argv[0]);
+	kith_cli_fail(run->c, KITH_EXIT_USAGE, "command", NULL, "cannot run %s: %s", run->program.argv[0],
+		      strerror(error));
+	return (enum kith_exit)(error == ENOENT ? KITH_CHILD_NOT_FOUND : KITH_CHILD_NOT_RUN);
 }
 
 static enum kith_exit kith_cmd_run(struct kith_cli *c, const struct kith_args *a)
 {
 	struct run run = {.c = c,
 			  .args = a,
+			  .program = {.argv = a->operands, .kill_after_ms = KILL_AFTER_MS},
 			  .k = {.x = {.fd = -1}},
 			  .retry_ms = RETRY_MS,
-			  .stop_ms = INT64_MAX};
+			  .stop_ms = INT64_MAX,
+			  .resume_ms = INT64_MAX};
 	enum kith_exit got = read_flags(&run);
 
 	if (got == KITH_EXIT_YES)
-		got = kith_child_start(&run.child, c, a->operands);
+		got = start(&run);
 	if (got != KITH_EXIT_YES)
 		return got;
 	if (!c->timeout_given)
 		c->timeout_ms = TIMEOUT_MS;
 	c->accepts_unstored = true; /* a full disk must not end the program */
+	kith_ready_init(&run.ready, c, a, (uint16_t)run.port);
 	loop(&run);
 	kith_caller_close(&run.k);
+	kith_child_end(&run.child);
+	kith_child_wait(&run.child);
 	return run.is_refused ? c->failure.exit : (enum kith_exit)run.child.status;
 }
 
@@ -318,9 +322,10 @@ const struct kith_verb kith_verb_run = {
 	.args = "COMMAND...",
 	.synopsis = "register a service while a program runs",
 	.help = "Starts COMMAND and registers the service: at once, or with --ready-tcp when its\n"
-		"port accepts a connection. SIGTERM and SIGINT drain the service and are then\n"
-		"passed to COMMAND. The service is deregistered when either process exits, for\n"
-		"any reason. Exits with the status of COMMAND. Put kith's flags before it:\n"
+		"port accepts a connection. SIGTERM, SIGINT and SIGQUIT drain the service and\n"
+		"are then passed to COMMAND. When either process exits, the service is\n"
+		"deregistered, and the processes that COMMAND started are ended.\n"
+		"Exits with the status of COMMAND. Put kith's flags before it:\n"
 		"  kith run --service web:8080 --ready-tcp ./web -x",
 	.flags = kith_run_flags,
 	.operands_min = 1,

@@ -15,6 +15,8 @@ static const struct kith_flag kith_services_flags[] = {
 	{"all", 'a', NULL, "include unusable instances: drained, critical, on failed hosts"},
 	{"checkers", 0, NULL, "list external services once for each host that checks them"},
 	{"on-change", 0, "COMMAND", "run this with the list, now and after each change"},
+	{"quiet-period", 0, "DUR", "delay that run until the list is this old"},
+	{"command-timeout", 0, "DUR", "end a run that takes longer"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -170,6 +172,9 @@ static enum kith_exit kith_cmd_services(struct kith_cli *c, const struct kith_ar
 
 	if (kith_args_has(a, "on-change"))
 		return kith_on_change(c, a, &listing, kith_args_get(a, "on-change"));
+	if (kith_args_has(a, "quiet-period") || kith_args_has(a, "command-timeout"))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "add --on-change COMMAND",
+				     "--quiet-period and --command-timeout apply only to --on-change");
 	got = kith_pages_fetch(c, a, &listing, &p);
 	if (got == KITH_EXIT_YES)
 		got = c->json ? kith_pages_print_json(c, &p, &listing)

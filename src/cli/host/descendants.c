@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/host/descendants.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { DEPTH_MAX = 256 };
+
+bool kith_pids_add(struct kith_pids *set, pid_t pid)
+{
+	for (unsigned i = 0; i < set->count; i++)
+		if (set->at[i] == pid)
+			return false;
+	if (set->count == KITH_PIDS_MAX)
+		return false;
+	set->at[set->count++] = pid;
+	return true;
+}
+
+/* Returns 0 if the process is gone. The file reads "PID (NAME) STATE PARENT ...". */
+static pid_t parent_of(pid_t pid)
+{
+	char path[32], line[128] = "";
+	const char *name_end;
+	int fd;
+
+	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return 0;
+	name_end = read(fd, line, sizeof(line) - 1) > 0 ? strrchr(line, ')') : NULL;
+	close(fd);
+	if (name_end == NULL || strlen(name_end) < sizeof(") S"))
+		return 0;
+	return (pid_t)strtol(name_end + sizeof(") S"), NULL, 10);
+}
+
+/* The numbers in the /proc of another pid namespace would name the wrong processes. */
+static bool is_proc_usable(void)
+{
+	char self[16] = "";
+
+	return readlink("/proc/self", self, sizeof(self) - 1) > 0 &&
+	       strtol(self, NULL, 10) == getpid();
+}
+
+unsigned kith_descendant_depth(pid_t pid)
+{
+	for (unsigned depth = 1; pid > 1 && depth <= DEPTH_MAX; depth++) {
+		pid = parent_of(pid);
+		if (pid == getpid())
+			return is_proc_usable() ? depth : 0;
+	}
+	return 0;
+}
+
+void kith_descendants_find(struct kith_pids *set, bool omits_daemons)
+{
+	DIR *processes = opendir("/proc");
+	const struct dirent *entry;
+
+	if (processes == NULL)
+		return;
+	while ((entry = readdir(processes)) != NULL) {
+		const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+
+		if ((!omits_daemons || getsid(pid) == getsid(0)) && kith_descendant_depth(pid) > 0)
+			kith_pids_add(set, pid);
+	}
+	closedir(processes);
+}

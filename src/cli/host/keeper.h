@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * cli/host/keeper.h: the process between kith and a program; see child.h for kith's side.
+ *
+ * The keeper is a child subreaper, so everything that the program starts stays below it. The
+ * program therefore needs no process group of its own, which would cost it the terminal.
+ *
+ *	keeper to kith   an int: the program's pid, or a negative errno
+ *	                 an int: the program's status, once it has exited
+ *	                 end of file: no process is left to wait for
+ *	kith to keeper   an int: a signal for the program, a negated signal for all processes, or
+ *	                 KITH_KEEPER_RELEASE
+ *	                 end of file, as when kith is killed: end all processes
+ */
+#ifndef KITH_CLI_KEEPER_H
+#define KITH_CLI_KEEPER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+enum { KITH_KEEPER_RELEASE = 0 /* exit, and leave the processes running */ };
+enum { KITH_CHILD_NOT_RUN = 126, KITH_CHILD_NOT_FOUND = 127 }; /* as in a shell */
+
+struct kith_program {
+	/* Set one of these two. A program gets its signals alone, so that it can stop its workers
+	 * in order. A shell passes nothing on, so a script's processes are ended together, except
+	 * for the daemons that it started. */
+	char *const *argv; /* searched in PATH */
+	const char *script;
+
+	int input, output;     /* 0 keeps kith's; output replaces standard error too */
+	int64_t kill_after_ms; /* from SIGTERM to SIGKILL */
+	/* Runs in the new process, and returns false with errno. May be NULL. */
+	bool (*prepare)(const void *ctx);
+	const void *ctx;
+};
+
+/* Like fork(), but the child gets SIGTERM when its parent dies. */
+pid_t kith_fork_bound(void);
+/* Call it in a new process, with a socket of the type SOCK_SEQPACKET, and then exit. */
+void kith_keeper_run(const struct kith_program *program, int link);
+
+#endif
