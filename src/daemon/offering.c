@@ -4,6 +4,7 @@
 #include "daemon/program.h"
 #include "base/mem.h"
 #include "host/clock.h"
+#include "query/state/history.h"
 #include "query/state/tags.h"
 #include <errno.h>
 #include <signal.h>
@@ -204,6 +205,27 @@ static void log_withheld(void *ctx, const struct kith_definition *offer)
 		 kith_f_text("why", why.message), kith_f_text("cure", why.hint));
 }
 
+static void log_failed(void *ctx, const struct kith_definition *offer, const struct kith_checked *c)
+{
+	char note[KITH_SERVICE_NOTE_MAX + 1], reason[KITH_SERVICE_NOTE_MAX + 64];
+	struct kith_daemon *d = ctx;
+
+	kith_check_note(note, c->health != KITH_SERVICE_PASSING ? c->output : "held down for flapping");
+	if (offer == NULL) {
+		kith_log(d->host.log, CHECK_UNHEALTHY, kith_f_text("check", c->check.id),
+			 kith_f_text("health", kith_service_health_name(c->health)),
+			 kith_f_text("why", note));
+		return;
+	}
+	snprintf(reason, sizeof(reason), "critical for longer than its --deregister-after%s%s",
+		 note[0] != '\0' ? ": " : "", note);
+	kith_log(d->host.log, SERVICE_EXPIRED, kith_f_text("id", offer->id),
+		 kith_f_text("check", c->check.id), kith_f_text("why", reason));
+	kith_history_add(&d->app, (struct kith_history_entry){.kind = "service", .event = "changed",
+							      .service = offer->name, .id = offer->id,
+							      .reason = reason});
+}
+
 /* Releases up to 1.0.0 write no file of services if they have only sessions, whose services must stay
  * listed during the upgrade. They leave a snapshot, but no mark. */
 static bool may_be_upgrade(const struct kith_daemon *d)
@@ -351,6 +373,7 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 
 	ev_init(&d->offering.timer, on_timer);
 	kith_offers_on_withheld(d->offering.offers, log_withheld, d);
+	kith_offers_on_failed(d->offering.offers, log_failed, d);
 	code = configure(d->offering.offers, d->host.node, d->conf, true, r);
 	if (code != 0)
 		return code;

@@ -175,6 +175,8 @@ libkith_query_la_SOURCES = \
 	%D%/services/checks.h \
 	%D%/services/checks_in.h \
 	%D%/services/checks_keep.c \
+	%D%/services/checks_ttl.c \
+	%D%/services/checks_verdict.c \
 	%D%/services/definition.c \
 	%D%/services/definition.h \
 	%D%/services/directory.c \

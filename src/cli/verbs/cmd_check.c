@@ -66,6 +66,14 @@ static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_valu
 	kith_table_row(t, color_of(health), cells);
 }
 
+static bool is_drained(const struct kith_reply *r, const char *service)
+{
+	struct kith_bytes state;
+
+	return kith_value_text(kith_value_get(kith_reply_get(r->root, "states"), service), &state) &&
+	       kith_bytes_are(state, "drained");
+}
+
 static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 {
 	static const char *const few[] = {"STATE", "SERVICE", "KIND", "SINCE", "OUTPUT", NULL};
@@ -74,16 +82,21 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "checks"));
 	struct kith_value check;
 	struct kith_table t;
-	bool failed;
+	bool failed, has_drained = false;
 
 	kith_table_init(&t, c->verbose ? many : c->plain ? few : usual);
-	while (kith_value_next(&walk, &check))
+	while (kith_value_next(&walk, &check)) {
 		add_row(&t, r, check, t.heads == usual);
+		has_drained |= is_drained(r, kith_reply_text(r, check, "service", ""));
+	}
 	failed = t.failed;
 	if (t.rows > 0)
 		kith_table_print(&t, c);
 	else
 		kith_cli_say(c, "kith: no service of this host has a check");
+	if (has_drained)
+		kith_cli_say(c, "kith: the result of a drained service may be older than your work on it\n"
+				"      to check it anew and put it back: kith undrain --wait");
 	kith_table_fini(&t);
 	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the checks") : KITH_EXIT_YES;
 }

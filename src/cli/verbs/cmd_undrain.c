@@ -4,34 +4,210 @@
 
 #include "cli/rpc/change.h"
 
-enum { TEXT_MAX_LEN = 512 };
+#include <string.h>
+#include <time.h>
 
-static enum kith_exit kith_cmd_undrain(struct kith_cli *c, const struct kith_args *a)
+enum { TEXT_MAX_LEN = 512, FOR_MS = 30000, POLL_MS = 100 };
+
+static const struct kith_flag kith_undrain_flags[] = {
+	{"wait", 0, NULL, "wait until the services pass their checks and are published"},
+	{"for", 'f', "DUR", "time limit of --wait (default 30s)"},
+	{NULL, 0, NULL, NULL},
+};
+
+struct undrain {
+	struct kith_cli *cli;
+	const char *id; /* NULL: the whole host */
+	int64_t deadline_ms;
+	struct kith_reply before; /* of kith.checks; it names the services to wait for */
+	struct kith_reply change;
+};
+
+static enum kith_exit end_drain(struct undrain *u)
 {
-	const char *id = a->operand_count > 0 ? a->operands[0] : NULL;
+	struct kith_cli *c = u->cli;
 	char clean[TEXT_MAX_LEN];
-	struct kith_reply r;
 	struct kith_ask q;
 	enum kith_exit got;
 
-	kith_reply_init(&r);
+	kith_reply_fini(&u->change);
+	kith_reply_init(&u->change);
 	kith_ask_init(&q);
-	if (id != NULL)
-		kith_write_key_text(&q.w, "id", id);
+	if (u->id != NULL)
+		kith_write_key_text(&q.w, "id", u->id);
 	kith_write_key_bool(&q.w, "on", false);
-	got = kith_change_ask(c, "kith.maintenance", &q, &r);
-	kith_clean(id != NULL ? id : "", clean, sizeof(clean));
-	if (got == KITH_EXIT_YES && !c->json) {
-		if (kith_change_is_none(&r))
-			kith_cli_say(c, "%s is not drained; nothing changed",
-				     id != NULL ? clean : "this host");
-		else
-			kith_cli_say(c, "%s %s no longer drained",
-				     id != NULL ? clean : "all services of this host",
-				     id != NULL ? "is" : "are");
-		kith_change_warn(c, &r);
+	got = kith_ask(&q, c, "kith.maintenance", &u->change);
+	if (got != KITH_EXIT_YES)
+		return got;
+	kith_clean(u->id != NULL ? u->id : "this host", clean, sizeof(clean));
+	if (kith_change_is_none(&u->change))
+		kith_cli_say(c, "%s is not drained; nothing changed", clean);
+	else if (u->id != NULL)
+		kith_cli_say(c, "%s is no longer drained", clean);
+	else
+		kith_cli_say(c, "all services of this host are no longer drained");
+	return got;
+}
+
+/* Releases up to 1.2.0 report no states, and would pass on a result from before the undrain. */
+static enum kith_exit fetch_checks(struct kith_cli *c, struct kith_reply *r)
+{
+	struct kith_ask q;
+	enum kith_exit got;
+
+	kith_ask_init(&q);
+	got = kith_ask(&q, c, "kith.checks", r);
+	if (got != KITH_EXIT_YES || kith_value_is(kith_reply_get(r->root, "states"), KITH_TREE_MAP))
+		return got;
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "unsupported",
+			     "upgrade and restart kithd, or omit --wait",
+			     "this kithd does not support undrain --wait");
+}
+
+static enum kith_exit list_services(struct undrain *u)
+{
+	enum kith_exit got;
+
+	kith_reply_fini(&u->before);
+	kith_reply_init(&u->before);
+	got = fetch_checks(u->cli, &u->before);
+	u->cli->failure.outcome = "not_sent";
+	return got;
+}
+
+/* Fails unless the service is in use, with the output of a critical check of its own or the host's.
+ */
+static enum kith_exit judge(struct kith_cli *c, struct kith_reply *r, const char *id)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "checks"));
+	struct kith_bytes state = kith_bytes_of("no longer registered");
+	struct kith_value check;
+
+	(void)kith_value_text(kith_value_get(kith_reply_get(r->root, "states"), id), &state);
+	if (kith_bytes_are(state, "serving"))
+		return KITH_EXIT_YES;
+	while (!kith_bytes_are(state, "drained") && kith_value_next(&walk, &check)) {
+		const char *service = kith_reply_text(r, check, "service", "");
+
+		if ((service[0] == '\0' || strcmp(service, id) == 0) &&
+		    strcmp(kith_reply_text(r, check, "health", ""), "critical") == 0)
+			return kith_cli_fail(c, KITH_EXIT_NO, "not_serving",
+					     "the service returns when the check passes; repair "
+					     "it, or use a longer --for",
+					     "%s fails the check %s: %s", id,
+					     kith_reply_text(r, check, "id", "?"),
+					     kith_reply_text(r, check, "output", ""));
 	}
+	return kith_cli_fail(c, KITH_EXIT_NO, "not_serving",
+			     "see kith status and kith services --all", "%s is %.*s", id,
+			     (int)state.len, (const char *)state.p);
+}
+
+static enum kith_exit judge_all(struct kith_cli *c, struct kith_reply *r,
+				const struct kith_reply *listed)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(listed->root, "states"));
+	enum kith_exit got = KITH_EXIT_YES;
+	struct kith_value state;
+	struct kith_bytes key;
+	char id[TEXT_MAX_LEN];
+
+	while (got == KITH_EXIT_YES && kith_value_pair(&walk, &key, &state)) {
+		snprintf(id, sizeof(id), "%.*s", (int)key.len, (const char *)key.p);
+		got = judge(c, r, id);
+	}
+	return got;
+}
+
+/* A program that crashes takes its session along, so the earlier list counts too. */
+static enum kith_exit look(struct undrain *u)
+{
+	struct kith_reply r;
+	enum kith_exit got;
+
+	kith_reply_init(&r);
+	got = fetch_checks(u->cli, &r);
+	if (got == KITH_EXIT_YES)
+		got = u->id != NULL ? judge(u->cli, &r, u->id) : judge_all(u->cli, &r, &r);
+	if (got == KITH_EXIT_YES && u->id == NULL)
+		got = judge_all(u->cli, &r, &u->before);
+	u->cli->failure.outcome = "done";
 	kith_reply_fini(&r);
+	return got;
+}
+
+/* Repeats a step while kithd restarts or a service is not in use yet. Each step is safe to repeat.
+ */
+static enum kith_exit repeat(struct undrain *u, enum kith_exit (*step)(struct undrain *u))
+{
+	const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
+	bool is_unknown = false;
+
+	for (;;) {
+		struct kith_failure *f = &u->cli->failure;
+		enum kith_exit got;
+
+		*f = (struct kith_failure){.exit = KITH_EXIT_YES};
+		got = step(u);
+		is_unknown |= f->outcome != NULL && strcmp(f->outcome, "unknown") == 0;
+		if (is_unknown)
+			f->outcome = "unknown";
+		if (kith_now_ms() >= u->deadline_ms ||
+		    (got != KITH_EXIT_UNREACHABLE && got != KITH_EXIT_TIMEOUT &&
+		     (got != KITH_EXIT_NO || step != look)))
+			return got;
+		nanosleep(&pause, NULL);
+	}
+}
+
+static enum kith_exit end_drain_and_wait(struct undrain *u)
+{
+	struct kith_cli *c = u->cli;
+	const bool is_json = c->json;
+	char clean[TEXT_MAX_LEN];
+	enum kith_exit got;
+
+	c->quiet |= is_json;
+	c->json = false; /* a refusal is printed only if it ends the wait */
+	got = repeat(u, list_services);
+	if (got == KITH_EXIT_YES)
+		got = repeat(u, end_drain);
+	if (got == KITH_EXIT_YES)
+		got = repeat(u, look);
+	c->json = is_json;
+	if (got == KITH_EXIT_YES && u->id != NULL)
+		kith_cli_say(c, "%s is in use", kith_clean(u->id, clean, sizeof(clean)));
+	else if (got == KITH_EXIT_YES &&
+		 kith_value_count(kith_reply_get(u->before.root, "states")) > 0)
+		kith_cli_say(c, "all services of this host are in use");
+	else if (got == KITH_EXIT_YES)
+		kith_cli_say(c, "this host had no service to wait for");
+	return got;
+}
+
+static enum kith_exit kith_cmd_undrain(struct kith_cli *c, const struct kith_args *a)
+{
+	struct undrain u = {.cli = c, .id = a->operand_count > 0 ? a->operands[0] : NULL};
+	const char *limit = kith_args_get(a, "for");
+	const bool waits = kith_args_has(a, "wait");
+	int64_t limit_ms = FOR_MS;
+	enum kith_exit got;
+
+	if (limit != NULL && !waits)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--for needs --wait");
+	if (limit != NULL && !kith_duration_parse(limit, &limit_ms))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--for: '%s' is not a duration: use 5s, 1m or 2h", limit);
+	u.deadline_ms = kith_now_ms() + limit_ms;
+	kith_reply_init(&u.before);
+	kith_reply_init(&u.change);
+	got = waits ? end_drain_and_wait(&u) : end_drain(&u);
+	if (got == KITH_EXIT_YES && c->json)
+		got = kith_answer_value(c, u.change.root);
+	else if (got == KITH_EXIT_YES && !waits)
+		kith_change_warn(c, &u.change);
+	kith_reply_fini(&u.before);
+	kith_reply_fini(&u.change);
 	return got;
 }
 
@@ -41,7 +217,9 @@ const struct kith_verb kith_verb_undrain = {
 	.args = "[ID]",
 	.synopsis = "put drained services back in use",
 	.help = "Ends a drain. Without ID, restores all local services, including those that\n"
-		"were drained individually.",
+		"were drained individually. A service returns once it passes a new check, which\n"
+		"runs at once. With --wait, a failure exits with 1 and prints its output.",
+	.flags = kith_undrain_flags,
 	.operands_max = 1,
 	.operands = KITH_OPERANDS_LOCAL_IDS,
 	.run = kith_cmd_undrain,

@@ -219,6 +219,7 @@ struct kith_checker *kith_checker_new(struct kith_host *host, struct kith_checks
 		return NULL;
 	c->host = host;
 	c->checks = checks;
+	kith_checks_excuse_pauses(checks);
 	c->resolver = resolver;
 	kith_list_init(&c->jobs);
 	ev_signal_init(&c->child, on_child, SIGCHLD);

@@ -48,6 +48,7 @@
 	X(SERVICE_CHANGED, "service.changed", INFO, "a local service changed") \
 	X(SERVICE_UNHEALTHY, "service.unhealthy", WARN, "a check of a local service fails or warns") \
 	X(SERVICE_REMOVED, "service.removed", INFO, "a local service was deregistered") \
+	X(SERVICE_EXPIRED, "service.expired", WARN, "a local service was critical for too long") \
 	X(SERVICE_HEARD, "service.heard", DEBUG, \
 	  "a service of another member was added, changed or removed") \
 	X(SERVICE_IGNORED, "service.ignored", WARN, \
@@ -61,6 +62,7 @@
 	X(BREAKER_CLOSED, "breaker.closed", INFO, "an instance's circuit breaker closed") \
 	X(CHECKER_FAILED, "checker.failed", WARN, \
 	  "kith-check, which runs the HTTP checks, exited or cannot start") \
+	X(CHECK_UNHEALTHY, "check.unhealthy", WARN, "a check of the whole host fails or warns") \
 	X(CHECK_SKIPPED, "check.skipped", WARN, "a health check could not run; it keeps its state") \
 	X(NODE_STARTED, "node.started", INFO, "this host signed its record with a new epoch") \
 	X(NODE_ISOLATED, "node.isolated", WARN, "many members failed at once; this host may be cut off") \

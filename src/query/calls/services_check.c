@@ -48,6 +48,16 @@ static void write_checked(struct kith_request *r, const struct kith_checked *c)
 	kith_write_end(&r->w);
 }
 
+static void write_states(struct kith_writer *w, const struct kith_offers *offers)
+{
+	const struct kith_definition *offer;
+
+	kith_write_key_map(w, "states");
+	for (uint32_t i = 0; offers != NULL && (offer = kith_offers_at(offers, i)) != NULL; i++)
+		kith_write_key_text(w, offer->id, kith_offers_state(offers, offer));
+	kith_write_end(w);
+}
+
 void kith_services_checks(struct kith_request *r)
 {
 	const struct kith_offers *offers = r->s->host.offers;
@@ -70,6 +80,7 @@ void kith_services_checks(struct kith_request *r)
 		if (!has_id || is_named(id, c))
 			write_checked(r, c);
 	kith_write_end(&r->w);
+	write_states(&r->w, offers);
 	kith_reply_end(r);
 }
 

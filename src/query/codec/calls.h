@@ -207,6 +207,7 @@
  * kith.checks       {"id": of a service of this host, or of a check (default: all)}
  *	"checks": [CHECK and {"service": id|"" (of the whole host),"health","since","output" (of the last
  *		result, at most 4096 bytes)}]; "body" only for a client that may make changes
+ *	"states": {id of each local service: "serving"|"drained"|"withheld"|"critical"|"queued"}
  *	error not_found
  *
  * kith.check        {"id": of a check, or of a service that has one of kind ttl,"health","note"}

@@ -48,6 +48,7 @@ struct kith_check {
 	bool is_insecure;                 /* TLS: whatever certificate */
 	bool uses_tls;                    /* of TCP and gRPC */
 	bool ignores_redirects;           /* of HTTP */
+	bool is_configured;               /* set by kith_offers_configure(); not stored or compared */
 };
 
 const char *kith_check_kind_name(enum kith_check_kind kind);

@@ -2,7 +2,6 @@
 #include "query/services/checks.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "base/text.h"
 #include "base/time.h"
 #include "query/services/checks_in.h"
 
@@ -142,110 +141,24 @@ uint64_t kith_checks_counted(const struct kith_checks *c, enum kith_check_kind k
 	return c->counted[kind][health];
 }
 
-/* --- the verdict ----------------------------------------------------------------------------- */
-
-static const struct entry *worst_of(const struct group *g)
+struct group *kith_checks_group(const struct kith_checks *c, const char *service)
 {
-	const struct entry *worst = &g->entries[0];
+	bool is_there;
+	const uint32_t place = place_of(c, service, &is_there);
 
-	for (uint32_t i = 1; i < g->count; i++)
-		if (g->entries[i].shown.health > worst->shown.health ||
-		    (g->entries[i].shown.health == worst->shown.health && !worst->shown.is_known))
-			worst = &g->entries[i];
-	return worst;
+	return is_there ? c->all[place] : NULL;
 }
 
-static bool has_reason(const struct entry *e)
-{
-	return e->shown.is_known && e->output != NULL;
-}
-
-static void tell(struct kith_checks *c, struct group *g, kith_us now, const struct entry *worst)
-{
-	const char *why = worst->shown.is_known ? worst->shown.output : KITH_CHECKS_UNCHECKED;
-
-	g->held_until = KITH_NEVER;
-	if (g->verdict.health != worst->shown.health || g->verdict.since == 0)
-		g->verdict.since = now;
-	g->verdict.health = worst->shown.health;
-	g->verdict.is_guess = !worst->shown.is_known;
-	g->lacks_reason = !has_reason(worst);
-	g->is_damped = false;
-	kith_check_note(g->verdict.note, worst->shown.health != KITH_SERVICE_PASSING ? why : "");
-	g->revision = ++c->revision;
-}
-
-/* The note changes once for the whole wait, so that damping still saves records. */
-static void hold_down(struct kith_checks *c, struct group *g, kith_us until)
-{
-	char note[2 * KITH_SERVICE_NOTE_MAX];
-	struct kith_text t;
-
-	g->held_until = until;
-	if (g->is_damped)
-		return;
-	g->is_damped = true;
-	kith_text_init(&t, note, sizeof(note));
-	kith_text_str(&t, "held down for flapping");
-	kith_text_str(&t, g->verdict.note[0] != '\0' ? ": " : "");
-	kith_text_str(&t, g->verdict.note);
-	kith_check_note(g->verdict.note, note);
-	g->revision = ++c->revision;
-}
-
-/* An output may differ in every run, so the note follows it at a limited rate. The output of a result
- * that has not changed the health yet does not explain that health. */
-static void follow_note(struct kith_checks *c, struct group *g, kith_us now, const struct entry *worst)
-{
-	char note[KITH_SERVICE_NOTE_MAX + 1];
-
-	if (g->verdict.health == KITH_SERVICE_PASSING || !has_reason(worst) || worst->row > 0)
-		return;
-	kith_check_note(note, worst->output);
-	if (strcmp(note, g->verdict.note) == 0)
-		return;
-	if (now < g->note_free_at) {
-		g->held_until = g->note_free_at;
-		return;
-	}
-	g->note_free_at = kith_us_add(now, KITH_CHECKS_NOTE_GAP);
-	tell(c, g, now, worst);
-	kith_checks_touch(c, g);
-}
-
-static void judge(struct kith_checks *c, struct group *g, kith_us now)
-{
-	const struct entry *worst = worst_of(g);
-	kith_us *free_at = &g->free_at[g->next_free];
-
-	g->held_until = KITH_NEVER;
-	if (worst->shown.health == g->verdict.health) {
-		if (g->is_damped && now < *free_at)
-			g->held_until = *free_at;
-		else if (g->is_damped || (g->lacks_reason && has_reason(worst)))
-			tell(c, g, now, worst); /* the reason, at least */
-		else
-			follow_note(c, g, now, worst);
-		return;
-	}
-	if (worst->shown.health < g->verdict.health) {
-		if (now < *free_at) {
-			hold_down(c, g, *free_at);
-			return;
-		}
-		*free_at = kith_us_add(now, KITH_CHECKS_BETTER_IN);
-		g->next_free = (g->next_free + 1) % KITH_CHECKS_BETTER;
-	}
-	tell(c, g, now, worst);
-}
-
-static void set_deadline(struct kith_checks *c)
+void kith_checks_set_deadline(struct kith_checks *c)
 {
 	c->deadline = KITH_NEVER;
 	for (uint32_t g = 0; g < c->count; g++) {
 		c->deadline = kith_us_min(c->deadline, c->all[g]->held_until);
-		for (uint32_t i = 0; i < c->all[g]->count; i++)
-			c->deadline = kith_us_min(c->deadline, c->all[g]->entries[i].due);
+		for (uint32_t i = 0; i < c->all[g]->count; i++) {
+			const struct entry *e = &c->all[g]->entries[i];
+
+			c->deadline = kith_us_min(c->deadline, is_ttl(e) ? kith_ttl_deadline(c, e) : e->due);
+		}
 	}
 }
 
@@ -260,6 +173,7 @@ static void begin_entry(struct kith_checks *c, struct entry *e, kith_us now, con
 {
 	*e = (struct entry){.shown = {.check = *check, .health = check->initial, .since = now,
 				      .output = KITH_CHECKS_UNCHECKED, .believed = now}};
+	e->begun_at = e->awake_at = now;
 	e->due = check->kind == KITH_CHECK_TTL
 			 ? kith_us_add(now, interval_of(e))
 			 : kith_us_add(now, some_of(c, kith_us_min(interval_of(e), KITH_CHECKS_FIRST)));
@@ -277,6 +191,8 @@ static void take_over(struct entry *e, struct entry *old)
 		return;
 	e->shown.check = begun.shown.check;
 	e->due = begun.due;
+	e->begun_at = e->awake_at = begun.begun_at;
+	e->has_passed = false;
 	e->token = 0; /* what runs is the former one */
 	e->row = 0;
 }
@@ -338,7 +254,7 @@ int kith_checks_set(struct kith_checks *c, kith_us now, const char *service,
 	if (count == 0) {
 		if (is_there)
 			drop_group(c, place);
-		set_deadline(c);
+		kith_checks_set_deadline(c);
 		return 0;
 	}
 	entries = kith_mem_new(&c->alloc, count, sizeof(*entries));
@@ -350,17 +266,46 @@ int kith_checks_set(struct kith_checks *c, kith_us now, const char *service,
 	}
 	fill_group(c, g, now, entries, checks, count);
 	if (is_there)
-		judge(c, g, now);
+		kith_checks_judge(c, g, now);
 	else
-		tell(c, g, now, worst_of(g));
-	set_deadline(c);
+		kith_checks_set_verdict(c, g, now);
+	kith_checks_set_deadline(c);
 	return 0;
+}
+
+void kith_checks_forget(struct kith_checks *c, struct group *g, struct entry *e, kith_us now)
+{
+	const struct kith_check check = e->shown.check;
+
+	kith_mem_free(&c->alloc, e->output);
+	begin_entry(c, e, now, &check);
+	e->shown.service = g->service;
+	e->shown.health = KITH_SERVICE_CRITICAL;
+	e->shown.needs_pass = true;
+	if (!is_ttl(e))
+		e->due = now;
+	g->is_rechecked = true;
+	g->verdict.since = now;
+}
+
+void kith_checks_recheck(struct kith_checks *c, kith_us now, const char *service, bool keeps_reports)
+{
+	struct group *g = kith_checks_group(c, service);
+
+	if (g == NULL)
+		return;
+	for (struct entry *e = g->entries; e < g->entries + g->count; e++)
+		if (!is_ttl(e) || (!keeps_reports && e->shown.health != KITH_SERVICE_CRITICAL))
+			kith_checks_forget(c, g, e, now);
+	g->is_rechecked = true;
+	kith_checks_set_verdict(c, g, now);
+	kith_checks_set_deadline(c);
 }
 
 /* --- results --------------------------------------------------------------------------------- */
 
 /* A NUL becomes a blank. Without memory the former one stays. */
-static void set_output(struct kith_checks *c, struct entry *e, struct kith_bytes output)
+void kith_checks_set_output(struct kith_checks *c, struct entry *e, struct kith_bytes output)
 {
 	size_t len = output.len;
 	char *copy;
@@ -398,44 +343,6 @@ static void weigh(struct entry *e, kith_us now, enum kith_service_health health)
 	}
 }
 
-/* A failure lasts until the next report, so only the other states need their deadline on disk. */
-static void take_report(struct kith_checks *c, struct group *g, struct entry *e, kith_us now,
-			enum kith_service_health health, struct kith_bytes output)
-{
-	c->counted[KITH_CHECK_TTL][health]++;
-	e->due = kith_us_add(now, interval_of(e));
-	if (!e->has_report || health != e->shown.health ||
-	    (health != KITH_SERVICE_CRITICAL && e->due > e->shown.believed))
-		kith_checks_touch(c, g);
-	e->has_report = true;
-	set_output(c, e, output);
-	set_health(e, now, health);
-}
-
-int kith_checks_report(struct kith_checks *c, kith_us now, const char *id,
-		       enum kith_service_health health, struct kith_bytes output)
-{
-	int rc = KITH_ENOTFOUND;
-
-	for (uint32_t g = 0; g < c->count; g++) {
-		for (uint32_t i = 0; i < c->all[g]->count; i++) {
-			struct entry *e = &c->all[g]->entries[i];
-
-			if (strcmp(e->shown.check.id, id) != 0)
-				continue;
-			if (e->shown.check.kind == KITH_CHECK_TTL) {
-				take_report(c, c->all[g], e, now, health, output);
-				judge(c, c->all[g], now);
-				rc = 0;
-			} else if (rc != 0) {
-				rc = KITH_EINVAL;
-			}
-		}
-	}
-	set_deadline(c);
-	return rc;
-}
-
 /* Up to a tenth early, so that those that began together do not stay so; and a slow one leaves its target
  * some rest. */
 static kith_us next_due(struct kith_checks *c, const struct entry *e, kith_us now)
@@ -446,18 +353,29 @@ static kith_us next_due(struct kith_checks *c, const struct entry *e, kith_us no
 			   kith_us_add(now, interval / 10));
 }
 
+/* A service that is starting should not wait for a whole interval. The gap grows with the wait, so a dead
+ * service soon costs no more than a healthy one. */
+static void retry_until_passed(struct entry *e, kith_us now)
+{
+	const kith_us gap_us = kith_us_max(KITH_CHECKS_FIRST, kith_us_elapsed(e->begun_at, now) / 8);
+
+	if (!e->has_passed)
+		e->due = kith_us_min(e->due, kith_us_add(now, gap_us));
+}
+
 void kith_checks_result(struct kith_checks *c, kith_us now, uint64_t token,
 			enum kith_service_health health, struct kith_bytes output)
 {
 	struct group *of;
 	struct entry *e = find(c, NULL, token, &of);
+	const bool needed_pass = e != NULL && e->shown.needs_pass;
 
 	KITH_ASSERT(token != 0);
 	if (e == NULL)
 		return;
 	e->token = 0;
 	c->counted[e->shown.check.kind][health]++;
-	set_output(c, e, output);
+	kith_checks_set_output(c, e, output);
 	if (e->is_last && health == KITH_SERVICE_CRITICAL)
 		set_health(e, now, health);
 	else
@@ -465,8 +383,13 @@ void kith_checks_result(struct kith_checks *c, kith_us now, uint64_t token,
 	e->is_last = false;
 	e->due = next_due(c, e, now);
 	e->shown.believed = kith_us_add(e->due, KITH_CHECKS_BELIEVED);
-	judge(c, of, now);
-	set_deadline(c);
+	e->has_passed |= health != KITH_SERVICE_CRITICAL;
+	if (e->shown.health == KITH_SERVICE_CRITICAL) /* else failures would reach their threshold early */
+		retry_until_passed(e, now);
+	if (needed_pass && !e->shown.needs_pass)
+		of->is_unsaved = c->has_unsaved = true;
+	kith_checks_judge(c, of, now);
+	kith_checks_set_deadline(c);
 }
 
 void kith_checks_skip(struct kith_checks *c, kith_us now, uint64_t token)
@@ -480,7 +403,8 @@ void kith_checks_skip(struct kith_checks *c, kith_us now, uint64_t token)
 	e->token = 0;
 	e->is_last = false;
 	e->due = next_due(c, e, now);
-	set_deadline(c);
+	retry_until_passed(e, now);
+	kith_checks_set_deadline(c);
 }
 
 void kith_checks_run_last(struct kith_checks *c, kith_us now, const char *service)
@@ -496,7 +420,7 @@ void kith_checks_run_last(struct kith_checks *c, kith_us now, const char *servic
 		if (e->is_last && e->token == 0)
 			e->due = now;
 	}
-	set_deadline(c);
+	kith_checks_set_deadline(c);
 }
 
 bool kith_checks_await_last(const struct kith_checks *c)
@@ -506,37 +430,6 @@ bool kith_checks_await_last(const struct kith_checks *c)
 			if (c->all[g]->entries[i].is_last)
 				return true;
 	return false;
-}
-
-void kith_checks_resume(struct kith_checks *c, kith_us now, const char *service,
-			const struct kith_check_stored *s)
-{
-	bool is_there, is_believed, is_ttl;
-	const uint32_t place = place_of(c, service, &is_there);
-	struct entry *e = NULL;
-
-	for (uint32_t i = 0; is_there && i < c->all[place]->count; i++)
-		if (strcmp(c->all[place]->entries[i].shown.check.id, s->id) == 0)
-			e = &c->all[place]->entries[i];
-	if (e == NULL)
-		return;
-	is_ttl = e->shown.check.kind == KITH_CHECK_TTL;
-	/* What is believed for longer than it ever is was said before the machine booted. */
-	is_believed = s->believed > now &&
-		      s->believed - now <= kith_us_add(interval_of(e), KITH_CHECKS_BELIEVED);
-	if (!is_believed && !(is_ttl && s->note != NULL && s->health >= e->shown.health))
-		return;
-	set_health(e, now, s->health);
-	if (s->note != NULL)
-		set_output(c, e, (struct kith_bytes){(const uint8_t *)s->note, strlen(s->note)});
-	if (e->output == NULL)
-		e->shown.output = "not checked since kithd restarted";
-	if (is_believed)
-		e->shown.believed = s->believed;
-	if (is_believed && is_ttl)
-		e->due = kith_us_min(e->due, s->believed);
-	tell(c, c->all[place], now, worst_of(c->all[place]));
-	set_deadline(c);
 }
 
 /* --- time ------------------------------------------------------------------------------------ */
@@ -555,24 +448,11 @@ bool kith_checks_next(struct kith_checks *c, kith_us now, struct kith_check_run 
 			e->started = now;
 			e->due = KITH_NEVER;
 			*run = (struct kith_check_run){.token = e->token, .check = &e->shown.check};
-			set_deadline(c);
+			kith_checks_set_deadline(c);
 			return true;
 		}
 	}
 	return false;
-}
-
-static void expire(struct kith_checks *c, struct group *g, struct entry *e, kith_us now)
-{
-	static const char said[] = "TTL expired"; /* as Consul says it: its clients look for this */
-
-	if (e->shown.check.kind != KITH_CHECK_TTL || now < e->due)
-		return;
-	c->counted[KITH_CHECK_TTL][KITH_SERVICE_CRITICAL]++;
-	set_output(c, e, (struct kith_bytes){(const uint8_t *)said, sizeof(said) - 1});
-	set_health(e, now, KITH_SERVICE_CRITICAL);
-	e->due = KITH_NEVER; /* until it is reported again */
-	kith_checks_touch(c, g);
 }
 
 void kith_checks_tick(struct kith_checks *c, kith_us now)
@@ -581,10 +461,11 @@ void kith_checks_tick(struct kith_checks *c, kith_us now)
 		return;
 	for (uint32_t g = 0; g < c->count; g++) {
 		for (uint32_t i = 0; i < c->all[g]->count; i++)
-			expire(c, c->all[g], &c->all[g]->entries[i], now);
-		judge(c, c->all[g], now);
+			if (is_ttl(&c->all[g]->entries[i]))
+				kith_ttl_tick(c, c->all[g], &c->all[g]->entries[i], now);
+		kith_checks_judge(c, c->all[g], now);
 	}
-	set_deadline(c);
+	kith_checks_set_deadline(c);
 }
 
 kith_us kith_checks_deadline(const struct kith_checks *c)

@@ -22,6 +22,7 @@
 
 /* The note of a service whose health is still the initial one of its check. */
 #define KITH_CHECKS_UNCHECKED "not checked yet"
+#define KITH_CHECKS_EXPIRED "TTL expired"
 
 /* How a check is. */
 struct kith_checked {
@@ -32,6 +33,8 @@ struct kith_checked {
 	bool is_known;                   /* results, before a restart or since, support its health */
 	const char *output;              /* of the last result, or "" */
 	kith_us believed;                /* until when, if the host's program restarts meanwhile */
+	bool is_suspended;               /* TTL: the program stops, and `believed` is the exact deadline */
+	bool needs_pass;                 /* it has been critical since kith_checks_recheck() */
 };
 
 /* What the checks of one service say together. */
@@ -59,6 +62,9 @@ void kith_checks_free(struct kith_checks **c);
  * KITH_ENOMEM: nothing changed; never for none. */
 KITH_MUST_USE int kith_checks_set(struct kith_checks *c, kith_us now, const char *service,
 				  const struct kith_check *checks, uint32_t count);
+/* Makes the checks of a service critical until they pass anew, whatever their initial health, and due at
+ * once. A run that is under way does not count. A TTL check needs a new report, unless `keeps_reports`. */
+void kith_checks_recheck(struct kith_checks *c, kith_us now, const char *service, bool keeps_reports);
 /* The i-th, those of a service together, by its id; NULL after the last. Borrowed until the next call
  * that changes something. */
 const struct kith_checked *kith_checks_at(const struct kith_checks *c, uint32_t i);
@@ -85,7 +91,7 @@ bool kith_checks_next(struct kith_checks *c, kith_us now, struct kith_check_run 
 /* One that is gone meanwhile, or was changed, is passed over. */
 void kith_checks_result(struct kith_checks *c, kith_us now, uint64_t token,
 			enum kith_service_health health, struct kith_bytes output);
-/* Ends a run without a result: the check keeps its state and is due after its interval. */
+/* Ends a run without a result: the check keeps its state. */
 void kith_checks_skip(struct kith_checks *c, kith_us now, uint64_t token);
 /* Makes the checks of a service due for a last run, in which one critical result counts. A run that is
  * under way is the last one. TTL checks and critical checks are left alone. */
@@ -94,6 +100,8 @@ void kith_checks_run_last(struct kith_checks *c, kith_us now, const char *servic
 bool kith_checks_await_last(const struct kith_checks *c);
 /* Time passed: a service said nothing for too long, or may be told to be better. */
 void kith_checks_tick(struct kith_checks *c, kith_us now);
+/* The caller keeps every deadline. A late tick thus shows a pause, which does not count against a TTL. */
+void kith_checks_excuse_pauses(struct kith_checks *c);
 /* When to call kith_checks_next() and kith_checks_tick() at the latest. */
 kith_us kith_checks_deadline(const struct kith_checks *c);
 
@@ -101,10 +109,10 @@ kith_us kith_checks_deadline(const struct kith_checks *c);
 uint64_t kith_checks_counted(const struct kith_checks *c, enum kith_check_kind kind,
 			     enum kith_service_health health);
 
-/* Walks the ids of the services whose TTL checks must be stored, and clears that mark: *at = 0 to start,
+/* Walks the ids of the services whose checks must be stored, and clears that mark: *at = 0 to start,
  * NULL at the end. A heartbeat sets the mark only if it outlasts the stored deadline. */
 const char *kith_checks_take_unsaved(struct kith_checks *c, uint32_t *at);
-/* Sets `believed` of each TTL check that has reported to its deadline plus this slack. */
+/* Sets `believed` of each TTL check that has reported to its deadline plus this slack; 0 at a stop. */
 void kith_checks_lease(struct kith_checks *c, kith_us slack);
 
 /* A check before the host's program restarted. */
@@ -113,6 +121,7 @@ struct kith_check_stored {
 	enum kith_service_health health;
 	kith_us believed; /* on the clock of `now`, which a boot of the machine sets back */
 	const char *note; /* of a TTL check that reported a problem or expired; else NULL */
+	bool needs_pass;
 };
 /* Restores a state that is still believed. A TTL check's problem is restored at any time, unless the
  * initial health is worse. */

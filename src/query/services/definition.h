@@ -76,8 +76,8 @@ struct kith_definition {
 	const void *session; /* identifies the client of a SESSION service; NULL once it is gone */
 	bool is_drained;     /* by its id, regardless of the host's drain */
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
-	int obstacle;       /* KITH_ERIGHT, KITH_EFULL or KITH_ETOOBIG while it is withheld; else 0 */
-	kith_us resumed_at; /* when its last obstacle ended, or 0 */
+	int obstacle;       /* while withheld: KITH_ERIGHT, KITH_EFULL, KITH_ETOOBIG or KITH_ETIMEOUT */
+	kith_us resumed_at; /* its last registration or undrain, or the end of its last obstacle */
 
 	/* Last, because a clone ends after the checks in use. So never assign a definition: use
 	 * kith_definition_copy(). */

@@ -262,14 +262,17 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 	/* A new owner or client inherits neither the drain nor the results of the checks. */
 	wanted->is_drained = old != NULL && !is_takeover && old->is_drained;
 	set_reason(wanted->reason, wanted->is_drained ? old->reason : "");
-	if (is_takeover && kith_offers_verify(o, d, &records) == 0)
+	if (is_takeover && kith_offers_verify(o, d, &records) == 0) {
 		(void)!kith_checks_set(o->checks, now, d->id, NULL, 0);
+		/* Without its checks, the service would be published as passing first. */
+		(void)!kith_checks_set(o->checks, now, d->id, d->checks, d->check_count);
+	}
 	wanted->is_at_host = d->is_at_host || kith_offers_address_right(o, d) == KITH_ADDRESSES_OWN;
 	if (wanted->is_at_host)
 		kith_offers_review(o, now);
 	wanted->obstacle = kith_offers_obstacle(o, wanted);
 	wanted->may_wait = false;
-	wanted->resumed_at = is_new ? 0 : old->resumed_at;
+	wanted->resumed_at = now;
 	is_same = !is_new && old->origin == origin && old->session == session &&
 		  old->is_at_host == wanted->is_at_host && !is_takeover &&
 		  kith_definition_is_same(old, d) && is_catalog_same(&old->catalog, &d->catalog);
@@ -326,6 +329,20 @@ static bool is_among(const struct kith_definition *const *all, uint32_t count, c
 	return false;
 }
 
+/* The checks that were added to a configured service stay, as far as they fit. */
+static int put_configured(struct kith_offers *o, kith_us now, const struct kith_definition *configured)
+{
+	const struct kith_definition *old = kith_offers_get(o, configured->id);
+	struct kith_definition d;
+
+	kith_definition_copy(&d, configured);
+	for (uint32_t i = 0; i < d.check_count; i++)
+		d.checks[i].is_configured = true;
+	if (old != NULL && old->origin == KITH_OFFER_CONFIGURED)
+		(void)!kith_offer_inherit_checks(&d, old, NULL);
+	return kith_offers_put(o, now, &d, KITH_OFFER_CONFIGURED, NULL);
+}
+
 /* First what goes, which makes room for what comes. */
 static int apply(struct kith_offers *o, kith_us now, const struct kith_definition *const *all,
 		 uint32_t count, uint32_t *failed)
@@ -338,7 +355,7 @@ static int apply(struct kith_offers *o, kith_us now, const struct kith_definitio
 			rc = kith_offers_drop_at(o, now, i);
 	for (uint32_t i = 0; i < count && rc == 0; i++) {
 		*failed = i;
-		rc = kith_offers_put(o, now, all[i], KITH_OFFER_CONFIGURED, NULL);
+		rc = put_configured(o, now, all[i]);
 	}
 	return rc;
 }
@@ -399,6 +416,8 @@ static int drain_one(struct kith_offers *o, kith_us now, const char *id, bool is
 	if (offer == NULL)
 		return KITH_ENOTFOUND;
 	kith_definition_copy(&before, offer);
+	if (offer->is_drained && !is_drained)
+		kith_offers_recheck(o, now, offer);
 	offer->is_drained = is_drained;
 	/* Only a restored drain stays the program's own. */
 	offer->program.has_drained &= is_drained && !before.is_drained && kith_offer_awaits_client(offer);
@@ -419,6 +438,8 @@ static int drain_all(struct kith_offers *o, kith_us now, bool is_drained, const 
 		kith_offers_is_drained(o) != is_drained || (is_drained && strcmp(o->reason, reason) != 0);
 	int rc = 0, first = 0;
 
+	if (differs && !is_drained)
+		kith_offers_recheck(o, now, NULL);
 	o->revision++;
 	o->drain_revision += differs;
 	o->edits += differs || o->is_drained != is_drained;
@@ -445,6 +466,8 @@ int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool i
 	if (!is_drained && id != NULL && kith_offers_is_drained(o) && kith_offers_get(o, id) != NULL)
 		return KITH_ESTATE;
 	for (uint32_t i = 0; !is_drained && id == NULL && i < o->count; i++) {
+		if (o->all[i]->is_drained)
+			kith_offers_recheck(o, now, o->all[i]);
 		o->edits += o->all[i]->is_drained;
 		o->all[i]->is_drained = false;
 		set_reason(o->all[i]->reason, "");

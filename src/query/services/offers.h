@@ -116,8 +116,8 @@ KITH_MUST_USE int kith_offers_enqueue(struct kith_offers *o, const struct kith_d
 void kith_offers_dequeue(struct kith_offers *o, const struct kith_definition *d, const void *session);
 /* Replaces an existing offer by the first queued one of its id. Returns false if there is none. */
 bool kith_offers_hand_over(struct kith_offers *o, kith_us now, const char *id);
-/* Adds the checks of `old` that `d` does not name, except those whose id starts with `except`, which may be
- * NULL. The errors of kith_definition_add_check(). */
+/* Adds the checks of `old` that `d` does not name, except configured ones and those whose id starts
+ * with `except`, which may be NULL. The errors of kith_definition_add_check(). */
 KITH_MUST_USE int kith_offer_inherit_checks(struct kith_definition *d, const struct kith_definition *old,
 					    const char *except);
 /* Tells what the checks found, withdraws what was critical for too long, or found no memory for it; cheap
@@ -134,10 +134,17 @@ KITH_MUST_USE int kith_offers_configure(struct kith_offers *o, kith_us now,
 /* Of all that is offered, and of the host. Which there are is said by the definitions alone; what they find
  * is told with the next kith_offers_tick(). */
 struct kith_checks *kith_offers_checks(const struct kith_offers *o);
+/* Sets the function to call with a check of the host that has begun to fail or warn (offer NULL), and with
+ * a critical check of a service that is about to be withdrawn because it was critical for too long. */
+typedef void (*kith_offers_failed_f)(void *ctx, const struct kith_definition *offer,
+				     const struct kith_checked *check);
+void kith_offers_on_failed(struct kith_offers *o, kith_offers_failed_f fn, void *ctx);
+/* Returns "drained", "critical", "withheld", "queued" (for the rate limit) or "serving". */
+const char *kith_offers_state(const struct kith_offers *o, const struct kith_definition *offer);
 /* Calls kith_checks_run_last() for the host and for its services that are neither drained nor external. */
 void kith_offers_check_last(struct kith_offers *o, kith_us now);
 /* One check more, or another one of its id, for the offer `service`; "": for the host, which has to have an
- * id. It goes with the offer; that of one that is configured, with the next reload. KITH_ENOTFOUND: there
+ * id. It goes with the offer, and survives a reload. KITH_ENOTFOUND: there
  * is no such offer; KITH_EFULL: it has KITH_CHECKS_MAX; and the errors of kith_offers_put(). */
 KITH_MUST_USE int kith_offers_check_put(struct kith_offers *o, kith_us now, const char *service,
 					const struct kith_check *check);
@@ -161,7 +168,7 @@ bool kith_offers_is_shutting_down(const struct kith_offers *o);
 bool kith_offers_is_drained(const struct kith_offers *o);
 /* Returns the reason of the host's drain, which may be "", or NULL if the host is not drained. */
 const char *kith_offers_drain_reason(const struct kith_offers *o);
-/* Rises whenever that result changes. */
+/* Rises whenever that result changes, or a check of the host or its health. */
 uint64_t kith_offers_drain_revision(const struct kith_offers *o);
 /* Rises whenever a definition or a drain becomes different. */
 uint64_t kith_offers_edits(const struct kith_offers *o);

@@ -101,16 +101,51 @@ kith_us kith_offers_over_at(const struct kith_offers *o, kith_us now, const stru
 	return at;
 }
 
+void kith_offers_on_failed(struct kith_offers *o, kith_offers_failed_f fn, void *ctx)
+{
+	o->on_failed = fn;
+	o->failed_ctx = ctx;
+}
+
+bool kith_offers_stays_expired(const struct kith_offers *o, const struct kith_definition *offer)
+{
+	struct kith_verdict v;
+
+	return offer->obstacle == KITH_ETIMEOUT && kith_checks_verdict(o->checks, offer->id, &v) &&
+	       v.health == KITH_SERVICE_CRITICAL;
+}
+
+/* The program of a session still runs and will not register again, so its service is only withheld. */
+static int expire(struct kith_offers *o, kith_us now, uint32_t place)
+{
+	struct kith_definition *offer = o->all[place];
+	const struct kith_checked *c, *worst = kith_checks_of(o->checks, offer->id, 0);
+
+	for (uint32_t i = 1; (c = kith_checks_of(o->checks, offer->id, i)) != NULL; i++)
+		worst = c->health > worst->health ? c : worst;
+	if (o->on_failed != NULL)
+		o->on_failed(o->failed_ctx, offer, worst);
+	if (offer->session == NULL)
+		return kith_offers_drop_at(o, now, place);
+	if (!kith_offers_hand_over(o, now, offer->id)) {
+		offer->obstacle = KITH_ETIMEOUT;
+		kith_offers_settle(o, now, offer, 0);
+	}
+	return 0;
+}
+
 static void withdraw_dead(struct kith_offers *o, kith_us now)
 {
 	o->look_at = KITH_NEVER;
 	for (uint32_t i = o->count; i-- > 0;) {
 		const kith_us at = kith_offers_over_at(o, now, o->all[i]);
 
+		if (o->all[i]->obstacle == KITH_ETIMEOUT && !kith_offers_stays_expired(o, o->all[i]))
+			kith_offers_review_by(o, now);
 		/* After a leave nothing is offered any more; without memory it is tried again. */
 		if (at > now)
 			o->look_at = kith_us_min(o->look_at, at);
-		else if (kith_offers_drop_at(o, now, i) == KITH_ENOMEM)
+		else if (expire(o, now, i) == KITH_ENOMEM)
 			o->look_at = now;
 	}
 }
@@ -153,12 +188,30 @@ static void keep_verdicts(struct kith_offers *o)
 	}
 }
 
+/* No record carries the checks of the host, so no event of the node reports them. */
+static void report_host_checks(struct kith_offers *o)
+{
+	const struct kith_checked *c;
+
+	for (uint32_t i = 0; (c = kith_checks_of(o->checks, "", i)) != NULL; i++) {
+		const uint8_t state = c->is_known ? (uint8_t)(1 + c->health) : 0;
+
+		if (state == o->host_states[i])
+			continue;
+		o->host_states[i] = state;
+		o->drain_revision++;
+		if (c->is_known && c->health != KITH_SERVICE_PASSING && o->on_failed != NULL)
+			o->on_failed(o->failed_ctx, NULL, c);
+	}
+}
+
 void kith_offers_look(struct kith_offers *o, kith_us now)
 {
 	uint64_t revision;
 	bool is_told = true;
 
 	kith_checks_tick(o->checks, now);
+	report_host_checks(o);
 	revision = kith_checks_revision(o->checks);
 	if (o->told != revision) {
 		is_told = publish_verdicts(o, now);
@@ -202,6 +255,38 @@ void kith_offers_check_last(struct kith_offers *o, kith_us now)
 			kith_checks_run_last(o->checks, now, o->all[i]->id);
 }
 
+/* --- after a drain --------------------------------------------------------------------------- */
+
+/* The TTL check of the host, or of a service without a port, watches a job that may not report for hours. */
+static void recheck(struct kith_offers *o, kith_us now, struct kith_definition *d)
+{
+	d->resumed_at = now;
+	kith_checks_recheck(o->checks, now, d->id, d->port == 0 && d->ports_len == 0);
+}
+
+void kith_offers_recheck(struct kith_offers *o, kith_us now, struct kith_definition *offer)
+{
+	recheck(o, now, offer != NULL ? offer : o->host);
+	for (uint32_t i = 0; offer == NULL && i < o->count; i++)
+		recheck(o, now, o->all[i]);
+}
+
+const char *kith_offers_state(const struct kith_offers *o, const struct kith_definition *offer)
+{
+	struct kith_service_def def;
+	struct kith_verdict v;
+	struct kith_service s;
+
+	kith_offers_def(o, offer, &v, &def);
+	if (def.maintenance)
+		return "drained";
+	if (offer->obstacle != 0)
+		return "withheld";
+	if (def.health == KITH_SERVICE_CRITICAL)
+		return "critical";
+	return is_served(o, offer, &s) ? "serving" : "queued";
+}
+
 /* --- one by one ------------------------------------------------------------------------------ */
 
 int kith_offers_put_host(struct kith_offers *o, kith_us now, const struct kith_definition *d)
@@ -214,6 +299,8 @@ int kith_offers_put_host(struct kith_offers *o, kith_us now, const struct kith_d
 	}
 	if (!kith_definition_is_same(host, o->host)) {
 		o->edits++;
+		o->drain_revision++;
+		memset(o->host_states, 0, sizeof(o->host_states));
 		kith_offers_report_ignored(o, host);
 	}
 	kith_mem_free(&o->alloc, o->host);
@@ -253,7 +340,7 @@ int kith_offer_inherit_checks(struct kith_definition *d, const struct kith_defin
 
 		while (at < d->check_count && strcmp(d->checks[at].id, old->checks[i].id) != 0)
 			at++;
-		if (at == d->check_count &&
+		if (at == d->check_count && !old->checks[i].is_configured &&
 		    (except == NULL || strncmp(old->checks[i].id, except, strlen(except)) != 0))
 			rc = kith_definition_add_check(d, &old->checks[i]);
 	}

@@ -69,6 +69,9 @@ struct kith_offers {
 	kith_us look_at;            /* when one was critical for so long that it is withdrawn */
 	kith_offers_ignored_f on_ignored; /* or NULL */
 	void *ignored_ctx;
+	kith_offers_failed_f on_failed; /* or NULL */
+	void *failed_ctx;
+	uint8_t host_states[KITH_CHECKS_MAX]; /* of the host's checks: 1 + the health; 0: no result */
 };
 
 /* offers.c */
@@ -105,6 +108,11 @@ void kith_offers_judge(const struct kith_offers *o, const struct kith_definition
 		       struct kith_verdict *v, struct kith_service_def *def);
 /* Returns the earliest time at which the service may have been critical for too long, or KITH_NEVER. */
 kith_us kith_offers_over_at(const struct kith_offers *o, kith_us now, const struct kith_definition *offer);
+/* Returns true if the service is withheld for having been critical too long, and is critical still. */
+bool kith_offers_stays_expired(const struct kith_offers *o, const struct kith_definition *offer);
+/* Call it when a drain ends, before the node learns of that: the program may have been replaced, so earlier
+ * results no longer count. NULL: the host with all its services. */
+void kith_offers_recheck(struct kith_offers *o, kith_us now, struct kith_definition *offer);
 /* What its checks found meanwhile is told. */
 void kith_offers_look(struct kith_offers *o, kith_us now);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/offers_in.h"
+#include "base/time.h"
 
 #include <string.h>
 
@@ -37,11 +38,12 @@ void kith_offers_keep_checks(struct kith_offers *o)
 
 static bool has_ttl_problem(const struct kith_checked *c)
 {
-	return c->check.kind == KITH_CHECK_TTL && c->health != KITH_SERVICE_PASSING;
+	return c->check.kind == KITH_CHECK_TTL && c->is_known && c->health != KITH_SERVICE_PASSING;
 }
 
 /* How the checks of a service, or of the host, were: it is believed for a while after a restart, but not
- * after a shutdown. A health that no result supports is left out, or it would return as a result. */
+ * after a shutdown. A health that no result supports is left out, or it would return as a result. The
+ * exception is the wait for a pass after an undrain. */
 static void write_found(const struct kith_offers *o, const char *service, struct kith_writer *w)
 {
 	char note[KITH_SERVICE_NOTE_MAX + 1];
@@ -49,18 +51,31 @@ static void write_found(const struct kith_offers *o, const char *service, struct
 
 	kith_write_key_array(w, "found");
 	for (uint32_t i = 0; (known = kith_checks_of(o->checks, service, i)) != NULL; i++) {
-		if (!known->is_known)
+		if (!known->is_known && !known->needs_pass)
 			continue;
 		kith_write_map(w);
 		kith_write_key_text(w, "id", known->check.id);
 		kith_write_key_text(w, "health", kith_service_health_name(known->health));
 		kith_write_key_u64(w, "believed_us", o->is_shutting_down ? 0 : (uint64_t)known->believed);
+		if (known->needs_pass)
+			kith_write_key_bool(w, "needs_pass", true);
+		if (known->is_suspended)
+			kith_write_key_u64(w, "stopped_us", (uint64_t)o->machine.uptime_us);
 		if (has_ttl_problem(known)) {
 			kith_check_note(note, known->output);
 			kith_write_key_text(w, "note", note);
 		}
 		kith_write_end(w);
 	}
+	kith_write_end(w);
+}
+
+static void write_added_checks(const struct kith_definition *offer, struct kith_writer *w)
+{
+	kith_write_key_array(w, "added_checks");
+	for (uint32_t i = 0; i < offer->check_count; i++)
+		if (!offer->checks[i].is_configured)
+			kith_check_write(w, &offer->checks[i]);
 	kith_write_end(w);
 }
 
@@ -104,6 +119,8 @@ static void write_entry(const struct kith_offers *o, const struct kith_definitio
 		kith_definition_write_checks(w, o->host);
 	if (d->owner.is_app)
 		kith_write_key_u64(w, "owner", d->owner.uid);
+	if (offer != NULL && offer->origin == KITH_OFFER_CONFIGURED && offer->check_count > 0)
+		write_added_checks(offer, w);
 	write_catalog(&d->catalog, w);
 	if (offer == NULL && o->tags_len > 0) {
 		kith_write_key(w, "node_tags");
@@ -228,6 +245,40 @@ static int restore_host(struct kith_offers *o, kith_us now, struct kith_value ma
 	return rc;
 }
 
+/* As in a reload, the configured checks come first. Only the configuration may define a command. */
+static int restore_added_checks(struct kith_offers *o, kith_us now, const char *id, struct kith_value map)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_value_get(map, "added_checks"));
+	const struct kith_definition *offer = kith_offers_get(o, id);
+	struct kith_definition d, stored = {.check_count = 0};
+	struct kith_value item;
+	char why[160];
+
+	while (stored.check_count < KITH_CHECKS_MAX && kith_value_next(&walk, &item)) {
+		struct kith_check *check = &stored.checks[stored.check_count++];
+
+		if (kith_check_read(item, check, why, sizeof(why)) != 0 || check->kind == KITH_CHECK_EXEC)
+			return KITH_EMALFORMED;
+	}
+	if (stored.check_count == 0 || offer == NULL || offer->origin != KITH_OFFER_CONFIGURED)
+		return 0;
+	kith_definition_copy(&d, offer);
+	(void)!kith_offer_inherit_checks(&d, &stored, NULL);
+	return kith_offers_put(o, now, &d, KITH_OFFER_CONFIGURED, NULL);
+}
+
+/* No service can report while kithd is stopped, so that time does not count against a TTL. Long after the
+ * deadline, though, the last report proves nothing. */
+static kith_us add_downtime(struct kith_value found, kith_us now, kith_us deadline)
+{
+	uint64_t stopped_us = 0;
+
+	(void)kith_value_u64(kith_value_get(found, "stopped_us"), &stopped_us);
+	if (stopped_us == 0 || stopped_us > (uint64_t)now || now - deadline > KITH_CHECKS_BELIEVED)
+		return deadline;
+	return kith_us_add(deadline, now - (kith_us)stopped_us);
+}
+
 /* The program of a session still runs, so the results that kithd found itself count until the next run,
  * however old they are. */
 static kith_us believed_until(const struct kith_offers *o, kith_us now, const char *service, const char *id,
@@ -255,7 +306,8 @@ static void restore_found(struct kith_offers *o, kith_us now, const char *servic
 		    !kith_value_health(kith_value_get(item, "health"), &s.health) ||
 		    !kith_value_u64(kith_value_get(item, "believed_us"), &believed) || believed > INT64_MAX)
 			continue;
-		s.believed = believed_until(o, now, service, id, (kith_us)believed);
+		s.believed = believed_until(o, now, service, id, add_downtime(item, now, (kith_us)believed));
+		(void)kith_value_bool(kith_value_get(item, "needs_pass"), &s.needs_pass);
 		if (kith_value_is(kith_value_get(item, "note"), KITH_TREE_TEXT) &&
 		    copy_text(item, "note", note, KITH_SERVICE_NOTE_MAX))
 			s.note = note;
@@ -282,6 +334,8 @@ static int restore_map(struct kith_offers *o, kith_us now, struct kith_value ent
 		rc = restore_offer(o, now, map, is_session, is_queued);
 	else if (about[0] == '\0')
 		rc = restore_host(o, now, map);
+	else
+		rc = restore_added_checks(o, now, about, map);
 	/* It was removed from the configuration, or is refused now. Peers still list it. */
 	if (about[0] != '\0' && kith_offers_get(o, about) == NULL)
 		(void)!kith_node_service_retract(o->node, now, about);

@@ -98,6 +98,8 @@ static void review(struct kith_offers *o, kith_us now, struct kith_definition *o
 	uint32_t records = 0;
 	int rc;
 
+	if (kith_offers_stays_expired(o, offer))
+		return;
 	if (!offer->is_at_host && kith_offers_address_right(o, offer) == KITH_ADDRESSES_OWN)
 		offer->is_at_host = true;
 	offer->obstacle = 0;
@@ -144,6 +146,9 @@ void kith_offers_explain(const struct kith_offers *o, const struct kith_definiti
 	if (offer->obstacle == KITH_EFULL) {
 		kith_text_str(&t, "this host has reached its limit of services");
 		out->hint = "remove one: kith deregister ID";
+	} else if (offer->obstacle == KITH_ETIMEOUT) {
+		kith_text_str(&t, "it was critical for longer than its --deregister-after");
+		out->hint = "it returns when its checks pass; see kith check";
 	} else if (offer->obstacle == KITH_ETOOBIG) {
 		kith_text_str(&t, "its record is too large with this host's addresses");
 		out->hint = "shorten its id, note or named ports";

@@ -57,6 +57,35 @@ static struct kith_consul_check member_check(const struct kith_directory *d, con
 						   kith_directory_is_serving(d, m));
 }
 
+/* The checks of a member: its state, its drain, and from here on those of the whole host. */
+enum { FIRST_HOST_CHECK = 2 };
+
+/* Only the host itself knows these checks. Returns NULL after the last. */
+static const struct kith_checked *host_check(const struct kith_consul_ask *a, const struct kith_member *m,
+					     uint32_t place)
+{
+	const struct kith_offers *offers = a->c->host->offers;
+
+	return m->self ? kith_checks_of(kith_offers_checks(offers), "", place - FIRST_HOST_CHECK) : NULL;
+}
+
+/* Shows no more of the output than the note of a service would. */
+static void write_host_check(struct kith_writer *w, const struct kith_consul_ask *a,
+			     const struct kith_consul_item *item)
+{
+	const struct kith_checked *made = host_check(a, item->member, item->check);
+	char note[KITH_SERVICE_NOTE_MAX + 1];
+	struct kith_consul_check check = {
+		.prefix = "", .id = kith_bytes_of(made->check.id), .name = made->check.name,
+		.type = kith_check_kind_name(made->check.kind), .status = made->health,
+		.notes = kith_bytes_of(""),
+	};
+
+	kith_check_note(note, made->health != KITH_SERVICE_PASSING ? made->output : "");
+	check.output = kith_bytes_of(note);
+	kith_consul_write_check(w, item->member, NULL, &check, kith_http_drain_index(a->c));
+}
+
 static void write_check(struct kith_writer *w, const struct kith_consul_ask *a,
 			const struct kith_consul_item *item)
 {
@@ -66,6 +95,9 @@ static void write_check(struct kith_writer *w, const struct kith_consul_ask *a,
 		const struct kith_offer o = kith_consul_item_offer(item);
 
 		(void)kith_consul_offer_checks(&o, checks);
+	} else if (item->check >= FIRST_HOST_CHECK) {
+		write_host_check(w, a, item);
+		return;
 	} else if (item->check > 0) {
 		checks[1] = kith_consul_maintenance_check(kith_bytes_of(""),
 							  kith_bytes_of(drain_of(a, item->member)));
@@ -128,10 +160,15 @@ static void add_checks(struct kith_consul_ask *a, const struct kith_offer *o,
 static void add_member_checks(struct kith_consul_ask *a, const struct kith_member *m,
 			      const enum kith_service_health *only)
 {
+	const struct kith_checked *made;
+
 	if (only == NULL || member_check(a->d, m).status == *only)
 		kith_consul_ask_add(a, m, NULL, 0);
 	if (drain_of(a, m) != NULL && (only == NULL || *only == KITH_SERVICE_CRITICAL))
 		kith_consul_ask_add(a, m, NULL, 1);
+	for (uint32_t i = FIRST_HOST_CHECK; (made = host_check(a, m, i)) != NULL; i++)
+		if (only == NULL || made->health == *only)
+			kith_consul_ask_add(a, m, NULL, i);
 }
 
 static void add_instance(struct kith_consul_ask *a, const struct kith_offer *o,

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: ISC */
+#include "base/text.h"
+#include "base/time.h"
+#include "query/services/checks_in.h"
+
+#include <string.h>
+
+static const struct entry *worst_of(const struct group *g)
+{
+	const struct entry *worst = &g->entries[0];
+
+	for (uint32_t i = 1; i < g->count; i++)
+		if (g->entries[i].shown.health > worst->shown.health ||
+		    (g->entries[i].shown.health == worst->shown.health && !worst->shown.is_known))
+			worst = &g->entries[i];
+	return worst;
+}
+
+static bool has_reason(const struct entry *e)
+{
+	return e->shown.is_known && e->output != NULL;
+}
+
+void kith_checks_set_verdict(struct kith_checks *c, struct group *g, kith_us now)
+{
+	const struct entry *worst = worst_of(g);
+	const char *why = worst->shown.is_known ? worst->shown.output : KITH_CHECKS_UNCHECKED;
+
+	g->held_until = KITH_NEVER;
+	if (g->verdict.health != worst->shown.health || g->verdict.since == 0)
+		g->verdict.since = now;
+	g->verdict.health = worst->shown.health;
+	g->verdict.is_guess = !worst->shown.is_known;
+	g->lacks_reason = !has_reason(worst);
+	g->is_damped = false;
+	g->is_rechecked &= worst->shown.health == KITH_SERVICE_CRITICAL;
+	kith_check_note(g->verdict.note, worst->shown.health != KITH_SERVICE_PASSING ? why : "");
+	g->revision = ++c->revision;
+}
+
+/* The note changes once for the whole wait, so that damping still saves records. */
+static void hold_down(struct kith_checks *c, struct group *g, kith_us until)
+{
+	char note[2 * KITH_SERVICE_NOTE_MAX];
+	struct kith_text t;
+
+	g->held_until = until;
+	if (g->is_damped)
+		return;
+	g->is_damped = true;
+	kith_text_init(&t, note, sizeof(note));
+	kith_text_str(&t, "held down for flapping");
+	kith_text_str(&t, g->verdict.note[0] != '\0' ? ": " : "");
+	kith_text_str(&t, g->verdict.note);
+	kith_check_note(g->verdict.note, note);
+	g->revision = ++c->revision;
+}
+
+/* An output may differ in every run, so the note follows it at a limited rate. The output of a
+ * result that has not changed the health yet does not explain that health. */
+static void follow_note(struct kith_checks *c, struct group *g, kith_us now,
+			const struct entry *worst)
+{
+	char note[KITH_SERVICE_NOTE_MAX + 1];
+
+	if (g->verdict.health == KITH_SERVICE_PASSING || !has_reason(worst) || worst->row > 0)
+		return;
+	kith_check_note(note, worst->output);
+	if (strcmp(note, g->verdict.note) == 0)
+		return;
+	if (now < g->note_free_at) {
+		g->held_until = g->note_free_at;
+		return;
+	}
+	g->note_free_at = kith_us_add(now, KITH_CHECKS_NOTE_GAP);
+	kith_checks_set_verdict(c, g, now);
+	kith_checks_touch(c, g);
+}
+
+void kith_checks_judge(struct kith_checks *c, struct group *g, kith_us now)
+{
+	const struct entry *worst = worst_of(g);
+	kith_us *free_at = &g->free_at[g->next_free];
+
+	g->held_until = KITH_NEVER;
+	if (worst->shown.health == g->verdict.health) {
+		if (g->is_damped && now < *free_at)
+			g->held_until = *free_at;
+		else if (g->is_damped || (g->lacks_reason && has_reason(worst)))
+			kith_checks_set_verdict(c, g, now); /* the reason, at least */
+		else
+			follow_note(c, g, now, worst);
+		return;
+	}
+	if (worst->shown.health < g->verdict.health && !g->is_rechecked) {
+		if (now < *free_at) {
+			hold_down(c, g, *free_at);
+			return;
+		}
+		*free_at = kith_us_add(now, KITH_CHECKS_BETTER_IN);
+		g->next_free = (g->next_free + 1) % KITH_CHECKS_BETTER;
+	}
+	kith_checks_set_verdict(c, g, now);
+}
