@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/addresses.h"
+#include "base/addr.h"
+#include "query/services/address.h"
 
 static void on_choice(void *log, const struct kith_addr *chosen, const char *others)
 {
@@ -64,11 +66,28 @@ static void on_netlink(struct ev_loop *loop, ev_io *io, int events)
 	kith_netwatch_read(io->data);
 }
 
+static bool has_service(const void *offers, const struct kith_addr *a)
+{
+	const struct kith_definition *offer;
+	struct kith_service_def def;
+	struct kith_bytes host;
+	struct kith_addr addr;
+
+	for (uint32_t i = 0; (offer = kith_offers_at(offers, i)) != NULL; i++) {
+		kith_definition_def(offer, &def);
+		for (size_t at = 0; kith_text_next(def.addrs, &at, &host);)
+			if (kith_address_scan(host, &addr) && kith_addr_same_host(&addr, a))
+				return true;
+	}
+	return false;
+}
+
 void kith_addresses_start(struct kith_daemon *d)
 {
-	const struct kith_advertise_inputs in =
-		kith_addresses_inputs(d->conf, &d->listens, d->host.log);
+	struct kith_advertise_inputs in = kith_addresses_inputs(d->conf, &d->listens, d->host.log);
 
+	in.has_service = has_service;
+	in.services = d->offering.offers;
 	d->seeder = kith_seeder_new(d->host.node, look_up, d);
 	d->host.netwatch = kith_netwatch_new(d->host.node, &in, d->seeder, on_change, d);
 	if (d->host.netwatch == NULL || kith_netwatch_fd(d->host.netwatch) < 0)

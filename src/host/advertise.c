@@ -6,6 +6,7 @@
 #include <string.h>
 
 enum { VOTERS_MAX = 32 }; /* members; they are sorted by id, so the first ones are a random sample */
+enum { SUBNET_BYTES = 8 };
 
 /* One vote of a class outweighs all votes of the classes below. Seeds rank above members because the
  * operator chose their addresses, while a member may itself have picked the wrong card. */
@@ -106,6 +107,36 @@ static void report_choice(const struct kith_advertise_inputs *in, const struct k
 		in->on_choice(in->ctx, &chosen->source, others);
 }
 
+/* The kernel sends from the newest IPv6 address of a subnet, and lists that address first. */
+static bool is_older_neighbour(const struct kith_route *route, const struct kith_route *best)
+{
+	return route > best && route->source.family == 6 &&
+	       memcmp(route->source.ip, best->source.ip, SUBNET_BYTES) == 0;
+}
+
+/* Peers accept a service only at an advertised address. So an address that is added to the interface, such
+ * as a floating one, does not displace the address of a service. */
+static const struct kith_route *keep_served(const struct kith_routes *r, const struct kith_route *best,
+					    const struct kith_advertise_inputs *in)
+{
+	const struct kith_route *kept = best;
+
+	for (size_t i = 0; i < r->count && in->has_service != NULL; i++) {
+		const struct kith_route *route = &r->all[i];
+		const bool is_proven = route->is_current && in->is_known;
+
+		if (route->interface != best->interface || route->source.family != best->source.family ||
+		    route->is_unusable || route->is_expiring ||
+		    !(is_proven || is_older_neighbour(route, best)) ||
+		    !in->has_service(in->services, &route->source))
+			continue;
+		if (is_proven)
+			return route;
+		kept = route;
+	}
+	return kept;
+}
+
 /* Returns the address for a wildcard socket, without a port; family 0 if there is none. */
 static struct kith_addr choose(const struct kith_routes *r, uint8_t family, bool is_on_loopback,
 			       const struct kith_advertise_inputs *in)
@@ -116,6 +147,7 @@ static struct kith_addr choose(const struct kith_routes *r, uint8_t family, bool
 
 	if (best == NULL)
 		return family == 4 ? v4 : kith_route_source(&v6);
+	best = keep_served(r, best, in);
 	report_choice(in, r, best);
 	return best->source;
 }

@@ -27,6 +27,10 @@ struct kith_advertise_inputs {
 	/* Reports a new choice among several local addresses; may be NULL. */
 	void (*on_choice)(void *ctx, const struct kith_addr *chosen, const char *others);
 	void *ctx;
+	/* Returns true if a service is registered at this address; may be NULL. */
+	bool (*has_service)(const void *services, const struct kith_addr *a);
+	const void *services;
+	bool is_known; /* members have known this process, so its addresses are not provisional */
 };
 
 /* Updates *own, which holds the current addresses or none. They stay if no others can be used.

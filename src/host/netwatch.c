@@ -65,8 +65,11 @@ static bool put_off(struct kith_netwatch *w)
 static void choose(struct kith_netwatch *w, bool may_wait)
 {
 	struct kith_advertised next = w->own;
+	struct kith_view view;
 	bool is_same;
 
+	kith_node_view(w->node, &view);
+	w->inputs.is_known |= view.started && !is_unknown(w);
 	w->inputs.seeds = kith_seeder_addrs(w->seeder, &w->inputs.seed_count);
 	if (!kith_advertise(&next, &w->inputs) || w->netlink_fd < 0)
 		schedule(w, poll_us);
