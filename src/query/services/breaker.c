@@ -2,6 +2,7 @@
 #include "query/services/breaker.h"
 #include "base/mem.h"
 #include "base/time.h"
+#include "query/codec/digest.h"
 #include "query/services/directory.h"
 #include "query/services/external.h"
 
@@ -89,6 +90,23 @@ static void record(struct kith_breaker *b, kith_us now, enum kith_reported outco
 		else if (add_to_window(b, now / KITH_SECOND, has_failed))
 			trip(b, now, "half of the calls in 10 s failed");
 	}
+}
+
+static struct kith_breaker_run run_of(const struct kith_service *s)
+{
+	return (struct kith_breaker_run){
+		.place_digest = kith_digest_bytes(s->port, s->addrs),
+		.health_digest = kith_digest_bytes((uint64_t)s->epoch << 8 | s->health, s->note),
+		.health_since = s->health_since,
+		.was_out = s->maintenance || s->health == KITH_SERVICE_CRITICAL};
+}
+
+/* Gossip may skip the record that ended a run. The same health with a later start reveals that gap.
+ */
+static bool is_new_run(const struct kith_breaker_run *was, const struct kith_breaker_run *is)
+{
+	return was->was_out || is->place_digest != was->place_digest ||
+	       (is->health_digest == was->health_digest && is->health_since != was->health_since);
 }
 
 /* --- the table --- */
@@ -197,12 +215,33 @@ int kith_breakers_report(struct kith_breakers *t, const struct kith_alloc *alloc
 	if (b == NULL)
 		return KITH_ENOMEM;
 	before = b->state;
+	if (!b->run.is_over)
+		b->run = run_of(s);
 	record(b, now, outcome);
 	t->next_at = kith_us_min(t->next_at, b->until);
 	t->reports += outcome != KITH_REPORTED_RESET;
 	t->failures += outcome == KITH_REPORTED_FAIL;
 	t->openings += b->state != before && b->state == KITH_BREAKER_OPEN;
 	return b->state != before;
+}
+
+/* The record of an external service shows a checker's vote, and nothing about a run. */
+void kith_breakers_follow(struct kith_breakers *t, kith_us now, const struct kith_service *s,
+			  bool is_withdrawn)
+{
+	uint32_t at;
+	struct kith_breaker *b = t->count > 0 && !kith_is_external(s) ? search(t, s, &at) : NULL;
+	struct kith_breaker_run run;
+
+	if (b == NULL)
+		return;
+	run = is_withdrawn ? (struct kith_breaker_run){.was_out = true} : run_of(s);
+	if (run.was_out) {
+		b->run.was_out = true;
+	} else if (is_new_run(&b->run, &run)) {
+		b->run.is_over = true;
+		t->next_at = now;
+	}
 }
 
 const struct kith_breaker *kith_breakers_expire(struct kith_breakers *t,
@@ -215,7 +254,11 @@ const struct kith_breaker *kith_breakers_expire(struct kith_breakers *t,
 	for (uint32_t i = t->count; i-- > 0;) {
 		struct kith_breaker *b = t->all[i];
 
-		if (now < b->until) {
+		if (b->run.is_over && b->state != KITH_BREAKER_CLOSED) {
+			enter(b, now, KITH_BREAKER_CLOSED, 0, "the instance has started anew");
+			return b;
+		}
+		if (now < b->until && !b->run.is_over) {
 			next_at = kith_us_min(next_at, b->until);
 		} else if (b->state == KITH_BREAKER_OPEN) {
 			enter(b, now, KITH_BREAKER_TRIAL, TRIAL_S, "the next report decides");

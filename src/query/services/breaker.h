@@ -5,6 +5,8 @@
  *
  *	closed --failures--> open --time--> trial --success, or no report--> closed
  *	                       ^---failure----'
+ *
+ * Failures belong to one run of a program, so a new run closes the breaker from any state.
  */
 #ifndef KITH_QUERY_BREAKER_H
 #define KITH_QUERY_BREAKER_H
@@ -30,6 +32,15 @@ enum kith_breaker_state {
 
 enum kith_reported { KITH_REPORTED_OK, KITH_REPORTED_FAIL, KITH_REPORTED_RESET };
 
+/* The run that the reports were about, as far as its record shows. */
+struct kith_breaker_run {
+	uint64_t place_digest;	/* its port and addresses */
+	uint64_t health_digest; /* its health and note, and the epoch of its kithd */
+	uint32_t health_since;
+	bool was_out; /* deregistered, drained or critical */
+	bool is_over;
+};
+
 struct kith_breaker {
 	char name[KITH_SERVICE_NAME_MAX + 1], id[KITH_SERVICE_ID_MAX + 1];
 	struct kith_mid owner;	      /* from kith_instance_owner() */
@@ -38,6 +49,7 @@ struct kith_breaker {
 	const char *reason;   /* for the last change of state; static */
 	kith_us since, until; /* of the state; a closed breaker is forgotten at `until` */
 	uint32_t open_s;      /* the length of the last opening */
+	struct kith_breaker_run run;
 	uint32_t failures_in_row;
 	int64_t last_report_s;
 	struct {
@@ -63,6 +75,10 @@ const struct kith_breaker *kith_breakers_find(const struct kith_breakers *t,
 KITH_MUST_USE int kith_breakers_report(struct kith_breakers *t, const struct kith_alloc *alloc,
 				       kith_us now, const struct kith_service *s,
 				       enum kith_reported outcome);
+/* Looks at a changed record. If it shows a new run, the next kith_breakers_expire() closes the
+ * breaker. A withdrawn record needs only its name, id and owner. */
+void kith_breakers_follow(struct kith_breakers *t, kith_us now, const struct kith_service *s,
+			  bool is_withdrawn);
 /* Advances one breaker whose time is over and returns it. Call it until it returns NULL. */
 const struct kith_breaker *kith_breakers_expire(struct kith_breakers *t,
 						const struct kith_alloc *alloc, kith_us now);
