@@ -104,6 +104,8 @@ static int lose(struct kith_client *c, int rc)
 	if (kith_exchange_is_unread(&s->x) ||
 	    (rc == KITH_EUNREACHABLE && s->pending == KITH_SESSION_DEREGISTER))
 		s->temporary = KITH_TEMPORARY_STOPPING;
+	else if (rc == KITH_EREFUSED) /* the handshake */
+		s->temporary = KITH_TEMPORARY_CONNECTIONS;
 	else
 		s->temporary = kith_exchange_temporary(&s->x, rc, NULL);
 	if (rc != KITH_EUNREACHABLE && rc != KITH_ETIMEOUT)

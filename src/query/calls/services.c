@@ -3,6 +3,7 @@
 #include "base/shell.h"
 #include "query/request/access.h"
 #include "query/request/conn.h"
+#include "query/services/offers_queue.h"
 #include "query/services/owner.h"
 
 #include <string.h>
@@ -267,26 +268,63 @@ void kith_services_import(struct kith_request *r)
 				  "use the flags that kith help register lists");
 }
 
-/* Queues the registration if another program has its id. Returns true if the request is answered. */
-static bool enqueue(struct kith_request *r, const struct kith_definition *known,
-		    const struct kith_definition *d)
+static struct kith_claimant claimant(const struct kith_request *r, const char *id)
 {
+	return (struct kith_claimant){id, kith_access_owner(r), r->c, r->caller.pid};
+}
+
+/* Copies the argument "id". An invalid one becomes "", which no service has. */
+static const char *read_id(const struct kith_request *r, char id[KITH_SERVICE_ID_MAX + 1])
+{
+	const struct kith_bytes text = kith_arg_text(r, "id");
+
+	memset(id, 0, KITH_SERVICE_ID_MAX + 1);
+	if (text.len > 0 && text.len <= KITH_SERVICE_ID_MAX && memchr(text.p, '\0', text.len) == NULL)
+		memcpy(id, text.p, text.len);
+	return id;
+}
+
+static void refuse_queued(struct kith_request *r, const struct kith_definition *d)
+{
+	r->temporary = KITH_TEMPORARY_QUEUED;
+	if (d->program.has_drained)
+		refuse_about(r, KITH_CALL_REFUSED, d->id, " was given up by this program's drain",
+			     "undrain it to wait for the id again");
+	else
+		refuse_about(r, KITH_CALL_REFUSED, d->id, KITH_REFUSAL_TAKEN, KITH_REFUSAL_QUEUED);
+}
+
+/* Queues a session's registration if it cannot have its id now. Returns true if the request is answered. */
+static bool enqueue(struct kith_request *r, struct kith_definition *d)
+{
+	struct kith_offers *offers = r->s->host.offers;
+	const struct kith_claimant who = claimant(r, d->id);
+	const struct kith_definition *known = kith_offers_find(offers, d->id);
+	const struct kith_definition *own = kith_offers_of_session(offers, &who);
+	const bool is_successor =
+		kith_change_conflict(r, known, KITH_CLAIM_SESSION) == KITH_CONFLICT_OTHER_SESSION &&
+		(d->program.is_lasting || kith_offer_is_yielding(known));
 	int rc;
 
-	if (kith_change_conflict(r, known, KITH_CLAIM_SESSION) != KITH_CONFLICT_OTHER_SESSION)
+	d->program.has_drained = own != NULL && own->program.has_drained;
+	if (!is_successor && (own == known || !d->program.has_drained))
 		return false;
-	rc = kith_offers_enqueue(r->s->host.offers, d, r->c);
+	rc = kith_offers_enqueue(offers, d, r->c);
 	r->c->has_session |= rc >= 0;
+	if (rc >= 0 && kith_offers_yield(offers, r->t.now, d->id) &&
+	    is_own_session(r, kith_offers_find(offers, d->id)))
+		return false;
 	if (rc > 0 && d->owner.is_app)
 		kith_access_owe(r); /* a refusal is free, but this one is written to disk */
-	if (rc >= 0 || rc == KITH_EFULL)
-		r->temporary = rc >= 0 ? KITH_TEMPORARY_QUEUED : KITH_TEMPORARY_TAKEN;
-	if (rc < 0 && rc != KITH_EFULL)
-		kith_services_refuse(r, d, rc);
-	else
+	if (rc >= 0) {
+		refuse_queued(r, d);
+	} else if (rc == KITH_EFULL) {
+		r->temporary = KITH_TEMPORARY_TAKEN;
 		refuse_about(r, KITH_CALL_REFUSED, d->id, KITH_REFUSAL_TAKEN,
-			     rc >= 0 ? KITH_REFUSAL_QUEUED
-				     : "too many programs wait for ids; retry, or use another id");
+			     "too many programs wait for ids; retry, or use another id");
+	} else {
+		kith_services_refuse(r, d, rc);
+	}
 	return true;
 }
 
@@ -321,8 +359,10 @@ void kith_services_register(struct kith_request *r)
 		kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, no.message, no.hint);
 		return;
 	}
+	if (is_session && enqueue(r, &d))
+		return;
 	known = kith_offers_find(r->s->host.offers, d.id);
-	if ((d.program.is_lasting && enqueue(r, known, &d)) || kith_services_is_taken(r, known, is_session))
+	if (kith_services_is_taken(r, known, is_session))
 		return;
 	/* The client knows only its own checks, which have default ids; others may have added more. */
 	if (known != NULL && kith_offer_is_resumed_by(known, d.client_pid) &&
@@ -349,6 +389,13 @@ void kith_services_register(struct kith_request *r)
 
 bool kith_services_may_change(struct kith_request *r, const struct kith_definition *d)
 {
+	const struct kith_claimant who = claimant(r, d != NULL ? d->id : "");
+	const struct kith_definition *own = kith_offers_of_process(r->s->host.offers, &who);
+
+	if (own != NULL && own != d) {
+		refuse_queued(r, own);
+		return false;
+	}
 	if (kith_access_manages(r, d))
 		return true;
 	refuse_about(r, KITH_CALL_NOT_ALLOWED, d != NULL ? d->id : "the host as a whole",
@@ -360,15 +407,9 @@ bool kith_services_may_change(struct kith_request *r, const struct kith_definiti
 /* Returns the service that the argument "id" names, or NULL after a refusal. */
 static const struct kith_definition *find(struct kith_request *r, const char *hint)
 {
-	const struct kith_definition *known = NULL;
-	char id[KITH_SERVICE_ID_MAX + 1] = "";
-	struct kith_bytes text = {0};
+	char id[KITH_SERVICE_ID_MAX + 1];
+	const struct kith_definition *known = kith_offers_find(r->s->host.offers, read_id(r, id));
 
-	(void)kith_value_text(kith_value_get(r->args, "id"), &text);
-	if (text.len < sizeof(id) && memchr(text.p, '\0', text.len) == NULL) {
-		memcpy(id, text.p, text.len);
-		known = kith_offers_find(r->s->host.offers, id);
-	}
 	if (known == NULL && r->call->run == kith_services_deregister &&
 	    kith_change_repeat_removal(r, KITH_RPC_KEEP_SERVICES))
 		return NULL;
@@ -380,32 +421,28 @@ static const struct kith_definition *find(struct kith_request *r, const char *hi
 
 static const char list_hint[] = "kith services --all -v lists the ids";
 
-/* Like find(), but only for a session of the calling program. Also ends its wait for the id. */
-static const struct kith_definition *find_own(struct kith_request *r)
+/* Like find(), but prefers or requires the caller's own registration, which may wait for the id. */
+static const struct kith_definition *find_own(struct kith_request *r, bool is_required)
 {
-	struct kith_definition d = {.owner = kith_access_owner(r), .client_pid = r->caller.pid};
-	const struct kith_bytes id = kith_arg_text(r, "id");
-	const struct kith_definition *known;
+	char id[KITH_SERVICE_ID_MAX + 1];
+	const struct kith_claimant who = claimant(r, read_id(r, id));
+	const struct kith_definition *own = kith_offers_of_session(r->s->host.offers, &who);
 
-	if (id.len > 0 && id.len < sizeof(d.id))
-		memcpy(d.id, id.p, id.len);
-	kith_offers_dequeue(r->s->host.offers, &d, r->c);
-	known = kith_offers_find(r->s->host.offers, d.id);
-	if (known != NULL && kith_owner_eq(known->owner, d.owner) &&
-	    (is_own_session(r, known) || kith_offer_is_resumed_by(known, d.client_pid)))
-		return known;
-	kith_reply_refuse(r, KITH_CALL_NOT_FOUND, "this program has no session with that id", list_hint);
-	return NULL;
+	if (!is_required)
+		return own != NULL && is_own_session(r, own) ? own : find(r, list_hint);
+	if (own == NULL)
+		kith_reply_refuse(r, KITH_CALL_NOT_FOUND, "this program has no session with that id",
+				  list_hint);
+	return own;
 }
 
 void kith_services_deregister(struct kith_request *r)
 {
+	struct kith_offers *offers = r->s->host.offers;
 	struct done *done = begin(r);
 	const bool is_own = kith_arg_flag(r, "lasting");
-	const struct kith_definition *known = done == NULL ? NULL
-					      : is_own	   ? find_own(r)
-							   : find(r, list_hint);
-	int rc;
+	const struct kith_definition *known = done != NULL ? find_own(r, is_own) : NULL;
+	int rc = 0;
 
 	if (known == NULL)
 		return;
@@ -418,9 +455,10 @@ void kith_services_deregister(struct kith_request *r)
 	*done = (struct done){.noun = "deregistered", .change = "removed"};
 	remember(done, known, is_own || is_own_session(r, known));
 	done->is_lasting = known->program.is_lasting && is_own_session(r, known);
-	rc = kith_offers_hand_over(r->s->host.offers, r->t.now, done->id)
-		     ? 0
-		     : kith_offers_drop(r->s->host.offers, r->t.now, done->id);
+	if (known != kith_offers_find(offers, done->id))
+		kith_offers_dequeue(offers, known, r->c);
+	else if (!kith_offers_hand_over(offers, r->t.now, done->id))
+		rc = kith_offers_drop(offers, r->t.now, done->id);
 	if (rc != 0)
 		kith_services_refuse(r, NULL, rc);
 	else
@@ -452,15 +490,18 @@ void kith_services_drain(struct kith_request *r)
 	struct kith_offers *offers = r->s->host.offers;
 	const struct kith_definition *known = NULL;
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
-	struct kith_bytes id;
+	char id[KITH_SERVICE_ID_MAX + 1];
+	const struct kith_claimant who = claimant(r, read_id(r, id));
+	struct kith_definition *own = NULL;
 	const bool is_on = kith_arg_flag(r, "on");
 	struct done *done = begin(r);
 	int rc;
 
 	if (done == NULL || !read_reason(r, reason))
 		return;
-	if (kith_value_text(kith_value_get(r->args, "id"), &id)) {
-		known = find(r, list_hint);
+	if (kith_value_is(kith_value_get(r->args, "id"), KITH_TREE_TEXT)) {
+		own = kith_offers_of_process(offers, &who);
+		known = own != NULL ? own : find(r, list_hint);
 		if (known == NULL)
 			return;
 	} else if (!kith_services_may_change(r, NULL)) {
@@ -471,13 +512,16 @@ void kith_services_drain(struct kith_request *r)
 				  "undrain the whole host: kith undrain");
 		return;
 	}
-	rc = kith_offers_drain(offers, r->t.now, known != NULL ? known->id : NULL, is_on, reason);
+	if (known != NULL) {
+		remember(done, known, is_own_session(r, known));
+		done->is_lasting = known->program.is_lasting;
+	}
+	rc = own != NULL ? kith_offers_drain_own(offers, r->t.now, own, is_on, reason)
+			 : kith_offers_drain(offers, r->t.now, known != NULL ? id : NULL, is_on, reason);
 	if (rc != 0) {
 		kith_services_refuse(r, known, rc);
 		return;
 	}
-	if (known != NULL)
-		remember(done, known, is_own_session(r, known));
 	done->is_drained = is_on;
 	copy(done->reason, sizeof(done->reason), is_on ? reason : "");
 	answer_when_kept(r, answer_drain);

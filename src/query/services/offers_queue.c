@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: ISC */
+#include "query/services/offers_queue.h"
 #include "base/mem.h"
 #include "query/services/offers_in.h"
 #include "query/services/owner.h"
@@ -73,6 +74,7 @@ void kith_offers_dequeue(struct kith_offers *o, const struct kith_definition *d,
 {
 	const uint32_t place = place_of(o, d, session);
 
+	o->edits += place < o->queue_count;
 	if (place < o->queue_count)
 		kith_offers_dequeue_at(o, place);
 }
@@ -83,22 +85,43 @@ static bool promote(struct kith_offers *o, kith_us now, uint32_t place)
 	struct kith_definition *q = o->queue[place];
 	struct kith_owner_refusal no;
 
-	if (!kith_owner_confine(o, q, &no) ||
+	if (q->program.has_drained || !kith_owner_confine(o, q, &no) ||
 	    kith_offers_put(o, now, q, KITH_OFFER_SESSION, q->session) != 0)
 		return false;
 	kith_offers_dequeue_at(o, place);
 	return true;
 }
 
+/* A successor may have the very record of its predecessor. A passing change of the note renews the
+ * record's health_since, from which other hosts conclude that they must close their breakers. */
+static void mark_new_run(const struct kith_offers *o, kith_us now,
+			 const struct kith_definition *offer)
+{
+	struct kith_service_def def;
+	struct kith_verdict v;
+
+	kith_offers_def(o, offer, &v, &def);
+	def.note = "a new process has taken over";
+	if (offer->obstacle == 0 && kith_node_service_put(o->node, now, &def) == 0)
+		(void)!kith_offers_tell(o, now, offer);
+}
+
 bool kith_offers_hand_over(struct kith_offers *o, kith_us now, const char *id)
 {
 	struct kith_definition *old = kith_offers_get(o, id);
 	const void *session = old->session;
+	const uint16_t port = old->port;
+	char same_id[sizeof(old->id)]; /* `id` may lie in the offer that is replaced */
 
+	memcpy(same_id, old->id, sizeof(same_id));
 	old->session = NULL; /* so that the successor inherits nothing, even if both are awaited */
-	for (uint32_t i = 0; i < o->queue_count; i++)
-		if (strcmp(o->queue[i]->id, id) == 0 && promote(o, now, i))
-			return true;
+	for (uint32_t i = 0; i < o->queue_count; i++) {
+		if (strcmp(o->queue[i]->id, same_id) != 0 || !promote(o, now, i))
+			continue;
+		if (kith_offers_get(o, same_id)->port == port)
+			mark_new_run(o, now, kith_offers_get(o, same_id));
+		return true;
+	}
 	old->session = session;
 	return false;
 }
@@ -111,4 +134,107 @@ void kith_offers_serve_queue(struct kith_offers *o, kith_us now)
 		if (kith_offers_get(o, o->queue[i]->id) != NULL || !promote(o, now, i))
 			i++;
 	o->queue_revision = o->revision;
+}
+
+/* --- a program's own drain --- */
+
+static bool has_session(const struct kith_definition *d, const struct kith_claimant *who)
+{
+	return d->session == who->session;
+}
+
+static bool is_resumed(const struct kith_definition *d, const struct kith_claimant *who)
+{
+	return kith_offer_is_resumed_by(d, who->pid);
+}
+
+static bool has_pid(const struct kith_definition *d, const struct kith_claimant *who)
+{
+	return who->pid != 0 && d->client_pid == who->pid;
+}
+
+/* Searches the holder, and then the queue. */
+static struct kith_definition *search(const struct kith_offers *o, const struct kith_claimant *who,
+				      bool (*matches)(const struct kith_definition *,
+						      const struct kith_claimant *))
+{
+	for (uint32_t i = 0; i <= o->queue_count; i++) {
+		struct kith_definition *d = i == 0 ? kith_offers_get(o, who->id) : o->queue[i - 1];
+
+		if (d != NULL && d->session != NULL && strcmp(d->id, who->id) == 0 &&
+		    kith_owner_eq(d->owner, who->owner) && matches(d, who))
+			return d;
+	}
+	return NULL;
+}
+
+struct kith_definition *kith_offers_of_session(const struct kith_offers *o,
+					       const struct kith_claimant *who)
+{
+	struct kith_definition *d = search(o, who, has_session);
+
+	return d != NULL ? d : search(o, who, is_resumed);
+}
+
+struct kith_definition *kith_offers_of_process(const struct kith_offers *o,
+					       const struct kith_claimant *who)
+{
+	struct kith_definition *d = search(o, who, has_session);
+
+	return d != NULL ? d : search(o, who, has_pid);
+}
+
+/* The former holder stays in the queue, so that its later calls cannot reach its successor. */
+static bool swap(struct kith_offers *o, kith_us now, struct kith_definition *holder)
+{
+	const uint32_t place = o->queue_count;
+	bool has_successor = false;
+
+	for (uint32_t i = 0; i < o->queue_count; i++)
+		has_successor |= strcmp(o->queue[i]->id, holder->id) == 0 &&
+				 !o->queue[i]->program.has_drained;
+	if (!has_successor || kith_offers_enqueue(o, holder, holder->session) < 0 ||
+	    o->queue_count == place)
+		return false;
+	o->queue[place]->program.has_drained = true;
+	if (kith_offers_hand_over(o, now, holder->id))
+		return true;
+	kith_offers_dequeue_at(o, place);
+	return false;
+}
+
+bool kith_offers_yield(struct kith_offers *o, kith_us now, const char *id)
+{
+	struct kith_definition *holder = kith_offers_get(o, id);
+
+	return holder != NULL && kith_offer_is_yielding(holder) && swap(o, now, holder);
+}
+
+static void drain_waiting(struct kith_offers *o, kith_us now, struct kith_definition *own,
+			  bool is_drained)
+{
+	o->edits += own->program.has_drained != is_drained;
+	o->revision += own->program.has_drained != is_drained;
+	own->program.has_drained = is_drained;
+	(void)kith_offers_yield(o, now, own->id);
+	kith_offers_serve_queue(o, now);
+}
+
+int kith_offers_drain_own(struct kith_offers *o, kith_us now, struct kith_definition *own,
+			  bool is_drained, const char *reason)
+{
+	/* A drain by the operator remains the operator's. */
+	const bool yields = is_drained && (!own->is_drained || own->program.has_drained);
+	int rc;
+
+	if (own != kith_offers_get(o, own->id)) {
+		drain_waiting(o, now, own, is_drained);
+		return 0;
+	}
+	if (yields && swap(o, now, own)) /* first, so that the id never leaves the answers */
+		return 0;
+	rc = kith_offers_drain(o, now, own->id, is_drained, reason);
+	if (rc == 0)
+		own->program.has_drained = yields;
+	return rc;
 }

@@ -71,6 +71,8 @@ void kith_session_write(const struct kith_offers *o, const struct kith_definitio
 	kith_write_key_u64(w, "socket_cookie", offer->program.socket_cookie);
 	kith_write_key_u64(w, "process_inode", offer->program.process_inode);
 	kith_write_key_bool(w, "lasting", offer->program.is_lasting);
+	if (offer->program.has_drained)
+		kith_write_key_bool(w, "own_drain", true);
 	kith_write_key_u64(w, "uptime_us", (uint64_t)o->machine.uptime_us);
 	kith_write_key_u64(w, "unix_ms", (uint64_t)o->machine.unix_ms);
 }
@@ -100,6 +102,7 @@ bool kith_session_read(const struct kith_offers *o, struct kith_value entry,
 	(void)kith_value_u64(kith_value_get(entry, "socket_cookie"), &d->program.socket_cookie);
 	(void)kith_value_u64(kith_value_get(entry, "process_inode"), &d->program.process_inode);
 	(void)kith_value_bool(kith_value_get(entry, "lasting"), &d->program.is_lasting);
+	(void)kith_value_bool(kith_value_get(entry, "own_drain"), &d->program.has_drained);
 	(void)kith_value_u64(kith_value_get(entry, "uptime_us"), &then_us);
 	return is_of_this_boot(&o->machine, entry) &&
 	       may_return(o, d, (uint64_t)o->machine.uptime_us - then_us < ENTRY_LIFE);

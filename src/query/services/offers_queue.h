@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/services/offers_queue.h: programs that share an id during a deployment.
+ *
+ * One program holds the id, and the others wait in a queue. A program's own drain concerns only its
+ * own registration:
+ * - A drained holder swaps places with the first successor that is not drained.
+ * - A drained successor does not get the id before it undrains.
+ * An operator's drain applies to the holder, and moves no id.
+ */
+#ifndef KITH_QUERY_OFFERS_QUEUE_H
+#define KITH_QUERY_OFFERS_QUEUE_H
+
+#include "query/services/offers.h"
+
+struct kith_claimant {
+	const char *id;
+	struct kith_owner owner;
+	const void *session; /* NULL: it has no lasting connection */
+	uint32_t pid;	     /* 0: unknown */
+};
+
+/* Returns the registration of this session, whether it holds the id or waits; or NULL. */
+struct kith_definition *kith_offers_of_session(const struct kith_offers *o,
+					       const struct kith_claimant *who);
+/* The same for any session of the process, because the library may drain over another connection.
+ */
+struct kith_definition *kith_offers_of_process(const struct kith_offers *o,
+					       const struct kith_claimant *who);
+/* Drains or undrains a program's own registration. The errors of kith_offers_drain(). After a
+ * success, `own` is invalid. */
+KITH_MUST_USE int kith_offers_drain_own(struct kith_offers *o, kith_us now,
+					struct kith_definition *own, bool is_drained,
+					const char *reason);
+/* Passes the id on if its holder has drained itself and a successor waits. Returns true if it did.
+ */
+bool kith_offers_yield(struct kith_offers *o, kith_us now, const char *id);
+
+static inline bool kith_offer_is_yielding(const struct kith_definition *holder)
+{
+	return holder->is_drained && holder->program.has_drained && holder->session != NULL;
+}
+
+#endif
