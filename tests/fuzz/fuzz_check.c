@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: ISC */
-/* The small parsers around a health check: its target, kith-check's request, gRPC's response, and
- * the weights in a peer's meta. */
+/* The small parsers around a health check: its target, kith-check's request, gRPC's response, its
+ * note, and the weights in a peer's meta. */
 #include "base/check.h"
+#include "base/text.h"
 #include "fetch/grpc.h"
 #include "fetch/request.h"
 #include "query/codec/limits.h"
+#include "query/services/check.h"
 #include "query/services/check_target.h"
 #include "query/services/weights.h"
 
@@ -38,7 +40,7 @@ static void read_weights(const uint8_t *data, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	char text[KITH_CHECK_TARGET_MAX + 1] = "", line[16];
+	char text[KITH_CHECK_TARGET_MAX + 1] = "", line[16], note[KITH_SERVICE_NOTE_MAX + 1];
 	uint8_t message[sizeof(text) + KITH_GRPC_OVERHEAD];
 	struct kith_fetch_request request;
 
@@ -46,6 +48,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	fit_twice(kith_target_fit_tcp, text);
 	fit_twice(kith_target_fit_grpc, text);
 	fit_twice(kith_target_fit_url, text);
+	kith_check_note(note, text);
+	KITH_ASSERT(kith_text_is_line(note, strlen(note)));
+	KITH_ASSERT(text[0] != 'H' || strlen(note) <= strcspn(text, "\n")); /* no HTTP body */
 	read_weights(data, size);
 	(void)kith_grpc_health_name(kith_grpc_read_response(data, size));
 	/* A request is a well-formed message without a status. */
