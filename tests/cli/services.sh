@@ -322,6 +322,14 @@ run run --service web -- /nonexistent/program
 check "one that is not there" exits 127
 run run --service web -- "$tmp"
 check "one that cannot be run" exits 126
+cat >"$tmp/busy.json" <<'BUSY'
+{"kith.register": {"error": "busy", "body": {"v": 1, "ok": false,
+  "error": {"code": "refused", "message": "busy", "temporary": "rate_limit"}}}}
+BUSY
+fake "$tmp/busy.json"
+# shellcheck disable=SC2016 # the command's shell expands it
+run run --service web sh -c 'until [ $(grep -c kith.register "$0") -ge 2 ]; do sleep 0.1; done' "$tmp/log"
+check "a temporary refusal is retried" exits 0
 kill "$fake_pid"
 wait "$fake_pid" 2>/dev/null
 fake_pid=

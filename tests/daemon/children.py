@@ -152,13 +152,27 @@ def a_program_that_outlives_sigquit_returns(d):
     with socket.create_server(("127.0.0.1", 0)) as listener:
         closed = start("kith", "run", "--service=closed:1", "./probe", "closed")
         serving = start("kith", "run", f"--service=open:{listener.getsockname()[1]}", "./probe", "open")
-        assert lives("closed") and lives("open")
-        d.shows("passing", "passing")
-        closed.send_signal(SIGQUIT)
-        until(lambda: signals_of("closed"))
-        serving.send_signal(SIGQUIT)
-        d.shows("drained", "drained")
-        d.shows("drained", "passing")
+        held = start("kith", "run", "--service=held", "./probe", "held")
+        assert lives("closed") and lives("held") and lives("open")
+        d.shows("passing", "passing", "passing")
+        d.kith("drain", "held")
+        for name, run in ("closed", closed), ("held", held), ("open", serving):
+            run.send_signal(SIGQUIT)
+            until(lambda: signals_of(name) == [SIGQUIT])
+        d.shows("drained", "drained", "drained")
+        d.shows("drained", "drained", "passing")
+
+
+def a_drain_waits_for_a_restart_of_kithd(d):
+    run = start(*RUN, "--grace=1h", "./probe", "a")
+    pid_of("a")
+    d.shows("passing")
+    stop(d.process)
+    run.terminate()
+    until(lambda: "cannot reach kithd" in text("err"))
+    d.start()
+    d.shows("drained")
+    assert not signals_of("a") and stop(run) == 7
 
 
 def leftovers_end_however_the_run_ends(d):
@@ -316,6 +330,7 @@ def a_script_ends_with_a_killed_handler(d):
 
 
 CASES = [every_signal_is_passed_on, an_ignored_signal_stays_ignored, a_stop_drains_first,
+         a_drain_waits_for_a_restart_of_kithd,
          a_program_that_outlives_sigquit_returns, leftovers_end_however_the_run_ends,
          the_service_ends_before_its_leftovers_and_a_server_keeps_its_workers,
          a_repeated_signal_passes_a_shell_that_waits, the_terminal_works,

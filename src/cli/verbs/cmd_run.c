@@ -22,6 +22,7 @@
 enum {
 	TIMEOUT_MS = 2000,  /* of a question to kithd: signals wait meanwhile */
 	KILL_AFTER_MS = 10000,
+	RESTART_MS = 10000, /* a drain waits so long for a kithd that has gone */
 	QUIT_MS = 5000,     /* a program that still serves so long after SIGQUIT is not stopping */
 	RETRY_MS = 250,     /* when kithd is not there: so long, and twice as long each time */
 	RETRY_MAX_MS = 5000
@@ -53,6 +54,8 @@ struct run {
 	int64_t try_ms, retry_ms;    /* when it is tried again; how long after that */
 	int stop;                    /* the signal that ends it, once it came; sent at: */
 	int64_t stop_ms;             /* INT64_MAX: it is sent */
+	int64_t drain_until_ms;      /* the drain is repeated until then; 0: none is due */
+	int64_t lost_ms;             /* when the connection ended */
 	int64_t resume_ms;           /* when to test whether it outlived SIGQUIT, or INT64_MAX */
 	char told[sizeof(((struct kith_failure *)0)->message)]; /* last, so that it is told once */
 };
@@ -120,6 +123,12 @@ static enum kith_exit enroll(struct run *run)
 	return got;
 }
 
+/* Another program's id may be free later, but waiting for it would hide a second start. */
+static bool is_worth_retrying(const struct run *run)
+{
+	return run->k.temporary != KITH_TEMPORARY_NONE && run->k.temporary != KITH_TEMPORARY_TAKEN;
+}
+
 static void try_to_enroll(struct run *run)
 {
 	const enum kith_exit got = enroll(run);
@@ -132,7 +141,7 @@ static void try_to_enroll(struct run *run)
 		return;
 	}
 	/* What kithd refuses at the first try is a mistake of whoever wrote the command line. */
-	if (got != KITH_EXIT_UNREACHABLE && got != KITH_EXIT_TIMEOUT && !run->was_registered) {
+	if (!is_worth_retrying(run) && !run->was_registered) {
 		run->is_refused = true;
 		kith_child_end(&run->child);
 		return;
@@ -148,6 +157,9 @@ static void lose(struct run *run)
 	kith_caller_close(&run->k);
 	run->is_registered = false;
 	run->try_ms = kith_now_ms() + RETRY_MS;
+	run->lost_ms = kith_now_ms();
+	if (run->stop != 0)
+		return;
 	kith_cli_say(run->c,
 		     "kith: lost the connection to kithd; %s will be registered again when kithd is back",
 		     run->name);
@@ -179,6 +191,48 @@ static void drain(struct run *run)
 	kith_reply_fini(&r);
 }
 
+/* The other hosts keep the service while kithd restarts, so the grace starts only after the drain. */
+static void try_to_drain(struct run *run)
+{
+	reconnect(run);
+	if (run->is_registered)
+		drain(run);
+	if (is_worth_retrying(run) && kith_now_ms() < run->drain_until_ms) {
+		run->try_ms = kith_now_ms() + RETRY_MS;
+		return;
+	}
+	run->drain_until_ms = 0;
+	if (run->stop_ms != INT64_MAX)
+		run->stop_ms = kith_now_ms() + (run->is_registered ? run->grace_ms : 0);
+}
+
+static bool is_drained_by_operator(const struct run *run)
+{
+	const char *id = kith_define_id(run->args, run->name);
+	struct kith_cli cli = *run->c; /* a failure here is none of the run */
+	bool is_drained = false;
+	struct kith_reply r;
+	struct kith_value s;
+	struct kith_ask q;
+
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	kith_write_key_text(&q.w, "name", run->name);
+	kith_write_key_bool(&q.w, "all", true);
+	kith_write_key_bool(&q.w, "near", true); /* so that this host is on the first page */
+	if (kith_ask(&q, &cli, "kith.services", &r) == KITH_EXIT_YES) {
+		struct kith_value_walk walk = kith_value_walk(kith_reply_get(r.root, "services"));
+
+		while (!is_drained && kith_value_next(&walk, &s))
+			is_drained = kith_reply_bool(s, "self", false) &&
+				     kith_reply_bool(s, "maintenance", false) &&
+				     strcmp(kith_reply_text(&r, s, "id", ""), id) == 0 &&
+				     strcmp(kith_reply_text(&r, s, "note", ""), KITH_DRAIN_STOPPING) != 0;
+	}
+	kith_reply_fini(&r);
+	return is_drained;
+}
+
 /* --- the loop -------------------------------------------------------------------------------- */
 
 static void note_stop_sent(struct run *run)
@@ -194,13 +248,10 @@ static void take_stop(struct run *run, const struct kith_signal *s)
 	const bool is_first = run->stop == 0, has_received = kith_child_has_received(&run->child, s);
 	const bool is_repeated = run->stop == s->number && run->stop_ms == INT64_MAX;
 
+	run->try_ms = run->stop_ms = kith_now_ms();
+	run->drain_until_ms = 0;
 	if (is_first && run->was_registered)
-		reconnect(run);
-	run->stop_ms = kith_now_ms();
-	if (is_first && run->is_registered) {
-		drain(run);
-		run->stop_ms = kith_now_ms() + run->grace_ms;
-	}
+		run->drain_until_ms = (run->is_registered ? kith_now_ms() : run->lost_ms) + RESTART_MS;
 	run->stop = s->number;
 	if (has_received) {
 		note_stop_sent(run);
@@ -208,6 +259,16 @@ static void take_stop(struct run *run, const struct kith_signal *s)
 		kith_child_signal_all(&run->child, s->number);
 		note_stop_sent(run);
 	}
+	if (run->drain_until_ms != 0)
+		try_to_drain(run);
+}
+
+/* SIGQUIT may not end the program, so it displaces neither another stop nor an operator's drain. */
+static bool is_stop(const struct run *run, int number)
+{
+	if (number != SIGQUIT)
+		return kith_signal_is_stop(number);
+	return run->stop == SIGQUIT || (run->stop == 0 && !is_drained_by_operator(run));
 }
 
 /* nginx takes SIGQUIT for a stop, but Java prints its threads and goes on. A new connection
@@ -217,14 +278,18 @@ static void resume(struct run *run)
 	run->resume_ms = INT64_MAX;
 	if (run->was_registered && run->port != 0 && !kith_ready_is_open(&run->ready))
 		return;
-	kith_caller_close(&run->k);
-	run->is_registered = false;
+	if (run->is_registered && !is_drained_by_operator(run))
+		lose(run);
 	run->stop = 0;
 }
 
 /* Does the work that is due, and returns the time for the next call. */
 static int64_t step(struct run *run)
 {
+	if (run->drain_until_ms != 0 && kith_now_ms() >= run->try_ms)
+		try_to_drain(run);
+	if (run->drain_until_ms != 0)
+		return run->try_ms;
 	if (kith_now_ms() >= run->stop_ms) {
 		kith_child_signal(&run->child, run->stop);
 		note_stop_sent(run);
@@ -260,9 +325,7 @@ static void loop(struct run *run)
 		if (p[0].revents != 0)
 			lose(run);
 		while (kith_signals_next(run->signals, &s)) {
-			/* During a stop, SIGQUIT must not displace the signal that is still to be sent. */
-			if (kith_signal_is_stop(s.number) &&
-			    (s.number != SIGQUIT || run->stop == 0 || run->stop == SIGQUIT))
+			if (is_stop(run, s.number))
 				take_stop(run, &s);
 			else
 				kith_child_pass(&run->child, &s);
