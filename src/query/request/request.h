@@ -38,9 +38,9 @@ struct kith_request {
 	bool may_broadcast;		  /* it may start programs on other hosts */
 	struct kith_rpc_time t;
 	const struct kith_call *call;
-	const char *route;	/* static; the path of an HTTP route that is no call */
-	uint64_t seq;		/* of the connection */
-	uint64_t index;		/* of what is asked for; 0: the daemon's last one */
+	const char *route; /* static; over HTTP, the name of the route's call, or else its path */
+	uint64_t seq;	   /* of the connection */
+	uint64_t index;	   /* of what is asked for; 0: the daemon's last one */
 	struct kith_value args; /* a map, or nil; borrowed until the handler returns */
 	const char *place;	/* borrowed; "FILE: line N: ", which begins a refusal, or NULL */
 

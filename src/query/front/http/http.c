@@ -182,7 +182,6 @@ static enum kith_http_right right_of(const struct kith_http_call *c, const struc
 static bool admit_application(struct kith_http_call *c)
 {
 	c->r.call = c->route->call;
-	c->r.route = c->route->path;
 	if (c->r.call != NULL)
 		return kith_access_admit(&c->r);
 	if (c->route->run == kith_http_openapi)

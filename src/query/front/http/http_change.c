@@ -71,8 +71,10 @@ static uint64_t request_digest(struct kith_request *request)
 
 bool kith_http_change_admit(struct kith_http_call *c)
 {
-	const struct kith_retry_step step = kith_change_admit(&c->r, request_digest);
+	struct kith_retry_step step;
 
+	c->r.route = c->route->call != NULL ? c->route->call->name : c->route->path;
+	step = kith_change_admit(&c->r, request_digest);
 	if (step.action == KITH_RETRY_REFUSE) {
 		refuse(c, step.error, step.message, step.hint);
 	} else if (step.action == KITH_RETRY_REPLAY) {
