@@ -194,10 +194,13 @@ static void drain(struct run *run)
 /* The other hosts keep the service while kithd restarts, so the grace starts only after the drain. */
 static void try_to_drain(struct run *run)
 {
+	const int64_t timeout_at_ms = kith_now_ms() + run->c->timeout_ms;
+
 	reconnect(run);
 	if (run->is_registered)
 		drain(run);
-	if (is_worth_retrying(run) && kith_now_ms() < run->drain_until_ms) {
+	/* A kithd that hangs is not restarting, and delays the stop only once. */
+	if (is_worth_retrying(run) && kith_now_ms() < timeout_at_ms && kith_now_ms() < run->drain_until_ms) {
 		run->try_ms = kith_now_ms() + RETRY_MS;
 		return;
 	}
