@@ -165,6 +165,7 @@ libkith_query_la_SOURCES = \
 	%D%/services/breaker.h \
 	%D%/services/check.c \
 	%D%/services/check.h \
+	%D%/services/check_note.c \
 	%D%/services/check_target.c \
 	%D%/services/check_target.h \
 	%D%/services/ignored.c \

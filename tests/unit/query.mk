@@ -34,6 +34,7 @@ unit_tests += \
 	%D%/query/calls/test_query_services \
 	%D%/query/front/serf/test_query_stream \
 	%D%/query/calls/test_query_table \
+	%D%/query/services/test_query_check_note \
 	%D%/query/services/test_query_checks \
 	%D%/query/services/test_query_routing \
 	%D%/query/services/test_query_definition \
@@ -49,6 +50,7 @@ EXTRA_DIST += %D%/query/services/offers_fixture.h
 tests_unit_query_codec_test_query_apart_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_buf_LDADD = $(query_ldadd)
 tests_unit_query_calls_test_query_changes_LDADD = $(query_ldadd)
+tests_unit_query_services_test_query_check_note_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_checks_LDADD = $(query_ldadd)
 tests_unit_query_request_test_query_conn_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_routing_LDADD = $(query_ldadd)

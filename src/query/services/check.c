@@ -341,17 +341,3 @@ size_t kith_check_text_bytes(const struct kith_check *check)
 	       strlen(check->headers) + strlen(check->body) + strlen(check->tls_name) +
 	       strlen(check->ignored);
 }
-
-void kith_check_note(char note[KITH_SERVICE_NOTE_MAX + 1], const char *output)
-{
-	size_t len = 0;
-
-	while (len < KITH_SERVICE_NOTE_MAX && (unsigned char)output[len] >= ' ' && output[len] != 0x7f)
-		len++;
-	while (len > 0 && ((unsigned char)output[len] & 0xC0) == 0x80)
-		len--;
-	if (!kith_text_is_line(output, len))
-		len = 0;
-	memcpy(note, output, len);
-	note[len] = '\0';
-}

@@ -65,7 +65,7 @@ void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check
 bool kith_check_is_same(const struct kith_check *a, const struct kith_check *b);
 /* Returns the bytes that count against KITH_CHECKS_BYTES_MAX. */
 size_t kith_check_text_bytes(const struct kith_check *check);
-/* Copies the whole characters of the output's first line that fit into a service's note. */
+/* Copies the whole characters of the output's first useful line that fit into a service's note. */
 void kith_check_note(char note[KITH_SERVICE_NOTE_MAX + 1], const char *output);
 
 #endif
