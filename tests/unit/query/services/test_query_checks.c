@@ -375,7 +375,7 @@ static void those_of_one_service_are_together(void **state)
 static void resume_passing(kith_us believed)
 {
 	kith_checks_resume(checks, now, "web",
-			   &(struct kith_check_stored){"a", KITH_SERVICE_PASSING, believed, NULL});
+			   &(struct kith_check_stored){"a", KITH_SERVICE_PASSING, believed, NULL, false});
 }
 
 static void a_restart_is_no_reason(void **state)
