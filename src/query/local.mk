@@ -214,6 +214,7 @@ libkith_query_la_SOURCES = \
 	%D%/services/offers_in.h \
 	%D%/services/offers_keep.c \
 	%D%/services/offers_queue.c \
+	%D%/services/offers_queue.h \
 	%D%/services/offers_session.c \
 	%D%/services/offers_withheld.c \
 	%D%/services/owner.c \

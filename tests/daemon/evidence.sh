@@ -79,7 +79,7 @@ if "$kithd" -VV | grep -q '^no HTTP'; then
 	exit
 fi
 needs_tools "checks from Consul's API" curl
-http() { curl -fsS -m 20 --noproxy '*' --unix-socket "$tmp/a-http.sock" "$@"; }
+http() { curl -fsS -m 20 --noproxy '*' --unix-socket "$tmp/a.sock.http" "$@"; }
 put() { http -X PUT -d "${2-}" "http://kith/v1/agent/$1"; }
 is_critical() { http "http://kith/v1/health/state/critical${2-}" | grep -q "\"CheckID\":\"$1\""; }
 

@@ -16,6 +16,7 @@
  * ready     false until the host is ready (query/services/readiness.h), then absent. Until then a
  *           call that lists services or denies a member fails with not_ready, and adds "index"
  * hint      the command or setting that helps, or ""
+ * temporary in "error": why the same request may succeed later (base/refusals.h); else absent
  * exit      what `kith` exits with (KITH_CALL_ERRORS)
  *
  * The header's Error is "" or error.message. Documents only grow: readers skip unknown keys. An
@@ -190,7 +191,7 @@
  *	"backlog": only while the change waits for the rate limit: how many of this host's do.
  *	Every reply about a service that has "kept" may have it.
  *	error not_allowed: the certificate does not give the name; too_big; refused: the id is somebody
- *	else's, there are 512, or this host is leaving
+ *	else's, or there are 512
  *
  * kith.import       {"files":{name: its text}}
  *	Registers the services and checks of Consul's HCL or JSON files: all, or after an error none.
@@ -218,7 +219,7 @@
  * kith.maintenance  {"id" (default: the whole host, also what is registered later), "on":bool,
  *		"reason": text}
  *	Takes a service out of all answers, or back. It is kept as the service is. Without id, off
- *	ends the maintenance of each id, too.
+ *	ends the maintenance of each id, too. For a program's own id, see query/services/offers_queue.h.
  *	"maintenance": {"id"|null,"on","reason"}, "kept" as above
  *	error not_found; refused: off for one id while the whole host is in maintenance
  *

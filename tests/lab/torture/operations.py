@@ -137,6 +137,23 @@ def report_health(c, d, rng, among=CHECKED):
     c.send(d, request, record, ["not_found"] * (None in d.facts["service", sid].live))
 
 
+def change_drain(c, d, request, changes, refusals=()):
+    """The end of a drain also discards the reports of its services, except failures."""
+    def discard(old):
+        return INITIAL if old and old[0] != "critical" else old
+
+    def record(outcome):
+        for cell, new in changes.items():
+            was_drained = d.facts[cell].live
+            if (new("drained") if callable(new) else new) or not (any(was_drained) or outcome == UNKNOWN):
+                continue
+            d.facts.apply({("check", sid): discard for sid in CHECKED if cell[1] in (sid, "host")},
+                          outcome if all(was_drained) or outcome == REFUSED else UNKNOWN)
+        d.facts.apply(changes, outcome)
+
+    c.send(d, request, record, refusals)
+
+
 @step(4, "kith.maintenance", "/v1/agent/service/maintenance/{id}")
 def drain(c, d, rng, among=CHECKED):
     sid, is_on = some_id(d, rng, among), rng.random() < .5
@@ -146,8 +163,9 @@ def drain(c, d, rng, among=CHECKED):
                ["drain", sid, "--reason", reason] if is_on else ["undrain", sid]),
         consul(c, rng, f"agent/service/maintenance/{sid}?enable={str(is_on).lower()}&reason={reason}")])
     is_blocked = not is_on and d.facts["drain", "host"].live != {None}
-    change(c, d, request, {("drain", sid): lambda old: None if old is None else reason}, ("service", sid),
-           ("refused", "409", "500") * is_blocked)
+    may_be_absent = None in d.facts["service", sid].live
+    change_drain(c, d, request, {("drain", sid): lambda old: None if old is None else reason},
+                 ("refused", "409", "500") * is_blocked + ("not_found",) * may_be_absent)
 
 
 @step(3, "/v1/agent/maintenance")
@@ -158,7 +176,7 @@ def drain_host(c, d, rng):
                           consul(c, rng, f"agent/maintenance?enable={str(is_on).lower()}")])
     ends_all = not is_on and "/v1/agent/" not in request.target  # only kith undrain ends them
     ended = {("drain", sid): lambda old: old and "" for sid in CHECKED if ends_all}
-    change(c, d, request, {("drain", "host"): is_on or None, **ended})
+    change_drain(c, d, request, {("drain", "host"): is_on or None, **ended})
 
 
 @step(2, "/v1/catalog/register", "/v1/catalog/deregister")

@@ -206,7 +206,7 @@ static void who_says_nothing_for_30_s_is_critical(void **state)
 	assert_int_equal(health("web"), KITH_SERVICE_PASSING);
 	kith_checks_tick(checks, now + 30 * KITH_SECOND);
 	assert_int_equal(health("web"), KITH_SERVICE_CRITICAL);
-	assert_string_equal(kith_checks_find(checks, "service:web")->output, "TTL expired");
+	assert_string_equal(kith_checks_find(checks, "service:web")->output, "TTL expired\nlast report: fine");
 	assert_int_equal(kith_checks_deadline(checks), KITH_NEVER);
 }
 
