@@ -200,7 +200,8 @@ static void try_to_drain(struct run *run)
 	if (run->is_registered)
 		drain(run);
 	/* A kithd that hangs is not restarting, and delays the stop only once. */
-	if (is_worth_retrying(run) && kith_now_ms() < timeout_at_ms && kith_now_ms() < run->drain_until_ms) {
+	if (is_worth_retrying(run) && kith_now_ms() < timeout_at_ms &&
+	    kith_now_ms() < run->drain_until_ms) {
 		run->try_ms = kith_now_ms() + RETRY_MS;
 		return;
 	}
