@@ -33,6 +33,7 @@ quick_scripts += \
 	%D%/watch.sh
 
 ci_scripts += \
+	%D%/evidence.sh \
 	%D%/children.py \
 	%D%/http_access.sh \
 	%D%/senders.sh \
