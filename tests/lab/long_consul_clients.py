@@ -219,20 +219,25 @@ def prometheus(lab):
     say(scraper.run("sh", "-c", "prometheus --version 2>&1").splitlines()[0])
 
     def targets():
-        answer = ask(scraper, PROMETHEUS_PORT, "GET", "/api/v1/targets")
-        return answer.status == 200 and {(target["labels"]["job"], target["labels"]["instance"])
-                                         for target in answer.body["data"]["activeTargets"]}
+        """Returns the jobs and instances for which an alert on up == 0 fires. Nothing listens on any."""
+        answer = ask(scraper, PROMETHEUS_PORT, "GET", "/api/v1/query?query=up%3D%3D0")
+        return answer.status == 200 and {(row["metric"]["job"], row["metric"]["instance"])
+                                         for row in answer.body["data"]["result"]}
 
     def lacks_consul_sd(log):
         return "field consul_sd_configs not found" in log.read_text()
 
     put(owner, "service/register", {"Name": "up", "Port": 81})
     put(owner, "service/register", {"Name": "down", "Port": 82, "Check": {"TTL": "1h"}})
-    wait_for(lambda: get(scraper, "catalog/services").keys() == {"up", "down"}, BOUND_S,
-             "two services spread")
+    put(owner, "service/register", {"Name": "drained", "Port": 83})
+    put(owner, "service/maintenance/drained?enable=true")
+    wait_for(lambda: get(scraper, "catalog/services").keys() == {"up", "down", "drained"}
+             and not addresses(scraper, "drained"), BOUND_S, "three services spread")
+    wanted = {("up", f"{owner.address()}:81"), ("down", f"{owner.address()}:82")}
     for title, way in ("Debian's Prometheus", "http_sd"), ("Prometheus", "consul_sd"):
-        conf = write(lab, "prometheus.yml", recipe("kith-consul.7", title))
-        claim, wanted = f"Prometheus finds the passing one through {way}", {("up", f"{owner.address()}:81")}
+        conf = write(lab, "prometheus.yml",
+                     "global: {scrape_interval: 1s}\n" + recipe("kith-consul.7", title))
+        claim = f"through {way}, up == 0 fires for a critical instance, but not for a drained one"
         with running(lab, scraper, "prometheus", "prometheus", f"--config.file={conf}",
                      f"--storage.tsdb.path={way}",
                      f"--web.listen-address=127.0.0.1:{PROMETHEUS_PORT}") as log:
@@ -240,7 +245,10 @@ def prometheus(lab):
             if lacks_consul_sd(log):
                 skip(claim, "this build lacks it (conda-forge: prometheus)")
             else:
-                check(claim, targets() == wanted, log.read_text()[-2000:])
+                active = ask(scraper, PROMETHEUS_PORT, "GET", "/api/v1/targets").body["data"]["activeTargets"]
+                check(claim, targets() == wanted and len(active) == len(wanted),
+                      f"{targets()}\n{log.read_text()[-2000:]}")
+    put(owner, "service/deregister/drained")
 
 
 def vault(lab):
