@@ -21,11 +21,15 @@ SOURCE = os.environ.get("top_srcdir", "..")
 NPM_PACKAGE = "consul@2.0.1"
 
 
-def recipe(page, title):
-    """The first text of this section of a manual page, as its reader copies it."""
+def recipes(page, title):
+    """The displays of this section of a manual page, as its reader copies them."""
     with open(os.path.join(SOURCE, "man", page), encoding="utf-8") as file:
         section = re.search(rf"^\.S[sh] {title}\n(.*?)(?=^\.S[sh] |\Z)", file.read(), re.M | re.S)[1]
-    return re.search(r"^\.Bd -literal[^\n]*\n(.*?)^\.Ed", section, re.M | re.S)[1]
+    return re.findall(r"^\.Bd -literal[^\n]*\n(.*?)^\.Ed", section.replace(r"\e", "\\"), re.M | re.S)
+
+
+def recipe(page, title):
+    return recipes(page, title)[0]
 
 
 def dig(host, port, name, kind, *options):

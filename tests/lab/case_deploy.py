@@ -1,0 +1,9 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""The manual's deployments lose no request behind Debian's proxies; long_deploy.py has the whole table."""
+
+from deploy.proxies import HAProxy, Nginx
+from deploy.runner import Plan, run
+
+run([Plan("drain", "restart", ["deployment"]), Plan("run", "restart", ["deployment"]),
+     Plan("drain", "steady", ["broken"]), Plan("run", "steady", ["crash", "power"])], [HAProxy, Nginx])

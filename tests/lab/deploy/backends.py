@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: ISC
+"""The kinds of backend: each class is one way of kith-operations(7) to run and replace the service web."""
+
+import asyncio
+import os
+import signal
+import sys
+from pathlib import Path
+
+from clients import recipes
+from deploy.machine import Machine, ended, setting
+
+WEBD = Path(__file__).resolve().with_name("webd.py")
+# The status and the seconds until it listens. The broken release starts at once, which is the worst case.
+RELEASES = {"v1": (200, 4), "v2": (200, 4), "broken": (500, 0)}
+SYSTEMCTL = """#!/bin/sh -e
+test "$*" = "restart web"
+touch restart
+read -r line <restarted
+"""
+
+
+def with_tags(command):
+    return command.replace("web:8080", "web:8080 " + recipes("kith-consul.7", "Traefik")[1].strip())
+
+
+class Backend(Machine):
+    title = ""  # of its section in the manual
+    upgrade_within_s = 9  # after the script has reached the host
+    unit = None  # the main process of the unit web
+
+    def displays(self):
+        """Paths become relative, because each command runs in its machine's directory."""
+        return [text.replace("/srv/", "srv/") for text in recipes("kith-operations.7", self.title)]
+
+    def command(self):
+        """Returns the ExecStart of the unit web."""
+        raise NotImplementedError
+
+    async def install(self):
+        for release, (status, start_s) in RELEASES.items():
+            self.write(f"srv/web/{release}/webd", f"#!/bin/sh\necho $$ >webd.pid\nexec {sys.executable} "
+                       f"-IS {WEBD} received {self.name}/{release} {status} {start_s}\n")
+        self.link("srv/web/current", "v1")
+        self.write("received", "")
+        self.write("bin/systemctl", SYSTEMCTL)
+        os.mkfifo(self.root / "restarted")
+
+    def start(self):
+        self.unit = self.spawn("web", "exec " + self.command())
+
+    async def stop(self):
+        self.unit.terminate()
+        await ended(self.unit)
+
+    def crash(self):
+        os.kill(int((self.root / "webd.pid").read_text()), signal.SIGKILL)
+
+    async def serve_systemctl(self):
+        with open(self.root / "restarted", "r+b", buffering=0) as restarted:
+            while True:
+                if (self.root / "restart").exists():
+                    (self.root / "restart").unlink()
+                    await self.stop()
+                    self.start()
+                    restarted.write(b"\n")
+                await asyncio.sleep(0.05)
+
+    def release(self):
+        return os.readlink(self.root / "srv/web/current")
+
+    def received(self):
+        """Returns the number of each request that has reached this host's program."""
+        return list(map(int, (self.root / "received").read_text().split()))
+
+
+class Drain(Backend):
+    title = "With a drain"
+    upgrade_within_s = 3  # the undrain of 1.2.0 cannot wait
+
+    def command(self):
+        return "srv/web/current/webd"
+
+    async def install(self):
+        await super().install()
+        await self.run(with_tags(self.displays()[0]))
+
+
+class Run(Backend):
+    title = "With kith run"
+
+    def command(self):
+        return with_tags(setting(self.displays()[0], "ExecStart"))
+
+
+KINDS = {"drain": Drain, "run": Run}

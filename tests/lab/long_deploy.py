@@ -1,0 +1,21 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Counts the failed requests of every event of deploy/. Upgrades start from $OLD_KITH and $OLD_KITHD."""
+
+import argparse
+
+from deploy.backends import KINDS
+from deploy.events import CONDITIONS, EVENTS
+from deploy.machine import OLD
+from deploy.proxies import PROXIES
+from deploy.runner import Plan, run
+
+parser = argparse.ArgumentParser(description=__doc__)
+parser.add_argument("--runs", type=int, default=1)
+for flag, choices in ("--kinds", KINDS), ("--conditions", CONDITIONS), ("--events", EVENTS):
+    parser.add_argument(flag, nargs="+", choices=choices, default=list(choices))
+options = parser.parse_args()
+if "upgrade" in options.conditions and not all(OLD.values()):
+    parser.error("an upgrade needs an earlier release: set OLD_KITH and OLD_KITHD to its programs")
+run([Plan(kind, condition, options.events) for kind in options.kinds for condition in options.conditions],
+    PROXIES, options.runs)
