@@ -29,6 +29,7 @@ MENTIONS = re.compile(
     r"|kith (alone|cluster|compared|does|nor|is built|is wrong|or the|stand|that|understands)\b")
 # Suggestions whose situation is slow to reach: the test that runs each, and a line of that test.
 ELSEWHERE = {
+    "kith undrain --wait": ("tests/daemon/evidence.sh", "undrain --wait"),
     "kith renew --all": ("tests/daemon/lost_host.sh", "renew --all"),
     "kith renew ID --from-log": ("tests/daemon/widening.py", '["id"], "--from-log"'),
     "kith renew ID --trust-renewer": ("tests/daemon/widening.py", '"--trust-renewer", "--quiet"'),

@@ -156,8 +156,9 @@ void kith_checks_set_deadline(struct kith_checks *c)
 		c->deadline = kith_us_min(c->deadline, c->all[g]->held_until);
 		for (uint32_t i = 0; i < c->all[g]->count; i++) {
 			const struct entry *e = &c->all[g]->entries[i];
+			const kith_us at = is_ttl(e) ? kith_ttl_deadline(c, e) : e->due;
 
-			c->deadline = kith_us_min(c->deadline, is_ttl(e) ? kith_ttl_deadline(c, e) : e->due);
+			c->deadline = kith_us_min(c->deadline, at);
 		}
 	}
 }

@@ -257,7 +257,7 @@ void kith_offers_check_last(struct kith_offers *o, kith_us now)
 
 /* --- after a drain --------------------------------------------------------------------------- */
 
-/* The TTL check of the host, or of a service without a port, watches a job that may not report for hours. */
+/* The TTL check of the host, or of a service without a port, watches a job that may report rarely. */
 static void recheck(struct kith_offers *o, kith_us now, struct kith_definition *d)
 {
 	d->resumed_at = now;

@@ -306,7 +306,8 @@ static void restore_found(struct kith_offers *o, kith_us now, const char *servic
 		    !kith_value_health(kith_value_get(item, "health"), &s.health) ||
 		    !kith_value_u64(kith_value_get(item, "believed_us"), &believed) || believed > INT64_MAX)
 			continue;
-		s.believed = believed_until(o, now, service, id, add_downtime(item, now, (kith_us)believed));
+		s.believed = add_downtime(item, now, (kith_us)believed);
+		s.believed = believed_until(o, now, service, id, s.believed);
 		(void)kith_value_bool(kith_value_get(item, "needs_pass"), &s.needs_pass);
 		if (kith_value_is(kith_value_get(item, "note"), KITH_TREE_TEXT) &&
 		    copy_text(item, "note", note, KITH_SERVICE_NOTE_MAX))
