@@ -226,8 +226,7 @@ int kith_breakers_report(struct kith_breakers *t, const struct kith_alloc *alloc
 }
 
 /* The record of an external service shows a checker's vote, and nothing about a run. */
-void kith_breakers_follow(struct kith_breakers *t, kith_us now, const struct kith_service *s,
-			  bool is_withdrawn)
+void kith_breakers_follow(struct kith_breakers *t, const struct kith_service *s, bool is_added)
 {
 	uint32_t at;
 	struct kith_breaker *b = t->count > 0 && !kith_is_external(s) ? search(t, s, &at) : NULL;
@@ -235,12 +234,12 @@ void kith_breakers_follow(struct kith_breakers *t, kith_us now, const struct kit
 
 	if (b == NULL)
 		return;
-	run = is_withdrawn ? (struct kith_breaker_run){.was_out = true} : run_of(s);
+	run = run_of(s);
 	if (run.was_out) {
 		b->run.was_out = true;
-	} else if (is_new_run(&b->run, &run)) {
+	} else if (is_added || is_new_run(&b->run, &run)) {
 		b->run.is_over = true;
-		t->next_at = now;
+		t->next_at = 0;
 	}
 }
 

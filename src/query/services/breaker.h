@@ -37,7 +37,7 @@ struct kith_breaker_run {
 	uint64_t place_digest;	/* its port and addresses */
 	uint64_t health_digest; /* its health and note, and the epoch of its kithd */
 	uint32_t health_since;
-	bool was_out; /* deregistered, drained or critical */
+	bool was_out; /* drained or critical */
 	bool is_over;
 };
 
@@ -75,10 +75,9 @@ const struct kith_breaker *kith_breakers_find(const struct kith_breakers *t,
 KITH_MUST_USE int kith_breakers_report(struct kith_breakers *t, const struct kith_alloc *alloc,
 				       kith_us now, const struct kith_service *s,
 				       enum kith_reported outcome);
-/* Looks at a changed record. If it shows a new run, the next kith_breakers_expire() closes the
- * breaker. A withdrawn record needs only its name, id and owner. */
-void kith_breakers_follow(struct kith_breakers *t, kith_us now, const struct kith_service *s,
-			  bool is_withdrawn);
+/* Looks at a new or changed record. If it shows a new run, the next kith_breakers_expire() closes
+ * the breaker. */
+void kith_breakers_follow(struct kith_breakers *t, const struct kith_service *s, bool is_added);
 /* Advances one breaker whose time is over and returns it. Call it until it returns NULL. */
 const struct kith_breaker *kith_breakers_expire(struct kith_breakers *t,
 						const struct kith_alloc *alloc, kith_us now);

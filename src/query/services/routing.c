@@ -268,6 +268,7 @@ void kith_routing_drop(struct kith_name_group *g, const struct kith_offer *o)
 void kith_routing_note(struct kith_directory *d, struct kith_name_group *g, struct kith_offer *o)
 {
 	kith_routing_drop(g, o);
+	kith_breakers_follow(&d->routing.breakers, &o->service, false);
 	o->counted_grade = (uint8_t)kith_offer_grade(o);
 	g->graded[o->counted_grade] += o->counted_grade != KITH_GRADE_OUT;
 	if (needs_decision(d, &o->service))

@@ -18,13 +18,12 @@ void kith_changes_service(struct kith_app *s, const struct kith_event *e)
 {
 	const struct kith_bytes id = kith_bytes_of(e->service_id);
 	const struct kith_offer *o = NULL;
-	struct kith_breakers *breakers = &s->host.directory->routing.breakers;
-	struct kith_service record = {.owner = e->mid, .name = kith_bytes_of(e->service), .id = id};
+	struct kith_service record;
 
-	if (e->change == KITH_SERVICE_REMOVED) {
-		kith_breakers_follow(breakers, s->t.now, &record, true);
-	} else if (kith_node_service(s->host.node, &e->mid, id, &record) == 0) {
-		kith_breakers_follow(breakers, s->t.now, &record, false);
+	if (e->change != KITH_SERVICE_REMOVED &&
+	    kith_node_service(s->host.node, &e->mid, id, &record) == 0) {
+		if (e->change == KITH_SERVICE_ADDED)
+			kith_breakers_follow(&s->host.directory->routing.breakers, &record, true);
 		o = kith_routing_listed(s->host.directory, &record);
 	}
 	kith_changes_decided(s, e, o, tripped_word(o));

@@ -250,6 +250,8 @@ static void change_record(int i, uint32_t choice)
 			       .service = "web",
 			       .service_id = "web"};
 
+	if (choice < 3 && (web[i].maintenance || web[i].health == KITH_SERVICE_CRITICAL))
+		open_breakers &= ~(1u << i); /* a new run */
 	web[i].health = choice < 2   ? KITH_SERVICE_PASSING
 			: choice < 3 ? KITH_SERVICE_WARNING
 				     : KITH_SERVICE_CRITICAL;
