@@ -102,8 +102,22 @@ static void mark_new_run(const struct kith_offers *o, kith_us now,
 
 	kith_offers_def(o, offer, &v, &def);
 	def.note = "a new process has taken over";
-	if (offer->obstacle == 0 && kith_node_service_put(o->node, now, &def) == 0)
+	if (def.health != KITH_SERVICE_CRITICAL && kith_node_service_put(o->node, now, &def) == 0)
 		(void)!kith_offers_tell(o, now, offer);
+}
+
+/* A program that lost the id to its failing checks is the last resort. */
+static bool is_fit(const struct kith_definition *q)
+{
+	return !q->program.has_drained && q->obstacle != KITH_ETIMEOUT;
+}
+
+static bool has_successor(const struct kith_offers *o, const char *id)
+{
+	for (uint32_t i = 0; i < o->queue_count; i++)
+		if (strcmp(o->queue[i]->id, id) == 0 && is_fit(o->queue[i]))
+			return true;
+	return false;
 }
 
 bool kith_offers_hand_over(struct kith_offers *o, kith_us now, const char *id)
@@ -116,7 +130,8 @@ bool kith_offers_hand_over(struct kith_offers *o, kith_us now, const char *id)
 	memcpy(same_id, old->id, sizeof(same_id));
 	old->session = NULL; /* so that the successor inherits nothing, even if both are awaited */
 	for (uint32_t i = 0; i < o->queue_count; i++) {
-		if (strcmp(o->queue[i]->id, same_id) != 0 || !promote(o, now, i))
+		if (strcmp(o->queue[i]->id, same_id) != 0 || !is_fit(o->queue[i]) ||
+		    !promote(o, now, i))
 			continue;
 		if (kith_offers_get(o, same_id)->port == port)
 			mark_new_run(o, now, kith_offers_get(o, same_id));
@@ -128,6 +143,8 @@ bool kith_offers_hand_over(struct kith_offers *o, kith_us now, const char *id)
 
 void kith_offers_serve_queue(struct kith_offers *o, kith_us now)
 {
+	for (uint32_t i = 0; i < o->queue_count; i++)
+		(void)kith_offers_yield(o, now, o->queue[i]->id);
 	if (o->queue_revision == o->revision)
 		return;
 	for (uint32_t i = 0; i < o->queue_count;)
@@ -185,21 +202,20 @@ struct kith_definition *kith_offers_of_process(const struct kith_offers *o,
 }
 
 /* The former holder stays in the queue, so that its later calls cannot reach its successor. */
-static bool swap(struct kith_offers *o, kith_us now, struct kith_definition *holder)
+static bool swap(struct kith_offers *o, kith_us now, struct kith_definition *holder,
+		 bool is_drained)
 {
 	const uint32_t place = o->queue_count;
-	bool has_successor = false;
+	const uint64_t revision = o->revision;
 
-	for (uint32_t i = 0; i < o->queue_count; i++)
-		has_successor |= strcmp(o->queue[i]->id, holder->id) == 0 &&
-				 !o->queue[i]->program.has_drained;
-	if (!has_successor || kith_offers_enqueue(o, holder, holder->session) < 0 ||
+	if (!has_successor(o, holder->id) || kith_offers_enqueue(o, holder, holder->session) < 0 ||
 	    o->queue_count == place)
 		return false;
-	o->queue[place]->program.has_drained = true;
+	o->queue[place]->program.has_drained = is_drained;
 	if (kith_offers_hand_over(o, now, holder->id))
 		return true;
 	kith_offers_dequeue_at(o, place);
+	o->revision = revision; /* each tick tries again, and must not write the file */
 	return false;
 }
 
@@ -207,7 +223,8 @@ bool kith_offers_yield(struct kith_offers *o, kith_us now, const char *id)
 {
 	struct kith_definition *holder = kith_offers_get(o, id);
 
-	return holder != NULL && kith_offer_is_yielding(holder) && swap(o, now, holder);
+	return holder != NULL && kith_offer_is_yielding(holder) &&
+	       swap(o, now, holder, holder->is_drained);
 }
 
 static void drain_waiting(struct kith_offers *o, kith_us now, struct kith_definition *own,
@@ -216,7 +233,6 @@ static void drain_waiting(struct kith_offers *o, kith_us now, struct kith_defini
 	o->edits += own->program.has_drained != is_drained;
 	o->revision += own->program.has_drained != is_drained;
 	own->program.has_drained = is_drained;
-	(void)kith_offers_yield(o, now, own->id);
 	kith_offers_serve_queue(o, now);
 }
 
@@ -231,7 +247,7 @@ int kith_offers_drain_own(struct kith_offers *o, kith_us now, struct kith_defini
 		drain_waiting(o, now, own, is_drained);
 		return 0;
 	}
-	if (yields && swap(o, now, own)) /* first, so that the id never leaves the answers */
+	if (yields && swap(o, now, own, true)) /* first, so that the id never leaves the answers */
 		return 0;
 	rc = kith_offers_drain(o, now, own->id, is_drained, reason);
 	if (rc == 0)

@@ -32,13 +32,15 @@ struct kith_definition *kith_offers_of_process(const struct kith_offers *o,
 KITH_MUST_USE int kith_offers_drain_own(struct kith_offers *o, kith_us now,
 					struct kith_definition *own, bool is_drained,
 					const char *reason);
-/* Passes the id on if its holder has drained itself and a successor waits. Returns true if it did.
+/* Passes the id on if its holder has drained itself or has been critical for too long, and a
+ * successor waits. Returns true if it did.
  */
 bool kith_offers_yield(struct kith_offers *o, kith_us now, const char *id);
 
 static inline bool kith_offer_is_yielding(const struct kith_definition *holder)
 {
-	return holder->is_drained && holder->program.has_drained && holder->session != NULL;
+	return holder->session != NULL && (holder->is_drained ? holder->program.has_drained
+							      : holder->obstacle == KITH_ETIMEOUT);
 }
 
 #endif
