@@ -60,6 +60,10 @@ static int run(const char *verb, int number)
 					     "a note", timeout_ms);
 	if (strcmp(verb, "deregister") == 0)
 		return kith_client_deregister(c, "web", timeout_ms);
+	if (strcmp(verb, "drain") == 0)
+		return kith_client_drain(c, "web", number, NULL, NULL, timeout_ms);
+	if (strcmp(verb, "keyed-drain") == 0)
+		return kith_client_drain(c, "web", number, NULL, number ? "on" : "off", timeout_ms);
 	if (strcmp(verb, "event") == 0)
 		return kith_client_send_event(c, "deploy", payload, (size_t)number, NULL, NULL,
 					      timeout_ms);

@@ -159,4 +159,5 @@ def main():
         threading.Thread(target=fake.serve, args=(conn,), daemon=True).start()
 
 
-main()
+if __name__ == "__main__":
+    main()

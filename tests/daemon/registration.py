@@ -66,6 +66,20 @@ class Host(contextlib.ExitStack):
             "./kithd.sock", "-onetwork.listen=127.0.0.1:0", "-odns.listen=", "-ocontrol.app-group=*")
         assert kith("wait", "ready", "--for", "20s").returncode == 0
 
+    def add_peer(self):
+        """Starts the member b, at b.sock."""
+        Path("b.join").touch(0o600)
+        Path("b.join").write_text(kith("admit", "-a", "test.authority", "b").stdout)
+        kith("join", "./b.join", "--state", "b").check_returncode()
+        os.symlink("b/kithd.sock", "b.sock")
+        peer = self.spawn(BUILD / "kithd", "-c", "kith.conf", "--state", "b", "--socket", "b/kithd.sock",
+                          "-onetwork.listen=127.0.0.1:0", "-odns.listen=")
+        address = json.loads(kith("--json", "members").stdout)["members"][0]["addrs"][0]
+        until(lambda: kith("-s", "./b.sock", "join", address).returncode == 0)
+        kith("-s", "./b.sock", "wait", "ready").check_returncode()
+        kith("wait", "members>=2").check_returncode()
+        return peer
+
     def crash(self):
         # This change waits for the disk, so the sessions are stored too.
         assert kith("tag", "set", "--persist", f"crash={self.kithd.pid}").returncode == 0
@@ -234,7 +248,7 @@ def run(number, test):
     return f"ok {title}"
 
 
-def main():
+def main(tests):
     if not LIBRARY.exists():
         print("1..1\nok 1 - registrations # SKIP by design: no shared library was built")
         return
@@ -245,11 +259,11 @@ def main():
             ["sh", "-c", '. "$top_srcdir/tests/support/example.sh"; compiles c "${CC:-cc}" "$@"', "-",
              SOURCE / "tests/api/registrant.c", LIBRARY, f"{home}/registrant"],
             env=dict(os.environ, top_builddir=str(BUILD)), check=True)
-        for number, test in enumerate(TESTS, 1):
+        for number, test in enumerate(tests, 1):
             os.chdir(tempfile.mkdtemp(dir=home))
             print(run(number, test), flush=True)
-    print(f"1..{len(TESTS)}")
+    print(f"1..{len(tests)}")
 
 
 if __name__ == "__main__":
-    main()
+    main(TESTS)

@@ -120,6 +120,34 @@ def ipv6_states(lab):
     wait_advertised("a deprecated address is the last resort", "[fd05::3]")
 
 
+def a_floating_address(lab):
+    seed, host = lab.hosts
+    lab.admit([seed, host])
+    ip(host, f"link add v0 type veth peer name v1 netns {seed.namespace}")
+    ip(seed, "addr add 10.5.0.1/16 dev v1", "addr add fd05::1/64 dev v1 nodad", "link set v1 up")
+    ip(host, "addr add 10.5.1.2/16 dev v0", "addr add fd05::2/64 dev v0 nodad", "link set v0 up",
+       "link set kith0 down")
+    start(seed, "-o", "network.advertise=10.5.0.1", "-o", "network.advertise=[fd05::1]")
+    start(host, "-o", "cluster.seed=10.5.0.1")
+    wait_for(lambda: advertised(seed, host) == {"10.5.1.2:5484", "[fd05::2]:5484"}, BOUND_S, "it joins")
+    host.kith("register", "db:5432", "--addr", "fd05::2")
+
+    def has_db_beside(address):
+        return (advertised(seed, host) == {f"{address}:5484", "[fd05::2]:5484"}
+                and [s["addrs"] for s in seed.kith("services", "db")["services"]] == [["fd05::2"]])
+
+    ip(host, "addr add fd05::100/64 dev v0 nodad", "addr add 10.5.0.100/24 dev v0")
+    wait_for(lambda: has_db_beside("10.5.0.100"), BOUND_S, "only the address without a service moves")
+    host.stop()
+    ip(host, "addr del 10.5.0.100/24 dev v0")
+    start(host, "-o", "cluster.seed=10.5.0.1")
+    wait_for(lambda: has_db_beside("10.5.1.2"), BOUND_S, "a restart keeps the service's address")
+    host.kith("register", "web:80", "--addr", "10.5.1.2")
+    ip(host, "addr add 10.5.0.100/24 dev v0", "addr del fd05::2/64 dev v0")
+    wait_for(lambda: advertised(seed, host) == {"10.5.1.2:5484", "[fd05::100]:5484"}, BOUND_S,
+             "an IPv4 address stays too, and a deleted address does not")
+
+
 def thousands_of_addresses(lab):
     """As under IPVS. The unit of cost is one listing of the addresses by ip(8), on the same machine."""
     host, = lab.hosts
@@ -176,5 +204,6 @@ run(scene([late_and_changing_network], hosts=3, cluster=False),
     scene([a_change_in_two_steps], hosts=2, cluster=False, families="4"),
     scene([a_join_before_the_next_choice], hosts=2, cluster=False, families="4"),
     scene([ipv6_states], hosts=2, cluster=False, families="4"),
+    scene([a_floating_address], hosts=2, cluster=False, families="4"),
     scene([thousands_of_addresses], hosts=1, cluster=False, families="4"),
     scene([behind_nat], hosts=2, cluster=False, families="4", conf="[timing]\nprofile = local\n"))

@@ -1,0 +1,112 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""A program's drain and its circuit breakers do not pass to the next program with the same id."""
+
+import json
+import signal
+import time
+
+from registration import BUILD, QUEUED, kith, main, ports, until
+
+SOCKETS = ("./kithd.sock", "./b.sock")
+
+
+def a_successor_drains_only_itself(h, verb="drain"):
+    old, new = h.program(1), h.program(2, QUEUED)
+    assert new(verb, 1) == "ok" and ports() == [1]
+    old.end()
+    until(lambda: ports("--all") == [])
+    h.restart()
+    assert new("look") == "ok" and ports("--all") == []
+    assert new(verb, 0) == "ok"
+    until(lambda: ports() == [2])
+
+
+def so_it_does_over_another_connection(h):
+    a_successor_drains_only_itself(h, "keyed-drain")
+
+
+def a_drain_hands_the_id_over(h):
+    old, new = h.program(60000, verb="ttl"), h.program(60001, QUEUED, verb="ttl")
+    assert old("drain", 1) == "ok"
+    until(lambda: ports() == [60001])
+    for _ in range(2):
+        assert old("drain", 1) == "ok" and old("beat", 1) != "ok" and ports() == [60001]
+        h.restart()
+    assert old("drain", 0) == new("drain", 1) == "ok"
+    until(lambda: ports() == [60000])
+    assert new("deregister") == "ok" and ports() == [60000]
+
+
+def a_later_successor_gets_a_drained_id(h):
+    old = h.program(1)
+    assert old("drain", 1) == old("register", 1) == "ok" and ports() == []
+    h.restart()
+    assert ports() == []
+    h.spawn(BUILD / "kith", "run", "--service", "web:2", "sleep", "600")
+    until(lambda: ports() == [2])
+    assert old("deregister") == "ok" and ports() == [2]
+
+
+def the_drain_of_an_operator_moves_no_id(h):
+    old = h.program(1)
+    assert old("drain", 1) == "ok" and kith("drain", "web").returncode == 0
+    h.program(2, QUEUED)
+    assert old("drain", 1) == "ok" and ports() == [] and ports("--all") == [1]
+    kith("undrain", "web").check_returncode()
+    until(lambda: ports() == [1])
+
+
+def instances():
+    return [s for path in SOCKETS
+            for s in json.loads(kith("-s", path, "--json", "services", "--all").stdout)["services"]]
+
+
+def closed_breakers():
+    return ["breaker" not in s for s in instances()]
+
+
+def open_breakers():
+    until(lambda: closed_breakers() == [True, True])
+    for path in 5 * SOCKETS:
+        kith("-s", path, "report", "web", "web", "fail").check_returncode()
+    assert closed_breakers() == [False, False]
+    opened_s = int(time.time())
+    until(lambda: int(time.time()) > opened_s)  # a record's time has whole seconds
+
+
+def a_new_process_has_closed_breakers(h):
+    peer = h.add_peer()
+    old, same, moved = h.program(1), h.program(1, QUEUED), h.program(2, QUEUED)
+    for program in (old, same):
+        open_breakers()
+        program.end()
+    open_breakers()
+    peer.send_signal(signal.SIGSTOP)
+    assert moved("deregister") == "ok"
+    h.program(2)
+    peer.send_signal(signal.SIGCONT)
+    until(lambda: closed_breakers() == [True, True])
+
+
+def only_a_new_run_closes_breakers(h):
+    h.add_peer()
+    kith("register", "web:1").check_returncode()
+    open_breakers()
+    kith("register", "web:1").check_returncode()
+    kith("register", "web:1", "--tag", "x").check_returncode()
+    until(lambda: all(s["tags"] for s in instances()))
+    assert closed_breakers() == [False, False]
+    h.restart()
+    kith("drain", "web").check_returncode()
+    until(lambda: all(s["maintenance"] for s in instances()))
+    assert closed_breakers() == [True, False]
+    kith("undrain", "web").check_returncode()
+    until(lambda: closed_breakers() == [True, True])
+
+
+main([
+    a_successor_drains_only_itself, so_it_does_over_another_connection, a_drain_hands_the_id_over,
+    a_later_successor_gets_a_drained_id, the_drain_of_an_operator_moves_no_id,
+    a_new_process_has_closed_breakers, only_a_new_run_closes_breakers,
+])
