@@ -228,7 +228,7 @@ KITH_API KITH_MUST_USE int kith_client_drain(struct kith_client *c, const char *
  * kithd. The service is borrowed during the call. Errors:
  * - KITH_ERIGHT: this host or user may not register it.
  * - KITH_EREFUSED: see kith_client_why(). If another running program has the id, this program gets it
- *   when that one ends; kith_client_deregister() ends the wait.
+ *   when that one drains itself or ends; kith_client_deregister() ends the wait.
  * - KITH_EUNREACHABLE, KITH_ETIMEOUT: the next call of any kind registers it again.
  * - KITH_EINVAL, KITH_ETOOBIG, KITH_EMALFORMED, KITH_ENOMEM. */
 KITH_API KITH_MUST_USE int kith_client_register(struct kith_client *c,

@@ -117,7 +117,7 @@ static const struct object results[] = {
 	{"kith.pick", "picked:[]Service"},
 	{"kith.failovers", "failovers:[]Failover"},
 	{"kith.failover", "failover:Failover services:[]Service"},
-	{"kith.checks", "checks:[]CheckResult"},
+	{"kith.checks", "checks:[]CheckResult states:{}text"},
 	{"kith.authorities", "authorities:[]Authority revocations:[]Revocation"},
 	{"kith.stats", "stats:{}{}int"},
 	{"kith.register", "registered:Registration kept:*bool backlog?:int"},
