@@ -158,7 +158,9 @@ def fold_checks(body, path, node, agent, is_local):
             overall = overall_checks(entry["Service"], node, all_checks)
             entry["Checks"] = member_checks(entry["Checks"]) + overall
     elif route in ("checks", "node", "state"):
-        body[:] = member_checks(body) + [
+        of_host = [{**check, "Output": check["Output"].split("\n")[0] * (check["Status"] != "passing")}
+                   for check in body if is_local and not check["ServiceID"] and check["Type"] == "ttl"]
+        body[:] = member_checks(body) + of_host + [
             check for service in agent.services.values()
             for check in overall_checks(service, node, all_checks)
             if argument in {"checks": [service["Service"]], "node": [node],

@@ -33,6 +33,7 @@ STEPS = [
      "node h2: db:5433[main] b:81[v1 v2]"),
     (1, "service/maintenance/a?enable=true", None, "web|maintenance: a"),
     (1, "service/maintenance/a?enable=false", None, "web: a b"),
+    (2, "check/fail/service:b", None, "web|critical: b"),  # only Consul keeps a pass across a drain
     (2, "maintenance?enable=true", None, "web|maintenance: b"),
     (2, "maintenance?enable=false", None, "db: db"),
     (2, "service/deregister/db", None, "services@lab: web"),

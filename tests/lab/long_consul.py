@@ -83,6 +83,18 @@ class Pair:
         if consul.status != kith.status and not is_listed_status(path, consul.status, kith.status):
             raise Difference(f"Consul: {consul}\nkithd: {kith}")
         self.follow_drains(path, agent)
+        if path.endswith("enable=false"):
+            self.repeat_reports(agent)
+
+    def repeat_reports(self, before):
+        """Sends kithd the reports that the end of a drain has discarded."""
+        for cid, row in self.kith("agent/checks").body.items():
+            old = before.checks[cid]
+            is_unreported = row["Type"] == "ttl" and row["Output"] == "not checked yet"
+            if is_unreported and row["Status"] != old["Status"]:
+                LISTED["Maintenance"] += 1
+                ask(self.writer, KITH_PORT, "PUT", "/v1/agent/check/update/" + quote(cid),
+                    {"Status": old["Status"], "Output": old["Output"]})
 
     def follow_kinds(self, before):
         """Makes Consul forget the status of a check that is about to change its kind."""
