@@ -56,7 +56,9 @@ enum kith_temporary kith_exchange_temporary(const struct kith_exchange *x, int r
 
 	if (rc == KITH_EUNREACHABLE || rc == KITH_ETIMEOUT)
 		return KITH_TEMPORARY_UNREACHABLE;
-	if (rc != KITH_EREFUSED)
+	/* An idempotency key would return the same refusal again. */
+	if (rc != KITH_EREFUSED ||
+	    (reply != NULL && kith_reply_bool(reply->root, "replayed", false)))
 		return KITH_TEMPORARY_NONE;
 	if (reply != NULL) {
 		word = kith_reply_text(reply, reply->root, "error.temporary", NULL);
