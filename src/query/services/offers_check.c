@@ -127,10 +127,8 @@ static int expire(struct kith_offers *o, kith_us now, uint32_t place)
 		o->on_failed(o->failed_ctx, offer, worst);
 	if (offer->session == NULL)
 		return kith_offers_drop_at(o, now, place);
-	if (!kith_offers_hand_over(o, now, offer->id)) {
-		offer->obstacle = KITH_ETIMEOUT;
-		kith_offers_settle(o, now, offer, 0);
-	}
+	offer->obstacle = KITH_ETIMEOUT;
+	kith_offers_settle(o, now, offer, 0);
 	return 0;
 }
 
