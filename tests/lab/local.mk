@@ -38,7 +38,11 @@ if HAVE_HTTP
 slow_scripts += %D%/case_copies.py
 slow_scripts += %D%/case_chaos.py %D%/case_history.py %D%/case_names.py %D%/case_proxy.py \
 	%D%/case_retries.py %D%/case_torture.py
+if HAVE_CURL
+if HAVE_DNS
 slow_scripts += %D%/case_deploy.py
+endif
+endif
 endif
 EXTRA_DIST += %D%/long_deploy.py %D%/deploy/README.md %D%/deploy/backends.py %D%/deploy/events.py \
 	%D%/deploy/load.py %D%/deploy/machine.py %D%/deploy/proxies.py %D%/deploy/runner.py \

@@ -17,5 +17,7 @@ for flag, choices in ("--kinds", KINDS), ("--conditions", CONDITIONS), ("--event
 options = parser.parse_args()
 if "upgrade" in options.conditions and not all(OLD.values()):
     parser.error("an upgrade needs an earlier release: set OLD_KITH and OLD_KITHD to its programs")
-run([Plan(kind, condition, options.events) for kind in options.kinds for condition in options.conditions],
-    PROXIES, options.runs)
+# Each upgrade first waits for a downgrade, so two labs share those events. A rollback follows its release.
+halves = [events for events in (options.events[:3], options.events[3:]) if events]
+run([Plan(kind, condition, events) for kind in options.kinds for condition in options.conditions
+     for events in (halves if condition == "upgrade" else [options.events])], PROXIES, options.runs)

@@ -97,8 +97,10 @@ class Machine:
     async def start_kithd(self):
         host, fds = self.host, dict(self.stored_fds)
         moves = " ".join(f"{number}<&{fd}-" for number, fd in enumerate(fds, 3))
+        helper = Path(self.version["kithd"]).absolute().with_name("kith-check")  # in a build directory
         self.is_ready = False
         host.process = self.spawn("shell", f"""
+            test -x {helper} && export KITH_CHECK={helper}
             export NOTIFY_SOCKET=$PWD/notify FDSTORE=64
             export LISTEN_PID=$$ LISTEN_FDS={len(fds)} LISTEN_FDNAMES={":".join(fds.values())}
             exec kithd -c {host.conf} --state {host.state} --socket {host.socket} --log text \

@@ -102,8 +102,14 @@ def print_table(results, proxies):
         f"{sum(r.is_repeated for result in results for r in result.requests)} requests at a reload")
 
 
+def interrupt(*_):
+    """A second signal must not cut the cleanup short, because nginx's workers outlive their master."""
+    signal.signal(signal.SIGTERM, signal.SIG_IGN)
+    sys.exit(1)
+
+
 def run(plans, proxies, runs=1):
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    signal.signal(signal.SIGTERM, interrupt)
     try:
         _ready()
         Net(2, 1).close()
