@@ -35,6 +35,8 @@ quick_scripts += \
 ci_scripts += \
 	%D%/evidence.sh \
 	%D%/children.py \
+	%D%/stopping.py \
+	%D%/succession.py \
 	%D%/http_access.sh \
 	%D%/senders.sh \
 	%D%/former_names.sh \
