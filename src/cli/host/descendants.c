@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { DEPTH_MAX = 256 };
@@ -56,6 +57,16 @@ unsigned kith_descendant_depth(pid_t pid)
 			return is_proc_usable() ? depth : 0;
 	}
 	return 0;
+}
+
+bool kith_descendant_is_filter(pid_t pid)
+{
+	struct stat input, own;
+	char path[32];
+
+	snprintf(path, sizeof(path), "/proc/%d/fd/0", (int)pid);
+	return stat(path, &input) == 0 && S_ISFIFO(input.st_mode) &&
+	       (fstat(STDIN_FILENO, &own) != 0 || own.st_ino != input.st_ino);
 }
 
 void kith_descendants_find(struct kith_pids *set, bool omits_daemons)

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 enum {
-	FLUSH_MS = 200,	  /* for a logger to write the program's last lines */
+	FLUSH_MS = 1000,  /* for leftover processes to exit by themselves */
 	WARNED_MS = 2000, /* for processes to obey a signal that all of them got, such as Ctrl-C */
 	LOOK_MS = 250,	  /* only the exit of a direct child wakes the keeper */
 	GIVE_UP_MS = 2000 /* after SIGKILL, which fails for the processes of other users */
@@ -26,6 +26,7 @@ struct keeper {
 	pid_t pid;		     /* of the program; 0 after its exit */
 	int64_t spared_until_ms;     /* the earliest time for SIGTERM */
 	struct kith_pids terminated; /* many servers take a second SIGTERM as "stop at once" */
+	bool has_ended_leftover;
 };
 
 pid_t kith_fork_bound(void)
@@ -171,18 +172,22 @@ static bool serve(struct keeper *k)
 }
 
 /* A process with a living parent is left to that parent: it may be a server's worker, or a part of
- * a script's cleanup. */
-static void terminate(struct keeper *k, const struct kith_pids *all)
+ * a script's cleanup. A log filter exits by itself after the last line, which may explain a crash.
+ */
+static void terminate(struct keeper *k, const struct kith_pids *all, bool spares_filters)
 {
 	const bool is_for_all = k->program->script != NULL && k->terminated.count == 0;
 
 	for (unsigned i = 0; i < all->count; i++) {
 		const pid_t pid = all->at[i];
 
+		if (spares_filters && pid != k->pid && kith_descendant_is_filter(pid))
+			continue;
 		if ((is_for_all || pid == k->pid || kith_descendant_depth(pid) == 1) &&
 		    kith_pids_add(&k->terminated, pid)) {
 			kill(pid, SIGTERM);
 			kill(pid, SIGCONT);
+			k->has_ended_leftover |= pid != k->pid;
 		}
 	}
 }
@@ -192,15 +197,17 @@ static void end_all(struct keeper *k)
 	const int64_t term_ms =
 		k->spared_until_ms > kith_now_ms() ? k->spared_until_ms : kith_now_ms();
 	const int64_t kill_ms = term_ms + k->program->kill_after_ms;
+	const int64_t filters_ms = k->program->script != NULL ? term_ms : (term_ms + kill_ms) / 2;
 	struct kith_pids all;
 
 	while (reap(k) && find_all(k, &all)) {
 		const int64_t now_ms = kith_now_ms();
 
+		k->has_ended_leftover |= now_ms >= kill_ms && k->pid == 0;
 		if (now_ms >= kill_ms)
 			signal_all(k, SIGKILL);
 		else if (now_ms >= term_ms)
-			terminate(k, &all);
+			terminate(k, &all, now_ms < filters_ms);
 		if (now_ms >= kill_ms + GIVE_UP_MS)
 			return;
 		kith_poll_until(&(struct pollfd){k->signals, POLLIN, 0}, 1,
@@ -224,4 +231,11 @@ void kith_keeper_run(const struct kith_program *program, int link)
 	report(&k, k.pid);
 	if (k.pid > 0 && serve(&k))
 		end_all(&k);
+	/* This comes last, because standard error may block. */
+	if (k.has_ended_leftover && program->script == NULL)
+		dprintf(STDERR_FILENO,
+			"kith: %s left processes running, which were signalled to end\n"
+			"      keep a server in the foreground: turn its daemon mode off, "
+			"or use exec in a script\n",
+			program->argv[0]);
 }
