@@ -143,7 +143,7 @@ static void log_own_service(const struct kith_host *h, enum kith_log_id id, cons
 	kith_log_write(h->log, id, fields);
 	/* The note of a drained service is the reason for the drain. */
 	if (e->health == KITH_SERVICE_PASSING || s.health != e->health || s.maintenance ||
-	    kith_bytes_are(s.note, KITH_CHECKS_UNCHECKED))
+	    kith_bytes_are(s.note, KITH_CHECKS_UNCHECKED) || kith_bytes_are(s.note, KITH_CHECKS_RISING))
 		return;
 	snprintf(note, sizeof note, "%.*s", (int)s.note.len, s.note.len > 0 ? (const char *)s.note.p : "");
 	fields[3] = kith_f_text("why", note);

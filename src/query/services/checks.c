@@ -107,6 +107,13 @@ const struct kith_checked *kith_checks_find(const struct kith_checks *c, const c
 	return e != NULL ? &e->shown : NULL;
 }
 
+uint16_t kith_checked_passes(const struct kith_checked *checked)
+{
+	const struct entry *e = (const struct entry *)checked; /* its first member */
+
+	return e->is_better ? e->row : 0;
+}
+
 bool kith_checks_verdict(const struct kith_checks *c, const char *service, struct kith_verdict *out)
 {
 	bool is_there;
@@ -355,12 +362,13 @@ static kith_us next_due(struct kith_checks *c, const struct entry *e, kith_us no
 }
 
 /* A service that is starting should not wait for a whole interval. The gap grows with the wait, so a dead
- * service soon costs no more than a healthy one. */
+ * service soon costs no more than a healthy one. A deployment waits for an undrain, so all of its passes
+ * come at this pace. */
 static void retry_until_passed(struct entry *e, kith_us now)
 {
 	const kith_us gap_us = kith_us_max(KITH_CHECKS_FIRST, kith_us_elapsed(e->begun_at, now) / 8);
 
-	if (!e->has_passed)
+	if (!e->has_passed || e->shown.needs_pass)
 		e->due = kith_us_min(e->due, kith_us_add(now, gap_us));
 }
 

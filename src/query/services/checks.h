@@ -22,6 +22,8 @@
 
 /* The note of a service whose health is still the initial one of its check. */
 #define KITH_CHECKS_UNCHECKED "not checked yet"
+/* Replaces that note after the first pass, until check.passes is reached. */
+#define KITH_CHECKS_RISING "waiting for more passes"
 #define KITH_CHECKS_EXPIRED "TTL expired"
 
 /* How a check is. */
@@ -65,6 +67,8 @@ KITH_MUST_USE int kith_checks_set(struct kith_checks *c, kith_us now, const char
 /* Makes the checks of a service critical until they pass anew, whatever their initial health, and due at
  * once. A run that is under way does not count. A TTL check needs a new report, unless `keeps_reports`. */
 void kith_checks_recheck(struct kith_checks *c, kith_us now, const char *service, bool keeps_reports);
+/* Returns how many results in a row were better than the check's health. */
+uint16_t kith_checked_passes(const struct kith_checked *checked);
 /* The i-th, those of a service together, by its id; NULL after the last. Borrowed until the next call
  * that changes something. */
 const struct kith_checked *kith_checks_at(const struct kith_checks *c, uint32_t i);

@@ -21,10 +21,16 @@ static bool has_reason(const struct entry *e)
 	return e->shown.is_known && e->output != NULL;
 }
 
+static bool is_rising(const struct entry *e)
+{
+	return !e->shown.is_known && kith_checked_passes(&e->shown) > 0;
+}
+
 void kith_checks_set_verdict(struct kith_checks *c, struct group *g, kith_us now)
 {
 	const struct entry *worst = worst_of(g);
-	const char *why = worst->shown.is_known ? worst->shown.output : KITH_CHECKS_UNCHECKED;
+	const char *guess = is_rising(worst) ? KITH_CHECKS_RISING : KITH_CHECKS_UNCHECKED;
+	const char *why = worst->shown.is_known ? worst->shown.output : guess;
 
 	g->held_until = KITH_NEVER;
 	if (g->verdict.health != worst->shown.health || g->verdict.since == 0)
@@ -86,7 +92,8 @@ void kith_checks_judge(struct kith_checks *c, struct group *g, kith_us now)
 	if (worst->shown.health == g->verdict.health) {
 		if (g->is_damped && now < *free_at)
 			g->held_until = *free_at;
-		else if (g->is_damped || (g->lacks_reason && has_reason(worst)))
+		else if (g->is_damped || (g->lacks_reason && has_reason(worst)) ||
+			 (is_rising(worst) && strcmp(g->verdict.note, KITH_CHECKS_UNCHECKED) == 0))
 			kith_checks_set_verdict(c, g, now); /* the reason, at least */
 		else
 			follow_note(c, g, now, worst);

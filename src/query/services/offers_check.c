@@ -67,13 +67,13 @@ void kith_offers_judge(const struct kith_offers *o, const struct kith_definition
 		*v = (struct kith_verdict){.health = KITH_SERVICE_PASSING};
 	if (kith_checks_verdict(o->checks, "", &of_host) && of_host.health > v->health)
 		*v = of_host;
+	if (v->health > def->health) {
+		def->health = v->health;
+		def->note = v->note[0] != '\0' ? v->note : NULL;
+	}
 	/* This note makes the checker abstain, also if its initial health is passing. */
 	if (v->is_guess && v->health == def->health && kith_meta_has_mark(def->meta, KITH_META_EXTERNAL))
 		def->note = KITH_CHECKS_UNCHECKED;
-	if (v->health <= def->health)
-		return;
-	def->health = v->health;
-	def->note = v->note[0] != '\0' ? v->note : NULL;
 }
 
 /* When it is withdrawn if it goes on like this. A configured one never is: the configuration would bring

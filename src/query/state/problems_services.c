@@ -34,7 +34,7 @@ static void failing_checks(struct kith_condition *s, const struct kith_checks *c
 			first[count - 1] = c;
 	for (uint32_t i = 0; i < count && i < SHOWN_MAX; i++) {
 		c = first[i];
-		kith_check_note(note, c->output);
+		kith_check_note(note, kith_checked_passes(c) > 0 ? KITH_CHECKS_RISING : c->output);
 		hint = c->check.kind == KITH_CHECK_TTL
 			       ? "its application must report that it passes"
 			       : NULL;
