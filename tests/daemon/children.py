@@ -151,9 +151,12 @@ def a_stop_drains_first(d):
 def a_program_that_outlives_sigquit_returns(d):
     with socket.create_server(("127.0.0.1", 0)) as listener:
         closed = start("kith", "run", "--service=closed:1", "./probe", "closed")
-        serving = start("kith", "run", f"--service=open:{listener.getsockname()[1]}", "./probe", "open")
+        serving = start("kith", "run", f"--service=open:{listener.getsockname()[1]}", "--check-ttl=1h",
+                        "./probe", "open")
         held = start("kith", "run", "--service=held", "./probe", "held")
         assert lives("closed") and lives("held") and lives("open")
+        d.shows("passing", "passing", "critical")
+        d.kith("check", "open", "pass")
         d.shows("passing", "passing", "passing")
         d.kith("drain", "held")
         for name, run in ("closed", closed), ("held", held), ("open", serving):
@@ -161,6 +164,8 @@ def a_program_that_outlives_sigquit_returns(d):
             until(lambda: signals_of(name) == [SIGQUIT])
         d.shows("drained", "drained", "drained")
         d.shows("drained", "drained", "passing")
+        d.kith("undrain", "held")
+        d.shows("drained", "passing", "passing")
 
 
 def a_drain_waits_for_a_restart_of_kithd(d):
@@ -186,6 +191,13 @@ def leftovers_end_however_the_run_ends(d):
         assert way == "kill" or not any(map(lives, names))
         until(lambda: not any(map(lives, names)))
         assert all(signals_of(name) == [SIGTERM] for name in names)
+    until(lambda: text("err").count("keep a server in the foreground") == 3)
+
+
+def a_slow_log_filter_and_a_brief_job_finish(d):
+    script = "(sleep 0.4; echo job >job) & echo FATAL | (sleep 2; cat >filtered) & exit 1"
+    assert start(*RUN, "--kill-after=1h", "sh", "-c", script).wait(PATIENCE_S) == 1
+    assert text("filtered") == "FATAL\n" and text("job") and "left processes" not in text("err")
 
 
 def the_service_ends_before_its_leftovers_and_a_server_keeps_its_workers(d):
@@ -330,7 +342,7 @@ def a_script_ends_with_a_killed_handler(d):
 
 
 CASES = [every_signal_is_passed_on, an_ignored_signal_stays_ignored, a_stop_drains_first,
-         a_drain_waits_for_a_restart_of_kithd,
+         a_drain_waits_for_a_restart_of_kithd, a_slow_log_filter_and_a_brief_job_finish,
          a_program_that_outlives_sigquit_returns, leftovers_end_however_the_run_ends,
          the_service_ends_before_its_leftovers_and_a_server_keeps_its_workers,
          a_repeated_signal_passes_a_shell_that_waits, the_terminal_works,

@@ -59,8 +59,21 @@ code=$? out=$(cat "$tmp/waiter.log")
 claim_exit "--wait outlasts the restart, and the check is retried" 0 "web is in use"
 check "the service is then in the answers" holds 'web==1'
 
+printf '[service.slow]\ncheck.exec = true\ncheck.interval = 1h\ncheck.passes = 1000\n' >>"$tmp/none.conf"
+ask a -q reload
+ask a -q drain slow
+ask a -q undrain slow
+has_two_passes() { ask a --json check slow | grep -q '"passed":[2-9]'; }
+check "further passes after an undrain do not wait for the interval" until_true has_two_passes
+try undrain slow --wait --for 0s
+claim_exit "--wait does not call too few passes a failure" 1 "slow needs more passes"
+try services --all
+claim_exit "nor does the note deny them" 0 "waiting for more passes"
+
 # The sleeps are the faults: each is longer than the TTL.
 ask a -q register beat:81 --check-ttl 3s
+try undrain beat --wait --for 0s
+claim_exit "--wait names a missing report" 1 "beat waits for a new report"
 ask a -q check beat pass
 kill -STOP "$(pid a)"
 sleep 3.1

@@ -57,6 +57,49 @@ def the_drain_of_an_operator_moves_no_id(h):
     until(lambda: ports() == [1])
 
 
+def run(h, port):
+    process = h.spawn(BUILD / "kith", "run", "--service", f"web:{port}", "--grace=1h", "sleep", "600")
+    until(lambda: ports("--all") == [port])
+    return process
+
+
+def is_stopping():
+    """Asks by repeating the operator's drain."""
+    return "stopping" in json.loads(kith("--json", "drain", "-r", "new disk", "web").stdout)["maintenance"]
+
+
+def a_stopping_run_passes_on_its_id_and_the_drain_of_an_operator(h):
+    holder = run(h, 1)
+    for port, number in (2, signal.SIGTERM), (3, signal.SIGQUIT):
+        assert not is_stopping()
+        holder.send_signal(number)
+        until(is_stopping)
+        h.restart()
+        old, holder = holder, run(h, port)
+        old.end()
+        assert ports() == [] and "new disk" in kith("services", "--all").stdout
+    kith("undrain", "web").check_returncode()
+    until(lambda: ports() == [3])
+
+
+def no_undrain_returns_a_stopping_run(h):
+    run(h, 1).terminate()
+    until(lambda: ports() == [])
+    for words in [], ["web"]:
+        kith("drain", *words).check_returncode()
+        assert "web stays drained" in kith("undrain", *words).stderr and ports() == []
+        h.restart()
+        assert ports() == []
+    run(h, 2)
+    assert ports() == [2]
+
+
+def a_report_outlasts_the_drain_of_its_own_program(h):
+    program = h.program(60000, verb="ttl")
+    assert program("beat", 0) == program("drain", 1) == program("drain", 0) == "ok"
+    assert ports() == [60000]
+
+
 def instances():
     return [s for path in SOCKETS
             for s in json.loads(kith("-s", path, "--json", "services", "--all").stdout)["services"]]
@@ -108,5 +151,7 @@ def only_a_new_run_closes_breakers(h):
 main([
     a_successor_drains_only_itself, so_it_does_over_another_connection, a_drain_hands_the_id_over,
     a_later_successor_gets_a_drained_id, the_drain_of_an_operator_moves_no_id,
+    a_stopping_run_passes_on_its_id_and_the_drain_of_an_operator, no_undrain_returns_a_stopping_run,
+    a_report_outlasts_the_drain_of_its_own_program,
     a_new_process_has_closed_breakers, only_a_new_run_closes_breakers,
 ])

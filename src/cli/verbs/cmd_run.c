@@ -174,21 +174,24 @@ static void reconnect(struct run *run)
 		try_to_enroll(run);
 }
 
-static void drain(struct run *run)
+static bool set_drain(struct run *run, bool is_on)
 {
+	enum kith_exit got;
 	struct kith_reply r;
 	struct kith_ask q;
 
 	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "id", kith_define_id(run->args, run->name));
-	kith_write_key_bool(&q.w, "on", true);
+	kith_write_key_bool(&q.w, "on", is_on);
 	kith_write_key_text(&q.w, "reason", KITH_DRAIN_STOPPING);
 	kith_write_end(&q.w);
-	if (kith_caller_call(&run->k, "kith.maintenance", &q.buf, &r) != KITH_EXIT_YES)
+	got = kith_caller_call(&run->k, "kith.maintenance", &q.buf, &r);
+	if (got != KITH_EXIT_YES)
 		tell(run);
 	kith_buf_fini(&q.buf);
 	kith_reply_fini(&r);
+	return got == KITH_EXIT_YES;
 }
 
 /* The other hosts keep the service while kithd restarts, so the grace starts only after the drain. */
@@ -198,7 +201,7 @@ static void try_to_drain(struct run *run)
 
 	reconnect(run);
 	if (run->is_registered)
-		drain(run);
+		set_drain(run, true);
 	/* A kithd that hangs is not restarting, and delays the stop only once. */
 	if (is_worth_retrying(run) && kith_now_ms() < timeout_at_ms &&
 	    kith_now_ms() < run->drain_until_ms) {
@@ -237,6 +240,22 @@ static bool is_drained_by_operator(const struct run *run)
 	return is_drained;
 }
 
+/* kithd 1.2.0, which reports no states, has one drain for both kith run and the operator. */
+static bool keeps_drains_apart(const struct run *run)
+{
+	struct kith_cli cli = *run->c;
+	struct kith_reply r;
+	struct kith_ask q;
+	bool has_states;
+
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	has_states = kith_ask(&q, &cli, "kith.checks", &r) == KITH_EXIT_YES &&
+		     kith_value_is(kith_reply_get(r.root, "states"), KITH_TREE_MAP);
+	kith_reply_fini(&r);
+	return has_states;
+}
+
 /* --- the loop -------------------------------------------------------------------------------- */
 
 static void note_stop_sent(struct run *run)
@@ -272,17 +291,19 @@ static bool is_stop(const struct run *run, int number)
 {
 	if (number != SIGQUIT)
 		return kith_signal_is_stop(number);
-	return run->stop == SIGQUIT || (run->stop == 0 && !is_drained_by_operator(run));
+	return run->stop == SIGQUIT ||
+	       (run->stop == 0 && (!is_drained_by_operator(run) || keeps_drains_apart(run)));
 }
 
-/* nginx takes SIGQUIT for a stop, but Java prints its threads and goes on. A new connection
- * registers the service without the drain. */
+/* nginx takes SIGQUIT for a stop, but Java prints its threads and goes on. An undrain keeps the results
+ * of the checks. Failing that, a new connection registers the service without the drain. */
 static void resume(struct run *run)
 {
 	run->resume_ms = INT64_MAX;
 	if (run->was_registered && run->port != 0 && !kith_ready_is_open(&run->ready))
 		return;
-	if (run->is_registered && !is_drained_by_operator(run))
+	if (run->is_registered && !(keeps_drains_apart(run) && set_drain(run, false)) &&
+	    !is_drained_by_operator(run))
 		lose(run);
 	run->stop = 0;
 }

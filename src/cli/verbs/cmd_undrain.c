@@ -4,6 +4,7 @@
 
 #include "cli/rpc/change.h"
 
+#include <inttypes.h>
 #include <string.h>
 #include <time.h>
 
@@ -23,10 +24,36 @@ struct undrain {
 	struct kith_reply change;
 };
 
+static void print_change(const struct undrain *u)
+{
+	const struct kith_value stopping = kith_reply_get(u->change.root, "maintenance.stopping");
+	struct kith_value_walk walk = kith_value_walk(stopping);
+	const bool has_stopping = kith_value_count(stopping) > 0;
+	char id[TEXT_MAX_LEN], clean[TEXT_MAX_LEN];
+	struct kith_cli *c = u->cli;
+	struct kith_value item;
+	struct kith_bytes text;
+
+	while (kith_value_next(&walk, &item) && kith_value_text(item, &text)) {
+		snprintf(id, sizeof(id), "%.*s", (int)text.len, (const char *)text.p);
+		kith_cli_say(c, "%s stays drained while its program is being stopped",
+			     kith_clean(id, clean, sizeof(clean)));
+	}
+	if (has_stopping && u->id != NULL)
+		return;
+	kith_clean(u->id != NULL ? u->id : "this host", clean, sizeof(clean));
+	if (kith_change_is_none(&u->change))
+		kith_cli_say(c, "%s is not drained; nothing changed", clean);
+	else if (u->id != NULL)
+		kith_cli_say(c, "%s is no longer drained", clean);
+	else
+		kith_cli_say(c, "all %sservices of this host are no longer drained",
+			     has_stopping ? "other " : "");
+}
+
 static enum kith_exit end_drain(struct undrain *u)
 {
 	struct kith_cli *c = u->cli;
-	char clean[TEXT_MAX_LEN];
 	struct kith_ask q;
 	enum kith_exit got;
 
@@ -39,13 +66,7 @@ static enum kith_exit end_drain(struct undrain *u)
 	got = kith_ask(&q, c, "kith.maintenance", &u->change);
 	if (got != KITH_EXIT_YES)
 		return got;
-	kith_clean(u->id != NULL ? u->id : "this host", clean, sizeof(clean));
-	if (kith_change_is_none(&u->change))
-		kith_cli_say(c, "%s is not drained; nothing changed", clean);
-	else if (u->id != NULL)
-		kith_cli_say(c, "%s is no longer drained", clean);
-	else
-		kith_cli_say(c, "all services of this host are no longer drained");
+	print_change(u);
 	return got;
 }
 
@@ -75,13 +96,43 @@ static enum kith_exit list_services(struct undrain *u)
 	return got;
 }
 
+/* A critical check may only lack results. */
+static bool is_failing(struct kith_value check)
+{
+	return kith_value_is(kith_reply_get(check, "passed"), KITH_TREE_NIL);
+}
+
+static enum kith_exit explain(struct kith_cli *c, struct kith_reply *r, const char *id,
+			      struct kith_value check)
+{
+	const char *name = kith_reply_text(r, check, "id", "?");
+	const bool is_ttl = strcmp(kith_reply_text(r, check, "kind", ""), "ttl") == 0;
+	uint64_t passed;
+
+	if (!kith_value_u64(kith_reply_get(check, "passed"), &passed))
+		return kith_cli_fail(c, KITH_EXIT_NO, "not_serving",
+				     "the service returns when the check passes; repair it, or use "
+				     "a longer --for",
+				     "%s fails the check %s: %s", id, name,
+				     kith_reply_text(r, check, "output", ""));
+	if (passed > 0)
+		return kith_cli_fail(c, KITH_EXIT_NO, "not_serving",
+				     "use a longer --for, or lower check.passes",
+				     "%s needs more passes of the check %s: %" PRIu64 " so far", id,
+				     name, passed);
+	return kith_cli_fail(c, KITH_EXIT_NO, "not_serving", "use a longer --for",
+			     "%s waits for a new %s of the check %s", id,
+			     is_ttl ? "report" : "result", name);
+}
+
 /* Fails unless the service is in use, with the output of a critical check of its own or the host's.
  */
 static enum kith_exit judge(struct kith_cli *c, struct kith_reply *r, const char *id)
 {
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "checks"));
 	struct kith_bytes state = kith_bytes_of("no longer registered");
-	struct kith_value check;
+	struct kith_value check, worst = {0};
+	bool has_worst = false;
 
 	(void)kith_value_text(kith_value_get(kith_reply_get(r->root, "states"), id), &state);
 	if (kith_bytes_are(state, "serving"))
@@ -89,15 +140,15 @@ static enum kith_exit judge(struct kith_cli *c, struct kith_reply *r, const char
 	while (!kith_bytes_are(state, "drained") && kith_value_next(&walk, &check)) {
 		const char *service = kith_reply_text(r, check, "service", "");
 
-		if ((service[0] == '\0' || strcmp(service, id) == 0) &&
-		    strcmp(kith_reply_text(r, check, "health", ""), "critical") == 0)
-			return kith_cli_fail(c, KITH_EXIT_NO, "not_serving",
-					     "the service returns when the check passes; repair "
-					     "it, or use a longer --for",
-					     "%s fails the check %s: %s", id,
-					     kith_reply_text(r, check, "id", "?"),
-					     kith_reply_text(r, check, "output", ""));
+		if ((service[0] != '\0' && strcmp(service, id) != 0) ||
+		    strcmp(kith_reply_text(r, check, "health", ""), "critical") != 0)
+			continue;
+		if (!has_worst || !is_failing(worst))
+			worst = check;
+		has_worst = true;
 	}
+	if (has_worst)
+		return explain(c, r, id, worst);
 	return kith_cli_fail(c, KITH_EXIT_NO, "not_serving",
 			     "see kith status and kith services --all", "%s is %.*s", id,
 			     (int)state.len, (const char *)state.p);

@@ -69,6 +69,23 @@ static void write_checked_elsewhere(struct kith_request *r, const char *id)
 		kith_write_end(&r->w);
 }
 
+/* Lists the services that no undrain puts back, because their programs are being stopped. */
+static void write_stopping(struct kith_request *r, const char *id)
+{
+	const struct kith_definition *d;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; (d = kith_offers_at(r->s->host.offers, i)) != NULL; i++) {
+		if (!d->is_stopping || (id[0] != '\0' && strcmp(id, d->id) != 0))
+			continue;
+		if (count++ == 0)
+			kith_write_key_array(&r->w, "stopping");
+		kith_write_text(&r->w, d->id);
+	}
+	if (count > 0)
+		kith_write_end(&r->w);
+}
+
 static void answer_drain(struct kith_request *r)
 {
 	const struct done *done = r->wait.data;
@@ -83,6 +100,7 @@ static void answer_drain(struct kith_request *r)
 	kith_write_key_text(&r->w, "reason", done->reason);
 	if (done->is_drained)
 		write_checked_elsewhere(r, done->id);
+	write_stopping(r, done->id);
 	end_answer(r, done);
 }
 
@@ -507,7 +525,8 @@ void kith_services_drain(struct kith_request *r)
 	} else if (!kith_services_may_change(r, NULL)) {
 		return;
 	}
-	if (known != NULL && !is_on && kith_offers_is_drained(offers)) {
+	if (known != NULL && !is_on && kith_offers_is_drained(offers) &&
+	    (own == NULL || !own->is_stopping)) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host is drained, with all its services",
 				  "undrain the whole host: kith undrain");
 		return;

@@ -45,6 +45,8 @@ static void write_checked(struct kith_request *r, const struct kith_checked *c)
 	kith_write_key_text(&r->w, "since",
 			    kith_when_rfc3339(kith_when_of(c->since, r->t.now, r->t.unix_ms), since));
 	kith_write_key_text(&r->w, "output", r->access == KITH_ACCESS_FULL ? c->output : note);
+	if (c->health == KITH_SERVICE_CRITICAL && (!c->is_known || kith_checked_passes(c) > 0))
+		kith_write_key_u64(&r->w, "passed", kith_checked_passes(c));
 	kith_write_end(&r->w);
 }
 

@@ -220,7 +220,7 @@
  *		"reason": text}
  *	Takes a service out of all answers, or back. It is kept as the service is. Without id, off
  *	ends the maintenance of each id, too. For a program's own id, see query/services/offers_queue.h.
- *	"maintenance": {"id"|null,"on","reason"}, "kept" as above
+ *	"maintenance": {"id"|null,"on","reason","stopping":[id] (if any)}, "kept" as above
  *	error not_found; refused: off for one id while the whole host is in maintenance
  *
  * kith.join         {"addrs":[text "host" or "host:port"], "wait_ms":0..60000 (default 10000)}

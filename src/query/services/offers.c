@@ -2,6 +2,7 @@
 #include "query/services/offers.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "query/codec/calls.h"
 #include "query/services/offers_in.h"
 #include "query/services/owner.h"
 #include "query/services/weights.h"
@@ -96,10 +97,18 @@ const struct kith_definition *kith_offers_at(const struct kith_offers *o, uint32
 
 /* --- telling the node ------------------------------------------------------------------------ */
 
+const char *kith_offer_drain_reason(const struct kith_definition *offer)
+{
+	if (offer->is_drained)
+		return offer->reason;
+	return offer->is_stopping ? KITH_DRAIN_STOPPING : NULL;
+}
+
 void kith_offers_def(const struct kith_offers *o, const struct kith_definition *offer,
 		     struct kith_verdict *v, struct kith_service_def *def)
 {
-	const char *reason = offer->is_drained ? offer->reason : o->reason;
+	const char *own_reason = kith_offer_drain_reason(offer);
+	const char *reason = own_reason != NULL ? own_reason : o->reason;
 
 	kith_definition_def(offer, def);
 	def->addrs = kith_offers_addrs(o, offer);
@@ -112,7 +121,7 @@ void kith_offers_def(const struct kith_offers *o, const struct kith_definition *
 		def->weight = kith_weights_of(def->meta, (struct kith_weights){0, def->weight}).warning;
 	if (o->is_shutting_down && reason[0] == '\0')
 		reason = shutting_down;
-	def->maintenance = offer->is_drained || kith_offers_is_drained(o);
+	def->maintenance = own_reason != NULL || kith_offers_is_drained(o);
 	if (def->maintenance && reason[0] != '\0')
 		def->note = reason;
 }
@@ -259,8 +268,11 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 		return KITH_ENOMEM;
 	wanted->origin = origin;
 	wanted->session = session;
-	/* A new owner or client inherits neither the drain nor the results of the checks. */
-	wanted->is_drained = old != NULL && !is_takeover && old->is_drained;
+	/* A new owner or client inherits neither the drain nor the results of the checks. Only a
+	 * program that is still stopping passes the operator's drain on. */
+	wanted->is_drained = old != NULL && old->is_drained &&
+			     (!is_takeover || (old->is_stopping && kith_owner_eq(old->owner, d->owner)));
+	wanted->is_stopping = old != NULL && !is_takeover && session != NULL && old->is_stopping;
 	set_reason(wanted->reason, wanted->is_drained ? old->reason : "");
 	if (is_takeover && kith_offers_verify(o, d, &records) == 0) {
 		(void)!kith_checks_set(o->checks, now, d->id, NULL, 0);
@@ -405,19 +417,14 @@ int kith_offers_configure(struct kith_offers *o, kith_us now, const struct kith_
 
 /* --- drains ---------------------------------------------------------------------------------- */
 
-static int drain_one(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
-		     const char *reason)
+int kith_offers_set_drain(struct kith_offers *o, kith_us now, struct kith_definition *offer,
+			  bool is_drained, const char *reason)
 {
-	struct kith_definition *offer = kith_offers_get(o, id);
 	struct kith_definition before;
 	bool differs;
 	int rc;
 
-	if (offer == NULL)
-		return KITH_ENOTFOUND;
 	kith_definition_copy(&before, offer);
-	if (offer->is_drained && !is_drained)
-		kith_offers_recheck(o, now, offer);
 	offer->is_drained = is_drained;
 	/* Only a restored drain stays the program's own. */
 	offer->program.has_drained &= is_drained && !before.is_drained && kith_offer_awaits_client(offer);
@@ -430,6 +437,18 @@ static int drain_one(struct kith_offers *o, kith_us now, const char *id, bool is
 	else if (differs)
 		o->revision++;
 	return rc;
+}
+
+static int drain_one(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
+		     const char *reason)
+{
+	struct kith_definition *offer = kith_offers_get(o, id);
+
+	if (offer == NULL)
+		return KITH_ENOTFOUND;
+	if (offer->is_drained && !is_drained)
+		kith_offers_recheck(o, now, offer);
+	return kith_offers_set_drain(o, now, offer, is_drained, reason);
 }
 
 static int drain_all(struct kith_offers *o, kith_us now, bool is_drained, const char *reason)
@@ -469,7 +488,7 @@ int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool i
 		if (o->all[i]->is_drained)
 			kith_offers_recheck(o, now, o->all[i]);
 		o->edits += o->all[i]->is_drained;
-		o->all[i]->is_drained = false;
+		o->all[i]->is_drained = o->all[i]->program.has_drained = false;
 		set_reason(o->all[i]->reason, "");
 	}
 	return kith_offers_maintain(o, now, id, is_drained, reason);

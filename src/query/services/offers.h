@@ -157,7 +157,9 @@ KITH_MUST_USE int kith_offers_check_drop(struct kith_offers *o, kith_us now, con
  * kith_node_service_put(): then some may have changed. */
 KITH_MUST_USE int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
 				    const char *reason);
-/* The same with Consul's rules: the host's drain and a service's drain begin and end independently. */
+/* Returns the reason of the service's drain or stop, regardless of the host's drain; or NULL. */
+const char *kith_offer_drain_reason(const struct kith_definition *offer);
+/* Like kith_offers_drain(), with Consul's rules: the drains of host and service are independent. */
 KITH_MUST_USE int kith_offers_maintain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
 				       const char *reason);
 /* Drains the whole host until this process ends, or until the host is undrained. The next process

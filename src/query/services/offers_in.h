@@ -113,6 +113,9 @@ bool kith_offers_stays_expired(const struct kith_offers *o, const struct kith_de
 /* Call it when a drain ends, before the node learns of that: the program may have been replaced, so earlier
  * results no longer count. NULL: the host with all its services. */
 void kith_offers_recheck(struct kith_offers *o, kith_us now, struct kith_definition *offer);
+/* Drains or undrains one service, and keeps the results of its checks. */
+KITH_MUST_USE int kith_offers_set_drain(struct kith_offers *o, kith_us now, struct kith_definition *offer,
+					bool is_drained, const char *reason);
 /* What its checks found meanwhile is told. */
 void kith_offers_look(struct kith_offers *o, kith_us now);
 

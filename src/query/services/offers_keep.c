@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/offers_in.h"
 #include "base/time.h"
+#include "query/codec/calls.h"
 
 #include <string.h>
 
@@ -105,6 +106,7 @@ static void write_entry(const struct kith_offers *o, const struct kith_definitio
 {
 	const struct kith_definition *d = offer != NULL ? offer : o->host;
 	const bool is_session = is_stored_session(o, d);
+	const char *reason = offer != NULL ? kith_offer_drain_reason(offer) : o->reason;
 
 	kith_write_map(w);
 	if (is_session) {
@@ -126,8 +128,8 @@ static void write_entry(const struct kith_offers *o, const struct kith_definitio
 		kith_write_key(w, "node_tags");
 		kith_write_bytes(w, o->tags, o->tags_len);
 	}
-	kith_write_key_bool(w, "drained", offer != NULL ? offer->is_drained : o->is_drained);
-	kith_write_key_text(w, "reason", offer != NULL ? offer->reason : o->reason);
+	kith_write_key_bool(w, "drained", offer != NULL ? reason != NULL : o->is_drained);
+	kith_write_key_text(w, "reason", reason != NULL ? reason : "");
 	if (d->check_count > 0)
 		write_found(o, d->id, w);
 	if (is_session)
@@ -316,6 +318,21 @@ static void restore_found(struct kith_offers *o, kith_us now, const char *servic
 	}
 }
 
+/* A stop alone is stored as a drain with its reason, which is the form that older releases know. */
+static int restore_drain(struct kith_offers *o, kith_us now, const char *id, struct kith_value map,
+			 const char *reason)
+{
+	struct kith_definition *offer = kith_offers_get(o, id);
+
+	if (offer != NULL && offer->session != NULL) {
+		offer->is_stopping = strcmp(reason, KITH_DRAIN_STOPPING) == 0;
+		if (offer->is_stopping)
+			return kith_offers_tell(o, now, offer);
+		(void)kith_value_bool(kith_value_get(map, "stopping"), &offer->is_stopping);
+	}
+	return kith_offers_drain(o, now, id[0] != '\0' ? id : NULL, true, reason);
+}
+
 static int restore_map(struct kith_offers *o, kith_us now, struct kith_value entry,
 		       char about[KITH_SERVICE_ID_MAX + 1])
 {
@@ -345,7 +362,7 @@ static int restore_map(struct kith_offers *o, kith_us now, struct kith_value ent
 	restore_found(o, now, about, map);
 	if (!is_drained)
 		return 0;
-	rc = kith_offers_drain(o, now, about[0] != '\0' ? about : NULL, true, reason);
+	rc = restore_drain(o, now, about, map, reason);
 	return rc == KITH_ENOTFOUND ? 0 : rc; /* it is configured no longer */
 }
 

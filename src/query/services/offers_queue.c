@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/offers_queue.h"
 #include "base/mem.h"
+#include "query/codec/calls.h"
 #include "query/services/offers_in.h"
 #include "query/services/owner.h"
 
@@ -224,7 +225,7 @@ bool kith_offers_yield(struct kith_offers *o, kith_us now, const char *id)
 	struct kith_definition *holder = kith_offers_get(o, id);
 
 	return holder != NULL && kith_offer_is_yielding(holder) &&
-	       swap(o, now, holder, holder->is_drained);
+	       swap(o, now, holder, holder->is_drained || holder->is_stopping);
 }
 
 static void drain_waiting(struct kith_offers *o, kith_us now, struct kith_definition *own,
@@ -233,7 +234,26 @@ static void drain_waiting(struct kith_offers *o, kith_us now, struct kith_defini
 	o->edits += own->program.has_drained != is_drained;
 	o->revision += own->program.has_drained != is_drained;
 	own->program.has_drained = is_drained;
+	own->is_stopping &= is_drained;
 	kith_offers_serve_queue(o, now);
+}
+
+static int set_stopping(struct kith_offers *o, kith_us now, struct kith_definition *holder,
+			bool is_stopping)
+{
+	int rc;
+
+	if (holder->is_stopping == is_stopping)
+		return 0;
+	holder->is_stopping = is_stopping;
+	if (is_stopping && swap(o, now, holder, true))
+		return 0;
+	rc = kith_offers_tell(o, now, holder);
+	if (rc != 0)
+		holder->is_stopping = !is_stopping;
+	o->edits += rc == 0;
+	o->revision += rc == 0;
+	return rc;
 }
 
 int kith_offers_drain_own(struct kith_offers *o, kith_us now, struct kith_definition *own,
@@ -247,6 +267,10 @@ int kith_offers_drain_own(struct kith_offers *o, kith_us now, struct kith_defini
 		drain_waiting(o, now, own, is_drained);
 		return 0;
 	}
+	if (is_drained ? strcmp(reason, KITH_DRAIN_STOPPING) == 0 : own->is_stopping)
+		return set_stopping(o, now, own, is_drained);
+	if (!is_drained && own->program.has_drained) /* the results are those of the same run */
+		return kith_offers_set_drain(o, now, own, false, "");
 	if (yields && swap(o, now, own, true)) /* first, so that the id never leaves the answers */
 		return 0;
 	rc = kith_offers_drain(o, now, own->id, is_drained, reason);

@@ -7,6 +7,9 @@
  * - A drained holder swaps places with the first successor that is not drained.
  * - A drained successor does not get the id before it undrains.
  * An operator's drain applies to the holder, and moves no id.
+ *
+ * The drain with which kith run stops its program is independent of the operator's: neither ends
+ * the other, and the successor gets the id together with the operator's drain.
  */
 #ifndef KITH_QUERY_OFFERS_QUEUE_H
 #define KITH_QUERY_OFFERS_QUEUE_H
@@ -39,8 +42,10 @@ bool kith_offers_yield(struct kith_offers *o, kith_us now, const char *id);
 
 static inline bool kith_offer_is_yielding(const struct kith_definition *holder)
 {
-	return holder->session != NULL && (holder->is_drained ? holder->program.has_drained
-							      : holder->obstacle == KITH_ETIMEOUT);
+	if (holder->session == NULL)
+		return false;
+	return holder->is_stopping || (holder->is_drained ? holder->program.has_drained
+							  : holder->obstacle == KITH_ETIMEOUT);
 }
 
 #endif

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/time.h"
-#include "query/codec/calls.h"
 #include "query/services/offers_in.h"
-
-#include <string.h>
 
 #define LOOK_GAP (250 * KITH_MS)     /* between two tests of whether an awaited client still runs */
 #define LOOK_GAP_EACH (10 * KITH_MS) /* a test makes the kernel search all unix sockets */
@@ -73,6 +70,8 @@ void kith_session_write(const struct kith_offers *o, const struct kith_definitio
 	kith_write_key_bool(w, "lasting", offer->program.is_lasting);
 	if (offer->program.has_drained)
 		kith_write_key_bool(w, "own_drain", true);
+	if (offer->is_stopping)
+		kith_write_key_bool(w, "stopping", true);
 	kith_write_key_u64(w, "uptime_us", (uint64_t)o->machine.uptime_us);
 	kith_write_key_u64(w, "unix_ms", (uint64_t)o->machine.unix_ms);
 }
@@ -103,6 +102,8 @@ bool kith_session_read(const struct kith_offers *o, struct kith_value entry,
 	(void)kith_value_u64(kith_value_get(entry, "process_inode"), &d->program.process_inode);
 	(void)kith_value_bool(kith_value_get(entry, "lasting"), &d->program.is_lasting);
 	(void)kith_value_bool(kith_value_get(entry, "own_drain"), &d->program.has_drained);
+	/* For the queue; a holder's stop is restored with its drain. */
+	(void)kith_value_bool(kith_value_get(entry, "stopping"), &d->is_stopping);
 	(void)kith_value_u64(kith_value_get(entry, "uptime_us"), &then_us);
 	return is_of_this_boot(&o->machine, entry) &&
 	       may_return(o, d, (uint64_t)o->machine.uptime_us - then_us < ENTRY_LIFE);
@@ -125,8 +126,7 @@ int kith_session_await(struct kith_offers *o, kith_us now, const struct kith_def
  * wherever the two have the same process id, as in a container. */
 bool kith_offer_is_resumed_by(const struct kith_definition *offer, uint32_t pid)
 {
-	return kith_offer_awaits_client(offer) && offer->client_pid == pid &&
-	       strcmp(offer->reason, KITH_DRAIN_STOPPING) != 0;
+	return kith_offer_awaits_client(offer) && offer->client_pid == pid && !offer->is_stopping;
 }
 
 /* --- the end --- */

@@ -189,7 +189,7 @@ static void list_checks_of(struct listing *l, const struct kith_definition *offe
 	for (uint32_t i = 0; (made = kith_checks_of(kith_offers_checks(offers), id, i)) != NULL; i++)
 		list_made(l, made);
 	if (offer != NULL)
-		reason = offer->is_drained ? offer->reason : NULL;
+		reason = kith_offer_drain_reason(offer);
 	if (reason != NULL) {
 		const struct kith_consul_check drain =
 			kith_consul_maintenance_check(kith_bytes_of(id), kith_bytes_of(reason));

@@ -162,7 +162,7 @@ static void assert_continues(bool continues)
 		continues ? KITH_SERVICE_PASSING : KITH_SERVICE_CRITICAL;
 
 	assert_int_equal(kith_offers_find(offers, "a")->origin, KITH_OFFER_SESSION);
-	assert_int_equal(kith_offers_find(offers, "a")->is_drained, continues);
+	assert_int_equal(kith_offer_drain_reason(kith_offers_find(offers, "a")) != NULL, continues);
 	assert_int_equal(kith_checks_find(kith_offers_checks(offers), "x")->health, health);
 	assert_int_equal(kith_checks_find(kith_offers_checks(offers), "y")->health, health);
 }
