@@ -195,7 +195,8 @@ def leftovers_end_however_the_run_ends(d):
 
 
 def a_slow_log_filter_and_a_brief_job_finish(d):
-    script = "(sleep 0.4; echo job >job) & echo FATAL | (sleep 2; cat >filtered) & exit 1"
+    script = "(sleep 0.4; echo job >job) & echo FATAL | (sleep 2; cat >filtered) & "
+    script += "echo | (sleep 0.1 & exec sleep 2) & exit 1"  # leaves a zombie, which has no input
     assert start(*RUN, "--kill-after=1h", "sh", "-c", script).wait(PATIENCE_S) == 1
     assert text("filtered") == "FATAL\n" and text("job") and "left processes" not in text("err")
 

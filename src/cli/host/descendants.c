@@ -2,6 +2,7 @@
 #include "cli/host/descendants.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -59,13 +60,24 @@ unsigned kith_descendant_depth(pid_t pid)
 	return 0;
 }
 
+/* A process loses its executable before its input, so a filter that is exiting still counts. */
+static bool is_exiting(pid_t pid)
+{
+	char path[32], target[1];
+
+	snprintf(path, sizeof(path), "/proc/%d/exe", (int)pid);
+	return readlink(path, target, sizeof(target)) < 0 && errno == ENOENT;
+}
+
 bool kith_descendant_is_filter(pid_t pid)
 {
 	struct stat input, own;
 	char path[32];
 
 	snprintf(path, sizeof(path), "/proc/%d/fd/0", (int)pid);
-	return stat(path, &input) == 0 && S_ISFIFO(input.st_mode) &&
+	if (stat(path, &input) != 0)
+		return is_exiting(pid);
+	return S_ISFIFO(input.st_mode) &&
 	       (fstat(STDIN_FILENO, &own) != 0 || own.st_ino != input.st_ino);
 }
 
