@@ -55,6 +55,7 @@ check "a crash of kithd does not bring the initial health back" shows web '"heal
 until_true shows web 'no database'
 release 'exit 0'
 wait $waiter
+# shellcheck disable=SC2034 # claim_exit reads both
 code=$? out=$(cat "$tmp/waiter.log")
 claim_exit "--wait outlasts the restart, and the check is retried" 0 "web is in use"
 check "the service is then in the answers" holds 'web==1'

@@ -245,7 +245,8 @@ def prometheus(lab):
             if lacks_consul_sd(log):
                 skip(claim, "this build lacks it (conda-forge: prometheus)")
             else:
-                active = ask(scraper, PROMETHEUS_PORT, "GET", "/api/v1/targets").body["data"]["activeTargets"]
+                reply = ask(scraper, PROMETHEUS_PORT, "GET", "/api/v1/targets")
+                active = reply.body["data"]["activeTargets"]
                 check(claim, targets() == wanted and len(active) == len(wanted),
                       f"{targets()}\n{log.read_text()[-2000:]}")
     put(owner, "service/deregister/drained")
