@@ -64,9 +64,8 @@ static enum kith_exit end_drain(struct undrain *u)
 		kith_write_key_text(&q.w, "id", u->id);
 	kith_write_key_bool(&q.w, "on", false);
 	got = kith_ask(&q, c, "kith.maintenance", &u->change);
-	if (got != KITH_EXIT_YES)
-		return got;
-	print_change(u);
+	if (got == KITH_EXIT_YES)
+		print_change(u);
 	return got;
 }
 
@@ -239,16 +238,15 @@ static enum kith_exit end_drain_and_wait(struct undrain *u)
 static enum kith_exit kith_cmd_undrain(struct kith_cli *c, const struct kith_args *a)
 {
 	struct undrain u = {.cli = c, .id = a->operand_count > 0 ? a->operands[0] : NULL};
-	const char *limit = kith_args_get(a, "for");
 	const bool waits = kith_args_has(a, "wait");
 	int64_t limit_ms = FOR_MS;
 	enum kith_exit got;
 
-	if (limit != NULL && !waits)
+	if (kith_args_has(a, "for") && !waits)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--for needs --wait");
-	if (limit != NULL && !kith_duration_parse(limit, &limit_ms))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--for: '%s' is not a duration: use 5s, 1m or 2h", limit);
+	got = kith_args_duration(c, a, "for", &limit_ms);
+	if (got != KITH_EXIT_YES)
+		return got;
 	u.deadline_ms = kith_now_ms() + limit_ms;
 	kith_reply_init(&u.before);
 	kith_reply_init(&u.change);

@@ -390,16 +390,14 @@ static void say(struct kith_cli *c, const struct condition *cond, const struct f
 
 static enum kith_exit kith_cmd_wait(struct kith_cli *c, const struct kith_args *a)
 {
-	const char *limit = kith_args_get(a, "for");
 	int64_t limit_ms = FOR_MS, start_ms = kith_now_ms();
 	struct condition cond;
 	struct found f = {.is_reached = false};
 	enum kith_exit got = read_condition(c, a, &cond);
 	double waited_s;
 
-	if (got == KITH_EXIT_YES && limit != NULL && !kith_duration_parse(limit, &limit_ms))
-		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				    "--for: '%s' is not a duration: use 5s, 1m or 2h", limit);
+	if (got == KITH_EXIT_YES)
+		got = kith_args_duration(c, a, "for", &limit_ms);
 	if (got == KITH_EXIT_YES)
 		got = until(c, &cond, limit_ms, &f);
 	if (got != KITH_EXIT_YES)
