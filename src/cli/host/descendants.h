@@ -18,7 +18,10 @@ struct kith_pids {
 bool kith_pids_add(struct kith_pids *set, pid_t pid);
 /* Returns 1 for a child, 2 for a grandchild and so on, and 0 for every other process. */
 unsigned kith_descendant_depth(pid_t pid);
-/* Returns true if the standard input of the process is a pipe, other than that of this process. */
+/*
+ * Returns true if the standard input of the process is a pipe, other than that of this process.
+ * An exiting process counts too, because its input can no longer be inspected.
+ */
 bool kith_descendant_is_filter(pid_t pid);
 /* Adds the descendants to the set. A daemon is a process in another session. */
 void kith_descendants_find(struct kith_pids *set, bool omits_daemons);
