@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/addresses.h"
-#include "base/addr.h"
-#include "query/services/address.h"
 
 static void on_choice(void *log, const struct kith_addr *chosen, const char *others)
 {
@@ -66,27 +64,24 @@ static void on_netlink(struct ev_loop *loop, ev_io *io, int events)
 	kith_netwatch_read(io->data);
 }
 
-static bool has_service(const void *offers, const struct kith_addr *a)
+/* Unlike the node, this also knows the services that wait for their address. */
+static bool next_service(const void *offers, uint64_t *cursor, struct kith_bytes *addrs)
 {
-	const struct kith_definition *offer;
+	const struct kith_definition *offer = kith_offers_at(offers, (uint32_t)(*cursor)++);
 	struct kith_service_def def;
-	struct kith_bytes host;
-	struct kith_addr addr;
 
-	for (uint32_t i = 0; (offer = kith_offers_at(offers, i)) != NULL; i++) {
-		kith_definition_def(offer, &def);
-		for (size_t at = 0; kith_text_next(def.addrs, &at, &host);)
-			if (kith_address_scan(host, &addr) && kith_addr_same_host(&addr, a))
-				return true;
-	}
-	return false;
+	if (offer == NULL)
+		return false;
+	kith_definition_def(offer, &def);
+	*addrs = def.addrs;
+	return true;
 }
 
 void kith_addresses_start(struct kith_daemon *d)
 {
 	struct kith_advertise_inputs in = kith_addresses_inputs(d->conf, &d->listens, d->host.log);
 
-	in.has_service = has_service;
+	in.next_service = next_service;
 	in.services = d->offering.offers;
 	d->seeder = kith_seeder_new(d->host.node, look_up, d);
 	d->host.netwatch = kith_netwatch_new(d->host.node, &in, d->seeder, on_change, d);

@@ -3,6 +3,8 @@
 #include "base/addr.h"
 #include "base/text.h"
 #include "host/route.h"
+#include <kith/service.h>
+#include <stdio.h>
 #include <string.h>
 
 enum { VOTERS_MAX = 32 }; /* members; they are sorted by id, so the first ones are a random sample */
@@ -114,6 +116,36 @@ static bool is_older_neighbour(const struct kith_route *route, const struct kith
 	       memcmp(route->source.ip, best->source.ip, SUBNET_BYTES) == 0;
 }
 
+static bool next_service(const struct kith_advertise_inputs *in, uint64_t *cursor, struct kith_bytes *addrs)
+{
+	struct kith_service s;
+
+	if (in->next_service != NULL)
+		return in->next_service(in->services, cursor, addrs);
+	while (in->node != NULL && kith_node_services(in->node, cursor, &s)) {
+		*addrs = s.addrs;
+		if (s.self)
+			return true;
+	}
+	return false;
+}
+
+static bool has_service(const struct kith_advertise_inputs *in, const struct kith_addr *a)
+{
+	char text[KITH_ADDR_TEXT_MAX];
+	struct kith_bytes addrs, host;
+	struct kith_addr addr;
+
+	for (uint64_t cursor = 0; next_service(in, &cursor, &addrs);) {
+		for (size_t at = 0; kith_text_next(addrs, &at, &host);) {
+			snprintf(text, sizeof text, "%.*s", (int)host.len, (const char *)host.p);
+			if (kith_addr_scan(text, 0, &addr) == 0 && kith_addr_same_host(&addr, a))
+				return true;
+		}
+	}
+	return false;
+}
+
 /* Peers accept a service only at an advertised address. So an address that is added to the interface, such
  * as a floating one, does not displace the address of a service. */
 static const struct kith_route *keep_served(const struct kith_routes *r, const struct kith_route *best,
@@ -121,14 +153,14 @@ static const struct kith_route *keep_served(const struct kith_routes *r, const s
 {
 	const struct kith_route *kept = best;
 
-	for (size_t i = 0; i < r->count && in->has_service != NULL; i++) {
+	for (size_t i = 0; i < r->count; i++) {
 		const struct kith_route *route = &r->all[i];
 		const bool is_proven = route->is_current && in->is_known;
 
 		if (route->interface != best->interface || route->source.family != best->source.family ||
 		    route->is_unusable || route->is_expiring ||
 		    !(is_proven || is_older_neighbour(route, best)) ||
-		    !in->has_service(in->services, &route->source))
+		    !has_service(in, &route->source))
 			continue;
 		if (is_proven)
 			return route;

@@ -27,8 +27,9 @@ struct kith_advertise_inputs {
 	/* Reports a new choice among several local addresses; may be NULL. */
 	void (*on_choice)(void *ctx, const struct kith_addr *chosen, const char *others);
 	void *ctx;
-	/* Returns true if a service is registered at this address; may be NULL. */
-	bool (*has_service)(const void *services, const struct kith_addr *a);
+	/* Walks the addresses of each local service, from *cursor = 0, and returns false at the end.
+	 * NULL stands for the services that the node publishes. */
+	bool (*next_service)(const void *services, uint64_t *cursor, struct kith_bytes *addrs);
 	const void *services;
 	bool is_known; /* members have known this process, so its addresses are not provisional */
 };

@@ -1,24 +1,29 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""contrib/examples/member.c with its default address, on networks of one address family."""
+"""An embedded member with its default address, on networks that change."""
 
 import os
 import shlex
 import subprocess
 from pathlib import Path
 
-from datacenter import SEED_NAME, NameServer, add_other_cards, advertised, start
+from datacenter import SEED_NAME, NameServer, add_other_cards, advertised, ip, start
 from lab import BOUND_S, BUILD, run, scene, wait_for
 
 SOURCE = Path(__file__).resolve().parents[2]
 
 
-def start_member(lab, host):
+def build(lab, source):
     program, libs = Path(lab.directory.name, "member"), Path(BUILD, ".libs").resolve()
     sanitizer = [f"-fsanitize={name}" for name in os.environ.get("SANITIZER", "").split()]
     subprocess.run([*shlex.split(os.environ.get("CC") or "cc"), *sanitizer, f"-I{SOURCE}/include",
-                    SOURCE / "contrib/examples/member.c", "-o", program, f"-L{libs}", "-lkith",
+                    SOURCE / source, "-o", program, f"-L{libs}", "-lkith",
                     f"-Wl,-rpath,{libs}"], check=True)
+    return program
+
+
+def start_member(lab, host):
+    program = build(lab, "contrib/examples/member.c")
     with open(host.log, "ab") as log:
         host.process = host.spawn(*host.wrapper, program, f"{host.state}/cluster.join", host.state,
                                   stdout=log, stderr=log)
@@ -49,7 +54,30 @@ def ipv6_only(lab):
     wait_for(lambda: "h1 failed" in agent.log_tail(), BOUND_S, "it detects a crash")
 
 
+def a_floating_address(lab):
+    daemon, agent = lab.hosts
+    lab.admit(lab.hosts, ["10.5.0.1"])
+    ip(agent, f"link add v0 type veth peer name v1 netns {daemon.namespace}")
+    ip(daemon, "addr add 10.5.0.1/16 dev v1", "addr add fd05::1/64 dev v1 nodad", "link set v1 up")
+    ip(agent, "addr add 10.5.1.2/16 dev v0", "addr add fd05::2/64 dev v0 nodad", "link set v0 up",
+       "link set kith0 down")
+    start(daemon, "-o", "network.advertise=10.5.0.1", "-o", "network.advertise=[fd05::1]")
+    with open(agent.log, "ab") as log:
+        agent.process = agent.spawn("env", "APP_ADDRESS=10.5.1.2", build(lab, "tests/lab/torture/member.c"),
+                                    agent.state, stdin=subprocess.PIPE, stdout=log, stderr=log)
+    os.write(agent.process.stdin.fileno(), b"1")
+
+    def has_app_beside(address):
+        return (advertised(daemon, agent) == {"10.5.1.2:5484", f"[{address}]:5484"}
+                and [s["addrs"] for s in daemon.kith("services", "app")["services"]] == [["10.5.1.2"]])
+
+    wait_for(lambda: has_app_beside("fd05::2"), BOUND_S, "the agent registers a service at its address")
+    ip(agent, "addr add 10.5.0.100/24 dev v0", "addr add fd05::100/64 dev v0 nodad")
+    wait_for(lambda: has_app_beside("fd05::100"), BOUND_S, "only the address without a service moves")
+
+
 if Path(BUILD, ".libs/libkith.so").exists():
     run(scene([late_seed_name], hosts=2, families="4", cluster=False),
+        scene([a_floating_address], hosts=2, families="4", cluster=False),
         scene([ipv6_only], hosts=2, families="6", cluster=False))
 print("1..0 # SKIP by design: no shared library was built")

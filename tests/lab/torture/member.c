@@ -3,16 +3,19 @@
  * member STATE_DIR: the embedded member of the torture test. Each byte of standard input is a
  * command: a digit registers the service "app" with that weight and sets the tag w to it, and 'f'
  * forks a worker that lives until standard input closes. Each command is confirmed with a dot.
+ * APP_ADDRESS in the environment gives the service an address.
  */
 #include <kith/agent.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 static bool obey(struct kith_agent *agent, char command)
 {
+	const char *const addrs[] = {getenv("APP_ADDRESS"), NULL};
 	const struct kith_agent_service app = {
-		.name = "app", .port = 80, .weight = (uint16_t)(command - '0')};
+		.name = "app", .port = 80, .addrs = addrs, .weight = (uint16_t)(command - '0')};
 	const char tag[] = {'w', '=', command, '\0'}, *const tags[] = {tag, NULL};
 
 	if (command != 'f')
