@@ -168,6 +168,26 @@ def a_program_that_outlives_sigquit_returns(d):
         d.shows("drained", "passing", "passing")
 
 
+def so_does_a_udp_server(d):
+    with socket.socket(type=socket.SOCK_DGRAM) as server:
+        server.bind(("127.0.0.1", 0))
+        run = start("kith", "run", f"--service=dns:{server.getsockname()[1]}", "./probe", "a")
+        pid_of("a")
+        d.shows("passing")
+        run.send_signal(SIGQUIT)
+        d.shows("drained")
+        d.shows("passing")
+
+
+def a_process_that_survives_sigkill_is_reported(d):
+    without_kill, as_nobody = "setpriv --bounding-set=-kill --inh-caps=-kill", "setpriv --reuid=65534"
+    if subprocess.run(f"{without_kill} {as_nobody} true", shell=True, capture_output=True).returncode:
+        return " # SKIP needs root and setpriv"
+    script = f"{as_nobody} sleep 99 & echo $! >a.pid; while kill -0 $!; do sleep 0.01; done; exit 3"
+    assert start(*without_kill.split(), *RUN, "--kill-after=10ms", "sh", "-c", script).wait(PATIENCE_S) == 3
+    assert lives("a") and f"process {pid_of('a')} still runs after SIGKILL; it belongs to" in text("err")
+
+
 def a_drain_waits_for_a_restart_of_kithd(d):
     run = start(*RUN, "--grace=1h", "./probe", "a")
     pid_of("a")
@@ -344,7 +364,8 @@ def a_script_ends_with_a_killed_handler(d):
 
 CASES = [every_signal_is_passed_on, an_ignored_signal_stays_ignored, a_stop_drains_first,
          a_drain_waits_for_a_restart_of_kithd, a_slow_log_filter_and_a_brief_job_finish,
-         a_program_that_outlives_sigquit_returns, leftovers_end_however_the_run_ends,
+         a_program_that_outlives_sigquit_returns, so_does_a_udp_server,
+         a_process_that_survives_sigkill_is_reported, leftovers_end_however_the_run_ends,
          the_service_ends_before_its_leftovers_and_a_server_keeps_its_workers,
          a_repeated_signal_passes_a_shell_that_waits, the_terminal_works,
          the_terminal_serves_a_pager_and_a_background_job, kith_can_be_the_first_process,

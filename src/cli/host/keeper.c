@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -192,6 +193,16 @@ static void terminate(struct keeper *k, const struct kith_pids *all, bool spares
 	}
 }
 
+static void report_survivors(const struct kith_pids *all)
+{
+	for (unsigned i = 0; i < all->count; i++)
+		dprintf(STDERR_FILENO, "kith: process %d still runs after SIGKILL; %s\n",
+			abs(all->at[i]),
+			kill(all->at[i], 0) != 0 && errno == EPERM
+				? "it belongs to another user, so end it as that user"
+				: "look for a disk or mount that hangs");
+}
+
 static void end_all(struct keeper *k)
 {
 	const int64_t term_ms =
@@ -208,8 +219,10 @@ static void end_all(struct keeper *k)
 			signal_all(k, SIGKILL);
 		else if (now_ms >= term_ms)
 			terminate(k, &all, now_ms < filters_ms);
-		if (now_ms >= kill_ms + GIVE_UP_MS)
+		if (now_ms >= kill_ms + GIVE_UP_MS) {
+			report_survivors(&all);
 			return;
+		}
 		kith_poll_until(&(struct pollfd){k->signals, POLLIN, 0}, 1,
 				now_ms < term_ms ? term_ms : now_ms + LOOK_MS);
 	}

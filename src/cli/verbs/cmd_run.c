@@ -300,7 +300,8 @@ static bool is_stop(const struct run *run, int number)
 static void resume(struct run *run)
 {
 	run->resume_ms = INT64_MAX;
-	if (run->was_registered && run->port != 0 && !kith_ready_is_open(&run->ready))
+	if (run->was_registered && run->port != 0 && !kith_ready_is_open(&run->ready) &&
+	    (kith_args_has(run->args, "ready-tcp") || !kith_ready_has_udp(&run->ready)))
 		return;
 	if (run->is_registered && !(keeps_drains_apart(run) && set_drain(run, false)) &&
 	    !is_drained_by_operator(run))
