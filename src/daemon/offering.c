@@ -191,6 +191,11 @@ static void log_ignored(void *ctx, const char *id, const char *fields)
 	kith_log(d->host.log, SERVICE_IGNORED, kith_f_text("id", id), kith_f_text("fields", fields));
 }
 
+static void log_dropped(void *log, const char *service, const char *check)
+{
+	kith_log(log, CHECK_DROPPED, kith_f_text("check", check), kith_f_text("service", service));
+}
+
 static void log_withheld(void *ctx, const struct kith_definition *offer)
 {
 	const struct kith_daemon *d = ctx;
@@ -287,6 +292,7 @@ static int restore(struct kith_daemon *d, struct kith_report *why)
 	bool is_unfinished;
 
 	kith_offers_on_ignored(d->offering.offers, log_ignored, d);
+	kith_offers_on_dropped(d->offering.offers, log_dropped, d->host.log);
 	describe_machine(d->offering.offers);
 	kith_state_path(&d->state, KITH_STATE_SERVICES, path);
 	result = kith_services_file_read(d, &log, &r);

@@ -105,6 +105,25 @@ stop a
 start a
 check "so does a restart" shows lag behind
 
+# Fills the service with added checks, and configures one more.
+fill_bare_service() { # PREFIX
+	printf '[service.web]\nport = 80\n' >"$tmp/none.conf"
+	ask a -q reload
+	for n in $(seq 15); do
+		put "check/deregister/reload$n" 2>/dev/null
+		put check/register "{\"Name\": \"$1$n\", \"ServiceID\": \"web\", \"TTL\": \"10m\"}"
+	done
+	echo 'check.ttl = 1h' >>"$tmp/none.conf"
+}
+fill_bare_service reload
+ask a -q reload
+check "a reload reports a check that no longer fits" until_true logged a 'check.dropped.*check=reload15'
+fill_bare_service start
+stop a
+start a
+check "so does a start" until_true logged a 'check.dropped.*check=start15'
+check "the other checks stay" shows start14 start14
+
 : >"$tmp/none.conf"
 ask a -q reload
 put check/register '{"Name": "disk", "TTL": "10m", "Status": "passing"}'

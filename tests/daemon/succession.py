@@ -94,6 +94,16 @@ def no_undrain_returns_a_stopping_run(h):
     assert ports() == [2]
 
 
+def no_reason_turns_the_drain_of_an_operator_into_a_stop(h):
+    h.program(1)
+    kith("drain", "-r", "it is being stopped", "web").check_returncode()
+    h.restart()
+    h.program(2, QUEUED)
+    assert ports() == []
+    kith("undrain", "web").check_returncode()
+    until(lambda: ports() == [1])
+
+
 def a_report_outlasts_the_drain_of_its_own_program(h):
     program = h.program(60000, verb="ttl")
     assert program("beat", 0) == program("drain", 1) == program("drain", 0) == "ok"
@@ -148,10 +158,11 @@ def only_a_new_run_closes_breakers(h):
     until(lambda: closed_breakers() == [True, True])
 
 
+signal.signal(signal.SIGQUIT, signal.SIG_DFL)  # a shell ignores it in a background job
 main([
     a_successor_drains_only_itself, so_it_does_over_another_connection, a_drain_hands_the_id_over,
     a_later_successor_gets_a_drained_id, the_drain_of_an_operator_moves_no_id,
     a_stopping_run_passes_on_its_id_and_the_drain_of_an_operator, no_undrain_returns_a_stopping_run,
-    a_report_outlasts_the_drain_of_its_own_program,
+    a_report_outlasts_the_drain_of_its_own_program, no_reason_turns_the_drain_of_an_operator_into_a_stop,
     a_new_process_has_closed_breakers, only_a_new_run_closes_breakers,
 ])

@@ -60,6 +60,9 @@
 	X(BREAKER_OPENED, "breaker.opened", WARN, "reported failures opened an instance's circuit breaker") \
 	X(BREAKER_TRIAL, "breaker.trial", INFO, "an instance is back in the answers, on trial") \
 	X(BREAKER_CLOSED, "breaker.closed", INFO, "an instance's circuit breaker closed") \
+	X(CHECK_DROPPED, "check.dropped", WARN, \
+	  "an added check was dropped, because a service has at most 16 checks of 40 KiB together; " \
+	  "remove another check, and add it again") \
 	X(CHECKER_FAILED, "checker.failed", WARN, \
 	  "kith-check, which runs the HTTP checks, exited or cannot start") \
 	X(CHECK_UNHEALTHY, "check.unhealthy", WARN, "a check of the whole host fails or warns") \

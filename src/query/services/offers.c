@@ -409,8 +409,11 @@ int kith_offers_configure(struct kith_offers *o, kith_us now, const struct kith_
 		if (rc != 0)
 			roll_back(o, now, before, before_count);
 	}
-	for (uint32_t i = 0; i < before_count; i++)
+	for (uint32_t i = 0; i < before_count; i++) {
+		if (rc == 0 && before[i]->origin == KITH_OFFER_CONFIGURED)
+			kith_offers_report_dropped(o, before[i]->id, before[i]);
 		kith_mem_free(&o->alloc, before[i]);
+	}
 	kith_mem_free(&o->alloc, before);
 	return rc;
 }

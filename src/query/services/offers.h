@@ -139,6 +139,9 @@ struct kith_checks *kith_offers_checks(const struct kith_offers *o);
 typedef void (*kith_offers_failed_f)(void *ctx, const struct kith_definition *offer,
 				     const struct kith_checked *check);
 void kith_offers_on_failed(struct kith_offers *o, kith_offers_failed_f fn, void *ctx);
+/* Sets the function to call with an added check for which the configured checks leave no room. */
+typedef void (*kith_offers_dropped_f)(void *ctx, const char *service, const char *check);
+void kith_offers_on_dropped(struct kith_offers *o, kith_offers_dropped_f fn, void *ctx);
 /* Returns "drained", "critical", "withheld", "queued" (for the rate limit) or "serving". */
 const char *kith_offers_state(const struct kith_offers *o, const struct kith_definition *offer);
 /* Calls kith_checks_run_last() for the host and for its services that are neither drained nor external. */

@@ -328,21 +328,40 @@ int kith_offers_check_put(struct kith_offers *o, kith_us now, const char *servic
 	return rc != 0 ? rc : set(o, now, offer, &d);
 }
 
+static bool lacks_added(const struct kith_definition *d, const struct kith_check *check)
+{
+	for (uint32_t i = 0; i < d->check_count; i++)
+		if (strcmp(d->checks[i].id, check->id) == 0)
+			return false;
+	return !check->is_configured;
+}
+
 int kith_offer_inherit_checks(struct kith_definition *d, const struct kith_definition *old,
 			      const char *except)
 {
 	int rc = 0;
 
-	for (uint32_t i = 0; i < old->check_count && rc == 0; i++) {
-		uint32_t at = 0;
-
-		while (at < d->check_count && strcmp(d->checks[at].id, old->checks[i].id) != 0)
-			at++;
-		if (at == d->check_count && !old->checks[i].is_configured &&
+	for (uint32_t i = 0; i < old->check_count && rc == 0; i++)
+		if (lacks_added(d, &old->checks[i]) &&
 		    (except == NULL || strncmp(old->checks[i].id, except, strlen(except)) != 0))
 			rc = kith_definition_add_check(d, &old->checks[i]);
-	}
 	return rc;
+}
+
+void kith_offers_on_dropped(struct kith_offers *o, kith_offers_dropped_f fn, void *ctx)
+{
+	o->on_dropped = fn;
+	o->dropped_ctx = ctx;
+}
+
+void kith_offers_report_dropped(const struct kith_offers *o, const char *id,
+				const struct kith_definition *old)
+{
+	const struct kith_definition *offer = kith_offers_get(o, id);
+
+	for (uint32_t i = 0; offer != NULL && o->on_dropped != NULL && i < old->check_count; i++)
+		if (lacks_added(offer, &old->checks[i]))
+			o->on_dropped(o->dropped_ctx, id, old->checks[i].id);
 }
 
 int kith_offers_check_drop(struct kith_offers *o, kith_us now, const char *id)

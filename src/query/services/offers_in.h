@@ -69,6 +69,8 @@ struct kith_offers {
 	kith_us look_at;            /* when one was critical for so long that it is withdrawn */
 	kith_offers_ignored_f on_ignored; /* or NULL */
 	void *ignored_ctx;
+	kith_offers_dropped_f on_dropped;
+	void *dropped_ctx;
 	kith_offers_failed_f on_failed; /* or NULL */
 	void *failed_ctx;
 	uint8_t host_states[KITH_CHECKS_MAX]; /* of the host's checks: 1 + the health; 0: no result */
@@ -140,5 +142,9 @@ void kith_sessions_tick(struct kith_offers *o, kith_us now);
 /* Raises the revision if a TTL check must be stored. The stored deadlines are a minute late, so that the
  * heartbeats of that minute need no write. */
 void kith_offers_keep_checks(struct kith_offers *o);
+
+/* Reports the added checks of `old` that the configured service `id` now lacks. */
+void kith_offers_report_dropped(const struct kith_offers *o, const char *id,
+				const struct kith_definition *old);
 
 #endif

@@ -255,6 +255,7 @@ static int restore_added_checks(struct kith_offers *o, kith_us now, const char *
 	struct kith_definition d, stored = {.check_count = 0};
 	struct kith_value item;
 	char why[160];
+	int rc;
 
 	while (stored.check_count < KITH_CHECKS_MAX && kith_value_next(&walk, &item)) {
 		struct kith_check *check = &stored.checks[stored.check_count++];
@@ -266,7 +267,10 @@ static int restore_added_checks(struct kith_offers *o, kith_us now, const char *
 		return 0;
 	kith_definition_copy(&d, offer);
 	(void)!kith_offer_inherit_checks(&d, &stored, NULL);
-	return kith_offers_put(o, now, &d, KITH_OFFER_CONFIGURED, NULL);
+	rc = kith_offers_put(o, now, &d, KITH_OFFER_CONFIGURED, NULL);
+	if (rc == 0)
+		kith_offers_report_dropped(o, id, &stored);
+	return rc;
 }
 
 /* No service can report while kithd is stopped, so that time does not count against a TTL. Long after the
@@ -318,14 +322,18 @@ static void restore_found(struct kith_offers *o, kith_us now, const char *servic
 	}
 }
 
-/* A stop alone is stored as a drain with its reason, which is the form that older releases know. */
+/* A stop alone is stored as a drain with its reason, which is the form that older releases know.
+ * The key "plain_drain" marks every other drain, because an operator may give the same reason. */
 static int restore_drain(struct kith_offers *o, kith_us now, const char *id, struct kith_value map,
 			 const char *reason)
 {
 	struct kith_definition *offer = kith_offers_get(o, id);
 
 	if (offer != NULL && offer->session != NULL) {
-		offer->is_stopping = strcmp(reason, KITH_DRAIN_STOPPING) == 0;
+		bool is_plain = false;
+
+		(void)kith_value_bool(kith_value_get(map, "plain_drain"), &is_plain);
+		offer->is_stopping = !is_plain && strcmp(reason, KITH_DRAIN_STOPPING) == 0;
 		if (offer->is_stopping)
 			return kith_offers_tell(o, now, offer);
 		(void)kith_value_bool(kith_value_get(map, "stopping"), &offer->is_stopping);

@@ -70,6 +70,8 @@ void kith_session_write(const struct kith_offers *o, const struct kith_definitio
 	kith_write_key_bool(w, "lasting", offer->program.is_lasting);
 	if (offer->program.has_drained)
 		kith_write_key_bool(w, "own_drain", true);
+	if (offer->is_drained)
+		kith_write_key_bool(w, "plain_drain", true);
 	if (offer->is_stopping)
 		kith_write_key_bool(w, "stopping", true);
 	kith_write_key_u64(w, "uptime_us", (uint64_t)o->machine.uptime_us);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /* What is stored of the TTL checks and of the sessions, and when. */
 #include "offers_fixture.h"
+#include "query/services/offers_in.h"
+#include "query/services/offers_queue.h"
 
 static void heartbeats_are_stored_once_a_minute(void **state)
 {
@@ -136,7 +138,8 @@ static void crash_with_session(const char *reason)
 
 	connect_as(PID);
 	say(now, "x", KITH_SERVICE_PASSING);
-	assert_int_equal(kith_offers_drain(offers, now, "a", true, reason), 0);
+	assert_int_equal(
+		kith_offers_drain_own(offers, now, kith_offers_get(offers, "a"), true, reason), 0);
 	revision = kith_offers_revision(offers);
 	assert_true(kith_checks_next(kith_offers_checks(offers), now + KITH_SECOND, &run));
 	kith_checks_result(kith_offers_checks(offers), now + KITH_SECOND, run.token,
