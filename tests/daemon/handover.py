@@ -91,6 +91,12 @@ def scenes(m):
     kith("wait", "service web>=1")
     check("no lookup fails during restarts with the store", m.restarts_unnoticed(port))
     check("the store does not grow", len(m.held) == 6)
+    m.stop()
+    status = [BUILD / "kith", "-s", "./kithd.sock", "status", "--timeout"]
+    patient = subprocess.Popen([*status, "1m"], stdout=sys.stderr)
+    check("a command waits at a held socket until its timeout", subprocess.call([*status, "200ms"]) == 5)
+    m.start(dns)
+    check("or until the next kithd answers", patient.wait() == 0)
 
     for _ in range(2):
         m.stop()

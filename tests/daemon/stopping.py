@@ -68,7 +68,7 @@ def send_with_signal(h, number, calls):
     for call, error in errors.items():
         if error == STOPPING and call.startswith("kith."):
             detail = connections[call].value()["error"]
-            assert (detail["code"], detail["temporary"]) == ("not_ready", "stopping"), detail
+            assert (detail["code"], detail["temporary"]) == ("refused", "stopping"), detail
     assert h.kithd.wait(PATIENCE_S) == 0
     h.start()
     return errors
@@ -141,7 +141,26 @@ def http_changes_are_put_off_too(h):
         response = ask("PUT", path.replace(":id", "service:ttl"), {"Status": "passing"})
         assert response.status == (200 if re.search("/(pass|warn|fail|update)/", path) else 503), path
     assert ask("POST", "/kith/v1/checks/ttl", {"health": "passing"}).status == 200
-    assert json.load(ask("POST", "/kith/v1/maintenance", {"on": True}))["error"]["temporary"] == "stopping"
+    response = ask("POST", "/kith/v1/maintenance", {"on": True})
+    assert (response.status, json.load(response)["error"]["temporary"]) == (503, "stopping")
+
+
+def a_refusal_stands_if_no_kithd_returns(h):
+    begin_slow_stop(h)
+    session = Connection(h)
+    session.send("kith.register", {"name": "new", "session": True})
+    assert session.value()["Error"] == STOPPING and session.value()["error"]["code"] == "not_ready"
+    assert kith("query", "x").returncode == 6
+    drain = kith("--json", "--timeout", "5s", "drain")
+    assert (drain.returncode, json.loads(drain.stdout)["outcome"]) == (6, "refused"), drain
+
+
+def an_undrain_waits_beyond_its_timeout(h):
+    begin_slow_stop(h)
+    undrain = h.spawn(BUILD / "kith", "--timeout", "300ms", "undrain", "--wait")
+    h.kithd.wait(PATIENCE_S)
+    h.start()
+    assert undrain.wait(PATIENCE_S) == 0
 
 
 def commands_outlast_a_restart(h):
@@ -151,7 +170,7 @@ def commands_outlast_a_restart(h):
     h.spawn(BUILD / "kith", "run", "--service", "run:5", "sleep", "600")
     commands = [h.spawn(BUILD / "kith", "--json", *line.split()) for line in
                 ("drain --idempotency-key k", "deregister old", "tag set changed=yes")]
-    assert kith("--timeout", "300ms", "register", "late:6").returncode in (3, 5)
+    assert kith("--timeout", "300ms", "register", "late:6").returncode in (5, 6)
     h.kithd.wait(PATIENCE_S)
     commands.append(h.spawn(BUILD / "kith", "--json", "register", "new:3"))
     h.start()
@@ -186,5 +205,6 @@ main([
     an_announced_restart_puts_off_every_change, so_does_a_silent_stop, so_does_a_leave,
     changes_during_the_last_checks_take_effect, a_leave_during_the_last_checks_is_a_leave,
     http_changes_are_put_off_too, commands_outlast_a_restart, library_calls_outlast_a_restart,
+    a_refusal_stands_if_no_kithd_returns, an_undrain_waits_beyond_its_timeout,
     a_cancelled_shutdown_keeps_running_programs,
 ])

@@ -32,6 +32,7 @@
 struct kith_failure {
 	enum kith_exit exit; /* KITH_EXIT_YES: nothing failed */
 	bool is_told;        /* kithd's own document with the error is on stdout already */
+	bool is_stop;        /* kithd refused only because it was stopping */
 	char code[32];       /* word for programs: "daemon_down" */
 	const char *outcome; /* of a change: "done", "refused", "not_sent" or "unknown"; else NULL */
 	char message[512];

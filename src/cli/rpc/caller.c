@@ -215,8 +215,9 @@ static enum kith_exit refused(struct kith_caller *k, const char *command, struct
 #undef X
 	if (!known || exit == KITH_EXIT_YES)
 		exit = KITH_EXIT_REFUSED;
+	k->cli->failure.is_stop = k->temporary == KITH_TEMPORARY_STOPPING;
 	/* The request may be repeated after a stop, and a run prints only one document. */
-	if (k->cli->json && kith_value_is(detail, KITH_TREE_MAP) && k->temporary != KITH_TEMPORARY_STOPPING)
+	if (k->cli->json && kith_value_is(detail, KITH_TREE_MAP) && !k->cli->failure.is_stop)
 		k->cli->failure.is_told = print_refusal(k->cli, reply->root);
 	return kith_cli_fail(k->cli, exit, kith_reply_text(reply, detail, "code", "refused"),
 			     kith_reply_text(reply, detail, "hint", NULL), "%s",
@@ -405,8 +406,9 @@ enum kith_exit kith_caller_ask(struct kith_cli *c, const char *command,
 {
 	const int64_t deadline_ms = kith_now_ms() + (c->timeout_given ? c->timeout_ms : RESTART_MS);
 	const struct kith_failure before = c->failure;
+	struct kith_failure refusal = {.is_stop = false};
 
-	for (bool has_seen_stop = false;;) {
+	for (;;) {
 		struct kith_caller k;
 		enum kith_exit got = kith_caller_open(&k, c);
 		const bool was_open = got == KITH_EXIT_YES;
@@ -420,8 +422,14 @@ enum kith_exit kith_caller_ask(struct kith_cli *c, const char *command,
 		if (!waits_for_restart(command) || got == KITH_EXIT_TIMEOUT ||
 		    (was_open && !is_unread && k.temporary != KITH_TEMPORARY_STOPPING))
 			return got;
-		has_seen_stop |= k.temporary == KITH_TEMPORARY_STOPPING;
-		is_restart = has_seen_stop || (c->via == NULL && (is_unread || has_just_vanished(&k)));
+		/* The refusal stands unless the next kithd answers. */
+		if (k.temporary == KITH_TEMPORARY_STOPPING) {
+			refusal = c->failure;
+		} else if (refusal.is_stop && got == KITH_EXIT_UNREACHABLE) {
+			c->failure = refusal;
+			got = refusal.exit;
+		}
+		is_restart = refusal.is_stop || (c->via == NULL && (is_unread || has_just_vanished(&k)));
 		if (!kith_await_restart(k.temporary, &is_restart, deadline_ms))
 			return got;
 		c->failure = before;

@@ -203,7 +203,7 @@ static enum kith_exit repeat(struct undrain *u, enum kith_exit (*step)(struct un
 		if (is_unknown)
 			f->outcome = "unknown";
 		if (kith_now_ms() >= u->deadline_ms ||
-		    (got != KITH_EXIT_UNREACHABLE && got != KITH_EXIT_TIMEOUT &&
+		    (got != KITH_EXIT_UNREACHABLE && got != KITH_EXIT_TIMEOUT && !f->is_stop &&
 		     (got != KITH_EXIT_NO || step != look)))
 			return got;
 		nanosleep(&pause, NULL);

@@ -93,12 +93,14 @@ static bool runs_in_stop(const struct kith_request *r)
 	       (r->s->is_leaving && is_among(r, leaves));
 }
 
-/* Released clients take not_ready for a kithd that is down, and retry. But the library forgets a
- * refused deregistration, so that request gets no answer before the exit ends its connection. */
+/* Refuses a change during a stop. Released clients would never repeat two refused requests:
+ * - A session's registration gets not_ready, which they take for a kithd that is down.
+ * - Its deregistration gets no answer before the exit ends the connection. */
 static struct kith_retry_step put_off(struct kith_request *r)
 {
 	static const char *const removals[] = {"kith.deregister", NULL};
 	static const struct kith_wait_kind until_exit = {.step = NULL};
+	const bool must_retry = r->c == NULL || (kith_arg_flag(r, "session") && !r->s->is_leaving);
 
 	if (r->c != NULL && is_among(r, removals) &&
 	    (r->c->has_session || kith_arg_flag(r, "lasting"))) {
@@ -107,8 +109,8 @@ static struct kith_retry_step put_off(struct kith_request *r)
 		return (struct kith_retry_step){.action = KITH_RETRY_WAIT};
 	}
 	r->temporary = KITH_TEMPORARY_STOPPING;
-	return refusal(r, KITH_CALL_NOT_READY, "kithd is stopping; nothing changed",
-		       "try again when kithd is back");
+	return refusal(r, must_retry ? KITH_CALL_NOT_READY : KITH_CALL_REFUSED,
+		       "kithd is stopping; nothing changed", "try again when kithd is back");
 }
 
 struct kith_retry_step kith_change_admit(struct kith_request *r,
