@@ -139,10 +139,11 @@ def http_changes_are_put_off_too(h):
 
     for path in paths:
         response = ask("PUT", path.replace(":id", "service:ttl"), {"Status": "passing"})
-        assert response.status == (200 if re.search("/(pass|warn|fail|update)/", path) else 503), path
+        assert response.status == (200 if re.search("/(pass|warn|fail|update)/", path) else 500), path
     assert ask("POST", "/kith/v1/checks/ttl", {"health": "passing"}).status == 200
     response = ask("POST", "/kith/v1/maintenance", {"on": True})
-    assert (response.status, json.load(response)["error"]["temporary"]) == (503, "stopping")
+    error = json.load(response)["error"]
+    assert (response.status, error["exit"], error["temporary"]) == (409, 6, "stopping")
 
 
 def a_refusal_stands_if_no_kithd_returns(h):

@@ -100,7 +100,7 @@ static struct kith_retry_step put_off(struct kith_request *r)
 {
 	static const char *const removals[] = {"kith.deregister", NULL};
 	static const struct kith_wait_kind until_exit = {.step = NULL};
-	const bool must_retry = r->c == NULL || (kith_arg_flag(r, "session") && !r->s->is_leaving);
+	const bool must_retry = r->c != NULL && kith_arg_flag(r, "session") && !r->s->is_leaving;
 
 	if (r->c != NULL && is_among(r, removals) &&
 	    (r->c->has_session || kith_arg_flag(r, "lasting"))) {

@@ -2,10 +2,11 @@
 /* Puts a changing route on the write path (query/request/change.h). */
 #include "query/codec/digest.h"
 #include "query/front/http/http_native.h"
+#include "query/request/reply.h"
 
 #include <stdio.h>
 
-enum { STATUS_OK = 200 };
+enum { STATUS_OK = 200, STATUS_CONSUL_ERROR = 500 };
 
 static void refuse(struct kith_http_call *c, enum kith_call_error error, const char *message,
 		   const char *hint)
@@ -18,10 +19,15 @@ static void refuse(struct kith_http_call *c, enum kith_call_error error, const c
 		KITH_CALL_ERRORS(X)
 #undef X
 	};
+	const bool is_stop = c->r.temporary == KITH_TEMPORARY_STOPPING;
 	char text[320];
 
 	snprintf(text, sizeof(text), "%s%s%s", message, *hint != '\0' ? "; " : "", hint);
-	if (c->route->call != NULL)
+	if (is_stop && c->route->call != NULL)
+		kith_reply_refuse(&c->r, error, message, hint);
+	else if (is_stop)
+		kith_http_say(c, STATUS_CONSUL_ERROR, text);
+	else if (c->route->call != NULL)
 		kith_http_native_refuse(c, errors[error].status, errors[error].code, message, hint);
 	else
 		kith_http_say(c, errors[error].status, c->r.denial != NULL ? message : text);
