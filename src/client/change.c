@@ -24,6 +24,23 @@ int kith_client_begin_change(struct kith_client *c, const char *problem)
 	return problem != NULL ? kith_client_misuse(c, problem) : 0;
 }
 
+bool kith_client_await_restart(struct kith_client *c, struct kith_restart *restart,
+			       enum kith_temporary cause, int *rc)
+{
+	restart->was_refused |= cause == KITH_TEMPORARY_STOPPING && *rc == KITH_EREFUSED;
+	/* A repetition that the same kithd left unread at its exit has changed nothing either. */
+	if (restart->was_refused && cause == KITH_TEMPORARY_STOPPING)
+		c->outcome = KITH_CLIENT_REFUSED;
+	if (kith_await_restart(cause, &restart->has_seen_stop, restart->deadline_ms))
+		return true;
+	if (restart->was_refused && *rc == KITH_EUNREACHABLE && c->outcome != KITH_CLIENT_UNKNOWN) {
+		snprintf(c->why, sizeof(c->why), "kithd was stopping; try again when it is back");
+		c->outcome = KITH_CLIENT_REFUSED;
+		*rc = KITH_EREFUSED;
+	}
+	return false;
+}
+
 /* Sets *cause only if the request is safe to repeat. */
 static int try_change(struct kith_client *c, const char *command, const struct kith_buf *body,
 		      const char *key, int64_t deadline_ms, enum kith_temporary *cause)
@@ -62,11 +79,11 @@ int kith_client_change(struct kith_client *c, const char *command, const struct 
 {
 	const int64_t deadline_ms = kith_client_until(timeout_ms);
 
-	for (bool has_seen_stop = false;; c->why[0] = '\0') {
+	for (struct kith_restart restart = {.deadline_ms = deadline_ms};; c->why[0] = '\0') {
 		enum kith_temporary cause = KITH_TEMPORARY_NONE;
-		const int rc = try_change(c, command, body, key, deadline_ms, &cause);
+		int rc = try_change(c, command, body, key, deadline_ms, &cause);
 
-		if (!kith_await_restart(cause, &has_seen_stop, deadline_ms))
+		if (!kith_client_await_restart(c, &restart, cause, &rc))
 			return rc;
 	}
 }

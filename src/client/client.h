@@ -87,4 +87,14 @@ int64_t kith_client_offers_due_ms(const struct kith_client *c);
 /* Closes the session, and deregisters its services unless they belong to a parent process. */
 void kith_client_offers_free(struct kith_client *c);
 
+/* The attempts of one change across a restart of kithd. */
+struct kith_restart {
+	int64_t deadline_ms;
+	bool has_seen_stop, was_refused;
+};
+/* Calls kith_await_restart() after an attempt that ended with *rc. If a stopping kithd refused the
+ * change and no other has answered in time, *rc becomes that refusal. */
+bool kith_client_await_restart(struct kith_client *c, struct kith_restart *restart,
+			       enum kith_temporary cause, int *rc);
+
 #endif

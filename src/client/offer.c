@@ -108,9 +108,9 @@ static int conclude(struct kith_client *c, int rc)
 /* Sends the registration or deregistration of an id again, while `rc` is due to a restart of kithd. */
 static int outlast_restart(struct kith_client *c, const char *id, int rc, int64_t deadline_ms)
 {
-	bool has_seen_stop = false;
+	struct kith_restart restart = {.deadline_ms = deadline_ms};
 
-	while (rc != 0 && kith_await_restart(c->session.temporary, &has_seen_stop, deadline_ms)) {
+	while (rc != 0 && kith_client_await_restart(c, &restart, c->session.temporary, &rc)) {
 		struct kith_registration *o;
 
 		rc = kith_session_ready(c, deadline_ms);
@@ -227,7 +227,7 @@ int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms
 int kith_client_drain_own(struct kith_client *c, struct kith_registration *o, const struct kith_buf *body,
 			  int64_t deadline_ms)
 {
-	bool has_seen_stop = false;
+	struct kith_restart restart = {.deadline_ms = deadline_ms};
 	int rc;
 
 	do {
@@ -236,7 +236,7 @@ int kith_client_drain_own(struct kith_client *c, struct kith_registration *o, co
 			rc = kith_session_sync(c, o, deadline_ms);
 		if (rc == 0 || c->session.temporary == KITH_TEMPORARY_QUEUED)
 			rc = conclude(c, kith_session_call(c, KITH_SESSION_DRAIN, body, deadline_ms));
-	} while (kith_await_restart(c->session.temporary, &has_seen_stop, deadline_ms));
+	} while (kith_client_await_restart(c, &restart, c->session.temporary, &rc));
 	return plan_retry(c, rc);
 }
 

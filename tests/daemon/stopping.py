@@ -147,13 +147,19 @@ def http_changes_are_put_off_too(h):
 
 
 def a_refusal_stands_if_no_kithd_returns(h):
+    programs = {"drain 1": h.program(1), "keyed-drain 1": h.program(0, verb="look")}
+    assert all(program("timeout", 5000) == "ok" for program in programs.values())
     begin_slow_stop(h)
+    for line, program in programs.items():
+        print(line, file=program.stdin, flush=True)
     session = Connection(h)
     session.send("kith.register", {"name": "new", "session": True})
     assert session.value()["Error"] == STOPPING and session.value()["error"]["code"] == "not_ready"
     assert kith("query", "x").returncode == 6
     drain = kith("--json", "--timeout", "5s", "drain")
     assert (drain.returncode, json.loads(drain.stdout)["outcome"]) == (6, "refused"), drain
+    answers = [program.stdout.readline() for program in programs.values()]
+    assert all("stopping" in answer for answer in answers), answers
 
 
 def an_undrain_waits_beyond_its_timeout(h):
