@@ -18,6 +18,7 @@ static const struct sim_experiment *const experiments[] = {
 	&sim_change,
 	&sim_churn,
 	&sim_crash,
+	&sim_crossing,
 	&sim_crowd,
 	&sim_flipflop,
 	&sim_heal,

@@ -69,7 +69,7 @@ static void print_row(const struct grid_cell *cell, uint64_t seed, uint64_t runs
 		cell_run(cell, seed + run, is_traced, figures[run]);
 	printf("%-*s", NAME_COLUMNS, cell->name);
 	for (int figure = 0; figure < SCORE_FIGURE_COUNT; figure++) {
-		const int decimals = figure < SCORE_SENT;
+		const int decimals = figure < SCORE_SENT || figure == SCORE_BEHIND;
 		double values[RUNS_MAX] = {0};
 		char text[64];
 

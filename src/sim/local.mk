@@ -26,6 +26,7 @@ libkith_sim_la_SOURCES = \
 	%D%/experiments/exp_churn.c \
 	%D%/experiments/exp_churn.h \
 	%D%/experiments/exp_crash.c \
+	%D%/experiments/exp_crossing.c \
 	%D%/experiments/exp_crowd.c \
 	%D%/experiments/exp_gray.c \
 	%D%/experiments/exp_heal.c \

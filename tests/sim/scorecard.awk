@@ -15,7 +15,7 @@ function bound(recorded, column,    runs, spread, least) {
 	return runs[3] + (spread < least ? least : spread)
 }
 
-BEGIN { columns = split("cell named_s missing_s changes sent_kb received_kb", headings) }
+BEGIN { columns = split("cell named_s missing_s changes sent_kb received_kb link_kb behind_s", headings) }
 /^#/ { next }
 FILENAME == ARGV[1] { rows[$1] = $0; next }
 

@@ -7,9 +7,13 @@
 #include "sim/world/faults.h"
 #include "sim/world/offers.h"
 
+#include <stdio.h>
+
 /* MAIN has the first half of the hosts, and OFFICE the last few. */
 enum site { MAIN, SECOND, OFFICE };
-enum { OFFICE_LINK = 1, OFFICE_INSTANCES = 3, OTHER_INSTANCES = 7, RESTART_BATCHES = 20 };
+enum { OFFICE_INSTANCES = 3, OTHER_INSTANCES = 7, RESTART_BATCHES = 20 };
+/* An instance's record has about 190 bytes, and its deletion 125. */
+enum { MANY_INSTANCES = 500, BACKLOG_INSTANCES = 650, TAG_BYTES = 48, BUSY_HOST = 2 };
 
 static const kith_us settle_us = 30 * KITH_SECOND;
 static const kith_us event_us = 70 * KITH_SECOND, recovery_us = 30 * KITH_SECOND;
@@ -57,6 +61,23 @@ static void rely(void *ctx, struct cluster_node *n, const struct kith_event *e)
 	answers_rely(n, cluster_clock(n->cluster, n->index), e);
 }
 
+/* Registers the many instances of one release, or withdraws them if port is 0. */
+static void offer_release(const struct grid_cell *cell, struct cluster *c, int release,
+			  uint16_t port)
+{
+	const uint32_t count = cell->event == GRID_BACKLOG ? BACKLOG_INSTANCES : MANY_INSTANCES;
+	const uint32_t hosts = cell->event == GRID_BACKLOG ? c->count : c->count / 2;
+
+	for (uint32_t i = 0; i < count; i++) {
+		const uint32_t host = cell->event == GRID_RESTART ? BUSY_HOST : i % hosts;
+		char name[32];
+
+		snprintf(name, sizeof(name), "app%d-%u", release, i);
+		CLUSTER_CHECK(c, cluster_offer(c, host, name, port, TAG_BYTES) == 0,
+			      "%s cannot change %s", c->nodes[host].name, name);
+	}
+}
+
 static struct cluster *form_cluster(const struct grid_cell *cell, uint64_t seed)
 {
 	static const char *const zones[] = {"main", "second", "office"};
@@ -73,11 +94,13 @@ static struct cluster *form_cluster(const struct grid_cell *cell, uint64_t seed)
 		if (cell->has_zones)
 			cluster_zone(c, host, zones[site_of(c, host)]);
 		if (site_of(c, host) == OFFICE)
-			c->net.hosts[host].link = OFFICE_LINK;
+			c->net.hosts[host].link = SCORE_LINK;
 		if (cell->event != GRID_DOUBLING || host % 2 == 1)
 			start_host(cell, c, host);
 	}
 	cluster_wait_all_see_all(c, 60 * KITH_SECOND);
+	if (grid_changes_services(cell->event))
+		offer_release(cell, c, 1, 80);
 	cluster_wait_equal_roots(c, 120 * KITH_SECOND);
 	cluster_run(c, settle_us);
 	return c;
@@ -105,18 +128,23 @@ static void flap_link(struct cluster *c)
 	}
 }
 
-/* The hosts share about five times the processor time that they need at rest. */
+/* The hosts share five times the processor time that they are measured to need at rest. */
 static void starve(struct cluster *c)
 {
-	struct cpu_budget *budget = cpu_budget_new(c, c->count / 5);
+	enum { AMPLE_MILLICORES = 1000000, MEASURED_MS = 16000, TIMES_THE_NEED = 5 };
+	struct cpu_budget *budget = cpu_budget_new(c, AMPLE_MILLICORES);
 
 	for (uint32_t host = 0; host < c->count; host++)
 		cpu_assign(budget, host);
+	cluster_run(c, 2 * KITH_SECOND);
+	budget->used_ns = 0;
+	cluster_run(c, MEASURED_MS * KITH_MS);
+	budget->millicores = (uint32_t)(TIMES_THE_NEED * budget->used_ns / MEASURED_MS / 1000);
 }
 
 static void set_background(struct cluster *c, enum grid_background background)
 {
-	struct link_shape *link = &c->net.links[OFFICE_LINK].shape;
+	struct link_shape *link = &c->net.links[SCORE_LINK].shape;
 
 	switch (background) {
 	case GRID_LOSS_5:
@@ -158,24 +186,37 @@ static void cut_office_from_second(struct cluster *c)
 			cluster_cut(c, a, b);
 }
 
-static void restart_batch(struct cluster *c, struct score *s, uint32_t batch)
+static void restart_batch(struct cluster *c, struct score *s, uint32_t batch, uint32_t batches)
 {
-	for (uint32_t host = batch; host < c->count; host += RESTART_BATCHES) {
+	for (uint32_t host = batch; host < c->count; host += batches) {
 		score_keep_up(s, host);
 		CLUSTER_CHECK(c, cluster_announce_restart(c, host, 30) == 0,
 			      "%s cannot announce its restart", c->nodes[host].name);
 	}
 	score_run(s, KITH_SECOND);
-	for (uint32_t host = batch; host < c->count; host += RESTART_BATCHES) {
+	for (uint32_t host = batch; host < c->count; host += batches) {
 		cluster_keep(c, host);
 		cluster_crash(c, host);
 	}
 	score_run(s, KITH_SECOND);
-	for (uint32_t host = batch; host < c->count; host += RESTART_BATCHES) {
+	for (uint32_t host = batch; host < c->count; host += batches) {
 		cluster_restart(c, host);
 		cluster_join(c, host, (host + RESTART_BATCHES / 2) % c->count);
 	}
-	score_run(s, KITH_SECOND);
+}
+
+static void deploy(const struct grid_cell *cell, struct cluster *c)
+{
+	offer_release(cell, c, 2, 80);
+	offer_release(cell, c, 1, 0);
+}
+
+static void build_backlog(const struct grid_cell *cell, struct cluster *c)
+{
+	cluster_partition(c, first_of_office(c));
+	cluster_run(c, settle_us);
+	deploy(cell, c);
+	cluster_run(c, settle_us);
 }
 
 static void strike(const struct grid_cell *cell, struct cluster *c, struct score *s)
@@ -204,8 +245,19 @@ static void strike(const struct grid_cell *cell, struct cluster *c, struct score
 		cluster_partition(c, c->count / 2);
 		break;
 	case GRID_ROLLING:
-		for (uint32_t batch = 0; batch < RESTART_BATCHES; batch++)
-			restart_batch(c, s, batch);
+		for (uint32_t batch = 0; batch < RESTART_BATCHES; batch++) {
+			restart_batch(c, s, batch, RESTART_BATCHES);
+			score_run(s, KITH_SECOND);
+		}
+		break;
+	case GRID_DEPLOY:
+		deploy(cell, c);
+		break;
+	case GRID_RESTART:
+		restart_batch(c, s, BUSY_HOST, c->count);
+		break;
+	case GRID_BACKLOG:
+		cluster_heal(c);
 		break;
 	case GRID_DOUBLING:
 		for (uint32_t host = 0; host < c->count; host += 2)
@@ -242,11 +294,15 @@ void cell_run(const struct grid_cell *cell, uint64_t seed, bool is_traced,
 	kith_us recover_at;
 
 	set_background(c, cell->background);
+	if (cell->event == GRID_BACKLOG)
+		build_backlog(cell, c);
 	if (is_traced)
 		start_trace(c);
 	s = score_begin(c);
 	recover_at = cluster_now(c) + event_us;
 	strike(cell, c, s);
+	if (grid_changes_services(cell->event))
+		score_await_records(s);
 	score_run(s, recover_at - cluster_now(c));
 	recover(c, cell->event);
 	score_run(s, recovery_us);

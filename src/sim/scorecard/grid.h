@@ -21,7 +21,10 @@
 	X(RELAYED, "relayed")                                                                      \
 	X(HALVES, "halves")                                                                        \
 	X(ROLLING, "rolling")                                                                      \
-	X(DOUBLING, "doubling")
+	X(DOUBLING, "doubling")                                                                    \
+	X(DEPLOY, "deploy")                                                                        \
+	X(RESTART, "restart")                                                                      \
+	X(BACKLOG, "backlog")
 
 #define GRID_BACKGROUNDS(X)                                                                        \
 	X(SOUND, "sound")                                                                          \
@@ -53,6 +56,11 @@ struct grid_cell {
 	bool is_in_grid;
 	char name[48]; /* such as third/loss-5/300/zones/few */
 };
+
+static inline bool grid_changes_services(enum grid_event event)
+{
+	return event >= GRID_DEPLOY;
+}
 
 /* Returns a cell of the whole product. index is below GRID_PRODUCT. */
 struct grid_cell grid_cell_at(uint32_t index);

@@ -25,6 +25,8 @@ struct host {
 struct score {
 	struct cluster *cluster;
 	uint64_t changes;
+	bool is_behind;
+	uint32_t behind_samples;
 	struct host hosts[];
 };
 
@@ -95,13 +97,18 @@ struct score *score_begin(struct cluster *c)
 			read_answer(s, host);
 		c->net.hosts[host].wire_bytes_from = c->net.hosts[host].wire_bytes_to = 0;
 	}
-	s->changes = 0;
+	s->changes = c->net.links[SCORE_LINK].offered_bytes = 0;
 	return s;
 }
 
 void score_keep_up(struct score *s, uint32_t host)
 {
 	s->hosts[host].is_kept_up = true;
+}
+
+void score_await_records(struct score *s)
+{
+	s->is_behind = true;
 }
 
 void score_run(struct score *s, kith_us during_us)
@@ -112,6 +119,8 @@ void score_run(struct score *s, kith_us during_us)
 		read_truth(s, host);
 	for (; during_us > 0; during_us -= sample_us) {
 		cluster_run(c, sample_us);
+		s->is_behind = s->is_behind && !cluster_have_equal_roots(c);
+		s->behind_samples += s->is_behind;
 		for (uint32_t host = 0; host < c->count; host++)
 			if (s->hosts[host].is_judged && is_awake(c, host))
 				sample(s, host);
@@ -149,5 +158,7 @@ void score_end(struct score *s, double figures[SCORE_FIGURE_COUNT])
 		free(h->pairs);
 	}
 	figures[SCORE_CHANGES] = (double)s->changes / judged;
+	figures[SCORE_LINK_KB] = (double)c->net.links[SCORE_LINK].offered_bytes / 1000;
+	figures[SCORE_BEHIND] = s->behind_samples * sample_s;
 	free(s);
 }

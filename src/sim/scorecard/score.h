@@ -11,6 +11,7 @@
 #include "sim/world/cluster.h"
 
 #define SCORE_SERVICE "web"
+enum { SCORE_LINK = 1 }; /* that of the office */
 
 /* Columns: name, heading. */
 #define SCORE_FIGURES(X)                                                                           \
@@ -18,7 +19,9 @@
 	X(MISSING, "missing_s")	   /* the longest that one host omits one reachable instance */    \
 	X(CHANGES, "changes")	   /* instances that enter or leave the answer, per host */        \
 	X(SENT, "sent_kb")	   /* by the busiest sender */                                     \
-	X(RECEIVED, "received_kb") /* addressed to the busiest receiver, even a dead one */
+	X(RECEIVED, "received_kb") /* addressed to the busiest receiver, even a dead one */        \
+	X(LINK_KB, "link_kb")	   /* offered to SCORE_LINK in both directions */                  \
+	X(BEHIND, "behind_s")	   /* until all hosts first have the same records */
 
 #define X(name, heading) SCORE_##name,
 enum score_figure { SCORE_FIGURES(X) SCORE_FIGURE_COUNT };
@@ -31,6 +34,8 @@ struct score;
 struct score *score_begin(struct cluster *c);
 /* Counts the host's instance as up while its daemon is down, as in an announced restart. */
 void score_keep_up(struct score *s, uint32_t host);
+/* Starts the clock of SCORE_BEHIND, which is otherwise 0. */
+void score_await_records(struct score *s);
 /* Runs the cluster, and reads the answers every 100 ms. Faults may change only between calls. */
 void score_run(struct score *s, kith_us during_us);
 void score_end(struct score *s, double figures[SCORE_FIGURE_COUNT]);

@@ -236,6 +236,7 @@ void cluster_free(struct cluster **cp)
 		free(c->nodes[i].diary);
 		free(c->nodes[i].kept);
 		free(c->nodes[i].insider);
+		free(c->nodes[i].offers);
 	}
 	for (i = 0; i < c->packet_count; i++)
 		free(c->packets[i].bytes);

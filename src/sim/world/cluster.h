@@ -38,7 +38,6 @@ enum {
 	CLUSTER_STRANGERS_MAX = 16,
 	CLUSTER_LAST_LINES = 60,
 	CLUSTER_SEEDS_MAX = 64,
-	CLUSTER_OFFERS_MAX = 8,
 	CLUSTER_UNKNOWN = -1 /* a status: no such member there */
 };
 #define CLUSTER_ANY UINT32_MAX
@@ -120,7 +119,7 @@ struct cluster_node {
 	struct cluster_offer {
 		char name[32];
 		uint16_t port, words;
-	} offers[CLUSTER_OFFERS_MAX]; /* what the host offers (sim/world/offers.h) */
+	} *offers; /* owned; what the host offers (sim/world/offers.h) */
 	uint32_t offer_count;
 	struct answers *answers; /* owned; NULL until they are read (sim/world/answers.h) */
 	struct insider *insider; /* owned; it was one once (sim/world/insider.h) */

@@ -5,6 +5,7 @@
 #include "sim/world/insider_act.h"
 #include "sim/world/report.h"
 #include "sim/world/watch.h"
+#include "wire/envelope.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -85,6 +86,8 @@ static bool bend(const struct cluster_node *n, struct kith_msg *m)
 		return is_its_own(n, m->blob);
 	if (GOES(n, WITHHOLD) && m->kind == KITH_MSG_NAMES)
 		return false;
+	if (GOES(n, WITHHOLD) && m->kind == KITH_MSG_ENVELOPE && m->blob.p[0] == KITH_ENVELOPE_EVENT)
+		return memcmp(m->blob.p + 1, n->mid.b, sizeof(n->mid.b)) == 0;
 	if (GOES(n, SLANDER) && m->kind == KITH_MSG_VERDICTS)
 		return false; /* bend_data() adds a false one */
 	if (GOES(n, POISON) && m->kind == KITH_MSG_ACK) {

@@ -42,9 +42,10 @@ static struct cluster_offer *note(struct cluster *c, struct cluster_node *n, con
 	struct cluster_offer *o = find(n, name);
 
 	if (o == NULL) {
-		CLUSTER_CHECK(c, n->offer_count < CLUSTER_OFFERS_MAX, "%s registers too many services",
-			      n->name);
+		n->offers = realloc(n->offers, (n->offer_count + 1) * sizeof(*n->offers));
+		CLUSTER_CHECK(c, n->offers != NULL, "no memory for the services of %s", n->name);
 		o = &n->offers[n->offer_count++];
+		*o = (struct cluster_offer){.port = 0};
 		snprintf(o->name, sizeof(o->name), "%s", name);
 	}
 	o->port = port;
