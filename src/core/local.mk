@@ -177,6 +177,8 @@ libkith_core_la_SOURCES = \
 	%D%/services/parts.h \
 	%D%/services/severity.c \
 	%D%/services/severity.h \
+	%D%/sync/border.c \
+	%D%/sync/border.h \
 	%D%/sync/compare.c \
 	%D%/sync/compare.h \
 	%D%/sync/feedback.c \
@@ -188,6 +190,10 @@ libkith_core_la_SOURCES = \
 	%D%/sync/sync.c \
 	%D%/sync/sync.h \
 	%D%/sync/sync_write.c \
+	%D%/transport/carrier.c \
+	%D%/transport/carrier.h \
+	%D%/transport/crossing.c \
+	%D%/transport/crossing.h \
 	%D%/transport/gossip.c \
 	%D%/transport/gossip.h \
 	%D%/transport/handshake.c \

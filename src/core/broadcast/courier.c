@@ -85,9 +85,7 @@ bool kith_batch_add(struct kith_node *n, struct kith_batch *batch, const struct 
 	if (kith_packet_add(pk, m))
 		return true;
 	/* The message does not fit beside an introduction, so it follows one. */
-	kith_packet_send(n, pk);
-	pk->is_intro = false;
-	pk->room = KITH_DATA_PLAIN_MAX;
+	kith_packet_introduce_first(n, pk);
 	return kith_packet_add(pk, m);
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/cur.h"
 #include "core/broadcast/handoff.h"
+#include "core/local/partner.h"
 #include "core/members/zone.h"
 #include "core/trust/replace.h"
 #include "core/trust/self.h"
@@ -12,7 +13,7 @@
 
 enum {
 	SUM_LEN = 4,
-	HEAD_LEN = 24, /* origin, epoch, seq */
+	HEAD_LEN = KITH_EVENT_HEAD_LEN,
 	HEADS_PER_MESSAGE = 32,
 	HEAD_MESSAGES_MAX = 16, /* twice a range of a full table */
 	FETCH_DATAGRAMS = 6,	/* one reply; at the usual pace they use the whole budget */
@@ -59,8 +60,7 @@ void kith_repair_on_announce(struct kith_node *n, void *owner)
 {
 	struct kith_broadcasts *b = owner;
 	struct kith_peer *to[ANNOUNCE_FANOUT];
-	const uint32_t count =
-		kith_zone_pick(n, to, ANNOUNCE_FANOUT, NULL, kith_zone_gossip_far_permille(n));
+	const uint32_t count = kith_ring_pick(n, to, 0, ANNOUNCE_FANOUT, NULL, KITH_NEAR);
 
 	for (uint32_t i = 0; i < count; i++) {
 		struct kith_packet pk;
@@ -82,11 +82,11 @@ static bool take_reply(struct kith_node *n)
 					    KITH_BROADCAST_REPLIES_BURST));
 }
 
-static void write_head(uint8_t *out, const struct kith_event_log *log)
+void kith_repair_write_head(uint8_t *out, const struct kith_event_log *log, uint32_t seq)
 {
 	memcpy(out, &log->origin, sizeof(log->origin));
 	kith_put_u32(out + 16, log->epoch);
-	kith_put_u32(out + 20, log->delivered);
+	kith_put_u32(out + 20, seq);
 }
 
 /* Sends the heads of the ranges that differ. It starts at a random range, as not all may fit. */
@@ -107,7 +107,7 @@ static void send_heads(struct kith_node *n, struct kith_peer *to, const uint8_t 
 		if ((range >= first_range) != is_first_pass || log->digest == 0 ||
 		    b->digests[range] == kith_get_u32(theirs + SUM_LEN * range))
 			continue;
-		write_head(heads + m.blob.len, log);
+		kith_repair_write_head(heads + m.blob.len, log, log->delivered);
 		m.blob.len += HEAD_LEN;
 		if (m.blob.len < sizeof(heads))
 			continue;
@@ -133,6 +133,8 @@ void kith_repair_digest_in(struct kith_node *n, struct kith_peer *from, const st
 		kith_handoff_confirm(n, from, UINT32_MAX);
 		return;
 	}
+	if (!kith_partner_may_repair(n, from))
+		return;
 	if (!kith_bucket_take(&b->surveys, n->now, SURVEYS_PER_S, SURVEYS_PER_S)) {
 		KITH_LIMIT(n, EVENT_RATE);
 		return;
@@ -263,7 +265,7 @@ void kith_repair_fetch_in(struct kith_node *n, struct kith_peer *from, const str
 	kith_batch_flush(n, &batch);
 	if (seq == m->q || seq > log->delivered)
 		return;
-	write_head(head, log);
+	kith_repair_write_head(head, log, log->delivered);
 	kith_courier_send(n, from,
 			  &(struct kith_msg){.kind = KITH_MSG_HEADS, .blob = {head, HEAD_LEN}});
 }

@@ -11,6 +11,9 @@
 #include "core/broadcast/courier.h"
 #include "core/broadcast/journal.h"
 
+enum { KITH_EVENT_HEAD_LEN = 24 }; /* origin, epoch, seq */
+
+void kith_repair_write_head(uint8_t *out, const struct kith_event_log *log, uint32_t seq);
 /* Adds the event digest to a packet, if this node advertises any log. */
 void kith_repair_add_digest(struct kith_node *n, struct kith_packet *pk);
 /* Sends the digest to random members for a short while, after new events. */

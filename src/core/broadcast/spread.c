@@ -8,6 +8,7 @@
 #include "core/local/rival.h"
 #include "core/members/zone.h"
 #include "core/runtime/clock.h"
+#include "core/transport/carrier.h"
 #include "core/trust/self.h"
 #include <string.h>
 
@@ -156,8 +157,8 @@ static void pick_members(struct kith_node *n)
 	struct kith_peer *to[KITH_PUSH_FANOUT] = {kith_ring_successor(n)};
 
 	b->push_count = to[0] != NULL;
-	b->push_count += kith_zone_pick(n, to + b->push_count, KITH_PUSH_FANOUT - 1, to[0],
-					kith_zone_gossip_far_permille(n));
+	b->push_count +=
+		kith_ring_pick(n, to + b->push_count, 0, KITH_PUSH_FANOUT - 1, to[0], KITH_NEAR);
 	for (uint32_t i = 0; i < b->push_count; i++)
 		b->push_to[i] = to[i]->record->mid;
 	b->next_pick = n->now + PICK_GAP;
@@ -179,6 +180,18 @@ static void push(struct kith_node *n, struct kith_peer *to, uint64_t after, uint
 	kith_batch_flush(n, &batch);
 }
 
+static void carry(struct kith_node *n, const struct kith_stored_event *e)
+{
+	uint8_t head[KITH_EVENT_HEAD_LEN];
+	struct kith_msg envelope;
+
+	kith_repair_write_head(head, e->log, e->envelope.seq);
+	kith_journal_message(n, e, 0, &envelope);
+	kith_carrier_event(
+		n, &e->log->origin, &envelope,
+		&(struct kith_msg){.kind = KITH_MSG_HEADS, .blob = {head, sizeof(head)}});
+}
+
 void kith_spread_on_push(struct kith_node *n, void *owner)
 {
 	struct kith_broadcasts *b = owner;
@@ -190,6 +203,8 @@ void kith_spread_on_push(struct kith_node *n, void *owner)
 	       bytes + e->len <= PUSH_BYTES) {
 		bytes += e->is_news ? e->len : 0;
 		b->pushed_index = e->index;
+		if (e->is_news)
+			carry(n, e);
 	}
 	if (n->now >= b->next_pick)
 		pick_members(n);

@@ -3,7 +3,8 @@
  * core/broadcast/spread.h: sends, accepts and forwards events.
  *
  * Each member forwards a delivered event once, to its ring successor and to three random members.
- * The random members make it fast; the ring reaches those that chance leaves out.
+ * The random members make it fast; the ring reaches those that chance leaves out. All of them are
+ * near; core/transport/carrier.h takes an event to the other zones.
  */
 #ifndef KITH_CORE_BROADCAST_SPREAD_H
 #define KITH_CORE_BROADCAST_SPREAD_H

@@ -6,6 +6,7 @@
 #include "core/members/peer.h"
 #include "core/members/trace.h"
 #include "core/runtime/state.h"
+#include "core/transport/carrier.h"
 #include "core/transport/gossip.h"
 #include "core/trust/fact.h"
 #include "core/trust/rumor.h"
@@ -40,6 +41,8 @@ static enum kith_store_result take(struct kith_node *n, struct kith_entry *e,
 				e->way == KITH_STORE_BY_DATAGRAM ? KITH_LANE_URGENT : KITH_LANE_LAZY);
 	if (e->way == KITH_STORE_BY_DATAGRAM)
 		kith_gossip_relay(n, e->deliverer);
+	if (e->way == KITH_STORE_BY_DATAGRAM && e->deliverer == NULL)
+		kith_carrier_send(n, w->record, KITH_LANE_URGENT);
 	return is_outside ? drop_outside(n, e) : KITH_STORE_NEWS;
 }
 

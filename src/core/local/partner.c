@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/local/partner.h"
 
+#include "base/cur.h"
 #include "core/local/join.h"
 #include "core/members/peer.h"
 #include "core/members/trace.h"
@@ -13,6 +14,8 @@
 #include "core/trust/self.h"
 #include "wire/msg.h"
 #include <string.h>
+
+enum { STRANDED_FAILURES = 2 };
 
 /* A member that was ready is waited for this long after its last frame. */
 static const kith_us ready_memory_us = 30 * KITH_SECOND;
@@ -70,13 +73,40 @@ static bool is_seed(const struct kith_node *n, const struct kith_peer *p)
 	return false;
 }
 
+/* Returns whether the node cannot rely on its own zone: its syncs fail, no datagram arrives, or it has
+ * joined without finding a ready member. */
+static bool is_stranded(const struct kith_node *n)
+{
+	return n->partners->failures >= STRANDED_FAILURES ||
+	       (n->partners->is_joined &&
+		(kith_partner_is_waiting(n) ||
+		 kith_us_elapsed(n->peers->heard_datagram, n->now) > 4 * n->timing.period));
+}
+
+/* The repairers follow a point that jumps around the ring, so a faulty one holds nothing up for long. */
+uint32_t kith_partner_repair_rank(const struct kith_node *n)
+{
+	struct kith_mid point = {{0}};
+
+	kith_put_u32(point.b, kith_wall_unix_s(n) / KITH_ZONE_REPAIR_TURN_S * UINT32_C(0x9e3779b9));
+	return kith_zone_rank(n, &point, KITH_ZONE_REPAIRERS - is_stranded(n));
+}
+
+bool kith_partner_may_repair(const struct kith_node *n, const struct kith_peer *p)
+{
+	return !kith_zone_is_remote(n, p) || kith_partner_repair_rank(n) < KITH_ZONE_REPAIRERS;
+}
+
 /* A random member to synchronise with: until we have joined, one that is no partner yet. Seeds have
  * newcomers to answer, who know nobody else; they come last. */
 static struct kith_peer *next_partner(struct kith_node *n)
 {
 	struct kith_peer *some[KITH_JOIN_PARTNERS + 1], *seed = NULL;
-	const uint32_t count =
-		kith_zone_pick(n, some, KITH_JOIN_PARTNERS + 1, NULL, KITH_ZONE_SYNC_FAR_PERMILLE);
+	const bool is_anywhere = is_stranded(n) || (kith_load_is_mass_join(n) && n->partners->is_joined &&
+						    kith_partner_repair_rank(n) < KITH_ZONE_REPAIRERS);
+	const uint32_t near = kith_ring_pick(n, some, 0, KITH_JOIN_PARTNERS + 1, NULL,
+					     is_anywhere ? KITH_ANYWHERE : KITH_NEAR);
+	const uint32_t count = near > 0 ? near : kith_ring_pick(n, some, 0, 1, NULL, KITH_FAR);
 	uint32_t i;
 
 	for (i = 0; i < count; i++) {
@@ -251,6 +281,7 @@ void kith_partner_on_end(struct kith_node *n, uint64_t stream, enum kith_seed_re
 	if (stream != s->stream)
 		return;
 	s->stream = 0;
+	s->failures += result != KITH_SEED_JOINED && result != KITH_SEED_BUSY && s->failures < UINT8_MAX;
 	if (s->is_joined && !s->is_catching_up)
 		return;
 	if (result == KITH_SEED_JOINED) {
@@ -283,17 +314,24 @@ static void count_agreement(struct kith_node *n, bool differs)
 	}
 }
 
+bool kith_partner_try(struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_partners *s = n->partners;
+
+	if (!s->is_joined || s->stream != 0 || n->own->is_over ||
+	    kith_us_elapsed(s->began, n->now) < s->gap || !kith_budget_allows(n, p, KITH_TRAFFIC_SYNC))
+		return false;
+	(void)sync_with(n, p);
+	return true;
+}
+
 void kith_partner_behind(struct kith_node *n, const struct kith_peer *p)
 {
 	struct kith_partners *s = n->partners;
 
-	if (!s->is_joined || s->stream != 0 || n->own->is_over)
+	if (!s->is_joined || s->stream != 0 || n->own->is_over || !kith_partner_may_repair(n, p) ||
+	    (kith_load_lag_us(n) == 0 && kith_partner_try(n, p)))
 		return;
-	if (kith_us_elapsed(s->began, n->now) >= s->gap && kith_load_lag_us(n) == 0 &&
-	    kith_budget_allows(n, p, KITH_TRAFFIC_SYNC)) {
-		(void)sync_with(n, p);
-		return;
-	}
 	s->is_behind = true;
 	kith_timer_set_earlier(n, &s->timer,
 			       s->began == KITH_NEVER ? n->now : kith_us_max(n->now, s->began + s->gap));
@@ -302,9 +340,6 @@ void kith_partner_behind(struct kith_node *n, const struct kith_peer *p)
 void kith_partner_root(struct kith_node *n, const struct kith_peer *p, bool differs)
 {
 	struct kith_partners *s = n->partners;
-	/* Far members are probed seldom, so one differing ack has to do while the view is settled. */
-	const bool is_zone_apart = !kith_zone_is_near(n, p) && s->agreed >= KITH_AGREED / 2 &&
-				   s->agreed_sum == n->peers->leaf_sum;
 
 	count_agreement(n, differs);
 	if (!differs) {
@@ -313,6 +348,7 @@ void kith_partner_root(struct kith_node *n, const struct kith_peer *p, bool diff
 		if (s->differs_sum != n->peers->leaf_sum)
 			s->differs_since = KITH_NEVER;
 		s->is_behind = false;
+		s->failures = 0;
 		s->gap = kith_us_min(s->gap, KITH_SYNC_GAP_USUAL); /* what differed is settled */
 		return;
 	}
@@ -322,7 +358,7 @@ void kith_partner_root(struct kith_node *n, const struct kith_peer *p, bool diff
 	}
 	/* News under way is here or there by the next ack; but where much was missing a moment ago,
 	 * this is no mere news. */
-	if (s->gap < KITH_SYNC_GAP_USUAL || is_zone_apart ||
+	if (s->gap < KITH_SYNC_GAP_USUAL ||
 	    kith_us_elapsed(s->differs_since, n->now) >= KITH_UNDER_WAY + 2 * kith_rtt_expected_us(n, p))
 		kith_partner_behind(n, p);
 }

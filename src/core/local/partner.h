@@ -40,6 +40,7 @@ struct kith_partners {
 	bool is_catching_up;   /* another one is due at the timer, whatever comes meanwhile */
 	bool is_behind;        /* so is this one, unless an equal root comes first */
 	uint8_t agreed;        /* acks in a row with our root, while it was this */
+	uint8_t failures;      /* syncs that failed since the last equal root */
 	uint64_t agreed_sum;
 	struct kith_timer timer;
 };
@@ -64,9 +65,15 @@ void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint3
 			 bool is_ours);
 /* The stream of one that we began ended. */
 void kith_partner_on_end(struct kith_node *n, uint64_t stream, enum kith_seed_result result);
+/* Returns the node's place among the repairers of its zone, or KITH_ZONE_REPAIRERS if it is none. */
+uint32_t kith_partner_repair_rank(const struct kith_node *n);
+/* Returns whether the node may repair its view from p: only repairers do so across zones. */
+bool kith_partner_may_repair(const struct kith_node *n, const struct kith_peer *p);
+/* Starts a sync with p and returns true, if one may start now. */
+bool kith_partner_try(struct kith_node *n, const struct kith_peer *p);
 /* p has what we lack: it is synchronised with, or when the gap is over, somebody. */
 void kith_partner_behind(struct kith_node *n, const struct kith_peer *p);
-/* An ack of p carried another root than ours, or the same. */
+/* An ack of p, which is not remote, carried another root than ours, or the same. */
 void kith_partner_root(struct kith_node *n, const struct kith_peer *p, bool differs);
 
 /* A synchronisation that brought so many was more than news under way. */

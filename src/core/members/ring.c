@@ -272,7 +272,8 @@ static uint32_t eligible(const struct kith_node *n, const struct picking *k)
 {
 	const struct picking any = {.where = k->where};
 	const struct kith_peer *self = n->own->peer;
-	uint32_t there = k->where == KITH_ANYWHERE ? kith_peers_up(n)
+	const bool is_anywhere = k->where == KITH_ANYWHERE || (k->where == KITH_NEAR && n->zones->far == 0);
+	uint32_t there = is_anywhere ? kith_peers_up(n)
 			 : k->where == KITH_NEAR   ? n->zones->near
 						   : n->zones->far;
 

@@ -153,28 +153,61 @@ void kith_zone_bytes(const struct kith_node *n, const struct kith_peer *p, uint6
 		*total += len;
 }
 
-uint32_t kith_zone_pick(struct kith_node *n, struct kith_peer **out, uint32_t wanted,
-			const struct kith_peer *except, uint32_t far_permille)
+bool kith_zone_is_remote(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_zones *zs = n->zones;
-	uint32_t crossing = 0, among_all, got, i;
 
-	if (zs->far == 0)
-		return kith_ring_pick(n, out, 0, wanted, except, KITH_ANYWHERE);
-	among_all = (uint32_t)(zs->far * UINT64_C(1000) / (zs->near + zs->far));
-	far_permille = far_permille < among_all ? far_permille : among_all;
-	for (i = 0; i < wanted; i++)
-		crossing += kith_rng_below(&n->rng, 1000) < far_permille ? 1 : 0;
-	got = kith_ring_pick(n, out, 0, wanted - crossing, except, KITH_NEAR);
-	got = kith_ring_pick(n, out, got, wanted, except, KITH_FAR);
-	return kith_ring_pick(n, out, got, wanted, except, KITH_NEAR); /* too few far ones are up */
+	return !kith_zone_is_near(n, p) ||
+	       (zs->has_own && p->zone != zs->own && zs->list[p->zone].members >= KITH_ZONE_LEAST &&
+		zs->list[zs->own].present >= KITH_ZONE_LEAST && n->peers->by_status[KITH_STATUS_FAILED] > 0);
 }
 
-uint32_t kith_zone_gossip_far_permille(const struct kith_node *n)
+uint32_t kith_zone_far_groups(const struct kith_node *n, bool is_far[KITH_GROUPS])
 {
-	const uint32_t few = 1000 * KITH_ZONE_CROSSERS / (n->zones->near + 1);
+	const struct kith_zones *zs = n->zones;
+	uint32_t count = 0;
 
-	return few > KITH_ZONE_GOSSIP_FAR_PERMILLE ? few : KITH_ZONE_GOSSIP_FAR_PERMILLE;
+	memset(is_far, 0, KITH_GROUPS * sizeof(*is_far));
+	for (const struct kith_zone *z = zs->list; zs->far > 0 && z < zs->list + KITH_GROUPS; z++)
+		if (z->present > 0 && z->group != zs->list[zs->own].group && !is_far[z->group]) {
+			is_far[z->group] = true;
+			count++;
+		}
+	return count;
+}
+
+struct kith_peer *kith_zone_pick_in(struct kith_node *n, int group)
+{
+	const uint32_t count = n->peers->count;
+	struct kith_peer *doubted = NULL;
+
+	/* A walk alone would favour the members behind a long stretch of others. */
+	for (uint32_t i = 0; i < 2 * count; i++) {
+		struct kith_peer *p = kith_ring_at(n, i < count ? kith_rng_below(&n->rng, count) : i - count);
+
+		if (n->zones->list[p->zone].group != group || !kith_peer_is_up(p))
+			continue;
+		if (kith_peer_case(p) == NULL && !kith_silence_doubts_path(p))
+			return p;
+		doubted = doubted != NULL ? doubted : p;
+	}
+	return doubted;
+}
+
+uint32_t kith_zone_rank(const struct kith_node *n, const struct kith_mid *from, uint32_t most)
+{
+	const uint32_t count = n->peers->count, first = kith_ring_seek(n, from);
+	uint32_t rank = 0;
+
+	for (uint32_t i = 0; i < count && rank < most; i++) {
+		const struct kith_peer *p = kith_ring_at(n, (first + i) % count);
+
+		if (p->is_self)
+			break;
+		rank += !kith_zone_is_remote(n, p) && p->status == KITH_STATUS_ALIVE &&
+			kith_peer_case(p) == NULL && memcmp(&p->record->mid, from, sizeof(*from)) != 0;
+	}
+	return rank;
 }
 
 void kith_zone_check(const struct kith_node *n)

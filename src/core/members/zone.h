@@ -24,6 +24,8 @@
 struct kith_node;
 struct kith_peer;
 
+enum { KITH_GROUPS = KITH_ZONES_MAX + 1 };
+
 struct kith_zone {
 	char name[KITH_ZONE_MAX + 1];
 	uint32_t members; /* of the table; 0: the place is free */
@@ -58,12 +60,15 @@ bool kith_zone_is_there(const struct kith_node *n, const struct kith_peer *p, en
 /* Counts bytes to or from p if they cross zones: those have other names, whatever the groups. */
 void kith_zone_bytes(const struct kith_node *n, const struct kith_peer *p, uint64_t *total, size_t len);
 
-/* Up to `wanted` distinct random peers that are up, not self, not `except`; each of them is a far one
- * with this chance, but no more often than among all. Returns how many. */
-uint32_t kith_zone_pick(struct kith_node *n, struct kith_peer **out, uint32_t wanted,
-			const struct kith_peer *except, uint32_t far_permille);
-/* The chance with which gossip crosses. */
-uint32_t kith_zone_gossip_far_permille(const struct kith_node *n);
+/* Returns whether p is far, or is near only because most of its zone has failed, as in a partition. */
+bool kith_zone_is_remote(const struct kith_node *n, const struct kith_peer *p);
+/* Marks the far groups, and returns their number. */
+uint32_t kith_zone_far_groups(const struct kith_node *n, bool is_far[KITH_GROUPS]);
+/* Returns a random member of a far group that is up, a doubted one only as a last resort; or NULL. */
+struct kith_peer *kith_zone_pick_in(struct kith_node *n, int group);
+/* Counts the unsuspected members that are not remote, on the ring after `from` and before this node.
+ * It stops at `most`. */
+uint32_t kith_zone_rank(const struct kith_node *n, const struct kith_mid *from, uint32_t most);
 
 /* Asserts that the counts are right. */
 void kith_zone_check(const struct kith_node *n);

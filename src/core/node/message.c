@@ -128,8 +128,10 @@ static void on_ping(struct kith_node *n, const struct context *c, const struct k
 		return;
 	kith_repair_add_digest(n, &pk);
 	talk = kith_talk_of(n, c->from);
-	if (!is_same && talk != NULL && kith_us_elapsed(talk->named, n->now) >= KITH_NAMES_GAP &&
-	    kith_budget_allows(n, c->from, KITH_TRAFFIC_DATA)) {
+	if (kith_zone_is_remote(n, c->from)) {
+		kith_border_on_root(n, c->from, m->root, !is_same);
+	} else if (!is_same && talk != NULL && kith_us_elapsed(talk->named, n->now) >= KITH_NAMES_GAP &&
+		   kith_budget_allows(n, c->from, KITH_TRAFFIC_DATA)) {
 		talk->named = n->now;
 		add_names(n, &pk);
 	}
@@ -148,7 +150,9 @@ static void on_ack(struct kith_node *n, const struct context *c, const struct ki
 	kith_feedback_on_quarantine(n, c->from, false); /* unless `quarantined` follows */
 	kith_symptom_clear(n, &c->from->record->mid, KITH_SYMPTOM_NO_TCP_THERE); /* or `no_tcp` */
 	/* Who was not asked says nothing: it could say our own root again and again. */
-	if (is_of_round || is_of_ping || is_of_dead)
+	if (kith_zone_is_remote(n, c->from))
+		kith_border_on_root(n, c->from, m->root, !is_same);
+	else if (is_of_round || is_of_ping || is_of_dead)
 		kith_partner_root(n, c->from, !is_same);
 	if (is_of_round)
 		kith_verdicts_on_digest(n, c->from, c->failed_digest);
@@ -283,6 +287,7 @@ static void on_put(struct kith_node *n, const struct context *c, const struct ki
 static void on_got(struct kith_node *n, const struct context *c, const struct kith_msg *m)
 {
 	kith_leave_on_got(n, c->from, m->k);
+	kith_crossing_on_got(n, c->from, m->k);
 }
 
 /* Wants what is newer there: at most as many as one list names, once a second per peer. */

@@ -61,7 +61,7 @@ static bool init_parts(struct kith_node *n, const struct kith_config *c)
 	kith_coord_init(n->coord);
 	kith_ledgers_init(n);
 	return kith_trust_init(n, c) && kith_peers_init(n, secret) && kith_gossip_init(n) &&
-	       kith_hints_init(n) && kith_queue_init(n) &&
+	       kith_hints_init(n) && kith_queue_init(n) && kith_crossing_init(n) && kith_border_init(n) &&
 	       kith_probes_init(n) && kith_period_init(n) && kith_relays_init(n) && kith_pings_init(n) &&
 	       kith_partners_init(n) && kith_leave_init(n) && kith_catalogue_init(n) &&
 	       kith_own_offers_init(n) && kith_join_init(n);
@@ -129,6 +129,8 @@ void kith_node_free(struct kith_node **np)
 	kith_expel_fini(n);
 	kith_own_fini(n);
 	kith_gossip_fini(n);
+	kith_crossing_fini(n);
+	kith_border_fini(n);
 	kith_hints_fini(n);
 	kith_queue_fini(n);
 	kith_probes_fini(n);

@@ -57,8 +57,10 @@
 #include "core/node/receive.h"
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
+#include "core/sync/border.h"
 #include "core/sync/feedback.h"
 #include "core/sync/sync.h"
+#include "core/transport/crossing.h"
 #include "core/transport/gossip.h"
 #include "core/transport/packet.h"
 #include "core/transport/stream.h"
@@ -75,6 +77,8 @@ struct kith_node_block {
 	struct kith_words words;
 	struct kith_trust trust;
 	struct kith_gossip gossip;
+	struct kith_crossing crossing;
+	struct kith_border border;
 	struct kith_peers peers;
 	struct kith_zones zones;
 	struct kith_budgets budgets;

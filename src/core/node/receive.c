@@ -133,7 +133,7 @@ static void add_referrals(struct kith_node *n, struct kith_packet *pk)
 {
 	struct kith_peer *others[KITH_JOIN_PARTNERS];
 	const uint32_t count =
-		kith_zone_pick(n, others, KITH_JOIN_PARTNERS, pk->to, KITH_ZONE_SYNC_FAR_PERMILLE);
+		kith_ring_pick(n, others, 0, KITH_JOIN_PARTNERS, pk->to, KITH_ANYWHERE);
 
 	for (uint32_t i = 0; i < count; i++)
 		kith_packet_add(pk,

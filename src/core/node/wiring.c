@@ -3,6 +3,7 @@
 
 #include "core/ingest/store.h"
 #include "core/local/rival.h"
+#include "core/transport/carrier.h"
 
 const kith_timer_handler kith_wiring_timers[KITH_TIMER_COUNT] = {
 #define X(name, handler) handler,
@@ -23,7 +24,12 @@ static const struct kith_peer_hooks peer_hooks = {
 
 static bool stream_opened(struct kith_node *n, struct kith_stream *s)
 {
-	return s->purpose == KITH_STREAM_FOR_IDLE ? kith_idle_on_open(n, s) : kith_sync_begin(n, s);
+	if (s->purpose == KITH_STREAM_FOR_IDLE)
+		return kith_idle_on_open(n, s);
+	if (!kith_sync_begin(n, s))
+		return false;
+	s->sync->is_over = kith_border_needs_no_sync(n, s);
+	return true;
 }
 
 /* An accepted stream is a synchronisation, unless its first frame asks for an idle connection. */
@@ -44,6 +50,19 @@ static enum kith_seed_result stream_failure(const struct kith_stream *s)
 	return s->sync != NULL && s->sync->overflows ? KITH_SEED_OVERFLOW : KITH_SEED_CLOSED;
 }
 
+static void synced(struct kith_node *n, const struct kith_stream *s, enum kith_seed_result result)
+{
+	/* A wrong clock makes the node refuse all records, including that of the peer. */
+	if (result != KITH_SEED_EXPIRED)
+		n->partners->is_informed |= kith_partner_is_ready(n, &s->peer, s->sync->peer_flags);
+	kith_join_hurry(n);
+	if (!n->partners->is_joined)
+		kith_carrier_introduce(n);
+	kith_partner_synced(n, &s->peer, s->sync->news, s->sync->is_initiator);
+	if (s->sync->news > 0)
+		kith_border_look(n);
+}
+
 /* Continues the synchronisation, and ends the stream when it is complete. */
 static void stream_writable(struct kith_node *n, struct kith_stream *s)
 {
@@ -55,12 +74,8 @@ static void stream_writable(struct kith_node *n, struct kith_stream *s)
 	if (s->sync->refusal == KITH_SEED_JOINED) {
 		struct kith_peer *p = kith_peer_find(n, &s->peer);
 
-		/* A wrong clock makes the node refuse all records, including that of the peer. */
-		if (result != KITH_SEED_EXPIRED)
-			n->partners->is_informed |=
-				kith_partner_is_ready(n, &s->peer, s->sync->peer_flags);
-		kith_join_hurry(n);
-		kith_partner_synced(n, &s->peer, s->sync->news, s->sync->is_initiator);
+		if (s->sync->hello_seen)
+			synced(n, s, result);
 		if (p != NULL && s->sync->is_initiator)
 			kith_gone_reached(n, p);
 		if (p != NULL && p->status == KITH_STATUS_FAILED) /* perhaps only TCP passes */
@@ -114,6 +129,8 @@ void kith_wiring_connect(struct kith_node_block *b)
 	n->words = &b->words;
 	n->trust = &b->trust;
 	n->gossip = &b->gossip;
+	n->crossing = &b->crossing;
+	n->border = &b->border;
 	n->peers = &b->peers;
 	n->zones = &b->zones;
 	n->budgets = &b->budgets;

@@ -202,12 +202,17 @@ enum {
 	KITH_OBSERVERS_NEAR = 3,
 	/* Every eighth probe crosses zones. */
 	KITH_ZONE_PROBE_FAR = 8,
-	/* How many of those that gossip is told, or synchronised with in joining, are far: what is missed
-	 * so comes with the next far ack. In a small group a tenth might be nobody: so many of its members
-	 * cross at least, with each of their fan-out, when they relay news. */
-	KITH_ZONE_GOSSIP_FAR_PERMILLE = 100,
-	KITH_ZONE_SYNC_FAR_PERMILLE = 250,
-	KITH_ZONE_CROSSERS = 2,
+	/* Members of a zone that announce the news of each origin there to the far groups; and the groups
+	 * to which a third zone announces it, on average at most. */
+	KITH_ZONE_BACKUPS = 3,
+	KITH_ZONE_DETOURS = 4,
+	/* Members of a zone that synchronise with other zones, and the time after which others take over. */
+	KITH_ZONE_REPAIRERS = 3,
+	KITH_ZONE_REPAIR_TURN_S = 32,
+	/* Records and events that wait for far groups, 1.3 KB at most each. Each priority leaves some
+	 * places to those above it. */
+	KITH_PARCELS_MAX = 2048,
+	KITH_PARCELS_RESERVED = 256,
 	/* Further members of a zone that are probed when one there does not answer. */
 	KITH_ZONE_CONFIRMS = 2,
 	/* Names of newest records in an ack whose root differs. */

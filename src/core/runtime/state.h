@@ -33,7 +33,8 @@
 	X(LAZY_GOSSIP, "lazy_gossip")                                                              \
 	X(LOST, "lost")                                                                            \
 	X(EVENT_RATE, "event_rate")                                                                \
-	X(SENDER, "sender")
+	X(SENDER, "sender")                                                                        \
+	X(CROSSING, "crossing")
 enum kith_limited {
 #define X(name, label) KITH_LIMITED_##name,
 	KITH_LIMITED(X)
@@ -98,6 +99,7 @@ struct kith_node {
 	/* transport/ */
 	const struct kith_stream_hooks *stream_hooks;
 	struct kith_stream_table *streams;
+	struct kith_crossing *crossing;
 
 	/* local/ */
 	struct kith_clocks *clocks;
@@ -126,6 +128,7 @@ struct kith_node {
 	struct kith_feedback_state *feedback;
 	struct kith_symptoms *symptoms;
 	struct kith_syncs *syncs;
+	struct kith_border *border;
 
 	/* broadcast/ */
 	struct kith_broadcasts *broadcasts; /* owned; NULL before the first event or query */

@@ -26,6 +26,8 @@ struct kith_node;
 	X(BACK, kith_suspect_on_back) \
 	X(GOSSIP, kith_gossip_on_tick) \
 	X(NEWS, kith_gossip_on_news) \
+	X(CROSSING, kith_crossing_on_timer) \
+	X(BORDER, kith_border_on_timer) \
 	X(RELAY, kith_relay_on_timer) \
 	X(PING, kith_ping_on_timer) \
 	X(STREAM, kith_stream_on_timer) \

@@ -5,6 +5,7 @@
 #include "core/members/peer.h"
 #include "core/members/zone.h"
 #include "core/runtime/state.h"
+#include "core/transport/carrier.h"
 #include "core/transport/packet.h"
 #include "core/transport/tree.h"
 #include "core/trust/fact.h"
@@ -144,8 +145,12 @@ void kith_gossip_put(struct kith_node *n, uint32_t *r, struct kith_fact *record,
 	const kith_us phase_us = n->timing.gossip_tick / (floods(n) ? 1 : FIRST_TICK_PARTS);
 
 	kith_rumor_add(n, r, record, lane);
-	if (has_id(record) && n->own->peer != NULL && is_owner(n->own->peer, record))
+	if (has_id(record) && n->own->peer != NULL && is_owner(n->own->peer, record)) {
 		kith_gossip_route(n, *r, record, KITH_TREE_ROOT);
+		kith_carrier_send(n, record, lane);
+	} else {
+		kith_carrier_back_up(n, record, lane, floods(n));
+	}
 	/* At a random phase, as if it had never stood still: all who wake by the same news would tick
 	 * together, and whom the first wave missed would wait for a whole tick. */
 	start_tick(n, 1 + kith_rng_below(&n->rng, (uint32_t)phase_us));
@@ -248,7 +253,8 @@ void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk)
 	const size_t len_before = pk->len;
 	struct filling f;
 
-	if (n->gossip->count == 0 || !kith_budget_allows(n, pk->to, kith_gossip_traffic(n)))
+	if (n->gossip->count == 0 || !kith_zone_is_near(n, pk->to) ||
+	    !kith_budget_allows(n, pk->to, kith_gossip_traffic(n)))
 		return;
 	f.pk = pk;
 	f.floods = floods(n) || (pk->to->record->body.flags & KITH_MEMBER_FETCHES) == 0;
@@ -297,7 +303,7 @@ static void prefer_observers(struct kith_node *n, struct kith_peer **to, uint32_
 	for (uint32_t i = 0; i + 1 < count && i < found; i++) {
 		struct kith_peer *next = observers[n->gossip->observer_turn++ % found];
 
-		if (!kith_zone_is_near(n, to[i]) || !kith_zone_is_near(n, next))
+		if (!kith_zone_is_near(n, next))
 			continue;
 		for (uint32_t k = 0; k < count; k++)
 			if (to[k] == next)
@@ -325,8 +331,7 @@ static void refute_to(struct kith_node *n, struct kith_peer *to)
 static bool tell_peers(struct kith_node *n, const struct kith_peer *except)
 {
 	struct kith_peer *to[KITH_GOSSIP_FANOUT];
-	const uint32_t count =
-		kith_zone_pick(n, to, KITH_GOSSIP_FANOUT, except, kith_zone_gossip_far_permille(n));
+	const uint32_t count = kith_ring_pick(n, to, 0, KITH_GOSSIP_FANOUT, except, KITH_NEAR);
 	bool told = false;
 	uint32_t i;
 

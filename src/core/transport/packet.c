@@ -146,6 +146,13 @@ void kith_packet_send(struct kith_node *n, struct kith_packet *pk)
 	kith_packet_send_to(n, pk, pk->to->addr_index);
 }
 
+void kith_packet_introduce_first(struct kith_node *n, struct kith_packet *pk)
+{
+	kith_packet_send(n, pk);
+	pk->is_intro = false;
+	pk->room = KITH_DATA_PLAIN_MAX;
+}
+
 void kith_packet_fill_send(struct kith_node *n, struct kith_packet *pk)
 {
 	kith_gossip_fill(n, pk);

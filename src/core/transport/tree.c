@@ -143,22 +143,6 @@ static void serve_near(struct kith_node *n, const struct batch *b, uint8_t depth
 	}
 }
 
-static void serve_far(struct kith_node *n, const struct batch *b)
-{
-	const uint32_t count = n->peers->count, start = kith_rng_below(&n->rng, count);
-	bool is_served[KITH_ZONES_MAX + 1] = {false};
-
-	for (uint32_t i = 0; i < count; i++) {
-		struct kith_peer *p = kith_ring_at(n, (start + i) % count);
-		const uint8_t group = n->zones->list[p->zone].group;
-
-		if (is_served[group] || kith_zone_is_near(n, p) || !is_reliable(p))
-			continue;
-		is_served[group] = true;
-		hand_over(n, b, p, 1);
-	}
-}
-
 static bool is_bad_news(const struct kith_rumor *r)
 {
 	struct kith_record_id id;
@@ -195,9 +179,7 @@ void kith_tree_flush(struct kith_node *n)
 		collect(n->gossip, depth, &b);
 		if (b.count == 0 || n->peers->push_only > 0) /* a joiner may just have met one */
 			continue;
-		if (depth == KITH_TREE_ROOT && n->zones->far > 0)
-			serve_far(n, &b);
-		serve_near(n, &b, depth == KITH_TREE_ROOT ? 1 : depth);
+		serve_near(n, &b, depth);
 	}
 	n->gossip->pending_count = 0;
 }

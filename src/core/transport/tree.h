@@ -4,7 +4,7 @@
  *
  * A node at depth d serves the near members that share the first d - 1 base-4 digits of its id. It
  * splits them by the next digit, hands each other part to a random member of that part, and splits
- * its own part further. The record's owner also hands depth 1 to one member of each far group.
+ * its own part further. core/transport/carrier.h starts a tree in each far group.
  *
  * No tree is stored, and parts never overlap, even if views differ. The announcements of
  * core/transport/gossip.h repair a lost branch.
@@ -17,7 +17,7 @@
 struct kith_node;
 
 /* The owner's depth, and the depth at which the first 32 bits of an id are used up. */
-enum { KITH_TREE_ROOT = 0, KITH_TREE_LEAF = 17 };
+enum { KITH_TREE_ROOT = 1, KITH_TREE_LEAF = 17 };
 
 /* Schedules a queued rumor for kith_tree_flush(), at most once in its life. */
 void kith_tree_add(struct kith_node *n, uint32_t number, uint8_t depth);

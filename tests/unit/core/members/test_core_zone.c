@@ -223,46 +223,37 @@ static void few_observe_whoever_there_is(void **state)
 	fix_end(&s.f);
 }
 
-static uint32_t far_of(struct scene *s, uint32_t per_mille, uint32_t times)
+static void a_pick_stays_in_its_group_and_reaches_every_member(void **state)
 {
-	struct kith_peer *out[3];
-	uint32_t far = 0, i, k;
+	bool is_far[KITH_GROUPS];
+	uint64_t picked = 0;
+	struct scene s;
 
-	for (i = 0; i < times; i++) {
-		assert_int_equal(kith_zone_pick(s->f.n, out, 3, NULL, per_mille), 3);
-		for (k = 0; k < 3; k++)
-			far += !kith_zone_is_near(s->f.n, out[k]);
-		assert_true(out[0] != out[1] && out[1] != out[2] && out[0] != out[2]);
-	}
-	return far;
+	(void)state;
+	setup(&s, 19, 20, 4, 0);
+	assert_int_equal(kith_zone_far_groups(s.f.n, is_far), 2);
+	for (int group = 0; group < KITH_GROUPS; group++)
+		for (int i = 0; is_far[group] && i < 400; i++) {
+			const struct kith_peer *p = kith_zone_pick_in(s.f.n, group);
+
+			assert_int_equal(s.f.n->zones->list[p->zone].group, group);
+			assert_true(kith_zone_is_remote(s.f.n, p));
+			picked |= UINT64_C(1) << p->slot;
+		}
+	assert_int_equal(__builtin_popcountll(picked), 24);
+	fix_end(&s.f);
 }
 
-static void as_many_cross_as_are_told_to(void **state)
+static void a_node_backs_up_three_near_members(void **state)
 {
+	uint32_t backed = 0;
 	struct scene s;
 
 	(void)state;
 	setup(&s, 19, 20, 0, 0);
-	assert_int_equal(far_of(&s, 0, 100), 0);
-	assert_in_range(far_of(&s, 100, 1000), 200, 400);
-	assert_in_range(far_of(&s, 1000, 1000), 1350, 1650); /* no more than among all */
-	assert_int_equal(kith_zone_gossip_far_permille(s.f.n), KITH_ZONE_GOSSIP_FAR_PERMILLE);
-	fix_end(&s.f);
-	setup(&s, 3, 60, 0, 0);
-	assert_int_equal(kith_zone_gossip_far_permille(s.f.n), 400);
-	fix_end(&s.f);
-	/* With too few near ones the others take their places. */
-	setup(&s, 3, 4, 0, 0);
-	kith_peer_set_status(s.f.n, person_peer(&s.f, &s.people[0]), KITH_STATUS_RESTARTING, NULL);
-	assert_int_equal(s.f.n->zones->far, 4);
-	assert_int_equal(far_of(&s, 0, 10), 10);
-	fix_end(&s.f);
-	/* And the other way round. */
-	setup(&s, 4, 4, 0, 0);
-	for (uint32_t i = 4; i < 7; i++)
-		kith_peer_set_status(s.f.n, person_peer(&s.f, &s.people[i]), KITH_STATUS_RESTARTING,
-				     NULL);
-	assert_in_range(far_of(&s, 1000, 100), 50, 100);
+	for (int i = 0; i < 19; i++)
+		backed += kith_zone_rank(s.f.n, &person_peer(&s.f, &s.people[i])->record->mid, 3) < 3;
+	assert_int_equal(backed, 3);
 	fix_end(&s.f);
 }
 
@@ -469,7 +460,8 @@ int main(void)
 		cmocka_unit_test(the_successor_is_near),
 		cmocka_unit_test(observers_are_of_the_zone_but_one),
 		cmocka_unit_test(few_observe_whoever_there_is),
-		cmocka_unit_test(as_many_cross_as_are_told_to),
+		cmocka_unit_test(a_pick_stays_in_its_group_and_reaches_every_member),
+		cmocka_unit_test(a_node_backs_up_three_near_members),
 		cmocka_unit_test(every_eighth_probe_crosses),
 		cmocka_unit_test(a_silent_zone_is_confirmed),
 		cmocka_unit_test(others_are_asked_not_it),

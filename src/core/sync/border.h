@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/sync/border.h: decides when a repairer synchronises with another zone (kith-protocol(7),
+ * Repairers).
+ *
+ * A different digest over there usually means that news is under way, or that another repairer is
+ * at work. So the node pings that member again, and synchronises once neither digest has moved.
+ */
+#ifndef KITH_CORE_BORDER_H
+#define KITH_CORE_BORDER_H
+
+#include "core/runtime/timer.h"
+#include <kith/types.h>
+
+struct kith_peer;
+struct kith_stream;
+
+struct kith_border {
+	struct kith_timer timer; /* is set while a member is watched */
+	struct kith_mid watched;
+	uint64_t their_root, local_sum; /* at its last answer */
+	kith_us gap_us;			/* between two pings */
+	uint32_t pings;
+	bool is_asked; /* the last ping has no answer yet */
+};
+
+KITH_MUST_USE bool kith_border_init(struct kith_node *n);
+void kith_border_fini(struct kith_node *n);
+/* Takes the view digest from a ping or an ack of a remote member. */
+void kith_border_on_root(struct kith_node *n, const struct kith_peer *p, const uint8_t root[8],
+			 bool differs);
+/* Call it when a sync has brought news, because no backup carries those records to other zones. */
+void kith_border_look(struct kith_node *n);
+/* Returns whether a dialled stream has done its job with the handshake. During a partition all
+ * hosts dial their seeds and the failed members, and each would fetch the same records when the
+ * link returns. */
+bool kith_border_needs_no_sync(const struct kith_node *n, const struct kith_stream *s);
+
+#endif

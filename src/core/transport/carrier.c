@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: ISC */
+#include "core/transport/carrier.h"
+
+#include "core/members/peer.h"
+#include "core/runtime/state.h"
+#include "core/services/catalogue.h"
+#include "core/transport/crossing.h"
+#include "core/trust/self.h"
+#include "wire/record_id.h"
+#include <string.h>
+
+enum { LIFE_PERIODS = 10 };
+
+/* A copy waits until the tree has shown whether other members have news too. An announcement waits
+ * until the copy can have spread in the far zone. */
+static const kith_us gather_us = 3 * KITH_MS, backup_gap_us = 12 * KITH_MS;
+
+static struct kith_parcel_terms copy_terms(const struct kith_node *n,
+					   enum kith_parcel_priority priority)
+{
+	return (struct kith_parcel_terms){.priority = priority,
+					  .is_copy = true,
+					  .delay_us =
+						  priority == KITH_PARCEL_CONTROL ? 0 : gather_us,
+					  .life_us = LIFE_PERIODS * n->timing.period};
+}
+
+/* A suspicion that arrived after an outage would only cost a refutation. */
+static struct kith_parcel_terms record_terms(const struct kith_node *n, uint8_t kind,
+					     enum kith_lane lane)
+{
+	struct kith_parcel_terms terms =
+		copy_terms(n, kind != KITH_RECORD_SERVICE ? KITH_PARCEL_CONTROL
+			      : lane == KITH_LANE_RECORD  ? KITH_PARCEL_BAD_NEWS
+							  : KITH_PARCEL_BULK);
+
+	if (kind == KITH_RECORD_SUSPICION)
+		terms.life_us = n->timing.period;
+	return terms;
+}
+
+/* An authority is no member, and counts as near in every zone. */
+static bool is_near(const struct kith_node *n, const struct kith_mid *origin)
+{
+	const struct kith_peer *p = kith_peer_find(n, origin);
+
+	return p == NULL || kith_zone_is_near(n, p);
+}
+
+/* Turns the terms into those of an announcement. Returns false if this node is no backup of the
+ * origin. Each other group has one backup too, because two zones may have lost only their own link.
+ */
+static bool becomes_backup(struct kith_node *n, const struct kith_mid *origin,
+			   struct kith_parcel_terms *terms)
+{
+	const uint32_t backups = is_near(n, origin) ? KITH_ZONE_BACKUPS : 1;
+	const uint32_t rank = kith_zone_rank(n, origin, backups);
+	bool is_far[KITH_GROUPS];
+	uint32_t others;
+
+	if (rank == backups)
+		return false;
+	terms->is_copy = false;
+	terms->is_spare = rank > 0;
+	terms->delay_us = (rank + 1) * backup_gap_us;
+	if (is_near(n, origin))
+		return true;
+	others = kith_zone_far_groups(n, is_far) - 1;
+	for (int group = 0; group < KITH_GROUPS && others > KITH_ZONE_DETOURS; group++)
+		terms->omits[group] = kith_rng_below(&n->rng, others) >= KITH_ZONE_DETOURS;
+	terms->omits[n->zones->list[kith_peer_find(n, origin)->zone].group] = true;
+	return others > 0;
+}
+
+/* The id after a copy starts the tree of the far group. An authority record has no id, so its
+ * backups send copies. */
+static void add_record(struct kith_node *n, struct kith_parcel_terms *terms,
+		       const struct kith_fact *record)
+{
+	uint8_t encoded[KITH_RECORD_ID_MAX];
+	struct kith_msg m[] = {{.kind = KITH_MSG_RECORD, .blob = record->raw},
+			       {.kind = KITH_MSG_HAVE, .d = terms->is_copy, .blob = {encoded, 0}}};
+	struct kith_record_id id;
+
+	if (!kith_record_id_of(record->raw, &id)) {
+		terms->is_copy = true;
+		kith_crossing_add(n, terms, m, 1);
+		return;
+	}
+	m[1].blob.len = kith_record_id_write(&id, encoded);
+	kith_crossing_add(n, terms, terms->is_copy ? m : &m[1], terms->is_copy ? 2 : 1);
+}
+
+void kith_carrier_send(struct kith_node *n, const struct kith_fact *record, enum kith_lane lane)
+{
+	struct kith_record_head head;
+	struct kith_parcel_terms terms;
+
+	if (n->zones->far == 0 || kith_record_read(record->raw.p, record->raw.len, &head) != 0)
+		return;
+	n->crossing->is_introduced |= head.kind == KITH_RECORD_MEMBER;
+	terms = record_terms(n, head.kind, lane);
+	add_record(n, &terms, record);
+}
+
+void kith_carrier_introduce(struct kith_node *n)
+{
+	const struct kith_service_entries *services = kith_catalogue_of(n, n->own->peer);
+
+	if (n->crossing->is_introduced)
+		return;
+	kith_carrier_send(n, &n->own->peer->record->fact, KITH_LANE_RECORD);
+	for (uint32_t i = 0; services != NULL && i < services->count; i++)
+		kith_carrier_send(n, &services->table[i].record->fact, KITH_LANE_SERVICE);
+}
+
+void kith_carrier_back_up(struct kith_node *n, const struct kith_fact *record, enum kith_lane lane,
+			  bool is_lossy)
+{
+	struct kith_record_head head;
+	struct kith_parcel_terms terms;
+
+	if (n->zones->far == 0 || kith_record_read(record->raw.p, record->raw.len, &head) != 0)
+		return;
+	if (head.kind == KITH_RECORD_SERVICE)
+		kith_crossing_note_load(n, record->raw.len);
+	terms = record_terms(n, head.kind, lane);
+	if (lane == KITH_LANE_LAZY || !becomes_backup(n, &head.owner, &terms))
+		return;
+	terms.is_copy = is_lossy && kith_crossing_backlog_us(n) == 0;
+	add_record(n, &terms, record);
+}
+
+void kith_carrier_event(struct kith_node *n, const struct kith_mid *origin,
+			const struct kith_msg *envelope, const struct kith_msg *head)
+{
+	struct kith_parcel_terms terms = copy_terms(n, KITH_PARCEL_BULK);
+
+	if (n->zones->far == 0)
+		return;
+	if (memcmp(origin, &n->own->peer->record->mid, sizeof(*origin)) == 0) {
+		kith_crossing_add(n, &terms, envelope, 1);
+		return;
+	}
+	kith_crossing_note_load(n, envelope->blob.len);
+	if (!becomes_backup(n, origin, &terms))
+		return;
+	/* A fetch would cost a round trip more, so the first near backup sends a lone event whole.
+	 */
+	if (!terms.is_spare && kith_crossing_backlog_us(n) == 0 && is_near(n, origin)) {
+		terms.is_spare = true;
+		terms.delay_us = gather_us;
+		kith_crossing_add(n, &terms, envelope, 1);
+	} else {
+		kith_crossing_add(n, &terms, head, 1);
+	}
+}
