@@ -181,6 +181,8 @@ libkith_core_la_SOURCES = \
 	%D%/sync/border.h \
 	%D%/sync/compare.c \
 	%D%/sync/compare.h \
+	%D%/sync/defer.c \
+	%D%/sync/defer.h \
 	%D%/sync/feedback.c \
 	%D%/sync/feedback.h \
 	%D%/sync/range.c \

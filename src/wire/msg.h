@@ -71,7 +71,10 @@ enum {
 	KITH_HELLO_JOIN = 1 << 0,
 	KITH_HELLO_WAITING = 1 << 1,
 	KITH_HELLO_READY = 1 << 2,
-	KITH_HELLO_LEARNING = 1 << 3 /* not ready, but in contact with a ready member */
+	KITH_HELLO_LEARNING = 1 << 3,  /* not ready, but in contact with a ready member */
+	KITH_HELLO_MAY_DEFER = 1 << 4, /* the caller can repeat its first question */
+	KITH_HELLO_LARGE = 1 << 5,     /* the caller's own catalogue is large */
+	KITH_HELLO_DEFERS = 1 << 6     /* the responder has skipped that question */
 };
 /* Flag of `idle`. */
 enum { KITH_IDLE_CLOSING = 1 << 0 };

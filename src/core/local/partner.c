@@ -162,6 +162,19 @@ static void seek_ready_member(struct kith_node *n)
 		kith_timer_set_earlier(n, &s->timer, kith_us_add(n->now, kith_timer_jittered(n, gap_us)));
 }
 
+/* Once three members have answered, a dial of a dead one delays the join only briefly. */
+static bool waits_for_stream(struct kith_node *n)
+{
+	struct kith_partners *s = n->partners;
+
+	if (s->stream == 0 || s->is_joined || !s->is_informed || s->count < KITH_JOIN_PARTNERS)
+		return s->stream != 0;
+	if (n->now >= s->began + KITH_UNDER_WAY)
+		return false;
+	kith_timer_set_earlier(n, &s->timer, s->began + KITH_UNDER_WAY);
+	return true;
+}
+
 void kith_partner_on_timer(struct kith_node *n, void *owner)
 {
 	struct kith_partners *s = n->partners;
@@ -169,7 +182,7 @@ void kith_partner_on_timer(struct kith_node *n, void *owner)
 
 	(void)owner;
 	seek_ready_member(n);
-	if (s->stream != 0 || n->own->is_over)
+	if (n->own->is_over || waits_for_stream(n))
 		return;
 	if (s->is_joined && !s->is_catching_up && !s->is_behind && !kith_partner_is_waiting(n))
 		return;

@@ -30,6 +30,14 @@ enum {
 	TURNS_MAX = 2 * KITH_MID_NIBBLES /* a level each, and then the owners */
 };
 
+static void take_place(struct kith_node *n, struct kith_sync *y)
+{
+	y->is_counted = kith_within(n, KITH_LIMITED_SYNCS, n->syncs->answering < KITH_SYNCS_MAX);
+	n->syncs->answering += y->is_counted;
+	if (!y->is_counted)
+		y->refusal = KITH_SEED_BUSY;
+}
+
 bool kith_sync_begin(struct kith_node *n, struct kith_stream *s)
 {
 	s->sync = kith_mem_new(&n->alloc, 1, sizeof(*s->sync));
@@ -46,10 +54,8 @@ bool kith_sync_begin(struct kith_node *n, struct kith_stream *s)
 	s->sync->tells_words = s->is_revoked;
 	if (s->is_revoked)
 		s->sync->refusal = KITH_SEED_UNTRUSTED;
-	else if (!kith_within(n, KITH_LIMITED_SYNCS, n->syncs->answering < KITH_SYNCS_MAX))
-		s->sync->refusal = KITH_SEED_BUSY;
-	s->sync->is_counted = s->sync->refusal == KITH_SEED_JOINED;
-	n->syncs->answering += s->sync->is_counted ? 1 : 0;
+	else
+		take_place(n, s->sync);
 	return true;
 }
 
@@ -61,6 +67,7 @@ void kith_sync_free(struct kith_node *n, struct kith_sync **sync)
 		return;
 	if (y->is_counted)
 		n->syncs->answering--;
+	kith_defer_on_end(n, y);
 	kith_mem_free(&n->alloc, y->questions);
 	kith_mem_free(&n->alloc, y->need.queue);
 	kith_mem_free(&n->alloc, y->todo.queue);
@@ -119,8 +126,9 @@ static bool on_hello(struct kith_node *n, struct kith_stream *s, const struct ki
 		refuse_surplus(n, s);
 	y->is_peer_joining = (m->f & KITH_HELLO_JOIN) != 0;
 	y->peer_flags = (uint32_t)m->f;
+	y->peer_members = m->o;
 	kith_peers_expect(n, m->o);
-	return m->p >= KITH_PROTOCOL_MIN;
+	return m->p >= KITH_PROTOCOL_MIN && kith_defer_on_hello(n, s);
 }
 
 static bool on_need(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
@@ -169,6 +177,7 @@ static void take(struct kith_node *n, struct kith_stream *s, struct kith_bytes c
 	switch (kith_store_record(n, kith_peer_find(n, &s->peer), certificate, record, way)) {
 	case KITH_STORE_NEWS:
 		s->sync->news++;
+		s->sync->news_bytes += certificate.len + record.len;
 		if (n->catalogue->count > services)
 			s->sync->bytes_of_services += record.len;
 		break;
@@ -254,9 +263,11 @@ static bool on_full(struct kith_node *n, struct kith_stream *s, const struct kit
 
 static bool on_end(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
 {
-	(void)n;
 	(void)m;
+	s->sync->has_asked |= s->sync->is_deferred;
 	kith_sync_hand_over(s->sync);
+	if (s->sync->is_deferred && s->sync->is_initiator)
+		kith_defer_wait(n, s);
 	return s->sync->turns < TURNS_MAX;
 }
 
@@ -274,11 +285,20 @@ static const struct {
 
 static bool handle(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
 {
-	const struct kith_sync *y = s->sync;
+	struct kith_sync *y = s->sync;
 	size_t i;
 
 	if (y->is_our_turn || y->is_over || y->hello_seen == (m->kind == KITH_MSG_HELLO))
 		return false;
+	if (y->is_deferred && !y->is_initiator) {
+		if (y->hello_sent ? m->kind == KITH_MSG_IDLE : m->kind != KITH_MSG_END)
+			return true; /* a keepalive, or the first question */
+		if (y->hello_sent) {
+			y->is_deferred = false;
+			n->syncs->deferred--;
+			take_place(n, y);
+		}
+	}
 	for (i = 0; i < sizeof(handlers) / sizeof(handlers[0]); i++)
 		if (handlers[i].kind == m->kind)
 			return handlers[i].handle(n, s, m);
@@ -320,6 +340,8 @@ bool kith_sync_frame(struct kith_node *n, struct kith_stream *s, struct kith_byt
 	struct kith_sync *y = s->sync;
 	struct kith_msg some[MESSAGES_AHEAD];
 	const uint64_t checked = n->stats.signatures_checked;
+	const uint32_t news = y->news;
+	const uint64_t news_bytes = y->news_bytes;
 	uint32_t unknown = 0, signatures = 0, count, i;
 	size_t at = 0;
 	int r;
@@ -343,6 +365,7 @@ bool kith_sync_frame(struct kith_node *n, struct kith_stream *s, struct kith_byt
 	} while (r == 1);
 	if (y->hello_seen && !s->is_revoked)
 		kith_partner_heard(n, &s->peer, y->peer_flags);
+	kith_defer_on_progress(n, y->news - news, (size_t)(y->news_bytes - news_bytes));
 	n->stats.messages_unknown += unknown;
 	return r == 0 && !is_over_rate(n, s, n->stats.signatures_checked - checked);
 }

@@ -20,6 +20,7 @@
 #define KITH_CORE_SYNC_H
 
 #include "core/runtime/limits.h"
+#include "core/sync/defer.h"
 #include "core/sync/range.h"
 #include "core/transport/stream.h"
 #include "wire/msg.h"
@@ -65,12 +66,14 @@ struct kith_question {
 struct kith_sync {
 	bool has_doubts; /* members that the peer lacks are probed (core/detector/hints.h) */
 	bool is_initiator, is_counted;
+	bool is_deferred; /* the caller has yet to repeat its first question */
+	struct kith_deferral deferral;
 	/* The responder's word why it answers nothing: BUSY or FULL; else JOINED. */
 	enum kith_seed_result refusal;
 	bool is_our_turn; /* to speak */
 	bool has_asked;   /* in the turn under way, whosever it is */
 	bool is_over;     /* the turn that asked nothing is written or read */
-	bool hello_sent, hello_seen;
+	bool hello_sent, hello_seen, busy_sent;
 	uint8_t turns;    /* begun; two honest sides are through after some */
 	/* The next turn of ours: ranges to ask about; owners to ask for, to send, and to compare. */
 	struct kith_question *questions; /* owned, a queue */
@@ -83,7 +86,7 @@ struct kith_sync {
 	/* The other has heard other words of authorities than we have: it is told all of ours. */
 	bool tells_words;
 	uint32_t word_at;
-	uint32_t peer_flags;  /* of its hello */
+	uint32_t peer_flags, peer_members; /* of its hello */
 	bool is_peer_joining; /* it gets a report on each failed or left member, */
 	uint32_t gone_at;     /* from this slot on */
 	struct kith_asked asked;             /* about ranges */
@@ -91,13 +94,15 @@ struct kith_sync {
 	uint64_t bytes_in;
 	uint64_t bytes_of_services; /* of them: that filled places which the catalogue has for them */
 	uint32_t news;    /* records taken */
+	uint64_t news_bytes;
 	bool has_expired; /* a record that came is over here, or from the future */
 	bool overflows;   /* there are more members than our table has room for */
 	uint32_t forged; /* bad signatures that came; the other may have no record here to charge */
 };
 
 struct kith_syncs {
-	uint32_t answering; /* as responder */
+	uint32_t answering, deferred; /* as responder */
+	struct kith_deferrals deferrals;
 	struct kith_bucket unlisted; /* signatures told by all who are no members here yet */
 };
 

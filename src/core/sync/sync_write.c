@@ -58,7 +58,7 @@ static void add_hello(struct kith_node *n, const struct kith_stream *s, struct f
 			     .trust = trust,
 			     .root = root,
 			     .o = s->is_revoked ? 0 : n->peers->count,
-			     .f = kith_partner_hello_flags(n)};
+			     .f = kith_partner_hello_flags(n) | kith_defer_hello_flags(n, s)};
 
 	if (!s->is_revoked) {
 		kith_peers_make_root(n, root);
@@ -243,10 +243,11 @@ static bool add_told(struct kith_node *n, struct kith_sync *y, struct kith_told 
 	return true;
 }
 
-static void add_busy(struct kith_node *n, struct frame *f)
+static void add_busy(struct kith_node *n, const struct kith_stream *s, struct frame *f)
 {
 	struct kith_peer *some[KITH_BUSY_NAMES];
-	const uint32_t count = kith_ring_pick(n, some, 0, KITH_BUSY_NAMES, NULL, KITH_ANYWHERE);
+	const uint32_t referred = kith_defer_referrals(n, s, some, KITH_BUSY_NAMES);
+	const uint32_t count = kith_ring_pick(n, some, referred, KITH_BUSY_NAMES, NULL, KITH_ANYWHERE);
 	struct kith_msg m = {.kind = KITH_MSG_BUSY};
 	uint32_t i;
 
@@ -255,6 +256,20 @@ static void add_busy(struct kith_node *n, struct frame *f)
 		m.items[m.item_count++] = some[i]->record->fact.raw;
 	}
 	add(f, &m);
+}
+
+/* Ends a turn that defers the sync. Returns false if the frame is full. */
+static bool add_deferral(struct kith_node *n, struct kith_stream *s, struct frame *f)
+{
+	struct kith_peer *some[KITH_JOIN_PARTNERS];
+	const uint32_t count = kith_defer_referrals(n, s, some, KITH_JOIN_PARTNERS);
+
+	/* A member with many suspicions may not fit, and is no good referral. */
+	for (uint32_t i = 0; i < count; i++)
+		if (!add_owner(n, s->sync, some[i], false, f) && i == 0)
+			return false;
+	s->sync->has_asked = true;
+	return add(f, &(struct kith_msg){.kind = KITH_MSG_END});
 }
 
 /* One frame of our turn; true when it holds the turn's end. */
@@ -269,12 +284,18 @@ static bool fill(struct kith_node *n, struct kith_stream *s, struct frame *f)
 		y->hello_sent = true;
 		/* The other sees that as well, and has its turn to tell what we lack. */
 		y->has_asked |= y->tells_words && !s->is_revoked;
-		if (y->refusal == KITH_SEED_BUSY)
-			add_busy(n, f);
-		else if (y->refusal == KITH_SEED_FULL)
+		if (y->refusal == KITH_SEED_FULL)
 			add(f, &full);
 	}
-	if (!add_words(n, s, f) || (y->refusal == KITH_SEED_JOINED && !add_all_gone(n, y, f)))
+	if (y->refusal == KITH_SEED_BUSY && !y->is_initiator && !y->busy_sent) {
+		add_busy(n, s, f);
+		y->busy_sent = true;
+	}
+	if (!add_words(n, s, f))
+		return false;
+	if (y->is_deferred)
+		return add_deferral(n, s, f);
+	if (y->refusal == KITH_SEED_JOINED && !add_all_gone(n, y, f))
 		return false;
 	while (y->question_at < y->question_count) {
 		kith_compare_question(n, &y->questions[y->question_at], &question);
@@ -318,7 +339,7 @@ bool kith_sync_pump(struct kith_node *n, struct kith_stream *s)
 	struct kith_sync *y = s->sync;
 	struct frame f = {.room = KITH_FRAME_MAX - KITH_FRAME_OVERHEAD};
 
-	if (y->is_over || !y->is_our_turn)
+	if (y->is_over || !y->is_our_turn || y->deferral.is_waiting)
 		return y->is_over;
 	f.p = kith_mem_bytes(&n->alloc, f.room);
 	if (f.p == NULL)
