@@ -23,7 +23,7 @@ enum {
 
 static const kith_us lan_rtt_us = 10 * KITH_MS;
 static const kith_us lan_patience_us = 250 * KITH_MS, wan_patience_us = 1500 * KITH_MS;
-static const kith_us zone_wait_us = 500 * KITH_MS, crossing_wait_us = 4 * KITH_SECOND;
+static const kith_us zone_wait_us = 500 * KITH_MS, crossing_wait_us = 8 * KITH_SECOND;
 
 /* Returns the next sync that this node has dialled, or NULL. `after` is NULL for the first. */
 static struct kith_stream *next_dialled(const struct kith_node *n, const struct kith_stream *after)
@@ -261,6 +261,10 @@ static kith_us held_until(const struct kith_node *n, const struct kith_stream *s
 	const struct kith_deferral *d = &s->sync->deferral;
 	const kith_us zone_until = d->began_at + zone_wait_us + 4 * kith_load_lag_us(n);
 
+	/* The sync would send the same records over the same link, and so end no sooner. */
+	if (!is_in_own_zone(n, s) && n->partners->is_informed && is_crossing_own_services(n) &&
+	    n->now < d->began_at + crossing_wait_us)
+		return n->now + lan_patience_us;
 	if (running_fetches(n) >= (all->has_fetched ? KITH_JOIN_PARTNERS - 1 : 1))
 		return d->due_at;
 	if (is_in_own_zone(n, s))
@@ -268,12 +272,7 @@ static kith_us held_until(const struct kith_node *n, const struct kith_stream *s
 	for (struct kith_stream *other = NULL; (other = next_waiting(n, other)) != NULL;)
 		if (is_in_own_zone(n, other))
 			return d->due_at;
-	if (!all->has_fetched)
-		return all->has_dialled_zone ? zone_until : n->now;
-	if (is_crossing_own_services(n))
-		return kith_us_min(n->now + lan_patience_us,
-				   n->partners->is_joined ? d->began_at + crossing_wait_us : zone_until);
-	return n->now;
+	return all->has_dialled_zone && !all->has_fetched ? zone_until : n->now;
 }
 
 /* The operator chose the seeds, so they are always heard: one liar may have named all others. */
