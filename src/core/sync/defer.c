@@ -16,12 +16,11 @@
 enum {
 	LARGE_BYTES = 64 * 1024, /* half a second at 1 Mbit/s */
 	MANY_SERVICES = 64,
-	DEFERRED_MAX = KITH_STREAMS_MAX / 16, /* as responder; further callers are refused */
 	LAN_BYTES_PER_S = 256000,
 	WAN_BYTES_PER_S = 32000
 };
 
-static const kith_us lan_rtt_us = 10 * KITH_MS;
+static const kith_us lan_rtt_us = 10 * KITH_MS, new_member_us = 10 * KITH_SECOND;
 static const kith_us lan_patience_us = 250 * KITH_MS, wan_patience_us = 1500 * KITH_MS;
 static const kith_us zone_wait_us = 500 * KITH_MS, crossing_wait_us = 8 * KITH_SECOND;
 
@@ -94,17 +93,19 @@ static bool is_catalogue_large(const struct kith_node *n)
 	return bytes >= LARGE_BYTES;
 }
 
+/* The first pass skips new members, which may still be fetching the catalogue themselves. */
 static uint32_t pick_in_zone(struct kith_node *n, const char *zone, const struct kith_mid *except,
 			     struct kith_peer **out, uint32_t most)
 {
 	const uint32_t total = n->peers->count, first = kith_rng_below(&n->rng, total);
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < total && count < most; i++) {
+	for (uint32_t i = 0; i < 2 * total && count < most; i++) {
 		struct kith_peer *p = kith_ring_at(n, (first + i) % total);
+		const bool is_new = kith_us_elapsed(p->since, n->now) < new_member_us;
 
-		if (!p->is_self && p->status == KITH_STATUS_ALIVE && p->record->body.addr_count > 0 &&
-		    strcmp(p->certificate->c.zone, zone) == 0 &&
+		if (is_new == (i >= total) && !p->is_self && p->status == KITH_STATUS_ALIVE &&
+		    p->record->body.addr_count > 0 && strcmp(p->certificate->c.zone, zone) == 0 &&
 		    memcmp(&p->record->mid, except, sizeof(*except)) != 0)
 			out[count++] = p;
 	}
@@ -119,7 +120,8 @@ uint32_t kith_defer_hello_flags(struct kith_node *n, const struct kith_stream *s
 
 	if (!y->is_initiator)
 		return y->is_deferred ? KITH_HELLO_DEFERS : 0;
-	y->deferral.is_allowed = !s->is_revoked && (!is_settled(n) || s->purpose == KITH_STREAM_FOR_SEED);
+	y->deferral.is_allowed =
+		!s->is_revoked && (!is_settled(n) || s->purpose == KITH_STREAM_FOR_SEED);
 	if (!y->deferral.is_allowed)
 		return 0;
 	return KITH_HELLO_MAY_DEFER | (is_catalogue_large(n) ? KITH_HELLO_LARGE : 0);
@@ -148,16 +150,20 @@ bool kith_defer_on_hello(struct kith_node *n, struct kith_stream *s)
 	struct kith_sync *y = s->sync;
 
 	if (y->is_initiator) {
+		n->syncs->deferrals.is_zone_ready |=
+			is_established(y->peer_flags) && is_in_own_zone(n, s);
 		y->is_deferred = (y->peer_flags & KITH_HELLO_DEFERS) != 0;
 		return !y->is_deferred ||
-		       (y->deferral.is_allowed && kith_timer_init(n, &y->deferral.timer, KITH_TIMER_DEFER, s));
+		       (y->deferral.is_allowed &&
+			kith_timer_init(n, &y->deferral.timer, KITH_TIMER_DEFER, s));
 	}
 	if (y->refusal != KITH_SEED_JOINED)
 		return true;
 	if (is_established(y->peer_flags) && is_first_fetch_moving(n)) {
 		y->refusal = KITH_SEED_BUSY;
 	} else if (should_defer(n, y)) {
-		y->is_deferred = kith_within(n, KITH_LIMITED_SYNCS, n->syncs->deferred < DEFERRED_MAX);
+		y->is_deferred =
+			kith_within(n, KITH_LIMITED_SYNCS, n->syncs->deferred < KITH_DEFERRED_MAX);
 		y->refusal = y->is_deferred ? KITH_SEED_JOINED : KITH_SEED_BUSY;
 		n->syncs->deferred += y->is_deferred;
 		n->syncs->answering--;
@@ -170,7 +176,8 @@ bool kith_defer_on_hello(struct kith_node *n, struct kith_stream *s)
 uint32_t kith_defer_referrals(struct kith_node *n, const struct kith_stream *s,
 			      struct kith_peer **out, uint32_t most)
 {
-	if (is_in_own_zone(n, s) || s->sync->peer_members >= n->peers->count || !should_defer(n, s->sync))
+	if (is_in_own_zone(n, s) || s->sync->peer_members >= n->peers->count ||
+	    !should_defer(n, s->sync))
 		return 0;
 	return pick_in_zone(n, s->certificate->c.zone, &s->peer, out, most);
 }
@@ -213,7 +220,8 @@ void kith_defer_wait(struct kith_node *n, struct kith_stream *s)
 	d->keepalive_at = n->now + KITH_SYNC_TIME / 3;
 	d->due_at = patience_until(n, s);
 	kith_timer_set(n, &d->timer, n->now);
-	if (!all->has_fetched && !all->has_dialled_zone && !is_in_own_zone(n, s) && !n->own->is_over)
+	if (!all->has_fetched && !all->has_dialled_zone && !is_in_own_zone(n, s) &&
+	    !n->own->is_over)
 		dial_zone(n, s);
 }
 
@@ -229,8 +237,8 @@ void kith_defer_on_progress(struct kith_node *n, uint32_t records, size_t bytes)
 	bytes *= running_fetches(n) > 1 ? 8 : 1;
 	for (struct kith_stream *s = NULL; (s = next_dialled(n, s)) != NULL;) {
 		struct kith_deferral *d = &s->sync->deferral;
-		const kith_us earned_us =
-			(kith_us)bytes * KITH_SECOND / (is_on_lan(n, s) ? LAN_BYTES_PER_S : WAN_BYTES_PER_S);
+		const kith_us earned_us = (kith_us)bytes * KITH_SECOND /
+					  (is_on_lan(n, s) ? LAN_BYTES_PER_S : WAN_BYTES_PER_S);
 
 		if (d->due_at != 0)
 			d->due_at = kith_us_min(d->due_at + earned_us, patience_until(n, s));
@@ -239,9 +247,11 @@ void kith_defer_on_progress(struct kith_node *n, uint32_t records, size_t bytes)
 
 void kith_defer_on_end(struct kith_node *n, struct kith_sync *y)
 {
-	kith_timer_fini(n, &y->deferral.timer);
-	n->syncs->deferred -= y->is_deferred && !y->is_initiator;
-	n->syncs->deferrals.has_fetched |= y->is_over && is_fetch(y);
+	if (y != NULL) {
+		kith_timer_fini(n, &y->deferral.timer);
+		n->syncs->deferred -= y->is_deferred && !y->is_initiator;
+		n->syncs->deferrals.has_fetched |= y->is_over && is_fetch(y);
+	}
 	for (struct kith_stream *s = NULL; (s = next_waiting(n, s)) != NULL;)
 		kith_timer_set(n, &s->sync->deferral.timer, n->now);
 }
@@ -252,6 +262,20 @@ static bool is_crossing_own_services(const struct kith_node *n)
 
 	return own != NULL && own->count >= MANY_SERVICES &&
 	       !kith_list_is_empty(&n->crossing->parcels[KITH_PARCEL_BULK]);
+}
+
+static bool may_zone_answer(const struct kith_node *n)
+{
+	for (struct kith_link *l = n->streams->list.next; l != &n->streams->list; l = l->next) {
+		const struct kith_stream *s = KITH_CONTAINER(l, struct kith_stream, link);
+		const struct kith_peer *p =
+			s->purpose == KITH_STREAM_FOR_SYNC ? kith_peer_find(n, &s->want) : NULL;
+
+		if (p != NULL && p->zone == n->zones->own &&
+		    (s->sync == NULL || !s->sync->hello_seen))
+			return true;
+	}
+	return n->syncs->deferrals.is_zone_ready;
 }
 
 /* Returns when to look at a waiting stream again, or a time up to now if it may go on. */
@@ -272,7 +296,7 @@ static kith_us held_until(const struct kith_node *n, const struct kith_stream *s
 	for (struct kith_stream *other = NULL; (other = next_waiting(n, other)) != NULL;)
 		if (is_in_own_zone(n, other))
 			return d->due_at;
-	return all->has_dialled_zone && !all->has_fetched ? zone_until : n->now;
+	return !all->has_fetched && may_zone_answer(n) ? zone_until : n->now;
 }
 
 /* The operator chose the seeds, so they are always heard: one liar may have named all others. */
@@ -292,7 +316,8 @@ static void send_keepalive(struct kith_node *n, struct kith_stream *s)
 
 	if (kith_msg_write(&(struct kith_msg){.kind = KITH_MSG_IDLE}, plain, sizeof(plain), &len))
 		kith_stream_send(n, s, plain, len, false);
-	kith_timer_set(n, &s->timer, kith_us_min(n->now + KITH_SYNC_TIME, s->opened + KITH_SYNC_TOTAL));
+	kith_timer_set(n, &s->timer,
+		       kith_us_min(n->now + KITH_SYNC_TIME, s->opened + KITH_SYNC_TOTAL));
 	s->sync->deferral.keepalive_at = n->now + KITH_SYNC_TIME / 3;
 }
 

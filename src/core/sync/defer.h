@@ -19,6 +19,9 @@ struct kith_peer;
 struct kith_stream;
 struct kith_sync;
 
+/* A responder refuses further callers, because each deferred sync holds a connection. */
+enum { KITH_DEFERRED_MAX = 64 };
+
 /* The caller's state of one stream. */
 struct kith_deferral {
 	struct kith_timer timer;
@@ -32,6 +35,8 @@ struct kith_deferral {
 struct kith_deferrals {
 	bool has_fetched; /* a sync with a ready member is complete */
 	bool has_dialled_zone;
+	bool is_zone_ready; /* an established member of the own zone has answered, perhaps as busy
+			     */
 	uint32_t credited_records;
 };
 
@@ -47,7 +52,7 @@ uint32_t kith_defer_referrals(struct kith_node *n, const struct kith_stream *s,
 void kith_defer_wait(struct kith_node *n, struct kith_stream *s);
 /* Counts the new records in a frame of any sync. */
 void kith_defer_on_progress(struct kith_node *n, uint32_t records, size_t bytes);
-/* Call it before any sync is freed. */
+/* Call it before any stream is freed. y is its sync, or NULL. */
 void kith_defer_on_end(struct kith_node *n, struct kith_sync *y);
 
 #endif

@@ -63,11 +63,11 @@ void kith_sync_free(struct kith_node *n, struct kith_sync **sync)
 {
 	struct kith_sync *y = *sync;
 
+	kith_defer_on_end(n, y);
 	if (y == NULL)
 		return;
 	if (y->is_counted)
 		n->syncs->answering--;
-	kith_defer_on_end(n, y);
 	kith_mem_free(&n->alloc, y->questions);
 	kith_mem_free(&n->alloc, y->need.queue);
 	kith_mem_free(&n->alloc, y->todo.queue);

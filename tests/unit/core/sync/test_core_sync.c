@@ -488,6 +488,60 @@ static void forgers_are_cut_off(void **state)
 	hostile_end(&h);
 }
 
+/* Sends a first turn that allows the node to defer. */
+static void ask_patiently(struct hostile *h, uint32_t flags)
+{
+	struct kith_msg all[3] = {line_hello(), list(zero, ones), {.kind = KITH_MSG_END}};
+
+	all[0].f |= KITH_HELLO_MAY_DEFER | flags;
+	line_say(&h->f, &h->l, all, 3, false);
+}
+
+static void a_small_catalogue_is_not_deferred(void **state)
+{
+	struct hostile h;
+
+	(void)state;
+	hostile_setup(&h);
+	ask_patiently(&h, 0);
+	assert_int_equal(line_heard(&h.l, KITH_MSG_OWNER, NULL), h.f.n->peers->count);
+	hostile_end(&h);
+}
+
+static void a_deferred_sync_needs_a_place_only_to_resume(void **state)
+{
+	const struct kith_msg again[2] = {list(zero, ones), {.kind = KITH_MSG_END}};
+	struct hostile h;
+
+	(void)state;
+	hostile_setup(&h);
+	ask_patiently(&h, KITH_HELLO_LARGE);
+	line_say(&h.f, &h.l, &(struct kith_msg){.kind = KITH_MSG_IDLE}, 1, false);
+	assert_int_equal(line_heard(&h.l, KITH_MSG_OWNER, NULL), 0);
+	assert_false(h.l.closed);
+	assert_int_equal(h.f.n->syncs->answering, 0);
+	h.f.n->syncs->answering = KITH_SYNCS_MAX;
+	line_say(&h.f, &h.l, again, 2, false);
+	assert_int_equal(line_heard(&h.l, KITH_MSG_BUSY, NULL), 1);
+	assert_int_equal(h.f.n->syncs->deferred, 0);
+	assert_int_equal(h.f.n->stats.syncs, 0);
+	h.f.n->syncs->answering = 0;
+	hostile_end(&h);
+}
+
+static void deferred_syncs_are_bounded(void **state)
+{
+	struct hostile h;
+
+	(void)state;
+	hostile_setup(&h);
+	h.f.n->syncs->deferred = KITH_DEFERRED_MAX;
+	ask_patiently(&h, KITH_HELLO_LARGE);
+	assert_int_equal(line_heard(&h.l, KITH_MSG_BUSY, NULL), 1);
+	assert_int_equal(h.f.n->syncs->deferred, KITH_DEFERRED_MAX);
+	hostile_end(&h);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -506,6 +560,9 @@ int main(void)
 		cmocka_unit_test(a_frame_has_so_many_signatures),
 		cmocka_unit_test(news_without_end_have_a_rate),
 		cmocka_unit_test(forgers_are_cut_off),
+		cmocka_unit_test(a_small_catalogue_is_not_deferred),
+		cmocka_unit_test(a_deferred_sync_needs_a_place_only_to_resume),
+		cmocka_unit_test(deferred_syncs_are_bounded),
 	};
 
 	return cmocka_run_group_tests_name("core/sync", tests, NULL, NULL);
