@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 static const kith_us sample_us = 100 * KITH_MS;
 
@@ -35,6 +36,12 @@ static bool is_awake(const struct cluster *c, uint32_t host)
 	return cluster_is_running(c, host) && !c->net.hosts[host].stopped;
 }
 
+static bool has_instance(const struct cluster *c, uint32_t host)
+{
+	return c->nodes[host].offer_count > 0 &&
+	       strcmp(c->nodes[host].offers[0].name, SCORE_SERVICE) == 0;
+}
+
 static void read_truth(struct score *s, uint32_t host)
 {
 	const struct cluster *c = s->cluster;
@@ -42,7 +49,7 @@ static void read_truth(struct score *s, uint32_t host)
 	s->hosts[host].is_right = false;
 	for (uint32_t owner = 0; owner < c->count; owner++)
 		s->hosts[host].pairs[owner].is_reachable =
-			c->nodes[owner].offer_count > 0 &&
+			has_instance(c, owner) &&
 			(is_awake(c, owner) || s->hosts[owner].is_kept_up) &&
 			net_path_is_open(&c->net, host, owner, 0, NET_CUT_TCP) &&
 			net_path_is_open(&c->net, owner, host, 0, NET_CUT_TCP);
@@ -55,7 +62,7 @@ static void read_answer(struct score *s, uint32_t host)
 	s->hosts[host].is_right = false;
 	for (uint32_t owner = 0; owner < c->count; owner++) {
 		struct pair *p = &s->hosts[host].pairs[owner];
-		const bool is_named = c->nodes[owner].offer_count > 0 &&
+		const bool is_named = has_instance(c, owner) &&
 				      answers_find(&c->nodes[host], owner, SCORE_SERVICE).port != 0;
 
 		s->changes += is_named != p->is_named;

@@ -10,8 +10,8 @@
 
 #include "sim/world/cluster.h"
 
-#define SCORE_SERVICE "web"
-enum { SCORE_LINK = 1 }; /* that of the office */
+#define SCORE_SERVICE "web" /* a host registers it before any other */
+enum { SCORE_LINK = 1 };    /* that of the office */
 
 /* Columns: name, heading. */
 #define SCORE_FIGURES(X)                                                                           \
