@@ -200,6 +200,8 @@ libkith_core_la_SOURCES = \
 	%D%/transport/gossip.h \
 	%D%/transport/handshake.c \
 	%D%/transport/handshake.h \
+	%D%/transport/pace.c \
+	%D%/transport/pace.h \
 	%D%/transport/packet.c \
 	%D%/transport/packet.h \
 	%D%/transport/stream.c \

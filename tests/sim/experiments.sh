@@ -37,7 +37,7 @@ PY
 
 run
 check "without a name it lists them" exits 0
-for name in bootstrap change churn crash crowd flipflop heal insiders join lifeguard lossy partial regions scale storm worst; do
+for name in bootstrap change churn crash crossing crowd flipflop heal insiders join lifeguard lossy partial regions scale storm worst; do
 	check "$name is in the list" says "^  $name  +[a-z]"
 done
 run botstrap
@@ -174,6 +174,12 @@ for loss in 91% 30 ''; do
 	run join --loss "$loss"
 	check "--loss '$loss' is refused" exits 2
 done
+run crossing --hosts 20 --json
+check "crossing" exits 0
+check "a service crosses for 1 KB and an event for 2 KB" holds \
+	'300 < rows[0]["cost_B"] < 1000 and 450 < rows[1]["cost_B"] < 2000'
+check "a fault on the way costs at most three more round trips" holds \
+	'len(rows) == 12 and all(r["all_median_s"] < 0.15 for r in rows)'
 run change --hosts 16 --json
 check "change" exits 0
 check "all know each of twenty, in time" holds \

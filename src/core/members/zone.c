@@ -105,6 +105,7 @@ void kith_zone_enter(struct kith_node *n, struct kith_peer *p)
 		memcpy(z->name, name, strlen(name) + 1);
 		memset(&z->rtts, 0, sizeof(z->rtts));
 		memset(&z->budget, 0, sizeof(z->budget));
+		z->is_introduced = false;
 	}
 	if (p->is_self) {
 		n->zones->own = p->zone;

@@ -32,6 +32,7 @@ struct kith_zone {
 	uint32_t present; /* of those, neither failed nor left */
 	struct kith_rtts rtts;
 	struct kith_budget budget;
+	bool is_introduced; /* a crossing has taken the local session there */
 	uint8_t group;    /* the place of its group's zone; KITH_ZONES_MAX: the small ones' */
 };
 

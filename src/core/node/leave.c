@@ -120,7 +120,7 @@ void kith_leave_begin(struct kith_node *n)
 	struct kith_leave *l = n->leave;
 
 	l->is_leaving = true;
-	l->id = (uint32_t)kith_rng_next(&n->rng) | 1u << 16; /* the crossing uses the lower ids */
+	l->id = (uint32_t)kith_rng_next(&n->rng) | 1u << 16; /* above those of kith_packet_add_put() */
 	l->until = kith_us_add(n->now, KITH_LEAVE_TIME);
 	kith_period_stop(n);
 	start(n);

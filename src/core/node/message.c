@@ -288,6 +288,7 @@ static void on_got(struct kith_node *n, const struct context *c, const struct ki
 {
 	kith_leave_on_got(n, c->from, m->k);
 	kith_crossing_on_got(n, c->from, m->k);
+	kith_pace_on_got(n, c->from, m->k);
 }
 
 /* Wants what is newer there: at most as many as one list names, once a second per peer. */

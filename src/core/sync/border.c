@@ -25,7 +25,7 @@ void kith_border_fini(struct kith_node *n)
 
 /* The repairers of both zones take turns, each long enough for a sync to show. The smaller zone
  * goes first, because its link would carry the syncs of all other zones at once. */
-static kith_us gap_us(const struct kith_node *n, const struct kith_peer *p, uint32_t rank)
+static uint32_t turn_of(const struct kith_node *n, const struct kith_peer *p, uint32_t rank)
 {
 	const struct kith_zone *here = &n->zones->list[n->zones->own],
 			       *there = &n->zones->list[p->zone];
@@ -33,7 +33,7 @@ static kith_us gap_us(const struct kith_node *n, const struct kith_peer *p, uint
 				       ? here->members > there->members
 				       : strcmp(here->name, there->name) > 0;
 
-	return (1 + 2 * rank + is_second) * (KITH_UNDER_WAY + 4 * kith_rtt_expected_us(n, p));
+	return 2 * rank + is_second;
 }
 
 static void begin_watch(struct kith_node *n, const struct kith_peer *p, const uint8_t root[8])
@@ -43,10 +43,13 @@ static void begin_watch(struct kith_node *n, const struct kith_peer *p, const ui
 
 	if (rank == KITH_ZONE_REPAIRERS)
 		return;
+	/* Nothing is under way at the end of a partition. */
+	if (turn_of(n, p, rank) == 0 && n->peers->isolated && kith_partner_try(n, p))
+		return;
 	b->watched = p->record->mid;
 	b->their_root = kith_get_u64(root);
 	b->local_sum = n->peers->leaf_sum;
-	b->gap_us = gap_us(n, p, rank);
+	b->gap_us = (1 + turn_of(n, p, rank)) * (KITH_UNDER_WAY + 4 * kith_rtt_expected_us(n, p));
 	b->pings = 0;
 	b->is_asked = false;
 	kith_timer_set(n, &b->timer, n->now + b->gap_us);

@@ -344,7 +344,7 @@ bool kith_sync_pump(struct kith_node *n, struct kith_stream *s)
 	f.p = kith_mem_bytes(&n->alloc, f.room);
 	if (f.p == NULL)
 		return false;
-	while (y->is_our_turn && s->ahead < KITH_STREAM_AHEAD) {
+	while (y->is_our_turn && s->ahead < KITH_STREAM_AHEAD && kith_pace_allows(n, s)) {
 		f.len = f.signatures = 0;
 		if (fill(n, s, &f))
 			kith_sync_hand_over(y);

@@ -50,10 +50,10 @@ static bool is_near(const struct kith_node *n, const struct kith_mid *origin)
 /* Turns the terms into those of an announcement. Returns false if this node is no backup of the
  * origin. Each other group has one backup too, because two zones may have lost only their own link.
  */
-static bool becomes_backup(struct kith_node *n, const struct kith_mid *origin,
+static bool becomes_backup(struct kith_node *n, const struct kith_mid *origin, bool is_lossy,
 			   struct kith_parcel_terms *terms)
 {
-	const uint32_t backups = is_near(n, origin) ? KITH_ZONE_BACKUPS : 1;
+	const uint32_t backups = is_near(n, origin) || is_lossy ? KITH_ZONE_BACKUPS : 1;
 	const uint32_t rank = kith_zone_rank(n, origin, backups);
 	bool is_far[KITH_GROUPS];
 	uint32_t others;
@@ -125,7 +125,7 @@ void kith_carrier_back_up(struct kith_node *n, const struct kith_fact *record, e
 	if (head.kind == KITH_RECORD_SERVICE)
 		kith_crossing_note_load(n, record->raw.len);
 	terms = record_terms(n, head.kind, lane);
-	if (lane == KITH_LANE_LAZY || !becomes_backup(n, &head.owner, &terms))
+	if (lane == KITH_LANE_LAZY || !becomes_backup(n, &head.owner, is_lossy, &terms))
 		return;
 	terms.is_copy = is_lossy && kith_crossing_backlog_us(n) == 0;
 	add_record(n, &terms, record);
@@ -143,7 +143,7 @@ void kith_carrier_event(struct kith_node *n, const struct kith_mid *origin,
 		return;
 	}
 	kith_crossing_note_load(n, envelope->blob.len);
-	if (!becomes_backup(n, origin, &terms))
+	if (!becomes_backup(n, origin, false, &terms))
 		return;
 	/* A fetch would cost a round trip more, so the first near backup sends a lone event whole.
 	 */

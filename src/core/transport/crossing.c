@@ -221,10 +221,12 @@ static void find_losses(struct kith_node *n, int group)
 static kith_us timeout_us(const struct kith_node *n, const struct kith_send_window *w,
 			  const struct kith_peer *to)
 {
+	const bool is_unmeasured = w->last_rtt_us == 0 && kith_rtt_expected_us(n, to) == 0;
 	const kith_us usual_us =
 		kith_us_max(kith_rtt_timeout(n, to), 2 * w->last_rtt_us) + 4 * kith_load_lag_us(n);
 
-	return (usual_us << (w->losses > 0 ? w->losses - 1 : 0)) + kith_crossing_backlog_us(n) / 8;
+	return (usual_us << ((w->losses > 0 ? w->losses - 1 : 0) + is_unmeasured)) +
+	       kith_crossing_backlog_us(n) / 8;
 }
 
 /* Returns whether a service or an event may go now. If other members have much news too, they all
@@ -281,6 +283,8 @@ static bool begin_datagram(struct kith_node *n, struct shipment *s, int priority
 	if (w->flying == FLIGHTS ||
 	    (to != NULL && first->is_copy && priority != KITH_PARCEL_CONTROL && !is_open(n, w, to)))
 		return false;
+	if (to != NULL && w->losses > 0 && w->flying == 0)
+		n->zones->list[to->zone].is_introduced = false;
 	if (to == NULL || !kith_packet_begin_for(n, &s->packet, to, traffic)) {
 		wake_at(n, n->now + blocked_retry_us);
 		return false;
@@ -317,13 +321,11 @@ static void send_datagram(struct kith_node *n, struct shipment *s)
 	const struct kith_peer *to = s->packet.to;
 
 	if (s->has_copy) {
-		const struct kith_msg put = {.kind = KITH_MSG_PUT,
-					     .k = n->crossing->last_put_id % UINT16_MAX + 1};
+		const uint32_t put_id = kith_packet_add_put(n, &s->packet);
 
-		n->crossing->last_put_id = put.k;
-		kith_packet_add(&s->packet, &put);
+		n->zones->list[to->zone].is_introduced = true;
 		w->flights[s->flight] =
-			(struct flight){put.k, to->slot, n->now, n->now + timeout_us(n, w, to)};
+			(struct flight){put_id, to->slot, n->now, n->now + timeout_us(n, w, to)};
 		w->flying++;
 		wake_at(n, w->flights[s->flight].lost_at);
 	}

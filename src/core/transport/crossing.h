@@ -37,7 +37,6 @@ struct kith_parcel_terms {
 struct kith_crossing {
 	struct kith_link parcels[KITH_PARCEL_PRIORITIES]; /* owned; oldest first */
 	uint32_t count;
-	uint32_t last_put_id;
 	bool is_introduced; /* a parcel has had the local member record */
 	struct kith_send_window *windows[KITH_GROUPS]; /* owned; NULL before the first parcel */
 	kith_us drained_at; /* when a thin link would have carried the recent news of other members

@@ -14,6 +14,12 @@
 
 enum { ID_LIST_HEAD = 6 }; /* array, kind, depth and length */
 
+/* Later sessions still introduce themselves, because they may carry a renewed certificate. */
+static bool is_introduced_there(const struct kith_node *n, const struct kith_peer *to)
+{
+	return n->zones->list[to->zone].is_introduced && n->stats.sessions == 1 && !kith_zone_is_near(n, to);
+}
+
 bool kith_packet_begin_as(struct kith_node *n, struct kith_packet *pk, struct kith_peer *to,
 			  enum kith_packet_form form, enum kith_traffic traffic)
 {
@@ -29,7 +35,7 @@ bool kith_packet_begin_as(struct kith_node *n, struct kith_packet *pk, struct ki
 	pk->room = KITH_DATA_PLAIN_MAX;
 	pk->wants_intro = form == KITH_PACKET_INTRO_WANT;
 	pk->is_intro = form >= KITH_PACKET_INTRO ||
-		       (form == KITH_PACKET_ANY && !to->heard_session &&
+		       (form == KITH_PACKET_ANY && !to->heard_session && !is_introduced_there(n, to) &&
 			own->agreed_at <= own->session_since &&
 			kith_us_elapsed(n->own->session_since, n->now) < KITH_INTRO_TIME);
 	if (pk->is_intro) {
@@ -65,6 +71,15 @@ bool kith_packet_add_record(struct kith_packet *pk, struct kith_bytes record)
 	struct kith_msg m = {.kind = KITH_MSG_RECORD, .blob = record};
 
 	return kith_packet_add(pk, &m);
+}
+
+uint32_t kith_packet_add_put(struct kith_node *n, struct kith_packet *pk)
+{
+	const struct kith_msg put = {.kind = KITH_MSG_PUT, .k = n->gossip->last_put_id % UINT16_MAX + 1};
+
+	n->gossip->last_put_id = put.k;
+	(void)kith_packet_add(pk, &put);
+	return put.k;
 }
 
 size_t kith_packet_left(const struct kith_packet *pk, const struct kith_id_list *ids)

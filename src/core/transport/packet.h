@@ -54,6 +54,8 @@ KITH_MUST_USE bool kith_packet_begin_for(struct kith_node *n, struct kith_packet
 /* False: it does not fit; nothing was added. */
 bool kith_packet_add(struct kith_packet *pk, const struct kith_msg *m);
 bool kith_packet_add_record(struct kith_packet *pk, struct kith_bytes record);
+/* Adds an empty `put`, which asks for an acknowledgement. Returns its id, from 1 to 65535. */
+uint32_t kith_packet_add_put(struct kith_node *n, struct kith_packet *pk);
 /* Returns the bytes that remain in the packet once it holds the list. */
 size_t kith_packet_left(const struct kith_packet *pk, const struct kith_id_list *ids);
 /* Returns false, and adds nothing, if the list would no longer fit into the packet. */

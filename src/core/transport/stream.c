@@ -53,6 +53,7 @@ static void stream_free(struct kith_node *n, struct kith_stream *s)
 	if (is_unproven(s))
 		n->streams->unproven--;
 	kith_timer_fini(n, &s->timer);
+	kith_timer_fini(n, &s->pace.timer);
 	n->stream_hooks->release(n, &s->sync);
 	if (s->certificate != NULL)
 		kith_fact_unref(n, &s->certificate->fact);
@@ -237,6 +238,7 @@ static void count_zone(struct kith_node *n, const struct kith_stream *s, uint64_
 void kith_stream_write(struct kith_node *n, struct kith_stream *s, const uint8_t *p, size_t len)
 {
 	s->ahead += (uint32_t)len;
+	s->pace.written_bytes += (uint32_t)len;
 	spend(n, s, len);
 	count_zone(n, s, &n->stats.zone_bytes_sent, len);
 	kith_out_stream(n, s->id, p, len);

@@ -12,6 +12,7 @@
 #include "core/runtime/bucket.h"
 #include "core/runtime/limits.h"
 #include "core/runtime/timer.h"
+#include "core/transport/pace.h"
 #include "seal/stream.h"
 #include "wire/msg.h"
 #include <kith/kith.h>
@@ -56,6 +57,7 @@ struct kith_stream {
 	uint32_t rx_len, rx_room;
 	uint32_t ahead;             /* written since the last WRITABLE */
 	kith_us opened;             /* when it became OPEN */
+	struct kith_pace pace;
 	struct kith_timer timer;
 };
 

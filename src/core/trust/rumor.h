@@ -48,7 +48,7 @@ struct kith_gossip {
 	struct kith_rumor_list queue[KITH_LANE_COUNT][KITH_SENDS_MAX];
 	uint64_t busy[KITH_LANE_COUNT]; /* bit i: the list of those sent i times is not empty */
 	uint32_t count, lazy_count;
-	uint32_t packet_stamp;
+	uint32_t packet_stamp, last_put_id;
 	uint32_t picks; /* counts slots for the fifth */
 	struct kith_timer tick;
 	struct kith_bucket relayed; /* datagrams of news relayed on receipt */
