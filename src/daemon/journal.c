@@ -9,7 +9,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-enum { BATCH_BYTES = 6 << 10, BACKLOG_BYTES = 512 << 10 };
+/* Churn cannot fill the backlog, so the failure of a member still finds space. */
+enum { BATCH_BYTES = 6 << 10, CHURN_BYTES = 512 << 10, BACKLOG_BYTES = 768 << 10 };
 static const double batch_s = 1., retry_s = 2.;
 
 static size_t max_bytes(const struct kith_daemon *d)
@@ -27,11 +28,13 @@ static void reset(struct kith_buf *b, size_t max)
 static void add_line(struct kith_journal *j, struct kith_history_entry e)
 {
 	char line[KITH_HISTORY_LINE_BYTES];
+	const bool is_refused = j->lines.len >= CHURN_BYTES && kith_journal_is_churn(&e);
 
 	e.unix_ms = kith_clock_unix_ms();
-	kith_buf_add(&j->lines, line, kith_history_format(&e, line));
-	j->lost += j->lines.bad;
-	j->lost_in_all += j->lines.bad;
+	if (!is_refused)
+		kith_buf_add(&j->lines, line, kith_history_format(&e, line));
+	j->lost += is_refused || j->lines.bad;
+	j->lost_in_all += is_refused || j->lines.bad;
 }
 
 /* Moves the collected lines to the task, unless its backlog has no space for them. */

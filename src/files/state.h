@@ -12,7 +12,7 @@
  *	has-services   exists once `services` does, so that the loss of that file shows
  *	retries        idempotency keys and their results (files/kept.h)
  *	names          members that arrived under a name in use (files/kept.h)
- *	history        the history (query/codec/history_line.h); history.old is its older half
+ *	history        the history (query/codec/history_line.h); history.* are its older parts
  *	machine        marks the machine that installed a ticket (files/machine.h)
  *	left-permanently   no member starts here while it exists; only its name counts
  *	revoked        kithd last stopped because it was revoked; only its name counts
@@ -44,6 +44,8 @@
 #define KITH_STATE_MACHINE "machine"
 #define KITH_STATE_HISTORY "history"
 #define KITH_STATE_HISTORY_OLD "history.old"
+#define KITH_STATE_HISTORY_LONG "history.long"
+#define KITH_STATE_HISTORY_LONG_OLD "history.long.old"
 #define KITH_STATE_LEFT "left-permanently"
 #define KITH_STATE_REVOKED "revoked"
 #define KITH_STATE_FIRST "first-host"

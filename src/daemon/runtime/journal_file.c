@@ -11,7 +11,11 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { INSTANCES_MAX = 4096 };
+enum { INSTANCES_MAX = 4096, LASTING_MAX_BYTES = 32 << 20 };
+
+/* Oldest first. */
+static const char *const names[] = {KITH_STATE_HISTORY_LONG_OLD, KITH_STATE_HISTORY_LONG,
+				    KITH_STATE_HISTORY_OLD, KITH_STATE_HISTORY};
 
 /* A registered instance that matches the query, as digests. */
 struct instance {
@@ -69,25 +73,25 @@ static int fill(int fd, size_t max_bytes, struct kith_buf *lines)
 	return 0;
 }
 
-int kith_journal_append(const char *dir, size_t max_bytes, struct kith_buf *lines)
+static int fill_file(const char *dir, const char *name, size_t max_bytes, struct kith_buf *lines)
 {
-	char path[KITH_PATH_MAX], old[KITH_PATH_MAX];
-	int error = 0;
+	char path[KITH_PATH_MAX];
+	const int fd = open(path_of(dir, name, path),
+			    O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	int error;
 
-	path_of(dir, KITH_STATE_HISTORY, path);
-	while (error == 0 && lines->len > 0) {
-		const int fd =
-			open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-
-		if (fd < 0)
-			return errno;
-		error = fill(fd, max_bytes / 2, lines);
-		close(fd);
-		if (error == 0 && lines->len > 0 &&
-		    rename(path, path_of(dir, KITH_STATE_HISTORY_OLD, old)) != 0)
-			error = errno;
-	}
+	if (fd < 0)
+		return errno;
+	error = fill(fd, max_bytes, lines);
+	close(fd);
 	return error;
+}
+
+static int rename_file(const char *dir, const char *from, const char *to)
+{
+	char from_path[KITH_PATH_MAX], to_path[KITH_PATH_MAX];
+
+	return rename(path_of(dir, from, from_path), path_of(dir, to, to_path)) == 0 ? 0 : errno;
 }
 
 static void keep_newest(struct kith_journal_search *s)
@@ -188,13 +192,61 @@ static int scan_file(const char *dir, const char *name, kith_journal_visit_f *vi
 	return error;
 }
 
+bool kith_journal_is_churn(const struct kith_history_entry *e)
+{
+	static const char *const routine[] = {"joined", "updated", "left", "reaped"};
+
+	for (size_t i = 0; i < sizeof(routine) / sizeof(*routine); i++)
+		if (strcmp(e->kind, "member") == 0 && strcmp(e->event, routine[i]) == 0)
+			return true;
+	return strcmp(e->kind, "service") == 0;
+}
+
+static void collect_lasting(void *lines, struct kith_bytes line, const struct kith_history_entry *e)
+{
+	if (!kith_journal_is_churn(e))
+		kith_buf_add(lines, line.p, line.len);
+}
+
+/* The rename comes before the copy: it frees disk space, and a crash then repeats no entry. */
+static int rotate(const char *dir, size_t max_bytes)
+{
+	struct kith_buf lasting;
+	int error;
+
+	kith_buf_init(&lasting, &kith_alloc_libc, LASTING_MAX_BYTES);
+	/* An unreadable file must not stop the history. */
+	(void)scan_file(dir, KITH_STATE_HISTORY_OLD, collect_lasting, &lasting);
+	error = rename_file(dir, KITH_STATE_HISTORY, KITH_STATE_HISTORY_OLD);
+	while (error == 0 && lasting.len > 0) {
+		error = fill_file(dir, KITH_STATE_HISTORY_LONG, max_bytes / 8, &lasting);
+		if (error == 0 && lasting.len > 0)
+			error = rename_file(dir, KITH_STATE_HISTORY_LONG,
+					    KITH_STATE_HISTORY_LONG_OLD);
+	}
+	kith_buf_fini(&lasting);
+	return error;
+}
+
+int kith_journal_append(const char *dir, size_t max_bytes, struct kith_buf *lines)
+{
+	int error = 0;
+
+	while (error == 0 && lines->len > 0) {
+		error = fill_file(dir, KITH_STATE_HISTORY, max_bytes / 8 * 3, lines);
+		if (error == 0 && lines->len > 0)
+			error = rotate(dir, max_bytes);
+	}
+	return error;
+}
+
 int kith_journal_scan(const char *dir, struct kith_bytes unwritten, kith_journal_visit_f *visit,
 		      void *ctx)
 {
-	int error = scan_file(dir, KITH_STATE_HISTORY_OLD, visit, ctx);
+	int error = 0;
 
-	if (error == 0)
-		error = scan_file(dir, KITH_STATE_HISTORY, visit, ctx);
+	for (size_t i = 0; error == 0 && i < sizeof(names) / sizeof(*names); i++)
+		error = scan_file(dir, names[i], visit, ctx);
 	scan_lines(unwritten, visit, ctx);
 	return error;
 }

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: ISC */
-/* The two files of the history. These functions block, so the saver's thread runs them. */
+/*
+ * The files of the history. These functions block, so the saver's thread runs them.
+ *
+ *	history --full--> history.old --without the churn--> history.long --full--> history.long.old
+ */
 #ifndef KITH_DAEMON_JOURNAL_FILE_H
 #define KITH_DAEMON_JOURNAL_FILE_H
 
@@ -16,10 +20,12 @@ struct kith_journal_search {
 typedef void kith_journal_visit_f(void *ctx, struct kith_bytes line,
 				  const struct kith_history_entry *e);
 
-/* Appends without fsync, and removes the written lines from `lines`. A file that reaches half of
- * `max_bytes` replaces the older one. Returns 0 or errno. */
+/* Returns whether the entry is one that a healthy, changing cluster makes in large numbers. */
+bool kith_journal_is_churn(const struct kith_history_entry *e);
+/* Appends without fsync, and removes the written lines from `lines`. All files together stay within
+ * `max_bytes`. Returns 0 or errno. */
 int kith_journal_append(const char *dir, size_t max_bytes, struct kith_buf *lines);
-/* Visits each intact entry of both files and then of `unwritten`. Returns 0 or errno. */
+/* Visits each intact entry of all files and then of `unwritten`. Returns 0 or errno. */
 int kith_journal_scan(const char *dir, struct kith_bytes unwritten, kith_journal_visit_f *visit,
 		      void *ctx);
 /* Searches the same entries. Returns 0 or errno. */
