@@ -16,12 +16,11 @@ int kith_app_init(struct kith_app *s, const struct kith_rpc_host *host, struct k
 	if (host->node == NULL || host->directory == NULL || host->leave == NULL ||
 	    host->cluster == NULL || host->version == NULL)
 		return KITH_EINVAL;
-	*s = (struct kith_app){
-		.host = *host, .t = t, .born = t.now, .changed_lost = host->directory->index};
+	*s = (struct kith_app){.host = *host, .t = t, .born = t.now};
 	if (host->alloc.realloc == NULL)
 		s->host.alloc = kith_alloc_libc;
 	for (int i = 0; i < KITH_CHANGED_KIND_COUNT; i++)
-		s->changed_of[i] = s->changed_lost;
+		s->changed_of[i] = s->changed[i].lost = host->directory->index;
 	kith_list_init(&s->waits);
 	kith_list_init(&s->feeds.all);
 	kith_retries_init(&s->retries, &s->host.alloc);
@@ -36,7 +35,8 @@ void kith_app_fini(struct kith_app *s)
 	kith_mem_free(&s->host.alloc, s->departed);
 	kith_mem_free(&s->host.alloc, s->revoked);
 	kith_mem_free(&s->host.alloc, s->expired);
-	kith_mem_free(&s->host.alloc, s->changed);
+	for (int i = 0; i < KITH_CHANGED_KIND_COUNT; i++)
+		kith_mem_free(&s->host.alloc, s->changed[i].all);
 	kith_retries_fini(&s->retries);
 	kith_near_fini(&s->near, &s->host.alloc);
 	s->host.node = NULL;

@@ -77,14 +77,17 @@ struct poll {
 static void answer(struct kith_request *r, const struct poll *p)
 {
 	const struct kith_app *s = r->s;
+	const struct kith_changed *c;
 
 	kith_reply_ok(r);
 	kith_write_key_array(&r->w, "changes");
-	for (uint32_t i = 0; i < s->changed_count; i++)
-		if (kith_changed_is_wanted(s, kith_changed_at(s, i), p->from, p->kinds, p->filter))
-			write_change(&r->w, kith_changed_at(s, i));
+	for (uint64_t at = p->from; (c = kith_changes_next(s, at, p->kinds, p->filter)) != NULL;
+	     at = c->index)
+		write_change(&r->w, c);
 	kith_write_end(&r->w);
-	kith_write_key_bool(&r->w, "lost", p->from < s->changed_lost || p->from > s->host.directory->index);
+	kith_write_key_bool(&r->w, "lost",
+			    kith_changes_are_lost(s, p->from, p->kinds) ||
+				    p->from > s->host.directory->index);
 	if (p->from < s->changed_unlisted)
 		kith_write_key_bool(&r->w, "unlisted", true);
 	kith_reply_end(r);
@@ -106,8 +109,8 @@ static void step(struct kith_request *r)
 		return;
 	}
 	r->s->changed_awaited |= p->kinds;
-	if (p->filter != NULL && r->s->changed_count > 0) /* what was judged may be forgotten */
-		p->from = kith_changed_at(r->s, r->s->changed_count - 1)->index;
+	if (p->filter != NULL && kith_changes_newest(r->s) > 0) /* what was judged may be forgotten */
+		p->from = kith_changes_newest(r->s);
 }
 
 static void begin(struct kith_request *r, uint64_t wait_ms)

@@ -7,26 +7,25 @@
 #include "query/state/filter.h"
 #include "query/state/members.h"
 
-struct kith_changed *kith_changed_at(const struct kith_app *s, uint32_t i)
+static struct kith_changed *changed_at(const struct kith_changed_ring *ring, uint32_t i)
 {
-	return &s->changed[(s->changed_at + i) % KITH_RPC_CHANGED_KEPT];
+	return &ring->all[(ring->at + i) % KITH_RPC_CHANGED_KEPT];
 }
 
 /* The slot of the next one; the oldest makes room. NULL: no memory. */
-static struct kith_changed *next_slot(struct kith_app *s)
+static struct kith_changed *next_slot(struct kith_app *s, struct kith_changed_ring *ring)
 {
-	void *all = s->changed;
+	void *all = ring->all;
 
-	if (s->changed_count == KITH_RPC_CHANGED_KEPT) {
-		s->changed_lost = kith_changed_at(s, 0)->index;
-		s->changed_at = (s->changed_at + 1) % KITH_RPC_CHANGED_KEPT;
-		return kith_changed_at(s, KITH_RPC_CHANGED_KEPT - 1);
+	if (ring->count == KITH_RPC_CHANGED_KEPT) {
+		ring->lost = changed_at(ring, 0)->index;
+		ring->at = (ring->at + 1) % KITH_RPC_CHANGED_KEPT;
+		return changed_at(ring, KITH_RPC_CHANGED_KEPT - 1);
 	}
-	if (!kith_mem_grow(&s->host.alloc, &all, &s->changed_room, s->changed_count + 1,
-			   sizeof(*s->changed)))
+	if (!kith_mem_grow(&s->host.alloc, &all, &ring->room, ring->count + 1, sizeof(*ring->all)))
 		return NULL;
-	s->changed = all;
-	return kith_changed_at(s, s->changed_count++);
+	ring->all = all;
+	return changed_at(ring, ring->count++);
 }
 
 static void copy_name(const struct kith_app *s, const struct kith_mid *mid,
@@ -50,10 +49,10 @@ uint64_t kith_changes_news(struct kith_app *s, enum kith_changed_kind kind)
 void kith_changes_event(struct kith_app *s, const struct kith_event *e, enum kith_changed_kind kind)
 {
 	const uint64_t index = kith_changes_news(s, kind);
-	struct kith_changed *c = next_slot(s);
+	struct kith_changed *c = next_slot(s, &s->changed[kind]);
 
 	if (c == NULL) {
-		s->changed_lost = index;
+		s->changed[kind].lost = index;
 		return;
 	}
 	*c = (struct kith_changed){
@@ -65,12 +64,13 @@ void kith_changes_event(struct kith_app *s, const struct kith_event *e, enum kit
 void kith_changes_decided(struct kith_app *s, const struct kith_event *e,
 			  const struct kith_offer *o, const char *breaker)
 {
+	const struct kith_changed_ring *ring = &s->changed[KITH_CHANGED_SERVICE];
 	struct kith_changed *c;
 
 	kith_changes_event(s, e, KITH_CHANGED_SERVICE);
-	if (o == NULL || s->changed_lost == s->changed_of[KITH_CHANGED_SERVICE]) /* not stored */
+	if (o == NULL || ring->lost == s->changed_of[KITH_CHANGED_SERVICE]) /* not stored */
 		return;
-	c = kith_changed_at(s, s->changed_count - 1);
+	c = changed_at(ring, ring->count - 1);
 	c->event.health = o->service.health;
 	c->event.maintenance = o->service.maintenance;
 	c->breaker = breaker;
@@ -130,31 +130,77 @@ const char *kith_changed_word(enum kith_service_change change)
 	return words[change];
 }
 
-bool kith_changed_is_wanted(const struct kith_app *s, const struct kith_changed *c, uint64_t from,
-			    unsigned wanted, const struct kith_expr *filter)
+/* Returns the ring's oldest change after an index, or NULL. */
+static const struct kith_changed *first_after(const struct kith_changed_ring *ring, uint64_t index)
 {
-	const struct kith_filter_change object = {s->host.node, c};
+	uint32_t low = 0, high = ring->count;
 
-	return c->index > from && (wanted & 1u << c->kind) != 0 &&
-	       (filter == NULL || kith_expr_matches(filter, &object));
+	while (low < high) {
+		const uint32_t middle = (low + high) / 2;
+
+		if (changed_at(ring, middle)->index > index)
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return low < ring->count ? changed_at(ring, low) : NULL;
+}
+
+const struct kith_changed *kith_changes_next(const struct kith_app *s, uint64_t from,
+					     unsigned wanted, const struct kith_expr *filter)
+{
+	for (;;) {
+		const struct kith_changed *next = NULL;
+
+		for (int kind = 0; kind < KITH_CHANGED_KIND_COUNT; kind++) {
+			const struct kith_changed *c = first_after(&s->changed[kind], from);
+
+			if ((wanted & 1u << kind) != 0 && c != NULL &&
+			    (next == NULL || c->index < next->index))
+				next = c;
+		}
+		if (next == NULL || filter == NULL ||
+		    kith_expr_matches(filter, &(struct kith_filter_change){s->host.node, next}))
+			return next;
+		from = next->index;
+	}
+}
+
+bool kith_changes_are_lost(const struct kith_app *s, uint64_t from, unsigned wanted)
+{
+	for (int kind = 0; kind < KITH_CHANGED_KIND_COUNT; kind++)
+		if ((wanted & 1u << kind) != 0 && from < s->changed[kind].lost)
+			return true;
+	return false;
+}
+
+uint64_t kith_changes_newest(const struct kith_app *s)
+{
+	uint64_t index = 0;
+
+	for (int kind = 0; kind < KITH_CHANGED_KIND_COUNT; kind++) {
+		const struct kith_changed_ring *ring = &s->changed[kind];
+
+		if (ring->count > 0 && changed_at(ring, ring->count - 1)->index > index)
+			index = changed_at(ring, ring->count - 1)->index;
+	}
+	return index;
 }
 
 uint64_t kith_changes_since(const struct kith_app *s, uint64_t from, unsigned wanted,
 			    const struct kith_expr *filter)
 {
 	uint64_t last = 0;
-	uint32_t i = s->changed_count;
+	const struct kith_changed *c;
 
 	for (int kind = 0; kind < KITH_CHANGED_KIND_COUNT; kind++)
 		if ((wanted & 1u << kind) != 0 && s->changed_of[kind] > last)
 			last = s->changed_of[kind];
-	if (last <= from || filter == NULL || from < s->changed_lost || i == 0 ||
-	    kith_changed_at(s, i - 1)->index <= from)
+	if (last <= from || filter == NULL || kith_changes_are_lost(s, from, wanted) ||
+	    kith_changes_newest(s) <= from)
 		return last;
-	while (i-- > 0 && kith_changed_at(s, i)->index > from)
-		if (kith_changed_is_wanted(s, kith_changed_at(s, i), from, wanted, filter))
-			return kith_changed_at(s, i)->index;
-	return 0;
+	c = kith_changes_next(s, from, wanted, filter);
+	return c != NULL ? c->index : 0;
 }
 
 void kith_changes_failovers(struct kith_app *s, const struct kith_failover *lists, uint32_t count)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* query/state/changes.h: what happened to members and services lately. Each event moves the index, and
- * stays in a ring of KITH_RPC_CHANGED_KEPT. */
+ * stays in a ring of KITH_RPC_CHANGED_KEPT. Each kind has its own ring, so that the churn of
+ * services cannot displace the failure of a member. */
 #ifndef KITH_QUERY_CHANGES_H
 #define KITH_QUERY_CHANGES_H
 
@@ -19,10 +20,13 @@ void kith_changes_decided(struct kith_app *s, const struct kith_event *e, const 
 			  const char *breaker);
 /* Replaces the failover lists, which are borrowed until the next call. host.reload may call it. */
 void kith_changes_failovers(struct kith_app *s, const struct kith_failover *lists, uint32_t count);
-/* Returns the i-th oldest of the ring. */
-struct kith_changed *kith_changed_at(const struct kith_app *s, uint32_t i);
-bool kith_changed_is_wanted(const struct kith_app *s, const struct kith_changed *c, uint64_t from,
-			    unsigned kinds, const struct kith_expr *filter);
+/* Returns the next stored change of one of the kinds that passes the filter, or NULL. */
+const struct kith_changed *kith_changes_next(const struct kith_app *s, uint64_t from, unsigned kinds,
+					     const struct kith_expr *filter);
+/* Returns whether a change of one of the kinds after `from` is no longer stored. */
+bool kith_changes_are_lost(const struct kith_app *s, uint64_t from, unsigned kinds);
+/* Returns the index of the newest stored change, or 0. */
+uint64_t kith_changes_newest(const struct kith_app *s);
 const char *kith_changes_kind_word(enum kith_changed_kind kind);
 /* The bit of a kind in a set of them; 0: the word is none. */
 unsigned kith_changes_kind(struct kith_bytes word);

@@ -101,9 +101,11 @@ struct kith_app {
 	uint32_t expired_count, expired_room;
 	uint32_t expiry_scan_s; /* no other certificate expires before this unix time */
 
-	struct kith_changed *changed;    /* owned; a ring once it is full */
-	uint32_t changed_at, changed_count, changed_room;
-	uint64_t changed_lost;           /* changes up to this index are not known here */
+	struct kith_changed_ring {
+		struct kith_changed *all; /* owned; a ring once it is full */
+		uint32_t at, count, room;
+		uint64_t lost; /* changes up to this index are not known here */
+	} changed[KITH_CHANGED_KIND_COUNT];
 	uint64_t changed_of[KITH_CHANGED_KIND_COUNT]; /* index of the last one of each kind */
 	uint64_t changed_unlisted;                    /* index of the last one without an event */
 	unsigned changed_awaited;                     /* kinds that clients wait for, a bit each */
