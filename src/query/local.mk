@@ -187,6 +187,12 @@ libkith_query_la_SOURCES = \
 	%D%/services/directory_members.c \
 	%D%/services/directory_names.c \
 	%D%/services/directory_offers.c \
+	%D%/services/aliases.c \
+	%D%/services/aliases.h \
+	%D%/services/sieve.c \
+	%D%/services/sieve.h \
+	%D%/services/tally.c \
+	%D%/services/tally.h \
 	%D%/services/ranked.c \
 	%D%/services/ranked.h \
 	%D%/services/readiness.c \
@@ -239,6 +245,8 @@ libkith_http_la_SOURCES = \
 	%D%/front/consul/consul_body.h \
 	%D%/front/consul/consul_body_in.h \
 	%D%/front/consul/consul_catalog.c \
+	%D%/front/consul/consul_walk.c \
+	%D%/front/consul/consul_walk.h \
 	%D%/front/consul/consul_change.c \
 	%D%/front/consul/consul_check.c \
 	%D%/front/consul/consul_cluster.c \

@@ -2,6 +2,7 @@
 /* The row kith.report, which feeds the circuit breakers. */
 #include "base/addr.h"
 #include "query/calls/services.h"
+#include "query/services/aliases.h"
 #include "query/services/failover.h"
 #include "query/services/grade.h"
 #include "query/state/decisions.h"
@@ -21,16 +22,6 @@ struct search {
 	const struct kith_offer *found;
 	bool is_ambiguous;
 };
-
-static struct kith_addr scan_addr(struct kith_bytes text)
-{
-	char copy[KITH_ADDR_TEXT_MAX] = "";
-	struct kith_addr addr;
-
-	if (text.len > 0 && text.len < sizeof(copy))
-		memcpy(copy, text.p, text.len);
-	return kith_addr_scan(copy, 0, &addr) == 0 ? addr : (struct kith_addr){.family = 0};
-}
 
 static bool is_addr(const struct search *q, struct kith_addr addr, uint16_t port)
 {
@@ -58,7 +49,7 @@ static bool has_address(const struct search *q, const struct kith_offer *o)
 	size_t at = 0;
 
 	while (kith_text_next(s->addrs, &at, &host))
-		if (is_addr(q, scan_addr(host), s->port) || is_host(q, host, s->port))
+		if (is_addr(q, kith_alias_addr(host), s->port) || is_host(q, host, s->port))
 			return true;
 	for (uint8_t i = 0; s->addrs.len == 0 && i < o->member->addr_count; i++)
 		if (is_addr(q, o->member->addrs[i], s->port))
@@ -87,22 +78,20 @@ static bool matches(const struct search *q, const struct kith_offer *o)
 }
 
 /* A live instance wins over others, such as the failed host that had its address before. */
-static void search_range(struct search *q, struct kith_offer_range range)
+static void consider(void *search, const struct kith_offer *o)
 {
-	for (uint32_t i = 0; i < range.count; i++) {
-		const struct kith_offer *o = kith_range_offer(&range, i);
-		int order = 1;
+	struct search *q = search;
+	int order = 1;
 
-		if (o == q->found || !matches(q, o))
-			continue;
-		if (q->found != NULL)
-			order = (kith_offer_grade(o) != KITH_GRADE_OUT) -
-				(kith_offer_grade(q->found) != KITH_GRADE_OUT);
-		if (order >= 0)
-			q->is_ambiguous = order == 0;
-		if (order > 0)
-			q->found = o;
-	}
+	if (o == q->found || !matches(q, o))
+		return;
+	if (q->found != NULL)
+		order = (kith_offer_grade(o) != KITH_GRADE_OUT) -
+			(kith_offer_grade(q->found) != KITH_GRADE_OUT);
+	if (order >= 0)
+		q->is_ambiguous = order == 0;
+	if (order > 0)
+		q->found = o;
 }
 
 static void quote(struct kith_text *t, struct kith_bytes text)
@@ -118,7 +107,7 @@ static void quote(struct kith_text *t, struct kith_bytes text)
 /* Searches the service, then the failover list of that name. Returns NULL after a refusal. */
 static const struct kith_offer *find_instance(struct kith_request *r)
 {
-	const struct kith_directory *d = r->s->host.directory;
+	struct kith_directory *d = r->s->host.directory;
 	const struct kith_failover *list;
 	struct kith_bytes name = kith_bytes_of("");
 	struct search q = {.instance = name, .directory = d};
@@ -129,13 +118,14 @@ static const struct kith_offer *find_instance(struct kith_request *r)
 	(void)kith_value_text(kith_value_get(r->args, "name"), &name);
 	(void)kith_value_text(kith_value_get(r->args, "instance"), &q.instance);
 	(void)kith_value_text(kith_value_get(r->args, "id"), &q.id);
-	q.addr = scan_addr(q.instance);
+	q.addr = kith_alias_addr(q.instance);
 	q.is_member_id =
 		kith_member_is_id(q.instance) && kith_member_find(r->s, q.instance, &member) == 0;
-	search_range(&q, kith_directory_offers(d, name));
+	kith_aliases_search(d, kith_directory_offers(d, name), q.instance, consider, &q);
 	list = q.found == NULL ? kith_failover_find(d, name) : NULL;
 	for (uint32_t i = 0; list != NULL && i < list->count; i++)
-		search_range(&q, kith_failover_offers(d, &list->entries[i]));
+		kith_aliases_search(d, kith_failover_offers(d, &list->entries[i]), q.instance,
+				    consider, &q);
 	if (q.found != NULL && !q.is_ambiguous)
 		return q.found;
 	kith_text_init(&t, message, sizeof(message));

@@ -5,8 +5,10 @@
 #include "base/glob.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "query/services/directory_in.h"
 #include "query/services/external.h"
 #include "query/services/grade.h"
+#include "query/services/review.h"
 #include "base/time.h"
 #include "query/state/filter.h"
 
@@ -21,6 +23,8 @@ struct wanted {
 	struct kith_expr filter;
 	bool has_unusable_too;
 	bool wants_checkers; /* every checker's record of the external services, and no others */
+	uint32_t first, end; /* the ranks that can have the name */
+	struct kith_sieve sieve;
 };
 
 static int read_wanted(struct kith_request *r, struct wanted *w, char why[KITH_EXPR_WHY_MAX])
@@ -51,6 +55,36 @@ static bool matches(const void *ctx, const struct kith_offer *offer)
 	return has_name(w, offer) && kith_expr_matches(&w->filter, &object);
 }
 
+static bool keeps(void *wanted, const struct kith_member *m, const struct kith_offer *offer)
+{
+	(void)m;
+	return matches(wanted, offer);
+}
+
+/* Updates the directory and confines the walks. Returns false without memory. */
+static bool prepare(struct kith_request *r, struct wanted *w)
+{
+	struct kith_directory *d = r->s->host.directory;
+	char text[KITH_EXPR_TEXT_MAX + 2];
+	struct kith_offer_range range;
+
+	if (!kith_services_are_known(r))
+		return false;
+	if (kith_filter_is_glob(w->name)) {
+		range = (struct kith_offer_range){.count = d->offer_count};
+		kith_review_asked_all(d, w->name);
+	} else {
+		range = kith_directory_offers(d, w->name);
+		kith_review_asked(d, &range);
+	}
+	w->first = range.rank;
+	w->end = range.rank + range.count;
+	w->sieve = (struct kith_sieve){.directory = d, .keeps = keeps, .ctx = w};
+	kith_filter_sieve(&w->sieve, w->name, &w->filter,
+			  kith_filter_join(kith_value_get(r->args, "filter"), text), r->t.now);
+	return true;
+}
+
 /* A walk over the directory, which decides about each name when it gets there. */
 struct walk {
 	struct kith_directory *d;
@@ -59,6 +93,7 @@ struct walk {
 	struct kith_selection answer, steady;
 	uint32_t next; /* rank */
 	uint64_t silent, unsteady;
+	uint32_t listed_of_name; /* so far */
 };
 
 /* Returns whether the listing has this record. One that includes the unusable instances shows the
@@ -86,23 +121,44 @@ static bool is_listed(struct walk *k, const struct kith_offer *offer, struct kit
 /* Returns false at the end. */
 static bool next_listed(struct walk *k, struct kith_offer *shown)
 {
-	while (k->next < k->d->offer_count) {
+	const struct wanted *w = k->wanted;
+
+	if (k->next < w->first)
+		k->next = w->first;
+	while ((k->next = kith_sieve_offer(&w->sieve, k->next, w->end)) < w->end) {
 		const struct kith_offer *offer = kith_directory_offer(k->d, k->next++);
 
 		if (!has_name(k->wanted, offer))
 			continue;
 		if (k->next > k->answer.range.rank + k->answer.range.count) {
-			k->answer = (struct kith_selection){.matches = matches, .ctx = k->wanted};
+			k->answer = (struct kith_selection){.matches = matches, .ctx = w};
+			k->answer.sieve = &w->sieve;
 			k->answer.range = kith_directory_offers(k->d, offer->service.name);
+			k->listed_of_name = 0;
 			k->steady = k->answer;
 			k->steady.is_steady = true;
 			kith_select(k->d, &k->answer);
 			kith_select(k->d, &k->steady);
 		}
-		if (is_listed(k, offer, shown))
+		if (is_listed(k, offer, shown)) {
+			k->listed_of_name++;
 			return true;
+		}
 	}
 	return false;
+}
+
+/* Skips the rest of the present name if the directory has its count. Returns the skipped listings. */
+static uint32_t skip_name(struct walk *k)
+{
+	const struct kith_offer_range *range = &k->answer.range;
+	const struct wanted *w = k->wanted;
+
+	if (w->filter.count > 0 || w->wants_checkers || range->is_routed || range->group->is_mixed)
+		return 0;
+	k->next = range->rank + range->count;
+	return (w->has_unusable_too ? range->count : range->group->graded[KITH_GRADE_PREFERRED]) -
+	       k->listed_of_name;
 }
 
 /* --- where a page begins --------------------------------------------------------------------- */
@@ -338,9 +394,13 @@ static void write_page(struct kith_request *r, const struct wanted *wanted, cons
 	kith_write_key_array(&r->w, "services");
 	while (next_listed(&k, &offer)) {
 		total++;
-		if (after != NULL && kith_directory_order(&offer.service, &after->last) <= 0)
+		if (after != NULL && kith_directory_order(&offer.service, &after->last) <= 0) {
+			if (kith_fold_compare(offer.service.name, after->last.name) < 0)
+				total += skip_name(&k);
 			continue;
+		}
 		if (told == limit) {
+			total += skip_name(&k);
 			has_more = true;
 			continue;
 		}
@@ -379,7 +439,8 @@ static void write_nearest(struct kith_request *r, const struct wanted *wanted, u
 	struct kith_directory *d = r->s->host.directory;
 	struct walk k = {.d = d, .wanted = wanted};
 	struct kith_offer offer;
-	struct distance *all = kith_mem_new(&r->s->host.alloc, d->offer_count + 1u, sizeof(*all));
+	struct distance *all = kith_mem_new(&r->s->host.alloc, wanted->end - wanted->first + 1u,
+					    sizeof(*all));
 	uint32_t total = 0;
 
 	if (all == NULL) {
@@ -436,7 +497,7 @@ void kith_services_list(struct kith_request *r)
 		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.services: 'near' returns one page; omit 'after'", "");
 	else if (read_wanted(r, &wanted, why) != 0)
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see kith-filter(7)");
-	else if (!kith_services_are_known(r))
+	else if (!prepare(r, &wanted))
 		kith_reply_no_memory(r);
 	else if (is_near)
 		write_nearest(r, &wanted, limit);

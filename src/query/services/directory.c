@@ -154,6 +154,7 @@ int kith_directory_follow(struct kith_directory *d, kith_us now)
 	kith_us followed;
 	int rc;
 
+	kith_sieves_expire(d, now);
 	if (kith_directory_is_current(d))
 		return 0;
 	if (!needs_scan(d))
@@ -202,6 +203,7 @@ void kith_directory_init(struct kith_directory *d, const struct kith_node *node,
 	kith_list_init(&d->to_review);
 	d->cursor = KITH_DELTAS_START;
 	d->names.joined = KITH_NEVER;
+	d->sieves.span_min = KITH_SIEVE_SPAN_MIN;
 	d->last.members = d->last.services = d->last.names = index;
 	d->last.members_removed = d->last.services_removed = index;
 }
@@ -211,6 +213,7 @@ void kith_directory_fini(struct kith_directory *d)
 	d->scans++; /* a scan that finds nothing */
 	kith_listed_members_sweep(d);
 	if (d->alloc != NULL) {
+		kith_sieves_expire(d, KITH_NEVER);
 		kith_admitted_fini(&d->admitted, d->alloc);
 		kith_breakers_fini(&d->routing.breakers, d->alloc);
 		kith_mem_free(d->alloc, d->routing.doubts);

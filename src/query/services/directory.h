@@ -22,6 +22,7 @@
 #include "query/services/admitted.h"
 #include "query/services/readiness.h"
 #include "query/services/routing.h"
+#include "query/services/sieve.h"
 #include <kith/kith.h>
 
 /* Microseconds per member and offer between two scans by kith_directory_follow(). */
@@ -76,6 +77,7 @@ struct kith_directory {
 	struct kith_admitted admitted;
 	struct kith_readiness readiness;
 	struct kith_routing routing;
+	struct kith_sieves sieves;
 	struct kith_link to_review; /* members whose instances changed (review.h) */
 	/* Learns of each changed or removed member (`service` is NULL) and instance in the middle of an
 	 * update, so it must not read other entries. It may be NULL. */
@@ -129,6 +131,11 @@ const char *kith_directory_zone(const struct kith_directory *d, uint32_t rank);
 /* Returns an instance by its owner and the 8 bytes of its key, or NULL. */
 const struct kith_offer *kith_directory_find(const struct kith_directory *d, const struct kith_mid *owner,
 					     const uint8_t *key);
+/* Returns the i-th instance of a member of the directory, in the order of keys, or NULL. */
+const struct kith_offer *kith_directory_offer_of(const struct kith_member *m, uint32_t i);
+/* Returns a member by its id, or NULL. */
+const struct kith_member *kith_directory_find_member(const struct kith_directory *d,
+						     const struct kith_mid *mid);
 /* Without offers where there are none of this name. */
 struct kith_offer_range kith_directory_offers(const struct kith_directory *d, struct kith_bytes name);
 /* Of a member of the snapshot; NULL: of one that is not there. */

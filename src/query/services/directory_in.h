@@ -23,7 +23,9 @@ struct kith_name_group {
 	struct kith_ranked link;
 	uint32_t users, len;
 	uint64_t member_index, offer_index; /* of the last change under this name */
+	uint64_t floor_index;		    /* of feed.c: its last change under a floor */
 	struct kith_link in_queue;	    /* of kith_routing */
+	struct kith_ranked *aliases;	    /* of aliases.c */
 	uint32_t graded[3];		    /* its instances by enum kith_grade, except those out */
 	bool is_routed;			    /* not all of its instances are ordinary */
 	bool is_decided;		    /* some have a decision stored, or need one */
@@ -51,6 +53,17 @@ struct kith_listed_member {
 	struct kith_listed_address *addresses; /* owned; the member's texts follow in this block */
 	uint64_t scan;			       /* the last full scan that found it */
 	uint64_t modified;		       /* see kith_member_index */
+};
+
+struct kith_listed_offer {
+	struct kith_ranked in_directory, in_owner;
+	struct kith_offer offer;
+	struct kith_name_group *name;
+	uint64_t scan;		    /* the last full scan that found it */
+	struct kith_alias *aliases; /* owned; of aliases.c */
+	uint16_t alias_count;
+	uint16_t kept_by; /* the marks of the sieves that it has matched since its last change */
+	uint8_t texts[];
 };
 
 /* All changes of one update get this index. */
@@ -107,6 +120,7 @@ void kith_listed_offer_drop(struct kith_directory *d, struct kith_listed_member 
 			    const uint8_t *key);
 void kith_listed_offers_sweep(struct kith_directory *d, struct kith_listed_member *owner);
 void kith_listed_offers_clear(struct kith_directory *d, struct kith_listed_member *owner);
+struct kith_listed_offer *kith_listed_offer_by_rank(const struct kith_directory *d, uint32_t rank);
 /* Returns the i-th instance of a member, and the group of its name. */
 struct kith_offer *kith_listed_offer_at(const struct kith_listed_member *owner, uint32_t i,
 					const struct kith_name_group **name);

@@ -328,6 +328,14 @@ struct kith_listed_member *kith_listed_member_find(const struct kith_directory *
 	return item != NULL ? entry_of(item) : NULL;
 }
 
+const struct kith_member *kith_directory_find_member(const struct kith_directory *d,
+						     const struct kith_mid *mid)
+{
+	const struct kith_listed_member *e = kith_listed_member_find(d, mid);
+
+	return e != NULL ? &e->member : NULL;
+}
+
 const struct kith_member *kith_directory_by_id(const struct kith_directory *d, uint32_t rank)
 {
 	return &entry_of(kith_ranked_at(d->sets.by_id, rank))->member;

@@ -3,28 +3,21 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "query/services/aliases.h"
 #include "query/services/grade.h"
 #include "query/services/review.h"
 #include "query/services/weights.h"
 
-struct entry {
-	struct kith_ranked in_directory, in_owner;
-	struct kith_offer offer;
-	struct kith_name_group *name;
-	uint64_t scan; /* the last full scan that found it */
-	uint8_t texts[];
-};
-
 /* --- orders --- */
 
-static struct entry *listed(struct kith_ranked *item)
+static struct kith_listed_offer *listed(struct kith_ranked *item)
 {
-	return KITH_CONTAINER(item, struct entry, in_directory);
+	return KITH_CONTAINER(item, struct kith_listed_offer, in_directory);
 }
 
-static struct entry *owned(struct kith_ranked *item)
+static struct kith_listed_offer *owned(struct kith_ranked *item)
 {
-	return KITH_CONTAINER(item, struct entry, in_owner);
+	return KITH_CONTAINER(item, struct kith_listed_offer, in_owner);
 }
 
 int kith_directory_order(const struct kith_service *x, const struct kith_service *y)
@@ -89,8 +82,22 @@ static bool has_same_content(const struct kith_service *a, const struct kith_ser
 	       kith_bytes_equal(a->note, b->note) && has_same_definition(a, b);
 }
 
-static void touch(struct kith_directory *d, struct kith_listed_member *owner, struct entry *e)
+/* Drops all that queries have derived from the entry. */
+static void forget(struct kith_directory *d, struct kith_listed_offer *e)
 {
+	struct kith_ranked *set = d->sets.offers;
+
+	kith_sieves_forget(d, e);
+	kith_aliases_forget(d, e);
+	if (e->in_directory.marks != 0)
+		kith_ranked_mark(set, kith_ranked_below(set, order_in_directory, &e->offer.service),
+				 UINT16_MAX, false);
+}
+
+static void touch(struct kith_directory *d, struct kith_listed_member *owner,
+		  struct kith_listed_offer *e)
+{
+	forget(d, e);
 	d->last.services = kith_directory_pending(d);
 	e->offer.index = e->name->offer_index = owner->name->offer_index = d->last.services;
 	kith_routing_note(d, e->name, &e->offer);
@@ -101,7 +108,7 @@ static void touch(struct kith_directory *d, struct kith_listed_member *owner, st
 
 /* Copies the service into an entry that has space for its texts. */
 static void fill(const struct kith_directory *d, const struct kith_listed_member *owner,
-		 struct entry *e, const struct kith_service *s)
+		 struct kith_listed_offer *e, const struct kith_service *s)
 {
 	struct kith_service *copy = &e->offer.service;
 	uint8_t *at = e->texts;
@@ -121,11 +128,11 @@ static void fill(const struct kith_directory *d, const struct kith_listed_member
 	e->scan = d->scans;
 }
 
-static struct entry *allocate(struct kith_directory *d, const struct kith_service *s)
+static struct kith_listed_offer *allocate(struct kith_directory *d, const struct kith_service *s)
 {
 	const size_t texts_len = s->name.len + s->id.len + s->note.len + s->addrs.len +
 				 s->ports.len + s->tags.len + s->meta.len;
-	struct entry *e = kith_mem_new(d->alloc, 1, sizeof(*e) + texts_len);
+	struct kith_listed_offer *e = kith_mem_new(d->alloc, 1, sizeof(*e) + texts_len);
 
 	if (e == NULL)
 		return NULL;
@@ -136,8 +143,10 @@ static struct entry *allocate(struct kith_directory *d, const struct kith_servic
 	return NULL;
 }
 
-static void discard(struct kith_directory *d, struct kith_listed_member *owner, struct entry *e)
+static void discard(struct kith_directory *d, struct kith_listed_member *owner,
+		    struct kith_listed_offer *e)
 {
+	forget(d, e);
 	kith_ranked_remove(&d->sets.offers, order_in_directory, &e->offer.service);
 	kith_ranked_remove(&owner->offers, order_in_owner, e->offer.service.key);
 	kith_routing_drop(e->name, &e->offer);
@@ -145,14 +154,15 @@ static void discard(struct kith_directory *d, struct kith_listed_member *owner, 
 	kith_mem_free(d->alloc, e);
 }
 
-static void withdraw(struct kith_directory *d, struct kith_listed_member *owner, struct entry *e)
+static void withdraw(struct kith_directory *d, struct kith_listed_member *owner,
+		     struct kith_listed_offer *e)
 {
 	touch(d, owner, e);
 	d->last.names = d->last.services_removed = kith_directory_pending(d);
 	discard(d, owner, e);
 }
 
-static struct entry *find(const struct kith_listed_member *owner, const uint8_t *key)
+static struct kith_listed_offer *find(const struct kith_listed_member *owner, const uint8_t *key)
 {
 	struct kith_ranked *item = kith_ranked_find(owner->offers, order_in_owner, key);
 
@@ -162,7 +172,7 @@ static struct entry *find(const struct kith_listed_member *owner, const uint8_t 
 int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *owner,
 			  const struct kith_service *s)
 {
-	struct entry *old = find(owner, s->key), *e;
+	struct kith_listed_offer *old = find(owner, s->key), *e;
 	const bool is_update = old != NULL && is_same_instance(&old->offer.service, s);
 
 	if (is_update && has_same_content(&old->offer.service, s)) {
@@ -191,7 +201,7 @@ int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *o
 void kith_listed_offer_drop(struct kith_directory *d, struct kith_listed_member *owner,
 			    const uint8_t *key)
 {
-	struct entry *e = find(owner, key);
+	struct kith_listed_offer *e = find(owner, key);
 
 	if (e != NULL)
 		withdraw(d, owner, e);
@@ -200,7 +210,7 @@ void kith_listed_offer_drop(struct kith_directory *d, struct kith_listed_member 
 void kith_listed_offers_sweep(struct kith_directory *d, struct kith_listed_member *owner)
 {
 	for (uint32_t i = kith_ranked_count(owner->offers); i-- > 0;) {
-		struct entry *e = owned(kith_ranked_at(owner->offers, i));
+		struct kith_listed_offer *e = owned(kith_ranked_at(owner->offers, i));
 
 		if (e->scan != d->scans)
 			withdraw(d, owner, e);
@@ -216,7 +226,7 @@ void kith_listed_offers_clear(struct kith_directory *d, struct kith_listed_membe
 void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_member *owner)
 {
 	for (uint32_t i = 0; i < kith_ranked_count(owner->offers); i++) {
-		struct entry *e = owned(kith_ranked_at(owner->offers, i));
+		struct kith_listed_offer *e = owned(kith_ranked_at(owner->offers, i));
 		struct kith_service *s = &e->offer.service;
 		const uint64_t index = e->offer.index;
 
@@ -239,7 +249,7 @@ void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_memb
 
 void kith_listed_offer_route(struct kith_directory *d, uint32_t rank, struct kith_decision route)
 {
-	struct entry *e = listed(kith_ranked_at(d->sets.offers, rank));
+	struct kith_listed_offer *e = listed(kith_ranked_at(d->sets.offers, rank));
 	const struct kith_decision old = e->offer.route;
 
 	if (old.is_duplicate != route.is_duplicate)
@@ -253,10 +263,22 @@ void kith_listed_offer_route(struct kith_directory *d, uint32_t rank, struct kit
 
 /* --- finding --- */
 
+struct kith_listed_offer *kith_listed_offer_by_rank(const struct kith_directory *d, uint32_t rank)
+{
+	return listed(kith_ranked_at(d->sets.offers, rank));
+}
+
+const struct kith_offer *kith_directory_offer_of(const struct kith_member *m, uint32_t i)
+{
+	struct kith_ranked *offers = ((const struct kith_listed_member *)m)->offers;
+
+	return i < kith_ranked_count(offers) ? &owned(kith_ranked_at(offers, i))->offer : NULL;
+}
+
 struct kith_offer *kith_listed_offer_at(const struct kith_listed_member *owner, uint32_t i,
 					const struct kith_name_group **name)
 {
-	struct entry *e = owned(kith_ranked_at(owner->offers, i));
+	struct kith_listed_offer *e = owned(kith_ranked_at(owner->offers, i));
 
 	*name = e->name;
 	return &e->offer;
@@ -266,7 +288,7 @@ const struct kith_offer *kith_directory_find(const struct kith_directory *d,
 					     const struct kith_mid *owner, const uint8_t *key)
 {
 	const struct kith_listed_member *m = kith_listed_member_find(d, owner);
-	const struct entry *e = m != NULL ? find(m, key) : NULL;
+	const struct kith_listed_offer *e = m != NULL ? find(m, key) : NULL;
 
 	return e != NULL ? &e->offer : NULL;
 }

@@ -105,6 +105,13 @@ static bool matches(const struct kith_selection *s, const struct kith_offer *o)
 	return s->matches == NULL || s->matches(s->ctx, o);
 }
 
+uint32_t kith_selection_next(const struct kith_selection *s, uint32_t i)
+{
+	const uint32_t first = s->range.rank;
+
+	return kith_sieve_offer(s->sieve, first + i, first + s->range.count) - first;
+}
+
 bool kith_selection_lists(const struct kith_selection *s, const struct kith_offer *o)
 {
 	if ((o->route.is_duplicate && o->route.rival == 0) || !matches(s, o))
@@ -166,7 +173,7 @@ static bool find_floor(struct kith_selection *s)
 	uint32_t eligible = 0, doubtful = 0, only_quarantined = 0, omitted;
 	bool has_live = false;
 
-	for (uint32_t i = 0; i < s->range.count; i++) {
+	for (uint32_t i = 0; (i = kith_selection_next(s, i)) < s->range.count; i++) {
 		const struct kith_offer *o = kith_range_offer(&s->range, i);
 		const uint32_t doubt = doubt_of(o, s->is_steady);
 

@@ -55,6 +55,7 @@ struct kith_selection {
 	const void *ctx;
 	bool only_passing;
 	bool is_steady; /* disregards silence, for callers that are costly to move */
+	const struct kith_sieve *sieve; /* or NULL; it keeps at least the records that match */
 
 	/* Set by kith_select(). */
 	bool is_fail_open;		       /* all matching instances are critical */
@@ -65,6 +66,8 @@ struct kith_selection {
 void kith_select(struct kith_directory *d, struct kith_selection *s);
 /* The same for the directory's own use: nobody has asked. */
 void kith_select_quietly(struct kith_selection *s);
+/* Returns the first place in the range, from i on, whose record may match; or the range's count. */
+uint32_t kith_selection_next(const struct kith_selection *s, uint32_t i);
 /* Returns whether the answer holds this record of the range. */
 bool kith_selects(const struct kith_selection *s, const struct kith_offer *o);
 /* Returns whether the record matches and stands for its instance, whatever its grade. Of an

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/review.h"
+#include "base/glob.h"
 #include "base/time.h"
 #include "query/services/directory_in.h"
 #include "query/services/grade.h"
@@ -114,6 +115,21 @@ void kith_review_asked(struct kith_directory *d, const struct kith_offer_range *
 	for (uint32_t i = 0; range->group->asked_ages == 0 && i < range->count; i++)
 		kith_listed_member_enqueue(d, &kith_range_offer(range, i)->service.owner);
 	range->group->asked_ages = ASKED_AGES;
+}
+
+void kith_review_asked_all(struct kith_directory *d, struct kith_bytes glob)
+{
+	for (uint32_t i = 0; i < d->name_count; i++) {
+		const struct kith_name_group *g = kith_name_group_at(d->sets.service_names, i);
+		const struct kith_bytes name = {(const uint8_t *)g->name, g->len};
+
+		if (g->asked_ages < ASKED_AGES &&
+		    (glob.len == 0 || kith_glob_matches(glob, name))) {
+			const struct kith_offer_range range = kith_directory_offers(d, name);
+
+			kith_review_asked(d, &range);
+		}
+	}
 }
 
 void kith_review_inherit(struct kith_offer *o, const struct kith_offer *replaced)

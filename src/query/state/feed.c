@@ -165,45 +165,35 @@ static void put_offer(struct kith_feed *f, const struct kith_offer *o, bool is_l
 }
 
 /* The directory knows whether a whole service has a floor, but not whether a part of it has. */
-static bool may_have_floor(const struct kith_feed *f, const struct kith_offer_range *range)
+static bool may_have_floor(const struct kith_feed *f, const struct kith_name_group *g)
 {
-	return range->is_routed &&
-	       (f->filter != NULL || range->group->is_decided || range->group->is_mixed);
+	return g->is_routed && (f->filter != NULL || g->is_decided || g->is_mixed);
 }
 
-/* Without a floor, an instance's own grade decides. */
-static void judge_offer(struct kith_feed *f, struct kith_feed_key key)
+static bool keeps(void *feed, const struct kith_member *m, const struct kith_offer *o)
 {
-	struct kith_directory *d = f->app->host.directory;
-	const struct kith_offer *o = kith_directory_find(d, &key.member, key.service);
-	struct kith_offer_range range;
-
-	if (o == NULL || !matches(f, o)) {
-		put(f, key, 0, 0);
-		return;
-	}
-	range = kith_directory_offers(d, o->service.name);
-	kith_review_asked(d, &range);
-	f->has_floor = may_have_floor(f, &range);
-	if (!f->has_floor)
-		put_offer(f, o, f->lists_all || kith_offer_grade(o) == KITH_GRADE_PREFERRED,
-			  kith_offer_grade(o) != KITH_GRADE_OUT && !o->service.quarantined, false);
+	(void)m;
+	return matches(feed, o);
 }
 
+/* Leaves a row dirty if its instance has gone or no longer matches. */
 static void scan_name(struct kith_feed *f, struct kith_offer_range range)
 {
 	struct kith_directory *d = f->app->host.directory;
-	struct kith_selection answer = {.range = range, .matches = matches, .ctx = f};
+	struct kith_sieve sieve = {.directory = d, .keeps = keeps, .ctx = f};
+	struct kith_selection answer = {
+		.range = range, .matches = matches, .ctx = f, .sieve = &sieve};
 	struct kith_selection steady = answer;
 
 	if (range.count == 0 ||
 	    (!range.group->is_mixed && !has_name(f, &kith_range_offer(&range, 0)->service)))
 		return;
-	f->has_floor |= may_have_floor(f, &range);
+	if (f->filter != NULL && !f->was_early)
+		kith_filter_sieve(&sieve, f->query.name, f->filter, f->query.filter, f->app->t.now);
 	steady.is_steady = true;
 	kith_select(d, &answer);
 	kith_select(d, &steady);
-	for (uint32_t i = 0; i < range.count; i++) {
+	for (uint32_t i = 0; (i = kith_selection_next(&answer, i)) < range.count; i++) {
 		const struct kith_offer *o = kith_range_offer(&range, i);
 
 		if (f->lists_all)
@@ -215,36 +205,62 @@ static void scan_name(struct kith_feed *f, struct kith_offer_range range)
 	}
 }
 
-static bool is_glob(struct kith_bytes name)
+/* Without a floor, an instance's own grade decides. */
+static void judge_offer(struct kith_feed *f, struct kith_feed_key key)
 {
-	return name.len == 0 || memchr(name.p, '*', name.len) || memchr(name.p, '?', name.len);
+	struct kith_directory *d = f->app->host.directory;
+	const struct kith_offer *o = kith_directory_find(d, &key.member, key.service);
+	const struct kith_feed_row *row;
+
+	if (o != NULL && matches(f, o)) {
+		const struct kith_offer_range range = kith_directory_offers(d, o->service.name);
+
+		kith_review_asked(d, &range);
+		if (may_have_floor(f, range.group))
+			scan_name(f, range);
+		else
+			put_offer(f, o, f->lists_all || kith_offer_grade(o) == KITH_GRADE_PREFERRED,
+				  kith_offer_grade(o) != KITH_GRADE_OUT && !o->service.quarantined,
+				  false);
+	}
+	row = row_of(f, key, false);
+	if (row != NULL && row->is_dirty)
+		put(f, key, 0, 0);
 }
 
-static void scan(struct kith_feed *f)
+/* Judges everything, or only the services that have changed under a floor. */
+static void scan(struct kith_feed *f, bool is_whole)
 {
 	const struct kith_directory *d = f->app->host.directory;
 
-	f->has_floor = false;
-	f->scan_at = f->app->t.now + KITH_FEED_SCAN_S * KITH_SECOND;
 	if (f->query.is_members) {
 		for (uint32_t i = 0; i < d->member_count; i++)
 			judge_member(f, &kith_directory_by_id(d, i)->mid);
-	} else if (is_glob(f->query.name)) {
+	} else if (kith_filter_is_glob(f->query.name)) {
 		for (uint32_t i = 0; i < d->name_count; i++) {
-			const char *name = kith_name_group_at(d->sets.service_names, i)->name;
+			const struct kith_name_group *g =
+				kith_name_group_at(d->sets.service_names, i);
 
-			scan_name(f, kith_directory_offers(d, kith_bytes_of(name)));
+			if (is_whole || g->floor_index > f->judged_index)
+				scan_name(f, kith_directory_offers(d, kith_bytes_of(g->name)));
 		}
 	} else {
 		scan_name(f, kith_directory_offers(d, f->query.name));
 	}
-	while (!kith_list_is_empty(&f->dirty)) /* those are gone */
-		put(f, first_of(&f->dirty)->key, 0, 0);
 }
 
 static void update(struct kith_feed *f)
 {
-	while (!kith_list_is_empty(&f->dirty) && !f->has_floor) {
+	const struct kith_directory *d = f->app->host.directory;
+	const bool is_whole = f->app->t.now >= f->scan_at;
+
+	if (!is_whole && kith_list_is_empty(&f->dirty) && !f->is_broken)
+		return;
+	if (is_whole || f->has_floor)
+		scan(f, is_whole);
+	if (is_whole)
+		f->scan_at = f->app->t.now + KITH_FEED_SCAN_S * KITH_SECOND;
+	while (!kith_list_is_empty(&f->dirty)) {
 		const struct kith_feed_key key = first_of(&f->dirty)->key;
 
 		if (f->query.is_members)
@@ -252,8 +268,9 @@ static void update(struct kith_feed *f)
 		else
 			judge_offer(f, key);
 	}
-	if (!kith_list_is_empty(&f->dirty) || f->app->t.now >= f->scan_at)
-		scan(f);
+	f->has_floor = false;
+	f->was_early = (f->was_early && !is_whole) || !kith_directory_is_current(d);
+	f->judged_index = d->index;
 	if (!f->is_broken || f->scan_at == KITH_NEVER)
 		return;
 	drop_rows(f);
@@ -273,10 +290,9 @@ static struct kith_feed *next_feed(const struct kith_app *s, const struct kith_f
 static void on_touch(void *app, const struct kith_mid *member, const struct kith_service *service)
 {
 	struct kith_app *s = app;
-	const bool is_mixed =
-		service != NULL &&
-		kith_name_group_find(s->host.directory->sets.service_names, service->name)
-			->is_mixed;
+	const struct kith_directory *d = s->host.directory;
+	struct kith_name_group *g =
+		service != NULL ? kith_name_group_find(d->sets.service_names, service->name) : NULL;
 
 	for (struct kith_feed *f = NULL; (f = next_feed(s, f)) != NULL;) {
 		struct kith_feed_row *row;
@@ -284,8 +300,12 @@ static void on_touch(void *app, const struct kith_mid *member, const struct kith
 		if (f->query.is_members != (service == NULL) ||
 		    (service != NULL && !has_name(f, service)))
 			continue;
-		f->has_floor |= is_mixed; /* a removal can then cause a floor without touching
-					     another row */
+		/* With several spellings, a removal can cause a floor without touching another row.
+		 */
+		if (g != NULL && (g->is_mixed || may_have_floor(f, g))) {
+			g->floor_index = kith_directory_pending(d);
+			f->has_floor = true;
+		}
 		s->feeds.update_at = s->t.now;
 		row = row_of(f, key_of(member, service), true);
 		if (row == NULL)

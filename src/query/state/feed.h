@@ -6,7 +6,7 @@
  *
  * All clients with the same query share a feed, and each remembers only the last version that it
  * got. A change costs O(log n). If a floor makes the instances depend on each other (grade.h), the
- * feed judges all of them again, but only those with another result get a new version.
+ * feed judges all of that service again, but only those with another result get a new version.
  */
 #ifndef KITH_QUERY_FEED_H
 #define KITH_QUERY_FEED_H
@@ -67,9 +67,11 @@ struct kith_feed {
 	uint64_t news;	    /* the last version that changed more than a round trip */
 	uint64_t forgotten; /* the version of the last removal that was dropped */
 	kith_us scan_at;
-	bool lists_all; /* also left members, or unusable instances */
-	bool has_floor; /* its rows depend on each other */
-	bool is_broken; /* it ran out of rows or memory, and stays empty */
+	uint64_t judged_index; /* of the directory, at the last update */
+	bool lists_all;	       /* also left members, or unusable instances */
+	bool has_floor;	       /* a dirty row may affect the other rows of its service */
+	bool was_early;	       /* since the last scan, it judged rows while the directory lagged */
+	bool is_broken;	       /* it ran out of rows or memory, and stays empty */
 };
 
 /* Joins or creates the feed of a query. Call kith_feeds_update() before reading it. KITH_EINVAL:

@@ -286,25 +286,59 @@ const struct kith_expr_fields kith_filter_changes = {
 
 /* --- from a call ----------------------------------------------------------------------------- */
 
-int kith_filter_read(struct kith_expr *e, const struct kith_expr_fields *fields, struct kith_value texts,
-		     char why[KITH_EXPR_WHY_MAX])
+struct kith_bytes kith_filter_join(struct kith_value texts, char whole[KITH_EXPR_TEXT_MAX + 2])
 {
 	struct kith_value_walk walk = kith_value_walk(texts);
-	char whole[KITH_EXPR_TEXT_MAX + 2]; /* one more than fits, so that it is told what is too long */
 	struct kith_bytes text = {0};
 	struct kith_value item;
 	struct kith_text t;
 
-	kith_text_init(&t, whole, sizeof(whole));
+	kith_text_init(&t, whole, KITH_EXPR_TEXT_MAX + 2);
 	while (kith_value_next(&walk, &item)) {
 		(void)kith_value_text(item, &text);
 		kith_text_str(&t, t.len > 0 ? "\n" : "");
 		kith_text_mem(&t, (const char *)text.p, text.len);
 	}
-	return kith_expr_parse(e, fields, (struct kith_bytes){(const uint8_t *)whole, t.len}, why);
+	return (struct kith_bytes){(const uint8_t *)whole, t.len};
+}
+
+int kith_filter_read(struct kith_expr *e, const struct kith_expr_fields *fields, struct kith_value texts,
+		     char why[KITH_EXPR_WHY_MAX])
+{
+	char whole[KITH_EXPR_TEXT_MAX + 2];
+
+	return kith_expr_parse(e, fields, kith_filter_join(texts, whole), why);
 }
 
 bool kith_filter_asks_unusable(const struct kith_expr *e)
 {
 	return kith_expr_asks(e, "state") || kith_expr_asks(e, "health") || kith_expr_asks(e, "drained");
+}
+
+bool kith_filter_is_glob(struct kith_bytes name)
+{
+	return name.len == 0 || memchr(name.p, '*', name.len) || memchr(name.p, '?', name.len);
+}
+
+void kith_filter_sieve(struct kith_sieve *sieve, struct kith_bytes name, const struct kith_expr *filter,
+		       struct kith_bytes filter_text, kith_us now)
+{
+	const struct kith_directory *d = sieve->directory;
+	const bool is_glob = kith_filter_is_glob(name), has_filter = filter != NULL && filter->count > 0;
+	char key[2 * KITH_EXPR_TEXT_MAX];
+	struct kith_text t;
+
+	if (!has_filter && (name.len == 0 || !is_glob))
+		return;
+	if (has_filter && (kith_expr_asks(filter, "rtt") || kith_expr_asks(filter, "version") ||
+			   kith_expr_asks(filter, "epoch")))
+		return;
+	kith_text_init(&t, key, sizeof(key));
+	kith_text_hex(&t, name.p, name.len);
+	kith_text_str(&t, ":");
+	kith_text_hex(&t, filter_text.p, filter_text.len);
+	/* The filter reads an instance's host from the node, which must not be ahead of the directory. */
+	if (!t.cut && kith_directory_is_current(d))
+		kith_sieve_open(sieve, (struct kith_bytes){(const uint8_t *)key, t.len},
+				is_glob ? d->offer_count : kith_directory_offers(d, name).count, now);
 }

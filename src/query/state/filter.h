@@ -37,5 +37,13 @@ KITH_MUST_USE int kith_filter_read(struct kith_expr *e, const struct kith_expr_f
 				   struct kith_value texts, char why[KITH_EXPR_WHY_MAX]);
 /* Returns whether the filter tests what makes an instance unusable, and so means those too. */
 bool kith_filter_asks_unusable(const struct kith_expr *e);
+/* Returns the text that kith_filter_read() parses. One that is too long stays so. */
+struct kith_bytes kith_filter_join(struct kith_value texts, char whole[KITH_EXPR_TEXT_MAX + 2]);
+/* Returns whether a query's name can match several services. The empty name matches all. */
+bool kith_filter_is_glob(struct kith_bytes name);
+/* Opens the sieve of a query for instances, unless the filter reads values that change without a change
+ * of the instance. The sieve must keep exactly the matches of the name and the filter. */
+void kith_filter_sieve(struct kith_sieve *sieve, struct kith_bytes name, const struct kith_expr *filter,
+		       struct kith_bytes filter_text, kith_us now);
 
 #endif

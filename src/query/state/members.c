@@ -80,6 +80,8 @@ static int find_by_name(const struct kith_node *node, struct kith_bytes text, bo
 	struct kith_member each;
 	uint32_t cursor = 0, found = 0;
 
+	if (kith_member_is_id(text))
+		return KITH_ENOTFOUND;
 	while (kith_node_members(node, &cursor, &each)) {
 		int order = 1;
 
@@ -110,7 +112,13 @@ static int find_by_id(const struct kith_node *node, struct kith_bytes text, stru
 {
 	struct kith_member each;
 	uint32_t cursor = 0, found = 0;
+	char hex[2 * sizeof(each.mid.b) + 1] = "";
 
+	if (kith_member_is_id(text)) {
+		memcpy(hex, text.p, text.len);
+		if (kith_hex_read(hex, each.mid.b, sizeof(each.mid.b)) == 0)
+			return kith_node_member(node, &each.mid, m);
+	}
 	while (kith_node_members(node, &cursor, &each)) {
 		if (!kith_member_id_matches(&each.mid, text))
 			continue;

@@ -194,6 +194,57 @@ bool kith_consul_ask_means(const struct kith_consul_ask *a, const struct kith_me
 	return is_meant(a, m, NULL);
 }
 
+static bool is_selector(struct kith_bytes name)
+{
+	return kith_bytes_are(name, "filter") || kith_bytes_are(name, "node-meta") ||
+	       kith_bytes_are(name, "tag");
+}
+
+bool kith_consul_ask_is_narrow(const struct kith_consul_ask *a)
+{
+	for (uint32_t i = 0; i < a->c->request.arg_count; i++)
+		if (is_selector(a->c->request.args[i].name))
+			return true;
+	return a->zone.len > 0;
+}
+
+static void add_to_key(struct kith_buf *key, struct kith_bytes text)
+{
+	kith_buf_add(key, &text.len, sizeof(text.len));
+	kith_buf_add(key, text.p, text.len);
+}
+
+void kith_consul_ask_sieve(const struct kith_consul_ask *a, struct kith_sieve *sieve,
+			   struct kith_bytes topic, uint32_t span)
+{
+	const struct kith_http_request *r = &a->c->request;
+	struct kith_buf key;
+
+	kith_buf_init(&key, a->d->alloc, KITH_HTTP_BODY_MAX);
+	kith_buf_add(&key, a->c->route->path, strlen(a->c->route->path) + 1);
+	kith_buf_add(&key, &a->only_passing, sizeof(a->only_passing));
+	add_to_key(&key, topic);
+	add_to_key(&key, a->zone);
+	for (uint32_t i = 0; i < r->arg_count; i++) {
+		if (!is_selector(r->args[i].name))
+			continue;
+		add_to_key(&key, r->args[i].name);
+		add_to_key(&key, r->args[i].value);
+	}
+	if (!key.bad)
+		kith_sieve_open(sieve, (struct kith_bytes){key.p, key.len}, span, a->c->t.now);
+	kith_buf_fini(&key);
+}
+
+bool kith_consul_ask_passes(const struct kith_consul_ask *a, struct kith_consul_filter *f,
+			    const struct kith_consul_item *item)
+{
+	if (f->expr.count == 0)
+		return true;
+	a->row->write(kith_consul_filter_begin(f), a, item);
+	return kith_consul_filter_matches(f);
+}
+
 /* --- lists ----------------------------------------------------------------------------------- */
 
 /* The node knows better than the directory where they lie by now. */
@@ -268,8 +319,18 @@ static bool is_asked_for(const void *ctx, const struct kith_offer *o)
 	if (q->filter == NULL)
 		return true;
 	item.route.is_held = item.route.is_held || kith_offer_grade(o) == KITH_GRADE_DOUBTFUL;
-	q->ask->row->write(kith_consul_filter_begin(q->filter), q->ask, &item);
-	return kith_consul_filter_matches(q->filter);
+	return kith_consul_ask_passes(q->ask, q->filter, &item);
+}
+
+/* The filter's result lasts only for a row that depends neither on the floor nor on this host's drain. */
+static bool may_be_asked_for(void *ctx, const struct kith_member *m, const struct kith_offer *o)
+{
+	const struct question *q = ctx;
+	const struct kith_consul_item item = {.member = m, .offer = o, .route = o->route};
+
+	return is_meant(q->ask, m, o) &&
+	       (q->filter == NULL || m->self || kith_offer_grade(o) != KITH_GRADE_PREFERRED ||
+		kith_consul_ask_passes(q->ask, q->filter, &item) || q->filter->lacked_memory);
 }
 
 bool kith_consul_ask_decide(struct kith_consul_ask *a, struct kith_offer_range range,
@@ -277,15 +338,20 @@ bool kith_consul_ask_decide(struct kith_consul_ask *a, struct kith_offer_range r
 {
 	struct kith_consul_filter filter;
 	struct question q = {a, within, NULL};
-	struct kith_selection s = {range, is_asked_for, &q, .only_passing = a->only_passing};
+	struct kith_sieve sieve = {.directory = a->d, .keeps = may_be_asked_for, .ctx = &q};
+	struct kith_selection s = {range, is_asked_for, &q, .only_passing = a->only_passing,
+				   .sieve = &sieve};
 
-	if (range.is_routed && arg(a->c, "filter").len > 0 && a->row->fields != &kith_consul_check_fields) {
+	if (kith_consul_ask_is_narrow(a)) /* all services share the sieve */
+		kith_consul_ask_sieve(a, &sieve, kith_bytes_of(""), range.count);
+	if ((range.is_routed || sieve.slot != NULL) && arg(a->c, "filter").len > 0 &&
+	    a->row->fields != &kith_consul_check_fields) {
 		if (!kith_consul_ask_filter(a->c, a->row->fields, &filter))
 			return false;
 		q.filter = &filter;
 	}
 	kith_select(a->d, &s);
-	for (uint32_t i = 0; i < range.count; i++) {
+	for (uint32_t i = 0; (i = kith_selection_next(&s, i)) < range.count; i++) {
 		const struct kith_offer *o = kith_range_offer(&range, i);
 		const struct kith_offer decided = kith_selected(&s, o);
 
@@ -339,11 +405,9 @@ static bool apply_filter(struct kith_consul_ask *a)
 
 	if (!kith_consul_ask_filter(a->c, a->row->fields, &f))
 		return false;
-	for (uint32_t i = 0; i < a->count; i++) {
-		a->row->write(kith_consul_filter_begin(&f), a, &a->items[i]);
-		if (kith_consul_filter_matches(&f))
+	for (uint32_t i = 0; i < a->count; i++)
+		if (kith_consul_ask_passes(a, &f, &a->items[i]))
 			a->items[kept++] = a->items[i];
-	}
 	a->count = kept;
 	kith_consul_filter_fini(&f);
 	return true;

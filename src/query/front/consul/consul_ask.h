@@ -68,6 +68,14 @@ KITH_MUST_USE bool kith_consul_ask_is_due(struct kith_consul_ask *a, uint64_t in
  * filter add to `within`. That may be NULL. False: the request is answered. */
 KITH_MUST_USE bool kith_consul_ask_decide(struct kith_consul_ask *a, struct kith_offer_range range,
 					  const struct kith_selection *within, kith_consul_add_f *add);
+/* Opens the sieve of this route, topic and the arguments that select entries. */
+void kith_consul_ask_sieve(const struct kith_consul_ask *a, struct kith_sieve *sieve,
+			   struct kith_bytes topic, uint32_t span);
+/* Returns whether the item passes the request's filter. */
+bool kith_consul_ask_passes(const struct kith_consul_ask *a, struct kith_consul_filter *f,
+			    const struct kith_consul_item *item);
+/* Returns whether the request has a zone, a tag, node-meta or a filter. */
+bool kith_consul_ask_is_narrow(const struct kith_consul_ask *a);
 /* Returns the item's offer with the decision for this answer. */
 struct kith_offer kith_consul_item_offer(const struct kith_consul_item *item);
 /* Whether the member has not left, and has the datacenter and node-meta of the question. */

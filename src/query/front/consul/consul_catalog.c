@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /* Who is there and what they offer, as Consul's catalogue tells it. */
 #include "query/front/consul/consul.h"
-#include "base/mem.h"
+#include "base/text.h"
 #include "query/front/consul/consul_ask.h"
 #include "query/front/consul/consul_route.h"
+#include "query/front/consul/consul_walk.h"
 #include "query/codec/json.h"
 #include "query/services/failover.h"
 
@@ -292,12 +293,17 @@ static const struct kith_member *member_by_name_or_id(const struct kith_director
 						      struct kith_bytes text)
 {
 	const struct kith_member *m = kith_directory_member(d, text);
-	char id[KITH_CONSUL_ID_SIZE];
+	char id[KITH_CONSUL_ID_SIZE] = "";
+	struct kith_mid mid;
 
-	for (uint32_t i = 0; m == NULL && text.len + 1 == sizeof(id) && i < d->member_count; i++)
-		if (kith_bytes_are(text, kith_consul_id(&kith_directory_by_id(d, i)->mid, id)))
-			m = kith_directory_by_id(d, i);
-	return m;
+	if (m != NULL || text.len + 1 != sizeof(id))
+		return m;
+	for (size_t i = 0, len = 0; i < text.len; i++)
+		if (text.p[i] != '-')
+			id[len++] = (char)text.p[i];
+	if (kith_hex_read(id, mid.b, sizeof(mid.b)) != 0 || !kith_bytes_are(text, kith_consul_id(&mid, id)))
+		return NULL;
+	return kith_directory_find_member(d, &mid);
 }
 
 /* The member that the path names, and whether its answer is due. */
@@ -313,16 +319,28 @@ static bool find_node(struct kith_consul_ask *a, struct kith_http_call *c,
 	       kith_consul_ask_is_due(a, index.self > index.offers ? index.self : index.offers);
 }
 
+static int in_directory_order(const void *a, const void *b)
+{
+	const struct kith_consul_item *x = a, *y = b;
+	const int order = kith_directory_order(&x->offer->service, &y->offer->service);
+
+	return order != 0 ? order : (x->place > y->place) - (x->place < y->place);
+}
+
 static void add_offers_of(struct kith_consul_ask *a, const struct kith_member *m, bool are_checks)
 {
-	for (uint32_t i = 0; i < a->d->offer_count; i++) {
-		const struct kith_offer *o = kith_directory_offer(a->d, i);
+	const uint32_t first = a->count;
+	const struct kith_offer *o;
 
-		if (o->member == m && are_checks)
+	a->near = NULL; /* all items are equally near */
+	for (uint32_t i = 0; (o = kith_directory_offer_of(m, i)) != NULL; i++) {
+		if (are_checks)
 			add_checks(a, o, o, NULL);
-		else if (o->member == m)
+		else
 			kith_consul_ask_add(a, m, o, 0);
 	}
+	if (a->count > first)
+		qsort(a->items + first, a->count - first, sizeof(*a->items), in_directory_order);
 }
 
 static void health_node(struct kith_http_call *c)
@@ -393,9 +411,8 @@ static void catalog_nodes(struct kith_http_call *c)
 
 	if (!kith_consul_ask_read(&ask, c, &node_row) || !kith_consul_ask_is_due(&ask, d->last.members))
 		return;
-	for (uint32_t i = 0; i < d->member_count; i++)
-		kith_consul_ask_add(&ask, kith_directory_by_name(d, i), NULL, 0);
-	kith_consul_ask_answer(&ask);
+	if (kith_consul_walk(&ask, kith_bytes_of(""), kith_consul_walk_add))
+		kith_consul_ask_answer(&ask);
 }
 
 /* Where a member lies moves all the time, and wakes nobody. */
@@ -404,14 +421,16 @@ static void coordinates(struct kith_http_call *c)
 	const struct kith_directory *d = c->host->directory;
 	struct kith_consul_ask ask;
 	struct kith_member m;
+	uint32_t kept = 0;
 
 	if (!kith_consul_ask_read(&ask, c, &coordinate_row) ||
-	    !kith_consul_ask_is_due(&ask, d->last.members))
+	    !kith_consul_ask_is_due(&ask, d->last.members) ||
+	    !kith_consul_walk(&ask, kith_bytes_of(""), kith_consul_walk_add))
 		return;
-	for (uint32_t i = 0; i < d->member_count; i++)
-		if (kith_node_member(d->node, &kith_directory_by_name(d, i)->mid, &m) == 0 &&
-		    m.has_coordinate)
-			kith_consul_ask_add(&ask, kith_directory_by_name(d, i), NULL, 0);
+	for (uint32_t i = 0; i < ask.count; i++)
+		if (kith_node_member(d->node, &ask.items[i].member->mid, &m) == 0 && m.has_coordinate)
+			ask.items[kept++] = ask.items[i];
+	ask.count = kept;
 	kith_consul_ask_answer(&ask);
 }
 
@@ -428,122 +447,49 @@ static bool read_state(struct kith_bytes text, enum kith_service_health *health,
 	return *only == NULL;
 }
 
+static void add_in_state(struct kith_consul_ask *a, const struct kith_member *m, const struct kith_offer *o)
+{
+	enum kith_service_health health = KITH_SERVICE_PASSING;
+	const enum kith_service_health *only;
+
+	if (!read_state(a->c->params[0], &health, &only))
+		return;
+	if (o != NULL)
+		add_checks(a, o, o, only);
+	else
+		add_member_checks(a, m, only);
+}
+
 static void health_state(struct kith_http_call *c)
 {
 	const struct kith_directory *d = c->host->directory;
 	const uint64_t index = d->last.members > d->last.services ? d->last.members : d->last.services;
-	enum kith_service_health health = KITH_SERVICE_PASSING;
-	const enum kith_service_health *only;
-	const bool is_state = read_state(c->params[0], &health, &only);
 	struct kith_consul_ask ask;
 
 	if (!is_named(c, "Missing check state") || !kith_consul_ask_read(&ask, c, &check_row) ||
 	    !kith_consul_ask_is_due(&ask, index))
 		return;
-	for (uint32_t i = 0; is_state && i < d->member_count; i++)
-		add_member_checks(&ask, kith_directory_by_name(d, i), only);
-	for (uint32_t i = 0; is_state && i < d->offer_count; i++)
-		add_checks(&ask, kith_directory_offer(d, i), kith_directory_offer(d, i), only);
-	kith_consul_ask_answer(&ask);
+	if (kith_consul_walk(&ask, c->params[0], add_in_state))
+		kith_consul_ask_answer(&ask);
 }
 
 /* --- names and their tags -------------------------------------------------------------------- */
 
-struct tags {
-	struct kith_bytes *all; /* owned */
-	uint32_t count, room;
-	const struct kith_alloc *alloc;
-};
-
-static int order_of_tags(const void *a, const void *b)
-{
-	const struct kith_bytes *x = a, *y = b;
-	const size_t len = x->len < y->len ? x->len : y->len;
-	const int order = len > 0 ? memcmp(x->p, y->p, len) : 0;
-
-	return order != 0 ? order : (x->len > y->len) - (x->len < y->len);
-}
-
-static bool collect(struct tags *t, const struct kith_offer *o)
-{
-	struct kith_bytes tag;
-	size_t at = 0;
-
-	while (kith_text_next(o->service.tags, &at, &tag)) {
-		void *all = t->all;
-
-		if (!kith_mem_grow(t->alloc, &all, &t->room, t->count + 1, sizeof(*t->all)))
-			return false;
-		t->all = all;
-		t->all[t->count++] = tag;
-	}
-	return true;
-}
-
-/* Each once, in their order. */
-static void write_tags(struct kith_writer *w, struct tags *t)
-{
-	if (t->count > 1)
-		qsort(t->all, t->count, sizeof(*t->all), order_of_tags);
-	kith_write_array(w);
-	for (uint32_t i = 0; i < t->count; i++)
-		if (i == 0 || order_of_tags(&t->all[i - 1], &t->all[i]) != 0)
-			kith_write_textn(w, (const char *)t->all[i].p, t->all[i].len);
-	kith_write_end(w);
-	t->count = 0;
-}
-
-/* Offers of one name follow one another. */
-static bool write_names(struct kith_writer *w, const struct kith_consul_ask *a)
-{
-	struct tags tags = {.alloc = a->d->alloc};
-	bool has_memory = true;
-
-	kith_write_map(w);
-	for (uint32_t i = 0; has_memory && i < a->count; i++) {
-		const struct kith_bytes name = a->items[i].offer->service.name;
-
-		has_memory = collect(&tags, a->items[i].offer);
-		if (i + 1 < a->count && order_of_tags(&name, &a->items[i + 1].offer->service.name) == 0)
-			continue;
-		kith_write_keyn(w, (const char *)name.p, name.len);
-		write_tags(w, &tags);
-	}
-	kith_write_end(w);
-	kith_mem_free(tags.alloc, tags.all);
-	return has_memory;
-}
-
 /* Who asks for those of some instances has other names when one of these changes. */
 static uint64_t index_of_names(const struct kith_consul_ask *ask)
 {
-	static const char *const some[] = {"filter", "node-meta", "tag"};
-	bool is_some = ask->zone.len > 0 || ask->only_passing;
+	const bool is_some = ask->only_passing || kith_consul_ask_is_narrow(ask);
 
-	for (size_t i = 0; i < sizeof(some) / sizeof(some[0]); i++)
-		is_some |= kith_http_arg(ask->c, some[i]) != NULL;
 	return is_some ? ask->d->last.services : ask->d->last.names;
 }
 
 static void catalog_services(struct kith_http_call *c)
 {
-	const struct kith_directory *d = c->host->directory;
 	struct kith_consul_ask ask;
-	struct kith_writer w;
 
-	if (!kith_consul_ask_read(&ask, c, &catalog_row) ||
-	    !kith_consul_ask_is_due(&ask, index_of_names(&ask)))
-		return;
-	ask.near = NULL;
-	for (uint32_t i = 0; i < d->offer_count; i++)
-		kith_consul_ask_add(&ask, kith_directory_offer(d, i)->member,
-				    kith_directory_offer(d, i), 0);
-	if (!kith_consul_ask_select(&ask))
-		return;
-	kith_write_init(&w, &kith_form_json, &c->body);
-	if (!write_names(&w, &ask))
-		kith_http_say(c, 500, kith_strerror(KITH_ENOMEM));
-	kith_consul_ask_free(&ask);
+	if (kith_consul_ask_read(&ask, c, &catalog_row) &&
+	    kith_consul_ask_is_due(&ask, index_of_names(&ask)))
+		kith_consul_walk_names(&ask);
 }
 
 /* There is no store of keys, but clients that look for their configuration there must be made to wait. */

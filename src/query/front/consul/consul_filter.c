@@ -183,6 +183,7 @@ int kith_consul_filter_init(struct kith_consul_filter *f, const struct kith_expr
 {
 	kith_buf_init(&f->buf, alloc, OBJECT_MAX);
 	f->tree = kith_tree_new(alloc);
+	f->lacked_memory = false;
 	why[0] = '\0';
 	return f->tree != NULL ? kith_expr_parse(&f->expr, fields, text, why) : KITH_ENOMEM;
 }
@@ -204,9 +205,12 @@ bool kith_consul_filter_matches(struct kith_consul_filter *f)
 {
 	const struct kith_tree_limits limits = {.len = OBJECT_MAX, .tokens = OBJECT_TOKENS, .depth = 8};
 	struct kith_value object;
+	int rc;
 
 	kith_tree_start(f->tree, &limits);
-	if (!kith_write_done(&f->w) || kith_tree_feed(f->tree, f->buf.p, f->buf.len) != 1)
+	rc = kith_write_done(&f->w) ? kith_tree_feed(f->tree, f->buf.p, f->buf.len) : KITH_ENOMEM;
+	f->lacked_memory |= rc == KITH_ENOMEM;
+	if (rc != 1)
 		return false;
 	object = kith_tree_root(f->tree);
 	return kith_expr_matches(&f->expr, &object);

@@ -28,6 +28,7 @@ struct kith_consul_filter {
 	struct kith_buf buf;
 	struct kith_writer w;   /* for the next object */
 	struct kith_tree *tree; /* owned */
+	bool lacked_memory;     /* so an object may have been refused wrongly */
 };
 
 /* KITH_EINVAL, KITH_ETOOBIG with a sentence, KITH_ENOMEM. It needs kith_consul_filter_fini() either way. */
