@@ -7,7 +7,7 @@
 #			namespaces
 
 EXTRA_DIST += %D%/boot.py %D%/discovery.py %D%/join.py %D%/measure.py %D%/rates.py %D%/register.py \
-	%D%/sizing.py
+	%D%/sizing.py %D%/watch.py
 .PHONY: bench
 bench: all tests/support/crowd tests/bench/bench_echo
 	top_builddir='$(abs_top_builddir)' python3 -B '$(srcdir)'/%D%/join.py
@@ -22,6 +22,11 @@ tests_bench_bench_join_LDADD = $(core_ldadd)
 
 EXTRA_PROGRAMS += %D%/bench_directory
 tests_bench_bench_directory_LDADD = libkith_query.la libkith_json.la $(core_ldadd)
+
+if HAVE_HTTP
+EXTRA_PROGRAMS += %D%/bench_watch
+tests_bench_bench_watch_LDADD = $(churn_ldadd)
+endif
 
 EXTRA_PROGRAMS += %D%/bench_echo
 tests_bench_bench_echo_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE

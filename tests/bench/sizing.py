@@ -37,14 +37,14 @@ def start_real(stack: contextlib.ExitStack, hosts: list[Kithd], instances: int) 
 
 
 def start_crowd(stack: contextlib.ExitStack, authority: pathlib.Path, seed: Kithd, members: int,
-                instances: int) -> None:
+                instances: int) -> Process:
     log = authority.with_name("crowd.log")
     stack.enter_context(Process([str(BUILD / "tests/support/crowd"), str(authority), str(seed.state),
                                  str(members), str(instances), "5484", "passive"], log))
     await_true(lambda: log.read_text() != "", "the crowd", 0.2)
     if log.read_text() != "ready\n":
         raise SystemExit(log.read_text())
-    stack.enter_context(seed.start(SETTINGS))
+    return stack.enter_context(seed.start(SETTINGS))
 
 
 def sent_bytes(host: Kithd) -> int:

@@ -38,6 +38,13 @@ check_LTLIBRARIES += libkith_httpclient.la
 libkith_httpclient_la_SOURCES = \
 	%D%/http_world.c \
 	%D%/http_world.h
+
+check_LTLIBRARIES += libkith_churn.la
+libkith_churn_la_SOURCES = \
+	%D%/churn_routes.c \
+	%D%/churn_world.c \
+	%D%/churn_world.h
+churn_ldadd = libkith_churn.la $(http_libs) libkith_query.la libkith_json.la $(core_ldadd)
 endif
 
 # No check_PROGRAMS: check-tiers builds only those that are tests.

@@ -103,6 +103,8 @@ unit_tests += \
 	%D%/query/front/http/test_query_http \
 	%D%/query/front/http/test_query_http_cache \
 	%D%/query/front/http/test_query_http_page \
+	%D%/query/front/http/test_query_sieve \
+	%D%/query/front/http/test_query_work \
 	%D%/query/front/http/test_query_http_prometheus
 
 http_ldadd = libkith_httpclient.la $(http_libs) $(query_ldadd)
@@ -115,6 +117,8 @@ tests_unit_query_front_consul_test_query_consul_route_LDADD = $(http_ldadd)
 tests_unit_query_front_consul_test_query_consul_shape_LDADD = $(http_ldadd)
 # This one reads real nodes in the simulator.
 tests_unit_query_front_http_test_query_fresh_LDADD = $(http_libs) libkith_query.la libkith_json.la $(LDADD)
+tests_unit_query_front_http_test_query_sieve_LDADD = $(churn_ldadd)
+tests_unit_query_front_http_test_query_work_LDADD = $(churn_ldadd)
 tests_unit_query_front_http_test_query_http_LDADD = $(http_ldadd)
 tests_unit_query_front_http_test_query_http_cache_LDADD = $(http_ldadd)
 tests_unit_query_front_http_test_query_http_page_LDADD = $(http_ldadd)

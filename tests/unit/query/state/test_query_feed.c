@@ -228,6 +228,7 @@ static void copies_equal_the_plain_answers(void **state)
 	}
 	for (int step = 0; step < 3000; step++) {
 		kith_routing_set_classic(&w.directory, step > 2700);
+		w.directory.sieves.span_min = step % 4 == 0 ? UINT32_MAX : 1;
 		change(&rng, step > 1500);
 		settle();
 		if (kith_rng_below(&rng, 3) == 0)
