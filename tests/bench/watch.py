@@ -42,7 +42,7 @@ def watch(host: Kithd, target: str, indexes: list[str], done: threading.Event) -
         indexes.append(ask(connection, "GET", f"{target}{separator}wait=2s&index={indexes[-1]}"))
 
 
-def churn(host: Kithd, changes: int, length_s: int) -> None:
+def churn(host: Kithd, changes: int, length_s: int, has_tags: bool) -> None:
     connection, began = connect(host), time.monotonic()
     for i in range(changes):
         instance = f"{began}-{i // 2}"
@@ -50,7 +50,7 @@ def churn(host: Kithd, changes: int, length_s: int) -> None:
             ask(connection, "PUT", f"/v1/agent/service/deregister/{instance}")
         else:
             ask(connection, "PUT", "/v1/agent/service/register",
-                json.dumps({"Name": "s1", "ID": instance, "Port": 80, "Tags": [instance]}))
+                json.dumps({"Name": "s1", "ID": instance, "Port": 80, "Tags": [instance] * has_tags}))
         time.sleep(max(0, began + (i + 1) * length_s / changes - time.monotonic()))
 
 
@@ -60,6 +60,7 @@ def main() -> None:
     parser.add_argument("--members", type=int, default=1000)
     parser.add_argument("--instances", type=int, default=100000)
     parser.add_argument("--seconds", type=int, default=30)
+    parser.add_argument("--new-tags", action="store_true", help="each change alters the list of tags")
     options = parser.parse_args()
     changes = options.instances * options.seconds // 6000
     enter_namespace()
@@ -74,7 +75,7 @@ def main() -> None:
             watcher = threading.Thread(target=watch, args=(host, target, indexes, done), daemon=True)
             began, used_s = time.monotonic(), cpu_s(process)
             watcher.start()
-            churn(host, changes, options.seconds)
+            churn(host, changes, options.seconds, options.new_tags)
             share = (cpu_s(process) - used_s) / (time.monotonic() - began)
             done.set()
             watcher.join()
