@@ -48,12 +48,15 @@ static bool is_near(const struct kith_node *n, const struct kith_mid *origin)
 }
 
 /* Turns the terms into those of an announcement. Returns false if this node is no backup of the
- * origin. Each other group has one backup too, because two zones may have lost only their own link.
- */
+ * origin. Third groups have backups too, because two zones may have lost only their own link. One
+ * will do, unless a lost announcement could keep a suspect from refuting. */
 static bool becomes_backup(struct kith_node *n, const struct kith_mid *origin, bool is_lossy,
 			   struct kith_parcel_terms *terms)
 {
-	const uint32_t backups = is_near(n, origin) || is_lossy ? KITH_ZONE_BACKUPS : 1;
+	const uint32_t backups =
+		is_near(n, origin) || is_lossy || terms->priority == KITH_PARCEL_CONTROL
+			? KITH_ZONE_BACKUPS
+			: 1;
 	const uint32_t rank = kith_zone_rank(n, origin, backups);
 	bool is_far[KITH_GROUPS];
 	uint32_t others;
