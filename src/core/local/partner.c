@@ -162,12 +162,13 @@ static void seek_ready_member(struct kith_node *n)
 		kith_timer_set_earlier(n, &s->timer, kith_us_add(n->now, kith_timer_jittered(n, gap_us)));
 }
 
-/* Once three members have answered, a dial of a dead one delays the join only briefly. */
+/* Once three members have answered, a referral to a dead one delays the join only briefly. */
 static bool waits_for_stream(struct kith_node *n)
 {
 	struct kith_partners *s = n->partners;
 
-	if (s->stream == 0 || s->is_joined || !s->is_informed || s->count < KITH_JOIN_PARTNERS)
+	if (s->stream == 0 || s->is_joined || !s->was_deferred || !s->is_informed ||
+	    s->count < KITH_JOIN_PARTNERS)
 		return s->stream != 0;
 	if (n->now >= s->began + KITH_UNDER_WAY)
 		return false;

@@ -25,6 +25,7 @@ struct kith_partners {
 	uint32_t count;
 	bool is_joined;
 	bool is_informed;      /* kith_view.informed */
+	bool was_deferred;     /* a peer has deferred a sync (core/sync/defer.h) */
 	enum kith_ready ready; /* as the host has set it */
 	kith_us learning_until; /* a ready member has sent a frame lately */
 	kith_us expects_until;  /* that, or a peer has reported the same */

@@ -214,7 +214,7 @@ void kith_defer_wait(struct kith_node *n, struct kith_stream *s)
 	const struct kith_deferrals *all = &n->syncs->deferrals;
 	struct kith_deferral *d = &s->sync->deferral;
 
-	d->is_waiting = true;
+	d->is_waiting = n->partners->was_deferred = true;
 	d->rtt_us = kith_us_min(n->now - s->opened, KITH_SECOND);
 	d->began_at = n->now;
 	d->keepalive_at = n->now + KITH_SYNC_TIME / 3;

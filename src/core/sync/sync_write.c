@@ -247,7 +247,8 @@ static void add_busy(struct kith_node *n, const struct kith_stream *s, struct fr
 {
 	struct kith_peer *some[KITH_BUSY_NAMES];
 	const uint32_t referred = kith_defer_referrals(n, s, some, KITH_BUSY_NAMES);
-	const uint32_t count = kith_ring_pick(n, some, referred, KITH_BUSY_NAMES, NULL, KITH_ANYWHERE);
+	const uint32_t count =
+		kith_ring_pick(n, some, referred, KITH_BUSY_NAMES, NULL, KITH_ANYWHERE);
 	struct kith_msg m = {.kind = KITH_MSG_BUSY};
 	uint32_t i;
 

@@ -126,6 +126,7 @@ uint64_t two_synchronise(struct two *t)
 		t->turns++;
 		if (!carry(t, &t->b, &t->b_seen, &t->a, t->dialled) && !there)
 			break;
+		kith_node_tick(t->a.n, t->a.now); /* a timer resumes a deferred sync */
 	}
 	assert_int_equal(t->a.n->stats.syncs, before + 1);
 	return t->bytes;
