@@ -3,7 +3,12 @@
 """Two sites of four: what their certificates say decides whom they ask and tell, and the line between
 them carries little."""
 
-from lab import check, run, scene
+import pathlib
+
+from lab import check, run, say, scene, wait_for
+
+SERVICES = 500
+COPY_BYTES = SERVICES * 200
 
 
 def sites(lab):
@@ -28,4 +33,44 @@ def sites(lab):
     lab.wait_all(60, "healed: all see all")
 
 
-run(scene([sites], hosts=8, cluster=False))
+def wait_agreed(lab, claim):
+    def agree():
+        if not lab.all_see_all():
+            return False
+        states = [host.kith("status")["sync"] for host in lab.running()]
+        return all(state["joined"] and state["root"] == states[0]["root"] for state in states)
+
+    wait_for(agree, 60, claim)
+
+
+def large_catalogue(lab):
+    a, b = lab.hosts[:5], lab.hosts[5:]
+    owner, newcomer = a[3], b[-1]
+
+    def crossed_bytes(near, far, *kinds):
+        return sum(lab.net.count(*way)[kind + "_bytes"]
+                   for way in ((near, far), (far, near)) for kind in kinds)
+
+    lab.admit(lab.hosts, seeds=[host.seed() for host in a[:3]],
+              zones={host: "a" if host in a else "b" for host in lab.hosts})
+    owner.conf = owner.state + ".conf"
+    pathlib.Path(owner.conf).write_text(
+        "".join(f"[service.s{i}]\nport = 80\ntag = {0:064}\n" for i in range(SERVICES)))
+    lab.start(lab.hosts[:-1])
+    wait_agreed(lab, f"two sites agree on {SERVICES} services")
+
+    lab.start(lab.hosts)
+    wait_agreed(lab, "a newcomer joins through three seeds of the other site")
+    fetched = crossed_bytes(a, [newcomer], "tcp")
+    check("and fetches the catalogue in its own site", fetched < COPY_BYTES / 2, fetched)
+
+    before = crossed_bytes(a, b, "tcp", "udp")
+    owner.stop()
+    owner.start()
+    wait_agreed(lab, "the owner of the services restarts")
+    crossed = crossed_bytes(a, b, "tcp", "udp") - before
+    check("and the link carries less than three times its records", crossed < 3 * COPY_BYTES, crossed)
+    say(f"across the link: {fetched} bytes for the newcomer, {crossed} for the restart")
+
+
+run(scene([sites], hosts=8, cluster=False), scene([large_catalogue], hosts=10, cluster=False))
