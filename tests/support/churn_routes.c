@@ -54,7 +54,7 @@ const struct churn_route churn_routes[] = {
 	FIXED("/kith/v1/services?limit=10"),
 	FIXED("/kith/v1/failover/list"),
 	FIXED("/kith/v1/changes"),
-	FIXED("/kith/v1/members/@"),
+	{"/kith/v1/members/@", NULL, "the members"},
 	{"/kith/v1/members/p1", NULL, "the members"},
 	{"/kith/v1/members?filter=tag.rack=a", NULL, "the members"},
 	FIXED("/kith/v1/watch/members?filter=tag.rack=a"),
@@ -162,7 +162,7 @@ uint64_t churn_cost(struct churn_world *w, const struct churn_route *route, uint
 	(void)read_answer(w, route, &stream);
 	churn_turn(w, gap_us); /* the first query makes this host rely on the owners */
 	for (uint32_t i = 0; i < changes; i++) {
-		const uint32_t is_few = i / 2 % 2;
+		const uint32_t is_few = i % 4 < 2;
 		uint64_t before;
 
 		offer(w, (FEW - 1) * PER_MEMBER + is_few, is_few ? "few" : "big",

@@ -140,7 +140,7 @@ void kith_aliases_search(struct kith_directory *d, struct kith_offer_range range
 {
 	if (range.count < d->sieves.span_min || !index_range(d, range)) {
 		for (uint32_t i = 0; i < range.count; i++)
-			visit(ctx, kith_range_offer(&range, i));
+			visit(ctx, &kith_listed_offer_by_rank(d, range.rank + i)->offer);
 		return;
 	}
 	visit_equal(range.group->aliases, digest_of_text(text), visit, ctx);

@@ -66,6 +66,13 @@ struct kith_listed_offer {
 	uint8_t texts[];
 };
 
+static inline struct kith_listed_offer *kith_listed_offer_by_rank(const struct kith_directory *d,
+								  uint32_t rank)
+{
+	return KITH_CONTAINER(kith_ranked_at(d->sets.offers, rank), struct kith_listed_offer,
+			      in_directory);
+}
+
 /* All changes of one update get this index. */
 static inline uint64_t kith_directory_pending(const struct kith_directory *d)
 {
@@ -120,7 +127,6 @@ void kith_listed_offer_drop(struct kith_directory *d, struct kith_listed_member 
 			    const uint8_t *key);
 void kith_listed_offers_sweep(struct kith_directory *d, struct kith_listed_member *owner);
 void kith_listed_offers_clear(struct kith_directory *d, struct kith_listed_member *owner);
-struct kith_listed_offer *kith_listed_offer_by_rank(const struct kith_directory *d, uint32_t rank);
 /* Returns the i-th instance of a member, and the group of its name. */
 struct kith_offer *kith_listed_offer_at(const struct kith_listed_member *owner, uint32_t i,
 					const struct kith_name_group **name);

@@ -263,11 +263,6 @@ void kith_listed_offer_route(struct kith_directory *d, uint32_t rank, struct kit
 
 /* --- finding --- */
 
-struct kith_listed_offer *kith_listed_offer_by_rank(const struct kith_directory *d, uint32_t rank)
-{
-	return listed(kith_ranked_at(d->sets.offers, rank));
-}
-
 const struct kith_offer *kith_directory_offer_of(const struct kith_member *m, uint32_t i)
 {
 	struct kith_ranked *offers = ((const struct kith_listed_member *)m)->offers;

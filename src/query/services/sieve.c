@@ -123,6 +123,13 @@ uint32_t kith_sieve_offer(const struct kith_sieve *s, uint32_t rank, uint32_t en
 	return end;
 }
 
+static const struct kith_member *member_at(const struct kith_directory *d, uint32_t rank)
+{
+	struct kith_ranked *item = kith_ranked_at(d->sets.by_name, rank);
+
+	return &KITH_CONTAINER(item, struct kith_listed_member, by_name)->member;
+}
+
 uint32_t kith_sieve_member(const struct kith_sieve *s, uint32_t rank)
 {
 	struct kith_directory *d = s->directory;
@@ -130,7 +137,7 @@ uint32_t kith_sieve_member(const struct kith_sieve *s, uint32_t rank)
 
 	while (mark != 0 &&
 	       (rank = kith_ranked_unmarked(d->sets.by_name, rank, mark)) < d->member_count &&
-	       !s->keeps(s->ctx, kith_directory_by_name(d, rank), NULL))
+	       !s->keeps(s->ctx, member_at(d, rank), NULL))
 		kith_ranked_mark(d->sets.by_name, rank, mark, true);
 	return rank;
 }
