@@ -253,7 +253,8 @@ void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk)
 	const size_t len_before = pk->len;
 	struct filling f;
 
-	if (n->gossip->count == 0 || !kith_zone_is_near(n, pk->to) ||
+	/* An introduction is padded, so its gossip costs a link nothing. */
+	if (n->gossip->count == 0 || (!kith_zone_is_near(n, pk->to) && !pk->is_intro) ||
 	    !kith_budget_allows(n, pk->to, kith_gossip_traffic(n)))
 		return;
 	f.pk = pk;
