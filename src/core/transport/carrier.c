@@ -9,7 +9,7 @@
 #include "wire/record_id.h"
 #include <string.h>
 
-enum { LIFE_PERIODS = 10 };
+enum { LIFE_PERIODS = 10, BACKUP_BURST = 32 };
 
 /* A copy waits until the tree has shown whether other members have news too. An announcement waits
  * until the copy can have spread in the far zone. */
@@ -129,6 +129,10 @@ void kith_carrier_back_up(struct kith_node *n, const struct kith_fact *record, e
 		kith_crossing_note_load(n, record->raw.len);
 	terms = record_terms(n, head.kind, lane);
 	if (lane == KITH_LANE_LAZY || !becomes_backup(n, &head.owner, is_lossy, &terms))
+		return;
+	/* Hundreds of records trickle through their own zone too slowly to count as a backlog. */
+	if (terms.priority == KITH_PARCEL_BULK &&
+	    !kith_bucket_take(&n->crossing->backups, n->now, KITH_SERVICE_RATE, BACKUP_BURST))
 		return;
 	terms.is_copy = is_lossy && kith_crossing_backlog_us(n) == 0;
 	add_record(n, &terms, record);

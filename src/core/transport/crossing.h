@@ -15,6 +15,7 @@
 
 #include "base/list.h"
 #include "core/members/zone.h"
+#include "core/runtime/bucket.h"
 #include "wire/msg.h"
 
 /* In the order of sending. */
@@ -41,6 +42,7 @@ struct kith_crossing {
 	struct kith_send_window *windows[KITH_GROUPS]; /* owned; NULL before the first parcel */
 	kith_us drained_at; /* when a thin link would have carried the recent news of other members
 			     */
+	struct kith_bucket backups; /* of services, except bad news */
 	struct kith_timer timer;
 };
 

@@ -22,7 +22,7 @@ bool kith_pace_allows(struct kith_node *n, struct kith_stream *s)
 		return false;
 	if (pace->written_bytes < (uint32_t)WINDOW_LEAST_BYTES
 					  << (HALVINGS_MAX + pace->doublings) ||
-	    p == NULL || !kith_zone_is_remote(n, p) ||
+	    p == NULL || p->zone == n->zones->own ||
 	    !kith_packet_begin_for(n, &pk, p, KITH_TRAFFIC_VITAL) ||
 	    (!pace->timer.enrolled && !kith_timer_init(n, &pace->timer, KITH_TIMER_PACE, s)))
 		return true;
