@@ -28,7 +28,9 @@ enum kith_service_flag {
 	KITH_SERVICE_DELETED = 1 << 0,     /* it is offered no longer */
 	KITH_SERVICE_MAINTENANCE = 1 << 1, /* it is drained */
 	KITH_SERVICE_CUT = 1 << 2,         /* its tags and meta are in its parts */
-	KITH_SERVICE_PART = 1 << 3         /* it is one of those */
+	KITH_SERVICE_PART = 1 << 3,        /* it is one of those */
+	KITH_SERVICE_LASTING = 1 << 4,     /* a deletion that stays until an inventory replaces it */
+	KITH_SERVICE_INVENTORY = 1 << 5    /* a deletion that is a page of core/services/inventory.h */
 };
 enum { KITH_SERVICE_DIGEST = 8, KITH_SERVICE_PART_HEAD = KITH_SERVICE_KEY + 2 };
 

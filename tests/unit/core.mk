@@ -65,6 +65,7 @@ unit_tests += \
 	%D%/core/runtime/test_core_out \
 	%D%/core/runtime/test_core_stranger \
 	%D%/core/services/test_core_catalogue \
+	%D%/core/services/test_core_inventory \
 	%D%/core/services/test_core_parts \
 	%D%/core/sync/test_core_stock \
 	%D%/core/sync/test_core_sync \
@@ -123,6 +124,7 @@ tests_unit_core_runtime_test_core_load_LDADD = $(core_ldadd)
 tests_unit_core_runtime_test_core_out_LDADD = $(core_ldadd)
 tests_unit_core_runtime_test_core_stranger_LDADD = $(core_ldadd)
 tests_unit_core_services_test_core_catalogue_LDADD = $(core_ldadd)
+tests_unit_core_services_test_core_inventory_LDADD = $(core_ldadd)
 tests_unit_core_services_test_core_parts_LDADD = $(core_ldadd)
 tests_unit_core_sync_test_core_stock_LDADD = $(core_ldadd)
 tests_unit_core_sync_test_core_sync_LDADD = $(core_ldadd)

@@ -48,7 +48,7 @@ static bool may_doubt(const struct kith_node *n, const struct kith_peer *p)
 	const struct kith_service_entries *services = kith_catalogue_of(n, p);
 
 	return p->is_unconfirmed || !n->partners->is_joined || services == NULL ||
-	       services->count == 0;
+	       services->count == services->deleted;
 }
 
 static void backdate_leave(struct kith_node *n, struct kith_peer *p, kith_us at)

@@ -9,8 +9,10 @@
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
+#include "core/services/inventory.h"
 #include "core/services/severity.h"
 #include "core/transport/gossip.h"
+#include "core/transport/packet.h"
 #include "core/trust/fact.h"
 #include "core/trust/rumor.h"
 #include "core/trust/self.h"
@@ -19,7 +21,7 @@
 /* A word of ours that we do not remember: somebody was cut off when we took it back. One that we can not
  * have said under this epoch is of another life of ours, which lost it. */
 static enum kith_store_result own_service(struct kith_node *n, struct kith_entry *e,
-					  const uint8_t key[KITH_SERVICE_KEY])
+					  const uint8_t key[KITH_SERVICE_KEY], bool is_deleted)
 {
 	const bool is_present = e->owner != NULL && e->head.epoch == n->own->epoch && n->own->token == 0 &&
 				n->offers->epoch == n->own->epoch;
@@ -36,7 +38,7 @@ static enum kith_store_result own_service(struct kith_node *n, struct kith_entry
 		return kith_entry_convict(n, e);
 	if (is_foreign)
 		kith_rival_found(n, e->head.epoch);
-	else
+	else if (!is_deleted)
 		kith_own_offer_reflected(n, key);
 	return KITH_STORE_OLD;
 }
@@ -71,20 +73,40 @@ static enum kith_store_result take_service(struct kith_node *n, struct kith_entr
 	return KITH_STORE_NEWS;
 }
 
+/* Refuses a record that the inventory omits. Its deliverer may be an older member, which drops the record
+ * only for a deletion. The owner therefore gets the record, and deletes it again. */
+static enum kith_store_result return_to_owner(struct kith_node *n, struct kith_entry *e)
+{
+	struct kith_packet pk;
+
+	KITH_DROP(n, record_old);
+	if (e->deliverer == NULL || !kith_peer_is_up(e->owner) ||
+	    !kith_charge(n, e->deliverer, KITH_CHARGE_VERIFICATION))
+		return KITH_STORE_OLD;
+	if (!kith_entry_is_signed(n, e, e->owner->certificate->c.identity))
+		return kith_entry_convict(n, e);
+	if (kith_packet_begin_for(n, &pk, e->owner, KITH_TRAFFIC_REPAIR) &&
+	    kith_packet_add_record(&pk, e->record))
+		kith_packet_send(n, &pk);
+	return KITH_STORE_OLD;
+}
+
 /* It counts in the life of its owner that signed it: of a later one than we know we ask. */
 enum kith_store_result kith_store_service(struct kith_node *n, struct kith_entry *e)
 {
 	const struct kith_bytes body = kith_record_body(e->record.p, &e->head);
 	enum kith_store_result result;
 	struct kith_fact *record;
+	bool is_deleted;
 	int r;
 
 	if (body.len < KITH_SERVICE_KEY + 1) {
 		KITH_DROP(n, record_malformed);
 		return KITH_STORE_BAD;
 	}
+	is_deleted = (body.p[KITH_SERVICE_KEY] & KITH_SERVICE_DELETED) != 0;
 	if (e->owner == NULL || e->owner->is_self)
-		return own_service(n, e, body.p);
+		return own_service(n, e, body.p, is_deleted);
 	if (e->head.epoch > e->owner->record->epoch)
 		kith_entry_want(n, e, &e->head.owner, e->owner->record->epoch, e->owner->record->seq);
 	if (e->head.epoch != e->owner->record->epoch || e->owner->status == KITH_STATUS_LEFT ||
@@ -92,8 +114,9 @@ enum kith_store_result kith_store_service(struct kith_node *n, struct kith_entry
 		KITH_DROP(n, record_old);
 		return KITH_STORE_OLD;
 	}
-	if (!kith_catalogue_has_room(n, e->owner, body.p, e->head.seq,
-				     (body.p[KITH_SERVICE_KEY] & KITH_SERVICE_DELETED) != 0)) {
+	if (!is_deleted && kith_inventory_omits(kith_catalogue_of(n, e->owner), body.p, e->head.seq))
+		return return_to_owner(n, e);
+	if (!kith_catalogue_has_room(n, e->owner, body.p, e->head.seq, is_deleted)) {
 		KITH_DROP(n, services_full);
 		return KITH_STORE_BAD;
 	}

@@ -7,6 +7,7 @@
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
+#include "core/services/inventory.h"
 #include "core/services/parts.h"
 #include "core/services/severity.h"
 #include "core/transport/gossip.h"
@@ -91,30 +92,75 @@ static struct kith_service_pending *next_due(struct kith_node *n, bool is_last_c
 	return next;
 }
 
-/* Signs what it says now. False: no memory. */
-static bool sign(struct kith_node *n, struct kith_service_pending *o)
+/* Signs, stores and gossips one record. Returns false without memory. */
+static bool publish(struct kith_node *n, struct kith_bytes body, enum kith_lane lane)
 {
-	enum kith_lane lane = KITH_LANE_SERVICE;
-	struct kith_fact *record =
-		kith_own_service(n, n->offers->seq + 1, (struct kith_bytes){o->body, o->len});
+	struct kith_fact *record = kith_own_service(n, n->offers->seq + 1, body);
 	struct kith_service_entry *entry;
 
 	if (record == NULL)
 		return false;
 	n->offers->seq++; /* used, whatever becomes of it */
+	entry = kith_catalogue_add(n, n->own->peer, kith_service_record_of(record));
+	if (entry != NULL) {
+		kith_gossip_put(n, &entry->rumor, record, lane);
+		(void)kith_bucket_take(&n->offers->all, n->now, KITH_SERVICE_RATE,
+				       KITH_SERVICE_URGENT_BURST);
+	}
+	kith_fact_unref(n, record);
+	return entry != NULL;
+}
+
+/* The inventory must arrive before members expire a deletion, or evict it for a later one. */
+static void count_deletion(struct kith_node *n)
+{
+	struct kith_local_services *os = n->offers;
+
+	if (++os->deletions == 1)
+		os->inventory_at = kith_us_add(n->now, KITH_INVENTORY_DELAY);
+	if (os->deletions >= KITH_INVENTORY_DELETIONS)
+		os->inventory_at = n->now;
+}
+
+/* Signs the outdated pages if they are due, as far as rate and memory allow. Returns whether it did any. */
+static bool sign_inventory(struct kith_node *n)
+{
+	struct kith_local_services *os = n->offers;
+	uint8_t body[KITH_PARTS_BODY];
+	bool is_news = false;
+	uint32_t pages;
+
+	if (os->deletions == 0 || n->now < os->inventory_at)
+		return false;
+	pages = kith_inventory_outdated(kith_catalogue_of(n, n->own->peer));
+	for (int page = 0; page < KITH_INVENTORY_PAGES; page++) {
+		const size_t len = kith_inventory_write(kith_catalogue_of(n, n->own->peer), page, body);
+
+		if ((pages & 1u << page) == 0 || len == 0)
+			continue;
+		if (!kith_bucket_has(&os->all, n->now, KITH_SERVICE_RATE, KITH_SERVICE_URGENT_BURST) ||
+		    !publish(n, (struct kith_bytes){body, len}, KITH_LANE_SERVICE))
+			return is_news;
+		is_news = true;
+	}
+	os->deletions = 0;
+	return is_news;
+}
+
+/* Signs what it says now. False: no memory. */
+static bool sign(struct kith_node *n, struct kith_service_pending *o)
+{
+	enum kith_lane lane = KITH_LANE_SERVICE;
+
 	if (o->is_urgent && n->gossip->pending_count == KITH_TREE_PENDING)
 		kith_tree_flush(n); /* or the record would have to wait for its announcements */
 	if (o->is_urgent || kith_offer_is_spreading(n, kith_catalogue_find(n, n->own->peer, o->key)))
 		lane = KITH_LANE_RECORD;
-	entry = kith_catalogue_add(n, n->own->peer, kith_service_record_of(record));
-	if (entry != NULL)
-		kith_gossip_put(n, &entry->rumor, record, lane);
-	kith_fact_unref(n, record);
-	if (entry == NULL)
+	if (!publish(n, (struct kith_bytes){o->body, o->len}, lane))
 		return false;
+	if (o->is_withdrawn)
+		count_deletion(n);
 	(void)kith_bucket_take(&o->each, n->now, KITH_SERVICE_EACH_RATE, KITH_SERVICE_EACH_BURST);
-	(void)kith_bucket_take(&n->offers->all, n->now, KITH_SERVICE_RATE,
-			       KITH_SERVICE_URGENT_BURST);
 	if (!o->is_urgent)
 		(void)kith_bucket_take(&n->offers->trickle, n->now, 1, 1);
 	o->turn = kith_us_min(kith_us_max(o->turn, n->now) + KITH_SERVICE_SETBACK,
@@ -130,7 +176,7 @@ static void begin_epoch(struct kith_node *n)
 	uint32_t i;
 
 	n->offers->epoch = n->own->epoch;
-	n->offers->seq = 0;
+	n->offers->seq = n->offers->deletions = 0;
 	for (i = 0; i < n->offers->count; i++) {
 		n->offers->table[i].is_said = false;
 		become_due(n, &n->offers->table[i]);
@@ -148,13 +194,16 @@ static kith_us retry_at(const struct kith_node *n)
 		if (n->offers->table[i].is_due)
 			wait_us = KITH_SECOND;
 	}
+	if (n->offers->deletions > 0)
+		wait_us = kith_us_min(wait_us, kith_us_max(n->offers->inventory_at - n->now,
+							   KITH_SECOND / KITH_SERVICE_RATE));
 	return kith_us_add(n->now, wait_us);
 }
 
 static void sign_due(struct kith_node *n, bool is_last_chance)
 {
 	struct kith_service_pending *o;
-	bool is_news = false;
+	bool is_news;
 	kith_us at;
 
 	if (!kith_own_is_started(n) || n->own->is_over || n->own->token != 0 ||
@@ -162,6 +211,7 @@ static void sign_due(struct kith_node *n, bool is_last_chance)
 		return; /* nothing is signed under an epoch that others have not heard of from us */
 	if (n->offers->epoch != n->own->epoch)
 		begin_epoch(n);
+	is_news = !is_last_chance && sign_inventory(n);
 	while ((o = next_due(n, is_last_chance)) != NULL && sign(n, o)) {
 		is_news = true;
 		if (o->is_withdrawn)
@@ -298,7 +348,7 @@ static bool has_room(const struct kith_node *n, const struct kith_fragments *par
 static int withdraw(struct kith_node *n, struct kith_service_pending *o,
 		    const uint8_t key[KITH_SERVICE_KEY])
 {
-	struct kith_service_body body = {.flags = KITH_SERVICE_DELETED};
+	struct kith_service_body body = {.flags = KITH_SERVICE_DELETED | KITH_SERVICE_LASTING};
 	uint8_t bytes[KITH_PARTS_BODY];
 	size_t len = sizeof(bytes);
 	int r;

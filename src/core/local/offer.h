@@ -45,6 +45,8 @@ struct kith_local_services {
 	uint32_t withdrawn; /* of count */
 	uint32_t epoch;     /* that of ours in which they are signed */
 	uint32_t seq;       /* of the last record of a service in it */
+	uint32_t deletions; /* signed since the last inventory (core/services/inventory.h) */
+	kith_us inventory_at; /* when the next is due, if there are any */
 	struct kith_bucket all;
 	struct kith_bucket trickle; /* lets one other change a second pass while `all` is overdrawn */
 	struct kith_timer timer;

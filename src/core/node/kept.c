@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "core/node/node.h"
+#include "core/services/inventory.h"
 #include "core/trust/trust.h"
 #include "seal/certificate.h"
 #include <string.h>
@@ -409,7 +410,7 @@ static void resume_former(struct kith_node *n, struct kith_peer *owner, struct k
 {
 	o->changed = n->now - age_us;
 	o->is_kept = owner->is_kept = false;
-	kith_timer_set_earlier(n, &n->catalogue->timer, o->changed + kith_former_life_us(owner->record));
+	kith_catalogue_wake_at(n, owner, o->changed + kith_former_life_us(owner->record));
 }
 
 static int restore_service(struct kith_node *n, const struct head *h, struct kith_rd *r)
@@ -424,6 +425,7 @@ static int restore_service(struct kith_node *n, const struct head *h, struct kit
 	struct kith_fact *record;
 	struct kith_bytes body;
 	struct kith_service_entry *o;
+	bool is_deleted;
 
 	if (kith_record_read(raw.p, raw.len, &head) != 0 || head.kind != KITH_RECORD_SERVICE ||
 	    memcmp(h->mid.b, head.owner.b, sizeof(h->mid.b)) != 0)
@@ -431,7 +433,8 @@ static int restore_service(struct kith_node *n, const struct head *h, struct kit
 	body = kith_record_body(raw.p, &head);
 	if (body.len <= KITH_SERVICE_KEY)
 		return KITH_EMALFORMED;
-	if (are_services_history(n))
+	is_deleted = (body.p[KITH_SERVICE_KEY] & KITH_SERVICE_DELETED) != 0;
+	if (are_services_history(n) && !(is_deleted && (body.p[KITH_SERVICE_KEY] & KITH_SERVICE_LASTING)))
 		return KITH_EEXPIRED;
 	if (owner == NULL)
 		return tomb != NULL && tomb->awaited_entry == 0 ? KITH_EREPLAY : KITH_ENOTFOUND;
@@ -442,8 +445,10 @@ static int restore_service(struct kith_node *n, const struct head *h, struct kit
 	if ((is_former ? owner_epoch : head.epoch) != owner->record->epoch ||
 	    owner->status == KITH_STATUS_LEFT || !kith_catalogue_is_news(n, owner, body.p, head.seq, raw))
 		return KITH_EREPLAY;
-	if (!kith_catalogue_has_room(n, owner, body.p, head.seq,
-				     (body.p[KITH_SERVICE_KEY] & KITH_SERVICE_DELETED) != 0))
+	if (!is_former && !is_deleted &&
+	    kith_inventory_omits(kith_catalogue_of(n, owner), body.p, head.seq))
+		return KITH_EREPLAY;
+	if (!kith_catalogue_has_room(n, owner, body.p, head.seq, is_deleted))
 		return KITH_EFULL;
 	if (kith_fact_record(n, raw, &head, owner->certificate->c.identity, KITH_BELIEF_KEPT,
 			     &record) != 0)

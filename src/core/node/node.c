@@ -63,8 +63,7 @@ static bool init_parts(struct kith_node *n, const struct kith_config *c)
 	return kith_trust_init(n, c) && kith_peers_init(n, secret) && kith_gossip_init(n) &&
 	       kith_hints_init(n) && kith_queue_init(n) && kith_crossing_init(n) && kith_border_init(n) &&
 	       kith_probes_init(n) && kith_period_init(n) && kith_relays_init(n) && kith_pings_init(n) &&
-	       kith_partners_init(n) && kith_leave_init(n) && kith_catalogue_init(n) &&
-	       kith_own_offers_init(n) && kith_join_init(n);
+	       kith_partners_init(n) && kith_leave_init(n) && kith_own_offers_init(n) && kith_join_init(n);
 }
 
 static int create(struct kith_node **out, const struct kith_config *c, kith_us now,

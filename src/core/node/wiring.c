@@ -11,12 +11,18 @@ const kith_timer_handler kith_wiring_timers[KITH_TIMER_COUNT] = {
 #undef X
 };
 
+static void peer_failed(struct kith_node *n, const struct kith_peer *p)
+{
+	kith_gone_stop_gossip(n, p);
+	kith_catalogue_note_failed(n, p);
+}
+
 static const struct kith_peer_hooks peer_hooks = {
 	.refuted = kith_dispute_refuted,
 	.probes_obsolete = kith_probe_forget,
 	.record_changed = kith_catalogue_follow,
 	.certificate_changed = kith_catalogue_judge,
-	.failed = kith_gone_stop_gossip,
+	.failed = peer_failed,
 	.removed = kith_catalogue_forget,
 	.lost = kith_join_wake,
 	.digest = kith_catalogue_leaf,

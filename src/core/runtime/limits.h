@@ -348,11 +348,13 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_QUARANTINE_MEMORY (3600 * KITH_SECOND)
 #define KITH_FLAP_REJOINED (60 * KITH_SECOND) /* who is back so soon after a cut was cut off */
 /* What a member offered in its life before counts so long, or until it says otherwise in this one; what it
- * deleted is remembered so long: everybody alive and not cut off has heard by then, and from the others
- * the owner itself takes back what it does not offer. */
+ * deleted is remembered at least so long, and then by its inventory (core/services/inventory.h). */
 #define KITH_SERVICE_FORMER (30 * KITH_SECOND)
 #define KITH_SERVICE_RETRACTED (1 * KITH_SECOND) /* instead, if the member has retracted them all */
 #define KITH_SERVICE_BURIED (3600 * KITH_SECOND)
+/* An owner signs its inventory this long after a deletion, or at once after this many. */
+#define KITH_INVENTORY_DELAY (KITH_SERVICE_BURIED - 300 * KITH_SECOND)
+#define KITH_INVENTORY_DELETIONS (KITH_SERVICES_DELETED * 3 / 4)
 /* Each signature moves a record's next turn in a backlog back by so much, up to the maximum. */
 #define KITH_SERVICE_SETBACK (30 * KITH_SECOND)
 #define KITH_SERVICE_SETBACK_MAX (120 * KITH_SECOND)

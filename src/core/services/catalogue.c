@@ -5,20 +5,15 @@
 #include "base/mem.h"
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
+#include "core/services/inventory.h"
 #include "core/services/parts.h"
 #include "core/trust/self.h"
 #include "core/trust/trust.h"
 #include <string.h>
 
-bool kith_catalogue_init(struct kith_node *n)
-{
-	return kith_timer_init(n, &n->catalogue->timer, KITH_TIMER_CATALOGUE, NULL);
-}
-
 void kith_catalogue_fini(struct kith_node *n)
 {
 	KITH_ASSERT(n->catalogue->count == 0); /* they went with their owners */
-	kith_timer_fini(n, &n->catalogue->timer);
 	kith_mem_free(&n->alloc, n->catalogue->by_slot);
 	memset(n->catalogue, 0, sizeof(*n->catalogue));
 }
@@ -151,72 +146,11 @@ static void tell_change(struct kith_node *n, const struct kith_peer *owner,
 		tell_update(n, owner, was, is);
 }
 
-/* --- room ------------------------------------------------------------------------------------- */
-
-static uint32_t live_of(const struct kith_service_entries *os)
-{
-	return os->count - os->deleted - os->former;
-}
-
-/* The order in which they stay: by their numbers, and of one number, which nobody honest signs twice, by
- * their keys. */
-static bool is_below(const struct kith_service_record *a, uint32_t seq, const uint8_t key[KITH_SERVICE_KEY])
-{
-	return a->seq != seq ? a->seq < seq : memcmp(a->key, key, KITH_SERVICE_KEY) < 0;
-}
-
-/* Of the deleted, or of the live ones, that which goes first; NULL: there is none. */
-static struct kith_service_entry *lowest(const struct kith_service_entries *os, bool is_deleted)
-{
-	struct kith_service_entry *low = NULL;
-	uint32_t i;
-
-	for (i = 0; i < os->count; i++) {
-		struct kith_service_entry *o = &os->table[i];
-
-		if (!o->is_former && kith_offer_is_deleted(o) == is_deleted &&
-		    (low == NULL || is_below(o->record, low->record->seq, low->record->key)))
-			low = o;
-	}
-	return low;
-}
-
-/* Whether it takes a place among the deleted, or the live ones, that it does not have. */
-static bool is_one_more(const struct kith_service_entry *o, bool is_deleted)
-{
-	return o == NULL || o->is_former || kith_offer_is_deleted(o) != is_deleted;
-}
-
-static bool is_full(const struct kith_service_entries *os, bool is_deleted)
-{
-	return os != NULL && (is_deleted ? os->deleted >= KITH_SERVICES_DELETED
-					 : live_of(os) >= KITH_SERVICES_PER_OWNER);
-}
-
-bool kith_catalogue_has_room(const struct kith_node *n, const struct kith_peer *owner,
-			     const uint8_t key[KITH_SERVICE_KEY], uint32_t seq, bool is_deleted)
-{
-	const struct kith_service_entries *os = offers_of(n, owner);
-
-	if (!is_one_more(kith_catalogue_find(n, owner, key), is_deleted))
-		return true;
-	if (is_full(os, is_deleted))
-		return is_below(lowest(os, is_deleted)->record, seq, key);
-	return is_deleted || owner->is_self || n->catalogue->live < KITH_SERVICES_MAX;
-}
-
-bool kith_catalogue_is_full(const struct kith_node *n, const struct kith_peer *owner,
-			    const uint8_t key[KITH_SERVICE_KEY])
-{
-	return is_one_more(kith_catalogue_find(n, owner, key), false) &&
-	       is_full(offers_of(n, owner), false);
-}
-
 /* --- entering --------------------------------------------------------------------------------- */
 
-static void wake_at(struct kith_node *n, kith_us at)
+void kith_catalogue_wake_at(struct kith_node *n, const struct kith_peer *owner, kith_us at)
 {
-	kith_timer_set_earlier(n, &n->catalogue->timer, at);
+	kith_timer_set_earlier(n, offers_of(n, owner)->timer, at);
 }
 
 static void add_delta(struct kith_node *n, const struct kith_service_entry *o)
@@ -268,11 +202,19 @@ static struct kith_service_entries *reach(struct kith_node *n, const struct kith
 {
 	struct kith_catalogue *c = n->catalogue;
 	void *table = c->by_slot;
+	struct kith_service_entries *os;
 
 	if (!kith_mem_grow(&n->alloc, &table, &c->room, owner->slot + 1, sizeof(*c->by_slot)))
 		return NULL;
 	c->by_slot = table;
-	return &c->by_slot[owner->slot];
+	os = &c->by_slot[owner->slot];
+	if (os->timer == NULL)
+		os->timer = kith_mem_new(&n->alloc, 1, sizeof(*os->timer));
+	if (os->timer == NULL ||
+	    (!os->timer->enrolled &&
+	     !kith_timer_init(n, os->timer, KITH_TIMER_CATALOGUE, kith_peer_at(n, owner->slot))))
+		return NULL;
+	return os;
 }
 
 /* Room for one more; false: no memory. */
@@ -362,7 +304,7 @@ static void put(struct kith_node *n, struct kith_peer *owner, struct kith_servic
 	kith_fact_unref(n, old.record != NULL ? &old.record->fact : NULL);
 	unref_whole(n, old.whole);
 	if (kith_offer_is_deleted(o))
-		wake_at(n, kith_us_add(n->now, KITH_SERVICE_BURIED));
+		kith_catalogue_wake_at(n, owner, kith_us_add(n->now, KITH_SERVICE_BURIED));
 }
 
 /* A part has come: its service may be whole now. */
@@ -394,10 +336,38 @@ static void complete(struct kith_node *n, struct kith_peer *owner, struct kith_s
 	unref_whole(n, before);
 }
 
+static void make_room(struct kith_node *n, const struct kith_peer *owner,
+		      const struct kith_service_record *record)
+{
+	struct kith_service_entry *o = kith_catalogue_displaced(
+		n, owner, record->key, (record->flags & KITH_SERVICE_DELETED) != 0);
+	const struct kith_peer *loser;
+
+	if (o == NULL)
+		return;
+	loser = kith_peer_find(n, &o->record->mid);
+	expire(n, loser, offers_of(n, loser), o);
+	if (loser != owner)
+		kith_leaf_renew(n, loser);
+}
+
+/* Removes the live records that a new page omits. The timer removes the deletions that waited for it. */
+static void apply_inventory(struct kith_node *n, const struct kith_peer *owner,
+			    struct kith_service_entries *os)
+{
+	for (uint32_t at = os->count; at-- > 0;) {
+		struct kith_service_entry *o = &os->table[at];
+
+		if (!o->is_former && !kith_offer_is_deleted(o) &&
+		    kith_inventory_omits(os, o->record->key, o->record->seq))
+			expire(n, owner, os, o);
+	}
+	kith_catalogue_wake_at(n, owner, n->now);
+}
+
 struct kith_service_entry *kith_catalogue_add(struct kith_node *n, struct kith_peer *owner,
 					      struct kith_service_record *record)
 {
-	const bool is_deleted = (record->flags & KITH_SERVICE_DELETED) != 0;
 	struct kith_service_entries *os = reach(n, owner);
 	struct kith_service_entry *o;
 	bool is_there;
@@ -409,14 +379,18 @@ struct kith_service_entry *kith_catalogue_add(struct kith_node *n, struct kith_p
 	(void)seek(os, record->key, &is_there);
 	if (!is_there && !reserve(n, os))
 		return NULL;
-	if (is_one_more(kith_catalogue_find(n, owner, record->key), is_deleted) &&
-	    is_full(os, is_deleted))
-		expire(n, owner, os, lowest(os, is_deleted));
+	make_room(n, owner, record);
 	at = seek(os, record->key, &is_there); /* who went may have lain before it */
 	o = is_there ? &os->table[at] : insert(n, os, at);
 	put(n, owner, os, o, record);
 	if ((record->flags & KITH_SERVICE_PART) != 0)
 		complete(n, owner, os, record);
+	if (kith_offer_is_deleted(o) && kith_inventory_page(record->key) >= 0) {
+		apply_inventory(n, owner, os);
+		o = &os->table[seek(os, record->key, &is_there)];
+	}
+	if (owner->status == KITH_STATUS_FAILED)
+		kith_catalogue_note_failed(n, owner);
 	kith_leaf_renew(n, owner);
 	return o;
 }
@@ -449,36 +423,32 @@ void kith_catalogue_copy(struct kith_node *n, const struct kith_peer *owner,
 /* --- going ------------------------------------------------------------------------------------ */
 
 /* Whether its time is over; else *due is when, if that is earlier. */
-static bool is_over(const struct kith_node *n, uint32_t slot, struct kith_service_entry *o, kith_us *due)
+static bool is_over(const struct kith_node *n, const struct kith_peer *owner,
+		    const struct kith_service_entry *o, kith_us *due)
 {
-	const kith_us life = o->is_former ? kith_former_life_us(kith_peer_at(n, slot)->record)
+	const kith_us life = o->is_former ? kith_former_life_us(owner->record)
 			     : kith_offer_is_deleted(o) ? KITH_SERVICE_BURIED : KITH_NEVER;
 	const kith_us until = kith_us_add(o->changed, life);
 
 	if (until <= n->now)
-		return true;
+		return o->is_former || (o->record->flags & KITH_SERVICE_LASTING) == 0 ||
+		       kith_inventory_omits(offers_of(n, owner), o->record->key, o->record->seq);
 	*due = kith_us_min(*due, until);
 	return false;
 }
 
 void kith_catalogue_on_timer(struct kith_node *n, void *owner)
 {
-	struct kith_catalogue *c = n->catalogue;
+	struct kith_service_entries *os = offers_of(n, owner);
 	kith_us due = KITH_NEVER;
-	uint32_t slot, at;
 
-	(void)owner;
-	for (slot = 0; slot < c->room; slot++) {
-		struct kith_service_entries *os = &c->by_slot[slot];
-
-		for (at = 0; at < os->count;)
-			if (is_over(n, slot, &os->table[at], &due))
-				expire(n, kith_peer_at(n, slot), os, &os->table[at]);
-			else
-				at++;
-	}
+	for (uint32_t at = 0; at < os->count;)
+		if (is_over(n, owner, &os->table[at], &due))
+			expire(n, owner, os, &os->table[at]);
+		else
+			at++;
 	if (due != KITH_NEVER)
-		wake_at(n, due);
+		kith_catalogue_wake_at(n, owner, due);
 }
 
 /* Of the life before: it stays for a while. */
@@ -493,7 +463,7 @@ static void become_former(struct kith_node *n, const struct kith_peer *owner,
 		count(n, os, o, 1);
 	}
 	o->is_kept = false; /* its snapshot entry names the owner's epoch */
-	wake_at(n, kith_us_add(o->changed, kith_former_life_us(owner->record)));
+	kith_catalogue_wake_at(n, owner, kith_us_add(o->changed, kith_former_life_us(owner->record)));
 }
 
 /* Nobody is told of what was in no answer. */
@@ -550,6 +520,9 @@ void kith_catalogue_forget(struct kith_node *n, struct kith_peer *owner)
 		return;
 	while (os->count > 0)
 		vanish(n, os, &os->table[os->count - 1]);
+	if (os->timer != NULL)
+		kith_timer_fini(n, os->timer);
+	kith_mem_free(&n->alloc, os->timer);
 	kith_mem_free(&n->alloc, os->table);
 	memset(os, 0, sizeof(*os));
 }
@@ -573,8 +546,8 @@ static void check_offers(const struct kith_peer *p, const struct kith_service_en
 		*all_listed += kith_offer_listed(o) != NULL ? 1 : 0;
 	}
 	KITH_ASSERT(deleted == os->deleted && deleted <= KITH_SERVICES_DELETED);
-	KITH_ASSERT(former == os->former && live_of(os) <= KITH_SERVICES_PER_OWNER);
-	*live += live_of(os);
+	KITH_ASSERT(former == os->former && kith_catalogue_live(os) <= KITH_SERVICES_PER_OWNER);
+	*live += kith_catalogue_live(os);
 }
 
 void kith_catalogue_check(const struct kith_node *n)

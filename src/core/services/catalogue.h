@@ -8,7 +8,8 @@
  * A record counts in the life of its owner that signed it: its epoch is that of the owner's record. Of two
  * of one key the higher number counts. What the owner deletes stays as a deleted record for a while, so
  * that an older one, come late, changes nothing. Of more than there is room for the highest numbers stay,
- * so that all keep the same, in whatever order they came.
+ * so that all keep the same, in whatever order they came. The owner's inventory (core/services/inventory.h)
+ * takes over from the deletions that expire.
  *
  * What the owner's certificate does not allow is kept and passed on like the rest, since others may have
  * heard of a newer certificate, but it is not listed.
@@ -50,6 +51,7 @@ struct kith_service_entries {
 	struct kith_service_entry *table; /* owned; in the order of their keys */
 	uint32_t count, room;
 	uint32_t deleted, former; /* of count; the others are live */
+	struct kith_timer *timer; /* owned; expires former records and deletions */
 };
 
 struct kith_catalogue {
@@ -60,10 +62,9 @@ struct kith_catalogue {
 	uint32_t listed; /* live or former ones that are allowed */
 	uint32_t wholes; /* services held whole that were told in parts */
 	uint64_t changes;
-	struct kith_timer timer; /* former and deleted ones go */
+	uint32_t first_failed_slot; /* no failed member in an earlier slot has live records */
 };
 
-KITH_MUST_USE bool kith_catalogue_init(struct kith_node *n);
 void kith_catalogue_fini(struct kith_node *n);
 
 /* What this peer offers; NULL: it never offered anything. */
@@ -72,6 +73,10 @@ const struct kith_service_entries *kith_catalogue_of(const struct kith_node *n, 
 const struct kith_service_entry *kith_catalogue_find(const struct kith_node *n,
 						     const struct kith_peer *p,
 						     const uint8_t key[KITH_SERVICE_KEY]);
+static inline uint32_t kith_catalogue_live(const struct kith_service_entries *os)
+{
+	return os->count - os->deleted - os->former;
+}
 static inline bool kith_offer_is_deleted(const struct kith_service_entry *o)
 {
 	return (o->record->flags & KITH_SERVICE_DELETED) != 0;
@@ -106,6 +111,14 @@ bool kith_catalogue_has_room(const struct kith_node *n, const struct kith_peer *
 /* Whether one more live record, of this key, would take the place of another. */
 bool kith_catalogue_is_full(const struct kith_node *n, const struct kith_peer *owner,
 			    const uint8_t key[KITH_SERVICE_KEY]);
+/* Returns the entry that must make room for this record, or NULL. It may belong to a failed member. */
+struct kith_service_entry *kith_catalogue_displaced(const struct kith_node *n,
+						    const struct kith_peer *owner,
+						    const uint8_t key[KITH_SERVICE_KEY], bool is_deleted);
+/* The owner has failed, so a full catalogue may evict its records. */
+void kith_catalogue_note_failed(struct kith_node *n, const struct kith_peer *owner);
+/* Looks for expired entries at this time or earlier. The owner must have an entry. */
+void kith_catalogue_wake_at(struct kith_node *n, const struct kith_peer *owner, kith_us at);
 /* A verified record that is news, and for which there is room, enters; `record` gets another reference.
  * Its place, borrowed until something of this owner changes; NULL: no memory.
  * Only a snapshot may supply a record of an earlier epoch, which enters as former. */

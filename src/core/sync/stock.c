@@ -7,6 +7,7 @@
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
+#include "core/services/inventory.h"
 #include "core/sync/sync.h"
 #include "core/transport/stream.h"
 #include "core/trust/fact.h"
@@ -126,6 +127,46 @@ static bool bring_wanted(struct kith_node *n, struct kith_sync *y, const struct 
 	return true;
 }
 
+/* Returns the number of the peer's newest inventory page for this key, or 0. Pages begin the list. */
+static uint32_t listed_inventory_seq(struct kith_bytes blob, const uint8_t key[KITH_SERVICE_KEY])
+{
+	uint32_t newest = 0;
+
+	for (size_t i = 0; i < blob.len && kith_inventory_page(blob.p + i) >= 0; i += KITH_STOCK_ENTRY) {
+		const uint32_t seq = kith_get_u32(blob.p + i + KITH_SERVICE_KEY);
+		const int page = kith_inventory_page(blob.p + i);
+
+		if ((page == 0 || page == kith_inventory_page_for(key)) && seq > newest)
+			newest = seq;
+	}
+	return newest;
+}
+
+/* The peer lacks this record, and has a later page that this node lacks. The record was probably
+ * deleted. If it outlasts that page, the next sync brings it. */
+static bool awaits_page(const struct kith_service_entries *os, const struct kith_service_record *s,
+			struct kith_bytes blob)
+{
+	const uint32_t page_seq = listed_inventory_seq(blob, s->key);
+
+	return kith_inventory_page(s->key) < 0 && page_seq > s->seq &&
+	       page_seq > kith_inventory_seq(os, s->key);
+}
+
+/* A deleted record is wanted only from a peer that ignores the inventory: see return_to_owner(). */
+static bool is_wanted_record(const struct kith_node *n, const struct kith_peer *p, struct kith_bytes blob,
+			     const uint8_t *entry)
+{
+	const struct kith_service_entries *os = kith_catalogue_of(n, p);
+	const uint32_t seq = kith_get_u32(entry + KITH_SERVICE_KEY);
+	const bool is_deleted =
+		kith_get_u64(entry + KITH_SERVICE_KEY + 4) == 0 || kith_inventory_page(entry) >= 0;
+
+	if (!is_deleted && kith_inventory_omits(os, entry, seq))
+		return listed_inventory_seq(blob, entry) >= kith_inventory_seq(os, entry);
+	return kith_catalogue_has_room(n, p, entry, seq, is_deleted);
+}
+
 /* Both are in the order of their keys. */
 static bool merge(struct kith_node *n, struct kith_sync *y, const struct kith_peer *p,
 		  struct kith_bytes blob)
@@ -151,13 +192,14 @@ static bool merge(struct kith_node *n, struct kith_sync *y, const struct kith_pe
 		leaf = has ? kith_get_u64(blob.p + i + KITH_SERVICE_KEY + 4) : 0;
 		c = o == NULL ? 1 : !has ? -1 : memcmp(o->record->key, blob.p + i, KITH_SERVICE_KEY);
 		/* Signed twice with one number: both go over, and all keep the same. */
-		differs = c == 0 && o->record->seq == seq && o->record->leaf != leaf;
-		if ((c < 0 || differs || (c == 0 && o->record->seq > seq)) &&
+		differs = c == 0 && o->record->seq == seq && o->record->leaf != leaf &&
+			  (leaf != 0 || !kith_offer_is_deleted(o)); /* older members list 0 for a page */
+		if (((c < 0 && !awaits_page(os, o->record, blob)) || differs ||
+		     (c == 0 && o->record->seq > seq)) &&
 		    !pick(n, &y->bring, &p->record->mid, o->record->key))
 			return false;
 		if ((c > 0 || differs || (c == 0 && o->record->seq < seq)) &&
-		    y->want.count < KITH_SERVICES_MAX &&
-		    kith_catalogue_has_room(n, p, blob.p + i, seq, leaf == 0) &&
+		    y->want.count < KITH_SERVICES_MAX && is_wanted_record(n, p, blob, blob.p + i) &&
 		    !pick(n, &y->want, &p->record->mid, blob.p + i))
 			return false;
 		at += c <= 0 ? 1 : 0;

@@ -16,7 +16,7 @@
 
 struct kith_peer;
 
-/* key[8] || seq u32 || leaf[8], which tells two of one number apart; of a deleted one it is zero */
+/* key[8] || seq u32 || leaf[8], which tells two of one number apart; of a plain deletion it is zero */
 enum { KITH_STOCK_ENTRY = KITH_SERVICE_KEY + 4 + 8 };
 
 /* A message about services of one owner, and what it points into. */

@@ -203,7 +203,9 @@ static int service_new(struct kith_node *n, struct kith_bytes raw, const struct 
 	s->mid = h->owner;
 	s->epoch = h->epoch;
 	s->seq = h->seq;
-	s->leaf = (body.flags & KITH_SERVICE_DELETED) != 0 ? 0 : leaf_of(h, raw);
+	s->leaf = (body.flags & (KITH_SERVICE_DELETED | KITH_SERVICE_INVENTORY)) == KITH_SERVICE_DELETED
+			  ? 0
+			  : leaf_of(h, raw); /* a sync tells two pages with one number apart by it */
 	*f = &s->fact;
 	return 0;
 }

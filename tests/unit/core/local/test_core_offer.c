@@ -335,16 +335,17 @@ static void what_we_forgot_is_deleted_again(void **state)
 	assert_int_equal(person_tells(&f, &a, record, len), KITH_STORE_OLD);
 	assert_int_equal(f.n->offers->seq, 2);
 	fix_run(&f, KITH_SERVICE_BURIED);
-	assert_int_equal(f.n->catalogue->count, 0);
-	assert_int_equal(person_tells(&f, &a, record, len), KITH_STORE_OLD);
+	assert_int_equal(f.n->catalogue->count, 1); /* the inventory */
 	assert_int_equal(f.n->offers->seq, 3);
-	assert_int_equal(f.n->catalogue->count, 1);
+	assert_int_equal(person_tells(&f, &a, record, len), KITH_STORE_OLD);
+	assert_int_equal(f.n->offers->seq, 4);
+	assert_int_equal(f.n->catalogue->count, 2);
 	assert_int_equal(fix_port(&f, mid_of(&f), "web"), -1);
 	/* Who forges our words is convicted. */
 	fix_run(&f, KITH_SERVICE_BURIED);
 	record[len - 1] ^= 1;
 	assert_int_equal(person_tells(&f, &a, record, len), KITH_STORE_FORGED);
-	assert_int_equal(f.n->offers->seq, 3);
+	assert_int_equal(f.n->offers->seq, 5);
 	fix_check(&f);
 	fix_end(&f);
 }

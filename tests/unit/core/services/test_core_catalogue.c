@@ -412,6 +412,27 @@ static void a_full_catalogue_has_room_for_ours(void **state)
 	fix_end(&f);
 }
 
+static void a_failed_member_makes_room_in_a_full_catalogue(void **state)
+{
+	struct person a, b;
+	struct fix f;
+
+	(void)state;
+	fix_setup(&f);
+	person_joins(&f, &a, 1);
+	person_joins(&f, &b, 2);
+	f.n->catalogue->live += KITH_SERVICES_MAX - 1;
+	assert_int_equal(person_offers(&f, &a, NULL, "web", 1, 80), KITH_STORE_NEWS);
+	assert_int_equal(person_offers(&f, &b, NULL, "web", 1, 80), KITH_STORE_BAD);
+	kith_peer_set_status(f.n, person_peer(&f, &a), KITH_STATUS_FAILED, NULL);
+	assert_int_equal(person_offers(&f, &b, NULL, "web", 1, 80), KITH_STORE_NEWS);
+	assert_int_equal(person_offers(&f, &a, NULL, "web", 1, 80), KITH_STORE_BAD);
+	assert_int_equal(person_offers(&f, &b, NULL, "db", 2, 80), KITH_STORE_BAD);
+	f.n->catalogue->live -= KITH_SERVICES_MAX - 1;
+	fix_check(&f);
+	fix_end(&f);
+}
+
 static void an_owner_has_a_rate(void **state)
 {
 	struct person a, b;
@@ -475,6 +496,7 @@ int main(void)
 		cmocka_unit_test(the_order_in_which_they_come_makes_no_difference),
 		cmocka_unit_test(former_ones_take_no_room),
 		cmocka_unit_test(a_full_catalogue_has_room_for_ours),
+		cmocka_unit_test(a_failed_member_makes_room_in_a_full_catalogue),
 		cmocka_unit_test(an_owner_has_a_rate),
 		cmocka_unit_test(a_forged_one_convicts),
 	};

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/services/inventory.h: an owner's signed list of the keys of its live records
+ * (kith-protocol(7), Deletions).
+ *
+ * An inventory proves that each earlier record with another key was deleted. It thus replaces any
+ * number of deletions, and needs neither a running owner nor trust in the member that delivers it.
+ *
+ * Each page is a deletion with a reserved key, so older members store it and pass it on.
+ * Page 0 covers all keys. If they do not fit, each of the other pages covers an eighth of them.
+ *
+ *	0 zero[7] | 7 page u8 | 8 flags | 9 key[8] ..., ascending
+ */
+#ifndef KITH_CORE_INVENTORY_H
+#define KITH_CORE_INVENTORY_H
+
+#include "core/services/catalogue.h"
+
+enum { KITH_INVENTORY_PAGES = 9 };
+
+/* Returns the page that this key is reserved for, or -1. */
+int kith_inventory_page(const uint8_t key[KITH_SERVICE_KEY]);
+/* Returns the page that covers this key, besides page 0. */
+int kith_inventory_page_for(const uint8_t key[KITH_SERVICE_KEY]);
+/* Returns the number of the newest page that covers the key, or 0. `os` may be NULL. */
+uint32_t kith_inventory_seq(const struct kith_service_entries *os,
+			    const uint8_t key[KITH_SERVICE_KEY]);
+/* Returns whether a page later than `seq` omits the key. `os` may be NULL. */
+bool kith_inventory_omits(const struct kith_service_entries *os,
+			  const uint8_t key[KITH_SERVICE_KEY], uint32_t seq);
+/* Returns a bit for each page that the owner must sign before all its deletions can expire. */
+uint32_t kith_inventory_outdated(const struct kith_service_entries *os);
+/* Writes the body of a page, and returns its length, or 0 if the keys do not fit. */
+size_t kith_inventory_write(const struct kith_service_entries *os, int page,
+			    uint8_t body[KITH_PARTS_BODY]);
+
+#endif
