@@ -89,6 +89,8 @@ libkith_sim_la_SOURCES = \
 	%D%/world/conditions.h \
 	%D%/world/cpu.c \
 	%D%/world/cpu.h \
+	%D%/world/deletions.c \
+	%D%/world/deletions.h \
 	%D%/world/deliveries.c \
 	%D%/world/deliveries.h \
 	%D%/world/faults.c \

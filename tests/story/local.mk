@@ -30,6 +30,7 @@ slow_programs += %D%/story_backlog
 slow_programs += %D%/story_change
 slow_programs += %D%/story_clock
 slow_programs += %D%/story_crash
+slow_programs += %D%/story_deleted
 slow_programs += %D%/story_events
 slow_programs += %D%/story_join
 slow_programs += %D%/story_kept

@@ -39,6 +39,8 @@ enum { CHECKER_HOSTS_MAX = 1024 };
 	X(LEAVE, "leave-is-final", "a member that left returns only in a later epoch") \
 	X(EVENTS, "events-follow-view", "the events are enough to reconstruct the members and their states") \
 	X(REVOKED, "revoked-is-gone", "a host never lists a member again after reporting it as revoked") \
+	X(DELETED, "nothing-deleted-returns", "a host never lists a record again that it removed " \
+	  "after its owner deleted it") \
 	X(QUARANTINE, "quarantine-is-silent", "a quarantined member causes no events but the start and end of its quarantine") \
 	X(EVIDENCE, "two-pieces-convict", "failed needs two pieces of evidence, or an overdue announced restart") \
 	X(DETECTED, "failure-is-detected", "a connected host lists no member as alive or suspect that has been down for the bound B") \

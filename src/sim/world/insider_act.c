@@ -160,6 +160,7 @@ static void act_replay(struct cluster_node *n)
 	struct world *w = &n->cluster->world;
 	const struct kith_peer *p = any_honest(n);
 	const struct kith_case *c = p != NULL ? kith_peer_case(p) : NULL;
+	const struct kith_service_entries *services = p != NULL ? kith_catalogue_of(n->node, p) : NULL;
 	struct kith_msg m = {.kind = KITH_MSG_INTRO};
 	uint32_t at = self->old_count;
 
@@ -169,6 +170,9 @@ static void act_replay(struct cluster_node *n)
 		at = (uint32_t)world_below(w, INSIDER_OLD);
 	if (c != NULL && c->held_count > 0)
 		remember(&self->old[at], (struct kith_bytes){NULL, 0}, c->held[0].record->raw);
+	else if (services != NULL && services->count > 0 && at % 2 == 0)
+		remember(&self->old[at], (struct kith_bytes){NULL, 0},
+			 services->table[at / 2 % services->count].record->fact.raw);
 	else if (p != NULL)
 		remember(&self->old[at], p->certificate->fact.raw, p->record->fact.raw);
 	at = (uint32_t)world_below(w, self->old_count);

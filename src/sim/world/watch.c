@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/world/watch.h"
 
+#include "base/bytes.h"
 #include "base/time.h"
 #include "sim/world/answers.h"
 #include "sim/world/checker.h"
 #include "sim/world/conditions.h"
+#include "sim/world/deletions.h"
 #include "sim/world/deliveries.h"
 #include "sim/world/reach.h"
 #include "sim/world/insider.h"
@@ -18,6 +20,7 @@
 struct watch {
 	struct checker *checker; /* owned */
 	struct deliveries *deliveries; /* owned */
+	struct deletions *deletions;   /* owned */
 	kith_us reach_due;       /* of the next reach_check() */
 	uint64_t conditions;     /* their hash (sim/world/conditions.h) */
 	kith_us recovered_at;    /* under these conditions; KITH_NEVER while a fault lasts */
@@ -48,6 +51,7 @@ void watch_open(struct cluster *c)
 	assert(c->watch != NULL);
 	c->watch->checker = checker_new(c->count, on_broken, c);
 	c->watch->deliveries = deliveries_new(c->count, on_broken, c);
+	c->watch->deletions = deletions_new(c->count, on_broken, c);
 	c->watch->hosts = calloc(c->count, sizeof(*c->watch->hosts));
 	assert(c->watch->hosts != NULL);
 }
@@ -58,6 +62,7 @@ void watch_close(struct cluster *c)
 		return;
 	checker_free(&c->watch->checker);
 	deliveries_free(c->watch->deliveries);
+	deletions_free(c->watch->deletions);
 	free(c->watch->hosts);
 	free(c->watch);
 	c->watch = NULL;
@@ -72,6 +77,8 @@ void watch_begin(struct cluster_node *n)
 	w->hosts[n->index] = (struct watch_host){.is_behind = true};
 	checker_begin(w->checker, n->index, n->disk_epoch);
 	deliveries_begin(w->deliveries, n->index);
+	for (uint32_t owner = 0; owner < n->cluster->count; owner++)
+		deletions_forget(w->deletions, n->index, owner);
 }
 
 void watch_end(struct cluster_node *n)
@@ -109,6 +116,20 @@ void watch_own(struct cluster_node *n)
 	checker_own(w->checker, n->index, &self);
 }
 
+static void check_deletions(struct cluster_node *n, uint32_t owner, const struct kith_event *e)
+{
+	struct deletions *d = n->cluster->watch->deletions;
+	struct kith_service s;
+	int error;
+
+	if (e->kind == KITH_EVENT_REAPED || e->kind == KITH_EVENT_LEFT)
+		deletions_forget(d, n->index, owner);
+	if (e->kind != KITH_EVENT_SERVICE || n->cluster->nodes[owner].insider != NULL)
+		return;
+	error = kith_node_service(n->node, &e->mid, kith_bytes_of(e->service_id), &s);
+	deletions_check(d, n->index, owner, e->service_id, error == 0 ? &s : NULL);
+}
+
 void watch_event(struct cluster_node *n, const struct kith_event *e)
 {
 	struct watch *w = n->cluster->watch;
@@ -117,8 +138,10 @@ void watch_event(struct cluster_node *n, const struct kith_event *e)
 	if (w == NULL || n->insider != NULL)
 		return;
 	who = cluster_index(n->cluster, &e->mid);
-	if (who != CLUSTER_ANY)
+	if (who != CLUSTER_ANY) {
 		checker_event(w->checker, n->index, who, e);
+		check_deletions(n, who, e);
+	}
 	answers_rely(n, cluster_clock(n->cluster, n->index), e);
 }
 

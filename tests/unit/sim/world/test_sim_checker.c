@@ -446,11 +446,11 @@ static const struct {
 
 static void every_invariant_bites(void **state)
 {
-	/* test_sim_liveness.c and test_sim_stability.c have these. */
+	/* test_sim_liveness.c, test_sim_stability.c and test_sim_deletions.c have these. */
 	bool has_row[CHECKER_COUNT] = {[CHECKER_DETECTED] = true, [CHECKER_REVIVED] = true,
 				       [CHECKER_DELIVERY] = true, [CHECKER_CAUGHT_UP] = true,
 				       [CHECKER_CEILING] = true, [CHECKER_RECOVERY] = true,
-				       [CHECKER_CALM] = true};
+				       [CHECKER_CALM] = true, [CHECKER_DELETED] = true};
 	struct fix f;
 	size_t i;
 
