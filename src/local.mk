@@ -7,8 +7,6 @@ include %D%/base/local.mk
 include %D%/wire/local.mk
 include %D%/seal/local.mk
 include %D%/core/local.mk
-libkith_core_la_SOURCES += %D%/core/services/catalogue_limits.c %D%/core/services/inventory.c \
-	%D%/core/services/inventory.h
 include %D%/lib/local.mk
 include %D%/files/local.mk
 include %D%/host/local.mk

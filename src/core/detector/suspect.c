@@ -398,7 +398,9 @@ bool kith_suspect_received(struct kith_node *n, struct kith_peer *by, struct kit
 			   const struct kith_suspicion *s, struct kith_fact *record,
 			   uint32_t expires)
 {
-	struct kith_case *c = kith_evidence_open(n, target);
+	/* The clock slack admits an expired suspicion, which would count for one instant. */
+	struct kith_case *c =
+		target->is_self || expires > kith_now_unix_s(n) ? kith_evidence_open(n, target) : NULL;
 	struct kith_held *h;
 
 	if (c == NULL)
