@@ -173,6 +173,9 @@ libkith_core_la_SOURCES = \
 	%D%/services/catalogue.c \
 	%D%/services/catalogue.h \
 	%D%/services/catalogue_digest.c \
+	%D%/services/catalogue_limits.c \
+	%D%/services/inventory.c \
+	%D%/services/inventory.h \
 	%D%/services/parts.c \
 	%D%/services/parts.h \
 	%D%/services/severity.c \

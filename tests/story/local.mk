@@ -32,6 +32,7 @@ slow_programs += %D%/story_clock
 slow_programs += %D%/story_crash
 slow_programs += %D%/story_deleted
 slow_programs += %D%/story_events
+slow_programs += %D%/story_fetch
 slow_programs += %D%/story_join
 slow_programs += %D%/story_kept
 slow_programs += %D%/story_keys

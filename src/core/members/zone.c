@@ -160,7 +160,8 @@ bool kith_zone_is_remote(const struct kith_node *n, const struct kith_peer *p)
 
 	return !kith_zone_is_near(n, p) ||
 	       (zs->has_own && p->zone != zs->own && zs->list[p->zone].members >= KITH_ZONE_LEAST &&
-		zs->list[zs->own].present >= KITH_ZONE_LEAST && n->peers->by_status[KITH_STATUS_FAILED] > 0);
+		zs->list[zs->own].present >= KITH_ZONE_LEAST &&
+		n->peers->by_status[KITH_STATUS_FAILED] > 0);
 }
 
 uint32_t kith_zone_far_groups(const struct kith_node *n, bool is_far[KITH_GROUPS])
@@ -184,7 +185,8 @@ struct kith_peer *kith_zone_pick_in(struct kith_node *n, int group)
 
 	/* A walk alone would favour the members behind a long stretch of others. */
 	for (uint32_t i = 0; i < 2 * count; i++) {
-		struct kith_peer *p = kith_ring_at(n, i < count ? kith_rng_below(&n->rng, count) : i - count);
+		struct kith_peer *p =
+			kith_ring_at(n, i < count ? kith_rng_below(&n->rng, count) : i - count);
 
 		if (n->zones->list[p->zone].group != group || !kith_peer_is_up(p))
 			continue;

@@ -206,7 +206,7 @@ enum {
 	 * to which a third zone announces it, on average at most. */
 	KITH_ZONE_BACKUPS = 3,
 	KITH_ZONE_DETOURS = 4,
-	/* Members of a zone that synchronise with other zones, and the time after which others take over. */
+	/* Members of a zone that synchronise with other zones, and how long their turn lasts. */
 	KITH_ZONE_REPAIRERS = 3,
 	KITH_ZONE_REPAIR_TURN_S = 32,
 	/* Records and events that wait for far groups, 1.3 KB at most each. Each priority leaves some

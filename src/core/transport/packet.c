@@ -17,7 +17,8 @@ enum { ID_LIST_HEAD = 6 }; /* array, kind, depth and length */
 /* Later sessions still introduce themselves, because they may carry a renewed certificate. */
 static bool is_introduced_there(const struct kith_node *n, const struct kith_peer *to)
 {
-	return n->zones->list[to->zone].is_introduced && n->stats.sessions == 1 && !kith_zone_is_near(n, to);
+	return n->zones->list[to->zone].is_introduced && n->stats.sessions == 1 &&
+	       !kith_zone_is_near(n, to);
 }
 
 bool kith_packet_begin_as(struct kith_node *n, struct kith_packet *pk, struct kith_peer *to,
