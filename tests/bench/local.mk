@@ -47,3 +47,6 @@ tests_bench_bench_members_LDADD = $(core_ldadd)
 EXTRA_PROGRAMS += %D%/bench_client
 tests_bench_bench_client_LDADD = libkith-client.la
 EXTRA_DIST += %D%/consul_cached.go %D%/picks.py
+
+EXTRA_PROGRAMS += %D%/bench_expiry
+tests_bench_bench_expiry_LDADD = $(core_ldadd)

@@ -4,6 +4,7 @@
 #define KITH_CORE_BROADCAST_LAYER_H
 
 #include "base/list.h"
+#include "core/local/partner.h"
 #include "core/members/peer.h"
 #include "core/runtime/bucket.h"
 #include "core/runtime/state.h"
@@ -67,6 +68,7 @@ struct kith_broadcasts {
 	/* repair.c */
 	struct kith_link incomplete; /* of struct kith_event_log */
 	struct kith_bucket surveys, first_fetches, repairs;
+	struct kith_standstill standstill;
 	uint32_t announcements;
 	struct kith_timer fetch, announce;
 

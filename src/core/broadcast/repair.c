@@ -60,7 +60,7 @@ void kith_repair_on_announce(struct kith_node *n, void *owner)
 {
 	struct kith_broadcasts *b = owner;
 	struct kith_peer *to[ANNOUNCE_FANOUT];
-	const uint32_t count = kith_ring_pick(n, to, 0, ANNOUNCE_FANOUT, NULL, KITH_NEAR);
+	const uint32_t count = kith_zone_pick(n, to, ANNOUNCE_FANOUT, NULL);
 
 	for (uint32_t i = 0; i < count; i++) {
 		struct kith_packet pk;
@@ -133,7 +133,8 @@ void kith_repair_digest_in(struct kith_node *n, struct kith_peer *from, const st
 		kith_handoff_confirm(n, from, UINT32_MAX);
 		return;
 	}
-	if (!kith_partner_may_repair(n, from))
+	if (!kith_partner_may_repair(n, from) &&
+	    !kith_partner_is_stuck(n, &b->standstill, kith_get_u32(m->blob.p) ^ digest_sum(b)))
 		return;
 	if (!kith_bucket_take(&b->surveys, n->now, SURVEYS_PER_S, SURVEYS_PER_S)) {
 		KITH_LIMIT(n, EVENT_RATE);

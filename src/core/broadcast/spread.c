@@ -157,8 +157,7 @@ static void pick_members(struct kith_node *n)
 	struct kith_peer *to[KITH_PUSH_FANOUT] = {kith_ring_successor(n)};
 
 	b->push_count = to[0] != NULL;
-	b->push_count +=
-		kith_ring_pick(n, to + b->push_count, 0, KITH_PUSH_FANOUT - 1, to[0], KITH_NEAR);
+	b->push_count += kith_zone_pick(n, to + b->push_count, KITH_PUSH_FANOUT - 1, to[0]);
 	for (uint32_t i = 0; i < b->push_count; i++)
 		b->push_to[i] = to[i]->record->mid;
 	b->next_pick = n->now + PICK_GAP;

@@ -105,6 +105,12 @@ enum kith_store_result kith_store_service(struct kith_node *n, struct kith_entry
 		return KITH_STORE_BAD;
 	}
 	is_deleted = (body.p[KITH_SERVICE_KEY] & KITH_SERVICE_DELETED) != 0;
+	/* Any other record in a page's place would bring an older page back into force. */
+	if (kith_inventory_page(body.p) >= 0 &&
+	    (body.p[KITH_SERVICE_KEY] & KITH_INVENTORY_FLAGS) != KITH_INVENTORY_FLAGS) {
+		KITH_DROP(n, record_malformed);
+		return KITH_STORE_BAD;
+	}
 	if (e->owner == NULL || e->owner->is_self)
 		return own_service(n, e, body.p, is_deleted);
 	if (e->head.epoch > e->owner->record->epoch)

@@ -15,7 +15,7 @@
 #include "wire/msg.h"
 #include <string.h>
 
-enum { STRANDED_FAILURES = 2 };
+enum { STRANDED_FAILURES = 2, STUCK_PERIODS = 6 };
 
 /* A member that was ready is waited for this long after its last frame. */
 static const kith_us ready_memory_us = 30 * KITH_SECOND;
@@ -89,7 +89,14 @@ uint32_t kith_partner_repair_rank(const struct kith_node *n)
 	struct kith_mid point = {{0}};
 
 	kith_put_u32(point.b, kith_wall_unix_s(n) / KITH_ZONE_REPAIR_TURN_S * UINT32_C(0x9e3779b9));
-	return kith_zone_rank(n, &point, KITH_ZONE_REPAIRERS - is_stranded(n));
+	return kith_zone_rank(n, &point, KITH_ZONE_REPAIRERS - (is_stranded(n) || kith_zone_is_gateway(n)));
+}
+
+bool kith_partner_is_stuck(const struct kith_node *n, struct kith_standstill *s, uint64_t difference)
+{
+	if (s->difference != difference)
+		*s = (struct kith_standstill){difference, n->now};
+	return n->now - s->since >= STUCK_PERIODS * n->timing.period;
 }
 
 bool kith_partner_may_repair(const struct kith_node *n, const struct kith_peer *p)

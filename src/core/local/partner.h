@@ -20,6 +20,12 @@
 
 struct kith_peer;
 
+/* A difference between a local and a remote digest. */
+struct kith_standstill {
+	uint64_t difference;
+	kith_us since;
+};
+
 struct kith_partners {
 	struct kith_mid with[KITH_JOIN_PARTNERS]; /* who told us what they know, to join */
 	uint32_t count;
@@ -70,6 +76,8 @@ void kith_partner_on_end(struct kith_node *n, uint64_t stream, enum kith_seed_re
 uint32_t kith_partner_repair_rank(const struct kith_node *n);
 /* Returns whether the node may repair its view from p: only repairers do so across zones. */
 bool kith_partner_may_repair(const struct kith_node *n, const struct kith_peer *p);
+/* Notes a difference, and returns whether it has outlasted the repairers, so that any node may act. */
+bool kith_partner_is_stuck(const struct kith_node *n, struct kith_standstill *s, uint64_t difference);
 /* Starts a sync with p and returns true, if one may start now. */
 bool kith_partner_try(struct kith_node *n, const struct kith_peer *p);
 /* p has what we lack: it is synchronised with, or when the gap is over, somebody. */

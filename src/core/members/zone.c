@@ -158,10 +158,45 @@ bool kith_zone_is_remote(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_zones *zs = n->zones;
 
-	return !kith_zone_is_near(n, p) ||
-	       (zs->has_own && p->zone != zs->own && zs->list[p->zone].members >= KITH_ZONE_LEAST &&
-		zs->list[zs->own].present >= KITH_ZONE_LEAST &&
-		n->peers->by_status[KITH_STATUS_FAILED] > 0);
+	return zs->has_own && p->zone != zs->own && p->zone != SMALL && zs->own != SMALL &&
+	       zs->list[p->zone].members >= KITH_ZONE_LEAST &&
+	       zs->list[zs->own].present >= KITH_ZONE_LEAST &&
+	       (!kith_zone_is_near(n, p) || n->peers->by_status[KITH_STATUS_FAILED] > 0);
+}
+
+void kith_zone_note_relay(struct kith_node *n, const struct kith_peer *a, const struct kith_peer *b)
+{
+	const struct kith_peer *far = kith_zone_is_near(n, a) ? b : a;
+	kith_us *until = &n->zones->relays_until;
+
+	/* Two far groups that have lost their own link have backups here already. */
+	if (kith_zone_is_near(n, far) || !kith_rtt_is_prompt(n, far) ||
+	    !(kith_zone_is_near(n, a) || kith_zone_is_near(n, b) || kith_zone_is_same(n, a, b)))
+		return;
+	n->zones->clients[n->zones->client_count++ % KITH_ZONE_CLIENTS] = far->slot;
+	*until = kith_us_min(kith_us_max(*until, n->now) + KITH_ZONE_PROBE_FAR * n->timing.period,
+			     n->now + n->timing.period * 4 * KITH_ZONE_PROBE_FAR);
+}
+
+bool kith_zone_is_gateway(const struct kith_node *n)
+{
+	return n->zones->relays_until > n->now + n->timing.period * 2 * KITH_ZONE_PROBE_FAR;
+}
+
+uint32_t kith_zone_pick(struct kith_node *n, struct kith_peer **out, uint32_t wanted,
+			const struct kith_peer *except)
+{
+	uint32_t count = kith_ring_pick(n, out, 0, wanted, except, KITH_NEAR);
+	struct kith_peer *client;
+
+	if (!kith_zone_is_gateway(n))
+		return count;
+	client = kith_peer_at(n, n->zones->clients[kith_rng_below(&n->rng, KITH_ZONE_CLIENTS)]);
+	if (client == NULL || !kith_peer_is_up(client) || kith_zone_is_near(n, client))
+		return count;
+	count += count < wanted;
+	out[count - 1] = client;
+	return count;
 }
 
 uint32_t kith_zone_far_groups(const struct kith_node *n, bool is_far[KITH_GROUPS])
@@ -190,7 +225,8 @@ struct kith_peer *kith_zone_pick_in(struct kith_node *n, int group)
 
 		if (n->zones->list[p->zone].group != group || !kith_peer_is_up(p))
 			continue;
-		if (kith_peer_case(p) == NULL && !kith_silence_doubts_path(p))
+		if (kith_peer_case(p) == NULL && !kith_silence_doubts_path(p) &&
+		    (p->record->body.flags & KITH_MEMBER_FETCHES) != 0) /* else it drops events */
 			return p;
 		doubted = doubted != NULL ? doubted : p;
 	}
@@ -207,8 +243,9 @@ uint32_t kith_zone_rank(const struct kith_node *n, const struct kith_mid *from, 
 
 		if (p->is_self)
 			break;
-		rank += !kith_zone_is_remote(n, p) && p->status == KITH_STATUS_ALIVE &&
-			kith_peer_case(p) == NULL && memcmp(&p->record->mid, from, sizeof(*from)) != 0;
+		rank += kith_zone_is_near(n, p) && !kith_zone_is_remote(n, p) &&
+			p->status == KITH_STATUS_ALIVE && kith_peer_case(p) == NULL &&
+			memcmp(&p->record->mid, from, sizeof(*from)) != 0;
 	}
 	return rank;
 }

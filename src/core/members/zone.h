@@ -24,7 +24,7 @@
 struct kith_node;
 struct kith_peer;
 
-enum { KITH_GROUPS = KITH_ZONES_MAX + 1 };
+enum { KITH_GROUPS = KITH_ZONES_MAX + 1, KITH_ZONE_CLIENTS = 4 };
 
 struct kith_zone {
 	char name[KITH_ZONE_MAX + 1];
@@ -32,6 +32,7 @@ struct kith_zone {
 	uint32_t present; /* of those, neither failed nor left */
 	struct kith_rtts rtts;
 	struct kith_budget budget;
+	uint32_t heard_slot; /* of a group: the sender of its last direct datagram */
 	bool is_introduced; /* a crossing has taken the local session there */
 	uint8_t group;    /* the place of its group's zone; KITH_ZONES_MAX: the small ones' */
 };
@@ -39,6 +40,8 @@ struct kith_zone {
 struct kith_zones {
 	struct kith_zone list[KITH_ZONES_MAX + 1]; /* the last one: those for which there was no place */
 	uint32_t near, far; /* present, this node's own group and the others */
+	kith_us relays_until; /* each probe that it relays to another zone moves this on */
+	uint32_t clients[KITH_ZONE_CLIENTS], client_count; /* slots of the far ends of the last ones */
 	uint8_t used;       /* places that are not free, but for the last */
 	uint8_t own;        /* our own zone's place */
 	bool has_own;       /* we are in the table */
@@ -61,13 +64,23 @@ bool kith_zone_is_there(const struct kith_node *n, const struct kith_peer *p, en
 /* Counts bytes to or from p if they cross zones: those have other names, whatever the groups. */
 void kith_zone_bytes(const struct kith_node *n, const struct kith_peer *p, uint64_t *total, size_t len);
 
-/* Returns whether p is far, or is near only because most of its zone has failed, as in a partition. */
+/* Returns whether only repairers synchronise with p. That holds between two zones of KITH_ZONE_LEAST
+ * members, even if p's has failed, as in a partition. Smaller sites may not reach each other, so each
+ * of their members repairs for itself. */
 bool kith_zone_is_remote(const struct kith_node *n, const struct kith_peer *p);
+/* Counts a probe that this node has relayed from a to b, and back. */
+void kith_zone_note_relay(struct kith_node *n, const struct kith_peer *a, const struct kith_peer *b);
+/* Returns whether others keep needing this node to reach another zone, which it reaches well itself. */
+bool kith_zone_is_gateway(const struct kith_node *n);
+/* Picks up to `wanted` targets for gossip, and returns their number. They are near, except that a
+ * gateway includes one of the far members that it has served. */
+uint32_t kith_zone_pick(struct kith_node *n, struct kith_peer **out, uint32_t wanted,
+			const struct kith_peer *except);
 /* Marks the far groups, and returns their number. */
 uint32_t kith_zone_far_groups(const struct kith_node *n, bool is_far[KITH_GROUPS]);
 /* Returns a random member of a far group that is up, a doubted one only as a last resort; or NULL. */
 struct kith_peer *kith_zone_pick_in(struct kith_node *n, int group);
-/* Counts the unsuspected members that are not remote, on the ring after `from` and before this node.
+/* Counts the unsuspected members of the own group, on the ring after `from` and before this node.
  * It stops at `most`. */
 uint32_t kith_zone_rank(const struct kith_node *n, const struct kith_mid *from, uint32_t most);
 

@@ -128,14 +128,20 @@ static void on_ping(struct kith_node *n, const struct context *c, const struct k
 		return;
 	kith_repair_add_digest(n, &pk);
 	talk = kith_talk_of(n, c->from);
-	if (kith_zone_is_remote(n, c->from)) {
-		kith_border_on_root(n, c->from, m->root, !is_same);
-	} else if (!is_same && talk != NULL && kith_us_elapsed(talk->named, n->now) >= KITH_NAMES_GAP &&
-		   kith_budget_allows(n, c->from, KITH_TRAFFIC_DATA)) {
+	if (kith_zone_is_remote(n, c->from))
+		kith_border_on_root(n, c->from, m->root, !is_same, false);
+	if (!is_same && talk != NULL && kith_us_elapsed(talk->named, n->now) >= KITH_NAMES_GAP &&
+	    kith_partner_may_repair(n, c->from) && kith_budget_allows(n, c->from, KITH_TRAFFIC_DATA)) {
 		talk->named = n->now;
 		add_names(n, &pk);
 	}
 	kith_packet_fill_send(n, &pk);
+}
+
+/* A small site that only a relay reaches would let the sync hang, so the relay stands in for it. */
+static const struct kith_peer *sync_peer_of(const struct kith_node *n, const struct context *c)
+{
+	return c->helper != NULL && c->from->zone != n->zones->own ? c->helper : c->from;
 }
 
 static void on_ack(struct kith_node *n, const struct context *c, const struct kith_msg *m)
@@ -151,9 +157,9 @@ static void on_ack(struct kith_node *n, const struct context *c, const struct ki
 	kith_symptom_clear(n, &c->from->record->mid, KITH_SYMPTOM_NO_TCP_THERE); /* or `no_tcp` */
 	/* Who was not asked says nothing: it could say our own root again and again. */
 	if (kith_zone_is_remote(n, c->from))
-		kith_border_on_root(n, c->from, m->root, !is_same);
+		kith_border_on_root(n, c->from, m->root, !is_same, is_of_round && c->helper == NULL);
 	else if (is_of_round || is_of_ping || is_of_dead)
-		kith_partner_root(n, c->from, !is_same);
+		kith_partner_root(n, sync_peer_of(n, c), !is_same);
 	if (is_of_round)
 		kith_verdicts_on_digest(n, c->from, c->failed_digest);
 	kith_renew_repair(n, c->from);
@@ -328,7 +334,7 @@ static void on_names(struct kith_node *n, const struct context *c, const struct 
 		lacking++;
 	}
 	kith_packet_send(n, &pk);
-	if (lacking == KITH_NAMES_MAX)
+	if (lacking == KITH_NAMES_MAX && !kith_zone_is_remote(n, c->from))
 		kith_partner_behind(n, c->from);
 }
 

@@ -82,6 +82,9 @@ static void stream_writable(struct kith_node *n, struct kith_stream *s)
 
 		if (s->sync->hello_seen)
 			synced(n, s, result);
+		if (p != NULL &&
+		    kith_zone_is_remote(n, p)) /* or its probe would be a single ping */
+			kith_budget_heard(n, p);
 		if (p != NULL && s->sync->is_initiator)
 			kith_gone_reached(n, p);
 		if (p != NULL && p->status == KITH_STATUS_FAILED) /* perhaps only TCP passes */

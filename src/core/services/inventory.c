@@ -6,8 +6,7 @@
 enum {
 	LAST_BYTE = KITH_SERVICE_KEY - 1,
 	HEAD_BYTES = KITH_SERVICE_KEY + 1,
-	KEYS_PER_PAGE = (KITH_PARTS_BODY - HEAD_BYTES) / KITH_SERVICE_KEY,
-	PAGE_FLAGS = KITH_SERVICE_DELETED | KITH_SERVICE_LASTING | KITH_SERVICE_INVENTORY
+	KEYS_PER_PAGE = (KITH_PARTS_BODY - HEAD_BYTES) / KITH_SERVICE_KEY
 };
 
 int kith_inventory_page(const uint8_t key[KITH_SERVICE_KEY])
@@ -31,7 +30,9 @@ static const struct kith_service_record *find_page(const struct kith_service_ent
 	const struct kith_service_entry *o =
 		os != NULL && os->deleted > 0 ? kith_catalogue_seek(os, key) : NULL;
 
-	return o != NULL && (o->record->flags & PAGE_FLAGS) == PAGE_FLAGS ? o->record : NULL;
+	return o != NULL && (o->record->flags & KITH_INVENTORY_FLAGS) == KITH_INVENTORY_FLAGS
+		       ? o->record
+		       : NULL;
 }
 
 /* Only page 0 covers the keys of pages, so it replaces the others when an inventory shrinks. */
@@ -88,7 +89,7 @@ size_t kith_inventory_write(const struct kith_service_entries *os, int page,
 
 	memset(body, 0, LAST_BYTE);
 	body[LAST_BYTE] = (uint8_t)page;
-	body[KITH_SERVICE_KEY] = PAGE_FLAGS;
+	body[KITH_SERVICE_KEY] = KITH_INVENTORY_FLAGS;
 	for (uint32_t i = 0; i < os->count; i++) {
 		const struct kith_service_entry *o = &os->table[i];
 

@@ -16,7 +16,10 @@
 
 #include "core/services/catalogue.h"
 
-enum { KITH_INVENTORY_PAGES = 9 };
+enum {
+	KITH_INVENTORY_PAGES = 9,
+	KITH_INVENTORY_FLAGS = KITH_SERVICE_DELETED | KITH_SERVICE_LASTING | KITH_SERVICE_INVENTORY
+};
 
 /* Returns the page that this key is reserved for, or -1. */
 int kith_inventory_page(const uint8_t key[KITH_SERVICE_KEY]);

@@ -55,18 +55,25 @@ static void begin_watch(struct kith_node *n, const struct kith_peer *p, const ui
 	kith_timer_set(n, &b->timer, n->now + b->gap_us);
 }
 
+static bool is_watched(const struct kith_node *n, const struct kith_peer *p)
+{
+	return memcmp(&n->border->watched, &p->record->mid, sizeof(p->record->mid)) == 0;
+}
+
 void kith_border_on_root(struct kith_node *n, const struct kith_peer *p, const uint8_t root[8],
-			 bool differs)
+			 bool differs, bool is_answer)
 {
 	struct kith_border *b = n->border;
 	const bool is_still =
 		b->their_root == kith_get_u64(root) && b->local_sum == n->peers->leaf_sum;
 
-	if (!kith_timer_is_set(&b->timer) && differs)
+	if (differs && is_answer &&
+	    kith_partner_is_stuck(n, &b->standstill, kith_get_u64(root) ^ n->peers->leaf_sum))
+		(void)kith_partner_try(n, p);
+	/* One member must not keep the watch to itself with pings. */
+	if (!kith_timer_is_set(&b->timer) && differs && (is_answer || !is_watched(n, p)))
 		begin_watch(n, p, root);
-	if (!kith_timer_is_set(&b->timer) ||
-	    memcmp(&b->watched, &p->record->mid, sizeof(b->watched)) != 0 ||
-	    (differs && !b->is_asked))
+	if (!kith_timer_is_set(&b->timer) || !is_watched(n, p) || (differs && !b->is_asked))
 		return;
 	b->is_asked = false;
 	b->their_root = kith_get_u64(root);

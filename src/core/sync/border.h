@@ -9,7 +9,7 @@
 #ifndef KITH_CORE_BORDER_H
 #define KITH_CORE_BORDER_H
 
-#include "core/runtime/timer.h"
+#include "core/local/partner.h"
 #include <kith/types.h>
 
 struct kith_peer;
@@ -20,15 +20,17 @@ struct kith_border {
 	struct kith_mid watched;
 	uint64_t their_root, local_sum; /* at its last answer */
 	kith_us gap_us;			/* between two pings */
+	struct kith_standstill standstill;
 	uint32_t pings;
 	bool is_asked; /* the last ping has no answer yet */
 };
 
 KITH_MUST_USE bool kith_border_init(struct kith_node *n);
 void kith_border_fini(struct kith_node *n);
-/* Takes the view digest from a ping or an ack of a remote member. */
+/* Takes the view digest from a ping or an ack of a remote member. is_answer: it is the direct ack
+ * of a local round. */
 void kith_border_on_root(struct kith_node *n, const struct kith_peer *p, const uint8_t root[8],
-			 bool differs);
+			 bool differs, bool is_answer);
 /* Call it when a sync has brought news, because no backup carries those records to other zones. */
 void kith_border_look(struct kith_node *n);
 /* Returns whether a dialled stream has done its job with the handshake. During a partition all

@@ -57,7 +57,7 @@ static bool becomes_backup(struct kith_node *n, const struct kith_mid *origin, b
 		is_near(n, origin) || is_lossy || terms->priority == KITH_PARCEL_CONTROL
 			? KITH_ZONE_BACKUPS
 			: 1;
-	const uint32_t rank = kith_zone_rank(n, origin, backups);
+	const uint32_t rank = kith_zone_rank(n, origin, backups - kith_zone_is_gateway(n));
 	bool is_far[KITH_GROUPS];
 	uint32_t others;
 
@@ -125,10 +125,11 @@ void kith_carrier_back_up(struct kith_node *n, const struct kith_fact *record, e
 
 	if (n->zones->far == 0 || kith_record_read(record->raw.p, record->raw.len, &head) != 0)
 		return;
-	if (head.kind == KITH_RECORD_SERVICE)
-		kith_crossing_note_load(n, record->raw.len);
+	if (lane == KITH_LANE_LAZY)
+		return;
 	terms = record_terms(n, head.kind, lane);
-	if (lane == KITH_LANE_LAZY || !becomes_backup(n, &head.owner, is_lossy, &terms))
+	kith_crossing_note_load(n, terms.priority, record->raw.len);
+	if (!becomes_backup(n, &head.owner, is_lossy, &terms))
 		return;
 	/* Hundreds of records trickle through their own zone too slowly to count as a backlog. */
 	if (terms.priority == KITH_PARCEL_BULK &&
@@ -149,7 +150,7 @@ void kith_carrier_event(struct kith_node *n, const struct kith_mid *origin,
 		kith_crossing_add(n, &terms, envelope, 1);
 		return;
 	}
-	kith_crossing_note_load(n, envelope->blob.len);
+	kith_crossing_note_load(n, KITH_PARCEL_BULK, envelope->blob.len);
 	if (!becomes_backup(n, origin, false, &terms))
 		return;
 	/* A fetch would cost a round trip more, so the first near backup sends a lone event whole.

@@ -42,11 +42,12 @@ struct flight {
 };
 
 struct kith_send_window {
-	struct kith_mid receiver; /* stays during a burst, so that its events arrive in order */
+	struct kith_mid
+		receiver; /* stays for a second of a burst, so that its events arrive in order */
 	struct flight flights[FLIGHTS];
 	uint32_t flying, size, losses; /* losses: in a row */
 	kith_us last_rtt_us, least_rtt_us;
-	kith_us shrunk_at, paused_until;
+	kith_us picked_at, shrunk_at, paused_until;
 	kith_us busy_until; /* a service or an event after this time begins a new burst */
 };
 
@@ -118,18 +119,24 @@ void kith_crossing_add(struct kith_node *n, const struct kith_parcel_terms *term
 
 /* --- the news of other members ---------------------------------------------------------------- */
 
-void kith_crossing_note_load(struct kith_node *n, size_t bytes)
+void kith_crossing_note_load(struct kith_node *n, enum kith_parcel_priority priority, size_t bytes)
 {
-	kith_us *at = &n->crossing->drained_at;
+	const kith_us takes_us = (kith_us)bytes * KITH_SECOND / THIN_BYTES_PER_S;
+	kith_us *at = n->crossing->drained_at;
 
-	*at = kith_us_min(kith_us_max(*at, n->now) +
-				  (kith_us)bytes * KITH_SECOND / THIN_BYTES_PER_S,
-			  n->now + backlog_max_us);
+	for (; priority != KITH_PARCEL_CONTROL && priority < KITH_PARCEL_PRIORITIES; priority++)
+		at[priority] = kith_us_min(kith_us_max(at[priority], n->now) + takes_us,
+					   n->now + backlog_max_us);
+}
+
+static kith_us backlog_of_us(const struct kith_node *n, int priority)
+{
+	return kith_us_max(0, n->crossing->drained_at[priority] - n->now - backlog_free_us);
 }
 
 kith_us kith_crossing_backlog_us(const struct kith_node *n)
 {
-	return kith_us_max(0, n->crossing->drained_at - n->now - backlog_free_us);
+	return backlog_of_us(n, KITH_PARCEL_BULK);
 }
 
 /* Returns this node's moment within a time that the members of its zone share. */
@@ -170,7 +177,7 @@ static void follow_queue(struct kith_node *n, struct kith_send_window *w, const 
 	kith_us queue_us;
 
 	w->losses = 0;
-	w->last_rtt_us = n->now - f->sent_at;
+	w->last_rtt_us = kith_us_min(n->now - f->sent_at, KITH_SECOND);
 	w->least_rtt_us = kith_us_min(w->least_rtt_us, w->last_rtt_us);
 	queue_us = w->last_rtt_us -
 		   kith_us_min(w->least_rtt_us, path->samples > 0 ? path->least : KITH_NEVER);
@@ -248,7 +255,7 @@ static bool is_open(struct kith_node *n, struct kith_send_window *w, const struc
 			kith_us_max(kith_rtt_timeout(n, to), 2 * w->last_rtt_us);
 	if (n->now < w->paused_until)
 		wake_at(n, w->paused_until);
-	return n->now >= w->paused_until && w->flying < w->size;
+	return (n->now >= w->paused_until || n->own->is_over) && w->flying < w->size;
 }
 
 /* --- sending ---------------------------------------------------------------------------------- */
@@ -260,15 +267,29 @@ struct shipment {
 	struct kith_packet packet;
 };
 
+static bool is_in_group(const struct kith_node *n, const struct kith_peer *p, int group)
+{
+	return p != NULL && kith_peer_is_up(p) && n->zones->list[p->zone].group == group;
+}
+
+/* Perhaps only a few members there can be reached, so every second repeat goes to the last one
+ * heard. */
 static struct kith_peer *receiver_of(struct kith_node *n, struct kith_send_window *w, int group)
 {
 	struct kith_peer *p = kith_peer_find(n, &w->receiver);
+	struct kith_peer *heard = kith_peer_at(n, n->zones->list[group].heard_slot);
 
-	if (p == NULL || !kith_peer_is_up(p) || n->zones->list[p->zone].group != group ||
-	    (n->now >= w->busy_until && w->flying == 0))
-		p = kith_zone_pick_in(n, group);
+	if (is_in_group(n, p, group) && n->now < w->picked_at + KITH_SECOND &&
+	    (n->now < w->busy_until || w->flying > 0))
+		return p;
+	if (n->now >= w->picked_at + KITH_RTT_MAX && n->now >= w->shrunk_at + KITH_RTT_MAX)
+		w->last_rtt_us = w->losses = 0;
+	p = w->losses % 2 == 1 && w->losses < BACKOFFS_MAX && is_in_group(n, heard, group)
+		    ? heard
+		    : kith_zone_pick_in(n, group);
 	if (p != NULL)
 		w->receiver = p->record->mid;
+	w->picked_at = n->now;
 	return p;
 }
 
@@ -364,8 +385,7 @@ static bool is_delivered(const struct parcel *p, const bool is_far[KITH_GROUPS])
 /* An announcement that overtook its copy would make the far zone fetch a second one. */
 static void review(struct kith_node *n, int priority, const bool is_far[KITH_GROUPS])
 {
-	const kith_us backlog_us =
-		priority == KITH_PARCEL_CONTROL ? 0 : kith_crossing_backlog_us(n);
+	const kith_us backlog_us = backlog_of_us(n, priority);
 	const struct kith_link *head = &n->crossing->parcels[priority];
 
 	for (struct kith_link *l = head->next, *next; l != head; l = next) {
@@ -378,7 +398,7 @@ static void review(struct kith_node *n, int priority, const bool is_far[KITH_GRO
 			continue;
 		}
 		if (!p->is_copy && backlog_us > 0)
-			p->due_at = kith_us_max(p->due_at, n->crossing->drained_at +
+			p->due_at = kith_us_max(p->due_at, n->crossing->drained_at[priority] +
 								   own_turn_us(n, backlog_us));
 		wake_at(n, n->now < p->due_at ? p->due_at : p->expires_at);
 	}

@@ -40,8 +40,9 @@ struct kith_crossing {
 	uint32_t count;
 	bool is_introduced; /* a parcel has had the local member record */
 	struct kith_send_window *windows[KITH_GROUPS]; /* owned; NULL before the first parcel */
-	kith_us drained_at; /* when a thin link would have carried the recent news of other members
-			     */
+	/* When a thin link would have carried the recent news of other members, up to each
+	 * priority. */
+	kith_us drained_at[KITH_PARCEL_PRIORITIES];
 	struct kith_bucket backups; /* of services, except bad news */
 	struct kith_timer timer;
 };
@@ -53,7 +54,7 @@ void kith_crossing_fini(struct kith_node *n);
 void kith_crossing_add(struct kith_node *n, const struct kith_parcel_terms *terms,
 		       const struct kith_msg *messages, size_t count);
 /* Counts a service record or an event of another member, which has to cross the links too. */
-void kith_crossing_note_load(struct kith_node *n, size_t bytes);
+void kith_crossing_note_load(struct kith_node *n, enum kith_parcel_priority priority, size_t bytes);
 /* Returns how long a thin link still needs for those, or 0 if they are few. */
 kith_us kith_crossing_backlog_us(const struct kith_node *n);
 void kith_crossing_on_got(struct kith_node *n, const struct kith_peer *from, uint32_t put_id);

@@ -248,13 +248,19 @@ static uint32_t choose(const struct kith_node *n, const struct filling *f, int l
 	return 0;
 }
 
+/* An introduction is padded, so its gossip costs a link nothing. */
+static bool takes_gossip(const struct kith_node *n, const struct kith_packet *pk)
+{
+	return kith_zone_is_near(n, pk->to) || !kith_zone_is_remote(n, pk->to) || pk->is_intro ||
+	       kith_zone_is_gateway(n);
+}
+
 void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk)
 {
 	const size_t len_before = pk->len;
 	struct filling f;
 
-	/* An introduction is padded, so its gossip costs a link nothing. */
-	if (n->gossip->count == 0 || (!kith_zone_is_near(n, pk->to) && !pk->is_intro) ||
+	if (n->gossip->count == 0 || !takes_gossip(n, pk) ||
 	    !kith_budget_allows(n, pk->to, kith_gossip_traffic(n)))
 		return;
 	f.pk = pk;
@@ -332,7 +338,7 @@ static void refute_to(struct kith_node *n, struct kith_peer *to)
 static bool tell_peers(struct kith_node *n, const struct kith_peer *except)
 {
 	struct kith_peer *to[KITH_GOSSIP_FANOUT];
-	const uint32_t count = kith_ring_pick(n, to, 0, KITH_GOSSIP_FANOUT, except, KITH_NEAR);
+	const uint32_t count = kith_zone_pick(n, to, KITH_GOSSIP_FANOUT, except);
 	bool told = false;
 	uint32_t i;
 

@@ -43,7 +43,7 @@ void kith_gossip_note_probe(struct kith_node *n, bool was_retried);
 void kith_gossip_known(struct kith_node *n);
 /* Returns the priority of the queued records in the budget. */
 enum kith_traffic kith_gossip_traffic(const struct kith_node *n);
-/* Fills the rest of a packet with rumors, if the budget has room. Far members get none in DATA. */
+/* Fills the rest of a packet with rumors, if the budget has room. Remote members seldom get any. */
 void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk);
 /* News: tells it to three peers now, if the budget allows, besides the queue. */
 void kith_gossip_relay(struct kith_node *n, const struct kith_peer *except);

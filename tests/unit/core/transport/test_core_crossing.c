@@ -108,7 +108,7 @@ static void the_window_follows_the_queue_and_control_passes_it(void **state)
 static void an_announcement_waits_for_the_backlog(void **state)
 {
 	(void)state;
-	kith_crossing_note_load(f.n, 50000);
+	kith_crossing_note_load(f.n, KITH_PARCEL_BULK, 50000);
 	add(KITH_PARCEL_BULK, false, 1);
 	fix_run(&f, 900 * KITH_MS);
 	assert_int_equal(crossed(KITH_MSG_RECORD), 0);
