@@ -418,7 +418,8 @@ void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp
 		 * next second ping introduces us. */
 		r->target->heard_session = false;
 		/* Perhaps no news passes between us either, nor that we are expelled. */
-		kith_partner_behind(n, r->target);
+		if (!kith_zone_is_remote(n, r->target) || !kith_zone_is_heard(n, r->target))
+			kith_partner_behind(n, r->target);
 		kith_budget_heard(n, r->target); /* a blocked port is no congestion */
 		kith_silence_direct(r->target);
 		succeed(n, r, KITH_ANSWER_RETRIED);

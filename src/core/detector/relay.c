@@ -104,7 +104,8 @@ void kith_relay_in(struct kith_node *n, struct kith_peer *from, const struct kit
 		if (e->in_use && e->seq == m->n && is_mid(&e->to, from->record->mid.b) &&
 		    is_mid(&e->from, mid.b)) { /* the way back */
 			relay_end(n, e);
-			kith_zone_note_relay(n, to, from);
+			if (!e->nacked)
+				kith_zone_note_relay(n, to, from);
 			carry(n, to, &from->record->mid, m);
 			return;
 		}

@@ -16,6 +16,7 @@
 enum {
 	EXPRESS_QUARTERS = 8,	      /* of Td: the length of an express round */
 	EXPRESS_REFUSED_QUARTERS = 6, /* the same once its connection was refused */
+	HEALING_ROUND_TRIPS = 24,     /* a link with a short round trip is seldom thin */
 	FRESH_QUARTERS = 12	      /* a failed express round counts this long after its end */
 };
 
@@ -52,6 +53,14 @@ void kith_timeout_follow_path(const struct kith_node *n, struct kith_round *r)
 		return;
 	r->direct_us = kith_us_max(r->direct_us, path_us);
 	r->relay_us = kith_us_max(r->relay_us, 3 * path_us / 4);
+	/* After a partition all hosts probe the other side at once, and retries would keep the link
+	 * full. */
+	if (n->now < n->zones->list[r->target->zone].heals_until && r->kind != KITH_ROUND_TRIPLE &&
+	    kith_rtt_is_prompt(n, n->own->peer))
+		r->direct_us = kith_us_max(
+			r->direct_us,
+			kith_us_min(n->timing.period,
+				    HEALING_ROUND_TRIPS * kith_rtt_expected_us(n, r->target)));
 	/* A member that was never measured may be far beyond the path's mean. */
 	if (r->is_new)
 		r->relay_us = kith_us_max(r->relay_us, 5 * kith_rtt_possible_us(n, r->target) / 4 -
@@ -110,7 +119,12 @@ kith_us kith_timeout_reach_us(const struct kith_node *n, const struct kith_peer 
 {
 	const struct kith_silence *s = &p->ledger->silence;
 	const kith_us silent_us = s->is_silent ? n->now - s->silent_at : 0;
-	const kith_us wait_us = kith_us_min(kith_us_max(n->timing.period, silent_us),
+	/* Loss explains the silence of a member that nobody suspects, and hides single pings too.
+	 */
+	const bool is_lost = kith_peer_is_up(p) && kith_peer_case(p) == NULL &&
+			     !kith_silence_is_relay_only(p) && n->now >= s->relayed_until &&
+			     n->own->peer != NULL && kith_rtt_has_random_loss(n, n->own->peer);
+	const kith_us wait_us = kith_us_min(kith_us_max(n->timing.period, is_lost ? 0 : silent_us),
 					    KITH_REPORT_PERIODS / 2 * n->timing.period);
 
 	/* Only a probe can end the damping. */

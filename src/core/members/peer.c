@@ -448,6 +448,8 @@ void kith_peer_set_status(struct kith_node *n, struct kith_peer *p, enum kith_st
 	const enum kith_status from = p->status;
 	struct kith_why w = {.kind = KITH_WHY_STATUS, .from = from, .to = to};
 
+	if (p->status == KITH_STATUS_FAILED && to == KITH_STATUS_ALIVE)
+		kith_zone_note_return(n, p);
 	KITH_ASSERT(allowed[from][to]);
 	count_out(n, p);
 	n->peers->by_status[from]--;

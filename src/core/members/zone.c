@@ -164,6 +164,27 @@ bool kith_zone_is_remote(const struct kith_node *n, const struct kith_peer *p)
 	       (!kith_zone_is_near(n, p) || n->peers->by_status[KITH_STATUS_FAILED] > 0);
 }
 
+void kith_zone_note_return(struct kith_node *n, const struct kith_peer *p)
+{
+	struct kith_zone *z = &n->zones->list[p->zone];
+
+	if (kith_zone_is_remote(n, p) && 2 * z->present < z->members)
+		z->heals_until = n->now + KITH_LATE_PERIODS * n->timing.period;
+}
+
+void kith_zone_note_heard(struct kith_node *n, const struct kith_peer *p)
+{
+	struct kith_zone *z = &n->zones->list[p->zone];
+
+	z->heard_until = n->now + KITH_ZONE_PROBE_FAR * n->timing.period;
+	n->zones->list[z->group].heard_slot = p->slot;
+}
+
+bool kith_zone_is_heard(const struct kith_node *n, const struct kith_peer *p)
+{
+	return n->now < n->zones->list[p->zone].heard_until;
+}
+
 void kith_zone_note_relay(struct kith_node *n, const struct kith_peer *a, const struct kith_peer *b)
 {
 	const struct kith_peer *far = kith_zone_is_near(n, a) ? b : a;
@@ -174,6 +195,9 @@ void kith_zone_note_relay(struct kith_node *n, const struct kith_peer *a, const 
 	    !(kith_zone_is_near(n, a) || kith_zone_is_near(n, b) || kith_zone_is_same(n, a, b)))
 		return;
 	n->zones->clients[n->zones->client_count++ % KITH_ZONE_CLIENTS] = far->slot;
+	if (n->now < n->zones->next_relay_at) /* a full link causes many at once */
+		return;
+	n->zones->next_relay_at = n->now + n->timing.period;
 	*until = kith_us_min(kith_us_max(*until, n->now) + KITH_ZONE_PROBE_FAR * n->timing.period,
 			     n->now + n->timing.period * 4 * KITH_ZONE_PROBE_FAR);
 }

@@ -33,6 +33,8 @@ struct kith_zone {
 	struct kith_rtts rtts;
 	struct kith_budget budget;
 	uint32_t heard_slot; /* of a group: the sender of its last direct datagram */
+	kith_us heard_until; /* datagrams from there count as passing */
+	kith_us heals_until; /* most of its members had failed, and are returning */
 	bool is_introduced; /* a crossing has taken the local session there */
 	uint8_t group;    /* the place of its group's zone; KITH_ZONES_MAX: the small ones' */
 };
@@ -41,6 +43,7 @@ struct kith_zones {
 	struct kith_zone list[KITH_ZONES_MAX + 1]; /* the last one: those for which there was no place */
 	uint32_t near, far; /* present, this node's own group and the others */
 	kith_us relays_until; /* each probe that it relays to another zone moves this on */
+	kith_us next_relay_at; /* one in a period at most */
 	uint32_t clients[KITH_ZONE_CLIENTS], client_count; /* slots of the far ends of the last ones */
 	uint8_t used;       /* places that are not free, but for the last */
 	uint8_t own;        /* our own zone's place */
@@ -68,6 +71,12 @@ void kith_zone_bytes(const struct kith_node *n, const struct kith_peer *p, uint6
  * members, even if p's has failed, as in a partition. Smaller sites may not reach each other, so each
  * of their members repairs for itself. */
 bool kith_zone_is_remote(const struct kith_node *n, const struct kith_peer *p);
+/* Call it before a failed member becomes alive. */
+void kith_zone_note_return(struct kith_node *n, const struct kith_peer *p);
+/* Call it for each direct datagram. */
+void kith_zone_note_heard(struct kith_node *n, const struct kith_peer *p);
+/* Returns whether datagrams from p's zone have arrived since the last regular far probe. */
+bool kith_zone_is_heard(const struct kith_node *n, const struct kith_peer *p);
 /* Counts a probe that this node has relayed from a to b, and back. */
 void kith_zone_note_relay(struct kith_node *n, const struct kith_peer *a, const struct kith_peer *b);
 /* Returns whether others keep needing this node to reach another zone, which it reaches well itself. */

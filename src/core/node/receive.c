@@ -95,7 +95,7 @@ static void data_in(struct kith_node *n, const struct kith_addr *from, const uin
 	if (p == NULL)
 		return;
 	kith_zone_bytes(n, p, &n->stats.zone_bytes_received, len);
-	n->zones->list[n->zones->list[p->zone].group].heard_slot = p->slot;
+	kith_zone_note_heard(n, p);
 	kith_message_in(n, p, bytes, NULL);
 }
 

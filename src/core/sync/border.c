@@ -68,6 +68,7 @@ void kith_border_on_root(struct kith_node *n, const struct kith_peer *p, const u
 		b->their_root == kith_get_u64(root) && b->local_sum == n->peers->leaf_sum;
 
 	if (differs && is_answer &&
+	    (kith_rtt_has_light_loss(n, p) || kith_rtt_has_random_loss(n, p)) &&
 	    kith_partner_is_stuck(n, &b->standstill, kith_get_u64(root) ^ n->peers->leaf_sum))
 		(void)kith_partner_try(n, p);
 	/* One member must not keep the watch to itself with pings. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/transport/carrier.h"
 
+#include "core/members/evidence.h"
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
@@ -75,6 +76,29 @@ static bool becomes_backup(struct kith_node *n, const struct kith_mid *origin, b
 	return others > 0;
 }
 
+/* Several members suspect one target, and each suspicion crosses. In a mass failure their number
+ * could fill a link, so those beyond the evidence for a verdict stay in their zone. Spare backups
+ * only see to it that the target can refute. Returns false if nothing is left to send. */
+static bool thin_out(const struct kith_node *n, const struct kith_fact *record,
+		     const struct kith_record_head *head, struct kith_parcel_terms *terms)
+{
+	const struct kith_peer *target;
+	const struct kith_case *c;
+	struct kith_suspicion s;
+	int as_strong = 0;
+
+	if (head->kind != KITH_RECORD_SUSPICION ||
+	    kith_suspicion_read(kith_record_body(record->raw.p, head), &s) != 0)
+		return true;
+	target = kith_peer_find(n, &s.target);
+	c = target != NULL ? kith_peer_case(target) : NULL;
+	for (int i = 0; c != NULL && i < c->held_count; i++)
+		as_strong += !c->held[i].is_cleared && c->held[i].kind >= s.kind;
+	for (int group = 0; terms->is_spare && c != NULL && group < KITH_GROUPS; group++)
+		terms->omits[group] |= group != n->zones->list[target->zone].group;
+	return as_strong < KITH_SUSPICIONS_PER_TARGET;
+}
+
 /* The id after a copy starts the tree of the far group. An authority record has no id, so its
  * backups send copies. */
 static void add_record(struct kith_node *n, struct kith_parcel_terms *terms,
@@ -103,7 +127,8 @@ void kith_carrier_send(struct kith_node *n, const struct kith_fact *record, enum
 		return;
 	n->crossing->is_introduced |= head.kind == KITH_RECORD_MEMBER;
 	terms = record_terms(n, head.kind, lane);
-	add_record(n, &terms, record);
+	if (thin_out(n, record, &head, &terms))
+		add_record(n, &terms, record);
 }
 
 void kith_carrier_introduce(struct kith_node *n)
@@ -129,7 +154,8 @@ void kith_carrier_back_up(struct kith_node *n, const struct kith_fact *record, e
 		return;
 	terms = record_terms(n, head.kind, lane);
 	kith_crossing_note_load(n, terms.priority, record->raw.len);
-	if (!becomes_backup(n, &head.owner, is_lossy, &terms))
+	if (!becomes_backup(n, &head.owner, is_lossy, &terms) ||
+	    !thin_out(n, record, &head, &terms))
 		return;
 	/* Hundreds of records trickle through their own zone too slowly to count as a backlog. */
 	if (terms.priority == KITH_PARCEL_BULK &&
