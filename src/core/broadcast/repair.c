@@ -134,7 +134,7 @@ void kith_repair_digest_in(struct kith_node *n, struct kith_peer *from, const st
 		return;
 	}
 	if (!kith_partner_may_repair(n, from) &&
-	    !kith_partner_is_stuck(n, &b->standstill, kith_get_u32(m->blob.p) ^ digest_sum(b)))
+	    !kith_partner_is_stuck(n, &b->standstill, kith_get_u32(m->blob.p) - digest_sum(b)))
 		return;
 	if (!kith_bucket_take(&b->surveys, n->now, SURVEYS_PER_S, SURVEYS_PER_S)) {
 		KITH_LIMIT(n, EVENT_RATE);

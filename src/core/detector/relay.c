@@ -104,7 +104,9 @@ void kith_relay_in(struct kith_node *n, struct kith_peer *from, const struct kit
 		if (e->in_use && e->seq == m->n && is_mid(&e->to, from->record->mid.b) &&
 		    is_mid(&e->from, mid.b)) { /* the way back */
 			relay_end(n, e);
-			if (!e->nacked)
+			/* A late answer shows a queue, unless the link is that long. */
+			if (!e->nacked ||
+			    n->zones->list[from->zone].rtts.least > n->timing.relay_timeout / 2)
 				kith_zone_note_relay(n, to, from);
 			carry(n, to, &from->record->mid, m);
 			return;

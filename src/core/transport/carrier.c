@@ -65,7 +65,8 @@ static bool becomes_backup(struct kith_node *n, const struct kith_mid *origin, b
 	if (rank == backups)
 		return false;
 	terms->is_copy = false;
-	terms->is_spare = rank > 0;
+	terms->is_spare =
+		rank > 0 && !(terms->priority == KITH_PARCEL_CONTROL && kith_zone_is_gateway(n));
 	terms->delay_us = (rank + 1) * backup_gap_us;
 	if (is_near(n, origin))
 		return true;
@@ -93,7 +94,8 @@ static bool thin_out(const struct kith_node *n, const struct kith_fact *record,
 	target = kith_peer_find(n, &s.target);
 	c = target != NULL ? kith_peer_case(target) : NULL;
 	for (int i = 0; c != NULL && i < c->held_count; i++)
-		as_strong += !c->held[i].is_cleared && c->held[i].kind >= s.kind;
+		as_strong += !c->held[i].is_cleared && c->held[i].kind >= s.kind &&
+			     n->now - c->held[i].came < LIFE_PERIODS * n->timing.period;
 	for (int group = 0; terms->is_spare && c != NULL && group < KITH_GROUPS; group++)
 		terms->omits[group] |= group != n->zones->list[target->zone].group;
 	return as_strong < KITH_SUSPICIONS_PER_TARGET;
