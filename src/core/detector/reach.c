@@ -33,12 +33,17 @@ static enum kith_round_cause cause_for(const struct kith_node *n, const struct k
 	const bool is_undecided = kith_silence_doubts_path(p) && !kith_silence_is_relay_only(p) &&
 				  !kith_reach_is_stalled(n, p);
 
-	if (p->is_relied_on && n->now < s->reported_until && !s->is_silent)
+	if (kith_reach_is_reported(n, p) && !s->is_silent)
 		return KITH_CAUSE_RELIED;
 	if (s->is_silent && kith_peer_is_up(p) && !is_undecided &&
 	    kith_us_elapsed(s->silent_at, n->now) < tolerance_us)
 		return KITH_CAUSE_SILENT;
 	return kith_silence_doubts_path(p) ? KITH_CAUSE_DIRECT : KITH_CAUSE_RELIED;
+}
+
+bool kith_reach_is_reported(const struct kith_node *n, const struct kith_peer *p)
+{
+	return p->is_relied_on && p->ledger != NULL && n->now < p->ledger->silence.reported_until;
 }
 
 bool kith_reach_is_stalled(const struct kith_node *n, const struct kith_peer *p)

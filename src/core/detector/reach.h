@@ -21,6 +21,8 @@ void kith_reach_rely(struct kith_node *n, struct kith_peer *p, bool on);
 bool kith_reach_is_stalled(const struct kith_node *n, const struct kith_peer *p);
 /* Another member reports that p does not answer. */
 void kith_reach_reported(struct kith_node *n, struct kith_peer *p);
+/* Returns whether p is in use, and such a report still waits for a local round. */
+bool kith_reach_is_reported(const struct kith_node *n, const struct kith_peer *p);
 /* Only relays may reach p, and programs have none. Tests the direct path, unless the cluster has no
  * services. */
 void kith_reach_doubt_path(struct kith_node *n, struct kith_peer *p);

@@ -261,9 +261,11 @@ void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 		c->stalled_at = v->begun;
 	if ((v->path & KITH_PATH_TCP_ACCEPTED) != 0 && !v->is_alone)
 		kith_reach_report_stall(n, p, 0);
-	/* Without a nack or any other packet, the round does not show which end is at fault. */
+	/* Without a nack or any other packet, the round does not show which end is at fault. Another
+	 * member's report replaces the nack, because all relays may be down in a mass failure. */
 	if (!kith_load_is_severe(n) &&
-	    (!(v->is_alone || v->is_unconfirmed) || (v->path & KITH_PATH_TCP_ACCEPTED) != 0))
+	    ((!v->is_alone && (!v->is_unconfirmed || kith_reach_is_reported(n, p))) ||
+	     (v->path & KITH_PATH_TCP_ACCEPTED) != 0))
 		kith_silence_missed(n, p);
 	remember(n, p, KITH_WHY_ROUND, NULL, (uint8_t)v->kind, v->path);
 	if (!v->is_unconfirmed || c->own_rounds >= KITH_DISPUTE_ROUNDS)

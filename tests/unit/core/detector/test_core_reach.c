@@ -77,6 +77,21 @@ static void a_failed_round_is_silence_and_no_evidence(void **state)
 	assert_int_equal(person_heard(&f, target, KITH_MSG_PING, NULL), 0);
 }
 
+static void a_report_replaces_the_nacks_of_dead_relays(void **state)
+{
+	struct kith_peer *p = kith_peer_find(f.n, &target->id.mid);
+	const struct kith_round_verdict unconfirmed = {
+		.begun = f.now, .kind = KITH_SUSPICION_SILENCE, .is_unconfirmed = true};
+
+	(void)state;
+	assert_int_equal(kith_node_rely(f.n, f.now, &target->id.mid, true), 0);
+	kith_suspect_round_failed(f.n, p, &unconfirmed);
+	assert_false(shown(target).silent);
+	kith_reach_reported(f.n, p);
+	kith_suspect_round_failed(f.n, p, &unconfirmed);
+	assert_true(shown(target).silent);
+}
+
 static void a_report_waits_for_the_host_to_rely(void **state)
 {
 	const struct kith_mid nobody = {{1}};
@@ -203,6 +218,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_failed_round_is_silence_and_no_evidence),
+		TEST(a_report_replaces_the_nacks_of_dead_relays),
 		TEST(a_report_waits_for_the_host_to_rely),
 		TEST(repeats_and_idle_reports_are_not_relayed),
 		TEST(a_report_ends_after_ten_relays),
