@@ -93,6 +93,22 @@ static void step(struct kith_node *n)
 	kith_timer_set(n, &l->timer, kith_us_min(l->until, next));
 }
 
+/* The drain of a busy host may be more than the tree and the last seconds of gossip can carry, and no
+ * member could repair what none has. So two members get it by a sync. */
+static void hand_over_backlog(struct kith_node *n)
+{
+	struct kith_peer *to[2];
+	uint32_t count;
+
+	if (n->gossip->count <= KITH_TREE_PENDING || !kith_own_offers_are_spreading(n))
+		return;
+	count = kith_ring_pick(n, to, 0, 2, NULL, KITH_NEAR);
+	for (uint32_t i = 0; i < count; i++)
+		if (to[i]->record->body.addr_count > 0)
+			(void)kith_stream_dial(n, &to[i]->record->body.addrs[to[i]->addr_index],
+					       KITH_STREAM_FOR_SYNC, &to[i]->record->mid, 0);
+}
+
 /* A seed learns of this node before this node learns of the seed. So a node that knows nobody lets
  * a running join continue for a moment; otherwise the seed would declare it failed. */
 static void start(struct kith_node *n)
@@ -111,6 +127,7 @@ static void start(struct kith_node *n)
 		done(n);
 		return;
 	}
+	hand_over_backlog(n);
 	kith_handoff_begin(n);
 	step(n);
 }
