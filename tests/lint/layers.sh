@@ -55,7 +55,8 @@ doors_of() {
 	# nss/domains.h: it reports the domains that libnss_kith refuses, by the module's own rules.
 	daemon) echo 'kith/*.h' fetch/words.h nss/domains.h ;;
 	# core/node/node.h: an insider has the keys of its node, and a baseline replaces its detector (see below).
-	sim) echo 'kith/*.h' core/node/share.h core/node/node.h ;;
+	# wire/envelope.h: an insider withholds the events of others.
+	sim) echo 'kith/*.h' core/node/share.h core/node/node.h wire/envelope.h ;;
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.
 	client) echo kith/client.h query/codec/buf.h query/codec/limits.h query/codec/out.h query/codec/tree.h ;;
 	# hcl_read.h: the command does not send an HCL file that only configures Consul's agent.

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { OWNER = 1, HOSTS = 5, JOBS = 200, LONG_TAG_BYTES = 2000 };
+enum { OWNER = 1, HOSTS = 5, JOBS = 200, LONG_TAG_BYTES = 2000, LINK = 1 };
 enum state { PASSING, WARNING, WEIGHTLESS, CRITICAL, DRAINED, REMOVED };
 
 /* The instances first to end - 1, as all other members should list them. */
@@ -96,7 +96,8 @@ static kith_us publish(struct cluster *c, struct wish w, kith_us within)
 }
 
 /* All members list JOBS instances. The check of each input would take most of the time. */
-static struct cluster *open_cluster(uint32_t hosts, uint64_t seed)
+static struct cluster *open_sites(uint32_t hosts, uint32_t far_hosts, kith_us delay_us,
+				  uint64_t seed)
 {
 	struct cluster_opts o;
 	struct cluster *c;
@@ -106,9 +107,19 @@ static struct cluster *open_cluster(uint32_t hosts, uint64_t seed)
 	o.share = true;
 	o.ask_us = 5 * MS;
 	c = cluster_new(hosts, &o);
+	for (uint32_t host = hosts - far_hosts; host < hosts; host++) {
+		cluster_zone(c, host, "far");
+		c->net.hosts[host].link = LINK;
+	}
+	c->net.links[LINK].shape.delay_us = delay_us;
 	cluster_join_all(c);
 	publish(c, (struct wish){0, JOBS, PASSING, 1}, 10 * S);
 	return c;
+}
+
+static struct cluster *open_cluster(uint32_t hosts, uint64_t seed)
+{
+	return open_sites(hosts, 0, 0, seed);
 }
 
 /* Three changes of each instance. The last ones, to port 4, have to wait. */
@@ -185,6 +196,20 @@ static void flapping_services_delay_no_other(void **state)
 	cluster_free(&c);
 }
 
+static void drain_all(struct cluster *c, uint16_t tag_bytes)
+{
+	for (uint32_t job = 0; job < JOBS; job++)
+		put(c, job, DRAINED, 1, tag_bytes);
+	process_tick(&c->nodes[OWNER]);
+}
+
+static void stop(struct cluster *c)
+{
+	assert_int_equal(cluster_announce_restart(c, OWNER, 30), 0);
+	cluster_wait_event(c, OWNER, KITH_EVENT_LEAVE_DONE, CLUSTER_ANY, 3 * S + MS);
+	cluster_crash(c, OWNER);
+}
+
 /* Members keep the services of a restarting host in their answers, so its last changes must arrive.
  */
 static void stop_after_a_drain(uint32_t hosts, uint32_t count, bool is_lost, uint64_t seed)
@@ -199,9 +224,7 @@ static void stop_after_a_drain(uint32_t hosts, uint32_t count, bool is_lost, uin
 	change(c, drained);
 	cluster_run(c, is_lost ? 5 * MS : 0);
 	cluster_mute(c, OWNER, false);
-	assert_int_equal(cluster_announce_restart(c, OWNER, 30), 0);
-	cluster_wait_event(c, OWNER, KITH_EVENT_LEAVE_DONE, CLUSTER_ANY, 3 * S + MS);
-	cluster_crash(c, OWNER);
+	stop(c);
 	await(c, drained, 1 * S);
 
 	/* The members' limit is still used up, while the next process starts with a full budget. */
@@ -218,6 +241,69 @@ static void a_stop_loses_no_bad_news(void **state)
 	stop_after_a_drain(HOSTS, JOBS, false, 5540);
 	stop_after_a_drain(HOSTS, JOBS, true, 5542);
 	stop_after_a_drain(2, 512, false, 5541);
+}
+
+/* The tree and three seconds of gossip cannot carry this much. */
+static void a_stop_loses_no_part_of_a_large_drain(void **state)
+{
+	struct cluster *c = open_cluster(2 * HOSTS, 5550);
+
+	(void)state;
+	cluster_run(c, 30 * S);
+	drain_all(c, 750);
+	stop(c);
+	await(c, (struct wish){0, JOBS, DRAINED, 1}, 3 * S);
+	cluster_free(&c);
+}
+
+/* The link between two zones. It had the first delay until shortly before the drain. */
+struct far_link {
+	int first_delay_ms, delay_ms, jitter_ms;
+	uint32_t bytes_per_s, loss_percent;
+	int within_ms;
+};
+
+static void set_link(struct cluster *c, const struct far_link *link)
+{
+	struct net_weather weather = c->net.weather;
+
+	weather.jitter_us += link->jitter_ms * MS;
+	for (uint32_t near = 0; near < HOSTS; near++)
+		for (uint32_t far = HOSTS; far < c->count; far++) {
+			net_path_weather(&c->net, near, far, &weather);
+			net_path_weather(&c->net, far, near, &weather);
+		}
+	c->net.links[LINK].shape =
+		(struct link_shape){link->bytes_per_s, link->loss_percent * (NET_EVERY / 100),
+				    NET_EGRESS_QUEUE, link->delay_ms * MS};
+}
+
+static void drain_across(const struct far_link *link, bool stops)
+{
+	struct cluster *c = open_sites(2 * HOSTS, HOSTS, link->first_delay_ms * MS, 5570);
+
+	cluster_run(c, 30 * S);
+	set_link(c, link);
+	cluster_run(c, 30 * S);
+	drain_all(c, 300);
+	if (stops)
+		stop(c);
+	await(c, (struct wish){0, JOBS, DRAINED, 1}, link->within_ms * MS);
+	cluster_free(&c);
+}
+
+static void a_drain_reaches_another_zone_on_any_link(void **state)
+{
+	static const struct far_link links[] = {
+		{0, 30, 0, 0, 0, 700}, /* the route has become longer */
+		{100, 100, 0, 0, 0, 700},     {20, 20, 60, 0, 0, 1000},
+		{20, 20, 0, 125000, 0, 1500}, {20, 20, 0, 0, 5, 1000},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(links) / sizeof(*links); i++)
+		drain_across(&links[i], false);
+	drain_across(&links[0], true);
 }
 
 /* The second record replaces the first in the gossip queue, and the network drops both copies. */
@@ -288,6 +374,8 @@ int main(void)
 		cmocka_unit_test(a_drain_of_the_host_overtakes_too),
 		cmocka_unit_test(flapping_services_delay_no_other),
 		cmocka_unit_test(a_stop_loses_no_bad_news),
+		cmocka_unit_test(a_stop_loses_no_part_of_a_large_drain),
+		cmocka_unit_test(a_drain_reaches_another_zone_on_any_link),
 		cmocka_unit_test(a_later_record_keeps_the_urgency),
 		cmocka_unit_test(bad_news_goes_first_after_a_crash),
 		cmocka_unit_test(delay_behind_a_deployment),

@@ -5,6 +5,7 @@
 #include "core/broadcast/handoff.h"
 #include "core/local/partner.h"
 #include "core/members/zone.h"
+#include "core/transport/carrier.h"
 #include "core/trust/replace.h"
 #include "core/trust/self.h"
 #include "core/trust/trust.h"
@@ -133,6 +134,8 @@ void kith_repair_digest_in(struct kith_node *n, struct kith_peer *from, const st
 		kith_handoff_confirm(n, from, UINT32_MAX);
 		return;
 	}
+	if (kith_zone_is_remote(n, from))
+		kith_carrier_remind(n, from, KITH_MSG_HEADS);
 	if (!kith_partner_may_repair(n, from) &&
 	    !kith_partner_is_stuck(n, &b->standstill, kith_get_u32(m->blob.p) - digest_sum(b)))
 		return;

@@ -66,7 +66,7 @@ static void synced(struct kith_node *n, const struct kith_stream *s, enum kith_s
 		kith_carrier_introduce(n);
 	kith_partner_synced(n, &s->peer, s->sync->news, s->sync->is_initiator);
 	if (s->sync->news > 0)
-		kith_border_look(n);
+		kith_border_on_news(n, s, s->sync->news);
 }
 
 /* Continues the synchronisation, and ends the stream when it is complete. */

@@ -209,6 +209,8 @@ enum {
 	/* Members of a zone that synchronise with other zones, and how long their turn lasts. */
 	KITH_ZONE_REPAIRERS = 3,
 	KITH_ZONE_REPAIR_TURN_S = 32,
+	/* A responder refuses further callers, because each deferred sync holds a connection. */
+	KITH_DEFERRED_MAX = 64,
 	/* Records and events that wait for far groups, 1.3 KB at most each. Each priority leaves some
 	 * places to those above it. */
 	KITH_PARCELS_MAX = 2048,

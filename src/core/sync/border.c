@@ -5,9 +5,10 @@
 #include "core/detector/queue.h"
 #include "core/local/join.h"
 #include "core/local/partner.h"
-#include "core/transport/stream.h"
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
+#include "core/transport/carrier.h"
+#include "core/transport/stream.h"
 #include "core/trust/self.h"
 #include <string.h>
 
@@ -60,17 +61,22 @@ static bool is_watched(const struct kith_node *n, const struct kith_peer *p)
 	return memcmp(&n->border->watched, &p->record->mid, sizeof(p->record->mid)) == 0;
 }
 
-void kith_border_on_root(struct kith_node *n, const struct kith_peer *p, const uint8_t root[8],
+void kith_border_on_root(struct kith_node *n, struct kith_peer *p, const uint8_t root[8],
 			 bool differs, bool is_answer)
 {
 	struct kith_border *b = n->border;
 	const bool is_still =
 		b->their_root == kith_get_u64(root) && b->local_sum == n->peers->leaf_sum;
 
+	if (differs)
+		kith_carrier_remind(n, p, KITH_MSG_HAVE);
 	if (differs && is_answer &&
 	    (kith_rtt_has_light_loss(n, p) || kith_rtt_has_random_loss(n, p)) &&
 	    kith_partner_is_stuck(n, &b->standstill, kith_get_u64(root) ^ n->peers->leaf_sum))
 		(void)kith_partner_try(n, p);
+	if (differs && n->now < b->hurry_until && p->zone != b->synced_zone &&
+	    turn_of(n, p, 0) == 0 && kith_partner_try(n, p))
+		b->hurry_until = 0;
 	/* One member must not keep the watch to itself with pings. */
 	if (!kith_timer_is_set(&b->timer) && differs && (is_answer || !is_watched(n, p)))
 		begin_watch(n, p, root);
@@ -83,10 +89,16 @@ void kith_border_on_root(struct kith_node *n, const struct kith_peer *p, const u
 		kith_timer_stop(n, &b->timer);
 }
 
-void kith_border_look(struct kith_node *n)
+void kith_border_on_news(struct kith_node *n, const struct kith_stream *s, uint32_t records)
 {
-	struct kith_peer *p;
+	struct kith_peer *p = kith_peer_find(n, &s->peer);
 
+	/* After a partition, a third zone lacks this zone's news too. */
+	if (s->id == n->partners->stream && records >= KITH_SYNC_BULK(n) && p != NULL &&
+	    kith_zone_is_remote(n, p)) {
+		n->border->hurry_until = n->now + KITH_LATE_PERIODS * n->timing.period;
+		n->border->synced_zone = p->zone;
+	}
 	if (n->zones->far > 0 && !kith_timer_is_set(&n->border->timer) &&
 	    kith_partner_repair_rank(n) < KITH_ZONE_REPAIRERS &&
 	    kith_ring_pick(n, &p, 0, 1, NULL, KITH_FAR) == 1)

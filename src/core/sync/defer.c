@@ -17,7 +17,7 @@ enum {
 	LARGE_BYTES = 64 * 1024, /* half a second at 1 Mbit/s */
 	MANY_SERVICES = 64,
 	LAN_BYTES_PER_S = 256000,
-	WAN_BYTES_PER_S = 32000
+	WAN_BYTES_PER_S = 16000
 };
 
 static const kith_us lan_rtt_us = 10 * KITH_MS, new_member_us = 10 * KITH_SECOND;

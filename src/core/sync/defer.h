@@ -19,9 +19,6 @@ struct kith_peer;
 struct kith_stream;
 struct kith_sync;
 
-/* A responder refuses further callers, because each deferred sync holds a connection. */
-enum { KITH_DEFERRED_MAX = 64 };
-
 /* The caller's state of one stream. */
 struct kith_deferral {
 	struct kith_timer timer;

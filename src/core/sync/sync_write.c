@@ -27,6 +27,7 @@ enum { NEED_ENTRIES = 1000 }; /* per message: 16 KB */
 struct frame {
 	uint8_t *p;
 	size_t len, room;
+	size_t window_bytes; /* no further record begins beyond them */
 	uint32_t signatures; /* of certificates and records in it */
 };
 
@@ -42,6 +43,7 @@ static bool add(struct frame *f, const struct kith_msg *m)
 	const uint32_t signatures = f->signatures + kith_sync_signatures(m);
 
 	if (signatures > (f->signatures > 0 ? KITH_FRAME_SIGNATURES_SENT : KITH_FRAME_SIGNATURES) ||
+	    (f->signatures > 0 && signatures > f->signatures && f->len >= f->window_bytes) ||
 	    !kith_msg_write(m, f->p, f->room, &f->len))
 		return false;
 	f->signatures = signatures;
@@ -347,6 +349,7 @@ bool kith_sync_pump(struct kith_node *n, struct kith_stream *s)
 		return false;
 	while (y->is_our_turn && s->ahead < KITH_STREAM_AHEAD && kith_pace_allows(n, s)) {
 		f.len = f.signatures = 0;
+		f.window_bytes = kith_pace_window_bytes(n, s);
 		if (fill(n, s, &f))
 			kith_sync_hand_over(y);
 		kith_stream_send(n, s, f.p, f.len, y->is_over);

@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/transport/carrier.h"
 
+#include "base/check.h"
 #include "core/members/evidence.h"
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
 #include "core/transport/crossing.h"
+#include "core/transport/packet.h"
 #include "core/trust/self.h"
 #include "wire/record_id.h"
 #include <string.h>
 
-enum { LIFE_PERIODS = 10, BACKUP_BURST = 32 };
+enum { LIFE_PERIODS = 10, BACKUP_BURST = 32, REMINDER_PERIODS = 4 };
 
 /* A copy waits until the tree has shown whether other members have news too. An announcement waits
  * until the copy can have spread in the far zone. */
 static const kith_us gather_us = 3 * KITH_MS, backup_gap_us = 12 * KITH_MS;
+static const kith_us lone_us = 30 * KITH_MS; /* the load of one datagram */
 
 static struct kith_parcel_terms copy_terms(const struct kith_node *n,
 					   enum kith_parcel_priority priority)
@@ -144,6 +147,43 @@ void kith_carrier_introduce(struct kith_node *n)
 		kith_carrier_send(n, &services->table[i].record->fact, KITH_LANE_SERVICE);
 }
 
+static void note_service(struct kith_node *n, const struct kith_fact *record)
+{
+	struct kith_reminder *last = &n->crossing->last_service;
+	struct kith_record_id id;
+
+	last->noted_at = n->now;
+	last->len = kith_record_id_of(record->raw, &id) ? kith_record_id_write(&id, last->blob) : 0;
+}
+
+static void note_event(struct kith_node *n, struct kith_bytes head)
+{
+	struct kith_reminder *last = &n->crossing->last_event;
+
+	KITH_ASSERT(head.len <= sizeof(last->blob));
+	last->noted_at = n->now;
+	last->len = head.len;
+	memcpy(last->blob, head.p, head.len);
+}
+
+void kith_carrier_remind(struct kith_node *n, struct kith_peer *to, enum kith_msg_kind kind)
+{
+	struct kith_reminder *last =
+		kind == KITH_MSG_HAVE ? &n->crossing->last_service : &n->crossing->last_event;
+	const kith_us age_us = n->now - last->noted_at;
+	struct kith_packet pk;
+
+	/* A burst may still be under way, and its repair belongs to the repairers. */
+	if (last->len == 0 || age_us < kith_rtt_timeout(n, to) ||
+	    age_us > REMINDER_PERIODS * n->timing.period ||
+	    n->crossing->drained_at[KITH_PARCEL_BULK] > last->noted_at + lone_us ||
+	    !kith_packet_begin_for(n, &pk, to, KITH_TRAFFIC_DATA))
+		return;
+	if (kith_packet_add(&pk, &(struct kith_msg){.kind = kind, .blob = {last->blob, last->len}}))
+		kith_packet_send(n, &pk);
+	last->len = 0;
+}
+
 void kith_carrier_back_up(struct kith_node *n, const struct kith_fact *record, enum kith_lane lane,
 			  bool is_lossy)
 {
@@ -156,6 +196,8 @@ void kith_carrier_back_up(struct kith_node *n, const struct kith_fact *record, e
 		return;
 	terms = record_terms(n, head.kind, lane);
 	kith_crossing_note_load(n, terms.priority, record->raw.len);
+	if (head.kind == KITH_RECORD_SERVICE && is_near(n, &head.owner))
+		note_service(n, record);
 	if (!becomes_backup(n, &head.owner, is_lossy, &terms) ||
 	    !thin_out(n, record, &head, &terms))
 		return;
@@ -179,6 +221,8 @@ void kith_carrier_event(struct kith_node *n, const struct kith_mid *origin,
 		return;
 	}
 	kith_crossing_note_load(n, KITH_PARCEL_BULK, envelope->blob.len);
+	if (is_near(n, origin))
+		note_event(n, head->blob);
 	if (!becomes_backup(n, origin, false, &terms))
 		return;
 	/* A fetch would cost a round trip more, so the first near backup sends a lone event whole.

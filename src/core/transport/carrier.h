@@ -12,6 +12,8 @@
 #include "core/trust/rumor.h"
 #include "wire/msg.h"
 
+struct kith_peer;
+
 /* Sends a record that starts at this node. */
 void kith_carrier_send(struct kith_node *n, const struct kith_fact *record, enum kith_lane lane);
 /* Sends the local records once, if the node signed them before it knew of far members. */
@@ -23,5 +25,9 @@ void kith_carrier_back_up(struct kith_node *n, const struct kith_fact *record, e
 /* Does either for an event. `head` is the message that announces it. */
 void kith_carrier_event(struct kith_node *n, const struct kith_mid *origin,
 			const struct kith_msg *envelope, const struct kith_msg *head);
+/* Call it when the digest of a far member differs. Each receiver may have withheld the zone's last
+ * service (KITH_MSG_HAVE) or event (KITH_MSG_HEADS), so the node announces it once, if it is
+ * recent. */
+void kith_carrier_remind(struct kith_node *n, struct kith_peer *to, enum kith_msg_kind kind);
 
 #endif

@@ -11,8 +11,8 @@
 
 enum {
 	WINDOW_FIRST = 4,
-	WINDOW_MAX = 24,
-	FLIGHTS = 32, /* the rest is for control parcels */
+	WINDOW_MAX = 56,
+	FLIGHTS = 64, /* the rest is for control parcels */
 	PUT_BYTES = 7,
 	THIN_BYTES_PER_S = 50000, /* of records: with their headers, about half of 1 Mbit/s */
 	HOLD_ROUND_TRIPS = 24,
@@ -23,6 +23,7 @@ enum {
 enum { WAITING = FLIGHTS, DONE };
 
 static const kith_us queue_target_us = 25 * KITH_MS, blocked_retry_us = 50 * KITH_MS;
+static const kith_us jitter_max_us = 100 * KITH_MS, thin_datagram_us = 10 * KITH_MS;
 static const kith_us backlog_free_us = 80 * KITH_MS, backlog_max_us = 4 * KITH_SECOND;
 
 struct parcel {
@@ -47,6 +48,7 @@ struct kith_send_window {
 	struct flight flights[FLIGHTS];
 	uint32_t flying, size, losses; /* losses: in a row */
 	kith_us last_rtt_us, least_rtt_us;
+	kith_us jitter_us; /* of the path before this burst */
 	kith_us picked_at, shrunk_at, paused_until;
 	kith_us busy_until; /* a service or an event after this time begins a new burst */
 };
@@ -170,22 +172,26 @@ static bool shrink(const struct kith_node *n, struct kith_send_window *w, const 
 }
 
 /* Many senders fill a link even with one datagram each, so the smallest window also pauses. A queue
- * of the node's own single datagram needs no pause. */
+ * of the node's own single datagram needs no pause. A sole sender counts only the delay that its
+ * burst adds, because a longer route or jitter would otherwise hold it to one datagram in a round
+ * trip. */
 static void follow_queue(struct kith_node *n, struct kith_send_window *w, const struct flight *f,
 			 const struct kith_rtts *path)
 {
+	const bool is_shared = kith_crossing_backlog_us(n) > 0;
 	kith_us queue_us;
 
 	w->losses = 0;
 	w->last_rtt_us = kith_us_min(n->now - f->sent_at, KITH_SECOND);
 	w->least_rtt_us = kith_us_min(w->least_rtt_us, w->last_rtt_us);
-	queue_us = w->last_rtt_us -
-		   kith_us_min(w->least_rtt_us, path->samples > 0 ? path->least : KITH_NEVER);
+	queue_us = w->last_rtt_us - (is_shared && path->samples > 0
+					     ? kith_us_min(w->least_rtt_us, path->least)
+					     : w->least_rtt_us + w->jitter_us);
 	if (queue_us <= queue_target_us)
 		w->size += w->size < WINDOW_MAX && 2 * w->flying >= w->size;
 	else if (w->size > 1)
 		(void)shrink(n, w, f);
-	else if (kith_crossing_backlog_us(n) > 0)
+	else if (is_shared)
 		w->paused_until = n->now + kith_us_min(PAUSE_QUEUES * queue_us, backlog_max_us / 2);
 }
 
@@ -233,7 +239,7 @@ static kith_us timeout_us(const struct kith_node *n, const struct kith_send_wind
 		kith_us_max(kith_rtt_timeout(n, to), 2 * w->last_rtt_us) + 4 * kith_load_lag_us(n);
 
 	return (usual_us << ((w->losses > 0 ? w->losses - 1 : 0) + is_unmeasured)) +
-	       kith_crossing_backlog_us(n) / 8;
+	       (kith_rtt_has_random_loss(n, n->own->peer) ? 0 : kith_crossing_backlog_us(n) / 8);
 }
 
 /* Returns whether a service or an event may go now. If other members have much news too, they all
@@ -244,7 +250,12 @@ static bool is_open(struct kith_node *n, struct kith_send_window *w, const struc
 	const kith_us backlog_us = kith_crossing_backlog_us(n);
 
 	if (n->now >= w->busy_until && w->flying == 0) {
-		w->size = backlog_us > 0 ? 1 : WINDOW_FIRST;
+		const struct kith_rtts *path = &n->zones->list[to->zone].rtts;
+		const kith_us in_transit =
+			kith_us_min(path->least / thin_datagram_us, WINDOW_MAX / 2 - WINDOW_FIRST);
+
+		w->size = backlog_us > 0 ? 1 : WINDOW_FIRST + (uint32_t)in_transit;
+		w->jitter_us = kith_us_min(3 * path->deviation, jitter_max_us);
 		w->least_rtt_us = KITH_NEVER;
 		w->paused_until =
 			n->now +

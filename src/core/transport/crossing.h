@@ -17,6 +17,7 @@
 #include "core/members/zone.h"
 #include "core/runtime/bucket.h"
 #include "wire/msg.h"
+#include "wire/record_id.h"
 
 /* In the order of sending. */
 enum kith_parcel_priority {
@@ -35,6 +36,13 @@ struct kith_parcel_terms {
 	bool omits[KITH_GROUPS]; /* by group */
 };
 
+/* The announcement of the zone's last service or event. */
+struct kith_reminder {
+	kith_us noted_at;
+	size_t len; /* 0: none */
+	uint8_t blob[KITH_RECORD_ID_MAX];
+};
+
 struct kith_crossing {
 	struct kith_link parcels[KITH_PARCEL_PRIORITIES]; /* owned; oldest first */
 	uint32_t count;
@@ -44,6 +52,7 @@ struct kith_crossing {
 	 * priority. */
 	kith_us drained_at[KITH_PARCEL_PRIORITIES];
 	struct kith_bucket backups; /* of services, except bad news */
+	struct kith_reminder last_service, last_event;
 	struct kith_timer timer;
 };
 

@@ -180,11 +180,20 @@ static bool is_flooded(const struct filling *f, const struct kith_rumor *r)
 	return f->floods || !has_id(r->record);
 }
 
+/* A lone service that the tree has not brought shows dead or withholding members. They may be all
+ * three near neighbours of a member, to which no far zone announces either. */
+static bool has_missed_tree(const struct kith_node *n, const struct kith_rumor *r)
+{
+	return n->zones->far > 0 && !r->is_routed && n->gossip->count <= FLOODED_MAX &&
+	       r->record->raw.p[KIND_AT] == KITH_RECORD_SERVICE;
+}
+
 /* Returns whether a few announcements may not do: loss may have just begun; a member without verdict
  * repair is listed; or it is a local suspicion, whose first receivers may all be down as well. */
 static bool is_at_risk(const struct kith_node *n, const struct kith_rumor *r)
 {
 	return r->is_fragile || (n->gossip->retried & RECENT_PROBES) != 0 || n->peers->unrepaired > 0 ||
+	       has_missed_tree(n, r) ||
 	       (r->record->raw.p[KIND_AT] == KITH_RECORD_SUSPICION && is_owner(n->own->peer, r->record));
 }
 

@@ -5,12 +5,22 @@
 #include "core/runtime/state.h"
 #include "core/transport/packet.h"
 #include "core/transport/stream.h"
+#include "core/trust/self.h"
 #include <string.h>
 
 /* The first window of 12 KB takes 0.1 s at 1 Mbit/s. */
 enum { WINDOW_LEAST_BYTES = 3000, HALVINGS_MAX = 2, DOUBLINGS_MAX = 8 };
 
 static const kith_us queue_short_us = 60 * KITH_MS, queue_long_us = 150 * KITH_MS;
+
+size_t kith_pace_window_bytes(const struct kith_node *n, const struct kith_stream *s)
+{
+	const struct kith_peer *p = kith_peer_find(n, &s->peer);
+
+	return p == NULL || p->zone == n->zones->own
+		       ? SIZE_MAX
+		       : (size_t)WINDOW_LEAST_BYTES << (HALVINGS_MAX + s->pace.doublings);
+}
 
 bool kith_pace_allows(struct kith_node *n, struct kith_stream *s)
 {
@@ -20,9 +30,7 @@ bool kith_pace_allows(struct kith_node *n, struct kith_stream *s)
 
 	if (kith_timer_is_set(&pace->timer))
 		return false;
-	if (pace->written_bytes < (uint32_t)WINDOW_LEAST_BYTES
-					  << (HALVINGS_MAX + pace->doublings) ||
-	    p == NULL || p->zone == n->zones->own ||
+	if (pace->written_bytes < kith_pace_window_bytes(n, s) ||
 	    !kith_packet_begin_for(n, &pk, p, KITH_TRAFFIC_VITAL) ||
 	    (!pace->timer.enrolled && !kith_timer_init(n, &pace->timer, KITH_TIMER_PACE, s)))
 		return true;
@@ -34,13 +42,18 @@ bool kith_pace_allows(struct kith_node *n, struct kith_stream *s)
 	return false;
 }
 
-static void follow_queue(struct kith_node *n, struct kith_pace *pace, const struct kith_rtts *path)
+/* The path may be new or rerouted, so the stream measures the round trip without a queue itself. */
+void kith_pace_on_frame(const struct kith_node *n, struct kith_stream *s)
+{
+	if (s->pace.least_rtt_us == 0)
+		s->pace.least_rtt_us = 1 + n->now - s->opened;
+}
+
+static void follow_queue(struct kith_node *n, struct kith_pace *pace)
 {
 	const kith_us rtt_us = n->now - pace->asked_at;
 
-	if (pace->least_rtt_us == 0)
-		pace->least_rtt_us = path->samples > 0 ? path->least : rtt_us;
-	pace->least_rtt_us = kith_us_min(pace->least_rtt_us, rtt_us);
+	pace->least_rtt_us = kith_us_min(pace->least_rtt_us, 1 + rtt_us);
 	if (rtt_us - pace->least_rtt_us < queue_short_us && pace->doublings < DOUBLINGS_MAX)
 		pace->doublings++;
 	if (rtt_us - pace->least_rtt_us > queue_long_us && pace->doublings > -HALVINGS_MAX)
@@ -59,18 +72,20 @@ void kith_pace_on_got(struct kith_node *n, const struct kith_peer *from, uint32_
 			continue;
 		s->pace.has_answer = true;
 		if (s->pace.put_id == put_id)
-			follow_queue(n, &s->pace, &n->zones->list[from->zone].rtts);
+			follow_queue(n, &s->pace);
 	}
 }
 
-/* A missing answer means a long queue, unless only TCP passes. */
+/* A missing answer means a long queue, unless only TCP passes or even near members lose datagrams.
+ */
 void kith_pace_on_timer(struct kith_node *n, void *owner)
 {
 	struct kith_stream *s = owner;
 
 	if (!s->pace.has_answer && s->pace.doublings < DOUBLINGS_MAX)
 		s->pace.doublings++;
-	if (s->pace.has_answer && s->pace.put_id != 0 && s->pace.doublings > -HALVINGS_MAX)
+	if (s->pace.has_answer && s->pace.put_id != 0 && s->pace.doublings > -HALVINGS_MAX &&
+	    !kith_rtt_has_random_loss(n, n->own->peer))
 		s->pace.doublings--;
 	s->pace.put_id = 0;
 	n->stream_hooks->writable(n, s);

@@ -24,8 +24,11 @@ struct kith_pace {
 	bool has_answer;	/* datagrams pass */
 };
 
+/* Returns SIZE_MAX for a stream within the zone. */
+size_t kith_pace_window_bytes(const struct kith_node *n, const struct kith_stream *s);
 /* Returns whether the stream may write another frame. Otherwise its `writable` hook runs later. */
 bool kith_pace_allows(struct kith_node *n, struct kith_stream *s);
+void kith_pace_on_frame(const struct kith_node *n, struct kith_stream *s);
 void kith_pace_on_got(struct kith_node *n, const struct kith_peer *from, uint32_t put_id);
 
 #endif

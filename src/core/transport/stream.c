@@ -306,6 +306,7 @@ static bool take_frame(struct kith_node *n, struct kith_stream *s, size_t len)
 	ok = kith_channel_pull(s->ch, s->rx, len, plain, &final) == 0;
 	if (ok) {
 		prolong(n, s);
+		kith_pace_on_frame(n, s);
 		ok = n->stream_hooks->frame(n, s, bytes);
 	}
 	kith_mem_free(&n->alloc, plain);
