@@ -24,6 +24,22 @@ def the_document_is_whole(d):
     assert text.count('"integer"') == text.count('"int64"')
 
 
+def a_generated_client_can_send_everything(d):
+    (name, scheme), = d.document["components"]["securitySchemes"].items()
+    assert (scheme["type"], scheme["scheme"]) == ("http", "bearer")
+    assert d.document["security"] == [{name: []}, {}]
+    is_required = {}
+    for method, path, operation in d.operations():
+        if method in ("GET", "DELETE"):
+            assert "requestBody" not in operation, path
+        elif path.startswith(("/v1/catalog/", "/v1/agent/service/", "/v1/agent/check/")):
+            response = d.request(method, re.sub("{.*}", "x", path)).getresponse()
+            assert (b"decode failed" in response.read()) == ("requestBody" in operation), path
+        for parameter in operation["parameters"]:
+            is_required[operation.get("operationId"), parameter["name"]] = parameter.get("required")
+    assert is_required["kith.pick", "key"] and not is_required["kith.forget", "everywhere"]
+
+
 def read_everything(d):
     for path in ("version status ready members?all members?limit=1 members/a why/a dns/web.service stats "
                  "changes?from=1 history services?all services?limit=1 pick/web?key=k failover checks "
@@ -78,7 +94,7 @@ def meet_a_member(d):
     d.call("POST", "join", {"addrs": member["addrs"]}, status=409)
     assert d.call("GET", "why/b")["why"]
     read_everything(d)
-    d.call("DELETE", "members/b")
+    d.call("DELETE", "members/b?everywhere=false")
 
 
 def responses_fit_their_schemas(d):
@@ -117,4 +133,5 @@ def a_pick_takes_a_filter(d):
 
 
 if __name__ == "__main__":
-    http_lib.main(Daemon, [the_document_is_whole, responses_fit_their_schemas, a_pick_takes_a_filter])
+    http_lib.main(Daemon, [the_document_is_whole, a_generated_client_can_send_everything,
+                           responses_fit_their_schemas, a_pick_takes_a_filter])

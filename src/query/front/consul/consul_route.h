@@ -15,11 +15,13 @@
 /* The parameters of every route. */
 #define KITH_CONSUL_COMMON "token pretty ns namespace partition ap peer sameness-group sg "
 
-#define KITH_CONSUL_ROUTE(method_, path_, run_, parameters_, help_)                                \
+/* The last arguments are the line of help, and any further fields. */
+#define KITH_CONSUL_ROUTE(method_, path_, run_, parameters_, ...)                                  \
 	{                                                                                          \
 		.method = KITH_HTTP_##method_, .path = (path_),                                    \
-		.is_change = KITH_HTTP_##method_ != KITH_HTTP_GET, .run = (run_), .help = (help_), \
-		.parameters = KITH_CONSUL_COMMON parameters_, .serve = kith_consul_serve           \
+		.is_change = KITH_HTTP_##method_ != KITH_HTTP_GET, .run = (run_),                  \
+		.parameters = KITH_CONSUL_COMMON parameters_, .serve = kith_consul_serve,          \
+		.help = __VA_ARGS__                                                                \
 	}
 
 /* Checks the parameters, the headers and the scope of the body, and then runs the handler. */

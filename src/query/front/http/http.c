@@ -325,6 +325,7 @@ struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t
 	kith_buf_init(&c->packed, alloc, KITH_RPC_BODY_MAX);
 	rc = kith_http_target_read(asked->target, alloc, &c->request, &c->memory);
 	c->request.method = method_of(asked->method);
+	c->request.is_head = strcmp(asked->method, "HEAD") == 0;
 	c->request.from = asked->from;
 	c->request.accept = asked->accept;
 	c->request.consul_namespace = asked->consul_namespace;
@@ -541,9 +542,9 @@ int kith_http_new(struct kith_http **out, const struct kith_http_host *host,
 		if (call->path != NULL)
 			*route++ = (struct kith_http_route){method_of(call->method), call->path,
 							    call->right == KITH_CALL_CHANGE,
-							    kith_http_native, call->help, call, NULL, NULL};
+							    kith_http_native, call->help, .call = call};
 	*route = (struct kith_http_route){KITH_HTTP_GET, "/kith/v1/openapi.json", false, kith_http_openapi,
-					  "this API as an OpenAPI document", NULL, NULL, NULL};
+					  "this API as an OpenAPI document", .call = NULL};
 	s->host = *host;
 	s->extra_tables = extra_tables;
 	s->index = host->directory->index;

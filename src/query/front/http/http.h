@@ -108,6 +108,7 @@ struct kith_http_arg {
 
 struct kith_http_request {
 	enum kith_http_method method;
+	bool is_head;                      /* the method is then GET */
 	enum kith_http_from from;
 	struct kith_bytes *segments;       /* of the path, each decoded by itself */
 	const struct kith_http_arg *args;  /* in their order, also those that come again */
@@ -144,6 +145,7 @@ struct kith_http_route {
 	const struct kith_call *call; /* of one of kith's own routes; else NULL */
 	const char *parameters; /* the arguments that the handler sees, blank-separated; NULL: all */
 	void (*serve)(struct kith_http_call *c); /* optional; runs instead of `run`, and calls it */
+	bool needs_body; /* a route that is no call requires a JSON object */
 };
 
 /* One request, from its arrival until its answer is sent. */

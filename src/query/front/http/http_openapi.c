@@ -20,14 +20,16 @@ static void write_schema(struct kith_writer *w, enum kith_arg_type type)
 	kith_schema_write(w, types[type]);
 }
 
-static void write_parameter(struct kith_writer *w, const char *name, size_t len, bool is_in_path,
+enum place { PATH, QUERY, QUERY_REQUIRED };
+
+static void write_parameter(struct kith_writer *w, const char *name, size_t len, enum place place,
 			    enum kith_arg_type type)
 {
 	kith_write_map(w);
 	kith_write_key(w, "name");
 	kith_write_textn(w, name, len);
-	kith_write_key_text(w, "in", is_in_path ? "path" : "query");
-	kith_write_key_bool(w, "required", is_in_path);
+	kith_write_key_text(w, "in", place == PATH ? "path" : "query");
+	kith_write_key_bool(w, "required", place != QUERY);
 	kith_write_key(w, "schema");
 	write_schema(w, type);
 	kith_write_end(w);
@@ -44,7 +46,12 @@ static bool is_in_path(const char *path, const char *name)
 	return false;
 }
 
-/* What a look takes in its target, a change takes in its body. */
+/* kithd takes a call's arguments in either place, but OpenAPI 3.0 gives GET and DELETE no body. */
+static bool may_have_body(const struct kith_http_route *route)
+{
+	return route->method == KITH_HTTP_PUT || route->method == KITH_HTTP_POST;
+}
+
 static void write_parameters(struct kith_writer *w, const struct kith_http_route *route,
 			     const struct kith_call *call)
 {
@@ -54,7 +61,7 @@ static void write_parameters(struct kith_writer *w, const struct kith_http_route
 	while ((p = strchr(p, ':')) != NULL) {
 		const size_t len = strcspn(++p, "/");
 
-		write_parameter(w, p, len, true, KITH_ARG_TEXT);
+		write_parameter(w, p, len, PATH, KITH_ARG_TEXT);
 	}
 	if (route->is_change) {
 		kith_write_map(w);
@@ -65,16 +72,17 @@ static void write_parameters(struct kith_writer *w, const struct kith_http_route
 		kith_write_end(w);
 	}
 	for (p = route->parameters; p != NULL && *p != '\0'; p += strspn(p, " ")) {
-		write_parameter(w, p, strcspn(p, " "), false, KITH_ARG_TEXT);
+		write_parameter(w, p, strcspn(p, " "), QUERY, KITH_ARG_TEXT);
 		p += strcspn(p, " ");
 	}
-	if (call != NULL && !route->is_change)
+	if (call != NULL && !may_have_body(route))
 		for (const struct kith_arg *arg = call->args; arg != NULL && arg->name != NULL; arg++)
 			if (!is_in_path(route->path, arg->name))
-				write_parameter(w, arg->name, strlen(arg->name), false, arg->type);
+				write_parameter(w, arg->name, strlen(arg->name),
+						arg->is_required ? QUERY_REQUIRED : QUERY, arg->type);
 	if (call != NULL && call->watch != KITH_WATCH_NONE && call->watch != KITH_WATCH_CHANGES) {
-		write_parameter(w, "index", strlen("index"), false, KITH_ARG_UINT);
-		write_parameter(w, "wait_ms", strlen("wait_ms"), false, KITH_ARG_UINT);
+		write_parameter(w, "index", strlen("index"), QUERY, KITH_ARG_UINT);
+		write_parameter(w, "wait_ms", strlen("wait_ms"), QUERY, KITH_ARG_UINT);
 	}
 	kith_write_end(w);
 }
@@ -103,25 +111,33 @@ static bool requires_any(const struct kith_http_route *route, const struct kith_
 	return false;
 }
 
-static void write_body(struct kith_writer *w, const struct kith_http_route *route,
-		       const struct kith_call *call)
+static void write_arguments(struct kith_writer *w, const struct kith_http_route *route,
+			    const struct kith_call *call)
 {
-	const bool is_required = requires_any(route, call);
-
-	kith_write_key_map(w, "requestBody");
-	kith_write_key_bool(w, "required", is_required);
-	kith_write_key_map(w, "content");
-	kith_write_key_map(w, KITH_HTTP_JSON);
-	kith_write_key_map(w, "schema");
-	kith_write_key_text(w, "type", "object");
 	kith_write_key_map(w, "properties");
 	write_properties(w, route, call, false);
 	kith_write_end(w);
-	if (is_required) {
+	if (requires_any(route, call)) {
 		kith_write_key_array(w, "required");
 		write_properties(w, route, call, true);
 		kith_write_end(w);
 	}
+}
+
+/* Without a call, the body is any object, because Consul defines its fields. */
+static void write_body(struct kith_writer *w, const struct kith_http_route *route,
+		       const struct kith_call *call)
+{
+	kith_write_key_map(w, "requestBody");
+	kith_write_key_bool(w, "required", call == NULL || requires_any(route, call));
+	kith_write_key_map(w, "content");
+	kith_write_key_map(w, KITH_HTTP_JSON);
+	kith_write_key_map(w, "schema");
+	kith_write_key_text(w, "type", "object");
+	if (call != NULL)
+		write_arguments(w, route, call);
+	else
+		kith_write_key_bool(w, "additionalProperties", true);
 	for (int i = 0; i < 4; i++)
 		kith_write_end(w);
 }
@@ -162,7 +178,7 @@ static void write_operation(struct kith_writer *w, const struct kith_http_route 
 		kith_write_key_text(w, "operationId", call->name);
 	kith_write_key_text(w, "summary", route->help);
 	write_parameters(w, route, call);
-	if (call != NULL && route->is_change && call->args != NULL)
+	if (call != NULL ? may_have_body(route) && call->args != NULL : route->needs_body)
 		write_body(w, route, call);
 	kith_write_key_map(w, "responses");
 	write_response(w, route, true);
@@ -216,6 +232,30 @@ static void write_paths(struct kith_writer *w, const struct kith_http *s)
 	kith_write_end(w);
 }
 
+/* The empty alternative makes the token optional, because the listener decides whether it is needed. */
+static void write_security(struct kith_writer *w)
+{
+	kith_write_key_array(w, "security");
+	kith_write_map(w);
+	kith_write_key_array(w, "token");
+	kith_write_end(w);
+	kith_write_end(w);
+	kith_write_map(w);
+	kith_write_end(w);
+	kith_write_end(w);
+}
+
+static void write_security_schemes(struct kith_writer *w)
+{
+	kith_write_key_map(w, "securitySchemes");
+	kith_write_key_map(w, "token");
+	kith_write_key_text(w, "type", "http");
+	kith_write_key_text(w, "scheme", "bearer");
+	kith_write_key_text(w, "description", "the token in http.token-file; see Access in kith-api(7)");
+	kith_write_end(w);
+	kith_write_end(w);
+}
+
 void kith_http_openapi(struct kith_http_call *c)
 {
 	struct kith_writer w;
@@ -235,7 +275,9 @@ void kith_http_openapi(struct kith_http_call *c)
 	kith_write_end(&w);
 	kith_write_end(&w);
 	write_paths(&w, c->server);
+	write_security(&w);
 	kith_write_key_map(&w, "components");
+	write_security_schemes(&w);
 	kith_write_key(&w, "schemas");
 	kith_schema_write_objects(&w);
 	kith_write_end(&w);
