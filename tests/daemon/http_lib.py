@@ -86,7 +86,8 @@ class Daemon(interop.Daemon):
         operation, = [o for m, p, o in self.operations() if m == method and
                       re.fullmatch(re.sub("{.*?}", "[^/]+", p), "/kith/v1/" + path.split("?")[0])]
         content = operation["responses"]["200" if response.status == 200 else "default"]["content"]
-        validate(self.document, content[response.headers["Content-Type"]]["schema"], json.loads(text), path)
+        schema = content[response.headers.get_content_type()]["schema"]
+        validate(self.document, schema, json.loads(text), path)
         if response.status == 200:
             self.validated.add(operation["operationId"])
         return json.loads(text)

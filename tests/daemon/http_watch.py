@@ -24,6 +24,7 @@ class Stream:
 
     def next(self):
         line = self.response.readline()
+        assert len(line) < 65536, "common line readers stop at 64 KiB"
         assert line.startswith(b"data: ") and self.response.readline() == b"\n", line
         batch = self.d.checked("GET", f"watch/{self.kind}", self.response, line[6:])
         kept = {} if batch["snapshot"] else self.rows
@@ -96,10 +97,30 @@ def a_stop_ends_the_stream_cleanly(d):
     assert d.process.wait(PATIENCE_S) == 0
 
 
+def the_largest_rows_fit_a_line(d):
+    d.socket_name = "http.sock"
+    ports = {f"w{port}": port for port in range(1, 31)}
+    for name, port in ports.items():
+        meta = {f"k{i}": "\1" * 500 for i in range(16 if port % 2 else 0)}
+        d.call("PUT", f"services/{name}", {"name": "web", "port": port, "meta": meta})
+    until(lambda: d.call("GET", "services?limit=1")["total"] == len(ports))
+    s = Stream(d, "services")
+    while s.next()["more"]:
+        pass
+    assert len(s.rows) == len(ports)
+
+
+def head_gets_no_body(d):
+    with d.connect() as client:
+        client.sendall(b"HEAD /kith/v1/watch/members HTTP/1.1\r\n"
+                       b"Host: localhost\r\nConnection: close\r\n\r\n")
+        head, body = client.makefile("rb").read().split(b"\r\n\r\n", 1)
+    assert b" 200 " in head and b"Content-Length" not in head and body == b"", (head, body)
+
+
 def mistakes_and_limits_are_reported(d):
     for query in "filter=(", "filter=" + "a" * 3000, "heartbeat_ms=99", "nam=web":
         d.call("GET", "watch/services?" + query, status=400)
-    assert d.request("HEAD", "watch/members").getresponse().status == 200
     d.socket_name = "http.sock"
     operator = Stream(d, "members")
     d.socket_name = Daemon.socket_name
@@ -116,4 +137,5 @@ if __name__ == "__main__":
     resource.setrlimit(resource.RLIMIT_NOFILE, (8192, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
     http_lib.main(Daemon, [a_snapshot_comes_first_and_then_only_changes, many_streams_miss_no_change,
                            an_idle_stream_has_heartbeats, a_slow_client_gets_fewer_batches,
-                           a_stop_ends_the_stream_cleanly, mistakes_and_limits_are_reported])
+                           a_stop_ends_the_stream_cleanly, the_largest_rows_fit_a_line, head_gets_no_body,
+                           mistakes_and_limits_are_reported])

@@ -120,6 +120,10 @@ void kith_httpd_read_headers(struct MHD_Connection *mhd, struct kith_http_asked 
 
 void kith_httpd_write_headers(struct MHD_Response *r, const struct kith_http_call *c)
 {
+	/* libmicrohttpd 0.9.75 sends the last chunk even after a HEAD. This flag turns chunks off.
+	 */
+	if (c->request.is_head && kith_http_is_stream(c))
+		(void)MHD_set_response_options(r, MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
 	if (c->type != NULL)
 		(void)MHD_add_response_header(r, "Content-Type", c->type);
 	for (size_t at = 0; at < c->headers.len;) {

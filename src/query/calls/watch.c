@@ -80,7 +80,8 @@ static void write_rows(struct kith_request *r, const struct kith_watch *w, struc
 	kith_write_end(&r->w);
 }
 
-uint32_t kith_watch_write(struct kith_watch *w, struct kith_request *r)
+uint32_t kith_watch_write_some(struct kith_watch *w, struct kith_request *r, uint32_t rows_max,
+			       struct kith_link **next)
 {
 	struct kith_feed *f = w->feed;
 	const bool is_snapshot = kith_watch_needs_snapshot(w);
@@ -89,13 +90,21 @@ uint32_t kith_watch_write(struct kith_watch *w, struct kith_request *r)
 
 	if (is_snapshot)
 		*w = (struct kith_watch){.feed = f, .snapshot = f->version, .has_begun = true};
-	first = kith_feed_after(f, w->version);
-	for (end = first; end != &f->by_version && count < KITH_PAGE_MAX; end = end->next)
+	first = *next != NULL ? *next : kith_feed_after(f, w->version);
+	for (end = first; end != &f->by_version && count < rows_max; end = end->next)
 		count++;
 	w->has_more = end != &f->by_version;
 	w->version = w->has_more ? row_at(end->prev)->version : f->version;
 	kith_write_key_bool(&r->w, "snapshot", is_snapshot);
 	kith_write_key_bool(&r->w, "more", w->has_more);
 	write_rows(r, w, first, end);
+	*next = end;
 	return count;
+}
+
+uint32_t kith_watch_write(struct kith_watch *w, struct kith_request *r)
+{
+	struct kith_link *next = NULL;
+
+	return kith_watch_write_some(w, r, KITH_PAGE_MAX, &next);
 }

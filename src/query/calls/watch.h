@@ -23,13 +23,17 @@ struct kith_watch {
 	bool has_begun, has_more;
 };
 
-/* These three need a feed that is up to date and not broken, on a host that is ready. */
+/* These four need a feed that is up to date and not broken, on a host that is ready. */
 bool kith_watch_has_news(const struct kith_watch *w);
 /* Returns whether the next batch begins a snapshot. */
 bool kith_watch_needs_snapshot(const struct kith_watch *w);
 /* Writes the keys of the next batch into the open map of r->w, and returns its rows: at most
  * KITH_PAGE_MAX. It uses only r->s, r->t and r->w. */
 uint32_t kith_watch_write(struct kith_watch *w, struct kith_request *r);
+/* The same with a smaller limit, for several batches in a row. *next starts as NULL, and saves the
+ * search for the following batch. It is valid until the feed changes. */
+uint32_t kith_watch_write_some(struct kith_watch *w, struct kith_request *r, uint32_t rows_max,
+			       struct kith_link **next);
 
 /* watcher.c: the call kith.watch, which keeps many watches on one connection. */
 void kith_watcher_call(struct kith_request *r);

@@ -43,6 +43,11 @@ static void json_char(struct kith_writer *w, const uint8_t *p, size_t n)
 			kith_buf_add(w->buf, (const char[]){'\\', e[1]}, 2);
 			return;
 		}
+	/* Python's line readers also end a line at the line and paragraph separators. */
+	if (n == 3 && p[0] == 0xE2 && p[1] == 0x80 && (p[2] == 0xA8 || p[2] == 0xA9)) {
+		add(w, p[2] == 0xA8 ? "\\u2028" : "\\u2029");
+		return;
+	}
 	if (n == 2 && p[0] == 0xC2 && p[1] < 0xA0)
 		code = p[1];
 	else if (n > 1 || (code >= 0x20 && code != 0x7F)) {

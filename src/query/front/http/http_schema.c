@@ -37,7 +37,7 @@ static const struct object objects[] = {
 	 "name id node node_id state quarantined:bool self:bool origin:*text owner_uid?:int "
 	 "zone addrs:[]text port:*int ports:{}int tags:[]text meta:{}text weight:int health "
 	 "health_since:*time note maintenance:bool usable:bool grade reason steady?:bool "
-	 "rtt_us:*int external?:External breaker?:Breaker"},
+	 "stale?:bool rtt_us:*int external?:External breaker?:Breaker"},
 	{"External", "checkers:int healthy:int"},
 	{"Breaker", "state reason since:*time left_ms:int"},
 	{"Check", CHECK_FIELDS},
@@ -112,7 +112,8 @@ static const struct object results[] = {
 	{"kith.services", "services:[]Service total:int next:*text silent?:[]Service "
 			  "steady_total?:int withheld?:{}text"},
 	{"kith.watch_services",
-	 "snapshot:bool more:bool removed:[]text services:{}Service silent:{}Service"},
+	 "snapshot:bool more:bool removed:[]text services:{}Service silent:{}Service "
+	 "rtts_us?:{}*int"},
 	{"kith.watch_members", "snapshot:bool more:bool removed:[]text members:{}Member"},
 	{"kith.pick", "picked:[]Service"},
 	{"kith.failovers", "failovers:[]Failover"},

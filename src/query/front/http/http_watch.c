@@ -3,20 +3,26 @@
 #include "base/text.h"
 #include "query/calls/services.h"
 #include "query/codec/json.h"
+#include "query/front/http/http_accept.h"
 #include "query/front/http/http_native.h"
+#include "query/request/wait.h"
 
 enum {
 	HEARTBEAT_MS = 15000,
 	HEARTBEAT_MS_MIN = 100,
 	HEARTBEAT_MS_MAX = 600000,
-	USER_QUERIES_MAX = 64
+	USER_QUERIES_MAX = 64,
+	EVENT_BYTES_MAX = 60 << 10, /* the line readers of Go and asyncio stop at 64 KiB */
+	EVENT_ROWS_MAX = 128,
+	ANSWER_BYTES = 512 << 10 /* further events wait until the client has read these */
 };
 
 static const char limit_hint[] = "follow several services with one pattern, or use long polling";
 
 bool kith_http_watch_is_due(const struct kith_http_call *c)
 {
-	return c->watch.feed->is_broken || kith_watch_has_news(&c->watch);
+	return c->watch.feed->is_broken ||
+	       (kith_is_ready(&c->host->directory->readiness) && kith_watch_has_news(&c->watch));
 }
 
 void kith_http_watch_close(struct kith_http_call *c)
@@ -32,22 +38,67 @@ static void refuse_full(struct kith_request *r)
 			  limit_hint);
 }
 
-/* The JSON has no line break, so it fits one data field. */
+/* The JSON has no line break, so it fits one data field. Returns the start of the next batch. */
+static struct kith_link *write_event(struct kith_http_call *c, struct kith_link *next,
+				     uint32_t rows_max)
+{
+	kith_buf_add(&c->body, "data: ", 6);
+	kith_write_init(&c->r.w, &kith_form_json, &c->body);
+	kith_write_envelope(&c->r, true);
+	(void)kith_watch_write_some(&c->watch, &c->r, rows_max, &next);
+	kith_write_end(&c->r.w);
+	(void)kith_write_done(&c->r.w);
+	kith_buf_add(&c->body, "\n\n", 2);
+	return next;
+}
+
+/* An event that turns out too long is written again with half the rows. One row always fits,
+ * because it has about 9 KiB of text, and JSON needs at most six bytes for each byte. */
+static void write_events(struct kith_http_call *c)
+{
+	uint32_t rows_max = EVENT_ROWS_MAX;
+	struct kith_link *first = NULL;
+
+	for (;;) {
+		const struct kith_watch before = c->watch;
+		const size_t start = c->body.len;
+		struct kith_link *next = write_event(c, first, rows_max);
+
+		if (c->body.len - start > EVENT_BYTES_MAX && rows_max > 1) {
+			kith_buf_cut(&c->body, start);
+			c->watch = before;
+			rows_max /= 2;
+		} else if (c->watch.has_more && c->body.len < ANSWER_BYTES && !c->body.bad) {
+			first = next;
+		} else {
+			return;
+		}
+	}
+}
+
+static void write_comment(struct kith_buf *body, const char *text)
+{
+	kith_buf_add(body, ": ", 2);
+	kith_buf_add(body, text, strlen(text));
+	kith_buf_add(body, "\n\n", 2);
+}
+
 static void answer(struct kith_http_call *c)
 {
+	const struct kith_readiness *readiness = &c->host->directory->readiness;
+
 	if (c->watch.feed->is_broken) {
 		refuse_full(&c->r);
 		return;
 	}
-	kith_http_answer(c, 200, KITH_HTTP_EVENTS);
+	kith_http_answer(c, 200, KITH_HTTP_EVENTS "; charset=utf-8");
 	kith_http_header(c, "Cache-Control", "no-store");
-	kith_buf_add(&c->body, "data: ", 6);
-	kith_write_init(&c->r.w, &kith_form_json, &c->body);
-	kith_write_envelope(&c->r, true);
-	(void)kith_watch_write(&c->watch, &c->r);
-	kith_write_end(&c->r.w);
-	(void)kith_write_done(&c->r.w);
-	kith_buf_add(&c->body, "\n\n", 2);
+	kith_http_header(c, "X-Accel-Buffering",
+			 "no"); /* or nginx waits until its buffer is full */
+	if (kith_is_ready(readiness))
+		write_events(c);
+	else
+		write_comment(&c->body, readiness->cause);
 }
 
 /* The feeds are few and shared, so one application must not take them all. */
@@ -94,6 +145,18 @@ static int join(struct kith_http_call *c, bool is_members, char why[KITH_EXPR_WH
 	return kith_feed_join(c->r.s, &query, &c->watch.feed, why);
 }
 
+/* EventSource never connects again after an error status, so its stream opens before the host is
+ * ready. Other clients may not expect a comment, and get the error of any lookup. */
+static bool may_begin(struct kith_request *r)
+{
+	const char *accept = kith_http_call_of(r)->request.accept;
+
+	if (kith_wait_for_ready(r))
+		return false;
+	return kith_http_prefers(accept, KITH_HTTP_EVENTS, KITH_HTTP_JSON) ||
+	       !kith_reply_if_unready(r);
+}
+
 static void begin(struct kith_request *r, bool is_members)
 {
 	const uint64_t heartbeat_ms = kith_arg_u64(r, "heartbeat_ms", HEARTBEAT_MS);
@@ -136,23 +199,25 @@ void kith_http_watch(struct kith_http_call *c)
 
 static void begin_services(struct kith_request *r)
 {
-	begin(r, false);
+	if (may_begin(r))
+		begin(r, false);
 }
 
 static void begin_members(struct kith_request *r)
 {
-	begin(r, true);
+	if (may_begin(r))
+		begin(r, true);
 }
 
 #define MAY(n, t) KITH_ARG(n, t, .is_required = false)
-#define CALL(what, arg)                                                                            \
+#define CALL(what, ...)                                                                            \
 	{                                                                                          \
 		.name = "kith.watch_" #what, .kind = KITH_CALL_NATIVE, .right = KITH_CALL_LOOK,    \
-		.access = KITH_ACCESS_READ, .needs_view = true, .run = begin_##what,               \
-		.args = KITH_ARGS(arg, MAY("filter", TEXTS), MAY("heartbeat_ms", UINT))            \
+		.access = KITH_ACCESS_READ, .run = begin_##what,                                   \
+		.args = KITH_ARGS(__VA_ARGS__, MAY("filter", TEXTS), MAY("heartbeat_ms", UINT))    \
 	}
 
-static const struct kith_call services = CALL(services, MAY("name", TEXT));
+static const struct kith_call services = CALL(services, MAY("name", TEXT), MAY("all", BOOL));
 static const struct kith_call members = CALL(members, MAY("all", BOOL));
 
 const struct kith_http_route kith_http_watch_routes[] = {

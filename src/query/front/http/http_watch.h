@@ -2,8 +2,8 @@
 /*
  * query/front/http/http_watch.h: sends a watch (query/calls/watch.h) as server-sent events.
  *
- * Each run of the handler answers with one event. The daemon asks for the next only after it has
- * sent that one (kith_http_continue()), so a slow client holds at most one batch.
+ * Each run of the handler answers with the next events. The daemon asks for more only after it has
+ * sent those (kith_http_continue()), so a slow client holds little more than 512 KiB.
  */
 #ifndef KITH_QUERY_HTTP_WATCH_H
 #define KITH_QUERY_HTTP_WATCH_H
