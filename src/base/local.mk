@@ -12,6 +12,8 @@ libkith_base_la_SOURCES = \
 	%D%/addr.h \
 	%D%/beside.c \
 	%D%/beside.h \
+	%D%/breaker.c \
+	%D%/breaker.h \
 	%D%/bytes.h \
 	%D%/check.h \
 	%D%/crc.c \

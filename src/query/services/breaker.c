@@ -8,89 +8,11 @@
 
 #include <string.h>
 
-enum {
-	FAILURES_IN_ROW = 5,
-	WINDOW_REPORTS_MIN = 20,
-	OPEN_MIN_S = 30,
-	OPEN_MAX_S = 300,
-	TRIAL_S = 300,	/* a trial without a report closes the breaker */
-	STABLE_S = 300, /* closed for this long, the next opening is short again */
-	UNUSED_S = 3600
+/* One allocation; the breaker's texts point into it. */
+struct entry {
+	struct kith_breaker breaker;
+	char name[KITH_SERVICE_NAME_MAX + 1], id[KITH_SERVICE_ID_MAX + 1], node[KITH_NAME_MAX + 1];
 };
-
-const char *kith_breaker_word(enum kith_breaker_state state)
-{
-	static const char *const words[] = {
-#define X(upper, word) word,
-		KITH_BREAKER_STATES(X)
-#undef X
-	};
-
-	return words[state];
-}
-
-/* --- one breaker --- */
-
-static void enter(struct kith_breaker *b, kith_us now, enum kith_breaker_state state,
-		  uint32_t length_s, const char *reason)
-{
-	b->state = state;
-	b->reason = reason;
-	b->since = now;
-	b->until = kith_us_add(now, length_s * KITH_SECOND);
-	b->failures_in_row = 0;
-	memset(b->window, 0, sizeof(b->window));
-}
-
-static void trip(struct kith_breaker *b, kith_us now, const char *reason)
-{
-	const bool was_stable = b->state == KITH_BREAKER_CLOSED &&
-				kith_us_elapsed(b->since, now) >= STABLE_S * KITH_SECOND;
-
-	b->open_s = b->open_s == 0 || was_stable ? OPEN_MIN_S : 2 * b->open_s;
-	if (b->open_s > OPEN_MAX_S)
-		b->open_s = OPEN_MAX_S;
-	enter(b, now, KITH_BREAKER_OPEN, b->open_s, reason);
-}
-
-/* Adds a report to the window. Returns true if it has enough reports and half of them failed. */
-static bool add_to_window(struct kith_breaker *b, int64_t now_s, bool has_failed)
-{
-	uint64_t reports = 0, failures = 0;
-
-	for (int64_t s = now_s; s > b->last_report_s && s > now_s - KITH_BREAKER_WINDOW_S; s--)
-		memset(&b->window[s % KITH_BREAKER_WINDOW_S], 0, sizeof(b->window[0]));
-	b->last_report_s = now_s;
-	b->window[now_s % KITH_BREAKER_WINDOW_S].reports++;
-	b->window[now_s % KITH_BREAKER_WINDOW_S].failures += has_failed;
-	for (int i = 0; i < KITH_BREAKER_WINDOW_S; i++) {
-		reports += b->window[i].reports;
-		failures += b->window[i].failures;
-	}
-	return reports >= WINDOW_REPORTS_MIN && 2 * failures >= reports;
-}
-
-/* An open breaker ignores outcomes: they belong to calls that began before it opened. */
-static void record(struct kith_breaker *b, kith_us now, enum kith_reported outcome)
-{
-	const bool has_failed = outcome == KITH_REPORTED_FAIL;
-
-	if (outcome == KITH_REPORTED_RESET) {
-		b->open_s = 0;
-		enter(b, now, KITH_BREAKER_CLOSED, UNUSED_S, "reset on request");
-	} else if (b->state == KITH_BREAKER_TRIAL && has_failed) {
-		trip(b, now, "the trial call failed");
-	} else if (b->state == KITH_BREAKER_TRIAL) {
-		enter(b, now, KITH_BREAKER_CLOSED, UNUSED_S, "the trial call succeeded");
-	} else if (b->state == KITH_BREAKER_CLOSED) {
-		b->until = kith_us_add(now, UNUSED_S * KITH_SECOND);
-		b->failures_in_row = has_failed ? b->failures_in_row + 1 : 0;
-		if (b->failures_in_row == FAILURES_IN_ROW)
-			trip(b, now, "5 calls in a row failed");
-		else if (add_to_window(b, now / KITH_SECOND, has_failed))
-			trip(b, now, "half of the calls in 10 s failed");
-	}
-}
 
 static struct kith_breaker_run run_of(const struct kith_service *s)
 {
@@ -100,16 +22,6 @@ static struct kith_breaker_run run_of(const struct kith_service *s)
 		.health_since = s->health_since,
 		.was_out = s->maintenance || s->health == KITH_SERVICE_CRITICAL};
 }
-
-/* Gossip may skip the record that ended a run. The same health with a later start reveals that gap.
- */
-static bool is_new_run(const struct kith_breaker_run *was, const struct kith_breaker_run *is)
-{
-	return was->was_out || is->place_digest != was->place_digest ||
-	       (is->health_digest == was->health_digest && is->health_since != was->health_since);
-}
-
-/* --- the table --- */
 
 static int compare(const struct kith_breaker *b, const struct kith_service *s,
 		   const struct kith_mid *owner)
@@ -179,20 +91,23 @@ static bool evict(struct kith_breakers *t, const struct kith_alloc *alloc)
 static struct kith_breaker *insert(struct kith_breakers *t, const struct kith_alloc *alloc,
 				   const struct kith_service *s)
 {
-	struct kith_breaker *b = kith_mem_new(alloc, 1, sizeof(*b));
+	struct entry *e = kith_mem_new(alloc, 1, sizeof(*e));
+	struct kith_breaker *b;
 	void *all = t->all;
 	uint32_t at = 0;
 
-	if (b == NULL ||
+	if (e == NULL ||
 	    !kith_mem_grow(alloc, &all, &t->room, t->count + 1, sizeof(struct kith_breaker *))) {
-		kith_mem_free(alloc, b);
+		kith_mem_free(alloc, e);
 		return NULL;
 	}
 	t->all = all;
-	memcpy(b->name, s->name.p, s->name.len);
-	memcpy(b->id, s->id.p, s->id.len);
+	b = &e->breaker;
+	b->name = memcpy(e->name, s->name.p, s->name.len);
+	b->id = memcpy(e->id, s->id.p, s->id.len);
+	b->node = e->node;
 	if (!kith_is_external(s))
-		memcpy(b->node, s->node, strnlen(s->node, KITH_NAME_MAX));
+		memcpy(e->node, s->node, strnlen(s->node, KITH_NAME_MAX));
 	b->owner = kith_instance_owner(s);
 	(void)search(t, s, &at);
 	memmove(t->all + at + 1, t->all + at, (t->count - at) * sizeof(struct kith_breaker *));
@@ -217,7 +132,7 @@ int kith_breakers_report(struct kith_breakers *t, const struct kith_alloc *alloc
 	before = b->state;
 	if (!b->run.is_over)
 		b->run = run_of(s);
-	record(b, now, outcome);
+	kith_breaker_record(b, now, outcome);
 	t->next_at = kith_us_min(t->next_at, b->until);
 	t->reports += outcome != KITH_REPORTED_RESET;
 	t->failures += outcome == KITH_REPORTED_FAIL;
@@ -237,7 +152,7 @@ void kith_breakers_follow(struct kith_breakers *t, const struct kith_service *s,
 	run = run_of(s);
 	if (run.was_out) {
 		b->run.was_out = true;
-	} else if (is_added || is_new_run(&b->run, &run)) {
+	} else if (is_added || kith_breaker_is_new_run(&b->run, &run)) {
 		b->run.is_over = true;
 		t->next_at = 0;
 	}
@@ -253,17 +168,10 @@ const struct kith_breaker *kith_breakers_expire(struct kith_breakers *t,
 	for (uint32_t i = t->count; i-- > 0;) {
 		struct kith_breaker *b = t->all[i];
 
-		if (b->run.is_over && b->state != KITH_BREAKER_CLOSED) {
-			enter(b, now, KITH_BREAKER_CLOSED, 0, "the instance has started anew");
-			return b;
-		}
 		if (now < b->until && !b->run.is_over) {
 			next_at = kith_us_min(next_at, b->until);
-		} else if (b->state == KITH_BREAKER_OPEN) {
-			enter(b, now, KITH_BREAKER_TRIAL, TRIAL_S, "the next report decides");
-			return b;
-		} else if (b->state == KITH_BREAKER_TRIAL) {
-			enter(b, now, KITH_BREAKER_CLOSED, UNUSED_S, "the trial got no report");
+		} else if (b->state != KITH_BREAKER_CLOSED) {
+			kith_breaker_advance(b, now);
 			return b;
 		} else {
 			remove_at(t, alloc, i);
