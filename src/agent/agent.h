@@ -5,12 +5,14 @@
 
 #include "agent/events.h"
 #include "agent/follow.h"
+#include "agent/pick.h"
 #include "agent/poller.h"
 #include "host/netwatch.h"
 #include "host/renewal.h"
 #include "host/snapshot.h"
 #include "host/tcp.h"
 #include "host/udp.h"
+#include <unistd.h>
 
 enum { KITH_AGENT_SOCKETS_MAX = 2 }; /* one listen address, in both families */
 
@@ -18,6 +20,7 @@ struct kith_agent {
 	struct kith_node *node;
 	struct kith_poller poller;
 	struct kith_agent_events events;
+	struct kith_pick_cache *picks;
 	pid_t pid; /* that opened it */
 	int end;   /* 0 while it is a member; then KITH_ESTATE or KITH_EREVOKED */
 
@@ -48,6 +51,13 @@ struct kith_agent {
 	struct kith_poll_source clock_set;
 	kith_us clock_due, expiry_warning_due;
 };
+
+/* In a forked child, the member belongs to the parent, and the numbers of its descriptors may name
+ * the program's own files. */
+static inline bool kith_agent_is_inherited(const struct kith_agent *a)
+{
+	return a->pid != getpid();
+}
 
 /* loop.c. Starts all sources of a new node. Returns false with errno. */
 KITH_MUST_USE bool kith_agent_loop_start(struct kith_agent *a, const struct kith_mid *mid,

@@ -24,6 +24,8 @@ int kith_agent_set_tags(struct kith_agent *a, const char *const *tags)
 	struct kith_bytes encoded = {bytes, sizeof bytes};
 	const int error = kith_tags_encode(tags, bytes, &encoded.len);
 
+	if (kith_agent_is_inherited(a))
+		return KITH_ESTATE;
 	kith_poller_wake_at(&a->poller, 0);
 	return error != 0 ? error : kith_node_tags(a->node, kith_clock_now(), encoded);
 }
@@ -55,12 +57,16 @@ int kith_agent_register(struct kith_agent *a, const struct kith_agent_service *s
 		error = kith_texts_encode(service->tags, tags, &def.tags.len);
 	if (error == 0)
 		error = kith_tags_encode(service->meta, meta, &def.meta.len);
+	if (kith_agent_is_inherited(a))
+		return KITH_ESTATE;
 	kith_poller_wake_at(&a->poller, 0);
 	return error != 0 ? error : kith_node_service_put(a->node, kith_clock_now(), &def);
 }
 
 int kith_agent_deregister(struct kith_agent *a, const char *id)
 {
+	if (kith_agent_is_inherited(a))
+		return KITH_ESTATE;
 	kith_poller_wake_at(&a->poller, 0);
 	return id == NULL ? KITH_EINVAL : kith_node_service_drop(a->node, kith_clock_now(), id);
 }

@@ -212,7 +212,7 @@ int kith_agent_reload_keys(struct kith_agent *a)
 {
 	struct kith_report r = {0};
 	struct kith_idfile f;
-	const int error = take_keys(a, &f, &r);
+	const int error = kith_agent_is_inherited(a) ? KITH_ESTATE : take_keys(a, &f, &r);
 
 	kith_idfile_wipe(&f);
 	kith_report_clear(&r);

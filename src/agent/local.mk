@@ -5,6 +5,8 @@
 noinst_LTLIBRARIES += libkith_agent.la
 libkith_agent_la_SOURCES = \
 	%D%/agent.h \
+	%D%/candidates.c \
+	%D%/candidates.h \
 	%D%/commands.c \
 	%D%/events.c \
 	%D%/events.h \
@@ -17,6 +19,7 @@ libkith_agent_la_SOURCES = \
 	%D%/loop.c \
 	%D%/open.c \
 	%D%/pick.c \
+	%D%/pick.h \
 	%D%/poller.c \
 	%D%/poller.h \
 	%D%/settings.c \

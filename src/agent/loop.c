@@ -270,6 +270,8 @@ int kith_agent_next(struct kith_agent *a, int timeout_ms, const struct kith_agen
 	kith_us until = 0; /* the first turn does not wait: a command may have left output */
 
 	*event = NULL;
+	if (kith_agent_is_inherited(a))
+		return KITH_ESTATE;
 	do {
 		if (a->end == 0 && !turn(a, until))
 			return errno == EINTR ? 0 : KITH_ESYSTEM;
@@ -289,7 +291,7 @@ int kith_agent_leave(struct kith_agent *a, unsigned back_s)
 
 	if (back_s > RESTART_MAX_S)
 		return KITH_EINVAL;
-	if (a->end != 0)
+	if (a->end != 0 || kith_agent_is_inherited(a))
 		return KITH_ESTATE;
 	error = back_s > 0 ? kith_node_restart(a->node, now, (uint16_t)back_s)
 			   : kith_node_leave(a->node, now);

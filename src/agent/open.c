@@ -240,6 +240,7 @@ static void destroy(struct kith_agent *a)
 	}
 	kith_listens_close(&a->listens);
 	kith_agent_events_free(&a->events);
+	kith_pick_cache_free(&a->picks);
 	kith_node_free(&a->node);
 	kith_fork_release(a->state.lock_fd);
 	if (a->state.lock_fd >= 0)
@@ -255,6 +256,7 @@ static int create(struct kith_agent **out, struct opening *o, const struct kith_
 	if (a == NULL)
 		return KITH_ENOMEM;
 	*a = (struct kith_agent){
+		.picks = kith_pick_cache_new(),
 		.pid = getpid(),
 		.poller = {.fd = -1, .timer_fd = -1},
 		.lookup_fds = {-1, -1},
@@ -263,7 +265,8 @@ static int create(struct kith_agent **out, struct opening *o, const struct kith_
 		.accept_due = KITH_NEVER,
 		.epoch_due = KITH_NEVER,
 	};
-	error = kith_agent_settings_read(&o->settings, c, &o->errors);
+	error = a->picks != NULL ? kith_agent_settings_read(&o->settings, c, &o->errors)
+				 : KITH_ENOMEM;
 	if (error == 0)
 		error = read_files(a, o, c);
 	if (error == 0)
@@ -302,7 +305,7 @@ int kith_agent_open(struct kith_agent **a, const struct kith_agent_config *confi
 
 void kith_agent_close(struct kith_agent **a)
 {
-	if (*a == NULL || (*a)->pid != getpid()) { /* the member belongs to the parent */
+	if (*a == NULL || kith_agent_is_inherited(*a)) {
 		*a = NULL;
 		return;
 	}

@@ -26,6 +26,8 @@ tests_bench_bench_directory_LDADD = libkith_query.la libkith_json.la $(core_ldad
 if HAVE_HTTP
 EXTRA_PROGRAMS += %D%/bench_watch
 tests_bench_bench_watch_LDADD = $(churn_ldadd)
+EXTRA_PROGRAMS += %D%/bench_pick
+tests_bench_bench_pick_LDADD = libkith_agent.la $(churn_ldadd) $(PTHREAD_LIBS)
 endif
 
 EXTRA_PROGRAMS += %D%/bench_echo

@@ -336,6 +336,46 @@ static void a_forked_worker_holds_neither_lock_nor_ports(void **state)
 	assert_int_equal(waitpid(worker, NULL, 0), worker);
 }
 
+/* Puts a socket of its own on every number, as a daemon might. Returns the step that failed. */
+static int run_with_reused_descriptors(void)
+{
+	const struct kith_agent_event *e;
+	int pair[2];
+	char byte;
+
+	for (int fd = 3; fd < 256; fd++)
+		close(fd);
+	if (socketpair(AF_UNIX, SOCK_DGRAM, 0, pair) != 0)
+		return 1;
+	for (int fd = pair[1] + 1; fd < 256; fd++)
+		dup2(pair[1], fd);
+	if (kith_agent_next(agents[0], 0, &e) != KITH_ESTATE ||
+	    kith_agent_leave(agents[0], 0) != KITH_ESTATE ||
+	    kith_agent_set_tags(agents[0], LIST("k=v")) != KITH_ESTATE ||
+	    kith_agent_register(agents[0], &(struct kith_agent_service){.name = "web"}) !=
+		    KITH_ESTATE ||
+	    kith_agent_deregister(agents[0], "web") != KITH_ESTATE ||
+	    kith_agent_reload_keys(agents[0]) != KITH_ESTATE)
+		return 2;
+	kith_agent_close(&agents[0]);
+	return count_fds() == 256 && recv(pair[0], &byte, 1, MSG_DONTWAIT) < 0 ? 0 : 3;
+}
+
+static void a_forked_child_keeps_its_own_descriptors(void **state)
+{
+	pid_t child;
+	int status;
+
+	(void)state;
+	start_both();
+	await(0, "b", "joined");
+	child = fork();
+	if (child == 0)
+		_exit(run_with_reused_descriptors());
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(status, 0);
+}
+
 static void a_wrong_key_warns_until_it_is_reloaded(void **state)
 {
 	(void)state;
@@ -418,6 +458,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_system_call_filter_does_not_kill_it, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(a_forked_worker_holds_neither_lock_nor_ports, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(a_forked_child_keeps_its_own_descriptors, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(a_wrong_key_warns_until_it_is_reloaded, setup,
 						teardown),

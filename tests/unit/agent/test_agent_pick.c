@@ -100,8 +100,10 @@ static void both_pick_the_same_records_in_the_same_order(void **state)
 	for (int i = 0; i < 2000; i++) {
 		rpc_world_init_small(&w, NULL, NULL, 16);
 		agent.node = w.node;
+		agent.picks = kith_pick_cache_new();
 		populate();
 		total += compare("all", 16) + compare("few", 1 + below(3));
+		kith_pick_cache_free(&agent.picks);
 		rpc_world_fini(&w);
 	}
 	assert_true(total > 4000);

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: ISC */
+/* agent/pick.h: the cache behind kith_agent_pick(): the candidates of the services picked last. */
+#ifndef KITH_AGENT_PICK_H
+#define KITH_AGENT_PICK_H
+
+#include <kith/kith.h>
+
+enum { KITH_PICK_CACHE_SERVICES = 256 };
+
+struct kith_pick_cache;
+
+/* Returns NULL without memory. */
+struct kith_pick_cache *kith_pick_cache_new(void);
+void kith_pick_cache_free(struct kith_pick_cache **cache);
+/* As kith_agent_pick(), with valid arguments. A cache serves one node. */
+KITH_MUST_USE int kith_pick_cache_pick(struct kith_pick_cache *cache, const struct kith_node *node,
+				       const char *service, struct kith_bytes key,
+				       struct kith_service *picked, uint32_t most);
+
+#endif
