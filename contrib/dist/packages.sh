@@ -25,7 +25,7 @@ deb="build-essential debhelper git"
 check="binutils libcmocka-dev python3 iproute2 procps libfaketime faketime bind9-dnsutils curl jq"
 ci="g++ cmake xz-utils mandoc python3-nacl python3-cryptography gnuplot-nox spin shellcheck dnsmasq-base
 	python3-consul nftables clang-format clang-tidy flake8 mypy zsh fish openssl python3-grpcio
-	python3-protobuf musl-tools golang-go openssh-client"
+	python3-protobuf python3-requests musl-tools golang-go openssh-client"
 command -v node >/dev/null || ci="$ci nodejs"
 full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk git
 	$deb debootstrap lintian libinih-dev podman crun"

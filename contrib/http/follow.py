@@ -53,8 +53,11 @@ own = quote(f"{name}-{port}", safe="")
 stop = {signal.SIGINT, signal.SIGTERM}
 signal.pthread_sigmask(signal.SIG_BLOCK, stop)
 threading.Thread(target=follow, args=[other], daemon=True).start()
+# Python's sigtimedwait() can report a signal after a mere pause of the process.
+waiter = threading.Thread(target=signal.sigwait, args=[stop], daemon=True)
+waiter.start()
 is_registered = False
-while True:
+while waiter.is_alive():
     try:
         if not is_registered:  # the TTL takes a killed program out of the answers
             call("PUT", "/services/" + own, {"name": name, "port": int(port), "checks": [{"kind": "ttl"}],
@@ -64,6 +67,5 @@ while True:
     except (OSError, http.client.HTTPException) as error:
         print(error, file=sys.stderr)
         is_registered = False
-    if signal.sigtimedwait(stop, 3):
-        break
+    waiter.join(3)
 call("DELETE", "/services/" + own).close()

@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""The programs of contrib/http register and follow a service through a crash of kithd."""
+"""The programs of contrib/http register and follow a service through a pause, and a crash of kithd."""
 
 import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import sys
+import time
 
 import http_lib
 from http_watch import Daemon
@@ -16,7 +18,7 @@ from interop import PATIENCE_S, until
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "contrib/http"
 
 
-def run(d, *command):
+def run(d, *command, pause_s=0):
     def shows(line):
         until(lambda: (d.home / "out").read_text().splitlines()[-1:] == [line])
 
@@ -27,6 +29,9 @@ def run(d, *command):
     try:
         until(lambda: [s["port"] for s in d.call("GET", "services?name=web")["services"]] == [8080])
         shows("127.0.0.1:1")
+        program.send_signal(signal.SIGSTOP)
+        time.sleep(pause_s)
+        program.send_signal(signal.SIGCONT)
         d.restart()
         d.kith("register", "db:2", "--id", "two")
         shows("127.0.0.1:1 127.0.0.1:2")
@@ -50,7 +55,7 @@ def skip_without(least, program, option):
 
 
 def python(d):
-    run(d, sys.executable, EXAMPLES / "follow.py")
+    run(d, sys.executable, EXAMPLES / "follow.py", pause_s=3.1)  # longer than its wait for a signal
 
 
 def node(d):

@@ -62,6 +62,7 @@ ci_scripts += \
 	%D%/environment.sh \
 	%D%/handover.py \
 	%D%/http_examples.py \
+	%D%/http_readers.py \
 	%D%/interop.py \
 	%D%/metrics.sh \
 	%D%/registration.py \
@@ -84,3 +85,4 @@ EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/grpc_server.py \
 	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py %D%/page_sites.py %D%/recipes.py \
 	%D%/long_renewal.py %D%/shifted.py %D%/shifted_clock.c
 EXTRA_DIST += %D%/definition_files.py %D%/forward_lib.py %D%/http_lib.py %D%/disk_client.c
+EXTRA_DIST += %D%/sse/read.go %D%/sse/read.js %D%/sse/read.py
