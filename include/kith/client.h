@@ -94,6 +94,7 @@ struct kith_client_answer {
 	int64_t age_ms;   /* since this host last heard of another one, as far as it is not alone */
 	bool is_kept;     /* kithd did not answer: this is what it said last */
 	bool is_isolated; /* over a third of the members do not answer: this host may be what is cut off */
+	bool is_stale;    /* this host is alone, and names instances from its last knowledge */
 };
 
 /* A client of the kithd behind `socket`, which is copied; NULL: KITH_SOCKET in the environment, else this
@@ -177,6 +178,9 @@ KITH_API struct kith_client_view *kith_client_view_ref(struct kith_client_view *
 KITH_API void kith_client_view_unref(struct kith_client_view **view);
 /* Fills *answer, whose lists the view owns. age_ms counts until now. */
 KITH_API int kith_client_view_read(const struct kith_client_view *view, struct kith_client_answer *answer);
+/* Returns a number that rises when the instances or members change, apart from round-trip times. Compare
+ * views of one follower, or of one query of one client. Only a NULL view gives 0. */
+KITH_API uint64_t kith_client_view_generation(const struct kith_client_view *view);
 /* Picks like kith_client_pick(), without a system call. Stores up to `count` (1 to 16) pointers into the
  * view in `picked`, and returns their number: 0 without instances. KITH_EINVAL: count. */
 KITH_API KITH_MUST_USE int kith_client_view_pick(const struct kith_client_view *view, const char *key,
@@ -194,6 +198,19 @@ KITH_API KITH_MUST_USE int kith_client_follower_start(struct kith_client_followe
  * errors of kith_client_get_view(), only until the first view has arrived. */
 KITH_API KITH_MUST_USE int kith_client_follower_view(struct kith_client_follower *f, int timeout_ms,
 						     struct kith_client_view **view);
+/* Takes the latest view in the same way, and picks from it like kith_client_view_pick(), but ranks silent
+ * instances and those that this follower's circuit breakers have ejected last. Returns the number of
+ * pointers in `picked`, which are valid until the caller drops *view. An error sets *view to NULL. */
+KITH_API KITH_MUST_USE int kith_client_follower_pick(struct kith_client_follower *f, const char *key,
+						     unsigned count, int timeout_ms,
+						     struct kith_client_view **view,
+						     const struct kith_client_service **picked);
+/* Reports the outcome of one call to this follower's circuit breaker for an instance of `view`. Any thread
+ * may call it; it needs no right and never waits. KITH_EINVAL: the view is not from this follower.
+ * KITH_ENOTFOUND: the view has no such instance. */
+KITH_API int kith_client_follower_report(struct kith_client_follower *f,
+					 const struct kith_client_view *view,
+					 const struct kith_client_service *instance, bool succeeded);
 /* Copies the reason for a missing or kept view, or "", into `text` of `size` bytes, and returns `text`. */
 KITH_API const char *kith_client_follower_why(struct kith_client_follower *f, char *text, size_t size);
 /* Ends the thread within about a second, frees the follower and sets *follower to NULL; NULL inside is

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/external.h"
 #include "base/rendezvous.h"
+#include "base/rng.h"
 #include "base/text.h"
 
 #include <stdalign.h>
@@ -20,15 +21,23 @@ struct kith_answer_block {
 
 void kith_row_unref(struct kith_row *t)
 {
-	if (t == NULL || atomic_fetch_sub(&t->refs, 1) > 1)
-		return;
-	while (t->blocks != NULL) {
-		struct kith_answer_block *b = t->blocks;
+	while (t != NULL && atomic_fetch_sub(&t->refs, 1) == 1) {
+		struct kith_row *original = t->original;
 
-		t->blocks = b->next;
-		free(b);
+		while (t->blocks != NULL) {
+			struct kith_answer_block *b = t->blocks;
+
+			t->blocks = b->next;
+			free(b);
+		}
+		free(t);
+		t = original;
 	}
-	free(t);
+}
+
+static void digest(struct kith_row *t, uint64_t word)
+{
+	t->digest = kith_rng_mix(t->digest + 1) ^ word;
 }
 
 /* --- texts and lists ------------------------------------------------------------------------- */
@@ -39,6 +48,7 @@ static void *take(struct kith_row *t, size_t len)
 	struct kith_answer_block *b = t->blocks;
 	void *p;
 
+	digest(t, len);
 	len = (len + alignof(void *) - 1) / alignof(void *) * alignof(void *);
 	if (b == NULL || b->size - b->used < len) {
 		const size_t size = len > BLOCK_SIZE ? len : BLOCK_SIZE;
@@ -61,6 +71,7 @@ static const char *copy(struct kith_row *t, struct kith_bytes text)
 {
 	char *p = text.len > 0 ? take(t, text.len + 1) : NULL;
 
+	digest(t, kith_rendezvous_key(text));
 	if (p == NULL)
 		return "";
 	memcpy(p, text.p, text.len);
@@ -130,6 +141,7 @@ static const struct kith_client_port *ports_of(struct kith_row *t, struct kith_v
 	while (out != NULL && kith_value_pair(&walk, &name, &value)) {
 		out[count].name = copy(t, name);
 		out[count++].port = port_of(value);
+		digest(t, port_of(value));
 	}
 	return out;
 }
@@ -169,10 +181,15 @@ const char *kith_client_status_name(enum kith_status status)
 	return (unsigned)status < KITH_STATUS_COUNT ? statuses[status] : "?";
 }
 
-static void read_service(struct kith_row *t, struct kith_value from, struct kith_client_service *s)
+static int32_t rtt_of(struct kith_value value)
 {
 	int64_t rtt_us;
 
+	return kith_value_i64(value, &rtt_us) ? (int32_t)rtt_us : -1;
+}
+
+static void read_service(struct kith_row *t, struct kith_value from, struct kith_client_service *s)
+{
 	s->name = text_of(t, from, "name");
 	s->id = text_of(t, from, "id");
 	s->addrs = texts_of(t, from, "addrs");
@@ -187,7 +204,8 @@ static void read_service(struct kith_row *t, struct kith_value from, struct kith
 	s->node = text_of(t, from, "node");
 	s->node_id = text_of(t, from, "node_id");
 	s->zone = text_of(t, from, "zone");
-	s->rtt_us = kith_value_i64(kith_value_get(from, "rtt_us"), &rtt_us) ? (int32_t)rtt_us : -1;
+	s->rtt_us = rtt_of(kith_value_get(from, "rtt_us"));
+	digest(t, (uint64_t)s->health << 32 | (uint64_t)s->weight << 16 | s->port);
 }
 
 static void read_member(struct kith_row *t, struct kith_value from, struct kith_client_member *m)
@@ -201,6 +219,7 @@ static void read_member(struct kith_row *t, struct kith_value from, struct kith_
 	m->tags = pairs_of(t, from, "tags");
 	m->is_self = kith_reply_bool(from, "self", false);
 	m->is_quarantined = kith_reply_uint(from, "quarantined_ms", UINT64_MAX) != UINT64_MAX;
+	digest(t, (uint64_t)m->status << 2 | (uint64_t)m->is_self << 1 | m->is_quarantined);
 }
 
 bool kith_client_is_external(const struct kith_client_service *s)
@@ -212,21 +231,39 @@ bool kith_client_is_external(const struct kith_client_service *s)
 	return false;
 }
 
-static void read_candidate(struct kith_row *t, struct kith_value from)
+struct kith_mid kith_client_owner(const struct kith_client_service *s)
 {
-	const struct kith_client_service *s = &t->service;
 	struct kith_mid owner;
 
-	/* A download, whose rows have no key, does not mark unusable instances as unsteady. */
-	if (t->key[0] == '\0' && t->kind == KITH_ROW_SERVICE && !kith_reply_bool(from, "usable", true))
-		return;
-	if (!kith_reply_bool(from, "steady", true) ||
-	    kith_hex_read(s->node_id, owner.b, sizeof(owner.b)) != 0)
-		return;
 	if (kith_client_is_external(s))
-		owner = kith_external_owner(kith_bytes_of(s->addrs[0]), s->port);
-	t->hash = kith_rendezvous_instance(&owner, kith_bytes_of(s->id));
-	t->is_candidate = true;
+		return kith_external_owner(kith_bytes_of(s->addrs[0]), s->port);
+	return kith_hex_read(s->node_id, owner.b, sizeof(owner.b)) == 0 ? owner : (struct kith_mid){{0}};
+}
+
+/* The row of an external service shows a checker's vote, and nothing about a run. */
+static void read_run(struct kith_row *t, struct kith_value from)
+{
+	const struct kith_client_service *s = &t->service;
+	struct kith_bytes since = {NULL, 0};
+
+	if (kith_client_is_external(s))
+		return;
+	(void)kith_value_text(kith_value_get(from, "health_since"), &since);
+	t->run.health_since = (uint32_t)kith_rendezvous_key(since); /* it is only compared */
+	t->run.health_digest = kith_rendezvous_key(kith_bytes_of(s->note)) + s->health;
+	t->run.was_out = s->health == KITH_SERVICE_CRITICAL;
+	t->run.place_digest = s->port;
+	for (const char *const *a = s->addrs; a != NULL && *a != NULL; a++)
+		t->run.place_digest += kith_rendezvous_key(kith_bytes_of(*a));
+}
+
+static void read_candidate(struct kith_row *t, struct kith_value from)
+{
+	t->owner = kith_client_owner(&t->service);
+	t->hash = kith_rendezvous_instance(&t->owner, kith_bytes_of(t->service.id));
+	t->is_candidate = kith_reply_bool(from, "steady", true);
+	t->is_stale = kith_reply_bool(from, "stale", false);
+	digest(t, t->is_candidate);
 }
 
 struct kith_row *kith_row_new(enum kith_row_kind kind, struct kith_bytes key, struct kith_value from)
@@ -238,14 +275,34 @@ struct kith_row *kith_row_new(enum kith_row_kind kind, struct kith_bytes key, st
 	atomic_init(&t->refs, 1);
 	t->kind = kind;
 	t->key = copy(t, key);
+	t->digest = kind; /* without the key, which a download lacks */
 	if (kind == KITH_ROW_MEMBER) {
 		read_member(t, from, &t->member);
+	} else if (kind == KITH_ROW_RTT) {
+		t->service.rtt_us = rtt_of(from);
 	} else if (kind != KITH_ROW_REMOVAL) {
 		read_service(t, from, &t->service);
 		read_candidate(t, from);
+		read_run(t, from);
 	}
 	if (!t->has_no_memory)
 		return t;
 	kith_row_unref(t);
 	return NULL;
+}
+
+struct kith_row *kith_row_with_rtt(struct kith_row *t, int32_t rtt_us)
+{
+	const size_t skip = offsetof(struct kith_row, kind); /* other threads may change `refs` */
+	struct kith_row *twin = malloc(sizeof(*twin));
+
+	if (twin == NULL)
+		return NULL;
+	memcpy((char *)twin + skip, (const char *)t + skip, sizeof(*t) - skip);
+	atomic_init(&twin->refs, 1);
+	twin->service.rtt_us = rtt_us;
+	twin->blocks = NULL;
+	twin->original = t->original != NULL ? t->original : t;
+	atomic_fetch_add(&twin->original->refs, 1);
+	return twin;
 }

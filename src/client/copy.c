@@ -2,6 +2,7 @@
 #include "client/copy.h"
 
 #include "base/mem.h"
+#include "base/rng.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +30,14 @@ bool kith_rows_add(struct kith_rows *rows, struct kith_row *row)
 	return true;
 }
 
+/* A kithd of 1.2.0 also sends unusable instances if the filter mentions their health. */
+static enum kith_row_kind kind_of(struct kith_value item, enum kith_row_kind kind)
+{
+	if (kind != KITH_ROW_SERVICE || kith_reply_bool(item, "usable", true))
+		return kind;
+	return kith_reply_bool(item, "steady", true) ? KITH_ROW_SILENT : KITH_ROW_REMOVAL;
+}
+
 static bool add_map(struct kith_rows *rows, struct kith_value map, enum kith_row_kind kind)
 {
 	struct kith_value_walk walk = kith_value_walk(map);
@@ -36,7 +45,7 @@ static bool add_map(struct kith_rows *rows, struct kith_value map, enum kith_row
 	struct kith_bytes key;
 
 	while (kith_value_pair(&walk, &key, &item))
-		if (!kith_rows_add(rows, kith_row_new(kind, key, item)))
+		if (!kith_rows_add(rows, kith_row_new(kind_of(item, kind), key, item)))
 			return false;
 	return true;
 }
@@ -54,7 +63,8 @@ bool kith_rows_add_batch(struct kith_rows *rows, struct kith_value batch, bool i
 	if (is_members)
 		return add_map(rows, kith_value_get(batch, "members"), KITH_ROW_MEMBER);
 	return add_map(rows, kith_value_get(batch, "services"), KITH_ROW_SERVICE) &&
-	       add_map(rows, kith_value_get(batch, "silent"), KITH_ROW_SILENT);
+	       add_map(rows, kith_value_get(batch, "silent"), KITH_ROW_SILENT) &&
+	       add_map(rows, kith_value_get(batch, "rtts_us"), KITH_ROW_RTT);
 }
 
 void kith_rows_free(struct kith_rows *rows)
@@ -131,6 +141,8 @@ static void index_rows(struct kith_copy *copy)
 			members[copy->answer.count++] = row->member;
 		else if (row->kind == KITH_ROW_SERVICE)
 			services[copy->answer.count++] = row->service;
+		copy->digest += kith_rng_mix(row->digest);
+		copy->answer.is_stale |= row->is_stale;
 		if (row->is_candidate)
 			copy->candidates[copy->candidate_count++] =
 				(struct kith_rendezvous_candidate){row->hash, i,
@@ -164,20 +176,56 @@ struct kith_copy *kith_copy_new(struct kith_rows *rows, bool is_members)
 	return copy;
 }
 
-/* Keeps the last row of each key, unless it is a removal. The rows are sorted by key and arrival.
- */
-static void keep_latest(struct kith_rows *rows)
+/* Keeps the last row of each key, unless it is of the kind `dropped`. The rows are sorted by key
+ * and arrival. */
+static void keep_latest(struct kith_rows *rows, enum kith_row_kind dropped)
 {
 	uint32_t kept = 0;
 
 	for (uint32_t i = 0; i < rows->count; i++) {
-		if (rows->all[i]->kind == KITH_ROW_REMOVAL ||
+		if (rows->all[i]->kind == dropped ||
 		    (i + 1 < rows->count && by_key(&rows->all[i], &rows->all[i + 1]) == 0))
 			kith_row_unref(rows->all[i]);
 		else
 			rows->all[kept++] = rows->all[i];
 	}
 	rows->count = kept;
+}
+
+static const struct kith_row *find_rtt(const struct kith_rows *changes, const struct kith_row *row)
+{
+	const struct kith_row *host = &(struct kith_row){.key = row->service.node_id};
+	const void *found = bsearch(&host, changes->all, changes->count, ROW_POINTER_SIZE, by_key);
+
+	return found != NULL && row_of(found)->kind == KITH_ROW_RTT ? row_of(found) : NULL;
+}
+
+/* Applies each round-trip time among the changes to the earlier rows of its host, and drops it.
+ * Without memory, an old row keeps its time. */
+static void apply_rtts(struct kith_rows *old, struct kith_rows *changes)
+{
+	bool has_rtts = false;
+
+	for (uint32_t i = 0; i < changes->count; i++) {
+		struct kith_row *row = changes->all[i];
+		const struct kith_row *rtt =
+			row->kind != KITH_ROW_RTT ? find_rtt(changes, row) : NULL;
+
+		has_rtts |= row->kind == KITH_ROW_RTT;
+		if (rtt != NULL && rtt->arrival > row->arrival)
+			row->service.rtt_us = rtt->service.rtt_us;
+	}
+	for (uint32_t i = 0; i < old->count && has_rtts; i++) {
+		const struct kith_row *rtt = find_rtt(changes, old->all[i]);
+		struct kith_row *twin =
+			rtt != NULL ? kith_row_with_rtt(old->all[i], rtt->service.rtt_us) : NULL;
+
+		if (twin != NULL) {
+			kith_row_unref(old->all[i]);
+			old->all[i] = twin;
+		}
+	}
+	keep_latest(changes, KITH_ROW_RTT);
 }
 
 /* Moves sorted rows into a sorted list that has room for them. */
@@ -212,7 +260,9 @@ struct kith_copy *kith_copy_next(const struct kith_copy *last, struct kith_rows 
 		atomic_fetch_add(&last->rows.all[i]->refs, 1);
 		next.all[next.count++] = last->rows.all[i];
 	}
-	keep_latest(rows);
+	keep_latest(rows, KITH_ROW_REMOVAL);
+	if (!is_members)
+		apply_rtts(&next, rows);
 	qsort(rows->all, rows->count, ROW_POINTER_SIZE, by_listing);
 	merge(&next, rows);
 	kith_rows_free(rows);

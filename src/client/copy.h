@@ -22,7 +22,8 @@ struct kith_copy {
 	atomic_uint refs;
 	struct kith_rows rows;
 	void *items;				      /* owned: the listed services or members */
-	struct kith_client_answer answer;	      /* only its lists and its count */
+	struct kith_client_answer answer;	      /* only its lists, count and is_stale */
+	uint64_t digest;			      /* of its rows */
 	struct kith_rendezvous_candidate *candidates; /* owned; their places are those of rows */
 	uint32_t candidate_count;
 	char *entry; /* owned: the failover entry that answered, or NULL */

@@ -28,8 +28,8 @@ static int ask_page(struct download *d, const struct kith_topic *t, int64_t dead
 	kith_request_begin(&w, &body);
 	if (!kith_topic_is_members(t))
 		kith_write_key_text(&w, "name", t->key.name);
-	if (t->key.kind == KITH_TOPIC_EVENTS)
-		kith_write_key_bool(&w, "all", true);
+	if (t->key.kind == KITH_TOPIC_EVENTS || t->key.kind == KITH_TOPIC_SERVICES)
+		kith_write_key_bool(&w, "all", t->key.kind == KITH_TOPIC_EVENTS);
 	if (t->key.filter[0] != '\0') {
 		kith_write_key_array(&w, "filter");
 		kith_write_text(&w, t->key.filter);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /* A thread with a client of its own, which publishes the latest view of one query. */
+#include "base/bytes.h"
 #include "client/client.h"
+#include "client/view.h"
 
 #include <poll.h>
 #include <pthread.h>
@@ -19,23 +21,42 @@ struct kith_client_follower {
 	int client_fd, stop_fd;
 	pid_t pid;
 	pthread_t thread;
+	atomic_bool is_outdated; /* the ranking: a breaker has opened, or the roster is new */
 
 	pthread_mutex_t lock; /* guards the fields below */
 	pthread_cond_t published;
 	struct kith_client_view *view;
+	struct kith_ranking *ranking; /* NULL until a pick needs it */
 	int error;
 	char why[KITH_WHY_SIZE];
 };
 
+/* Only this thread changes f->view, so it reads that without the lock. */
+static int next_view(struct kith_client_follower *f, struct kith_client_view **view)
+{
+	const int rc = kith_client_get_view(f->client, f->name, f->filter, TIMEOUT_MS, view);
+
+	if (rc != 0)
+		return rc;
+	(*view)->follower = f;
+	(*view)->roster = kith_roster_next(f->view != NULL ? f->view->roster : NULL, (*view)->copy);
+	if ((*view)->roster != NULL)
+		return 0;
+	kith_client_view_unref(view);
+	return kith_client_fail(f->client, NULL, NULL, KITH_ENOMEM);
+}
+
 static void publish(struct kith_client_follower *f)
 {
 	struct kith_client_view *view = NULL, *old = NULL;
-	const int rc = kith_client_get_view(f->client, f->name, f->filter, TIMEOUT_MS, &view);
+	const int rc = next_view(f, &view);
 
 	pthread_mutex_lock(&f->lock);
 	if (rc == 0) {
 		old = f->view;
 		f->view = view;
+		if (old != NULL && old->roster != view->roster)
+			atomic_store(&f->is_outdated, true);
 	}
 	f->error = rc;
 	snprintf(f->why, sizeof(f->why), "%s", kith_client_why(f->client));
@@ -60,6 +81,7 @@ static void *run(void *follower)
 static void release(struct kith_client_follower *f)
 {
 	kith_client_view_unref(&f->view);
+	kith_ranking_unref(f->ranking);
 	kith_client_free(&f->client);
 	if (f->stop_fd >= 0)
 		close(f->stop_fd);
@@ -139,12 +161,15 @@ void kith_client_follower_stop(struct kith_client_follower **follower)
 	*follower = NULL;
 }
 
-static void wait_for_first(struct kith_client_follower *f, int timeout_ms)
+/* Needs the lock. Returns 0 if there is a view. */
+static int wait_for_first(struct kith_client_follower *f, int timeout_ms)
 {
 	enum { NS_PER_S = 1000000000 };
 	struct timespec until;
 	int64_t ns;
 
+	if (f->view != NULL || timeout_ms <= 0)
+		return f->view != NULL ? 0 : f->error;
 	clock_gettime(CLOCK_MONOTONIC, &until);
 	ns = until.tv_nsec + (int64_t)timeout_ms * 1000000;
 	until.tv_sec += (time_t)(ns / NS_PER_S);
@@ -152,6 +177,7 @@ static void wait_for_first(struct kith_client_follower *f, int timeout_ms)
 	while (f->view == NULL && (f->error == KITH_ETIMEOUT || f->error == KITH_EUNREACHABLE))
 		if (pthread_cond_timedwait(&f->published, &f->lock, &until) != 0)
 			break;
+	return f->view != NULL ? 0 : f->error;
 }
 
 int kith_client_follower_view(struct kith_client_follower *f, int timeout_ms,
@@ -162,13 +188,67 @@ int kith_client_follower_view(struct kith_client_follower *f, int timeout_ms,
 	if (!is_usable(f) || view == NULL)
 		return KITH_EINVAL;
 	pthread_mutex_lock(&f->lock);
-	if (f->view == NULL && timeout_ms > 0)
-		wait_for_first(f, timeout_ms);
-	rc = f->view != NULL ? 0 : f->error;
+	rc = wait_for_first(f, timeout_ms);
 	if (rc == 0)
 		*view = kith_client_view_ref(f->view);
 	pthread_mutex_unlock(&f->lock);
 	return rc;
+}
+
+/* Needs the lock and a view. Returns a reference, or NULL without memory. */
+static struct kith_ranking *current_ranking(struct kith_client_follower *f)
+{
+	const kith_us now = kith_now_ms() * KITH_MS;
+
+	if (atomic_exchange(&f->is_outdated, false) || f->ranking == NULL ||
+	    now >= f->ranking->until) {
+		kith_ranking_unref(f->ranking);
+		f->ranking = kith_ranking_new(f->view->roster, now);
+	}
+	if (f->ranking != NULL)
+		atomic_fetch_add(&f->ranking->refs, 1);
+	return f->ranking;
+}
+
+int kith_client_follower_pick(struct kith_client_follower *f, const char *key, unsigned count,
+			      int timeout_ms, struct kith_client_view **view,
+			      const struct kith_client_service **picked)
+{
+	struct kith_ranking *ranking;
+	int rc;
+
+	if (view != NULL)
+		*view = NULL;
+	if (!is_usable(f) || key == NULL || view == NULL || picked == NULL || count < 1 ||
+	    count > KITH_PICKED_MAX)
+		return KITH_EINVAL;
+	pthread_mutex_lock(&f->lock);
+	rc = wait_for_first(f, timeout_ms);
+	ranking = f->view != NULL ? current_ranking(f) : NULL;
+	if (ranking != NULL)
+		*view = kith_client_view_ref(f->view);
+	pthread_mutex_unlock(&f->lock);
+	if (ranking == NULL)
+		return rc != 0 ? rc : KITH_ENOMEM;
+	rc = (int)kith_ranking_pick(ranking, (*view)->copy, kith_rendezvous_key(kith_bytes_of(key)),
+				    count, picked);
+	kith_ranking_unref(ranking);
+	return rc;
+}
+
+/* This cannot block even in a forked child, so it saves the system call of is_usable(). */
+int kith_client_follower_report(struct kith_client_follower *f, const struct kith_client_view *view,
+				const struct kith_client_service *instance, bool succeeded)
+{
+	int rc;
+
+	if (f == NULL || view == NULL || view->follower != f || instance == NULL ||
+	    instance->name == NULL || instance->id == NULL || instance->node_id == NULL)
+		return KITH_EINVAL;
+	rc = kith_roster_report(view->roster, kith_now_ms() * KITH_MS, instance, succeeded);
+	if (rc == 1)
+		atomic_store(&f->is_outdated, true);
+	return rc < 0 ? rc : 0;
 }
 
 const char *kith_client_follower_why(struct kith_client_follower *f, char *text, size_t size)

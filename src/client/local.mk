@@ -19,6 +19,8 @@ libkith_copies_la_SOURCES = \
 	%D%/answer.h \
 	%D%/copy.c \
 	%D%/copy.h \
+	%D%/roster.c \
+	%D%/roster.h \
 	%D%/topic.c \
 	%D%/topic.h
 
@@ -39,6 +41,7 @@ libkith_client_la_SOURCES = \
 	%D%/session.c \
 	%D%/session.h \
 	%D%/view.c \
+	%D%/view.h \
 	%D%/wait.c \
 	%D%/wake.c \
 	%D%/wake.h \

@@ -91,6 +91,8 @@ int kith_client_look(struct kith_client *c, struct kith_topic_key key, int timeo
 	rc = kith_client_refresh(c, t, timeout_ms);
 	if (rc != 0 && (t->copy == NULL || rc == KITH_ENOTFOUND))
 		return rc;
+	if (t->given == NULL || t->given->digest != t->copy->digest)
+		t->generation = ++c->topics.generations;
 	kith_copy_unref(t->given);
 	t->given = kith_copy_ref(t->copy);
 	t->answer = t->copy->answer;

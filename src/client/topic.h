@@ -46,6 +46,7 @@ struct kith_topic {
 	int64_t download_ms;	  /* the next lookup after this time downloads again */
 
 	struct kith_copy *given; /* keeps `answer` valid */
+	uint64_t generation;	 /* of `given` */
 	struct kith_client_answer answer;
 	bool is_due;	    /* a lookup may now give another answer */
 	bool is_unreported; /* and the program has not asked about it since */
@@ -60,7 +61,7 @@ struct kith_topics {
 	struct kith_topic **all; /* owned; sorted by key */
 	uint32_t count, room;
 	uint32_t unreported;
-	uint64_t uses;
+	uint64_t uses, generations;
 	bool has_new;  /* some have no source */
 	bool has_news; /* one became unreported since client/wake.h last looked */
 };

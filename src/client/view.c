@@ -1,16 +1,10 @@
 /* SPDX-License-Identifier: ISC */
-/* A view is a copy, with what the client knew about its freshness when it made the view. */
+#include "client/view.h"
+
 #include "base/bytes.h"
 #include "client/client.h"
 
 #include <stdlib.h>
-
-struct kith_client_view {
-	atomic_uint refs;
-	struct kith_copy *copy;
-	struct kith_client_answer answer;
-	int64_t heard_ms;
-};
 
 int kith_client_get_view(struct kith_client *c, const char *name, const char *filter,
 			 int timeout_ms, struct kith_client_view **view)
@@ -21,7 +15,7 @@ int kith_client_get_view(struct kith_client *c, const char *name, const char *fi
 
 	if (c == NULL || view == NULL)
 		return kith_client_misuse(c, "the pointer for the view is NULL");
-	v = malloc(sizeof(*v));
+	v = calloc(1, sizeof(*v));
 	if (v == NULL)
 		return kith_client_fail(c, &c->watch.x, NULL, KITH_ENOMEM);
 	rc = kith_client_look(c, kith_view_key(name, filter), timeout_ms, &t);
@@ -33,6 +27,7 @@ int kith_client_get_view(struct kith_client *c, const char *name, const char *fi
 	v->copy = kith_copy_ref(t->given);
 	v->answer = t->answer;
 	v->heard_ms = t->stamp.heard_ms;
+	v->generation = t->generation;
 	*view = v;
 	return 0;
 }
@@ -50,6 +45,7 @@ void kith_client_view_unref(struct kith_client_view **view)
 		return;
 	if (atomic_fetch_sub(&(*view)->refs, 1) == 1) {
 		kith_copy_unref((*view)->copy);
+		kith_roster_unref((*view)->roster);
 		free(*view);
 	}
 	*view = NULL;
@@ -62,6 +58,11 @@ int kith_client_view_read(const struct kith_client_view *view, struct kith_clien
 	*answer = view->answer;
 	answer->age_ms = kith_now_ms() - view->heard_ms;
 	return 0;
+}
+
+uint64_t kith_client_view_generation(const struct kith_client_view *view)
+{
+	return view != NULL ? view->generation : 0;
 }
 
 int kith_client_view_pick(const struct kith_client_view *view, const char *key, unsigned count,

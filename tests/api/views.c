@@ -148,6 +148,92 @@ static void a_follower_names_its_errors(void)
 	kith_client_view_unref(&view);
 }
 
+/* Makes 300 calls, of which those to port 1 fail, and returns their number. */
+static int failed_calls(struct kith_client_follower *f)
+{
+	const struct kith_client_service *s;
+	struct kith_client_view *view;
+	int failed = 0;
+	char key[16];
+
+	for (int i = 0; i < 300; i++) {
+		snprintf(key, sizeof(key), "user-%d", i);
+		CLAIM(kith_client_follower_pick(f, key, 1, MS, &view, &s) == 1);
+		failed += s->port == 1;
+		CLAIM(kith_client_follower_report(f, view, s, s->port != 1) == 0);
+		kith_client_view_unref(&view);
+	}
+	return failed;
+}
+
+static uint64_t await_generation_above(struct kith_client_follower *f, uint64_t last)
+{
+	for (struct kith_client_view *view;; usleep(1000)) {
+		uint64_t generation;
+
+		CLAIM(kith_client_follower_view(f, MS, &view) == 0);
+		generation = kith_client_view_generation(view);
+		kith_client_view_unref(&view);
+		if (generation > last)
+			return generation;
+	}
+}
+
+static void a_follower_ejects_without_kithd(pid_t kithd)
+{
+	const struct kith_client_service *s;
+	struct kith_client_service other;
+	struct kith_client_follower *f;
+	struct kith_client_view *view;
+	uint64_t generation;
+
+	offer("job", "bad", 1);
+	offer("job", "good", 2);
+	CLAIM(kith_client_follower_start(&f, NULL, "job", NULL) == 0);
+	generation = await_generation_above(f, 0);
+	CLAIM(kill(kithd, SIGSTOP) == 0 && failed_calls(f) == 5 && kill(kithd, SIGCONT) == 0);
+	offer("job", "new", 1);
+	await_generation_above(f, generation);
+	CLAIM(kith_client_follower_pick(f, "key", 17, 0, &view, &s) == KITH_EINVAL && view == NULL);
+	CLAIM(failed_calls(f) > 5); /* the floor holds the second of three */
+	CLAIM(kith_client_follower_pick(f, "key", 1, 0, &view, &s) == 1);
+	other = *s;
+	other.id = "other";
+	CLAIM(kith_client_follower_report(f, view, &other, true) == KITH_ENOTFOUND);
+	CLAIM(kith_client_follower_report(f, view, NULL, true) == KITH_EINVAL);
+	kith_client_view_unref(&view);
+	CLAIM(kith_client_get_view(c, "job", NULL, MS, &view) == 0 &&
+	      kith_client_view_pick(view, "key", 1, &s) == 1);
+	CLAIM(kith_client_follower_report(f, view, s, true) == KITH_EINVAL);
+	kith_client_view_unref(&view);
+	kith_client_follower_stop(&f);
+}
+
+static uint64_t generation_of(const char *name)
+{
+	struct kith_client_view *view;
+	uint64_t generation;
+
+	CLAIM(kith_client_get_view(c, name, NULL, MS, &view) == 0);
+	generation = kith_client_view_generation(view);
+	kith_client_view_unref(&view);
+	return generation;
+}
+
+static void only_a_change_raises_the_generation(void)
+{
+	const uint64_t first = generation_of("job");
+	int status;
+
+	offer("unrelated", NULL, 1);
+	CLAIM(generation_of("unrelated") > 0 && generation_of("job") == first);
+	if (fork() == 0) /* a child reads all rows anew */
+		_exit(generation_of("job") != first);
+	CLAIM(wait(&status) > 0 && status == 0);
+	offer("job", "good", 3);
+	CLAIM(generation_of("job") > first);
+}
+
 /* kithd's limit of open files leaves it fewer connections than these clients would hold. */
 static void clients_beyond_the_limit_download(void)
 {
@@ -185,15 +271,19 @@ static void a_child_keeps_the_descriptors_that_it_reopened(void)
 
 int main(int argc, char **argv)
 {
+	const pid_t kithd = argc == 2 ? (pid_t)strtol(argv[1], NULL, 10) : 0;
+
 	alarm(200);
-	CLAIM(argc == 2 && kith_client_new(&c, NULL) == 0);
+	CLAIM(kithd > 0 && kith_client_new(&c, NULL) == 0);
 	a_view_filters_and_outlives_its_client();
 	CLAIM(kith_client_new(&c, NULL) == 0);
 	null_is_invalid();
 	a_child_keeps_the_descriptors_that_it_reopened();
-	a_frozen_kithd_costs_one_timeout((pid_t)strtol(argv[1], NULL, 10));
+	a_frozen_kithd_costs_one_timeout(kithd);
 	libev_sees_a_change_that_another_call_has_read();
 	a_follower_names_its_errors();
+	a_follower_ejects_without_kithd(kithd);
+	only_a_change_raises_the_generation();
 	any_number_of_names_is_followed();
 	clients_beyond_the_limit_download();
 	kith_client_free(&c);

@@ -50,6 +50,16 @@ static void measure_picks(struct kith_client *c, const char *name)
 			    kith_client_view_pick(view, keys[i % KEYS], 1, &picked) == 1);
 	}
 	lap("pick with a follower", clock, &since_us, PICKS);
+	for (int i = 0; i < PICKS; i++) {
+		kith_client_view_unref(&view);
+		KITH_ASSERT(kith_client_follower_pick(f, keys[i % KEYS], 1, MS, &view, &picked) ==
+			    1);
+	}
+	lap("pick with breakers", clock, &since_us, PICKS);
+	for (size_t i = 0; i < PICKS; i++)
+		KITH_ASSERT(kith_client_follower_report(f, view, &a->services[i % a->count],
+							true) == 0);
+	lap("report to a follower", clock, &since_us, PICKS);
 	for (int i = 0; i < PICKS; i++)
 		KITH_ASSERT(kith_client_pick(c, name, keys[i % KEYS], 1, MS, &a) == 0 &&
 			    !a->is_kept);

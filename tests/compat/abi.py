@@ -18,8 +18,7 @@ RELEASES = Path(__file__).resolve().parent / "releases"
 CC = shlex.split(os.environ.get("CC") or "cc")
 NM = shlex.split(os.environ.get("NM") or "nm")
 # These may grow at the end: they carry their size, or the library hands out one at a time.
-EXTENSIBLE = {"kith_config", "kith_agent_config", "kith_agent_event", "kith_client_answer",
-              "kith_client_event"}
+EXTENSIBLE = {"kith_config", "kith_agent_config", "kith_agent_event", "kith_client_event"}
 MAY_RISE = re.compile(r"_COUNT$|^KITH_PROTOCOL_MAX$")
 PRELUDE = "#include <stdbool.h>\n#include <stddef.h>\n#include <stdint.h>\n"
 
