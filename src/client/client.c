@@ -35,9 +35,11 @@ void kith_client_free(struct kith_client **c)
 {
 	if (c == NULL || *c == NULL)
 		return;
+	kith_fork_verify(*c);
 	kith_wake_close(&(*c)->wake); /* first, because a child must not change its parent's set */
 	kith_client_watch_close(*c);
 	kith_client_offers_free(*c);
+	kith_session_free(&(*c)->inherited);
 	kith_topics_free(&(*c)->topics);
 	kith_member_diff_free(&(*c)->diff);
 	free((*c)->socket);
@@ -48,12 +50,7 @@ void kith_client_free(struct kith_client **c)
 void kith_client_enter(struct kith_client *c)
 {
 	c->why[0] = '\0';
-	if (c->pid == getpid())
-		return;
-	c->pid = getpid();
-	kith_wake_after_fork(&c->wake);
-	kith_client_watch_close(c);
-	kith_client_offers_free(c);
+	kith_fork_enter(c);
 }
 
 int64_t kith_client_until(int timeout_ms)

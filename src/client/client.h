@@ -8,6 +8,7 @@
 
 #include "client/diff.h"
 #include "client/exchange.h"
+#include "client/fork.h"
 #include "client/outcome.h"
 #include "client/session.h"
 #include "client/wake.h"
@@ -32,6 +33,7 @@ struct kith_client {
 	struct kith_member_diff diff;
 
 	struct kith_client_session session;
+	struct kith_client_session inherited; /* see client/fork.h */
 };
 
 /* To be called first by each public call: after a fork() the child begins anew. */

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
@@ -132,6 +133,13 @@ static int greet(struct kith_exchange *x)
 	return rc;
 }
 
+uint64_t kith_socket_inode(int fd)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 && S_ISSOCK(st.st_mode) ? st.st_ino : 0;
+}
+
 int kith_exchange_begin(struct kith_exchange *x, const char *path, int64_t deadline_ms)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
@@ -145,6 +153,7 @@ int kith_exchange_begin(struct kith_exchange *x, const char *path, int64_t deadl
 	x->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (x->fd < 0)
 		return unreachable(x, errno);
+	x->inode = kith_socket_inode(x->fd);
 	rc = dial(x, &to);
 	if (rc == KITH_EUNREACHABLE && x->system == EACCES)
 		rc = dial_app_socket(x, &to);

@@ -24,6 +24,7 @@ enum {
 
 struct kith_exchange {
 	int fd;              /* -1: not connected */
+	uint64_t inode;      /* of the socket */
 	uint64_t seq, answered_seq;
 	bool takes_earlier;  /* records of an earlier request may precede an answer */
 	int64_t deadline_ms; /* of the present call, on kith_now_ms() */
@@ -44,6 +45,8 @@ KITH_MUST_USE int kith_exchange_open(struct kith_exchange *x, const char *path, 
 /* Its first half: receive the answer to the handshake next. It waits only for a full accept queue. */
 KITH_MUST_USE int kith_exchange_begin(struct kith_exchange *x, const char *path, int64_t deadline_ms);
 void kith_exchange_close(struct kith_exchange *x);
+/* Returns 0 unless `fd` is a socket. */
+uint64_t kith_socket_inode(int fd);
 /* Initialises both and opens a msgpack map. The caller ends the map and finishes `body`. */
 void kith_request_begin(struct kith_writer *w, struct kith_buf *body);
 /* Calls `command`. `body` holds exactly one msgpack value (the arguments), or is NULL when the command

@@ -35,6 +35,8 @@ libkith_client_la_SOURCES = \
 	%D%/diff.h \
 	%D%/download.c \
 	%D%/follower.c \
+	%D%/fork.c \
+	%D%/fork.h \
 	%D%/look.c \
 	%D%/offer.c \
 	%D%/report.c \

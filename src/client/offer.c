@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { GREETING_MS = 20, TTL_MIN_MS = 100, NOTE_MAX_BYTES = 4096, BODY_MAX_BYTES = 64 << 10 };
 
@@ -140,6 +141,7 @@ static int add(struct kith_client *c, const struct kith_client_service *service,
 		return kith_client_fail(c, &s->x, NULL, KITH_ENOMEM);
 	snprintf(o->name, sizeof(o->name), "%s", service->name);
 	snprintf(o->id, sizeof(o->id), "%s", service->id != NULL ? service->id : service->name);
+	kith_fork_take_over(c, o->id, deadline_ms);
 	write_service(&o->body, service, ttl_ms, true);
 	write_service(&o->legacy_body, service, ttl_ms, false);
 	/* kithd would close the connection over such a request, and so drop the other services. */
@@ -156,6 +158,7 @@ static int add(struct kith_client *c, const struct kith_client_service *service,
 	o->next = s->all;
 	s->all = o;
 	s->pid = c->pid;
+	s->sid = getsid(0);
 	if (rc == 0)
 		rc = conclude(c, kith_session_sync(c, o, deadline_ms));
 	rc = outlast_restart(c, o->id, rc, deadline_ms);
@@ -203,6 +206,8 @@ int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms
 
 	if (rc != 0)
 		return rc;
+	if (kith_fork_is_orphan(c))
+		kith_fork_take_over(c, id, deadline_ms);
 	o = kith_session_find(&c->session, id);
 	if (o == NULL)
 		return not_found(c, id);
@@ -247,18 +252,14 @@ static const char *heartbeat_problem(const char *id, enum kith_service_health he
 	return id == NULL ? no_id : health_problem(health);
 }
 
-int kith_client_heartbeat(struct kith_client *c, const char *id, enum kith_service_health health,
-			  const char *note, int timeout_ms)
+static int beat(struct kith_client *c, const char *id, enum kith_service_health health, const char *note,
+		int64_t deadline_ms)
 {
-	const int64_t deadline_ms = kith_client_until(timeout_ms);
-	struct kith_registration *o;
+	struct kith_registration *o = kith_session_find(&c->session, id);
 	struct kith_writer w;
 	struct kith_buf body;
-	int rc = kith_client_begin_change(c, heartbeat_problem(id, health, note));
+	int rc;
 
-	if (rc != 0)
-		return rc;
-	o = kith_session_find(&c->session, id);
 	if (o == NULL || o->is_withdrawn)
 		return not_found(c, id);
 	rc = kith_session_ready(c, deadline_ms);
@@ -277,4 +278,21 @@ int kith_client_heartbeat(struct kith_client *c, const char *id, enum kith_servi
 	if (rc == 0)
 		kith_client_offer_all(c, deadline_ms);
 	return plan_retry(c, rc);
+}
+
+int kith_client_heartbeat(struct kith_client *c, const char *id, enum kith_service_health health,
+			  const char *note, int timeout_ms)
+{
+	const int64_t begun_ms = kith_now_ms();
+	int64_t deadline_ms = kith_client_until(timeout_ms);
+	int rc = kith_client_begin_change(c, heartbeat_problem(id, health, note));
+
+	if (rc != 0)
+		return rc;
+	deadline_ms = kith_earlier_ms(deadline_ms, kith_client_watch_limit_ms(c, timeout_ms));
+	kith_fork_take_over(c, id, deadline_ms);
+	rc = beat(c, id, health, note, deadline_ms);
+	if (rc == KITH_ETIMEOUT && timeout_ms > 0)
+		kith_session_timed_out(c, begun_ms);
+	return rc;
 }

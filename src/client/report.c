@@ -30,7 +30,8 @@ static void write_report(struct kith_buf *body, const struct kith_client_service
 int kith_client_report(struct kith_client *c, const struct kith_client_service *instance,
 		       bool succeeded, int timeout_ms)
 {
-	const int64_t deadline_ms = kith_client_until(timeout_ms);
+	const int64_t begun_ms = kith_now_ms();
+	int64_t limit_ms, deadline_ms;
 	struct kith_reply reply = {.is_complete = false};
 	struct kith_exchange x;
 	struct kith_buf body;
@@ -45,11 +46,17 @@ int kith_client_report(struct kith_client *c, const struct kith_client_service *
 			 "the instance lacks a name, id or node_id; take it from an answer");
 		return KITH_EINVAL;
 	}
+	limit_ms = kith_client_watch_limit_ms(c, timeout_ms);
+	if (limit_ms <= begun_ms)
+		return kith_client_fail(c, NULL, NULL, KITH_ETIMEOUT);
+	deadline_ms = kith_earlier_ms(kith_client_until(timeout_ms), limit_ms);
 	kith_client_offer_all(c, deadline_ms);
 	write_report(&body, instance, succeeded);
 	rc = kith_exchange_open(&x, c->socket, deadline_ms);
 	if (rc == 0)
 		rc = kith_exchange_call(&x, "kith.report", &body, &reply, deadline_ms);
+	if (rc == KITH_ETIMEOUT)
+		kith_client_watch_suspect(c, begun_ms);
 	rc = kith_client_fail(c, &x, &reply, rc);
 	kith_exchange_close(&x);
 	kith_reply_fini(&reply);

@@ -45,6 +45,7 @@ void kith_session_end(struct kith_client_session *s)
 			close(s->former_fd);
 		s->has_former = true;
 		s->former_fd = s->x.fd;
+		s->former_inode = s->x.inode;
 		s->x.fd = -1;
 	}
 	kith_exchange_close(&s->x);
@@ -275,6 +276,12 @@ static bool is_ready(const struct kith_client_session *s)
 	return s->is_open && s->pending == KITH_SESSION_IDLE;
 }
 
+void kith_session_timed_out(struct kith_client *c, int64_t begun_ms)
+{
+	c->session.has_timed_out = true;
+	kith_client_watch_suspect(c, begun_ms);
+}
+
 void kith_client_offer_all(struct kith_client *c, int64_t deadline_ms)
 {
 	struct kith_client_session *s = &c->session;
@@ -289,7 +296,8 @@ void kith_client_offer_all(struct kith_client *c, int64_t deadline_ms)
 		if (due_ms(o) <= now_ms)
 			rc = kith_session_sync(c, o, deadline_ms);
 	}
-	s->has_timed_out |= rc == KITH_ETIMEOUT && deadline_ms > now_ms;
+	if (rc == KITH_ETIMEOUT && deadline_ms > now_ms)
+		kith_session_timed_out(c, now_ms);
 }
 
 int64_t kith_client_offers_due_ms(const struct kith_client *c)
@@ -337,6 +345,11 @@ void kith_client_offers_free(struct kith_client *c)
 		if (!is_held && s->has_former)
 			release_restored(c);
 	}
+	kith_session_free(s);
+}
+
+void kith_session_free(struct kith_client_session *s)
+{
 	if (s->is_open)
 		kith_exchange_close(&s->x);
 	if (s->has_former)

@@ -41,16 +41,17 @@ enum kith_session_request {
 
 struct kith_client_session {
 	struct kith_registration *all; /* owned */
-	pid_t pid;		       /* of the process that registered them */
+	pid_t pid, sid;		       /* of the process that registered them */
 	struct kith_exchange x;
 	struct kith_reply reply;
 	bool is_open;
 	bool has_registered; /* on this connection */
 	bool is_legacy;	     /* this kithd does not know the argument "lasting" */
-	bool has_timed_out;  /* kith_client_offer_all() has waited in vain since the last answer */
+	bool has_timed_out;  /* a call has waited in vain since the last answer */
 	/* A restarted kithd keeps a service while its last socket stays open in this process. */
 	bool has_former;
 	int former_fd;
+	uint64_t former_inode;
 	enum kith_session_request pending;
 	struct kith_registration *subject; /* of the pending request, or NULL */
 	enum kith_temporary temporary;	   /* of the last request or attempt to connect */
@@ -67,6 +68,10 @@ int kith_session_sync(struct kith_client *c, struct kith_registration *o, int64_
 /* Sends a heartbeat or a drain over a ready session. */
 int kith_session_call(struct kith_client *c, enum kith_session_request request,
 		      const struct kith_buf *body, int64_t deadline_ms);
+/* Spares later calls the wait of one that began at `begun_ms`. */
+void kith_session_timed_out(struct kith_client *c, int64_t begun_ms);
+/* Closes this process's descriptors, sends nothing, and empties the session. */
+void kith_session_free(struct kith_client_session *s);
 /* Ends the connection, which deregisters all services until they are sent again. */
 void kith_session_end(struct kith_client_session *s);
 struct kith_registration *kith_session_find(const struct kith_client_session *s, const char *id);

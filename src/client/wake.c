@@ -12,7 +12,8 @@
 enum {
 	PROMPT_ROUNDS = 4, /* a loop may wait for a name, look it up and wait again */
 	REMINDER_MS = 10,
-	DOUBLINGS_MAX = 16
+	DOUBLINGS_MAX = 16,
+	MARK_S = 100000000
 };
 
 void kith_wake_init(struct kith_wake *w)
@@ -26,6 +27,7 @@ static bool add(const struct kith_wake *w, int fd)
 	       epoll_ctl(w->fd, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLIN}) == 0;
 }
 
+/* All timers share one inode, so an interval of years marks this one for kith_wake_verify(). */
 bool kith_wake_open(struct kith_wake *w)
 {
 	int error;
@@ -34,12 +36,30 @@ bool kith_wake_open(struct kith_wake *w)
 		return true;
 	w->fd = epoll_create1(EPOLL_CLOEXEC);
 	w->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
-	if (w->fd >= 0 && w->timer_fd >= 0 && add(w, w->timer_fd) && add(w, w->socket_fd))
+	w->mark = (struct timespec){.tv_sec = MARK_S + getpid(), .tv_nsec = w->timer_fd};
+	if (w->fd >= 0 && w->timer_fd >= 0 && add(w, w->timer_fd) && add(w, w->socket_fd)) {
+		kith_wake_at(w, INT64_MAX);
 		return true;
+	}
 	error = errno;
 	kith_wake_close(w);
 	errno = error;
 	return false;
+}
+
+/* Only the library's own set contains its timer. The modification changes nothing. */
+void kith_wake_verify(struct kith_wake *w)
+{
+	struct itimerspec is;
+
+	if (w->fd < 0)
+		return;
+	if (timerfd_gettime(w->timer_fd, &is) != 0 || is.it_interval.tv_sec != w->mark.tv_sec ||
+	    is.it_interval.tv_nsec != w->mark.tv_nsec)
+		w->fd = w->timer_fd = -1;
+	else if (epoll_ctl(w->fd, EPOLL_CTL_MOD, w->timer_fd,
+			   &(struct epoll_event){.events = EPOLLIN}) != 0)
+		w->fd = -1;
 }
 
 void kith_wake_after_fork(struct kith_wake *w)
@@ -81,7 +101,7 @@ bool kith_wake_follow(struct kith_wake *w, int socket_fd)
 void kith_wake_at(struct kith_wake *w, int64_t at_ms)
 {
 	const int64_t now_ms = kith_now_ms();
-	struct itimerspec when = {0};
+	struct itimerspec when = {.it_interval = w->mark};
 
 	if (w->fd < 0)
 		return;

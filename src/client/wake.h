@@ -11,18 +11,23 @@
 
 #include "client/topic.h"
 
+#include <time.h>
+
 struct kith_wake {
-	int fd, timer_fd;  /* -1 until the program asks for the descriptor */
-	int socket_fd;	   /* borrowed, or -1 */
-	int64_t timer_ms;  /* as it is set; INT64_MAX: off */
-	int64_t remind_ms; /* of unreported topics */
-	uint64_t round;	   /* ends when the program asks about a topic for the second time */
-	unsigned ignored;  /* rounds since the last news */
+	int fd, timer_fd;     /* -1 until the program asks for the descriptor */
+	struct timespec mark; /* identifies the timer; see kith_wake_open() */
+	int socket_fd;	      /* borrowed, or -1 */
+	int64_t timer_ms;     /* as it is set; INT64_MAX: off */
+	int64_t remind_ms;    /* of unreported topics */
+	uint64_t round;	      /* ends when the program asks about a topic for the second time */
+	unsigned ignored;     /* rounds since the last news */
 };
 
 void kith_wake_init(struct kith_wake *w);
 /* Creates the descriptor unless it exists. Returns false and sets errno if that fails. */
 KITH_MUST_USE bool kith_wake_open(struct kith_wake *w);
+/* Forgets the descriptors that a forked child has closed or replaced. */
+void kith_wake_verify(struct kith_wake *w);
 /* Gives a forked child a set of its own under the same number. */
 void kith_wake_after_fork(struct kith_wake *w);
 void kith_wake_close(struct kith_wake *w);

@@ -10,7 +10,6 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 enum {
 	LEASE_MS = 250,
@@ -20,21 +19,11 @@ enum {
 
 /* --- the connection --- */
 
-static ino_t inode_of(int fd)
-{
-	struct stat st;
-
-	return fstat(fd, &st) == 0 && S_ISSOCK(st.st_mode) ? st.st_ino : 0;
-}
-
 void kith_client_watch_close(struct kith_client *c)
 {
 	struct kith_client_watch *w = &c->watch;
 
 	kith_wake_follow(&c->wake, -1);
-	/* A forked child may have closed all its descriptors, and opened others. */
-	if (w->state != KITH_WATCH_DOWN && inode_of(w->x.fd) != w->inode)
-		w->x.fd = -1;
 	kith_exchange_close(&w->x);
 	kith_reply_fini(&w->message);
 	w->state = KITH_WATCH_DOWN;
@@ -68,7 +57,6 @@ static void dial(struct kith_client *c, int64_t deadline_ms)
 		return;
 	}
 	kith_topics_disconnect(&c->topics);
-	w->inode = inode_of(w->x.fd);
 	w->is_detached = false;
 	w->x.takes_earlier = true;
 	w->state = KITH_WATCH_GREETING;
@@ -366,4 +354,47 @@ int kith_client_watch_sync(struct kith_client *c, int64_t deadline_ms, int timeo
 	if (w->error != 0)
 		memcpy(c->why, w->why, sizeof(c->why));
 	return w->error;
+}
+
+/* --- a frozen kithd, for the other connections --- */
+
+/* A kithd that is not ready holds the first request, so that one proves nothing. */
+static bool is_silent(const struct kith_client_watch *w)
+{
+	if (w->state == KITH_WATCH_DOWN)
+		return w->error == KITH_ETIMEOUT;
+	return (w->state == KITH_WATCH_GREETING ||
+		(w->state == KITH_WATCH_ASKING && w->index != 0)) &&
+	       poll(&(struct pollfd){.fd = w->x.fd, .events = POLLIN}, 1, 0) == 0;
+}
+
+void kith_client_watch_suspect(struct kith_client *c, int64_t begun_ms)
+{
+	/* The request may only have been slow, so kithd gets a moment to answer here. */
+	const int64_t silent_ms = begun_ms + KITH_PROMPT_MS;
+	struct kith_client_watch *w = &c->watch;
+
+	if (kith_now_ms() < silent_ms || is_silent(w))
+		return;
+	pump(c, 0);
+	if (w->state == KITH_WATCH_ARMED && !w->is_polling)
+		ask(c);
+	else if (!is_silent(w))
+		kith_client_watch_doubt(c, silent_ms);
+	w->silent_ms = silent_ms;
+	kith_wake_at(&c->wake, 0); /* pump() may have read a change */
+}
+
+int64_t kith_client_watch_limit_ms(struct kith_client *c, int timeout_ms)
+{
+	struct kith_client_watch *w = &c->watch;
+
+	if (w->state == KITH_WATCH_DOWN && is_silent(w)) {
+		dial(c, 0);
+		if (w->state != KITH_WATCH_DOWN) /* kithd's full queue has moved */
+			w->silent_ms = kith_now_ms();
+	}
+	return is_silent(w)
+		       ? w->silent_ms + (timeout_ms > KITH_PROMPT_MS ? timeout_ms : KITH_PROMPT_MS)
+		       : INT64_MAX;
 }

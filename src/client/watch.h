@@ -17,8 +17,6 @@
 
 #include "client/exchange.h"
 
-#include <sys/types.h>
-
 enum {
 	KITH_WHY_SIZE = 512,
 	KITH_REFUSED_MS = 1000 /* between attempts that kithd refuses */
@@ -38,7 +36,6 @@ struct kith_client_watch {
 	} state;
 	bool is_detached;
 	bool is_awaited;    /* the program has waited, or has the descriptor */
-	ino_t inode;	    /* of the socket */
 	bool is_polling;    /* kithd is too old */
 	bool wants_index;   /* the last request asked for any change */
 	uint64_t index;	    /* in the last message; 0: there was none */
@@ -60,6 +57,11 @@ KITH_MUST_USE int kith_client_watch_sync(struct kith_client *c, int64_t deadline
 void kith_client_watch_run(struct kith_client *c, int64_t until_ms);
 /* Starts anew after a download that kithd has not answered since `silent_ms`. */
 void kith_client_watch_doubt(struct kith_client *c, int64_t silent_ms);
+/* Notes that a request on another connection, begun at `begun_ms`, has timed out. */
+void kith_client_watch_suspect(struct kith_client *c, int64_t begun_ms);
+/* Returns when kithd's present silence will have lasted `timeout_ms`, or INT64_MAX if there is
+ * none. It reads no message, so the descriptor stays as it is. */
+int64_t kith_client_watch_limit_ms(struct kith_client *c, int timeout_ms);
 void kith_client_watch_close(struct kith_client *c);
 
 #endif

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
+#include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -80,6 +82,33 @@ static void a_frozen_kithd_costs_one_timeout(pid_t kithd)
 	CLAIM(answer->age_ms >= FROZEN_MS - 1 && strstr(kith_client_why(c), "timed out") != NULL);
 	CLAIM(kill(kithd, SIGCONT) == 0 && kith_client_wait(c, NULL, MS) == 1);
 	CLAIM(kith_client_members(c, MS, &answer) == 0 && !answer->is_kept);
+}
+
+static void reports_and_heartbeats_share_that_timeout(pid_t kithd)
+{
+	const struct kith_client_service beating = {.name = "beating"};
+	struct kith_client *reporter; /* it makes no lookup */
+
+	CLAIM(kith_client_new(&reporter, NULL) == 0 &&
+	      kith_client_register_ttl(c, &beating, 10 * MS, MS) == 0);
+	CLAIM(kith_client_services(c, "beating", MS, &answer) == 0 && answer->count == 1);
+	for (int freezes = 0; freezes < 2; freezes++) {
+		const struct kith_client_service *s = answer->services;
+
+		CLAIM(kill(kithd, SIGSTOP) == 0);
+		while (kith_client_report(reporter, s, true, FROZEN_MS) == 0)
+			continue;
+		for (int i = 0; i < 1000; i++)
+			CLAIM(kith_client_heartbeat(c, s->id, s->health, NULL, FROZEN_MS) ==
+				      KITH_ETIMEOUT &&
+			      kith_client_report(c, s, true, FROZEN_MS) == KITH_ETIMEOUT &&
+			      kith_client_report(reporter, s, true, FROZEN_MS) == KITH_ETIMEOUT);
+		CLAIM(kill(kithd, SIGCONT) == 0);
+		while (kith_client_report(reporter, s, true, FROZEN_MS) != 0 ||
+		       kith_client_heartbeat(c, s->id, s->health, NULL, FROZEN_MS) != 0)
+			usleep(1000);
+	}
+	kith_client_free(&reporter);
 }
 
 static void count_up(struct ev_loop *loop, ev_io *io, int events)
@@ -253,20 +282,34 @@ static void clients_beyond_the_limit_download(void)
 		kith_client_free(&all[i]);
 }
 
+/* The child's own sets and timers have the same inode as the library's, but another flag. */
+static void reopen_and_use(int kind, bool frees)
+{
+	const int own = kind == 0   ? open("/dev/null", O_WRONLY)
+			: kind == 1 ? epoll_create1(0)
+				    : timerfd_create(CLOCK_MONOTONIC, 0);
+
+	for (int fd = 3; fd < 32; fd++)
+		dup2(own, fd);
+	if (frees)
+		kith_client_free(&c);
+	else
+		CLAIM(kith_client_members(c, MS, &answer) == 0 && kith_client_descriptor(c) >= 32);
+	for (int fd = 3; fd < 32; fd++)
+		CLAIM(fcntl(fd, F_GETFD) == 0);
+	_exit(0);
+}
+
 static void a_child_keeps_the_descriptors_that_it_reopened(void)
 {
 	int status;
 
-	CLAIM(kith_client_members(c, MS, &answer) == 0);
-	if (fork() == 0) {
-		for (int fd = 3, null = open("/dev/null", O_WRONLY); fd < 32; fd++)
-			dup2(null, fd);
-		CLAIM(kith_client_members(c, MS, &answer) == 0);
-		for (int fd = 3; fd < 32; fd++)
-			CLAIM(lseek(fd, 0, SEEK_SET) == 0);
-		_exit(0);
+	CLAIM(kith_client_members(c, MS, &answer) == 0 && kith_client_descriptor(c) >= 0);
+	for (int i = 0; i < 6; i++) {
+		if (fork() == 0)
+			reopen_and_use(i / 2, i % 2);
+		CLAIM(wait(&status) > 0 && status == 0);
 	}
-	CLAIM(wait(&status) > 0 && status == 0);
 }
 
 int main(int argc, char **argv)
@@ -278,9 +321,10 @@ int main(int argc, char **argv)
 	a_view_filters_and_outlives_its_client();
 	CLAIM(kith_client_new(&c, NULL) == 0);
 	null_is_invalid();
-	a_child_keeps_the_descriptors_that_it_reopened();
 	a_frozen_kithd_costs_one_timeout(kithd);
 	libev_sees_a_change_that_another_call_has_read();
+	a_child_keeps_the_descriptors_that_it_reopened();
+	reports_and_heartbeats_share_that_timeout(kithd);
 	a_follower_names_its_errors();
 	a_follower_ejects_without_kithd(kithd);
 	only_a_change_raises_the_generation();

@@ -163,6 +163,35 @@ def freeing_deregisters_despite_a_child_and_a_frozen_kithd(h):
         until(lambda: ports("--all") == [])
 
 
+def daemonize(h, program):
+    h.callback(program.stdin.close)  # the daemon leaves the process group, and ends with its input
+    assert program("daemon") == "ok"
+    os.waitid(os.P_PID, program.pid, os.WEXITED | os.WNOWAIT)
+    return program
+
+
+def a_daemon_keeps_its_services(h):
+    for verb, number, result in (("beat", 0, [60000]), ("register", 2, [2]), ("drain", 1, []),
+                                 ("deregister", 0, []), ("look", 0, [60000])):
+        for restarts in (False, True):
+            program = daemonize(h, h.program(60000, verb="ttl"))
+            assert program("look") == "ok" and ports() == [60000]
+            if restarts:
+                h.restart()
+            assert ports() == [60000]
+            assert (answer := program(verb, number)) == "ok", (verb, answer)
+            until(lambda: ports() == result)
+            assert program("free") == "ok"
+            until(lambda: ports("--all") == [])
+
+
+def a_daemon_completes_a_registration(h):
+    h.crash()
+    program = daemonize(h, h.program(1, "cannot reach"))
+    h.start()
+    assert program("look") == "ok" and ports() == [1]
+
+
 def freeing_deregisters_while_kithd_is_down(h):
     program = h.program(1)
     h.crash()
@@ -226,7 +255,7 @@ TESTS = [
     programs_in_containers_outlast_restarts, freeing_deregisters_despite_a_child_and_a_frozen_kithd,
     freeing_deregisters_while_kithd_is_down, calls_without_time_complete_a_registration,
     heartbeats_decide_the_health, an_event_reaches_a_handler, a_limit_is_named_and_passes,
-    one_user_has_room_for_its_workers,
+    one_user_has_room_for_its_workers, a_daemon_keeps_its_services, a_daemon_completes_a_registration,
 ]
 
 

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: ISC */
+#include "client/fork.h"
+
+#include "client/client.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+enum { HANDOVER_MS = 1000, HANDOVER_POLL_MS = 10 };
+
+static void verify_session(struct kith_client_session *s)
+{
+	if (s->is_open && kith_socket_inode(s->x.fd) != s->x.inode)
+		s->x.fd = -1;
+	if (s->has_former && kith_socket_inode(s->former_fd) != s->former_inode)
+		s->former_fd = -1;
+}
+
+void kith_fork_verify(struct kith_client *c)
+{
+	verify_session(&c->inherited);
+	if (c->pid == getpid())
+		return;
+	verify_session(&c->session);
+	kith_wake_verify(&c->wake);
+	if (kith_socket_inode(c->watch.x.fd) != c->watch.x.inode)
+		c->watch.x.fd = -1;
+}
+
+/* Only a pidfd tells a zombie from a running process. */
+static bool has_ended(pid_t pid)
+{
+	struct pollfd p = {.fd = (int)syscall(SYS_pidfd_open, pid, 0), .events = POLLIN};
+	bool is_zombie;
+
+	if (p.fd < 0)
+		return kill(pid, 0) != 0 && errno == ESRCH;
+	is_zombie = poll(&p, 1, 0) > 0;
+	close(p.fd);
+	return is_zombie;
+}
+
+bool kith_fork_is_orphan(const struct kith_client *c)
+{
+	return c->inherited.all != NULL && has_ended(c->inherited.pid);
+}
+
+static void part(struct kith_client *c)
+{
+	struct kith_client_session *s = &c->session;
+
+	kith_fork_verify(c);
+	c->pid = getpid();
+	kith_wake_after_fork(&c->wake);
+	kith_client_watch_close(c);
+	if (s->all != NULL && s->sid != getsid(0)) {
+		kith_session_free(&c->inherited);
+		c->inherited = *s;
+		*s = (struct kith_client_session){.all = NULL};
+	} else if (s->all != NULL && has_ended(s->pid)) {
+		snprintf(c->why, sizeof(c->why),
+			 "%s ends with the parent process; register it after fork()", s->all->id);
+	}
+	kith_session_free(s);
+}
+
+static void move_registrations(struct kith_client *c)
+{
+	for (struct kith_registration *o; (o = c->inherited.all) != NULL;) {
+		c->inherited.all = o->next;
+		o->state = KITH_REGISTRATION_UNSENT;
+		o->next = c->session.all;
+		c->session.all = o;
+	}
+	c->session.pid = c->pid;
+	c->session.sid = getsid(0);
+}
+
+void kith_fork_enter(struct kith_client *c)
+{
+	if (c->pid != getpid())
+		part(c);
+	/* The parent never reached kithd, so the daemon's calls must repeat its registrations. */
+	if (!c->inherited.has_registered && !c->inherited.has_former && kith_fork_is_orphan(c)) {
+		move_registrations(c);
+		verify_session(&c->inherited);
+		kith_session_free(&c->inherited);
+	}
+}
+
+/* kithd needs a moment to notice that the inherited socket is closed. */
+static void await_id(struct kith_client *c, struct kith_registration *o, int64_t deadline_ms)
+{
+	const int64_t until_ms =
+		kith_earlier_ms(deadline_ms - KITH_PROMPT_MS, kith_client_until(HANDOVER_MS));
+
+	while (o != NULL && o->state == KITH_REGISTRATION_QUEUED &&
+	       c->session.pending == KITH_SESSION_IDLE && kith_now_ms() < until_ms) {
+		(void)poll(NULL, 0, HANDOVER_POLL_MS);
+		(void)kith_session_sync(c, o, deadline_ms);
+	}
+}
+
+/* The child joins the queue for the ids before it closes the socket, so kithd leaves no gap. */
+void kith_fork_take_over(struct kith_client *c, const char *id, int64_t deadline_ms)
+{
+	struct kith_client_session *old = &c->inherited;
+
+	if (kith_session_find(old, id) == NULL)
+		return;
+	move_registrations(c);
+	kith_client_offer_all(c, deadline_ms);
+	verify_session(old);
+	if (old->is_open && has_ended(old->pid))
+		(void)shutdown(old->x.fd,
+			       SHUT_WR); /* also ends the copies of the daemon's workers */
+	kith_session_free(old);
+	await_id(c, kith_session_find(&c->session, id), deadline_ms);
+}
