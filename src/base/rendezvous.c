@@ -37,14 +37,34 @@ static uint64_t minus_log2(uint64_t x)
 	return ((uint64_t)64 << LOG_BITS) - (whole << LOG_BITS) - fraction;
 }
 
+/* A draw is kith_rng_mix(key ^ instance), here in three steps, so that a pick runs only the second for
+ * most candidates. The first distributes over ^, so each hash has it applied already. */
+static uint64_t begin_draw(uint64_t x)
+{
+	return x ^ x >> 30;
+}
+
+static uint64_t rough_draw(uint64_t key_hash, uint64_t instance_hash)
+{
+	const uint64_t x = (key_hash ^ instance_hash) * 0xbf58476d1ce4e5b9u;
+
+	return (x ^ x >> 27) * 0x94d049bb133111ebu;
+}
+
+/* Changes the upper half by at most 1. */
+static uint64_t end_draw(uint64_t rough)
+{
+	return rough ^ rough >> 31;
+}
+
 uint64_t kith_rendezvous_key(struct kith_bytes key)
 {
-	return kith_rng_mix(fnv(fnv_start, key.p, key.len));
+	return begin_draw(kith_rng_mix(fnv(fnv_start, key.p, key.len)));
 }
 
 uint64_t kith_rendezvous_instance(const struct kith_mid *owner, struct kith_bytes id)
 {
-	return kith_rng_mix(fnv(fnv(fnv_start, owner->b, sizeof(owner->b)), id.p, id.len));
+	return begin_draw(kith_rng_mix(fnv(fnv(fnv_start, owner->b, sizeof(owner->b)), id.p, id.len)));
 }
 
 static uint64_t cost_of(uint64_t draw, uint16_t weight)
@@ -59,7 +79,7 @@ uint64_t kith_rendezvous_cost(struct kith_bytes key, const struct kith_mid *owne
 {
 	const uint64_t hash = kith_rendezvous_instance(owner, id);
 
-	return cost_of(kith_rng_mix(kith_rendezvous_key(key) ^ hash), weight);
+	return cost_of(end_draw(rough_draw(kith_rendezvous_key(key), hash)), weight);
 }
 
 /* -log2(u) is at least (1 - u) * 23 / 16, and minus_log2() only rounds up. That bound rules out all
@@ -71,11 +91,12 @@ uint32_t kith_rendezvous_pick(uint64_t key_hash, const struct kith_rendezvous_ca
 	uint32_t found = 0;
 
 	for (uint32_t i = 0; i < count; i++) {
-		const uint64_t draw = kith_rng_mix(key_hash ^ all[i].hash);
+		const uint64_t rough = rough_draw(key_hash, all[i].hash);
 
-		if (bar != 0 && ~draw >> (64 - LOG_BITS) >= bar * all[i].weight)
+		if (bar != 0 && ~rough >> (64 - LOG_BITS) > bar * all[i].weight)
 			continue;
-		kith_rendezvous_add(best, &found, most, cost_of(draw, all[i].weight), all[i].place);
+		kith_rendezvous_add(best, &found, most, cost_of(end_draw(rough), all[i].weight),
+				    all[i].place);
 		if (found == most && best[most - 1].cost < idle)
 			bar = (best[most - 1].cost >> COST_BITS) * 16 / 23 + 2;
 	}
