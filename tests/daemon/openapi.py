@@ -30,6 +30,8 @@ def a_generated_client_can_send_everything(d):
     assert d.document["security"] == [{name: []}, {}]
     is_required = {}
     for method, path, operation in d.operations():
+        in_path = [p["name"] for p in operation["parameters"] if p["in"] == "path"]
+        assert "*" not in path and re.findall("{(.*?)}", path) == in_path, path
         if method in ("GET", "DELETE"):
             assert "requestBody" not in operation, path
         elif path.startswith(("/v1/catalog/", "/v1/agent/service/", "/v1/agent/check/")):

@@ -74,7 +74,7 @@ READS = {
     "coordinate/nodes": ("", READ + "segment", None),
     "status/leader": ("", "dc", None),
     "status/peers": ("", "dc", None),
-    "kv/*": ("none", READ + "recurse raw keys separator", None),
+    "kv/{key}": ("none", READ + "recurse raw keys separator", None),
     "agent/self": ("", "", None),
     "agent/members": ("", "wan segment filter", None),
     "agent/services": ("", "filter", filters.SERVICE),
@@ -114,7 +114,7 @@ def query_of(name, value):
 
 def path_of(route):
     end = {**READS, **WRITES}[route][0]
-    return "/v1/" + "/".join(end if part[0] in "{*" else part for part in route.split("/"))
+    return "/v1/" + "/".join(end if part[0] == "{" else part for part in route.split("/"))
 
 
 def is_refused(name, value):

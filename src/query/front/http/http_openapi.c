@@ -63,6 +63,8 @@ static void write_parameters(struct kith_writer *w, const struct kith_http_route
 
 		write_parameter(w, p, len, PATH, KITH_ARG_TEXT);
 	}
+	if (strchr(route->path, '*') != NULL)
+		write_parameter(w, "key", strlen("key"), PATH, KITH_ARG_TEXT);
 	if (route->is_change) {
 		kith_write_map(w);
 		kith_write_key_text(w, "name", "Idempotency-Key");
@@ -187,7 +189,7 @@ static void write_operation(struct kith_writer *w, const struct kith_http_route 
 	kith_write_end(w);
 }
 
-/* "/members/:name" is "/members/{name}" there. */
+/* "/members/:name" is "/members/{name}" there. OpenAPI has no wildcard, so a final * is "{key}". */
 static void write_path(struct kith_writer *w, const char *path)
 {
 	char text[128];
@@ -201,7 +203,7 @@ static void write_path(struct kith_writer *w, const char *path)
 			text[len++] = path[i];
 		if (*path == ':')
 			text[len++] = '}';
-		path += n;
+		path = path[n] == '*' ? ":key" : path + n;
 	}
 	kith_write_keyn(w, text, len);
 }

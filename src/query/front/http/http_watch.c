@@ -93,8 +93,8 @@ static void answer(struct kith_http_call *c)
 	}
 	kith_http_answer(c, 200, KITH_HTTP_EVENTS "; charset=utf-8");
 	kith_http_header(c, "Cache-Control", "no-store");
-	kith_http_header(c, "X-Accel-Buffering",
-			 "no"); /* or nginx waits until its buffer is full */
+	/* Without this, nginx holds the events until its buffer is full. */
+	kith_http_header(c, "X-Accel-Buffering", "no");
 	if (kith_is_ready(readiness))
 		write_events(c);
 	else
