@@ -159,6 +159,7 @@ static int make_parts(struct kith_daemon *d, const struct kith_setup *setup, str
 	kith_daemon_use_secrets(d, &setup->secrets, &(struct kith_report){0});
 	d->started_unix_ms = kith_clock_unix_ms();
 	kith_directory_init(&d->directory, d->host.node, &kith_alloc_libc, d->started_unix_ms);
+	d->directory.alone.period_us = kith_setup_period_us(d->conf);
 	d->host.directory = &d->directory;
 	d->host.cluster = d->id.cluster;
 	d->offering.offers = kith_offers_new(d->host.node, &kith_alloc_libc);

@@ -207,8 +207,11 @@ bool kith_keep_start(struct kith_daemon *d, const struct kith_mid *mid)
 
 int kith_keep_restore(struct kith_daemon *d, uint32_t epoch, struct kith_report *r)
 {
-	enum kith_file_result result = restore(d, r); /* first, because every stop saves it */
+	enum kith_file_result result;
 
+	/* Only the whole snapshot shows whether the host was cut off. */
+	kith_node_retain_failed(d->host.node, d->directory.alone.keeps);
+	result = restore(d, r); /* first, because every stop saves it */
 	if (result == KITH_FILE_OK)
 		result = kith_retry_file_restore(d, r);
 	if (result == KITH_FILE_OK)

@@ -12,6 +12,8 @@ void kith_routing_configure(struct kith_daemon *d)
 	kith_switches_configure(d);
 	kith_routing_set_classic(&d->directory,
 				 kith_conf_number(d->conf, KITH_OPTION_ANSWERS_SELECTION) == 1);
+	kith_alone_configure(&d->directory.alone,
+			     kith_conf_number(d->conf, KITH_OPTION_ANSWERS_WHEN_ALONE) == 1);
 }
 
 void kith_routing_breaker_changed(void *ctx, const struct kith_breaker *b, bool is_held)

@@ -189,6 +189,8 @@ libkith_query_la_SOURCES = \
 	%D%/services/directory_offers.c \
 	%D%/services/aliases.c \
 	%D%/services/aliases.h \
+	%D%/services/alone.c \
+	%D%/services/alone.h \
 	%D%/services/sieve.c \
 	%D%/services/sieve.h \
 	%D%/services/tally.c \

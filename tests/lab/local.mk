@@ -40,7 +40,7 @@ slow_scripts += %D%/case_chaos.py %D%/case_history.py %D%/case_names.py %D%/case
 	%D%/case_retries.py %D%/case_torture.py
 if HAVE_CURL
 if HAVE_DNS
-slow_scripts += %D%/case_deploy.py
+slow_scripts += %D%/case_alone.py %D%/case_deploy.py
 endif
 endif
 endif

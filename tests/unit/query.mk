@@ -47,7 +47,7 @@ unit_tests += \
 	%D%/query/services/test_query_offers_keep \
 	%D%/query/services/test_query_offers_queue
 
-EXTRA_DIST += %D%/query/services/offers_fixture.h
+EXTRA_DIST += %D%/query/services/grade_fixture.h %D%/query/services/offers_fixture.h
 
 tests_unit_query_codec_test_query_apart_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_buf_LDADD = $(query_ldadd)
@@ -136,6 +136,8 @@ tests_unit_query_front_dns_test_query_dns_LDADD = $(dns_ldadd)
 tests_unit_query_front_dns_test_query_dns_message_LDADD = $(dns_ldadd)
 
 if HAVE_HTTP
+unit_tests += %D%/query/services/test_query_alone
+tests_unit_query_services_test_query_alone_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
 unit_tests += %D%/query/services/test_query_grade
 tests_unit_query_services_test_query_grade_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
 endif

@@ -82,6 +82,8 @@ static const char *note_of(struct kith_reply *r, struct kith_value s, char out[C
 		snprintf(out, CELL_MAX, "breaker %s, %s left: %s%s%s", breaker,
 			 kith_ask_age(s, "breaker.left_ms", left),
 			 kith_reply_text(r, s, "breaker.reason", "?"), between, note);
+	else if (kith_reply_bool(s, "stale", false))
+		snprintf(out, CELL_MAX, "stale: its state when contact ended%s%s", between, note);
 	else if (kith_reply_bool(s, "usable", false) && strcmp(grade, "preferred") != 0)
 		snprintf(out, CELL_MAX, "%s, but %s%s%s", kith_reply_text(r, s, "reason", "?"),
 			 strcmp(grade, "out") == 0 ? "failing open" : "too few others remain", between, note);

@@ -52,7 +52,8 @@ kith_us kith_peers_next_sweep(const struct kith_node *n)
  * forget at the same full minute, so that their digests stay equal in between. */
 static bool is_due(const struct kith_node *n, const struct kith_peer *p)
 {
-	if ((p->status == KITH_STATUS_FAILED || p->status == KITH_STATUS_LEFT) &&
+	if ((p->status == KITH_STATUS_FAILED ? !n->retains_failed
+					     : p->status == KITH_STATUS_LEFT) &&
 	    kith_peers_next_sweep(n) - KITH_SWEEP - p->since >= kith_peer_lingers(n, p))
 		return true;
 	return kith_peer_is_over(n, p);

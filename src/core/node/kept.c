@@ -245,7 +245,8 @@ static bool is_past(const struct kith_node *n, uint32_t unix_s)
 /* Old enough that the others may have forgotten who is told of here. */
 static bool is_history(const struct kith_node *n, const struct head *h, const struct kith_member_body *body)
 {
-	const bool is_gone = h->status == KITH_STATUS_FAILED || h->status == KITH_STATUS_LEFT;
+	const bool is_gone =
+		h->status == KITH_STATUS_FAILED ? !n->retains_failed : h->status == KITH_STATUS_LEFT;
 	const uint32_t from = is_gone && h->since < n->kept->newest ? h->since : n->kept->newest;
 
 	return kith_us_elapsed(monotonic(n, from), n->now) >= kith_member_lingers(n, body);

@@ -50,7 +50,8 @@ struct kith_node {
 	kith_us reap_after;
 	uint32_t max_members;
 	bool trace;
-	uint32_t disabled; /* bits of enum kith_feature; 0 outside the simulator */
+	bool retains_failed; /* see kith_node_retain_failed() */
+	uint32_t disabled;   /* bits of enum kith_feature; 0 outside the simulator */
 	struct kith_cid cid;
 	struct kith_gate gates[KITH_CLUSTER_KEYS_MAX];
 	uint8_t gate_count;

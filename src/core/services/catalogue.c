@@ -487,7 +487,7 @@ void kith_catalogue_follow(struct kith_node *n, struct kith_peer *owner, bool wa
 
 		if (!has_left && o->record->epoch == owner->record->epoch)
 			continue;
-		if (has_left || !was_up || kith_offer_is_deleted(o))
+		if (has_left || !(was_up || n->retains_failed) || kith_offer_is_deleted(o))
 			vanish(n, os, o);
 		else
 			become_former(n, owner, os, o);

@@ -298,14 +298,27 @@ static void set_timing(struct kith_timing *t, const struct kith_conf *c)
 			*values[i] = kith_conf_number(c, options[i]);
 }
 
-void kith_setup_config(struct kith_config *out, const struct kith_setup *s,
-		       const struct kith_conf *c)
+static void init_config(struct kith_config *out, const struct kith_conf *c)
 {
 	static const enum kith_profile profiles[] = {KITH_PROFILE_LAN, KITH_PROFILE_LOCAL,
 						     KITH_PROFILE_WAN};
 
 	kith_config_init(out, profiles[kith_conf_number(c, KITH_OPTION_TIMING_PROFILE)]);
 	set_timing(&out->timing, c);
+}
+
+kith_us kith_setup_period_us(const struct kith_conf *c)
+{
+	struct kith_config config;
+
+	init_config(&config, c);
+	return config.timing.period;
+}
+
+void kith_setup_config(struct kith_config *out, const struct kith_setup *s,
+		       const struct kith_conf *c)
+{
+	init_config(out, c);
 	kith_identity_configure(out, &s->id, s->epoch);
 	memcpy(out->authorities, s->authorities, sizeof out->authorities);
 	out->authority_count = s->authority_count;

@@ -45,6 +45,8 @@ KITH_MUST_USE int kith_setup_read(struct kith_setup *s, const struct kith_conf *
 /* At a first start: the epoch, before anything is signed. 0, or an exit code. */
 KITH_MUST_USE int kith_setup_begin(const struct kith_setup *s, const struct kith_state *state,
 				   struct kith_report *r);
+/* Returns the probe interval, which may come from the profile. */
+kith_us kith_setup_period_us(const struct kith_conf *c);
 /* The node's configuration, without its addresses; it borrows from s. Seeds are drawn fresh. */
 void kith_setup_config(struct kith_config *out, const struct kith_setup *s,
 		       const struct kith_conf *c);

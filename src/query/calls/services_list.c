@@ -339,6 +339,8 @@ void kith_write_service(struct kith_request *r, const struct kith_offer *offer)
 	kith_write_key_bool(w, "usable", kith_offer_is_usable(offer));
 	kith_write_key_text(w, "grade", kith_grade_word(kith_offer_grade(offer)));
 	kith_write_key_text(w, "reason", kith_reason_word(kith_offer_reason(offer)));
+	if (kith_offer_is_stale(offer))
+		kith_write_key_bool(w, "stale", true);
 	if (offer->route.is_unsteady)
 		kith_write_key_bool(w, "steady", false);
 	write_rtt(r, offer);

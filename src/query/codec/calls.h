@@ -142,6 +142,7 @@
  *		"tags":[text],"meta":{text:text},"weight","health" (kith_service_health_name),
  *		"health_since"|null,"note","maintenance":bool (drained),"usable":bool,
  *		"grade","reason" (query/services/grade.h),"rtt_us" (estimated, to its member)|null}
+ *		An instance from the last knowledge (query/services/alone.h) adds "stale":true.
  *		Only where they apply: "steady":false (it is in only because others are silent),
  *		"external":{"checkers" (live ones),"healthy"},
  *		"breaker":{"state":"open"|"held"|"trial","reason","since","left_ms"}

@@ -114,7 +114,8 @@ bool kith_directory_is_current(const struct kith_directory *d)
 
 	kith_node_view(d->node, &v);
 	return d->is_made && d->changes == v.changes && d->service_changes == v.service_changes &&
-	       kith_list_is_empty(&d->routing.queue) && !has_just_joined(d, &v);
+	       kith_list_is_empty(&d->routing.queue) && !has_just_joined(d, &v) &&
+	       !kith_alone_is_due(d, &v);
 }
 
 int kith_directory_update(struct kith_directory *d)
@@ -132,7 +133,9 @@ int kith_directory_update(struct kith_directory *d)
 		d->names.joined = d->names.now;
 	if (v.started)
 		d->local = NULL;
+	kith_alone_begin(d, &v);
 	rc = read_changes(d);
+	kith_alone_end(d, &v);
 	if (rc != 0 || d->local != NULL)
 		d->cursor = KITH_DELTAS_START; /* the next update scans */
 	if (kith_routing_update(d) != 0)
@@ -174,8 +177,10 @@ int kith_directory_restore(struct kith_directory *d)
 
 	for (uint32_t i = 0; i < d->member_count; i++) {
 		const struct kith_member *m = kith_directory_by_id(d, i);
+		struct kith_listed_member *e = kith_listed_member_find(d, &m->mid);
 
-		kith_listed_member_find(d, &m->mid)->tenure.is_restored = !m->self;
+		kith_alone_restore(&d->alone, e);
+		e->tenure.is_restored = !m->self;
 		d->names.is_restored |= !m->self;
 	}
 	return rc;
@@ -201,6 +206,7 @@ void kith_directory_init(struct kith_directory *d, const struct kith_node *node,
 	*d = (struct kith_directory){.node = node, .alloc = alloc, .index = index};
 	kith_list_init(&d->routing.queue);
 	kith_list_init(&d->to_review);
+	kith_alone_init(&d->alone);
 	d->cursor = KITH_DELTAS_START;
 	d->names.joined = KITH_NEVER;
 	d->sieves.span_min = KITH_SIEVE_SPAN_MIN;

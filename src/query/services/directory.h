@@ -20,6 +20,7 @@
 #define KITH_QUERY_DIRECTORY_H
 
 #include "query/services/admitted.h"
+#include "query/services/alone.h"
 #include "query/services/readiness.h"
 #include "query/services/routing.h"
 #include "query/services/sieve.h"
@@ -36,6 +37,7 @@ struct kith_offer {
 	struct kith_decision route;
 	uint8_t reviewed;                 /* its state at the last review (review.h) */
 	uint8_t counted_grade; /* of routing.c */
+	uint8_t memory;        /* enum kith_memory, of its owner */
 };
 
 /* All offers of one name, in whatever letter case it is written; those of one spelling are together. */
@@ -75,6 +77,7 @@ struct kith_directory {
 		bool is_restored;    /* the snapshot had other members */
 	} names;
 	struct kith_admitted admitted;
+	struct kith_alone alone;
 	struct kith_readiness readiness;
 	struct kith_routing routing;
 	struct kith_sieves sieves;

@@ -26,11 +26,11 @@ struct kith_name_group {
 	uint64_t floor_index;		    /* of feed.c: its last change under a floor */
 	struct kith_link in_queue;	    /* of kith_routing */
 	struct kith_ranked *aliases;	    /* of aliases.c */
-	uint32_t graded[3];		    /* its instances by enum kith_grade, except those out */
-	bool is_routed;			    /* not all of its instances are ordinary */
-	bool is_decided;		    /* some have a decision stored, or need one */
-	bool is_mixed;			    /* it has had several spellings */
-	uint8_t asked_ages;		    /* reviews of age until a query for it is forgotten */
+	uint32_t graded[4]; /* its instances that are not out, by routing.c's class_of() */
+	bool is_routed;	    /* not all of its instances are ordinary */
+	bool is_decided;    /* some have a decision stored, or need one */
+	bool is_mixed;	    /* it has had several spellings */
+	uint8_t asked_ages; /* reviews of age until a query for it is forgotten */
 	char name[];
 };
 
@@ -49,6 +49,7 @@ struct kith_listed_member {
 	struct kith_ranked *offers; /* owned, by key */
 	struct kith_link in_review;
 	struct kith_tenure tenure;
+	struct kith_alone_member alone;
 	struct kith_name_group *name, *zone;
 	struct kith_listed_address *addresses; /* owned; the member's texts follow in this block */
 	uint64_t scan;			       /* the last full scan that found it */

@@ -209,6 +209,7 @@ static bool replace(struct kith_directory *d, struct kith_listed_member *e,
 	kith_tenure_update(d, e, &old);
 	link_entry(d, e);
 	touch(d, e);
+	kith_alone_follow(&d->alone, e, &old);
 	kith_listed_offers_follow(d, e);
 	if (e->name != old.name)
 		kith_tenure_follow(d, &old);
@@ -267,6 +268,7 @@ void kith_listed_member_drop(struct kith_directory *d, const struct kith_mid *mi
 	d->names.changes += e->tenure.place > 0;
 	kith_listed_offers_clear(d, e);
 	kith_list_remove(&e->in_review);
+	kith_list_remove(&e->alone.link);
 	vacate_name(d, e);
 	unlink_entry(d, e);
 	kith_tenure_follow(d, e);

@@ -125,6 +125,7 @@ static void fill(const struct kith_directory *d, const struct kith_listed_member
 	copy->meta = kith_listed_copy(&at, s->meta);
 	copy->unconfirmed |= owner->tenure.is_replaced;
 	e->offer.member = &owner->member;
+	e->offer.memory = (uint8_t)kith_alone_memory(&d->alone, owner);
 	e->scan = d->scans;
 }
 
@@ -242,6 +243,7 @@ void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_memb
 		s->quarantined = owner->member.quarantined;
 		s->silent = owner->member.silent;
 		s->unconfirmed = owner->member.unconfirmed || owner->tenure.is_replaced;
+		e->offer.memory = (uint8_t)kith_alone_memory(&d->alone, owner);
 		touch(d, owner, e);
 		e->offer.index = index > owner->modified ? index : owner->modified;
 	}

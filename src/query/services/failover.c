@@ -161,19 +161,28 @@ uint64_t kith_failover_index(const struct kith_directory *d, struct kith_bytes n
 	return index;
 }
 
-/* Returns the best grade in the entry's answer, or -1 if that is empty. */
-static int grade_of(struct kith_directory *d, const struct kith_failover_entry *e,
-		    bool only_passing)
+/* The worth of an entry's answer, least first. */
+enum worth { EMPTY, FAILING_OPEN, STALE, DOUBTFUL, PREFERRED };
+
+static enum worth worth_of(const struct kith_selection *s, const struct kith_offer *o)
+{
+	if (kith_offer_grade(o) == KITH_GRADE_OUT)
+		return s->is_fail_open ? FAILING_OPEN : STALE;
+	return kith_offer_grade(o) == KITH_GRADE_PREFERRED ? PREFERRED : DOUBTFUL;
+}
+
+static enum worth best_of(struct kith_directory *d, const struct kith_failover_entry *e,
+			  bool only_passing)
 {
 	struct kith_failover_selection f;
-	int best = -1;
+	enum worth best = EMPTY;
 
 	kith_failover_select(d, e, only_passing, &f);
-	for (uint32_t i = 0; i < f.selection.range.count && best < KITH_GRADE_PREFERRED; i++) {
+	for (uint32_t i = 0; i < f.selection.range.count && best < PREFERRED; i++) {
 		const struct kith_offer *o = kith_range_offer(&f.selection.range, i);
 
-		if ((int)kith_offer_grade(o) > best && kith_selects(&f.selection, o))
-			best = (int)kith_offer_grade(o);
+		if (worth_of(&f.selection, o) > best && kith_selects(&f.selection, o))
+			best = worth_of(&f.selection, o);
 	}
 	return best;
 }
@@ -182,13 +191,13 @@ const struct kith_failover_entry *
 kith_failover_choose(struct kith_directory *d, const struct kith_failover *list, bool only_passing)
 {
 	const struct kith_failover_entry *chosen = NULL;
-	int best = -1;
+	enum worth best = EMPTY;
 
-	for (uint32_t k = 0; k < list->count && best < KITH_GRADE_PREFERRED; k++) {
-		const int grade = grade_of(d, &list->entries[k], only_passing);
+	for (uint32_t k = 0; k < list->count && best < PREFERRED; k++) {
+		const enum worth worth = best_of(d, &list->entries[k], only_passing);
 
-		if (grade > best) {
-			best = grade;
+		if (worth > best) {
+			best = worth;
 			chosen = &list->entries[k];
 		}
 	}

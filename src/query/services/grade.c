@@ -22,11 +22,13 @@ static const struct {
 
 /* --- one instance --- */
 
-/* Returns 0 for none. The silence of a checker says nothing about an external service. */
+/* Returns 0 for none. The silence of a checker says nothing about an external service. A
+ * silence that ended in a failure was no short pause, so it counts for steady callers too. */
 static uint32_t doubt_of(const struct kith_offer *o, bool is_steady)
 {
 	const bool is_silent =
-		o->service.silent && !is_steady && !o->route.is_classic && !o->route.is_external;
+		((o->service.silent && !is_steady) || o->memory == KITH_MEMORY_SILENT) &&
+		!o->route.is_classic && !o->route.is_external;
 
 	return (is_silent ? SILENT : 0) | (o->route.breaker == KITH_BREAKER_OPEN ? EJECTED : 0) |
 	       (o->service.quarantined ? QUARANTINED : 0);
@@ -87,6 +89,17 @@ bool kith_offer_is_usable(const struct kith_offer *o)
 	return !o->route.is_duplicate && kith_offer_passes(o);
 }
 
+bool kith_offer_is_remembered(const struct kith_offer *o)
+{
+	return o->memory != KITH_MEMORY_NONE && kith_offer_reason(o) <= KITH_REASON_UNCONFIRMED &&
+	       !o->service.maintenance && !(o->service.quarantined && o->route.is_classic);
+}
+
+bool kith_offer_is_stale(const struct kith_offer *o)
+{
+	return o->route.is_held && kith_offer_is_remembered(o);
+}
+
 enum kith_breaker_state kith_offer_breaker(const struct kith_offer *o)
 {
 	return o->route.breaker == KITH_BREAKER_OPEN && o->route.is_held ? KITH_BREAKER_HELD
@@ -124,12 +137,20 @@ bool kith_selection_lists(const struct kith_selection *s, const struct kith_offe
 	return true;
 }
 
+static bool is_live(const struct kith_selection *s, const struct kith_offer *o)
+{
+	if (s->is_stale && kith_offer_is_remembered(o))
+		return o->service.health != KITH_SERVICE_CRITICAL;
+	return kith_offer_grade(o) != KITH_GRADE_OUT;
+}
+
 static bool is_eligible(const struct kith_selection *s, const struct kith_offer *o)
 {
 	if (s->is_fail_open)
-		return kith_offer_reason(o) == KITH_REASON_CRITICAL && kith_fails_open(&o->service);
-	return kith_offer_grade(o) != KITH_GRADE_OUT &&
-	       (!s->only_passing || o->service.health == KITH_SERVICE_PASSING);
+		return (s->is_stale ? kith_offer_is_remembered(o)
+				    : kith_offer_reason(o) == KITH_REASON_CRITICAL) &&
+		       kith_fails_open(&o->service);
+	return is_live(s, o) && (!s->only_passing || o->service.health == KITH_SERVICE_PASSING);
 }
 
 /* Returns the index of the owner's last change, which is usually the start of its silence. */
@@ -166,12 +187,16 @@ static int most_steady_doubt_first(const void *a, const void *b)
 			      *(const struct kith_offer *const *)b, true);
 }
 
-/* Returns whether any instance is live, eligible or not. */
-static bool find_floor(struct kith_selection *s)
+/* What the matching instances include. */
+struct census {
+	bool has_eligible, has_live, has_remembered;
+};
+
+static struct census find_floor(struct kith_selection *s)
 {
 	const struct kith_offer **doubts = s->range.directory->routing.doubts;
 	uint32_t eligible = 0, doubtful = 0, only_quarantined = 0, omitted;
-	bool has_live = false;
+	struct census found = {0};
 
 	for (uint32_t i = 0; (i = kith_selection_next(s, i)) < s->range.count; i++) {
 		const struct kith_offer *o = kith_range_offer(&s->range, i);
@@ -179,7 +204,8 @@ static bool find_floor(struct kith_selection *s)
 
 		if (!kith_selection_lists(s, o))
 			continue;
-		has_live = has_live || kith_offer_grade(o) != KITH_GRADE_OUT;
+		found.has_live = found.has_live || is_live(s, o);
+		found.has_remembered |= kith_offer_is_remembered(o);
 		if (!is_eligible(s, o))
 			continue;
 		eligible++;
@@ -189,24 +215,36 @@ static bool find_floor(struct kith_selection *s)
 		only_quarantined += doubt < EJECTED;
 	}
 	omitted = doubtful == eligible ? doubtful - only_quarantined : doubtful;
-	if (omitted > eligible / 2)
-		omitted = eligible / 2;
+	omitted = kith_floor_limit(omitted, eligible);
 	if (omitted > 0) {
 		qsort(doubts, doubtful, sizeof(const struct kith_offer *),
 		      s->is_steady ? most_steady_doubt_first : most_doubt_first);
 		s->last_omitted = doubts[omitted - 1];
 	}
-	return has_live;
+	found.has_eligible = eligible > 0;
+	return found;
+}
+
+/* Turns to the remembered instances if the answer is empty. Returns whether any instance is live.
+ */
+static bool find_answer(struct kith_selection *s)
+{
+	struct census found;
+
+	s->is_stale = false;
+	found = find_floor(s);
+	s->is_stale = !found.has_eligible && found.has_remembered;
+	return s->is_stale ? find_floor(s).has_live : found.has_live;
 }
 
 void kith_select_quietly(struct kith_selection *s)
 {
-	s->is_fail_open = false;
+	s->is_stale = s->is_fail_open = false;
 	s->last_omitted = NULL;
-	if (!s->range.is_routed || find_floor(s) || s->range.directory->routing.is_classic)
+	if (!s->range.is_routed || find_answer(s) || s->range.directory->routing.is_classic)
 		return;
 	s->is_fail_open = true;
-	(void)find_floor(s);
+	(void)find_answer(s);
 }
 
 void kith_select(struct kith_directory *d, struct kith_selection *s)
@@ -214,9 +252,9 @@ void kith_select(struct kith_directory *d, struct kith_selection *s)
 	struct kith_selection whole = {.range = s->range};
 
 	kith_review_asked(d, &s->range);
-	kith_select_quietly(d->routing.is_classic ? &whole : s);
-	if (d->routing.is_classic) { /* one floor for all queries */
-		s->is_fail_open = false;
+	kith_select_quietly(s);
+	if (d->routing.is_classic && !s->is_stale) { /* one floor for all queries */
+		kith_select_quietly(&whole);
 		s->last_omitted = whole.last_omitted;
 	}
 }

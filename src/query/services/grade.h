@@ -42,6 +42,11 @@ const char *kith_grade_word(enum kith_grade grade);
 bool kith_offer_passes(const struct kith_offer *o);
 /* Returns whether the answer holds this very record. */
 bool kith_offer_is_usable(const struct kith_offer *o);
+/* Returns whether it is out for a failure that may be only this host's loss of contact (alone.h).
+ */
+bool kith_offer_is_remembered(const struct kith_offer *o);
+/* Returns whether the answer holds it from the host's last knowledge. */
+bool kith_offer_is_stale(const struct kith_offer *o);
 /* Returns the state of its breaker: held rather than open, if the answer keeps it. */
 enum kith_breaker_state kith_offer_breaker(const struct kith_offer *o);
 /* Returns whether the instance is in answers while all are critical. */
@@ -58,7 +63,8 @@ struct kith_selection {
 	const struct kith_sieve *sieve; /* or NULL; it keeps at least the records that match */
 
 	/* Set by kith_select(). */
-	bool is_fail_open;		       /* all matching instances are critical */
+	bool is_stale;	   /* remembered instances count as if their hosts were up */
+	bool is_fail_open; /* all matching instances are critical */
 	const struct kith_offer *last_omitted; /* the least doubtful one that goes, or NULL */
 };
 

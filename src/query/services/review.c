@@ -28,6 +28,11 @@ static bool is_absent(uint8_t state)
 	return (state & REASON_MASK) <= KITH_REASON_FAILED;
 }
 
+static bool is_stale(uint8_t state)
+{
+	return is_absent(state) && (state & PASSES) != 0;
+}
+
 static bool is_doubt_told(uint8_t state)
 {
 	const unsigned reason = state & REASON_MASK;
@@ -67,7 +72,8 @@ static void review_member(struct kith_directory *d, const struct kith_review *r,
 		o->reviewed = after | (is_told && is_absent(after) ? DOUBT_TOLD : 0);
 		if (is_news(before, after) && r->changed != NULL)
 			r->changed(r->ctx, o,
-				   !o->service.quarantined &&
+				   !o->service.quarantined && !is_stale(before) &&
+					   !is_stale(after) &&
 					   (is_absent(after) || (is_absent(before) && !is_told)));
 	}
 	/* The node may have forgotten the member by now. */

@@ -21,24 +21,30 @@ struct candidate {
 /* --- external services --- */
 
 /* A checker's vote is its health. The others abstain, and follow in the order of their use. A
- * quarantined checker adds QUARANTINED to its health, and so votes only if no other does. */
+ * quarantined checker adds QUARANTINED to its health, and so votes only if no other does. Without
+ * either kind, the last votes of the remembered checkers (alone.h) decide. */
 enum {
 	QUARANTINED = KITH_SERVICE_HEALTH_COUNT,
-	UNCHECKED = 2 * QUARANTINED,
-	DRAINED = 3 * QUARANTINED,
+	REMEMBERED = 2 * QUARANTINED,
+	UNCHECKED = 3 * QUARANTINED,
+	DRAINED = 4 * QUARANTINED,
 	ABSENT,
 	LEFT
 };
 
-static int vote_of(const struct kith_service *s, bool is_classic)
+static int vote_of(const struct kith_offer *o, bool is_classic)
 {
+	const struct kith_service *s = &o->service;
+	const bool is_unchecked = kith_bytes_are(s->note, KITH_CHECKS_UNCHECKED);
+
 	if (s->status == KITH_STATUS_LEFT)
 		return LEFT;
 	if (s->status == KITH_STATUS_FAILED || (is_classic ? s->quarantined : s->unconfirmed))
-		return ABSENT;
+		return kith_offer_is_remembered(o) && !is_unchecked ? REMEMBERED + (int)s->health
+								    : ABSENT;
 	if (s->maintenance)
 		return DRAINED;
-	if (kith_bytes_are(s->note, KITH_CHECKS_UNCHECKED))
+	if (is_unchecked)
 		return UNCHECKED + (int)s->health;
 	return (s->quarantined ? QUARANTINED : 0) + (int)s->health;
 }
@@ -66,7 +72,9 @@ static int by_instance_and_vote(const void *a, const void *b)
 /* Lists one of the checkers, which are sorted by vote. The median wins; in a tie, the better. */
 static void elect(struct candidate *all, uint32_t count)
 {
-	const int voters_below = all[0].vote < QUARANTINED ? QUARANTINED : UNCHECKED;
+	const int voters_below = all[0].vote < QUARANTINED  ? QUARANTINED
+				 : all[0].vote < REMEMBERED ? REMEMBERED
+							    : UNCHECKED;
 	uint32_t checkers = 0, healthy = 0, rival = 0, elected = 0;
 	int result;
 
@@ -75,6 +83,8 @@ static void elect(struct candidate *all, uint32_t count)
 	result = all[checkers > 0 ? (checkers - 1) / 2 : 0].vote;
 	while (all[elected].vote != result)
 		elected++;
+	if (result >= REMEMBERED)
+		checkers = healthy = 0;
 	for (struct candidate *c = all; c < all + count; c++) {
 		c->route.elected = all[elected].place;
 		c->route.checkers = checkers;
@@ -182,7 +192,7 @@ static struct candidate candidate_of(const struct kith_directory *d, const struc
 		.service = s,
 		.place = place,
 		.owner = kith_instance_owner(s),
-		.vote = vote_of(s, d->routing.is_classic),
+		.vote = vote_of(o, d->routing.is_classic),
 		.preference = 2 * is_near + (s->status != KITH_STATUS_SUSPECT),
 		.route = {.breaker = b != NULL ? b->state : KITH_BREAKER_CLOSED,
 			  .opened_at = b != NULL && b->state == KITH_BREAKER_OPEN ? b->since : 0,
@@ -206,10 +216,19 @@ static void store_holds(struct kith_directory *d, struct kith_offer_range range)
 	}
 }
 
-/* Returns whether the floor keeps a doubtful instance in the answer for the whole service. */
+enum { CLASS_REMEMBERED = KITH_GRADE_PREFERRED + 1 };
+
+/* Returns the instance's place in kith_name_group.graded. */
+static uint8_t class_of(const struct kith_offer *o)
+{
+	return kith_offer_is_remembered(o) ? CLASS_REMEMBERED : (uint8_t)kith_offer_grade(o);
+}
+
+/* Returns whether the answer for the whole service may hold an instance that is not preferred. */
 static bool has_floor(const struct kith_name_group *g)
 {
-	return g->graded[KITH_GRADE_DOUBTFUL] > g->graded[KITH_GRADE_PREFERRED];
+	return g->graded[KITH_GRADE_DOUBTFUL] > g->graded[KITH_GRADE_PREFERRED] ||
+	       (g->graded[CLASS_REMEMBERED] > 0 && g->graded[KITH_GRADE_PREFERRED] == 0);
 }
 
 static int decide(struct kith_directory *d, struct kith_name_group *g)
@@ -244,7 +263,8 @@ static int route(struct kith_directory *d, struct kith_name_group *g)
 	d->routing.doubts = doubts;
 	if ((g->is_decided || has_floor(g)) && decide(d, g) != 0)
 		return KITH_ENOMEM;
-	g->is_routed = g->is_decided || g->graded[KITH_GRADE_DOUBTFUL] > 0;
+	g->is_routed =
+		g->is_decided || g->graded[KITH_GRADE_DOUBTFUL] + g->graded[CLASS_REMEMBERED] > 0;
 	return 0;
 }
 
@@ -269,11 +289,11 @@ void kith_routing_note(struct kith_directory *d, struct kith_name_group *g, stru
 {
 	kith_routing_drop(g, o);
 	kith_breakers_follow(&d->routing.breakers, &o->service, false);
-	o->counted_grade = (uint8_t)kith_offer_grade(o);
+	o->counted_grade = class_of(o);
 	g->graded[o->counted_grade] += o->counted_grade != KITH_GRADE_OUT;
 	if (needs_decision(d, &o->service))
 		enqueue_decision(d, g);
-	else if (g->is_routed || is_doubted(&o->service))
+	else if (g->is_routed || is_doubted(&o->service) || o->counted_grade == CLASS_REMEMBERED)
 		enqueue(d, g);
 }
 

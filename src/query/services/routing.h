@@ -33,7 +33,7 @@ struct kith_decision {
 	enum kith_breaker_state breaker; /* never held: see kith_offer_breaker() */
 	bool is_external;
 	bool is_duplicate; /* another checker's record stands for this external service */
-	bool is_held;	   /* the floor, or failing open, keeps it in the answer */
+	bool is_held;	   /* the floor, failing open or alone.h keeps it in the answer */
 	bool is_classic;
 	bool is_unsteady; /* kith.services only: the answer holds it because others are silent */
 };

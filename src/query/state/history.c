@@ -89,6 +89,8 @@ static void explain_service(const struct kith_app *s, const struct kith_service 
 		kith_text_str(&t, "breaker ");
 		kith_text_str(&t, kith_breaker_word(kith_offer_breaker(decided)));
 		kith_text_str(&t, "; ");
+	} else if (kith_offer_is_stale(decided)) {
+		kith_text_str(&t, "stale; ");
 	} else if (own.route.is_held) {
 		kith_text_str(&t, kith_offer_grade(decided) == KITH_GRADE_OUT ? "failing open; "
 									      : "too few others; ");

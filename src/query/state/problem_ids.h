@@ -12,6 +12,8 @@
 	X(ADDRESS_DIFFERS, "address_differs", FAULT, "")                                           \
 	X(ADDRESS_NOT_ADVERTISED, "address_not_advertised", NOTE,                                  \
 	  "if it listens only there, add that to network.advertise")                               \
+	X(ANSWERS_STALE, "answers_stale", NOTE,                                                    \
+	  "check the network and the firewall of the gossip port")                                 \
 	X(AUTHORITY_EXPIRES, "authority_expires", NOTE,                                            \
 	  "delegate again, or install a new renewer; see kith authority list")                     \
 	X(BREAKER_OPEN, "breaker_open", NOTE, "kith services --all")                               \

@@ -107,10 +107,24 @@ static void unavailable_services(struct kith_condition *s, const struct kith_dir
 	}
 }
 
+static void stale_answers(struct kith_condition *s, const struct kith_directory *d)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; kith_alone_is_keeping(&d->alone) && i < d->offer_count; i++)
+		count += kith_offer_is_remembered(kith_directory_offer(d, i));
+	if (count > 0)
+		kith_problem(s, KITH_PROBLEM(ANSWERS_STALE),
+			     "answers are old: this host lost contact, and keeps the last state of "
+			     "%u instance%s",
+			     count, count == 1 ? "" : "s");
+}
+
 void kith_problems_of_services(struct kith_condition *s)
 {
 	const struct kith_rpc_host *host = &s->app->host;
 
+	stale_answers(s, host->directory);
 	if (host->offers != NULL) {
 		withheld_services(s, host->offers);
 		failing_checks(s, kith_offers_checks(host->offers));

@@ -307,7 +307,7 @@ struct question {
 	struct kith_consul_filter *filter; /* NULL: none */
 };
 
-/* The filter sees a doubtful instance as if the answer held it. */
+/* The filter sees a doubtful or remembered instance as if the answer held it. */
 static bool is_asked_for(const void *ctx, const struct kith_offer *o)
 {
 	const struct question *q = ctx;
@@ -318,7 +318,8 @@ static bool is_asked_for(const void *ctx, const struct kith_offer *o)
 		return false;
 	if (q->filter == NULL)
 		return true;
-	item.route.is_held = item.route.is_held || kith_offer_grade(o) == KITH_GRADE_DOUBTFUL;
+	item.route.is_held = item.route.is_held || kith_offer_grade(o) == KITH_GRADE_DOUBTFUL ||
+			     (kith_offer_is_remembered(o) && o->service.health != KITH_SERVICE_CRITICAL);
 	return kith_consul_ask_passes(q->ask, q->filter, &item);
 }
 

@@ -54,8 +54,7 @@ static void write_health(struct kith_writer *w, const struct kith_consul_ask *a,
 
 static struct kith_consul_check member_check(const struct kith_directory *d, const struct kith_member *m)
 {
-	return kith_consul_member_check(m, (m->quarantined || m->unconfirmed) &&
-						   kith_directory_is_serving(d, m));
+	return kith_consul_member_check(m, kith_consul_is_down(m) && kith_directory_is_serving(d, m));
 }
 
 /* The checks of a member: its state, its drain, and from here on those of the whole host. */

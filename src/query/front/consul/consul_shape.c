@@ -237,17 +237,23 @@ void kith_consul_write_member(struct kith_writer *w, const char *datacenter,
 
 /* --- checks ---------------------------------------------------------------------------------- */
 
+bool kith_consul_is_down(const struct kith_member *m)
+{
+	return m->status == KITH_STATUS_FAILED || m->unconfirmed || m->quarantined;
+}
+
 struct kith_consul_check kith_consul_member_check(const struct kith_member *m, bool is_serving)
 {
-	const bool is_up = is_serving || (m->status != KITH_STATUS_FAILED && !m->unconfirmed &&
-					  m->status != KITH_STATUS_LEFT && !m->quarantined);
+	const bool is_up = is_serving || (m->status != KITH_STATUS_LEFT && !kith_consul_is_down(m));
+	const bool is_stale = is_serving && (m->status == KITH_STATUS_FAILED || m->unconfirmed);
 
 	return (struct kith_consul_check){
 		.prefix = "serfHealth", .name = "Serf Health Status", .type = "", .notes = kith_bytes_of(""),
 		.id = kith_bytes_of(""),
 		.status = is_up ? KITH_SERVICE_PASSING : KITH_SERVICE_CRITICAL,
-		.output = kith_bytes_of(is_up ? "Agent alive and reachable"
-					      : "Agent not live or unreachable"),
+		.output = kith_bytes_of(is_stale ? "Stale: alive when this agent lost contact"
+					: is_up  ? "Agent alive and reachable"
+						 : "Agent not live or unreachable"),
 	};
 }
 
@@ -289,7 +295,7 @@ uint32_t kith_consul_offer_checks(const struct kith_offer *o,
 	if (doubts[reason] != NULL && !kith_offer_passes(o)) {
 		checks[0].status = KITH_SERVICE_CRITICAL;
 		checks[0].output = kith_bytes_of(doubts[reason]);
-	} else if (reason == KITH_REASON_CRITICAL && kith_offer_passes(o)) {
+	} else if (s->health == KITH_SERVICE_CRITICAL && kith_offer_passes(o)) {
 		checks[0].status = KITH_SERVICE_WARNING;
 	}
 	if (!s->maintenance && kith_offer_breaker(o) == KITH_BREAKER_OPEN) {

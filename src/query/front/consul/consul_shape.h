@@ -34,6 +34,8 @@ enum { KITH_CONSUL_CHECKS_MAX = 2 };
 /* The Consul release that kithd follows. Clients enable features by it. */
 #define KITH_CONSUL_VERSION "1.12.0"
 
+/* Returns whether the member's serfHealth depends on the answers. */
+bool kith_consul_is_down(const struct kith_member *m);
 /* serfHealth. It passes for any member that has an instance in the answer. */
 struct kith_consul_check kith_consul_member_check(const struct kith_member *m, bool is_serving);
 /* _service_maintenance:ID, or _node_maintenance if `id` is empty. */

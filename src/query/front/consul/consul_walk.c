@@ -27,7 +27,7 @@ static bool has_item(void *walk, const struct kith_member *m, const struct kith_
 	bool is_any = false;
 
 	/* The checks of these members change while their entries stay the same. */
-	if (o == NULL && (m->self || m->quarantined || m->unconfirmed))
+	if (o == NULL && (m->self || kith_consul_is_down(m)))
 		return true;
 	k->visit(a, m, o);
 	for (uint32_t i = count; i < a->count && !is_any; i++)

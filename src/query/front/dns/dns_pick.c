@@ -52,7 +52,7 @@ static bool is_wanted(const void *ctx, const struct kith_offer *o)
 
 static bool is_below(const struct kith_dns_wanted *w, const struct kith_offer *o)
 {
-	return w->has_tag && kith_offer_grade(o) != KITH_GRADE_OUT &&
+	return w->has_tag && (kith_offer_grade(o) != KITH_GRADE_OUT || kith_offer_is_remembered(o)) &&
 	       (w->zone.len == 0 || is_in(o, w->zone)) && match_tag(&o->service, w->tag) == ABOVE;
 }
 

@@ -147,6 +147,7 @@ static bool pick(struct kith_dns_answer *a, const struct kith_dns_meaning *meani
 		a->has_memory = false;
 		return false;
 	}
+	a->w.is_stale |= a->picked.count > 0 && a->picked.selection.is_stale;
 	return true;
 }
 

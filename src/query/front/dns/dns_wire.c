@@ -188,7 +188,7 @@ void kith_dns_begin(struct kith_dns_writer *w, const struct kith_dns_question *q
 
 	KITH_ASSERT(limit >= KITH_DNS_UDP_LEAST && limit <= KITH_DNS_MESSAGE_MAX);
 	w->limit = limit - (q->has_edns ? OPT_LEN : 0);
-	w->is_cut = false;
+	w->is_cut = w->is_stale = false;
 	memset(w->counts, 0, sizeof(w->counts));
 	ldns_buffer_clear(w->out);
 	kith_dns_put_bytes(w, header, sizeof(header));
@@ -242,13 +242,19 @@ void kith_dns_cut_back(struct kith_dns_writer *w, size_t at, uint16_t count)
 
 static void put_opt(struct kith_dns_writer *w, unsigned rcode, uint16_t own_size)
 {
+	/* The extended error Stale Answer (RFC 8914, 4.4). It never displaces a record. */
+	static const uint8_t stale[] = {0, 15, 0, 2, 0, 3};
+	const bool is_marked = w->is_stale && kith_dns_at(w) + sizeof(stale) <= w->limit;
+	const uint16_t options_len = is_marked ? sizeof(stale) : 0;
+
 	ldns_buffer_write_u8(w->out, 0);
 	kith_dns_put_u16(w, TYPE_OPT);
 	kith_dns_put_u16(w, own_size);
 	ldns_buffer_write_u8(w->out, (uint8_t)(rcode >> 4));
 	ldns_buffer_write_u8(w->out, 0); /* version */
 	kith_dns_put_u16(w, 0);
-	kith_dns_put_u16(w, 0);
+	kith_dns_put_u16(w, options_len);
+	kith_dns_put_bytes(w, stale, options_len);
 	w->counts[KITH_DNS_ADDITIONAL]++;
 }
 

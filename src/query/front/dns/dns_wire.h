@@ -63,6 +63,7 @@ struct kith_dns_writer {
 	enum kith_dns_section section;
 	uint16_t counts[KITH_DNS_SECTIONS];
 	bool is_cut;        /* a record did not fit that belongs to the answer */
+	bool is_stale;      /* the answer is the host's last knowledge */
 };
 
 /* KITH_ENOMEM. */

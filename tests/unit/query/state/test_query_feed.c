@@ -229,7 +229,12 @@ static void copies_equal_the_plain_answers(void **state)
 	for (int step = 0; step < 3000; step++) {
 		kith_routing_set_classic(&w.directory, step > 2700);
 		w.directory.sieves.span_min = step % 4 == 0 ? UINT32_MAX : 1;
+		kith_alone_configure(&w.directory.alone, step % 500 > 250);
+		if (step % 50 == 0)
+			w.node->view.answered = w.t.now;
 		change(&rng, step > 1500);
+		if (step % 100 > 80)
+			w.node->members[kith_rng_below(&rng, HOSTS)].status = KITH_STATUS_FAILED;
 		settle();
 		if (kith_rng_below(&rng, 3) == 0)
 			continue;

@@ -1,0 +1,9 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# Closes the gossip port on all hosts for ten minutes, and counts the requests that fail behind HAProxy, nginx
+# and Traefik with answers.when-alone = keep. Takes traefik from the PATH.
+
+: "${top_srcdir:?}" "${top_builddir:?}"
+make -C "$top_builddir" tests/lab/switch || exit 99
+exec python3 -B "$top_srcdir/tests/lab/case_alone.py" --closed-s 600

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/services/alone.h: finds the members whose failure may be only this host's loss of contact.
+ * With answers.when-alone = keep, grade.h fills an empty answer with their instances.
+ *
+ *	up --fails--> remembered --another member answers a probe--> failed like any other
+ *
+ * Members fail one by one, long before the host can know that it is alone, so every failure starts
+ * as remembered. They also return one by one, so after a cut the first answers end nothing.
+ *
+ * This runs whatever the setting is, so that an operator can turn it on during an outage.
+ */
+#ifndef KITH_QUERY_ALONE_H
+#define KITH_QUERY_ALONE_H
+
+#include "base/list.h"
+#include <kith/kith.h>
+
+enum {
+	KITH_ALONE_CUT_PERIODS = 5,    /* without an answer, after which the host is cut off */
+	KITH_ALONE_RETURN_PERIODS = 60 /* of contact without a return, after which a cut is over */
+};
+
+struct kith_directory;
+struct kith_listed_member;
+
+/* The state of a failed member when contact ended. */
+enum kith_memory { KITH_MEMORY_NONE, KITH_MEMORY_UP, KITH_MEMORY_SILENT };
+
+struct kith_alone_member {
+	struct kith_link link; /* in kith_alone.remembered */
+	kith_us sound_at;      /* the host's last contact before the member fell silent */
+	bool was_silent;
+};
+
+struct kith_alone {
+	bool keeps; /* answers.when-alone */
+	bool is_cut;
+	bool must_publish; /* the instances of the remembered members are out of date */
+	bool has_news;	   /* answers may have changed without an event; the reader clears it */
+	kith_us period_us;
+	kith_us contact_at;  /* the last answer to a probe, or KITH_NEVER */
+	kith_us resumed_at;  /* the first answer after the cut, or KITH_NEVER */
+	kith_us returned_at; /* that answer, or the last return of a member since */
+	struct kith_link remembered;
+};
+
+void kith_alone_init(struct kith_alone *a);
+/* Takes effect with the directory's next update. */
+void kith_alone_configure(struct kith_alone *a, bool keeps);
+/* Returns whether the answers rest on old knowledge. The node must then retain failed members. */
+static inline bool kith_alone_is_keeping(const struct kith_alone *a)
+{
+	return a->keeps && a->is_cut;
+}
+
+/* The rest is for the directory. */
+enum kith_memory kith_alone_memory(const struct kith_alone *a, const struct kith_listed_member *e);
+/* Returns whether an update is needed although no member has changed. */
+bool kith_alone_is_due(const struct kith_directory *d, const struct kith_view *v);
+/* These two enclose the changes of an update. */
+void kith_alone_begin(struct kith_directory *d, const struct kith_view *v);
+void kith_alone_end(struct kith_directory *d, const struct kith_view *v);
+/* Call it for a changed member, before its instances follow. */
+void kith_alone_follow(struct kith_alone *a, struct kith_listed_member *e,
+		       const struct kith_listed_member *old);
+/* Call it for each member of the snapshot. */
+void kith_alone_restore(struct kith_alone *a, struct kith_listed_member *e);
+
+#endif
