@@ -7,7 +7,7 @@
 #			namespaces
 
 EXTRA_DIST += %D%/boot.py %D%/discovery.py %D%/join.py %D%/measure.py %D%/rates.py %D%/register.py \
-	%D%/sizing.py %D%/watch.py
+	%D%/followers.py %D%/sizing.py %D%/watch.py
 .PHONY: bench
 bench: all tests/support/crowd tests/bench/bench_echo
 	top_builddir='$(abs_top_builddir)' python3 -B '$(srcdir)'/%D%/join.py

@@ -5,7 +5,7 @@
 
 bool kith_watch_has_news(const struct kith_watch *w)
 {
-	return !w->has_begun || w->has_more || w->version < w->feed->news;
+	return !w->has_begun || w->has_more || w->version < w->feed->version;
 }
 
 bool kith_watch_needs_snapshot(const struct kith_watch *w)
@@ -80,6 +80,33 @@ static void write_rows(struct kith_request *r, const struct kith_watch *w, struc
 	kith_write_end(&r->w);
 }
 
+static const struct kith_feed_row *move_at(struct kith_link *link)
+{
+	return KITH_CONTAINER(link, struct kith_feed_row, by_move);
+}
+
+/* Round trips are no news, so those beyond the limit wait for the next batch. */
+static void write_rtts(struct kith_request *r, struct kith_watch *w, uint32_t count_max)
+{
+	struct kith_link *end = &w->feed->by_move, *at = end;
+
+	while (at->prev != end && move_at(at->prev)->move > w->moves)
+		at = at->prev;
+	kith_write_key_map(&r->w, "rtts_us");
+	for (; at != end && count_max > 0; at = at->next, count_max--) {
+		const struct kith_feed_row *row = move_at(at);
+		char id[2 * sizeof(row->key.member) + 1];
+
+		kith_hex_write(row->key.member.b, sizeof(row->key.member), id);
+		if (row->rtt_us != KITH_FAR_US)
+			kith_write_key_u64(&r->w, id, row->rtt_us);
+		else
+			kith_write_key_null(&r->w, id);
+	}
+	kith_write_end(&r->w);
+	w->moves = at != end ? move_at(at)->move - 1 : w->feed->moves;
+}
+
 uint32_t kith_watch_write_some(struct kith_watch *w, struct kith_request *r, uint32_t rows_max,
 			       struct kith_link **next)
 {
@@ -89,7 +116,8 @@ uint32_t kith_watch_write_some(struct kith_watch *w, struct kith_request *r, uin
 	uint32_t count = 0;
 
 	if (is_snapshot)
-		*w = (struct kith_watch){.feed = f, .snapshot = f->version, .has_begun = true};
+		*w = (struct kith_watch){
+			.feed = f, .snapshot = f->version, .moves = f->moves, .has_begun = true};
 	first = *next != NULL ? *next : kith_feed_after(f, w->version);
 	for (end = first; end != &f->by_version && count < rows_max; end = end->next)
 		count++;
@@ -98,6 +126,8 @@ uint32_t kith_watch_write_some(struct kith_watch *w, struct kith_request *r, uin
 	kith_write_key_bool(&r->w, "snapshot", is_snapshot);
 	kith_write_key_bool(&r->w, "more", w->has_more);
 	write_rows(r, w, first, end);
+	if (!w->has_more && w->moves != f->moves)
+		write_rtts(r, w, rows_max);
 	*next = end;
 	return count;
 }

@@ -20,6 +20,7 @@ struct kith_watch {
 	struct kith_feed *feed;
 	uint64_t version;  /* the client has all rows up to this one */
 	uint64_t snapshot; /* the feed's version when the last snapshot began */
+	uint64_t moves;	   /* the client has the feed's round trips up to this one */
 	bool has_begun, has_more;
 };
 

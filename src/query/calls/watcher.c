@@ -62,7 +62,7 @@ static bool write_batches(struct kith_request *r, struct kith_watcher *w)
 	for (uint32_t i = w->count; i-- > 0 && rows < KITH_PAGE_MAX;) {
 		struct slot *s = &w->slots[i];
 
-		if (!has_news(s) && s->watch.version == s->watch.feed->version)
+		if (!has_news(s) && s->watch.moves == s->watch.feed->moves)
 			continue;
 		kith_write_map(&r->w);
 		kith_write_key_u64(&r->w, "id", s->id);
@@ -152,7 +152,7 @@ static int set(struct kith_request *r, struct kith_watcher *w, struct kith_value
 	if (!kith_mem_grow(&r->s->host.alloc, &slots, &w->room, w->count + 1, sizeof(slot)))
 		return KITH_ENOMEM;
 	query.is_members = kith_bytes_are(kind, "members");
-	(void)kith_value_bool(kith_value_get(item, "all"), &query.has_left_too);
+	(void)kith_value_bool(kith_value_get(item, "all"), &query.lists_all);
 	(void)kith_value_text(kith_value_get(item, "name"), &query.name);
 	(void)kith_value_text(kith_value_get(item, "filter"), &query.filter);
 	if (query.is_members || kith_bytes_are(kind, "services"))

@@ -44,6 +44,7 @@ static void drop_row(struct kith_feed *f, struct kith_feed_row *row)
 		f->forgotten = row->version;
 	dequeue(f, row);
 	kith_list_remove(&row->by_version);
+	kith_list_remove(&row->by_move);
 	kith_ranked_remove(&f->rows, order_by_key, &row->key);
 	kith_mem_free(&f->app->host.alloc, row);
 	f->app->feeds.row_count--;
@@ -78,7 +79,7 @@ static struct kith_feed_row *row_of(struct kith_feed *f, struct kith_feed_key ke
 	return row;
 }
 
-/* The jitter of a local network would send every row to every client after each scan. */
+/* The jitter of a local network would reach every client after each scan. */
 static bool has_moved(uint32_t before_us, uint32_t after_us)
 {
 	const uint32_t less_us = before_us < after_us ? before_us : after_us;
@@ -87,25 +88,40 @@ static bool has_moved(uint32_t before_us, uint32_t after_us)
 	return gap_us > KITH_MS && gap_us > less_us / 8;
 }
 
+static void move_member(struct kith_feed *f, struct kith_feed_row *row, uint32_t rtt_us)
+{
+	const struct kith_feed_key first = key_of(&row->key.member, NULL);
+
+	for (uint32_t i = kith_ranked_below(f->rows, order_by_key, &first);
+	     i < kith_ranked_count(f->rows); i++) {
+		struct kith_feed_row *each =
+			KITH_CONTAINER(kith_ranked_at(f->rows, i), struct kith_feed_row, by_key);
+
+		if (memcmp(&each->key.member, &first.member, sizeof(first.member)) != 0)
+			break;
+		each->rtt_us = rtt_us;
+		kith_list_remove(&each->by_move);
+	}
+	row->move = ++f->moves;
+	kith_list_append(&f->by_move, &row->by_move);
+}
+
 /* Stores the result for one key. A row that has changed moves to the end. */
 static void put(struct kith_feed *f, struct kith_feed_key key, uint8_t flags, uint32_t rtt_us)
 {
 	struct kith_feed_row *row = row_of(f, key, flags != 0);
-	bool is_news;
 
 	if (row == NULL)
 		return;
-	is_news = flags != row->flags || (flags != 0 && row->is_dirty);
-	if (is_news || (flags != 0 && has_moved(row->rtt_us, rtt_us))) {
+	if (flags != row->flags || (flags != 0 && row->is_dirty)) {
 		row->flags = flags;
-		row->rtt_us = rtt_us;
+		row->rtt_us = flags != 0 ? rtt_us : row->rtt_us;
 		row->version = ++f->version;
 		kith_list_remove(&row->by_version);
 		kith_list_append(&f->by_version, &row->by_version);
-	}
-	if (is_news) {
-		f->news = f->version;
 		f->app->feeds.changes++;
+	} else if (flags != 0 && has_moved(row->rtt_us, rtt_us)) {
+		move_member(f, row, rtt_us);
 	}
 	dequeue(f, row);
 	if (row->version == 0) {
@@ -344,8 +360,9 @@ static struct kith_feed *create(struct kith_app *s, const struct kith_feed_query
 	texts = (uint8_t *)(f + 1);
 	f->query.name = kith_listed_copy(&texts, q->name);
 	f->query.filter = kith_listed_copy(&texts, q->filter);
-	f->lists_all = q->is_members && q->has_left_too;
+	f->lists_all = q->lists_all;
 	kith_list_init(&f->by_version);
+	kith_list_init(&f->by_move);
 	kith_list_init(&f->dirty);
 	kith_list_init(&f->removals);
 	kith_list_append(&s->feeds.all, &f->link);
@@ -366,13 +383,13 @@ static int read_filter(struct kith_feed *f, char why[KITH_EXPR_WHY_MAX])
 			    f->query.is_members ? &kith_filter_members : &kith_filter_services,
 			    f->query.filter, why) != 0)
 		return KITH_EINVAL;
-	f->lists_all |= kith_filter_asks_unusable(f->filter);
+	f->lists_all |= f->query.is_members && kith_filter_asks_unusable(f->filter);
 	return 0;
 }
 
 static bool is_same(const struct kith_feed_query *a, const struct kith_feed_query *b)
 {
-	return a->is_members == b->is_members && a->has_left_too == b->has_left_too &&
+	return a->is_members == b->is_members && a->lists_all == b->lists_all &&
 	       kith_bytes_equal(a->name, b->name) && kith_bytes_equal(a->filter, b->filter);
 }
 

@@ -19,7 +19,7 @@ enum {
 	KITH_FEEDS_MAX = 4096,
 	KITH_FEEDS_FILTERED_MAX = 256, /* a filter costs more memory and time than a name */
 	KITH_FEED_USER_SHARE = 4,      /* an application's user may create a quarter of each */
-	KITH_FEED_ROWS_MAX = 1 << 18,  /* of all feeds; about 25 MB */
+	KITH_FEED_ROWS_MAX = 1 << 18,  /* of all feeds; about 31 MB */
 	KITH_FEED_REMOVALS_KEPT = 256, /* a client that misses more gets a snapshot */
 	KITH_FEED_SCAN_S = 10	       /* round trips change without notice */
 };
@@ -27,7 +27,7 @@ enum {
 struct kith_feed_query {
 	uint32_t user; /* the uid of an application; 0 for a client with full access */
 	bool is_members;
-	bool has_left_too;	  /* members only */
+	bool lists_all;		  /* also left members, or unusable instances */
 	struct kith_bytes name;	  /* a glob of services; empty: all */
 	struct kith_bytes filter; /* kith-filter(7); empty: none */
 };
@@ -47,9 +47,11 @@ struct kith_feed_key {
 struct kith_feed_row {
 	struct kith_ranked by_key;
 	struct kith_link by_version;
+	struct kith_link by_move;  /* it carries a new round trip for all rows of its member */
 	struct kith_link in_queue; /* of the dirty rows, or of the removals */
 	struct kith_feed_key key;
 	uint64_t version; /* 0: no client has seen it */
+	uint64_t move;	  /* its number in by_move */
 	uint32_t rtt_us;
 	uint8_t flags;
 	bool is_dirty;
@@ -62,13 +64,12 @@ struct kith_feed {
 	struct kith_expr *filter;     /* owned, or NULL */
 	uint32_t users, removal_count;
 	struct kith_ranked *rows; /* owned */
-	struct kith_link by_version, dirty, removals;
-	uint64_t version;
-	uint64_t news;	    /* the last version that changed more than a round trip */
+	struct kith_link by_version, by_move, dirty, removals;
+	uint64_t version, moves;
 	uint64_t forgotten; /* the version of the last removal that was dropped */
 	kith_us scan_at;
 	uint64_t judged_index; /* of the directory, at the last update */
-	bool lists_all;	       /* also left members, or unusable instances */
+	bool lists_all;	       /* by the query, or by a filter on the state of members */
 	bool has_floor;	       /* a dirty row may affect the other rows of its service */
 	bool was_early;	       /* since the last scan, it judged rows while the directory lagged */
 	bool is_broken;	       /* it ran out of rows or memory, and stays empty */

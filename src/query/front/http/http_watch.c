@@ -128,7 +128,7 @@ static bool is_over_quota(const struct kith_http_call *c)
 static int join(struct kith_http_call *c, bool is_members, char why[KITH_EXPR_WHY_MAX])
 {
 	struct kith_feed_query query = {.is_members = is_members,
-					.has_left_too = kith_arg_flag(&c->r, "all"),
+					.lists_all = kith_arg_flag(&c->r, "all"),
 					.name = kith_arg_text(&c->r, "name")};
 	struct kith_value_walk walk = kith_value_walk(kith_value_get(c->r.args, "filter"));
 	char filter[KITH_EXPR_TEXT_MAX + 2]; /* a filter that is cut stays too long */

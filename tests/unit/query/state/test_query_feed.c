@@ -18,7 +18,7 @@ static struct rpc_world w;
 static struct kith_rpc_conn *watcher, *plain;
 static struct kith_topics topics;
 static struct kith_reply reply;
-static unsigned rows_sent, snapshots;
+static unsigned rows_sent, rtts_sent, snapshots;
 
 static bool take(struct kith_rpc_conn *c)
 {
@@ -47,6 +47,7 @@ static void follow(void)
 		while (kith_value_next(&walk, &batch)) {
 			rows_sent += kith_value_count(kith_value_get(batch, "services")) +
 				     kith_value_count(kith_value_get(batch, "members"));
+			rtts_sent += kith_value_count(kith_value_get(batch, "rtts_us"));
 			snapshots += kith_reply_bool(batch, "snapshot", false);
 			assert_int_equal(kith_topics_apply(&topics, batch), 0);
 		}
@@ -104,7 +105,7 @@ static int set_up(void **state)
 	watcher = rpc_connect(&w, KITH_RPC_UNIX);
 	plain = rpc_connect(&w, KITH_RPC_UNIX);
 	topics = (struct kith_topics){0};
-	rows_sent = snapshots = 0;
+	rows_sent = rtts_sent = snapshots = 0;
 	settle();
 	return 0;
 }
@@ -154,7 +155,8 @@ static void compare_services(const struct kith_topic *t)
 	struct kith_value item;
 	char body[200];
 
-	snprintf(body, sizeof(body), "{'name':'%s','filter':['%s']}", t->key.name, t->key.filter);
+	snprintf(body, sizeof(body), "{'name':'%s','filter':['%s'],'all':false}", t->key.name,
+		 t->key.filter);
 	for (walk = ask("kith.services", body, "services", t->copy->answer.count);
 	     kith_value_next(&walk, &item); s++) {
 		assert_string_equal(s->node, kith_reply_text(&reply, item, "node", ""));
@@ -215,16 +217,17 @@ static void change(struct kith_rng *rng, bool is_exotic)
 
 static void copies_equal_the_plain_answers(void **state)
 {
-	static const char *const filters[] = {"", "zone=b", "state!=suspect"};
+	static const char *const filters[] = {"", "zone=b", "state!=suspect", "health=passing"};
 	struct kith_rng rng;
 
 	(void)state;
 	kith_rng_init(&rng, (const uint8_t[16]){1});
-	for (int i = 0; i < 3; i++) {
+	for (int i = 0; i < 4; i++) {
 		watch(KITH_TOPIC_SERVICES, "web", filters[i]);
 		watch(KITH_TOPIC_SERVICES, "*", filters[i]);
 		watch(KITH_TOPIC_SERVICES, "w*", filters[i]);
-		watch(KITH_TOPIC_MEMBERS, "", filters[i]);
+		if (i < 3)
+			watch(KITH_TOPIC_MEMBERS, "", filters[i]);
 	}
 	for (int step = 0; step < 3000; step++) {
 		kith_routing_set_classic(&w.directory, step > 2700);
@@ -258,6 +261,30 @@ static void a_push_has_one_row_and_precedes_other_replies(void **state)
 	assert_ptr_equal(kith_rpc_ready(w.server), watcher);
 	follow();
 	assert_int_equal(rows_sent, HOSTS + 1);
+}
+
+static void a_new_round_trip_costs_one_number_for_each_host(void **state)
+{
+	struct kith_member *far = &w.node->members[3];
+	const struct kith_topic *t;
+	unsigned moved = 0;
+
+	(void)state;
+	fake_node_offer(w.node, far, "db", 81);
+	w.node->members[0].has_coordinate = far->has_coordinate = true;
+	t = watch(KITH_TOPIC_SERVICES, "*", "");
+	far->coordinate.height_us += 50000;
+	rpc_world_run(&w, KITH_FEED_SCAN_S * KITH_SECOND);
+	assert_false(take(watcher));
+	for (int i = 0; i < 2; i++) {
+		rpc_ask(&w, watcher, "kith.watch", 1, "{}");
+		follow();
+	}
+	for (size_t i = 0; i < t->copy->answer.count; i++)
+		moved += t->copy->answer.services[i].rtt_us >= 50000;
+	assert_int_equal(moved, 2);
+	assert_int_equal(rows_sent, HOSTS + 1);
+	assert_int_equal(rtts_sent, 1);
 }
 
 static void many_rows_come_in_pages_and_many_removals_as_a_snapshot(void **state)
@@ -323,6 +350,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(copies_equal_the_plain_answers),
 		TEST(a_push_has_one_row_and_precedes_other_replies),
+		TEST(a_new_round_trip_costs_one_number_for_each_host),
 		TEST(many_rows_come_in_pages_and_many_removals_as_a_snapshot),
 		TEST(a_query_beyond_a_limit_is_left_to_downloads),
 		TEST(one_user_leaves_room_for_others),
