@@ -13,7 +13,7 @@ if ! git -C "$top_srcdir" cat-file -e "$release^{commit}"; then
 	echo "commit $release is missing: use a full clone, or run git fetch --unshallow" >&2
 	exit 1
 fi
-make -C "$top_builddir" tests/lab/switch &&
+make -C "$top_builddir" tests/lab/switch tests/api/router &&
 	mkdir -p "$old" && git -C "$top_srcdir" archive $release | tar -x -C "$old" &&
 	(cd "$old" && autoreconf -fi && ./configure -q CFLAGS=-O0 && make -s -j"$jobs" kith kithd kith-check) ||
 	exit 99

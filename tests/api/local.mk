@@ -26,4 +26,12 @@ check_DATA += %D%/model$(EXEEXT) %D%/views$(EXEEXT)
 CLEANFILES += %D%/model$(EXEEXT) %D%/views$(EXEEXT)
 tests_api_model_LDADD = libkith-client.la
 tests_api_views_LDADD = libkith-client.la $(EV_LIBS)
-EXTRA_DIST += contrib/examples/router.c tests/daemon/router_load.py
+EXTRA_DIST += tests/daemon/router_load.py
+
+# For the deployment test.
+EXTRA_PROGRAMS += %D%/router
+check_DATA += %D%/router$(EXEEXT)
+CLEANFILES += %D%/router$(EXEEXT)
+tests_api_router_SOURCES = contrib/examples/router.c
+tests_api_router_LDADD = libkith-client.la $(PTHREAD_LIBS)
+tests_api_router_LDFLAGS = -static

@@ -25,12 +25,13 @@ fi
 rm -f "$tmp/a/services"
 # shellcheck disable=SC3045 # every shell of Linux has it
 ulimit -n 1024
-start a
+start a -o 'control.app-group=*'
 check "views, followers and the descriptor work" "$top_builddir/tests/api/views" "$(pid a)"
 
 example=$top_srcdir/contrib/examples/router.c
 shown "$top_srcdir/man/kith-view.3" >"$tmp/shown"
-check "kith-view(3) shows router.c" diff -u "$example" "$tmp/shown"
+sed -n '/^static bool forward/,/^}/p' "$example" >"$tmp/forward"
+check "kith-view(3) shows the retries of router.c" diff -u "$tmp/forward" "$tmp/shown"
 
 # ThreadSanitizer must see the library's own code too, and cannot cope with all address layouts.
 builds_router() {
@@ -46,27 +47,39 @@ if ! echo 'int main(void) { return 0; }' | $CC -fsanitize=thread -x c - -o "$tmp
 	exit
 fi
 check "router.c builds with ThreadSanitizer" builds_router
-ask a -q register cache --id first --port 1
-setarch -R "$tmp/router" 2>"$tmp/router.log" &
+backend() { # ID: registers the server of that name in router_load.py
+	until_true logged load "^$1 listens" &&
+		until_true ask a -q register cache --id "$1" --addr 127.0.0.1 \
+			--port "$(sed -n "s/^$1 listens on //p" "$tmp/load.log")"
+}
+: >"$tmp/load.log"
+python3 "$top_srcdir/tests/daemon/router_load.py" "$own_ip" 18080 "$tmp/go-on" >>"$tmp/load.log" 2>&1 &
+echo $! >"$tmp/load.pid"
+backend cache-1
+backend failing
+# On the application socket, a report to kithd would be refused.
+KITH_SOCKET=$tmp/a-app.sock setarch -R "$tmp/router" router "$own_ip" 18080 cache 2>"$tmp/router.log" &
 echo $! >"$tmp/router.pid"
 check "it registers" ask a wait 'service router>=1' --for 20s
-port=$(ask a services router --json | sed -n 's/.*"port": *\([0-9]*\).*/\1/p')
 : >"$tmp/go-on"
-python3 "$top_srcdir/tests/daemon/router_load.py" "$port" "$tmp/go-on" >"$tmp/load.log" 2>&1 &
-echo $! >"$tmp/load.pid"
-check "and redirects" until_true logged load '^target 1$'
+check "and ejects a failing instance" until_true logged load '^ejected$'
 target=1
 for signal in TERM KILL TERM KILL; do
 	target=$((target + 1))
 	stop a $signal
-	start a
-	until_true ask a register cache --id "cache-$target" --port $target
-	check "after $signal and a restart it finds instance $target" until_true logged load "^target $target\$"
+	start a -o 'control.app-group=*'
+	backend "cache-$target"
+	check "after $signal and a restart it finds instance $target" until_true logged load "^cache-$target answers"
 done
 rm "$tmp/go-on"
+until_true logged load '^holding$'
+kill "$(pid router)"
+check "it leaves the answers on SIGTERM" ask a wait 'service router==0' --for 20s
 end_of load
 diag "$(tail -n 1 "$tmp/load.log")"
 check "the threaded example loses no request" test "$ended" -eq 0
+end_of router
+check "it exits with 0" test "$ended" -eq 0
 check "and has no data race" sh -c "! grep -A 30 ThreadSanitizer '$tmp/router.log'"
 
 done_testing

@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: ISC
 """The manual's deployments lose no request behind Debian's proxies; long_deploy.py has the whole table."""
 
-from deploy.proxies import HAProxy, Nginx
+from deploy.proxies import HAProxy, Nginx, Router
 from deploy.runner import Plan, run
 
 run([Plan("drain", "restart", ["deployment"]), Plan("run", "restart", ["deployment"]),
-     Plan("drain", "steady", ["broken"]), Plan("run", "steady", ["crash", "power"])], [HAProxy, Nginx])
+     Plan("drain", "steady", ["broken"]), Plan("run", "steady", ["crash", "power"]),
+     Plan("router", "restart", ["deployment"])], [HAProxy, Nginx, Router])

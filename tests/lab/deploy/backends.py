@@ -3,12 +3,13 @@
 
 import asyncio
 import os
+import re
 import signal
 import sys
 from pathlib import Path
 
 from clients import recipes
-from deploy.machine import Machine, ended, setting
+from deploy.machine import ROUTER, Machine, ended, kill_group, setting
 
 WEBD = Path(__file__).resolve().with_name("webd.py")
 # The status and the seconds until it listens. The broken release starts at once, which is the worst case.
@@ -29,6 +30,10 @@ class Backend(Machine):
     upgrade_within_s = 9  # after the script has reached the host
     unit = None  # the main process of the unit web
 
+    def __init__(self, host, front):
+        super().__init__(host)
+        self.front = front
+
     def displays(self):
         """Paths become relative, because each command runs in its machine's directory."""
         return [text.replace("/srv/", "srv/") for text in recipes("kith-operations.7", self.title)]
@@ -40,7 +45,7 @@ class Backend(Machine):
     async def install(self):
         for release, (status, start_s) in RELEASES.items():
             self.write(f"srv/web/{release}/webd", f"#!/bin/sh\necho $$ >webd.pid\nexec {sys.executable} "
-                       f"-IS {WEBD} received {self.name}/{release} {status} {start_s}\n")
+                       f"-IS {WEBD} received {self.name}/{release} {status} {start_s} $1\n")
         self.link("srv/web/current", "v1")
         self.write("received", "")
         self.write("bin/systemctl", SYSTEMCTL)
@@ -93,4 +98,30 @@ class Run(Backend):
         return with_tags(setting(self.displays()[0], "ExecStart"))
 
 
-KINDS = {"drain": Drain, "run": Run}
+class Router(Backend):
+    """The example of kith-view(3) registers and drains itself, and passes requests to the release's webd.
+
+    That webd runs on the proxies' host, because a drain of this host must not remove it."""
+    title = "With kith run"  # only the script
+    upstream = None
+
+    def command(self):
+        tags = " ".join(re.findall(r"--tag (\S+)", with_tags("web:8080")))
+        return f"{ROUTER} web 0.0.0.0 8080 behind-{self.name} {tags}"
+
+    async def install(self):
+        await super().install()
+        self.port = 9000 + int(self.name[-1])
+        await self.front.run(f"kith register behind-{self.name}:{self.port}")
+
+    def start(self):
+        if self.upstream is not None:
+            kill_group(self.upstream)
+        self.upstream = self.front.spawn("webd", f"cd {self.root} && exec srv/web/current/webd {self.port}")
+        super().start()
+
+    def crash(self):
+        self.unit.kill()
+
+
+KINDS = {"drain": Drain, "run": Run, "router": Router}

@@ -26,7 +26,8 @@ class Site:
 
     def __init__(self, lab, kind, proxies, condition):
         self.net, self.condition = lab.net, condition
-        self.front, self.backends = Machine(lab.hosts[0]), [kind(host) for host in lab.hosts[1:]]
+        self.front = Machine(lab.hosts[0])
+        self.backends = [kind(host, self.front) for host in lab.hosts[1:]]
         self.machines = [self.front, *self.backends]
         self.proxies = [proxy(self.front) for proxy in proxies]
         self.load, self.tasks, self.restarts = Load(self.proxies), [], 0

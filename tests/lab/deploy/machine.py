@@ -11,10 +11,11 @@ import socket
 import time
 from pathlib import Path
 
-from lab import BOUND_S, KITH, KITHD
+from lab import BOUND_S, BUILD, KITH, KITHD
 
 NEW = {"kith": KITH, "kithd": KITHD}
 OLD = {"kith": os.environ.get("OLD_KITH"), "kithd": os.environ.get("OLD_KITHD")}
+ROUTER = os.path.abspath(f"{BUILD}/tests/api/router")
 SSH = '#!/bin/sh\necho "${1#*@}" >>visited\nexec "../${1#*@}.root/enter" sh -c "$2"\n'
 
 

@@ -4,7 +4,7 @@
 import shutil
 
 from clients import recipe, recipes
-from deploy.machine import ended, setting, until
+from deploy.machine import ROUTER, ended, setting, until
 
 
 class Proxy:
@@ -83,4 +83,12 @@ entryPoints: {{web: {{address: '127.0.0.1:{self.port}'}}}}
         self.machine.spawn("traefik", "exec traefik --configfile=traefik.yml")
 
 
-PROXIES = [HAProxy, Nginx, Traefik]
+class Router(Proxy):
+    """The example of kith-view(3), as a caller."""
+    port = 8004
+
+    async def start(self):
+        self.machine.spawn("router", f"exec {ROUTER} router 127.0.0.1 {self.port} web")
+
+
+PROXIES = [HAProxy, Nginx, Traefik, Router]

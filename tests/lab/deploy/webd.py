@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""webd.py LOG NAME STATUS START_S: the application, which listens on port 8080 after START_S seconds.
+"""webd.py LOG NAME STATUS START_S [PORT]: the application, which listens after START_S seconds.
 
 It appends the ID of a request for /ID/MS to LOG, and answers with STATUS and NAME after MS milliseconds.
 It handles no signal, so a stop that comes too early loses requests.
@@ -26,9 +26,9 @@ def serve(connection, log, name, status):
             connection.sendall(f"HTTP/1.1 {status} -\r\nContent-Length: {len(name)}\r\n\r\n{name}".encode())
 
 
-def main(path, name, status, start_s):
+def main(path, name, status, start_s, port=8080):
     time.sleep(float(start_s))
-    with open(path, "ab", buffering=0) as log, socket.create_server(("", 8080)) as server:
+    with open(path, "ab", buffering=0) as log, socket.create_server(("", int(port))) as server:
         while True:
             threading.Thread(target=serve, args=(server.accept()[0], log, name, status)).start()
 
