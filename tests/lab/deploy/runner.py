@@ -47,7 +47,7 @@ async def play(lab, plan, proxies):
                     await site.downgrade()
                 sent = await EVENTS[event](site)
                 await site.settle()
-            except AssertionError:
+            except Exception:  # any other end would lose the results of all plans
                 faults.append(traceback.format_exc(-2))
             is_stuck = bool(faults)
             requests = await site.load.collect()
