@@ -185,32 +185,25 @@ static void *work(void *unused)
 
 /* --- starting and stopping --- */
 
-/* Registers only after a request has succeeded, so that a broken release gets no traffic. */
-static bool announce(struct kith_client *c, const struct kith_client_service *self)
+/* The server must not even listen before it can serve, because after a crash its callers still have
+ * its address. */
+static void await_upstream(void)
 {
-	static struct message request, reply;
+	static struct message request = {.text = "GET /health HTTP/1.0\r\n\r\n"}, reply;
 	char why[512];
 
-	request.len = (size_t)snprintf(request.text, MESSAGE_BYTES, "GET /health HTTP/1.0\r\n\r\n");
-	if (!forward("", &request, &reply))
-		fprintf(stderr, "not registered yet: %s\n",
-			*kith_client_follower_why(upstream, why, sizeof(why)) != '\0'
-				? why
-				: "no upstream instance works");
-	else if (kith_client_register(c, self, KITHD_MS) != 0)
-		fprintf(stderr, "not registered yet: %s\n", kith_client_why(c));
-	else
-		return true;
-	return false;
+	for (request.len = strlen(request.text); !forward("", &request, &reply); sleep(1)) {
+		kith_client_follower_why(upstream, why, sizeof(why));
+		fprintf(stderr, "not ready: %s\n",
+			*why != '\0' ? why : "no upstream instance works");
+	}
 }
 
 /* Leaves the answers, and keeps serving until the callers have noticed. kithd may be restarting. */
 static void drain(struct kith_client *c, const char *id)
 {
 	for (int i = 0; i < 10; i++, sleep(1)) {
-		const int rc = kith_client_drain(c, id, true, "shutting down", NULL, KITHD_MS);
-
-		if (rc == 0)
+		if (kith_client_drain(c, id, true, "shutting down", NULL, KITHD_MS) == 0)
 			break;
 		fprintf(stderr, "not drained yet: %s\n", kith_client_why(c));
 	}
@@ -221,9 +214,11 @@ static void run(struct kith_client *c, const struct kith_client_service *self, c
 {
 	int received;
 
-	while (!announce(c, self))
+	while (kith_client_register(c, self, KITHD_MS) != 0) {
+		fprintf(stderr, "not registered yet: %s\n", kith_client_why(c));
 		if (sigtimedwait(stop, NULL, &(struct timespec){.tv_sec = 1}) > 0)
 			return;
+	}
 	sigwait(stop, &received);
 	drain(c, self->name);
 }
@@ -243,6 +238,10 @@ int main(int argc, char **argv)
 	self.name = argv[1];
 	self.tags = (const char *const *)argv + 5;
 	signal(SIGPIPE, SIG_IGN);
+	if (kith_client_follower_start(&upstream, NULL, argv[4], NULL) != 0 ||
+	    kith_client_new(&c, NULL) != 0)
+		return 1;
+	await_upstream();
 	sigemptyset(&stop);
 	sigaddset(&stop, SIGINT);
 	sigaddset(&stop, SIGTERM);
@@ -255,9 +254,6 @@ int main(int argc, char **argv)
 			argv[2], port);
 		return 1;
 	}
-	if (kith_client_follower_start(&upstream, NULL, argv[4], NULL) != 0 ||
-	    kith_client_new(&c, NULL) != 0)
-		return 1;
 	for (int i = 0; i < WORKERS; i++)
 		if (pthread_create(&workers[i], NULL, work, NULL) != 0)
 			return 1;

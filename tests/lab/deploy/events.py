@@ -63,10 +63,10 @@ class Site:
                 await proxy.restart_kith()
             for backend in self.backends:
                 backend.start()
-            for backend in self.backends:
+            working = [backend for backend in self.backends if backend.release() != "broken"]
+            for backend in working:
                 await backend.run("until : </dev/tcp/127.0.0.1/8080; do sleep 0.2; done 2>/dev/null")
-            working = sum(backend.release() != "broken" for backend in self.backends)
-            await self.front.run(f"kith wait 'service web=={working}' --for 55s")
+            await self.front.run(f"kith wait 'service web=={len(working)}' --for 55s")
         await self.settle()
         await self.load.collect()
 
