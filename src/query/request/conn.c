@@ -17,6 +17,7 @@ struct kith_conn *kith_conn_next(const struct kith_conns *conns, const struct ki
 static void drop_sub(struct kith_conn *c, struct kith_sub *sub)
 {
 	c->conns->stream_count -= !sub->is_monitor;
+	c->conns->monitor_count -= sub->is_monitor;
 	kith_mem_free(&c->request.s->host.alloc, sub->follow);
 }
 
@@ -47,6 +48,7 @@ void kith_conn_fini(struct kith_conn *c)
 {
 	kith_conn_shut(c);
 	kith_list_remove(&c->in_conns);
+	kith_list_remove(&c->in_stalled);
 	kith_list_remove(&c->in_ready);
 	kith_buf_fini(&c->out);
 	kith_mem_free(&c->request.s->host.alloc, c->marks);
@@ -174,6 +176,7 @@ struct kith_sub *kith_conn_subscribe(struct kith_conn *c, uint64_t seq, bool is_
 	*sub = (struct kith_sub){
 		.seq = seq, .id = ++c->last_sub_id, .is_monitor = is_monitor, .mask = mask};
 	c->conns->stream_count += !is_monitor;
+	c->conns->monitor_count += is_monitor;
 	return sub;
 }
 

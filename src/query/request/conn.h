@@ -30,8 +30,9 @@ struct kith_mark {
 };
 
 struct kith_conns {
-	struct kith_link all, ready;
+	struct kith_link all, ready, stalled;
 	uint32_t stream_count; /* subscriptions other than monitors */
+	uint32_t monitor_count;
 	uint64_t pushed;       /* changes that the watchers have been checked for */
 	struct kith_broadcaster *broadcasts; /* borrowed; the higher layers that serve connections */
 	struct kith_serf *serf;
@@ -41,6 +42,7 @@ struct kith_conn {
 	struct kith_request request; /* one at a time */
 	struct kith_conns *conns;
 	struct kith_link in_conns, in_ready;
+	struct kith_link in_stalled; /* its input may hold requests, behind a wait or unread output */
 
 	struct kith_buf out;
 	size_t out_head;         /* sent up to here */

@@ -331,14 +331,17 @@ static void work(struct kith_rpc_conn *c, struct kith_rpc_time t)
 	/* The client has stopped sending, and all its requests are answered. */
 	if (c->has_eof && is_free(c))
 		kith_conn_shut(&c->conn);
-	c->is_stalled = !is_free(c);
+	if (is_free(c))
+		kith_list_remove(&c->conn.in_stalled);
+	else if (!kith_list_has(&c->conn.in_stalled))
+		kith_list_append(&c->conn.conns->stalled, &c->conn.in_stalled);
 	if (kith_rpc_wants_input(c) != was_wanted)
 		kith_conn_is_ready(&c->conn);
 }
 
 void kith_rpc_resume(struct kith_rpc_conn *c, struct kith_rpc_time t)
 {
-	if (!c->is_stalled || !is_free(c))
+	if (!kith_list_has(&c->conn.in_stalled) || !is_free(c))
 		return;
 	kith_conn_is_ready(&c->conn);
 	work(c, t);

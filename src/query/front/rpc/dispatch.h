@@ -16,7 +16,6 @@ struct kith_rpc_conn {
 	bool has_handshake, has_key, has_eof;
 	bool is_anonymous; /* any local user may be the client, so only Serf's calls may change
 			      things */
-	bool is_stalled;   /* requests may be in `in`, behind a wait or unread output */
 };
 
 /* Looks in all tables. Returns NULL for an unknown name. */

@@ -46,6 +46,7 @@ int kith_rpc_new(struct kith_rpc **out, struct kith_app *app)
 	s->conns.serf = &s->serf;
 	kith_list_init(&s->conns.all);
 	kith_list_init(&s->conns.ready);
+	kith_list_init(&s->conns.stalled);
 	*out = s;
 	return 0;
 }
@@ -257,6 +258,8 @@ void kith_rpc_log(struct kith_rpc *s, struct kith_rpc_time t, enum kith_rpc_leve
 
 bool kith_rpc_wants_debug(const struct kith_rpc *s)
 {
+	if (s->conns.monitor_count == 0)
+		return false;
 	for (const struct kith_conn *c = NULL; (c = kith_conn_next(&s->conns, c)) != NULL;)
 		for (uint32_t i = 0; i < c->sub_count; i++)
 			if (c->subs[i].is_monitor && c->subs[i].mask <= KITH_RPC_DEBUG)
@@ -279,8 +282,10 @@ void kith_rpc_tick(struct kith_rpc *s, struct kith_rpc_time t)
 	kith_respond_tick(&s->broadcasts);
 	kith_queries_tick(&s->broadcasts);
 	/* A callback of the host may close no connection, so the walk need not fear for its next one. */
-	for (struct kith_conn *c = NULL; (c = kith_conn_next(&s->conns, c)) != NULL;)
-		kith_rpc_resume(whole(c), t);
+	for (struct kith_link *at = s->conns.stalled.next, *next; at != &s->conns.stalled; at = next) {
+		next = at->next;
+		kith_rpc_resume(whole(KITH_CONTAINER(at, struct kith_conn, in_stalled)), t);
+	}
 }
 
 kith_us kith_rpc_deadline(const struct kith_rpc *s)
