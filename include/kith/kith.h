@@ -339,11 +339,6 @@ KITH_API KITH_MUST_USE int kith_node_shutdown(struct kith_node *n, kith_us now, 
 KITH_API KITH_MUST_USE int kith_node_tags(struct kith_node *n, kith_us now,
 					  struct kith_bytes tags);
 
-/* For a host that is cut off and still uses its failed members. While this is on, reap_after does not apply
- * to them, in kith_node_restore() either, and one that returns restarted keeps its services as if it had
- * stayed up. A member is still forgotten when its record expires. */
-KITH_API void kith_node_retain_failed(struct kith_node *n, bool on);
-
 /* Forgets a failed or left member at once, as reap_after would: KITH_EVENT_REAPED follows. It is
  * told to nobody; others list the member until they forget it. If it lives after all, its next
  * record makes it a new member. KITH_ENOTFOUND; KITH_ESTATE: it is neither failed nor left. */

@@ -122,6 +122,11 @@ enum kith_ready {
  * does not know of seed names without an address. */
 KITH_API void kith_node_set_ready(struct kith_node *n, enum kith_ready ready);
 
+/* For a host that is cut off and still uses its failed members. While this is on, reap_after does not apply
+ * to them, in kith_node_restore() either, and one that returns restarted keeps its services as if it had
+ * stayed up. A member is still forgotten when its record expires. */
+KITH_API void kith_node_retain_failed(struct kith_node *n, bool on);
+
 #ifdef __cplusplus
 }
 #endif

@@ -29,8 +29,8 @@ async def wait(condition, claim):
 
 
 async def firewall(site, verb):
-    await asyncio.gather(*(machine.run(f"for end in sport dport; do ip rule {verb} $end {PORT} blackhole; done")
-                           for machine in site.machines))
+    command = f"for end in sport dport; do ip rule {verb} $end {PORT} blackhole; done"
+    await asyncio.gather(*(machine.run(command) for machine in site.machines))
 
 
 def instances(host):
@@ -95,7 +95,8 @@ async def open_port(site):
     async def next_rows():
         await asyncio.wait_for(reader.readuntil(b"data: "), BOUND_S)
         batch = json.loads(await reader.readline())
-        return list(batch["services"].values()) if batch["services"] or batch["removed"] else await next_rows()
+        rows = list(batch["services"].values())
+        return rows if rows or batch["removed"] else await next_rows()
 
     rows = await next_rows()
     await firewall(site, "del")

@@ -73,6 +73,11 @@ void kith_node_set_ready(struct kith_node *n, enum kith_ready ready)
 	n->partners->ready = ready;
 }
 
+void kith_node_retain_failed(struct kith_node *n, bool on)
+{
+	n->retains_failed = on;
+}
+
 void kith_lifecycle_on_timer(struct kith_node *n, void *owner)
 {
 	(void)owner;

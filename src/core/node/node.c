@@ -494,12 +494,6 @@ int kith_node_forget(struct kith_node *n, kith_us now, const struct kith_mid *mi
 	return 0;
 }
 
-void kith_node_retain_failed(struct kith_node *n, bool on)
-{
-	if (n != NULL)
-		n->retains_failed = on;
-}
-
 int kith_node_release(struct kith_node *n, kith_us now, const struct kith_mid *mid)
 {
 	struct kith_peer *p;

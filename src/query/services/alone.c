@@ -58,7 +58,7 @@ void kith_alone_restore(struct kith_alone *a, struct kith_listed_member *e)
 	if (!is_lost(&e->member) || e->member.since <= a->contact_at - KITH_SECOND)
 		return;
 	kith_list_append(&a->remembered, &e->alone.link);
-	a->must_publish = true;
+	a->must_publish |= a->keeps;
 }
 
 /* --- the host --- */
@@ -89,12 +89,14 @@ static bool note_contact(struct kith_alone *a, kith_us at)
 	return !a->is_cut || at - a->returned_at >= KITH_ALONE_RETURN_PERIODS * a->period_us;
 }
 
-void kith_alone_begin(struct kith_directory *d, const struct kith_view *v)
+void kith_alone_begin(struct kith_directory *d, const struct kith_view *v,
+		      kith_alone_publish_f *publish)
 {
 	struct kith_alone *a = &d->alone;
 	const bool forgets = a->contact_at != v->answered && note_contact(a, v->answered);
+	const bool publishes = a->must_publish || (forgets && a->keeps);
 
-	if (!forgets && !a->must_publish)
+	if (!forgets && !publishes)
 		return;
 	for (struct kith_link *at = a->remembered.next, *next; at != &a->remembered; at = next) {
 		struct kith_listed_member *e =
@@ -103,11 +105,10 @@ void kith_alone_begin(struct kith_directory *d, const struct kith_view *v)
 		next = at->next;
 		if (forgets)
 			kith_list_remove(at);
-		if (e->offers == NULL ||
-		    kith_directory_offer_of(&e->member, 0)->memory == kith_alone_memory(a, e))
-			continue;
-		kith_listed_offers_follow(d, e);
-		a->has_news = true;
+		if (publishes && e->offers != NULL) {
+			publish(d, e);
+			a->has_news = true;
+		}
 	}
 	a->must_publish = false;
 }

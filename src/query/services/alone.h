@@ -58,8 +58,11 @@ static inline bool kith_alone_is_keeping(const struct kith_alone *a)
 enum kith_memory kith_alone_memory(const struct kith_alone *a, const struct kith_listed_member *e);
 /* Returns whether an update is needed although no member has changed. */
 bool kith_alone_is_due(const struct kith_directory *d, const struct kith_view *v);
+/* Copies a member's new kith_memory into its instances. */
+typedef void kith_alone_publish_f(struct kith_directory *d, struct kith_listed_member *e);
 /* These two enclose the changes of an update. */
-void kith_alone_begin(struct kith_directory *d, const struct kith_view *v);
+void kith_alone_begin(struct kith_directory *d, const struct kith_view *v,
+		      kith_alone_publish_f *publish);
 void kith_alone_end(struct kith_directory *d, const struct kith_view *v);
 /* Call it for a changed member, before its instances follow. */
 void kith_alone_follow(struct kith_alone *a, struct kith_listed_member *e,

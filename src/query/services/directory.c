@@ -133,7 +133,7 @@ int kith_directory_update(struct kith_directory *d)
 		d->names.joined = d->names.now;
 	if (v.started)
 		d->local = NULL;
-	kith_alone_begin(d, &v);
+	kith_alone_begin(d, &v, kith_listed_offers_follow);
 	rc = read_changes(d);
 	kith_alone_end(d, &v);
 	if (rc != 0 || d->local != NULL)

@@ -225,8 +225,7 @@ static struct census find_floor(struct kith_selection *s)
 	return found;
 }
 
-/* Turns to the remembered instances if the answer is empty. Returns whether any instance is live.
- */
+/* Turns to the remembered instances if the answer is empty. Returns whether any is live. */
 static bool find_answer(struct kith_selection *s)
 {
 	struct census found;

@@ -359,6 +359,31 @@ static void what_is_too_old_tells_addresses_only(void **state)
 	fix_end(&f);
 }
 
+static void a_retained_member_outlasts_a_sweep_and_a_restart(void **state)
+{
+	struct person a;
+	struct fix f;
+
+	(void)state;
+	fix_init(&f);
+	f.config.reap_after = 60 * KITH_SECOND;
+	fix_start(&f);
+	person_joins(&f, &a, 1);
+	becomes(&f, &a, KITH_STATUS_FAILED);
+	kith_node_retain_failed(f.n, true);
+	fix_run(&f, 180 * KITH_SECOND);
+	assert_int_equal(keep(&f), 1);
+
+	dies_and_starts(&f, KITH_SECOND);
+	kith_node_retain_failed(f.n, true);
+	assert_int_equal(give_all(&f), 1);
+	assert_non_null(kith_peer_find(f.n, &a.id.mid));
+	kith_node_retain_failed(f.n, false);
+	kith_peers_sweep(f.n);
+	assert_null(kith_peer_find(f.n, &a.id.mid));
+	fix_end(&f);
+}
+
 static void an_expired_record_tells_its_address(void **state)
 {
 	struct person a;
@@ -467,6 +492,7 @@ int main(void)
 		cmocka_unit_test_setup(another_cluster_is_another_key, empty_disk),
 		cmocka_unit_test_setup(what_does_not_count_any_more_is_left_out, empty_disk),
 		cmocka_unit_test_setup(what_is_too_old_tells_addresses_only, empty_disk),
+		cmocka_unit_test_setup(a_retained_member_outlasts_a_sweep_and_a_restart, empty_disk),
 		cmocka_unit_test_setup(an_expired_record_tells_its_address, empty_disk),
 		cmocka_unit_test_setup(a_clock_that_fell_back_loses_nothing, empty_disk),
 		cmocka_unit_test_setup(a_smaller_table_takes_what_fits, empty_disk),
