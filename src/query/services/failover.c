@@ -162,12 +162,14 @@ uint64_t kith_failover_index(const struct kith_directory *d, struct kith_bytes n
 }
 
 /* The worth of an entry's answer, least first. */
-enum worth { EMPTY, FAILING_OPEN, STALE, DOUBTFUL, PREFERRED };
+enum worth { EMPTY, FAILING_OPEN, STALE_DOUBTFUL, STALE, DOUBTFUL, PREFERRED };
 
 static enum worth worth_of(const struct kith_selection *s, const struct kith_offer *o)
 {
+	if (s->is_fail_open)
+		return FAILING_OPEN;
 	if (kith_offer_grade(o) == KITH_GRADE_OUT)
-		return s->is_fail_open ? FAILING_OPEN : STALE;
+		return kith_offer_has_doubt(o) ? STALE_DOUBTFUL : STALE;
 	return kith_offer_grade(o) == KITH_GRADE_PREFERRED ? PREFERRED : DOUBTFUL;
 }
 

@@ -34,6 +34,11 @@ static uint32_t doubt_of(const struct kith_offer *o, bool is_steady)
 	       (o->service.quarantined ? QUARANTINED : 0);
 }
 
+bool kith_offer_has_doubt(const struct kith_offer *o)
+{
+	return doubt_of(o, false) != 0;
+}
+
 enum kith_reason kith_offer_reason(const struct kith_offer *o)
 {
 	const struct kith_service *s = &o->service;

@@ -38,6 +38,8 @@ enum kith_reason kith_offer_reason(const struct kith_offer *o);
 enum kith_grade kith_offer_grade(const struct kith_offer *o);
 const char *kith_reason_word(enum kith_reason reason);
 const char *kith_grade_word(enum kith_grade grade);
+/* Returns whether it is silent, ejected or quarantined, even if it is also out. */
+bool kith_offer_has_doubt(const struct kith_offer *o);
 /* Returns whether the record passes: it is preferred, or held. It may be another's duplicate. */
 bool kith_offer_passes(const struct kith_offer *o);
 /* Returns whether the answer holds this very record. */

@@ -166,6 +166,27 @@ static void a_working_entry_of_a_list_goes_first(void **state)
 	assert_int_equal(by_dns("far.query.kith"), 1);
 }
 
+static void report_all(unsigned hosts, bool has_failed)
+{
+	for (int i = 0; i < HOSTS; i++)
+		if ((hosts >> i & 1) != 0)
+			report(i, has_failed);
+}
+
+static void breakers_move_a_list_between_stale_entries(void **state)
+{
+	(void)state;
+	lists[1] = (struct kith_failover){
+		"far", 2, {{.service = "web", .zone = "b"}, {.service = "web", .zone = "a"}}};
+	set_status(REMOTE, KITH_STATUS_FAILED);
+	report_all(ZONE_B, true);
+	assert_int_equal(by_dns("far.query.kith"), REMOTE & ~ZONE_B);
+	report_all(REMOTE & ~ZONE_B, true); /* the first of two doubtful entries answers */
+	assert_int_not_equal(by_dns("far.query.kith") & ZONE_B, 0);
+	report_all(REMOTE, false);
+	assert_int_equal(by_dns("far.query.kith"), ZONE_B);
+}
+
 static void the_other_rules_of_an_answer_still_apply(void **state)
 {
 	(void)state;
@@ -210,6 +231,7 @@ int main(void)
 		TEST(members_have_time_to_return),
 		TEST(the_setting_works_during_an_outage_and_wakes_watchers),
 		TEST(a_working_entry_of_a_list_goes_first),
+		TEST(breakers_move_a_list_between_stale_entries),
 		TEST(the_other_rules_of_an_answer_still_apply),
 		TEST(the_last_vote_decides_about_an_external_service),
 	};
